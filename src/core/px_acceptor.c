@@ -271,7 +271,10 @@ grant_lease(px_acceptor *a, const px_accept *m, px_usec now, px_acceptor_todo *t
 	a->lease_readable = readable;
 }
 
-/* Keep the newest answer to this node's requests for a read index. */
+/*
+ * Keep the newest answer to this node's requests for a read index.  Only of the ballot that is
+ * promised: the leader has counted this acceptor among those who confirm it (px_read.c).
+ */
 static void
 take_read_answer(px_acceptor *a, const px_accept *m)
 {

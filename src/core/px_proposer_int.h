@@ -108,6 +108,7 @@ typedef struct px_peer
 	px_read_request want;  /* newest request */
 	px_read_answer answer; /* newest answer, repeated in each Accept */
 	bool answer_new;       /* not sent yet */
+	bool to_confirm;       /* a read waits until it acknowledges the next Accept */
 } px_peer;
 
 typedef struct px_window_entry

@@ -12,6 +12,11 @@
  * message would prove nothing: it may have been taken before another leader
  * was elected.
  *
+ * A voter that asks is one of that majority, and acknowledges nothing: the answer
+ * reaches it through its acceptor, which drops it if it has promised a higher ballot
+ * by then (px_acceptor.c).  The leader's own answer passes no acceptor, so its own
+ * requests need the whole majority.
+ *
  * One request of a node is in flight at a time.  Sessions waiting when it is
  * *sent* share its answer, later ones wait for the next: an answer under way
  * may have been noted before their read began.  So PX_DO_READ_SENT precedes, in
@@ -141,6 +146,17 @@ px_read_lease_until(const px_proposer *p)
 }
 
 /*
+ * Do the own acceptor and the asker make a majority?  An acceptor that owes an answer may wait for
+ * its disk, so then the leader asks the others as well.
+ */
+static bool
+own_acceptor_suffices(const px_proposer *p, const px_peer *own, const px_peer *asker)
+{
+	return p->params.thrifty && own != NULL && asker != own && own->voter && asker->voter &&
+		   px_quorum_size(&p->config) == 2 && own->open && own->waiting_since == 0;
+}
+
+/*
  * Make this node's next request, and note requests that have just come, or
  * answer them at once.
  */
@@ -191,25 +207,36 @@ px_read_register(px_proposer *p)
 		peer->want.marker = p->last_sent_at;
 
 		/* nothing newer than the marker is under way yet */
-		p->beat = true;
+		if (own_acceptor_suffices(p, own, peer))
+			own->to_confirm = true;
+		else
+			p->beat = true;
 	}
+}
+
+/* The newest sent_at that a majority has acknowledged, or will have when the asker takes its answer. */
+static px_usec
+confirmed_for(const px_proposer *p, const px_peer *asker)
+{
+	uint64_t at[PX_MAX_MEMBERS] = {0};
+
+	for (int i = 0; i < p->config.n_members; i++)
+		at[i] = p->peers[i].acked_sent_at;
+	if (asker->node != p->params.self)
+		at[asker - p->peers] = UINT64_MAX;
+	return px_quorum_watermark(&p->config, at);
 }
 
 /* An acknowledgement came: which requests does it confirm? */
 void
 px_read_confirm(px_proposer *p)
 {
-	uint64_t at[PX_MAX_MEMBERS] = {0};
-	px_usec confirmed;
-
-	for (int i = 0; i < p->config.n_members; i++)
-		at[i] = p->peers[i].acked_sent_at;
-	confirmed = px_quorum_watermark(&p->config, at);
 	for (int i = 0; i < p->config.n_members; i++)
 	{
 		px_peer *peer = &p->peers[i];
 
-		if (peer->want.seq != 0 && peer->want.registered && confirmed > peer->want.marker)
+		if (peer->want.seq != 0 && peer->want.registered &&
+			confirmed_for(p, peer) > peer->want.marker)
 			answer(p, peer, peer->want.index);
 	}
 }

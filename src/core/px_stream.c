@@ -431,6 +431,7 @@ send_accept(px_proposer *p, px_peer *peer, uint16_t n_values)
 	if (peer->waiting_since == 0)
 		peer->waiting_since = p->now;
 	peer->answer_new = false;
+	peer->to_confirm = false;
 }
 
 /* How many values from 'slot' on go into one message. */
@@ -627,8 +628,8 @@ send_to(px_proposer *p, px_peer *peer)
 	 * must hear what is chosen (the own node was told by PX_DO_PUBLISH), when
 	 * an answer or a confirmation is waited for, and as heartbeat.
 	 */
-	if (chunks == 0 &&
-		(peer->send_next == 0 || p->beat || peer->answer_new || (!own && must_tell(p, peer))))
+	if (chunks == 0 && (peer->send_next == 0 || p->beat || peer->answer_new || peer->to_confirm ||
+						(!own && must_tell(p, peer))))
 		send_accept(p, peer, 0);
 }
 

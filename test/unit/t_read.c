@@ -165,12 +165,12 @@ test_not_ready(void)
 	is(s->view.role, PX_LEADER, "ready");
 	ok(solo_count(s, PX_DO_SEND_ACCEPT, 2) == 1, "what waited is confirmed at once");
 	solo_accepted(s, 1, 2);
-	solo_accepted(s, 2, 2);
-	ok(done(s) != NULL && done(s)->u.read.index == 1, "the own read");
 	a = solo_action(s, PX_DO_SEND_ACCEPT, 2, 0);
 	ok(a != NULL && a->u.accept.read.incarnation == 4 && a->u.accept.read.seq == 9 &&
 		   a->u.accept.read.index == 1,
-	   "and the follower's, in its next Accept");
+	   "the follower's read, in its next Accept");
+	solo_accepted(s, 2, 2);
+	ok(done(s) != NULL && done(s)->u.read.index == 1, "the own read");
 	solo_free(s);
 }
 
@@ -202,6 +202,99 @@ test_for_follower(void)
 	ok(a != NULL && a->u.accept.read.seq == 5 && a->u.accept.read.index == index,
 	   "asked again under the same number it answers again");
 	solo_free(s);
+}
+
+/* The number of the request that the last step answered to this member; 0: none. */
+static uint64_t
+answered(const solo *s, px_node to)
+{
+	const px_action *a = solo_action(s, PX_DO_SEND_ACCEPT, to, 0);
+
+	return a == NULL ? 0 : a->u.accept.read.seq;
+}
+
+/* It leads, and every member has answered all that it was sent. */
+static void
+lead_idly(solo *s)
+{
+	solo_start(s);
+	solo_lead(s);
+	for (int i = 0; i < s->view.n_peers; i++)
+	{
+		if (!s->view.peers[i].open)
+			solo_promise(s, s->view.peers[i].node, NULL, 0, 0);
+	}
+	solo_tick(s, s->params.heartbeat_us + 1000);
+	for (int i = 0; i < s->view.n_peers; i++)
+		solo_accepted(s, s->view.peers[i].node, s->view.proposed + 1);
+}
+
+/* "A voter that asks is one of that majority". */
+static void
+test_asker_confirms(void)
+{
+	solo *s = solo_new(3);
+
+	s->params.thrifty = true;
+	lead_idly(s);
+	ask_from(s, 3, 1, 7);
+	ok(sent_at(s, 1) != 0 && solo_count(s, PX_DO_SEND_ACCEPT, 0) == 1,
+	   "of three voters the leader asks its own acceptor alone");
+	solo_accepted(s, 1, 2);
+	is(answered(s, 3), 7, "and answers without a round trip to another node");
+	solo_batch(s, "x");
+	ask_from(s, 3, 1, 8);
+	ok(sent_at(s, 2) != 0, "it asks the others while its own acceptor is busy");
+	solo_accepted(s, 3, 3);
+	ok(answered(s, 3) != 8, "the asker does not count twice");
+	solo_accepted(s, 2, 3);
+	is(answered(s, 3), 8, "any other voter completes the majority");
+	solo_free(s);
+
+	s = solo_new(5);
+	s->params.thrifty = true;
+	lead_idly(s);
+	ask_from(s, 3, 1, 7);
+	solo_accepted(s, 1, 2);
+	is(answered(s, 3), 0, "leader and asker are no majority of five");
+	solo_accepted(s, 5, 2);
+	is(answered(s, 3), 7, "with a third voter they are");
+	solo_free(s);
+
+	s = solo_new(4);
+	s->params.thrifty = true;
+	s->config.members[3].voter = false;
+	lead_idly(s);
+	ask_from(s, 4, 1, 7);
+	solo_accepted(s, 1, 2);
+	is(answered(s, 4), 0, "an asker without a vote confirms nothing");
+	solo_accepted(s, 2, 2);
+	is(answered(s, 4), 7, "it needs a majority of the voters");
+	solo_free(s);
+}
+
+/* "its acceptor takes the answer only in the open stream of the ballot it has promised ⚠" */
+static void
+test_answer_of_deposed_leader(void)
+{
+	px_prepare old = {.from = 1, .ballot = B(1, 1), .stream = 1};
+	px_prepare newer = {.from = 2, .ballot = B(2, 2), .stream = 1};
+	px_accept m = {.from = 1, .ballot = old.ballot, .stream = 1, .first = 1};
+	px_acceptor a;
+	px_acceptor_todo todo;
+	px_promise promise;
+	px_accepted accepted;
+
+	px_acceptor_init(&a, 0, 0, 0, 0, 1);
+	px_acceptor_prepare(&a, &old, 1, 2, &todo, &promise);
+	m.read = (px_read_answer){.incarnation = 1, .seq = 1};
+	px_acceptor_accept(&a, &m, 1, 3, 0, 0, &todo, &accepted);
+	is(a.read.seq, 1, "an acceptor takes its leader's answer");
+	px_acceptor_prepare(&a, &newer, 2, 4, &todo, &promise);
+	m.read.seq = 2;
+	px_acceptor_news(&a, &m, 1);
+	px_acceptor_accept(&a, &m, 1, 5, 0, 0, &todo, &accepted);
+	is(a.read.seq, 1, "but not after it has promised another");
 }
 
 /* The asker's side. */
@@ -493,6 +586,8 @@ run_tests(void)
 	test_sharing();
 	test_not_ready();
 	test_for_follower();
+	test_asker_confirms();
+	test_answer_of_deposed_leader();
 	test_at_follower();
 	test_deposed();
 }
