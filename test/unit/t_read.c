@@ -249,6 +249,11 @@ test_asker_confirms(void)
 	ok(answered(s, 3) != 8, "the asker does not count twice");
 	solo_accepted(s, 2, 3);
 	is(answered(s, 3), 8, "any other voter completes the majority");
+	want_read(s);
+	solo_accepted(s, 2, 3);
+	ok(done(s) == NULL, "the leader does not count for its own read by asking");
+	solo_accepted(s, 3, 3);
+	ok(done(s) != NULL, "that takes two acknowledgements");
 	solo_free(s);
 
 	s = solo_new(5);
