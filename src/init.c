@@ -172,6 +172,10 @@ define_settings(void)
 							"While that many are, commands gather into the next batch.",
 							&paxos_pipeline_depth, 8, 1, PX_MAX_WINDOW, PGC_SIGHUP, 0, NULL, NULL,
 							NULL);
+	DefineCustomRealVariable(
+		"paxos.gather_time", "Clients that send their next write within this time share slots.",
+		"Writes wait for such clients, and longer where processors are scarce.  0 turns this off.",
+		&paxos_gather_time_ms, 0.5, 0, 10, PGC_SIGHUP, GUC_UNIT_MS, NULL, NULL, NULL);
 	DefineCustomIntVariable("paxos.batch_size", "Most bytes of commands packed into one slot.",
 							"A single larger command still travels, alone.", &paxos_batch_size_kb,
 							256, 1, PX_MAX_BATCH_BYTES / 1024, PGC_SIGHUP, GUC_UNIT_KB, NULL, NULL,

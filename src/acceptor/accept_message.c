@@ -6,11 +6,11 @@
  * one by one, those it answers included: with two dozen of them that was more than half of what an
  * acceptor did for a write.
  *
- * Numbers are in network byte order, as PostgreSQL's own messages have them:
+ * Numbers, the sender and lists are written as acceptor/wire.c says:
  *
- *	Accept		cluster (16 bytes), version, sender (int4); ballot, stream, first slot, chosen,
- *				sent_at, lease_us, truncatable, incarnation, number and index of a read (int8);
- *				is the lease readable (1 byte); number of values (int4), each with its length (int4)
+ *	Accept		sender; ballot, stream, first slot, chosen, sent_at, lease_us, truncatable,
+ *				incarnation, number and index of a read (int8); is the lease readable (1 byte);
+ *				list of values
  *	answer		refusal, with PAXOS_ANSWER_WATCHED (int4); promised, first, next, applied, durable,
  *				truncated, config (int8)
  *
@@ -22,16 +22,13 @@
 #include "port/pg_bswap.h"
 
 #include "acceptor/accept_message.h"
-#include "acceptor/caller.h"
 #include "base/shmem.h"
 #include "session/waits.h"
 
 void
 paxos_accept_write(StringInfo buf, const PaxosSender *sender, const px_accept *m)
 {
-	pq_sendbytes(buf, (const char *) &sender->cluster, UUID_LEN);
-	pq_sendint32(buf, sender->version);
-	pq_sendint32(buf, sender->node);
+	paxos_wire_put_sender(buf, sender);
 	pq_sendint64(buf, m->ballot);
 	pq_sendint64(buf, m->stream);
 	pq_sendint64(buf, m->first);
@@ -43,58 +40,31 @@ paxos_accept_write(StringInfo buf, const PaxosSender *sender, const px_accept *m
 	pq_sendint64(buf, m->read.seq);
 	pq_sendint64(buf, m->read.index);
 	pq_sendbyte(buf, m->lease_readable ? 1 : 0);
-	pq_sendint32(buf, m->n_values);
-	for (int i = 0; i < m->n_values; i++)
-	{
-		pq_sendint32(buf, m->values[i].len);
-		pq_sendbytes(buf, (const char *) m->values[i].data, (int) m->values[i].len);
-	}
-}
-
-static uint64
-number(StringInfo buf, const char *name)
-{
-	return paxos_check_u64(pq_getmsgint64(buf), name);
+	paxos_wire_put_list(buf, m->values, m->n_values);
 }
 
 void
 paxos_accept_read(const char *data, int len, PaxosSender *sender, px_accept *m, px_bytes *values)
 {
 	StringInfoData buf = {.data = unconstify(char *, data), .len = len, .maxlen = len};
-	uint32 n;
 
-	memcpy(&sender->cluster, pq_getmsgbytes(&buf, UUID_LEN), UUID_LEN);
-	sender->version = (int32) pq_getmsgint(&buf, 4);
-	sender->node = (int32) pq_getmsgint(&buf, 4);
+	paxos_wire_get_sender(&buf, sender);
 	memset(m, 0, sizeof(*m));
-	m->ballot = number(&buf, "ballot");
-	m->stream = number(&buf, "stream");
-	m->first = number(&buf, "first_slot");
-	m->chosen = number(&buf, "chosen");
-	m->sent_at = number(&buf, "sent_at");
-	m->lease_us = number(&buf, "lease_us");
-	m->truncatable = number(&buf, "truncatable");
-	m->read.incarnation = number(&buf, "read_incarnation");
-	m->read.seq = number(&buf, "read_seq");
-	m->read.index = number(&buf, "read_index");
+	m->ballot = paxos_wire_get_number(&buf, "ballot");
+	m->stream = paxos_wire_get_number(&buf, "stream");
+	m->first = paxos_wire_get_number(&buf, "first_slot");
+	m->chosen = paxos_wire_get_number(&buf, "chosen");
+	m->sent_at = paxos_wire_get_number(&buf, "sent_at");
+	m->lease_us = paxos_wire_get_number(&buf, "lease_us");
+	m->truncatable = paxos_wire_get_number(&buf, "truncatable");
+	m->read.incarnation = paxos_wire_get_number(&buf, "read_incarnation");
+	m->read.seq = paxos_wire_get_number(&buf, "read_seq");
+	m->read.index = paxos_wire_get_number(&buf, "read_index");
 	m->lease_readable = pq_getmsgbyte(&buf) != 0;
-	n = pq_getmsgint(&buf, 4);
-	if (n > PX_MAX_WINDOW)
-		ereport(ERROR, (errcode(ERRCODE_PROGRAM_LIMIT_EXCEEDED),
-						errmsg("an Accept has more than %d values", PX_MAX_WINDOW)));
-	for (uint32 i = 0; i < n; i++)
-	{
-		values[i].len = pq_getmsgint(&buf, 4);
-		if (values[i].len > PX_MAX_VALUE_BYTES)
-			ereport(ERROR, (errcode(ERRCODE_PROGRAM_LIMIT_EXCEEDED),
-							errmsg("a value of an Accept is longer than %u bytes",
-								   (unsigned) PX_MAX_VALUE_BYTES)));
-		values[i].data = (const uint8_t *) pq_getmsgbytes(&buf, (int) values[i].len);
-	}
+	m->n_values = paxos_wire_get_list(&buf, "values", PX_MAX_WINDOW, PX_MAX_VALUE_BYTES, values);
 	pq_getmsgend(&buf);
 	m->from = (px_node) sender->node;
 	m->values = values;
-	m->n_values = (uint16_t) n;
 }
 
 void

@@ -6,17 +6,9 @@
 #define PAXOS_ACCEPTOR_ACCEPT_MESSAGE_H
 
 #include "lib/stringinfo.h"
-#include "utils/uuid.h"
 
+#include "acceptor/wire.h"
 #include "core/px_message.h"
-
-/* Who sends a message, as every function of peers is told (acceptor/caller.h). */
-typedef struct PaxosSender
-{
-	pg_uuid_t cluster;
-	int32 version;
-	int32 node;
-} PaxosSender;
 
 extern void paxos_accept_write(StringInfo buf, const PaxosSender *sender, const px_accept *m);
 

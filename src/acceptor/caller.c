@@ -130,15 +130,22 @@ paxos_trace_message(const char *message, px_node from, px_ballot ballot, uint64 
 						 stream, refusal == PX_REFUSED_NOT ? "taken" : px_refusal_name(refusal))));
 }
 
-px_node
-paxos_peer_check(FunctionCallInfo fcinfo, bool *may_vote)
+void
+paxos_refuse_removed(px_node sender)
 {
-	px_node sender = paxos_peer_check_asker(fcinfo, may_vote);
 	px_acceptor a = paxos_acceptor_look();
 
 	if (px_config_removed(&a.config, sender))
 		ereport(ERROR, (errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 						errmsg("node %u has been removed from this cluster", sender)));
+}
+
+px_node
+paxos_peer_check(FunctionCallInfo fcinfo, bool *may_vote)
+{
+	px_node sender = paxos_peer_check_asker(fcinfo, may_vote);
+
+	paxos_refuse_removed(sender);
 	return sender;
 }
 

@@ -18,6 +18,9 @@
  */
 extern px_node paxos_peer_check(FunctionCallInfo fcinfo, bool *may_vote);
 
+/* The part of it that raises an error for a former member. */
+extern void paxos_refuse_removed(px_node sender);
+
 /*
  * The same without an error for a member known to be removed: for what the core has
  * an answer of its own to (protocol.md § 7).  A node not heard of is let pass by

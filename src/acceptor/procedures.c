@@ -20,6 +20,7 @@
 
 #include "acceptor/accept.h"
 #include "acceptor/caller.h"
+#include "acceptor/forward.h"
 #include "acceptor/freshness.h"
 #include "acceptor/lock.h"
 #include "acceptor/log.h"
@@ -29,7 +30,6 @@
 #include "base/settings.h"
 #include "base/shmem.h"
 #include "base/version.h"
-#include "session/queue.h"
 #include "session/waits.h"
 
 PG_FUNCTION_INFO_V1(paxos_sql_prepare);
@@ -398,16 +398,15 @@ paxos_sql_hand_over(PG_FUNCTION_ARGS)
 
 /*
  * SELECT paxos.forward(cluster, version, sender, incarnation, resend, batches,
- *		read_seq): does this node lead?  Answered at once, before anything is
- * decided.  What does not fit is dropped: its origin hears nothing of it and
- * sends again.
+ *		read_seq): does this node lead?
+ *
+ * What paxos.forward_batches() is to members whose script has that (acceptor/forward.c).
  */
 Datum
 paxos_sql_forward(PG_FUNCTION_ARGS)
 {
 	px_forward m;
 	px_bytes batches[PX_MAX_OUTBOX];
-	bool leads;
 
 	memset(&m, 0, sizeof(m));
 	m.from = paxos_peer_check(fcinfo, NULL);
@@ -417,30 +416,5 @@ paxos_sql_forward(PG_FUNCTION_ARGS)
 												   PX_MAX_BATCH_BYTES, batches);
 	m.batches = batches;
 	m.read_seq = paxos_arg_u64(fcinfo, 6, "read_seq");
-
-	for (int i = 0; i < m.n_batches; i++)
-	{
-		px_batch_view view;
-		px_batch_view first;
-
-		if (!px_batch_open(batches[i], &view) || !px_batch_open(batches[0], &first) ||
-			view.origin != m.from || view.incarnation != m.incarnation ||
-			view.sequence != first.sequence + i || first.sequence == 0)
-			ereport(ERROR,
-					(errcode(ERRCODE_DATA_CORRUPTED),
-					 errmsg("origin batch %d of node %u is malformed or out of order", i, m.from)));
-	}
-
-	LWLockAcquire(paxos_proposer_lock, LW_SHARED);
-	leads = paxos_shared->proposer_procno >= 0 &&
-			(paxos_shared->role == PX_LEADER || paxos_shared->role == PX_RECOVERING);
-	LWLockRelease(paxos_proposer_lock);
-
-	if (leads && (m.n_batches > 0 || m.read_seq != 0))
-	{
-		if (!paxos_queue_put_forward(&m) && paxos_trace_level >= PAXOS_TRACE_ROLES)
-			ereport(LOG, (errhidestmt(true), errhidecontext(true),
-						  errmsg("paxos: forward from node %u dropped: no room", m.from)));
-	}
-	PG_RETURN_BOOL(leads);
+	PG_RETURN_BOOL(paxos_forward(&m));
 }

@@ -11,21 +11,9 @@
 #include "replicated/watermark.h"
 #include "session/bell.h"
 #include "session/line.h"
+#include "session/queue.h"
 
 #define PAXOS_OUTCOME_SLOTS 256 /* one transaction carries out no more */
-
-/* The result of a command of this node, for the cell of its session. */
-typedef struct PaxosDelivery
-{
-	uint32 cell;
-	uint64 generation;
-	uint64 incarnation;
-	uint64 sequence;
-	uint32 index;
-	px_slot decided_at;
-	char *result;
-	Size len;
-} PaxosDelivery;
 
 typedef struct PaxosSettlement
 {

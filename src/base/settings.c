@@ -17,6 +17,7 @@ int paxos_queue_memory_kb = 64 * 1024;
 int paxos_heartbeat_interval_ms = 100;
 int paxos_election_timeout_ms = 1000;
 int paxos_pipeline_depth = 8;
+double paxos_gather_time_ms = 0.5;
 int paxos_batch_size_kb = 256;
 int paxos_connect_timeout_ms = 2000;
 int paxos_max_unsent_kb = 16 * 1024;

@@ -257,7 +257,15 @@ void
 paxos_wake_proposer_for_commands(void)
 {
 	pg_memory_barrier();
-	if (pg_atomic_read_u32(&paxos_shared->proposer_gathers) == 0)
+	if (pg_atomic_read_u32(&paxos_shared->proposer_gathers) == PAXOS_GATHERS_NOT)
+		paxos_wake_proposer();
+}
+
+void
+paxos_wake_proposer_for_crowd(void)
+{
+	pg_memory_barrier();
+	if (pg_atomic_read_u32(&paxos_shared->proposer_gathers) != PAXOS_GATHERS_FOR_ANSWER)
 		paxos_wake_proposer();
 }
 

@@ -183,6 +183,14 @@ typedef struct PaxosConfigure
 	uint8 value[PX_MAX_CONFIG_BYTES];
 } PaxosConfigure;
 
+/* What the proposer waits for before it takes more commands. */
+typedef enum PaxosGathers
+{
+	PAXOS_GATHERS_NOT,
+	PAXOS_GATHERS_FOR_ANSWER, /* of a member */
+	PAXOS_GATHERS_FOR_CROWD   /* sessions that are about to come back (session/crowd.c) */
+} PaxosGathers;
+
 typedef struct PaxosShared
 {
 	/*
@@ -251,7 +259,8 @@ typedef struct PaxosShared
 	px_ballot ballot;
 	px_node leader;
 	px_slot leader_chosen;
-	px_usec lease_until; /* before that this node's leader_chosen is a read index, with
+	px_read_offer read_offer; /* for requests of other nodes (acceptor/forward.c) */
+	px_usec lease_until;      /* before that this node's leader_chosen is a read index, with
 								 * no round (CLOCK_BOOTTIME); 0: it is not */
 	bool ready;
 	bool reaches_leader; /* a command would be taken to a leader now, or taken by this one */
@@ -263,7 +272,7 @@ typedef struct PaxosShared
 	PaxosPeerStatus peers[PX_MAX_MEMBERS];
 
 	/*
-	 * The proposer sleeps until an answer comes, or until a moment it has set
+	 * PaxosGathers: the proposer sleeps until that has come, or until a moment it has set
 	 * its timer to, and could do nothing with a command before; it is the only
 	 * writer.  See paxos_wake_proposer_for_commands().
 	 */
@@ -454,6 +463,9 @@ extern void paxos_wake_notifier(void);
  * them, when it will look by itself.
  */
 extern void paxos_wake_proposer_for_commands(void);
+
+/* The same for the command that completes a crowd. */
+extern void paxos_wake_proposer_for_crowd(void);
 
 /* Request and startup hooks' work; called from init.c. */
 extern void paxos_shmem_request(void);

@@ -59,7 +59,7 @@ extern bool paxos_version_reached(int version);
 /* paxos.keeper, paxos.session and paxos.lock; a member's script may still lack them. */
 #define PAXOS_VERSION_SESSIONS 3
 
-/* paxos.accept_slots(); a member's script may still lack it. */
+/* paxos.accept_slots() and paxos.forward_batches(); a member's script may still lack them. */
 #define PAXOS_VERSION_SLOTS 3
 
 /* Write sets say what their transactions notify of. */

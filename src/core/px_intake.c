@@ -32,6 +32,9 @@ px_intake_clear(px_proposer *p)
 	{
 		p->peers[i].mark_incarnation = 0;
 		p->peers[i].mark = 0;
+		p->peers[i].back_in_us = 0;
+		p->peers[i].punctual = false;
+		p->peers[i].expected_until = 0;
 	}
 }
 
@@ -98,7 +101,8 @@ px_intake_resend(px_proposer *p, px_peer *peer, uint64_t incarnation, uint64_t f
  * and the ones after it need not be tried.
  */
 bool
-px_intake_take(px_proposer *p, px_peer *peer, uint64_t incarnation, px_bytes batch)
+px_intake_take(px_proposer *p, px_peer *peer, uint64_t incarnation, px_bytes batch,
+			   px_usec back_in_us)
 {
 	px_batch_view view;
 	px_intake_entry *e;
@@ -145,8 +149,11 @@ px_intake_take(px_proposer *p, px_peer *peer, uint64_t incarnation, px_bytes bat
 	e->len = batch.len;
 	e->origin = peer->node;
 	e->sequence = view.sequence;
+	e->n_commands = view.n_commands;
+	e->alone = view.alone;
 	e->dropped = false;
 	peer->mark = view.sequence;
+	px_gather_arrived(p, peer, back_in_us);
 	return true;
 }
 
@@ -173,7 +180,7 @@ px_intake_forward(px_proposer *p, px_peer *peer, const px_forward *m)
 		px_intake_resend(p, peer, m->incarnation, first.sequence);
 	for (int i = 0; i < m->n_batches; i++)
 	{
-		if (!px_intake_take(p, peer, m->incarnation, m->batches[i]))
+		if (!px_intake_take(p, peer, m->incarnation, m->batches[i], m->back_in_us))
 			break;
 	}
 }

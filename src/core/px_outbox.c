@@ -61,10 +61,11 @@ px_proposer_batch_bytes(const px_proposer *p, uint64_t sequence)
 }
 
 void
-px_outbox_complete(px_proposer *p)
+px_outbox_complete(px_proposer *p, px_usec back_in_us)
 {
 	PX_ASSERT(p->building && px_proposer_batch_room(p));
 	p->building = false;
+	p->back_in_us = back_in_us;
 	p->sequence++;
 	p->outbox_len[p->sequence % p->params.outbox_depth] = px_batch_end(&p->writer).len;
 }
@@ -173,7 +174,7 @@ px_outbox_to_intake(px_proposer *p)
 	}
 	while (p->sent_sequence < p->sequence &&
 		   px_intake_take(p, own, p->params.incarnation,
-						  px_proposer_batch_bytes(p, p->sent_sequence + 1)))
+						  px_proposer_batch_bytes(p, p->sent_sequence + 1), p->back_in_us))
 		p->sent_sequence++;
 	p->ever_sent = px_max64(p->ever_sent, p->sent_sequence);
 }
@@ -203,6 +204,7 @@ px_outbox_send(px_proposer *p)
 	m->from = p->params.self;
 	m->incarnation = p->params.incarnation;
 	m->read_seq = read_seq;
+	m->chosen = p->local.chosen;
 	while (p->sent_sequence < p->sequence && bytes < PX_CHUNK_BYTES)
 	{
 		p->sent_sequence++;
@@ -215,6 +217,7 @@ px_outbox_send(px_proposer *p)
 	if (m->n_batches > 0)
 	{
 		m->resend = p->resend;
+		m->back_in_us = p->back_in_us;
 		p->resend = false;
 		if (p->resend_at == 0)
 			restart_timer(p);

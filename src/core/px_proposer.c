@@ -212,6 +212,8 @@ publish(px_proposer *p)
 	a->u.publish.leader = p->leader;
 	a->u.publish.chosen = known_chosen(p);
 	a->u.publish.lease_until = lease;
+	if (ready)
+		a->u.publish.offer = px_read_offer_of(p, lease);
 	a->u.publish.ready = ready;
 	a->u.publish.removed = removed;
 }
@@ -420,7 +422,7 @@ run_event(px_proposer *p, const px_event *ev)
 			on_local(p, ev->u.local);
 			return;
 		case PX_EV_BATCH:
-			px_outbox_complete(p);
+			px_outbox_complete(p, ev->u.back_in_us);
 			return;
 		case PX_EV_READ:
 			p->read_wanted = true;
@@ -478,6 +480,7 @@ run_event(px_proposer *p, const px_event *ev)
 		case PX_EV_FORWARD_REPLY:
 			if (peer->node == p->leader)
 				px_outbox_reply(p, ev->u.forward_reply);
+			px_read_replied(p, ev->u.forward_reply);
 			break;
 		default:
 			PX_ASSERT(!"event without a peer");

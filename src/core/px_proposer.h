@@ -64,6 +64,9 @@ typedef struct px_proposer_params
 								 * sooner than this after the last: so that what
 								 * comes in between shares one slot and one flush.
 								 * 0: at once */
+	uint16_t gather_commands;    /* with fewer commands, a slot waits for clients that are
+								 * about to come back, for pipeline_gap_us at most
+								 * (px_gather.c).  0: it never does */
 	px_usec tell_delay_us;       /* how long a member of whose batches none is among
 								 * the slots newly chosen may wait to hear of them,
 								 * if no Accept with values says so.  0: not at all */
@@ -122,7 +125,8 @@ typedef enum px_event_kind
 	PX_EV_PREVOTE_REPLY, /* node, prevote_reply */
 	PX_EV_PROMISE,       /* node, promise */
 	PX_EV_ACCEPTED,      /* node, accepted */
-	PX_EV_BATCH,         /* a batch begun with px_proposer_batch() is complete */
+	PX_EV_BATCH,         /* a batch begun with px_proposer_batch() is complete;
+								 * back_in_us, as in px_forward */
 	PX_EV_FORWARD,       /* forward: another node's batches, for the leader */
 	PX_EV_FORWARD_REPLY, /* node, forward_reply */
 	PX_EV_READ,          /* a session of this node wants a read index */
@@ -174,7 +178,32 @@ typedef struct px_local
 typedef struct px_forward_reply
 {
 	bool leads;
+	px_read_answer read;    /* of px_read_at_once(), if there is one */
+	px_ballot unless_above; /* with it: it is void if the asker has promised more than
+								 * this.  0: it holds anyway */
+	px_ballot promised;     /* the receiver sets it: what its own acceptor has promised,
+								 * read after the answer came */
 } px_forward_reply;
+
+/*
+ * What a ready leader publishes, so that its node answers requests for a read index without
+ * the proposer.  All zero at any other node.
+ */
+typedef struct px_read_offer
+{
+	px_ballot ballot;
+	px_slot index;
+	px_usec lease_until;
+	px_node partners[2]; /* each makes a majority with the leader; 0: none */
+} px_read_offer;
+
+/*
+ * Answer the request in a Forward, in 'reply'.  'promised' is the own acceptor's, 0 if that may not vote.  It
+ * and the offer are read after the Forward came, and the clock after the offer.  False: the request is
+ * for the proposer.
+ */
+extern bool px_read_at_once(const px_read_offer *offer, px_ballot promised, px_usec now,
+							const px_forward *m, px_forward_reply *reply);
 
 /*
  * ---- changing the configuration (protocol.md § 7) ----
@@ -299,6 +328,7 @@ typedef struct px_event
 	px_node node;
 	union
 	{
+		px_usec back_in_us;
 		const px_local *local;
 		const px_prevote_reply *prevote_reply;
 		const px_promise *promise;
@@ -357,6 +387,7 @@ typedef struct px_action
 								 * node's sessions, without PX_EV_READ.  To be published
 								 * with chosen, as one; and to be cleared before a
 								 * proposer starts */
+			px_read_offer offer; /* likewise */
 			bool ready;          /* role is LEADER and it serves */
 			bool removed;        /* this node is no member any more: by the newest
 								 * configuration it knows, or because a member said so.

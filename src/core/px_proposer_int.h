@@ -9,6 +9,7 @@
  *	px_stream.c		per-peer streams, proposing, counting chosen, Accepts
  *	px_change.c		changing the configuration
  *	px_intake.c		the leader's queue of origin batches, and its marks
+ *	px_gather.c		whose batches the leader waits for before it begins a slot
  *	px_outbox.c		this node's own batches and when they are sent again
  *	px_read.c		the read index
  *
@@ -104,6 +105,11 @@ typedef struct px_peer
 	uint64_t mark_incarnation; /* 0: nothing taken in this ballot */
 	uint64_t mark;             /* last sequence queued */
 
+	/* waiting for it (px_gather.c); cleared with each ballot */
+	px_usec back_in_us;     /* as it said with the last batch queued */
+	bool punctual;          /* the last batch that was expected came in time */
+	px_usec expected_until; /* its next batch is expected; 0: it is not */
+
 	/* it as a reader (px_read.c) */
 	px_read_request want;  /* newest request */
 	px_read_answer answer; /* newest answer, repeated in each Accept */
@@ -130,6 +136,8 @@ typedef struct px_intake_entry
 	uint32_t len;
 	px_node origin;
 	uint64_t sequence;
+	uint16_t n_commands;
+	bool alone;
 	bool dropped; /* its origin sent it again: the later copy counts */
 } px_intake_entry;
 
@@ -219,6 +227,7 @@ struct px_proposer
 	uint64_t sent_sequence;    /* handed to the leader up to it */
 	uint64_t ever_sent;        /* highest ever handed to any leader */
 	bool resend;               /* the next one sent must say so */
+	px_usec back_in_us;        /* what PX_EV_BATCH said of the last one */
 	bool building;             /* px_proposer_batch() was called */
 	px_batch_writer writer;
 	uint32_t outbox_len[PX_MAX_OUTBOX];
@@ -355,13 +364,19 @@ extern bool px_change_holds(const px_proposer *p);
 /* px_intake.c */
 extern void px_intake_clear(px_proposer *p);
 extern void px_intake_resend(px_proposer *p, px_peer *peer, uint64_t incarnation, uint64_t first);
-extern bool px_intake_take(px_proposer *p, px_peer *peer, uint64_t incarnation, px_bytes batch);
+extern bool px_intake_take(px_proposer *p, px_peer *peer, uint64_t incarnation, px_bytes batch,
+						   px_usec back_in_us);
 extern void px_intake_forward(px_proposer *p, px_peer *peer, const px_forward *m);
 extern bool px_intake_waits(px_proposer *p);
 extern void px_intake_pack(px_proposer *p, px_value_writer *w, uint32_t *origins);
 
+/* px_gather.c */
+extern void px_gather_arrived(px_proposer *p, px_peer *peer, px_usec back_in_us);
+extern void px_gather_released(px_proposer *p, px_peer *peer, const px_window_entry *slot);
+extern px_usec px_gather_until(const px_proposer *p);
+
 /* px_outbox.c */
-extern void px_outbox_complete(px_proposer *p);
+extern void px_outbox_complete(px_proposer *p, px_usec back_in_us);
 extern void px_outbox_local(px_proposer *p, const px_local *before);
 extern void px_outbox_new_leader(px_proposer *p);
 extern void px_outbox_reply(px_proposer *p, const px_forward_reply *m);
@@ -375,6 +390,8 @@ extern void px_read_begin_ballot(px_proposer *p);
 extern void px_read_new_leader(px_proposer *p);
 extern void px_read_asked(px_proposer *p, px_peer *peer, uint64_t incarnation, uint64_t seq);
 extern void px_read_local(px_proposer *p);
+extern px_read_offer px_read_offer_of(const px_proposer *p, px_usec lease_until);
+extern void px_read_replied(px_proposer *p, const px_forward_reply *m);
 extern void px_read_retry_soon(px_proposer *p);
 extern void px_read_timers(px_proposer *p);
 extern void px_read_register(px_proposer *p);

@@ -17,6 +17,13 @@
  * by then (px_acceptor.c).  The leader's own answer passes no acceptor, so its own
  * requests need the whole majority.
  *
+ * Where the leader and the asker are a majority, or a lease holds, the process that
+ * receives the request answers it *at once*, from what the proposer has published.
+ * It looks at the leader's acceptor itself, and the asker looks at its own when the
+ * answer has come: neither had promised a higher ballot when the read began.  That
+ * saves two messages and four wake-ups.  An asker that does not know the index to be
+ * chosen gets the long way's answer, which brings the slots along.
+ *
  * One request of a node is in flight at a time.  Sessions waiting when it is
  * *sent* share its answer, later ones wait for the next: an answer under way
  * may have been noted before their read began.  So PX_DO_READ_SENT precedes, in
@@ -248,6 +255,54 @@ px_read_local(px_proposer *p)
 	if (p->read_in_flight && p->local.read.incarnation == p->params.incarnation &&
 		p->local.read.seq >= p->read_seq)
 		done(p, p->local.read.index);
+}
+
+/* Of a leader that is ready. */
+px_read_offer
+px_read_offer_of(const px_proposer *p, px_usec lease_until)
+{
+	px_read_offer offer = {p->ballot, p->chosen, lease_until, {0, 0}};
+	int n = 0;
+
+	if (px_quorum_size(&p->config) > 2)
+		return offer;
+	for (int i = 0; i < p->config.n_members && n < 2; i++)
+	{
+		if (p->peers[i].voter && p->peers[i].node != p->params.self)
+			offer.partners[n++] = p->peers[i].node;
+	}
+	return offer;
+}
+
+bool
+px_read_at_once(const px_read_offer *offer, px_ballot promised, px_usec now, const px_forward *m,
+				px_forward_reply *reply)
+{
+	bool partner = m->from == offer->partners[0] || m->from == offer->partners[1];
+
+	if (m->read_seq == 0 || offer->ballot == 0 || m->chosen < offer->index)
+		return false;
+	if (now < offer->lease_until)
+		reply->unless_above = 0;
+	else if (partner && promised == offer->ballot)
+		reply->unless_above = offer->ballot;
+	else
+		return false;
+	reply->read.incarnation = m->incarnation;
+	reply->read.seq = m->read_seq;
+	reply->read.index = offer->index;
+	return true;
+}
+
+/* The leader's node has answered a Forward, and perhaps the request in it. */
+void
+px_read_replied(px_proposer *p, const px_forward_reply *m)
+{
+	if (!p->read_in_flight || m->read.incarnation != p->params.incarnation ||
+		m->read.seq != p->read_seq)
+		return;
+	if (m->unless_above == 0 || (p->local.may_vote && m->promised <= m->unless_above))
+		done(p, m->read.index);
 }
 
 void

@@ -114,7 +114,9 @@ may_begin_slot(px_proposer *p, bool follows)
 	if (p->role != PX_LEADER || in_flight >= p->params.pipeline_depth || px_change_holds(p) ||
 		!px_intake_waits(p))
 		return false;
-	return in_flight == 0 || follows || p->now >= p->proposed_at + p->params.pipeline_gap_us;
+	if (in_flight == 0)
+		return px_gather_until(p) == 0;
+	return follows || p->now >= p->proposed_at + p->params.pipeline_gap_us;
 }
 
 px_usec
@@ -265,8 +267,10 @@ count_chosen(px_proposer *p)
 		px_see_log_time(p, px_window_at(p, p->chosen)->log_time_us);
 		for (int i = 0; i < p->config.n_members; i++)
 		{
-			if (px_window_at(p, p->chosen)->origins >> i & 1)
-				p->peers[i].tell = true;
+			if ((px_window_at(p, p->chosen)->origins >> i & 1) == 0)
+				continue;
+			p->peers[i].tell = true;
+			px_gather_released(p, &p->peers[i], px_window_at(p, p->chosen));
 		}
 	}
 }
@@ -804,7 +808,8 @@ px_stream_wake(const px_proposer *p)
 		return 0;
 	if (p->role == PX_LEADER && p->intake_n > 0 && !p->round_more && !px_change_holds(p) &&
 		p->proposed - p->chosen < p->params.pipeline_depth)
-		at = p->proposed_at + p->params.pipeline_gap_us;
+		at = p->proposed == p->chosen ? px_gather_until(p)
+									  : p->proposed_at + p->params.pipeline_gap_us;
 	for (int i = 0; i < p->config.n_members; i++)
 	{
 		const px_peer *peer = &p->peers[i];

@@ -175,6 +175,9 @@ px_trace_event(char *buf, size_t cap, px_node self, const px_event *ev)
 		case PX_EV_FORWARD_REPLY:
 			add(&l, " <- n%u forward-reply %s", from,
 				ev->u.forward_reply->leads ? "leads" : "does not lead");
+			if (ev->u.forward_reply->read.seq != 0)
+				add(&l, " read %llu index %llu", U(ev->u.forward_reply->read.seq),
+					U(ev->u.forward_reply->read.index));
 			break;
 		case PX_EV_READ:
 			add(&l, " read wanted");

@@ -446,13 +446,7 @@ tell(const PaxosOutcome *outcome)
 	pg_atomic_fetch_add_u64(&paxos_shared->n_command_errors, outcome->errors);
 
 	/* Results before settlements: what was executed is not unknown. */
-	foreach (lc, outcome->deliveries)
-	{
-		PaxosDelivery *d = lfirst(lc);
-
-		paxos_queue_deliver(d->cell, d->generation, d->incarnation, d->sequence, d->index,
-							d->decided_at, d->result, d->len);
-	}
+	paxos_queue_deliver(outcome->deliveries);
 	foreach (lc, outcome->settlements)
 	{
 		PaxosSettlement *s = lfirst(lc);

@@ -142,6 +142,8 @@ paxos_compare_digests(PaxosLife *life)
 			all[n++] = life->peers[i]->divergence;
 	}
 	paxos_divergence_judge(all, n); /* the answers of the last round */
+	if (life->forward != NULL)
+		paxos_peer_ask_procedures(life->forward, life->now);
 	for (int i = 0; i < life->n_peers; i++)
 	{
 		paxos_peer_ask_procedures(life->peers[i], life->now);
@@ -234,6 +236,7 @@ paxos_take_forward_events(PaxosLife *life)
 		memset(&ev, 0, sizeof(ev));
 		ev.kind = PX_EV_FORWARD_REPLY;
 		ev.node = life->forward->node;
+		pe.u.forward_reply.promised = paxos_acceptor_look().promised;
 		ev.u.forward_reply = &pe.u.forward_reply;
 		paxos_step(life, &ev);
 	}

@@ -20,6 +20,7 @@
 
 #include "acceptor/accept_message.h"
 #include "acceptor/divergence.h"
+#include "acceptor/forward_message.h"
 #include "acceptor/greeting.h"
 #include "acceptor/identity.h"
 #include "acceptor/memory.h"
@@ -74,12 +75,7 @@ static const Statement statements[] = {
 								 1,
 								 {BOOLOID}},
 	[PAXOS_MESSAGE_PROCEDURES] =
-		{"",
-		 "SELECT pg_catalog.to_regprocedure('paxos.accept_slots(pg_catalog.bytea)') IS NOT NULL",
-		 0,
-		 {0},
-		 1,
-		 {BOOLOID}},
+		{"", "SELECT pg_catalog.to_regprocedure($1) IS NOT NULL", 1, {TEXTOID}, 1, {BOOLOID}},
 	[PAXOS_MESSAGE_PREVOTE] = {"paxos_pre_vote",
 							   "SELECT * FROM paxos.pre_vote($1, $2, $3, $4)",
 							   4,
@@ -134,6 +130,8 @@ static const Statement statements[] = {
 								INT8OID},
 							   1,
 							   {BOOLOID}},
+	[PAXOS_MESSAGE_FORWARD_BATCHES] =
+		{"paxos_forward_batches", "SELECT paxos.forward_batches($1)", 1, {BYTEAOID}, 1, {BYTEAOID}},
 };
 
 static pg_uuid_t our_cluster;
@@ -377,11 +375,14 @@ paxos_peer_send_introduction(PaxosPeer *peer, px_usec now)
 void
 paxos_peer_ask_procedures(PaxosPeer *peer, px_usec now)
 {
+	const char *name = peer->forwarding ? "paxos.forward_batches(pg_catalog.bytea)"
+										: "paxos.accept_slots(pg_catalog.bytea)";
 	Params p = {.bytes = MESSAGE_OVERHEAD_BYTES};
 
-	if (!peer->forwarding && !peer->slots_asked &&
-		paxos_version_with(peer->node) >= PAXOS_VERSION_SLOTS)
-		peer->slots_asked = send_call(peer, PAXOS_MESSAGE_PROCEDURES, &p, now) != NULL;
+	if (peer->compact_asked || paxos_version_with(peer->node) < PAXOS_VERSION_SLOTS)
+		return;
+	add_bytes(&p, name, (int) strlen(name));
+	peer->compact_asked = send_call(peer, PAXOS_MESSAGE_PROCEDURES, &p, now) != NULL;
 }
 
 void
@@ -421,7 +422,7 @@ paxos_peer_send_accept(PaxosPeer *peer, const px_accept *m, px_usec now)
 
 	if (peer->state != PAXOS_PEER_UP)
 		return; /* spare the encoding */
-	if (peer->takes_slots)
+	if (peer->takes_compact)
 	{
 		PaxosSender sender = {our_cluster, paxos_version_with(peer->node), our_node};
 
@@ -571,25 +572,37 @@ paxos_peer_send_parked(PaxosPeer *peer, px_usec now)
 void
 paxos_peer_send_forward(PaxosPeer *peer, const px_forward *m, px_usec now)
 {
-	Params p;
+	Params p = {.bytes = MESSAGE_OVERHEAD_BYTES};
+	PaxosPending *sent;
 
 	Assert(peer->forwarding);
-	add_header(peer, &p);
-	add_int8(&p, m->incarnation);
-	add_bool(&p, m->resend);
-	add_bytea_array(&p, m->batches, m->n_batches);
-	add_int8(&p, m->read_seq);
-	if (peer->state != PAXOS_PEER_UP)
-		park(peer, &p);
+	if (peer->takes_compact)
+	{
+		PaxosSender sender = {our_cluster, paxos_version_with(peer->node), our_node};
+
+		resetStringInfo(&array_buf);
+		paxos_forward_write(&array_buf, &sender, m);
+		add_bytes(&p, array_buf.data, array_buf.len);
+	}
 	else
 	{
-		PaxosPending *sent = send_call(peer, PAXOS_MESSAGE_FORWARD, &p, now);
-
-		if (sent != NULL && m->n_batches > 0)
-		{
-			sent->commands = true;
-			peer->n_commands_pending++;
-		}
+		add_header(peer, &p);
+		add_int8(&p, m->incarnation);
+		add_bool(&p, m->resend);
+		add_bytea_array(&p, m->batches, m->n_batches);
+		add_int8(&p, m->read_seq);
+	}
+	if (peer->state != PAXOS_PEER_UP)
+	{
+		park(peer, &p);
+		return;
+	}
+	sent = send_call(
+		peer, peer->takes_compact ? PAXOS_MESSAGE_FORWARD_BATCHES : PAXOS_MESSAGE_FORWARD, &p, now);
+	if (sent != NULL && m->n_batches > 0)
+	{
+		sent->commands = true;
+		peer->n_commands_pending++;
 	}
 }
 
@@ -801,8 +814,13 @@ paxos_peer_decode(PaxosPeer *peer, const PGresult *res, const PaxosPending *sent
 			return true;
 		case PAXOS_MESSAGE_FORWARD:
 			event->kind = PAXOS_PEER_EV_FORWARD_REPLY;
-			event->u.forward_reply.leads = !PQgetisnull(res, 0, 0) && *PQgetvalue(res, 0, 0) != 0;
+			event->u.forward_reply =
+				(px_forward_reply){.leads = !PQgetisnull(res, 0, 0) && *PQgetvalue(res, 0, 0) != 0};
 			return true;
+		case PAXOS_MESSAGE_FORWARD_BATCHES:
+			event->kind = PAXOS_PEER_EV_FORWARD_REPLY;
+			return paxos_forward_reply_read(PQgetvalue(res, 0, 0), PQgetlength(res, 0, 0),
+											&event->u.forward_reply);
 		case PAXOS_MESSAGE_LOOK:
 			peer->asked = false;
 			event->kind = PAXOS_PEER_EV_LOOKED;
@@ -838,8 +856,10 @@ paxos_peer_hear_procedures(PaxosPeer *peer, px_usec now)
 		there = *PQgetvalue(res, 0, 0) != 0;
 	PQclear(res);
 	if (!there)
-		peer->slots_asked = false; /* again, some time */
-	else if (prepare(peer, PAXOS_MESSAGE_ACCEPT_SLOTS, now))
+		peer->compact_asked = false; /* again, some time */
+	else if (prepare(peer,
+					 peer->forwarding ? PAXOS_MESSAGE_FORWARD_BATCHES : PAXOS_MESSAGE_ACCEPT_SLOTS,
+					 now))
 		end_of_statements(peer, now);
 }
 

@@ -61,7 +61,8 @@ extern void paxos_peer_send_forward(PaxosPeer *peer, const px_forward *m, px_use
 /* Ask what kind of member it is, and how far; unless that is asked already. */
 extern void paxos_peer_send_look(PaxosPeer *peer, px_usec now);
 
-/* Ask whether its script has paxos.accept_slots(), unless that is in use; and hear the answer. */
+/* Ask whether its script has paxos.accept_slots(), or for forwarding paxos.forward_batches(), unless
+ * that is in use; and hear the answer. */
 extern void paxos_peer_ask_procedures(PaxosPeer *peer, px_usec now);
 extern void paxos_peer_hear_procedures(PaxosPeer *peer, px_usec now);
 

@@ -112,8 +112,8 @@ close_connection(PaxosPeer *peer)
 	peer->n_commands_pending = 0;
 	peer->comparing = false;
 	peer->asked = false;
-	peer->slots_asked = false;
-	peer->takes_slots = false;
+	peer->compact_asked = false;
+	peer->takes_compact = false;
 	drop_parked(peer);
 }
 

@@ -35,7 +35,7 @@ typedef enum PaxosMessageKind
 	PAXOS_MESSAGE_STATEMENTS, /* preparing the statements */
 	PAXOS_MESSAGE_GREET,
 	PAXOS_MESSAGE_INTRODUCE,
-	PAXOS_MESSAGE_PROCEDURES, /* is there paxos.accept_slots()? */
+	PAXOS_MESSAGE_PROCEDURES, /* is there the form with one argument? */
 	PAXOS_MESSAGE_PREVOTE,
 	PAXOS_MESSAGE_PREPARE,
 	PAXOS_MESSAGE_ACCEPT,
@@ -43,7 +43,8 @@ typedef enum PaxosMessageKind
 	PAXOS_MESSAGE_HANDOVER,
 	PAXOS_MESSAGE_LOOK,
 	PAXOS_MESSAGE_DIGESTS,
-	PAXOS_MESSAGE_FORWARD
+	PAXOS_MESSAGE_FORWARD,
+	PAXOS_MESSAGE_FORWARD_BATCHES /* the same, as one argument */
 } PaxosMessageKind;
 
 /* What was sent and is not answered: what the core wants echoed and does not travel. */
@@ -111,8 +112,9 @@ typedef struct PaxosPeer
 	bool said_down;                    /* the last line there says that it failed */
 	px_usec answered_at;               /* last answer to anything; 0: never */
 
-	bool slots_asked;           /* whether paxos.accept_slots() is there; or it is being prepared */
-	bool takes_slots;           /* it is prepared */
+	bool compact_asked;         /* whether its Accept or Forward has the form with one argument;
+								 * or that is being prepared */
+	bool takes_compact;         /* it is prepared */
 	PaxosDivergence divergence; /* the member's state beside this node's */
 	bool comparing;             /* digests are sent and not answered */
 	bool asked;                 /* what it is like has been asked and not answered */

@@ -108,7 +108,7 @@ complete_oldest(PaxosPeer *peer, PaxosPeerEvent *event, px_usec now)
 	if (sent.kind == PAXOS_MESSAGE_STATEMENTS)
 	{
 		if (peer->state == PAXOS_PEER_UP)
-			peer->takes_slots = true;
+			peer->takes_compact = true;
 		else
 			paxos_peer_send_greeting(peer, now);
 		return false;

@@ -75,6 +75,7 @@
 #include "proposer/peer.h"
 #include "proposer/peer_events.h"
 #include "proposer/proposer.h"
+#include "session/crowd.h"
 #include "session/queue.h"
 
 /* How often an idle proposer looks whether there is a cluster now. */
@@ -151,12 +152,13 @@ handle_end(SIGNAL_ARGS)
 static void
 withdraw_published(void)
 {
-	pg_atomic_write_u32(&paxos_shared->proposer_gathers, 0);
+	pg_atomic_write_u32(&paxos_shared->proposer_gathers, PAXOS_GATHERS_NOT);
 	LWLockAcquire(paxos_proposer_lock, LW_EXCLUSIVE);
 	paxos_shared->role = PX_FOLLOWER;
 	paxos_shared->ballot = 0;
 	paxos_shared->leader = 0;
 	paxos_shared->lease_until = 0;
+	paxos_shared->read_offer = (px_read_offer){0};
 	paxos_shared->ready = paxos_shared->reaches_leader = false;
 	for (int i = 0; i < paxos_shared->n_peers; i++)
 		paxos_shared->peers[i].connected = paxos_shared->peers[i].open = false;
@@ -212,12 +214,19 @@ gathers_until(const PaxosLife *life)
 	return until > life->now ? until : 0;
 }
 
+static bool
+may_take_commands(const PaxosLife *life)
+{
+	return paxos_queue_pending() && leader_reachable(life) && px_proposer_batch_room(life->core) &&
+		   (life->leader == life->self || gathers_until(life) == 0);
+}
+
 static void
 take_commands(PaxosLife *life)
 {
-	while (paxos_queue_pending() && leader_reachable(life) && px_proposer_batch_room(life->core) &&
-		   (life->leader == life->self || gathers_until(life) == 0))
+	while (may_take_commands(life) && paxos_crowd_holds_until(life->now) == 0)
 	{
+		px_event ev = {.kind = PX_EV_BATCH};
 		uint64_t sequence;
 		px_batch_writer *writer = px_proposer_batch(life->core, &sequence);
 
@@ -226,9 +235,9 @@ take_commands(PaxosLife *life)
 		 * completed, and the next one gets its number.
 		 */
 		if (paxos_queue_drain(writer, life->incarnation, sequence,
-							  (uint32) paxos_batch_size_kb * 1024) == 0)
+							  (uint32) paxos_batch_size_kb * 1024, &ev.u.back_in_us) == 0)
 			break;
-		paxos_step_simple(life, PX_EV_BATCH, 0);
+		paxos_step(life, &ev);
 	}
 }
 
@@ -526,10 +535,13 @@ wait_for_something(PaxosLife *life, px_usec until)
 	 * once; who does later and sees the flag counts on what ends it.
 	 */
 	if (gather != 0)
+		pg_atomic_write_u32(&paxos_shared->proposer_gathers, PAXOS_GATHERS_FOR_ANSWER);
+	else if (may_take_commands(life))
 	{
-		until = earlier(until, gather);
-		pg_atomic_write_u32(&paxos_shared->proposer_gathers, 1);
+		gather = Max(paxos_crowd_holds_until(now), now);
+		pg_atomic_write_u32(&paxos_shared->proposer_gathers, PAXOS_GATHERS_FOR_CROWD);
 	}
+	until = earlier(until, gather);
 	if (until != 0)
 		timeout_ms = now >= until ? 0 : (long) ((until - now + 999) / 1000);
 	prepare_wait(life);
@@ -538,7 +550,7 @@ wait_for_something(PaxosLife *life, px_usec until)
 	ResetLatch(MyLatch);
 	if (gather != 0)
 	{
-		pg_atomic_write_u32(&paxos_shared->proposer_gathers, 0);
+		pg_atomic_write_u32(&paxos_shared->proposer_gathers, PAXOS_GATHERS_NOT);
 		pg_memory_barrier();
 	}
 	life->now = paxos_now_us();
@@ -635,6 +647,7 @@ begin_life(PaxosLife *life)
 	params.pipeline_depth = (uint16_t) Min(paxos_pipeline_depth, PX_MAX_WINDOW);
 	params.pipeline_gap_us = PIPELINE_GAP_US;
 	params.tell_delay_us = TELL_DELAY_US;
+	params.gather_commands = PAXOS_CROWD_COMMANDS;
 	params.thrifty = true;
 	params.outbox_depth = PX_MAX_OUTBOX;
 	params.max_batch_bytes = PX_MAX_BATCH_BYTES;
@@ -770,6 +783,7 @@ paxos_proposer_main(Datum arg)
 	before_shmem_exit(at_exit, (Datum) 0);
 	LWLockAcquire(paxos_proposer_lock, LW_EXCLUSIVE);
 	paxos_shared->lease_until = 0; /* acceptors let its holder stand through it */
+	paxos_shared->read_offer = (px_read_offer){0};
 	LWLockRelease(paxos_proposer_lock);
 	pgstat_report_appname("paxos proposer");
 

@@ -60,6 +60,11 @@ typedef struct PaxosCell
 	PaxosReplyKind reply;
 	px_slot decided_at;
 
+	/* from one command to the next (session/crowd.c) */
+	px_usec answered_at; /* when it got its last result */
+	int credit;          /* for having come back at once */
+	uint64 crowd;        /* it is expected as part of this one; 0: it is not */
+
 	/* reads */
 	uint64 read_seq; /* READ_SENT: the request that covers it */
 	px_slot target;  /* WAIT_APPLIED and after */
@@ -92,6 +97,12 @@ typedef struct PaxosQueue
 	px_usec asked_at;
 	px_slot fresh_index;
 	px_usec fresh_at;
+
+	/* Sessions that have their results and are about to come back (session/crowd.c). */
+	uint64 crowd; /* their number, which no others had before */
+	int n_expected;
+	px_usec expected_until;
+	px_usec wake_us; /* mean time from a result until its session has it */
 
 	/* Highest watermark the learner told paxos_queue_applied(); its writer. */
 	pg_atomic_uint64 applied;

@@ -23,6 +23,7 @@
 #include "base/compat.h"
 #include "base/shmem.h"
 #include "session/cells.h"
+#include "session/crowd.h"
 #include "session/queue.h"
 #include "session/waits.h"
 
@@ -33,6 +34,7 @@ typedef struct ForwardHeader
 	uint16 n_batches;
 	uint64 incarnation;
 	uint64 read_seq;
+	px_usec back_in_us;
 	/* n_batches lengths (uint32) follow, then the bytes of all batches */
 } ForwardHeader;
 
@@ -70,59 +72,96 @@ paxos_queue_forget_definitions(void)
 	pg_atomic_write_u64(&paxos_queue->defined, 0);
 }
 
-void
-paxos_queue_deliver(uint32 number, uint64 generation, uint64 incarnation, uint64 sequence,
-					uint32 index, px_slot decided_at, const char *result, Size len)
+/* Is the cell waiting for this result?  Lock held. */
+static bool
+awaits(const PaxosDelivery *d)
 {
-	PaxosCell *cell;
-	dsa_pointer bytes = InvalidDsaPointer;
-	PaxosReplyKind reply = PAXOS_REPLY_RESULT;
-	bool finished = false;
+	const PaxosCell *cell;
 
-	if (number >= (uint32) paxos_queue->n_cells)
-		return; /* the log is not ours to trust */
-	paxos_queue_attach();
-	cell = &paxos_queue->cells[number];
+	if (d->cell >= (uint32) paxos_queue->n_cells)
+		return false; /* the log is not ours to trust */
+	cell = &paxos_queue->cells[d->cell];
+	return cell->state == PAXOS_CELL_NUMBERED && cell->generation == d->generation &&
+		   cell->incarnation == d->incarnation && cell->sequence == d->sequence &&
+		   cell->index == d->index;
+}
 
-	/* Room for a long result is found before the lock is taken. */
-	if (len > PAXOS_CELL_BYTES)
+/* Lock held.  'bytes' has a result that is too long for the cell, if there was room for it. */
+static void
+put_result(const PaxosDelivery *d, dsa_pointer bytes, px_usec now)
+{
+	PaxosCell *cell = &paxos_queue->cells[d->cell];
+
+	paxos_cell_drop_bytes(cell);
+	if (d->len > PAXOS_CELL_BYTES && bytes == InvalidDsaPointer)
+		cell->reply = PAXOS_REPLY_UNKNOWN; /* the truth: its result is lost */
+	else
 	{
-		bytes = dsa_allocate_extended(paxos_queue_area, len, DSA_ALLOC_NO_OOM | DSA_ALLOC_HUGE);
 		if (bytes == InvalidDsaPointer)
-			reply = PAXOS_REPLY_UNKNOWN; /* the truth: its result is lost */
-		else
-			memcpy(dsa_get_address(paxos_queue_area, bytes), result, len);
-	}
-
-	LWLockAcquire(paxos_queue_lock, LW_EXCLUSIVE);
-	if (cell->state == PAXOS_CELL_NUMBERED && cell->generation == generation &&
-		cell->incarnation == incarnation && cell->sequence == sequence && cell->index == index)
-	{
-		paxos_cell_drop_bytes(cell);
+			memcpy(cell->here, d->result, d->len);
 		cell->bytes = bytes;
-		bytes = InvalidDsaPointer;
-		if (reply == PAXOS_REPLY_RESULT)
-		{
-			if (cell->bytes == InvalidDsaPointer)
-				memcpy(cell->here, result, len);
-			cell->len = len;
-		}
-		cell->decided_at = decided_at;
-		cell->reply = reply;
-		paxos_cell_move(number, PAXOS_CELL_DONE);
-		finished = true;
+		cell->len = d->len;
+		cell->reply = PAXOS_REPLY_RESULT;
+	}
+	cell->decided_at = d->decided_at;
+	paxos_cell_move((int) d->cell, PAXOS_CELL_DONE);
+	paxos_crowd_answer((int) d->cell, now);
+}
+
+/* A result that its cell has no room for.  It is copied before the lock is taken. */
+static void
+deliver_long(PaxosDelivery *d)
+{
+	dsa_pointer bytes =
+		dsa_allocate_extended(paxos_queue_area, d->len, DSA_ALLOC_NO_OOM | DSA_ALLOC_HUGE);
+
+	if (bytes != InvalidDsaPointer)
+		memcpy(dsa_get_address(paxos_queue_area, bytes), d->result, d->len);
+	LWLockAcquire(paxos_queue_lock, LW_EXCLUSIVE);
+	d->awaited = awaits(d);
+	if (d->awaited)
+		put_result(d, bytes, paxos_now_us());
+	LWLockRelease(paxos_queue_lock);
+	if (!d->awaited && bytes != InvalidDsaPointer)
+		dsa_free(paxos_queue_area, bytes);
+}
+
+void
+paxos_queue_deliver(List *deliveries)
+{
+	px_usec now;
+	ListCell *lc;
+
+	if (deliveries == NIL)
+		return;
+	paxos_queue_attach();
+
+	/* All before any session wakes: the first one back must find the others expected (session/crowd.c). */
+	now = paxos_now_us();
+	LWLockAcquire(paxos_queue_lock, LW_EXCLUSIVE);
+	foreach (lc, deliveries)
+	{
+		PaxosDelivery *d = lfirst(lc);
+
+		d->awaited = d->len <= PAXOS_CELL_BYTES && awaits(d);
+		if (d->awaited)
+			put_result(d, InvalidDsaPointer, now);
 	}
 	LWLockRelease(paxos_queue_lock);
 
 	/*
-	 * Not before: woken on another processor, the session would run into the
-	 * lock and sleep once more.  If it has looked by itself meanwhile and gone,
-	 * somebody's latch is set for nothing.
+	 * Not under the lock: woken on another processor, the session would run into it and sleep once
+	 * more.  If it has looked by itself meanwhile and gone, somebody's latch is set for nothing.
 	 */
-	if (finished)
-		SetLatch(PaxosProcLatch(number));
-	if (bytes != InvalidDsaPointer)
-		dsa_free(paxos_queue_area, bytes);
+	foreach (lc, deliveries)
+	{
+		PaxosDelivery *d = lfirst(lc);
+
+		if (d->len > PAXOS_CELL_BYTES)
+			deliver_long(d);
+		if (d->awaited)
+			SetLatch(PaxosProcLatch(d->cell));
+	}
 }
 
 bool
@@ -367,11 +406,13 @@ paxos_queue_pending(void)
 }
 
 int
-paxos_queue_drain(px_batch_writer *w, uint64 incarnation, uint64 sequence, uint32 soft_max_bytes)
+paxos_queue_drain(px_batch_writer *w, uint64 incarnation, uint64 sequence, uint32 soft_max_bytes,
+				  px_usec *back_in_us)
 {
 	int n = 0;
 	int next;
 
+	*back_in_us = 0;
 	paxos_queue_attach();
 	LWLockAcquire(paxos_queue_lock, LW_EXCLUSIVE);
 	for (int i = paxos_queue->head[PAXOS_LIST_COMMANDS]; i >= 0; i = next)
@@ -392,6 +433,7 @@ paxos_queue_drain(px_batch_writer *w, uint64 incarnation, uint64 sequence, uint3
 		cell->index = index;
 		paxos_cell_move(i, PAXOS_CELL_NUMBERED);
 		paxos_cell_drop_bytes(cell);
+		*back_in_us = Max(*back_in_us, paxos_crowd_back_in_us(i));
 		n++;
 		if (cell->alone)
 		{
@@ -477,6 +519,7 @@ paxos_queue_put_forward(const px_forward *f)
 	header = dsa_get_address(paxos_queue_area, message);
 	header->from = f->from;
 	header->resend = f->resend;
+	header->back_in_us = f->back_in_us;
 	header->n_batches = f->n_batches;
 	header->incarnation = f->incarnation;
 	header->read_seq = f->read_seq;
@@ -556,6 +599,7 @@ paxos_queue_take_forward(px_forward *f)
 	f->from = header->from;
 	f->incarnation = header->incarnation;
 	f->resend = header->resend;
+	f->back_in_us = header->back_in_us;
 	f->n_batches = header->n_batches;
 	f->batches = batches;
 	f->read_seq = header->read_seq;

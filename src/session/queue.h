@@ -27,6 +27,8 @@
 #ifndef PAXOS_SESSION_QUEUE_H
 #define PAXOS_SESSION_QUEUE_H
 
+#include "nodes/pg_list.h"
+
 #include "core/px_message.h"
 
 typedef enum PaxosReplyKind
@@ -47,12 +49,22 @@ extern void paxos_queue_forget_definitions(void);
 
 /* ---- learner side, after its transaction has committed ---- */
 
-/*
- * The result of the command that (cell, generation) submitted and that stands
- * at (incarnation, sequence, index).  Ignored when the cell has moved on.
- */
-extern void paxos_queue_deliver(uint32 cell, uint64 generation, uint64 incarnation, uint64 sequence,
-								uint32 index, px_slot decided_at, const char *result, Size len);
+/* The result of the command that (cell, generation) submitted and that stands at (incarnation, sequence, index). */
+typedef struct PaxosDelivery
+{
+	uint32 cell;
+	uint64 generation;
+	uint64 incarnation;
+	uint64 sequence;
+	uint32 index;
+	px_slot decided_at;
+	char *result;
+	Size len;
+	bool awaited; /* paxos_queue_deliver() sets it: the cell has not moved on */
+} PaxosDelivery;
+
+/* A list of these. */
+extern void paxos_queue_deliver(List *deliveries);
 
 /*
  * The turn of a session whose write set stands at (incarnation, sequence).  Give:
@@ -127,10 +139,10 @@ extern void paxos_queue_proposer_started(void);
  * Move queued commands into the batch being written, oldest first, as long as
  * they fit, numbering each (incarnation, sequence, index) in the same locked
  * step.  Returns how many.  A command larger than the batch has room for ends
- * the batch, except as its first.
+ * the batch, except as its first.  *back_in_us is for PX_EV_BATCH.
  */
 extern int paxos_queue_drain(px_batch_writer *w, uint64 incarnation, uint64 sequence,
-							 uint32 soft_max_bytes);
+							 uint32 soft_max_bytes, px_usec *back_in_us);
 extern bool paxos_queue_pending(void);
 
 /* Read-index requests: is one waiting that no request sent covers? */

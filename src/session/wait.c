@@ -32,6 +32,7 @@
 #include "base/shmem.h"
 #include "command/pack.h"
 #include "session/cells.h"
+#include "session/crowd.h"
 #include "session/doomed.h"
 #include "session/wait.h"
 #include "session/waits.h"
@@ -386,6 +387,8 @@ take_answer(int number, Submitted what, const pg_uuid_t *request_id, Size *resul
 		}
 	}
 	LWLockAcquire(paxos_queue_lock, LW_EXCLUSIVE);
+	if (what == COMMAND && reply == PAXOS_REPLY_RESULT)
+		paxos_crowd_woke(number, paxos_now_us());
 	paxos_cell_release(number);
 	LWLockRelease(paxos_queue_lock);
 	RESUME_INTERRUPTS();
@@ -435,9 +438,10 @@ leave_set(int number)
 
 /* Put a command into this session's cell, for the proposer. */
 static void
-enqueue(const char *command, Size len, bool alone)
+enqueue(const char *command, Size len, Submitted what)
 {
 	const char *packed;
+	bool released;
 	int number;
 	PaxosCell *cell;
 	dsa_pointer bytes = InvalidDsaPointer;
@@ -475,10 +479,14 @@ enqueue(const char *command, Size len, bool alone)
 	cell->generation++;
 	cell->len = len;
 	cell->bytes = bytes;
-	cell->alone = alone;
+	cell->alone = what == WRITE_SET || what == LEFT_SET;
 	paxos_cell_move(number, PAXOS_CELL_QUEUED);
+	released = paxos_crowd_arrive(number, what != COMMAND, paxos_now_us());
 	LWLockRelease(paxos_queue_lock);
-	paxos_wake_proposer_for_commands();
+	if (released)
+		paxos_wake_proposer_for_crowd();
+	else
+		paxos_wake_proposer_for_commands();
 }
 
 /* What becomes of it.  start: when it was sent; time counts from then on. */
@@ -597,7 +605,7 @@ submit(const char *command, Size len, const pg_uuid_t *request_id, Submitted wha
 {
 	px_usec start = paxos_now_us();
 
-	enqueue(command, len, what == WRITE_SET || what == LEFT_SET);
+	enqueue(command, len, what);
 	return await_outcome(what, start, request_id, result_len, decided_at);
 }
 
@@ -676,7 +684,7 @@ paxos_submit_part(const char *command, Size len, Size *result_len)
 void
 paxos_submit_part_ahead(const char *command, Size len)
 {
-	enqueue(command, len, false);
+	enqueue(command, len, SET_PART);
 	part_ahead = true;
 }
 

@@ -4,7 +4,7 @@
  *	  result in binary: one row, and in a promise four arrays of it.
  *
  * proposer/message.c is compiled into this file, to reach its static functions, and
- * acceptor/accept_message.c beside it; what
+ * acceptor/accept_message.c and acceptor/forward_message.c beside it; what
  * it wants of libpq to read a result is here, each field in memory of its own,
  * so that the sanitizer sees every step beyond one; and nothing else of it is
  * called.  An answer that is taken is read to its last byte, and given to a
@@ -20,6 +20,7 @@
 #define GetMemoryChunkContext(peer) ((MemoryContext) NULL)
 
 #include "../../src/acceptor/accept_message.c"
+#include "../../src/acceptor/forward_message.c"
 #include "../../src/proposer/message.c"
 
 #undef printf
@@ -168,9 +169,12 @@ build(fuzz_bytes *b, const Statement *s, struct pg_result *res)
 				case BOOLOID:
 					put(fuzz_u8(b), 1);
 					break;
-				case BYTEAOID: /* an answer of paxos.accept_slots() */
+				case BYTEAOID: /* an answer of paxos.accept_slots() or paxos.forward_batches() */
 					put(fuzz_number(b, 0), 4);
-					for (int j = 4; j < PAXOS_ACCEPTED_BYTES; j += 8)
+					for (int j = 4; j < (s == &statements[PAXOS_MESSAGE_ACCEPT_SLOTS]
+											 ? PAXOS_ACCEPTED_BYTES
+											 : PAXOS_FORWARD_REPLY_BYTES);
+						 j += 8)
 						put(fuzz_number(b, 5), 8);
 					break;
 				case INT8ARRAYOID:
@@ -201,8 +205,8 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	memset(&peer, 0, sizeof(peer));
 	memset(&sent, 0, sizeof(sent));
 	memset(&event, 0, sizeof(event));
-	sent.kind =
-		PAXOS_MESSAGE_GREET + fuzz_u8(&b) % (PAXOS_MESSAGE_FORWARD - PAXOS_MESSAGE_GREET + 1);
+	sent.kind = PAXOS_MESSAGE_GREET +
+				fuzz_u8(&b) % (PAXOS_MESSAGE_FORWARD_BATCHES - PAXOS_MESSAGE_GREET + 1);
 	sent.ballot = 1 << 16 | 1;
 	sent.stream = 3;
 	sent.w = 5;

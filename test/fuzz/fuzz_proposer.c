@@ -350,6 +350,7 @@ forward(fuzz_bytes *b, px_node node)
 	}
 	m.n_batches = n;
 	m.batches = batches;
+	m.back_in_us = fuzz_number(b, 500);
 	ev.u.forward = &m;
 	step(&ev);
 	for (int i = 0; i < n; i++)
@@ -416,6 +417,7 @@ configure(fuzz_bytes *b, px_config *config)
 	params.election_timeout_us = 500000;
 	params.pipeline_depth = (how & 2) != 0 ? 1 + how % PX_MAX_WINDOW : 4;
 	params.pipeline_gap_us = (how & 4) != 0 ? 1000 : 0;
+	params.gather_commands = 8;
 	params.tell_delay_us = (how & 8) != 0 ? 5000 : 0;
 	params.thrifty = (how & 16) != 0;
 	params.outbox_depth = (how & 32) != 0 ? 2 : 8;
@@ -552,8 +554,11 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 				break;
 			case 25:
 			{
-				px_forward_reply m = {fuzz_u8(&b) % 2};
+				px_forward_reply m = {.leads = fuzz_u8(&b) % 2};
 
+				m.read =
+					(px_read_answer){fuzz_number(&b, 1), fuzz_number(&b, 1), fuzz_number(&b, 1)};
+				m.unless_above = fuzz_number(&b, 0);
 				ev.kind = PX_EV_FORWARD_REPLY;
 				ev.u.forward_reply = &m;
 				step(&ev);

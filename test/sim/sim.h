@@ -256,6 +256,9 @@ typedef struct sim_blob
 	X(cov_held_given_up, "learner gave up the parts of a session that has gone") \
 	X(cov_define_away, "client that leaves its transaction open")                \
 	X(cov_promise_three, "promise with entries of three ballots or more")        \
+	X(cov_read_at_once, "read index answered without the proposer")              \
+	X(cov_read_void, "such an answer, void for a higher promise")                \
+	X(cov_gathered, "leader waits for more commands")                            \
 	X(cov_stands_back, "run with a member that others should lead instead of")   \
 	X(cov_witness, "run with a witness: no sessions, and no snapshots from it")  \
 	X(cov_stood_back, "it led, and handed over")                                 \
@@ -756,7 +759,9 @@ typedef struct sim_node
 	px_ballot ballot;
 	px_node leader;
 	px_slot pub_chosen;
-	px_usec pub_lease; /* by its own clock; outlives the proposer, not the server */
+	px_read_offer pub_offer; /* lives as long as pub_lease */
+	bool compact;            /* its script has paxos.forward_batches() */
+	px_usec pub_lease;       /* by its own clock; outlives the proposer, not the server */
 	bool ready;
 	bool removed;
 
@@ -1074,6 +1079,7 @@ typedef struct sim_options
 	bool plain;   /* without write sets */
 	bool rows;    /* write sets without definitions */
 	bool alike;   /* no member stands back */
+	bool early;   /* all members forward as version 1.0 does */
 	bool no_fault[N_FAULTS];
 	bool no_ambient[N_AMBIENT];
 	uint8_t dropped[SIM_MAX_DROPS / 8]; /* occurrences, by index */
@@ -1465,6 +1471,7 @@ typedef struct sim_range
 	bool plain;     /* also if the options do not say so */
 	bool rows;      /* the same */
 	bool alike;     /* the same */
+	bool early;     /* the same */
 	uint64_t steps; /* the same */
 } sim_range;
 

@@ -1019,6 +1019,24 @@ stand_back_setup(void)
 		cover(cov_witness);
 }
 
+/* Members that gather commands and answer reads at once; in some runs beside members that do neither. */
+static void
+compact_setup(void)
+{
+	uint64_t state = W->seed ^ UINT64_C(0xc0ac7);
+	bool all = px_random(&state) % 100 < 60;
+
+	/* By a generator of its own, too. */
+	for (int i = 1; i <= SIM_MAX_NODES && !W->options->early; i++)
+	{
+		sim_node *n = &W->nodes[i];
+
+		n->compact = all || px_random(&state) % 2 == 0;
+		if (n->compact)
+			n->params.gather_commands = (uint16_t) (2 + px_random(&state) % 31);
+	}
+}
+
 /* The world of a seed. */
 void
 fault_setup(const sim_options *options)
@@ -1161,6 +1179,7 @@ fault_setup(const sim_options *options)
 			sim_at(rnd_below(50 * SIM_MS), E_START_SERVER, P_WORLD, n->place);
 	}
 	stand_back_setup();
+	compact_setup();
 	next_fault();
 	sim_at(W->chaos_ends, E_END, P_WORLD, 0);
 }

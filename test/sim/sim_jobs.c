@@ -66,6 +66,7 @@ jobs_add(sim_plan *plan, uint64_t from, uint64_t to)
 	r->plain = false;
 	r->rows = false;
 	r->alike = false;
+	r->early = false;
 	plan->n_runs += to - from + 1;
 }
 
@@ -96,6 +97,7 @@ jobs_add_file(sim_plan *plan, const char *path)
 		plan->ranges[plan->n_ranges - 1].plain = strstr(line, "sets") == NULL;
 		plan->ranges[plan->n_ranges - 1].rows = strstr(line, "definitions") == NULL;
 		plan->ranges[plan->n_ranges - 1].alike = strstr(line, "back") == NULL;
+		plan->ranges[plan->n_ranges - 1].early = strstr(line, "compact") == NULL;
 	}
 	fclose(f);
 }
@@ -176,6 +178,7 @@ work(const sim_plan *plan, shared *sh, sums *sum)
 		o.plain |= plan->ranges[k].plain;
 		o.rows |= plan->ranges[k].rows;
 		o.alike |= plan->ranges[k].alike;
+		o.early |= plan->ranges[k].early;
 		if (plan->ranges[k].steps != 0)
 			o.steps = plan->ranges[k].steps;
 		sum->at = o.seed;

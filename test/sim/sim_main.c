@@ -3,7 +3,7 @@
  *	  Arguments, and one run from its beginning to its end.
  *
  *	sim --seed N [--trace] [--minimise]		and what is left out: --nodes, --steps,
- *											--sessions, --plain, --rows, --alike, --without, --drop, --only
+ *											--sessions, --plain, --rows, --alike, --early, --without, --drop, --only
  *	sim --seeds FROM..TO [--file FILE] [--jobs N] [--coverage] [--progress] [--stop]
  */
 #include "sim.h"
@@ -120,6 +120,8 @@ sim_print_command(const sim_options *o, const char *what)
 		printf(" --rows");
 	if (o->alike)
 		printf(" --alike");
+	if (o->early)
+		printf(" --early");
 	for (int i = 0; i < N_FAULTS + N_AMBIENT; i++)
 		if (i < N_FAULTS ? o->no_fault[i] : o->no_ambient[i - N_FAULTS])
 		{
@@ -152,7 +154,7 @@ usage(void)
 		stderr,
 		"usage: sim --seed N | --seeds FROM..TO | --file FILE ...\n"
 		"           [--nodes 1..%d] [--steps N] [--sessions N] [--without KIND,...] [--drop|--only N,N-N,...]\n"
-		"           [--plain] [--rows] [--alike]\n"
+		"           [--plain] [--rows] [--alike] [--early]\n"
 		"           [--trace] [--minimise] [--coverage] [--quiet] [--stop] [--every N]\n",
 		SIM_FORMED);
 	exit(2);
@@ -248,6 +250,8 @@ main(int argc, char **argv)
 			o.rows = true;
 		else if (strcmp(arg, "--alike") == 0)
 			o.alike = true;
+		else if (strcmp(arg, "--early") == 0)
+			o.early = true;
 		else if (value == NULL)
 			usage();
 		else

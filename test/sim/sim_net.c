@@ -347,7 +347,8 @@ net_describe(const sim_msg *m, char *buf, size_t cap)
 			snprintf(buf, cap, "PreVoteReply %s", px_refusal_name(m->u.prevote_reply.refusal));
 			break;
 		case M_FORWARD_REPLY:
-			snprintf(buf, cap, "ForwardReply leads=%d", m->u.forward_reply.leads);
+			snprintf(buf, cap, "ForwardReply leads=%d read=%llu", m->u.forward_reply.leads,
+					 (unsigned long long) m->u.forward_reply.read.seq);
 			break;
 		case M_FETCH:
 		case M_FETCHED:

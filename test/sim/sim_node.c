@@ -809,6 +809,14 @@ backend(sim_node *n, sim_conn *c)
 				sim_event *e;
 
 				answer->u.forward_reply.leads = n->role == PX_RECOVERING || n->role == PX_LEADER;
+				if (!n->compact)
+					m->u.forward.back_in_us = 0;
+				else if (px_read_at_once(&n->pub_offer, amnesia_votes(n) ? n->acceptor.promised : 0,
+										 sim_clock(n), &m->u.forward, &answer->u.forward_reply))
+				{
+					cover(cov_read_at_once);
+					m->u.forward.read_seq = 0;
+				}
 				e = sim_at(W->now + 30, E_FORWARD, P_PROPOSER, n->place);
 				e->msg = m;
 				e->life = n->boot;
@@ -949,6 +957,7 @@ carry_out(sim_node *n, const px_action *a)
 			n->leader = a->u.publish.leader;
 			n->pub_chosen = a->u.publish.chosen;
 			n->pub_lease = a->u.publish.lease_until;
+			n->pub_offer = a->u.publish.offer;
 			n->ready = a->u.publish.ready;
 			if (n->removed && !a->u.publish.removed)
 				sim_fail("node %u: removed, and then not", n->id);
@@ -1154,6 +1163,9 @@ prop_event(sim_node *n, px_event *ev)
 	{
 		if (v2->in_flight >= n->params.pipeline_depth)
 			cover(cov_window_full);
+		if (v2->role == PX_LEADER && v2->in_flight == 0 && v2->intake > 0 &&
+			v2->change == PX_CHANGE_NONE)
+			cover(cov_gathered);
 		if (v2->in_flight > 32)
 			cover(cov_window_deep);
 	}
@@ -1180,6 +1192,10 @@ one_batch(sim_node *n, bool even_if_empty)
 	}
 	memset(&ev, 0, sizeof(ev));
 	ev.kind = PX_EV_BATCH;
+
+	/* What it says of its sessions is often wrong: nothing may depend on it. */
+	if (n->compact && chance(800))
+		ev.u.back_in_us = rnd_log(100, 20 * SIM_MS);
 	prop_event(n, &ev);
 }
 
@@ -1384,6 +1400,10 @@ proposer_message(sim_node *n, sim_conn *c, sim_msg *m)
 			break;
 		case M_FORWARD_REPLY:
 			ev.kind = PX_EV_FORWARD_REPLY;
+			m->u.forward_reply.promised = n->acceptor.promised;
+			if (m->u.forward_reply.unless_above != 0 &&
+				m->u.forward_reply.unless_above < n->acceptor.promised)
+				cover(cov_read_void);
 			ev.u.forward_reply = &m->u.forward_reply;
 			break;
 		default:
@@ -1467,6 +1487,7 @@ proposer_ready(sim_node *n, uint64_t incarnation)
 	n->ballot = 0;
 	n->leader = 0;
 	n->ready = false;
+	n->pub_offer = (px_read_offer){0};
 	n->pub_lease = 0;
 	n->tick_gen = 0;
 	n->tick_at = 0;
@@ -1928,6 +1949,7 @@ node_start_server(sim_node *n)
 	n->gaps_seen = 0;
 	n->role = PX_FOLLOWER;
 	n->ready = false;
+	n->pub_offer = (px_read_offer){0};
 	n->pub_lease = 0;
 	n->learner_life = ++W->lives;
 	amnesia_judge(n);
@@ -1965,6 +1987,7 @@ node_crash(sim_node *n, bool quiet)
 	if (n->lock_held && n->job_wal != NULL && n->job == J_STREAM)
 		cover(cov_crash_accept);
 	forget_proposer(n, true);
+	n->pub_offer = (px_read_offer){0};
 	n->pub_lease = 0; /* in shared memory, by a clock that may begin anew */
 	set_all_end(n);
 	n->up = false;

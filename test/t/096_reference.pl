@@ -101,6 +101,7 @@ sub amount
 	my ($value, $unit) = @_;
 	my @units = $unit eq 'kB' || $unit eq 'MB' ? ([ kB => 1024 ], [ MB => 1024 ], [ GB => 1024 ], [ TB => 1024 ])
 	  : $unit ? ([ ms => 1000 ], [ s => 60 ], [ min => 60 ], [ h => 24 ], [ d => 1e9 ]) : return $value;
+	return 1000 * $value . 'us' if $unit eq 'ms' && $value != int $value;
 	shift @units while $units[0][0] ne $unit;
 	while (@units > 1 && $value && $value % $units[0][1] == 0) { $value /= $units[0][1]; shift @units; }
 	return $value ? "$value$units[0][0]" : 0;

@@ -271,7 +271,7 @@ static void
 test_outbox_timeout(void)
 {
 	solo *s = solo_new(3);
-	px_forward_reply no = {false};
+	px_forward_reply no = {.leads = false};
 	px_event ev;
 	int sent = 0;
 	px_usec end;

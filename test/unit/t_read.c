@@ -580,9 +580,106 @@ test_lease_and_configuration(void)
 	solo_free(s);
 }
 
+static px_read_offer
+offer_of(const solo *s)
+{
+	return solo_must(s, PX_DO_PUBLISH, 0, 0)->u.publish.offer;
+}
+
+static bool
+at_once(const px_read_offer *offer, px_ballot promised, px_usec now, px_node from, px_slot chosen)
+{
+	px_forward m = {.from = from, .incarnation = 4, .read_seq = 9, .chosen = chosen};
+	px_forward_reply reply = {.leads = true};
+	bool answered = px_read_at_once(offer, promised, now, &m, &reply);
+
+	ok(answered ? reply.read.incarnation == 4 && reply.read.seq == 9 &&
+					  reply.read.index == offer->index &&
+					  reply.unless_above == (now < offer->lease_until ? 0 : offer->ballot)
+				: reply.read.seq == 0,
+	   "the reply says what was answered");
+	return answered;
+}
+
+/* "neither acceptor has promised a higher ballot": the leader's side. */
+static void
+test_answer_at_once(void)
+{
+	solo *s = solo_new(4);
+	px_read_offer offer;
+
+	s->config.members[1].voter = false;
+	solo_start(s);
+	solo_stand(s);
+	solo_promise(s, 1, NULL, 0, 0);
+	solo_promise(s, 3, NULL, 0, 0);
+	offer = offer_of(s);
+	ok(!at_once(&offer, s->view.ballot, s->now, 3, 99) && !at_once(&offer, 0, s->now, 3, 99),
+	   "a leader that is not ready offers nothing");
+	solo_accepted(s, 1, 2);
+	solo_accepted(s, 3, 2);
+	offer = offer_of(s);
+	ok(at_once(&offer, offer.ballot, s->now, 3, 1) && at_once(&offer, offer.ballot, s->now, 4, 1),
+	   "each of two other voters makes a majority with the leader");
+	ok(!at_once(&offer, offer.ballot, s->now, 2, 1), "a learner does not");
+	ok(!at_once(&offer, B(9, 3), s->now, 4, 1), "nor a leader whose acceptor has promised another");
+	ok(!at_once(&offer, 0, s->now, 4, 1), "or may not vote");
+	ok(!at_once(&offer, offer.ballot, s->now, 3, 0), "who lacks slots gets them, the long way");
+	solo_event(s, PX_EV_TRANSFER, 3);
+	is(offer_of(s).ballot, 0, "a hand-over withdraws the offer");
+	solo_free(s);
+
+	s = lease_leader(5);
+	offer = offer_of(s);
+	ok(at_once(&offer, offer.ballot, offer.lease_until - 1, 2, 1),
+	   "under a lease anybody is answered");
+	ok(!at_once(&offer, offer.ballot, offer.lease_until, 2, 1), "after it two of five are too few");
+	solo_free(s);
+}
+
+static bool
+takes(solo *s, uint64_t incarnation, uint64_t seq, px_ballot unless_above, px_ballot promised)
+{
+	px_forward_reply m = {true, {incarnation, seq, 12}, unless_above, promised};
+	px_event ev = {.kind = PX_EV_FORWARD_REPLY, .node = 2, .u.forward_reply = &m};
+
+	solo_step(s, &ev);
+	return done(s) != NULL && done(s)->u.read.index == 12;
+}
+
+/* The same, the asker's side. */
+static void
+test_take_at_once(void)
+{
+	solo *s = solo_new(3);
+
+	solo_start(s);
+	s->local.leader = s->local.promised = B(1, 2);
+	s->local.heard_at = s->now;
+	s->local.chosen = 7;
+	solo_local(s);
+	want_read(s);
+	is(solo_must(s, PX_DO_SEND_FORWARD, 2, 0)->u.fwd.forward.chosen, 7,
+	   "a request says what is known");
+	ok(!takes(s, 1, 1, B(1, 2), B(2, 3)),
+	   "who has promised a higher ballot does not take the answer");
+	ok(!takes(s, 7, 1, B(1, 2), B(1, 2)), "nor one to another life");
+	ok(takes(s, 1, 1, B(1, 2), B(1, 2)), "otherwise it does");
+	ok(!takes(s, 1, 1, B(1, 2), B(1, 2)), "once");
+	want_read(s);
+	ok(!takes(s, 1, 1, B(1, 2), B(1, 2)), "an earlier answer is none to the next request");
+	s->local.may_vote = false;
+	solo_local(s);
+	ok(!takes(s, 1, 2, B(1, 2), B(1, 2)), "who may not vote confirms nothing");
+	ok(takes(s, 1, 2, 0, B(2, 3)), "an answer under a lease needs no confirmation");
+	solo_free(s);
+}
+
 void
 run_tests(void)
 {
+	test_answer_at_once();
+	test_take_at_once();
 	test_lease();
 	test_lease_withdrawn();
 	test_lease_of_former_ballot();
