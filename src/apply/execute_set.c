@@ -148,6 +148,29 @@ note_definitions(px_slot slot)
 }
 
 /*
+ * The set has lost, and its node is to have its turn.  Every change of a table moves one key of the table: with that
+ * in the claim, a change of any other row would count as the turn.
+ */
+static void
+claim_rows(const PaxosWriteSet *set, px_node origin)
+{
+	int n;
+	uint64 *keys = paxos_window_keys_of_set(set, &n);
+	int claimed = 0;
+
+	for (int i = 0; i < n; i++)
+	{
+		bool of_any_row = false;
+
+		for (int j = 0; j < set->n_tables && !of_any_row; j++)
+			of_any_row = keys[i] == px_key_any(set->tables[j].table_id);
+		if (!of_any_row)
+			keys[claimed++] = keys[i];
+	}
+	paxos_rotation_lost(origin, keys, claimed);
+}
+
+/*
  * The verdict is a matter of the log alone: no row is looked at, no lock taken.  The
  * origin's own transaction, if it is still there, has been given its turn instead
  * (learner/slots.c); when that is no more, its set is applied here like any other.  A session
@@ -175,10 +198,7 @@ paxos_execute_set(PaxosWriteSet *set, px_slot slot, px_node origin, PaxosCommand
 	if (verdict != PX_CERTIFIED)
 	{
 		if (verdict == PX_LOST)
-		{
-			changed = paxos_window_keys_of_set(set, &n);
-			paxos_rotation_lost(origin, changed, n);
-		}
+			claim_rows(set, origin);
 		result->failed = true;
 		result->sqlstate =
 			verdict == PX_LOST ? ERRCODE_T_R_SERIALIZATION_FAILURE : ERRCODE_SNAPSHOT_TOO_OLD;

@@ -1,24 +1,14 @@
 /*
  * rotation.c
- *	  Nodes that want the same rows have them in rotation.
+ *	  Sessions wait for their node's turn at rows that several nodes want.
  *
- * Of two nodes that change one row all the time, the one that is nearer to the leader is always
- * first, and the other loses for ever.  So a node whose write set was lost at its slot has a *claim* to
- * the rows that it was to change: all nodes see the same claims, in the same order.  A session that is about to
- * propose a change of such a row waits as long as the first claim to it is another node's.  When
- * that node has changed the row its claim is over, and the session has lost.
- *
- * Each change of a row on one node ends a transaction on every other that has it.  So a claim counts only after a
- * while: until then another node changes the row, many times perhaps, and sessions of the node that has
- * the claim do not go to the row, for they would lose again.
- *
- * Nobody depends on it.  Who waits does so for a moment only, once for each claim: the client that lost
- * may not come again.  So claims need not be the same on all nodes, and are no replicated state.
+ * Whose turn it is says core/px_rotation.c, from what the learner tells it.  A session waits before it goes to a
+ * row, for there it would only be ended again; and before it proposes its set, if another node's turn has begun
+ * meanwhile.  When that node has changed the row, such a session has lost.
  *
  * Not its business: which client of a node is next.  That is PostgreSQL's queue for the row.
  *
- * State: in shared memory, under paxos_queue_lock; 'n' and 'heard_at' are read without, to find that there
- * is nothing.
+ * State: in shared memory, under paxos_queue_lock; 'over_at' is read without, to find that there is nothing.
  * A crash clears it.
  */
 #include "postgres.h"
@@ -30,43 +20,19 @@
 #include "base/clusters.h"
 #include "base/compat.h"
 #include "base/shmem.h"
+#include "core/px_rotation.h"
 #include "session/doomed.h"
 #include "session/rotation.h"
-
-/* So many claims are remembered, by so many keys of rows, and so long after they were last heard of. */
-#define CLAIMS 16
-#define CLAIM_KEYS 16
-#define CLAIM_US UINT64CONST(200000)
-
-/* A claim counts when it is so old, is then waited for so long, and is over. */
-#define RIPE_US UINT64CONST(50000)
-#define LET_PASS_US UINT64CONST(20000)
 
 /* Who changes more than so many rows does not look for claims. */
 #define MOST_KEYS 256
 
-typedef struct Claim
-{
-	px_node node;
-	px_usec since;
-	px_usec at; /* when it was last heard of */
-	int n;
-	uint64 keys[CLAIM_KEYS];
-} Claim;
-
-typedef struct Rotation
-{
-	int n;
-	px_usec heard_at;     /* when one was last heard of */
-	Claim claims[CLAIMS]; /* in the order of the log */
-} Rotation;
-
-static Rotation *rotation = NULL;
+static px_rotation *rotation = NULL;
 
 Size
 paxos_rotation_shmem_size(void)
 {
-	return MAXALIGN(sizeof(Rotation));
+	return MAXALIGN(sizeof(px_rotation));
 }
 
 void
@@ -77,57 +43,18 @@ paxos_rotation_shmem_init(void)
 	rotation =
 		ShmemInitStruct(paxos_shmem_name("paxos rotation"), paxos_rotation_shmem_size(), &found);
 	if (!found)
-		memset(rotation, 0, sizeof(Rotation));
+		memset(rotation, 0, sizeof(px_rotation));
 }
 
-/* ---- under the lock ---- */
-
-static bool
-meets(const Claim *claim, const uint64 *keys, int n)
+bool
+paxos_rotation_is_active(void)
 {
-	for (int i = 0; i < claim->n; i++)
-	{
-		for (int j = 0; j < n; j++)
-		{
-			if (claim->keys[i] == keys[j])
-				return true;
-		}
-	}
-	return false;
-}
+	px_usec over_at = *(volatile px_usec *) &rotation->over_at;
 
-static void
-drop(int i)
-{
-	rotation->n--;
-	memmove(&rotation->claims[i], &rotation->claims[i + 1],
-			sizeof(Claim) * (Size) (rotation->n - i));
-}
-
-/* The first claim to one of these rows that has its time, by its place, or -1. */
-static int
-first_claim(const uint64 *keys, int n)
-{
-	px_usec now = paxos_now_us();
-
-	for (int i = 0; i < rotation->n; i++)
-	{
-		const Claim *claim = &rotation->claims[i];
-
-		if (now >= claim->since + RIPE_US && now <= claim->at + CLAIM_US && meets(claim, keys, n))
-			return i;
-	}
-	return -1;
+	return over_at != 0 && paxos_now_us() < over_at;
 }
 
 /* ---- session ---- */
-
-static bool
-nobody_claims(int n)
-{
-	return *(volatile int *) &rotation->n == 0 || n > MOST_KEYS ||
-		   paxos_now_us() > *(volatile px_usec *) &rotation->heard_at + CLAIM_US;
-}
 
 static void
 nap(long ms)
@@ -141,123 +68,81 @@ nap(long ms)
 		CHECK_FOR_INTERRUPTS();
 }
 
-/* Whose turn is it, if not this node's?  False: it is. */
 static bool
-is_others_turn(const uint64 *keys, int n, px_node *node)
+is_others_turn(px_keys keys)
 {
-	int i;
+	bool yields;
 
 	LWLockAcquire(paxos_queue_lock, LW_SHARED);
-	i = first_claim(keys, n);
-	if (i >= 0)
-		*node = rotation->claims[i].node;
+	yields = px_rotation_yields(rotation, paxos_shared->node_id, keys, paxos_now_us());
 	LWLockRelease(paxos_queue_lock);
-	return i >= 0 && *node != paxos_shared->node_id;
+	return yields;
 }
 
 void
 paxos_rotation_let_pass(const uint64 *keys, int n)
 {
 	px_usec until;
-	px_node node;
 
-	if (nobody_claims(n))
+	if (n > MOST_KEYS || !paxos_rotation_is_active())
 		return;
-	until = paxos_now_us() + LET_PASS_US;
-	while (paxos_is_doomed() == PAXOS_NOT_DOOMED && is_others_turn(keys, n, &node))
-	{
-		if (paxos_now_us() >= until)
-		{
-			paxos_rotation_won(node, keys, n);
-			return;
-		}
+
+	/* One turn's time: at many rows it may always be somebody's turn. */
+	until = paxos_now_us() + PX_TURN_US;
+	while (paxos_is_doomed() == PAXOS_NOT_DOOMED && is_others_turn((px_keys){keys, n}) &&
+		   paxos_now_us() < until)
 		nap(1);
-	}
+}
+
+/* How long to leave the row alone before looking again; 0: not at all. */
+static long
+rest_ms(uint64 key)
+{
+	px_keys keys = {&key, 1};
+	px_usec now = paxos_now_us();
+	px_usec until;
+
+	LWLockAcquire(paxos_queue_lock, LW_SHARED);
+	until = px_rotation_waits_until(rotation, paxos_shared->node_id, keys, now);
+	LWLockRelease(paxos_queue_lock);
+
+	/* A turn that ends early lets the next one begin when the row has been unused, at the soonest. */
+	if (until != 0)
+		return (long) ((Min(until - now, PX_UNUSED_US) + 999) / 1000);
+	return is_others_turn(keys) ? 1 : 0;
 }
 
 bool
-paxos_rotation_is_active(void)
+paxos_rotation_rests(uint64 key)
 {
-	return !nobody_claims(1);
-}
-
-px_usec
-paxos_rotation_rests_until(uint64 key)
-{
-	px_usec now = paxos_now_us();
-	px_usec until = 0;
-
-	LWLockAcquire(paxos_queue_lock, LW_SHARED);
-	for (int i = 0; i < rotation->n; i++)
-	{
-		const Claim *claim = &rotation->claims[i];
-
-		if (claim->node == paxos_shared->node_id && now < claim->since + RIPE_US &&
-			meets(claim, &key, 1))
-			until = claim->since + RIPE_US;
-	}
-	LWLockRelease(paxos_queue_lock);
-	return until;
+	return rest_ms(key) != 0;
 }
 
 void
 paxos_rotation_rest(uint64 key)
 {
-	px_usec until;
-	px_usec now;
+	long ms;
 
-	while (paxos_is_doomed() == PAXOS_NOT_DOOMED &&
-		   (until = paxos_rotation_rests_until(key)) != 0 && (now = paxos_now_us()) < until)
-		nap((long) ((until - now + 999) / 1000));
+	while (paxos_is_doomed() == PAXOS_NOT_DOOMED && (ms = rest_ms(key)) != 0)
+		nap(ms);
 }
 
 /* ---- learner ---- */
 
-/* Who has a claim already keeps its place. */
 void
 paxos_rotation_lost(px_node node, const uint64 *keys, int n)
 {
-	px_usec now = paxos_now_us();
-	Claim *claim = NULL;
-
-	n = Min(n, CLAIM_KEYS);
 	LWLockAcquire(paxos_queue_lock, LW_EXCLUSIVE);
-	rotation->heard_at = now;
-	for (int i = rotation->n - 1; i >= 0; i--)
-	{
-		if (rotation->claims[i].at + CLAIM_US < now)
-			drop(i);
-	}
-	for (int i = 0; i < rotation->n && claim == NULL; i++)
-	{
-		if (rotation->claims[i].node == node && meets(&rotation->claims[i], keys, n))
-			claim = &rotation->claims[i];
-	}
-	if (claim == NULL && rotation->n < CLAIMS)
-	{
-		claim = &rotation->claims[rotation->n++];
-		claim->since = now;
-	}
-	if (claim != NULL)
-	{
-		claim->node = node;
-		claim->at = now;
-		claim->n = n;
-		memcpy(claim->keys, keys, sizeof(uint64) * (Size) n);
-	}
+	px_rotation_lost(rotation, node, (px_keys){keys, n}, paxos_now_us());
 	LWLockRelease(paxos_queue_lock);
 }
 
 void
 paxos_rotation_won(px_node node, const uint64 *keys, int n)
 {
-	if (nobody_claims(n))
+	if (n > MOST_KEYS || !paxos_rotation_is_active())
 		return;
 	LWLockAcquire(paxos_queue_lock, LW_EXCLUSIVE);
-	for (int i = rotation->n - 1; i >= 0; i--)
-	{
-		if (rotation->claims[i].node == node && meets(&rotation->claims[i], keys, n))
-			drop(i);
-	}
+	px_rotation_won(rotation, node, (px_keys){keys, n}, paxos_now_us());
 	LWLockRelease(paxos_queue_lock);
 }

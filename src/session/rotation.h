@@ -1,6 +1,6 @@
 /*
  * rotation.h
- *	  Nodes that want the same rows have them in rotation (session/rotation.c).
+ *	  Sessions wait for their node's turn at rows that several nodes want (session/rotation.c).
  */
 #ifndef PAXOS_SESSION_ROTATION_H
 #define PAXOS_SESSION_ROTATION_H
@@ -19,10 +19,10 @@ extern void paxos_rotation_let_pass(const uint64 *keys, int n);
 extern bool paxos_rotation_is_active(void);
 
 /*
- * Before a session goes to a row that it is to change, by the key of the row: has its node just lost it,
- * and until when does it leave the row to the others?  0: it does not.  And the wait for that.
+ * Before a session goes to a row that it is to change, by the key of the row: is it to leave the row
+ * to other nodes for the moment?  And the wait for that.
  */
-extern px_usec paxos_rotation_rests_until(uint64 key);
+extern bool paxos_rotation_rests(uint64 key);
 extern void paxos_rotation_rest(uint64 key);
 
 /* ---- learner ---- */

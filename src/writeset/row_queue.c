@@ -131,7 +131,7 @@ stand_in_queue(Watched *w, TupleTableSlot *row)
 	if ((!wanted && !paxos_rotation_is_active()) || may_be_ours(header))
 		return;
 	key = key_of(w, row);
-	if (!wanted && paxos_rotation_rests_until(key) == 0)
+	if (!wanted && !paxos_rotation_rests(key))
 		return;
 	SET_LOCKTAG_ADVISORY(tag, MyDatabaseId, (uint32) (key >> 32), (uint32) key, PAXOS_LOCK_ROW);
 	(void) LockAcquire(&tag, ExclusiveLock, false, false);
