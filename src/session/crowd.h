@@ -8,7 +8,7 @@
 #include "core/px_base.h"
 
 /* So many commands are worth a slot, and wait for no more. */
-#define PAXOS_CROWD_COMMANDS 32
+#define PAXOS_CROWD_COMMANDS 24
 
 /* ---- with paxos_queue_lock held exclusively, by the number of a cell ---- */
 

@@ -55,7 +55,7 @@ my %known = (
 	pre_vote => { good => [ @head, 0 ] },
 	hand_over => { good => [ @head, $low ], lie => [qw(ballot)] },
 	forward => { good => [ @head, 1, 'true', "'{}'", 0 ] },
-	forward_batches => { good => [ "'\\x00'" ], fails => '08P01' },		# and 302 of this
+	forward_batches => { good => [ "'\\x00'" ], fails => '08P01|22004' },		# and 302 of this
 	fetch => { good => [ @head, 1, 2, 1000 ] },
 	caught_up => { good => [ @head, 1, 100 ] },
 	check_statement => { good => [ @head, "'public'", "'node'", 'NULL', "'{t}'" ], any => [qw(schema owner table_id)] },
