@@ -6,17 +6,14 @@
  * SQLSTATE of class 22: what a column is, is replicated, so it is the same error
  * on every node.
  *
- * State: whether an expression is being evaluated, for who judges the error.
+ * No state.
  */
 #include "postgres.h"
 
-#include "access/detoast.h"
 #include "catalog/namespace.h"
 #include "executor/executor.h"
 #include "nodes/execnodes.h"
-#include "nodes/nodeFuncs.h"
 #include "nodes/value.h"
-#include "optimizer/optimizer.h"
 #include "parser/parse_coerce.h"
 #include "utils/builtins.h"
 #include "utils/lsyscache.h"
@@ -27,15 +24,8 @@
 #include "apply/known.h"
 #include "apply/open_table.h"
 #include "command/command.h"
-#include "command/expression_read.h"
-#include "command/expression_rules.h"
 #include "command/result.h"
 #include "command/value_text.h"
-
-/* The most that an expression over a row may take from it, or make. */
-#define MAX_COMPUTED_BYTES (16 * 1024 * 1024)
-
-bool paxos_evaluating = false;
 
 PaxosColumnInfo *
 paxos_column_info(PaxosApplyTable *t, AttrNumber attnum)
@@ -117,95 +107,23 @@ paxos_column_arithmetic(PaxosApplyTable *t, PaxosColumnInfo *column, uint8 op, D
 	return (Datum) 0;
 }
 
-/*
- * The expressions of a list of sets or conditions, ready to be evaluated; NULL
- * for the others.  Done before this process becomes the owner: whether the owner
- * may call a built-in function is each node's own, and the caller's right to has
- * been looked at where the statement was issued.
- */
-ExprState **
-paxos_expressions(PaxosApplyTable *t, PaxosVerb verb, int n, const PaxosColumn *list, uint8 op,
-				  uint64 position)
+PaxosExpression **
+paxos_expressions(PaxosApply *apply, PaxosApplyTable *t, PaxosVerb verb, int n,
+				  const PaxosColumn *list, uint8 op)
 {
-	ExprState **states = palloc0_array(ExprState *, Max(n, 1));
+	PaxosExpression **all = palloc0_array(PaxosExpression *, Max(n, 1));
+	PaxosExpressionRows rows =
+		verb == PAXOS_VERB_INSERT_UPDATE ? PAXOS_OVER_BOTH : PAXOS_OVER_FOUND;
 
 	for (int i = 0; i < n; i++)
 	{
-		Expr *expr;
-		Oid type = op == PAXOS_COND_EXPRESSION ? BOOLOID : InvalidOid;
-
-		if (list[i].op != op)
-			continue;
-		if (!OidIsValid(type))
-			type = paxos_column_info(t, list[i].attnum)->base_type;
-		if (list[i].isnull)
-			ereport(ERROR, (errcode(ERRCODE_INVALID_PARAMETER_VALUE),
-							errmsg("an expression of the command is missing")));
-		expr = paxos_expr_decode(list[i].text, RelationGetDescr(t->rel),
-								 verb == PAXOS_VERB_INSERT_UPDATE, position);
-		if (exprType((Node *) expr) != type)
-			ereport(ERROR, (errcode(ERRCODE_INVALID_PARAMETER_VALUE),
-							errmsg("an expression of the command is of another type")));
-		states[i] = ExecInitExpr(expr, NULL);
+		if (list[i].op == op)
+			all[i] = paxos_expression(apply, t, &list[i], rows,
+									  op == PAXOS_COND_EXPRESSION
+										  ? BOOLOID
+										  : paxos_column_info(t, list[i].attnum)->base_type);
 	}
-	return states;
-}
-
-static void
-refuse_size(void)
-{
-	ereport(ERROR, (errcode(ERRCODE_PROGRAM_LIMIT_EXCEEDED),
-					errmsg("an expression over a row may not compute with more than %d MB",
-						   MAX_COMPUTED_BYTES / (1024 * 1024))));
-}
-
-/*
- * A statement that doubles a text, again and again, would soon have every learner
- * without memory, which is an error of the node and not of the statement: it would
- * be tried again for ever.  So what an expression takes from the row is bounded,
- * every mention counted, and so is what it makes.
- */
-static void
-check_input_size(PaxosApplyTable *t, Expr *expr)
-{
-	List *vars = pull_var_clause((Node *) expr, 0);
-	Size total = 0;
-	ListCell *lc;
-
-	foreach (lc, vars)
-	{
-		Var *var = lfirst_node(Var, lc);
-		bool isnull;
-		Datum value = slot_getattr(var->varno == PAXOS_EXPR_PROPOSED ? t->proposed : t->found,
-								   var->varattno, &isnull);
-
-		if (!isnull && get_typlen(var->vartype) == -1)
-			total += toast_raw_datum_size(value);
-		if (total > MAX_COMPUTED_BYTES)
-			refuse_size();
-	}
-}
-
-void
-paxos_column_check_size(PaxosColumnInfo *column, Datum value)
-{
-	if (get_typlen(column->base_type) == -1 && toast_raw_datum_size(value) > MAX_COMPUTED_BYTES)
-		refuse_size();
-}
-
-Datum
-paxos_evaluate(PaxosApply *apply, PaxosApplyTable *t, ExprState *state, bool *isnull)
-{
-	ExprContext *econtext = GetPerTupleExprContext(apply->estate);
-	Datum value;
-
-	check_input_size(t, state->expr);
-	econtext->ecxt_scantuple = t->found;
-	econtext->ecxt_innertuple = t->proposed; /* PAXOS_EXPR_PROPOSED */
-	paxos_evaluating = true;
-	value = ExecEvalExpr(state, econtext, isnull);
-	paxos_evaluating = false;
-	return value;
+	return all;
 }
 
 /* An expression over no row: its value, as text like that of others. */
@@ -214,20 +132,12 @@ value_at_slot(PaxosApply *apply, PaxosApplyTable *t, const PaxosColumn *c)
 {
 	PaxosColumnInfo *column = paxos_column_info(t, c->attnum);
 	PaxosColumn value = {.attnum = c->attnum, .text = ""};
-	Expr *expr;
-	Datum datum;
+	PaxosExpression *e = paxos_expression(apply, t, c, PAXOS_OVER_NO_ROW, column->base_type);
+	Datum datum = paxos_evaluate(apply, t, e, &value.isnull);
 
-	if (c->isnull)
-		ereport(ERROR, (errcode(ERRCODE_INVALID_PARAMETER_VALUE),
-						errmsg("an expression of the command is missing")));
-	expr = paxos_expr_decode(c->text, NULL, false, apply->position);
-	if (exprType((Node *) expr) != column->base_type)
-		ereport(ERROR, (errcode(ERRCODE_INVALID_PARAMETER_VALUE),
-						errmsg("an expression of the command is of another type")));
-	datum = paxos_evaluate(apply, t, ExecInitExpr(expr, NULL), &value.isnull);
 	if (value.isnull)
 		return value;
-	paxos_column_check_size(column, datum);
+	paxos_expression_check_size(e, datum);
 	value.text = paxos_fixed_text(column->base_type, datum);
 	return value;
 }

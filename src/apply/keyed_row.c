@@ -161,7 +161,7 @@ record_change(PaxosApplyTable *t, TupleTableSlot *old, TupleTableSlot *new)
 }
 
 static void
-update_row(PaxosApply *apply, PaxosApplyTable *t, const PaxosKeyedOp *op, ExprState **states)
+update_row(PaxosApply *apply, PaxosApplyTable *t, const PaxosKeyedOp *op, PaxosExpression **states)
 {
 	int natts = t->info->natts;
 
@@ -185,7 +185,7 @@ update_row(PaxosApply *apply, PaxosApplyTable *t, const PaxosKeyedOp *op, ExprSt
 			value = paxos_evaluate(apply, t, states[i], &isnull);
 			if (!isnull)
 			{
-				paxos_column_check_size(column, value);
+				paxos_expression_check_size(states[i], value);
 				value = paxos_column_fit(t, column, value);
 			}
 			else if (column->is_domain)
@@ -222,8 +222,8 @@ update_row(PaxosApply *apply, PaxosApplyTable *t, const PaxosKeyedOp *op, ExprSt
 }
 
 static bool
-conditions_hold(PaxosApply *apply, PaxosApplyTable *t, const PaxosKeyedOp *op, ExprState **states,
-				MemoryContext where, PaxosCommandResult *result)
+conditions_hold(PaxosApply *apply, PaxosApplyTable *t, const PaxosKeyedOp *op,
+				PaxosExpression **states, MemoryContext where, PaxosCommandResult *result)
 {
 	for (int i = 0; i < op->n_conditions; i++)
 	{
@@ -300,12 +300,12 @@ paxos_apply_keyed(PaxosApply *apply, const PaxosKeyedOp *op, bool want_previous,
 	bool proposed;
 	bool guard = op->verb == PAXOS_VERB_EXISTS || op->verb == PAXOS_VERB_ABSENT;
 	PaxosKeyedOp settled;
-	ExprState **sets;
-	ExprState **conditions;
+	PaxosExpression **sets;
+	PaxosExpression **conditions;
 
 	memset(result, 0, sizeof(*result));
 	result->table_id = op->table_id;
-	paxos_evaluating = false;
+	paxos_expressions_begin();
 	if (!apply->in_list)
 		paxos_apply_forget_changed();
 
@@ -330,10 +330,9 @@ paxos_apply_keyed(PaxosApply *apply, const PaxosKeyedOp *op, bool want_previous,
 	ResetPerTupleExprContext(apply->estate);
 	MemoryContextSwitchTo(apply->command_cxt);
 	op = paxos_settle(apply, t, op, &settled);
-	sets =
-		paxos_expressions(t, op->verb, op->n_sets, op->sets, PAXOS_SET_EXPRESSION, apply->position);
-	conditions = paxos_expressions(t, op->verb, op->n_conditions, op->conditions,
-								   PAXOS_COND_EXPRESSION, apply->position);
+	sets = paxos_expressions(apply, t, op->verb, op->n_sets, op->sets, PAXOS_SET_EXPRESSION);
+	conditions = paxos_expressions(apply, t, op->verb, op->n_conditions, op->conditions,
+								   PAXOS_COND_EXPRESSION);
 
 	GetUserIdAndSecContext(&save_user, &save_context);
 	SetUserIdAndSecContext(t->info->owner, save_context | SECURITY_RESTRICTED_OPERATION);

@@ -35,6 +35,7 @@
  */
 
 static HTAB *infos = NULL;
+static uint64 n_built = 0;
 static bool any_struck = false; /* since they were looked through */
 
 /* Of tables that are gone nothing is kept: they may be many.  No table is open. */
@@ -176,6 +177,7 @@ rel_info(Relation rel)
 	info->cxt = AllocSetContextCreate(TopMemoryContext, "paxos relation", ALLOCSET_SMALL_SIZES);
 	old = MemoryContextSwitchTo(info->cxt);
 
+	info->serial = ++n_built;
 	info->owner = rel->rd_rel->relowner;
 	info->natts = desc->natts;
 	info->has_domain = false;

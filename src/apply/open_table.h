@@ -81,6 +81,7 @@ typedef struct PaxosRelInfo
 	bool valid;        /* cleared by invalidation */
 	bool struck;       /* by one, since it began to be built */
 	MemoryContext cxt; /* holds everything below */
+	uint64 serial;     /* another one each time it is built */
 	Oid owner;
 	bool has_domain;
 	int natts;

@@ -36,8 +36,9 @@ typedef struct Reader
 {
 	const char *at;
 	TupleDesc desc;
-	bool proposed;   /* there is a proposed row */
-	uint64 position; /* that the command has, or 0 */
+	bool proposed;     /* there is a proposed row */
+	uint64 position;   /* that the command has, or 0 */
+	bool has_position; /* the expression has asked for it */
 	int depth;
 	Expr *test; /* of the CASE arg whose WHENs are being read */
 } Reader;
@@ -213,6 +214,7 @@ get_position(Reader *r)
 
 	if (r->position == 0)
 		malformed("it has an unknown part");
+	r->has_position = true;
 	get_typlenbyval(INT8OID, &len, &byval);
 	return (Expr *) makeConst(INT8OID, -1, InvalidOid, len, Int64GetDatum((int64) r->position),
 							  false, byval);
@@ -450,12 +452,14 @@ get_expr(Reader *r)
 }
 
 Expr *
-paxos_expr_decode(const char *text, TupleDesc desc, bool proposed, uint64 position)
+paxos_expr_decode(const char *text, TupleDesc desc, bool proposed, uint64 position,
+				  bool *has_position)
 {
 	Reader r = {.at = text, .desc = desc, .proposed = proposed, .position = position};
 	Expr *expr = get_expr(&r);
 
 	if (*r.at != '\0')
 		malformed("something follows it");
+	*has_position = r.has_position;
 	return expr;
 }

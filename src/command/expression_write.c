@@ -206,7 +206,8 @@ not_harmless(Node *node, void *context)
 
 typedef struct Writer
 {
-	StringInfo out; /* NULL: only look whether it can be written */
+	StringInfo out; /* NULL: only look whether it can be written.  Otherwise somebody has looked,
+	 * and the catalogs are not asked again */
 	PaxosExprFold fold;
 	void *fold_arg;
 	int depth;
@@ -333,10 +334,13 @@ put_call(Writer *w, char tag, Oid function, Oid collation, List *args)
 {
 	FormData_pg_proc proc;
 
-	if (!paxos_expr_readable_function(function, &proc) || list_length(args) != proc.pronargs)
-		return cannot_function(w, function);
-	if (!check_collation(w, collation) || !check_call_travels(w, function, collation, args))
-		return false;
+	if (w->out == NULL)
+	{
+		if (!paxos_expr_readable_function(function, &proc) || list_length(args) != proc.pronargs)
+			return cannot_function(w, function);
+		if (!check_collation(w, collation) || !check_call_travels(w, function, collation, args))
+			return false;
+	}
 	put_tag(w, tag);
 	put_number(w, function);
 	put_number(w, collation);
@@ -463,8 +467,8 @@ put_node(Writer *w, Node *node)
 		{
 			OpExpr *op = (OpExpr *) node;
 
-			return !op->opretset &&
-				   put_call(w, 'f', get_opcode(op->opno), op->inputcollid, op->args);
+			set_opfuncid(op);
+			return !op->opretset && put_call(w, 'f', op->opfuncid, op->inputcollid, op->args);
 		}
 		case T_DistinctExpr:
 		case T_NullIfExpr:
@@ -587,7 +591,7 @@ put_expr(Writer *w, Node *node)
 
 	if (node == NULL || w->depth >= PAXOS_EXPR_DEPTH)
 		return cannot(w, "An expression is nested too deeply.");
-	if (!paxos_expr_portable_type(exprType(node)))
+	if (w->out == NULL && !paxos_expr_portable_type(exprType(node)))
 		return cannot_type(w, exprType(node));
 	here = !needs_row(node, &in_when);
 	if (here && !(w->optional && not_harmless(node, NULL)))

@@ -150,9 +150,13 @@ static Datum
 evaluate_here(Expr *part, void *arg, bool *isnull)
 {
 	PlanState *ps = arg;
-	ExprState *state = ExecInitExpr(part, ps);
 
-	return ExecEvalExprSwitchContext(state, ps->ps_ExprContext, isnull);
+	if (IsA(part, Const))
+	{
+		*isnull = ((Const *) part)->constisnull;
+		return ((Const *) part)->constvalue;
+	}
+	return ExecEvalExprSwitchContext(ExecInitExpr(part, ps), ps->ps_ExprContext, isnull);
 }
 
 static void
@@ -524,10 +528,13 @@ execute(KeyedState *state)
 	rel = table_open(form->relid, AccessShareLock);
 	(void) paxos_known_table_id(form->relid);
 	possible = make_command(&command, form, rel, ps);
-	state->desc = CreateTupleDescCopy(RelationGetDescr(rel));
-	state->desc->tdtypeid = RECORDOID;
-	state->desc->tdtypmod = -1;
-	state->desc = BlessTupleDesc(state->desc);
+	if (form->returning)
+	{
+		state->desc = CreateTupleDescCopy(RelationGetDescr(rel));
+		state->desc->tdtypeid = RECORDOID;
+		state->desc->tdtypmod = -1;
+		state->desc = BlessTupleDesc(state->desc);
+	}
 	locked = list_copy(RelationGetIndexList(rel));
 	locked = lappend_oid(locked, form->relid);
 	locked = list_concat(locked, locked_sequences(form));

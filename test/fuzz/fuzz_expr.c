@@ -785,7 +785,12 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	look.desc = (data[0] & 4) != 0 ? NULL : row_type();
 	raised_jump = &here;
 	if (setjmp(here) == 0)
-		look_at(&look, paxos_expr_decode(text, look.desc, look.proposed, position));
+	{
+		bool has_position;
+
+		look_at(&look, paxos_expr_decode(text, look.desc, look.proposed, position, &has_position));
+		FUZZ_CHECK(!has_position || position != 0);
+	}
 	raised_jump = NULL;
 	fuzz_memory_free();
 	return 0;
