@@ -1,6 +1,7 @@
 # What bench/life measures; see there.
 use strict;
 use warnings;
+use List::Util qw(max);
 use PaxosCluster;
 use Time::HiRes qw(usleep);
 
@@ -152,65 +153,86 @@ sub witness
 	$c->stop_all;
 }
 
-# One write by all clients at one node: its median in ms, and what the learner there has of its own in MB.
-sub write_costs
+# One of so many rows, each client in an order of its own.
+sub any_of { my ($rows) = @_; return "(1 + (\$1::bigint * 7919 + \$2::bigint * 104729) % $rows)::int"; }
+
+# The median in ms of a statement that all clients repeat at one node.
+sub median_ms
 {
 	my ($c, $node, $statement) = @_;
-	my $h = $c->start_load(statement => $statement, clients => $clients, nodes => [ $node ], seconds => $time / 10);
-	usleep($time * 100_000);
+	my $h = $c->start_load(statement => $statement, clients => $clients, nodes => [ $node ], seconds => $time / 20);
+	usleep($time * 50_000);
 	my @ms = sort { $a <=> $b } map { 1000 * ($_->[4] - $_->[3]) } grep { $_->[2] eq 'A' } @{ $c->finish_load($h) };
-	return ($ms[ $#ms / 2 ], (memory($node->worker_pid('learner')))[0] / 1024);
+	die "nothing has succeeded: $statement\n" if !@ms;
+	return $ms[ $#ms / 2 ];
 }
 
-# The same write with so much, and with ten times as much, of what there can be many of.
+# The same work with so much, and with ten times as much, of what there can be many of.
 sub growth
 {
-	my $c = PaxosCluster->new(nodes => 3, fsync => $ENV{FSYNC}, conf => "${common}paxos.log_retention_slots = 1000\npaxos.max_sessions = 20000\n");
+	my $c = PaxosCluster->new(nodes => 3, fsync => $ENV{FSYNC}, conf => "${common}paxos.max_sessions = 20000\n");
 	my $leader = $c->await_followers;
-	my $write = 'UPDATE item SET v = v + 1 WHERE id = (1 + ($1::bigint * 7919 + $2::bigint * 104729) % 1000)::int RETURNING true';
-	my %have;
-	my $more = sub { my ($what, $n, $sql) = @_; $leader->sql($sql->($have{$what} // 0, $n)); $have{$what} = $n; };
+	my ($follower) = grep { $_ != $leader } $c->nodes;
+	my %have = map { $_ => 0 } 'rows', 'tables', 'sessions', 'slots kept';
+	my $keyed = sub { 'UPDATE item SET v = v + 1 WHERE id = ' . any_of($have{rows}) . ' RETURNING true' };
+	my $in_set = sub { 'UPDATE item SET v = v + 1 WHERE other = -' . any_of($have{rows}) . ' RETURNING true' };
+	my $fill_log = sub {
+		my (undef, $slots) = @_;
+		$_->conf("paxos.log_retention_slots = $slots"), $_->reload for $c->nodes;
+		my $cut = $leader->sql('SELECT truncated FROM paxos.status');
+		median_ms($c, $leader, $in_set->()) until $leader->sql("SELECT truncated > $cut AND applied - truncated >= $slots FROM paxos.status") eq 't';
+	};
 	my @kinds = (
-		[ 'rows', 10_000, sub { "INSERT INTO item SELECT i, -i, 0 FROM generate_series($_[0] + 1, $_[1]) i" } ],
-		[ 'tables', 50, sub { join '', map { "CREATE TABLE t$_ (id int PRIMARY KEY, v text) USING paxos; INSERT INTO t$_ VALUES (1, 'x');" } $_[0] + 1 .. $_[1] } ],
-		[ 'sessions', 500, sub { "SELECT count(paxos_session_open('1h')) FROM generate_series($_[0] + 1, $_[1])" } ],
-		[ 'slots kept', 2_000, sub { "ALTER SYSTEM SET paxos.log_retention_slots = $_[1]; SELECT pg_reload_conf()" } ]);
+		[ 'rows', 10_000, sub { $leader->sql("INSERT INTO item SELECT i, -i, 0 FROM generate_series($_[0] + 1, $_[1]) i") } ],
+		[ 'tables', 50, sub { $leader->sql(join '', map { "CREATE TABLE t$_ (id int PRIMARY KEY, v text) USING paxos; INSERT INTO t$_ VALUES (1, 'x');" } $_[0] + 1 .. $_[1]) } ],
+		[ 'sessions', 500, sub { $leader->sql("SELECT count(paxos_session_open('1h')) FROM generate_series($_[0] + 1, $_[1])") } ],
+		[ 'slots kept', 10_000, $fill_log ]);
+	my $more = sub { my ($what, $n, $make) = @_; $make->($have{$what}, $n); $have{$what} = $n; $c->await_equal; };
+	my $row = sub {
+		printf "| %s | %.2f | %.2f | %.2f | %.2f | %.1f |\n", $_[0], median_ms($c, $leader, $keyed->()), median_ms($c, $follower, $keyed->()),
+		  median_ms($c, $leader, $in_set->()), median_ms($c, $follower, 'SELECT true FROM paxos_barrier()'), (memory($leader->worker_pid('learner')))[0] / 1024;
+	};
 
 	$leader->sql('CREATE TABLE item (id int PRIMARY KEY, other int UNIQUE, v int NOT NULL) USING paxos');
 	$more->(@$_) for @kinds;
-	write_costs($c, $leader, $write);
-	print "| ten times as many | a write before | after | learner before | after |\n| --- | ---: | ---: | ---: | ---: |\n";
+	print "Median ms of $clients clients; the log is at its limit.\n\n";
+	print "| | keyed write | at a follower | write set | read index at a follower | learner, MB |\n| --- | ---: | ---: | ---: | ---: | ---: |\n";
+	$row->(join ', ', map { "$_->[1] $_->[0]" } @kinds);
 	for my $kind (@kinds)
 	{
-		my ($what, $n, $sql) = @$kind;
-		my @before = write_costs($c, $leader, $write);
-		$more->($what, 10 * $n, $sql);
-		write_costs($c, $leader, $write) if $what eq 'slots kept';
-		$c->await_equal;
-		my @after = write_costs($c, $leader, $write);
-		printf "| %s (%d) | %.2f ms | %.2f ms | %.1f MB | %.1f MB |\n", $what, 10 * $n, $before[0], $after[0], $before[1], $after[1];
+		my ($what, $n, $make) = @$kind;
+		$more->($what, 10 * $n, $make);
+		$row->(10 * $n . " $what");
 	}
 	$c->stop_all;
 }
 
-# A load that stays the same, and a node that is away for a while: does anything drift?
+# A load that stays the same while a member is lost and a new one joins: does anything drift?
 sub steady
 {
 	my $c = PaxosCluster->new(nodes => 3, fsync => $ENV{FSYNC}, conf => "${common}paxos.log_retention_slots = $retention\nautovacuum_naptime = 10s\n");
 	my $leader = $c->await_followers;
-	my ($away) = grep { $_ != $leader } $c->nodes;
-	my @stay = grep { $_ != $away } $c->nodes;
+	my ($lost) = grep { $_ != $leader } $c->nodes;
+	my @stay = grep { $_ != $lost } $c->nodes;
+	my $newcomer = $c->add_server;
 	$leader->sql('CREATE TABLE item (id int PRIMARY KEY, other int UNIQUE, v int NOT NULL) USING paxos; INSERT INTO item SELECT i, -i, 0 FROM generate_series(1, 10000) i');
-	my @h = map { $c->start_load(statement => $_, clients => $clients, nodes => \@stay) }
-	  'UPDATE item SET v = v + 1 WHERE id = (1 + ($1::bigint * 7919 + $2::bigint * 104729) % 10000)::int RETURNING true',
-	  'UPDATE item SET v = v + 1 WHERE other = (-1 - ($1::bigint * 7919 + $2::bigint * 104729) % 10000)::int RETURNING true';
+	my @h = map { $c->start_load(statement => "UPDATE item SET v = v + 1 WHERE $_" . any_of(10_000) . ' RETURNING true', clients => $clients, nodes => \@stay) } 'id = ', 'other = -';
 	my @at = PaxosCluster::now();
 	my @seen;
 	for my $part (1 .. 10)
 	{
-		$away->stop if $part == 4;
-		$away->start if $part == 6;
-		usleep($time * 100_000);
+		if ($part == 4)
+		{
+			$lost->stop;
+			$leader->sql("SELECT paxos_remove_member('" . $lost->id . "')");
+		}
+		if ($part == 5)
+		{
+			$newcomer->start;
+			$newcomer->create_extension;
+			$leader->sql("SELECT paxos_add_member('" . $newcomer->member_conninfo . "', 'newcomer')");
+		}
+		usleep(1e6 * max(0, $at[0] + $part * $time / 10 - PaxosCluster::now()));
 		push @at, PaxosCluster::now();
 		push @seen, [ (map { (memory($leader->worker_pid($_)))[0] / 1024 } qw(learner proposer)),
 			split(/\|/, $leader->sql("SELECT pg_total_relation_size('item') / 1048576.0, pg_database_size(current_database()) / 1048576.0")) ];
@@ -220,7 +242,7 @@ sub steady
 	for my $part (1 .. 10)
 	{
 		printf "%s   %5.1f %5.1f   %5.1f %6.1f%s\n", figures(\@records, @at[ $part - 1, $part ]), @{ $seen[ $part - 1 ] },
-		  $part == 4 || $part == 5 ? '   a node is away' : $part == 6 ? '   and comes back' : '';
+		  $part == 4 ? '   a member is lost' : $part == 5 ? '   a new one joins' : '';
 	}
 	$c->await_equal;
 	$c->same_everywhere('SELECT sum(v) FROM item', 'equal everywhere');
@@ -229,3 +251,4 @@ sub steady
 
 my %do = (snapshot => \&snapshot, log => \&sizes, witness => \&witness, growth => \&growth, steady => \&steady);
 $do{ $ARGV[0] }->();
+Test::More::done_testing() if Test::More->builder->current_test;
