@@ -464,7 +464,7 @@ extern void paxos_wake_notifier(void);
  */
 extern void paxos_wake_proposer_for_commands(void);
 
-/* The same for the command that completes a crowd. */
+/* The same for commands that wait for no session of this node: a crowd is complete, or another node has sent them. */
 extern void paxos_wake_proposer_for_crowd(void);
 
 /* Request and startup hooks' work; called from init.c. */

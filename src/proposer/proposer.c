@@ -27,7 +27,11 @@
  * for takes along all that is there; and once more after them, for what they
  * freed in the window.  While slots are in flight, or a Forward is unanswered,
  * nobody wakes this process for a command: it would only be put where others
- * wait already.  An answer or the timer wakes it soon (proposer_gathers).  No step waits, nothing in the loop reads a table
+ * wait already.  An answer or the timer wakes it soon (proposer_gathers).  So it is
+ * while commands stay in the queue for sessions that are about to come back
+ * (session/crowd.c): the last of them wakes it.
+ *
+ * No step waits, nothing in the loop reads a table
  * or begins a transaction (a change of membership excepted), and the disk is
  * only ever waited for by acceptors: a heartbeat leaves on time while a flush
  * takes seconds.
@@ -99,8 +103,7 @@
  * Between the beginnings of two slots in flight: more than a flush and a round
  * trip take near by, little beside a far round trip.  Measured with 16 and 64
  * sessions on three local nodes: a slot at once for whatever is there costs more
- * than half of the throughput.  Shorter gaps (0.3 to 1.2 ms), and slots that wait for as many
- * commands as were under way lately, gained nothing.
+ * than half of the throughput.  Shorter gaps (0.3 to 1.2 ms) gained nothing.
  */
 #define PIPELINE_GAP_US 10000
 

@@ -7,7 +7,10 @@
 
 #include "core/px_base.h"
 
-/* So many commands are worth a slot, and wait for no more. */
+/*
+ * So many commands are worth a slot, and wait for no more.  With more, processors idle while one large crowd
+ * waits for its flush.
+ */
 #define PAXOS_CROWD_COMMANDS 24
 
 /* ---- with paxos_queue_lock held exclusively, by the number of a cell ---- */

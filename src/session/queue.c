@@ -556,7 +556,7 @@ paxos_queue_put_forward(const px_forward *f)
 	else if (f->read_seq != 0)
 		paxos_wake_proposer(); /* the read index is asked for at once */
 	else
-		paxos_wake_proposer_for_commands();
+		paxos_wake_proposer_for_crowd();
 	return taken;
 }
 

@@ -37,7 +37,7 @@ my ($cluster, $chosen, $ballot) = split /\|/,
   $leader->sql('SELECT n.cluster_id, s.chosen, a.promised FROM paxos.node n, paxos.status s, paxos.acceptor a');
 my $proposer = $leader->worker_pid('proposer');
 PaxosCluster::stop_process($proposer);
-is($follower->sql($read), '200', "a follower reads while the leader's proposer stands still");
+is($follower->sql("SET paxos.statement_timeout = '30s'; $read"), '200', "a follower reads while the leader's proposer stands still");
 
 # ---- by hand ----
 sub message
