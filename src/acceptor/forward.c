@@ -13,6 +13,7 @@
  */
 #include "postgres.h"
 
+#include "access/htup_details.h"
 #include "fmgr.h"
 #include "libpq/pqformat.h"
 
@@ -20,7 +21,6 @@
 #include "acceptor/forward.h"
 #include "acceptor/forward_message.h"
 #include "acceptor/log.h"
-#include "base/compat.h"
 #include "base/settings.h"
 #include "base/shmem.h"
 #include "session/queue.h"
