@@ -190,7 +190,7 @@ sub growth
 	my $more = sub { my ($what, $n, $make) = @_; $make->($have{$what}, $n); $have{$what} = $n; $c->await_equal; };
 	my $row = sub {
 		printf "| %s | %.2f | %.2f | %.2f | %.2f | %.1f |\n", $_[0], median_ms($c, $leader, $keyed->()), median_ms($c, $follower, $keyed->()),
-		  median_ms($c, $leader, $in_set->()), median_ms($c, $follower, 'SELECT true FROM paxos_barrier()'), (memory($leader->worker_pid('learner')))[0] / 1024;
+		  median_ms($c, $leader, $in_set->()), median_ms($c, $follower, 'SELECT $1::bigint + $2::bigint >= 0 FROM paxos_barrier()'), (memory($leader->worker_pid('learner')))[0] / 1024;
 	};
 
 	$leader->sql('CREATE TABLE item (id int PRIMARY KEY, other int UNIQUE, v int NOT NULL) USING paxos');
