@@ -15,6 +15,7 @@
 #include "storage/ipc.h"
 #include "utils/guc.h"
 
+#include "acceptor/journal.h"
 #include "base/by_database.h"
 #include "base/clusters.h"
 #include "base/settings.h"
@@ -106,6 +107,7 @@ shmem_request(void)
 		RequestAddinShmemSpace(paxos_rotation_shmem_size());
 		RequestAddinShmemSpace(paxos_turn_shmem_size());
 		RequestAddinShmemSpace(paxos_kept_shmem_size());
+		RequestAddinShmemSpace(paxos_journal_shmem_size());
 		paxos_replicated_shmem_request();
 	}
 }
@@ -129,6 +131,7 @@ attach(void)
 	paxos_rotation_shmem_init();
 	paxos_turn_shmem_init();
 	paxos_kept_shmem_init();
+	paxos_journal_shmem_init();
 	LWLockRelease(AddinShmemInitLock);
 	paxos_replicated_shmem_startup();
 }
@@ -176,6 +179,11 @@ define_settings(void)
 		"paxos.gather_time", "Clients that send their next write within this time share slots.",
 		"Writes wait for such clients, and longer where processors are scarce.  0 turns this off.",
 		&paxos_gather_time_ms, 0.5, 0, 10, PGC_SIGHUP, GUC_UNIT_MS, NULL, NULL, NULL);
+	DefineCustomBoolVariable(
+		"paxos.journal",
+		"Log entries are flushed to a small file, and move to the log table later.",
+		"Otherwise each is a transaction on that table.  Both are durable before they are answered.",
+		&paxos_journal_on, true, PGC_SIGHUP, 0, NULL, NULL, NULL);
 	DefineCustomIntVariable("paxos.batch_size", "Most bytes of commands packed into one slot.",
 							"A single larger command still travels, alone.", &paxos_batch_size_kb,
 							256, 1, PX_MAX_BATCH_BYTES / 1024, PGC_SIGHUP, GUC_UNIT_KB, NULL, NULL,

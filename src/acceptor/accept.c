@@ -106,65 +106,76 @@ answer_lightly(const px_accept *m, bool may_vote, px_usec now, px_accepted *repl
 	return true;
 }
 
+/* What the staged Accept stores; returns how many. */
+static int
+entries_to_store(const px_accept *m, px_entry *entries)
+{
+	if (paxos_staged.reply.accepted.refusal != PX_REFUSED_NOT)
+		return 0;
+	for (int i = 0; i < paxos_staged.todo.store; i++)
+	{
+		int j = paxos_staged.todo.skip + i;
+
+		entries[i] = (px_entry){.slot = m->first + j, .ballot = m->ballot, .value = m->values[j]};
+	}
+	return paxos_staged.todo.store;
+}
+
+/* The commit publishes the staged Accept, and gives the lock back. */
+static void
+store_in_tables(const px_acceptor *copy, const px_entry *entries, int n)
+{
+	SPI_connect_ext(SPI_OPT_NONATOMIC);
+	paxos_push_fresh_snapshot();
+	if (paxos_staged.reply.accepted.refusal == PX_REFUSED_NOT)
+		paxos_transition_write_row(copy);
+	if (n > 0)
+		paxos_log_put_many(entries, n);
+	PopActiveSnapshot();
+	if (paxos_staged.todo.persist_state || n > 0)
+		paxos_commit_locally();
+	SPI_commit();
+	SPI_finish();
+}
+
 /* With what must be durable before it is answered. */
 static void
-answer_durably(const px_accept *m, px_usec now, px_accepted *reply)
+answer_durably(const px_accept *m, bool may_journal, px_usec now, px_accepted *reply)
 {
+	px_entry entries[PX_MAX_WINDOW];
 	px_acceptor copy;
-	bool stored;
+	px_usec before;
+	int n;
 
 	paxos_acceptor_hear_news(m);
-	SPI_connect_ext(SPI_OPT_NONATOMIC);
 	paxos_acceptor_mark_busy(m, now);
 	paxos_acceptor_lock_acquire();
-	paxos_push_fresh_snapshot();
 
 	paxos_staged.m.accept = *m;
 	paxos_staged.now = now;
 	paxos_staged.owner = paxos_my_owner;
 	paxos_staged.kind = PAXOS_TO_ACCEPT;
 	copy = paxos_transition_stage();
-	stored = paxos_staged.reply.accepted.refusal == PX_REFUSED_NOT && paxos_staged.todo.store > 0;
-	if (paxos_staged.reply.accepted.refusal == PX_REFUSED_NOT)
-		paxos_transition_write_row(&copy);
-	if (stored)
+	n = entries_to_store(m, entries);
+
+	before = paxos_now_us();
+	if (may_journal && n > 0 && !paxos_staged.todo.persist_state && paxos_log_append(entries, n))
 	{
-		px_entry entries[PX_MAX_WINDOW];
-
-		for (int i = 0; i < paxos_staged.todo.store; i++)
-		{
-			int j = paxos_staged.todo.skip + i;
-
-			entries[i].slot = m->first + j;
-			entries[i].ballot = m->ballot;
-			entries[i].chosen = false;
-			entries[i].value = m->values[j];
-		}
-		paxos_log_put_many(entries, paxos_staged.todo.store);
-	}
-	PopActiveSnapshot();
-	if (paxos_staged.todo.persist_state || stored)
-	{
-		px_usec before = paxos_now_us();
-
-		paxos_commit_locally();
-		SPI_commit();
-		if (stored)
-		{
-			paxos_histogram_add(&paxos_shared->flush_us, paxos_now_us() - before);
-			paxos_alarm_clear_range(PAXOS_ALARM_CORRUPT_VALUE, m->first,
-									m->first + m->n_values - 1);
-			log_written(before);
-		}
+		paxos_transition_publish();
+		paxos_acceptor_lock_release();
 	}
 	else
-		SPI_commit();
+		store_in_tables(&copy, entries, n);
 	*reply = paxos_staged.reply.accepted;
-	SPI_finish();
+	if (n == 0)
+		return;
+	paxos_histogram_add(&paxos_shared->flush_us, paxos_now_us() - before);
+	paxos_alarm_clear_range(PAXOS_ALARM_CORRUPT_VALUE, m->first, m->first + m->n_values - 1);
+	log_written(before);
 }
 
 void
-paxos_accept(px_accept *m, bool may_vote, px_accepted *reply)
+paxos_accept(px_accept *m, bool may_vote, bool may_journal, px_accepted *reply)
 {
 	px_usec now = paxos_now_us();
 
@@ -191,7 +202,7 @@ paxos_accept(px_accept *m, bool may_vote, px_accepted *reply)
 	{
 		PG_TRY();
 		{
-			answer_durably(m, now, reply);
+			answer_durably(m, may_journal, now, reply);
 		}
 		PG_CATCH();
 		{
@@ -229,7 +240,7 @@ paxos_sql_accept_slots(PG_FUNCTION_ARGS)
 	paxos_accept_read(VARDATA_ANY(message), (int) VARSIZE_ANY_EXHDR(message), &sender, &m, values);
 	(void) paxos_check_sender(&sender.cluster, sender.version, sender.node, &may_vote);
 	paxos_require_nonatomic(fcinfo);
-	paxos_accept(&m, may_vote, &reply);
+	paxos_accept(&m, may_vote, true, &reply);
 
 	if (desc == NULL)
 	{

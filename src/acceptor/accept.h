@@ -9,8 +9,9 @@
 
 /*
  * Take m, as the core decides, and answer when that is durable.  Inside a procedure that may commit.
- * may_vote: see acceptor/caller.h, which has checked who sends it.
+ * may_vote: see acceptor/caller.h, which has checked who sends it.  may_journal: it has come through a
+ * procedure that version 1.0 lacks, so this node cannot go back to that version, which reads no journal.
  */
-extern void paxos_accept(px_accept *m, bool may_vote, px_accepted *reply);
+extern void paxos_accept(px_accept *m, bool may_vote, bool may_journal, px_accepted *reply);
 
 #endif /* PAXOS_ACCEPTOR_ACCEPT_H */

@@ -8,18 +8,14 @@
  */
 #include "postgres.h"
 
-#include "access/genam.h"
 #include "access/htup_details.h"
-#include "access/table.h"
 #include "funcapi.h"
 #include "miscadmin.h"
-#include "utils/rel.h"
-#include "utils/snapmgr.h"
+#include "utils/builtins.h"
 
 #include "acceptor/caller.h"
 #include "acceptor/log.h"
 #include "base/compat.h"
-#include "tables/table.h"
 
 PG_FUNCTION_INFO_V1(paxos_sql_fetch);
 
@@ -34,6 +30,19 @@ refuse_truncated(px_slot from)
 					errmsg("slot " UINT64_FORMAT " is truncated on this node", from),
 					errdetail("Its log begins after slot " UINT64_FORMAT ".",
 							  paxos_acceptor_look().truncated)));
+}
+
+static void
+return_entry(ReturnSetInfo *rsinfo, const px_entry *entry)
+{
+	text *value =
+		cstring_to_text_with_len((const char *) entry->value.data, (int) entry->value.len);
+	Datum row[3] = {Int64GetDatum((int64) entry->slot), Int64GetDatum((int64) entry->ballot),
+					PointerGetDatum(value)};
+	bool nulls[3] = {false};
+
+	tuplestore_putvalues(rsinfo->setResult, rsinfo->setDesc, row, nulls);
+	pfree(value);
 }
 
 /*
@@ -52,11 +61,7 @@ paxos_sql_fetch(PG_FUNCTION_ARGS)
 	px_slot to;
 	int64 budget;
 	px_acceptor a;
-	Relation log;
-	Relation index;
-	ScanKeyData keys[2];
-	SysScanDesc scan;
-	HeapTuple tuple;
+	px_entry entry;
 	px_slot expected;
 	bool damaged = false;
 
@@ -73,7 +78,7 @@ paxos_sql_fetch(PG_FUNCTION_ARGS)
 
 	InitMaterializedSRF(fcinfo, 0);
 
-	/* Watermark first, snapshot second; see the head of this file. */
+	/* Watermark first, entries second (log.c). */
 	a = paxos_acceptor_look();
 
 	/*
@@ -83,50 +88,26 @@ paxos_sql_fetch(PG_FUNCTION_ARGS)
 	 */
 	if (from <= a.truncated)
 		refuse_truncated(from);
-	PushActiveSnapshot(GetLatestSnapshot());
-	log = paxos_open_internal("log_entry", AccessShareLock);
-	index = index_open(PaxosPrimaryKeyIndex(log), AccessShareLock);
-	scan = systable_beginscan_ordered(log, index, GetActiveSnapshot(),
-									  paxos_log_range(keys, from, to), keys);
-	expected = from;
-	while (HeapTupleIsValid(tuple = systable_getnext_ordered(scan, ForwardScanDirection)))
+	for (expected = from; expected <= to && paxos_log_get(expected, &entry); expected++)
 	{
-		Datum values[PAXOS_LOG_COLUMNS];
-		bool nulls[PAXOS_LOG_COLUMNS];
-		Datum row[3];
-		bool row_nulls[3] = {false};
-		px_bytes bytes;
 		px_value_view view;
 
-		heap_deform_tuple(tuple, RelationGetDescr(log), values, nulls);
-		if ((px_slot) DatumGetInt64(values[PAXOS_LOG_SLOT - 1]) != expected ||
-			(expected > a.chosen && !DatumGetBool(values[PAXOS_LOG_CHOSEN - 1])))
+		if (expected > a.chosen && !entry.chosen)
 			break;
-		row[0] = values[PAXOS_LOG_SLOT - 1];
-		row[1] = values[PAXOS_LOG_BALLOT - 1];
-		row[2] = PointerGetDatum(PG_DETOAST_DATUM(values[PAXOS_LOG_VALUE - 1]));
-		bytes.data = (const uint8_t *) VARDATA_ANY(DatumGetPointer(row[2]));
-		bytes.len = VARSIZE_ANY_EXHDR(DatumGetPointer(row[2]));
-		if (!px_value_open(bytes, &view))
+		if (!px_value_open(entry.value, &view))
 		{
 			/* Nobody else shall have to find out. */
 			paxos_log_damaged(expected);
 			damaged = true;
 			break;
 		}
-		budget -= bytes.len;
+		budget -= entry.value.len;
 		if (budget < 0 && expected != from)
 			break;
-		tuplestore_putvalues(rsinfo->setResult, rsinfo->setDesc, row, row_nulls);
-		if (row[2] != values[PAXOS_LOG_VALUE - 1])
-			pfree(DatumGetPointer(row[2]));
-		expected++;
+		return_entry(rsinfo, &entry);
+		pfree(unconstify(uint8_t *, entry.value.data));
 		CHECK_FOR_INTERRUPTS();
 	}
-	systable_endscan_ordered(scan);
-	index_close(index, NoLock);
-	table_close(log, NoLock);
-	PopActiveSnapshot();
 
 	if (expected == from && damaged)
 		ereport(ERROR,

@@ -1,7 +1,7 @@
 /*
  * log.c
- *	  The log table paxos.log_entry, the one row of paxos.acceptor, the
- *	  transaction-long lock that guards both, and paxos.fetch().
+ *	  The log: the table paxos.log_entry, and behind it the journal (acceptor/journal.c).  Also the one
+ *	  row of paxos.acceptor.
  *
  * Owns: how entries are found, put and read.  Not its business: whether they
  * may be (acceptor/transition.c asks the core), and when shared memory learns of it.
@@ -24,8 +24,11 @@
  *	 replaced.  Truncation may delete them meanwhile: then the first one is
  *	 missing, which fetch reports as truncated rather than skipping it.
  *
- * A crash: an entry is in the log if its transaction's commit record was
- * flushed, and only then was it answered (protocol.md §§ 2, 4, 8).
+ * - Entries move from the journal to the table, never back.  So a reader looks into the journal
+ *	 first, and takes its snapshot then.
+ *
+ * A crash: an entry is in the log if its record in the journal, or its transaction's commit
+ * record, was flushed, and only then was it answered (protocol.md §§ 2, 4, 8).
  */
 #include "postgres.h"
 
@@ -33,12 +36,17 @@
 #include "access/genam.h"
 #include "access/htup_details.h"
 #include "access/table.h"
+#include "access/tableam.h"
+#include "access/xact.h"
+#include "catalog/index.h"
 #include "catalog/indexing.h"
 #include "utils/fmgroids.h"
 #include "utils/rel.h"
 #include "utils/snapmgr.h"
 
 #include "acceptor/configuration.h"
+#include "acceptor/journal.h"
+#include "acceptor/lock.h"
 #include "acceptor/log.h"
 #include "base/alarm.h"
 #include "base/compat.h"
@@ -60,6 +68,13 @@ paxos_acceptor_look(void)
 	LWLockRelease(paxos_acceptor_lock);
 	return a;
 }
+
+/* Columns of paxos.log_entry and paxos.acceptor; src/sql/10-schema.sql. */
+#define PAXOS_LOG_SLOT 1
+#define PAXOS_LOG_BALLOT 2
+#define PAXOS_LOG_CHOSEN 3
+#define PAXOS_LOG_VALUE 4
+#define PAXOS_LOG_COLUMNS 4
 
 #define ACCEPTOR_PROMISED 1
 #define ACCEPTOR_TRUNCATED 2
@@ -125,7 +140,7 @@ tuple_of_entry(const px_entry *entry, TupleDesc desc)
 }
 
 /* Scan keys for slot >= from (and <= to). */
-int
+static int
 paxos_log_range(ScanKeyData keys[2], px_slot from, px_slot to)
 {
 	ScanKeyInit(&keys[0], PAXOS_LOG_SLOT, BTGreaterEqualStrategyNumber, F_INT8GE,
@@ -219,31 +234,113 @@ put(Relation log, Oid index_relid, CatalogIndexState indexes, const px_entry *en
 	}
 }
 
+static void
+index_row(CatalogIndexState indexes, TupleTableSlot *row)
+{
+	for (int i = 0; i < indexes->ri_NumIndices; i++)
+	{
+		IndexInfo *info = indexes->ri_IndexRelationInfo[i];
+		Datum values[INDEX_MAX_KEYS];
+		bool nulls[INDEX_MAX_KEYS];
+
+		FormIndexDatum(info, row, NULL, values, nulls);
+		(void) index_insert(indexes->ri_IndexRelationDescs[i], values, nulls, &row->tts_tid,
+							indexes->ri_RelationDesc,
+							info->ii_Unique ? UNIQUE_CHECK_YES : UNIQUE_CHECK_NO, false, info);
+	}
+}
+
+/* Many rows to a page and a record of the write-ahead log.  None of the slots is in the table. */
+static void
+insert_new(Relation log, const px_entry *entries, int n)
+{
+	CatalogIndexState indexes = CatalogOpenIndexes(log);
+	TupleTableSlot **rows = palloc(sizeof(TupleTableSlot *) * n);
+
+	paxos_shared->log_end = Max(paxos_shared->log_end, entries[n - 1].slot);
+	for (int i = 0; i < n; i++)
+	{
+		rows[i] = MakeSingleTupleTableSlot(RelationGetDescr(log), &TTSOpsHeapTuple);
+		ExecStoreHeapTuple(tuple_of_entry(&entries[i], RelationGetDescr(log)), rows[i], true);
+	}
+
+	/* CatalogTuplesMultiInsertWithInfo() loses the place of a row that goes through TOAST. */
+	table_multi_insert(log, rows, n, GetCurrentCommandId(true), 0, NULL);
+	for (int i = 0; i < n; i++)
+	{
+		index_row(indexes, rows[i]);
+		ExecDropSingleTupleTableSlot(rows[i]);
+	}
+	pfree(rows);
+	CatalogCloseIndexes(indexes);
+}
+
+void
+paxos_log_absorb(void)
+{
+	Relation log = paxos_open_internal("log_entry", RowExclusiveLock);
+	px_entry entries[PAXOS_JOURNAL_ENTRIES];
+	int n = paxos_journal_hand_over(RelationGetRelid(log), entries);
+
+	if (n > 0)
+	{
+		insert_new(log, entries, n);
+		CommandCounterIncrement();
+		paxos_commit_locally();
+	}
+	table_close(log, NoLock);
+}
+
 void
 paxos_log_put_many(const px_entry *entries, int n)
 {
 	Relation log = paxos_open_internal("log_entry", RowExclusiveLock);
 	Oid index_relid = PaxosPrimaryKeyIndex(log);
-	CatalogIndexState indexes = CatalogOpenIndexes(log);
+	CatalogIndexState indexes;
 
+	paxos_log_absorb();
+	PushActiveSnapshot(GetLatestSnapshot());
+	indexes = CatalogOpenIndexes(log);
 	for (int i = 0; i < n; i++)
 	{
 		put(log, index_relid, indexes, &entries[i]);
 		paxos_configuration_note(&entries[i]);
 	}
 	CatalogCloseIndexes(indexes);
+	PopActiveSnapshot();
 	table_close(log, NoLock);
+}
+
+bool
+paxos_log_append(const px_entry *entries, int n)
+{
+	/* An entry that replaces another, or a configuration, changes rows. */
+	if (entries[0].slot <= paxos_shared->log_end ||
+		entries[0].slot <= pg_atomic_read_u64(&paxos_shared->config_last))
+		return false;
+	for (int i = 0; i < n; i++)
+	{
+		if (px_value_is_config(entries[i].value))
+			return false;
+	}
+	return paxos_journal_append(entries, n);
 }
 
 bool
 paxos_log_get(px_slot position, px_entry *entry)
 {
-	Relation log = paxos_open_internal("log_entry", AccessShareLock);
+	Relation log;
 	ScanKeyData key;
 	SysScanDesc scan;
 	HeapTuple tuple;
+	px_slot last;
 	bool found;
 
+	if (paxos_journal_copy(paxos_internal_relid("log_entry"), position, position, entry, &last) > 0)
+		return true;
+
+	log = paxos_open_internal("log_entry", AccessShareLock);
+	PushActiveSnapshot(GetLatestSnapshot());
 	ScanKeyInit(&key, PAXOS_LOG_SLOT, BTEqualStrategyNumber, F_INT8EQ,
 				Int64GetDatum((int64) position));
 	scan = systable_beginscan(log, PaxosPrimaryKeyIndex(log), true, GetActiveSnapshot(), 1, &key);
@@ -252,8 +349,30 @@ paxos_log_get(px_slot position, px_entry *entry)
 	if (found)
 		*entry = entry_of_tuple(tuple, RelationGetDescr(log));
 	systable_endscan(scan);
+	PopActiveSnapshot();
 	table_close(log, NoLock);
 	return found;
+}
+
+px_slot
+paxos_log_table_end(void)
+{
+	Relation log = paxos_open_internal("log_entry", AccessShareLock);
+	Relation index = index_open(PaxosPrimaryKeyIndex(log), AccessShareLock);
+	ScanKeyData keys[2];
+	SysScanDesc scan = systable_beginscan_ordered(log, index, GetActiveSnapshot(),
+												  paxos_log_range(keys, 1, PG_INT64_MAX), keys);
+	HeapTuple tuple = systable_getnext_ordered(scan, BackwardScanDirection);
+	px_slot end = 0;
+	bool isnull;
+
+	if (HeapTupleIsValid(tuple))
+		end = (px_slot) DatumGetInt64(
+			heap_getattr(tuple, PAXOS_LOG_SLOT, RelationGetDescr(log), &isnull));
+	systable_endscan_ordered(scan);
+	index_close(index, NoLock);
+	table_close(log, NoLock);
+	return end;
 }
 
 int
@@ -261,31 +380,33 @@ paxos_log_above(px_slot w, int max, px_entry *entries, px_slot *last)
 {
 	Relation log = paxos_open_internal("log_entry", AccessShareLock);
 	Relation index = index_open(PaxosPrimaryKeyIndex(log), AccessShareLock);
+	px_entry *young = palloc(sizeof(px_entry) * max);
+	int n_young = paxos_journal_copy(RelationGetRelid(log), w + 1, w + max, young, last);
 	ScanKeyData keys[2];
 	SysScanDesc scan;
 	HeapTuple tuple;
+	px_slot table_end;
 	int n = 0;
 
+	PushActiveSnapshot(GetLatestSnapshot());
 	scan = systable_beginscan_ordered(log, index, GetActiveSnapshot(),
 									  paxos_log_range(keys, w + 1, w + max), keys);
 	while (n < max &&
 		   HeapTupleIsValid(tuple = systable_getnext_ordered(scan, ForwardScanDirection)))
 		entries[n++] = entry_of_tuple(tuple, RelationGetDescr(log));
 	systable_endscan_ordered(scan);
+	table_end = paxos_log_table_end();
+	PopActiveSnapshot();
 
-	*last = 0;
-	scan = systable_beginscan_ordered(log, index, GetActiveSnapshot(),
-									  paxos_log_range(keys, 1, PG_INT64_MAX), keys);
-	tuple = systable_getnext_ordered(scan, BackwardScanDirection);
-	if (HeapTupleIsValid(tuple))
+	/* They may have moved since we looked. */
+	for (int i = 0; i < n_young; i++)
 	{
-		bool isnull;
-
-		*last = (px_slot) DatumGetInt64(
-			heap_getattr(tuple, PAXOS_LOG_SLOT, RelationGetDescr(log), &isnull));
+		if (young[i].slot > table_end)
+			entries[n++] = young[i];
 	}
-	systable_endscan_ordered(scan);
+	*last = Max(*last, table_end);
 
+	pfree(young);
 	index_close(index, NoLock);
 	table_close(log, NoLock);
 	return n;

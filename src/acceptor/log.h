@@ -1,7 +1,7 @@
 /*
  * log.h
- *	  The log table paxos.log_entry(slot, ballot, chosen, value): append, read,
- *	  fetch.  Also the acceptor's row.
+ *	  The log: the table paxos.log_entry(slot, ballot, chosen, value), and the journal behind it.
+ *	  Also the acceptor's row.
  *
  * Writers hold the acceptor lock (paxos_acceptor_lock_acquire) and read under a
  * snapshot taken after they hold it.  The learner reads without the lock what
@@ -10,7 +10,6 @@
 #ifndef PAXOS_ACCEPTOR_LOG_H
 #define PAXOS_ACCEPTOR_LOG_H
 
-#include "access/skey.h"
 #include "storage/lockdefs.h"
 #include "utils/relcache.h"
 
@@ -22,11 +21,23 @@
  */
 extern void paxos_log_put_many(const px_entry *entries, int n);
 
-/* Bytes of the values that the log holds of slots from .. to. */
+/*
+ * The same without a transaction, for entries of one ballot and consecutive slots: they are durable on return.
+ * Needs the lock.  False: only paxos_log_put_many() can store these.
+ */
+extern bool paxos_log_append(const px_entry *entries, int n);
+
+/* Moves the journal to the table.  Needs the lock.  If there was anything to move, the commit is flushed. */
+extern void paxos_log_absorb(void);
+
+/* The table's highest slot under the active snapshot; 0 if it is empty. */
+extern px_slot paxos_log_table_end(void);
+
+/* Bytes of the values that the table holds of slots from .. to. */
 extern uint64 paxos_log_bytes(px_slot from, px_slot to);
 
 /*
- * Delete entries from 'from' on, up to 'to', no more than one transaction shall
+ * Delete entries of the table from 'from' on, up to 'to', no more than one transaction shall
  * take; returns up to where.  Needs the lock.
  */
 extern px_slot paxos_log_delete(px_slot from, px_slot to);
@@ -43,7 +54,7 @@ extern PaxosAcceptorRow paxos_acceptor_row_read(void);
 extern void paxos_acceptor_row_write(const PaxosAcceptorRow *row);
 
 /*
- * Reads one entry under the active snapshot; false if the slot is not in the
+ * Reads one entry as it is now; false if the slot is not in the
  * log.  value is palloc'd in the current context.
  */
 extern bool paxos_log_get(px_slot position, px_entry *entry);
@@ -60,15 +71,5 @@ extern void paxos_log_damaged(px_slot position);
 
 /* A copy of the published acceptor state. */
 extern px_acceptor paxos_acceptor_look(void);
-
-/* Scan keys for the slots. */
-extern int paxos_log_range(ScanKeyData keys[2], px_slot from, px_slot to);
-
-/* Columns of paxos.log_entry and paxos.acceptor; src/sql/10-schema.sql. */
-#define PAXOS_LOG_SLOT 1
-#define PAXOS_LOG_BALLOT 2
-#define PAXOS_LOG_CHOSEN 3
-#define PAXOS_LOG_VALUE 4
-#define PAXOS_LOG_COLUMNS 4
 
 #endif /* PAXOS_ACCEPTOR_LOG_H */

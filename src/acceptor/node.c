@@ -42,6 +42,7 @@
 
 #include "acceptor/configuration.h"
 #include "acceptor/identity.h"
+#include "acceptor/journal.h"
 #include "acceptor/lock.h"
 #include "acceptor/log.h"
 #include "acceptor/memory.h"
@@ -87,6 +88,18 @@ paxos_node_applied(void)
  * ---- loading ----
  */
 
+/* Returns its highest slot; 0 if it is empty. */
+static px_slot
+load_log(const PaxosNodeRow *row, Oid relid, px_slot truncated, px_slot applied)
+{
+	PaxosJournalOwner owner = {row->cluster_id, row->node_id};
+	px_slot last;
+
+	paxos_journal_load(&owner, relid, Max(paxos_log_table_end(), truncated), applied);
+	(void) paxos_log_above(0, 0, NULL, &last);
+	return last;
+}
+
 PaxosMembership
 paxos_node_load(void)
 {
@@ -125,7 +138,7 @@ paxos_node_load(void)
 			config = held.config;
 			applied = paxos_node_applied();
 			acceptor = paxos_acceptor_row_read();
-			(void) paxos_log_above(0, 0, NULL, &last);
+			last = load_log(&row, relid, acceptor.truncated, applied);
 			n_memories = paxos_peer_memory_read(memories);
 			if (!row.begun)
 				standing = PAXOS_FORMING;
@@ -140,6 +153,8 @@ paxos_node_load(void)
 		}
 		PopActiveSnapshot();
 	}
+	if (standing < PAXOS_FORMING)
+		paxos_journal_unload();
 
 	LWLockAcquire(paxos_identity_lock, LW_EXCLUSIVE);
 	previous = paxos_shared->membership;
@@ -273,6 +288,7 @@ paxos_node_forgotten(void)
 	LWLockRelease(paxos_acceptor_lock);
 	LWLockRelease(paxos_identity_lock);
 	pg_atomic_write_u64(&paxos_shared->config_last, 0);
+	paxos_journal_unload();
 	paxos_address_forget();
 }
 

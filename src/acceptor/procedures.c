@@ -326,7 +326,7 @@ paxos_sql_accept(PG_FUNCTION_ARGS)
 	m.read.seq = paxos_arg_u64(fcinfo, 13, "read_seq");
 	m.read.index = paxos_arg_u64(fcinfo, 14, "read_index");
 	paxos_require_nonatomic(fcinfo);
-	paxos_accept(&m, may_vote, &reply);
+	paxos_accept(&m, may_vote, false, &reply);
 	return accepted_row(fcinfo, &reply);
 }
 

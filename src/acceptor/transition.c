@@ -19,6 +19,9 @@
  *		value itself
  *		return the row
  *
+ * An Accept that the journal takes (acceptor/journal.c) has no transaction to commit.  It publishes
+ * after its flush, and gives the lock back.
+ *
  * They are procedures that commit inside: as functions, the transaction and the
  * lock would stay from Execute to Sync, and a peer that is cut or stopped in
  * between, or does not read a large Promise, would hold every other up.
@@ -67,6 +70,7 @@
 #include "utils/snapmgr.h"
 
 #include "acceptor/configuration.h"
+#include "acceptor/journal.h"
 #include "acceptor/lock.h"
 #include "acceptor/log.h"
 #include "acceptor/transition.h"
@@ -328,7 +332,11 @@ end_of_transaction(XactEvent event, void *arg)
 	if (paxos_staged.kind != PAXOS_NO_TRANSITION)
 	{
 		if (commit)
+		{
+			/* Or a slot could be known chosen while the journal shows what was replaced there. */
+			paxos_journal_committed();
 			publish();
+		}
 		else if (paxos_staged.kind == PAXOS_TO_PREPARE)
 		{
 			LWLockAcquire(paxos_acceptor_lock, LW_EXCLUSIVE);
@@ -349,6 +357,12 @@ end_of_transaction(XactEvent event, void *arg)
 		(void) pg_atomic_compare_exchange_u64(&paxos_shared->accept_busy_since_us, &mine, 0);
 		paxos_staged.busy = 0;
 	}
+}
+
+void
+paxos_transition_publish(void)
+{
+	end_of_transaction(XACT_EVENT_COMMIT, NULL);
 }
 
 /*
@@ -445,6 +459,10 @@ paxos_acceptor_stage_cut(px_slot to)
 	PaxosConfiguration c;
 
 	PX_ASSERT(paxos_staged.kind == PAXOS_NO_TRANSITION);
+
+	/* The journal is above all that the table has had. */
+	if (paxos_journal_first() != 0 && paxos_journal_first() <= to)
+		paxos_log_absorb();
 	memset(&paxos_staged.m.cut, 0, sizeof(paxos_staged.m.cut));
 	if (paxos_configuration_read(&c) && c.recorded &&
 		(c.slot > paxos_acceptor_look().config.slot || paxos_acceptor_look().config.n_members == 0))

@@ -99,6 +99,9 @@ extern PaxosTransition
  */
 extern px_acceptor paxos_transition_stage(void);
 
+/* The staged transition is durable without a commit: publish it now. */
+extern void paxos_transition_publish(void);
+
 /* Write the acceptor's row if the transition asks for it. */
 extern void paxos_transition_write_row(const px_acceptor *copy);
 

@@ -59,6 +59,7 @@ cut_log(px_slot from)
 	Oid types[1] = {INT8OID};
 	Datum values[1] = {Int64GetDatum((int64) from)};
 
+	paxos_log_absorb();
 	SPI_connect();
 	paxos_applying = true;
 	PG_TRY();

@@ -664,7 +664,6 @@ paxos_log_entries(PG_FUNCTION_ARGS)
 	context =
 		AllocSetContextCreate(CurrentMemoryContext, "paxos log entries", ALLOCSET_DEFAULT_SIZES);
 	old = MemoryContextSwitchTo(context);
-	PushActiveSnapshot(GetLatestSnapshot());
 	do
 	{
 		px_entry entries[16];
@@ -700,8 +699,8 @@ paxos_log_entries(PG_FUNCTION_ARGS)
 		w += lengthof(entries);
 		MemoryContextReset(context);
 		CHECK_FOR_INTERRUPTS();
-	} while (w < highest && w < last);
-	PopActiveSnapshot();
+		last = Min(last, highest); /* or it would follow a log that grows */
+	} while (w < last);
 	MemoryContextSwitchTo(old);
 	MemoryContextDelete(context);
 	return (Datum) 0;

@@ -27,6 +27,7 @@ int paxos_log_retention_kb = 512 * 1024;
 int paxos_log_hold_mb = 16 * 1024;
 int paxos_change_hold_mb = 4 * 1024;
 int paxos_trace_level = PAXOS_TRACE_OFF;
+bool paxos_journal_on = true;
 bool paxos_lease_reads = false;
 bool paxos_allow_unsafe_fsync = false;
 int paxos_statement_timeout_ms = 5000;

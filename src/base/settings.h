@@ -19,6 +19,7 @@ extern int paxos_queue_memory_kb; /* paxos.queue_memory, default 64MB: commands 
 extern int paxos_heartbeat_interval_ms; /* 100 */
 extern int paxos_election_timeout_ms;   /* 1000 */
 extern int paxos_pipeline_depth;        /* slots in flight, 8 */
+extern bool paxos_journal_on;           /* on; acceptor/journal.c */
 extern double paxos_gather_time_ms;     /* 0.5; session/crowd.c */
 extern int paxos_batch_size_kb;         /* most bytes of one value, 256kB; a larger single
 

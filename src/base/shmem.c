@@ -1,6 +1,6 @@
 /*
  * shmem.c
- *	  The shared memory of one cluster of this server: allocation, the eight locks, waking the
+ *	  The shared memory of one cluster of this server: allocation, the nine locks, waking the
  *	  workers, keeping them away from a database that is being dropped, and
  *	  the small checks every function begins with.
  *
@@ -9,8 +9,8 @@
  *
  * Lock order, outermost first: the transaction-long acceptor lock
  * (acceptor/log.c), identity_lock, acceptor_lock, proposer_lock, learner_lock,
- * queue_lock, integrity_lock, keeper_lock, line_lock.  Nobody does I/O or waits while holding one
- * of the last eight.
+ * queue_lock, integrity_lock, keeper_lock, line_lock, journal_lock.  Nobody does I/O or waits while
+ * holding one of the last nine.
  *
  * Everything here is volatile.  When any server process crashes, the
  * postmaster reinitialises shared memory and starts the workers anew: the
@@ -44,6 +44,7 @@ LWLock *paxos_queue_lock = NULL;
 LWLock *paxos_integrity_lock = NULL;
 LWLock *paxos_keeper_lock = NULL;
 LWLock *paxos_line_lock = NULL;
+LWLock *paxos_journal_lock = NULL;
 
 #define PAXOS_TRANCHE "paxos"
 #define START_LOOK_MS 10L
@@ -88,6 +89,7 @@ paxos_shmem_startup(void)
 	paxos_integrity_lock = paxos_lock_of(paxos_cluster, PAXOS_LWLOCK_INTEGRITY);
 	paxos_keeper_lock = paxos_lock_of(paxos_cluster, PAXOS_LWLOCK_KEEPER);
 	paxos_line_lock = paxos_lock_of(paxos_cluster, PAXOS_LWLOCK_LINE);
+	paxos_journal_lock = paxos_lock_of(paxos_cluster, PAXOS_LWLOCK_JOURNAL);
 
 	paxos_shared =
 		ShmemInitStruct(paxos_shmem_name("paxos shared state"), sizeof(PaxosShared), &found);

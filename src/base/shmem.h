@@ -7,7 +7,8 @@
  * No pointer lives in shared memory; processes are named by their number in
  * ProcGlobal->allProcs.  A crash of any server process makes the postmaster
  * reinitialise all of it: everything here is volatile by design, and what must
- * survive is in tables (acceptor/node.c, acceptor/log.c, replicated/watermark.c).
+ * survive is in tables (acceptor/node.c, acceptor/log.c, replicated/watermark.c) or in the
+ * journal's file (acceptor/journal.c).
  */
 #ifndef PAXOS_BASE_SHMEM_H
 #define PAXOS_BASE_SHMEM_H
@@ -422,6 +423,7 @@ typedef enum PaxosLWLock
 	PAXOS_LWLOCK_INTEGRITY,
 	PAXOS_LWLOCK_KEEPER,
 	PAXOS_LWLOCK_LINE,
+	PAXOS_LWLOCK_JOURNAL,
 	PAXOS_N_LWLOCKS
 } PaxosLWLock;
 
@@ -436,6 +438,7 @@ extern LWLock *paxos_queue_lock;
 extern LWLock *paxos_integrity_lock;
 extern LWLock *paxos_keeper_lock;
 extern LWLock *paxos_line_lock;
+extern LWLock *paxos_journal_lock;
 
 /* Error 55000 with the line to add, if the library is not preloaded. */
 extern void paxos_require_preload(void);

@@ -34,6 +34,7 @@
 #include "utils/memutils.h"
 #include "utils/snapmgr.h"
 
+#include "acceptor/journal.h"
 #include "acceptor/log.h"
 #include "acceptor/memory.h"
 #include "acceptor/node.h"
@@ -61,7 +62,7 @@
 
 #define IDLE_LOOK_MS 1000   /* no cluster, or newly come: look again */
 #define NEWCOMER_LOOK_MS 50 /* has the leader come? */
-#define DURABLE_LOOK_MS 100 /* a commit record waits for its flush */
+#define DURABLE_LOOK_MS 100 /* a commit record waits for its flush, or the journal for its move */
 #define STATS_LOOK_MS 1000
 #define QUIET_LOOK_MS 10000 /* nothing at all happened */
 
@@ -623,7 +624,7 @@ time_to_wait_ms(const px_acceptor *a)
 
 	if (!paxos_takes_part(membership))
 		return IDLE_LOOK_MS;
-	if (paxos_learner.n_unflushed > 0)
+	if (paxos_learner.n_unflushed > 0 || paxos_journal_first() != 0)
 		ms = DURABLE_LOOK_MS;
 	if (paxos_learner.library_changed || *(volatile int *) &paxos_shared->proposer_procno < 0)
 		ms = Min(ms, IDLE_LOOK_MS);

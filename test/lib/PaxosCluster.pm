@@ -1130,6 +1130,13 @@ sub await_commands
 	return $self->poll_sql("SELECT coalesce(sum(commands), 0) >= $n FROM paxos.log WHERE chosen AND slot > $slot");
 }
 
+# The journal has moved to paxos.log_entry (acceptor/journal.c).  Needs the learner.
+sub await_log_table
+{
+	my ($self) = @_;
+	return $self->poll_sql('SELECT NOT EXISTS (SELECT FROM paxos.log_entries((SELECT max(slot) + 1 FROM paxos.log_entry)))');
+}
+
 # A linearizable snapshot of a query: everything acknowledged before is in it.
 sub sql_after_barrier
 {

@@ -97,6 +97,7 @@ $n->poll_sql("SELECT apply_retries > $retries FROM paxos.stats");
 pass('it keeps trying');
 
 # One value in its log is spoiled, the next one gone, before it comes to them.
+$n->await_log_table;
 $n->sql("SET allow_system_table_mods = on; UPDATE paxos.log_entry SET value = set_byte(value, 30, (get_byte(value, 30) + 1) % 256) WHERE slot = $slot + 1");
 $n->sql("SET allow_system_table_mods = on; DELETE FROM paxos.log_entry WHERE slot = $slot + 2");
 $n->sql("CREATE ROLE keeper; GRANT ALL ON SCHEMA public TO keeper");

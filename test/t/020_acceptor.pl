@@ -25,6 +25,7 @@ PaxosCluster::poll('nothing under way', sub {
 	$_->kill9 for $n2, $n3;
 	$n1->restart('fast');
 	$n1->poll_sql("SELECT state = 'member' FROM paxos.status");
+	$n1->await_log_table;
 	$w = $n1->sql("SELECT max(slot) FROM paxos.log_entry");
 	return 1 if $n1->sql("SELECT chosen FROM paxos.status") == $w;
 	$_->start for $n2, $n3;
@@ -305,7 +306,7 @@ is($n1->sql($state), $was, 'all that has changed nothing');
 is(refusal($s2->query(accept_sql(2, 130, 1, $w + 3, values => [ $batch ], chosen => $w + 2))), 'no', 'and the stream is still open');
 is(refusal($s2->query("CALL paxos.accept_slots('\\x" . accept_message(2, 130, 1, $w + 4, values => [ $noop ], chosen => $w + 2) . "')")),
 	'no', 'to what comes as one argument, too');
-is($n1->sql("SELECT max(slot) FROM paxos.log_entry"), $w + 4, 'which is stored');
+is($n1->sql("SELECT max(slot) FROM paxos.log"), $w + 4, 'which is stored');
 is(refusal($s2->query("CALL paxos.accept_slots('\\x" . accept_message(2, 130, 1, $w + 9, values => [ $noop ]) . "')")),
 	'position', 'and refused as the other is');
 $s2->close;

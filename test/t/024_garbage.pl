@@ -38,6 +38,7 @@ my ($cluster, $node) = split /\|/, $n->sql("SELECT cluster_id, node_id FROM paxo
 my $version = $n->sql("SELECT protocol FROM paxos.form_probe()");
 my ($incarnation, $instance) = split /\|/, $n->sql("SELECT incarnation, instance FROM paxos.member_memory WHERE node_id = $sender");
 my $low = 65536 + $sender;		# a ballot of the sender's below what was promised
+$n->await_log_table;
 my $noop = "'" . $n->sql("SELECT value FROM paxos.log_entry WHERE length(value) = 16 ORDER BY slot LIMIT 1") . "'::bytea";
 my $value = "'" . $n->sql("SELECT value FROM paxos.log_entry WHERE length(value) > 40 ORDER BY slot DESC LIMIT 1") . "'::bytea";
 cmp_ok($n->sql("SELECT promised FROM paxos.acceptor"), '>', $low, 'there is a lower ballot to send');
@@ -200,6 +201,7 @@ sub sqlstates
 sub state_of
 {
 	my ($of) = @_;
+	$of->await_log_table;
 	return $of->sql(<<'SQL');
 SELECT a.* FROM paxos.acceptor a;
 SELECT n.* FROM paxos.node n;

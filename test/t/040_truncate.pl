@@ -35,6 +35,7 @@ write_slots(1500, $c->nodes);
 $c->await_equal;
 for my $n ($c->nodes)
 {
+	$n->await_log_table;
 	await_kept($n, 300);
 	my ($slots, $kept) = split /\|/,
 	  $n->sql("SELECT count(*), count(*) FILTER (WHERE slot > (SELECT durable - 300 FROM paxos.status)) FROM paxos.log_entry");
@@ -64,7 +65,7 @@ PaxosCluster::stand_still($stuck);
 write_slots(1000, $leader);
 cmp_ok($leader->sql("SELECT paxos_truncate_log()"), '<=', $slow->sql("SELECT applied FROM paxos.status"),
 	'nothing is cut that a member that is there has not applied');
-cmp_ok($leader->sql("SELECT count(*) FROM paxos.log_entry"), '>', 1000, 'it stands in the log');
+cmp_ok($leader->sql("SELECT count(*) FROM paxos.log"), '>', 1000, 'it stands in the log');
 
 # Up to a size, that is.
 $applied = $slow->sql("SELECT applied FROM paxos.status");

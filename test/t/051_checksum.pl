@@ -12,7 +12,7 @@ use warnings;
 use PaxosCluster;
 use Test::More;
 
-my $c = PaxosCluster->new(nodes => 3);
+my $c = PaxosCluster->new(nodes => 3, conf => 'paxos.journal = off');	# its damage is 303_journal.pl's
 my $leader = $c->await_followers;
 my ($x, $other) = grep { $_ != $leader } $c->nodes;
 $leader->sql("CREATE TABLE t (id int PRIMARY KEY, s text) USING paxos");

@@ -35,6 +35,7 @@ sub restart_as
 sub newest_format
 {
 	my ($n) = @_;
+	$n->await_log_table;
 	return $n->sql("SELECT get_byte(value, 56) FROM paxos.log_entry WHERE length(value) > 56 AND get_byte(value, 1) = 2 AND get_byte(value, 22) > 0 ORDER BY slot DESC LIMIT 1");
 }
 

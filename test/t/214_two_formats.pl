@@ -41,6 +41,7 @@ $_->sql('ALTER DATABASE postgres SET default_table_access_method = paxos') for $
 sub newest_format
 {
 	my ($n) = @_;
+	$n->await_log_table;
 	return $n->sql('SELECT get_byte(value, 56) FROM paxos.log_entry WHERE length(value) > 57 AND get_byte(value, 1) = 2 AND get_byte(value, 22) > 0 AND get_byte(value, 57) = 2 ORDER BY slot DESC LIMIT 1');
 }
 

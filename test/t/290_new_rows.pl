@@ -62,6 +62,7 @@ my $insert = 'INSERT INTO plain SELECT i, 0 FROM generate_series(1, 100) i';
 # What the last write set says of its first table (command/command.c): nothing but new rows?
 sub says_new
 {
+	$n1->await_log_table;
 	return $n1->sql('SELECT get_byte(value, 98) & 4 <> 0 FROM paxos.log_entry WHERE length(value) > 98 AND get_byte(value, 57) = 5 ORDER BY slot DESC LIMIT 1');
 }
 

@@ -32,7 +32,7 @@ sub logged
 	my $before = $n1->sql('SELECT paxos_barrier(); SELECT applied FROM paxos.status');
 	$before =~ s/.*\n//s;
 	$n1->sql($sql);
-	return $n1->sql("SELECT sum(octet_length(value)) FROM paxos.log_entry WHERE slot > $before");
+	return $n1->sql("SELECT sum(bytes) FROM paxos.log WHERE slot > $before");
 }
 my $large = "repeat('large ', 20000)";
 cmp_ok(logged("INSERT INTO doc VALUES (1, $large)"), '>', 120000, 'a member of 1.0 reads all of it');

@@ -1,0 +1,320 @@
+/*
+ * journal.c
+ *	  The youngest entries of the log: durable in a file, readable in shared memory, not in the log table yet.
+ *
+ * Every write waits for an Accept to become durable.  In the log table that takes a row, an index entry, a
+ * commit, and a flush of all that anybody has put into the write-ahead log.  Here it takes one block.
+ *
+ * Owns: which entries the journal takes, and when they leave.  Not its business: the file
+ * (acceptor/journal_file.c), and the table (acceptor/log.c, which shows both as one log).
+ *
+ * Invariants:
+ * - The journal holds consecutive slots above all that the table has.  So it never replaces an entry, and no
+ *	 slot is in both.  It holds no configuration: those have a row in another table, too.
+ * - Whoever writes to the table moves all of the journal there first, in a transaction that is flushed.  Only
+ *	 then is the file's room used again.
+ * - Entries leave shared memory after that transaction has become visible.
+ *
+ * An Accept that finds the journal full, or old, goes to the table and takes the journal along.  So moving costs
+ * no flush of its own while writes go on.  When they end, the learner does it.
+ *
+ * A crash: the entries are read from the file again.  One that must have been there and is not gets an empty
+ * value.  That is a damaged entry like any other: it is fetched from a member, and until then this node promises
+ * nothing that concerns it (protocol.md § 4).  A base backup has no journal, and so may have such entries.
+ *
+ * State: in shared memory.  Who changes it holds the acceptor lock, and paxos_journal_lock for what readers see.
+ */
+#include "postgres.h"
+
+#include "access/xact.h"
+#include "storage/shmem.h"
+#include "utils/memutils.h"
+
+#include "acceptor/journal.h"
+#include "base/clusters.h"
+#include "base/settings.h"
+#include "base/shmem.h"
+
+/* Physical standbys, base backups and truncation see the table only.  They are no further behind than this. */
+#define OLD_US UINT64CONST(200000)
+#define IDLE_US (2 * OLD_US)
+
+/* After the file could not be written. */
+#define RETRY_US UINT64CONST(10000000)
+
+typedef struct Kept
+{
+	px_ballot ballot;
+	uint32 at; /* in 'values' */
+	uint32 len;
+} Kept;
+
+typedef struct Journal
+{
+	PaxosJournalOwner owner;
+	Oid log_relid; /* InvalidOid: not loaded */
+
+	PaxosJournalPlace place; /* its base is the slot of entries[0] */
+	px_usec retry_at;
+
+	int n;
+	px_usec since; /* when the first entry came */
+	uint32 bytes;
+	Kept entries[PAXOS_JOURNAL_ENTRIES];
+	uint8 values[PAXOS_JOURNAL_BYTES];
+} Journal;
+
+static Journal *journal = NULL;
+
+/* This transaction puts the entries into the table. */
+static bool handed_over = false;
+
+Size
+paxos_journal_shmem_size(void)
+{
+	return MAXALIGN(sizeof(Journal));
+}
+
+void
+paxos_journal_shmem_init(void)
+{
+	bool found;
+
+	journal =
+		ShmemInitStruct(paxos_shmem_name("paxos journal"), paxos_journal_shmem_size(), &found);
+	if (!found)
+		memset(journal, 0, offsetof(Journal, entries));
+}
+
+/* The functions that follow need paxos_journal_lock, exclusively. */
+
+static void
+keep(const px_entry *entries, int n)
+{
+	if (journal->n == 0)
+		journal->since = paxos_now_us();
+	for (int i = 0; i < n; i++)
+	{
+		px_bytes value = entries[i].value;
+
+		PX_ASSERT(entries[i].slot == journal->place.base + journal->n);
+		PX_ASSERT(journal->n < PAXOS_JOURNAL_ENTRIES &&
+				  value.len <= PAXOS_JOURNAL_BYTES - journal->bytes);
+		if (value.len > 0)
+			memcpy(journal->values + journal->bytes, value.data, value.len);
+		journal->entries[journal->n++] = (Kept){entries[i].ballot, journal->bytes, value.len};
+		journal->bytes += value.len;
+	}
+}
+
+static void
+empty(void)
+{
+	journal->n = 0;
+	journal->bytes = 0;
+	journal->place.block = 0;
+}
+
+/* ---- loading ---- */
+
+/* What has been applied was in the log.  Returns how many entries there are with those that are lost. */
+static int
+add_lost(px_entry *entries, int n, px_slot end, px_slot applied)
+{
+	px_slot next = n > 0 ? entries[n - 1].slot + 1 : end + 1;
+
+	while (next <= applied && n < PAXOS_JOURNAL_ENTRIES)
+		entries[n++] = (px_entry){.slot = next++};
+	return n;
+}
+
+void
+paxos_journal_load(const PaxosJournalOwner *owner, Oid log_relid, px_slot end, px_slot applied)
+{
+	px_entry entries[PAXOS_JOURNAL_ENTRIES];
+	MemoryContext context;
+	int n;
+
+	if (journal->log_relid == log_relid &&
+		memcmp(&journal->owner, owner, sizeof(PaxosJournalOwner)) == 0)
+		return;
+	context = MemoryContextSwitchTo(
+		AllocSetContextCreate(CurrentMemoryContext, "paxos journal", ALLOCSET_SMALL_SIZES));
+	n = add_lost(entries, paxos_journal_file_read(owner, end, entries), end, applied);
+
+	LWLockAcquire(paxos_journal_lock, LW_EXCLUSIVE);
+	empty();
+	journal->owner = *owner;
+	journal->log_relid = log_relid;
+	journal->retry_at = 0;
+
+	/* Nothing is added to a file that a crash may have left with a torn record. */
+	journal->place.salt = 0;
+	journal->place.base = n > 0 ? entries[0].slot : 0;
+	keep(entries, n);
+	LWLockRelease(paxos_journal_lock);
+	MemoryContextDelete(MemoryContextSwitchTo(context));
+}
+
+void
+paxos_journal_unload(void)
+{
+	LWLockAcquire(paxos_journal_lock, LW_EXCLUSIVE);
+	empty();
+	journal->log_relid = InvalidOid;
+	LWLockRelease(paxos_journal_lock);
+}
+
+/* ---- appending ---- */
+
+static bool
+has_room_for(const px_entry *entries, int n, px_usec now)
+{
+	uint64 bytes = 0;
+
+	for (int i = 0; i < n; i++)
+		bytes += entries[i].value.len;
+	if (bytes > (uint64) PAXOS_JOURNAL_RECORD_BYTES)
+		return false;
+	return journal->n == 0 || (entries[0].slot == journal->place.base + journal->n &&
+							   journal->n + n <= PAXOS_JOURNAL_ENTRIES &&
+							   journal->bytes + bytes <= (uint64) PAXOS_JOURNAL_BYTES &&
+							   now < journal->since + OLD_US);
+}
+
+/* A new file takes the place of the old one only when nothing in that one is needed. */
+static bool
+has_file(px_usec now)
+{
+	if (journal->place.salt == 0 && journal->n == 0 && now >= journal->retry_at)
+	{
+		journal->retry_at = now + RETRY_US;
+		journal->place.salt = paxos_journal_file_create(&journal->owner);
+	}
+	return journal->place.salt != 0;
+}
+
+bool
+paxos_journal_append(const px_entry *entries, int n)
+{
+	px_usec now = paxos_now_us();
+	PaxosJournalPlace place;
+
+	if (!paxos_journal_on || !OidIsValid(journal->log_relid) || !has_room_for(entries, n, now) ||
+		!has_file(now))
+		return false;
+	place = journal->place;
+	if (journal->n == 0)
+		place.base = entries[0].slot;
+
+	/* A record that is there all the same does no harm: its leader did propose these values. */
+	if (!paxos_journal_file_write(&place, entries, n))
+	{
+		journal->place.salt = 0;
+		journal->retry_at = now + RETRY_US;
+		return false;
+	}
+	LWLockAcquire(paxos_journal_lock, LW_EXCLUSIVE);
+	journal->place = place;
+	keep(entries, n);
+	LWLockRelease(paxos_journal_lock);
+	return true;
+}
+
+/* ---- leaving ---- */
+
+void
+paxos_journal_committed(void)
+{
+	if (!handed_over)
+		return;
+	handed_over = false;
+	LWLockAcquire(paxos_journal_lock, LW_EXCLUSIVE);
+	empty();
+	LWLockRelease(paxos_journal_lock);
+}
+
+static void
+end_of_transaction(XactEvent event, void *arg)
+{
+	if (event == XACT_EVENT_COMMIT)
+		paxos_journal_committed();
+	else if (event == XACT_EVENT_ABORT)
+		handed_over = false;
+}
+
+/* Its value stays where it is. */
+static px_entry
+entry_at(int i)
+{
+	const Kept *kept = &journal->entries[i];
+
+	return (px_entry){.slot = journal->place.base + i,
+					  .ballot = kept->ballot,
+					  .value = {.data = journal->values + kept->at, .len = kept->len}};
+}
+
+int
+paxos_journal_hand_over(Oid log_relid, px_entry entries[PAXOS_JOURNAL_ENTRIES])
+{
+	static bool watching = false;
+
+	if (handed_over || journal->log_relid != log_relid || journal->n == 0)
+		return 0;
+
+	/* A subtransaction could be rolled back, and the entries would leave all the same. */
+	PX_ASSERT(!IsSubTransaction());
+	if (!watching)
+		RegisterXactCallback(end_of_transaction, NULL);
+	watching = true;
+	handed_over = true;
+	for (int i = 0; i < journal->n; i++)
+		entries[i] = entry_at(i);
+	return journal->n;
+}
+
+/* ---- reading ---- */
+
+int
+paxos_journal_copy(Oid log_relid, px_slot from, px_slot to, px_entry *entries, px_slot *last)
+{
+	int n = 0;
+
+	*last = 0;
+	LWLockAcquire(paxos_journal_lock, LW_SHARED);
+	if (journal->log_relid == log_relid && journal->n > 0)
+	{
+		*last = journal->place.base + journal->n - 1;
+		for (px_slot slot = Max(from, journal->place.base); slot <= Min(to, *last); slot++)
+		{
+			px_entry entry = entry_at((int) (slot - journal->place.base));
+
+			entry.value.data = memcpy(palloc(entry.value.len), entry.value.data, entry.value.len);
+			entries[n++] = entry;
+		}
+	}
+	LWLockRelease(paxos_journal_lock);
+	return n;
+}
+
+px_slot
+paxos_journal_first(void)
+{
+	px_slot first;
+
+	LWLockAcquire(paxos_journal_lock, LW_SHARED);
+	first = journal->n > 0 ? journal->place.base : 0;
+	LWLockRelease(paxos_journal_lock);
+	return first;
+}
+
+px_usec
+paxos_journal_idle_at(void)
+{
+	px_usec at;
+
+	LWLockAcquire(paxos_journal_lock, LW_SHARED);
+	at = journal->n > 0 ? journal->since + IDLE_US : 0;
+	LWLockRelease(paxos_journal_lock);
+	return at;
+}
