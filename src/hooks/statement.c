@@ -11,6 +11,7 @@
  */
 #include "postgres.h"
 
+#include "access/table.h"
 #include "access/tableam.h"
 #include "access/xact.h"
 #include "catalog/namespace.h"
@@ -22,6 +23,7 @@
 #include "miscadmin.h"
 #include "tcop/utility.h"
 #include "utils/lsyscache.h"
+#include "utils/rel.h"
 
 #include "base/settings.h"
 #include "base/stand_aside.h"
@@ -36,6 +38,7 @@
 #include "hooks/read_consistency.h"
 #include "hooks/statement.h"
 #include "tables/object.h"
+#include "tables/own_triggers.h"
 #include "tables/table.h"
 #include "writeset/capture.h"
 #include "writeset/notified.h"
@@ -298,9 +301,32 @@ notice_own_published(const CreatePublicationStmt *stmt)
 						 errhint("Name the tables to publish, or use FOR TABLES IN SCHEMA.")));
 }
 
-/* COPY FROM: its rows are captured like others. */
+/*
+ * COPY stores rows many at a time only if the table has no BEFORE ROW trigger.  It takes its copy of the
+ * triggers where no hook is, so this process's description of the table is changed while it runs.  The table
+ * has been announced, and the backstop would let every new row pass.
+ */
+static void
+copy_without_backstop(PaxosUtility *u, Oid table)
+{
+	Relation rel = table_open(table, AccessShareLock);
+
+	paxos_backstop_spare_inserts(rel->trigdesc, true);
+	PG_TRY();
+	{
+		paxos_utility_next(u);
+	}
+	PG_FINALLY();
+	{
+		paxos_backstop_spare_inserts(rel->trigdesc, false);
+	}
+	PG_END_TRY();
+	table_close(rel, NoLock);
+}
+
+/* COPY FROM: its rows are captured like others.  True if it has been carried out. */
 static bool
-copy_in(CopyStmt *stmt)
+copy_in(PaxosUtility *u, CopyStmt *stmt)
 {
 	Oid table = owner_of_name(stmt->relation);
 	Oid relid;
@@ -310,7 +336,10 @@ copy_in(CopyStmt *stmt)
 		PreventCommandIfReadOnly("COPY FROM");
 		paxos_own_check(table);
 		paxos_writeset_changes(table);
-		return false;
+		if (!paxos_writeset_inserts_need_no_backstop(table))
+			return false;
+		copy_without_backstop(u, table);
+		return true;
 	}
 	relid = stmt->relation != NULL ? RangeVarGetRelid(stmt->relation, NoLock, true) : InvalidOid;
 	if (OidIsValid(relid))
@@ -673,7 +702,7 @@ paxos_handle_statement(PaxosUtility *u)
 			return false;
 		case T_CopyStmt:
 			if (((CopyStmt *) parse)->is_from)
-				return copy_in((CopyStmt *) parse);
+				return copy_in(u, (CopyStmt *) parse);
 			copy_out((CopyStmt *) parse);
 			return false;
 		case T_LockStmt:

@@ -83,8 +83,9 @@ is_row_backstop(const Trigger *t)
 	return t->tgisinternal && strncmp(t->tgname, ROW_BACKSTOP "_", sizeof(ROW_BACKSTOP)) == 0;
 }
 
-void
-paxos_backstop_spare(TriggerDesc *triggers)
+/* The events for which the table has a BEFORE ROW trigger beside the backstop. */
+static int16
+events_of_others(const TriggerDesc *triggers)
 {
 	int16 others = 0;
 
@@ -95,6 +96,21 @@ paxos_backstop_spare(TriggerDesc *triggers)
 		if (TRIGGER_FOR_ROW(t->tgtype) && TRIGGER_FOR_BEFORE(t->tgtype) && !is_row_backstop(t))
 			others |= t->tgtype;
 	}
+	return others;
+}
+
+void
+paxos_backstop_spare_inserts(TriggerDesc *triggers, bool spare)
+{
+	if (triggers != NULL)
+		triggers->trig_insert_before_row = !spare || TRIGGER_FOR_INSERT(events_of_others(triggers));
+}
+
+void
+paxos_backstop_spare(TriggerDesc *triggers)
+{
+	int16 others = events_of_others(triggers);
+
 	triggers->trig_insert_before_row = TRIGGER_FOR_INSERT(others) != 0;
 	triggers->trig_update_before_row = TRIGGER_FOR_UPDATE(others) != 0;
 	triggers->trig_delete_before_row = TRIGGER_FOR_DELETE(others) != 0;

@@ -18,6 +18,9 @@ extern void paxos_backstop_create(Oid relid);
  */
 extern void paxos_backstop_spare(TriggerDesc *triggers);
 
+/* The same for new rows only, and the way back. */
+extern void paxos_backstop_spare_inserts(TriggerDesc *triggers, bool spare);
+
 /* On every consensus table, enabled always; PostgreSQL adds a number to the name. */
 #define PAXOS_CAPTURE_TRIGGER "paxos_capture_row"
 

@@ -526,11 +526,17 @@ paxos_writeset_captures(Oid relid)
 }
 
 bool
-paxos_writeset_needs_no_backstop(Oid relid)
+paxos_writeset_inserts_need_no_backstop(Oid relid)
 {
 	const PaxosCaptureTable *t = find_table(relid);
 
-	return t != NULL && t->changes && t->n_key > 0 && !paxos_is_serializable();
+	return t != NULL && t->changes && !paxos_is_serializable();
+}
+
+bool
+paxos_writeset_needs_no_backstop(Oid relid)
+{
+	return paxos_writeset_inserts_need_no_backstop(relid) && find_table(relid)->n_key > 0;
 }
 
 /* ------------------------------------------------------------------
@@ -668,6 +674,28 @@ add_change(int table, TupleTableSlot *row, uint8 what)
 	set->changes[set->n_changes++] = c;
 }
 
+/*
+ * One more row of a large load.  Its keys are unique and nothing else was done to the table, so memory has
+ * none of them; to look would cost a tenth of a COPY.  False: it is no such row.
+ */
+static bool
+spill_new_row(int table, TupleTableSlot *row, const uint64 *keys, int n_keys)
+{
+	PaxosCaptureTable *t = &set->tables[table];
+	uint32 len;
+	char *bytes;
+
+	if (t->more_than_new || !t->plain_keys || set->more_changes == NULL ||
+		paxos_spill_count(set->more_changes) == 0 || (n_keys > 0 && set->more_keys == NULL))
+		return false;
+	take(t, PAXOS_TABLE_CHANGED);
+	for (int i = 0; i < n_keys; i++)
+		paxos_spill_put(set->more_keys, PAXOS_HOLD_NO_KEY_UPDATE, &keys[i], sizeof(uint64));
+	bytes = identify(table, row, &len);
+	paxos_spill_put(set->more_changes, (uint32) table | PAXOS_ROW_PRESENT << 16, bytes, len);
+	return true;
+}
+
 /* A row before and after; 'after' is NULL but for an update. */
 static void
 capture_rows(int table, TupleTableSlot *before, TupleTableSlot *after, bool inserted)
@@ -677,6 +705,9 @@ capture_rows(int table, TupleTableSlot *before, TupleTableSlot *after, bool inse
 	uint64 *keys = palloc(sizeof(uint64) * (2 * max + 1));
 	int n = paxos_keys_of_row(t->keys, before, keys);
 	int m = after != NULL ? paxos_keys_of_row(t->keys, after, keys + n) : 0;
+
+	if (inserted && spill_new_row(table, before, keys, n))
+		return;
 
 	/* Is it still the row that somebody may have locked FOR KEY SHARE?  Who applies an update
 	 * of another one will delete and insert. */

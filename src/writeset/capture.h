@@ -75,6 +75,9 @@ extern bool paxos_writeset_captures(Oid relid);
  */
 extern bool paxos_writeset_needs_no_backstop(Oid relid);
 
+/* The same of new rows, which need no primary key. */
+extern bool paxos_writeset_inserts_need_no_backstop(Oid relid);
+
 /* Has this transaction begun to change consensus tables? */
 extern bool paxos_writeset_active(void);
 
