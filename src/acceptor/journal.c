@@ -34,6 +34,7 @@
 #include "base/clusters.h"
 #include "base/settings.h"
 #include "base/shmem.h"
+#include "session/queue.h"
 
 /* Physical standbys, base backups and truncation see the table only.  They are no further behind than this. */
 #define OLD_US UINT64CONST(200000)
@@ -58,6 +59,7 @@ typedef struct Journal
 	px_usec retry_at;
 
 	int n;
+	int n_coming;  /* behind them: being flushed, and no part of the log yet */
 	px_usec since; /* when the first entry came */
 	uint32 bytes;
 	Kept entries[PAXOS_JOURNAL_ENTRIES];
@@ -89,28 +91,41 @@ paxos_journal_shmem_init(void)
 /* The functions that follow need paxos_journal_lock, exclusively. */
 
 static void
-keep(const px_entry *entries, int n)
+put_coming(const px_entry *entries, int n)
 {
-	if (journal->n == 0)
-		journal->since = paxos_now_us();
+	uint32 at = journal->bytes;
+
+	PX_ASSERT(journal->n + n <= PAXOS_JOURNAL_ENTRIES);
+	if (journal->n == 0 && n > 0)
+		journal->place.base = entries[0].slot;
 	for (int i = 0; i < n; i++)
 	{
 		px_bytes value = entries[i].value;
 
-		PX_ASSERT(entries[i].slot == journal->place.base + journal->n);
-		PX_ASSERT(journal->n < PAXOS_JOURNAL_ENTRIES &&
-				  value.len <= PAXOS_JOURNAL_BYTES - journal->bytes);
+		PX_ASSERT(entries[i].slot == journal->place.base + journal->n + i);
+		PX_ASSERT(value.len <= PAXOS_JOURNAL_BYTES - at);
 		if (value.len > 0)
-			memcpy(journal->values + journal->bytes, value.data, value.len);
-		journal->entries[journal->n++] = (Kept){entries[i].ballot, journal->bytes, value.len};
-		journal->bytes += value.len;
+			memcpy(journal->values + at, value.data, value.len);
+		journal->entries[journal->n + i] = (Kept){entries[i].ballot, at, value.len};
+		at += value.len;
 	}
+	journal->n_coming = n;
+}
+
+/* What was coming is durable. */
+static void
+keep_coming(void)
+{
+	if (journal->n == 0)
+		journal->since = paxos_now_us();
+	for (; journal->n_coming > 0; journal->n_coming--)
+		journal->bytes += journal->entries[journal->n++].len;
 }
 
 static void
 empty(void)
 {
-	journal->n = 0;
+	journal->n = journal->n_coming = 0;
 	journal->bytes = 0;
 	journal->place.block = 0;
 }
@@ -150,8 +165,8 @@ paxos_journal_load(const PaxosJournalOwner *owner, Oid log_relid, px_slot end, p
 
 	/* Nothing is added to a file that a crash may have left with a torn record. */
 	journal->place.salt = 0;
-	journal->place.base = n > 0 ? entries[0].slot : 0;
-	keep(entries, n);
+	put_coming(entries, n);
+	keep_coming();
 	LWLockRelease(paxos_journal_lock);
 	MemoryContextDelete(MemoryContextSwitchTo(context));
 }
@@ -199,26 +214,35 @@ paxos_journal_append(const px_entry *entries, int n)
 {
 	px_usec now = paxos_now_us();
 	PaxosJournalPlace place;
+	bool written;
 
 	if (!paxos_journal_on || !OidIsValid(journal->log_relid) || !has_room_for(entries, n, now) ||
 		!has_file(now))
 		return false;
-	place = journal->place;
-	if (journal->n == 0)
-		place.base = entries[0].slot;
 
-	/* A record that is there all the same does no harm: its leader did propose these values. */
-	if (!paxos_journal_file_write(&place, entries, n))
+	LWLockAcquire(paxos_journal_lock, LW_EXCLUSIVE);
+	put_coming(entries, n);
+	place = journal->place;
+	LWLockRelease(paxos_journal_lock);
+	paxos_wake_learner_for_proposed(entries[0].slot);
+
+	/* If it fails the record may be there all the same.  That does no harm: its leader did propose these values. */
+	written = paxos_journal_file_write(&place, entries, n);
+
+	LWLockAcquire(paxos_journal_lock, LW_EXCLUSIVE);
+	if (written)
 	{
+		journal->place = place;
+		keep_coming();
+	}
+	else
+	{
+		journal->n_coming = 0;
 		journal->place.salt = 0;
 		journal->retry_at = now + RETRY_US;
-		return false;
 	}
-	LWLockAcquire(paxos_journal_lock, LW_EXCLUSIVE);
-	journal->place = place;
-	keep(entries, n);
 	LWLockRelease(paxos_journal_lock);
-	return true;
+	return written;
 }
 
 /* ---- leaving ---- */
@@ -275,6 +299,15 @@ paxos_journal_hand_over(Oid log_relid, px_entry entries[PAXOS_JOURNAL_ENTRIES])
 
 /* ---- reading ---- */
 
+static px_entry
+copy_of(px_slot slot)
+{
+	px_entry entry = entry_at((int) (slot - journal->place.base));
+
+	entry.value.data = memcpy(palloc(entry.value.len), entry.value.data, entry.value.len);
+	return entry;
+}
+
 int
 paxos_journal_copy(Oid log_relid, px_slot from, px_slot to, px_entry *entries, px_slot *last)
 {
@@ -286,15 +319,24 @@ paxos_journal_copy(Oid log_relid, px_slot from, px_slot to, px_entry *entries, p
 	{
 		*last = journal->place.base + journal->n - 1;
 		for (px_slot slot = Max(from, journal->place.base); slot <= Min(to, *last); slot++)
-		{
-			px_entry entry = entry_at((int) (slot - journal->place.base));
-
-			entry.value.data = memcpy(palloc(entry.value.len), entry.value.data, entry.value.len);
-			entries[n++] = entry;
-		}
+			entries[n++] = copy_of(slot);
 	}
 	LWLockRelease(paxos_journal_lock);
 	return n;
+}
+
+bool
+paxos_journal_proposed(px_slot slot, px_entry *entry)
+{
+	bool there;
+
+	LWLockAcquire(paxos_journal_lock, LW_SHARED);
+	there =
+		slot >= journal->place.base && slot < journal->place.base + journal->n + journal->n_coming;
+	if (there)
+		*entry = copy_of(slot);
+	LWLockRelease(paxos_journal_lock);
+	return there;
 }
 
 px_slot

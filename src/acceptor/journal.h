@@ -46,6 +46,9 @@ extern void paxos_journal_committed(void);
 extern int paxos_journal_copy(Oid log_relid, px_slot from, px_slot to, px_entry *entries,
 							  px_slot *last);
 
+/* A copy of the entry for the slot, even if its flush is still under way. */
+extern bool paxos_journal_proposed(px_slot slot, px_entry *entry);
+
 /* Its lowest slot; 0 if it is empty. */
 extern px_slot paxos_journal_first(void);
 

@@ -35,6 +35,7 @@ typedef struct PaxosOutcome
 	uint64 commands;
 	uint64 not_met;
 	uint64 errors;
+	px_usec waited_us; /* for the slot to be chosen: no time of applying */
 
 	/* A statement was carried out: what comes behind it has another transaction, because a
 	 * label of an enum cannot be used in the one that adds it. */

@@ -16,6 +16,7 @@
 bool paxos_trying = false;
 
 bool paxos_applying = false;
+bool paxos_applying_ahead = false;
 
 bool paxos_attempting = false;
 

@@ -19,6 +19,9 @@ extern bool paxos_extension_here(void);
 /* True in the learner process while it applies (hooks stand aside). */
 extern bool paxos_applying;
 
+/* And what it applies is not known chosen yet (learner/ahead.c). */
+extern bool paxos_applying_ahead;
+
 /* A statement of its own runs, in a subtransaction that is there to repeat it (writeset/repeat.c): for its
  * client this is no transaction block. */
 extern bool paxos_attempting;

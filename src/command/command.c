@@ -801,6 +801,13 @@ get_part(PaxosReader *r, PaxosSetPart *part)
 }
 
 bool
+paxos_command_says_keyed(const char *bytes, Size len)
+{
+	return len >= 2 && (bytes[1] == PAXOS_COMMAND_KEYED || bytes[1] == PAXOS_COMMAND_LIST ||
+						bytes[1] == PAXOS_COMMAND_TXN);
+}
+
+bool
 paxos_command_decode(const char *bytes, Size len, PaxosCommand *command)
 {
 	PaxosReader r = {(const unsigned char *) bytes, len, false, 0};

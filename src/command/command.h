@@ -391,4 +391,7 @@ extern Size paxos_command_text_bytes(const char *text);
 /* Strings and arrays palloc'd in the current context. */
 extern bool paxos_command_decode(const char *bytes, Size len, PaxosCommand *command);
 
+/* By its header alone: keyed operations, or no command at all.  False of one that is packed. */
+extern bool paxos_command_says_keyed(const char *bytes, Size len);
+
 #endif /* PAXOS_COMMAND_COMMAND_H */

@@ -20,8 +20,9 @@
  *	 in shared memory, published after the commit, never exceeds what any
  *	 snapshot taken afterwards shows (protocol.md § 9).
  * - applied <= chosen, and what is applied at a slot is the value chosen there:
- *	 only entries at or below the acceptor's chosen watermark are read, and a
- *	 value that fails its checksum is never applied.
+ *	 only entries at or below the acceptor's chosen watermark are committed, and a
+ *	 value that fails its checksum is never applied.  The one behind them may be carried out
+ *	 ahead (learner/ahead.c).
  * - 'committed' (learner/state.h) equals the row in the table as of the last
  *	 commit; 'working' is thrown away with its transaction.
  * - A session is told its result only after the commit.
@@ -55,6 +56,7 @@
 #include "base/settings.h"
 #include "base/shmem.h"
 #include "base/stand_aside.h"
+#include "learner/ahead.h"
 #include "learner/catchup.h"
 #include "learner/slots.h"
 #include "learner/snapshot_load.h"
@@ -107,6 +109,7 @@ static px_slot at_slot = 0;      /* being applied, for errors */
 static px_slot careful_slot = 0; /* to be run alone with subtransactions */
 
 static px_entry repaired; /* came from another member; slot 0: none */
+static px_entry ahead;    /* not known chosen; while paxos_applying_ahead */
 
 /*
  * Turns.  A slot that holds a write set of this node is tried by giving its session its
@@ -137,7 +140,9 @@ static Unflushed unflushed[MAX_UNFLUSHED];
 static bool
 read_value(px_slot slot, px_entry *entry, px_value_view *view)
 {
-	if (slot == repaired.slot)
+	if (paxos_applying_ahead)
+		*entry = ahead;
+	else if (slot == repaired.slot)
 		*entry = repaired;
 	else if (!paxos_log_get(slot, entry))
 		return false;
@@ -221,6 +226,13 @@ apply_transaction(px_slot first, px_slot last, bool careful, px_value_view *judg
 	}
 	table_close(replicated, NoLock);
 	PopActiveSnapshot();
+	if (paxos_applying_ahead)
+	{
+		px_usec done = paxos_now_us();
+
+		paxos_ahead_await(&ahead);
+		outcome->waited_us = paxos_now_us() - done;
+	}
 	if (outcome->slots > 0 && !judging)
 		paxos_turn_commits(working.applied);
 	CommitTransactionCommand();
@@ -519,6 +531,21 @@ fetch_instead(px_slot slot)
 	return found;
 }
 
+/* Nothing is chosen that is not applied.  Is there a value to go ahead with?  Then it stands in 'ahead'. */
+static bool
+find_ahead(px_slot slot)
+{
+	MemoryContext old;
+	bool found;
+
+	if (careful_slot == slot || paxos_learner.turn_given || paxos_learner.attempts > 0)
+		return false;
+	old = MemoryContextSwitchTo(paxos_learner.batch_cxt);
+	found = paxos_ahead_find(slot, &ahead);
+	MemoryContextSwitchTo(old);
+	return found;
+}
+
 /*
  * Apply what is chosen and not applied, one transaction's worth.  True if the
  * watermark moved or something else is to be tried at once.
@@ -527,7 +554,8 @@ bool
 paxos_learner_apply(px_slot chosen)
 {
 	px_slot first = paxos_learner.committed.applied + 1;
-	px_slot last = chosen;
+	px_slot last = Max(chosen, first);
+	bool goes_ahead = chosen < first;
 	bool careful = careful_slot == first;
 	volatile bool more = true;
 	ErrorContextCallback callback;
@@ -537,7 +565,8 @@ paxos_learner_apply(px_slot chosen)
 	volatile bool tried_turn = false;
 	px_value_view own_set;
 
-	if (chosen < first)
+	MemoryContextReset(paxos_learner.batch_cxt);
+	if (goes_ahead && !find_ahead(first))
 		return false;
 
 	/* Thrown out of a turn: what came of it is looked at when it is over. */
@@ -565,7 +594,6 @@ paxos_learner_apply(px_slot chosen)
 	else if (careful_slot > first)
 		last = Min(last, careful_slot - 1);
 
-	MemoryContextReset(paxos_learner.batch_cxt);
 	MemoryContextSwitchTo(paxos_learner.batch_cxt);
 	outcome = palloc0(sizeof(PaxosOutcome));
 	working = paxos_learner.committed;
@@ -577,6 +605,7 @@ paxos_learner_apply(px_slot chosen)
 	{
 		error_context_stack = &callback;
 		paxos_applying = true;
+		paxos_applying_ahead = goes_ahead;
 		LockTimeout =
 			paxos_learner.attempts == 0 ? APPLY_FIRST_LOCK_TIMEOUT_MS : APPLY_LOCK_TIMEOUT_MS;
 		tried_turn = apply_transaction(first, last, careful, &own_set, outcome);
@@ -587,7 +616,7 @@ paxos_learner_apply(px_slot chosen)
 		else
 			outcome->slots = 0;
 		LockTimeout = 0;
-		paxos_applying = false;
+		paxos_applying = paxos_applying_ahead = false;
 		error_context_stack = callback.previous;
 	}
 	PG_CATCH();
@@ -609,6 +638,8 @@ paxos_learner_apply(px_slot chosen)
 									 ": a command failed (%s); again with subtransactions",
 									 slot, edata->message)));
 		}
+		else if (goes_ahead)
+			paxos_ahead_in_vain(first, edata->message);
 		else
 		{
 			/* The slot of the failure may lie above the first; the slots before
@@ -650,11 +681,11 @@ paxos_learner_apply(px_slot chosen)
 		}
 		paxos_learner_trouble_is_over();
 		last_applied_at = paxos_now_us();
-		paxos_histogram_add(&paxos_shared->apply_us, paxos_now_us() - began);
+		paxos_histogram_add(&paxos_shared->apply_us, paxos_now_us() - began - outcome->waited_us);
 	}
 	MemoryContextSwitchTo(TopMemoryContext);
 
-	if (!more)
+	if (!more && !goes_ahead)
 		return fetch_instead(first);
 	return true;
 }

@@ -15,7 +15,7 @@
 extern void paxos_learner_load(void);
 
 /*
- * Apply what is chosen and not applied, one transaction's worth.  True if the
+ * Apply what is chosen and not applied, one transaction's worth, or go ahead with the next slot.  True if the
  * watermark moved or something else is to be tried at once.
  */
 extern bool paxos_learner_apply(px_slot chosen);

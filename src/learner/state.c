@@ -34,7 +34,7 @@ static PaxosSaid said;          /* of the slot that it cannot apply */
 void
 paxos_learner_clean_up(void)
 {
-	paxos_applying = false;
+	paxos_applying = paxos_applying_ahead = false;
 	LockTimeout = 0;
 	LWLockReleaseAll();
 	AbortCurrentTransaction();

@@ -353,6 +353,13 @@ paxos_wake_learner_for_chosen(void)
 }
 
 void
+paxos_wake_learner_for_proposed(px_slot slot)
+{
+	if (paxos_queue_anyone_waits() && pg_atomic_read_u64(&paxos_queue->applied) + 1 == slot)
+		paxos_wake_learner();
+}
+
+void
 paxos_queue_applied(px_slot applied)
 {
 	int next;

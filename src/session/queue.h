@@ -125,6 +125,9 @@ extern bool paxos_queue_anyone_waits(void);
  */
 extern void paxos_wake_learner_for_chosen(void);
 
+/* This node accepts a value for the slot: the learner may go ahead with it (learner/ahead.c). */
+extern void paxos_wake_learner_for_proposed(px_slot slot);
+
 /* Wake sessions that wait for an applied watermark or a read index.  After every
  * publication of paxos_shared->applied. */
 extern void paxos_queue_applied(px_slot applied);
