@@ -4,8 +4,21 @@
 sysbench.cmdline.options = {
 	work = {"sql or tpcb", "sql"},
 	keys = {"rows of the table bench", 10000},
-	branches = {"scale of pgbench's tables", 1}
+	branches = {"scale of pgbench's tables", 1},
+	log = {"prefix of files with a line for each event, as pgbench writes them", "galera"}
 }
+
+local ffi = require("ffi")
+ffi.cdef[[
+struct bench_timeval { long sec; long usec; };
+int gettimeofday(struct bench_timeval *now, void *zone);
+]]
+local now = ffi.new("struct bench_timeval")
+
+local function now_us()
+	ffi.C.gettimeofday(now, nil)
+	return tonumber(now.sec) * 1000000 + tonumber(now.usec)
+end
 
 local random = sysbench.rand.uniform
 local INT = sysbench.sql.type.INT
@@ -23,7 +36,8 @@ local function prepare(text, n)
 	end
 end
 
-function thread_init()
+function thread_init(thread)
+	log = assert(io.open(sysbench.opt.log .. "." .. thread, "w"))
 	connection = sysbench.sql.driver():connect()
 	statements = {}
 	update = prepare("UPDATE bench SET v = v + 1 WHERE k = ? AND v >= 0", 1)
@@ -34,7 +48,7 @@ function thread_init()
 	history = prepare("INSERT INTO pgbench_history (tid, bid, aid, delta, mtime) VALUES (?, ?, ?, ?, CURRENT_TIMESTAMP)", 4)
 end
 
-function event()
+local function work()
 	if sysbench.opt.work == "sql" then
 		update(random(1, sysbench.opt.keys))
 		return
@@ -50,6 +64,14 @@ function event()
 	connection:query("COMMIT")
 end
 
+function event()
+	began = began or now_us()
+	work()
+	local ended = now_us()
+	log:write(string.format("0 0 %d 0 %d %d\n", ended - began, tonumber(now.sec), tonumber(now.usec)))
+	began = nil
+end
+
 -- What is left of the attempt must not be committed by the next BEGIN.
 function sysbench.hooks.before_restart_event()
 	connection:query("ROLLBACK")
@@ -58,4 +80,5 @@ end
 function thread_done()
 	for _, statement in ipairs(statements) do statement:close() end
 	connection:disconnect()
+	log:close()
 end
