@@ -5,6 +5,7 @@
 #	an UPDATE or DELETE in the transaction, and a TRUNCATE behind rows, take that back ("the set says
 #	whether all rows are new")
 #	where a row is there all the same, it is looked for at the next try ("a row too much")
+#	COPY runs without the backstop ("COPY stores many rows at a time"), and puts it back ("the backstop is back")
 #	a session that holds one of the keys is ended before the row comes ("a session in the way")
 use strict;
 use warnings;
@@ -55,8 +56,23 @@ agree('parted', 'partitions');
 $n2->sql("INSERT INTO keyless SELECT 1 FROM generate_series(1, $rows)");
 agree('keyless', 'a table without a key');
 
-# Not merely inserted.
+# Where it is issued, too.  A record of the WAL for each row would take 64 bytes.
 my $s = $n1->session;
+$s->query('BEGIN');
+my $lsn = $s->query('SELECT pg_current_wal_insert_lsn()');
+$s->query("COPY keyless FROM PROGRAM 'seq 1 $rows'");
+cmp_ok($s->query("SELECT pg_current_wal_insert_lsn() - '$lsn'"), '<', 40 * $rows, 'COPY stores many rows at a time');
+$s->query('ROLLBACK');
+
+# It is the backstop that announces a partition to which a row is led.
+$n1->sql('DELETE FROM low');
+for my $copied ([ '1', qr/^$/ ], [ 'x', qr/22P02/ ])
+{
+	like($s->query("COPY low (id) FROM PROGRAM 'echo $copied->[0]'"), $copied->[1], "COPY of '$copied->[0]'");
+	is($s->query("BEGIN; INSERT INTO parted VALUES (2, 'led'); ROLLBACK"), '', 'the backstop is back');
+}
+
+# Not merely inserted.
 my $insert = 'INSERT INTO plain SELECT i, 0 FROM generate_series(1, 100) i';
 
 # What the last write set says of its first table (command/command.c): nothing but new rows?
@@ -91,6 +107,11 @@ $_->sql(q(CREATE OR REPLACE FUNCTION again() RETURNS trigger LANGUAGE plpgsql AS
 $n1->sql('CREATE TRIGGER again AFTER INSERT ON plain FOR EACH ROW EXECUTE FUNCTION again()');
 transaction('changed by a trigger', 'f', '100|5050', $insert);
 $n1->sql('DROP TRIGGER again ON plain');
+
+$_->sql(q(CREATE OR REPLACE FUNCTION seven() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN new.a = 7; RETURN new; END')) for $c->nodes;
+$n1->sql('CREATE TRIGGER seven BEFORE INSERT ON plain FOR EACH ROW EXECUTE FUNCTION seven()');
+transaction("COPY with a user's BEFORE trigger", 't', '100|700', "COPY plain (id) FROM PROGRAM 'seq 1 100'");
+$n1->sql('DROP TRIGGER seven ON plain');
 
 # One of the keys is taken by a transaction of another node that has not been decided.
 my $other = $n2->session;
