@@ -4,6 +4,7 @@
 #	reads count from the snapshot, not from the base
 #	SSI is left before the proposal
 #	COPY TO, ON CONFLICT and reads in functions are seen
+#	COPY FROM puts the backstop back
 use strict;
 use warnings;
 use PaxosCluster;
@@ -128,6 +129,9 @@ lost("SELECT v_of_a(1)", $one, 'a row in a function');
 kept("SELECT v_of_a(2)", $one, 'another');
 lost(["SAVEPOINT x", "SELECT count(*) FROM a", "ROLLBACK TO x"], "UPDATE a SET v = v + 1 WHERE id = 1900", 'what was read in a savepoint, was read');
 lost(["SAVEPOINT x", "INSERT INTO done (what) VALUES ('s')", "SELECT * FROM a WHERE id = 1", "ROLLBACK TO x"], $one, 'a row as well');
+# The backstop notes that read, and a COPY does without it for a while (hooks/statement.c).
+is($s->query("COPY a FROM '/dev/null'"), '', 'a COPY');
+like($s->query("COPY a FROM PROGRAM 'echo x'"), qr/22P0/, 'and one that fails');
 lost("INSERT INTO a VALUES (9, 1) ON CONFLICT DO NOTHING", "DELETE FROM a WHERE id = 9", 'a row that was in the way');
 kept("INSERT INTO a VALUES (9, 1) ON CONFLICT DO NOTHING", "UPDATE a SET v = v + 1 WHERE id = 1900", 'and another row');
 kept("INSERT INTO a VALUES (8, 1) ON CONFLICT (id) DO UPDATE SET v = a.v + 1", "UPDATE a SET v = v + 1 WHERE id = 1900", 'an upsert beside another row');

@@ -5,7 +5,7 @@
 #	an UPDATE or DELETE in the transaction, and a TRUNCATE behind rows, take that back ("the set says
 #	whether all rows are new")
 #	where a row is there all the same, it is looked for at the next try ("a row too much")
-#	COPY runs without the backstop ("COPY stores many rows at a time"), and puts it back ("the backstop is back")
+#	COPY runs without the backstop ("COPY stores many rows at a time")
 #	a session that holds one of the keys is ended before the row comes ("a session in the way")
 use strict;
 use warnings;
@@ -63,14 +63,6 @@ my $lsn = $s->query('SELECT pg_current_wal_insert_lsn()');
 $s->query("COPY keyless FROM PROGRAM 'seq 1 $rows'");
 cmp_ok($s->query("SELECT pg_current_wal_insert_lsn() - '$lsn'"), '<', 40 * $rows, 'COPY stores many rows at a time');
 $s->query('ROLLBACK');
-
-# It is the backstop that announces a partition to which a row is led.
-$n1->sql('DELETE FROM low');
-for my $copied ([ '1', qr/^$/ ], [ 'x', qr/22P02/ ])
-{
-	like($s->query("COPY low (id) FROM PROGRAM 'echo $copied->[0]'"), $copied->[1], "COPY of '$copied->[0]'");
-	is($s->query("BEGIN; INSERT INTO parted VALUES (2, 'led'); ROLLBACK"), '', 'the backstop is back');
-}
 
 # Not merely inserted.
 my $insert = 'INSERT INTO plain SELECT i, 0 FROM generate_series(1, 100) i';
