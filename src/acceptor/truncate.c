@@ -15,8 +15,7 @@
  *
  *		min(durably applied here, truncatable, above a snapshot being served)
  *
- * and nothing that is still in the journal, which the learner moves to the table when no Accept does.
- * Truncatable came with the leader's last Accept: durably applied on every
+ * and nothing that is still in the journal.  Truncatable came with the leader's last Accept: durably applied on every
  * member whose stream is open.  Of that, the youngest paxos.log_retention_slots,
  * and no more than paxos.log_retention_size of them, stay for members that are
  * away.  A member that is there and slow, or whose learner is stuck, holds
@@ -194,22 +193,6 @@ cut(px_slot to)
 	last_cut_at = paxos_now_us();
 }
 
-/* No Accept has come that would take the journal to the table. */
-static void
-absorb_idle_journal(px_usec now)
-{
-	px_usec at = paxos_journal_idle_at();
-
-	if (at == 0 || now < at)
-		return;
-	StartTransactionCommand();
-	paxos_acceptor_lock_acquire();
-	PushActiveSnapshot(GetLatestSnapshot());
-	paxos_log_absorb();
-	PopActiveSnapshot();
-	CommitTransactionCommand();
-}
-
 bool
 paxos_truncate_some(void)
 {
@@ -225,9 +208,7 @@ paxos_truncate_some(void)
 
 	if (now < retry_at)
 		return false;
-	absorb_idle_journal(now);
 
-	/* What is applied came to the log before that.  So none of it enters the journal after we have looked. */
 	journal = paxos_journal_first();
 	LWLockAcquire(paxos_learner_lock, LW_SHARED);
 	durable = journal == 0 ? paxos_shared->durable : Min(paxos_shared->durable, journal - 1);

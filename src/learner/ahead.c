@@ -119,10 +119,12 @@ paxos_ahead_await(const px_entry *entry)
 	px_entry chosen;
 
 	if (!await_chosen(entry))
-		ereport(ERROR, (errcode(ERRCODE_TRANSACTION_ROLLBACK), errmsg("it is not chosen yet")));
+		ereport(ERROR, (errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+						errmsg("it is not chosen yet")));
 	if (!paxos_log_get(entry->slot, &chosen) || chosen.value.len != entry->value.len ||
 		memcmp(chosen.value.data, entry->value.data, entry->value.len) != 0)
-		ereport(ERROR, (errcode(ERRCODE_TRANSACTION_ROLLBACK), errmsg("another value is chosen")));
+		ereport(ERROR, (errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+						errmsg("another value is chosen")));
 	if (in_a_row < FORGIVEN_AFTER)
 		in_a_row++;
 	else

@@ -35,6 +35,7 @@
 #include "utils/snapmgr.h"
 
 #include "acceptor/journal.h"
+#include "acceptor/lock.h"
 #include "acceptor/log.h"
 #include "acceptor/memory.h"
 #include "acceptor/node.h"
@@ -414,6 +415,40 @@ truncate_some(void)
 	return more;
 }
 
+/*
+ * No Accept has come that would take the journal to the log table.  On a full disk this fails, and must not
+ * keep the log from being cut.
+ */
+static void
+absorb_idle_journal(void)
+{
+	static px_usec retry_at = 0;
+	px_usec at = paxos_journal_idle_at();
+
+	if (at == 0 || paxos_now_us() < Max(at, retry_at))
+		return;
+	PG_TRY();
+	{
+		StartTransactionCommand();
+		paxos_acceptor_lock_acquire();
+		PushActiveSnapshot(GetLatestSnapshot());
+		paxos_log_absorb();
+		PopActiveSnapshot();
+		CommitTransactionCommand();
+	}
+	PG_CATCH();
+	{
+		ErrorData *edata = paxos_learner_take_error();
+
+		retry_at = paxos_now_us() + (px_usec) QUIET_LOOK_MS * 1000;
+		ereport(LOG, (errmsg("paxos learner: could not move the journal to the log table: %s",
+							 edata->message)));
+		FreeErrorData(edata);
+	}
+	PG_END_TRY();
+	MemoryContextSwitchTo(TopMemoryContext);
+}
+
 /* Some of the parts of sets that are over.  True if there is more. */
 static bool
 sweep_parts(void)
@@ -700,6 +735,7 @@ paxos_learner_main(Datum arg)
 				stats_pending = true;
 			else if (gather == 0)
 				busy = fetch_missing(&a);
+			absorb_idle_journal();
 			paxos_learner_publish_durable();
 			if (gather == 0 && truncate_some())
 			{

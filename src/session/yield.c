@@ -198,7 +198,7 @@ clear_the_way(LOCKTAG tag, LOCKMODE mode, TransactionId xid)
 	long wait_ms = object ? Max(1, paxos_yield_timeout_ms / YIELD_QUEUE_PART) : 1;
 
 	if (paxos_applying_ahead)
-		ereport(ERROR, (errcode(ERRCODE_TRANSACTION_ROLLBACK), errmsg("a session is in the way")));
+		ereport(ERROR, (errcode(ERRCODE_LOCK_NOT_AVAILABLE), errmsg("a session is in the way")));
 	if (object)
 		paxos_hand_over_done(); /* who has given us a row may have this, too */
 	for (;;)

@@ -108,6 +108,20 @@ is($c->same_everywhere('SELECT count(*) FROM t', 'with the third member all go o
 $x->poll_sql('SELECT count(*) FROM paxos.alarms', 0);
 is($x->sql("SELECT kind FROM paxos.log WHERE slot = $first + 1"), 'commands', 'its log is whole again');
 
+# ---- a table that does not take it, as on a full disk ----
+leave_two();
+$first = write_to_journal(1);
+my $as_system = 'SET allow_system_table_mods = on;';
+my $logged = $x->log_size;
+$x->sql("$as_system INSERT INTO paxos.log_entry VALUES ($first, 0, false, '')");
+kill 'CONT', $x->worker_pid('learner');
+PaxosCluster::poll('it has tried', sub { $x->log_since($logged) =~ /could not move the journal/ });
+cmp_ok($x->sql("SET paxos.statement_timeout = '8s'; SELECT paxos_truncate_log(10)"), '>', $first - 20,
+	'the log can be cut while the journal cannot move');
+$x->sql("$as_system DELETE FROM paxos.log_entry WHERE slot = $first");
+$leader->sql(insert());
+is($x->sql("SELECT length(value) > 0 FROM paxos.log_entry WHERE slot = $first"), 't', 'it moves with the next write');
+
 # ---- no journal ----
 leave_two();
 $x->conf('paxos.journal = off');
@@ -119,7 +133,7 @@ $x->sql(insert());
 ok(!-e file($x), 'paxos.journal = off: the table takes all');
 
 mkdir file($x) or die "$!\n";
-my $logged = $x->log_size;
+$logged = $x->log_size;
 $x->conf('paxos.journal = on');
 $x->reload;
 PaxosCluster::poll('it has tried the file', sub {
@@ -179,7 +193,7 @@ is($x->sql("SELECT count(*) FROM paxos.log WHERE slot >= $first"), 0, 'what was 
 $c->stop_all;
 
 # ---- the flush ----
-my $durable = PaxosCluster->new(nodes => 1, fsync => 1, conf => "paxos.election_timeout = '20s'");
+my $durable = PaxosCluster->new(nodes => 1, fsync => 1);
 my $alone = $durable->node(1);
 my $delay = "$alone->{dir}/delay";
 open my $f, '>:raw', $delay or die "$delay: $!\n";
@@ -190,6 +204,10 @@ close $f or die "$delay: $!\n";
 	local $ENV{TORTURE_DISK} = $delay;
 	$alone->restart;
 }
+$durable->await_leader;
+$alone->conf("paxos.election_timeout = '20s'");
+$alone->reload;
+$alone->poll_sql('SHOW paxos.election_timeout', '20s');
 my $took;
 PaxosCluster::poll('a write through the journal', sub {
 	$alone->sql("SELECT paxos_kv_put('a', '1')");

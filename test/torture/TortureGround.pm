@@ -486,7 +486,13 @@ sub fill_disk
 	TortureGround::run_quietly('dd', 'if=/dev/zero', "of=$m/ballast", 'bs=4k', "count=$blocks", 'oflag=append', 'conv=notrunc');
 }
 
-sub free_disk { my ($self, $node) = @_; unlink "$self->{nodes}{$node->{number}}{mount}/ballast"; }
+# Flushed, or a power cut would bring the ballast back for good.
+sub free_disk
+{
+	my ($self, $node) = @_;
+	my $m = $self->{nodes}{ $node->{number} }{mount};
+	TortureGround::run_quietly('sync', $m) if unlink "$m/ballast";
+}
 
 # ---------------------------------------------------------------------------
 package TortureGround::Loopback;
