@@ -15,7 +15,8 @@
  *
  *		min(durably applied here, truncatable, above a snapshot being served)
  *
- * and nothing that is still in the journal.  Truncatable came with the leader's last Accept: durably applied on every
+ * and nothing that is still in the journal.
+ * Truncatable came with the leader's last Accept: durably applied on every
  * member whose stream is open.  Of that, the youngest paxos.log_retention_slots,
  * and no more than paxos.log_retention_size of them, stay for members that are
  * away.  A member that is there and slow, or whose learner is stuck, holds

@@ -223,4 +223,12 @@ PaxosCluster::poll('a write through the journal', sub {
 	return $answer eq '1';
 });
 cmp_ok($took, '>=', 1, 'an answer waits for the flush');
+
+# ---- a file that cannot be read ----
+$alone->kill9;
+overwrite($alone->datadir . "/pg_wal/paxos_ext.journal.$database", 20, 'rot');
+$logged = $alone->log_size;
+$alone->start;
+PaxosCluster::poll('the log says why', sub { $alone->log_since($logged) =~ /head of file "pg_wal\/paxos_ext\.journal\.\d+" is damaged/ });
+ok(!$alone->try("SET paxos.statement_timeout = '2s'; SELECT paxos_kv_put('a', '3')")->{ok}, 'a node whose journal cannot be read takes no part');
 done_testing;
