@@ -180,19 +180,6 @@ flush_data(void)
 }
 
 static bool
-flush_directory(void)
-{
-	int fd = OpenTransientFile(XLOGDIR, O_RDONLY | PG_BINARY);
-	bool flushed = fd >= 0 && pg_fsync(fd) == 0;
-	int why = errno;
-
-	if (fd >= 0)
-		(void) CloseTransientFile(fd);
-	errno = why;
-	return flushed;
-}
-
-static bool
 fill_file(const Head *head)
 {
 	char *buffer = aligned_buffer();
@@ -205,7 +192,8 @@ fill_file(const Head *head)
 			return false;
 	}
 	memcpy(buffer, head, sizeof(Head));
-	return write_blocks(buffer, 0, 1) && pg_fsync(journal_fd) == 0 && flush_directory();
+	return write_blocks(buffer, 0, 1) && pg_fsync(journal_fd) == 0 &&
+		   fsync_fname_ext(XLOGDIR, true, false, LOG) == 0;
 }
 
 uint64

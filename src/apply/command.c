@@ -45,12 +45,6 @@
 #include "replicated/window.h"
 #include "session/doomed.h"
 
-static bool
-is_keyed(PaxosCommandKind kind)
-{
-	return kind == PAXOS_COMMAND_KEYED || kind == PAXOS_COMMAND_LIST || kind == PAXOS_COMMAND_TXN;
-}
-
 /* It cannot fail by itself. */
 static bool
 is_set(PaxosCommandKind kind)
@@ -80,9 +74,9 @@ paxos_execute_error_is_result(const ErrorData *edata)
 		return false;
 	if (edata->sqlerrcode == ERRCODE_PROGRAM_LIMIT_EXCEEDED)
 		return true;
-	if (is_keyed(paxos_execution.inside) && paxos_error_of_values(edata))
+	if (paxos_kind_is_keyed(paxos_execution.inside) && paxos_error_of_values(edata))
 		return true;
-	if (is_keyed(paxos_execution.inside) && paxos_evaluating &&
+	if (paxos_kind_is_keyed(paxos_execution.inside) && paxos_evaluating &&
 		edata->sqlerrcode == ERRCODE_INTERNAL_ERROR)
 		return true;
 	switch (ERRCODE_TO_CATEGORY(edata->sqlerrcode))
@@ -141,7 +135,7 @@ note_changes(const PaxosCommand *command, px_slot slot)
 	const uint64 *changed;
 	int n;
 
-	if (is_keyed(command->kind))
+	if (paxos_kind_is_keyed(command->kind))
 	{
 		changed = paxos_apply_changed(&n);
 		paxos_window_note(paxos_execution.working, slot, changed, n);
@@ -337,7 +331,7 @@ paxos_execute_command(px_bytes bytes, px_slot slot, uint32 index, px_node origin
 			paxos_result_of_held(&result);
 			held = true;
 		}
-		else if (!is_set(command.kind) && (careful || !is_keyed(command.kind)))
+		else if (!is_set(command.kind) && (careful || !paxos_kind_is_keyed(command.kind)))
 			execute_in_subtransaction(&command, slot, index, origin, bytes,
 									  wanted || command.has_request_id, &result);
 		else

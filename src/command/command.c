@@ -803,8 +803,7 @@ get_part(PaxosReader *r, PaxosSetPart *part)
 bool
 paxos_command_says_keyed(const char *bytes, Size len)
 {
-	return len >= 2 && (bytes[1] == PAXOS_COMMAND_KEYED || bytes[1] == PAXOS_COMMAND_LIST ||
-						bytes[1] == PAXOS_COMMAND_TXN);
+	return len >= 2 && paxos_kind_is_keyed((PaxosCommandKind) (uint8) bytes[1]);
 }
 
 bool

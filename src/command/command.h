@@ -29,6 +29,12 @@ typedef enum PaxosCommandKind
 	PAXOS_COMMAND_PART = 7
 } PaxosCommandKind;
 
+static inline bool
+paxos_kind_is_keyed(PaxosCommandKind kind)
+{
+	return kind == PAXOS_COMMAND_KEYED || kind == PAXOS_COMMAND_LIST || kind == PAXOS_COMMAND_TXN;
+}
+
 /*
  * What a keyed operation does with the row its key names:
  *

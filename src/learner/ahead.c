@@ -58,6 +58,9 @@ is_all_keyed(px_bytes value)
 		px_command_view command;
 		uint32_t in_batch = 0;
 
+		/* The learner would give its session a turn (learner/slots.c). */
+		if (batch.alone)
+			return false;
 		while (px_batch_next_command(&batch, &in_batch, &command))
 		{
 			if (!paxos_command_says_keyed((const char *) command.bytes.data, command.bytes.len))

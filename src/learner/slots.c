@@ -685,7 +685,7 @@ paxos_learner_apply(px_slot chosen)
 	}
 	MemoryContextSwitchTo(TopMemoryContext);
 
-	if (!more && !goes_ahead)
+	if (!more)
 		return fetch_instead(first);
 	return true;
 }
