@@ -16,15 +16,21 @@ print {$f} join("\t", $_, $_ % 10, 'f' x 50), "\n" for 1 .. $rows;
 close $f;
 chmod 0644, $file;
 
-# Who runs the COPY, and who dies when the first part of it has come there.
+# Who runs the COPY, and who dies when the first part of it has been decided.
 sub scene
 {
 	my ($name, $where, $victim, $may_succeed) = @_;
-	$c->await_followers;
+	my $leading = $c->await_followers;
+	$c->await_equal;
 	my $s = $where->session;
+
+	# Without its learner the COPY gets no further than its first part.
+	my $learner = $where->worker_pid('learner');
+	PaxosCluster::stand_still($learner);
 	$s->ask("COPY copied FROM '$file'");
-	$victim->poll_sql('SELECT count(*) > 0 FROM paxos.set_part');
+	($victim == $where ? $leading : $victim)->poll_sql('SELECT count(*) > 0 FROM paxos.set_part');
 	$victim->kill9;
+	kill 'CONT', $learner if $victim != $where;
 	my $heard = $s->answer;
 	$s->close;
 	$victim->start;
