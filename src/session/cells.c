@@ -206,7 +206,6 @@ paxos_cell_move(int number, PaxosCellState to)
 	{
 		list_append(PAXOS_LIST_APPLIED, number);
 		pg_atomic_fetch_add_u32(&paxos_queue->n_wait_applied, 1);
-		paxos_wake_learner(); /* it may be gathering slots at its leisure */
 	}
 }
 
@@ -282,4 +281,6 @@ paxos_cell_wait_applied(int number, px_slot target)
 	pg_memory_barrier();
 	if (pg_atomic_read_u64(&paxos_queue->applied) >= target)
 		paxos_cell_finish(number, PAXOS_REPLY_RESULT);
+	else
+		paxos_wake_learner(); /* it may be gathering slots at its leisure */
 }
