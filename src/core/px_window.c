@@ -33,7 +33,9 @@
  *
  * Entries are numbered from 1, for ever; the ring holds first .. next - 1.  A chain of a
  * hash bucket goes from young to old, so that the first match is the last change, and
- * ends where the numbers fall below 'first': to forget is to raise 'first'.
+ * ends where the numbers fall below 'first': to forget is to raise 'first'.  A verdict ends it
+ * sooner, at the set's base.  Those few entries are in the processor's cache, and a large set
+ * asks millions of times.
  */
 #include <string.h>
 
@@ -128,11 +130,30 @@ px_window_init(void *memory, size_t bytes, uint32_t max_slots, uint32_t max_keys
 
 /* ---- what is in ---- */
 
-/* The last slot that changed it; 0: none that is known. */
-static px_slot
-last_change(px_window *w, uint64_t key)
+/* The number of the oldest entry of a slot behind 'since'; 'next' if there is none. */
+static uint64_t
+first_behind(px_window *w, px_slot since)
 {
-	for (uint64_t i = *chain_of(w, key); i >= w->first; i = entry_of(w, i)->older)
+	uint64_t low = w->first;
+	uint64_t high = w->next;
+
+	while (low < high)
+	{
+		uint64_t middle = low + (high - low) / 2;
+
+		if (entry_of(w, middle)->slot > since)
+			high = middle;
+		else
+			low = middle + 1;
+	}
+	return low;
+}
+
+/* The last slot that changed it, among the entries from number 'from' on; 0: none did. */
+static px_slot
+last_change(px_window *w, uint64_t key, uint64_t from)
+{
+	for (uint64_t i = *chain_of(w, key); i >= from; i = entry_of(w, i)->older)
 	{
 		if (entry_of(w, i)->key == key)
 			return entry_of(w, i)->slot;
@@ -145,7 +166,7 @@ remember(px_window *w, px_slot slot, uint64_t key)
 {
 	entry *e;
 
-	if (last_change(w, key) == slot)
+	if (last_change(w, key, w->first) == slot)
 		return;
 	if (w->next - w->first == w->max_keys)
 		w->forgotten = entry_of(w, w->first++)->slot;
@@ -193,12 +214,13 @@ px_window_judge(px_window *w, px_window_span *span, px_slot slot, const px_depen
 	for (int i = 0; i < n_depends; i++)
 	{
 		const px_depends *d = &depends[i];
+		uint64_t from = first_behind(w, d->since);
 
 		if (!reaches_back(w, span, slot, d->since))
 			return d->renewable ? PX_TOO_OLD : PX_LOST;
 		for (size_t j = 0; j < d->keys.n; j++)
 		{
-			if (last_change(w, d->keys.at[j]) <= d->since)
+			if (last_change(w, d->keys.at[j], from) == 0)
 				continue;
 			*met = d->keys.at[j];
 			return PX_LOST;
@@ -210,7 +232,7 @@ px_window_judge(px_window *w, px_window_span *span, px_slot slot, const px_depen
 px_slot
 px_window_last(px_window *w, px_slot slot, uint64_t key)
 {
-	px_slot last = last_change(w, key);
+	px_slot last = last_change(w, key, w->first);
 
 	return last <= slot && slot - last <= w->max_slots ? last : 0;
 }
