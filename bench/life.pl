@@ -167,6 +167,20 @@ sub median_ms
 	return $ms[ $#ms / 2 ];
 }
 
+# Seconds until a COPY of so many rows is committed, and until all nodes show it; the session's own memory afterwards, in MB.
+sub copy_figures
+{
+	my ($c, $node, $rows) = @_;
+	$node->sql('TRUNCATE copied');
+	$c->await_equal;
+	my $began = PaxosCluster::now();
+	my $kb = $node->sql(qq{COPY copied (id) FROM PROGRAM 'seq $rows';
+		SELECT substring(pg_read_file('/proc/self/status') FROM 'RssAnon:\\s+(\\d+)');});
+	my $committed = PaxosCluster::now();
+	$c->await_equal;
+	return ($committed - $began, PaxosCluster::now() - $began, $kb / 1024);
+}
+
 # The same work with so much, and with ten times as much, of what there can be many of.
 sub growth
 {
@@ -189,20 +203,27 @@ sub growth
 		[ 'slots kept', 10_000, $fill_log ]);
 	my $more = sub { my ($what, $n, $make) = @_; $make->($have{$what}, $n); $have{$what} = $n; $c->await_equal; };
 	my $row = sub {
-		printf "| %s | %.2f | %.2f | %.2f | %.2f | %.1f |\n", $_[0], median_ms($c, $leader, $keyed->()), median_ms($c, $follower, $keyed->()),
-		  median_ms($c, $leader, $in_set->()), median_ms($c, $follower, 'SELECT $1::bigint + $2::bigint >= 0 FROM paxos_barrier()'), (memory($leader->worker_pid('learner')))[0] / 1024;
+		printf "| %s | %.2f | %.2f | %.2f | %.2f | %.2f | %.1f |\n", $_[0], median_ms($c, $leader, $keyed->()), median_ms($c, $follower, $keyed->()),
+		  median_ms($c, $leader, $in_set->()), median_ms($c, $follower, 'SELECT $1::bigint + $2::bigint >= 0 FROM paxos_barrier()'),
+		  (copy_figures($c, $leader, 100_000))[0], (memory($leader->worker_pid('learner')))[0] / 1024;
 	};
 
 	$leader->sql('CREATE TABLE item (id int PRIMARY KEY, other int UNIQUE, v int NOT NULL) USING paxos');
+	$leader->sql("CREATE TABLE copied (id int PRIMARY KEY, filler text DEFAULT repeat('.', 80)) USING paxos");
 	$more->(@$_) for @kinds;
 	print "Median ms of $clients clients; the log is at its limit.\n\n";
-	print "| | keyed write | at a follower | write set | read index at a follower | learner, MB |\n| --- | ---: | ---: | ---: | ---: | ---: |\n";
+	print "| | keyed write | at a follower | write set | read index at a follower | COPY of 100,000 rows, s | learner, MB |\n| --- | ---: | ---: | ---: | ---: | ---: | ---: |\n";
 	$row->(join ', ', map { "$_->[1] $_->[0]" } @kinds);
 	for my $kind (@kinds)
 	{
 		my ($what, $n, $make) = @$kind;
 		$more->($what, 10 * $n, $make);
 		$row->(10 * $n . " $what");
+	}
+	print "\n| COPY | committed, s | on all nodes, s | session, MB | a follower's learner, MB |\n| ---: | ---: | ---: | ---: | ---: |\n";
+	for my $rows (100_000, 1_000_000)
+	{
+		printf "| %d | %.2f | %.2f | %.1f | %.1f |\n", $rows, copy_figures($c, $leader, $rows), (memory($follower->worker_pid('learner')))[0] / 1024;
 	}
 	$c->stop_all;
 }
