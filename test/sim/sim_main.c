@@ -155,7 +155,7 @@ usage(void)
 		"usage: sim --seed N | --seeds FROM..TO | --file FILE ...\n"
 		"           [--nodes 1..%d] [--steps N] [--sessions N] [--without KIND,...] [--drop|--only N,N-N,...]\n"
 		"           [--plain] [--rows] [--alike] [--early]\n"
-		"           [--trace] [--minimise] [--coverage] [--quiet] [--stop] [--every N]\n",
+		"           [--trace] [--minimise] [--coverage] [--progress] [--jobs N] [--stop]\n",
 		SIM_FORMED);
 	exit(2);
 }
