@@ -18,6 +18,7 @@
 #include "acceptor/journal.h"
 #include "base/by_database.h"
 #include "base/clusters.h"
+#include "base/latch.h"
 #include "base/settings.h"
 #include "base/shmem.h"
 #include "hooks/connection_lock.h"
@@ -96,6 +97,7 @@ shmem_request(void)
 	if (previous_shmem_request)
 		previous_shmem_request();
 	paxos_shmem_request();
+	RequestAddinShmemSpace(paxos_latch_shmem_size());
 	for (int i = 0; i < paxos_n_clusters; i++)
 	{
 		RequestAddinShmemSpace(paxos_queue_shmem_size());
@@ -122,6 +124,7 @@ attach(void)
 	paxos_witness = paxos_witness_here();
 	paxos_shmem_startup();
 	LWLockAcquire(AddinShmemInitLock, LW_EXCLUSIVE);
+	paxos_latch_shmem_init();
 	paxos_queue_shmem_init();
 	paxos_bell_shmem_init();
 	paxos_line_shmem_init();

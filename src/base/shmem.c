@@ -31,6 +31,7 @@
 
 #include "base/clusters.h"
 #include "base/compat.h"
+#include "base/latch.h"
 #include "base/settings.h"
 #include "base/shmem.h"
 
@@ -240,7 +241,7 @@ static void
 wake(int procno)
 {
 	if (procno >= 0)
-		SetLatch(PaxosProcLatch(procno));
+		paxos_latch_set(procno);
 }
 
 void

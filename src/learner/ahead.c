@@ -27,6 +27,7 @@
 #include "acceptor/journal.h"
 #include "acceptor/log.h"
 #include "base/compat.h"
+#include "base/latch.h"
 #include "base/settings.h"
 #include "base/shmem.h"
 #include "command/command.h"
@@ -108,9 +109,9 @@ await_chosen(const px_entry *entry)
 			return true;
 		if (!is_under_way(&a, entry) || px_acceptor_gap(&a, &from, &to) || now >= deadline)
 			return false;
-		(void) WaitLatch(MyLatch, WL_LATCH_SET | WL_TIMEOUT | WL_EXIT_ON_PM_DEATH,
-						 (long) ((deadline - now) / 1000) + 1,
-						 paxos_wait_event(&wait_event, "PaxosLearnerAhead"));
+		(void) paxos_latch_wait(WL_LATCH_SET | WL_TIMEOUT | WL_EXIT_ON_PM_DEATH,
+								(long) ((deadline - now) / 1000) + 1,
+								paxos_wait_event(&wait_event, "PaxosLearnerAhead"));
 		ResetLatch(MyLatch);
 		CHECK_FOR_INTERRUPTS();
 	}

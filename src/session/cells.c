@@ -29,6 +29,7 @@
 
 #include "base/clusters.h"
 #include "base/compat.h"
+#include "base/latch.h"
 #include "base/settings.h"
 #include "base/shmem.h"
 #include "session/cells.h"
@@ -225,7 +226,7 @@ paxos_cell_finish(int number, PaxosReplyKind reply)
 {
 	paxos_queue->cells[number].reply = reply;
 	paxos_cell_move(number, PAXOS_CELL_DONE);
-	SetLatch(PaxosProcLatch(number));
+	paxos_latch_set(number);
 }
 
 /* ---- attaching ---- */

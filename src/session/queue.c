@@ -21,6 +21,7 @@
 #include "utils/memutils.h"
 
 #include "base/compat.h"
+#include "base/latch.h"
 #include "base/shmem.h"
 #include "session/cells.h"
 #include "session/crowd.h"
@@ -160,7 +161,7 @@ paxos_queue_deliver(List *deliveries)
 		if (d->len > PAXOS_CELL_BYTES)
 			deliver_long(d);
 		if (d->awaited)
-			SetLatch(PaxosProcLatch(d->cell));
+			paxos_latch_set((int) d->cell);
 	}
 }
 
@@ -181,7 +182,7 @@ paxos_queue_give_turn(uint32 number, uint64 generation, uint64 incarnation, uint
 		paxos_cell_move((int) number, PAXOS_CELL_TURN);
 	LWLockRelease(paxos_queue_lock);
 	if (waits)
-		SetLatch(PaxosProcLatch(number));
+		paxos_latch_set((int) number);
 	return waits;
 }
 

@@ -27,6 +27,7 @@
 
 #include "base/compat.h"
 #include "base/error.h"
+#include "base/latch.h"
 #include "base/require.h"
 #include "base/settings.h"
 #include "base/shmem.h"
@@ -221,7 +222,7 @@ sleep_until(px_usec deadline, uint32 wait_event)
 		timeout_ms = now >= deadline ? 0 : (long) ((deadline - now + 999) / 1000);
 		events |= WL_TIMEOUT;
 	}
-	(void) WaitLatch(MyLatch, events, timeout_ms, wait_event);
+	(void) paxos_latch_wait(events, timeout_ms, wait_event);
 	ResetLatch(MyLatch);
 
 	/*
