@@ -28,6 +28,7 @@
 #include "acceptor/transition.h"
 #include "base/alarm.h"
 #include "base/shmem.h"
+#include "base/use.h"
 #include "session/waits.h"
 
 PG_FUNCTION_INFO_V1(paxos_sql_accept_slots);
@@ -212,6 +213,7 @@ paxos_accept(px_accept *m, bool may_vote, bool may_journal, px_accepted *reply)
 		PG_END_TRY();
 	}
 	reply->watched = reply->refusal == PX_REFUSED_NOT && paxos_waits_watched();
+	reply->unused = !reply->watched && paxos_node_is_unused();
 	paxos_trace_message(m->n_values == 0 ? "heartbeat" : "accept", m->from, m->ballot, m->stream,
 						m->first, reply->refusal);
 }

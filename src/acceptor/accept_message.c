@@ -11,8 +11,8 @@
  *	Accept		sender; ballot, stream, first slot, chosen, sent_at, lease_us, truncatable,
  *				incarnation, number and index of a read (int8); is the lease readable (1 byte);
  *				list of values
- *	answer		refusal, with PAXOS_ANSWER_WATCHED (int4); promised, first, next, applied, durable,
- *				truncated, config (int8)
+ *	answer		refusal, with PAXOS_ANSWER_WATCHED and ANSWER_UNUSED (int4); promised, first, next,
+ *				applied, durable, truncated, config (int8)
  *
  * No state.
  */
@@ -24,6 +24,10 @@
 #include "acceptor/accept_message.h"
 #include "base/shmem.h"
 #include "session/waits.h"
+
+/* The refusal is the lowest byte.  The bits above it are hints, and unknown ones do no harm. */
+#define ANSWER_REFUSAL 0xFF
+#define ANSWER_UNUSED 0x200
 
 void
 paxos_accept_write(StringInfo buf, const PaxosSender *sender, const px_accept *m)
@@ -70,7 +74,8 @@ paxos_accept_read(const char *data, int len, PaxosSender *sender, px_accept *m, 
 void
 paxos_accepted_write(StringInfo buf, const px_accepted *reply)
 {
-	pq_sendint32(buf, reply->refusal | (reply->watched ? PAXOS_ANSWER_WATCHED : 0));
+	pq_sendint32(buf, reply->refusal | (reply->watched ? PAXOS_ANSWER_WATCHED : 0) |
+						  (reply->unused ? ANSWER_UNUSED : 0));
 	pq_sendint64(buf, reply->promised);
 	pq_sendint64(buf, reply->first);
 	pq_sendint64(buf, reply->next);
@@ -93,7 +98,8 @@ paxos_accepted_read(const char *data, int len, px_accepted *reply)
 	memcpy(numbers, data + sizeof(verdict), sizeof(numbers));
 	for (int i = 0; i < lengthof(numbers); i++)
 		numbers[i] = pg_ntoh64(numbers[i]);
-	reply->refusal = verdict & ~PAXOS_ANSWER_WATCHED;
+	reply->refusal = verdict & ANSWER_REFUSAL;
+	reply->unused = (verdict & ANSWER_UNUSED) != 0;
 	reply->watched = (verdict & PAXOS_ANSWER_WATCHED) != 0;
 	reply->promised = numbers[0];
 	reply->first = numbers[1];

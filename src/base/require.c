@@ -16,6 +16,7 @@
 #include "base/require.h"
 #include "base/settings.h"
 #include "base/shmem.h"
+#include "base/use.h"
 
 /* ------------------------------------------------------------------
  * Statements that are no queries
@@ -69,6 +70,7 @@ paxos_require_member(void)
 	switch (membership)
 	{
 		case PAXOS_MEMBER:
+			paxos_use_note(); /* who asks is about to read or write */
 			return;
 		case PAXOS_NO_DATABASE:
 			ereport(

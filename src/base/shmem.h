@@ -300,6 +300,7 @@ typedef struct PaxosShared
 	 * paxos_wake_learner_for_chosen().
 	 */
 	pg_atomic_uint32 learner_gathers;
+	pg_atomic_uint64 used_at; /* base/use.c */
 	px_slot applied;
 	px_slot durable; /* applied and flushed */
 	uint64 digest;

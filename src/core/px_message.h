@@ -145,6 +145,7 @@ typedef struct px_accepted
 								 * carried */
 	bool lease_readable;
 	bool watched; /* sessions there wait for what others change: the receiver sets it */
+	bool unused;  /* nobody reads or writes there: the same */
 } px_accepted;
 
 typedef struct px_handover

@@ -70,6 +70,8 @@ typedef struct px_proposer_params
 	px_usec tell_delay_us;       /* how long a member of whose batches none is among
 								 * the slots newly chosen may wait to hear of them,
 								 * if no Accept with values says so.  0: not at all */
+	px_usec unused_delay_us;     /* the same for a member that nobody uses, as long as
+								 * new values follow each other within tell_delay_us */
 	bool thrifty;                /* send new values to a majority at once, and to
 								 * the others when they are chosen or the majority
 								 * is slow.  False: to everybody at once */

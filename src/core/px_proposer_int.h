@@ -82,6 +82,7 @@ typedef struct px_peer
 	px_slot told_chosen;   /* chosen carried by the last Accept sent */
 	bool tell;             /* a batch of this peer's was chosen since */
 	bool watched;          /* sessions there wait for what others change, it said last */
+	bool unused;           /* nobody reads or writes there, it said last */
 	px_usec untold_since;  /* since when chosen is above told_chosen; 0: it is not */
 	bool eager;            /* gets new values at once (px_proposer_params.thrifty) */
 	bool held;             /* values are held back from it */

@@ -454,6 +454,21 @@ chunk(px_proposer *p, px_slot slot)
 }
 
 /*
+ * When the peer hears of what is chosen at the latest.  Where nobody looks that may wait longer, but
+ * the last of many writes arrives as soon as elsewhere: a client may be on its way there.
+ */
+static px_usec
+tell_at(const px_proposer *p, const px_peer *peer)
+{
+	px_usec at = peer->untold_since + p->params.tell_delay_us;
+
+	if (!peer->unused)
+		return at;
+	return px_max64(at, px_min64(p->proposed_at + p->params.tell_delay_us,
+								 peer->untold_since + p->params.unused_delay_us));
+}
+
+/*
  * Must the peer hear what is chosen although there is nothing else to send?
  * At once, if commands of its own are among it; else a moment later, for the next
  * Accept will say it too, and each message costs both sides.  While nothing is in
@@ -464,7 +479,7 @@ must_tell(const px_proposer *p, const px_peer *peer)
 {
 	return peer->told_chosen < p->chosen &&
 		   (peer->tell || p->role != PX_LEADER || (peer->watched && p->chosen == p->proposed) ||
-			p->now >= peer->untold_since + p->params.tell_delay_us);
+			p->now >= tell_at(p, peer));
 }
 
 /*
@@ -712,6 +727,7 @@ px_stream_accepted(px_proposer *p, px_peer *peer, const px_accepted *m)
 	peer->applied = m->applied;
 	peer->durable = m->durable;
 	peer->watched = m->watched;
+	peer->unused = m->unused;
 	peer->truncated = px_max64(peer->truncated, m->truncated);
 	peer->answered_at = p->now;
 	peer->acked_sent_at = px_max64(peer->acked_sent_at, m->sent_at);
@@ -819,7 +835,7 @@ px_stream_wake(const px_proposer *p)
 		{
 			at = px_earlier(at, peer->last_sent_at + p->params.heartbeat_us);
 			if (peer->untold_since != 0 && peer->node != p->params.self)
-				at = px_earlier(at, peer->untold_since + p->params.tell_delay_us);
+				at = px_earlier(at, tell_at(p, peer));
 			if (peer->held)
 				at = px_earlier(at, patience_ends(p));
 		}

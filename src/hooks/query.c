@@ -18,6 +18,7 @@
 #include "utils/rel.h"
 
 #include "base/stand_aside.h"
+#include "base/use.h"
 #include "hooks/own_tables.h"
 #include "hooks/query.h"
 #include "tables/own_triggers.h"
@@ -128,6 +129,25 @@ spare_backstops(QueryDesc *query)
 	}
 }
 
+static void
+note_use(const PlannedStmt *stmt)
+{
+	ListCell *lc;
+
+	if (paxos_applying || paxos_use_is_noted() || !paxos_extension_here())
+		return;
+	foreach (lc, stmt->rtable)
+	{
+		RangeTblEntry *rte = lfirst_node(RangeTblEntry, lc);
+
+		if (rte->rtekind == RTE_RELATION && paxos_is_consensus_table(rte->relid))
+		{
+			paxos_use_note();
+			return;
+		}
+	}
+}
+
 /*
  * INSERT, UPDATE, DELETE, MERGE and row locks, wherever they stand, become part of the
  * transaction's write set.
@@ -139,6 +159,7 @@ executor_start(QueryDesc *query, int flags)
 	bool locks = false;
 	bool changes = false;
 
+	note_use(stmt);
 	if (!paxos_applying && !paxos_trying && !IsBinaryUpgrade &&
 		(stmt->resultRelations != NIL || stmt->rowMarks != NIL) && !paxos_in_own_script())
 	{

@@ -27,6 +27,7 @@
 
 #include "base/settings.h"
 #include "base/stand_aside.h"
+#include "base/use.h"
 #include "base/utility.h"
 #include "ddl/alter.h"
 #include "ddl/become.h"
@@ -358,6 +359,7 @@ copy_out(CopyStmt *stmt)
 	if (!OidIsValid(table))
 		return;
 	paxos_refuse_on_witness(table);
+	paxos_use_note();
 	if (paxos_is_serializable())
 		paxos_writeset_read_all(table);
 }

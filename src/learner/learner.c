@@ -720,7 +720,7 @@ paxos_learner_main(Datum arg)
 		if (paxos_takes_part(membership) && paxos_learner.loaded)
 		{
 			a = paxos_acceptor_look();
-			gather = paxos_learner_may_gather_us(a.chosen);
+			gather = paxos_learner_may_gather_us(&a);
 			look_after_library();
 			if (membership == PAXOS_JOINING && a.promised != 0)
 			{

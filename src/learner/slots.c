@@ -57,6 +57,7 @@
 #include "base/settings.h"
 #include "base/shmem.h"
 #include "base/stand_aside.h"
+#include "base/use.h"
 #include "learner/ahead.h"
 #include "learner/catchup.h"
 #include "learner/slots.h"
@@ -810,13 +811,19 @@ paxos_learner_repair(px_slot slot, px_slot truncated)
  * behind: then a transaction is full anyway.
  */
 px_usec
-paxos_learner_may_gather_us(px_slot chosen)
+paxos_learner_may_gather_us(const px_acceptor *a)
 {
+	px_slot applied = paxos_learner.committed.applied;
+	px_usec until = last_applied_at + GATHER_US;
 	px_usec now;
 
-	if (chosen <= paxos_learner.committed.applied ||
-		chosen - paxos_learner.committed.applied >= BATCH_SLOTS / 4 || paxos_queue_anyone_waits())
+	if (a->chosen <= applied || a->chosen - applied >= BATCH_SLOTS / 4 ||
+		paxos_queue_anyone_waits())
 		return 0;
+
+	/* Longer, but only while more keeps coming; so this is looked at again within GATHER_US. */
+	if (paxos_node_is_unused())
+		until = Max(until, Min(a->heard_at + GATHER_US, last_applied_at + PAXOS_UNUSED_GATHER_US));
 	now = paxos_now_us();
-	return now < last_applied_at + GATHER_US ? last_applied_at + GATHER_US - now : 0;
+	return now < until ? until - now : 0;
 }

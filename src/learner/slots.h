@@ -6,7 +6,7 @@
 #ifndef PAXOS_LEARNER_SLOTS_H
 #define PAXOS_LEARNER_SLOTS_H
 
-#include "core/px_base.h"
+#include "core/px_acceptor.h"
 
 /*
  * Read the row; from here on this process is the only one that changes it.  Throws what
@@ -23,7 +23,7 @@ extern bool paxos_learner_apply(px_slot chosen);
 /*
  * How long what is chosen may still be gathered; 0: apply now.
  */
-extern px_usec paxos_learner_may_gather_us(px_slot chosen);
+extern px_usec paxos_learner_may_gather_us(const px_acceptor *a);
 
 /* Commit records may have been flushed since. */
 extern void paxos_learner_publish_durable(void);

@@ -796,6 +796,7 @@ paxos_peer_decode(PaxosPeer *peer, const PGresult *res, const PaxosPending *sent
 			echo_accept(sent, event);
 			event->u.accepted.refusal = get_int4(res, 0) & ~PAXOS_ANSWER_WATCHED;
 			event->u.accepted.watched = (get_int4(res, 0) & PAXOS_ANSWER_WATCHED) != 0;
+			event->u.accepted.unused = false;
 			event->u.accepted.promised = get_int8(res, 1);
 			event->u.accepted.first = get_int8(res, 2);
 			event->u.accepted.next = get_int8(res, 3);

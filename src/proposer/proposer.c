@@ -71,6 +71,7 @@
 #include "base/compat.h"
 #include "base/settings.h"
 #include "base/shmem.h"
+#include "base/use.h"
 #include "base/worker.h"
 #include "proposer/configure.h"
 #include "proposer/core_events.h"
@@ -650,6 +651,7 @@ begin_life(PaxosLife *life)
 	params.pipeline_depth = (uint16_t) Min(paxos_pipeline_depth, PX_MAX_WINDOW);
 	params.pipeline_gap_us = PIPELINE_GAP_US;
 	params.tell_delay_us = TELL_DELAY_US;
+	params.unused_delay_us = PAXOS_UNUSED_GATHER_US;
 	params.gather_commands = PAXOS_CROWD_COMMANDS;
 	params.thrifty = true;
 	params.outbox_depth = PX_MAX_OUTBOX;

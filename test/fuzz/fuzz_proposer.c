@@ -251,6 +251,7 @@ accepted(fuzz_bytes *b, px_node node)
 		m.refusal = fuzz_u8(b) % (PX_REFUSED_NOT_VOTING + 1);
 	m.lease_us = sent->lease_us;
 	m.lease_readable = sent->lease_readable;
+	m.unused = node % 2 == 0;
 	ev.u.accepted = &m;
 	step(&ev);
 }
@@ -419,6 +420,7 @@ configure(fuzz_bytes *b, px_config *config)
 	params.pipeline_gap_us = (how & 4) != 0 ? 1000 : 0;
 	params.gather_commands = 8;
 	params.tell_delay_us = (how & 8) != 0 ? 5000 : 0;
+	params.unused_delay_us = 10 * params.tell_delay_us;
 	params.thrifty = (how & 16) != 0;
 	params.outbox_depth = (how & 32) != 0 ? 2 : 8;
 	params.max_batch_bytes = 700;

@@ -246,7 +246,10 @@ answer_soon(sim_node *n, sim_conn *c)
 	sim_event *e = sim_at(W->now + rnd_below(100), E_ANSWER, P_SERVER, n->place);
 
 	if (c->answer->kind == M_ACCEPTED)
+	{
 		c->answer->u.accepted.watched = n->id % 3 == 0;
+		c->answer->u.accepted.unused = (n->id + W->now / SIM_SEC) % 2 == 0;
+	}
 	e->conn = c;
 	e->life = n->boot;
 }

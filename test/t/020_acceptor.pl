@@ -67,7 +67,7 @@ sub refusal
 {
 	my ($answer) = @_;
 	my %word = reverse %refused;
-	$answer =~ s/^\\x([0-9a-f]{8})[0-9a-f]{112}$/hex($1) . '|'/e;
+	$answer =~ s/^\\x[0-9a-f]{6}([0-9a-f]{2})[0-9a-f]{112}$/hex($1) . '|'/e;    # hints stand before it
 	return $answer =~ /^(\d+)\|/ ? $word{$1} // $1 : $answer;
 }
 

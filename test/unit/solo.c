@@ -13,6 +13,7 @@ static px_slot first_sent[PX_MAX_MEMBERS + 1];
 static px_slot recorded[PX_MAX_MEMBERS + 1];
 static px_slot stuck[PX_MAX_MEMBERS + 1];
 static bool watched[PX_MAX_MEMBERS + 1];
+static bool unused[PX_MAX_MEMBERS + 1];
 
 solo *
 solo_new(int n_voters)
@@ -26,6 +27,7 @@ solo_new(int n_voters)
 	memset(recorded, 0, sizeof(recorded));
 	memset(stuck, 0, sizeof(stuck));
 	memset(watched, 0, sizeof(watched));
+	memset(unused, 0, sizeof(unused));
 	s->now = 1000000;
 	s->config.n_members = (uint8_t) n_voters;
 	for (int i = 0; i < n_voters; i++)
@@ -233,6 +235,7 @@ solo_accepted(solo *s, px_node node, px_slot next)
 	m.applied = stuck[node] != 0 ? stuck[node] : sent->chosen;
 	m.config = recorded[node];
 	m.watched = watched[node];
+	m.unused = unused[node];
 	ev.u.accepted = &m;
 	solo_step(s, &ev);
 }
@@ -349,6 +352,12 @@ void
 solo_watched(px_node node, bool is)
 {
 	watched[node] = is;
+}
+
+void
+solo_unused(px_node node, bool is)
+{
+	unused[node] = is;
 }
 
 bool

@@ -60,6 +60,8 @@ extern px_bytes solo_config_value(solo *s, const char *members);
 extern void solo_recorded(px_node node, px_slot config);
 /* ... and of sessions that wait for changes. */
 extern void solo_watched(px_node node, bool is);
+/* ... and whether nobody uses the node. */
+extern void solo_unused(px_node node, bool is);
 
 /* Every further answer says that it has applied no more than this; 0: all it knows chosen. */
 extern void solo_stuck(px_node node, px_slot applied);

@@ -602,6 +602,76 @@ test_tell_delay(void)
 	solo_free(s);
 }
 
+/* A value that members 1 and 2 choose, so long after the last step.  Does member 3 hear anything meanwhile? */
+static bool
+third_hears(solo *s, px_usec after)
+{
+	int heard;
+
+	solo_tick(s, after);
+	heard = solo_count(s, PX_DO_SEND_ACCEPT, 3);
+	solo_batch(s, "a");
+	heard += solo_count(s, PX_DO_SEND_ACCEPT, 3);
+	for (px_node node = 1; node <= 2; node++)
+	{
+		solo_accepted(s, node, s->view.proposed + 1);
+		heard += solo_count(s, PX_DO_SEND_ACCEPT, 3);
+	}
+	return heard > 0;
+}
+
+/* How many values follow each other at this distance until it does. */
+static int
+values_until_third_hears(solo *s, px_usec distance)
+{
+	int n = 1;
+
+	while (!third_hears(s, distance) && n < 100)
+		n++;
+	return n;
+}
+
+/* It is told, and answers: it has all, and is used or not. */
+static void
+third_answers(solo *s, bool unused)
+{
+	solo_tick(s, s->params.tell_delay_us);
+	solo_unused(3, unused);
+	solo_accepted(s, 3, s->view.proposed + 1);
+}
+
+static void
+test_unused(void)
+{
+	solo *s = solo_new(3);
+
+	s->params.tell_delay_us = 500;
+	s->params.unused_delay_us = 2000;
+	s->params.outbox_depth = PX_MAX_OUTBOX;
+	s->params.thrifty = true;
+	solo_start(s);
+	solo_lead(s);
+	solo_promise(s, 3, NULL, 0, 0);
+	solo_tick(s, s->params.heartbeat_us);
+	for (px_node node = 1; node <= 3; node++)
+		solo_accepted(s, node, s->view.proposed + 1);
+
+	is(values_until_third_hears(s, 250), 3, "a member that is used hears after the delay");
+	third_answers(s, true);
+	is(values_until_third_hears(s, 250), 9, "one that nobody uses after the longer one");
+	third_answers(s, true);
+	ok(!third_hears(s, 250) && !third_hears(s, 250) && !third_hears(s, 250),
+	   "but only while values keep coming");
+	ok(s->up.wake_at == s->now + 500, "the leader looks again after the short delay");
+	solo_tick(s, 500);
+	ok(solo_count(s, PX_DO_SEND_ACCEPT, 3) == 1 && sent(s, 3, 0)->n_values == 3 &&
+		   sent(s, 3, 0)->chosen == s->view.chosen,
+	   "and tells it the last ones");
+	third_answers(s, false);
+	is(values_until_third_hears(s, 250), 3, "it is used again, and hears as before");
+	solo_free(s);
+}
+
 /* A thrifty leader asks a majority first, and everybody when that is slow. */
 static void
 test_thrifty(void)
@@ -773,6 +843,7 @@ run_tests(void)
 	test_pipeline_gap();
 	test_alone_together();
 	test_tell_delay();
+	test_unused();
 	test_thrifty();
 	test_retime();
 	test_foreign_chosen();
