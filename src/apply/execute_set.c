@@ -167,7 +167,7 @@ claim_rows(const PaxosWriteSet *set, px_node origin)
 		if (!of_any_row)
 			keys[claimed++] = keys[i];
 	}
-	paxos_rotation_lost(origin, keys, claimed);
+	paxos_rotation_lost(origin, keys, claimed, paxos_execution.working->log_time_us);
 }
 
 /*
@@ -222,7 +222,8 @@ paxos_execute_set(PaxosWriteSet *set, px_slot slot, px_node origin, PaxosCommand
 
 		outcome->certified_keys = paxos_window_keys_of_set(set, &outcome->n_certified_keys);
 		outcome->certified_parts = set->parts_of;
-		paxos_rotation_won(origin, outcome->certified_keys, outcome->n_certified_keys);
+		paxos_rotation_won(origin, outcome->certified_keys, outcome->n_certified_keys,
+						   working->log_time_us);
 		MemoryContextSwitchTo(old);
 		paxos_number_set(set, slot);
 		return;
@@ -231,7 +232,7 @@ paxos_execute_set(PaxosWriteSet *set, px_slot slot, px_node origin, PaxosCommand
 		paxos_queue_disown(paxos_execution.own_command->cell,
 						   paxos_execution.own_command->generation);
 	changed = paxos_window_keys_of_set(set, &n);
-	paxos_rotation_won(origin, changed, n);
+	paxos_rotation_won(origin, changed, n, working->log_time_us);
 	if (PaxosSetDefines(set))
 	{
 		paxos_change_begin(0, 0);

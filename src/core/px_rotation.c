@@ -26,6 +26,34 @@
 /* Who waits behind more claims than this loses once more, and has a new one. */
 #define LIFE_US (PX_TENURE_US + 4 * PX_TURN_US)
 
+/* Several turns, so that the node has had one of its own: then it hears at once. */
+#define PERIOD_US UINT64_C(500000)
+
+/*
+ * A node that rests hears of slots some milliseconds later than the holder.  If it counted from then, the row
+ * would lie unused for as long between two turns.  The stamps tell how late it is: beside the slot that has lately
+ * come soonest, whatever the leader's wall clock shows.
+ */
+px_usec
+px_rotation_due_at(px_rotation *r, uint64_t log_time_us, px_usec now)
+{
+	int64_t lag = (int64_t) (now - log_time_us);
+	int64_t least;
+
+	if (now >= r->period_ends)
+	{
+		bool follows = r->period_ends != 0 && now < r->period_ends + PERIOD_US;
+
+		r->least_lag_before = follows ? r->least_lag : lag;
+		r->least_lag = lag;
+		r->period_ends = now + PERIOD_US;
+	}
+	if (lag < r->least_lag)
+		r->least_lag = lag;
+	least = r->least_lag < r->least_lag_before ? r->least_lag : r->least_lag_before;
+	return now - px_min64((uint64_t) lag - (uint64_t) least, px_min64(PX_LATE_US, now));
+}
+
 static bool
 meets(const px_claim *claim, px_keys keys)
 {

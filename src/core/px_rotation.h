@@ -18,6 +18,9 @@
 /* Then the others leave the rows alone, for so long at most. */
 #define PX_TURN_US UINT64_C(40000)
 
+/* A learner hears of a slot so much later than another, at most. */
+#define PX_LATE_US UINT64_C(15000)
+
 typedef struct px_claim
 {
 	px_node node;
@@ -36,9 +39,20 @@ typedef struct px_rotation
 	px_usec over_at; /* from then on no claim counts */
 	int n;
 	px_claim claims[PX_MAX_CLAIMS]; /* in the order of the log */
+
+	/* The least that this node's clock was ahead of a slot's stamp: in the period that ends then, and in the one before. */
+	px_usec period_ends;
+	int64_t least_lag;
+	int64_t least_lag_before;
 } px_rotation;
 
-/* A write set of this node, which was to change these rows, has lost; one has changed them. */
+/* A slot with this stamp is applied now.  When that would have been, had the news not waited anywhere. */
+extern px_usec px_rotation_due_at(px_rotation *r, uint64_t log_time_us, px_usec now);
+
+/*
+ * A write set of this node, which was to change these rows, has lost; one has changed them.  'now' is when its slot
+ * was due.
+ */
 extern void px_rotation_lost(px_rotation *r, px_node node, px_keys keys, px_usec now);
 extern void px_rotation_won(px_rotation *r, px_node node, px_keys keys, px_usec now);
 

@@ -130,19 +130,21 @@ paxos_rotation_rest(uint64 key)
 /* ---- learner ---- */
 
 void
-paxos_rotation_lost(px_node node, const uint64 *keys, int n)
+paxos_rotation_lost(px_node node, const uint64 *keys, int n, uint64 log_time_us)
 {
 	LWLockAcquire(paxos_queue_lock, LW_EXCLUSIVE);
-	px_rotation_lost(rotation, node, (px_keys){keys, n}, paxos_now_us());
+	px_rotation_lost(rotation, node, (px_keys){keys, n},
+					 px_rotation_due_at(rotation, log_time_us, paxos_now_us()));
 	LWLockRelease(paxos_queue_lock);
 }
 
 void
-paxos_rotation_won(px_node node, const uint64 *keys, int n)
+paxos_rotation_won(px_node node, const uint64 *keys, int n, uint64 log_time_us)
 {
 	if (n > MOST_KEYS || !paxos_rotation_is_active())
 		return;
 	LWLockAcquire(paxos_queue_lock, LW_EXCLUSIVE);
-	px_rotation_won(rotation, node, (px_keys){keys, n}, paxos_now_us());
+	px_rotation_won(rotation, node, (px_keys){keys, n},
+					px_rotation_due_at(rotation, log_time_us, paxos_now_us()));
 	LWLockRelease(paxos_queue_lock);
 }

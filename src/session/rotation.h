@@ -27,9 +27,9 @@ extern void paxos_rotation_rest(uint64 key);
 
 /* ---- learner ---- */
 
-/* A transaction of this node, which was to change these, has lost; one has changed them. */
-extern void paxos_rotation_lost(px_node node, const uint64 *keys, int n);
-extern void paxos_rotation_won(px_node node, const uint64 *keys, int n);
+/* A transaction of this node, which was to change these, has lost at a slot with this stamp; one has changed them. */
+extern void paxos_rotation_lost(px_node node, const uint64 *keys, int n, uint64 log_time_us);
+extern void paxos_rotation_won(px_node node, const uint64 *keys, int n, uint64 log_time_us);
 
 extern Size paxos_rotation_shmem_size(void);
 extern void paxos_rotation_shmem_init(void);

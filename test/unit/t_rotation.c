@@ -174,9 +174,39 @@ test_nobody_starves(void)
 	ok(longest > PX_TENURE_US && longest <= 6 * (PX_TENURE_US + PX_TURN_US), "nobody starves");
 }
 
+/* The leader's wall clock is 'ahead' of this node's clock, and the slot comes so late.  How late does it seem? */
+static px_usec
+seems_late(int64_t ahead, px_usec late)
+{
+	now += CHANGE_US;
+	return now - px_rotation_due_at(&r, now - late + (uint64_t) ahead, now);
+}
+
+static void
+test_late_news(int64_t ahead)
+{
+	begin();
+	is(seems_late(ahead, 300), 0, "the first slot is in time");
+	is(seems_late(ahead, 8300), 8000, "a later one is compared with it");
+	is(seems_late(ahead, 100), 0, "one that comes sooner is in time");
+	is(seems_late(ahead, 8300), 8200, "and the measure from then on");
+	for (int i = 0; i < 110; i++)
+		(void) seems_late(ahead, 5100);
+	is(seems_late(ahead, 5100), 5000, "for longer than the other nodes' turns last");
+	is(seems_late(ahead - 400000, 100), PX_LATE_US,
+	   "a wall clock that is set back does little harm");
+	for (int i = 0; i < 200; i++)
+		(void) seems_late(ahead - 400000, 100);
+	is(seems_late(ahead - 400000, 100), 0, "and none after a second");
+	now += 10 * START_US;
+	is(seems_late(ahead - 400000, 9000), 0, "what was measured long ago does not count");
+}
+
 void
 run_tests(void)
 {
+	test_late_news(INT64_C(1800000000000000));
+	test_late_news(-500000);
 	test_turns();
 	test_holder_leaves();
 	test_now_and_then();
