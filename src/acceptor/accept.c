@@ -160,7 +160,7 @@ answer_durably(const px_accept *m, bool may_journal, px_usec now, px_accepted *r
 	n = entries_to_store(m, entries);
 
 	before = paxos_now_us();
-	if (may_journal && n > 0 && !paxos_staged.todo.persist_state && paxos_log_append(entries, n))
+	if (may_journal && n > 0 && paxos_log_append(&paxos_staged.todo, entries))
 	{
 		paxos_transition_publish();
 		paxos_acceptor_lock_release();

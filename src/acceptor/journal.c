@@ -5,14 +5,11 @@
  * Every write waits for an Accept to become durable.  In the log table that takes a row, an index entry, a
  * commit, and a flush of all that anybody has put into the write-ahead log.  Here it takes one block.
  *
- * Owns: which entries the journal takes, and when they leave.  Not its business: the file
- * (acceptor/journal_file.c), and the table (acceptor/log.c, which shows both as one log).
+ * Owns: the entries in shared memory, and when they leave.  Not its business: which ones the journal takes, and why
+ * it and the table are one log (core/px_journal.c); the file (acceptor/journal_file.c); the table (acceptor/log.c).
  *
  * Invariants:
- * - The journal holds consecutive slots above all that the table has.  So it never replaces an entry, and no
- *	 slot is in both.  It holds no configuration: those have a row in another table, too.
- * - Whoever writes to the table moves all of the journal there first, in a transaction that is flushed.  Only
- *	 then is the file's room used again.
+ * - The transaction that moves the entries to the table is flushed.  Only then is the file's room used again.
  * - Entries leave shared memory after that transaction has become visible.
  *
  * An Accept that finds the journal full, or old, goes to the table and takes the journal along.  So moving costs
@@ -43,6 +40,11 @@
 /* After the file could not be written. */
 #define RETRY_US UINT64CONST(10000000)
 
+static const px_journal_limits limits = {.entries = PX_JOURNAL_ENTRIES,
+										 .bytes = PAXOS_JOURNAL_BYTES,
+										 .record_bytes = PAXOS_JOURNAL_RECORD_BYTES,
+										 .old_us = OLD_US};
+
 typedef struct Kept
 {
 	px_ballot ballot;
@@ -55,14 +57,12 @@ typedef struct Journal
 	PaxosJournalOwner owner;
 	Oid log_relid; /* InvalidOid: not loaded */
 
-	PaxosJournalPlace place; /* its base is the slot of entries[0] */
+	PaxosJournalPlace place;
 	px_usec retry_at;
 
-	int n;
-	int n_coming;  /* behind them: being flushed, and no part of the log yet */
-	px_usec since; /* when the first entry came */
-	uint32 bytes;
-	Kept entries[PAXOS_JOURNAL_ENTRIES];
+	px_journal run; /* its base is the slot of entries[0] */
+	int n_coming;   /* behind the run: being flushed, and no part of the log yet */
+	Kept entries[PX_JOURNAL_ENTRIES];
 	uint8 values[PAXOS_JOURNAL_BYTES];
 } Journal;
 
@@ -93,20 +93,20 @@ paxos_journal_shmem_init(void)
 static void
 put_coming(const px_entry *entries, int n)
 {
-	uint32 at = journal->bytes;
+	uint32 at = journal->run.bytes;
 
-	PX_ASSERT(journal->n + n <= PAXOS_JOURNAL_ENTRIES);
-	if (journal->n == 0 && n > 0)
-		journal->place.base = entries[0].slot;
+	PX_ASSERT(journal->run.n + n <= PX_JOURNAL_ENTRIES);
+	if (journal->run.n == 0 && n > 0)
+		journal->run.base = entries[0].slot;
 	for (int i = 0; i < n; i++)
 	{
 		px_bytes value = entries[i].value;
 
-		PX_ASSERT(entries[i].slot == journal->place.base + journal->n + i);
+		PX_ASSERT(entries[i].slot == journal->run.base + journal->run.n + i);
 		PX_ASSERT(value.len <= PAXOS_JOURNAL_BYTES - at);
 		if (value.len > 0)
 			memcpy(journal->values + at, value.data, value.len);
-		journal->entries[journal->n + i] = (Kept){entries[i].ballot, at, value.len};
+		journal->entries[journal->run.n + i] = (Kept){entries[i].ballot, at, value.len};
 		at += value.len;
 	}
 	journal->n_coming = n;
@@ -114,40 +114,29 @@ put_coming(const px_entry *entries, int n)
 
 /* What was coming is durable. */
 static void
-keep_coming(void)
+keep_coming(const px_entry *entries)
 {
-	if (journal->n == 0)
-		journal->since = paxos_now_us();
-	for (; journal->n_coming > 0; journal->n_coming--)
-		journal->bytes += journal->entries[journal->n++].len;
+	px_journal_add(&journal->run, entries, journal->n_coming, paxos_now_us());
+	journal->n_coming = 0;
 }
 
 static void
 empty(void)
 {
-	journal->n = journal->n_coming = 0;
-	journal->bytes = 0;
+	journal->run = (px_journal){0};
+	journal->n_coming = 0;
 	journal->place.block = 0;
 }
 
 /* ---- loading ---- */
 
-/* What has been applied was in the log.  Returns how many entries there are with those that are lost. */
-static int
-add_lost(px_entry *entries, int n, px_slot end, px_slot applied)
-{
-	px_slot next = n > 0 ? entries[n - 1].slot + 1 : end + 1;
-
-	while (next <= applied && n < PAXOS_JOURNAL_ENTRIES)
-		entries[n++] = (px_entry){.slot = next++};
-	return n;
-}
-
 void
 paxos_journal_load(const PaxosJournalOwner *owner, Oid log_relid, px_slot end, px_slot applied)
 {
-	px_entry entries[PAXOS_JOURNAL_ENTRIES];
+	px_entry entries[PX_JOURNAL_ENTRIES];
+	px_journal_record *records;
 	MemoryContext context;
+	uint32 n_records;
 	int n;
 
 	if (journal->log_relid == log_relid &&
@@ -155,7 +144,8 @@ paxos_journal_load(const PaxosJournalOwner *owner, Oid log_relid, px_slot end, p
 		return;
 	context = MemoryContextSwitchTo(
 		AllocSetContextCreate(CurrentMemoryContext, "paxos journal", ALLOCSET_SMALL_SIZES));
-	n = add_lost(entries, paxos_journal_file_read(owner, end, entries), end, applied);
+	n_records = paxos_journal_file_read(owner, &records);
+	n = (int) px_journal_recover(records, n_records, end, applied, entries);
 
 	LWLockAcquire(paxos_journal_lock, LW_EXCLUSIVE);
 	empty();
@@ -166,7 +156,7 @@ paxos_journal_load(const PaxosJournalOwner *owner, Oid log_relid, px_slot end, p
 	/* Nothing is added to a file that a crash may have left with a torn record. */
 	journal->place.salt = 0;
 	put_coming(entries, n);
-	keep_coming();
+	keep_coming(entries);
 	LWLockRelease(paxos_journal_lock);
 	MemoryContextDelete(MemoryContextSwitchTo(context));
 }
@@ -182,26 +172,11 @@ paxos_journal_unload(void)
 
 /* ---- appending ---- */
 
-static bool
-has_room_for(const px_entry *entries, int n, px_usec now)
-{
-	uint64 bytes = 0;
-
-	for (int i = 0; i < n; i++)
-		bytes += entries[i].value.len;
-	if (bytes > (uint64) PAXOS_JOURNAL_RECORD_BYTES)
-		return false;
-	return journal->n == 0 || (entries[0].slot == journal->place.base + journal->n &&
-							   journal->n + n <= PAXOS_JOURNAL_ENTRIES &&
-							   journal->bytes + bytes <= (uint64) PAXOS_JOURNAL_BYTES &&
-							   now < journal->since + OLD_US);
-}
-
 /* A new file takes the place of the old one only when nothing in that one is needed. */
 static bool
 has_file(px_usec now)
 {
-	if (journal->place.salt == 0 && journal->n == 0 && now >= journal->retry_at)
+	if (journal->place.salt == 0 && journal->run.n == 0 && now >= journal->retry_at)
 	{
 		journal->retry_at = now + RETRY_US;
 		journal->place.salt = paxos_journal_file_create(&journal->owner);
@@ -210,30 +185,30 @@ has_file(px_usec now)
 }
 
 bool
-paxos_journal_append(const px_entry *entries, int n)
+paxos_journal_append(const px_acceptor_todo *todo, const px_entry *entries, px_slot table_end)
 {
 	px_usec now = paxos_now_us();
 	PaxosJournalPlace place;
 	bool written;
 
-	if (!paxos_journal_on || !OidIsValid(journal->log_relid) || !has_room_for(entries, n, now) ||
-		!has_file(now))
+	if (!paxos_journal_on || !OidIsValid(journal->log_relid) ||
+		!px_journal_takes(&journal->run, &limits, todo, entries, table_end, now) || !has_file(now))
 		return false;
 
 	LWLockAcquire(paxos_journal_lock, LW_EXCLUSIVE);
-	put_coming(entries, n);
+	put_coming(entries, todo->store);
 	place = journal->place;
 	LWLockRelease(paxos_journal_lock);
 	paxos_wake_learner_for_proposed(entries[0].slot);
 
 	/* If it fails the record may be there all the same.  That does no harm: its leader did propose these values. */
-	written = paxos_journal_file_write(&place, entries, n);
+	written = paxos_journal_file_write(&place, journal->run.base, entries, todo->store);
 
 	LWLockAcquire(paxos_journal_lock, LW_EXCLUSIVE);
 	if (written)
 	{
 		journal->place = place;
-		keep_coming();
+		keep_coming(entries);
 	}
 	else
 	{
@@ -273,17 +248,17 @@ entry_at(int i)
 {
 	const Kept *kept = &journal->entries[i];
 
-	return (px_entry){.slot = journal->place.base + i,
+	return (px_entry){.slot = journal->run.base + i,
 					  .ballot = kept->ballot,
 					  .value = {.data = journal->values + kept->at, .len = kept->len}};
 }
 
 int
-paxos_journal_hand_over(Oid log_relid, px_entry entries[PAXOS_JOURNAL_ENTRIES])
+paxos_journal_hand_over(Oid log_relid, px_entry entries[PX_JOURNAL_ENTRIES])
 {
 	static bool watching = false;
 
-	if (handed_over || journal->log_relid != log_relid || journal->n == 0)
+	if (handed_over || journal->log_relid != log_relid || journal->run.n == 0)
 		return 0;
 
 	/* A subtransaction could be rolled back, and the entries would leave all the same. */
@@ -292,9 +267,9 @@ paxos_journal_hand_over(Oid log_relid, px_entry entries[PAXOS_JOURNAL_ENTRIES])
 		RegisterXactCallback(end_of_transaction, NULL);
 	watching = true;
 	handed_over = true;
-	for (int i = 0; i < journal->n; i++)
+	for (int i = 0; i < journal->run.n; i++)
 		entries[i] = entry_at(i);
-	return journal->n;
+	return journal->run.n;
 }
 
 /* ---- reading ---- */
@@ -302,7 +277,7 @@ paxos_journal_hand_over(Oid log_relid, px_entry entries[PAXOS_JOURNAL_ENTRIES])
 static px_entry
 copy_of(px_slot slot)
 {
-	px_entry entry = entry_at((int) (slot - journal->place.base));
+	px_entry entry = entry_at((int) (slot - journal->run.base));
 
 	entry.value.data = memcpy(palloc(entry.value.len), entry.value.data, entry.value.len);
 	return entry;
@@ -315,10 +290,10 @@ paxos_journal_copy(Oid log_relid, px_slot from, px_slot to, px_entry *entries, p
 
 	*last = 0;
 	LWLockAcquire(paxos_journal_lock, LW_SHARED);
-	if (journal->log_relid == log_relid && journal->n > 0)
+	if (journal->log_relid == log_relid && journal->run.n > 0)
 	{
-		*last = journal->place.base + journal->n - 1;
-		for (px_slot slot = Max(from, journal->place.base); slot <= Min(to, *last); slot++)
+		*last = journal->run.base + journal->run.n - 1;
+		for (px_slot slot = Max(from, journal->run.base); slot <= Min(to, *last); slot++)
 			entries[n++] = copy_of(slot);
 	}
 	LWLockRelease(paxos_journal_lock);
@@ -332,7 +307,7 @@ paxos_journal_proposed(px_slot slot, px_entry *entry)
 
 	LWLockAcquire(paxos_journal_lock, LW_SHARED);
 	there =
-		slot >= journal->place.base && slot < journal->place.base + journal->n + journal->n_coming;
+		slot >= journal->run.base && slot < journal->run.base + journal->run.n + journal->n_coming;
 	if (there)
 		*entry = copy_of(slot);
 	LWLockRelease(paxos_journal_lock);
@@ -345,9 +320,15 @@ paxos_journal_first(void)
 	px_slot first;
 
 	LWLockAcquire(paxos_journal_lock, LW_SHARED);
-	first = journal->n > 0 ? journal->place.base : 0;
+	first = journal->run.n > 0 ? journal->run.base : 0;
 	LWLockRelease(paxos_journal_lock);
 	return first;
+}
+
+bool
+paxos_journal_moves_with_cut(px_slot cut)
+{
+	return px_journal_moves_with_cut(&journal->run, cut);
 }
 
 px_usec
@@ -356,7 +337,7 @@ paxos_journal_idle_at(void)
 	px_usec at;
 
 	LWLockAcquire(paxos_journal_lock, LW_SHARED);
-	at = journal->n > 0 ? journal->since + IDLE_US : 0;
+	at = journal->run.n > 0 ? journal->run.since + IDLE_US : 0;
 	LWLockRelease(paxos_journal_lock);
 	return at;
 }

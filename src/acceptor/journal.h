@@ -22,17 +22,18 @@ extern void paxos_journal_load(const PaxosJournalOwner *owner, Oid log_relid, px
 /* This server is no node any more. */
 extern void paxos_journal_unload(void);
 
-/*
- * Makes entries of one ballot and consecutive slots durable, above all that the log table has.  False: the
- * table must take them.
- */
-extern bool paxos_journal_append(const px_entry *entries, int n);
+/* Makes an Accept durable, if px_journal_takes() it and the file can be written.  False: the table must. */
+extern bool paxos_journal_append(const px_acceptor_todo *todo, const px_entry *entries,
+								 px_slot table_end);
+
+/* Must the transaction that cuts the log up to this slot move the entries to the table? */
+extern bool paxos_journal_moves_with_cut(px_slot cut);
 
 /*
  * All entries, which the caller puts into the log table in a transaction that it flushes.  They leave the
  * journal when that commits.  Returns how many; 0, too, if this transaction has them already.
  */
-extern int paxos_journal_hand_over(Oid log_relid, px_entry entries[PAXOS_JOURNAL_ENTRIES]);
+extern int paxos_journal_hand_over(Oid log_relid, px_entry entries[PX_JOURNAL_ENTRIES]);
 
 /* In a commit callback, for who cannot wait for the journal's own. */
 extern void paxos_journal_committed(void);

@@ -2,7 +2,7 @@
  * journal_file.c
  *	  The journal's file, pg_wal/paxos_ext.journal.<database>: how records are laid out, written and found again.
  *
- * Not its business: which entries go there, and when they leave (acceptor/journal.c).
+ * Not its business: which entries go there, when they leave, and which records count (core/px_journal.c).
  *
  * The file lies beside the write-ahead log, so it is on the disk that the operator chose for flushes, and
  * base backups leave it out.  It is written whole when it is made.  So a flush has no size or extent to record,
@@ -13,8 +13,7 @@
  *
  * A record begins a block, and no block is written again while the journal needs it.  So a write that a
  * power failure tears harms no record that was answered.  After the entries have moved to the log table, records
- * begin at block 1 again.  Each names the first slot of its run, the *base*: the run is in the table if and
- * only if the table has come that far.
+ * begin at block 1 again.
  *
  * The salt is a random number that each record repeats.  Without it a value, which users write, could pass
  * for a record where it crosses into another block.
@@ -72,9 +71,8 @@ typedef struct Record
 	TYPEALIGN(BLOCK_BYTES, RECORD_HEAD_BYTES(PX_MAX_WINDOW) + PAXOS_JOURNAL_RECORD_BYTES)
 
 /* A record wastes less than a block, and its head less than a kilobyte. */
-#define FILE_BLOCKS                                          \
-	(1 + PAXOS_JOURNAL_ENTRIES + PAXOS_JOURNAL_ENTRIES / 4 + \
-	 (Size) PAXOS_JOURNAL_BYTES / BLOCK_BYTES)
+#define FILE_BLOCKS \
+	(1 + PX_JOURNAL_ENTRIES + PX_JOURNAL_ENTRIES / 4 + (Size) PAXOS_JOURNAL_BYTES / BLOCK_BYTES)
 
 static int journal_fd = -1;
 static uint64 opened_salt = 0;
@@ -223,13 +221,14 @@ paxos_journal_file_create(const PaxosJournalOwner *owner)
 
 /* Returns its blocks. */
 static Size
-put_record(char *buffer, const PaxosJournalPlace *place, const px_entry *entries, int n)
+put_record(char *buffer, const PaxosJournalPlace *place, px_slot base, const px_entry *entries,
+		   int n)
 {
 	Record *record = (Record *) buffer;
 	Size bytes = RECORD_HEAD_BYTES(n);
 
 	record->salt = place->salt;
-	record->base = place->base;
+	record->base = base;
 	record->first = entries[0].slot;
 	record->ballot = entries[0].ballot;
 	record->n = n;
@@ -247,11 +246,11 @@ put_record(char *buffer, const PaxosJournalPlace *place, const px_entry *entries
 }
 
 bool
-paxos_journal_file_write(PaxosJournalPlace *place, const px_entry *entries, int n)
+paxos_journal_file_write(PaxosJournalPlace *place, px_slot base, const px_entry *entries, int n)
 {
 	static uint32 wait_event = 0;
 	char *buffer = aligned_buffer();
-	Size blocks = put_record(buffer, place, entries, n);
+	Size blocks = put_record(buffer, place, base, entries, n);
 	bool written;
 
 	PX_ASSERT(1 + place->block + blocks <= FILE_BLOCKS);
@@ -318,23 +317,27 @@ record_at(const char *contents, Size block, uint64 salt)
 	for (uint32 i = 0; i < record->n; i++)
 		bytes += record->lengths[i];
 	if (bytes != record->bytes || record->first < record->base ||
-		record->first - record->base > PAXOS_JOURNAL_ENTRIES - record->n)
+		record->first - record->base > PX_JOURNAL_ENTRIES - record->n)
 		return NULL;
 	return record;
 }
 
-static void
-take_record(const Record *record, px_entry *entries)
+static px_journal_record
+take_record(const Record *record)
 {
 	const uint8 *value = (const uint8 *) record + RECORD_HEAD_BYTES(record->n);
+	px_bytes *values = palloc(sizeof(px_bytes) * record->n);
 
 	for (uint32 i = 0; i < record->n; i++)
 	{
-		entries[i].ballot = record->ballot;
-		entries[i].value.data = value;
-		entries[i].value.len = record->lengths[i];
+		values[i] = (px_bytes){.data = value, .len = record->lengths[i]};
 		value += record->lengths[i];
 	}
+	return (px_journal_record){.base = record->base,
+							   .first = record->first,
+							   .ballot = record->ballot,
+							   .n = record->n,
+							   .values = values};
 }
 
 /* False if the file has nothing for this owner. */
@@ -356,36 +359,21 @@ check_head(const char *contents, const PaxosJournalOwner *owner)
 		 errhint("Remove the node from its cluster, delete the file, and add the node again.")));
 }
 
-int
-paxos_journal_file_read(const PaxosJournalOwner *owner, px_slot end,
-						px_entry entries[PAXOS_JOURNAL_ENTRIES])
+uint32
+paxos_journal_file_read(const PaxosJournalOwner *owner, px_journal_record **records)
 {
 	const char *contents = read_file();
-	const Record *records[FILE_BLOCKS] = {NULL};
-	px_slot base = 0;
-	int n = 0;
+	uint32 n = 0;
 
+	*records = palloc(sizeof(px_journal_record) * FILE_BLOCKS);
 	if (contents == NULL || !check_head(contents, owner))
 		return 0;
 	for (Size block = 1; block < FILE_BLOCKS; block++)
 	{
-		records[block] = record_at(contents, block, ((const Head *) contents)->salt);
-		if (records[block] != NULL)
-			base = Max(base, records[block]->base);
-	}
-	if (base <= end)
-		return 0;
+		const Record *record = record_at(contents, block, ((const Head *) contents)->salt);
 
-	for (int i = 0; i < PAXOS_JOURNAL_ENTRIES; i++)
-		entries[i] = (px_entry){.slot = base + i};
-	for (Size block = 1; block < FILE_BLOCKS; block++)
-	{
-		const Record *record = records[block];
-
-		if (record == NULL || record->base != base)
-			continue;
-		take_record(record, entries + (record->first - base));
-		n = Max(n, (int) (record->first - base + record->n));
+		if (record != NULL)
+			(*records)[n++] = take_record(record);
 	}
 	return n;
 }

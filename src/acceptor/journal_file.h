@@ -7,10 +7,9 @@
 
 #include "utils/uuid.h"
 
-#include "core/px_acceptor.h"
+#include "core/px_journal.h"
 
-/* What the journal holds at most, and the values of one Accept in it. */
-#define PAXOS_JOURNAL_ENTRIES 256
+/* The values that the journal holds at most, and those of one Accept in it. */
 #define PAXOS_JOURNAL_BYTES (1024 * 1024)
 #define PAXOS_JOURNAL_RECORD_BYTES (64 * 1024)
 
@@ -25,7 +24,6 @@ typedef struct PaxosJournalOwner
 typedef struct PaxosJournalPlace
 {
 	uint64 salt;  /* of the file; 0: there is none to write to */
-	px_slot base; /* the first slot of the records before it */
 	uint32 block; /* 0: the record is the first one */
 } PaxosJournalPlace;
 
@@ -33,16 +31,13 @@ typedef struct PaxosJournalPlace
 extern uint64 paxos_journal_file_create(const PaxosJournalOwner *owner);
 
 /*
- * Writes entries of one ballot and consecutive slots as one record, flushes it and moves *place behind it.
- * False: it could not, and has logged why; the record may be there or not.
+ * Writes entries of one ballot and consecutive slots as one record of the run with this base, flushes it and moves
+ * *place behind it.  False: it could not, and has logged why; the record may be there or not.
  */
-extern bool paxos_journal_file_write(PaxosJournalPlace *place, const px_entry *entries, int n);
+extern bool paxos_journal_file_write(PaxosJournalPlace *place, px_slot base,
+									 const px_entry *entries, int n);
 
-/*
- * The entries that the owner has written since its log table ended at or before 'end', with consecutive
- * slots.  One that is lost, although a later one is there, has an empty value.  Returns how many.
- */
-extern int paxos_journal_file_read(const PaxosJournalOwner *owner, px_slot end,
-								   px_entry entries[PAXOS_JOURNAL_ENTRIES]);
+/* The whole records that the owner has written, in the current memory context.  Returns how many. */
+extern uint32 paxos_journal_file_read(const PaxosJournalOwner *owner, px_journal_record **records);
 
 #endif /* PAXOS_ACCEPTOR_JOURNAL_FILE_H */

@@ -279,7 +279,7 @@ void
 paxos_log_absorb(void)
 {
 	Relation log = paxos_open_internal("log_entry", RowExclusiveLock);
-	px_entry entries[PAXOS_JOURNAL_ENTRIES];
+	px_entry entries[PX_JOURNAL_ENTRIES];
 	int n = paxos_journal_hand_over(RelationGetRelid(log), entries);
 
 	if (n > 0)
@@ -312,18 +312,11 @@ paxos_log_put_many(const px_entry *entries, int n)
 }
 
 bool
-paxos_log_append(const px_entry *entries, int n)
+paxos_log_append(const px_acceptor_todo *todo, const px_entry *entries)
 {
-	/* An entry that replaces another, or a configuration, changes rows. */
-	if (entries[0].slot <= paxos_shared->log_end ||
-		entries[0].slot <= pg_atomic_read_u64(&paxos_shared->config_last))
-		return false;
-	for (int i = 0; i < n; i++)
-	{
-		if (px_value_is_config(entries[i].value))
-			return false;
-	}
-	return paxos_journal_append(entries, n);
+	/* An entry in the slot of a configuration would have to delete its row. */
+	return paxos_journal_append(
+		todo, entries, Max(paxos_shared->log_end, pg_atomic_read_u64(&paxos_shared->config_last)));
 }
 
 bool

@@ -22,10 +22,10 @@
 extern void paxos_log_put_many(const px_entry *entries, int n);
 
 /*
- * The same without a transaction, for entries of one ballot and consecutive slots: they are durable on return.
+ * The same without a transaction, for the entries that an Accept has to store: they are durable on return.
  * Needs the lock.  False: only paxos_log_put_many() can store these.
  */
-extern bool paxos_log_append(const px_entry *entries, int n);
+extern bool paxos_log_append(const px_acceptor_todo *todo, const px_entry *entries);
 
 /* Moves the journal to the table.  Needs the lock.  If there was anything to move, the commit is flushed. */
 extern void paxos_log_absorb(void);

@@ -460,8 +460,7 @@ paxos_acceptor_stage_cut(px_slot to)
 
 	PX_ASSERT(paxos_staged.kind == PAXOS_NO_TRANSITION);
 
-	/* The journal is above all that the table has had. */
-	if (paxos_journal_first() != 0 && paxos_journal_first() <= to)
+	if (paxos_journal_moves_with_cut(to))
 		paxos_log_absorb();
 	memset(&paxos_staged.m.cut, 0, sizeof(paxos_staged.m.cut));
 	if (paxos_configuration_read(&c) && c.recorded &&

@@ -5,15 +5,12 @@
  * The learner has nothing to do while acceptors flush, and afterwards sessions wait for it.  Nearly always the
  * value that this node accepts is the one that will be chosen.  So the learner begins with it at once.
  *
- * Owns: when that is worth while, and when the transaction may commit.  Not its business: the transaction
- * (learner/slots.c).
+ * Owns: when that is worth while, and the wait.  Not its business: when the transaction may commit
+ * (core/px_ahead.c), and the transaction itself (learner/slots.c).
  *
- * Invariants:
- * - The transaction commits only when the slot is known chosen, and the log has the very bytes there that were
- *	 carried out.
- * - Until then nothing of it shows outside of the transaction.  So it has keyed operations only, and the learner
- *	 gives up where it would have to end a session (session/yield.c): that session would be told that it lost to
- *	 a change that may never be.
+ * Invariant: nothing of it shows outside of the transaction before it commits.  So it has keyed operations only, and
+ * the learner gives up where it would have to end a session (session/yield.c): that session would be told that it
+ * lost to a change that may never be.
  *
  * After a rollback the learner reads its caches anew, which costs more than many slots gain.  So it pauses then.
  *
@@ -31,6 +28,7 @@
 #include "base/settings.h"
 #include "base/shmem.h"
 #include "command/command.h"
+#include "core/px_ahead.h"
 #include "core/px_value.h"
 #include "learner/ahead.h"
 #include "session/queue.h"
@@ -52,16 +50,13 @@ is_all_keyed(px_bytes value)
 	px_batch_view batch;
 	uint32_t at = 0;
 
-	if (!px_value_open(value, &view) || view.kind != PX_VALUE_BATCHES)
+	if (!px_value_open(value, &view))
 		return false;
 	while (px_value_next_batch(&view, &at, &batch))
 	{
 		px_command_view command;
 		uint32_t in_batch = 0;
 
-		/* The learner would give its session a turn (learner/slots.c). */
-		if (batch.alone)
-			return false;
 		while (px_batch_next_command(&batch, &in_batch, &command))
 		{
 			if (!paxos_command_says_keyed((const char *) command.bytes.data, command.bytes.len))
@@ -69,13 +64,6 @@ is_all_keyed(px_bytes value)
 		}
 	}
 	return true;
-}
-
-/* Its leader is still there.  Otherwise a candidate may need this process to fetch. */
-static bool
-is_under_way(const px_acceptor *a, const px_entry *entry)
-{
-	return a->open && a->promised == entry->ballot;
 }
 
 bool
@@ -88,7 +76,7 @@ paxos_ahead_find(px_slot slot, px_entry *entry)
 		return false;
 	tried = slot;
 	a = paxos_acceptor_look();
-	return is_under_way(&a, entry) && is_all_keyed(entry->value);
+	return px_ahead_may_begin(&a, entry) && is_all_keyed(entry->value);
 }
 
 /* Not for long: local transactions may wait for the rows meanwhile. */
@@ -102,13 +90,10 @@ await_chosen(const px_entry *entry)
 	{
 		px_acceptor a = paxos_acceptor_look();
 		px_usec now = paxos_now_us();
-		px_slot from;
-		px_slot to;
+		px_ahead_step step = px_ahead_next(&a, entry, deadline, now);
 
-		if (a.chosen >= entry->slot)
-			return true;
-		if (!is_under_way(&a, entry) || px_acceptor_gap(&a, &from, &to) || now >= deadline)
-			return false;
+		if (step != PX_AHEAD_WAIT)
+			return step == PX_AHEAD_COMPARE;
 		(void) paxos_latch_wait(WL_LATCH_SET | WL_TIMEOUT | WL_EXIT_ON_PM_DEATH,
 								(long) ((deadline - now) / 1000) + 1,
 								paxos_wait_event(&wait_event, "PaxosLearnerAhead"));
@@ -125,8 +110,7 @@ paxos_ahead_await(const px_entry *entry)
 	if (!await_chosen(entry))
 		ereport(ERROR, (errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 						errmsg("it is not chosen yet")));
-	if (!paxos_log_get(entry->slot, &chosen) || chosen.value.len != entry->value.len ||
-		memcmp(chosen.value.data, entry->value.data, entry->value.len) != 0)
+	if (!paxos_log_get(entry->slot, &chosen) || !px_ahead_commits(entry, chosen.value))
 		ereport(ERROR, (errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 						errmsg("another value is chosen")));
 	if (in_a_row < FORGIVEN_AFTER)

@@ -14,6 +14,8 @@
  *	sim_world.c		generator, event heap, arena, traces, failure
  *	sim_net.c		connections: delay, cut, half-open, one-way blocks
  *	sim_disk.c		WAL, visible and durable image, crash
+ *	sim_journal.c	the youngest entries of the log, flushed apart from the WAL
+ *	sim_ahead.c		a slot that a learner carries out before it is chosen
  *	sim_client.c	commands, the state machine they change, sessions
  *	sim_node.c		one server: acceptor backends, proposer, learner
  *	sim_amnesia.c	servers that forget, or run twice, and what they are known by
@@ -39,7 +41,9 @@
 #include "../lib/any_message.h"
 #include "cycle.h"
 #include "history.h"
+#include "px_ahead.h"
 #include "px_invariants.h"
+#include "px_journal.h"
 #include "px_memory.h"
 #include "px_part.h"
 #include "px_trace.h"
@@ -71,6 +75,7 @@
 #define SIM_MAX_CONNS 65536     /* in one run */
 #define SIM_RING 40             /* trace lines kept per node */
 #define SIM_LOOKS 16            /* of a learner that cannot apply what is chosen, at a time */
+#define SIM_JOURNAL_ENTRIES 48  /* at most; and so many records */
 #define SIM_LINE 320
 #define SIM_DRIFT_PPM 24000 /* the allowed drift, of every clock */
 #define SIM_END_PPM 150000  /* above it nothing need come to an end */
@@ -259,6 +264,17 @@ typedef struct sim_blob
 	X(cov_read_at_once, "read index answered without the proposer")              \
 	X(cov_read_void, "such an answer, void for a higher promise")                \
 	X(cov_gathered, "leader waits for more commands")                            \
+	X(cov_journaled, "Accept flushed to the journal, and the WAL was not")       \
+	X(cov_journal_replaced, "entry of the journal replaced in the table")        \
+	X(cov_journal_cut, "log cut where the journal is")                           \
+	X(cov_journal_idle, "idle journal moved to the table")                       \
+	X(cov_journal_torn, "crash tore a record of the journal")                    \
+	X(cov_journal_unanswered, "crash kept a record that was not answered")       \
+	X(cov_journal_read, "entries found in the journal at a start")               \
+	X(cov_journal_stale, "records of several runs found at a start")             \
+	X(cov_ahead, "slot carried out ahead, and committed")                        \
+	X(cov_ahead_given_up, "slot carried out ahead, and not chosen in time")      \
+	X(cov_ahead_other, "slot carried out ahead, and another value chosen")       \
 	X(cov_stands_back, "run with a member that others should lead instead of")   \
 	X(cov_witness, "run with a witness: no sessions, and no snapshots from it")  \
 	X(cov_stood_back, "it led, and handed over")                                 \
@@ -469,7 +485,15 @@ typedef struct sim_cell
 	px_ballot ballot;
 	sim_blob *value; /* NULL: absent */
 	bool chosen;
+	bool journaled; /* the table does not have it */
 } sim_cell;
+
+/* The journal's file.  Records of former runs stand behind those of the youngest. */
+typedef struct sim_journal_file
+{
+	uint32_t n;
+	px_journal_record records[SIM_JOURNAL_ENTRIES]; /* without values: torn */
+} sim_journal_file;
 
 typedef struct sim_image
 {
@@ -484,7 +508,9 @@ typedef struct sim_image
 	sim_tables tables;
 	sim_cell *log; /* by slot */
 	px_slot cap;
-	px_slot last; /* no entry above it */
+	px_slot last;          /* no entry above it */
+	px_slot table_end;     /* the table has had none above it */
+	sim_journal_file file; /* of the durable image */
 } sim_image;
 
 /* One transaction's WAL, up to its commit record. */
@@ -506,6 +532,8 @@ typedef struct sim_wal
 	px_config config;     /* no members: unchanged */
 	sim_tables *tables;   /* NULL: unchanged */
 	bool vote;            /* entries are votes (not fetched) */
+	bool journaled;       /* no transaction, and not in the WAL: a record of the journal */
+	px_journal moves;     /* this run goes to the table first */
 	px_slot first;
 	uint16_t n;
 	sim_cell cells[]; /* value NULL: left alone */
@@ -657,7 +685,8 @@ typedef enum sim_job_kind
 	J_FETCHED,
 	J_TRUNCATE,
 	J_SNAPSHOT,
-	J_CONFIG
+	J_CONFIG,
+	J_MOVE /* the journal to the table */
 } sim_job_kind;
 
 typedef struct sim_waiter
@@ -754,6 +783,14 @@ typedef struct sim_node
 	sim_waiter waiters[SIM_MAX_WAITERS];
 	int n_waiters;
 
+	/* shared memory: the journal (sim_journal.c) */
+	bool journals; /* it has one, its learner goes ahead, and it says when it is unused */
+	px_journal_limits journal_limits;
+	px_journal journal;
+	bool journal_open;   /* its file may be written */
+	uint32_t journal_at; /* the place of the next record */
+	bool move_waiting;
+
 	/* shared memory: what the proposer published */
 	px_role role;
 	px_ballot ballot;
@@ -813,6 +850,12 @@ typedef struct sim_node
 	uint64_t words[SIM_MAX_WORDS]; /* commands that nobody waits for, on the queue */
 	uint64_t word_queued_at[SIM_MAX_WORDS];
 	int n_words;
+
+	/* the learner is ahead (sim_ahead.c) */
+	px_entry ahead;           /* slot 0: it is not */
+	px_usec ahead_until;      /* by its own clock */
+	px_usec ahead_held_until; /* world time */
+	px_slot ahead_tried;
 
 	/* a session's turn */
 	bool turn_given;
@@ -1080,6 +1123,7 @@ typedef struct sim_options
 	bool rows;    /* write sets without definitions */
 	bool alike;   /* no member stands back */
 	bool early;   /* all members forward as version 1.0 does */
+	bool tables;  /* no member has a journal */
 	bool no_fault[N_FAULTS];
 	bool no_ambient[N_AMBIENT];
 	uint8_t dropped[SIM_MAX_DROPS / 8]; /* occurrences, by index */
@@ -1282,12 +1326,27 @@ extern sim_wal *disk_begin(uint16_t n_cells);
 extern uint64_t disk_commit(sim_node *n, sim_wal *w);
 extern void disk_show(sim_node *n, sim_wal *w);
 extern void disk_flush(sim_node *n, uint64_t lsn);
+extern void disk_flush_journaled(sim_node *n, sim_wal *w);
 extern void disk_crash(sim_node *n);
 extern sim_cell *disk_cell(sim_image *im, px_slot slot);
 extern void disk_take(sim_copy *c, const sim_node *n);
 extern void disk_copy(sim_copy *to, const sim_copy *from);
 extern void disk_put_back(sim_node *n, const sim_copy *c);
 extern void disk_free(sim_node *n);
+
+/* sim_journal.c */
+extern void journal_setup(void);
+extern void journal_place(sim_node *n, sim_wal *w);
+extern void journal_flushed(sim_node *n, sim_wal *w);
+extern void journal_moved(sim_node *n, const sim_wal *w);
+extern bool journal_crash(sim_node *n, const sim_wal *w);
+extern void journal_load(sim_node *n);
+extern bool journal_is_idle(sim_node *n);
+extern bool journal_proposed(sim_node *n, px_slot slot, px_entry *entry);
+
+/* sim_ahead.c */
+extern void ahead_begin(sim_node *n);
+extern bool ahead_waits(sim_node *n, sim_blob **commits);
 
 /* sim_client.c */
 extern void client_apply(sim_tables *t, px_slot slot, sim_blob *value, sim_applying *a,
@@ -1472,6 +1531,7 @@ typedef struct sim_range
 	bool rows;      /* the same */
 	bool alike;     /* the same */
 	bool early;     /* the same */
+	bool tables;    /* the same */
 	uint64_t steps; /* the same */
 } sim_range;
 

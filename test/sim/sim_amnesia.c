@@ -447,6 +447,8 @@ start_clone(sim_node *n, px_usec how_long)
 		disk_copy(&c->copy, &n->copy);
 	c->id = n->id;
 	c->params = n->params;
+	c->journals = n->journals;
+	c->journal_limits = n->journal_limits;
 	c->flush_us = n->flush_us;
 	c->clock_us = rnd_between(SIM_SEC, 1000000 * SIM_SEC);
 	c->clock_at = W->now;

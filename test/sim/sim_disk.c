@@ -7,7 +7,8 @@
  * record before it durable, table changes included.  A transaction that waits
  * for its flush (the acceptor's) becomes visible after it, one that does not
  * (the learner's) at once.  A crash keeps everything flushed and a random
- * prefix of what was not, whole transactions only.
+ * prefix of what was not, whole transactions only.  Records of the journal
+ * (sim_journal.c) change the same images, and pass the WAL by.
  */
 #include "sim.h"
 
@@ -32,7 +33,7 @@ disk_cell(sim_image *im, px_slot slot)
 static void
 redo(sim_image *im, const sim_wal *w)
 {
-	if (w->has_state)
+	if (w->has_state && !w->journaled)
 	{
 		im->promised = w->promised;
 		im->longest_lease_us = w->longest_lease_us;
@@ -50,11 +51,18 @@ redo(sim_image *im, const sim_wal *w)
 		im->config = w->config;
 	if (w->tables != NULL)
 		im->tables = *w->tables;
+	for (px_slot s = w->moves.base; s < w->moves.base + w->moves.n; s++)
+	{
+		disk_cell(im, s)->journaled = false;
+		im->table_end = px_max64(im->table_end, s);
+	}
 	for (uint16_t i = 0; i < w->n; i++)
 		if (w->cells[i].value != NULL)
 		{
 			*disk_cell(im, w->first + i) = w->cells[i];
 			im->last = px_max64(im->last, w->first + i);
+			if (!w->journaled)
+				im->table_end = px_max64(im->table_end, w->first + i);
 		}
 	if (w->truncate != 0)
 	{
@@ -110,13 +118,8 @@ disk_show(sim_node *n, sim_wal *w)
 }
 
 static void
-harden_first(sim_node *n)
+harden(sim_node *n, sim_wal *w)
 {
-	sim_wal *w = n->wal_head;
-
-	n->wal_head = w->next;
-	if (n->wal_head == NULL)
-		n->wal_tail = NULL;
 	redo(&n->durable, w);
 	if (w->vote)
 		for (uint16_t i = 0; i < w->n; i++)
@@ -126,6 +129,25 @@ harden_first(sim_node *n)
 	w->hard = true;
 	if (!w->held)
 		discard(w);
+}
+
+static void
+harden_first(sim_node *n)
+{
+	sim_wal *w = n->wal_head;
+
+	n->wal_head = w->next;
+	if (n->wal_head == NULL)
+		n->wal_tail = NULL;
+	harden(n, w);
+}
+
+/* A record of the journal is durable, and visible. */
+void
+disk_flush_journaled(sim_node *n, sim_wal *w)
+{
+	disk_show(n, w);
+	harden(n, w);
 }
 
 void
@@ -149,7 +171,9 @@ disk_crash(sim_node *n)
 	if (n->job_wal != NULL)
 	{
 		n->job_wal->held = false;
-		if (n->job_wal->hard)
+		if (n->job_wal->journaled && journal_crash(n, n->job_wal))
+			harden(n, n->job_wal);
+		else if (n->job_wal->hard || n->job_wal->journaled)
 			discard(n->job_wal);
 		n->job_wal = NULL;
 	}
@@ -228,7 +252,7 @@ disk_free(sim_node *n)
 {
 	free(n->copy.image.log);
 	free(n->honest.image.log);
-	if (n->job_wal != NULL && n->job_wal->hard)
+	if (n->job_wal != NULL && (n->job_wal->hard || n->job_wal->journaled))
 		discard(n->job_wal);
 	while (n->wal_head != NULL)
 	{

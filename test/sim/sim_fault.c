@@ -1181,6 +1181,7 @@ fault_setup(const sim_options *options)
 	}
 	stand_back_setup();
 	compact_setup();
+	journal_setup();
 	next_fault();
 	sim_at(W->chaos_ends, E_END, P_WORLD, 0);
 }

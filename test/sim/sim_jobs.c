@@ -67,10 +67,11 @@ jobs_add(sim_plan *plan, uint64_t from, uint64_t to)
 	r->rows = false;
 	r->alike = false;
 	r->early = false;
+	r->tables = false;
 	plan->n_runs += to - from + 1;
 }
 
-/* Lines: seed [nodes [steps]] [sets [definitions]] [back] [# why] */
+/* Lines: seed [nodes [steps]] [sets [definitions]] [back] [compact] [journal] [# why] */
 void
 jobs_add_file(sim_plan *plan, const char *path)
 {
@@ -98,6 +99,7 @@ jobs_add_file(sim_plan *plan, const char *path)
 		plan->ranges[plan->n_ranges - 1].rows = strstr(line, "definitions") == NULL;
 		plan->ranges[plan->n_ranges - 1].alike = strstr(line, "back") == NULL;
 		plan->ranges[plan->n_ranges - 1].early = strstr(line, "compact") == NULL;
+		plan->ranges[plan->n_ranges - 1].tables = strstr(line, "journal") == NULL;
 	}
 	fclose(f);
 }
@@ -179,6 +181,7 @@ work(const sim_plan *plan, shared *sh, sums *sum)
 		o.rows |= plan->ranges[k].rows;
 		o.alike |= plan->ranges[k].alike;
 		o.early |= plan->ranges[k].early;
+		o.tables |= plan->ranges[k].tables;
 		if (plan->ranges[k].steps != 0)
 			o.steps = plan->ranges[k].steps;
 		sum->at = o.seed;

@@ -15,7 +15,8 @@
  *	- proposer: one event at a time, actions in their order, incarnation raised
  *	  and flushed before anything else, first batch at once even if empty;
  *	- learner: applies up to acceptor.chosen in slot order, commits without
- *	  waiting for a flush, hands out results afterwards.
+ *	  waiting for a flush, hands out results afterwards; it may begin with
+ *	  the next slot before that is chosen (sim_ahead.c).
  *
  * A crash of the server takes everything but what sim_disk.c keeps.
  */
@@ -195,6 +196,7 @@ transition(sim_node *n, px_acceptor *a, px_acceptor_todo *todo)
 			if (n->job_last > 0)
 				px_acceptor_truncate(a, n->job_last);
 			break;
+		case J_MOVE:
 		case J_NONE:
 			break;
 	}
@@ -248,7 +250,7 @@ answer_soon(sim_node *n, sim_conn *c)
 	if (c->answer->kind == M_ACCEPTED)
 	{
 		c->answer->u.accepted.watched = n->id % 3 == 0;
-		c->answer->u.accepted.unused = (n->id + W->now / SIM_SEC) % 2 == 0;
+		c->answer->u.accepted.unused = n->journals && (n->id + W->now / SIM_SEC) % 2 == 0;
 	}
 	e->conn = c;
 	e->life = n->boot;
@@ -316,7 +318,8 @@ job_commit(sim_node *n, sim_wal *w)
 
 	w->held = true;
 	n->job_wal = w;
-	n->job_lsn = disk_commit(n, w);
+	journal_place(n, w);
+	n->job_lsn = w->journaled ? ++n->wal_lsn : disk_commit(n, w);
 	if (n->job == J_STREAM)
 		node_boundary(n, n->job_msg->kind == M_PREPARE ? cov_prepare_written : cov_accept_written);
 	e = sim_at(W->now + flush_time(n), E_FLUSHED, P_SERVER, n->place);
@@ -550,6 +553,13 @@ run_job(sim_node *n)
 			w = disk_begin(0);
 			w->truncate = n->job_last;
 			cover(cov_truncated);
+			break;
+		case J_MOVE:
+			n->move_waiting = false;
+			if (n->journal.n == 0)
+				break;
+			w = disk_begin(0);
+			cover(cov_journal_idle);
 			break;
 		case J_NONE:
 			break;
@@ -1607,11 +1617,12 @@ value_of(sim_node *n, px_slot slot)
 	return cell->value;
 }
 
+/* ahead: the value of the next slot, which has been carried out already; or NULL. */
 static void
-apply_some(sim_node *n)
+apply_some(sim_node *n, sim_blob *ahead)
 {
-	px_slot upto = px_min64(n->acceptor.chosen, n->visible.tables.applied + rnd_between(1, 8));
 	px_slot s = n->visible.tables.applied + 1;
+	px_slot upto = ahead != NULL ? s : px_min64(n->acceptor.chosen, s - 1 + rnd_between(1, 8));
 	sim_wal *w;
 	apply_state st = {n};
 	sim_applying a;
@@ -1635,7 +1646,7 @@ apply_some(sim_node *n)
 	*w->tables = n->visible.tables;
 	for (; s <= upto; s++)
 	{
-		sim_blob *value = value_of(n, s);
+		sim_blob *value = ahead != NULL ? ahead : value_of(n, s);
 
 		if (s != n->turn_over && set_own(n, value))
 			break; /* what is before it is committed first */
@@ -1720,11 +1731,12 @@ learn(sim_node *n)
 	px_slot from = 0;
 	px_slot to = 0;
 	bool fetching = n->fetch_request != 0 && n->fetch_deadline > W->now;
+	sim_blob *ahead;
 
-	if (!amnesia_votes(n))
+	if (!amnesia_votes(n) || ahead_waits(n, &ahead))
 		return;
 	if (n->job != J_SNAPSHOT)
-		apply_some(n);
+		apply_some(n, ahead);
 	if (W->definitions)
 		define_look(n);
 	if (n->acceptor.chosen > n->visible.tables.applied && n->job != J_SNAPSHOT &&
@@ -1774,6 +1786,7 @@ learn(sim_node *n)
 		n->truncate_waiting = true;
 		lock_request(n, J_TRUNCATE, NULL, NULL);
 	}
+	ahead_begin(n);
 }
 
 static void
@@ -1810,6 +1823,7 @@ node_restart_learner(sim_node *n)
 	n->learn_scheduled = false;
 	n->looks = 0;
 	n->fetch_request = 0;
+	n->ahead.slot = n->ahead_tried = 0;
 	n->window_loaded = false;
 	n->lock_until = 0;
 	set_withdraw_turn(n);
@@ -1955,6 +1969,8 @@ node_start_server(sim_node *n)
 	n->pub_offer = (px_read_offer){0};
 	n->pub_lease = 0;
 	n->learner_life = ++W->lives;
+	n->ahead.slot = n->ahead_tried = 0;
+	journal_load(n);
 	amnesia_judge(n);
 	px_acceptor_init(&n->acceptor, n->visible.promised, n->visible.truncated,
 					 n->visible.longest_lease_us, n->visible.tables.applied, sim_clock(n));
@@ -2098,8 +2114,14 @@ node_dispatch(const sim_event *e)
 				if (flush_failed(n))
 					break;
 				n->job_wal = NULL;
-				disk_show(n, w);
-				disk_flush(n, e->a);
+				if (w->journaled)
+					journal_flushed(n, w);
+				else
+				{
+					journal_moved(n, w);
+					disk_show(n, w);
+					disk_flush(n, e->a);
+				}
 				job_done(n);
 			}
 			break;
@@ -2190,6 +2212,11 @@ node_dispatch(const sim_event *e)
 			{
 				amnesia_save(n);
 				disk_flush(n, n->wal_lsn);
+				if (journal_is_idle(n) && !n->move_waiting)
+				{
+					n->move_waiting = true;
+					lock_request(n, J_MOVE, NULL, NULL);
+				}
 				node_wake_learner(n);
 				sim_again(e, W->now + rnd_between(100 * SIM_MS, 300 * SIM_MS));
 			}
