@@ -16,10 +16,10 @@
  * below all others.  Neither depends on what the server logs, and hooks for log messages see the
  * new code.
  *
- * PostgreSQL empties the stack of callbacks after every error, before it aborts the transaction:
- * then ours is put back.  Behind an error in a block that has failed already nothing is aborted;
- * an invalidation, which this process sends to itself and reads at its next BEGIN, does it there
- * (session/wake.c).  What a hook puts back holds until the portal ends, no longer.
+ * PostgreSQL empties the stack of callbacks after every error, before it aborts the transaction or
+ * the savepoint: then ours is put back.  Behind an error in a block that has failed already nothing
+ * is aborted; an invalidation, which this process sends to itself and reads at its next BEGIN, does
+ * it there (session/wake.c).  What a hook puts back holds until the portal ends, no longer.
  *
  * State: of this process.
  */
@@ -155,6 +155,14 @@ at_transaction_end(XactEvent event, void *arg)
 		watch_errors();
 }
 
+/* ROLLBACK TO begins a subtransaction anew, when its portal has ended. */
+static void
+at_subtransaction(SubXactEvent event, SubTransactionId mine, SubTransactionId parent, void *arg)
+{
+	if (event == SUBXACT_EVENT_ABORT_SUB || event == SUBXACT_EVENT_START_SUB)
+		watch_errors();
+}
+
 static void
 at_invalidation(Datum arg, int cacheid, uint32 hash)
 {
@@ -251,6 +259,7 @@ void
 paxos_cancel_install_hooks(void)
 {
 	RegisterXactCallback(at_transaction_end, NULL);
+	RegisterSubXactCallback(at_subtransaction, NULL);
 	CacheRegisterSyscacheCallback(PAXOS_WAKING_CACHE, at_invalidation, (Datum) 0);
 	previous_authentication = ClientAuthentication_hook;
 	ClientAuthentication_hook = authenticated;

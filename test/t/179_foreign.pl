@@ -57,8 +57,8 @@ my $told = qr/^ERROR:  40001: could not serialize access.*DETAIL:.*HINT:  The tr
 my $column = 0;
 sub met_while
 {
-	my ($statement, $waits) = @_;
-	$reader->query($_) for "BEGIN", "SELECT count(*) FROM c";
+	my ($statement, $waits, @before) = @_;
+	$reader->query($_) for "BEGIN", "SELECT count(*) FROM c", @before;
 	$reader->ask($statement);
 	$n->poll_sql("SELECT $waits FROM pg_stat_activity WHERE pid = $reader->{pid}");
 	$n->sql("ALTER TABLE c ADD COLUMN x" . ++$column . " int");
@@ -74,6 +74,8 @@ like(met_while("DO 'BEGIN PERFORM pg_sleep(300); EXCEPTION WHEN OTHERS THEN PERF
 $other->query($_) for "BEGIN", "LOCK TABLE near";
 like(met_while("SELECT * FROM near", "wait_event_type = 'Lock'"), $told, 'in the parser');
 like(met_while("SELECT * FROM near", "wait_event_type = 'Lock'"), $told, '... and again, after an error');
+like(met_while("SELECT * FROM near", "wait_event_type = 'Lock'", 'SAVEPOINT s', ('SELECT 1 / 0') x $_, 'ROLLBACK TO s'),
+	$told, "... and after errors behind a savepoint: $_") for 1, 2;
 $other->query("COMMIT");
 $reader->ask("SELECT pg_sleep(300)");
 $n->poll_sql("SELECT wait_event = 'PgSleep' FROM pg_stat_activity WHERE pid = $reader->{pid}");
