@@ -247,6 +247,12 @@ our %KINDS = (
 		begin => sub { my ($self, $f, @n) = @_; return scalar(@{ $f->{stopped} = [ $self->{clients}->stop_lockers(@n) ] }) },
 		end => sub { my ($self, $f) = @_; $self->{clients}->wake_lockers(@{ $f->{stopped} }) }
 	},
+	# So that the other faults meet a log that is changing from the journal to the table, and back.
+	switch_journal => {
+		for => [ 0.2, 3 ], whom => \@SOME, beside => [ 3, 8 ],
+		begin => sub { my ($self, $f, @n) = @_; set_journal($_, ++$_->{no_journal}) for @n; return 1; },
+		end => sub { my ($self, $f, @n) = @_; set_journal($_, --$_->{no_journal}) for @n; }
+	},
 );
 
 # ---- servers and processes ---------------------------------------------------
@@ -355,6 +361,23 @@ sub set_flush_delay
 	my $most = 0;
 	for (values %{ $n->{slow} }) { $most = $_ if $_ > $most; }
 	$self->{ground}->flush_delay($n, $most);
+}
+
+# The file is not on the node's disk, which may be full or gone.
+sub journal_conf { my ($n) = @_; return "$n->{dir}/journal.conf"; }
+
+sub set_journal
+{
+	my ($n, $off) = @_;
+	my $file = journal_conf($n);
+	open my $to, '>', "$file.new" or die "$file.new: $!\n";
+	print $to 'paxos.journal = ', $off ? 'off' : 'on', "\n";
+	close $to or die "$file.new: $!\n";
+	rename "$file.new", $file or die "$file: $!\n";
+
+	# The signal would end a postmaster that has only just begun; that one reads the file by itself.
+	$n->reload if $n->{running} && ($n->postmaster_pid // '') eq $n->{pid};
+	return;
 }
 
 # The latest of several clock faults counts.

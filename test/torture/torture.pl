@@ -168,6 +168,7 @@ sub prepare_node
 {
 	my ($node) = @_;
 	$node->{witness} = $o{witness} && $node->{number} == $o{nodes};
+	$node->conf("include_if_exists = '" . Nemesis::journal_conf($node) . "'");
 	$node->conf('paxos.witness = on') if $node->{witness};
 	$node->{preferred} = $o{seed} % 2 == 0 && $node->{number} == 1;
 	$node->conf('paxos.leader_priority = 10') if $node->{preferred};
