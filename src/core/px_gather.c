@@ -11,7 +11,7 @@
  * When the batch is chosen the leader *expects* the next one: within that time, and twice what the slot
  * took, for the news has to travel and to be applied.  It waits only for an origin whose last batch was
  * *punctual*, so never for one that is much further away than the majority.  And it waits only as long
- * as that pays: not with enough commands, and not with a write set, whose session holds locks.
+ * as that pays: not with enough commands of one origin, and not with a write set, whose session holds locks.
  *
  * Nothing depends on it.  Volatile; cleared with the intake.
  */
@@ -38,17 +38,24 @@ px_gather_released(px_proposer *p, px_peer *peer, const px_window_entry *slot)
 		peer->expected_until = p->now + px_min64(patience, p->params.pipeline_gap_us);
 }
 
+/*
+ * Commands count by origin.  A follower that misses a slot misses the next one, too; so the sum of
+ * several origins is no reason to leave one behind.
+ */
 static bool
 worth_a_slot(const px_proposer *p)
 {
-	uint32_t commands = 0;
+	uint32_t commands[PX_MAX_MEMBERS] = {0};
 
 	for (uint32_t i = 0; i < p->intake_n; i++)
 	{
 		const px_intake_entry *e = &p->intake[(p->intake_first + i) % PX_MAX_INTAKE];
+		int member = px_config_find(&p->config, e->origin);
 
-		commands += e->n_commands;
-		if (e->alone || commands >= p->params.gather_commands)
+		if (e->alone || member < 0)
+			return true;
+		commands[member] += e->n_commands;
+		if (commands[member] >= p->params.gather_commands)
 			return true;
 	}
 	return false;

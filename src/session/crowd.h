@@ -8,7 +8,7 @@
 #include "core/px_base.h"
 
 /*
- * So many commands are worth a slot, and wait for no more.  With more, processors idle while one large crowd
+ * So many commands of a node are worth a slot, and wait for no more.  With more, processors idle while one large crowd
  * waits for its flush.
  */
 #define PAXOS_CROWD_COMMANDS 24

@@ -10,7 +10,7 @@
 #define GAP_US 10000
 #define ENOUGH 4
 
-static uint64_t sequence_of_2;
+static uint64_t last_sequence[4]; /* by origin */
 
 static solo *
 leader(void)
@@ -22,21 +22,24 @@ leader(void)
 	s->params.outbox_depth = PX_MAX_OUTBOX;
 	solo_start(s);
 	solo_lead(s);
-	sequence_of_2 = 0;
+	memset(last_sequence, 0, sizeof(last_sequence));
 	return s;
 }
 
 static void
-from_2(solo *s, px_usec back_in_us)
+from(solo *s, px_node origin, px_usec back_in_us)
 {
 	uint8_t buf[128];
 	px_batch_writer w;
 	px_bytes batch;
-	px_forward m = {
-		.from = 2, .incarnation = 1, .n_batches = 1, .batches = &batch, .back_in_us = back_in_us};
+	px_forward m = {.from = origin,
+					.incarnation = 1,
+					.n_batches = 1,
+					.batches = &batch,
+					.back_in_us = back_in_us};
 	px_event ev = {.kind = PX_EV_FORWARD, .u.forward = &m};
 
-	px_batch_begin(&w, buf, sizeof(buf), 2, 1, ++sequence_of_2);
+	px_batch_begin(&w, buf, sizeof(buf), origin, 1, ++last_sequence[origin]);
 	if (!px_batch_add(&w, 1, 1, "x", 1))
 		die("the command does not fit");
 	batch = px_batch_end(&w);
@@ -73,10 +76,10 @@ after_two_slots(px_usec back_in_us, px_usec came_after_us)
 {
 	solo *s = leader();
 
-	from_2(s, back_in_us);
+	from(s, 2, back_in_us);
 	choose(s);
 	s->now += came_after_us;
-	from_2(s, back_in_us);
+	from(s, 2, back_in_us);
 	is(s->view.in_flight, 1, "an origin does not wait for itself");
 	choose(s);
 	return s;
@@ -91,7 +94,7 @@ test_share_a_slot(void)
 	own(s, 0, false);
 	is(s->view.in_flight, 0, "a command waits for an origin that is about to come back");
 	s->now += 300;
-	from_2(s, BACK_IN_US);
+	from(s, 2, BACK_IN_US);
 	ok(s->view.in_flight == 1 && px_value_open(px_proposer_value(s->p, s->view.proposed), &v) &&
 		   v.count == 2,
 	   "and shares its slot");
@@ -108,7 +111,7 @@ test_own_sessions(void)
 		own(s, BACK_IN_US, false);
 		choose(s);
 	}
-	from_2(s, 0);
+	from(s, 2, 0);
 	is(s->view.in_flight, 0, "the leader's own sessions are waited for, too");
 	own(s, BACK_IN_US, false);
 	is(s->view.in_flight, 1, "until they come");
@@ -162,8 +165,11 @@ test_worth_a_slot(void)
 	for (int i = 1; i < ENOUGH; i++)
 		own(s, 0, false);
 	is(s->view.in_flight, 0, "few commands wait");
+	for (int i = 1; i < ENOUGH; i++)
+		from(s, 3, 0);
+	is(s->view.in_flight, 0, "also beside few of another origin");
 	own(s, 0, false);
-	is(s->view.in_flight, 1, "enough of them do not");
+	is(s->view.in_flight, 1, "enough of one origin do not");
 	solo_free(s);
 
 	s = after_two_slots(BACK_IN_US, 100);
