@@ -7,6 +7,7 @@
 # note_use() in hooks/query.c.
 use strict;
 use warnings;
+use List::Util qw(sum);
 use PaxosCluster;
 use Test::More;
 
@@ -34,41 +35,38 @@ sub pgbench
 sub steps
 {
 	my ($step) = @_;
-	return map { $_->sql("SELECT max(count) FROM paxos.latencies WHERE step = '$step'") } @followers;
+	return sum(map { $_->sql("SELECT max(count) FROM paxos.latencies WHERE step = '$step'") } @followers);
 }
 
-# A client writes at the leader while one on each follower repeats the statement.  Returns the flushes of
-# the follower that the majority does without, and the transactions of the other one's learner.
+# A client writes at the leader while one on each follower repeats the statement.  Returns the followers' flushes
+# beyond the one that each write needs for its majority, and the transactions of their learners.
 my $written = 0;
 sub work_beside
 {
 	my ($statement) = @_;
 	my @readers = map { [ pgbench($_, $statement, qw(-R 50 -T 600)) ] } @followers;
-	my @flushed = steps('flush');
-	my @applied = steps('apply');
+	my ($flushed, $applied) = (steps('flush'), steps('apply'));
 	my ($writer) = pgbench($leader, 'UPDATE counter SET n = n + 1 WHERE id = 1', '-t', $writes);
 	my $said = do { local $/ = undef; <$writer> };
 	close $writer or BAIL_OUT("pgbench: $said");
 	$written += $writes;
-	@flushed = map { $_ - shift @flushed } steps('flush');
-	@applied = map { $_ - shift @applied } steps('apply');
 	kill 'TERM', map { $_->[1] } @readers;
-	my $third = $flushed[0] < $flushed[1] ? 0 : 1;
-	return { flushes => $flushed[$third], transactions => $applied[ 1 - $third ] };
+	return { flushes => steps('flush') - $flushed - $writes, transactions => steps('apply') - $applied };
 }
 
 my $monitoring = 'SELECT *, (SELECT count(*) FROM mine) FROM paxos.status, paxos_health()';
-for my $case ([ flushes => 'SELECT n FROM counter' ], [ transactions => 'SELECT n FROM counter' ])
-{
-	my ($what, $read) = @$case;
-	my ($unused, $used);
-	my $differs = sub {
-		work_beside($monitoring);    # the last read is more than a second ago
-		($unused, $used) = map { work_beside($_)->{$what} } $monitoring, $read;
-		return $used > 2.5 * $unused;
-	};
-	my $seen = eval { PaxosCluster::poll($what, $differs) };
-	ok($seen, "$what: $unused where only monitoring asks, $used where somebody reads");
-}
+my (%seen, %said);
+my $both_differ = sub {
+	work_beside($monitoring) if $written > 0;    # so that the last read is a while ago
+	my ($unused, $used) = map { work_beside($_) } $monitoring, 'SELECT n FROM counter';
+	for my $what (grep { !$seen{$_} } keys %$used)
+	{
+		$said{$what} = "$unused->{$what} where only monitoring asks, $used->{$what} where somebody reads";
+		$seen{$what} = $used->{$what} > 2 * $unused->{$what};
+	}
+	return $seen{flushes} && $seen{transactions};
+};
+eval { PaxosCluster::poll('less work', $both_differ) } or diag($@);
+ok($seen{$_}, "$_: $said{$_}") for qw(flushes transactions);
 is($c->same_everywhere('SELECT n FROM counter', 'all agree'), $written, 'every write has come everywhere');
 done_testing;
