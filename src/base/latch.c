@@ -1,6 +1,6 @@
 /*
  * latch.c
- *	  Short waits for a process's latch, at half the price.
+ *	  Short waits for a process's latch, with fewer system calls.
  *
  * Every write puts its session to sleep and wakes it again.  PostgreSQL's latch does that with a signal, which
  * the sleeper gets through epoll and then reads from a descriptor.  A futex does it with one system call on

@@ -4,9 +4,9 @@
  *
  * Often all clients are on one node, and the others are there for the day it fails.  Nobody sees how new
  * their tables are.  So they take writes in larger pieces, which costs less: a message, a flush and a
- * transaction serve ten times as many.
+ * transaction serve several times as many.
  *
- * Monitoring is no use: it asks all nodes all the time, and reads no consensus table.
+ * Monitoring does not count: it asks all nodes all the time, and reads no consensus table.
  *
  * Nothing depends on it.  State: paxos_shared->used_at, which sessions write without a lock.
  */
