@@ -753,6 +753,10 @@ typedef struct sim_node
 	uint32_t set_apart_from;
 	bool contradicted; /* somebody has remembered more than it shows */
 
+	/* the observer's, by node, since this server started */
+	px_memory was_promised[SIM_MAX_NODES + 1]; /* the most in promises to its proposer */
+	uint64_t served[SIM_MAX_NODES + 1];        /* the latest life that its acceptor served */
+
 	/* shared memory: standing, and what it remembers and was told of others */
 	uint64_t instance;
 	bool fenced;
@@ -1477,6 +1481,10 @@ extern void note_lease(sim_node *n, const sim_msg *m);
 extern void check_promise(sim_node *n, const px_promise *r);
 extern void check_answer(sim_node *n, const px_accepted *r);
 extern void check_acceptor(sim_node *n, const px_acceptor *before);
+extern void check_started(sim_node *n);
+extern void check_was_promised(sim_node *n, px_node by, const px_promise *r);
+extern void check_reminds(const sim_node *n, px_node peer, const px_memory *said);
+extern void check_serves(sim_node *n, const sim_conn *c);
 extern sim_command *check_command(uint64_t id);
 extern bool check_took_effect(const sim_command *c);
 

@@ -194,6 +194,7 @@ amnesia_greet(sim_node *n, sim_conn *c)
 	m->greeting.incarnation = n->params.incarnation;
 	m->greeting.instance = n->instance;
 	m->greeting.remembered = remembered_of(n, c->peer);
+	check_reminds(n, c->peer, &m->greeting.remembered);
 	net_send(c, m);
 }
 
@@ -215,6 +216,7 @@ amnesia_greeted(sim_node *n, sim_conn *c, const sim_msg *m)
 									 px_origins_get(&n->visible.tables.origins, from).incarnation,
 									 q->incarnation, q->instance);
 		r->remembered = n->remembers[from];
+		check_reminds(n, from, &r->remembered);
 		(void) compare(n, from, &q->remembered);
 		n->met |= 1u << from;
 	}

@@ -650,3 +650,56 @@ check_acceptor(sim_node *n, const px_acceptor *before)
 		sim_fail("node %u: applied %llu is above chosen %llu (§ 11.6)", n->id,
 				 (unsigned long long) n->visible.tables.applied, (unsigned long long) a->chosen);
 }
+
+/*
+ * ---- what members remember (§ 10) ----
+ *
+ * The damage would not show that these rules are broken.  A disk is rolled back only where somebody
+ * remembers more, so in a cluster that remembers nothing none ever is.  And ballots and batch numbers
+ * refuse most of what an earlier life says.
+ */
+
+void
+check_started(sim_node *n)
+{
+	memset(n->was_promised, 0, sizeof(n->was_promised));
+	memset(n->served, 0, sizeof(n->served));
+}
+
+/* Its proposer hears this answer to a Prepare. */
+void
+check_was_promised(sim_node *n, px_node by, const px_promise *r)
+{
+	px_memory *most = &n->was_promised[by];
+
+	if (r->refusal != PX_REFUSED_NOT)
+		return;
+	most->promised = px_max64(most->promised, r->ballot);
+	most->accepted = px_max64(most->accepted, r->last);
+}
+
+/* It says this of the peer in a greeting, or in the answer to one. */
+void
+check_reminds(const sim_node *n, px_node peer, const px_memory *said)
+{
+	const px_memory *most = &n->was_promised[peer];
+
+	if (peer != n->id && (said->promised < most->promised || said->accepted < most->accepted))
+		sim_fail("node %u reminds node %u of less than that has promised it: ballot %s, slot %llu "
+				 "(§ 10)",
+				 n->id, peer, bal(most->promised), (unsigned long long) most->accepted);
+}
+
+/* Its acceptor takes up a message of this connection, behind the greeting. */
+void
+check_serves(sim_node *n, const sim_conn *c)
+{
+	px_node from = W->nodes[c->near].id;
+
+	if (from == n->id)
+		return;
+	if (c->greeted < n->served[from])
+		sim_fail("node %u serves life %llu of node %u after life %llu (§ 10)", n->id,
+				 (unsigned long long) c->greeted, from, (unsigned long long) n->served[from]);
+	n->served[from] = c->greeted;
+}

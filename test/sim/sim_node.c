@@ -753,6 +753,8 @@ backend(sim_node *n, sim_conn *c)
 			net_cut(c, rnd_log(50, 5 * SIM_MS), 0);
 			return;
 		}
+		if (m->kind != M_GREET)
+			check_serves(n, c);
 		switch (m->kind)
 		{
 			case M_GREET:
@@ -1399,6 +1401,7 @@ proposer_message(sim_node *n, sim_conn *c, sim_msg *m)
 		case M_PROMISE:
 			amnesia_note(n, c->peer, m->u.promise.refusal, m->u.promise.promised,
 						 m->u.promise.last);
+			check_was_promised(n, c->peer, &m->u.promise);
 			ev.kind = PX_EV_PROMISE;
 			ev.u.promise = &m->u.promise;
 			break;
@@ -1971,6 +1974,7 @@ node_start_server(sim_node *n)
 	n->learner_life = ++W->lives;
 	n->ahead.slot = n->ahead_tried = 0;
 	journal_load(n);
+	check_started(n);
 	amnesia_judge(n);
 	px_acceptor_init(&n->acceptor, n->visible.promised, n->visible.truncated,
 					 n->visible.longest_lease_us, n->visible.tables.applied, sim_clock(n));
