@@ -13,6 +13,7 @@
 #include "nodes/bitmapset.h"
 #include "nodes/execnodes.h"
 #include "nodes/pg_list.h"
+#include "storage/block.h"
 #include "storage/lockdefs.h"
 #include "utils/relcache.h"
 #include "utils/typcache.h"
@@ -116,6 +117,8 @@ typedef struct PaxosApplyTable
 	TupleTableSlot *proposed;      /* the row to insert */
 	TupleTableSlot *fresh;         /* the row to put in the place of that found */
 	TupleTableSlot *other;         /* one in the way of it */
+	uint64 sought;                 /* key of the row last looked for, or 0 (apply/row_hint.c) */
+	BlockNumber known_blocks;      /* it has so many at least */
 	bool all_new;                  /* so are all rows that the set at hand says of it */
 	struct PaxosNewRows *new_rows; /* that wait to be stored (apply/new_rows.c) */
 } PaxosApplyTable;

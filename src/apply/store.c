@@ -2,7 +2,7 @@
  * store.c
  *	  A row is found by its key, completed and stored, and nobody is in the way.
  *
- * It is done at row level: the primary key index finds the row, the executor's own routines check
+ * It is done at row level: a hint or the primary key index finds the row, the executor's own routines check
  * constraints, store the row and maintain indexes.  Row triggers are not given
  * to the executor (the learner has no trigger descriptor at all): the backstop
  * that keeps everybody else away must not meet the one process it protects, and
@@ -36,6 +36,7 @@
 #include "apply/column.h"
 #include "apply/open_table.h"
 #include "apply/row.h"
+#include "apply/row_hint.h"
 #include "apply/store.h"
 #include "base/compat.h"
 #include "command/command.h"
@@ -76,6 +77,8 @@ paxos_apply_find(PaxosApplyTable *t, int n_key, const PaxosColumn *key)
 		keys[i].sk_argument = paxos_column_value(&info->columns[c->attnum - 1], c);
 	}
 
+	if (paxos_row_hint_follow(t, keys))
+		return true;
 	scan = PaxosIndexBeginScan(t->rel, t->pk, SnapshotSelf, info->n_key);
 	index_rescan(scan, keys, info->n_key, NULL, 0);
 	found = index_getnext_slot(scan, ForwardScanDirection, t->found);
@@ -316,6 +319,7 @@ paxos_apply_store(PaxosApply *apply, PaxosApplyTable *t, bool update)
 		return;
 	}
 	paxos_apply_replace(t, &indexes);
+	paxos_row_hint_leave(t);
 	if (!PaxosAnyIndexes(indexes))
 		return; /* the row stays on its page, and no index has changed */
 	paxos_apply_open_indexes(apply, t);
