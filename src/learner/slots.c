@@ -35,6 +35,8 @@
  */
 #include "postgres.h"
 
+#include <sched.h>
+
 #include "access/table.h"
 #include "access/xact.h"
 #include "access/xlog.h"
@@ -96,6 +98,9 @@
  * commands, and plain reads here are older by no more than this.
  */
 #define GATHER_US UINT64CONST(5000)
+
+/* A transaction that has lasted so long gives way no more: where processors are scarce the learner would fall behind. */
+#define GIVE_WAY_US UINT64CONST(20000)
 
 /*
  * A session has so long to take its turn.  One that has taken it is waited for
@@ -165,6 +170,18 @@ holds_own_set(const px_value_view *view)
 }
 
 /*
+ * Gathered slots take milliseconds, and nobody waits for them.  But writers wait for this node's acceptor, which the
+ * kernel may have put behind this process.  A learner with more to do than one transaction takes keeps its processor.
+ */
+static void
+give_way(px_slot n_slots, px_usec began)
+{
+	if (n_slots <= BATCH_SLOTS && !paxos_queue_anyone_waits() &&
+		paxos_now_us() - began < GIVE_WAY_US)
+		(void) sched_yield();
+}
+
+/*
  * Apply first .. last, or as many of them as one transaction shall take, and
  * commit.  Stops before a slot whose value cannot be had; working.applied says
  * how far it came.
@@ -211,6 +228,8 @@ apply_transaction(px_slot first, px_slot last, bool careful, px_value_view *judg
 		}
 		paxos_execute_value(slot, &view, careful);
 		bytes += entry.value.len;
+		if (slot < last)
+			give_way(last - first + 1, began);
 		MemoryContextReset(paxos_learner.value_cxt);
 		if (outcome->slots >= BATCH_SLOTS || bytes >= BATCH_BYTES ||
 			(slot < last && paxos_now_us() - began > BATCH_US) || outcome->new_definitions)
