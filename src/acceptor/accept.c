@@ -16,12 +16,14 @@
 #include "fmgr.h"
 #include "funcapi.h"
 #include "lib/stringinfo.h"
+#include "libpq/pqformat.h"
 #include "utils/memutils.h"
 #include "utils/snapmgr.h"
 
 #include "acceptor/accept.h"
 #include "acceptor/accept_message.h"
 #include "acceptor/caller.h"
+#include "acceptor/direct_call.h"
 #include "acceptor/freshness.h"
 #include "acceptor/lock.h"
 #include "acceptor/log.h"
@@ -218,19 +220,31 @@ paxos_accept(px_accept *m, bool may_vote, bool may_journal, px_accepted *reply)
 						m->first, reply->refusal);
 }
 
+static void
+answer_message(const char *message, int len, StringInfo answer)
+{
+	PaxosSender sender;
+	bool may_vote;
+	px_accept m;
+	px_bytes values[PX_MAX_WINDOW];
+	px_accepted reply;
+
+	paxos_accept_read(message, len, &sender, &m, values);
+	(void) paxos_check_sender(&sender.cluster, sender.version, sender.node, &may_vote);
+	paxos_accept(&m, may_vote, true, &reply);
+	paxos_accepted_write(answer, &reply);
+}
+
 /*
  * CALL paxos.accept_slots(message): its place is taken by the answer.
  */
 Datum
 paxos_sql_accept_slots(PG_FUNCTION_ARGS)
 {
+	static const PaxosDirectCall direct = {PAXOS_CALL_ACCEPT_SLOTS, "message", "CALL",
+										   answer_message};
 	static TupleDesc desc = NULL;
 	bytea *message;
-	PaxosSender sender;
-	bool may_vote;
-	px_accept m;
-	px_bytes values[PX_MAX_WINDOW];
-	px_accepted reply;
 	StringInfoData answer;
 	Datum column;
 	bool isnull = false;
@@ -239,10 +253,10 @@ paxos_sql_accept_slots(PG_FUNCTION_ARGS)
 		ereport(ERROR,
 				(errcode(ERRCODE_NULL_VALUE_NOT_ALLOWED), errmsg("message must not be null")));
 	message = PG_GETARG_BYTEA_PP(0);
-	paxos_accept_read(VARDATA_ANY(message), (int) VARSIZE_ANY_EXHDR(message), &sender, &m, values);
-	(void) paxos_check_sender(&sender.cluster, sender.version, sender.node, &may_vote);
 	paxos_require_nonatomic(fcinfo);
-	paxos_accept(&m, may_vote, true, &reply);
+	pq_begintypsend(&answer);
+	answer_message(VARDATA_ANY(message), (int) VARSIZE_ANY_EXHDR(message), &answer);
+	paxos_direct_call_expect(&direct, fcinfo);
 
 	if (desc == NULL)
 	{
@@ -253,10 +267,6 @@ paxos_sql_accept_slots(PG_FUNCTION_ARGS)
 		desc = BlessTupleDesc(made);
 		MemoryContextSwitchTo(old);
 	}
-	initStringInfo(&answer);
-	appendStringInfoSpaces(&answer, VARHDRSZ);
-	paxos_accepted_write(&answer, &reply);
-	SET_VARSIZE(answer.data, answer.len);
-	column = PointerGetDatum(answer.data);
+	column = PointerGetDatum(pq_endtypsend(&answer));
 	return HeapTupleGetDatum(heap_form_tuple(desc, &column, &isnull));
 }

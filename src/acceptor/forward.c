@@ -18,6 +18,7 @@
 #include "libpq/pqformat.h"
 
 #include "acceptor/caller.h"
+#include "acceptor/direct_call.h"
 #include "acceptor/forward.h"
 #include "acceptor/forward_message.h"
 #include "acceptor/log.h"
@@ -72,33 +73,41 @@ read_at_once(const px_forward *m, bool may_vote, px_forward_reply *reply)
 	return px_read_at_once(&offer, promised, paxos_now_us(), m, reply);
 }
 
+static void
+answer_message(const char *message, int len, StringInfo answer)
+{
+	PaxosSender sender;
+	bool may_vote;
+	px_forward m;
+	px_bytes batches[PX_MAX_OUTBOX];
+	px_forward_reply reply = {0};
+
+	paxos_forward_read(message, len, &sender, &m, batches);
+	paxos_refuse_removed(
+		paxos_check_sender(&sender.cluster, sender.version, sender.node, &may_vote));
+	if (m.read_seq != 0 && read_at_once(&m, may_vote, &reply))
+		m.read_seq = 0;
+	reply.leads = paxos_forward(&m);
+	paxos_forward_reply_write(answer, &reply);
+}
+
 /*
  * SELECT paxos.forward_batches(message): the answer.
  */
 Datum
 paxos_sql_forward_batches(PG_FUNCTION_ARGS)
 {
+	static const PaxosDirectCall direct = {PAXOS_CALL_FORWARD_BATCHES, "forward_batches",
+										   "SELECT 1", answer_message};
 	bytea *message;
-	PaxosSender sender;
-	bool may_vote;
-	px_forward m;
-	px_bytes batches[PX_MAX_OUTBOX];
-	px_forward_reply reply = {0};
 	StringInfoData answer;
 
 	if (PG_ARGISNULL(0))
 		ereport(ERROR,
 				(errcode(ERRCODE_NULL_VALUE_NOT_ALLOWED), errmsg("message must not be null")));
 	message = PG_GETARG_BYTEA_PP(0);
-	paxos_forward_read(VARDATA_ANY(message), (int) VARSIZE_ANY_EXHDR(message), &sender, &m,
-					   batches);
-	paxos_refuse_removed(
-		paxos_check_sender(&sender.cluster, sender.version, sender.node, &may_vote));
-	if (m.read_seq != 0 && read_at_once(&m, may_vote, &reply))
-		m.read_seq = 0;
-	reply.leads = paxos_forward(&m);
-
 	pq_begintypsend(&answer);
-	paxos_forward_reply_write(&answer, &reply);
+	answer_message(VARDATA_ANY(message), (int) VARSIZE_ANY_EXHDR(message), &answer);
+	paxos_direct_call_expect(&direct, fcinfo);
 	PG_RETURN_BYTEA_P(pq_endtypsend(&answer));
 }

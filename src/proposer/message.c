@@ -6,8 +6,8 @@
  * What the messages mean is the core's business; the connection is proposer/peer.c's; the other end
  * is acceptor/procedures.c.
  *
- * What a message costs: an acceptor makes six system calls for it (recv, pwrite, fdatasync,
- * send, recv, epoll_wait).
+ * What a message costs: an acceptor makes five system calls for it (epoll_wait, recv, pwrite,
+ * fdatasync, send).
  *
  * State: who this node is, for every message.
  */
@@ -19,6 +19,7 @@
 #include "utils/memutils.h"
 
 #include "acceptor/accept_message.h"
+#include "acceptor/direct_call.h"
 #include "acceptor/divergence.h"
 #include "acceptor/forward_message.h"
 #include "acceptor/greeting.h"
@@ -100,7 +101,7 @@ static const Statement statements[] = {
 		 8,
 		 {INT4OID, INT8OID, INT8OID, INT8OID, INT8OID, INT8OID, INT8OID, INT8OID}},
 	[PAXOS_MESSAGE_ACCEPT_SLOTS] =
-		{"paxos_accept_slots", "CALL paxos.accept_slots($1)", 1, {BYTEAOID}, 1, {BYTEAOID}},
+		{"paxos_accept_slots", PAXOS_CALL_ACCEPT_SLOTS, 1, {BYTEAOID}, 1, {BYTEAOID}},
 	[PAXOS_MESSAGE_HANDOVER] = {"paxos_hand_over",
 								"SELECT paxos.hand_over($1, $2, $3, $4)",
 								4,
@@ -131,7 +132,7 @@ static const Statement statements[] = {
 							   1,
 							   {BOOLOID}},
 	[PAXOS_MESSAGE_FORWARD_BATCHES] =
-		{"paxos_forward_batches", "SELECT paxos.forward_batches($1)", 1, {BYTEAOID}, 1, {BYTEAOID}},
+		{"paxos_forward_batches", PAXOS_CALL_FORWARD_BATCHES, 1, {BYTEAOID}, 1, {BYTEAOID}},
 };
 
 static pg_uuid_t our_cluster;
@@ -292,6 +293,16 @@ add_header(const PaxosPeer *peer, Params *p)
 	add_int4(p, our_node);
 }
 
+/* So that the other end may answer it directly (acceptor/direct_call.c).  False: libpq has failed. */
+static bool
+mark_call(PaxosPeer *peer, PaxosMessageKind kind, const Params *p)
+{
+	if ((kind != PAXOS_MESSAGE_ACCEPT_SLOTS && kind != PAXOS_MESSAGE_FORWARD_BATCHES) ||
+		p->lengths[0] > PAXOS_DIRECT_CALL_BYTES)
+		return true;
+	return PQsendFlushRequest(peer->conn) != 0;
+}
+
 /* NULL if the connection was cut instead. */
 static PaxosPending *
 send_call(PaxosPeer *peer, PaxosMessageKind kind, const Params *p, px_usec now)
@@ -307,7 +318,8 @@ send_call(PaxosPeer *peer, PaxosMessageKind kind, const Params *p, px_usec now)
 		paxos_peer_cut(peer, "too many messages without an answer", now);
 		return NULL;
 	}
-	if (!(s->name[0] != '\0'
+	if (!mark_call(peer, kind, p) ||
+		!(s->name[0] != '\0'
 			  ? PQsendQueryPrepared(peer->conn, s->name, p->n, p->values, p->lengths, p->formats, 1)
 			  : PQsendQueryParams(peer->conn, s->sql, p->n, s->types, p->values, p->lengths,
 								  p->formats, 1)) ||

@@ -6,7 +6,7 @@ PaxosWire - a client that speaks the protocol itself, message by message.
 For what libpq does not do or does not show: a statement that is executed and not followed by
 Sync, a row limit, an answer that nobody has asked for, a client that does not read.
 
-	my $w = PaxosWire->new($node);
+	my $w = PaxosWire->new($node);                # settings may follow, and tls => 1
 	$w->simple("BEGIN");                          # returns what came until ReadyForQuery
 	$w->say(parse("SELECT 1"), bind_portal(), execute(), sync_point());
 	my @answer = $w->until_ready;
@@ -36,10 +36,22 @@ sub execute { my ($portal, $limit) = @_; return message('E', ($portal // '') . "
 sub flush_point { return message('H', ''); }
 sub sync_point { return message('S', ''); }
 
+sub start_tls
+{
+	my ($socket) = @_;
+	require IO::Socket::SSL;
+	$socket->syswrite(pack 'NN', 8, 80877103);
+	$socket->sysread(my $answer, 1);
+	die "the server has no TLS\n" if $answer ne 'S';
+	IO::Socket::SSL->start_SSL($socket, SSL_verify_mode => IO::Socket::SSL::SSL_VERIFY_NONE()) or die "no TLS: $!\n";
+	return;
+}
+
 sub new
 {
 	my ($class, $node, %settings) = @_;
 	my $socket = IO::Socket::INET->new(PeerAddr => '127.0.0.1', PeerPort => $node->{port}) or die "cannot connect: $!\n";
+	start_tls($socket) if delete $settings{tls};
 	my $self = bless { socket => $socket, read => '' }, $class;
 	my %said = (user => 'postgres', database => $node->{cluster}{database}, %settings);
 	my $body = pack('N', 196608) . join('', map { "$_\0$said{$_}\0" } sort keys %said) . "\0";
@@ -107,6 +119,20 @@ sub until_ready
 		return (@said, $1) if $m =~ /^ready (.)/;
 		push @said, $m if $m ne '';
 	}
+}
+
+# The same as the bytes that came.
+sub bytes_until_ready
+{
+	my ($self) = @_;
+	my $bytes = '';
+	while (defined(my $head = $self->next_bytes(5)))
+	{
+		my ($type, $len) = unpack 'aN', $head;
+		$bytes .= $head . $self->next_bytes($len - 4);
+		last if $type eq 'Z';
+	}
+	return $bytes;
 }
 
 sub simple { my ($self, $sql) = @_; $self->say(message('Q', "$sql\0")); return $self->until_ready; }
