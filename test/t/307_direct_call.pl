@@ -78,6 +78,11 @@ sub all_direct
 	return $were;
 }
 
+# A line in the log is a place where a cancel is noticed.
+$node->conf('paxos.trace = messages');
+$node->reload;
+$node->poll_sql('SHOW paxos.trace', 'messages');
+
 for my $routine (\%forward, \%accept)
 {
 	my $argument = $routine->{argument};
@@ -124,7 +129,7 @@ for my $what (sort keys %wrong)
 		PaxosCluster::poll('the end of the connection', sub {
 			$w = connected(\%forward);
 			$w->say(marked($forward{argument}, %{ $wrong{$what} }));
-			return ($said = join ' ', $w->until_ready) =~ /closed/;
+			return ($said = join ' ', ($w->until_ready)[ -2, -1 ]) =~ /closed/;
 		}, 10);
 	} or note($@);
 	is($said, 'ERROR 08P01 closed', "marked, with $what: the connection ends");
@@ -144,7 +149,7 @@ ok(all_direct(\%forward, 128, tls => 1), 'what is deciphered and not read is not
 $w = connected(\%forward);
 $node->sql('REVOKE paxos_peer FROM node');
 $w->say(marked($forward{argument}));
-is(join(' ', $w->until_ready), 'ERROR 42501 I', 'a right that is revoked is gone with the next call');
+is(join(' ', ($w->until_ready)[ -2, -1 ]), 'ERROR 42501 I', 'a right that is revoked is gone with the next call');
 $node->sql('GRANT paxos_peer TO node');
 
 is($other->sql("SELECT applied FROM paxos_kv_put('a', '0')"), 't', 'and the cluster goes on');
