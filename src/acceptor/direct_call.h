@@ -8,7 +8,10 @@
 #include "fmgr.h"
 #include "lib/stringinfo.h"
 
-/* A proposer marks no call with a longer argument.  Beside so many bytes a portal costs little. */
+/*
+ * A proposer marks no call with a longer argument.  Beside so many bytes a portal costs little.  And they may come in
+ * pieces: a backend that waits for the rest of a direct call can be ended, but takes no notice of other signals.
+ */
 #define PAXOS_DIRECT_CALL_BYTES (64 * 1024)
 
 #define PAXOS_CALL_ACCEPT_SLOTS "CALL paxos.accept_slots($1)"

@@ -86,8 +86,9 @@ paxos_row_hint_follow(PaxosApplyTable *t, ScanKeyData *keys)
 	Datum values[INDEX_MAX_KEYS];
 	Hint *hint;
 
-	/* A key that is not plain may be deferrable, or be the same number for all rows. */
 	t->sought = 0;
+
+	/* A key that is not plain may be deferrable, or be the same number for all rows. */
 	if (!t->info->plain_keys)
 		return false;
 	for (int i = 0; i < t->info->n_key; i++)
