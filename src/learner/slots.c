@@ -99,7 +99,11 @@
  */
 #define GATHER_US UINT64CONST(5000)
 
-/* A transaction that has lasted so long gives way no more: where processors are scarce the learner would fall behind. */
+/*
+ * The learner works so long between two offers of its processor, for each may cost it what it has in the caches.  And it
+ * makes none in a transaction that has lasted GIVE_WAY_US: where processors are scarce it would fall behind.
+ */
+#define KEEP_ON_US UINT64CONST(100)
 #define GIVE_WAY_US UINT64CONST(20000)
 
 /*
@@ -176,9 +180,14 @@ holds_own_set(const px_value_view *view)
 static void
 give_way(px_slot n_slots, px_usec began)
 {
-	if (n_slots <= BATCH_SLOTS && !paxos_queue_anyone_waits() &&
-		paxos_now_us() - began < GIVE_WAY_US)
-		(void) sched_yield();
+	static px_usec back_at = 0;
+	px_usec now = paxos_now_us();
+
+	if (now < Max(back_at, began) + KEEP_ON_US || now >= began + GIVE_WAY_US ||
+		n_slots > BATCH_SLOTS || paxos_queue_anyone_waits())
+		return;
+	(void) sched_yield();
+	back_at = paxos_now_us();
 }
 
 /*
