@@ -625,10 +625,15 @@ paxos_submit_definition(const char *command, Size len, const pg_uuid_t *request_
 }
 
 char *
-paxos_submit_set(const char *command, Size len, bool may_be_left, Size *result_len,
-				 px_slot *decided_at)
+paxos_submit_set(const char *command, Size len, bool may_be_left, void (*meanwhile)(void),
+				 Size *result_len, px_slot *decided_at)
 {
-	return submit(command, len, NULL, may_be_left ? LEFT_SET : WRITE_SET, result_len, decided_at);
+	Submitted what = may_be_left ? LEFT_SET : WRITE_SET;
+	px_usec start = paxos_now_us();
+
+	enqueue(command, len, what);
+	meanwhile();
+	return await_outcome(what, start, NULL, result_len, decided_at);
 }
 
 bool

@@ -41,9 +41,10 @@ extern bool paxos_command_decided;
  * Returns NULL if the learner has given this session its turn: interrupts are then
  * held, and the session calls paxos_queue_end_turn() when its transaction has ended.
  * Also raises 40001 if the learner had to end the transaction (session/doomed.h).
+ * 'meanwhile' is called when the set is on its way, and must not fail.
  */
-extern char *paxos_submit_set(const char *command, Size len, bool may_be_left, Size *result_len,
-							  px_slot *decided_at);
+extern char *paxos_submit_set(const char *command, Size len, bool may_be_left,
+							  void (*meanwhile)(void), Size *result_len, px_slot *decided_at);
 
 /*
  * With 'may_be_left' that 40001 may also mean that the set is on its way without its transaction.  Asked

@@ -100,6 +100,7 @@
 #include "writeset/propose.h"
 #include "writeset/recording.h"
 #include "writeset/referred.h"
+#include "writeset/row_queue.h"
 #include "writeset/spill.h"
 
 /* "Too old" is answered by another proposal; who is told so again and again has
@@ -873,7 +874,8 @@ propose(PaxosCapture *set, bool repeatable)
 			paxos_define_check(set);
 		publish_keys(w);
 		bytes = paxos_command_encode(&command, &len);
-		bytes = paxos_submit_set(bytes, len, leaves && w->n_parts == 0, &len, &decided_at);
+		bytes = paxos_submit_set(bytes, len, leaves && w->n_parts == 0, paxos_row_queue_call_next,
+								 &len, &decided_at);
 		if (bytes == NULL)
 			break;
 		if (!paxos_result_decode(bytes, len, &result) || !result.failed)

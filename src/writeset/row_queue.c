@@ -10,6 +10,10 @@
  * it as long as the row: to the end of the transaction, or of the savepoint.  Behind it the next one sleeps, and
  * a commit wakes that one alone.  Who finds a row that nobody has takes no such lock.
  *
+ * The next one has slept for long: it must fill the processor's caches, and follow the row through all versions since
+ * its snapshot.  It can do that while the commit before it waits for the log.  So a transaction gives the lock
+ * back when it has proposed its write set.
+ *
  * If other nodes change the row as well, the first of them leaves it alone as long as it is not this node's
  * turn (session/rotation.c).
  *
@@ -23,7 +27,7 @@
  * Not its business: rows that are shared (FOR KEY SHARE of foreign keys), and those that a snapshot of the
  * whole transaction forbids to change when they have been waited for.
  *
- * State: what is watched, in the memory of its statement.
+ * State: what is watched, in the memory of its statement; the locks of this transaction.
  */
 #include "postgres.h"
 
@@ -34,6 +38,7 @@
 #include "storage/lock.h"
 #include "storage/procarray.h"
 #include "utils/rel.h"
+#include "utils/resowner.h"
 
 #include "acceptor/lock.h"
 #include "base/compat.h"
@@ -56,6 +61,17 @@ typedef struct Watched
 } Watched;
 
 static Watched *watched = NULL;
+
+typedef struct Held
+{
+	LOCKTAG tag;
+	SubTransactionId taken_in;
+	ResourceOwner owner; /* of that one */
+} Held;
+
+/* The first ones; any more are kept to the end. */
+static Held held[MOST_LOCKS];
+static int n_held = 0;
 
 static void
 unwatch(void *gone)
@@ -121,11 +137,54 @@ key_of(Watched *w, TupleTableSlot *row)
 }
 
 static void
+forget_held(XactEvent event, void *arg)
+{
+	if (event == XACT_EVENT_COMMIT || event == XACT_EVENT_ABORT || event == XACT_EVENT_PREPARE)
+		n_held = 0;
+}
+
+/* In the name of the subtransaction, not of the statement's portal: only a lock's owner can give it back. */
+static void
+lock_key(uint64 key)
+{
+	static bool registered = false;
+	ResourceOwner caller = CurrentResourceOwner;
+	Held lock = {.taken_in = GetCurrentSubTransactionId(), .owner = CurTransactionResourceOwner};
+
+	if (!registered)
+		RegisterXactCallback(forget_held, NULL);
+	registered = true;
+	SET_LOCKTAG_ADVISORY(lock.tag, MyDatabaseId, (uint32) (key >> 32), (uint32) key,
+						 PAXOS_LOCK_ROW);
+	CurrentResourceOwner = lock.owner;
+	(void) LockAcquire(&lock.tag, ExclusiveLock, false, false);
+	CurrentResourceOwner = caller;
+	if (n_held < MOST_LOCKS)
+		held[n_held++] = lock;
+}
+
+void
+paxos_row_queue_call_next(void)
+{
+	ResourceOwner caller = CurrentResourceOwner;
+
+	for (int i = 0; i < n_held; i++)
+	{
+		/* The lock of one that has ended is gone, or has another owner. */
+		if (!SubTransactionIsActive(held[i].taken_in))
+			continue;
+		CurrentResourceOwner = held[i].owner;
+		(void) LockRelease(&held[i].tag, ExclusiveLock, false);
+	}
+	CurrentResourceOwner = caller;
+	n_held = 0;
+}
+
+static void
 stand_in_queue(Watched *w, TupleTableSlot *row)
 {
 	HeapTupleHeader header = ExecFetchSlotHeapTuple(row, false, NULL)->t_data;
 	bool wanted = is_wanted(header);
-	LOCKTAG tag;
 	uint64 key;
 
 	if ((!wanted && !paxos_rotation_is_active()) || may_be_ours(header))
@@ -133,8 +192,7 @@ stand_in_queue(Watched *w, TupleTableSlot *row)
 	key = key_of(w, row);
 	if (!wanted && !paxos_rotation_rests(key))
 		return;
-	SET_LOCKTAG_ADVISORY(tag, MyDatabaseId, (uint32) (key >> 32), (uint32) key, PAXOS_LOCK_ROW);
-	(void) LockAcquire(&tag, ExclusiveLock, false, false);
+	lock_key(key);
 	w->n_locks++;
 	if (paxos_rotation_is_active())
 		paxos_rotation_rest(key);

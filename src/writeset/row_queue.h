@@ -14,4 +14,7 @@ extern void paxos_row_queue_watch(QueryDesc *query);
 /* A scan for rows of this consensus table, which are to be changed or locked as if they were. */
 extern void paxos_row_queue_watch_scan(PlanState *scan);
 
+/* This transaction has done its work, and waits for the log: who is next may go to its rows, and wait there. */
+extern void paxos_row_queue_call_next(void);
+
 #endif /* PAXOS_WRITESET_ROW_QUEUE_H */

@@ -2,7 +2,8 @@
 # that a commit wakes one of them and not all.
 #
 # Fails without stand_in_queue() in writeset/row_queue.c ("one waits at the row", "the others sleep on"); without
-# may_be_ours() who has the row waits for who waits for it.
+# may_be_ours() who has the row waits for who waits for it.  Fails without paxos_row_queue_call_next() ("the next one
+# goes to the row"), and where that gives back a lock of a savepoint that has ended ("no warning").
 use strict;
 use warnings;
 use PaxosCluster;
@@ -55,9 +56,28 @@ $n->poll_sql("$waits objid = 1 AND objsubid = 1", 1);
 is($n->sql($asleep), $before, 'when that has the row the others sleep on');
 is(scalar(my @three = $before =~ /since/g), 3, 'all three of them');
 
+my $proposer = $n->worker_pid('proposer');
+PaxosCluster::stand_still($proposer);
 open_gate(1, $gate[1]);
+my $went = eval { $n->poll_sql("$waits locktype = 'transactionid'", 1); 1 };
+ok($went, 'while its commit waits for the log the next one goes to the row');
+is($n->sql("$waits $of_rows"), 2, 'and two sleep on');
+kill 'CONT', $proposer;
 is($n->finish_sql($_)->{sqlstate}, '00000', 'committed') for $has, @wants;
 is($n->sql('SELECT had FROM hot'), '01234', 'each has had the row, in the order in which they came');
 is($n->sql("SELECT count(*) FROM pg_locks WHERE $of_rows"), 0, 'and no lock is left');
+
+my ($first, $second) = ($n->session, $n->session);
+for my $end ('ROLLBACK TO s', 'RELEASE s', 'SELECT WHERE false')
+{
+	$first->query("BEGIN; UPDATE hot SET had = 'first' WHERE id = 1");
+	$second->ask("BEGIN; SAVEPOINT s; UPDATE hot SET had = 'second' WHERE id = 1; $end;"
+		  . " UPDATE hot SET had = had || '!' WHERE id = 1; COMMIT");
+	$n->poll_sql("$waits locktype = 'transactionid'", 1);
+	$first->query('COMMIT');
+	is($second->answer, '', "no warning after $end");
+	is($n->sql('SELECT had FROM hot'), $end =~ /ROLLBACK/ ? 'first!' : 'second!', 'and the row is right');
+}
+$_->close for $first, $second;
 $c->stop_all;
 done_testing;
