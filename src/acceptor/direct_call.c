@@ -40,6 +40,7 @@
 #include "tcop/tcopprot.h"
 #include "utils/acl.h"
 #include "utils/backend_status.h"
+#include "utils/guc.h"
 #include "utils/lsyscache.h"
 #include "utils/memutils.h"
 #include "utils/wait_event.h"
@@ -322,12 +323,21 @@ flush(void)
 	return 0;
 }
 
+/* Who has asked for that, for the role of the nodes, is to see every call (base/worker_settings.c). */
+static bool
+calls_are_logged(void)
+{
+	return log_statement != LOGSTMT_NONE || log_duration || log_min_duration_statement >= 0 ||
+		   log_min_duration_sample >= 0 || log_xact_sample_rate > 0 || log_statement_stats ||
+		   log_parser_stats || log_executor_stats || log_min_error_statement < PANIC;
+}
+
 void
 paxos_direct_call_expect(const PaxosDirectCall *call, FunctionCallInfo fcinfo)
 {
 	if (ActivePortal == NULL || ActivePortal->prepStmtName == NULL ||
 		strcmp(ActivePortal->sourceText, call->sql) != 0 || whereToSendOutput != DestRemote ||
-		to_peer != NULL || !input_can_be_seen())
+		to_peer != NULL || !input_can_be_seen() || calls_are_logged())
 		return;
 	if (call_cxt == NULL)
 		call_cxt =
