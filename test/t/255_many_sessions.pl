@@ -37,10 +37,10 @@ sub rows_read
 # wait for nothing.
 sub few
 {
-	my ($since, $before, $name) = @_;
+	my ($since, $before, $name, $kept) = @_;
 	my $most = (PaxosCluster::now() - $since) * 1e6 / 30 + 4 * $many;
 	my @before = split / /, $before;
-	my @after = split / /, rows_read();
+	my @after = split / /, rows_read($kept);
 	cmp_ok($after[$_] - $before[$_], '<', $most, "$name, node " . ($_ + 1)) for 0 .. 2;
 	return;
 }
@@ -65,5 +65,5 @@ $read = rows_read($short);
 $began = PaxosCluster::now();
 $n->sql("SELECT count(paxos_session_close(id)) FROM (SELECT id FROM paxos.session WHERE id <> $short LIMIT 500) s");
 $_->sql('SELECT paxos_barrier()') for $c->nodes;		# a count of sessions would be counted, too
-few($began, $read, 'and so they are while some are closed');
+few($began, $read, 'and so they are while some are closed', $short);		# its end would be read, too
 done_testing;
