@@ -8,7 +8,7 @@
 #include "core/px_message.h"
 
 /*
- * Take m, as the core decides, and answer when that is durable.  Inside a procedure that may commit.
+ * Take m, as the core decides, and answer when that is durable.  It may commit the transaction.
  * may_vote: see acceptor/caller.h, which has checked who sends it.  may_journal: it has come through a
  * procedure that version 1.0 lacks, so this node cannot go back to that version, which reads no journal.
  */

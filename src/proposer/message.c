@@ -7,7 +7,7 @@
  * is acceptor/procedures.c.
  *
  * What a message costs: an acceptor makes five system calls for it (epoll_wait, recv, pwrite,
- * fdatasync, send).
+ * fdatasync, send), and one more where it wakes the learner.
  *
  * State: who this node is, for every message.
  */
