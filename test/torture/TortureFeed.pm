@@ -16,6 +16,8 @@ package TortureFeed;
 use strict;
 use warnings;
 
+use POSIX ();
+
 # Tables of the clients, and what tells their rows apart.
 our %KEYS = (
 	'paxos.kv' => 'key',
@@ -38,6 +40,25 @@ sub rows { my ($table) = @_; return "SELECT $KEYS{$table}, md5(to_jsonb(t)::text
 
 # The table and its position, of one snapshot.
 sub whole { my ($table) = @_; return "BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT paxos_snapshot_position(); " . rows($table) . '; COMMIT'; }
+
+# Returns the rows, or undef if the node did not answer to the end; and what else it said.
+sub ask
+{
+	my ($sql, $conninfo, @prefix) = @_;
+	# A server that ends may say so behind a whole answer, and psql then succeeds: those lines are no rows.
+	open my $messages, '+>', undef or die "temporary file: $!\n";
+	my $pid = open(my $f, '-|') // die "fork: $!\n";
+	if ($pid == 0)
+	{
+		open STDERR, '>&', $messages or POSIX::_exit(127);
+		exec @prefix, 'timeout', '-k', '1', 20, "$ENV{PAXOS_BINDIR}/psql", '-XAtq', '-F', "\t", '-v', 'ON_ERROR_STOP=1', '-v', 'VERBOSITY=verbose', '-d', $conninfo, '-c', $sql
+		  or POSIX::_exit(127);
+	}
+	chomp(my @rows = <$f>);
+	my $whole = close $f;
+	seek $messages, 0, 0 or die "temporary file: $!\n";
+	return ($whole ? \@rows : undef, join '', <$messages>);
+}
 
 sub copy
 {
