@@ -34,7 +34,9 @@
 #include "libpq/libpq.h"
 #include "libpq/pqformat.h"
 #include "miscadmin.h"
+#include "pgstat.h"
 #include "postmaster/interrupt.h"
+#include "storage/ipc.h"
 #include "storage/sinval.h"
 #include "tcop/pquery.h"
 #include "tcop/tcopprot.h"
@@ -139,17 +141,33 @@ static void
 require(bool holds)
 {
 	if (!holds)
-		ereport(FATAL, (errcode(ERRCODE_PROTOCOL_VIOLATION),
-						errmsg("a call that is marked as one of \"%s\" is malformed or incomplete",
-							   expected->sql)));
+		ereport(FATAL,
+				(errcode(ERRCODE_PROTOCOL_VIOLATION),
+				 errmsg("a call that is marked as one of \"%s\" is malformed", expected->sql)));
+}
+
+/* As PostgreSQL's main loop ends: who reads has logged what there is to say. */
+static void
+end_if_lost(int result)
+{
+	if (result != EOF)
+		return;
+	pgStatSessionEndCause = DISCONNECT_CLIENT_EOF;
+	whereToSendOutput = DestNone;
+	proc_exit(0);
 }
 
 static void
 read_message(int type, StringInfo body, int most_bytes)
 {
+	int came;
+
 	HOLD_CANCEL_INTERRUPTS();
 	pq_startmsgread();
-	require(pq_getbyte() == type && pq_getmessage(body, most_bytes) != EOF);
+	came = pq_getbyte();
+	end_if_lost(came);
+	require(came == type);
+	end_if_lost(pq_getmessage(body, most_bytes));
 	RESUME_CANCEL_INTERRUPTS();
 }
 

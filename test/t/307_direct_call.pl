@@ -3,7 +3,7 @@
 # PostgreSQL counts the calls that it makes itself.  It gets one every second, so a slow machine may need several tries.
 #
 # Fails without the mark in proposer/message.c ("nodes"), and without each of these in direct_call.c: the check of the right
-# to execute, postgres_has_work(), SSL_pending(), the look at the state in "ready for query", and that at the statement's name.
+# to execute, postgres_has_work(), SSL_pending(), end_if_lost(), the look at the state in "ready for query", and that at the statement's name.
 use strict;
 use warnings;
 use List::Util qw(sum);
@@ -133,6 +133,19 @@ for my $what (sort keys %wrong)
 		}, 10);
 	} or note($@);
 	is($said, 'ERROR 08P01 closed', "marked, with $what: the connection ends");
+}
+
+# ---- a peer that dies in the middle of a call has done nothing wrong ----
+my $whole = marked($forward{argument});
+my %cut = ('in the Flush' => 3, 'in the Bind' => 20, 'before the Sync' => length($whole) - 5, 'in the Sync' => length($whole) - 2);
+for my $where (sort keys %cut)
+{
+	my $size = $node->log_size;
+	$w = connected(\%forward);
+	$w->say(substr $whole, 0, $cut{$where});
+	close $w->{socket};
+	$node->poll_sql("SELECT count(*) FROM pg_stat_activity WHERE pid = $w->{pid}", 0);
+	unlike($node->log_since($size), qr/\[$w->{pid}\] .*(?:ERROR|FATAL):/, "a connection ends $where: no error is logged");
 }
 
 # ---- TLS deciphers a record of 16 kB at once, and PostgreSQL takes 8 kB of it ----
