@@ -10,18 +10,56 @@
 #include "access/xlog.h"
 #include "commands/dbcommands.h"
 #include "miscadmin.h"
+#include "postmaster/bgworker.h"
 
 #include "base/alarm.h"
 #include "base/clusters.h"
 #include "base/require.h"
 #include "base/settings.h"
 #include "base/shmem.h"
+#include "base/stand_aside.h"
 #include "base/use.h"
 
-/* ------------------------------------------------------------------
- * Statements that are no queries
- * ------------------------------------------------------------------
- */
+static void
+refuse_before_start(void)
+{
+	ereport(ERROR,
+			(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+			 errmsg("the paxos workers have not started yet"),
+			 RecoveryInProgress()
+				 ? errhint("This server is a physical standby; paxos workers run on a primary.")
+				 : errhint("Try again in a moment; if this lasts, look into the server's log.")));
+}
+
+/* They would wait for themselves. */
+static bool
+is_own_worker(void)
+{
+	return MyBgworkerEntry != NULL &&
+		   strcmp(MyBgworkerEntry->bgw_library_name, PAXOS_EXTENSION) == 0;
+}
+
+/* PostgreSQL starts none on a standby, in single-user mode, and for pg_upgrade. */
+static bool
+workers_will_come(void)
+{
+	return IsUnderPostmaster && !IsBinaryUpgrade && !RecoveryInProgress() &&
+		   get_database_oid(paxos_database, true) == MyDatabaseId;
+}
+
+void
+paxos_require_started(void)
+{
+	/* Without the lock: a look that comes too early costs one more. */
+	if (*(volatile PaxosMembership *) &paxos_shared->membership != PAXOS_NO_DATABASE ||
+		is_own_worker() || !workers_will_come())
+		return;
+
+	/* The script may have locked what the workers read. */
+	if (paxos_extension_here() && !paxos_in_own_script() &&
+		paxos_await_membership() == PAXOS_NO_DATABASE)
+		refuse_before_start();
+}
 
 bool
 paxos_member_here(void)
@@ -30,6 +68,7 @@ paxos_member_here(void)
 
 	if (paxos_shared == NULL)
 		return false;
+	paxos_require_started();
 	LWLockAcquire(paxos_identity_lock, LW_SHARED);
 	member =
 		paxos_shared->database_oid == MyDatabaseId && paxos_takes_part(paxos_shared->membership);
@@ -73,14 +112,7 @@ paxos_require_member(void)
 			paxos_use_note(); /* who asks is about to read or write */
 			return;
 		case PAXOS_NO_DATABASE:
-			ereport(
-				ERROR,
-				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-				 errmsg("the paxos workers have not started yet"),
-				 RecoveryInProgress()
-					 ? errhint("This server is a physical standby; paxos workers run on a primary.")
-					 : errhint(
-						   "Try again in a moment; if this lasts, look into the server's log.")));
+			refuse_before_start();
 			break;
 		case PAXOS_NO_EXTENSION:
 		case PAXOS_NO_CLUSTER:

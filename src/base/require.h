@@ -6,7 +6,13 @@
 #ifndef PAXOS_BASE_REQUIRE_H
 #define PAXOS_BASE_REQUIRE_H
 
-/* Is this the database of a member? */
+/*
+ * A server takes sessions before its workers have read who this node is.  Who would act on that waits here; error 55000
+ * after paxos.statement_timeout.  Returns at once where no workers are to be expected.
+ */
+extern void paxos_require_started(void);
+
+/* Is this the database of a member?  Waits as the former does. */
 extern bool paxos_member_here(void);
 
 /* Error 55000 saying what is missing, unless this node is a member. */

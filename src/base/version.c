@@ -37,6 +37,7 @@
 #include "storage/latch.h"
 
 #include "base/compat.h"
+#include "base/require.h"
 #include "base/shmem.h"
 #include "base/version.h"
 
@@ -93,6 +94,7 @@ in_use(px_member *lowest, bool *heard)
 	if (paxos_protocol_min == paxos_protocol_max)
 		return version;
 
+	paxos_require_started();
 	LWLockAcquire(paxos_identity_lock, LW_SHARED);
 	config = paxos_shared->config;
 	self = paxos_shared->node_id;

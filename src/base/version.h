@@ -23,7 +23,7 @@ extern const int paxos_protocol_max;
 extern int paxos_version_with(px_node node);
 
 /* The version of what is written to the log, or said to all: the highest that every
- * member is known to speak. */
+ * member is known to speak.  On a server that has just started it waits (paxos_require_started()). */
 extern int paxos_version_in_use(void);
 
 /*
