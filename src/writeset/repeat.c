@@ -361,10 +361,16 @@ attempt(QueryDesc *query, Repeated *r, MemoryContext cxt)
 	{
 		paxos_attempting = false;
 		MemoryContextSwitchTo(caller);
-		if (paxos_commit_begun())
-			PG_RE_THROW();
 		error = CopyErrorData();
 		FlushErrorState();
+
+		/* The turn ends with the transaction, and PostgreSQL would abort the subtransaction alone. */
+		if (paxos_commit_begun())
+		{
+			RollbackAndReleaseCurrentSubTransaction();
+			CurrentResourceOwner = owner;
+			ReThrowError(error);
+		}
 
 		/* while we have its locks the learner stands still */
 		if (is_learners_cancellation(error) || paxos_is_doomed() != PAXOS_NOT_DOOMED)

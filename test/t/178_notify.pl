@@ -3,6 +3,7 @@
 use strict;
 use warnings;
 use PaxosCluster;
+use PaxosWire;
 use Test::More;
 
 my $c = PaxosCluster->new(nodes => 3);
@@ -41,6 +42,26 @@ $n1->conf("synchronous_standby_names = ''");
 $n1->reload;
 is($dead->answer, '', 'who waited for the standby');
 is($c->same_everywhere("SELECT string_agg(v::text, ' ' ORDER BY id) FROM c", 'rows'), '1 2 3 0 0 0 0 0 0', 'everywhere');
+
+# A statement of its own has its turn in a subtransaction (writeset/repeat.c), and any failure there must end both.
+$n1->conf("synchronous_standby_names = 'nobody'");
+$n1->reload;
+$n1->poll_sql("SHOW synchronous_standby_names", 'nobody');
+my $lone = PaxosWire->new($n1, synchronous_commit => 'local');
+$lone->simple("UPDATE c SET v = 0 WHERE id + 0 = 9");    # the first one waits for the learner
+$applied = $n1->sql("SELECT applied FROM paxos.status");
+$n1->held_back(sub {
+	$lone->say(PaxosWire::message('Q', "UPDATE c SET v = 9 WHERE id + 0 = 9 RETURNING pg_notify('x', 'nine')\0"));
+	$n1->await_commands($applied);
+	$dead->ask("BEGIN; INSERT INTO here VALUES (2); NOTIFY x, 'dead'; COMMIT");
+	$n1->poll_sql("SELECT wait_event = 'SyncRep' FROM pg_stat_activity WHERE pid = $dead->{pid}");
+});
+is(join(' ', ($lone->until_ready)[ -2, -1 ]), 'ERROR 40003 I', 'a statement of its own is told the same, and leaves no transaction');
+is($n1->sql_after_barrier("SELECT v FROM c WHERE id = 9"), 9, 'its change is there');
+is(eval { join ' ', $lone->simple('SHOW synchronous_commit') }, 'row local SHOW I', 'and its session is as before');
+$n1->conf("synchronous_standby_names = ''");
+$n1->reload;
+$dead->answer;
 
 # ---- without a majority -----------------------------------------------------------------------------------
 $_->sigstop for $n2, $n3;
