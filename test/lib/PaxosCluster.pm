@@ -863,6 +863,8 @@ sub kill9
 		}
 		return 1;
 	});
+	# One may have died between the two looks.  Behind a power cut the file below cannot be removed.
+	waitpid($_, WNOHANG) for @pids;
 	# In a container whose first process buries nobody, the dead postmaster stays
 	# visible as a zombie, and would be taken for a living server.
 	unlink $self->datadir . "/postmaster.pid" if -e "/proc/$self->{pid}";
