@@ -218,6 +218,7 @@ paxos_cell_release(int number)
 
 	paxos_cell_move(number, PAXOS_CELL_FREE);
 	paxos_cell_drop_bytes(cell);
+	cell->abandoned = false;
 	cell->generation++;
 }
 

@@ -49,6 +49,7 @@ typedef struct PaxosCell
 	/* the command when QUEUED, the result when DONE */
 	uint32 len;
 	bool alone;        /* shares its batch with no other, and wants its turn */
+	bool abandoned;    /* its session has gone on, and will not come for the answer */
 	dsa_pointer bytes; /* InvalidDsaPointer: in 'here' */
 
 	/* NUMBERED */

@@ -51,6 +51,9 @@ paxos_queue_in_use(uint64 *cells, uint64 *bytes)
 	{
 		const PaxosCell *cell = &paxos_queue->cells[i];
 
+		/* It stays so until its process sends again, which the learner may not do for days. */
+		if (cell->state == PAXOS_CELL_DONE && cell->abandoned)
+			continue;
 		*cells += cell->state != PAXOS_CELL_FREE;
 		*bytes += cell->bytes != InvalidDsaPointer ? cell->len : 0;
 	}

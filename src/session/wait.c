@@ -738,7 +738,9 @@ paxos_submit_and_leave(const char *command, Size len, bool decided)
 		done = cell->state != PAXOS_CELL_QUEUED;
 
 	/* What has no leader to go to stays: this session may be idle until long after there is one. */
-	if (cell->state != PAXOS_CELL_QUEUED)
+	if (cell->state == PAXOS_CELL_QUEUED)
+		cell->abandoned = true;
+	else
 		paxos_cell_release(number);
 	LWLockRelease(paxos_queue_lock);
 	RESUME_INTERRUPTS();

@@ -50,4 +50,14 @@ $c->same_everywhere("SELECT id, v FROM t ORDER BY id", 'all agree');
 $n1->sql("DROP TABLE t");
 $c->await_equal;
 
+# A lock is given back without waiting.  The answer comes when its session is idle, and that one waits for nothing.
+my $holder = $n1->session;
+$holder->query('SELECT pg_advisory_lock(1)');
+my $proposer = $n1->worker_pid('proposer');
+PaxosCluster::stand_still($proposer);
+$holder->query('SELECT pg_advisory_unlock(1)');
+kill 'CONT', $proposer;
+$n2->sql('SELECT pg_advisory_lock(1)');
+ok(eval { $n1->poll_sql('SELECT queue_cells FROM paxos.stats', 0, 30); 1 }, 'an answer that nobody comes for is not counted') or diag($@);
+
 done_testing;
