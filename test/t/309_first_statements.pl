@@ -81,4 +81,18 @@ is($witness->sql('SELECT state FROM paxos.status'), 'starting', 'a witness tells
 my $read = begin($witness, 'SELECT count(*) FROM paxos.kv');
 $witness->sql("COMMIT PREPARED 'held'");
 is($witness->finish_sql($read)->{message}, 'this node is a witness', 'and does not answer from its empty tables');
+
+# ---- where no workers come, nobody waits for them ----
+my $catalogs = "SET paxos.statement_timeout = '50ms'; SET paxos.read_consistency = linearizable; SELECT 'found ' || count(*) FROM pg_class WHERE relname = 'late'";
+my $standby = $node->copy('s', sub {
+	my ($copy) = @_;
+	$copy->run('a standby', 'pg_basebackup', '-h', '127.0.0.1', '-p', $node->{port}, '-U', 'postgres', '-D', $copy->datadir, '-R', '-c', 'fast');
+});
+$standby->start;
+is($standby->try($catalogs)->{out}, 'found 1', 'a physical standby reads its catalogs');
+$standby->fails("SET paxos.read_consistency = linearizable; SELECT * FROM parent", '55000', qr/workers have not started yet/, '... and says what it lacks for a fresh read');
+$standby->stop;
+
+$node->stop;
+like(scalar qx(echo "$catalogs" | '$PaxosCluster::BINDIR/postgres' --single -D '${\ $node->datadir }' postgres 2>&1), qr/"found 1"/, 'single-user mode reads its catalogs');
 done_testing;
