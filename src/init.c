@@ -18,7 +18,7 @@
 #include "acceptor/journal.h"
 #include "admin/cluster_key.h"
 #include "acceptor/journal_drop.h"
-#include "base/by_database.h"
+#include "base/database_settings.h"
 #include "base/clusters.h"
 #include "base/latch.h"
 #include "base/settings.h"
@@ -29,28 +29,28 @@
 #include "hooks/own_reads.h"
 #include "hooks/owner_rows.h"
 #include "hooks/read_consistency.h"
-#include "hooks/replaced.h"
+#include "hooks/call_rewrite.h"
 #include "hooks/reserve.h"
 #include "hooks/row_version.h"
 #include "keeper/advisory.h"
-#include "keeper/kept.h"
-#include "keeper/prefer.h"
+#include "keeper/lease_table.h"
+#include "keeper/leader_priority.h"
 #include "keyed/plan.h"
 #include "replicated/turn.h"
 #include "replicated/watermark.h"
-#include "session/bell.h"
+#include "session/change_wait.h"
 #include "session/doomed.h"
-#include "session/hand_over.h"
-#include "session/line.h"
+#include "session/row_handover.h"
+#include "session/lock_wait.h"
 #include "session/queue.h"
-#include "session/rotation.h"
-#include "session/waits.h"
+#include "session/hot_rows.h"
+#include "session/wait_state.h"
 #include "writeset/cancel.h"
 #include "writeset/commit.h"
 #include "writeset/fence.h"
 #include "writeset/foreign.h"
 #include "writeset/idle.h"
-#include "writeset/notified.h"
+#include "writeset/notifications.h"
 #include "writeset/propose.h"
 #include "writeset/repeat.h"
 
@@ -112,8 +112,8 @@ shmem_request(void)
 	for (int i = 0; i < paxos_n_clusters; i++)
 	{
 		RequestAddinShmemSpace(paxos_queue_shmem_size());
-		RequestAddinShmemSpace(paxos_bell_shmem_size());
-		RequestAddinShmemSpace(paxos_line_shmem_size());
+		RequestAddinShmemSpace(paxos_change_wait_shmem_size());
+		RequestAddinShmemSpace(paxos_lock_wait_shmem_size());
 		RequestAddinShmemSpace(paxos_waits_shmem_size());
 		RequestAddinShmemSpace(paxos_doomed_shmem_size());
 		RequestAddinShmemSpace(paxos_hand_over_shmem_size());
@@ -137,8 +137,8 @@ attach(void)
 	LWLockAcquire(AddinShmemInitLock, LW_EXCLUSIVE);
 	paxos_latch_shmem_init();
 	paxos_queue_shmem_init();
-	paxos_bell_shmem_init();
-	paxos_line_shmem_init();
+	paxos_change_wait_shmem_init();
+	paxos_lock_wait_shmem_init();
 	paxos_waits_shmem_init();
 	paxos_doomed_shmem_init();
 	paxos_hand_over_shmem_init();

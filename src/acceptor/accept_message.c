@@ -23,7 +23,7 @@
 
 #include "acceptor/accept_message.h"
 #include "base/shmem.h"
-#include "session/waits.h"
+#include "session/wait_state.h"
 
 /* The refusal is the lowest byte.  The bits above it are hints, and unknown ones do no harm. */
 #define ANSWER_REFUSAL 0xFF

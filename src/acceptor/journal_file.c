@@ -24,7 +24,7 @@
 
 #include "acceptor/journal_file.h"
 #include "base/compat.h"
-#include "base/said.h"
+#include "base/log_rate.h"
 
 #define FILE_NAME XLOGDIR "/" PAXOS_JOURNAL_FILE_PREFIX "%u"
 #define NEW_FILE_NAME FILE_NAME ".new"
@@ -48,10 +48,10 @@ paxos_journal_file_name(void)
 static void
 log_failure(void)
 {
-	static PaxosSaid said;
+	static PaxosLogRate said;
 	int why = errno;
 
-	if (!paxos_may_say(&said, strerror(why)))
+	if (!paxos_may_log(&said, strerror(why)))
 		return;
 	errno = why;
 	ereport(LOG, (errcode_for_file_access(),
@@ -163,7 +163,7 @@ paxos_journal_file_is_in_place(void)
 void
 paxos_journal_file_remove(Oid database)
 {
-	static PaxosSaid said;
+	static PaxosLogRate said;
 	char name[MAXPGPATH];
 
 	snprintf(name, sizeof(name), NEW_FILE_NAME, database);
@@ -171,7 +171,7 @@ paxos_journal_file_remove(Oid database)
 	snprintf(name, sizeof(name), FILE_NAME, database);
 	if (unlink(name) == 0)
 		(void) fsync_fname_ext(XLOGDIR, true, false, LOG);
-	else if (errno != ENOENT && paxos_may_say(&said, name))
+	else if (errno != ENOENT && paxos_may_log(&said, name))
 		ereport(LOG, (errcode_for_file_access(),
 					  errmsg("paxos: could not remove file \"%s\": %m", name)));
 }

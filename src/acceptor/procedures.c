@@ -21,7 +21,7 @@
 #include "acceptor/accept.h"
 #include "acceptor/caller.h"
 #include "acceptor/forward.h"
-#include "acceptor/freshness.h"
+#include "acceptor/staleness.h"
 #include "acceptor/lock.h"
 #include "acceptor/log.h"
 #include "acceptor/memory.h"
@@ -30,7 +30,7 @@
 #include "base/settings.h"
 #include "base/shmem.h"
 #include "base/version.h"
-#include "session/waits.h"
+#include "session/wait_state.h"
 
 PG_FUNCTION_INFO_V1(paxos_sql_prepare);
 PG_FUNCTION_INFO_V1(paxos_sql_accept);

@@ -3,7 +3,7 @@
  *	  The function behind the view paxos.activity: which sessions of this server wait, for what, and
  *	  since when.
  *
- * A session says that it waits (session/waits.c).  For what, when it has sent a command or a request,
+ * A session says that it waits (session/wait_state.c).  For what, when it has sent a command or a request,
  * is the state of its cell in the queue (session/queue.h), seen together with what this node knows of
  * its leader and its learner: a command that has been sent waits for a majority, or for this node to
  * apply what a majority has decided.
@@ -24,14 +24,14 @@
 #include "utils/lsyscache.h"
 #include "utils/timestamp.h"
 
-#include "acceptor/freshness.h"
+#include "acceptor/staleness.h"
 #include "acceptor/log.h"
 #include "base/compat.h"
 #include "base/confidential.h"
 #include "base/shmem.h"
 #include "session/cells.h"
 #include "session/wait.h"
-#include "session/waits.h"
+#include "session/wait_state.h"
 #include "tables/table.h"
 
 PG_FUNCTION_INFO_V1(paxos_activity);

@@ -24,7 +24,7 @@
 #include "utils/builtins.h"
 #include "utils/timestamp.h"
 
-#include "acceptor/freshness.h"
+#include "acceptor/staleness.h"
 #include "acceptor/log.h"
 #include "base/alarm.h"
 #include "base/clusters.h"

@@ -35,7 +35,7 @@
 #include "base/shmem.h"
 #include "net/connection.h"
 #include "session/wait.h"
-#include "session/waits.h"
+#include "session/wait_state.h"
 
 /* A change is given this long when paxos.statement_timeout is shorter: it waits
  * for what is in flight and for a round of promises. */

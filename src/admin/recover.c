@@ -46,7 +46,7 @@
 #include "base/own_objects.h"
 #include "base/settings.h"
 #include "base/stand_aside.h"
-#include "tables/recorded.h"
+#include "tables/change_feed.h"
 #include "tables/table.h"
 
 PG_FUNCTION_INFO_V1(paxos_recover_from_majority_loss);

@@ -38,7 +38,7 @@
 #include "acceptor/configuration.h"
 #include "acceptor/log.h"
 #include "admin/cluster_key.h"
-#include "base/by_database.h"
+#include "base/database_settings.h"
 #include "base/confidential.h"
 #include "base/settings.h"
 #include "base/shmem.h"

@@ -33,7 +33,7 @@
 #include "apply/keyed_row.h"
 #include "apply/open_table.h"
 #include "apply/store.h"
-#include "apply/touched.h"
+#include "apply/command_tables.h"
 #include "apply/verify.h"
 #include "base/error.h"
 #include "base/version.h"

@@ -49,7 +49,7 @@
 #include "apply/foreign_key.h"
 #include "apply/names.h"
 #include "apply/object.h"
-#include "apply/record.h"
+#include "apply/change_feed.h"
 #include "apply/sequence.h"
 #include "apply/statement.h"
 #include "apply/trigger.h"

@@ -34,7 +34,7 @@
 #include "base/digest.h"
 #include "base/settings.h"
 #include "base/shmem.h"
-#include "command/pack.h"
+#include "command/compress.h"
 #include "core/px_value.h"
 #include "replicated/request.h"
 #include "replicated/watermark.h"

@@ -9,8 +9,8 @@
 
 #include "core/px_value.h"
 #include "replicated/watermark.h"
-#include "session/bell.h"
-#include "session/line.h"
+#include "session/change_wait.h"
+#include "session/lock_wait.h"
 #include "session/queue.h"
 
 #define PAXOS_OUTCOME_SLOTS 256 /* one transaction carries out no more */

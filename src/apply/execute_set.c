@@ -32,7 +32,7 @@
 #include "replicated/window.h"
 #include "session/doomed.h"
 #include "session/queue.h"
-#include "session/rotation.h"
+#include "session/hot_rows.h"
 #include "tables/number.h"
 
 /*

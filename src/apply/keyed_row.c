@@ -59,7 +59,7 @@
 #include "replicated/kv_version.h"
 #include "replicated/lock_queue.h"
 #include "session/send_parts.h"
-#include "tables/parsed.h"
+#include "tables/parsed_text.h"
 #include "tables/subscription.h"
 #include "tables/table.h"
 

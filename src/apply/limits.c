@@ -31,7 +31,7 @@
 #include "command/value_check.h"
 #include "command/value_text.h"
 #include "session/send_parts.h"
-#include "tables/parsed.h"
+#include "tables/parsed_text.h"
 
 /* ---- one row ---- */
 

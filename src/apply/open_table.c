@@ -26,7 +26,7 @@
 #include "command/row_key.h"
 #include "session/yield.h"
 #include "tables/definition.h"
-#include "tables/recorded.h"
+#include "tables/change_feed.h"
 #include "tables/restriction.h"
 #include "tables/table.h"
 

@@ -35,7 +35,7 @@
 #include "apply/row.h"
 #include "base/compat.h"
 #include "session/doomed.h"
-#include "session/hand_over.h"
+#include "session/row_handover.h"
 #include "session/yield.h"
 
 /*

@@ -18,7 +18,7 @@
 #include "base/settings.h"
 #include "base/shmem.h"
 #include "base/stand_aside.h"
-#include "base/use.h"
+#include "base/idle_node.h"
 
 static void
 refuse_before_start(void)

@@ -20,7 +20,7 @@ extern int paxos_heartbeat_interval_ms; /* 100 */
 extern int paxos_election_timeout_ms;   /* 1000 */
 extern int paxos_pipeline_depth;        /* slots in flight, 8 */
 extern bool paxos_journal_on;           /* on; acceptor/journal.c */
-extern double paxos_gather_time_ms;     /* 0.5; session/crowd.c */
+extern double paxos_gather_time_ms;     /* 0.5; session/group_commit.c */
 extern int paxos_batch_size_kb;         /* most bytes of one value, 256kB; a larger single
 
 									 * command still travels alone */
@@ -46,7 +46,7 @@ extern int paxos_max_sessions_per_role; /* SUSET; -1: nine tenths of what others
 
 /* USERSET */
 extern int paxos_session_ttl_ms;       /* of sessions that do not say theirs */
-extern char *paxos_leader_priorities;  /* base/by_database.h, as the next */
+extern char *paxos_leader_priorities;  /* base/database_settings.h, as the next */
 extern char *paxos_witnesses;          /* postmaster level */
 extern bool paxos_witness;             /* of this process's cluster: votes, and has no tables */
 extern int paxos_session_loss;         /* PaxosSessionLoss */

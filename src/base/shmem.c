@@ -44,7 +44,7 @@ LWLock *paxos_learner_lock = NULL;
 LWLock *paxos_queue_lock = NULL;
 LWLock *paxos_integrity_lock = NULL;
 LWLock *paxos_keeper_lock = NULL;
-LWLock *paxos_line_lock = NULL;
+LWLock *paxos_lock_wait_lock = NULL;
 LWLock *paxos_journal_lock = NULL;
 
 #define PAXOS_TRANCHE "paxos"
@@ -89,7 +89,7 @@ paxos_shmem_startup(void)
 	paxos_queue_lock = paxos_lock_of(paxos_cluster, PAXOS_LWLOCK_QUEUE);
 	paxos_integrity_lock = paxos_lock_of(paxos_cluster, PAXOS_LWLOCK_INTEGRITY);
 	paxos_keeper_lock = paxos_lock_of(paxos_cluster, PAXOS_LWLOCK_KEEPER);
-	paxos_line_lock = paxos_lock_of(paxos_cluster, PAXOS_LWLOCK_LINE);
+	paxos_lock_wait_lock = paxos_lock_of(paxos_cluster, PAXOS_LWLOCK_LINE);
 	paxos_journal_lock = paxos_lock_of(paxos_cluster, PAXOS_LWLOCK_JOURNAL);
 
 	paxos_shared =

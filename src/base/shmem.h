@@ -191,7 +191,7 @@ typedef enum PaxosGathers
 {
 	PAXOS_GATHERS_NOT,
 	PAXOS_GATHERS_FOR_ANSWER, /* of a member */
-	PAXOS_GATHERS_FOR_CROWD   /* sessions that are about to come back (session/crowd.c) */
+	PAXOS_GATHERS_FOR_CROWD   /* sessions that are about to come back (session/group_commit.c) */
 } PaxosGathers;
 
 typedef struct PaxosShared
@@ -302,14 +302,14 @@ typedef struct PaxosShared
 	 * paxos_wake_learner_for_chosen().
 	 */
 	pg_atomic_uint32 learner_gathers;
-	pg_atomic_uint64 used_at; /* base/use.c */
+	pg_atomic_uint64 used_at; /* base/idle_node.c */
 	px_slot applied;
 	px_slot durable; /* applied and flushed */
 	uint64 digest;
 	uint64 log_time_us; /* stamp of the last applied value */
 
 	/*
-	 * learner_lock: how new the tables are (acceptor/freshness.c; CLOCK_BOOTTIME us, 0: not
+	 * learner_lock: how new the tables are (acceptor/staleness.c; CLOCK_BOOTTIME us, 0: not
 	 * known).  What was known to be decided at fresh_at is applied; told_slot was the last of
 	 * that at told_at.
 	 */
@@ -382,7 +382,7 @@ typedef struct PaxosShared
 	pg_atomic_uint32 becoming;
 
 	/* Of the server's first cluster: before that (CLOCK_BOOTTIME us) no other cluster asks for
-	 * leadership so that this server has its share (keeper/prefer.c). */
+	 * leadership so that this server has its share (keeper/leader_priority.c). */
 	pg_atomic_uint64 spreading_until;
 
 	/* Workers hold back from the database while a DROP DATABASE runs. */
@@ -443,7 +443,7 @@ extern LWLock *paxos_learner_lock;
 extern LWLock *paxos_queue_lock;
 extern LWLock *paxos_integrity_lock;
 extern LWLock *paxos_keeper_lock;
-extern LWLock *paxos_line_lock;
+extern LWLock *paxos_lock_wait_lock;
 extern LWLock *paxos_journal_lock;
 
 /* Error 55000 with the line to add, if the library is not preloaded. */

@@ -59,7 +59,7 @@ extern bool paxos_version_reached(int version);
 /* paxos.keeper, paxos.session and paxos.lock; a member's script may still lack them. */
 #define PAXOS_VERSION_SESSIONS 3
 
-/* Large commands are compressed (command/pack.c). */
+/* Large commands are compressed (command/compress.c). */
 #define PAXOS_VERSION_PACKED 3
 
 /* Everything that came with release 1.2; a member's script may still be older. */

@@ -9,9 +9,9 @@
  *	- changes of one position, which are those of one command or transaction, come together;
  *	- a node that has not applied the log up to the position first catches up;
  *	- if this node has not all changes behind the position any more, that is an error, and so is a
- *	  position that another cluster has given (tables/history.c), or that no node has come to.
+ *	  position that another cluster has given (tables/feed_position.c), or that no node has come to.
  *
- * Who waits sleeps at the table's bell (session/bell.c), with no lock and no snapshot but that of the
+ * Who waits sleeps at the table's bell (session/change_wait.c), with no lock and no snapshot but that of the
  * statement.  Privileges are checked again whenever it wakes up: the changes that it then reads may be
  * younger than a REVOKE or a policy.
  *
@@ -49,14 +49,14 @@
 #include "keyed/functions.h"
 #include "replicated/change.h"
 #include "replicated/watermark.h"
-#include "session/bell.h"
+#include "session/change_wait.h"
 #include "session/wait.h"
-#include "session/waits.h"
-#include "tables/history.h"
+#include "session/wait_state.h"
+#include "tables/feed_position.h"
 #include "tables/missing.h"
 #include "tables/readable.h"
 #include "tables/subscription.h"
-#include "tables/recorded.h"
+#include "tables/change_feed.h"
 #include "tables/table.h"
 #include "writeset/capture.h"
 
@@ -438,7 +438,7 @@ nothing_behind(const Reading *r, int64 since)
 
 	return !r->foreign && paxos_is_recorded(r->relid) &&
 		   position < px_number(paxos_applied_here() + 1, 0) &&
-		   paxos_bell_is_quiet(r->table_id, position);
+		   paxos_change_wait_is_quiet(r->table_id, position);
 }
 
 /*
@@ -498,7 +498,7 @@ paxos_changes(PG_FUNCTION_ARGS)
 	{
 		int64 heard = since - paxos_leap();
 
-		over = !paxos_bell_wait(r.table_id, &heard, deadline);
+		over = !paxos_change_wait_wait(r.table_id, &heard, deadline);
 		since = look(&r, since);
 	}
 	paxos_waits_end(waits);

@@ -13,10 +13,10 @@
  *
  * Rows of paxos.subscription say what programs know already.  What one of them does not is kept for
  * longer, up to paxos.change_hold_size in all.  Beyond that the slowest program has to begin anew, and an
- * alarm says so before.  A role can have a smaller limit, which applies to each table (changes/claims.c).
+ * alarm says so before.  A role can have a smaller limit, which applies to each table (changes/retention.c).
  *
  * A step can take long, because users decide how many tables, subscriptions and rows of a transaction there are.  So
- * its loops give way to the renewal of leases (base/urgent.h).
+ * its loops give way to the renewal of leases (base/preemption.h).
  *
  * State: how much subscriptions hold, which is counted again after a crash, and a hint.  A crash in between
  * leaves changes that are deleted later.
@@ -39,11 +39,11 @@
 #include "base/alarm.h"
 #include "base/settings.h"
 #include "base/shmem.h"
-#include "base/urgent.h"
-#include "changes/claims.h"
+#include "base/preemption.h"
+#include "changes/retention.h"
 #include "changes/trim.h"
 #include "replicated/change.h"
-#include "tables/recorded.h"
+#include "tables/change_feed.h"
 #include "tables/table.h"
 
 /* In one transaction, at most. */

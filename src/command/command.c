@@ -31,7 +31,7 @@
  * left over.  A command that does not decode is the same bytes on every node,
  * and so fails in the same way on every node (apply/command.c).
  *
- * A large command is compressed (command/pack.c).
+ * A large command is compressed (command/compress.c).
  *
  * Not here: what a command means (apply/keyed_row.c, ddl/table.c), and its place in
  * a batch (core/px_value.c).  No state; a crash loses nothing.
@@ -45,7 +45,7 @@
 #include "base/version.h"
 #include "command/bytes.h"
 #include "command/command.h"
-#include "command/pack.h"
+#include "command/compress.h"
 
 #define HEADER_REQUEST_ID 0x01
 #define HEADER_LEASE 0x02

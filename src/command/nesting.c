@@ -10,7 +10,7 @@
  * This file measures nesting on the text of a value, without recursion, so every node reaches the
  * same verdict.  The limit leaves a wide margin on a stack of 2 MB.  It applies to values that are
  * stored (command/value_check.c), and to text that the constraints, generated columns and indexes
- * of a table parse (tables/parsed.c).  A statement that parses a column itself is executed on its
+ * of a table parse (tables/parsed_text.c).  A statement that parses a column itself is executed on its
  * own node only (command/expression_write.c).
  *
  * Only JSON is measured exactly.  For the other languages the operators are counted, which is an

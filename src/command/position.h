@@ -10,7 +10,7 @@
 /*
  * So many operations of one slot have different positions (px_number()).  The smallest has so many
  * bytes that no value of a slot has room for more (apply/command.c).  The places above are for the end
- * of the slot (tables/history.c).
+ * of the slot (tables/feed_position.c).
  */
 #define PAXOS_PLACES_OF_SLOT 49152
 

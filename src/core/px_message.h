@@ -169,7 +169,7 @@ typedef struct px_forward
 	uint64_t read_seq;  /* a read index is wanted, request number; 0: no */
 	px_slot chosen;     /* what the origin knows to be chosen */
 	px_usec back_in_us; /* sessions of the last batch will send more within so long of
-								 * their results (px_gather.c); 0: not known */
+								 * their results (px_group_commit.c); 0: not known */
 } px_forward;
 
 #endif /* PX_MESSAGE_H */

@@ -66,7 +66,7 @@ typedef struct px_proposer_params
 								 * 0: at once */
 	uint16_t gather_commands;    /* with fewer commands of each origin, a slot waits for clients
 								 * that are about to come back, for pipeline_gap_us at most
-								 * (px_gather.c).  0: it never does */
+								 * (px_group_commit.c).  0: it never does */
 	px_usec tell_delay_us;       /* how long a member of whose batches none is among
 								 * the slots newly chosen may wait to hear of them,
 								 * if no Accept with values says so.  0: not at all */

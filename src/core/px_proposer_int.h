@@ -9,7 +9,7 @@
  *	px_stream.c		per-peer streams, proposing, counting chosen, Accepts
  *	px_change.c		changing the configuration
  *	px_intake.c		the leader's queue of origin batches, and its marks
- *	px_gather.c		whose batches the leader waits for before it begins a slot
+ *	px_group_commit.c		whose batches the leader waits for before it begins a slot
  *	px_outbox.c		this node's own batches and when they are sent again
  *	px_read.c		the read index
  *
@@ -106,7 +106,7 @@ typedef struct px_peer
 	uint64_t mark_incarnation; /* 0: nothing taken in this ballot */
 	uint64_t mark;             /* last sequence queued */
 
-	/* waiting for it (px_gather.c); cleared with each ballot */
+	/* waiting for it (px_group_commit.c); cleared with each ballot */
 	px_usec back_in_us;     /* as it said with the last batch queued */
 	bool punctual;          /* the last batch that was expected came in time */
 	px_usec expected_until; /* its next batch is expected; 0: it is not */
@@ -371,7 +371,7 @@ extern void px_intake_forward(px_proposer *p, px_peer *peer, const px_forward *m
 extern bool px_intake_waits(px_proposer *p);
 extern void px_intake_pack(px_proposer *p, px_value_writer *w, uint32_t *origins);
 
-/* px_gather.c */
+/* px_group_commit.c */
 extern void px_gather_arrived(px_proposer *p, px_peer *peer, px_usec back_in_us);
 extern void px_gather_released(px_proposer *p, px_peer *peer, const px_window_entry *slot);
 extern px_usec px_gather_until(const px_proposer *p);

@@ -17,7 +17,7 @@
  * waited, and a claim's node if it has lost again soon after its last claim.
  *
  * Nobody depends on it: it only makes sessions wait for a moment.  So each node goes by its own clock, and claims
- * are no replicated state.  Not its business: how sessions wait (session/rotation.c).
+ * are no replicated state.  Not its business: how sessions wait (session/hot_rows.c).
  */
 #include <string.h>
 

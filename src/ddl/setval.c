@@ -8,7 +8,7 @@
  * node alone that would be of no use: the others would draw numbers that rows have already.
  *
  * Owns: which number is a node's next; paxos.setval(), which calls of setval() become in plans
- * (hooks/replaced.c); the command by which all nodes go on behind a number, and never go back.
+ * (hooks/call_rewrite.c); the command by which all nodes go on behind a number, and never go back.
  * So setval() with a smaller number is this node's own, as it was; ALTER SEQUENCE ... RESTART is
  * for all.
  *

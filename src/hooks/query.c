@@ -20,7 +20,7 @@
 
 #include "base/own_objects.h"
 #include "base/stand_aside.h"
-#include "base/use.h"
+#include "base/idle_node.h"
 #include "hooks/own_tables.h"
 #include "hooks/query.h"
 #include "tables/own_triggers.h"

@@ -27,7 +27,7 @@
 
 #include "base/settings.h"
 #include "base/stand_aside.h"
-#include "base/use.h"
+#include "base/idle_node.h"
 #include "base/utility.h"
 #include "ddl/alter.h"
 #include "ddl/become.h"
@@ -44,7 +44,7 @@
 #include "tables/own_triggers.h"
 #include "tables/table.h"
 #include "writeset/capture.h"
-#include "writeset/notified.h"
+#include "writeset/notifications.h"
 
 #define AM_NAME "paxos"
 

@@ -1,7 +1,7 @@
 /*
  * unplanned_calls.c
  *	  Calls of setval(), pg_notify() and the advisory lock functions in expressions that PostgreSQL
- *	  evaluates without the planner hook (hooks/replaced.c).
+ *	  evaluates without the planner hook (hooks/call_rewrite.c).
  *
  * Arguments of CALL and EXECUTE are part of the statement, and the calls in them are replaced here.
  *
@@ -27,8 +27,8 @@
 #include "base/builtin_call.h"
 #include "base/require.h"
 #include "base/settings.h"
-#include "hooks/replaced.h"
-#include "hooks/replaced_grants.h"
+#include "hooks/call_rewrite.h"
+#include "hooks/call_privileges.h"
 #include "hooks/unplanned_calls.h"
 #include "keeper/advisory.h"
 

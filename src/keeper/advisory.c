@@ -3,8 +3,8 @@
  *	  PostgreSQL's advisory locks over the whole cluster: pg_advisory_lock() and its kin.
  *
  * Programs take them to keep others out, above all those that migrate; and the others may be at other
- * nodes.  So in plans their calls become calls of ours (hooks/replaced.c).  These take PostgreSQL's own lock
- * first, and then a place in a queue that all nodes have (keeper/place.c).
+ * nodes.  So in plans their calls become calls of ours (hooks/call_rewrite.c).  These take PostgreSQL's own lock
+ * first, and then a place in a queue that all nodes have (keeper/lock_request.c).
  *
  * The lock manager arbitrates on this node, so of those who want one lock here one at a time stands in the
  * queue.  And it keeps the books: how often a session has the lock, which of it ends with the transaction
@@ -62,7 +62,7 @@
 #include "base/stand_aside.h"
 #include "keeper/advisory.h"
 #include "keeper/advisory_undo.h"
-#include "keeper/place.h"
+#include "keeper/lock_request.h"
 #include "keeper/session.h"
 #include "session/wait.h"
 #include "tables/table.h"

@@ -4,7 +4,7 @@
  *	  ends sessions whose clients or keepers have gone (protocol.md § 9.1).
  *
  * Owns: the beat of this node, and looking at the tables.  Not its business: when anything is due
- * (core/px_keeper.c), what clients call (keeper/session.c), what they are told (keeper/kept.c).
+ * (core/px_keeper.c), what clients call (keeper/session.c), what they are told (keeper/lease_table.c).
  *
  * One turn, again and again:
  *
@@ -30,7 +30,7 @@
  * are merely kept are read once.  While many are opened and closed the keeper reads them again now and then,
  * and not for each.
  *
- * Beside that it asks for leadership if this node is to have it (keeper/prefer.c).
+ * Beside that it asks for leadership if this node is to have it (keeper/leader_priority.c).
  *
  * State: what the judge of other nodes has seen, and when.  A crash forgets it, and the time of those
  * begins anew.  An error in a turn is said in the log, once, and the next turn tries again.
@@ -54,19 +54,19 @@
 #include "base/require.h"
 #include "base/settings.h"
 #include "base/shmem.h"
-#include "base/urgent.h"
+#include "base/preemption.h"
 #include "base/worker.h"
 #include "changes/trim.h"
 #include "command/result.h"
 #include "core/px_keeper.h"
 #include "keeper/keeper.h"
-#include "keeper/kept.h"
-#include "keeper/prefer.h"
-#include "keeper/row.h"
-#include "keeper/scan.h"
+#include "keeper/lease_table.h"
+#include "keeper/leader_priority.h"
+#include "keeper/keyed_op.h"
+#include "keeper/lease_scan.h"
 #include "keeper/sweep.h"
 #include "keeper/sweep_jobs.h"
-#include "session/bell.h"
+#include "session/change_wait.h"
 #include "session/wait.h"
 #include "tables/table.h"
 
@@ -129,7 +129,7 @@ static char trouble[PAXOS_ERROR_TEXT] = "";
 static bool
 hear(px_usec deadline)
 {
-	bool rung = paxos_bell_wait(PAXOS_SESSION_TABLE_ID, &heard, deadline);
+	bool rung = paxos_change_wait_wait(PAXOS_SESSION_TABLE_ID, &heard, deadline);
 
 	changed = changed || rung;
 	return rung;

@@ -2,7 +2,7 @@
  * lock.c
  *	  paxos_lock(), paxos_unlock() and paxos_holds(): locks that exclude sessions, on all nodes.
  *
- * Owns: these functions.  Not its business: the queue of a lock and waiting in it (keeper/place.c), sessions
+ * Owns: these functions.  Not its business: the queue of a lock and waiting in it (keeper/lock_request.c), sessions
  * and their promises (keeper/session.h), what a transaction does with a token (writeset/fence.c).
  *
  * State: none outside of the tables.
@@ -18,7 +18,7 @@
 
 #include "base/shmem.h"
 #include "keeper/advisory.h"
-#include "keeper/place.h"
+#include "keeper/lock_request.h"
 #include "keeper/session.h"
 #include "keyed/functions.h"
 #include "replicated/lock_queue.h"

@@ -5,7 +5,7 @@
  *
  * A session is a row of paxos.session.  A client names it by its number, on whichever node it comes to;
  * a call on another node than the last one makes that its keeper, by one command, and from then on
- * calls are looks into shared memory (keeper/kept.c).  A connection may have one of its own, which
+ * calls are looks into shared memory (keeper/lease_table.c).  A connection may have one of its own, which
  * lives as long as the connection does.
  *
  * Opening, moving and closing are commands of the backend itself.  The time just before each was sent is
@@ -46,8 +46,8 @@
 #include "command/result.h"
 #include "ddl/members.h"
 #include "keeper/deadline.h"
-#include "keeper/kept.h"
-#include "keeper/row.h"
+#include "keeper/lease_table.h"
+#include "keeper/keyed_op.h"
 #include "keeper/session.h"
 #include "keyed/functions.h"
 #include "session/wait.h"

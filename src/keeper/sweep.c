@@ -5,7 +5,7 @@
  * The end of a session is a change of one column, which nothing can prevent and which frees its locks.  Three
  * things remain to be deleted, and the keeper must neither run user code for them nor wait for any:
  *
- *	- its rows in paxos.lock, at once or after their delay (keeper/delay.c);
+ *	- its rows in paxos.lock, at once or after their delay (keeper/lock_delay.c);
  *	- the rows of users' tables that refer to it.  Each owner of such tables has a *task* for the session, which
  *	  a sweeper executes as that role (keeper/sweeper.c).  Owners do not wait for one another;
  *	- its own row, when the other two are gone (keeper/removal.c).  The keeper deletes it if it can search the
@@ -27,10 +27,10 @@
 #include "utils/hsearch.h"
 #include "utils/memutils.h"
 
-#include "base/said.h"
+#include "base/log_rate.h"
 #include "base/shmem.h"
-#include "base/urgent.h"
-#include "keeper/delay.h"
+#include "base/preemption.h"
+#include "keeper/lock_delay.h"
 #include "keeper/removal.h"
 #include "keeper/sweep.h"
 #include "keeper/sweep_jobs.h"
@@ -337,10 +337,10 @@ plan_tasks(Ended *e, List *referring, const Unsearched *unsearched)
 static void
 report_locked(List *owners)
 {
-	static PaxosSaid said;
+	static PaxosLogRate said;
 	const char *role = GetUserNameFromId(linitial_oid(owners), true);
 
-	if (role != NULL && paxos_may_say(&said, role))
+	if (role != NULL && paxos_may_log(&said, role))
 		ereport(LOG, (errmsg("paxos keeper: ended sessions stay in paxos.session while a table of "
 							 "role \"%s\" that refers to it is locked",
 							 role),
@@ -411,7 +411,7 @@ paxos_sweep_conflict(void)
 static void
 report_failure(const PaxosSweepJob *job, int64 session, PaxosSweepResult result)
 {
-	static PaxosSaid said;
+	static PaxosLogRate said;
 	const char *role = OidIsValid(job->owner) ? GetUserNameFromId(job->owner, true) : NULL;
 	const char *why = result == PAXOS_SWEEP_FAILED ? job->error
 					  : result == PAXOS_SWEEP_RUNNING
@@ -426,7 +426,7 @@ report_failure(const PaxosSweepJob *job, int64 session, PaxosSweepResult result)
 							 " from tables of role \"%s\": %s",
 							 session, role, why)
 				  : psprintf("could not delete session " INT64_FORMAT ": %s", session, why);
-	if (paxos_may_say(&said, message))
+	if (paxos_may_log(&said, message))
 		ereport(LOG, (errmsg("paxos keeper: %s", message),
 					  errdetail("The session has ended, and its locks are released regardless.  "
 								"This is retried every 10 seconds.")));
@@ -585,7 +585,7 @@ start_job(const Task *task, List *due)
 static void
 report_no_slot(List *due)
 {
-	static PaxosSaid said;
+	static PaxosLogRate said;
 	List *owners = NIL;
 	StringInfoData tables;
 	ListCell *lc;
@@ -604,7 +604,7 @@ report_no_slot(List *due)
 		appendStringInfo(&tables, "%s%s", tables.len > 0 ? ", " : "",
 						 role != NULL ? psprintf("tables of role \"%s\"", role) : "paxos.session");
 	}
-	if (paxos_may_say(&said, tables.data))
+	if (paxos_may_log(&said, tables.data))
 		ereport(LOG,
 				(errcode(ERRCODE_CONFIGURATION_LIMIT_EXCEEDED),
 				 errmsg("paxos keeper: rows of ended sessions are waiting for a free background "

@@ -6,7 +6,7 @@
 #define PAXOS_KEEPER_SWEEP_H
 
 #include "command/command.h"
-#include "keeper/kept.h"
+#include "keeper/lease_table.h"
 
 /* paxos.session has been read, and these are all its rows. */
 extern void paxos_sweep_note(const PaxosSessionRow *rows, int n, px_node self);

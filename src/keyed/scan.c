@@ -58,7 +58,7 @@
 #include "session/wait.h"
 #include "tables/definition.h"
 #include "tables/library.h"
-#include "tables/parsed.h"
+#include "tables/parsed_text.h"
 #include "tables/table.h"
 #include "writeset/alone.h"
 #include "writeset/restart.h"

@@ -19,12 +19,12 @@
 
 #include "base/shmem.h"
 #include "keyed/functions.h"
-#include "session/bell.h"
-#include "session/waits.h"
-#include "tables/history.h"
+#include "session/change_wait.h"
+#include "session/wait_state.h"
+#include "tables/feed_position.h"
 #include "tables/missing.h"
 #include "tables/readable.h"
-#include "tables/recorded.h"
+#include "tables/change_feed.h"
 #include "tables/table.h"
 #include "writeset/capture.h"
 
@@ -88,7 +88,7 @@ paxos_wait(PG_FUNCTION_ARGS)
 	position =
 		PG_ARGISNULL(1) || !paxos_position_hear(&position) ? -1 : Max(position - paxos_leap(), -1);
 	waits = paxos_waits_begin(PAXOS_WAIT_CHANGE, table_id);
-	(void) paxos_bell_wait(table_id, &position, deadline);
+	(void) paxos_change_wait_wait(table_id, &position, deadline);
 	paxos_waits_end(waits);
 
 	/* The change may be younger than a REVOKE. */

@@ -26,7 +26,7 @@
 #include "acceptor/failure_record.h"
 #include "base/alarm.h"
 #include "base/error.h"
-#include "base/said.h"
+#include "base/log_rate.h"
 #include "base/settings.h"
 #include "base/shmem.h"
 #include "base/version.h"
@@ -570,7 +570,7 @@ work(void)
 px_usec
 paxos_failure_work(void)
 {
-	static PaxosSaid said;
+	static PaxosLogRate said;
 	const volatile PaxosFailureState *shared = &paxos_shared->failure;
 	volatile px_usec next = 0;
 
@@ -598,7 +598,7 @@ paxos_failure_work(void)
 		ErrorData *edata = paxos_learner_take_error();
 
 		paxos_report_close();
-		if (paxos_may_say(&said, edata->message))
+		if (paxos_may_log(&said, edata->message))
 			ereport(LOG, (errmsg("paxos learner: could not decide about a failed command: %s",
 								 edata->message)));
 		FreeErrorData(edata);

@@ -47,7 +47,7 @@
 #include "base/clusters.h"
 #include "base/compat.h"
 #include "base/latch.h"
-#include "base/said.h"
+#include "base/log_rate.h"
 #include "base/settings.h"
 #include "base/shmem.h"
 #include "base/worker.h"
@@ -64,7 +64,7 @@
 #include "session/doomed.h"
 #include "session/queue.h"
 #include "tables/library.h"
-#include "tables/zones.h"
+#include "tables/time_zones.h"
 
 #define IDLE_LOOK_MS 1000   /* no cluster, or newly come: look again */
 #define NEWCOMER_LOOK_MS 50 /* has the leader come? */
@@ -201,7 +201,7 @@ look_around(void)
 static bool
 fetch_missing(const px_acceptor *a)
 {
-	static PaxosSaid said;
+	static PaxosLogRate said;
 	px_slot from = 0;
 	px_slot to = 0;
 	px_slot wanted_to;
@@ -250,7 +250,7 @@ fetch_missing(const px_acceptor *a)
 		ErrorData *edata = paxos_learner_take_error();
 
 		paxos_catchup_close();
-		if (paxos_may_say(&said, edata->message))
+		if (paxos_may_log(&said, edata->message))
 			ereport(LOG,
 					(errmsg("paxos learner: could not store fetched entries: %s", edata->message)));
 		FreeErrorData(edata);

@@ -48,7 +48,7 @@
 #include "utils/snapmgr.h"
 
 #include "acceptor/divergence.h"
-#include "acceptor/freshness.h"
+#include "acceptor/staleness.h"
 #include "acceptor/log.h"
 #include "acceptor/truncate.h"
 #include "apply/command.h"
@@ -60,7 +60,7 @@
 #include "base/settings.h"
 #include "base/shmem.h"
 #include "base/stand_aside.h"
-#include "base/use.h"
+#include "base/idle_node.h"
 #include "learner/ahead.h"
 #include "learner/catchup.h"
 #include "learner/failure.h"
@@ -73,7 +73,7 @@
 #include "replicated/turn.h"
 #include "replicated/watermark.h"
 #include "replicated/window.h"
-#include "session/bell.h"
+#include "session/change_wait.h"
 #include "session/doomed.h"
 #include "session/queue.h"
 #include "session/wake.h"
@@ -481,7 +481,7 @@ tell(const PaxosOutcome *outcome)
 	if (!paxos_witness)
 		paxos_divergence_applied(paxos_learner.committed.applied - outcome->slots + 1,
 								 (int) outcome->slots, outcome->digests);
-	paxos_bell_write(&outcome->changed, paxos_learner.committed.applied);
+	paxos_change_wait_write(&outcome->changed, paxos_learner.committed.applied);
 
 	/* who has a result finds it counted */
 	pg_atomic_fetch_add_u64(&paxos_shared->n_applied_slots, outcome->slots);
@@ -499,8 +499,8 @@ tell(const PaxosOutcome *outcome)
 		paxos_learner.removal_applied = s->new_incarnation == PAXOS_NO_MORE_INCARNATIONS;
 	}
 	paxos_queue_applied(paxos_learner.committed.applied);
-	paxos_bell_ring(&outcome->changed);
-	paxos_line_call(&outcome->freed);
+	paxos_change_wait_ring(&outcome->changed);
+	paxos_lock_wait_call(&outcome->freed);
 	if (outcome->notifies)
 		paxos_wake_notifier();
 
@@ -792,11 +792,11 @@ paxos_learner_load(void)
 	if (self.incarnation != 0)
 		paxos_queue_lost(self.incarnation, self.last);
 	paxos_queue_applied(paxos_learner.committed.applied);
-	paxos_bell_note_all(&any_table);
-	paxos_bell_write(&any_table, paxos_learner.committed.applied);
-	paxos_bell_ring(&any_table);
-	paxos_line_note_all(&any_lock);
-	paxos_line_call(&any_lock);
+	paxos_change_wait_note_all(&any_table);
+	paxos_change_wait_write(&any_table, paxos_learner.committed.applied);
+	paxos_change_wait_ring(&any_table);
+	paxos_lock_wait_note_all(&any_lock);
+	paxos_lock_wait_call(&any_lock);
 	paxos_wake_proposer();
 	if (paxos_trace_level >= PAXOS_TRACE_ROLES)
 		ereport(LOG, (errmsg("paxos learner: node %u begins behind slot " UINT64_FORMAT,

@@ -15,7 +15,7 @@
 
 #include "apply/execute.h"
 #include "base/alarm.h"
-#include "base/said.h"
+#include "base/log_rate.h"
 #include "base/shmem.h"
 #include "base/stand_aside.h"
 #include "learner/state.h"
@@ -29,7 +29,7 @@
 PaxosLearner paxos_learner;
 
 static px_usec attempts_us = 0; /* present back-off */
-static PaxosSaid said;          /* of the slot that it cannot apply */
+static PaxosLogRate said;       /* of the slot that it cannot apply */
 static bool alarmed = false;
 
 /* Leave whatever transaction is open, and everything cached from inside it. */
@@ -101,7 +101,7 @@ paxos_learner_trouble(px_slot slot, const char *why)
 	pg_atomic_fetch_add_u64(&paxos_shared->n_apply_retries, 1);
 
 	if (paxos_learner.attempts >= PAXOS_STUCK_AFTER && paxos_learner_stuck(slot, why) &&
-		paxos_may_say(&said, why))
+		paxos_may_log(&said, why))
 		ereport(
 			LOG,
 			(errmsg("paxos learner: cannot apply slot " UINT64_FORMAT ": %s", slot, why),

@@ -30,7 +30,7 @@
 #include "base/version.h"
 #include "proposer/message.h"
 #include "proposer/peer.h"
-#include "session/waits.h"
+#include "session/wait_state.h"
 
 /* What a message weighs beside its parameters. */
 #define MESSAGE_OVERHEAD_BYTES 160

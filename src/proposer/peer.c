@@ -177,7 +177,7 @@ paxos_peer_cut(PaxosPeer *peer, const char *why, px_usec now)
 			next++;
 	}
 
-	if (!peer->forwarding && paxos_may_say(&peer->said, text))
+	if (!peer->forwarding && paxos_may_log(&peer->said, text))
 	{
 		ereport(LOG, (errmsg("paxos: connection to node %u failed: %s", peer->node, text)));
 		peer->said_down = true;

@@ -12,7 +12,7 @@
 #include "utils/uuid.h"
 
 #include "acceptor/divergence.h"
-#include "base/said.h"
+#include "base/log_rate.h"
 #include "base/shmem.h"
 #include "net/login.h"
 
@@ -108,7 +108,7 @@ typedef struct PaxosPeer
 								 * raised, not a lost connection */
 	char last_error[PAXOS_ERROR_TEXT]; /* "" when all is well */
 	uint64 error_count;                /* changes with each failure */
-	PaxosSaid said;                    /* failures in the server's log, lately */
+	PaxosLogRate said;                 /* failures in the server's log, lately */
 	bool said_down;                    /* the last line there says that it failed */
 	px_usec answered_at;               /* last answer to anything; 0: never */
 

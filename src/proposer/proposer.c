@@ -29,7 +29,7 @@
  * nobody wakes this process for a command: it would only be put where others
  * wait already.  An answer or the timer wakes it soon (proposer_gathers).  So it is
  * while commands stay in the queue for sessions that are about to come back
- * (session/crowd.c): the last of them wakes it.
+ * (session/group_commit.c): the last of them wakes it.
  *
  * No step waits, nothing in the loop reads a table
  * or begins a transaction (a change of membership excepted), and the disk is
@@ -71,7 +71,7 @@
 #include "base/compat.h"
 #include "base/settings.h"
 #include "base/shmem.h"
-#include "base/use.h"
+#include "base/idle_node.h"
 #include "base/worker.h"
 #include "proposer/configure.h"
 #include "proposer/core_events.h"
@@ -80,7 +80,7 @@
 #include "proposer/peer.h"
 #include "proposer/peer_events.h"
 #include "proposer/proposer.h"
-#include "session/crowd.h"
+#include "session/group_commit.h"
 #include "session/queue.h"
 
 /* How often an idle proposer looks whether there is a cluster now. */
@@ -228,7 +228,7 @@ may_take_commands(const PaxosLife *life)
 static void
 take_commands(PaxosLife *life)
 {
-	while (may_take_commands(life) && paxos_crowd_holds_until(life->now) == 0)
+	while (may_take_commands(life) && paxos_group_commit_holds_until(life->now) == 0)
 	{
 		px_event ev = {.kind = PX_EV_BATCH};
 		uint64_t sequence;
@@ -542,7 +542,7 @@ wait_for_something(PaxosLife *life, px_usec until)
 		pg_atomic_write_u32(&paxos_shared->proposer_gathers, PAXOS_GATHERS_FOR_ANSWER);
 	else if (may_take_commands(life))
 	{
-		gather = Max(paxos_crowd_holds_until(now), now);
+		gather = Max(paxos_group_commit_holds_until(now), now);
 		pg_atomic_write_u32(&paxos_shared->proposer_gathers, PAXOS_GATHERS_FOR_CROWD);
 	}
 	until = earlier(until, gather);
@@ -652,7 +652,7 @@ begin_life(PaxosLife *life)
 	params.pipeline_gap_us = PIPELINE_GAP_US;
 	params.tell_delay_us = TELL_DELAY_US;
 	params.unused_delay_us = PAXOS_UNUSED_GATHER_US;
-	params.gather_commands = PAXOS_CROWD_COMMANDS;
+	params.gather_commands = PAXOS_GROUP_COMMIT_COMMANDS;
 	params.thrifty = true;
 	params.outbox_depth = PX_MAX_OUTBOX;
 	params.max_batch_bytes = PX_MAX_BATCH_BYTES;

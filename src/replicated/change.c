@@ -2,7 +2,7 @@
  * change.c
  *	  paxos.change: what became of the rows of recorded tables, in the order of the log.
  *
- * Owns: how changes are written.  Not its business: which tables are recorded (tables/recorded.c), who
+ * Owns: how changes are written.  Not its business: which tables are recorded (tables/change_feed.c), who
  * reads them (changes/read.c), and when they go.
  *
  * Whoever changes a row of a recorded table writes down the row before and after, in the transaction
@@ -39,7 +39,7 @@
 #include "replicated/change.h"
 #include "replicated/own_table.h"
 #include "tables/readable.h"
-#include "tables/recorded.h"
+#include "tables/change_feed.h"
 #include "tables/table.h"
 
 /* Bits of a transaction's number in that of its changes; the node's is above them. */

@@ -40,7 +40,7 @@
 #include "replicated/watermark.h"
 #include "session/doomed.h"
 #include "session/send_parts.h"
-#include "session/waits.h"
+#include "session/wait_state.h"
 
 /* The learner's word; HELD_US in replicated/parts.c is a few of them. */
 #define KEEP_US UINT64CONST(10000000)

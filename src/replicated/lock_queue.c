@@ -4,7 +4,7 @@
  *
  * A lock is the rows of paxos.lock with its name, in the order of their tokens, and so of the log.
  * Each is a *place* of a session, which counts as long as the session lives; and, if it has a delay, for a
- * while after the session was lost (keeper/delay.c).  A place says with how
+ * while after the session was lost (keeper/lock_delay.c).  A place says with how
  * many others it holds the lock at most, itself counted: 1 is a lock as one knows it, 5 a semaphore,
  * the highest number there is a shared lock.  It holds the lock if there are fewer before it than
  * any of these, or itself, allows.
@@ -310,7 +310,7 @@ paxos_locks_freed(const PaxosKeyedOp *op, PaxosFreed *freed)
 		for (int i = 0; i < op->n_key; i++)
 		{
 			if (op->key[i].attnum == PAXOS_LOCK_NAME)
-				paxos_line_note(freed, op->key[i].text);
+				paxos_lock_wait_note(freed, op->key[i].text);
 		}
 	}
 	else if (op->table_id == PAXOS_SESSION_TABLE_ID && op->verb == PAXOS_VERB_UPDATE)
@@ -318,7 +318,7 @@ paxos_locks_freed(const PaxosKeyedOp *op, PaxosFreed *freed)
 		for (int i = 0; i < op->n_sets; i++)
 		{
 			if (op->sets[i].attnum == SESSION_ENDED)
-				paxos_line_note_all(freed);
+				paxos_lock_wait_note_all(freed);
 		}
 	}
 }

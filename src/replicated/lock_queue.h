@@ -10,7 +10,7 @@
 #include "utils/snapshot.h"
 
 #include "command/command.h"
-#include "session/line.h"
+#include "session/lock_wait.h"
 
 /* Columns of paxos.lock, as src/sql/1.1/80-lock.sql makes them. */
 enum

@@ -61,7 +61,7 @@ typedef struct PaxosCell
 	PaxosReplyKind reply;
 	px_slot decided_at;
 
-	/* from one command to the next (session/crowd.c) */
+	/* from one command to the next (session/group_commit.c) */
 	px_usec answered_at; /* when it got its last result */
 	int credit;          /* for having come back at once */
 	uint64 crowd;        /* it is expected as part of this one; 0: it is not */
@@ -99,7 +99,7 @@ typedef struct PaxosQueue
 	px_slot fresh_index;
 	px_usec fresh_at;
 
-	/* Sessions that have their results and are about to come back (session/crowd.c). */
+	/* Sessions that have their results and are about to come back (session/group_commit.c). */
 	uint64 crowd; /* their number, which no others had before */
 	int n_expected;
 	px_usec expected_until;

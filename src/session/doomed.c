@@ -34,7 +34,7 @@
 #include "base/error.h"
 #include "base/shmem.h"
 #include "session/doomed.h"
-#include "session/hand_over.h"
+#include "session/row_handover.h"
 #include "session/late_cancel.h"
 #include "session/wake.h"
 

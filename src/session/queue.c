@@ -24,9 +24,9 @@
 #include "base/latch.h"
 #include "base/shmem.h"
 #include "session/cells.h"
-#include "session/crowd.h"
+#include "session/group_commit.h"
 #include "session/queue.h"
-#include "session/waits.h"
+#include "session/wait_state.h"
 
 typedef struct ForwardHeader
 {
@@ -109,7 +109,7 @@ put_result(const PaxosDelivery *d, dsa_pointer bytes, px_usec now)
 	}
 	cell->decided_at = d->decided_at;
 	paxos_cell_move((int) d->cell, PAXOS_CELL_DONE);
-	paxos_crowd_answer((int) d->cell, now);
+	paxos_group_commit_answer((int) d->cell, now);
 }
 
 /* A result that its cell has no room for.  It is copied before the lock is taken. */
@@ -140,7 +140,7 @@ paxos_queue_deliver(List *deliveries)
 		return;
 	paxos_queue_attach();
 
-	/* All before any session wakes: the first one back must find the others expected (session/crowd.c). */
+	/* All before any session wakes: the first one back must find the others expected (session/group_commit.c). */
 	now = paxos_now_us();
 	LWLockAcquire(paxos_queue_lock, LW_EXCLUSIVE);
 	foreach (lc, deliveries)
@@ -444,7 +444,7 @@ paxos_queue_drain(px_batch_writer *w, uint64 incarnation, uint64 sequence, uint3
 		cell->index = index;
 		paxos_cell_move(i, PAXOS_CELL_NUMBERED);
 		paxos_cell_drop_bytes(cell);
-		*back_in_us = Max(*back_in_us, paxos_crowd_back_in_us(i));
+		*back_in_us = Max(*back_in_us, paxos_group_commit_back_in_us(i));
 		n++;
 		if (cell->alone)
 		{

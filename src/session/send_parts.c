@@ -18,13 +18,13 @@
 #include "utils/memutils.h"
 
 #include "command/command.h"
-#include "command/pack.h"
+#include "command/compress.h"
 #include "command/result.h"
 #include "command/value_check.h"
 #include "command/value_text.h"
 #include "session/send_parts.h"
 #include "session/wait.h"
-#include "tables/parsed.h"
+#include "tables/parsed_text.h"
 #include "tables/table.h"
 
 uint64

@@ -32,13 +32,13 @@
 #include "base/require.h"
 #include "base/settings.h"
 #include "base/shmem.h"
-#include "command/pack.h"
+#include "command/compress.h"
 #include "session/cells.h"
-#include "session/crowd.h"
+#include "session/group_commit.h"
 #include "session/doomed.h"
 #include "session/late_cancel.h"
 #include "session/wait.h"
-#include "session/waits.h"
+#include "session/wait_state.h"
 
 /* libpq/libpq.h, where this stands, wants the headers of GSSAPI installed. */
 extern bool pq_check_connection(void);
@@ -429,7 +429,7 @@ take_answer(int number, Submitted what, const pg_uuid_t *request_id, Size *resul
 	}
 	LWLockAcquire(paxos_queue_lock, LW_EXCLUSIVE);
 	if (what == COMMAND && reply == PAXOS_REPLY_RESULT)
-		paxos_crowd_woke(number, paxos_now_us());
+		paxos_group_commit_woke(number, paxos_now_us());
 	paxos_cell_release(number);
 	LWLockRelease(paxos_queue_lock);
 	RESUME_INTERRUPTS();
@@ -523,7 +523,7 @@ enqueue(const char *command, Size len, Submitted what)
 	cell->bytes = bytes;
 	cell->alone = what == WRITE_SET || what == LEFT_SET;
 	paxos_cell_move(number, PAXOS_CELL_QUEUED);
-	released = paxos_crowd_arrive(number, what != COMMAND, paxos_now_us());
+	released = paxos_group_commit_arrive(number, what != COMMAND, paxos_now_us());
 	LWLockRelease(paxos_queue_lock);
 	if (released)
 		paxos_wake_proposer_for_crowd();

@@ -47,7 +47,7 @@
 #include "base/shmem.h"
 #include "base/stand_aside.h"
 #include "session/doomed.h"
-#include "session/hand_over.h"
+#include "session/row_handover.h"
 #include "session/wake.h"
 #include "session/yield.h"
 #include "tables/table.h"

@@ -14,7 +14,7 @@
  * down, and is the whole repair.  Who does the same by hand, as PostgreSQL's warning
  * says, has done it, too: the recorded versions are all that is asked here.
  *
- * Not its business: who is held up (apply/touched.c asks for each command, and
+ * Not its business: who is held up (apply/command_tables.c asks for each command, and
  * paxos_known_table_id() for whatever a session sends about a table), and that the slot is
  * tried again (learner/state.c); what nodes with different libraries would compute differently, which
  * does not travel (command/expression_write.c).
@@ -23,7 +23,7 @@
  * (paxos_ddl_check_collation), so the version of the database decides for them; the
  * rebuilding looks at every collation and every index of the database, because writing
  * down the new version silences PostgreSQL's warning for all of them.  It rebuilds what was
- * computed with other time zone rules along with them (tables/zones.c), which keeps nobody waiting.
+ * computed with other time zone rules along with them (tables/time_zones.c), which keeps nobody waiting.
  *
  * A version that was not recorded, as for locale C, never differs.
  *
@@ -69,7 +69,7 @@
 #include "command/portable.h"
 #include "tables/library.h"
 #include "tables/table.h"
-#include "tables/zones.h"
+#include "tables/time_zones.h"
 
 PG_FUNCTION_INFO_V1(paxos_rebuild_text);
 

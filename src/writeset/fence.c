@@ -42,7 +42,7 @@
 #include "replicated/lock_queue.h"
 #include "session/doomed.h"
 #include "session/wait.h"
-#include "tables/history.h"
+#include "tables/feed_position.h"
 #include "tables/table.h"
 #include "writeset/capture.h"
 #include "writeset/fence.h"

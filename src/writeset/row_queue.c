@@ -15,7 +15,7 @@
  * back when it has proposed its write set.
  *
  * If other nodes change the row as well, the first of them leaves it alone as long as it is not this node's
- * turn (session/rotation.c).
+ * turn (session/hot_rows.c).
  *
  * It is a lock like any other to PostgreSQL: its waits end in order, with lock_timeout, with a
  * cancellation or with the deadlock that they are part of.  And nothing depends on it.  Who has a row may have no
@@ -43,7 +43,7 @@
 #include "acceptor/lock.h"
 #include "base/compat.h"
 #include "command/row_key.h"
-#include "session/rotation.h"
+#include "session/hot_rows.h"
 #include "tables/table.h"
 #include "writeset/row_queue.h"
 

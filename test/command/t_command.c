@@ -17,7 +17,7 @@
 #include "base/settings.h"
 #include "base/version.h"
 #include "command/command.h"
-#include "command/pack.h"
+#include "command/compress.h"
 #include "command/result.h"
 #include "server.h"
 

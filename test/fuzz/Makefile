@@ -47,7 +47,7 @@ build/%.o: %.c $(HDR) Makefile | build
 build/command_server.o: ../command/server.c $(HDR) Makefile | build
 	$(CLANG) $(FUZZ_CFLAGS) $(PG_CFLAGS) -Dmalloc=fuzz_malloc -Drealloc=fuzz_realloc -Dfree=fuzz_free -c -o $@ $<
 
-COMMAND = build/bytes.o build/command.o build/pack.o build/result.o
+COMMAND = build/bytes.o build/command.o build/compress.o build/result.o
 $(COMMAND): build/%.o: $(SRC)/command/%.c $(HDR) Makefile | build
 	$(CLANG) $(FUZZ_CFLAGS) $(PG_CFLAGS) -c -o $@ $<
 

@@ -11,7 +11,7 @@
 #include "postgres.h"
 
 #include "command/command.h"
-#include "command/pack.h"
+#include "command/compress.h"
 #include "command/result.h"
 
 #include "../command/server.h"

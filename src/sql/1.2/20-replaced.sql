@@ -1,6 +1,6 @@
 -- 20-replaced.sql
 --    Functions that run in place of built-in ones check the privileges of those.  Default
---    privileges or an earlier REVOKE must not get in their way (src/hooks/replaced_grants.c).
+--    privileges or an earlier REVOKE must not get in their way (src/hooks/call_privileges.c).
 
 GRANT EXECUTE ON FUNCTION
 paxos.setval(regclass, bigint, boolean),

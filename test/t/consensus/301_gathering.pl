@@ -4,7 +4,7 @@
 # Without gathering those who are answered by one slot always miss the next, so a slot holds half of the clients
 # at most.  A busy machine can only make a run worse than it is: the best of many counts.
 #
-# Fails without paxos_crowd_holds_until() ("at the leader"), and without px_gather_until() ("on all nodes").
+# Fails without paxos_group_commit_holds_until() ("at the leader"), and without px_gather_until() ("on all nodes").
 use strict;
 use warnings;
 use PaxosCluster;

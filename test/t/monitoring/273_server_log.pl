@@ -2,7 +2,7 @@
 # happened, with what to do, and no line again and again while it lasts.  A log that cannot be written is an
 # alarm.
 #
-# Fails without: paxos_may_say() in proposer/peer.c, note_failure() in acceptor/procedures.c.
+# Fails without: paxos_may_log() in proposer/peer.c, note_failure() in acceptor/procedures.c.
 use strict;
 use warnings;
 use PaxosCluster;

@@ -1,5 +1,5 @@
 # The keeper renews leases while it measures the recorded changes that a subscription holds, however many there are
-# (base/urgent.c).
+# (base/preemption.c).
 use strict;
 use warnings;
 use PaxosCluster;

@@ -1,0 +1,244 @@
+/*
+ * call_rewrite.c
+ *	  What a query says and is to mean something more where there are other nodes, replaced when the query
+ *	  is planned: calls of setval(), pg_notify() and pg_advisory_lock() with its kin become calls of
+ *	  functions of ours (ddl/setval.c, writeset/notifications.c, keeper/advisory.c), and xmin of a consensus
+ *	  table becomes the version of the row (hooks/row_version.c).
+ *
+ * Every query is looked through once, and most have nothing of that: so nothing is copied or looked up
+ * before something has been found.
+ *
+ * PostgreSQL has no hook at the call of a function that is built in.  In the plan nobody but EXPLAIN
+ * VERBOSE sees the other name; what is stored, of views and functions, keeps the one that was written.
+ *
+ * A function in SQL whose body is one such call is inlined by the planner, behind our look at the
+ * query.  So it is said to have a hook of its own, and is executed instead: then its body is a query
+ * that is planned.  Expressions that are never planned are the business of hooks/unplanned_calls.c.
+ *
+ * No state beside the hooks that were there before.
+ */
+#include "postgres.h"
+
+#include "access/htup_details.h"
+#include "access/transam.h"
+#include "access/xact.h"
+#include "catalog/pg_language.h"
+#include "catalog/pg_proc.h"
+#include "fmgr.h"
+#include "miscadmin.h"
+#include "nodes/nodeFuncs.h"
+#include "optimizer/optimizer.h"
+#include "optimizer/planner.h"
+#include "utils/builtins.h"
+#include "utils/fmgroids.h"
+#include "utils/syscache.h"
+
+#include "base/stand_aside.h"
+#include "ddl/setval.h"
+#include "hooks/call_rewrite.h"
+#include "hooks/row_version.h"
+#include "hooks/unplanned_calls.h"
+#include "keeper/advisory.h"
+#include "writeset/notifications.h"
+
+static planner_hook_type previous_planner = NULL;
+static needs_fmgr_hook_type previous_needs = NULL;
+
+typedef struct Looking
+{
+	const PaxosQueryLevel *level;
+	bool versions; /* xmin of a consensus table has been found */
+} Looking;
+
+/* In whatever letters: what SQL makes small is written in capitals by many. */
+static bool
+has_word(const char *text, const char *word)
+{
+	int len = (int) strlen(word);
+
+	for (; *text != '\0'; text++)
+	{
+		if (pg_strncasecmp(text, word, len) == 0)
+			return true;
+	}
+	return false;
+}
+
+bool
+paxos_text_names_replaced(const char *text)
+{
+	return has_word(text, "pg_notify") || has_word(text, "setval") || has_word(text, "_advisory_");
+}
+
+/* The same of a stored expression tree. */
+static bool
+tree_names_replaced(const char *tree)
+{
+	static const char *const signs[] = {
+		":funcid 3036 ", ":funcid 1576 ", ":funcid 1765 ",
+		/* the advisory lock functions, and few others: 2880 to 2892, 3089 to 3096 */
+		":funcid 288", ":funcid 289", ":funcid 3089 ", ":funcid 309"};
+
+	StaticAssertStmt(F_PG_NOTIFY == 3036 && F_SETVAL_REGCLASS_INT8 == 1576 &&
+						 F_SETVAL_REGCLASS_INT8_BOOL == 1765,
+					 "numbers of functions are as they are written in trees");
+	for (int i = 0; i < lengthof(signs); i++)
+	{
+		if (strstr(tree, signs[i]) != NULL)
+			return true;
+	}
+	return false;
+}
+
+/* A text column of pg_proc; empty if it is null. */
+static const char *
+text_of(HeapTuple function, AttrNumber column)
+{
+	bool isnull;
+	Datum value = SysCacheGetAttr(PROCOID, function, column, &isnull);
+
+	return isnull ? "" : TextDatumGetCString(value);
+}
+
+static bool
+names_replaced(HeapTuple function)
+{
+	return paxos_text_names_replaced(text_of(function, Anum_pg_proc_prosrc)) ||
+		   tree_names_replaced(text_of(function, Anum_pg_proc_prosqlbody));
+}
+
+/* The planner inserts default arguments after our hook has run, so we do it where it matters. */
+static void
+expand_defaults(FuncExpr *call)
+{
+	HeapTuple function = SearchSysCache1(PROCOID, ObjectIdGetDatum(call->funcid));
+
+	if (!HeapTupleIsValid(function))
+		return;
+	if (list_length(call->args) < ((Form_pg_proc) GETSTRUCT(function))->pronargs &&
+		tree_names_replaced(text_of(function, Anum_pg_proc_proargdefaults)))
+		call->args = expand_function_arguments(call->args, false, call->funcresulttype, function);
+	ReleaseSysCache(function);
+}
+
+/* The planner scribbles on its query anyway. */
+bool
+paxos_replace_call(FuncExpr *call)
+{
+	Oid called = call->funcid;
+
+	switch (call->funcid)
+	{
+		case F_SETVAL_REGCLASS_INT8:
+		case F_SETVAL_REGCLASS_INT8_BOOL:
+			paxos_setval_replace(call);
+			break;
+		case F_PG_NOTIFY:
+			paxos_notified_replace(call);
+			break;
+		default:
+			if (call->funcid >= F_PG_ADVISORY_LOCK_INT8 &&
+				call->funcid <= F_PG_TRY_ADVISORY_XACT_LOCK_SHARED_INT4_INT4)
+				paxos_advisory_replace(call);
+			break;
+	}
+	return call->funcid != called;
+}
+
+/* Calls are replaced on the way. */
+static bool
+look_through(Node *node, void *context)
+{
+	Looking *l = context;
+
+	if (node == NULL)
+		return false;
+	switch (nodeTag(node))
+	{
+		case T_Const: /* thousands, in some INSERTs */
+		case T_Param:
+			return false;
+		case T_Var:
+			l->versions =
+				l->versions || OidIsValid(paxos_row_version_table((Var *) node, l->level));
+			return false;
+		case T_FuncExpr:
+			if (((FuncExpr *) node)->funcid >= FirstNormalObjectId)
+				expand_defaults((FuncExpr *) node);
+			else
+				(void) paxos_replace_call((FuncExpr *) node);
+			break;
+		case T_RangeTblFunction:
+			l->versions |= paxos_row_version_check_function((RangeTblFunction *) node);
+			break;
+		case T_Query:
+		{
+			PaxosQueryLevel level = {(Query *) node, l->level};
+
+			l->level = &level;
+			(void) query_tree_walker((Query *) node, look_through, l, 0);
+			l->level = level.above;
+			return false;
+		}
+		default:
+			break;
+	}
+	return expression_tree_walker(node, look_through, context);
+}
+
+void
+paxos_replace_calls(Node *expression)
+{
+	Looking l = {0};
+
+	(void) look_through(expression, &l);
+}
+
+bool
+paxos_calls_are_replaced(void)
+{
+	return !paxos_applying && !paxos_trying && !IsBinaryUpgrade && !paxos_in_own_script() &&
+		   paxos_extension_here();
+}
+
+static PlannedStmt *
+plan(Query *query, const char *text, int options, ParamListInfo params)
+{
+	if (paxos_calls_are_replaced())
+	{
+		Looking l = {0};
+
+		(void) look_through((Node *) query, &l);
+		if (l.versions)
+			query = paxos_row_version_replace(query);
+	}
+	return previous_planner(query, text, options, params);
+}
+
+static bool
+must_not_be_inlined(Oid function)
+{
+	HeapTuple tuple;
+	bool must_not;
+
+	if (previous_needs != NULL && previous_needs(function))
+		return true;
+	if (!IsTransactionState() || !paxos_extension_here())
+		return false;
+	tuple = SearchSysCache1(PROCOID, ObjectIdGetDatum(function));
+	if (!HeapTupleIsValid(tuple))
+		return false;
+	must_not = ((Form_pg_proc) GETSTRUCT(tuple))->prolang == SQLlanguageId && names_replaced(tuple);
+	ReleaseSysCache(tuple);
+	return must_not;
+}
+
+void
+paxos_replaced_install_hooks(void)
+{
+	previous_planner = planner_hook ? planner_hook : standard_planner;
+	planner_hook = plan;
+	previous_needs = needs_fmgr_hook;
+	needs_fmgr_hook = must_not_be_inlined;
+	paxos_unplanned_calls_install_hooks();
+}

@@ -1,0 +1,197 @@
+/*
+ * lease_scan.c
+ *	  The tables of sessions and their keepers, as the keeper reads them.
+ *
+ * There may be ten thousands of sessions, and the keeper reads them again when any has changed.  So this
+ * is a scan of the table and no query, and looks a role up once for all its sessions in a row.
+ *
+ * No state.
+ */
+#include "postgres.h"
+
+#include "access/genam.h"
+#include "access/htup_details.h"
+#include "access/stratnum.h"
+#include "access/table.h"
+#include "utils/acl.h"
+#include "utils/builtins.h"
+#include "utils/fmgroids.h"
+#include "utils/rel.h"
+#include "utils/snapmgr.h"
+
+#include "base/preemption.h"
+#include "keeper/keyed_op.h"
+#include "keeper/lease_scan.h"
+#include "tables/table.h"
+
+/* Calls 'take' for each row of a table of the extension. */
+static void
+scan(const char *table, Snapshot snapshot, void (*take)(void *found, const Datum *values),
+	 void *found)
+{
+	Relation rel = paxos_open_internal(table, AccessShareLock);
+	SysScanDesc s = systable_beginscan(rel, InvalidOid, false, snapshot, 0, NULL);
+	Datum values[PAXOS_SESSION_LABEL];
+	bool nulls[PAXOS_SESSION_LABEL];
+	HeapTuple tuple;
+
+	Assert(RelationGetDescr(rel)->natts <= lengthof(values));
+	while (HeapTupleIsValid(tuple = systable_getnext(s)))
+	{
+		paxos_check_urgent();
+		heap_deform_tuple(tuple, RelationGetDescr(rel), values, nulls);
+		take(found, values);
+	}
+	systable_endscan(s);
+	table_close(rel, AccessShareLock);
+}
+
+/* ---- sessions ---- */
+
+typedef struct Sessions
+{
+	PaxosSessionRow *rows;
+	int n;
+	int n_live; /* these come first */
+	int room;
+	char role_name[NAMEDATALEN]; /* of the row before */
+	Oid role;
+} Sessions;
+
+static bool
+has_ended(const Datum *values)
+{
+	return VARSIZE_ANY_EXHDR(DatumGetPointer(values[PAXOS_SESSION_ENDED - 1])) > 0;
+}
+
+static void
+take_session(void *found, const Datum *values)
+{
+	Sessions *s = found;
+	PaxosSessionRow *row;
+	char role_name[NAMEDATALEN];
+
+	if (s->n == s->room)
+	{
+		s->room *= 2;
+		s->rows = repalloc_huge(s->rows, sizeof(PaxosSessionRow) * s->room);
+	}
+	row = &s->rows[s->n++];
+	row->id = DatumGetInt64(values[PAXOS_SESSION_ID - 1]);
+	row->ended = has_ended(values);
+	row->node = (px_node) DatumGetInt32(values[PAXOS_SESSION_NODE - 1]);
+	row->kept = DatumGetInt32(values[PAXOS_SESSION_KEPT - 1]);
+	row->connection = DatumGetBool(values[PAXOS_SESSION_CONNECTION - 1]);
+	row->ttl_us = (px_usec) DatumGetInt32(values[PAXOS_SESSION_TTL_MS - 1]) * 1000;
+	text_to_cstring_buffer(DatumGetTextPP(values[PAXOS_SESSION_ROLE - 1]), role_name,
+						   sizeof(role_name));
+	if (s->n == 1 || strcmp(role_name, s->role_name) != 0)
+		s->role = get_role_oid(role_name, true);
+	strlcpy(s->role_name, role_name, sizeof(s->role_name));
+	row->role = s->role;
+	if (!row->ended)
+	{
+		PaxosSessionRow live = *row;
+
+		*row = s->rows[s->n_live];
+		s->rows[s->n_live++] = live;
+	}
+}
+
+static int
+by_id(const void *a, const void *b)
+{
+	int64 x = ((const PaxosSessionRow *) a)->id;
+	int64 y = ((const PaxosSessionRow *) b)->id;
+
+	return (x > y) - (x < y);
+}
+
+PaxosSessionRow *
+paxos_scan_sessions(MemoryContext cxt, Snapshot snapshot, int *n, int *n_live)
+{
+	Sessions s = {.room = 64};
+
+	s.rows = MemoryContextAlloc(cxt, sizeof(PaxosSessionRow) * s.room);
+	scan("session", snapshot, take_session, &s);
+	qsort(s.rows, s.n_live, sizeof(PaxosSessionRow), by_id);
+	*n = s.n;
+	*n_live = s.n_live;
+	return s.rows;
+}
+
+void
+paxos_scan_vouch(px_node self, px_usec sent_us)
+{
+	int n;
+	int64 *ids = paxos_kept_ids(&n);
+	Relation rel = paxos_open_internal("session", AccessShareLock);
+	Oid index = paxos_internal_relid("session_pkey");
+	Snapshot snapshot = RegisterSnapshot(GetLatestSnapshot());
+	Datum values[PAXOS_SESSION_LABEL];
+	bool nulls[PAXOS_SESSION_LABEL];
+
+	for (int i = 0; i < n; i++)
+	{
+		ScanKeyData key;
+		SysScanDesc s;
+		HeapTuple tuple;
+
+		ScanKeyInit(&key, PAXOS_SESSION_ID, BTEqualStrategyNumber, F_INT8EQ, Int64GetDatum(ids[i]));
+		s = systable_beginscan(rel, index, true, snapshot, 1, &key);
+		if (HeapTupleIsValid(tuple = systable_getnext(s)))
+		{
+			heap_deform_tuple(tuple, RelationGetDescr(rel), values, nulls);
+			if (!has_ended(values) &&
+				(px_node) DatumGetInt32(values[PAXOS_SESSION_NODE - 1]) == self)
+				paxos_kept_vouch(ids[i], DatumGetInt32(values[PAXOS_SESSION_KEPT - 1]), sent_us);
+		}
+		systable_endscan(s);
+	}
+	UnregisterSnapshot(snapshot);
+	table_close(rel, AccessShareLock);
+	pfree(ids);
+}
+
+/* ---- keepers ---- */
+
+typedef struct Pulses
+{
+	px_pulse *pulses;
+	int n;
+	px_node self;
+} Pulses;
+
+static void
+take_pulse(void *found, const Datum *values)
+{
+	Pulses *p = found;
+	px_node node = (px_node) DatumGetInt32(values[PAXOS_KEEPER_NODE - 1]);
+
+	if (node == p->self)
+		return;
+	p->pulses = repalloc(p->pulses, sizeof(px_pulse) * (p->n + 1));
+	p->pulses[p->n++] =
+		(px_pulse){.node = node, .beat = DatumGetInt64(values[PAXOS_KEEPER_BEAT - 1])};
+}
+
+static int
+by_node(const void *a, const void *b)
+{
+	px_node x = ((const px_pulse *) a)->node;
+	px_node y = ((const px_pulse *) b)->node;
+
+	return (x > y) - (x < y);
+}
+
+px_pulse *
+paxos_scan_pulses(MemoryContext cxt, Snapshot snapshot, px_node self, int *n)
+{
+	Pulses p = {.self = self};
+
+	p.pulses = MemoryContextAlloc(cxt, sizeof(px_pulse));
+	scan("keeper", snapshot, take_pulse, &p);
+	qsort(p.pulses, p.n, sizeof(px_pulse), by_node);
+	*n = p.n;
+	return p.pulses;
+}

@@ -1,0 +1,104 @@
+/*
+ * lease_table.h
+ *	  The sessions that this node keeps, in shared memory (keeper/lease_table.c).
+ */
+#ifndef PAXOS_KEEPER_LEASE_TABLE_H
+#define PAXOS_KEEPER_LEASE_TABLE_H
+
+#include "nodes/pg_list.h"
+
+#include "core/px_keeper.h"
+#include "keeper/deadline.h"
+
+typedef struct PaxosKept
+{
+	px_kept s;              /* its id is the key */
+	Oid role;               /* who may use it; InvalidOid: a role that this server does not have */
+	int pid;                /* of the connection whose own it is, as long as that is there; or 0 */
+	bool disconnects;       /* which ends when nobody can vouch for the session any more */
+	PaxosDeadline deadline; /* ... at this time; its timer reads this without the lock */
+	int64 places;           /* in queues of locks, at most, if it is a connection's */
+	px_usec
+		noted_us; /* when its last own command was applied: an older look at the tables knows less */
+} PaxosKept;
+
+/* What a row of paxos.session says. */
+typedef struct PaxosSessionRow
+{
+	int64 id;
+	bool ended;
+	px_node node;
+	int32 kept;
+	bool connection;
+	px_usec ttl_us;
+	Oid role;
+} PaxosSessionRow;
+
+extern Size paxos_kept_shmem_size(void);
+extern void paxos_kept_shmem_init(void);
+
+/* ---- sessions of PostgreSQL ---- */
+
+/* Does this node keep it, and may it vouch for it?  'heard': its client has called. */
+extern bool paxos_kept_find(int64 id, bool heard, PaxosKept *copy);
+
+/* This connection is about to open one of its own.  53400 if there are too many here. */
+extern void paxos_kept_begin(const PaxosSessionRow *row, bool disconnects);
+
+/* 53400 unless this node has room for another session of the role that is not a connection's. */
+extern void paxos_kept_need_room(Oid role);
+
+/* A command sent at 'sent_us' has opened it or brought it here; it has been applied. */
+extern void paxos_kept_note(const PaxosSessionRow *row, px_usec sent_us);
+
+/*
+ * It asks for a place in the queue of a lock: might it have that already?  And: it has given one back.  Who uses a
+ * connection's session is on this node, so the places are counted here.
+ */
+extern bool paxos_kept_asks(int64 id);
+extern void paxos_kept_gave_back(int64 id);
+
+/* Its connection must end when nobody can vouch for it any more; or need not. */
+extern void paxos_kept_needed(int64 id, bool needed);
+
+/* Which process's own it is, or 0; and those of a process (int64, palloc'd). */
+extern int paxos_kept_process(int64 id);
+extern List *paxos_kept_of_process(int pid);
+
+/*
+ * It is not vouched for from now on, and a connection of another process that must not outlive it ends: was
+ * there one?  And: its connection has ended.
+ */
+extern bool paxos_kept_remove(int64 id);
+extern void paxos_kept_disconnect(int64 id);
+
+/* ---- the process "paxos keeper" ---- */
+
+/*
+ * The tables have been looked at from 'looked_us' on, behind the result of a command sent at
+ * 'sent_us' (0: none).
+ */
+extern void paxos_kept_compare(const PaxosSessionRow *rows, int n, px_node self, px_usec looked_us,
+							   px_usec sent_us);
+
+/* The shortest time to live that this node keeps, or has kept since that comparison; 0: none. */
+extern px_usec paxos_kept_shortest(void);
+
+/* The sessions that this node keeps (palloc'd).  And: a command sent at 'sent_us' has shown one alive and here. */
+extern int64 *paxos_kept_ids(int *n);
+extern void paxos_kept_vouch(int64 id, int32 times_moved, px_usec sent_us);
+
+/* Those to be ended, for their clients have gone; they are struck out.  Returns how many. */
+extern int paxos_kept_strike(PaxosKept *found, int most);
+
+/* The ends of these have been decided. */
+extern void paxos_kept_over(const PaxosKept *gone, int n);
+
+/* The served clock (px_keeper.h), and that this node has beaten. */
+extern px_usec paxos_kept_served(void);
+extern void paxos_kept_beat(px_usec interval_us);
+
+/* When the keeper will look again by itself; who needs it before wakes it. */
+extern void paxos_kept_sleeps(px_usec interval_us);
+
+#endif /* PAXOS_KEEPER_LEASE_TABLE_H */

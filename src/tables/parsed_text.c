@@ -1,0 +1,172 @@
+/*
+ * parsed_text.c
+ *	  Text that the constraints, generated columns and indexes of a table parse.
+ *
+ * Every node evaluates an index on (raw::jsonb ->> 'id'), although the JSON value is never stored.
+ * PostgreSQL offers no hook around the cast, so its argument is evaluated separately and checked
+ * against the nesting limit (command/nesting.c).
+ *
+ * State: which tables have no such expression, as most have none.  Relation cache invalidations
+ * clear it.
+ */
+#include "postgres.h"
+
+#include "access/htup_details.h"
+#include "catalog/pg_index.h"
+#include "executor/executor.h"
+#include "utils/builtins.h"
+#include "utils/inval.h"
+#include "utils/rel.h"
+#include "utils/syscache.h"
+
+#include "base/error.h"
+#include "command/nesting.h"
+#include "tables/parsed_text.h"
+
+/* Indexed by OID modulo its size; a collision costs another look at the catalogs. */
+static Oid parses_nothing[256];
+static uint64 invalidations = 0;
+
+static void
+invalidate(Datum arg, Oid relid)
+{
+	invalidations++;
+	if (OidIsValid(relid))
+		parses_nothing[relid % lengthof(parses_nothing)] = InvalidOid;
+	else
+		memset(parses_nothing, 0, sizeof(parses_nothing));
+}
+
+static List *
+add_arguments(List *arguments, const char *expression)
+{
+	return list_concat(arguments, paxos_nesting_parsed_arguments(stringToNode(expression)));
+}
+
+static List *
+of_generated_columns(TupleDesc desc)
+{
+	List *arguments = NIL;
+
+	for (int i = 0; desc->constr != NULL && i < desc->constr->num_defval; i++)
+	{
+		const AttrDefault *def = &desc->constr->defval[i];
+
+		if (TupleDescAttr(desc, def->adnum - 1)->attgenerated != '\0')
+			arguments = add_arguments(arguments, def->adbin);
+	}
+	return arguments;
+}
+
+static Node *
+tree_of(HeapTuple index, AttrNumber column)
+{
+	bool isnull;
+	Datum tree = SysCacheGetAttr(INDEXRELID, index, column, &isnull);
+
+	return isnull ? NULL : stringToNode(TextDatumGetCString(tree));
+}
+
+static List *
+of_constraints_and_indexes(Relation rel)
+{
+	const TupleConstr *constr = RelationGetDescr(rel)->constr;
+	List *arguments = NIL;
+	ListCell *lc;
+
+	for (int i = 0; constr != NULL && i < constr->num_check; i++)
+		arguments = add_arguments(arguments, constr->check[i].ccbin);
+	foreach (lc, RelationGetIndexList(rel))
+	{
+		HeapTuple index = SearchSysCache1(INDEXRELID, ObjectIdGetDatum(lfirst_oid(lc)));
+
+		if (!HeapTupleIsValid(index))
+			continue;
+		arguments = list_concat(
+			arguments, paxos_nesting_index_arguments(tree_of(index, Anum_pg_index_indexprs),
+													 tree_of(index, Anum_pg_index_indpred)));
+		ReleaseSysCache(index);
+	}
+	return arguments;
+}
+
+List *
+paxos_parsed_arguments(Relation rel, int by)
+{
+	static bool registered = false;
+	Oid relid = RelationGetRelid(rel);
+	Oid *entry = &parses_nothing[relid % lengthof(parses_nothing)];
+	uint64 before = invalidations;
+	List *generated;
+	List *others;
+
+	if (*entry == relid)
+		return NIL;
+	if (!registered)
+	{
+		CacheRegisterRelcacheCallback(invalidate, (Datum) 0);
+		registered = true;
+	}
+	generated = of_generated_columns(RelationGetDescr(rel));
+	others = of_constraints_and_indexes(rel);
+	if (generated == NIL && others == NIL && invalidations == before)
+		*entry = relid;
+	return list_concat((by & PAXOS_PARSED_BY_GENERATED) != 0 ? generated : NIL,
+					   (by & PAXOS_PARSED_BY_OTHERS) != 0 ? others : NIL);
+}
+
+/*
+ * Returns false if the value is null or cannot be computed.  An error that the values cause is
+ * left for the enclosing expression to raise, in its turn among the checks of the row.
+ */
+static bool
+evaluate(Expr *expr, EState *estate, Datum *value)
+{
+	MemoryContext caller = CurrentMemoryContext;
+	bool isnull = true;
+	volatile bool failed = false;
+
+	PG_TRY();
+	{
+		*value =
+			ExecEvalExpr(ExecPrepareExpr(expr, estate), GetPerTupleExprContext(estate), &isnull);
+	}
+	PG_CATCH();
+	{
+		ErrorData *error;
+
+		MemoryContextSwitchTo(caller);
+		error = CopyErrorData();
+		if (ERRCODE_TO_CATEGORY(error->sqlerrcode) != ERRCODE_DATA_EXCEPTION &&
+			!paxos_error_of_values(error))
+			PG_RE_THROW();
+		FlushErrorState();
+		failed = true;
+	}
+	PG_END_TRY();
+	return !failed && !isnull;
+}
+
+void
+paxos_parsed_check_row(List *arguments, TupleTableSlot *row)
+{
+	EState *estate;
+	MemoryContext caller;
+	ListCell *lc;
+
+	if (arguments == NIL)
+		return;
+	estate = CreateExecutorState();
+	caller = MemoryContextSwitchTo(estate->es_query_cxt);
+	GetPerTupleExprContext(estate)->ecxt_scantuple = row;
+	foreach (lc, arguments)
+	{
+		const PaxosParsedArgument *argument = lfirst(lc);
+		Datum value;
+
+		if (evaluate(argument->expr, estate, &value))
+			paxos_nesting_check_argument(argument, value);
+	}
+	MemoryContextSwitchTo(caller);
+	FreeExecutorState(estate);
+}
