@@ -72,7 +72,7 @@ endif
 
 # srcdir is where this file is, also when make is called from another directory (PGXS
 # sets it below).
-OBJS = $(patsubst $(srcdir)/%.c,%.o,$(sort $(wildcard $(srcdir)/src/*.c $(srcdir)/src/*/*.c)))
+OBJS = $(filter-out src/core/px_crc32c.o,$(patsubst $(srcdir)/%.c,%.o,$(sort $(wildcard $(srcdir)/src/*.c $(srcdir)/src/*/*.c))))
 DATA_built = $(EXTENSION_SCRIPTS)
 PGFILEDESC = "paxos_ext - consensus-backed tables"
 

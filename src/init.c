@@ -20,7 +20,6 @@
 #include "acceptor/journal_drop.h"
 #include "base/database_settings.h"
 #include "base/clusters.h"
-#include "base/latch.h"
 #include "base/settings.h"
 #include "base/shmem.h"
 #include "hooks/connection_lock.h"
@@ -94,6 +93,14 @@ static const struct config_enum_entry advisory_options[] = {
 	{"cluster", PAXOS_ADVISORY_CLUSTER, false},
 	{NULL, 0, false}};
 
+static const struct config_enum_entry lock_scope_options[] = {
+	{"local", PAXOS_LOCKS_LOCAL, false}, {"cluster", PAXOS_LOCKS_CLUSTER, false}, {NULL, 0, false}};
+
+static const struct config_enum_entry sequence_options[] = {
+	{"interleaved", PAXOS_SEQUENCES_INTERLEAVED, false},
+	{"ordered", PAXOS_SEQUENCES_ORDERED, false},
+	{NULL, 0, false}};
+
 /* Never read: it is counted when somebody asks. */
 static int databases_led = 0;
 
@@ -108,7 +115,6 @@ shmem_request(void)
 	if (previous_shmem_request)
 		previous_shmem_request();
 	paxos_shmem_request();
-	RequestAddinShmemSpace(paxos_latch_shmem_size());
 	for (int i = 0; i < paxos_n_clusters; i++)
 	{
 		RequestAddinShmemSpace(paxos_queue_shmem_size());
@@ -135,7 +141,6 @@ attach(void)
 	paxos_witness = paxos_witness_here();
 	paxos_shmem_startup();
 	LWLockAcquire(AddinShmemInitLock, LW_EXCLUSIVE);
-	paxos_latch_shmem_init();
 	paxos_queue_shmem_init();
 	paxos_change_wait_shmem_init();
 	paxos_lock_wait_shmem_init();
@@ -198,6 +203,13 @@ define_settings(void)
 		"Log entries are flushed to a small file, and move to the log table later.",
 		"Otherwise each is a transaction on that table.  Both are durable before they are answered.",
 		&paxos_journal_on, true, PGC_SIGHUP, 0, NULL, NULL, NULL);
+	DefineCustomBoolVariable("paxos.direct_calls",
+							 "Answers frequent calls of other nodes without the executor.", NULL,
+							 &paxos_direct_calls, true, PGC_SIGHUP, 0, NULL, NULL, NULL);
+	DefineCustomBoolVariable(
+		"paxos.apply_ahead", "Applies a log entry while it is being flushed.",
+		"The changes are committed only when a majority has accepted the entry.",
+		&paxos_apply_ahead, true, PGC_SIGHUP, 0, NULL, NULL, NULL);
 	DefineCustomIntVariable("paxos.batch_size", "Most bytes of commands packed into one slot.",
 							"A single larger command still travels, alone.", &paxos_batch_size_kb,
 							256, 1, PX_MAX_BATCH_BYTES / 1024, PGC_SIGHUP, GUC_UNIT_KB, NULL, NULL,
@@ -311,6 +323,21 @@ define_settings(void)
 		"\"all\": also those that make schemas, types, domains, functions, procedures and "
 		"sequences; \"database\": also every table, unless the statement names its access method.",
 		&paxos_ddl_scope, PAXOS_DDL_TABLES, ddl_options, PGC_USERSET, 0, NULL, NULL, NULL);
+
+	DefineCustomEnumVariable(
+		"paxos.row_locks", "Where row locks on consensus tables make other transactions wait.",
+		"\"cluster\": on all nodes; \"local\": on this node, and conflicts between nodes fail.",
+		&paxos_row_locks, PAXOS_LOCKS_LOCAL, lock_scope_options, PGC_USERSET, 0, NULL, NULL, NULL);
+	DefineCustomEnumVariable(
+		"paxos.table_locks", "Where DDL, TRUNCATE and LOCK TABLE wait for other transactions.",
+		"\"cluster\": on all nodes; \"local\": on this node, and others are canceled.",
+		&paxos_table_locks, PAXOS_LOCKS_LOCAL, lock_scope_options, PGC_USERSET, 0, NULL, NULL,
+		NULL);
+	DefineCustomEnumVariable(
+		"paxos.sequences", "How nodes share the numbers of a replicated sequence.",
+		"\"ordered\": all draw from one counter; \"interleaved\": each counts in steps of 32.",
+		&paxos_sequences, PAXOS_SEQUENCES_INTERLEAVED, sequence_options, PGC_USERSET, 0, NULL, NULL,
+		NULL);
 
 	DefineCustomIntVariable("paxos.max_sessions",
 							"Sessions with a time to live that this node keeps.",

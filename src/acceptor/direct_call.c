@@ -49,6 +49,7 @@
 
 #include "acceptor/direct_call.h"
 #include "base/compat.h"
+#include "base/settings.h"
 #include "base/shmem.h"
 
 #define DIRECT_US UINT64CONST(1000000)
@@ -353,7 +354,7 @@ calls_are_logged(void)
 void
 paxos_direct_call_expect(const PaxosDirectCall *call, FunctionCallInfo fcinfo)
 {
-	if (ActivePortal == NULL || ActivePortal->prepStmtName == NULL ||
+	if (!paxos_direct_calls || ActivePortal == NULL || ActivePortal->prepStmtName == NULL ||
 		strcmp(ActivePortal->sourceText, call->sql) != 0 || whereToSendOutput != DestRemote ||
 		to_peer != NULL || !input_can_be_seen() || calls_are_logged())
 		return;

@@ -20,6 +20,8 @@ extern int paxos_heartbeat_interval_ms; /* 100 */
 extern int paxos_election_timeout_ms;   /* 1000 */
 extern int paxos_pipeline_depth;        /* slots in flight, 8 */
 extern bool paxos_journal_on;           /* on; acceptor/journal.c */
+extern bool paxos_direct_calls;         /* on; acceptor/direct_call.c */
+extern bool paxos_apply_ahead;          /* on; learner/ahead.c */
 extern double paxos_gather_time_ms;     /* 0.5; session/group_commit.c */
 extern int paxos_batch_size_kb;         /* most bytes of one value, 256kB; a larger single
 
@@ -79,6 +81,25 @@ typedef enum PaxosDdlScope
 } PaxosDdlScope;
 
 extern int paxos_ddl_scope;
+
+/* paxos.row_locks and paxos.table_locks: on which nodes a lock makes other transactions wait */
+typedef enum PaxosLockScope
+{
+	PAXOS_LOCKS_LOCAL,
+	PAXOS_LOCKS_CLUSTER
+} PaxosLockScope;
+
+extern int paxos_row_locks;
+extern int paxos_table_locks;
+
+/* paxos.sequences */
+typedef enum PaxosSequenceMode
+{
+	PAXOS_SEQUENCES_INTERLEAVED, /* each node counts in steps of 32 */
+	PAXOS_SEQUENCES_ORDERED      /* all nodes draw from one counter */
+} PaxosSequenceMode;
+
+extern int paxos_sequences;
 
 typedef enum PaxosReadConsistency
 {

@@ -31,7 +31,6 @@
 
 #include "base/clusters.h"
 #include "base/compat.h"
-#include "base/latch.h"
 #include "base/settings.h"
 #include "base/shmem.h"
 
@@ -242,7 +241,7 @@ static void
 wake(int procno)
 {
 	if (procno >= 0)
-		paxos_latch_set(procno);
+		SetLatch(PaxosProcLatch(procno));
 }
 
 void

@@ -1,20 +1,19 @@
 /*
  * px_crc32c.c
- *	  CRC-32C (Castagnoli): by the processor's instruction, or four bytes at a time from constant tables.
+ *	  CRC-32C (Castagnoli) for programs without PostgreSQL: the simulator, unit tests and fuzzers.
+ *
+ * The server links base/crc32c.c instead.
  *
  * The checksum inside every encoded value (px_value.h).  It finds what a disk
  * or a cable did to a value, not what an enemy did.  There is no state: the
  * tables are constant, so the function may be called from any process and from
  * any thread of a test.
  *
- * Everybody who handles a value checks it, so this is on the path of every
- * write, seven times with three nodes.  Table k says what a byte does to the
+ * Table k says what a byte does to the
  * checksum when k more bytes follow it: entry i of it is e >> 8 ^ T[e & 0xff],
  * where e is entry i of table k - 1 and T is table 0.  So four bytes need four
  * look-ups that do not wait for one another.
  */
-#include <string.h>
-
 #include "px_value.h"
 
 static const uint32_t crc_table[4][256] = {
@@ -168,7 +167,7 @@ static const uint32_t crc_table[4][256] = {
 	 0x4A21617B, 0x9764CBC3, 0xF54642FA, 0x2803E842}};
 
 uint32_t
-px_crc32c_by_tables(uint32_t crc, const void *data, size_t len)
+px_crc32c(uint32_t crc, const void *data, size_t len)
 {
 	const uint8_t *p = data;
 
@@ -184,34 +183,4 @@ px_crc32c_by_tables(uint32_t crc, const void *data, size_t len)
 	while (len-- > 0)
 		crc = crc_table[0][(crc ^ *p++) & 0xff] ^ (crc >> 8);
 	return ~crc;
-}
-
-#if defined(__x86_64__) && defined(__GNUC__)
-#define HAS_INSTRUCTION
-
-__attribute__((target("sse4.2"))) static uint32_t
-by_instruction(uint32_t crc, const uint8_t *p, size_t len)
-{
-	crc = ~crc;
-	for (; len >= sizeof(uint64_t); len -= sizeof(uint64_t), p += sizeof(uint64_t))
-	{
-		uint64_t word;
-
-		memcpy(&word, p, sizeof(word));
-		crc = (uint32_t) __builtin_ia32_crc32di(crc, word);
-	}
-	while (len-- > 0)
-		crc = __builtin_ia32_crc32qi(crc, *p++);
-	return ~crc;
-}
-#endif
-
-uint32_t
-px_crc32c(uint32_t crc, const void *data, size_t len)
-{
-#ifdef HAS_INSTRUCTION
-	if (__builtin_cpu_supports("sse4.2"))
-		return by_instruction(crc, data, len);
-#endif
-	return px_crc32c_by_tables(crc, data, len);
 }

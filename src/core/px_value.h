@@ -55,9 +55,6 @@ typedef enum px_value_kind
 /* CRC-32C (Castagnoli) of bytes; start with crc = 0, chain by passing the result. */
 extern uint32_t px_crc32c(uint32_t crc, const void *data, size_t len);
 
-/* The same, as processors without an instruction for it compute it. */
-extern uint32_t px_crc32c_by_tables(uint32_t crc, const void *data, size_t len);
-
 /* ---- building an origin batch in a caller's buffer ---- */
 
 typedef struct px_batch_writer

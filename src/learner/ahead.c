@@ -24,7 +24,6 @@
 #include "acceptor/journal.h"
 #include "acceptor/log.h"
 #include "base/compat.h"
-#include "base/latch.h"
 #include "base/settings.h"
 #include "base/shmem.h"
 #include "command/command.h"
@@ -71,7 +70,7 @@ paxos_ahead_find(px_slot slot, px_entry *entry)
 {
 	px_acceptor a;
 
-	if (slot == tried || paxos_witness || !paxos_queue_anyone_waits() ||
+	if (!paxos_apply_ahead || slot == tried || paxos_witness || !paxos_queue_anyone_waits() ||
 		paxos_now_us() < paused_until || !paxos_journal_proposed(slot, entry))
 		return false;
 	tried = slot;
@@ -94,9 +93,9 @@ await_chosen(const px_entry *entry)
 
 		if (step != PX_AHEAD_WAIT)
 			return step == PX_AHEAD_COMPARE;
-		(void) paxos_latch_wait(WL_LATCH_SET | WL_TIMEOUT | WL_EXIT_ON_PM_DEATH,
-								(long) ((deadline - now) / 1000) + 1,
-								paxos_wait_event(&wait_event, "PaxosLearnerAhead"));
+		(void) WaitLatch(MyLatch, WL_LATCH_SET | WL_TIMEOUT | WL_EXIT_ON_PM_DEATH,
+						 (long) ((deadline - now) / 1000) + 1,
+						 paxos_wait_event(&wait_event, "PaxosLearnerAhead"));
 		ResetLatch(MyLatch);
 		CHECK_FOR_INTERRUPTS();
 	}

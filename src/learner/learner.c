@@ -46,7 +46,6 @@
 #include "base/alarm.h"
 #include "base/clusters.h"
 #include "base/compat.h"
-#include "base/latch.h"
 #include "base/log_rate.h"
 #include "base/settings.h"
 #include "base/shmem.h"
@@ -793,8 +792,8 @@ paxos_learner_main(Datum arg)
 		pg_atomic_write_u32(&paxos_shared->learner_gathers, gather > 0 ? 1 : 0);
 		if (stats_pending || look_again)
 			ms = Min(ms, STATS_LOOK_MS);
-		rc = paxos_latch_wait(WL_LATCH_SET | WL_TIMEOUT | WL_EXIT_ON_PM_DEATH, ms,
-							  paxos_wait_event(&wait_event, "PaxosLearnerMain"));
+		rc = WaitLatch(MyLatch, WL_LATCH_SET | WL_TIMEOUT | WL_EXIT_ON_PM_DEATH, ms,
+					   paxos_wait_event(&wait_event, "PaxosLearnerMain"));
 
 		/* Nobody tells us of DROP EXTENSION. */
 		if ((rc & WL_TIMEOUT) != 0 && ms == QUIET_LOOK_MS)

@@ -56,7 +56,6 @@
 #include "apply/open_table.h"
 #include "base/alarm.h"
 #include "base/compat.h"
-#include "base/latch.h"
 #include "base/settings.h"
 #include "base/shmem.h"
 #include "base/stand_aside.h"
@@ -282,8 +281,8 @@ wait_for_session(long ms)
 {
 	static uint32 wait_event = 0;
 
-	(void) paxos_latch_wait(WL_LATCH_SET | WL_TIMEOUT | WL_EXIT_ON_PM_DEATH, ms,
-							paxos_wait_event(&wait_event, "PaxosLearnerTurn"));
+	(void) WaitLatch(MyLatch, WL_LATCH_SET | WL_TIMEOUT | WL_EXIT_ON_PM_DEATH, ms,
+					 paxos_wait_event(&wait_event, "PaxosLearnerTurn"));
 	ResetLatch(MyLatch);
 	CHECK_FOR_INTERRUPTS();
 }

@@ -22,6 +22,7 @@
 #include "postgres.h"
 
 #include "miscadmin.h"
+#include "storage/latch.h"
 #include "storage/ipc.h"
 #include "storage/proc.h"
 #include "storage/shmem.h"
@@ -29,7 +30,6 @@
 
 #include "base/clusters.h"
 #include "base/compat.h"
-#include "base/latch.h"
 #include "base/settings.h"
 #include "base/shmem.h"
 #include "session/cells.h"
@@ -227,7 +227,7 @@ paxos_cell_finish(int number, PaxosReplyKind reply)
 {
 	paxos_queue->cells[number].reply = reply;
 	paxos_cell_move(number, PAXOS_CELL_DONE);
-	paxos_latch_set(number);
+	SetLatch(PaxosProcLatch(number));
 }
 
 /* ---- attaching ---- */

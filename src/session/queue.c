@@ -21,7 +21,6 @@
 #include "utils/memutils.h"
 
 #include "base/compat.h"
-#include "base/latch.h"
 #include "base/shmem.h"
 #include "session/cells.h"
 #include "session/group_commit.h"
@@ -164,7 +163,7 @@ paxos_queue_deliver(List *deliveries)
 		if (d->len > PAXOS_CELL_BYTES)
 			deliver_long(d);
 		if (d->awaited)
-			paxos_latch_set((int) d->cell);
+			SetLatch(PaxosProcLatch(d->cell));
 	}
 }
 
@@ -185,7 +184,7 @@ paxos_queue_give_turn(uint32 number, uint64 generation, uint64 incarnation, uint
 		paxos_cell_move((int) number, PAXOS_CELL_TURN);
 	LWLockRelease(paxos_queue_lock);
 	if (waits)
-		paxos_latch_set((int) number);
+		SetLatch(PaxosProcLatch(number));
 	return waits;
 }
 

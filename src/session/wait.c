@@ -14,6 +14,7 @@
 #include "postgres.h"
 
 #include "miscadmin.h"
+#include "storage/latch.h"
 #include "storage/ipc.h"
 #include "storage/pmsignal.h"
 #include "storage/proc.h"
@@ -28,7 +29,6 @@
 #include "base/compat.h"
 #include "base/confidential.h"
 #include "base/error.h"
-#include "base/latch.h"
 #include "base/require.h"
 #include "base/settings.h"
 #include "base/shmem.h"
@@ -263,7 +263,7 @@ sleep_until(px_usec deadline, uint32 wait_event)
 		timeout_ms = now >= deadline ? 0 : (long) ((deadline - now + 999) / 1000);
 		events |= WL_TIMEOUT;
 	}
-	(void) paxos_latch_wait(events, timeout_ms, wait_event);
+	(void) WaitLatch(MyLatch, events, timeout_ms, wait_event);
 	ResetLatch(MyLatch);
 
 	/*

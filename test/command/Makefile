@@ -10,7 +10,7 @@ PG_CONFIG ?= pg_config
 SRC = ../../src
 TEST_CFLAGS = -std=gnu11 -g -O1 -Wall -Wextra -Wno-unused-parameter -Wno-sign-compare \
 	-Wno-missing-field-initializers -Werror -I$(SRC) -I$(shell $(PG_CONFIG) --includedir-server)
-COMMAND = bytes command pack result
+COMMAND = bytes command compress result
 SAN = -fsanitize=address,undefined -fno-sanitize-recover=all -fno-omit-frame-pointer
 FILES = t_command.c server.c $(COMMAND:%=$(SRC)/command/%.c)
 

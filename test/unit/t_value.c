@@ -80,8 +80,7 @@ test_checksum(void)
 				for (int bit = 0; bit < 8; bit++)
 					crc = (crc & 1) != 0 ? crc >> 1 ^ UINT32_C(0x82F63B78) : crc >> 1;
 			}
-			agree = agree && px_crc32c(0, bytes + from, len) == ~crc &&
-					px_crc32c_by_tables(0, bytes + from, len) == ~crc;
+			agree = agree && px_crc32c(0, bytes + from, len) == ~crc;
 		}
 	}
 	ok(agree, "crc32c of any length at any place, as bit by bit");
