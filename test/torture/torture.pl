@@ -3,7 +3,7 @@
 #   torture.pl --bin DIR [--time S] [--seed N] [--nodes 3|5] [--kinds a,b] [--brisk]
 #              [--loopback] [--witness] [--plan] [--user NAME]
 #
-#   --bin       programs of scripts/lib.sh build_test_programs
+#   --bin       programs of scripts/lib/common.sh build_test_programs
 #   --kinds     only these kinds of faults
 #   --brisk     short faults and short pauses: every kind within two minutes
 #   --loopback  not in namespaces, although we are root

@@ -1,6 +1,6 @@
 /*
  * paxos.c
- *	  Load on the locks, sessions and recorded changes of paxos_ext for bench/locks and bench/changes.
+ *	  Load on the locks, sessions and recorded changes of paxos_ext for bench/workloads/locks and bench/workloads/changes.
  *	  main.go and LockLoad.java do the same with etcd and ZooKeeper, by the functions that their
  *	  makers offer for it.
  *
@@ -479,6 +479,6 @@ main(int argc, char **argv)
 		write_file(argv[5], "seen", "seen-by-all");
 	}
 	else
-		fail("see the head of bench/lockload/paxos.c");
+		fail("see the head of bench/clients/lockload/paxos.c");
 	return 0;
 }

@@ -1,4 +1,4 @@
-# What bench/distance measures; see there.  In namespaces of its own.
+# What bench/workloads/distance measures; see there.  In namespaces of its own.
 #
 # usage: distance.pl PROGRAMS USER
 use strict;

@@ -1,8 +1,8 @@
 #!/usr/bin/perl
-# The tables of bench/groups, medians over the rounds.  Input: lines as bench/table has them, and lines of
+# The tables of bench/workloads/groups, medians over the rounds.  Input: lines as bench/lib/table has them, and lines of
 # server, what, amount for one write.
 #
-# usage: bench/groups.pl FILE
+# usage: bench/workloads/groups.pl FILE
 use strict;
 use warnings;
 

@@ -1,4 +1,4 @@
-# Sourced by scripts/test and .ci/run, behind lib.sh: steps, each a command with a limit,
+# Sourced by scripts/test and .ci/run, after common.sh: steps, each a command with a limit,
 # and the count of the tests that it says have passed and failed.
 #
 # Some steps may run beside others: they only compute, and servers mostly wait.  They go

@@ -1,4 +1,4 @@
-// Load on the locks, leases and watches of etcd for bench/locks and bench/changes.  Modes, arguments and output are those of
+// Load on the locks, leases and watches of etcd for bench/workloads/locks and bench/workloads/changes.  Modes, arguments and output are those of
 // paxos.c; SERVERS are endpoints.
 //
 // What a client does is what etcd's own package "concurrency" does: a session is a lease that it keeps,
@@ -277,7 +277,7 @@ func watch(watchers, writes int, path string) {
 
 func main() {
 	if len(os.Args) < 4 {
-		must(fmt.Errorf("see the head of bench/lockload/paxos.c"))
+		must(fmt.Errorf("see the head of bench/clients/lockload/paxos.c"))
 	}
 	servers = strings.Split(os.Args[2], ",")
 	args := os.Args[3:]

@@ -1,4 +1,4 @@
--- The work of bench/galera for sysbench: --work=sql or --work=tpcb.
+-- The work of bench/workloads/galera for sysbench: --work=sql or --work=tpcb.
 -- sysbench begins an event again that fails for a conflict; its time goes on.
 
 sysbench.cmdline.options = {

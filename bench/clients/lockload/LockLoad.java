@@ -1,4 +1,4 @@
-// Load on the locks and sessions of ZooKeeper for bench/locks.  Modes, arguments and output are those of
+// Load on the locks and sessions of ZooKeeper for bench/workloads/locks.  Modes, arguments and output are those of
 // paxos.c; SERVERS are host:port.
 //
 // A lock is ZooKeeper's recipe: a sequential node of the session, and a watch on the one before it.  (The
