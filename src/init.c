@@ -41,6 +41,7 @@
 #include "session/doomed.h"
 #include "session/row_handover.h"
 #include "session/lock_wait.h"
+#include "session/mailbox.h"
 #include "session/queue.h"
 #include "session/hot_rows.h"
 #include "session/wait_state.h"
@@ -125,6 +126,7 @@ shmem_request(void)
 		RequestAddinShmemSpace(paxos_hand_over_shmem_size());
 		RequestAddinShmemSpace(paxos_rotation_shmem_size());
 		RequestAddinShmemSpace(paxos_turn_shmem_size());
+		RequestAddinShmemSpace(paxos_mailbox_shmem_size());
 		RequestAddinShmemSpace(paxos_kept_shmem_size());
 		RequestAddinShmemSpace(paxos_journal_shmem_size());
 		paxos_replicated_shmem_request();
@@ -149,6 +151,7 @@ attach(void)
 	paxos_hand_over_shmem_init();
 	paxos_rotation_shmem_init();
 	paxos_turn_shmem_init();
+	paxos_mailbox_shmem_init();
 	paxos_kept_shmem_init();
 	paxos_journal_shmem_init();
 	LWLockRelease(AddinShmemInitLock);

@@ -15,6 +15,7 @@
 #define PAXOS_DIRECT_CALL_BYTES (64 * 1024)
 
 #define PAXOS_CALL_ACCEPT_SLOTS "CALL paxos.accept_slots($1)"
+#define PAXOS_CALL_DELIVER_MESSAGES "SELECT paxos.deliver_messages($1)"
 #define PAXOS_CALL_FORWARD_BATCHES "SELECT paxos.forward_batches($1)"
 
 /* A routine that takes one bytea and answers one. */

@@ -21,7 +21,7 @@
 #define MOST (MaxConnections / 4)
 
 /*
- * Of each other member a stream, one for forwarding and one for fetching, and our own stream.  Those that
+ * Of each other member a stream, one for forwarding and one for fetching or the mailbox, and our own stream.  Those that
  * are connected are not subtracted.  Dead ones would be, until keepalives notice, and for so long the
  * same node could not come back.
  */

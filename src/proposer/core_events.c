@@ -213,6 +213,7 @@ paxos_take_peer_events(PaxosLife *life, PaxosPeer *peer)
 				continue;
 			case PAXOS_PEER_EV_HANDOVER_REPLY:
 			case PAXOS_PEER_EV_FORWARD_REPLY:
+			case PAXOS_PEER_EV_MAIL:
 				continue;
 		}
 		paxos_step(life, &ev);

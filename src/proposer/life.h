@@ -8,14 +8,25 @@
 
 #include <signal.h>
 
+#include "lib/stringinfo.h"
 #include "storage/latch.h"
 
 #include "acceptor/configuration.h"
 #include "core/px_proposer.h"
 #include "proposer/peer.h"
 
-/* Waited for: latch, postmaster, each member, the forwarding connection. */
-#define PAXOS_MAX_EVENTS (PX_MAX_MEMBERS + 3)
+/* Waited for: latch, postmaster, each member's stream and mail, the forwarding connection. */
+#define PAXOS_MAX_EVENTS (2 * PX_MAX_MEMBERS + 3)
+
+/* The connection that carries the mailbox's messages to one member (proposer/mail.c). */
+typedef struct PaxosMailRoute
+{
+	PaxosPeer *peer;
+	StringInfoData waiting; /* encoded messages, until it is up */
+	bool overflowed;
+	uint64 errors;        /* its error_count when a loss was last reported */
+	px_usec member_up_at; /* of the member's stream, when last looked at */
+} PaxosMailRoute;
 
 /* One life. */
 typedef struct PaxosLife
@@ -48,6 +59,8 @@ typedef struct PaxosLife
 	PaxosPeer *forward;   /* to the leader, NULL if there was never another */
 	px_usec forwarded_at; /* commands, last */
 	uint64 own_errors;    /* own acceptor's error_count when last looked */
+	int n_mail;
+	PaxosMailRoute mail[PX_MAX_MEMBERS];
 
 	/* as last published */
 	px_role role;

@@ -124,6 +124,8 @@ static const Statement statements[] = {
 							   {UUIDOID, INT4OID, INT4OID, INT8OID, INT8ARRAYOID},
 							   3,
 							   {INT4OID, INT8OID, INT8OID}},
+	[PAXOS_MESSAGE_MAIL] =
+		{"paxos_mail", PAXOS_CALL_DELIVER_MESSAGES, 1, {BYTEAOID}, 1, {BYTEAOID}},
 	[PAXOS_MESSAGE_FORWARD] = {"paxos_forward",
 							   "SELECT paxos.forward($1, $2, $3, $4, $5, $6, $7)",
 							   7,
@@ -187,16 +189,24 @@ end_of_statements(PaxosPeer *peer, px_usec now)
 	(void) paxos_peer_push(peer, now);
 }
 
+static bool
+is_prepared_at_once(const PaxosPeer *peer, PaxosMessageKind kind)
+{
+	if (kind == PAXOS_MESSAGE_GREET)
+		return true;
+	if (peer->forwarding)
+		return kind == (peer->mail ? PAXOS_MESSAGE_MAIL : PAXOS_MESSAGE_FORWARD);
+	return statements[kind].name[0] != '\0' && kind != PAXOS_MESSAGE_ACCEPT_SLOTS &&
+		   kind != PAXOS_MESSAGE_MAIL && kind != PAXOS_MESSAGE_FORWARD;
+}
+
 /* The answers to the statements being prepared let it greet. */
 void
 paxos_peer_send_statements(PaxosPeer *peer, px_usec now)
 {
 	for (PaxosMessageKind kind = PAXOS_MESSAGE_GREET; kind <= PAXOS_MESSAGE_FORWARD; kind++)
 	{
-		if (statements[kind].name[0] == '\0' || kind == PAXOS_MESSAGE_ACCEPT_SLOTS ||
-			(peer->forwarding != (kind == PAXOS_MESSAGE_FORWARD) && kind != PAXOS_MESSAGE_GREET))
-			continue;
-		if (!prepare(peer, kind, now))
+		if (is_prepared_at_once(peer, kind) && !prepare(peer, kind, now))
 			return;
 	}
 	end_of_statements(peer, now);
@@ -297,7 +307,8 @@ add_header(const PaxosPeer *peer, Params *p)
 static bool
 mark_call(PaxosPeer *peer, PaxosMessageKind kind, const Params *p)
 {
-	if ((kind != PAXOS_MESSAGE_ACCEPT_SLOTS && kind != PAXOS_MESSAGE_FORWARD_BATCHES) ||
+	if ((kind != PAXOS_MESSAGE_ACCEPT_SLOTS && kind != PAXOS_MESSAGE_FORWARD_BATCHES &&
+		 kind != PAXOS_MESSAGE_MAIL) ||
 		p->lengths[0] > PAXOS_DIRECT_CALL_BYTES)
 		return true;
 	return PQsendFlushRequest(peer->conn) != 0;
@@ -390,7 +401,7 @@ paxos_peer_ask_procedures(PaxosPeer *peer, px_usec now)
 										: "paxos.accept_slots(pg_catalog.bytea)";
 	Params p = {.bytes = MESSAGE_OVERHEAD_BYTES};
 
-	if (peer->compact_asked)
+	if (peer->compact_asked || peer->mail)
 		return;
 	add_bytes(&p, name, (int) strlen(name));
 	peer->compact_asked = send_call(peer, PAXOS_MESSAGE_PROCEDURES, &p, now) != NULL;
@@ -617,6 +628,19 @@ paxos_peer_send_forward(PaxosPeer *peer, const px_forward *m, px_usec now)
 	}
 }
 
+void
+paxos_peer_send_mail(PaxosPeer *peer, const char *messages, int len, px_usec now)
+{
+	Params p = {.bytes = MESSAGE_OVERHEAD_BYTES};
+	PaxosSender sender = {our_cluster, paxos_version_with(peer->node), our_node};
+
+	resetStringInfo(&array_buf);
+	paxos_wire_put_sender(&array_buf, &sender);
+	appendBinaryStringInfo(&array_buf, messages, len);
+	add_bytes(&p, array_buf.data, array_buf.len);
+	(void) send_call(peer, PAXOS_MESSAGE_MAIL, &p, now);
+}
+
 /* ---- reading answers ---- */
 
 static uint64
@@ -833,6 +857,11 @@ paxos_peer_decode(PaxosPeer *peer, const PGresult *res, const PaxosPending *sent
 			event->kind = PAXOS_PEER_EV_FORWARD_REPLY;
 			return paxos_forward_reply_read(PQgetvalue(res, 0, 0), PQgetlength(res, 0, 0),
 											&event->u.forward_reply);
+		case PAXOS_MESSAGE_MAIL:
+			event->kind = PAXOS_PEER_EV_MAIL;
+			event->u.mail =
+				(px_bytes){(const uint8 *) PQgetvalue(res, 0, 0), PQgetlength(res, 0, 0)};
+			return true;
 		case PAXOS_MESSAGE_LOOK:
 			peer->asked = false;
 			event->kind = PAXOS_PEER_EV_LOOKED;

@@ -21,6 +21,7 @@ typedef enum PaxosPeerEventKind
 	PAXOS_PEER_EV_ACCEPTED,
 	PAXOS_PEER_EV_HANDOVER_REPLY,
 	PAXOS_PEER_EV_FORWARD_REPLY,
+	PAXOS_PEER_EV_MAIL,
 	PAXOS_PEER_EV_LOOKED,
 	PAXOS_PEER_EV_COMPARED
 } PaxosPeerEventKind;
@@ -37,6 +38,7 @@ typedef struct PaxosPeerEvent
 		px_accepted accepted;
 		bool handover_taken;
 		px_forward_reply forward_reply;
+		px_bytes mail; /* encoded replies */
 		PaxosLook look;
 		PaxosComparison compared;
 	} u;
@@ -57,6 +59,7 @@ extern void paxos_peer_send_prepare(PaxosPeer *peer, const px_prepare *m, px_use
 extern void paxos_peer_send_accept(PaxosPeer *peer, const px_accept *m, px_usec now);
 extern void paxos_peer_send_handover(PaxosPeer *peer, const px_handover *m, px_usec now);
 extern void paxos_peer_send_forward(PaxosPeer *peer, const px_forward *m, px_usec now);
+extern void paxos_peer_send_mail(PaxosPeer *peer, const char *messages, int len, px_usec now);
 
 /* Ask what kind of member it is, and how far; unless that is asked already. */
 extern void paxos_peer_send_look(PaxosPeer *peer, px_usec now);

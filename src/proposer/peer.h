@@ -43,6 +43,7 @@ typedef enum PaxosMessageKind
 	PAXOS_MESSAGE_HANDOVER,
 	PAXOS_MESSAGE_LOOK,
 	PAXOS_MESSAGE_DIGESTS,
+	PAXOS_MESSAGE_MAIL,
 	PAXOS_MESSAGE_FORWARD,
 	PAXOS_MESSAGE_FORWARD_BATCHES /* the same, as one argument */
 } PaxosMessageKind;
@@ -76,7 +77,8 @@ typedef struct PaxosParked
 typedef struct PaxosPeer
 {
 	px_node node;
-	bool forwarding; /* carries Forward only, to the leader */
+	bool forwarding; /* no stream: it carries Forward only, to the leader, */
+	bool mail;       /* or only the messages of the mailbox */
 	char conninfo[PX_MAX_CONNINFO];
 
 	PaxosPeerState state;

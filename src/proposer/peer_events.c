@@ -53,9 +53,11 @@ start_connecting(PaxosPeer *peer, px_usec now)
 		paxos_peer_cut(peer, "too many open files", now);
 		return;
 	}
-	peer->login =
-		paxos_login_start(peer->conninfo, peer->forwarding ? "paxos forward" : "paxos stream",
-						  paxos_connect_timeout_ms, &error);
+	peer->login = paxos_login_start(peer->conninfo,
+									peer->mail         ? "paxos mail"
+									: peer->forwarding ? "paxos forward"
+													   : "paxos stream",
+									paxos_connect_timeout_ms, &error);
 	if (peer->login == NULL)
 	{
 		ReleaseExternalFD();

@@ -22,6 +22,7 @@
  *		the own node: acceptor and learner, if anything differs -> PX_EV_LOCAL
  *		commands again; waiting reads -> PX_EV_READ
  *		time -> PX_EV_TICK
+ *		the mailbox's messages and their replies (proposer/mail.c)
  *
  * Commands come before the answers, so that the slot which an answer makes room
  * for takes along all that is there; and once more after them, for what they
@@ -76,6 +77,7 @@
 #include "proposer/configure.h"
 #include "proposer/core_events.h"
 #include "proposer/life.h"
+#include "proposer/mail.h"
 #include "proposer/message.h"
 #include "proposer/peer.h"
 #include "proposer/peer_events.h"
@@ -502,6 +504,8 @@ prepare_wait(PaxosLife *life)
 		wait_list_add(life, life->peers[i]);
 	if (life->forward != NULL)
 		wait_list_add(life, life->forward);
+	for (int i = 0; i < life->n_mail; i++)
+		wait_list_add(life, life->mail[i].peer);
 }
 
 static px_usec
@@ -677,6 +681,7 @@ begin_life(PaxosLife *life)
 static void
 end_life(PaxosLife *life)
 {
+	paxos_mail_end(life);
 	for (int i = 0; i < life->n_peers; i++)
 		paxos_peer_destroy(life->peers[i]);
 	if (life->forward != NULL)
@@ -729,7 +734,7 @@ live(void)
 			paxos_step_simple(life, PX_EV_TICK, 0);
 
 		/* by time-out a connection may come to an end, or begin */
-		peers_at = tick_peers(life);
+		peers_at = earlier(tick_peers(life), paxos_mail_exchange(life));
 
 		if (end_requested && may_end(life))
 			proc_exit(1);
