@@ -29,7 +29,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "No node of {{ $labels.job }} reaches {{ $labels.member }}"
-          description: "Start its server, or mend the network. last_error in paxos.members says why connections fail."
+          description: "Start its server, or fix the network. last_error in paxos.members says why connections fail."
       - alert: PaxosBehind
         expr: paxos_behind_seconds > 30
         for: 1m

@@ -173,38 +173,41 @@ define_settings(void)
 {
 	DefineCustomStringVariable(
 		"paxos.database", "Database whose tables are replicated, or several separated by commas.",
-		"The paxos workers connect to it; CREATE EXTENSION paxos_ext belongs there.  "
-		"Each is in a cluster of its own.",
+		"The paxos workers connect to it; CREATE EXTENSION paxos_ext belongs there.  Each "
+		"database belongs to a separate cluster.",
 		&paxos_databases, "postgres", PGC_POSTMASTER, 0, NULL, NULL, paxos_show_database);
 	paxos_clusters_read();
 	DefineCustomIntVariable(
 		"paxos.queue_memory", "Shared memory for commands and results of waiting sessions.",
-		"A command that finds it full is refused.", &paxos_queue_memory_kb, 64 * 1024, 8 * 1024,
+		"A command that finds it full is rejected.", &paxos_queue_memory_kb, 64 * 1024, 8 * 1024,
 		4 * 1024 * 1024, PGC_POSTMASTER, GUC_UNIT_KB, NULL, NULL, NULL);
 
 	DefineCustomIntVariable(
-		"paxos.heartbeat_interval", "How often an idle leader speaks to every member.",
-		"Should be a small part of paxos.election_timeout.", &paxos_heartbeat_interval_ms, 100, 10,
-		10 * 1000, PGC_SIGHUP, GUC_UNIT_MS, NULL, NULL, NULL);
+		"paxos.heartbeat_interval", "Time between heartbeats of an idle leader.",
+		"Should be a small fraction of paxos.election_timeout.", &paxos_heartbeat_interval_ms, 100,
+		10, 10 * 1000, PGC_SIGHUP, GUC_UNIT_MS, NULL, NULL, NULL);
 	DefineCustomIntVariable(
 		"paxos.election_timeout",
-		"How long a node hears nothing from a leader before it stands for election.",
+		"Time without contact to a leader after which a node starts an election.",
 		"Each wait is drawn at random between one and two times this. "
 		"Give every node the same value.",
 		&paxos_election_timeout_ms, 1000, 100, 60 * 1000, PGC_SIGHUP, GUC_UNIT_MS, NULL, NULL,
 		NULL);
-	DefineCustomIntVariable("paxos.pipeline_depth", "Slots a leader may have in flight.",
-							"While that many are, commands gather into the next batch.",
-							&paxos_pipeline_depth, 8, 1, PX_MAX_WINDOW, PGC_SIGHUP, 0, NULL, NULL,
-							NULL);
+	DefineCustomIntVariable(
+		"paxos.pipeline_depth", "Maximum number of log entries that a leader has in flight.",
+		"At this limit, commands are collected for the next entry.", &paxos_pipeline_depth, 8, 1,
+		PX_MAX_WINDOW, PGC_SIGHUP, 0, NULL, NULL, NULL);
 	DefineCustomRealVariable(
-		"paxos.gather_time", "Clients that send their next write within this time share slots.",
-		"Writes wait for such clients, and longer where processors are scarce.  0 turns this off.",
+		"paxos.gather_time",
+		"Clients that send their next write within this time share log entries.",
+		"Writes wait for such clients, and wait longer when processors are busy.  0 turns this "
+		"off.",
 		&paxos_gather_time_ms, 0.5, 0, 10, PGC_SIGHUP, GUC_UNIT_MS, NULL, NULL, NULL);
 	DefineCustomBoolVariable(
 		"paxos.journal",
 		"Log entries are flushed to a small file, and move to the log table later.",
-		"Otherwise each is a transaction on that table.  Both are durable before they are answered.",
+		"Otherwise each entry is a transaction on that table.  Either way it is durable before "
+		"it is acknowledged.",
 		&paxos_journal_on, true, PGC_SIGHUP, 0, NULL, NULL, NULL);
 	DefineCustomBoolVariable("paxos.direct_calls",
 							 "Answers frequent calls of other nodes without the executor.", NULL,
@@ -213,16 +216,17 @@ define_settings(void)
 		"paxos.apply_ahead", "Applies a log entry while it is being flushed.",
 		"The changes are committed only when a majority has accepted the entry.",
 		&paxos_apply_ahead, true, PGC_SIGHUP, 0, NULL, NULL, NULL);
-	DefineCustomIntVariable("paxos.batch_size", "Most bytes of commands packed into one slot.",
-							"A single larger command still travels, alone.", &paxos_batch_size_kb,
-							256, 1, PX_MAX_BATCH_BYTES / 1024, PGC_SIGHUP, GUC_UNIT_KB, NULL, NULL,
-							NULL);
-	DefineCustomIntVariable("paxos.connect_timeout", "Longest time to connect to another node.",
+	DefineCustomIntVariable("paxos.batch_size", "Maximum size of the commands in one log entry.",
+							"A larger command is sent in an entry of its own.",
+							&paxos_batch_size_kb, 256, 1, PX_MAX_BATCH_BYTES / 1024, PGC_SIGHUP,
+							GUC_UNIT_KB, NULL, NULL, NULL);
+	DefineCustomIntVariable("paxos.connect_timeout", "Maximum time to connect to another node.",
 							NULL, &paxos_connect_timeout_ms, 2000, 100, 60 * 1000, PGC_SIGHUP,
 							GUC_UNIT_MS, NULL, NULL, NULL);
 	DefineCustomIntVariable(
-		"paxos.max_unsent", "Unsent bytes for one member above which its connection is cut.",
-		"It is connected again and catches up from the log.", &paxos_max_unsent_kb, 16 * 1024,
+		"paxos.max_unsent",
+		"Amount of unsent data for one member at which its connection is closed.",
+		"The member reconnects and catches up from the log.", &paxos_max_unsent_kb, 16 * 1024,
 		2 * 1024, 1024 * 1024, PGC_SIGHUP, GUC_UNIT_KB, NULL, NULL, NULL);
 	DefineCustomIntVariable("paxos.request_retention",
 							"How long the result of a command with a request id is remembered.",
@@ -232,24 +236,23 @@ define_settings(void)
 							PGC_SIGHUP, GUC_UNIT_S, NULL, NULL, NULL);
 	DefineCustomIntVariable(
 		"paxos.log_retention_slots",
-		"Most slots of the log kept after all reachable members have applied them.",
-		"A member that was away longer is sent a copy of the tables instead.",
-		&paxos_log_retention_slots, 1000 * 1000, 0, INT_MAX, PGC_SIGHUP, 0, NULL, NULL, NULL);
+		"Maximum number of log entries kept after all reachable members have applied them.",
+		"A member that has missed more loads a snapshot instead.", &paxos_log_retention_slots,
+		1000 * 1000, 0, INT_MAX, PGC_SIGHUP, 0, NULL, NULL, NULL);
 	DefineCustomIntVariable(
 		"paxos.log_retention_size",
-		"Most bytes of the log kept after all reachable members have applied them.",
-		"A member that was away longer is sent a copy of the tables instead.",
-		&paxos_log_retention_kb, 512 * 1024, 0, INT_MAX, PGC_SIGHUP, GUC_UNIT_KB, NULL, NULL, NULL);
+		"Maximum size of the log kept after all reachable members have applied it.",
+		"A member that has missed more loads a snapshot instead.", &paxos_log_retention_kb,
+		512 * 1024, 0, INT_MAX, PGC_SIGHUP, GUC_UNIT_KB, NULL, NULL, NULL);
 	DefineCustomIntVariable(
-		"paxos.log_hold_size",
-		"Most bytes of the log that a reachable member which does not apply it can hold back.",
-		"Beyond that it is sent a copy of the tables instead.  Zero: there is no limit.",
-		&paxos_log_hold_mb, 16 * 1024, 0, INT_MAX, PGC_SIGHUP, GUC_UNIT_MB, NULL, NULL, NULL);
+		"paxos.log_hold_size", "Maximum size of the log kept for a reachable member that lags.",
+		"Beyond that, the member loads a snapshot instead.  0 means no limit.", &paxos_log_hold_mb,
+		16 * 1024, 0, INT_MAX, PGC_SIGHUP, GUC_UNIT_MB, NULL, NULL, NULL);
 	DefineCustomIntVariable(
 		"paxos.change_hold_size",
-		"Most bytes of recorded changes that are kept because subscriptions have not read them.",
-		"Beyond that the slowest has to begin anew.  Zero: there is no limit.  A value set for a "
-		"role limits what its subscriptions hold of each table.",
+		"Maximum size of the changes kept for subscriptions that have not read them.",
+		"Beyond that, the slowest subscription must resynchronize.  0 means no limit.  A value "
+		"set for a role limits what its subscriptions hold of each table.",
 		&paxos_change_hold_mb, 4 * 1024, 0, INT_MAX, PGC_SUSET, GUC_UNIT_MB, NULL, NULL, NULL);
 	DefineCustomEnumVariable(
 		"paxos.xmin", "What xmin of a consensus table returns.",
@@ -275,56 +278,58 @@ define_settings(void)
 	DefineCustomIntVariable(
 		"paxos.statement_timeout",
 		"How long a session waits for the outcome of a command or for a read index.",
-		"Zero waits for ever.", &paxos_statement_timeout_ms, 5000, 0, INT_MAX, PGC_USERSET,
+		"0 waits indefinitely.", &paxos_statement_timeout_ms, 5000, 0, INT_MAX, PGC_USERSET,
 		GUC_UNIT_MS, NULL, NULL, NULL);
 
 	DefineCustomEnumVariable(
 		"paxos.local_writes",
-		"Whether one transaction may change consensus and other permanent tables.",
-		"With \"allow\" the change of the others is lost if this node crashes after the cluster has "
-		"decided and before this node has committed.",
+		"Whether one transaction may change both consensus tables and permanent local tables.",
+		"With \"allow\", the changes to local tables are lost if this node crashes after the "
+		"transaction is chosen and before it commits locally.",
 		&paxos_local_writes, PAXOS_LOCAL_REFUSE, local_writes_options, PGC_USERSET, 0, NULL, NULL,
 		NULL);
 	DefineCustomEnumVariable(
-		"paxos.compression", "How large commands are compressed on their way and in the log.",
-		"Only where every member has version 1.1 or later.", &paxos_compression,
+		"paxos.compression",
+		"Compression method for large commands, on the network and in the log.",
+		"Takes effect only if every member has version 1.1 or later.", &paxos_compression,
 		PAXOS_COMPRESSION_LZ4, compression_options, PGC_USERSET, 0, NULL, NULL, NULL);
 	DefineCustomEnumVariable(
-		"paxos.read_consistency", "How new a state statements on consensus tables read.",
+		"paxos.read_consistency", "Consistency level of reads from consensus tables.",
 		"\"local\": what this node has applied; \"session\": at least what paxos.session_token says; "
 		"\"bounded\": what was acknowledged anywhere paxos.max_staleness ago; \"linearizable\": what was "
 		"acknowledged anywhere.",
 		&paxos_read_consistency, PAXOS_READ_LOCAL, read_options, PGC_USERSET, 0, NULL, NULL, NULL);
 	DefineCustomIntVariable("paxos.max_staleness",
-							"How old a state reads may show with paxos.read_consistency = bounded.",
-							"Counted when the statement begins.", &paxos_max_staleness_ms, 1000, 0,
+							"Maximum staleness of reads with paxos.read_consistency = bounded.",
+							"Measured when the statement begins.", &paxos_max_staleness_ms, 1000, 0,
 							INT_MAX, PGC_USERSET, GUC_UNIT_MS, NULL, NULL, NULL);
 	DefineCustomStringVariable(
 		"paxos.session_token",
-		"What reads must show at least, unless paxos.read_consistency is local.",
-		"A value of paxos_session_token(), perhaps of another node.", &paxos_session_token, "",
-		PGC_USERSET, 0, paxos_check_session_token, paxos_assign_session_token, NULL);
-	DefineCustomStringVariable(
-		"paxos.fence", "A token of paxos_lock(): transactions commit only while it holds the lock.",
-		"Counts as it is at COMMIT.", &paxos_fence, "", PGC_USERSET, 0, paxos_check_fence,
-		paxos_assign_fence, NULL);
+		"Oldest state that reads may show, unless paxos.read_consistency is local.",
+		"A result of paxos_session_token(), from any node.", &paxos_session_token, "", PGC_USERSET,
+		0, paxos_check_session_token, paxos_assign_session_token, NULL);
+	DefineCustomStringVariable("paxos.fence",
+							   "Fencing token from paxos_lock(): transactions commit only while it "
+							   "holds the lock.",
+							   "The value at COMMIT applies.", &paxos_fence, "", PGC_USERSET, 0,
+							   paxos_check_fence, paxos_assign_fence, NULL);
 	DefineCustomBoolVariable(
 		"paxos.lease_reads",
 		"Leaders ask for leases under which linearizable reads need no round trip.",
 		"Safe only if no clock runs a fifth faster than another.  After a leader has failed the "
-		"next one waits until its leases have run out.",
+		"next one waits until its leases have expired.",
 		&paxos_lease_reads, false, PGC_SIGHUP, 0, NULL, NULL, NULL);
 	DefineCustomIntVariable(
 		"paxos.yield_timeout",
-		"How long a session in the way of applying the log is canceled before it is terminated.",
-		"A client between two statements of a transaction hears no cancel.",
+		"Time after which a session that blocks replication is terminated instead of canceled.",
+		"A session that is idle in a transaction does not react to a cancel request.",
 		&paxos_yield_timeout_ms, 200, 10, 60 * 1000, PGC_SIGHUP, GUC_UNIT_MS, NULL, NULL, NULL);
 
 	DefineCustomEnumVariable(
-		"paxos.ddl", "Which statements that define something go through the log.",
-		"\"tables\": those about consensus tables, and about what went through the log; "
-		"\"all\": also those that make schemas, types, domains, functions, procedures and "
-		"sequences; \"database\": also every table, unless the statement names its access method.",
+		"paxos.ddl", "Which DDL statements are replicated.",
+		"\"tables\": DDL on consensus tables and replicated objects; \"all\": also the creation "
+		"of schemas, types, domains, functions, procedures and sequences; \"database\": also "
+		"every table, unless the statement names its access method.",
 		&paxos_ddl_scope, PAXOS_DDL_TABLES, ddl_options, PGC_USERSET, 0, NULL, NULL, NULL);
 
 	DefineCustomEnumVariable(
@@ -343,36 +348,38 @@ define_settings(void)
 		NULL);
 
 	DefineCustomIntVariable("paxos.max_sessions",
-							"Sessions with a time to live that this node keeps.",
-							"One more is refused.", &paxos_max_sessions, 10000, 10, 1000 * 1000,
-							PGC_POSTMASTER, 0, NULL, NULL, NULL);
+							"Maximum number of leases (sessions) on this node.",
+							"Further ones are rejected.", &paxos_max_sessions, 10000, 10,
+							1000 * 1000, PGC_POSTMASTER, 0, NULL, NULL, NULL);
 	DefineCustomIntVariable(
 		"paxos.max_sessions_per_role", "How many of paxos.max_sessions one role can use.",
 		"-1 means nine tenths of what other roles leave free.  Superusers are exempt.",
 		&paxos_max_sessions_per_role, -1, -1, 1000 * 1000, PGC_SUSET, 0, NULL, NULL, NULL);
-	DefineCustomIntVariable("paxos.session_ttl", "Time to live of sessions that do not say theirs.",
-							"So long after its client's last call a session lives on.",
+	DefineCustomIntVariable("paxos.session_ttl", "Default time to live of a lease (session).",
+							"A lease expires this long after it was last renewed.",
 							&paxos_session_ttl_ms, 15 * 1000, 2 * 1000, 24 * 60 * 60 * 1000,
 							PGC_USERSET, GUC_UNIT_MS, NULL, NULL, NULL);
 	DefineCustomEnumVariable(
-		"paxos.session_loss",
-		"What becomes of a connection when nobody can vouch for its own session.",
-		"\"disconnect\": it is ended before another node can end the session; \"keep\": it stays.",
+		"paxos.session_loss", "What happens to a connection whose lease cannot be renewed in time.",
+		"\"disconnect\": it is terminated before another node can end the lease; \"keep\": it "
+		"stays open.",
 		&paxos_session_loss, PAXOS_LOSS_DISCONNECT, loss_options, PGC_USERSET, 0, NULL, NULL, NULL);
 	DefineCustomEnumVariable(
-		"paxos.advisory_locks", "Whom pg_advisory_lock() and its kin keep out.",
+		"paxos.advisory_locks", "Scope of pg_advisory_lock() and related functions.",
 		"\"cluster\": sessions on all nodes; \"local\": those on this node.", &paxos_advisory_locks,
 		PAXOS_ADVISORY_CLUSTER, advisory_options, PGC_USERSET, 0, NULL, NULL, NULL);
 	DefineCustomStringVariable(
 		"paxos.connection_lock",
 		"A connection takes the advisory lock of this name before its first statement.",
-		"It keeps the lock until it ends.  For programs that migrate and take none.",
+		"It holds the lock until it ends.  This is for migration tools that take no lock "
+		"themselves.",
 		&paxos_connection_lock, "", PGC_USERSET, 0, paxos_check_connection_lock, NULL, NULL);
 
 	DefineCustomStringVariable(
-		"paxos.leader_priority", "This member takes leadership over from one with less.",
-		"Set it on the members that are near the writers.  0: it leads when it is elected.  It may have "
-		"a value for each database: \"shop=10, stock=5\".",
+		"paxos.leader_priority",
+		"This member takes over leadership from a member with a lower priority.",
+		"Set it on the members that are near the writers.  With 0, it leads only when it is "
+		"elected.  It may have a value for each database: \"shop=10, stock=5\".",
 		&paxos_leader_priorities, "0", PGC_SIGHUP, 0, paxos_check_leader_priority, NULL,
 		paxos_show_leader_priority);
 	DefineCustomStringVariable(
@@ -382,8 +389,9 @@ define_settings(void)
 		&paxos_witnesses, "off", PGC_POSTMASTER, 0, paxos_check_witness, NULL, paxos_show_witness);
 	DefineCustomBoolVariable(
 		"paxos.notify",
-		"Whether notifications of transactions that change consensus tables are heard on all nodes.",
-		"Counts when NOTIFY or pg_notify() is executed.", &paxos_notify, true, PGC_USERSET, 0, NULL,
+		"Whether notifications of transactions that change consensus tables are delivered on "
+		"all nodes.",
+		"The value at NOTIFY or pg_notify() applies.", &paxos_notify, true, PGC_USERSET, 0, NULL,
 		NULL, NULL);
 
 	DefineCustomIntVariable(

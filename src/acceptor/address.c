@@ -76,7 +76,8 @@ paxos_sql_introduce(PG_FUNCTION_ARGS)
 
 		PQfreemem(error);
 		ereport(ERROR, (errcode(ERRCODE_INVALID_PARAMETER_VALUE),
-						errmsg("conninfo is no connection string"), errdetail_internal("%s", why)));
+						errmsg("conninfo is not a valid connection string"),
+						errdetail_internal("%s", why)));
 	}
 	PQconninfoFree(options);
 

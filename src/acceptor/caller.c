@@ -86,7 +86,8 @@ paxos_check_ballot(px_ballot ballot, const char *name)
 {
 	if (ballot != 0 && (px_ballot_round(ballot) == 0 || px_ballot_node(ballot) == 0 ||
 						px_ballot_round(ballot) > PX_MAX_ROUND))
-		ereport(ERROR, (errcode(ERRCODE_INVALID_PARAMETER_VALUE), errmsg("%s is no ballot", name)));
+		ereport(ERROR, (errcode(ERRCODE_INVALID_PARAMETER_VALUE),
+						errmsg("%s is not a valid ballot", name)));
 	return ballot;
 }
 
@@ -100,10 +101,10 @@ paxos_check_own_ballot(px_ballot ballot, px_node from)
 	ballot = paxos_check_ballot(ballot, "ballot");
 	if (px_ballot_node(ballot) != from)
 		ereport(ERROR, (errcode(ERRCODE_INVALID_PARAMETER_VALUE),
-						errmsg("the ballot is not one of node %u", from)));
+						errmsg("the ballot does not belong to node %u", from)));
 	if (px_ballot_round(ballot) > px_ballot_round(paxos_acceptor_look().promised) + PX_MAX_LEAP)
-		ereport(ERROR,
-				(errcode(ERRCODE_NUMERIC_VALUE_OUT_OF_RANGE), errmsg("the ballot leaps too far")));
+		ereport(ERROR, (errcode(ERRCODE_NUMERIC_VALUE_OUT_OF_RANGE),
+						errmsg("the ballot is too far ahead")));
 	return ballot;
 }
 
@@ -171,8 +172,9 @@ paxos_check_sender(const pg_uuid_t *cluster, int32 version, int32 sender, bool *
 	paxos_require_preload();
 	paxos_fix_peer_settings();
 	if (RecoveryInProgress())
-		ereport(ERROR, (errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-						errmsg("this server is a physical standby and no member of any cluster")));
+		ereport(ERROR,
+				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+				 errmsg("this server is a physical standby and is not a member of any cluster")));
 	if (checked_database != MyDatabaseId)
 	{
 		char *name = get_database_name(MyDatabaseId);
@@ -210,22 +212,22 @@ paxos_check_sender(const pg_uuid_t *cluster, int32 version, int32 sender, bool *
 
 	if (membership < PAXOS_FORMING)
 		ereport(ERROR, (errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-						errmsg("this node is in no cluster")));
+						errmsg("this node is not in a cluster")));
 	if (memcmp(cluster, &own, sizeof(own)) != 0)
 		ereport(ERROR,
 				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 				 errmsg("this node belongs to another cluster"),
-				 errdetail("The peer is of cluster %s, this node of cluster %s.",
+				 errdetail("The peer belongs to cluster %s, but this node belongs to cluster %s.",
 						   DatumGetCString(DirectFunctionCall1(uuid_out, UUIDPGetDatum(cluster))),
 						   DatumGetCString(DirectFunctionCall1(uuid_out, UUIDPGetDatum(&own))))));
 	if (membership == PAXOS_FORMING)
 		ereport(ERROR,
 				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-				 errmsg("this node has not begun: its cluster has not been formed completely"),
+				 errmsg("this node is not active yet: its cluster has not been formed completely"),
 				 errhint("Call paxos_create_cluster() again with the same connection strings.")));
 	if (sender < 1 || sender > PG_UINT16_MAX)
 		ereport(ERROR, (errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-						errmsg("node %d is no member of this cluster", sender)));
+						errmsg("node %d is not a member of this cluster", sender)));
 
 	paxos_peer_memory_check_sender((px_node) sender);
 

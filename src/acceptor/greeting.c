@@ -115,9 +115,9 @@ paxos_peer_memory_compare(px_node by, uint64 incarnation, px_ballot promised, px
 			break;
 		case PX_FORGOT_INCARNATION:
 			snprintf(why, sizeof(why),
-					 "node %u has heard this node in incarnation " UINT64_FORMAT
-					 ", its own tables know of " UINT64_FORMAT
-					 ": they are older than that, or another server runs as this node",
+					 "node %u has seen this node in incarnation " UINT64_FORMAT
+					 ", but its own tables have incarnation " UINT64_FORMAT
+					 ": the tables are outdated, or another server runs as this node",
 					 by, incarnation, own.incarnation);
 			break;
 		case PX_FORGOT_PROMISE:
@@ -149,7 +149,7 @@ paxos_peer_memory_twin(px_node by, uint64 incarnation)
 
 	snprintf(
 		why, sizeof(why),
-		"node %u has met another server that said it is this node, in incarnation " UINT64_FORMAT
+		"node %u has seen another server that claims to be this node, in incarnation " UINT64_FORMAT
 		", too: one of the two is a copy",
 		by, incarnation);
 	StartTransactionCommand();
@@ -183,7 +183,7 @@ paxos_sql_greet(PG_FUNCTION_ARGS)
 		(px_ballot_round(of_us.promised) == 0 || px_ballot_round(of_us.promised) > PX_MAX_ROUND ||
 		 px_ballot_node(of_us.promised) == 0))
 		ereport(ERROR, (errcode(ERRCODE_INVALID_PARAMETER_VALUE),
-						errmsg("%s is no ballot", "remembered_promised")));
+						errmsg("%s is not a valid ballot", "remembered_promised")));
 	if (get_call_result_type(fcinfo, NULL, &desc) != TYPEFUNC_COMPOSITE)
 		elog(ERROR, "return type must be a row type");
 
@@ -201,9 +201,10 @@ paxos_sql_greet(PG_FUNCTION_ARGS)
 		ereport(ERROR,
 				(errcode(ERRCODE_NULL_VALUE_NOT_ALLOWED), errmsg("%s must not be null", "speaks")));
 	if (PG_GETARG_INT32(9) < PG_GETARG_INT32(1))
-		ereport(ERROR, (errcode(ERRCODE_INVALID_PARAMETER_VALUE),
-						errmsg("a peer that uses protocol version %d cannot speak only version %d",
-							   PG_GETARG_INT32(1), PG_GETARG_INT32(9))));
+		ereport(ERROR,
+				(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
+				 errmsg("a peer that uses protocol version %d cannot support only version %d",
+						PG_GETARG_INT32(1), PG_GETARG_INT32(9))));
 	if (from == paxos_shared->node_id)
 	{
 		/* Our own proposer, or one that says so. */
@@ -224,17 +225,16 @@ paxos_sql_greet(PG_FUNCTION_ARGS)
 	}
 	else
 		ereport(LOG, (errhidestmt(true), errhidecontext(true),
-					  errmsg("paxos: a proposer of node %u was turned away", from),
+					  errmsg("paxos: a proposer of node %u was rejected", from),
 					  welcome == PX_WELCOME_TWIN
-						  ? errdetail("Another server is known that says it is this node.")
-						  : errdetail("It is of incarnation " UINT64_FORMAT ", and " UINT64_FORMAT
-									  " has been heard.",
+						  ? errdetail("Another server claims to be that node.")
+						  : errdetail("It has incarnation " UINT64_FORMAT ", but " UINT64_FORMAT
+									  " has already been seen.",
 									  incarnation, of_them.incarnation)));
 	if (welcome == PX_WELCOME_TWIN && from != paxos_shared->node_id)
-		paxos_alarm_raise(
-			PAXOS_ALARM_TWIN, 0,
-			psprintf("two servers say they are node %u, in incarnation " UINT64_FORMAT, from,
-					 incarnation));
+		paxos_alarm_raise(PAXOS_ALARM_TWIN, 0,
+						  psprintf("two servers claim to be node %u, in incarnation " UINT64_FORMAT,
+								   from, incarnation));
 
 	values[0] = Int32GetDatum(welcome);
 	values[1] = Int64GetDatum((int64) of_them.incarnation);

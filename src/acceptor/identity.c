@@ -437,10 +437,10 @@ directory_in_doubt(const PaxosNodeRow *row, char *why, Size size)
 
 	if (flushed_too_late())
 	{
-		snprintf(
-			why, size,
-			"file \"%s\": the server has run with fsync or full_page_writes off, and the machine has been started anew since: the node may have forgotten what it promised",
-			unflushed_file);
+		snprintf(why, size,
+				 "file \"%s\": the server has run with fsync or full_page_writes off, and the "
+				 "machine has been rebooted since: the node may have forgotten what it promised",
+				 unflushed_file);
 		return true;
 	}
 	file_stamp(BACKUP_LABEL_OLD, label, sizeof(label));
@@ -467,7 +467,8 @@ directory_in_doubt(const PaxosNodeRow *row, char *why, Size size)
 			snprintf(
 				why, size,
 				"file \"%s\" does not belong to incarnation " UINT64_FORMAT
-				": the data directory was put together from several and may have forgotten what it promised",
+				": the data directory was assembled from several copies and may have forgotten "
+				"what it promised",
 				sentinel_file, row->incarnation);
 			break;
 		case PX_DOUBT_COPY:
@@ -541,7 +542,8 @@ paxos_identity_judge(const PaxosNodeRow *row, PaxosAlarmKind *kind, char *why, S
 		snprintf(
 			why, size,
 			"a setting with which this node could forget what it promised, such as fsync = off, "
-			"has been in force since the server started; restart it now that it is not");
+			"has been in force since the server started; restart the server now that the "
+			"setting is corrected");
 	}
 	else if (row->doubt[0] != '\0')
 		strlcpy(why, row->doubt, size);
@@ -566,7 +568,7 @@ paxos_identity_judge(const PaxosNodeRow *row, PaxosAlarmKind *kind, char *why, S
 			return !paxos_journal_is_lost(why, size);
 		*kind = PAXOS_ALARM_TWIN;
 		snprintf(why, size,
-				 "this node's address leads to another server that says it is this node");
+				 "this node's address leads to another server that claims to be this node");
 	}
 	return false;
 }
@@ -678,7 +680,7 @@ paxos_identity_check_address(void)
 
 	if (twin)
 		paxos_identity_twin(
-			"this node's address leads to another server that says it is this node");
+			"this node's address leads to another server that claims to be this node");
 	else if (known)
 		set_twin_seen(false);
 	return !paxos_shared->twin_seen;
@@ -702,9 +704,9 @@ trust_journal(const PaxosNodeRow *row, const char *why)
 	if (strcmp(why, journal_why) == 0 || !same_file(BACKUP_LABEL_OLD, row->backup_label, label))
 		paxos_log_accept_journal_loss();
 	else
-		ereport(WARNING,
-				(errmsg("this node stays fenced for another reason"), errdetail("%s.", journal_why),
-				 errhint("%s", paxos_alarm_hint(PAXOS_ALARM_AMNESIA))));
+		ereport(WARNING, (errmsg("this node stays quarantined for another reason"),
+						  errdetail("%s.", journal_why),
+						  errhint("%s", paxos_alarm_hint(PAXOS_ALARM_AMNESIA))));
 }
 
 /*
@@ -780,22 +782,24 @@ paxos_trust_node(PG_FUNCTION_ARGS)
 	PushActiveSnapshot(GetLatestSnapshot());
 	if (!paxos_node_row_read(&row) || !row.begun)
 		ereport(ERROR, (errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-						errmsg("this node is in no cluster")));
+						errmsg("this node is not in a cluster")));
 	if (paxos_identity_judge(&row, &kind, why, sizeof(why)))
 		ereport(ERROR, (errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-						errmsg("nobody doubts this node")));
+						errmsg("this node is not quarantined")));
 	if (kind != PAXOS_ALARM_AMNESIA)
 		ereport(ERROR, (errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-						errmsg("what is wrong with this node is not for anybody to overrule"),
+						errmsg("the quarantine of this node cannot be overridden"),
 						errdetail("%s.", why), errhint("%s", paxos_alarm_hint(kind))));
 	if (!sure)
 		ereport(
 			ERROR,
 			(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
-			 errmsg("this node is not trusted without your word that it has forgotten nothing"),
+			 errmsg("cannot trust this node without confirmation that it has lost no data"),
 			 errdetail("%s.", why),
-			 errhint(
-				 "Call paxos_trust_node(true) if the server runs on the very files it last ran with, and no other server does.  If they come from a copy of any kind, the cluster can lose data it has acknowledged: remove this node and add it again instead.")));
+			 errhint("Call paxos_trust_node(true) if the server runs on the same files it last ran "
+					 "with, and no other server does.  If they come from a copy of any kind, the "
+					 "cluster can lose data it has acknowledged: remove this node and add it again "
+					 "instead.")));
 
 	/*
 	 * What members remember and this node does not show is overruled up to what
@@ -815,7 +819,7 @@ paxos_trust_node(PG_FUNCTION_ARGS)
 	paxos_node_row_write(&row);
 	PopActiveSnapshot();
 	paxos_commit_locally();
-	ereport(LOG, (errmsg("paxos: this node is trusted by order of \"%s\"",
+	ereport(LOG, (errmsg("paxos: this node is trusted at the request of \"%s\"",
 						 GetUserNameFromId(GetUserId(), false)),
 				  errdetail("%s.", why)));
 	paxos_node_wake_workers_at_commit();

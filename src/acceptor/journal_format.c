@@ -214,8 +214,8 @@ check_head(const Head *head, Size size)
 	if (size == 0)
 		return "is empty";
 	if (head->crc != head_checksum(head))
-		return "has a damaged head";
-	return head->format > JOURNAL_FORMAT ? "was written by a later version of paxos_ext" : NULL;
+		return "has a damaged header";
+	return head->format > JOURNAL_FORMAT ? "was written by a newer version of paxos_ext" : NULL;
 }
 
 void

@@ -499,10 +499,9 @@ acceptor_tuple(Relation acceptor, SysScanDesc *scan)
 	*scan = systable_beginscan(acceptor, InvalidOid, false, GetActiveSnapshot(), 0, NULL);
 	tuple = systable_getnext(*scan);
 	if (!HeapTupleIsValid(tuple))
-		ereport(ERROR,
-				(errcode(ERRCODE_DATA_CORRUPTED),
-				 errmsg("table %s.acceptor is empty", PAXOS_SCHEMA),
-				 errdetail("What this node has promised is lost; it may not vote any more.")));
+		ereport(ERROR, (errcode(ERRCODE_DATA_CORRUPTED),
+						errmsg("table %s.acceptor is empty", PAXOS_SCHEMA),
+						errdetail("The promises of this node are lost, so it must not vote.")));
 	return tuple;
 }
 

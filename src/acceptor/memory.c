@@ -155,8 +155,10 @@ paxos_peer_memory_check_sender(px_node sender)
 		ereport(
 			ERROR,
 			(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-			 errmsg("node %u has begun a later life than the one this connection is of", sender),
-			 errdetail("Incarnation " UINT64_FORMAT " has been heard, this is " UINT64_FORMAT ".",
+			 errmsg("node %u has restarted since this connection was opened", sender),
+			 errdetail("Incarnation " UINT64_FORMAT
+					   " has been seen, but this connection belongs to incarnation " UINT64_FORMAT
+					   ".",
 					   incarnation, greeted_incarnation)));
 }
 

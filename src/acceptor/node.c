@@ -267,7 +267,7 @@ paxos_node_load(void)
 									 DirectFunctionCall1(uuid_out, UUIDPGetDatum(&row.cluster_id))),
 								 standing_names[standing])));
 		else if (previous >= PAXOS_FORMING)
-			ereport(LOG, (errmsg("paxos: no node of any cluster any more: %s",
+			ereport(LOG, (errmsg("paxos: this node is no longer in a cluster: %s",
 								 standing_names[standing])));
 	}
 	return standing;
@@ -329,7 +329,7 @@ paxos_node_new_incarnation(void)
 	PushActiveSnapshot(GetLatestSnapshot());
 	if (!paxos_node_row_read(&row))
 		ereport(ERROR, (errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-						errmsg("this node is in no cluster")));
+						errmsg("this node is not in a cluster")));
 	row.incarnation++;
 	paxos_identity_stamp(&row);
 	paxos_node_row_write(&row);

@@ -277,8 +277,9 @@ paxos_truncate_log(PG_FUNCTION_ARGS)
 			!TimestampDifferenceExceeds(began, GetCurrentTimestamp(), paxos_statement_timeout_ms);
 	}
 	if (!in_time)
-		ereport(ERROR, (errcode(ERRCODE_CANNOT_CONNECT_NOW),
-						errmsg("the log has not been cut up to slot " UINT64_FORMAT " yet", to),
-						errhint("The learner does it in the background; see paxos.status.")));
+		ereport(ERROR,
+				(errcode(ERRCODE_CANNOT_CONNECT_NOW),
+				 errmsg("the log has not been truncated up to slot " UINT64_FORMAT " yet", to),
+				 errhint("The apply worker truncates it in the background; see paxos.status.")));
 	PG_RETURN_INT64((int64) paxos_acceptor_look().truncated);
 }

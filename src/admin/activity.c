@@ -102,10 +102,10 @@ explain(const char *what, const PaxosWaits *waits, px_slot target, const Outlook
 		return paxos_why_undecided();
 	if (strcmp(what, "learner") == 0)
 		return node->stuck != NULL ? node->stuck
-			   : target != 0
-				   ? psprintf("slot " UINT64_FORMAT " is to be applied here, " UINT64_FORMAT " is",
-							  target, node->applied)
-				   : NULL;
+			   : target != 0       ? psprintf("slot " UINT64_FORMAT
+											  " must be applied; this node is at slot " UINT64_FORMAT,
+											  target, node->applied)
+								   : NULL;
 	if (waits->kind == PAXOS_WAIT_LOCK && waits->subject != 0)
 		return psprintf("token " INT64_FORMAT, waits->subject);
 	if (waits->kind == PAXOS_WAIT_CHANGE)

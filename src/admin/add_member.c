@@ -120,8 +120,8 @@ introduce(const PaxosMemberList *members, const PaxosMember *newcomer)
 		node->conn = paxos_form_connect(node->conninfo, &error);
 		if (node->conn == NULL)
 		{
-			ereport(NOTICE, (errmsg("member \"%s\" cannot be reached and is not asked whether it "
-									"reaches the newcomer",
+			ereport(NOTICE, (errmsg("could not check whether member \"%s\" can connect to the "
+									"new node, because that member is unreachable",
 									node->name)));
 			continue;
 		}
@@ -145,7 +145,7 @@ introduce(const PaxosMemberList *members, const PaxosMember *newcomer)
 
 	if (!paxos_configuration_now(&c) || c.slot != members->slot)
 		ereport(ERROR, (errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
-						errmsg("the configuration has been changed by somebody else")));
+						errmsg("the configuration was changed concurrently")));
 	{
 		const char *params[] = {cluster, psprintf("%u", newcomer->node),
 								psprintf(UINT64_FORMAT, c.slot), paxos_bytea_text(c.value)};

@@ -75,7 +75,7 @@ await_answer(PaxosFailureState *answer)
 			return;
 		if (!works)
 			ereport(ERROR, (errcode(ERRCODE_CANNOT_CONNECT_NOW),
-							errmsg("the paxos learner of this node is not running")));
+							errmsg("the process \"paxos learner\" of this node is not running")));
 		paxos_require_member();
 		(void) WaitLatch(MyLatch, WL_LATCH_SET | WL_TIMEOUT | WL_EXIT_ON_PM_DEATH, LOOK_MS,
 						 PG_WAIT_EXTENSION);
@@ -113,14 +113,15 @@ raise_refusal(px_slot slot, px_order_result result, px_node node)
 			ereport(ERROR,
 					(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 					 errmsg("cannot fail a transaction that node %u may have committed", node),
-					 errhint("Bring that node back if it is away, or fix the cause on one member.  "
-							 "The others can load a snapshot from it.")));
+					 errhint("Bring that node back if it is down, or fix the cause on one "
+							 "member.  The others can load a snapshot from it.")));
 			break;
 		case PX_ORDER_NO_MAJORITY:
-			ereport(ERROR, (errcode(ERRCODE_CANNOT_CONNECT_NOW),
-							errmsg("cannot fail a command without a majority of the voters"),
-							errdetail("The members that do not answer may have applied it."),
-							errhint("See paxos.members for the members this node reaches.")));
+			ereport(ERROR,
+					(errcode(ERRCODE_CANNOT_CONNECT_NOW),
+					 errmsg("cannot fail a command without a majority of the voters"),
+					 errdetail("The members that do not answer may have applied it."),
+					 errhint("See paxos.members for the members that this node can reach.")));
 			break;
 	}
 }
@@ -135,7 +136,7 @@ paxos_fail_command(PG_FUNCTION_ARGS)
 	if (IsTransactionBlock() || IsSubTransaction())
 		ereport(ERROR, (errcode(ERRCODE_ACTIVE_SQL_TRANSACTION),
 						errmsg("%s cannot run inside a transaction block", "paxos_fail_command()"),
-						errdetail("What it does would outlive a rollback.")));
+						errdetail("Its effects cannot be rolled back.")));
 	if (PG_ARGISNULL(0))
 		ereport(ERROR, (errcode(ERRCODE_NULL_VALUE_NOT_ALLOWED), errmsg("slot must not be null"),
 						errhint("stuck_slot in paxos.status is null unless the node is stuck.")));

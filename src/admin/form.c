@@ -238,8 +238,8 @@ paxos_form_survey(FormNode *node)
 			(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 			 errmsg("node \"%s\" (%s) works in database \"%s\", not in \"%s\"", node->name,
 					node->conninfo, wanted, database),
-			 errhint(
-				 "Let the connection string name that database, or change paxos.database there and restart the server.")));
+			 errhint("Name that database in the connection string, or change paxos.database there "
+					 "and restart the server.")));
 	if (node->extension_version == NULL)
 		ereport(ERROR,
 				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
@@ -335,12 +335,12 @@ paxos_form_lock_all(FormNode *nodes, int n, const pg_uuid_t *attempt, const char
 		PQclear(result);
 		if (strcmp(holder, attempt_text) != 0)
 			ereport(ERROR, (errcode(ERRCODE_OBJECT_IN_USE),
-							errmsg("another call of %s, or one like it, is at work on node \"%s\"",
+							errmsg("%s or a similar function is already running on node \"%s\"",
 								   caller, order[i]->name),
-							errhint("Wait until it has ended.")));
+							errhint("Wait for it to finish.")));
 		if (holder_index != index)
 			ereport(ERROR, (errcode(ERRCODE_INVALID_PARAMETER_VALUE),
-							errmsg("nodes \"%s\" and \"%s\" are one and the same server",
+							errmsg("nodes \"%s\" and \"%s\" are the same server",
 								   nodes[Min(holder_index, index)].name,
 								   nodes[Max(holder_index, index)].name)));
 	}
@@ -363,7 +363,7 @@ paxos_form_unlock_all(FormNode *nodes, int n)
 void
 paxos_form_probe_node(FormNode *node)
 {
-	PGresult *result = paxos_form_ask(node, "look into the records",
+	PGresult *result = paxos_form_ask(node, "read the cluster state",
 									  "SELECT protocol, state, cluster::text, configuration::text,"
 									  " paxos.form_contents(), node FROM paxos.form_probe()",
 									  0, NULL, PAXOS_FORM_TIMEOUT_MS, NULL);
@@ -387,11 +387,12 @@ void
 paxos_form_must_speak_alike(const FormNode *node)
 {
 	if (node->protocol != paxos_protocol_max)
-		ereport(ERROR, (errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-						errmsg("node \"%s\" speaks protocol version %d, this node version %d",
-							   node->name, node->protocol, paxos_protocol_max),
-						errhint("Install the same version of paxos_ext on all nodes and restart "
-								"their servers.")));
+		ereport(ERROR,
+				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+				 errmsg("node \"%s\" uses protocol version %d, but this node uses version %d",
+						node->name, node->protocol, paxos_protocol_max),
+				 errhint("Install the same version of paxos_ext on all nodes and restart "
+						 "their servers.")));
 }
 
 void
@@ -411,7 +412,7 @@ paxos_form_reach_all(FormNode *nodes, int n, const pg_uuid_t *attempt)
 	params[0] = paxos_uuid_text(attempt);
 	params[1] = array;
 	for (int i = 0; i < n; i++)
-		PQclear(paxos_form_ask(&nodes[i], "reach all nodes",
+		PQclear(paxos_form_ask(&nodes[i], "check the connections to the other nodes",
 							   "SELECT paxos.form_reach($1::uuid, $2::text[])", 2, params,
 							   PAXOS_FORM_TIMEOUT_MS + n * PAXOS_FORM_CONNECT_MS, NULL));
 }
@@ -514,9 +515,10 @@ judge_records(FormNode *nodes, int n, pg_uuid_t *cluster)
 	if (!consists_of(begun->configuration, nodes, n))
 		ereport(ERROR,
 				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-				 errmsg("cluster %s, which node \"%s\" has begun, has other nodes than those given",
+				 errmsg("cluster %s, which is being formed on node \"%s\", has other nodes than "
+						"those given",
 						paxos_uuid_text(&begun->cluster), begun->name),
-				 errhint("To finish forming it, give the connection strings it was begun with.")));
+				 errhint("To finish forming it, pass the same connection strings as before.")));
 	*cluster = begun->cluster;
 	return true;
 }
@@ -576,14 +578,14 @@ paxos_create_cluster(PG_FUNCTION_ARGS)
 	if (IsTransactionBlock() || IsSubTransaction())
 		ereport(ERROR, (errcode(ERRCODE_ACTIVE_SQL_TRANSACTION),
 						errmsg("paxos_create_cluster() cannot run inside a transaction block"),
-						errdetail("What it does on other nodes would outlive a rollback.")));
+						errdetail("Its effects on other nodes cannot be rolled back.")));
 	if (PG_ARGISNULL(0))
 		ereport(ERROR, (errcode(ERRCODE_NULL_VALUE_NOT_ALLOWED),
 						errmsg("connection strings must not be null")));
 	n = paxos_text_array(PG_GETARG_ARRAYTYPE_P(0), "conninfos", &conninfos);
 	if (n < 1 || n > PX_MAX_VOTERS)
 		ereport(ERROR, (errcode(ERRCODE_INVALID_PARAMETER_VALUE),
-						errmsg("a cluster is formed of 1 to %d nodes", PX_MAX_VOTERS)));
+						errmsg("a cluster must be created with 1 to %d nodes", PX_MAX_VOTERS)));
 	if (!PG_ARGISNULL(1) && paxos_text_array(PG_GETARG_ARRAYTYPE_P(1), "names", &names) != n)
 		ereport(ERROR, (errcode(ERRCODE_INVALID_PARAMETER_VALUE),
 						errmsg("there must be as many names as connection strings")));
@@ -596,7 +598,7 @@ paxos_create_cluster(PG_FUNCTION_ARGS)
 		paxos_form_check_conninfo(i + 1, conninfos[i]);
 		if (nodes[i].name[0] == '\0' || strlen(nodes[i].name) >= PX_MAX_NAME)
 			ereport(ERROR, (errcode(ERRCODE_INVALID_PARAMETER_VALUE),
-							errmsg("a node's name has 1 to %d bytes", PX_MAX_NAME - 1)));
+							errmsg("a node name must have 1 to %d bytes", PX_MAX_NAME - 1)));
 		for (int j = 0; j < i; j++)
 			if (strcmp(nodes[i].name, nodes[j].name) == 0 ||
 				strcmp(nodes[i].conninfo, nodes[j].conninfo) == 0)
@@ -658,7 +660,7 @@ paxos_create_cluster(PG_FUNCTION_ARGS)
 				&nodes[i], "record the configuration",
 				"SELECT paxos.form_record($1::uuid, $2::int, $3::bytea)", 3, params,
 				PAXOS_FORM_TIMEOUT_MS,
-				"No node has begun. Call paxos_create_cluster() again when the cause is removed."));
+				"No node is active yet.  Fix the cause and call paxos_create_cluster() again."));
 		}
 	}
 	else
@@ -676,7 +678,7 @@ paxos_create_cluster(PG_FUNCTION_ARGS)
 		PQclear(paxos_form_ask(
 			&nodes[i], "begin", "SELECT paxos.form_begin($1::uuid)", 1, params,
 			PAXOS_FORM_TIMEOUT_MS,
-			"Some nodes may have begun. Call paxos_create_cluster() again with the same "
+			"Some nodes may already be active.  Call paxos_create_cluster() again with the same "
 			"connection strings to finish the cluster."));
 	}
 

@@ -90,8 +90,8 @@ paxos_require_right_place(void)
 			(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 			 errmsg("paxos_ext works in %s of this server, not in \"%s\"", paxos_databases_text(),
 					get_database_name(MyDatabaseId)),
-			 errhint(
-				 "Let the connection string name that database, or change paxos.database and restart the server.")));
+			 errhint("Name that database in the connection string, or change paxos.database and "
+					 "restart the server.")));
 }
 
 void

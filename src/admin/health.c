@@ -60,7 +60,7 @@ why_no_member(void)
 			return "The paxos workers of this server have not started yet.";
 		case PAXOS_NO_EXTENSION:
 		case PAXOS_NO_CLUSTER:
-			return "This node is in no cluster.";
+			return "This node is not in a cluster.";
 		case PAXOS_FORMING:
 			return "The cluster of this node has not been formed completely.";
 		case PAXOS_JOINING:
@@ -68,7 +68,7 @@ why_no_member(void)
 		case PAXOS_REMOVED:
 			return "This node has been removed from its cluster.";
 		case PAXOS_FENCED:
-			return psprintf("This node is fenced: %s.", why);
+			return psprintf("This node is quarantined: %s.", why);
 		case PAXOS_MEMBER:
 			break;
 	}
@@ -95,7 +95,7 @@ why_no_leader(const px_acceptor *a, px_usec now)
 	if (!reached)
 		return paxos_why_undecided();
 	if (!paxos_leader_heard(a, now))
-		return "The leader is silent.";
+		return "The leader is not responding.";
 	return NULL;
 }
 

@@ -61,8 +61,8 @@ why_no_majority(const px_config *config)
 			appendStringInfo(&away, "%s%u", away.len > 0 ? ", " : "", config->members[i].node);
 	}
 	LWLockRelease(paxos_proposer_lock);
-	return psprintf("only %d of the %d voters there would be can be reached%s%s", live, voters,
-					away.len > 0 ? ", not node " : "", away.data);
+	return psprintf("only %d of the %d voters of the new configuration can be reached%s%s", live,
+					voters, away.len > 0 ? ", not node " : "", away.data);
 }
 
 static void

@@ -176,7 +176,7 @@ own_membership(void)
 	membership = paxos_await_membership();
 	if (membership < PAXOS_FORMING)
 		ereport(ERROR, (errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-						errmsg("this node is in no cluster"),
+						errmsg("this node is not in a cluster"),
 						errhint("Call paxos_add_member() on a member to add it to one.")));
 	return membership;
 }
@@ -193,8 +193,8 @@ paxos_leave_cluster(PG_FUNCTION_ARGS)
 	if (own_membership() == PAXOS_MEMBER && !force)
 		ereport(ERROR, (errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 						errmsg("this node is a member of its cluster"),
-						errdetail("Without having been removed it would count as a member that "
-								  "is down, for ever."),
+						errdetail("Unless it is removed first, the other nodes count it as a "
+								  "member that is down."),
 						errhint("Call paxos_remove_member() on another node first, or "
 								"paxos_leave_cluster(force => true).")));
 	leave();
@@ -222,11 +222,11 @@ require_own_address(const char *conninfo)
 	PQclear(res);
 	paxos_conn_close(conn);
 	if (elsewhere)
-		ereport(ERROR,
-				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-				 errmsg("this node's connection string leads to another server"),
-				 errdetail("It is \"%s\".", conninfo),
-				 errhint("Give this server's own: CALL paxos_rejoin('host=... dbname=...').")));
+		ereport(ERROR, (errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+						errmsg("this node's connection string leads to another server"),
+						errdetail("It is \"%s\".", conninfo),
+						errhint("Pass the connection string of this server: CALL "
+								"paxos_rejoin('host=... dbname=...').")));
 }
 
 static bool
@@ -280,8 +280,8 @@ require_working_cluster(List *members, px_node self, const pg_uuid_t *cluster)
 		(errcode(ERRCODE_CANNOT_CONNECT_NOW),
 		 errmsg("cannot rejoin because no other member has a leader"),
 		 errdetail("Nothing has been changed on this node."),
-		 errhint("Start the members that are down, and try again.  If a majority of the voters is "
-				 "fenced or gone for good, call paxos_recover_from_majority_loss().")));
+		 errhint("Start the members that are down, and try again.  If a majority of the voters "
+				 "is quarantined or permanently lost, call paxos_recover_from_majority_loss().")));
 }
 
 /*
@@ -313,7 +313,7 @@ paxos_rejoin(PG_FUNCTION_ARGS)
 	if (own_membership() == PAXOS_MEMBER)
 		ereport(ERROR, (errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 						errmsg("this node is a member of its cluster"),
-						errhint("paxos_rejoin() is for one that may not vote any more, or has been "
+						errhint("paxos_rejoin() is for a node that is quarantined or has been "
 								"removed.")));
 
 	LWLockAcquire(paxos_identity_lock, LW_SHARED);
@@ -330,9 +330,10 @@ paxos_rejoin(PG_FUNCTION_ARGS)
 		voter = was.voter || was.joining;
 	}
 	if (conninfo == NULL)
-		ereport(ERROR, (errcode(ERRCODE_INVALID_PARAMETER_VALUE),
-						errmsg("this node does not know its own connection string any more"),
-						errhint("Give it: CALL paxos_rejoin('host=... dbname=...').")));
+		ereport(ERROR,
+				(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
+				 errmsg("this node does not know its own connection string any more"),
+				 errhint("Pass it as an argument: CALL paxos_rejoin('host=... dbname=...').")));
 
 	require_own_address(conninfo);
 	require_working_cluster(members, self, &cluster);
@@ -387,7 +388,7 @@ paxos_rejoin(PG_FUNCTION_ARGS)
 		last_error = psprintf("member \"%s\": %s", m->name, error);
 	}
 	ereport(ERROR, (errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-					errmsg("this server has left its cluster, but no member took it in again"),
+					errmsg("this server has left its cluster, but could not be added again"),
 					errdetail_internal("%s", last_error),
 					errhint("Remove the old node %u if it is still there, and call "
 							"paxos_add_member() on a member.",

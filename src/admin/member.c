@@ -182,7 +182,7 @@ paxos_transfer_leadership(PG_FUNCTION_ARGS)
 		if (paxos_now_us() > deadline)
 			ereport(ERROR, (errcode(ERRCODE_CANNOT_CONNECT_NOW),
 							errmsg("leadership was not handed over in time"),
-							from == 0 ? errdetail("No leader was found to ask.")
+							from == 0 ? errdetail("No leader is known.")
 									  : errdetail("Node %u was asked to hand it over.", from)));
 		if (leader != 0 && (from == 0 || paxos_now_us() > again_at))
 		{

@@ -88,7 +88,7 @@ governing(PaxosMemberList *members)
 
 	if (!paxos_configuration_now(&c))
 		ereport(ERROR, (errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-						errmsg("this node is in no cluster")));
+						errmsg("this node is not in a cluster")));
 	members_of_value(c.value, members);
 	members->slot = c.slot;
 	members->highest_node = px_config_highest(&c.config);
@@ -113,7 +113,7 @@ paxos_members_find(PaxosMemberList *members, const char *who)
 		if (strcmp(psprintf("%u", members->m[i].node), who) == 0)
 			return &members->m[i];
 	ereport(ERROR, (errcode(ERRCODE_UNDEFINED_OBJECT), errmsg("no member is called \"%s\"", who),
-					errhint("paxos.members lists them; name one by its name or its number.")));
+					errhint("Pass a name or a node id from paxos.members.")));
 }
 
 void
@@ -121,7 +121,7 @@ paxos_members_check_name(const PaxosMemberList *members, const PaxosMember *self
 {
 	if (name[0] == '\0' || strlen(name) >= PX_MAX_NAME)
 		ereport(ERROR, (errcode(ERRCODE_INVALID_PARAMETER_VALUE),
-						errmsg("a node's name has 1 to %d bytes", PX_MAX_NAME - 1)));
+						errmsg("a node name must have 1 to %d bytes", PX_MAX_NAME - 1)));
 	for (int i = 0; i < members->n; i++)
 		if (&members->m[i] != self && strcmp(members->m[i].name, name) == 0)
 			ereport(ERROR, (errcode(ERRCODE_DUPLICATE_OBJECT),
@@ -135,7 +135,7 @@ paxos_members_begin_change(const char *function)
 	if (IsTransactionBlock() || IsSubTransaction())
 		ereport(ERROR, (errcode(ERRCODE_ACTIVE_SQL_TRANSACTION),
 						errmsg("%s cannot run inside a transaction block", function),
-						errdetail("What it does would outlive a rollback.")));
+						errdetail("Its effects cannot be rolled back.")));
 	(void) paxos_waits_begin(PAXOS_WAIT_MEMBERS, 0); /* until the transaction ends */
 }
 
@@ -254,8 +254,8 @@ paxos_members_propose(const PaxosMemberList *wanted, bool force)
 			ereport(ERROR, (errcode(ERRCODE_CANNOT_CONNECT_NOW),
 							errmsg("the configuration was not changed in time"),
 							errdetail_internal("%s.", why),
-							errhint("See paxos.members before you call this again: the change may "
-									"still come about.")));
+							errhint("Check paxos.members before you retry, because the change "
+									"may still take effect.")));
 		conn = paxos_leader_connect(&leader);
 		if (conn == NULL)
 		{
@@ -303,7 +303,7 @@ paxos_members_propose(const PaxosMemberList *wanted, bool force)
 			case PX_CHANGE_INVALID:
 			case PX_CHANGE_NODE_ID:
 				ereport(ERROR, (errcode(ERRCODE_INTERNAL_ERROR),
-								errmsg("the leader refuses the configuration: %s",
+								errmsg("the leader rejected the configuration: %s",
 									   px_change_result_name(result))));
 				break;
 			case PX_CHANGE_NOT_LEADER:
@@ -318,10 +318,10 @@ paxos_members_propose(const PaxosMemberList *wanted, bool force)
 		if (error != NULL)
 			why = error;
 		else if (result == PX_CHANGE_BEHIND)
-			why = "Too few of the voters there would be know the present members, which they are "
-				  "still catching up on";
+			why = "Too few voters of the new configuration have caught up with the current one";
 		else
-			why = psprintf("The leader, node %u, said: %s", leader, px_change_result_name(result));
+			why = psprintf("The leader, node %u, reported: %s", leader,
+						   px_change_result_name(result));
 		if (paxos_now_us() < deadline)
 		{
 			PaxosMemberList newest;
@@ -330,15 +330,17 @@ paxos_members_propose(const PaxosMemberList *wanted, bool force)
 			if (newest.slot != wanted->slot)
 			{
 				if (!same_members(&newest, wanted))
-					ereport(ERROR,
-							(errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
-							 errmsg("the configuration has been changed by somebody else"),
-							 errdetail("Slot " UINT64_FORMAT
-									   " governed when this call began, now slot " UINT64_FORMAT
-									   " does.",
-									   wanted->slot, newest.slot),
-							 errhint("Look at paxos.members and call this again if it is still "
-									 "wanted.")));
+					ereport(
+						ERROR,
+						(errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
+						 errmsg("the configuration was changed concurrently"),
+						 errdetail(
+							 "Slot " UINT64_FORMAT
+							 " held the configuration when this call began, and now slot " UINT64_FORMAT
+							 " does.",
+							 wanted->slot, newest.slot),
+						 errhint("Check paxos.members, and retry if the change is still "
+								 "needed.")));
 				base = newest.slot;
 			}
 			paxos_change_await();

@@ -181,26 +181,25 @@ paxos_recover_from_majority_loss(PG_FUNCTION_ARGS)
 	memset(&row, 0, sizeof(row));
 	if (!paxos_node_row_read(&row) || !row.begun)
 		ereport(ERROR, (errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-						errmsg("this node is in no cluster")));
+						errmsg("this node is not in a cluster")));
 	if (!paxos_configuration_read(&held) || !paxos_node_member(row.node_id, &self))
 		ereport(ERROR, (errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-						errmsg("this node is no member by the last configuration it knows"),
+						errmsg("this node is not a member of the last configuration that it knows"),
 						errhint("Recover on another survivor.")));
 	applied = paxos_node_applied();
 	kept = usable_end(applied);
 
 	if (PG_ARGISNULL(0) || !PG_GETARG_BOOL(0))
-		ereport(ERROR,
-				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-				 errmsg("a new cluster made from this node alone may lack what the others decided"),
-				 errdetail("Here slots up to " UINT64_FORMAT
-						   " are applied, and entries up to slot " UINT64_FORMAT
-						   " would be kept. Whatever was decided above that is lost, "
-						   "acknowledged writes among it.",
-						   applied, kept),
-				 errhint("Only if a majority of the old members is gone for good, and this is the "
-						 "survivor that has most: call "
-						 "paxos_recover_from_majority_loss(accept_loss => true).")));
+		ereport(ERROR, (errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+						errmsg("a new cluster made from this node alone may lack committed writes"),
+						errdetail("On this node, slots up to " UINT64_FORMAT
+								  " are applied, and entries up to slot " UINT64_FORMAT
+								  " would be kept.  All later entries would be lost, including "
+								  "acknowledged writes.",
+								  applied, kept),
+						errhint("If a majority of the members is permanently lost, and this is the "
+								"most advanced survivor, call "
+								"paxos_recover_from_majority_loss(accept_loss => true).")));
 
 	cut_log(kept + 1);
 	leap();
@@ -218,14 +217,13 @@ paxos_recover_from_majority_loss(PG_FUNCTION_ARGS)
 	paxos_commit_locally();
 	paxos_node_wake_workers_at_commit();
 
-	ereport(
-		WARNING,
-		(errmsg("this node is now a cluster of its own, %s", paxos_uuid_text(cluster)),
-		 errdetail("Applied up to slot " UINT64_FORMAT ", entries kept up to slot " UINT64_FORMAT
-				   "; what was decided above that is lost.",
-				   applied, kept),
-		 errhint("Old members that come back must leave (paxos_leave_cluster) and be added "
-				 "as new nodes (paxos_add_member).")));
+	ereport(WARNING,
+			(errmsg("this node is now a cluster of its own, %s", paxos_uuid_text(cluster)),
+			 errdetail("Applied up to slot " UINT64_FORMAT
+					   ", entries kept up to slot " UINT64_FORMAT "; all later entries are lost.",
+					   applied, kept),
+			 errhint("Old members that come back must leave (paxos_leave_cluster) and be added "
+					 "as new nodes (paxos_add_member).")));
 	values[0] = UUIDPGetDatum(cluster);
 	values[1] = Int64GetDatum((int64) applied);
 	values[2] = Int64GetDatum((int64) kept);

@@ -229,8 +229,8 @@ paxos_verify(PG_FUNCTION_ARGS)
 		ereport(ERROR, (errcode(ERRCODE_ACTIVE_SQL_TRANSACTION),
 						errmsg("%s cannot run inside a transaction block or subtransaction",
 							   "paxos_verify()"),
-						errdetail("It would look at the other nodes under a snapshot of this one."),
-						errhint("Call it in a statement of its own.")));
+						errdetail("It would read the other nodes under a snapshot of this node."),
+						errhint("Call it in an autocommit statement.")));
 	paxos_require_member();
 	if (PG_ARGISNULL(0))
 		ereport(ERROR, (errcode(ERRCODE_NULL_VALUE_NOT_ALLOWED), errmsg("tbl must not be null")));

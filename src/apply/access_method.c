@@ -363,8 +363,8 @@ rename_aside(Oid relid)
 	CommandCounterIncrement();
 	ereport(LOG, (errmsg("paxos learner: relation \"%s\" of this node is now called \"%s\"", name,
 						 other),
-				  errdetail("It was about to become a consensus table; the cluster has got another "
-							"table of its name meanwhile.")));
+				  errdetail("It was being converted to a consensus table, but another consensus "
+							"table of that name was created first.")));
 }
 
 /* With its indexes, whose names will be wanted too. */

@@ -664,10 +664,10 @@ refuse_rows(Node *stmt, Oid table, ErrorData *error)
 			error->detail = NULL;
 		ReThrowError(error);
 	}
-	ereport(ERROR, (errcode(state),
-					errmsg("the rows of table \"%s\" do not allow the change of its definition",
-						   get_rel_name(table)),
-					errdetail("%s.", error->message)));
+	ereport(ERROR,
+			(errcode(state),
+			 errmsg("the rows of table \"%s\" do not allow the schema change", get_rel_name(table)),
+			 errdetail("%s.", error->message)));
 }
 
 static void
@@ -697,7 +697,7 @@ refuse_if_filled(Oid table)
 				 errmsg("a column with a volatile default cannot be added to consensus table "
 						"\"%s\", which has rows",
 						get_rel_name(table)),
-				 errdetail("Each node would compute other values for them."),
+				 errdetail("Each node would compute different values."),
 				 errhint("Add the column without it, set the default, and UPDATE the rows."),
 				 paxos_err_decided()));
 }

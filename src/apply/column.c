@@ -91,7 +91,7 @@ paxos_column_arithmetic(PaxosApplyTable *t, PaxosColumnInfo *column, uint8 op, D
 			column->base_type, column->base_type);
 		if (!OidIsValid(operator) || get_op_rettype(operator) != column->base_type)
 			ereport(ERROR, (errcode(ERRCODE_INVALID_PARAMETER_VALUE),
-							errmsg("type %s has no operator %s within itself",
+							errmsg("type %s has no operator %s for two values of that type",
 								   format_type_be(column->base_type), name)));
 		fmgr_info_cxt(get_opcode(operator), function, t->info->cxt);
 	}

@@ -182,9 +182,9 @@ apply_create_table(const PaxosDdlOp *op, int64 table_id, const PaxosReplicated *
 	if (filled && !paxos_part_complete(r, origin, op->parts_of, op->n_parts))
 		ereport(ERROR,
 				(errcode(ERRCODE_OPERATOR_INTERVENTION),
-				 errmsg("the rows of table \"%s\" have been given up", stmt->relation->relname),
-				 errdetail("The paxos proposer of the node they came from was restarted "
-						   "meanwhile, or they took too long."),
+				 errmsg("the rows sent for table \"%s\" were discarded", stmt->relation->relname),
+				 errdetail("The paxos proposer of the sending node was restarted, or the "
+						   "transfer took too long."),
 				 paxos_err_decided()));
 	if (filled && origin == paxos_shared->node_id)
 		mine = paxos_becoming_of(op->parts_of);
@@ -576,8 +576,7 @@ check_altered(const PaxosDdlOp *op, LOCKMODE mode)
 		if (!OidIsValid(relid) || paxos_table_altered(op->table_ids[i]) != op->altered[i])
 			ereport(ERROR,
 					(errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
-					 errmsg("the definition of the table was changed while the statement "
-							"was on its way"),
+					 errmsg("the table was altered concurrently"),
 					 errhint("The statement might succeed if retried."), paxos_err_decided()));
 	}
 }

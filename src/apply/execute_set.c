@@ -206,8 +206,8 @@ paxos_execute_set(PaxosWriteSet *set, px_slot slot, px_node origin, PaxosCommand
 			pstrdup("could not serialize access due to a concurrent change on another node");
 		if (verdict == PX_LOST && !overtaken)
 			result->detail = pstrdup(
-				complete ? "It is not known what was changed since the transaction's snapshot."
-						 : "Parts of its write set are gone.");
+				complete ? "The changes since the transaction's snapshot are no longer known."
+						 : "Parts of its write set were lost.");
 		result->hint = pstrdup("The transaction might succeed if retried.");
 		if (verdict == PX_LOST && set->n_parts > 0 && !paxos_execution.only_judging)
 			paxos_part_finish(working, origin, set->parts_of);
@@ -259,7 +259,7 @@ paxos_result_of_held(PaxosCommandResult *result)
 	memset(result, 0, sizeof(*result));
 	result->failed = true;
 	result->sqlstate = ERRCODE_LOCK_NOT_AVAILABLE;
-	result->message = pstrdup("a transaction on another node is changing the table's definition");
+	result->message = pstrdup("a transaction on another node is running DDL on the table");
 }
 
 void
@@ -286,8 +286,8 @@ paxos_execute_part(const PaxosSetPart *part, px_node origin, px_bytes bytes,
 	}
 	result->failed = true;
 	result->sqlstate = ERRCODE_T_R_SERIALIZATION_FAILURE;
-	result->message = pstrdup("parts of the transaction's write set are gone");
-	result->detail = pstrdup("The paxos proposer of this node was restarted meanwhile, or the "
-							 "transaction took too long.");
+	result->message = pstrdup("parts of the transaction's write set were lost");
+	result->detail = pstrdup("The paxos proposer of this node was restarted, or the transaction "
+							 "took too long.");
 	result->hint = pstrdup("The transaction might succeed if retried.");
 }

@@ -174,10 +174,11 @@ refuse_second_time(PaxosApply *apply, PaxosApplyTable *t)
 static void
 refuse_transactions_only(PaxosApplyTable *t)
 {
-	ereport(ERROR, (errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
-					errmsg("table \"%s\" has meanwhile got what only transactions heed",
-						   RelationGetRelationName(t->rel)),
-					errhint("The statement might succeed if retried."), paxos_err_decided()));
+	ereport(ERROR,
+			(errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
+			 errmsg("table \"%s\" was altered concurrently and no longer supports the fast path",
+					RelationGetRelationName(t->rel)),
+			 errhint("The statement might succeed if retried."), paxos_err_decided()));
 }
 
 /*
@@ -321,10 +322,8 @@ result_of_missing_table(int64 table_id, PaxosCommandResult *result)
 	result->failed = true;
 	result->sqlstate = ERRCODE_UNDEFINED_TABLE;
 	result->message = pstrdup("the table does not exist any more");
-	result->detail = psprintf(
-		"It was dropped, at an earlier slot, while the command was on its way (table id " INT64_FORMAT
-		").",
-		table_id);
+	result->detail =
+		psprintf("It was dropped by an earlier log entry (table id " INT64_FORMAT ").", table_id);
 }
 
 /*
@@ -339,11 +338,9 @@ definition_stands(PaxosApplyTable *t, const PaxosKeyedOp *op, PaxosCommandResult
 		return true;
 	result->failed = true;
 	result->sqlstate = ERRCODE_T_R_SERIALIZATION_FAILURE;
-	result->message =
-		psprintf("could not serialize access due to a change of the definition of table \"%s\"",
-				 RelationGetRelationName(t->rel));
-	result->detail =
-		pstrdup("It was altered, at an earlier slot, while the command was on its way.");
+	result->message = psprintf("could not serialize access due to concurrent DDL on table \"%s\"",
+							   RelationGetRelationName(t->rel));
+	result->detail = pstrdup("It was altered by an earlier log entry.");
 	result->hint = pstrdup("The statement might succeed if retried.");
 	return false;
 }

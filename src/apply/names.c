@@ -44,7 +44,7 @@ paxos_ddl_name_taken(const char *name, Oid existing)
 		ereport(ERROR, (errcode(ERRCODE_DUPLICATE_TABLE),
 						errmsg("relation \"%s\" already exists", name), paxos_err_decided()));
 	ereport(ERROR, (errcode(ERRCODE_DUPLICATE_TABLE),
-					errmsg("relation \"%s\" of this node is in the way", name),
+					errmsg("local relation \"%s\" blocks replication", name),
 					errhint("Rename or drop it.")));
 }
 

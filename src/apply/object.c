@@ -162,10 +162,9 @@ name_taken(const ObjectAddress *object, bool decided)
 	if (decided)
 		ereport(ERROR, (errcode(ERRCODE_DUPLICATE_OBJECT), errmsg("%s already exists", what),
 						paxos_err_decided()));
-	ereport(ERROR,
-			(errcode(ERRCODE_DUPLICATE_OBJECT), errmsg("%s of this node is in the way", what),
-			 errhint("Rename or drop it, or make it what it is to be, with the same owner, "
-					 "on every node.")));
+	ereport(ERROR, (errcode(ERRCODE_DUPLICATE_OBJECT), errmsg("local %s blocks replication", what),
+					errhint("Rename or drop it, or give it the same definition and owner on every "
+							"node.")));
 }
 
 /* What has the name is not what is to be made: is that so everywhere? */
@@ -296,11 +295,13 @@ paxos_object_check_users(List *parts)
 		int64 id;
 
 		if (paxos_object_place(&use->user, &id) == PAXOS_PLACE_LOCAL)
-			ereport(ERROR,
-					(errcode(ERRCODE_DEPENDENT_OBJECTS_STILL_EXIST),
-					 errmsg("%s of this node uses %s", getObjectDescription(&use->user, false),
-							getObjectDescription(&use->used, false)),
-					 errhint("Drop it, or what in it does so, on that node first.")));
+			ereport(
+				ERROR,
+				(errcode(ERRCODE_DEPENDENT_OBJECTS_STILL_EXIST),
+				 errmsg("%s of this node uses %s", getObjectDescription(&use->user, false),
+						getObjectDescription(&use->used, false)),
+				 errhint(
+					 "Drop it, or the part of it that has the dependency, on that node first.")));
 	}
 }
 
@@ -332,7 +333,7 @@ static void
 retry(void)
 {
 	ereport(ERROR, (errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
-					errmsg("what the statement refers to was changed while it was on its way"),
+					errmsg("an object that the statement refers to was changed concurrently"),
 					errhint("The statement might succeed if retried."), paxos_err_decided()));
 }
 
@@ -459,8 +460,8 @@ check_issuer(const char *name, Oid nsp, const ObjectAddress *replaces, bool chec
 						errmsg("must be owner of %s", getObjectDescription(replaces, false))));
 	if (superuser_arg(role))
 		ereport(ERROR, (errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
-						errmsg("role \"%s\" is a superuser on this node, and not where the "
-							   "statement was issued",
+						errmsg("role \"%s\" is a superuser on this node, but not on the node "
+							   "where the statement was issued",
 							   name)));
 }
 
@@ -832,7 +833,7 @@ paxos_sql_try_statement(PG_FUNCTION_ARGS)
 		command.kind != PAXOS_COMMAND_DDL || command.u.ddl.kind < PAXOS_DDL_CREATE_OBJECT ||
 		command.u.ddl.kind > PAXOS_DDL_DROP_OBJECT)
 		ereport(ERROR, (errcode(ERRCODE_PROTOCOL_VIOLATION),
-						errmsg("the command is no statement about objects")));
+						errmsg("the command is not DDL on replicated objects")));
 	lack = paxos_object_try(&command.u.ddl);
 	if (lack == NULL)
 		PG_RETURN_NULL();

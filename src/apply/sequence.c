@@ -226,6 +226,6 @@ paxos_setval_apply(const PaxosDdlOp *op)
 	}
 	if (!OidIsValid(sequence) || !paxos_lock_for_apply(sequence, RowExclusiveLock))
 		ereport(ERROR, (errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-						errmsg("a sequence of other nodes is missing on this node: %s", op->sql)));
+						errmsg("a replicated sequence is missing on this node: %s", op->sql)));
 	paxos_sequence_raise(sequence, least);
 }

@@ -102,7 +102,7 @@ paxos_ddl_apply_create_trigger(const PaxosDdlOp *op)
 				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 				 errmsg("function %s of this node does not return type trigger",
 						format_procedure_qualified(function)),
-				 errhint("Drop it, or make it as on the node where the statement was issued.")));
+				 errhint("Drop it, or define it as on the node where the statement was issued.")));
 
 	/* By the name it has here. */
 	stmt->relation = paxos_range_var(table);

@@ -40,48 +40,65 @@ static const struct
 							   "Set fsync and full_page_writes to on and restart the server."},
 	[PAXOS_ALARM_AMNESIA] =
 		{"amnesia",
-		 "Run CALL paxos_rejoin() on this node: it joins again as a new one.  If its journal file was only left behind, stop the server and put the file back instead.  If a majority of the voters is fenced, call paxos_recover_from_majority_loss().  Only if its files are certainly those it last ran with (they were moved, or changed owner, while it was stopped) call paxos_trust_node(true)."},
+		 "Run CALL paxos_rejoin() on this node to join again as a new node.  If only the "
+		 "journal file is missing, stop the server and put the file back instead.  If a "
+		 "majority of the voters is quarantined, call paxos_recover_from_majority_loss().  Call "
+		 "paxos_trust_node(true) only if you are certain that the node has the files it last "
+		 "ran with (they were moved, or changed owner, while it was stopped)."},
 	[PAXOS_ALARM_TWIN] =
 		{"twin", "Stop whichever of the two servers is the copy, and never start it again."},
 	[PAXOS_ALARM_STUCK] =
 		{"stuck",
-		 "Fix what the error names; the slot is retried automatically.  If the node waits for a member that is away, bring that member back or call paxos_fail_command()."},
+		 "Fix the cause of the error; the log entry is retried automatically.  If the node "
+		 "waits for a member that is down, bring that member back or call paxos_fail_command()."},
 	[PAXOS_ALARM_FAILED] =
 		{"command failed",
-		 "The command had no effect, and the cluster goes on.  The server log has the error.  This alarm ends after a day."},
+		 "The command had no effect, and the cluster continues.  The server log has the error.  "
+		 "This alarm ends after a day."},
 	[PAXOS_ALARM_CORRUPT_VALUE] =
 		{"corrupt value",
-		 "It is fetched from another member by itself as soon as one knows it chosen.  Check this server's disk and memory."},
+		 "The entry is fetched from another member automatically.  Check this server's disk and "
+		 "memory."},
 	[PAXOS_ALARM_DIVERGENCE] =
 		{"divergence",
-		 "Find out who changed the tables of this node; then call paxos_resync() here, which replaces them by those of another member."},
+		 "Find out what changed the tables of this node.  Then call paxos_resync() here, which "
+		 "replaces them with those of another member."},
 	[PAXOS_ALARM_NO_LEARNER] =
 		{"no learner",
-		 "Look into this server's log for why the process \"paxos learner\" ends or never began; if it says \"too many background workers\", raise max_worker_processes and restart the server."},
+		 "Check the server log for why the process \"paxos learner\" exits or did not start.  "
+		 "If it says \"too many background workers\", raise max_worker_processes and restart "
+		 "the server."},
 	[PAXOS_ALARM_KEPT_OUT] =
 		{"kept out",
-		 "Raise the connection limit of the database or of the nodes' role, or end connections of clients."},
+		 "Raise the connection limit of the database or of the nodes' role, or close client "
+		 "connections."},
 	[PAXOS_ALARM_LIBRARY] =
 		{"library changed",
-		 "Run CALL paxos_rebuild_text() on this node: it rebuilds the indexes that depend on the order of text, and the node goes on."},
+		 "Run CALL paxos_rebuild_text() on this node.  It rebuilds the indexes that depend on "
+		 "the collation, and the node resumes."},
 	[PAXOS_ALARM_ZONES] =
 		{"time zones changed",
 		 "Run CALL paxos_rebuild_text() on this node: it rebuilds the indexes.  Update the rows of a table whose columns, constraints or partitions are named."},
 	[PAXOS_ALARM_DEFINITION] =
 		{"definition not portable",
-		 "Nodes may compute different values from it: replace it by one whose functions are the same everywhere."},
+		 "Nodes may compute different values from it.  Use functions that give the same result "
+		 "on every server."},
 	[PAXOS_ALARM_LOG] =
 		{"log not written",
-		 "Make room on the disk, or put right what the error names; this node goes on by itself."},
-	[PAXOS_ALARM_HELD] =
-		{"changes held",
-		 "See to the program that reads for the subscription, delete its row from paxos.subscription, or raise paxos.change_hold_size."},
+		 "Free disk space, or fix the cause of the error.  The node resumes automatically."},
+	[PAXOS_ALARM_HELD] = {"changes held",
+						  "Check the application that reads the subscription, delete its row from "
+						  "paxos.subscription, or raise paxos.change_hold_size."},
 	[PAXOS_ALARM_NO_PROPOSER] =
 		{"no proposer",
-		 "Look into this server's log for why the process \"paxos proposer\" ends or never began; if it says \"too many background workers\", raise max_worker_processes and restart the server."},
+		 "Check the server log for why the process \"paxos proposer\" exits or did not start.  "
+		 "If it says \"too many background workers\", raise max_worker_processes and restart "
+		 "the server."},
 	[PAXOS_ALARM_NO_KEEPER] =
 		{"no keeper",
-		 "Look into this server's log for why the process \"paxos keeper\" ends or never began; if it says \"too many background workers\", raise max_worker_processes and restart the server."},
+		 "Check the server log for why the process \"paxos keeper\" exits or did not start.  If "
+		 "it says \"too many background workers\", raise max_worker_processes and restart the "
+		 "server."},
 };
 
 const char *
@@ -158,7 +175,7 @@ clear(PaxosAlarmKind kind, px_slot from, px_slot to)
 
 	if (kept < n)
 		ereport(LOG, (errhidestmt(true), errhidecontext(true),
-					  errmsg("paxos: alarm \"%s\" is over", kinds[kind].name)));
+					  errmsg("paxos: alarm \"%s\" is cleared", kinds[kind].name)));
 	return n - kept;
 }
 

@@ -23,12 +23,13 @@
 static void
 refuse_before_start(void)
 {
-	ereport(ERROR,
-			(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-			 errmsg("the paxos workers have not started yet"),
-			 RecoveryInProgress()
-				 ? errhint("This server is a physical standby; paxos workers run on a primary.")
-				 : errhint("Try again in a moment; if this lasts, look into the server's log.")));
+	ereport(
+		ERROR,
+		(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+		 errmsg("the paxos workers have not started yet"),
+		 RecoveryInProgress()
+			 ? errhint("This server is a physical standby; paxos workers run on a primary.")
+			 : errhint("Try again in a moment.  If the problem persists, check the server log.")));
 }
 
 /* They would wait for themselves. */
@@ -117,7 +118,7 @@ paxos_require_member(void)
 		case PAXOS_NO_EXTENSION:
 		case PAXOS_NO_CLUSTER:
 			ereport(ERROR, (errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-							errmsg("this node is in no cluster"),
+							errmsg("this node is not in a cluster"),
 							errhint("Call paxos_create_cluster() on one of the nodes.")));
 			break;
 		case PAXOS_FORMING:
@@ -129,10 +130,9 @@ paxos_require_member(void)
 			break;
 		case PAXOS_JOINING:
 			ereport(ERROR, (errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-							errmsg("this node is joining its cluster and knows no configuration "
-								   "with itself yet"),
-							errhint("Wait; paxos.status shows how far it is. If paxos_add_member() "
-									"failed, call it again.")));
+							errmsg("this node is still joining its cluster"),
+							errhint("Wait; paxos.status shows the progress.  If "
+									"paxos_add_member() failed, call it again.")));
 			break;
 		case PAXOS_REMOVED:
 			ereport(ERROR, (errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
@@ -142,8 +142,8 @@ paxos_require_member(void)
 			break;
 		case PAXOS_FENCED:
 			ereport(ERROR, (errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-							errmsg("this node may not take part in its cluster"),
-							errdetail("%s.", why), errhint("%s", paxos_alarm_hint(kind))));
+							errmsg("this node is quarantined"), errdetail("%s.", why),
+							errhint("%s", paxos_alarm_hint(kind))));
 			break;
 	}
 }

@@ -58,9 +58,8 @@ px_assert_failed(const char *fact, const char *file, int line)
 {
 	/* what runs on the way out takes these locks */
 	LWLockReleaseAll();
-	ereport(FATAL,
-			(errcode(ERRCODE_INTERNAL_ERROR),
-			 errmsg("paxos: a fact that must always hold does not: %s (%s:%d)", fact, file, line)));
+	ereport(FATAL, (errcode(ERRCODE_INTERNAL_ERROR),
+					errmsg("paxos: invariant violated: %s (%s:%d)", fact, file, line)));
 	pg_unreachable();
 }
 

@@ -149,7 +149,7 @@ rethrow(ErrorData *error)
 {
 	if (paxos_trial_met(error))
 		ereport(ERROR, (errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
-						errmsg("what the statement is about was changed while it was tried"),
+						errmsg("an object that the statement uses was changed concurrently"),
 						errhint("The statement might succeed if retried.")));
 	ReThrowError(error);
 }

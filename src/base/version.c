@@ -172,11 +172,12 @@ paxos_version_require(int version, const char *what)
 	ereport(ERROR,
 			(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 			 errmsg("%s need protocol version %d, but version %d is in use", what, version, used),
-			 lowest.node == 0 ? errdetail("This node speaks no later version.")
-			 : heard          ? errdetail("Member %u speaks no later version.", lowest.node)
-							  : errdetail("What member %u speaks is not known yet.", lowest.node),
+			 lowest.node == 0 ? errdetail("This node supports no newer version.")
+			 : heard
+				 ? errdetail("Member %u supports no newer version.", lowest.node)
+				 : errdetail("The version that member %u supports is not known yet.", lowest.node),
 			 errhint("Install the same version of paxos_ext on all members; protocol_speaks in "
-					 "paxos.members shows what each speaks.")));
+					 "paxos.members shows what each supports.")));
 }
 
 /* The oldest PostgreSQL that a member runs, as far as they have been reached since the start. */
@@ -224,10 +225,10 @@ paxos_version_require_oldest(void)
 	if (oldest < own)
 		ereport(ERROR,
 				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-				 errmsg("this node runs PostgreSQL %d, and sends no definitions while a member "
-						"runs PostgreSQL %d",
+				 errmsg("cannot run DDL on a node with PostgreSQL %d while a member runs "
+						"PostgreSQL %d",
 						own, oldest),
-				 errdetail("Member %u could perhaps not read them.", node),
+				 errdetail("Member %u might not be able to execute it.", node),
 				 errhint("Issue the statement on a member that runs PostgreSQL %d, or upgrade all "
 						 "members first.",
 						 oldest)));
@@ -243,7 +244,7 @@ paxos_version_refuse(int version)
 	ereport(
 		ERROR,
 		(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-		 errmsg("the peer speaks protocol version %d, this node %s", version, own),
+		 errmsg("the peer uses protocol version %d, but this node supports %s", version, own),
 		 version > paxos_protocol_max
 			 ? errhint("Install a newer version of paxos_ext on this node: nodes of one cluster "
 					   "may be one version apart.")

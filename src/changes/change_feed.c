@@ -46,8 +46,8 @@ keep_us(const Interval *keep)
 
 	if (us <= 0)
 		ereport(ERROR, (errcode(ERRCODE_INVALID_PARAMETER_VALUE),
-						errmsg("changes must be kept for some time"),
-						errhint("Null means that they are recorded no more.")));
+						errmsg("the retention time of changes must be positive"),
+						errhint("Pass null to stop recording changes.")));
 	return us;
 }
 
@@ -103,7 +103,7 @@ paxos_record_changes(PG_FUNCTION_ARGS)
 		PG_RETURN_NULL();
 	if (!paxos_recorded_read(table_id, GetLatestSnapshot(), &recorded))
 		ereport(ERROR, (errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-						errmsg("changes of the table are recorded no more"),
-						errdetail("Somebody else has ended it.")));
+						errmsg("changes of the table are no longer recorded"),
+						errdetail("Another session has stopped the recording.")));
 	PG_RETURN_INT64(paxos_position_say(recorded.since));
 }

@@ -349,25 +349,26 @@ refuse_gone(const Reading *r, int64 since, int64 oldest)
 {
 	ereport(ERROR,
 			(errcode(ERRCODE_SNAPSHOT_TOO_OLD),
-			 errmsg("changes of table \"%s\" are gone", get_rel_name(r->relid)),
-			 errdetail("Asked for are those behind position " INT64_FORMAT
-					   "; this node has those behind position " INT64_FORMAT ".",
+			 errmsg("changes of table \"%s\" are no longer available", get_rel_name(r->relid)),
+			 errdetail("The call asked for changes after position " INT64_FORMAT
+					   ", but this node only has changes after position " INT64_FORMAT ".",
 					   since, oldest),
-			 errhint("Begin anew: read the table, and go on from paxos_snapshot_position() of the "
-					 "same snapshot.")));
+			 errhint("Resynchronize: read the table, and continue from "
+					 "paxos_snapshot_position() of the same snapshot.")));
 }
 
 static void
 refuse_foreign(const Reading *r, int64 since)
 {
-	ereport(ERROR, (errcode(ERRCODE_SNAPSHOT_TOO_OLD),
-					r->foreign ? errmsg("the position is of another cluster")
-							   : errmsg("the position is behind the end of the log"),
-					errdetail("Position " INT64_FORMAT
-							  " is of another cluster, or of what this one has lost.",
-							  since),
-					errhint("Begin anew: read the table, and go on from paxos_snapshot_position() "
-							"of the same snapshot.")));
+	ereport(ERROR,
+			(errcode(ERRCODE_SNAPSHOT_TOO_OLD),
+			 r->foreign ? errmsg("the position belongs to another cluster")
+						: errmsg("the position is past the end of the log"),
+			 errdetail("Position " INT64_FORMAT
+					   " belongs to another cluster, or to log entries that this cluster has lost.",
+					   since),
+			 errhint("Resynchronize: read the table, and continue from "
+					 "paxos_snapshot_position() of the same snapshot.")));
 }
 
 /*
@@ -467,8 +468,8 @@ paxos_changes(PG_FUNCTION_ARGS)
 				(errcode(ERRCODE_ACTIVE_SQL_TRANSACTION),
 				 errmsg("paxos_changes() cannot wait in a transaction that has changed or locked "
 						"consensus tables"),
-				 errdetail("Others would wait for it meanwhile."),
-				 errhint("Call it in a statement of its own.")));
+				 errdetail("Other transactions would be blocked during the wait."),
+				 errhint("Call it in an autocommit statement.")));
 	r.relid = PG_GETARG_OID(0);
 	since = PG_GETARG_INT64(1);
 	r.foreign = !paxos_position_hear(&since);

@@ -381,7 +381,7 @@ report_loser(const Trim *t, int64 table_id, int64 before, int64 since)
 			continue;
 		if (claim->position < since)
 			ereport(LOG,
-					(errmsg("paxos keeper: subscription \"%s\" has to begin anew with table \"%s\"",
+					(errmsg("paxos keeper: subscription \"%s\" must resynchronize table \"%s\"",
 							claim->name, paxos_relation_name(paxos_table_relid(table_id))),
 					 errdetail("It has held more than paxos.change_hold_size.")));
 		return;
@@ -438,7 +438,7 @@ warn(const Trim *t)
 
 	if (s != NULL && limit != 0 && bytes > limit / 4 * 3)
 		paxos_alarm_raise(PAXOS_ALARM_HELD, 0,
-						  psprintf("subscription \"%s\" has not read behind position " INT64_FORMAT
+						  psprintf("subscription \"%s\" has not read past position " INT64_FORMAT
 								   "; " UINT64_FORMAT " MB are kept for subscriptions",
 								   s->name, s->position, bytes / (1024 * 1024)));
 	else if (s == NULL || limit == 0 || bytes < limit / 2)

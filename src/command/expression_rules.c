@@ -44,7 +44,7 @@ paxos_expr_type_trouble(Oid type)
 		case REGCONFIGOID:
 		case REGDICTIONARYOID:
 		case ACLITEMOID:
-			return "what its values name differs between nodes";
+			return "its values refer to objects that differ between nodes";
 		case MONEYOID:
 			return "its text depends on lc_monetary";
 		default:

@@ -272,7 +272,7 @@ cannot_function(Writer *w, Oid function)
 		return cannot(w, psprintf("Function %s, over a column, is volatile.", name));
 	if (OidIsValid(function) && function < FirstGenbkiObjectId)
 		return cannot(w,
-					  psprintf("Function %s, over a column, may take as long as it likes.", name));
+					  psprintf("Function %s, over a column, has no bound on its run time.", name));
 	return cannot(w, psprintf("Function %s, over a column, is not built in.", name));
 }
 
@@ -574,7 +574,8 @@ put_node(Writer *w, Node *node)
 			return put_case(w, (CaseExpr *) node);
 		case T_CaseTestExpr:
 			if (w->tests == 0)
-				return cannot(w, "An expression has a part that cannot be evaluated at a slot.");
+				return cannot(
+					w, "An expression has a part that cannot be evaluated on the fast path.");
 			put_tag(w, 't');
 			return true;
 		case T_CoalesceExpr:
@@ -601,7 +602,7 @@ put_node(Writer *w, Node *node)
 			NullTest *n = (NullTest *) node;
 
 			if (n->argisrow)
-				return cannot(w, "An expression looks at a whole row.");
+				return cannot(w, "An expression refers to a whole row.");
 			put_tag(w, 'z');
 			put_number(w, n->nulltesttype == IS_NOT_NULL);
 			return put_expr(w, (Node *) n->arg);
@@ -615,7 +616,7 @@ put_node(Writer *w, Node *node)
 			return put_expr(w, (Node *) b->arg);
 		}
 		default:
-			return cannot(w, "An expression has a part that cannot be evaluated at a slot.");
+			return cannot(w, "An expression has a part that cannot be evaluated on the fast path.");
 	}
 }
 
@@ -661,8 +662,8 @@ put_expr(Writer *w, Node *node)
 	good = put_node(w, node);
 	w->depth--;
 	if (!good && here)
-		w->why =
-			"What CASE or COALESCE may leave out could fail, or have an effect, if it were evaluated first.";
+		w->why = "A branch that CASE or COALESCE may skip could fail, or have side effects, if it "
+				 "were evaluated first.";
 	return good;
 }
 

@@ -85,9 +85,9 @@ static const struct
 	[ON_ORDER_INSIDE] = {LISTED(inside), true, "order of text",
 						 "depends on the order of text, which comes with the operating system"},
 	[ON_LETTERS] = {LISTED(letters), true, "letters",
-					"depends on what the operating system knows of letters"},
+					"depends on the character classification of the operating system"},
 	[ON_REGEX] = {LISTED(regex), true, "letters",
-				  "depends on what the operating system knows of letters"},
+				  "depends on the character classification of the operating system"},
 	[ON_WORDS] = {LISTED(words), true, "libraries and dictionaries",
 				  "depends on libraries and dictionaries of the server"},
 	[ON_ZONE] = {LISTED(zone), false, "time zones",
@@ -96,9 +96,9 @@ static const struct
 				 "depends on the processor and the C library, which differ in the last digit"},
 	[ON_FUSING] = {LISTED(fused), true, "kind of processor",
 				   "depends on the kind of processor, in the last digit"},
-	[ON_SERVER] = {LISTED(here), false, "server", "depends on what one server alone knows"},
+	[ON_SERVER] = {LISTED(here), false, "server", "depends on the local state of a server"},
 	[ON_PATIENCE] = {LISTED(long), true, "nothing, but may take long", NULL},
-	[ON_WHO_KNOWS] = {NULL, 0, false, NULL, "is not known to give the same on every server"},
+	[ON_WHO_KNOWS] = {NULL, 0, false, NULL, "is not known to give the same result on every server"},
 #undef LISTED
 };
 
@@ -439,7 +439,7 @@ find(Node *node, Search *s)
 		default:
 			if (s->between == PAXOS_LIKE_SERVERS)
 				break;
-			s->why = "It has a part that is not known to give the same on every server.";
+			s->why = "It has a part that is not known to give the same result on every server.";
 			return true;
 	}
 	s->collation = IsA(node, List) ? InvalidOid : exprInputCollation(node);

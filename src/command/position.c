@@ -83,10 +83,10 @@ paxos_position(PG_FUNCTION_ARGS)
 		(errcode(block ? ERRCODE_ACTIVE_SQL_TRANSACTION : ERRCODE_FEATURE_NOT_SUPPORTED),
 		 block ? errmsg("paxos_position() has no value in a transaction block")
 			   : errmsg("paxos_position() has no value in this statement"),
-		 errdetail("Its value is the place of a change in the log, and what is computed here is "
-				   "needed before there is one."),
-		 errhint("Use it where EXPLAIN shows PaxosKeyed: in a statement of its own that is "
-				 "INSERT ... VALUES into a consensus table, or an UPDATE of one row of it "
-				 "by its primary key, with no more than columns in RETURNING.")));
+		 errdetail("Its value is the position of a change in the log, which is not assigned yet "
+				   "when this expression is evaluated."),
+		 errhint("Use it where EXPLAIN shows PaxosKeyed: in an autocommit INSERT ... VALUES "
+				 "into a consensus table, or an autocommit UPDATE of one row by its primary "
+				 "key, with only columns in RETURNING.")));
 	PG_RETURN_NULL();
 }

@@ -167,8 +167,8 @@ paxos_result_raise(const PaxosCommandResult *result)
 	ereport(
 		ERROR,
 		(errcode(result->sqlstate),
-		 errmsg_internal("%s",
-						 result->message != NULL ? result->message : "command failed at its slot"),
+		 errmsg_internal("%s", result->message != NULL ? result->message
+													   : "command failed when it was applied"),
 		 result->detail != NULL ? errdetail_internal("%s", result->detail) : 0,
 		 result->hint != NULL ? errhint("%s", result->hint) : 0,
 		 result->schema_name != NULL ? err_generic_string(PG_DIAG_SCHEMA_NAME, result->schema_name)

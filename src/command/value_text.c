@@ -61,8 +61,8 @@ check_read_by_all(Oid output, Datum value, const char *text)
 				ERROR,
 				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 				 errmsg("value \"%s\" of type %s needs PostgreSQL 17 on all members", text, type),
-				 errhint("Upgrade the members that run an older one; those that are away count "
-						 "as such.")));
+				 errhint("Upgrade the members that run an older version.  Unreachable members "
+						 "count as older.")));
 	}
 }
 

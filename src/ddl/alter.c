@@ -148,7 +148,7 @@ check_added(const PaxosAlter *s, List *cmds, const AlterTableCmd *cmd)
 			strcmp(castNode(ColumnDef, other->def)->colname, cmd->name) == 0)
 			paxos_refuse(s->table,
 						 "a default or identity for a column that the same statement adds",
-						 "Say it in ADD COLUMN, or use a statement of its own.");
+						 "Specify it in ADD COLUMN, or use a separate statement.");
 	}
 }
 
@@ -157,8 +157,8 @@ static void
 check_clause(const PaxosAlter *s, AlterTableCmd *cmd)
 {
 	if (paxos_switches_trigger(cmd))
-		paxos_refuse(s->table, "enabling or disabling triggers together with something else",
-					 "Use a statement of its own.");
+		paxos_refuse(s->table, "enabling or disabling triggers together with other clauses",
+					 "Use a separate statement.");
 	switch (cmd->subtype)
 	{
 		case AT_AddColumn:
@@ -196,12 +196,12 @@ check_clause(const PaxosAlter *s, AlterTableCmd *cmd)
 			break;
 		case AT_SetIdentity:
 			if (paxos_sequence_has_options(castNode(List, cmd->def)))
-				paxos_refuse(s->table, "a change of sequence options together with something else",
-							 "Use a statement of its own.");
+				paxos_refuse(s->table, "a change of sequence options together with other clauses",
+							 "Use a separate statement.");
 			break;
 		case AT_SetAccessMethod:
 			paxos_refuse(s->table, "SET ACCESS METHOD together with other clauses",
-						 "Use a statement of its own.");
+						 "Use a separate statement.");
 		case AT_SetTableSpace:
 			paxos_refuse(s->table, "a tablespace", "Tablespaces are local to a node.");
 		case AT_SetLogged:
@@ -331,8 +331,7 @@ alter_owner(PaxosAlter *s, AlterTableStmt *stmt)
 	Oid role = get_rolespec_oid(cmd->newowner, false);
 
 	if (list_length(stmt->cmds) > 1)
-		paxos_refuse(s->table, "OWNER TO together with other clauses",
-					 "Use a statement of its own.");
+		paxos_refuse(s->table, "OWNER TO together with other clauses", "Use a separate statement.");
 	paxos_ddl_check_owner(s->table);
 	if (!superuser())
 	{
@@ -402,7 +401,7 @@ set_access_method(PaxosAlter *s, const char *method)
 	if (strcmp(method, "paxos") == 0)
 		return paxos_alter_nothing(s, CMDTAG_ALTER_TABLE);
 	if (strcmp(method, DEFAULT_TABLE_ACCESS_METHOD) != 0)
-		paxos_refuse(s->table, "SET ACCESS METHOD to another than heap", NULL);
+		paxos_refuse(s->table, "SET ACCESS METHOD to a method other than heap", NULL);
 	if (paxos_in_tree(s->table))
 		paxos_refuse(s->table, "SET ACCESS METHOD heap with partitions",
 					 "Detach the partition first.");

@@ -217,13 +217,13 @@ check_conversion(ParseState *pstate, Node *expr, Oid type, int32 typmod)
 	if (value != NULL && contain_mutable_functions(without_texts(value, NULL)))
 		ereport(ERROR, (errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 						errmsg("the conversion to type %s is not immutable", format_type_be(type)),
-						errdetail("Every node computes it by itself, and all must come to the same "
-								  "values, whatever their clocks and settings."),
+						errdetail("Every node computes it separately, and must get the same "
+								  "values regardless of its clock and settings."),
 						errhint("%s", instead)));
 	why = value != NULL ? paxos_portable_trouble(value, PAXOS_ANY_SERVERS) : NULL;
 	if (why != NULL)
 		ereport(ERROR, (errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-						errmsg("the conversion to type %s may come to other values on other nodes",
+						errmsg("the conversion to type %s may give different values on other nodes",
 							   format_type_be(type)),
 						errdetail("%s", why), errhint("%s", instead)));
 }

@@ -158,7 +158,7 @@ check_table(Relation rel)
 	Form_pg_class form = rel->rd_rel;
 
 	if (form->relkind == RELKIND_PARTITIONED_TABLE || form->relispartition)
-		paxos_ddl_not_supported("partitioning", "Make a consensus table, and copy the rows.");
+		paxos_ddl_not_supported("partitioning", "Create a consensus table, and copy the rows.");
 	if (form->relkind != RELKIND_RELATION)
 		ereport(ERROR, (errcode(ERRCODE_WRONG_OBJECT_TYPE),
 						errmsg("\"%s\" is not a table", RelationGetRelationName(rel))));
@@ -329,7 +329,7 @@ check_room(Oid sequence, const char *column, int64 next)
 	ReleaseSysCache(tuple);
 	if (next > max - PAXOS_SEQUENCE_STEP)
 		ereport(ERROR, (errcode(ERRCODE_SEQUENCE_GENERATOR_LIMIT_EXCEEDED),
-						errmsg("the sequence of column \"%s\" is at its end", column)));
+						errmsg("the sequence of column \"%s\" has reached its limit", column)));
 }
 
 /*
@@ -584,8 +584,8 @@ send_definition(Becoming *b)
 	if (!paxos_ddl_submit(&b->op))
 		ereport(ERROR,
 				(errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
-				 errmsg("something that table \"%s\" uses was changed while its rows were on "
-						"their way",
+				 errmsg("an object that table \"%s\" uses was changed while its rows were being "
+						"sent",
 						b->name),
 				 errhint("The statement might succeed if retried.")));
 }
@@ -669,7 +669,7 @@ alter(PaxosUtility *u, void *arg)
 
 	if (list_length(stmt->cmds) > 1)
 		paxos_ddl_not_supported("SET ACCESS METHOD together with other clauses",
-								"Use a statement of its own.");
+								"Use a separate statement.");
 	b = begin(u, "ALTER TABLE ... SET ACCESS METHOD paxos");
 	relid = RangeVarGetRelid(stmt->relation, AccessShareLock, stmt->missing_ok);
 	if (!OidIsValid(relid))
@@ -765,7 +765,7 @@ create_as(PaxosUtility *u, void *arg)
 		paxos_ddl_not_supported("ON COMMIT", NULL);
 	nsp = RangeVarGetCreationNamespace(into->rel);
 	if (isAnyTempNamespace(nsp))
-		paxos_ddl_not_supported("TEMPORARY", "Add USING heap to make an ordinary temporary table.");
+		paxos_ddl_not_supported("TEMPORARY", "Add USING heap to create a local temporary table.");
 	paxos_ddl_begin_statement(u, "CREATE TABLE AS ... USING paxos");
 	if (stmt->if_not_exists && OidIsValid(get_relname_relid(into->rel->relname, nsp)))
 	{

@@ -23,9 +23,8 @@ paxos_ddl_check_constraint_clauses(List *constraints)
 		Constraint *c = lfirst_node(Constraint, lc);
 
 		if (c->contype == CONSTR_FOREIGN)
-			paxos_ddl_not_supported(
-				"a foreign key among other clauses",
-				"Use ALTER TABLE ... ADD FOREIGN KEY, in a statement of its own.");
+			paxos_ddl_not_supported("a foreign key among other clauses",
+									"Use ALTER TABLE ... ADD FOREIGN KEY in a separate statement.");
 		if (c->indexspace != NULL)
 			paxos_ddl_not_supported("a tablespace", "Tablespaces are local to a node.");
 	}
@@ -47,13 +46,13 @@ paxos_ddl_check_create_clauses(CreateStmt *stmt, bool partition)
 	ListCell *lc;
 
 	if (stmt->relation->relpersistence == RELPERSISTENCE_TEMP)
-		paxos_ddl_not_supported("TEMPORARY", "Add USING heap to make an ordinary temporary table.");
+		paxos_ddl_not_supported("TEMPORARY", "Add USING heap to create a local temporary table.");
 	if (stmt->relation->relpersistence == RELPERSISTENCE_UNLOGGED)
 		paxos_ddl_not_supported("UNLOGGED", NULL);
 	if (stmt->partbound != NULL && !partition)
 		ereport(ERROR, (errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-						errmsg("a consensus table cannot be a partition of one that is not"),
-						errhint("Add USING heap to make an ordinary partition.")));
+						errmsg("a consensus table cannot be a partition of a local table"),
+						errhint("Add USING heap to create a local partition.")));
 	if (stmt->inhRelations != NIL && !partition)
 		paxos_ddl_not_supported("inheritance", NULL);
 	if (stmt->ofTypename != NULL)

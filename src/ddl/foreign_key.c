@@ -167,8 +167,7 @@ parent_of(const Constraint *c)
 		ereport(ERROR, (errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 						errmsg("a foreign key of a consensus table cannot refer to \"%s\"",
 							   c->pktable->relname),
-						errdetail("That is no consensus table: its rows are this node's "
-								  "alone.")));
+						errdetail("That table is a local table.")));
 	if (paxos_known_table_id(parent) == PAXOS_SESSION_TABLE_ID)
 		check_session_key(c);
 	else

@@ -242,8 +242,8 @@ refuse_all_in_schema(const GrantStmt *stmt)
 							get_namespace_name(form->relnamespace), NameStr(form->relname),
 							sequences ? "belongs to a consensus table" : "is a consensus table"),
 					 errdetail("It would change them on this node only."),
-					 errhint("Name consensus tables and their sequences, and the others in "
-							 "another statement.")));
+					 errhint("Name consensus tables and their sequences in one statement, and "
+							 "local objects in another.")));
 	}
 	systable_endscan(scan);
 	table_close(catalog, AccessShareLock);
@@ -284,7 +284,7 @@ paxos_grant_check_drop_owned(const DropOwnedStmt *stmt)
 					 errmsg("cannot drop what role \"%s\" owns: it has privileges on %s, "
 							"which exists on every node",
 							GetUserNameFromId(role, false), getObjectDescription(&object, false)),
-					 errdetail("They would be taken back on this node only."),
+					 errdetail("They would be revoked on this node only."),
 					 errhint("Use REVOKE first.")));
 			}
 			if (d->dbid == MyDatabaseId && d->classid == RelationRelationId &&
@@ -293,7 +293,7 @@ paxos_grant_check_drop_owned(const DropOwnedStmt *stmt)
 								errmsg("cannot drop what role \"%s\" owns: it has privileges on "
 									   "consensus table \"%s\"",
 									   GetUserNameFromId(role, false), get_rel_name(d->objid)),
-								errdetail("They would be taken back on this node only."),
+								errdetail("They would be revoked on this node only."),
 								errhint("Use REVOKE first.")));
 			if (d->dbid == MyDatabaseId && d->classid == PolicyRelationId &&
 				OidIsValid(paxos_policy_table(d->objid)))
@@ -303,7 +303,7 @@ paxos_grant_check_drop_owned(const DropOwnedStmt *stmt)
 								"consensus table \"%s\"",
 								GetUserNameFromId(role, false),
 								get_rel_name(paxos_policy_table(d->objid))),
-						 errdetail("It would be taken out of it on this node only."),
+						 errdetail("The role would be removed from the policy on this node only."),
 						 errhint("Use ALTER POLICY or DROP POLICY first.")));
 		}
 		systable_endscan(scan);
@@ -357,8 +357,8 @@ attempt(PaxosUtility *u, void *arg)
 		return true;
 	if (others)
 		ereport(ERROR, (errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-						errmsg("cannot change privileges on consensus tables and "
-							   "others in one statement"),
+						errmsg("cannot change privileges on consensus tables and local tables "
+							   "in one statement"),
 						errhint("Name them one by one.")));
 	return grant(u, stmt, relids);
 }

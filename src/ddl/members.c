@@ -193,11 +193,11 @@ lack_here(char *schema, char *owner, int64 table_id, char **names, int n_names)
 	for (int i = 0; i < n_names; i++)
 	{
 		if (relation_in_the_way(names[i], nsp))
-			return psprintf("relation \"%s\" of that node is in the way in schema \"%s\"", names[i],
-							schema);
+			return psprintf("relation \"%s\" already exists in schema \"%s\" on that node",
+							names[i], schema);
 	}
 	if (table_id == 0 && paxos_ddl_type_in_the_way(names[0], nsp))
-		return psprintf("type \"%s\" of that node is in the way in schema \"%s\"", names[0],
+		return psprintf("type \"%s\" already exists in schema \"%s\" on that node", names[0],
 						schema);
 	return NULL;
 }
@@ -517,14 +517,15 @@ ask_members(const char *sql, const char **params, int n_params, const char *hint
 			first_name = m->name;
 		}
 		else
-			appendStringInfo(&more, "\nNor can node \"%s\": %s.", m->name, lacks[i]);
+			appendStringInfo(&more, "\nNode \"%s\" cannot execute it either: %s.", m->name,
+							 lacks[i]);
 	}
 
 	if (first_lack != NULL && hint != NULL)
-		ereport(ERROR, (errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-						errmsg("node \"%s\" could not carry out the statement: %s", first_name,
-							   first_lack),
-						errdetail("Nothing has been sent.%s", more.data), errhint("%s", hint)));
+		ereport(ERROR,
+				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+				 errmsg("node \"%s\" could not execute the statement: %s", first_name, first_lack),
+				 errdetail("Nothing has been sent.%s", more.data), errhint("%s", hint)));
 	return first_lack == NULL;
 }
 
@@ -544,7 +545,9 @@ paxos_ddl_ask_members(const char *schema, const char *owner, int64 table_id, Lis
 		"SELECT paxos.check_statement($1::pg_catalog.uuid, $2::int, $3::int, "
 		"$4, $5, $6::bigint, $7::text[])",
 		params, lengthof(params),
-		"Roles, schemas, grants and ordinary relations are each server's own: create there what is missing, or rename what is in the way.  With paxos.ddl = 'all' schemas are made on all nodes.");
+		"Roles, schemas, grants and local relations are not replicated.  Create the missing "
+		"object on that node, or rename the conflicting one.  With paxos.ddl = 'all', schemas "
+		"are created on all nodes.");
 }
 
 void
@@ -594,9 +597,8 @@ paxos_ddl_ask_to_try(const PaxosDdlOp *op)
 	(void) ask_members(
 		"SELECT paxos.try_statement($1::pg_catalog.uuid, $2::int, $3::int, $4::bytea)", params,
 		lengthof(params),
-		"Roles, privileges, languages, extensions and whatever does not go through the log "
-		"are each server's own: create there what is missing, or take away what is in the "
-		"way.");
+		"Roles, privileges, languages, extensions and local objects must exist on every node.  "
+		"Create the missing object on that node, or drop the conflicting one.");
 }
 
 static bool
@@ -614,8 +616,8 @@ void
 paxos_ddl_ask_extensions(List *extensions)
 {
 	(void) ask_extensions(extensions,
-						  "Extensions are each server's own: create what is missing there, of the "
-						  "same version and in the same schema.");
+						  "Create the extension on that node, with the same version and in the "
+						  "same schema.");
 }
 
 bool
@@ -632,7 +634,7 @@ paxos_ddl_ask_roles(List *roles)
 	params[3] = names_as_text(roles);
 	(void) ask_members(
 		"SELECT paxos.check_roles($1::pg_catalog.uuid, $2::int, $3::int, $4::text[])", params,
-		lengthof(params), "Roles are each server's own: create what is missing there.");
+		lengthof(params), "Roles are not replicated.  Create the role on that node.");
 }
 
 void

@@ -62,8 +62,7 @@ static void
 begin(PaxosUtility *u)
 {
 	paxos_ddl_begin_statement(
-		u,
-		psprintf("%s through the log", GetCommandTagName(CreateCommandTag(u->pstmt->utilityStmt))));
+		u, psprintf("replicated %s", GetCommandTagName(CreateCommandTag(u->pstmt->utilityStmt))));
 }
 
 /* False: something that it speaks of or needs was changed meanwhile. */
@@ -74,9 +73,9 @@ send(PaxosUtility *u, PaxosDdlOp *op)
 
 	if (lack != NULL)
 		ereport(ERROR, (errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-						errmsg("the statement could not be carried out: %s", lack),
-						errdetail("It was tried as every node would carry it out.  Nothing has "
-								  "been sent.")));
+						errmsg("the statement could not be executed: %s", lack),
+						errdetail("It failed in a trial run of what every node would execute.  "
+								  "Nothing has been sent.")));
 	paxos_ddl_ask_to_try(op);
 	if (u->qc)
 		SetQueryCompletion(u->qc, CreateCommandTag(u->pstmt->utilityStmt), 0);
@@ -316,8 +315,8 @@ paxos_object_grant(PaxosUtility *u, GrantStmt *stmt, List *objects)
 			owner = GetUserId();
 		if (OidIsValid(grantor) && owner != grantor)
 			ereport(ERROR, (errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-							errmsg("cannot change privileges on objects of several owners in "
-								   "one statement that goes through the log"),
+							errmsg("cannot change privileges on replicated objects of several "
+								   "owners in one statement"),
 							errhint("Name them one by one.")));
 		grantor = owner;
 		if (op.schema == NULL)
@@ -412,17 +411,16 @@ add_user(Going *going, const PaxosUse *use)
 	else
 		user = NULL;
 	if (user == NULL)
-		ereport(ERROR,
-				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-				 errmsg("cannot drop %s with CASCADE: %s uses %s",
-						getObjectDescription(linitial(going->objects), false),
-						getObjectDescription(&use->user, false),
-						getObjectDescription(&use->used, false)),
-				 place == PAXOS_PLACE_TABLE
-					 ? errdetail("That is part of a consensus table.")
-					 : errdetail("That is local to this node, and the statement is carried out "
-								 "on all."),
-				 errhint("Drop it first, in a statement of its own.")));
+		ereport(ERROR, (errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+						errmsg("cannot drop %s with CASCADE: %s uses %s",
+							   getObjectDescription(linitial(going->objects), false),
+							   getObjectDescription(&use->user, false),
+							   getObjectDescription(&use->used, false)),
+						place == PAXOS_PLACE_TABLE
+							? errdetail("That is part of a consensus table.")
+							: errdetail("That is local to this node, but the statement runs on all "
+										"nodes."),
+						errhint("Drop it first, in a separate statement.")));
 }
 
 static void
@@ -581,8 +579,9 @@ paxos_object_empty_schemas(PaxosUtility *u, DropStmt *stmt)
 			ereport(ERROR, (errcode(ERRCODE_DEPENDENT_OBJECTS_STILL_EXIST),
 							errmsg("cannot drop schema %s because extension paxos_ext is in it",
 								   strVal(lfirst(lc))),
-							errhint("Drop what else is in it.  CREATE EXTENSION paxos_ext SCHEMA "
-									"... puts it elsewhere.")));
+							errhint("Drop the other objects in it instead.  CREATE EXTENSION "
+									"paxos_ext SCHEMA ... installs the extension in another "
+									"schema.")));
 		tables = list_concat(tables, tables_in(nsp));
 		foreach (lo, paxos_object_ids())
 		{
@@ -633,6 +632,6 @@ paxos_object_guard(Oid class_id, Oid object_id, bool dropped)
 		ereport(ERROR, (errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 						errmsg("cannot drop %s this way: it exists on every node",
 							   getObjectDescription(&object, false)),
-						errhint("Drop it in a statement of its own.")));
+						errhint("Drop it in a separate statement.")));
 	paxos_object_refuse(&object, "a change on this node alone", NULL);
 }

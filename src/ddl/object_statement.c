@@ -248,13 +248,16 @@ refuse_all_in_schema(GrantStmt *stmt)
 
 		if (paxos_object_of_id(*(int64 *) lfirst(lc), &object, &altered) &&
 			object.classId == class_id && list_member_oid(nsps, paxos_object_schema(&object)))
-			ereport(ERROR, (errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-							errmsg("cannot change privileges on all %s of the schema: %s exists on "
-								   "every node",
-								   class_id == RelationRelationId ? "tables" : "functions",
-								   getObjectDescription(&object, false)),
-							errdetail("It would change them on this node only."),
-							errhint("Name those, and the others in another statement.")));
+			ereport(
+				ERROR,
+				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+				 errmsg("cannot change privileges on all %s of the schema: %s exists on "
+						"every node",
+						class_id == RelationRelationId ? "tables" : "functions",
+						getObjectDescription(&object, false)),
+				 errdetail("It would change them on this node only."),
+				 errhint(
+					 "Name replicated objects in one statement, and local objects in another.")));
 	}
 }
 
@@ -391,10 +394,9 @@ creates(PaxosUtility *u, bool *done)
 			return false;
 		if (s->schemaElts != NIL)
 			ereport(ERROR, (errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-							errmsg("CREATE SCHEMA with other statements in it cannot go through "
-								   "the log"),
-							errhint("Make the schema first, and what is in it in statements of "
-									"their own.")));
+							errmsg("CREATE SCHEMA with subcommands cannot be replicated"),
+							errhint("Create the schema first, and its objects in separate "
+									"statements.")));
 		if (s->schemaname == NULL)
 		{
 			s = copyObject(s);
@@ -464,10 +466,11 @@ statement(PaxosUtility *u, bool *done)
 				return false;
 			}
 			if (others)
-				ereport(ERROR,
-						(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-						 errmsg("cannot drop objects of all nodes and others in one statement"),
-						 errhint("Drop them one by one.")));
+				ereport(
+					ERROR,
+					(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+					 errmsg("cannot drop replicated objects and local objects in one statement"),
+					 errhint("Drop them one by one.")));
 			*done = paxos_object_drop(u, s, objects, NIL);
 			return true;
 		}
@@ -489,8 +492,8 @@ statement(PaxosUtility *u, bool *done)
 				return false;
 			if (others)
 				ereport(ERROR, (errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-								errmsg("cannot change privileges on objects of all nodes and "
-									   "others in one statement"),
+								errmsg("cannot change privileges on replicated objects and local "
+									   "objects in one statement"),
 								errhint("Name them one by one.")));
 			*done = paxos_object_grant(u, s, objects);
 			return true;

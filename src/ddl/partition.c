@@ -380,8 +380,7 @@ check_partition(Oid child, const PartitionCmd *p)
 {
 	if (!paxos_is_consensus_table(child))
 		ereport(ERROR, (errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-						errmsg("\"%s\" is not a consensus table and cannot be a partition of a "
-							   "table that is",
+						errmsg("local table \"%s\" cannot be a partition of a consensus table",
 							   p->name->relname),
 						errhint("Create it with CREATE TABLE ... USING paxos.")));
 	paxos_ddl_refuse_own(child, "ATTACH PARTITION");

@@ -67,7 +67,7 @@ check_expression(HeapTuple tuple, Relation catalog, AttrNumber column)
 
 	if (!isnull && checkExprHasSubLink(stringToNode(TextDatumGetCString(expr))))
 		ereport(ERROR, (errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-						errmsg("a policy of a consensus table cannot have a sub-select"),
+						errmsg("a policy of a consensus table cannot have a subquery"),
 						errhint("Use the table's own columns, and functions that are built in.")));
 }
 
@@ -138,10 +138,10 @@ check_parts(PaxosDdlOp *op, Oid policy, Oid copy)
 		ereport(ERROR, (errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 						errmsg("%s cannot be used by a policy of a consensus table",
 							   getObjectDescription(&other, false)),
-						errdetail("A policy would be in the way of its end on this node, and not "
-								  "on others, or refer to what others have not."),
-						errhint("Use the table's own columns, and functions that are built in or "
-								"were made on all nodes, with paxos.ddl = 'all'.")));
+						errdetail("The policy would depend on an object that other nodes do not "
+								  "have."),
+						errhint("Use the table's own columns, and functions that are built in "
+								"or were created with paxos.ddl = 'all'.")));
 	}
 	systable_endscan(scan);
 	table_close(depend, AccessShareLock);

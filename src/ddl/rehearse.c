@@ -111,10 +111,12 @@ compare(Oid tried, Oid again)
 	char *other = written(again);
 
 	if (strcmp(skeleton(one), skeleton(other)) != 0)
-		ereport(ERROR, (errcode(ERRCODE_INTERNAL_ERROR),
-						errmsg("the statement would mean something else when it comes to its slot"),
-						errdetail("Tried, it makes %s; as it would be sent, %s.", one, other),
-						errhint("Please report this.  Nothing has been changed.")));
+		ereport(ERROR,
+				(errcode(ERRCODE_INTERNAL_ERROR),
+				 errmsg("the statement would have a different effect when it is replicated"),
+				 errdetail("Executed locally, it produces %s; as it would be sent, it produces %s.",
+						   one, other),
+				 errhint("Please report this.  Nothing has been changed.")));
 }
 
 void

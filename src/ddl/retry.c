@@ -257,9 +257,9 @@ give_up(ErrorData *error)
 		error->sqlerrcode != ERRCODE_QUERY_CANCELED && !paxos_error_of_catalogs(error))
 		ReThrowError(error);
 	ereport(ERROR, (errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
-					errmsg("definitions that the statement refers to were changed by others again "
-						   "and again"),
-					errdetail("The statement has not been carried out."),
+					errmsg("objects that the statement refers to were repeatedly changed by "
+						   "concurrent DDL"),
+					errdetail("The statement has not been executed."),
 					errhint("The statement might succeed if retried.")));
 }
 

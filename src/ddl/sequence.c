@@ -430,7 +430,7 @@ own_sequence(PaxosUtility *u, AlterSeqStmt *stmt, Oid table, Oid sequence, const
 		return false;
 	paxos_ddl_check_owner(table);
 	if (list_length(stmt->options) != 1)
-		paxos_refuse(table, "OWNED BY together with other options", "Use a statement of its own.");
+		paxos_refuse(table, "OWNED BY together with other options", "Use a separate statement.");
 	check_may_own(&s, sequence, column);
 	return make_serial(&s, column, sequence, CMDTAG_ALTER_SEQUENCE);
 }
@@ -479,7 +479,8 @@ paxos_sequence_set_default(PaxosAlter *s, const char *column, Oid sequence)
 	/* Else it could not be written down for a newcomer (paxos_serial_sequence()). */
 	if (!att->attnotnull ||
 		(att->atttypid != INT2OID && att->atttypid != INT4OID && att->atttypid != INT8OID))
-		paxos_refuse(s->table, "a default from a sequence for what is no not-null integer", NULL);
+		paxos_refuse(s->table,
+					 "a default from a sequence for a column that is not a NOT NULL integer", NULL);
 	table_close(rel, AccessShareLock);
 	paxos_ddl_check_owner(s->table);
 	return make_serial(s, column, sequence, CMDTAG_ALTER_TABLE);

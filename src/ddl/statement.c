@@ -98,7 +98,7 @@ paxos_check_sees_schema(Oid role, Oid nsp)
 	if (PaxosSchemaAclCheck(nsp, role, ACL_USAGE) != ACLCHECK_OK)
 		ereport(ERROR, (errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
 						errmsg("permission denied for schema %s", get_namespace_name(nsp)),
-						errdetail("The statement is carried out as role \"%s\", who has no USAGE "
+						errdetail("The statement is executed as role \"%s\", which has no USAGE "
 								  "privilege there.",
 								  GetUserNameFromId(role, false))));
 }

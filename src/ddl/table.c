@@ -83,7 +83,7 @@ create_table(PaxosUtility *u, void *arg)
 
 	nsp = RangeVarGetCreationNamespace(stmt->relation);
 	if (isAnyTempNamespace(nsp))
-		paxos_ddl_not_supported("TEMPORARY", "Add USING heap to make an ordinary temporary table.");
+		paxos_ddl_not_supported("TEMPORARY", "Add USING heap to create a local temporary table.");
 	if (stmt->if_not_exists && OidIsValid(get_relname_relid(stmt->relation->relname, nsp)))
 	{
 		paxos_ddl_notice_exists(stmt->relation->relname);

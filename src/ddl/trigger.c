@@ -84,7 +84,7 @@ open_named(RangeVar *rv, const char *what)
 		ereport(ERROR, (errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 						errmsg("%s is not supported on partitioned consensus table \"%s\"", what,
 							   RelationGetRelationName(rel)),
-						errhint("Make the trigger on each of its partitions.")));
+						errhint("Create the trigger on each of its partitions.")));
 	return rel;
 }
 

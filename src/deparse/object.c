@@ -68,9 +68,9 @@ static void
 cannot(const ObjectAddress *object, const char *why)
 {
 	ereport(ERROR, (errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-					errmsg("%s cannot go through the log", getObjectDescription(object, false)),
+					errmsg("%s cannot be replicated", getObjectDescription(object, false)),
 					errdetail_internal("%s", why),
-					errhint("With paxos.ddl = 'tables' it is made on this node only.")));
+					errhint("With paxos.ddl = 'tables' it is created on this node only.")));
 }
 
 static void
@@ -171,7 +171,7 @@ deparse_range(StringInfo out, const ObjectAddress *object)
 	form = (Form_pg_range) GETSTRUCT(tuple);
 	if (is_local(form->rngcanonical) || is_local(form->rngsubdiff))
 		cannot(object, "Its function CANONICAL or SUBTYPE_DIFF is neither built in nor of an "
-					   "extension; every node calls it by itself.");
+					   "extension; every node calls it separately.");
 	appendStringInfo(out,
 					 " AS RANGE (SUBTYPE = %s, SUBTYPE_OPCLASS = %s, MULTIRANGE_TYPE_NAME = %s",
 					 format_type_be_qualified(form->rngsubtype),
@@ -248,8 +248,8 @@ deparse_domain(StringInfo out, const ObjectAddress *domain, List **more)
 		expr = stringToNode(TextDatumGetCString(
 			heap_getattr(row, Anum_pg_constraint_conbin, RelationGetDescr(catalog), &isnull)));
 		if (contain_mutable_functions(expr) || calls_own(expr, NULL))
-			cannot(domain, psprintf("Constraint \"%s\" calls a function that is not both immutable "
-									"and built in; every node checks it by itself.",
+			cannot(domain, psprintf("Constraint \"%s\" calls a function that is not both "
+									"immutable and built in; every node checks it separately.",
 									NameStr(con->conname)));
 		clause = psprintf("CONSTRAINT %s %s", quote_identifier(NameStr(con->conname)),
 						  TextDatumGetCString(OidFunctionCall1(F_PG_GET_CONSTRAINTDEF_OID,
@@ -389,7 +389,7 @@ paxos_object_definition(const ObjectAddress *object)
 														   ObjectIdGetDatum(object->objectId))));
 			break;
 		default:
-			cannot(object, "It is of a kind that is each node's own.");
+			cannot(object, "Objects of this kind are always local.");
 	}
 	AtEOXact_GUC(true, nest_level);
 	return out.data;

@@ -42,11 +42,11 @@ paxos_sequence_definition(const ObjectAddress *object)
 	if (get_rel_persistence(object->objectId) != RELPERSISTENCE_PERMANENT || !has_room(&s, by))
 		ereport(ERROR,
 				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-				 errmsg("%s cannot go through the log", getObjectDescription(object, false)),
-				 errdetail("Every node draws numbers of its own, in steps of %d times INCREMENT; "
-						   "UNLOGGED, CYCLE and a small MAXVALUE do not go with it.",
+				 errmsg("%s cannot be replicated", getObjectDescription(object, false)),
+				 errdetail("Every node draws its own numbers, in steps of %d times INCREMENT.  "
+						   "UNLOGGED, CYCLE and a small MAXVALUE are not supported.",
 						   PAXOS_SEQUENCE_STEP),
-				 errhint("With paxos.ddl = 'tables' it is made on this node only.")));
+				 errhint("With paxos.ddl = 'tables' it is created on this node only.")));
 	return psprintf("CREATE SEQUENCE %s AS %s INCREMENT BY " INT64_FORMAT " MINVALUE " INT64_FORMAT
 					" MAXVALUE " INT64_FORMAT " START WITH " INT64_FORMAT " CACHE " INT64_FORMAT,
 					paxos_qualified_name(object->objectId), format_type_be(s.seqtypid), by,

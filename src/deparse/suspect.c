@@ -184,7 +184,7 @@ paxos_portable_row_trouble(Relation rel)
 		const char *why = paxos_portable_trouble(d->expr, d->between);
 
 		if (why != NULL)
-			return psprintf("Of %s \"%s\" nodes may judge differently.  %s", d->kind, d->name, why);
+			return psprintf("Nodes may evaluate %s \"%s\" differently.  %s", d->kind, d->name, why);
 	}
 	return NULL;
 }
@@ -297,16 +297,14 @@ paxos_portable_check_table(Oid relid)
 
 		if (stands_already(s, old))
 			continue;
-		ereport(
-			ERROR,
-			(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-			 errmsg("%s \"%s\" of a consensus table may come to other values on other "
-					"nodes",
-					s->kind, s->name),
-			 errdetail("%s", s->why),
-			 errhint("Compute with numeric instead of floating point, and with UTC instead of a "
-					 "zone's name; or use a trigger, which runs once, where a statement does, and "
-					 "whose values go to all nodes.")));
+		ereport(ERROR,
+				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+				 errmsg("%s \"%s\" of a consensus table may give different values on other nodes",
+						s->kind, s->name),
+				 errdetail("%s", s->why),
+				 errhint("Use numeric instead of floating point, and UTC instead of a named time "
+						 "zone.  Or use a trigger, which runs on one node, and whose results are "
+						 "replicated.")));
 	}
 }
 

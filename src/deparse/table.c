@@ -210,7 +210,8 @@ check_constraint(Form_pg_constraint con, HeapTuple tuple)
 {
 	if (con->condeferrable && con->contype == CONSTRAINT_PRIMARY)
 		paxos_ddl_not_supported("a deferrable primary key",
-								"Rows are known to other nodes by it, at every moment.");
+								"Replication identifies rows by their primary key, so it must "
+								"be unique at all times.");
 	if (PaxosWithoutOverlaps(con))
 		paxos_ddl_not_supported("WITHOUT OVERLAPS", "Use an EXCLUDE constraint.");
 	if (con->contype == CONSTRAINT_CHECK)
@@ -231,7 +232,7 @@ check_constraint(Form_pg_constraint con, HeapTuple tuple)
 							  NameStr(con->conname), format_procedure(func))
 					 : errmsg("constraint \"%s\" is not immutable", NameStr(con->conname)),
 				 errdetail(
-					 "Every node checks the constraint by itself, and all must come to the same answer.")));
+					 "Every node checks the constraint separately, and must get the same result.")));
 		}
 	}
 }
@@ -294,9 +295,9 @@ check_sequence(Oid sequence, const char *column, bool spread)
 			(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 			 errmsg("sequence options of column \"%s\" are not supported for a consensus table",
 					column),
-			 errdetail(
-				 "The sequence of each node advances in steps of %d; INCREMENT, CYCLE and a small MAXVALUE do not go with it.",
-				 PAXOS_SEQUENCE_STEP)));
+			 errdetail("The sequence of each node advances in steps of %d; INCREMENT, CYCLE and a "
+					   "small MAXVALUE are not supported.",
+					   PAXOS_SEQUENCE_STEP)));
 	return s;
 }
 
@@ -478,8 +479,7 @@ paxos_ddl_warn_of_default(const char *column, Node *expr)
 			(errmsg("the default of column \"%s\" draws from sequence \"%s\", which is local to "
 					"this node",
 					column, get_rel_name(sequence)),
-			 errhint("Made with paxos.ddl = 'all' it exists on every node, and no number is "
-					 "drawn twice.")));
+			 errhint("Create the sequence with paxos.ddl = 'all', so that it is replicated.")));
 }
 
 void
@@ -696,7 +696,7 @@ check_partition_key(Relation rel)
 			ereport(ERROR, (errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 							errmsg("a consensus table cannot be partitioned by hash of type %s",
 								   format_type_be(key->parttypid[i])),
-							errdetail("Nodes may come to other values of the hash."),
+							errdetail("Nodes may compute different hash values."),
 							errhint("Use a column of a built-in type.")));
 	}
 }

@@ -262,12 +262,12 @@ paxos_ddl_check_dependencies(PaxosDdlOp *op, Oid relid, Oid parent)
 						getObjectDescription(&other, false)),
 				 errdetail("It is local to this node."),
 				 is_sequence(&other)
-					 ? errhint("Make the column serial or an identity, or the sequence with "
-							   "paxos.ddl = 'all', or give it to the column with ALTER SEQUENCE "
-							   "... OWNED BY.")
+					 ? errhint("Make the column serial or an identity, create the sequence with "
+							   "paxos.ddl = 'all', or attach it to the column with ALTER "
+							   "SEQUENCE ... OWNED BY.")
 					 : errhint("Use types, functions, operators and collations that are built "
 							   "in or belong to an extension; types, and functions in defaults, "
-							   "can be made on all nodes with paxos.ddl = 'all'.")));
+							   "can be created on all nodes with paxos.ddl = 'all'.")));
 		}
 		systable_endscan(scan);
 	}

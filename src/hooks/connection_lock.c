@@ -66,7 +66,7 @@ paxos_check_connection_lock(char **newval, void **extra, GucSource source)
 		c++;
 	if (*c == '\0' && c - *newval <= LONGEST_NAME)
 		return true;
-	GUC_check_errdetail("It is a name of at most %d printable ASCII characters.", LONGEST_NAME);
+	GUC_check_errdetail("The name must have at most %d printable ASCII characters.", LONGEST_NAME);
 	return false;
 }
 

@@ -120,9 +120,11 @@ paxos_dependents_check(void)
 					 errmsg("%s would depend on consensus table \"%s\"",
 							getObjectDescription(object, false), get_rel_name(table)),
 					 errdetail(
-						 "An object of this node alone that depends on the table would make statements about it differ between nodes."),
-					 errhint(
-						 "Query the table itself; rules, statistics and materialized views on it, views of it together with ordinary tables, and foreign keys of these to it, are not supported.")));
+						 "A local object that depends on the table would make DDL on the table "
+						 "behave differently between nodes."),
+					 errhint("Query the table itself.  Rules, statistics objects and materialized "
+							 "views on it, views that combine it with local tables, and foreign "
+							 "keys from local tables to it are not supported.")));
 		}
 		systable_endscan(scan);
 	}
@@ -224,7 +226,7 @@ object_access(ObjectAccessType access, Oid class_id, Oid object_id, int sub_id, 
 							errmsg("cannot drop %sconsensus table \"%s\" this way",
 								   object_id == table && sub_id == 0 ? "" : "a part of ",
 								   get_rel_name(table)),
-							errhint("Use DROP TABLE, in a statement of its own.")));
+							errhint("Use DROP TABLE in a separate statement.")));
 		return;
 	}
 
@@ -240,7 +242,7 @@ object_access(ObjectAccessType access, Oid class_id, Oid object_id, int sub_id, 
 
 		/* REASSIGN OWNED and the like come by without naming the table. */
 		if (OidIsValid(table) && !(alter && alter->is_internal))
-			paxos_refuse(table, "a change of definition or owner", NULL);
+			paxos_refuse(table, "a schema change or a change of owner", NULL);
 	}
 	/* A large object depends on nothing, and one statement may make millions. */
 	if (class_id != PublicationRelRelationId && class_id != LargeObjectRelationId)

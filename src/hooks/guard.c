@@ -518,8 +518,7 @@ paxos_backstop_install(PG_FUNCTION_ARGS)
 			ERROR,
 			(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 			 errmsg("extension \"paxos_ext\" belongs in %s", paxos_databases_text()),
-			 errdetail(
-				 "That is the database whose tables are replicated, by setting paxos.database."),
+			 errdetail("paxos.database names the database whose tables are replicated."),
 			 errhint(
 				 "Connect to it, or change paxos.database in postgresql.conf and restart the server.")));
 	paxos_backstop_create(PG_GETARG_OID(0));

@@ -86,7 +86,7 @@ check_locked_relation(Oid relid, List *views)
 	Relation view;
 
 	if (is_internal(relid))
-		refuse("lock", relid, "Use paxos_lock() or pg_advisory_lock() to keep others out.");
+		refuse("lock", relid, "Use paxos_lock() or pg_advisory_lock() for mutual exclusion.");
 	if (get_rel_relkind(relid) != RELKIND_VIEW || list_member_oid(views, relid))
 		return;
 	check_stack_depth();

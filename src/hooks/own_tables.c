@@ -34,10 +34,10 @@ static const struct
 	const char *table;
 	const char *hint;
 } hints[] = {
-	{"tables", "Use DROP TABLE for a consensus table, and paxos_resync() where this node's "
-			   "tables are wrong."},
-	{"object", "Use DROP TYPE, FUNCTION, VIEW or SCHEMA for an object of all nodes, and "
-			   "paxos_resync() where this node's are wrong."},
+	{"tables", "Use DROP TABLE for a consensus table, and paxos_resync() if this node's tables "
+			   "are wrong."},
+	{"object", "Use DROP TYPE, FUNCTION, VIEW or SCHEMA for a replicated object, and "
+			   "paxos_resync() if this node's objects are wrong."},
 	{"configuration", "Use paxos_add_member() and paxos_remove_member()."},
 	{"log_entry", "Use paxos_truncate_log()."},
 	{"node", "Use paxos_leave_cluster(), paxos_rejoin() or paxos_trust_node()."},
@@ -53,7 +53,7 @@ paxos_own_check(Oid relid)
 {
 	Oid nsp = paxos_own_schema();
 	const char *name;
-	const char *hint = "Use paxos_resync() where what this node has applied is wrong.";
+	const char *hint = "Use paxos_resync() if this node's data is wrong.";
 
 	if (!OidIsValid(nsp) || get_rel_namespace(relid) != nsp || paxos_applying || IsBinaryUpgrade ||
 		paxos_in_own_script())
@@ -73,6 +73,5 @@ paxos_own_check(Oid relid)
 	}
 	ereport(ERROR, (errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
 					errmsg("table \"%s.%s\" is written by paxos_ext only", PAXOS_SCHEMA, name),
-					errdetail("What it says of this node is what the other nodes rely on."),
-					errhint("%s", hint)));
+					errdetail("The other nodes rely on its contents."), errhint("%s", hint)));
 }

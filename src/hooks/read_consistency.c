@@ -176,7 +176,7 @@ paxos_check_session_token(char **newval, void **extra, GucSource source)
 	if (!parse_token(*newval, t))
 	{
 		PaxosGucFree(t);
-		GUC_check_errdetail("It is no value of paxos_session_token().");
+		GUC_check_errdetail("The value is not a result of paxos_session_token().");
 		return false;
 	}
 	*extra = t;
@@ -283,10 +283,9 @@ wait_for(const Waited *want)
 	if (want->token.slot != 0)
 	{
 		if (want->token.cluster != cluster_mark())
-			ereport(ERROR,
-					(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-					 errmsg("paxos.session_token is of another cluster"),
-					 errhint("Reset it: what that session has seen is not to be found here.")));
+			ereport(ERROR, (errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+							errmsg("paxos.session_token belongs to another cluster"),
+							errhint("Reset paxos.session_token.")));
 		slot = want->token.slot;
 	}
 	if (want->level == PAXOS_READ_BOUNDED &&

@@ -267,8 +267,8 @@ client_authentication(Port *port, int status)
 			(errcode(ERRCODE_TOO_MANY_CONNECTIONS),
 			 errmsg("remaining connection slots are reserved for nodes of the cluster"),
 			 known ? 0
-				   : errdetail("It is not known yet whether this server belongs to a cluster: no "
-							   "worker has connected to %s since the start.",
+				   : errdetail("It is not known yet whether this server belongs to a cluster: "
+							   "no worker has connected to %s since the server started.",
 							   paxos_databases_text()),
 			 errhint("Close connections that are not needed, or raise max_connections.")));
 }

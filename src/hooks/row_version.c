@@ -320,7 +320,7 @@ check_comparison(Node *node, const PaxosQueryLevel *level)
 	if (IsA(without_casts(greater), Var) && is_future_xid(less))
 		ereport(ERROR,
 				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-				 errmsg("xmin is compared with a number that is no transaction ID of this node"),
+				 errmsg("xmin is compared with a number that is not a transaction ID of this node"),
 				 errdetail("While paxos.xmin is \"version\", selecting xmin of a consensus table "
 						   "returns a digest of the row, which has no order."),
 				 errhint(XMIN_HINT)));

@@ -155,9 +155,10 @@ handle_drop(PaxosUtility *u, DropStmt *stmt)
 			if (n == 0)
 				return false;
 			if (n + missing < list_length(stmt->objects))
-				ereport(ERROR, (errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-								errmsg("cannot drop consensus tables and others in one statement"),
-								errhint("Drop them one by one.")));
+				ereport(ERROR,
+						(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+						 errmsg("cannot drop consensus tables and local tables in one statement"),
+						 errhint("Drop them one by one.")));
 			if (stmt->removeType == OBJECT_TABLE)
 			{
 				ListCell *lc;
@@ -298,8 +299,8 @@ notice_own_published(const CreatePublicationStmt *stmt)
 {
 	if (stmt->for_all_tables && paxos_extension_here())
 		ereport(NOTICE, (errmsg("the tables of schema \"%s\" are published, too", PAXOS_SCHEMA),
-						 errdetail("They are what this node keeps for itself, the log among it; a "
-								   "subscriber has no such tables, and is refused."),
+						 errdetail("They are internal to this node, and include the log.  A "
+								   "subscriber has no such tables, so its subscription fails."),
 						 errhint("Name the tables to publish, or use FOR TABLES IN SCHEMA.")));
 }
 
@@ -397,7 +398,7 @@ notice_default_privileges(const GrantStmt *stmt)
 {
 	if (stmt->objtype == OBJECT_TABLE || stmt->objtype == OBJECT_SEQUENCE)
 		ereport(NOTICE, (errmsg("default privileges are changed on this node only"),
-						 errdetail("Consensus tables made from now on would have other "
+						 errdetail("Consensus tables created from now on would have different "
 								   "privileges here than on other nodes."),
 						 errhint("Issue the same statement on every node.")));
 }
@@ -618,7 +619,7 @@ paxos_handle_statement(PaxosUtility *u)
 				ereport(ERROR,
 						(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 						 errmsg("CREATE MATERIALIZED VIEW is not supported for a consensus table"),
-						 errhint("Add USING heap to make an ordinary one.")));
+						 errhint("Add USING heap to create a local one.")));
 			paxos_become_as(u, (CreateTableAsStmt *) u->pstmt->utilityStmt);
 			return true;
 		}

@@ -287,11 +287,13 @@ at_transaction_end(XactEvent event, void *arg)
 	for (int i = 0; i < n_taken; i++)
 	{
 		if (taken[i].of_transaction)
-			ereport(ERROR,
-					(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-					 errmsg("cannot PREPARE a transaction that has taken advisory locks of the "
-							"whole cluster"),
-					 errhint("With paxos.advisory_locks = local they are this node's.")));
+			ereport(
+				ERROR,
+				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+				 errmsg("cannot PREPARE a transaction that has taken cluster-wide advisory "
+						"locks"),
+				 errhint(
+					 "With paxos.advisory_locks = local, advisory locks apply to this node only.")));
 	}
 }
 
@@ -457,15 +459,15 @@ take(const LOCKTAG *tag, char *name, const Function *f)
 
 	if (has && !exclusive && f->mode == ExclusiveLock)
 		ereport(ERROR, (errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-						errmsg("a shared advisory lock of the whole cluster cannot become an "
+						errmsg("a shared cluster-wide advisory lock cannot be upgraded to an "
 							   "exclusive one"),
 						errhint("Release it first, or take the exclusive lock first.")));
 	if (t != NULL && !has)
 		settle(!IsTransactionBlock());
 	if (!has && IsInParallelMode())
 		ereport(ERROR, (errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-						errmsg("an advisory lock of the whole cluster cannot be taken in a "
-							   "parallel operation"),
+						errmsg("cannot take a cluster-wide advisory lock during a parallel "
+							   "operation"),
 						errhint("Mark the function that takes it PARALLEL UNSAFE.")));
 	if (LockAcquire(tag, f->mode, f->of_session, f->act == TRY) == LOCKACQUIRE_NOT_AVAIL)
 		return false;

@@ -426,8 +426,9 @@ end_of_node(const px_pulse *p)
 		return false;
 	for (int i = 0; i < n; i++)
 		over[i]->node = 0; /* nobody's, until they are read again */
-	ereport(LOG, (errmsg("paxos keeper: node %u is silent, and %d of its sessions have ended",
-						 p->node, n)));
+	ereport(LOG,
+			(errmsg("paxos keeper: node %u is not responding, and %d of its sessions have ended",
+					p->node, n)));
 	return true;
 }
 

@@ -125,14 +125,16 @@ paxos_kept_find(int64 id, bool heard, PaxosKept *copy)
 static void
 too_many(bool connection)
 {
-	ereport(ERROR,
-			(errcode(ERRCODE_CONFIGURATION_LIMIT_EXCEEDED), errmsg("too many sessions"),
-			 connection ? errdetail("The sessions of closed connections have not been ended yet.")
-						: errdetail("This node keeps %d of them, as paxos.max_sessions allows.",
-									paxos_max_sessions),
-			 connection ? errhint("Check that the process \"paxos keeper\" is running.")
-						: errhint("Close some, use another node, or raise paxos.max_sessions and "
-								  "restart.")));
+	ereport(
+		ERROR,
+		(errcode(ERRCODE_CONFIGURATION_LIMIT_EXCEEDED), errmsg("too many sessions"),
+		 connection
+			 ? errdetail("The sessions of closed connections have not been ended yet.")
+			 : errdetail("This node has %d sessions, which is the limit set by paxos.max_sessions.",
+						 paxos_max_sessions),
+		 connection ? errhint("Check that the process \"paxos keeper\" is running.")
+					: errhint("Close some, use another node, or raise paxos.max_sessions and "
+							  "restart.")));
 }
 
 /* By default a role has to leave a tenth of what the other roles do not use. */
@@ -164,7 +166,7 @@ paxos_kept_need_room(Oid role)
 		ereport(ERROR,
 				(errcode(ERRCODE_CONFIGURATION_LIMIT_EXCEEDED),
 				 errmsg("too many sessions for role \"%s\"", GetUserNameFromId(role, false)),
-				 errdetail("This node keeps %d sessions of the role.", own),
+				 errdetail("This node has %d sessions of the role.", own),
 				 errhint("Close some, use another node, or raise paxos.max_sessions_per_role.")));
 }
 
@@ -398,10 +400,10 @@ say_ended(int n)
 {
 	if (n > 0)
 		ereport(LOG,
-				(errmsg_plural("paxos keeper: ended %d connection, for whose session this node "
-							   "cannot vouch any more",
-							   "paxos keeper: ended %d connections, for whose sessions this "
-							   "node cannot vouch any more",
+				(errmsg_plural("paxos keeper: terminated %d connection whose lease could not be "
+							   "renewed in time",
+							   "paxos keeper: terminated %d connections whose leases could not "
+							   "be renewed in time",
 							   (unsigned long) n, n)));
 }
 

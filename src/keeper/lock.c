@@ -50,7 +50,7 @@ places_wanted(FunctionCallInfo fcinfo)
 				(errcode(ERRCODE_INVALID_PARAMETER_VALUE), errmsg("places must be 1 or more")));
 	if (shared && places != 1)
 		ereport(ERROR, (errcode(ERRCODE_INVALID_PARAMETER_VALUE),
-						errmsg("a shared lock has no number of places")));
+						errmsg("a shared lock cannot have a number of places")));
 	return shared ? PG_INT32_MAX : places;
 }
 
@@ -152,9 +152,10 @@ paxos_unlock(PG_FUNCTION_ARGS)
 		if (is_advisory(place.name))
 			ereport(ERROR, (errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 							errmsg("lock \"%s\" belongs to a connection", place.name),
-							errdetail("It would go on as if it had the lock."),
-							errhint("End the connection on its node with pg_terminate_backend(); "
-									"label in paxos.locks says which process it is.")));
+							errdetail("The connection would continue as if it held the lock."),
+							errhint("Terminate the connection on its node with "
+									"pg_terminate_backend(); label in paxos.locks says which "
+									"process it is.")));
 		if (paxos_place_release(&place, "paxos_unlock()"))
 			PG_RETURN_BOOL(true);
 		CHECK_FOR_INTERRUPTS(); /* another call has been there meanwhile */

@@ -191,7 +191,7 @@ send(const char *function, const PaxosTxn *txn, PaxosCommandResult *result)
 		edata = CopyErrorData();
 		FlushErrorState();
 		edata->detail = pstrdup("The command was sent and may or may not take effect.");
-		edata->hint = psprintf("Call %s again until it answers.", function);
+		edata->hint = psprintf("Call %s again until it returns a result.", function);
 		ReThrowError(edata);
 	}
 	PG_END_TRY();
@@ -206,9 +206,9 @@ static void
 raise_ended(int64 session)
 {
 	ereport(ERROR, (errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-					errmsg("session " INT64_FORMAT " is over", session),
-					errdetail("Its locks are gone, and it gets no others."),
-					errhint("Open another session, and take the lock in its name.")));
+					errmsg("session " INT64_FORMAT " has ended", session),
+					errdetail("Its locks were released, and it cannot acquire new ones."),
+					errhint("Open another session, and acquire the lock with it.")));
 }
 
 typedef enum Standing
@@ -304,9 +304,9 @@ ask(PaxosPlaceCall *call)
 		call->left = true;
 		ereport(ERROR, (errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 						errmsg("session " INT64_FORMAT
-							   " holds lock \"%s\", or waits for it, in another way",
+							   " already holds or waits for lock \"%s\" in another mode",
 							   place->session, place->name),
-						errdetail("It has taken its place with %s, and wants %s.",
+						errdetail("It has requested the lock with %s, and now requests it with %s.",
 								  in_words(place->places), in_words(places)),
 						errhint("Call paxos_unlock(" INT64_FORMAT ") first.", place->token)));
 	}
@@ -367,13 +367,12 @@ wait_for_lock(const PaxosPlaceCall *call, px_usec deadline)
 		CHECK_FOR_INTERRUPTS();
 		if (now >= looks_for_circle &&
 			paxos_lock_deadlock(&call->place, now >= looks_for_circle + ANY_CIRCLE_US))
-			ereport(ERROR,
-					(errcode(ERRCODE_T_R_DEADLOCK_DETECTED), errmsg("deadlock detected"),
-					 errdetail("Session " INT64_FORMAT
-							   " waits for lock \"%s\", whose holder waits, perhaps over others, "
-							   "for a lock of this session.",
-							   call->place.session, call->place.name),
-					 errhint("Give the locks back that the session has, and begin anew.")));
+			ereport(ERROR, (errcode(ERRCODE_T_R_DEADLOCK_DETECTED), errmsg("deadlock detected"),
+							errdetail("Session " INT64_FORMAT
+									  " waits for lock \"%s\", whose holder waits, directly or "
+									  "indirectly, for a lock of this session.",
+									  call->place.session, call->place.name),
+							errhint("Release the locks of the session, and retry.")));
 		called = paxos_lock_wait_wait(Min(deadline, now + CLIENT_US));
 	}
 	paxos_lock_wait_leave();
@@ -406,10 +405,10 @@ withdraw(PaxosPlaceCall *call)
 		ereport(ERROR,
 				(errcode(ERRCODE_T_R_STATEMENT_COMPLETION_UNKNOWN),
 				 errmsg("outcome of %s is unknown", call->function),
-				 errdetail("The place in the queue could not be given up in time, and may yet "
-						   "get the lock for session " INT64_FORMAT ".",
+				 errdetail("The request could not be withdrawn in time, and may still acquire "
+						   "the lock for session " INT64_FORMAT ".",
 						   call->place.session),
-				 errhint("Call %s again until it answers.", call->function)));
+				 errhint("Call %s again until it returns a result.", call->function)));
 	}
 	PG_END_TRY();
 }

@@ -147,8 +147,8 @@ refuse_to_wait(const char *function)
 					errmsg("%s cannot run in a transaction that has changed or locked "
 						   "consensus tables",
 						   function),
-					errdetail("Others would wait for it meanwhile."),
-					errhint("Call it before, or in a statement of its own.")));
+					errdetail("Other transactions would be blocked during the wait."),
+					errhint("Call it earlier in the transaction, or in an autocommit statement.")));
 }
 
 void
@@ -192,11 +192,11 @@ need_keepers(void)
 	if (!ever_used())
 		paxos_ddl_ask_extensions(list_make1_oid(get_extension_oid(PAXOS_EXTENSION, false)));
 	if (!keeper_runs())
-		ereport(ERROR,
-				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-				 errmsg("the process \"paxos keeper\" of this node is not running"),
-				 errhint("Try again in a moment.  If this lasts, look into the server's log; if it "
-						 "says \"too many background workers\", raise max_worker_processes.")));
+		ereport(ERROR, (errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+						errmsg("the process \"paxos keeper\" of this node is not running"),
+						errhint("Try again in a moment.  If the problem persists, check the server "
+								"log; if it says \"too many background workers\", raise "
+								"max_worker_processes.")));
 }
 
 static void
@@ -225,8 +225,8 @@ static void
 session_over(int64 id)
 {
 	ereport(ERROR, (errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-					errmsg("session %lld is over", (long long) id),
-					errdetail("What depended on it is gone, or will be in a moment."),
+					errmsg("session %lld has ended", (long long) id),
+					errdetail("Its locks and dependent rows are gone, or will be shortly."),
 					errhint("Open another one.")));
 }
 
@@ -476,7 +476,7 @@ paxos_session_use(bool named, int64 session)
 				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 				 errmsg("session %lld belongs to a connection to node %u", (long long) session,
 						row.node),
-				 errhint("One that several nodes can use is opened with paxos_session_open().")));
+				 errhint("Use paxos_session_open() for a session that several nodes can use.")));
 	paxos_kept_need_room(row.role);
 	take_over(session);
 	return session;
@@ -513,7 +513,7 @@ paxos_session_for_locks(bool holds)
 		if (holds)
 			ereport(FATAL, (errcode(ERRCODE_ADMIN_SHUTDOWN),
 							errmsg("terminating connection because it has lost its advisory locks"),
-							errdetail("This node could not prove itself alive to the others.")));
+							errdetail("This node could not renew its lease in time.")));
 		discard(&own_for_locks);
 	}
 	if (own_for_locks == 0)
@@ -674,7 +674,7 @@ paxos_session_close(PG_FUNCTION_ARGS)
 		ereport(ERROR, (errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 						errmsg("session %lld has the advisory locks of this connection",
 							   (long long) session),
-						errhint("Give them back with pg_advisory_unlock_all().")));
+						errhint("Release them with pg_advisory_unlock_all().")));
 	begin_command("paxos_session_close()");
 	if (!read_row(session, &row))
 	{

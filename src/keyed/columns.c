@@ -638,7 +638,7 @@ paxos_api_refuse_row_security(PaxosApiTable *t)
 	if (check_enable_rls(t->relid, InvalidOid, true) == RLS_ENABLED)
 		ereport(ERROR,
 				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-				 errmsg("table \"%s\" has row-level security, which this function would not heed",
+				 errmsg("table \"%s\" has row-level security, which this function does not support",
 						t->name),
 				 errhint("Use SELECT, INSERT, UPDATE or DELETE.")));
 }

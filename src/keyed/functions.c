@@ -160,26 +160,24 @@ paxos_api_image(const char *json, bool visible, Datum *value, bool *isnull)
 	if (failed)
 	{
 		*isnull = true;
-		ereport(WARNING,
-				(errcode(ERRCODE_UNTRANSLATABLE_CHARACTER),
-				 errmsg("the row cannot be shown as jsonb"),
-				 errdetail(
-					 "The command was decided all the same: what else the result says is true.")));
+		ereport(
+			WARNING,
+			(errcode(ERRCODE_UNTRANSLATABLE_CHARACTER), errmsg("the row cannot be shown as jsonb"),
+			 errdetail(
+				 "The command was applied nevertheless, and the rest of the result is valid.")));
 	}
 }
 
 static void
 refuse_hot_row(const PaxosCommandResult *result)
 {
-	ereport(
-		ERROR,
-		(errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
-		 errmsg("column \"%s\" of table \"%s\" changed whenever the command was decided, for "
-				"%d ms",
-				result->column_name, result->table_name, paxos_statement_timeout_ms),
-		 errdetail("A condition compares it in a way that not every node decides alike, so the "
-				   "command has effect only on the value that was compared."),
-		 errhint("The command did not take effect and never will: it is safe to try it again.")));
+	ereport(ERROR,
+			(errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
+			 errmsg("column \"%s\" of table \"%s\" kept changing concurrently for %d ms",
+					result->column_name, result->table_name, paxos_statement_timeout_ms),
+			 errdetail("Nodes might evaluate a condition on it differently, so the command takes "
+					   "effect only if the compared value is unchanged."),
+			 errhint("The command did not take effect and never will: it is safe to retry.")));
 }
 
 bool

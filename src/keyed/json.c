@@ -313,7 +313,7 @@ columns_from_json(PaxosApiTable *t, const char *what, const OpName *ops, uint8 p
 				if (out.column[i] == c)
 					ereport(ERROR,
 							(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
-							 errmsg("column \"%s\" stands in %s more than once", c->name, what)));
+							 errmsg("column \"%s\" appears in %s more than once", c->name, what)));
 			}
 		}
 

@@ -172,7 +172,7 @@ in_key(Relation index, AttrNumber attnum)
 static bool
 conflict_fits(PaxosKeyedForm *form, Query *query, PlannedStmt *plan, Relation rel, Oid primary)
 {
-	static const char *const why = "It has ON CONFLICT about something else than the primary key.";
+	static const char *const why = "Its ON CONFLICT target is not the primary key.";
 	ModifyTable *modify = (ModifyTable *) plan->planTree;
 	ListCell *lc;
 
@@ -578,14 +578,13 @@ warn_of_versions(Query *query, const RangeTblEntry *rte)
 	if (query->commandType == CMD_INSERT || !compares_version(query->jointree->quals, &s))
 		return;
 	ereport(WARNING,
-			(errmsg("\"%s\" tells versions of a row of consensus table \"%s\" apart on this "
-					"node only",
+			(errmsg("\"%s\" distinguishes row versions of consensus table \"%s\" on this node "
+					"only",
 					get_attname(rte->relid, s.column, false), get_rel_name(rte->relid)),
-			 errdetail("Every node has values of its own in it.  One that was read on another node "
-					   "may be that of a newer version here, which would be overwritten."),
-			 errhint("Compare a column of the table that every change counts up (version = version "
-					 "+ 1), or xmin with paxos.xmin set to \"version\", or send what was read and "
-					 "its change to one node.")));
+			 errdetail("Its values differ between nodes.  A value read on another node may "
+					   "match a newer version here, which would then be overwritten."),
+			 errhint("Compare a version column that every change increments, or xmin with "
+					 "paxos.xmin set to \"version\", or read and write on the same node.")));
 }
 
 /* RETURNING, over the tuple that keyed_exec() makes of the row's image. */

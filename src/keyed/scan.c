@@ -574,8 +574,8 @@ execute(KeyedState *state)
 						errmsg("%s on consensus table \"%s\" cannot run inside a transaction "
 							   "block, function or procedure",
 							   name, get_rel_name(form->relid)),
-						errdetail("Its effect would outlive a rollback."),
-						errhint("Run it as a statement of its own.")));
+						errdetail("Its effect cannot be rolled back."),
+						errhint("Run it as an autocommit statement.")));
 	paxos_begin_write(name);
 
 	rel = table_open(form->relid, AccessShareLock);

@@ -35,8 +35,8 @@ paxos_begin_write(const char *function)
 		ereport(ERROR,
 				(errcode(ERRCODE_ACTIVE_SQL_TRANSACTION),
 				 errmsg("%s cannot run inside a transaction block or subtransaction", function),
-				 errdetail("Its effect would outlive a rollback."),
-				 errhint("Call it in a statement of its own.")));
+				 errdetail("Its effect cannot be rolled back."),
+				 errhint("Call it in an autocommit statement.")));
 	PreventCommandIfReadOnly(function);
 	paxos_require_tables();
 

@@ -236,7 +236,7 @@ read_op(PaxosKeyedOp *op, bool guard, JsonbValue *element)
 			verb = PAXOS_VERB_ABSENT;
 		if (verb == PAXOS_VERB_ABSENT && values[M_WHERE] != NULL)
 			ereport(ERROR, (errcode(ERRCODE_INVALID_PARAMETER_VALUE),
-							errmsg("a row that is not to exist cannot have a \"where\"")));
+							errmsg("a row that must not exist cannot have a \"where\"")));
 	}
 
 	switch (verb)
@@ -403,8 +403,8 @@ paxos_txn(PG_FUNCTION_ARGS)
 	paxos_begin_write("paxos_txn()");
 	if (paxos_fence_is_set())
 		ereport(ERROR, (errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-						errmsg("paxos_txn() does not heed paxos.fence"),
-						errhint("RESET paxos.fence, and say {\"lock\": %s} in \"compare\".",
+						errmsg("paxos_txn() does not support paxos.fence"),
+						errhint("RESET paxos.fence, and put {\"lock\": %s} in \"compare\".",
 								paxos_fence)));
 	command.kind = PAXOS_COMMAND_TXN;
 	txn->guards = read_list(fcinfo, 0, "compare");

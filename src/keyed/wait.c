@@ -75,8 +75,8 @@ paxos_wait(PG_FUNCTION_ARGS)
 				(errcode(ERRCODE_ACTIVE_SQL_TRANSACTION),
 				 errmsg("paxos_wait() cannot run in a transaction that has changed or locked "
 						"consensus tables"),
-				 errdetail("Others would wait for it meanwhile."),
-				 errhint("Call it in a statement of its own.")));
+				 errdetail("Other transactions would be blocked during the wait."),
+				 errhint("Call it in an autocommit statement.")));
 	if (PG_ARGISNULL(0))
 		ereport(ERROR, (errcode(ERRCODE_NULL_VALUE_NOT_ALLOWED), errmsg("table must not be null")));
 	table_id = table_to_watch(PG_GETARG_OID(0));

@@ -126,6 +126,6 @@ paxos_ahead_in_vain(px_slot slot, const char *why)
 	paused_until = paxos_now_us() + pause_us;
 	if (paxos_trace_level >= PAXOS_TRACE_ROLES)
 		ereport(LOG, (errmsg("paxos learner: slot " UINT64_FORMAT
-							 " was carried out ahead, and is rolled back: %s",
+							 " was applied ahead, and is rolled back: %s",
 							 slot, why)));
 }

@@ -303,7 +303,7 @@ announce(const PaxosFailureRecord *record)
 	char *what = psprintf("command %u of slot " UINT64_FORMAT " failed with SQLSTATE %s, %s",
 						  record->command, record->slot, unpack_sql_state(record->sqlstate),
 						  record->state == PX_RECORD_FAILED ? "because no member could apply it"
-															: "by order of an operator");
+															: "at the request of an operator");
 
 	ereport(LOG, (errmsg("paxos learner: %s", what),
 				  record->message[0] != '\0'

@@ -179,8 +179,8 @@ look_around(void)
 		membership = PAXOS_NO_CLUSTER;
 		paxos_learner.loaded = false;
 		say_works(false);
-		ereport(LOG,
-				(errmsg("paxos learner: could not find out about this node: %s", edata->message)));
+		ereport(LOG, (errmsg("paxos learner: could not read the state of this node: %s",
+							 edata->message)));
 		FreeErrorData(edata);
 	}
 	PG_END_TRY();
@@ -408,9 +408,8 @@ save_memory(void)
 	{
 		ErrorData *edata = paxos_learner_take_error();
 
-		ereport(LOG,
-				(errmsg("paxos learner: could not write down what is remembered of members: %s",
-						edata->message)));
+		ereport(LOG, (errmsg("paxos learner: could not store the state of other members: %s",
+							 edata->message)));
 		FreeErrorData(edata);
 	}
 	PG_END_TRY();
@@ -432,7 +431,7 @@ truncate_some(void)
 		ErrorData *edata = paxos_learner_take_error();
 
 		paxos_truncate_failed();
-		ereport(LOG, (errmsg("paxos learner: could not cut the log: %s", edata->message)));
+		ereport(LOG, (errmsg("paxos learner: could not truncate the log: %s", edata->message)));
 		FreeErrorData(edata);
 	}
 	PG_END_TRY();
@@ -509,8 +508,9 @@ look_after_tables(void)
 	{
 		ErrorData *edata = paxos_learner_take_error();
 
-		ereport(LOG, (errmsg("paxos learner: could not look after tables on their way: %s",
-							 edata->message)));
+		ereport(LOG,
+				(errmsg("paxos learner: could not clean up tables that are being converted: %s",
+						edata->message)));
 		FreeErrorData(edata);
 	}
 	PG_END_TRY();
@@ -634,7 +634,8 @@ look_at_definitions(void)
 	{
 		ErrorData *edata = paxos_learner_take_error();
 
-		ereport(LOG, (errmsg("paxos learner: could not look at definitions: %s", edata->message)));
+		ereport(LOG, (errmsg("paxos learner: could not check for unportable definitions: %s",
+							 edata->message)));
 		FreeErrorData(edata);
 	}
 	PG_END_TRY();

@@ -197,8 +197,8 @@ guarded(bool drop, bool in_trouble)
 		AbortCurrentTransaction();
 		if (!in_trouble)
 			ereport(LOG, (errmsg("paxos notifier: %s", edata->message),
-						  errdetail("If that lasts for a second, what other nodes notify of is "
-									"dropped until it is over.")));
+						  errdetail("If this persists for a second, notifications from other "
+									"nodes are dropped until it ends.")));
 		FreeErrorData(edata);
 		good = false;
 	}

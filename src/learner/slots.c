@@ -252,8 +252,9 @@ apply_transaction(px_slot first, px_slot last, bool careful, px_value_view *judg
 		!paxos_replicated_write(replicated, &paxos_learner.committed, &working))
 	{
 		paxos_learner.loaded = false; /* what it says now is looked at anew */
-		ereport(ERROR, (errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-						errmsg("%s.%s was changed by somebody else", PAXOS_SCHEMA, "replicated")));
+		ereport(ERROR,
+				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+				 errmsg("%s.%s was changed by another process", PAXOS_SCHEMA, "replicated")));
 	}
 	table_close(replicated, NoLock);
 	PopActiveSnapshot();
@@ -325,9 +326,9 @@ session_commits(const px_command_view *command, const px_batch_view *batch, px_s
 		{
 			alarmed = true;
 			paxos_alarm_raise(PAXOS_ALARM_STUCK, slot,
-							  "the session that commits this slot does not come to an end");
+							  "the session that commits this slot has not finished");
 			ereport(LOG, (errmsg("paxos learner: the session that commits slot " UINT64_FORMAT
-								 " does not come to an end",
+								 " has not finished",
 								 slot)));
 		}
 		wait_for_session(TURN_LOOK_MS);
@@ -798,7 +799,7 @@ paxos_learner_load(void)
 	paxos_lock_wait_call(&any_lock);
 	paxos_wake_proposer();
 	if (paxos_trace_level >= PAXOS_TRACE_ROLES)
-		ereport(LOG, (errmsg("paxos learner: node %u begins behind slot " UINT64_FORMAT,
+		ereport(LOG, (errmsg("paxos learner: node %u starts after slot " UINT64_FORMAT,
 							 paxos_shared->node_id, paxos_learner.committed.applied)));
 }
 

@@ -93,8 +93,9 @@ Datum
 paxos_resync(PG_FUNCTION_ARGS)
 {
 	paxos_require_member();
-	ereport(LOG, (errmsg("paxos: the tables of this node are to be replaced, by order of \"%s\"",
-						 GetUserNameFromId(GetUserId(), false))));
+	ereport(LOG,
+			(errmsg("paxos: the tables of this node are to be replaced, at the request of \"%s\"",
+					GetUserNameFromId(GetUserId(), false))));
 	paxos_snapshot_order();
 	PG_RETURN_VOID();
 }

@@ -337,7 +337,7 @@ load(const PaxosObjectPart *part)
 		if (strcmp(paxos_object_definition(&object), part->definition) != 0)
 			ereport(ERROR,
 					(errcode(ERRCODE_DUPLICATE_OBJECT),
-					 errmsg("%s of this node is in the way", getObjectDescription(&object, false)),
+					 errmsg("local %s blocks replication", getObjectDescription(&object, false)),
 					 errhint("Rename or drop it.")));
 	}
 	else

@@ -518,8 +518,8 @@ check_objects(List *objects)
 	}
 	if (!same)
 		ereport(ERROR, (errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
-						errmsg("definitions were changed while the snapshot was being described"),
-						errhint("It can be asked for again.")));
+						errmsg("concurrent DDL ran while the snapshot was being described"),
+						errhint("The snapshot can be requested again.")));
 }
 
 Datum
@@ -543,10 +543,9 @@ paxos_sql_snapshot_objects(PG_FUNCTION_ARGS)
 
 		/* described while it was being changed */
 		if (a->id != b->id || a->altered != b->altered || strcmp(a->definition, b->definition) != 0)
-			ereport(ERROR,
-					(errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
-					 errmsg("definitions were changed while the snapshot was being described"),
-					 errhint("It can be asked for again.")));
+			ereport(ERROR, (errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
+							errmsg("concurrent DDL ran while the snapshot was being described"),
+							errhint("The snapshot can be requested again.")));
 	}
 	if (SPI_connect() != SPI_OK_CONNECT)
 		elog(ERROR, "SPI_connect failed");
@@ -599,7 +598,7 @@ cursor_of(Part *part)
 	if (!equal(PortalGetPrimaryStmt(portal)->relationOids, list_make1_oid(part->relid)))
 		ereport(ERROR, (errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
 						errmsg("a schema was renamed while the snapshot was being sent"),
-						errhint("It can be asked for again.")));
+						errhint("The snapshot can be requested again.")));
 	part->portal = MemoryContextStrdup(TopTransactionContext, portal->name);
 	for (int i = 0; i < portal->tupDesc->natts; i++)
 	{

@@ -105,9 +105,9 @@ paxos_learner_trouble(px_slot slot, const char *why)
 		ereport(
 			LOG,
 			(errmsg("paxos learner: cannot apply slot " UINT64_FORMAT ": %s", slot, why),
-			 errdetail(
-				 "Attempt %d; the next follows in %d ms.  This node does not follow the cluster until it succeeds.",
-				 paxos_learner.attempts, (int) (attempts_us / 1000))));
+			 errdetail("Attempt %d; the next follows in %d ms.  This node applies no later entries "
+					   "until it succeeds.",
+					   paxos_learner.attempts, (int) (attempts_us / 1000))));
 }
 
 void

@@ -80,8 +80,8 @@ paxos_look_for_learner(void)
 		paxos_alarm_clear_range(PAXOS_ALARM_NO_LEARNER, 0, PG_INT64_MAX);
 	if (state == PAXOS_LEARNER_GONE)
 		paxos_alarm_raise(PAXOS_ALARM_NO_LEARNER, 0,
-						  running ? "the process \"paxos learner\" has begun and gets no further: "
-									"nothing is applied here"
+						  running ? "the process \"paxos learner\" has started but makes no "
+									"progress: nothing is applied here"
 								  : "the process \"paxos learner\" is not running: nothing is "
 									"applied here");
 	else if (state == PAXOS_LEARNER_DIES)
@@ -358,8 +358,8 @@ paxos_check_local(PaxosLife *life)
 		StartTransactionCommand();
 		paxos_identity_doubt(
 			psprintf("the log has batches of this node in incarnation " UINT64_FORMAT
-					 ", its own tables know of " UINT64_FORMAT
-					 ": they are older than that, or another server runs as this node",
+					 ", but its own tables have incarnation " UINT64_FORMAT
+					 ": the tables are outdated, or another server runs as this node",
 					 origin.incarnation, life->incarnation - 1));
 		CommitTransactionCommand();
 		return false;

@@ -167,9 +167,10 @@ do_publish(PaxosLife *life, const px_action *a)
 		life->counted_proposed = a->u.publish.chosen;
 
 	if (a->u.publish.ready != life->ready)
-		ereport(LOG, (errmsg(a->u.publish.ready ? "paxos: this node, %u, leads the cluster"
-												: "paxos: this node, %u, leads the cluster no more",
-							 life->self)));
+		ereport(LOG,
+				(errmsg(a->u.publish.ready ? "paxos: this node, %u, leads the cluster"
+										   : "paxos: this node, %u, no longer leads the cluster",
+						life->self)));
 	if (role_changed || leader_changed)
 	{
 		if (paxos_trace_level >= PAXOS_TRACE_ROLES && life->role != a->u.publish.role)

@@ -946,16 +946,16 @@ paxos_peer_hear_welcome(PaxosPeer *peer, px_usec now)
 			return true;
 		case PX_WELCOME_OLDER:
 			/* a former proposer of this server, on its way out */
-			paxos_peer_cut(peer, "it has heard this node in a later life", now);
+			paxos_peer_cut(peer, "it has seen a later incarnation of this node", now);
 			return false;
 		case PX_WELCOME_TWIN:
 			break;
 	}
 	if (peer->node == our_node)
 		paxos_identity_twin(
-			"this node's address leads to another server that says it is this node");
+			"this node's address leads to another server that claims to be this node");
 	else
 		paxos_peer_memory_twin(peer->node, our_incarnation);
-	paxos_peer_cut(peer, "another server says it is this node", now);
+	paxos_peer_cut(peer, "another server claims to be this node", now);
 	return false;
 }

@@ -389,9 +389,10 @@ publish_reach(PaxosLife *life)
 		(life->had_majority || life->now >= life->begun_at + ALONE_US))
 	{
 		ereport(WARNING,
-				(errmsg("paxos: this node reaches no majority of the voters, and takes no writes"),
-				 errhint("Start the servers that are missing, or mend the network.  "
-						 "paxos.members says who cannot be reached, and why.")));
+				(errmsg("paxos: this node cannot reach a majority of the voters, and accepts no "
+						"writes"),
+				 errhint("Start the missing servers, or fix the network.  paxos.members shows "
+						 "which members cannot be reached, and why.")));
 		life->said_partition = true;
 	}
 	if (majority && life->said_partition)

@@ -65,8 +65,7 @@ extern void paxos_doomed_decided(void);
 
 /* 40001. */
 #define PAXOS_DOOMED_MESSAGE "could not serialize access due to a concurrent change on another node"
-#define PAXOS_DOOMED_DETAIL \
-	"The transaction stood in the way of a change that the cluster has decided."
+#define PAXOS_DOOMED_DETAIL "The transaction blocked the replication of a committed change."
 #define PAXOS_DOOMED_HINT "The transaction might succeed if retried."
 extern void paxos_doomed_raise(void) pg_attribute_noreturn();
 

@@ -122,14 +122,13 @@ static void
 raise_not_sent(void)
 {
 	pg_atomic_fetch_add_u64(&paxos_shared->n_not_sent, 1);
-	ereport(
-		ERROR,
-		(errcode(ERRCODE_CANNOT_CONNECT_NOW),
-		 errmsg("command was not sent within %d ms", paxos_statement_timeout_ms),
-		 errdetail("%s", paxos_why_undecided()),
-		 errhint(
-			 "The command did not take effect and never will: it is safe to try it again.  "
-			 "See paxos.members for the members this node reaches, and paxos.statement_timeout.")));
+	ereport(ERROR,
+			(errcode(ERRCODE_CANNOT_CONNECT_NOW),
+			 errmsg("command was not sent within %d ms", paxos_statement_timeout_ms),
+			 errdetail("%s", paxos_why_undecided()),
+			 errhint("The command did not take effect and never will: it is safe to retry.  See "
+					 "paxos.members for the members that this node can reach, and "
+					 "paxos.statement_timeout.")));
 }
 
 /* Why this node cannot apply the log, as a sentence; NULL: it is not stuck. */
@@ -176,7 +175,7 @@ static void
 raise_no_member(const char *what)
 {
 	ereport(ERROR, (errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-					errmsg("this node has ceased to take part in its cluster"),
+					errmsg("this node is no longer an active member of its cluster"),
 					errdetail("%s", what), errhint("See the column state of paxos.status.")));
 }
 
@@ -216,30 +215,30 @@ raise_unknown(const char *why, Submitted what, const pg_uuid_t *request_id)
 				 errdetail("It was sent with request id %s and may or may not take effect, on all "
 						   "nodes or none.",
 						   id),
-				 errhint("Ask paxos_outcome('%s') to learn the outcome.", id)));
+				 errhint("Call paxos_outcome('%s') to learn the outcome.", id)));
 	if (id != NULL)
 		ereport(ERROR,
 				(errcode(ERRCODE_T_R_STATEMENT_COMPLETION_UNKNOWN),
 				 errmsg("outcome of the command is unknown: %s", why),
 				 errdetail(
 					 "The command with request id %s was sent and may or may not take effect.", id),
-				 errhint("Call the same function again with this request id to learn the outcome, "
-						 "or ask paxos_outcome('%s').",
+				 errhint("Call the same function again with this request id to learn the "
+						 "outcome, or call paxos_outcome('%s').",
 						 id)));
 	if (what == WRITE_SET || what == LEFT_SET)
 		ereport(ERROR,
 				(errcode(ERRCODE_T_R_STATEMENT_COMPLETION_UNKNOWN),
 				 errmsg("outcome of the transaction is unknown: %s", why),
 				 errdetail("Its changes were sent and may or may not take effect, all or none."),
-				 errhint("Look after paxos_barrier() whether they are there.  A row that names the "
-						 "transaction would say so for certain.")));
+				 errhint("Call paxos_barrier(), and then check whether the changes are there.  "
+						 "A row that identifies the transaction makes this check reliable.")));
 	ereport(
 		ERROR,
 		(errcode(ERRCODE_T_R_STATEMENT_COMPLETION_UNKNOWN),
 		 errmsg("outcome of the command is unknown: %s", why),
 		 errdetail("The command was sent and may or may not take effect.  It had no request id."),
-		 errhint(
-			 "Read the row after paxos_barrier() to see, and pass a request_id to be able to retry safely.")));
+		 errhint("Call paxos_barrier(), and then read the row.  Pass a request_id to be able to "
+				 "retry safely.")));
 }
 
 /* ---- session side ---- */
@@ -437,22 +436,20 @@ take_answer(int number, Submitted what, const pg_uuid_t *request_id, Size *resul
 	if (reply == PAXOS_REPLY_NO_MEMBER)
 		raise_no_member("The command did not take effect and never will.");
 	if (reply == PAXOS_REPLY_NEVER)
-		ereport(
-			ERROR,
-			(errcode(ERRCODE_CANNOT_CONNECT_NOW),
-			 errmsg("command was lost by a restart of the paxos proposer"),
-			 errdetail("Its batch never became part of the log."),
-			 errhint(
-				 "The command did not take effect and never will: it is safe to try it again.")));
+		ereport(ERROR,
+				(errcode(ERRCODE_CANNOT_CONNECT_NOW),
+				 errmsg("command was lost by a restart of the paxos proposer"),
+				 errdetail("Its batch never became part of the log."),
+				 errhint("The command did not take effect and never will: it is safe to retry.")));
 	if (what == SET_PART && result == NULL)
 		ereport(ERROR,
 				(errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
-				 errmsg("the write set of the transaction was lost on its way"),
+				 errmsg("the write set of the transaction was lost in transit"),
 				 errdetail("A paxos worker of this node was restarted, or memory was short."),
 				 errhint("The transaction might succeed if retried.")));
 	if (reply == PAXOS_REPLY_UNKNOWN)
 		raise_unknown(takes_part() ? "its result was lost by a restart of a paxos worker"
-								   : "this node has ceased to take part in its cluster",
+								   : "this node is no longer an active member of its cluster",
 					  what, request_id);
 	if (result == NULL)
 		raise_unknown("there is not enough memory for its result", what, request_id);
@@ -508,8 +505,7 @@ enqueue(const char *command, Size len, Submitted what)
 				 errmsg("queue of the replicated log is full"),
 				 errdetail("There is no room for a command of %zu bytes in paxos.queue_memory.",
 						   len),
-				 errhint(
-					 "The command was not sent.  Try it again later, or raise paxos.queue_memory.")));
+				 errhint("The command was not sent.  Retry later, or raise paxos.queue_memory.")));
 		memcpy(dsa_get_address(paxos_queue_area, bytes), packed, len);
 	}
 	else
@@ -562,7 +558,7 @@ await_outcome(Submitted what, px_usec start, const pg_uuid_t *request_id, Size *
 			raise_doomed();
 		}
 		if (!is_command(what) && paxos_is_doomed() != PAXOS_NOT_DOOMED)
-			why = "the transaction had to make way for a change of another node";
+			why = "the transaction blocked a change from another node";
 		else if (ProcDiePending || ClientConnectionLost)
 			why = "the connection is being terminated";
 		else if (QueryCancelPending)
@@ -852,15 +848,15 @@ wait_for_read(int number, px_usec deadline)
 						 ? why
 						 : "The read must wait until this node has applied what was acknowledged before it."),
 				 errhint(
-					 "See paxos.status for how far this node is behind, and paxos.statement_timeout.")));
+					 "See paxos.status for the lag of this node, and paxos.statement_timeout.")));
 		ereport(
 			ERROR,
 			(errcode(ERRCODE_CANNOT_CONNECT_NOW),
 			 errmsg("linearizable read was not confirmed within %d ms", paxos_statement_timeout_ms),
 			 errdetail("%s", paxos_why_undecided()),
-			 errhint(
-				 "See paxos.members for the members this node reaches, and paxos.statement_timeout.  "
-				 "With paxos.read_consistency = local a SELECT reads what this node has applied so far.")));
+			 errhint("See paxos.members for the members that this node can reach, and "
+					 "paxos.statement_timeout.  With paxos.read_consistency = local a SELECT reads "
+					 "what this node has applied so far.")));
 	}
 
 	if (take_read(number, &target) != PAXOS_REPLY_RESULT)

@@ -202,7 +202,8 @@ clear_the_way(LOCKTAG tag, LOCKMODE mode, TransactionId xid)
 	long wait_ms = object ? Max(1, paxos_yield_timeout_ms / YIELD_QUEUE_PART) : 1;
 
 	if (paxos_applying_ahead)
-		ereport(ERROR, (errcode(ERRCODE_LOCK_NOT_AVAILABLE), errmsg("a session is in the way")));
+		ereport(ERROR,
+				(errcode(ERRCODE_LOCK_NOT_AVAILABLE), errmsg("a session blocks replication")));
 	if (object)
 		paxos_hand_over_done(); /* who has given us a row may have this, too */
 	for (;;)
@@ -237,7 +238,7 @@ clear_the_way(LOCKTAG tag, LOCKMODE mode, TransactionId xid)
 								 tag.locktag_type == LOCKTAG_RELATION ? "relation" : "object",
 								 tag.locktag_type == LOCKTAG_RELATION ? tag.locktag_field2
 																	  : tag.locktag_field3)
-						: errmsg("transaction %u is in the way of applying the log", xid),
+						: errmsg("transaction %u blocks replication", xid),
 				 deaf == 0 ? errdetail("A prepared transaction holds it.") : 0,
 				 deaf == 0 ? errhint("Finish it with COMMIT PREPARED or ROLLBACK PREPARED.") : 0));
 	}

@@ -321,11 +321,10 @@ table_changed(Versions *v, Oid relid)
 static void
 refuse(const char *table)
 {
-	ereport(ERROR,
-			(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-			 errmsg("indexes of table \"%s\" may be out of order", table),
-			 errdetail("The library that orders text is another one than when they were built."),
-			 errhint(REMEDY)));
+	ereport(ERROR, (errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+					errmsg("indexes of table \"%s\" may be out of order", table),
+					errdetail("The collation library has changed since they were built."),
+					errhint(REMEDY)));
 }
 
 /*
@@ -564,8 +563,8 @@ paxos_known_table_id(Oid relid)
 		ereport(ERROR,
 				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 				 errmsg("table \"%s\" is not known to the cluster", paxos_relation_name(relid)),
-				 errhint("If a statement is making a consensus table of it, try again when "
-						 "that has ended.")));
+				 errhint("If it is being converted to a consensus table, retry when the "
+						 "conversion has finished.")));
 	if (!paxos_applying)
 		paxos_library_require_here(relid);
 	return id;

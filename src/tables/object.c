@@ -352,7 +352,7 @@ void
 paxos_object_is_gone(void)
 {
 	ereport(ERROR, (errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
-					errmsg("what the statement is about was dropped while it was looked at"),
+					errmsg("an object that the statement uses was dropped concurrently"),
 					errhint("The statement might succeed if retried.")));
 }
 

@@ -317,8 +317,8 @@ paxos_object_need_table(PaxosDdlOp *op, int64 table_id)
 	if (table_id == 0)
 		ereport(ERROR, (errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 						errmsg("a table that the statement refers to is not known to the cluster"),
-						errhint("If a statement is making a consensus table of it, try "
-								"again when that has ended.")));
+						errhint("If it is being converted to a consensus table, retry when the "
+								"conversion has finished.")));
 	for (int i = 0; i < op->n_tables; i++)
 	{
 		if (op->table_ids[i] == table_id)
@@ -380,13 +380,13 @@ find_needs(PaxosDdlOp *op, const ObjectAddress *object, bool is_new)
 						!comes_with_extension(&other, is_new))
 						ereport(ERROR,
 								(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-								 errmsg("%s cannot go through the log: it refers to %s, which is "
-										"local to this node",
+								 errmsg("%s cannot be replicated: it refers to %s, which is local "
+										"to this node",
 										getObjectDescription(object, false),
 										getObjectDescription(&other, false)),
-								 errhint("Make that one with paxos.ddl = 'all', too; or this one "
-										 "with paxos.ddl = 'tables', which makes it on this node "
-										 "only.")));
+								 errhint("Create that object with paxos.ddl = 'all', too.  Or "
+										 "create this object with paxos.ddl = 'tables', on this "
+										 "node only.")));
 					break;
 			}
 		}
@@ -484,7 +484,7 @@ paxos_object_check_leave(Oid table, bool decided)
 			(void) paxos_err_decided();
 		ereport(ERROR,
 				(errcode(ERRCODE_DEPENDENT_OBJECTS_STILL_EXIST),
-				 errmsg("table \"%s\" cannot become an ordinary one because objects of all nodes "
+				 errmsg("table \"%s\" cannot become a local table because replicated objects "
 						"depend on it",
 						get_rel_name(table)),
 				 errdetail("%s depends on %s", getObjectDescription(&use->user, false),
@@ -550,7 +550,7 @@ paxos_object_type_trouble(Oid type)
 	if (OidIsValid(paxos_extension_of(TypeRelationId, type)))
 		return get_typtype(type) == TYPTYPE_PSEUDO ? "it is a pseudo-type" : NULL;
 	if (paxos_object_place(&address, &id) != PAXOS_PLACE_OBJECT)
-		return "it is not built in, and was not made through the log (paxos.ddl = 'all')";
+		return "it is not built in, and was not created with paxos.ddl = 'all'";
 	if (OidIsValid(element))
 		return paxos_object_type_trouble(element);
 	switch (get_typtype(type))

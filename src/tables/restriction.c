@@ -148,11 +148,11 @@ paxos_refuse_triggers(Relation rel)
 	ereport(
 		ERROR,
 		(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-		 errmsg("table \"%s\" has triggers, foreign keys, row-level security, or constraints that "
-				"are deferrable or exclude, which this function would not heed",
+		 errmsg("table \"%s\" has triggers, foreign keys, row-level security, or deferrable or "
+				"exclusion constraints, which this function does not support",
 				RelationGetRelationName(rel)),
-		 errdetail("What it does is carried out by every node at its slot; a trigger fires "
-				   "once, where a statement runs."),
+		 errdetail("The function is executed by every node, but a trigger must fire on one node "
+				   "only."),
 		 errhint("Use INSERT, UPDATE or DELETE.")));
 }
 
@@ -171,8 +171,8 @@ paxos_refuse_reference(Relation rel, AttrNumber changes)
 			 : errmsg("this function cannot change column \"%s\" of table \"%s\", to which "
 					  "foreign keys refer",
 					  NameStr(TupleDescAttr(RelationGetDescr(rel), changes - 1)->attname), table),
-		 errdetail("What it does is carried out by every node at its slot; the check of a "
-				   "foreign key runs once, where a statement runs."),
+		 errdetail("The function is executed by every node, but a foreign key is checked on one "
+				   "node only."),
 		 errhint("Use UPDATE or DELETE.")));
 }
 
@@ -183,12 +183,13 @@ paxos_refuse_kept_table(Oid relid)
 
 	if (allowSystemTableMods || !PaxosTableIsKept(id))
 		return;
-	ereport(ERROR, (errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
-					errmsg("table \"%s.%s\" is written by paxos_ext only", PAXOS_SCHEMA,
-						   get_rel_name(relid)),
-					id == PAXOS_KV_VERSION_TABLE_ID
-						? errhint("Write paxos.kv or paxos.kv_versions.")
-						: errhint("Use paxos_session_open(), paxos_lock() and their kin.")));
+	ereport(
+		ERROR,
+		(errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
+		 errmsg("table \"%s.%s\" is written by paxos_ext only", PAXOS_SCHEMA, get_rel_name(relid)),
+		 id == PAXOS_KV_VERSION_TABLE_ID
+			 ? errhint("Write paxos.kv or paxos.kv_versions.")
+			 : errhint("Use paxos_session_open(), paxos_lock() and related functions.")));
 }
 
 Form_pg_trigger

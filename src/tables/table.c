@@ -428,7 +428,7 @@ is_gone(Oid relid)
 {
 	ereport(ERROR,
 			(errcode(ERRCODE_UNDEFINED_TABLE), errmsg("relation with OID %u does not exist", relid),
-			 errdetail("It was dropped while the statement was on its way.")));
+			 errdetail("It was dropped concurrently.")));
 }
 
 char *
@@ -449,7 +449,7 @@ paxos_schema_name(Oid nsp)
 	if (name == NULL)
 		ereport(ERROR, (errcode(ERRCODE_UNDEFINED_SCHEMA),
 						errmsg("schema with OID %u does not exist", nsp),
-						errdetail("It was dropped while the statement was on its way.")));
+						errdetail("It was dropped concurrently.")));
 	return name;
 }
 

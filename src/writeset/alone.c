@@ -79,7 +79,7 @@ tell_cancel(MemoryContext context)
 	MemoryContextSwitchTo(context);
 	FlushErrorState();
 	ereport(ERROR, (errcode(ERRCODE_T_R_STATEMENT_COMPLETION_UNKNOWN),
-					errmsg("the statement was canceled after a command of it had been decided"),
+					errmsg("the statement was canceled after its command had been committed"),
 					errdetail("The command is not undone.  Its result is lost.")));
 }
 

@@ -85,7 +85,7 @@ static const char *
 hint(Node *parse)
 {
 	if (creating_extension)
-		return "Create the extension on every node, in a transaction of its own.";
+		return "Create the extension on every node, in a separate transaction.";
 	switch (nodeTag(parse))
 	{
 		case T_CreateSchemaStmt:
@@ -95,7 +95,7 @@ hint(Node *parse)
 		case T_CreateDomainStmt:
 		case T_CreateFunctionStmt:
 		case T_ViewStmt:
-			return "SET paxos.ddl = 'all' before it, and it is made on all nodes.";
+			return "SET paxos.ddl = 'all' first to create it on all nodes.";
 		default:
 			return NULL;
 	}

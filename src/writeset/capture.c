@@ -129,9 +129,9 @@ static void
 refuse_mixed(const char *hint)
 {
 	ereport(ERROR, (errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-					errmsg("cannot change consensus tables and others in one transaction"),
-					errdetail("After a crash of this node at the wrong moment the change of the "
-							  "consensus tables would stand, and the other would be lost."),
+					errmsg("cannot change consensus tables and local tables in one transaction"),
+					errdetail("If this node crashed during the commit, the changes to consensus "
+							  "tables could persist while the others are lost."),
 					hint != NULL ? errhint("%s", hint)
 								 : errhint("Use two transactions, or a temporary table, or set "
 										   "paxos.local_writes to \"allow\".")));
@@ -143,8 +143,8 @@ refuse_foreign(void)
 	ereport(ERROR, (errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 					errmsg("cannot change foreign tables in a transaction that changes "
 						   "consensus tables or locks their rows"),
-					errdetail("The foreign server would commit before the cluster has decided, "
-							  "and keep its part if the transaction has to be tried again."),
+					errdetail("The foreign server would commit first, and would keep its "
+							  "changes if the transaction then fails."),
 					errhint("Use two transactions.")));
 }
 
@@ -747,12 +747,11 @@ paxos_writeset_needs_key(Oid relid, const char *what)
 	const PaxosCaptureTable *t = find_table(relid);
 
 	if (t != NULL && t->keys != NULL && t->n_key == 0)
-		ereport(ERROR,
-				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-				 errmsg("cannot %s table \"%s\" because it has no primary key", what,
-						get_rel_name(relid)),
-				 errdetail("The rows that a transaction changes are known to other nodes by it."),
-				 errhint("Add one with ALTER TABLE ... ADD PRIMARY KEY.")));
+		ereport(ERROR, (errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+						errmsg("cannot %s table \"%s\" because it has no primary key", what,
+							   get_rel_name(relid)),
+						errdetail("Replication identifies changed rows by their primary key."),
+						errhint("Add one with ALTER TABLE ... ADD PRIMARY KEY.")));
 }
 
 void
@@ -949,7 +948,7 @@ paxos_capture_add_step(const PaxosSetStep *step, Size bytes)
 
 	if (set->n_steps == PG_UINT16_MAX)
 		ereport(ERROR, (errcode(ERRCODE_PROGRAM_LIMIT_EXCEEDED),
-						errmsg("too many changes of definitions in one transaction")));
+						errmsg("too many DDL statements in one transaction")));
 	MAKE_ROOM(set->n_steps, set->steps_room, set->steps);
 	if (set->more_changes != NULL)
 		more = paxos_spill_tell(set->more_changes);

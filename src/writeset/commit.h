@@ -18,9 +18,9 @@ extern void paxos_commit_begin(bool local);
 extern void paxos_commit_ready(void);
 extern bool paxos_commit_is_ready(void);
 
-#define PAXOS_DECIDED_DETAIL                                               \
-	"The cluster has decided its change of consensus tables, which takes " \
-	"effect.  What else it has done does not."
+#define PAXOS_DECIDED_DETAIL                                                                    \
+	"Its changes to consensus tables are committed in the cluster and take effect.  Its other " \
+	"changes are rolled back."
 
 /* From there to the transaction's end. */
 extern bool paxos_commit_begun(void);

@@ -79,7 +79,7 @@ paxos_check_fence(char **newval, void **extra, GucSource source)
 	errno = 0;
 	*value = strtoi64(*newval, &end, 10);
 	if (errno != 0 || *end != '\0' || *value <= 0)
-		GUC_check_errdetail("It is no token of paxos_lock().");
+		GUC_check_errdetail("The value is not a token from paxos_lock().");
 	else if (is_default(source))
 		GUC_check_errdetail("It can be set by SET and SET LOCAL only.");
 	else
@@ -149,9 +149,9 @@ paxos_fence_raise_not_held(void)
 	ereport(ERROR,
 			(errcode(ERRCODE_LOCK_NOT_AVAILABLE),
 			 errmsg("token %s does not hold its lock", paxos_fence),
-			 errdetail("The lock was given back, or its session has ended."),
-			 errhint("It will not hold it again.  Call paxos_lock(), and begin anew with what "
-					 "it returns.")));
+			 errdetail("The lock was released, or its session has ended."),
+			 errhint("The token is permanently invalid.  Call paxos_lock(), and retry with the "
+					 "new token.")));
 }
 
 int64
@@ -218,7 +218,7 @@ paxos_fence_take(void)
 	if (paxos_is_serializable() && !paxos_writeset_active())
 		ereport(ERROR,
 				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-				 errmsg("paxos.fence does not guard ordinary tables in a SERIALIZABLE transaction"),
+				 errmsg("paxos.fence does not guard local tables in a SERIALIZABLE transaction"),
 				 errhint("Use READ COMMITTED or REPEATABLE READ.")));
 
 	/* a transaction without queries has not waited yet */

@@ -64,8 +64,8 @@ paxos_hold_tables(const PaxosDdlOp *op, px_usec *waited_us)
 	command.u.ddl = *op;
 	if (set->n_held > 0 || set->n_changes > 0 || set->n_steps > 0)
 		ereport(ERROR, (errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
-						errmsg("could not obtain lock on the table: a transaction of another "
-							   "node is changing its definition"),
+						errmsg("could not obtain lock on the table: a transaction on another "
+							   "node is running DDL on it"),
 						errhint("The transaction might succeed if retried.")));
 	if (!paxos_held_wait(&command, waited_us))
 		ereport(ERROR, (errcode(ERRCODE_LOCK_NOT_AVAILABLE),

@@ -757,7 +757,7 @@ write_slot(const PaxosWriteSet *w, Relation replicated, Relation window, Relatio
 		paxos_change_decided(paxos_leap() + px_number(slot, 0), after.log_time_us);
 		sent.decided = true;
 		if (!paxos_replicated_write(replicated, &before, &after))
-			elog(ERROR, "%s.%s was changed by somebody else", PAXOS_SCHEMA, "replicated");
+			elog(ERROR, "%s.%s was changed by another process", PAXOS_SCHEMA, "replicated");
 		paxos_turn_wrote(&after);
 	}
 	PG_CATCH();

@@ -93,9 +93,10 @@ paxos_define_check(const PaxosCapture *set)
 	}
 	pfree(all);
 	if (changed)
-		ereport(ERROR, (errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
-						errmsg("could not serialize access due to a concurrent change on another "
-							   "node"),
-						errdetail("It has changed what a definition of the transaction refers to."),
-						errhint("The transaction might succeed if retried.")));
+		ereport(ERROR,
+				(errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
+				 errmsg("could not serialize access due to a concurrent change on another "
+						"node"),
+				 errdetail("It has changed an object that the DDL of this transaction refers to."),
+				 errhint("The transaction might succeed if retried.")));
 }

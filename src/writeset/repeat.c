@@ -324,9 +324,9 @@ catch_up_after_start(const PlannedStmt *plan, px_usec deadline)
 			ERROR,
 			(errcode(ERRCODE_CANNOT_CONNECT_NOW),
 			 errmsg("this node did not catch up within %d ms", paxos_statement_timeout_ms),
-			 errdetail("It has been started, and does not know yet what it has missed."),
-			 errhint("See paxos.members for the members this node reaches, paxos.status for how "
-					 "far it is behind, and paxos.statement_timeout.")));
+			 errdetail("It has just started, and does not know yet which entries it has missed."),
+			 errhint("See paxos.members for the members that this node can reach, paxos.status "
+					 "for its lag, and paxos.statement_timeout.")));
 	has_followed = true;
 	return true;
 }

@@ -50,7 +50,7 @@ tests:
           - exp_labels: {severity: warning, job: c, member: node3}
             exp_annotations:
               summary: "No node of c reaches node3"
-              description: "Start its server, or mend the network. last_error in paxos.members says why connections fail."
+              description: "Start its server, or fix the network. last_error in paxos.members says why connections fail."
   - name: late, slow, large, and without a steady leader
     interval: 10s
     input_series:

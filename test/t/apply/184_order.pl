@@ -100,7 +100,7 @@ is($c->same_everywhere('SELECT name, n FROM t WHERE id = 2', 'both have'), 'una|
 # So many of them, each of which has to be asked for, take longer than a statement may.
 my $long = "SET paxos.statement_timeout = '1s'; SELECT paxos_txn('[]', (SELECT jsonb_agg(jsonb_build_object('op', 'update', 'table', 't', 'key', '{\"id\": 2}'::jsonb,
 	'set', jsonb_build_object('name', 'x' || i), 'where', '{\"name >\": \"a\"}'::jsonb)) FROM generate_series(1, 1500) i), '[]') IS NULL";
-$n1->fails($long, '40001', qr/column "name" of table "t" changed whenever.*never will/s, 'there is an end');
+$n1->fails($long, '40001', qr/column "name" of table "t" kept changing concurrently.*never will/s, 'there is an end');
 is($c->same_everywhere('SELECT name, n FROM t WHERE id = 2', 'then'), 'una|1', 'nothing has happened');
 
 # ---- the row changes between the look and the slot ---------------------------------------------------

@@ -46,7 +46,7 @@ sub leave_alone
 sub rolled_back
 {
 	my ($why) = @_;
-	return PaxosCluster::poll("rolled back: $why", sub { $leader->log_since($logged) =~ /carried out ahead, and is rolled back: $why/ });
+	return PaxosCluster::poll("rolled back: $why", sub { $leader->log_since($logged) =~ /applied ahead, and is rolled back: $why/ });
 }
 
 sub all_have

@@ -35,7 +35,7 @@ $n1->held_back(sub {
 });
 my $said = $s->answer;
 like($said, qr/40003: .*could not obtain the lock of NOTIFY/, 'who meets it in the turn is told that the outcome is unknown');
-like($said, qr/DETAIL: .*takes effect/, '... and what is known of it');
+like($said, qr/DETAIL: .*take effect/, '... and what is known of it');
 is($n1->sql_after_barrier("SELECT v FROM c WHERE id = 2"), 2, 'the change is there');
 is($n1->sql("UPDATE c SET v = 3 WHERE id = 3 RETURNING v"), 3, 'and the node goes on');
 $n1->conf("synchronous_standby_names = ''");

@@ -53,7 +53,7 @@ $n3->held_back(sub {
 	ok(!$s->answered, 'a node that is behind the position does not answer');
 });
 is($s->answer, 'Inext P', 'it goes on exactly there when it has caught up');
-$n1->fails("SELECT paxos_changes('job', $ahead + 6553600000)", '72000', qr/behind the end of the log/, 'no node has come so far');
+$n1->fails("SELECT paxos_changes('job', $ahead + 6553600000)", '72000', qr/past the end of the log/, 'no node has come so far');
 
 # The history is part of a snapshot.
 my $history = "SELECT string_agg(concat_ws(' ', position, op, old, new, log_time), E'\\n' ORDER BY o)

@@ -27,7 +27,7 @@ for my $n ($c->nodes)
 		$n1->sql(q{SELECT paxos_kv_put('time', '1')});
 		return $n->sql("SELECT count(*) FROM paxos.change JOIN paxos.tables USING (table_id) WHERE relid = 'item'::regclass") eq '0';
 	});
-	$n->fails("SELECT paxos_changes('item', $since)", '72000', qr/are gone/, 'who comes too late is told');
+	$n->fails("SELECT paxos_changes('item', $since)", '72000', qr/are no longer available/, 'who comes too late is told');
 	is($n->sql("SELECT count(*) FROM paxos_changes('kept', $kept)"), 2, 'other tables keep theirs');
 }
 $n1->sql("SELECT paxos_record_changes('item', '1 day')");

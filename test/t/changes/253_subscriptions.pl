@@ -50,7 +50,7 @@ for my $node ($n1, $n2)
 my $quick = $n1->sql("UPDATE paxos.subscription SET position = paxos_position() WHERE name = 'quick' RETURNING position");
 $n1->sql("INSERT INTO item SELECT i, $large FROM generate_series(100, 110) i");
 until_since($_, "> $one", 'the slow one has held too much') for $n1, $n2;
-$_->fails("SELECT paxos_changes('item', $one)", '72000', qr/are gone/, 'it must begin anew') for $n1, $n2;
+$_->fails("SELECT paxos_changes('item', $one)", '72000', qr/are no longer available/, 'it must begin anew') for $n1, $n2;
 is($read->($_, $quick) =~ s/ .*//r, 'I100', 'the other one has missed nothing') for $n1, $n2;
 
 $n1->sql('DELETE FROM paxos.subscription');

@@ -25,8 +25,8 @@ $n->sql('INSERT INTO item VALUES (' . $i++ . ', 1)') while $n->sql("SELECT paxos
 
 for my $position ($first, $read, $known)
 {
-	$n->fails("SELECT paxos_changes('item', $position)", '72000', qr/another cluster|are gone/, "position $position");
-	$n->fails("SELECT paxos_changes('item', $position, wait => '1s')", '72000', qr/another cluster|are gone/, 'nor does it wait with that');
+	$n->fails("SELECT paxos_changes('item', $position)", '72000', qr/another cluster|are no longer available/, "position $position");
+	$n->fails("SELECT paxos_changes('item', $position, wait => '1s')", '72000', qr/another cluster|are no longer available/, 'nor does it wait with that');
 }
 cmp_ok($n->sql("SELECT paxos_wait('item', $heard + 6553600000, '10min')"), '<', $heard + 6553600000, 'paxos_wait() does not sleep with it');
 $n->sql("INSERT INTO paxos.subscription VALUES ('mailer', $known), ('other', $since)");

@@ -322,7 +322,7 @@ $c->await_equal;
 $c->same_everywhere("SELECT string_agg(key || '=' || value, ' ' ORDER BY key) FROM paxos.kv", 'and the cluster works on');
 for my $node ($c->nodes)
 {
-	my @lines = grep { /PANIC|TRAP|was terminated by signal|must always hold/ } split /\n/, PaxosCluster::Node::slurp($node->logfile);
+	my @lines = grep { /PANIC|TRAP|was terminated by signal|invariant violated/ } split /\n/, PaxosCluster::Node::slurp($node->logfile);
 	is(join("\n", @lines), '', 'no process of node ' . $node->id . ' has crashed');
 }
 done_testing;

@@ -46,7 +46,7 @@ my $lived = over($leader, $id) - $before;
 cmp_ok($lived, '>', $T, 'a session lives for as long as its client was told');
 cmp_ok($lived, '<', 10 * $T, 'and not for ever');
 is($leader->sql($living), 1, 'and no other has ended');
-$n->fails("SELECT paxos_session_keep($id)", '55000', qr/session $id is over/, 'its client is told');
+$n->fails("SELECT paxos_session_keep($id)", '55000', qr/session $id has ended/, 'its client is told');
 
 # ---- the node is silent -----------------------------------------------------------------
 my $own = $n->session;

@@ -57,7 +57,7 @@ is($n1->sql(txn($waits, 'd')), 'true', 'until the session of the holder has ende
 # ---- what is refused ---------------------------------------------------------------------------------------
 $n1->fails(qq{SELECT paxos_txn('[{"lock": $_}]', '[]')}, '22023', qr/"lock" must be a token of paxos_lock\(\)/, "the lock $_") for '"job"', '1.5', '-1', '1e30', 'null';
 $n1->fails(qq{SELECT paxos_txn('[{"lock": 1, "table": "paxos.kv"}]', '[]')}, '22023', qr/a guard has no "table"/, 'and a row beside it');
-$n1->fails("SET paxos.fence = $waits; SELECT paxos_txn('[]', '[]')", '0A000', qr/say \{"lock": $waits\} in "compare"/, 'paxos_txn() wants to be told');
+$n1->fails("SET paxos.fence = $waits; SELECT paxos_txn('[]', '[]')", '0A000', qr/put \{"lock": $waits\} in "compare"/, 'paxos_txn() wants to be told');
 
 # ---- a request that is repeated when the lock has gone: it has taken effect -------------------------------
 my $put = "SET paxos.fence = $waits; SELECT applied, current->>'value' FROM paxos_kv_put('e', '5', '00000000-0000-0000-0000-000000000001')";

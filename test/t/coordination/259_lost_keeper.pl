@@ -28,7 +28,7 @@ PaxosCluster::poll('all sessions have ended', sub {
 	return $left == 0;
 });
 cmp_ok($beats[-1] - $beats[0], '<', 8, 'they end soon after one another');
-my @ended = map { PaxosCluster::Node::slurp($_->logfile) =~ /is silent, and (\d+) of its sessions have ended/g } $leader, $other;
+my @ended = map { PaxosCluster::Node::slurp($_->logfile) =~ /is not responding, and (\d+) of its sessions have ended/g } $leader, $other;
 is(scalar(grep { $_ > 100 } @ended), 0, 'at most a hundred in a command');
 cmp_ok(scalar @ended, '>=', $many / 100, 'as the log says');
 $leader->poll_sql('SELECT count(*) FROM paxos.session', 0);

@@ -74,7 +74,7 @@ is($n2->sql("SELECT stuck FROM paxos.status"), 't', 'two of three learners are s
 $n2->sql("CREATE SCHEMA place");
 $n3->sql("CREATE SCHEMA second");
 is($n2->sql_after_barrier("SELECT count(*) FROM pg_class WHERE relname = 'in_the_way'"), 1, 'a node without the obstacle is not held up');
-$n3->poll_sql("SELECT stuck AND stuck_why LIKE '%in_the_way%is in the way%' FROM paxos.status");
+$n3->poll_sql("SELECT stuck AND stuck_why LIKE '%in_the_way%blocks replication%' FROM paxos.status");
 $n3->fails("CREATE TABLE in_the_way (id int PRIMARY KEY) USING paxos", '42P07', qr/already exists/, 'a local table of that name is refused before it is sent');
 $n3->sql("ALTER TABLE in_the_way RENAME TO out_of_the_way");
 $c->same_everywhere(definition($_), "with the reasons gone they go on: $_") for qw(in_the_way place.t second.t);

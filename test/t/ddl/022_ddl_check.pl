@@ -24,8 +24,8 @@ sub refused
 	my $before = $c->await_equal;
 	my $r = $at->try($sql);
 	is($r->{sqlstate}, '55000', "$test: refused");
-	like($r->{err}, qr/node "\Q$names{$node->{number}}\E" could not carry out the statement: $why/, 'it is said which node and why');
-	like($r->{err}, qr/Nothing has been sent.*create there what is missing/s, 'and what to do');
+	like($r->{err}, qr/node "\Q$names{$node->{number}}\E" could not execute the statement: $why/, 'it is said which node and why');
+	like($r->{err}, qr/Nothing has been sent.*Create the missing object on that node/s, 'and what to do');
 	is($c->await_equal, $before, 'nothing was sent');
 	$puts++;
 	is($at->sql("SELECT applied FROM paxos_kv_put('after', '$puts')"), 't', 'the cluster goes on');
@@ -50,15 +50,15 @@ $n2->sql("GRANT CREATE ON SCHEMA place TO keeper");
 
 # ---- in the way -------------------------------------------------------------------------
 $n2->sql("CREATE TABLE place.t (id int)");
-refused($n1, $n2, $kept, qr/relation "t" of that node is in the way in schema "place"/, 'a local table');
+refused($n1, $n2, $kept, qr/relation "t" already exists in schema "place" on that node/, 'a local table');
 $n2->sql("DROP TABLE place.t; CREATE TYPE place.t AS ENUM ('x')");
-refused($n1, $n2, $kept, qr/type "t" of that node is in the way/, 'a type');
+refused($n1, $n2, $kept, qr/type "t" already exists in schema "\w+" on that node/, 'a type');
 $n2->sql("DROP TYPE place.t; CREATE SEQUENCE place.single");
-refused($n1, $n2, $kept, qr/relation "single" of that node is in the way/, 'a sequence with the name of a key');
+refused($n1, $n2, $kept, qr/relation "single" already exists in schema "\w+" on that node/, 'a sequence with the name of a key');
 $n2->sql("DROP SEQUENCE place.single");
 $n1->sql("CREATE SCHEMA two");
 my $r = $n1->try("CREATE TABLE two.t (id int PRIMARY KEY) USING paxos");
-like($r->{err}, qr/could not carry out.*Nor can node/s, 'all nodes that lack something are named');
+like($r->{err}, qr/could not execute.*cannot execute it either/s, 'all nodes that lack something are named');
 $n1->sql($kept);
 $c->same_everywhere("SELECT tableowner FROM pg_tables WHERE schemaname = 'place' AND tablename = 't'", 'with all in place it is created');
 
@@ -70,7 +70,7 @@ is($c->same_everywhere("SELECT count(*) FROM paxos.tables JOIN pg_class c ON c.o
 # Indexes: where the table is on that node, whatever its schema is called there.
 $n3->sql("ALTER SCHEMA place RENAME TO elsewhere");
 $n3->sql("CREATE TABLE elsewhere.on_u (id int)");
-refused($n1, $n3, "CREATE INDEX on_u ON place.t (u)", qr/relation "on_u" of that node is in the way in schema "elsewhere"/, 'the name of an index');
+refused($n1, $n3, "CREATE INDEX on_u ON place.t (u)", qr/relation "on_u" already exists in schema "elsewhere" on that node/, 'the name of an index');
 $n3->sql("DROP TABLE elsewhere.on_u; REVOKE CREATE ON SCHEMA elsewhere FROM keeper");
 refused($n1, $n3, "CREATE INDEX on_u ON place.t (u)", qr/role "keeper" has no CREATE privilege on schema "elsewhere"/, 'the owner of the table');
 $n3->sql("GRANT CREATE ON SCHEMA elsewhere TO keeper");
@@ -90,7 +90,7 @@ my $cluster = $n1->sql("SELECT cluster_id FROM paxos.node");
 my $question = "SELECT paxos.check_statement('$cluster', $PaxosCluster::PROTOCOL, 2, 'place', 'keeper', NULL, '{new}')";
 is($n1->sql("$question IS NULL"), 't', 'a member is answered');
 $n1->fails("SET ROLE keeper; $question", '42501', qr/permission denied/, 'only peers may ask');
-$n1->fails($question =~ s/, 2, 'place'/, 0, 'place'/r, '55000', qr/node 0 is no member/, 'no stranger is answered');
+$n1->fails($question =~ s/, 2, 'place'/, 0, 'place'/r, '55000', qr/node 0 is not a member/, 'no stranger is answered');
 $n1->fails($question =~ s/\d+, 2, 'place'/99, 2, 'place'/r, '0A000', qr/protocol version/, 'nor one of another version');
 $n1->fails($question =~ s/\{new\}/{}/r, '2202E', qr/one-dimensional/, 'a question without a name');
 

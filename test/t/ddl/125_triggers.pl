@@ -113,7 +113,7 @@ like($c->same_everywhere("SELECT string_agg(tgname, ' ' ORDER BY tgname) FROM pg
 $n[0]->sql("ALTER TRIGGER sums ON item RENAME TO total");
 $n[0]->sql("CREATE TRIGGER locally AFTER INSERT ON item FOR EACH ROW EXECUTE FUNCTION locally()");
 $n[1]->sql_after_barrier("SELECT 1");
-$n[1]->fails("INSERT INTO item VALUES (30, 2)", '0A000', qr/others in one transaction/, 'a trigger that writes a local table');
+$n[1]->fails("INSERT INTO item VALUES (30, 2)", '0A000', qr/local tables in one transaction/, 'a trigger that writes a local table');
 $n[0]->sql("CREATE OR REPLACE TRIGGER stamp BEFORE INSERT ON item FOR EACH ROW EXECUTE FUNCTION stamp('again')");
 $n[1]->sql_after_barrier("DROP TRIGGER locally ON item");
 $n[2]->sql_after_barrier("INSERT INTO item VALUES (30, 2)");

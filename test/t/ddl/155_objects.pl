@@ -69,7 +69,7 @@ is($n[0]->sql_after_barrier("${all}CREATE DOMAIN s.x AS int; SHOW search_path; S
 $n[0]->fails("${all}CREATE TYPE s.mood AS ENUM ()", '42710', qr/type "mood" already exists/, 'a name that is taken');
 $n[0]->fails("${all}CREATE TYPE nowhere.mood AS ENUM ()", '3F000', qr/schema "nowhere" does not exist/, 'no schema');
 $n[1]->sql_after_barrier("CREATE TYPE taken AS ENUM ('mine')");
-$n[0]->fails("${all}CREATE TYPE taken AS ENUM ('yours')", '55000', qr/type public\.taken of this node is in the way/, 'a name that another node has for itself');
+$n[0]->fails("${all}CREATE TYPE taken AS ENUM ('yours')", '55000', qr/local type public\.taken blocks replication/, 'a name that another node has for itself');
 $n[0]->sql_after_barrier("${all}CREATE TYPE taken AS ENUM ('mine')");
 is($n[1]->sql_after_barrier("SELECT count(*) FROM paxos.objects WHERE identity = 'public.taken'"), 1, 'unless it is the same, word for word');
 $n[0]->sql_after_barrier("CREATE TYPE mine AS ENUM ('a'); CREATE FUNCTION mine() RETURNS int LANGUAGE sql IMMUTABLE AS 'SELECT 1'");
@@ -77,7 +77,7 @@ $n[0]->fails("${all}CREATE DOMAIN d AS mine", '0A000', qr/refers to type mine, w
 $n[0]->fails("${all}CREATE DOMAIN d AS int CHECK (VALUE > mine())", '0A000', qr/not both immutable and built in/, 'a check that calls a function of ours');
 $n[0]->fails("${all}CREATE DOMAIN d AS timestamptz CHECK (VALUE > now())", '0A000', qr/not both immutable and built in/, 'one that is not immutable');
 $n[0]->sql_after_barrier("CREATE ROLE only_here; GRANT CREATE ON SCHEMA public TO only_here");
-$n[0]->fails("SET ROLE only_here; ${all}CREATE TYPE x AS ENUM ()", '55000', qr/node "node[23]" could not carry out the statement: role "only_here" does not exist/, 'a role that others lack');
+$n[0]->fails("SET ROLE only_here; ${all}CREATE TYPE x AS ENUM ()", '55000', qr/node "node[23]" could not execute the statement: role "only_here" does not exist/, 'a role that others lack');
 $n[0]->sql_after_barrier("${all}CREATE FUNCTION s.one() RETURNS int LANGUAGE sql IMMUTABLE AS 'SELECT 1'");
 $n[0]->fails("CREATE TABLE t (id int PRIMARY KEY CHECK (s.one() = 1)) USING paxos", '0A000', qr/function s\.one\(\) cannot be used/, 'a CHECK calls what is built in only');
 
@@ -121,7 +121,7 @@ $n[0]->fails("DROP TYPE s.mood", '2BP01', qr/cannot drop type s\.mood because ot
 $n[0]->fails("DROP TYPE s.mood CASCADE", '0A000', qr/column \w+ of table person uses type s\.mood/, 'a column is not dropped with CASCADE');
 $n[0]->fails("DROP SCHEMA s", '2BP01', qr/cannot drop schema s because/, 'a schema with something in it');
 $n[2]->sql_after_barrier("CREATE VIEW sees AS SELECT 'mine'::taken");
-$n[0]->fails("DROP TYPE taken", '55000', qr/node "node3" could not carry out the statement: .*of this node uses type/, 'a view of another node uses it');
+$n[0]->fails("DROP TYPE taken", '55000', qr/node "node3" could not execute the statement: .*of this node uses type/, 'a view of another node uses it');
 $n[2]->sql_after_barrier("DROP VIEW sees");
 $n[0]->sql_after_barrier("DROP TYPE taken");
 $n[0]->sql_after_barrier("DROP FUNCTION mine(); DROP TYPE mine");
@@ -132,7 +132,7 @@ $n[1]->sql_after_barrier("SELECT 1");
 $n[1]->fails("DROP SCHEMA s CASCADE", '0A000', qr/column m of table outside uses type s\.mood/, 'no column of a table elsewhere');
 $n[1]->sql_after_barrier("DROP TABLE outside");
 $n[2]->sql_after_barrier("CREATE TABLE s.mine (id int)");
-$n[1]->fails("DROP SCHEMA s CASCADE", '55000', qr/node "node3" could not carry out the statement: table s\.mine of this node uses schema s/, 'and no table of one node');
+$n[1]->fails("DROP SCHEMA s CASCADE", '55000', qr/node "node3" could not execute the statement: table s\.mine of this node uses schema s/, 'and no table of one node');
 $n[2]->sql_after_barrier("DROP TABLE s.mine");
 $n[1]->sql_after_barrier("DROP SCHEMA s CASCADE");
 is($c->same_everywhere("SELECT count(*) FROM paxos.tables WHERE table_id >= 65536", 'tables'), 0, 'DROP SCHEMA CASCADE takes its consensus tables along');

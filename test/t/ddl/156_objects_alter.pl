@@ -78,7 +78,7 @@ $n[1]->sql("ALTER TYPE s.mood RENAME VALUE 'angry' TO 'cross'");
 
 # What an ordinary table of one node has stands in the way there, and is named.
 $n[2]->sql("CREATE TABLE mine (d s.size)");
-$n[0]->fails("ALTER DOMAIN s.size ADD CHECK (VALUE <> 78)", '55000', qr/node "node3" could not carry out the statement: column d of table public\.mine of this node uses type s\.size/, 'rows of one node');
+$n[0]->fails("ALTER DOMAIN s.size ADD CHECK (VALUE <> 78)", '55000', qr/node "node3" could not execute the statement: column d of table public\.mine of this node uses type s\.size/, 'rows of one node');
 $n[2]->sql("DROP TABLE mine");
 
 # Functions: replaced, altered, renamed.
@@ -92,7 +92,7 @@ $n[1]->sql_after_barrier("UPDATE t SET p = ROW(9, 'ok', 'z') WHERE id = 2");
 is($n[0]->sql_after_barrier("SELECT p FROM t WHERE id = 2"), '(9,ok,z)', 'a type that has another name and schema');
 $n[0]->fails("ALTER TYPE s.free RENAME TO mood", '42710', qr/type "mood" already exists/, 'a name that is taken');
 $n[1]->sql("CREATE TYPE s.local AS ENUM ()");
-$n[0]->fails("ALTER TYPE s.free RENAME TO local", '55000', qr/type s\.local of this node is in the way/, 'and on one node');
+$n[0]->fails("ALTER TYPE s.free RENAME TO local", '55000', qr/local type s\.local blocks replication/, 'and on one node');
 $n[1]->sql("DROP TYPE s.local");
 
 # COMMENT, GRANT.

@@ -80,7 +80,7 @@ my @refused = (
 	[ v_base => '0A000', qr/inheritance/ ],
 	[ fk_parent => '0A000', qr/foreign key/ ],
 	[ fk_child => '0A000', qr/foreign key/ ],
-	[ here_and_there => '55000', qr/node "node2".*relation "here_and_there" of that node is in the way/ ],
+	[ here_and_there => '55000', qr/node "node2".*relation "here_and_there" already exists in schema "\w+" on that node/ ],
 	[ typed => '0A000', qr/column "o" of type regclass is not supported for a consensus table/ ],
 	[ d => '0A000', qr/deferrable/ ],
 	[ ul => '0A000', qr/UNLOGGED/ ],
@@ -221,7 +221,7 @@ nothing_left('and nothing else');
 
 # ---- its name is taken meanwhile ---------------------------------------------------------
 $s = in_the_middle("victim");
-$n2->fails("CREATE TABLE victim (id int PRIMARY KEY) USING paxos", '55000', qr/relation "victim" of that node is in the way/, 'another node is told so when it asks');
+$n2->fails("CREATE TABLE victim (id int PRIMARY KEY) USING paxos", '55000', qr/relation "victim" already exists in schema "\w+" on that node/, 'another node is told so when it asks');
 $blocker->query("COMMIT");
 is($s->answer, '', 'and it is done');
 $_->close for $s, $blocker;
@@ -254,7 +254,7 @@ is($_->sql(method('t')), 'heap', "an ordinary table, on node $_->{number}") for 
 $c->same_everywhere($content, 'with the same rows');
 is($_->sql("INSERT INTO t (u) VALUES ('own$_->{number}') RETURNING id > 7000"), 't', "each node's own, on node $_->{number}") for @n;
 is($_->sql("SELECT count(*) FROM t WHERE u LIKE 'own%'"), 1, 'and no other sees it') for @n;
-$n1->fails("ALTER TABLE t SET ACCESS METHOD paxos", '55000', qr/in the way/, 'and not again while others have it');
+$n1->fails("ALTER TABLE t SET ACCESS METHOD paxos", '55000', qr/already exists in schema/, 'and not again while others have it');
 $_->sql("DROP TABLE t") for $n2, $n3;
 $n1->sql("ALTER TABLE t SET ACCESS METHOD paxos");
 $c->same_everywhere($content, 'but then');

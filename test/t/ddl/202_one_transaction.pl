@@ -63,8 +63,8 @@ $new->same_everywhere("SELECT count(*), sum(hashtext(t::text)) FROM $_ t", "and 
 is(join(' ', map { $_->sql("SELECT count(*) FROM pg_sequence WHERE seqincrement = 32") } $new->nodes), '2 2 2', 'each node has sequences of its own');
 
 # A sequence that no column gets would be this node's alone.
-$n[0]->fails('BEGIN; CREATE SEQUENCE lonely; CREATE TABLE l (id int PRIMARY KEY); COMMIT', '0A000', qr/consensus tables and others.*OWNED BY/s, 'a sequence that is left over');
-$n[0]->fails('BEGIN; CREATE TABLE l (id int PRIMARY KEY); CREATE SEQUENCE lonely; COMMIT', '0A000', qr/consensus tables and others/, 'also behind it');
+$n[0]->fails('BEGIN; CREATE SEQUENCE lonely; CREATE TABLE l (id int PRIMARY KEY); COMMIT', '0A000', qr/consensus tables and local tables.*OWNED BY/s, 'a sequence that is left over');
+$n[0]->fails('BEGIN; CREATE TABLE l (id int PRIMARY KEY); CREATE SEQUENCE lonely; COMMIT', '0A000', qr/consensus tables and local tables/, 'also behind it');
 is($n[0]->sql("BEGIN; CREATE SEQUENCE lonely; CREATE TABLE l (id int PRIMARY KEY); DROP SEQUENCE lonely; COMMIT; SELECT to_regclass('l'), to_regclass('lonely')"), 'l|', 'but one that has gone again');
 
 # setval() is part of the transaction where nobody else knows the table as it is.
@@ -113,11 +113,11 @@ SQL
 
 # ---- what is refused ----
 
-$n[0]->fails("BEGIN; CREATE SCHEMA mine; CREATE TABLE mine.l (id int PRIMARY KEY)", '0A000', qr/consensus tables and others.*paxos.ddl = 'all'/s, 'a schema of this node');
-$n[0]->fails("BEGIN; CREATE TABLE r (id int PRIMARY KEY); CREATE SCHEMA IF NOT EXISTS mine", '0A000', qr/consensus tables and others.*paxos.ddl = 'all'/s, 'also behind the table');
-$n[0]->fails("BEGIN; CREATE TABLE r (id int PRIMARY KEY); CREATE EXTENSION hstore", '0A000', qr/consensus tables and others.*on every node/s, 'an extension')
+$n[0]->fails("BEGIN; CREATE SCHEMA mine; CREATE TABLE mine.l (id int PRIMARY KEY)", '0A000', qr/consensus tables and local tables.*paxos.ddl = 'all'/s, 'a schema of this node');
+$n[0]->fails("BEGIN; CREATE TABLE r (id int PRIMARY KEY); CREATE SCHEMA IF NOT EXISTS mine", '0A000', qr/consensus tables and local tables.*paxos.ddl = 'all'/s, 'also behind the table');
+$n[0]->fails("BEGIN; CREATE TABLE r (id int PRIMARY KEY); CREATE EXTENSION hstore", '0A000', qr/consensus tables and local tables.*on every node/s, 'an extension')
   if $n[0]->sql("SELECT count(*) FROM pg_available_extensions WHERE name = 'hstore'");
-$n[0]->fails("BEGIN; CREATE TABLE r (id int PRIMARY KEY) USING heap; CREATE TABLE s (id int PRIMARY KEY)", '0A000', qr/consensus tables and others/, 'a table of this node');
+$n[0]->fails("BEGIN; CREATE TABLE r (id int PRIMARY KEY) USING heap; CREATE TABLE s (id int PRIMARY KEY)", '0A000', qr/consensus tables and local tables/, 'a table of this node');
 $n[0]->fails("BEGIN; CREATE TABLE r (id int PRIMARY KEY); PREPARE TRANSACTION 'x'", '0A000', qr/cannot PREPARE/, 'PREPARE TRANSACTION');
 $n[0]->fails("BEGIN; CREATE TABLE r (id int PRIMARY KEY); SELECT paxos_insert_if_not_exists('r', '{\"id\": 1}')", '25001', qr/transaction block/, 'a writing function');
 

@@ -59,7 +59,7 @@ pass('with the third it is fetched, and the alarm is over');
 $c->same_everywhere("SELECT * FROM t ORDER BY id", 'nothing is lost, nothing damaged is applied');
 is($x->sql("SELECT count(*) FROM t"), $n, 'all rows');
 logged($x, qr/WARNING:  .*alarm "corrupt value".*slot $slot /, 'the log has the alarm');
-logged($x, qr/alarm "corrupt value" is over/, 'and its end');
+logged($x, qr/alarm "corrupt value" is cleared/, 'and its end');
 $c->await_followers;
 my ($down) = grep { $_ != $x } $c->nodes;
 $down->stop;

@@ -88,7 +88,7 @@ write_to_journal($c, $leader, $x, 0);
 $x->kill9;
 write_file(journal_file($x), replaced(read_file(journal_file($x)), 20, 'rot'));
 $away->start;
-is(complaint($x), 'fenced: has a damaged head', 'a damaged head');
+is(complaint($x), 'fenced: has a damaged header', 'a damaged head');
 $x->sql('CALL paxos_rejoin()');
 votes_again($x, 'paxos_rejoin()');
 
@@ -109,7 +109,7 @@ my $data = $x->datadir;
 rename $data, "$data.old" or die "$!\n";
 system('cp', '-a', "$data.old", $data) == 0 or die "cannot copy $data\n";
 is(complaint($x), 'fenced', 'a moved data directory is the first reason');
-like($x->try('SELECT paxos_trust_node(true)')->{err}, qr/stays fenced.*is missing/s, 'to vouch for that does not cover the journal');
+like($x->try('SELECT paxos_trust_node(true)')->{err}, qr/stays quarantined.*is missing/s, 'to vouch for that does not cover the journal');
 $x->poll_sql(q{SELECT why LIKE 'journal file%' FROM paxos.status});
 $x->fails('BEGIN; SAVEPOINT s; SELECT paxos_trust_node(true)', '25001', qr/subtransaction/, 'not in a subtransaction');
 $x->sql('SELECT paxos_trust_node(true)');

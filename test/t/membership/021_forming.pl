@@ -35,7 +35,7 @@ $n1->fails(create($m[0], $unfit), '42501', qr/GRANT paxos_peer TO outsider/, 'a 
 $n1->fails(create($m[0], $secret), '22023', qr/password file/, 'a password in a connection string');
 $n1->fails(create($m[0], "'host=a,b'"), '22023', qr/several servers/, 'a connection string of several servers');
 (my $again = $m[1]) =~ s/user=node/user=node connect_timeout=9/;
-$n1->fails(create($m[0], $m[1], $again), '22023', qr/"node2" and "node3" are one and the same server/, 'two addresses of one server');
+$n1->fails(create($m[0], $m[1], $again), '22023', qr/"node2" and "node3" are the same server/, 'two addresses of one server');
 $n1->fails("SELECT paxos_create_cluster(ARRAY[" . $m[0] . "], ARRAY['a', 'b'])", '22023', qr/as many names/, 'names that do not fit');
 $n1->fails("SELECT paxos_create_cluster(array_fill('host=x'::text, ARRAY[16]))", '22023', qr/1 to 15/, 'too many nodes');
 $n1->fails('BEGIN; ' . create(@m[0 .. 2]), '25001', qr/transaction block/, 'inside a transaction block');
@@ -45,11 +45,11 @@ is(states(), 'none none none', 'no node has recorded anything');
 
 # ---- step 1 fails at the third node ------------------------------------------------------------------
 $n3->sql("ALTER FUNCTION paxos.form_record(uuid, int, bytea) RENAME TO gone");
-$n1->fails(create(@m[0 .. 2]), '55000', qr/could not record the configuration on node "node3".*No node has begun/s, 'the third node cannot record');
+$n1->fails(create(@m[0 .. 2]), '55000', qr/could not record the configuration on node "node3".*No node is active yet/s, 'the third node cannot record');
 is(states(), 'forming forming none', 'two have, and none has begun');
 $n1->fails("SELECT paxos_kv_put('k', '1')", '55000', qr/formed completely/, 'a forming node decides nothing');
 my $first = $n1->sql("SELECT cluster_id FROM paxos.node");
-$n1->fails("SELECT * FROM paxos.pre_vote('$first', $PaxosCluster::PROTOCOL, 1, 0)", '55000', qr/not begun/, 'and does not vote', user => 'node');
+$n1->fails("SELECT * FROM paxos.pre_vote('$first', $PaxosCluster::PROTOCOL, 1, 0)", '55000', qr/not active yet/, 'and does not vote', user => 'node');
 $n3->sql("ALTER FUNCTION paxos.gone(uuid, int, bytea) RENAME TO form_record");
 
 # ---- step 2 fails at the third node ------------------------------------------------------------------

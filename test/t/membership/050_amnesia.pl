@@ -78,13 +78,13 @@ $x->fails("SELECT * FROM paxos.greet('$cluster', 4, 1, 1, 1, 0, 0, 0, 77, 4)", '
 $x->fails(greet('00000000-0000-0000-0000-000000000001', '1, 1, 0, 0, 0'), '55000', qr/another cluster/, 'a stranger\'s is refused');
 $x->fails(greet($cluster, '-1, 1, 0, 0, 0'), '22003', qr/incarnation/, 'so is a negative number');
 $x->fails(greet($cluster, '1, NULL, 0, 0, 0'), '22004', qr/instance/, 'or none');
-$x->fails(greet($cluster, '1, 1, 0, 1, 0'), '22023', qr/no ballot/, 'or what is no ballot');
+$x->fails(greet($cluster, '1, 1, 0, 1, 0'), '22023', qr/not a valid ballot/, 'or what is no ballot');
 is($x->sql(greet($cluster, '0, 1, 0, 0, 0')) =~ s/^(\d+)\|.*/$1/r, 1, 'a former life of a member is turned away');
 is($x->sql("SELECT state FROM paxos.status"), 'member', 'all that has changed nothing');
 
 # What another member remembers, this one must show; each on its own, told by hand.
 my ($incarnation, $ballot) = split /\|/, $x->sql("SELECT incarnation, promised FROM paxos.node, paxos.acceptor");
-for ([ "@{[$incarnation + 50]}, 0, 0", qr/has heard this node in incarnation/ ], [ "0, @{[$ballot + (50 << 16)]}, 0", qr/remembers that this node promised/ ],
+for ([ "@{[$incarnation + 50]}, 0, 0", qr/has seen this node in incarnation/ ], [ "0, @{[$ballot + (50 << 16)]}, 0", qr/remembers that this node promised/ ],
 	[ '0, 0, 1000', qr/remembers that this node accepted slot 1000/ ])
 {
 	my ($more, $like) = @$_;
@@ -113,7 +113,7 @@ $x->conf('full_page_writes = on');
 $x->reload;
 PaxosCluster::poll('a restart is asked for', sub { $x->sql("SELECT why FROM paxos.status") =~ /has been in force since/ });
 pass('and switching it on does not undo what it did');
-$x->fails("SELECT paxos_trust_node(true)", '55000', qr/not for anybody to overrule/, 'nor does anybody\'s word');
+$x->fails("SELECT paxos_trust_node(true)", '55000', qr/cannot be overridden/, 'nor does anybody\'s word');
 my $unflushed = $x->datadir . '/paxos_ext.unflushed';
 $x->stop;
 my $boot = PaxosCluster::Node::slurp($unflushed);
@@ -172,7 +172,7 @@ is_fenced($x, 'amnesia', qr/paxos_ext\.node.*(copied|restored)/, 'a restored fil
 does_not_vote('a restored file copy');
 $x->restart;
 is_fenced($x, 'amnesia', qr/paxos_ext\.node/, 'the same after a restart');
-$x->fails("SELECT paxos_trust_node()", '22023', qr/without your word/, 'it is trusted only on somebody\'s word');
+$x->fails("SELECT paxos_trust_node()", '22023', qr/without confirmation/, 'it is trusted only on somebody\'s word');
 
 # Trusted wrongly, while nobody could contradict: what the others remember does,
 # also when they have been restarted.
@@ -190,10 +190,10 @@ $x->sql("SELECT paxos_trust_node(true)");
 PaxosCluster::poll('trusted', sub { $x->sql("SELECT state FROM paxos.status") eq 'member' });
 is($x->sql("SELECT count(*) FROM paxos.alarms"), 0, 'trusted on somebody\'s word');
 $_->start for @others;
-is_fenced($x, 'amnesia', qr/node [12] (remembers that|has met another server that said it is) this node/, 'trusted wrongly');
+is_fenced($x, 'amnesia', qr/node [12] (remembers that|has seen another server that claims to be) this node/, 'trusted wrongly');
 does_not_vote('trusted wrongly');
 $x->restart;
-is_fenced($x, 'amnesia', qr/node [12] (remembers that|has met another server that said it is) this node/, 'the same after a restart: it is written down');
+is_fenced($x, 'amnesia', qr/node [12] (remembers that|has seen another server that claims to be) this node/, 'the same after a restart: it is written down');
 
 # The files it last ran with, moved away and back.
 $x->stop;
@@ -231,7 +231,7 @@ $x->start;
 is_fenced($x, 'amnesia', qr/not the one last written/, 'a sentinel restored in its place');
 $x->sql("SELECT paxos_trust_node(true)");
 is_well($x, 'overruled');
-$x->fails("SELECT paxos_trust_node(true)", '55000', qr/nobody doubts/, 'a node nobody doubts is not trusted again');
+$x->fails("SELECT paxos_trust_node(true)", '55000', qr/is not quarantined/, 'a node nobody doubts is not trusted again');
 $x->stop;
 unlink "$data/paxos_ext.node";
 $x->start;

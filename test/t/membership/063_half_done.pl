@@ -203,7 +203,7 @@ $n4->finish_sql($h);
 kill 'CONT', @stopped;
 $n4->start;
 settle();
-$r = $n4->fails("CALL paxos_rejoin()", '55000', qr/in no cluster.*HINT:  Call paxos_add_member\(\) on a member/s, 'killed between leaving and joining: it is in no cluster, and is told who can add it');
+$r = $n4->fails("CALL paxos_rejoin()", '55000', qr/not in a cluster.*HINT:  Call paxos_add_member\(\) on a member/s, 'killed between leaving and joining: it is in no cluster, and is told who can add it');
 $r = $n1->try(add($n4));
 if (!$r->{ok})
 {

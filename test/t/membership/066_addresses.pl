@@ -88,5 +88,5 @@ sub introduce { return "SELECT paxos.introduce('$cluster', $version, $sender, $_
 $n1->fails(introduce('NULL'), '22004', qr/conninfo/, 'an address is no null');
 $n1->fails(introduce("''"), '22023', qr/between 1 and/, 'nor empty');
 $n1->fails(introduce("repeat('x', 5000)"), '22023', qr/between 1 and/, 'nor endless');
-$n1->fails(introduce("'nonsense'"), '22023', qr/no connection string/, 'nor nonsense');
+$n1->fails(introduce("'nonsense'"), '22023', qr/not a valid connection string/, 'nor nonsense');
 done_testing;

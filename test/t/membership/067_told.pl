@@ -30,7 +30,7 @@ cmp_ok(PaxosCluster::now() - $healed, '<', 60, 'whoever waits is answered');
 
 # 55000 if the slot that removed it came through after all
 like($p->{sqlstate}, qr/^(40003|55000)$/, "a command: $p->{sqlstate}");
-like($p->{message}, qr/this node has ceased to take part in its cluster/, 'and why');
+like($p->{message}, qr/this node is no longer an active member of its cluster/, 'and why');
 is($r->{sqlstate}, '55000', 'a linearizable read');
 is($n3->sql("SELECT state FROM paxos.status"), 'removed', 'it knows what it is');
 is($n1->sql("SELECT count(*) FROM paxos.kv"), 0, 'the command has not taken effect');

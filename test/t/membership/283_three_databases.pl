@@ -39,7 +39,7 @@ for my $s (@servers)
 $c->await_followers;
 is($one->sql("SELECT count(*) FROM paxos.alarms"), 0, 'the cluster that was there goes on');
 my $two_of_one = $one->try("SELECT paxos_create_cluster(ARRAY[" . join(', ', map { in_database($_, sub { "'" . $one->member_conninfo . "'" }) } qw(stock mail)) . '])', database => 'stock');
-like($two_of_one->{message}, qr/are one and the same server/, 'two databases of a server are not two members');
+like($two_of_one->{message}, qr/are the same server/, 'two databases of a server are not two members');
 for my $database (qw(stock mail))
 {
 	my $sql = in_database($database, sub { $form =~ s/host=(\w)\.example\.org dbname=shop user=node/$at{$1}->member_conninfo/ger });

@@ -22,10 +22,10 @@ sub health
 sub becomes { my ($n, $like, $name) = @_; my $s; PaxosCluster::poll($name, sub { $s = health($n); $s =~ $like }); pass("$name: $s"); return }
 
 # ---- no member yet ------------------------------------------------------------------------------
-is(health($n1), 'f|f|This node is in no cluster.', 'in no cluster');
+is(health($n1), 'f|f|This node is not in a cluster.', 'in no cluster');
 $n1->sql("SELECT paxos_create_cluster(ARRAY[" . $c->members($n1, $n2, $n3) . "])");
 becomes($_, qr/^t\|t\|$/, "node $_->{number} is a member") for $n1, $n2, $n3;
-is(health($n4), 'f|f|This node is in no cluster.', 'a server beside them is not');
+is(health($n4), 'f|f|This node is not in a cluster.', 'a server beside them is not');
 
 # ---- all is well -----------------------------------------------------------------------------------
 $n1->sql("CREATE TABLE t (id int PRIMARY KEY) USING paxos");
@@ -73,7 +73,7 @@ becomes($n2, qr/^t\|t\|$/, 'healed');
 # ---- it may not take part ---------------------------------------------------------------------------------
 $n3->conf("paxos.allow_fsync_off = off");
 $n3->reload;
-becomes($n3, qr/^f\|f\|This node is fenced: /, 'fenced');
+becomes($n3, qr/^f\|f\|This node is quarantined: /, 'fenced');
 $n3->conf("paxos.allow_fsync_off = on");
 $n3->restart;
 becomes($n3, qr/^t\|t\|$/, 'no more');

@@ -54,7 +54,7 @@ $n->held_back(sub {
 	waits('UPDATE t SET v = 2 WHERE id = 1', 'learner', '');
 	$s = $n->session;
 	$leader->sql('UPDATE t SET v = 3 WHERE id = 2');
-	waits("SET paxos.read_consistency = 'linearizable'; SELECT v FROM t WHERE id = 2", 'learner', 'slot \d+ is to be applied here, \d+ is');
+	waits("SET paxos.read_consistency = 'linearizable'; SELECT v FROM t WHERE id = 2", 'learner', 'slot \d+ must be applied; this node is at slot \d+');
 });
 over('both have been applied');
 $s->answer;

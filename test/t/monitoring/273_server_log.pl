@@ -38,15 +38,15 @@ cmp_ok(scalar(@said), '>=', 1, '... one at least');
 # ---- and another: no majority ----------------------------------------------------------------------------
 mark();
 $leader->kill9;
-PaxosCluster::poll('it says that no majority is there', sub { lines($n, qr/WARNING:  paxos: this node reaches no majority/) });
-like((lines($n, qr/HINT/))[0], qr/paxos\.members says who cannot be reached/, 'the majority is lost: it says so, and where to look');
+PaxosCluster::poll('it says that no majority is there', sub { lines($n, qr/WARNING:  paxos: this node cannot reach a majority/) });
+like((lines($n, qr/HINT/))[0], qr/paxos\.members shows which members cannot be reached/, 'the majority is lost: it says so, and where to look');
 $n->restart;
 mark();
-PaxosCluster::poll('so does one that finds nobody when it starts', sub { lines($n, qr/WARNING:  paxos: this node reaches no majority/) });
+PaxosCluster::poll('so does one that finds nobody when it starts', sub { lines($n, qr/WARNING:  paxos: this node cannot reach a majority/) });
 pass('so does one that finds nobody when it starts');
 $_->start for $leader, $other;
 PaxosCluster::poll('it says that it is back', sub { lines($n, qr/LOG:  paxos: this node reaches a majority of the voters again/) });
-is(scalar(lines($n, qr/no majority/)), 1, '... each once');
+is(scalar(lines($n, qr/cannot reach a majority/)), 1, '... each once');
 PaxosCluster::poll('and who is back', sub { 2 == lines($n, qr/connection to node \d is up/) });
 
 # ---- the log cannot be written --------------------------------------------------------------------------------

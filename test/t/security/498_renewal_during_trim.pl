@@ -29,6 +29,6 @@ $node->poll_sql(qq{SELECT count(*) > 0 OR (SELECT since > $since FROM paxos.reco
 	WHERE relation = 'paxos.recorded'::regclass AND (wait_event IN ('PaxosCommand', 'Extension') OR now() > xact_start + '1s')});
 is($node->try(q{SELECT paxos_record_changes('other', '1h')})->{sqlstate}, '00000', 'a definition interrupts the trimming');
 
-PaxosCluster::poll('the changes have been measured', sub { $node->log_since($log) =~ /"slow" has to begin anew/ });
+PaxosCluster::poll('the changes have been measured', sub { $node->log_since($log) =~ /"slow" must resynchronize/ });
 is($node->sql("SELECT $connected"), 't', 'a short lease is renewed meanwhile');
 done_testing;

@@ -153,7 +153,7 @@ for (
 	$s->ask($sql);
 	$n->poll_sql("SELECT wait_event = 'PgSleep' FROM pg_stat_activity WHERE pid = $s->{pid}");
 	kill 'INT', $s->{pid};
-	like($s->answer, qr/ERROR:  40003.*decided/, "$name, cancelled after its command was decided");
+	like($s->answer, qr/ERROR:  40003.*had been committed/, "$name, cancelled after its command was decided");
 }
 is($n->sql("SELECT count(*) FROM acc WHERE id IN (30, 31, 32)"), 3, 'they were done');
 $s->ask("SELECT pg_sleep(100)");

@@ -19,7 +19,7 @@ $n[0]->sql("CREATE TABLE first (id int PRIMARY KEY, v int) USING paxos");
 $n[0]->sql("INSERT INTO first VALUES (1, 1)");
 my $r = $n[0]->try("BEGIN ISOLATION LEVEL SERIALIZABLE; SELECT v FROM first; INSERT INTO first VALUES (2, 2); COMMIT");
 is($r->{sqlstate}, '40001', 'the first of all is lost');
-like($r->{detail}, qr/not known what was changed/, 'and is told why');
+like($r->{detail}, qr/are no longer known/, 'and is told why');
 $n[0]->sql("BEGIN ISOLATION LEVEL SERIALIZABLE; SELECT v FROM first; INSERT INTO first VALUES (2, 2); COMMIT");
 $n[0]->sql($_) for "CREATE TABLE a (id int PRIMARY KEY, v int NOT NULL) USING paxos", "CREATE TABLE b (k text, n bigint, v int NOT NULL, PRIMARY KEY (n, k)) USING paxos",
   "CREATE TABLE done (id serial PRIMARY KEY, what text) USING paxos", "CREATE INDEX ON a (v)",

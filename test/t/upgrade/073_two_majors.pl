@@ -105,8 +105,8 @@ for my $n_new (1, 2)
 	like($rows, qr/beside\.hall/, 'with rows');
 
 	# What only the newer one knows.
-	$last->fails('CREATE TABLE t (id int PRIMARY KEY) USING paxos', '55000', qr/runs PostgreSQL $newest, and sends no definitions while a member runs PostgreSQL $oldest/, "$name: no definition from $newest");
-	$last->fails("BEGIN; ALTER TABLE beside.hall ADD x int; COMMIT", '55000', qr/sends no definitions/, 'nor in a transaction');
+	$last->fails('CREATE TABLE t (id int PRIMARY KEY) USING paxos', '55000', qr/cannot run DDL on a node with PostgreSQL $newest while a member runs PostgreSQL $oldest/, "$name: no definition from $newest");
+	$last->fails("BEGIN; ALTER TABLE beside.hall ADD x int; COMMIT", '55000', qr/cannot run DDL/, 'nor in a transaction');
 	$last->sql('DROP VIEW beside.paid');
 	if ($newest >= 17 && $oldest < 17)
 	{
