@@ -368,6 +368,11 @@ define_settings(void)
 		"paxos.advisory_locks", "Scope of pg_advisory_lock() and related functions.",
 		"\"cluster\": sessions on all nodes; \"local\": those on this node.", &paxos_advisory_locks,
 		PAXOS_ADVISORY_CLUSTER, advisory_options, PGC_USERSET, 0, NULL, NULL, NULL);
+	DefineCustomBoolVariable("paxos.advisory_lock_upgrade",
+							 "Allows a session that holds a shared advisory lock to acquire it "
+							 "exclusively.",
+							 "If off, that is an error for a cluster-wide lock.",
+							 &paxos_advisory_lock_upgrade, false, PGC_USERSET, 0, NULL, NULL, NULL);
 	DefineCustomStringVariable(
 		"paxos.connection_lock",
 		"A connection takes the advisory lock of this name before its first statement.",

@@ -72,6 +72,7 @@
 PG_FUNCTION_INFO_V1(paxos_advisory);
 
 int paxos_advisory_locks = PAXOS_ADVISORY_CLUSTER;
+bool paxos_advisory_lock_upgrade = false;
 
 /* The fourth field of the tag, as PostgreSQL has it. */
 #define BY_BIGINT 1

@@ -15,6 +15,7 @@ typedef enum PaxosAdvisoryLocks
 } PaxosAdvisoryLocks;
 
 extern int paxos_advisory_locks;
+extern bool paxos_advisory_lock_upgrade;
 
 /* So begin the names of these locks, and of no others. */
 #define PAXOS_ADVISORY_NAME "pg_advisory_lock("
