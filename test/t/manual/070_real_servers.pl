@@ -105,6 +105,7 @@ for my $n ($c->nodes)
 	my ($from, $to) = ($machine->home($n1) . '/authority', $machine->home($n));
 	system('cp', "$from/ca.crt", $to) == 0 or die;
 	system('cp', "$from/db$n->{number}.example.org.$_", "$to/server.$_") == 0 or die for 'crt', 'key';
+	like(scalar qx(openssl x509 -noout -ext subjectAltName -in '$to/server.crt'), qr/\bDNS:\S/, "server $n->{number}: its certificate has a subjectAltName");
 }
 
 # ---- settings, who may connect, the extension; what is refused when the cluster is formed ------------
