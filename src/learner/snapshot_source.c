@@ -89,14 +89,14 @@ field(const PGresult *res, int row, int column)
 	return PQgetisnull(res, row, column) ? NULL : pstrdup(PQgetvalue(res, row, column));
 }
 
-/* Open a snapshot in this node's own version; NULL if the member refuses. */
+/* Open a snapshot in this version; NULL and '*refusal' if the member refuses. */
 static PGresult *
-try_newest_version(const char **params)
+try_version(const char **params, int version, char **refusal)
 {
 	char *error = NULL;
 	PGresult *res;
 
-	params[1] = psprintf("%d", paxos_protocol_max);
+	params[1] = psprintf("%d", version);
 	PQclear(ask(BEGIN_SQL, 0, NULL, 0, OPEN_TIMEOUT_MS));
 	res = paxos_conn_exec(conn, OPEN_SQL, 3, params, 0, OPEN_TIMEOUT_MS, &error);
 	if (res == NULL)
@@ -104,12 +104,13 @@ try_newest_version(const char **params)
 						errmsg("%s", error != NULL ? error : "connection was lost")));
 	if (PQresultStatus(res) == PGRES_TUPLES_OK)
 		return res;
+	*refusal = pchomp(PQresultErrorMessage(res));
 	PQclear(res);
 	PQclear(ask("ROLLBACK", 0, NULL, 0, OPEN_TIMEOUT_MS));
 	return NULL;
 }
 
-/* Connect, and have the member keep its tables as they are; NULL: out of reach. */
+/* Connect, and have the member keep its tables as they are; NULL: out of reach, or it refuses. */
 PaxosSourceState *
 paxos_source_open(const PaxosMember *member)
 {
@@ -133,12 +134,18 @@ paxos_source_open(const PaxosMember *member)
 	 * A node that joins may not have heard the member yet.  The newest version describes tables
 	 * best, so it is tried first.
 	 */
-	res = paxos_peer_memory_version(member->node) == 0 ? try_newest_version(params) : NULL;
+	res = paxos_peer_memory_version(member->node) == 0
+			  ? try_version(params, paxos_protocol_max, &error)
+			  : NULL;
+	if (res == NULL)
+		res = try_version(params, paxos_version_with(member->node), &error);
+
+	/* An error here would keep the leader, which is asked last, from ever being asked. */
 	if (res == NULL)
 	{
-		params[1] = psprintf("%d", paxos_version_with(member->node));
-		PQclear(ask(BEGIN_SQL, 0, NULL, 0, OPEN_TIMEOUT_MS));
-		res = ask(OPEN_SQL, 3, params, 0, OPEN_TIMEOUT_MS);
+		ereport(LOG, (errmsg("paxos learner: no snapshot from node %s: %s", member->name, error)));
+		paxos_source_close();
+		return NULL;
 	}
 	state->applied = strtou64(PQgetvalue(res, 0, 0), NULL, 10);
 	state->digest = field(res, 0, 1);
