@@ -23,6 +23,7 @@
 #include "base/settings.h"
 #include "base/shmem.h"
 #include "hooks/connection_lock.h"
+#include "hooks/database_defaults.h"
 #include "hooks/guard.h"
 #include "hooks/own_access.h"
 #include "hooks/own_reads.h"
@@ -347,6 +348,11 @@ define_settings(void)
 		&paxos_sequences, PAXOS_SEQUENCES_INTERLEAVED, sequence_options, PGC_USERSET, 0, NULL, NULL,
 		NULL);
 
+	DefineCustomBoolVariable("paxos.report_read_only",
+							 "Tells clients that a node which cannot write is read-only.",
+							 "A client that has a list of hosts then passes over the node.",
+							 &paxos_report_read_only, false, PGC_USERSET, 0, NULL, NULL, NULL);
+
 	DefineCustomIntVariable("paxos.max_sessions",
 							"Maximum number of leases (sessions) on this node.",
 							"Further ones are rejected.", &paxos_max_sessions, 10000, 10,
@@ -466,6 +472,7 @@ _PG_init(void)
 	paxos_reserve_install_hook();
 	paxos_journal_drop_install_hook();
 	paxos_connection_lock_install();
+	paxos_database_defaults_install();
 
 	paxos_clusters_begin(attach);
 

@@ -43,6 +43,7 @@
 #include "base/version.h"
 #include "learner/snapshot_objects.h"
 #include "net/connection.h"
+#include "replicated/database.h"
 #include "replicated/own_table.h"
 #include "tables/table.h"
 
@@ -98,6 +99,7 @@ clear_tables(void)
 	paxos_own_table_clear("session");
 	paxos_own_table_clear("lock");
 	paxos_own_table_clear("subscription");
+	paxos_database_clear();
 	run("DELETE FROM paxos.request", SPI_OK_DELETE);
 	run("DELETE FROM paxos.window", SPI_OK_DELETE);
 	run("TRUNCATE paxos.set_part", SPI_OK_UTILITY);

@@ -60,6 +60,7 @@
 #include "base/stand_aside.h"
 #include "command/command.h"
 #include "deparse/table.h"
+#include "replicated/database.h"
 #include "replicated/parts.h"
 #include "replicated/watermark.h"
 #include "session/queue.h"
@@ -680,6 +681,9 @@ paxos_ddl_apply(const PaxosDdlOp *op, px_slot at_slot, uint32 index, const Paxos
 			break;
 		case PAXOS_DDL_RECORD:
 			paxos_record_apply(op);
+			break;
+		case PAXOS_DDL_REPLICATE:
+			paxos_database_apply(op, at_slot);
 			break;
 	}
 

@@ -36,6 +36,7 @@
 #include "base/shmem.h"
 #include "command/compress.h"
 #include "core/px_value.h"
+#include "replicated/database.h"
 #include "replicated/request.h"
 #include "replicated/watermark.h"
 #include "replicated/window.h"
@@ -122,6 +123,9 @@ apply_batch(const px_batch_view *batch, px_slot slot, uint32 *index, bool carefu
 	/* A witness counts batches, for it may lead, and has nothing to carry them out on. */
 	if (paxos_witness)
 	{
+		while (verdict == PX_EXECUTE && px_batch_next_command(batch, &pos, &command))
+			paxos_database_apply_on_witness((const char *) command.bytes.data, command.bytes.len,
+											slot);
 		*index += batch->n_commands;
 		return;
 	}

@@ -189,7 +189,10 @@ typedef enum PaxosDdlKind
 	/* from version 3 on */
 	PAXOS_DDL_ALTER_KEYS, /* as ALTER, and adds foreign keys to those of its tables behind the first */
 	PAXOS_DDL_RAISE,      /* a sequence goes on behind a number (ddl/setval.c) */
-	PAXOS_DDL_RECORD      /* changes of a table are recorded, or no more (changes/change_feed.c) */
+	PAXOS_DDL_RECORD,     /* changes of a table are recorded, or no more (changes/change_feed.c) */
+
+	/* from version 4 on */
+	PAXOS_DDL_REPLICATE /* the whole database, or no more (replicated/database.c) */
 } PaxosDdlKind;
 
 /* PaxosDdlOp.flags */

@@ -76,6 +76,7 @@
 #include "learner/snapshot_progress.h"
 #include "learner/snapshot_sequences.h"
 #include "learner/snapshot_source.h"
+#include "replicated/database.h"
 #include "replicated/own_table.h"
 #include "replicated/watermark.h"
 #include "session/yield.h"
@@ -457,6 +458,7 @@ load(const PaxosMember *from, PaxosSourceState *state, MemoryContext cxt)
 		paxos_own_table_clear("subscription");
 	if (!comes(parts, PAXOS_KV_VERSION_TABLE_ID))
 		paxos_own_table_clear("kv_version");
+	paxos_database_clear();
 
 	part_cxt = AllocSetContextCreate(cxt, "paxos snapshot part", ALLOCSET_DEFAULT_SIZES);
 	foreach (lc, parts)
@@ -471,6 +473,8 @@ load(const PaxosMember *from, PaxosSourceState *state, MemoryContext cxt)
 		}
 		else if (PaxosTableIsOwn(part->table_id) || is_replaced(part->name))
 			load_heap(part);
+		else if (strcmp(part->name, PAXOS_DATABASE_TABLE) == 0)
+			paxos_source_copy_rows(paxos_database_table(), part, false);
 		else if (strcmp(part->name, "configuration") == 0)
 		{
 			run(psprintf("DELETE FROM paxos.configuration WHERE slot <= " UINT64_FORMAT,

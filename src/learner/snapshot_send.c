@@ -80,6 +80,7 @@
 #include "deparse/table.h"
 #include "learner/snapshot_objects.h"
 #include "learner/snapshot_sequences.h"
+#include "replicated/database.h"
 #include "tables/object.h"
 #include "tables/table.h"
 
@@ -289,6 +290,7 @@ paxos_sql_snapshot_open(PG_FUNCTION_ARGS)
 	bool nulls[9];
 	HeapTupleHeader row;
 	Oid recorded = paxos_internal_relid("recorded");
+	Oid database = paxos_internal_relid(PAXOS_DATABASE_TABLE);
 
 	(void) paxos_peer_check(fcinfo, NULL);
 	if (paxos_alarm_highest(PAXOS_ALARM_DIVERGENCE) != 0)
@@ -342,6 +344,8 @@ paxos_sql_snapshot_open(PG_FUNCTION_ARGS)
 		(void) add_part(0, recorded, "");
 		(void) add_part(0, paxos_internal_relid("change"), "");
 	}
+	if (OidIsValid(database) && has_rows(database))
+		(void) add_part(0, database, "");
 	(void) add_part(0, paxos_internal_relid("configuration"),
 					psprintf(" WHERE slot <= " UINT64_FORMAT, kept_slot));
 	hold_log();

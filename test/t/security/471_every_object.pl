@@ -14,6 +14,7 @@ sub decide { my ($what, @names) = @_; $decision{$_} = $what for @names; return; 
 decide closed => qw(
   paxos_add_member paxos_alter_member paxos_create_cluster paxos_demote_member paxos_fail_command paxos_leave_cluster
   paxos_promote_member paxos_rebuild_text paxos_recover_from_majority_loss paxos_rejoin paxos_remove_member
+  paxos_replicate_database paxos_unreplicate_database
   paxos_resync paxos_table_definition paxos_transfer_leadership paxos_truncate_log paxos_trust_node paxos_verify
   backstop backstop_install capture log_entries policies_of table_place table_rest table_statement);
 
@@ -53,7 +54,7 @@ decide guarded => keys %guarded;
 # These work, and show nothing of the secret.
 my %open = (
 	(map { $_ => '' } qw(
-	  paxos_barrier paxos_health paxos_session_token paxos_snapshot_position find_unportable_definitions
+	  paxos_barrier paxos_database_is_replicated paxos_health paxos_session_token paxos_snapshot_position find_unportable_definitions
 	  member_status more_node_stats node_alarms node_latencies node_stats node_status session_waits snapshot_status)),
 	paxos_holds => ':token',
 	paxos_outcome => q{'00000000-0000-0000-0000-000000000001'},
@@ -77,7 +78,7 @@ decide unusable => 'paxos_position';
 
 decide hidden => qw(
   acceptor becoming change configuration journal_file keeper kv kv_version kv_versions lock locks log log_entry member_memory node
-  notification recorded replicated request session sessions set_part subscription verification window zone_files);
+  notification recorded replicated replicated_database request session sessions set_part subscription verification window zone_files);
 decide readable => qw(
   activity alarms changes_kept latencies members object objects snapshot_progress stats status tables
   unportable_definitions);

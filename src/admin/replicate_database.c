@@ -1,0 +1,117 @@
+/*
+ * replicate_database.c
+ *	  paxos_replicate_database(), paxos_unreplicate_database() and paxos_database_is_replicated().
+ *
+ * Each of the first two sends one command (replicated/database.c), and waits until the other members
+ * have applied it, so that a client which goes to one of them next finds the new defaults.  Both can
+ * be repeated, for example after an unknown outcome.  Neither converts a table.
+ *
+ * No state.
+ */
+#include "postgres.h"
+
+#include "access/transam.h"
+#include "executor/spi.h"
+#include "fmgr.h"
+#include "miscadmin.h"
+#include "utils/guc.h"
+#include "utils/inval.h"
+
+#include "base/own_objects.h"
+#include "base/version.h"
+#include "command/result.h"
+#include "ddl/members.h"
+#include "keyed/submit.h"
+#include "replicated/database.h"
+
+PG_FUNCTION_INFO_V1(paxos_replicate_database);
+PG_FUNCTION_INFO_V1(paxos_unreplicate_database);
+PG_FUNCTION_INFO_V1(paxos_database_is_replicated);
+
+/* Permanent tables of users.  Those of extensions are meant to be local. */
+static const char *const local_tables_query =
+	"SELECT count(*) FROM pg_class c"
+	" WHERE c.relkind IN ('r', 'p') AND c.relpersistence <> 't' AND NOT c.relispartition"
+	" AND c.oid >= " CppAsString2(
+		FirstNormalObjectId) " AND c.oid NOT IN (SELECT relid::oid FROM paxos.tables)"
+							 " AND NOT EXISTS (SELECT FROM pg_depend d"
+							 "  WHERE d.classid = c.tableoid AND d.objid = c.oid AND d.deptype = 'e')";
+
+static int64
+count_local_tables(void)
+{
+	int nest_level = paxos_secure_search_path();
+	bool isnull;
+	int64 count;
+
+	if (SPI_connect() != SPI_OK_CONNECT ||
+		SPI_execute(local_tables_query, true, 0) != SPI_OK_SELECT)
+		elog(ERROR, "could not count the local tables");
+	count = DatumGetInt64(SPI_getbinval(SPI_tuptable->vals[0], SPI_tuptable->tupdesc, 1, &isnull));
+	SPI_finish();
+	AtEOXact_GUC(true, nest_level);
+	return count;
+}
+
+/* A GRANT is not enough: the call changes what the statements of all roles do. */
+static void
+begin_call(const char *function)
+{
+	if (!superuser())
+		ereport(ERROR, (errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
+						errmsg("must be superuser to call %s", function)));
+	paxos_begin_write(function);
+	paxos_version_require(PAXOS_VERSION_1_2, "replicated databases");
+}
+
+static void
+set_replicated(bool replicated)
+{
+	PaxosCommand command = paxos_database_command(replicated);
+	PaxosCommandResult result;
+
+	(void) paxos_submit_command(&command, &result);
+	if (result.failed)
+		paxos_result_raise(&result);
+
+	/* A member answers when it has applied as much as this node. */
+	paxos_ddl_ask_for_own_table(PAXOS_DATABASE_TABLE);
+}
+
+/* paxos_replicate_database() RETURNS void */
+Datum
+paxos_replicate_database(PG_FUNCTION_ARGS)
+{
+	int64 local_tables;
+
+	begin_call("paxos_replicate_database()");
+	paxos_ddl_ask_for_own_table(PAXOS_DATABASE_TABLE);
+	local_tables = count_local_tables();
+	set_replicated(true);
+	if (local_tables > 0)
+		ereport(NOTICE,
+				(errmsg_plural("%lld existing table stays local to this node",
+							   "%lld existing tables stay local to this node", local_tables,
+							   (long long) local_tables),
+				 errdetail("Only tables that are created from now on are replicated."),
+				 errhint("Use ALTER TABLE ... SET ACCESS METHOD paxos to replicate an existing "
+						 "table.")));
+	PG_RETURN_VOID();
+}
+
+/* paxos_unreplicate_database() RETURNS void */
+Datum
+paxos_unreplicate_database(PG_FUNCTION_ARGS)
+{
+	begin_call("paxos_unreplicate_database()");
+	set_replicated(false);
+	PG_RETURN_VOID();
+}
+
+/* paxos_database_is_replicated() RETURNS boolean */
+Datum
+paxos_database_is_replicated(PG_FUNCTION_ARGS)
+{
+	AcceptInvalidationMessages();
+	PG_RETURN_BOOL(paxos_database_replicated());
+}

@@ -1,0 +1,161 @@
+/*
+ * database_defaults.c
+ *	  The defaults of settings in a replicated database.
+ *
+ * paxos_replicate_database() changes nothing but the defaults listed below; each feature reads its own
+ * setting.  They are set with PGC_S_DYNAMIC_DEFAULT, the source just above the built-in value.  So SHOW
+ * and RESET work as usual, a rollback does not undo them, and a value from the configuration file, or
+ * for a database, role or session, takes precedence.
+ *
+ * A session brings its defaults up to date at login, and then once in each transaction.  PostgreSQL
+ * has no hook at the start of a transaction, so that is done by whichever hook its first statement
+ * reaches first.  The defaults never change later in a transaction.
+ *
+ * The built-in defaults stay in force for the extension's workers and for connections between nodes,
+ * and where no node can be at work: on a physical standby, during pg_upgrade, and in a copy of the
+ * database under another name.  Parallel workers get their settings from their leader.
+ *
+ * State: of this process.
+ */
+#include "postgres.h"
+
+#include "access/parallel.h"
+#include "access/xact.h"
+#include "access/xlog.h"
+#include "commands/dbcommands.h"
+#include "executor/executor.h"
+#include "miscadmin.h"
+#include "optimizer/planner.h"
+#include "parser/analyze.h"
+#include "postmaster/bgworker.h"
+#include "tcop/utility.h"
+#include "utils/guc.h"
+#include "utils/timestamp.h"
+
+#include "base/settings.h"
+#include "hooks/database_defaults.h"
+#include "net/connection.h"
+#include "replicated/database.h"
+
+static const struct
+{
+	const char *name;
+	const char *built_in;
+	const char *replicated;
+} defaults[] = {
+	{"paxos.advisory_lock_upgrade", "off", "on"},
+	{"paxos.ddl", "tables", "database"},
+	{"paxos.read_consistency", "local", "linearizable"},
+	{"paxos.report_read_only", "off", "on"},
+	{"paxos.row_locks", "local", "cluster"},
+	{"paxos.sequences", "interleaved", "ordered"},
+	{"paxos.table_locks", "local", "cluster"},
+};
+
+static bool in_force = false;       /* the defaults of a replicated database are set */
+static TimestampTz reload_time = 0; /* PgReloadTime when they were set */
+static bool checked = false;        /* in this transaction */
+static bool logged_in = false;
+
+static post_parse_analyze_hook_type previous_analyze = NULL;
+static planner_hook_type previous_planner = NULL;
+static ExecutorStart_hook_type previous_start = NULL;
+static ProcessUtility_hook_type previous_utility = NULL;
+
+/* Workers of other extensions, such as job schedulers, run users' statements. */
+static bool
+runs_user_statements(void)
+{
+	if (!OidIsValid(MyDatabaseId) || IsBinaryUpgrade)
+		return false;
+	if (MyBackendType == B_BG_WORKER)
+		return !IsParallelWorker() &&
+			   strcmp(MyBgworkerEntry->bgw_library_name, PAXOS_EXTENSION) != 0;
+	return MyBackendType == B_BACKEND && !paxos_is_node_application(application_name);
+}
+
+static void
+update_defaults(void)
+{
+	bool wanted;
+
+	if (checked || !IsTransactionState() || IsInParallelMode())
+		return;
+	checked = true;
+	if (!runs_user_statements())
+		return;
+	wanted = paxos_database_replicated() && !RecoveryInProgress();
+
+	/* A reload restores the built-in value of a setting that has been removed from the file. */
+	if (wanted == in_force && (!wanted || reload_time == PgReloadTime))
+		return;
+	if (wanted && get_database_oid(paxos_database, true) != MyDatabaseId)
+		return;
+	for (int i = 0; i < lengthof(defaults); i++)
+	{
+		if (GetConfigOption(defaults[i].name, true, false) == NULL)
+			continue;
+		SetConfigOption(defaults[i].name, wanted ? defaults[i].replicated : defaults[i].built_in,
+						PGC_USERSET, PGC_S_DYNAMIC_DEFAULT);
+	}
+	in_force = wanted;
+	reload_time = PgReloadTime;
+}
+
+static void
+analyze(ParseState *pstate, Query *query, JumbleState *jstate)
+{
+	update_defaults();
+	if (previous_analyze != NULL)
+		previous_analyze(pstate, query, jstate);
+}
+
+static PlannedStmt *
+plan(Query *query, const char *text, int options, ParamListInfo params)
+{
+	update_defaults();
+	return previous_planner(query, text, options, params);
+}
+
+static void
+start(QueryDesc *query, int flags)
+{
+	update_defaults();
+	previous_start(query, flags);
+}
+
+static void
+utility(PlannedStmt *pstmt, const char *query_string, bool read_only_tree,
+		ProcessUtilityContext context, ParamListInfo params, QueryEnvironment *query_env,
+		DestReceiver *dest, QueryCompletion *qc)
+{
+	update_defaults();
+	previous_utility(pstmt, query_string, read_only_tree, context, params, query_env, dest, qc);
+}
+
+/* The first transaction of a process is that of its login, which ends with all settings in place. */
+static void
+at_transaction_end(XactEvent event, void *arg)
+{
+	if (event == XACT_EVENT_PRE_COMMIT && !logged_in)
+	{
+		logged_in = true;
+		update_defaults();
+	}
+	else if (event == XACT_EVENT_COMMIT || event == XACT_EVENT_ABORT || event == XACT_EVENT_PREPARE)
+		checked = false;
+}
+
+void
+paxos_database_defaults_install(void)
+{
+	previous_analyze = post_parse_analyze_hook;
+	post_parse_analyze_hook = analyze;
+	previous_planner = planner_hook ? planner_hook : standard_planner;
+	planner_hook = plan;
+	previous_start = ExecutorStart_hook ? ExecutorStart_hook : standard_ExecutorStart;
+	ExecutorStart_hook = start;
+	previous_utility = ProcessUtility_hook ? ProcessUtility_hook : standard_ProcessUtility;
+	ProcessUtility_hook = utility;
+	RegisterXactCallback(at_transaction_end, NULL);
+}

@@ -1,0 +1,156 @@
+/*
+ * database.c
+ *	  Whether the whole database is replicated: the table paxos.replicated_database.
+ *
+ * The table has a row from the slot of paxos_replicate_database() to that of
+ * paxos_unreplicate_database().  It follows from the log, and is part of a snapshot.  It is the only
+ * such state that a witness keeps, because a witness must tell clients to go elsewhere
+ * (hooks/read_only_report.c).  What the row means for sessions is in hooks/database_defaults.c.
+ *
+ * Every transaction asks, so each process caches the answer, and every change of the table sends a
+ * relcache invalidation.  Nobody locks the table against readers: a login reads it.
+ */
+#include "postgres.h"
+
+#include "access/genam.h"
+#include "access/htup_details.h"
+#include "access/table.h"
+#include "access/xact.h"
+#include "catalog/indexing.h"
+#include "utils/inval.h"
+#include "utils/rel.h"
+#include "utils/snapmgr.h"
+
+#include "base/settings.h"
+#include "replicated/database.h"
+#include "tables/table.h"
+
+/* PaxosDdlOp.sql of the command. */
+#define TURN_ON "on"
+#define TURN_OFF "off"
+
+/* The command is shorter than this, and too short to be compressed. */
+#define MAX_COMMAND_BYTES 128
+
+/* The cached answer is valid while the two counters are equal. */
+static uint64 invalidations = 1;
+static uint64 loaded_at = 0;
+static Oid cached_relid = InvalidOid;
+static bool cached_answer = false;
+
+/* While there is no table, any new relation may be it. */
+static void
+invalidate(Datum arg, Oid relid)
+{
+	if (!OidIsValid(relid) || !OidIsValid(cached_relid) || relid == cached_relid)
+		invalidations++;
+}
+
+static bool
+has_row(Oid relid)
+{
+	Relation rel = try_table_open(relid, AccessShareLock);
+	SysScanDesc scan;
+	bool found;
+
+	if (rel == NULL)
+		return false;
+	scan = systable_beginscan(rel, InvalidOid, false, NULL, 0, NULL);
+	found = HeapTupleIsValid(systable_getnext(scan));
+	systable_endscan(scan);
+	table_close(rel, AccessShareLock);
+	return found;
+}
+
+bool
+paxos_database_replicated(void)
+{
+	static bool registered = false;
+
+	if (!registered)
+		CacheRegisterRelcacheCallback(invalidate, (Datum) 0);
+	registered = true;
+	while (loaded_at != invalidations)
+	{
+		uint64 began_at = invalidations;
+
+		cached_relid = paxos_internal_relid(PAXOS_DATABASE_TABLE);
+		cached_answer = OidIsValid(cached_relid) && has_row(cached_relid);
+		loaded_at = began_at;
+	}
+	return cached_answer;
+}
+
+Oid
+paxos_database_table(void)
+{
+	Oid relid = paxos_internal_relid(PAXOS_DATABASE_TABLE);
+
+	if (!OidIsValid(relid))
+		ereport(ERROR, (errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+						errmsg("table %s.%s is missing", PAXOS_SCHEMA, PAXOS_DATABASE_TABLE),
+						errhint("Run ALTER EXTENSION paxos_ext UPDATE on this node.")));
+	return relid;
+}
+
+PaxosCommand
+paxos_database_command(bool replicated)
+{
+	return (PaxosCommand){.kind = PAXOS_COMMAND_DDL,
+						  .u.ddl = {.kind = PAXOS_DDL_REPLICATE,
+									.sql = replicated ? TURN_ON : TURN_OFF,
+									.schema = "",
+									.owner = ""}};
+}
+
+void
+paxos_database_clear(void)
+{
+	Oid relid = paxos_internal_relid(PAXOS_DATABASE_TABLE);
+	Relation rel;
+	SysScanDesc scan;
+	HeapTuple tuple;
+
+	if (!OidIsValid(relid))
+		return;
+	rel = table_open(relid, RowExclusiveLock);
+	scan = systable_beginscan(rel, InvalidOid, false, NULL, 0, NULL);
+	while (HeapTupleIsValid(tuple = systable_getnext(scan)))
+		CatalogTupleDelete(rel, &tuple->t_self);
+	systable_endscan(scan);
+	CacheInvalidateRelcache(rel);
+	table_close(rel, NoLock);
+	CommandCounterIncrement();
+}
+
+void
+paxos_database_apply(const PaxosDdlOp *op, px_slot slot)
+{
+	Datum since = Int64GetDatum((int64) slot);
+	bool isnull = false;
+	Relation rel;
+
+	if (strcmp(op->sql, TURN_ON) != 0)
+	{
+		paxos_database_clear();
+		return;
+	}
+	if (has_row(paxos_database_table()))
+		return;
+	rel = table_open(paxos_database_table(), RowExclusiveLock);
+	CatalogTupleInsert(rel, heap_form_tuple(RelationGetDescr(rel), &since, &isnull));
+	CacheInvalidateRelcache(rel);
+	table_close(rel, NoLock);
+	CommandCounterIncrement();
+}
+
+void
+paxos_database_apply_on_witness(const char *bytes, Size len, px_slot slot)
+{
+	PaxosCommand command;
+
+	if (len <= MAX_COMMAND_BYTES && !paxos_command_says_keyed(bytes, len) &&
+		paxos_command_decode(bytes, len, &command) && command.kind == PAXOS_COMMAND_DDL &&
+		command.u.ddl.kind == PAXOS_DDL_REPLICATE)
+		paxos_database_apply(&command.u.ddl, slot);
+}
