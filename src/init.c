@@ -36,6 +36,8 @@
 #include "keeper/lease_table.h"
 #include "keeper/leader_priority.h"
 #include "keyed/plan.h"
+#include "locks/manager.h"
+#include "locks/replaced_row.h"
 #include "replicated/turn.h"
 #include "replicated/watermark.h"
 #include "session/change_wait.h"
@@ -128,6 +130,8 @@ shmem_request(void)
 		RequestAddinShmemSpace(paxos_rotation_shmem_size());
 		RequestAddinShmemSpace(paxos_turn_shmem_size());
 		RequestAddinShmemSpace(paxos_mailbox_shmem_size());
+		RequestAddinShmemSpace(paxos_lock_manager_shmem_size());
+		RequestAddinShmemSpace(paxos_replaced_row_shmem_size());
 		RequestAddinShmemSpace(paxos_kept_shmem_size());
 		RequestAddinShmemSpace(paxos_journal_shmem_size());
 		paxos_replicated_shmem_request();
@@ -153,6 +157,8 @@ attach(void)
 	paxos_rotation_shmem_init();
 	paxos_turn_shmem_init();
 	paxos_mailbox_shmem_init();
+	paxos_lock_manager_shmem_init();
+	paxos_replaced_row_shmem_init();
 	paxos_kept_shmem_init();
 	paxos_journal_shmem_init();
 	LWLockRelease(AddinShmemInitLock);
@@ -459,6 +465,7 @@ _PG_init(void)
 	paxos_cancel_install_hooks();
 	paxos_idle_install_hooks();
 	paxos_notified_install();
+	paxos_lock_manager_install();
 
 	/* inside of those that choose another plan, or refuse */
 	paxos_read_install_hooks();

@@ -67,6 +67,7 @@
 #include "base/compat.h"
 #include "command/command.h"
 #include "command/row_key.h"
+#include "locks/replaced_row.h"
 #include "replicated/change.h"
 #include "replicated/parts.h"
 #include "replicated/watermark.h"
@@ -327,7 +328,12 @@ first_pass(Work *w, const PaxosWriteSet *body)
 		else
 		{
 			fill(t, t->fresh, row);
-			action = t->info->plain_keys && same_keys(t) ? UPDATE_ROW : REPLACE_ROW;
+			action = (t->info->plain_keys && same_keys(t)) ||
+							 paxos_keys_unchanged(t->info->keys, t->found, t->fresh)
+						 ? UPDATE_ROW
+						 : REPLACE_ROW;
+			if (action == REPLACE_ROW)
+				paxos_replaced_row_note();
 			if (action == REPLACE_ROW && t->follower != NULL)
 				paxos_follow_row(t->follower, t->found, t->fresh);
 		}

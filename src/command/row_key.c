@@ -61,9 +61,8 @@ struct PaxosKeys
 	KeyIndex *at;
 	int primary;          /* in 'at'; -1: none */
 	Bitmapset *condition; /* columns of those of partial indexes, as pull_varattnos() has them */
+	Bitmapset *columns;   /* all that any of the indexes uses */
 };
-
-static bool told_apart(Oid type);
 
 /* 0 is no key. */
 static uint64
@@ -73,8 +72,8 @@ finish(uint64 digest)
 }
 
 /* What an extension's operator class takes for equal it alone knows, also of a built-in type. */
-static bool
-is_built_in(Relation index, int column)
+bool
+paxos_key_opclass_is_built_in(Relation index, int column)
 {
 	return index->rd_opfamily[column] < FirstNormalObjectId &&
 		   index_getprocid(index, (AttrNumber) (column + 1), 1) < FirstNormalObjectId;
@@ -92,7 +91,7 @@ describe(KeyIndex *k, Relation rel, Relation index)
 	for (int i = 0; i < k->n; i++)
 	{
 		k->attnum[i] = form->indkey.values[i];
-		if (k->attnum[i] <= 0 || !is_built_in(index, i))
+		if (k->attnum[i] <= 0 || !paxos_key_opclass_is_built_in(index, i))
 			k->coarse = true;
 		else if (index->rd_opcintype[i] == BPCHAROID)
 			k->type[i] = BPCHAROID; /* of text by bpchar_ops, too: blanks do not count */
@@ -123,6 +122,7 @@ paxos_keys_of(Relation rel, int64 table_id)
 		{
 			describe(&keys->at[keys->n++], rel, index);
 			pull_varattnos((Node *) RelationGetIndexPredicate(index), 1, &keys->condition);
+			keys->columns = paxos_key_columns(keys->columns, index);
 		}
 		index_close(index, AccessShareLock);
 	}
@@ -141,7 +141,7 @@ paxos_keys_are_plain(const PaxosKeys *keys)
 			return false;
 		for (int j = 0; j < k->n; j++)
 		{
-			if (!told_apart(k->type[j]))
+			if (!paxos_key_tells_apart(k->type[j]))
 				return false;
 		}
 	}
@@ -159,12 +159,39 @@ paxos_keys_are_deferrable(const PaxosKeys *keys)
 	return false;
 }
 
+Bitmapset *
+paxos_key_columns(Bitmapset *columns, Relation index)
+{
+	for (int i = 0; i < IndexRelationGetNumberOfKeyAttributes(index); i++)
+	{
+		AttrNumber attnum = index->rd_index->indkey.values[i];
+
+		if (attnum != 0)
+			columns = bms_add_member(columns, attnum - FirstLowInvalidHeapAttributeNumber);
+	}
+	pull_varattnos((Node *) RelationGetIndexExpressions(index), 1, &columns);
+	pull_varattnos((Node *) RelationGetIndexPredicate(index), 1, &columns);
+	return columns;
+}
+
 bool
 paxos_keys_may_move(const PaxosKeys *keys, TupleTableSlot *before, TupleTableSlot *after)
 {
+	return paxos_key_columns_differ(keys->condition, before, after);
+}
+
+bool
+paxos_keys_unchanged(const PaxosKeys *keys, TupleTableSlot *before, TupleTableSlot *after)
+{
+	return !paxos_key_columns_differ(keys->columns, before, after);
+}
+
+bool
+paxos_key_columns_differ(const Bitmapset *columns, TupleTableSlot *before, TupleTableSlot *after)
+{
 	int i = -1;
 
-	while ((i = bms_next_member(keys->condition, i)) >= 0)
+	while ((i = bms_next_member(columns, i)) >= 0)
 	{
 		AttrNumber attnum = (AttrNumber) (i + FirstLowInvalidHeapAttributeNumber);
 		Form_pg_attribute att;
@@ -237,8 +264,8 @@ fold_float(uint64 digest, double v)
 	return paxos_digest_fold(digest, bits.u);
 }
 
-static uint64
-fold_value(uint64 digest, Oid type, Datum value)
+uint64
+paxos_key_fold(uint64 digest, Oid type, Datum value)
 {
 	switch (type)
 	{
@@ -295,8 +322,8 @@ fold_value(uint64 digest, Oid type, Datum value)
 	}
 }
 
-static bool
-told_apart(Oid type)
+bool
+paxos_key_tells_apart(Oid type)
 {
 	switch (type)
 	{
@@ -335,7 +362,7 @@ key_of(const PaxosKeys *keys, const KeyIndex *k, const Datum *values, const bool
 	for (int j = 0; j < k->n && !k->coarse; j++)
 	{
 		if (!isnull[j])
-			digest = fold_value(digest, k->type[j], values[j]);
+			digest = paxos_key_fold(digest, k->type[j], values[j]);
 		else if (k->nulls_equal)
 			digest = paxos_digest_fold(digest, UINT64_MAX - 2);
 		else

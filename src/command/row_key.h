@@ -27,6 +27,10 @@ extern bool paxos_keys_are_deferrable(const PaxosKeys *keys);
 extern bool paxos_keys_may_move(const PaxosKeys *keys, TupleTableSlot *before,
 								TupleTableSlot *after);
 
+/* Are all columns that the indexes use the same, byte by byte? */
+extern bool paxos_keys_unchanged(const PaxosKeys *keys, TupleTableSlot *before,
+								 TupleTableSlot *after);
+
 /* How many keys a row of it has at most. */
 extern int paxos_keys_max(const PaxosKeys *keys);
 
@@ -36,5 +40,17 @@ extern int paxos_keys_of_row(const PaxosKeys *keys, TupleTableSlot *row, uint64 
 /* That in the primary key, by which a row is known. */
 extern uint64 paxos_key_of_row(const PaxosKeys *keys, TupleTableSlot *row);
 extern uint64 paxos_key_of_values(const PaxosKeys *keys, const Datum *values);
+
+/* ---- for other keys of rows (locks/lock_key.c) ---- */
+
+/* Adds the columns that an index uses to a set, as pull_varattnos() would; and compares such columns. */
+extern Bitmapset *paxos_key_columns(Bitmapset *columns, Relation index);
+extern bool paxos_key_columns_differ(const Bitmapset *columns, TupleTableSlot *before,
+									 TupleTableSlot *after);
+
+/* Adds a value to a digest in a form that equal values share.  Only some types have one. */
+extern uint64 paxos_key_fold(uint64 digest, Oid type, Datum value);
+extern bool paxos_key_tells_apart(Oid type);
+extern bool paxos_key_opclass_is_built_in(Relation index, int column);
 
 #endif /* PAXOS_COMMAND_ROW_KEY_H */

@@ -51,8 +51,10 @@
 #include "command/value_text.h"
 #include "keyed/functions.h"
 #include "keyed/plan.h"
+#include "keyed/row_locks.h"
 #include "keyed/scan.h"
 #include "keyed/submit.h"
+#include "locks/access_method.h"
 #include "session/late_cancel.h"
 #include "session/send_parts.h"
 #include "session/wait.h"
@@ -369,6 +371,21 @@ can_evaluate_again(const PaxosKeyedForm *form)
 		   !paxos_expr_has_effect((Node *) form->rows);
 }
 
+/* Decided before anything is evaluated, so that starting over draws no number twice. */
+static bool
+can_lock_rows(const PaxosKeyedForm *form, Relation rel)
+{
+	PaxosKeyedOp op = {.verb = form->verb};
+	ListCell *lc;
+
+	if (!paxos_row_locks_wanted())
+		return true;
+	op.sets = palloc_array(PaxosColumn, list_length(form->sets) + 1);
+	foreach (lc, form->sets)
+		op.sets[op.n_sets++].attnum = lfirst_node(TargetEntry, lc)->resno;
+	return paxos_keyed_can_lock(rel, &op);
+}
+
 typedef enum Made
 {
 	MADE_COMMAND,
@@ -388,6 +405,9 @@ make_command(PaxosCommand *command, PaxosKeyedForm *form, Relation rel, PlanStat
 	/* Only commands of version 1.2 are checked for nesting at their slot. */
 	if (paxos_parsed_arguments(rel, PAXOS_PARSED_BY_ANY) != NIL &&
 		paxos_version_in_use() < PAXOS_VERSION_1_2)
+		return NEEDS_WRITE_SET;
+
+	if (!can_lock_rows(form, rel))
 		return NEEDS_WRITE_SET;
 
 	pk = index_open(PaxosPrimaryKeyIndex(rel), AccessShareLock);

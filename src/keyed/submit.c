@@ -14,6 +14,7 @@
 #include "base/shmem.h"
 #include "command/command.h"
 #include "command/result.h"
+#include "keyed/row_locks.h"
 #include "keyed/submit.h"
 #include "replicated/held.h"
 #include "session/late_cancel.h"
@@ -59,6 +60,7 @@ paxos_submit_command(const PaxosCommand *command, PaxosCommandResult *result)
 	bool decided = paxos_command_decided;
 
 	paxos_cancel_resume();
+	paxos_keyed_lock_rows(command);
 	fenced.lease = paxos_advisory_lease;
 	bytes = paxos_command_encode(&fenced, &len);
 	paxos_part_check_command(command, len);

@@ -192,8 +192,10 @@ has_rows(Oid relid)
 {
 	Relation rel = table_open(relid, AccessShareLock);
 	TableScanDesc scan = table_beginscan(rel, kept, 0, NULL);
-	bool any = heap_getnext(scan, ForwardScanDirection) != NULL;
+	TupleTableSlot *row = table_slot_create(rel, NULL);
+	bool any = table_scan_getnextslot(scan, ForwardScanDirection, row);
 
+	ExecDropSingleTupleTableSlot(row);
 	table_endscan(scan);
 	table_close(rel, NoLock);
 	return any;

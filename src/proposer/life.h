@@ -74,6 +74,7 @@ typedef struct PaxosLife
 	bool said_partition;                /* the server's log says that none is */
 	bool status_stale;                  /* a connection came or went */
 	px_usec status_at;                  /* paxos_shared->peers written then */
+	px_usec row_locks_at;               /* the row lock manager gets its next tick then */
 	px_usec compare_at;                 /* digests are to be compared then */
 
 	/* hand-over at the end */

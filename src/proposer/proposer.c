@@ -74,6 +74,7 @@
 #include "base/shmem.h"
 #include "base/idle_node.h"
 #include "base/worker.h"
+#include "locks/manager.h"
 #include "proposer/configure.h"
 #include "proposer/core_events.h"
 #include "proposer/life.h"
@@ -458,6 +459,28 @@ publish_status(PaxosLife *life)
 		promote_joiners(life, &view);
 }
 
+/* The row lock manager hears who leads and who is connected once in a heartbeat, and when it asks. */
+static px_usec
+tick_row_locks(PaxosLife *life)
+{
+	px_lock_view view = {life->leader, life->ballot, 0, election_timeout_us()};
+
+	if (life->now < life->row_locks_at && !paxos_lock_manager_wants_tick())
+		return life->row_locks_at;
+	if (life->ready)
+		view.chosen = life->chosen;
+	else if (life->leader == life->self)
+		view.leader = 0;
+	for (int i = 0; i < life->n_peers; i++)
+	{
+		if (life->peers[i]->node == life->self || life->peers[i]->state == PAXOS_PEER_UP)
+			view.connected[view.n_connected++] = life->peers[i]->node;
+	}
+	paxos_lock_manager_tick(&view);
+	life->row_locks_at = life->now + (px_usec) paxos_heartbeat_interval_ms * 1000;
+	return life->row_locks_at;
+}
+
 /* ---- waiting ---- */
 
 static void
@@ -735,7 +758,8 @@ live(void)
 			paxos_step_simple(life, PX_EV_TICK, 0);
 
 		/* by time-out a connection may come to an end, or begin */
-		peers_at = earlier(tick_peers(life), paxos_mail_exchange(life));
+		peers_at = earlier(tick_peers(life), tick_row_locks(life));
+		peers_at = earlier(peers_at, paxos_mail_exchange(life));
 
 		if (end_requested && may_end(life))
 			proc_exit(1);

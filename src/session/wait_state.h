@@ -10,11 +10,12 @@
 typedef enum PaxosWaitKind
 {
 	PAXOS_WAIT_NONE,
-	PAXOS_WAIT_CELL,    /* for what the state of its cell says (session/queue.h) */
-	PAXOS_WAIT_LOCK,    /* paxos_lock(); subject: the token of its place, once it has one */
-	PAXOS_WAIT_CHANGE,  /* paxos_wait(); subject: the number of the table */
-	PAXOS_WAIT_HELD,    /* for a table that a migration holds */
-	PAXOS_WAIT_MEMBERS, /* for the members, in a function that changes who they are */
+	PAXOS_WAIT_CELL,     /* for what the state of its cell says (session/queue.h) */
+	PAXOS_WAIT_LOCK,     /* paxos_lock(); subject: the token of its place, once it has one */
+	PAXOS_WAIT_CHANGE,   /* paxos_wait(); subject: the number of the table */
+	PAXOS_WAIT_HELD,     /* for a table that a migration holds */
+	PAXOS_WAIT_MEMBERS,  /* for the members, in a function that changes who they are */
+	PAXOS_WAIT_ROW_LOCK, /* for a cluster-wide row lock; subject: the number of the table */
 } PaxosWaitKind;
 
 typedef struct PaxosWaits

@@ -71,6 +71,7 @@
 #include "base/settings.h"
 #include "command/command.h"
 #include "command/row_key.h"
+#include "locks/access_method.h"
 #include "session/doomed.h"
 #include "tables/library.h"
 #include "tables/number.h"
@@ -372,6 +373,7 @@ describe(PaxosCaptureTable *t)
 	MemoryContext old;
 	Relation pk;
 
+	paxos_row_locks_require(rel);
 	if (t->cxt == NULL)
 		t->cxt = AllocSetContextCreate(set->cxt, "paxos keys", ALLOCSET_SMALL_SIZES);
 	else

@@ -75,6 +75,7 @@
 #include "command/result.h"
 #include "command/value_check.h"
 #include "command/value_text.h"
+#include "locks/access_method.h"
 #include "replicated/change.h"
 #include "replicated/kv_version.h"
 #include "replicated/parts.h"
@@ -108,6 +109,7 @@
 /* "Too old" is answered by another proposal; who is told so again and again has
  * another trouble. */
 #define MAX_PROPOSALS 20
+#define MAX_CONFLICTS 1000
 
 /* What has been sent of the running transaction's set. */
 static struct
@@ -820,6 +822,18 @@ may_be_left(const PaxosCapture *set, bool local, bool notifies)
 		   (!notifies || (paxos_notified_by_log() && !has_trigger_in_c(set)));
 }
 
+/*
+ * The keys of a set are coarser than cluster-wide row locks, so it can lose to a change of other rows.  If it still
+ * has its local locks, nothing that was applied meanwhile has needed them, and a newer base is as valid as the
+ * first.  Reads are judged from the snapshot, though, and the parts of a set that has lost are gone.
+ */
+static bool
+may_propose_again(const PaxosWriteSet *w, int attempt)
+{
+	return paxos_row_locks_wanted() && w->snapshot == 0 && w->n_parts == 0 && !PaxosSetDefines(w) &&
+		   attempt < MAX_CONFLICTS && paxos_is_doomed() == PAXOS_NOT_DOOMED;
+}
+
 static void
 propose(PaxosCapture *set, bool repeatable)
 {
@@ -881,6 +895,8 @@ propose(PaxosCapture *set, bool repeatable)
 							errmsg("outcome of the transaction is unknown")));
 		paxos_advisory_fence_check(); /* then a retry is of no use */
 		if (result.sqlstate == ERRCODE_SNAPSHOT_TOO_OLD && attempt < MAX_PROPOSALS)
+			continue;
+		if (result.sqlstate == ERRCODE_T_R_SERIALIZATION_FAILURE && may_propose_again(w, attempt))
 			continue;
 		if (result.sqlstate == ERRCODE_SNAPSHOT_TOO_OLD)
 			result.sqlstate = ERRCODE_T_R_SERIALIZATION_FAILURE;

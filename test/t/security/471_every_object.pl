@@ -16,7 +16,7 @@ decide closed => qw(
   paxos_promote_member paxos_rebuild_text paxos_recover_from_majority_loss paxos_rejoin paxos_remove_member
   paxos_replicate_database paxos_unreplicate_database
   paxos_resync paxos_table_definition paxos_transfer_leadership paxos_truncate_log paxos_trust_node paxos_verify
-  backstop backstop_install capture log_entries policies_of table_place table_rest table_statement);
+  backstop backstop_install capture log_entries policies_of table_handler table_place table_rest table_statement);
 
 # The same, and for members of paxos_peer.
 decide peers => qw(
@@ -55,7 +55,7 @@ decide guarded => keys %guarded;
 my %open = (
 	(map { $_ => '' } qw(
 	  paxos_barrier paxos_database_is_replicated paxos_health paxos_session_token paxos_snapshot_position find_unportable_definitions
-	  member_status more_node_stats node_alarms node_latencies node_stats node_status session_waits snapshot_status)),
+	  member_status more_node_stats node_alarms node_latencies node_stats node_status row_lock_manager session_waits snapshot_status)),
 	paxos_holds => ':token',
 	paxos_outcome => q{'00000000-0000-0000-0000-000000000001'},
 	advisory_lock => q{1, 'pg_advisory_lock(bigint)'::regprocedure},

@@ -1,0 +1,473 @@
+/*
+ * px_lock_manager.c
+ *	  One node's part in cluster-wide row locks (protocol.md § 6.4).
+ *
+ * Every node has a table with the locks of its own transactions.  One node, the manager of the current epoch,
+ * also has those of the others, and decides all requests.  A node that enters a new epoch ignores older ones, and
+ * reports what it holds and awaits.  The manager grants nothing until all members have reported.  So
+ * conflicting locks are held at the same time only if a node was excluded from an epoch.
+ *
+ * Nothing is durable, and nothing needs to be.  Locks make transactions wait; certification (px_window.c) keeps
+ * the data right.
+ *
+ * Not its business: the rules of granting (px_lock_table.c), and the choice of epochs (px_lock_appoint.c).
+ */
+#include <string.h>
+
+#include "px_lock_manager.h"
+
+/* A call produces at most one action for each lock, and these. */
+#define OTHER_ACTIONS (2 * PX_MAX_MEMBERS + 4)
+
+/* What the manager has received from a node in this epoch. */
+typedef struct sender
+{
+	px_node node;
+	uint32_t count;
+} sender;
+
+struct px_locks
+{
+	px_node self;
+	uint64_t instance;
+	uint64_t last_id;
+	uint32_t requests; /* so far; may wrap around */
+	uint32_t own;      /* locks of this node in the table */
+	px_slot committed; /* the last commit under a lock that this node knows of */
+
+	px_lock_epoch epoch;
+	bool member;
+	bool lost;
+	uint32_t sent;
+	px_usec confirmed_at;
+	px_usec asked_at; /* by the leader */
+	uint32_t requests_told;
+
+	int n_reported;
+	int n_senders;
+	sender senders[PX_MAX_MEMBERS];
+
+	px_lock_appointer appointer;
+
+	uint32_t n_actions;
+	uint32_t n_taken;
+	px_lock_table table; /* followed by its entries, and then by the actions */
+};
+
+static px_lock_action *
+actions(px_locks *l)
+{
+	return (px_lock_action *) ((char *) &l->table + px_lock_table_bytes(l->table.capacity));
+}
+
+size_t
+px_locks_bytes(uint32_t capacity)
+{
+	return offsetof(px_locks, table) + px_lock_table_bytes(capacity) +
+		   sizeof(px_lock_action) * (capacity + OTHER_ACTIONS);
+}
+
+px_locks *
+px_locks_init(void *memory, uint32_t capacity, px_node self, uint64_t instance)
+{
+	px_locks *l = memory;
+
+	memset(l, 0, offsetof(px_locks, table));
+	l->self = self;
+	l->instance = l->last_id = instance;
+	px_lock_table_init(&l->table, capacity);
+	return l;
+}
+
+px_node
+px_locks_self(const px_locks *l)
+{
+	return l->self;
+}
+
+px_node
+px_locks_manager(const px_locks *l)
+{
+	return l->member ? l->epoch.manager : 0;
+}
+
+px_lock_table *
+px_locks_table(px_locks *l)
+{
+	return &l->table;
+}
+
+px_usec
+px_locks_confirmed_at(const px_locks *l)
+{
+	return l->confirmed_at;
+}
+
+bool
+px_locks_next(px_locks *l, px_lock_action *action)
+{
+	if (l->n_taken == l->n_actions)
+	{
+		l->n_taken = l->n_actions = 0;
+		return false;
+	}
+	*action = actions(l)[l->n_taken++];
+	return true;
+}
+
+static px_lock_message *
+act(px_locks *l, px_lock_action_kind kind, px_node to, px_lock_message_kind message,
+	const px_lock *lock)
+{
+	px_lock_action *action = &actions(l)[l->n_actions++];
+
+	PX_ASSERT(l->n_actions <= l->table.capacity + OTHER_ACTIONS);
+	*action = (px_lock_action){kind, to, {.kind = (uint8_t) message, .epoch = l->epoch}};
+	if (lock != NULL)
+		action->message.lock = *lock;
+	return &action->message;
+}
+
+/* ---- the manager ---- */
+
+static bool
+manages(const px_locks *l)
+{
+	return px_locks_manager(l) == l->self;
+}
+
+static bool
+may_grant(const px_locks *l)
+{
+	return manages(l) && l->n_reported == l->epoch.n_members;
+}
+
+static void
+answer(px_locks *l, const px_lock *lock)
+{
+	act(l, lock->node == l->self ? PX_LOCK_WAKE : PX_LOCK_REPLY, lock->node, PX_LOCK_MSG_ANSWER,
+		lock);
+}
+
+static void
+decide(px_locks *l, px_lock_ref ref)
+{
+	if (may_grant(l) && px_lock_at(&l->table, ref)->state == PX_LOCK_WAITING &&
+		px_lock_decide(&l->table, ref))
+		answer(l, px_lock_at(&l->table, ref));
+}
+
+static void
+decide_key(px_locks *l, uint64_t key)
+{
+	for (px_lock_ref ref = 0; (ref = px_lock_next_of_key(&l->table, key, ref)) != 0;)
+		decide(l, ref);
+}
+
+static void
+count_report(px_locks *l, px_slot committed)
+{
+	l->committed = px_max64(l->committed, committed);
+	l->table.floor = px_max64(l->table.floor, l->committed);
+	l->n_reported++;
+	for (px_lock_ref ref = 0; may_grant(l) && (ref = px_lock_next(&l->table, ref)) != 0;)
+	{
+		if (px_lock_at(&l->table, ref)->state == PX_LOCK_WAITING)
+			decide_key(l, px_lock_at(&l->table, ref)->key);
+	}
+}
+
+/* Returns how many there were. */
+static uint32_t
+remove_locks(px_locks *l, px_node node, uint32_t owner, uint64_t from_id, px_slot committed)
+{
+	uint32_t n = 0;
+	px_lock_ref ref = px_lock_next_of_owner(&l->table, node, owner, 0);
+
+	l->committed = px_max64(l->committed, committed);
+
+	/* None of them may be granted while the others are being removed. */
+	for (px_lock_ref r = ref; r != 0 && px_lock_at(&l->table, r)->id >= from_id;
+		 r = px_lock_next_of_owner(&l->table, node, owner, r))
+	{
+		if (px_lock_at(&l->table, r)->state == PX_LOCK_WAITING)
+			px_lock_at(&l->table, r)->state = PX_LOCK_BUSY;
+	}
+	for (; ref != 0 && px_lock_at(&l->table, ref)->id >= from_id; n++)
+	{
+		uint64_t key = px_lock_at(&l->table, ref)->key;
+
+		px_lock_remove(&l->table, ref, committed);
+		decide_key(l, key);
+		ref = px_lock_next_of_owner(&l->table, node, owner, 0);
+	}
+	return n;
+}
+
+static void
+add_remote(px_locks *l, px_node from, px_lock lock)
+{
+	px_lock_ref ref;
+
+	lock.node = from;
+	ref = px_lock_add(&l->table, &lock);
+	if (ref != 0)
+		decide(l, ref);
+	else if (lock.state == PX_LOCK_WAITING)
+	{
+		lock.state = PX_LOCK_FULL;
+		answer(l, &lock);
+	}
+}
+
+/* After a gap nothing more is taken from that node in this epoch. */
+static bool
+is_next_message(px_locks *l, px_node from, uint32_t count)
+{
+	int i = 0;
+
+	while (i < l->n_senders && l->senders[i].node != from)
+		i++;
+	if (i == l->n_senders && i < PX_MAX_MEMBERS)
+		l->senders[l->n_senders++] = (sender){from, 0};
+	if (i == PX_MAX_MEMBERS || count != l->senders[i].count + 1)
+	{
+		l->lost = true;
+		return false;
+	}
+	l->senders[i].count = count;
+	return true;
+}
+
+static void
+serve(px_locks *l, px_node from, const px_lock_message *m)
+{
+	if (!manages(l) || !is_next_message(l, from, m->count))
+		return;
+	if (m->kind == PX_LOCK_MSG_LOCK)
+		add_remote(l, from, m->lock);
+	else if (m->kind == PX_LOCK_MSG_REPORTED)
+		count_report(l, m->lock.slot);
+	else
+		(void) remove_locks(l, from, m->lock.owner, m->lock.id, m->lock.slot);
+}
+
+/* ---- every node ---- */
+
+static void
+tell_manager(px_locks *l, px_lock_message_kind kind, const px_lock *lock)
+{
+	if (l->member && !manages(l))
+		act(l, PX_LOCK_SEND, l->epoch.manager, kind, lock)->count = ++l->sent;
+}
+
+/* Oldest first, because the manager relies on the order of each owner's locks. */
+static void
+report_owner(px_locks *l, uint32_t owner)
+{
+	uint32_t first = l->n_actions;
+	uint32_t count = l->sent;
+
+	for (px_lock_ref ref = 0; (ref = px_lock_next_of_owner(&l->table, l->self, owner, ref)) != 0;)
+		tell_manager(l, PX_LOCK_MSG_LOCK, px_lock_at(&l->table, ref));
+	for (uint32_t i = first, j = l->n_actions; i + 1 < j; i++, j--)
+	{
+		px_lock_action swapped = actions(l)[i];
+
+		actions(l)[i] = actions(l)[j - 1];
+		actions(l)[j - 1] = swapped;
+	}
+	for (uint32_t i = first; i < l->n_actions; i++)
+		actions(l)[i].message.count = ++count;
+}
+
+static void
+enter_epoch(px_locks *l, const px_lock_epoch *epoch, bool member)
+{
+	l->epoch = *epoch;
+	l->member = member;
+	l->lost = false;
+	l->sent = 0;
+	l->n_reported = l->n_senders = 0;
+	for (px_lock_ref ref = 0; (ref = px_lock_next(&l->table, ref)) != 0;)
+	{
+		const px_lock *lock = px_lock_at(&l->table, ref);
+
+		if (lock->node != l->self)
+			px_lock_remove(&l->table, ref, 0);
+		else if (px_lock_next_of_owner(&l->table, l->self, lock->owner, 0) == ref)
+			report_owner(l, lock->owner);
+	}
+	tell_manager(l, PX_LOCK_MSG_REPORTED, &(px_lock){.slot = l->committed});
+	if (manages(l))
+		count_report(l, l->committed);
+}
+
+static void
+take_answer(px_locks *l, const px_lock *decided)
+{
+	px_lock_ref ref = 0;
+	px_lock *lock;
+
+	do
+	{
+		ref = px_lock_next_of_owner(&l->table, l->self, decided->owner, ref);
+		lock = ref != 0 ? px_lock_at(&l->table, ref) : NULL;
+	} while (lock != NULL && lock->id > decided->id);
+	if (lock == NULL || lock->id != decided->id || lock->state != PX_LOCK_WAITING)
+		return; /* withdrawn */
+	lock->state = decided->state;
+	lock->slot = decided->slot;
+	l->committed = px_max64(l->committed, decided->slot);
+	answer(l, lock);
+}
+
+static void
+send_status(px_locks *l, px_node leader, px_usec now)
+{
+	bool in_use = l->own > 0 || l->requests != l->requests_told;
+	px_lock_message status = {.kind = PX_LOCK_MSG_STATUS,
+							  .count = l->requests,
+							  .epoch = l->epoch,
+							  .lock = {.id = l->instance,
+									   .flags = (l->lost ? PX_LOCK_STATUS_LOST : 0) |
+												(in_use ? PX_LOCK_STATUS_IN_USE : 0)}};
+
+	l->requests_told = l->requests;
+	if (leader == l->self)
+		px_lock_appointer_hear(&l->appointer, leader, &status, now);
+	else
+		*act(l, PX_LOCK_REPLY, leader, PX_LOCK_MSG_STATUS, NULL) = status;
+}
+
+static void
+hear_leader(px_locks *l, px_node leader, const px_lock_epoch *epoch, bool member, px_usec now)
+{
+	int order = px_lock_epoch_compare(epoch, &l->epoch);
+
+	if (order > 0)
+		enter_epoch(l, epoch, member);
+	if (order >= 0)
+		l->asked_at = now;
+	if (order >= 0 && member)
+		l->confirmed_at = now;
+	send_status(l, leader, now);
+}
+
+void
+px_locks_receive(px_locks *l, px_node from, const px_lock_message *m, px_usec now)
+{
+	int order = px_lock_epoch_compare(&m->epoch, &l->epoch);
+
+	if (from == l->self || from == 0)
+		return;
+	switch (m->kind)
+	{
+		case PX_LOCK_MSG_APPOINT:
+		case PX_LOCK_MSG_EXCLUDE:
+			hear_leader(l, from, &m->epoch, m->kind == PX_LOCK_MSG_APPOINT, now);
+			break;
+		case PX_LOCK_MSG_STATUS:
+			px_lock_appointer_hear(&l->appointer, from, m, now);
+			break;
+		case PX_LOCK_MSG_ANSWER:
+			if (order == 0 && from == px_locks_manager(l))
+				take_answer(l, &m->lock);
+			break;
+		default:
+			/* A report can reach the manager before its appointment does. */
+			if (order > 0 && m->epoch.manager == l->self)
+				enter_epoch(l, &m->epoch, true);
+			if (order >= 0)
+				serve(l, from, m);
+			break;
+	}
+}
+
+void
+px_locks_lost(px_locks *l, px_node node)
+{
+	l->lost |= node == px_locks_manager(l);
+	for (int i = 0; i < l->n_senders; i++)
+		l->lost |= l->senders[i].node == node;
+}
+
+void
+px_locks_tick(px_locks *l, const px_lock_view *view, px_usec now)
+{
+	px_lock_appointer *a = &l->appointer;
+	bool unasked = l->asked_at == 0 || now - px_min64(now, l->asked_at) > view->timeout_us / 4;
+
+	/* Its report then covers the commits of nodes that have failed since. */
+	l->committed = px_max64(l->committed, view->chosen);
+
+	/* A leader that is new or idle has to be told that locks are in use. */
+	if (view->leader != 0 && unasked && (l->own > 0 || l->requests != l->requests_told))
+		send_status(l, view->leader, now);
+	if (!px_lock_appointer_tick(a, l->self, view, now))
+		return;
+	for (int i = 0; i < a->n_peers; i++)
+	{
+		const px_lock_peer *peer = &a->peers[i];
+
+		if (peer->node != l->self)
+			act(l, PX_LOCK_SEND, peer->node,
+				peer->member ? PX_LOCK_MSG_APPOINT : PX_LOCK_MSG_EXCLUDE, NULL)
+				->epoch = a->epoch;
+	}
+	hear_leader(l, l->self, &a->epoch, true, now);
+}
+
+/* ---- transactions of this node ---- */
+
+uint64_t
+px_locks_request(px_locks *l, const px_lock *request)
+{
+	px_lock lock = *request;
+	px_lock_ref ref;
+
+	lock.node = l->self;
+	lock.id = ++l->last_id;
+	lock.slot = 0;
+	lock.state = PX_LOCK_WAITING;
+	ref = px_lock_add(&l->table, &lock);
+	if (ref == 0)
+		return 0;
+	l->own++;
+	l->requests++;
+	tell_manager(l, PX_LOCK_MSG_LOCK, &lock);
+	decide(l, ref);
+	return lock.id;
+}
+
+px_lock_state
+px_locks_state(px_locks *l, uint32_t owner, uint64_t from_id, px_slot *slot)
+{
+	px_lock_state state = PX_LOCK_GRANTED;
+
+	*slot = 0;
+	for (px_lock_ref ref = 0; (ref = px_lock_next_of_owner(&l->table, l->self, owner, ref)) != 0;)
+	{
+		const px_lock *lock = px_lock_at(&l->table, ref);
+
+		if (lock->id < from_id)
+			break;
+		if (lock->state > PX_LOCK_GRANTED)
+			return (px_lock_state) lock->state;
+		if (lock->state == PX_LOCK_WAITING)
+			state = PX_LOCK_WAITING;
+		*slot = px_max64(*slot, lock->slot);
+	}
+	return state;
+}
+
+void
+px_locks_release(px_locks *l, uint32_t owner, uint64_t from_id, px_slot committed)
+{
+	uint32_t n = remove_locks(l, l->self, owner, from_id, committed);
+
+	l->own -= n;
+	if (n > 0)
+		tell_manager(l, PX_LOCK_MSG_RELEASE,
+					 &(px_lock){.id = from_id, .slot = committed, .owner = owner});
+}

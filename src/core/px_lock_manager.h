@@ -1,0 +1,70 @@
+/*
+ * px_lock_manager.h
+ *	  One node's part in cluster-wide row locks (protocol.md § 6.4).
+ *
+ * Every call may produce actions, which the caller takes with px_locks_next() before it makes the next call.
+ * Messages to one node must arrive in order, unless px_locks_lost() is called on one of the two nodes.
+ */
+#ifndef PX_LOCK_MANAGER_H
+#define PX_LOCK_MANAGER_H
+
+#include "px_lock_appoint.h"
+#include "px_lock_table.h"
+
+typedef enum px_lock_action_kind
+{
+	PX_LOCK_SEND,
+	PX_LOCK_REPLY, /* a message that need not stay in order */
+	PX_LOCK_WAKE   /* a request of message.lock.owner is decided */
+} px_lock_action_kind;
+
+typedef struct px_lock_action
+{
+	px_lock_action_kind kind;
+	px_node to;
+	px_lock_message message;
+} px_lock_action;
+
+/* One block of memory, given by the caller.  It holds no pointers. */
+typedef struct px_locks px_locks;
+
+extern size_t px_locks_bytes(uint32_t capacity);
+
+/* 'instance' is a random number below 2^62 that tells this start of the node from others. */
+extern px_locks *px_locks_init(void *memory, uint32_t capacity, px_node self, uint64_t instance);
+
+extern px_node px_locks_self(const px_locks *l);
+extern bool px_locks_next(px_locks *l, px_lock_action *action);
+
+/* ---- transactions of this node ---- */
+
+/* Requests a lock, given by key, table, owner, modes, scope and flags.  Returns its id, or 0 if memory is full. */
+extern uint64_t px_locks_request(px_locks *l, const px_lock *request);
+
+/*
+ * The state of the owner's requests from this id on: refused if one is, else waiting if one is.  If all are
+ * granted, *slot is what the node must have applied.
+ */
+extern px_lock_state px_locks_state(px_locks *l, uint32_t owner, uint64_t from_id, px_slot *slot);
+
+/* Releases or withdraws them.  'committed' is a slot by which the transaction has committed, or 0. */
+extern void px_locks_release(px_locks *l, uint32_t owner, uint64_t from_id, px_slot committed);
+
+/* When the leader last confirmed that this node takes part; 0 if never. */
+extern px_usec px_locks_confirmed_at(const px_locks *l);
+
+/* ---- other nodes, and time ---- */
+
+extern void px_locks_receive(px_locks *l, px_node from, const px_lock_message *m, px_usec now);
+
+/* Messages between this node and that one may have been lost. */
+extern void px_locks_lost(px_locks *l, px_node node);
+
+/* To be called once in a heartbeat interval, and when the leader changes or a first request is made. */
+extern void px_locks_tick(px_locks *l, const px_lock_view *view, px_usec now);
+
+/* The node that grants locks, or 0; and the locks.  Only the manager knows those of other nodes. */
+extern px_node px_locks_manager(const px_locks *l);
+extern px_lock_table *px_locks_table(px_locks *l);
+
+#endif /* PX_LOCK_MANAGER_H */

@@ -1,0 +1,274 @@
+/*
+ * px_lock_table.c
+ *	  Row locks that are held or awaited, and the rules by which they are granted (protocol.md § 6.4).
+ *
+ * A request waits for the holders that block it.  It also queues behind earlier requests that block it, but
+ * only if it conflicts with a holder, as in PostgreSQL: a sharer joins other sharers at once.  So a node whose
+ * sessions keep passing a row among themselves does not starve the other nodes.  A transaction that holds the key
+ * already never queues, because the earlier requests may be waiting for it.
+ *
+ * A grant names the last slot at which a transaction that held the key has committed.  That is remembered for
+ * each hash bucket, so it may be later than necessary, but never earlier.
+ *
+ * Not its business: which node decides, and how requests get there (px_lock_manager.c).
+ */
+#include <string.h>
+
+#include "px_lock_table.h"
+
+static px_lock_entry *
+entry(px_lock_table *t, px_lock_ref ref)
+{
+	PX_ASSERT(ref >= 1 && ref <= t->highest);
+	return (px_lock_entry *) (t + 1) + (ref - 1);
+}
+
+static uint32_t
+bucket(uint64_t key)
+{
+	return (uint32_t) (key ^ key >> 32) % PX_LOCK_BUCKETS;
+}
+
+static px_lock_ref *
+owner_chain(px_lock_table *t, px_node node, uint32_t owner)
+{
+	return &t->of_owner[(owner + node * 331U) % PX_LOCK_OWNER_BUCKETS];
+}
+
+size_t
+px_lock_table_bytes(uint32_t capacity)
+{
+	return sizeof(px_lock_table) + sizeof(px_lock_entry) * capacity;
+}
+
+void
+px_lock_table_init(px_lock_table *t, uint32_t capacity)
+{
+	memset(t, 0, sizeof(*t));
+	t->capacity = capacity;
+}
+
+px_lock *
+px_lock_at(px_lock_table *t, px_lock_ref ref)
+{
+	return &entry(t, ref)->lock;
+}
+
+px_lock_ref
+px_lock_add(px_lock_table *t, const px_lock *lock)
+{
+	px_lock_ref *of_owner = owner_chain(t, lock->node, lock->owner);
+	px_lock_ref *last = &t->of_key[bucket(lock->key)];
+	px_lock_ref ref = t->free;
+
+	PX_ASSERT(lock->node != 0);
+	if (t->used >= t->capacity - (lock->scope == PX_LOCK_ROW ? t->capacity / 8 : 0))
+		return 0;
+	if (ref != 0)
+		t->free = entry(t, ref)->next_of_key;
+	else
+		ref = ++t->highest;
+	t->used++;
+	*entry(t, ref) = (px_lock_entry){*lock, 0, *of_owner};
+	*of_owner = ref;
+	while (*last != 0)
+		last = &entry(t, *last)->next_of_key;
+	*last = ref;
+	return ref;
+}
+
+/* Commits under intent locks concern only a lock on the whole table, so they are noted apart. */
+static px_slot *
+released_at(px_lock_table *t, uint64_t key, bool of_intents)
+{
+	return &t->released_at[bucket(key) ^ (of_intents ? 1 : 0)];
+}
+
+void
+px_lock_remove(px_lock_table *t, px_lock_ref ref, px_slot committed)
+{
+	px_lock_entry *e = entry(t, ref);
+	px_slot *slot = released_at(t, e->lock.key, e->lock.scope == PX_LOCK_INTENT);
+	px_lock_ref *link = &t->of_key[bucket(e->lock.key)];
+
+	*slot = px_max64(*slot, committed);
+	while (*link != ref)
+		link = &entry(t, *link)->next_of_key;
+	*link = e->next_of_key;
+	link = owner_chain(t, e->lock.node, e->lock.owner);
+	while (*link != ref)
+		link = &entry(t, *link)->next_of_owner;
+	*link = e->next_of_owner;
+	e->lock.node = 0;
+	e->next_of_key = t->free;
+	t->free = ref;
+	t->used--;
+}
+
+px_lock_ref
+px_lock_next_of_key(px_lock_table *t, uint64_t key, px_lock_ref ref)
+{
+	ref = ref == 0 ? t->of_key[bucket(key)] : entry(t, ref)->next_of_key;
+	while (ref != 0 && entry(t, ref)->lock.key != key)
+		ref = entry(t, ref)->next_of_key;
+	return ref;
+}
+
+px_lock_ref
+px_lock_next_of_owner(px_lock_table *t, px_node node, uint32_t owner, px_lock_ref ref)
+{
+	ref = ref == 0 ? *owner_chain(t, node, owner) : entry(t, ref)->next_of_owner;
+	while (ref != 0 && (entry(t, ref)->lock.node != node || entry(t, ref)->lock.owner != owner))
+		ref = entry(t, ref)->next_of_owner;
+	return ref;
+}
+
+px_lock_ref
+px_lock_next(px_lock_table *t, px_lock_ref ref)
+{
+	while (++ref <= t->highest)
+	{
+		if (entry(t, ref)->lock.node != 0)
+			return ref;
+	}
+	return 0;
+}
+
+/* ---- the rules ---- */
+
+/* The modes that conflict with any of these. */
+static unsigned
+conflicting(unsigned modes)
+{
+	unsigned with = modes & PX_LOCK_UNIQUE;
+
+	if (modes & PX_LOCK_KEY_SHARE)
+		with |= PX_LOCK_UPDATE;
+	if (modes & PX_LOCK_SHARE)
+		with |= PX_LOCK_UPDATE | PX_LOCK_NO_KEY_UPDATE;
+	if (modes & PX_LOCK_NO_KEY_UPDATE)
+		with |= PX_LOCK_UPDATE | PX_LOCK_NO_KEY_UPDATE | PX_LOCK_SHARE;
+	if (modes & PX_LOCK_UPDATE)
+		with |= PX_LOCK_UPDATE | PX_LOCK_NO_KEY_UPDATE | PX_LOCK_SHARE | PX_LOCK_KEY_SHARE;
+	return with;
+}
+
+static bool
+same_owner(const px_lock *a, const px_lock *b)
+{
+	return a->node == b->node && a->owner == b->owner;
+}
+
+/* Would they conflict on one server? */
+static bool
+conflict(const px_lock *a, const px_lock *b)
+{
+	return a->key == b->key && !same_owner(a, b) && (conflicting(a->modes) & b->modes) != 0 &&
+		   (a->scope != PX_LOCK_INTENT || b->scope != PX_LOCK_INTENT);
+}
+
+bool
+px_lock_blocks(const px_lock *a, const px_lock *b)
+{
+	if (!conflict(a, b) || (a->flags & b->flags & PX_LOCK_KEYED) != 0)
+		return false;
+	return a->node != b->node || ((a->flags | b->flags) & PX_LOCK_KEYED) != 0;
+}
+
+/* What a request meets at its key. */
+typedef struct standing
+{
+	bool blocked;      /* by a holder */
+	bool contended;    /* it conflicts with a holder, which may be on its own node */
+	bool holds;        /* its transaction holds the key in some mode */
+	bool behind;       /* an earlier request blocks it */
+	bool behind_table; /* and that one is for the whole table */
+} standing;
+
+static standing
+look(px_lock_table *t, px_lock_ref ref)
+{
+	const px_lock *request = px_lock_at(t, ref);
+	standing s = {0};
+	bool earlier = true;
+
+	for (px_lock_ref r = 0; (r = px_lock_next_of_key(t, request->key, r)) != 0;)
+	{
+		const px_lock *other = px_lock_at(t, r);
+
+		earlier = earlier && r != ref;
+		if (other->state == PX_LOCK_GRANTED)
+		{
+			s.blocked |= px_lock_blocks(other, request);
+			s.contended |= conflict(other, request);
+			s.holds |= same_owner(other, request);
+			if (s.blocked && request->scope != PX_LOCK_TABLE)
+				break;
+		}
+		else if (other->state == PX_LOCK_WAITING && earlier && px_lock_blocks(other, request))
+		{
+			s.behind = true;
+			s.behind_table |= other->scope == PX_LOCK_TABLE;
+		}
+	}
+	return s;
+}
+
+static bool
+queues(standing s)
+{
+	return s.behind && !s.holds && (s.contended || s.behind_table);
+}
+
+bool
+px_lock_decide(px_lock_table *t, px_lock_ref ref)
+{
+	px_lock *request = px_lock_at(t, ref);
+	standing s = look(t, ref);
+
+	PX_ASSERT(request->state == PX_LOCK_WAITING);
+	if (!s.blocked && !queues(s))
+	{
+		request->state = PX_LOCK_GRANTED;
+		request->slot = px_max64(t->floor, *released_at(t, request->key, false));
+		if (request->scope == PX_LOCK_TABLE)
+			request->slot = px_max64(request->slot, *released_at(t, request->key, true));
+		return true;
+	}
+
+	/* Two transactions that escalate on one table would each wait for the other's intent lock. */
+	if ((request->flags & PX_LOCK_NOWAIT) != 0 ||
+		(request->scope == PX_LOCK_TABLE && s.holds && s.behind_table))
+	{
+		request->state = PX_LOCK_BUSY;
+		return true;
+	}
+	return false;
+}
+
+static bool
+is_earlier(px_lock_table *t, px_lock_ref a, px_lock_ref b)
+{
+	while (a != 0 && a != b)
+		a = entry(t, a)->next_of_key;
+	return a != 0;
+}
+
+px_lock_ref
+px_lock_next_blocker(px_lock_table *t, px_lock_ref waiter, px_lock_ref after)
+{
+	const px_lock *request = px_lock_at(t, waiter);
+	standing s = look(t, waiter);
+
+	while ((after = px_lock_next_of_key(t, request->key, after)) != 0)
+	{
+		const px_lock *other = px_lock_at(t, after);
+
+		if (!px_lock_blocks(other, request))
+			continue;
+		if (other->state == PX_LOCK_GRANTED ||
+			(other->state == PX_LOCK_WAITING && !s.blocked && is_earlier(t, after, waiter)))
+			return after;
+	}
+	return 0;
+}

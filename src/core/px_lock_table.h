@@ -1,0 +1,106 @@
+/*
+ * px_lock_table.h
+ *	  Row locks that are held or awaited, and the rules by which they are granted (protocol.md § 6.4).
+ *
+ * Sessions of one node are left to PostgreSQL's own row locks, so here a lock blocks other nodes only.  The
+ * exception is a keyed operation, which takes no lock in PostgreSQL.
+ */
+#ifndef PX_LOCK_TABLE_H
+#define PX_LOCK_TABLE_H
+
+#include "px_base.h"
+
+/* Modes are bits.  The first four are PostgreSQL's.  All of these numbers are part of the protocol. */
+#define PX_LOCK_KEY_SHARE 0x01
+#define PX_LOCK_SHARE 0x02
+#define PX_LOCK_NO_KEY_UPDATE 0x04
+#define PX_LOCK_UPDATE 0x08
+#define PX_LOCK_UNIQUE 0x10 /* adds a value to a unique index, or removes it */
+#define PX_LOCK_ALL_MODES 0x1f
+
+typedef enum px_lock_scope
+{
+	PX_LOCK_ROW,    /* the key stands for a row, or for a value of a unique index */
+	PX_LOCK_INTENT, /* it stands for a table, some of whose rows are locked in these modes */
+	PX_LOCK_TABLE   /* and all of whose rows are: lock escalation */
+} px_lock_scope;
+
+#define PX_LOCK_NOWAIT 0x01
+#define PX_LOCK_KEYED 0x02 /* for a keyed operation.  The log orders those among themselves */
+
+typedef enum px_lock_state
+{
+	PX_LOCK_WAITING,
+	PX_LOCK_GRANTED,
+	PX_LOCK_BUSY, /* refused, because it must not or cannot wait */
+	PX_LOCK_FULL  /* refused for lack of memory */
+} px_lock_state;
+
+typedef struct px_lock
+{
+	uint64_t key;
+	uint64_t id;    /* rises with each request of its node */
+	px_slot slot;   /* once granted: its node must have applied this before it uses the lock */
+	int64_t table;  /* for display only */
+	uint32_t owner; /* the process ID of its transaction */
+	px_node node;
+	uint8_t modes;
+	uint8_t scope;
+	uint8_t flags;
+	uint8_t state;
+} px_lock;
+
+/* Locks are named by their position, from 1 on.  0 is none. */
+typedef uint32_t px_lock_ref;
+
+typedef struct px_lock_entry
+{
+	px_lock lock;
+	px_lock_ref next_of_key;   /* in the order of arrival; also the list of free entries */
+	px_lock_ref next_of_owner; /* newest first */
+} px_lock_entry;
+
+#define PX_LOCK_BUCKETS 8192
+#define PX_LOCK_OWNER_BUCKETS 1024
+
+/* It holds no pointers, and is followed by its entries. */
+typedef struct px_lock_table
+{
+	uint32_t capacity;
+	uint32_t used;
+	px_lock_ref highest; /* entries above it have never been used */
+	px_lock_ref free;
+	px_slot floor; /* every grant names at least this slot */
+	px_lock_ref of_key[PX_LOCK_BUCKETS];
+	px_lock_ref of_owner[PX_LOCK_OWNER_BUCKETS];
+	px_slot released_at[PX_LOCK_BUCKETS]; /* the last commit that held a key of the bucket */
+} px_lock_table;
+
+extern size_t px_lock_table_bytes(uint32_t capacity);
+extern void px_lock_table_init(px_lock_table *t, uint32_t capacity);
+extern px_lock *px_lock_at(px_lock_table *t, px_lock_ref ref);
+
+/* Returns 0 if there is no room.  The last eighth is reserved for locks on tables. */
+extern px_lock_ref px_lock_add(px_lock_table *t, const px_lock *lock);
+
+/* 'committed' is the slot by which its transaction has committed, or 0. */
+extern void px_lock_remove(px_lock_table *t, px_lock_ref ref, px_slot committed);
+
+/* The lock after 'ref' (0: the first) with this key, oldest first; or of this owner, newest first. */
+extern px_lock_ref px_lock_next_of_key(px_lock_table *t, uint64_t key, px_lock_ref ref);
+extern px_lock_ref px_lock_next_of_owner(px_lock_table *t, px_node node, uint32_t owner,
+										 px_lock_ref ref);
+
+/* The lock after 'ref' in no particular order.  The lock 'ref' may have been removed. */
+extern px_lock_ref px_lock_next(px_lock_table *t, px_lock_ref ref);
+
+/* Can the two not be held at the same time? */
+extern bool px_lock_blocks(const px_lock *a, const px_lock *b);
+
+/* Grants or refuses a waiting lock if the rules allow it.  Returns whether it waits no longer. */
+extern bool px_lock_decide(px_lock_table *t, px_lock_ref ref);
+
+/* The next lock after 'after' (0: the first) that a waiting one waits for. */
+extern px_lock_ref px_lock_next_blocker(px_lock_table *t, px_lock_ref waiter, px_lock_ref after);
+
+#endif /* PX_LOCK_TABLE_H */

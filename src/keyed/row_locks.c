@@ -1,0 +1,155 @@
+/*
+ * row_locks.c
+ *	  Cluster-wide row locks for keyed operations.
+ *
+ * A keyed operation is executed at its slot, where it would cancel a transaction that holds its row.  So it waits
+ * for such transactions before it is sent.  Keyed operations do not wait for each other.
+ *
+ * Only the primary key is known before the slot.  An operation that may change another unique value locks all
+ * unique values of the table.  SQL statements avoid that by taking the ordinary path.
+ *
+ * No state.
+ */
+#include "postgres.h"
+
+#include "access/relation.h"
+#include "executor/tuptable.h"
+#include "utils/lsyscache.h"
+#include "utils/rel.h"
+
+#include "base/compat.h"
+#include "keyed/row_locks.h"
+#include "locks/access_method.h"
+#include "locks/lock_key.h"
+#include "locks/transaction.h"
+#include "tables/table.h"
+
+static bool
+is_write(const PaxosKeyedOp *op)
+{
+	return op->verb < PAXOS_VERB_EXISTS;
+}
+
+static bool
+sets_unique_column(const PaxosLockKeys *keys, Relation rel, const PaxosKeyedOp *op)
+{
+	TupleDesc desc = RelationGetDescr(rel);
+
+	for (int i = 0; i < op->n_sets; i++)
+	{
+		if (paxos_lock_keys_use(keys, op->sets[i].attnum))
+			return true;
+	}
+	for (int i = 0; i < desc->natts; i++)
+	{
+		if (TupleDescAttr(desc, i)->attgenerated && paxos_lock_keys_use(keys, (AttrNumber) (i + 1)))
+			return true;
+	}
+	return false;
+}
+
+static bool
+changes_other_unique_values(const PaxosLockKeys *keys, Relation rel, const PaxosKeyedOp *op)
+{
+	return paxos_lock_keys_count(keys) > 1 &&
+		   (op->verb != PAXOS_VERB_UPDATE || sets_unique_column(keys, rel, op));
+}
+
+bool
+paxos_keyed_can_lock(Relation rel, const PaxosKeyedOp *op)
+{
+	const PaxosLockKeys *keys = paxos_row_locks_wanted() ? paxos_lock_keys(rel) : NULL;
+
+	return keys == NULL || !changes_other_unique_values(keys, rel, op);
+}
+
+/* Returns 0 if the key is not known before the slot, or names no row. */
+static uint64
+primary_key(PaxosLockKeys *keys, Relation rel, const PaxosKeyedOp *op)
+{
+	TupleDesc desc = RelationGetDescr(rel);
+	TupleTableSlot *row = ExecStoreAllNullTuple(paxos_lock_keys_slot(keys));
+	uint64 key;
+
+	for (int i = 0; i < op->n_key; i++)
+	{
+		const PaxosColumn *column = &op->key[i];
+		Oid input;
+		Oid parameter;
+
+		if (column->isnull || column->op == PAXOS_VALUE_EXPRESSION || column->attnum > desc->natts)
+			continue;
+		getTypeInputInfo(getBaseType(TupleDescAttr(desc, column->attnum - 1)->atttypid), &input,
+						 &parameter);
+		row->tts_values[column->attnum - 1] =
+			OidInputFunctionCall(input, column->text, parameter, -1);
+		row->tts_isnull[column->attnum - 1] = false;
+	}
+	key = paxos_lock_key(keys, 0, row);
+	ExecClearTuple(row);
+	return key;
+}
+
+static uint8
+modes_of(const PaxosLockKeys *keys, Relation rel, const PaxosKeyedOp *op)
+{
+	uint8 modes = op->verb == PAXOS_VERB_UPDATE ? 0 : PX_LOCK_UNIQUE;
+
+	if (op->verb == PAXOS_VERB_DELETE || sets_unique_column(keys, rel, op))
+		return modes | PX_LOCK_UPDATE;
+	return modes | PX_LOCK_NO_KEY_UPDATE;
+}
+
+/* These operations are on one table.  Its lock is not kept during the wait. */
+static void
+lock_rows(const PaxosKeyedOp *ops, int n)
+{
+	Relation rel = try_relation_open(paxos_table_relid(ops[0].table_id), AccessShareLock);
+	PaxosRowLocks wanted = {.table_id = ops[0].table_id, .keyed = true};
+	PaxosLockKeys *keys;
+
+	if (rel == NULL)
+		return; /* the slot will say so */
+	paxos_row_locks_require(rel);
+	keys = paxos_lock_keys(rel);
+	wanted.table_name = pstrdup(RelationGetRelationName(rel));
+	for (int i = 0; keys != NULL && paxos_lock_keys_have_primary(keys) && i < n; i++)
+	{
+		uint64 key = is_write(&ops[i]) ? primary_key(keys, rel, &ops[i]) : 0;
+
+		if (key != 0)
+			paxos_row_locks_add(&wanted, key, modes_of(keys, rel, &ops[i]));
+		if (is_write(&ops[i]) && changes_other_unique_values(keys, rel, &ops[i]))
+			wanted.table_modes = PX_LOCK_UNIQUE;
+	}
+	relation_close(rel, AccessShareLock);
+	(void) paxos_row_locks_acquire(&wanted, LockWaitBlock);
+}
+
+static void
+lock_list(const PaxosKeyedOp *ops, int n)
+{
+	for (int first = 0, next = 1; first < n; first = next++)
+	{
+		while (next < n && ops[next].table_id == ops[first].table_id)
+			next++;
+		if (!PaxosTableIsKept(ops[first].table_id))
+			lock_rows(ops + first, next - first);
+	}
+}
+
+void
+paxos_keyed_lock_rows(const PaxosCommand *command)
+{
+	if (!paxos_row_locks_wanted())
+		return;
+	if (command->kind == PAXOS_COMMAND_KEYED)
+		lock_list(&command->u.keyed, 1);
+	else if (command->kind == PAXOS_COMMAND_LIST)
+		lock_list(command->u.list.ops, command->u.list.n);
+	else if (command->kind == PAXOS_COMMAND_TXN)
+	{
+		lock_list(command->u.txn.then_ops.ops, command->u.txn.then_ops.n);
+		lock_list(command->u.txn.else_ops.ops, command->u.txn.else_ops.n);
+	}
+}

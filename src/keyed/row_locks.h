@@ -1,0 +1,18 @@
+/*
+ * row_locks.h
+ *	  Cluster-wide row locks for keyed operations (keyed/row_locks.c).
+ */
+#ifndef PAXOS_KEYED_ROW_LOCKS_H
+#define PAXOS_KEYED_ROW_LOCKS_H
+
+#include "utils/relcache.h"
+
+#include "command/command.h"
+
+/* Can all that the operation may change be locked before it is sent?  If not, a write set should do the work. */
+extern bool paxos_keyed_can_lock(Relation rel, const PaxosKeyedOp *op);
+
+/* Waits until no transaction holds a row that the command changes, if paxos.row_locks asks for that. */
+extern void paxos_keyed_lock_rows(const PaxosCommand *command);
+
+#endif /* PAXOS_KEYED_ROW_LOCKS_H */

@@ -1,0 +1,364 @@
+/*
+ * access_method.c
+ *	  The table access method of consensus tables: PostgreSQL's heap, with row locks across nodes.
+ *
+ * The access method is the only place that sees every row just before PostgreSQL locks or changes it: for joins,
+ * MERGE, ON CONFLICT, COPY, foreign keys and triggers alike.  The cluster-wide lock must come first, because the
+ * learner may need the row to apply what its former holder has committed.  The heap then finds the row updated,
+ * and the executor follows it to its newest version, as on one server.
+ *
+ * A row is locked in the mode that the learners of other nodes will need.  That is PostgreSQL's own, except that
+ * a change of any column of a unique index takes FOR UPDATE, even if the index is partial or on an expression.
+ *
+ * State: the relation whose index is being built.
+ */
+#include "postgres.h"
+
+#include "access/heapam.h"
+#include "access/htup_details.h"
+#include "access/tableam.h"
+#include "access/xact.h"
+#include "fmgr.h"
+#include "miscadmin.h"
+#include "nodes/execnodes.h"
+#include "utils/inval.h"
+#include "utils/rel.h"
+#include "utils/snapmgr.h"
+
+#include "base/compat.h"
+#include "base/settings.h"
+#include "base/stand_aside.h"
+#include "locks/access_method.h"
+#include "locks/lock_key.h"
+#include "locks/replaced_row.h"
+#include "locks/transaction.h"
+
+PG_FUNCTION_INFO_V1(paxos_table_handler);
+
+static const TableAmRoutine *heap = NULL;
+static TableAmRoutine routine;
+
+bool
+paxos_row_locks_wanted(void)
+{
+	return paxos_row_locks == PAXOS_LOCKS_CLUSTER && !paxos_applying && !paxos_trying &&
+		   !IsBinaryUpgrade && !paxos_in_own_script();
+}
+
+void
+paxos_row_locks_require(Relation rel)
+{
+	if (rel->rd_tableam != NULL && rel->rd_tableam != &routine && paxos_row_locks_wanted())
+		ereport(ERROR, (errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+						errmsg("cluster-wide row locks require version 1.2 of the extension"),
+						errhint("Run ALTER EXTENSION paxos_ext UPDATE on every node, or set "
+								"paxos.row_locks to \"local\".")));
+}
+
+/* ---- which locks ---- */
+
+static PaxosLockKeys *
+begin_locks(Relation rel, PaxosRowLocks *wanted)
+{
+	PaxosLockKeys *keys = paxos_row_locks_wanted() ? paxos_lock_keys(rel) : NULL;
+
+	if (keys == NULL || paxos_lock_keys_count(keys) == 0)
+		return NULL;
+	*wanted = (PaxosRowLocks){paxos_lock_keys_table_id(keys), RelationGetRelationName(rel)};
+	return keys;
+}
+
+/* No other transaction can see a row that this one has inserted. */
+static void
+want_row(PaxosRowLocks *wanted, PaxosLockKeys *keys, TupleTableSlot *row, uint8 mode)
+{
+	HeapTupleHeader header = ExecFetchSlotHeapTuple(row, false, NULL)->t_data;
+
+	if (paxos_lock_keys_have_primary(keys) &&
+		((header->t_infomask & HEAP_UPDATED) != 0 ||
+		 !TransactionIdIsCurrentTransactionId(HeapTupleHeaderGetXmin(header))))
+		paxos_row_locks_add(wanted, paxos_lock_key(keys, 0, row), mode);
+}
+
+/* The unique values that a change adds or removes.  Either row may be NULL. */
+static void
+want_values(PaxosRowLocks *wanted, PaxosLockKeys *keys, TupleTableSlot *before,
+			TupleTableSlot *after)
+{
+	for (int i = 0; i < paxos_lock_keys_count(keys); i++)
+	{
+		uint64 old_key = before != NULL ? paxos_lock_key(keys, i, before) : 0;
+		uint64 new_key = after != NULL ? paxos_lock_key(keys, i, after) : 0;
+
+		if (old_key == new_key && paxos_lock_key_is_exact(keys, i))
+			continue;
+		if (old_key != 0)
+			paxos_row_locks_add(wanted, old_key, PX_LOCK_UNIQUE);
+		if (new_key != 0)
+			paxos_row_locks_add(wanted, new_key, PX_LOCK_UNIQUE);
+	}
+}
+
+typedef enum Operation
+{
+	OPERATION_LOCK,
+	OPERATION_UPDATE,
+	OPERATION_DELETE
+} Operation;
+
+/* Returns false if the row is to be skipped. */
+static bool
+lock_stored_row(Relation rel, ItemPointer tid, Operation operation, LockTupleMode mode,
+				TupleTableSlot *after, LockWaitPolicy policy)
+{
+	PaxosRowLocks wanted;
+	PaxosLockKeys *keys = begin_locks(rel, &wanted);
+	TupleTableSlot *row;
+
+	if (keys == NULL || !ItemPointerIsValid(tid) || ItemPointerIndicatesMovedPartitions(tid))
+		return true;
+	row = paxos_lock_keys_slot(keys);
+	if (!heap->tuple_fetch_row_version(rel, tid, SnapshotAny, row))
+		return true;
+
+	/* The slot outlives a subtransaction, and its buffer pin would not. */
+	PG_TRY();
+	{
+		if (operation == OPERATION_UPDATE && paxos_lock_keys_change(keys, row, after))
+			mode = LockTupleExclusive;
+		want_row(&wanted, keys, row, (uint8) (PX_LOCK_KEY_SHARE << mode));
+		if (operation != OPERATION_LOCK && mode == LockTupleExclusive)
+			want_values(&wanted, keys, row, after);
+	}
+	PG_FINALLY();
+	{
+		ExecClearTuple(row);
+	}
+	PG_END_TRY();
+	return paxos_row_locks_acquire(&wanted, policy);
+}
+
+static void
+lock_new_rows(Relation rel, TupleTableSlot **rows, int n)
+{
+	PaxosRowLocks wanted;
+	PaxosLockKeys *keys = begin_locks(rel, &wanted);
+
+	if (keys == NULL)
+		return;
+	for (int i = 0; i < n; i++)
+		want_values(&wanted, keys, NULL, rows[i]);
+	(void) paxos_row_locks_acquire(&wanted, LockWaitBlock);
+}
+
+/* ---- the callbacks ---- */
+
+static void
+tuple_insert(Relation rel, TupleTableSlot *row, CommandId cid, int options, BulkInsertState bulk)
+{
+	lock_new_rows(rel, &row, 1);
+	heap->tuple_insert(rel, row, cid, options, bulk);
+}
+
+static void
+multi_insert(Relation rel, TupleTableSlot **rows, int n, CommandId cid, int options,
+			 BulkInsertState bulk)
+{
+	lock_new_rows(rel, rows, n);
+	heap->multi_insert(rel, rows, n, cid, options, bulk);
+}
+
+/* If another node inserts the key meanwhile, the insertion into the index fails, and ON CONFLICT starts over. */
+static int speculation_mark = 0;
+
+static void
+tuple_insert_speculative(Relation rel, TupleTableSlot *row, CommandId cid, int options,
+						 BulkInsertState bulk, uint32 token)
+{
+	speculation_mark = paxos_row_locks_mark();
+	lock_new_rows(rel, &row, 1);
+	heap->tuple_insert_speculative(rel, row, cid, options, bulk, token);
+}
+
+static void
+tuple_complete_speculative(Relation rel, TupleTableSlot *row, uint32 token, bool succeeded)
+{
+	heap->tuple_complete_speculative(rel, row, token, succeeded);
+	if (!succeeded)
+		paxos_row_locks_release_since(speculation_mark);
+}
+
+static bool
+was_replaced(Relation rel, TM_Result result, ItemPointerData tid, ItemPointer current)
+{
+	return result == TM_Deleted && !paxos_applying && !IsolationUsesXactSnapshot() &&
+		   paxos_replaced_row_find(rel, tid, current);
+}
+
+/*
+ * After TM_Updated the executor locks the newest version next, so the transaction keeps its place at the row.
+ */
+static TM_Result
+finish_change(Relation rel, ItemPointer tid, TM_Result result, TM_FailureData *failure, int mark)
+{
+	if (was_replaced(rel, result, *tid, &failure->ctid))
+		return TM_Updated;
+	if (result == TM_Deleted)
+		paxos_row_locks_release_since(mark);
+	return result;
+}
+
+static TM_Result
+tuple_delete(Relation rel, ItemPointer tid, CommandId cid, Snapshot snapshot, Snapshot crosscheck,
+			 bool wait, TM_FailureData *failure, bool changing_partition)
+{
+	int mark = paxos_row_locks_mark();
+
+	(void) lock_stored_row(rel, tid, OPERATION_DELETE, LockTupleExclusive, NULL, LockWaitBlock);
+	return finish_change(
+		rel, tid,
+		heap->tuple_delete(rel, tid, cid, snapshot, crosscheck, wait, failure, changing_partition),
+		failure, mark);
+}
+
+static TM_Result
+tuple_update(Relation rel, ItemPointer tid, TupleTableSlot *row, CommandId cid, Snapshot snapshot,
+			 Snapshot crosscheck, bool wait, TM_FailureData *failure, LockTupleMode *mode,
+			 PaxosUpdateIndexes *indexes)
+{
+	int mark = paxos_row_locks_mark();
+
+	(void) lock_stored_row(rel, tid, OPERATION_UPDATE, LockTupleNoKeyExclusive, row, LockWaitBlock);
+	return finish_change(
+		rel, tid,
+		heap->tuple_update(rel, tid, row, cid, snapshot, crosscheck, wait, failure, mode, indexes),
+		failure, mark);
+}
+
+static TM_Result
+tuple_lock(Relation rel, ItemPointer tid, Snapshot snapshot, TupleTableSlot *row, CommandId cid,
+		   LockTupleMode mode, LockWaitPolicy policy, uint8 flags, TM_FailureData *failure)
+{
+	int mark = paxos_row_locks_mark();
+	bool replaced = false;
+	TM_Result result;
+
+	failure->traversed = false;
+	if (!lock_stored_row(rel, tid, OPERATION_LOCK, mode, NULL, policy))
+		return TM_WouldBlock;
+	for (;;)
+	{
+		ItemPointerData from = *tid;
+
+		result = heap->tuple_lock(rel, tid, snapshot, row, cid, mode, policy, flags, failure);
+		if ((flags & TUPLE_LOCK_FLAG_FIND_LAST_VERSION) == 0 ||
+			!was_replaced(rel, result, from, tid))
+			break;
+		replaced = true;
+		CHECK_FOR_INTERRUPTS();
+	}
+	failure->traversed |= replaced;
+
+	/* A local transaction may have changed the primary key. */
+	if (result == TM_Ok && failure->traversed &&
+		!lock_stored_row(rel, tid, OPERATION_LOCK, mode, NULL, policy))
+		result = TM_WouldBlock;
+	if (result == TM_WouldBlock || result == TM_Deleted)
+		paxos_row_locks_release_since(mark);
+	return result;
+}
+
+/*
+ * The heap builds indexes with heap_getnext(), which accepts only a relation with its own routine.  So the
+ * relation gets that for the time of the scan, also when its cache entry is rebuilt meanwhile.
+ */
+static Relation scanned = NULL;
+
+static void
+keep_heap_routine(Datum arg, Oid relid)
+{
+	if (scanned != NULL)
+		scanned->rd_tableam = heap;
+}
+
+/* Returns the relation of an enclosing scan. */
+static Relation
+begin_heap_scan(Relation rel)
+{
+	static bool registered = false;
+	Relation outer = scanned;
+
+	if (!registered)
+		CacheRegisterRelcacheCallback(keep_heap_routine, (Datum) 0);
+	registered = true;
+	scanned = rel;
+	rel->rd_tableam = heap;
+	return outer;
+}
+
+static void
+end_heap_scan(Relation outer)
+{
+	scanned->rd_tableam = &routine;
+	scanned = outer;
+	keep_heap_routine((Datum) 0, InvalidOid);
+}
+
+static double
+index_build_range_scan(Relation rel, Relation index, IndexInfo *info, bool allow_sync,
+					   bool any_visible, bool progress, BlockNumber start, BlockNumber n_blocks,
+					   IndexBuildCallback callback, void *state, TableScanDesc scan)
+{
+	Relation outer = begin_heap_scan(rel);
+	volatile double n_rows = 0;
+
+	PG_TRY();
+	{
+		n_rows = heap->index_build_range_scan(rel, index, info, allow_sync, any_visible, progress,
+											  start, n_blocks, callback, state, scan);
+	}
+	PG_FINALLY();
+	{
+		end_heap_scan(outer);
+	}
+	PG_END_TRY();
+	return n_rows;
+}
+
+static void
+index_validate_scan(Relation rel, Relation index, IndexInfo *info, Snapshot snapshot,
+					struct ValidateIndexState *state)
+{
+	Relation outer = begin_heap_scan(rel);
+
+	PG_TRY();
+	{
+		heap->index_validate_scan(rel, index, info, snapshot, state);
+	}
+	PG_FINALLY();
+	{
+		end_heap_scan(outer);
+	}
+	PG_END_TRY();
+}
+
+/* paxos.table_handler(internal) */
+Datum
+paxos_table_handler(PG_FUNCTION_ARGS)
+{
+	if (heap == NULL)
+	{
+		heap = GetHeapamTableAmRoutine();
+		routine = *heap;
+		routine.tuple_insert = tuple_insert;
+		routine.multi_insert = multi_insert;
+		routine.tuple_insert_speculative = tuple_insert_speculative;
+		routine.tuple_complete_speculative = tuple_complete_speculative;
+		routine.tuple_delete = tuple_delete;
+		routine.tuple_update = tuple_update;
+		routine.tuple_lock = tuple_lock;
+		routine.index_build_range_scan = index_build_range_scan;
+		routine.index_validate_scan = index_validate_scan;
+	}
+	PG_RETURN_POINTER(&routine);
+}

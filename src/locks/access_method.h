@@ -1,0 +1,16 @@
+/*
+ * access_method.h
+ *	  The table access method of consensus tables (locks/access_method.c).
+ */
+#ifndef PAXOS_LOCKS_ACCESS_METHOD_H
+#define PAXOS_LOCKS_ACCESS_METHOD_H
+
+#include "utils/relcache.h"
+
+/* Does this session lock rows across nodes now? */
+extern bool paxos_row_locks_wanted(void);
+
+/* Raises an error if it does, and the extension's script is too old for that. */
+extern void paxos_row_locks_require(Relation rel);
+
+#endif /* PAXOS_LOCKS_ACCESS_METHOD_H */

@@ -1,0 +1,264 @@
+/*
+ * lock_key.c
+ *	  The keys by which rows and unique values are locked across nodes.
+ *
+ * A key is a digest of the table's number and of a row's values in one unique index.  A row is locked by its key
+ * in the primary key.  Unlike the keys of write sets (command/row_key.c), which are a stored format, these
+ * evaluate index expressions and predicates, so that unrelated rows do not wait for each other.
+ *
+ * Equal values must give equal keys on every node.  A column is left out if that is not certain: because of its
+ * type, its operator class, or an exclusion constraint.  More rows then share a key, which costs waits only.
+ *
+ * State: what is known about the tables of the running transaction.
+ */
+#include "postgres.h"
+
+#include "access/genam.h"
+#include "access/sysattr.h"
+#include "access/transam.h"
+#include "catalog/index.h"
+#include "catalog/pg_type.h"
+#include "executor/executor.h"
+#include "nodes/nodeFuncs.h"
+#include "utils/inval.h"
+#include "utils/lsyscache.h"
+#include "utils/memutils.h"
+#include "utils/rel.h"
+
+#include "base/compat.h"
+#include "base/digest.h"
+#include "command/row_key.h"
+#include "locks/lock_key.h"
+#include "tables/table.h"
+
+typedef struct KeyIndex
+{
+	IndexInfo *info;
+	ExprState *predicate;
+	Oid type[INDEX_MAX_KEYS]; /* InvalidOid: the column is left out */
+} KeyIndex;
+
+struct PaxosLockKeys
+{
+	struct PaxosLockKeys *next;
+	Oid relid;
+	bool stale;
+	int64 table_id; /* 0: its rows are not locked */
+	bool has_primary;
+	int n;
+	KeyIndex *indexes;
+	Bitmapset *columns; /* as paxos_key_columns() has them */
+	TupleTableSlot *slot;
+};
+
+static MemoryContext context = NULL;
+static MemoryContextCallback context_gone;
+static PaxosLockKeys *known = NULL;
+static EState *estate = NULL; /* made for the first expression */
+
+static void
+forget_all(void *arg)
+{
+	context = NULL;
+	known = NULL;
+	estate = NULL;
+}
+
+static void
+invalidate(Datum arg, Oid relid)
+{
+	for (PaxosLockKeys *keys = known; keys != NULL; keys = keys->next)
+		keys->stale |= !OidIsValid(relid) || keys->relid == relid;
+}
+
+static void
+make_context(void)
+{
+	static bool registered = false;
+
+	if (!registered)
+		CacheRegisterRelcacheCallback(invalidate, (Datum) 0);
+	registered = true;
+	context = TopTransactionContext;
+	context_gone.func = forget_all;
+	MemoryContextRegisterResetCallback(context, &context_gone);
+}
+
+static Oid
+comparable_type(Relation index, int column, Oid type)
+{
+	Oid collation = index->rd_indcollation[column];
+
+	if (index->rd_index->indisexclusion || !paxos_key_opclass_is_built_in(index, column) ||
+		(OidIsValid(collation) && !get_collation_isdeterministic(collation)))
+		return InvalidOid;
+	type = index->rd_opcintype[column] == BPCHAROID ? BPCHAROID : getBaseType(type);
+	return paxos_key_tells_apart(type) ? type : InvalidOid;
+}
+
+static void
+describe_index(KeyIndex *k, Relation rel, Relation index)
+{
+	IndexInfo *info = BuildIndexInfo(index);
+	int expression = 0;
+
+	k->info = info;
+	if (estate == NULL && (info->ii_Expressions != NIL || info->ii_Predicate != NIL))
+		estate = CreateExecutorState();
+	if (info->ii_Predicate != NIL)
+		k->predicate = ExecPrepareQual(info->ii_Predicate, estate);
+	for (int i = 0; i < info->ii_NumIndexKeyAttrs; i++)
+	{
+		AttrNumber attnum = info->ii_IndexAttrNumbers[i];
+
+		k->type[i] =
+			comparable_type(index, i,
+							attnum > 0 ? TupleDescAttr(RelationGetDescr(rel), attnum - 1)->atttypid
+									   : exprType(list_nth(info->ii_Expressions, expression++)));
+	}
+}
+
+static void
+describe(PaxosLockKeys *keys, Relation rel)
+{
+	List *indexes = RelationGetIndexList(rel);
+	Oid primary = PaxosPrimaryKeyIndex(rel);
+	ListCell *lc;
+
+	keys->has_primary = OidIsValid(primary);
+	if (keys->has_primary)
+		indexes = lcons_oid(primary, list_delete_oid(indexes, primary));
+	keys->indexes = palloc0(sizeof(KeyIndex) * Max(list_length(indexes), 1));
+	foreach (lc, indexes)
+	{
+		Relation index = index_open(lfirst_oid(lc), AccessShareLock);
+
+		if (index->rd_index->indisunique || index->rd_index->indisexclusion)
+		{
+			describe_index(&keys->indexes[keys->n++], rel, index);
+			keys->columns = paxos_key_columns(keys->columns, index);
+		}
+		index_close(index, AccessShareLock);
+	}
+
+	/* A copy of the descriptor is not pinned, so the slot need not be dropped. */
+	keys->slot = MakeSingleTupleTableSlot(CreateTupleDescCopyConstr(RelationGetDescr(rel)),
+										  &TTSOpsBufferHeapTuple);
+}
+
+PaxosLockKeys *
+paxos_lock_keys(Relation rel)
+{
+	PaxosLockKeys *keys = known;
+	MemoryContext old;
+
+	while (keys != NULL && (keys->relid != RelationGetRelid(rel) || keys->stale))
+		keys = keys->next;
+	if (keys != NULL)
+		return keys->table_id != 0 ? keys : NULL;
+
+	if (context == NULL)
+		make_context();
+	old = MemoryContextSwitchTo(context);
+	keys = palloc0(sizeof(PaxosLockKeys));
+	keys->relid = RelationGetRelid(rel);
+	keys->table_id = paxos_table_id(keys->relid);
+	if (PaxosTableIsKept(keys->table_id) || px_number_is_open(keys->table_id))
+		keys->table_id = 0;
+	if (keys->table_id != 0)
+		describe(keys, rel);
+	MemoryContextSwitchTo(old);
+	keys->next = known;
+	known = keys;
+	return keys->table_id != 0 ? keys : NULL;
+}
+
+int64
+paxos_lock_keys_table_id(const PaxosLockKeys *keys)
+{
+	return keys->table_id;
+}
+
+int
+paxos_lock_keys_count(const PaxosLockKeys *keys)
+{
+	return keys->n;
+}
+
+bool
+paxos_lock_keys_have_primary(const PaxosLockKeys *keys)
+{
+	return keys->has_primary;
+}
+
+bool
+paxos_lock_keys_use(const PaxosLockKeys *keys, AttrNumber attnum)
+{
+	return bms_is_member(attnum - FirstLowInvalidHeapAttributeNumber, keys->columns) ||
+		   bms_is_member(-FirstLowInvalidHeapAttributeNumber, keys->columns);
+}
+
+bool
+paxos_lock_keys_change(const PaxosLockKeys *keys, TupleTableSlot *before, TupleTableSlot *after)
+{
+	return paxos_key_columns_differ(keys->columns, before, after);
+}
+
+bool
+paxos_lock_key_is_exact(const PaxosLockKeys *keys, int index)
+{
+	const KeyIndex *k = &keys->indexes[index];
+
+	for (int i = 0; i < k->info->ii_NumIndexKeyAttrs; i++)
+	{
+		if (!OidIsValid(k->type[i]))
+			return false;
+	}
+	return true;
+}
+
+TupleTableSlot *
+paxos_lock_keys_slot(PaxosLockKeys *keys)
+{
+	return keys->slot;
+}
+
+/* Returns false if the row is not in the index. */
+static bool
+index_values(KeyIndex *k, TupleTableSlot *row, Datum *values, bool *isnull)
+{
+	if (k->info->ii_Expressions != NIL || k->predicate != NULL)
+	{
+		MemoryContext old = MemoryContextSwitchTo(context);
+		ExprContext *econtext = GetPerTupleExprContext(estate);
+
+		MemoryContextSwitchTo(old);
+		ResetExprContext(econtext);
+		econtext->ecxt_scantuple = row;
+		if (!ExecQual(k->predicate, econtext))
+			return false;
+	}
+	FormIndexDatum(k->info, row, estate, values, isnull);
+	return true;
+}
+
+uint64
+paxos_lock_key(PaxosLockKeys *keys, int index, TupleTableSlot *row)
+{
+	KeyIndex *k = &keys->indexes[index];
+	Datum values[INDEX_MAX_KEYS];
+	bool isnull[INDEX_MAX_KEYS];
+	uint64 digest = paxos_digest_fold(0, (uint64) keys->table_id);
+
+	if (!index_values(k, row, values, isnull))
+		return 0;
+	for (int i = 0; i < k->info->ii_NumIndexKeyAttrs; i++)
+	{
+		if (isnull[i] && !k->info->ii_NullsNotDistinct)
+			return 0;
+		digest = paxos_digest_fold(digest, (uint16) k->info->ii_IndexAttrNumbers[i]);
+		if (!isnull[i] && OidIsValid(k->type[i]))
+			digest = paxos_key_fold(digest, k->type[i], values[i]);
+	}
+	return Max(digest, 1);
+}

@@ -1,0 +1,296 @@
+/*
+ * manager.c
+ *	  This node's part of the row lock manager (core/px_lock_manager.c), in shared memory.
+ *
+ * There is no process for it.  Whichever process has an event runs the core under one LWLock: a session that
+ * requests or releases, the backend that receives another node's messages, or the proposer, which supplies time.
+ * Messages are queued before that lock is released, so they keep their order.
+ *
+ * State: the core's.  A crash loses it, and so does a new node id.  The leader then begins a new epoch.
+ */
+#include "postgres.h"
+
+#include "fmgr.h"
+#include "miscadmin.h"
+#include "storage/latch.h"
+#include "storage/proc.h"
+#include "storage/procarray.h"
+#include "storage/shmem.h"
+
+#include "base/clusters.h"
+#include "base/shmem.h"
+#include "locks/manager.h"
+#include "locks/row_wait.h"
+#include "session/mailbox.h"
+
+PG_FUNCTION_INFO_V1(paxos_row_lock_manager);
+
+typedef struct Shared
+{
+	px_node node; /* for which the core was set up; 0: it was not */
+	pg_uuid_t cluster;
+	pg_atomic_uint32 wants_tick;
+} Shared;
+
+static Shared *shared = NULL; /* the core's memory follows it */
+static LWLock *manager_lock = NULL;
+
+Size
+paxos_lock_manager_shmem_size(void)
+{
+	return add_size(MAXALIGN(sizeof(Shared)), px_locks_bytes(PAXOS_MAX_ROW_LOCKS));
+}
+
+void
+paxos_lock_manager_shmem_init(void)
+{
+	bool found;
+
+	shared = ShmemInitStruct(paxos_shmem_name("paxos row locks"), paxos_lock_manager_shmem_size(),
+							 &found);
+	manager_lock = paxos_lock_of(paxos_cluster, PAXOS_LWLOCK_ROW_LOCKS);
+	if (found)
+		return;
+	shared->node = 0;
+	pg_atomic_init_u32(&shared->wants_tick, 0);
+}
+
+static px_locks *
+core(void)
+{
+	return (px_locks *) ((char *) shared + MAXALIGN(sizeof(Shared)));
+}
+
+/* Takes the lock.  Returns NULL, without it, if this node is in no cluster. */
+static px_locks *
+enter(void)
+{
+	px_node node = *(volatile px_node *) &paxos_shared->node_id;
+
+	if (node == 0)
+		return NULL;
+	LWLockAcquire(manager_lock, LW_EXCLUSIVE);
+	if (shared->node != node ||
+		memcmp(&shared->cluster, &paxos_shared->cluster_id, sizeof(pg_uuid_t)) != 0)
+	{
+		shared->node = node;
+		shared->cluster = paxos_shared->cluster_id;
+		(void) px_locks_init(core(), PAXOS_MAX_ROW_LOCKS, node, paxos_shared->instance);
+	}
+	return core();
+}
+
+static void
+wake(int pid)
+{
+	PGPROC *proc = pid != MyProcPid ? BackendPidGetProc(pid) : NULL;
+
+	if (proc != NULL)
+		SetLatch(&proc->procLatch);
+}
+
+/* Executes the core's actions, and releases the lock. */
+static void
+leave(px_locks *locks)
+{
+	px_lock_action action;
+	uint8 bytes[PX_LOCK_MESSAGE_BYTES];
+
+	while (px_locks_next(locks, &action))
+	{
+		if (action.kind == PX_LOCK_WAKE)
+		{
+			wake((int) action.message.lock.owner);
+			continue;
+		}
+		px_lock_message_put(&action.message, bytes);
+		if (action.kind == PX_LOCK_REPLY)
+			(void) paxos_mailbox_reply(action.to, PAXOS_MAIL_ROW_LOCKS, bytes, sizeof(bytes));
+		else
+			(void) paxos_mailbox_send(action.to, PAXOS_MAIL_ROW_LOCKS, bytes, sizeof(bytes));
+	}
+	LWLockRelease(manager_lock);
+}
+
+static void
+ask_for_tick(void)
+{
+	pg_atomic_write_u32(&shared->wants_tick, 1);
+	paxos_wake_proposer();
+}
+
+/* ---- sessions ---- */
+
+px_lock_state
+paxos_lock_manager_request(const px_lock *locks, int n, uint64 *first_id, px_slot *slot)
+{
+	px_locks *l = enter();
+	px_lock_state state = PX_LOCK_WAITING;
+
+	*first_id = PG_UINT64_MAX;
+	if (l == NULL)
+		return PX_LOCK_FULL;
+	for (int i = 0; i < n && state != PX_LOCK_FULL; i++)
+	{
+		px_lock request = locks[i];
+		uint64 id;
+
+		request.owner = (uint32) MyProcPid;
+		id = px_locks_request(l, &request);
+		if (id == 0)
+			state = PX_LOCK_FULL;
+		else
+			*first_id = Min(*first_id, id);
+	}
+	if (state != PX_LOCK_FULL)
+		state = px_locks_state(l, (uint32) MyProcPid, *first_id, slot);
+	if (px_locks_manager(l) == 0)
+		ask_for_tick();
+	leave(l);
+	return state;
+}
+
+px_lock_state
+paxos_lock_manager_state(uint64 first_id, px_slot *slot, px_usec *confirmed_at)
+{
+	px_lock_state state;
+
+	LWLockAcquire(manager_lock, LW_SHARED);
+	state = px_locks_state(core(), (uint32) MyProcPid, first_id, slot);
+	*confirmed_at = px_locks_confirmed_at(core());
+	LWLockRelease(manager_lock);
+	return state;
+}
+
+void
+paxos_lock_manager_release(uint64 first_id, px_slot committed)
+{
+	px_locks *l = enter();
+
+	if (l == NULL)
+		return;
+	px_locks_release(l, (uint32) MyProcPid, first_id, committed);
+	leave(l);
+}
+
+/* ---- other nodes, and time ---- */
+
+static void
+receive(px_node from, const char *data, uint32 len)
+{
+	px_lock_message message;
+	px_locks *l;
+
+	if (!px_lock_message_get((const uint8 *) data, len, &message) || (l = enter()) == NULL)
+		return;
+	px_locks_receive(l, from, &message, paxos_now_us());
+	leave(l);
+
+	/* The proposer gets the answers to its own announcements.  This one has come unasked. */
+	if (message.kind == PX_LOCK_MSG_STATUS && MyBackendType != B_BG_WORKER)
+		ask_for_tick();
+}
+
+static void
+lost(px_node node)
+{
+	px_locks *l = enter();
+
+	if (l == NULL)
+		return;
+	px_locks_lost(l, node);
+	leave(l);
+}
+
+bool
+paxos_lock_manager_wants_tick(void)
+{
+	return pg_atomic_read_u32(&shared->wants_tick) != 0;
+}
+
+void
+paxos_lock_manager_tick(const px_lock_view *view)
+{
+	px_locks *l = enter();
+
+	pg_atomic_write_u32(&shared->wants_tick, 0);
+	if (l == NULL)
+		return;
+	px_locks_tick(l, view, paxos_now_us());
+	leave(l);
+}
+
+void
+paxos_lock_manager_install(void)
+{
+	paxos_mailbox_on(PAXOS_MAIL_ROW_LOCKS, receive);
+	paxos_mailbox_on_loss(PAXOS_MAIL_ROW_LOCKS, lost);
+}
+
+/* ---- monitoring ---- */
+
+/* paxos.row_lock_manager() */
+Datum
+paxos_row_lock_manager(PG_FUNCTION_ARGS)
+{
+	px_node manager;
+
+	paxos_require_preload();
+	LWLockAcquire(manager_lock, LW_SHARED);
+	manager = shared->node != 0 ? px_locks_manager(core()) : 0;
+	LWLockRelease(manager_lock);
+	if (manager == 0)
+		PG_RETURN_NULL();
+	PG_RETURN_INT32(manager);
+}
+
+static const char *
+mode_name(const px_lock *lock)
+{
+	if (lock->scope == PX_LOCK_TABLE)
+		return "all rows";
+	if (lock->modes & PX_LOCK_UPDATE)
+		return "FOR UPDATE";
+	if (lock->modes & PX_LOCK_UNIQUE)
+		return "unique key";
+	if (lock->modes & PX_LOCK_NO_KEY_UPDATE)
+		return "FOR NO KEY UPDATE";
+	return (lock->modes & PX_LOCK_SHARE) != 0 ? "FOR SHARE" : "FOR KEY SHARE";
+}
+
+static List *
+add_blockers(List *waits, px_lock_table *table, px_lock_ref waiter)
+{
+	const px_lock *request = px_lock_at(table, waiter);
+
+	for (px_lock_ref ref = 0; (ref = px_lock_next_blocker(table, waiter, ref)) != 0;)
+	{
+		const px_lock *blocker = px_lock_at(table, ref);
+		PaxosRowWait *wait = palloc(sizeof(PaxosRowWait));
+
+		*wait = (PaxosRowWait){request->node,        (int) request->owner, blocker->node,
+							   (int) blocker->owner, request->table,       mode_name(request)};
+		waits = lappend(waits, wait);
+	}
+	return waits;
+}
+
+List *
+paxos_row_lock_waits(void)
+{
+	List *waits = NIL;
+
+	LWLockAcquire(manager_lock, LW_SHARED);
+	if (shared->node != 0 && px_locks_manager(core()) == shared->node)
+	{
+		px_lock_table *table = px_locks_table(core());
+
+		for (px_lock_ref ref = 0; (ref = px_lock_next(table, ref)) != 0;)
+		{
+			if (px_lock_at(table, ref)->state == PX_LOCK_WAITING)
+				waits = add_blockers(waits, table, ref);
+		}
+	}
+	LWLockRelease(manager_lock);
+	return waits;
+}

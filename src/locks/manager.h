@@ -1,0 +1,39 @@
+/*
+ * manager.h
+ *	  This node's part of the row lock manager, in shared memory (locks/manager.c).
+ */
+#ifndef PAXOS_LOCKS_MANAGER_H
+#define PAXOS_LOCKS_MANAGER_H
+
+#include "core/px_lock_manager.h"
+
+/* Locks of all transactions that one node has room for. */
+#define PAXOS_MAX_ROW_LOCKS 32768
+
+/* ---- sessions ---- */
+
+/*
+ * Requests locks for this process, and returns their state as px_locks_state() does.  *first_id names the first
+ * of them.  The process's latch is set when one is decided.
+ */
+extern px_lock_state paxos_lock_manager_request(const px_lock *locks, int n, uint64 *first_id,
+												px_slot *slot);
+
+/* The same later.  *confirmed_at is when the leader last confirmed that this node takes part. */
+extern px_lock_state paxos_lock_manager_state(uint64 first_id, px_slot *slot,
+											  px_usec *confirmed_at);
+
+/* Releases this process's locks from that one on.  Never raises an error. */
+extern void paxos_lock_manager_release(uint64 first_id, px_slot committed);
+
+/* ---- proposer ---- */
+
+/* Has a tick been asked for before its time? */
+extern bool paxos_lock_manager_wants_tick(void);
+extern void paxos_lock_manager_tick(const px_lock_view *view);
+
+extern void paxos_lock_manager_install(void);
+extern Size paxos_lock_manager_shmem_size(void);
+extern void paxos_lock_manager_shmem_init(void);
+
+#endif /* PAXOS_LOCKS_MANAGER_H */

@@ -1,0 +1,350 @@
+/*
+ * transaction.c
+ *	  The cluster-wide row locks of the running transaction: acquiring, waiting, releasing (protocol.md § 6.4).
+ *
+ * The first lock of a mode on a table comes with an intent lock on the table.  A transaction that has many
+ * locks escalates: it locks the whole table in that mode, and takes no further row locks there.  So its memory
+ * is bounded, here and in the lock manager.
+ *
+ * Locks are released when the transaction has ended, with the slot that it has committed.  A rolled-back
+ * subtransaction releases its own.
+ *
+ * State: a stack of the locks that are held, and a hash table that finds them by key.
+ */
+#include "postgres.h"
+
+#include "access/xact.h"
+#include "miscadmin.h"
+#include "pgstat.h"
+#include "storage/latch.h"
+#include "storage/proc.h"
+#include "utils/hsearch.h"
+#include "utils/memutils.h"
+
+#include "base/compat.h"
+#include "base/require.h"
+#include "base/settings.h"
+#include "base/shmem.h"
+#include "core/px_table.h"
+#include "locks/manager.h"
+#include "locks/transaction.h"
+#include "replicated/turn.h"
+#include "session/deadlock.h"
+#include "session/wait.h"
+#include "session/wait_state.h"
+
+#define ESCALATE_AFTER 4096
+#define CHECK_INTERVAL_MS 100
+
+typedef struct Held
+{
+	uint64 key;
+	uint64 first_id; /* of the request that it was a part of */
+	SubTransactionId subid;
+	uint8 scope;
+	uint8 before; /* the modes in which the key was held until then */
+} Held;
+
+typedef struct KeyModes
+{
+	uint64 key;
+	uint8 modes[PX_LOCK_TABLE + 1]; /* by scope */
+} KeyModes;
+
+/* These outlive transactions, so that a short one allocates nothing. */
+static Held *held = NULL;
+static int n_held = 0;
+static int held_room = 0;
+static HTAB *by_key = NULL;
+
+/* The request that is being waited for; an error leaves it to the abort. */
+static uint64 pending_id = 0;
+static uint64 refused_id = 0; /* the last request that was refused */
+
+static KeyModes *
+find(uint64 key)
+{
+	return n_held > 0 ? hash_search(by_key, &key, HASH_FIND, NULL) : NULL;
+}
+
+static void
+forget_since(int mark)
+{
+	while (n_held > mark)
+	{
+		const Held *last = &held[n_held - 1];
+		KeyModes *entry = find(last->key);
+
+		entry->modes[last->scope] = last->before;
+		if ((entry->modes[PX_LOCK_ROW] | entry->modes[PX_LOCK_INTENT] |
+			 entry->modes[PX_LOCK_TABLE]) == 0)
+			(void) hash_search(by_key, &last->key, HASH_REMOVE, NULL);
+		n_held--;
+	}
+}
+
+static void
+release_since(int mark, px_slot committed)
+{
+	uint64 first_id = mark < n_held ? held[mark].first_id : pending_id;
+
+	if (first_id != 0)
+		paxos_lock_manager_release(first_id, committed);
+	pending_id = 0;
+	forget_since(mark);
+}
+
+static void
+at_transaction_end(XactEvent event, void *arg)
+{
+	/* After an error its write set or keyed operation may have been applied nevertheless. */
+	if ((event == XACT_EVENT_COMMIT || event == XACT_EVENT_ABORT || event == XACT_EVENT_PREPARE) &&
+		(n_held > 0 || pending_id != 0))
+		release_since(0, paxos_turn_base());
+}
+
+static void
+at_subtransaction_end(SubXactEvent event, SubTransactionId subid, SubTransactionId parent,
+					  void *arg)
+{
+	int mark = n_held;
+
+	if (event != SUBXACT_EVENT_ABORT_SUB)
+		return;
+	while (mark > 0 && held[mark - 1].subid >= subid)
+		mark--;
+	release_since(mark, 0);
+}
+
+/* Everything that could fail after the grant is done before the request. */
+static void
+make_room(int n)
+{
+	if (by_key == NULL)
+	{
+		HASHCTL ctl = {.keysize = sizeof(uint64), .entrysize = sizeof(KeyModes)};
+
+		held_room = 64;
+		held = MemoryContextAlloc(TopMemoryContext, sizeof(Held) * held_room);
+		by_key = hash_create("paxos row locks", held_room, &ctl, HASH_ELEM | HASH_BLOBS);
+		RegisterXactCallback(at_transaction_end, NULL);
+		RegisterSubXactCallback(at_subtransaction_end, NULL);
+	}
+	if (n_held + n <= held_room)
+		return;
+	held = repalloc(held, sizeof(Held) * 2 * (n_held + n));
+	held_room = 2 * (n_held + n);
+}
+
+static void
+remember(const px_lock *lock, uint64 first_id)
+{
+	bool found;
+	KeyModes *entry = hash_search(by_key, &lock->key, HASH_ENTER, &found);
+
+	if (!found)
+		memset(entry->modes, 0, sizeof(entry->modes));
+	held[n_held++] = (Held){lock->key, first_id, GetCurrentSubTransactionId(), lock->scope,
+							entry->modes[lock->scope]};
+	entry->modes[lock->scope] |= lock->modes;
+}
+
+/* Those of 'modes' that the transaction's locks on the key do not include. */
+static uint8
+missing(uint64 key, px_lock_scope scope, uint8 modes)
+{
+	const KeyModes *entry = find(key);
+	uint8 has = entry != NULL ? entry->modes[scope] : 0;
+
+	/* Each of PostgreSQL's modes includes the weaker ones. */
+	for (uint8 mode = PX_LOCK_UPDATE; mode > PX_LOCK_KEY_SHARE; mode >>= 1)
+		has |= (has & mode) >> 1;
+	return modes & ~has;
+}
+
+/* ---- waiting ---- */
+
+static void
+check_timeouts(const PaxosRowLocks *wanted, px_usec began, px_usec confirmed_at, bool may_wait)
+{
+	px_usec now = paxos_now_us();
+
+	if (may_wait && LockTimeout > 0 && now - began >= (px_usec) LockTimeout * 1000)
+		ereport(
+			ERROR,
+			(errcode(ERRCODE_LOCK_NOT_AVAILABLE), errmsg("canceling statement due to lock timeout"),
+			 errcontext("while waiting for a row lock in relation \"%s\"", wanted->table_name)));
+
+	/* The leader confirms once in a heartbeat interval. */
+	if (paxos_statement_timeout_ms > 0 &&
+		now > Max(began, confirmed_at + (px_usec) paxos_election_timeout_ms * 1000) +
+				  (px_usec) paxos_statement_timeout_ms * 1000)
+		ereport(ERROR,
+				(errcode(ERRCODE_CANNOT_CONNECT_NOW),
+				 errmsg("could not reach the row lock manager within %d ms",
+						paxos_statement_timeout_ms),
+				 errdetail("%s", paxos_why_undecided()),
+				 errhint("See paxos.members for the members that this node reaches.  All of them "
+						 "need version 1.2 of the extension.")));
+}
+
+static px_lock_state
+await_decision(const PaxosRowLocks *wanted, bool may_wait, px_slot *slot)
+{
+	static uint32 wait_event = 0;
+	px_usec began = paxos_now_us();
+
+	for (;;)
+	{
+		px_usec confirmed_at;
+		px_lock_state state;
+
+		(void) WaitLatch(MyLatch, WL_LATCH_SET | WL_TIMEOUT | WL_EXIT_ON_PM_DEATH,
+						 LockTimeout > 0 ? Min(LockTimeout, CHECK_INTERVAL_MS) : CHECK_INTERVAL_MS,
+						 paxos_wait_event(&wait_event, "PaxosRowLock"));
+		ResetLatch(MyLatch);
+		state = paxos_lock_manager_state(pending_id, slot, &confirmed_at);
+		if (state != PX_LOCK_WAITING)
+			return state;
+		CHECK_FOR_INTERRUPTS();
+		check_timeouts(wanted, began, confirmed_at, may_wait);
+		paxos_deadlock_check();
+	}
+}
+
+static px_lock_state
+request(const PaxosRowLocks *wanted, px_lock *locks, int n, bool may_wait)
+{
+	px_slot slot = 0;
+	px_lock_state state;
+
+	for (int i = 0; i < n; i++)
+	{
+		locks[i].table = wanted->table_id;
+		locks[i].flags = (wanted->keyed ? PX_LOCK_KEYED : 0) | (may_wait ? 0 : PX_LOCK_NOWAIT);
+	}
+	make_room(n);
+	state = paxos_lock_manager_request(locks, n, &pending_id, &slot);
+	if (state == PX_LOCK_WAITING)
+	{
+		bool shown = paxos_waits_begin(PAXOS_WAIT_ROW_LOCK, wanted->table_id);
+
+		paxos_deadlock_wait_begin();
+		PG_TRY();
+		{
+			state = await_decision(wanted, may_wait, &slot);
+		}
+		PG_FINALLY();
+		{
+			paxos_deadlock_wait_end();
+		}
+		PG_END_TRY();
+		paxos_waits_end(shown);
+	}
+	if (state != PX_LOCK_GRANTED)
+	{
+		refused_id = pending_id;
+		release_since(n_held, 0);
+		return state;
+	}
+	for (int i = 0; i < n; i++)
+		remember(&locks[i], pending_id);
+	pending_id = 0;
+
+	/* A keyed operation comes after that slot anyway. */
+	if (!wanted->keyed && slot > paxos_turn_base())
+		paxos_wait_applied(slot);
+	return state;
+}
+
+/* ---- acquiring ---- */
+
+void
+paxos_row_locks_add(PaxosRowLocks *wanted, uint64 key, uint8 modes)
+{
+	if (wanted->n > 0 && wanted->locks[wanted->n - 1].key == key)
+	{
+		wanted->locks[wanted->n - 1].modes |= modes;
+		return;
+	}
+	modes = missing(px_key_any(wanted->table_id), PX_LOCK_TABLE, missing(key, PX_LOCK_ROW, modes));
+	if (modes == 0)
+		return;
+
+	/* There is always room for the intent lock, too. */
+	if (wanted->n + 2 > wanted->room)
+	{
+		wanted->room = Max(4, 2 * wanted->room);
+		wanted->locks = wanted->n == 0 ? palloc(sizeof(px_lock) * wanted->room)
+									   : repalloc(wanted->locks, sizeof(px_lock) * wanted->room);
+	}
+	wanted->locks[wanted->n++] = (px_lock){.key = key, .modes = modes, .scope = PX_LOCK_ROW};
+}
+
+static px_lock_state
+escalate(const PaxosRowLocks *wanted, uint8 modes, bool may_wait)
+{
+	px_lock lock = {.key = px_key_any(wanted->table_id), .modes = modes, .scope = PX_LOCK_TABLE};
+	px_lock_state state = request(wanted, &lock, 1, may_wait);
+
+	if (state == PX_LOCK_FULL)
+		ereport(ERROR,
+				(errcode(ERRCODE_OUT_OF_MEMORY), errmsg("out of shared memory for row locks"),
+				 errdetail("The transactions of the cluster hold %d locks on rows and tables.",
+						   PAXOS_MAX_ROW_LOCKS)));
+
+	/*
+	 * Another transaction wants the table, too, and waits for this one.  PostgreSQL would report no deadlock, so
+	 * this one goes on without locks, and relies on certification.
+	 */
+	if (state == PX_LOCK_BUSY && may_wait)
+	{
+		remember(&lock, refused_id);
+		return PX_LOCK_GRANTED;
+	}
+	return state;
+}
+
+bool
+paxos_row_locks_acquire(PaxosRowLocks *wanted, LockWaitPolicy policy)
+{
+	uint64 table = px_key_any(wanted->table_id);
+	bool may_wait = policy == LockWaitBlock;
+	px_lock_state state = PX_LOCK_FULL;
+	int n = wanted->n;
+	uint8 modes = 0;
+
+	if (n_held == 0 && (n > 0 || wanted->table_modes != 0))
+		paxos_require_member();
+	if (missing(table, PX_LOCK_TABLE, wanted->table_modes) != 0)
+		(void) escalate(wanted, wanted->table_modes, true);
+	if (n == 0)
+		return true;
+	for (int i = 0; i < n; i++)
+		modes |= wanted->locks[i].modes;
+	if (missing(table, PX_LOCK_INTENT, modes) != 0)
+		wanted->locks[n++] = (px_lock){.key = table, .modes = modes, .scope = PX_LOCK_INTENT};
+	if (n_held + n <= ESCALATE_AFTER)
+		state = request(wanted, wanted->locks, n, may_wait);
+	if (state == PX_LOCK_FULL)
+		state = escalate(wanted, modes, may_wait);
+	pfree(wanted->locks);
+	wanted->n = wanted->room = 0;
+	if (state != PX_LOCK_GRANTED && policy == LockWaitError)
+		ereport(ERROR,
+				(errcode(ERRCODE_LOCK_NOT_AVAILABLE),
+				 errmsg("could not obtain lock on row in relation \"%s\"", wanted->table_name)));
+	return state == PX_LOCK_GRANTED;
+}
+
+int
+paxos_row_locks_mark(void)
+{
+	return n_held;
+}
+
+void
+paxos_row_locks_release_since(int mark)
+{
+	release_since(mark, 0);
+}

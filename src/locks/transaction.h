@@ -1,0 +1,38 @@
+/*
+ * transaction.h
+ *	  The cluster-wide row locks of the running transaction (locks/transaction.c).
+ */
+#ifndef PAXOS_LOCKS_TRANSACTION_H
+#define PAXOS_LOCKS_TRANSACTION_H
+
+#include "nodes/lockoptions.h"
+
+#include "core/px_lock_table.h"
+
+/* Locks on rows of one table that are needed together. */
+typedef struct PaxosRowLocks
+{
+	int64 table_id;
+	const char *table_name; /* for messages */
+	bool keyed;             /* for a keyed operation */
+	uint8 table_modes;      /* modes in which all rows are needed */
+	int n;
+	int room;
+	px_lock *locks;
+} PaxosRowLocks;
+
+/* Adds one, in the current memory context.  'modes' are PX_LOCK_* bits. */
+extern void paxos_row_locks_add(PaxosRowLocks *wanted, uint64 key, uint8 modes);
+
+/*
+ * Acquires them until the end of the transaction or subtransaction, and waits until this node has applied what
+ * their former holders have committed.  Returns false if the policy is LockWaitSkip and one is not available.
+ * Frees the list.
+ */
+extern bool paxos_row_locks_acquire(PaxosRowLocks *wanted, LockWaitPolicy policy);
+
+/* Releases the locks that were acquired since the mark was taken.  They must not have been used. */
+extern int paxos_row_locks_mark(void);
+extern void paxos_row_locks_release_since(int mark);
+
+#endif /* PAXOS_LOCKS_TRANSACTION_H */

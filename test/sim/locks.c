@@ -1,0 +1,627 @@
+/*
+ * locks.c
+ *	  Cluster-wide row locks (px_lock_manager.h) against delayed and lost messages, changes of the leader and
+ *	  of the manager, cuts and crashes.
+ *
+ * What the rest of the simulator proves is taken for granted: there is one log, and every node applies it at
+ * its own pace.  Transactions lock rows in ascending order, so they cannot deadlock.  Each reads the counters of the
+ * rows that it changes from its node, and commits through the real window (px_window.h).
+ *
+ * At no moment
+ *	- is an increment lost, whatever the lock manager forgets;
+ *	- do two transactions hold locks that block each other, or does one lose its certification, unless a node
+ *	  has crashed or was excluded from an epoch;
+ *	- does the table of a node exceed its capacity.
+ * When the faults have stopped, every transaction ends, and no lock is left on any node.  If only one node has
+ * clients, it becomes the manager.
+ *
+ * usage: locks [--stop] FIRST [LAST]	the seeds; --stop: until one fails.  Ends with "N passed, N failed".
+ */
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "px_lock_manager.h"
+#include "px_window.h"
+
+#define NODES 5
+#define CLIENTS 3
+#define ROWS 5
+#define TABLE_KEY 1000
+#define MOST_HELD (ROWS + 2)
+#define LINK_MESSAGES 1024
+#define MOST_SLOTS 4000
+#define WINDOW_KEYS 1024
+#define STEP_US 400
+#define HEARTBEAT_US 100000
+#define TIMEOUT_US 1000000
+#define CHAOS_STEPS 8000
+#define END_STEPS 100000
+
+typedef enum Phase
+{
+	IDLE,
+	REQUESTING,
+	WAITING,
+	COMMITTING,
+	APPLYING
+} Phase;
+
+typedef struct Client
+{
+	Phase phase;
+	uint8_t flags;
+	int next_row;
+	int n_held;
+	px_lock held[MOST_HELD]; /* and, while it waits, the request after them */
+	bool increments[ROWS];
+	int read[ROWS];
+	px_slot base;
+	px_slot slot;
+} Client;
+
+typedef struct Link
+{
+	int first;
+	int n;
+	uint8_t messages[LINK_MESSAGES][PX_LOCK_MESSAGE_BYTES];
+} Link;
+
+typedef struct Node
+{
+	px_locks *locks;
+	px_node leader;
+	px_ballot ballot;
+	px_slot applied;
+	px_usec tick_at;
+	bool cut;
+	Client clients[CLIENTS];
+} Node;
+
+typedef enum Situation
+{
+	SEEN_WAIT,
+	SEEN_BUSY,
+	SEEN_FULL,
+	SEEN_MOVE,
+	SEEN_LOST_SET,
+	SEEN_TABLE_LOCK,
+	N_SITUATIONS
+} Situation;
+
+static const char *const situations[N_SITUATIONS] = {
+	"a request waits",   "a request is refused",        "memory is full",
+	"the manager moves", "certification rejects a set", "a table is locked"};
+static uint64_t seen[N_SITUATIONS];
+
+static struct
+{
+	uint64_t random;
+	px_usec now;
+	int n_nodes;
+	uint32_t capacity;
+	bool harsh;     /* nodes crash and are cut off */
+	bool forgotten; /* the lock manager may have lost a lock */
+	bool ending;
+	px_node only; /* the only node with clients, or 0 */
+	px_node leader;
+	px_ballot ballot;
+	px_slot last;
+	px_window_span span;
+	const char *wrong;
+	Node nodes[NODES + 1];
+} world;
+
+static Link links[NODES + 1][NODES + 1][2]; /* from, to, is it for replies */
+static int counters[MOST_SLOTS + 1][ROWS];  /* after each slot */
+static px_window *window;
+static void *memory[NODES + 1];
+
+#define EACH_NODE(n) for (px_node n = 1; n <= world.n_nodes; n++)
+
+void
+px_assert_failed(const char *fact, const char *file, int line)
+{
+	printf("%s:%d: %s does not hold\n0 passed, 1 failed\n", file, line, fact);
+	exit(1);
+}
+
+static int
+below(int n)
+{
+	return (int) (px_random(&world.random) % (uint64_t) n);
+}
+
+static bool
+one_in(int n)
+{
+	return below(n) == 0;
+}
+
+static px_node
+some_node(void)
+{
+	return (px_node) (1 + below(world.n_nodes));
+}
+
+static void
+wrong(const char *what)
+{
+	if (world.wrong == NULL)
+		world.wrong = what;
+}
+
+/* ---- the network ---- */
+
+static bool
+connected(px_node a, px_node b)
+{
+	return a == b || (!world.nodes[a].cut && !world.nodes[b].cut);
+}
+
+static void
+flush(px_node n)
+{
+	px_lock_action action;
+
+	while (px_locks_next(world.nodes[n].locks, &action))
+	{
+		Link *link = &links[n][action.to][action.kind == PX_LOCK_REPLY && one_in(2)];
+
+		if (action.kind == PX_LOCK_WAKE)
+			continue;
+		if (action.message.kind == PX_LOCK_MSG_APPOINT ||
+			action.message.kind == PX_LOCK_MSG_EXCLUDE)
+			world.forgotten |= action.message.epoch.n_members < world.n_nodes;
+		if (!connected(n, action.to) || link->n == LINK_MESSAGES)
+			px_locks_lost(world.nodes[n].locks, action.to);
+		else
+			px_lock_message_put(&action.message,
+								link->messages[(link->first + link->n++) % LINK_MESSAGES]);
+	}
+}
+
+static void
+deliver(px_node from, px_node to, int replies)
+{
+	Link *link = &links[from][to][replies];
+
+	for (int i = 1 + below(8); i > 0 && link->n > 0; i--)
+	{
+		px_lock_message m;
+
+		if (!px_lock_message_get(link->messages[link->first], PX_LOCK_MESSAGE_BYTES, &m))
+			wrong("a message cannot be read");
+		link->first = (link->first + 1) % LINK_MESSAGES;
+		link->n--;
+		px_locks_receive(world.nodes[to].locks, from, &m, world.now);
+		flush(to);
+	}
+}
+
+/* The connection that 'a' has made to 'b' breaks, and only 'a' notices. */
+static void
+break_connection(px_node a, px_node b)
+{
+	links[a][b][0].n = links[b][a][1].n = 0;
+	px_locks_lost(world.nodes[a].locks, b);
+}
+
+static void
+disconnect(px_node n)
+{
+	EACH_NODE(other)
+	{
+		break_connection(n, other);
+		break_connection(other, n);
+	}
+}
+
+static void
+start(px_node n)
+{
+	Node *node = &world.nodes[n];
+
+	node->locks = px_locks_init(memory[n], world.capacity, n, px_random(&world.random) >> 2 | 1);
+	node->leader = 0;
+	memset(node->clients, 0, sizeof(node->clients));
+}
+
+static void
+elect(px_node n)
+{
+	world.leader = world.nodes[n].leader = n;
+	world.nodes[n].ballot = ++world.ballot;
+}
+
+static void
+tick(px_node n)
+{
+	Node *node = &world.nodes[n];
+	px_lock_view view = {.timeout_us = TIMEOUT_US};
+
+	if (world.now < node->tick_at)
+		return;
+	node->tick_at = world.now + HEARTBEAT_US;
+	if (connected(n, world.leader) && one_in(2))
+		node->leader = world.leader;
+	view.leader = node->leader;
+	view.ballot = node->ballot;
+	EACH_NODE(other)
+	{
+		if (connected(n, other))
+			view.connected[view.n_connected++] = other;
+	}
+	world.forgotten |= view.leader == n && view.n_connected < world.n_nodes;
+	px_locks_tick(node->locks, &view, world.now);
+	flush(n);
+}
+
+static void
+fault(void)
+{
+	px_node n = some_node();
+
+	switch (below(world.harsh ? 6 : 3))
+	{
+		case 0:
+			elect(n);
+			break;
+		case 1:
+		case 2:
+			break_connection(n, some_node());
+			break;
+		case 3:
+			disconnect(n);
+			start(n);
+			world.forgotten = true;
+			if (n == world.leader)
+				elect(some_node());
+			break;
+		default:
+			world.nodes[n].cut = !world.nodes[n].cut;
+			disconnect(n);
+			break;
+	}
+}
+
+/* ---- transactions ---- */
+
+static uint32_t
+owner_of(px_node n, const Client *c)
+{
+	return (uint32_t) (c - world.nodes[n].clients) + 1;
+}
+
+static void
+release(px_node n, Client *c, uint64_t from_id, px_slot committed)
+{
+	px_locks_release(world.nodes[n].locks, owner_of(n, c), from_id, committed);
+	flush(n);
+}
+
+static void
+finish(px_node n, Client *c, px_slot committed)
+{
+	release(n, c, 0, committed);
+	memset(c, 0, sizeof(*c));
+}
+
+static void
+request(px_node n, Client *c, uint64_t key, px_lock_scope scope, uint8_t modes)
+{
+	px_lock *lock = &c->held[c->n_held];
+
+	*lock = (px_lock){.key = key,
+					  .owner = owner_of(n, c),
+					  .node = n,
+					  .modes = modes,
+					  .scope = (uint8_t) scope,
+					  .flags = c->flags | (one_in(8) ? PX_LOCK_NOWAIT : 0)};
+	lock->id = px_locks_request(world.nodes[n].locks, lock);
+	flush(n);
+	c->phase = WAITING;
+	if (lock->id == 0)
+	{
+		seen[SEEN_FULL]++;
+		finish(n, c, 0);
+	}
+}
+
+/* PostgreSQL's own row lock: does another transaction of the node change the row? */
+static bool
+locked_locally(px_node n, const Client *c, int row)
+{
+	for (int i = 0; i < CLIENTS; i++)
+	{
+		if (&world.nodes[n].clients[i] != c && world.nodes[n].clients[i].increments[row])
+			return true;
+	}
+	return false;
+}
+
+/* The rule, stated independently of the core: on different nodes, a writer excludes writers and SHARE. */
+static bool
+exclude(const px_lock *a, const px_lock *b)
+{
+	static const uint8_t conflicts[] = {[PX_LOCK_KEY_SHARE] = 0x8,
+										[PX_LOCK_SHARE] = 0xc,
+										[PX_LOCK_NO_KEY_UPDATE] = 0xe,
+										[PX_LOCK_UPDATE] = 0xf};
+	int keyed = !!(a->flags & PX_LOCK_KEYED) + !!(b->flags & PX_LOCK_KEYED);
+
+	return a->key == b->key && (conflicts[a->modes] & b->modes) != 0 &&
+		   (a->scope != PX_LOCK_INTENT || b->scope != PX_LOCK_INTENT) &&
+		   (keyed == 1 || (keyed == 0 && a->node != b->node));
+}
+
+static void
+check_grant(const Client *c, const px_lock *lock)
+{
+	EACH_NODE(n)
+	{
+		for (const Client *other = world.nodes[n].clients; other < world.nodes[n].clients + CLIENTS;
+			 other++)
+		{
+			for (int i = 0; other != c && i < other->n_held && !world.forgotten; i++)
+			{
+				if (exclude(lock, &other->held[i]))
+					wrong("two transactions hold conflicting locks");
+			}
+		}
+	}
+}
+
+static void
+change_row(px_node n, Client *c, int row)
+{
+	c->increments[row] = true;
+	c->read[row] = counters[world.nodes[n].applied][row];
+	if (c->base == 0)
+		c->base = world.nodes[n].applied;
+}
+
+static void
+await(px_node n, Client *c)
+{
+	px_lock *lock = &c->held[c->n_held];
+	px_slot slot;
+	px_lock_state state = px_locks_state(world.nodes[n].locks, lock->owner, lock->id, &slot);
+	bool writes = lock->modes >= PX_LOCK_NO_KEY_UPDATE && (c->flags & PX_LOCK_KEYED) == 0;
+
+	seen[SEEN_WAIT] += state == PX_LOCK_WAITING;
+	seen[SEEN_BUSY] += state == PX_LOCK_BUSY;
+	if (state > PX_LOCK_GRANTED || (!world.ending && one_in(300)))
+	{
+		release(n, c, lock->id, 0); /* as at a savepoint */
+		c->phase = c->n_held == 0 ? IDLE : REQUESTING;
+		return;
+	}
+	if (state == PX_LOCK_WAITING || world.nodes[n].applied < slot)
+		return;
+	if (lock->scope == PX_LOCK_ROW && writes && locked_locally(n, c, (int) lock->key - 1))
+		return;
+	check_grant(c, lock);
+	c->n_held++;
+	c->phase = REQUESTING;
+	if (lock->scope == PX_LOCK_ROW && writes)
+		change_row(n, c, (int) lock->key - 1);
+	if (lock->scope == PX_LOCK_TABLE)
+	{
+		int row = below(ROWS);
+
+		seen[SEEN_TABLE_LOCK]++;
+		if (!locked_locally(n, c, row))
+			change_row(n, c, row);
+		c->phase = COMMITTING;
+	}
+}
+
+/* Each row is judged from the slot at which it was read, which the learner enforces on a server. */
+static void
+commit(px_node n, Client *c)
+{
+	uint64_t keys[ROWS];
+	size_t n_keys = 0;
+	px_slot slot = world.last + 1;
+	px_slot base = world.nodes[n].applied;
+	px_certificate verdict;
+	uint64_t met;
+
+	for (int row = 0; row < ROWS; row++)
+	{
+		if (!c->increments[row])
+			continue;
+		keys[n_keys++] = (uint64_t) row + 1;
+		if (c->read[row] != counters[base][row])
+			base = c->base;
+	}
+	if (n_keys == 0 || slot > MOST_SLOTS)
+	{
+		finish(n, c, 0);
+		return;
+	}
+	memcpy(counters[slot], counters[world.last], sizeof(counters[0]));
+	world.last = slot;
+	px_window_slot(window, &world.span, slot);
+	verdict = px_window_judge(window, &world.span, slot, &(px_depends){base, true, {keys, n_keys}},
+							  1, &met);
+	if (verdict != PX_CERTIFIED)
+	{
+		seen[SEEN_LOST_SET] += verdict == PX_LOST;
+		if (verdict == PX_LOST && !world.forgotten)
+			wrong("a transaction that holds its locks has lost");
+		finish(n, c, 0);
+		return;
+	}
+	(void) px_window_record(window, &world.span, slot, (px_keys){keys, n_keys});
+	for (int row = 0; row < ROWS; row++)
+	{
+		if (c->increments[row] && c->read[row] != counters[slot][row]++)
+			wrong("an increment is lost");
+	}
+	c->slot = slot;
+	c->phase = APPLYING;
+}
+
+static void
+run_client(px_node n, Client *c)
+{
+	switch (c->phase)
+	{
+		case IDLE:
+			if (world.ending || (world.only != 0 && n != world.only))
+				break;
+			c->flags = one_in(5) ? PX_LOCK_KEYED : 0;
+			request(n, c, TABLE_KEY, c->flags == 0 && one_in(20) ? PX_LOCK_TABLE : PX_LOCK_INTENT,
+					PX_LOCK_UPDATE);
+			break;
+		case REQUESTING:
+			c->next_row += 1 + below(3);
+			if (c->next_row <= ROWS)
+				request(n, c, (uint64_t) c->next_row, PX_LOCK_ROW, (uint8_t) (1 << below(4)));
+			else
+				c->phase = COMMITTING;
+			break;
+		case WAITING:
+			await(n, c);
+			break;
+		case COMMITTING:
+			if (connected(n, world.leader))
+				commit(n, c);
+			break;
+		case APPLYING:
+			if (world.nodes[n].applied >= c->slot)
+				finish(n, c, c->slot);
+			break;
+	}
+}
+
+static void
+step(void)
+{
+	px_node n = some_node();
+	Node *node = &world.nodes[n];
+
+	world.now += STEP_US;
+	tick(n);
+	if (node->applied < world.last && connected(n, world.leader) && one_in(3))
+		node->applied += 1 + (px_slot) below((int) (world.last - node->applied));
+	EACH_NODE(from)
+	{
+		if (one_in(2))
+			deliver(from, n, below(2));
+	}
+	run_client(n, &node->clients[below(CLIENTS)]);
+	if (px_locks_table(node->locks)->used > world.capacity)
+		wrong("a table exceeds its capacity");
+}
+
+static bool
+is_quiet(void)
+{
+	EACH_NODE(n)
+	{
+		for (int i = 0; i < CLIENTS; i++)
+		{
+			if (world.nodes[n].clients[i].phase != IDLE)
+				return false;
+		}
+		if (px_locks_table(world.nodes[n].locks)->used != 0)
+			return false;
+	}
+	return true;
+}
+
+static const char *
+run(uint64_t seed)
+{
+	int calm;
+
+	memset(&world, 0, sizeof(world));
+	world.random = seed;
+	world.now = 10 * (px_usec) TIMEOUT_US;
+	world.n_nodes = 1 + below(NODES);
+	world.harsh = one_in(2);
+	world.capacity = world.harsh && one_in(4) ? 8 : 256;
+	world.only = one_in(4) ? some_node() : 0;
+	world.last = 1;
+	calm = 50 + below(1000);
+	window = px_window_init(window, px_window_bytes(WINDOW_KEYS), PX_WINDOW_SLOTS, WINDOW_KEYS);
+	world.forgotten = world.capacity == 8;
+	EACH_NODE(n)
+	{
+		start(n);
+		world.nodes[n].applied = 1;
+	}
+	EACH_NODE(n)
+	disconnect(n);
+	elect(some_node());
+	for (int i = 0; i < CHAOS_STEPS; i++)
+	{
+		if (one_in(calm))
+			fault();
+		step();
+	}
+
+	EACH_NODE(n)
+	world.nodes[n].cut = false;
+	for (int i = 0;
+		 world.only != 0 && px_locks_manager(world.nodes[world.only].locks) != world.only; i++)
+	{
+		step();
+		seen[SEEN_MOVE] += i == 0;
+		if (i == END_STEPS)
+			return "the manager does not move to the only node with clients";
+	}
+	world.ending = true;
+	for (int i = 0; !is_quiet(); i++)
+	{
+		step();
+		if (i == END_STEPS)
+			return "a waiter or a lock is forgotten";
+	}
+	return world.wrong;
+}
+
+int
+main(int argc, char **argv)
+{
+	bool stop = argc > 1 && strcmp(argv[1], "--stop") == 0;
+	int a = stop ? 2 : 1;
+	uint64_t first;
+	uint64_t last;
+	int passed = 0;
+	int failed = 0;
+
+	if (a >= argc)
+	{
+		fprintf(stderr, "usage: locks [--stop] FIRST [LAST]\n");
+		return 2;
+	}
+	first = strtoull(argv[a], NULL, 10);
+	last = a + 1 < argc ? strtoull(argv[a + 1], NULL, 10) : first;
+	window = malloc(px_window_bytes(WINDOW_KEYS));
+	for (int n = 1; n <= NODES; n++)
+		memory[n] = malloc(px_locks_bytes(256));
+	for (uint64_t seed = first; seed <= last && !(stop && failed > 0); seed++)
+	{
+		const char *what = run(seed);
+
+		passed += what == NULL;
+		failed += what != NULL;
+		if (what != NULL)
+			printf("seed %" PRIu64 ": %s\n", seed, what);
+	}
+
+	/* A set of this size reaches every situation. */
+	for (int i = 0; i < N_SITUATIONS && passed >= 1000; i++)
+	{
+		if (seen[i] == 0)
+			printf("never seen: %s\n", situations[i]);
+		failed += seen[i] == 0;
+	}
+	printf("%d passed, %d failed\n", passed, failed);
+	return failed != 0;
+}
