@@ -20,7 +20,7 @@ SEEDS ?= 1..12000
 SAN_SEEDS ?= 1..400
 JOBS ?= 2
 
-all: sim sessions failures
+all: sim sessions failures locks
 
 sim: $(SRC) $(HDR) Makefile
 	$(CC) $(SIM_CFLAGS) -o $@ $(SRC)
@@ -44,21 +44,32 @@ failures: $(FAILURES) $(HDR) Makefile
 failures-san: $(FAILURES) $(HDR) Makefile
 	$(CC) $(SIM_CFLAGS) $(SAN) -o $@ $(FAILURES)
 
-check: sim sessions failures
+# Cluster-wide row locks, in a third.
+LOCKS = locks.c $(wildcard $(CORE)/px_lock_*.c) $(CORE)/px_window.c
+
+locks: $(LOCKS) $(HDR) Makefile
+	$(CC) $(SIM_CFLAGS) -o $@ $(LOCKS)
+
+locks-san: $(LOCKS) $(HDR) Makefile
+	$(CC) $(SIM_CFLAGS) $(SAN) -o $@ $(LOCKS)
+
+check: sim sessions failures locks
 	./sim --file seeds.txt --seeds $(SEEDS) --jobs $(JOBS) --coverage
 	./sessions 1 300
 	./failures 1 10000
+	./locks 1 3000
 
 # New seeds, as many processes as there are processors.
 soak: sim
 	./sim --file seeds.txt --seeds $(SEEDS) --jobs $$(getconf _NPROCESSORS_ONLN) --progress
 
-check-san: sim-san sessions-san failures-san
+check-san: sim-san sessions-san failures-san locks-san
 	./sim-san --file seeds.txt --seeds $(SAN_SEEDS) --jobs $(JOBS)
 	./sessions-san 1 10
 	./failures-san 1 1000
+	./locks-san 1 200
 
 clean:
-	rm -f sim sim-san sessions sessions-san failures failures-san
+	rm -f sim sim-san sessions sessions-san failures failures-san locks locks-san
 
 .PHONY: all check soak check-san clean

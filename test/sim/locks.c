@@ -74,6 +74,7 @@ typedef struct Node
 	px_node leader;
 	px_ballot ballot;
 	px_slot applied;
+	int lag; /* it applies the log once in so many steps */
 	px_usec tick_at;
 	bool cut;
 	Client clients[CLIENTS];
@@ -506,7 +507,7 @@ step(void)
 
 	world.now += STEP_US;
 	tick(n);
-	if (node->applied < world.last && connected(n, world.leader) && one_in(3))
+	if (node->applied < world.last && connected(n, world.leader) && one_in(node->lag))
 		node->applied += 1 + (px_slot) below((int) (world.last - node->applied));
 	EACH_NODE(from)
 	{
@@ -554,6 +555,7 @@ run(uint64_t seed)
 	{
 		start(n);
 		world.nodes[n].applied = 1;
+		world.nodes[n].lag = one_in(3) ? 100 : 3;
 	}
 	EACH_NODE(n)
 	disconnect(n);
