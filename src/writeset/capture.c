@@ -709,6 +709,15 @@ capture_rows(int table, TupleTableSlot *before, TupleTableSlot *after, bool inse
 	if (inserted && spill_new_row(table, before, keys, n))
 		return;
 
+	/* All rows share the key of an expression index, but this update leaves the index alone. */
+	if (after != NULL && !t->plain_keys && paxos_row_locks_wanted() &&
+		paxos_keys_unchanged(t->keys, before, after))
+	{
+		add_key(paxos_key_of_row(t->keys, before), PAXOS_HOLD_NO_KEY_UPDATE);
+		add_change(table, before, PAXOS_ROW_PRESENT);
+		return;
+	}
+
 	/* Is it still the row that somebody may have locked FOR KEY SHARE?  Who applies an update
 	 * of another one will delete and insert. */
 	if (!inserted && !(t->plain_keys && n == m && memcmp(keys, keys + n, sizeof(uint64) * n) == 0 &&

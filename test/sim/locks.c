@@ -568,7 +568,10 @@ run(uint64_t seed)
 	}
 
 	EACH_NODE(n)
-	world.nodes[n].cut = false;
+	{
+		world.nodes[n].cut = false;
+		world.nodes[n].lag = 3;
+	}
 	for (int i = 0;
 		 world.only != 0 && px_locks_manager(world.nodes[world.only].locks) != world.only; i++)
 	{

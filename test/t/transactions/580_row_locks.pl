@@ -101,11 +101,16 @@ is(after_waiting(q{UPDATE person SET mail = 'new', n = 1 WHERE id = 1},
 
 # All changes of this table have one key of their write sets in common.
 my @writers = map {
-	$c->node($_)->start_sql("BEGIN; UPDATE person SET n = n + 1 WHERE id = 10 + $_; COMMIT;\n" x 60)
+	$c->node($_)->start_sql("BEGIN; UPDATE person SET n = n + 1, mail = mail || 'x' WHERE id = 10 + $_; COMMIT;\n" x 60)
 } 1 .. 3;
 is(join('', map { $c->node($_)->finish_sql($writers[ $_ - 1 ])->{err} } 1 .. 3), '',
 	'an expression index makes no conflict of changes to different rows');
 is($c->same_everywhere('SELECT sum(n) FROM person WHERE id > 10', 'their sum'), 180, 'and all of them count');
+
+$holder->query('BEGIN; SELECT FROM person WHERE id = 2 FOR KEY SHARE');
+is($waiter->query('BEGIN; UPDATE person SET n = 7 WHERE id = 2; COMMIT'), '', 'an update of other columns passes FOR KEY SHARE');
+$c->await_equal;
+is($holder->query('COMMIT'), '', 'and leaves its holder alone');
 
 # ---- the single-row fast path ----
 
