@@ -88,7 +88,7 @@ leave_alone(60);
 my $holder = $leader->session;
 is($holder->query('BEGIN; SELECT n FROM t FOR UPDATE'), 11, 'a session has the row');
 $write = $leader->start_sql($add);
-rolled_back('a session is in the way');
+rolled_back('a session blocks replication');
 is($holder->query('SELECT n FROM t'), 11, 'a session in the way stays, while nothing is chosen');
 $_->start for @others;
 all_have($write, 12, 'in the way');

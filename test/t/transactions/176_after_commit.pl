@@ -33,7 +33,7 @@ $s->ask("CALL pay()");
 $n[0]->poll_sql("SELECT count(*) = 1 FROM pg_stat_activity WHERE pid = $s->{pid} AND wait_event = 'PgSleep'");
 $n[1]->sql("UPDATE account SET balance = 5 WHERE id = 1");
 my $said = $s->answer;
-like($said, qr/blocked a change from another node/, 'its first transaction had to make way');
+like($said, qr/had to make way/, 'its first transaction had to make way');
 like($said, qr/57014/, 'it was cancelled');
 unlike($said, qr/40001/, '... and nobody says that it can be tried again');
 for my $n (@n)

@@ -33,7 +33,7 @@ $x->run_build(undef);
 # Each record repeats the salt of the head.  No earlier run was as long as this one.
 my $last_salt = rindex $good, substr $good, 8, 8;
 for my $case (
-	[ 'has a damaged head', replaced($good, 20, 'rot') ],
+	[ 'has a damaged header', replaced($good, 20, 'rot') ],
 	[ 'is truncated', substr $good, 0, 2 * BLOCK ],
 	[ 'has a last record with a damaged header', replaced($good, $last_salt + 32, 'rot') ])
 {
