@@ -27,14 +27,10 @@ server_user() {
 	fi
 }
 
-# as_server_user command...: run it as that user.
-as_server_user() {
-	if [ "$(id -u)" != 0 ]; then
-		"$@"
-	else
-		setpriv --reuid="$(server_user)" --regid="$(id -g "$(server_user)")" --init-groups -- "$@"
-	fi
-}
+# as_server_user command...: run it as that user.  The array does the same where a function cannot be called.
+AS_SERVER_USER=()
+[ "$(id -u)" != 0 ] || AS_SERVER_USER=(setpriv --reuid="$(server_user)" --regid="$(id -g "$(server_user)")" --init-groups --)
+as_server_user() { "${AS_SERVER_USER[@]}" "$@"; }
 
 # A fresh directory that the server user owns and everybody may enter.
 make_work_dir() {		# name
