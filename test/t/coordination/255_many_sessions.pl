@@ -16,14 +16,11 @@ my $leader = $c->await_followers;
 my ($n, $other) = grep { $_ != $leader } $c->nodes;
 my $many = 3000;
 
-# Rows read by scans of the whole table, on each node, when there is nothing more to read.  A client goes on
-# keeping its session meanwhile.
+# Rows read by scans of the whole table, on each node, when there is nothing more to read.
 sub rows_read
 {
-	my ($kept) = @_;
 	my ($until, $before) = (0, '');
 	PaxosCluster::poll('nobody reads sessions', sub {
-		$n->sql("SELECT paxos_session_keep($kept)") if $kept;
 		return 0 if PaxosCluster::now() < $until;
 		my $now = join ' ', map { $_->sql("SELECT seq_tup_read FROM pg_stat_all_tables WHERE relid = 'paxos.session'::regclass") } $c->nodes;
 		return 1 if $now eq $before;
@@ -37,10 +34,10 @@ sub rows_read
 # wait for nothing.
 sub few
 {
-	my ($since, $before, $name, $kept) = @_;
+	my ($since, $before, $name) = @_;
 	my $most = (PaxosCluster::now() - $since) * 1e6 / 30 + 4 * $many;
 	my @before = split / /, $before;
-	my @after = split / /, rows_read($kept);
+	my @after = split / /, rows_read();
 	cmp_ok($after[$_] - $before[$_], '<', $most, "$name, node " . ($_ + 1)) for 0 .. 2;
 	return;
 }
@@ -51,19 +48,21 @@ $n->finish_sql($_) for map { $n->start_sql("SELECT count(paxos_session_open('1 d
 is($other->sql_after_barrier('SELECT count(*) FROM paxos.session'), $many, 'many sessions are opened');
 few($began, $read, 'while they are opened they are read now and then');
 
-# One with a short time to live makes its node beat, and all look at the beats.
-my $short = $n->sql("SELECT paxos_session_open('2s')");
-$read = rows_read($short);
+# One with a short time to live makes its node beat, and all look at the beats.  A client of its own renews
+# it, so that it does not expire during a slow statement of this test.
+my $short = $n->sql("SELECT paxos_session_open('10s')");
+my $renewer = $n->start_sql("SELECT paxos_session_keep($short) \\watch 0.2\n");
+$read = rows_read();
 my $beat = $n->sql("SELECT beat FROM paxos.keeper WHERE node = $n->{number}");
-PaxosCluster::poll('the node beats', sub {
-	$n->sql("SELECT paxos_session_keep($short)");
-	return $n->sql("SELECT beat > $beat + 5 FROM paxos.keeper WHERE node = $n->{number}") eq 't';
-});
-is(rows_read($short), $read, 'who only keeps sessions does not read them again');
+$n->poll_sql("SELECT beat > $beat + 5 FROM paxos.keeper WHERE node = $n->{number}");
+is(rows_read(), $read, 'who only keeps sessions does not read them again');
 
-$read = rows_read($short);
+$read = rows_read();
 $began = PaxosCluster::now();
 $n->sql("SELECT count(paxos_session_close(id)) FROM (SELECT id FROM paxos.session WHERE id <> $short LIMIT 500) s");
 $_->sql('SELECT paxos_barrier()') for $c->nodes;		# a count of sessions would be counted, too
-few($began, $read, 'and so they are while some are closed', $short);		# its end would be read, too
+few($began, $read, 'and so they are while some are closed');
+ok($n->running_sql($renewer), 'the lease was renewed all the time');
+kill 'TERM', $renewer->{pid};
+$n->finish_sql($renewer);
 done_testing;

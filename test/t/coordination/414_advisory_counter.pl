@@ -37,8 +37,9 @@ for my $n ($c->nodes)
 	$client{ $n->{number} } = $pid;
 }
 
-for my $n ($c->nodes)
+sub cut_off
 {
+	my ($n) = @_;
 	my $pid = $client{ $n->{number} };
 	my @others = grep { $_ != $n } $c->nodes;
 
@@ -58,6 +59,15 @@ for my $n ($c->nodes)
 	$c->heal;
 	$before = acknowledged($n);
 	PaxosCluster::poll('the node is back', sub { acknowledged($n) > $before });
+	return;
+}
+cut_off($_) for $c->nodes;
+
+# On a busy machine a client may have sent its write before it was stopped.
+for my $n (($c->nodes) x 3)
+{
+	last if grep { history($_) =~ /^w \d+ \d+ (?:failed|unknown) /m } $c->nodes;
+	cut_off($n);
 }
 kill 'TERM', values %client;
 waitpid delete $client{$_}, 0 for keys %client;
