@@ -822,6 +822,6 @@ paxos_trust_node(PG_FUNCTION_ARGS)
 	ereport(LOG, (errmsg("paxos: this node is trusted at the request of \"%s\"",
 						 GetUserNameFromId(GetUserId(), false)),
 				  errdetail("%s.", why)));
-	paxos_node_wake_workers_at_commit();
+	paxos_node_reload_at_commit();
 	PG_RETURN_VOID();
 }

@@ -21,6 +21,7 @@
  *										so; for ever
  *		MEMBER			<-> FENCED		acceptor/identity.c
  *		any				-> NO_CLUSTER	paxos_leave_cluster()
+ *		any				-> NO_DATABASE	paxos_node_reload_at_commit()
  *
  * A load reads tables under the acceptor lock, so that no transition is between
  * its commit and its publication: the acceptor read and the one published

@@ -2,7 +2,7 @@
  * node_row.c
  *	  The row paxos.node: who this node is, and whether it may vote.
  *
- * State: whether the workers are to be woken when this transaction commits.
+ * State: whether the node is to be loaded again when this transaction commits.
  */
 #include "postgres.h"
 
@@ -111,22 +111,27 @@ paxos_node_row_write(const PaxosNodeRow *row)
  * ---- telling the workers ----
  */
 
-static bool wake_at_commit = false;
+static bool reload_at_commit = false;
 
 static void
 at_end_of_transaction(XactEvent event, void *arg)
 {
-	if (event == XACT_EVENT_COMMIT && wake_at_commit)
+	if (event == XACT_EVENT_COMMIT && reload_at_commit)
 	{
+		/* The acceptor lock is still held, so the next load reads the new row. */
+		LWLockAcquire(paxos_identity_lock, LW_EXCLUSIVE);
+		paxos_shared->membership = PAXOS_NO_DATABASE;
+		paxos_shared->identity_generation++;
+		LWLockRelease(paxos_identity_lock);
 		paxos_wake_proposer();
 		paxos_wake_learner();
 	}
 	if (event == XACT_EVENT_COMMIT || event == XACT_EVENT_ABORT)
-		wake_at_commit = false;
+		reload_at_commit = false;
 }
 
 void
-paxos_node_wake_workers_at_commit(void)
+paxos_node_reload_at_commit(void)
 {
 	static bool registered = false;
 
@@ -135,5 +140,5 @@ paxos_node_wake_workers_at_commit(void)
 		RegisterXactCallback(at_end_of_transaction, NULL);
 		registered = true;
 	}
-	wake_at_commit = true;
+	reload_at_commit = true;
 }

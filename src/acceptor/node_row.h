@@ -9,8 +9,12 @@
 
 #include "base/shmem.h"
 
-/* The workers shall look at this node anew when the transaction has committed. */
-extern void paxos_node_wake_workers_at_commit(void);
+/*
+ * For a transaction that has changed the row, under the acceptor lock.  From its commit until the
+ * next paxos_node_load() the node is "starting", as after a restart: statements wait instead of
+ * acting on the former state.  The commit wakes the workers, which load it.
+ */
+extern void paxos_node_reload_at_commit(void);
 
 /*
  * ---- the row of paxos.node, for those that form a cluster ----

@@ -89,7 +89,7 @@ paxos_join_record(PG_FUNCTION_ARGS)
 	paxos_configuration_write((px_slot) position, 0, value, false);
 	PopActiveSnapshot();
 	paxos_commit_locally();
-	paxos_node_wake_workers_at_commit();
+	paxos_node_reload_at_commit();
 	PG_RETURN_VOID();
 }
 

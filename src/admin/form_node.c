@@ -184,6 +184,10 @@ paxos_form_lock(PG_FUNCTION_ARGS)
 	return forming_holder(fcinfo, mine ? locked_by(attempt) : paxos_cluster);
 }
 
+/*
+ * paxos.form_unlock(): the last call on each node.  It loads what was recorded, because the caller
+ * reports success next, and the workers may not have run yet: after paxos_rejoin() they restart.
+ */
 Datum
 paxos_form_unlock(PG_FUNCTION_ARGS)
 {
@@ -195,6 +199,8 @@ paxos_form_unlock(PG_FUNCTION_ARGS)
 		forming_tag(&tag);
 		(void) LockRelease(&tag, ExclusiveLock, true);
 		holds_forming_lock = false;
+		if (*(volatile PaxosMembership *) &paxos_shared->membership == PAXOS_NO_DATABASE)
+			(void) paxos_node_load();
 	}
 	PG_RETURN_VOID();
 }
@@ -368,7 +374,7 @@ paxos_form_record(PG_FUNCTION_ARGS)
 	paxos_configuration_write(0, 0, value, true);
 	PopActiveSnapshot();
 	paxos_commit_locally();
-	paxos_node_wake_workers_at_commit();
+	paxos_node_reload_at_commit();
 	PG_RETURN_VOID();
 }
 
@@ -393,7 +399,7 @@ paxos_form_begin(PG_FUNCTION_ARGS)
 		row.begun = true;
 		paxos_node_row_write(&row);
 		paxos_commit_locally();
-		paxos_node_wake_workers_at_commit();
+		paxos_node_reload_at_commit();
 	}
 	PopActiveSnapshot();
 	PG_RETURN_VOID();

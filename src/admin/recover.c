@@ -215,7 +215,7 @@ paxos_recover_from_majority_loss(PG_FUNCTION_ARGS)
 	paxos_node_row_write(&row);
 	PopActiveSnapshot();
 	paxos_commit_locally();
-	paxos_node_wake_workers_at_commit();
+	paxos_node_reload_at_commit();
 
 	ereport(WARNING,
 			(errmsg("this node is now a cluster of its own, %s", paxos_uuid_text(cluster)),
