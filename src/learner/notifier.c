@@ -16,6 +16,9 @@
  * Nothing piles up.  If it cannot be said, as with a full queue of NOTIFY, it is tried once more after
  * a second, and dropped then.
  *
+ * The notifier also watches for sessions that block internal tables (session/unblock.c), since nothing else depends
+ * on its pace.  It therefore waits for any lock only briefly, and then begins again.
+ *
  * State: none but the table's.  A crash of the server empties that, and ends all who listen.
  */
 #include "postgres.h"
@@ -42,6 +45,7 @@
 #include "base/shmem.h"
 #include "base/worker.h"
 #include "learner/notifier.h"
+#include "session/unblock.h"
 #include "tables/table.h"
 
 #define AGAIN_MS 1000
@@ -63,6 +67,8 @@ typedef struct Left
 static MemoryContext left_cxt = NULL;
 static Left left[MOST];
 static int n_left = 0;
+
+static bool blocked = false; /* the last attempt has run into lock_timeout */
 
 /* ------------------------------------------------------------------
  * What is there
@@ -175,17 +181,24 @@ look_and_say(bool drop)
 
 /* An error is said when it is the first. */
 static bool
-guarded(bool drop, bool in_trouble)
+guarded(bool deliver, bool drop, bool in_trouble)
 {
+	bool was_blocked = blocked;
 	volatile bool good = true;
 
+	blocked = false;
 	PG_TRY();
 	{
+		paxos_unblock_internal_tables(was_blocked);
+
 		/* who finds the queue full does not look whether all listeners have read on; this does */
 		if (in_trouble)
 			(void) OidFunctionCall0(F_PG_NOTIFICATION_QUEUE_USAGE);
-		while (look_and_say(drop))
+		while (deliver && look_and_say(drop))
+		{
 			CHECK_FOR_INTERRUPTS();
+			paxos_unblock_internal_tables(false);
+		}
 	}
 	PG_CATCH();
 	{
@@ -195,12 +208,13 @@ guarded(bool drop, bool in_trouble)
 		edata = CopyErrorData();
 		FlushErrorState();
 		AbortCurrentTransaction();
-		if (!in_trouble)
+		blocked = edata->sqlerrcode == ERRCODE_LOCK_NOT_AVAILABLE;
+		if (!in_trouble && !blocked)
 			ereport(LOG, (errmsg("paxos notifier: %s", edata->message),
 						  errdetail("If this persists for a second, notifications from other "
 									"nodes are dropped until it ends.")));
 		FreeErrorData(edata);
-		good = false;
+		good = blocked;
 	}
 	PG_END_TRY();
 	MemoryContextSwitchTo(TopMemoryContext);
@@ -212,6 +226,8 @@ paxos_notifier_main(Datum arg)
 {
 	uint32 wait_event = 0;
 	bool in_trouble = false;
+	bool woken = true;
+	px_usec retry_at = 0;
 
 	paxos_cluster_use(DatumGetInt32(arg));
 	paxos_worker_begin(SignalHandlerForConfigReload, die, paxos_learner_lock,
@@ -219,6 +235,8 @@ paxos_notifier_main(Datum arg)
 
 	/* who waits for the lock of NOTIFY waits for no disk of ours */
 	SetConfigOption("synchronous_commit", "off", PGC_SUSET, PGC_S_OVERRIDE);
+	SetConfigOption("lock_timeout", CppAsString2(PAXOS_UNBLOCK_INTERVAL_MS), PGC_SUSET,
+					PGC_S_OVERRIDE);
 
 	left_cxt = AllocSetContextCreate(TopMemoryContext, "paxos notifier", ALLOCSET_DEFAULT_SIZES);
 	LWLockAcquire(paxos_learner_lock, LW_EXCLUSIVE);
@@ -227,16 +245,26 @@ paxos_notifier_main(Datum arg)
 
 	for (;;)
 	{
-		bool was_in_trouble = in_trouble;
-		long ms;
+		int events;
 
 		paxos_worker_heed();
-		ResetLatch(MyLatch);
-		in_trouble = !guarded(false, was_in_trouble);
-		if (in_trouble && was_in_trouble)
-			(void) guarded(true, true);
-		ms = in_trouble ? AGAIN_MS : pgstat_report_stat(false);
-		(void) WaitLatch(MyLatch, WL_LATCH_SET | WL_EXIT_ON_PM_DEATH | (ms > 0 ? WL_TIMEOUT : 0),
-						 ms, paxos_wait_event(&wait_event, "PaxosNotifierMain"));
+		if (woken || blocked || (in_trouble && paxos_now_us() >= retry_at))
+		{
+			bool was_in_trouble = in_trouble;
+
+			in_trouble = !guarded(true, false, was_in_trouble);
+			if (in_trouble && was_in_trouble)
+				(void) guarded(true, true, true);
+			retry_at = paxos_now_us() + (px_usec) AGAIN_MS * 1000;
+		}
+		else
+			(void) guarded(false, false, false);
+		(void) pgstat_report_stat(false);
+		events = WaitLatch(MyLatch, WL_LATCH_SET | WL_EXIT_ON_PM_DEATH | WL_TIMEOUT,
+						   blocked ? 0 : PAXOS_UNBLOCK_INTERVAL_MS,
+						   paxos_wait_event(&wait_event, "PaxosNotifierMain"));
+		woken = (events & WL_LATCH_SET) != 0;
+		if (woken)
+			ResetLatch(MyLatch);
 	}
 }
