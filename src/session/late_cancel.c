@@ -12,6 +12,11 @@
  * statement is still running a second later.  PostgreSQL's indicator of the statement timeout is
  * left as it is, so the error has the right message.
  *
+ * The opposite case is a timeout that expires when its statement has made its last check for interrupts.  PostgreSQL
+ * leaves it pending, and cancels the next statement unread, although that may be the SET that was to limit a wait.
+ * It takes a backend that loses the processor at that moment, which is likely after a wait for the cluster, while the
+ * workers are busy with what it has sent.  In sessions that have waited, such a timeout ends with its statement.
+ *
  * State: of this process.  PostgreSQL disarms the timer when an error ends the statement.
  */
 #include "postgres.h"
@@ -69,9 +74,23 @@ paxos_cancel_postpone(void)
 	enable_timeout_after(timer, GRACE_MS);
 }
 
+/* A procedure that commits is still running, in its portal. */
+static void
+drop_expired_timeout(XactEvent event, void *arg)
+{
+	if (event == XACT_EVENT_COMMIT && QueryCancelPending && ActivePortal == NULL &&
+		get_timeout_indicator(STATEMENT_TIMEOUT, true))
+		QueryCancelPending = false;
+}
+
 void
 paxos_cancel_resume(void)
 {
+	static bool registered = false;
+
+	if (!registered)
+		RegisterXactCallback(drop_expired_timeout, NULL);
+	registered = true;
 	if (timer == MAX_TIMEOUTS || !get_timeout_active(timer))
 		return;
 	disable_timeout(timer, false);
