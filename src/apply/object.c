@@ -14,7 +14,7 @@
  * paxos_err_decided(); or it is trouble of this node.
  *
  * A new object that is here already, word for word, becomes it; of functions, with OR
- * REPLACE, any that the owner may replace.
+ * REPLACE, any that the owner may replace, and that is not a third role's (apply/binding.c).
  *
  * Who may do what has been found out where the statement was issued.  Here it is carried out by
  * the learner, in a security-restricted operation, and given to its owner: a privilege that is
@@ -49,6 +49,7 @@
 #include "utils/varlena.h"
 
 #include "acceptor/caller.h"
+#include "apply/binding.h"
 #include "apply/default_privileges.h"
 #include "apply/execution.h"
 #include "apply/names.h"
@@ -63,6 +64,7 @@
 #include "deparse/object.h"
 #include "session/yield.h"
 #include "tables/object.h"
+#include "tables/object_order.h"
 #include "tables/object_use.h"
 #include "tables/sequence.h"
 #include "tables/table.h"
@@ -503,19 +505,28 @@ lock_view(const ObjectAddress *object, bool checking)
 		(void) paxos_lock_for_apply(object->objectId, AccessExclusiveLock);
 }
 
-/* One in which there is nothing becomes it, whosever it is: as after DROP SCHEMA on one node. */
+/*
+ * One in which there is nothing becomes it, whosever it is: as after DROP SCHEMA on one node.  If it is a third
+ * role's it is created anew, so that what this role has granted does not remain.
+ */
 static bool
-take_empty_schema(const PaxosDdlOp *op, const ObjectAddress *here)
+take_empty_schema(const PaxosDdlOp *op, Node *plain_name, ObjectAddress *here)
 {
+	char *name;
 	char *sql;
+	ListCell *lc;
 
 	if (here->classId != NamespaceRelationId || (op->flags & PAXOS_DDL_AS_OWNER) != 0 ||
 		paxos_object_uses(paxos_object_parts(here)) != NIL)
 		return false;
-	sql = psprintf("ALTER SCHEMA %s OWNER TO %s", paxos_object_name(here),
-				   quote_identifier(op->owner));
-	run(op, linitial_node(RawStmt, raw_parser(sql, RAW_PARSE_DEFAULT))->stmt);
-	return true;
+	name = paxos_object_name(here);
+	if (paxos_binding_objection(here, op->owner) == NULL)
+		sql = psprintf("ALTER SCHEMA %s OWNER TO %s", name, quote_identifier(op->owner));
+	else
+		sql = psprintf("DROP SCHEMA %s; %s", name, op->sql);
+	foreach (lc, raw_parser(sql, RAW_PARSE_DEFAULT))
+		run(op, lfirst_node(RawStmt, lc)->stmt);
+	return paxos_object_find(OBJECT_SCHEMA, plain_name, here);
 }
 
 /* That of the command; in a session, the one in which its transaction will be written. */
@@ -523,6 +534,13 @@ static int
 version_of_statement(void)
 {
 	return paxos_execution.working != NULL ? paxos_execution.version : paxos_version_in_use();
+}
+
+static void
+check_order(int64 id, bool checking)
+{
+	if (!checking && version_of_statement() >= PAXOS_VERSION_1_2)
+		paxos_object_check_order(id);
 }
 
 static void
@@ -562,15 +580,18 @@ create(const PaxosDdlOp *op, List *statements, int64 number, bool checking)
 					run(op, lfirst_node(RawStmt, lc)->stmt);
 				if (!checking)
 					paxos_object_changed(id, number);
+				check_order(id, checking);
 				return;
 			}
 			name_taken(&object, true);
 		}
-		is_here = same_here(op, &object) || take_empty_schema(op, &object);
+		is_here = same_here(op, &object) || take_empty_schema(op, name, &object);
 		if (!is_here && (op->flags & PAXOS_DDL_REPLACE) == 0)
 			name_taken(&object, false);
 		if (!is_here && (op->flags & PAXOS_DDL_AS_OWNER) != 0)
 			check_issuer(op->owner, InvalidOid, &object, checking);
+		if (!is_here)
+			paxos_binding_check(&object, op->owner); /* its privileges and rules would remain */
 	}
 	else if (type == OBJECT_SEQUENCE)
 		check_relation_name(paxos_ddl_schema_here(op->schema), strVal(llast(castNode(List, name))),
@@ -602,6 +623,7 @@ create(const PaxosDdlOp *op, List *statements, int64 number, bool checking)
 	}
 	if (!checking)
 		paxos_object_record(number, &object, 0);
+	check_order(number, checking);
 }
 
 /*
@@ -680,6 +702,8 @@ change(const PaxosDdlOp *op, List *statements, int64 number, bool checking)
 		if (i == 0 || op->kind == PAXOS_DDL_NOTE_OBJECT)
 			paxos_object_changed(op->object_ids[i], number);
 	}
+	if (op->kind == PAXOS_DDL_ALTER_OBJECT)
+		check_order(op->object_ids[0], checking);
 }
 
 /*

@@ -32,6 +32,7 @@
 #include "utils/snapmgr.h"
 #include "utils/syscache.h"
 
+#include "apply/binding.h"
 #include "apply/execution.h"
 #include "apply/index_build.h"
 #include "apply/limits.h"
@@ -143,6 +144,7 @@ paxos_ddl_run_statement(Node *stmt, const char *sql)
 	}
 	PG_END_TRY();
 	CommandCounterIncrement();
+	paxos_binding_check_noted();
 	paxos_limits_after_ddl(tables);
 	MemoryContextSwitchTo(caller);
 	MemoryContextDelete(own);

@@ -10,6 +10,7 @@
 #include "catalog/dependency.h"
 #include "catalog/objectaddress.h"
 #include "catalog/pg_class.h"
+#include "catalog/pg_proc.h"
 #include "catalog/pg_trigger.h"
 #include "catalog/pg_type.h"
 #include "commands/trigger.h"
@@ -20,6 +21,7 @@
 #include "utils/lsyscache.h"
 #include "utils/regproc.h"
 
+#include "apply/binding.h"
 #include "apply/statement.h"
 #include "apply/trigger.h"
 #include "base/error.h"
@@ -71,6 +73,26 @@ of_the_table(int sqlstate)
 }
 
 /*
+ * The function that the new trigger has got, whatever its name referred to a moment ago.  The origin names the owner
+ * of a local function in ALTER FUNCTION; version 1.1 does so only along with the function's definition.
+ */
+static void
+check_function_owner(List *statements, Oid trigger)
+{
+	ObjectAddress function;
+	ListCell *lc;
+
+	ObjectAddressSet(function, ProcedureRelationId, paxos_trigger_form(trigger)->tgfoid);
+	foreach (lc, statements)
+	{
+		Node *stmt = lfirst_node(RawStmt, lc)->stmt;
+
+		if (IsA(stmt, AlterOwnerStmt))
+			paxos_binding_check(&function, ((AlterOwnerStmt *) stmt)->newowner->rolename);
+	}
+}
+
+/*
  * Not as the table's owner: who may use the function was asked where the statement was
  * issued, and is each node's own; nothing of a user's is executed.
  */
@@ -117,6 +139,7 @@ paxos_ddl_apply_create_trigger(const PaxosDdlOp *op)
 		PG_RE_THROW();
 	}
 	PG_END_TRY();
+	check_function_owner(statements, get_trigger_oid(table, stmt->trigname, false));
 	CacheInvalidateRelcacheByRelid(table);
 }
 

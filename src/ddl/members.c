@@ -37,9 +37,11 @@
 #include "catalog/namespace.h"
 #include "catalog/pg_authid.h"
 #include "catalog/pg_namespace.h"
+#include "catalog/pg_proc.h"
 #include "catalog/pg_type.h"
 #include "fmgr.h"
 #include "miscadmin.h"
+#include "parser/parser.h"
 #include "utils/acl.h"
 #include "utils/array.h"
 #include "utils/builtins.h"
@@ -51,6 +53,7 @@
 
 #include "acceptor/caller.h"
 #include "acceptor/configuration.h"
+#include "apply/binding.h"
 #include "base/compat.h"
 #include "base/settings.h"
 #include "base/shmem.h"
@@ -267,7 +270,7 @@ paxos_sql_check_statement(PG_FUNCTION_ARGS)
 
 /*
  * paxos.check_function(cluster, version, sender, function, schema, owner): the same of a
- * function; schema and owner not null: it can be made.
+ * function of that owner; schema not null: it can be made.
  */
 Datum
 paxos_sql_check_function(PG_FUNCTION_ARGS)
@@ -298,11 +301,18 @@ paxos_sql_check_function(PG_FUNCTION_ARGS)
 	SetUserIdAndSecContext(save_user, save_context);
 	if (!find->isnull)
 	{
+		ObjectAddress object;
+		char *lack = NULL;
+
 		/* It is asked for triggers only. */
-		if (get_func_rettype(DatumGetObjectId(found)) == TRIGGEROID)
+		ObjectAddressSet(object, ProcedureRelationId, DatumGetObjectId(found));
+		if (get_func_rettype(object.objectId) != TRIGGEROID)
+			lack = psprintf("function %s of that node does not return type trigger", function);
+		else if (!PG_ARGISNULL(5))
+			lack = paxos_binding_objection(&object, text_to_cstring(PG_GETARG_TEXT_PP(5)));
+		if (lack == NULL)
 			PG_RETURN_NULL();
-		PG_RETURN_TEXT_P(cstring_to_text(
-			psprintf("function %s of that node does not return type trigger", function)));
+		PG_RETURN_TEXT_P(cstring_to_text(lack));
 	}
 	if (!PG_ARGISNULL(4) && !PG_ARGISNULL(5))
 	{
@@ -529,6 +539,42 @@ ask_members(const char *sql, const char **params, int n_params, const char *hint
 	return first_lack == NULL;
 }
 
+/*
+ * The owner of a schema can drop or replace whatever is in it.  So on the other node it must belong to the same role
+ * as here, to the owner of the new object, or to a superuser.  This is an expression for that node to evaluate, which
+ * takes the place of any other answer.
+ */
+static char *
+schema_objection(const char *schema, const char *owner)
+{
+	ObjectAddress here;
+
+	ObjectAddressSet(here, NamespaceRelationId,
+					 schema == NULL ? InvalidOid : get_namespace_oid(schema, true));
+	if (!OidIsValid(here.objectId))
+		return "NULL";
+	return psprintf(
+		"(SELECT format('schema \"%%s\" of that node belongs to role \"%%s\"', nspname, rolname)"
+		" FROM pg_namespace JOIN pg_roles r ON r.oid = nspowner"
+		" WHERE nspname = %s AND NOT rolsuper AND rolname NOT IN (%s, %s))",
+		quote_literal_cstr(schema), quote_literal_cstr(owner),
+		quote_literal_cstr(GetUserNameFromId(paxos_object_owner(&here), false)));
+}
+
+/* The schema into which the statement puts its object, or NULL. */
+static const char *
+target_schema(const PaxosDdlOp *op)
+{
+	Node *stmt;
+
+	if (op->kind == PAXOS_DDL_CREATE_OBJECT)
+		return op->schema;
+	if (op->kind != PAXOS_DDL_ALTER_OBJECT || op->sql[0] == '\0')
+		return NULL;
+	stmt = linitial_node(RawStmt, raw_parser(op->sql, RAW_PARSE_DEFAULT))->stmt;
+	return IsA(stmt, AlterObjectSchemaStmt) ? ((AlterObjectSchemaStmt *) stmt)->newschema : NULL;
+}
+
 void
 paxos_ddl_ask_members(const char *schema, const char *owner, int64 table_id, List *names)
 {
@@ -542,8 +588,9 @@ paxos_ddl_ask_members(const char *schema, const char *owner, int64 table_id, Lis
 	params[5] = table_id == 0 ? NULL : psprintf(INT64_FORMAT, table_id);
 	params[6] = names_as_text(names);
 	(void) ask_members(
-		"SELECT paxos.check_statement($1::pg_catalog.uuid, $2::int, $3::int, "
-		"$4, $5, $6::bigint, $7::text[])",
+		psprintf("SELECT coalesce(%s, paxos.check_statement($1::pg_catalog.uuid, $2::int, $3::int, "
+				 "$4, $5, $6::bigint, $7::text[]))",
+				 schema_objection(table_id == 0 ? schema : NULL, owner)),
 		params, lengthof(params),
 		"Roles, schemas, grants and local relations are not replicated.  Create the missing "
 		"object on that node, or rename the conflicting one.  With paxos.ddl = 'all', schemas "
@@ -572,7 +619,7 @@ paxos_ddl_ask_for_function(const char *function, const char *schema, const char 
 	params[5] = owner;
 	(void) ask_members(
 		"SELECT paxos.check_function($1::pg_catalog.uuid, $2::int, $3::int, $4, $5, $6)", params,
-		lengthof(params), "Create the function there, too, with the same body.");
+		lengthof(params), "Create the function there, too, with the same body and owner.");
 }
 
 void
@@ -595,8 +642,10 @@ paxos_ddl_ask_to_try(const PaxosDdlOp *op)
 	hex[2 + hex_encode(bytes, len, hex + 2)] = '\0';
 	params[3] = hex;
 	(void) ask_members(
-		"SELECT paxos.try_statement($1::pg_catalog.uuid, $2::int, $3::int, $4::bytea)", params,
-		lengthof(params),
+		psprintf(
+			"SELECT coalesce(%s, paxos.try_statement($1::pg_catalog.uuid, $2::int, $3::int, $4::bytea))",
+			schema_objection(target_schema(op), op->owner)),
+		params, lengthof(params),
 		"Roles, privileges, languages, extensions and local objects must exist on every node.  "
 		"Create the missing object on that node, or drop the conflicting one.");
 }

@@ -55,6 +55,7 @@
 #include "tables/extension.h"
 #include "tables/library.h"
 #include "tables/object.h"
+#include "tables/object_order.h"
 #include "tables/object_use.h"
 #include "tables/table.h"
 

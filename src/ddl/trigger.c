@@ -21,8 +21,9 @@
  * at its slot under a lock that keeps writers away, so a transaction
  * either has fired the trigger or had no row changed before it was there.  The trigger
  * function goes along if it is in PL/pgSQL: a node that has none of its name makes it. One that
- * is there stays as it is, for the learner calls none; what becomes of a function later is each
- * node's own.  Others (in C, say, or SECURITY DEFINER and somebody else's) must be there: the
+ * is there stays as it is, if it has the same owner or a superuser's (apply/binding.c); what becomes of
+ * it later is each node's own.
+ * Others (in C, say, or SECURITY DEFINER and somebody else's) must be there: the
  * other members are asked (ddl/members.c).
  *
  * Triggers are part of a snapshot, and so of what a new member gets.
@@ -295,6 +296,9 @@ create_trigger(PaxosUtility *u, void *arg)
 		}
 		if (made != NULL)
 			op.sql = psprintf("%s%s", made, op.sql);
+		else if (function != NULL) /* only says whose it must be */
+			op.sql = psprintf("ALTER FUNCTION %s OWNER TO %s; %s", function,
+							  quote_identifier(owner), op.sql);
 	}
 	PAXOS_END_TRIAL();
 

@@ -35,6 +35,7 @@
 #include "deparse/table_rules.h"
 #include "tables/extension.h"
 #include "tables/object.h"
+#include "tables/object_order.h"
 #include "tables/object_use.h"
 #include "tables/table.h"
 

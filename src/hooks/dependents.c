@@ -32,6 +32,7 @@
 #include "utils/lsyscache.h"
 #include "utils/memutils.h"
 
+#include "apply/binding.h"
 #include "base/stand_aside.h"
 #include "base/utility.h"
 #include "ddl/object.h"
@@ -200,6 +201,9 @@ object_access(ObjectAccessType access, Oid class_id, Oid object_id, int sub_id, 
 
 	if (access == OAT_FUNCTION_EXECUTE)
 		paxos_user_code_check_function(object_id);
+	if (paxos_applying && IsBackgroundWorker &&
+		(access == OAT_POST_CREATE || access == OAT_POST_ALTER))
+		paxos_binding_note(class_id, object_id, sub_id);
 	if (paxos_applying || IsBinaryUpgrade || !IsNormalProcessingMode() ||
 		(access != OAT_POST_CREATE && access != OAT_POST_ALTER && access != OAT_DROP) ||
 		!paxos_extension_here())

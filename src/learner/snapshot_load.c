@@ -42,6 +42,7 @@
 #include "access/xact.h"
 #include "catalog/dependency.h"
 #include "catalog/namespace.h"
+#include "catalog/pg_namespace.h"
 #include "commands/cluster.h"
 #include "executor/spi.h"
 #include "miscadmin.h"
@@ -59,6 +60,7 @@
 #include "acceptor/node.h"
 #include "acceptor/transition.h"
 #include "apply/access_method.h"
+#include "apply/binding.h"
 #include "apply/foreign_key.h"
 #include "apply/sequence.h"
 #include "apply/snapshot_table.h"
@@ -117,6 +119,7 @@ run(const char *sql)
 		elog(ERROR, "could not execute \"%s\": %s", sql, SPI_result_code_string(SPI_result));
 	SPI_finish();
 	CommandCounterIncrement();
+	paxos_binding_check_noted();
 }
 
 static Node *
@@ -132,6 +135,17 @@ require_role(const char *role)
 		ereport(ERROR, (errcode(ERRCODE_UNDEFINED_OBJECT),
 						errmsg("role \"%s\" does not exist on this node", role),
 						errhint("Create it as on the other nodes.")));
+}
+
+/* The owner of a schema can drop or replace its tables. */
+static void
+check_schema(const PaxosSourcePart *part)
+{
+	ObjectAddress schema;
+
+	ObjectAddressSet(schema, NamespaceRelationId, get_namespace_oid(part->schema, true));
+	if (OidIsValid(schema.objectId) && paxos_binding_objection(&schema, part->owner) != NULL)
+		paxos_binding_check(&schema, part->schema_owner);
 }
 
 /* One schema for loading per schema, so that names meet in it only as they do there. */
@@ -150,6 +164,7 @@ make_loading_schemas(List *parts)
 		if (part->definition == NULL)
 			continue;
 		require_role(part->owner);
+		check_schema(part);
 		foreach (other, schemas)
 		{
 			if (strcmp(lfirst(other), part->schema) == 0)

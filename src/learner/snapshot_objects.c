@@ -35,6 +35,7 @@
 #include "utils/guc.h"
 #include "utils/lsyscache.h"
 
+#include "apply/binding.h"
 #include "apply/default_privileges.h"
 #include "apply/object.h"
 #include "apply/statement.h"
@@ -45,6 +46,7 @@
 #include "learner/snapshot_objects.h"
 #include "session/yield.h"
 #include "tables/object.h"
+#include "tables/object_order.h"
 #include "tables/object_use.h"
 #include "tables/sequence.h"
 #include "tables/table.h"
@@ -54,45 +56,24 @@
  * ------------------------------------------------------------------
  */
 
-static bool
-contains(List *parts, int64 id)
+static PaxosObjectPart *
+describe(const PaxosOrderedObject *object, bool grantors)
 {
-	ListCell *lc;
+	PaxosObjectPart *part = palloc0(sizeof(PaxosObjectPart));
 
-	foreach (lc, parts)
-	{
-		if (((PaxosObjectPart *) lfirst(lc))->id == id)
-			return true;
-	}
-	return false;
-}
-
-/* What it needs comes first; a circle there cannot be. */
-static List *
-describe(List *parts, int64 id, bool grantors, int depth)
-{
-	PaxosDdlOp op = {0};
-	PaxosObjectPart *part;
-	ObjectAddress object;
-	int64 altered;
-	Oid nsp;
-
-	if (contains(parts, id) || depth > 100 || !paxos_object_of_id(id, &object, &altered))
-		return parts;
-	paxos_object_needs(&op, &object);
-	nsp = object.classId == NamespaceRelationId ? InvalidOid : paxos_object_schema(&object);
-	if (OidIsValid(nsp) && paxos_object_id(NamespaceRelationId, nsp) != 0)
-		paxos_object_need(&op, paxos_object_id(NamespaceRelationId, nsp));
-	for (int i = 0; i < op.n_objects; i++)
-		parts = describe(parts, op.object_ids[i], grantors, depth + 1);
-	part = palloc0(sizeof(PaxosObjectPart));
-	part->id = id;
-	part->altered = altered;
-	part->late = paxos_object_late(&object);
-	part->owner = GetUserNameFromId(paxos_object_owner(&object), false);
-	part->definition = paxos_object_definition(&object);
-	part->rest = paxos_object_rest(&object, grantors);
-	return lappend(parts, part);
+	/* Version 1.1 has accepted such definitions. */
+	if (object->circular)
+		ereport(ERROR,
+				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+				 errmsg("%s depends on itself", getObjectDescription(&object->address, false)),
+				 errdetail("No other node could create it."), errhint("Drop or replace it.")));
+	part->id = object->id;
+	part->altered = object->altered;
+	part->late = object->late;
+	part->owner = GetUserNameFromId(paxos_object_owner(&object->address), false);
+	part->definition = paxos_object_definition(&object->address);
+	part->rest = paxos_object_rest(&object->address, grantors);
+	return part;
 }
 
 List *
@@ -101,8 +82,8 @@ paxos_deparse_all_objects(bool grantors)
 	List *parts = NIL;
 	ListCell *lc;
 
-	foreach (lc, paxos_object_ids())
-		parts = describe(parts, *(int64 *) lfirst(lc), grantors, 0);
+	foreach (lc, paxos_object_order(paxos_object_ids()))
+		parts = lappend(parts, describe(lfirst(lc), grantors));
 	return parts;
 }
 
@@ -339,6 +320,7 @@ load(const PaxosObjectPart *part)
 					(errcode(ERRCODE_DUPLICATE_OBJECT),
 					 errmsg("local %s blocks replication", getObjectDescription(&object, false)),
 					 errhint("Rename or drop it.")));
+		paxos_binding_check(&object, part->owner); /* its privileges and rules would remain */
 	}
 	else
 	{

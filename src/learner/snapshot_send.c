@@ -23,7 +23,7 @@
  *
  * Rows leave through one cursor per table, a piece of about PIECE_BYTES at each
  * call: memory does not depend on the table.  They are written as COPY writes them
- * in binary, which is exact and the same in all versions; COPY itself would need
+ * in binary, or else in text (learner/snapshot_text.c); COPY itself would need
  * privileges on every table for the peer's role, and cannot be sent from within a
  * function.
  *
@@ -80,6 +80,7 @@
 #include "deparse/table.h"
 #include "learner/snapshot_objects.h"
 #include "learner/snapshot_sequences.h"
+#include "learner/snapshot_text.h"
 #include "replicated/database.h"
 #include "tables/object.h"
 #include "tables/table.h"
@@ -102,6 +103,7 @@ typedef struct Part
 	char *query;  /* what is read of it */
 	char *portal; /* name of its cursor; NULL: not begun */
 	bool done;
+	bool as_text;
 	FmgrInfo *send; /* output function of each column */
 } Part;
 
@@ -417,6 +419,15 @@ static const char *const afterwards_query =
 	"   WHERE t.tgrelid = $1 AND NOT t.tgisinternal AND l.lanname = 'plpgsql') f"
 	" UNION ALL SELECT 3, t.oid::bigint, pg_get_triggerdef(t.oid) FROM pg_trigger t WHERE t.tgrelid = $1"
 	"  AND NOT t.tgisinternal"
+	/* and that the triggers have not got another role's (apply/binding.c) */
+	" UNION ALL SELECT 6, t.oid::bigint, format('DO %L', format('DECLARE f record; BEGIN"
+	"  SELECT tgfoid::regprocedure AS name, rolname INTO f FROM pg_trigger JOIN pg_proc p ON p.oid = tgfoid"
+	"  JOIN pg_roles r ON r.oid = proowner WHERE tgrelid = %L::regclass AND tgname = %L"
+	"  AND NOT rolsuper AND rolname <> %L; IF FOUND THEN"
+	"  RAISE ''function %% of this node belongs to role \"%%\"'', f.name, f.rolname USING ERRCODE = ''55000'',"
+	"  HINT = ''Drop or rename it, or give it the owner that it has on the other nodes.''; END IF; END',"
+	"  $1::regclass, t.tgname, pg_get_userbyid(p.proowner)))"
+	"  FROM pg_trigger t JOIN pg_proc p ON p.oid = t.tgfoid WHERE t.tgrelid = $1 AND NOT t.tgisinternal"
 	" UNION ALL SELECT 4, t.oid::bigint, format('ALTER TABLE %s %s TRIGGER %I', $1::regclass,"
 	"  CASE t.tgenabled WHEN 'D' THEN 'DISABLE' WHEN 'R' THEN 'ENABLE REPLICA' ELSE 'ENABLE ALWAYS' END, t.tgname)"
 	"  FROM pg_trigger t WHERE t.tgrelid = $1 AND NOT t.tgisinternal AND t.tgenabled <> 'O'"
@@ -606,18 +617,24 @@ cursor_of(Part *part)
 						errmsg("a schema was renamed while the snapshot was being sent"),
 						errhint("The snapshot can be requested again.")));
 	part->portal = MemoryContextStrdup(TopTransactionContext, portal->name);
+	part->as_text = to_1_2 && part->table_id > PAXOS_LAST_OWN_TABLE_ID &&
+					paxos_snapshot_needs_text(portal->tupDesc);
 	for (int i = 0; i < portal->tupDesc->natts; i++)
 	{
+		Oid type = TupleDescAttr(portal->tupDesc, i)->atttypid;
 		Oid send;
 		bool varlena;
 
-		getTypeBinaryOutputInfo(TupleDescAttr(portal->tupDesc, i)->atttypid, &send, &varlena);
+		if (part->as_text)
+			getTypeOutputInfo(type, &send, &varlena);
+		else
+			getTypeBinaryOutputInfo(type, &send, &varlena);
 		fmgr_info_cxt(send, &part->send[i], TopTransactionContext);
 	}
 	return portal;
 }
 
-/* One row as COPY writes it in binary. */
+/* One row as COPY writes it. */
 static void
 write_row(StringInfo out, Part *part, HeapTuple tuple, TupleDesc desc)
 {
@@ -625,6 +642,11 @@ write_row(StringInfo out, Part *part, HeapTuple tuple, TupleDesc desc)
 	bool *nulls = palloc_array(bool, desc->natts);
 
 	heap_deform_tuple(tuple, desc, values, nulls);
+	if (part->as_text)
+	{
+		paxos_snapshot_write_text(out, desc->natts, part->send, values, nulls);
+		return;
+	}
 	pq_sendint16(out, desc->natts);
 	for (int i = 0; i < desc->natts; i++)
 	{
@@ -670,6 +692,8 @@ paxos_sql_snapshot_read(PG_FUNCTION_ARGS)
 		elog(ERROR, "SPI_connect failed");
 	row_cxt = AllocSetContextCreate(caller, "paxos snapshot rows", ALLOCSET_DEFAULT_SIZES);
 	portal = part->done ? NULL : cursor_of(part);
+	if (part->as_text)
+		appendStringInfoChar(&out, PAXOS_TEXT_PIECE);
 	while (!part->done && out.len < PIECE_BYTES)
 	{
 		MemoryContext old;

@@ -18,6 +18,7 @@
 #include "access/xact.h"
 #include "catalog/pg_type.h"
 #include "commands/copy.h"
+#include "mb/pg_wchar.h"
 #include "miscadmin.h"
 #include "nodes/makefuncs.h"
 #include "parser/parse_node.h"
@@ -39,6 +40,7 @@
 #include "base/version.h"
 #include "learner/snapshot_progress.h"
 #include "learner/snapshot_source.h"
+#include "learner/snapshot_text.h"
 #include "net/connection.h"
 #include "tables/object.h"
 
@@ -239,6 +241,7 @@ paxos_source_objects(void)
  * One COPY in binary format for each piece, between the head and the tail of that
  * format: CopyFrom() gathers up to 1000 rows before it writes them, and in binary
  * format it does not look how large they are.  So memory is that of one piece.
+ * A piece in text format needs neither head nor tail.
  */
 
 static const char copy_head[] = "PGCOPY\n\377\r\n\0\0\0\0\0\0\0\0\0";
@@ -247,6 +250,7 @@ static const char copy_tail[] = "\377\377";
 static struct
 {
 	PGresult *piece;
+	bool is_text;
 	struct
 	{
 		const char *at;
@@ -276,12 +280,21 @@ next_piece(int part)
 		ask("SELECT rows, data FROM paxos.snapshot_read($1::int)", 1, params, 1, PIECE_TIMEOUT_MS);
 	if (PQgetisnull(incoming.piece, 0, 1))
 		return false;
-	incoming.run[0].at = copy_head;
-	incoming.run[0].left = sizeof(copy_head) - 1;
 	incoming.run[1].at = PQgetvalue(incoming.piece, 0, 1);
 	incoming.run[1].left = PQgetlength(incoming.piece, 0, 1);
-	incoming.run[2].at = copy_tail;
-	incoming.run[2].left = sizeof(copy_tail) - 1;
+	incoming.is_text = incoming.run[1].at[0] == PAXOS_TEXT_PIECE;
+	if (incoming.is_text)
+	{
+		incoming.run[1].at++;
+		incoming.run[1].left--;
+	}
+	else
+	{
+		incoming.run[0].at = copy_head;
+		incoming.run[0].left = sizeof(copy_head) - 1;
+		incoming.run[2].at = copy_tail;
+		incoming.run[2].left = sizeof(copy_tail) - 1;
+	}
 	memcpy(&rows, PQgetvalue(incoming.piece, 0, 0), sizeof(rows));
 	paxos_progress_adds(0, pg_ntoh64(rows), incoming.run[1].left);
 	return true;
@@ -311,7 +324,9 @@ static void
 copy_piece(Relation rel, bool frozen)
 {
 	ParseState *pstate = make_parsestate(NULL);
-	List *options = list_make1(makeDefElem("format", (Node *) makeString("binary"), -1));
+	List *options = list_make2(
+		makeDefElem("format", (Node *) makeString(incoming.is_text ? "text" : "binary"), -1),
+		makeDefElem("encoding", (Node *) makeString(pstrdup(GetDatabaseEncodingName())), -1));
 	CopyFromState copy;
 
 	if (frozen)

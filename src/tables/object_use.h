@@ -47,7 +47,4 @@ extern void paxos_object_check_column(Oid table, const char *column, bool decide
 extern void paxos_object_check_leave(Oid table, bool decided);
 extern void paxos_objects_purge(void);
 
-/* Does it refer to a consensus table, itself or through another object? */
-extern bool paxos_object_late(const ObjectAddress *object);
-
 #endif /* PAXOS_TABLES_OBJECT_USE_H */

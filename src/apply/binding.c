@@ -1,0 +1,194 @@
+/*
+ * binding.c
+ *	  Replicated DDL must not be bound to what another role has created on one node.
+ *
+ * DDL travels as text, and every node looks its names up again.  A role that may create objects can have taken such
+ * a name on one node, or can have added an overload that matches a call better.  Its code would then run as whoever
+ * uses the table there.  Two rules prevent that.
+ *
+ * Where the origin means a local object (a trigger function, a schema), or a local object is about to become the
+ * replicated one, it must have the same owner as on the origin, or belong to a superuser.
+ *
+ * Everything else that a definition refers to is built in, replicated, or part of an extension; the origin has
+ * checked that.  So the learner reads the dependencies of whatever it has created or altered, and a local object of
+ * an ordinary role among them can only be an impostor.
+ *
+ * State: the objects that the learner's current statement has created or altered.
+ */
+#include "postgres.h"
+
+#include "access/genam.h"
+#include "access/htup_details.h"
+#include "access/table.h"
+#include "access/transam.h"
+#include "access/xact.h"
+#include "catalog/dependency.h"
+#include "catalog/pg_attrdef.h"
+#include "catalog/pg_depend.h"
+#include "catalog/pg_extension.h"
+#include "catalog/pg_language.h"
+#include "catalog/pg_namespace.h"
+#include "catalog/pg_trigger.h"
+#include "miscadmin.h"
+#include "utils/fmgroids.h"
+#include "utils/guc.h"
+#include "utils/memutils.h"
+#include "utils/rel.h"
+
+#include "apply/binding.h"
+#include "apply/execution.h"
+#include "base/error.h"
+#include "base/own_objects.h"
+#include "base/version.h"
+#include "tables/object_use.h"
+
+static List *noted = NIL; /* of ObjectAddress *, in TopTransactionContext */
+
+/* InvalidOid if it has no owner.  '*is_new' says that this transaction has created or altered it. */
+static Oid
+owner_of(const ObjectAddress *object, bool *is_new)
+{
+	Relation catalog;
+	HeapTuple tuple;
+	Oid owner = InvalidOid;
+	bool isnull;
+
+	*is_new = false;
+	if (!is_objectclass_supported(object->classId) ||
+		get_object_attnum_owner(object->classId) == InvalidAttrNumber)
+		return InvalidOid;
+	catalog = table_open(object->classId, AccessShareLock);
+	tuple = get_catalog_object_by_oid(catalog, get_object_attnum_oid(object->classId),
+									  object->objectId);
+	if (HeapTupleIsValid(tuple))
+	{
+		owner = DatumGetObjectId(heap_getattr(tuple, get_object_attnum_owner(object->classId),
+											  RelationGetDescr(catalog), &isnull));
+		*is_new = TransactionIdIsCurrentTransactionId(HeapTupleHeaderGetXmin(tuple->t_data));
+	}
+	table_close(catalog, AccessShareLock);
+	return owner;
+}
+
+char *
+paxos_binding_objection(const ObjectAddress *object, const char *owner)
+{
+	bool is_new;
+	Oid role = owner_of(object, &is_new);
+	char *name;
+	char *objection;
+	int nest_level;
+
+	if (!OidIsValid(role) || superuser_arg(role))
+		return NULL;
+	name = GetUserNameFromId(role, false);
+	if (owner != NULL && strcmp(name, owner) == 0)
+		return NULL;
+	nest_level = paxos_secure_search_path(); /* for qualified names */
+	objection = psprintf("%s of this node belongs to role \"%s\"",
+						 getObjectDescription(object, false), name);
+	AtEOXact_GUC(true, nest_level);
+	return objection;
+}
+
+void
+paxos_binding_check(const ObjectAddress *object, const char *owner)
+{
+	char *objection = paxos_binding_objection(object, owner);
+
+	if (objection != NULL)
+		ereport(
+			ERROR,
+			(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE), errmsg("%s", objection),
+			 errdetail("A replicated definition would use it in place of another object."),
+			 errhint("Drop or rename it, or give it the owner that it has on the other nodes.")));
+}
+
+/* ---- dependencies ---- */
+
+static void
+forget(XactEvent event, void *arg)
+{
+	if (event == XACT_EVENT_COMMIT || event == XACT_EVENT_ABORT)
+		noted = NIL;
+}
+
+/* Entries that a subtransaction leaves behind are harmless: their dependencies are gone, or as they were. */
+void
+paxos_binding_note(Oid class_id, Oid object_id, int sub_id)
+{
+	static bool registered = false;
+	MemoryContext caller;
+	ObjectAddress *object;
+
+	/* The function of a trigger can be local, and is checked in apply/trigger.c. */
+	if (class_id == TriggerRelationId)
+		return;
+	if (!registered)
+		RegisterXactCallback(forget, NULL);
+	registered = true;
+	caller = MemoryContextSwitchTo(TopTransactionContext);
+	object = palloc(sizeof(ObjectAddress));
+	ObjectAddressSubSet(*object, class_id, object_id, sub_id);
+	noted = lappend(noted, object);
+	MemoryContextSwitchTo(caller);
+}
+
+static void
+check_reference(const FormData_pg_depend *d)
+{
+	ObjectAddress used;
+	int64 id;
+	bool is_new;
+
+	if (d->deptype != DEPENDENCY_NORMAL || d->refobjid < FirstNormalObjectId ||
+		d->refclassid == NamespaceRelationId || d->refclassid == LanguageRelationId ||
+		d->refclassid == ExtensionRelationId)
+		return;
+	ObjectAddressSet(used, d->refclassid, d->refobjid);
+
+	/* What this transaction creates is recorded as replicated only later. */
+	if (!OidIsValid(owner_of(&used, &is_new)) || is_new ||
+		paxos_object_place(&used, &id) != PAXOS_PLACE_LOCAL)
+		return;
+
+	/* Version 1.1 has accepted any member of an extension, and its commands must remain valid. */
+	if (paxos_execution.working != NULL && paxos_execution.version < PAXOS_VERSION_1_2 &&
+		OidIsValid(getExtensionOfObject(used.classId, used.objectId)))
+		return;
+	paxos_binding_check(&used, NULL);
+}
+
+void
+paxos_binding_check_noted(void)
+{
+	List *objects = noted;
+	Relation depend;
+	ListCell *lc;
+
+	if (objects == NIL)
+		return;
+	noted = NIL;
+	depend = table_open(DependRelationId, AccessShareLock);
+	foreach (lc, objects)
+	{
+		const ObjectAddress *object = lfirst(lc);
+		Oid id = object->classId == AttrDefaultRelationId
+					 ? GetAttrDefaultOid(object->objectId, (AttrNumber) object->objectSubId)
+					 : object->objectId;
+		ScanKeyData key[2];
+		SysScanDesc scan;
+		HeapTuple tuple;
+
+		ScanKeyInit(&key[0], Anum_pg_depend_classid, BTEqualStrategyNumber, F_OIDEQ,
+					ObjectIdGetDatum(object->classId));
+		ScanKeyInit(&key[1], Anum_pg_depend_objid, BTEqualStrategyNumber, F_OIDEQ,
+					ObjectIdGetDatum(id));
+		scan = systable_beginscan(depend, DependDependerIndexId, true, NULL, 2, key);
+		while (HeapTupleIsValid(tuple = systable_getnext(scan)))
+			check_reference((Form_pg_depend) GETSTRUCT(tuple));
+		systable_endscan(scan);
+	}
+	table_close(depend, AccessShareLock);
+	list_free_deep(objects);
+}

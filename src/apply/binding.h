@@ -1,0 +1,25 @@
+/*
+ * binding.h
+ *	  Replicated DDL must not be bound to what another role has created on one node.
+ */
+#ifndef PAXOS_APPLY_BINDING_H
+#define PAXOS_APPLY_BINDING_H
+
+#include "catalog/objectaddress.h"
+
+/*
+ * May this object of this node stand for one that belongs to role 'owner' on the origin?  That requires the same
+ * owner or a superuser.  Returns NULL, or the reason why not.  'owner' can be NULL, and then only a superuser will do.
+ */
+extern char *paxos_binding_objection(const ObjectAddress *object, const char *owner);
+
+/* Raises that reason as an error of this node: the command or snapshot is tried again until it is repaired. */
+extern void paxos_binding_check(const ObjectAddress *object, const char *owner);
+
+/* The learner has created or altered this object.  For a default, it is the table and the column. */
+extern void paxos_binding_note(Oid class_id, Oid object_id, int sub_id);
+
+/* After a statement: checks what the noted objects refer to. */
+extern void paxos_binding_check_noted(void);
+
+#endif /* PAXOS_APPLY_BINDING_H */

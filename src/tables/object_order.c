@@ -1,0 +1,264 @@
+/*
+ * object_order.c
+ *	  The order in which replicated objects can be created on a node that loads a snapshot.
+ *
+ * A snapshot creates each object with one statement: first those that need no table, then the tables, then the rest.
+ * CREATE OR REPLACE and ALTER can produce definitions for which no such order exists, and nodes could then no longer
+ * join.  These statements are rejected at their slot, because two of them can be harmless each on its own.
+ *
+ * Users determine the depth of the graph and the number of its paths, so it is walked without recursion, and every
+ * object is visited once.
+ *
+ * No state.
+ */
+#include "postgres.h"
+
+#include "access/genam.h"
+#include "access/htup_details.h"
+#include "access/relation.h"
+#include "access/table.h"
+#include "catalog/dependency.h"
+#include "catalog/pg_class.h"
+#include "catalog/pg_depend.h"
+#include "catalog/pg_namespace.h"
+#include "catalog/pg_proc.h"
+#include "catalog/pg_type.h"
+#include "miscadmin.h"
+#include "nodes/nodeFuncs.h"
+#include "rewrite/rewriteHandler.h"
+#include "utils/fmgroids.h"
+#include "utils/hsearch.h"
+#include "utils/lsyscache.h"
+
+#include "base/error.h"
+#include "tables/object.h"
+#include "tables/object_order.h"
+#include "tables/object_use.h"
+
+typedef struct Visit
+{
+	PaxosOrderedObject object; /* begins with the hash key */
+	PaxosDdlOp needs;
+	int next; /* of the objects that it needs */
+	bool done;
+} Visit;
+
+/* Before PostgreSQL 16 the query of every view names the view, but not in a FROM clause. */
+static bool
+names_relation(Node *node, Oid *relid)
+{
+	if (node == NULL)
+		return false;
+	if (IsA(node, Query))
+		return query_tree_walker((Query *) node, names_relation, relid, QTW_EXAMINE_RTES_BEFORE);
+	if (IsA(node, RangeTblEntry))
+		return ((RangeTblEntry *) node)->relid == *relid && ((RangeTblEntry *) node)->inFromCl;
+	if (IsA(node, Const))
+	{
+		const Const *c = (Const *) node;
+
+		return c->consttype == REGCLASSOID && !c->constisnull &&
+			   DatumGetObjectId(c->constvalue) == *relid;
+	}
+	return expression_tree_walker(node, names_relation, relid);
+}
+
+static bool
+view_names_itself(Oid relid)
+{
+	Relation view = relation_open(relid, AccessShareLock);
+	bool found = names_relation((Node *) get_view_query(view), &relid);
+
+	relation_close(view, NoLock);
+	return found;
+}
+
+static bool
+is_part(const List *parts, Oid class_id, Oid object_id)
+{
+	ListCell *lc;
+
+	foreach (lc, parts)
+	{
+		const ObjectAddress *part = lfirst(lc);
+
+		if (part->classId == class_id && part->objectId == object_id)
+			return true;
+	}
+	return false;
+}
+
+/* paxos_object_needs() leaves this out, because the parts of some objects always refer to each other. */
+static bool
+needs_itself(const ObjectAddress *object)
+{
+	bool is_view =
+		object->classId == RelationRelationId && get_rel_relkind(object->objectId) == RELKIND_VIEW;
+	bool is_domain =
+		object->classId == TypeRelationId && get_typtype(object->objectId) == TYPTYPE_DOMAIN;
+	bool found = is_view && view_names_itself(object->objectId);
+	List *parts;
+	Relation depend;
+	ListCell *lc;
+
+	if (!is_view && !is_domain && object->classId != ProcedureRelationId)
+		return false;
+	parts = paxos_object_parts(object);
+	depend = table_open(DependRelationId, AccessShareLock);
+	foreach (lc, parts)
+	{
+		const ObjectAddress *part = lfirst(lc);
+		ScanKeyData key[2];
+		SysScanDesc scan;
+		HeapTuple tuple;
+
+		ScanKeyInit(&key[0], Anum_pg_depend_classid, BTEqualStrategyNumber, F_OIDEQ,
+					ObjectIdGetDatum(part->classId));
+		ScanKeyInit(&key[1], Anum_pg_depend_objid, BTEqualStrategyNumber, F_OIDEQ,
+					ObjectIdGetDatum(part->objectId));
+		scan = systable_beginscan(depend, DependDependerIndexId, true, NULL, 2, key);
+		while (!found && HeapTupleIsValid(tuple = systable_getnext(scan)))
+		{
+			Form_pg_depend d = (Form_pg_depend) GETSTRUCT(tuple);
+
+			found = d->deptype == DEPENDENCY_NORMAL && d->refclassid != RelationRelationId &&
+					is_part(parts, d->refclassid, d->refobjid);
+		}
+		systable_endscan(scan);
+	}
+	table_close(depend, AccessShareLock);
+	return found;
+}
+
+/* NULL if there is no such object. */
+static Visit *
+begin_visit(HTAB *visits, int64 id)
+{
+	PaxosOrderedObject object = {.id = id};
+	int64 schema = 0;
+	Visit *visit;
+
+	if (!paxos_object_of_id(id, &object.address, &object.altered))
+		return NULL;
+	visit = hash_search(visits, &id, HASH_ENTER, NULL);
+	*visit = (Visit){.object = object};
+	paxos_object_needs(&visit->needs, &object.address);
+	if (object.address.classId != NamespaceRelationId)
+		schema = paxos_object_id(NamespaceRelationId, paxos_object_schema(&object.address));
+	if (schema != 0)
+		paxos_object_need(&visit->needs, schema);
+	visit->object.late = visit->needs.n_tables > 0;
+	return visit;
+}
+
+/* A depth-first search, which appends an object when it has finished with it. */
+static List *
+append_in_order(List *order, HTAB *visits, Visit *root)
+{
+	List *path = list_make1(root);
+
+	while (path != NIL)
+	{
+		Visit *visit = llast(path);
+		Visit *needed;
+
+		CHECK_FOR_INTERRUPTS();
+		if (visit->next == visit->needs.n_objects)
+		{
+			visit->done = true;
+			order = lappend(order, &visit->object);
+			path = list_delete_last(path);
+			continue;
+		}
+		needed = hash_search(visits, &visit->needs.object_ids[visit->next], HASH_FIND, NULL);
+		if (needed != NULL)
+		{
+			needed->object.circular |= !needed->done;
+			visit->object.late |= needed->object.late;
+			visit->next++;
+		}
+		else if ((needed = begin_visit(visits, visit->needs.object_ids[visit->next])) != NULL)
+			path = lappend(path, needed);
+		else
+			visit->next++;
+	}
+	return order;
+}
+
+List *
+paxos_object_order(const List *ids)
+{
+	HASHCTL ctl = {
+		.keysize = sizeof(int64), .entrysize = sizeof(Visit), .hcxt = CurrentMemoryContext};
+	HTAB *visits =
+		hash_create("paxos object order", 16, &ctl, HASH_ELEM | HASH_BLOBS | HASH_CONTEXT);
+	List *order = NIL;
+	ListCell *lc;
+
+	foreach (lc, ids)
+	{
+		Visit *root;
+
+		if (hash_search(visits, lfirst(lc), HASH_FIND, NULL) != NULL)
+			continue;
+		root = begin_visit(visits, *(int64 *) lfirst(lc));
+		if (root != NULL)
+			order = append_in_order(order, visits, root);
+	}
+	return order;
+}
+
+bool
+paxos_object_late(const ObjectAddress *object)
+{
+	int64 id = paxos_object_id(object->classId, object->objectId);
+	List *order = paxos_object_order(list_make1(&id));
+
+	return order != NIL && ((PaxosOrderedObject *) llast(order))->late;
+}
+
+/* Columns can have this type, so it must exist before the tables do. */
+static void
+check_column_type(int64 id, const ObjectAddress *type, int64 late_id)
+{
+	ListCell *lc;
+
+	foreach (lc, paxos_object_order(list_make1(&id)))
+	{
+		if (((PaxosOrderedObject *) lfirst(lc))->id == late_id)
+			ereport(
+				ERROR,
+				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+				 errmsg("%s would depend on a consensus table", getObjectDescription(type, false)),
+				 errdetail("A node that joins the cluster creates types before tables."),
+				 errhint("Put the default on the columns, or call a function whose body is a "
+						 "string."),
+				 paxos_err_decided()));
+	}
+}
+
+void
+paxos_object_check_order(int64 id)
+{
+	List *order = paxos_object_order(list_make1(&id));
+	const PaxosOrderedObject *changed = llast(order);
+	ListCell *lc;
+
+	if (changed->circular || needs_itself(&changed->address))
+		ereport(
+			ERROR,
+			(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+			 errmsg("%s would depend on itself", getObjectDescription(&changed->address, false)),
+			 errdetail("A node that joins the cluster could not create it."),
+			 errhint("Write the body of a recursive function as a string."), paxos_err_decided()));
+	foreach (lc, changed->late ? paxos_object_ids() : NIL)
+	{
+		int64 other = *(int64 *) lfirst(lc);
+		ObjectAddress type;
+		int64 altered;
+
+		if (paxos_object_of_id(other, &type, &altered) && type.classId == TypeRelationId &&
+			paxos_object_type_trouble(type.objectId) == NULL)
+			check_column_type(other, &type, id);
+	}
+}
