@@ -76,7 +76,17 @@ is_io_function(Form_pg_proc form)
 		   (form->proargtypes.values[0] == CSTRINGOID || form->prorettype == CSTRINGOID);
 }
 
-/* The parser installs its error position callback around the input function of a constant. */
+/* Opening a relation calls the handlers of its access methods, which SQL cannot call. */
+static bool
+is_handler(Form_pg_proc form)
+{
+	return form->prorettype == TABLE_AM_HANDLEROID || form->prorettype == INDEX_AM_HANDLEROID;
+}
+
+/*
+ * The parser installs its error position callback around the input function of a constant, and while it opens a
+ * table.
+ */
 static bool
 is_reading_constant(void)
 {
@@ -102,7 +112,7 @@ may_run(Oid function)
 	if (!HeapTupleIsValid(tuple))
 		elog(ERROR, "cache lookup failed for function %u", function);
 	form = (Form_pg_proc) GETSTRUCT(tuple);
-	if (form->provolatile != PROVOLATILE_IMMUTABLE && !is_io_function(form) &&
+	if (form->provolatile != PROVOLATILE_IMMUTABLE && !is_io_function(form) && !is_handler(form) &&
 		is_reading_constant())
 		may = false;
 	else if (function < FirstNormalObjectId)
