@@ -42,6 +42,7 @@
 #include "replicated/watermark.h"
 #include "session/change_wait.h"
 #include "session/doomed.h"
+#include "session/lock_bypass.h"
 #include "session/row_handover.h"
 #include "session/lock_wait.h"
 #include "session/mailbox.h"
@@ -126,6 +127,7 @@ shmem_request(void)
 		RequestAddinShmemSpace(paxos_lock_wait_shmem_size());
 		RequestAddinShmemSpace(paxos_waits_shmem_size());
 		RequestAddinShmemSpace(paxos_doomed_shmem_size());
+		RequestAddinShmemSpace(paxos_bypass_shmem_size());
 		RequestAddinShmemSpace(paxos_hand_over_shmem_size());
 		RequestAddinShmemSpace(paxos_rotation_shmem_size());
 		RequestAddinShmemSpace(paxos_turn_shmem_size());
@@ -153,6 +155,7 @@ attach(void)
 	paxos_lock_wait_shmem_init();
 	paxos_waits_shmem_init();
 	paxos_doomed_shmem_init();
+	paxos_bypass_shmem_init();
 	paxos_hand_over_shmem_init();
 	paxos_rotation_shmem_init();
 	paxos_turn_shmem_init();
@@ -464,6 +467,7 @@ _PG_init(void)
 	paxos_repeat_install_hooks();
 	paxos_cancel_install_hooks();
 	paxos_idle_install_hooks();
+	paxos_bypass_install();
 	paxos_notified_install();
 	paxos_lock_manager_install();
 

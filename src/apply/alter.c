@@ -50,6 +50,7 @@
 #include "utils/varlena.h"
 
 #include "apply/alter.h"
+#include "apply/ddl_locks.h"
 #include "apply/foreign_key.h"
 #include "apply/names.h"
 #include "apply/sequence.h"
@@ -766,19 +767,10 @@ run_one(const PaxosDdlOp *op, Node *stmt, Oid table)
 static List *
 lock_partners(Node *stmt, Oid table)
 {
-	bool needed = false;
 	List *partners;
 	ListCell *lc;
 
-	if (!IsA(stmt, AlterTableStmt))
-		return NIL;
-	foreach (lc, ((AlterTableStmt *) stmt)->cmds)
-	{
-		AlterTableType type = lfirst_node(AlterTableCmd, lc)->subtype;
-
-		needed |= type == AT_DropConstraint || type == AT_DropColumn || type == AT_AlterColumnType;
-	}
-	if (!needed)
+	if (!paxos_alter_needs_partners(stmt))
 		return NIL;
 	partners = paxos_fkey_partners(table);
 	foreach (lc, partners)
@@ -862,7 +854,7 @@ paxos_alter_run(const PaxosDdlOp *op, List *statements, Oid made)
 		Oid relid = paxos_table_relid(op->table_ids[i]);
 
 		if (i > 0 || (op->flags & PAXOS_DDL_BESIDE) == 0)
-			paxos_ddl_lock_parts(relid);
+			paxos_alter_lock_parts(statements, relid);
 		foreach (lc, statements)
 			partners = list_concat_unique_oid(partners,
 											  lock_partners(lfirst_node(RawStmt, lc)->stmt, relid));
@@ -905,7 +897,7 @@ paxos_alter_apply(const PaxosDdlOp *op)
 			continue;
 		if (op->kind != PAXOS_DDL_NOTE)
 		{
-			paxos_ddl_lock_parts(table);
+			paxos_alter_lock_parts(statements, table);
 			partners = list_concat_unique_oid(partners, lock_partners(stmt, table));
 		}
 		apply_statement(op, stmt, table, InvalidOid);

@@ -44,6 +44,7 @@
 
 #include "apply/access_method.h"
 #include "apply/alter.h"
+#include "apply/ddl_locks.h"
 #include "apply/definition.h"
 #include "apply/fill.h"
 #include "apply/foreign_key.h"
@@ -637,7 +638,7 @@ paxos_ddl_apply(const PaxosDdlOp *op, px_slot at_slot, uint32 index, const Paxos
 			break;
 		case PAXOS_DDL_ALTER:
 		case PAXOS_DDL_ALTER_KEYS:
-			check_altered(op, AccessExclusiveLock);
+			check_altered(op, paxos_alter_lock_mode(op));
 			partners = paxos_alter_apply(op);
 			paxos_objects_purge(); /* DROP COLUMN ... CASCADE */
 			note_all_altered(op, PaxosTableId(at_slot, index));

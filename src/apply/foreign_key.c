@@ -14,6 +14,7 @@
 #include "utils/inval.h"
 #include "utils/lsyscache.h"
 
+#include "apply/ddl_locks.h"
 #include "apply/foreign_key.h"
 #include "apply/statement.h"
 #include "base/error.h"
@@ -120,14 +121,13 @@ paxos_fkey_apply_alter(const PaxosDdlOp *op)
 	AlterTableCmd *cmd = linitial_node(AlterTableCmd, stmt->cmds);
 	bool drop = cmd->subtype == AT_DropConstraint;
 	const char *name;
-	LOCKMODE mode = drop ? AccessExclusiveLock : ShareRowExclusiveLock;
 	Oid tables[2] = {InvalidOid, InvalidOid};
 	Oid key;
 	Oid parent;
 	ObjectAddress object;
 
 	for (int i = 0; i < 2 && i < op->n_tables; i++)
-		tables[i] = paxos_ddl_lock_table(op->table_ids[i], mode);
+		tables[i] = paxos_ddl_lock_table(op->table_ids[i], paxos_ddl_lock_mode(op, i));
 	if (!OidIsValid(tables[0]) || (!OidIsValid(tables[1]) && !drop))
 		ereport(ERROR, (errcode(ERRCODE_UNDEFINED_TABLE),
 						errmsg("table \"%s\" or what it refers to does not exist",

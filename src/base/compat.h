@@ -41,6 +41,23 @@
 #define PaxosLockTransaction(held) ((held)->lxid)
 #endif
 
+/* The holder or waiter of a lock that follows 'prev', or the first one if that is NULL; or NULL. */
+#if PG_VERSION_NUM >= 160000
+#define PaxosNextProcLock(lock, prev) \
+	paxos_proc_lock_after(lock, (prev) ? &((PROCLOCK *) (prev))->lockLink : &(lock)->procLocks.head)
+static inline PROCLOCK *
+paxos_proc_lock_after(LOCK *lock, dlist_node *node)
+{
+	return node->next == &lock->procLocks.head ? NULL
+											   : dlist_container(PROCLOCK, lockLink, node->next);
+}
+#else
+#define PaxosNextProcLock(lock, prev)                                                          \
+	((PROCLOCK *) SHMQueueNext(&(lock)->procLocks,                                             \
+							   (prev) ? &((PROCLOCK *) (prev))->lockLink : &(lock)->procLocks, \
+							   offsetof(PROCLOCK, lockLink)))
+#endif
+
 /* ALTER TABLE ... ALTER CONSTRAINT. */
 #if PG_VERSION_NUM >= 180000
 typedef struct ATAlterConstraint PaxosAlterConstraint;

@@ -57,11 +57,14 @@
 #include "ddl/retry.h"
 #include "ddl/transaction.h"
 #include "replicated/held.h"
+#include "session/command_lock.h"
 #include "session/doomed.h"
 #include "session/late_cancel.h"
+#include "session/lock_bypass.h"
 #include "session/wait.h"
 #include "writeset/advisory_fence.h"
 #include "writeset/fence.h"
+#include "writeset/table_lock.h"
 
 /* For an answer of the cluster about what this node lacks, when the statement has failed. */
 #define CATCH_UP_US UINT64CONST(5000000)
@@ -75,6 +78,7 @@ typedef struct Attempt
 {
 	bool running;      /* inside the subtransaction */
 	bool done;         /* a command of the statement has been carried out */
+	bool locking;      /* it waits for table locks on all nodes */
 	px_slot base;      /* all definitions up to here were visible when it began */
 	px_slot sent;      /* the slot at which it was found to be overtaken; 0: not sent */
 	px_usec waited_us; /* for slots */
@@ -126,6 +130,45 @@ is_read_by_all(const PaxosDdlOp *op)
 	}
 }
 
+/* Returns false if other DDL has been applied meanwhile: the statement must be tried again. */
+static bool
+lock_tables(const PaxosDdlOp *op, bool *locked)
+{
+	px_usec began = paxos_now_us();
+	px_slot defined = paxos_queue_defined();
+	bool acquired;
+
+	attempt.locking = true;
+	*locked = paxos_lock_tables_of_ddl(op, &acquired);
+	attempt.locking = false;
+	if (!acquired)
+		return true;
+	attempt.waited_us += paxos_now_us() - began;
+	return paxos_queue_defined() == defined;
+}
+
+/* 'locked': the session holds table locks for the command, and the learner has to share them. */
+static char *
+send_command(const PaxosCommand *command, bool locked, Size *len, px_slot *decided_at)
+{
+	char *volatile bytes = paxos_command_encode(command, len);
+	List *command_locks = paxos_command_lock(command);
+
+	if (locked)
+		paxos_bypass_all();
+	PG_TRY();
+	{
+		bytes = paxos_submit_definition(bytes, *len, &command->request_id, len, decided_at);
+	}
+	PG_FINALLY();
+	{
+		paxos_bypass_end();
+	}
+	PG_END_TRY();
+	paxos_command_unlock(command_locks);
+	return bytes;
+}
+
 bool
 paxos_ddl_submit(PaxosDdlOp *op)
 {
@@ -135,11 +178,14 @@ paxos_ddl_submit(PaxosDdlOp *op)
 	char *bytes;
 	PaxosCommand command = {0};
 	PaxosCommandResult result;
+	bool locked;
 
 	if (!is_read_by_all(op))
 		paxos_version_require_oldest();
 	if (op->extensions != NIL)
 		paxos_ddl_ask_extensions(op->extensions);
+	if (!lock_tables(op, &locked))
+		return false;
 
 	/* setval() takes effect at once, in a transaction or not, where others know the sequence */
 	began = paxos_now_us();
@@ -165,8 +211,7 @@ paxos_ddl_submit(PaxosDdlOp *op)
 	command.has_request_id = true;
 	command.request_retention_us = (uint64) paxos_request_retention_s * 1000000;
 
-	bytes = paxos_command_encode(&command, &len);
-	bytes = paxos_submit_definition(bytes, len, &command.request_id, &len, &decided_at);
+	bytes = send_command(&command, locked, &len, &decided_at);
 	attempt.waited_us += paxos_now_us() - began;
 	if (!paxos_result_decode(bytes, len, &result))
 		ereport(ERROR, (errcode(ERRCODE_DATA_CORRUPTED),
@@ -227,6 +272,8 @@ is_doubtful(const ErrorData *error, const ErrorData *before)
 		return false;
 	if (is_learners_cancellation(error))
 		return true;
+	if (attempt.locking && error->sqlerrcode != ERRCODE_T_R_DEADLOCK_DETECTED)
+		return false;
 	if (ERRCODE_TO_CATEGORY(error->sqlerrcode) == ERRCODE_OPERATOR_INTERVENTION ||
 		error->sqlerrcode == ERRCODE_T_R_STATEMENT_COMPLETION_UNKNOWN)
 		return false;
@@ -283,6 +330,7 @@ begin_attempt(Spent *spent)
 	spent->began = paxos_now_us();
 	spent->held_us = attempt.held_us;
 	attempt.waited_us = 0;
+	attempt.locking = false;
 }
 
 /* It has come to no end.  Was it the last one? */

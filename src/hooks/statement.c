@@ -35,6 +35,7 @@
 #include "ddl/partition.h"
 #include "ddl/table.h"
 #include "ddl/trigger.h"
+#include "hooks/lock_statement.h"
 #include "hooks/own_access.h"
 #include "hooks/own_tables.h"
 #include "hooks/owner_rows.h"
@@ -540,6 +541,7 @@ truncate_tables(PaxosUtility *u, TruncateStmt *stmt)
 		else if (!is_temporary(lfirst(lc)))
 			paxos_writeset_local();
 	}
+	paxos_lock_for_truncate(stmt);
 	before = paxos_writeset_restarts(stmt->restart_seqs);
 	paxos_truncating++;
 	PG_TRY();
@@ -710,6 +712,7 @@ paxos_handle_statement(PaxosUtility *u)
 			return false;
 		case T_LockStmt:
 			paxos_own_check_lock((LockStmt *) parse);
+			paxos_lock_for_lock_table((LockStmt *) parse, u->context == PROCESS_UTILITY_TOPLEVEL);
 
 			/* Before it has the lock, somebody else's partition may still come. */
 			paxos_utility_next(u);

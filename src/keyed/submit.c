@@ -17,6 +17,7 @@
 #include "keyed/row_locks.h"
 #include "keyed/submit.h"
 #include "replicated/held.h"
+#include "session/command_lock.h"
 #include "session/late_cancel.h"
 #include "session/send_parts.h"
 #include "session/wait.h"
@@ -58,6 +59,7 @@ paxos_submit_command(const PaxosCommand *command, PaxosCommandResult *result)
 	char *bytes;
 	px_usec waited_us = 0;
 	bool decided = paxos_command_decided;
+	List *locks = paxos_command_lock(command);
 
 	paxos_cancel_resume();
 	paxos_keyed_lock_rows(command);
@@ -81,5 +83,6 @@ paxos_submit_command(const PaxosCommand *command, PaxosCommandResult *result)
 		if (!paxos_held_wait(command, &waited_us))
 			break;
 	}
+	paxos_command_unlock(locks);
 	return result->decided_at != 0 ? result->decided_at : decided_at;
 }

@@ -83,6 +83,12 @@ paxos_conn_close(PaxosConn *c)
 	pfree(c);
 }
 
+PGconn *
+paxos_conn_libpq(PaxosConn *c)
+{
+	return c->pg;
+}
+
 /* The transaction ends: with it the connections that belong to it. */
 static void
 xact_callback(XactEvent event, void *arg)

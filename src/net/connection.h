@@ -39,6 +39,9 @@ extern PaxosConn *paxos_conn_open_as(const char *conninfo, const char *applicati
 									 int timeout_ms, bool session, char **error);
 extern void paxos_conn_close(PaxosConn *c);
 
+/* For a caller that sends and receives by itself.  It is in nonblocking mode. */
+extern PGconn *paxos_conn_libpq(PaxosConn *c);
+
 /*
  * Run one statement with text parameters; the result (any status) or NULL and
  * *error on time-out or a lost connection.  The caller clears it with PQclear.

@@ -84,6 +84,7 @@
 #include "proposer/peer_events.h"
 #include "proposer/proposer.h"
 #include "session/group_commit.h"
+#include "session/lock_bypass.h"
 #include "session/queue.h"
 
 /* How often an idle proposer looks whether there is a cluster now. */
@@ -779,6 +780,8 @@ live(void)
 		if (life->status_stale ||
 			life->now >= life->status_at + (px_usec) paxos_heartbeat_interval_ms * 1000)
 			publish_status(life);
+
+		paxos_bypass_serve(life->now);
 
 		if (life->now >= life->compare_at)
 			paxos_compare_digests(life);

@@ -47,6 +47,7 @@
 #include "base/shmem.h"
 #include "base/stand_aside.h"
 #include "session/doomed.h"
+#include "session/lock_bypass.h"
 #include "session/row_handover.h"
 #include "session/wake.h"
 #include "session/yield.h"
@@ -92,6 +93,7 @@ static int
 signal_in_the_way(const LOCKTAG *tag, LOCKMODE mode, TransactionId xid, int signal_number)
 {
 	px_usec now = paxos_now_us(); /* before the look: paxos_doomed_canceled_in_vain() */
+	bool bypass = tag->locktag_type == LOCKTAG_RELATION && paxos_bypass_request();
 	LockData *data = GetLockStatusData();
 	int deaf = -1;
 
@@ -104,6 +106,11 @@ signal_in_the_way(const LOCKTAG *tag, LOCKMODE mode, TransactionId xid, int sign
 
 		if (memcmp(&held->locktag, tag, sizeof(LOCKTAG)) != 0 || held->pid == MyProcPid)
 			continue;
+		if (bypass && (proc = BackendPidGetProc(held->pid)) != NULL)
+		{
+			held->holdMask = paxos_bypass_blocking(proc, tag->locktag_field2, held->holdMask);
+			held->waitLockMode = NoLock;
+		}
 		for (LOCKMODE m = AccessShareLock; m <= MaxLockMode && !conflicts; m++)
 		{
 			if ((held->holdMask & LOCKBIT_ON(m)) != 0 || held->waitLockMode == m)
@@ -211,6 +218,8 @@ clear_the_way(LOCKTAG tag, LOCKMODE mode, TransactionId xid)
 		bool patient;
 		int deaf;
 
+		if (tag.locktag_type == LOCKTAG_RELATION)
+			(void) paxos_bypass_request();
 		if (object && lock_in_time(&tag, mode, (int) wait_ms))
 			break;
 

@@ -16,6 +16,8 @@
 #include "writeset/capture.h"
 #include "writeset/hold_tables.h"
 #include "writeset/propose.h"
+#include "writeset/proxy_link.h"
+#include "writeset/table_lock.h"
 
 /* Those of its tables that others know, and that the transaction does not hold yet. */
 static PaxosWriteSet
@@ -55,7 +57,10 @@ paxos_hold_tables(const PaxosDdlOp *op, px_usec *waited_us)
 
 	if (body.n_tables == 0)
 		return true;
-	if (paxos_writeset_send_held(&body))
+
+	/* Locks on all nodes keep the others away already, and make them wait instead of fail. */
+	if ((paxos_locks_tables_everywhere() && !paxos_link_refused()) ||
+		paxos_writeset_send_held(&body))
 	{
 		for (int i = 0; i < body.n_tables; i++)
 			paxos_capture_holds(body.tables[i].table_id);

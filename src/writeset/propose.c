@@ -105,6 +105,7 @@
 #include "writeset/referred.h"
 #include "writeset/row_queue.h"
 #include "writeset/spill.h"
+#include "writeset/table_lock.h"
 
 /* "Too old" is answered by another proposal; who is told so again and again has
  * another trouble. */
@@ -823,15 +824,18 @@ may_be_left(const PaxosCapture *set, bool local, bool notifies)
 }
 
 /*
- * The keys of a set are coarser than cluster-wide row locks, so it can lose to a change of other rows.  If it still
+ * The keys of a set are coarser than cluster-wide locks, so it can lose to other rows or to DDL.  If it still
  * has its local locks, nothing that was applied meanwhile has needed them, and a newer base is as valid as the
  * first.  Reads are judged from the snapshot, though, and the parts of a set that has lost are gone.
  */
 static bool
 may_propose_again(const PaxosWriteSet *w, int attempt)
 {
-	return paxos_row_locks_wanted() && w->snapshot == 0 && w->n_parts == 0 && !PaxosSetDefines(w) &&
-		   attempt < MAX_CONFLICTS && paxos_is_doomed() == PAXOS_NOT_DOOMED;
+	bool locks =
+		paxos_locks_tables_everywhere() || (paxos_row_locks_wanted() && !PaxosSetDefines(w));
+
+	return locks && w->snapshot == 0 && w->n_parts == 0 && attempt < MAX_CONFLICTS &&
+		   paxos_is_doomed() == PAXOS_NOT_DOOMED;
 }
 
 static void
@@ -897,7 +901,10 @@ propose(PaxosCapture *set, bool repeatable)
 		if (result.sqlstate == ERRCODE_SNAPSHOT_TOO_OLD && attempt < MAX_PROPOSALS)
 			continue;
 		if (result.sqlstate == ERRCODE_T_R_SERIALIZATION_FAILURE && may_propose_again(w, attempt))
+		{
+			paxos_lock_out_writers(w);
 			continue;
+		}
 		if (result.sqlstate == ERRCODE_SNAPSHOT_TOO_OLD)
 			result.sqlstate = ERRCODE_T_R_SERIALIZATION_FAILURE;
 		if (result.sqlstate == ERRCODE_T_R_SERIALIZATION_FAILURE)

@@ -20,7 +20,7 @@ decide closed => qw(
 
 # The same, and for members of paxos_peer.
 decide peers => qw(
-  accept accept_slots caught_up check_extensions check_function check_roles check_statement compare_digests
+  accept accept_slots caught_up check_extensions check_function check_roles check_statement compare_digests lock_table unlock_tables
   configure create_extension deliver_messages fetch form_begin form_contents form_identity form_lock form_probe form_reach
   form_record form_unlock forward forward_batches greet hand_over introduce is_instance join_record pre_vote
   prepare readmit snapshot_objects snapshot_open snapshot_parts snapshot_read transfer try_statement verified);

@@ -1,0 +1,19 @@
+/*
+ * lock_proxy.h
+ *	  What a lock proxy answers (acceptor/lock_proxy.c).
+ */
+#ifndef PAXOS_ACCEPTOR_LOCK_PROXY_H
+#define PAXOS_ACCEPTOR_LOCK_PROXY_H
+
+/* The result of paxos.lock_table().  These numbers are part of the protocol. */
+typedef enum PaxosLockAnswer
+{
+	PAXOS_LOCK_GRANTED = 0,
+	PAXOS_LOCK_NO_TABLE = 1, /* this node is behind, or has dropped the table already */
+	PAXOS_LOCK_BUSY = 2,     /* with NOWAIT */
+	PAXOS_LOCK_REQUEUE = 3,  /* release what has been granted, and ask again */
+	PAXOS_LOCK_CANCELED = 4,
+	PAXOS_LOCK_DEADLOCK = 5
+} PaxosLockAnswer;
+
+#endif /* PAXOS_ACCEPTOR_LOCK_PROXY_H */

@@ -1,0 +1,272 @@
+/*
+ * ddl_locks.c
+ *	  Which table locks a DDL command needs.
+ *
+ * The learner cancels whoever holds a conflicting lock, so it must not take a stronger mode than
+ * PostgreSQL does.  With paxos.table_locks = cluster, the session takes the same locks on all nodes
+ * before it sends the command (writeset/table_lock.c).  A lock that paxos_ddl_apply() takes and that is
+ * missing here does no damage, but its holders are canceled instead of being waited for.
+ *
+ * No state.
+ */
+#include "postgres.h"
+
+#include "access/relation.h"
+#include "catalog/namespace.h"
+#include "catalog/pg_class.h"
+#include "commands/tablecmds.h"
+#include "parser/parser.h"
+#include "utils/lsyscache.h"
+#include "utils/rel.h"
+
+#include "apply/ddl_locks.h"
+#include "apply/statement.h"
+#include "replicated/window.h"
+#include "session/command_lock.h"
+#include "session/yield.h"
+#include "tables/foreign_key.h"
+#include "tables/table.h"
+
+static bool
+has_clause(const Node *stmt, AlterTableType type)
+{
+	ListCell *lc;
+
+	if (!IsA(stmt, AlterTableStmt))
+		return false;
+	foreach (lc, ((const AlterTableStmt *) stmt)->cmds)
+	{
+		if (lfirst_node(AlterTableCmd, lc)->subtype == type)
+			return true;
+	}
+	return false;
+}
+
+static LOCKMODE
+mode_of_statement(const Node *stmt)
+{
+	/* PostgreSQL's level for these is that of the parent.  The partition needs more. */
+	if (has_clause(stmt, AT_AttachPartition) || has_clause(stmt, AT_DetachPartition))
+		return AccessExclusiveLock;
+	if (IsA(stmt, AlterTableStmt))
+		return AlterTableGetLockLevel(((const AlterTableStmt *) stmt)->cmds);
+	if (IsA(stmt, IndexStmt))
+		return ShareLock;
+	if (IsA(stmt, RenameStmt) && ((const RenameStmt *) stmt)->renameType == OBJECT_INDEX)
+		return ShareUpdateExclusiveLock;
+	return AccessExclusiveLock;
+}
+
+static LOCKMODE
+mode_of_statements(List *statements)
+{
+	LOCKMODE mode = ShareUpdateExclusiveLock;
+	ListCell *lc;
+
+	foreach (lc, statements)
+	{
+		LOCKMODE needed = mode_of_statement(lfirst_node(RawStmt, lc)->stmt);
+
+		mode = Max(mode, needed);
+	}
+	return mode;
+}
+
+LOCKMODE
+paxos_alter_lock_mode(const PaxosDdlOp *op)
+{
+	return mode_of_statements(raw_parser(op->sql, RAW_PARSE_DEFAULT));
+}
+
+bool
+paxos_alter_needs_partners(const Node *stmt)
+{
+	return has_clause(stmt, AT_DropConstraint) || has_clause(stmt, AT_DropColumn) ||
+		   has_clause(stmt, AT_AlterColumnType);
+}
+
+static bool
+needs_sequences(const Node *stmt)
+{
+	static const AlterTableType types[] = {AT_DropColumn,      AT_AlterColumnType, AT_ChangeOwner,
+										   AT_AddIdentity,     AT_SetIdentity,     AT_DropIdentity,
+										   AT_AttachPartition, AT_DetachPartition};
+
+	for (int i = 0; i < lengthof(types); i++)
+	{
+		if (has_clause(stmt, types[i]))
+			return true;
+	}
+	return !IsA(stmt, AlterTableStmt);
+}
+
+/* A transaction that has called nextval() and then queued for the table is left alone if possible. */
+void
+paxos_alter_lock_parts(List *statements, Oid relid)
+{
+	Relation rel;
+	ListCell *lc;
+
+	if (mode_of_statements(statements) < AccessExclusiveLock)
+		return;
+	foreach (lc, statements)
+	{
+		if (needs_sequences(lfirst_node(RawStmt, lc)->stmt))
+		{
+			paxos_ddl_lock_parts(relid);
+			return;
+		}
+	}
+	rel = relation_open(relid, NoLock);
+	foreach (lc, RelationGetIndexList(rel))
+		(void) paxos_lock_for_apply(lfirst_oid(lc), AccessExclusiveLock);
+	relation_close(rel, NoLock);
+}
+
+/* The mode for the command's table at that position. */
+static LOCKMODE
+mode_of_table(const PaxosDdlOp *op, List *statements, int position)
+{
+	if (position == 0 && (op->flags & PAXOS_DDL_BESIDE) != 0)
+		return ShareUpdateExclusiveLock;
+	switch (op->kind)
+	{
+		case PAXOS_DDL_CREATE_TABLE:
+			return op->altered != NULL ? AccessExclusiveLock : ShareRowExclusiveLock;
+		case PAXOS_DDL_DROP_TABLE:
+		case PAXOS_DDL_DROP_INDEX:
+		case PAXOS_DDL_DROP_TRIGGER:
+		case PAXOS_DDL_DROP_OBJECT:
+		case PAXOS_DDL_LEAVE:
+			return AccessExclusiveLock;
+		case PAXOS_DDL_CREATE_INDEX:
+			return ShareLock;
+		case PAXOS_DDL_CREATE_TRIGGER:
+		case PAXOS_DDL_RECORD:
+			return ShareRowExclusiveLock;
+		case PAXOS_DDL_ALTER:
+			return mode_of_statements(statements);
+		case PAXOS_DDL_ALTER_KEYS:
+			return position > 0 ? ShareRowExclusiveLock : mode_of_statements(statements);
+		case PAXOS_DDL_FOREIGN_KEY:
+			if (has_clause(linitial_node(RawStmt, statements)->stmt, AT_ValidateConstraint))
+				return position > 0 ? RowShareLock : ShareUpdateExclusiveLock;
+			if (position > 0 &&
+				!has_clause(linitial_node(RawStmt, statements)->stmt, AT_DropConstraint))
+				return ShareRowExclusiveLock;
+			return mode_of_statements(statements);
+		case PAXOS_DDL_CREATE_OBJECT:
+		case PAXOS_DDL_ALTER_OBJECT:
+		case PAXOS_DDL_NOTE_OBJECT:
+			return (op->flags & PAXOS_DDL_VALUES) != 0 ? AccessExclusiveLock : AccessShareLock;
+		default:
+			return AccessShareLock;
+	}
+}
+
+static List *
+statements_of(const PaxosDdlOp *op)
+{
+	bool alters = op->kind == PAXOS_DDL_ALTER || op->kind == PAXOS_DDL_ALTER_KEYS ||
+				  op->kind == PAXOS_DDL_FOREIGN_KEY;
+
+	return alters ? raw_parser(op->sql, RAW_PARSE_DEFAULT) : NIL;
+}
+
+LOCKMODE
+paxos_ddl_lock_mode(const PaxosDdlOp *op, int position)
+{
+	return mode_of_table(op, statements_of(op), position);
+}
+
+static bool
+needs_partners(const PaxosDdlOp *op, List *statements)
+{
+	ListCell *lc;
+
+	if (op->kind == PAXOS_DDL_DROP_TABLE || op->kind == PAXOS_DDL_DROP_OBJECT)
+		return true;
+	foreach (lc, statements)
+	{
+		if (op->kind != PAXOS_DDL_FOREIGN_KEY &&
+			paxos_alter_needs_partners(lfirst_node(RawStmt, lc)->stmt))
+			return true;
+	}
+	return false;
+}
+
+/* Does the command change or drop this view, or merely refer to it? */
+static bool
+changes_view(const PaxosDdlOp *op, int position, Oid view)
+{
+	const Node *stmt;
+
+	if (op->kind == PAXOS_DDL_DROP_OBJECT || op->kind == PAXOS_DDL_ALTER_OBJECT)
+		return op->kind == PAXOS_DDL_DROP_OBJECT || position == 0;
+	if (op->kind != PAXOS_DDL_CREATE_OBJECT || (op->flags & PAXOS_DDL_REPLACE) == 0)
+		return false;
+	stmt = linitial_node(RawStmt, raw_parser(op->sql, RAW_PARSE_DEFAULT))->stmt;
+	return IsA(stmt, ViewStmt) &&
+		   RangeVarGetRelid(((const ViewStmt *) stmt)->view, NoLock, true) == view;
+}
+
+static List *
+add_lock(List *locks, Oid relid, LOCKMODE mode)
+{
+	PaxosDdlLock *lock;
+
+	if (!OidIsValid(relid) || mode < ShareUpdateExclusiveLock)
+		return locks;
+	lock = palloc(sizeof(PaxosDdlLock));
+	*lock = (PaxosDdlLock){relid, mode};
+	return lappend(locks, lock);
+}
+
+/* Views come first, as in a query. */
+List *
+paxos_ddl_locks(const PaxosDdlOp *op)
+{
+	List *statements = statements_of(op);
+	bool partners = needs_partners(op, statements);
+	List *locks = NIL;
+	ListCell *lc;
+
+	for (int i = 0; i < op->n_objects; i++)
+	{
+		Oid relid = paxos_lockable_relid(op->object_ids[i]);
+
+		if (get_rel_relkind(relid) == RELKIND_VIEW && changes_view(op, i, relid))
+			locks = add_lock(locks, relid, AccessExclusiveLock);
+	}
+	for (int i = 0; i < op->n_tables; i++)
+		locks =
+			add_lock(locks, paxos_table_relid(op->table_ids[i]), mode_of_table(op, statements, i));
+	for (int i = 0; partners && i < op->n_tables; i++)
+	{
+		Oid relid = paxos_table_relid(op->table_ids[i]);
+
+		if (!OidIsValid(relid))
+			continue;
+		foreach (lc, paxos_fkey_partners(relid))
+			locks = add_lock(locks, lfirst_oid(lc), AccessExclusiveLock);
+	}
+	return locks;
+}
+
+List *
+paxos_ddl_certified_tables(const PaxosDdlOp *op)
+{
+	uint64 *keys = palloc(sizeof(uint64) * (2 * op->n_tables + 1));
+	List *relids = NIL;
+
+	if (paxos_window_keys_of_ddl(op, keys) == keys)
+		return NIL;
+	for (int i = 0; i < op->n_tables; i++)
+	{
+		Oid relid = paxos_table_relid(op->table_ids[i]);
+
+		if (OidIsValid(relid))
+			relids = lappend_oid(relids, relid);
+	}
+	return relids;
+}

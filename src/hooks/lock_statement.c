@@ -1,0 +1,167 @@
+/*
+ * lock_statement.c
+ *	  LOCK TABLE and TRUNCATE lock their tables on all nodes before PostgreSQL executes them.
+ *
+ * A role must not be able to block a table that it has no right to lock.  So PostgreSQL's privilege checks
+ * are repeated here.  Locking stops at the first table that fails them, and PostgreSQL reports the error.
+ *
+ * No state.
+ */
+#include "postgres.h"
+
+#include "access/relation.h"
+#include "access/xact.h"
+#include "catalog/heap.h"
+#include "catalog/namespace.h"
+#include "catalog/pg_inherits.h"
+#include "miscadmin.h"
+#include "nodes/nodeFuncs.h"
+#include "rewrite/rewriteHandler.h"
+#include "utils/acl.h"
+#include "utils/lsyscache.h"
+#include "utils/rel.h"
+
+#include "hooks/lock_statement.h"
+#include "writeset/table_lock.h"
+
+/* For the modes that are taken on all nodes; see LockTableAclCheck(). */
+#ifdef ACL_MAINTAIN
+#define LOCK_PRIVILEGES (ACL_MAINTAIN | ACL_UPDATE | ACL_DELETE | ACL_TRUNCATE)
+#else
+#define LOCK_PRIVILEGES (ACL_UPDATE | ACL_DELETE | ACL_TRUNCATE)
+#endif
+
+typedef struct Locking
+{
+	LOCKMODE mode;
+	bool nowait;
+	AclMode privileges; /* any of them */
+	Oid role;
+	bool through_views;
+	List *views;  /* whose definitions are being searched */
+	List *locked; /* tables */
+} Locking;
+
+static bool lock_relation(Locking *locking, Oid relid, bool with_children);
+
+/* Returns true to stop. */
+static bool
+lock_query_relations(Node *node, void *context)
+{
+	ListCell *lc;
+
+	if (node == NULL)
+		return false;
+	if (!IsA(node, Query))
+		return expression_tree_walker(node, lock_query_relations, context);
+	foreach (lc, ((Query *) node)->rtable)
+	{
+		const RangeTblEntry *rte = lfirst(lc);
+		bool lockable = rte->relkind == RELKIND_RELATION || rte->relkind == RELKIND_VIEW ||
+						rte->relkind == RELKIND_PARTITIONED_TABLE;
+
+		if (lockable && !list_member_oid(((Locking *) context)->views, rte->relid) &&
+			!lock_relation(context, rte->relid, rte->inh))
+			return true;
+	}
+	return query_tree_walker((Query *) node, lock_query_relations, context, QTW_IGNORE_JOINALIASES);
+}
+
+static bool
+lock_view_relations(const Locking *outer, Oid relid)
+{
+	Locking locking = *outer;
+	Relation view = try_relation_open(relid, AccessShareLock);
+	Query *query;
+
+	if (view == NULL)
+		return true;
+	query = copyObject(get_view_query(view));
+	locking.role = RelationHasSecurityInvoker(view) ? GetUserId() : view->rd_rel->relowner;
+	locking.views = lappend_oid(list_copy(outer->views), relid);
+	relation_close(view, AccessShareLock);
+	return !lock_query_relations((Node *) query, &locking);
+}
+
+/* Returns false if the role may not lock it.  Children need no privileges of their own. */
+static bool
+lock_relation(Locking *locking, Oid relid, bool with_children)
+{
+	bool missing = false;
+	bool is_view = get_rel_relkind(relid) == RELKIND_VIEW;
+	ListCell *lc;
+
+	check_stack_depth();
+	if (pg_class_aclcheck_ext(relid, locking->role, locking->privileges, &missing) != ACLCHECK_OK)
+		return missing;
+	if (is_view && !locking->through_views)
+		return false;
+	paxos_lock_table(relid, locking->mode, locking->nowait);
+	if (is_view)
+		return lock_view_relations(locking, relid);
+	foreach (lc, with_children ? find_all_inheritors(relid, NoLock, NULL) : list_make1_oid(relid))
+	{
+		paxos_lock_table(lfirst_oid(lc), locking->mode, locking->nowait);
+		locking->locked = lappend_oid(locking->locked, lfirst_oid(lc));
+	}
+	return true;
+}
+
+/* While the statement waits, a name can pass to another table. */
+static bool
+lock_named(Locking *locking, List *names)
+{
+	ListCell *lc;
+
+	foreach (lc, names)
+	{
+		const RangeVar *name = lfirst(lc);
+		Oid locked = InvalidOid;
+		Oid relid;
+
+		while ((relid = RangeVarGetRelid(name, NoLock, true)) != locked)
+		{
+			if (!OidIsValid(relid) || get_rel_relkind(relid) == RELKIND_SEQUENCE ||
+				!lock_relation(locking, relid, name->inh))
+				return false;
+			locked = relid;
+		}
+		if (!OidIsValid(relid))
+			return false;
+	}
+	return true;
+}
+
+void
+paxos_lock_for_lock_table(const LockStmt *stmt, bool top_level)
+{
+	Locking locking = {stmt->mode, stmt->nowait, LOCK_PRIVILEGES, GetUserId(), true};
+
+	if (stmt->mode < ShareUpdateExclusiveLock || !paxos_locks_tables_everywhere())
+		return;
+	RequireTransactionBlock(top_level, "LOCK TABLE");
+	(void) lock_named(&locking, stmt->relations);
+}
+
+void
+paxos_lock_for_truncate(const TruncateStmt *stmt)
+{
+	Locking locking = {AccessExclusiveLock, false, ACL_TRUNCATE, GetUserId(), false};
+	bool more;
+
+	if (!paxos_locks_tables_everywhere() || !lock_named(&locking, stmt->relations))
+		return;
+	more = stmt->behavior == DROP_CASCADE;
+	while (more)
+	{
+		int before = list_length(locking.locked);
+		ListCell *lc;
+
+		foreach (lc, heap_truncate_find_FKs(locking.locked))
+		{
+			if (!lock_relation(&locking, lfirst_oid(lc), false))
+				return;
+		}
+		more = list_length(locking.locked) > before;
+	}
+}

@@ -1,0 +1,73 @@
+/*
+ * lock_bypass.h
+ *	  Table locks that make sessions wait, but not the learner (session/lock_bypass.c).
+ */
+#ifndef PAXOS_SESSION_LOCK_BYPASS_H
+#define PAXOS_SESSION_LOCK_BYPASS_H
+
+#include "storage/lock.h"
+
+#include "core/px_base.h"
+
+/* ---- processes that take table locks for the cluster ---- */
+
+/*
+ * This backend is a lock proxy for a session of that node, until it exits.  'busy' says whether
+ * it holds or awaits a lock; 'request' is the number of its latest request.
+ */
+extern void paxos_bypass_proxy(px_node origin, uint64 request, bool busy);
+
+/* The session is acquiring this lock.  First it queues at the arbiter, then on all nodes. */
+extern void paxos_bypass_acquiring(Oid relid, LOCKMODE mode, bool at_arbiter);
+
+/* The session waits for a command, and holds all its table locks on behalf of that command. */
+extern void paxos_bypass_all(void);
+
+/* Ends either of the last two states.  The learner may still share a lock that it got meanwhile. */
+extern void paxos_bypass_end(void);
+
+/* Why a wait for a lock was interrupted. */
+typedef enum PaxosLockInterrupt
+{
+	PAXOS_INTERRUPT_NONE,
+	PAXOS_INTERRUPT_REQUEUE,  /* another request has to go first */
+	PAXOS_INTERRUPT_WITHDRAWN /* the proxy's session has stopped waiting */
+} PaxosLockInterrupt;
+
+/*
+ * Between these calls, an interrupt cancels the statement.  The second call must follow an error,
+ * too.  If it returns an interrupt, no cancel is left pending.
+ */
+extern void paxos_bypass_allow_interrupt(void);
+extern PaxosLockInterrupt paxos_bypass_forbid_interrupt(void);
+
+/* Makes a proxy on another node stop waiting for this request.  The message may be lost. */
+extern void paxos_bypass_withdraw(px_node node, int proxy_pid, uint64 request);
+
+/* Has this node had an answer from that member lately?  Witnesses count as absent. */
+extern bool paxos_bypass_node_responds(px_node node);
+
+/* How long a member may be silent before it counts as absent. */
+extern px_usec paxos_bypass_silence_us(void);
+
+/* ---- learner ---- */
+
+/*
+ * Call before waiting for a table lock.  Returns true if the learner is going to get ahead of all
+ * waiters, which then need not be canceled.
+ */
+extern bool paxos_bypass_request(void);
+
+/* The modes among 'held' that make the learner wait, if that process holds them on the table. */
+extern LOCKMASK paxos_bypass_blocking(const PGPROC *proc, Oid relid, LOCKMASK held);
+
+/* ---- proposer ---- */
+
+/* Call on every turn of the loop.  Never waits. */
+extern void paxos_bypass_serve(px_usec now);
+
+extern void paxos_bypass_install(void);
+extern Size paxos_bypass_shmem_size(void);
+extern void paxos_bypass_shmem_init(void);
+
+#endif /* PAXOS_SESSION_LOCK_BYPASS_H */

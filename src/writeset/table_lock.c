@@ -1,0 +1,367 @@
+/*
+ * table_lock.c
+ *	  Table locks on all nodes, for paxos.table_locks = cluster.
+ *
+ * Readers and writers lock a table on their own node only.  A statement that needs SHARE UPDATE
+ * EXCLUSIVE or more takes that lock on every node, and so meets them wherever they are:
+ *
+ *	1. It takes the table's arbiter lock on the first node that responds.  Only such statements take
+ *	   that lock.  Without it, two of them could each win on some nodes, and deadlock.
+ *	2. It requests the table lock on all nodes at once, so that later sessions queue behind it
+ *	   everywhere.  On the other nodes a proxy holds the lock (acceptor/lock_proxy.c).
+ *	3. It waits until this node has applied what the former holders have committed.
+ *
+ * Until then the learners keep working on the table (session/lock_bypass.c).  When the transaction
+ * ends, each proxy releases its locks as soon as its node has applied the result.
+ *
+ * These locks only make transactions wait.  Certification does not rely on them, so a node that does
+ * not respond is left out, and a lock that is lost costs a 40001 at worst.
+ *
+ * State: the locks of the current transaction.
+ */
+#include "postgres.h"
+
+#include "access/xact.h"
+#include "access/xlog.h"
+#include "storage/latch.h"
+#include "storage/lmgr.h"
+#include "storage/proc.h"
+#include "utils/inval.h"
+#include "utils/lsyscache.h"
+#include "utils/memutils.h"
+#include "utils/resowner.h"
+
+#include "apply/ddl_locks.h"
+#include "base/compat.h"
+#include "base/require.h"
+#include "base/settings.h"
+#include "base/shmem.h"
+#include "session/command_lock.h"
+#include "session/lock_bypass.h"
+#include "session/wait.h"
+#include "tables/object.h"
+#include "tables/table.h"
+#include "writeset/proxy_link.h"
+#include "writeset/table_lock.h"
+
+/* Lets the request for which this one has stepped back reach the arbiter. */
+#define REQUEUE_PAUSE_MS 10
+
+typedef struct TableLock
+{
+	int64 id;
+	Oid relid;
+	LOCKMODE mode;
+	LOCKMODE arbiter_mode;
+	bool nowait;
+	bool granted;
+	uint64 first_request;
+	SubTransactionId subtransaction;
+} TableLock;
+
+static List *table_locks = NIL; /* in TopMemoryContext, oldest first */
+static uint64 last_request = 0;
+
+bool
+paxos_locks_tables_everywhere(void)
+{
+	return paxos_table_locks == PAXOS_LOCKS_CLUSTER && paxos_shared != NULL && !paxos_witness &&
+		   !RecoveryInProgress() && paxos_member_here();
+}
+
+/* ------------------------------------------------------------------
+ * Releasing
+ * ------------------------------------------------------------------
+ */
+
+/* PostgreSQL releases the locks on this node. */
+static void
+release_from(SubTransactionId subtransaction)
+{
+	uint64 first = 0;
+	bool used = false;
+
+	while (table_locks != NIL &&
+		   ((TableLock *) llast(table_locks))->subtransaction >= subtransaction)
+	{
+		TableLock *lock = llast(table_locks);
+
+		first = lock->first_request;
+		used |= lock->granted;
+		table_locks = list_delete_last(table_locks);
+		pfree(lock);
+	}
+	if (first != 0)
+		paxos_link_release(first, used);
+}
+
+static void
+at_subtransaction_end(SubXactEvent event, SubTransactionId id, SubTransactionId parent, void *arg)
+{
+	if (event == SUBXACT_EVENT_ABORT_SUB)
+		release_from(id);
+}
+
+/* Transaction callbacks are too early: the session would wait for its proxies during its turn. */
+static void
+at_resource_release(ResourceReleasePhase phase, bool commit, bool top_level, void *arg)
+{
+	if (phase != RESOURCE_RELEASE_AFTER_LOCKS || !top_level)
+		return;
+	release_from(TopSubTransactionId);
+	paxos_link_end_transaction();
+}
+
+/* ------------------------------------------------------------------
+ * Acquiring
+ * ------------------------------------------------------------------
+ */
+
+static PaxosLockAnswer
+lock_here(const LOCKTAG *tag, LOCKMODE mode, bool nowait)
+{
+	return LockAcquire(tag, mode, false, nowait) == LOCKACQUIRE_NOT_AVAIL ? PAXOS_LOCK_BUSY
+																		  : PAXOS_LOCK_GRANTED;
+}
+
+static px_usec
+lock_deadline(const TableLock *lock)
+{
+	return LockTimeout > 0 && !lock->nowait ? paxos_now_us() + (px_usec) LockTimeout * 1000 : 0;
+}
+
+static PaxosLockAnswer
+lock_at_arbiter(const TableLock *lock, const px_node *nodes, int n)
+{
+	PaxosLockRequest request = {++last_request, lock->id, lock->arbiter_mode, true, lock->nowait};
+	LOCKTAG tag;
+
+	paxos_bypass_acquiring(lock->relid, lock->mode, true);
+	for (int i = 0; i < n && nodes[i] != paxos_shared->node_id; i++)
+	{
+		PaxosLockAnswer answer;
+
+		if (!paxos_link_request(nodes[i], &request))
+			continue;
+		answer = paxos_link_await(lock_deadline(lock));
+		if (answer != PAXOS_LOCK_NO_TABLE)
+			return answer;
+	}
+	PaxosSetArbiterLockTag(tag, lock->relid);
+	return lock_here(&tag, lock->arbiter_mode, lock->nowait);
+}
+
+/* 'shared': the learner may use the table meanwhile. */
+static PaxosLockAnswer
+lock_on_all_nodes(const TableLock *lock, const px_node *nodes, int n, bool shared)
+{
+	PaxosLockRequest request = {++last_request, lock->id, lock->mode, false, lock->nowait};
+	PaxosLockAnswer answer;
+	px_usec deadline;
+	LOCKTAG tag;
+
+	paxos_bypass_acquiring(lock->relid, shared ? lock->mode : NoLock, false);
+	for (int i = 0; i < n; i++)
+	{
+		if (nodes[i] != paxos_shared->node_id)
+			(void) paxos_link_request(nodes[i], &request);
+	}
+	deadline = lock_deadline(lock);
+
+	paxos_bypass_allow_interrupt();
+	SET_LOCKTAG_RELATION(tag, MyDatabaseId, lock->relid);
+	answer = lock_here(&tag, lock->mode, lock->nowait);
+	PaxosSetCommandLockTag(tag, lock->relid);
+	if (answer == PAXOS_LOCK_GRANTED)
+		answer = lock_here(&tag, lock->mode, lock->nowait);
+	(void) paxos_bypass_forbid_interrupt();
+
+	if (answer == PAXOS_LOCK_GRANTED)
+		answer = paxos_link_await(deadline);
+	return answer == PAXOS_LOCK_NO_TABLE ? PAXOS_LOCK_GRANTED : answer;
+}
+
+static PaxosLockAnswer
+acquire(TableLock *lock)
+{
+	px_node nodes[PX_MAX_MEMBERS];
+	int n = paxos_link_members(nodes);
+	PaxosLockAnswer answer = lock_at_arbiter(lock, nodes, n);
+	LOCKTAG tag;
+
+	if (answer != PAXOS_LOCK_GRANTED)
+		return answer;
+
+	/* Under a lock that it has already, the transaction may have changed the table. */
+	SET_LOCKTAG_RELATION(tag, MyDatabaseId, lock->relid);
+	answer = lock_on_all_nodes(lock, nodes, n, !PaxosLockHeldByMe(&tag, lock->mode));
+	if (answer != PAXOS_LOCK_GRANTED)
+		return answer;
+	(void) paxos_wait_read_index();
+
+	/* If a node was left out, the learner may be in the middle of one of its transactions. */
+	paxos_bypass_end();
+	WaitForLockers(tag, lock->mode, false);
+	AcceptInvalidationMessages();
+	lock->granted = true;
+	return PAXOS_LOCK_GRANTED;
+}
+
+static TableLock *
+remember(const TableLock *wanted)
+{
+	static bool registered = false;
+	MemoryContext old = MemoryContextSwitchTo(TopMemoryContext);
+	TableLock *lock = palloc(sizeof(TableLock));
+
+	if (!registered)
+	{
+		RegisterSubXactCallback(at_subtransaction_end, NULL);
+		RegisterResourceReleaseCallback(at_resource_release, NULL);
+		registered = true;
+	}
+	*lock = *wanted;
+	lock->first_request = last_request + 1;
+	lock->subtransaction = GetCurrentSubTransactionId();
+	table_locks = lappend(table_locks, lock);
+	MemoryContextSwitchTo(old);
+	return lock;
+}
+
+/* One attempt, in a subtransaction, so that it gets the lock on all nodes or on none. */
+static PaxosLockAnswer
+try_to_acquire(const TableLock *wanted)
+{
+	MemoryContext context = CurrentMemoryContext;
+	ResourceOwner owner = CurrentResourceOwner;
+	volatile PaxosLockAnswer answer = PAXOS_LOCK_CANCELED;
+	ErrorData *volatile error = NULL;
+
+	BeginInternalSubTransaction(NULL);
+	PG_TRY();
+	{
+		answer = acquire(remember(wanted));
+	}
+	PG_CATCH();
+	{
+		bool requeue = paxos_bypass_forbid_interrupt() == PAXOS_INTERRUPT_REQUEUE;
+
+		MemoryContextSwitchTo(context);
+		if (requeue && geterrcode() == ERRCODE_QUERY_CANCELED)
+			answer = PAXOS_LOCK_REQUEUE;
+		else
+			error = CopyErrorData();
+		FlushErrorState();
+	}
+	PG_END_TRY();
+	if (answer == PAXOS_LOCK_GRANTED)
+		ReleaseCurrentSubTransaction();
+	else
+		RollbackAndReleaseCurrentSubTransaction();
+	paxos_bypass_end();
+	MemoryContextSwitchTo(context);
+	CurrentResourceOwner = owner;
+	if (error != NULL)
+		ReThrowError(error);
+	return answer;
+}
+
+static bool
+covers(LOCKMODE held, LOCKMODE wanted)
+{
+	return held == wanted || (held > wanted && held != ShareLock);
+}
+
+static bool
+is_held(const TableLock *wanted)
+{
+	ListCell *lc;
+
+	foreach (lc, table_locks)
+	{
+		const TableLock *lock = lfirst(lc);
+
+		if (lock->id == wanted->id && covers(lock->mode, wanted->mode) &&
+			covers(lock->arbiter_mode, wanted->arbiter_mode))
+			return true;
+	}
+	return false;
+}
+
+static void
+lock_table(Oid relid, LOCKMODE mode, LOCKMODE arbiter_mode, bool nowait)
+{
+	static uint32 wait_event = 0;
+	TableLock wanted = {paxos_table_id(relid), relid, mode, arbiter_mode, nowait};
+	char *name = get_rel_name(relid);
+	PaxosLockAnswer answer;
+
+	if (wanted.id == 0)
+		wanted.id = paxos_object_id(RelationRelationId, relid);
+	if (name == NULL || !paxos_is_lockable(wanted.id) || is_held(&wanted))
+		return;
+	while ((answer = try_to_acquire(&wanted)) == PAXOS_LOCK_REQUEUE)
+	{
+		(void) WaitLatch(MyLatch, WL_TIMEOUT | WL_EXIT_ON_PM_DEATH, REQUEUE_PAUSE_MS,
+						 paxos_wait_event(&wait_event, "PaxosTableLock"));
+		CHECK_FOR_INTERRUPTS();
+	}
+	if (answer == PAXOS_LOCK_BUSY)
+		ereport(ERROR, (errcode(ERRCODE_LOCK_NOT_AVAILABLE),
+						errmsg("could not obtain lock on relation \"%s\"", name)));
+	if (answer == PAXOS_LOCK_DEADLOCK)
+		ereport(ERROR, (errcode(ERRCODE_T_R_DEADLOCK_DETECTED), errmsg("deadlock detected"),
+						errdetail("Process %d waits for %s on relation \"%s\" on another node.",
+								  MyProcPid, GetLockmodeName(DEFAULT_LOCKMETHOD, mode), name),
+						errhint("The transaction might succeed if retried.")));
+	if (answer != PAXOS_LOCK_GRANTED)
+		ereport(ERROR,
+				(errcode(ERRCODE_QUERY_CANCELED),
+				 errmsg("canceling statement due to a request on another node"),
+				 errdetail("The wait for the lock on relation \"%s\" was canceled there.", name)));
+}
+
+void
+paxos_lock_table(Oid relid, LOCKMODE mode, bool nowait)
+{
+	if (mode >= ShareUpdateExclusiveLock && paxos_locks_tables_everywhere())
+		lock_table(relid, mode, mode, nowait);
+}
+
+bool
+paxos_lock_tables_of_ddl(const PaxosDdlOp *op, bool *acquired)
+{
+	List *locks = paxos_locks_tables_everywhere() ? paxos_ddl_locks(op) : NIL;
+	int before = list_length(table_locks);
+	ListCell *lc;
+
+	foreach (lc, locks)
+	{
+		const PaxosDdlLock *lock = lfirst(lc);
+
+		/* Two CREATE INDEX on one table would both change its row in paxos.tables. */
+		lock_table(lock->relid, lock->mode,
+				   lock->mode == ShareLock ? ShareRowExclusiveLock : lock->mode, false);
+	}
+	*acquired = list_length(table_locks) > before;
+	return locks != NIL;
+}
+
+/*
+ * In certification DDL conflicts with every writer of its tables, whatever its lock mode
+ * (replicated/window.c).  On a busy table, a transaction with VALIDATE CONSTRAINT would lose every time.
+ * So once it has lost, and not to other DDL, writers have to wait for its commit.
+ */
+void
+paxos_lock_out_writers(const PaxosWriteSet *set)
+{
+	if (paxos_queue_defined() > set->base)
+		return;
+	for (int i = 0; i < set->n_steps; i++)
+	{
+		ListCell *lc;
+
+		foreach (lc, paxos_ddl_certified_tables(&set->steps[i].ddl))
+			paxos_lock_table(lfirst_oid(lc), ExclusiveLock, false);
+	}
+}

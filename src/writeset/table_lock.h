@@ -1,0 +1,31 @@
+/*
+ * table_lock.h
+ *	  Table locks on all nodes (writeset/table_lock.c).
+ */
+#ifndef PAXOS_WRITESET_TABLE_LOCK_H
+#define PAXOS_WRITESET_TABLE_LOCK_H
+
+#include "storage/lockdefs.h"
+
+#include "command/command.h"
+
+/* Does paxos.table_locks ask for them, and can this session take them? */
+extern bool paxos_locks_tables_everywhere(void);
+
+/*
+ * Locks a replicated table or view on all nodes that respond, until the transaction ends or rolls back
+ * to an earlier savepoint.  Afterwards this node has applied all that was committed under conflicting
+ * locks.  The caller has checked privileges.  Other relations and weak modes are ignored.
+ */
+extern void paxos_lock_table(Oid relid, LOCKMODE mode, bool nowait);
+
+/*
+ * Takes the locks that the learners need for this DDL.  Returns false if it needs none.  '*acquired'
+ * says whether any of them is new to the transaction.
+ */
+extern bool paxos_lock_tables_of_ddl(const PaxosDdlOp *op, bool *acquired);
+
+/* Call before a write set that has lost is proposed again.  May wait for further locks. */
+extern void paxos_lock_out_writers(const PaxosWriteSet *set);
+
+#endif /* PAXOS_WRITESET_TABLE_LOCK_H */
