@@ -201,7 +201,7 @@ execute(PaxosCommand *command, px_slot slot, uint32 index, px_node origin, px_by
 			paxos_verify_apply(&command->u.verify, result);
 			break;
 		case PAXOS_COMMAND_SET:
-			paxos_execute_set(&command->u.set, slot, origin, result);
+			paxos_execute_set(&command->u.set, command->version, slot, origin, result);
 			break;
 		case PAXOS_COMMAND_PART:
 			paxos_execute_part(&command->u.part, origin, bytes, result);

@@ -22,6 +22,7 @@
 #include "apply/write_set.h"
 #include "base/compat.h"
 #include "base/shmem.h"
+#include "base/version.h"
 #include "command/command.h"
 #include "command/result.h"
 #include "core/px_table.h"
@@ -177,7 +178,8 @@ claim_rows(const PaxosWriteSet *set, px_node origin)
  * that could wait yet must not: it would be found in the way, and be told that it lost.
  */
 void
-paxos_execute_set(PaxosWriteSet *set, px_slot slot, px_node origin, PaxosCommandResult *result)
+paxos_execute_set(PaxosWriteSet *set, int version, px_slot slot, px_node origin,
+				  PaxosCommandResult *result)
 {
 	PaxosReplicated *working = paxos_execution.working;
 	PaxosOutcome *outcome = paxos_execution.outcome;
@@ -209,7 +211,10 @@ paxos_execute_set(PaxosWriteSet *set, px_slot slot, px_node origin, PaxosCommand
 				complete ? "The changes since the transaction's snapshot are no longer known."
 						 : "Parts of its write set were lost.");
 		result->hint = pstrdup("The transaction might succeed if retried.");
-		if (verdict == PX_LOST && set->n_parts > 0 && !paxos_execution.only_judging)
+
+		/* From version 4 on its session may propose it again, or else says that it gives up. */
+		if (verdict == PX_LOST && set->n_parts > 0 && !paxos_execution.only_judging &&
+			(version < PAXOS_VERSION_1_2 || !overtaken || PaxosSetDefines(set)))
 			paxos_part_finish(working, origin, set->parts_of);
 		if (verdict == PX_TOO_OLD && PaxosSetDefines(set) && !paxos_execution.only_judging)
 			note_definitions(slot);

@@ -15,7 +15,7 @@
  * (learner/slots.c); when that is no more, its set is applied here like any other.  A session
  * that could wait yet must not: it would be found in the way, and be told that it lost.
  */
-extern void paxos_execute_set(PaxosWriteSet *set, px_slot slot, px_node origin,
+extern void paxos_execute_set(PaxosWriteSet *set, int version, px_slot slot, px_node origin,
 							  PaxosCommandResult *result);
 
 /* bytes: those of the command, which are kept. */

@@ -826,16 +826,18 @@ may_be_left(const PaxosCapture *set, bool local, bool notifies)
 /*
  * The keys of a set are coarser than cluster-wide locks, so it can lose to other rows or to DDL.  If it still
  * has its local locks, nothing that was applied meanwhile has needed them, and a newer base is as valid as the
- * first.  Reads are judged from the snapshot, though, and the parts of a set that has lost are gone.
+ * first.  Reads are judged from the snapshot, though.  Parts are kept only after a conflict of keys, whose
+ * verdict has no DETAIL (apply/execute_set.c).
  */
 static bool
-may_propose_again(const PaxosWriteSet *w, int attempt)
+may_propose_again(const PaxosWriteSet *w, const PaxosCommandResult *verdict, int attempt)
 {
 	bool locks =
 		paxos_locks_tables_everywhere() || (paxos_row_locks_wanted() && !PaxosSetDefines(w));
+	bool has_parts = w->n_parts == 0 || (verdict->detail == NULL && !PaxosSetDefines(w));
 
-	return locks && w->snapshot == 0 && w->n_parts == 0 && attempt < MAX_CONFLICTS &&
-		   paxos_is_doomed() == PAXOS_NOT_DOOMED;
+	return locks && has_parts && verdict->sqlstate == ERRCODE_T_R_SERIALIZATION_FAILURE &&
+		   w->snapshot == 0 && attempt < MAX_CONFLICTS && paxos_is_doomed() == PAXOS_NOT_DOOMED;
 }
 
 static void
@@ -900,7 +902,7 @@ propose(PaxosCapture *set, bool repeatable)
 		paxos_advisory_fence_check(); /* then a retry is of no use */
 		if (result.sqlstate == ERRCODE_SNAPSHOT_TOO_OLD && attempt < MAX_PROPOSALS)
 			continue;
-		if (result.sqlstate == ERRCODE_T_R_SERIALIZATION_FAILURE && may_propose_again(w, attempt))
+		if (may_propose_again(w, &result, attempt))
 		{
 			paxos_lock_out_writers(w);
 			continue;

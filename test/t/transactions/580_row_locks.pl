@@ -139,6 +139,21 @@ is($holder->query('COMMIT'), '', 'the holder has not been disturbed');
 is(after_waiting('INSERT INTO plain SELECT generate_series(100, 6000)', 'INSERT INTO plain VALUES (6000) ON CONFLICT DO NOTHING RETURNING id'),
 	'', 'a transaction with many rows locks the table');
 
+# A write set that travels in parts counts as a change of the whole table.
+$leader->sql('CREATE TABLE document (id int PRIMARY KEY, body text) USING paxos');
+$c->await_equal;
+my @loaders = map { $c->node($_)->session } 1 .. 3;
+my $errors = '';
+for my $round (1 .. 5)
+{
+	$loaders[$_]->query("BEGIN; INSERT INTO document SELECT $round * 100 + $_ * 10 + i, repeat('x', 200000) FROM generate_series(1, 4) i")
+	  for 0 .. 2;
+	$_->ask('COMMIT') for @loaders;
+	$errors .= $_->answer for @loaders;
+}
+is($errors, '', 'large transactions on different rows commit at the same time');
+is($c->same_everywhere('SELECT count(*) FROM document', 'their rows'), 60, 'with all their rows');
+
 # ---- index builds use the heap's own scan ----
 
 $far->sql($_) for 'REINDEX TABLE plain', 'REINDEX TABLE CONCURRENTLY plain', 'VACUUM FULL plain';
