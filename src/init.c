@@ -22,6 +22,7 @@
 #include "base/clusters.h"
 #include "base/settings.h"
 #include "base/shmem.h"
+#include "hooks/client_message.h"
 #include "hooks/connection_lock.h"
 #include "hooks/database_defaults.h"
 #include "hooks/guard.h"
@@ -357,6 +358,11 @@ define_settings(void)
 		&paxos_sequences, PAXOS_SEQUENCES_INTERLEAVED, sequence_options, PGC_USERSET, 0, NULL, NULL,
 		NULL);
 
+	DefineCustomBoolVariable(
+		"paxos.transparent_reads", "Makes linearizable reads behave like reads on one server.",
+		"They then also cover names, constraints and transaction snapshots, and wait at most once "
+		"for each statement of the client.",
+		&paxos_transparent_reads, false, PGC_USERSET, 0, NULL, NULL, NULL);
 	DefineCustomBoolVariable("paxos.report_read_only",
 							 "Tells clients that a node which cannot write is read-only.",
 							 "A client that has a list of hosts then passes over the node.",
@@ -482,7 +488,7 @@ _PG_init(void)
 	paxos_own_access_install_hooks();
 	paxos_reserve_install_hook();
 	paxos_journal_drop_install_hook();
-	paxos_connection_lock_install();
+	paxos_client_message_install();
 	paxos_database_defaults_install();
 
 	paxos_clusters_begin(attach);

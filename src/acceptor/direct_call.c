@@ -51,6 +51,7 @@
 #include "base/compat.h"
 #include "base/settings.h"
 #include "base/shmem.h"
+#include "net/client_input.h"
 
 #define DIRECT_US UINT64CONST(1000000)
 
@@ -80,33 +81,11 @@ postgres_has_work(void)
 		   notifyInterruptPending;
 }
 
-/* What has been received, or deciphered, shows on no socket. */
-static bool
-input_is_there(void)
-{
-#ifdef USE_OPENSSL
-	if (MyProcPort->ssl_in_use && SSL_pending(MyProcPort->ssl) > 0)
-		return true;
-#endif
-	return PaxosInputIsThere();
-}
-
-/* GSSAPI does not say what it has deciphered. */
-static bool
-input_can_be_seen(void)
-{
-#ifdef ENABLE_GSS
-	return !be_gssapi_get_enc(MyProcPort);
-#else
-	return true;
-#endif
-}
-
 /* Is the next message of this type, and ours to read? */
 static bool
 comes(int type, px_usec until)
 {
-	bool readable = input_is_there();
+	bool readable = paxos_input_is_buffered();
 	int next;
 
 	for (;;)
@@ -356,7 +335,7 @@ paxos_direct_call_expect(const PaxosDirectCall *call, FunctionCallInfo fcinfo)
 {
 	if (!paxos_direct_calls || ActivePortal == NULL || ActivePortal->prepStmtName == NULL ||
 		strcmp(ActivePortal->sourceText, call->sql) != 0 || whereToSendOutput != DestRemote ||
-		to_peer != NULL || !input_can_be_seen() || calls_are_logged())
+		to_peer != NULL || !paxos_input_can_be_seen() || calls_are_logged())
 		return;
 	if (call_cxt == NULL)
 		call_cxt =

@@ -18,9 +18,11 @@
 #include "utils/inval.h"
 
 #include "base/own_objects.h"
+#include "base/settings.h"
 #include "base/version.h"
 #include "command/result.h"
 #include "ddl/members.h"
+#include "ddl/propagate.h"
 #include "keyed/submit.h"
 #include "replicated/database.h"
 
@@ -69,13 +71,15 @@ set_replicated(bool replicated)
 {
 	PaxosCommand command = paxos_database_command(replicated);
 	PaxosCommandResult result;
+	px_slot slot = paxos_submit_command(&command, &result);
+	ListCell *lc;
 
-	(void) paxos_submit_command(&command, &result);
 	if (result.failed)
 		paxos_result_raise(&result);
-
-	/* A member answers when it has applied as much as this node. */
-	paxos_ddl_ask_for_own_table(PAXOS_DATABASE_TABLE);
+	foreach (lc, paxos_ddl_await_members(slot, (px_usec) paxos_connect_timeout_ms * 1000))
+		ereport(WARNING,
+				(errmsg("node %d has not confirmed the change", lfirst_int(lc)),
+				 errdetail("The change takes effect there when that node has caught up.")));
 }
 
 /* paxos_replicate_database() RETURNS void */

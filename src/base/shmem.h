@@ -186,6 +186,21 @@ typedef struct PaxosConfigure
 	uint8 value[PX_MAX_CONFIG_BYTES];
 } PaxosConfigure;
 
+/* What a member answered when DDL was announced to it (ddl/propagate.c). */
+typedef struct PaxosMemberProgress
+{
+	px_node node; /* 0: the entry is free */
+	px_slot applied;
+	bool stale;
+	px_usec asked_at; /* of a question that has no answer yet, or 0 */
+} PaxosMemberProgress;
+
+typedef struct PaxosDdlProgress
+{
+	px_slot announced; /* the highest slot that has been announced to this node */
+	PaxosMemberProgress members[PX_MAX_MEMBERS];
+} PaxosDdlProgress;
+
 /* What the proposer waits for before it takes more commands. */
 typedef enum PaxosGathers
 {
@@ -324,6 +339,9 @@ typedef struct PaxosShared
 
 	/* learner_lock: commands that cannot be applied (learner/failure.c). */
 	PaxosFailureState failure;
+
+	/* learner_lock: DDL that the other members must know of (ddl/propagate.c). */
+	PaxosDdlProgress ddl_progress;
 
 	/* learner_lock: tables that transactions hold (replicated/held.c); there may be more than room. */
 	int n_held;

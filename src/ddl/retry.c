@@ -54,6 +54,7 @@
 #include "command/command.h"
 #include "command/result.h"
 #include "ddl/members.h"
+#include "ddl/propagate.h"
 #include "ddl/retry.h"
 #include "ddl/transaction.h"
 #include "replicated/held.h"
@@ -186,6 +187,8 @@ paxos_ddl_submit(PaxosDdlOp *op)
 		paxos_ddl_ask_extensions(op->extensions);
 	if (!lock_tables(op, &locked))
 		return false;
+	if (op->kind != PAXOS_DDL_RAISE)
+		paxos_ddl_note_issued();
 
 	/* setval() takes effect at once, in a transaction or not, where others know the sequence */
 	began = paxos_now_us();

@@ -12,6 +12,11 @@ extern char *paxos_connection_lock; /* paxos.connection_lock */
 
 extern bool paxos_check_connection_lock(char **newval, void **extra, GucSource source);
 
-extern void paxos_connection_lock_install(void);
+/* Between requests (hooks/client_message.c): must the lock be taken before the next one? */
+extern bool paxos_connection_lock_is_due(void);
+extern void paxos_connection_lock_take(void);
+
+/* Release the lock if the setting has become empty. */
+extern void paxos_connection_lock_release_unwanted(void);
 
 #endif /* PAXOS_HOOKS_CONNECTION_LOCK_H */

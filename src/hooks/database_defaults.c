@@ -50,6 +50,7 @@ static const struct
 	{"paxos.row_locks", "local", "cluster"},
 	{"paxos.sequences", "interleaved", "ordered"},
 	{"paxos.table_locks", "local", "cluster"},
+	{"paxos.transparent_reads", "off", "on"},
 };
 
 static bool in_force = false;       /* the defaults of a replicated database are set */
@@ -92,12 +93,8 @@ update_defaults(void)
 	if (wanted && get_database_oid(paxos_database, true) != MyDatabaseId)
 		return;
 	for (int i = 0; i < lengthof(defaults); i++)
-	{
-		if (GetConfigOption(defaults[i].name, true, false) == NULL)
-			continue;
 		SetConfigOption(defaults[i].name, wanted ? defaults[i].replicated : defaults[i].built_in,
 						PGC_USERSET, PGC_S_DYNAMIC_DEFAULT);
-	}
 	in_force = wanted;
 	reload_time = PgReloadTime;
 }

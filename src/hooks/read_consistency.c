@@ -53,6 +53,17 @@
  * log brings a change of the table's definition meanwhile the learner ends the wait: 40001
  * (session/yield.c).
  *
+ * All this describes paxos.transparent_reads = off.  With it on, a linearizable read differs as follows:
+ *
+ * - Some waits come before the statement is parsed, and a client's statement waits once at most
+ *   (hooks/transparent_read.c).  One that locks a row by its key may not wait at all (hooks/point_read.c).
+ * - Checks of foreign keys wait like other queries.  INSERT and COPY FROM wait for their checks of unique
+ *   keys, unless the locks on new keys see to that (paxos.row_locks = cluster).
+ * - There is no 25001.  A query in a function gets a new snapshot if that of its caller is too old, which
+ *   happens only if the caller reads no consensus table.  A transaction whose snapshot is too old, because
+ *   the node was unavailable when it was taken, gets 40001.
+ * - On a node that is unavailable, the catalogs are read as they are.
+ *
  * State: per transaction (what has been waited for), gone at its end.
  */
 #include "postgres.h"
@@ -72,10 +83,12 @@
 #include "fmgr.h"
 #include "miscadmin.h"
 #include "nodes/extensible.h"
+#include "tcop/pquery.h"
 #include "tcop/utility.h"
 #include "utils/builtins.h"
 #include "utils/guc.h"
 #include "utils/memutils.h"
+#include "utils/rel.h"
 #include "utils/snapmgr.h"
 
 #include "base/compat.h"
@@ -83,7 +96,9 @@
 #include "base/settings.h"
 #include "base/shmem.h"
 #include "base/stand_aside.h"
+#include "hooks/point_read.h"
 #include "hooks/read_consistency.h"
+#include "hooks/transparent_read.h"
 #include "net/connection.h"
 #include "replicated/watermark.h"
 #include "session/wait.h"
@@ -251,6 +266,13 @@ wanted(void)
 	return w;
 }
 
+/* Is the read index all that there is to wait for, in the manner of paxos.transparent_reads? */
+static bool
+reads_are_only_transparent(void)
+{
+	return paxos_reads_are_transparent() && paxos_fence_unseen() == 0 && token.slot == 0;
+}
+
 /* Is who has waited for 'have' done with 'want'? */
 static bool
 covers(const Waited *have, const Waited *want)
@@ -296,7 +318,8 @@ wait_for(const Waited *want)
 	}
 	else if (want->level >= PAXOS_READ_BOUNDED)
 	{
-		index = paxos_wait_read_index();
+		index =
+			paxos_reads_are_transparent() ? paxos_statement_read_index() : paxos_wait_read_index();
 		if (index < slot)
 			paxos_wait_applied(slot);
 		slot = Max(slot, index);
@@ -311,12 +334,20 @@ wait_for(const Waited *want)
  * ------------------------------------------------------------------
  */
 
+/* PostgreSQL's own queries for foreign keys always use the latest snapshot. */
+static bool
+is_exempt_key_check(void)
+{
+	return InNoForceRLSOperation() &&
+		   (!paxos_reads_are_transparent() || IsolationUsesXactSnapshot());
+}
+
 static bool
 stand_aside(void)
 {
 	return (paxos_read_consistency == PAXOS_READ_LOCAL && paxos_fence_unseen() == 0) ||
 		   paxos_read_as_it_is || paxos_applying || paxos_trying || IsBinaryUpgrade ||
-		   IsParallelWorker() || InNoForceRLSOperation() || paxos_in_own_script();
+		   IsParallelWorker() || is_exempt_key_check() || paxos_in_own_script();
 }
 
 /* A keyed operation is decided at its slot, whatever this node has applied. */
@@ -325,6 +356,21 @@ is_keyed(const PlannedStmt *stmt)
 {
 	return stmt->planTree != NULL && IsA(stmt->planTree, CustomScan) &&
 		   strcmp(((CustomScan *) stmt->planTree)->methods->CustomName, "PaxosKeyed") == 0;
+}
+
+/* Could a new row collide with one that has been deleted on another node? */
+static bool
+insert_must_wait(Oid relid)
+{
+	Relation rel;
+	bool has_keys;
+
+	if (!paxos_reads_are_transparent() || paxos_row_locks == PAXOS_LOCKS_CLUSTER)
+		return false;
+	rel = table_open(relid, AccessShareLock);
+	has_keys = rel->rd_rel->relhasindex || rel->rd_rel->relkind == RELKIND_PARTITIONED_TABLE;
+	table_close(rel, AccessShareLock);
+	return has_keys;
 }
 
 static bool
@@ -346,8 +392,9 @@ must_wait(const PlannedStmt *stmt)
 	{
 		RangeTblEntry *rte = lfirst_node(RangeTblEntry, lc);
 
-		if (++i != only_written && rte->rtekind == RTE_RELATION &&
-			paxos_is_consensus_table(rte->relid))
+		i++;
+		if (rte->rtekind == RTE_RELATION && paxos_is_consensus_table(rte->relid) &&
+			(i != only_written || insert_must_wait(rte->relid)))
 			return true;
 	}
 	return paxos_calls_reader(stmt);
@@ -432,10 +479,25 @@ remember(const QueryDesc *query, const Waited *waited)
 static void
 check_block(Snapshot snapshot, const Waited *want)
 {
-	px_slot target = covers(&block, want) ? block_target : wait_for(want);
+	px_slot target;
 
+	if (reads_are_only_transparent() && paxos_transaction_snapshot_is_valid())
+		return;
+	target = covers(&block, want) ? block_target : wait_for(want);
+	if (paxos_reads_are_transparent())
+	{
+		/* A snapshot that is good enough once stays so. */
+		block = *want;
+		block_target = target;
+	}
 	if (block_shows == 0)
 		block_shows = shown_by(snapshot);
+	if (block_shows < target && paxos_reads_are_transparent())
+		ereport(ERROR,
+				(errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
+				 errmsg("could not serialize access because the transaction's snapshot is too old"),
+				 errdetail("This node was not up to date when the snapshot was taken."),
+				 errhint("The transaction might succeed if retried.")));
 	if (block_shows < target)
 		ereport(ERROR,
 				(errcode(ERRCODE_ACTIVE_SQL_TRANSACTION),
@@ -447,9 +509,20 @@ check_block(Snapshot snapshot, const Waited *want)
 						 "with BEGIN, which then waits; or use READ COMMITTED.")));
 }
 
+static void
+replace_snapshot(QueryDesc *query)
+{
+	Snapshot fresh = GetLatestSnapshot();
+
+	fresh->curcid = query->snapshot->curcid;
+	fresh = RegisterSnapshot(fresh);
+	UnregisterSnapshot(query->snapshot);
+	query->snapshot = fresh;
+}
+
 /* A snapshot that belongs to the query that calls a function. */
 static void
-check_running(Snapshot snapshot, const Waited *want)
+check_running(QueryDesc *query, const Waited *want)
 {
 	px_slot target;
 	px_slot shown;
@@ -457,8 +530,10 @@ check_running(Snapshot snapshot, const Waited *want)
 	if (covers(&running_waited, want))
 		return;
 	target = wait_for(want);
-	shown = shown_by(snapshot);
-	if (shown < target)
+	shown = shown_by(query->snapshot);
+	if (shown < target && paxos_reads_are_transparent() && !IsInParallelMode())
+		replace_snapshot(query);
+	else if (shown < target)
 		ereport(ERROR,
 				(errcode(ERRCODE_ACTIVE_SQL_TRANSACTION),
 				 errmsg("the calling query's snapshot is older than paxos.read_consistency allows"),
@@ -479,17 +554,11 @@ freshen(QueryDesc *query)
 	if (IsolationUsesXactSnapshot())
 		check_block(query->snapshot, &want);
 	else if (!can_be_fresh(query))
-		check_running(query->snapshot, &want);
+		check_running(query, &want);
 	else
 	{
-		Snapshot fresh;
-
 		(void) wait_for(&want);
-		fresh = GetLatestSnapshot();
-		fresh->curcid = query->snapshot->curcid;
-		fresh = RegisterSnapshot(fresh);
-		UnregisterSnapshot(query->snapshot);
-		query->snapshot = fresh;
+		replace_snapshot(query);
 	}
 	remember(query, &want);
 }
@@ -559,9 +628,37 @@ paxos_refuse_on_witness(Oid table)
 		paxos_require_tables();
 }
 
+/* A cursor must show the state of the moment when it was opened, not that of its first FETCH. */
+static bool
+can_defer_wait(const QueryDesc *query)
+{
+	bool in_cursor = ActivePortal != NULL && ActivePortal->name[0] != '\0';
+
+	return reads_are_only_transparent() && can_be_fresh(query) && !in_cursor &&
+		   paxos_is_point_read(query->plannedstmt);
+}
+
+/* Wait if the query needs it.  True: that is left to hooks/point_read.c. */
+static bool
+wait_before_start(QueryDesc *query)
+{
+	if (must_wait(query->plannedstmt))
+	{
+		if (can_defer_wait(query))
+			return true;
+		freshen(query);
+	}
+	else if (can_be_fresh(query) && reads_definitions(query->plannedstmt) && paxos_member_here() &&
+			 (!paxos_reads_are_transparent() || paxos_statement_try_read_index()))
+		freshen(query);
+	return false;
+}
+
 static void
 start(QueryDesc *query, int flags)
 {
+	bool deferred;
+
 	if (waited_queries != NIL)
 		forget(query);
 	if (paxos_witness && (flags & EXEC_FLAG_EXPLAIN_ONLY) == 0)
@@ -576,11 +673,10 @@ start(QueryDesc *query, int flags)
 				paxos_refuse_on_witness(rte->relid);
 		}
 	}
-	if ((flags & EXEC_FLAG_EXPLAIN_ONLY) == 0 && !stand_aside() &&
-		(must_wait(query->plannedstmt) ||
-		 (can_be_fresh(query) && reads_definitions(query->plannedstmt) && paxos_member_here())))
-		freshen(query);
+	deferred = (flags & EXEC_FLAG_EXPLAIN_ONLY) == 0 && !stand_aside() && wait_before_start(query);
 	WITHIN(query, previous_start(query, flags));
+	if (deferred)
+		paxos_point_read_watch(query);
 }
 
 static void
@@ -627,15 +723,18 @@ prepare_block(void)
 }
 
 static bool
-copies_out(Node *parse)
+copy_must_wait(Node *parse)
 {
 	CopyStmt *copy = (CopyStmt *) parse;
 	Oid relid;
 
-	if (!IsA(parse, CopyStmt) || copy->is_from || copy->relation == NULL || stand_aside())
+	if (!IsA(parse, CopyStmt) || copy->relation == NULL || stand_aside())
 		return false;
 	relid = RangeVarGetRelid(copy->relation, NoLock, true);
-	return OidIsValid(relid) && paxos_is_consensus_table(relid);
+	if (!OidIsValid(relid) || !paxos_is_consensus_table(relid))
+		return false;
+	return !copy->is_from ||
+		   (paxos_reads_are_transparent() && paxos_row_locks != PAXOS_LOCKS_CLUSTER);
 }
 
 static void
@@ -646,7 +745,7 @@ utility(PlannedStmt *pstmt, const char *query_string, bool read_only_tree,
 	Node *parse = pstmt->utilityStmt;
 	bool pushed = false;
 
-	if (copies_out(parse))
+	if (copy_must_wait(parse))
 	{
 		Waited want = wanted();
 
@@ -662,9 +761,14 @@ utility(PlannedStmt *pstmt, const char *query_string, bool read_only_tree,
 	previous_utility(pstmt, query_string, read_only_tree, context, params, query_env, dest, qc);
 	if (pushed)
 		PopActiveSnapshot();
-	if (IsA(parse, TransactionStmt) ? ((TransactionStmt *) parse)->kind == TRANS_STMT_BEGIN ||
-										  ((TransactionStmt *) parse)->kind == TRANS_STMT_START
-									: IsA(parse, VariableSetStmt) && IsTransactionBlock())
+	if (reads_are_only_transparent())
+	{
+		if (IsA(parse, TransactionStmt) || IsA(parse, VariableSetStmt))
+			paxos_transparent_after_utility(pstmt, query_string);
+	}
+	else if (IsA(parse, TransactionStmt) ? ((TransactionStmt *) parse)->kind == TRANS_STMT_BEGIN ||
+											   ((TransactionStmt *) parse)->kind == TRANS_STMT_START
+										 : IsA(parse, VariableSetStmt) && IsTransactionBlock())
 		prepare_block();
 }
 
@@ -678,6 +782,7 @@ at_transaction_end(XactEvent event, void *arg)
 	block_shows = 0;
 	waited_queries = NIL; /* the memory goes with the transaction */
 	paxos_read_as_it_is = false;
+	paxos_transparent_at_transaction_end();
 }
 
 void

@@ -7,9 +7,9 @@ use Test::More;
 my $c = PaxosCluster->new(nodes => 3, prepare => sub { my ($n) = @_; $n->conf('paxos.witness = on') if $n->id == 3; });
 my ($n1, $n2, $witness) = $c->nodes;
 
-my $show = join '; ', map { "SHOW paxos.$_" } qw(ddl read_consistency row_locks table_locks sequences report_read_only);
-my $built_in = join "\n", qw(tables local local local interleaved off);
-my $replicated = join "\n", qw(database linearizable cluster cluster ordered on);
+my $show = join '; ', map { "SHOW paxos.$_" } qw(ddl read_consistency row_locks table_locks sequences advisory_lock_upgrade transparent_reads report_read_only);
+my $built_in = join "\n", qw(tables local local local interleaved off off off);
+my $replicated = join "\n", qw(database linearizable cluster cluster ordered on on on);
 
 $_->sql('CREATE ROLE app LOGIN') for $c->nodes;
 $n1->sql('CREATE TABLE old_1 (id int); CREATE TABLE old_2 (id int)');

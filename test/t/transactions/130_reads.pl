@@ -10,7 +10,7 @@
 #	the calling query's snapshot is judged, too (check_running) ("a stable function that sets it for
 #	  itself")
 #	who calls a STABLE function waits (calls_reader)
-#	COPY TO waits (copies_out) ("all of them wait")
+#	COPY TO waits (copy_must_wait) ("all of them wait")
 #	who asks the catalogs waits (reads_definitions) ("which tables there are")
 #	a read index is fresh for so long only (paxos_queue_fresh) ("bounded by nothing")
 use strict;

@@ -1,0 +1,21 @@
+/*
+ * availability.h
+ *	  Whether this node can serve clients, as far as that can be found out quickly
+ *	  (hooks/availability.c).
+ */
+#ifndef PAXOS_HOOKS_AVAILABILITY_H
+#define PAXOS_HOOKS_AVAILABILITY_H
+
+/* Is this a client's session in a database that paxos.database names, on a primary? */
+extern bool paxos_serves_client(void);
+
+/* Is this node a member with tables, and up to date by its own knowledge?  Does not wait. */
+extern bool paxos_looks_available(void);
+
+/*
+ * Wait until this node has applied every commit that was acknowledged before the call.  Returns false,
+ * without an error, if the node is unavailable.  Needs no transaction.  A cancel raises its error.
+ */
+extern bool paxos_try_catch_up(void);
+
+#endif /* PAXOS_HOOKS_AVAILABILITY_H */

@@ -1,0 +1,245 @@
+/*
+ * client_message.c
+ *	  Work between a client's requests: before ReadyForQuery is sent, and before the next request is
+ *	  read.
+ *
+ * A request is a Query or FunctionCall message, or the messages of the extended protocol up to a Sync.
+ * PostgreSQL has no hook between its arrival and the snapshot and the name lookups for it.  The last
+ * moment that an extension is given is the one before: ReadyForQuery is sent through a table of
+ * functions that can be replaced (as in writeset/answer.c).  So a session that has work to do awaits the
+ * next message from there, as PostgreSQL would await it.  When the first byte has arrived the work is
+ * done, and then PostgreSQL reads the message.  Only the type of the message is known here.
+ *
+ * If the work fails (a timeout, a cancel, no majority), the request must not be executed.  Its messages
+ * are skipped, and the error is its answer.
+ *
+ * Owns: these two moments.  The work is that of ddl/propagate.c, hooks/connection_lock.c,
+ * hooks/read_only_report.c and hooks/transparent_read.c.  Sessions that use none of them await their
+ * messages in PostgreSQL.
+ *
+ * State: of this process.
+ */
+#include "postgres.h"
+
+#include "access/xact.h"
+#include "commands/async.h"
+#include "libpq/libpq.h"
+#include "miscadmin.h"
+#include "pgstat.h"
+#include "storage/ipc.h"
+#include "storage/proc.h"
+#include "storage/sinval.h"
+#include "tcop/dest.h"
+#include "utils/ps_status.h"
+#include "utils/timeout.h"
+
+#include "base/compat.h"
+#include "ddl/propagate.h"
+#include "hooks/client_message.h"
+#include "hooks/connection_lock.h"
+#include "hooks/read_only_report.h"
+#include "hooks/transparent_read.h"
+#include "net/client_input.h"
+
+static const PQcommMethods *to_client = NULL; /* PostgreSQL's */
+static PQcommMethods watching;                /* the same, with ours in front */
+static bool says_ready = false;               /* ReadyForQuery is in the send buffer */
+static bool between_requests = false;
+
+/* What PostgreSQL does for an idle session only if it is waiting there itself. */
+static void
+process_idle_interrupts(void)
+{
+	CheckClientConnectionPending = false;
+	CHECK_FOR_INTERRUPTS();
+	if (IdleStatsUpdateTimeoutPending && !IsTransactionOrTransactionBlock())
+	{
+		IdleStatsUpdateTimeoutPending = false;
+		(void) pgstat_report_stat(true);
+	}
+	if (catchupInterruptPending)
+		ProcessCatchupInterrupt();
+	if (notifyInterruptPending)
+		ProcessNotifyInterrupt(true);
+}
+
+/*
+ * Returns the type of the next message, or EOF.  As in PostgreSQL, a cancel finds nothing to cancel.  The
+ * session counts as reading a message, by which writeset/idle.c recognizes that it is idle.
+ */
+static int
+await_message(void)
+{
+	int type;
+
+	HOLD_CANCEL_INTERRUPTS();
+	pq_startmsgread();
+	for (;;)
+	{
+		WaitEvent event;
+
+		process_idle_interrupts();
+		if (paxos_input_is_buffered())
+			break;
+		ModifyWaitEvent(FeBeWaitSet, FeBeWaitSetSocketPos, WL_SOCKET_READABLE, NULL);
+		(void) WaitEventSetWait(FeBeWaitSet, -1, &event, 1, WAIT_EVENT_CLIENT_READ);
+		if (event.events & WL_POSTMASTER_DEATH)
+			proc_exit(1);
+		if (event.events & WL_SOCKET_READABLE)
+			break;
+		ResetLatch(MyLatch);
+	}
+	type = pq_peekbyte();
+	pq_endmsgread();
+	QueryCancelPending = false;
+	RESUME_CANCEL_INTERRUPTS();
+	return type;
+}
+
+/* False if the work has failed, and the client has been told why. */
+static bool
+before_request(int type)
+{
+	MemoryContext caller = CurrentMemoryContext;
+	volatile bool done = true;
+
+	if (IdleSessionTimeout > 0)
+		disable_timeout(IDLE_SESSION_TIMEOUT, false);
+	if (IdleInTransactionSessionTimeout > 0)
+		disable_timeout(IDLE_IN_TRANSACTION_SESSION_TIMEOUT, false);
+	PG_TRY();
+	{
+		if (paxos_connection_lock_is_due())
+			paxos_connection_lock_take();
+		paxos_transparent_before_request(type == 'Q');
+	}
+	PG_CATCH();
+	{
+		HOLD_INTERRUPTS();
+		disable_timeout(STATEMENT_TIMEOUT, false);
+		QueryCancelPending = false;
+		MemoryContextSwitchTo(caller);
+		EmitErrorReport();
+		AbortCurrentTransaction();
+		MemoryContextSwitchTo(caller);
+		FlushErrorState();
+		RESUME_INTERRUPTS();
+		done = false;
+	}
+	PG_END_TRY();
+	MemoryContextSwitchTo(caller);
+	return done;
+}
+
+static void
+skip_request(void)
+{
+	StringInfoData message;
+	int type;
+
+	initStringInfo(&message);
+	HOLD_CANCEL_INTERRUPTS();
+	do
+	{
+		pq_startmsgread();
+		type = pq_getbyte();
+		if (type == EOF || type == 'X' || pq_getmessage(&message, PQ_LARGE_MESSAGE_LIMIT) == EOF)
+			proc_exit(0);
+	} while (type != 'Q' && type != 'F' && type != 'S');
+	RESUME_CANCEL_INTERRUPTS();
+	pfree(message.data);
+}
+
+static void
+become_idle(void)
+{
+	if (IsTransactionOrTransactionBlock())
+	{
+		pgstat_report_activity(STATE_IDLEINTRANSACTION_ABORTED, NULL);
+		set_ps_display("idle in transaction (aborted)");
+		if (IdleInTransactionSessionTimeout > 0)
+			enable_timeout_after(IDLE_IN_TRANSACTION_SESSION_TIMEOUT,
+								 IdleInTransactionSessionTimeout);
+	}
+	else
+	{
+		pgstat_report_activity(STATE_IDLE, NULL);
+		set_ps_display("idle");
+		if (IdleSessionTimeout > 0)
+			enable_timeout_after(IDLE_SESSION_TIMEOUT, IdleSessionTimeout);
+	}
+	ReadyForQuery(DestRemote);
+}
+
+static void
+await_request(void)
+{
+	paxos_connection_lock_release_unwanted();
+	while (paxos_connection_lock_is_due() || paxos_transparent_awaits_requests())
+	{
+		int type = await_message();
+
+		/* If the client goes, or has gone, PostgreSQL will see that. */
+		if (type == EOF || type == 'X' || before_request(type))
+			return;
+		skip_request();
+		become_idle();
+	}
+}
+
+static int
+put_message(char type, const char *s, size_t n)
+{
+	if (type == 'Z')
+	{
+		paxos_transparent_after_request();
+		paxos_ddl_propagate();
+		paxos_read_only_report();
+		says_ready = true;
+	}
+	return to_client->putmessage(type, s, n);
+}
+
+static int
+flush(void)
+{
+	int result = to_client->flush();
+	bool ready = says_ready;
+
+	says_ready = false;
+	if (!ready || between_requests)
+		return result;
+	between_requests = true;
+	PG_TRY();
+	{
+		await_request();
+	}
+	PG_FINALLY();
+	{
+		between_requests = false;
+	}
+	PG_END_TRY();
+	paxos_transparent_begin_request();
+	return result;
+}
+
+/* The first commit of a process is that of its login, before anything else has replaced the table. */
+static void
+at_transaction_end(XactEvent event, void *arg)
+{
+	if (event != XACT_EVENT_COMMIT || MyBackendType != B_BACKEND || to_client != NULL)
+		return;
+	to_client = PqCommMethods;
+	watching = *to_client;
+	watching.flush = flush;
+	watching.putmessage = put_message;
+	PqCommMethods = &watching;
+}
+
+void
+paxos_client_message_install(void)
+{
+	RegisterXactCallback(at_transaction_end, NULL);
+	paxos_ddl_propagate_install();
+	paxos_read_only_install();
+}

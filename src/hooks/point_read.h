@@ -1,0 +1,16 @@
+/*
+ * point_read.h
+ *	  Statements for which a row lock replaces the read index (hooks/point_read.c).
+ */
+#ifndef PAXOS_HOOKS_POINT_READ_H
+#define PAXOS_HOOKS_POINT_READ_H
+
+#include "executor/execdesc.h"
+
+/* Is it such a statement?  Then it need not wait before its executor starts. */
+extern bool paxos_is_point_read(const PlannedStmt *stmt);
+
+/* After the executor of such a statement has started: make it lock its row, or wait, before it scans. */
+extern void paxos_point_read_watch(QueryDesc *query);
+
+#endif /* PAXOS_HOOKS_POINT_READ_H */

@@ -1,0 +1,122 @@
+/*
+ * read_only_report.c
+ *	  paxos.report_read_only: a node that cannot write says that it is read-only, so that a client with a
+ *	  list of hosts passes over it.
+ *
+ * Clients ask in two ways.  libpq looks at the value of default_transaction_read_only that is reported at
+ * login.  pgJDBC and older versions of libpq run SHOW transaction_read_only.  Both get "on" from a node
+ * that is unavailable (hooks/availability.c) or has diverged.  During an election the answer waits for
+ * the outcome, because every node would have to say "on".
+ *
+ * Only the answers change.  No transaction is made read-only, so nothing fails with 25006, the functions
+ * that repair a node work, and a connection can write as soon as its node can.  A client that was told
+ * "on" at login is told the real value when the node has recovered.
+ *
+ * State: of this process.
+ */
+#include "postgres.h"
+
+#include "access/xact.h"
+#include "libpq/pqformat.h"
+#include "miscadmin.h"
+#include "tcop/utility.h"
+
+#include "base/alarm.h"
+#include "base/settings.h"
+#include "hooks/availability.h"
+#include "hooks/read_only_report.h"
+
+static bool logged_in = false;
+static bool reported_on = false;
+
+static ProcessUtility_hook_type previous_utility = NULL;
+
+static bool
+has_diverged(void)
+{
+	return paxos_alarm_highest(PAXOS_ALARM_DIVERGENCE) != 0;
+}
+
+/* The read index proves that a leader with a majority can be reached. */
+static bool
+must_say_read_only(void)
+{
+	return paxos_report_read_only && paxos_serves_client() &&
+		   (has_diverged() || !paxos_try_catch_up());
+}
+
+static void
+send_parameter_status(bool read_only)
+{
+	StringInfoData message;
+
+	pq_beginmessage(&message, 'S');
+	pq_sendstring(&message, "default_transaction_read_only");
+	pq_sendstring(&message, read_only ? "on" : "off");
+	pq_endmessage(&message);
+}
+
+void
+paxos_read_only_report(void)
+{
+	if (!logged_in)
+	{
+		logged_in = true;
+		HOLD_CANCEL_INTERRUPTS();
+		reported_on = must_say_read_only();
+		RESUME_CANCEL_INTERRUPTS();
+		if (reported_on)
+			send_parameter_status(true);
+	}
+	else if (reported_on &&
+			 (!paxos_report_read_only || (paxos_looks_available() && !has_diverged())))
+	{
+		reported_on = false;
+		send_parameter_status(DefaultXactReadOnly);
+	}
+}
+
+/* The variable that the statement shows, if it is one of the two. */
+static bool *
+shown_variable(const Node *statement)
+{
+	const char *name;
+
+	if (!IsA(statement, VariableShowStmt))
+		return NULL;
+	name = ((const VariableShowStmt *) statement)->name;
+	if (pg_strcasecmp(name, "transaction_read_only") == 0)
+		return &XactReadOnly;
+	return pg_strcasecmp(name, "default_transaction_read_only") == 0 ? &DefaultXactReadOnly : NULL;
+}
+
+static void
+utility(PlannedStmt *pstmt, const char *query_string, bool read_only_tree,
+		ProcessUtilityContext context, ParamListInfo params, QueryEnvironment *query_env,
+		DestReceiver *dest, QueryCompletion *qc)
+{
+	bool *shown = shown_variable(pstmt->utilityStmt);
+
+	if (shown == NULL || *shown || !must_say_read_only())
+	{
+		previous_utility(pstmt, query_string, read_only_tree, context, params, query_env, dest, qc);
+		return;
+	}
+	*shown = true;
+	PG_TRY();
+	{
+		previous_utility(pstmt, query_string, read_only_tree, context, params, query_env, dest, qc);
+	}
+	PG_FINALLY();
+	{
+		*shown = false;
+	}
+	PG_END_TRY();
+}
+
+void
+paxos_read_only_install(void)
+{
+	previous_utility = ProcessUtility_hook ? ProcessUtility_hook : standard_ProcessUtility;
+	ProcessUtility_hook = utility;
+}

@@ -1,0 +1,13 @@
+/*
+ * read_only_report.h
+ *	  paxos.report_read_only (hooks/read_only_report.c).
+ */
+#ifndef PAXOS_HOOKS_READ_ONLY_REPORT_H
+#define PAXOS_HOOKS_READ_ONLY_REPORT_H
+
+/* Before each ReadyForQuery: send a ParameterStatus message if the client needs one. */
+extern void paxos_read_only_report(void);
+
+extern void paxos_read_only_install(void);
+
+#endif /* PAXOS_HOOKS_READ_ONLY_REPORT_H */
