@@ -35,6 +35,7 @@
 #include "hooks/row_version.h"
 #include "keeper/advisory.h"
 #include "keeper/lease_table.h"
+#include "keeper/wait_exchange.h"
 #include "keeper/leader_priority.h"
 #include "keyed/plan.h"
 #include "locks/manager.h"
@@ -42,6 +43,7 @@
 #include "replicated/turn.h"
 #include "replicated/watermark.h"
 #include "session/change_wait.h"
+#include "session/deadlock.h"
 #include "session/doomed.h"
 #include "session/lock_bypass.h"
 #include "session/row_handover.h"
@@ -121,6 +123,7 @@ shmem_request(void)
 	if (previous_shmem_request)
 		previous_shmem_request();
 	paxos_shmem_request();
+	RequestAddinShmemSpace(paxos_deadlock_shmem_size());
 	for (int i = 0; i < paxos_n_clusters; i++)
 	{
 		RequestAddinShmemSpace(paxos_queue_shmem_size());
@@ -136,6 +139,7 @@ shmem_request(void)
 		RequestAddinShmemSpace(paxos_lock_manager_shmem_size());
 		RequestAddinShmemSpace(paxos_replaced_row_shmem_size());
 		RequestAddinShmemSpace(paxos_kept_shmem_size());
+		RequestAddinShmemSpace(paxos_wait_exchange_shmem_size());
 		RequestAddinShmemSpace(paxos_journal_shmem_size());
 		paxos_replicated_shmem_request();
 	}
@@ -164,6 +168,8 @@ attach(void)
 	paxos_lock_manager_shmem_init();
 	paxos_replaced_row_shmem_init();
 	paxos_kept_shmem_init();
+	paxos_deadlock_shmem_init();
+	paxos_wait_exchange_shmem_init();
 	paxos_journal_shmem_init();
 	LWLockRelease(AddinShmemInitLock);
 	paxos_replicated_shmem_startup();
@@ -476,6 +482,8 @@ _PG_init(void)
 	paxos_bypass_install();
 	paxos_notified_install();
 	paxos_lock_manager_install();
+	paxos_deadlock_install();
+	paxos_wait_exchange_install();
 
 	/* inside of those that choose another plan, or refuse */
 	paxos_read_install_hooks();

@@ -21,7 +21,9 @@
  * decided by then, so who has the lock next sees them.  That is waited for, a little, so that a client that
  * has heard of its COMMIT finds the lock free on any node.
  *
- * A shared lock cannot become an exclusive one: it would need a second place behind those that wait.
+ * An upgrade of a shared lock waits for the sharers on this node first, and then for those on others
+ * (replicated/lock_queue.c).  A session that shares the local lock, but still waits in the queue, may be behind
+ * somebody who waits for the upgrader.  So it steps back, and requests both again.
  *
  * The lock that paxos.connection_lock names is one of them, under a tag that no function makes.  When it is
  * taken is the business of hooks/connection_lock.c.
@@ -60,6 +62,7 @@
 #include "base/settings.h"
 #include "base/shmem.h"
 #include "base/stand_aside.h"
+#include "base/version.h"
 #include "keeper/advisory.h"
 #include "keeper/advisory_undo.h"
 #include "keeper/lock_request.h"
@@ -78,6 +81,9 @@ bool paxos_advisory_lock_upgrade = false;
 #define BY_BIGINT 1
 #define BY_PAIR 2
 #define BY_NAME 3 /* ours */
+
+/* Added to that field for the request for an upgrade.  Nobody holds such a lock, so settle() withdraws it. */
+#define UPGRADE 4
 
 /* So many places have room in a command that is left to the proposer (session/wait.h). */
 #define AT_ONCE 6
@@ -414,8 +420,14 @@ request_place(PaxosPlaceCall *call, const LOCKTAG *tag, px_usec deadline)
 	return got;
 }
 
-/* False: others have it. */
-static bool
+typedef enum Outcome
+{
+	ACQUIRED,
+	NOT_AVAILABLE, /* for a try */
+	STEPPED_BACK
+} Outcome;
+
+static Outcome
 take_place(const LOCKTAG *tag, char *name, const Function *f, px_usec deadline)
 {
 	PaxosPlaceCall call;
@@ -428,6 +440,7 @@ take_place(const LOCKTAG *tag, char *name, const Function *f, px_usec deadline)
 								.others_decided = paxos_command_decided};
 		call.place.name = name;
 		call.place.places = f->mode == ShareLock ? PG_INT32_MAX : 1;
+		call.shared_here = f->mode == ShareLock ? tag : NULL;
 		got = request_place(&call, tag, deadline);
 		if (!call.expired)
 			break;
@@ -438,7 +451,9 @@ take_place(const LOCKTAG *tag, char *name, const Function *f, px_usec deadline)
 		forget_all();
 	}
 	if (!got && f->act == TRY)
-		return false;
+		return NOT_AVAILABLE;
+	if (!got && call.steps_back)
+		return STEPPED_BACK;
 	if (!got)
 		ereport(ERROR, (errcode(ERRCODE_LOCK_NOT_AVAILABLE),
 						errmsg("canceling statement due to lock timeout")));
@@ -446,50 +461,105 @@ take_place(const LOCKTAG *tag, char *name, const Function *f, px_usec deadline)
 	paxos_advisory_lease = call.place.session;
 	paxos_session_holds_locks(true);
 	(void) paxos_session_for_locks(true); /* it may have been lost just before that */
-	return true;
+	return ACQUIRED;
+}
+
+static Outcome
+upgrade_place(const LOCKTAG *tag, const char *name, const Function *f, px_usec deadline)
+{
+	char *request_name = psprintf("%s" PAXOS_UPGRADE_SUFFIX, name);
+	LOCKTAG request = *tag;
+
+	request.locktag_field4 += UPGRADE;
+	while (take_place(&request, request_name, f, deadline) == ACQUIRED)
+	{
+		Taken *t = find_taken(tag);
+
+		/* After an error the place may be exclusive, and settle() must make it shared again. */
+		t->shared = false;
+		if (paxos_place_upgrade(&t->place, &find_taken(&request)->place))
+		{
+			forget(find_taken(&request));
+			return ACQUIRED;
+		}
+		t->shared = true;
+	}
+	return NOT_AVAILABLE;
+}
+
+/* The mode in which this process surely holds the lock on all nodes, or NoLock. */
+static LOCKMODE
+mode_held(const LOCKTAG *tag)
+{
+	const Taken *t = find_taken(tag);
+
+	if (t == NULL || !t->sure)
+		return NoLock;
+	if (!t->shared && PaxosLockHeldByMe(tag, ExclusiveLock))
+		return ExclusiveLock;
+	return PaxosLockHeldByMe(tag, ShareLock) ? ShareLock : NoLock;
+}
+
+static void
+check_upgrade_allowed(void)
+{
+	if (!paxos_advisory_lock_upgrade)
+		ereport(
+			ERROR,
+			(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+			 errmsg("a shared advisory lock of the whole cluster cannot become an "
+					"exclusive one"),
+			 errhint("Set paxos.advisory_lock_upgrade to on, or release the shared lock first.")));
+	paxos_version_require(PAXOS_VERSION_1_2, "upgrades of advisory locks");
+}
+
+/* PostgreSQL's lock, and then the cluster's unless that is 'held' in a sufficient mode. */
+static Outcome
+take_both(const LOCKTAG *tag, char *name, const Function *f, LOCKMODE held, px_usec deadline)
+{
+	volatile Outcome outcome = NOT_AVAILABLE;
+
+	if (LockAcquire(tag, f->mode, f->of_session, f->act == TRY) == LOCKACQUIRE_NOT_AVAIL)
+		return NOT_AVAILABLE;
+	if (held >= f->mode)
+		return ACQUIRED;
+	PG_TRY();
+	{
+		outcome = held == NoLock ? take_place(tag, name, f, deadline)
+								 : upgrade_place(tag, name, f, deadline);
+	}
+	PG_FINALLY();
+	{
+		if (outcome != ACQUIRED)
+			(void) LockRelease(tag, f->mode, f->of_session);
+	}
+	PG_END_TRY();
+	return outcome;
 }
 
 static bool
 take(const LOCKTAG *tag, char *name, const Function *f)
 {
-	const Taken *t = find_taken(tag);
-	bool exclusive = t != NULL && t->sure && !t->shared && PaxosLockHeldByMe(tag, ExclusiveLock);
-	bool has = exclusive || (t != NULL && t->sure && PaxosLockHeldByMe(tag, ShareLock));
 	px_usec deadline = deadline_of(f);
-	volatile bool got = true;
+	LOCKMODE held;
+	Outcome outcome;
 
-	if (has && !exclusive && f->mode == ExclusiveLock)
-		ereport(ERROR, (errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-						errmsg("a shared cluster-wide advisory lock cannot be upgraded to an "
-							   "exclusive one"),
-						errhint("Release it first, or take the exclusive lock first.")));
-	if (t != NULL && !has)
+	if (find_taken(tag) != NULL && mode_held(tag) == NoLock)
 		settle(!IsTransactionBlock());
-	if (!has && IsInParallelMode())
+	held = mode_held(tag);
+	if (held == ShareLock && f->mode == ExclusiveLock)
+		check_upgrade_allowed();
+	if (held < f->mode && IsInParallelMode())
 		ereport(ERROR, (errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-						errmsg("cannot take a cluster-wide advisory lock during a parallel "
-							   "operation"),
+						errmsg("an advisory lock of the whole cluster cannot be taken in a "
+							   "parallel operation"),
 						errhint("Mark the function that takes it PARALLEL UNSAFE.")));
-	if (LockAcquire(tag, f->mode, f->of_session, f->act == TRY) == LOCKACQUIRE_NOT_AVAIL)
-		return false;
-	if (!has)
-	{
-		PG_TRY();
-		{
-			got = take_place(tag, name, f, deadline);
-		}
-		PG_CATCH();
-		{
-			(void) LockRelease(tag, f->mode, f->of_session);
-			PG_RE_THROW();
-		}
-		PG_END_TRY();
-		if (!got)
-			(void) LockRelease(tag, f->mode, f->of_session);
-	}
-	if (got && !f->of_session)
+	do
+		outcome = take_both(tag, name, f, held, deadline);
+	while (outcome == STEPPED_BACK);
+	if (outcome == ACQUIRED && !f->of_session)
 		find_taken(tag)->of_transaction = true;
-	return got;
+	return outcome == ACQUIRED;
 }
 
 /* ------------------------------------------------------------------

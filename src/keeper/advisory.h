@@ -17,9 +17,6 @@ typedef enum PaxosAdvisoryLocks
 extern int paxos_advisory_locks;
 extern bool paxos_advisory_lock_upgrade;
 
-/* So begin the names of these locks, and of no others. */
-#define PAXOS_ADVISORY_NAME "pg_advisory_lock("
-
 /* A call of pg_advisory_lock() or one of its kin becomes one of ours; any other stays. */
 extern void paxos_advisory_replace(FuncExpr *call);
 

@@ -1,141 +1,318 @@
 /*
  * deadlock.c
- *	  Sessions that wait for locks of one another.
+ *	  The keeper detects deadlocks across nodes.
  *
- * A session that waits looks whether who holds the lock waits, too, and for whom, until it comes to
- * itself, or to nobody.  All nodes have the same tables, so no node has to ask another.  One of the
- * circle has to give way: that with the highest token, and each finds for itself whether it is the one.
- * So it follows only those who wait at lower tokens.
+ * A cycle that PostgreSQL cannot see enters and leaves a node through a session that waits outside of its lock
+ * manager, or through a lock proxy.  While this node has either, the keeper watches all lock waits.  When one has
+ * lasted deadlock_timeout, it collects the waits of all nodes (keeper/wait_exchange.c).  It repeats that while such
+ * a wait goes on, since any node can close a cycle later.
  *
- * A connection of this node may wait in PostgreSQL's lock manager instead, for a row perhaps, or for an
- * advisory lock that another one here has.  PostgreSQL says for whom, and does not see the circle, because
- * we do not wait there.  So it is followed, too.  Other nodes do not see that part: the one with the highest
- * token may be among those who find nothing.  So after a while whoever finds the circle gives way.
+ * If it is up to this node to break a cycle (core/px_deadlock.c), the waits are collected a second time, and only
+ * those count that have not changed.  Waits in paxos.lock count only once this node has applied as much as any
+ * node had the first time: before that it may not know of a release.
  *
- * Not followed are
- *	- waits for a semaphore, to which it is the same who leaves;
- *	- places that stay when a call is over: nobody may be waiting there;
- *	- waits in the lock managers of other nodes: a circle with such waits on two nodes ends with the time
- *	  that its locks are given.
+ * A release that is still on its way to the row lock manager, a proxy or the log looks like a lock that is held.
+ * That could feign a cycle only if it took longer than the victim's deadlock_timeout.
  *
- * No state.
+ * State: the first collection, in this process.  After a restart or an error the detection begins again.
  */
 #include "postgres.h"
 
 #include "miscadmin.h"
-#include "storage/proc.h"
 #include "storage/procarray.h"
-#include "utils/array.h"
-#include "utils/fmgrprotos.h"
-#include "utils/snapmgr.h"
+#include "utils/memutils.h"
+#include "utils/timestamp.h"
 
-#include "keeper/lease_table.h"
+#include "base/shmem.h"
+#include "core/px_deadlock.h"
 #include "keeper/deadlock.h"
+#include "keeper/local_waits.h"
+#include "keeper/wait_exchange.h"
+#include "keeper/wait_graph.h"
+#include "session/deadlock.h"
 
-/* Those whom a session waits for, directly or not: sessions, and processes of this node. */
-typedef struct Path
+/* Waits are looked at so often, and collected no more often. */
+#define WATCH_MS 100
+
+/* They are collected again after deadlock_timeout, or this if it is less. */
+#define REPEAT_MS 1000
+
+typedef struct Edges
 {
-	List *sessions; /* int64 * */
-	List *processes;
-} Path;
+	px_wait_edge *edges;
+	uint32 n;
+} Edges;
+
+static uint64 awaited_round = 0; /* 0: none */
+static TimestampTz requested_at = 0;
+
+/* The first collection, while a cycle awaits confirmation. */
+static Edges suspected = {NULL, 0};
+static px_slot suspected_applied = 0;
+
+/* ------------------------------------------------------------------
+ * When to look
+ * ------------------------------------------------------------------
+ */
+
+/* When the waits should be collected for one that began at 'since'. */
+static TimestampTz
+collection_due(TimestampTz since, int timeout_ms)
+{
+	TimestampTz first = TimestampTzPlusMilliseconds(since, timeout_ms);
+
+	if (first > requested_at)
+		return first;
+	return TimestampTzPlusMilliseconds(requested_at, Min(timeout_ms, REPEAT_MS));
+}
+
+/* The same for all waits: DT_NOEND if there are none, 0 if none can be in a cycle across nodes. */
+static TimestampTz
+next_collection(void)
+{
+	TimestampTz due = DT_NOEND;
+	bool involved = false;
+
+	for (int i = 0; i < MaxBackends; i++)
+	{
+		PGPROC *proc = &ProcGlobal->allProcs[i];
+		PaxosBackendWait wait;
+		TimestampTz sleeps_since;
+
+		if (proc->databaseId != MyDatabaseId)
+			continue;
+		wait = paxos_deadlock_wait_of(proc);
+		involved = involved || wait.since != 0 || wait.for_node != 0;
+		if (wait.since != 0)
+			due = Min(due, collection_due(wait.since, wait.timeout_ms));
+
+		/* It need not be overdue to be granted its lock out of turn. */
+		sleeps_since = paxos_local_wait_start(proc);
+		if (sleeps_since != 0)
+			due = Min(due, collection_due(sleeps_since, Min(wait.timeout_ms, DeadlockTimeout)));
+	}
+	return involved ? Max(due, TimestampTzPlusMilliseconds(requested_at, WATCH_MS)) : 0;
+}
 
 static void
-add_session(Path *path, int64 *session)
+forget_suspicion(void)
 {
-	int process = paxos_kept_process(*session);
+	if (suspected.edges != NULL)
+		pfree(suspected.edges);
+	suspected = (Edges){NULL, 0};
+}
+
+px_usec
+paxos_deadlock_detect_at(void)
+{
+	px_usec poll_at;
+	TimestampTz now;
+	TimestampTz due;
+
+	if (paxos_wait_exchange_asked())
+		return paxos_now_us();
+	if (awaited_round != 0)
+		return paxos_wait_exchange_done(awaited_round, &poll_at) ? paxos_now_us() : poll_at;
+	now = GetCurrentTimestamp();
+	requested_at = Min(requested_at, now); /* the clock may have been set back */
+	due = next_collection();
+	if (due == 0)
+	{
+		forget_suspicion();
+		return 0;
+	}
+	due = Min(due, TimestampTzPlusMilliseconds(now, WATCH_MS));
+	return paxos_now_us() + (px_usec) (Max(due, now) - now);
+}
+
+/* ------------------------------------------------------------------
+ * Breaking cycles
+ * ------------------------------------------------------------------
+ */
+
+static Edges
+make_edges(List *waits, bool with_queues)
+{
+	Edges graph = {NULL, 0};
+	Size room = 0;
 	ListCell *lc;
 
-	foreach (lc, path->sessions)
+	foreach (lc, waits)
+		room += ((PaxosLockWait *) lfirst(lc))->n_blockers;
+	graph.edges = palloc_array(px_wait_edge, room);
+	foreach (lc, waits)
 	{
-		if (*(int64 *) lfirst(lc) == *session)
-			return;
+		const PaxosLockWait *wait = lfirst(lc);
+
+		if (wait->kind == PAXOS_LOCK_KIND_SEMAPHORE ||
+			(wait->kind == PAXOS_LOCK_KIND_QUEUE && !with_queues))
+			continue;
+		for (int i = 0; i < wait->n_blockers; i++)
+			graph.edges[graph.n++] = (px_wait_edge){.waiter = wait->waiter,
+													.blocker = wait->blockers[i],
+													.since = wait->since,
+													.timeout_ms = (uint32) wait->timeout_ms,
+													.local_to = paxos_party_node(wait->sleeper),
+													.soft = wait->soft,
+													.wait = (uint32) foreach_current_index(lc)};
 	}
-	path->sessions = lappend(path->sessions, session);
-	if (process != 0)
-		path->processes = list_append_unique_int(path->processes, process);
+	return graph;
 }
 
-/* Those who have to leave before the place gets its lock. */
 static void
-add_holders(Path *path, const PaxosPlace *place, Snapshot snapshot)
+append_party(StringInfo text, PaxosParty party, bool capital)
+{
+	if (paxos_party_node(party) == 0)
+		appendStringInfo(text, "%s " INT64_FORMAT, capital ? "Lease" : "lease",
+						 (int64) (party & ~PAXOS_PARTY_LEASE));
+	else
+		appendStringInfo(text, "%s %d on node %d", capital ? "Process" : "process", (int) party,
+						 paxos_party_node(party));
+}
+
+/* The victim may not be allowed to see the names of paxos_lock(), except the one that it has asked for. */
+static char *
+describe_cycle(List *waits, const px_wait_edge *edges, const uint32 *cycle, uint32 length)
+{
+	StringInfoData text;
+
+	initStringInfo(&text);
+	for (uint32 i = 0; i < length; i++)
+	{
+		const px_wait_edge *edge = &edges[cycle[i]];
+		const PaxosLockWait *wait = list_nth(waits, (int) edge->wait);
+
+		if (i > 0)
+			appendStringInfoChar(&text, '\n');
+		append_party(&text, edge->waiter, true);
+		if (wait->kind == PAXOS_LOCK_KIND_LEASE)
+			appendStringInfoString(&text, " is used by ");
+		else if (wait->relation[0] != '\0')
+			appendStringInfo(&text, " waits for %s on %srelation %s; blocked by ", wait->mode,
+							 wait->kind == PAXOS_LOCK_KIND_ROW ||
+									 strcmp(wait->locktype, "tuple") == 0
+								 ? "a row of "
+								 : "",
+							 wait->relation);
+		else if (strcmp(wait->locktype, "paxos_lock") != 0)
+			appendStringInfo(&text, " waits for %s on %s; blocked by ", wait->mode, wait->object);
+		else if (i == 0)
+			appendStringInfo(&text, " waits for lock \"%s\"; blocked by ", wait->object);
+		else
+			appendStringInfoString(&text, " waits in paxos_lock(); blocked by ");
+		append_party(&text, edge->blocker, false);
+		appendStringInfoChar(&text, '.');
+	}
+	return text.data;
+}
+
+/* The wait of a session that can be aborted now, or NULL.  It need not be the one in the cycle. */
+static const PaxosLockWait *
+find_overdue_wait(List *waits, PaxosParty session)
 {
 	ListCell *lc;
 
-	foreach (lc, paxos_lock_holders(place->name, snapshot))
+	foreach (lc, waits)
 	{
-		PaxosPlace *holder = lfirst(lc);
+		const PaxosLockWait *wait = lfirst(lc);
 
-		if (holder->session != place->session && (place->places == 1 || holder->places == 1))
-			add_session(path, &holder->session);
+		if (wait->waiter == session && wait->timeout_ms != 0 &&
+			TimestampDifferenceExceeds(wait->since, GetCurrentTimestamp(), wait->timeout_ms))
+			return wait;
 	}
+	return NULL;
 }
 
 static void
-follow_session(Path *path, int64 session, int64 below, Snapshot snapshot)
+abort_wait(const PaxosLockWait *wait, const char *detail)
 {
-	ListCell *lc;
+	PGPROC *proc;
 
-	foreach (lc, paxos_places_of_session(session, snapshot))
-	{
-		PaxosPlace *other = lfirst(lc);
-
-		if (other->token < below && !other->stays && !paxos_place_holds(other, snapshot))
-			add_holders(path, other, snapshot);
-	}
+	if (paxos_party_node(wait->sleeper) == paxos_party_node(wait->waiter))
+		paxos_local_wait_abort(wait, detail);
+	else if ((proc = BackendPidGetProc((int) wait->waiter)) != NULL)
+		paxos_deadlock_choose(proc, wait->since, detail);
 }
 
-/* Without the lock: a look that comes too early is followed by another. */
-static void
-follow_process(Path *path, int process)
+/* Is it up to this node to break a cycle?  If the edges are confirmed, it does so. */
+static bool
+break_cycles(List *waits, Edges graph, bool confirmed)
 {
-	PGPROC *proc = BackendPidGetProc(process);
-	ArrayType *blockers;
-
-	if (proc == NULL || *(LOCK *volatile *) &proc->waitLock == NULL)
-		return;
-	blockers = DatumGetArrayTypeP(DirectFunctionCall1(pg_blocking_pids, Int32GetDatum(process)));
-	for (int i = 0; i < ArrayGetNItems(ARR_NDIM(blockers), ARR_DIMS(blockers)); i++)
-	{
-		int blocker = ((int32 *) ARR_DATA_PTR(blockers))[i];
-		ListCell *lc;
-
-		path->processes = list_append_unique_int(path->processes, blocker);
-		foreach (lc, paxos_kept_of_process(blocker))
-			add_session(path, lfirst(lc));
-	}
-}
-
-bool
-paxos_lock_deadlock(const PaxosPlace *place, bool any)
-{
-	Snapshot snapshot = RegisterSnapshot(GetLatestSnapshot());
-	Path path = {NIL, NIL};
-	int sessions = 0;
-	int processes = 0;
+	px_node self = paxos_shared->node_id;
+	uint32 *cycle = palloc_array(uint32, graph.n);
+	px_deadlock_search search;
+	uint32 length;
 	bool found = false;
 
-	add_holders(&path, place, snapshot);
-	while (!found)
+	px_deadlock_begin(&search, graph.edges, graph.n, palloc_array(px_wait_vertex, graph.n));
+	while ((length = px_deadlock_next(&search, cycle)) > 0)
 	{
-		if (sessions < list_length(path.sessions))
-		{
-			int64 session = *(int64 *) list_nth(path.sessions, sessions++);
+		const px_wait_edge *edge = &graph.edges[cycle[0]];
+		const PaxosLockWait *wait;
 
-			found = session == place->session;
-			if (!found)
-				follow_session(&path, session, any ? PG_INT64_MAX : place->token, snapshot);
-		}
-		else if (processes < list_length(path.processes))
-		{
-			int process = list_nth_int(path.processes, processes++);
-
-			found = process == MyProcPid;
-			if (!found)
-				follow_process(&path, process);
-		}
-		else
+		if (edge->soft ? edge->local_to != self : paxos_party_node(edge->waiter) != self)
+			continue;
+		wait =
+			edge->soft ? list_nth(waits, (int) edge->wait) : find_overdue_wait(waits, edge->waiter);
+		if (wait == NULL)
+			continue;
+		found = true;
+		if (!confirmed)
 			break;
+		if (edge->soft)
+			paxos_local_wait_grant(wait);
+		else
+			abort_wait(wait, describe_cycle(waits, graph.edges, cycle, length));
 	}
-	UnregisterSnapshot(snapshot);
 	return found;
+}
+
+static void
+request_round(void)
+{
+	requested_at = GetCurrentTimestamp();
+	awaited_round = paxos_wait_exchange_request();
+}
+
+static void
+examine_round(void)
+{
+	bool caught_up = suspected.edges == NULL || paxos_applied_here() >= suspected_applied;
+	PaxosWaitReport report = paxos_wait_exchange_result();
+	List *waits = paxos_wait_graph(&report);
+	Edges graph = make_edges(waits, caught_up);
+
+	if (suspected.edges != NULL)
+	{
+		graph.n = px_deadlock_confirm(graph.edges, graph.n, suspected.edges, suspected.n);
+		if (caught_up)
+			forget_suspicion();
+		(void) break_cycles(waits, graph, true);
+	}
+	else if (break_cycles(waits, graph, false))
+	{
+		Size size = sizeof(px_wait_edge) * graph.n;
+
+		suspected.edges = memcpy(MemoryContextAlloc(TopMemoryContext, size), graph.edges, size);
+		suspected.n = graph.n;
+		suspected_applied = report.applied;
+		request_round();
+	}
+}
+
+void
+paxos_deadlock_detect(void)
+{
+	px_usec poll_at;
+	TimestampTz due;
+
+	if (paxos_wait_exchange_asked())
+		paxos_wait_exchange_answer();
+	if (awaited_round == 0 && (due = next_collection()) != 0 && due <= GetCurrentTimestamp())
+		request_round();
+	else if (awaited_round != 0 && paxos_wait_exchange_done(awaited_round, &poll_at))
+	{
+		awaited_round = 0;
+		examine_round();
+	}
 }

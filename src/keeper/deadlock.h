@@ -1,16 +1,16 @@
 /*
  * deadlock.h
- *	  Sessions that wait for locks of one another (keeper/deadlock.c).
+ *	  The keeper detects deadlocks across nodes (keeper/deadlock.c).
  */
 #ifndef PAXOS_KEEPER_DEADLOCK_H
 #define PAXOS_KEEPER_DEADLOCK_H
 
-#include "replicated/lock_queue.h"
+#include "core/px_base.h"
 
-/*
- * Does its session wait at this place, over others, for itself, and has the place the highest token of
- * all that they wait at?  Then it has to give way.  'any': whatever their tokens.
- */
-extern bool paxos_lock_deadlock(const PaxosPlace *place, bool any);
+/* When paxos_deadlock_detect() has work, or this must be asked again; 0: not before the latch is set. */
+extern px_usec paxos_deadlock_detect_at(void);
+
+/* Takes the next step, without waiting for other nodes.  Needs a transaction. */
+extern void paxos_deadlock_detect(void);
 
 #endif /* PAXOS_KEEPER_DEADLOCK_H */

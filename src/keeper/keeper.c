@@ -30,7 +30,8 @@
  * are merely kept are read once.  While many are opened and closed the keeper reads them again now and then,
  * and not for each.
  *
- * Beside that it asks for leadership if this node is to have it (keeper/leader_priority.c).
+ * Beside that it asks for leadership if this node is to have it (keeper/leader_priority.c), and detects
+ * deadlocks across nodes (keeper/deadlock.c).
  *
  * State: what the judge of other nodes has seen, and when.  A crash forgets it, and the time of those
  * begins anew.  An error in a turn is said in the log, once, and the next turn tries again.
@@ -59,6 +60,7 @@
 #include "changes/trim.h"
 #include "command/result.h"
 #include "core/px_keeper.h"
+#include "keeper/deadlock.h"
 #include "keeper/keeper.h"
 #include "keeper/lease_table.h"
 #include "keeper/leader_priority.h"
@@ -510,7 +512,8 @@ typedef enum Step
 	EXAMINE,
 	DISPATCH,
 	CLEAR_TABLES,
-	TRIM
+	TRIM,
+	DETECT_DEADLOCKS
 } Step;
 
 static bool
@@ -558,6 +561,9 @@ take(Step step)
 			return true;
 		case TRIM:
 			trim_again = paxos_trim();
+			return true;
+		case DETECT_DEADLOCKS:
+			paxos_deadlock_detect();
 			return true;
 	}
 	return false;
@@ -736,15 +742,16 @@ sleep_until(px_usec until)
 	}
 }
 
-/* Nothing but an interrupt ends a sleep at the bell. */
-static volatile sig_atomic_t at_bell = false;
-
-static void
-heed_settings(SIGNAL_ARGS)
+/* Returns when to do it again; 0: not before the latch is set. */
+static px_usec
+detect_deadlocks(void)
 {
-	if (at_bell)
-		InterruptPending = QueryCancelPending = true;
-	SignalHandlerForConfigReload(postgres_signal_arg);
+	px_usec at = paxos_deadlock_detect_at();
+
+	if (at == 0 || at > paxos_now_us())
+		return at;
+	return guarded(DETECT_DEADLOCKS) == DONE ? paxos_deadlock_detect_at()
+											 : paxos_now_us() + AGAIN_US;
 }
 
 static void
@@ -755,8 +762,6 @@ one_round(void)
 	px_usec turned_at;
 	px_usec until;
 	px_usec sleep;
-
-	at_bell = false;
 
 	paxos_worker_heed();
 	ResetLatch(MyLatch);
@@ -777,16 +782,13 @@ one_round(void)
 		sleep = shorter(sleep, px_beat_interval(paxos_kept_shortest()));
 	(void) pgstat_report_stat(sleep == 0 || sleep > LISTEN_US); /* autovacuum lives on it */
 	until = paxos_now_us() + (sleep > 0 ? sleep : for_nothing ? LISTEN_US : ASLEEP_US);
-	if (prefer_at != 0)
-		until = Min(until, prefer_at);
+	until = shorter(shorter(until, prefer_at), detect_deadlocks());
 	if (sleep > 0 || for_nothing)
 		sleep_until(until);
-	else
+	else if (!ConfigReloadPending)
 	{
-		at_bell = true;
-		if (!ConfigReloadPending)
-			(void) hear(until);
-		at_bell = false;
+		paxos_change_wait_sleep(PAXOS_SESSION_TABLE_ID, heard, until);
+		(void) hear(0);
 	}
 	for_nothing = sleep == 0 && !for_nothing;
 }
@@ -795,7 +797,8 @@ void
 paxos_keeper_main(Datum arg)
 {
 	paxos_cluster_use(DatumGetInt32(arg));
-	paxos_worker_begin(heed_settings, die, paxos_keeper_lock, &paxos_shared->keeper_procno);
+	paxos_worker_begin(SignalHandlerForConfigReload, die, paxos_keeper_lock,
+					   &paxos_shared->keeper_procno);
 
 	SetConfigOption("lock_timeout", LOCK_TIMEOUT, PGC_USERSET, PGC_S_OVERRIDE);
 
@@ -807,7 +810,7 @@ paxos_keeper_main(Datum arg)
 		}
 		PG_CATCH();
 		{
-			/* new settings; or the learner's wish to have a lock, when that had been given up */
+			/* the learner's wish to have a lock, when that had been given up */
 			if (geterrcode() != ERRCODE_QUERY_CANCELED)
 				PG_RE_THROW();
 			MemoryContextSwitchTo(TopMemoryContext);

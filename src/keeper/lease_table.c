@@ -343,19 +343,9 @@ paxos_kept_needed(int64 id, bool needed)
 	LWLockRelease(paxos_keeper_lock);
 }
 
-int
-paxos_kept_process(int64 id)
-{
-	PaxosKept kept;
-
-	return paxos_kept_find(id, false, &kept) ? kept.pid : 0;
-}
-
 List *
-paxos_kept_of_process(int pid)
+paxos_kept_of_connections(void)
 {
-	int64 found[PAXOS_SESSIONS_PER_CONNECTION];
-	int n = 0;
 	List *sessions = NIL;
 	HASH_SEQ_STATUS seq;
 	PaxosKept *kept;
@@ -364,12 +354,10 @@ paxos_kept_of_process(int pid)
 	hash_seq_init(&seq, table);
 	while ((kept = hash_seq_search(&seq)) != NULL)
 	{
-		if (kept->pid == pid && n < lengthof(found))
-			found[n++] = kept->s.id;
+		if (kept->pid != 0)
+			sessions = lappend(sessions, memcpy(palloc(sizeof(*kept)), kept, sizeof(*kept)));
 	}
 	LWLockRelease(paxos_keeper_lock);
-	for (int i = 0; i < n; i++)
-		sessions = lappend(sessions, memcpy(palloc(sizeof(int64)), &found[i], sizeof(int64)));
 	return sessions;
 }
 

@@ -61,9 +61,8 @@ extern void paxos_kept_gave_back(int64 id);
 /* Its connection must end when nobody can vouch for it any more; or need not. */
 extern void paxos_kept_needed(int64 id, bool needed);
 
-/* Which process's own it is, or 0; and those of a process (int64, palloc'd). */
-extern int paxos_kept_process(int64 id);
-extern List *paxos_kept_of_process(int pid);
+/* Copies of those that belong to a process, as a list of PaxosKept. */
+extern List *paxos_kept_of_connections(void);
 
 /*
  * It is not vouched for from now on, and a connection of another process that must not outlive it ends: was

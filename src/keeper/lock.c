@@ -17,7 +17,6 @@
 #include "utils/snapmgr.h"
 
 #include "base/shmem.h"
-#include "keeper/advisory.h"
 #include "keeper/lock_request.h"
 #include "keeper/session.h"
 #include "keyed/functions.h"
@@ -31,13 +30,6 @@
 PG_FUNCTION_INFO_V1(paxos_lock);
 PG_FUNCTION_INFO_V1(paxos_unlock);
 PG_FUNCTION_INFO_V1(paxos_holds);
-
-/* Who has one relies on his connection, and on nothing else. */
-static bool
-is_advisory(const char *name)
-{
-	return strncmp(name, PAXOS_ADVISORY_NAME, strlen(PAXOS_ADVISORY_NAME)) == 0;
-}
 
 static int32
 places_wanted(FunctionCallInfo fcinfo)
@@ -75,7 +67,7 @@ paxos_lock(PG_FUNCTION_ARGS)
 			ERROR,
 			(errcode(ERRCODE_PROGRAM_LIMIT_EXCEEDED), errmsg("name of a lock is too long"),
 			 errdetail("It has %zu bytes; the limit is %d.", strlen(place->name), LONGEST_NAME)));
-	if (is_advisory(place->name))
+	if (paxos_lock_is_advisory(place->name))
 		ereport(ERROR, (errcode(ERRCODE_INVALID_PARAMETER_VALUE),
 						errmsg("\"%s\" is the name of an advisory lock", place->name),
 						errhint("Call pg_advisory_lock(), or choose another name.")));
@@ -149,7 +141,7 @@ paxos_unlock(PG_FUNCTION_ARGS)
 			ereport(ERROR, (errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
 							errmsg("permission denied for session that has this token"),
 							errdetail("Another role has opened it.")));
-		if (is_advisory(place.name))
+		if (paxos_lock_is_advisory(place.name))
 			ereport(ERROR, (errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 							errmsg("lock \"%s\" belongs to a connection", place.name),
 							errdetail("The connection would continue as if it held the lock."),

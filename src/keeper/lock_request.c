@@ -51,11 +51,12 @@
 #include "command/result.h"
 #include "command/value_text.h"
 #include "keeper/lease_table.h"
-#include "keeper/deadlock.h"
+#include "keeper/local_waits.h"
 #include "keeper/lock_request.h"
 #include "keeper/keyed_op.h"
 #include "keeper/session.h"
 #include "session/cells.h"
+#include "session/deadlock.h"
 #include "session/late_cancel.h"
 #include "session/lock_wait.h"
 #include "session/wait.h"
@@ -69,8 +70,8 @@
 #define CLIENT_US UINT64CONST(1000000)
 #define LOOK_US UINT64CONST(10000000)
 
-/* Whose turn it is to give way in a circle of locks has had so much time for it (keeper/deadlock.c). */
-#define ANY_CIRCLE_US UINT64CONST(2000000)
+/* It looks so often whether it is the victim of a deadlock. */
+#define DEADLOCK_CHECK_MS 100
 
 /* ------------------------------------------------------------------
  * Commands
@@ -137,6 +138,15 @@ position(void)
 }
 
 static void
+require_lease(PaxosTxn *txn, int64 session)
+{
+	PaxosKeyedOp *op = paxos_row_op(&txn->guards, PAXOS_VERB_EXISTS, PAXOS_SESSION_TABLE_ID);
+
+	paxos_row_key(op, PAXOS_SESSION_ID, paxos_row_int(session));
+	paxos_row_where(op, PAXOS_SESSION_ENDED, "");
+}
+
+static void
 make_request(PaxosTxn *txn, const PaxosPlaceCall *call)
 {
 	const char *places = psprintf("%d", call->place.places);
@@ -146,9 +156,7 @@ make_request(PaxosTxn *txn, const PaxosPlaceCall *call)
 	PaxosKeyedOp *op;
 
 	memset(txn, 0, sizeof(*txn));
-	op = paxos_row_op(&txn->guards, PAXOS_VERB_EXISTS, PAXOS_SESSION_TABLE_ID);
-	paxos_row_key(op, PAXOS_SESSION_ID, paxos_row_int(call->place.session));
-	paxos_row_where(op, PAXOS_SESSION_ENDED, "");
+	require_lease(txn, call->place.session);
 
 	op = add_op(&txn->then_ops, PAXOS_VERB_UPSERT, &call->place);
 	paxos_row_value(op, PAXOS_LOCK_SESSION, paxos_row_int(call->place.session));
@@ -324,11 +332,13 @@ is_vouched_for(int64 session)
 	return paxos_session_left(session) > 0 || paxos_session_waits(session) > 0;
 }
 
-/* WAITS: not in time. */
+/* WAITS: not in time, or it steps back. */
 static Standing
-wait_for_lock(const PaxosPlaceCall *call, px_usec deadline)
+wait_for_lock(PaxosPlaceCall *call, px_usec deadline)
 {
-	px_usec looks_for_circle = paxos_now_us() + (px_usec) DeadlockTimeout * 1000;
+	/* It must step back before the upgrade is taken for a deadlock. */
+	int nap_ms = call->shared_here == NULL ? DEADLOCK_CHECK_MS
+										   : Min(DEADLOCK_CHECK_MS, DeadlockTimeout / 4 + 1);
 	MemoryContext caller = CurrentMemoryContext;
 	MemoryContext round = AllocSetContextCreate(caller, "paxos look", ALLOCSET_SMALL_SIZES);
 	px_usec looks_at = 0; /* the first look comes at once: the lock may be free */
@@ -358,23 +368,22 @@ wait_for_lock(const PaxosPlaceCall *call, px_usec deadline)
 			break;
 		if (!joined)
 		{
-			paxos_lock_wait_join(call->place.name, call->place.token);
+			paxos_lock_wait_join(paxos_lock_upgraded(call->place.name), call->place.token);
+			paxos_deadlock_wait_begin_queued(call->place.token);
 			joined = called = true;
 			continue;
 		}
 		if (paxos_session_waits(call->place.session) == 0)
 			looks_at = Min(looks_at, now + CLIENT_US); /* it may have ended */
 		CHECK_FOR_INTERRUPTS();
-		if (now >= looks_for_circle &&
-			paxos_lock_deadlock(&call->place, now >= looks_for_circle + ANY_CIRCLE_US))
-			ereport(ERROR, (errcode(ERRCODE_T_R_DEADLOCK_DETECTED), errmsg("deadlock detected"),
-							errdetail("Session " INT64_FORMAT
-									  " waits for lock \"%s\", whose holder waits, directly or "
-									  "indirectly, for a lock of this session.",
-									  call->place.session, call->place.name),
-							errhint("Release the locks of the session, and retry.")));
-		called = paxos_lock_wait_wait(Min(deadline, now + CLIENT_US));
+		call->steps_back =
+			call->shared_here != NULL && paxos_local_upgrade_waits(call->shared_here);
+		if (call->steps_back)
+			break;
+		paxos_deadlock_check();
+		called = paxos_lock_wait_wait(Min(deadline, now + (px_usec) nap_ms * 1000));
 	}
+	paxos_deadlock_wait_end();
 	paxos_lock_wait_leave();
 	MemoryContextSwitchTo(caller);
 	MemoryContextDelete(round);
@@ -419,6 +428,7 @@ give_up(int code, Datum arg)
 {
 	PaxosPlaceCall *call = (PaxosPlaceCall *) DatumGetPointer(arg);
 
+	paxos_deadlock_wait_end();
 	paxos_lock_wait_leave();
 	if (!call->asked)
 		return;
@@ -505,6 +515,35 @@ paxos_place_take(PaxosPlaceCall *call, px_usec deadline)
 	if (!got)
 		paxos_command_decided = call->others_decided;
 	return got;
+}
+
+bool
+paxos_place_upgrade(const PaxosPlace *place, const PaxosPlace *upgrade)
+{
+	Snapshot snapshot = RegisterSnapshot(GetLatestSnapshot());
+	PaxosPlace barrier;
+	bool ready = paxos_upgrade_is_ready(upgrade, snapshot, &barrier);
+	PaxosTxn txn = {0};
+	PaxosCommandResult result;
+	PaxosKeyedOp *op;
+
+	UnregisterSnapshot(snapshot);
+	if (!ready)
+		return false;
+	require_lease(&txn, place->session);
+
+	/* If that request leaves before this command's slot, the shared ones behind it get the lock. */
+	if (barrier.token != 0)
+	{
+		require_lease(&txn, barrier.session);
+		paxos_row_where(add_op(&txn.guards, PAXOS_VERB_EXISTS, &barrier), PAXOS_LOCK_TOKEN,
+						paxos_row_int(barrier.token));
+	}
+	op = add_op(&txn.then_ops, PAXOS_VERB_UPDATE, place);
+	paxos_row_set(op, PAXOS_LOCK_PLACES, PAXOS_SET_ASSIGN, "1");
+	paxos_place_give_up(&txn, upgrade);
+	paxos_row_submit_part(&txn, &result);
+	return result.applied;
 }
 
 bool

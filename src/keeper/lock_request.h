@@ -5,6 +5,8 @@
 #ifndef PAXOS_KEEPER_LOCK_REQUEST_H
 #define PAXOS_KEEPER_LOCK_REQUEST_H
 
+#include "storage/lock.h"
+
 #include "command/command.h"
 #include "core/px_base.h"
 #include "replicated/lock_queue.h"
@@ -12,14 +14,16 @@
 /* Of what a caller wants the first part is given; the rest is lock_request.c's. */
 typedef struct PaxosPlaceCall
 {
-	PaxosPlace place;     /* its name, session and number of places; then all of it */
-	const char *function; /* as errors name it */
-	bool stay;            /* it keeps the place when its time is up */
-	char *value;          /* NULL: leaves what is there */
-	bool holds_locks;     /* its transaction may hold locks that the learner needs */
-	bool others_decided;  /* paxos_command_decided, when the function was called */
+	PaxosPlace place;           /* its name, session and number of places; then all of it */
+	const char *function;       /* as errors name it */
+	bool stay;                  /* it keeps the place when its time is up */
+	char *value;                /* NULL: leaves what is there */
+	bool holds_locks;           /* its transaction may hold locks that the learner needs */
+	bool others_decided;        /* paxos_command_decided, when the function was called */
+	const LOCKTAG *shared_here; /* a local lock that it shares while it waits, or NULL */
 
-	char *release; /* a command that gives the place up */
+	bool steps_back; /* the call has failed because a sharer of that lock wants to upgrade it */
+	char *release;   /* a command that gives the place up */
 	Size release_len;
 	bool held;    /* the lock, by the session, before this call; not with 'holds_locks' */
 	bool left;    /* with that: the call has failed, and its place is perhaps still there */
@@ -35,6 +39,12 @@ typedef struct PaxosPlaceCall
  * as long as the process or the transaction does.
  */
 extern bool paxos_place_take(PaxosPlaceCall *call, px_usec deadline);
+
+/*
+ * Makes a shared place exclusive, and deletes the request for that, which has been taken like any place.
+ * False: there is another sharer after all, and the request must wait again.
+ */
+extern bool paxos_place_upgrade(const PaxosPlace *place, const PaxosPlace *upgrade);
 
 /* Give it up, and wait for that.  False: it has gone, or another call has been there since. */
 extern bool paxos_place_release(const PaxosPlace *place, const char *function);

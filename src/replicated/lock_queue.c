@@ -12,6 +12,11 @@
  * Nothing ever comes before a place, and those before it only go.  So who holds a lock keeps it until
  * its own row goes or its session ends, and a node that is behind learns of it late, never wrongly.
  *
+ * A sharer of an advisory lock that wants it exclusively must overtake those that wait for it.  So it keeps
+ * its place, and adds a row under the lock's name and PAXOS_UPGRADE_SUFFIX.  Shared places with higher
+ * tokens than that row do not hold the lock.  Once nobody else holds it, one command makes the place
+ * exclusive and deletes the row (keeper/lock_request.c).
+ *
  * Owns: this rule.  Not its business: taking a place and giving it up (keeper/lock.c), making a
  * transaction depend on one (writeset/fence.c).  The view paxos.locks says the same in SQL.
  *
@@ -26,6 +31,7 @@
 #include "utils/builtins.h"
 #include "utils/fmgroids.h"
 #include "utils/rel.h"
+#include "utils/timestamp.h"
 
 #include "replicated/lock_queue.h"
 #include "tables/table.h"
@@ -35,6 +41,26 @@
 #define SESSION_ENDED 2
 #define SESSION_ROLE 7
 #define SESSION_COLUMNS 8
+
+bool
+paxos_lock_is_advisory(const char *name)
+{
+	return strncmp(name, PAXOS_ADVISORY_NAME, strlen(PAXOS_ADVISORY_NAME)) == 0;
+}
+
+/* The name of an advisory lock itself ends with a parenthesis. */
+static bool
+is_upgrade(const char *name)
+{
+	return paxos_lock_is_advisory(name) &&
+		   strcmp(name + strlen(name) - strlen(PAXOS_UPGRADE_SUFFIX), PAXOS_UPGRADE_SUFFIX) == 0;
+}
+
+const char *
+paxos_lock_upgraded(const char *name)
+{
+	return is_upgrade(name) ? pnstrdup(name, strlen(name) - strlen(PAXOS_UPGRADE_SUFFIX)) : name;
+}
 
 static void
 read_place(HeapTuple tuple, TupleDesc desc, PaxosPlace *place)
@@ -50,6 +76,7 @@ read_place(HeapTuple tuple, TupleDesc desc, PaxosPlace *place)
 	place->call = DatumGetInt64(values[PAXOS_LOCK_CALL - 1]);
 	place->stays = DatumGetBool(values[PAXOS_LOCK_STAYS - 1]);
 	place->delay_ms = DatumGetInt32(values[PAXOS_LOCK_DELAY_MS - 1]);
+	place->since = DatumGetTimestampTz(values[PAXOS_LOCK_SINCE - 1]);
 	place->tid = tuple->t_self;
 }
 
@@ -206,10 +233,14 @@ end_walk(Walk *w)
 bool
 paxos_place_first(const char *name, int64 session, Snapshot snapshot, PaxosPlace *place)
 {
-	Walk w = begin_walk(name, snapshot);
-	HeapTuple tuple = systable_getnext_ordered(w.scan, ForwardScanDirection);
+	Walk w;
+	HeapTuple tuple;
 	PaxosPlace first = {0};
 
+	if (is_upgrade(name))
+		return false;
+	w = begin_walk(name, snapshot);
+	tuple = systable_getnext_ordered(w.scan, ForwardScanDirection);
 	if (HeapTupleIsValid(tuple))
 		read_place(tuple, RelationGetDescr(w.rel), &first);
 	end_walk(&w);
@@ -219,22 +250,74 @@ paxos_place_first(const char *name, int64 session, Snapshot snapshot, PaxosPlace
 	return true;
 }
 
+static List *
+append_copy(List *places, const PaxosPlace *place)
+{
+	return lappend(places, memcpy(palloc(sizeof(*place)), place, sizeof(*place)));
+}
+
+/* The other sharers that a request for an upgrade waits for. */
+static List *
+other_sharers(const PaxosPlace *upgrade, Snapshot snapshot, PaxosPlace *barrier)
+{
+	Walk w = begin_walk(paxos_lock_upgraded(upgrade->name), snapshot);
+	PaxosPlace other;
+	List *sharers = NIL;
+
+	barrier->token = 0;
+	while (barrier->token == 0 && next_place(&w, upgrade->token, &other))
+	{
+		if (other.session == upgrade->session)
+			continue;
+		if (other.places == 1)
+			*barrier = other;
+		else
+			sharers = append_copy(sharers, &other);
+	}
+	end_walk(&w);
+	return sharers;
+}
+
+bool
+paxos_upgrade_is_ready(const PaxosPlace *upgrade, Snapshot snapshot, PaxosPlace *barrier)
+{
+	return other_sharers(upgrade, snapshot, barrier) == NIL;
+}
+
+/* Is a request for an upgrade older than this shared place? */
+static bool
+follows_upgrade(const PaxosPlace *place, Snapshot snapshot, PaxosPlace *upgrade)
+{
+	Walk w;
+	bool found;
+
+	if (place->places == 1 || !paxos_lock_is_advisory(place->name))
+		return false;
+	w = begin_walk(psprintf("%s" PAXOS_UPGRADE_SUFFIX, place->name), snapshot);
+	found = next_place(&w, place->token, upgrade);
+	end_walk(&w);
+	return found;
+}
+
 /* (One who waits behind a thousand others looks at the first of them alone.) */
 bool
 paxos_place_holds(const PaxosPlace *place, Snapshot snapshot)
 {
-	Walk w = begin_walk(place->name, snapshot);
+	Walk w;
 	PaxosPlace other;
 	int32 allowed = place->places;
 	int32 before = 0;
 
+	if (is_upgrade(place->name))
+		return paxos_upgrade_is_ready(place, snapshot, &other);
+	w = begin_walk(place->name, snapshot);
 	while (before < allowed && next_place(&w, place->token, &other))
 	{
 		before++;
 		allowed = Min(allowed, other.places);
 	}
 	end_walk(&w);
-	return before < allowed;
+	return before < allowed && !follows_upgrade(place, snapshot, &other);
 }
 
 bool
@@ -246,24 +329,36 @@ paxos_token_holds(int64 token, Snapshot snapshot)
 		   paxos_place_owner(place.session, snapshot, NULL) && paxos_place_holds(&place, snapshot);
 }
 
-/* They are the first ones: who does not hold the lock keeps all behind from it. */
+/* The holders are the first in the queue: a place that does not hold the lock keeps all behind from it. */
 List *
-paxos_lock_holders(const char *name, Snapshot snapshot)
+paxos_place_blockers(const PaxosPlace *place, Snapshot snapshot, bool *any_one)
 {
-	Walk w = begin_walk(name, snapshot);
-	PaxosPlace place;
+	Walk w;
+	PaxosPlace other;
 	int32 allowed = PG_INT32_MAX;
 	List *holders = NIL;
+	bool exclusive = false;
 
-	while (next_place(&w, PG_INT64_MAX, &place))
+	*any_one = false;
+	if (is_upgrade(place->name))
+		return other_sharers(place, snapshot, &other);
+	if (follows_upgrade(place, snapshot, &other))
+		return append_copy(NIL, &other);
+	if (paxos_place_holds(place, snapshot))
+		return NIL;
+	w = begin_walk(place->name, snapshot);
+	while (!exclusive && next_place(&w, place->token, &other))
 	{
-		allowed = Min(allowed, place.places);
-		if (list_length(holders) >= allowed)
-			break;
-		holders = lappend(holders, memcpy(palloc(sizeof(place)), &place, sizeof(place)));
+		exclusive = other.places == 1;
+		allowed = Min(allowed, other.places);
+		if (list_length(holders) < allowed)
+			holders = append_copy(holders, &other);
 	}
 	end_walk(&w);
-	return holders;
+	if (place->places == 1)
+		return holders;
+	*any_one = !exclusive;
+	return exclusive ? append_copy(NIL, &other) : holders;
 }
 
 List *
@@ -305,12 +400,13 @@ paxos_places_of_session(int64 session, Snapshot snapshot)
 void
 paxos_locks_freed(const PaxosKeyedOp *op, PaxosFreed *freed)
 {
-	if (op->table_id == PAXOS_LOCK_TABLE_ID && op->verb == PAXOS_VERB_DELETE)
+	if (op->table_id == PAXOS_LOCK_TABLE_ID &&
+		(op->verb == PAXOS_VERB_DELETE || op->verb == PAXOS_VERB_UPDATE))
 	{
 		for (int i = 0; i < op->n_key; i++)
 		{
 			if (op->key[i].attnum == PAXOS_LOCK_NAME)
-				paxos_lock_wait_note(freed, op->key[i].text);
+				paxos_lock_wait_note(freed, paxos_lock_upgraded(op->key[i].text));
 		}
 	}
 	else if (op->table_id == PAXOS_SESSION_TABLE_ID && op->verb == PAXOS_VERB_UPDATE)

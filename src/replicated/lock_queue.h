@@ -5,6 +5,7 @@
 #ifndef PAXOS_REPLICATED_LOCK_QUEUE_H
 #define PAXOS_REPLICATED_LOCK_QUEUE_H
 
+#include "datatype/timestamp.h"
 #include "nodes/pg_list.h"
 #include "storage/itemptr.h"
 #include "utils/snapshot.h"
@@ -28,6 +29,17 @@ enum
 
 #define PAXOS_LOCK_COLUMNS PAXOS_LOCK_DELAY_MS
 
+/* The names of advisory locks begin with this, and no others do. */
+#define PAXOS_ADVISORY_NAME "pg_advisory_lock("
+
+/* After the name of an advisory lock: a request of one of its sharers to hold it exclusively. */
+#define PAXOS_UPGRADE_SUFFIX " upgrade"
+
+extern bool paxos_lock_is_advisory(const char *name);
+
+/* The lock that a request for an upgrade is about.  Any other name is returned as it is. */
+extern const char *paxos_lock_upgraded(const char *name);
+
 /* A place in the queue of a lock. */
 typedef struct PaxosPlace
 {
@@ -38,6 +50,7 @@ typedef struct PaxosPlace
 	int64 call;
 	bool stays;
 	int32 delay_ms;
+	TimestampTz since;
 	ItemPointerData tid;
 } PaxosPlace;
 
@@ -68,15 +81,25 @@ extern bool paxos_place_counts(const PaxosPlace *place, Snapshot snapshot, Paxos
 
 /*
  * Do those before it leave the place the lock?  The session of the place itself is the caller's to look
- * at; of the place only name, token and places matter.
+ * at; of the place only name, session, token and places matter.  A request for an upgrade holds if nobody
+ * else shares the lock.
  */
 extern bool paxos_place_holds(const PaxosPlace *place, Snapshot snapshot);
 
 /* All of it: is there such a place, does its session live, and does it hold its lock? */
 extern bool paxos_token_holds(int64 token, Snapshot snapshot);
 
-/* Lists of PaxosPlace: who holds the lock; all places of a session. */
-extern List *paxos_lock_holders(const char *name, Snapshot snapshot);
+/* The places that this one waits for.  *any_one: it is enough that one of them leaves. */
+extern List *paxos_place_blockers(const PaxosPlace *place, Snapshot snapshot, bool *any_one);
+
+/*
+ * Does this request for an upgrade hold?  If so, *barrier is the exclusive request that keeps older shared
+ * requests waiting; its token is 0 if there is none.
+ */
+extern bool paxos_upgrade_is_ready(const PaxosPlace *upgrade, Snapshot snapshot,
+								   PaxosPlace *barrier);
+
+/* All places of a session, as a list of PaxosPlace. */
 extern List *paxos_places_of_session(int64 session, Snapshot snapshot);
 
 /* At most 'most' places of a session, in the order of their names, beginning with the name 'from'. */

@@ -24,6 +24,7 @@
 #include "port/atomics.h"
 #include "port/pg_bitutils.h"
 #include "storage/condition_variable.h"
+#include "storage/latch.h"
 #include "storage/shmem.h"
 
 #include "base/clusters.h"
@@ -138,4 +139,18 @@ paxos_change_wait_wait(int64 table_id, int64 *position, px_usec deadline)
 		return false;
 	*position = px_number(rung + 1, 0) - 1;
 	return true;
+}
+
+void
+paxos_change_wait_sleep(int64 table_id, int64 position, px_usec deadline)
+{
+	Bell *bell = &bells[bell_of(table_id)];
+	px_usec now = paxos_now_us();
+
+	ConditionVariablePrepareToSleep(&bell->sleepers);
+	if (px_number(pg_atomic_read_u64(&bell->rung), 0) <= position && now < deadline)
+		(void) WaitLatch(MyLatch, WL_LATCH_SET | WL_TIMEOUT | WL_EXIT_ON_PM_DEATH,
+						 (long) ((deadline - now) / 1000 + 1),
+						 paxos_wait_event(&wait_event, "PaxosChange"));
+	(void) ConditionVariableCancelSleep();
 }

@@ -32,6 +32,9 @@ extern void paxos_change_wait_ring(const PaxosRinging *ringing);
  */
 extern bool paxos_change_wait_wait(int64 table_id, int64 *position, px_usec deadline);
 
+/* The same, but it also ends when the latch is set, and leaves the position as it is. */
+extern void paxos_change_wait_sleep(int64 table_id, int64 position, px_usec deadline);
+
 /* Has the table certainly not been changed behind this position, as far as can be seen here? */
 extern bool paxos_change_wait_is_quiet(int64 table_id, int64 position);
 

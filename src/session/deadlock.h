@@ -1,9 +1,12 @@
 /*
  * deadlock.h
- *	  Deadlock detection across nodes (session/deadlock.c).
+ *	  The part of deadlock detection across nodes that runs in sessions (session/deadlock.c).
  */
 #ifndef PAXOS_SESSION_DEADLOCK_H
 #define PAXOS_SESSION_DEADLOCK_H
+
+#include "datatype/timestamp.h"
+#include "storage/proc.h"
 
 #include "core/px_base.h"
 
@@ -17,10 +20,37 @@ extern void paxos_deadlock_wait_begin(void);
 extern void paxos_deadlock_check(void);
 extern void paxos_deadlock_wait_end(void);
 
+/* Instead of paxos_deadlock_wait_begin(), for the row of paxos.lock that has this token. */
+extern void paxos_deadlock_wait_begin_queued(int64 token);
+
 /*
  * From now on this backend holds and awaits locks on behalf of a session of another node, and its
  * waits count as that session's.  That ends with node 0, or when the backend exits.
  */
 extern void paxos_deadlock_act_for(px_node node, int pid);
+
+/* ---- for the detector (keeper/deadlock.c) ---- */
+
+/* What a backend has published with the functions above. */
+typedef struct PaxosBackendWait
+{
+	TimestampTz since; /* 0: it is in no such wait */
+	int64 token;       /* or 0 */
+	int timeout_ms;    /* its deadlock_timeout, also while it does not wait */
+	px_node for_node;  /* 0: it acts for itself */
+	int for_pid;
+} PaxosBackendWait;
+
+extern PaxosBackendWait paxos_deadlock_wait_of(const PGPROC *proc);
+
+/*
+ * Makes the backend the victim, if its wait that began at 'since' goes on.  A wait in PostgreSQL's lock
+ * manager only gets its DETAIL from this, and must be ended by the caller.
+ */
+extern void paxos_deadlock_choose(PGPROC *proc, TimestampTz since, const char *detail);
+
+extern void paxos_deadlock_install(void);
+extern Size paxos_deadlock_shmem_size(void);
+extern void paxos_deadlock_shmem_init(void);
 
 #endif /* PAXOS_SESSION_DEADLOCK_H */

@@ -55,8 +55,9 @@ decide guarded => keys %guarded;
 my %open = (
 	(map { $_ => '' } qw(
 	  paxos_barrier paxos_database_is_replicated paxos_health paxos_session_token paxos_snapshot_position find_unportable_definitions
-	  member_status more_node_stats node_alarms node_latencies node_stats node_status row_lock_manager session_waits snapshot_status)),
+	  lock_wait_status member_status more_node_stats node_alarms node_latencies node_stats node_status row_lock_manager session_waits snapshot_status)),
 	paxos_holds => ':token',
+	paxos_is_blocked => '1',
 	paxos_outcome => q{'00000000-0000-0000-0000-000000000001'},
 	advisory_lock => q{1, 'pg_advisory_lock(bigint)'::regprocedure},
 	advisory_lock_pair => q{1, 1, 'pg_advisory_lock(int, int)'::regprocedure},
@@ -80,7 +81,7 @@ decide hidden => qw(
   acceptor becoming change configuration journal_file keeper kv kv_version kv_versions lock locks log log_entry member_memory node
   notification recorded replicated replicated_database request session sessions set_part subscription verification window zone_files);
 decide readable => qw(
-  activity alarms changes_kept latencies members object objects snapshot_progress stats status tables
+  activity alarms changes_kept latencies lock_waits members object objects snapshot_progress stats status tables
   unportable_definitions);
 decide empty => qw(subscriptions);
 

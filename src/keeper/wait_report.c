@@ -1,0 +1,252 @@
+/*
+ * wait_report.c
+ *	  What one node knows of lock waits, and its encoding for other nodes.
+ *
+ * No node knows all about a wait.  The row lock manager knows who blocks a session, but only the session's
+ * node knows when it began to wait.  Every node has paxos.lock, but only the node of a connection knows which
+ * process owns a lease.  So a report has three lists, which keeper/wait_graph.c joins.
+ *
+ * The encoding is a series of records, each a type byte and fields in network byte order.
+ *
+ * No state.
+ */
+#include "postgres.h"
+
+#include "libpq/pqformat.h"
+#include "miscadmin.h"
+
+#include "base/shmem.h"
+#include "keeper/lease_table.h"
+#include "keeper/local_waits.h"
+#include "keeper/wait_report.h"
+#include "session/deadlock.h"
+
+#define RECORD_APPLIED 'a'
+#define RECORD_LOCK_WAIT 'w'
+#define RECORD_CLUSTER_WAIT 'c'
+#define RECORD_LEASE_OWNER 'o'
+
+/* A wait with more blockers is sent as several. */
+#define BLOCKERS_PER_RECORD 1000
+
+PaxosLockWait *
+paxos_lock_wait_make(PaxosLockKind kind, PaxosParty waiter, int room)
+{
+	PaxosLockWait *wait = palloc_object(PaxosLockWait);
+
+	*wait = (PaxosLockWait){.kind = kind, .waiter = waiter};
+	wait->locktype = wait->mode = wait->relation = wait->object = "";
+	wait->blockers = palloc_array(PaxosParty, room);
+	return wait;
+}
+
+static void
+add_cluster_wait(PaxosWaitReport *report, PaxosClusterWait wait)
+{
+	PaxosClusterWait *copy = palloc_object(PaxosClusterWait);
+
+	*copy = wait;
+	report->cluster_waits = lappend(report->cluster_waits, copy);
+}
+
+static void
+add_lease_owner(PaxosWaitReport *report, PaxosLeaseOwner owner)
+{
+	PaxosLeaseOwner *copy = palloc_object(PaxosLeaseOwner);
+
+	*copy = owner;
+	report->lease_owners = lappend(report->lease_owners, copy);
+}
+
+void
+paxos_wait_report_collect(PaxosWaitReport *report, px_node self)
+{
+	ListCell *lc;
+
+	for (int i = 0; i < MaxBackends; i++)
+	{
+		const PGPROC *proc = &ProcGlobal->allProcs[i];
+		PaxosBackendWait wait = paxos_deadlock_wait_of(proc);
+
+		if (wait.since != 0 && proc->databaseId == MyDatabaseId)
+			add_cluster_wait(report, (PaxosClusterWait){paxos_process_party(self, proc->pid),
+														wait.since, wait.timeout_ms, wait.token});
+	}
+	foreach (lc, paxos_kept_of_connections())
+	{
+		const PaxosKept *kept = lfirst(lc);
+
+		add_lease_owner(report,
+						(PaxosLeaseOwner){kept->s.id, paxos_process_party(self, kept->pid)});
+	}
+	report->lock_waits = list_concat(report->lock_waits, paxos_local_waits(self));
+	report->applied = Max(report->applied, paxos_applied_here());
+}
+
+/* ------------------------------------------------------------------
+ * Encoding
+ * ------------------------------------------------------------------
+ */
+
+typedef struct Encoder
+{
+	List *parts;
+	int max_bytes;
+	StringInfoData record;
+} Encoder;
+
+static void
+end_record(Encoder *encoder)
+{
+	if (encoder->parts == NIL ||
+		((StringInfo) llast(encoder->parts))->len + encoder->record.len > encoder->max_bytes)
+		encoder->parts = lappend(encoder->parts, makeStringInfo());
+	appendBinaryStringInfo(llast(encoder->parts), encoder->record.data, encoder->record.len);
+	resetStringInfo(&encoder->record);
+}
+
+/* Unlike pq_sendstring(), in the encoding of the database, which all nodes share. */
+static void
+put_string(StringInfo out, const char *text)
+{
+	appendBinaryStringInfo(out, text, (int) strlen(text) + 1);
+}
+
+static void
+encode_lock_wait(Encoder *encoder, const PaxosLockWait *wait)
+{
+	StringInfo out = &encoder->record;
+
+	for (int done = 0; done < wait->n_blockers;)
+	{
+		int n = Min(wait->n_blockers - done, BLOCKERS_PER_RECORD);
+
+		pq_sendbyte(out, RECORD_LOCK_WAIT);
+		pq_sendint16(out, (uint16) n);
+		pq_sendbyte(out, (uint8) wait->kind);
+		pq_sendint64(out, wait->waiter);
+		pq_sendint64(out, (uint64) wait->since);
+		pq_sendint32(out, (uint32) wait->timeout_ms);
+		pq_sendint64(out, wait->sleeper);
+		pq_sendint64(out, (uint64) wait->sleeps_since);
+		pq_sendbyte(out, wait->soft);
+		put_string(out, wait->locktype);
+		put_string(out, wait->mode);
+		put_string(out, wait->relation);
+		put_string(out, wait->object);
+		while (n-- > 0)
+			pq_sendint64(out, wait->blockers[done++]);
+		end_record(encoder);
+	}
+}
+
+List *
+paxos_wait_report_encode(const PaxosWaitReport *report, int max_bytes)
+{
+	Encoder encoder = {.max_bytes = max_bytes};
+	StringInfo out = &encoder.record;
+	ListCell *lc;
+
+	initStringInfo(out);
+	pq_sendbyte(out, RECORD_APPLIED);
+	pq_sendint64(out, report->applied);
+	end_record(&encoder);
+	foreach (lc, report->cluster_waits)
+	{
+		const PaxosClusterWait *wait = lfirst(lc);
+
+		pq_sendbyte(out, RECORD_CLUSTER_WAIT);
+		pq_sendint64(out, wait->process);
+		pq_sendint64(out, (uint64) wait->since);
+		pq_sendint32(out, (uint32) wait->timeout_ms);
+		pq_sendint64(out, (uint64) wait->token);
+		end_record(&encoder);
+	}
+	foreach (lc, report->lease_owners)
+	{
+		const PaxosLeaseOwner *owner = lfirst(lc);
+
+		pq_sendbyte(out, RECORD_LEASE_OWNER);
+		pq_sendint64(out, (uint64) owner->lease);
+		pq_sendint64(out, owner->process);
+		end_record(&encoder);
+	}
+	foreach (lc, report->lock_waits)
+		encode_lock_wait(&encoder, lfirst(lc));
+	return encoder.parts;
+}
+
+/* ------------------------------------------------------------------
+ * Decoding
+ * ------------------------------------------------------------------
+ */
+
+static const char *
+get_string(StringInfo in)
+{
+	const char *text = in->data + in->cursor;
+	int len = (int) strnlen(text, in->len - in->cursor);
+
+	(void) pq_getmsgbytes(in, len + 1);
+	return text;
+}
+
+static PaxosLockWait *
+decode_lock_wait(StringInfo in)
+{
+	int n = (int) pq_getmsgint(in, 2);
+	PaxosLockWait *wait = paxos_lock_wait_make((PaxosLockKind) pq_getmsgbyte(in), 0, n);
+
+	wait->waiter = (PaxosParty) pq_getmsgint64(in);
+	wait->since = pq_getmsgint64(in);
+	wait->timeout_ms = (int) pq_getmsgint(in, 4);
+	wait->sleeper = (PaxosParty) pq_getmsgint64(in);
+	wait->sleeps_since = pq_getmsgint64(in);
+	wait->soft = pq_getmsgbyte(in) != 0;
+	wait->locktype = get_string(in);
+	wait->mode = get_string(in);
+	wait->relation = get_string(in);
+	wait->object = get_string(in);
+	while (wait->n_blockers < n)
+		wait->blockers[wait->n_blockers++] = (PaxosParty) pq_getmsgint64(in);
+	return wait;
+}
+
+void
+paxos_wait_report_decode(PaxosWaitReport *report, char *data, int len)
+{
+	StringInfoData in = {.data = data, .len = len};
+
+	while (in.cursor < in.len)
+	{
+		PaxosClusterWait wait;
+		PaxosLeaseOwner owner;
+		px_slot applied;
+
+		switch (pq_getmsgbyte(&in))
+		{
+			case RECORD_APPLIED:
+				applied = (px_slot) pq_getmsgint64(&in);
+				report->applied = Max(report->applied, applied);
+				break;
+			case RECORD_CLUSTER_WAIT:
+				wait.process = (PaxosParty) pq_getmsgint64(&in);
+				wait.since = pq_getmsgint64(&in);
+				wait.timeout_ms = (int) pq_getmsgint(&in, 4);
+				wait.token = pq_getmsgint64(&in);
+				add_cluster_wait(report, wait);
+				break;
+			case RECORD_LEASE_OWNER:
+				owner.lease = pq_getmsgint64(&in);
+				owner.process = (PaxosParty) pq_getmsgint64(&in);
+				add_lease_owner(report, owner);
+				break;
+			case RECORD_LOCK_WAIT:
+				report->lock_waits = lappend(report->lock_waits, decode_lock_wait(&in));
+				break;
+			default:
+				ereport(ERROR, (errcode(ERRCODE_PROTOCOL_VIOLATION),
+								errmsg("invalid report of lock waits from another node")));
+		}
+	}
+}
