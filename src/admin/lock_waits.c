@@ -79,7 +79,7 @@ static void
 add_rows(ReturnSetInfo *rsinfo, const PaxosLockWait *wait, bool sees_locks)
 {
 	px_node lock_node = paxos_party_node(wait->sleeper);
-	bool named = strcmp(wait->locktype, "paxos_lock") == 0 || strchr(wait->object, '"') != NULL;
+	bool named = paxos_lock_wait_is_named(wait);
 	Row row;
 
 	set_column(&row, COLUMN_NODE, Int32GetDatum(paxos_party_node(wait->waiter)), true);

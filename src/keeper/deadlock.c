@@ -170,7 +170,21 @@ append_party(StringInfo text, PaxosParty party, bool capital)
 						 paxos_party_node(party));
 }
 
-/* The victim may not be allowed to see the names of paxos_lock(), except the one that it has asked for. */
+/* Of the names that users have chosen, a victim sees only that of its own request. */
+static const char *
+describe_lock(const PaxosLockWait *wait, bool own)
+{
+	if (wait->kind == PAXOS_LOCK_KIND_ROW)
+		return psprintf("a row lock (%s)%s%s", wait->mode,
+						wait->relation[0] == '\0' ? "" : " in relation ", wait->relation);
+	if (wait->relation[0] != '\0')
+		return psprintf("%s on %srelation %s", wait->mode,
+						strcmp(wait->locktype, "tuple") == 0 ? "a tuple of " : "", wait->relation);
+	if (paxos_lock_wait_is_named(wait))
+		return own ? psprintf("lock \"%s\"", wait->object) : "a named lock";
+	return psprintf("%s on %s", wait->mode, wait->object);
+}
+
 static char *
 describe_cycle(List *waits, const px_wait_edge *edges, const uint32 *cycle, uint32 length)
 {
@@ -187,19 +201,8 @@ describe_cycle(List *waits, const px_wait_edge *edges, const uint32 *cycle, uint
 		append_party(&text, edge->waiter, true);
 		if (wait->kind == PAXOS_LOCK_KIND_LEASE)
 			appendStringInfoString(&text, " is used by ");
-		else if (wait->relation[0] != '\0')
-			appendStringInfo(&text, " waits for %s on %srelation %s; blocked by ", wait->mode,
-							 wait->kind == PAXOS_LOCK_KIND_ROW ||
-									 strcmp(wait->locktype, "tuple") == 0
-								 ? "a row of "
-								 : "",
-							 wait->relation);
-		else if (strcmp(wait->locktype, "paxos_lock") != 0)
-			appendStringInfo(&text, " waits for %s on %s; blocked by ", wait->mode, wait->object);
-		else if (i == 0)
-			appendStringInfo(&text, " waits for lock \"%s\"; blocked by ", wait->object);
 		else
-			appendStringInfoString(&text, " waits in paxos_lock(); blocked by ");
+			appendStringInfo(&text, " waits for %s; blocked by ", describe_lock(wait, i == 0));
 		append_party(&text, edge->blocker, false);
 		appendStringInfoChar(&text, '.');
 	}

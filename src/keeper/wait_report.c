@@ -19,7 +19,9 @@
 #include "keeper/lease_table.h"
 #include "keeper/local_waits.h"
 #include "keeper/wait_report.h"
+#include "locks/row_wait.h"
 #include "session/deadlock.h"
+#include "tables/table.h"
 
 #define RECORD_APPLIED 'a'
 #define RECORD_LOCK_WAIT 'w'
@@ -40,6 +42,13 @@ paxos_lock_wait_make(PaxosLockKind kind, PaxosParty waiter, int room)
 	return wait;
 }
 
+/* The name of a connection's lock stands in quotes (keeper/advisory.c). */
+bool
+paxos_lock_wait_is_named(const PaxosLockWait *wait)
+{
+	return strcmp(wait->locktype, "paxos_lock") == 0 || strchr(wait->object, '"') != NULL;
+}
+
 static void
 add_cluster_wait(PaxosWaitReport *report, PaxosClusterWait wait)
 {
@@ -56,6 +65,31 @@ add_lease_owner(PaxosWaitReport *report, PaxosLeaseOwner owner)
 
 	*copy = owner;
 	report->lease_owners = lappend(report->lease_owners, copy);
+}
+
+static void
+add_row_waits(PaxosWaitReport *report)
+{
+	int64 table_id = 0;
+	const char *relation = "";
+	ListCell *lc;
+
+	foreach (lc, paxos_row_lock_waits())
+	{
+		const PaxosRowWait *row = lfirst(lc);
+		PaxosLockWait *wait =
+			paxos_lock_wait_make(PAXOS_LOCK_KIND_ROW, paxos_process_party(row->node, row->pid), 1);
+
+		if (row->table_id != table_id)
+			relation = paxos_wait_relation_name(paxos_table_relid(row->table_id));
+		table_id = row->table_id;
+		wait->locktype = "row";
+		wait->mode = row->mode;
+		wait->relation = relation;
+		wait->blockers[wait->n_blockers++] =
+			paxos_process_party(row->blocker_node, row->blocker_pid);
+		report->lock_waits = lappend(report->lock_waits, wait);
+	}
 }
 
 void
@@ -79,6 +113,7 @@ paxos_wait_report_collect(PaxosWaitReport *report, px_node self)
 		add_lease_owner(report,
 						(PaxosLeaseOwner){kept->s.id, paxos_process_party(self, kept->pid)});
 	}
+	add_row_waits(report);
 	report->lock_waits = list_concat(report->lock_waits, paxos_local_waits(self));
 	report->applied = Max(report->applied, paxos_applied_here());
 }

@@ -88,6 +88,9 @@ typedef struct PaxosWaitReport
 /* A wait with room for so many blockers, and empty strings. */
 extern PaxosLockWait *paxos_lock_wait_make(PaxosLockKind kind, PaxosParty waiter, int room);
 
+/* Has a user chosen the name of its lock?  Only roles that can read paxos.locks may see that. */
+extern bool paxos_lock_wait_is_named(const PaxosLockWait *wait);
+
 /* Adds this node's report.  Needs a transaction. */
 extern void paxos_wait_report_collect(PaxosWaitReport *report, px_node self);
 

@@ -111,7 +111,7 @@ $n[ $_ % 3 ]->sql("SELECT paxos_lock('file', '0', $id[$_], shared => true)") for
 $n3->sql("SELECT paxos_lock('file', '0', $id[2], stay => true)");
 is($n2->sql("SELECT paxos_lock('file', '0', $id[4], shared => true)"), '', 'who reads waits for who wants to write before him');
 is(holders('file'), 'client 0, client 1', 'readers at the same time');
-$n1->fails("SELECT paxos_lock('file', '0', $id[0])", '55000', qr/with shared => true, and wants places => 1.*paxos_unlock\(\d+\) first/s, 'none of them becomes a writer: the others rely on it');
+$n1->fails("SELECT paxos_lock('file', '0', $id[0])", '55000', qr/with shared => true, and now requests it with places => 1.*paxos_unlock\(\d+\) first/s, 'none of them becomes a writer: the others rely on it');
 $n1->sql("SELECT paxos_unlock(token) FROM paxos.locks WHERE name = 'file' AND held");
 is(holders('file'), 'client 2', 'the writer alone');
 
