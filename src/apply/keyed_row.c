@@ -469,7 +469,7 @@ paxos_apply_keyed(PaxosApply *apply, const PaxosKeyedOp *op, bool want_previous,
 	{
 		paxos_apply_note_changed(t, true, NULL);
 		record_change(t, t->found, NULL);
-		paxos_apply_delete(t);
+		paxos_apply_delete(t, false);
 		if (is_signed)
 			paxos_subscription_applied(t->rel, op, t->found, false);
 	}

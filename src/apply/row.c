@@ -114,7 +114,7 @@ paxos_apply_lock(PaxosApplyTable *t, LockTupleMode mode)
 }
 
 void
-paxos_apply_delete(PaxosApplyTable *t)
+paxos_apply_delete(PaxosApplyTable *t, bool moved)
 {
 	TM_FailureData failure;
 	TM_Result result;
@@ -122,7 +122,7 @@ paxos_apply_delete(PaxosApplyTable *t)
 	CheckCmdReplicaIdentity(t->rel, CMD_DELETE);
 	paxos_clear_row_locks(t->found, LockTupleExclusive);
 	result = table_tuple_delete(t->rel, &t->found->tts_tid, GetCurrentCommandId(true),
-								GetActiveSnapshot(), InvalidSnapshot, false, &failure, false);
+								GetActiveSnapshot(), InvalidSnapshot, false, &failure, moved);
 
 	/* Somebody has come; or it is ours, locked at an earlier slot of this transaction: the heap
 	 * only looks whose it is when it may wait. */
@@ -130,7 +130,7 @@ paxos_apply_delete(PaxosApplyTable *t)
 	{
 		paxos_apply_lock(t, LockTupleExclusive);
 		result = table_tuple_delete(t->rel, &t->found->tts_tid, GetCurrentCommandId(true),
-									GetActiveSnapshot(), InvalidSnapshot, true, &failure, false);
+									GetActiveSnapshot(), InvalidSnapshot, true, &failure, moved);
 	}
 	if (result != TM_Ok)
 		changed_meanwhile(t, result);

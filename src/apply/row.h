@@ -17,7 +17,8 @@
  * ended.  'indexes': those that want a new entry.
  */
 extern void paxos_apply_lock(PaxosApplyTable *t, LockTupleMode mode);
-extern void paxos_apply_delete(PaxosApplyTable *t);
+/* With 'moved', a statement that has seen the row fails instead of skipping it. */
+extern void paxos_apply_delete(PaxosApplyTable *t, bool moved);
 extern void paxos_apply_replace(PaxosApplyTable *t, PaxosUpdateIndexes *indexes);
 
 #endif /* PAXOS_APPLY_ROW_H */

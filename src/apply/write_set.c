@@ -288,6 +288,38 @@ record_row(PaxosApplyTable *t, const PaxosSetRow *row, bool found)
 	paxos_change_row(t->table_id, found ? t->found : NULL, present ? t->fresh : NULL);
 }
 
+/*
+ * The row that was found has got another primary key.  It is updated at once, so that waiting statements can
+ * follow it, unless another row might be in the way.  The set names the new key too, which then changes nothing.
+ */
+static bool
+change_key(Work *w, PaxosApplyTable *t, const PaxosSetRow *row)
+{
+	PaxosColumn key[INDEX_MAX_KEYS];
+	int n_key = 0;
+	bool taken;
+
+	if (row->n_row == 0 || t->info->recorded)
+		return false;
+	fill(t, t->fresh, row);
+	if (!paxos_keys_others_unchanged(t->info->keys, t->found, t->fresh))
+		return false;
+	for (int i = 0; i < row->n_row; i++)
+	{
+		for (int j = 0; j < t->info->n_key; j++)
+		{
+			if (row->row[i].attnum == t->info->key[j])
+				key[n_key++] = row->row[i];
+		}
+	}
+	taken = paxos_apply_find(t, n_key, key, true);
+	if (!find_row(t, row))
+		elog(ERROR, "a row of a write set vanished");
+	if (!taken)
+		store_row(w, t, row, true);
+	return !taken;
+}
+
 /* What there is to do; the deletes; and what need not wait. */
 static void
 first_pass(Work *w, const PaxosWriteSet *body)
@@ -317,7 +349,7 @@ first_pass(Work *w, const PaxosWriteSet *body)
 		if (t->info->recorded)
 			record_row(t, row, found);
 		if (row->what == PAXOS_ROW_GONE)
-			action = found ? DELETE_ROW : NOTHING;
+			action = found && !change_key(w, t, row) ? DELETE_ROW : NOTHING;
 		else if (t->info->only_key)
 		{
 			store_row(w, t, row, found);
@@ -339,7 +371,7 @@ first_pass(Work *w, const PaxosWriteSet *body)
 		}
 		if (action == DELETE_ROW || action == REPLACE_ROW)
 		{
-			paxos_apply_delete(t);
+			paxos_apply_delete(t, row->moved);
 			CommandCounterIncrement();
 		}
 		note(w, action);

@@ -51,6 +51,7 @@
 #define HEADER_LEASE 0x02
 
 #define KEYED_AS_RECORD 0x80
+#define ROW_MOVED 0x80    /* from version 4 on, in what is said of a row that is gone */
 #define KEYED_SIGNED 0x40 /* from version 4 on: 'role' and 'acts_for' follow, 8 bytes each */
 
 /*
@@ -380,6 +381,8 @@ put_tables(StringInfo buf, int version, const PaxosWriteSet *op)
 static void
 put_rows(StringInfo buf, int version, const PaxosWriteSet *op)
 {
+	bool says_moved = version >= PAXOS_VERSION_1_2;
+
 	paxos_put_uint(buf, op->n_rows, 4);
 	for (int i = 0; i < op->n_rows; i++)
 	{
@@ -387,9 +390,9 @@ put_rows(StringInfo buf, int version, const PaxosWriteSet *op)
 		Before key = {row->n_key, row->key, NULL};
 
 		paxos_put_uint(buf, row->table, 2);
-		paxos_put_uint(buf, row->what, 1);
+		paxos_put_uint(buf, row->what | (row->moved && says_moved ? ROW_MOVED : 0), 1);
 		put_columns(buf, version, row->n_key, row->key, NULL);
-		put_columns(buf, version, row->n_row, row->row, &key);
+		put_columns(buf, version, !row->moved || says_moved ? row->n_row : 0, row->row, &key);
 	}
 }
 
@@ -708,6 +711,9 @@ get_rows(PaxosReader *r, PaxosWriteSet *op)
 
 		row->table = (uint16) paxos_get_uint(r, 2);
 		row->what = (uint8) paxos_get_uint(r, 1);
+		row->moved = r->version >= PAXOS_VERSION_1_2 && row->what == (PAXOS_ROW_GONE | ROW_MOVED);
+		if (row->moved)
+			row->what = PAXOS_ROW_GONE;
 		key.columns = row->key = get_columns(r, &row->n_key, 0, 0, NULL);
 		key.n = row->n_key;
 		row->row = get_columns(r, &row->n_row, 0, 0, &key);
@@ -715,7 +721,7 @@ get_rows(PaxosReader *r, PaxosWriteSet *op)
 			(op->tables[row->table].hold &
 			 (row->what < PAXOS_ROW_LOCKED ? PAXOS_TABLE_CHANGED : PAXOS_TABLE_LOCKED)) == 0 ||
 			(row->n_key == 0 && row->what != PAXOS_ROW_PRESENT) ||
-			(row->n_row > 0) != (row->what == PAXOS_ROW_PRESENT))
+			(!row->moved && (row->n_row > 0) != (row->what == PAXOS_ROW_PRESENT)))
 			r->bad = true;
 	}
 }

@@ -298,7 +298,9 @@ typedef struct PaxosSetRow
 {
 	uint16 table; /* in 'tables' */
 	uint8 what;   /* PAXOS_ROW_... */
-	int n_key;    /* 0: its table has no primary key, and the row is new */
+	bool
+		moved; /* from version 4 on: it is gone by an UPDATE.  If 'row' is given, that is what it became */
+	int n_key; /* 0: its table has no primary key, and the row is new */
 	PaxosColumn *key;
 	int n_row; /* when it is present: every column, generated ones too */
 	PaxosColumn *row;

@@ -79,9 +79,8 @@ may_be_replacer(TransactionId xid)
 	return TransactionIdIsValid(oldest) && TransactionIdPrecedes(xid, oldest);
 }
 
-/* Leaves the row's last version in 'row', and returns the transaction that has deleted it, if any. */
-static TransactionId
-follow_chain(Relation rel, ItemPointerData tid, TupleTableSlot *row)
+TransactionId
+paxos_follow_row_versions(Relation rel, ItemPointerData tid, TupleTableSlot *row)
 {
 	TransactionId updater = InvalidTransactionId;
 
@@ -89,16 +88,18 @@ follow_chain(Relation rel, ItemPointerData tid, TupleTableSlot *row)
 	{
 		HeapTupleHeader header = ExecFetchSlotHeapTuple(row, false, NULL)->t_data;
 
-		if ((TransactionIdIsValid(updater) && HeapTupleHeaderGetXmin(header) != updater) ||
-			(header->t_infomask & HEAP_XMAX_INVALID) != 0 ||
+		if (TransactionIdIsValid(updater) && HeapTupleHeaderGetXmin(header) != updater)
+			break;
+		if ((header->t_infomask & HEAP_XMAX_INVALID) != 0 ||
 			HEAP_XMAX_IS_LOCKED_ONLY(header->t_infomask) ||
 			HeapTupleHeaderIndicatesMovedPartitions(header))
-			break;
+			return InvalidTransactionId;
 		updater = HeapTupleHeaderGetUpdateXid(header);
 		if (ItemPointerEquals(&tid, &header->t_ctid))
 			return updater;
 		tid = header->t_ctid;
 	}
+	ExecClearTuple(row);
 	return InvalidTransactionId;
 }
 
@@ -144,7 +145,7 @@ paxos_replaced_row_find(Relation rel, ItemPointerData tid, ItemPointer current)
 	if (replacers == NULL || !OidIsValid(primary_key))
 		return false;
 	deleted = table_slot_create(rel, NULL);
-	deleter = follow_chain(rel, tid, deleted);
+	deleter = paxos_follow_row_versions(rel, tid, deleted);
 	found = TransactionIdIsValid(deleter) && may_be_replacer(deleter) &&
 			look_up(rel, primary_key, deleted, current);
 	ExecDropSingleTupleTableSlot(deleted);

@@ -5,6 +5,7 @@
 #ifndef PAXOS_LOCKS_REPLACED_ROW_H
 #define PAXOS_LOCKS_REPLACED_ROW_H
 
+#include "executor/tuptable.h"
 #include "storage/itemptr.h"
 #include "utils/relcache.h"
 
@@ -16,6 +17,13 @@ extern void paxos_replaced_row_note(void);
  * replaced the row, returns true and the place of its current version.
  */
 extern bool paxos_replaced_row_find(Relation rel, ItemPointerData tid, ItemPointer current);
+
+/*
+ * Leaves the last version of a row in 'row', or nothing if the chain is broken.  Returns the transaction that
+ * has deleted that version, if any.
+ */
+extern TransactionId paxos_follow_row_versions(Relation rel, ItemPointerData tid,
+											   TupleTableSlot *row);
 
 extern Size paxos_replaced_row_shmem_size(void);
 extern void paxos_replaced_row_shmem_init(void);

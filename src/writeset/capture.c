@@ -80,6 +80,7 @@
 #include "tables/table.h"
 #include "writeset/capture.h"
 #include "writeset/fence.h"
+#include "writeset/moved_rows.h"
 #include "writeset/spill.h"
 
 PG_FUNCTION_INFO_V1(paxos_capture);
@@ -708,6 +709,9 @@ capture_rows(int table, TupleTableSlot *before, TupleTableSlot *after, bool inse
 
 	if (inserted && spill_new_row(table, before, keys, n))
 		return;
+
+	if (!inserted)
+		paxos_moved_rows_note(set, t, before, after);
 
 	/* All rows share the key of an expression index, but this update leaves the index alone. */
 	if (after != NULL && !t->plain_keys && paxos_row_locks_wanted() &&

@@ -98,6 +98,7 @@ typedef struct PaxosCaptureTable
 	bool stale;         /* the lock under which it was described may have gone */
 	uint16 rows;        /* PAXOS_TABLE_CHANGED, _LOCKED: one has been captured */
 	bool more_than_new; /* not all that was done to rows was to insert them */
+	HTAB *moved;        /* writeset/moved_rows.c */
 	Oid pk;
 	int n_key;
 	AttrNumber key[INDEX_MAX_KEYS];

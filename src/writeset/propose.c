@@ -97,6 +97,7 @@
 #include "writeset/capture.h"
 #include "writeset/commit.h"
 #include "writeset/fence.h"
+#include "writeset/moved_rows.h"
 #include "writeset/next_row.h"
 #include "writeset/notifications.h"
 #include "writeset/notify.h"
@@ -223,7 +224,10 @@ find_by_key(PaxosSetRow *out, OpenTable *o, const PaxosCaptureTable *t, const Pa
 	if (paxos_next_row_is(&o->next, o->rel, t->n_key, t->key, values, o->row))
 		return true;
 	if (!look_up(o, t, SnapshotSelf, o->row))
+	{
+		out->moved = c->what < PAXOS_ROW_LOCKED && paxos_moved_rows_find(t, o->rel, values, o->row);
 		return false;
+	}
 	paxos_next_row_after(&o->next, o->row);
 	return true;
 }
@@ -273,6 +277,8 @@ describe_row(PaxosSetRow *out, OpenTable *o, const PaxosCaptureTable *t,
 	}
 	else if (c->what < PAXOS_ROW_LOCKED)
 		out->what = PAXOS_ROW_GONE;
+	if (out->moved && !TTS_EMPTY(o->row))
+		bytes += paxos_part_put_row(out, o->rel, o->row, o->output);
 	return bytes;
 }
 

@@ -99,6 +99,21 @@ is(after_waiting(q{UPDATE person SET mail = 'new', n = 1 WHERE id = 1},
 		'BEGIN; UPDATE person SET n = n + 1 WHERE id = 1 RETURNING mail, n; COMMIT'),
 	'new|2', 'a row whose unique column was changed is found again');
 
+is(after_waiting('UPDATE plain SET id = 50 WHERE id = 9; UPDATE plain SET id = 51, n = 90 WHERE id = 50',
+		'UPDATE plain SET n = n + 1 WHERE id = 9 OR n = 90 RETURNING id, n'),
+	'51|91', 'so is one whose primary key was changed');
+is(after_waiting('SAVEPOINT s; UPDATE plain SET id = 52 WHERE id = 8; ROLLBACK TO s; DELETE FROM plain WHERE id = 8',
+		'UPDATE plain SET n = n + 1 WHERE id = 8 OR id = 52 RETURNING id'),
+	'', 'unless that was rolled back');
+like(after_waiting(q{UPDATE person SET id = 50, mail = 'other' WHERE id = 9}, 'UPDATE person SET n = 1 WHERE id IN (9, 50)'),
+	qr/40001/, 'a row that cannot be followed is not skipped');
+$leader->sql($_, options => '-c paxos.ddl=database') for 'CREATE TABLE split (id int PRIMARY KEY, n int) PARTITION BY RANGE (id)',
+  'CREATE TABLE low PARTITION OF split FOR VALUES FROM (0) TO (10)', 'CREATE TABLE high PARTITION OF split DEFAULT',
+  'INSERT INTO split VALUES (1, 0)';
+$c->await_equal;
+like(after_waiting('UPDATE split SET id = 11', 'BEGIN; UPDATE split SET n = 1; COMMIT'), qr/40001: .*moved to another partition/,
+	'nor one that has moved to another partition, as in PostgreSQL');
+
 # All changes of this table have one key of their write sets in common.
 my @writers = map {
 	$c->node($_)->start_sql("BEGIN; UPDATE person SET n = n + 1, mail = mail || 'x' WHERE id = 10 + $_; COMMIT;\n" x 60)
