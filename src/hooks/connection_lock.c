@@ -25,9 +25,11 @@
 #include "access/xact.h"
 #include "storage/proc.h"
 #include "utils/backend_status.h"
+#include "utils/fmgroids.h"
 #include "utils/ps_status.h"
 #include "utils/timeout.h"
 
+#include "base/builtin_call.h"
 #include "hooks/connection_lock.h"
 #include "keeper/advisory.h"
 #include "net/connection.h"
@@ -75,6 +77,7 @@ paxos_connection_lock_take(void)
 	XactReadOnly = false;
 	if (StatementTimeout > 0)
 		enable_timeout_after(STATEMENT_TIMEOUT, StatementTimeout);
+	paxos_builtin_check_execute(F_PG_ADVISORY_LOCK_INT8);
 	paxos_advisory_take_named(paxos_connection_lock);
 	disable_timeout(STATEMENT_TIMEOUT, false);
 	CommitTransactionCommand();
