@@ -9,51 +9,17 @@
 use strict;
 use warnings;
 use PaxosCluster;
+use PaxosDeadlock;
 use Test::More;
 
 my $c = PaxosCluster->new(nodes => 3, conf => "deadlock_timeout = 200ms\n");
 $c->await_followers;
 my ($n1, $n2, $n3) = my @n = $c->nodes;
 $_->sql('CREATE TABLE here (id int PRIMARY KEY, n int) USING heap; INSERT INTO here VALUES (1, 0); CREATE ROLE app') for @n;
-my ($s1, $t1, $u1, $s2, $t2, $s3) = my @sessions = map { $_->session } $n1, $n1, $n1, $n2, $n2, $n3;
-my %node = map { $sessions[$_] => (1, 1, 1, 2, 2, 3)[$_] } 0 .. $#sessions;
+my ($s1, $t1, $u1, $s2, $t2, $s3) = map { session_on($_) } $n1, $n1, $n1, $n2, $n2, $n3;
 
 sub advisory { my ($key) = @_; return "SELECT pg_advisory_xact_lock($key)"; }
 my $update = 'UPDATE here SET n = n + 1';
-
-sub blocks
-{
-	my ($s, $sql) = @_;
-	$s->ask($sql);
-	$n3->poll_sql("SELECT paxos_is_blocked($s->{pid}, $node{$s})");
-	return;
-}
-
-# Rolls each session back as soon as it answers.  Returns the errors by session.
-sub errors
-{
-	my @open = @_;
-	my %errors;
-	while (@open)
-	{
-		PaxosCluster::poll('a session goes on', sub { grep { $_->answered } @open });
-		my ($s) = grep { $_->answered } @open;
-		my $answer = $s->answer;
-		$errors{$s} = $answer if $answer =~ /ERROR/;
-		$s->query('ROLLBACK');
-		@open = grep { $_ != $s } @open;
-	}
-	return %errors;
-}
-
-sub victim_is
-{
-	my ($victim, $name, @members) = @_;
-	local $Test::Builder::Level = $Test::Builder::Level + 1;
-	my %errors = errors(@members);
-	ok(keys %errors == 1 && ($errors{$victim} // '') =~ /40P01/, $name) or diag explain \%errors;
-	return $errors{$victim};
-}
 
 # ---- advisory locks on three nodes ----
 $s1->query('BEGIN; ' . advisory(1));
@@ -70,7 +36,7 @@ is($n1->sql("SELECT paxos_is_blocked($s1->{pid}), paxos_is_blocked($s2->{pid}), 
 $s3->ask(advisory(1));
 my $error = victim_is($s3, 'of a cycle over three nodes, only the last request fails', $s1, $s2, $s3);
 my $detail = join "\n",
-  map { "Process $_->[0]{pid} on node $node{$_->[0]} waits for ExclusiveLock on pg_advisory_lock($_->[2]); blocked by process $_->[1]{pid} on node $node{$_->[1]}." }
+  map { "Process $_->[0]{pid} on node $_->[0]{on}{number} waits for ExclusiveLock on pg_advisory_lock($_->[2]); blocked by process $_->[1]{pid} on node $_->[1]{on}{number}." }
   [ $s3, $s1, 1 ], [ $s1, $s2, 2 ], [ $s2, $s3, 3 ];
 like($error, qr/\Q$detail\E/, 'DETAIL names processes and nodes');
 is($n1->sql('SELECT count(*) FROM paxos.lock_waits'), 0, 'the view is empty afterwards');
@@ -141,7 +107,7 @@ like($s2->answer, qr/^\d+$/, 'the waiter gets the lock');
 # ---- a node that does not answer ----
 my $leader = $c->await_followers;
 my ($away, $stays) = grep { $_ != $leader } @n;
-my ($one, $two) = map { $_->session } $leader, $stays;
+my ($one, $two) = map { session_on($_) } $leader, $stays;
 $one->query('BEGIN; ' . advisory(1));
 $two->query('BEGIN; ' . advisory(2));
 $away->sigstop;

@@ -8,22 +8,14 @@
 use strict;
 use warnings;
 use PaxosCluster;
+use PaxosDeadlock;
 use Test::More;
 
 my $c = PaxosCluster->new(nodes => 3, conf => "paxos.advisory_lock_upgrade = on\n");
 $c->await_followers;
 my ($n1, $n2, $n3) = my @n = $c->nodes;
-my ($s1, $t1, $s2, $s3) = my @sessions = map { $_->session } $n1, $n1, $n2, $n3;
-my %node = map { $sessions[$_] => (1, 1, 2, 3)[$_] } 0 .. $#sessions;
+my ($s1, $t1, $s2, $s3) = my @sessions = map { session_on($_) } $n1, $n1, $n2, $n3;
 my ($share, $lock, $try, $unlock) = map {"SELECT pg_$_(1)"} qw(advisory_lock_shared advisory_lock try_advisory_lock advisory_unlock);
-
-sub blocks
-{
-	my ($s, $sql) = @_;
-	$s->ask($sql);
-	$n3->poll_sql("SELECT paxos_is_blocked($s->{pid}, $node{$s})");
-	return;
-}
 
 # Could node 3 share the lock, and could it have it exclusively?
 sub available { return join '', map { $n3->sql("SELECT pg_try_advisory_xact_lock$_(1)") } '_shared', ''; }
@@ -94,9 +86,8 @@ for my $late ($s3, $t1)
 
 # ---- the upgrader's node has not seen yet that the exclusive request was canceled ----
 {
-	my $other = $n2->session;
-	my $canceled = $n3->session;
-	@node{ $other, $canceled } = (2, 3);
+	my $other = session_on($n2);
+	my $canceled = session_on($n3);
 	$_->query($share) for $s1, $other;
 	blocks($canceled, $lock);
 	blocks($s2, $share);

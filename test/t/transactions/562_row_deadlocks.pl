@@ -6,6 +6,7 @@
 use strict;
 use warnings;
 use PaxosCluster;
+use PaxosDeadlock;
 use Test::More;
 
 my $c = PaxosCluster->new(nodes => 3, conf => "paxos.row_locks = cluster\ndeadlock_timeout = 200ms\n");
@@ -15,58 +16,19 @@ $leader->sql($_) for 'CREATE TABLE item (id int PRIMARY KEY, n int NOT NULL DEFA
   'INSERT INTO item SELECT generate_series(1, 10)';
 $c->await_equal;
 my @on = ($leader, $near, $near, $far);
-my ($l, $n, $m, $f) = my @sessions = map { $_->session } @on;
-my %node = map { $sessions[$_] => $on[$_]->id } 0 .. $#sessions;
+my ($l, $n, $m, $f) = my @sessions = map { session_on($_) } @on;
 
 sub update { my ($id) = @_; return "UPDATE item SET n = n + 1 WHERE id = $id"; }
-
-sub blocks
-{
-	my ($s, $sql) = @_;
-	$s->ask($sql);
-	$far->poll_sql("SELECT paxos_is_blocked($s->{pid}, $node{$s})");
-	return;
-}
-
-# Commits each session as soon as it answers.  Returns the errors by session.
-sub errors
-{
-	my @open = @_;
-	my %errors;
-	while (@open)
-	{
-		PaxosCluster::poll('a session goes on', sub { grep { $_->answered } @open });
-		my ($s) = grep { $_->answered } @open;
-		my $answer = $s->answer . $s->query('COMMIT');
-		$errors{$s} = $answer if $answer =~ /ERROR/;
-		@open = grep { $_ != $s } @open;
-	}
-	return %errors;
-}
-
-# Each step is a session, what it holds and what it wants.  The last one closes the cycle.
-sub cycle
-{
-	my ($name, @steps) = @_;
-	local $Test::Builder::Level = $Test::Builder::Level + 1;
-	$_->[0]->query("BEGIN; $_->[1]") for @steps;
-	blocks($_->[0], $_->[2]) for @steps[ 0 .. $#steps - 1 ];
-	my ($victim, undef, $closing) = @{ $steps[-1] };
-	$victim->ask($closing);
-	my %errors = errors(map { $_->[0] } @steps);
-	ok(keys %errors == 1 && ($errors{$victim} // '') =~ /40P01/, $name) or diag explain \%errors;
-	return $errors{$victim};
-}
 
 $n->query('BEGIN; ' . update(1));
 blocks($f, 'BEGIN; SELECT FROM item WHERE id = 1 FOR SHARE');
 like($_->sql('SELECT node, pid, blocker_node, blocker_pid, locktype, relation, mode FROM paxos.lock_waits'),
-	qr/^$node{$f}\|$f->{pid}\|$node{$n}\|$n->{pid}\|row\|public\.item\|FOR SHARE$/, 'node ' . $_->id . ' shows a wait for a row') for $c->nodes;
+	qr/^$far->{number}\|$f->{pid}\|$near->{number}\|$n->{pid}\|row\|public\.item\|FOR SHARE$/, 'node ' . $_->id . ' shows a wait for a row') for $c->nodes;
 $n->query('ROLLBACK');
 is_deeply({ errors($f) }, {}, 'which ends without an error');
 
 like(cycle('two followers', [ $n, update(1), update(2) ], [ $f, update(2), update(1) ]),
-	qr/Process $f->{pid} on node $node{$f} waits for a row lock \([A-Z ]+\) in relation public\.item; blocked by process $n->{pid} on node $node{$n}\./,
+	qr/Process $f->{pid} on node $far->{number} waits for a row lock \([A-Z ]+\) in relation public\.item; blocked by process $n->{pid} on node $near->{number}\./,
 	'DETAIL names the table');
 is($leader->sql_after_barrier('SELECT sum(n) FROM item'), 2, 'the other transaction has committed');
 cycle('three nodes', [ $n, update(1), update(2) ], [ $f, update(2), update(3) ], [ $l, update(3), update(1) ]);
