@@ -575,7 +575,8 @@ await_outcome(Submitted what, px_usec start, const pg_uuid_t *request_id, Size *
 		else if (deadline != 0 && paxos_now_us() >= deadline)
 		{
 			/* The patience is with a cluster that decides nothing, not with its work. */
-			if (what == DEFINITION && state == PAXOS_CELL_NUMBERED && learner_at_work())
+			if ((what == DEFINITION || paxos_row_locks == PAXOS_LOCKS_CLUSTER) &&
+				state == PAXOS_CELL_NUMBERED && learner_at_work())
 			{
 				deadline = deadline_from(paxos_now_us());
 				continue;
@@ -787,13 +788,16 @@ paxos_submit_and_leave(const char *command, Size len, bool decided)
  * return the state it was in last.  If that is another, it has been given up.
  */
 static PaxosCellState
-await_read(int number, px_usec deadline)
+await_read(int number, px_usec deadline, bool outlasts_learner)
 {
 	bool waits = paxos_waits_begin(PAXOS_WAIT_CELL, 0);
 	PaxosCellState state;
 
 	while ((state = look(number)) != PAXOS_CELL_DONE)
 	{
+		if (outlasts_learner && state == PAXOS_CELL_WAIT_APPLIED && deadline != 0 &&
+			paxos_now_us() >= deadline && learner_at_work())
+			deadline = deadline_from(paxos_now_us());
 		if (ProcDiePending || ClientConnectionLost || QueryCancelPending ||
 			(deadline != 0 && paxos_now_us() >= deadline))
 		{
@@ -825,7 +829,9 @@ take_read(int number, px_slot *target)
 static px_slot
 wait_for_read(int number, px_usec deadline)
 {
-	PaxosCellState state = await_read(number, deadline);
+	/* One server would be slow while it builds an index, but it would not fail. */
+	PaxosCellState state = await_read(
+		number, deadline, paxos_transparent_reads || paxos_row_locks == PAXOS_LOCKS_CLUSTER);
 	px_slot target;
 
 	if (state != PAXOS_CELL_DONE)
@@ -947,7 +953,7 @@ read_in_time(int number, px_usec deadline)
 {
 	px_slot target;
 
-	if (await_read(number, deadline) == PAXOS_CELL_DONE)
+	if (await_read(number, deadline, false) == PAXOS_CELL_DONE)
 		return take_read(number, &target) == PAXOS_REPLY_RESULT;
 	RESUME_INTERRUPTS();
 	CHECK_FOR_INTERRUPTS();

@@ -63,6 +63,20 @@ $other->fails(q{SET paxos.statement_timeout = '300ms'; BEGIN; UPDATE item SET n 
 $_->start for $leader, $paused;
 $c->await_equal;
 
+# ---- a learner that takes long is no failure ----
+
+my $learner = $other->hold_learner_when('SELECT true');
+$paused->sql('UPDATE item SET n = 10 WHERE id = 2');
+$paused->sql('UPDATE item SET n = 10 WHERE id = 3');
+my @slow = map { $other->start_sql("SET paxos.statement_timeout = '1s'; $_ RETURNING n") }
+  'BEGIN; UPDATE item SET n = n + 1 WHERE id = 2', 'UPDATE item SET n = n + 2 WHERE id = 3';
+PaxosCluster::poll('both have waited for longer than the timeout, or have failed', sub {
+	return (grep { !$other->running_sql($_) } @slow)
+	  || $other->sql(q{SELECT count(*) FROM paxos.activity WHERE since < clock_timestamp() - interval '1.5 s'}) == 2;
+});
+kill 'CONT', $learner;
+is(join(' ', map { $other->finish_sql($_)->{out} } @slow), '11 12', 'statements outlast a busy learner');
+
 # ---- more rows than the lock manager has room for ----
 
 $other->sql('INSERT INTO item SELECT generate_series(3001, 50000)');
