@@ -4,6 +4,7 @@
  *
  * Every role may ask why a node is stuck, but the error is that of another role's command, and its message can
  * contain values.  Such texts are for members of pg_read_all_stats, which see the queries of other roles, too.
+ * Other nodes get them for their view paxos.cluster.
  *
  * No state.
  */
@@ -15,11 +16,14 @@
 #include "utils/acl.h"
 
 #include "base/confidential.h"
+#include "base/own_objects.h"
 
 const char *
 paxos_confidential(const char *text)
 {
-	if (IsTransactionState() && has_privs_of_role(GetUserId(), ROLE_PG_READ_ALL_STATS))
+	if (IsTransactionState() &&
+		(has_privs_of_role(GetUserId(), ROLE_PG_READ_ALL_STATS) ||
+		 has_privs_of_role(GetUserId(), get_role_oid(PAXOS_PEER_ROLE, true))))
 		return text;
 	return "the reason is shown to members of pg_read_all_stats only";
 }
