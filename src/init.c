@@ -33,6 +33,7 @@
 #include "hooks/call_rewrite.h"
 #include "hooks/reserve.h"
 #include "hooks/row_version.h"
+#include "hooks/sequence_calls.h"
 #include "keeper/advisory.h"
 #include "keeper/lease_table.h"
 #include "keeper/wait_exchange.h"
@@ -51,6 +52,7 @@
 #include "session/mailbox.h"
 #include "session/queue.h"
 #include "session/hot_rows.h"
+#include "session/sequence_counter.h"
 #include "session/wait_state.h"
 #include "writeset/cancel.h"
 #include "writeset/commit.h"
@@ -140,6 +142,7 @@ shmem_request(void)
 		RequestAddinShmemSpace(paxos_replaced_row_shmem_size());
 		RequestAddinShmemSpace(paxos_kept_shmem_size());
 		RequestAddinShmemSpace(paxos_wait_exchange_shmem_size());
+		RequestAddinShmemSpace(paxos_counter_shmem_size());
 		RequestAddinShmemSpace(paxos_journal_shmem_size());
 		paxos_replicated_shmem_request();
 	}
@@ -170,6 +173,7 @@ attach(void)
 	paxos_kept_shmem_init();
 	paxos_deadlock_shmem_init();
 	paxos_wait_exchange_shmem_init();
+	paxos_counter_shmem_init();
 	paxos_journal_shmem_init();
 	LWLockRelease(AddinShmemInitLock);
 	paxos_replicated_shmem_startup();
@@ -473,6 +477,7 @@ _PG_init(void)
 
 	/* first, so that its transaction callback is the last to run */
 	paxos_writeset_install_hooks();
+	paxos_sequence_install_hooks();
 	paxos_advisory_install();
 	paxos_commit_install();
 	paxos_foreign_install_hooks();

@@ -45,6 +45,7 @@
 #include "net/connection.h"
 #include "replicated/database.h"
 #include "replicated/own_table.h"
+#include "tables/ordered_sequence.h"
 #include "tables/table.h"
 
 PG_FUNCTION_INFO_V1(paxos_leave_cluster);
@@ -77,6 +78,7 @@ clear_tables(void)
 {
 	int nest_level = paxos_secure_search_path();
 	StringInfoData drop;
+	ListCell *lc;
 
 	paxos_objects_leave(true);
 	SPI_connect();
@@ -93,6 +95,9 @@ clear_tables(void)
 	run("DELETE FROM paxos.tables WHERE table_id > " OWN_TABLES, SPI_OK_DELETE);
 	run("UPDATE paxos.tables SET altered = 0", SPI_OK_UPDATE);
 	paxos_objects_leave(false);
+	foreach (lc, paxos_ordered_relids())
+		paxos_ordered_end(lfirst_oid(lc));
+	paxos_own_table_clear("sequence_range");
 	paxos_own_table_clear("kv");
 	paxos_own_table_clear("kv_version");
 	paxos_own_table_clear("keeper");

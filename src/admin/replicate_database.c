@@ -4,7 +4,8 @@
  *
  * Each of the first two sends one command (replicated/database.c), and waits until the other members
  * have applied it, so that a client which goes to one of them next finds the new defaults.  Both can
- * be repeated, for example after an unknown outcome.  Neither converts a table.
+ * be repeated, for example after an unknown outcome.  Neither converts a table, but both change the
+ * mode of all replicated sequences.
  *
  * No state.
  */
@@ -19,10 +20,12 @@
 
 #include "base/own_objects.h"
 #include "base/settings.h"
+#include "base/shmem.h"
 #include "base/version.h"
 #include "command/result.h"
 #include "ddl/members.h"
 #include "ddl/propagate.h"
+#include "ddl/sequence_mode.h"
 #include "keyed/submit.h"
 #include "replicated/database.h"
 
@@ -76,6 +79,8 @@ set_replicated(bool replicated)
 
 	if (result.failed)
 		paxos_result_raise(&result);
+	paxos_sequences_set_mode(replicated);
+	slot = Max(slot, paxos_applied_here());
 	foreach (lc, paxos_ddl_await_members(slot, (px_usec) paxos_connect_timeout_ms * 1000))
 		ereport(WARNING,
 				(errmsg("node %d has not confirmed the change", lfirst_int(lc)),

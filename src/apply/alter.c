@@ -53,6 +53,7 @@
 #include "apply/ddl_locks.h"
 #include "apply/foreign_key.h"
 #include "apply/names.h"
+#include "apply/ordered_sequence.h"
 #include "apply/sequence.h"
 #include "apply/statement.h"
 #include "base/compat.h"
@@ -63,6 +64,7 @@
 #include "tables/foreign_key.h"
 #include "tables/object.h"
 #include "tables/object_use.h"
+#include "tables/ordered_sequence.h"
 #include "tables/sequence.h"
 #include "tables/table.h"
 
@@ -213,7 +215,12 @@ take_sequence(Oid table, AttrNumber attnum, const char *name)
 
 	/* one of all nodes: it is no more, here or elsewhere, whoever could not take it */
 	if (OidIsValid(existing) && paxos_object_id(RelationRelationId, existing) != 0)
+	{
 		paxos_object_forget(paxos_object_id(RelationRelationId, existing));
+		CommandCounterIncrement();
+		if (sequence != existing)
+			paxos_ordered_move(existing, sequence);
+	}
 	CommandCounterIncrement();
 	return sequence;
 }
@@ -782,8 +789,11 @@ static void
 apply_settings(const PaxosDdlOp *op)
 {
 	for (int i = 0; i < op->n_settings; i++)
-		(void) set_config_option(op->settings[2 * i], op->settings[2 * i + 1], PGC_USERSET,
-								 PGC_S_SESSION, GUC_ACTION_SAVE, true, ERROR, false);
+	{
+		if (strcmp(op->settings[2 * i], PAXOS_ORDERED_SEED_SETTING) != 0)
+			(void) set_config_option(op->settings[2 * i], op->settings[2 * i + 1], PGC_USERSET,
+									 PGC_S_SESSION, GUC_ACTION_SAVE, true, ERROR, false);
+	}
 }
 
 void
@@ -817,9 +827,7 @@ apply_statement(const PaxosDdlOp *op, Node *stmt, Oid table, Oid made)
 	foreach (lc, getOwnedSequences(table))
 	{
 		if (!list_member_oid(sequences, lfirst_oid(lc)))
-			paxos_sequence_spread_column(lfirst_oid(lc),
-										 paxos_sequence_options(lfirst_oid(lc)).seqstart,
-										 paxos_sequence_next(lfirst_oid(lc)));
+			paxos_sequence_adopt_column(lfirst_oid(lc), false);
 	}
 	CacheInvalidateRelcacheByRelid(table);
 	CommandCounterIncrement();

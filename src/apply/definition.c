@@ -13,7 +13,7 @@
  * the slot is tried again until somebody has put it right (protocol.md § 6).
  *
  * Serial and identity columns get a sequence on each node that counts in steps
- * of PAXOS_SEQUENCE_STEP from the node's id: what two nodes draw never meets.
+ * of PAXOS_SEQUENCE_STEP from the node's id, unless the command makes it ordered.
  *
  * In a transaction that changes definitions a session does the same, on its own node, before there
  * is a slot (ddl/transaction.c).  It waits for locks where the learner ends who has them.
@@ -51,6 +51,7 @@
 #include "apply/names.h"
 #include "apply/object.h"
 #include "apply/change_feed.h"
+#include "apply/ordered_sequence.h"
 #include "apply/sequence.h"
 #include "apply/statement.h"
 #include "apply/trigger.h"
@@ -68,6 +69,7 @@
 #include "session/yield.h"
 #include "tables/foreign_key.h"
 #include "tables/object_use.h"
+#include "tables/ordered_sequence.h"
 #include "tables/own_triggers.h"
 #include "apply/sequence_follow.h"
 #include "tables/sequence.h"
@@ -220,8 +222,7 @@ apply_create_table(const PaxosDdlOp *op, int64 table_id, const PaxosReplicated *
 			paxos_backstop_create(relid);
 	}
 	foreach (lc, getOwnedSequences(relid))
-		paxos_sequence_spread_column(lfirst_oid(lc),
-									 paxos_sequence_options(lfirst_oid(lc)).seqstart, PG_INT64_MIN);
+		paxos_sequence_adopt_column(lfirst_oid(lc), true);
 	paxos_ddl_record_table(table_id, relid, 0);
 	CommandCounterIncrement();
 	if (filled)
@@ -304,7 +305,12 @@ apply_leave(const PaxosDdlOp *op)
 						paxos_err_decided()));
 	paxos_object_check_leave(relid, true);
 	foreach (lc, getOwnedSequences(relid))
-		gather_sequence(lfirst_oid(lc), relid);
+	{
+		if (paxos_is_ordered(lfirst_oid(lc)))
+			paxos_ordered_end(lfirst_oid(lc));
+		else
+			gather_sequence(lfirst_oid(lc), relid);
+	}
 	paxos_ddl_forget_table(op->table_ids[0], relid);
 	CommandCounterIncrement();
 	paxos_method_heap(relid);
@@ -596,9 +602,9 @@ note_all_altered(const PaxosDdlOp *op, int64 altered)
 	}
 }
 
-void
-paxos_ddl_apply(const PaxosDdlOp *op, px_slot at_slot, uint32 index, const PaxosReplicated *r,
-				px_node origin)
+static void
+apply_definition(const PaxosDdlOp *op, px_slot at_slot, uint32 index, const PaxosReplicated *r,
+				 px_node origin)
 {
 	char *patience = GetConfigOptionByName("lock_timeout", NULL, false);
 	int nest_level = paxos_ddl_begin_apply();
@@ -691,4 +697,20 @@ paxos_ddl_apply(const PaxosDdlOp *op, px_slot at_slot, uint32 index, const Paxos
 	AtEOXact_GUC(true, nest_level);
 	if (paxos_applying && op->kind != PAXOS_DDL_RAISE)
 		paxos_queue_defines(at_slot);
+}
+
+void
+paxos_ddl_apply(const PaxosDdlOp *op, px_slot at_slot, uint32 index, const PaxosReplicated *r,
+				px_node origin)
+{
+	paxos_ordered_seed = paxos_ordered_seed_of(op);
+	PG_TRY();
+	{
+		apply_definition(op, at_slot, index, r, origin);
+	}
+	PG_FINALLY();
+	{
+		paxos_ordered_seed = 0;
+	}
+	PG_END_TRY();
 }

@@ -54,6 +54,7 @@
 #include "apply/execution.h"
 #include "apply/names.h"
 #include "apply/object.h"
+#include "apply/ordered_sequence.h"
 #include "apply/statement.h"
 #include "base/compat.h"
 #include "base/error.h"
@@ -685,6 +686,8 @@ change(const PaxosDdlOp *op, List *statements, int64 number, bool checking)
 			lock_view(&object, checking);
 		if (!checking && IsA(stmt, AlterTableStmt))
 			lock(&object);
+		if (!checking && paxos_ordered_apply(stmt, object.objectId))
+			continue;
 
 		/* each node of its own, in numbers of its own */
 		if (IsA(stmt, CreateSeqStmt) || IsA(stmt, AlterSeqStmt))

@@ -18,6 +18,7 @@
 #include "utils/lsyscache.h"
 
 #include "apply/names.h"
+#include "apply/ordered_sequence.h"
 #include "apply/sequence.h"
 #include "apply/statement.h"
 #include "base/shmem.h"
@@ -25,6 +26,7 @@
 #include "session/yield.h"
 #include "tables/object.h"
 #include "tables/object_use.h"
+#include "tables/ordered_sequence.h"
 #include "tables/sequence.h"
 #include "tables/table.h"
 
@@ -131,6 +133,8 @@ paxos_sequence_apply(Node *node, Oid table)
 	int32 column;
 	ListCell *lc;
 
+	if (paxos_ordered_apply(node, table))
+		return true;
 	if (IsA(node, DropStmt) && ((DropStmt *) node)->removeType == OBJECT_SEQUENCE)
 	{
 		drop_sequence((DropStmt *) node, table);
@@ -157,6 +161,11 @@ paxos_sequence_apply(Node *node, Oid table)
 		if (!OidIsValid(sequence))
 			elog(ERROR, "column \"%s\" of table \"%s\" has no sequence on this node",
 				 as->sequence->relname, get_rel_name(table));
+		if (paxos_is_ordered(sequence))
+		{
+			paxos_ordered_alter(sequence, as->options);
+			return true;
+		}
 		as->sequence = paxos_range_var(sequence);
 		as->for_identity = sequenceIsOwned(sequence, DEPENDENCY_INTERNAL, &owner, &column);
 		AlterSequence(make_parsestate(NULL), as);
@@ -173,6 +182,11 @@ paxos_sequence_apply(Node *node, Oid table)
 		ereport(ERROR, (errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 						errmsg("column \"%s\" of table \"%s\" has no sequence on this node",
 							   cmd->name, get_rel_name(table))));
+	if (paxos_is_ordered(sequence))
+	{
+		paxos_ordered_alter(sequence, (List *) cmd->def);
+		return true;
+	}
 	stmt->sequence = paxos_range_var(sequence);
 	stmt->for_identity = sequenceIsOwned(sequence, DEPENDENCY_INTERNAL, &owner, &column);
 	foreach (lc, (List *) cmd->def)
@@ -206,6 +220,8 @@ paxos_setval_apply(const PaxosDdlOp *op)
 	Oid sequence;
 	int64 least;
 
+	if (paxos_ordered_apply(stmt, InvalidOid))
+		return;
 	if (IsA(stmt, AlterSeqStmt))
 	{
 		ObjectAddress object;

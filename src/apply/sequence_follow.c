@@ -1,6 +1,6 @@
 /*
  * sequence_follow.c
- *	  Each node moves its sequences past the numbers in the rows that it stores.
+ *	  Each node moves its interleaved sequences past the numbers in the rows that it stores.
  *
  * nextval() changes the sequence of one node only.  Without this file a node that takes no writes
  * would stay at the start: its dump would restore a sequence whose numbers are in use, and its
@@ -53,6 +53,7 @@
 #include "deparse/table_query.h"
 #include "session/yield.h"
 #include "tables/object.h"
+#include "tables/ordered_sequence.h"
 #include "tables/readable.h"
 #include "tables/sequence.h"
 #include "apply/sequence_follow.h"
@@ -318,7 +319,8 @@ find_range(const Column *column, Range *range)
 	range->end = offset_of(range, range->options.seqincrement > 0 ? type_max : -type_max - 1);
 	start = Min(offset_of(range, range->options.seqstart), range->end);
 	range->middle = start + (range->end - start) / 2;
-	return range->options.seqincrement % PAXOS_SEQUENCE_STEP == 0 && may_advance(column);
+	return range->options.seqincrement % PAXOS_SEQUENCE_STEP == 0 && may_advance(column) &&
+		   !paxos_is_ordered(column->sequence);
 }
 
 static uint64
@@ -492,7 +494,8 @@ paxos_follow_end(PaxosFollower *follower)
 		if ((!seen->any && seen->n_late == 0) ||
 			!ConditionalLockRelationOid(sequence, RowExclusiveLock))
 			continue;
-		if (SearchSysCacheExists1(SEQRELID, ObjectIdGetDatum(sequence)))
+		if (SearchSysCacheExists1(SEQRELID, ObjectIdGetDatum(sequence)) &&
+			!paxos_is_ordered(sequence))
 		{
 			if (seen->n_late > 0)
 				follow_late(seen);

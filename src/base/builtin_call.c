@@ -11,12 +11,40 @@
 #include "catalog/pg_proc.h"
 #include "miscadmin.h"
 #include "utils/acl.h"
+#include "utils/fmgroids.h"
 #include "utils/lsyscache.h"
 
 #include "base/builtin_call.h"
 #include "base/compat.h"
 
 bool paxos_builtin_is_replaced = false;
+
+static struct
+{
+	Oid builtin;
+	Oid replacement;
+} replacements[] = {{F_NEXTVAL}, {F_CURRVAL}, {F_LASTVAL}};
+
+void
+paxos_builtin_note_replacement(Oid builtin, Oid replacement)
+{
+	for (int i = 0; i < lengthof(replacements); i++)
+	{
+		if (replacements[i].builtin == builtin)
+			replacements[i].replacement = replacement;
+	}
+}
+
+Oid
+paxos_builtin_of(Oid function)
+{
+	for (int i = 0; i < lengthof(replacements); i++)
+	{
+		if (replacements[i].replacement == function && OidIsValid(function))
+			return replacements[i].builtin;
+	}
+	return function;
+}
 
 void
 paxos_builtin_check_execute(Oid builtin)

@@ -23,6 +23,7 @@
 #include "utils/syscache.h"
 #include "utils/typcache.h"
 
+#include "base/builtin_call.h"
 #include "base/compat.h"
 #include "command/expression_rules.h"
 #include "command/expression_write.h"
@@ -86,7 +87,7 @@ needs_row(Node *node, bool *in_when)
 static bool
 idle_call(Oid function)
 {
-	switch (function)
+	switch (paxos_builtin_of(function))
 	{
 		case PAXOS_F_RANDOM:
 		case F_GEN_RANDOM_UUID:

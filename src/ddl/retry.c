@@ -56,6 +56,7 @@
 #include "ddl/members.h"
 #include "ddl/propagate.h"
 #include "ddl/retry.h"
+#include "ddl/sequence_mode.h"
 #include "ddl/transaction.h"
 #include "replicated/held.h"
 #include "session/command_lock.h"
@@ -185,6 +186,7 @@ paxos_ddl_submit(PaxosDdlOp *op)
 		paxos_version_require_oldest();
 	if (op->extensions != NIL)
 		paxos_ddl_ask_extensions(op->extensions);
+	paxos_sequence_mode_of_new(op);
 	if (!lock_tables(op, &locked))
 		return false;
 	if (op->kind != PAXOS_DDL_RAISE)

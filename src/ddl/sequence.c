@@ -4,7 +4,8 @@
  *	  on, and how many values a session takes at once - and how a column gets one after it
  *	  was made.
  *
- * Each node has a sequence of its own for such a column, which counts in steps of
+ * An ordered sequence can be changed in any way.  Otherwise
+ * each node has a sequence of its own for such a column, which counts in steps of
  * PAXOS_SEQUENCE_STEP from the node's id (apply/definition.c).  So a value that is given for
  * all of them means, on each, the first of its own that is not below; and what would
  * change the step, or end or turn around a sequence where another node's goes on, is
@@ -45,6 +46,7 @@
 #include "deparse/table.h"
 #include "tables/object.h"
 #include "tables/object_use.h"
+#include "tables/ordered_sequence.h"
 #include "tables/sequence.h"
 #include "tables/table.h"
 
@@ -77,13 +79,16 @@ last_of_type(Oid type)
  * write back what differs: INCREMENT 1, where each node counts in steps of its own.
  */
 static bool
-is_so(const DefElem *e, const FormData_pg_sequence *s)
+is_so(const DefElem *e, const FormData_pg_sequence *s, bool ordered)
 {
 	bool given = e->arg != NULL;
 
+	/* The defaults of its bounds depend on other options. */
+	if (ordered && !given)
+		return false;
 	if (strcmp(e->defname, "increment") == 0)
 		return defGetInt64((DefElem *) e) == s->seqincrement ||
-			   defGetInt64((DefElem *) e) * PAXOS_SEQUENCE_STEP == s->seqincrement;
+			   (!ordered && defGetInt64((DefElem *) e) * PAXOS_SEQUENCE_STEP == s->seqincrement);
 	if (strcmp(e->defname, "minvalue") == 0)
 		return s->seqmin == (given ? defGetInt64((DefElem *) e) : 1);
 	if (strcmp(e->defname, "maxvalue") == 0)
@@ -99,6 +104,7 @@ List *
 paxos_sequence_others(Oid sequence, const List *options)
 {
 	HeapTuple tuple = SearchSysCache1(SEQRELID, ObjectIdGetDatum(sequence));
+	bool ordered = paxos_is_ordered(sequence);
 	List *others = NIL;
 	ListCell *lc;
 
@@ -106,7 +112,7 @@ paxos_sequence_others(Oid sequence, const List *options)
 		elog(ERROR, "cache lookup failed for sequence %u", sequence);
 	foreach (lc, options)
 	{
-		if (!is_so(lfirst_node(DefElem, lc), (Form_pg_sequence) GETSTRUCT(tuple)))
+		if (!is_so(lfirst_node(DefElem, lc), (Form_pg_sequence) GETSTRUCT(tuple), ordered))
 			others = lappend(others, lfirst(lc));
 	}
 	ReleaseSysCache(tuple);
@@ -214,6 +220,17 @@ column_is_identity(Oid table, AttrNumber attnum)
 	return result;
 }
 
+static Oid
+sequence_type(const DefElem *as)
+{
+	Oid type = typenameTypeId(NULL, defGetTypeName((DefElem *) as));
+
+	if (type != INT2OID && type != INT4OID && type != INT8OID)
+		ereport(ERROR, (errcode(ERRCODE_INVALID_PARAMETER_VALUE),
+						errmsg("sequence type must be smallint, integer, or bigint")));
+	return type;
+}
+
 /*
  * AS: what follows when a column has got another type.  ALTER TABLE has no word for it, so it
  * travels as ALTER SEQUENCE schema.table.column.
@@ -221,7 +238,7 @@ column_is_identity(Oid table, AttrNumber attnum)
 static bool
 alter_type(PaxosAlter *s, AttrNumber attnum, Oid sequence, const DefElem *as, CommandTag tag)
 {
-	Oid type = typenameTypeId(NULL, defGetTypeName((DefElem *) as));
+	Oid type = sequence_type(as);
 	HeapTuple tuple = SearchSysCache1(SEQRELID, ObjectIdGetDatum(sequence));
 	int64 max;
 
@@ -229,13 +246,54 @@ alter_type(PaxosAlter *s, AttrNumber attnum, Oid sequence, const DefElem *as, Co
 		elog(ERROR, "cache lookup failed for sequence %u", sequence);
 	max = ((Form_pg_sequence) GETSTRUCT(tuple))->seqmax;
 	ReleaseSysCache(tuple);
-	if (type != INT2OID && type != INT4OID && type != INT8OID)
-		ereport(ERROR, (errcode(ERRCODE_INVALID_PARAMETER_VALUE),
-						errmsg("sequence type must be smallint, integer, or bigint")));
 	if (max > last_of_type(type))
 		paxos_refuse(s->table, "a smaller type of a sequence", NULL);
 	appendStringInfo(&s->sql, "ALTER SEQUENCE %s.%s AS %s", paxos_alter_qualified(s),
 					 quote_identifier(get_attname(s->table, attnum, false)), format_type_be(type));
+	return paxos_alter_send(s, tag);
+}
+
+/* One option as ALTER SEQUENCE takes it.  Its value is checked at the slot. */
+static char *
+deparse_option(const PaxosAlter *s, DefElem *e)
+{
+	static const char *const numeric[] = {"increment", "minvalue", "maxvalue",
+										  "start",     "restart",  "cache"};
+
+	if (strcmp(e->defname, "cycle") == 0)
+		return boolVal(e->arg) ? "CYCLE" : "NO CYCLE";
+	if (strcmp(e->defname, "as") == 0)
+		return psprintf("AS %s", format_type_be(sequence_type(e)));
+	for (int i = 0; i < lengthof(numeric); i++)
+	{
+		if (strcmp(e->defname, numeric[i]) != 0)
+			continue;
+		if (e->arg != NULL)
+			return psprintf("%s " INT64_FORMAT, e->defname, defGetInt64(e));
+		return strcmp(e->defname, "restart") == 0 ? "RESTART" : psprintf("NO %s", e->defname);
+	}
+	paxos_refuse(s->table, "this change of a sequence", NULL);
+}
+
+/* An ordered sequence has the same options on all nodes, and can have any. */
+static bool
+alter_ordered(PaxosAlter *s, AttrNumber attnum, const List *options, CommandTag tag)
+{
+	List *seen = NIL;
+	ListCell *lc;
+
+	appendStringInfo(&s->sql, "ALTER SEQUENCE %s.%s", paxos_alter_qualified(s),
+					 quote_identifier(get_attname(s->table, attnum, false)));
+	foreach (lc, options)
+	{
+		DefElem *e = lfirst_node(DefElem, lc);
+
+		if (list_member(seen, makeString(e->defname)))
+			ereport(ERROR,
+					(errcode(ERRCODE_SYNTAX_ERROR), errmsg("conflicting or redundant options")));
+		seen = lappend(seen, makeString(e->defname));
+		appendStringInfo(&s->sql, " %s", deparse_option(s, e));
+	}
 	return paxos_alter_send(s, tag);
 }
 
@@ -247,6 +305,8 @@ alter_sequence(PaxosAlter *s, AttrNumber attnum, Oid sequence, const List *optio
 	options = paxos_sequence_others(sequence, options);
 	if (options == NIL)
 		return paxos_alter_nothing(s, tag);
+	if (paxos_is_ordered(sequence))
+		return alter_ordered(s, attnum, options, tag);
 	if (list_length(options) == 1 && strcmp(linitial_node(DefElem, options)->defname, "as") == 0)
 		return alter_type(s, attnum, sequence, linitial(options), tag);
 	appendStringInfo(&s->sql, "ALTER TABLE %s %s", paxos_alter_qualified(s),
@@ -393,7 +453,9 @@ append_options(PaxosAlter *s, const char *column, Oid sequence)
 					 paxos_deparse_sequence_options(paxos_alter_qualified(s), column, sequence));
 	if (next != options.seqstart)
 		appendStringInfo(&s->sql, " WITH " INT64_FORMAT,
-						 Min(next, options.seqmax - PAXOS_SEQUENCE_STEP));
+						 paxos_ordered_or_to_be(sequence)
+							 ? Max(Min(next, options.seqmax), options.seqmin)
+							 : Min(next, options.seqmax - PAXOS_SEQUENCE_STEP));
 }
 
 /* At the slot it is known by this form that the column's own sequence is meant. */

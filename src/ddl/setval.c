@@ -1,6 +1,7 @@
 /*
  * setval.c
- *	  setval() of a sequence that every node has: it raises the sequence on all of them.
+ *	  setval() of an interleaved sequence: it raises the sequence on all nodes.  For ordered ones see
+ *	  ddl/nextval.c.
  *
  * Each node draws numbers of its own from such a sequence, in steps of PAXOS_SEQUENCE_STEP
  * (apply/definition.c).  After a dump has been restored, or rows came with numbers of their own, a
@@ -36,6 +37,7 @@
 #include "base/shmem.h"
 #include "base/stand_aside.h"
 #include "command/command.h"
+#include "ddl/nextval.h"
 #include "ddl/restore.h"
 #include "ddl/retry.h"
 #include "ddl/setval.h"
@@ -112,6 +114,8 @@ paxos_setval(PG_FUNCTION_ARGS)
 	int64 first;
 
 	paxos_builtin_check_execute(replaced_function(fcinfo));
+	if (paxos_ordered_setval(sequence, value, called))
+		PG_RETURN_INT64(value);
 	if (paxos_shared == NULL || get_rel_relkind(sequence) != RELKIND_SEQUENCE ||
 		!write_command(&op, sequence, value))
 		PG_RETURN_INT64(plain_setval(sequence, value, called));
@@ -130,7 +134,8 @@ paxos_setval(PG_FUNCTION_ARGS)
 		(void) plain_setval(sequence, first, false);
 
 	/* Overtaken by a change of the definition: by the names it has now. */
-	while (write_command(&op, sequence, least) && !paxos_ddl_submit(&op))
+	while (!paxos_ordered_setval(sequence, value, called) && write_command(&op, sequence, least) &&
+		   !paxos_ddl_submit(&op))
 		CHECK_FOR_INTERRUPTS();
 
 	/*

@@ -53,6 +53,7 @@
 
 #include "deparse/grant.h"
 #include "deparse/object.h"
+#include "deparse/ordered_sequence.h"
 #include "deparse/query.h"
 #include "deparse/sequence.h"
 #include "deparse/table.h"
@@ -481,6 +482,8 @@ paxos_object_rest(const ObjectAddress *object, bool grantors)
 										  paxos_sequence_next(object->objectId)));
 		else
 			rest = deparse_view_defaults(rest, object);
+		if (paxos_is_ordered(object->objectId))
+			rest = lappend(rest, paxos_deparse_ordered(object->objectId));
 	}
 	rest = list_concat(rest, paxos_deparse_grants(object, grantors));
 	rest = deparse_comments(rest, object);

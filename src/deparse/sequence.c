@@ -18,6 +18,7 @@
 #include "deparse/query.h"
 #include "deparse/sequence.h"
 #include "deparse/table.h"
+#include "tables/ordered_sequence.h"
 #include "tables/sequence.h"
 #include "tables/table.h"
 
@@ -33,13 +34,37 @@ has_room(const FormData_pg_sequence *s, int64 by)
 				  : s->seqstart / 2 - s->seqmin / 2 > -by * PAXOS_SEQUENCE_STEP / 2;
 }
 
+bool
+paxos_sequence_can_interleave(Oid sequence)
+{
+	FormData_pg_sequence s = paxos_sequence_options(sequence);
+
+	return has_room(&s, s.seqincrement) &&
+		   (s.seqincrement == 1 || !OidIsValid(paxos_consensus_owner(sequence)));
+}
+
+/* All options of a sequence that is ordered, or about to be. */
+static char *
+ordered_options(const FormData_pg_sequence *s)
+{
+	return psprintf("AS %s INCREMENT BY " INT64_FORMAT " MINVALUE " INT64_FORMAT
+					" MAXVALUE " INT64_FORMAT " START WITH " INT64_FORMAT " CACHE " INT64_FORMAT
+					" %s",
+					format_type_be(s->seqtypid), s->seqincrement, s->seqmin, s->seqmax, s->seqstart,
+					s->seqcache, s->seqcycle ? "CYCLE" : "NO CYCLE");
+}
+
 char *
 paxos_sequence_definition(const ObjectAddress *object)
 {
 	FormData_pg_sequence s = paxos_sequence_options(object->objectId);
 	int64 by = paxos_sequence_step(s.seqincrement);
+	bool permanent = get_rel_persistence(object->objectId) == RELPERSISTENCE_PERMANENT;
 
-	if (get_rel_persistence(object->objectId) != RELPERSISTENCE_PERMANENT || !has_room(&s, by))
+	if (permanent && paxos_ordered_or_to_be(object->objectId))
+		return psprintf("CREATE SEQUENCE %s %s", paxos_qualified_name(object->objectId),
+						ordered_options(&s));
+	if (!permanent || !has_room(&s, by))
 		ereport(ERROR,
 				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 				 errmsg("%s cannot be replicated", getObjectDescription(object, false)),
@@ -59,6 +84,9 @@ paxos_deparse_sequence_options(const char *table, const char *column, Oid sequen
 {
 	FormData_pg_sequence s = paxos_sequence_options(sequence);
 	const char *name = quote_identifier(column);
+
+	if (paxos_ordered_or_to_be(sequence))
+		return psprintf("ALTER SEQUENCE %s.%s %s RESTART", table, name, ordered_options(&s));
 
 	/* In a dump, START has been rounded up already, for the node that it comes from. */
 	if (s.seqincrement == PAXOS_SEQUENCE_STEP &&

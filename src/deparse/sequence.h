@@ -28,4 +28,7 @@ extern List *paxos_deparse_sequence_comments(Oid table);
  */
 extern List *paxos_deparse_sequences(Oid table);
 
+/* Do the options of this ordered sequence leave each node numbers of its own? */
+extern bool paxos_sequence_can_interleave(Oid sequence);
+
 #endif /* PAXOS_DEPARSE_SEQUENCE_H */

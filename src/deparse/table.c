@@ -70,6 +70,7 @@
 #include "tables/constraint.h"
 #include "tables/object.h"
 #include "tables/object_use.h"
+#include "tables/ordered_sequence.h"
 #include "tables/table.h"
 
 /* ------------------------------------------------------------------
@@ -272,8 +273,9 @@ paxos_deparse_reloptions(StringInfo out, const char *prefix, Oid relid, bool *an
 static bool
 can_spread(Form_pg_sequence s)
 {
-	return (s->seqincrement == 1 || s->seqincrement == PAXOS_SEQUENCE_STEP) && !s->seqcycle &&
-		   s->seqmax - PAXOS_SEQUENCE_STEP >= s->seqstart;
+	return ((s->seqincrement == 1 || s->seqincrement == PAXOS_SEQUENCE_STEP) && !s->seqcycle &&
+			s->seqmax - PAXOS_SEQUENCE_STEP >= s->seqstart) ||
+		   paxos_ordered_or_to_be(s->seqrelid);
 }
 
 /*
@@ -297,7 +299,8 @@ check_sequence(Oid sequence, const char *column, bool spread)
 					column),
 			 errdetail("The sequence of each node advances in steps of %d; INCREMENT, CYCLE and a "
 					   "small MAXVALUE are not supported.",
-					   PAXOS_SEQUENCE_STEP)));
+					   PAXOS_SEQUENCE_STEP),
+			 errhint("With paxos.sequences = 'ordered' all options are supported.")));
 	return s;
 }
 
@@ -530,10 +533,13 @@ paxos_deparse_column(StringInfo out, Relation rel, AttrNumber attnum, bool sprea
 
 		appendStringInfo(out,
 						 " GENERATED %s AS IDENTITY (START WITH " INT64_FORMAT
-						 " MINVALUE " INT64_FORMAT " MAXVALUE " INT64_FORMAT " CACHE " INT64_FORMAT
-						 ")",
+						 " MINVALUE " INT64_FORMAT " MAXVALUE " INT64_FORMAT " CACHE " INT64_FORMAT,
 						 att->attidentity == ATTRIBUTE_IDENTITY_ALWAYS ? "ALWAYS" : "BY DEFAULT",
 						 s->seqstart, s->seqmin, s->seqmax, s->seqcache);
+		if (s->seqincrement != 1 &&
+			(s->seqincrement != PAXOS_SEQUENCE_STEP || paxos_ordered_or_to_be(identity)))
+			appendStringInfo(out, " INCREMENT BY " INT64_FORMAT, s->seqincrement);
+		appendStringInfoString(out, s->seqcycle ? " CYCLE)" : ")");
 	}
 	else if (instead != NULL)
 		appendStringInfo(out, " DEFAULT %s", instead);

@@ -30,6 +30,10 @@ static const struct
 	int n_types;
 	Oid types[3];
 } replacements[] = {{"setval", 3, {REGCLASSOID, INT8OID, BOOLOID}},
+					{"nextval", 1, {REGCLASSOID}},
+					{"currval", 1, {REGCLASSOID}},
+					{"lastval", 0, {InvalidOid}},
+					{"refresh_sequence", 1, {REGCLASSOID}},
 					{"pg_notify", 2, {TEXTOID, TEXTOID}},
 					{"advisory_lock", 2, {INT8OID, OIDOID}},
 					{"advisory_try", 2, {INT8OID, OIDOID}},

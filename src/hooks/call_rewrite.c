@@ -3,7 +3,7 @@
  *	  What a query says and is to mean something more where there are other nodes, replaced when the query
  *	  is planned: calls of setval(), pg_notify() and pg_advisory_lock() with its kin become calls of
  *	  functions of ours (ddl/setval.c, writeset/notifications.c, keeper/advisory.c), and xmin of a consensus
- *	  table becomes the version of the row (hooks/row_version.c).
+ *	  table becomes the version of the row (hooks/row_version.c).  For nextval() see hooks/sequence_calls.c.
  *
  * Every query is looked through once, and most have nothing of that: so nothing is copied or looked up
  * before something has been found.
@@ -37,8 +37,10 @@
 #include "ddl/setval.h"
 #include "hooks/call_rewrite.h"
 #include "hooks/row_version.h"
+#include "hooks/sequence_calls.h"
 #include "hooks/unplanned_calls.h"
 #include "keeper/advisory.h"
+#include "tables/ordered_sequence.h"
 #include "writeset/notifications.h"
 
 static planner_hook_type previous_planner = NULL;
@@ -48,11 +50,12 @@ typedef struct Looking
 {
 	const PaxosQueryLevel *level;
 	bool versions; /* xmin of a consensus table has been found */
+	bool identity; /* so has the default of an identity column */
 } Looking;
 
 /* In whatever letters: what SQL makes small is written in capitals by many. */
-static bool
-has_word(const char *text, const char *word)
+bool
+paxos_text_has_word(const char *text, const char *word)
 {
 	int len = (int) strlen(word);
 
@@ -67,7 +70,8 @@ has_word(const char *text, const char *word)
 bool
 paxos_text_names_replaced(const char *text)
 {
-	return has_word(text, "pg_notify") || has_word(text, "setval") || has_word(text, "_advisory_");
+	return paxos_text_has_word(text, "pg_notify") || paxos_text_has_word(text, "setval") ||
+		   paxos_text_has_word(text, "_advisory_") || paxos_text_names_sequence_call(text);
 }
 
 /* The same of a stored expression tree. */
@@ -87,7 +91,7 @@ tree_names_replaced(const char *tree)
 		if (strstr(tree, signs[i]) != NULL)
 			return true;
 	}
-	return false;
+	return paxos_tree_names_sequence_call(tree);
 }
 
 /* A text column of pg_proc; empty if it is null. */
@@ -140,6 +144,7 @@ paxos_replace_call(FuncExpr *call)
 			if (call->funcid >= F_PG_ADVISORY_LOCK_INT8 &&
 				call->funcid <= F_PG_TRY_ADVISORY_XACT_LOCK_SHARED_INT4_INT4)
 				paxos_advisory_replace(call);
+			paxos_sequence_replace_call(call);
 			break;
 	}
 	return call->funcid != called;
@@ -157,6 +162,9 @@ look_through(Node *node, void *context)
 	{
 		case T_Const: /* thousands, in some INSERTs */
 		case T_Param:
+			return false;
+		case T_NextValueExpr:
+			l->identity = true;
 			return false;
 		case T_Var:
 			l->versions =
@@ -211,6 +219,8 @@ plan(Query *query, const char *text, int options, ParamListInfo params)
 		(void) look_through((Node *) query, &l);
 		if (l.versions)
 			query = paxos_row_version_replace(query);
+		if (l.identity && paxos_ordered_any())
+			query = (Query *) paxos_sequence_replace_identities((Node *) query);
 	}
 	return previous_planner(query, text, options, params);
 }

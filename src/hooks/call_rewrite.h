@@ -16,6 +16,7 @@ extern void paxos_replace_calls(Node *expression);
 
 /* Might this SQL text name one of the functions? */
 extern bool paxos_text_names_replaced(const char *text);
+extern bool paxos_text_has_word(const char *text, const char *word);
 
 /* Behind the planner hooks that look at what a statement compares. */
 extern void paxos_replaced_install_hooks(void);

@@ -17,6 +17,7 @@
  */
 #include "postgres.h"
 
+#include "base/builtin_call.h"
 #include "base/compat.h"
 
 #include PAXOS_EXPLAIN_HEADER
@@ -456,8 +457,9 @@ find_sequences(Node *node, Sequences *found)
 	else if (IsA(node, FuncExpr))
 	{
 		FuncExpr *call = (FuncExpr *) node;
+		Oid function = paxos_builtin_of(call->funcid);
 
-		if (call->funcid == F_NEXTVAL || call->funcid == F_CURRVAL)
+		if (function == F_NEXTVAL || function == F_CURRVAL)
 		{
 			Const *name = linitial(call->args);
 
@@ -466,7 +468,7 @@ find_sequences(Node *node, Sequences *found)
 			else
 				found->unknown = true;
 		}
-		else if (call->funcid == F_LASTVAL)
+		else if (function == F_LASTVAL)
 			found->unknown = true;
 	}
 	return expression_tree_walker(node, find_sequences, found);

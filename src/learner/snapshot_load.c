@@ -391,7 +391,8 @@ begin_settings(void)
 static bool
 is_replaced(const char *name)
 {
-	static const char *const names[] = {"request", "window", "set_part", "recorded", "change"};
+	static const char *const names[] = {"request",  "window", "set_part",
+										"recorded", "change", "sequence_range"};
 
 	for (int i = 0; i < lengthof(names); i++)
 	{

@@ -38,6 +38,7 @@
 #include "apply/binding.h"
 #include "apply/default_privileges.h"
 #include "apply/object.h"
+#include "apply/ordered_sequence.h"
 #include "apply/statement.h"
 #include "command/command.h"
 #include "deparse/grant.h"
@@ -227,6 +228,8 @@ run_rest(const char *sql)
 				sequence, defGetInt64(linitial_node(DefElem, ((AlterSeqStmt *) stmt)->options)));
 		return;
 	}
+	if (paxos_ordered_apply(stmt, InvalidOid))
+		return;
 	if (IsA(stmt, GrantStmt))
 		paxos_snapshot_grant(list_make1(pstrdup(sql)), InvalidOid);
 	else

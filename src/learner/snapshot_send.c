@@ -83,6 +83,7 @@
 #include "learner/snapshot_text.h"
 #include "replicated/database.h"
 #include "tables/object.h"
+#include "tables/ordered_sequence.h"
 #include "tables/table.h"
 
 #define PIECE_BYTES (1024 * 1024)
@@ -350,6 +351,8 @@ paxos_sql_snapshot_open(PG_FUNCTION_ARGS)
 	}
 	if (OidIsValid(database) && has_rows(database))
 		(void) add_part(0, database, "");
+	if (paxos_ordered_any())
+		(void) add_part(0, paxos_internal_relid("sequence_range"), "");
 	(void) add_part(0, paxos_internal_relid("configuration"),
 					psprintf(" WHERE slot <= " UINT64_FORMAT, kept_slot));
 	hold_log();
@@ -485,6 +488,7 @@ paxos_sql_snapshot_parts(PG_FUNCTION_ARGS)
 			{
 				rest = list_concat(rest, paxos_sequences_describe(part->relid));
 				afterwards = list_concat(afterwards, paxos_deparse_sequence_comments(part->relid));
+				afterwards = list_concat(afterwards, paxos_sequences_describe_ordered(part->relid));
 			}
 			values[7] = CStringGetTextDatum(paxos_deparse_consensus_table(part->relid, true));
 			values[8] = array_of(rest);

@@ -29,8 +29,10 @@
 
 #include "apply/statement.h"
 #include "base/shmem.h"
+#include "deparse/ordered_sequence.h"
 #include "learner/snapshot_sequences.h"
 #include "session/yield.h"
+#include "tables/ordered_sequence.h"
 #include "tables/sequence.h"
 #include "tables/table.h"
 
@@ -42,6 +44,7 @@ typedef struct Sequence
 	char *name;
 	int64 start;
 	int64 next;
+	bool ordered; /* a later statement of the snapshot makes it so */
 } Sequence;
 
 List *
@@ -62,19 +65,48 @@ paxos_sequences_describe(Oid table)
 			statements,
 			psprintf("CREATE SEQUENCE %s AS %s MINVALUE " INT64_FORMAT " MAXVALUE " INT64_FORMAT
 					 " START " INT64_FORMAT " CACHE " INT64_FORMAT " RESTART " INT64_FORMAT
-					 " OWNED BY %s.%s",
+					 "%s OWNED BY %s.%s",
 					 quote_identifier(paxos_relation_name(sequence)), format_type_be(s.seqtypid),
-					 s.seqmin, s.seqmax, s.seqstart, s.seqcache, Min(next, s.seqmax),
+					 s.seqmin, s.seqmax, s.seqstart, s.seqcache, Max(Min(next, s.seqmax), s.seqmin),
+					 paxos_is_ordered(sequence) ? " NO CYCLE" : "",
 					 identity ? "identity" : "serial", quote_identifier(column)));
 	}
 	return statements;
+}
+
+List *
+paxos_sequences_describe_ordered(Oid table)
+{
+	List *statements = NIL;
+	ListCell *lc;
+
+	foreach (lc, getOwnedSequences(table))
+	{
+		if (paxos_is_ordered(lfirst_oid(lc)))
+			statements = lappend(statements, paxos_deparse_ordered(lfirst_oid(lc)));
+	}
+	return statements;
+}
+
+/* Only the description of an ordered sequence has this option. */
+static bool
+is_described_as_ordered(const CreateSeqStmt *stmt)
+{
+	ListCell *lc;
+
+	foreach (lc, stmt->options)
+	{
+		if (strcmp(lfirst_node(DefElem, lc)->defname, "cycle") == 0)
+			return true;
+	}
+	return false;
 }
 
 static Sequence *
 note_sequence(PaxosSnapshotSequences *all, List **list, int64 table_id, Oid sequence)
 {
 	MemoryContext old = MemoryContextSwitchTo(all->cxt);
-	Sequence *s = palloc(sizeof(Sequence));
+	Sequence *s = palloc0(sizeof(Sequence));
 
 	s->table_id = table_id;
 	s->column = paxos_ddl_column_of_sequence(sequence);
@@ -154,6 +186,7 @@ paxos_sequences_load(PaxosSnapshotSequences *all, int64 table_id, Oid table, Lis
 		Sequence *s = note_sequence(all, &all->loaded, table_id, make_as_described(table, stmt));
 
 		s->name = MemoryContextStrdup(all->cxt, stmt->sequence->relname);
+		s->ordered = is_described_as_ordered(stmt);
 	}
 	foreach (lc, getOwnedSequences(table))
 	{
@@ -206,8 +239,11 @@ paxos_sequences_finish(PaxosSnapshotSequences *all)
 		Sequence *s = lfirst(lc);
 		const Sequence *replaced = find_replaced(all, s);
 
-		paxos_sequence_spread_column(s->relid, choose_start(s, replaced),
-									 replaced != NULL ? Max(s->next, replaced->next) : s->next);
+		if (s->ordered && replaced != NULL && replaced->next > s->next)
+			paxos_sequence_set_position(s->relid, (px_sequence_position){replaced->next, false});
+		if (!s->ordered)
+			paxos_sequence_spread_column(s->relid, choose_start(s, replaced),
+										 replaced != NULL ? Max(s->next, replaced->next) : s->next);
 		if (OidIsValid(get_relname_relid(s->name, get_rel_namespace(s->relid))))
 			taken = lappend(taken, s);
 		else

@@ -29,4 +29,7 @@ extern void paxos_sequences_load(PaxosSnapshotSequences *all, int64 table_id, Oi
 /* All tables are in their schemas: the sequences get their names, and this node's numbers. */
 extern void paxos_sequences_finish(PaxosSnapshotSequences *all);
 
+/* On the source: statements that make the table's ordered sequences so, once it is in its place. */
+extern List *paxos_sequences_describe_ordered(Oid table);
+
 #endif /* PAXOS_LEARNER_SNAPSHOT_SEQUENCES_H */

@@ -1,6 +1,7 @@
 /*
  * sequence.c
- *	  Sequences that every node has: each node draws numbers of its own from them.
+ *	  The local relations of replicated sequences, and the arithmetic of interleaved ones, from which each
+ *	  node draws numbers of its own.  For ordered sequences see tables/ordered_sequence.c.
  *
  * The numbers of all nodes are start + by * m; those of one node have the m that leave the remainder
  * of its id (PAXOS_SEQUENCE_STEP).  A number is never given twice by what is done here: the sequence
@@ -25,12 +26,14 @@
 #include "nodes/makefuncs.h"
 #include "storage/bufmgr.h"
 #include "storage/bufpage.h"
+#include "storage/lmgr.h"
 #include "utils/lsyscache.h"
 #include "utils/rel.h"
 #include "utils/syscache.h"
 
 #include "base/compat.h"
 #include "base/shmem.h"
+#include "tables/ordered_sequence.h"
 #include "tables/sequence.h"
 #include "tables/table.h"
 
@@ -47,8 +50,8 @@ number(const char *name, int64 value)
 	return makeDefElem(pstrdup(name), (Node *) makeFloat(psprintf(INT64_FORMAT, value)), -1);
 }
 
-static void
-alter(Oid sequence, List *options)
+void
+paxos_sequence_alter(Oid sequence, List *options)
 {
 	AlterSeqStmt *stmt = makeNode(AlterSeqStmt);
 
@@ -64,22 +67,47 @@ restart(Oid sequence, int64 least)
 {
 	FormData_pg_sequence s = paxos_sequence_options(sequence);
 	int64 first;
+	bool any_left = paxos_sequence_own_from(&s, least, &first);
 
-	if (!paxos_sequence_first_own(s.seqstart, s.seqincrement / PAXOS_SEQUENCE_STEP, least,
-								  &first) ||
-		first < s.seqmin || first > s.seqmax)
+	if (!any_left)
 		first = s.seqincrement > 0 ? s.seqmax : s.seqmin;
-	alter(sequence, list_make1(number("restart", first)));
+	paxos_sequence_alter(sequence, list_make1(number("restart", first)));
+	if (!any_left)
+		paxos_sequence_set_position(sequence, (px_sequence_position){first, true});
 }
 
 void
 paxos_sequence_spread(Oid sequence)
 {
 	int64 next = paxos_sequence_next(sequence);
-	int64 by = paxos_sequence_step(paxos_sequence_options(sequence).seqincrement);
+	FormData_pg_sequence s = paxos_sequence_options(sequence);
+	int64 increment;
 
-	alter(sequence, list_make1(number("increment", by * PAXOS_SEQUENCE_STEP)));
-	restart(sequence, next);
+	if (paxos_ordered_seed != 0)
+		paxos_ordered_create(sequence, &(px_sequence_position){s.seqstart, false});
+	else if (!pg_mul_s64_overflow(paxos_sequence_step(s.seqincrement), PAXOS_SEQUENCE_STEP,
+								  &increment)) /* else a snapshot is about to make it ordered */
+	{
+		paxos_sequence_alter(sequence, list_make1(number("increment", increment)));
+		restart(sequence, next);
+	}
+}
+
+void
+paxos_sequence_adopt_column(Oid sequence, bool new_table)
+{
+	int64 start = paxos_sequence_options(sequence).seqstart;
+	px_sequence_position position = {start, false};
+
+	if (paxos_is_ordered(sequence))
+		return;
+	if (!new_table)
+		position = paxos_sequence_position(sequence);
+	if (paxos_ordered_seed != 0)
+		paxos_ordered_create(sequence, &position);
+	else
+		paxos_sequence_spread_column(sequence, start,
+									 new_table ? PG_INT64_MIN : paxos_sequence_next(sequence));
 }
 
 void
@@ -90,8 +118,8 @@ paxos_sequence_spread_column(Oid sequence, int64 start, int64 least)
 
 	if (!paxos_sequence_first_own(start, 1, start, &first) || first > max)
 		first = max;
-	alter(sequence, list_make3(number("increment", PAXOS_SEQUENCE_STEP), number("start", first),
-							   number("restart", first)));
+	paxos_sequence_alter(sequence, list_make3(number("increment", PAXOS_SEQUENCE_STEP),
+											  number("start", first), number("restart", first)));
 	if (least > first)
 		paxos_sequence_raise(sequence, least);
 }
@@ -100,19 +128,26 @@ void
 paxos_sequence_become(Oid sequence, const CreateSeqStmt *definition)
 {
 	int64 next = paxos_sequence_next(sequence);
-	List *options = NIL;
+	List *options = list_make1(makeDefElem("cycle", (Node *) makeBoolean(false), -1));
 	ListCell *lc;
 
+	/* A snapshot describes an ordered sequence as an interleaved one first. */
+	paxos_ordered_forget(sequence);
 	foreach (lc, definition->options)
 	{
 		DefElem *e = lfirst_node(DefElem, lc);
+		int64 increment;
 
-		options = lappend(options, strcmp(e->defname, "increment") != 0
-									   ? e
-									   : number("increment", defGetInt64(e) * PAXOS_SEQUENCE_STEP));
+		if (strcmp(e->defname, "increment") == 0)
+			e = number("increment",
+					   pg_mul_s64_overflow(defGetInt64(e), PAXOS_SEQUENCE_STEP, &increment)
+						   ? PAXOS_SEQUENCE_STEP
+						   : increment);
+		if (strcmp(e->defname, "cycle") != 0)
+			options = lappend(options, e);
 	}
 	/* The position differs between nodes, and must not fail the check against the new bounds. */
-	alter(sequence, lappend(options, makeDefElem("restart", NULL, -1)));
+	paxos_sequence_alter(sequence, lappend(options, makeDefElem("restart", NULL, -1)));
 	restart(sequence, next);
 }
 
@@ -124,11 +159,74 @@ paxos_sequence_become(Oid sequence, const CreateSeqStmt *definition)
 void
 paxos_sequence_change(const ObjectAddress *object, Node *stmt)
 {
-	if (IsA(stmt, CreateSeqStmt))
+	if (paxos_is_ordered(object->objectId))
+		paxos_ordered_alter(object->objectId, IsA(stmt, CreateSeqStmt)
+												  ? ((CreateSeqStmt *) stmt)->options
+												  : castNode(AlterSeqStmt, stmt)->options);
+	else if (IsA(stmt, CreateSeqStmt))
 		paxos_sequence_become(object->objectId, (CreateSeqStmt *) stmt);
 	else
 		restart(object->objectId,
 				defGetInt64(linitial_node(DefElem, castNode(AlterSeqStmt, stmt)->options)));
+}
+
+void
+paxos_sequence_alter_in_place(Oid sequence, List *options)
+{
+	px_sequence_position position = paxos_sequence_position(sequence);
+
+	paxos_sequence_alter(sequence, lappend(list_copy(options), makeDefElem("restart", NULL, -1)));
+	paxos_sequence_set_position(sequence, position);
+}
+
+List *
+paxos_sequence_option_list(const FormData_pg_sequence *s)
+{
+	return list_concat(
+		list_make4(number("increment", s->seqincrement), number("minvalue", s->seqmin),
+				   number("maxvalue", s->seqmax), number("start", s->seqstart)),
+		list_make3(number("cache", s->seqcache),
+				   makeDefElem("as", (Node *) makeTypeNameFromOid(s->seqtypid, -1), -1),
+				   makeDefElem("cycle", (Node *) makeBoolean(s->seqcycle), -1)));
+}
+
+/* ------------------------------------------------------------------
+ * Changing the mode
+ * ------------------------------------------------------------------
+ */
+
+void
+paxos_sequence_to_ordered(Oid sequence, int64 start)
+{
+	FormData_pg_sequence s = paxos_sequence_options(sequence);
+	px_sequence_position position = paxos_sequence_position(sequence);
+	int64 first = s.seqstart;
+
+	/* A node that has drawn nothing must not keep the sequence from starting at START. */
+	if (!OidIsValid(paxos_consensus_owner(sequence)))
+		(void) paxos_sequence_own_from(&s, s.seqstart, &first);
+	if (!position.called && position.value == first)
+		position.value = start;
+	paxos_sequence_alter_in_place(
+		sequence, list_make2(number("increment", paxos_sequence_step(s.seqincrement)),
+							 number("start", start)));
+	paxos_sequence_set_position(sequence, position);
+	paxos_ordered_create(sequence, NULL);
+}
+
+void
+paxos_sequence_to_interleaved(Oid sequence)
+{
+	FormData_pg_sequence s = paxos_sequence_options(sequence);
+	int64 next;
+
+	paxos_ordered_end(sequence);
+	next = paxos_sequence_next(sequence);
+	paxos_sequence_alter_in_place(
+		sequence, list_make1(number("increment", s.seqincrement * PAXOS_SEQUENCE_STEP)));
+	if (OidIsValid(paxos_consensus_owner(sequence)))
+		paxos_sequence_spread_column(sequence, s.seqstart, PG_INT64_MIN);
+	restart(sequence, next);
 }
 
 /* ------------------------------------------------------------------
@@ -262,16 +360,84 @@ skip_logged(Form_pg_sequence_data row, Buffer buffer, int64 increment, int64 fir
 	return true;
 }
 
+static void
+write_row(Relation rel, Buffer buffer, HeapTuple tuple, px_sequence_position position)
+{
+	Form_pg_sequence_data row = (Form_pg_sequence_data) GETSTRUCT(tuple);
+
+	START_CRIT_SECTION();
+	row->last_value = position.value;
+	row->is_called = position.called;
+	row->log_cnt = 0;
+	MarkBufferDirty(buffer);
+	if (RelationNeedsWAL(rel))
+	{
+		xl_seq_rec record;
+		XLogRecPtr end;
+
+		XLogBeginInsert();
+		XLogRegisterBuffer(0, buffer, REGBUF_WILL_INIT);
+		PaxosSetSequenceRecord(&record, rel);
+		XLogRegisterData((char *) &record, sizeof(record));
+		XLogRegisterData((char *) tuple->t_data, tuple->t_len);
+		end = XLogInsert(RM_SEQ_ID, XLOG_SEQ_LOG);
+		PageSetLSN(BufferGetPage(buffer), end); /* a macro, which names it twice */
+	}
+	END_CRIT_SECTION();
+}
+
+px_sequence_position
+paxos_sequence_position(Oid sequence)
+{
+	Relation rel = relation_open(sequence, AccessShareLock);
+	HeapTupleData tuple;
+	Buffer buffer;
+	Form_pg_sequence_data row = lock_row(rel, &buffer, &tuple);
+	px_sequence_position position = {row->last_value, row->is_called};
+
+	UnlockReleaseBuffer(buffer);
+	relation_close(rel, AccessShareLock);
+	return position;
+}
+
+void
+paxos_sequence_set_position(Oid sequence, px_sequence_position position)
+{
+	Relation rel = relation_open(sequence, AccessShareLock);
+	HeapTupleData tuple;
+	Buffer buffer;
+	Form_pg_sequence_data row = lock_row(rel, &buffer, &tuple);
+
+	if (row->last_value != position.value || row->is_called != position.called)
+		write_row(rel, buffer, &tuple, position);
+	UnlockReleaseBuffer(buffer);
+	relation_close(rel, AccessShareLock);
+}
+
+void
+paxos_sequence_show_position(Oid sequence, px_sequence_position position)
+{
+	if (!ConditionalLockRelationOid(sequence, RowExclusiveLock))
+		return;
+	if (paxos_is_ordered(sequence))
+		paxos_sequence_set_position(sequence, position);
+	UnlockRelationOid(sequence, RowExclusiveLock);
+}
+
 void
 paxos_sequence_raise(Oid sequence, int64 least)
 {
 	FormData_pg_sequence s = paxos_sequence_options(sequence);
-	Relation rel = relation_open(sequence, NoLock);
+	Relation rel;
 	HeapTupleData tuple;
 	Buffer buffer;
 	Form_pg_sequence_data row;
 	int64 first;
 	int64 next;
+
+	if (paxos_is_ordered(sequence))
+		return;
+	rel = relation_open(sequence, NoLock);
 
 	/* nothing left: it ends, and nextval() says so */
 	if (!paxos_sequence_own_from(&s, least, &first))
@@ -280,27 +446,9 @@ paxos_sequence_raise(Oid sequence, int64 least)
 	next = next_of(row, s.seqincrement);
 	if ((s.seqincrement > 0 ? next < first : next > first) &&
 		!skip_logged(row, buffer, s.seqincrement, first))
-	{
-		START_CRIT_SECTION();
-		row->last_value = first;
-		row->is_called = !paxos_sequence_own_from(&s, first, &next) || next != first;
-		row->log_cnt = 0;
-		MarkBufferDirty(buffer);
-		if (RelationNeedsWAL(rel))
-		{
-			xl_seq_rec record;
-			XLogRecPtr end;
-
-			XLogBeginInsert();
-			XLogRegisterBuffer(0, buffer, REGBUF_WILL_INIT);
-			PaxosSetSequenceRecord(&record, rel);
-			XLogRegisterData((char *) &record, sizeof(record));
-			XLogRegisterData((char *) tuple.t_data, tuple.t_len);
-			end = XLogInsert(RM_SEQ_ID, XLOG_SEQ_LOG);
-			PageSetLSN(BufferGetPage(buffer), end); /* a macro, which names it twice */
-		}
-		END_CRIT_SECTION();
-	}
+		write_row(rel, buffer, &tuple,
+				  (px_sequence_position){first, !paxos_sequence_own_from(&s, first, &next) ||
+													next != first});
 	UnlockReleaseBuffer(buffer);
 	relation_close(rel, NoLock);
 }

@@ -10,11 +10,16 @@
 #include "nodes/nodes.h"
 #include "nodes/parsenodes.h"
 
-/* A sequence that has just become ours counts in steps of its own from now on. */
+#include "core/px_sequence.h"
+
+/* A sequence has just become replicated.  It is ordered if the command says so, and else interleaved. */
 extern void paxos_sequence_spread(Oid sequence);
 
+/* The same for that of a column.  In a new table it begins at START. */
+extern void paxos_sequence_adopt_column(Oid sequence, bool new_table);
+
 /*
- * The same for the sequence of a column, which counts up by one.  It starts at this node's first
+ * Interleave the sequence of a column, which counts up by one.  It starts at this node's first
  * number not below 'start', and continues at the first not below 'least'.
  */
 extern void paxos_sequence_spread_column(Oid sequence, int64 start, int64 least);
@@ -30,6 +35,25 @@ extern void paxos_sequence_change(const ObjectAddress *object, Node *stmt);
  * none.  A column that was serial before it got an identity has both.
  */
 extern Oid paxos_sequence_of_column(Oid table, const char *column, bool identity);
+
+/* A change of mode, at its slot.  'start' becomes START. */
+extern void paxos_sequence_to_ordered(Oid sequence, int64 start);
+extern void paxos_sequence_to_interleaved(Oid sequence);
+
+/*
+ * ALTER SEQUENCE on this node.  The second takes no RESTART, and does not check the position against new
+ * bounds, because it differs between nodes.
+ */
+extern void paxos_sequence_alter(Oid sequence, List *options);
+extern void paxos_sequence_alter_in_place(Oid sequence, List *options);
+extern List *paxos_sequence_option_list(const FormData_pg_sequence *s);
+
+/* last_value and is_called of the local relation.  A change is not undone by a rollback. */
+extern px_sequence_position paxos_sequence_position(Oid sequence);
+extern void paxos_sequence_set_position(Oid sequence, px_sequence_position position);
+
+/* The same for readers of an ordered sequence.  Does nothing while a transaction alters it. */
+extern void paxos_sequence_show_position(Oid sequence, px_sequence_position position);
 
 /* What the catalog says of a sequence. */
 extern FormData_pg_sequence paxos_sequence_options(Oid sequence);

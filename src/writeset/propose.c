@@ -846,6 +846,8 @@ may_propose_again(const PaxosWriteSet *w, const PaxosCommandResult *verdict, int
 		   w->snapshot == 0 && attempt < MAX_CONFLICTS && paxos_is_doomed() == PAXOS_NOT_DOOMED;
 }
 
+void (*paxos_writeset_before_proposal)(void) = NULL;
+
 static void
 propose(PaxosCapture *set, bool repeatable)
 {
@@ -863,6 +865,8 @@ propose(PaxosCapture *set, bool repeatable)
 	bool leaves = repeatable && may_be_left(set, local, notifies);
 	bool versions;
 
+	if (paxos_writeset_before_proposal != NULL)
+		paxos_writeset_before_proposal();
 	paxos_writeset_check();
 	replicated = table_open(paxos_internal_relid("replicated"), RowExclusiveLock);
 	if (paxos_is_serializable())

@@ -19,6 +19,9 @@ extern void paxos_writeset_install_hooks(void); /* writeset/propose.c */
  */
 extern bool paxos_writeset_certify(void);
 
+/* Called before a set is proposed, if not NULL.  It may add steps, or raise an error. */
+extern void (*paxos_writeset_before_proposal)(void);
+
 /* All that it has changed has been rolled back: as if it began now. */
 extern void paxos_writeset_begin_anew(void);
 

@@ -23,7 +23,7 @@ decide peers => qw(
   accept accept_slots caught_up check_extensions check_function check_roles check_statement compare_digests lock_table unlock_tables
   configure create_extension deliver_messages fetch form_begin form_contents form_identity form_lock form_probe form_reach
   form_record form_unlock forward forward_batches greet hand_over introduce is_instance join_record pre_vote
-  prepare readmit snapshot_objects snapshot_open snapshot_parts snapshot_read transfer try_statement verified);
+  prepare readmit sequence_next snapshot_objects snapshot_open snapshot_parts snapshot_read transfer try_statement verified);
 
 # Anybody may call these, but with these arguments they need a privilege on something else.
 my %guarded = (
@@ -48,6 +48,10 @@ my %guarded = (
 	paxos_wait => q{'secret'},
 	kv_number => q{'k', '(0,1)', 2},
 	subscription_owner => q{'any'},
+	paxos_set_sequence_mode => q{'secret_id_seq', 'ordered'},
+	currval => q{'secret_id_seq'},
+	lastval => '',
+	nextval => q{'secret_id_seq'},
 	setval => q{'secret_id_seq', 5, true});
 decide guarded => keys %guarded;
 
@@ -68,6 +72,8 @@ my %open = (
 	object_definition => q{'pg_class'::regclass, 'shown'::regclass},
 	own_position => '1',
 	pg_notify => q{'a', 'b'},
+	paxos_sequence_mode => q{'secret_id_seq'},
+	refresh_sequence => q{'secret_id_seq'},
 	row_version => 'ROW(1)',
 	session_vouched => '77');
 decide open => keys %open;
@@ -79,7 +85,8 @@ decide unusable => 'paxos_position';
 
 decide hidden => qw(
   acceptor becoming change configuration journal_file keeper kv kv_version kv_versions lock locks log log_entry member_memory node
-  notification recorded replicated replicated_database request session sessions set_part subscription verification window zone_files);
+  notification ordered_sequence recorded replicated replicated_database request sequence_range
+  session sessions set_part subscription verification window zone_files);
 decide readable => qw(
   activity alarms changes_kept latencies lock_waits members object objects snapshot_progress stats status tables
   unportable_definitions);
@@ -121,6 +128,8 @@ INSERT INTO paxos.subscription (name, position) VALUES ('$secret', 0);
 SELECT paxos_session_open('1h', '$secret', 77);
 SELECT paxos_lock('$secret', session => 77);
 END
+
+$n->sql('REVOKE EXECUTE ON FUNCTION pg_catalog.lastval FROM PUBLIC');
 
 my $members = "JOIN pg_depend d ON (d.classid, d.objid, d.deptype) = (o.tableoid, o.oid, 'e')
 	JOIN pg_extension e ON e.oid = d.refobjid AND e.extname = 'paxos_ext'";

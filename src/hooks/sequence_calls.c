@@ -1,0 +1,302 @@
+/*
+ * sequence_calls.c
+ *	  Where PostgreSQL would use the local relation of an ordered sequence.
+ *
+ * PostgreSQL has no hook in nextval().  So if a database has ordered sequences, the sequence functions and
+ * the defaults of identity columns are replaced in plans (hooks/call_rewrite.c) and in COPY
+ * (hooks/copy_defaults.c).  Calls in other expressions cannot be replaced, but are detected: their
+ * transaction fails.
+ *
+ * Before last_value is read, the position is fetched from the holder.
+ *
+ * State: the previous hooks; whether the transaction has used PostgreSQL's nextval(); the tables of a
+ * running TRUNCATE.
+ */
+#include "postgres.h"
+
+#include "access/xact.h"
+#include "catalog/dependency.h"
+#include "catalog/objectaccess.h"
+#include "catalog/pg_class.h"
+#include "catalog/pg_type.h"
+#include "executor/executor.h"
+#include "miscadmin.h"
+#include "nodes/makefuncs.h"
+#include "nodes/nodeFuncs.h"
+#include "parser/parse_coerce.h"
+#include "storage/lmgr.h"
+#include "storage/proc.h"
+#include "tcop/utility.h"
+#include "utils/fmgroids.h"
+#include "utils/lsyscache.h"
+#include "utils/memutils.h"
+
+#include "base/builtin_call.h"
+#include "base/compat.h"
+#include "base/stand_aside.h"
+#include "ddl/nextval.h"
+#include "ddl/sequence_mode.h"
+#include "hooks/call_rewrite.h"
+#include "hooks/copy_defaults.h"
+#include "hooks/sequence_calls.h"
+#include "session/sequence_counter.h"
+#include "tables/ordered_sequence.h"
+#include "tables/table.h"
+#include "writeset/propose.h"
+
+static ProcessUtility_hook_type previous_utility = NULL;
+static ExecutorStart_hook_type previous_start = NULL;
+static object_access_hook_type previous_access = NULL;
+
+/* The transaction in which PostgreSQL's own nextval() or setval() was about to run. */
+static LocalTransactionId unreplaced_in = InvalidLocalTransactionId;
+
+/* Where TRUNCATE ... RESTART IDENTITY collects its tables, or NULL. */
+static List **truncated = NULL;
+
+/* ------------------------------------------------------------------
+ * Replacing calls
+ * ------------------------------------------------------------------
+ */
+
+static Oid
+own_function(const char *name, int n_arguments)
+{
+	Oid type = REGCLASSOID;
+	Oid function = paxos_internal_function(name, n_arguments, &type);
+
+	if (!OidIsValid(function))
+		elog(ERROR, "function paxos.%s() does not exist", name);
+	return function;
+}
+
+static Oid
+replacement_of(Oid builtin)
+{
+	Oid function = own_function(get_func_name(builtin), builtin == F_LASTVAL ? 0 : 1);
+
+	paxos_builtin_note_replacement(builtin, function);
+	return function;
+}
+
+static bool
+reads_last_value(Oid function)
+{
+#ifdef F_PG_GET_SEQUENCE_DATA
+	if (function == F_PG_GET_SEQUENCE_DATA)
+		return true;
+#endif
+	return function == F_PG_SEQUENCE_LAST_VALUE;
+}
+
+void
+paxos_sequence_replace_call(FuncExpr *call)
+{
+	Oid function = call->funcid;
+
+	if ((function == F_NEXTVAL || function == F_CURRVAL || function == F_LASTVAL) &&
+		paxos_ordered_any())
+		call->funcid = replacement_of(function);
+	else if (reads_last_value(function) && paxos_ordered_any())
+		call->args =
+			list_make1(makeFuncExpr(own_function("refresh_sequence", 1), REGCLASSOID, call->args,
+									InvalidOid, InvalidOid, COERCE_EXPLICIT_CALL));
+}
+
+bool
+paxos_text_names_sequence_call(const char *text)
+{
+	return (paxos_text_has_word(text, "nextval") || paxos_text_has_word(text, "currval") ||
+			paxos_text_has_word(text, "lastval")) &&
+		   paxos_ordered_any();
+}
+
+bool
+paxos_tree_names_sequence_call(const char *tree)
+{
+	return (strstr(tree, ":funcid " CppAsString2(F_NEXTVAL) " ") != NULL ||
+			strstr(tree, ":funcid " CppAsString2(F_CURRVAL) " ") != NULL ||
+			strstr(tree, ":funcid " CppAsString2(F_LASTVAL) " ") != NULL) &&
+		   paxos_ordered_any();
+}
+
+static Node *
+call_for_identity(const NextValueExpr *next)
+{
+	Const *sequence = makeConst(REGCLASSOID, -1, InvalidOid, sizeof(Oid),
+								ObjectIdGetDatum(next->seqid), false, true);
+	FuncExpr *call = makeFuncExpr(replacement_of(F_NEXTVAL), INT8OID, list_make1(sequence),
+								  InvalidOid, InvalidOid, COERCE_EXPLICIT_CALL);
+
+	sequence->location = PAXOS_ADDED_ARGUMENT;
+	return coerce_to_target_type(NULL, (Node *) call, INT8OID, next->typeId, -1,
+								 COERCION_ASSIGNMENT, COERCE_IMPLICIT_CAST, -1);
+}
+
+static Node *
+replace_identities(Node *node, void *context)
+{
+	if (node == NULL)
+		return NULL;
+	if (IsA(node, NextValueExpr))
+		return call_for_identity((NextValueExpr *) node);
+	if (IsA(node, Query))
+		return (Node *) query_tree_mutator((Query *) node, replace_identities, context, 0);
+	return expression_tree_mutator(node, replace_identities, context);
+}
+
+Node *
+paxos_sequence_replace_identities(Node *node)
+{
+	return replace_identities(node, NULL);
+}
+
+/* ------------------------------------------------------------------
+ * Calls that were not replaced
+ * ------------------------------------------------------------------
+ */
+
+/* PostgreSQL's functions keep a lock on the sequence, and ours take none. */
+static void
+refuse_unreplaced_calls(void)
+{
+	ListCell *lc;
+
+	if (unreplaced_in != PaxosMyTransaction())
+		return;
+	unreplaced_in = InvalidLocalTransactionId;
+	foreach (lc, paxos_ordered_relids())
+	{
+		PaxosOrdered sequence;
+		LOCKTAG tag;
+
+		SET_LOCKTAG_RELATION(tag, MyDatabaseId, lfirst_oid(lc));
+		if (PaxosLockHeldByMe(&tag, RowExclusiveLock) &&
+			paxos_ordered_find(lfirst_oid(lc), &sequence) && !sequence.altered_here)
+			ereport(
+				ERROR,
+				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+				 errmsg("ordered sequence \"%s\" cannot be used in this context",
+						paxos_relation_name(sequence.relid)),
+				 errdetail("The transaction has called nextval() outside of a query, such as in "
+						   "a constraint or while rewriting a table."),
+				 errhint("Move the call into a function written in PL/pgSQL.")));
+	}
+}
+
+static void
+before_proposal(void)
+{
+	refuse_unreplaced_calls();
+	paxos_sequence_publish_positions();
+}
+
+static void
+at_transaction_end(XactEvent event, void *arg)
+{
+	if (event == XACT_EVENT_PRE_COMMIT || event == XACT_EVENT_PRE_PREPARE)
+		refuse_unreplaced_calls();
+}
+
+/* ------------------------------------------------------------------
+ * Hooks
+ * ------------------------------------------------------------------
+ */
+
+static void
+object_access(ObjectAccessType access, Oid class_id, Oid object_id, int sub_id, void *arg)
+{
+	if (previous_access != NULL)
+		previous_access(access, class_id, object_id, sub_id, arg);
+	if (access == OAT_FUNCTION_EXECUTE && object_id == F_NEXTVAL && !paxos_builtin_is_replaced &&
+		paxos_calls_are_replaced())
+		unreplaced_in = PaxosMyTransaction();
+	else if (access == OAT_TRUNCATE && truncated != NULL)
+	{
+		MemoryContext old = MemoryContextSwitchTo(CurTransactionContext);
+
+		*truncated = lappend_oid(*truncated, object_id);
+		MemoryContextSwitchTo(old);
+	}
+	else if (access == OAT_DROP && class_id == RelationRelationId && sub_id == 0 &&
+			 get_rel_relkind(object_id) == RELKIND_SEQUENCE && paxos_is_ordered(object_id))
+		paxos_ordered_forget(object_id);
+}
+
+static void
+executor_start(QueryDesc *query, int flags)
+{
+	ListCell *lc;
+
+	/* This checks the privileges. */
+	previous_start(query, flags);
+	if ((flags & EXEC_FLAG_EXPLAIN_ONLY) != 0 || IsInParallelMode())
+		return;
+	foreach (lc, query->plannedstmt->rtable)
+	{
+		RangeTblEntry *rte = lfirst(lc);
+
+		if (rte->rtekind == RTE_RELATION && rte->relkind == RELKIND_SEQUENCE &&
+			paxos_calls_are_replaced() && paxos_ordered_any())
+			paxos_ordered_refresh(rte->relid);
+	}
+}
+
+static void
+note_restarts(const List *tables)
+{
+	ListCell *lt;
+	ListCell *ls;
+
+	foreach (lt, tables)
+	{
+		foreach (ls, getOwnedSequences(lfirst_oid(lt)))
+			paxos_ordered_truncated(lfirst_oid(ls));
+	}
+}
+
+static void
+utility(PlannedStmt *pstmt, const char *query_string, bool read_only_tree,
+		ProcessUtilityContext context, ParamListInfo params, QueryEnvironment *query_env,
+		DestReceiver *dest, QueryCompletion *qc)
+{
+	Node *stmt = pstmt->utilityStmt;
+	List **outer = truncated;
+	List *tables = NIL;
+
+	if (IsA(stmt, CopyStmt) &&
+		paxos_copy_with_sequences((CopyStmt *) stmt, query_string, query_env, qc))
+		return;
+	if (IsA(stmt, DiscardStmt) && (((DiscardStmt *) stmt)->target == DISCARD_SEQUENCES ||
+								   ((DiscardStmt *) stmt)->target == DISCARD_ALL))
+		paxos_ordered_discard();
+	if (IsA(stmt, TruncateStmt))
+		truncated = ((TruncateStmt *) stmt)->restart_seqs && paxos_calls_are_replaced() &&
+							paxos_ordered_any()
+						? &tables
+						: NULL;
+	PG_TRY();
+	{
+		previous_utility(pstmt, query_string, read_only_tree, context, params, query_env, dest, qc);
+	}
+	PG_FINALLY();
+	{
+		truncated = outer;
+	}
+	PG_END_TRY();
+	note_restarts(tables);
+}
+
+void
+paxos_sequence_install_hooks(void)
+{
+	previous_utility = ProcessUtility_hook ? ProcessUtility_hook : standard_ProcessUtility;
+	ProcessUtility_hook = utility;
+	previous_start = ExecutorStart_hook ? ExecutorStart_hook : standard_ExecutorStart;
+	ExecutorStart_hook = executor_start;
+	previous_access = object_access_hook;
+	object_access_hook = object_access;
+	RegisterXactCallback(at_transaction_end, NULL);
+	paxos_writeset_before_proposal = before_proposal;
+	paxos_counter_install();
+}

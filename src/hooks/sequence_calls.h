@@ -1,0 +1,23 @@
+/*
+ * sequence_calls.h
+ *	  Where PostgreSQL would use the local relation of an ordered sequence (hooks/sequence_calls.c).
+ */
+#ifndef PAXOS_HOOKS_SEQUENCE_CALLS_H
+#define PAXOS_HOOKS_SEQUENCE_CALLS_H
+
+#include "nodes/primnodes.h"
+
+/* Replaces a call of a sequence function in place, if the database has ordered sequences. */
+extern void paxos_sequence_replace_call(FuncExpr *call);
+
+/* Might this SQL text, or stored expression tree, call such a function? */
+extern bool paxos_text_names_sequence_call(const char *text);
+extern bool paxos_tree_names_sequence_call(const char *tree);
+
+/* A copy of a query or expression in which identity columns call paxos.nextval(). */
+extern Node *paxos_sequence_replace_identities(Node *node);
+
+/* Before all other utility hooks of the extension, so that it runs inside of them. */
+extern void paxos_sequence_install_hooks(void);
+
+#endif /* PAXOS_HOOKS_SEQUENCE_CALLS_H */
