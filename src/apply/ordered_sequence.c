@@ -73,7 +73,10 @@ apply_range(const List *parameters)
 	if (!px_range_apply(&range, &sequence.state, &command))
 		return;
 	paxos_range_write(sequence.id, &range);
-	paxos_sequence_show_position(sequence.relid, px_sequence_bound(&sequence.state, &range));
+
+	/* Until this commits, other nodes may ask where the relation stood when it was interleaved. */
+	if (range.term > 1 || !sequence.state.start_unknown)
+		paxos_sequence_show_position(sequence.relid, px_sequence_bound(&sequence.state, &range));
 }
 
 static void

@@ -16,6 +16,7 @@
 
 #include "access/xact.h"
 #include "catalog/dependency.h"
+#include "catalog/namespace.h"
 #include "catalog/objectaccess.h"
 #include "catalog/pg_class.h"
 #include "catalog/pg_type.h"
@@ -27,6 +28,7 @@
 #include "storage/lmgr.h"
 #include "storage/proc.h"
 #include "tcop/utility.h"
+#include "utils/acl.h"
 #include "utils/fmgroids.h"
 #include "utils/lsyscache.h"
 #include "utils/memutils.h"
@@ -255,6 +257,16 @@ note_restarts(const List *tables)
 	}
 }
 
+/* PostgreSQL checks the position against the new bounds. */
+static void
+refresh_before_alter(const AlterSeqStmt *stmt)
+{
+	Oid relid = paxos_ordered_any() ? RangeVarGetRelid(stmt->sequence, NoLock, true) : InvalidOid;
+
+	if (OidIsValid(relid) && PaxosOwnsRelation(relid, GetUserId()))
+		paxos_ordered_refresh(relid);
+}
+
 static void
 utility(PlannedStmt *pstmt, const char *query_string, bool read_only_tree,
 		ProcessUtilityContext context, ParamListInfo params, QueryEnvironment *query_env,
@@ -270,6 +282,8 @@ utility(PlannedStmt *pstmt, const char *query_string, bool read_only_tree,
 	if (IsA(stmt, DiscardStmt) && (((DiscardStmt *) stmt)->target == DISCARD_SEQUENCES ||
 								   ((DiscardStmt *) stmt)->target == DISCARD_ALL))
 		paxos_ordered_discard();
+	if (IsA(stmt, AlterSeqStmt) && !paxos_applying && paxos_extension_here())
+		refresh_before_alter((AlterSeqStmt *) stmt);
 	if (IsA(stmt, TruncateStmt))
 		truncated = ((TruncateStmt *) stmt)->restart_seqs && paxos_calls_are_replaced() &&
 							paxos_ordered_any()

@@ -50,6 +50,21 @@ is($node->sql(q{SELECT count(*) FROM paxos.ordered_sequence WHERE relid NOT IN (
 	0, 'dropped sequences have left it');
 is($node->sql(q{SELECT string_agg(DISTINCT paxos_sequence_mode(seqrelid), ',') FROM pg_sequence}), 'ordered', 'all are ordered');
 
+like($node->sql("EXPLAIN INSERT INTO t (v) VALUES ('a')"), qr/Custom Scan/, 'an INSERT keeps the single-row fast path');
+
+# Once with replicated sequences from the start, once with local ones that the columns take over.
+my $dump = "$node->{dir}/dump.sql";
+my $positions = 'SELECT sequencename, increment_by, max_value, cycle, last_value FROM pg_sequences';
+$node->run('dump', 'pg_dump', '-d', $node->conninfo, '-f', $dump, '--no-acl', map { ('-t', $_) } qw(t o late renamed));
+for my $ddl (qw(database tables))
+{
+	my $before = $node->sql("$positions ORDER BY 1");
+	$node->sql('DROP TABLE t, o, late, renamed');
+	$node->run('restore', 'psql', '-X', '-v', 'ON_ERROR_STOP=1', '-d', $node->conninfo,
+		'-c', "SET paxos.sequences = 'ordered'; SET paxos.ddl = '$ddl'", '-f', $dump);
+	is($cluster->node(2)->sql_after_barrier("$positions ORDER BY 1"), $before, "a dump is restored with paxos.ddl = $ddl");
+}
+
 $node->sql(q{CREATE TABLE local (a int) USING heap; INSERT INTO local VALUES (1)});
 $node->fails(q{ALTER TABLE local ADD b bigint DEFAULT nextval('s')},
 	'0A000', qr/ordered sequence "s" cannot be used in this context/, 'a call that cannot be replaced is refused');
@@ -114,6 +129,10 @@ __DATA__
 1 SELECT nextval('down') FROM generate_series(1, 7)
 3 ALTER SEQUENCE down NO CYCLE INCREMENT 2 MAXVALUE 50
 2 SELECT nextval('down') FROM generate_series(1, 2)
+1 CREATE SEQUENCE small; SELECT nextval('small') FROM generate_series(1, 3)
+2 ALTER SEQUENCE small MAXVALUE 2
+2 ALTER SEQUENCE small MAXVALUE 4
+3 SELECT nextval('small') FROM generate_series(1, 2)
 2 CREATE SEQUENCE cached CACHE 10
 1 SELECT nextval('cached')
 2 SELECT nextval('cached')
@@ -148,6 +167,7 @@ __DATA__
 3 BEGIN; ALTER SEQUENCE s RESTART WITH 40; SELECT nextval('s'); ROLLBACK; SELECT nextval('s')
 3 BEGIN; ALTER SEQUENCE s RESTART WITH 40; SELECT nextval('s'), nextval('s'); COMMIT
 1 SELECT nextval('s')
+3 SELECT nextval('s')
 -- migrations
 1 BEGIN; CREATE TABLE m (id serial PRIMARY KEY); INSERT INTO m SELECT FROM generate_series(1, 3); SELECT nextval('m_id_seq'); COMMIT; SELECT currval('m_id_seq')
 2 INSERT INTO m DEFAULT VALUES RETURNING id
