@@ -73,7 +73,7 @@ $cluster->await_followers;
 rises($two, 'all nodes have crashed');
 
 is(holder($one, 's'), 2, 'node 2 is the holder');
-$one->sql('SELECT paxos_remove_member(2)');
+$one->sql("SELECT paxos_remove_member('node2')");
 rises($three, 'the holder has been removed');
 
 done_testing();
