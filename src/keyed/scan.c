@@ -510,7 +510,6 @@ submit(const PaxosCommand *command, const PaxosKeyedForm *form, List *sequences,
 	   PaxosCommandResult *result)
 {
 	px_slot slot = paxos_submit_command(command, result);
-	ListCell *lc;
 
 	if (!result->failed)
 		return true;
@@ -521,11 +520,9 @@ submit(const PaxosCommand *command, const PaxosKeyedForm *form, List *sequences,
 		paxos_result_raise(result);
 	}
 
-	/* nextval() locks a sequence once in a transaction, and relies on that afterwards. */
-	foreach (lc, sequences)
-		LockRelationOid(lfirst_oid(lc), RowExclusiveLock);
 	paxos_command_decided = false;
 	paxos_restart_replanned(slot);
+	paxos_restart_relock(sequences);
 	return false;
 }
 

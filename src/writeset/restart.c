@@ -26,6 +26,7 @@
 #include "storage/lmgr.h"
 #include "tcop/pquery.h"
 #include "tcop/tcopprot.h"
+#include "utils/memutils.h"
 #include "utils/rel.h"
 #include "utils/resowner.h"
 #include "utils/snapmgr.h"
@@ -54,6 +55,7 @@ static ExecutorRun_hook_type previous_run = NULL;
 
 static Request request = NO_RESTART;
 static px_slot awaited_slot = 0;
+static List *to_relock = NIL;
 static bool restarting = false;
 
 void
@@ -67,6 +69,16 @@ paxos_restart_replanned(px_slot slot)
 {
 	request = NEW_PLAN;
 	awaited_slot = slot;
+	to_relock = NIL;
+}
+
+void
+paxos_restart_relock(const List *sequences)
+{
+	MemoryContext old = MemoryContextSwitchTo(TopTransactionContext);
+
+	to_relock = list_copy(sequences);
+	MemoryContextSwitchTo(old);
 }
 
 /*
@@ -278,6 +290,7 @@ start_over(QueryDesc *query, px_usec deadline)
 	int flags = query->estate->es_top_eflags;
 	bool replans = request == NEW_PLAN;
 	PlannedStmt *plan = replans ? NULL : query->plannedstmt;
+	ListCell *lc;
 
 	/* The learner keeps canceling the statement until the locks are gone. */
 	HOLD_INTERRUPTS();
@@ -295,6 +308,10 @@ start_over(QueryDesc *query, px_usec deadline)
 			raise_definition_changed();
 		plan = try_to_plan(query, columns->natts);
 	}
+
+	/* No sooner: the learner may have needed them for the DDL that the statement has waited for. */
+	foreach (lc, replans ? to_relock : NIL)
+		LockRelationOid(lfirst_oid(lc), RowExclusiveLock);
 
 	UnregisterSnapshot(query->snapshot);
 	PushCopiedSnapshot(GetTransactionSnapshot());

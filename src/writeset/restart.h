@@ -19,6 +19,12 @@
 extern void paxos_restart(void);
 extern void paxos_restart_replanned(px_slot slot);
 
+/*
+ * The statement has released its locks on these sequences, and gets them back when it has been planned.
+ * nextval() locks a sequence once in a transaction, and relies on that afterwards.
+ */
+extern void paxos_restart_relock(const List *sequences);
+
 extern bool paxos_restart_can_replan(void);
 
 /* Is the statement at hand being started over? */
