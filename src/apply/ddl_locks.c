@@ -13,10 +13,8 @@
 
 #include "access/relation.h"
 #include "catalog/namespace.h"
-#include "catalog/pg_class.h"
 #include "commands/tablecmds.h"
 #include "parser/parser.h"
-#include "utils/lsyscache.h"
 #include "utils/rel.h"
 
 #include "apply/ddl_locks.h"
@@ -195,9 +193,9 @@ needs_partners(const PaxosDdlOp *op, List *statements)
 	return false;
 }
 
-/* Does the command change or drop this view, or merely refer to it? */
+/* Does the command change or drop this view or sequence, or merely refer to it? */
 static bool
-changes_view(const PaxosDdlOp *op, int position, Oid view)
+changes_relation(const PaxosDdlOp *op, int position, Oid relid)
 {
 	const Node *stmt;
 
@@ -207,7 +205,7 @@ changes_view(const PaxosDdlOp *op, int position, Oid view)
 		return false;
 	stmt = linitial_node(RawStmt, raw_parser(op->sql, RAW_PARSE_DEFAULT))->stmt;
 	return IsA(stmt, ViewStmt) &&
-		   RangeVarGetRelid(((const ViewStmt *) stmt)->view, NoLock, true) == view;
+		   RangeVarGetRelid(((const ViewStmt *) stmt)->view, NoLock, true) == relid;
 }
 
 static List *
@@ -235,7 +233,7 @@ paxos_ddl_locks(const PaxosDdlOp *op)
 	{
 		Oid relid = paxos_lockable_relid(op->object_ids[i]);
 
-		if (get_rel_relkind(relid) == RELKIND_VIEW && changes_view(op, i, relid))
+		if (OidIsValid(relid) && changes_relation(op, i, relid))
 			locks = add_lock(locks, relid, AccessExclusiveLock);
 	}
 	for (int i = 0; i < op->n_tables; i++)

@@ -117,6 +117,14 @@ $s2->ask('CREATE OR REPLACE VIEW w AS SELECT id, 1 AS one FROM v');
 await_lock($n3, 'w', 'AccessExclusiveLock', 0);
 is($s3->query('COMMIT') . $s2->answer, '', 'replacing a view waits for its readers');
 
+# What pg_dump does with a sequence.
+$n1->sql("SET paxos.ddl = 'all'; CREATE SEQUENCE q");
+$c->await_equal;
+$s3->query('BEGIN; SELECT last_value FROM q');
+$s2->ask('DROP SEQUENCE q');
+await_lock($n3, 'q', 'AccessExclusiveLock', 0);
+is($s3->query('COMMIT') . $s2->answer, '', 'DROP SEQUENCE waits for its readers');
+
 # A role without privileges gets its error without queuing anywhere.
 $_->sql('CREATE ROLE nobody') for @n;
 $s3->query('BEGIN; SELECT count(*) FROM t');
