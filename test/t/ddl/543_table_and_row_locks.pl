@@ -27,7 +27,7 @@ my @writers = map { $_->session } @n;
 my ($writes, $rounds) = (40, 3);
 for my $i (1 .. 3)
 {
-	$writers[ $i - 1 ]->ask(("UPDATE t SET n = n + 1 WHERE id = 1; SELECT FROM t WHERE false;\n"
+	$writers[ $i - 1 ]->ask(join '', ("UPDATE t SET n = n + 1 WHERE id = 1; SELECT FROM t WHERE false;\n"
 			  . "BEGIN; UPDATE t SET n = n + 1; INSERT INTO log (k) VALUES (1); COMMIT;\n") x $writes);
 	$s[ $i - 1 ]->ask(join '', map {
 		"ALTER TABLE t ADD c${i}_$_ int; TRUNCATE log; CREATE INDEX i${i}_$_ ON log (k);\n"
