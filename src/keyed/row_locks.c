@@ -22,6 +22,7 @@
 #include "locks/access_method.h"
 #include "locks/lock_key.h"
 #include "locks/transaction.h"
+#include "session/command_lock.h"
 #include "tables/table.h"
 
 static bool
@@ -101,15 +102,15 @@ modes_of(const PaxosLockKeys *keys, Relation rel, const PaxosKeyedOp *op)
 }
 
 /* These operations are on one table.  Its lock is not kept during the wait. */
-static void
-lock_rows(const PaxosKeyedOp *ops, int n)
+static List *
+add_rows(List *rows, const PaxosKeyedOp *ops, int n)
 {
 	Relation rel = try_relation_open(paxos_table_relid(ops[0].table_id), AccessShareLock);
 	PaxosRowLocks wanted = {.table_id = ops[0].table_id, .keyed = true};
 	PaxosLockKeys *keys;
 
 	if (rel == NULL)
-		return; /* the slot will say so */
+		return rows; /* the slot will say so */
 	paxos_row_locks_require(rel);
 	keys = paxos_lock_keys(rel);
 	wanted.table_name = pstrdup(RelationGetRelationName(rel));
@@ -123,33 +124,47 @@ lock_rows(const PaxosKeyedOp *ops, int n)
 			wanted.table_modes = PX_LOCK_UNIQUE;
 	}
 	relation_close(rel, AccessShareLock);
-	(void) paxos_row_locks_acquire(&wanted, LockWaitBlock);
+	return lappend(rows, memcpy(palloc(sizeof(wanted)), &wanted, sizeof(wanted)));
 }
 
-static void
-lock_list(const PaxosKeyedOp *ops, int n)
+static List *
+add_list(List *rows, const PaxosKeyedOp *ops, int n)
 {
 	for (int first = 0, next = 1; first < n; first = next++)
 	{
 		while (next < n && ops[next].table_id == ops[first].table_id)
 			next++;
 		if (!PaxosTableIsKept(ops[first].table_id))
-			lock_rows(ops + first, next - first);
+			rows = add_rows(rows, ops + first, next - first);
 	}
+	return rows;
 }
 
-void
-paxos_keyed_lock_rows(const PaxosCommand *command)
+static List *
+rows_of(const PaxosCommand *command)
 {
-	if (!paxos_row_locks_wanted())
-		return;
+	List *rows;
+
 	if (command->kind == PAXOS_COMMAND_KEYED)
-		lock_list(&command->u.keyed, 1);
-	else if (command->kind == PAXOS_COMMAND_LIST)
-		lock_list(command->u.list.ops, command->u.list.n);
-	else if (command->kind == PAXOS_COMMAND_TXN)
-	{
-		lock_list(command->u.txn.then_ops.ops, command->u.txn.then_ops.n);
-		lock_list(command->u.txn.else_ops.ops, command->u.txn.else_ops.n);
-	}
+		return add_list(NIL, &command->u.keyed, 1);
+	if (command->kind == PAXOS_COMMAND_LIST)
+		return add_list(NIL, command->u.list.ops, command->u.list.n);
+	if (command->kind != PAXOS_COMMAND_TXN)
+		return NIL;
+	rows = add_list(NIL, command->u.txn.then_ops.ops, command->u.txn.then_ops.n);
+	return add_list(rows, command->u.txn.else_ops.ops, command->u.txn.else_ops.n);
+}
+
+/* LOCK TABLE takes the table, then its command lock, and then rows.  Any other order could deadlock. */
+List *
+paxos_keyed_lock(const PaxosCommand *command)
+{
+	List *rows = paxos_row_locks_wanted() ? rows_of(command) : NIL;
+	List *command_locks = paxos_command_lock(command);
+	ListCell *lc;
+
+	foreach (lc, rows)
+		(void) paxos_row_locks_acquire(lfirst(lc), LockWaitBlock);
+	list_free_deep(rows);
+	return command_locks;
 }

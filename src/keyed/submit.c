@@ -59,10 +59,10 @@ paxos_submit_command(const PaxosCommand *command, PaxosCommandResult *result)
 	char *bytes;
 	px_usec waited_us = 0;
 	bool decided = paxos_command_decided;
-	List *locks = paxos_command_lock(command);
+	List *locks;
 
 	paxos_cancel_resume();
-	paxos_keyed_lock_rows(command);
+	locks = paxos_keyed_lock(command);
 	fenced.lease = paxos_advisory_lease;
 	bytes = paxos_command_encode(&fenced, &len);
 	paxos_part_check_command(command, len);

@@ -25,7 +25,8 @@ extern Oid paxos_lockable_relid(int64 id);
 
 /*
  * Takes the command lock of each table of a command, and returns the locks for
- * paxos_command_unlock().  After an error they are released like any other lock.
+ * paxos_command_unlock().  After an error they are released like any other lock.  Meanwhile the
+ * caller must not open these tables.
  */
 extern List *paxos_command_lock(const PaxosCommand *command);
 extern void paxos_command_unlock(List *locks);
