@@ -16,6 +16,7 @@
 #include "command/result.h"
 #include "keyed/row_locks.h"
 #include "keyed/submit.h"
+#include "locks/transaction.h"
 #include "replicated/held.h"
 #include "session/command_lock.h"
 #include "session/late_cancel.h"
@@ -59,6 +60,7 @@ paxos_submit_command(const PaxosCommand *command, PaxosCommandResult *result)
 	char *bytes;
 	px_usec waited_us = 0;
 	bool decided = paxos_command_decided;
+	int mark = paxos_row_locks_mark();
 	List *locks;
 
 	paxos_cancel_resume();
@@ -83,6 +85,9 @@ paxos_submit_command(const PaxosCommand *command, PaxosCommandResult *result)
 		if (!paxos_held_wait(command, &waited_us))
 			break;
 	}
+
+	/* The caller may open the table again, and then wait for a lock whose holder wants the row. */
+	paxos_row_locks_release_applied(mark);
 	paxos_command_unlock(locks);
 	return result->decided_at != 0 ? result->decided_at : decided_at;
 }

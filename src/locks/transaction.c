@@ -344,6 +344,12 @@ paxos_row_locks_mark(void)
 }
 
 void
+paxos_row_locks_release_applied(int mark)
+{
+	release_since(mark, paxos_turn_base());
+}
+
+void
 paxos_row_locks_release_since(int mark)
 {
 	release_since(mark, 0);

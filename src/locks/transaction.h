@@ -35,4 +35,7 @@ extern bool paxos_row_locks_acquire(PaxosRowLocks *wanted, LockWaitPolicy policy
 extern int paxos_row_locks_mark(void);
 extern void paxos_row_locks_release_since(int mark);
 
+/* The same for the locks of a keyed operation that has its result. */
+extern void paxos_row_locks_release_applied(int mark);
+
 #endif /* PAXOS_LOCKS_TRANSACTION_H */

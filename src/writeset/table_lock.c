@@ -47,6 +47,9 @@
 /* Lets the request for which this one has stepped back reach the arbiter. */
 #define REQUEUE_PAUSE_MS 10
 
+/* Two transactions that have both used a table, and both want to lock it, would requeue for ever. */
+#define MAX_REQUEUES_OF_UPGRADE 2
+
 typedef struct TableLock
 {
 	int64 id;
@@ -288,6 +291,20 @@ is_held(const TableLock *wanted)
 	return false;
 }
 
+static bool
+is_upgrade(Oid relid)
+{
+	LOCKTAG tag;
+
+	SET_LOCKTAG_RELATION(tag, MyDatabaseId, relid);
+	for (LOCKMODE mode = AccessShareLock; mode <= MaxLockMode; mode++)
+	{
+		if (PaxosLockHeldByMe(&tag, mode))
+			return true;
+	}
+	return false;
+}
+
 static void
 lock_table(Oid relid, LOCKMODE mode, LOCKMODE arbiter_mode, bool nowait)
 {
@@ -295,6 +312,7 @@ lock_table(Oid relid, LOCKMODE mode, LOCKMODE arbiter_mode, bool nowait)
 	TableLock wanted = {paxos_table_id(relid), relid, mode, arbiter_mode, nowait};
 	char *name = get_rel_name(relid);
 	PaxosLockAnswer answer;
+	int requeues = 0;
 
 	if (wanted.id == 0)
 		wanted.id = paxos_object_id(RelationRelationId, relid);
@@ -302,6 +320,8 @@ lock_table(Oid relid, LOCKMODE mode, LOCKMODE arbiter_mode, bool nowait)
 		return;
 	while ((answer = try_to_acquire(&wanted)) == PAXOS_LOCK_REQUEUE)
 	{
+		if (++requeues > MAX_REQUEUES_OF_UPGRADE && is_upgrade(relid))
+			break;
 		(void) WaitLatch(MyLatch, WL_TIMEOUT | WL_EXIT_ON_PM_DEATH, REQUEUE_PAUSE_MS,
 						 paxos_wait_event(&wait_event, "PaxosTableLock"));
 		CHECK_FOR_INTERRUPTS();
@@ -309,7 +329,7 @@ lock_table(Oid relid, LOCKMODE mode, LOCKMODE arbiter_mode, bool nowait)
 	if (answer == PAXOS_LOCK_BUSY)
 		ereport(ERROR, (errcode(ERRCODE_LOCK_NOT_AVAILABLE),
 						errmsg("could not obtain lock on relation \"%s\"", name)));
-	if (answer == PAXOS_LOCK_DEADLOCK)
+	if (answer == PAXOS_LOCK_DEADLOCK || answer == PAXOS_LOCK_REQUEUE)
 		ereport(ERROR, (errcode(ERRCODE_T_R_DEADLOCK_DETECTED), errmsg("deadlock detected"),
 						errdetail("Process %d waits for %s on relation \"%s\" on another node.",
 								  MyProcPid, GetLockmodeName(DEFAULT_LOCKMETHOD, mode), name),

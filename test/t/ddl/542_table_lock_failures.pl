@@ -1,4 +1,4 @@
-# Table locks on all nodes when a session, a proxy or a node fails.
+# Table locks on all nodes when a session, a proxy or a node fails, and in a deadlock.
 use strict;
 use warnings;
 use PaxosCluster;
@@ -30,6 +30,17 @@ is($s3->query('BEGIN; INSERT INTO t VALUES (-1); COMMIT'), '', 'a writer gets pa
 like($s2->end, qr/40001/, 'and the DDL fails');
 $c->await_equal;
 $c->same_everywhere('SELECT * FROM t', 'the nodes agree');
+
+# A deadlock that no node can see by itself.
+$s1->query('BEGIN; SELECT FROM t');
+$s3->query('BEGIN; SELECT FROM u');
+$s1->ask('LOCK u; COMMIT');
+$s3->ask('LOCK t; COMMIT');
+is(scalar(grep { $_->answer =~ /40P01/ } $s1, $s3), 1, 'a deadlock has one victim');
+
+$_->query('BEGIN; SELECT FROM t') for $s1, $s2;
+$_->ask('LOCK t; COMMIT') for $s1, $s2;
+is(scalar(grep { $_->answer =~ /40P01/ } $s1, $s2), 1, 'so has that of two readers that lock their table');
 
 # Node 1, the arbiter, hangs while it holds a lock and blocks a request.
 $s1->query('BEGIN; LOCK u; SELECT FROM t');
