@@ -50,6 +50,9 @@
 #define LEARNER_TICK_MS 1
 #define WAITER_TICK_MS 10
 
+/* The learner also wakes it at every so many ticks, on behalf of its parallel workers. */
+#define TICKS_PER_WORKER_CHECK 50
+
 #define SWEEP_US UINT64CONST(50000)
 
 /* Followers hear from each other only when they compare digests (proposer/core_events.c). */
@@ -321,7 +324,9 @@ paxos_bypass_node_responds(px_node node)
 static void
 wake_proposer_if_waiting(void)
 {
-	if (MyProc->waitLock != NULL)
+	static unsigned ticks = 0;
+
+	if (MyProc->waitLock != NULL || ++ticks % TICKS_PER_WORKER_CHECK == 0)
 		paxos_wake_proposer();
 }
 
@@ -393,25 +398,26 @@ conflicts_of(const PGPROC *waiter)
 	return GetLocksMethodTable(waiter->waitLock)->conflictTab[waiter->waitLockMode];
 }
 
+/* 'waiter' is the learner or one of its parallel workers. */
 static void
-grant_to_learner(PGPROC *learner)
+grant_to_learner(PGPROC *waiter, const PGPROC *learner)
 {
-	LWLock *partition = lock_awaited_partition(learner);
+	LWLock *partition = lock_awaited_partition(waiter);
 	LOCKMASK blocking = 0;
 	LOCK *lock;
 
 	if (partition == NULL)
 		return;
-	lock = learner->waitLock;
+	lock = waiter->waitLock;
 	for (PROCLOCK *p = PaxosNextProcLock(lock, NULL); p != NULL; p = PaxosNextProcLock(lock, p))
 	{
-		if (p->tag.myProc != learner)
+		if (p->groupLeader != learner)
 			blocking |= paxos_bypass_blocking(p->tag.myProc, lock->tag.locktag_field2, p->holdMask);
 	}
-	if ((blocking & conflicts_of(learner)) == 0)
+	if (waiter->waitProcLock->groupLeader == learner && (blocking & conflicts_of(waiter)) == 0)
 	{
-		GrantLock(lock, learner->waitProcLock, learner->waitLockMode);
-		ProcWakeup(learner, PROC_WAIT_STATUS_OK);
+		GrantLock(lock, waiter->waitProcLock, waiter->waitLockMode);
+		ProcWakeup(waiter, PROC_WAIT_STATUS_OK);
 	}
 	LWLockRelease(partition);
 }
@@ -461,18 +467,22 @@ void
 paxos_bypass_serve(px_usec now)
 {
 	static px_usec sweep_at = 0;
-	int learner;
+	int number;
+	PGPROC *learner;
 
 	if (pg_atomic_read_u32(&bypass->n_active) == 0)
 		return;
-	learner = *(volatile int *) &paxos_shared->learner_procno;
-	if (learner >= 0)
-		grant_to_learner(GetPGProcByNumber(learner));
+	number = *(volatile int *) &paxos_shared->learner_procno;
+	learner = number >= 0 ? GetPGProcByNumber(number) : NULL;
+	if (learner != NULL)
+		grant_to_learner(learner, learner);
 	if (now < sweep_at)
 		return;
 	sweep_at = now + SWEEP_US;
 	for (int i = 0; i < MaxBackends; i++)
 	{
+		if (learner != NULL && GetPGProcByNumber(i)->lockGroupLeader == learner)
+			grant_to_learner(GetPGProcByNumber(i), learner);
 		if (!bypass->entries[i].active)
 			continue;
 		requeue_for_upgrade(&bypass->entries[i], GetPGProcByNumber(i));

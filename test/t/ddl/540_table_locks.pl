@@ -117,6 +117,11 @@ $s2->ask('CREATE OR REPLACE VIEW w AS SELECT id, 1 AS one FROM v');
 await_lock($n3, 'w', 'AccessExclusiveLock', 0);
 is($s3->query('COMMIT') . $s2->answer, '', 'replacing a view waits for its readers');
 
+# The learner's parallel workers need the table, too.
+$n1->sql('CREATE TABLE wide (id int PRIMARY KEY) USING paxos WITH (parallel_workers = 1)');
+$n1->sql('INSERT INTO wide SELECT generate_series(1, 1000)');
+is($s2->query('ALTER TABLE wide ADD UNIQUE (id)'), '', 'an index is built in parallel');
+
 # What pg_dump does with a sequence.
 $n1->sql("SET paxos.ddl = 'all'; CREATE SEQUENCE q");
 $c->await_equal;
