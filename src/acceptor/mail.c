@@ -9,13 +9,13 @@
  */
 #include "postgres.h"
 
+#include "access/htup_details.h"
 #include "fmgr.h"
 #include "libpq/pqformat.h"
 
 #include "acceptor/caller.h"
 #include "acceptor/direct_call.h"
 #include "acceptor/wire.h"
-#include "base/compat.h"
 #include "session/mailbox.h"
 
 PG_FUNCTION_INFO_V1(paxos_sql_deliver_messages);
