@@ -63,8 +63,11 @@ paxos_join_record(PG_FUNCTION_ARGS)
 	if (position < 0 || node < 1 || node > PG_UINT16_MAX || !px_value_open(value, &view) ||
 		!px_value_config(&view, (px_slot) position, &config) ||
 		px_config_find(&config, (px_node) node) >= 0)
-		ereport(ERROR, (errcode(ERRCODE_INVALID_PARAMETER_VALUE),
-						errmsg("the configuration is malformed or has node %d already", node)));
+		ereport(
+			ERROR,
+			(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
+			 errmsg("the configuration is malformed or has node %d already", node),
+			 errhint("Install the same version of paxos_ext on all nodes, and repeat the call.")));
 	paxos_require_node_connections(config.n_members + 1);
 
 	paxos_acceptor_lock_acquire();
@@ -145,7 +148,8 @@ introduce(const PaxosMemberList *members, const PaxosMember *newcomer)
 
 	if (!paxos_configuration_now(&c) || c.slot != members->slot)
 		ereport(ERROR, (errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
-						errmsg("the configuration was changed concurrently")));
+						errmsg("the configuration was changed concurrently"),
+						errhint("Check paxos.members, and repeat the call.")));
 	{
 		const char *params[] = {cluster, psprintf("%u", newcomer->node),
 								psprintf(UINT64_FORMAT, c.slot), paxos_bytea_text(c.value)};
@@ -176,7 +180,8 @@ new_id(const PaxosMemberList *members)
 			return (px_node) id;
 	}
 	ereport(ERROR, (errcode(ERRCODE_PROGRAM_LIMIT_EXCEEDED),
-					errmsg("all node ids of this cluster have been used")));
+					errmsg("all node ids of this cluster have been used"),
+					errhint("Create a new cluster, and move the data with pg_dump.")));
 }
 
 /* 'replaces': a member that goes in the same change; 0: nobody. */
@@ -202,7 +207,8 @@ add(const char *conninfo, const char *name, bool voter, px_node replaces, bool f
 	}
 	if (members.n >= PX_MAX_MEMBERS)
 		ereport(ERROR, (errcode(ERRCODE_PROGRAM_LIMIT_EXCEEDED),
-						errmsg("a cluster has at most %d members", PX_MAX_MEMBERS)));
+						errmsg("a cluster has at most %d members", PX_MAX_MEMBERS),
+						errhint("Remove a member with paxos_remove_member() first.")));
 
 	wanted = members;
 	wanted.n = 0;
@@ -239,8 +245,11 @@ paxos_add_member(PG_FUNCTION_ARGS)
 {
 	paxos_members_begin_change("paxos_add_member()");
 	if (PG_ARGISNULL(0) || PG_ARGISNULL(2))
-		ereport(ERROR, (errcode(ERRCODE_NULL_VALUE_NOT_ALLOWED),
-						errmsg("conninfo and voter must not be null")));
+		ereport(
+			ERROR,
+			(errcode(ERRCODE_NULL_VALUE_NOT_ALLOWED), errmsg("conninfo and voter must not be null"),
+			 errhint(
+				 "Pass the connection string of the new server, and true or false for voter.")));
 	PG_RETURN_INT32(add(text_to_cstring(PG_GETARG_TEXT_PP(0)),
 						PG_ARGISNULL(1) ? NULL : text_to_cstring(PG_GETARG_TEXT_PP(1)),
 						PG_GETARG_BOOL(2), 0, false));
@@ -279,11 +288,55 @@ is_at_work(px_node node)
 	return at_work;
 }
 
+/* When the server at that address was started, if it is in no cluster; otherwise NULL. */
+static char *
+start_of_free_server(const char *conninfo)
+{
+	char *error = NULL;
+	PaxosConn *conn = paxos_form_connect(conninfo, &error);
+	char *start = NULL;
+	PGresult *res;
+
+	if (conn == NULL)
+		return NULL;
+	res = paxos_conn_exec(
+		conn,
+		"SELECT extract(epoch FROM pg_postmaster_start_time()) FROM paxos.node_status() WHERE node_id IS NULL",
+		0, NULL, 0, PATIENCE_MS, &error);
+	if (res != NULL && PQresultStatus(res) == PGRES_TUPLES_OK && PQntuples(res) == 1)
+		start = paxos_form_field(res, 0);
+	PQclear(res);
+	paxos_conn_close(conn);
+	return start;
+}
+
+/*
+ * The member whose address leads to the server that has just left the cluster, or NULL.  Two
+ * connection strings can differ and lead to the same server, so the servers are compared.
+ */
+static const PaxosMember *
+member_at(const PaxosMemberList *members, const char *conninfo)
+{
+	char *start = start_of_free_server(conninfo);
+
+	for (int i = 0; start != NULL && i < members->n; i++)
+	{
+		char *other = start_of_free_server(members->m[i].conninfo);
+
+		if (other != NULL && strcmp(other, start) == 0)
+			return &members->m[i];
+	}
+	return NULL;
+}
+
 /*
  * paxos.readmit(cluster, version, sender, conninfo, name, voter): a node that
  * has lost its memory or was removed comes as a new one; its old self goes in the
  * same change.  But not if that is at work: then a copy of it comes, and a healthy
  * member must not go because somebody wants to use its clone.
+ *
+ * A copy from before an earlier rejoin knows only a node id that has been removed since.  It
+ * replaces the member that its server has been in the meantime, whose data it has overwritten.
  */
 Datum
 paxos_sql_readmit(PG_FUNCTION_ARGS)
@@ -291,12 +344,30 @@ paxos_sql_readmit(PG_FUNCTION_ARGS)
 	px_node old = paxos_peer_check_asker(fcinfo, NULL);
 	char *name = PG_ARGISNULL(4) ? NULL : text_to_cstring(PG_GETARG_TEXT_PP(4));
 	PaxosMemberList members;
+	const PaxosMember *overwritten;
+	char *conninfo;
+	bool voter;
 
 	if (PG_ARGISNULL(3) || PG_ARGISNULL(5))
-		ereport(ERROR, (errcode(ERRCODE_NULL_VALUE_NOT_ALLOWED),
-						errmsg("conninfo and voter must not be null")));
+		ereport(
+			ERROR,
+			(errcode(ERRCODE_NULL_VALUE_NOT_ALLOWED), errmsg("conninfo and voter must not be null"),
+			 errhint(
+				 "Pass the connection string of the new server, and true or false for voter.")));
 	paxos_members_begin_change("paxos.readmit()");
-	if (is_at_work(old))
+	conninfo = text_to_cstring(PG_GETARG_TEXT_PP(3));
+	voter = PG_GETARG_BOOL(5);
+	paxos_form_check_conninfo(1, conninfo);
+
+	paxos_members_now(&members);
+	overwritten = member_at(&members, conninfo);
+	if (overwritten != NULL)
+	{
+		old = overwritten->node;
+		name = pstrdup(overwritten->name);
+		voter = overwritten->voter || overwritten->joining;
+	}
+	else if (is_at_work(old))
 		old = 0;
 
 	/* somebody else may have the name by now, and this one cannot be asked again */
@@ -306,6 +377,5 @@ paxos_sql_readmit(PG_FUNCTION_ARGS)
 		if (members.m[i].node != old && strcmp(members.m[i].name, name) == 0)
 			name = NULL;
 	}
-	PG_RETURN_INT32(
-		add(text_to_cstring(PG_GETARG_TEXT_PP(3)), name, PG_GETARG_BOOL(5), old, false));
+	PG_RETURN_INT32(add(conninfo, name, voter, old, false));
 }
