@@ -58,6 +58,7 @@ struct PaxosLogin
 	px_usec timeout_us;
 	PGconn *conn; /* the thread's until it has ended */
 	char error[ERROR_SIZE];
+	bool refused;       /* see paxos_login_refused() */
 	const char *lookup; /* the host name to look up; NULL: libpq knows where to go */
 	const char **keywords;
 	const char **values; /* the first is that of hostaddr */
@@ -99,14 +100,81 @@ wait_for_socket(int sock, short events, px_usec deadline)
 	return now < deadline && poll(&ready, 1, (int) ((deadline - now) / 1000) + 1) != 0;
 }
 
+/* In a line of libpq's verbose format, "FATAL:  28P01: text", the SQLSTATE; NULL if there is none. */
+static const char *
+find_sqlstate(const char *line)
+{
+	for (const char *at = strstr(line, ":  "); at != NULL; at = strstr(at + 1, ":  "))
+	{
+		if (strspn(at + 3, "0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZ") == 5 &&
+			strncmp(at + 8, ": ", 2) == 0)
+			return at + 3;
+	}
+	return NULL;
+}
+
+/* Is it the line "LOCATION:  function, file.c:123"?  Its label may be translated. */
+static bool
+is_location(const char *line)
+{
+	const char *colon = strrchr(line, ':');
+
+	return colon != NULL && colon >= line + 2 && strncmp(colon - 2, ".c", 2) == 0 &&
+		   colon[1 + strspn(colon + 1, "0123456789")] == '\0';
+}
+
+/*
+ * Records why a login failed.  libpq tells the SQLSTATE of a failed login only in the verbose form of
+ * its message, which is reduced to the usual form here.
+ *
+ * The last line that is not indented is to be the cause, so whatever follows the server's error is
+ * indented: its DETAIL and HINT, and libpq's remark on the password file.  With sslmode=prefer libpq
+ * tries twice, and a wrong password explains more than the other attempt's error.
+ */
+static void
+note_failure(PaxosLogin *login, const PGconn *conn, bool answered)
+{
+	char message[4 * ERROR_SIZE];
+	char sqlstate[6] = "";
+	char *rest;
+
+	strlcpy(message, PQerrorMessage(conn), sizeof(message));
+	login->error[0] = '\0';
+	for (char *line = strtok_r(message, "\n", &rest); line != NULL;
+		 line = strtok_r(NULL, "\n", &rest))
+	{
+		const char *code = find_sqlstate(line);
+		size_t used = strlen(login->error);
+
+		if (code != NULL)
+		{
+			bool is_cause = strcmp(sqlstate, "28P01") != 0;
+
+			if (is_cause)
+				strlcpy(sqlstate, code, sizeof(sqlstate));
+			snprintf(login->error + used, ERROR_SIZE - used, "%s%.*s%s\n", is_cause ? "" : "\t",
+					 (int) (code - line), line, code + strlen("28P01: "));
+		}
+		else if (!is_location(line))
+			snprintf(login->error + used, ERROR_SIZE - used, "%s%s\n",
+					 sqlstate[0] != '\0' ? "\t" : "", line);
+	}
+
+	/* Classes 53 and 57: the server is full, or is starting or stopping. */
+	login->refused = answered && strncmp(sqlstate, "53", 2) != 0 && strncmp(sqlstate, "57", 2) != 0;
+}
+
 /* Connect to one address of the host (NULL: as the parameters say); true if it is done. */
 static bool
 try_address(PaxosLogin *login, const char *address)
 {
 	px_usec deadline = paxos_now_us() + login->timeout_us;
 	PostgresPollingStatusType next = PGRES_POLLING_WRITING;
+	bool answered = false;
 	PGconn *conn;
+	char byte;
 
+	login->refused = false;
 	if (address != NULL)
 		login->values[0] = address;
 	conn = PQconnectStartParams(login->keywords, login->values, 0);
@@ -116,6 +184,7 @@ try_address(PaxosLogin *login, const char *address)
 		return false;
 	}
 	PQsetNoticeReceiver(conn, swallow_notice, NULL);
+	PQsetErrorVerbosity(conn, PQERRORS_VERBOSE);
 	while (PQstatus(conn) != CONNECTION_BAD && next != PGRES_POLLING_OK &&
 		   next != PGRES_POLLING_FAILED)
 	{
@@ -127,6 +196,8 @@ try_address(PaxosLogin *login, const char *address)
 			PQfinish(conn);
 			return false;
 		}
+		answered = answered ||
+				   (next == PGRES_POLLING_READING && recv(PQsocket(conn), &byte, 1, MSG_PEEK) > 0);
 		next = PQconnectPoll(conn);
 
 		/* it has answered, and what we did with that may have taken long */
@@ -134,10 +205,11 @@ try_address(PaxosLogin *login, const char *address)
 	}
 	if (next == PGRES_POLLING_OK)
 	{
+		PQsetErrorVerbosity(conn, PQERRORS_DEFAULT);
 		login->conn = conn;
 		return true;
 	}
-	strlcpy(login->error, PQerrorMessage(conn), ERROR_SIZE);
+	note_failure(login, conn, answered);
 	PQfinish(conn);
 	return false;
 }
@@ -403,6 +475,12 @@ pgsocket
 paxos_login_socket(const PaxosLogin *login)
 {
 	return login->ended;
+}
+
+bool
+paxos_login_refused(const PaxosLogin *login)
+{
+	return login->refused;
 }
 
 PGconn *

@@ -24,6 +24,12 @@ extern PaxosLogin *paxos_login_start(const char *conninfo, const char *applicati
 extern pgsocket paxos_login_socket(const PaxosLogin *login);
 
 /*
+ * Of a login that is over: did it fail although the server answered and accepts connections?  The
+ * cause is then the password, a certificate, pg_hba.conf, or a missing role or database.
+ */
+extern bool paxos_login_refused(const PaxosLogin *login);
+
+/*
  * Of a login that is over: its connection, which is the caller's from here on, or
  * NULL and *error (palloc'd).  The login is freed.
  */
