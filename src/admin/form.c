@@ -66,6 +66,10 @@ PG_FUNCTION_INFO_V1(paxos_create_cluster);
 
 #define LEADER_PATIENCE_MS 30000
 
+const char *const paxos_form_connect_hint =
+	"Check that the server is running, and that its listen_addresses and pg_hba.conf admit all nodes.  "
+	"The role must exist there, and its password belongs in the password file of the operating system user that runs the connecting server.";
+
 static pg_uuid_t
 text_uuid(const char *text)
 {
@@ -106,11 +110,14 @@ paxos_form_ask(FormNode *node, const char *doing, const char *sql, int n_params,
 			hint = pstrdup(h);
 		PQclear(result);
 	}
-	ereport(ERROR, (errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-					errmsg("could not %s on node \"%s\" (%s)", doing, node->name, node->conninfo),
-					detail ? errdetail_internal("%s: %s", primary, detail)
-						   : errdetail_internal("%s", primary),
-					hint ? errhint("%s", hint) : 0));
+	ereport(
+		ERROR,
+		(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+		 errmsg("could not %s on node \"%s\" (%s)", doing, node->name, node->conninfo),
+		 detail ? errdetail_internal("%s: %s", primary, detail) : errdetail_internal("%s", primary),
+		 errhint("%s",
+				 hint ? hint
+					  : "See the server log of that node, fix the cause, and repeat the call.")));
 }
 
 char *
@@ -134,9 +141,12 @@ paxos_form_check_conninfo(int number, const char *conninfo)
 
 		/* Not shown itself: there may be a password in it after all. */
 		PQfreemem(error);
-		ereport(ERROR,
-				(errcode(ERRCODE_SYNTAX_ERROR), errmsg("connection string %d is invalid", number),
-				 errdetail_internal("%s", why)));
+		ereport(
+			ERROR,
+			(errcode(ERRCODE_SYNTAX_ERROR), errmsg("connection string %d is invalid", number),
+			 errdetail_internal("%s", why),
+			 errhint(
+				 "Use the syntax of libpq, as in 'host=db1.example.org dbname=app user=node'.")));
 	}
 	for (PQconninfoOption *o = options; o->keyword != NULL; o++)
 	{
@@ -161,11 +171,17 @@ paxos_form_check_conninfo(int number, const char *conninfo)
 			 errhint(
 				 "Put it into a password file or a connection service file of the server's user on every node.")));
 	if (several)
-		ereport(ERROR, (errcode(ERRCODE_INVALID_PARAMETER_VALUE),
-						errmsg("connection string \"%s\" names several servers", conninfo)));
+		ereport(ERROR,
+				(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
+				 errmsg("connection string \"%s\" names several servers", conninfo),
+				 errhint("Give each node its own connection string, with one host and one port.")));
 	if (strlen(conninfo) >= PX_MAX_CONNINFO)
-		ereport(ERROR, (errcode(ERRCODE_PROGRAM_LIMIT_EXCEEDED),
-						errmsg("connection string is longer than %d bytes", PX_MAX_CONNINFO - 1)));
+		ereport(
+			ERROR,
+			(errcode(ERRCODE_PROGRAM_LIMIT_EXCEEDED),
+			 errmsg("connection string is longer than %d bytes", PX_MAX_CONNINFO - 1),
+			 errhint(
+				 "Move parameters into a connection service file on every node, and refer to it with service=name.")));
 }
 
 PaxosConn *
@@ -206,7 +222,7 @@ paxos_form_survey(FormNode *node)
 	if (node->conn == NULL)
 		ereport(ERROR, (errcode(ERRCODE_SQLCLIENT_UNABLE_TO_ESTABLISH_SQLCONNECTION),
 						errmsg("could not connect to node \"%s\" (%s)", node->name, node->conninfo),
-						errdetail_internal("%s", error)));
+						errdetail_internal("%s", error), errhint("%s", paxos_form_connect_hint)));
 	result = paxos_form_ask(node, "look around", question, 0, NULL, PAXOS_FORM_TIMEOUT_MS, NULL);
 	node->major_version = paxos_form_field(result, 0);
 	in_recovery = paxos_form_field(result, 1);
@@ -221,9 +237,12 @@ paxos_form_survey(FormNode *node)
 	PQclear(result);
 
 	if (in_recovery[0] == 't')
-		ereport(ERROR,
-				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-				 errmsg("node \"%s\" (%s) is a physical standby", node->name, node->conninfo)));
+		ereport(
+			ERROR,
+			(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+			 errmsg("node \"%s\" (%s) is a physical standby", node->name, node->conninfo),
+			 errhint(
+				 "Use a primary server.  Nodes copy their data from each other, without physical replication.")));
 	if (wanted == NULL)
 		ereport(
 			ERROR,
@@ -256,28 +275,33 @@ paxos_form_survey(FormNode *node)
 
 static void
 must_be_equal(const FormNode *a, const FormNode *b, const char *what, const char *of_a,
-			  const char *of_b)
+			  const char *of_b, const char *hint)
 {
 	if (strcmp(of_a, of_b) != 0)
 		ereport(ERROR,
 				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 				 errmsg("nodes \"%s\" and \"%s\" differ in their %s", a->name, b->name, what),
 				 errdetail("Node \"%s\" has \"%s\", node \"%s\" has \"%s\".", a->name, of_a,
-						   b->name, of_b)));
+						   b->name, of_b),
+				 errhint("%s", hint)));
 }
 
 void
 paxos_form_must_agree(const FormNode *a, const FormNode *b)
 {
-	must_be_equal(a, b, "version of paxos_ext", a->extension_version, b->extension_version);
-	must_be_equal(a, b, "encoding", a->encoding, b->encoding);
+	must_be_equal(
+		a, b, "version of paxos_ext", a->extension_version, b->extension_version,
+		"Install the same version on all nodes, and run ALTER EXTENSION paxos_ext UPDATE.");
+	must_be_equal(a, b, "encoding", a->encoding, b->encoding,
+				  "Create the database with the same ENCODING on all nodes.");
 
 	/*
 	 * The version of its library is another matter: an operating system is upgraded node by
 	 * node, or one server replaced by a newer one after the other, and each has its indexes
 	 * in its own order (tables/library.c).
 	 */
-	must_be_equal(a, b, "default collation", a->locale, b->locale);
+	must_be_equal(a, b, "default collation", a->locale, b->locale,
+				  "Create the database with the same LOCALE and LOCALE_PROVIDER on all nodes.");
 }
 
 /*
@@ -339,10 +363,13 @@ paxos_form_lock_all(FormNode *nodes, int n, const pg_uuid_t *attempt, const char
 								   caller, order[i]->name),
 							errhint("Wait for it to finish.")));
 		if (holder_index != index)
-			ereport(ERROR, (errcode(ERRCODE_INVALID_PARAMETER_VALUE),
-							errmsg("nodes \"%s\" and \"%s\" are the same server",
-								   nodes[Min(holder_index, index)].name,
-								   nodes[Max(holder_index, index)].name)));
+			ereport(
+				ERROR,
+				(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
+				 errmsg("nodes \"%s\" and \"%s\" are the same server",
+						nodes[Min(holder_index, index)].name, nodes[Max(holder_index, index)].name),
+				 errhint(
+					 "List each server once.  A name such as \"localhost\" leads to a different server on each machine.")));
 	}
 }
 
@@ -487,9 +514,13 @@ judge_records(FormNode *nodes, int n, pg_uuid_t *cluster)
 		if (begun == NULL)
 			begun = &nodes[i];
 		else if (memcmp(&begun->cluster, &nodes[i].cluster, sizeof(pg_uuid_t)) != 0)
-			ereport(ERROR, (errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-							errmsg("nodes \"%s\" and \"%s\" belong to different clusters already",
-								   begun->name, nodes[i].name)));
+			ereport(
+				ERROR,
+				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+				 errmsg("nodes \"%s\" and \"%s\" belong to different clusters already", begun->name,
+						nodes[i].name),
+				 errhint(
+					 "Clusters cannot be merged.  To reuse a server, call paxos_leave_cluster(force => true) there, which drops its consensus tables.")));
 	}
 	if (begun == NULL)
 		return false;
@@ -498,20 +529,28 @@ judge_records(FormNode *nodes, int n, pg_uuid_t *cluster)
 	{
 		if (!nodes[i].recorded ||
 			memcmp(&begun->cluster, &nodes[i].cluster, sizeof(pg_uuid_t)) != 0)
-			ereport(ERROR,
-					(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-					 errmsg("node \"%s\" belongs to cluster %s already, node \"%s\" does not",
-							begun->name, paxos_uuid_text(&begun->cluster), nodes[i].name)));
+			ereport(
+				ERROR,
+				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+				 errmsg("node \"%s\" belongs to cluster %s already, node \"%s\" does not",
+						begun->name, paxos_uuid_text(&begun->cluster), nodes[i].name),
+				 errhint(
+					 "To extend that cluster, call paxos_add_member() on one of its members.  To reuse its server instead, call paxos_leave_cluster(force => true) there, which drops its consensus tables.")));
 		if (strcmp(begun->configuration, nodes[i].configuration) != 0)
-			ereport(ERROR,
-					(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-					 errmsg("nodes \"%s\" and \"%s\" hold different configurations of cluster %s",
-							begun->name, nodes[i].name, paxos_uuid_text(&begun->cluster))));
+			ereport(
+				ERROR,
+				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+				 errmsg("nodes \"%s\" and \"%s\" hold different configurations of cluster %s",
+						begun->name, nodes[i].name, paxos_uuid_text(&begun->cluster)),
+				 errhint(
+					 "The cluster exists already.  Use paxos_add_member() and paxos_remove_member() to change it.")));
 	}
 	if (n_begun == n)
-		ereport(ERROR, (errcode(ERRCODE_DUPLICATE_OBJECT),
-						errmsg("these nodes belong to cluster %s already",
-							   paxos_uuid_text(&begun->cluster))));
+		ereport(
+			ERROR,
+			(errcode(ERRCODE_DUPLICATE_OBJECT),
+			 errmsg("these nodes belong to cluster %s already", paxos_uuid_text(&begun->cluster)),
+			 errhint("Nothing is left to do.  The view paxos.cluster shows the members.")));
 	if (!consists_of(begun->configuration, nodes, n))
 		ereport(ERROR,
 				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
@@ -578,17 +617,24 @@ paxos_create_cluster(PG_FUNCTION_ARGS)
 	if (IsTransactionBlock() || IsSubTransaction())
 		ereport(ERROR, (errcode(ERRCODE_ACTIVE_SQL_TRANSACTION),
 						errmsg("paxos_create_cluster() cannot run inside a transaction block"),
-						errdetail("Its effects on other nodes cannot be rolled back.")));
+						errdetail("Its effects on other nodes cannot be rolled back."),
+						errhint("Call it as a single statement, without BEGIN.")));
 	if (PG_ARGISNULL(0))
 		ereport(ERROR, (errcode(ERRCODE_NULL_VALUE_NOT_ALLOWED),
-						errmsg("connection strings must not be null")));
+						errmsg("connection strings must not be null"),
+						errhint("Pass an array with one connection string for each node.")));
 	n = paxos_text_array(PG_GETARG_ARRAYTYPE_P(0), "conninfos", &conninfos);
 	if (n < 1 || n > PX_MAX_VOTERS)
-		ereport(ERROR, (errcode(ERRCODE_INVALID_PARAMETER_VALUE),
-						errmsg("a cluster must be created with 1 to %d nodes", PX_MAX_VOTERS)));
+		ereport(
+			ERROR,
+			(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
+			 errmsg("a cluster must be created with 1 to %d nodes", PX_MAX_VOTERS),
+			 errhint(
+				 "Three nodes tolerate one failure, and five tolerate two.  Add members without a vote later, with paxos_add_member().")));
 	if (!PG_ARGISNULL(1) && paxos_text_array(PG_GETARG_ARRAYTYPE_P(1), "names", &names) != n)
 		ereport(ERROR, (errcode(ERRCODE_INVALID_PARAMETER_VALUE),
-						errmsg("there must be as many names as connection strings")));
+						errmsg("there must be as many names as connection strings"),
+						errhint("Pass one name for each node, or omit the names.")));
 
 	nodes = palloc0(sizeof(FormNode) * n);
 	for (int i = 0; i < n; i++)
@@ -598,13 +644,15 @@ paxos_create_cluster(PG_FUNCTION_ARGS)
 		paxos_form_check_conninfo(i + 1, conninfos[i]);
 		if (nodes[i].name[0] == '\0' || strlen(nodes[i].name) >= PX_MAX_NAME)
 			ereport(ERROR, (errcode(ERRCODE_INVALID_PARAMETER_VALUE),
-							errmsg("a node name must have 1 to %d bytes", PX_MAX_NAME - 1)));
+							errmsg("a node name must have 1 to %d bytes", PX_MAX_NAME - 1),
+							errhint("Choose another name, or omit the names.")));
 		for (int j = 0; j < i; j++)
 			if (strcmp(nodes[i].name, nodes[j].name) == 0 ||
 				strcmp(nodes[i].conninfo, nodes[j].conninfo) == 0)
 				ereport(ERROR, (errcode(ERRCODE_INVALID_PARAMETER_VALUE),
 								errmsg("nodes %d and %d have the same name or connection string",
-									   j + 1, i + 1)));
+									   j + 1, i + 1),
+								errhint("List each server once, under a name of its own.")));
 	}
 
 	/* ---- every node is checked before anything is written anywhere ---- */
@@ -615,10 +663,14 @@ paxos_create_cluster(PG_FUNCTION_ARGS)
 		paxos_form_must_agree(&nodes[0], &nodes[i]);
 
 		/* nothing compels anybody to begin like that */
-		must_be_equal(&nodes[0], &nodes[i], "major version of PostgreSQL", nodes[0].major_version,
-					  nodes[i].major_version);
-		must_be_equal(&nodes[0], &nodes[i], "version of the default collation",
-					  nodes[0].collation_version, nodes[i].collation_version);
+		must_be_equal(
+			&nodes[0], &nodes[i], "major version of PostgreSQL", nodes[0].major_version,
+			nodes[i].major_version,
+			"Create the cluster from servers of one major version.  Newer ones can be added later.");
+		must_be_equal(
+			&nodes[0], &nodes[i], "version of the default collation", nodes[0].collation_version,
+			nodes[i].collation_version,
+			"Use the same version of the C library or of ICU on all nodes, or create the database with LOCALE 'C'.");
 	}
 
 	attempt = paxos_random_uuid();
@@ -647,8 +699,9 @@ paxos_create_cluster(PG_FUNCTION_ARGS)
 		char *configuration = encode_configuration(nodes, n);
 
 		for (int i = 1; i < n; i++)
-			must_be_equal(&nodes[0], &nodes[i], "rows of paxos.kv", nodes[0].contents,
-						  nodes[i].contents);
+			must_be_equal(
+				&nodes[0], &nodes[i], "rows of paxos.kv", nodes[0].contents, nodes[i].contents,
+				"Restore the same dump on all nodes, or drop and create the extension on each.");
 		*cluster = paxos_random_uuid();
 		cluster_text = paxos_uuid_text(cluster);
 		for (int i = 0; i < n; i++)

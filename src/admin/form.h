@@ -86,4 +86,7 @@ extern char *paxos_form_field(PGresult *result, int column);
 /* Bytes as bytea text. */
 extern char *paxos_bytea_text(px_bytes bytes);
 
+/* The HINT of an error that says that a node could not connect to another. */
+extern const char *const paxos_form_connect_hint;
+
 #endif /* PAXOS_ADMIN_FORM_H */

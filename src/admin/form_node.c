@@ -24,6 +24,7 @@
 #include "acceptor/log.h"
 #include "acceptor/node.h"
 #include "acceptor/node_row.h"
+#include "admin/form.h"
 #include "admin/form_node.h"
 #include "base/clusters.h"
 #include "base/compat.h"
@@ -83,7 +84,8 @@ paxos_require_right_place(void)
 	paxos_require_preload();
 	if (RecoveryInProgress())
 		ereport(ERROR, (errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-						errmsg("a physical standby cannot be a node of a cluster")));
+						errmsg("a physical standby cannot be a node of a cluster"),
+						errhint("Run this on a primary server.")));
 	if (get_database_oid(paxos_database, true) != MyDatabaseId)
 		ereport(
 			ERROR,
@@ -256,7 +258,8 @@ paxos_text_array(ArrayType *array, const char *what, char ***out)
 
 	if (ARR_NDIM(array) > 1 || array_contains_nulls(array))
 		ereport(ERROR, (errcode(ERRCODE_ARRAY_SUBSCRIPT_ERROR),
-						errmsg("%s must be a one-dimensional array without nulls", what)));
+						errmsg("%s must be a one-dimensional array without nulls", what),
+						errhint("Write it as ARRAY['first', 'second'].")));
 	deconstruct_array(array, TEXTOID, -1, false, TYPALIGN_INT, &values, &nulls, &n);
 	*out = palloc(sizeof(char *) * Max(n, 1));
 	for (int i = 0; i < n; i++)
@@ -286,9 +289,10 @@ paxos_form_reach(PG_FUNCTION_ARGS)
 		bool right;
 
 		if (conn == NULL)
-			ereport(ERROR, (errcode(ERRCODE_SQLCLIENT_UNABLE_TO_ESTABLISH_SQLCONNECTION),
-							errmsg("could not connect to \"%s\" from this server", conninfos[i]),
-							errdetail_internal("%s", error)));
+			ereport(ERROR,
+					(errcode(ERRCODE_SQLCLIENT_UNABLE_TO_ESTABLISH_SQLCONNECTION),
+					 errmsg("could not connect to \"%s\" from this server", conninfos[i]),
+					 errdetail_internal("%s", error), errhint("%s", paxos_form_connect_hint)));
 		result = paxos_conn_exec(conn, "SELECT attempt::text, index FROM paxos.form_identity()", 0,
 								 NULL, 0, PAXOS_FORM_TIMEOUT_MS, &error);
 		if (result == NULL || PQresultStatus(result) != PGRES_TUPLES_OK)
@@ -298,9 +302,13 @@ paxos_form_reach(PG_FUNCTION_ARGS)
 				error = pchomp(PQresultErrorMessage(result));
 				PQclear(result);
 			}
-			ereport(ERROR, (errcode(ERRCODE_CONNECTION_EXCEPTION),
-							errmsg("\"%s\" leads somewhere else from this server", conninfos[i]),
-							errdetail_internal("%s", error)));
+			ereport(
+				ERROR,
+				(errcode(ERRCODE_CONNECTION_EXCEPTION),
+				 errmsg("\"%s\" leads somewhere else from this server", conninfos[i]),
+				 errdetail_internal("%s", error),
+				 errhint(
+					 "Use addresses that lead to the same server and database from every node.")));
 		}
 		right =
 			strcmp(PQgetvalue(result, 0, 0), attempt) == 0 && atoi(PQgetvalue(result, 0, 1)) == i;
@@ -352,17 +360,23 @@ paxos_form_record(PG_FUNCTION_ARGS)
 	if (!px_value_open(value, &view) || view.kind != PX_VALUE_CONFIG ||
 		!px_value_config(&view, 0, &config) || node < 1 || node > PG_UINT16_MAX ||
 		px_config_find(&config, (px_node) node) < 0)
-		ereport(ERROR, (errcode(ERRCODE_INVALID_PARAMETER_VALUE),
-						errmsg("the configuration is malformed or lacks node %d", node)));
+		ereport(
+			ERROR,
+			(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
+			 errmsg("the configuration is malformed or lacks node %d", node),
+			 errhint("Install the same version of paxos_ext on all nodes, and repeat the call.")));
 	paxos_require_node_connections(config.n_members);
 
 	paxos_acceptor_lock_acquire();
 	PushActiveSnapshot(GetLatestSnapshot());
 	memset(&row, 0, sizeof(row));
 	if (paxos_node_row_read(&row) && row.begun)
-		ereport(ERROR, (errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-						errmsg("this node belongs to cluster %s already",
-							   paxos_uuid_text(&row.cluster_id))));
+		ereport(
+			ERROR,
+			(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+			 errmsg("this node belongs to cluster %s already", paxos_uuid_text(&row.cluster_id)),
+			 errhint(
+				 "To reuse that server, call paxos_leave_cluster(force => true) there, which drops its consensus tables.")));
 
 	paxos_require_new_node();
 	row.cluster_id = *cluster;
@@ -393,7 +407,8 @@ paxos_form_begin(PG_FUNCTION_ARGS)
 	if (!paxos_node_row_read(&row) || memcmp(&row.cluster_id, cluster, sizeof(*cluster)) != 0)
 		ereport(ERROR, (errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 						errmsg("this node has not recorded cluster %s", paxos_uuid_text(cluster)),
-						errdetail("Its record was replaced, or never made.")));
+						errdetail("Its record was replaced, or never made."),
+						errhint("Call paxos_create_cluster() again.")));
 	if (!row.begun)
 	{
 		row.begun = true;

@@ -31,8 +31,8 @@ static const char *
 who_argument(FunctionCallInfo fcinfo)
 {
 	if (PG_ARGISNULL(0))
-		ereport(ERROR,
-				(errcode(ERRCODE_NULL_VALUE_NOT_ALLOWED), errmsg("member must not be null")));
+		ereport(ERROR, (errcode(ERRCODE_NULL_VALUE_NOT_ALLOWED), errmsg("member must not be null"),
+						errhint("Pass a name or a node id from paxos.members.")));
 	return text_to_cstring(PG_GETARG_TEXT_PP(0));
 }
 
@@ -105,8 +105,12 @@ check_leads_to(const PaxosMember *m, const char *conninfo)
 	LWLockRelease(paxos_identity_lock);
 	if (!node.recorded || memcmp(&node.cluster, &cluster, sizeof(cluster)) != 0 ||
 		node.node_id != m->node)
-		ereport(ERROR, (errcode(ERRCODE_INVALID_PARAMETER_VALUE),
-						errmsg("\"%s\" does not lead to member \"%s\"", conninfo, m->name)));
+		ereport(
+			ERROR,
+			(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
+			 errmsg("\"%s\" does not lead to member \"%s\"", conninfo, m->name),
+			 errhint(
+				 "Start the member at its new address first.  To use another server, call paxos_add_member().")));
 }
 
 /* paxos_alter_member(member text, conninfo text DEFAULT NULL, name text DEFAULT NULL) */
@@ -130,9 +134,12 @@ paxos_alter_member(PG_FUNCTION_ARGS)
 		paxos_form_check_conninfo(1, conninfo);
 		for (int i = 0; i < members.n; i++)
 			if (&members.m[i] != m && strcmp(members.m[i].conninfo, conninfo) == 0)
-				ereport(ERROR, (errcode(ERRCODE_DUPLICATE_OBJECT),
-								errmsg("member \"%s\" has this connection string already",
-									   members.m[i].name)));
+				ereport(
+					ERROR,
+					(errcode(ERRCODE_DUPLICATE_OBJECT),
+					 errmsg("member \"%s\" has this connection string already", members.m[i].name),
+					 errhint(
+						 "Each member needs an address of its own.  The view paxos.cluster shows those in use.")));
 		check_leads_to(m, conninfo);
 		memset(m->conninfo, 0, sizeof(m->conninfo));
 		strlcpy(m->conninfo, conninfo, sizeof(m->conninfo));
@@ -168,7 +175,8 @@ paxos_transfer_leadership(PG_FUNCTION_ARGS)
 		m = paxos_members_find(&members, text_to_cstring(PG_GETARG_TEXT_PP(0)));
 		if (!m->voter)
 			ereport(ERROR, (errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-							errmsg("member \"%s\" does not vote and cannot lead", m->name)));
+							errmsg("member \"%s\" does not vote and cannot lead", m->name),
+							errhint("Give it a vote with paxos_promote_member() first.")));
 		to = m->node;
 	}
 
@@ -180,10 +188,14 @@ paxos_transfer_leadership(PG_FUNCTION_ARGS)
 		if (leader != 0 && (to != 0 ? leader == to : from != 0 && leader != from))
 			PG_RETURN_INT32(leader);
 		if (paxos_now_us() > deadline)
-			ereport(ERROR, (errcode(ERRCODE_CANNOT_CONNECT_NOW),
-							errmsg("leadership was not handed over in time"),
-							from == 0 ? errdetail("No leader is known.")
-									  : errdetail("Node %u was asked to hand it over.", from)));
+			ereport(
+				ERROR,
+				(errcode(ERRCODE_CANNOT_CONNECT_NOW),
+				 errmsg("leadership was not handed over in time"),
+				 from == 0 ? errdetail("No leader is known.")
+						   : errdetail("Node %u was asked to hand it over.", from),
+				 errhint(
+					 "Check in paxos.cluster that the member is reachable and has no lag, and repeat the call.")));
 		if (leader != 0 && (from == 0 || paxos_now_us() > again_at))
 		{
 			px_node asked;

@@ -58,8 +58,8 @@ members_of_value(px_bytes value, PaxosMemberList *members)
 	uint32_t pos = 0;
 
 	if (!px_value_open(value, &view) || view.kind != PX_VALUE_CONFIG)
-		ereport(ERROR,
-				(errcode(ERRCODE_DATA_CORRUPTED), errmsg("the configuration cannot be read")));
+		ereport(ERROR, (errcode(ERRCODE_DATA_CORRUPTED), errmsg("the configuration cannot be read"),
+						errhint("Call the function on another member, and replace this one.")));
 	members->n = 0;
 	while (px_value_next_member(&view, &pos, &member))
 	{
@@ -88,7 +88,8 @@ governing(PaxosMemberList *members)
 
 	if (!paxos_configuration_now(&c))
 		ereport(ERROR, (errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-						errmsg("this node is not in a cluster")));
+						errmsg("this node is not in a cluster"),
+						errhint("Call the function on a member of the cluster.")));
 	members_of_value(c.value, members);
 	members->slot = c.slot;
 	members->highest_node = px_config_highest(&c.config);
@@ -121,11 +122,16 @@ paxos_members_check_name(const PaxosMemberList *members, const PaxosMember *self
 {
 	if (name[0] == '\0' || strlen(name) >= PX_MAX_NAME)
 		ereport(ERROR, (errcode(ERRCODE_INVALID_PARAMETER_VALUE),
-						errmsg("a node name must have 1 to %d bytes", PX_MAX_NAME - 1)));
+						errmsg("a node name must have 1 to %d bytes", PX_MAX_NAME - 1),
+						errhint("Choose another name.")));
 	for (int i = 0; i < members->n; i++)
 		if (&members->m[i] != self && strcmp(members->m[i].name, name) == 0)
-			ereport(ERROR, (errcode(ERRCODE_DUPLICATE_OBJECT),
-							errmsg("a member is called \"%s\" already", name)));
+			ereport(
+				ERROR,
+				(errcode(ERRCODE_DUPLICATE_OBJECT),
+				 errmsg("a member is called \"%s\" already", name),
+				 errhint(
+					 "Choose another name, or remove that member with paxos_remove_member() first.")));
 }
 
 void
@@ -135,7 +141,8 @@ paxos_members_begin_change(const char *function)
 	if (IsTransactionBlock() || IsSubTransaction())
 		ereport(ERROR, (errcode(ERRCODE_ACTIVE_SQL_TRANSACTION),
 						errmsg("%s cannot run inside a transaction block", function),
-						errdetail("Its effects cannot be rolled back.")));
+						errdetail("Its effects cannot be rolled back."),
+						errhint("Call it as a single statement, without BEGIN.")));
 	(void) paxos_waits_begin(PAXOS_WAIT_MEMBERS, 0); /* until the transaction ends */
 }
 
@@ -304,7 +311,8 @@ paxos_members_propose(const PaxosMemberList *wanted, bool force)
 			case PX_CHANGE_NODE_ID:
 				ereport(ERROR, (errcode(ERRCODE_INTERNAL_ERROR),
 								errmsg("the leader rejected the configuration: %s",
-									   px_change_result_name(result))));
+									   px_change_result_name(result)),
+								errhint("See the server log of the leader.")));
 				break;
 			case PX_CHANGE_NOT_LEADER:
 			case PX_CHANGE_BUSY:

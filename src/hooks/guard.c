@@ -475,6 +475,7 @@ paxos_backstop(PG_FUNCTION_ARGS)
 	if (!CALLED_AS_TRIGGER(fcinfo))
 		ereport(ERROR, (errcode(ERRCODE_E_R_I_E_TRIGGER_PROTOCOL_VIOLATED),
 						errmsg("paxos.backstop() must be called as a trigger")));
+	paxos_require_preload();
 	if (TRIGGER_FIRED_FOR_ROW(data->tg_event) &&
 		paxos_writeset_captures(RelationGetRelid(data->tg_relation)))
 	{

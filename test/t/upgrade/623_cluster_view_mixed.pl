@@ -1,0 +1,22 @@
+# paxos.cluster shows members that run the last release, with their alarms.
+use strict;
+use warnings;
+use PaxosCluster;
+use Test::More;
+
+my $released = $ENV{PAXOS_RELEASED_BINDIR} or plan skip_all => 'no build of the last release';
+my $c = PaxosCluster->new(nodes => 2, builds => [ $released, $released ]);
+my ($new, $old) = $c->nodes;
+
+$new->restart_with(undef);
+$c->await_followers;
+$new->sql('ALTER EXTENSION paxos_ext UPDATE');
+is($new->sql('SELECT name, state, extension_version, protocol_speaks, alarms FROM paxos.cluster'),
+	"node1|member|1.2|4|{}\nnode2|member|1.1|3|{}", 'each member with its versions');
+
+$old->conf('paxos.allow_fsync_off = off');
+$old->restart;
+$new->poll_sql('SELECT state, alarms FROM paxos.cluster WHERE NOT self', 'fenced|{"fsync off"}');
+pass('and the alarm of the old one');
+
+done_testing;
