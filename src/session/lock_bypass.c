@@ -467,25 +467,25 @@ void
 paxos_bypass_serve(px_usec now)
 {
 	static px_usec sweep_at = 0;
-	int number;
-	PGPROC *learner;
+	int learner;
 
 	if (pg_atomic_read_u32(&bypass->n_active) == 0)
 		return;
-	number = *(volatile int *) &paxos_shared->learner_procno;
-	learner = number >= 0 ? GetPGProcByNumber(number) : NULL;
-	if (learner != NULL)
-		grant_to_learner(learner, learner);
+	learner = *(volatile int *) &paxos_shared->learner_procno;
+	if (learner >= 0)
+		grant_to_learner(GetPGProcByNumber(learner), GetPGProcByNumber(learner));
 	if (now < sweep_at)
 		return;
 	sweep_at = now + SWEEP_US;
 	for (int i = 0; i < MaxBackends; i++)
 	{
-		if (learner != NULL && GetPGProcByNumber(i)->lockGroupLeader == learner)
-			grant_to_learner(GetPGProcByNumber(i), learner);
+		PGPROC *proc = GetPGProcByNumber(i);
+
+		if (learner >= 0 && proc->lockGroupLeader == GetPGProcByNumber(learner))
+			grant_to_learner(proc, GetPGProcByNumber(learner));
 		if (!bypass->entries[i].active)
 			continue;
-		requeue_for_upgrade(&bypass->entries[i], GetPGProcByNumber(i));
+		requeue_for_upgrade(&bypass->entries[i], proc);
 		terminate_if_abandoned(&bypass->entries[i], now);
 	}
 }
