@@ -43,16 +43,16 @@
 
 typedef struct Link
 {
-	PaxosMember member; /* node 0: unused */
 	PaxosConn *conn;
-	int unanswered;           /* statements */
-	bool reused;              /* the proxy has been idle, and may have exited */
-	bool left_out;            /* in this transaction */
 	uint64 first_request;     /* the oldest one that is not released; 0: none */
-	bool waiting;             /* the last statement is a request, whose answer is wanted */
 	PaxosLockRequest request; /* the last one */
 	px_usec requested_us;
 	PaxosLockAnswer answer;
+	int unanswered;     /* statements */
+	PaxosMember member; /* node 0: unused */
+	bool waiting;       /* the last statement is a request, whose answer is wanted */
+	bool reused;        /* the proxy has been idle, and may have exited */
+	bool left_out;      /* in this transaction */
 } Link;
 
 static Link links[PX_MAX_MEMBERS];
