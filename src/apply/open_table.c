@@ -23,6 +23,7 @@
 
 #include "apply/new_rows.h"
 #include "apply/open_table.h"
+#include "base/invalidation.h"
 #include "command/row_key.h"
 #include "session/yield.h"
 #include "tables/definition.h"
@@ -159,7 +160,7 @@ rel_info(Relation rel)
 		ctl.entrysize = sizeof(PaxosRelInfo);
 		ctl.hcxt = TopMemoryContext;
 		infos = hash_create("paxos relations", 64, &ctl, HASH_ELEM | HASH_BLOBS | HASH_CONTEXT);
-		CacheRegisterRelcacheCallback(relcache_callback, (Datum) 0);
+		paxos_register_relcache_callback(relcache_callback);
 	}
 	info = hash_search(infos, &relid, HASH_ENTER, &found);
 	if (!found)

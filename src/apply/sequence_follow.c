@@ -48,6 +48,7 @@
 #include "utils/rel.h"
 #include "utils/syscache.h"
 
+#include "base/invalidation.h"
 #include "base/shmem.h"
 #include "deparse/query.h"
 #include "deparse/table_query.h"
@@ -244,7 +245,7 @@ columns_of(Relation rel)
 		HASHCTL ctl = {.keysize = sizeof(Oid), .entrysize = sizeof(CacheEntry)};
 
 		cache = hash_create("paxos followed columns", 64, &ctl, HASH_ELEM | HASH_BLOBS);
-		CacheRegisterRelcacheCallback(invalidate, (Datum) 0);
+		paxos_register_relcache_callback(invalidate);
 	}
 	entry = hash_search(cache, &relid, HASH_FIND, NULL);
 	if (entry != NULL)

@@ -33,6 +33,7 @@
 
 #include "base/builtin_call.h"
 #include "base/compat.h"
+#include "base/invalidation.h"
 #include "base/require.h"
 #include "base/settings.h"
 #include "base/shmem.h"
@@ -133,7 +134,7 @@ entry_of(Oid relid)
 		HASHCTL ctl = {.keysize = sizeof(Oid), .entrysize = sizeof(Entry)};
 
 		entries = hash_create("paxos sequences", 16, &ctl, HASH_ELEM | HASH_BLOBS);
-		CacheRegisterRelcacheCallback(invalidate, (Datum) 0);
+		paxos_register_relcache_callback(invalidate);
 	}
 	entry = hash_search(entries, &relid, HASH_ENTER, &found);
 	if (!found)

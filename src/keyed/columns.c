@@ -40,6 +40,7 @@
 #include "utils/typcache.h"
 
 #include "base/compat.h"
+#include "base/invalidation.h"
 #include "command/command.h"
 #include "command/expression_write.h"
 #include "command/portable.h"
@@ -214,7 +215,7 @@ paxos_api_open(Oid relid, Relation *rel)
 		ctl.entrysize = sizeof(ApiEntry);
 		ctl.hcxt = CacheMemoryContext;
 		api_tables = hash_create("paxos tables", 32, &ctl, HASH_ELEM | HASH_BLOBS | HASH_CONTEXT);
-		CacheRegisterRelcacheCallback(api_table_invalidated, (Datum) 0);
+		paxos_register_relcache_callback(api_table_invalidated);
 		CacheRegisterSyscacheCallback(PROCOID, function_changed, (Datum) 0);
 	}
 

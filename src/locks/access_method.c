@@ -26,6 +26,7 @@
 #include "utils/snapmgr.h"
 
 #include "base/compat.h"
+#include "base/invalidation.h"
 #include "base/settings.h"
 #include "base/stand_aside.h"
 #include "locks/access_method.h"
@@ -289,7 +290,7 @@ begin_heap_scan(Relation rel)
 	Relation outer = scanned;
 
 	if (!registered)
-		CacheRegisterRelcacheCallback(keep_heap_routine, (Datum) 0);
+		paxos_register_relcache_callback(keep_heap_routine);
 	registered = true;
 	scanned = rel;
 	rel->rd_tableam = heap;

@@ -27,6 +27,7 @@
 
 #include "base/compat.h"
 #include "base/digest.h"
+#include "base/invalidation.h"
 #include "command/row_key.h"
 #include "locks/lock_key.h"
 #include "tables/table.h"
@@ -77,7 +78,7 @@ make_context(void)
 	static bool registered = false;
 
 	if (!registered)
-		CacheRegisterRelcacheCallback(invalidate, (Datum) 0);
+		paxos_register_relcache_callback(invalidate);
 	registered = true;
 	context = TopTransactionContext;
 	context_gone.func = forget_all;

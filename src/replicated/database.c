@@ -21,6 +21,7 @@
 #include "utils/rel.h"
 #include "utils/snapmgr.h"
 
+#include "base/invalidation.h"
 #include "base/settings.h"
 #include "replicated/database.h"
 #include "tables/table.h"
@@ -68,7 +69,7 @@ paxos_database_replicated(void)
 	static bool registered = false;
 
 	if (!registered)
-		CacheRegisterRelcacheCallback(invalidate, (Datum) 0);
+		paxos_register_relcache_callback(invalidate);
 	registered = true;
 	while (loaded_at != invalidations)
 	{

@@ -24,6 +24,7 @@
 #include "utils/rel.h"
 #include "utils/snapmgr.h"
 
+#include "base/invalidation.h"
 #include "tables/change_feed.h"
 #include "tables/table.h"
 
@@ -166,7 +167,7 @@ begin_to_know(void)
 	ctl.entrysize = sizeof(Entry);
 	ctl.hcxt = TopMemoryContext;
 	known = hash_create("paxos recorded tables", 64, &ctl, HASH_ELEM | HASH_BLOBS | HASH_CONTEXT);
-	CacheRegisterRelcacheCallback(forget, (Datum) 0);
+	paxos_register_relcache_callback(forget);
 }
 
 int64

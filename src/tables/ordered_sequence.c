@@ -35,6 +35,7 @@
 #include "utils/syscache.h"
 
 #include "base/compat.h"
+#include "base/invalidation.h"
 #include "base/settings.h"
 #include "base/stand_aside.h"
 #include "tables/object.h"
@@ -205,7 +206,7 @@ paxos_ordered_any(void)
 	static bool registered = false;
 
 	if (!registered)
-		CacheRegisterRelcacheCallback(invalidate_any, (Datum) 0);
+		paxos_register_relcache_callback(invalidate_any);
 	registered = true;
 
 	/* An invalidation during the scan makes it unknown again. */

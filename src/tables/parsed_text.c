@@ -20,6 +20,7 @@
 #include "utils/syscache.h"
 
 #include "base/error.h"
+#include "base/invalidation.h"
 #include "command/nesting.h"
 #include "tables/parsed_text.h"
 
@@ -104,7 +105,7 @@ paxos_parsed_arguments(Relation rel, int by)
 		return NIL;
 	if (!registered)
 	{
-		CacheRegisterRelcacheCallback(invalidate, (Datum) 0);
+		paxos_register_relcache_callback(invalidate);
 		registered = true;
 	}
 	generated = of_generated_columns(RelationGetDescr(rel));

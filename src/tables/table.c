@@ -40,6 +40,7 @@
 #include "utils/syscache.h"
 
 #include "base/compat.h"
+#include "base/invalidation.h"
 #include "base/own_objects.h"
 #include "base/settings.h"
 #include "tables/table.h"
@@ -611,7 +612,7 @@ register_callback(void)
 
 	if (!registered)
 	{
-		CacheRegisterRelcacheCallback(relcache_callback, (Datum) 0);
+		paxos_register_relcache_callback(relcache_callback);
 		registered = true;
 	}
 }
