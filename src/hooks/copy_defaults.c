@@ -48,13 +48,16 @@ uses_ordered(Node *node, void *context)
 	if (IsA(node, FuncExpr))
 	{
 		FuncExpr *call = (FuncExpr *) node;
-		Const *sequence = call->args != NIL ? linitial(call->args) : NULL;
 
 		if (call->funcid == F_LASTVAL)
 			return true;
 		if (call->funcid == F_NEXTVAL || call->funcid == F_CURRVAL)
+		{
+			Const *sequence = linitial(call->args);
+
 			return !IsA(sequence, Const) ||
 				   paxos_is_ordered(DatumGetObjectId(sequence->constvalue));
+		}
 	}
 	return expression_tree_walker(node, uses_ordered, context);
 }

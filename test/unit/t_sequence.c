@@ -202,7 +202,8 @@ leases_and_batches(void)
 	ok(a.result == PX_COUNTER_EMPTY && a.count == 132, "a slow sequence reserves few");
 	is(px_counters_serve(&set, &r, 0, 3 * T0).count, 132, "all callers ask for the same");
 	r.reserved = 132;
-	while ((a = px_counters_serve(&set, &r, 0, 3 * T0)).result == PX_COUNTER_GRANTED)
+	while ((a = px_counters_serve(&set, &r, 0, 3 * T0)).result == PX_COUNTER_GRANTED &&
+		   granted < 99)
 		granted++;
 	ok(granted == 32 && a.count == 196, "a fast one twice as many");
 
@@ -210,7 +211,8 @@ leases_and_batches(void)
 	for (int i = 0; i < 3 * PX_SEQUENCE_STREAK; i++)
 		a = px_counters_serve(&set, &r, (px_node) (2 + i % 2), 3 * T0);
 	is(a.result, PX_COUNTER_GRANTED, "two other nodes do not move the sequence");
-	for (granted = 0; px_counters_serve(&set, &r, 2, 3 * T0).result == PX_COUNTER_GRANTED;)
+	for (granted = 0;
+		 granted < 99 && px_counters_serve(&set, &r, 2, 3 * T0).result == PX_COUNTER_GRANTED;)
 		granted++;
 	is(granted, PX_SEQUENCE_STREAK, "one does");
 }
