@@ -297,7 +297,10 @@ last_contact(const PaxosPeerStatus *p, const px_acceptor *a, px_node self)
 	return at;
 }
 
-/* In the scripts before 1.2 the function is SECURITY DEFINER, and the current user is its owner. */
+/*
+ * In the scripts before 1.2 the function is SECURITY DEFINER, and the current user is its owner.  Then the session's
+ * role stands in for the caller, except in maintenance, which runs the code of other roles: InvalidOid.
+ */
 static Oid
 caller_of(FunctionCallInfo fcinfo)
 {
@@ -308,7 +311,9 @@ caller_of(FunctionCallInfo fcinfo)
 		elog(ERROR, "cache lookup failed for function %u", fcinfo->flinfo->fn_oid);
 	is_definer = ((Form_pg_proc) GETSTRUCT(tuple))->prosecdef;
 	ReleaseSysCache(tuple);
-	return is_definer ? GetOuterUserId() : GetUserId();
+	if (!is_definer)
+		return GetUserId();
+	return InSecurityRestrictedOperation() ? InvalidOid : GetOuterUserId();
 }
 
 /* paxos.member_status(): a row for each member of the governing configuration */
@@ -520,18 +525,17 @@ verb_name(PaxosVerb verb)
 	return "?";
 }
 
-/* paxos.log_entries() is SECURITY DEFINER: the role that counts is the one outside. */
 static bool
-may_see_keys(int64 table_id)
+may_see_keys(Oid reader, int64 table_id)
 {
-	return paxos_role_reads_everything(GetOuterUserId()) ||
-		   paxos_role_reads_table(paxos_table_relid(table_id), GetOuterUserId());
+	return OidIsValid(reader) && (paxos_role_reads_everything(reader) ||
+								  paxos_role_reads_table(paxos_table_relid(table_id), reader));
 }
 
 static void
-describe_keyed(StringInfo out, const PaxosKeyedOp *op)
+describe_keyed(StringInfo out, Oid reader, const PaxosKeyedOp *op)
 {
-	bool visible = may_see_keys(op->table_id);
+	bool visible = may_see_keys(reader, op->table_id);
 
 	appendStringInfo(out, "%s ", verb_name(op->verb));
 	append_table(out, op->table_id);
@@ -552,12 +556,12 @@ describe_keyed(StringInfo out, const PaxosKeyedOp *op)
 }
 
 static void
-describe_list(StringInfo out, const PaxosKeyedList *list)
+describe_list(StringInfo out, Oid reader, const PaxosKeyedList *list)
 {
 	if (list->n == 0)
 		appendStringInfoString(out, "nothing");
 	else
-		describe_keyed(out, &list->ops[0]);
+		describe_keyed(out, reader, &list->ops[0]);
 	if (list->n > 1)
 		appendStringInfo(out, " and %d more", list->n - 1);
 }
@@ -574,7 +578,7 @@ describe_set(StringInfo out, const PaxosWriteSet *set)
 }
 
 static void
-describe_command(StringInfo out, px_bytes bytes)
+describe_command(StringInfo out, Oid reader, px_bytes bytes)
 {
 	PaxosCommand c;
 
@@ -586,18 +590,18 @@ describe_command(StringInfo out, px_bytes bytes)
 	switch (c.kind)
 	{
 		case PAXOS_COMMAND_KEYED:
-			describe_keyed(out, &c.u.keyed);
+			describe_keyed(out, reader, &c.u.keyed);
 			break;
 		case PAXOS_COMMAND_LIST:
-			describe_list(out, &c.u.list);
+			describe_list(out, reader, &c.u.list);
 			break;
 		case PAXOS_COMMAND_TXN:
 			appendStringInfoString(out, "if ");
-			describe_list(out, &c.u.txn.guards);
+			describe_list(out, reader, &c.u.txn.guards);
 			appendStringInfoString(out, " then ");
-			describe_list(out, &c.u.txn.then_ops);
+			describe_list(out, reader, &c.u.txn.then_ops);
 			appendStringInfoString(out, " else ");
-			describe_list(out, &c.u.txn.else_ops);
+			describe_list(out, reader, &c.u.txn.else_ops);
 			break;
 		case PAXOS_COMMAND_DDL:
 			append_short(out, c.u.ddl.sql);
@@ -624,7 +628,7 @@ describe_command(StringInfo out, px_bytes bytes)
 
 /* What a value holds: origin batches, commands, and all of it in words. */
 static void
-describe_value(px_bytes value, const char **kind, uint64 *log_time_us, int *commands,
+describe_value(px_bytes value, Oid reader, const char **kind, uint64 *log_time_us, int *commands,
 			   StringInfo origins, StringInfo text)
 {
 	px_value_view view;
@@ -665,7 +669,7 @@ describe_value(px_bytes value, const char **kind, uint64 *log_time_us, int *comm
 					{
 						if (*commands > 0)
 							appendStringInfoString(text, "; ");
-						describe_command(text, command.bytes);
+						describe_command(text, reader, command.bytes);
 					}
 					(*commands)++;
 				}
@@ -685,6 +689,7 @@ paxos_log_entries(PG_FUNCTION_ARGS)
 	MemoryContext old;
 	px_acceptor acceptor;
 	px_slot w, last, highest;
+	Oid reader = caller_of(fcinfo);
 
 	paxos_require_preload();
 	InitMaterializedSRF(fcinfo, 0);
@@ -712,7 +717,8 @@ paxos_log_entries(PG_FUNCTION_ARGS)
 
 			initStringInfo(&origins);
 			initStringInfo(&text);
-			describe_value(entries[i].value, &kind, &log_time_us, &commands, &origins, &text);
+			describe_value(entries[i].value, reader, &kind, &log_time_us, &commands, &origins,
+						   &text);
 			put_int64(&r, entries[i].slot);
 			put_string(&r, ballot_text(entries[i].ballot));
 			put_datum(&r, BoolGetDatum(entries[i].chosen || entries[i].slot <= acceptor.chosen));

@@ -1,5 +1,6 @@
 
 -- 71-members.sql
---    paxos.members.last_error depends on who asks, and the function needs no privileges of its own.
+--    What paxos.members and paxos.log show depends on who asks, and their functions need no privileges of their own.
 
 ALTER FUNCTION paxos.member_status() SECURITY INVOKER RESET search_path;
+ALTER FUNCTION paxos.log_entries(bigint, bigint) SECURITY INVOKER RESET search_path;

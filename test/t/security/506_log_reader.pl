@@ -1,0 +1,38 @@
+# paxos.log shows keys by the privileges of the current user, not of the session that happens to run its code.
+use strict;
+use warnings;
+use PaxosCluster;
+use Test::More;
+
+my $c = PaxosCluster->new(nodes => 1);
+my $n = $c->node(1);
+my %auditor = (user => 'auditor');
+
+$n->sql('CREATE ROLE auditor LOGIN IN ROLE pg_read_all_data; GRANT CREATE ON SCHEMA public TO auditor');
+$n->sql($_)
+  for 'CREATE TABLE hidden (k text PRIMARY KEY) USING paxos', q{SELECT paxos_upsert('hidden', '{"k": "secret"}')},
+  'ALTER TABLE hidden ENABLE ROW LEVEL SECURITY';
+$n->sql(<<'END', %auditor);
+CREATE FUNCTION seen() RETURNS text LANGUAGE sql
+	AS $$ SELECT substring(description FROM '\((.*?)\)') FROM paxos.log WHERE description ~ '^upsert public.hidden' $$;
+CREATE FUNCTION seen_as_owner() RETURNS text LANGUAGE sql SECURITY DEFINER AS 'SELECT public.seen()';
+CREATE MATERIALIZED VIEW copied AS SELECT public.seen();
+END
+
+# Autovacuum evaluates index expressions in the same way.
+sub seen_in_maintenance
+{
+	$n->sql('REFRESH MATERIALIZED VIEW copied');
+	return $n->sql('TABLE copied', %auditor);
+}
+
+is($n->sql('SELECT seen()'), 'secret', 'a superuser sees the key');
+is($n->sql('SELECT seen()', %auditor), 'hidden', 'a role under row-level security does not');
+is($n->sql('SELECT seen_as_owner()'), 'hidden', 'nor does its SECURITY DEFINER function, when a superuser calls it');
+is(seen_in_maintenance(), 'hidden', "nor its code in a superuser's maintenance command");
+
+$n->sql('ALTER FUNCTION paxos.log_entries SECURITY DEFINER');
+is(seen_in_maintenance(), 'hidden', 'not even with the function as the script of 1.1 has it');
+is($n->sql('SELECT seen()'), 'secret', 'with which a superuser still sees the key');
+
+done_testing();
