@@ -18,6 +18,7 @@
 
 #include "apply/snapshot_table.h"
 #include "apply/statement.h"
+#include "base/scratch_name.h"
 #include "base/shmem.h"
 #include "deparse/table.h"
 #include "session/queue.h"
@@ -105,8 +106,9 @@ paxos_ddl_create_in(const char *schema, const char *definition)
 		if ((c->contype != CONSTR_PRIMARY && c->contype != CONSTR_UNIQUE) ||
 			strstr(c->conname, "_seq") == NULL)
 			continue;
-		renamed = lappend(renamed, list_make2(psprintf("paxos_ext_key_%d", list_length(renamed)),
-											  pstrdup(c->conname)));
+		renamed = lappend(
+			renamed, list_make2(psprintf("%s_%d", paxos_scratch_name("key"), list_length(renamed)),
+								pstrdup(c->conname)));
 		c->conname = linitial(llast(renamed));
 	}
 	stmt->relation->schemaname = pstrdup(schema);

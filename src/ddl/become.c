@@ -67,6 +67,7 @@
 #include "base/compat.h"
 #include "base/error.h"
 #include "base/own_objects.h"
+#include "base/scratch_name.h"
 #include "base/settings.h"
 #include "base/shmem.h"
 #include "base/stand_aside.h"
@@ -265,7 +266,7 @@ append_all(Becoming *b, List *statements)
 static void
 try_on_copy(Becoming *b, const char *definition, List *rest)
 {
-	char *schema = psprintf("paxos_trial_%d", MyProcPid);
+	char *schema = paxos_scratch_name("trial");
 	char *owner = (char *) quote_identifier(GetUserNameFromId(b->owner, false));
 
 	PAXOS_TRIAL();

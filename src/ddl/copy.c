@@ -37,6 +37,7 @@
 
 #include "apply/snapshot_table.h"
 #include "apply/statement.h"
+#include "base/scratch_name.h"
 #include "base/trial.h"
 #include "ddl/copy.h"
 #include "ddl/partition_tree.h"
@@ -78,7 +79,7 @@ paxos_copy_name(Oid relid)
 char *
 paxos_copy_schema(Oid nsp)
 {
-	return psprintf("paxos_trial_%d_%u", MyProcPid, nsp);
+	return psprintf("%s_%u", paxos_scratch_name("trial"), nsp);
 }
 
 Oid

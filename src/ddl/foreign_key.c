@@ -57,6 +57,7 @@
 
 #include "apply/statement.h"
 #include "base/compat.h"
+#include "base/scratch_name.h"
 #include "base/trial.h"
 #include "base/utility.h"
 #include "base/version.h"
@@ -210,7 +211,7 @@ is_self(const RangeVar *pktable, const RangeVar *table, const char *schema)
 static Oid
 empty_copy(Oid relid, int number)
 {
-	char *schema = psprintf("paxos_trial_%d_%d", MyProcPid, number);
+	char *schema = psprintf("%s_%d", paxos_scratch_name("trial"), number);
 	char *who = (char *) quote_identifier(GetUserNameFromId(GetUserId(), false));
 	Oid copy = paxos_ddl_make_copy(relid, schema);
 	Oid user;

@@ -33,6 +33,7 @@
 
 #include "apply/foreign_key.h"
 #include "base/compat.h"
+#include "base/scratch_name.h"
 #include "base/trial.h"
 #include "base/utility.h"
 #include "command/command.h"
@@ -90,7 +91,7 @@ create_index(PaxosUtility *u, void *arg)
 	char *schema;
 	char *table_name;
 	char *index_name;
-	char clone[NAMEDATALEN];
+	char *clone = paxos_scratch_name("trial");
 	Oid owner;
 	int64 table_id;
 	int64 altered;
@@ -144,7 +145,6 @@ create_index(PaxosUtility *u, void *arg)
 	op.table_ids = &table_id;
 	op.altered = &altered;
 
-	snprintf(clone, sizeof(clone), "paxos_trial_%d", MyProcPid);
 	copy = (IndexStmt *) paxos_utility_copy(&trial_u);
 	copy->idxname = index_name;
 	copy->relation = makeRangeVar(schema, clone, -1);

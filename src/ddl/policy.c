@@ -43,6 +43,7 @@
 #include "utils/fmgroids.h"
 #include "utils/rel.h"
 
+#include "base/scratch_name.h"
 #include "base/trial.h"
 #include "base/utility.h"
 #include "command/command.h"
@@ -216,7 +217,7 @@ try_policy(PaxosUtility *u, PaxosDdlOp *op, Oid table, const char *table_name,
 {
 	PaxosUtility trial_u = *u;
 	About a;
-	char *schema = psprintf("paxos_trial_%d", MyProcPid);
+	char *schema = paxos_scratch_name("trial");
 	char *sql = NULL;
 
 	(void) about(paxos_utility_copy(&trial_u), &a);

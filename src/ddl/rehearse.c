@@ -28,6 +28,7 @@
 
 #include "apply/alter.h"
 #include "apply/snapshot_table.h"
+#include "base/scratch_name.h"
 #include "base/trial.h"
 #include "base/worker_settings.h"
 #include "command/command.h"
@@ -40,7 +41,7 @@
 static char *
 stage(void)
 {
-	return psprintf("paxos_rehearsal_%d", MyProcPid);
+	return paxos_scratch_name("rehearsal");
 }
 
 /* As the learner; what there is to notice has been said. */

@@ -67,6 +67,7 @@
 #include "apply/statement.h"
 #include "base/own_objects.h"
 #include "base/require.h"
+#include "base/scratch_name.h"
 #include "base/settings.h"
 #include "base/shmem.h"
 #include "base/stand_aside.h"
@@ -104,7 +105,11 @@ paxos_resync(PG_FUNCTION_ARGS)
 }
 
 /* Schemas that exist only inside the transaction. */
-#define LOADING_SCHEMA "paxos_loading_%d"
+static char *
+loading_schema(int number)
+{
+	return psprintf("%s_%d", paxos_scratch_name("loading"), number);
+}
 
 /*
  * ---- the local side ----
@@ -175,7 +180,7 @@ make_loading_schemas(List *parts)
 		if (n < list_length(schemas))
 			continue;
 		schemas = lappend(schemas, part->schema);
-		run(psprintf("CREATE SCHEMA " LOADING_SCHEMA, n));
+		run(psprintf("CREATE SCHEMA %s", loading_schema(n)));
 		if (!OidIsValid(get_namespace_oid(part->schema, true)))
 		{
 			require_role(part->schema_owner);
@@ -189,7 +194,7 @@ make_loading_schemas(List *parts)
 static void
 load_table(PaxosSourcePart *part, PaxosSnapshotSequences *sequences)
 {
-	char *schema = psprintf(LOADING_SCHEMA, part->loading);
+	char *schema = loading_schema(part->loading);
 	List *described = NIL;
 	ListCell *lc;
 
@@ -363,7 +368,7 @@ run_keys(PaxosSourcePart *part)
 static void
 take_place(PaxosSourcePart *part)
 {
-	char *loading = psprintf(LOADING_SCHEMA, part->loading);
+	char *loading = loading_schema(part->loading);
 
 	paxos_becoming_clear_names(part->relid, get_namespace_oid(part->schema, false));
 	run(psprintf("ALTER TABLE %s SET SCHEMA %s", quote_qualified_identifier(loading, part->name),
@@ -558,7 +563,7 @@ load(const PaxosMember *from, PaxosSourceState *state, MemoryContext cxt)
 			paxos_follow_table(((PaxosSourcePart *) lfirst(lc))->relid);
 	}
 	for (int i = 0; i < schemas; i++)
-		run(psprintf("DROP SCHEMA " LOADING_SCHEMA, i));
+		run(psprintf("DROP SCHEMA %s", loading_schema(i)));
 	run(psprintf("UPDATE paxos.replicated SET applied = " UINT64_FORMAT ", digest = %s,"
 				 " log_time_us = %s, origins = %s::bigint[], requests = %s, request_bytes = %s,"
 				 " configuration = %s, window_from = %s, window_used = %s",

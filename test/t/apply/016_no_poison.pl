@@ -81,10 +81,12 @@ is($n->sql("SELECT applied FROM paxos_insert_if_not_exists('counted', '{}')"), '
 
 $n->sql('CREATE TABLE "a b" (id int PRIMARY KEY) USING paxos');
 my $s = $n->session;
-my $pid = $s->query("SELECT pg_backend_pid()");
-my $r = eval { $s->query("CREATE INDEX \"public.paxos_trial_$pid\" ON \"a b\" (id)"); 1 };
+my $logged = $n->log_size;
+$s->query($_) for 'SET log_min_messages = debug1', 'CREATE INDEX ON "a b" (id)', 'RESET log_min_messages';
+my ($copy) = $n->log_since($logged) =~ /on table "(paxos_trial_\w+)"/ or die 'no index was built on a copy';
+my $r = eval { $s->query("CREATE INDEX \"public.$copy\" ON \"a b\" (id)"); 1 };
 ok($r, 'an index named like the copy it is tried on') or diag $@;
-is($n->sql("SELECT count(*) FROM pg_indexes WHERE tablename = 'a b' AND indexname = 'public.paxos_trial_$pid'"), 1, 'has its name');
+is($n->sql("SELECT count(*) FROM pg_indexes WHERE tablename = 'a b' AND indexname = 'public.$copy'"), 1, 'has its name');
 goes_on('an odd name');
 
 # ---- a privilege that is gone ---------------------------------------------------------
