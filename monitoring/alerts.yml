@@ -4,11 +4,32 @@ groups:
   - name: paxos_ext
     rules:
       - alert: PaxosAlarm
-        expr: paxos_alarm_raised > 0
+        expr: paxos_alarm_raised{alarm!~"member unreachable|no failure tolerated|login failed"} > 0
         labels: {severity: critical}
         annotations:
           summary: '{{ $labels.instance }} has the alarm "{{ $labels.alarm }}"'
           description: "SELECT * FROM paxos.alarms says there what was found and what to do."
+      - alert: PaxosMemberUnreachable
+        expr: paxos_alarm_raised{alarm="member unreachable"} > 0
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} cannot reach a member"
+          description: "SELECT * FROM paxos.cluster on that node shows which member, and why."
+      - alert: PaxosNoFailureTolerated
+        expr: max by (job) (paxos_alarm_raised{alarm="no failure tolerated"}) > 0
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.job }} tolerates no further failure"
+          description: "Do not stop another voter. Bring back or replace those that paxos.cluster shows as unreachable or quarantined."
+      - alert: PaxosLoginFailed
+        expr: paxos_alarm_raised{alarm="login failed"} > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} cannot log in to a member"
+          description: "last_error in paxos.members on that node shows the cause, such as a wrong password or an expired certificate."
       - alert: PaxosNoWrites
         expr: max by (job) (paxos_can_write) == 0
         for: 10s

@@ -196,7 +196,8 @@ paxos_leave_cluster(PG_FUNCTION_ARGS)
 
 	if (IsTransactionBlock() || IsSubTransaction())
 		ereport(ERROR, (errcode(ERRCODE_ACTIVE_SQL_TRANSACTION),
-						errmsg("paxos_leave_cluster() cannot run inside a transaction block")));
+						errmsg("paxos_leave_cluster() cannot run inside a transaction block"),
+						errhint("Call it as a single statement, without BEGIN.")));
 	if (own_membership() == PAXOS_MEMBER && !force)
 		ereport(ERROR, (errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 						errmsg("this node is a member of its cluster"),
@@ -316,7 +317,8 @@ paxos_rejoin(PG_FUNCTION_ARGS)
 	if (fcinfo->context == NULL || !IsA(fcinfo->context, CallContext) ||
 		castNode(CallContext, fcinfo->context)->atomic)
 		ereport(ERROR, (errcode(ERRCODE_ACTIVE_SQL_TRANSACTION),
-						errmsg("paxos_rejoin() cannot run inside a transaction block")));
+						errmsg("paxos_rejoin() cannot run inside a transaction block"),
+						errhint("Call it as a single statement, without BEGIN.")));
 	if (own_membership() == PAXOS_MEMBER)
 		ereport(ERROR, (errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 						errmsg("this node is a member of its cluster"),

@@ -99,6 +99,15 @@ static const struct
 		 "Check the server log for why the process \"paxos keeper\" exits or did not start.  If "
 		 "it says \"too many background workers\", raise max_worker_processes and restart the "
 		 "server."},
+	[PAXOS_ALARM_UNREACHABLE] =
+		{"member unreachable",
+		 "Start the member's server, or fix the network; last_error in paxos.members shows the cause.  If the server is lost, replace the member."},
+	[PAXOS_ALARM_LOGIN] =
+		{"login failed",
+		 "See last_error in paxos.members.  Check the password file and the certificates of this server, and pg_hba.conf and the nodes' role on the other."},
+	[PAXOS_ALARM_NO_TOLERANCE] =
+		{"no failure tolerated",
+		 "Do not stop another voter.  Bring back or replace those that paxos.cluster shows as unreachable or quarantined."},
 };
 
 const char *

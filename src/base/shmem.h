@@ -58,7 +58,10 @@ typedef enum PaxosAlarmKind
 	PAXOS_ALARM_NO_KEEPER,
 	PAXOS_ALARM_HELD,
 	PAXOS_ALARM_FAILED,
-	PAXOS_ALARM_ZONES
+	PAXOS_ALARM_ZONES,
+	PAXOS_ALARM_UNREACHABLE,
+	PAXOS_ALARM_LOGIN,
+	PAXOS_ALARM_NO_TOLERANCE
 } PaxosAlarmKind;
 
 /* The library that orders text, beside the one the indexes were built with. */
@@ -116,6 +119,7 @@ typedef struct PaxosLook
 {
 	bool known; /* it has said anything */
 	bool witness;
+	bool quarantined;
 	int leader_priority;
 	px_slot applied;
 } PaxosLook;

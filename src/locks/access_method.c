@@ -28,6 +28,7 @@
 #include "base/compat.h"
 #include "base/invalidation.h"
 #include "base/settings.h"
+#include "base/shmem.h"
 #include "base/stand_aside.h"
 #include "locks/access_method.h"
 #include "locks/lock_key.h"
@@ -349,6 +350,13 @@ paxos_table_handler(PG_FUNCTION_ARGS)
 {
 	if (heap == NULL)
 	{
+		if (paxos_shared == NULL && !IsBinaryUpgrade)
+			ereport(
+				WARNING,
+				(errmsg("paxos_ext was not loaded when the server started"),
+				 errdetail(
+					 "Consensus tables are not replicated to or from this server, and may be out of date."),
+				 errhint("Add paxos_ext to shared_preload_libraries and restart the server.")));
 		heap = GetHeapamTableAmRoutine();
 		routine = *heap;
 		routine.tuple_insert = tuple_insert;

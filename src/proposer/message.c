@@ -113,11 +113,11 @@ static const Statement statements[] = {
 		{"paxos_look",
 		 "SELECT coalesce(pg_catalog.current_setting('paxos.witness', true), 'off')::pg_catalog.bool,"
 		 " coalesce(pg_catalog.current_setting('paxos.leader_priority', true), '0')::pg_catalog.int4,"
-		 " applied FROM paxos.node_status()",
+		 " applied, state OPERATOR(pg_catalog.=) 'fenced' FROM paxos.node_status()",
 		 0,
 		 {0},
-		 3,
-		 {BOOLOID, INT4OID, INT8OID}},
+		 4,
+		 {BOOLOID, INT4OID, INT8OID, BOOLOID}},
 	[PAXOS_MESSAGE_DIGESTS] = {"paxos_compare_digests",
 							   "SELECT * FROM paxos.compare_digests($1, $2, $3, $4, $5)",
 							   5,
@@ -869,6 +869,7 @@ paxos_peer_decode(PaxosPeer *peer, const PGresult *res, const PaxosPending *sent
 			event->u.look.witness = !PQgetisnull(res, 0, 0) && *PQgetvalue(res, 0, 0) != 0;
 			event->u.look.leader_priority = (int) get_int4(res, 1);
 			event->u.look.applied = get_int8(res, 2);
+			event->u.look.quarantined = !PQgetisnull(res, 0, 3) && *PQgetvalue(res, 0, 3) != 0;
 			return true;
 		case PAXOS_MESSAGE_DIGESTS:
 			peer->comparing = false;

@@ -106,7 +106,8 @@ typedef struct PaxosPeer
 	PaxosParked *parked;
 	uint64 parked_bytes;
 
-	bool sql_error;                    /* the last failure was an error the other server
+	bool refused;   /* the last login failed, although the server accepts connections */
+	bool sql_error; /* the last failure was an error the other server
 								 * raised, not a lost connection */
 	char last_error[PAXOS_ERROR_TEXT]; /* "" when all is well */
 	uint64 error_count;                /* changes with each failure */

@@ -74,6 +74,7 @@ finish_login(PaxosPeer *peer, px_usec now)
 	char *error = NULL;
 
 	paxos_peer_sockets_generation++;
+	peer->refused = paxos_login_refused(peer->login);
 	peer->conn = paxos_login_finish(peer->login, &error);
 	peer->login = NULL;
 	if (peer->conn == NULL)

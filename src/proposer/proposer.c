@@ -79,6 +79,7 @@
 #include "proposer/core_events.h"
 #include "proposer/life.h"
 #include "proposer/mail.h"
+#include "proposer/member_alarms.h"
 #include "proposer/message.h"
 #include "proposer/peer.h"
 #include "proposer/peer_events.h"
@@ -172,6 +173,7 @@ withdraw_published(void)
 		paxos_shared->peers[i].connected = paxos_shared->peers[i].open = false;
 	LWLockRelease(paxos_proposer_lock);
 	paxos_configure_abandon();
+	paxos_member_alarms_clear();
 }
 
 static void
@@ -453,6 +455,7 @@ publish_status(PaxosLife *life)
 	}
 	LWLockRelease(paxos_proposer_lock);
 	publish_reach(life);
+	paxos_member_alarms_update(life);
 	life->status_stale = false;
 	life->status_at = life->now;
 

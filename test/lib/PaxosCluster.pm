@@ -40,6 +40,10 @@ our $PATIENCE = 120;
 # The protocol version of this build, for tests that call what other nodes call.
 our $PROTOCOL = 4;
 
+# In place of paxos.alarms, where other members are down or have just come back.
+our $OWN_ALARMS =
+  "(SELECT * FROM paxos.alarms WHERE alarm NOT IN ('member unreachable', 'no failure tolerated')) own_alarms";
+
 sub now { return clock_gettime(CLOCK_MONOTONIC); }
 
 =pod

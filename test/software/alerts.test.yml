@@ -51,6 +51,39 @@ tests:
             exp_annotations:
               summary: "No node of c reaches node3"
               description: "Start its server, or fix the network. last_error in paxos.members says why connections fail."
+  - name: alarms about other members have alerts of their own, which wait for a restart to end
+    interval: 10s
+    input_series:
+      - {series: 'paxos_alarm_raised{job="c", instance="db1", alarm="member unreachable"}', values: '1x40'}
+      - {series: 'paxos_alarm_raised{job="c", instance="db1", alarm="no failure tolerated"}', values: '1x40'}
+      - {series: 'paxos_alarm_raised{job="c", instance="db2", alarm="no failure tolerated"}', values: '1x40'}
+      - {series: 'paxos_alarm_raised{job="c", instance="db2", alarm="login failed"}', values: '1x40'}
+    alert_rule_test:
+      - {eval_time: 5m, alertname: PaxosAlarm, exp_alerts: []}
+      - {eval_time: 50s, alertname: PaxosMemberUnreachable, exp_alerts: []}
+      - {eval_time: 50s, alertname: PaxosLoginFailed, exp_alerts: []}
+      - {eval_time: 290s, alertname: PaxosNoFailureTolerated, exp_alerts: []}
+      - eval_time: 1m
+        alertname: PaxosMemberUnreachable
+        exp_alerts:
+          - exp_labels: {severity: warning, job: c, instance: db1, alarm: member unreachable}
+            exp_annotations:
+              summary: "db1 cannot reach a member"
+              description: "SELECT * FROM paxos.cluster on that node shows which member, and why."
+      - eval_time: 1m
+        alertname: PaxosLoginFailed
+        exp_alerts:
+          - exp_labels: {severity: critical, job: c, instance: db2, alarm: login failed}
+            exp_annotations:
+              summary: "db2 cannot log in to a member"
+              description: "last_error in paxos.members on that node shows the cause, such as a wrong password or an expired certificate."
+      - eval_time: 5m
+        alertname: PaxosNoFailureTolerated
+        exp_alerts:
+          - exp_labels: {severity: critical, job: c}
+            exp_annotations:
+              summary: "c tolerates no further failure"
+              description: "Do not stop another voter. Bring back or replace those that paxos.cluster shows as unreachable or quarantined."
   - name: late, slow, large, and without a steady leader
     interval: 10s
     input_series:

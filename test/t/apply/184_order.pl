@@ -163,7 +163,7 @@ is($c->same_everywhere('SELECT n FROM t WHERE id = 5', 'the row'), $sum, "$sum c
 cmp_ok($sum, '>', 0, 'there were some');
 cmp_ok($anew = $n1->sql('SELECT command_errors FROM paxos.stats') - $anew, '>', 0, 'and some had to be begun anew');
 note(sprintf '600 calls: %d begun anew, %.1f s', $anew, PaxosCluster::now() - $began);
-is($_->sql('SELECT count(*) FROM paxos.alarms'), 0, "node $_->{number} has no alarm") for $n1, $n2;
+is($_->sql("SELECT count(*) FROM $PaxosCluster::OWN_ALARMS"), 0, "node $_->{number} has no alarm") for $n1, $n2;
 is($n1->sql("SELECT count(*) FROM paxos_verify('t') WHERE agrees"), 2, 'the tables are the same');
 $c->stop_all;
 

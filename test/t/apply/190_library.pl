@@ -43,7 +43,7 @@ sub upgrade
 {
 	my ($n) = @_;
 	written_by_old_library($n);
-	is($n->sql("SELECT count(*) FROM paxos.alarms"), 0, 'node ' . $n->id . ': it is looked at when the server starts');
+	is($n->sql("SELECT count(*) FROM $PaxosCluster::OWN_ALARMS"), 0, 'node ' . $n->id . ': it is looked at when the server starts');
 	$n->stop;
 	local $ENV{LOCPATH} = $library{new};
 	$n->start;
@@ -59,7 +59,7 @@ written_by_old_library($_) for $c->nodes;
 	$leader->sql("SELECT paxos_add_member('" . $newcomer->member_conninfo . "', 'new')");
 	$newcomer->poll_sql("SELECT voter FROM paxos.members WHERE self");
 	is($newcomer->sql_after_barrier($found), 1500, 'a newcomer with another version builds its indexes in its own order');
-	is($newcomer->sql("SELECT count(*) FROM paxos.alarms"), 0, 'and has no alarm');
+	is($newcomer->sql("SELECT count(*) FROM $PaxosCluster::OWN_ALARMS"), 0, 'and has no alarm');
 }
 
 # ---- the others are upgraded one by one ---------------------------------------------------------

@@ -100,7 +100,7 @@ my %known = (
 	map({ $_ => { good => [ 1, 1, 0 ], any => [qw(key1 key2 called)], fails => '00000|22023' } } qw(advisory_lock_pair advisory_try_pair)),
 	member_kind => { good => [ $node ], any => [qw(node_id)], fails => '00000' },
 	function_depends_on => { good => [ "'lower(text)'" ], any => [qw(function)] },
-	map { $_ => { good => [] } } qw(find_unportable_definitions member_status more_node_stats node_alarms node_latencies node_stats node_status session_waits snapshot_status));
+	map { $_ => { good => [] } } qw(find_unportable_definitions member_reports member_status more_node_stats node_alarms node_latencies node_stats node_status session_waits snapshot_status));
 
 # name, kind, strict, then each input argument as name:type (not those a procedure answers with)
 my @found = split /\n/, $n->sql(<<'SQL');

@@ -291,7 +291,7 @@ $c->same_everywhere("SELECT regexp_replace(paxos_table_definition('alike'), 'STA
 like($n2->sql("SELECT paxos_table_definition('alike')"), qr/IDENTITY.*STORED.*positive.*CREATE INDEX.*EXTERNAL.*COMMENT ON COLUMN.*COMMENT ON INDEX/s, 'with all of it');
 is($n3->sql("INSERT INTO alike (u, s) VALUES ('a', 1) RETURNING twice"), 2, 'and it works');
 $n1->fails("CREATE TABLE alike2 (LIKE st INCLUDING STATISTICS) USING paxos", '0A000', qr/extended statistics/, 'but for statistics');
-is($_->sql("SELECT count(*) FROM paxos.alarms"), 0, "no alarm on node $_->{number}") for @n;
+is($_->sql("SELECT count(*) FROM $PaxosCluster::OWN_ALARMS"), 0, "no alarm on node $_->{number}") for @n;
 $c->await_equal;
 PaxosSchema::same_after_snapshot($c);
 done_testing;

@@ -51,7 +51,7 @@ PaxosCluster::poll('an alarm', sub { $x->sql("SELECT alarm FROM paxos.alarms WHE
 pass('asked for a promise, it finds out and raises an alarm');
 my $r = $other->try("SET paxos.statement_timeout = '2s'; SELECT applied FROM paxos_kv_put('a', '1')");
 like($r->{sqlstate}, qr/^57P03$/, 'and promises nothing: there is no leader, although a majority is up');
-is($x->sql("SELECT alarm, detail FROM paxos.alarms"), "corrupt value|the value of slot $slot in this node's log fails its checksum", 'the alarm stands');
+is($x->sql("SELECT alarm, detail FROM $PaxosCluster::OWN_ALARMS"), "corrupt value|the value of slot $slot in this node's log fails its checksum", 'the alarm stands');
 $leader->start;
 PaxosCluster::poll('fetched', sub { $x->sql(sound($slot)) eq 't' });
 PaxosCluster::poll('the alarm is over', sub { $x->sql("SELECT count(*) FROM paxos.alarms") == 0 });

@@ -100,7 +100,7 @@ $first = write_to_journal(3);
 $_->kill9 for $leader, $x;
 overwrite(file($x), 2 * $BLOCK + 60, 'rot');
 $_->start for $x, $away;
-$x->poll_sql("SELECT alarm || ' ' || slot - $first FROM paxos.alarms", 'corrupt value 1');
+$x->poll_sql("SELECT alarm || ' ' || slot - $first FROM $PaxosCluster::OWN_ALARMS", 'corrupt value 1');
 is($away->try("SET paxos.statement_timeout = '5s'; SELECT paxos_kv_put('a', '1')")->{sqlstate}, '57P03',
 	'a record is damaged before a good one: it promises nothing');
 $leader->start;

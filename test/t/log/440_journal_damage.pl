@@ -69,5 +69,5 @@ $_->start for $c->nodes;
 $c->await_followers->sql(insert());
 is($c->same_everywhere('SELECT count(*) FROM t', 'a power failure of all nodes needs no operator'),
 	$acknowledged + 1, 'the torn row is dropped, and no other');
-is($_->sql('SELECT count(*) FROM paxos.alarms'), 0, 'no alarm on node ' . $_->id) for $c->nodes;
+is($_->sql("SELECT count(*) FROM $PaxosCluster::OWN_ALARMS"), 0, 'no alarm on node ' . $_->id) for $c->nodes;
 done_testing;

@@ -72,7 +72,7 @@ unlink $file;
 mkdir $file or die "$file: $!\n";
 $away->start;
 like(complaint($x), qr/^fenced: cannot be read/, 'the file cannot be read');
-like($x->sql('SELECT alarm, hint FROM paxos.alarms'), qr/^amnesia\|.*paxos_rejoin.*put the file back.*paxos_recover_from_majority_loss/,
+like($x->sql("SELECT alarm, hint FROM $PaxosCluster::OWN_ALARMS"), qr/^amnesia\|.*paxos_rejoin.*put the file back.*paxos_recover_from_majority_loss/,
 	'the alarm names the repairs');
 $x->fails("SET paxos.statement_timeout = '1s'; CALL paxos_rejoin()", '57P03', qr/no other member has a leader/,
 	'without a majority the node does not give up its tables');

@@ -168,7 +168,8 @@ is(done($_, 'FROM paxos_health()', 'ready?'), 't|t|', 'for writes and reads') fo
 done($n1, 'CREATE ROLE exporter');
 is(done($n1, 'FROM paxos.activity', 'who waits?'), '', 'nobody');
 like(done($n1, 'SET paxos.statement_timeout', 'and reaches a majority?'), qr/^\d+$/, 'yes');
-is(done($_, 'FROM paxos.alarms', 'alarms'), '', 'none') for $c->nodes;
+until_it_says($_, 'FROM paxos.alarms', qr/\A\z/, 'no alarms') for $c->nodes;
+until_it_says($c->node(1), 'FROM paxos.cluster', qr/\A(?:node\d\|.*\|t\|member\|.*\|\{\}\n?){3}\z/, 'the whole cluster from one node');
 like(done($n1, 'SELECT state, why, role, leader', 'status'), qr/^member\|\|/, 'a member');
 is(scalar(split /\n/, done($leader, 'SELECT node_id, name, role, connected', 'members')), 3, 'three');
 like(done($n1, 'SELECT writes, write_p50_ms', 'counters'), qr/^\d+\|/, 'counted');

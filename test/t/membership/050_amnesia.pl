@@ -188,7 +188,7 @@ $x->restart;
 PaxosCluster::poll('fenced', sub { $x->sql("SELECT state FROM paxos.status") eq 'fenced' });
 $x->sql("SELECT paxos_trust_node(true)");
 PaxosCluster::poll('trusted', sub { $x->sql("SELECT state FROM paxos.status") eq 'member' });
-is($x->sql("SELECT count(*) FROM paxos.alarms"), 0, 'trusted on somebody\'s word');
+is($x->sql("SELECT count(*) FROM $PaxosCluster::OWN_ALARMS"), 0, 'trusted on somebody\'s word');
 $_->start for @others;
 is_fenced($x, 'amnesia', qr/node [12] (remembers that|has seen another server that claims to be) this node/, 'trusted wrongly');
 does_not_vote('trusted wrongly');
@@ -280,7 +280,7 @@ sub rejoins
 	$node->sql("CALL paxos_rejoin('" . $node->member_conninfo . "')");
 	$node->poll_sql("SELECT state = 'member' AND voter FROM paxos.status");
 	is($others[0]->sql_after_barrier("SELECT string_agg(node_id || ' ' || name, ', ' ORDER BY node_id) FROM paxos.members"), $members, "$name: $members");
-	is($node->sql("SELECT count(*) FROM paxos.alarms"), 0, "$name: no alarm");
+	is($node->sql("SELECT count(*) FROM $PaxosCluster::OWN_ALARMS"), 0, "$name: no alarm");
 	PaxosCluster::poll("$name: it writes", sub { put($node) eq 't' });
 	PaxosCluster::poll("$name: it has all", sub {
 		$node->sql("SELECT count(*), sum(value::int) FROM paxos.kv") eq $others[0]->sql("SELECT count(*), sum(value::int) FROM paxos.kv") });

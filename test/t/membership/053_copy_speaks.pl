@@ -46,7 +46,7 @@ PaxosCluster::poll('all have greeted the node', sub {
 	}
 	return 1;
 });
-is($x->sql("SELECT state || ' ' || (SELECT count(*) FROM paxos.alarms) FROM paxos.status"), 'member 0', 'the node itself is in good standing');
+is($x->sql("SELECT state || ' ' || (SELECT count(*) FROM $PaxosCluster::OWN_ALARMS) FROM paxos.status"), 'member 0', 'the node itself is in good standing');
 
 # Its vote is needed.
 $others[0]->stop;

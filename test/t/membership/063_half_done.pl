@@ -51,7 +51,7 @@ sub await_members
 		PaxosCluster::poll("node $n->{number} has members $wanted", sub { members($n) eq $wanted });
 	}
 	is($c->same_everywhere("SELECT count(*), sum(v) FROM t", $name, @nodes), '20|210', 'and all rows');
-	is($_->sql("SELECT state, (SELECT count(*) FROM paxos.alarms) FROM paxos.status"), 'member|0', "node $_->{number} is well") for @nodes;
+	is($_->sql("SELECT state, (SELECT count(*) FROM $PaxosCluster::OWN_ALARMS) FROM paxos.status"), 'member|0', "node $_->{number} is well") for @nodes;
 }
 
 sub add { my ($n) = @_; return "SELECT paxos_add_member('" . $n->member_conninfo . "')"; }

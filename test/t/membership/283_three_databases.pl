@@ -37,7 +37,7 @@ for my $s (@servers)
 	$s->sql('CREATE EXTENSION paxos_ext', database => $_) for qw(stock mail);
 }
 $c->await_followers;
-is($one->sql("SELECT count(*) FROM paxos.alarms"), 0, 'the cluster that was there goes on');
+is($one->sql("SELECT count(*) FROM $PaxosCluster::OWN_ALARMS"), 0, 'the cluster that was there goes on');
 my $two_of_one = $one->try("SELECT paxos_create_cluster(ARRAY[" . join(', ', map { in_database($_, sub { "'" . $one->member_conninfo . "'" }) } qw(stock mail)) . '])', database => 'stock');
 like($two_of_one->{message}, qr/are the same server/, 'two databases of a server are not two members');
 for my $database (qw(stock mail))

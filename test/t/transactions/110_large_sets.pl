@@ -152,7 +152,7 @@ is($s->query($_), '', $_)
 
 # Limits say what to do.
 $n[0]->fails("INSERT INTO big SELECT -1, 1, string_agg(md5(i::text), '') FROM generate_series(1, 40000) i", '54000', qr/row of table "big" is too large.*HINT:  Divide/s, 'a row too large');
-is($n[0]->sql("SELECT count(*) FROM paxos.alarms"), 0, 'no alarm');
+is($n[0]->sql("SELECT count(*) FROM $PaxosCluster::OWN_ALARMS"), 0, 'no alarm');
 $_->close for $s, $victim;
 $c->await_equal;
 done_testing();

@@ -62,6 +62,6 @@ scene('the leader dies', $others[0], $leader, 1);
 ($leader) = $c->await_followers;
 @others = grep { $_ != $leader } $c->nodes;
 scene('the node of the COPY dies', $others[1], $others[1], 0);
-is($_->sql('SELECT count(*) FROM paxos.alarms'), 0, 'no alarm') for $c->nodes;
+is($_->sql("SELECT count(*) FROM $PaxosCluster::OWN_ALARMS"), 0, 'no alarm') for $c->nodes;
 $c->await_equal;
 done_testing();

@@ -180,7 +180,7 @@ for ([ '1.0', 2, $first, @STORED ], [ '1.1', 3, $released, @STORED, @STORED_1_1 
 	for my $n (@n)
 	{
 		my $id = $n->id;
-		is($n->sql("SELECT count(*) FROM paxos.alarms"), 0, "$release, node $id: no alarm");
+		is($n->sql("SELECT count(*) FROM $PaxosCluster::OWN_ALARMS"), 0, "$release, node $id: no alarm");
 		is($n->sql("INSERT INTO ticket (hall, holder) SELECT id, 'of $id' FROM hall WHERE name = 'small' RETURNING holder"), "of $id", "$release, node $id: writes go on under the old script");
 		is($n->sql($COORDINATION), $coordination, "$release, node $id: locks, versions and changes under the old script") if defined $coordination;
 		$n->sql("ALTER EXTENSION paxos_ext UPDATE");
@@ -223,7 +223,7 @@ for my $n (@n)
 		$n->sql("INSERT INTO emptied VALUES (1)");
 		$n->restart_with($released);
 		is($n->sql('DELETE FROM emptied WHERE id = 1 RETURNING id'), 1, 'a node that has gone back to 1.1 writes');
-		is($n->sql('SELECT count(*) FROM paxos.alarms'), 0, 'and has no alarm');
+		is($n->sql("SELECT count(*) FROM $PaxosCluster::OWN_ALARMS"), 0, 'and has no alarm');
 		$n->restart_with(undef);
 		$c->await_followers;
 	}
@@ -250,7 +250,7 @@ for my $n (@n)
 		$loads->poll_sql("SELECT state = 'loaded' FROM paxos.snapshot_progress");
 	}
 	$c->await_acknowledged($inserts, 5, PaxosCluster::now());
-	is(join(' ', map { $_->sql("SELECT count(*) FROM paxos.alarms") } @n), '0 0 0', "node $id is upgraded: no node has an alarm");
+	is(join(' ', map { $_->sql("SELECT count(*) FROM $PaxosCluster::OWN_ALARMS") } @n), '0 0 0', "node $id is upgraded: no node has an alarm");
 }
 my @records = map { $c->finish_load($_) } $inserts, $counts;
 $c->check_inserts($records[0], 'rows');

@@ -119,7 +119,7 @@ for my $n_new (1, 2)
 		like($last->sql("EXPLAIN UPDATE beside.ticket SET n = array_reverse(n) WHERE id = 1"), qr/^Update/, 'what a function gives travels, and not its name');
 	}
 	$c->same_everywhere($ROWS, "$name: still the same");
-	is(join(' ', map { $_->sql('SELECT count(*) FROM paxos.alarms') } $c->nodes), '0 0 0', "$name: no alarm");
+	is(join(' ', map { $_->sql("SELECT count(*) FROM $PaxosCluster::OWN_ALARMS") } $c->nodes), '0 0 0', "$name: no alarm");
 
 	# The old ones go: what is new is there for all.
 	if ($n_new == 2)

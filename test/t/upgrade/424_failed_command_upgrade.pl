@@ -46,6 +46,6 @@ is($n3->sql("SELECT extversion FROM pg_extension WHERE extname = 'paxos_ext'"), 
 is($c->same_everywhere('SELECT doc IS NULL FROM t', 'the tables are equal'), 't', 'the command has failed');
 is($n3->sql("SELECT outcome FROM paxos_outcome('$id')"), 'applied', 'the one after it has not');
 is($n2->sql("INSERT INTO t VALUES (2) RETURNING id"), 2, 'writes go on');
-like($_->sql('SELECT detail FROM paxos.alarms'), qr/\Acommand 0 of slot $slot failed with SQLSTATE 54001/, 'the alarm') for @all;
+like($_->sql("SELECT detail FROM $PaxosCluster::OWN_ALARMS"), qr/\Acommand 0 of slot $slot failed with SQLSTATE 54001/, 'the alarm') for @all;
 
 done_testing();
