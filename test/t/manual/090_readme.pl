@@ -1,5 +1,5 @@
-# The SQL of README.md and of docs/tutorial.md, typed into three nodes: every statement says
-# there what it says here.
+# The SQL of README.md, docs/tutorial.md and docs/whole-database.md, run on three nodes.  Every
+# statement must give the output that its page shows.
 use strict;
 use warnings;
 use FindBin;
@@ -7,7 +7,7 @@ use PaxosCluster;
 use Test::More;
 
 my (@steps, $in);
-for my $page ('README.md', 'docs/tutorial.md')
+for my $page ('README.md', 'docs/whole-database.md', 'docs/tutorial.md')
 {
 	open my $f, '<', "$FindBin::RealBin/../../../$page" or die "$page: $!";
 	while (<$f>)
@@ -19,7 +19,10 @@ for my $page ('README.md', 'docs/tutorial.md')
 		else { $steps[-1]{says} .= $_ }
 	}
 	close $f;
-	push @steps, { node => 1, sql => 'DROP TABLE seat;', says => '' };	# each page begins with none
+
+	# Each page begins without these tables, and with the built-in defaults.
+	push @steps, { node => 1, sql => 'SET client_min_messages = warning; DROP TABLE IF EXISTS seat, job;', says => '' },
+	  { node => 1, sql => 'SELECT paxos_unreplicate_database();', says => '' };
 }
 cmp_ok(scalar(@steps), '>', 25, 'the pages have ' . @steps . ' statements');
 
@@ -47,6 +50,7 @@ for my $s (@steps)
 	my $got = $r->{out} . $r->{err};
 	$got =~ s/^(Output format is|Tuples only is|Default footer is).*\n?//mg;
 	$got =~ s/^psql:[^ ]* //mg;
+	$got =~ s/^ paxos_(?:un)?replicate_database *\n-+\n//m;	# the pages omit a void result
 	is(plain($got), plain($s->{says}), "node$s->{node}=# $s->{sql}");
 }
 done_testing;
