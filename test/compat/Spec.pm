@@ -5,8 +5,11 @@ Spec - a test of PostgreSQL's isolationtester: sessions, their steps, and the or
 in which they are run.
 
 read(text): { setup => [sql], teardown => sql, sessions => [{ name, setup, teardown,
-steps => [names] }], steps => { name => { sql, session } }, permutations => [[names]] }.
-keyed(text): its tables on the access method paxos, with a key where there is none.
+steps => [names] }], steps => { name => { sql, session } }, permutations => [{ steps => [names],
+text => as written, with markers }] }.
+write(spec): the text of such a spec.
+statements(block): the statements of a block of SQL.
+add_keys(spec): gives a primary key to the tables of its setup that need one and have none.
 
 =cut
 
@@ -42,19 +45,22 @@ sub read
 		}
 		elsif ($text =~ /\Gpermutation\b/gc)
 		{
-			my @names;
+			my ($from, @names) = pos($text);
 			while ($text =~ /\G(?:\s|#[^\n]*\n)*(?:"([^"]+)"|(\w+))(?:\s*\([^)]*\))?/gc)
 			{
 				my $n = $1 // $2;
 				if ($n eq 'permutation' && !defined $1) { pos($text) -= length 'permutation'; last }
 				push @names, $n;
 			}
-			push @{ $s{permutations} }, \@names;
+			push @{ $s{permutations} }, { steps => \@names, text => substr($text, $from, pos($text) - $from) =~ s/\s+\z//r };
 		}
 		elsif ($text =~ /\G\z/gc) { last }
 		else { die "not understood: " . substr($text, pos($text), 40) . "\n" }
 	}
-	$s{permutations} = [ interleavings(map { $_->{steps} } @{ $s{sessions} }) ] if !@{ $s{permutations} };
+	if (!@{ $s{permutations} })
+	{
+		$s{permutations} = [ map { { steps => $_, text => join '', map { qq( "$_") } @$_ } } interleavings(map { $_->{steps} } @{ $s{sessions} }) ];
+	}
 	return \%s;
 }
 
@@ -73,36 +79,62 @@ sub interleavings
 	return @all;
 }
 
-# What is set up and torn down, each statement by itself: several in one message are one
-# transaction, and definitions of consensus tables are not for that.  As there is one
-# teardown only, what it drops is dropped in front of the next setup instead.
-sub keyed
+sub write
 {
-	my ($text) = @_;
-	my $at = $text =~ /^[ \t]*session\b/m ? $-[0] : length $text;
-	my ($global, $rest) = (substr($text, 0, $at), substr($text, $at));
-	my ($drops, $blocks) = ('', '');
-	my $local = Script::trees($text);
-	$global =~ s/#[^\n]*//g;
-	while ($global =~ /\b(setup|teardown)\s*\{(.*?)\}/gs)
+	my ($spec) = @_;
+	my $block = sub { my ($word, $sql) = @_; return $sql =~ /\S/ ? "$word {$sql}\n" : '' };
+	my $text = join '', (map { $block->('setup', $_) } @{ $spec->{setup} }), $block->('teardown', $spec->{teardown});
+	for my $session (@{ $spec->{sessions} })
 	{
-		my ($what, $sql) = ($1, $2);
-		$sql .= ';' if $sql !~ /;\s*\z/;
-		for my $st (@{ Script::parse($sql =~ s/;[ \t]*(?=\S)/;\n/gr) })
-		{
-			next if $st->{text} !~ /\w/;
-			if ($what eq 'setup') { $blocks .= 'setup {' . key_table($st->{text}, $local) . "\n}\n" }
-			else { $drops .= 'setup {' . ($st->{text} =~ s/\bDROP\s+(TABLE|FUNCTION|VIEW|TYPE|SCHEMA|DOMAIN|SEQUENCE|INDEX)\s+(?!IF\b)/DROP $1 IF EXISTS /ir) . "\n}\n" }
-		}
+		$text .= qq(session "$session->{name}"\n) . $block->('setup', $session->{setup});
+		$text .= qq(step "$_" {$spec->{steps}{$_}{sql}}\n) for @{ $session->{steps} };
+		$text .= $block->('teardown', $session->{teardown});
 	}
-	return $drops . $blocks . $rest;
+	return $text . join '', map { "permutation$_->{text}\n" } @{ $spec->{permutations} };
 }
 
-sub key_table
+sub statements
 {
-	my ($sql, $local) = @_;
-	return $sql if $sql =~ /\bCREATE\s+TABLE\s+(\w+)/i && $local->{ lc $1 };
-	return Script::key_table($sql, {});
+	my ($sql) = @_;
+	return map { "$_->{text}\n" } @{ Script::parse($sql =~ s/;[ \t]*(?=\S)/;\n/gr) };
+}
+
+# The key is a new column, so that no statement of the spec changes a key that did not before.
+sub add_keys
+{
+	my ($spec) = @_;
+	my $all = join "\n", @{ $spec->{setup} }, map { $_->{sql} } values %{ $spec->{steps} };
+	return if $all !~ /\b(?:UPDATE|DELETE|MERGE|REFERENCES|FOR\s+(?:KEY\s+)?SHARE)\b/i;
+	$_ = join '', map { with_key($_, $all) } statements($_) for @{ $spec->{setup} };
+	return;
+}
+
+# One statement of a spec whose whole SQL is $all.
+sub with_key
+{
+	my ($sql, $all) = @_;
+	my ($head, $table, $rest) = $sql =~ /\A((?:\s|--[^\n]*\n)*CREATE\s+TABLE\s+(\w+)\s*)(.*)/is or return $sql;
+	return $sql if $all =~ /\b$table\s+ADD\s+(?:CONSTRAINT\s+\w+\s+)?PRIMARY\s+KEY\b/i;
+	if ($rest =~ /\AAS\b(.*);/is)
+	{
+		my $query = $1;
+		return $sql if $all !~ /\bUPDATE\s+$table\b/i;
+		return "${head}AS SELECT *, row_number() OVER () AS paxos_key FROM ($query) q;\nALTER TABLE $table ADD PRIMARY KEY (paxos_key);\n";
+	}
+	return $sql if $rest !~ /\A\(\s*\w/ || $rest =~ /\bPRIMARY\s+KEY\b|\bLIKE\b|\bINHERITS\b/i;
+	my $end = Script::closing($rest, 0);
+	my $columns = substr $rest, 0, $end;
+
+	# A partition gets its key from its parent, whose key must include the partition keys of all levels.
+	my %seen;
+	my @partition_keys = grep { !$seen{$_}++ && $columns =~ /[(,]\s*$_\s/ } $all =~ /\bPARTITION\s+BY\s+\w+\s*\((\w+)\)/gi;
+	if ($all =~ /\bATTACH\s+PARTITION\s+$table\b/i)
+	{
+		$columns =~ s/([(,]\s*$_\s+\w+)/$1 NOT NULL/ for @partition_keys;
+		return "$head$columns, paxos_key int NOT NULL" . substr $rest, $end;
+	}
+	my $key = join ', ', 'paxos_key', $rest =~ /\bPARTITION\s+BY\b/i ? @partition_keys : ();
+	return "$head$columns, paxos_key serial, PRIMARY KEY ($key)" . substr $rest, $end;
 }
 
 1;

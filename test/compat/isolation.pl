@@ -1,341 +1,230 @@
-# PostgreSQL's isolation tests on consensus tables (test/compat/run --isolation).
+# PostgreSQL's isolation specs in a replicated database (test/compat/run --isolation).
 #
-# Twice each, with every table that can be on the access method paxos (a key is added where
-# there is none).  On one node: isolationtester itself, its output compared permutation by
-# permutation with that of a PostgreSQL without the extension.  Across nodes: each session on
-# a node of its own, by a driver here; nobody waits for anybody there, and who comes too late is
-# told so (40001).  Then the nodes must be equal, and what is there must be what the sessions
-# that succeeded make one after the other, in some order, or what PostgreSQL itself makes of
-# that permutation (READ COMMITTED promises no more).
+# PostgreSQL's isolationtester runs the READ COMMITTED permutations of each spec twice: on a
+# server without the extension, and on a cluster of three, with the sessions spread over the nodes
+# (spread.c).  The two outputs must be equal: the same waits, in the same order, and the same rows
+# and errors.  isolation.exceptions lists where they are not, and why.
+#
+# Tables that have no primary key get one in both runs.  That must not change what the spec tests,
+# so the first run must also have the waits and errors of PostgreSQL's expected file.
 use strict;
 use warnings;
 
+use FindBin;
 use Getopt::Long;
+use List::Util qw(any first sum0);
 use PaxosCluster;
-use POSIX qw(:sys_wait_h);
+use POSIX ();
 use Spec;
+use Test::More;
 
-my $specs = $ENV{COMPAT_REGRESS} . '/../isolation/specs';
-my $results = $ENV{COMPAT_RESULTS};
-my $tester = $ENV{COMPAT_ISOLATIONTESTER};
+my $source = $ENV{COMPAT_ISOLATION};
+my $results = "$ENV{COMPAT_RESULTS}/isolation";
 
-my @all = qw(read-only-anomaly read-only-anomaly-2 read-only-anomaly-3 read-write-unique read-write-unique-2 read-write-unique-3 read-write-unique-4
-  simple-write-skew receipt-report temporal-range-integrity project-manager classroom-scheduling total-cash
-  referential-integrity ri-trigger partial-index two-ids multiple-row-versions index-only-scan update-conflict-out
-  fk-contention fk-deadlock fk-deadlock2 fk-partitioned-1 fk-partitioned-2 fk-snapshot
-  eval-plan-qual eval-plan-qual-trigger lock-update-delete lock-update-traversal inherit-temp
-  insert-conflict-do-nothing insert-conflict-do-nothing-2 insert-conflict-do-update insert-conflict-do-update-2
-  insert-conflict-do-update-3 insert-conflict-do-update-4
-  delete-abort-savept delete-abort-savept-2 aborted-keyrevoke lock-committed-update lock-committed-keyupdate
-  nowait nowait-2 nowait-3 nowait-4 nowait-5 skip-locked skip-locked-2 skip-locked-3 skip-locked-4
-  merge-insert-update merge-delete merge-update merge-match-recheck merge-join
-  partition-key-update-1 partition-key-update-2 partition-key-update-3 partition-key-update-4
-  tuplelock-conflict tuplelock-update tuplelock-upgrade-no-deadlock update-locked-tuple propagate-lock-delete
-  multixact-no-deadlock multixact-no-forget
-  predicate-hash predicate-gin predicate-gist predicate-lock-hot-tuple
-  truncate-conflict create-trigger alter-table-1 alter-table-2 alter-table-3 alter-table-4
-  deadlock-simple deadlock-hard deadlock-soft deadlock-soft-2 plpgsql-toast timeouts);
+# A step that waits longer than this ends its spec.
+my $STEP_SECONDS = 20;
+my $BLOCKED_LOCALLY = 'pg_catalog.pg_isolation_test_session_is_blocked($1, $2)';
+my $BLOCKED_IN_CLUSTER = "$BLOCKED_LOCALLY OR public.paxos_is_blocked(\$1)";
 
-my $most = 24;
-GetOptions('most=i' => \$most) or die "usage: run --isolation [--most N] [spec...]\n";
-my @wanted = @ARGV ? @ARGV : @all;
+GetOptions('first-node=i' => \my $first_node) or die "usage: run --isolation [--first-node N] [spec...]\n";
+my @names = @ARGV ? @ARGV : map { m{([^/]+)\.spec\z} } glob "$source/specs/*.spec";
 
-sub slurp { my ($f) = @_; open my $h, '<', $f or return ''; local $/; return <$h> // ''; }
-sub spew { my ($f, $t) = @_; open my $h, '>', $f or die "$f: $!\n"; print $h $t; close $h; }
+sub slurp { my ($file) = @_; return PaxosCluster::Node::slurp($file); }
 
-my $database = 'isolation';
-my $conf = "paxos.local_writes = allow\nmax_prepared_transactions = 2\nautovacuum = off\ndeadlock_timeout = 200ms\n";
-mkdir "$results/isolation";
-
-my $c = PaxosCluster->new(nodes => 3, database => $database, conf => $conf);
-my $reference = PaxosCluster->new(nodes => 1, extension => 0, conf => "shared_preload_libraries = ''\n" . $conf =~ s/^paxos.*\n//mr)->node(1);
-$reference->sql("CREATE DATABASE $database");
-$reference->{cluster}{database} = $database;
-$reference->sql("CREATE ACCESS METHOD paxos TYPE TABLE HANDLER heap_tableam_handler");
-my @n = $c->nodes;
-
-# ---- sessions, kept as long as they live ----------------------------------------------------
-
-my %kept;
-
-# The i-th on this node, as new; 'control' asks, cleans and prepares.
-sub session_on
+sub spew
 {
-	my ($n, $i) = @_;
-	my $s = $kept{"$n->{port} $i"};
-	return $s if $s && $s->alive;
-	return $kept{"$n->{port} $i"} = $n->session;
+	my ($file, $text) = @_;
+	open my $f, '>', $file or die "$file: $!\n";
+	print $f $text;
+	close $f or die "$file: $!\n";
+	return;
 }
 
-sub end_session
+# ---- what is run ---------------------------------------------------------------------------
+
+sub read_exceptions
 {
-	my ($n, $i) = @_;
-	my $s = delete $kept{"$n->{port} $i"} or return;
-	if ($s->alive && $s->query("ROLLBACK") !~ /FATAL/ && $s->query("DISCARD ALL") !~ /ERROR|FATAL/)
+	my ($reason, @all);
+	for (split /\n/, slurp("$FindBin::Bin/isolation.exceptions"))
 	{
-		$kept{"$n->{port} $i"} = $s;
-		return;
+		next if /^#/ || !/\S/;
+		if (/^\S/) { $reason = $_; next }
+		my ($kind, $spec, $pattern) = /^\s+(differs|omit|skip)\s+(\S+)\s*(.*)/ or die "isolation.exceptions: not understood: $_\n";
+		push @all, { kind => $kind, spec => $spec, pattern => qr/(?:$pattern)/i, line => "$kind $spec $pattern", reason => $reason };
 	}
-	$s->close;
-	eval { PaxosCluster::poll('its end', sub { waitpid($s->{psql}, WNOHANG) != 0 }, 10) } or kill 'KILL', $s->{psql};
-	$n->poll_sql("SELECT count(*) = 0 FROM pg_stat_activity WHERE pid = $s->{pid} AND backend_type = 'client backend'");
+	return @all;
+}
+my @exceptions = read_exceptions();
+
+# The first exception of these kinds that matches one of the texts.
+sub exception_for
+{
+	my ($name, $kinds, @texts) = @_;
+	return first { my $e = $_; $e->{spec} eq $name && $e->{kind} =~ /^(?:$kinds)$/ && any { $_ =~ $e->{pattern} } @texts } @exceptions;
 }
 
-sub ask { my ($n, $sql) = @_; return session_on($n, 'control')->query($sql =~ s/;\s*\z//r); }
+sub texts_of { my ($spec, $p) = @_; return ("@{ $p->{steps} }", map { $spec->{steps}{$_}{sql} } @{ $p->{steps} }); }
 
-sub equal_nodes
+sub is_read_committed { my (@sql) = @_; return !any { /REPEATABLE\s+READ|SERIALIZABLE/i } @sql; }
+
+# Roles are not replicated, so those of the specs are created on every server beforehand.
+my %roles;
+
+# The spec as it is run, or nothing if it has no READ COMMITTED permutation.
+sub adapt
 {
-	PaxosCluster::poll('equal nodes', sub {
-		my %seen = map { ask($_, "SELECT applied, digest FROM paxos.status") => 1 } @n;
-		return keys %seen == 1;
-	});
+	my ($name) = @_;
+	my $spec = Spec::read(slurp("$source/specs/$name.spec"));
+	my @run;
+	$spec->{name} = $name;
+	for my $p (@{ $spec->{permutations} })
+	{
+		my @setups = map { $spec->{sessions}[ $spec->{steps}{$_}{session} ]{setup} } @{ $p->{steps} };
+		next if !is_read_committed(@setups, texts_of($spec, $p));
+		$spec->{total}++;
+		if (my $e = exception_for($name, 'omit|skip', texts_of($spec, $p))) { $e->{permutations}++ }
+		else { push @run, $p }
+	}
+	return if !$spec->{total};
+	$spec->{permutations} = \@run;
+	for my $block (@{ $spec->{setup} }, $spec->{teardown})
+	{
+		my @statements = Spec::statements($block);
+		$block = '';
+		for my $statement (@statements)
+		{
+			if (my $e = exception_for($name, 'omit', $statement)) { $e->{statements}++ }
+			elsif ($statement =~ /^\s*(?:CREATE|DROP) ROLE (\w+)/i) { $roles{$1} = 1 }
+			else { $block .= $statement }
+		}
+	}
+	Spec::add_keys($spec);
+	spew("$results/$name.spec", Spec::write($spec));
+	return $spec;
 }
 
-# ---- on one node ---------------------------------------------------------------------------
-
-sub tester
+# Runs the tester with its control connection on the first of the nodes, and its sessions on the
+# others.  Each spec has a schema of its own, so that what a failed one leaves disturbs no other.
+sub run_tester
 {
-	my ($n, $spec, $out) = @_;
+	my ($spec, $output, $environment, @nodes) = @_;
+	my $schema = "spec_$spec->{name}" =~ tr/-/_/r;
+	$nodes[0]->sql("CREATE SCHEMA $schema; GRANT ALL ON SCHEMA $schema TO PUBLIC");
 	my $pid = fork() // die "fork: $!\n";
 	if ($pid == 0)
 	{
-		open STDIN, '<', $spec or POSIX::_exit(126);
-		open STDOUT, '>', $out or POSIX::_exit(126);
-		open STDERR, '>&', \*STDOUT;
-		$ENV{PGISOLATIONTIMEOUT} = 20;
-		exec $tester, "host=127.0.0.1 port=$n->{port} user=postgres dbname=$database" or POSIX::_exit(127);
+		open STDIN, '<', "$results/$spec->{name}.spec" or POSIX::_exit(126);
+		open STDOUT, '>', $output or POSIX::_exit(126);
+		open STDERR, '>&', \*STDOUT or POSIX::_exit(126);
+		local %ENV = (
+			%ENV, %$environment,
+			(map { ("SPREAD_SERVER_$_" => $nodes[$_]->conninfo) } 0 .. $#nodes),
+			LD_PRELOAD => $ENV{COMPAT_SPREAD},
+			PGAPPNAME => "isolation/$spec->{name}",
+			PGOPTIONS => "-c search_path=$schema",
+			PGISOLATIONTIMEOUT => $STEP_SECONDS,
+			PG_TEST_TIMEOUT_DEFAULT => $STEP_SECONDS / 2);
+		alarm 300;
+		exec $ENV{COMPAT_ISOLATIONTESTER}, 'unused' or POSIX::_exit(127);
 	}
-	eval { PaxosCluster::poll('isolationtester', sub { waitpid($pid, WNOHANG) == $pid }, 300) } and return $?;
-	kill 'KILL', $pid;
 	waitpid $pid, 0;
-	return 'hung';
+	return if $? == 0;
+	$_->sql("SELECT pg_terminate_backend(pid, 10000) FROM pg_stat_activity WHERE application_name LIKE 'isolation/%'") for @nodes;
+	return;
 }
 
-# Its output, permutation by permutation.
-sub permutations_of { my ($text) = @_; return map { s/\n+\z//r } split /\n(?=starting permutation:)/, $text; }
+# ---- what came of it -----------------------------------------------------------------------
 
-# Why a permutation comes out differently.
-sub cause
+sub permutations_in
 {
-	my ($ours, $theirs) = @_;
-	my %theirs = map { $_ => 1 } split /\n/, $theirs;
-	my $new = join "\n", grep { !$theirs{$_} } split /\n/, $ours;
-	return 'refused' if $new =~ /consensus|paxos|not supported|setup failed/ || $ours eq '';
-	return '40001' if $new =~ /could not serialize/;
-	return 'unique' if $new =~ /duplicate key/ && $theirs =~ /could not serialize/;
-	return 'waits' if join("\n", sort $new =~ /waiting/g) ne '' || $theirs =~ /waiting/;
-	return 'other';
+	my ($file) = @_;
+	my (undef, @all) = split /^(?=starting permutation:)/m, "\n" . slurp($file);
+	return map { s/\n*\z/\n/r } @all;
 }
 
-sub on_one_node
+sub waits_and_errors { my ($output) = @_; return join ' ', $output =~ /(^starting permutation:.*|^step \S+:|<waiting \.\.\.>|^ERROR:)/mg; }
+
+sub compare
 {
-	my ($name, $file) = @_;
-	prepare($n[0], Spec::read(slurp($file)));
-	clean($n[0], { teardown => '' });
-	my $ended = tester($n[0], $file, "$results/isolation/$name.out");
-	# a consensus table's sequence counts in steps of 32, for nodes to take turns
-	spew("$file.ref", Script::step(slurp($file), 32));
-	tester($reference, "$file.ref", "$results/isolation/$name.ref");
-	my @ours = permutations_of(slurp("$results/isolation/$name.out"));
-	my @theirs = permutations_of(slurp("$results/isolation/$name.ref"));
-	shift @ours; shift @theirs;			# what stands above the first
-	my ($same, $report, %causes) = (0, '');
-	for my $i (0 .. $#theirs)
+	my ($spec) = @_;
+	my $name = $spec->{name};
+	my @theirs = permutations_in("$results/$name.postgres");
+	my @ours = permutations_in("$results/$name.cluster");
+	my %original = map { waits_and_errors($_) => 1 } map { permutations_in($_) } glob "$source/expected/$name.out $source/expected/${name}_[0-9].out";
+	my ($same, @wrong) = (0);
+	for my $i (0 .. $#{ $spec->{permutations} })
 	{
-		if (defined $ours[$i] && $ours[$i] eq $theirs[$i]) { $same++; next }
-		my $why = cause($ours[$i] // '', $theirs[$i]);
-		$causes{$why}++;
-		$report .= "[$why]\n<<<< expected\n$theirs[$i]\n>>>> here\n" . ($ours[$i] // '(not run)') . "\n\n";
+		my $p = $spec->{permutations}[$i];
+		my $e = exception_for($name, 'differs', texts_of($spec, $p));
+		if (!$original{ waits_and_errors($theirs[$i] // '') }) { push @wrong, "@{ $p->{steps} }: PostgreSQL does not give its expected output" }
+		elsif (!defined $ours[$i]) { push @wrong, "@{ $p->{steps} }: not run" }
+		elsif ($ours[$i] eq $theirs[$i]) { $same++ }
+		elsif ($e) { $e->{permutations}++ }
+		else { push @wrong, "@{ $p->{steps} }: differs" }
 	}
-	spew("$results/isolation/$name.differences", $report);
-	my $said = join ', ', map { "$_ $causes{$_}" } sort keys %causes;
-	return (scalar @theirs, $same, $said, $ended eq 'hung' ? 'hung' : '');
+	system "diff -U8 -F '^starting permutation' '$results/$name.postgres' '$results/$name.cluster' >'$results/$name.diff'";
+	ok(!@wrong, "$name: $same of $spec->{total} permutations as in PostgreSQL")
+	  or diag(join("\n", @wrong . ' are wrong:', grep { defined } @wrong[ 0 .. 2 ]), "\n", PaxosCluster::Node::tail("$results/$name.diff", 30));
+	return $same;
 }
 
-# ---- across nodes --------------------------------------------------------------------------
+# ---- the run -------------------------------------------------------------------------------
 
-# What all tables hold, but the key that was added.
-my $contents = <<'SQL';
-SET search_path TO pg_catalog;
-SELECT string_agg(format('SELECT %L, (SELECT string_agg(r, '' '' ORDER BY r) FROM (SELECT (to_jsonb(paxos_row.*) - ''paxos_key'')::text r FROM ONLY %s paxos_row) x)', c.oid::regclass, c.oid::regclass), ' UNION ALL ' ORDER BY c.oid::regclass::text)
-FROM pg_class c JOIN pg_namespace s ON s.oid = relnamespace WHERE nspname = 'public' AND relkind = 'r'
-SQL
+mkdir $results;
+my @specs = map { adapt($_) } @names;
+my @runnable = grep { @{ $_->{permutations} } } @specs;
 
-sub contents
+my $conf = "autovacuum = off\nmax_prepared_transactions = 2\n";
+my $cluster = PaxosCluster->new(nodes => 3, database => 'isolation_regression', conf => $conf);
+my $plain = PaxosCluster->new(nodes => 1, extension => 0, conf => "${conf}shared_preload_libraries = ''")->node(1);
+$plain->sql("CREATE DATABASE $cluster->{database}");
+$plain->{cluster}{database} = $cluster->{database};
+$_->sql(join '', map { "CREATE ROLE $_;" } keys %roles) for $plain, $cluster->nodes;
+$cluster->node(1)->sql('SELECT paxos_replicate_database()');
+$cluster->await_equal;
+
+# Both runs mostly wait, so PostgreSQL's goes ahead in a process of its own.
+my $ahead = open(my $finished, '-|') // die "fork: $!\n";
+if ($ahead == 0)
 {
-	my ($n) = @_;
-	my $sql = ask($n, $contents);
-	return $sql =~ /\S/ ? ask($n, "$sql ORDER BY 1") : '';
+	STDOUT->autoflush(1);
+	for my $spec (@runnable)
+	{
+		my $waits = "$results/$spec->{name}.waits";
+		my %environment = (SPREAD_BLOCKED => "SELECT $BLOCKED_LOCALLY", SPREAD_RECORD => $waits);
+		eval {
+			spew($waits, '');
+			run_tester($spec, "$results/$spec->{name}.postgres", \%environment, ($plain) x (1 + @{ $spec->{sessions} }));
+			print "$spec->{name}\n";
+		} or last;
+	}
+	print STDERR $@;
+	POSIX::_exit(0);
 }
 
-# The setup's blocks, each as one message; what fails, fails.
-sub prepare
+my $same = 0;
+for my $spec (@runnable)
 {
-	my ($n, $spec) = @_;
-	for my $block (@{ $spec->{setup} })
-	{
-		# trigger functions are each server's own
-		if ($n != $reference && $block =~ /\bCREATE\s+(?:OR\s+REPLACE\s+)?FUNCTION\b/i)
-		{
-			ask($_, "SET search_path TO public; SET check_function_bodies TO off; " . $block =~ s/\bCREATE\s+FUNCTION\b/CREATE OR REPLACE FUNCTION/ir) for @n[ 1, 2 ];
-		}
-		my $r = ask($n, "SET search_path TO public; $block");
-		return $r if $r =~ /ERROR/;
-	}
-	return '';
-}
+	defined <$finished> or die "the run on PostgreSQL has failed\n";
 
-sub clean
-{
-	my ($n, $spec) = @_;
-	ask($n, "RESET ALL; SET client_min_messages TO error");
-	ask($n, $spec->{teardown}) if $spec->{teardown} =~ /\S/;
-	for my $t (split /\n/, ask($n, "SELECT c.oid::regclass FROM pg_class c JOIN pg_namespace s ON s.oid = relnamespace WHERE nspname = 'public' AND relkind IN ('r', 'p') AND NOT relispartition"))
-	{
-		ask($n, "DROP TABLE $t CASCADE");
-	}
+	# The specs differ in which session is on the leader, if any.
+	my $first = $first_node // unpack '%8C*', $spec->{name};
+	my @nodes = map { $cluster->node(($first + $_ - 2) % 3 + 1) } 0 .. @{ $spec->{sessions} };
+	my %environment = (SPREAD_BLOCKED => "SELECT $BLOCKED_IN_CLUSTER", SPREAD_EXPECT => "$results/$spec->{name}.waits");
+	my $began = PaxosCluster::now();
+	run_tester($spec, "$results/$spec->{name}.cluster", \%environment, @nodes);
+	note(sprintf '%s: sessions on nodes %s, %.1f s', $spec->{name}, join(' ', map { $_->id } @nodes[ 1 .. $#nodes ]), PaxosCluster::now() - $began);
+	$same += compare($spec);
 }
+close $finished;
+ok($cluster->await_equal, 'all nodes are equal');
 
-# One permutation, session i on the i-th of these nodes: which sessions met an error.
-sub play
-{
-	my ($spec, $steps, @nodes) = @_;
-	my @s = map { session_on($nodes[$_], $_) } 0 .. $#nodes;
-	my (@failed, @busy, @said);
-	my $settle = sub {
-		my ($i, $must) = @_;
-		return 1 if !$busy[$i];
-		my $quiet = 0;
-		my $done = eval {
-			PaxosCluster::poll('a step', sub {
-				return 1 if $s[$i]->answered || !$s[$i]->alive;
-				return 0 if $must;
-				my $w = ask($nodes[$i], "SELECT coalesce(pg_blocking_pids($s[$i]{pid}) <> '{}', false)");
-				$quiet = $w eq 't' ? $quiet + 1 : 0;
-				return $quiet >= 3 ? 2 : 0;
-			}, 30);
-		};
-		return 0 if ($done // 0) != 1;
-		my $a = $s[$i]->answer(5);
-		$busy[$i] = 0;
-		$said[$i] .= "$a\n";
-		$failed[$i] = 1 if $a =~ /ERROR|FATAL/;
-		return 1;
-	};
-	my $send = sub { my ($i, $sql) = @_; $said[$i] //= ''; $s[$i]->ask($sql); $busy[$i] = 1; };
-	for my $i (0 .. $#s)
-	{
-		$send->($i, $spec->{sessions}[$i]{setup} =~ s/;\s*\z//r), $settle->($i, 1) if $spec->{sessions}[$i]{setup} =~ /\S/;
-	}
-	my $hung = 0;
-	for my $step (@$steps)
-	{
-		my $i = $spec->{steps}{$step}{session};
-		if (!$settle->($i, 1)) { $hung = 1; last }
-		$send->($i, $spec->{steps}{$step}{sql} =~ s/;\s*\z//r);
-		$settle->($i, 0);
-	}
-	for my $i (0 .. $#s) { $hung = 1 if !$hung && !$settle->($i, 1) }
-	for my $i (0 .. $#s)
-	{
-		$nodes[$i]->sql("SELECT pg_terminate_backend($s[$i]{pid})") if $hung;
-		end_session($nodes[$i], $i);
-	}
-	return ($hung, \@failed, \@said);
-}
+my %was_run = map { $_->{name} => 1 } @specs;
+my @unused = grep { $was_run{ $_->{spec} } && !$_->{permutations} && !$_->{statements} } @exceptions;
+is(join("\n", map { $_->{line} } @unused), '', 'every exception is needed');
 
-sub orders { my (@l) = @_; return ([]) if !@l; return map { my $x = $_; map { [ $x, @$_ ] } orders(grep { $_ != $x } @l) } @l; }
-
-# Everything that sessions one after the other can make, of those that surely succeeded and
-# any of the others.
-sub serial_states
-{
-	my ($spec, $steps, $failed, $known) = @_;
-	my @sessions = 0 .. $#{ $spec->{sessions} };
-	my @sure = grep { !$failed->[$_] } @sessions;
-	my @perhaps = grep { $failed->[$_] } @sessions;
-	my %states;
-	for my $mask (0 .. 2**@perhaps - 1)
-	{
-		for my $order (orders(@sure, map { $perhaps[$_] } grep { $mask & (1 << $_) } 0 .. $#perhaps))
-		{
-			my @run = map { my $i = $_; grep { $spec->{steps}{$_}{session} == $i } @$steps } @$order;
-			my $key = join ' ', @run;
-			if (!defined $known->{$key})
-			{
-				clean($reference, $spec);
-				prepare($reference, $spec);
-				play($spec, \@run, ($reference) x @sessions);
-				$known->{$key} = contents($reference);
-			}
-			$states{ $known->{$key} } = $key;
-		}
-	}
-	return \%states;
-}
-
-sub across
-{
-	my ($name, $spec) = @_;
-	# two of one node would wait for each other where a permutation does not foresee it
-	return { refused => 'more sessions than nodes' } if @{ $spec->{sessions} } > @n;
-	my @permutations = @{ $spec->{permutations} };
-	@permutations = map { $permutations[ int($_ * @permutations / $most) ] } 0 .. $most - 1 if @permutations > $most;
-	my %r = (run => 0, serial => 0, as_postgres => 0, neither => 0, unequal => 0, hung => 0, overtaken => 0);
-	my %known;
-	my $report = '';
-	for my $steps (@permutations)
-	{
-		my @sessions = map { $n[ $_ % 3 ] } 0 .. $#{ $spec->{sessions} };
-		clean($n[0], $spec);
-		my $refused = prepare($n[0], $spec);
-		return { refused => $refused =~ s/.*?ERROR:\s+(\w+: )?([^\n]*).*/$2/sr } if $refused;
-		my $local = ask($n[0], "SELECT string_agg(c.oid::regclass::text, ', ') FROM pg_class c JOIN pg_namespace s ON s.oid = relnamespace JOIN pg_am a ON a.oid = relam WHERE nspname = 'public' AND relkind = 'r' AND amname <> 'paxos'");
-		return { refused => "tables of one node: $local" } if $local =~ /\S/;
-		equal_nodes();
-		my ($hung, $failed, $said) = play($spec, $steps, @sessions);
-		$r{run}++;
-		$r{overtaken}++ if grep { defined && /40001|57P01/ } @$said;
-		my $trouble = '';
-		if ($hung) { $r{hung}++; $trouble = 'hung' }
-		eval { equal_nodes(); 1 } or $trouble = "digests differ: $@";
-		my @states = map { contents($_) } @n;
-		$trouble = 'the nodes differ' if grep { $_ ne $states[0] } @states;
-		$r{unequal}++ if $trouble =~ /differ/;
-		my $known = serial_states($spec, $steps, $failed, \%known);
-		if (exists $known->{ $states[0] }) { $r{serial}++ }
-		else
-		{
-			clean($reference, $spec);
-			prepare($reference, $spec);
-			play($spec, $steps, ($reference) x @sessions);
-			my $theirs = contents($reference);
-			if ($theirs eq $states[0]) { $r{as_postgres}++ }
-			else { $r{neither}++; $trouble .= " no order of the sessions makes this, nor does PostgreSQL:\n$theirs" }
-		}
-		$report .= "permutation @$steps: $trouble\n" . join('', map { "-- session $_\n" . ($said->[$_] // '') } 0 .. $#$said) . join("\n", @states) . "\n\n" if $trouble;
-	}
-	spew("$results/isolation/$name.across", $report);
-	return \%r;
-}
-
-STDOUT->autoflush(1);
-my ($wrong, @lines) = (0);
-for my $name (@wanted)
-{
-	my $text = Spec::keyed(slurp("$specs/$name.spec"));
-	my $spec = eval { Spec::read($text) } or do { print "$name: $@"; $wrong++; next };
-	spew("$results/isolation/$name.spec", $text);
-	clean($_, $spec) for $n[0], $reference;
-	my ($total, $same, $causes, $ended) = on_one_node($name, "$results/isolation/$name.spec");
-	my $across = eval { across($name, $spec) } // { refused => "died: $@" };
-	my $line = sprintf "%-32s one node: %4d permutations %4d the same %s%s; across: ", $name, $total, $same, $causes, $ended;
-	$line .= $across->{refused} ? "refused: $across->{refused}" : join ', ', map { "$_ $across->{$_}" } grep { $across->{$_} } qw(run overtaken serial as_postgres neither unequal hung);
-	print "$line\n";
-	$wrong++ if $ended || $across->{unequal} || $across->{hung} || $across->{neither};
-	push @lines, sprintf "| %s | %d | %d | %s | %s |\n", $name, $total, $same, $causes,
-	  $across->{refused} ? "refused: $across->{refused}" : join ', ', map { s/_/ /r . " $across->{$_}" } grep { $across->{$_} } qw(run overtaken serial as_postgres neither unequal hung);
-}
-spew("$results/table-isolation", join '', "| spec | on one node: permutations | the same | others | across nodes |\n", "| --- | ---: | ---: | --- | --- |\n", @lines);
-$c->stop_all;
-exit($wrong ? 1 : 0);
+my %by_reason;
+$by_reason{ $_->{reason} } += $_->{permutations} for grep { $_->{permutations} } @exceptions;
+note(sprintf '%4d of %d READ COMMITTED permutations are as in PostgreSQL', $same, sum0(map { $_->{total} } @specs));
+note(sprintf '%4d %s', $by_reason{$_}, $_) for sort { $by_reason{$b} <=> $by_reason{$a} || $a cmp $b } keys %by_reason;
+done_testing();

@@ -47,7 +47,7 @@ is(Script::keyed("-- a\nCREATE SCHEMA s;\n"), "SET paxos.ddl = 'tables';\n-- a\n
 ok(Script::is_ours("SET paxos.ddl = 'all';") && Script::is_ours("SET LOCAL paxos.ddl = 'tables';") && !Script::is_ours("SET paxos.ddl = 'all'; SELECT 1;"), 'and such lines are not counted');
 like(Script::keyed("BEGIN;\nCOMMIT;\nCREATE TABLE l (x int);\n"), qr/USING paxos/, 'behind a block again');
 
-my $spec = Spec::read(Spec::keyed(<<'SPEC'));
+my $spec = Spec::read(<<'SPEC');
 # a comment
 setup { CREATE TABLE a (x int); INSERT INTO a VALUES (1); }
 teardown { DROP TABLE a; }
@@ -60,10 +60,12 @@ step r2 { SELECT * FROM a; }
 permutation w1 r2(*) "c 1"
 permutation r2 w1 (r2) "c 1"
 SPEC
-is(scalar @{ $spec->{setup} }, 3, 'every statement of setup by itself, behind what the teardown drops');
-like($spec->{setup}[0], qr/DROP TABLE IF EXISTS a/, 'which need not be there');
-like($spec->{setup}[1], qr/PRIMARY KEY\) USING paxos/, "a spec's table gets a key too");
-is(join(' | ', map { "@$_" } @{ $spec->{permutations} }), 'w1 r2 c 1 | r2 w1 c 1', 'permutations, without their markers');
+Spec::add_keys($spec);
+like($spec->{setup}[0], qr/CREATE TABLE a \(x int, paxos_key serial, PRIMARY KEY \(paxos_key\)\);\s+INSERT/, "a spec's table gets a key too");
+like(Spec::with_key('CREATE TABLE p (x int) PARTITION BY LIST (x);', 'PARTITION BY LIST (x)'), qr/KEY \(paxos_key, x\)/, '... which includes the partition key');
+$spec = Spec::read(Spec::write($spec));
+is(join(' | ', map { "@{ $_->{steps} }" } @{ $spec->{permutations} }), 'w1 r2 c 1 | r2 w1 c 1', 'permutations, written and read again');
+is($spec->{permutations}[0]{text}, ' w1 r2(*) "c 1"', '... with their markers');
 is(join(' ', map { "$_=$spec->{steps}{$_}{session}" } sort keys %{ $spec->{steps} }), 'c 1=0 r2=1 w1=0', 'steps, and whose they are');
 is($spec->{sessions}[0]{setup}, ' BEGIN; ', "a session's own setup");
 my @all = Spec::interleavings([ 'a', 'b' ], ['c']);
