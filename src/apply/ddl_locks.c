@@ -13,6 +13,7 @@
 
 #include "access/relation.h"
 #include "catalog/namespace.h"
+#include "catalog/pg_inherits.h"
 #include "commands/tablecmds.h"
 #include "parser/parser.h"
 #include "utils/rel.h"
@@ -40,12 +41,26 @@ has_clause(const Node *stmt, AlterTableType type)
 	return false;
 }
 
+/*
+ * Does it change the mode of a column's sequence (deparse/ordered_sequence.c)?  A running statement may have
+ * been planned for the old mode, and holds no lock on the sequence until it draws its first number.  So the
+ * writers of the table have to finish first.
+ */
+static bool
+changes_sequence_mode(const Node *stmt)
+{
+	return has_clause(stmt, AT_SetRelOptions) &&
+		   ((const AlterTableStmt *) stmt)->objtype == OBJECT_SEQUENCE;
+}
+
 static LOCKMODE
 mode_of_statement(const Node *stmt)
 {
 	/* PostgreSQL's level for these is that of the parent.  The partition needs more. */
 	if (has_clause(stmt, AT_AttachPartition) || has_clause(stmt, AT_DetachPartition))
 		return AccessExclusiveLock;
+	if (changes_sequence_mode(stmt))
+		return ShareRowExclusiveLock;
 	if (IsA(stmt, AlterTableStmt))
 		return AlterTableGetLockLevel(((const AlterTableStmt *) stmt)->cmds);
 	if (IsA(stmt, IndexStmt))
@@ -105,6 +120,11 @@ paxos_alter_lock_parts(List *statements, Oid relid)
 	Relation rel;
 	ListCell *lc;
 
+	if (statements != NIL && changes_sequence_mode(linitial_node(RawStmt, statements)->stmt))
+	{
+		foreach (lc, find_all_inheritors(relid, NoLock, NULL))
+			(void) paxos_lock_for_apply(lfirst_oid(lc), ShareRowExclusiveLock);
+	}
 	if (mode_of_statements(statements) < AccessExclusiveLock)
 		return;
 	foreach (lc, statements)

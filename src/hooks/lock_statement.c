@@ -17,6 +17,7 @@
 #include "miscadmin.h"
 #include "nodes/nodeFuncs.h"
 #include "rewrite/rewriteHandler.h"
+#include "storage/lmgr.h"
 #include "utils/acl.h"
 #include "utils/lsyscache.h"
 #include "utils/rel.h"
@@ -71,9 +72,15 @@ static bool
 lock_view_relations(const Locking *outer, Oid relid)
 {
 	Locking locking = *outer;
-	Relation view = try_relation_open(relid, AccessShareLock);
+	Relation view;
 	Query *query;
 
+	/* A local view is not locked yet. */
+	if (!locking.nowait)
+		LockRelationOid(relid, AccessShareLock);
+	else if (!ConditionalLockRelationOid(relid, AccessShareLock))
+		return false;
+	view = try_relation_open(relid, NoLock);
 	if (view == NULL)
 		return true;
 	query = copyObject(get_view_query(view));
