@@ -35,9 +35,9 @@ typedef enum Reach
 
 typedef struct Contact
 {
-	px_node node;
 	px_usec answered_at;
 	Reach reach;
+	px_node node;
 } Contact;
 
 /* In the order of life->members, as of the configuration in config_slot. */
@@ -54,7 +54,7 @@ previous_contact(px_node node, px_usec now)
 		if (contacts[i].node == node)
 			return contacts[i];
 	}
-	return (Contact){node, now, REACH_OK};
+	return (Contact){.answered_at = now, .reach = REACH_OK, .node = node};
 }
 
 /* Raises the alarm if there are members in that state, and otherwise clears it. */
