@@ -1,6 +1,6 @@
 /*
  * copy_defaults.c
- *	  COPY FROM into a table whose defaults draw from ordered sequences.
+ *	  COPY FROM into a table whose defaults draw from sequences, in a database that has ordered ones.
  *
  * COPY prepares its defaults without the planner hook, and has no hook of its own.  So such a statement is
  * started here, and its defaults are exchanged between BeginCopyFrom() and CopyFrom().  A statement that
@@ -38,28 +38,17 @@
 #include "hooks/sequence_calls.h"
 #include "tables/ordered_sequence.h"
 
+/* Any sequence counts, as in plans: lastval() has to know which one was used last. */
 static bool
-uses_ordered(Node *node, void *context)
+uses_sequence(Node *node, void *context)
 {
+	Oid function;
+
 	if (node == NULL)
 		return false;
-	if (IsA(node, NextValueExpr))
-		return paxos_is_ordered(((NextValueExpr *) node)->seqid);
-	if (IsA(node, FuncExpr))
-	{
-		FuncExpr *call = (FuncExpr *) node;
-
-		if (call->funcid == F_LASTVAL)
-			return true;
-		if (call->funcid == F_NEXTVAL || call->funcid == F_CURRVAL)
-		{
-			Const *sequence = linitial(call->args);
-
-			return !IsA(sequence, Const) ||
-				   paxos_is_ordered(DatumGetObjectId(sequence->constvalue));
-		}
-	}
-	return expression_tree_walker(node, uses_ordered, context);
+	function = IsA(node, FuncExpr) ? ((FuncExpr *) node)->funcid : InvalidOid;
+	return IsA(node, NextValueExpr) || function == F_NEXTVAL || function == F_CURRVAL ||
+		   function == F_LASTVAL || expression_tree_walker(node, uses_sequence, context);
 }
 
 /* From PostgreSQL 16 on, the input can ask for the default of a column that it supplies. */
@@ -77,7 +66,7 @@ has_default_option(const CopyStmt *stmt)
 }
 
 static bool
-needs_ordered_default(const CopyStmt *stmt, Relation rel, const List *supplied)
+needs_sequence_default(const CopyStmt *stmt, Relation rel, const List *supplied)
 {
 	TupleDesc desc = RelationGetDescr(rel);
 
@@ -85,7 +74,7 @@ needs_ordered_default(const CopyStmt *stmt, Relation rel, const List *supplied)
 	{
 		if (!TupleDescAttr(desc, i)->attisdropped &&
 			(!list_member_int(supplied, i + 1) || has_default_option(stmt)) &&
-			uses_ordered(build_column_default(rel, i + 1), NULL))
+			uses_sequence(build_column_default(rel, i + 1), NULL))
 			return true;
 	}
 	return false;
@@ -208,7 +197,7 @@ paxos_copy_with_sequences(const CopyStmt *stmt, const char *query_string,
 	/* Lock first, so that the sequence of a column keeps its mode. */
 	rel = table_openrv(stmt->relation, RowExclusiveLock);
 	supplied = CopyGetAttnums(RelationGetDescr(rel), rel, stmt->attlist);
-	if (!paxos_ordered_any() || !needs_ordered_default(stmt, rel, supplied) ||
+	if (!paxos_ordered_any() || !needs_sequence_default(stmt, rel, supplied) ||
 		check_enable_rls(RelationGetRelid(rel), InvalidOid, false) == RLS_ENABLED)
 	{
 		table_close(rel, NoLock);

@@ -158,7 +158,10 @@ paxos_sequence_replace_identities(Node *node)
  * ------------------------------------------------------------------
  */
 
-/* PostgreSQL's functions keep a lock on the sequence, and ours take none. */
+/*
+ * PostgreSQL's functions keep a lock on the sequence, and ours take none.  After ALTER SEQUENCE that lock is
+ * not taken again (ddl/sequence_change.c), so a sequence that the transaction has altered counts as used.
+ */
 static void
 refuse_unreplaced_calls(void)
 {
@@ -173,8 +176,8 @@ refuse_unreplaced_calls(void)
 		LOCKTAG tag;
 
 		SET_LOCKTAG_RELATION(tag, MyDatabaseId, lfirst_oid(lc));
-		if (PaxosLockHeldByMe(&tag, RowExclusiveLock) &&
-			paxos_ordered_find(lfirst_oid(lc), &sequence) && !sequence.altered_here)
+		if (paxos_ordered_find(lfirst_oid(lc), &sequence) && !sequence.restarted_here &&
+			(sequence.altered_here || PaxosLockHeldByMe(&tag, RowExclusiveLock)))
 			ereport(
 				ERROR,
 				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
