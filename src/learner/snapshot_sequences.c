@@ -28,6 +28,7 @@
 #include "utils/lsyscache.h"
 
 #include "apply/statement.h"
+#include "base/scratch_name.h"
 #include "base/shmem.h"
 #include "deparse/ordered_sequence.h"
 #include "learner/snapshot_sequences.h"
@@ -192,7 +193,8 @@ paxos_sequences_load(PaxosSnapshotSequences *all, int64 table_id, Oid table, Lis
 	{
 		if (described == NIL)
 			(void) note_sequence(all, &all->loaded, table_id, lfirst_oid(lc));
-		rename_sequence(lfirst_oid(lc), psprintf("paxos_loading_sequence_%u", lfirst_oid(lc)));
+		rename_sequence(lfirst_oid(lc),
+						psprintf("%s_%u", paxos_scratch_name("loading"), lfirst_oid(lc)));
 	}
 }
 
