@@ -84,6 +84,12 @@ DOCS := $(patsubst $(here)%,%,$(sort $(wildcard $(here)docs/*.md $(here)docs/*.s
 # What load balancers, Prometheus and Grafana are given, beside it.
 MONITORING := $(sort $(wildcard $(here)monitoring/*))
 
+# The program paxosctl, which is a client: none of its files is part of the extension.
+PAXOSCTL_DIR = src/bin/paxosctl
+PAXOSCTL = $(PAXOSCTL_DIR)/paxosctl
+PAXOSCTL_OBJS = $(patsubst $(here)%.c,%.o,$(sort $(wildcard $(here)$(PAXOSCTL_DIR)/*.c)))
+EXTRA_CLEAN += $(PAXOSCTL) $(PAXOSCTL_OBJS)
+
 # make installcheck, on a server that runs: the whole suite if the server has the settings of
 # test/regress.conf.  On any other one it tests what needs the installed files only.
 REGRESS = $(if $(filter t,$(prepared)),--schedule=$(srcdir)/test/regress.schedule,installed)
@@ -115,7 +121,7 @@ srcdir := $(srcdir)
 override VPATH :=
 vpath %.c $(srcdir)
 vpath %.control $(srcdir)
-$(shell mkdir -p $(sort $(dir $(OBJS))))
+$(shell mkdir -p $(sort $(dir $(OBJS) $(PAXOSCTL_OBJS))))
 
 install: install-monitoring
 install-monitoring:
@@ -123,6 +129,26 @@ install-monitoring:
 	$(INSTALL_DATA) $(filter %.yml %.json,$(MONITORING)) '$(DESTDIR)$(docdir)/$(docmoduledir)/monitoring/'
 	$(INSTALL_SCRIPT) $(filter-out %.yml %.json,$(MONITORING)) '$(DESTDIR)$(docdir)/$(docmoduledir)/monitoring/'
 .PHONY: install-monitoring
+
+all: $(PAXOSCTL)
+$(PAXOSCTL): $(PAXOSCTL_OBJS)
+	$(CC) $(CFLAGS) $^ $(LDFLAGS) $(LDFLAGS_EX) $(libpq) -lssl -lcrypto -o $@
+$(PAXOSCTL_OBJS): $(wildcard $(srcdir)/$(PAXOSCTL_DIR)/*.h) $(srcdir)/paxos_ext.control src/built_for
+$(PAXOSCTL_OBJS): override CPPFLAGS += -DPAXOS_EXT_VERSION='"$(default_version)"'
+default_version := $(shell sed -n "s/^default_version = '\(.*\)'/\1/p" $(srcdir)/paxos_ext.control)
+
+# Each version of PostgreSQL has its own copy.  Debian's package links one into /usr/bin.
+install: install-paxosctl
+install-paxosctl: $(PAXOSCTL)
+	$(MKDIR_P) '$(DESTDIR)$(bindir)' '$(DESTDIR)$(mandir)/man1' '$(DESTDIR)$(datadir)/paxos_ext'
+	$(INSTALL_PROGRAM) $(PAXOSCTL) '$(DESTDIR)$(bindir)/'
+	$(INSTALL_DATA) $(srcdir)/$(PAXOSCTL).1 '$(DESTDIR)$(mandir)/man1/'
+	$(INSTALL_DATA) $(srcdir)/$(PAXOSCTL).bash '$(DESTDIR)$(datadir)/paxos_ext/'
+uninstall: uninstall-paxosctl
+uninstall-paxosctl:
+	rm -f '$(DESTDIR)$(bindir)/paxosctl' '$(DESTDIR)$(mandir)/man1/paxosctl.1' '$(DESTDIR)$(datadir)/paxos_ext/paxosctl.bash'
+	-rmdir '$(DESTDIR)$(datadir)/paxos_ext'
+.PHONY: install-paxosctl uninstall-paxosctl
 
 # PGXS looks for them under the paths that they have in the tree.
 uninstall: uninstall-docs

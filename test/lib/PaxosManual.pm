@@ -16,7 +16,7 @@ package PaxosManual;
 use strict;
 use warnings;
 
-# The blocks of a page in their order: kind (sh or sql), text, where, who.
+# The blocks of a page in their order: kind (sh or sql), text, where, who, section.
 sub blocks
 {
 	my ($path) = @_;
@@ -26,12 +26,17 @@ sub blocks
 	my @blocks;
 	while ($page =~ /^```(sh|sql)\n(.*?)^```/msg)
 	{
-		my ($kind, $text) = ($1, $2);
+		my ($kind, $text, $before) = ($1, $2, substr($page, 0, $-[0]));
+		my ($section) = $before =~ /.*^## ([^\n]*)/ms;
 		my ($where, $who) = $text =~ /\A(?:#|--) on (every server|db\d), as (root|postgres)\n/ or die "$path does not say where this is typed:\n$text";
-		push @blocks, { kind => $kind, text => $text, where => $where, who => $who };
+		push @blocks, { kind => $kind, text => $text, where => $where, who => $who, section => $section // '' };
 	}
 	return @blocks;
 }
+
+# The two ways through installation.md.
+sub with_paxosctl { my ($path) = @_; return grep { $_->{section} eq 'With paxosctl' } blocks($path) }
+sub by_hand { my ($path) = @_; return grep { $_->{section} ne 'With paxosctl' } blocks($path) }
 
 # here(servers, name, text): what the text is on that server.  Servers are a hash by name, each with
 # its port, home, and directory of configuration files.

@@ -145,7 +145,7 @@ sub carry_out
 
 # The steps of installation.md that are yet to be done.  "without" is a pattern of those that have been.
 my @blocks;
-sub follow { my ($without) = @_; @blocks = grep { $_->{text} !~ $without } PaxosManual::blocks("$docs/installation.md"); return }
+sub follow { my ($without) = @_; @blocks = grep { $_->{text} !~ $without } PaxosManual::by_hand("$docs/installation.md"); return }
 sub steps_left { return scalar @blocks }
 
 sub up_to

@@ -13,7 +13,7 @@ use Test::More;
 
 plan skip_all => 'openssl is not installed' if system('openssl version >/dev/null 2>&1') != 0;
 
-my @blocks = PaxosManual::blocks("$FindBin::RealBin/../../../docs/installation.md");
+my @blocks = PaxosManual::by_hand("$FindBin::RealBin/../../../docs/installation.md");
 
 # ---- the servers before the first step -------------------------------------------------------
 package Machine

@@ -12,14 +12,16 @@ sub decide { my ($what, @names) = @_; $decision{$_} = $what for @names; return; 
 
 # No EXECUTE but for superusers.
 decide closed => qw(
-  paxos_add_member paxos_alter_member paxos_create_cluster paxos_demote_member paxos_fail_command paxos_leave_cluster
-  paxos_promote_member paxos_rebuild_text paxos_recover_from_majority_loss paxos_rejoin paxos_remove_member
+  lock_invitation
+  paxos_alter_member paxos_create_cluster paxos_demote_member paxos_fail_command paxos_leave_cluster
+  paxos_promote_member paxos_rebuild_text paxos_recover_from_majority_loss paxos_rejoin
   paxos_replicate_database paxos_unreplicate_database
   paxos_resync paxos_table_definition paxos_transfer_leadership paxos_truncate_log paxos_trust_node paxos_verify
   backstop backstop_install capture log_entries policies_of table_handler table_place table_rest table_statement);
 
 # The same, and for members of paxos_peer.
 decide peers => qw(
+  paxos_add_member paxos_remove_member close_invitation member_conninfos role_definitions
   accept accept_slots caught_up check_extensions check_function check_roles check_statement compare_digests lock_table unlock_tables
   configure create_extension deliver_messages fetch form_begin form_contents form_identity form_lock form_probe form_reach
   form_record form_unlock forward forward_batches greet hand_over introduce is_instance join_record pre_vote
@@ -27,6 +29,7 @@ decide peers => qw(
 
 # Anybody may call these, but with these arguments they need a privilege on something else.
 my %guarded = (
+	(map { $_ => q{'nobody', 'x'} } qw(claim_invitation redeem_invitation)),
 	paxos_cas => q{'secret', '{"id": 1}', '{"v": "x"}', '{"v": "y"}'},
 	paxos_changes => q{'secret', 0},
 	paxos_delete_if => q{'secret', '{"id": 1}', '{}'},

@@ -1,0 +1,39 @@
+/*
+ * address.h
+ *	  Where a member listens: a host name or an IP address, and a port.
+ */
+#ifndef PAXOSCTL_ADDRESS_H
+#define PAXOSCTL_ADDRESS_H
+
+#include <stdbool.h>
+
+/* The role that members connect as.  It is also the common name of their certificates. */
+#define NODE_ROLE "paxos_node"
+
+/* Every invitation is a role with this prefix, and a member of the group. */
+#define INVITATION_PREFIX "paxos_invitation_"
+#define INVITED_ROLE "paxos_invited"
+
+typedef struct Address
+{
+	const char *host;
+	int port;
+} Address;
+
+/* Parses and resolves --address.  Its default is this machine's fully qualified name. */
+extern Address chosen_address(int default_port);
+
+extern Address address_of_conninfo(const char *conninfo);
+extern const char *address_text(Address address);
+extern bool same_address(Address a, Address b);
+
+/* The connection string of a member that was set up by paxosctl. */
+extern const char *node_conninfo(Address address, const char *database);
+
+extern bool is_ip_address(const char *host);
+extern bool is_loopback(const char *host);
+
+/* The first label of a host name.  NULL if the host has no name of its own. */
+extern const char *default_member_name(Address address);
+
+#endif /* PAXOSCTL_ADDRESS_H */

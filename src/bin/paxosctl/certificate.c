@@ -1,0 +1,269 @@
+/*
+ * certificate.c
+ *	  The cluster's certificate authority, and the certificates that it issues.
+ *
+ * Every member has the authority's key.  Members trust each other completely anyway
+ * (docs/security.md), and so any member can invite a server, and each renews its own certificate.
+ *
+ * A node has one certificate for both directions.  As a server it is checked by its
+ * subjectAltName, which is the host.  As a client it is checked by its common name, which is the role.
+ */
+#include <string.h>
+#include <time.h>
+
+#include <openssl/err.h>
+#include <openssl/pem.h>
+#include <openssl/rand.h>
+#include <openssl/x509v3.h>
+
+#include "address.h"
+#include "certificate.h"
+#include "files.h"
+#include "options.h"
+#include "report.h"
+
+#define SECONDS_PER_DAY 86400L
+#define AUTHORITY_LIFETIME (7300 * SECONDS_PER_DAY)
+
+/* A member whose clock is behind must accept a new certificate too. */
+#define BACKDATING SECONDS_PER_DAY
+
+static void
+check(bool ok, const char *action)
+{
+	if (!ok)
+		fail(EXIT_ERROR, ERR_reason_error_string(ERR_get_error()), NULL, "could not %s", action);
+}
+
+void
+random_bytes(unsigned char *bytes, int length)
+{
+	check(RAND_bytes(bytes, length) == 1, "generate random numbers");
+}
+
+static EVP_PKEY *
+generate_key(void)
+{
+	EVP_PKEY_CTX *context = EVP_PKEY_CTX_new_id(EVP_PKEY_EC, NULL);
+	EVP_PKEY *key = NULL;
+
+	check(context != NULL && EVP_PKEY_keygen_init(context) > 0 &&
+			  EVP_PKEY_CTX_set_ec_paramgen_curve_nid(context, NID_X9_62_prime256v1) > 0 &&
+			  EVP_PKEY_keygen(context, &key) > 0,
+		  "generate a key");
+	EVP_PKEY_CTX_free(context);
+	return key;
+}
+
+/* ---- PEM ---- */
+
+static const char *
+take_text(BIO *memory)
+{
+	char *data;
+	long length = BIO_get_mem_data(memory, &data);
+	const char *text = format("%.*s", (int) length, data);
+
+	BIO_free(memory);
+	return text;
+}
+
+const char *
+certificate_pem(X509 *certificate)
+{
+	BIO *memory = BIO_new(BIO_s_mem());
+
+	check(memory != NULL && PEM_write_bio_X509(memory, certificate), "encode a certificate");
+	return take_text(memory);
+}
+
+static const char *
+key_pem(EVP_PKEY *key)
+{
+	BIO *memory = BIO_new(BIO_s_mem());
+
+	check(memory != NULL && PEM_write_bio_PrivateKey(memory, key, NULL, NULL, 0, NULL, NULL),
+		  "encode a key");
+	return take_text(memory);
+}
+
+/* Returns NULL unless the text has the key of this certificate. */
+static EVP_PKEY *
+parse_key_of(X509 *certificate, const char *text)
+{
+	BIO *memory = text != NULL ? BIO_new_mem_buf(text, -1) : NULL;
+	EVP_PKEY *key = memory != NULL ? PEM_read_bio_PrivateKey(memory, NULL, NULL, "") : NULL;
+	bool matches = certificate != NULL && key != NULL && X509_check_private_key(certificate, key);
+
+	BIO_free(memory);
+	ERR_clear_error();
+	return matches ? key : NULL;
+}
+
+X509 *
+read_certificate(const char *path)
+{
+	BIO *file = BIO_new_file(path, "r");
+	X509 *certificate = file != NULL ? PEM_read_bio_X509(file, NULL, NULL, "") : NULL;
+
+	BIO_free(file);
+	ERR_clear_error();
+	return certificate;
+}
+
+X509 *
+read_authority(void)
+{
+	X509 *certificate = read_certificate(AUTHORITY_CERTIFICATE_FILE);
+
+	return parse_key_of(certificate, read_file(AUTHORITY_KEY_FILE)) != NULL ? certificate : NULL;
+}
+
+/* ---- issuing ---- */
+
+static X509 *
+begin_certificate(const char *common_name, EVP_PKEY *key, long lifetime)
+{
+	X509 *certificate = X509_new();
+	BIGNUM *serial = BN_new();
+
+	check(certificate != NULL && serial != NULL && X509_set_version(certificate, 2) &&
+			  BN_rand(serial, 127, BN_RAND_TOP_ONE, BN_RAND_BOTTOM_ANY) &&
+			  BN_to_ASN1_INTEGER(serial, X509_get_serialNumber(certificate)) &&
+			  X509_NAME_add_entry_by_txt(X509_get_subject_name(certificate), "CN", MBSTRING_ASC,
+										 (const unsigned char *) common_name, -1, -1, 0) &&
+			  X509_gmtime_adj(X509_getm_notBefore(certificate), -BACKDATING) &&
+			  X509_gmtime_adj(X509_getm_notAfter(certificate), lifetime) &&
+			  X509_set_pubkey(certificate, key),
+		  "create a certificate");
+	BN_free(serial);
+	return certificate;
+}
+
+static void
+add_extension(X509 *certificate, X509 *issuer, int nid, const char *value)
+{
+	X509V3_CTX context = {0};
+	X509_EXTENSION *extension;
+
+	X509V3_set_ctx(&context, issuer, certificate, NULL, NULL, 0);
+	extension = X509V3_EXT_nconf_nid(NULL, &context, nid, value);
+	check(extension != NULL && X509_add_ext(certificate, extension, -1), "create a certificate");
+	X509_EXTENSION_free(extension);
+}
+
+static void
+sign(X509 *certificate, X509 *issuer, EVP_PKEY *issuer_key)
+{
+	add_extension(certificate, issuer, NID_subject_key_identifier, "hash");
+	if (issuer != certificate)
+		add_extension(certificate, issuer, NID_authority_key_identifier, "keyid");
+	check(X509_set_issuer_name(certificate, X509_get_subject_name(issuer)) &&
+			  X509_sign(certificate, issuer_key, EVP_sha256()) > 0,
+		  "sign a certificate");
+}
+
+void
+store_authority(X509 *certificate, const char *key)
+{
+	if (parse_key_of(certificate, key) == NULL)
+		fail(EXIT_ERROR, NULL, "Run \"paxosctl doctor\" on the member that issued the token.",
+			 "the key of the certificate authority does not match its certificate");
+	create_own_directory();
+	write_file(AUTHORITY_KEY_FILE, key);
+	write_file(AUTHORITY_CERTIFICATE_FILE, certificate_pem(certificate));
+}
+
+void
+create_authority(void)
+{
+	EVP_PKEY *key = generate_key();
+	unsigned char id[6];
+	X509 *certificate;
+
+	/* The names differ, so that a client can trust several clusters. */
+	random_bytes(id, sizeof(id));
+	certificate = begin_certificate(format("paxos_ext authority %s", hex(id, sizeof(id))), key,
+									AUTHORITY_LIFETIME);
+	add_extension(certificate, certificate, NID_basic_constraints, "critical,CA:TRUE,pathlen:0");
+	add_extension(certificate, certificate, NID_key_usage, "critical,keyCertSign,cRLSign");
+	sign(certificate, certificate, key);
+	store_authority(certificate, key_pem(key));
+}
+
+/* The file includes the authority's certificate, which a joining server gets in the handshake. */
+void
+issue_node_certificate(const char *host)
+{
+	X509 *authority = read_certificate(AUTHORITY_CERTIFICATE_FILE);
+	EVP_PKEY *authority_key = parse_key_of(authority, read_file(AUTHORITY_KEY_FILE));
+	EVP_PKEY *key = generate_key();
+	X509 *certificate = begin_certificate(NODE_ROLE, key, options.valid_for);
+
+	check(authority_key != NULL, "read the certificate authority");
+	add_extension(certificate, authority, NID_basic_constraints, "critical,CA:FALSE");
+	add_extension(certificate, authority, NID_key_usage, "critical,digitalSignature");
+	add_extension(certificate, authority, NID_ext_key_usage, "serverAuth,clientAuth");
+	add_extension(certificate, authority, NID_subject_alt_name,
+				  format("%s:%s", is_ip_address(host) ? "IP" : "DNS", host));
+	sign(certificate, authority, authority_key);
+	write_file(NODE_FILE, format("%s%s%s", certificate_pem(certificate), certificate_pem(authority),
+								 key_pem(key)));
+}
+
+/* ---- inspecting ---- */
+
+bool
+node_certificate_fits(const char *host)
+{
+	X509 *authority = read_authority();
+	X509 *node = read_certificate(NODE_FILE);
+	bool fits = authority != NULL && parse_key_of(node, read_file(NODE_FILE)) != NULL &&
+				X509_verify(node, X509_get0_pubkey(authority)) == 1 && days_left(node) > 0 &&
+				(is_ip_address(host) ? X509_check_ip_asc(node, host, 0)
+									 : X509_check_host(node, host, 0, 0, NULL)) == 1;
+
+	ERR_clear_error();
+	return fits;
+}
+
+Fingerprint
+fingerprint_of(const X509 *certificate)
+{
+	Fingerprint fingerprint;
+
+	check(X509_digest(certificate, EVP_sha256(), fingerprint.bytes, NULL), "hash a certificate");
+	return fingerprint;
+}
+
+bool
+has_fingerprint(const X509 *certificate, const Fingerprint *fingerprint)
+{
+	Fingerprint actual;
+
+	if (certificate == NULL)
+		return false;
+	actual = fingerprint_of(certificate);
+	return memcmp(actual.bytes, fingerprint->bytes, sizeof(actual.bytes)) == 0;
+}
+
+double
+days_left(const X509 *certificate)
+{
+	int days;
+	int seconds;
+
+	check(ASN1_TIME_diff(&days, &seconds, NULL, X509_get0_notAfter(certificate)),
+		  "read the expiry date of a certificate");
+	return days + (double) seconds / SECONDS_PER_DAY;
+}
+
+const char *
+expiry_date(const X509 *certificate)
+{
+	struct tm date;
+
+	check(ASN1_TIME_to_tm(X509_get0_notAfter(certificate), &date),
+		  "read the expiry date of a certificate");
+	return format("%04d-%02d-%02d", date.tm_year + 1900, date.tm_mon + 1, date.tm_mday);
+}

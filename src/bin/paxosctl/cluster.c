@@ -1,0 +1,260 @@
+/*
+ * cluster.c
+ *	  The members of the cluster, and their state.
+ *
+ * The list comes from this server.  A survey then connects to each other member as this server's node
+ * would: with its connection string, from its data directory, and as its operating system user.  That
+ * works with any kind of authentication, and so also in a cluster that was set up by hand.  A user
+ * who cannot do it gets paxos.cluster, which has enough for "status" but not for "doctor".
+ */
+#include <stdlib.h>
+
+#include "certificate.h"
+#include "cluster.h"
+#include "files.h"
+#include "report.h"
+#include "server.h"
+
+static Cluster cluster;
+
+/* Version 1.1 of the extension does not show the connection strings. */
+static bool
+can_see_conninfos(void)
+{
+	return query_is_true(
+		server.conn,
+		"SELECT has_function_privilege(to_regprocedure('paxos.member_conninfos()'), "
+		"'EXECUTE')",
+		NO_PARAMETERS);
+}
+
+static void
+ask_member(Member *member, PGconn *conn)
+{
+	PGresult *status = try_query(
+		conn,
+		"SELECT s.*, split_part(current_setting('server_version'), ' ', 1) AS server_version, "
+		"e.installed_version AS extension_version, e.default_version AS available_version "
+		"FROM paxos.status s LEFT JOIN pg_available_extensions e ON e.name = 'paxos_ext'",
+		NO_PARAMETERS);
+	PGresult *alarms =
+		succeeded(status)
+			? try_query(conn, "SELECT * FROM paxos.alarms ORDER BY alarm", NO_PARAMETERS)
+			: status;
+
+	if (!succeeded(alarms))
+		member->error = one_line(PQerrorMessage(conn));
+	else if (field_number(status, 0, "node_id") != member->id)
+		member->error = "the server at its address is not this member any more";
+	else
+	{
+		member->conn = conn;
+		member->status = status;
+		member->alarms = alarms;
+		member->applied = field_number(status, 0, "applied");
+		if (field_number(status, 0, "chosen") > cluster.chosen)
+			cluster.chosen = field_number(status, 0, "chosen");
+	}
+}
+
+/* NULL if the extension is older than the view. */
+static PGresult *
+read_cluster_view(void)
+{
+	if (query_value(server.conn, "SELECT to_regclass('paxos.cluster')", NO_PARAMETERS) == NULL)
+		return NULL;
+	return query(server.conn,
+				 "SELECT node_id, address, reachable, to_jsonb(c) AS member FROM paxos.cluster c",
+				 NO_PARAMETERS);
+}
+
+static void
+complete_from_view(Member *member, const PGresult *view)
+{
+	const char *row = "jsonb_populate_record(NULL::paxos.cluster, $1)";
+
+	for (int i = 0; i < PQntuples(view); i++)
+	{
+		if (field_number(view, i, "node_id") != member->id)
+			continue;
+		member->address_text = field(view, i, "address");
+		if (member->self || !field_is_true(view, i, "reachable"))
+			continue;
+		member->status = query(server.conn, format("SELECT * FROM %s", row),
+							   PARAMETERS(field(view, i, "member")));
+		member->alarms = query(server.conn, format("SELECT unnest(alarms) AS alarm FROM %s", row),
+							   PARAMETERS(field(view, i, "member")));
+	}
+}
+
+static void
+read_member(Member *member, const PGresult *rows, int i)
+{
+	member->id = (int) field_number(rows, i, "node_id");
+	member->name = field(rows, i, "name");
+	member->role = field(rows, i, "role");
+	member->conninfo = field(rows, i, "node_conninfo");
+	if (member->conninfo != NULL)
+		member->address = address_of_conninfo(member->conninfo);
+	member->address_text = address_text(member->address);
+	member->self = field_is_true(rows, i, "self");
+	member->voter = field_is_true(rows, i, "voter");
+	member->witness = field_is_true(rows, i, "witness");
+	member->connected = field_is_true(rows, i, "connected");
+	member->error = field(rows, i, "last_error");
+	member->applied = -1;
+	if (member->connected && field(rows, i, "applied") != NULL)
+		member->applied = field_number(rows, i, "applied");
+}
+
+static const Cluster *
+load_cluster(bool ask_others)
+{
+	PGresult *rows =
+		query(server.conn,
+			  can_see_conninfos()
+				  ? "SELECT m.*, c.conninfo AS node_conninfo FROM paxos.members m "
+					"LEFT JOIN paxos.member_conninfos() c USING (node_id) ORDER BY node_id"
+				  : "SELECT * FROM paxos.members ORDER BY node_id",
+			  NO_PARAMETERS);
+	PGresult *view = ask_others && server.data_directory == NULL ? read_cluster_view() : NULL;
+
+	cluster = (Cluster){0};
+	for (int i = 0; i < PQntuples(rows) && i < MAX_MEMBERS; i++)
+	{
+		Member *member = &cluster.members[cluster.n_members++];
+		PGconn *conn = NULL;
+
+		read_member(member, rows, i);
+		if (member->self)
+			conn = server.conn;
+		else if (ask_others && member->conninfo != NULL && server.data_directory != NULL)
+			conn = try_connect(member->conninfo, &member->error);
+		if (conn != NULL)
+			ask_member(member, conn);
+		complete_from_view(member, view);
+
+		cluster.voters += member->voter;
+		cluster.voters_up += member->voter && member_is_up(member);
+
+		/* A member knows its own role best. */
+		if (member->status != NULL && equal(field(member->status, 0, "role"), "leader"))
+			member->role = "leader";
+		else if (member->status != NULL && equal(member->role, "leader"))
+			member->role = field(member->status, 0, "role");
+		if (equal(member->role, "leader") && member_is_up(member) &&
+			(cluster.leader == NULL || member->status != NULL))
+			cluster.leader = member;
+	}
+	return &cluster;
+}
+
+const Cluster *
+read_cluster(void)
+{
+	return load_cluster(false);
+}
+
+const Cluster *
+survey_cluster(void)
+{
+	return load_cluster(true);
+}
+
+const Member *
+find_member(const Cluster *c, const char *name)
+{
+	const Member *by_id = NULL;
+	Buffer names = {0};
+
+	for (const Member *m = c->members; m < c->members + c->n_members; m++)
+	{
+		if (equal(m->name, name))
+			return m;
+		if (equal(format("%d", m->id), name))
+			by_id = m;
+		append_item(&names, ", ", m->name);
+	}
+	if (by_id == NULL)
+		fail(EXIT_ERROR, NULL, format("The members are: %s.", contents(&names)),
+			 "member \"%s\" does not exist", name);
+	return by_id;
+}
+
+const Member *
+own_member(const Cluster *c)
+{
+	for (const Member *m = c->members; m < c->members + c->n_members; m++)
+	{
+		if (m->self)
+			return m;
+	}
+	return NULL;
+}
+
+const char *
+member_state(const Member *member)
+{
+	const char *state = field(member->status, 0, "state");
+
+	if (state == NULL)
+		return member->connected ? "reachable" : "unreachable";
+	return equal(state, "fenced") ? "quarantined" : state;
+}
+
+bool
+member_is_up(const Member *member)
+{
+	return equal(member_state(member), "member") || equal(member_state(member), "reachable");
+}
+
+int
+failures_tolerated(const Cluster *c)
+{
+	return c->voters_up - (c->voters / 2 + 1);
+}
+
+bool
+has_quorum(const Cluster *c)
+{
+	return failures_tolerated(c) >= 0;
+}
+
+void
+require_quorum(const Cluster *c)
+{
+	if (!has_quorum(c))
+		fail(EXIT_NO_QUORUM,
+			 format("Only %d of %d voters can be reached.", c->voters_up, c->voters),
+			 "Start the members that are down.  If they are lost for good, see \"A majority is "
+			 "lost\" in the manual.",
+			 "the cluster has no quorum");
+}
+
+bool
+is_managed(const Member *member)
+{
+	return member->conninfo != NULL &&
+		   equal(conninfo_value(member->conninfo, "sslcert"), NODE_FILE);
+}
+
+const Member *
+require_managed_member(const Cluster *c)
+{
+	const Member *self = own_member(c);
+
+	if (self == NULL)
+		fail(EXIT_ERROR, format("Its state is \"%s\".", node_state()),
+			 "Run this command on a member.", "this server is not a member of the cluster");
+	if (!is_managed(self))
+		fail(EXIT_ERROR, "paxosctl does not manage its certificates.",
+			 "Follow the steps by hand on the manual's page \"Operations\".",
+			 "this cluster was not set up by paxosctl");
+	if (read_authority() == NULL)
+		fail(EXIT_ERROR, NULL,
+			 "Copy " AUTHORITY_CERTIFICATE_FILE " and " AUTHORITY_KEY_FILE
+			 " from the data directory of another member.",
+			 "the certificate authority in \"%s/" OWN_DIRECTORY "\" is missing or damaged",
+			 server.data_directory);
+	return self;
+}

@@ -1,0 +1,66 @@
+/*
+ * cluster.h
+ *	  The members of the cluster, and their state.
+ */
+#ifndef PAXOSCTL_CLUSTER_H
+#define PAXOSCTL_CLUSTER_H
+
+#include "address.h"
+#include "database.h"
+
+#define MAX_MEMBERS 32
+
+typedef struct Member
+{
+	/* What this server knows about the member. */
+	int id;
+	const char *name;
+	const char *role;
+	const char *conninfo;     /* NULL if the user may not see it */
+	Address address;          /* from the connection string */
+	const char *address_text; /* NULL if the user may not see it */
+	bool self;
+	bool voter;
+	bool witness;
+	bool connected;
+	const char *error; /* why it is unreachable; NULL if that is not known */
+	long long applied; /* -1 if unknown */
+
+	/* What the member says itself.  All are NULL if it could not be asked. */
+	PGconn *conn;     /* also NULL if it was asked through paxos.cluster */
+	PGresult *status; /* paxos.status, server_version, extension_version, available_version */
+	PGresult *alarms;
+} Member;
+
+typedef struct Cluster
+{
+	Member members[MAX_MEMBERS];
+	int n_members;
+	int voters;
+	int voters_up;
+	const Member *leader; /* NULL if there is none */
+	long long chosen;     /* the highest log index that any member knows to be chosen */
+} Cluster;
+
+/* The first reads this server's view only.  The second also asks every other member. */
+extern const Cluster *read_cluster(void);
+extern const Cluster *survey_cluster(void);
+
+/* By name or node id.  Exits if there is no such member. */
+extern const Member *find_member(const Cluster *cluster, const char *name);
+extern const Member *own_member(const Cluster *cluster);
+
+/* The state in the member's paxos.status, "reachable" if only that is known, or "unreachable". */
+extern const char *member_state(const Member *member);
+extern bool member_is_up(const Member *member);
+
+/* How many more voters may fail.  Negative if a majority is down. */
+extern int failures_tolerated(const Cluster *cluster);
+extern bool has_quorum(const Cluster *cluster);
+extern void require_quorum(const Cluster *cluster);
+
+/* Exits unless this node is a member that paxosctl has set up, and has the authority's key. */
+extern const Member *require_managed_member(const Cluster *cluster);
+extern bool is_managed(const Member *member);
+
+#endif /* PAXOSCTL_CLUSTER_H */

@@ -1,0 +1,362 @@
+/*
+ * configuration.c
+ *	  The changes to postgresql.conf and pg_hba.conf.
+ *
+ * Settings go into paxosctl.conf, which the last line of postgresql.conf includes.  PostgreSQL 15
+ * cannot include a file in pg_hba.conf, so that file gets a marked block.  The block comes first,
+ * because the first matching line wins.  It accepts any address, and relies on certificates: no
+ * member has to be edited when another one joins.
+ */
+#include <assert.h>
+#include <ctype.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "configuration.h"
+#include "files.h"
+#include "options.h"
+#include "plan.h"
+#include "report.h"
+#include "server.h"
+
+#define SETTINGS_FILE "paxosctl.conf"
+#define INCLUDE_LINE "include = '" SETTINGS_FILE "'"
+#define HBA_BEGIN "# BEGIN paxosctl\n"
+#define HBA_END "# END paxosctl\n"
+#define MAX_SETTINGS 12
+
+/* A setting as the server would have it after a restart. */
+typedef struct Configured
+{
+	const char *value; /* "" if there is none */
+	const char *file;  /* NULL if no file sets it */
+} Configured;
+
+typedef struct Setting
+{
+	const char *name;
+	const char *value;
+} Setting;
+
+typedef struct FileChange
+{
+	const char *path;
+	const char *text;
+} FileChange;
+
+static Setting wanted[MAX_SETTINGS];
+static int n_wanted;
+
+static Configured
+configured(const char *name)
+{
+	PGresult *last = query(server.conn,
+						   "SELECT setting, sourcefile FROM pg_file_settings "
+						   "WHERE lower(name) = $1 ORDER BY seqno DESC LIMIT 1",
+						   PARAMETERS(name));
+	const char *value = PQntuples(last) > 0 ? field(last, 0, "setting") : server_setting(name);
+
+	return (Configured){value != NULL ? value : "", field(last, 0, "sourcefile")};
+}
+
+static bool
+is_ours(Configured setting)
+{
+	return ends_with(setting.file, "/" SETTINGS_FILE);
+}
+
+static bool
+is_on_command_line(const char *name)
+{
+	return query_is_true(server.conn,
+						 "SELECT source = 'command line' FROM pg_settings WHERE name = $1",
+						 PARAMETERS(name));
+}
+
+static void
+want(const char *name, const char *value)
+{
+	if (is_on_command_line(name) && !equal(server_setting(name), value))
+		fail(EXIT_ERROR, "It is set on the server's command line.",
+			 "Move it to postgresql.conf, and restart the server.", "cannot set %s to \"%s\"", name,
+			 value);
+	assert(n_wanted < MAX_SETTINGS);
+	wanted[n_wanted++] = (Setting){name, value};
+}
+
+/* A value that is right already stays where the user has set it. */
+static void
+want_if_different(const char *name, const char *value)
+{
+	Configured now = configured(name);
+
+	if (is_ours(now) || !equal(now.value, value) || is_on_command_line(name))
+		want(name, value);
+}
+
+/* Does any item of a comma-separated list pass the test? */
+static bool
+any_item(const char *list, bool (*test)(const char *item, const char *argument),
+		 const char *argument)
+{
+	char *rest = format("%s", list);
+
+	for (const char *item; (item = strsep(&rest, ",")) != NULL;)
+	{
+		if (test(trimmed(item), argument))
+			return true;
+	}
+	return false;
+}
+
+/* ---- the settings; each function returns whether a restart is needed ---- */
+
+static bool
+names_library(const char *item, const char *name)
+{
+	const char *found = strstr(item, name);
+
+	return found != NULL && (found == item || strchr("/\"", found[-1]) != NULL) &&
+		   strchr(".\"", found[strlen(name)]) != NULL;
+}
+
+static bool
+want_library(void)
+{
+	const char *libraries = trimmed(configured("shared_preload_libraries").value);
+
+	if (!any_item(libraries, names_library, "paxos_ext"))
+		libraries = format("%s%spaxos_ext", libraries, libraries[0] != '\0' ? ", " : "");
+	want_if_different("shared_preload_libraries", libraries);
+	return !library_is_loaded();
+}
+
+/* paxos.database is a list, in which double quotes protect a name but cannot be escaped. */
+static const char *
+database_setting(const char *database)
+{
+	bool needs_quotes =
+		strchr(database, ',') != NULL || database[0] == '"' || !equal(trimmed(database), database);
+
+	if (needs_quotes && strchr(database, '"') != NULL)
+		fail(
+			EXIT_USAGE,
+			"paxos.database cannot express a name with this combination of quotes, commas and spaces.",
+			"Use another name.", "cannot replicate database \"%s\"", database);
+	return needs_quotes ? format("\"%s\"", database) : database;
+}
+
+static bool
+want_database(const char *database)
+{
+	const char *running = server_setting("paxos.database");
+
+	want("paxos.database", database_setting(database));
+	return !equal(running, database) && !equal(running, database_setting(database));
+}
+
+static bool
+want_witness(void)
+{
+	bool is_witness = equal(server_setting("paxos.witness"), "on");
+
+	if (!options.witness && !is_ours(configured("paxos.witness")))
+		return false;
+	want("paxos.witness", "on");
+	return !is_witness;
+}
+
+/* Is this item of listen_addresses likely to accept connections to the host? */
+static bool
+listens_for(const char *item, const char *host)
+{
+	if (!is_loopback(host))
+		return item[0] != '\0' && !is_loopback(item);
+	return equal(item, host) || equal(item, "*") || equal(item, "0.0.0.0") ||
+		   (equal(item, "localhost") && equal(host, "127.0.0.1")) ||
+		   (equal(host, "localhost") && is_loopback(item));
+}
+
+/*
+ * A server that listens on loopback only gets "*", not its host name.  Many machines resolve their
+ * own name to a loopback address, or to one of a NAT gateway.
+ */
+static bool
+want_listen_addresses(const char *host)
+{
+	const char *running = server_setting("listen_addresses");
+	const char *value =
+		is_on_command_line("listen_addresses") ? running : configured("listen_addresses").value;
+
+	if (options.listen != NULL)
+		value = options.listen;
+	else if (!any_item(value, listens_for, host))
+		value = !is_loopback(host) ? "*" : value[0] == '\0' ? host : format("%s, %s", value, host);
+	want_if_different("listen_addresses", value);
+	return !equal(running, value);
+}
+
+/*
+ * A server has one certificate for all clients, and one list of authorities.  Clients may depend on
+ * those that it has, except on the self-signed certificate that Debian generates.
+ */
+static void
+want_tls(void)
+{
+	static const Setting files[] = {{"ssl_cert_file", NODE_FILE},
+									{"ssl_ca_file", AUTHORITY_CERTIFICATE_FILE},
+									{"ssl_crl_file", ""},
+									{"ssl_crl_dir", ""}};
+	bool in_use = equal(server_setting("ssl"), "on");
+
+	for (int i = 0; i < lengthof(files); i++)
+	{
+		const char *value = configured(files[i].name).value;
+
+		if (in_use && !options.replace_tls && value[0] != '\0' && !equal(value, files[i].value) &&
+			!ends_with(value, "/ssl-cert-snakeoil.pem"))
+			fail(EXIT_ERROR, format("%s is \"%s\".", files[i].name, value),
+				 "Use --replace-tls if clients can switch to the cluster's certificate authority.  "
+				 "Otherwise set up the cluster by hand, as the manual describes.",
+				 "this server has its own TLS configuration");
+		want_if_different(files[i].name, files[i].value);
+	}
+	want("ssl_key_file", NODE_FILE);
+	want("ssl", "on");
+}
+
+/* ---- the files ---- */
+
+static void
+write_step(const void *argument)
+{
+	const FileChange *change = argument;
+
+	write_file(change->path, change->text);
+}
+
+static void
+plan_file(FileChange *change, const char *path, const char *text, const char *description)
+{
+	if (equal(read_file(path), text))
+		return;
+	if (access(directory_of(path), W_OK) != 0)
+		fail_system("cannot write to directory \"%s\"", directory_of(path));
+	*change = (FileChange){path, text};
+	plan_add(write_step, change, "%s", description);
+}
+
+static const char *
+read_existing_file(const char *path)
+{
+	const char *text = read_file(path);
+
+	if (text == NULL)
+		fail_system("could not open file \"%s\"", path);
+	return text;
+}
+
+static void
+reset_step(const void *name)
+{
+	execute(server.conn, "ALTER SYSTEM RESET %s", (const char *) name);
+}
+
+static void
+plan_settings_file(void)
+{
+	static FileChange own_file;
+	static FileChange main_file;
+	const char *main_path = server_setting("config_file");
+	const char *main_text = read_existing_file(main_path);
+	const char *path = format("%s/" SETTINGS_FILE, directory_of(main_path));
+	bool included = strstr(main_text, "\n" INCLUDE_LINE) != NULL;
+	Buffer text = {0};
+	Buffer summary = {0};
+
+	append(&text, "# Written by paxosctl.  Relative paths are in the data directory.\n");
+	for (const Setting *s = wanted; s < wanted + n_wanted; s++)
+	{
+		append(&text, "%s = %s\n", s->name, quote_setting(s->value));
+		append_item(&summary, ", ", format("%s = %s", s->name, quote_setting(s->value)));
+	}
+	plan_file(&own_file, path, text.data, format("write %s: %s", path, contents(&summary)));
+	if (!included)
+		plan_file(&main_file, main_path, format("%s\n" INCLUDE_LINE "\n", main_text),
+				  format("include that file at the end of %s", main_path));
+
+	for (const Setting *s = wanted; s < wanted + n_wanted; s++)
+	{
+		Configured now = configured(s->name);
+
+		if (ends_with(now.file, "/postgresql.auto.conf") && !equal(now.value, s->value))
+			plan_add(reset_step, s->name,
+					 "run ALTER SYSTEM RESET %s, which would override that file", s->name);
+		else if (included && now.file != NULL && !is_ours(now) && !equal(now.value, s->value) &&
+				 query_is_true(server.conn,
+							   "SELECT max(seqno) FILTER (WHERE lower(name) = $1) > "
+							   "max(seqno) FILTER (WHERE sourcefile = $2) FROM pg_file_settings",
+							   PARAMETERS(s->name, path)))
+			fail(EXIT_ERROR, format("File \"%s\" sets it later.", now.file),
+				 format("Move the line \"" INCLUDE_LINE "\" to the end of \"%s\".", main_path),
+				 "cannot set %s to \"%s\"", s->name, s->value);
+	}
+}
+
+static void
+plan_hba_file(const char *database)
+{
+	static FileChange change;
+	const char *path = server_setting("hba_file");
+	const char *text = read_existing_file(path);
+	const char *begin = strstr(text, HBA_BEGIN);
+	const char *end = begin != NULL ? strstr(begin, HBA_END) : NULL;
+	const char *block =
+		format(HBA_BEGIN "hostssl %s " NODE_ROLE " all cert\n"
+						 "hostssl %s +" INVITED_ROLE " all scram-sha-256\n"
+						 "host all " NODE_ROLE ",+" INVITED_ROLE " all reject\n"
+						 "local all " NODE_ROLE ",+" INVITED_ROLE " reject\n" HBA_END,
+			   quote_name(database), quote_name(database));
+
+	plan_file(
+		&change, path,
+		end != NULL ? format("%.*s%s%s", (int) (begin - text), text, block, end + strlen(HBA_END))
+					: format("%s%s", block, text),
+		format("add lines to %s that accept members by certificate and invited servers by token",
+			   path));
+}
+
+/* A server with an error in these files would not start again. */
+static void
+check_files(void)
+{
+	const char *error = query_value(
+		server.conn,
+		"SELECT format('Line %s of \"%s\": %s.', sourceline, sourcefile, error) FROM pg_file_settings "
+		"WHERE error IS NOT NULL AND NOT EXISTS "
+		"(SELECT FROM pg_settings s WHERE s.context = 'postmaster' AND "
+		"(lower(s.name) = lower(pg_file_settings.name) OR strpos(error, s.name) > 0)) "
+		"UNION ALL SELECT format('Line %s of pg_hba.conf: %s.', line_number, error) "
+		"FROM pg_hba_file_rules WHERE error IS NOT NULL AND type IS DISTINCT FROM 'hostssl'",
+		NO_PARAMETERS);
+
+	if (error != NULL)
+		fail(EXIT_ERROR, error, "Correct it, then repeat this command.",
+			 "the server's configuration has an error");
+}
+
+bool
+plan_configuration(Address address, const char *database)
+{
+	bool restart = false;
+
+	check_files();
+	restart |= want_library();
+	restart |= want_database(database);
+	restart |= want_witness();
+	restart |= want_listen_addresses(address.host);
+	want_tls();
+	plan_settings_file();
+	plan_hba_file(database);
+	return restart;
+}

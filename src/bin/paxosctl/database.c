@@ -1,0 +1,187 @@
+/*
+ * database.c
+ *	  Connections and statements.
+ *
+ * paxosctl works as a superuser in a database that may belong to another role.  Every connection
+ * therefore overrides what ALTER DATABASE can set, above all the search path.  Calls of functions
+ * outside pg_catalog name the schema, and give all arguments with their exact types, so that no
+ * overload can be chosen instead.
+ */
+#include <stdlib.h>
+
+#include "database.h"
+#include "report.h"
+
+#define SESSION_OPTIONS                                                                       \
+	"-c search_path=pg_catalog,pg_temp -c role=none -c standard_conforming_strings=on "       \
+	"-c default_transaction_read_only=off -c default_transaction_isolation=read\\ committed " \
+	"-c statement_timeout=0 -c idle_session_timeout=0 -c DateStyle=ISO "                      \
+	"-c client_min_messages=notice -c paxos.read_consistency=local -c paxos.ddl=tables "      \
+	"-c paxos.connection_lock= -c paxos.statement_timeout=30s"
+
+static void
+show_notice(void *arg, const PGresult *notice)
+{
+	static const int fields[] = {PG_DIAG_MESSAGE_PRIMARY, PG_DIAG_MESSAGE_DETAIL,
+								 PG_DIAG_MESSAGE_HINT};
+	static const char *const labels[] = {"notice", "detail", "hint"};
+
+	for (int i = 0; i < lengthof(fields); i++)
+	{
+		const char *text = PQresultErrorField(notice, fields[i]);
+
+		if (text != NULL)
+			note("paxosctl: %s: %s", labels[i], one_line(text));
+	}
+}
+
+PGconn *
+try_connect(const char *conninfo, const char **error)
+{
+	/*
+	 * SQL_ASCII means no conversion.  The name of a database is then the same bytes in a statement,
+	 * in the startup packet and in pg_hba.conf.
+	 */
+	static const char *const keywords[] = {"connect_timeout", "dbname",  "application_name",
+										   "client_encoding", "options", NULL};
+	const char *timeout = getenv("PGCONNECT_TIMEOUT");
+	const char *values[] = {
+		timeout != NULL ? timeout : "5", conninfo, "paxosctl", "SQL_ASCII", SESSION_OPTIONS, NULL};
+	PGconn *conn = PQconnectdbParams(keywords, values, true);
+
+	if (PQstatus(conn) != CONNECTION_OK)
+	{
+		*error = one_line(PQerrorMessage(conn));
+		PQfinish(conn);
+		return NULL;
+	}
+	PQsetNoticeReceiver(conn, show_notice, NULL);
+	return conn;
+}
+
+const char *
+conninfo_value(const char *conninfo, const char *keyword)
+{
+	PQconninfoOption *parsed = PQconninfoParse(conninfo, NULL);
+	const char *value = NULL;
+
+	for (const PQconninfoOption *o = parsed; o != NULL && o->keyword != NULL; o++)
+	{
+		if (equal(o->keyword, keyword) && o->val != NULL)
+			value = format("%s", o->val);
+	}
+	PQconninfoFree(parsed);
+	return value;
+}
+
+PGresult *
+try_query(PGconn *conn, const char *sql, Parameters parameters)
+{
+	if (parameters.n == 0)
+		return PQexec(conn, sql);
+	return PQexecParams(conn, sql, parameters.n, NULL, parameters.values, NULL, NULL, 0);
+}
+
+bool
+succeeded(const PGresult *result)
+{
+	return PQresultStatus(result) == PGRES_TUPLES_OK || PQresultStatus(result) == PGRES_COMMAND_OK;
+}
+
+bool
+has_sqlstate(const PGresult *result, const char *sqlstate)
+{
+	return equal(PQresultErrorField(result, PG_DIAG_SQLSTATE), sqlstate);
+}
+
+void
+fail_query(PGconn *conn, const PGresult *result, const char *hint)
+{
+	const char *message = PQresultErrorField(result, PG_DIAG_MESSAGE_PRIMARY);
+
+	if (message == NULL || PQstatus(conn) != CONNECTION_OK)
+		fail(EXIT_NO_CONNECTION, PQerrorMessage(conn), "Repeat the command.",
+			 "lost the connection to the server");
+	fail(has_sqlstate(result, "57P03") ? EXIT_NO_QUORUM : EXIT_ERROR,
+		 PQresultErrorField(result, PG_DIAG_MESSAGE_DETAIL),
+		 hint != NULL ? hint : PQresultErrorField(result, PG_DIAG_MESSAGE_HINT), "%s", message);
+}
+
+PGresult *
+query(PGconn *conn, const char *sql, Parameters parameters)
+{
+	PGresult *result = try_query(conn, sql, parameters);
+
+	if (!succeeded(result))
+		fail_query(conn, result, NULL);
+	return result;
+}
+
+const char *
+query_value(PGconn *conn, const char *sql, Parameters parameters)
+{
+	PGresult *result = query(conn, sql, parameters);
+	const char *value = NULL;
+
+	if (PQntuples(result) > 0 && !PQgetisnull(result, 0, 0))
+		value = format("%s", PQgetvalue(result, 0, 0));
+	PQclear(result);
+	return value;
+}
+
+bool
+query_is_true(PGconn *conn, const char *sql, Parameters parameters)
+{
+	return equal(query_value(conn, sql, parameters), "t");
+}
+
+void
+execute(PGconn *conn, const char *fmt, ...)
+{
+	va_list args;
+
+	va_start(args, fmt);
+	PQclear(query(conn, vformat(fmt, args), NO_PARAMETERS));
+	va_end(args);
+}
+
+const char *
+field(const PGresult *result, int row, const char *column)
+{
+	int number = PQfnumber(result, column);
+
+	if (number < 0 || row >= PQntuples(result) || PQgetisnull(result, row, number))
+		return NULL;
+	return PQgetvalue(result, row, number);
+}
+
+bool
+field_is_true(const PGresult *result, int row, const char *column)
+{
+	return equal(field(result, row, column), "t");
+}
+
+long long
+field_number(const PGresult *result, int row, const char *column)
+{
+	const char *value = field(result, row, column);
+
+	return value != NULL ? strtoll(value, NULL, 10) : 0;
+}
+
+const char *
+extension_schema(PGconn *conn)
+{
+	return query_value(
+		conn, "SELECT extnamespace::regnamespace FROM pg_extension WHERE extname = 'paxos_ext'",
+		NO_PARAMETERS);
+}
+
+void
+hide_statements(PGconn *conn)
+{
+	execute(conn, "SET log_statement = none; SET log_min_duration_statement = -1; "
+				  "SET log_min_duration_sample = -1; SET log_transaction_sample_rate = 0; "
+				  "SET log_min_error_statement = panic; SET track_activities = off; "
+				  "SET pg_stat_statements.track = none");
+}

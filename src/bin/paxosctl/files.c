@@ -1,0 +1,93 @@
+/*
+ * files.c
+ *	  Reading files, and replacing them so that a crash leaves either the old or the new contents.
+ */
+#include <errno.h>
+#include <fcntl.h>
+#include <libgen.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "files.h"
+#include "report.h"
+
+char *
+read_file(const char *path)
+{
+	FILE *file = fopen(path, "re");
+	Buffer text = {0};
+	char block[4096];
+	size_t n;
+
+	if (file == NULL && errno == ENOENT)
+		return NULL;
+	if (file == NULL)
+		fail_system("could not open file \"%s\"", path);
+	do
+	{
+		n = fread(block, 1, sizeof(block), file);
+		append_bytes(&text, block, n);
+	} while (n == sizeof(block));
+	if (ferror(file))
+		fail_system("could not read file \"%s\"", path);
+	fclose(file);
+	return text.data;
+}
+
+char *
+directory_of(const char *path)
+{
+	return dirname(format("%s", path));
+}
+
+static void
+flush_directory_of(const char *path)
+{
+	const char *directory = directory_of(path);
+	int fd = open(directory, O_RDONLY | O_CLOEXEC);
+
+	if (fd < 0 || fsync(fd) != 0)
+		fail_system("could not fsync directory \"%s\"", directory);
+	close(fd);
+}
+
+void
+write_file(const char *path, const char *text)
+{
+	char *resolved = realpath(path, NULL); /* a symbolic link stays one */
+	const char *target = resolved != NULL ? resolved : path;
+	const char *temporary = format("%s.paxosctl-new", target);
+	struct stat old;
+	FILE *file;
+	int fd;
+
+	remove_file(temporary);
+	fd = open(temporary, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, S_IRUSR | S_IWUSR);
+	if (fd < 0 || (file = fdopen(fd, "w")) == NULL)
+		fail_system("could not create file \"%s\"", temporary);
+	if ((stat(target, &old) == 0 && fchmod(fd, old.st_mode & 0777) != 0) ||
+		fputs(text, file) == EOF || fflush(file) != 0 || fsync(fd) != 0 || fclose(file) != 0)
+		fail_system("could not write file \"%s\"", temporary);
+	if (rename(temporary, target) != 0)
+		fail_system("could not rename file \"%s\" to \"%s\"", temporary, target);
+	flush_directory_of(target);
+	free(resolved);
+}
+
+void
+remove_file(const char *path)
+{
+	if (unlink(path) != 0 && errno != ENOENT)
+		fail_system("could not remove file \"%s\"", path);
+}
+
+void
+create_own_directory(void)
+{
+	if (mkdir(OWN_DIRECTORY, S_IRWXU) != 0 && errno != EEXIST)
+		fail_system("could not create directory \"%s\"", OWN_DIRECTORY);
+	flush_directory_of(OWN_DIRECTORY);
+}

@@ -1,0 +1,34 @@
+/*
+ * files.h
+ *	  The files of paxosctl, and how to read and replace a file.
+ */
+#ifndef PAXOSCTL_FILES_H
+#define PAXOSCTL_FILES_H
+
+/*
+ * These paths are relative to the data directory, which is the working directory of the server, and
+ * of paxosctl (server.c).  One connection string is therefore valid on every member, wherever its
+ * data directory is.  paxos.redeem_invitation() also knows the path of the authority's key.
+ */
+#define OWN_DIRECTORY "paxosctl"
+#define AUTHORITY_CERTIFICATE_FILE OWN_DIRECTORY "/ca.crt"
+#define AUTHORITY_KEY_FILE OWN_DIRECTORY "/ca.key"
+
+/* The node's key and certificate are in one file, so that both are replaced atomically. */
+#define NODE_FILE OWN_DIRECTORY "/node.pem"
+
+/* These exist while "init" or "join" is unfinished. */
+#define INIT_FILE OWN_DIRECTORY "/init"
+#define CLAIM_FILE OWN_DIRECTORY "/claim"
+
+/* Returns NULL if the file does not exist. */
+extern char *read_file(const char *path);
+
+/* Atomic and durable.  An existing file keeps its permissions; a new one is private. */
+extern void write_file(const char *path, const char *text);
+
+extern void remove_file(const char *path);
+extern void create_own_directory(void);
+extern char *directory_of(const char *path);
+
+#endif /* PAXOSCTL_FILES_H */

@@ -1,0 +1,299 @@
+/*
+ * join.c
+ *	  paxosctl join: adds this server to the cluster that has issued a token.
+ *
+ * Everything that can be checked is checked before the token is used up (sponsor.c).  The server is
+ * then prepared like the first one (prepare.c), and asks the sponsor to add it.
+ *
+ * If it replaces a member that is working, that member is removed last, so that the cluster never
+ * tolerates fewer failures than before.  A member that is down is removed first.  It has no vote to
+ * lose, a new voter would raise the majority, and the new server may have its address or name.
+ */
+#include <stdlib.h>
+
+#include "cluster.h"
+#include "commands.h"
+#include "files.h"
+#include "options.h"
+#include "plan.h"
+#include "prepare.h"
+#include "progress.h"
+#include "report.h"
+#include "roles.h"
+#include "server.h"
+#include "sponsor.h"
+
+/* A change fails with 40001 if another server becomes a voter at the same time. */
+#define CHANGE_ATTEMPTS 5
+
+/* The options of CREATE DATABASE for a copy of this one.  The columns depend on the version. */
+#define DATABASE_OPTIONS_QUERY                                                                  \
+	"SELECT format('ENCODING %L LC_COLLATE %L LC_CTYPE %L LOCALE_PROVIDER ', "                  \
+	"pg_encoding_to_char(encoding), datcollate, datctype) || CASE datlocprovider "              \
+	"WHEN 'i' THEN format('icu ICU_LOCALE %L', coalesce(j->>'daticulocale', j->>'datlocale')) " \
+	"|| coalesce(' ICU_RULES ' || quote_literal(j->>'daticurules'), '') "                       \
+	"WHEN 'b' THEN format('builtin BUILTIN_LOCALE %L', j->>'datlocale') ELSE 'libc' END "       \
+	"FROM pg_database d, to_jsonb(d) j WHERE datname = current_database()"
+
+static Sponsor sponsor;
+static Preparation preparation;
+
+/* ---- checks ---- */
+
+static void
+check_state(const char *state)
+{
+	const char *leave = "To drop its consensus tables and leave that cluster, run "
+						"\"SELECT paxos_leave_cluster(force => true)\" here.";
+
+	if (!is_in_cluster(state))
+		return;
+	if (!has_fingerprint(read_authority(), &sponsor.token.authority))
+		fail(EXIT_ERROR, "\"paxosctl init\" is for the first server only.", leave,
+			 "this server is already in another cluster");
+	if (equal(state, "removed") || equal(state, "fenced"))
+		fail(EXIT_ERROR, NULL, leave, "this server has been %s",
+			 equal(state, "removed") ? "removed from the cluster" : "quarantined");
+}
+
+static void
+match_cluster(Preparation *p)
+{
+	PGresult *extension =
+		query(sponsor.conn,
+			  "SELECT extversion, nspname FROM pg_extension e JOIN pg_namespace n "
+			  "ON n.oid = extnamespace WHERE extname = 'paxos_ext'",
+			  NO_PARAMETERS);
+
+	p->schema = field(extension, 0, "nspname");
+	p->extension_version = field(extension, 0, "extversion");
+	p->database_options = query_value(sponsor.conn, DATABASE_OPTIONS_QUERY, NO_PARAMETERS);
+
+	if (query_value(
+			server.conn,
+			"SELECT 1 FROM pg_available_extension_versions WHERE name = 'paxos_ext' AND version = $1",
+			PARAMETERS(p->extension_version)) == NULL)
+		fail(EXIT_ERROR, NULL, "Install the same version of paxos_ext on all servers.",
+			 "the cluster runs paxos_ext %s, which this server does not have",
+			 p->extension_version);
+	if (equal(server.database, p->database))
+	{
+		const char *own = query_value(server.conn, DATABASE_OPTIONS_QUERY, NO_PARAMETERS);
+
+		if (!equal(own, p->database_options))
+			fail(EXIT_ERROR,
+				 format("The cluster has %s.  This server has %s.", p->database_options, own),
+				 "Drop or rename the database on this server.  paxosctl then creates it.",
+				 "database \"%s\" has another encoding or locale than in the cluster", p->database);
+	}
+}
+
+static bool
+name_is_taken(const char *name, int except)
+{
+	return query_value(sponsor.conn,
+					   "SELECT 1 FROM paxos.members WHERE name = $1 AND node_id <> $2",
+					   PARAMETERS(name, format("%d", except))) != NULL;
+}
+
+/* Has an earlier run got as far as adding this server? */
+static bool
+is_added(const char *state)
+{
+	const char *id;
+
+	if (!is_in_cluster(state) || !sponsor.as_node)
+		return false;
+	id = query_value(server.conn, "SELECT node_id FROM paxos.status", NO_PARAMETERS);
+	return query_value(
+			   sponsor.conn,
+			   "SELECT 1 FROM paxos.member_conninfos() WHERE node_id = $1 AND conninfo = $2",
+			   PARAMETERS(id, node_conninfo(preparation.address, preparation.database))) != NULL;
+}
+
+/* ---- steps ---- */
+
+static void
+redeem_step(const void *argument)
+{
+	redeem_token(&sponsor);
+}
+
+static PGresult *
+change_members(const char *call, Parameters parameters)
+{
+	PGresult *result;
+	int attempts = 0;
+
+	do
+		result = try_query(
+			sponsor.conn, format("SELECT %s.%s", extension_schema(sponsor.conn), call), parameters);
+	while (has_sqlstate(result, "40001") && ++attempts < CHANGE_ATTEMPTS);
+	return result;
+}
+
+/* Removes the replaced member, if it is still one and the condition holds for it. */
+static void
+remove_replaced_if(const char *condition)
+{
+	PGresult *result;
+	const char *name = query_value(
+		sponsor.conn,
+		format("SELECT name FROM paxos.members m JOIN paxos.member_conninfos() c USING (node_id) "
+			   "WHERE node_id = %d AND (%s)",
+			   sponsor.replaces, condition),
+		NO_PARAMETERS);
+
+	if (name == NULL)
+		return;
+	result = change_members("paxos_remove_member($1::text, false)", PARAMETERS(name));
+	if (!succeeded(result))
+		fail_query(sponsor.conn, result, NULL);
+}
+
+static void
+add_step(const void *argument)
+{
+	const char *conninfo = node_conninfo(preparation.address, preparation.database);
+	const char *name =
+		options.name != NULL ? options.name : default_member_name(preparation.address);
+	const char *other;
+	PGresult *result;
+
+	connect_as_node(&sponsor);
+	(void) node_state();
+	remove_replaced_if(format("NOT m.connected OR c.conninfo = %s", quote_literal(conninfo)));
+
+	other = query_value(
+		sponsor.conn,
+		"SELECT name FROM paxos.members JOIN paxos.member_conninfos() c USING (node_id) "
+		"WHERE c.conninfo = $1",
+		PARAMETERS(conninfo));
+	if (other != NULL)
+		fail(EXIT_ERROR, NULL,
+			 format(
+				 "If this server replaces it, run \"paxosctl remove %s\" on a member, then repeat "
+				 "this command.",
+				 quote_shell(other)),
+			 "member \"%s\" already has the address %s", other, address_text(preparation.address));
+	if (options.name == NULL && name != NULL && name_is_taken(name, 0))
+		name = NULL;
+
+	result = change_members("paxos_add_member($1::text, $2::text, $3::boolean)",
+							PARAMETERS(conninfo, name, json_bool(sponsor.voter)));
+	if (!succeeded(result))
+		fail_query(
+			sponsor.conn, result,
+			has_sqlstate(result, "08001")
+				? "Every member must be able to connect to this address.  Check --address and "
+				  "the firewall, then repeat this command."
+				: NULL);
+}
+
+static void
+wait_step(const void *argument)
+{
+	wait_until_caught_up(sponsor.voter);
+}
+
+static void
+remove_step(const void *argument)
+{
+	remove_replaced_if("true");
+}
+
+static void
+close_step(const void *argument)
+{
+	close_invitation(&sponsor);
+}
+
+/* ---- the command ---- */
+
+static void
+plan_join(const char *state)
+{
+	Preparation *p = &preparation;
+	const Member *self = is_in_cluster(state) ? own_member(read_cluster()) : NULL;
+	PGresult *replaced =
+		query(sponsor.conn, "SELECT name, connected FROM paxos.members WHERE node_id = $1",
+			  PARAMETERS(format("%d", sponsor.replaces)));
+	const char *old_name = field(replaced, 0, "name");
+	bool added;
+
+	p->database = sponsor.token.database;
+	p->address = self != NULL ? self->address
+							  : chosen_address((int) strtol(server_setting("port"), NULL, 10));
+	p->new_authority = !has_fingerprint(read_authority(), &sponsor.token.authority);
+	match_cluster(p);
+	if (is_loopback(p->address.host) && !is_loopback(sponsor.token.sponsor.host))
+		fail(EXIT_USAGE, NULL,
+			 "Use --address to give a name or IP address that all members can reach.",
+			 "other machines cannot reach this server at %s", address_text(p->address));
+	added = is_added(state);
+	if (!added && options.name != NULL &&
+		name_is_taken(options.name, field_is_true(replaced, 0, "connected") ? 0 : sponsor.replaces))
+		fail(EXIT_ERROR, NULL, "Choose another one with --name.",
+			 "a member is already named \"%s\"", options.name);
+
+	plan_add(redeem_step, NULL, "use the token at %s%s", address_text(sponsor.token.sponsor),
+			 p->new_authority
+				 ? format(", and store the cluster's certificate authority in %s/" OWN_DIRECTORY,
+						  server.data_directory)
+				 : "");
+	plan_preparation(p);
+	if (!added && !options.no_roles)
+		plan_role_copy(&sponsor);
+	if (!added)
+		plan_add(add_step, NULL, "add this server to the cluster as a %s",
+				 sponsor.voter ? "voter" : "non-voting member");
+	plan_add(wait_step, NULL, "wait until it has the cluster's data");
+	if (old_name != NULL)
+		plan_add(remove_step, NULL, "remove member \"%s\" (first, if it is down)", old_name);
+	plan_add(close_step, NULL, "drop the token's role on that member");
+}
+
+static void
+report_membership(void)
+{
+	const Cluster *cluster = read_cluster();
+	const Member *self = require_managed_member(cluster);
+	long voters = strtol(
+		query_value(sponsor.conn, "SELECT count(*) FROM paxos.members WHERE voter", NO_PARAMETERS),
+		NULL, 10);
+
+	result_add("node_id", format("%d", self->id));
+	result_add("name", quote_json(self->name));
+	note("This server is member \"%s\" of the cluster of database \"%s\".", self->name,
+		 server.database);
+	if (voters % 2 == 0)
+		note("Add another server: %ld voters tolerate no more failures than %ld.", voters,
+			 voters - 1);
+}
+
+void
+command_join(void)
+{
+	const char *state;
+	bool finished;
+
+	sponsor.token = read_token();
+	if (options.database != NULL && !equal(options.database, sponsor.token.database))
+		fail(EXIT_USAGE, NULL, "Omit --dbname.", "the token is for database \"%s\"",
+			 sponsor.token.database);
+	state = open_for_preparation(sponsor.token.database);
+	check_state(state);
+	meet_sponsor(&sponsor);
+
+	finished = equal(state, "member") && (!sponsor.invited || read_file(CLAIM_FILE) == NULL);
+	if (finished && sponsor.invited)
+		fail(EXIT_ERROR, "The token has not been used.", "Run \"paxosctl join\" on the new server.",
+			 "this server is already a member of the cluster");
+	if (!finished && !sponsor.invited)
+		fail_token_not_accepted(NULL);
+	if (!finished)
+		plan_join(state);
+	plan_run();
+	remove_file(CLAIM_FILE);
+	report_membership();
+}

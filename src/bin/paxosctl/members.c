@@ -1,0 +1,96 @@
+/*
+ * members.c
+ *	  paxosctl remove and paxosctl transfer.
+ *
+ * The SQL functions make the binding checks.  Those here fail sooner, and also in a dry run.
+ */
+#include "cluster.h"
+#include "commands.h"
+#include "options.h"
+#include "plan.h"
+#include "report.h"
+#include "server.h"
+
+static void
+remove_step(const void *argument)
+{
+	const Member *member = argument;
+
+	query(server.conn,
+		  format("SELECT %s.paxos_remove_member($1::text, $2::boolean)",
+				 extension_schema(server.conn)),
+		  PARAMETERS(member->name, json_bool(options.force)));
+}
+
+void
+command_remove(void)
+{
+	const Cluster *cluster;
+	const Member *member;
+	Cluster after;
+
+	open_cluster_database();
+	cluster = survey_cluster();
+	member = find_member(cluster, options.argument);
+	require_quorum(cluster);
+
+	after = (Cluster){.voters = cluster->voters - member->voter,
+					  .voters_up = cluster->voters_up - (member->voter && member_is_up(member))};
+	if (after.voters == 0)
+		fail(EXIT_ERROR, NULL, "To dissolve the cluster, see \"Uninstall\" in the manual.",
+			 "member \"%s\" is the only voter", member->name);
+	if (!has_quorum(&after) && !options.force)
+		fail(EXIT_ERROR,
+			 format("Only %d of the remaining %d voters can be reached.", after.voters_up,
+					after.voters),
+			 "Start or remove the members that are down first, or use --force.",
+			 "the cluster would have no quorum without member \"%s\"", member->name);
+
+	plan_add(remove_step, member, "remove member \"%s\", leaving %d voter%s, of which %d may fail",
+			 member->name, after.voters, plural(after.voters),
+			 has_quorum(&after) ? failures_tolerated(&after) : 0);
+	plan_run();
+	result_add("removed", quote_json(member->name));
+	note("Member \"%s\" has been removed.", member->name);
+	if (is_managed(member))
+		note("Its data directory still has the cluster's keys.  Erase it, or the directory "
+			 "\"paxosctl\" in it.");
+}
+
+static void
+transfer_step(const void *argument)
+{
+	const Member *member = argument;
+	const char *id = query_value(
+		server.conn,
+		format("SELECT %s.paxos_transfer_leadership($1::text)", extension_schema(server.conn)),
+		PARAMETERS(member != NULL ? member->name : NULL));
+	const char *name = query_value(server.conn, "SELECT name FROM paxos.members WHERE node_id = $1",
+								   PARAMETERS(id));
+
+	result_add("leader", quote_json(name));
+	note("Member \"%s\" is the leader.", name);
+}
+
+void
+command_transfer(void)
+{
+	const Cluster *cluster;
+	const Member *member = NULL;
+
+	open_cluster_database();
+	cluster = survey_cluster();
+	if (options.argument != NULL)
+		member = find_member(cluster, options.argument);
+	require_quorum(cluster);
+	if (member != NULL && (!member_is_up(member) || !member->voter))
+		fail(EXIT_ERROR,
+			 member->voter ? format("It is %s.", member_state(member)) : "It does not vote.",
+			 "\"paxosctl status\" shows the members.", "member \"%s\" cannot be the leader",
+			 member->name);
+
+	plan_add(transfer_step, member, "make %s the leader",
+			 member != NULL ? format("member \"%s\"", member->name)
+							: "the most up-to-date follower");
+	plan_run();
+}

@@ -1,0 +1,289 @@
+/*
+ * options.c
+ *	  The command line: the tables of commands and options, their parser, and --help.
+ */
+#include <getopt.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "commands.h"
+#include "options.h"
+#include "report.h"
+
+#define MINUTE 60L
+#define HOUR (60 * MINUTE)
+#define DAY (24 * HOUR)
+
+/* Options without a letter get codes from here on. */
+#define FIRST_LONG_OPTION 256
+
+Options options = {.expires = HOUR, .timeout = 5 * MINUTE, .valid_for = 1825 * DAY};
+
+typedef struct Command
+{
+	const char *name;
+	CommandFunction function;
+	const char *argument; /* in brackets if it is optional; NULL if there is none */
+	const char *summary;
+	const char *examples;
+} Command;
+
+static const Command commands[] = {
+	{"init", command_init, NULL, "make this server a cluster of one node",
+	 "  paxosctl init --dbname app --address db1.example.org --restart\n"
+	 "  paxosctl init -D /srv/pgdata --dbname app --replicate-database --dry-run\n"},
+	{"invite", command_invite, NULL, "print a token with which one server can join",
+	 "  paxosctl invite --expires 10min\n"
+	 "  paxosctl invite | ssh db2.example.org sudo paxosctl join --restart\n"},
+	{"join", command_join, "[TOKEN]", "add this server to a cluster",
+	 "  paxosctl join --address db2.example.org --restart     # asks for the token\n"
+	 "  paxosctl join --token-file /run/secrets/token --restart\n"},
+	{"status", command_status, NULL, "show all members of the cluster",
+	 "  paxosctl status --watch\n"
+	 "  paxosctl status --json\n"},
+	{"doctor", command_doctor, NULL, "list the problems of all members, and their fixes",
+	 "  paxosctl doctor\n"},
+	{"replace", command_replace, "MEMBER", "print a token for a server that replaces a member",
+	 "  paxosctl replace db2          # then run \"paxosctl join\" on the new server\n"},
+	{"remove", command_remove, "MEMBER", "remove a member from the cluster",
+	 "  paxosctl remove db4\n"},
+	{"transfer", command_transfer, "[MEMBER]", "make another member the leader",
+	 "  paxosctl transfer db2\n"
+	 "  paxosctl transfer             # to the most up-to-date member\n"},
+	{"renew", command_renew, NULL, "give this server a new key and certificate",
+	 "  paxosctl renew --valid-for 90d\n"},
+};
+
+/* One of text, flag and duration is set. */
+typedef struct Option
+{
+	const char *name;
+	const char *value_name;
+	const char *commands; /* those that accept it; NULL means all */
+	const char *help;
+	const char **text;
+	bool *flag;
+	long *duration;
+	char letter;
+} Option;
+
+static bool help;
+static bool version;
+
+static const Option option_table[] = {
+	{"address", "HOST[:PORT]", "init join", "where the other members reach this server",
+	 .text = &options.address},
+	{"name", "NAME", "init join", "the member's name (default: from the address)",
+	 .text = &options.name},
+	{"listen", "ADDRESSES", "init join", "the value for listen_addresses", .text = &options.listen},
+	{"restart", NULL, "init join", "restart the server if that is necessary",
+	 .flag = &options.restart},
+	{"restart-command", "COMMAND", "init join", "the same, with this shell command",
+	 .text = &options.restart_command},
+	{"replace-tls", NULL, "init join", "replace the server's own TLS configuration",
+	 .flag = &options.replace_tls},
+	{"replicate-database", NULL, "init", "replicate all new tables and other objects",
+	 .flag = &options.replicate_database},
+	{"schema", "SCHEMA", "init", "the schema for the functions (default: public)",
+	 .text = &options.schema},
+	{"token-file", "FILE", "join", "read the token from this file", .text = &options.token_file},
+	{"witness", NULL, "join", "vote, but store no tables", .flag = &options.witness},
+	{"no-roles", NULL, "join", "do not copy the cluster's roles", .flag = &options.no_roles},
+	{"timeout", "DURATION", "join", "how long to wait without progress (default: 5min)",
+	 .duration = &options.timeout},
+	{"valid-for", "DURATION", "init join renew", "the certificate's lifetime (default: 1825d)",
+	 .duration = &options.valid_for},
+	{"expires", "DURATION", "invite replace", "the token's lifetime (default: 1h)",
+	 .duration = &options.expires},
+	{"no-vote", NULL, "invite", "invite a non-voting member", .flag = &options.no_vote},
+	{"force", NULL, "remove", "even if a majority of the remaining voters is down",
+	 .flag = &options.force},
+	{"watch", NULL, "status", "repeat every two seconds", .flag = &options.watch, .letter = 'w'},
+	{"dry-run", NULL, "init invite join replace remove transfer renew",
+	 "show the changes, but do not make them", .flag = &options.dry_run, .letter = 'n'},
+	{"pgdata", "DIRECTORY", NULL, "the server's data directory", .text = &options.pgdata,
+	 .letter = 'D'},
+	{"cluster", "VERSION/NAME", NULL, "the server, as Debian names it", .text = &options.cluster},
+	{"host", "HOST", NULL, "the server's host or socket directory", .text = &options.host,
+	 .letter = 'h'},
+	{"port", "PORT", NULL, "the server's port", .text = &options.port, .letter = 'p'},
+	{"username", "NAME", NULL, "the role to connect as", .text = &options.username, .letter = 'U'},
+	{"dbname", "NAME", NULL, "the cluster's database", .text = &options.database, .letter = 'd'},
+	{"json", NULL, NULL, "print the result as JSON", .flag = &options.json},
+	{"version", NULL, NULL, "show the version, then exit", .flag = &version, .letter = 'V'},
+	{"help", NULL, NULL, "show this help, then exit", .flag = &help},
+};
+
+static _Noreturn void
+usage_error(const Command *command, const char *message)
+{
+	fail(EXIT_USAGE, NULL,
+		 format("Try \"paxosctl %s--help\" for more information.",
+				command != NULL ? format("%s ", command->name) : ""),
+		 "%s", message);
+}
+
+static bool
+accepts(const Command *command, const Option *option)
+{
+	return option->commands == NULL ||
+		   (command != NULL &&
+			strstr(format(" %s ", option->commands), format(" %s ", command->name)) != NULL);
+}
+
+static const char *
+synopsis(const Command *command)
+{
+	return command->argument != NULL ? format("%s %s", command->name, command->argument)
+									 : command->name;
+}
+
+static void
+print_help(const Command *command)
+{
+	if (command != NULL)
+		printf("paxosctl %s: %s.\n\nUsage:\n  paxosctl %s [OPTION]...\n", command->name,
+			   command->summary, synopsis(command));
+	else
+	{
+		printf("paxosctl sets up and administers a paxos_ext cluster.\n\n"
+			   "Usage:\n  paxosctl COMMAND [OPTION]...\n\nCommands:\n");
+		for (int i = 0; i < lengthof(commands); i++)
+			printf("  %-19s %s\n", synopsis(&commands[i]), commands[i].summary);
+	}
+
+	printf("\nOptions:\n");
+	for (const Option *o = option_table; o < option_table + lengthof(option_table); o++)
+	{
+		if (accepts(command, o))
+			printf("  %-3s --%-24s %s\n", o->letter != '\0' ? format("-%c,", o->letter) : "",
+				   o->value_name != NULL ? format("%s=%s", o->name, o->value_name) : o->name,
+				   o->help);
+	}
+
+	printf("\nExamples:\n%s",
+		   command != NULL
+			   ? command->examples
+			   : "  paxosctl init --dbname app --restart     # on the first server\n"
+				 "  paxosctl invite                          # on any member\n"
+				 "  paxosctl join --restart                  # on the next server\n"
+				 "  paxosctl join --help                     # the options of a command\n");
+	printf("\nExit codes:\n"
+		   "  0 success   1 error   2 wrong usage   3 restart the server, then repeat\n"
+		   "  4 problems found   5 no quorum   6 no connection   7 token rejected\n");
+}
+
+static long
+parse_duration(const Command *command, const Option *option, const char *text)
+{
+	static const struct
+	{
+		const char *name;
+		long seconds;
+	} units[] = {{"s", 1}, {"min", MINUTE}, {"h", HOUR}, {"d", DAY}};
+	char *unit;
+	long n = strtol(text, &unit, 10);
+
+	for (int i = 0; i < lengthof(units); i++)
+	{
+		if (equal(unit, units[i].name) && n > 0 && n <= 7300 * DAY / units[i].seconds)
+			return n * units[i].seconds;
+	}
+	usage_error(command, format("--%s needs a duration such as 30s, 10min, 2h or 90d, up to 7300d",
+								option->name));
+}
+
+/* Stores the values of the options, and marks those that were given. */
+static void
+parse_options(int argc, char **argv, const char **given)
+{
+	struct option long_options[lengthof(option_table) + 1] = {{0}};
+	Buffer letters = {0};
+	int code;
+
+	append(&letters, ":");
+	for (int i = 0; i < lengthof(option_table); i++)
+	{
+		const Option *o = &option_table[i];
+
+		long_options[i].name = o->name;
+		long_options[i].has_arg = o->flag != NULL ? no_argument : required_argument;
+		long_options[i].val = o->letter != '\0' ? o->letter : FIRST_LONG_OPTION + i;
+		if (o->letter != '\0')
+			append(&letters, "%c%s", o->letter, o->flag != NULL ? "" : ":");
+	}
+
+	while ((code = getopt_long(argc, argv, letters.data, long_options, NULL)) != -1)
+	{
+		const char *word = argv[optind - 1];
+
+		if (code == ':')
+			usage_error(NULL, format("option \"%s\" needs a value", word));
+		if (code == '?' && optopt > 0 && optopt < FIRST_LONG_OPTION)
+			usage_error(NULL, format("invalid option \"-%c\"", optopt));
+		if (code == '?')
+			usage_error(NULL, format("invalid option \"%.*s\"", (int) strcspn(word, "="), word));
+		for (int i = 0; i < lengthof(option_table); i++)
+		{
+			if (long_options[i].val != code)
+				continue;
+			given[i] = optarg != NULL ? optarg : "";
+			if (option_table[i].flag != NULL)
+				*option_table[i].flag = true;
+			else if (option_table[i].text != NULL)
+				*option_table[i].text = optarg;
+		}
+	}
+}
+
+CommandFunction
+parse_command_line(int argc, char **argv)
+{
+	const char *given[lengthof(option_table)] = {0};
+	const Command *command = NULL;
+	const char *name;
+
+	parse_options(argc, argv, given);
+	name = optind < argc ? argv[optind++] : NULL;
+	if (optind < argc)
+	{
+		/* It may be a token, which must not stay in the process list. */
+		options.argument = format("%s", argv[optind]);
+		memset(argv[optind++], '*', strlen(options.argument));
+	}
+
+	for (int i = 0; i < lengthof(commands); i++)
+	{
+		if (equal(commands[i].name, name))
+			command = &commands[i];
+	}
+	if (version || help)
+	{
+		if (version)
+			printf("paxosctl (paxos_ext) %s\n", PAXOS_EXT_VERSION);
+		else
+			print_help(command);
+		exit(EXIT_OK);
+	}
+	if (command == NULL)
+		usage_error(NULL, name != NULL ? format("unknown command \"%.20s\"", name)
+									   : "no command specified");
+
+	for (int i = 0; i < lengthof(option_table); i++)
+	{
+		const Option *o = &option_table[i];
+
+		if (given[i] != NULL && !accepts(command, o))
+			usage_error(command, format("\"%s\" has no option --%s", command->name, o->name));
+		if (given[i] != NULL && o->duration != NULL)
+			*o->duration = parse_duration(command, o, given[i]);
+	}
+	if (optind < argc || (options.argument != NULL && command->argument == NULL))
+		usage_error(command, "too many arguments");
+	if (options.argument == NULL && command->argument != NULL && command->argument[0] != '[')
+		usage_error(command, "no member specified");
+	if (options.restart_command != NULL)
+		options.restart = true;
+	return command->function;
+}

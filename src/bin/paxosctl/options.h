@@ -1,0 +1,51 @@
+/*
+ * options.h
+ *	  The command line.
+ */
+#ifndef PAXOSCTL_OPTIONS_H
+#define PAXOSCTL_OPTIONS_H
+
+#include <stdbool.h>
+
+/* Strings are NULL if the option was not given.  Durations are in seconds. */
+typedef struct Options
+{
+	const char *argument; /* a member, or the token */
+
+	const char *pgdata;
+	const char *cluster;
+	const char *host;
+	const char *port;
+	const char *username;
+	const char *database;
+
+	const char *address;
+	const char *listen;
+	const char *name;
+	const char *schema;
+	const char *restart_command;
+	const char *token_file;
+	long expires;
+	long timeout;
+	long valid_for;
+
+	bool dry_run;
+	bool force;
+	bool json;
+	bool no_roles;
+	bool no_vote;
+	bool replace_tls;
+	bool replicate_database;
+	bool restart;
+	bool watch;
+	bool witness;
+} Options;
+
+extern Options options;
+
+typedef void (*CommandFunction)(void);
+
+/* Fills 'options', and returns the command.  Exits after --help, --version and errors. */
+extern CommandFunction parse_command_line(int argc, char **argv);
+
+#endif /* PAXOSCTL_OPTIONS_H */

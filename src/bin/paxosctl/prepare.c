@@ -1,0 +1,209 @@
+/*
+ * prepare.c
+ *	  What "init" and "join" both do to make a server fit to be a member.
+ *
+ * The order of the steps matters.  The certificate precedes the settings that name it, so that the
+ * server can start at any moment.  The database precedes the restart, because the workers connect to
+ * it at once.  The extension needs the library, and so comes last.
+ */
+#include <ctype.h>
+#include <string.h>
+
+#include "certificate.h"
+#include "configuration.h"
+#include "files.h"
+#include "options.h"
+#include "plan.h"
+#include "prepare.h"
+#include "report.h"
+#include "restart.h"
+#include "server.h"
+
+#define MAX_NAME_LENGTH 63
+
+static void
+check_name(const char *kind, const char *name)
+{
+	bool valid = name[0] != '\0' && strlen(name) <= MAX_NAME_LENGTH;
+
+	for (const char *c = name; *c != '\0'; c++)
+		valid = valid && !iscntrl((unsigned char) *c);
+	if (!valid)
+		fail(EXIT_USAGE,
+			 format("A name has 1 to %d bytes, and no control characters.", MAX_NAME_LENGTH), NULL,
+			 "invalid %s name \"%s\"", kind, name);
+}
+
+bool
+is_in_cluster(const char *state)
+{
+	return !equal(state, "no extension") && !equal(state, "no cluster") && !equal(state, "forming");
+}
+
+/* The server has one certificate, so paxosctl can manage only one of its clusters. */
+static void
+check_no_other_cluster(const char *database)
+{
+	const char *connected = server.database;
+	PGresult *others = query(server.conn,
+							 "SELECT DISTINCT datname FROM pg_stat_activity WHERE datname <> $1 "
+							 "AND backend_type IN ('paxos proposer', 'paxos learner')",
+							 PARAMETERS(database));
+
+	for (int i = 0; i < PQntuples(others); i++)
+	{
+		use_database(field(others, i, "datname"));
+		if (is_in_cluster(node_state()))
+			fail(EXIT_ERROR, "paxosctl sets up one cluster on a server.",
+				 "Set up further clusters by hand, as the manual describes.",
+				 "database \"%s\" of this server is already in a cluster", server.database);
+	}
+	if (PQntuples(others) > 0)
+		use_database(connected);
+}
+
+/* Whoever is a member of one of these roles, or can make itself one, could act as a node. */
+static void
+check_roles(void)
+{
+	PGresult *found =
+		query(server.conn,
+			  "SELECT g.rolname AS role, r.rolname AS member FROM pg_auth_members m "
+			  "JOIN pg_roles g ON g.oid = m.roleid JOIN pg_roles r ON r.oid = m.member "
+			  "WHERE NOT r.rolsuper AND (g.rolname = '" NODE_ROLE "' OR "
+			  "g.rolname = '" INVITED_ROLE "' AND m.admin_option)",
+			  NO_PARAMETERS);
+
+	if (PQntuples(found) > 0)
+		fail(EXIT_ERROR, format("It is granted to role \"%s\".", field(found, 0, "member")),
+			 "Drop the role, then repeat this command.",
+			 "role \"%s\" exists, and is not safe to use", field(found, 0, "role"));
+}
+
+const char *
+open_for_preparation(const char *database)
+{
+	check_name("database", database);
+	if (database[0] == '/')
+		fail(EXIT_USAGE, "pg_hba.conf would take it for a regular expression.", NULL,
+			 "invalid database name \"%s\"", database);
+	if (options.name != NULL)
+		check_name("member", options.name);
+
+	open_server(database);
+	require_server_files();
+	if (query_is_true(server.conn, "SELECT pg_is_in_recovery()", NO_PARAMETERS))
+		fail(EXIT_ERROR, NULL, "Use a server that accepts writes.", "this server is a standby");
+	if (query_value(server.conn, "SELECT 1 FROM pg_available_extensions WHERE name = 'paxos_ext'",
+					NO_PARAMETERS) == NULL)
+		fail(EXIT_ERROR, NULL,
+			 format("Install the package postgresql-%d-paxos-ext, or run \"make install\".",
+					PQserverVersion(server.conn) / 10000),
+			 "paxos_ext is not installed for this server");
+	check_no_other_cluster(database);
+	check_roles();
+
+	if (!equal(server.database, database) || extension_schema(server.conn) == NULL)
+		return "no extension";
+	if (!library_is_loaded() &&
+		query_value(server.conn, "SELECT 1 FROM paxos.node", NO_PARAMETERS) != NULL)
+		fail(EXIT_ERROR, NULL, "Add paxos_ext to shared_preload_libraries, and restart the server.",
+			 "database \"%s\" is in a cluster, but the server has not loaded paxos_ext", database);
+	return library_is_loaded() ? node_state() : "no cluster";
+}
+
+static void
+certificate_step(const void *argument)
+{
+	const Preparation *p = argument;
+
+	issue_node_certificate(p->address.host);
+}
+
+static void
+database_step(const void *argument)
+{
+	const Preparation *p = argument;
+
+	execute(server.conn, "CREATE DATABASE %s TEMPLATE template0 %s", quote_name(p->database),
+			p->database_options);
+	use_database(p->database);
+}
+
+static void
+reload_step(const void *argument)
+{
+	const Preparation *p = argument;
+
+	reload_and_verify(p->address);
+}
+
+static void
+extension_step(const void *argument)
+{
+	const Preparation *p = argument;
+	const char *schema = quote_name(p->schema);
+
+	if (query_value(server.conn, "SELECT 1 FROM pg_namespace WHERE nspname = $1",
+					PARAMETERS(p->schema)) == NULL)
+		execute(server.conn, "CREATE SCHEMA %s; GRANT USAGE ON SCHEMA %s TO PUBLIC", schema,
+				schema);
+	execute(server.conn, "CREATE EXTENSION paxos_ext SCHEMA %s%s", schema,
+			p->extension_version != NULL
+				? format(" VERSION %s", quote_literal(p->extension_version))
+				: "");
+}
+
+static bool
+role_exists(const char *role)
+{
+	return query_value(server.conn, "SELECT to_regrole($1)", PARAMETERS(role)) != NULL;
+}
+
+/* pg_monitor lets "doctor" see the errors and settings of other members. */
+static void
+roles_step(const void *argument)
+{
+	const Preparation *p = argument;
+
+	execute(server.conn,
+			"SET LOCAL client_min_messages = warning; %s %s "
+			"ALTER ROLE " NODE_ROLE " LOGIN INHERIT PASSWORD NULL; "
+			"GRANT paxos_peer, pg_monitor TO " NODE_ROLE "; "
+			"GRANT CONNECT ON DATABASE %s TO " NODE_ROLE ", " INVITED_ROLE,
+			role_exists(NODE_ROLE) ? "" : "CREATE ROLE " NODE_ROLE ";",
+			role_exists(INVITED_ROLE) ? "" : "CREATE ROLE " INVITED_ROLE ";",
+			quote_name(p->database));
+}
+
+static bool
+roles_are_ready(const char *database)
+{
+	return role_exists(NODE_ROLE) && role_exists(INVITED_ROLE) && role_exists("paxos_peer") &&
+		   query_is_true(server.conn,
+						 "SELECT pg_has_role('" NODE_ROLE "', 'paxos_peer', 'USAGE') AND "
+						 "has_database_privilege('" NODE_ROLE "', $1, 'CONNECT')",
+						 PARAMETERS(database));
+}
+
+void
+plan_preparation(const Preparation *p)
+{
+	bool has_database = equal(server.database, p->database);
+	bool has_extension = has_database && extension_schema(server.conn) != NULL;
+
+	if (p->new_authority || !node_certificate_fits(p->address.host))
+		plan_add(certificate_step, p, "create a key and a certificate for %s in %s/" NODE_FILE,
+				 p->address.host, server.data_directory);
+	if (!has_database)
+		plan_add(database_step, p, "create database \"%s\" with %s", p->database,
+				 p->database_options);
+	if (plan_configuration(p->address, p->database))
+		plan_restart();
+	plan_add(reload_step, p, "reload the configuration, and check that %s leads to this server",
+			 address_text(p->address));
+	if (!has_extension)
+		plan_add(extension_step, p, "create extension paxos_ext in database \"%s\"", p->database);
+	if (!has_extension || !roles_are_ready(p->database))
+		plan_add(roles_step, p, "create the roles " NODE_ROLE " and " INVITED_ROLE);
+}

@@ -1,0 +1,121 @@
+/*
+ * progress.c
+ *	  Waiting for a joining node to catch up.
+ *
+ * The node loads a snapshot and follows the log on its own.  This file only watches, so interrupting
+ * it does no harm.  A terminal gets a progress bar; a log gets a line for each phase.
+ */
+#include <stdio.h>
+#include <unistd.h>
+
+#include "options.h"
+#include "plan.h"
+#include "progress.h"
+#include "report.h"
+#include "server.h"
+
+#define BAR_WIDTH 24
+
+#define PROGRESS_QUERY                                                                        \
+	"SELECT s.state, s.why, s.voter, s.applied, s.lag_slots, s.leader, p.state AS snapshot, " \
+	"p.tables, p.tables_done, p.bytes, p.bytes_expected, pg_size_pretty(p.bytes) AS size, "   \
+	"coalesce(s.stuck_why, CASE WHEN p.state <> 'loaded' THEN p.last_error END) AS error "    \
+	"FROM paxos.status s, paxos.snapshot_progress p"
+
+static const char *
+phase(const PGresult *row)
+{
+	const char *snapshot = field(row, 0, "snapshot");
+
+	if (equal(snapshot, "copying"))
+		return "copying tables";
+	if (equal(snapshot, "finishing"))
+		return "building indexes";
+	return field_number(row, 0, "applied") > 0 ? "applying the log" : "waiting for a snapshot";
+}
+
+/* The expected size is an estimate, so the bar is full only at the end. */
+static int
+percent_done(const PGresult *row, bool done)
+{
+	long long expected = field_number(row, 0, "bytes_expected");
+	long long percent = expected > 0 ? 100 * field_number(row, 0, "bytes") / expected : 0;
+
+	if (done)
+		return 100;
+	return percent > 99 || equal(field(row, 0, "snapshot"), "finishing") ||
+				   equal(field(row, 0, "snapshot"), "loaded")
+			   ? 99
+			   : (int) percent;
+}
+
+static void
+draw_bar(const PGresult *row, bool done)
+{
+	int percent = percent_done(row, done);
+	const char *size = field(row, 0, "size");
+
+	fputs("\r[", stderr);
+	for (int i = 0; i < BAR_WIDTH; i++)
+		fputc(i < percent * BAR_WIDTH / 100 ? '#' : ' ', stderr);
+	fprintf(stderr, "] %3d%%  %lld/%lld tables, %s  %s\033[K", percent,
+			field_number(row, 0, "tables_done"), field_number(row, 0, "tables"),
+			size != NULL ? size : "0 bytes", done ? "done" : phase(row));
+}
+
+static bool
+is_caught_up(const PGresult *row, bool voter)
+{
+	return equal(field(row, 0, "state"), "member") && field(row, 0, "leader") != NULL &&
+		   field_number(row, 0, "applied") > 0 && (field_is_true(row, 0, "voter") || !voter);
+}
+
+void
+wait_until_caught_up(bool voter)
+{
+	bool terminal = isatty(STDERR_FILENO);
+	double deadline = seconds_now() + (double) options.timeout;
+	long long furthest = 0;
+	const char *last_phase = NULL;
+	const char *last_error = NULL;
+
+	for (;;)
+	{
+		PGresult *row = query(server.conn, PROGRESS_QUERY, NO_PARAMETERS);
+		const char *state = field(row, 0, "state");
+		const char *error = field(row, 0, "error");
+		long long position = field_number(row, 0, "bytes") + field_number(row, 0, "applied");
+		bool done = is_caught_up(row, voter);
+
+		if (error != NULL && !equal(error, last_error))
+		{
+			last_error = format("%s", error);
+			note("%spaxosctl: warning: %s", terminal ? "\r\033[K" : "", one_line(error));
+		}
+		if (terminal)
+			draw_bar(row, done);
+		else if (!done && phase(row) != last_phase)
+			note("%s", last_phase = phase(row));
+		if (position > furthest || (error == NULL && equal(field(row, 0, "snapshot"), "finishing")))
+			deadline = seconds_now() + (double) options.timeout;
+		if (position > furthest)
+			furthest = position;
+
+		if (terminal && (done || seconds_now() > deadline))
+			fputc('\n', stderr);
+		if (done)
+			break;
+		if (equal(state, "fenced") || equal(state, "removed"))
+			fail(EXIT_ERROR, field(row, 0, "why"), "Run \"paxosctl doctor\".", "this node was %s",
+				 equal(state, "fenced") ? "quarantined" : "removed");
+		if (seconds_now() > deadline)
+			fail(
+				EXIT_ERROR, last_error,
+				"The node keeps trying.  Run \"paxosctl doctor\", fix the cause, and repeat this command.",
+				"this node has made no progress for %ld seconds", options.timeout);
+		PQclear(row);
+		pause_briefly();
+	}
+	if (!options.witness)
+		execute(server.conn, "SELECT %s.paxos_barrier()", extension_schema(server.conn));
+}

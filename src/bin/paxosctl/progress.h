@@ -1,0 +1,13 @@
+/*
+ * progress.h
+ *	  Waiting for a joining node to catch up.
+ */
+#ifndef PAXOSCTL_PROGRESS_H
+#define PAXOSCTL_PROGRESS_H
+
+#include <stdbool.h>
+
+/* Shows the progress until this node has the data, and its vote if it is to get one. */
+extern void wait_until_caught_up(bool voter);
+
+#endif /* PAXOSCTL_PROGRESS_H */

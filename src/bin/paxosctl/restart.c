@@ -1,0 +1,226 @@
+/*
+ * restart.c
+ *	  Restarting the server, and reloading its configuration.
+ *
+ * A server is restarted by whatever manages it: the user's --restart-command, Debian's
+ * pg_ctlcluster, or pg_ctl.  pg_ctl would take a server out of its systemd unit, so it is not used
+ * for one.
+ */
+#include <errno.h>
+#include <fcntl.h>
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "certificate.h"
+#include "files.h"
+#include "handshake.h"
+#include "options.h"
+#include "plan.h"
+#include "report.h"
+#include "restart.h"
+#include "server.h"
+
+#define RELOAD_SECONDS 15
+#define MAX_INHERITED_FD 65536
+
+typedef struct Restart
+{
+	const char *command; /* for the shell; NULL if there is no safe one */
+	bool as_caller;      /* as root, if root has started paxosctl */
+} Restart;
+
+static const char *
+postmaster_file(const char *name)
+{
+	return format("/proc/%ld/%s", strtol(read_file("postmaster.pid"), NULL, 10), name);
+}
+
+/* The server's unit, if it is a service of its own and not part of a login session or a container. */
+static const char *
+systemd_unit(void)
+{
+	const char *path = postmaster_file("cgroup");
+	const char *groups = access(path, R_OK) == 0 ? trimmed(read_file(path)) : "";
+	const char *unit = strrchr(groups, '/');
+
+	return ends_with(unit, ".service") && strstr(unit, "postgres") != NULL ? unit + 1 : NULL;
+}
+
+/* The server keeps writing to the file that it has now. */
+static const char *
+log_file(void)
+{
+	const char *path = realpath(postmaster_file("fd/2"), NULL);
+	struct stat file;
+
+	if (path != NULL && stat(path, &file) == 0 && S_ISREG(file.st_mode))
+		return path;
+	return format("%s/server.log", server.data_directory);
+}
+
+static Restart
+choose_restart(void)
+{
+	char version[16];
+	char name[64];
+	int end = 0;
+
+	if (options.restart_command != NULL)
+		return (Restart){options.restart_command, true};
+	if (sscanf(server_setting("config_file"),
+			   "/etc/postgresql/%15[0-9]/%63[A-Za-z0-9_.-]/postgresql.conf%n", version, name,
+			   &end) == 2 &&
+		end > 0 && name[0] != '-')
+		return (Restart){format("pg_ctlcluster %s %s restart", version, name), true};
+	if (systemd_unit() != NULL)
+		return (Restart){NULL, false};
+	return (Restart){
+		format("%s restart --silent --mode=fast --timeout=600 --pgdata=%s --log=%s",
+			   quote_shell(query_value(
+				   server.conn, "SELECT setting || '/pg_ctl' FROM pg_config WHERE name = 'BINDIR'",
+				   NO_PARAMETERS)),
+			   quote_shell(server.data_directory), quote_shell(log_file())),
+		false};
+}
+
+static bool
+started_by_root(void)
+{
+	uid_t real;
+	uid_t effective;
+	uid_t saved;
+
+	return getresuid(&real, &effective, &saved) == 0 && saved == 0;
+}
+
+/* The server would inherit these, and use them for its connections to the other members. */
+static void
+forget_client_environment(void)
+{
+	for (char **entry = environ; *entry != NULL;)
+	{
+		if (starts_with(*entry, "PG") && !starts_with(*entry, "PG_") &&
+			!starts_with(*entry, "PGDATA=") && !starts_with(*entry, "PGPORT=") &&
+			strchr(*entry, '=') != NULL)
+		{
+			unsetenv(format("%.*s", (int) strcspn(*entry, "="), *entry));
+			entry = environ;
+		}
+		else
+			entry++;
+	}
+}
+
+/* The server would keep them open, and whoever reads from one would wait for ever. */
+static void
+close_inherited_files(void)
+{
+	long limit = sysconf(_SC_OPEN_MAX);
+
+	for (int fd = STDERR_FILENO + 1; fd < limit && fd < MAX_INHERITED_FD; fd++)
+		fcntl(fd, F_SETFD, FD_CLOEXEC);
+}
+
+static _Noreturn void
+become_restart_command(const Restart *restart)
+{
+	int nothing = open("/dev/null", O_RDONLY | O_CLOEXEC);
+
+	forget_client_environment();
+	close_inherited_files();
+	signal(SIGPIPE, SIG_DFL);
+
+	/* Without setresuid(), exec overwrites the saved user ID, and root is gone for good. */
+	if (nothing >= 0 && dup2(nothing, STDIN_FILENO) >= 0 &&
+		dup2(STDERR_FILENO, STDOUT_FILENO) >= 0 && chdir("/") == 0 &&
+		(!restart->as_caller || !started_by_root() || (setresuid(0, 0, 0) == 0 && setgid(0) == 0)))
+		execl("/bin/sh", "sh", "-c", restart->command, (char *) NULL);
+	note("paxosctl: error: could not run \"%s\": %s", restart->command, strerror(errno));
+	_exit(EXIT_ERROR);
+}
+
+static void
+restart_step(const void *argument)
+{
+	const Restart *restart = argument;
+	const char *started_query = "SELECT pg_postmaster_start_time()";
+	const char *started = query_value(server.conn, started_query, NO_PARAMETERS);
+	pid_t child;
+	int status;
+
+	PQfinish(server.conn);
+	server.conn = NULL;
+	child = fork();
+	if (child == 0)
+		become_restart_command(restart);
+	if (child < 0 || waitpid(child, &status, 0) != child)
+		fail_system("could not run \"%s\"", restart->command);
+	if (status != 0)
+		fail(EXIT_RESTART_NEEDED, format("The command was: %s", restart->command),
+			 "See the server log.  Restart the server, then repeat this command.",
+			 "could not restart the server");
+	reconnect();
+	if (equal(started, query_value(server.conn, started_query, NO_PARAMETERS)))
+		fail(EXIT_RESTART_NEEDED, format("The command was: %s", restart->command),
+			 "Restart the server, then repeat this command.", "the server was not restarted");
+}
+
+static void
+ask_for_restart_step(const void *argument)
+{
+	fail(EXIT_RESTART_NEEDED, "Its configuration has been changed.",
+		 "Repeat this command with --restart, or restart the server and then repeat it.",
+		 "the server must be restarted");
+}
+
+void
+plan_restart(void)
+{
+	static Restart restart;
+	const char *unit = systemd_unit();
+
+	if (!options.restart)
+	{
+		plan_add(ask_for_restart_step, NULL,
+				 "stop here, because the server must be restarted and --restart was not given");
+		return;
+	}
+	restart = choose_restart();
+	if (restart.command == NULL ||
+		(unit != NULL && options.restart_command == NULL && !started_by_root()))
+		fail(EXIT_ERROR, format("It is run by systemd, as unit \"%s\".", unit),
+			 format("Run paxosctl as root, with --restart-command=%s.",
+					quote_shell(format("systemctl restart %s", quote_shell(unit)))),
+			 "cannot restart the server");
+	plan_add(restart_step, &restart, "restart the server: %s", restart.command);
+}
+
+void
+reload_and_verify(Address address)
+{
+	X509 *own = read_certificate(NODE_FILE);
+	double deadline = seconds_now() + RELOAD_SECONDS;
+	Handshake handshake;
+
+	execute(server.conn, "SELECT pg_reload_conf()");
+	do
+	{
+		handshake = shake_hands(address);
+		if (own != NULL && handshake.chain != NULL &&
+			X509_cmp(sk_X509_value(handshake.chain, 0), own) == 0)
+			return;
+		pause_briefly();
+	} while (handshake.connected && seconds_now() < deadline);
+
+	fail(EXIT_ERROR,
+		 handshake.chain != NULL ? "The server there presents another certificate."
+								 : handshake.error,
+		 "Check --address, listen_addresses, the firewall and the server log.  Then repeat this "
+		 "command.",
+		 "could not reach this server at %s", address_text(address));
+}

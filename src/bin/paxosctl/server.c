@@ -1,0 +1,330 @@
+/*
+ * server.c
+ *	  The PostgreSQL server on which paxosctl is run: finding it, and connecting to it.
+ *
+ * If root runs the program, it continues as the owner of the data directory.  Files then get the
+ * right owner, peer authentication works, and nothing that the server says is acted on with root's
+ * privileges.  Root remains the saved user ID, because only root can restart a server that systemd
+ * manages (restart.c).
+ */
+#include <errno.h>
+#include <fcntl.h>
+#include <grp.h>
+#include <pwd.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/file.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "files.h"
+#include "options.h"
+#include "plan.h"
+#include "report.h"
+#include "server.h"
+
+#define STARTUP_SECONDS 120
+
+/* Lines of postmaster.pid. */
+#define LINE_PORT 4
+#define LINE_SOCKET_DIRECTORY 5
+#define LINE_LISTEN_ADDRESS 6
+
+#define LOCATION_HINT \
+	"Check that the server is running.  Use --pgdata, --cluster or --port to select another one."
+
+Server server;
+
+/* The part of the connection string that leads to the server. */
+static Buffer location;
+
+/* ---- finding the server ---- */
+
+static const char *
+debian_data_directory(const char *cluster)
+{
+	const char *slash = strchr(cluster, '/');
+	char line[4096] = "";
+	FILE *output;
+
+	if (slash == NULL)
+		fail(EXIT_USAGE, NULL, "Write it as in \"15/main\".", "invalid cluster name \"%s\"",
+			 cluster);
+	output = popen(format("pg_conftool --short %s %s show data_directory 2>/dev/null",
+						  quote_shell(format("%.*s", (int) (slash - cluster), cluster)),
+						  quote_shell(slash + 1)),
+				   "r");
+	if (output == NULL || fgets(line, sizeof(line), output) == NULL || pclose(output) != 0)
+		fail(EXIT_NO_CONNECTION, NULL, "pg_lsclusters lists the servers of this machine.",
+			 "could not find cluster \"%s\"", cluster);
+	return trimmed(line);
+}
+
+/* Options come before the environment.  NULL leaves the choice to libpq. */
+static const char *
+named_data_directory(void)
+{
+	const char *cluster = getenv("PGCLUSTER");
+
+	if (options.pgdata != NULL)
+		return options.pgdata;
+	if (options.cluster != NULL)
+		return debian_data_directory(options.cluster);
+	if (options.host != NULL || options.port != NULL || getenv("PGHOST") != NULL ||
+		getenv("PGPORT") != NULL)
+		return NULL;
+	return cluster != NULL ? debian_data_directory(cluster) : getenv("PGDATA");
+}
+
+static void
+leave_root(const char *data_directory)
+{
+	const struct passwd *owner;
+	struct stat directory;
+
+	if (geteuid() != 0)
+		return;
+	if (data_directory != NULL && stat(data_directory, &directory) != 0)
+		fail(EXIT_NO_CONNECTION, NULL, LOCATION_HINT, "could not access directory \"%s\": %s",
+			 data_directory, strerror(errno));
+	owner = data_directory != NULL ? getpwuid(directory.st_uid) : getpwnam("postgres");
+	if (owner == NULL)
+		return; /* require_server_files() objects */
+	if (initgroups(owner->pw_name, owner->pw_gid) != 0 || setgid(owner->pw_gid) != 0 ||
+		setresuid(owner->pw_uid, owner->pw_uid, 0) != 0 || setenv("HOME", owner->pw_dir, 1) != 0)
+		fail_system("could not switch to user \"%s\"", owner->pw_name);
+}
+
+static const char *
+line_of(const char *text, int number)
+{
+	while (--number > 0 && strchr(text, '\n') != NULL)
+		text = strchr(text, '\n') + 1;
+	return format("%.*s", number > 0 ? 0 : (int) strcspn(text, "\n"), text);
+}
+
+static void
+read_pid_file(const char *data_directory, const char **host, const char **port)
+{
+	const char *path = format("%s/postmaster.pid", data_directory);
+	const char *text;
+
+	if (access(path, R_OK) != 0)
+		fail(EXIT_NO_CONNECTION, format("Could not open file \"%s\": %s.", path, strerror(errno)),
+			 errno == EACCES ? "Run paxosctl as root, or as the user that runs the server."
+							 : "Start the server, or name its data directory with --pgdata.",
+			 "could not find a running server in \"%s\"", data_directory);
+	text = read_file(path);
+	*port = line_of(text, LINE_PORT);
+	*host = line_of(text, LINE_SOCKET_DIRECTORY);
+	if (**host == '\0')
+		*host = line_of(text, LINE_LISTEN_ADDRESS);
+	else if (**host != '/' && **host != '@')
+		*host = format("%s/%s", data_directory, *host);
+	if (equal(*host, "*") || equal(*host, "0.0.0.0") || equal(*host, "::"))
+		*host = "localhost";
+}
+
+static void
+add_to_location(const char *keyword, const char *preferred, const char *otherwise)
+{
+	const char *value = preferred != NULL ? preferred : otherwise;
+
+	if (value != NULL)
+		append(&location, "%s=%s ", keyword, quote_conninfo(value));
+}
+
+static void
+locate(void)
+{
+	const char *directory = named_data_directory();
+	const char *absolute = directory != NULL ? realpath(directory, NULL) : NULL;
+	const char *host = NULL;
+	const char *port = NULL;
+
+	leave_root(directory);
+	if (directory != NULL)
+		read_pid_file(absolute != NULL ? absolute : directory, &host, &port);
+	add_to_location("host", options.host, host);
+	add_to_location("port", options.port, port);
+	add_to_location("user", options.username, NULL);
+}
+
+/* ---- connecting ---- */
+
+static bool
+try_database(const char *database, const char **error)
+{
+	PGconn *conn =
+		try_connect(format("%sdbname=%s", contents(&location), quote_conninfo(database)), error);
+
+	if (conn == NULL)
+		return false;
+	PQfinish(server.conn);
+	server.conn = conn;
+	server.database = database;
+	server.superuser = equal(PQparameterStatus(conn, "is_superuser"), "on");
+	return true;
+}
+
+static _Noreturn void
+fail_to_connect(const char *error)
+{
+	fail(EXIT_NO_CONNECTION, error,
+		 strstr(error, "FATAL") != NULL || strstr(error, "password") != NULL
+			 ? "Run paxosctl as root or as the user that runs the server, or use --username and a "
+			   "password file."
+			 : LOCATION_HINT,
+		 "could not connect to the server");
+}
+
+void
+use_database(const char *database)
+{
+	const char *error;
+
+	if (!try_database(database, &error))
+		fail_to_connect(error);
+}
+
+void
+reconnect(void)
+{
+	double deadline = seconds_now() + STARTUP_SECONDS;
+	const char *error;
+
+	while (!try_database(server.database, &error))
+	{
+		if (seconds_now() > deadline)
+			fail(EXIT_NO_CONNECTION, error, "See the server log.",
+				 "could not connect to the server after its restart");
+		pause_briefly();
+	}
+}
+
+/* A directory of the same name on this machine may belong to another server. */
+static void
+enter_data_directory(void)
+{
+	const char *directory;
+	const char *pid_file;
+
+	if (!server.superuser)
+		return;
+	directory = server_setting("data_directory");
+	pid_file = format("%s/postmaster.pid", directory);
+	if (access(pid_file, R_OK) == 0 &&
+		equal(read_file(pid_file),
+			  query_value(server.conn, "SELECT pg_read_file('postmaster.pid')", NO_PARAMETERS)) &&
+		chdir(directory) == 0)
+		server.data_directory = directory;
+}
+
+void
+open_server(const char *database)
+{
+	const char *error;
+	const char *ignored;
+
+	locate();
+	if (!try_database(database, &error))
+	{
+		if (!try_database("postgres", &error) && !try_database("template1", &ignored))
+			fail_to_connect(error);
+		if (query_value(server.conn, "SELECT 1 FROM pg_database WHERE datname = $1",
+						PARAMETERS(database)) != NULL)
+			use_database(database);
+	}
+	enter_data_directory();
+}
+
+/* Each cluster of the server has its workers in its database. */
+static const char *
+only_cluster_database(void)
+{
+	PGresult *found = query(server.conn,
+							"SELECT DISTINCT datname FROM pg_stat_activity "
+							"WHERE backend_type IN ('paxos proposer', 'paxos learner') "
+							"AND datname IS NOT NULL",
+							NO_PARAMETERS);
+
+	if (PQntuples(found) > 1)
+		fail(EXIT_USAGE, NULL, "Select one with --dbname.", "this server has several clusters");
+	return PQntuples(found) == 1 ? field(found, 0, "datname") : server_setting("paxos.database");
+}
+
+void
+open_cluster_database(void)
+{
+	const char *database = options.database != NULL ? options.database : getenv("PGDATABASE");
+
+	open_server(database != NULL ? database : "postgres");
+	if (!library_is_loaded())
+		fail(EXIT_ERROR, "shared_preload_libraries does not include paxos_ext.",
+			 "Run \"paxosctl init\" or \"paxosctl join\".  If you have done that, restart the "
+			 "server and repeat that command.",
+			 "this server has not loaded paxos_ext");
+	if (database == NULL)
+		database = only_cluster_database();
+	if (database != NULL && !equal(database, server.database))
+		use_database(database);
+	if (equal(node_state(), "no extension") || equal(node_state(), "no cluster"))
+		fail(
+			EXIT_ERROR, NULL,
+			"Run \"paxosctl init\" or \"paxosctl join\", or select another database with --dbname.",
+			"database \"%s\" is not in a cluster", server.database);
+}
+
+void
+require_server_files(void)
+{
+	struct stat directory;
+	int fd;
+
+	if (!server.superuser)
+		fail(EXIT_ERROR, NULL,
+			 "Run paxosctl as root or as the user that runs the server, or use --username.",
+			 "role \"%s\" is not a superuser", PQuser(server.conn));
+	if (server.data_directory == NULL || stat(".", &directory) != 0 ||
+		directory.st_uid != geteuid())
+		fail(EXIT_ERROR, NULL,
+			 "Run this command on the server's machine, as the user that runs the server, or as "
+			 "root with --pgdata.",
+			 "cannot change the files in data directory \"%s\"", server_setting("data_directory"));
+	fd = open(".", O_RDONLY | O_CLOEXEC);
+	if (fd < 0 || (flock(fd, LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK))
+		fail(EXIT_ERROR, NULL, "Wait for it to finish.",
+			 "another paxosctl is changing this server");
+}
+
+/* ---- its state ---- */
+
+const char *
+server_setting(const char *name)
+{
+	return query_value(server.conn, "SELECT setting FROM pg_settings WHERE name = $1",
+					   PARAMETERS(name));
+}
+
+bool
+library_is_loaded(void)
+{
+	return server_setting("paxos.statement_timeout") != NULL;
+}
+
+const char *
+node_state(void)
+{
+	double deadline = seconds_now() + STARTUP_SECONDS;
+	const char *state;
+
+	if (extension_schema(server.conn) == NULL)
+		return "no extension";
+
+	/* The workers need a moment to notice a restart, or the extension. */
+	while (state = query_value(server.conn, "SELECT state FROM paxos.status", NO_PARAMETERS),
+		   (equal(state, "starting") || equal(state, "no extension")) && seconds_now() < deadline)
+		pause_briefly();
+	return state;
+}

@@ -1,0 +1,227 @@
+/*
+ * status.c
+ *	  paxosctl status: the whole cluster, as a table or as JSON.
+ */
+#include <poll.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "cluster.h"
+#include "commands.h"
+#include "options.h"
+#include "report.h"
+#include "server.h"
+
+#define WATCH_SECONDS 2
+
+static const char *const headings[] = {"ID",  "NAME",       "ADDRESS",   "ROLE",  "STATE",
+									   "LAG", "POSTGRESQL", "PAXOS_EXT", "ALARMS"};
+
+#define N_COLUMNS lengthof(headings)
+
+/* In log entries.  Members are asked one after another, so each reports its own. */
+static const char *
+lag(const Cluster *cluster, const Member *member)
+{
+	if (member->status != NULL && member_is_up(member) && cluster->leader != NULL)
+		return field(member->status, 0, "lag_slots");
+	if (member->applied < 0)
+		return NULL;
+	return format("%lld",
+				  cluster->chosen > member->applied ? cluster->chosen - member->applied : 0);
+}
+
+static const char *
+role(const Member *member)
+{
+	if (equal(member_state(member), "unreachable"))
+		return NULL;
+	if (!member->voter && !equal(member->role, "joining"))
+		return "non-voter";
+	return member->witness && equal(member->role, "follower") ? "witness" : member->role;
+}
+
+static const char *
+alarm_list(const Member *member, bool json)
+{
+	Buffer list = {0};
+
+	for (int i = 0; i < PQntuples(member->alarms); i++)
+	{
+		const char *alarm = field(member->alarms, i, "alarm");
+
+		append_item(&list, ", ", json ? quote_json(alarm) : alarm);
+	}
+	if (member->alarms == NULL)
+		return NULL;
+	return json ? format("[%s]", contents(&list)) : list.length > 0 ? list.data : "none";
+}
+
+static const char *
+or_else(const char *value, const char *otherwise)
+{
+	return value != NULL ? value : otherwise;
+}
+
+static void
+add_json(const Cluster *cluster)
+{
+	Buffer members = {0};
+
+	for (const Member *m = cluster->members; m < cluster->members + cluster->n_members; m++)
+		append_item(
+			&members, ", ",
+			format("{\"node_id\": %d, \"name\": %s, \"address\": %s, \"self\": %s, \"voter\": %s, "
+				   "\"role\": %s, \"state\": %s, \"lag\": %s, \"server_version\": %s, "
+				   "\"extension_version\": %s, \"alarms\": %s, \"error\": %s}",
+				   m->id, quote_json(m->name), quote_json(m->address_text), json_bool(m->self),
+				   json_bool(m->voter), quote_json(role(m)), quote_json(member_state(m)),
+				   or_else(lag(cluster, m), "null"),
+				   quote_json(field(m->status, 0, "server_version")),
+				   quote_json(field(m->status, 0, "extension_version")),
+				   or_else(alarm_list(m, true), "null"), quote_json(m->error)));
+
+	result_add("database", quote_json(server.database));
+	result_add("leader", quote_json(cluster->leader != NULL ? cluster->leader->name : NULL));
+	result_add("voters", format("%d", cluster->voters));
+	result_add("voters_up", format("%d", cluster->voters_up));
+	result_add("failures_tolerated",
+			   has_quorum(cluster) ? format("%d", failures_tolerated(cluster)) : "null");
+	result_add("members", format("[%s]", contents(&members)));
+}
+
+/* Counts the characters of UTF-8. */
+static int
+width_of(const char *text)
+{
+	int width = 0;
+
+	for (const char *c = text; *c != '\0'; c++)
+		width += (*c & 0xc0) != 0x80;
+	return width;
+}
+
+static void
+print_table(const Cluster *cluster)
+{
+	const char *cells[MAX_MEMBERS + 1][N_COLUMNS];
+	int widths[N_COLUMNS] = {0};
+
+	for (int column = 0; column < N_COLUMNS; column++)
+		cells[0][column] = headings[column];
+	for (int i = 0; i < cluster->n_members; i++)
+	{
+		const Member *m = &cluster->members[i];
+		const char *row[N_COLUMNS] = {format("%d", m->id),
+									  m->name,
+									  m->address_text,
+									  role(m),
+									  member_state(m),
+									  lag(cluster, m),
+									  field(m->status, 0, "server_version"),
+									  field(m->status, 0, "extension_version"),
+									  alarm_list(m, false)};
+
+		for (int column = 0; column < N_COLUMNS; column++)
+			cells[i + 1][column] = one_line(or_else(row[column], "-"));
+	}
+
+	for (int row = 0; row <= cluster->n_members; row++)
+	{
+		for (int column = 0; column < N_COLUMNS; column++)
+		{
+			if (width_of(cells[row][column]) > widths[column])
+				widths[column] = width_of(cells[row][column]);
+		}
+	}
+	for (int row = 0; row <= cluster->n_members; row++)
+	{
+		for (int column = 0; column < N_COLUMNS - 1; column++)
+			printf("%s%*s", cells[row][column], widths[column] - width_of(cells[row][column]) + 2,
+				   "");
+		printf("%s\n", cells[row][N_COLUMNS - 1]);
+	}
+}
+
+static void
+print_summary(const Cluster *cluster, ExitCode health)
+{
+	int tolerated = failures_tolerated(cluster);
+
+	printf("\nDatabase \"%s\": %d of %d voter%s up.  ", server.database, cluster->voters_up,
+		   cluster->voters, plural(cluster->voters));
+	if (!has_quorum(cluster))
+		printf("The cluster has no quorum.\n");
+	else if (cluster->leader == NULL)
+		printf("The cluster has no leader.\n");
+	else if (tolerated == 0)
+		printf("The cluster tolerates no further failure.\n");
+	else
+		printf("The cluster tolerates %d more failure%s.\n", tolerated, plural(tolerated));
+	if (own_member(cluster) == NULL)
+		printf("This server is not a member, so the list may be out of date.\n");
+	if (health != EXIT_OK)
+		printf("Run \"paxosctl doctor\" for causes and fixes.\n");
+}
+
+static ExitCode
+health_of(const Cluster *cluster)
+{
+	if (!has_quorum(cluster) || cluster->leader == NULL)
+		return EXIT_NO_QUORUM;
+	for (const Member *m = cluster->members; m < cluster->members + cluster->n_members; m++)
+	{
+		if (!member_is_up(m) || PQntuples(m->alarms) > 0)
+			return EXIT_DEGRADED;
+	}
+	return own_member(cluster) != NULL ? EXIT_OK : EXIT_DEGRADED;
+}
+
+static _Noreturn void
+show_status(void)
+{
+	const Cluster *cluster;
+	ExitCode health;
+
+	open_cluster_database();
+	cluster = survey_cluster();
+	health = health_of(cluster);
+	if (options.json)
+		add_json(cluster);
+	else
+	{
+		if (options.watch)
+			fputs(isatty(STDOUT_FILENO) ? "\033[H\033[2J" : "\n", stdout);
+		print_table(cluster);
+		print_summary(cluster, health);
+	}
+	for (const Member *m = cluster->members; m < cluster->members + cluster->n_members; m++)
+		PQfinish(m->conn);
+	finish(health);
+}
+
+/* Each round is a process, so that watching survives any error, such as a restart of the server. */
+void
+command_status(void)
+{
+	if (!options.watch)
+		show_status();
+	for (;;)
+	{
+		pid_t child = fork();
+		int status;
+
+		if (child == 0)
+			show_status();
+		if (child < 0 || waitpid(child, &status, 0) != child)
+			fail_system("could not run a child process");
+		if (WIFEXITED(status) && WEXITSTATUS(status) == EXIT_USAGE)
+			exit(EXIT_USAGE);
+
+		/* Sleeps, unless the reader of a pipe goes away. */
+		if (poll(&(struct pollfd){.fd = STDOUT_FILENO}, 1, WATCH_SECONDS * 1000) > 0)
+			exit(EXIT_OK);
+	}
+}

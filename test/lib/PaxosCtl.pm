@@ -1,0 +1,132 @@
+=pod
+
+PaxosCtl - servers that have never heard of paxos_ext, and the program paxosctl on them.
+
+	my $c = empty_servers(3);
+	my $r = paxosctl($node, [qw(init -d app)], input => $token);    # code, out, err, json
+	my $r = ctl_ok($node, [...], 'name');                           # the same, and a test that it succeeds
+	ctl_fails($node, [...], 7, qr/expired/, 'name');
+	psql($node, $database, $sql);
+
+The servers log all statements, so that tests can look for secrets in the logs.
+
+=cut
+
+package PaxosCtl;
+
+use strict;
+use warnings;
+
+use Exporter 'import';
+use JSON::PP;
+use PaxosCluster;
+use POSIX ();
+use Test::More;
+
+our @EXPORT = qw(@here empty_servers start_program finish_program paxosctl ctl_ok ctl_fails invite join_cluster psql try_psql slurp spew);
+
+# The options of init and join that keep a server on this machine.
+our @here = ('--address', '127.0.0.1');
+
+sub slurp { my ($path) = @_; return PaxosCluster::Node::slurp($path) }
+
+sub spew
+{
+	my ($path, $text) = @_;
+	open(my $f, '>', $path) or die "$path: $!\n";
+	print $f $text;
+	close $f or die "$path: $!\n";
+	return;
+}
+
+# suffix: is added to the name of each server's directory.
+sub empty_servers
+{
+	my ($count, %opt) = @_;
+	my $prepare = sub {
+		my ($n) = @_;
+		my $plain = $n->{dir};
+		$n->{dir} .= $opt{suffix} // '';
+		rename $plain, $n->{dir} or die "$plain: $!\n";
+		my $d = $n->datadir;
+		spew("$d/postgresql.conf", slurp("$d/postgresql.conf") =~ s/^(?:shared_preload_libraries|paxos\.database) = .*\n?//mgr
+			  . "\nlog_statement = all\nlog_parameter_max_length_on_error = -1\n");
+		spew("$d/pg_hba.conf", "host all postgres 127.0.0.1/32 trust\nhost all all 127.0.0.1/32 scram-sha-256\n");
+	};
+	return PaxosCluster->new(nodes => $count, extension => 0, prepare => $prepare);
+}
+
+my $runs = 0;
+
+sub start_program
+{
+	my ($n, $command, %opt) = @_;
+	my $run = { node => $n, files => "$n->{dir}/run" . ++$runs };
+	spew("$run->{files}.in", $opt{input} // '');
+	$run->{pid} = fork() // die "fork: $!\n";
+	return $run if $run->{pid};
+	local %ENV = (%ENV, PATH => "$PaxosCluster::BINDIR:$ENV{PATH}", PGDATA => $n->datadir, PGUSER => 'postgres',
+		PGCONNECT_TIMEOUT => $PaxosCluster::PATIENCE, %{ $opt{env} // {} });
+	open(STDIN, '<', "$run->{files}.in") && open(STDOUT, '>', "$run->{files}.out") && open(STDERR, '>', "$run->{files}.err") && exec @$command;
+	POSIX::_exit(127);
+}
+
+sub finish_program
+{
+	my ($run) = @_;
+	waitpid($run->{pid}, 0);
+	my %r = (code => $? & 127 ? 128 + ($? & 127) : $? >> 8, map { $_ => slurp("$run->{files}.$_") =~ s/\n\z//r } qw(out err));
+	$r{json} = JSON::PP->new->decode($r{out}) if $r{out} =~ /\A\{[^\n]*\z/;
+	$run->{node}{pid} = $run->{node}->postmaster_pid if $run->{node}{running};    # it may have been restarted
+	return \%r;
+}
+
+sub paxosctl
+{
+	my ($n, $arguments, %opt) = @_;
+	return finish_program(start_program($n, [ 'paxosctl', @$arguments ], %opt));
+}
+
+sub ctl_ok
+{
+	my ($n, $arguments, $name, %opt) = @_;
+	local $Test::Builder::Level = $Test::Builder::Level + 1;
+	my $r = paxosctl($n, $arguments, %opt);
+	is($r->{code}, 0, $name) or die "paxosctl @$arguments:\n$r->{out}\n$r->{err}\n";
+	return $r;
+}
+
+sub ctl_fails
+{
+	my ($n, $arguments, $code, $message, $name, %opt) = @_;
+	local $Test::Builder::Level = $Test::Builder::Level + 1;
+	my $r = paxosctl($n, $arguments, %opt);
+	like("$r->{code}: $r->{err}\n$r->{out}", qr/\A$code: .*$message/s, $name);
+	return $r;
+}
+
+sub invite { my ($n, @options) = @_; return ctl_ok($n, [ 'invite', @options ], 'invite')->{out} }
+
+sub join_cluster
+{
+	my ($n, $token, @options) = @_;
+	return ctl_ok($n, [ 'join', @here, '--restart', @options ], "server $n->{number} joins", input => $token);
+}
+
+# Unlike the node's own sql(), these take any name of a database.
+sub try_psql
+{
+	my ($n, $database, $sql, %env) = @_;
+	return finish_program(start_program($n, [qw(psql -XAtqw -v ON_ERROR_STOP=1 -f -)], input => $sql,
+		env => { PGHOST => '127.0.0.1', PGPORT => $n->{port}, PGDATABASE => $database, PGCLIENTENCODING => 'UTF8', %env }));
+}
+
+sub psql
+{
+	my (@arguments) = @_;
+	my $r = try_psql(@arguments);
+	die "$arguments[2]\n$r->{err}\n" if $r->{code};
+	return $r->{out};
+}
+
+1;
