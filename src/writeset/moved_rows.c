@@ -15,8 +15,10 @@
 #include "access/htup_details.h"
 #include "access/tableam.h"
 #include "storage/bufmgr.h"
+#include "utils/datum.h"
 #include "utils/snapmgr.h"
 
+#include "base/digest.h"
 #include "locks/access_method.h"
 #include "locks/replaced_row.h"
 #include "writeset/moved_rows.h"
@@ -28,6 +30,33 @@ typedef struct MovedRow
 	uint64 key;
 	ItemPointerData tid;
 } MovedRow;
+
+/* The key of a write set leaves out columns of some types, so their stored bytes are added. */
+static uint64
+digest_of_key(const PaxosCaptureTable *t, const Datum *key)
+{
+	uint64 digest = paxos_key_of_values(t->keys, key);
+
+	for (int i = 0; i < t->n_key; i++)
+	{
+		Form_pg_attribute column = TupleDescAttr(t->key_desc, i);
+
+		digest =
+			paxos_digest_fold(digest, datum_image_hash(key[i], column->attbyval, column->attlen));
+	}
+	return digest;
+}
+
+static uint64
+digest_of_row(const PaxosCaptureTable *t, TupleTableSlot *row)
+{
+	Datum key[INDEX_MAX_KEYS];
+	bool isnull;
+
+	for (int i = 0; i < t->n_key; i++)
+		key[i] = slot_getattr(row, t->key[i], &isnull);
+	return digest_of_key(t, key);
+}
 
 static bool
 left_partition(TupleTableSlot *row)
@@ -44,8 +73,8 @@ paxos_moved_rows_note(PaxosCapture *set, PaxosCaptureTable *t, TupleTableSlot *b
 
 	if (t->n_key == 0 || !paxos_row_locks_wanted() || (after == NULL && !left_partition(before)))
 		return;
-	key = paxos_key_of_row(t->keys, before);
-	if (after != NULL && paxos_key_of_row(t->keys, after) == key)
+	key = digest_of_row(t, before);
+	if (after != NULL && digest_of_row(t, after) == key)
 		return;
 	if (t->moved == NULL)
 	{
@@ -67,7 +96,7 @@ paxos_moved_rows_find(const PaxosCaptureTable *t, Relation rel, const Datum *key
 
 	if (t->moved == NULL)
 		return false;
-	digest = paxos_key_of_values(t->keys, key);
+	digest = digest_of_key(t, key);
 	moved = hash_search(t->moved, &digest, HASH_FIND, NULL);
 	if (moved == NULL)
 		return hash_get_num_entries(t->moved) == MAX_MOVED_ROWS;
@@ -75,7 +104,7 @@ paxos_moved_rows_find(const PaxosCaptureTable *t, Relation rel, const Datum *key
 	/* The place may have been reused after a rollback to a savepoint, or a TRUNCATE. */
 	if (ItemPointerGetBlockNumber(&moved->tid) >= RelationGetNumberOfBlocks(rel) ||
 		!table_tuple_fetch_row_version(rel, &moved->tid, SnapshotAny, row) ||
-		paxos_key_of_row(t->keys, row) != digest)
+		digest_of_row(t, row) != digest)
 	{
 		ExecClearTuple(row);
 		return false;

@@ -105,6 +105,12 @@ is(after_waiting('UPDATE plain SET id = 50 WHERE id = 9; UPDATE plain SET id = 5
 is(after_waiting('SAVEPOINT s; UPDATE plain SET id = 52 WHERE id = 8; ROLLBACK TO s; DELETE FROM plain WHERE id = 8',
 		'UPDATE plain SET n = n + 1 WHERE id = 8 OR id = 52 RETURNING id'),
 	'', 'unless that was rolled back');
+$leader->sql($_) for 'CREATE TABLE host (address inet PRIMARY KEY, n int) USING paxos',
+  q{INSERT INTO host VALUES ('127.0.0.1', 10), ('127.0.0.2', 20), ('127.0.0.3', 30)};
+$c->await_equal;
+is(after_waiting('DELETE FROM host WHERE n = 10; UPDATE host SET address = address + n',
+		'WITH changed AS (UPDATE host SET n = n + 1 RETURNING *) SELECT * FROM changed ORDER BY n'),
+	"127.0.0.22|21\n127.0.0.33|31", 'whatever the type of the key');
 like(after_waiting(q{UPDATE person SET id = 50, mail = 'other' WHERE id = 9}, 'UPDATE person SET n = 1 WHERE id IN (9, 50)'),
 	qr/40001/, 'a row that cannot be followed is not skipped');
 $leader->sql($_, options => '-c paxos.ddl=database') for 'CREATE TABLE split (id int PRIMARY KEY, n int) PARTITION BY RANGE (id)',
