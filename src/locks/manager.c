@@ -19,6 +19,7 @@
 
 #include "base/clusters.h"
 #include "base/shmem.h"
+#include "core/px_table.h"
 #include "locks/manager.h"
 #include "locks/row_wait.h"
 #include "session/mailbox.h"
@@ -171,6 +172,26 @@ paxos_lock_manager_release(uint64 first_id, px_slot committed)
 		return;
 	px_locks_release(l, (uint32) MyProcPid, first_id, committed);
 	leave(l);
+}
+
+bool
+paxos_lock_manager_has_escalated(int64 table_id)
+{
+	px_lock_table *table = px_locks_table(core());
+	uint64 key = px_key_any(table_id);
+	px_lock_ref ref = 0;
+	bool found = false;
+
+	LWLockAcquire(manager_lock, LW_SHARED);
+	while (!found && shared->node != 0 && (ref = px_lock_next_of_key(table, key, ref)) != 0)
+	{
+		const px_lock *lock = px_lock_at(table, ref);
+
+		found = lock->node == shared->node && lock->scope == PX_LOCK_TABLE &&
+				(lock->flags & PX_LOCK_KEYED) == 0;
+	}
+	LWLockRelease(manager_lock);
+	return found;
 }
 
 /* ---- other nodes, and time ---- */

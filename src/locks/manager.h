@@ -26,6 +26,9 @@ extern px_lock_state paxos_lock_manager_state(uint64 first_id, px_slot *slot,
 /* Releases this process's locks from that one on.  Never raises an error. */
 extern void paxos_lock_manager_release(uint64 first_id, px_slot committed);
 
+/* Does a transaction of this node hold or await a lock on all rows of the table? */
+extern bool paxos_lock_manager_has_escalated(int64 table_id);
+
 /* ---- proposer ---- */
 
 /* Has a tick been asked for before its time? */

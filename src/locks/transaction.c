@@ -4,7 +4,7 @@
  *
  * The first lock of a mode on a table comes with an intent lock on the table.  A transaction that has many
  * locks escalates: it locks the whole table in that mode, and takes no further row locks there.  So its memory
- * is bounded, here and in the lock manager.
+ * is bounded, here and in the lock manager.  A table in which it has few locks is spared up to a second limit.
  *
  * Locks are released when the transaction has ended, with the slot that it has committed.  A rolled-back
  * subtransaction releases its own.
@@ -34,11 +34,14 @@
 #include "session/wait_state.h"
 
 #define ESCALATE_AFTER 4096
+#define ALWAYS_ESCALATE_AFTER (2 * ESCALATE_AFTER)
+#define FEW_LOCKS 256
 #define CHECK_INTERVAL_MS 100
 
 typedef struct Held
 {
 	uint64 key;
+	int64 table_id;
 	uint64 first_id; /* of the request that it was a part of */
 	SubTransactionId subid;
 	uint8 scope;
@@ -144,8 +147,9 @@ remember(const px_lock *lock, uint64 first_id)
 
 	if (!found)
 		memset(entry->modes, 0, sizeof(entry->modes));
-	held[n_held++] = (Held){lock->key, first_id, GetCurrentSubTransactionId(), lock->scope,
-							entry->modes[lock->scope]};
+	held[n_held++] = (Held){lock->key,   lock->table,
+							first_id,    GetCurrentSubTransactionId(),
+							lock->scope, entry->modes[lock->scope]};
 	entry->modes[lock->scope] |= lock->modes;
 }
 
@@ -281,6 +285,19 @@ paxos_row_locks_add(PaxosRowLocks *wanted, uint64 key, uint8 modes)
 	wanted->locks[wanted->n++] = (px_lock){.key = key, .modes = modes, .scope = PX_LOCK_ROW};
 }
 
+/* May the transaction take n more locks in the table? */
+static bool
+has_room(int64 table_id, int n)
+{
+	int in_table = n;
+
+	if (n_held + n <= ESCALATE_AFTER)
+		return true;
+	for (int i = 0; i < n_held; i++)
+		in_table += held[i].table_id == table_id;
+	return in_table <= FEW_LOCKS && n_held + n <= ALWAYS_ESCALATE_AFTER;
+}
+
 static px_lock_state
 escalate(const PaxosRowLocks *wanted, uint8 modes, bool may_wait)
 {
@@ -324,7 +341,7 @@ paxos_row_locks_acquire(PaxosRowLocks *wanted, LockWaitPolicy policy)
 		modes |= wanted->locks[i].modes;
 	if (missing(table, PX_LOCK_INTENT, modes) != 0)
 		wanted->locks[n++] = (px_lock){.key = table, .modes = modes, .scope = PX_LOCK_INTENT};
-	if (n_held + n <= ESCALATE_AFTER)
+	if (has_room(wanted->table_id, n))
 		state = request(wanted, wanted->locks, n, may_wait);
 	if (state == PX_LOCK_FULL)
 		state = escalate(wanted, modes, may_wait);
