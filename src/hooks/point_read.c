@@ -15,6 +15,9 @@
  * node may have inserted it; the statement then waits like any other.  Either way it scans with a new
  * snapshot.
  *
+ * A node that has been cut off may still take itself for the lock manager.  So a lock counts only on a node
+ * that has just been up to date.
+ *
  * State: the scans of such statements; each entry lives in its query's memory.
  */
 #include "postgres.h"
@@ -35,12 +38,19 @@
 
 #include "base/compat.h"
 #include "base/settings.h"
+#include "hooks/availability.h"
 #include "hooks/point_read.h"
 #include "hooks/transparent_read.h"
 #include "tables/table.h"
 #include "writeset/calls.h"
 
 /* ---- which statements ---- */
+
+bool
+paxos_row_locks_replace_read_index(void)
+{
+	return paxos_row_locks == PAXOS_LOCKS_CLUSTER && paxos_looks_available();
+}
 
 /* Does the clause compare this column of the index with a value that is the same for all rows? */
 static bool
@@ -114,7 +124,7 @@ paxos_is_point_read(const PlannedStmt *stmt)
 {
 	const Plan *plan = stmt->planTree;
 
-	if (paxos_row_locks != PAXOS_LOCKS_CLUSTER || stmt->subplans != NIL || paxos_calls_reader(stmt))
+	if (!paxos_row_locks_replace_read_index() || stmt->subplans != NIL || paxos_calls_reader(stmt))
 		return false;
 	if (stmt->commandType == CMD_SELECT)
 	{

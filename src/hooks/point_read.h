@@ -7,6 +7,9 @@
 
 #include "executor/execdesc.h"
 
+/* Does a lock on a row or on a new key prove now that this node has applied all its changes? */
+extern bool paxos_row_locks_replace_read_index(void);
+
 /* Is it such a statement?  Then it need not wait before its executor starts. */
 extern bool paxos_is_point_read(const PlannedStmt *stmt);
 

@@ -366,7 +366,7 @@ insert_must_wait(Oid relid)
 	Relation rel;
 	bool has_keys;
 
-	if (!paxos_reads_are_transparent() || paxos_row_locks == PAXOS_LOCKS_CLUSTER)
+	if (!paxos_reads_are_transparent() || paxos_row_locks_replace_read_index())
 		return false;
 	rel = table_open(relid, AccessShareLock);
 	has_keys = rel->rd_rel->relhasindex || rel->rd_rel->relkind == RELKIND_PARTITIONED_TABLE;
@@ -735,7 +735,7 @@ copy_must_wait(Node *parse)
 	if (!OidIsValid(relid) || !paxos_is_consensus_table(relid))
 		return false;
 	return !copy->is_from ||
-		   (paxos_reads_are_transparent() && paxos_row_locks != PAXOS_LOCKS_CLUSTER);
+		   (paxos_reads_are_transparent() && !paxos_row_locks_replace_read_index());
 }
 
 static void
