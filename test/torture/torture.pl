@@ -1,13 +1,14 @@
 # A torture run: a cluster of real servers, clients on every node, and a nemesis.
 #
 #   torture.pl --bin DIR [--time S] [--seed N] [--nodes 3|5] [--kinds a,b] [--brisk]
-#              [--loopback] [--witness] [--plan] [--user NAME]
+#              [--loopback] [--witness] [--replicated] [--plan] [--user NAME]
 #
 #   --bin       programs of scripts/lib/common.sh build_test_programs
 #   --kinds     only these kinds of faults
 #   --brisk     short faults and short pauses: every kind within two minutes
 #   --loopback  not in namespaces, although we are root
 #   --witness   the last node is a witness, and each kind of fault happens to it first
+#   --replicated  in a replicated database: locks wait across nodes, and reads are linearizable
 #   --plan      print the schedule, and end
 #   --user      whom servers run as, if we are root
 #
@@ -34,7 +35,7 @@ use POSIX qw(:sys_wait_h strftime);
 use Time::HiRes qw(usleep time);
 
 my %o = (time => 60, seed => 1, nodes => 3, clients => 4, user => (getpwuid $>)[0]);
-GetOptions(\%o, 'time=i', 'seed=i', 'nodes=i', 'bin=s', 'kinds=s', 'loopback', 'witness', 'brisk', 'plan', 'clients=i', 'user=s') or exit 2;
+GetOptions(\%o, 'time=i', 'seed=i', 'nodes=i', 'bin=s', 'kinds=s', 'loopback', 'witness', 'replicated', 'brisk', 'plan', 'clients=i', 'user=s') or exit 2;
 my $why_loopback = $o{loopback} ? 'as asked' : $> != 0 ? 'only root may make namespaces' : enter_namespaces();
 $o{loopback} = 1 if $why_loopback;
 require PaxosCluster;
@@ -90,7 +91,7 @@ sub main
 		slow_disk => -e "$o{bin}/slow_disk.so" ? "$o{bin}/slow_disk.so" : undef);
 	$ground = $o{loopback} ? TortureGround::Loopback->new(%g) : TortureGround::Namespaces->new(%g);
 
-	say_("torture: $o{nodes} nodes, " . ($o{witness} ? 'a witness among them, ' : '') . "$o{time} s, seed $o{seed}, " . ($o{loopback} ? "on loopback ($why_loopback)" : 'each in its own network namespace'));
+	say_("torture: $o{nodes} nodes, " . ($o{witness} ? 'a witness among them, ' : '') . ($o{replicated} ? 'a replicated database, ' : '') . "$o{time} s, seed $o{seed}, " . ($o{loopback} ? "on loopback ($why_loopback)" : 'each in its own network namespace'));
 	$cluster = PaxosCluster->new(nodes => $o{nodes}, fsync => 1, ground => $ground, relay => $o{loopback}, impatient => 1, initdb => ['--wal-segsize=4'], prepare => \&prepare_node,
 		conf => <<'END');
 max_wal_size = 128MB
@@ -120,6 +121,13 @@ END
 	# ---- the run -------------------------------------------------------------
 	$work = TortureWork->new(cluster => $cluster, ground => $ground, dir => $dir, clients => $o{clients}, seed => $o{seed}, bin => $o{bin}, brisk => $o{brisk});
 	$work->prepare;
+
+	# Not earlier: the clients also have objects that are each node's own.
+	if ($o{replicated})
+	{
+		$cluster->node(1)->sql('SELECT paxos_replicate_database()');
+		$cluster->await_equal(grep { !$_->{witness} } $cluster->nodes);
+	}
 	$nemesis->{clients} = $work;
 	$ground->settle;
 	$run_began = PaxosCluster::now();
