@@ -25,6 +25,8 @@ typedef enum px_lock_message_kind
 	PX_LOCK_MSG_REPORTED, /* all of the latter have been sent; lock.slot: the last commit */
 	PX_LOCK_MSG_RELEASE,  /* of lock.owner from lock.id on; lock.slot: its commit */
 	PX_LOCK_MSG_ANSWER,   /* manager to the node of a request */
+	PX_LOCK_MSG_PROBE,    /* manager to a node that blocks a NOWAIT request; lock.slot: a number */
+	PX_LOCK_MSG_PROBED,   /* the same back, after all releases so far */
 	PX_LOCK_MSG_KINDS
 } px_lock_message_kind;
 

@@ -16,7 +16,7 @@
 
 #include "px_lock_manager.h"
 
-/* A call produces at most one action for each lock, and these. */
+/* A call produces at most two actions for each lock, a probe and an answer, and these. */
 #define OTHER_ACTIONS (2 * PX_MAX_MEMBERS + 4)
 
 /* What the manager has received from a node in this epoch. */
@@ -43,6 +43,7 @@ struct px_locks
 	px_usec asked_at; /* by the leader */
 	uint32_t requests_told;
 
+	uint64_t last_probe;
 	int n_reported;
 	int n_senders;
 	sender senders[PX_MAX_MEMBERS];
@@ -64,7 +65,7 @@ size_t
 px_locks_bytes(uint32_t capacity)
 {
 	return offsetof(px_locks, table) + px_lock_table_bytes(capacity) +
-		   sizeof(px_lock_action) * (capacity + OTHER_ACTIONS);
+		   sizeof(px_lock_action) * (2 * capacity + OTHER_ACTIONS);
 }
 
 px_locks *
@@ -121,7 +122,7 @@ act(px_locks *l, px_lock_action_kind kind, px_node to, px_lock_message_kind mess
 {
 	px_lock_action *action = &actions(l)[l->n_actions++];
 
-	PX_ASSERT(l->n_actions <= l->table.capacity + OTHER_ACTIONS);
+	PX_ASSERT(l->n_actions <= 2 * l->table.capacity + OTHER_ACTIONS);
 	*action = (px_lock_action){kind, to, {.kind = (uint8_t) message, .epoch = l->epoch}};
 	if (lock != NULL)
 		action->message.lock = *lock;
@@ -149,12 +150,60 @@ answer(px_locks *l, const px_lock *lock)
 		lock);
 }
 
+/*
+ * A request that must not wait is blocked.  But the blocker may have ended, with its release still on the way,
+ * and its client may know that.  So the request is refused only if all earlier messages of a blocker's node
+ * have arrived.  Otherwise that node is probed, and the request keeps the probe's number in its slot.
+ */
+static void
+refuse_or_probe(px_locks *l, px_lock_ref ref, px_node probed)
+{
+	px_lock *request = px_lock_at(&l->table, ref);
+	px_node unsure = 0;
+
+	for (px_lock_ref r = 0; (r = px_lock_next_blocker(&l->table, ref, r)) != 0;)
+	{
+		unsure = px_lock_at(&l->table, r)->node;
+		if (unsure == l->self || unsure == request->node || unsure == probed)
+		{
+			unsure = 0;
+			break;
+		}
+	}
+	if (unsure == 0)
+	{
+		request->state = PX_LOCK_BUSY;
+		request->slot = 0;
+		answer(l, request);
+		return;
+	}
+	request->slot = ++l->last_probe;
+	act(l, PX_LOCK_REPLY, unsure, PX_LOCK_MSG_PROBE, request);
+}
+
 static void
 decide(px_locks *l, px_lock_ref ref)
 {
-	if (may_grant(l) && px_lock_at(&l->table, ref)->state == PX_LOCK_WAITING &&
-		px_lock_decide(&l->table, ref))
-		answer(l, px_lock_at(&l->table, ref));
+	const px_lock *lock = px_lock_at(&l->table, ref);
+
+	if (!may_grant(l) || lock->state != PX_LOCK_WAITING)
+		return;
+	if (px_lock_decide(&l->table, ref))
+		answer(l, lock);
+	else if ((lock->flags & PX_LOCK_NOWAIT) != 0 && lock->slot == 0)
+		refuse_or_probe(l, ref, 0);
+}
+
+static void
+take_probe(px_locks *l, px_node from, const px_lock *probe)
+{
+	for (px_lock_ref ref = 0; (ref = px_lock_next_of_key(&l->table, probe->key, ref)) != 0;)
+	{
+		const px_lock *lock = px_lock_at(&l->table, ref);
+
+		if (lock->state == PX_LOCK_WAITING && lock->slot == probe->slot && probe->slot != 0)
+			refuse_or_probe(l, ref, from);
+	}
 }
 
 static void
@@ -210,6 +259,7 @@ add_remote(px_locks *l, px_node from, px_lock lock)
 	px_lock_ref ref;
 
 	lock.node = from;
+	lock.slot = 0;
 	ref = px_lock_add(&l->table, &lock);
 	if (ref != 0)
 		decide(l, ref);
@@ -248,6 +298,8 @@ serve(px_locks *l, px_node from, const px_lock_message *m)
 		add_remote(l, from, m->lock);
 	else if (m->kind == PX_LOCK_MSG_REPORTED)
 		count_report(l, m->lock.slot);
+	else if (m->kind == PX_LOCK_MSG_PROBED)
+		take_probe(l, from, &m->lock);
 	else
 		(void) remove_locks(l, from, m->lock.owner, m->lock.id, m->lock.slot);
 }
@@ -291,8 +343,10 @@ enter_epoch(px_locks *l, const px_lock_epoch *epoch, bool member)
 	l->n_reported = l->n_senders = 0;
 	for (px_lock_ref ref = 0; (ref = px_lock_next(&l->table, ref)) != 0;)
 	{
-		const px_lock *lock = px_lock_at(&l->table, ref);
+		px_lock *lock = px_lock_at(&l->table, ref);
 
+		if (lock->state == PX_LOCK_WAITING)
+			lock->slot = 0; /* its probe is void */
 		if (lock->node != l->self)
 			px_lock_remove(&l->table, ref, 0);
 		else if (px_lock_next_of_owner(&l->table, l->self, lock->owner, 0) == ref)
@@ -373,6 +427,10 @@ px_locks_receive(px_locks *l, px_node from, const px_lock_message *m, px_usec no
 		case PX_LOCK_MSG_ANSWER:
 			if (order == 0 && from == px_locks_manager(l))
 				take_answer(l, &m->lock);
+			break;
+		case PX_LOCK_MSG_PROBE:
+			if (order == 0)
+				tell_manager(l, PX_LOCK_MSG_PROBED, &m->lock);
 			break;
 		default:
 			/* A report can reach the manager before its appointment does. */

@@ -237,8 +237,8 @@ px_lock_decide(px_lock_table *t, px_lock_ref ref)
 	}
 
 	/* Two transactions that escalate on one table would each wait for the other's intent lock. */
-	if ((request->flags & PX_LOCK_NOWAIT) != 0 ||
-		(request->scope == PX_LOCK_TABLE && s.holds && s.behind_table))
+	if (request->scope == PX_LOCK_TABLE && s.holds && s.behind_table &&
+		(request->flags & PX_LOCK_NOWAIT) == 0)
 	{
 		request->state = PX_LOCK_BUSY;
 		return true;

@@ -97,7 +97,7 @@ extern px_lock_ref px_lock_next(px_lock_table *t, px_lock_ref ref);
 /* Can the two not be held at the same time? */
 extern bool px_lock_blocks(const px_lock *a, const px_lock *b);
 
-/* Grants or refuses a waiting lock if the rules allow it.  Returns whether it waits no longer. */
+/* Grants a waiting lock if the rules allow it, or refuses an escalation.  Returns whether it waits no longer. */
 extern bool px_lock_decide(px_lock_table *t, px_lock_ref ref);
 
 /* The next lock after 'after' (0: the first) that a waiting one waits for. */

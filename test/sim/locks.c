@@ -11,6 +11,7 @@
  *	- is an increment lost, whatever the lock manager forgets;
  *	- do two transactions hold locks that block each other, or does one lose its certification, unless a node
  *	  has crashed or was excluded from an epoch;
+ *	- is a request refused that has met no conflicting lock or request, with the same exception;
  *	- does the table of a node exceed its capacity.
  * When the faults have stopped, every transaction ends, and no lock is left on any node.  If only one node has
  * clients, it becomes the manager.
@@ -55,6 +56,7 @@ typedef struct Client
 	int next_row;
 	int n_held;
 	px_lock held[MOST_HELD]; /* and, while it waits, the request after them */
+	bool contested;          /* a conflicting lock or request has existed during that request */
 	bool increments[ROWS];
 	int read[ROWS];
 	px_slot base;
@@ -309,6 +311,27 @@ finish(px_node n, Client *c, px_slot committed)
 	memset(c, 0, sizeof(*c));
 }
 
+static bool exclude(const px_lock *a, const px_lock *b);
+
+static void
+note_contest(Client *c, const px_lock *lock)
+{
+	c->contested = false;
+	EACH_NODE(n)
+	{
+		for (int k = 0; k < CLIENTS; k++)
+		{
+			Client *other = &world.nodes[n].clients[k];
+
+			for (int i = 0; other != c && i < other->n_held + (other->phase == WAITING); i++)
+			{
+				c->contested |= exclude(lock, &other->held[i]);
+				other->contested |= i == other->n_held && exclude(lock, &other->held[i]);
+			}
+		}
+	}
+}
+
 static void
 request(px_node n, Client *c, uint64_t key, px_lock_scope scope, uint8_t modes)
 {
@@ -320,6 +343,7 @@ request(px_node n, Client *c, uint64_t key, px_lock_scope scope, uint8_t modes)
 					  .modes = modes,
 					  .scope = (uint8_t) scope,
 					  .flags = c->flags | (one_in(8) ? PX_LOCK_NOWAIT : 0)};
+	note_contest(c, lock);
 	lock->id = px_locks_request(world.nodes[n].locks, lock);
 	flush(n);
 	c->phase = WAITING;
@@ -393,6 +417,8 @@ await(px_node n, Client *c)
 
 	seen[SEEN_WAIT] += state == PX_LOCK_WAITING;
 	seen[SEEN_BUSY] += state == PX_LOCK_BUSY;
+	if (state == PX_LOCK_BUSY && !c->contested && !world.forgotten)
+		wrong("a request is refused for a lock that had been released");
 	if (state > PX_LOCK_GRANTED || (!world.ending && one_in(300)))
 	{
 		release(n, c, lock->id, 0); /* as at a savepoint */
