@@ -296,8 +296,8 @@ paxos_result_restrict(PaxosCommandResult *result, bool own)
 	AcceptInvalidationMessages(); /* the caller has waited */
 	if (result->failed)
 	{
-		/* paxos_txn(), whose result names no table, evaluates no expressions */
-		if (!own && result->table_id != 0)
+		/* The result of paxos_txn() names no table, so its error is for roles that read all of them. */
+		if (!own)
 			restrict_error(result);
 		return;
 	}
