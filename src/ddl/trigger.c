@@ -89,7 +89,7 @@ open_named(RangeVar *rv, const char *what)
 	return rel;
 }
 
-/* What the trigger refers to beside its table and its function must be built in. */
+/* What the trigger refers to beside its table and its function must be built in.  The function must not be temporary. */
 static void
 check_trigger(Oid trigger, Oid table, Oid function)
 {
@@ -109,7 +109,8 @@ check_trigger(Oid trigger, Oid table, Oid function)
 		ObjectAddress other;
 
 		if ((d->refclassid == RelationRelationId && d->refobjid == table) ||
-			(d->refclassid == ProcedureRelationId && d->refobjid == function) ||
+			(d->refclassid == ProcedureRelationId && d->refobjid == function &&
+			 !paxos_is_temporary_function(ProcedureRelationId, function)) ||
 			d->deptype == DEPENDENCY_INTERNAL)
 			continue;
 		ObjectAddressSubSet(other, d->refclassid, d->refobjid, d->refobjsubid);
