@@ -24,6 +24,7 @@
 #include "catalog/pg_depend.h"
 #include "catalog/pg_largeobject.h"
 #include "catalog/pg_policy.h"
+#include "catalog/pg_publication.h"
 #include "catalog/pg_publication_rel.h"
 #include "catalog/pg_trigger.h"
 #include "catalog/pg_type.h"
@@ -40,19 +41,28 @@
 #include "hooks/install.h"
 #include "hooks/user_code.h"
 #include "tables/object.h"
+#include "tables/object_use.h"
 #include "tables/restriction.h"
 #include "tables/table.h"
 #include "writeset/beside.h"
 
 static object_access_hook_type previous_object_access = NULL;
 
-/* Objects that the statements of this transaction have made or altered. */
+/* An object that a statement of this transaction has made or altered, and that has not been checked. */
+typedef struct Touched
+{
+	ObjectAddress object;
+	uint64 number; /* ascending */
+	SubTransactionId subtransaction;
+} Touched;
+
 static List *touched = NIL;
+static uint64 n_touched = 0;
+static bool check_at_commit = false;
 
 /* The extension is being dropped: its consensus tables may go. */
 bool paxos_dropping_extension = false;
 
-/* Statements that may do to a consensus table what they do. */
 bool paxos_local_statement = false;
 
 /* ------------------------------------------------------------------
@@ -76,75 +86,8 @@ consensus_behind(Oid class_id, Oid object_id)
 	return InvalidOid;
 }
 
-void
-paxos_dependents_check(void)
-{
-	List *list = touched;
-	ListCell *lc;
-	Relation depend;
-
-	/* Statements that may end transactions inside have checked their own inner
-	 * ones; nothing is left of what they touched. */
-	if (touched == NIL || !IsTransactionState() || IsAbortedTransactionBlockState())
-		return;
-	touched = NIL;
-	CommandCounterIncrement();
-	depend = table_open(DependRelationId, AccessShareLock);
-	foreach (lc, list)
-	{
-		ObjectAddress *object = lfirst(lc);
-		ScanKeyData key[2];
-		SysScanDesc scan;
-		HeapTuple tuple;
-
-		/* A default is announced by its column. */
-		if (object->classId == AttrDefaultRelationId)
-			ObjectAddressSet(*object, AttrDefaultRelationId,
-							 GetAttrDefaultOid(object->objectId, object->objectSubId));
-		if (paxos_is_temporary_function(object->classId, object->objectId))
-			continue;
-
-		ScanKeyInit(&key[0], Anum_pg_depend_classid, BTEqualStrategyNumber, F_OIDEQ,
-					ObjectIdGetDatum(object->classId));
-		ScanKeyInit(&key[1], Anum_pg_depend_objid, BTEqualStrategyNumber, F_OIDEQ,
-					ObjectIdGetDatum(object->objectId));
-		scan = systable_beginscan(depend, DependDependerIndexId, true, NULL, 2, key);
-		while (HeapTupleIsValid(tuple = systable_getnext(scan)))
-		{
-			Form_pg_depend d = (Form_pg_depend) GETSTRUCT(tuple);
-			Oid table = consensus_behind(d->refclassid, d->refobjid);
-
-			if (OidIsValid(table))
-				ereport(
-					ERROR,
-					(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-					 errmsg("%s would depend on consensus table \"%s\"",
-							getObjectDescription(object, false), get_rel_name(table)),
-					 errdetail(
-						 "A local object that depends on the table would make DDL on the table "
-						 "behave differently between nodes."),
-					 errhint("Query the table itself.  Rules, statistics objects and materialized "
-							 "views on it, views that combine it with local tables, and foreign "
-							 "keys from local tables to it are not supported.")));
-		}
-		systable_endscan(scan);
-	}
-	table_close(depend, AccessShareLock);
-}
-
-static void
-touch(Oid class_id, Oid object_id, int sub_id)
-{
-	MemoryContext old = MemoryContextSwitchTo(TopTransactionContext);
-	ObjectAddress *object = palloc(sizeof(ObjectAddress));
-
-	ObjectAddressSubSet(*object, class_id, object_id, sub_id);
-	touched = lappend(touched, object);
-	MemoryContextSwitchTo(old);
-}
-
 /*
- * The table that something going away is part of: as a relation, a trigger, a constraint, a
+ * The table that something is part of: as a relation, a trigger, a constraint, a
  * policy or a default (DROP FUNCTION CASCADE would take them along).
  */
 static Oid
@@ -191,6 +134,128 @@ table_of_part(Oid class_id, Oid object_id)
 	systable_endscan(scan);
 	table_close(catalog, AccessShareLock);
 	return OidIsValid(table) ? paxos_consensus_owner(table) : InvalidOid;
+}
+
+/* The position of the first entry with this number or a later one. */
+static int
+first_since(uint64 number)
+{
+	int i = list_length(touched);
+
+	while (i > 0 && ((Touched *) list_nth(touched, i - 1))->number >= number)
+		i--;
+	return i;
+}
+
+/*
+ * A temporary function is dropped with the table (apply/statement.c), so it may depend on the table as a whole.  One
+ * that depends on a column, constraint, index or sequence would make ALTER TABLE fail on this node.  A publication
+ * merely lists the table.
+ */
+static Oid
+table_held_by(const FormData_pg_depend *d)
+{
+	Oid table = d->refclassid == ConstraintRelationId
+					? table_of_part(d->refclassid, d->refobjid)
+					: consensus_behind(d->refclassid, d->refobjid);
+	bool whole = d->refclassid == TypeRelationId || (d->refobjid == table && d->refobjsubid == 0);
+
+	if (!OidIsValid(table) || !whole)
+		return table;
+	if (d->classid == PublicationRelRelationId || paxos_is_temporary_function(d->classid, d->objid))
+		return InvalidOid;
+	return table;
+}
+
+static void
+check_object(ObjectAddress object)
+{
+	Relation depend = table_open(DependRelationId, AccessShareLock);
+	ScanKeyData key[2];
+	SysScanDesc scan;
+	HeapTuple tuple;
+
+	/* A default is announced by its column. */
+	if (object.classId == AttrDefaultRelationId)
+		ObjectAddressSet(object, AttrDefaultRelationId,
+						 GetAttrDefaultOid(object.objectId, object.objectSubId));
+	ScanKeyInit(&key[0], Anum_pg_depend_classid, BTEqualStrategyNumber, F_OIDEQ,
+				ObjectIdGetDatum(object.classId));
+	ScanKeyInit(&key[1], Anum_pg_depend_objid, BTEqualStrategyNumber, F_OIDEQ,
+				ObjectIdGetDatum(object.objectId));
+	scan = systable_beginscan(depend, DependDependerIndexId, true, NULL, 2, key);
+	while (HeapTupleIsValid(tuple = systable_getnext(scan)))
+	{
+		Oid table = table_held_by((Form_pg_depend) GETSTRUCT(tuple));
+
+		if (OidIsValid(table))
+			ereport(
+				ERROR,
+				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+				 errmsg("%s would depend on consensus table \"%s\"",
+						getObjectDescription(&object, false), get_rel_name(table)),
+				 errdetail("A local object that depends on the table would make DDL on the table "
+						   "behave differently between nodes."),
+				 errhint("Query the table itself.  Rules, statistics objects and materialized "
+						 "views on it, views that combine it with local tables, and foreign "
+						 "keys from local tables to it are not supported.")));
+	}
+	systable_endscan(scan);
+	table_close(depend, AccessShareLock);
+}
+
+/* CREATE PUBLICATION does not announce its entries, whose row filters have dependencies. */
+static void
+check_publication(const ObjectAddress *publication)
+{
+	ListCell *lc;
+
+	foreach (lc, paxos_object_uses(paxos_object_parts(publication)))
+		check_object(((PaxosUse *) lfirst(lc))->user);
+}
+
+uint64
+paxos_dependents_begin(const Node *statement)
+{
+	/* It commits the new index long before it ends. */
+	if (IsA(statement, IndexStmt) && ((const IndexStmt *) statement)->concurrent)
+		check_at_commit = true;
+	return n_touched;
+}
+
+/*
+ * The objects of an outer statement are left to that.  Its functions could catch the error, and its dependencies may
+ * not have been recorded yet.
+ */
+void
+paxos_dependents_check(uint64 began)
+{
+	if (touched == NIL || !IsTransactionState() || IsAbortedTransactionBlockState())
+		return;
+	CommandCounterIncrement();
+	for (int i = first_since(began); i < list_length(touched); i++)
+	{
+		const Touched *entry = list_nth(touched, i);
+
+		if (entry->object.classId == PublicationRelationId)
+			check_publication(&entry->object);
+		else
+			check_object(entry->object);
+	}
+	touched = list_truncate(touched, first_since(began));
+}
+
+static void
+touch(Oid class_id, Oid object_id, int sub_id)
+{
+	MemoryContext old = MemoryContextSwitchTo(TopTransactionContext);
+	Touched *entry = palloc(sizeof(Touched));
+
+	ObjectAddressSubSet(entry->object, class_id, object_id, sub_id);
+	entry->number = n_touched++;
+	entry->subtransaction = GetCurrentSubTransactionId();
+	touched = lappend(touched, entry);
+	MemoryContextSwitchTo(old);
 }
 
 static void
@@ -249,25 +314,30 @@ object_access(ObjectAccessType access, Oid class_id, Oid object_id, int sub_id, 
 			paxos_refuse(table, "a schema change or a change of owner", NULL);
 	}
 	/* A large object depends on nothing, and one statement may make millions. */
-	if (class_id != PublicationRelRelationId && class_id != LargeObjectRelationId)
+	if (class_id != LargeObjectRelationId)
 		touch(class_id, object_id, class_id == AttrDefaultRelationId ? sub_id : 0);
 }
 
-/* The memory goes with the transaction. */
 static void
-forget_touched(XactEvent event, void *arg)
+at_transaction_end(XactEvent event, void *arg)
 {
+	if (event == XACT_EVENT_PRE_COMMIT && check_at_commit)
+		paxos_dependents_check(0);
 	if (event == XACT_EVENT_COMMIT || event == XACT_EVENT_ABORT || event == XACT_EVENT_PREPARE)
-		touched = NIL;
+	{
+		touched = NIL; /* the memory goes with the transaction */
+		check_at_commit = false;
+	}
 }
 
-/* A subtransaction that rolls back takes its objects with it. */
+/* A subtransaction that rolls back takes its own objects with it, and no others. */
 static void
 forget_touched_inside(SubXactEvent event, SubTransactionId my_subid, SubTransactionId parent_subid,
 					  void *arg)
 {
-	if (event == SUBXACT_EVENT_ABORT_SUB)
-		touched = NIL;
+	while (event == SUBXACT_EVENT_ABORT_SUB && touched != NIL &&
+		   ((Touched *) llast(touched))->subtransaction >= my_subid)
+		touched = list_delete_last(touched);
 }
 
 void
@@ -275,6 +345,6 @@ paxos_dependents_install_hook(void)
 {
 	previous_object_access = object_access_hook;
 	object_access_hook = object_access;
-	RegisterXactCallback(forget_touched, NULL);
+	RegisterXactCallback(at_transaction_end, NULL);
 	RegisterSubXactCallback(forget_touched_inside, NULL);
 }

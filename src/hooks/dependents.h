@@ -5,17 +5,20 @@
 #ifndef PAXOS_HOOKS_DEPENDENTS_H
 #define PAXOS_HOOKS_DEPENDENTS_H
 
+#include "nodes/nodes.h"
+
 /* The extension is being dropped: its consensus tables may go. */
 extern bool paxos_dropping_extension;
 
-/* Statements that may do to a consensus table what they do. */
+/* The innermost statement is one that may alter a consensus table on this node alone, such as VACUUM. */
 extern bool paxos_local_statement;
 
 /*
  * What the statement has made or altered: an object of this node alone that depends on a consensus
- * table is refused.
+ * table is refused.  'began' is the result of the first call, made before the statement.
  */
-extern void paxos_dependents_check(void);
+extern uint64 paxos_dependents_begin(const Node *statement);
+extern void paxos_dependents_check(uint64 began);
 extern void paxos_dependents_install_hook(void);
 
 #endif /* PAXOS_HOOKS_DEPENDENTS_H */

@@ -282,6 +282,44 @@ show_to_others(const PaxosUtility *done)
 	AtEOXact_GUC(true, nest_level);
 }
 
+/* Send the statement through the log, refuse it, or execute it on this node. */
+static void
+route_statement(PaxosUtility *u)
+{
+	Node *parse = u->pstmt->utilityStmt;
+	uint64 began;
+
+	paxos_utility_looks_at(u->query_string);
+	if (paxos_object_statement(u) || paxos_policy_statement(u) || paxos_alter_statement(u))
+	{
+		show_to_others(u);
+		return;
+	}
+	if (is_local_statement(parse))
+	{
+		/* rows that have no key are known by their place */
+		if (IsA(parse, ClusterStmt) && paxos_writeset_active())
+			ereport(ERROR, (errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+							errmsg("cannot CLUSTER in a transaction that changes consensus "
+								   "tables")));
+		paxos_local_statement = true;
+		paxos_utility_next(u);
+		return;
+	}
+	if (paxos_handle_statement(u))
+	{
+		show_to_others(u);
+		return;
+	}
+
+	began = paxos_dependents_begin(parse);
+	if (paxos_changes_nothing_local(parse))
+		paxos_utility_next(u);
+	else
+		paxos_beside_run(u);
+	paxos_dependents_check(began);
+}
+
 static void
 process_utility(PlannedStmt *pstmt, const char *query_string, bool read_only_tree,
 				ProcessUtilityContext context, ParamListInfo params, QueryEnvironment *query_env,
@@ -290,6 +328,7 @@ process_utility(PlannedStmt *pstmt, const char *query_string, bool read_only_tre
 	PaxosUtility u = {pstmt, query_string, read_only_tree, context, params, query_env, dest, qc};
 	Node *parse = pstmt->utilityStmt;
 	int cluster;
+	bool was_local;
 
 	if (paxos_trying)
 		paxos_user_code_check_statement(pstmt, query_string);
@@ -386,45 +425,18 @@ process_utility(PlannedStmt *pstmt, const char *query_string, bool read_only_tre
 		return;
 	}
 
-	paxos_utility_looks_at(query_string);
-	if (paxos_object_statement(&u) || paxos_policy_statement(&u) || paxos_alter_statement(&u))
+	/* Maintenance runs users' functions, whose statements get none of its exemptions. */
+	was_local = paxos_local_statement;
+	paxos_local_statement = false;
+	PG_TRY();
 	{
-		show_to_others(&u);
-		return;
+		route_statement(&u);
 	}
-	if (is_local_statement(parse))
+	PG_FINALLY();
 	{
-		bool saved = paxos_local_statement;
-
-		/* rows that have no key are known by their place */
-		if (IsA(parse, ClusterStmt) && paxos_writeset_active())
-			ereport(ERROR, (errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-							errmsg("cannot CLUSTER in a transaction that changes consensus "
-								   "tables")));
-		paxos_local_statement = true;
-		PG_TRY();
-		{
-			paxos_utility_next(&u);
-		}
-		PG_FINALLY();
-		{
-			paxos_local_statement = saved;
-		}
-		PG_END_TRY();
-		return;
+		paxos_local_statement = was_local;
 	}
-
-	if (paxos_handle_statement(&u))
-	{
-		show_to_others(&u);
-		return;
-	}
-	if (paxos_changes_nothing_local(parse))
-		paxos_utility_next(&u);
-	else
-		paxos_beside_run(&u);
-
-	paxos_dependents_check();
+	PG_END_TRY();
 }
 
 static void
