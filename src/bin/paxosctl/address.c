@@ -34,6 +34,30 @@ is_loopback(const char *host)
 		   (is_ip_address(host) && starts_with(host, "127."));
 }
 
+bool
+can_listen_on(const char *host)
+{
+	struct addrinfo hints = {.ai_flags = AI_PASSIVE, .ai_socktype = SOCK_STREAM};
+	struct addrinfo *found;
+	bool bound = false;
+
+	if (equal(host, "*"))
+		return true;
+	if (getaddrinfo(host, "0", &hints, &found) != 0)
+		return false;
+	for (const struct addrinfo *a = found; a != NULL && !bound; a = a->ai_next)
+	{
+		int fd = socket(a->ai_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
+
+		if (fd < 0)
+			continue;
+		bound = bind(fd, a->ai_addr, a->ai_addrlen) == 0;
+		close(fd);
+	}
+	freeaddrinfo(found);
+	return bound;
+}
+
 /* Only these characters can be in a certificate. */
 static bool
 is_host_name(const char *host)

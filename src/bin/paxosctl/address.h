@@ -30,6 +30,9 @@ extern bool same_address(Address a, Address b);
 /* The connection string of a member that was set up by paxosctl. */
 extern const char *node_conninfo(Address address, const char *database);
 
+/* Could a server on this machine have this item in listen_addresses? */
+extern bool can_listen_on(const char *host);
+
 extern bool is_ip_address(const char *host);
 extern bool is_loopback(const char *host);
 

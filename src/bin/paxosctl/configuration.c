@@ -162,6 +162,12 @@ want_witness(void)
 
 	if (!options.witness && !is_ours(configured("paxos.witness")))
 		return false;
+
+	/* An earlier run had --witness.  That can be taken back until the server is added. */
+	if (!options.witness &&
+		(extension_schema(server.conn) == NULL ||
+		 query_value(server.conn, "SELECT 1 FROM paxos.node", NO_PARAMETERS) == NULL))
+		return is_witness;
 	want("paxos.witness", "on");
 	return !is_witness;
 }
@@ -177,6 +183,12 @@ listens_for(const char *item, const char *host)
 		   (equal(host, "localhost") && is_loopback(item));
 }
 
+static bool
+is_unusable(const char *item, const char *unused)
+{
+	return strpbrk(item, " \t\n") != NULL || !can_listen_on(item);
+}
+
 /*
  * A server that listens on loopback only gets "*", not its host name.  Many machines resolve their
  * own name to a loopback address, or to one of a NAT gateway.
@@ -188,6 +200,9 @@ want_listen_addresses(const char *host)
 	const char *value =
 		is_on_command_line("listen_addresses") ? running : configured("listen_addresses").value;
 
+	if (options.listen != NULL && any_item(options.listen, is_unusable, NULL))
+		fail(EXIT_USAGE, NULL, "Give addresses of this machine, separated by commas.",
+			 "cannot listen on \"%s\"", options.listen);
 	if (options.listen != NULL)
 		value = options.listen;
 	else if (!any_item(value, listens_for, host))

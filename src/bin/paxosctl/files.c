@@ -61,6 +61,7 @@ write_file(const char *path, const char *text)
 	const char *target = resolved != NULL ? resolved : path;
 	const char *temporary = format("%s.paxosctl-new", target);
 	struct stat old;
+	mode_t mode = starts_with(path, OWN_DIRECTORY "/") ? 0600 : 0644;
 	FILE *file;
 	int fd;
 
@@ -68,7 +69,7 @@ write_file(const char *path, const char *text)
 	fd = open(temporary, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, S_IRUSR | S_IWUSR);
 	if (fd < 0 || (file = fdopen(fd, "w")) == NULL)
 		fail_system("could not create file \"%s\"", temporary);
-	if ((stat(target, &old) == 0 && fchmod(fd, old.st_mode & 0777) != 0) ||
+	if (fchmod(fd, stat(target, &old) == 0 ? old.st_mode & 0777 : mode) != 0 ||
 		fputs(text, file) == EOF || fflush(file) != 0 || fsync(fd) != 0 || fclose(file) != 0)
 		fail_system("could not write file \"%s\"", temporary);
 	if (rename(temporary, target) != 0)

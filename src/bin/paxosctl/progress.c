@@ -116,6 +116,6 @@ wait_until_caught_up(bool voter)
 		PQclear(row);
 		pause_briefly();
 	}
-	if (!options.witness)
+	if (!equal(server_setting("paxos.witness"), "on"))
 		execute(server.conn, "SELECT %s.paxos_barrier()", extension_schema(server.conn));
 }

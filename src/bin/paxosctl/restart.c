@@ -8,6 +8,8 @@
  */
 #include <errno.h>
 #include <fcntl.h>
+#include <grp.h>
+#include <pwd.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -63,6 +65,29 @@ log_file(void)
 	return format("%s/server.log", server.data_directory);
 }
 
+/*
+ * pg_ctl repeats the server's command line.  A relative -D in it would not be found from here, so it is
+ * followed by an absolute one.  -D names the directory of postgresql.conf, unless config_file is given.
+ */
+static const char *
+pg_ctl_options(void)
+{
+	const char *line = read_file("postmaster.opts");
+	const char *arguments = line != NULL ? strstr(line, " \"") : NULL;
+	const char *directory = NULL;
+
+	for (const char *at = arguments; at != NULL && (at = strstr(at, " \"-D\" \"")) != NULL; at++)
+		directory = at + strlen(" \"-D\" \"");
+	if (directory == NULL || directory[0] == '/')
+		return "";
+	directory =
+		strstr(arguments, "config_file=") != NULL || strstr(arguments, "config-file=") != NULL
+			? server.data_directory
+			: directory_of(server_setting("config_file"));
+	return format(" --options=%s",
+				  quote_shell(format("%s -D %s", trimmed(arguments), quote_shell(directory))));
+}
+
 static Restart
 choose_restart(void)
 {
@@ -80,11 +105,11 @@ choose_restart(void)
 	if (systemd_unit() != NULL)
 		return (Restart){NULL, false};
 	return (Restart){
-		format("%s restart --silent --mode=fast --timeout=600 --pgdata=%s --log=%s",
+		format("%s restart --silent --mode=fast --timeout=600 --pgdata=%s --log=%s%s",
 			   quote_shell(query_value(
 				   server.conn, "SELECT setting || '/pg_ctl' FROM pg_config WHERE name = 'BINDIR'",
 				   NO_PARAMETERS)),
-			   quote_shell(server.data_directory), quote_shell(log_file())),
+			   quote_shell(server.data_directory), quote_shell(log_file()), pg_ctl_options()),
 		false};
 }
 
@@ -96,6 +121,15 @@ started_by_root(void)
 	uid_t saved;
 
 	return getresuid(&real, &effective, &saved) == 0 && saved == 0;
+}
+
+static bool
+become_root(void)
+{
+	const struct passwd *root = getpwuid(0);
+
+	return root != NULL && setresuid(0, 0, 0) == 0 && setgid(root->pw_gid) == 0 &&
+		   initgroups(root->pw_name, root->pw_gid) == 0 && setenv("HOME", root->pw_dir, 1) == 0;
 }
 
 /* The server would inherit these, and use them for its connections to the other members. */
@@ -138,7 +172,7 @@ become_restart_command(const Restart *restart)
 	/* Without setresuid(), exec overwrites the saved user ID, and root is gone for good. */
 	if (nothing >= 0 && dup2(nothing, STDIN_FILENO) >= 0 &&
 		dup2(STDERR_FILENO, STDOUT_FILENO) >= 0 && chdir("/") == 0 &&
-		(!restart->as_caller || !started_by_root() || (setresuid(0, 0, 0) == 0 && setgid(0) == 0)))
+		(!restart->as_caller || !started_by_root() || become_root()))
 		execl("/bin/sh", "sh", "-c", restart->command, (char *) NULL);
 	note("paxosctl: error: could not run \"%s\": %s", restart->command, strerror(errno));
 	_exit(EXIT_ERROR);
@@ -161,9 +195,11 @@ restart_step(const void *argument)
 	if (child < 0 || waitpid(child, &status, 0) != child)
 		fail_system("could not run \"%s\"", restart->command);
 	if (status != 0)
-		fail(EXIT_RESTART_NEEDED, format("The command was: %s", restart->command),
-			 "See the server log.  Restart the server, then repeat this command.",
-			 "could not restart the server");
+		fail(
+			EXIT_RESTART_NEEDED, format("The command was: %s", restart->command),
+			"See the server log, and check paxosctl.conf next to postgresql.conf.  Start the server, "
+			"then repeat this command.",
+			"could not restart the server");
 	reconnect();
 	if (equal(started, query_value(server.conn, started_query, NO_PARAMETERS)))
 		fail(EXIT_RESTART_NEEDED, format("The command was: %s", restart->command),

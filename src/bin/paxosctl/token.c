@@ -126,6 +126,9 @@ read_token(void)
 
 	if (text != NULL && options.token_file != NULL)
 		fail(EXIT_USAGE, NULL, NULL, "cannot specify both a token and --token-file");
+	if (options.token_file != NULL && strstr(options.token_file, PREFIX) != NULL)
+		fail(EXIT_USAGE, NULL, "Omit the option, and enter the token when you are asked for it.",
+			 "--token-file needs the name of a file, not a token");
 	if (options.token_file != NULL && (text = read_file(options.token_file)) == NULL)
 		fail_system("could not open file \"%s\"", options.token_file);
 	if (text == NULL || equal(text, "-"))

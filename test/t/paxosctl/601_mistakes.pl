@@ -28,6 +28,7 @@ ctl_fails($n1, ['init'], 2, qr/--dbname/, 'no database');
 ctl_fails($n1, [qw(status --restart)], 2, qr/has no option --restart/, 'an option of another command');
 ctl_fails($n1, [ @init, '-D', $n1->{dir} ], 6, qr/could not find a running server/, 'a wrong data directory');
 ctl_fails($n1, [ @init, '-U', 'web' ], 1, qr/not a superuser/, 'an ordinary role', env => { PGPASSWORD => 'web' });
+ctl_fails($n1, [ @init, '--listen', '127.0.0.1 127.0.0.2' ], 2, qr/cannot listen.*commas/s, 'a list without commas');
 is(paxosctl($n1, [ @init, '--address', 'a b', '--json' ])->{json}{error}{message}, 'invalid address "a b"', 'an error in JSON');
 like(ctl_ok($n1, [ @init, '--restart', '--dry-run' ], 'a dry run')->{err}, qr/would:.*pg_stat_statements, paxos_ext.*ALTER SYSTEM RESET.*restart the server/s, 'lists the changes');
 is(footprint($n1), $before, 'none of these has changed anything');
@@ -51,6 +52,7 @@ my $token = invite($n1);
 ctl_fails($n1, \@join, 1, qr/already a member.*has not been used/s, 'join on the wrong server', input => $token);
 $before = footprint($n2);
 ctl_fails($n2, \@join, 7, qr/incomplete or damaged/, 'half a token', input => substr($token, 0, 80));
+unlike(ctl_fails($n2, [ @join, '--token', $token ], 2, qr/name of a file/, 'an option that does not exist')->{err}, qr/paxos1_/, 'does not print the token');
 PaxosCluster::poll('expiry', sub { psql($n1, 'app', "SELECT now() > '$expiring->{expires}'") eq 't' });
 ctl_fails($n2, \@join, 7, qr/has expired.*paxosctl invite/s, 'an expired token', input => $expiring->{token});
 ctl_ok($n2, [ @join, '--dry-run', $token ], 'a dry run of join');
@@ -62,8 +64,13 @@ psql($n2, 'postgres', 'DROP DATABASE app');
 
 # ---- a join that is interrupted ----
 
-ctl_fails($n2, [ 'join', @here, '--restart-command', 'kill -KILL $PPID' ], 137, qr/will:/, 'join is killed before the restart', input => $token);
+ctl_fails($n2, [ 'join', @here, '--witness', '--restart-command', 'kill -KILL $PPID' ], 137, qr/will:/, 'join is killed before the restart', input => $token);
 ctl_fails($n3, \@join, 7, qr/already been used.*another server/s, 'its token is of no use to another server', input => $token);
+
+# The next run has no --witness, and finds a server that was started with a relative path.
+$n2->stop;
+$n2->{running} = 1;
+finish_program(start_program($n2, [ 'env', '-C', $n2->{dir}, qw(pg_ctl start -w -t 120 -D data -l server.log) ]));
 
 # The owner of this table is missing on the new server, so the snapshot cannot be loaded.
 psql($n1, 'app', 'CREATE TABLE seat (id int PRIMARY KEY) USING paxos; ALTER TABLE seat OWNER TO web; INSERT INTO seat VALUES (1)');
