@@ -159,9 +159,11 @@ static bool
 want_witness(void)
 {
 	bool is_witness = equal(server_setting("paxos.witness"), "on");
+	Configured now = configured("paxos.witness");
 
-	if (!options.witness && !is_ours(configured("paxos.witness")))
-		return false;
+	/* If no file has the setting any more, an earlier run has removed it without a restart. */
+	if (!options.witness && !is_ours(now))
+		return is_witness && now.file == NULL && !is_on_command_line("paxos.witness");
 
 	/* An earlier run had --witness.  That can be taken back until the server is added. */
 	if (!options.witness &&

@@ -246,7 +246,9 @@ plan_join(const char *state)
 		plan_role_copy(&sponsor);
 	if (!added)
 		plan_add(add_step, NULL, "add this server to the cluster as a %s",
-				 sponsor.voter ? "voter" : "non-voting member");
+				 options.witness ? "witness"
+				 : sponsor.voter ? "voter"
+								 : "non-voting member");
 	plan_add(wait_step, NULL, "wait until it has the cluster's data");
 	if (old_name != NULL)
 		plan_add(remove_step, NULL, "remove member \"%s\" (first, if it is down)", old_name);

@@ -3,7 +3,8 @@
  *	  Waiting for a joining node to catch up.
  *
  * The node loads a snapshot and follows the log on its own.  This file only watches, so interrupting
- * it does no harm.  A terminal gets a progress bar; a log gets a line for each phase.
+ * it does no harm.  A terminal gets a progress bar; a log gets a line for each phase,
+ * until an error makes the node start over.
  */
 #include <stdio.h>
 #include <unistd.h>
@@ -94,7 +95,7 @@ wait_until_caught_up(bool voter)
 		}
 		if (terminal)
 			draw_bar(row, done);
-		else if (!done && phase(row) != last_phase)
+		else if (!done && last_error == NULL && phase(row) != last_phase)
 			note("%s", last_phase = phase(row));
 		if (position > furthest || (error == NULL && equal(field(row, 0, "snapshot"), "finishing")))
 			deadline = seconds_now() + (double) options.timeout;
