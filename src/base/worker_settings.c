@@ -100,6 +100,12 @@ static const Setting settings[] = {
 	{"paxos.connection_lock", WORKERS | GIVEN,
 	 ""}, /* too late for the first statement: see there */
 	{"paxos.ddl", WORKERS | GIVEN, "tables"},
+	{"paxos.row_locks", WORKERS | GIVEN, "local"},
+	{"paxos.table_locks", WORKERS | GIVEN, "local"},
+	{"paxos.transparent_reads", WORKERS | GIVEN, "off"},
+	{"paxos.sequences", WORKERS | GIVEN, "interleaved"},
+	{"paxos.report_read_only", AS_IT_IS, "nodes do not ask"},
+	{"paxos.advisory_lock_upgrade", AS_IT_IS, "for users' triggers"},
 	{"paxos.fence", WORKERS | GIVEN, ""},
 	{"paxos.session_token", WORKERS | GIVEN, ""},
 	{"paxos.statement_timeout", AS_IT_IS, "workers set their own; peers have a minimum"},

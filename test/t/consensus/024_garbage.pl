@@ -57,6 +57,12 @@ my %known = (
 	hand_over => { good => [ @head, $low ], lie => [qw(ballot)] },
 	forward => { good => [ @head, 1, 'true', "'{}'", 0 ] },
 	forward_batches => { good => [ "'\\x00'" ], fails => '08P01|22004' },		# and 302 of this
+	deliver_messages => { good => [ "'\\x00'" ], fails => '08P01' },
+	lock_table => { good => [ @head, 1, 1, 0, 0, 1, 'false', 'true' ], any => [qw(relation)], fails => '00000|22003|22004|22023|55000|0A000' },
+	unlock_tables => { good => [ @head, 1, 'false' ] },
+	sequence_next => { good => [ @head, 0, 1 ], fails => '00000|22003|22004|55000|0A000' },		# not at random: it waits for that slot
+	map({ $_ => { good => [ "'none'", "'x'" ], fails => '42501' } } qw(claim_invitation redeem_invitation)),
+	close_invitation => { good => [ "'none'" ], fails => '42501' },
 	fetch => { good => [ @head, 1, 2, 1000 ] },
 	caught_up => { good => [ @head, 1, 100 ] },
 	check_statement => { good => [ @head, "'public'", "'node'", 'NULL', "'{t}'" ], any => [qw(schema owner table_id)] },
@@ -98,9 +104,12 @@ my %known = (
 	pg_notify => { good => [ "'x'", "''" ], fails => '00000|22023' },
 	map({ $_ => { good => [ 1, 0 ], any => [qw(key called)], fails => '00000|22023' } } qw(advisory_lock advisory_try)),
 	map({ $_ => { good => [ 1, 1, 0 ], any => [qw(key1 key2 called)], fails => '00000|22023' } } qw(advisory_lock_pair advisory_try_pair)),
+	map({ $_ => { good => [ "'pg_class'" ], fails => '00000|42809|42501' } } qw(nextval currval refresh_sequence)),
+	lastval => { good => [], fails => '55000' },
 	member_kind => { good => [ $node ], any => [qw(node_id)], fails => '00000' },
 	function_depends_on => { good => [ "'lower(text)'" ], any => [qw(function)] },
-	map { $_ => { good => [] } } qw(find_unportable_definitions member_reports member_status more_node_stats node_alarms node_latencies node_stats node_status session_waits snapshot_status));
+	map { $_ => { good => [] } } qw(lock_wait_status member_conninfos role_definitions row_lock_manager),
+	  qw(find_unportable_definitions member_reports member_status more_node_stats node_alarms node_latencies node_stats node_status session_waits snapshot_status));
 
 # name, kind, strict, then each input argument as name:type (not those a procedure answers with)
 my @found = split /\n/, $n->sql(<<'SQL');
