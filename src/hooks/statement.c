@@ -14,6 +14,7 @@
 #include "access/table.h"
 #include "access/tableam.h"
 #include "access/xact.h"
+#include "catalog/dependency.h"
 #include "catalog/namespace.h"
 #include "catalog/objectaddress.h"
 #include "catalog/pg_class.h"
@@ -21,10 +22,13 @@
 #include "commands/defrem.h"
 #include "commands/extension.h"
 #include "miscadmin.h"
+#include "storage/lock.h"
 #include "tcop/utility.h"
+#include "utils/acl.h"
 #include "utils/lsyscache.h"
 #include "utils/rel.h"
 
+#include "base/compat.h"
 #include "base/settings.h"
 #include "base/stand_aside.h"
 #include "base/idle_node.h"
@@ -382,9 +386,15 @@ lock_whole(LockStmt *stmt)
 	{
 		RangeVar *rv = lfirst(lc);
 		Oid table = owner_of_name(rv);
+		LOCKTAG tag;
 		ListCell *lt;
 
 		if (!OidIsValid(table) || paxos_table_id(table) == 0)
+			continue;
+
+		/* While the statement waited, the name can have come to mean a table that it has not locked. */
+		SET_LOCKTAG_RELATION(tag, MyDatabaseId, table);
+		if (!PaxosLockHeldByMe(&tag, stmt->mode))
 			continue;
 
 		/* With its partitions; and itself, so that it gets no other. */
@@ -499,23 +509,43 @@ paxos_changes_nothing_local(Node *parse)
 	}
 }
 
-/* A partitioned table is told by no trigger, but may own the sequence of its partitions. */
-static void
-restart_sequences(List *relations)
+static List *
+tables_named(List *relations)
 {
+	List *tables = NIL;
 	ListCell *lc;
-	ListCell *lt;
 
 	foreach (lc, relations)
 	{
 		Oid table = owner_of_name(lfirst(lc));
 
-		if (!OidIsValid(table))
+		if (OidIsValid(table))
+			tables = lappend_oid(tables, table);
+	}
+	return tables;
+}
+
+/*
+ * A partitioned table is told by no trigger, but may own the sequence of its partitions.  PostgreSQL has looked up
+ * the names by itself, and can have checked the privileges of other tables, so those of 'role' are checked again.
+ */
+static void
+restart_sequences(List *tables, Oid role)
+{
+	ListCell *lc;
+	ListCell *lt;
+
+	foreach (lc, tables)
+	{
+		if (pg_class_aclcheck(lfirst_oid(lc), role, ACL_TRUNCATE) != ACLCHECK_OK)
 			continue;
-		foreach (lt, find_all_inheritors(table, NoLock, NULL))
+		foreach (lt, find_all_inheritors(lfirst_oid(lc), NoLock, NULL))
 		{
-			if (get_rel_relkind(lfirst_oid(lt)) == RELKIND_PARTITIONED_TABLE)
-				paxos_writeset_truncates(lfirst_oid(lt));
+			Oid table = lfirst_oid(lt);
+
+			if (get_rel_relkind(table) == RELKIND_PARTITIONED_TABLE &&
+				(getOwnedSequences(table) == NIL || PaxosOwnsRelation(table, role)))
+				paxos_writeset_truncates(table);
 		}
 	}
 }
@@ -527,6 +557,8 @@ restart_sequences(List *relations)
 static void
 truncate_tables(PaxosUtility *u, TruncateStmt *stmt)
 {
+	Oid role = GetUserId();
+	List *tables;
 	bool before;
 	ListCell *lc;
 
@@ -542,13 +574,14 @@ truncate_tables(PaxosUtility *u, TruncateStmt *stmt)
 			paxos_writeset_local();
 	}
 	paxos_lock_for_truncate(stmt);
+	tables = tables_named(stmt->relations); /* now, because a trigger can change the search path */
 	before = paxos_writeset_restarts(stmt->restart_seqs);
 	paxos_truncating++;
 	PG_TRY();
 	{
 		paxos_utility_next(u);
 		if (stmt->restart_seqs)
-			restart_sequences(stmt->relations);
+			restart_sequences(tables, role);
 	}
 	PG_FINALLY();
 	{
