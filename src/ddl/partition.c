@@ -220,6 +220,8 @@ create_partition(PaxosUtility *u, void *arg)
 	paxos_ddl_begin_statement(u, "CREATE TABLE ... PARTITION OF a consensus table");
 
 	nsp = RangeVarGetCreationNamespace(stmt->relation);
+	if (isAnyTempNamespace(nsp))
+		paxos_ddl_not_supported("TEMPORARY", NULL);
 	if (stmt->if_not_exists && OidIsValid(get_relname_relid(stmt->relation->relname, nsp)))
 	{
 		paxos_ddl_notice_exists(stmt->relation->relname);
