@@ -178,7 +178,7 @@ draws_from_all(const PaxosDdlOp *op, const AlterTableCmd *cmd)
  * another: each node names its sequences by itself.
  */
 static Oid
-take_sequence(Oid table, AttrNumber attnum, const char *name)
+take_sequence(const PaxosDdlOp *op, Oid table, AttrNumber attnum, const char *name)
 {
 	Oid nsp = get_rel_namespace(table);
 	Oid existing = paxos_ddl_holder_of_name(name, nsp);
@@ -213,8 +213,12 @@ take_sequence(Oid table, AttrNumber attnum, const char *name)
 	}
 	table_close(rel, NoLock);
 
-	/* one of all nodes: it is no more, here or elsewhere, whoever could not take it */
-	if (OidIsValid(existing) && paxos_object_id(RelationRelationId, existing) != 0)
+	/*
+	 * A replicated sequence that the statement gives to the column stops being an object of its own, also on a node
+	 * that could not take it.  Any other holder of the name is left alone.
+	 */
+	if (OidIsValid(existing) && paxos_object_id(RelationRelationId, existing) != 0 &&
+		(sequence == existing || (op->flags & PAXOS_DDL_REPLACE) != 0))
 	{
 		paxos_object_forget(paxos_object_id(RelationRelationId, existing));
 		CommandCounterIncrement();
@@ -226,7 +230,7 @@ take_sequence(Oid table, AttrNumber attnum, const char *name)
 }
 
 static Node *
-bind_sequence(AlterTableCmd *cmd, Oid table, const char *name)
+bind_sequence(const PaxosDdlOp *op, AlterTableCmd *cmd, Oid table, const char *name)
 {
 	AttrNumber attnum = get_attnum(table, cmd->name);
 	Oid sequence = paxos_ddl_sequence_of(table, attnum);
@@ -240,7 +244,7 @@ bind_sequence(AlterTableCmd *cmd, Oid table, const char *name)
 			sequence = paxos_ddl_sequence_of(lfirst_oid(lc), get_attnum(lfirst_oid(lc), cmd->name));
 	}
 	if (!OidIsValid(sequence))
-		sequence = take_sequence(table, attnum, name);
+		sequence = take_sequence(op, table, attnum, name);
 	stmt = (AlterTableStmt *) paxos_ddl_parse_one(
 		psprintf(
 			"ALTER TABLE x ALTER COLUMN x SET DEFAULT pg_catalog.nextval(%s::pg_catalog.regclass)",
@@ -331,7 +335,7 @@ bind_alter(const PaxosDdlOp *op, AlterTableStmt *stmt, Oid table, Oid made)
 								   get_rel_name(table)),
 							paxos_err_decided()));
 		if (own_sequence_named(cmd) != NULL && !draws_from_all(op, cmd))
-			cmd->def = bind_sequence(cmd, table, own_sequence_named(cmd));
+			cmd->def = bind_sequence(op, cmd, table, own_sequence_named(cmd));
 		if (cmd->subtype == AT_AttachPartition || cmd->subtype == AT_DetachPartition)
 			bind_partition(op, castNode(PartitionCmd, cmd->def), made,
 						   stmt->objtype == OBJECT_INDEX);
