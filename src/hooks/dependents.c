@@ -147,10 +147,46 @@ first_since(uint64 number)
 	return i;
 }
 
+/* A consensus table that a function depends on, or InvalidOid. */
+static Oid
+table_used_by(Oid function)
+{
+	Relation depend = table_open(DependRelationId, AccessShareLock);
+	ScanKeyData key[2];
+	SysScanDesc scan;
+	HeapTuple tuple;
+	Oid table = InvalidOid;
+
+	ScanKeyInit(&key[0], Anum_pg_depend_classid, BTEqualStrategyNumber, F_OIDEQ,
+				ObjectIdGetDatum(ProcedureRelationId));
+	ScanKeyInit(&key[1], Anum_pg_depend_objid, BTEqualStrategyNumber, F_OIDEQ,
+				ObjectIdGetDatum(function));
+	scan = systable_beginscan(depend, DependDependerIndexId, true, NULL, 2, key);
+	while (!OidIsValid(table) && HeapTupleIsValid(tuple = systable_getnext(scan)))
+	{
+		Form_pg_depend d = (Form_pg_depend) GETSTRUCT(tuple);
+
+		table = consensus_behind(d->refclassid, d->refobjid);
+	}
+	systable_endscan(scan);
+	table_close(depend, AccessShareLock);
+	return table;
+}
+
+static bool
+is_unused_temporary_function(Oid class_id, Oid object_id)
+{
+	ObjectAddress function;
+
+	ObjectAddressSet(function, class_id, object_id);
+	return paxos_is_temporary_function(class_id, object_id) &&
+		   paxos_object_uses(list_make1(&function)) == NIL;
+}
+
 /*
  * A temporary function is dropped with the table (apply/statement.c), so it may depend on the table as a whole.  One
- * that depends on a column, constraint, index or sequence would make ALTER TABLE fail on this node.  A publication
- * merely lists the table.
+ * that depends on a column, constraint, index or sequence would make ALTER TABLE fail on this node.  Nothing may depend
+ * on such a function in turn, or the learner would wait for its lock.  A publication merely lists the table.
  */
 static Oid
 table_held_by(const FormData_pg_depend *d)
@@ -160,9 +196,12 @@ table_held_by(const FormData_pg_depend *d)
 					: consensus_behind(d->refclassid, d->refobjid);
 	bool whole = d->refclassid == TypeRelationId || (d->refobjid == table && d->refobjsubid == 0);
 
+	if (paxos_is_temporary_function(d->refclassid, d->refobjid))
+		return table_used_by(d->refobjid);
 	if (!OidIsValid(table) || !whole)
 		return table;
-	if (d->classid == PublicationRelRelationId || paxos_is_temporary_function(d->classid, d->objid))
+	if (d->classid == PublicationRelRelationId ||
+		is_unused_temporary_function(d->classid, d->objid))
 		return InvalidOid;
 	return table;
 }
