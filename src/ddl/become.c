@@ -190,32 +190,44 @@ check_table(Relation rel)
 								"Drop it, and add it again between consensus tables afterwards.");
 	if (has_user_trigger(rel))
 		paxos_ddl_not_supported("a trigger", "Drop it, and create it again afterwards.");
+	paxos_ddl_check_column_names(relid);
 	paxos_ddl_check_parts(relid);
 }
 
+static bool
+is_constraint_of(Oid constraint, Oid relid)
+{
+	char *name = get_constraint_name(constraint);
+
+	return name != NULL && get_relation_constraint_oid(relid, name, true) == constraint;
+}
+
 /*
- * Nothing else of this node may hang on it: DROP TABLE at a slot would be refused here
- * alone.
+ * Nothing else of this node may hang on it, its row type, its indexes or its sequences: DROP TABLE at a
+ * slot would be refused here alone.
  */
 static void
 check_dependents(Oid relid)
 {
 	Relation depend = table_open(DependRelationId, AccessShareLock);
 	Oid type = get_rel_type_id(relid);
-	ObjectAddress parts[] = {{RelationRelationId, relid, 0},
-							 {TypeRelationId, type, 0},
-							 {TypeRelationId, get_array_type(type), 0}};
+	Relation rel = table_open(relid, AccessShareLock);
+	List *types = list_make2_oid(type, get_array_type(type));
+	List *relations = list_concat(RelationGetIndexList(rel), getOwnedSequences(relid));
+	List *parts = list_concat_copy(types, lcons_oid(relid, relations));
 
-	for (int i = 0; i < lengthof(parts); i++)
+	table_close(rel, AccessShareLock);
+	for (int i = 0; i < list_length(parts); i++)
 	{
+		bool is_type = i < list_length(types);
 		ScanKeyData key[2];
 		SysScanDesc scan;
 		HeapTuple tuple;
 
 		ScanKeyInit(&key[0], Anum_pg_depend_refclassid, BTEqualStrategyNumber, F_OIDEQ,
-					ObjectIdGetDatum(parts[i].classId));
+					ObjectIdGetDatum(is_type ? TypeRelationId : RelationRelationId));
 		ScanKeyInit(&key[1], Anum_pg_depend_refobjid, BTEqualStrategyNumber, F_OIDEQ,
-					ObjectIdGetDatum(parts[i].objectId));
+					ObjectIdGetDatum(list_nth_oid(parts, i)));
 		scan = systable_beginscan(depend, DependReferenceIndexId, true, NULL, 2, key);
 		while (HeapTupleIsValid(tuple = systable_getnext(scan)))
 		{
@@ -225,7 +237,8 @@ check_dependents(Oid relid)
 			/* what goes with it, in whichever way, is part of it; publications may list it */
 			if (d->deptype != DEPENDENCY_NORMAL ||
 				(d->classid == RelationRelationId && d->objid == relid) ||
-				(d->classid == ConstraintRelationId && i == 0) || /* foreign keys: check_table() */
+				(d->classid == ConstraintRelationId && !is_type &&
+				 is_constraint_of(d->objid, relid)) ||
 				(d->classid == AttrDefaultRelationId &&
 				 GetAttrDefaultColumnAddress(d->objid).objectId == relid))
 				continue;

@@ -34,7 +34,9 @@
 #include "ddl/members.h"
 #include "ddl/rename.h"
 #include "ddl/statement.h"
+#include "ddl/trigger.h"
 #include "deparse/table.h"
+#include "deparse/table_rules.h"
 #include "tables/table.h"
 
 static bool
@@ -108,6 +110,7 @@ paxos_rename_part(PaxosUtility *u, RenameStmt *stmt, Oid table, Oid relid)
 				tag = CMDTAG_ALTER_INDEX;
 			break;
 		case OBJECT_COLUMN:
+			paxos_ddl_check_column_name(stmt->newname);
 			try_rename(&s, stmt);
 			appendStringInfo(&s.sql, "ALTER TABLE %s RENAME COLUMN %s TO %s",
 							 paxos_alter_qualified(&s), quote_identifier(stmt->subname), to);
@@ -134,6 +137,7 @@ paxos_rename_part(PaxosUtility *u, RenameStmt *stmt, Oid table, Oid relid)
 				ereport(ERROR, (errcode(ERRCODE_UNDEFINED_OBJECT),
 								errmsg("trigger \"%s\" for table \"%s\" does not exist",
 									   stmt->subname, s.name)));
+			paxos_ddl_check_trigger_name(stmt->newname);
 			if (OidIsValid(get_trigger_oid(table, stmt->newname, true)))
 				ereport(ERROR, (errcode(ERRCODE_DUPLICATE_OBJECT),
 								errmsg("trigger \"%s\" for relation \"%s\" already exists",
@@ -231,6 +235,7 @@ paxos_rename_comment(PaxosUtility *u, CommentStmt *stmt, Oid table, Oid relid)
 			break;
 		case OBJECT_TRIGGER:
 			(void) get_trigger_oid(table, part, false);
+			paxos_ddl_check_trigger_name(part);
 			appendStringInfo(&s.sql, "TRIGGER %s ON %s", quote_identifier(part),
 							 paxos_alter_qualified(&s));
 			break;

@@ -110,6 +110,7 @@ create_table(PaxosUtility *u, void *arg)
 		relid = get_relname_relid(stmt->relation->relname, nsp);
 		if (!OidIsValid(relid))
 			elog(ERROR, "table \"%s\" was not created", stmt->relation->relname);
+		paxos_ddl_check_column_names(relid);
 		nest_level = paxos_deparse_begin();
 		op.sql = paxos_deparse_table(relid, NULL, stmt->if_not_exists, false, false);
 		paxos_rehearse_table(relid, op.sql);

@@ -71,6 +71,7 @@
 #include "tables/library.h"
 #include "tables/object.h"
 #include "tables/object_use.h"
+#include "tables/own_triggers.h"
 #include "tables/restriction.h"
 #include "tables/table.h"
 
@@ -87,6 +88,27 @@ open_named(RangeVar *rv, const char *what)
 							   RelationGetRelationName(rel)),
 						errhint("Create the trigger on each of its partitions.")));
 	return rel;
+}
+
+void
+paxos_ddl_check_trigger_name(const char *name)
+{
+	static const char *const internal[] = {"RI_ConstraintTrigger_a_", "RI_ConstraintTrigger_c_",
+										   "PK_ConstraintTrigger_",   "Unique_ConstraintTrigger_",
+										   "paxos_backstop_row_",     "paxos_backstop_truncate_",
+										   PAXOS_CAPTURE_TRIGGER "_"};
+
+	for (int i = 0; i < lengthof(internal); i++)
+	{
+		size_t len = strlen(internal[i]);
+
+		if (strncmp(name, internal[i], len) == 0 && isdigit((unsigned char) name[len]))
+			ereport(ERROR,
+					(errcode(ERRCODE_RESERVED_NAME),
+					 errmsg("trigger name \"%s\" is reserved", name),
+					 errdetail("Internal triggers have such names, which differ between nodes."),
+					 errhint("Use a trigger with another name.")));
+	}
 }
 
 /* What the trigger refers to beside its table and its function must be built in.  The function must not be temporary. */
@@ -242,6 +264,7 @@ create_trigger(PaxosUtility *u, void *arg)
 	AclResult allowed;
 
 	paxos_ddl_begin_statement(u, "CREATE TRIGGER on a consensus table");
+	paxos_ddl_check_trigger_name(stmt->trigname);
 	if (stmt->constrrel != NULL)
 		paxos_ddl_not_supported("FROM in a constraint trigger", NULL);
 

@@ -10,6 +10,9 @@
 
 #include "base/utility.h"
 
+/* Raises an error if an internal trigger can have this name on some node. */
+extern void paxos_ddl_check_trigger_name(const char *name);
+
 /* On a consensus table (ddl/trigger.c). */
 extern void paxos_ddl_create_trigger(PaxosUtility *u, CreateTrigStmt *stmt);
 extern void paxos_ddl_drop_trigger(PaxosUtility *u, DropStmt *stmt);

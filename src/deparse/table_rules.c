@@ -26,6 +26,7 @@
 #include "catalog/pg_type.h"
 #include "utils/fmgroids.h"
 #include "utils/lsyscache.h"
+#include "utils/rel.h"
 #include "utils/syscache.h"
 
 #include "command/command.h"
@@ -51,6 +52,33 @@ paxos_ddl_not_supported(const char *what, const char *hint)
  * What a definition may contain
  * ------------------------------------------------------------------
  */
+
+void
+paxos_ddl_check_column_name(const char *name)
+{
+	static const char prefix[] = "........pg.dropped.";
+
+	if (strncmp(name, prefix, strlen(prefix)) == 0)
+		ereport(ERROR,
+				(errcode(ERRCODE_RESERVED_NAME), errmsg("column name \"%s\" is reserved", name),
+				 errdetail("A node that loads a snapshot would take it for a dropped column."),
+				 errhint("Choose another name.")));
+}
+
+void
+paxos_ddl_check_column_names(Oid relid)
+{
+	Relation rel = table_open(relid, AccessShareLock);
+
+	for (int i = 0; i < RelationGetNumberOfAttributes(rel); i++)
+	{
+		Form_pg_attribute att = TupleDescAttr(RelationGetDescr(rel), i);
+
+		if (!att->attisdropped)
+			paxos_ddl_check_column_name(NameStr(att->attname));
+	}
+	table_close(rel, AccessShareLock);
+}
 
 void
 paxos_ddl_check_collation(const char *column, Oid collation)
@@ -281,7 +309,9 @@ paxos_ddl_check_dependencies(PaxosDdlOp *op, Oid relid, Oid parent)
 						? get_rel_relkind(parts.at[i].objectId)
 						: '\0';
 
-		if (kind == RELKIND_RELATION || kind == RELKIND_PARTITIONED_TABLE)
-			paxos_portable_check_table(parts.at[i].objectId);
+		if (kind != RELKIND_RELATION && kind != RELKIND_PARTITIONED_TABLE)
+			continue;
+		paxos_ddl_check_column_names(parts.at[i].objectId);
+		paxos_portable_check_table(parts.at[i].objectId);
 	}
 }

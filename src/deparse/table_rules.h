@@ -15,6 +15,10 @@ extern void paxos_ddl_not_supported(const char *what, const char *hint) pg_attri
 /* 0A000 if other nodes may order by it otherwise. */
 extern void paxos_ddl_check_collation(const char *column, Oid collation);
 
+/* Raises an error if the name stands for a dropped column in a snapshot. */
+extern void paxos_ddl_check_column_name(const char *name);
+extern void paxos_ddl_check_column_names(Oid relid);
+
 /*
  * 0A000 for what a table must not refer to; the objects it refers to are noted in 'op'.
  * parent: the consensus table that it is a partition of, and so depends on.
