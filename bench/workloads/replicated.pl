@@ -86,8 +86,11 @@ sub turn
 	my ($variant, $script, $where, $clients) = @_;
 	my @nodes = nodes_at($variant->{cluster}, $where);
 	local $ENV{PGOPTIONS} = "-c paxos.read_consistency=$variant->{reads}";
+
+	# pgbench cannot retry a transaction that fails while it prepares a statement, as one with a conflict can.
+	my $protocol = @nodes > 1 ? 'extended' : 'prepared';
 	my @running = map {
-		open my $output, '-|', $pgbench, qw(-n -M prepared -T 1 --max-tries=0 -l), "--log-prefix=$dir/turn$_->{number}", @$script,
+		open my $output, '-|', $pgbench, '-M', $protocol, qw(-n -T 1 --max-tries=0 -l), "--log-prefix=$dir/turn$_->{number}", @$script,
 		  '-c', max(1, int($clients / @nodes)), $_->conninfo
 		  or die "pgbench: $!\n";
 		$output;
