@@ -29,6 +29,7 @@
 #include "catalog/pg_trigger.h"
 #include "catalog/pg_type.h"
 #include "miscadmin.h"
+#include "postmaster/bgworker.h"
 #include "utils/fmgroids.h"
 #include "utils/lsyscache.h"
 #include "utils/memutils.h"
@@ -305,7 +306,7 @@ object_access(ObjectAccessType access, Oid class_id, Oid object_id, int sub_id, 
 
 	if (access == OAT_FUNCTION_EXECUTE)
 		paxos_user_code_check_function(object_id);
-	if (paxos_applying && IsBackgroundWorker &&
+	if (paxos_applying && MyBgworkerEntry != NULL &&
 		(access == OAT_POST_CREATE || access == OAT_POST_ALTER))
 		paxos_binding_note(class_id, object_id, sub_id);
 	if (paxos_applying || IsBinaryUpgrade || !IsNormalProcessingMode() ||

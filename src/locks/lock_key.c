@@ -111,11 +111,15 @@ describe_index(KeyIndex *k, Relation rel, Relation index)
 	for (int i = 0; i < info->ii_NumIndexKeyAttrs; i++)
 	{
 		AttrNumber attnum = info->ii_IndexAttrNumbers[i];
+		Oid type;
 
-		k->type[i] =
-			comparable_type(index, i,
-							attnum > 0 ? TupleDescAttr(RelationGetDescr(rel), attnum - 1)->atttypid
-									   : exprType(list_nth(info->ii_Expressions, expression++)));
+		if (attnum > 0)
+			type = TupleDescAttr(RelationGetDescr(rel), attnum - 1)->atttypid;
+		else if (expression < list_length(info->ii_Expressions))
+			type = exprType(list_nth(info->ii_Expressions, expression++));
+		else
+			elog(ERROR, "too few expressions in index \"%s\"", RelationGetRelationName(index));
+		k->type[i] = comparable_type(index, i, type);
 	}
 }
 

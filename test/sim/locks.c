@@ -102,7 +102,7 @@ static struct
 {
 	uint64_t random;
 	px_usec now;
-	int n_nodes;
+	px_node n_nodes;
 	uint32_t capacity;
 	bool harsh;     /* nodes crash and are cut off */
 	bool forgotten; /* the lock manager may have lost a lock */
@@ -569,7 +569,7 @@ run(uint64_t seed)
 	memset(&world, 0, sizeof(world));
 	world.random = seed;
 	world.now = 10 * (px_usec) TIMEOUT_US;
-	world.n_nodes = 1 + below(NODES);
+	world.n_nodes = (px_node) (1 + below(NODES));
 	world.harsh = one_in(2);
 	world.capacity = world.harsh && one_in(4) ? 8 : 256;
 	world.only = one_in(4) ? some_node() : 0;
