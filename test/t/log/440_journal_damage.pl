@@ -55,6 +55,9 @@ PaxosCluster::poll('all journals have a record that is not acknowledged', sub {
 	$_->poll_sql("SELECT max(slot) >= $slot FROM paxos.log") for $c->nodes;
 	return !grep { in_journal($_) != 1 } $c->nodes;
 });
+
+# A node that saw the leader die would hold an election, which moves the record from the journal to the log table.
+$_->sigstop for $c->nodes;
 $_->kill9 for $c->nodes;
 $leader->finish_sql($writer);
 
