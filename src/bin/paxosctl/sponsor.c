@@ -175,7 +175,9 @@ redeem_token(Sponsor *sponsor)
 	const char *key;
 
 	SHA256((const unsigned char *) secret, strlen(secret), digest);
-	call_with_invitation(sponsor, "SELECT paxos.claim_invitation($1, decode($2, 'hex'))",
+	call_with_invitation(sponsor,
+						 format("SELECT paxos.%s($1, decode($2, 'hex'))",
+								sponsor->as_node ? "claim_any_invitation" : "claim_invitation"),
 						 hex(digest, sizeof(digest)));
 	if (has_authority(sponsor))
 		return;

@@ -18,7 +18,10 @@ GRANT EXECUTE ON FUNCTION @extschema@.paxos_add_member(text, text, boolean),
     @extschema@.paxos_remove_member(text, boolean) TO paxos_peer;
 
 -- Whoever has the ADMIN option on one of the two roles could have made up the invitation.
-CREATE FUNCTION paxos.lock_invitation(invitation text) RETURNS jsonb
+--
+-- 'own' requires the session of the invitation's role.  Peers are recognized by EXECUTE instead: the
+-- privileges of the session user prove nothing, since autovacuum runs any role's code in a superuser's session.
+CREATE FUNCTION paxos.lock_invitation(invitation text, own boolean) RETURNS jsonb
 LANGUAGE plpgsql VOLATILE SET search_path = pg_catalog, pg_temp
 AS $$
 DECLARE
@@ -29,8 +32,7 @@ BEGIN
     JOIN pg_auth_members m ON m.member = r.oid AND m.roleid = to_regrole('paxos_invited')
     JOIN pg_shdescription d ON (d.classoid, d.objoid) = (r.tableoid, r.oid)
     WHERE r.rolname = invitation
-      AND (pg_has_role(session_user, 'paxos_peer', 'USAGE')
-           OR r.rolname = session_user AND r.rolvaliduntil > clock_timestamp())
+      AND (NOT own OR r.rolname = session_user AND r.rolvaliduntil > clock_timestamp())
       AND NOT EXISTS (SELECT FROM pg_auth_members a JOIN pg_authid admin ON admin.oid = a.member
                       WHERE a.roleid IN (r.oid, m.roleid) AND a.admin_option AND NOT admin.rolsuper)
     FOR UPDATE OF d;
@@ -42,13 +44,13 @@ BEGIN
 END
 $$;
 REVOKE ALL ON FUNCTION paxos.lock_invitation FROM PUBLIC;
-COMMENT ON FUNCTION paxos.lock_invitation IS 'locks an invitation that the session may use, and returns its terms';
+COMMENT ON FUNCTION paxos.lock_invitation IS 'locks an invitation, and returns its terms';
 
-CREATE FUNCTION paxos.claim_invitation(invitation text, secret_digest bytea) RETURNS void
+CREATE FUNCTION paxos.claim_any_invitation(invitation text, secret_digest bytea) RETURNS void
 LANGUAGE plpgsql VOLATILE STRICT SECURITY DEFINER SET search_path = pg_catalog, pg_temp
 AS $$
 DECLARE
-    terms jsonb := paxos.lock_invitation(invitation);
+    terms jsonb := paxos.lock_invitation(invitation, own => false);
 BEGIN
     IF terms->>'claim' IS NULL THEN
         EXECUTE format('COMMENT ON ROLE %I IS %L', invitation, terms || jsonb_build_object(
@@ -57,6 +59,18 @@ BEGIN
         RAISE insufficient_privilege USING MESSAGE = 'invitation has been used by another server',
             HINT = 'Run "paxosctl invite" on a member.';
     END IF;
+END
+$$;
+REVOKE ALL ON FUNCTION paxos.claim_any_invitation FROM PUBLIC;
+GRANT EXECUTE ON FUNCTION paxos.claim_any_invitation TO paxos_peer;
+COMMENT ON FUNCTION paxos.claim_any_invitation IS 'like claim_invitation(), for a server that can already connect as a node';
+
+CREATE FUNCTION paxos.claim_invitation(invitation text, secret_digest bytea) RETURNS void
+LANGUAGE plpgsql VOLATILE STRICT SECURITY DEFINER SET search_path = pg_catalog, pg_temp
+AS $$
+BEGIN
+    PERFORM paxos.lock_invitation(invitation, own => true);
+    PERFORM paxos.claim_any_invitation(invitation, secret_digest);
 END
 $$;
 GRANT EXECUTE ON FUNCTION paxos.claim_invitation TO PUBLIC;
@@ -68,7 +82,7 @@ CREATE FUNCTION paxos.redeem_invitation(invitation text, secret bytea) RETURNS t
 LANGUAGE plpgsql VOLATILE STRICT SECURITY DEFINER SET search_path = pg_catalog, pg_temp
 AS $$
 DECLARE
-    terms jsonb := paxos.lock_invitation(invitation);
+    terms jsonb := paxos.lock_invitation(invitation, own => true);
 BEGIN
     IF terms->>'claim' IS DISTINCT FROM encode(sha256(secret), 'hex')
        OR terms->>'claimed_in' = pg_current_xact_id()::text THEN
@@ -86,7 +100,7 @@ CREATE FUNCTION paxos.close_invitation(invitation text) RETURNS void
 LANGUAGE plpgsql VOLATILE STRICT SECURITY DEFINER SET search_path = pg_catalog, pg_temp
 AS $$
 BEGIN
-    PERFORM paxos.lock_invitation(invitation);
+    PERFORM paxos.lock_invitation(invitation, own => false);
     EXECUTE format('ALTER ROLE %I NOLOGIN PASSWORD NULL VALID UNTIL ''-infinity''', invitation);
     BEGIN
         EXECUTE format('DROP ROLE %I', invitation);

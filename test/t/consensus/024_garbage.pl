@@ -61,7 +61,7 @@ my %known = (
 	lock_table => { good => [ @head, 1, 1, 0, 0, 1, 'false', 'true' ], any => [qw(relation)], fails => '00000|22003|22004|22023|55000|0A000' },
 	unlock_tables => { good => [ @head, 1, 'false' ] },
 	sequence_next => { good => [ @head, 0, 1 ], fails => '00000|22003|22004|55000|0A000' },		# not at random: it waits for that slot
-	map({ $_ => { good => [ "'none'", "'x'" ], fails => '42501' } } qw(claim_invitation redeem_invitation)),
+	map({ $_ => { good => [ "'none'", "'x'" ], fails => '42501' } } qw(claim_any_invitation claim_invitation redeem_invitation)),
 	close_invitation => { good => [ "'none'" ], fails => '42501' },
 	fetch => { good => [ @head, 1, 2, 1000 ] },
 	caught_up => { good => [ @head, 1, 100 ] },

@@ -36,12 +36,33 @@ like(answer('SELECT 1', %invited, PGDATABASE => 'postgres'), qr/rejects connecti
 like(answer('SELECT 1', PGUSER => 'paxos_node', PGSSLMODE => 'require'), qr/requires a valid client certificate/, 'a node needs a certificate');
 like(answer($claim, %reader), qr/does not exist or has expired/, 'an ordinary role cannot claim an invitation');
 like(answer($claim, login(invite($n1))), qr/does not exist or has expired/, 'nor can another invitation');
+
+# ANALYZE, like autovacuum, runs the code of a table's owner in a superuser's session.
+psql($n1, 'app', 'CREATE SCHEMA AUTHORIZATION reader');
+sub analyzed
+{
+	my ($call) = @_;
+	answer(<<"SQL", %reader);
+SET paxos.ddl = tables;
+DROP TABLE IF EXISTS reader.t;
+CREATE TABLE reader.t USING heap AS SELECT 1 AS n;
+CREATE OR REPLACE FUNCTION reader.call() RETURNS void LANGUAGE plpgsql AS \$\$
+	BEGIN IF session_user <> current_user THEN @{[ $call =~ s/^SELECT/PERFORM/r ]} RAISE 'call has succeeded'; END IF; END \$\$;
+CREATE OR REPLACE FUNCTION reader.f(int) RETURNS int LANGUAGE plpgsql IMMUTABLE AS 'BEGIN PERFORM reader.call(); RETURN 0; END';
+CREATE INDEX ON reader.t (reader.f(n));
+SQL
+	return answer('ANALYZE reader.t');
+}
+like(analyzed($claim), qr/does not exist or has expired/, "nor can a role's code in a superuser's session");
+like(analyzed($claim =~ s/claim_/claim_any_/r), qr/permission denied for function/, 'which is not a peer either');
+
 like(answer($redeem, %invited), qr/has not been claimed/, 'there is no key without a claim');
 like(answer("BEGIN; SAVEPOINT s; $claim RELEASE s; $redeem", %invited), qr/has not been claimed/, 'nor with one that could be rolled back');
 like(answer("$claim $redeem", %invited), qr/BEGIN PRIVATE KEY/, 'but with a committed one');
 like(answer($redeem =~ s/mine/yours/r, %invited), qr/has not been claimed/, 'and only with its secret');
 like(answer($claim =~ s/mine/yours/r, %invited), qr/used by another server/, 'which cannot be changed');
 like(answer($redeem, %reader), qr/does not exist or has expired/, 'the secret is of no use without the token');
+like(analyzed($redeem), qr/does not exist or has expired/, "even in a superuser's session");
 like(answer("SELECT * FROM paxos.role_definitions()", %invited), qr/permission denied/, 'an invitation is not a peer');
 
 psql($n1, 'app', 'GRANT paxos_invited TO reader WITH ADMIN OPTION');
