@@ -76,7 +76,7 @@ px_locks_init(void *memory, uint32_t capacity, px_node self, uint64_t instance)
 	memset(l, 0, offsetof(px_locks, table));
 	l->self = self;
 	l->instance = l->last_id = instance;
-	px_lock_table_init(&l->table, capacity);
+	px_lock_table_init(&l->table, capacity, instance);
 	return l;
 }
 

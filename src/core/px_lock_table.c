@@ -23,10 +23,11 @@ entry(px_lock_table *t, px_lock_ref ref)
 	return (px_lock_entry *) (t + 1) + (ref - 1);
 }
 
+/* Users can choose their keys.  Without the secret they cannot fill one bucket, which would stall the proposer. */
 static uint32_t
-bucket(uint64_t key)
+bucket(const px_lock_table *t, uint64_t key)
 {
-	return (uint32_t) (key ^ key >> 32) % PX_LOCK_BUCKETS;
+	return (uint32_t) (key * t->secret >> (64 - PX_LOCK_BUCKET_BITS));
 }
 
 static px_lock_ref *
@@ -42,10 +43,11 @@ px_lock_table_bytes(uint32_t capacity)
 }
 
 void
-px_lock_table_init(px_lock_table *t, uint32_t capacity)
+px_lock_table_init(px_lock_table *t, uint32_t capacity, uint64_t secret)
 {
 	memset(t, 0, sizeof(*t));
 	t->capacity = capacity;
+	t->secret = secret | 1;
 }
 
 px_lock *
@@ -58,7 +60,7 @@ px_lock_ref
 px_lock_add(px_lock_table *t, const px_lock *lock)
 {
 	px_lock_ref *of_owner = owner_chain(t, lock->node, lock->owner);
-	px_lock_ref *last = &t->of_key[bucket(lock->key)];
+	px_lock_ref *last = &t->of_key[bucket(t, lock->key)];
 	px_lock_ref ref = t->free;
 
 	PX_ASSERT(lock->node != 0);
@@ -81,7 +83,7 @@ px_lock_add(px_lock_table *t, const px_lock *lock)
 static px_slot *
 released_at(px_lock_table *t, uint64_t key, bool of_intents)
 {
-	return &t->released_at[bucket(key) ^ (of_intents ? 1 : 0)];
+	return &t->released_at[bucket(t, key) ^ (of_intents ? 1 : 0)];
 }
 
 void
@@ -89,7 +91,7 @@ px_lock_remove(px_lock_table *t, px_lock_ref ref, px_slot committed)
 {
 	px_lock_entry *e = entry(t, ref);
 	px_slot *slot = released_at(t, e->lock.key, e->lock.scope == PX_LOCK_INTENT);
-	px_lock_ref *link = &t->of_key[bucket(e->lock.key)];
+	px_lock_ref *link = &t->of_key[bucket(t, e->lock.key)];
 
 	*slot = px_max64(*slot, committed);
 	while (*link != ref)
@@ -108,7 +110,7 @@ px_lock_remove(px_lock_table *t, px_lock_ref ref, px_slot committed)
 px_lock_ref
 px_lock_next_of_key(px_lock_table *t, uint64_t key, px_lock_ref ref)
 {
-	ref = ref == 0 ? t->of_key[bucket(key)] : entry(t, ref)->next_of_key;
+	ref = ref == 0 ? t->of_key[bucket(t, key)] : entry(t, ref)->next_of_key;
 	while (ref != 0 && entry(t, ref)->lock.key != key)
 		ref = entry(t, ref)->next_of_key;
 	return ref;

@@ -41,7 +41,7 @@ typedef struct px_lock
 	uint64_t key;
 	uint64_t id;    /* rises with each request of its node */
 	px_slot slot;   /* once granted: its node must have applied this before it uses the lock */
-	int64_t table;  /* for display only */
+	int64_t table;  /* locks of different tables never conflict */
 	uint32_t owner; /* the process ID of its transaction */
 	px_node node;
 	uint8_t modes;
@@ -60,7 +60,8 @@ typedef struct px_lock_entry
 	px_lock_ref next_of_owner; /* newest first */
 } px_lock_entry;
 
-#define PX_LOCK_BUCKETS 8192
+#define PX_LOCK_BUCKET_BITS 13
+#define PX_LOCK_BUCKETS (1 << PX_LOCK_BUCKET_BITS)
 #define PX_LOCK_OWNER_BUCKETS 1024
 
 /* It holds no pointers, and is followed by its entries. */
@@ -70,14 +71,15 @@ typedef struct px_lock_table
 	uint32_t used;
 	px_lock_ref highest; /* entries above it have never been used */
 	px_lock_ref free;
-	px_slot floor; /* every grant names at least this slot */
+	uint64_t secret; /* an odd random number, by which keys are hashed */
+	px_slot floor;   /* every grant names at least this slot */
 	px_lock_ref of_key[PX_LOCK_BUCKETS];
 	px_lock_ref of_owner[PX_LOCK_OWNER_BUCKETS];
 	px_slot released_at[PX_LOCK_BUCKETS]; /* the last commit that held a key of the bucket */
 } px_lock_table;
 
 extern size_t px_lock_table_bytes(uint32_t capacity);
-extern void px_lock_table_init(px_lock_table *t, uint32_t capacity);
+extern void px_lock_table_init(px_lock_table *t, uint32_t capacity, uint64_t secret);
 extern px_lock *px_lock_at(px_lock_table *t, px_lock_ref ref);
 
 /* Returns 0 if there is no room.  The last eighth is reserved for locks on tables. */
