@@ -161,11 +161,19 @@ same_owner(const px_lock *a, const px_lock *b)
 	return a->node == b->node && a->owner == b->owner;
 }
 
+/* The key alone does not tell: a user can choose a row whose key is that of any other row or table. */
+static bool
+same_object(const px_lock *a, const px_lock *b)
+{
+	return a->key == b->key && a->table == b->table &&
+		   (a->scope == PX_LOCK_ROW) == (b->scope == PX_LOCK_ROW);
+}
+
 /* Would they conflict on one server? */
 static bool
 conflict(const px_lock *a, const px_lock *b)
 {
-	return a->key == b->key && !same_owner(a, b) && (conflicting(a->modes) & b->modes) != 0 &&
+	return same_object(a, b) && !same_owner(a, b) && (conflicting(a->modes) & b->modes) != 0 &&
 		   (a->scope != PX_LOCK_INTENT || b->scope != PX_LOCK_INTENT);
 }
 
@@ -203,7 +211,7 @@ look(px_lock_table *t, px_lock_ref ref)
 		{
 			s.blocked |= px_lock_blocks(other, request);
 			s.contended |= conflict(other, request);
-			s.holds |= same_owner(other, request);
+			s.holds |= same_owner(other, request) && same_object(other, request);
 			if (s.blocked && request->scope != PX_LOCK_TABLE)
 				break;
 		}
