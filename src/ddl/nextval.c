@@ -6,8 +6,8 @@
  * and pass all other sequences on to them.  This file executes the steps of core/px_sequence_call.c.
  *
  * A session may hold any locks while it waits here for the log.  The learner never waits for a session: if
- * it needs one of those locks, it cancels the wait, as it would cancel any statement.  No lock is taken on
- * an ordered sequence, so altering one ends no transaction that merely draws from it.
+ * it needs one of those locks, it cancels the wait, as it would cancel any statement.  An ordered sequence
+ * is therefore locked only with paxos.table_locks = cluster, where DDL waits for the lock.
  *
  * State: for each sequence that the session has used, a copy of its catalog row and range, currval, and
  * the numbers that CACHE has set aside.
@@ -20,6 +20,8 @@
 #include "fmgr.h"
 #include "miscadmin.h"
 #include "nodes/primnodes.h"
+#include "storage/lmgr.h"
+#include "storage/proc.h"
 #include "storage/sinval.h"
 #include "tcop/utility.h"
 #include "utils/acl.h"
@@ -29,6 +31,7 @@
 #include "utils/inval.h"
 #include "utils/lsyscache.h"
 #include "utils/memutils.h"
+#include "utils/resowner.h"
 #include "utils/syscache.h"
 
 #include "base/builtin_call.h"
@@ -37,6 +40,7 @@
 #include "base/require.h"
 #include "base/settings.h"
 #include "base/shmem.h"
+#include "base/stand_aside.h"
 #include "command/command.h"
 #include "command/result.h"
 #include "ddl/nextval.h"
@@ -57,10 +61,13 @@ typedef struct Entry
 {
 	Oid relid; /* hash key */
 
-	bool valid; /* the next three are current */
+	bool valid; /* the next four are current */
 	bool ordered;
+	bool standalone; /* it belongs to no column */
 	PaxosOrdered sequence;
 	int64 cache;
+
+	LocalTransactionId locked_in;
 
 	px_range range; /* may be out of date; the holder says so */
 	uint64 next_index;
@@ -110,7 +117,10 @@ validate(Entry *entry)
 		bool ordered = paxos_ordered_find(entry->relid, &found);
 
 		if (ordered)
+		{
 			entry->cache = paxos_sequence_options(entry->relid).seqcache;
+			entry->standalone = !OidIsValid(paxos_consensus_owner(entry->relid));
+		}
 		if (found.id != entry->sequence.id || found.state.version != entry->sequence.state.version)
 		{
 			entry->range = (px_range){0};
@@ -139,6 +149,28 @@ entry_of(Oid relid)
 	entry = hash_search(entries, &relid, HASH_ENTER, &found);
 	if (!found)
 		*entry = (Entry){.relid = relid};
+	validate(entry);
+	return entry;
+}
+
+/*
+ * Locks an ordered sequence against DDL until the end of the transaction, as PostgreSQL does.  The mode is
+ * weaker than PostgreSQL's, which would look like a call that was not replaced (hooks/sequence_calls.c).
+ * DDL on the sequence of a column locks the table instead.
+ */
+static Entry *
+locked_entry_of(Oid relid)
+{
+	Entry *entry = entry_of(relid);
+	ResourceOwner owner = CurrentResourceOwner;
+
+	if (!entry->ordered || !entry->standalone || paxos_table_locks != PAXOS_LOCKS_CLUSTER ||
+		entry->locked_in == PaxosMyTransaction())
+		return entry;
+	CurrentResourceOwner = TopTransactionResourceOwner;
+	LockRelationOid(relid, RowShareLock);
+	CurrentResourceOwner = owner;
+	entry->locked_in = PaxosMyTransaction();
 	validate(entry);
 	return entry;
 }
@@ -241,6 +273,12 @@ run(Entry *entry, px_call *call)
 {
 	px_usec began = 0;
 
+	if (paxos_applying)
+		ereport(ERROR,
+				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+				 errmsg("ordered sequence \"%s\" cannot be used while applying a replicated change",
+						paxos_relation_name(entry->relid)),
+				 errhint("Use a local sequence in event triggers that fire on replicas.")));
 	if (entry->range.holder == 0 && call->kind != PX_CALL_LAST_VALUE)
 		paxos_require_tables();
 	call->id = entry->sequence.id;
@@ -367,7 +405,7 @@ paxos_nextval(PG_FUNCTION_ARGS)
 
 	if (!identity)
 		check_execute(fcinfo, F_NEXTVAL);
-	entry = entry_of(PG_GETARG_OID(0));
+	entry = locked_entry_of(PG_GETARG_OID(0));
 	while (!draw(entry, !identity, &number))
 		CHECK_FOR_INTERRUPTS();
 	entry->has_currval = entry->ordered;
@@ -440,7 +478,7 @@ paxos_ordered_setval(Oid relid, int64 value, bool called)
 	AcceptInvalidationMessages();
 	if (!paxos_ordered_any())
 		return false;
-	entry = entry_of(relid);
+	entry = locked_entry_of(relid);
 	while (entry->ordered && !set_position(entry, (px_sequence_position){value, called}))
 		CHECK_FOR_INTERRUPTS();
 	if (called)

@@ -141,11 +141,11 @@ shared_views(List *names, bool *others)
 
 /* OWNED BY a column: that of a consensus table takes it (ddl/sequence.c). */
 static bool
-gives_to_column(const AlterSeqStmt *stmt)
+gives_to_column(const List *options)
 {
 	ListCell *lc;
 
-	foreach (lc, stmt->options)
+	foreach (lc, options)
 	{
 		DefElem *e = lfirst_node(DefElem, lc);
 
@@ -192,7 +192,7 @@ find_subject(Node *stmt, ObjectAddress *object)
 				   find_shared(((AlterObjectDependsStmt *) stmt)->objectType,
 							   ((AlterObjectDependsStmt *) stmt)->object, object);
 		case T_AlterSeqStmt:
-			return !gives_to_column((AlterSeqStmt *) stmt) &&
+			return !gives_to_column(((AlterSeqStmt *) stmt)->options) &&
 				   find_view(((AlterSeqStmt *) stmt)->sequence, object);
 		case T_AlterEnumStmt:
 			return find_shared(OBJECT_TYPE, (Node *) ((AlterEnumStmt *) stmt)->typeName, object);
@@ -365,15 +365,19 @@ stands_by_itself(PaxosUtility *u, const CreateSeqStmt *stmt)
 	ListCell *lc;
 
 	if (u->context == PROCESS_UTILITY_SUBCOMMAND ||
-		stmt->sequence->relpersistence != RELPERSISTENCE_PERMANENT ||
+		stmt->sequence->relpersistence == RELPERSISTENCE_TEMP ||
 		(stmt->if_not_exists && OidIsValid(RangeVarGetRelid(stmt->sequence, NoLock, true))))
 		return false;
+	if (paxos_sequences == PAXOS_SEQUENCES_ORDERED)
+		return !gives_to_column(stmt->options);
+
+	/* Otherwise UNLOGGED and OWNED BY NONE make a local sequence, too. */
 	foreach (lc, stmt->options)
 	{
 		if (strcmp(lfirst_node(DefElem, lc)->defname, "owned_by") == 0)
 			return false;
 	}
-	return true;
+	return stmt->sequence->relpersistence == RELPERSISTENCE_PERMANENT;
 }
 
 static bool
@@ -435,6 +439,12 @@ creates(PaxosUtility *u, bool *done)
 	}
 	if (paxos_ddl_scope < PAXOS_DDL_ALL)
 		return false;
+	if (IsA(stmt, CreateSeqStmt) &&
+		((CreateSeqStmt *) stmt)->sequence->relpersistence == RELPERSISTENCE_UNLOGGED)
+		ereport(ERROR, (errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+						errmsg("unlogged sequences cannot be replicated"),
+						errhint("Omit UNLOGGED, or SET paxos.ddl = tables to create the sequence "
+								"on this node only.")));
 	*done = paxos_object_create(u, type, name, replace);
 	return true;
 }

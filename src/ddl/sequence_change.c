@@ -2,19 +2,26 @@
  * sequence_change.c
  *	  ALTER SEQUENCE of a sequence that every node has, as it goes to all of them.
  *
- * No state.
+ * State: the sequences whose lock the transaction has given up.
  */
 #include "postgres.h"
 
-#include "access/relation.h"
 #include "commands/defrem.h"
+#include "miscadmin.h"
 #include "storage/lmgr.h"
+#include "storage/proc.h"
+#include "utils/memutils.h"
 #include "utils/resowner.h"
 
+#include "base/compat.h"
 #include "ddl/sequence_change.h"
 #include "deparse/object.h"
 #include "tables/sequence.h"
 #include "tables/table.h"
+
+/* OIDs in TopTransactionContext, if 'unlocked_in' is the current transaction. */
+static List *unlocked = NIL;
+static LocalTransactionId unlocked_in = InvalidLocalTransactionId;
 
 void
 paxos_deparse_sequence_change(StringInfo out, const AlterSeqStmt *stmt, const ObjectAddress *object)
@@ -34,21 +41,42 @@ paxos_deparse_sequence_change(StringInfo out, const AlterSeqStmt *stmt, const Ob
 	}
 }
 
+static bool
+is_locked(Oid sequence)
+{
+	LOCKTAG tag;
+
+	SET_LOCKTAG_RELATION(tag, MyDatabaseId, sequence);
+	return PaxosLockHeldByMe(&tag, RowExclusiveLock);
+}
+
 /*
- * The transaction has it, and not the trial in which it was taken; PostgreSQL takes it once in a
- * transaction, and a statement may be tried again.
+ * The lock belongs to the top-level transaction, not to the trial.  PostgreSQL takes it only once in a
+ * transaction, even after a rollback to a savepoint, so we remember that it was there.
  */
 void
 paxos_sequence_unlock(const ObjectAddress *object)
 {
-	Relation rel = relation_open(object->objectId, AccessShareLock);
 	ResourceOwner owner = CurrentResourceOwner;
-	bool locked = CheckRelationLockedByMe(rel, RowExclusiveLock, false);
+	MemoryContext old;
 
-	relation_close(rel, AccessShareLock);
-	if (!locked)
+	if (!is_locked(object->objectId))
 		return;
+	if (unlocked_in != PaxosMyTransaction())
+		unlocked = NIL;
+	unlocked_in = PaxosMyTransaction();
+	old = MemoryContextSwitchTo(TopTransactionContext);
+	unlocked = lappend_oid(unlocked, object->objectId);
+	MemoryContextSwitchTo(old);
+
 	CurrentResourceOwner = TopTransactionResourceOwner;
 	UnlockRelationOid(object->objectId, RowExclusiveLock);
 	CurrentResourceOwner = owner;
+}
+
+bool
+paxos_sequence_was_opened(Oid sequence)
+{
+	return is_locked(sequence) ||
+		   (unlocked_in == PaxosMyTransaction() && list_member_oid(unlocked, sequence));
 }

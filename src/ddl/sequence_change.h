@@ -16,4 +16,7 @@ extern void paxos_deparse_sequence_change(StringInfo out, const AlterSeqStmt *st
 /* When the trial is over the learner must not find its lock. */
 extern void paxos_sequence_unlock(const ObjectAddress *object);
 
+/* Has the transaction used the sequence with one of PostgreSQL's own functions, or altered it? */
+extern bool paxos_sequence_was_opened(Oid sequence);
+
 #endif /* PAXOS_DDL_SEQUENCE_CHANGE_H */

@@ -49,6 +49,7 @@ static needs_fmgr_hook_type previous_needs = NULL;
 typedef struct Looking
 {
 	const PaxosQueryLevel *level;
+	bool only_sequences;
 	bool versions; /* xmin of a consensus table has been found */
 	bool identity; /* so has the default of an identity column */
 } Looking;
@@ -167,17 +168,20 @@ look_through(Node *node, void *context)
 			l->identity = true;
 			return false;
 		case T_Var:
-			l->versions =
-				l->versions || OidIsValid(paxos_row_version_table((Var *) node, l->level));
+			if (!l->versions && !l->only_sequences)
+				l->versions = OidIsValid(paxos_row_version_table((Var *) node, l->level));
 			return false;
 		case T_FuncExpr:
 			if (((FuncExpr *) node)->funcid >= FirstNormalObjectId)
 				expand_defaults((FuncExpr *) node);
+			else if (l->only_sequences)
+				paxos_sequence_replace_call((FuncExpr *) node);
 			else
 				(void) paxos_replace_call((FuncExpr *) node);
 			break;
 		case T_RangeTblFunction:
-			l->versions |= paxos_row_version_check_function((RangeTblFunction *) node);
+			if (!l->only_sequences)
+				l->versions |= paxos_row_version_check_function((RangeTblFunction *) node);
 			break;
 		case T_Query:
 		{
@@ -202,20 +206,26 @@ paxos_replace_calls(Node *expression)
 	(void) look_through(expression, &l);
 }
 
+static bool
+extension_is_usable(void)
+{
+	return !IsBinaryUpgrade && !paxos_in_own_script() && paxos_extension_here();
+}
+
 bool
 paxos_calls_are_replaced(void)
 {
-	return !paxos_applying && !paxos_trying && !IsBinaryUpgrade && !paxos_in_own_script() &&
-		   paxos_extension_here();
+	return !paxos_applying && !paxos_trying && extension_is_usable();
 }
 
+/* Users' functions also run while DDL is tried or applied, and nextval() is never rolled back. */
 static PlannedStmt *
 plan(Query *query, const char *text, int options, ParamListInfo params)
 {
-	if (paxos_calls_are_replaced())
-	{
-		Looking l = {0};
+	Looking l = {.only_sequences = paxos_applying || paxos_trying};
 
+	if (extension_is_usable() && (!l.only_sequences || paxos_ordered_any()))
+	{
 		(void) look_through((Node *) query, &l);
 		if (l.versions)
 			query = paxos_row_version_replace(query);

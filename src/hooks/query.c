@@ -23,6 +23,7 @@
 #include "base/idle_node.h"
 #include "hooks/own_tables.h"
 #include "hooks/query.h"
+#include "hooks/user_code.h"
 #include "tables/own_triggers.h"
 #include "tables/table.h"
 #include "writeset/capture.h"
@@ -158,7 +159,12 @@ check_trial_writes(const PlannedStmt *stmt)
 	ListCell *lc;
 
 	foreach (lc, stmt->resultRelations)
-		paxos_own_check(rt_fetch(lfirst_int(lc), stmt->rtable)->relid);
+	{
+		Oid table = rt_fetch(lfirst_int(lc), stmt->rtable)->relid;
+
+		paxos_own_check(table);
+		paxos_user_code_check_write(table);
+	}
 }
 
 /*

@@ -4,8 +4,11 @@
  *
  * PostgreSQL has no hook in nextval().  So if a database has ordered sequences, the sequence functions and
  * the defaults of identity columns are replaced in plans (hooks/call_rewrite.c) and in COPY
- * (hooks/copy_defaults.c).  Calls in other expressions cannot be replaced, but are detected: their
- * transaction fails.
+ * (hooks/copy_defaults.c).  That includes the plans of functions that run while DDL is tried or applied.
+ *
+ * Calls in other expressions cannot be replaced.  The executor reports them, but without their argument.
+ * So from then on, the transaction fails if it has opened an ordered sequence with PostgreSQL's functions.
+ * This is checked after each utility statement, which can have stored the numbers, and at commit.
  *
  * Before last_value is read, the position is fetched from the holder.
  *
@@ -14,18 +17,19 @@
  */
 #include "postgres.h"
 
+#include "access/transam.h"
 #include "access/xact.h"
 #include "catalog/dependency.h"
 #include "catalog/namespace.h"
 #include "catalog/objectaccess.h"
 #include "catalog/pg_class.h"
+#include "catalog/pg_proc.h"
 #include "catalog/pg_type.h"
 #include "executor/executor.h"
 #include "miscadmin.h"
 #include "nodes/makefuncs.h"
 #include "nodes/nodeFuncs.h"
 #include "parser/parse_coerce.h"
-#include "storage/lmgr.h"
 #include "storage/proc.h"
 #include "tcop/utility.h"
 #include "utils/acl.h"
@@ -36,7 +40,9 @@
 #include "base/builtin_call.h"
 #include "base/compat.h"
 #include "base/stand_aside.h"
+#include "base/trial.h"
 #include "ddl/nextval.h"
+#include "ddl/sequence_change.h"
 #include "ddl/sequence_mode.h"
 #include "hooks/call_rewrite.h"
 #include "hooks/copy_defaults.h"
@@ -50,8 +56,12 @@ static ProcessUtility_hook_type previous_utility = NULL;
 static ExecutorStart_hook_type previous_start = NULL;
 static object_access_hook_type previous_access = NULL;
 
-/* The transaction in which PostgreSQL's own nextval() or setval() was about to run. */
+/* The transaction in which PostgreSQL's own nextval() was about to run. */
 static LocalTransactionId unreplaced_in = InvalidLocalTransactionId;
+
+/* The subtransaction in which a trial of DDL has begun to evaluate a user's function. */
+static LocalTransactionId evaluating_in = InvalidLocalTransactionId;
+static SubTransactionId evaluating_since = InvalidSubTransactionId;
 
 /* Where TRUNCATE ... RESTART IDENTITY collects its tables, or NULL. */
 static List **truncated = NULL;
@@ -99,7 +109,7 @@ paxos_sequence_replace_call(FuncExpr *call)
 	if ((function == F_NEXTVAL || function == F_CURRVAL || function == F_LASTVAL) &&
 		paxos_ordered_any())
 		call->funcid = replacement_of(function);
-	else if (reads_last_value(function) && paxos_ordered_any())
+	else if (reads_last_value(function) && paxos_calls_are_replaced() && paxos_ordered_any())
 		call->args =
 			list_make1(makeFuncExpr(own_function("refresh_sequence", 1), REGCLASSOID, call->args,
 									InvalidOid, InvalidOid, COERCE_EXPLICIT_CALL));
@@ -158,10 +168,30 @@ paxos_sequence_replace_identities(Node *node)
  * ------------------------------------------------------------------
  */
 
+static bool
+trial_is_evaluating(void)
+{
+	return evaluating_in == PaxosMyTransaction() && SubTransactionIsActive(evaluating_since);
+}
+
 /*
- * PostgreSQL's functions keep a lock on the sequence, and ours take none.  After ALTER SEQUENCE that lock is
- * not taken again (ddl/sequence_change.c), so a sequence that the transaction has altered counts as used.
+ * A trial prepares the defaults of its empty copies, but evaluates only those that claim not to be
+ * volatile.  It can therefore reach nextval() only through a user's function that makes this claim.
  */
+static void
+note_function(Oid function)
+{
+	if (function == F_NEXTVAL && !paxos_builtin_is_replaced &&
+		(paxos_trying ? trial_is_evaluating() : paxos_calls_are_replaced()))
+		unreplaced_in = PaxosMyTransaction();
+	else if (paxos_trying && function >= FirstNormalObjectId && !paxos_has_powers() &&
+			 func_volatile(function) != PROVOLATILE_VOLATILE && !trial_is_evaluating())
+	{
+		evaluating_in = PaxosMyTransaction();
+		evaluating_since = GetCurrentSubTransactionId();
+	}
+}
+
 static void
 refuse_unreplaced_calls(void)
 {
@@ -169,15 +199,12 @@ refuse_unreplaced_calls(void)
 
 	if (unreplaced_in != PaxosMyTransaction())
 		return;
-	unreplaced_in = InvalidLocalTransactionId;
 	foreach (lc, paxos_ordered_relids())
 	{
 		PaxosOrdered sequence;
-		LOCKTAG tag;
 
-		SET_LOCKTAG_RELATION(tag, MyDatabaseId, lfirst_oid(lc));
-		if (paxos_ordered_find(lfirst_oid(lc), &sequence) && !sequence.restarted_here &&
-			(sequence.altered_here || PaxosLockHeldByMe(&tag, RowExclusiveLock)))
+		if (paxos_sequence_was_opened(lfirst_oid(lc)) &&
+			paxos_ordered_find(lfirst_oid(lc), &sequence) && !sequence.restarted_here)
 			ereport(
 				ERROR,
 				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
@@ -193,6 +220,7 @@ static void
 before_proposal(void)
 {
 	refuse_unreplaced_calls();
+	unreplaced_in = InvalidLocalTransactionId; /* a decided write set must not fail */
 	paxos_sequence_publish_positions();
 }
 
@@ -213,9 +241,8 @@ object_access(ObjectAccessType access, Oid class_id, Oid object_id, int sub_id, 
 {
 	if (previous_access != NULL)
 		previous_access(access, class_id, object_id, sub_id, arg);
-	if (access == OAT_FUNCTION_EXECUTE && object_id == F_NEXTVAL && !paxos_builtin_is_replaced &&
-		paxos_calls_are_replaced())
-		unreplaced_in = PaxosMyTransaction();
+	if (access == OAT_FUNCTION_EXECUTE)
+		note_function(object_id);
 	else if (access == OAT_TRUNCATE && truncated != NULL)
 	{
 		MemoryContext old = MemoryContextSwitchTo(CurTransactionContext);
@@ -278,10 +305,8 @@ utility(PlannedStmt *pstmt, const char *query_string, bool read_only_tree,
 	Node *stmt = pstmt->utilityStmt;
 	List **outer = truncated;
 	List *tables = NIL;
+	bool may_draw = !IsA(stmt, TransactionStmt);
 
-	if (IsA(stmt, CopyStmt) &&
-		paxos_copy_with_sequences((CopyStmt *) stmt, query_string, query_env, qc))
-		return;
 	if (IsA(stmt, DiscardStmt) && (((DiscardStmt *) stmt)->target == DISCARD_SEQUENCES ||
 								   ((DiscardStmt *) stmt)->target == DISCARD_ALL))
 		paxos_ordered_discard();
@@ -302,11 +327,14 @@ utility(PlannedStmt *pstmt, const char *query_string, bool read_only_tree,
 	}
 	PG_END_TRY();
 	note_restarts(tables);
+	if (may_draw)
+		refuse_unreplaced_calls();
 }
 
 void
 paxos_sequence_install_hooks(void)
 {
+	paxos_copy_defaults_install_hooks();
 	previous_utility = ProcessUtility_hook ? ProcessUtility_hook : standard_ProcessUtility;
 	ProcessUtility_hook = utility;
 	previous_start = ExecutorStart_hook ? ExecutorStart_hook : standard_ExecutorStart;

@@ -19,17 +19,24 @@
  * executed, which is all that a replicated domain may call.  The learner treats that error like a
  * missing extension: it waits until somebody repairs it.
  *
- * Neither rule applies inside an event trigger, which only a superuser can create.
+ * Neither rule applies inside an event trigger, which only a superuser can create.  But an ordinary event
+ * trigger fires only in the trial, which is rolled back.  In a replicated database it must therefore not
+ * change a table.
  *
  * State: the outermost event trigger function that is running.
  */
 #include "postgres.h"
 
+#include "access/genam.h"
 #include "access/htup_details.h"
+#include "access/table.h"
 #include "access/transam.h"
+#include "catalog/pg_class.h"
+#include "catalog/pg_event_trigger.h"
 #include "catalog/pg_language.h"
 #include "catalog/pg_proc.h"
 #include "catalog/pg_type.h"
+#include "commands/trigger.h"
 #include "fmgr.h"
 #include "miscadmin.h"
 #include "parser/parse_node.h"
@@ -42,6 +49,8 @@
 #include "base/trial.h"
 #include "hooks/own_access.h"
 #include "hooks/user_code.h"
+#include "replicated/database.h"
+#include "tables/table.h"
 
 static needs_fmgr_hook_type previous_needs = NULL;
 static fmgr_hook_type previous_fmgr = NULL;
@@ -162,6 +171,48 @@ paxos_user_code_check_statement(const PlannedStmt *stmt, const char *text)
 	ereport(ERROR, (errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 					errmsg("cannot execute %s in a function that is called by replicated DDL",
 						   CreateCommandName(parse))));
+}
+
+/* ---- event triggers ---- */
+
+/* The name of a trigger with this function that does not fire when DDL is applied, or NULL. */
+static char *
+trigger_for_origin(Oid function)
+{
+	Relation rel = table_open(EventTriggerRelationId, AccessShareLock);
+	SysScanDesc scan = systable_beginscan(rel, InvalidOid, false, NULL, 0, NULL);
+	char *name = NULL;
+	HeapTuple tuple;
+
+	while (name == NULL && HeapTupleIsValid(tuple = systable_getnext(scan)))
+	{
+		Form_pg_event_trigger form = (Form_pg_event_trigger) GETSTRUCT(tuple);
+
+		if (form->evtfoid == function && form->evtenabled == TRIGGER_FIRES_ON_ORIGIN)
+			name = pstrdup(NameStr(form->evtname));
+	}
+	systable_endscan(scan);
+	table_close(rel, AccessShareLock);
+	return name;
+}
+
+void
+paxos_user_code_check_write(Oid table)
+{
+	char *trigger;
+
+	if (event_trigger == NULL || get_rel_persistence(table) == RELPERSISTENCE_TEMP ||
+		paxos_is_consensus_table(table) || !paxos_database_replicated())
+		return;
+	trigger = trigger_for_origin(event_trigger->fn_oid);
+	if (trigger != NULL)
+		ereport(ERROR,
+				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+				 errmsg("event trigger \"%s\" cannot change table \"%s\" during replicated DDL",
+						trigger, get_rel_name(table)),
+				 errdetail("It fires in a trial run of the statement, which is rolled back."),
+				 errhint("Use ALTER EVENT TRIGGER ... ENABLE ALWAYS, so that it also fires when "
+						 "the statement is applied.")));
 }
 
 static bool

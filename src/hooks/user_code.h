@@ -13,6 +13,9 @@ extern void paxos_user_code_check_function(Oid function);
 /* A utility statement begins in a trial: raises an error if a user's function must not run it. */
 extern void paxos_user_code_check_statement(const PlannedStmt *stmt, const char *text);
 
+/* A query in a trial changes this table: raises an error if an event trigger's change would be lost. */
+extern void paxos_user_code_check_write(Oid table);
+
 extern void paxos_user_code_install_hooks(void);
 
 #endif /* PAXOS_HOOKS_USER_CODE_H */

@@ -1,0 +1,36 @@
+# In a replicated database, DDL does not leave a sequence on one node, or lose rows, without an error.
+use strict;
+use warnings;
+use PaxosCluster;
+use Test::More;
+
+my $cluster = PaxosCluster->new(nodes => 1);
+$cluster->await_leader;
+my $node = $cluster->node(1);
+$node->sql(q{SET paxos.ddl = 'database'; CREATE UNLOGGED SEQUENCE earlier});
+$node->sql('SELECT paxos_replicate_database()');
+$node->sql('CREATE TABLE t (id int NOT NULL); CREATE TABLE audit (id int, tag text) USING heap');
+
+$node->fails('CREATE UNLOGGED SEQUENCE u', '0A000', qr/unlogged sequences cannot be replicated/, 'an unlogged sequence');
+is($node->sql(q{SET paxos.ddl = 'tables'; CREATE UNLOGGED SEQUENCE u; SELECT paxos_sequence_mode('u') IS NULL}), 't', 'can be asked for');
+like($node->try('CREATE UNLOGGED SEQUENCE IF NOT EXISTS u')->{err}, qr/NOTICE: .*already exists/, 'and IF NOT EXISTS finds it');
+is($node->sql(q{CREATE UNLOGGED TABLE l (id serial) USING heap; CREATE SEQUENCE ls OWNED BY audit.id; SELECT nextval('ls')}), 1,
+	'local tables have local sequences');
+is($node->sql(q{CREATE SEQUENCE s OWNED BY NONE; SELECT paxos_sequence_mode('s')}), 'ordered', 'OWNED BY NONE is replicated');
+$node->fails('CREATE SEQUENCE o OWNED BY t.id', '0A000', qr/consensus table/, 'OWNED BY a consensus table');
+$node->fails('ALTER SEQUENCE s SET UNLOGGED', '0A000', qr/./, 'SET UNLOGGED');
+
+$node->sql(<<'END');
+SET paxos.ddl = 'tables';
+CREATE FUNCTION audit() RETURNS event_trigger LANGUAGE plpgsql AS $$BEGIN INSERT INTO public.audit (tag) VALUES (tg_tag); END$$;
+CREATE EVENT TRIGGER audit ON ddl_command_end EXECUTE FUNCTION audit();
+END
+my $lost = qr/event trigger "audit" cannot change table "audit" during replicated DDL/;
+$node->fails($_, '0A000', $lost, "an event trigger would lose its row: $_")
+  for 'CREATE TABLE a (id int)', 'BEGIN; CREATE TABLE a (id int); COMMIT', 'ALTER TABLE t ADD v int', 'CREATE SCHEMA a';
+is($node->sql('CREATE TABLE b () USING heap; SELECT tag FROM audit'), 'CREATE TABLE', 'it works for local DDL');
+$node->sql('TRUNCATE audit; ALTER EVENT TRIGGER audit ENABLE ALWAYS');
+is($node->sql('CREATE TABLE a (id int); SELECT tag FROM audit'), 'CREATE TABLE', 'with ENABLE ALWAYS the row is written once');
+is($node->sql('TRUNCATE audit; BEGIN; CREATE TABLE c (id int); COMMIT; SELECT tag FROM audit'), 'CREATE TABLE', 'in a transaction, too');
+
+done_testing();
