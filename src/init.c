@@ -429,6 +429,11 @@ define_settings(void)
 		"all nodes.",
 		"The value at NOTIFY or pg_notify() applies.", &paxos_notify, true, PGC_USERSET, 0, NULL,
 		NULL, NULL);
+	DefineCustomBoolVariable(
+		"paxos.notify_always",
+		"Whether notifications of transactions that change no table are delivered on all nodes.",
+		"The value at commit applies.", &paxos_notify_always, false, PGC_USERSET, 0, NULL, NULL,
+		NULL);
 
 	DefineCustomIntVariable(
 		"paxos.databases_led",

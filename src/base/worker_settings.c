@@ -117,6 +117,7 @@ static const Setting settings[] = {
 	{"paxos.advisory_locks", AS_IT_IS, "for users' triggers"},
 	{"paxos.local_writes", AS_IT_IS, "for users' triggers"},
 	{"paxos.notify", AS_IT_IS, "for users' triggers"},
+	{"paxos.notify_always", AS_IT_IS, "for users' triggers"},
 	{"paxos.session_loss", AS_IT_IS, "for users' triggers"},
 	{"paxos.session_ttl", AS_IT_IS, "for users' triggers"},
 

@@ -818,6 +818,15 @@ get_set(PaxosReader *r, PaxosWriteSet *op, uint32 number)
 	get_notifications(r, op);
 }
 
+/* From version 4 on, a set may consist of notifications. */
+static bool
+is_empty_set(const PaxosWriteSet *op, int version)
+{
+	bool notifies = op->n_notifications > 0 || op->first_notifying > 0;
+
+	return op->n_tables == 0 && !PaxosSetDefines(op) && !(notifies && version >= PAXOS_VERSION_1_2);
+}
+
 static void
 get_part(PaxosReader *r, PaxosSetPart *part)
 {
@@ -913,7 +922,7 @@ paxos_command_decode(const char *bytes, Size len, PaxosCommand *command)
 				return false; /* as a build says that knows none */
 			command->kind = PAXOS_COMMAND_SET;
 			get_set(&r, &command->u.set, 0);
-			if (command->u.set.n_tables == 0 && !PaxosSetDefines(&command->u.set))
+			if (is_empty_set(&command->u.set, version))
 				return false;
 			break;
 		case PAXOS_COMMAND_PART:

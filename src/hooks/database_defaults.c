@@ -45,6 +45,7 @@ static const struct
 } defaults[] = {
 	{"paxos.advisory_lock_upgrade", "off", "on"},
 	{"paxos.ddl", "tables", "database"},
+	{"paxos.notify_always", "off", "on"},
 	{"paxos.read_consistency", "local", "linearizable"},
 	{"paxos.report_read_only", "off", "on"},
 	{"paxos.row_locks", "local", "cluster"},

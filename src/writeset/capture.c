@@ -262,6 +262,15 @@ begin(bool changes)
 	paxos_writeset_check();
 }
 
+PaxosCapture *
+paxos_capture_for_notifications(void)
+{
+	if (local || foreign)
+		return NULL;
+	begin(false);
+	return set;
+}
+
 /* Room for one more in an array of the set. */
 #define MAKE_ROOM(n, room, array)                                                               \
 	do                                                                                          \

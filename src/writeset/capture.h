@@ -189,6 +189,12 @@ typedef struct PaxosCapture
 /* Of the running transaction; NULL: nothing has been captured. */
 extern PaxosCapture *paxos_capture_current(void);
 
+/*
+ * Gives the transaction a set that it may propose for the sake of its notifications.  Returns NULL if it has
+ * changed local or foreign tables.
+ */
+extern PaxosCapture *paxos_capture_for_notifications(void);
+
 /* Nothing, or only that a statement has begun which may change or lock rows: it has not yet. */
 extern bool paxos_capture_is_empty(void);
 

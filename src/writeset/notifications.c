@@ -31,9 +31,11 @@
 
 #include "base/builtin_call.h"
 #include "base/compat.h"
+#include "base/require.h"
 #include "base/settings.h"
 #include "base/shmem.h"
 #include "base/stand_aside.h"
+#include "base/version.h"
 #include "tables/table.h"
 #include "writeset/notifications.h"
 
@@ -118,6 +120,13 @@ paxos_notified(const char *channel, const char *payload)
 	said[n_said] = n;
 	said_in[n_said++] = GetCurrentSubTransactionId();
 	said_bytes += bytes_of(&n);
+}
+
+bool
+paxos_notified_alone(void)
+{
+	return paxos_notify_always && n_said > 0 && !paxos_witness && paxos_member_here() &&
+		   paxos_version_in_use() >= PAXOS_VERSION_1_2;
 }
 
 bool

@@ -15,6 +15,9 @@ extern void paxos_notified(const char *channel, const char *payload);
 /* All that has not been rolled back, in its order and each once; and what it takes in a command. */
 extern PaxosNotification *paxos_notified_all(int *n, Size *bytes);
 
+/* Does paxos.notify_always ask that they are proposed, even without a change of a consensus table? */
+extern bool paxos_notified_alone(void);
+
 /*
  * Can the log do without this transaction, and listeners here hear all of it from the process "paxos
  * notifier"?  Not what was said with paxos.notify = off.

@@ -974,6 +974,22 @@ paxos_writeset_begin_anew(void)
 	forget();
 }
 
+/*
+ * A transaction that changes no consensus table is proposed for its notifications only if it changes no
+ * local table either.  Otherwise they are about rows that other nodes do not have.
+ */
+static void
+propose_notifications(void)
+{
+	PaxosCapture *set;
+
+	if (!paxos_notified_alone() || paxos_commit_changed_by_functions())
+		return;
+	paxos_beside_commit();
+	if ((set = paxos_capture_for_notifications()) != NULL)
+		propose(set, false);
+}
+
 static void
 at_transaction_end(XactEvent event, void *arg)
 {
@@ -991,8 +1007,12 @@ at_transaction_end(XactEvent event, void *arg)
 				paxos_beside_commit();
 				propose(set, false);
 			}
-			else if (set != NULL)
-				paxos_capture_close_files(set);
+			else
+			{
+				if (set != NULL)
+					paxos_capture_close_files(set);
+				propose_notifications();
+			}
 			break;
 		case XACT_EVENT_COMMIT:
 			give_up_parts(); /* of definitions that are no more */
