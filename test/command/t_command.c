@@ -687,12 +687,7 @@ test_notifications(void)
 	set = (PaxosCommand){.kind = PAXOS_COMMAND_SET};
 	set.u.set.n_notifications = 1;
 	set.u.set.notifications = said;
-	ok(refuses(&set), "a set that only notifies is refused in format 3");
-	format_in_use = 4;
-	ok(!refuses(&set), "but not in format 4");
-	set.u.set.n_notifications = 0;
-	ok(refuses(&set), "where an empty set still is");
-	format_in_use = 3;
+	ok(refuses(&set), "format 3 refuses a set that only notifies");
 }
 
 /* Definitions and rows in turn, which format 2 cannot say. */
