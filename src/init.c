@@ -40,7 +40,6 @@
 #include "keeper/leader_priority.h"
 #include "keyed/plan.h"
 #include "locks/manager.h"
-#include "locks/replaced_row.h"
 #include "replicated/turn.h"
 #include "replicated/watermark.h"
 #include "session/change_wait.h"
@@ -139,7 +138,6 @@ shmem_request(void)
 		RequestAddinShmemSpace(paxos_turn_shmem_size());
 		RequestAddinShmemSpace(paxos_mailbox_shmem_size());
 		RequestAddinShmemSpace(paxos_lock_manager_shmem_size());
-		RequestAddinShmemSpace(paxos_replaced_row_shmem_size());
 		RequestAddinShmemSpace(paxos_kept_shmem_size());
 		RequestAddinShmemSpace(paxos_wait_exchange_shmem_size());
 		RequestAddinShmemSpace(paxos_counter_shmem_size());
@@ -169,7 +167,6 @@ attach(void)
 	paxos_turn_shmem_init();
 	paxos_mailbox_shmem_init();
 	paxos_lock_manager_shmem_init();
-	paxos_replaced_row_shmem_init();
 	paxos_kept_shmem_init();
 	paxos_deadlock_shmem_init();
 	paxos_wait_exchange_shmem_init();

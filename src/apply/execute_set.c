@@ -214,7 +214,7 @@ paxos_execute_set(PaxosWriteSet *set, int version, px_slot slot, px_node origin,
 
 		/* From version 4 on its session may propose it again, or else says that it gives up. */
 		if (verdict == PX_LOST && set->n_parts > 0 && !paxos_execution.only_judging &&
-			(version < PAXOS_VERSION_1_2 || !overtaken || PaxosSetDefines(set)))
+			(version < PAXOS_VERSION_1_2 || !overtaken))
 			paxos_part_finish(working, origin, set->parts_of);
 		if (verdict == PX_TOO_OLD && PaxosSetDefines(set) && !paxos_execution.only_judging)
 			note_definitions(slot);

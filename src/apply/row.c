@@ -27,6 +27,7 @@
 #include "access/xact.h"
 #include "executor/executor.h"
 #include "miscadmin.h"
+#include "storage/bufmgr.h"
 #include "utils/datum.h"
 #include "utils/rel.h"
 #include "utils/snapmgr.h"
@@ -135,6 +136,31 @@ paxos_apply_delete(PaxosApplyTable *t, bool moved)
 	if (result != TM_Ok)
 		changed_meanwhile(t, result);
 	paxos_hand_over_done();
+}
+
+/*
+ * In the heap, an update of a key differs from a delete and an insert only by this link.  Statements
+ * follow it after this transaction has committed.  Only those that are running by then can see the
+ * old version, and none of them survives a crash.  So the link is a hint, and needs no WAL record.
+ */
+void
+paxos_apply_link(PaxosApplyTable *t, ItemPointerData deleted)
+{
+	TransactionId inserter =
+		HeapTupleHeaderGetXmin(ExecFetchSlotHeapTuple(t->found, false, NULL)->t_data);
+	Buffer buffer = ReadBuffer(t->rel, ItemPointerGetBlockNumber(&deleted));
+	Page page = BufferGetPage(buffer);
+	HeapTupleHeader header;
+
+	LockBuffer(buffer, BUFFER_LOCK_EXCLUSIVE);
+	header = (HeapTupleHeader) PageGetItem(
+		page, PageGetItemId(page, ItemPointerGetOffsetNumber(&deleted)));
+	if (TransactionIdEquals(HeapTupleHeaderGetUpdateXid(header), inserter))
+	{
+		header->t_ctid = t->found->tts_tid;
+		MarkBufferDirtyHint(buffer, true);
+	}
+	UnlockReleaseBuffer(buffer);
 }
 
 /*

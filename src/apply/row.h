@@ -21,4 +21,7 @@ extern void paxos_apply_lock(PaxosApplyTable *t, LockTupleMode mode);
 extern void paxos_apply_delete(PaxosApplyTable *t, bool moved);
 extern void paxos_apply_replace(PaxosApplyTable *t, PaxosUpdateIndexes *indexes);
 
+/* Makes t->found the successor of a row version that this transaction has deleted. */
+extern void paxos_apply_link(PaxosApplyTable *t, ItemPointerData deleted);
+
 #endif /* PAXOS_APPLY_ROW_H */

@@ -282,12 +282,36 @@ paxos_apply_index(PaxosApply *apply, PaxosApplyTable *t, TupleTableSlot *row)
 					 PaxosInsertIndexTuples(t->result, row, apply->estate, false, PaxosAllIndexes));
 }
 
+/*
+ * An update that keeps its keys is not in the way of a transaction that has stored a duplicate of them, for a
+ * deferred constraint or for ON CONFLICT.  That transaction has seen the old version, and will check again.  Only
+ * an immediate exclusion constraint would make the update wait for it.
+ */
+static bool
+checks_exclusion(PaxosApply *apply, PaxosApplyTable *t)
+{
+	if (!paxos_doomed_anyone())
+		return false;
+	paxos_apply_open_indexes(apply, t);
+	for (int i = 0; i < t->result->ri_NumIndices; i++)
+	{
+		Form_pg_index index = t->result->ri_IndexRelationDescs[i]->rd_index;
+
+		if (index->indisexclusion && index->indimmediate)
+			return true;
+	}
+	return false;
+}
+
 void
 paxos_apply_store(PaxosApply *apply, PaxosApplyTable *t, bool update)
 {
 	PaxosUpdateIndexes indexes;
+	List *recheck = NIL;
+	bool same_keys = update && paxos_keys_unchanged(t->info->keys, t->found, t->fresh);
 
-	paxos_apply_clear_keys(apply, t, update ? t->fresh : t->proposed);
+	if (!same_keys || checks_exclusion(apply, t))
+		paxos_apply_clear_keys(apply, t, update ? t->fresh : t->proposed);
 	if (t->follower != NULL && !t->replaces)
 		paxos_follow_row(t->follower, update ? t->found : NULL, update ? t->fresh : t->proposed);
 	if (!update)
@@ -302,6 +326,9 @@ paxos_apply_store(PaxosApply *apply, PaxosApplyTable *t, bool update)
 		return; /* the row stays on its page, and no index has changed */
 	paxos_apply_open_indexes(apply, t);
 	if (t->result->ri_NumIndices > 0)
-		recheck_keys(apply, t, t->fresh,
-					 PaxosInsertIndexTuples(t->result, t->fresh, apply->estate, true, indexes));
+		recheck = PaxosInsertIndexTuples(t->result, t->fresh, apply->estate, true, indexes);
+	if (same_keys)
+		list_free(recheck);
+	else
+		recheck_keys(apply, t, t->fresh, recheck);
 }

@@ -11,6 +11,11 @@
  * delete and an insert; so is one of what the condition of a partial unique index says,
  * for one row may enter the index where another leaves it.
  *
+ * A READ COMMITTED statement that has seen the old version of a row must find what it would
+ * find on the origin.  So a row that the transaction has deleted is deleted here, even if the
+ * set has another row with its key.  And where a delete and an insert stand for an update,
+ * of the primary key too, the old version is finally linked to the new one (apply/row.c).
+ *
  * Nothing here is the set's own fault.  Its constraints were checked where it ran,
  * over rows that, by its certificate, nobody has changed since; an error is this node's
  * (a full disk, or tables that differ from the others') and the slot is tried again.
@@ -67,7 +72,6 @@
 #include "base/compat.h"
 #include "command/command.h"
 #include "command/row_key.h"
-#include "locks/replaced_row.h"
 #include "replicated/change.h"
 #include "replicated/parts.h"
 #include "replicated/watermark.h"
@@ -79,7 +83,6 @@
 typedef enum Action
 {
 	NOTHING,
-	DELETE_ROW,
 	UPDATE_ROW,
 	INSERT_ROW,
 	REPLACE_ROW /* delete, and insert later */
@@ -134,6 +137,13 @@ become_owner(PaxosApplyTable *t, int save_context)
 	SetUserIdAndSecContext(t->info->owner, save_context | SECURITY_RESTRICTED_OPERATION);
 }
 
+/* A deleted row version that is to be linked to its successor. */
+typedef struct Link
+{
+	Size row; /* counted as in Work.actions */
+	ItemPointerData tid;
+} Link;
+
 /* One set being applied; the rows of its bodies count on. */
 typedef struct Work
 {
@@ -143,7 +153,11 @@ typedef struct Work
 	Size n_rows;   /* met in the first pass */
 	Size room;
 	bool left[REPLACE_ROW + 1]; /* is there such an action for later? */
-	MemoryContext new_cxt;      /* values of new rows that wait (apply/new_rows.c) */
+	Link *links;                /* in the order of the rows */
+	Size n_links;
+	Size links_room;
+	Size n_linked;
+	MemoryContext new_cxt; /* values of new rows that wait (apply/new_rows.c) */
 } Work;
 
 static void
@@ -157,6 +171,25 @@ note(Work *w, Action action)
 	}
 	w->actions[w->n_rows++] = (char) action;
 	w->left[action] = true;
+}
+
+/* Deletes the row that was found, which is the next one to be noted. */
+static void
+delete_row(Work *w, PaxosApplyTable *t, PaxosRowFate fate)
+{
+	if (fate == PAXOS_FATE_SAME_KEY || fate == PAXOS_FATE_NEW_KEY)
+	{
+		if (w->n_links == w->links_room)
+		{
+			w->links_room = Max(w->links_room * 2, 64);
+			w->links = w->links == NULL
+						   ? MemoryContextAllocHuge(w->apply->cxt, sizeof(Link) * w->links_room)
+						   : repalloc_huge(w->links, sizeof(Link) * w->links_room);
+		}
+		w->links[w->n_links++] = (Link){w->n_rows, t->found->tts_tid};
+	}
+	paxos_apply_delete(t, fate == PAXOS_FATE_NEW_PARTITION);
+	CommandCounterIncrement();
 }
 
 static bool
@@ -288,36 +321,34 @@ record_row(PaxosApplyTable *t, const PaxosSetRow *row, bool found)
 	paxos_change_row(t->table_id, found ? t->found : NULL, present ? t->fresh : NULL);
 }
 
-/*
- * The row that was found has got another primary key.  It is updated at once, so that waiting statements can
- * follow it, unless another row might be in the way.  The set names the new key too, which then changes nothing.
- */
-static bool
-change_key(Work *w, PaxosApplyTable *t, const PaxosSetRow *row)
+/* Deletes the former row with the key if it must go, and stores the new one if nothing can be in its way. */
+static Action
+begin_change(Work *w, PaxosApplyTable *t, const PaxosSetRow *row, bool found)
 {
-	PaxosColumn key[INDEX_MAX_KEYS];
-	int n_key = 0;
-	bool taken;
+	bool present = row->what == PAXOS_ROW_PRESENT;
 
-	if (row->n_row == 0 || t->info->recorded)
-		return false;
-	fill(t, t->fresh, row);
-	if (!paxos_keys_others_unchanged(t->info->keys, t->found, t->fresh))
-		return false;
-	for (int i = 0; i < row->n_row; i++)
+	if (found && (!present || row->fate != PAXOS_FATE_SAME_KEY))
 	{
-		for (int j = 0; j < t->info->n_key; j++)
-		{
-			if (row->row[i].attnum == t->info->key[j])
-				key[n_key++] = row->row[i];
-		}
+		delete_row(w, t, row->fate == PAXOS_FATE_SAME_KEY ? PAXOS_FATE_DELETED : row->fate);
+		found = false;
 	}
-	taken = paxos_apply_find(t, n_key, key, true);
-	if (!find_row(t, row))
-		elog(ERROR, "a row of a write set vanished");
-	if (!taken)
-		store_row(w, t, row, true);
-	return !taken;
+	if (!present)
+		return NOTHING;
+	if (t->info->only_key)
+	{
+		store_row(w, t, row, found);
+		return NOTHING;
+	}
+	if (!found)
+		return INSERT_ROW;
+	fill(t, t->fresh, row);
+	if ((t->info->plain_keys && same_keys(t)) ||
+		paxos_keys_unchanged(t->info->keys, t->found, t->fresh))
+		return UPDATE_ROW;
+	if (t->follower != NULL)
+		paxos_follow_row(t->follower, t->found, t->fresh);
+	delete_row(w, t, PAXOS_FATE_SAME_KEY);
+	return REPLACE_ROW;
 }
 
 /* What there is to do; the deletes; and what need not wait. */
@@ -331,7 +362,6 @@ first_pass(Work *w, const PaxosWriteSet *body)
 		const PaxosSetRow *row = &body->rows[i];
 		PaxosApplyTable *t = tables[row->table];
 		bool found;
-		Action action;
 
 		if (row->what >= PAXOS_ROW_LOCKED)
 		{
@@ -348,33 +378,7 @@ first_pass(Work *w, const PaxosWriteSet *body)
 		found = find_row(t, row);
 		if (t->info->recorded)
 			record_row(t, row, found);
-		if (row->what == PAXOS_ROW_GONE)
-			action = found && !change_key(w, t, row) ? DELETE_ROW : NOTHING;
-		else if (t->info->only_key)
-		{
-			store_row(w, t, row, found);
-			action = NOTHING;
-		}
-		else if (!found)
-			action = INSERT_ROW;
-		else
-		{
-			fill(t, t->fresh, row);
-			action = (t->info->plain_keys && same_keys(t)) ||
-							 paxos_keys_unchanged(t->info->keys, t->found, t->fresh)
-						 ? UPDATE_ROW
-						 : REPLACE_ROW;
-			if (action == REPLACE_ROW)
-				paxos_replaced_row_note();
-			if (action == REPLACE_ROW && t->follower != NULL)
-				paxos_follow_row(t->follower, t->found, t->fresh);
-		}
-		if (action == DELETE_ROW || action == REPLACE_ROW)
-		{
-			paxos_apply_delete(t, row->moved);
-			CommandCounterIncrement();
-		}
-		note(w, action);
+		note(w, begin_change(w, t, row, found));
 	}
 	for (int i = 0; i < body->n_tables; i++)
 	{
@@ -396,7 +400,7 @@ later_pass(Work *w, const PaxosWriteSet *body, Size *at, bool updates)
 		PaxosApplyTable *t = tables[row->table];
 		Action action = (Action) w->actions[(*at)++];
 
-		if (action == NOTHING || action == DELETE_ROW || (action == UPDATE_ROW) != updates)
+		if (action == NOTHING || (action == UPDATE_ROW) != updates)
 			continue;
 		begin_row(w, t);
 		if (updates && !find_row(t, row))
@@ -412,12 +416,33 @@ later_pass(Work *w, const PaxosWriteSet *body, Size *at, bool updates)
 	}
 }
 
+static void
+link_rows(Work *w, const PaxosWriteSet *body, Size *at)
+{
+	PaxosApplyTable **tables = open_tables(w->apply, body);
+
+	for (; w->n_linked < w->n_links && w->links[w->n_linked].row < *at + body->n_rows;
+		 w->n_linked++)
+	{
+		const Link *link = &w->links[w->n_linked];
+		const PaxosSetRow *row = &body->rows[link->row - *at];
+		PaxosApplyTable *t = tables[row->table];
+
+		begin_row(w, t);
+		if (paxos_apply_find(t, row->n_key,
+							 row->fate == PAXOS_FATE_NEW_KEY ? row->new_key : row->key, true))
+			paxos_apply_link(t, link->tid);
+	}
+	*at += body->n_rows;
+}
+
 typedef enum Pass
 {
 	LOCKS,
 	FIRST,
 	UPDATES,
-	INSERTS
+	INSERTS,
+	LINKS
 } Pass;
 
 static void
@@ -446,6 +471,8 @@ pass_over(Work *w, const PaxosReplicated *r, px_node origin, const PaxosWriteSet
 			lock_rows(w, body);
 		else if (pass == FIRST)
 			first_pass(w, body);
+		else if (pass == LINKS)
+			link_rows(w, body, &at);
 		else
 			later_pass(w, body, &at, pass == UPDATES);
 	}
@@ -493,6 +520,11 @@ paxos_apply_set(PaxosApply *apply, const PaxosReplicated *r, px_node origin,
 		pass_over(&w, r, origin, set, UPDATES);
 	if (w.left[INSERT_ROW] || w.left[REPLACE_ROW])
 		pass_over(&w, r, origin, set, INSERTS);
+	if (w.links != NULL)
+	{
+		pass_over(&w, r, origin, set, LINKS);
+		pfree(w.links);
+	}
 	if (w.actions != NULL)
 		pfree(w.actions);
 	MemoryContextDelete(w.new_cxt);

@@ -51,7 +51,7 @@
 #define HEADER_LEASE 0x02
 
 #define KEYED_AS_RECORD 0x80
-#define ROW_MOVED 0x80    /* from version 4 on, in what is said of a row that is gone */
+#define ROW_FATE_SHIFT 6  /* from version 4 on, the fate is in the top bits of PaxosSetRow.what */
 #define KEYED_SIGNED 0x40 /* from version 4 on: 'role' and 'acts_for' follow, 8 bytes each */
 
 /*
@@ -381,18 +381,19 @@ put_tables(StringInfo buf, int version, const PaxosWriteSet *op)
 static void
 put_rows(StringInfo buf, int version, const PaxosWriteSet *op)
 {
-	bool says_moved = version >= PAXOS_VERSION_1_2;
-
 	paxos_put_uint(buf, op->n_rows, 4);
 	for (int i = 0; i < op->n_rows; i++)
 	{
 		const PaxosSetRow *row = &op->rows[i];
 		Before key = {row->n_key, row->key, NULL};
+		PaxosRowFate fate = version >= PAXOS_VERSION_1_2 ? row->fate : PAXOS_FATE_SAME_KEY;
 
 		paxos_put_uint(buf, row->table, 2);
-		paxos_put_uint(buf, row->what | (row->moved && says_moved ? ROW_MOVED : 0), 1);
+		paxos_put_uint(buf, row->what | fate << ROW_FATE_SHIFT, 1);
 		put_columns(buf, version, row->n_key, row->key, NULL);
-		put_columns(buf, version, !row->moved || says_moved ? row->n_row : 0, row->row, &key);
+		put_columns(buf, version, row->n_row, row->row, &key);
+		if (fate == PAXOS_FATE_NEW_KEY)
+			put_columns(buf, version, row->n_key, row->new_key, &key);
 	}
 }
 
@@ -700,6 +701,17 @@ get_tables(PaxosReader *r, PaxosWriteSet *op)
 }
 
 static void
+get_new_key(PaxosReader *r, PaxosSetRow *row, const Before *key)
+{
+	int n = row->n_key;
+
+	row->new_key = row->fate == PAXOS_FATE_NEW_KEY ? get_columns(r, &n, 0, 0, key) : NULL;
+	if (row->fate != PAXOS_FATE_SAME_KEY &&
+		(row->what >= PAXOS_ROW_LOCKED || n == 0 || n != row->n_key))
+		r->bad = true;
+}
+
+static void
 get_rows(PaxosReader *r, PaxosWriteSet *op)
 {
 	op->n_rows = paxos_get_count(r, 4, SET_ROW_MIN_BYTES);
@@ -711,17 +723,18 @@ get_rows(PaxosReader *r, PaxosWriteSet *op)
 
 		row->table = (uint16) paxos_get_uint(r, 2);
 		row->what = (uint8) paxos_get_uint(r, 1);
-		row->moved = r->version >= PAXOS_VERSION_1_2 && row->what == (PAXOS_ROW_GONE | ROW_MOVED);
-		if (row->moved)
-			row->what = PAXOS_ROW_GONE;
+		row->fate = r->version >= PAXOS_VERSION_1_2 ? (PaxosRowFate) (row->what >> ROW_FATE_SHIFT)
+													: PAXOS_FATE_SAME_KEY;
+		row->what -= row->fate << ROW_FATE_SHIFT;
 		key.columns = row->key = get_columns(r, &row->n_key, 0, 0, NULL);
 		key.n = row->n_key;
 		row->row = get_columns(r, &row->n_row, 0, 0, &key);
+		get_new_key(r, row, &key);
 		if (row->table >= op->n_tables || row->what >= PAXOS_ROW_LOCKED + PAXOS_HOLD_READ ||
 			(op->tables[row->table].hold &
 			 (row->what < PAXOS_ROW_LOCKED ? PAXOS_TABLE_CHANGED : PAXOS_TABLE_LOCKED)) == 0 ||
 			(row->n_key == 0 && row->what != PAXOS_ROW_PRESENT) ||
-			(!row->moved && (row->n_row > 0) != (row->what == PAXOS_ROW_PRESENT)))
+			(row->n_row > 0) != (row->what == PAXOS_ROW_PRESENT))
 			r->bad = true;
 	}
 }

@@ -294,16 +294,25 @@ typedef struct PaxosSetTable
 #define PAXOS_ROW_PRESENT 1
 #define PAXOS_ROW_LOCKED 2
 
+/* From version 4 on: what has become of the row that had the key before, if there was one. */
+typedef enum PaxosRowFate
+{
+	PAXOS_FATE_SAME_KEY, /* or it is not known */
+	PAXOS_FATE_DELETED,
+	PAXOS_FATE_NEW_KEY,
+	PAXOS_FATE_NEW_PARTITION
+} PaxosRowFate;
+
 typedef struct PaxosSetRow
 {
 	uint16 table; /* in 'tables' */
 	uint8 what;   /* PAXOS_ROW_... */
-	bool
-		moved; /* from version 4 on: it is gone by an UPDATE.  If 'row' is given, that is what it became */
-	int n_key; /* 0: its table has no primary key, and the row is new */
+	int n_key;    /* 0: its table has no primary key, and the row is new */
 	PaxosColumn *key;
 	int n_row; /* when it is present: every column, generated ones too */
 	PaxosColumn *row;
+	PaxosRowFate fate;
+	PaxosColumn *new_key; /* n_key columns, for PAXOS_FATE_NEW_KEY */
 } PaxosSetRow;
 
 /* What a transaction notifies of (apply/notify.c). */

@@ -62,7 +62,6 @@ struct PaxosKeys
 	int primary;          /* in 'at'; -1: none */
 	Bitmapset *condition; /* columns of those of partial indexes, as pull_varattnos() has them */
 	Bitmapset *columns;   /* all that any of the indexes uses */
-	Bitmapset *others;    /* and any but the primary key */
 };
 
 /* 0 is no key. */
@@ -124,8 +123,6 @@ paxos_keys_of(Relation rel, int64 table_id)
 			describe(&keys->at[keys->n++], rel, index);
 			pull_varattnos((Node *) RelationGetIndexPredicate(index), 1, &keys->condition);
 			keys->columns = paxos_key_columns(keys->columns, index);
-			if (lfirst_oid(lc) != primary)
-				keys->others = paxos_key_columns(keys->others, index);
 		}
 		index_close(index, AccessShareLock);
 	}
@@ -187,12 +184,6 @@ bool
 paxos_keys_unchanged(const PaxosKeys *keys, TupleTableSlot *before, TupleTableSlot *after)
 {
 	return !paxos_key_columns_differ(keys->columns, before, after);
-}
-
-bool
-paxos_keys_others_unchanged(const PaxosKeys *keys, TupleTableSlot *before, TupleTableSlot *after)
-{
-	return !paxos_key_columns_differ(keys->others, before, after);
 }
 
 bool

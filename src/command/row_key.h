@@ -31,10 +31,6 @@ extern bool paxos_keys_may_move(const PaxosKeys *keys, TupleTableSlot *before,
 extern bool paxos_keys_unchanged(const PaxosKeys *keys, TupleTableSlot *before,
 								 TupleTableSlot *after);
 
-/* The same of all indexes but the primary key. */
-extern bool paxos_keys_others_unchanged(const PaxosKeys *keys, TupleTableSlot *before,
-										TupleTableSlot *after);
-
 /* How many keys a row of it has at most. */
 extern int paxos_keys_max(const PaxosKeys *keys);
 

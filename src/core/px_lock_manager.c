@@ -181,17 +181,32 @@ refuse_or_probe(px_locks *l, px_lock_ref ref, px_node probed)
 	act(l, PX_LOCK_REPLY, unsure, PX_LOCK_MSG_PROBE, request);
 }
 
+/* Returns whether it has granted the lock. */
+static bool
+decide_one(px_locks *l, px_lock_ref ref)
+{
+	const px_lock *lock = px_lock_at(&l->table, ref);
+
+	if (!may_grant(l) || lock->state != PX_LOCK_WAITING)
+		return false;
+	if (px_lock_decide(&l->table, ref))
+		answer(l, lock);
+	else if ((lock->flags & PX_LOCK_NOWAIT) != 0 && lock->slot == 0)
+		refuse_or_probe(l, ref, 0);
+	return lock->state == PX_LOCK_GRANTED;
+}
+
+/* The rows that were requested after an intent lock have waited for it. */
 static void
 decide(px_locks *l, px_lock_ref ref)
 {
 	const px_lock *lock = px_lock_at(&l->table, ref);
 
-	if (!may_grant(l) || lock->state != PX_LOCK_WAITING)
+	if (!decide_one(l, ref) || lock->scope != PX_LOCK_INTENT)
 		return;
-	if (px_lock_decide(&l->table, ref))
-		answer(l, lock);
-	else if ((lock->flags & PX_LOCK_NOWAIT) != 0 && lock->slot == 0)
-		refuse_or_probe(l, ref, 0);
+	for (px_lock_ref r = 0;
+		 (r = px_lock_next_of_owner(&l->table, lock->node, lock->owner, r)) != ref;)
+		(void) decide_one(l, r);
 }
 
 static void
@@ -214,11 +229,8 @@ decide_key(px_locks *l, uint64_t key)
 }
 
 static void
-count_report(px_locks *l, px_slot committed)
+decide_all(px_locks *l)
 {
-	l->committed = px_max64(l->committed, committed);
-	l->table.floor = px_max64(l->table.floor, l->committed);
-	l->n_reported++;
 	for (px_lock_ref ref = 0; may_grant(l) && (ref = px_lock_next(&l->table, ref)) != 0;)
 	{
 		if (px_lock_at(&l->table, ref)->state == PX_LOCK_WAITING)
@@ -226,11 +238,21 @@ count_report(px_locks *l, px_slot committed)
 	}
 }
 
+static void
+count_report(px_locks *l, px_slot committed)
+{
+	l->committed = px_max64(l->committed, committed);
+	l->table.floor = px_max64(l->table.floor, l->committed);
+	l->n_reported++;
+	decide_all(l);
+}
+
 /* Returns how many there were. */
 static uint32_t
 remove_locks(px_locks *l, px_node node, uint32_t owner, uint64_t from_id, px_slot committed)
 {
 	uint32_t n = 0;
+	uint32_t n_rest = l->table.n_rest;
 	px_lock_ref ref = px_lock_next_of_owner(&l->table, node, owner, 0);
 
 	l->committed = px_max64(l->committed, committed);
@@ -250,6 +272,8 @@ remove_locks(px_locks *l, px_node node, uint32_t owner, uint64_t from_id, px_slo
 		decide_key(l, key);
 		ref = px_lock_next_of_owner(&l->table, node, owner, 0);
 	}
+	if (l->table.n_rest < n_rest)
+		decide_all(l);
 	return n;
 }
 

@@ -7,6 +7,10 @@
  * sessions keep passing a row among themselves does not starve the other nodes.  A transaction that holds the key
  * already never queues, because the earlier requests may be waiting for it.
  *
+ * A transaction that escalates asks for the whole table, which waits for all intent locks.  But their holders may
+ * be waiting for it, where one server would see no deadlock.  So after a short time it leaves that request in the
+ * queue, and takes the rest of the table (locks/transaction.c).  From then on no other node gets a row lock there.
+ *
  * A grant names the last slot at which a transaction that held the key has committed.  That is remembered for
  * each hash bucket, so it may be later than necessary, but never earlier.
  *
@@ -15,6 +19,7 @@
 #include <string.h>
 
 #include "px_lock_table.h"
+#include "px_table.h"
 
 static px_lock_entry *
 entry(px_lock_table *t, px_lock_ref ref)
@@ -62,15 +67,17 @@ px_lock_add(px_lock_table *t, const px_lock *lock)
 	px_lock_ref *of_owner = owner_chain(t, lock->node, lock->owner);
 	px_lock_ref *last = &t->of_key[bucket(t, lock->key)];
 	px_lock_ref ref = t->free;
+	bool may_use_reserve = lock->scope != PX_LOCK_ROW || (lock->flags & PX_LOCK_BRIEF) != 0;
 
 	PX_ASSERT(lock->node != 0);
-	if (t->used >= t->capacity - (lock->scope == PX_LOCK_ROW ? t->capacity / 8 : 0))
+	if (t->used >= t->capacity - (may_use_reserve ? 0 : t->capacity / 8))
 		return 0;
 	if (ref != 0)
 		t->free = entry(t, ref)->next_of_key;
 	else
 		ref = ++t->highest;
 	t->used++;
+	t->n_rest += lock->scope == PX_LOCK_REST;
 	*entry(t, ref) = (px_lock_entry){*lock, 0, *of_owner};
 	*of_owner = ref;
 	while (*last != 0)
@@ -94,6 +101,13 @@ px_lock_remove(px_lock_table *t, px_lock_ref ref, px_slot committed)
 	px_lock_ref *link = &t->of_key[bucket(t, e->lock.key)];
 
 	*slot = px_max64(*slot, committed);
+
+	/* Transactions that it has passed hold their intent lock already, so their row locks must name the slot. */
+	if (e->lock.scope == PX_LOCK_REST)
+	{
+		t->floor = px_max64(t->floor, committed);
+		t->n_rest--;
+	}
 	while (*link != ref)
 		link = &entry(t, *link)->next_of_key;
 	*link = e->next_of_key;
@@ -161,20 +175,20 @@ same_owner(const px_lock *a, const px_lock *b)
 	return a->node == b->node && a->owner == b->owner;
 }
 
-/* The key alone does not tell: a user can choose a row whose key is that of any other row or table. */
-static bool
-same_object(const px_lock *a, const px_lock *b)
-{
-	return a->key == b->key && a->table == b->table &&
-		   (a->scope == PX_LOCK_ROW) == (b->scope == PX_LOCK_ROW);
-}
-
-/* Would they conflict on one server? */
+/*
+ * Would they conflict on one server?  A lock on the rest of a table conflicts with later row locks only.  Keys
+ * alone do not tell: a user can choose a row whose key is that of any other row or table.
+ */
 static bool
 conflict(const px_lock *a, const px_lock *b)
 {
-	return same_object(a, b) && !same_owner(a, b) && (conflicting(a->modes) & b->modes) != 0 &&
-		   (a->scope != PX_LOCK_INTENT || b->scope != PX_LOCK_INTENT);
+	if (a->table != b->table || same_owner(a, b) || (conflicting(a->modes) & b->modes) == 0)
+		return false;
+	if (b->scope == PX_LOCK_ROW)
+		return a->scope == PX_LOCK_REST || (a->scope == PX_LOCK_ROW && a->key == b->key);
+	if (a->scope == PX_LOCK_INTENT || b->scope == PX_LOCK_INTENT)
+		return a->scope == PX_LOCK_TABLE || b->scope == PX_LOCK_TABLE;
+	return a->scope != PX_LOCK_ROW;
 }
 
 bool
@@ -190,10 +204,23 @@ typedef struct standing
 {
 	bool blocked;      /* by a holder */
 	bool contended;    /* it conflicts with a holder, which may be on its own node */
-	bool holds;        /* its transaction holds the key in some mode */
+	bool holds;        /* its transaction holds the key in some mode, or is escalating */
 	bool behind;       /* an earlier request blocks it */
 	bool behind_table; /* and that one is for the whole table */
 } standing;
+
+/* The next granted lock on the rest of a requested row's table. */
+static px_lock_ref
+next_rest(px_lock_table *t, const px_lock *request, px_lock_ref ref)
+{
+	if (t->n_rest == 0 || request->scope != PX_LOCK_ROW)
+		return 0;
+	do
+		ref = px_lock_next_of_key(t, px_key_any(request->table), ref);
+	while (ref != 0 && (px_lock_at(t, ref)->scope != PX_LOCK_REST ||
+						px_lock_at(t, ref)->state != PX_LOCK_GRANTED));
+	return ref;
+}
 
 static standing
 look(px_lock_table *t, px_lock_ref ref)
@@ -221,6 +248,12 @@ look(px_lock_table *t, px_lock_ref ref)
 			s.behind_table |= other->scope == PX_LOCK_TABLE;
 		}
 	}
+	s.holds |= request->scope == PX_LOCK_REST;
+	for (px_lock_ref r = 0; (r = next_rest(t, request, r)) != 0;)
+	{
+		s.blocked |= px_lock_blocks(px_lock_at(t, r), request);
+		s.holds |= same_owner(px_lock_at(t, r), request);
+	}
 	return s;
 }
 
@@ -230,6 +263,26 @@ queues(standing s)
 	return s.behind && !s.holds && (s.contended || s.behind_table);
 }
 
+/*
+ * A row is requested together with its intent lock, to save a round trip.  If it were granted first, the escalating
+ * transaction for which the intent lock waits could need the row.
+ */
+static bool
+awaits_intent(px_lock_table *t, px_lock_ref ref)
+{
+	const px_lock *request = px_lock_at(t, ref);
+
+	if (request->scope != PX_LOCK_ROW || (request->flags & PX_LOCK_NOWAIT) != 0)
+		return false;
+	while ((ref = px_lock_next_of_owner(t, request->node, request->owner, ref)) != 0 &&
+		   px_lock_at(t, ref)->state == PX_LOCK_WAITING)
+	{
+		if (px_lock_at(t, ref)->scope == PX_LOCK_INTENT)
+			return true;
+	}
+	return false;
+}
+
 bool
 px_lock_decide(px_lock_table *t, px_lock_ref ref)
 {
@@ -237,20 +290,12 @@ px_lock_decide(px_lock_table *t, px_lock_ref ref)
 	standing s = look(t, ref);
 
 	PX_ASSERT(request->state == PX_LOCK_WAITING);
-	if (!s.blocked && !queues(s))
+	if (!s.blocked && !queues(s) && !awaits_intent(t, ref))
 	{
 		request->state = PX_LOCK_GRANTED;
 		request->slot = px_max64(t->floor, *released_at(t, request->key, false));
 		if (request->scope == PX_LOCK_TABLE)
 			request->slot = px_max64(request->slot, *released_at(t, request->key, true));
-		return true;
-	}
-
-	/* Two transactions that escalate on one table would each wait for the other's intent lock. */
-	if (request->scope == PX_LOCK_TABLE && s.holds && s.behind_table &&
-		(request->flags & PX_LOCK_NOWAIT) == 0)
-	{
-		request->state = PX_LOCK_BUSY;
 		return true;
 	}
 	return false;
@@ -269,8 +314,12 @@ px_lock_next_blocker(px_lock_table *t, px_lock_ref waiter, px_lock_ref after)
 {
 	const px_lock *request = px_lock_at(t, waiter);
 	standing s = look(t, waiter);
+	bool at_table = after != 0 && px_lock_at(t, after)->key != request->key;
 
-	while ((after = px_lock_next_of_key(t, request->key, after)) != 0)
+	/* The transaction does not wait long for an escalation, so that is no part of a deadlock. */
+	if (request->scope == PX_LOCK_TABLE && request->flags == 0)
+		return 0;
+	while (!at_table && (after = px_lock_next_of_key(t, request->key, after)) != 0)
 	{
 		const px_lock *other = px_lock_at(t, after);
 
@@ -280,5 +329,8 @@ px_lock_next_blocker(px_lock_table *t, px_lock_ref waiter, px_lock_ref after)
 			(other->state == PX_LOCK_WAITING && !s.blocked && is_earlier(t, after, waiter)))
 			return after;
 	}
-	return 0;
+	do
+		after = next_rest(t, request, after);
+	while (after != 0 && !px_lock_blocks(px_lock_at(t, after), request));
+	return after;
 }

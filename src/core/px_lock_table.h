@@ -22,11 +22,13 @@ typedef enum px_lock_scope
 {
 	PX_LOCK_ROW,    /* the key stands for a row, or for a value of a unique index */
 	PX_LOCK_INTENT, /* it stands for a table, some of whose rows are locked in these modes */
-	PX_LOCK_TABLE   /* and all of whose rows are: lock escalation */
+	PX_LOCK_TABLE,  /* and all of whose rows are: lock escalation */
+	PX_LOCK_REST    /* and all of whose rows are, except those that others have locked already */
 } px_lock_scope;
 
 #define PX_LOCK_NOWAIT 0x01
 #define PX_LOCK_KEYED 0x02 /* for a keyed operation.  The log orders those among themselves */
+#define PX_LOCK_BRIEF 0x04 /* it is released as soon as it is granted */
 
 typedef enum px_lock_state
 {
@@ -41,7 +43,7 @@ typedef struct px_lock
 	uint64_t key;
 	uint64_t id;    /* rises with each request of its node */
 	px_slot slot;   /* once granted: its node must have applied this before it uses the lock */
-	int64_t table;  /* locks of different tables never conflict */
+	int64_t table;  /* locks of different tables never conflict; its own key is px_key_any(table) */
 	uint32_t owner; /* the process ID of its transaction */
 	px_node node;
 	uint8_t modes;
@@ -72,6 +74,7 @@ typedef struct px_lock_table
 	px_lock_ref highest; /* entries above it have never been used */
 	px_lock_ref free;
 	uint64_t secret; /* an odd random number, by which keys are hashed */
+	uint32_t n_rest; /* entries with PX_LOCK_REST */
 	px_slot floor;   /* every grant names at least this slot */
 	px_lock_ref of_key[PX_LOCK_BUCKETS];
 	px_lock_ref of_owner[PX_LOCK_OWNER_BUCKETS];
@@ -82,7 +85,7 @@ extern size_t px_lock_table_bytes(uint32_t capacity);
 extern void px_lock_table_init(px_lock_table *t, uint32_t capacity, uint64_t secret);
 extern px_lock *px_lock_at(px_lock_table *t, px_lock_ref ref);
 
-/* Returns 0 if there is no room.  The last eighth is reserved for locks on tables. */
+/* Returns 0 if there is no room.  The last eighth is reserved for locks on tables, and brief ones. */
 extern px_lock_ref px_lock_add(px_lock_table *t, const px_lock *lock);
 
 /* 'committed' is the slot by which its transaction has committed, or 0. */
@@ -96,13 +99,13 @@ extern px_lock_ref px_lock_next_of_owner(px_lock_table *t, px_node node, uint32_
 /* The lock after 'ref' in no particular order.  The lock 'ref' may have been removed. */
 extern px_lock_ref px_lock_next(px_lock_table *t, px_lock_ref ref);
 
-/* Can the two not be held at the same time? */
+/* Can 'b' not be granted while 'a' is held? */
 extern bool px_lock_blocks(const px_lock *a, const px_lock *b);
 
-/* Grants a waiting lock if the rules allow it, or refuses an escalation.  Returns whether it waits no longer. */
+/* Grants a waiting lock if the rules allow it, and returns whether it has. */
 extern bool px_lock_decide(px_lock_table *t, px_lock_ref ref);
 
-/* The next lock after 'after' (0: the first) that a waiting one waits for. */
+/* The next lock after 'after' (0: the first) that a waiting one's transaction waits for. */
 extern px_lock_ref px_lock_next_blocker(px_lock_table *t, px_lock_ref waiter, px_lock_ref after);
 
 #endif /* PX_LOCK_TABLE_H */

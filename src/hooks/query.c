@@ -24,6 +24,7 @@
 #include "hooks/own_tables.h"
 #include "hooks/query.h"
 #include "hooks/user_code.h"
+#include "locks/access_method.h"
 #include "tables/own_triggers.h"
 #include "tables/table.h"
 #include "writeset/capture.h"
@@ -196,6 +197,7 @@ executor_start(QueryDesc *query, int flags)
 			if (paxos_is_consensus_table(rte->relid))
 			{
 				paxos_writeset_changes(rte->relid);
+				paxos_row_locks_note_statement(stmt);
 				changes = true;
 			}
 			else if (get_rel_persistence(rte->relid) != RELPERSISTENCE_TEMP)

@@ -10,7 +10,7 @@
  * A row is locked in the mode that the learners of other nodes will need.  That is PostgreSQL's own, except that
  * a change of any column of a unique index takes FOR UPDATE, even if the index is partial or on an expression.
  *
- * State: the relation whose index is being built.
+ * State: the relation whose index is being built, and whether the transaction has used ON CONFLICT DO NOTHING.
  */
 #include "postgres.h"
 
@@ -21,6 +21,7 @@
 #include "fmgr.h"
 #include "miscadmin.h"
 #include "nodes/execnodes.h"
+#include "storage/proc.h"
 #include "utils/inval.h"
 #include "utils/rel.h"
 #include "utils/snapmgr.h"
@@ -32,7 +33,6 @@
 #include "base/stand_aside.h"
 #include "locks/access_method.h"
 #include "locks/lock_key.h"
-#include "locks/replaced_row.h"
 #include "locks/transaction.h"
 
 PG_FUNCTION_INFO_V1(paxos_table_handler);
@@ -190,21 +190,76 @@ tuple_complete_speculative(Relation rel, TupleTableSlot *row, uint32 token, bool
 		paxos_row_locks_release_since(speculation_mark);
 }
 
-static bool
-was_replaced(Relation rel, TM_Result result, ItemPointerData tid, ItemPointer current)
+/* The last transaction of this session that has used ON CONFLICT DO NOTHING. */
+static LocalTransactionId skips_duplicates = InvalidLocalTransactionId;
+
+static void
+note_plan(const Plan *plan)
 {
-	return result == TM_Deleted && !paxos_applying && !IsolationUsesXactSnapshot() &&
-		   paxos_replaced_row_find(rel, tid, current);
+	if (plan != NULL && IsA(plan, ModifyTable) &&
+		((const ModifyTable *) plan)->onConflictAction == ONCONFLICT_NOTHING)
+		skips_duplicates = PaxosMyTransaction();
+}
+
+void
+paxos_row_locks_note_statement(const PlannedStmt *stmt)
+{
+	ListCell *lc;
+
+	note_plan(stmt->planTree);
+	foreach (lc, stmt->subplans)
+		note_plan(lfirst(lc));
+}
+
+/* Waits for transactions on other nodes that are removing one of the row's unique values. */
+static void
+await_values(Relation rel, TupleTableSlot *row)
+{
+	int mark = paxos_row_locks_mark();
+	PaxosRowLocks wanted;
+	PaxosLockKeys *keys = begin_locks(rel, &wanted);
+
+	if (keys == NULL)
+		return;
+	for (int i = 0; i < paxos_lock_keys_count(keys); i++)
+	{
+		uint64 key = paxos_lock_key_is_exact(keys, i) ? paxos_lock_key(keys, i, row) : 0;
+
+		if (key != 0)
+			paxos_row_locks_add(&wanted, key, PX_LOCK_UNIQUE);
+	}
+	(void) paxos_row_locks_acquire(&wanted, LockWaitBlock);
+	paxos_row_locks_release_since(mark);
+}
+
+/*
+ * ON CONFLICT looks for a duplicate with a dirty snapshot.  DO NOTHING takes no lock on what it finds, so it has to
+ * wait here.  If the row is gone afterwards, it inserts.  A B-tree looks for duplicates in the same way, but it
+ * holds a buffer lock and so cannot be interrupted; the insertion has waited before in that case.
+ */
+static bool
+index_fetch_tuple(IndexFetchTableData *scan, ItemPointer tid, Snapshot snapshot,
+				  TupleTableSlot *row, bool *call_again, bool *all_dead)
+{
+	ItemPointerData from = *tid;
+	bool continues = *call_again;
+	bool found = heap->index_fetch_tuple(scan, tid, snapshot, row, call_again, all_dead);
+
+	if (!found || snapshot->snapshot_type != SNAPSHOT_DIRTY || continues ||
+		skips_duplicates != PaxosMyTransaction() || !INTERRUPTS_CAN_BE_PROCESSED())
+		return found;
+	await_values(scan->rel, row);
+	*tid = from;
+	*call_again = false;
+	return heap->index_fetch_tuple(scan, tid, snapshot, row, call_again, all_dead);
 }
 
 /*
  * After TM_Updated the executor locks the newest version next, so the transaction keeps its place at the row.
  */
 static TM_Result
-finish_change(Relation rel, ItemPointer tid, TM_Result result, TM_FailureData *failure, int mark)
+finish_change(TM_Result result, int mark)
 {
-	if (was_replaced(rel, result, *tid, &failure->ctid))
-		return TM_Updated;
 	if (result == TM_Deleted)
 		paxos_row_locks_release_since(mark);
 	return result;
@@ -218,9 +273,8 @@ tuple_delete(Relation rel, ItemPointer tid, CommandId cid, Snapshot snapshot, Sn
 
 	(void) lock_stored_row(rel, tid, OPERATION_DELETE, LockTupleExclusive, NULL, LockWaitBlock);
 	return finish_change(
-		rel, tid,
 		heap->tuple_delete(rel, tid, cid, snapshot, crosscheck, wait, failure, changing_partition),
-		failure, mark);
+		mark);
 }
 
 static TM_Result
@@ -232,39 +286,46 @@ tuple_update(Relation rel, ItemPointer tid, TupleTableSlot *row, CommandId cid, 
 
 	(void) lock_stored_row(rel, tid, OPERATION_UPDATE, LockTupleNoKeyExclusive, row, LockWaitBlock);
 	return finish_change(
-		rel, tid,
 		heap->tuple_update(rel, tid, row, cid, snapshot, crosscheck, wait, failure, mode, indexes),
-		failure, mark);
+		mark);
 }
 
+/*
+ * A newer version of the row may have another primary key.  If the heap followed the row, it would lock that
+ * version before its key is locked across nodes.  So versions are followed here, one at a time.  The statement's
+ * snapshot keeps them from being removed.
+ */
 static TM_Result
 tuple_lock(Relation rel, ItemPointer tid, Snapshot snapshot, TupleTableSlot *row, CommandId cid,
 		   LockTupleMode mode, LockWaitPolicy policy, uint8 flags, TM_FailureData *failure)
 {
 	int mark = paxos_row_locks_mark();
-	bool replaced = false;
+	bool traversed = false;
 	TM_Result result;
 
-	failure->traversed = false;
-	if (!lock_stored_row(rel, tid, OPERATION_LOCK, mode, NULL, policy))
-		return TM_WouldBlock;
+	/* A stronger mode waits for an update in progress, and so has no use for this flag. */
+	uint8 of_version =
+		mode == LockTupleKeyShare ? flags & TUPLE_LOCK_FLAG_LOCK_UPDATE_IN_PROGRESS : 0;
+
+	if (!paxos_row_locks_wanted())
+		return heap->tuple_lock(rel, tid, snapshot, row, cid, mode, policy, flags, failure);
 	for (;;)
 	{
-		ItemPointerData from = *tid;
-
-		result = heap->tuple_lock(rel, tid, snapshot, row, cid, mode, policy, flags, failure);
-		if ((flags & TUPLE_LOCK_FLAG_FIND_LAST_VERSION) == 0 ||
-			!was_replaced(rel, result, from, tid))
+		result =
+			lock_stored_row(rel, tid, OPERATION_LOCK, mode, NULL, policy)
+				? heap->tuple_lock(rel, tid, snapshot, row, cid, mode, policy, of_version, failure)
+				: TM_WouldBlock;
+		if (result != TM_Updated || (flags & TUPLE_LOCK_FLAG_FIND_LAST_VERSION) == 0)
 			break;
-		replaced = true;
+
+		/* The heap raises the error. */
+		if (ItemPointerIndicatesMovedPartitions(&failure->ctid))
+			return heap->tuple_lock(rel, tid, snapshot, row, cid, mode, policy, flags, failure);
+		*tid = failure->ctid;
+		traversed = true;
 		CHECK_FOR_INTERRUPTS();
 	}
-	failure->traversed |= replaced;
-
-	/* A local transaction may have changed the primary key. */
-	if (result == TM_Ok && failure->traversed &&
-		!lock_stored_row(rel, tid, OPERATION_LOCK, mode, NULL, policy))
-		result = TM_WouldBlock;
+	failure->traversed = traversed;
 	if (result == TM_WouldBlock || result == TM_Deleted)
 		paxos_row_locks_release_since(mark);
 	return result;
@@ -359,6 +420,7 @@ paxos_table_handler(PG_FUNCTION_ARGS)
 				 errhint("Add paxos_ext to shared_preload_libraries and restart the server.")));
 		heap = GetHeapamTableAmRoutine();
 		routine = *heap;
+		routine.index_fetch_tuple = index_fetch_tuple;
 		routine.tuple_insert = tuple_insert;
 		routine.multi_insert = multi_insert;
 		routine.tuple_insert_speculative = tuple_insert_speculative;

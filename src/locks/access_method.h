@@ -5,6 +5,7 @@
 #ifndef PAXOS_LOCKS_ACCESS_METHOD_H
 #define PAXOS_LOCKS_ACCESS_METHOD_H
 
+#include "nodes/plannodes.h"
 #include "utils/relcache.h"
 
 /* Does this session lock rows across nodes now? */
@@ -12,5 +13,8 @@ extern bool paxos_row_locks_wanted(void);
 
 /* Raises an error if it does, and the extension's script is too old for that. */
 extern void paxos_row_locks_require(Relation rel);
+
+/* The statement is about to change consensus tables. */
+extern void paxos_row_locks_note_statement(const PlannedStmt *stmt);
 
 #endif /* PAXOS_LOCKS_ACCESS_METHOD_H */

@@ -36,6 +36,7 @@ typedef struct KeyIndex
 {
 	IndexInfo *info;
 	ExprState *predicate;
+	bool deferrable;
 	Oid type[INDEX_MAX_KEYS]; /* InvalidOid: the column is left out */
 } KeyIndex;
 
@@ -104,6 +105,7 @@ describe_index(KeyIndex *k, Relation rel, Relation index)
 	int expression = 0;
 
 	k->info = info;
+	k->deferrable = !index->rd_index->indimmediate;
 	if (estate == NULL && (info->ii_Expressions != NIL || info->ii_Predicate != NIL))
 		estate = CreateExecutorState();
 	if (info->ii_Predicate != NIL)
@@ -219,7 +221,7 @@ paxos_lock_key_is_exact(const PaxosLockKeys *keys, int index)
 		if (!OidIsValid(k->type[i]))
 			return false;
 	}
-	return true;
+	return !k->deferrable;
 }
 
 TupleTableSlot *

@@ -33,7 +33,7 @@ extern bool paxos_lock_keys_change(const PaxosLockKeys *keys, TupleTableSlot *be
 /* The key of the row in one index, or 0 if it can conflict with no other row there. */
 extern uint64 paxos_lock_key(PaxosLockKeys *keys, int index, TupleTableSlot *row);
 
-/* Do equal keys in that index mean equal values? */
+/* Can no other row have the same key in that index, even for a time? */
 extern bool paxos_lock_key_is_exact(const PaxosLockKeys *keys, int index);
 
 /* An empty slot for a stored row of the table.  The caller clears it. */

@@ -268,7 +268,7 @@ paxos_row_lock_manager(PG_FUNCTION_ARGS)
 static const char *
 mode_name(const px_lock *lock)
 {
-	if (lock->scope == PX_LOCK_TABLE)
+	if (lock->scope >= PX_LOCK_TABLE)
 		return "all rows";
 	if (lock->modes & PX_LOCK_UPDATE)
 		return "FOR UPDATE";

@@ -6,6 +6,10 @@
  * locks escalates: it locks the whole table in that mode, and takes no further row locks there.  So its memory
  * is bounded, here and in the lock manager.  A table in which it has few locks is spared up to a second limit.
  *
+ * The lock on the table has to wait for all other transactions that have rows in it.  If they do not end soon, the
+ * transaction locks the rest of the table, and continues.  It then locks each row only for a moment, which makes it
+ * wait if one of those transactions has the row.  It stops doing so when the first request has been granted.
+ *
  * Locks are released when the transaction has ended, with the slot that it has committed.  A rolled-back
  * subtransaction releases its own.
  *
@@ -37,6 +41,16 @@
 #define ALWAYS_ESCALATE_AFTER (2 * ESCALATE_AFTER)
 #define FEW_LOCKS 256
 #define CHECK_INTERVAL_MS 100
+#define ESCALATION_WAIT_US 200000
+#define BRIEF_LOCKS_AT_ONCE 256
+
+typedef enum Wait
+{
+	NO_WAIT, /* the request is refused if it would have to wait */
+	WAIT_UNTIL_GRANTED,
+	WAIT_BRIEFLY, /* the request then stays in the queue */
+	ONLY_ENQUEUE
+} Wait;
 
 typedef struct Held
 {
@@ -45,13 +59,15 @@ typedef struct Held
 	uint64 first_id; /* of the request that it was a part of */
 	SubTransactionId subid;
 	uint8 scope;
-	uint8 before; /* the modes in which the key was held until then */
+	uint8 before;  /* the modes in which the key was held until then */
+	uint8 awaited; /* the modes of an escalation that has stayed in the queue */
 } Held;
 
 typedef struct KeyModes
 {
 	uint64 key;
-	uint8 modes[PX_LOCK_TABLE + 1]; /* by scope */
+	int n_held;
+	uint8 modes[PX_LOCK_REST + 1]; /* by scope */
 } KeyModes;
 
 /* These outlive transactions, so that a short one allocates nothing. */
@@ -62,7 +78,6 @@ static HTAB *by_key = NULL;
 
 /* The request that is being waited for; an error leaves it to the abort. */
 static uint64 pending_id = 0;
-static uint64 refused_id = 0; /* the last request that was refused */
 
 static KeyModes *
 find(uint64 key)
@@ -79,8 +94,7 @@ forget_since(int mark)
 		KeyModes *entry = find(last->key);
 
 		entry->modes[last->scope] = last->before;
-		if ((entry->modes[PX_LOCK_ROW] | entry->modes[PX_LOCK_INTENT] |
-			 entry->modes[PX_LOCK_TABLE]) == 0)
+		if (--entry->n_held == 0)
 			(void) hash_search(by_key, &last->key, HASH_REMOVE, NULL);
 		n_held--;
 	}
@@ -140,17 +154,23 @@ make_room(int n)
 }
 
 static void
-remember(const px_lock *lock, uint64 first_id)
+remember(const px_lock *lock, uint64 first_id, bool granted)
 {
 	bool found;
 	KeyModes *entry = hash_search(by_key, &lock->key, HASH_ENTER, &found);
 
 	if (!found)
-		memset(entry->modes, 0, sizeof(entry->modes));
-	held[n_held++] = (Held){lock->key,   lock->table,
-							first_id,    GetCurrentSubTransactionId(),
-							lock->scope, entry->modes[lock->scope]};
-	entry->modes[lock->scope] |= lock->modes;
+		*entry = (KeyModes){.key = lock->key};
+	held[n_held++] = (Held){.key = lock->key,
+							.table_id = lock->table,
+							.first_id = first_id,
+							.subid = GetCurrentSubTransactionId(),
+							.scope = lock->scope,
+							.before = entry->modes[lock->scope],
+							.awaited = granted ? 0 : lock->modes};
+	entry->n_held++;
+	if (granted)
+		entry->modes[lock->scope] |= lock->modes;
 }
 
 /* Those of 'modes' that the transaction's locks on the key do not include. */
@@ -193,7 +213,7 @@ check_timeouts(const PaxosRowLocks *wanted, px_usec began, px_usec confirmed_at,
 }
 
 static px_lock_state
-await_decision(const PaxosRowLocks *wanted, bool may_wait, px_slot *slot)
+await_decision(const PaxosRowLocks *wanted, Wait wait, px_slot *slot)
 {
 	static uint32 wait_event = 0;
 	px_usec began = paxos_now_us();
@@ -208,16 +228,17 @@ await_decision(const PaxosRowLocks *wanted, bool may_wait, px_slot *slot)
 						 paxos_wait_event(&wait_event, "PaxosRowLock"));
 		ResetLatch(MyLatch);
 		state = paxos_lock_manager_state(pending_id, slot, &confirmed_at);
-		if (state != PX_LOCK_WAITING)
+		if (state != PX_LOCK_WAITING ||
+			(wait == WAIT_BRIEFLY && paxos_now_us() - began >= ESCALATION_WAIT_US))
 			return state;
 		CHECK_FOR_INTERRUPTS();
-		check_timeouts(wanted, began, confirmed_at, may_wait);
+		check_timeouts(wanted, began, confirmed_at, wait != NO_WAIT);
 		paxos_deadlock_check();
 	}
 }
 
 static px_lock_state
-request(const PaxosRowLocks *wanted, px_lock *locks, int n, bool may_wait)
+request(const PaxosRowLocks *wanted, px_lock *locks, int n, Wait wait)
 {
 	px_slot slot = 0;
 	px_lock_state state;
@@ -225,18 +246,19 @@ request(const PaxosRowLocks *wanted, px_lock *locks, int n, bool may_wait)
 	for (int i = 0; i < n; i++)
 	{
 		locks[i].table = wanted->table_id;
-		locks[i].flags = (wanted->keyed ? PX_LOCK_KEYED : 0) | (may_wait ? 0 : PX_LOCK_NOWAIT);
+		locks[i].flags |=
+			(wanted->keyed ? PX_LOCK_KEYED : 0) | (wait == NO_WAIT ? PX_LOCK_NOWAIT : 0);
 	}
 	make_room(n);
 	state = paxos_lock_manager_request(locks, n, &pending_id, &slot);
-	if (state == PX_LOCK_WAITING)
+	if (state == PX_LOCK_WAITING && wait != ONLY_ENQUEUE)
 	{
 		bool shown = paxos_waits_begin(PAXOS_WAIT_ROW_LOCK, wanted->table_id);
 
 		paxos_deadlock_wait_begin();
 		PG_TRY();
 		{
-			state = await_decision(wanted, may_wait, &slot);
+			state = await_decision(wanted, wait, &slot);
 		}
 		PG_FINALLY();
 		{
@@ -245,14 +267,13 @@ request(const PaxosRowLocks *wanted, px_lock *locks, int n, bool may_wait)
 		PG_END_TRY();
 		paxos_waits_end(shown);
 	}
-	if (state != PX_LOCK_GRANTED)
+	if (state == PX_LOCK_BUSY || state == PX_LOCK_FULL)
 	{
-		refused_id = pending_id;
 		release_since(n_held, 0);
 		return state;
 	}
 	for (int i = 0; i < n; i++)
-		remember(&locks[i], pending_id);
+		remember(&locks[i], pending_id, state == PX_LOCK_GRANTED);
 	pending_id = 0;
 
 	/* A keyed operation comes after that slot anyway. */
@@ -266,23 +287,22 @@ request(const PaxosRowLocks *wanted, px_lock *locks, int n, bool may_wait)
 void
 paxos_row_locks_add(PaxosRowLocks *wanted, uint64 key, uint8 modes)
 {
-	if (wanted->n > 0 && wanted->locks[wanted->n - 1].key == key)
+	if (wanted->n > 0 && wanted->locks[wanted->n].key == key)
 	{
-		wanted->locks[wanted->n - 1].modes |= modes;
+		wanted->locks[wanted->n].modes |= modes;
 		return;
 	}
 	modes = missing(px_key_any(wanted->table_id), PX_LOCK_TABLE, missing(key, PX_LOCK_ROW, modes));
 	if (modes == 0)
 		return;
 
-	/* There is always room for the intent lock, too. */
 	if (wanted->n + 2 > wanted->room)
 	{
 		wanted->room = Max(4, 2 * wanted->room);
 		wanted->locks = wanted->n == 0 ? palloc(sizeof(px_lock) * wanted->room)
 									   : repalloc(wanted->locks, sizeof(px_lock) * wanted->room);
 	}
-	wanted->locks[wanted->n++] = (px_lock){.key = key, .modes = modes, .scope = PX_LOCK_ROW};
+	wanted->locks[++wanted->n] = (px_lock){.key = key, .modes = modes, .scope = PX_LOCK_ROW};
 }
 
 /* May the transaction take n more locks in the table? */
@@ -299,52 +319,117 @@ has_room(int64 table_id, int n)
 }
 
 static px_lock_state
-escalate(const PaxosRowLocks *wanted, uint8 modes, bool may_wait)
+require_room(px_lock_state state)
 {
-	px_lock lock = {.key = px_key_any(wanted->table_id), .modes = modes, .scope = PX_LOCK_TABLE};
-	px_lock_state state = request(wanted, &lock, 1, may_wait);
-
 	if (state == PX_LOCK_FULL)
 		ereport(ERROR,
 				(errcode(ERRCODE_OUT_OF_MEMORY), errmsg("out of shared memory for row locks"),
 				 errdetail("The transactions of the cluster hold %d locks on rows and tables.",
 						   PAXOS_MAX_ROW_LOCKS)));
+	return state;
+}
 
-	/*
-	 * Another transaction wants the table, too, and waits for this one.  PostgreSQL would report no deadlock, so
-	 * this one goes on without locks, and relies on certification.
-	 */
-	if (state == PX_LOCK_BUSY && may_wait)
+static px_lock_state
+lock_table(const PaxosRowLocks *wanted, px_lock_scope scope, uint8 modes, Wait wait)
+{
+	px_lock lock = {.key = px_key_any(wanted->table_id), .modes = modes, .scope = (uint8) scope};
+
+	return require_room(request(wanted, &lock, 1, wait));
+}
+
+/* Takes over the escalations on the table that have been granted since they were left in the queue. */
+static void
+collect_escalations(uint64 table, uint8 modes)
+{
+	for (int i = n_held - 1; i >= 0 && missing(table, PX_LOCK_TABLE, modes) != 0; i--)
 	{
-		remember(&lock, refused_id);
-		return PX_LOCK_GRANTED;
+		px_usec confirmed_at;
+		px_slot slot;
+
+		if (held[i].key != table || held[i].awaited == 0)
+			continue;
+		if (paxos_lock_manager_state(held[i].first_id, &slot, &confirmed_at) != PX_LOCK_GRANTED)
+			return;
+		if (slot > paxos_turn_base())
+			paxos_wait_applied(slot);
+		find(table)->modes[PX_LOCK_TABLE] |= held[i].awaited;
+	}
+}
+
+/* The transaction has the rest of the table, so a row that is free now stays free. */
+static px_lock_state
+check_rows(const PaxosRowLocks *wanted, px_lock *rows, int n, Wait wait)
+{
+	px_lock_state state = PX_LOCK_GRANTED;
+	int mark = n_held;
+
+	for (int i = 0; i < n; i++)
+		rows[i].flags |= PX_LOCK_BRIEF;
+	for (int i = 0; i < n && state == PX_LOCK_GRANTED; i += BRIEF_LOCKS_AT_ONCE)
+	{
+		state = require_room(request(wanted, rows + i, Min(n - i, BRIEF_LOCKS_AT_ONCE), wait));
+		release_since(mark, 0);
 	}
 	return state;
+}
+
+static px_lock_state
+escalate(const PaxosRowLocks *wanted, uint8 modes, Wait wait)
+{
+	uint64 table = px_key_any(wanted->table_id);
+	int mark = n_held;
+
+	if (wanted->keyed)
+		return lock_table(wanted, PX_LOCK_TABLE, modes, wait);
+	if (missing(table, PX_LOCK_REST, modes) != 0)
+	{
+		if (lock_table(wanted, PX_LOCK_TABLE, modes,
+					   wait == NO_WAIT ? ONLY_ENQUEUE : WAIT_BRIEFLY) == PX_LOCK_GRANTED)
+			return PX_LOCK_GRANTED;
+		if (lock_table(wanted, PX_LOCK_REST, modes, wait) != PX_LOCK_GRANTED)
+		{
+			release_since(mark, 0);
+			return PX_LOCK_BUSY;
+		}
+	}
+	collect_escalations(table, modes);
+	if (missing(table, PX_LOCK_TABLE, modes) == 0)
+		return PX_LOCK_GRANTED;
+	return check_rows(wanted, wanted->locks + 1, wanted->n, wait);
+}
+
+/* Returns PX_LOCK_FULL if the transaction must escalate. */
+static px_lock_state
+lock_rows(const PaxosRowLocks *wanted, uint8 modes, Wait wait)
+{
+	uint64 table = px_key_any(wanted->table_id);
+	int n_intents = missing(table, PX_LOCK_INTENT, modes) != 0;
+
+	if (missing(table, PX_LOCK_REST, modes) == 0 ||
+		!has_room(wanted->table_id, n_intents + wanted->n))
+		return PX_LOCK_FULL;
+	wanted->locks[0] = (px_lock){.key = table, .modes = modes, .scope = PX_LOCK_INTENT};
+	return request(wanted, wanted->locks + 1 - n_intents, n_intents + wanted->n, wait);
 }
 
 bool
 paxos_row_locks_acquire(PaxosRowLocks *wanted, LockWaitPolicy policy)
 {
-	uint64 table = px_key_any(wanted->table_id);
-	bool may_wait = policy == LockWaitBlock;
-	px_lock_state state = PX_LOCK_FULL;
-	int n = wanted->n;
+	Wait wait = policy == LockWaitBlock ? WAIT_UNTIL_GRANTED : NO_WAIT;
+	px_lock_state state;
 	uint8 modes = 0;
 
-	if (n_held == 0 && (n > 0 || wanted->table_modes != 0))
+	if (n_held == 0 && (wanted->n > 0 || wanted->table_modes != 0))
 		paxos_require_member();
-	if (missing(table, PX_LOCK_TABLE, wanted->table_modes) != 0)
-		(void) escalate(wanted, wanted->table_modes, true);
-	if (n == 0)
+	if (missing(px_key_any(wanted->table_id), PX_LOCK_TABLE, wanted->table_modes) != 0)
+		(void) lock_table(wanted, PX_LOCK_TABLE, wanted->table_modes, WAIT_UNTIL_GRANTED);
+	if (wanted->n == 0)
 		return true;
-	for (int i = 0; i < n; i++)
+	for (int i = 1; i <= wanted->n; i++)
 		modes |= wanted->locks[i].modes;
-	if (missing(table, PX_LOCK_INTENT, modes) != 0)
-		wanted->locks[n++] = (px_lock){.key = table, .modes = modes, .scope = PX_LOCK_INTENT};
-	if (has_room(wanted->table_id, n))
-		state = request(wanted, wanted->locks, n, may_wait);
+	state = lock_rows(wanted, modes, wait);
 	if (state == PX_LOCK_FULL)
-		state = escalate(wanted, modes, may_wait);
+		state = escalate(wanted, modes, wait);
 	pfree(wanted->locks);
 	wanted->n = wanted->room = 0;
 	if (state != PX_LOCK_GRANTED && policy == LockWaitError)
@@ -369,5 +454,11 @@ paxos_row_locks_release_applied(int mark)
 void
 paxos_row_locks_release_since(int mark)
 {
+	/* An escalation stays, or the next row would have to wait for it again. */
+	for (int i = mark; i < n_held; i++)
+	{
+		if (held[i].scope >= PX_LOCK_TABLE)
+			mark = i + 1;
+	}
 	release_since(mark, 0);
 }

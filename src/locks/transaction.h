@@ -18,7 +18,7 @@ typedef struct PaxosRowLocks
 	uint8 table_modes;      /* modes in which all rows are needed */
 	int n;
 	int room;
-	px_lock *locks;
+	px_lock *locks; /* from 1 to n; the first element is for the intent lock */
 } PaxosRowLocks;
 
 /* Adds one, in the current memory context.  'modes' are PX_LOCK_* bits. */
@@ -31,7 +31,7 @@ extern void paxos_row_locks_add(PaxosRowLocks *wanted, uint64 key, uint8 modes);
  */
 extern bool paxos_row_locks_acquire(PaxosRowLocks *wanted, LockWaitPolicy policy);
 
-/* Releases the locks that were acquired since the mark was taken.  They must not have been used. */
+/* Releases the row locks that were acquired since the mark was taken.  They must not have been used. */
 extern int paxos_row_locks_mark(void);
 extern void paxos_row_locks_release_since(int mark);
 

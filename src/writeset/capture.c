@@ -716,11 +716,9 @@ capture_rows(int table, TupleTableSlot *before, TupleTableSlot *after, bool inse
 	int n = paxos_keys_of_row(t->keys, before, keys);
 	int m = after != NULL ? paxos_keys_of_row(t->keys, after, keys + n) : 0;
 
+	paxos_moved_rows_note(t, inserted ? NULL : before, inserted ? before : after);
 	if (inserted && spill_new_row(table, before, keys, n))
 		return;
-
-	if (!inserted)
-		paxos_moved_rows_note(set, t, before, after);
 
 	/* All rows share the key of an expression index, but this update leaves the index alone. */
 	if (after != NULL && !t->plain_keys && paxos_row_locks_wanted() &&
@@ -977,7 +975,8 @@ paxos_capture_add_step(const PaxosSetStep *step, Size bytes)
 	if (set->more_changes != NULL)
 		more = paxos_spill_tell(set->more_changes);
 	set->steps[set->n_steps++] = (PaxosCaptureStep){
-		GetCurrentSubTransactionId(), set->n_changes, set->n_truncations, more, bytes, *step};
+		GetCurrentSubTransactionId(), set->n_changes, set->n_truncations, more, bytes, *step,
+		GetCurrentCommandId(false)};
 }
 
 /* A savepoint that is rolled back does not free it. */

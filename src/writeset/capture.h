@@ -98,7 +98,9 @@ typedef struct PaxosCaptureTable
 	bool stale;         /* the lock under which it was described may have gone */
 	uint16 rows;        /* PAXOS_TABLE_CHANGED, _LOCKED: one has been captured */
 	bool more_than_new; /* not all that was done to rows was to insert them */
-	HTAB *moved;        /* writeset/moved_rows.c */
+	bool has_inserted;  /* these three are for writeset/moved_rows.c */
+	bool has_deleted;
+	bool has_moved;
 	Oid pk;
 	int n_key;
 	AttrNumber key[INDEX_MAX_KEYS];
@@ -148,6 +150,7 @@ typedef struct PaxosCaptureStep
 	PaxosSpillMark more_changes;
 	Size bytes; /* what it takes in a command */
 	PaxosSetStep step;
+	CommandId command; /* the first one whose changes are not in it */
 } PaxosCaptureStep;
 
 struct PaxosCaptureMark;

@@ -1,62 +1,27 @@
 /*
  * moved_rows.c
- *	  Rows that an UPDATE has given another primary key, or moved to another partition.
+ *	  What has become of the row that had a primary key before the transaction.
  *
- * A write set names rows by their key, so such a change looks like a delete and an unrelated insert.  A statement
- * that has waited for the row on another node would skip it silently.  PostgreSQL follows the row to its new key,
- * and raises an error if it has left the partition.  So the set says which rows have moved, and where
- * (apply/write_set.c).
+ * A write set names rows by their key.  A change of the key would therefore look like a delete and an unrelated
+ * insert, and a delete followed by an insert of the same key would look like an update.  A READ COMMITTED statement
+ * that has waited for the row must tell these apart: it follows a row to its new key, skips a deleted row, and fails
+ * if the row has left the partition.  So the set records the fate of the former row (apply/write_set.c).
  *
- * State: for each table of the transaction, the place of the old version of a bounded number of such rows.
- * Beyond that number, all rows that are gone count as moved to an unknown place.
+ * The fate is read from the heap's chain of row versions when the set is assembled, which needs no memory for
+ * each row.  That costs an index lookup, so it is done only in tables where a key may have changed hands.
+ *
+ * State: three flags for each table of the transaction.
  */
 #include "postgres.h"
 
 #include "access/htup_details.h"
 #include "access/tableam.h"
-#include "storage/bufmgr.h"
+#include "miscadmin.h"
 #include "utils/datum.h"
 #include "utils/snapmgr.h"
 
-#include "base/digest.h"
 #include "locks/access_method.h"
-#include "locks/replaced_row.h"
 #include "writeset/moved_rows.h"
-
-#define MAX_MOVED_ROWS 16384
-
-typedef struct MovedRow
-{
-	uint64 key;
-	ItemPointerData tid;
-} MovedRow;
-
-/* The key of a write set leaves out columns of some types, so their stored bytes are added. */
-static uint64
-digest_of_key(const PaxosCaptureTable *t, const Datum *key)
-{
-	uint64 digest = paxos_key_of_values(t->keys, key);
-
-	for (int i = 0; i < t->n_key; i++)
-	{
-		Form_pg_attribute column = TupleDescAttr(t->key_desc, i);
-
-		digest =
-			paxos_digest_fold(digest, datum_image_hash(key[i], column->attbyval, column->attlen));
-	}
-	return digest;
-}
-
-static uint64
-digest_of_row(const PaxosCaptureTable *t, TupleTableSlot *row)
-{
-	Datum key[INDEX_MAX_KEYS];
-	bool isnull;
-
-	for (int i = 0; i < t->n_key; i++)
-		key[i] = slot_getattr(row, t->key[i], &isnull);
-	return digest_of_key(t, key);
-}
 
 static bool
 left_partition(TupleTableSlot *row)
@@ -65,54 +30,73 @@ left_partition(TupleTableSlot *row)
 		ExecFetchSlotHeapTuple(row, false, NULL)->t_data);
 }
 
-void
-paxos_moved_rows_note(PaxosCapture *set, PaxosCaptureTable *t, TupleTableSlot *before,
-					  TupleTableSlot *after)
+static bool
+key_differs(const PaxosCaptureTable *t, TupleTableSlot *before, TupleTableSlot *after)
 {
-	uint64 key;
-
-	if (t->n_key == 0 || !paxos_row_locks_wanted() || (after == NULL && !left_partition(before)))
-		return;
-	key = digest_of_row(t, before);
-	if (after != NULL && digest_of_row(t, after) == key)
-		return;
-	if (t->moved == NULL)
+	for (int i = 0; i < t->n_key; i++)
 	{
-		HASHCTL ctl = {.keysize = sizeof(uint64), .entrysize = sizeof(MovedRow), .hcxt = set->cxt};
+		Form_pg_attribute column = TupleDescAttr(t->key_desc, i);
+		bool isnull;
 
-		t->moved = hash_create("paxos moved rows", 16, &ctl, HASH_ELEM | HASH_BLOBS | HASH_CONTEXT);
+		if (!datum_image_eq(slot_getattr(before, t->key[i], &isnull),
+							slot_getattr(after, t->key[i], &isnull), column->attbyval,
+							column->attlen))
+			return true;
 	}
-	if (hash_get_num_entries(t->moved) < MAX_MOVED_ROWS)
-		((MovedRow *) hash_search(t->moved, &key, HASH_ENTER, NULL))->tid = before->tts_tid;
+	return false;
+}
+
+void
+paxos_moved_rows_note(PaxosCaptureTable *t, TupleTableSlot *before, TupleTableSlot *after)
+{
+	if (t->n_key == 0 || t->has_moved || !paxos_row_locks_wanted())
+		return;
+	t->has_inserted |= before == NULL;
+	t->has_deleted |= after == NULL;
+	if (before != NULL)
+		t->has_moved = after != NULL ? key_differs(t, before, after) : left_partition(before);
 }
 
 bool
-paxos_moved_rows_find(const PaxosCaptureTable *t, Relation rel, const Datum *key,
-					  TupleTableSlot *row)
+paxos_moved_rows_possible(const PaxosCaptureTable *t)
 {
-	uint64 digest;
-	MovedRow *moved;
-	bool has_moved;
+	return t->has_moved || (t->has_deleted && t->has_inserted);
+}
 
-	if (t->moved == NULL)
-		return false;
-	digest = digest_of_key(t, key);
-	moved = hash_search(t->moved, &digest, HASH_FIND, NULL);
-	if (moved == NULL)
-		return hash_get_num_entries(t->moved) == MAX_MOVED_ROWS;
+/* The transaction has locked the rows that it has changed, so nobody else has changed them since. */
+Snapshot
+paxos_moved_rows_snapshot(const PaxosCapture *set)
+{
+	Snapshot snapshot = RegisterSnapshot(GetLatestSnapshot());
 
-	/* The place may have been reused after a rollback to a savepoint, or a TRUNCATE. */
-	if (ItemPointerGetBlockNumber(&moved->tid) >= RelationGetNumberOfBlocks(rel) ||
-		!table_tuple_fetch_row_version(rel, &moved->tid, SnapshotAny, row) ||
-		digest_of_row(t, row) != digest)
+	snapshot->curcid = paxos_capture_last_step(set).command; /* it is a copy */
+	return snapshot;
+}
+
+/*
+ * A version that is no longer visible was updated or deleted by a subtransaction that has not been rolled back.
+ * So its link is valid.
+ */
+PaxosRowFate
+paxos_moved_rows_follow(Relation rel, TupleTableSlot *row, const TupleTableSlot *current)
+{
+	ItemPointerData tid = row->tts_tid;
+	ItemPointerData current_tid = current->tts_tid;
+
+	while (table_tuple_fetch_row_version(rel, &tid, SnapshotAny, row))
 	{
-		ExecClearTuple(row);
-		return false;
+		ItemPointerData next = ExecFetchSlotHeapTuple(row, false, NULL)->t_data->t_ctid;
+
+		if (table_tuple_satisfies_snapshot(rel, row, SnapshotSelf))
+			return !TTS_EMPTY(current) && ItemPointerEquals(&tid, &current_tid)
+					   ? PAXOS_FATE_SAME_KEY
+					   : PAXOS_FATE_NEW_KEY;
+		if (left_partition(row))
+			return PAXOS_FATE_NEW_PARTITION;
+		if (ItemPointerEquals(&tid, &next))
+			break;
+		tid = next;
+		CHECK_FOR_INTERRUPTS();
 	}
-	(void) paxos_follow_row_versions(rel, moved->tid, row);
-	if (!TTS_EMPTY(row) && table_tuple_satisfies_snapshot(rel, row, SnapshotSelf))
-		return true;
-	has_moved = !TTS_EMPTY(row) && left_partition(row);
-	ExecClearTuple(row);
-	return has_moved;
+	return PAXOS_FATE_DELETED;
 }

@@ -136,6 +136,8 @@ typedef struct OpenTable
 	ScanKeyData scankey[INDEX_MAX_KEYS];
 	PaxosNextRow next;
 	PaxosFollower *follower; /* NULL: no column draws from a sequence */
+	Snapshot before;         /* shows the former rows; NULL: their fate is not needed */
+	TupleTableSlot *former;
 } OpenTable;
 
 /* A set on its way: what of it is in memory, and what has been sent. */
@@ -150,7 +152,7 @@ typedef struct Sending
 } Sending;
 
 static void
-open_table(OpenTable *o, const PaxosCaptureTable *t, bool records)
+open_table(OpenTable *o, const PaxosCapture *set, const PaxosCaptureTable *t, bool records)
 {
 	o->rel = table_open(t->relid, NoLock);
 	o->row = table_slot_create(o->rel, NULL);
@@ -159,6 +161,11 @@ open_table(OpenTable *o, const PaxosCaptureTable *t, bool records)
 	o->old = records && paxos_is_recorded(t->relid) ? table_slot_create(o->rel, NULL) : NULL;
 	o->output = paxos_outputs(RelationGetDescr(o->rel));
 	o->pk = OidIsValid(t->pk) ? index_open(t->pk, AccessShareLock) : NULL;
+	if (o->pk != NULL && paxos_moved_rows_possible(t))
+	{
+		o->before = paxos_moved_rows_snapshot(set);
+		o->former = table_slot_create(o->rel, NULL);
+	}
 	for (int i = 0; i < t->n_key; i++)
 	{
 		Oid op = get_opfamily_member(o->pk->rd_opfamily[i], o->pk->rd_opcintype[i],
@@ -180,6 +187,11 @@ close_table(OpenTable *o)
 	ExecDropSingleTupleTableSlot(o->row);
 	if (o->old != NULL)
 		ExecDropSingleTupleTableSlot(o->old);
+	if (o->before != NULL)
+	{
+		UnregisterSnapshot(o->before);
+		ExecDropSingleTupleTableSlot(o->former);
+	}
 	if (o->pk != NULL)
 		index_close(o->pk, NoLock);
 	table_close(o->rel, NoLock);
@@ -224,10 +236,7 @@ find_by_key(PaxosSetRow *out, OpenTable *o, const PaxosCaptureTable *t, const Pa
 	if (paxos_next_row_is(&o->next, o->rel, t->n_key, t->key, values, o->row))
 		return true;
 	if (!look_up(o, t, SnapshotSelf, o->row))
-	{
-		out->moved = c->what < PAXOS_ROW_LOCKED && paxos_moved_rows_find(t, o->rel, values, o->row);
 		return false;
-	}
 	paxos_next_row_after(&o->next, o->row);
 	return true;
 }
@@ -260,6 +269,31 @@ lost_its_place(const OpenTable *o, const PaxosCaptureChange *c)
 	return place.n_truncations != paxos_capture_truncations(c->table);
 }
 
+/* Of the row that had the key which was looked for last.  Returns the bytes that this adds. */
+static Size
+describe_fate(PaxosSetRow *out, OpenTable *o, const PaxosCaptureTable *t)
+{
+	Size bytes = 0;
+
+	if (!look_up(o, t, o->before, o->former))
+		return 0;
+	out->fate = paxos_moved_rows_follow(o->rel, o->former, o->row);
+	if (out->fate == PAXOS_FATE_NEW_KEY)
+	{
+		out->new_key = palloc(sizeof(PaxosColumn) * t->n_key);
+		bytes += sizeof(uint16);
+		for (int i = 0; i < t->n_key; i++)
+		{
+			bool isnull;
+			Datum value = slot_getattr(o->former, t->key[i], &isnull);
+
+			bytes += paxos_part_put_column(&out->new_key[i], t->key[i], o->output, value, false);
+		}
+	}
+	ExecClearTuple(o->former);
+	return bytes;
+}
+
 /* Returns what it takes; the row, if there is one, stands in o->row. */
 static Size
 describe_row(PaxosSetRow *out, OpenTable *o, const PaxosCaptureTable *t,
@@ -277,8 +311,8 @@ describe_row(PaxosSetRow *out, OpenTable *o, const PaxosCaptureTable *t,
 	}
 	else if (c->what < PAXOS_ROW_LOCKED)
 		out->what = PAXOS_ROW_GONE;
-	if (out->moved && !TTS_EMPTY(o->row))
-		bytes += paxos_part_put_row(out, o->rel, o->row, o->output);
+	if (o->before != NULL && c->what < PAXOS_ROW_LOCKED)
+		bytes += describe_fate(out, o, t);
 	return bytes;
 }
 
@@ -373,7 +407,7 @@ add_row(Sending *s, const PaxosCaptureChange *c)
 	if (o->rel == NULL)
 	{
 		paxos_capture_describe(t);
-		open_table(o, t, s->recording != NULL);
+		open_table(o, s->set, t, s->recording != NULL);
 	}
 	if (lost_its_place(o, c))
 		return;
@@ -840,7 +874,7 @@ may_propose_again(const PaxosWriteSet *w, const PaxosCommandResult *verdict, int
 {
 	bool locks =
 		paxos_locks_tables_everywhere() || (paxos_row_locks_wanted() && !PaxosSetDefines(w));
-	bool has_parts = w->n_parts == 0 || (verdict->detail == NULL && !PaxosSetDefines(w));
+	bool has_parts = w->n_parts == 0 || verdict->detail == NULL;
 
 	return locks && has_parts && verdict->sqlstate == ERRCODE_T_R_SERIALIZATION_FAILURE &&
 		   w->snapshot == 0 && attempt < MAX_CONFLICTS && paxos_is_doomed() == PAXOS_NOT_DOOMED;
@@ -914,7 +948,7 @@ propose(PaxosCapture *set, bool repeatable)
 			continue;
 		if (may_propose_again(w, &result, attempt))
 		{
-			paxos_lock_out_writers(w);
+			paxos_lock_out_writers(set, w->base);
 			continue;
 		}
 		if (result.sqlstate == ERRCODE_SNAPSHOT_TOO_OLD)

@@ -373,15 +373,15 @@ paxos_lock_tables_of_ddl(const PaxosDdlOp *op, bool *acquired)
  * So once it has lost, and not to other DDL, writers have to wait for its commit.
  */
 void
-paxos_lock_out_writers(const PaxosWriteSet *set)
+paxos_lock_out_writers(const PaxosCapture *set, px_slot base)
 {
-	if (paxos_queue_defined() > set->base)
+	if (paxos_queue_defined() > base)
 		return;
 	for (int i = 0; i < set->n_steps; i++)
 	{
 		ListCell *lc;
 
-		foreach (lc, paxos_ddl_certified_tables(&set->steps[i].ddl))
+		foreach (lc, paxos_ddl_certified_tables(&set->steps[i].step.ddl))
 			paxos_lock_table(lfirst_oid(lc), ExclusiveLock, false);
 	}
 }

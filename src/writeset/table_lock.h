@@ -8,6 +8,7 @@
 #include "storage/lockdefs.h"
 
 #include "command/command.h"
+#include "writeset/capture.h"
 
 /* Does paxos.table_locks ask for them, and can this session take them? */
 extern bool paxos_locks_tables_everywhere(void);
@@ -26,6 +27,6 @@ extern void paxos_lock_table(Oid relid, LOCKMODE mode, bool nowait);
 extern bool paxos_lock_tables_of_ddl(const PaxosDdlOp *op, bool *acquired);
 
 /* Call before a write set that has lost is proposed again.  May wait for further locks. */
-extern void paxos_lock_out_writers(const PaxosWriteSet *set);
+extern void paxos_lock_out_writers(const PaxosCapture *set, px_slot base);
 
 #endif /* PAXOS_WRITESET_TABLE_LOCK_H */

@@ -45,7 +45,7 @@ failures-san: $(FAILURES) $(HDR) Makefile
 	$(CC) $(SIM_CFLAGS) $(SAN) -o $@ $(FAILURES)
 
 # Cluster-wide row locks, in a third.
-LOCKS = locks.c $(wildcard $(CORE)/px_lock_*.c) $(CORE)/px_window.c
+LOCKS = locks.c $(wildcard $(CORE)/px_lock_*.c) $(CORE)/px_table.c $(CORE)/px_window.c
 
 locks: $(LOCKS) $(HDR) Makefile
 	$(CC) $(SIM_CFLAGS) -o $@ $(LOCKS)

@@ -5,7 +5,8 @@
  *
  * What the rest of the simulator proves is taken for granted: there is one log, and every node applies it at
  * its own pace.  Transactions lock rows in ascending order, so they cannot deadlock.  Each reads the counters of the
- * rows that it changes from its node, and commits through the real window (px_window.h).
+ * rows that it changes from its node, and commits through the real window (px_window.h).  Some lock the rest of the
+ * table instead, and then lock each row only briefly, skipping those that are taken.
  *
  * At no moment
  *	- is an increment lost, whatever the lock manager forgets;
@@ -24,12 +25,13 @@
 #include <string.h>
 
 #include "px_lock_manager.h"
+#include "px_table.h"
 #include "px_window.h"
 
 #define NODES 5
 #define CLIENTS 3
 #define ROWS 5
-#define TABLE_KEY 1000
+#define TABLE_KEY px_key_any(0)
 #define MOST_HELD (ROWS + 2)
 #define LINK_MESSAGES 1024
 #define MOST_SLOTS 4000
@@ -90,12 +92,14 @@ typedef enum Situation
 	SEEN_MOVE,
 	SEEN_LOST_SET,
 	SEEN_TABLE_LOCK,
+	SEEN_BRIEF_LOCK,
 	N_SITUATIONS
 } Situation;
 
 static const char *const situations[N_SITUATIONS] = {
-	"a request waits",   "a request is refused",        "memory is full",
-	"the manager moves", "certification rejects a set", "a table is locked"};
+	"a request waits",        "a request is refused",        "memory is full",
+	"the manager moves",      "certification rejects a set", "a table is locked",
+	"a row is locked briefly"};
 static uint64_t seen[N_SITUATIONS];
 
 static struct
@@ -313,6 +317,20 @@ finish(px_node n, Client *c, px_slot committed)
 
 static bool exclude(const px_lock *a, const px_lock *b);
 
+static bool
+has_rest(const Client *c)
+{
+	return c->n_held > 0 && c->held[0].scope == PX_LOCK_REST;
+}
+
+/* A lock on the rest of the table is also in the way of requests for rows. */
+static bool
+contests(const px_lock *other, const px_lock *request)
+{
+	return exclude(other, request) ||
+		   (other->scope == PX_LOCK_REST && request->scope == PX_LOCK_ROW);
+}
+
 static void
 note_contest(Client *c, const px_lock *lock)
 {
@@ -325,8 +343,8 @@ note_contest(Client *c, const px_lock *lock)
 
 			for (int i = 0; other != c && i < other->n_held + (other->phase == WAITING); i++)
 			{
-				c->contested |= exclude(lock, &other->held[i]);
-				other->contested |= i == other->n_held && exclude(lock, &other->held[i]);
+				c->contested |= contests(&other->held[i], lock);
+				other->contested |= i == other->n_held && contests(lock, &other->held[i]);
 			}
 		}
 	}
@@ -342,7 +360,7 @@ request(px_node n, Client *c, uint64_t key, px_lock_scope scope, uint8_t modes)
 					  .node = n,
 					  .modes = modes,
 					  .scope = (uint8_t) scope,
-					  .flags = c->flags | (one_in(8) ? PX_LOCK_NOWAIT : 0)};
+					  .flags = c->flags | (one_in(8) || has_rest(c) ? PX_LOCK_NOWAIT : 0)};
 	note_contest(c, lock);
 	lock->id = px_locks_request(world.nodes[n].locks, lock);
 	flush(n);
@@ -375,9 +393,10 @@ exclude(const px_lock *a, const px_lock *b)
 										[PX_LOCK_NO_KEY_UPDATE] = 0xe,
 										[PX_LOCK_UPDATE] = 0xf};
 	int keyed = !!(a->flags & PX_LOCK_KEYED) + !!(b->flags & PX_LOCK_KEYED);
+	bool intent = a->scope == PX_LOCK_INTENT || b->scope == PX_LOCK_INTENT;
 
 	return a->key == b->key && (conflicts[a->modes] & b->modes) != 0 &&
-		   (a->scope != PX_LOCK_INTENT || b->scope != PX_LOCK_INTENT) &&
+		   (!intent || a->scope == PX_LOCK_TABLE || b->scope == PX_LOCK_TABLE) &&
 		   (keyed == 1 || (keyed == 0 && a->node != b->node));
 }
 
@@ -427,6 +446,16 @@ await(px_node n, Client *c)
 	}
 	if (state == PX_LOCK_WAITING || world.nodes[n].applied < slot)
 		return;
+	if (has_rest(c))
+	{
+		seen[SEEN_BRIEF_LOCK]++;
+		check_grant(c, lock);
+		if (writes && !locked_locally(n, c, (int) lock->key - 1))
+			change_row(n, c, (int) lock->key - 1);
+		release(n, c, lock->id, 0);
+		c->phase = REQUESTING;
+		return;
+	}
 	if (lock->scope == PX_LOCK_ROW && writes && locked_locally(n, c, (int) lock->key - 1))
 		return;
 	check_grant(c, lock);
@@ -501,7 +530,10 @@ run_client(px_node n, Client *c)
 			if (world.ending || (world.only != 0 && n != world.only))
 				break;
 			c->flags = one_in(5) ? PX_LOCK_KEYED : 0;
-			request(n, c, TABLE_KEY, c->flags == 0 && one_in(20) ? PX_LOCK_TABLE : PX_LOCK_INTENT,
+			request(n, c, TABLE_KEY,
+					c->flags != 0 || !one_in(10) ? PX_LOCK_INTENT
+					: one_in(2)                  ? PX_LOCK_TABLE
+												 : PX_LOCK_REST,
 					PX_LOCK_UPDATE);
 			break;
 		case REQUESTING:

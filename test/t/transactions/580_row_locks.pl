@@ -4,7 +4,7 @@
 # Fails without each of these:
 #	the access method asks the lock manager (all of it)
 #	a grant names a slot that the node applies first ("sees the committed value")
-#	locks/replaced_row.c ("a row whose unique column was changed")
+#	the learner links a deleted row version to its successor ("a row whose unique column was changed")
 #	a set that has lost by a coarse key is proposed again ("an expression index")
 use strict;
 use warnings;
@@ -111,8 +111,6 @@ $c->await_equal;
 is(after_waiting('DELETE FROM host WHERE n = 10; UPDATE host SET address = address + n',
 		'WITH changed AS (UPDATE host SET n = n + 1 RETURNING *) SELECT * FROM changed ORDER BY n'),
 	"127.0.0.22|21\n127.0.0.33|31", 'whatever the type of the key');
-like(after_waiting(q{UPDATE person SET id = 50, mail = 'other' WHERE id = 9}, 'UPDATE person SET n = 1 WHERE id IN (9, 50)'),
-	qr/40001/, 'a row that cannot be followed is not skipped');
 $leader->sql($_, options => '-c paxos.ddl=database') for 'CREATE TABLE split (id int PRIMARY KEY, n int) PARTITION BY RANGE (id)',
   'CREATE TABLE low PARTITION OF split FOR VALUES FROM (0) TO (10)', 'CREATE TABLE high PARTITION OF split DEFAULT',
   'INSERT INTO split VALUES (1, 0)';
