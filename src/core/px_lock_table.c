@@ -61,22 +61,34 @@ px_lock_at(px_lock_table *t, px_lock_ref ref)
 	return &entry(t, ref)->lock;
 }
 
+/* A lock that was granted in an earlier epoch has had its room. */
+static bool
+has_room(const px_lock_table *t, const px_lock *lock)
+{
+	bool stays_on_row = lock->scope == PX_LOCK_ROW && (lock->flags & PX_LOCK_BRIEF) == 0;
+
+	if (t->used == t->capacity)
+		return false;
+	return (lock->flags & PX_LOCK_RESERVED) != 0 || lock->state == PX_LOCK_GRANTED ||
+		   t->unreserved < t->capacity / 2 + (stays_on_row ? 0 : t->capacity / 16);
+}
+
 px_lock_ref
 px_lock_add(px_lock_table *t, const px_lock *lock)
 {
 	px_lock_ref *of_owner = owner_chain(t, lock->node, lock->owner);
 	px_lock_ref *last = &t->of_key[bucket(t, lock->key)];
 	px_lock_ref ref = t->free;
-	bool may_use_reserve = lock->scope != PX_LOCK_ROW || (lock->flags & PX_LOCK_BRIEF) != 0;
 
 	PX_ASSERT(lock->node != 0);
-	if (t->used >= t->capacity - (may_use_reserve ? 0 : t->capacity / 8))
+	if (!has_room(t, lock))
 		return 0;
 	if (ref != 0)
 		t->free = entry(t, ref)->next_of_key;
 	else
 		ref = ++t->highest;
 	t->used++;
+	t->unreserved += (lock->flags & PX_LOCK_RESERVED) == 0;
 	t->n_rest += lock->scope == PX_LOCK_REST;
 	*entry(t, ref) = (px_lock_entry){*lock, 0, *of_owner};
 	*of_owner = ref;
@@ -119,6 +131,7 @@ px_lock_remove(px_lock_table *t, px_lock_ref ref, px_slot committed)
 	e->next_of_key = t->free;
 	t->free = ref;
 	t->used--;
+	t->unreserved -= (e->lock.flags & PX_LOCK_RESERVED) == 0;
 }
 
 px_lock_ref
@@ -175,20 +188,25 @@ same_owner(const px_lock *a, const px_lock *b)
 	return a->node == b->node && a->owner == b->owner;
 }
 
-/*
- * Would they conflict on one server?  A lock on the rest of a table conflicts with later row locks only.  Keys
- * alone do not tell: a user can choose a row whose key is that of any other row or table.
- */
+/* The key alone does not tell: a user can choose a row whose key is that of any other row or table. */
+static bool
+same_object(const px_lock *a, const px_lock *b)
+{
+	return a->key == b->key && a->table == b->table &&
+		   (a->scope == PX_LOCK_ROW) == (b->scope == PX_LOCK_ROW);
+}
+
+/* Would they conflict on one server?  A lock on the rest of a table conflicts with later row locks only. */
 static bool
 conflict(const px_lock *a, const px_lock *b)
 {
-	if (a->table != b->table || same_owner(a, b) || (conflicting(a->modes) & b->modes) == 0)
+	if (same_owner(a, b) || (conflicting(a->modes) & b->modes) == 0)
 		return false;
-	if (b->scope == PX_LOCK_ROW)
-		return a->scope == PX_LOCK_REST || (a->scope == PX_LOCK_ROW && a->key == b->key);
+	if (a->scope == PX_LOCK_REST && b->scope == PX_LOCK_ROW)
+		return a->table == b->table;
 	if (a->scope == PX_LOCK_INTENT || b->scope == PX_LOCK_INTENT)
-		return a->scope == PX_LOCK_TABLE || b->scope == PX_LOCK_TABLE;
-	return a->scope != PX_LOCK_ROW;
+		return same_object(a, b) && (a->scope == PX_LOCK_TABLE || b->scope == PX_LOCK_TABLE);
+	return same_object(a, b);
 }
 
 bool
@@ -317,7 +335,7 @@ px_lock_next_blocker(px_lock_table *t, px_lock_ref waiter, px_lock_ref after)
 	bool at_table = after != 0 && px_lock_at(t, after)->key != request->key;
 
 	/* The transaction does not wait long for an escalation, so that is no part of a deadlock. */
-	if (request->scope == PX_LOCK_TABLE && request->flags == 0)
+	if (request->scope == PX_LOCK_TABLE && (request->flags & (PX_LOCK_KEYED | PX_LOCK_NOWAIT)) == 0)
 		return 0;
 	while (!at_table && (after = px_lock_next_of_key(t, request->key, after)) != 0)
 	{

@@ -29,6 +29,8 @@ typedef enum px_lock_scope
 #define PX_LOCK_NOWAIT 0x01
 #define PX_LOCK_KEYED 0x02 /* for a keyed operation.  The log orders those among themselves */
 #define PX_LOCK_BRIEF 0x04 /* it is released as soon as it is granted */
+#define PX_LOCK_RESERVED \
+	0x08 /* one of the first few of its transaction, for which room is reserved */
 
 typedef enum px_lock_state
 {
@@ -71,6 +73,7 @@ typedef struct px_lock_table
 {
 	uint32_t capacity;
 	uint32_t used;
+	uint32_t unreserved; /* of those, the entries without PX_LOCK_RESERVED */
 	px_lock_ref highest; /* entries above it have never been used */
 	px_lock_ref free;
 	uint64_t secret; /* an odd random number, by which keys are hashed */
@@ -85,7 +88,10 @@ extern size_t px_lock_table_bytes(uint32_t capacity);
 extern void px_lock_table_init(px_lock_table *t, uint32_t capacity, uint64_t secret);
 extern px_lock *px_lock_at(px_lock_table *t, px_lock_ref ref);
 
-/* Returns 0 if there is no room.  The last eighth is reserved for locks on tables, and brief ones. */
+/*
+ * Returns 0 if there is no room.  Unreserved row locks can fill half of the table.  Unreserved locks on tables, and
+ * brief ones, can fill another sixteenth.
+ */
 extern px_lock_ref px_lock_add(px_lock_table *t, const px_lock *lock);
 
 /* 'committed' is the slot by which its transaction has committed, or 0. */

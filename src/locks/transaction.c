@@ -10,6 +10,9 @@
  * transaction locks the rest of the table, and continues.  It then locks each row only for a moment, which makes it
  * wait if one of those transactions has the row.  It stops doing so when the first request has been granted.
  *
+ * The first locks of every transaction have room reserved in the lock manager, so that large transactions cannot
+ * crowd out the others.  A few more are reserved for the escalation that follows if there is no other room.
+ *
  * Locks are released when the transaction has ended, with the slot that it has committed.  A rolled-back
  * subtransaction releases its own.
  *
@@ -40,6 +43,8 @@
 #define ESCALATE_AFTER 4096
 #define ALWAYS_ESCALATE_AFTER (2 * ESCALATE_AFTER)
 #define FEW_LOCKS 256
+#define RESERVED_FOR_ROWS 32
+#define RESERVED_IN_ALL 48
 #define CHECK_INTERVAL_MS 100
 #define ESCALATION_WAIT_US 200000
 #define BRIEF_LOCKS_AT_ONCE 256
@@ -237,6 +242,16 @@ await_decision(const PaxosRowLocks *wanted, Wait wait, px_slot *slot)
 	}
 }
 
+/* 'position' is the number of locks that the transaction has before this one. */
+static bool
+is_reserved(const px_lock *lock, int position)
+{
+	bool stays_on_row = lock->scope == PX_LOCK_ROW && (lock->flags & PX_LOCK_BRIEF) == 0;
+
+	return position <
+		   (stays_on_row || lock->scope == PX_LOCK_INTENT ? RESERVED_FOR_ROWS : RESERVED_IN_ALL);
+}
+
 static px_lock_state
 request(const PaxosRowLocks *wanted, px_lock *locks, int n, Wait wait)
 {
@@ -246,8 +261,9 @@ request(const PaxosRowLocks *wanted, px_lock *locks, int n, Wait wait)
 	for (int i = 0; i < n; i++)
 	{
 		locks[i].table = wanted->table_id;
-		locks[i].flags |=
-			(wanted->keyed ? PX_LOCK_KEYED : 0) | (wait == NO_WAIT ? PX_LOCK_NOWAIT : 0);
+		locks[i].flags = (locks[i].flags & PX_LOCK_BRIEF) | (wanted->keyed ? PX_LOCK_KEYED : 0) |
+						 (wait == NO_WAIT ? PX_LOCK_NOWAIT : 0) |
+						 (is_reserved(&locks[i], n_held + i) ? PX_LOCK_RESERVED : 0);
 	}
 	make_room(n);
 	state = paxos_lock_manager_request(locks, n, &pending_id, &slot);
@@ -322,10 +338,11 @@ static px_lock_state
 require_room(px_lock_state state)
 {
 	if (state == PX_LOCK_FULL)
-		ereport(ERROR,
-				(errcode(ERRCODE_OUT_OF_MEMORY), errmsg("out of shared memory for row locks"),
-				 errdetail("The transactions of the cluster hold %d locks on rows and tables.",
-						   PAXOS_MAX_ROW_LOCKS)));
+		ereport(
+			ERROR,
+			(errcode(ERRCODE_OUT_OF_MEMORY), errmsg("out of shared memory for row locks"),
+			 errdetail("Large transactions of the cluster hold too many locks on rows and tables."),
+			 errhint("The transaction might succeed if retried.")));
 	return state;
 }
 
@@ -365,12 +382,21 @@ check_rows(const PaxosRowLocks *wanted, px_lock *rows, int n, Wait wait)
 
 	for (int i = 0; i < n; i++)
 		rows[i].flags |= PX_LOCK_BRIEF;
-	for (int i = 0; i < n && state == PX_LOCK_GRANTED; i += BRIEF_LOCKS_AT_ONCE)
+	for (int done = 0, at_once = BRIEF_LOCKS_AT_ONCE; done < n && state == PX_LOCK_GRANTED;)
 	{
-		state = require_room(request(wanted, rows + i, Min(n - i, BRIEF_LOCKS_AT_ONCE), wait));
+		int count = Min(n - done, at_once);
+
+		state = request(wanted, rows + done, count, wait);
 		release_since(mark, 0);
+		if (state == PX_LOCK_FULL && count > 1)
+		{
+			at_once = 1;
+			state = PX_LOCK_GRANTED;
+		}
+		else
+			done += count;
 	}
-	return state;
+	return require_room(state);
 }
 
 static px_lock_state

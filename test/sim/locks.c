@@ -360,7 +360,8 @@ request(px_node n, Client *c, uint64_t key, px_lock_scope scope, uint8_t modes)
 					  .node = n,
 					  .modes = modes,
 					  .scope = (uint8_t) scope,
-					  .flags = c->flags | (one_in(8) || has_rest(c) ? PX_LOCK_NOWAIT : 0)};
+					  .flags = c->flags | (c->n_held < 2 ? PX_LOCK_RESERVED : 0) |
+							   (one_in(8) || has_rest(c) ? PX_LOCK_NOWAIT : 0)};
 	note_contest(c, lock);
 	lock->id = px_locks_request(world.nodes[n].locks, lock);
 	flush(n);
