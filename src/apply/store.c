@@ -182,15 +182,18 @@ paxos_apply_changed(int *n)
 /*
  * End transactions that have put, or are deleting, a row with a key of this one in an
  * index.  One that comes between this and our own entry is met by lock_timeout and
- * the next try.
+ * the next try.  'patient': they are first given time to fail on their own.
  */
-void
-paxos_apply_clear_keys(PaxosApply *apply, PaxosApplyTable *t, TupleTableSlot *row)
+static void
+clear_keys(PaxosApply *apply, PaxosApplyTable *t, TupleTableSlot *row, bool patient)
 {
 	EState *estate = apply->estate;
+	PaxosPatience patience;
 
 	if (!paxos_doomed_anyone())
 		return;
+	if (patient)
+		patience = paxos_patience_begin();
 	paxos_apply_open_indexes(apply, t);
 	GetPerTupleExprContext(estate)->ecxt_scantuple = row;
 	for (int i = 0; i < t->result->ri_NumIndices; i++)
@@ -253,10 +256,16 @@ paxos_apply_clear_keys(PaxosApply *apply, PaxosApplyTable *t, TupleTableSlot *ro
 				xid = TransactionIdIsValid(dirty.xmin) ? dirty.xmin : dirty.xmax;
 			index_endscan(scan);
 			ExecClearTuple(t->other);
-			if (TransactionIdIsValid(xid))
+			if (TransactionIdIsValid(xid) && !(patient && paxos_yield_nap(&patience)))
 				paxos_end_transaction_in_the_way(xid);
 		} while (TransactionIdIsValid(xid));
 	}
+}
+
+void
+paxos_apply_clear_keys(PaxosApply *apply, PaxosApplyTable *t, TupleTableSlot *row)
+{
+	clear_keys(apply, t, row, false);
 }
 
 /*
@@ -285,7 +294,8 @@ paxos_apply_index(PaxosApply *apply, PaxosApplyTable *t, TupleTableSlot *row)
 /*
  * An update that keeps its keys is not in the way of a transaction that has stored a duplicate of them, for a
  * deferred constraint or for ON CONFLICT.  That transaction has seen the old version, and will check again.  Only
- * an immediate exclusion constraint would make the update wait for it.
+ * an immediate exclusion constraint would make the update wait for it.  It is about to find the
+ * conflict then, and should report that instead of a serialization failure.
  */
 static bool
 checks_exclusion(PaxosApply *apply, PaxosApplyTable *t)
@@ -310,8 +320,10 @@ paxos_apply_store(PaxosApply *apply, PaxosApplyTable *t, bool update)
 	List *recheck = NIL;
 	bool same_keys = update && paxos_keys_unchanged(t->info->keys, t->found, t->fresh);
 
-	if (!same_keys || checks_exclusion(apply, t))
-		paxos_apply_clear_keys(apply, t, update ? t->fresh : t->proposed);
+	if (!same_keys)
+		clear_keys(apply, t, update ? t->fresh : t->proposed, false);
+	else if (checks_exclusion(apply, t))
+		clear_keys(apply, t, t->fresh, true);
 	if (t->follower != NULL && !t->replaces)
 		paxos_follow_row(t->follower, update ? t->found : NULL, update ? t->fresh : t->proposed);
 	if (!update)

@@ -73,6 +73,20 @@ paxos_patience_over(PaxosPatience *p, px_usec nap_us, px_usec most_us)
 	return p->spent_us > most_us;
 }
 
+bool
+paxos_yield_nap(PaxosPatience *p)
+{
+	static uint32 wait_event = 0;
+
+	if (paxos_applying_ahead ||
+		paxos_patience_over(p, 1000, (px_usec) paxos_yield_timeout_ms * 500))
+		return false;
+	(void) WaitLatch(MyLatch, WL_TIMEOUT | WL_EXIT_ON_PM_DEATH, 1,
+					 paxos_wait_event(&wait_event, "PaxosLearnerYield"));
+	CHECK_FOR_INTERRUPTS();
+	return true;
+}
+
 /* Who is in the way of a relation's lock is waited for so long (a part of paxos.yield_timeout:
  * 20 ms by default), then cancelled, terminated after paxos.yield_timeout, and given up on (an
  * error of the surroundings, so tried again) so long after that. */

@@ -51,4 +51,7 @@ extern PaxosPatience paxos_patience_begin(void);
 /* Behind a nap: is it over? */
 extern bool paxos_patience_over(PaxosPatience *p, px_usec nap_us, px_usec most_us);
 
+/* Learner: sleeps for a moment.  Returns false instead once half of paxos.yield_timeout has been spent so. */
+extern bool paxos_yield_nap(PaxosPatience *p);
+
 #endif /* PAXOS_SESSION_YIELD_H */
