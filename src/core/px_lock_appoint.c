@@ -15,7 +15,10 @@
 
 #define IDLE_AFTER_US 10000000
 
-/* The manager moves to a node that has made this many requests in a window, and three times its own. */
+/*
+ * The manager moves to a node that has made this many requests in a window, and three times its own.  A
+ * window lasts until some node has made that many: a distant client is slow just because it has to ask.
+ */
 #define WINDOW_US 300000
 #define MOVE_REQUESTS 24
 #define MOVE_FACTOR 3
@@ -100,6 +103,17 @@ update_peers(px_lock_appointer *a, px_node self, const px_lock_view *view, px_us
 	return changed;
 }
 
+static bool
+window_is_over(const px_lock_appointer *a, px_usec now)
+{
+	for (int i = 0; now - a->window_at >= WINDOW_US && i < a->n_peers; i++)
+	{
+		if (a->peers[i].requests - a->peers[i].requests_before >= MOVE_REQUESTS)
+			return true;
+	}
+	return false;
+}
+
 /* Ends a window.  Returns the node that should be the manager. */
 static px_node
 busiest(px_lock_appointer *a)
@@ -145,7 +159,7 @@ px_lock_appointer_tick(px_lock_appointer *a, px_node self, const px_lock_view *v
 		manager = self;
 		a->window_at = now;
 	}
-	else if (now - a->window_at >= WINDOW_US)
+	else if (window_is_over(a, now))
 	{
 		manager = busiest(a);
 		a->window_at = now;

@@ -256,7 +256,9 @@ typedef struct px_call
 	px_call_kind kind;
 	uint64_t id;
 	px_node self;
-	uint64_t count;                /* NEXTVAL: at most so many; then how many were granted */
+	uint64_t count; /* NEXTVAL: at most so many; then how many were granted */
+	px_usec stamp;  /* or 0; of an earlier call in the term of the first step's range, if the
+					* node has caught up since that answer, and the range was read after that */
 	px_sequence_position position; /* SETVAL; the result of LAST_VALUE */
 
 	uint64_t index; /* the result of NEXTVAL, in the range that was passed with the answer */

@@ -7,6 +7,15 @@
  */
 #include "px_sequence.h"
 
+/* A stamp is a time on the clock of one term's holder. */
+static px_usec
+stamp_for(const px_call *call, const px_range *range)
+{
+	if (call->answer_term == 0)
+		return call->fresh ? 0 : call->stamp;
+	return call->answer_term == range->term ? call->answer.stamp : 0;
+}
+
 static px_call_step
 ask(const px_call *call, const px_range *range, px_counter_verb verb)
 {
@@ -21,7 +30,7 @@ ask(const px_call *call, const px_range *range, px_counter_verb verb)
 		.reserved = range->reserved,
 		.forced = range->forced,
 		.fresh = call->fresh,
-		.stamp = call->answer_term == range->term ? call->answer.stamp : 0,
+		.stamp = stamp_for(call, range),
 	};
 	return step;
 }

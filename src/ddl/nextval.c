@@ -57,6 +57,9 @@ PG_FUNCTION_INFO_V1(paxos_currval);
 PG_FUNCTION_INFO_V1(paxos_lastval);
 PG_FUNCTION_INFO_V1(paxos_refresh_sequence);
 
+/* A renewal reads the range again, so it is not done for every number. */
+#define RENEW_LEASE_US (PX_SEQUENCE_LEASE_US / 16)
+
 typedef struct Entry
 {
 	Oid relid; /* hash key */
@@ -72,6 +75,12 @@ typedef struct Entry
 	px_range range; /* may be out of date; the holder says so */
 	uint64 next_index;
 	uint64 n_cached; /* of 'range', from next_index on */
+
+	/* The holder's stamp in the last answer, the term of that answer, and when it came. */
+	px_usec stamp;
+	uint64 stamp_term;
+	px_usec stamp_received_at;
+	px_usec renewed_at;
 
 	bool has_currval;
 	int64 currval;
@@ -125,6 +134,7 @@ validate(Entry *entry)
 		{
 			entry->range = (px_range){0};
 			entry->n_cached = 0;
+			entry->stamp = 0;
 		}
 		entry->sequence = found;
 		entry->ordered = ordered;
@@ -267,6 +277,24 @@ committed_state(const Entry *entry)
 	return state;
 }
 
+/*
+ * A write of this session proves as much as a read index.  So a session that keeps writing renews the
+ * holder's lease with its requests, and nobody has to wait for a confirmation.
+ */
+static void
+renew_lease(Entry *entry, px_call *call)
+{
+	px_usec caught_up_at = paxos_caught_up_at();
+
+	if (entry->stamp == 0 || caught_up_at <= entry->stamp_received_at ||
+		caught_up_at < entry->renewed_at + RENEW_LEASE_US)
+		return;
+	entry->renewed_at = caught_up_at;
+	entry->range = paxos_range_read(call->id);
+	if (entry->range.term == entry->stamp_term)
+		call->stamp = entry->stamp;
+}
+
 /* Returns false if the sequence has ceased to be ordered meanwhile. */
 static bool
 run(Entry *entry, px_call *call)
@@ -288,6 +316,8 @@ run(Entry *entry, px_call *call)
 		entry->n_cached = 0;
 		entry->range = paxos_range_read(call->id);
 	}
+	if (call->kind == PX_CALL_NEXTVAL)
+		renew_lease(entry, call);
 	for (;;)
 	{
 		px_sequence state = committed_state(entry);
@@ -299,6 +329,9 @@ run(Entry *entry, px_call *call)
 			case PX_CALL_ASK:
 				answer = paxos_counter_ask(entry->range.holder, &step.request);
 				px_call_answered(call, &entry->range, &answer);
+				entry->stamp = answer.stamp;
+				entry->stamp_term = entry->range.term;
+				entry->stamp_received_at = paxos_now_us();
 				break;
 			case PX_CALL_CATCH_UP:
 				(void) paxos_wait_read_index();

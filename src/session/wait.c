@@ -527,6 +527,22 @@ enqueue(const char *command, Size len, Submitted what)
 		paxos_wake_proposer_for_commands();
 }
 
+static px_usec caught_up_at = 0;
+
+/* A part can have been sent before 'start'. */
+static void
+note_caught_up(Submitted what, px_usec start)
+{
+	if (what != SET_PART)
+		caught_up_at = start;
+}
+
+px_usec
+paxos_caught_up_at(void)
+{
+	return caught_up_at;
+}
+
 /* What becomes of it.  start: when it was sent; time counts from then on. */
 static char *
 await_outcome(Submitted what, px_usec start, const pg_uuid_t *request_id, Size *result_len,
@@ -546,6 +562,7 @@ await_outcome(Submitted what, px_usec start, const pg_uuid_t *request_id, Size *
 		if (state == PAXOS_CELL_TURN && take_turn(number))
 		{
 			paxos_waits_end(waits);
+			note_caught_up(what, start);
 			return NULL; /* interrupts stay held */
 		}
 		if (state == PAXOS_CELL_TURN)
@@ -634,6 +651,7 @@ await_outcome(Submitted what, px_usec start, const pg_uuid_t *request_id, Size *
 
 	result = take_answer(number, what, request_id, result_len, decided_at);
 	paxos_histogram_add(&paxos_shared->commit_us, paxos_now_us() - start);
+	note_caught_up(what, start);
 	return result;
 }
 

@@ -87,6 +87,12 @@ extern char *paxos_why_undecided(void);
  */
 extern px_slot paxos_wait_read_index(void);
 
+/*
+ * When this session sent its last write that has reached its slot; 0: never.  This node has applied all
+ * that any node had applied by then.
+ */
+extern px_usec paxos_caught_up_at(void);
+
 /* Wait until this node has applied 'upto'; 57P03 on time-out.  Or until 'deadline'
  * (CLOCK_BOOTTIME): false if it has not by then. */
 extern void paxos_wait_applied(px_slot upto);

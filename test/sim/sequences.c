@@ -55,7 +55,11 @@ typedef struct Session
 	int sequence;
 	px_call call;
 	px_range ranges[SEQUENCES]; /* its copies */
-	int64_t floor;              /* its result must be above this */
+	px_usec stamp;              /* of its last answer, about this sequence and term */
+	int stamp_sequence;
+	uint64_t stamp_term;
+	int stamp_slot; /* the end of the log when that answer came */
+	int64_t floor;  /* its result must be above this */
 } Session;
 
 typedef struct Node
@@ -181,6 +185,10 @@ take_answer(Session *s, const px_counter_answer *answer)
 			   world.now, s->node + 1, s->sequence, s->ranges[s->sequence].term, answer->result,
 			   answer->used);
 	answers_seen[answer->result]++;
+	s->stamp = answer->stamp;
+	s->stamp_sequence = s->sequence;
+	s->stamp_term = s->ranges[s->sequence].term;
+	s->stamp_slot = world.n_log;
 	px_call_answered(&s->call, &s->ranges[s->sequence], answer);
 	s->waiting = READY;
 }
@@ -243,6 +251,15 @@ begin_call(Session *s)
 	s->floor = peeks ? world.nodes[s->node].known[s->sequence] - 1 : world.highest[s->sequence];
 	if (peeks || s->ranges[s->sequence].holder == 0)
 		s->ranges[s->sequence] = world.nodes[s->node].ranges[s->sequence];
+
+	/* It may have committed a write since its last answer. */
+	if (!peeks && s->stamp_sequence == s->sequence &&
+		world.nodes[s->node].applied >= s->stamp_slot && below(2) == 0)
+	{
+		s->ranges[s->sequence] = world.nodes[s->node].ranges[s->sequence];
+		if (s->ranges[s->sequence].term == s->stamp_term)
+			s->call.stamp = s->stamp;
+	}
 }
 
 static void

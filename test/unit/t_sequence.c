@@ -254,6 +254,11 @@ calls(void)
 	step = after(PX_CALL_NEXTVAL, &range,
 				 (px_counter_answer){.result = PX_COUNTER_UNCONFIRMED, .stamp = T0}, &later);
 	ok(step.request.stamp == 0 && !step.request.fresh, "a stamp is good for its own term only");
+	call = (px_call){PX_CALL_NEXTVAL, .id = 1, .self = 2, .count = 1, .stamp = T0};
+	is(px_call_next(&call, &plain, &range).request.stamp, T0,
+	   "the stamp of an earlier call renews the lease");
+	px_call_answered(&call, &range, &released);
+	is(px_call_next(&call, &plain, &later).request.stamp, 0, "but not that of a later term");
 	range.options.max = 32;
 	step = after(PX_CALL_NEXTVAL, &range,
 				 (px_counter_answer){.result = PX_COUNTER_EMPTY, .used = 32}, &range);
