@@ -274,10 +274,9 @@ RESET ALL;
 SELECT a, i, t AT TIME ZONE 'UTC', b, d = 0.1::float8 + 0.2 FROM shaped;
 DROP TABLE shaped;
 
--- a text that doubles does not stop the learner
+-- a row that outgrows the fast path takes the ordinary one
 CREATE TABLE growing (id int PRIMARY KEY, v text) USING paxos;
 INSERT INTO growing VALUES (1, repeat('x', 900000));
-UPDATE growing SET v = v || v || v || v || v || v || v || v || v || v WHERE id = 1;
 UPDATE growing SET v = v || v WHERE id = 1;
 EXPLAIN (COSTS OFF) UPDATE growing SET v = 'small' WHERE id = 1 AND length(replace(v, 'x', v)) > 0;
 SELECT length(v) FROM growing;

@@ -54,17 +54,17 @@
 #include "base/version.h"
 #include "command/command.h"
 #include "command/result.h"
+#include "command/row_size.h"
 #include "command/value_check.h"
 #include "replicated/change.h"
 #include "replicated/kv_version.h"
 #include "replicated/lock_queue.h"
-#include "session/send_parts.h"
 #include "tables/parsed_text.h"
 #include "tables/subscription.h"
 #include "tables/table.h"
 
 /* A row whose image is shorter than this is not measured against the limit on its size. */
-#define SMALL_IMAGE_BYTES (PAXOS_MAX_ROW_BYTES / 16)
+#define SMALL_IMAGE_BYTES (PAXOS_COMMAND_ROW_BYTES / 16)
 
 /* Nodes of version 1.1 do not know the limits, so they hold from the next format on. */
 static bool
@@ -101,15 +101,23 @@ complete_row(PaxosApply *apply, PaxosApplyTable *t, TupleTableSlot *row)
 		(void) ExecPartitionCheck(t->result, row, estate, true);
 }
 
-/* The image of a row that has been stored.  Raises an error if the row is too large. */
+/* A plain statement whose row is too large starts over as a write set (keyed/scan.c). */
+static void
+check_size(const PaxosApplyTable *t, Size bytes, Size limit)
+{
+	paxos_row_check_fast_path(RelationGetRelationName(t->rel), bytes, limit);
+}
+
+/* The image of the row that was found, or of one that was stored.  Raises an error above the limit. */
 static char *
-image_of_stored(PaxosApply *apply, PaxosApplyTable *t, const PaxosKeyedOp *op, TupleTableSlot *row,
-				MemoryContext where)
+image_of(PaxosApply *apply, PaxosApplyTable *t, const PaxosKeyedOp *op, TupleTableSlot *row,
+		 MemoryContext where)
 {
 	char *image = paxos_row_image(row, op->as_record, where);
 
 	if (has_limits(apply) && strlen(image) >= SMALL_IMAGE_BYTES)
-		paxos_limits_check_size(t->rel, row);
+		check_size(t, paxos_row_command_bytes(t->rel, row),
+				   row == t->found ? PAXOS_KEYED_READ_BYTES : PAXOS_COMMAND_ROW_BYTES);
 	return image;
 }
 
@@ -417,6 +425,9 @@ paxos_apply_keyed(PaxosApply *apply, const PaxosKeyedOp *op, bool want_previous,
 	result->existed = found;
 	if (found)
 	{
+		/* Most large rows are refused here, before any of their values is read. */
+		if (has_limits(apply) && !guard)
+			check_size(t, paxos_row_least_bytes(t->found), PAXOS_KEYED_READ_BYTES);
 		switch (op->verb)
 		{
 			case PAXOS_VERB_INSERT:
@@ -447,7 +458,7 @@ paxos_apply_keyed(PaxosApply *apply, const PaxosKeyedOp *op, bool want_previous,
 
 	if (found && !guard && !result->failed &&
 		(want_previous || !result->applied || op->verb == PAXOS_VERB_DELETE))
-		result->previous = paxos_row_image(t->found, op->as_record, caller);
+		result->previous = image_of(apply, t, op, t->found, caller);
 
 	if (is_signed && found && result->applied)
 		paxos_subscription_check(t->rel, op, t->found);
@@ -463,7 +474,7 @@ paxos_apply_keyed(PaxosApply *apply, const PaxosKeyedOp *op, bool want_previous,
 		paxos_apply_store(apply, t, false);
 		if (is_signed)
 			paxos_subscription_applied(t->rel, op, t->proposed, true);
-		result->current = image_of_stored(apply, t, op, t->proposed, caller);
+		result->current = image_of(apply, t, op, t->proposed, caller);
 	}
 	else if (op->verb == PAXOS_VERB_DELETE)
 	{
@@ -476,12 +487,12 @@ paxos_apply_keyed(PaxosApply *apply, const PaxosKeyedOp *op, bool want_previous,
 	else if (op->n_sets > 0)
 	{
 		update_row(apply, t, op, sets);
-		result->current = image_of_stored(apply, t, op, t->fresh, caller);
+		result->current = image_of(apply, t, op, t->fresh, caller);
 	}
 	else if (result->previous != NULL)
 		result->current = result->previous;
 	else
-		result->current = paxos_row_image(t->found, op->as_record, caller);
+		result->current = image_of(apply, t, op, t->found, caller);
 
 	ExecClearTuple(t->found);
 	ExecClearTuple(t->proposed);

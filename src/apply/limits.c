@@ -9,7 +9,6 @@
  */
 #include "postgres.h"
 
-#include "access/detoast.h"
 #include "access/table.h"
 #include "access/tableam.h"
 #include "catalog/namespace.h"
@@ -28,47 +27,12 @@
 #include "apply/limits.h"
 #include "base/compat.h"
 #include "command/nesting.h"
+#include "command/row_size.h"
 #include "command/value_check.h"
 #include "command/value_text.h"
-#include "session/send_parts.h"
 #include "tables/parsed_text.h"
 
 /* ---- one row ---- */
-
-/* As paxos_part_put_column() counts it. */
-static Size
-column_bytes(Oid type, Datum value)
-{
-	if (type == TEXTOID || type == VARCHAROID)
-		return toast_raw_datum_size(value) - VARHDRSZ;
-	if (getBaseType(type) == BYTEAOID)
-		return toast_raw_datum_size(value) - VARHDRSZ + sizeof(uint32);
-	return strlen(paxos_fixed_text(type, value));
-}
-
-void
-paxos_limits_check_size(Relation rel, TupleTableSlot *row)
-{
-	TupleDesc desc = RelationGetDescr(rel);
-	Bitmapset *key = RelationGetIndexAttrBitmap(rel, INDEX_ATTR_BITMAP_PRIMARY_KEY);
-	Size total = PAXOS_PART_ROW_BYTES;
-
-	slot_getallattrs(row);
-	for (int i = 0; i < desc->natts; i++)
-	{
-		Form_pg_attribute att = TupleDescAttr(desc, i);
-		Size bytes = PAXOS_PART_COLUMN_BYTES;
-
-		if (att->attisdropped)
-			continue;
-		if (!row->tts_isnull[i])
-			bytes += column_bytes(att->atttypid, row->tts_values[i]);
-		total += bytes;
-		if (bms_is_member(att->attnum - FirstLowInvalidHeapAttributeNumber, key))
-			total += bytes;
-	}
-	paxos_part_check_row(RelationGetRelationName(rel), total);
-}
 
 static void
 check_values(TupleTableSlot *row, bool only_generated)
@@ -229,7 +193,7 @@ check_rows(Relation rel, List *arguments, bool whole)
 		if (whole)
 		{
 			check_values(row, false);
-			paxos_limits_check_size(rel, row);
+			paxos_row_check_size(rel, row);
 		}
 		MemoryContextSwitchTo(caller);
 		MemoryContextReset(per_row);
@@ -307,7 +271,7 @@ check_new_defaults(TupleDesc desc, int old_natts)
 		if (isnull)
 			continue;
 		paxos_value_check_computed(att->atttypid, att->atttypmod, value);
-		bytes += column_bytes(att->atttypid, value);
+		bytes += paxos_value_bytes(att->atttypid, value);
 	}
 	return bytes > LARGE_DEFAULT_BYTES;
 }

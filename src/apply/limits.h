@@ -12,9 +12,6 @@
 /* The rows in the result of one command with several operations, before and after, as text. */
 #define PAXOS_MAX_ANSWER_BYTES ((Size) 16 * 1024 * 1024)
 
-/* Raises 54000 if the row is larger than a write set could carry. */
-extern void paxos_limits_check_size(Relation rel, TupleTableSlot *row);
-
 /* Checks the values of the generated columns (command/value_check.h). */
 extern void paxos_limits_check_generated(TupleTableSlot *row);
 

@@ -25,6 +25,7 @@
  *	tables:		u16 count * (i64 table id | u16 hold)
  *	rows:		u32 count * (u16 table | u8 what | list key | list row)
  *	part:		u64 number of the parts | u32 which | set
+ *				or, since format 4, with HEADER_FRAGMENT: u64 | u32 | u32 first fragment | u32 length | bytes
  *
  * The decoder takes bytes that a faulty or hostile member may have made: it allocates no more than
  * they can back, and insists on ranges, and on nothing being
@@ -49,6 +50,7 @@
 
 #define HEADER_REQUEST_ID 0x01
 #define HEADER_LEASE 0x02
+#define HEADER_FRAGMENT 0x04
 
 #define KEYED_AS_RECORD 0x80
 #define ROW_FATE_SHIFT 6  /* from version 4 on, the fate is in the top bits of PaxosSetRow.what */
@@ -455,13 +457,15 @@ paxos_command_encode(const PaxosCommand *command, Size *len)
 	StringInfoData buf;
 	int version = paxos_version_in_use();
 	bool has_lease = command->lease != 0 && version >= PAXOS_VERSION_1_2;
+	bool is_fragment = command->kind == PAXOS_COMMAND_PART && command->u.part.fragment != NULL;
 
 	initStringInfo(&buf);
 	paxos_put_uint(&buf, version, 1);
 	paxos_put_uint(&buf, command->kind, 1);
-	paxos_put_uint(
-		&buf, (command->has_request_id ? HEADER_REQUEST_ID : 0) | (has_lease ? HEADER_LEASE : 0),
-		1);
+	paxos_put_uint(&buf,
+				   (command->has_request_id ? HEADER_REQUEST_ID : 0) |
+					   (has_lease ? HEADER_LEASE : 0) | (is_fragment ? HEADER_FRAGMENT : 0),
+				   1);
 	if (command->has_request_id)
 	{
 		appendBinaryStringInfo(&buf, (const char *) command->request_id.data, UUID_LEN);
@@ -495,7 +499,15 @@ paxos_command_encode(const PaxosCommand *command, Size *len)
 		case PAXOS_COMMAND_PART:
 			paxos_put_uint(&buf, command->u.part.set, 8);
 			paxos_put_uint(&buf, command->u.part.number, 4);
-			put_set(&buf, version, &command->u.part.body);
+			if (is_fragment)
+			{
+				paxos_put_uint(&buf, command->u.part.first_fragment, 4);
+				paxos_put_uint(&buf, command->u.part.fragment_len, 4);
+				appendBinaryStringInfo(&buf, command->u.part.fragment,
+									   (int) command->u.part.fragment_len);
+			}
+			else
+				put_set(&buf, version, &command->u.part.body);
 			break;
 	}
 	*len = buf.len;
@@ -852,6 +864,21 @@ get_part(PaxosReader *r, PaxosSetPart *part)
 		r->bad = true;
 }
 
+/* The fragment stays in the reader's bytes. */
+static void
+get_fragment(PaxosReader *r, PaxosSetPart *part)
+{
+	part->set = paxos_get_uint(r, 8);
+	part->number = (uint32) paxos_get_uint(r, 4);
+	part->first_fragment = (uint32) paxos_get_uint(r, 4);
+	part->fragment_len = paxos_get_uint(r, 4);
+	part->fragment = (const char *) r->at;
+	if (part->set == 0 || part->first_fragment >= part->number ||
+		part->number == PAXOS_PARTS_KEEP || r->left == 0 || r->left != part->fragment_len)
+		r->bad = true;
+	r->left = 0;
+}
+
 bool
 paxos_command_says_keyed(const char *bytes, Size len)
 {
@@ -865,6 +892,7 @@ paxos_command_decode(const char *bytes, Size len, PaxosCommand *command)
 	int version;
 	uint8 kind;
 	uint8 flags;
+	uint8 known_flags = HEADER_REQUEST_ID;
 
 	memset(command, 0, sizeof(*command));
 	if (paxos_command_is_packed(bytes, len) && (uint8) bytes[0] <= paxos_protocol_max)
@@ -882,8 +910,9 @@ paxos_command_decode(const char *bytes, Size len, PaxosCommand *command)
 	r.version = version;
 	kind = (uint8) paxos_get_uint(&r, 1);
 	flags = (uint8) paxos_get_uint(&r, 1);
-	if (r.bad ||
-		(flags & ~(HEADER_REQUEST_ID | (version >= PAXOS_VERSION_1_2 ? HEADER_LEASE : 0))) != 0)
+	if (version >= PAXOS_VERSION_1_2)
+		known_flags |= HEADER_LEASE | (kind == PAXOS_COMMAND_PART ? HEADER_FRAGMENT : 0);
+	if (r.bad || (flags & ~known_flags) != 0)
 		return false;
 	if ((flags & HEADER_REQUEST_ID) != 0)
 	{
@@ -942,7 +971,10 @@ paxos_command_decode(const char *bytes, Size len, PaxosCommand *command)
 			if (version < PAXOS_VERSION_SETS)
 				return false;
 			command->kind = PAXOS_COMMAND_PART;
-			get_part(&r, &command->u.part);
+			if ((flags & HEADER_FRAGMENT) != 0)
+				get_fragment(&r, &command->u.part);
+			else
+				get_part(&r, &command->u.part);
 			break;
 		default:
 			return false;

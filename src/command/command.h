@@ -376,6 +376,14 @@ typedef struct PaxosSetPart
 	uint64 set;
 	uint32 number;      /* from 1; or what becomes of those that have come */
 	PaxosWriteSet body; /* tables, keys and rows of it */
+
+	/*
+	 * From version 4 on, a part that exceeds one command is encoded, and its bytes are sent as the fragments
+	 * of consecutive parts.  These have an empty body.
+	 */
+	const char *fragment; /* NULL: this is an ordinary part */
+	Size fragment_len;
+	uint32 first_fragment; /* in the last fragment the number of the first; otherwise 0 */
 } PaxosSetPart;
 
 typedef struct PaxosCommand

@@ -29,6 +29,7 @@
 #include "command/nesting.h"
 #include "command/value_check.h"
 #include "command/value_text.h"
+#include "core/px_base.h"
 
 /*
  * Nothing is known of how deeply the types of extensions, or the constraints of domains, recurse.
@@ -147,7 +148,9 @@ paxos_value_check_sent(Oid type, int32 typmod, Datum value, const char *text)
 	is_long = strnlen(text, PAXOS_MAX_NESTING + 1) > PAXOS_MAX_NESTING;
 	if (is_long)
 		paxos_nesting_check_value(type, value);
-	if (is_json(type))
+
+	/* Parsing a very large document can exceed an allocation limit. */
+	if (is_json(type) && (!is_long || strnlen(text, PX_MAX_COMMAND_BYTES) < PX_MAX_COMMAND_BYTES))
 		return;
 	if (!is_long || type < FirstGenbkiObjectId)
 	{

@@ -398,14 +398,7 @@ typedef struct Shipping
 static void
 send_part(Shipping *s)
 {
-	Becoming *b = s->b;
-
-	if (++b->n_parts > PAXOS_MAX_PARTS)
-		ereport(ERROR, (errcode(ERRCODE_PROGRAM_LIMIT_EXCEEDED),
-						errmsg("table \"%s\" is too large for the replicated log", b->name),
-						errdetail("Its rows may take %d parts of %d kB.", PAXOS_MAX_PARTS,
-								  PAXOS_PART_BYTES / 1024)));
-	paxos_part_send_ahead(b->set, b->n_parts, &s->rows.body);
+	paxos_part_send_ahead(s->b->set, &s->b->n_parts, &s->rows.body);
 	paxos_part_empty(&s->rows);
 }
 
@@ -425,7 +418,7 @@ add_row(Shipping *s)
 	PaxosSetRow row;
 	Size bytes = describe_row(s, &row);
 
-	paxos_part_check_row(s->b->name, bytes);
+	paxos_part_check_row(s->rel, s->row, bytes);
 	if (!paxos_part_has_room(&s->rows, bytes))
 	{
 		/* what has been described goes with those before it */

@@ -422,10 +422,10 @@ make_command(PaxosCommand *command, PaxosKeyedForm *form, Relation rel, PlanStat
 		for (; list->n < list_length(form->rows) && !too_large; list->n++)
 		{
 			(void) make_op(&list->ops[list->n], form, list_nth(form->rows, list->n), rel, pk, ps);
-			if (bytes > PAXOS_MAX_ROW_BYTES)
+			if (bytes > PAXOS_COMMAND_ROW_BYTES)
 				continue;
 			bytes += op_bytes(&list->ops[list->n]);
-			too_large = bytes > PAXOS_MAX_ROW_BYTES && can_evaluate_again(form);
+			too_large = bytes > PAXOS_COMMAND_ROW_BYTES && can_evaluate_again(form);
 		}
 	}
 	else
@@ -433,7 +433,7 @@ make_command(PaxosCommand *command, PaxosKeyedForm *form, Relation rel, PlanStat
 		command->kind = PAXOS_COMMAND_KEYED;
 		possible = make_op(&command->u.keyed, form, form->rows != NIL ? linitial(form->rows) : NIL,
 						   rel, pk, ps);
-		too_large = possible && op_bytes(&command->u.keyed) > PAXOS_MAX_ROW_BYTES &&
+		too_large = possible && op_bytes(&command->u.keyed) > PAXOS_COMMAND_ROW_BYTES &&
 					can_evaluate_again(form);
 	}
 	index_close(pk, NoLock);

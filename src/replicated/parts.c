@@ -19,7 +19,8 @@
  * of them is there makes no difference any more.  So nothing of a session that was killed, or
  * of a node that was, is left for good: its incarnation ends, or the time does.
  *
- * A part may hold tables (replicated/held.c).
+ * A part may hold tables (replicated/held.c).  A part with a large row arrives as several *fragments*,
+ * each a part with its own number.  Readers get the whole as the last of them, and the others as empty.
  *
  * Memory: a list of the sets there are, built from the table when the learner starts and
  * after an error; paxos.set_part has one entry in it for some hundred kilobytes.
@@ -53,6 +54,9 @@
 
 /* In the place of the number of keys: the part says what is held, and nothing else. */
 #define HOLDS_TABLES (-1)
+
+/* In the same place: the part is a fragment, and not the last. */
+#define CONTINUES (-2)
 
 /* Columns of paxos.set_part; src/sql/30-learner.sql. */
 #define PART_ORIGIN 1
@@ -387,6 +391,8 @@ paxos_part_store(const PaxosReplicated *r, px_node origin, const PaxosSetPart *p
 		n_keys = HOLDS_TABLES;
 		note_held(e, &part->body);
 	}
+	if (part->fragment != NULL && part->first_fragment == 0)
+		n_keys = CONTINUES;
 	command = palloc(VARHDRSZ + len);
 	SET_VARSIZE(command, VARHDRSZ + len);
 	memcpy(VARDATA(command), bytes, len);
@@ -416,35 +422,92 @@ paxos_part_complete(const PaxosReplicated *r, px_node origin, uint64 set, uint32
 	return px_part_complete(&p, origin, set, n_parts);
 }
 
+static HeapTuple
+next_part(SysScanDesc scan, Relation parts, uint32 number)
+{
+	HeapTuple tuple = systable_getnext_ordered(scan, ForwardScanDirection);
+
+	if (!HeapTupleIsValid(tuple) ||
+		(uint32) DatumGetInt32(column(tuple, parts, PART_NUMBER)) != number)
+		elog(ERROR, "part %u of a write set is missing", number);
+	return tuple;
+}
+
+static PaxosSetPart
+decode(const char *bytes, Size len, uint32 number)
+{
+	PaxosCommand command;
+
+	if (!paxos_command_decode(bytes, len, &command) || command.kind != PAXOS_COMMAND_PART)
+		elog(ERROR, "part %u of a write set is damaged", number);
+	return command.u.part;
+}
+
+/* Decodes a stored part.  If it is a fragment, its bytes are appended to 'whole', unless that is NULL. */
+static PaxosSetPart
+decode_tuple(HeapTuple tuple, Relation parts, uint32 number, StringInfo whole)
+{
+	Datum stored = column(tuple, parts, PART_COMMAND);
+	bytea *bytes = DatumGetByteaPP(stored);
+	PaxosSetPart part = decode(VARDATA_ANY(bytes), VARSIZE_ANY_EXHDR(bytes), number);
+
+	if (whole != NULL)
+		appendBinaryStringInfo(whole, part.fragment, (int) part.fragment_len);
+	if ((Pointer) bytes != DatumGetPointer(stored))
+		pfree(bytes);
+	return part;
+}
+
+/* Puts together the part whose last fragment is given. */
+static PaxosSetPart
+join_fragments(Relation parts, Relation index, px_node origin, uint64 incarnation,
+			   const PaxosSetPart *last)
+{
+	MemoryContext cxt =
+		AllocSetContextCreate(CurrentMemoryContext, "paxos fragment", ALLOCSET_DEFAULT_SIZES);
+	ScanKeyData keys[4];
+	SysScanDesc scan =
+		begin_scan(parts, index, keys, origin, incarnation, last->set, last->first_fragment);
+	StringInfoData whole;
+	PaxosSetPart part;
+
+	initStringInfo(&whole);
+	for (uint32 number = last->first_fragment; number <= last->number; number++)
+	{
+		HeapTuple tuple = next_part(scan, parts, number);
+		MemoryContext old = MemoryContextSwitchTo(cxt);
+
+		(void) decode_tuple(tuple, parts, number, &whole);
+		MemoryContextSwitchTo(old);
+		MemoryContextReset(cxt);
+	}
+	systable_endscan_ordered(scan);
+	MemoryContextDelete(cxt);
+	part = decode(whole.data, whole.len, last->number);
+	pfree(whole.data);
+	return part;
+}
+
 bool
 paxos_part_read(const PaxosReplicated *r, px_node origin, uint64 set, uint32 number, bool keys,
 				PaxosWriteSet *body)
 {
 	Relation index;
 	Relation parts = open_parts(&index);
+	uint64 incarnation = incarnation_of(r, origin);
 	ScanKeyData scankeys[4];
-	SysScanDesc scan =
-		begin_scan(parts, index, scankeys, origin, incarnation_of(r, origin), set, number);
-	HeapTuple tuple = systable_getnext_ordered(scan, ForwardScanDirection);
-	bool wanted;
+	SysScanDesc scan = begin_scan(parts, index, scankeys, origin, incarnation, set, number);
+	HeapTuple tuple = next_part(scan, parts, number);
+	int n_keys = DatumGetInt32(column(tuple, parts, PART_KEYS));
+	bool wanted = keys ? n_keys > 0 : n_keys != CONTINUES;
+	PaxosSetPart part = {0};
 
-	if (!HeapTupleIsValid(tuple) ||
-		(uint32) DatumGetInt32(column(tuple, parts, PART_NUMBER)) != number)
-		elog(ERROR, "part %u of a write set is missing", number);
-	wanted = !keys || DatumGetInt32(column(tuple, parts, PART_KEYS)) > 0;
 	if (wanted)
-	{
-		bytea *bytes = DatumGetByteaPP(column(tuple, parts, PART_COMMAND));
-		PaxosCommand command;
-
-		if (!paxos_command_decode(VARDATA_ANY(bytes), VARSIZE_ANY_EXHDR(bytes), &command) ||
-			command.kind != PAXOS_COMMAND_PART)
-			elog(ERROR, "part %u of a write set is damaged", number);
-		*body = command.u.part.body;
-		if ((Pointer) bytes != DatumGetPointer(column(tuple, parts, PART_COMMAND)))
-			pfree(bytes);
-	}
+		part = decode_tuple(tuple, parts, number, NULL);
 	systable_endscan_ordered(scan);
+	if (part.first_fragment != 0)
+		part = join_fragments(parts, index, origin, incarnation, &part);
+	*body = part.body;
 	index_close(index, NoLock);
 	table_close(parts, NoLock);
 	return wanted;

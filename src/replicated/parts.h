@@ -33,7 +33,7 @@ extern bool paxos_part_complete(const PaxosReplicated *r, px_node origin, uint64
 
 /*
  * The part with this number, decoded in the current context; false if it has none of
- * what is wanted.  Also for a session in its turn.
+ * what is wanted, and the body is then empty.  Also for a session in its turn.
  */
 extern bool paxos_part_read(const PaxosReplicated *r, px_node origin, uint64 set, uint32 number,
 							bool keys, PaxosWriteSet *body);

@@ -12,11 +12,15 @@
  */
 #include "postgres.h"
 
+#include "access/detoast.h"
 #include "access/htup_details.h"
 #include "executor/tuptable.h"
+#include "miscadmin.h"
 #include "utils/lsyscache.h"
 #include "utils/memutils.h"
+#include "utils/rel.h"
 
+#include "base/version.h"
 #include "command/command.h"
 #include "command/compress.h"
 #include "command/result.h"
@@ -53,6 +57,7 @@ paxos_part_put_row(PaxosSetRow *out, Relation rel, TupleTableSlot *row, FmgrInfo
 {
 	TupleDesc desc = row->tts_tupleDescriptor;
 	Size bytes = 0;
+	Size stored = 0;
 
 	out->n_row = 0;
 	out->row = palloc(sizeof(PaxosColumn) * desc->natts);
@@ -66,6 +71,12 @@ paxos_part_put_row(PaxosSetRow *out, Relation rel, TupleTableSlot *row, FmgrInfo
 		if (att->attisdropped)
 			continue;
 		value = slot_getattr(row, i + 1, &isnull);
+		if (!isnull && att->attlen == -1)
+		{
+			/* before a text is made that might exceed 1 GB */
+			stored += toast_raw_datum_size(value);
+			paxos_row_check_bytes(rel, stored);
+		}
 		bytes += paxos_part_put_column(column, (AttrNumber) (i + 1), outputs, value, isnull);
 		if (!isnull)
 			paxos_value_check_sent(att->atttypid, att->atttypmod, value, column->text);
@@ -76,14 +87,21 @@ paxos_part_put_row(PaxosSetRow *out, Relation rel, TupleTableSlot *row, FmgrInfo
 }
 
 void
-paxos_part_check_row(const char *table, Size bytes)
+paxos_part_check_row(Relation rel, TupleTableSlot *row, Size bytes)
 {
-	if (bytes > PAXOS_MAX_ROW_BYTES)
-		ereport(ERROR,
-				(errcode(ERRCODE_PROGRAM_LIMIT_EXCEEDED),
-				 errmsg("row of table \"%s\" is too large for the replicated log", table),
-				 errdetail("It takes %zu bytes; a row may have %d.", bytes, PAXOS_MAX_ROW_BYTES),
-				 errhint("Divide the value among several rows.")));
+	if (bytes <= PAXOS_COMMAND_ROW_BYTES)
+		return;
+	if (!paxos_version_reached(PAXOS_VERSION_1_2))
+		ereport(
+			ERROR,
+			(errcode(ERRCODE_PROGRAM_LIMIT_EXCEEDED),
+			 errmsg("row of table \"%s\" is too large for the replicated log",
+					RelationGetRelationName(rel)),
+			 errdetail("It takes %zu bytes; a row may have %d until all members run version 1.2.",
+					   bytes, PAXOS_COMMAND_ROW_BYTES),
+			 errhint("Upgrade the other members, or divide the value among several rows.")));
+	if (!TTS_EMPTY(row))
+		paxos_row_check_size(rel, row);
 }
 
 static Size
@@ -96,10 +114,7 @@ columns_bytes(int n, const PaxosColumn *columns)
 	return bytes;
 }
 
-/*
- * What it says of a row has the limit that the row has in a write set, where the key stands by
- * itself and among the columns.
- */
+/* A row is measured as in a write set, where the key stands by itself and among the columns. */
 static void
 check_operations(const PaxosKeyedList *list)
 {
@@ -111,7 +126,8 @@ check_operations(const PaxosKeyedList *list)
 								 : key + columns_bytes(op->n_sets, op->sets);
 		char *name = get_rel_name(paxos_table_relid(op->table_id));
 
-		paxos_part_check_row(name != NULL ? name : "", PAXOS_PART_ROW_BYTES + key + row);
+		paxos_row_check_fast_path(name != NULL ? name : "", PAXOS_PART_ROW_BYTES + key + row,
+								  PAXOS_COMMAND_ROW_BYTES);
 	}
 }
 
@@ -121,7 +137,7 @@ paxos_part_check_command(const PaxosCommand *command, Size len)
 	PaxosKeyedList one = {1, (PaxosKeyedOp *) &command->u.keyed};
 
 	/* of less there is no row so large */
-	if (len <= PAXOS_MAX_ROW_BYTES)
+	if (len <= PAXOS_COMMAND_ROW_BYTES)
 		return;
 	if (command->kind == PAXOS_COMMAND_KEYED)
 		check_operations(&one);
@@ -214,12 +230,22 @@ paxos_part_send(uint64 set, uint32 number, const PaxosWriteSet *body)
 	return true;
 }
 
-void
-paxos_part_send_ahead(uint64 set, uint32 number, const PaxosWriteSet *body)
+uint32
+paxos_part_count(uint32 *n_sent)
 {
-	Size len;
-	char *bytes = encode(set, number, body, &len);
+	if (*n_sent == PAXOS_MAX_PARTS)
+		ereport(ERROR, (errcode(ERRCODE_PROGRAM_LIMIT_EXCEEDED),
+						errmsg("transaction changes too much for the replicated log"),
+						errdetail("A write set may have %d parts of %d kB.", PAXOS_MAX_PARTS,
+								  PAXOS_PART_BYTES / 1024),
+						errhint("Use several smaller transactions.")));
+	return ++*n_sent;
+}
 
+/* Frees the bytes. */
+static void
+submit_ahead(char *bytes, Size len)
+{
 	/* what takes time is done before the wait */
 	const char *packed = paxos_command_pack(bytes, &len);
 
@@ -229,6 +255,46 @@ paxos_part_send_ahead(uint64 set, uint32 number, const PaxosWriteSet *body)
 	/* of a large transaction there are thousands, some of them in memory that stays until its end */
 	if (packed != bytes)
 		pfree(unconstify(char *, packed));
+	pfree(bytes);
+}
+
+/* Sends an encoded part that exceeds one command.  The number of its first fragment has been counted. */
+static void
+send_fragments(uint64 set, uint32 *n_sent, const char *whole, Size whole_len)
+{
+	PaxosCommand command = {.kind = PAXOS_COMMAND_PART};
+	PaxosSetPart *part = &command.u.part;
+	uint32 first = *n_sent;
+
+	part->set = set;
+	for (Size at = 0; at < whole_len; at += part->fragment_len)
+	{
+		char *bytes;
+		Size len;
+
+		CHECK_FOR_INTERRUPTS();
+		part->number = at == 0 ? first : paxos_part_count(n_sent);
+		part->fragment = whole + at;
+		part->fragment_len = Min(whole_len - at, PAXOS_PART_BYTES);
+		part->first_fragment = at + part->fragment_len == whole_len ? first : 0;
+		bytes = paxos_command_encode(&command, &len);
+		submit_ahead(bytes, len);
+	}
+}
+
+void
+paxos_part_send_ahead(uint64 set, uint32 *n_sent, const PaxosWriteSet *body)
+{
+	Size len;
+	char *bytes = encode(set, paxos_part_count(n_sent), body, &len);
+
+	if (len <= PX_MAX_COMMAND_BYTES || body->n_rows == 0 ||
+		!paxos_version_reached(PAXOS_VERSION_1_2))
+	{
+		submit_ahead(bytes, len);
+		return;
+	}
+	send_fragments(set, n_sent, bytes, len);
 	pfree(bytes);
 }
 

@@ -13,6 +13,7 @@
 #include "utils/relcache.h"
 
 #include "command/command.h"
+#include "command/row_size.h"
 
 /* No set has more of them. */
 #define PAXOS_MAX_PARTS 8192
@@ -32,13 +33,6 @@ typedef struct PaxosPartRows
 /* A number for a set of this node. */
 extern uint64 paxos_part_new_set(void);
 
-/* What a row takes beside its columns, and a column beside its text. */
-#define PAXOS_PART_ROW_BYTES 16
-#define PAXOS_PART_COLUMN_BYTES 7
-
-/* The most a row may take, its key counted twice: the rest of a command is for its own. */
-#define PAXOS_MAX_ROW_BYTES (PX_MAX_COMMAND_BYTES - 1024)
-
 /*
  * A column, or all columns of a row, as they travel, in the current context, by
  * paxos_outputs() of the table; return what they take.  A row that another node might be unable
@@ -49,13 +43,10 @@ extern Size paxos_part_put_column(PaxosColumn *out, AttrNumber attnum, FmgrInfo 
 extern Size paxos_part_put_row(PaxosSetRow *out, Relation rel, TupleTableSlot *row,
 							   FmgrInfo *outputs);
 
-/* Raises an error if no command can hold a row that takes so much. */
-extern void paxos_part_check_row(const char *table, Size bytes);
+/* Raises an error if a row that takes so many bytes, with its key, cannot be sent. */
+extern void paxos_part_check_row(Relation rel, TupleTableSlot *row, Size bytes);
 
-/*
- * The same for a command that has so many bytes, before it is sent: for what its operations say
- * of rows, and for all of it.
- */
+/* Raises an error if a command of so many bytes, or a row in its operations, is too large. */
 extern void paxos_part_check_command(const PaxosCommand *command, Size len);
 
 /*
@@ -71,12 +62,15 @@ extern void paxos_part_empty(PaxosPartRows *rows);
  * PX_PART_MET. */
 extern bool paxos_part_send(uint64 set, uint32 number, const PaxosWriteSet *body);
 
+/* Returns the number of the next part, after '*n_sent' others, and counts it.  Raises an error at the limit. */
+extern uint32 paxos_part_count(uint32 *n_sent);
+
 /*
- * The same of one that holds no table, without waiting: the next one can be put together while it is
+ * Sends a part that holds no table, without waiting: the next one can be put together while it is
  * on its way.  Its errors come with the next one, or when the last one is waited for, as it has to be
- * before anything else is sent.
+ * before anything else is sent.  A large row takes several parts; '*n_sent' counts them.
  */
-extern void paxos_part_send_ahead(uint64 set, uint32 number, const PaxosWriteSet *body);
+extern void paxos_part_send_ahead(uint64 set, uint32 *n_sent, const PaxosWriteSet *body);
 extern void paxos_part_settle(void);
 
 /* The parts need not be kept; or are to be, for another while.  Raise nothing and do not wait. */

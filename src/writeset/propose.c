@@ -316,9 +316,9 @@ describe_row(PaxosSetRow *out, OpenTable *o, const PaxosCaptureTable *t,
 	return bytes;
 }
 
-/* A part comes: what number is it? */
-static uint32
-count_next(void)
+/* To be called before a part is sent. */
+static void
+begin_part(void)
 {
 	paxos_writeset_check();
 	if (sent.set == 0)
@@ -326,29 +326,20 @@ count_next(void)
 		sent.set = paxos_part_new_set();
 		paxos_doomed_sends(sent.set);
 	}
-	if (sent.n == PAXOS_MAX_PARTS)
-		ereport(ERROR, (errcode(ERRCODE_PROGRAM_LIMIT_EXCEEDED),
-						errmsg("transaction changes too much for the replicated log"),
-						errdetail("A write set may have %d parts of %d kB.", PAXOS_MAX_PARTS,
-								  PAXOS_PART_BYTES / 1024),
-						errhint("Use several smaller transactions.")));
-	return ++sent.n;
 }
 
 static void
 send_next(const PaxosWriteSet *body)
 {
-	uint32 number = count_next();
-
-	paxos_part_send_ahead(sent.set, number, body);
+	begin_part();
+	paxos_part_send_ahead(sent.set, &sent.n, body);
 }
 
 bool
 paxos_writeset_send_held(const PaxosWriteSet *body)
 {
-	uint32 number = count_next();
-
-	if (paxos_part_send(sent.set, number, body))
+	begin_part();
+	if (paxos_part_send(sent.set, paxos_part_count(&sent.n), body))
 		return true;
 	sent.n--;
 	return false;
@@ -413,7 +404,7 @@ add_row(Sending *s, const PaxosCaptureChange *c)
 		return;
 	old = MemoryContextSwitchTo(s->rows.cxt);
 	bytes = describe_row(&row, o, t, c);
-	paxos_part_check_row(RelationGetRelationName(o->rel), bytes);
+	paxos_part_check_row(o->rel, o->row, bytes);
 	if (!paxos_part_has_room(&s->rows, bytes))
 	{
 		/* what has been described goes with the memory of those sent before it */
@@ -426,6 +417,10 @@ add_row(Sending *s, const PaxosCaptureChange *c)
 	if (record_row(s, o, t, &row))
 		paxos_part_add_row(&s->rows, &row, bytes);
 	ExecClearTuple(o->row);
+
+	/* Only a part can be divided into fragments; the set itself cannot. */
+	if (bytes > PAXOS_COMMAND_ROW_BYTES)
+		send_rows(s);
 	MemoryContextSwitchTo(old);
 }
 

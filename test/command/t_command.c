@@ -793,6 +793,35 @@ test_parts(void)
 }
 
 static void
+test_fragments(void)
+{
+	PaxosCommand command = {.kind = PAXOS_COMMAND_PART};
+	PaxosSetPart *part = &command.u.part;
+	PaxosCommand back;
+	char *bytes;
+	Size len;
+
+	*part = (PaxosSetPart){
+		.set = 9, .number = 5, .fragment = "a\0b", .fragment_len = 3, .first_fragment = 4};
+	if (format_in_use < PAXOS_VERSION_1_2)
+	{
+		ok(refuses(&command), "older formats have no fragments");
+		return;
+	}
+	bytes = paxos_command_encode(&command, &len);
+	ok(paxos_command_decode(bytes, len, &back) && back.u.part.number == 5 &&
+		   back.u.part.first_fragment == 4 && back.u.part.fragment_len == 3 &&
+		   memcmp(back.u.part.fragment, part->fragment, 3) == 0 && back.u.part.body.n_rows == 0,
+	   "a fragment is decoded to what it was");
+	torment(bytes, len, command_is_canonical, "fragment");
+	part->first_fragment = 5;
+	ok(refuses(&command), "the first fragment comes before the last");
+	part->first_fragment = 0;
+	part->fragment_len = 0;
+	ok(refuses(&command), "a fragment is not empty");
+}
+
+static void
 test_results(void)
 {
 	PaxosCommandResult r = good_result();
@@ -904,7 +933,10 @@ int
 main(void)
 {
 	for (format_in_use = 2; format_in_use <= paxos_protocol_max; format_in_use++)
+	{
 		test_commands();
+		test_fragments();
+	}
 	format_in_use = paxos_protocol_max;
 	test_compact();
 	test_known();

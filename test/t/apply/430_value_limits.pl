@@ -149,17 +149,12 @@ all_go_on('internal errors');
 my $too_large = qr/row of table "grows" is too large/;
 $n->sql('CREATE TABLE grows (id int PRIMARY KEY, t text, list jsonb) USING paxos');
 $n->sql(q{INSERT INTO grows VALUES (1, repeat('x', 600000), '[]')});
-$n->fails(q{UPDATE grows SET t = t || t WHERE id = 1}, '54000', $too_large, 'a row that an expression makes too large');
-$n->fails(q{UPDATE grows SET list = to_jsonb(repeat('y', 600000)) WHERE id = 1}, '54000', $too_large, 'or a second large column');
-$n->fails(upsert('grows', q{'list', repeat('y', 600000)}), '54000', $too_large, 'or paxos_upsert()');
-like($n->try("ALTER TABLE grows $_")->{err}, $too_large, "or $_")
-  for 'ADD twice text GENERATED ALWAYS AS (t) STORED', q{ADD more text DEFAULT repeat('z', 600000)}, 'ALTER t TYPE text USING t || t';
+$n->fails(upsert('grows', q{'list', repeat('y', 600000)}), '54000', $too_large, 'a row that paxos_upsert() makes too large');
 
-# The largest row that a single-row statement can make is one that a write set can carry.
-my $room = 1024 * 1024 - 1024 - 16 - 7 * 4 - 2 - length('[]') - 600_000;
-$n->fails("UPDATE grows SET t = t || repeat('x', $room + 1) WHERE id = 1", '54000', $too_large, 'one byte too many');
-$n->sql("UPDATE grows SET t = t || repeat('x', $room) WHERE id = 1");
-is($n->sql('UPDATE grows SET t = t RETURNING length(t)'), 600_000 + $room, 'a row at the limit');
+# A name takes 64 bytes.
+$n->sql(q{ALTER TABLE grows ADD names name[] COMPRESSION lz4; UPDATE grows SET names = array_fill('x'::name, ARRAY[2200000])});
+like($n->try('ALTER TABLE grows ADD twice name[] COMPRESSION lz4 GENERATED ALWAYS AS (names) STORED')->{err}, $too_large, 'or DDL');
+$n->sql('ALTER TABLE grows DROP names');
 
 # ---- paxos_txn() ----
 

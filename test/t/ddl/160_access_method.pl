@@ -238,9 +238,9 @@ $s->close;
 $n1->fails("EXPLAIN ANALYZE CREATE TABLE bad USING paxos AS SELECT 1 AS a", '0A000', qr/EXPLAIN ANALYZE of CREATE TABLE AS/, 'EXPLAIN ANALYZE makes none');
 
 # ---- rows that do not fit ------------------------------------------------------------------
-$n1->sql("CREATE TABLE broken (id int, t text)");
+$n1->sql("CREATE TABLE broken (id int, t text, a name[] COMPRESSION lz4)");
 $n1->sql("INSERT INTO broken SELECT i % 10, 'x' FROM generate_series(1, 20) i");
-$n1->sql("INSERT INTO broken SELECT 1, string_agg(md5(i::text), '') FROM generate_series(1, 40000) i");
+$n1->sql("INSERT INTO broken SELECT 1, '', array_fill('x'::name, ARRAY[4300000])");
 $n1->fails("ALTER TABLE broken SET ACCESS METHOD paxos", '54000', qr/row of table "broken" is too large/, 'a row too large for the log');
 $n1->poll_sql(method('broken'), 'heap');
 is($n1->sql("SELECT count(*) FROM broken"), 21, 'it stays what it was');

@@ -1,5 +1,5 @@
-# One limit for a row, whichever way it comes in: at it each way takes the row, one byte beyond each
-# way refuses it, with the same error and before anything is sent.
+# The limit of the fast path on a row.  At the limit every way takes the row.  One byte beyond it a statement
+# takes the ordinary path, and a function refuses the row before anything is sent.
 use strict;
 use warnings;
 use PaxosCluster;
@@ -11,7 +11,7 @@ my ($n) = $c->nodes;
 $n->sql("CREATE TABLE v (id int PRIMARY KEY, t text) USING paxos");
 $n->sql("CREATE TABLE b (id int PRIMARY KEY, b bytea) USING paxos");
 
-# paxos_part_check_row(): 1 kB is left for the command, 16 bytes for the row, 7 for each column, and
+# PAXOS_COMMAND_ROW_BYTES: 1 kB is left for the command, 16 bytes for the row, 7 for each column, and
 # the key is there twice.
 my $most = 1024 * 1024 - 1024 - 16 - 7 * 3 - 2;
 
@@ -45,7 +45,13 @@ for my $way (sort keys %way)
 	$n->sql(statement($way, 1, $most));
 	is($n->sql("SELECT length(t) FROM v WHERE id = 1"), $most, "$way: as large as it may be");
 	$n->sql("DELETE FROM v");
-	$n->fails(statement($way, 1, $most + 1), '54000', qr/row of table "v" is too large.*DETAIL:  It takes 1047553 bytes; a row may have 1047552\..*HINT/s, "$way: a byte more");
+	if ($way !~ /^paxos_/)
+	{
+		$n->sql(statement($way, 1, $most + 1));
+		is($n->sql("SELECT length(t) FROM v WHERE id = 1"), $most + 1, "$way: a byte more");
+		next;
+	}
+	$n->fails(statement($way, 1, $most + 1), '54000', qr/row of table "v" is too large.*DETAIL:  It takes 1047553 bytes; the limit is 1047552\..*HINT/s, "$way: a byte more");
 	is($n->sql("SELECT coalesce(sum(length(t)), 0) FROM v"), 0, "$way: and nothing is there");
 }
 

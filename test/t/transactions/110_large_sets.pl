@@ -150,8 +150,6 @@ everywhere("SELECT count(*) FROM two", '4', 'and is not there');
 is($s->query($_), '', $_)
   for "CREATE TEMP TABLE mine (id int)", "BEGIN", "INSERT INTO two (u) VALUES (88)", "INSERT INTO mine VALUES (1)", "TRUNCATE mine", "CREATE INDEX ON mine (id)", "DROP TABLE mine", "COMMIT";
 
-# Limits say what to do.
-$n[0]->fails("INSERT INTO big SELECT -1, 1, string_agg(md5(i::text), '') FROM generate_series(1, 40000) i", '54000', qr/row of table "big" is too large.*HINT:  Divide/s, 'a row too large');
 is($n[0]->sql("SELECT count(*) FROM $PaxosCluster::OWN_ALARMS"), 0, 'no alarm');
 $_->close for $s, $victim;
 $c->await_equal;

@@ -1,0 +1,148 @@
+/*
+ * row_size.c
+ *	  Limits on the size of a row.
+ *
+ * Every node must be able to form the row as one tuple, and to send it in one message of a snapshot.
+ * PostgreSQL limits both to 1 GB.  The origin proves nothing in that respect, because it can have
+ * stored the columns one at a time.  A value therefore counts with the larger of its text and its
+ * stored form.  Its binary form, which snapshots use, is at most three times as large as that.
+ *
+ * Learners apply these limits at a slot, so each measure depends on the value alone, and not on how
+ * a node has compressed it.
+ */
+#include "postgres.h"
+
+#include "access/detoast.h"
+#include "access/sysattr.h"
+#include "access/transam.h"
+#include "catalog/pg_type.h"
+#include "utils/lsyscache.h"
+#include "utils/rel.h"
+
+#include "command/row_size.h"
+#include "command/value_text.h"
+
+/*
+ * A composite value can contain fields that only its origin has compressed, so its stored size
+ * differs between nodes.  That of any user-defined type is therefore estimated from its text.
+ */
+#define STORED_PER_TEXT_BYTE 8
+
+/* Is a value of this type sent as the bytes that it consists of? */
+static bool
+is_sent_as_stored(Oid type)
+{
+	return type == TEXTOID || type == VARCHAROID || type == BPCHAROID || type == BYTEAOID ||
+		   type == JSONOID;
+}
+
+static Size
+raw_bytes(Datum value)
+{
+	return toast_raw_datum_size(value) - VARHDRSZ;
+}
+
+/* As paxos_part_put_column() counts it. */
+static Size
+text_bytes(Oid type, Datum value)
+{
+	Oid base = getBaseType(type);
+	char *text;
+	Size bytes;
+
+	if (is_sent_as_stored(base))
+		return raw_bytes(value) + (base == BYTEAOID ? sizeof(uint32) : 0);
+	text = paxos_fixed_text(type, value);
+	bytes = strlen(text);
+	pfree(text);
+	return bytes;
+}
+
+Size
+paxos_value_bytes(Oid type, Datum value)
+{
+	Size bytes = text_bytes(type, value);
+	Oid base = getBaseType(type);
+
+	if (get_typlen(base) != -1)
+		return bytes;
+	if (base >= FirstGenbkiObjectId || type_is_rowtype(base) ||
+		type_is_rowtype(get_element_type(base)))
+		return bytes * STORED_PER_TEXT_BYTE;
+	return Max(bytes, raw_bytes(value));
+}
+
+static Size
+measure(Relation rel, TupleTableSlot *row, Size (*value_bytes)(Oid, Datum))
+{
+	TupleDesc desc = RelationGetDescr(rel);
+	Bitmapset *key = RelationGetIndexAttrBitmap(rel, INDEX_ATTR_BITMAP_PRIMARY_KEY);
+	Size total = PAXOS_PART_ROW_BYTES;
+
+	slot_getallattrs(row);
+	for (int i = 0; i < desc->natts; i++)
+	{
+		Form_pg_attribute att = TupleDescAttr(desc, i);
+		Size bytes = PAXOS_PART_COLUMN_BYTES;
+
+		if (att->attisdropped)
+			continue;
+		if (!row->tts_isnull[i])
+			bytes += value_bytes(att->atttypid, row->tts_values[i]);
+		total += bytes;
+		if (bms_is_member(att->attnum - FirstLowInvalidHeapAttributeNumber, key))
+			total += bytes;
+	}
+	return total;
+}
+
+Size
+paxos_row_command_bytes(Relation rel, TupleTableSlot *row)
+{
+	return measure(rel, row, text_bytes);
+}
+
+Size
+paxos_row_least_bytes(TupleTableSlot *row)
+{
+	TupleDesc desc = row->tts_tupleDescriptor;
+	Size total = 0;
+
+	for (int i = 0; i < desc->natts; i++)
+	{
+		Form_pg_attribute att = TupleDescAttr(desc, i);
+
+		if (is_sent_as_stored(att->atttypid) && !slot_attisnull(row, i + 1))
+			total += raw_bytes(row->tts_values[i]);
+	}
+	return total;
+}
+
+void
+paxos_row_check_fast_path(const char *table, Size bytes, Size limit)
+{
+	if (bytes > limit)
+		ereport(ERROR,
+				(errcode(ERRCODE_PROGRAM_LIMIT_EXCEEDED),
+				 errmsg("row of table \"%s\" is too large for the single-row fast path", table),
+				 errdetail("It takes %zu bytes; the limit is %zu.", bytes, limit),
+				 errhint("Use INSERT, UPDATE or DELETE in a transaction block.")));
+}
+
+void
+paxos_row_check_bytes(Relation rel, Size bytes)
+{
+	if (bytes > PAXOS_MAX_ROW_BYTES)
+		ereport(ERROR,
+				(errcode(ERRCODE_PROGRAM_LIMIT_EXCEEDED),
+				 errmsg("row of table \"%s\" is too large for the replicated log",
+						RelationGetRelationName(rel)),
+				 errdetail("It takes %zu bytes; a row may have %zu.", bytes, PAXOS_MAX_ROW_BYTES),
+				 errhint("Divide the value among several rows.")));
+}
+
+void
+paxos_row_check_size(Relation rel, TupleTableSlot *row)
+{
+	paxos_row_check_bytes(rel, measure(rel, row, paxos_value_bytes));
+}
