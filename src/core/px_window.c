@@ -55,7 +55,8 @@ struct px_window
 	uint32_t buckets; /* a power of two */
 	uint64_t first;
 	uint64_t next;
-	px_slot forgotten; /* slot of the youngest entry there was no room for */
+	px_slot forgotten;   /* slot of the youngest entry there was no room for */
+	uint64_t multiplier; /* odd; keys are hashed with it */
 };
 
 _Static_assert(sizeof(px_window) % sizeof(uint64_t) == 0, "what follows is aligned");
@@ -84,10 +85,11 @@ buckets_for(uint32_t max_keys)
 	return n;
 }
 
+/* The highest bits of the product select the bucket, because only they depend on all bits of the key. */
 static uint64_t *
 chain_of(px_window *w, uint64_t key)
 {
-	return chains(w) + ((key * UINT64_C(0x9E3779B97F4A7C15)) >> 32) % w->buckets;
+	return chains(w) + ((key * w->multiplier >> 32) * w->buckets >> 32);
 }
 
 const char *
@@ -124,8 +126,16 @@ px_window_init(void *memory, size_t bytes, uint32_t max_slots, uint32_t max_keys
 	w->first = 1;
 	w->next = 1;
 	w->forgotten = 0;
+	w->multiplier = UINT64_C(0x9E3779B97F4A7C15);
 	memset(chains(w), 0, w->buckets * sizeof(uint64_t));
 	return w;
+}
+
+void
+px_window_set_secret(px_window *w, uint64_t secret)
+{
+	PX_ASSERT(w->next == 1);
+	w->multiplier = secret | 1;
 }
 
 /* ---- what is in ---- */

@@ -47,6 +47,12 @@ extern const char *px_certificate_name(px_certificate c);
 extern size_t px_window_bytes(uint32_t max_keys);
 extern px_window *px_window_init(void *memory, size_t bytes, uint32_t max_slots, uint32_t max_keys);
 
+/*
+ * Have an empty window hash its keys with this random number.  Users can choose their keys, and could otherwise
+ * fill one bucket.  No verdict depends on the number, so each node has its own.
+ */
+extern void px_window_set_secret(px_window *w, uint64_t secret);
+
 /* A slot begins: the window may end with it. */
 extern void px_window_slot(const px_window *w, px_window_span *span, px_slot slot);
 

@@ -83,6 +83,7 @@ make_empty(void)
 {
 	Size bytes = px_window_bytes(PX_WINDOW_KEYS);
 	MemoryContext old = MemoryContextSwitchTo(TopMemoryContext);
+	uint64 secret;
 
 	if (window == NULL)
 	{
@@ -92,6 +93,9 @@ make_empty(void)
 	MemoryContextSwitchTo(old);
 	resetStringInfo(&unsaved);
 	(void) px_window_init(window, bytes, PX_WINDOW_SLOTS, PX_WINDOW_KEYS);
+	if (!pg_strong_random(&secret, sizeof(secret)))
+		elog(ERROR, "could not generate a random number");
+	px_window_set_secret(window, secret);
 }
 
 void
