@@ -36,7 +36,6 @@
 #include "catalog/namespace.h"
 #include "catalog/objectaddress.h"
 #include "catalog/pg_attrdef.h"
-#include "catalog/pg_authid.h"
 #include "catalog/pg_class.h"
 #include "catalog/pg_constraint.h"
 #include "catalog/pg_depend.h"
@@ -274,7 +273,8 @@ append_all(Becoming *b, List *statements)
 /*
  * Made once, empty, in a schema of the trial's: as it will be made elsewhere.  As the owner: what
  * it consists of has not been looked at yet, and CREATE INDEX computes what is constant in an
- * expression, so that a function of the user's would run with the rights of whoever makes it.
+ * expression.  The learner's settings keep event triggers from firing, but also disable other
+ * triggers, so users' functions are refused as in the learner (hooks/user_code.c).
  */
 static void
 try_on_copy(Becoming *b, const char *definition, List *rest)
@@ -284,28 +284,48 @@ try_on_copy(Becoming *b, const char *definition, List *rest)
 
 	PAXOS_TRIAL();
 	{
+		PaxosPowers before = paxos_take_powers();
 		int nest_level = paxos_deparse_begin(); /* it is read as it was written */
 		ListCell *lc;
 		Oid copy;
-		Oid user;
-		int security;
 
-		GetUserIdAndSecContext(&user, &security);
-		SetUserIdAndSecContext(BOOTSTRAP_SUPERUSERID, security | SECURITY_LOCAL_USERID_CHANGE);
-		(void) set_config_option("session_replication_role", "replica", PGC_SUSET, PGC_S_SESSION,
-								 GUC_ACTION_SAVE, true, ERROR, false);
 		paxos_ddl_run_text(psprintf("CREATE SCHEMA %s AUTHORIZATION %s", schema, owner));
-		SetUserIdAndSecContext(b->owner, security | SECURITY_LOCAL_USERID_CHANGE |
+		SetUserIdAndSecContext(b->owner, before.security | SECURITY_LOCAL_USERID_CHANGE |
 											 SECURITY_RESTRICTED_OPERATION);
 		copy = paxos_ddl_create_in(schema, definition);
 		foreach (lc, rest)
 			paxos_ddl_run_in(schema, lfirst(lc));
-		SetUserIdAndSecContext(user, security);
 		AtEOXact_GUC(true, nest_level);
+		paxos_give_back(before);
 		CommandCounterIncrement();
 		paxos_ddl_check_dependencies(&b->op, copy, InvalidOid);
 	}
 	PAXOS_END_TRIAL();
+}
+
+/* If the trial has refused a user's function, report the local object that the table depends on. */
+static void
+check_definition(Becoming *b, const char *definition, List *rest)
+{
+	MemoryContext caller = CurrentMemoryContext;
+
+	PG_TRY();
+	{
+		try_on_copy(b, definition, rest);
+	}
+	PG_CATCH();
+	{
+		ErrorData *error;
+
+		if (geterrcode() != ERRCODE_INSUFFICIENT_PRIVILEGE)
+			PG_RE_THROW();
+		MemoryContextSwitchTo(caller);
+		error = CopyErrorData();
+		FlushErrorState(); /* the trial has been rolled back */
+		paxos_ddl_check_dependencies(&b->op, b->relid, InvalidOid);
+		ReThrowError(error);
+	}
+	PG_END_TRY();
 }
 
 static void
@@ -322,7 +342,7 @@ write_down(Becoming *b)
 	if (paxos_object_place(&schema, &id) == PAXOS_PLACE_OBJECT)
 		paxos_object_need(&b->op, id);
 	rest = paxos_deparse_rest(b->relid);
-	try_on_copy(b, definition, rest);
+	check_definition(b, definition, rest);
 	appendStringInfoString(&b->sql, definition);
 	append_all(b, rest);
 	append_all(b, paxos_ddl_texts_of(paxos_grants_query, b->relid));
