@@ -363,6 +363,12 @@ paxos_lock_tables_of_ddl(const PaxosDdlOp *op, bool *acquired)
 		lock_table(lock->relid, lock->mode,
 				   lock->mode == ShareLock ? ShareRowExclusiveLock : lock->mode, false);
 	}
+
+	/* COMMENT and GRANT conflict with other DDL on the table, but not with its readers and writers. */
+	for (int i = 0;
+		 op->kind == PAXOS_DDL_NOTE && i < op->n_tables && paxos_locks_tables_everywhere(); i++)
+		lock_table(paxos_table_relid(op->table_ids[i]), AccessShareLock, ShareUpdateExclusiveLock,
+				   false);
 	*acquired = list_length(table_locks) > before;
 	return locks != NIL;
 }
