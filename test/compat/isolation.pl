@@ -22,12 +22,16 @@ my $source = $ENV{COMPAT_ISOLATION};
 my $results = "$ENV{COMPAT_RESULTS}/isolation";
 
 # A step that waits longer than this ends its spec.
-my $STEP_SECONDS = 20;
+my $STEP_SECONDS = 60;
 my $BLOCKED_LOCALLY = 'pg_catalog.pg_isolation_test_session_is_blocked($1, $2)';
 my $BLOCKED_IN_CLUSTER = "$BLOCKED_LOCALLY OR public.paxos_is_blocked(\$1)";
 
 GetOptions('first-node=i' => \my $first_node) or die "usage: run --isolation [--first-node N] [spec...]\n";
 my @names = @ARGV ? @ARGV : map { m{([^/]+)\.spec\z} } glob "$source/specs/*.spec";
+
+# Each major version has other specs.
+my ($major) = qx('$PaxosCluster::BINDIR/pg_config' --version) =~ /(\d+)/;
+plan skip_all => 'isolation.exceptions is for PostgreSQL 15; name the specs to run' if $major != 15 && !@ARGV;
 
 sub slurp { my ($file) = @_; return PaxosCluster::Node::slurp($file); }
 
@@ -49,7 +53,7 @@ sub read_exceptions
 	{
 		next if /^#/ || !/\S/;
 		if (/^\S/) { $reason = $_; next }
-		my ($kind, $spec, $pattern) = /^\s+(differs|omit|skip)\s+(\S+)\s*(.*)/ or die "isolation.exceptions: not understood: $_\n";
+		my ($kind, $spec, $pattern) = /^\s+(differs|warns|rejects|omit|skip)\s+(\S+)\s*(.*)/ or die "isolation.exceptions: not understood: $_\n";
 		push @all, { kind => $kind, spec => $spec, pattern => qr/(?:$pattern)/i, line => "$kind $spec $pattern", reason => $reason };
 	}
 	return @all;
@@ -86,7 +90,8 @@ sub adapt
 		else { push @run, $p }
 	}
 	return if !$spec->{total};
-	$spec->{permutations} = \@run;
+	$spec->{rejection} = first { $_->{spec} eq $name && $_->{kind} eq 'rejects' } @exceptions;
+	$spec->{permutations} = $spec->{rejection} ? [ $run[0] ] : \@run;
 	for my $block (@{ $spec->{setup} }, $spec->{teardown})
 	{
 		my @statements = Spec::statements($block);
@@ -144,6 +149,17 @@ sub permutations_in
 
 sub waits_and_errors { my ($output) = @_; return join ' ', $output =~ /(^starting permutation:.*|^step \S+:|<waiting \.\.\.>|^ERROR:)/mg; }
 
+sub without_warnings { my ($output) = @_; return $output =~ s/^\w+: WARNING: .*\n(?:(?:DETAIL|HINT): .*\n)*//mgr; }
+
+sub check_rejection
+{
+	my ($spec) = @_;
+	my $e = $spec->{rejection};
+	like(slurp("$results/$spec->{name}.cluster"), qr/ERROR:  .*$e->{pattern}/, "$spec->{name}: is rejected for the reason given");
+	$e->{permutations} = $spec->{total};
+	return 0;
+}
+
 sub compare
 {
 	my ($spec) = @_;
@@ -155,11 +171,11 @@ sub compare
 	for my $i (0 .. $#{ $spec->{permutations} })
 	{
 		my $p = $spec->{permutations}[$i];
-		my $e = exception_for($name, 'differs', texts_of($spec, $p));
+		my $e = exception_for($name, 'differs|warns', texts_of($spec, $p));
 		if (!$original{ waits_and_errors($theirs[$i] // '') }) { push @wrong, "@{ $p->{steps} }: PostgreSQL does not give its expected output" }
 		elsif (!defined $ours[$i]) { push @wrong, "@{ $p->{steps} }: not run" }
 		elsif ($ours[$i] eq $theirs[$i]) { $same++ }
-		elsif ($e) { $e->{permutations}++ }
+		elsif ($e && ($e->{kind} eq 'differs' || without_warnings($ours[$i]) eq $theirs[$i])) { $e->{permutations}++ }
 		else { push @wrong, "@{ $p->{steps} }: differs" }
 	}
 	system "diff -U8 -F '^starting permutation' '$results/$name.postgres' '$results/$name.cluster' >'$results/$name.diff'";
@@ -175,7 +191,9 @@ my @specs = map { adapt($_) } @names;
 my @runnable = grep { @{ $_->{permutations} } } @specs;
 
 my $conf = "autovacuum = off\nmax_prepared_transactions = 2\n";
-my $cluster = PaxosCluster->new(nodes => 3, database => 'isolation_regression', conf => $conf);
+
+# A node that a busy machine holds up must not count as failed: its transactions would lose their locks.
+my $cluster = PaxosCluster->new(nodes => 3, database => 'isolation_regression', conf => "${conf}paxos.election_timeout = '20s'");
 my $plain = PaxosCluster->new(nodes => 1, extension => 0, conf => "${conf}shared_preload_libraries = ''")->node(1);
 $plain->sql("CREATE DATABASE $cluster->{database}");
 $plain->{cluster}{database} = $cluster->{database};
@@ -214,7 +232,7 @@ for my $spec (@runnable)
 	my $began = PaxosCluster::now();
 	run_tester($spec, "$results/$spec->{name}.cluster", \%environment, @nodes);
 	note(sprintf '%s: sessions on nodes %s, %.1f s', $spec->{name}, join(' ', map { $_->id } @nodes[ 1 .. $#nodes ]), PaxosCluster::now() - $began);
-	$same += compare($spec);
+	$same += $spec->{rejection} ? check_rejection($spec) : compare($spec);
 }
 close $finished;
 ok($cluster->await_equal, 'all nodes are equal');

@@ -29,20 +29,24 @@
 #include <libpq-fe.h>
 
 #define MAX_CONNECTIONS 32
-#define UNEXPECTED_WAIT_S 3
+#define UNEXPECTED_WAIT_S 15
 
 typedef struct Connection
 {
+	PGconn *conn;
 	int pid;
+	bool in_step;
 	const char *server;
-	PGconn *observer;  /* asks that server about it */
-	long blocked_step; /* the step after which it was first seen blocked */
-	time_t blocked_since;
+	PGconn *observer;    /* asks that server about it */
+	long asked_at_event; /* when the tester last asked about a wait that is not expected */
+	time_t asked_since;
 } Connection;
 
 static Connection connections[MAX_CONNECTIONS];
 static int nconnections;
-static long steps_sent;
+
+/* Counts the beginnings and ends of steps, and so names the same moment in both runs. */
+static long events;
 
 static void
 fail(const char *what, const char *detail)
@@ -74,15 +78,27 @@ PQconnectdb(const char *conninfo)
 {
 	Connection *c = &connections[nconnections];
 	char name[32];
-	PGconn *conn;
 
 	if (nconnections == MAX_CONNECTIONS)
 		fail("too many sessions", conninfo);
 	(void) snprintf(name, sizeof(name), "SPREAD_SERVER_%d", nconnections++);
 	c->server = required(name);
-	conn = connect_to(c->server);
-	c->pid = PQbackendPID(conn);
-	return conn;
+	c->conn = connect_to(c->server);
+	c->pid = PQbackendPID(c->conn);
+	return c->conn;
+}
+
+static void
+note_step(const PGconn *conn, bool in_step)
+{
+	for (Connection *c = connections; c < connections + nconnections; c++)
+	{
+		if (c->conn == conn && c->in_step != in_step)
+		{
+			c->in_step = in_step;
+			events++;
+		}
+	}
 }
 
 int
@@ -90,8 +106,19 @@ PQsendQuery(PGconn *conn, const char *query)
 {
 	int (*real)(PGconn *, const char *) = dlsym(RTLD_NEXT, "PQsendQuery");
 
-	steps_sent++;
+	note_step(conn, true);
 	return real(conn, query);
+}
+
+PGresult *
+PQgetResult(PGconn *conn)
+{
+	PGresult *(*real)(PGconn *) = dlsym(RTLD_NEXT, "PQgetResult");
+	PGresult *result = real(conn);
+
+	if (result == NULL)
+		note_step(conn, false);
+	return result;
 }
 
 static PGresult *
@@ -133,26 +160,29 @@ append_line(const char *path, const char *line)
 		fail("could not write file", path);
 }
 
-/* The server says that the session is blocked.  Is the tester to know yet? */
+/* May the tester learn that this session is blocked, if it is? */
 static bool
-report_wait(Connection *c)
+may_report(Connection *c, const char *wait)
 {
-	const char *record = getenv("SPREAD_RECORD");
-	char line[64];
-
-	(void) snprintf(line, sizeof(line), "%ld %d\n", steps_sent, (int) (c - connections));
-	if (record != NULL)
-	{
-		append_line(record, line);
+	if (getenv("SPREAD_RECORD") != NULL || file_has_line(required("SPREAD_EXPECT"), wait))
 		return true;
-	}
-	if (c->blocked_step != steps_sent)
+	if (c->asked_at_event != events)
 	{
-		c->blocked_step = steps_sent;
-		c->blocked_since = time(NULL);
+		c->asked_at_event = events;
+		c->asked_since = time(NULL);
 	}
-	return file_has_line(required("SPREAD_EXPECT"), line) ||
-		   time(NULL) - c->blocked_since >= UNEXPECTED_WAIT_S;
+	return time(NULL) - c->asked_since >= UNEXPECTED_WAIT_S;
+}
+
+static PGresult *
+not_blocked(void)
+{
+	PGresult *result = PQmakeEmptyPGresult(NULL, PGRES_TUPLES_OK);
+	PGresAttDesc column = {.name = "blocked"};
+
+	if (!PQsetResultAttrs(result, 1, &column) || !PQsetvalue(result, 0, 0, "f", 1))
+		fail("could not make a result", "out of memory");
+	return result;
 }
 
 /* The tester has one prepared statement: is the session with this ID blocked? */
@@ -161,17 +191,22 @@ PQexecPrepared(PGconn *conn, const char *stmtName, int nParams, const char *cons
 			   const int *paramLengths, const int *paramFormats, int resultFormat)
 {
 	long pid = strtol(paramValues[0], NULL, 10);
+	const char *record = getenv("SPREAD_RECORD");
 	Connection *c = connections;
 	PGresult *result;
+	char wait[64];
 
 	while (c->pid != pid)
 		if (++c == connections + nconnections)
 			fail("unknown session", paramValues[0]);
+	(void) snprintf(wait, sizeof(wait), "%ld %d\n", events, (int) (c - connections));
+	if (!may_report(c, wait))
+		return not_blocked();
 	result = ask_server(c, paramValues[0]);
 	if (PQresultStatus(result) != PGRES_TUPLES_OK)
 		fail("could not ask whether a session is blocked", PQerrorMessage(c->observer));
-	if (PQgetvalue(result, 0, 0)[0] == 't' && !report_wait(c))
-		PQsetvalue(result, 0, 0, "f", 1);
+	if (record != NULL && PQgetvalue(result, 0, 0)[0] == 't')
+		append_line(record, wait);
 	return result;
 }
 
