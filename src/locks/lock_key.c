@@ -249,8 +249,8 @@ index_values(KeyIndex *k, TupleTableSlot *row, Datum *values, bool *isnull)
 	return true;
 }
 
-uint64
-paxos_lock_key(PaxosLockKeys *keys, int index, TupleTableSlot *row)
+static uint64
+compute_key(PaxosLockKeys *keys, int index, TupleTableSlot *row)
 {
 	KeyIndex *k = &keys->indexes[index];
 	Datum values[INDEX_MAX_KEYS];
@@ -268,4 +268,21 @@ paxos_lock_key(PaxosLockKeys *keys, int index, TupleTableSlot *row)
 			digest = paxos_key_fold(digest, k->type[i], values[i]);
 	}
 	return Max(digest, 1);
+}
+
+/* The executor calls the access method in the memory of the whole query. */
+uint64
+paxos_lock_key(PaxosLockKeys *keys, int index, TupleTableSlot *row)
+{
+	static MemoryContext per_key = NULL;
+	MemoryContext old;
+	uint64 key;
+
+	if (per_key == NULL)
+		per_key = AllocSetContextCreate(TopMemoryContext, "paxos lock key", ALLOCSET_SMALL_SIZES);
+	old = MemoryContextSwitchTo(per_key);
+	key = compute_key(keys, index, row);
+	MemoryContextSwitchTo(old);
+	MemoryContextReset(per_key);
+	return key;
 }

@@ -29,6 +29,7 @@
 #include "nodes/nodeFuncs.h"
 #include "parser/parsetree.h"
 #include "utils/lsyscache.h"
+#include "utils/memutils.h"
 #include "utils/rel.h"
 #include "utils/snapmgr.h"
 
@@ -56,6 +57,21 @@ hold_of(const ExecRowMark *mark)
 	}
 }
 
+/* LockRows has no per-tuple memory, and a statement can lock any number of rows. */
+static void
+capture_lock(const ExecRowMark *mark, TupleTableSlot *row)
+{
+	static MemoryContext per_row = NULL;
+	MemoryContext old;
+
+	if (per_row == NULL)
+		per_row = AllocSetContextCreate(TopMemoryContext, "paxos locked row", ALLOCSET_SMALL_SIZES);
+	old = MemoryContextSwitchTo(per_row);
+	paxos_writeset_row_lock(mark->relid, row, hold_of(mark));
+	MemoryContextSwitchTo(old);
+	MemoryContextReset(per_row);
+}
+
 /* The slots that watch() has prepared: of consensus tables, and no others. */
 static TupleTableSlot *
 lock_and_tell(PlanState *state)
@@ -76,7 +92,7 @@ lock_and_tell(PlanState *state)
 		if (!table_tuple_fetch_row_version(mark->relation, &mark->curCtid, SnapshotAny, row))
 			elog(ERROR, "a locked row of table \"%s\" vanished",
 				 RelationGetRelationName(mark->relation));
-		paxos_writeset_row_lock(mark->relid, row, hold_of(mark));
+		capture_lock(mark, row);
 		ExecClearTuple(row);
 	}
 	return result;
