@@ -163,10 +163,11 @@ introduce(const PaxosMemberList *members, const PaxosMember *newcomer)
 
 /*
  * Above every id that ever was a member's; and no other member, the one that goes
- * included, has the same remainder, by which their sequences are told apart.
+ * included, has the same remainder, by which their sequences are told apart.  If the new member
+ * is to be named after its id, that name must be free too.
  */
 static px_node
-new_id(const PaxosMemberList *members)
+new_id(const PaxosMemberList *members, bool default_name)
 {
 	StaticAssertStmt(PAXOS_SEQUENCE_STEP > PX_MAX_MEMBERS, "there is always a remainder left");
 
@@ -175,7 +176,8 @@ new_id(const PaxosMemberList *members)
 		bool taken = false;
 
 		for (int i = 0; i < members->n && !taken; i++)
-			taken = members->m[i].node % PAXOS_SEQUENCE_STEP == id % PAXOS_SEQUENCE_STEP;
+			taken = members->m[i].node % PAXOS_SEQUENCE_STEP == id % PAXOS_SEQUENCE_STEP ||
+					(default_name && strcmp(members->m[i].name, psprintf("node%d", id)) == 0);
 		if (!taken)
 			return (px_node) id;
 	}
@@ -217,7 +219,7 @@ add(const char *conninfo, const char *name, bool voter, px_node replaces, bool f
 			wanted.m[wanted.n++] = members.m[i];
 	m = &wanted.m[wanted.n];
 	memset(m, 0, sizeof(*m));
-	m->node = new_id(&members);
+	m->node = new_id(&members, name == NULL);
 	m->voter = false;
 	m->joining = voter;
 	strlcpy(m->conninfo, conninfo, sizeof(m->conninfo));

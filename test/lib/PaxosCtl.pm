@@ -6,6 +6,7 @@ PaxosCtl - servers that have never heard of paxos_ext, and the program paxosctl 
 	my $r = paxosctl($node, [qw(init -d app)], input => $token);    # code, out, err, json
 	my $r = ctl_ok($node, [...], 'name');                           # the same, and a test that it succeeds
 	ctl_fails($node, [...], 7, qr/expired/, 'name');
+	follow_doctor($node, qr/lacks roles/, 'name');                  # runs the fixes of that problem, and tests that they work
 	psql($node, $database, $sql);
 
 The servers log all statements, so that tests can look for secrets in the logs.
@@ -23,7 +24,7 @@ use PaxosCluster;
 use POSIX ();
 use Test::More;
 
-our @EXPORT = qw(@here empty_servers start_program finish_program paxosctl ctl_ok ctl_fails invite join_cluster psql try_psql slurp spew);
+our @EXPORT = qw(@here empty_servers start_program finish_program paxosctl ctl_ok ctl_fails invite join_cluster follow_doctor psql try_psql slurp spew);
 
 # The options of init and join that keep a server on this machine.
 our @here = ('--address', '127.0.0.1');
@@ -39,7 +40,7 @@ sub spew
 	return;
 }
 
-# suffix: is added to the name of each server's directory.
+# suffix: is added to the name of each server's directory.  ground: as for PaxosCluster.
 sub empty_servers
 {
 	my ($count, %opt) = @_;
@@ -53,7 +54,7 @@ sub empty_servers
 			  . "\nlog_statement = all\nlog_parameter_max_length_on_error = -1\n");
 		spew("$d/pg_hba.conf", "host all postgres 127.0.0.1/32 trust\nhost all all 127.0.0.1/32 scram-sha-256\n");
 	};
-	return PaxosCluster->new(nodes => $count, extension => 0, prepare => $prepare);
+	return PaxosCluster->new(nodes => $count, extension => 0, prepare => $prepare, ground => $opt{ground});
 }
 
 my $runs = 0;
@@ -111,6 +112,29 @@ sub join_cluster
 {
 	my ($n, $token, @options) = @_;
 	return ctl_ok($n, [ 'join', @here, '--restart', @options ], "server $n->{number} joins", input => $token);
+}
+
+# Waits until doctor reports the problem, runs its fixes as they are printed, and waits until the problem
+# is gone.  Members are named after the numbers of their servers.  No server is lost.
+sub follow_doctor
+{
+	my ($n, $pattern, $name, %opt) = @_;
+	local $Test::Builder::Level = $Test::Builder::Level + 1;
+	my $found = sub {
+		my $r = paxosctl($n, [qw(doctor --json)]);
+		my $problems = $r->{json}{problems} or die "doctor: $r->{err}\n";
+		return (grep { join(': ', $_->{member} // 'cluster', $_->{problem}) =~ $pattern } @$problems)[0];
+	};
+	my $problem = PaxosCluster::poll("the problem $pattern", $found);
+	for my $fix (grep { $_->{kind} eq 'fix' && ($_->{when} // '') !~ /is lost/ } @{ $problem->{commands} })
+	{
+		my $on = $n->{cluster}->node($fix->{member} =~ /^node(\d+)$/);
+		note("$fix->{member}: $fix->{command}");
+		$on->{running} = 1;
+		my $r = finish_program(start_program($on, [ 'sh', '-ec', $fix->{command} ], env => { PGHOST => '127.0.0.1', PGPORT => $on->{port}, %{ $opt{env} // {} } }));
+		die "$fix->{command}\n$r->{out}\n$r->{err}\n" if $r->{code};
+	}
+	return ok(PaxosCluster::poll("the end of $pattern", sub { !$found->() }), $name);
 }
 
 # Unlike the node's own sql(), these take any name of a database.

@@ -18,6 +18,14 @@ my $hosts = slurp("$root/etc/hosts");
 spew("$root/etc/hosts", $hosts . join '', map { "127.0.0.1 $_.example.org\n" } @servers);
 create_servers();
 
+# ---- ordinary mistakes with the manual's first commands ----
+
+my $init = 'paxosctl init --dbname app --listen 127.0.0.1 --address db1.example.org --replicate-database --restart';
+like(shell('db1', 'root', "setpriv --reuid=nobody --regid=nogroup --clear-groups $init")->{out}, qr/Run paxosctl as root/, 'an ordinary user');
+run_on('db1', 'root', 'pg_ctlcluster 15 db1 stop');
+like(shell('db1', 'root', $init)->{out}, qr/could not find a running server.*Start the server/s, 'a server that is not running');
+run_on('db1', 'root', 'pg_ctlcluster 15 db1 start');
+
 follow_manual(
 	$docs,
 	kill => sub { run_on($_[0], 'root', "pg_ctlcluster --mode immediate 15 $_[0] stop") },
@@ -30,6 +38,9 @@ follow_manual(
 	});
 is(run_on('db2', 'root', 'find /etc/postgresql/15/db2 /var/lib/postgresql/15/db2 ! -user postgres'), '', 'root has left no file of its own');
 like(run_on('db2', 'postgres', 'paxosctl status'), qr/2 of 2 voters up/, 'the user postgres can run it too');
+run_on('db3', 'root', 'pg_ctlcluster 15 db3 stop');
+like(shell('db2', 'root', 'paxosctl doctor')->{out}, qr/on db3, as root, run: pg_ctlcluster 15 \w+ start$/m, "doctor has Debian's command for a stopped server");
+run_on('db3', 'root', 'pg_ctlcluster 15 db3 start');
 
 # ---- the manual page and the completion know what --help knows ----
 

@@ -162,7 +162,9 @@ node_conninfo(Address address, const char *database)
 const char *
 default_member_name(Address address)
 {
-	if (is_ip_address(address.host) || is_loopback(address.host))
+	const char *label = format("%.*s", (int) strcspn(address.host, "."), address.host);
+
+	if (is_ip_address(address.host) || is_loopback(address.host) || is_number(label))
 		return NULL;
-	return format("%.*s", (int) strcspn(address.host, "."), address.host);
+	return label;
 }

@@ -45,7 +45,7 @@ ask_member(Member *member, PGconn *conn)
 	if (!succeeded(alarms))
 		member->error = one_line(PQerrorMessage(conn));
 	else if (field_number(status, 0, "node_id") != member->id)
-		member->error = "the server at its address is not this member any more";
+		member->error = NOT_THIS_MEMBER;
 	else
 	{
 		member->conn = conn;
@@ -130,6 +130,7 @@ load_cluster(bool ask_others)
 			conn = server.conn;
 		else if (ask_others && member->conninfo != NULL && server.data_directory != NULL)
 			conn = try_connect(member->conninfo, &member->error);
+		member->session = conn;
 		if (conn != NULL)
 			ask_member(member, conn);
 		complete_from_view(member, view);
@@ -179,6 +180,17 @@ find_member(const Cluster *c, const char *name)
 		fail(EXIT_ERROR, NULL, format("The members are: %s.", contents(&names)),
 			 "member \"%s\" does not exist", name);
 	return by_id;
+}
+
+const Member *
+member_with_id(const Cluster *c, int id)
+{
+	for (const Member *m = c->members; m < c->members + c->n_members; m++)
+	{
+		if (m->id == id)
+			return m;
+	}
+	return NULL;
 }
 
 const Member *

@@ -9,6 +9,7 @@
 #include "database.h"
 
 #define MAX_MEMBERS 32
+#define NOT_THIS_MEMBER "the server at its address is not this member any more"
 
 typedef struct Member
 {
@@ -25,6 +26,8 @@ typedef struct Member
 	bool connected;
 	const char *error; /* why it is unreachable; NULL if that is not known */
 	long long applied; /* -1 if unknown */
+
+	PGconn *session; /* to the server at its address, even if that does not work as this member */
 
 	/* What the member says itself.  All are NULL if it could not be asked. */
 	PGconn *conn;     /* also NULL if it was asked through paxos.cluster */
@@ -48,6 +51,9 @@ extern const Cluster *survey_cluster(void);
 
 /* By name or node id.  Exits if there is no such member. */
 extern const Member *find_member(const Cluster *cluster, const char *name);
+
+/* These return NULL if there is none. */
+extern const Member *member_with_id(const Cluster *cluster, int id);
 extern const Member *own_member(const Cluster *cluster);
 
 /* The state in the member's paxos.status, "reachable" if only that is known, or "unreachable". */

@@ -10,7 +10,6 @@
 #include <assert.h>
 #include <ctype.h>
 #include <string.h>
-#include <unistd.h>
 
 #include "configuration.h"
 #include "files.h"
@@ -257,8 +256,7 @@ plan_file(FileChange *change, const char *path, const char *text, const char *de
 {
 	if (equal(read_file(path), text))
 		return;
-	if (access(directory_of(path), W_OK) != 0)
-		fail_system("cannot write to directory \"%s\"", directory_of(path));
+	check_replaceable(path);
 	*change = (FileChange){path, text};
 	plan_add(write_step, change, "%s", description);
 }

@@ -8,6 +8,7 @@
  * overload can be chosen instead.
  */
 #include <stdlib.h>
+#include <string.h>
 
 #include "database.h"
 #include "report.h"
@@ -175,6 +176,17 @@ extension_schema(PGconn *conn)
 	return query_value(
 		conn, "SELECT extnamespace::regnamespace FROM pg_extension WHERE extname = 'paxos_ext'",
 		NO_PARAMETERS);
+}
+
+const char *
+psql_command(const char *port, const char *database, const char *statement)
+{
+	/* psql takes such a name for a connection string. */
+	if (strchr(database, '=') != NULL || strstr(database, "://") != NULL)
+		database = format("dbname=%s", quote_conninfo(database));
+	return format("psql%s -d %s -c %s",
+				  port == NULL || equal(port, "5432") ? "" : format(" -p %s", quote_shell(port)),
+				  quote_shell(database), quote_shell(statement));
 }
 
 void

@@ -48,6 +48,9 @@ extern long long field_number(const PGresult *result, int row, const char *colum
 /* The schema of the functions paxos_*(), quoted; NULL if the extension does not exist. */
 extern const char *extension_schema(PGconn *conn);
 
+/* A shell command that runs the statement on the server's own machine. */
+extern const char *psql_command(const char *port, const char *database, const char *statement);
+
 /* Keeps the statements of a superuser's session out of the server log and the statistics. */
 extern void hide_statements(PGconn *conn);
 

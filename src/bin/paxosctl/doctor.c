@@ -3,7 +3,7 @@
  *	  paxosctl doctor: the problems of all members, each with its fix.
  *
  * It changes nothing.  A member that cannot be asked is one problem, and does not stop the checks of
- * the others.
+ * the others.  This file finds the problems, fixes.c knows their commands, and problem.c prints both.
  */
 #include <stdio.h>
 #include <stdlib.h>
@@ -14,6 +14,7 @@
 #include "cluster.h"
 #include "commands.h"
 #include "files.h"
+#include "fixes.h"
 #include "handshake.h"
 #include "options.h"
 #include "report.h"
@@ -29,115 +30,70 @@
 	"{paxos.election_timeout,paxos.heartbeat_interval,paxos.lease_reads," \
 	"paxos.request_retention}"
 
-/* Alarms that one statement fixes.  For the others, the fix is the alarm's hint. */
-static const struct
-{
-	const char *alarm;
-	const char *statement;
-} alarm_fixes[] = {
-	{"amnesia", "CALL paxos_rejoin()"},
-	{"divergence", "SELECT paxos_resync()"},
-	{"library changed", "SELECT paxos_rebuild_text()"},
-};
-
-static Buffer json;
-static int n_problems;
-
-/* 'member' is NULL for a problem of the whole cluster.  'check' names the kind, for scripts. */
-static void PRINTF_LIKE(4, 5)
-	problem(const Member *member, const char *check, const char *fix, const char *fmt, ...)
-{
-	va_list args;
-	const char *text;
-
-	va_start(args, fmt);
-	text = one_line(vformat(fmt, args));
-	va_end(args);
-
-	n_problems++;
-	append_item(&json, ", ",
-				format("{\"member\": %s, \"check\": %s, \"problem\": %s, \"fix\": %s}",
-					   quote_json(member != NULL ? member->name : NULL), quote_json(check),
-					   quote_json(text), quote_json(fix)));
-	if (!options.json)
-		printf("%s: %s\n  fix: %s\n", member != NULL ? one_line(member->name) : "cluster", text,
-			   one_line(fix));
-}
-
-static const char *
-run_on(const Member *member, const char *command)
-{
-	return format("on %s, run: %s", member->name, command);
-}
-
-static const char *
-run_sql_on(const Member *member, const char *statement)
-{
-	return run_on(member,
-				  format("psql -d %s -c %s", quote_shell(server.database), quote_shell(statement)));
-}
-
 /* ---- one member ---- */
 
 static void
-check_reachable(const Member *member)
+check_reachable(const Cluster *cluster, const Member *member)
 {
-	if (member->connected)
-		problem(
-			member, "not checked",
-			server.data_directory == NULL
-				? "run paxosctl on a member's machine, as root or as the user that runs the server"
-			: member->conninfo == NULL ? "run \"paxosctl doctor\" on that member"
-									   : "correct the cause before this node has to reconnect",
-			"could not be checked%s%s", member->error != NULL ? ": " : "",
-			member->error != NULL ? member->error : "");
+	const char *cause = member->error != NULL ? format(": %s", member->error) : "";
+
+	if (!member->connected || member->session != NULL)
+	{
+		problem(member, "unreachable", "is unreachable%s", cause);
+		suggest_for_unreachable(cluster, member);
+		return;
+	}
+	problem(member, "not checked", "could not be checked%s", cause);
+	if (server.data_directory != NULL && member->conninfo != NULL)
+		suggest_for_connection(own_member(cluster), member, member->error);
 	else
-		problem(member, "unreachable",
-				format("start its server or, if it is lost, run: paxosctl %s %s",
-					   is_managed(member) ? "replace" : "remove", quote_shell(member->name)),
-				"is unreachable%s%s", member->error != NULL ? ": " : "",
-				member->error != NULL ? member->error : "");
+		suggest(FIX, NULL, (ShellCommand){member, "paxosctl doctor", true});
 }
 
 static void
-check_alarms(const Member *member)
+check_alarms(const Cluster *cluster, const Member *member)
 {
 	for (int i = 0; i < PQntuples(member->alarms); i++)
 	{
 		const char *alarm = field(member->alarms, i, "alarm");
 		const char *detail = field(member->alarms, i, "detail");
-		const char *fix = field(member->alarms, i, "hint");
 
 		/* Every member raises these two.  check_reachable() and check_quorum() report them once. */
 		if (equal(alarm, "member unreachable") || equal(alarm, "no failure tolerated"))
 			continue;
-		for (int j = 0; j < lengthof(alarm_fixes); j++)
-		{
-			if (equal(alarm, alarm_fixes[j].alarm))
-				fix = run_sql_on(member, alarm_fixes[j].statement);
-		}
-		problem(member, "alarm", fix != NULL ? fix : "see the server log",
-				"has the alarm \"%s\"%s%s", alarm, detail != NULL ? ": " : "",
+		problem(member, "alarm", "has the alarm \"%s\"%s%s", alarm, detail != NULL ? ": " : "",
 				detail != NULL ? detail : "");
+		suggest_for_alarm(cluster, member, i);
 	}
 }
 
 static void
-check_progress(const Member *member)
+check_progress(const Cluster *cluster, const Member *member)
 {
 	PGresult *snapshot = try_query(
 		member->conn, "SELECT last_error FROM paxos.snapshot_progress WHERE state <> 'loaded'",
 		NO_PARAMETERS);
 
 	if (field(snapshot, 0, "last_error") != NULL)
-		problem(member, "snapshot", "correct the cause; the node then tries again",
-				"could not load a snapshot: %s", field(snapshot, 0, "last_error"));
+	{
+		problem(member, "snapshot", "could not load a snapshot: %s",
+				field(snapshot, 0, "last_error"));
+		if (!suggest_for_local_tables(cluster, member))
+			suggest(CHECK, "to see whether the next attempt succeeds",
+					sql_on(member, "TABLE paxos.snapshot_progress"));
+	}
 	else if (!member_is_up(member) && PQntuples(member->alarms) == 0)
-		problem(member, "state", "wait, and watch it with: paxosctl status --watch",
-				"is in state \"%s\"", member_state(member));
+	{
+		problem(member, "state", "is in state \"%s\"", member_state(member));
+		suggest_for_state(member);
+	}
 	if (field_number(member->status, 0, "lag_slots") > MAX_LAG)
-		problem(member, "lag", run_sql_on(member, "SELECT * FROM paxos.activity"),
-				"lags by %s log entries", field(member->status, 0, "lag_slots"));
+	{
+		problem(member, "lag", "lags by %s log entries", field(member->status, 0, "lag_slots"));
+		suggest(CHECK, "to see what the apply worker waits for",
+				sql_on(member, "SELECT wait_event, pg_blocking_pids(pid) FROM pg_stat_activity "
+							   "WHERE backend_type = $$paxos learner$$"));
+	}
 }
 
 /* A member that is down is reported once, not by everyone who misses it. */
@@ -151,14 +107,13 @@ check_links(const Cluster *cluster, const Member *member)
 
 	for (int i = 0; i < PQntuples(broken); i++)
 	{
-		for (const Member *to = cluster->members; to < cluster->members + cluster->n_members; to++)
-		{
-			if (to->id == field_number(broken, i, "node_id") && to->conn != NULL)
-				problem(
-					member, "connection",
-					format("check the network, and pg_hba.conf and the server log on %s", to->name),
-					"cannot connect to %s: %s", to->name, field(broken, i, "last_error"));
-		}
+		const Member *to = member_with_id(cluster, (int) field_number(broken, i, "node_id"));
+		const char *error = field(broken, i, "last_error");
+
+		if (to == NULL || to->conn == NULL)
+			continue;
+		problem(member, "connection", "cannot connect to %s: %s", to->name, error);
+		suggest_for_connection(member, to, error);
 	}
 }
 
@@ -178,18 +133,25 @@ check_settings(const Cluster *cluster, const Member *member)
 	if (!succeeded(row))
 		return;
 	if (field_number(row, 0, "max_connections") < needed)
+	{
 		problem(member, "max_connections",
-				format("%s, and restart the server",
-					   run_sql_on(member, format("ALTER SYSTEM SET max_connections = %d", needed))),
 				"has max_connections = %s, too few for the connections between nodes",
 				field(row, 0, "max_connections"));
+		suggest(FIX, NULL, sql_on(member, "ALTER SYSTEM SET max_connections = %d", needed));
+		suggest(FIX, "then", control(member, "restart"));
+	}
 	if (field(row, 0, "pending") != NULL)
-		problem(member, "restart", format("restart the server of %s", member->name),
-				"has changed settings that need a restart: %s", field(row, 0, "pending"));
+	{
+		problem(member, "restart", "has changed settings that need a restart: %s",
+				field(row, 0, "pending"));
+		suggest(FIX, NULL, control(member, "restart"));
+	}
 	if (clock < before - MAX_CLOCK_SKEW_SECONDS || clock > time(NULL) + MAX_CLOCK_SKEW_SECONDS)
-		problem(member, "clock", run_on(member, "timedatectl set-ntp true"),
-				"has a clock that differs from this machine's by %lld seconds",
+	{
+		problem(member, "clock", "has a clock that differs from this machine's by %lld seconds",
 				llabs(clock - before));
+		suggest(FIX, NULL, (ShellCommand){member, "timedatectl set-ntp true", true});
+	}
 }
 
 static void
@@ -198,11 +160,11 @@ check_version(const Member *member)
 	const char *installed = field(member->status, 0, "extension_version");
 	const char *available = field(member->status, 0, "available_version");
 
-	if (available != NULL && !equal(installed, available))
-		problem(member, "version",
-				format("restart the server if it has not been since the upgrade; then, %s",
-					   run_sql_on(member, "ALTER EXTENSION paxos_ext UPDATE")),
-				"has version %s of the extension, but %s is installed", installed, available);
+	if (available == NULL || equal(installed, available))
+		return;
+	problem(member, "version", "has version %s of the extension, but %s is installed", installed,
+			available);
+	suggest_update(member);
 }
 
 /* Looks at what the server presents, so it also works when an expired certificate prevents logins. */
@@ -221,52 +183,82 @@ check_certificates(const Member *member)
 	{
 		const X509 *certificate = sk_X509_value(handshake.chain, i);
 
-		if (days_left(certificate) < EXPIRY_WARNING_DAYS)
-			problem(
-				member, "certificate",
-				i == 0 && is_managed(member)
-					? run_on(member, "paxosctl renew")
-					: format("replace the certificate on %s, and reload its server", member->name),
-				"has a certificate%s that %s on %s", i > 0 ? " of an authority" : "",
-				days_left(certificate) < 0 ? "expired" : "expires", expiry_date(certificate));
+		if (days_left(certificate) >= EXPIRY_WARNING_DAYS)
+			continue;
+		problem(member, "certificate", "has a certificate%s that %s on %s",
+				i > 0 ? " of an authority" : "", days_left(certificate) < 0 ? "expired" : "expires",
+				expiry_date(certificate));
+		if (i == 0 && is_managed(member))
+			suggest(FIX, NULL, (ShellCommand){member, "paxosctl renew"});
+		else
+			suggest(FIX, "after you have replaced the certificate's file",
+					sql_on(member, "SELECT pg_reload_conf()"));
 	}
 }
 
 /* ---- members compared ---- */
 
-static void
-compare_with_self(const Member *self, const Member *other)
+/* 'column' has a version.  Returns the member whose version is lower, or NULL. */
+static const Member *
+older_of(const Member *a, const Member *b, const char *column, bool major_only)
 {
-	static const char *const versions[][2] = {{"extension_version", "paxos_ext"},
-											  {"server_version", "PostgreSQL"}};
+	const char *x = field(a->status, 0, column);
+	const char *y = field(b->status, 0, column);
+	long order;
+
+	if (x == NULL || y == NULL)
+		return NULL;
+	order = major_only ? strtol(x, NULL, 10) - strtol(y, NULL, 10) : strverscmp(x, y);
+	return order < 0 ? a : order > 0 ? b : NULL;
+}
+
+static void
+compare_versions(const Member *self, const Member *other)
+{
+	const Member *older = older_of(self, other, "extension_version", false);
+
+	if (older != NULL)
+	{
+		const Member *newer = older == self ? other : self;
+
+		problem(other, "version", "runs paxos_ext %s, but %s runs %s",
+				field(other->status, 0, "extension_version"), self->name,
+				field(self->status, 0, "extension_version"));
+		if (older_of(older, newer, "available_version", false) == older)
+			suggest_installation(older, field(newer->status, 0, "extension_version"));
+		suggest_update(older);
+	}
+
+	older = older_of(self, other, "server_version", true);
+	if (older != NULL)
+	{
+		problem(other, "version", "runs PostgreSQL %s, but %s runs %s",
+				field(other->status, 0, "server_version"), self->name,
+				field(self->status, 0, "server_version"));
+		suggest(FIX, "to begin the steps under \"Major release of PostgreSQL\" in the manual",
+				(ShellCommand){older == self ? other : self,
+							   format("paxosctl remove %s", quote_shell(older->name))});
+	}
+}
+
+static void
+compare_settings(const Member *self, const Member *other)
+{
 	const char *sql = "SELECT name, current_setting(name) AS value FROM pg_settings "
 					  "WHERE name = ANY ('" SHARED_SETTINGS "') ORDER BY name";
 	PGresult *ours = try_query(self->conn, sql, NO_PARAMETERS);
 	PGresult *theirs = try_query(other->conn, sql, NO_PARAMETERS);
 
-	/* Minor versions of PostgreSQL may differ. */
-	for (int i = 0; i < lengthof(versions); i++)
-	{
-		const char *a = field(self->status, 0, versions[i][0]);
-		const char *b = field(other->status, 0, versions[i][0]);
-
-		if (a != NULL && b != NULL &&
-			(i == 0 ? !equal(a, b) : strtol(a, NULL, 10) != strtol(b, NULL, 10)))
-			problem(other, "version", "finish the upgrade; see \"Upgrade\" in the manual",
-					"runs %s %s, but %s runs %s", versions[i][1], b, self->name, a);
-	}
 	for (int i = 0; i < PQntuples(ours); i++)
 	{
 		const char *name = field(ours, i, "name");
 		const char *value = field(ours, i, "value");
 
-		if (equal(name, field(theirs, i, "name")) && !equal(value, field(theirs, i, "value")))
-			problem(other, "setting",
-					format("%s -c 'SELECT pg_reload_conf()'",
-						   run_sql_on(other,
-									  format("ALTER SYSTEM SET %s = %s", name, quote_name(value)))),
-					"has %s = %s, but %s has %s", name, field(theirs, i, "value"), self->name,
-					value);
+		if (!equal(name, field(theirs, i, "name")) || equal(value, field(theirs, i, "value")))
+			continue;
+		problem(other, "setting", "has %s = %s, but %s has %s", name, field(theirs, i, "value"),
+				self->name, value);
+		suggest(FIX, NULL, set_on(other, name, value));
 	}
 }
 
@@ -298,13 +290,12 @@ check_roles(const Cluster *cluster)
 	{
 		const char *missing = m->conn != NULL && !m->witness ? missing_roles(m->conn, roles) : NULL;
 
-		if (missing != NULL)
-			problem(
-				m, "roles",
-				format(
-					"create them on %s as \"pg_dumpall --roles-only\" shows them on another member",
-					m->name),
-				"lacks roles that own objects or have privileges on other members: %s", missing);
+		if (missing == NULL)
+			continue;
+		problem(m, "roles", "lacks roles that own objects or have privileges on other members: %s",
+				missing);
+		suggest(FIX, "to create them without the right to log in",
+				sql_on(m, "%s", statement_to_create_roles(m->conn, roles)));
 	}
 }
 
@@ -313,40 +304,52 @@ check_roles(const Cluster *cluster)
 static void
 check_quorum(const Cluster *cluster)
 {
-	const char *add = "add a server with: paxosctl invite";
+	const Member *self = own_member(cluster);
 
 	if (!has_quorum(cluster))
-		problem(
-			NULL, "quorum",
-			"start the members that are down or, if they are lost for good, see \"A majority is "
-			"lost\" in the manual",
-			"has no quorum: %d of %d voters are up", cluster->voters_up, cluster->voters);
+	{
+		problem(NULL, "quorum", "has no quorum: %d of %d voters are up", cluster->voters_up,
+				cluster->voters);
+		suggest_for_missing_voters(cluster);
+		suggest(CHECK, "if they are lost for good, to see what a new cluster would keep",
+				sql_on(self, "SELECT %spaxos_recover_from_majority_loss()", schema_prefix(self)));
+	}
 	else if (cluster->leader == NULL)
-		problem(NULL, "leader", "wait a few seconds for an election; then see the server logs",
-				"has no leader");
+	{
+		problem(NULL, "leader", "has no leader");
+		suggest(CHECK, "to watch the election", (ShellCommand){self, "paxosctl status --watch"});
+	}
 	else if (failures_tolerated(cluster) == 0)
-		problem(NULL, "tolerance",
-				cluster->voters_up < cluster->voters
-					? "bring back or replace the members that are down"
-					: add,
-				"tolerates no further failure: %d of %d voter%s up", cluster->voters_up,
-				cluster->voters, plural(cluster->voters));
+	{
+		problem(NULL, "tolerance", "tolerates no further failure: %d of %d voter%s up",
+				cluster->voters_up, cluster->voters, plural(cluster->voters));
+		if (cluster->voters_up < cluster->voters)
+			suggest_for_missing_voters(cluster);
+		else if (self != NULL && is_managed(self))
+			suggest(FIX, "to add a server", (ShellCommand){self, "paxosctl invite"});
+		else
+			suggest(FIX, "when you have prepared another server, with its connection string",
+					sql_on(self, "SELECT %spaxos_add_member($$host=...$$)", schema_prefix(self)));
+	}
 }
 
 static void
-check_own_files(const Member *self)
+check_own_files(const Cluster *cluster, const Member *self)
 {
 	if (server.data_directory == NULL || !is_managed(self))
 		return;
 	if (read_authority() == NULL)
+	{
 		problem(
 			self, "authority",
-			"copy " AUTHORITY_CERTIFICATE_FILE " and " AUTHORITY_KEY_FILE
-			" from the data directory of another member",
 			"has lost the certificate authority, and cannot invite servers or renew its certificate");
+		suggest_for_authority(cluster, self);
+	}
 	else if (!node_certificate_fits(self->address.host))
-		problem(self, "certificate", run_on(self, "paxosctl renew"),
-				"has no valid key and certificate in " NODE_FILE);
+	{
+		problem(self, "certificate", "has no valid key and certificate in " NODE_FILE);
+		suggest(FIX, NULL, (ShellCommand){self, "paxosctl renew"});
+	}
 }
 
 void
@@ -354,16 +357,23 @@ command_doctor(void)
 {
 	const Cluster *cluster;
 	const Member *self;
+	int n_problems;
 
 	open_cluster_database();
 	cluster = survey_cluster();
 	self = own_member(cluster);
 
 	if (self != NULL)
-		check_own_files(self);
+		check_own_files(cluster, self);
 	else
-		problem(NULL, "state", "run \"paxosctl doctor\" on a member",
-				"does not include this server, whose state is \"%s\"", node_state());
+	{
+		problem(NULL, "state", "does not include this server, whose state is \"%s\"", node_state());
+		if (equal(node_state(), "removed"))
+			suggest(FIX, "to join again",
+					sql_on(NULL, "CALL %spaxos_rejoin()", schema_prefix(NULL)));
+		else
+			suggest(CHECK, "to watch it join", (ShellCommand){NULL, "paxosctl status --watch"});
+	}
 	check_quorum(cluster);
 	for (const Member *m = cluster->members; m < cluster->members + cluster->n_members; m++)
 	{
@@ -371,20 +381,23 @@ command_doctor(void)
 			check_certificates(m);
 		if (m->conn == NULL)
 		{
-			check_reachable(m);
+			check_reachable(cluster, m);
 			continue;
 		}
-		check_alarms(m);
-		check_progress(m);
+		check_alarms(cluster, m);
+		check_progress(cluster, m);
 		check_links(cluster, m);
 		check_settings(cluster, m);
 		check_version(m);
 		if (self != NULL && self->conn != NULL && !m->self)
-			compare_with_self(self, m);
+		{
+			compare_versions(self, m);
+			compare_settings(self, m);
+		}
 	}
 	check_roles(cluster);
 
-	result_add("problems", format("[%s]", contents(&json)));
+	n_problems = finish_problems();
 	if (!options.json && n_problems == 0)
 		printf("No problems found in %d member%s.\n", cluster->n_members,
 			   plural(cluster->n_members));

@@ -13,6 +13,7 @@
 
 #include "files.h"
 #include "report.h"
+#include "server.h"
 
 char *
 read_file(const char *path)
@@ -55,12 +56,45 @@ flush_directory_of(const char *path)
 }
 
 void
+check_replaceable(const char *path)
+{
+	const char *resolved = realpath(path, NULL);
+	const char *directory = directory_of(resolved != NULL ? resolved : path);
+	struct stat file;
+
+	if (access(directory, W_OK) != 0)
+		fail_system("cannot write to directory \"%s\"", directory);
+	if (stat(path, &file) == 0 && !started_by_root() &&
+		(file.st_uid != geteuid() || (file.st_gid != getegid() && !group_member(file.st_gid))))
+		fail(EXIT_ERROR, "It belongs to another user or group, and would lose its owner.",
+			 "Run paxosctl as root.", "cannot change file \"%s\"", path);
+}
+
+/* Root's privileges are used for one call, on a file that this process has just created. */
+static bool
+copy_owner(int fd, const struct stat *from)
+{
+	uid_t user = geteuid();
+	bool copied;
+
+	if (fchown(fd, from->st_uid, from->st_gid) == 0)
+		return true;
+	if (!started_by_root() || seteuid(0) != 0)
+		return false;
+	copied = fchown(fd, from->st_uid, from->st_gid) == 0;
+	if (seteuid(user) != 0)
+		fail_system("could not give up the privileges of root");
+	return copied;
+}
+
+void
 write_file(const char *path, const char *text)
 {
 	char *resolved = realpath(path, NULL); /* a symbolic link stays one */
 	const char *target = resolved != NULL ? resolved : path;
 	const char *temporary = format("%s.paxosctl-new", target);
 	struct stat old;
+	bool exists = stat(target, &old) == 0;
 	mode_t mode = starts_with(path, OWN_DIRECTORY "/") ? 0600 : 0644;
 	FILE *file;
 	int fd;
@@ -69,7 +103,7 @@ write_file(const char *path, const char *text)
 	fd = open(temporary, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, S_IRUSR | S_IWUSR);
 	if (fd < 0 || (file = fdopen(fd, "w")) == NULL)
 		fail_system("could not create file \"%s\"", temporary);
-	if (fchmod(fd, stat(target, &old) == 0 ? old.st_mode & 0777 : mode) != 0 ||
+	if (fchmod(fd, exists ? old.st_mode & 0777 : mode) != 0 || (exists && !copy_owner(fd, &old)) ||
 		fputs(text, file) == EOF || fflush(file) != 0 || fsync(fd) != 0 || fclose(file) != 0)
 		fail_system("could not write file \"%s\"", temporary);
 	if (rename(temporary, target) != 0)

@@ -24,7 +24,13 @@
 /* Returns NULL if the file does not exist. */
 extern char *read_file(const char *path);
 
-/* Atomic and durable.  An existing file keeps its permissions; a new one in OWN_DIRECTORY is private. */
+/* Exits if write_file() would be refused. */
+extern void check_replaceable(const char *path);
+
+/*
+ * Atomic and durable.  An existing file keeps its owner, group and mode.  A new one in OWN_DIRECTORY
+ * is private.
+ */
 extern void write_file(const char *path, const char *text);
 
 extern void remove_file(const char *path);

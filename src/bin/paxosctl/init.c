@@ -106,7 +106,7 @@ command_init(void)
 	self = require_managed_member(read_cluster());
 	result_add("node_id", format("%d", self->id));
 	result_add("name", quote_json(self->name));
-	note("This server is member \"%s\" of the cluster of database \"%s\".", self->name,
-		 p->database);
+	note("This server is %smember \"%s\" of the cluster of database \"%s\".",
+		 formed ? "already " : "", self->name, p->database);
 	note("To add a server, run \"paxosctl invite\" here.");
 }

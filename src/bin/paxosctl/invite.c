@@ -60,6 +60,18 @@ create_step(const void *argument)
 		quote_literal(invitation->terms));
 }
 
+/* With these, the joining server finds out in time that its address is taken. */
+static const char *
+member_digests(const Cluster *cluster, const Token *token)
+{
+	Buffer pairs = {0};
+
+	for (const Member *m = cluster->members; m < cluster->members + cluster->n_members; m++)
+		append_item(&pairs, ", ",
+					format("\"%s\": %d", invitation_digest(token, m->conninfo), m->id));
+	return contents(&pairs);
+}
+
 static void
 invite(const Cluster *cluster, bool voter, const Member *replaced)
 {
@@ -78,8 +90,10 @@ invite(const Cluster *cluster, bool voter, const Member *replaced)
 	invitation.expires =
 		query_value(server.conn, "SELECT date_trunc('second', now()) + $1::interval",
 					PARAMETERS(format("%ld seconds", options.expires)));
-	invitation.terms = format("{\"voter\": %s, \"replaces\": %s}", json_bool(voter),
-							  replaced != NULL ? format("%d", replaced->id) : "null");
+	invitation.terms =
+		format("{\"voter\": %s, \"replaces\": %s, \"members\": {%s}}", json_bool(voter),
+			   replaced != NULL ? format("%d", replaced->id) : "null",
+			   member_digests(cluster, &invitation.token));
 
 	if (query_value(server.conn, "SELECT 1 " EXPIRED_INVITATIONS, NO_PARAMETERS) != NULL)
 		plan_add(drop_expired_step, NULL, "drop the roles of expired invitations");

@@ -14,6 +14,7 @@
 #include "cluster.h"
 #include "commands.h"
 #include "files.h"
+#include "local_tables.h"
 #include "options.h"
 #include "plan.h"
 #include "prepare.h"
@@ -43,11 +44,14 @@ static Preparation preparation;
 static void
 check_state(const char *state)
 {
-	const char *leave = "To drop its consensus tables and leave that cluster, run "
-						"\"SELECT paxos_leave_cluster(force => true)\" here.";
+	const char *leave;
 
 	if (!is_in_cluster(state))
 		return;
+	leave = format("To drop its consensus tables and leave that cluster, run: %s",
+				   psql_command(server_setting("port"), server.database,
+								format("SELECT %s.paxos_leave_cluster(force => true)",
+									   extension_schema(server.conn))));
 	if (!has_fingerprint(read_authority(), &sponsor.token.authority))
 		fail(EXIT_ERROR, "\"paxosctl init\" is for the first server only.", leave,
 			 "this server is already in another cluster");
@@ -94,6 +98,40 @@ name_is_taken(const char *name, int except)
 	return query_value(sponsor.conn,
 					   "SELECT 1 FROM paxos.members WHERE name = $1 AND node_id <> $2",
 					   PARAMETERS(name, format("%d", except))) != NULL;
+}
+
+static void
+check_address_is_free(void)
+{
+	const char *id =
+		member_with_conninfo(&sponsor, node_conninfo(preparation.address, preparation.database));
+	const char *name = query_value(
+		sponsor.conn, "SELECT name FROM paxos.members WHERE node_id = $1 AND node_id <> $2",
+		PARAMETERS(id, format("%d", sponsor.replaces)));
+
+	if (name != NULL)
+		fail(EXIT_ERROR, NULL,
+			 format("Give this server's own address with --address.  If this server replaces that "
+					"member, get a token with \"paxosctl replace %s\".",
+					quote_shell(name)),
+			 "member \"%s\" already has the address %s", name, address_text(preparation.address));
+}
+
+/* Otherwise the node would be added, and then fail to load its snapshot. */
+static void
+check_no_table_is_in_the_way(void)
+{
+	PGresult *tables = tables_in_the_way(server.conn, sponsor.conn);
+	Buffer names = {0};
+
+	for (int i = 0; i < PQntuples(tables); i++)
+		append_item(&names, ", ", field(tables, i, "name"));
+	if (names.length > 0)
+		fail(EXIT_ERROR, format("They are: %s.", names.data),
+			 format(
+				 "Drop them, because this server gets the cluster's tables.  To keep them, run: %s",
+				 psql_command(server_setting("port"), server.database, statement_to_move(tables))),
+			 "this server has tables with the same names as those of the cluster");
 }
 
 /* Has an earlier run got as far as adding this server? */
@@ -157,25 +195,13 @@ add_step(const void *argument)
 	const char *conninfo = node_conninfo(preparation.address, preparation.database);
 	const char *name =
 		options.name != NULL ? options.name : default_member_name(preparation.address);
-	const char *other;
 	PGresult *result;
 
 	connect_as_node(&sponsor);
 	(void) node_state();
 	remove_replaced_if(format("NOT m.connected OR c.conninfo = %s", quote_literal(conninfo)));
+	check_address_is_free();
 
-	other = query_value(
-		sponsor.conn,
-		"SELECT name FROM paxos.members JOIN paxos.member_conninfos() c USING (node_id) "
-		"WHERE c.conninfo = $1",
-		PARAMETERS(conninfo));
-	if (other != NULL)
-		fail(EXIT_ERROR, NULL,
-			 format(
-				 "If this server replaces it, run \"paxosctl remove %s\" on a member, then repeat "
-				 "this command.",
-				 quote_shell(other)),
-			 "member \"%s\" already has the address %s", other, address_text(preparation.address));
 	if (options.name == NULL && name != NULL && name_is_taken(name, 0))
 		name = NULL;
 
@@ -231,6 +257,10 @@ plan_join(const char *state)
 			 "Use --address to give a name or IP address that all members can reach.",
 			 "other machines cannot reach this server at %s", address_text(p->address));
 	added = is_added(state);
+	if (!added)
+		check_address_is_free();
+	if (!is_in_cluster(state) && !options.witness && equal(server.database, p->database))
+		check_no_table_is_in_the_way();
 	if (!added && options.name != NULL &&
 		name_is_taken(options.name, field_is_true(replaced, 0, "connected") ? 0 : sponsor.replaces))
 		fail(EXIT_ERROR, NULL, "Choose another one with --name.",

@@ -10,6 +10,7 @@
 #include "commands.h"
 #include "options.h"
 #include "report.h"
+#include "token.h"
 
 #define MINUTE 60L
 #define HOUR (60 * MINUTE)
@@ -216,7 +217,10 @@ parse_options(int argc, char **argv, const char **given)
 
 	while ((code = getopt_long(argc, argv, letters.data, long_options, NULL)) != -1)
 	{
-		const char *word = argv[optind - 1];
+		const char *word =
+			contains_token(argv[optind - 1])
+				? format("%.*s", (int) strcspn(argv[optind - 1], "=_"), argv[optind - 1])
+				: argv[optind - 1];
 
 		if (code == ':')
 			usage_error(NULL, format("option \"%s\" needs a value", word));
@@ -237,6 +241,34 @@ parse_options(int argc, char **argv, const char **given)
 	}
 }
 
+/* Erases tokens from the process list, which shows the memory that argv points to. */
+static void
+hide_tokens(int argc, char **argv)
+{
+	for (int i = 1; i < argc; i++)
+	{
+		char *visible = argv[i];
+
+		if (!contains_token(visible))
+			continue;
+		argv[i] = format("%s", visible);
+		memset(visible, '*', strlen(visible));
+	}
+}
+
+/* Anywhere but as the argument of "join", a token would end up in a message or a statement. */
+static void
+reject_misplaced_token(int argc, char **argv, const char *command)
+{
+	for (int i = 1; i < argc; i++)
+	{
+		if (contains_token(argv[i]) && !(argv[i] == options.argument && equal(command, "join")))
+			fail(EXIT_USAGE, NULL,
+				 "Run \"paxosctl join\" without the token, and enter it when you are asked for it.",
+				 "a token is not allowed in this place of the command line");
+	}
+}
+
 CommandFunction
 parse_command_line(int argc, char **argv)
 {
@@ -244,14 +276,11 @@ parse_command_line(int argc, char **argv)
 	const Command *command = NULL;
 	const char *name;
 
+	hide_tokens(argc, argv);
 	parse_options(argc, argv, given);
 	name = optind < argc ? argv[optind++] : NULL;
-	if (optind < argc)
-	{
-		/* It may be a token, which must not stay in the process list. */
-		options.argument = format("%s", argv[optind]);
-		memset(argv[optind++], '*', strlen(options.argument));
-	}
+	options.argument = optind < argc ? argv[optind++] : NULL;
+	reject_misplaced_token(argc, argv, name);
 
 	for (int i = 0; i < lengthof(commands); i++)
 	{
@@ -267,8 +296,8 @@ parse_command_line(int argc, char **argv)
 		exit(EXIT_OK);
 	}
 	if (command == NULL)
-		usage_error(NULL, name != NULL ? format("unknown command \"%.20s\"", name)
-									   : "no command specified");
+		usage_error(NULL,
+					name != NULL ? format("unknown command \"%s\"", name) : "no command specified");
 
 	for (int i = 0; i < lengthof(option_table); i++)
 	{

@@ -89,6 +89,10 @@ open_for_preparation(const char *database)
 			 "invalid database name \"%s\"", database);
 	if (options.name != NULL)
 		check_name("member", options.name);
+	if (options.name != NULL && is_number(options.name))
+		fail(EXIT_USAGE, "It would be taken for a node id.",
+			 format("Use a name such as \"db%s\".", options.name), "invalid member name \"%s\"",
+			 options.name);
 
 	open_server(database);
 	require_server_files();
@@ -181,8 +185,9 @@ roles_are_ready(const char *database)
 {
 	return role_exists(NODE_ROLE) && role_exists(INVITED_ROLE) && role_exists("paxos_peer") &&
 		   query_is_true(server.conn,
-						 "SELECT pg_has_role('" NODE_ROLE "', 'paxos_peer', 'USAGE') AND "
-						 "has_database_privilege('" NODE_ROLE "', $1, 'CONNECT')",
+						 "SELECT rolcanlogin AND pg_has_role(oid, 'paxos_peer', 'USAGE') AND "
+						 "has_database_privilege(oid, $1, 'CONNECT') FROM pg_roles "
+						 "WHERE rolname = '" NODE_ROLE "'",
 						 PARAMETERS(database));
 }
 

@@ -90,8 +90,11 @@ wait_until_caught_up(bool voter)
 
 		if (error != NULL && !equal(error, last_error))
 		{
-			last_error = format("%s", error);
 			note("%spaxosctl: warning: %s", terminal ? "\r\033[K" : "", one_line(error));
+			if (last_error == NULL)
+				note("paxosctl: hint: The node keeps trying.  You can interrupt this command, run "
+					 "\"paxosctl doctor\" for the fix, and repeat this command.");
+			last_error = format("%s", error);
 		}
 		if (terminal)
 			draw_bar(row, done);

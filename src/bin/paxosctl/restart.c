@@ -42,8 +42,7 @@ postmaster_file(const char *name)
 	return format("/proc/%ld/%s", strtol(read_file("postmaster.pid"), NULL, 10), name);
 }
 
-/* The server's unit, if it is a service of its own and not part of a login session or a container. */
-static const char *
+const char *
 systemd_unit(void)
 {
 	const char *path = postmaster_file("cgroup");
@@ -88,20 +87,30 @@ pg_ctl_options(void)
 				  quote_shell(format("%s -D %s", trimmed(arguments), quote_shell(directory))));
 }
 
-static Restart
-choose_restart(void)
+const char *
+debian_command(const char *config_file, const char *action)
 {
 	char version[16];
 	char name[64];
 	int end = 0;
 
+	if (config_file != NULL &&
+		sscanf(config_file, "/etc/postgresql/%15[0-9]/%63[A-Za-z0-9_.-]/postgresql.conf%n", version,
+			   name, &end) == 2 &&
+		end > 0 && name[0] != '-')
+		return format("pg_ctlcluster %s %s %s", version, name, action);
+	return NULL;
+}
+
+static Restart
+choose_restart(void)
+{
+	const char *debian = debian_command(server_setting("config_file"), "restart");
+
 	if (options.restart_command != NULL)
 		return (Restart){options.restart_command, true};
-	if (sscanf(server_setting("config_file"),
-			   "/etc/postgresql/%15[0-9]/%63[A-Za-z0-9_.-]/postgresql.conf%n", version, name,
-			   &end) == 2 &&
-		end > 0 && name[0] != '-')
-		return (Restart){format("pg_ctlcluster %s %s restart", version, name), true};
+	if (debian != NULL)
+		return (Restart){debian, true};
 	if (systemd_unit() != NULL)
 		return (Restart){NULL, false};
 	return (Restart){
@@ -111,16 +120,6 @@ choose_restart(void)
 				   NO_PARAMETERS)),
 			   quote_shell(server.data_directory), quote_shell(log_file()), pg_ctl_options()),
 		false};
-}
-
-static bool
-started_by_root(void)
-{
-	uid_t real;
-	uid_t effective;
-	uid_t saved;
-
-	return getresuid(&real, &effective, &saved) == 0 && saved == 0;
 }
 
 static bool

@@ -7,6 +7,15 @@
 
 #include "address.h"
 
+/* The command for "start", "stop" or "restart"; NULL unless the server is one of Debian's clusters. */
+extern const char *debian_command(const char *config_file, const char *action);
+
+/*
+ * This server's unit, if it is a service of its own and not part of a login session or a container.
+ * Needs the data directory.
+ */
+extern const char *systemd_unit(void);
+
 /* Adds the step to the plan.  Without --restart, the step exits and asks the user to do it. */
 extern void plan_restart(void);
 

@@ -20,13 +20,21 @@
 	"FROM aclexplode(coalesce(datacl, acldefault('d', datdba)))) "                                 \
 	"FROM pg_database WHERE datname = current_database()"
 
+#define MISSING_ROLES \
+	"FROM unnest($1::text[]) r WHERE NOT EXISTS (SELECT FROM pg_roles WHERE rolname = r)"
+
 const char *
 missing_roles(PGconn *conn, const char *roles)
 {
+	return query_value(conn, "SELECT string_agg(quote_ident(r), ', ' ORDER BY r) " MISSING_ROLES,
+					   PARAMETERS(roles));
+}
+
+const char *
+statement_to_create_roles(PGconn *conn, const char *roles)
+{
 	return query_value(
-		conn,
-		"SELECT string_agg(quote_ident(r), ', ' ORDER BY r) FROM unnest($1::text[]) r "
-		"WHERE NOT EXISTS (SELECT FROM pg_roles WHERE rolname = r)",
+		conn, "SELECT string_agg(format('CREATE ROLE %I', r), '; ' ORDER BY r) " MISSING_ROLES,
 		PARAMETERS(roles));
 }
 

@@ -17,5 +17,6 @@ extern void plan_role_copy(Sponsor *sponsor);
 
 /* Those of an array that this server lacks, as a list for a message; NULL if it has all. */
 extern const char *missing_roles(PGconn *conn, const char *roles);
+extern const char *statement_to_create_roles(PGconn *conn, const char *roles);
 
 #endif /* PAXOSCTL_ROLES_H */

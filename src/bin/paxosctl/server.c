@@ -5,7 +5,7 @@
  * If root runs the program, it continues as the owner of the data directory.  Files then get the
  * right owner, peer authentication works, and nothing that the server says is acted on with root's
  * privileges.  Root remains the saved user ID, because only root can restart a server that systemd
- * manages (restart.c).
+ * manages (restart.c), and give a rewritten file back to another owner (files.c).
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -94,6 +94,16 @@ leave_root(const char *data_directory)
 	if (initgroups(owner->pw_name, owner->pw_gid) != 0 || setgid(owner->pw_gid) != 0 ||
 		setresuid(owner->pw_uid, owner->pw_uid, 0) != 0 || setenv("HOME", owner->pw_dir, 1) != 0)
 		fail_system("could not switch to user \"%s\"", owner->pw_name);
+}
+
+bool
+started_by_root(void)
+{
+	uid_t real;
+	uid_t effective;
+	uid_t saved;
+
+	return getresuid(&real, &effective, &saved) == 0 && saved == 0;
 }
 
 static const char *

@@ -26,6 +26,8 @@ extern Server server;
 extern void open_server(const char *database);
 extern void open_cluster_database(void);
 
+extern bool started_by_root(void);
+
 /* Replaces the connection. */
 extern void use_database(const char *database);
 

@@ -50,7 +50,9 @@ fetch_authority(const Token *token)
 void
 fail_token_not_accepted(const char *detail)
 {
-	fail(EXIT_BAD_TOKEN, detail, NEW_TOKEN_HINT, "the token has expired or has already been used");
+	fail(EXIT_BAD_TOKEN,
+		 detail != NULL ? detail : "A token admits one server, and by default within one hour.",
+		 NEW_TOKEN_HINT, "the token has expired or has already been used");
 }
 
 /* libpq reads authorities from a file, and a dry run must leave the data directory alone. */
@@ -75,6 +77,10 @@ connect_as_invited(Sponsor *sponsor)
 			   quote_conninfo(path)),
 		&error);
 	remove_file(path);
+
+	/* The user has entered no password, and would be misled by a message about one. */
+	if (sponsor->conn == NULL && strstr(error, "password authentication failed") != NULL)
+		fail_token_not_accepted(NULL);
 
 	/* libpq has no SQLSTATE for a failed login, but a message about the role names it. */
 	if (sponsor->conn == NULL &&
@@ -136,6 +142,20 @@ meet_sponsor(Sponsor *sponsor)
 	sponsor->invited = PQntuples(terms) > 0;
 	sponsor->voter = field_is_true(terms, 0, "voter");
 	sponsor->replaces = (int) field_number(terms, 0, "replaces");
+}
+
+/* An invited server may not read the connection strings, so the terms have their digests. */
+const char *
+member_with_conninfo(const Sponsor *sponsor, const char *conninfo)
+{
+	if (sponsor->as_node)
+		return query_value(sponsor->conn,
+						   "SELECT node_id FROM paxos.member_conninfos() WHERE conninfo = $1",
+						   PARAMETERS(conninfo));
+	return query_value(
+		sponsor->conn,
+		"SELECT shobj_description(to_regrole($1), 'pg_authid')::jsonb->'members'->>$2",
+		PARAMETERS(invitation_role(&sponsor->token), invitation_digest(&sponsor->token, conninfo)));
 }
 
 static const char *

@@ -24,6 +24,9 @@ typedef struct Sponsor
 /* Verifies the member, logs in, and reads the terms.  Changes nothing. */
 extern void meet_sponsor(Sponsor *sponsor);
 
+/* Returns the node id, or NULL.  Before connect_as_node(), it knows only those older than the token. */
+extern const char *member_with_conninfo(const Sponsor *sponsor, const char *conninfo);
+
 /* Uses up the token, and stores the cluster's authority on this server. */
 extern void redeem_token(Sponsor *sponsor);
 

@@ -39,7 +39,7 @@ role(const Member *member)
 	if (equal(member_state(member), "unreachable"))
 		return NULL;
 	if (!member->voter && !equal(member->role, "joining"))
-		return "non-voter";
+		return "learner";
 	return member->witness && equal(member->role, "follower") ? "witness" : member->role;
 }
 
@@ -198,7 +198,7 @@ show_status(void)
 		print_summary(cluster, health);
 	}
 	for (const Member *m = cluster->members; m < cluster->members + cluster->n_members; m++)
-		PQfinish(m->conn);
+		PQfinish(m->session);
 	finish(health);
 }
 

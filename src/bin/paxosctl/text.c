@@ -139,6 +139,12 @@ starts_with(const char *text, const char *prefix)
 }
 
 bool
+is_number(const char *text)
+{
+	return text[0] != '\0' && text[strspn(text, "0123456789")] == '\0';
+}
+
+bool
 ends_with(const char *text, const char *suffix)
 {
 	return text != NULL && strlen(text) >= strlen(suffix) &&

@@ -30,6 +30,7 @@ extern char *trimmed(const char *text);
 extern char *one_line(const char *text);
 extern char *hex(const unsigned char *bytes, size_t length);
 extern const char *plural(long n);
+extern bool is_number(const char *text);
 
 /* False if either is NULL. */
 extern bool equal(const char *a, const char *b);

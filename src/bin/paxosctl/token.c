@@ -20,6 +20,7 @@
 #include <unistd.h>
 
 #include <openssl/evp.h>
+#include <openssl/hmac.h>
 
 #include "files.h"
 #include "options.h"
@@ -27,8 +28,12 @@
 #include "token.h"
 
 #define PREFIX "paxos1_"
+#define ALPHABET "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_"
 #define CHECKSUM_LENGTH 4
 #define MAX_TOKEN_LENGTH 1024
+
+/* The encoding of the fingerprint and the id takes this many characters.  The secret follows. */
+#define PUBLIC_LENGTH 53
 
 static void
 translate(char *text, const char *from, const char *to)
@@ -95,6 +100,14 @@ decode_token(char *text, Token *token)
 	return token->sponsor.host[0] != '\0' && token->database[0] != '\0';
 }
 
+bool
+contains_token(const char *text)
+{
+	const char *start = text != NULL ? strstr(text, PREFIX) : NULL;
+
+	return start != NULL && strspn(start + strlen(PREFIX), ALPHABET) > PUBLIC_LENGTH;
+}
+
 /* A terminal does not echo the token, as with a password. */
 static const char *
 read_standard_input(void)
@@ -126,13 +139,19 @@ read_token(void)
 
 	if (text != NULL && options.token_file != NULL)
 		fail(EXIT_USAGE, NULL, NULL, "cannot specify both a token and --token-file");
-	if (options.token_file != NULL && strstr(options.token_file, PREFIX) != NULL)
-		fail(EXIT_USAGE, NULL, "Omit the option, and enter the token when you are asked for it.",
-			 "--token-file needs the name of a file, not a token");
+	if (contains_token(text))
+		note(
+			"paxosctl: warning: a token on the command line can be recorded by the shell and by sudo\n"
+			"paxosctl: hint: Next time, omit it, and enter it when you are asked for it.");
 	if (options.token_file != NULL && (text = read_file(options.token_file)) == NULL)
 		fail_system("could not open file \"%s\"", options.token_file);
 	if (text == NULL || equal(text, "-"))
 		text = read_standard_input();
+	if (trimmed(text)[0] == '\0')
+		fail(
+			EXIT_BAD_TOKEN, NULL,
+			"Run \"paxosctl invite\" on a member.  Enter the token that it prints, or use --token-file.",
+			"no token was given");
 	if (!decode_token(trimmed(text), &token))
 		fail(EXIT_BAD_TOKEN, NULL,
 			 "Copy the whole line that \"paxosctl invite\" prints.  It begins with \"" PREFIX "\".",
@@ -150,4 +169,15 @@ const char *
 invitation_password(const Token *token)
 {
 	return hex(token->password, sizeof(token->password));
+}
+
+const char *
+invitation_digest(const Token *token, const char *text)
+{
+	unsigned char digest[SHA256_DIGEST_LENGTH];
+
+	if (HMAC(EVP_sha256(), token->password, sizeof(token->password), (const unsigned char *) text,
+			 strlen(text), digest, NULL) == NULL)
+		fail(EXIT_ERROR, NULL, NULL, "could not compute a digest");
+	return hex(digest, sizeof(digest));
 }

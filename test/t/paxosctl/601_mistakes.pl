@@ -27,6 +27,10 @@ ctl_fails($n1, ['status'], 1, qr/has not loaded paxos_ext.*paxosctl init/s, 'sta
 ctl_fails($n1, ['init'], 2, qr/--dbname/, 'no database');
 ctl_fails($n1, [qw(status --restart)], 2, qr/has no option --restart/, 'an option of another command');
 ctl_fails($n1, [ @init, '-D', $n1->{dir} ], 6, qr/could not find a running server/, 'a wrong data directory');
+$n3->stop;
+ctl_fails($n3, \@init, 6, qr/could not find a running server.*Start the server/s, 'a server that is not running');
+ctl_fails($n3, [ @init, '-h', '127.0.0.1', '-p', $n3->{port} ], 6, qr/could not connect.*Check that the server is running/s, 'the same, selected by its port');
+$n3->start;
 ctl_fails($n1, [ @init, '-U', 'web' ], 1, qr/not a superuser/, 'an ordinary role', env => { PGPASSWORD => 'web' });
 ctl_fails($n1, [ @init, '--listen', '127.0.0.1 127.0.0.2' ], 2, qr/cannot listen.*commas/s, 'a list without commas');
 is(paxosctl($n1, [ @init, '--address', 'a b', '--json' ])->{json}{error}{message}, 'invalid address "a b"', 'an error in JSON');
@@ -41,8 +45,8 @@ ctl_fails($n1, [ @init, '--address', '127.0.0.1:' . PaxosCluster::free_port() ],
 ctl_ok($n1, \@init, 'init is repeated');
 is(psql($n1, 'app', 'SHOW shared_preload_libraries'), 'pg_stat_statements, paxos_ext', 'the library that was there stays');
 $before = footprint($n1) . slurp($n1->datadir . '/paxosctl/node.pem');
-ctl_ok($n1, [qw(init -d app)], 'and once more, without the address');
-is(footprint($n1) . slurp($n1->datadir . '/paxosctl/node.pem'), $before, 'which changes nothing');
+like(ctl_ok($n1, [qw(init -d app)], 'and once more, without the address')->{err}, qr/is already member "node1"/, 'which says so');
+is(footprint($n1) . slurp($n1->datadir . '/paxosctl/node.pem'), $before, 'and changes nothing');
 ctl_fails($n1, [ 'init', @here, '-d', 'other' ], 1, qr/database "app" of this server is already in a cluster/, 'init with another database');
 
 # ---- tokens ----
@@ -52,9 +56,13 @@ my $token = invite($n1);
 ctl_fails($n1, \@join, 1, qr/already a member.*has not been used/s, 'join on the wrong server', input => $token);
 $before = footprint($n2);
 ctl_fails($n2, \@join, 7, qr/incomplete or damaged/, 'half a token', input => substr($token, 0, 80));
-unlike(ctl_fails($n2, [ @join, '--token', $token ], 2, qr/name of a file/, 'an option that does not exist')->{err}, qr/paxos1_/, 'does not print the token');
+ctl_fails($n2, \@join, 7, qr/no token was given.*paxosctl invite/s, 'no token');
 PaxosCluster::poll('expiry', sub { psql($n1, 'app', "SELECT now() > '$expiring->{expires}'") eq 't' });
-ctl_fails($n2, \@join, 7, qr/has expired.*paxosctl invite/s, 'an expired token', input => $expiring->{token});
+ctl_fails($n2, \@join, 7, qr/has expired(?!.*password).*paxosctl invite/s, 'an expired token', input => $expiring->{token});
+$n1->stop;
+ctl_fails($n2, \@join, 6, qr/could not connect to the member at 127.0.0.1:$n1->{port}.*refused.*firewall/s, 'a member that cannot be reached', input => $token);
+$n1->start;
+PaxosCluster::poll('the member is back', sub { paxosctl($n1, ['status'])->{code} == 0 });
 ctl_ok($n2, [ @join, '--dry-run', $token ], 'a dry run of join');
 is(footprint($n2), $before, 'none of these has changed anything');
 
@@ -91,8 +99,8 @@ ctl_fails($n3, \@join, 7, qr/already been used/, 'the token stays used', input =
 $token = invite($n1);
 is(psql($n1, 'app', "SELECT count(*) FROM pg_roles WHERE rolname ~ 'invitation'"), 1, 'used and expired invitations are gone');
 ctl_ok($n3, [ @init, '--restart' ], 'init on a server that should join');
-ctl_fails($n3, \@join, 1, qr/already in another cluster.*paxos_leave_cluster/s, 'join explains it', input => $token);
-psql($n3, 'app', 'SELECT paxos_leave_cluster(force => true)');
+my ($leave) = ctl_fails($n3, \@join, 1, qr/already in another cluster.*paxos_leave_cluster/s, 'join explains it', input => $token)->{err} =~ /run: (psql .*)/;
+finish_program(start_program($n3, [ 'sh', '-c', $leave ], env => { PGHOST => '127.0.0.1' }));
 join_cluster($n3, $token, '--witness');
 is(PaxosCluster::poll('status', sub { paxosctl($n1, [qw(status --json)])->{json}{members}[2]{role} =~ /witness/ }), 1, 'the hint works, here for a witness');
 

@@ -90,6 +90,6 @@ psql($n2, 'postgres', 'CREATE ROLE paxos_node; CREATE ROLE web IN ROLE paxos_nod
 ctl_fails($n2, [ 'join', @here, '--replace-tls' ], 1, qr/not safe to use.*"web"/s, 'a role paxos_node that has members', input => $token);
 psql($n2, 'postgres', 'DROP ROLE paxos_node');
 join_cluster($n2, $token, '--replace-tls');
-is(ctl_ok($n2, [qw(status --json)], 'status')->{json}{members}[1]{role}, 'non-voter', 'the token says whether the server votes');
+is(ctl_ok($n2, [qw(status --json)], 'status')->{json}{members}[1]{role}, 'learner', 'the token says whether the server votes');
 
 done_testing;

@@ -25,9 +25,12 @@ $n2->poll_sql('SHOW paxos.election_timeout', '7s');
 $n3->conf('max_connections = 24');
 $n3->restart;
 $c->await_equal;
-my %found = map { ("$_->{member} $_->{check}" => $_->{fix}) } grep { $_->{member} } @{ paxosctl($n1, [qw(doctor --json)])->{json}{problems} };
+my %found = map { ("$_->{member} $_->{check}" => $_->{commands}[0]{command}) } grep { $_->{member} } @{ paxosctl($n1, [qw(doctor --json)])->{json}{problems} };
 like($found{'node2 setting'}, qr/ALTER SYSTEM SET paxos.election_timeout/, 'doctor finds a setting that differs on one node');
 like($found{'node3 max_connections'}, qr/max_connections = 28/, 'and, in the same run, too few connections on another');
+follow_doctor($n1, qr/^node2: has paxos.election_timeout/, 'the command for the setting works');
+follow_doctor($n1, qr/^node3: has max_connections/, 'and those for the connections');
+$c->await_equal;
 
 my $watch = start_program($n1, [qw(paxosctl status --watch --json)]);
 PaxosCluster::poll('a round', sub { slurp("$watch->{files}.out") =~ /"voters_up": 3/ });

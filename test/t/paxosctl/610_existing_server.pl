@@ -33,12 +33,11 @@ is(log_in_with($foreign), 2, "the other server's does not");
 my $token = invite($n1);
 psql($n1, 'app', 'CREATE TABLE seat (id int PRIMARY KEY) USING paxos; INSERT INTO seat VALUES (1)');
 psql($n2, 'app', 'CREATE TABLE seat (id int PRIMARY KEY); INSERT INTO seat VALUES (7)');
-my $run = start_program($n2, [ 'paxosctl', @join ], input => $token);
-PaxosCluster::poll('the warning', sub { slurp("$run->{files}.err") =~ /warning: / || PaxosCluster::process_state($run->{pid}) eq 'Z' });
-psql($n2, 'app', 'ALTER TABLE seat RENAME TO mine; ALTER INDEX seat_pkey RENAME TO mine_pkey');
-$r = finish_program($run);
-like("$r->{code}: $r->{err}", qr/\A0: .*warning: .*"seat" already exists/s, 'join names a table that is in the way, and continues when it is renamed');
-is(psql($n2, 'app', 'TABLE mine; TABLE seat'), "7\n1", 'which has kept its rows');
+my ($move) = ctl_fails($n2, \@join, 1, qr/paxosctl: error: this server has tables with the same names.*public.seat/s, 'join names a table that is in the way', input => $token)->{err} =~ /run: (psql .*)/;
+is(psql($n1, 'app', 'SELECT count(*) FROM paxos.members'), 1, 'before the server is added');
+finish_program(start_program($n2, [ 'sh', '-c', $move ], env => { PGHOST => '127.0.0.1' }));
+join_cluster($n2, $token);
+is(psql($n2, 'app', 'TABLE local_public.seat; TABLE seat'), "7\n1", 'the command in its hint has kept the rows');
 
 # ---- --witness in one run only ----
 

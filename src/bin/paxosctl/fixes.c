@@ -1,0 +1,452 @@
+/*
+ * fixes.c
+ *	  The commands that fix the problems which "doctor" finds.
+ *
+ * A command has the member's own port, paths and names, so that it runs as printed.  A member that
+ * cannot be asked is assumed to be installed like this server.  Whatever a server has said is quoted
+ * for the shell, and no command has a secret.
+ */
+#include <stdlib.h>
+#include <string.h>
+
+#include "files.h"
+#include "fixes.h"
+#include "local_tables.h"
+#include "restart.h"
+#include "server.h"
+
+/* Those that raise the alarm "fsync off" unless they have their default values. */
+#define DURABILITY_SETTINGS                                                            \
+	"{fsync,full_page_writes,data_sync_retry,ignore_invalid_pages,zero_damaged_pages," \
+	"ignore_checksum_failure}"
+
+/* ---- building commands ---- */
+
+static PGconn *
+session_of(const Member *member)
+{
+	return member != NULL && member->session != NULL ? member->session : server.conn;
+}
+
+/* NULL if the query fails, as it may for a role without privileges. */
+static const char *
+ask(const Member *member, const char *sql, Parameters parameters)
+{
+	return field(try_query(session_of(member), sql, parameters), 0, "value");
+}
+
+static const char *
+setting_of(const Member *member, const char *name)
+{
+	return ask(member, "SELECT current_setting($1) AS value", PARAMETERS(name));
+}
+
+const char *
+schema_prefix(const Member *member)
+{
+	const char *schema = extension_schema(session_of(member));
+
+	return schema == NULL || equal(schema, "public") ? "" : format("%s.", schema);
+}
+
+ShellCommand
+sql_on(const Member *member, const char *fmt, ...)
+{
+	const char *port = member != NULL && member->session == NULL && member->conninfo != NULL
+						   ? format("%d", member->address.port)
+						   : setting_of(member, "port");
+	va_list args;
+	const char *statement;
+
+	va_start(args, fmt);
+	statement = vformat(fmt, args);
+	va_end(args);
+	return (ShellCommand){member, psql_command(port, PQdb(session_of(member)), statement)};
+}
+
+/* ALTER SYSTEM takes a value in double quotes too, and those need no escaping in the shell. */
+ShellCommand
+set_on(const Member *member, const char *name, const char *value)
+{
+	ShellCommand command = sql_on(member, "ALTER SYSTEM SET %s = %s", name, quote_name(value));
+
+	command.text = format("%s -c 'SELECT pg_reload_conf()'", command.text);
+	return command;
+}
+
+/* This server's directory is no guess for another one's, because both may be on one machine. */
+static const char *
+data_directory_word(const Member *member)
+{
+	const char *directory = member->session != NULL ? setting_of(member, "data_directory") : NULL;
+
+	return directory != NULL ? quote_shell(directory) : "\"$PGDATA\"";
+}
+
+static const char *
+config_file_of(const Member *member)
+{
+	const char *path = setting_of(member, "config_file");
+
+	return path != NULL ? path : server_setting("config_file");
+}
+
+ShellCommand
+control(const Member *member, const char *action)
+{
+	const char *debian = debian_command(config_file_of(member), action);
+	const char *unit = server.data_directory != NULL ? systemd_unit() : NULL;
+	const char *directory = data_directory_word(member);
+
+	if (debian != NULL)
+		return (ShellCommand){member, debian, true};
+	if (unit != NULL)
+		return (ShellCommand){member, format("systemctl %s %s", action, quote_shell(unit)), true};
+	return (ShellCommand){member,
+						  format("pg_ctl %s -D %s -l %s/server.log", action, directory, directory)};
+}
+
+static bool
+mentions(const char *error, const char *words)
+{
+	return error != NULL && strstr(error, words) != NULL;
+}
+
+/* ---- connections ---- */
+
+static bool
+is_tls_error(const char *error)
+{
+	return mentions(error, "certificate") || mentions(error, "SSL error") ||
+		   mentions(error, "support SSL") || mentions(error, "private key");
+}
+
+/* Has a running server refused the login?  libpq has no SQLSTATE for that. */
+static bool
+is_login_error(const char *error)
+{
+	return is_tls_error(error) || mentions(error, "password") ||
+		   (mentions(error, "FATAL") && !mentions(error, "the database system is") &&
+			!mentions(error, "terminating connection"));
+}
+
+static void
+suggest_no_connection_limit(const Member *member)
+{
+	const char *role = member->conninfo != NULL ? conninfo_value(member->conninfo, "user") : NULL;
+
+	suggest(FIX, NULL,
+			sql_on(member, "ALTER DATABASE %s CONNECTION LIMIT -1%s",
+				   quote_name(PQdb(session_of(member))),
+				   role != NULL ? format("; ALTER ROLE %s CONNECTION LIMIT -1", quote_name(role))
+								: ""));
+}
+
+void
+suggest_for_connection(const Member *from, const Member *to, const char *error)
+{
+	const char *role = to->conninfo != NULL ? conninfo_value(to->conninfo, "user") : NULL;
+
+	if (to->conninfo == NULL)
+		suggest(CHECK, "to see the cause",
+				sql_on(from, "SELECT name, address, error FROM paxos.cluster"));
+	else if (!is_login_error(error))
+		suggest(CHECK, "to test the network",
+				(ShellCommand){from,
+							   format("pg_isready -h %s -p %d",
+									  quote_shell(to->address.host != NULL ? to->address.host : ""),
+									  to->address.port)});
+	else if (mentions(error, "too many connections for"))
+		suggest_no_connection_limit(to);
+	else if (mentions(error, "too many clients") || mentions(error, "connection slots"))
+		suggest(CHECK, "to see who uses the connections",
+				sql_on(to, "SELECT usename, count(*) FROM pg_stat_activity GROUP BY 1"));
+	else if (is_managed(to))
+	{
+		if (is_tls_error(error))
+			suggest(FIX, NULL, (ShellCommand){from, "paxosctl renew"});
+		suggest(
+			FIX, "to restore its certificate, its role and its lines in pg_hba.conf",
+			(ShellCommand){to, format("paxosctl init --dbname %s", quote_shell(server.database))});
+	}
+	else if (mentions(error, "password") && role != NULL)
+		suggest(FIX, "to set the password that is in the other members' password files",
+				sql_on(to, "\\password %s", quote_name(role)));
+	else if (mentions(error, "not permitted to log in") && role != NULL)
+		suggest(FIX, NULL, sql_on(to, "ALTER ROLE %s LOGIN", quote_name(role)));
+	else if (is_tls_error(error))
+		suggest(CHECK, "to see which certificates it uses", sql_on(to, "\\dconfig ssl*"));
+	else
+		suggest(CHECK, "to see which connections it accepts",
+				sql_on(to, "TABLE pg_hba_file_rules"));
+}
+
+static void
+suggest_preloading(const Member *member)
+{
+	const char *libraries = ask(
+		member,
+		"SELECT string_agg(quote_ident(btrim(l, ' \"')), ', ') AS value FROM unnest(string_to_array("
+		"current_setting('shared_preload_libraries'), ',') || 'paxos_ext'::text) l",
+		NO_PARAMETERS);
+
+	/* In a cluster that was set up by hand, the nodes' role may not read the list. */
+	if (libraries != NULL)
+		suggest(FIX, NULL,
+				sql_on(member, "ALTER SYSTEM SET shared_preload_libraries = %s", libraries));
+	else
+		suggest(CHECK, "to see the list that paxos_ext must be added to",
+				sql_on(member, "SHOW shared_preload_libraries"));
+	suggest(FIX, "then", control(member, "restart"));
+}
+
+/* The commands run on this server, unless it is not a member itself. */
+static void
+suggest_replacement(const Cluster *cluster, const Member *member, const char *when)
+{
+	suggest(FIX, when,
+			(ShellCommand){own_member(cluster) != NULL ? own_member(cluster) : cluster->leader,
+						   format("paxosctl %s %s", is_managed(member) ? "replace" : "remove",
+								  quote_shell(member->name))});
+}
+
+void
+suggest_for_unreachable(const Cluster *cluster, const Member *member)
+{
+	if (equal(member->error, NOT_THIS_MEMBER))
+		suggest_replacement(cluster, member, NULL);
+	else if (member->session != NULL && mentions(member->error, "shared_preload_libraries"))
+		suggest_preloading(member);
+	else if (is_login_error(member->error))
+		suggest_for_connection(own_member(cluster), member, member->error);
+	else
+	{
+		suggest(FIX, "if its server is stopped", control(member, "start"));
+		suggest_for_connection(own_member(cluster), member, member->error);
+		if (has_quorum(cluster))
+			suggest_replacement(cluster, member, "if it is lost");
+	}
+}
+
+/* ---- alarms ---- */
+
+static void
+suggest_durable_settings(const Member *member)
+{
+	PGresult *unsafe =
+		try_query(member->conn,
+				  "SELECT name, boot_val FROM pg_settings "
+				  "WHERE name = ANY ('" DURABILITY_SETTINGS "') AND setting <> boot_val",
+				  NO_PARAMETERS);
+
+	for (int i = 0; i < PQntuples(unsafe); i++)
+		suggest(FIX, NULL,
+				sql_on(member, "ALTER SYSTEM SET %s = %s", field(unsafe, i, "name"),
+					   field(unsafe, i, "boot_val")));
+	suggest(FIX, PQntuples(unsafe) > 0 ? "then" : NULL, control(member, "restart"));
+}
+
+static void
+suggest_more_workers(const Member *member)
+{
+	const char *workers = setting_of(member, "max_worker_processes");
+
+	/* A node has four. */
+	if (workers != NULL)
+		suggest(FIX, "if the server log says \"too many background workers\"",
+				sql_on(member, "ALTER SYSTEM SET max_worker_processes = %ld",
+					   strtol(workers, NULL, 10) + 4));
+	suggest(FIX, "then", control(member, "restart"));
+}
+
+static void
+suggest_disk_check(const Member *member)
+{
+	const char *directory = data_directory_word(member);
+
+	suggest(CHECK, "to see which disk is full",
+			(ShellCommand){member, format("df -h %s %s/pg_wal/", directory, directory)});
+}
+
+bool
+suggest_for_local_tables(const Cluster *cluster, const Member *member)
+{
+	for (const Member *m = cluster->members; m < cluster->members + cluster->n_members; m++)
+	{
+		PGresult *tables =
+			m != member && m->conn != NULL ? tables_in_the_way(member->conn, m->conn) : NULL;
+
+		if (PQntuples(tables) > 0)
+		{
+			suggest(FIX, "to move the local tables that are in the way",
+					sql_on(member, "%s", statement_to_move(tables)));
+			return true;
+		}
+	}
+	return false;
+}
+
+static void
+suggest_for_stuck(const Cluster *cluster, const Member *member, const char *why)
+{
+	if (suggest_for_local_tables(cluster, member))
+		return;
+	if (starts_with(why, "waiting for node"))
+		suggest(FIX, "if that node cannot be brought back",
+				sql_on(member,
+					   "SELECT %spaxos_fail_command(stuck_slot) FROM paxos.status WHERE stuck",
+					   schema_prefix(member)));
+	else
+		suggest(FIX, "if it stays stuck when the other problems are fixed",
+				sql_on(member, "SELECT %spaxos_resync()", schema_prefix(member)));
+}
+
+static void
+suggest_for_logins(const Cluster *cluster, const Member *member)
+{
+	PGresult *errors =
+		try_query(member->conn, "SELECT node_id, last_error FROM paxos.members WHERE NOT connected",
+				  NO_PARAMETERS);
+	bool found = false;
+
+	for (int i = 0; i < PQntuples(errors); i++)
+	{
+		const Member *to = member_with_id(cluster, (int) field_number(errors, i, "node_id"));
+
+		if (to == NULL || !is_login_error(field(errors, i, "last_error")))
+			continue;
+		suggest_for_connection(member, to, field(errors, i, "last_error"));
+		found = true;
+	}
+	if (!found)
+		suggest(CHECK, "to see the cause",
+				sql_on(member, "SELECT name, last_error FROM paxos.members"));
+}
+
+void
+suggest_for_alarm(const Cluster *cluster, const Member *member, int row)
+{
+	const char *alarm = field(member->alarms, row, "alarm");
+	const char *schema = schema_prefix(member);
+
+	if (equal(alarm, "amnesia"))
+		suggest(FIX, "to drop its consensus tables and load them from another member",
+				sql_on(member, "CALL %spaxos_rejoin()", schema));
+	else if (equal(alarm, "divergence"))
+		suggest(FIX, "to replace its consensus tables with those of another member",
+				sql_on(member, "SELECT %spaxos_resync()", schema));
+	else if (equal(alarm, "library changed") || equal(alarm, "time zones changed"))
+		suggest(FIX, NULL, sql_on(member, "CALL %spaxos_rebuild_text()", schema));
+	else if (equal(alarm, "fsync off"))
+		suggest_durable_settings(member);
+	else if (equal(alarm, "no learner") || equal(alarm, "no proposer") || equal(alarm, "no keeper"))
+		suggest_more_workers(member);
+	else if (equal(alarm, "kept out"))
+		suggest_no_connection_limit(member);
+	else if (equal(alarm, "stuck"))
+		suggest_for_stuck(cluster, member, field(member->alarms, row, "detail"));
+	else if (equal(alarm, "login failed"))
+		suggest_for_logins(cluster, member);
+	else if (equal(alarm, "twin"))
+		suggest(FIX, "only if this server is the copy, and otherwise on the copy instead",
+				control(member, "stop"));
+	else if (equal(alarm, "command failed"))
+		suggest(FIX, "to clear the alarm before it ends after a day", control(member, "restart"));
+	else if (equal(alarm, "changes held"))
+	{
+		suggest(CHECK, "to find the subscription", sql_on(member, "TABLE paxos.subscriptions"));
+		suggest(FIX, "to keep its changes without a limit",
+				set_on(member, "paxos.change_hold_size", "0"));
+	}
+	else if (equal(alarm, "log not written"))
+		suggest_disk_check(member);
+	else if (equal(alarm, "corrupt value"))
+		suggest(CHECK, "to look for errors of the disk and the memory",
+				(ShellCommand){member, "dmesg --level=emerg,alert,crit,err", true});
+	else if (equal(alarm, "definition not portable"))
+		suggest(CHECK, "to see what must be dropped or redefined",
+				sql_on(member, "TABLE paxos.unportable_definitions"));
+	else
+		suggest(CHECK, "to see its hint", sql_on(member, "SELECT alarm, hint FROM paxos.alarms"));
+}
+
+/* ---- members and the cluster ---- */
+
+void
+suggest_for_state(const Member *member)
+{
+	if (equal(member_state(member), "removed"))
+		suggest(FIX, "to join again",
+				sql_on(member, "CALL %spaxos_rejoin()", schema_prefix(member)));
+	else
+		suggest(CHECK, "to watch its progress", (ShellCommand){member, "paxosctl status --watch"});
+}
+
+void
+suggest_for_missing_voters(const Cluster *cluster)
+{
+	for (const Member *m = cluster->members; m < cluster->members + cluster->n_members; m++)
+	{
+		if (!m->voter || member_is_up(m))
+			continue;
+		if (m->conn == NULL && m->status != NULL)
+			suggest(CHECK, "to see its problems", (ShellCommand){m, "paxosctl doctor", true});
+		else if (m->conn == NULL)
+			suggest_for_unreachable(cluster, m);
+		else if (PQntuples(m->alarms) == 0)
+			suggest_for_state(m);
+		for (int i = 0; m->conn != NULL && i < PQntuples(m->alarms); i++)
+			suggest_for_alarm(cluster, m, i);
+	}
+}
+
+void
+suggest_for_authority(const Cluster *cluster, const Member *self)
+{
+	const Member *source = NULL;
+	const char *directory;
+
+	for (const Member *m = cluster->members; m < cluster->members + cluster->n_members; m++)
+	{
+		if (!m->self && is_managed(m) && (source == NULL || (m->connected && !source->connected)))
+			source = m;
+	}
+	if (source == NULL)
+	{
+		suggest(CHECK, "to see which files must be restored from a backup",
+				(ShellCommand){self, format("ls -l %s/" OWN_DIRECTORY, data_directory_word(self))});
+		return;
+	}
+	directory = setting_of(source, "data_directory");
+	suggest(
+		FIX, NULL,
+		(ShellCommand){
+			self, format("ssh -- %s %s | tar -x -C %s", quote_shell(source->address.host),
+						 quote_shell(format(
+							 "tar -c -C %s " AUTHORITY_CERTIFICATE_FILE " " AUTHORITY_KEY_FILE,
+							 quote_shell(directory != NULL ? directory : server.data_directory))),
+						 data_directory_word(self))});
+}
+
+void
+suggest_installation(const Member *member, const char *version)
+{
+	long major = strtol(field(member->status, 0, "server_version"), NULL, 10);
+
+	if (debian_command(config_file_of(member), "restart") != NULL)
+		suggest(FIX, "in the directory with the package",
+				(ShellCommand){member,
+							   format("apt-get install ./postgresql-%ld-paxos-ext_%s*.deb", major,
+									  quote_shell(version)),
+							   true});
+	else
+		suggest(FIX, format("in the sources of paxos_ext %s", version),
+				(ShellCommand){member, "make install", true});
+}
+
+void
+suggest_update(const Member *member)
+{
+	suggest(FIX, "unless it has been restarted since the installation", control(member, "restart"));
+	suggest(FIX, "then", sql_on(member, "ALTER EXTENSION paxos_ext UPDATE"));
+}
