@@ -71,14 +71,34 @@ for my $metric (grep { !/$passing/ } sort keys %type)
 
 # ---- faults --------------------------------------------------------------------------------------------------------------
 sub alerts { my ($like, $name) = @_; my $now; PaxosCluster::poll($name, sub { $now = $p->firing; $now =~ $like }); pass("$name: $now"); return }
-alerts(qr/^(?!.*(Away|NoWrites|Alarm))/, 'all is well');
+
+# The instances for which the dashboard's panel shows 1.
+sub panel
+{
+	my ($title, @nodes) = @_;
+	my ($query) = map { $_->[1] =~ s/\$job\b/paxos/gr } grep { $_->[0] eq $title } @queries;
+	my $expected = join ' ', sort map { "db$_->{number}" } @nodes;
+	PaxosCluster::poll("$title: $expected",
+		sub { join(' ', sort map { $_->{metric}{instance} } grep { $_->{value}[1] == 1 } @{ $p->query($query) }) eq $expected });
+	return pass("the panel \"$title\" shows: $expected");
+}
+
+alerts(qr/^(?!.*(Away|NoWrites|Alarm|Unreachable|Tolerated|Login))/, 'all is well');
+panel($_) for 'Unreachable members', 'No further failure tolerated', 'Failed logins';
 $other->kill9;
+alerts(qr/^(?!.*(Alarm|Login)).*\bPaxosMemberUnreachable\b.*\bPaxosNoFailureTolerated\b/, 'the survivors of a node raise their alarms');
+panel($_, $leader, $n) for 'Unreachable members', 'No further failure tolerated';
 alerts(qr/\bPaxosMemberAway\b/, 'a node is killed');
 is(scalar(@{ $p->query('paxos_can_write == 1') }), 2, '... and two take writes');
 $n->kill9;
 alerts(qr/\bPaxosNoWrites\b/, 'the majority is lost');
+$leader->sql('ALTER ROLE node NOLOGIN');
+$leader->sql("SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE usename = 'node'");    # its connections to itself
 $_->start for $n, $other;
-alerts(qr/^(?!.*(Away|NoWrites))/, 'they are back');
+alerts(qr/\bPaxosLoginFailed\b/, 'they return, and cannot log in to the third');
+panel('Failed logins', $c->nodes);
+$leader->sql('ALTER ROLE node LOGIN');
+alerts(qr/^(?!.*(Away|NoWrites|Unreachable|Tolerated|Login))/, 'they are back');
 $other->conf('paxos.allow_fsync_off = off');
 $other->reload;
 alerts(qr/\bPaxosAlarm\b/, 'a node is fenced');
