@@ -32,6 +32,7 @@
 #include "base/require.h"
 #include "base/settings.h"
 #include "base/shmem.h"
+#include "base/version.h"
 #include "core/px_table.h"
 #include "locks/manager.h"
 #include "locks/transaction.h"
@@ -438,6 +439,18 @@ lock_rows(const PaxosRowLocks *wanted, uint8 modes, Wait wait)
 	return request(wanted, wanted->locks + 1 - n_intents, n_intents + wanted->n, wait);
 }
 
+/* A leader that runs release 1.1 appoints no lock manager. */
+static void
+require_support(void)
+{
+	static bool supported = false;
+
+	paxos_require_member();
+	if (!supported)
+		paxos_version_require(PAXOS_VERSION_1_2, "cluster-wide row locks");
+	supported = true;
+}
+
 bool
 paxos_row_locks_acquire(PaxosRowLocks *wanted, LockWaitPolicy policy)
 {
@@ -446,7 +459,7 @@ paxos_row_locks_acquire(PaxosRowLocks *wanted, LockWaitPolicy policy)
 	uint8 modes = 0;
 
 	if (n_held == 0 && (wanted->n > 0 || wanted->table_modes != 0))
-		paxos_require_member();
+		require_support();
 	if (missing(px_key_any(wanted->table_id), PX_LOCK_TABLE, wanted->table_modes) != 0)
 		(void) lock_table(wanted, PX_LOCK_TABLE, wanted->table_modes, WAIT_UNTIL_GRANTED);
 	if (wanted->n == 0)
