@@ -300,6 +300,7 @@ tuple_lock(Relation rel, ItemPointer tid, Snapshot snapshot, TupleTableSlot *row
 		   LockTupleMode mode, LockWaitPolicy policy, uint8 flags, TM_FailureData *failure)
 {
 	int mark = paxos_row_locks_mark();
+	ItemPointerData previous = *tid;
 	bool traversed = false;
 	TM_Result result;
 
@@ -315,12 +316,20 @@ tuple_lock(Relation rel, ItemPointer tid, Snapshot snapshot, TupleTableSlot *row
 			lock_stored_row(rel, tid, OPERATION_LOCK, mode, NULL, policy)
 				? heap->tuple_lock(rel, tid, snapshot, row, cid, mode, policy, of_version, failure)
 				: TM_WouldBlock;
+
+		/* All further versions are this transaction's.  The executor asks which command made the last. */
+		if (result == TM_SelfModified && traversed)
+		{
+			*tid = previous;
+			return heap->tuple_lock(rel, tid, snapshot, row, cid, mode, policy, flags, failure);
+		}
 		if (result != TM_Updated || (flags & TUPLE_LOCK_FLAG_FIND_LAST_VERSION) == 0)
 			break;
 
 		/* The heap raises the error. */
 		if (ItemPointerIndicatesMovedPartitions(&failure->ctid))
 			return heap->tuple_lock(rel, tid, snapshot, row, cid, mode, policy, flags, failure);
+		previous = *tid;
 		*tid = failure->ctid;
 		traversed = true;
 		CHECK_FOR_INTERRUPTS();
