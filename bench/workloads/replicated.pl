@@ -184,8 +184,8 @@ my @parts = (
 		heading("A round trip of $RTT_MS ms between the nodes");
 		for ([ leader => 1 ], [ follower => 1 ], [ all => 3 ])
 		{
-			compare(\@far, 1, 'update and read one row', $update, @$_);
-			compare(\@far, 1, 'INSERT with a serial key', $insert, @$_);
+			compare(\@far, 3, 'update and read one row', $update, @$_);
+			compare(\@far, 3, 'INSERT with a serial key', $insert, @$_);
 		}
 	});
 
