@@ -240,10 +240,12 @@ paxos_wait_event(uint32 *cache, const char *name)
 #define PaxosPermission RTEPermissionInfo
 #define PAXOS_PERMISSIONS_ARGUMENTS List *range_table, List *permissions, bool report
 #define PAXOS_PERMISSIONS_PASSED range_table, permissions, report
+#define PAXOS_PERMISSIONS_RANGE_TABLE range_table
 #else
 #define PaxosPermission RangeTblEntry
 #define PAXOS_PERMISSIONS_ARGUMENTS List *permissions, bool report
 #define PAXOS_PERMISSIONS_PASSED permissions, report
+#define PAXOS_PERMISSIONS_RANGE_TABLE permissions
 #endif
 
 /* From 18 on, a query refers to its grouping expressions through a range table entry. */

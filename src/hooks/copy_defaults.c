@@ -48,6 +48,8 @@ typedef struct Copy
 	Node *condition; /* the raw WHERE clause */
 	const char *query_string;
 	QueryEnvironment *query_env;
+	Oid user;
+	struct Copy *outer;
 
 	bool checked; /* DoCopy() has checked the privileges */
 	Relation rel; /* if we have loaded the rows */
@@ -205,6 +207,31 @@ leave_nothing_to_copy(Copy *copy, Relation rel)
 	paxos_builtin_is_replaced = true;
 }
 
+/* The rest of DoCopy() prepares expressions again, which can call users' functions. */
+static void
+refuse_insert_without_triggers(const List *permissions)
+{
+	ListCell *lc;
+
+	for (const Copy *copy = running; copy != NULL; copy = copy->outer)
+	{
+		if (copy->rel == NULL)
+			continue;
+		foreach (lc, permissions)
+		{
+			const PaxosPermission *p = lfirst(lc);
+
+			if ((p->requiredPerms & ACL_INSERT) != 0 && p->relid == RelationGetRelid(copy->rel))
+				ereport(ERROR,
+						(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+						 errmsg("cannot insert into table \"%s\" while COPY into it is ending",
+								RelationGetRelationName(copy->rel)),
+						 errdetail("The table's statement triggers would not fire."),
+						 errhint("Do not change tables in a function that is marked IMMUTABLE.")));
+		}
+	}
+}
+
 /* ---- hooks ---- */
 
 /* DoCopy() has locked the table, so the sequence of a column keeps its mode. */
@@ -227,6 +254,17 @@ take_over(Copy *copy, const PaxosPermission *checked)
 	leave_nothing_to_copy(copy, rel);
 }
 
+/*
+ * DoCopy() first evaluates constant parts of the condition, which can run an INSERT, even as another user.  The
+ * range table of a plan tells that apart: it also has the source of the rows.
+ */
+static bool
+is_check_of_copy(const List *range_table)
+{
+	return running != NULL && !running->checked && list_length(range_table) == 1 &&
+		   GetUserId() == running->user;
+}
+
 static bool
 check_permissions(PAXOS_PERMISSIONS_ARGUMENTS)
 {
@@ -234,7 +272,8 @@ check_permissions(PAXOS_PERMISSIONS_ARGUMENTS)
 
 	if (previous_check != NULL && !previous_check(PAXOS_PERMISSIONS_PASSED))
 		return false;
-	if (running == NULL || running->checked || list_length(permissions) != 1 || XactReadOnly)
+	refuse_insert_without_triggers(permissions);
+	if (!is_check_of_copy(PAXOS_PERMISSIONS_RANGE_TABLE) || permissions == NIL || XactReadOnly)
 		return true;
 	first = linitial(permissions);
 	if ((first->requiredPerms & ACL_INSERT) != 0 &&
@@ -249,7 +288,6 @@ utility(PlannedStmt *pstmt, const char *query_string, bool read_only_tree,
 		DestReceiver *dest, QueryCompletion *qc)
 {
 	Node *stmt = pstmt->utilityStmt;
-	Copy *outer = running;
 	PlannedStmt *writable;
 	QueryCompletion rest;
 	Copy *copy;
@@ -264,7 +302,9 @@ utility(PlannedStmt *pstmt, const char *query_string, bool read_only_tree,
 	*copy = (Copy){.stmt = (CopyStmt *) writable->utilityStmt,
 				   .condition = copyObject(((CopyStmt *) stmt)->whereClause),
 				   .query_string = query_string,
-				   .query_env = query_env};
+				   .query_env = query_env,
+				   .user = GetUserId(),
+				   .outer = running};
 	InitializeQueryCompletion(&rest);
 	running = copy;
 	PG_TRY();
@@ -273,7 +313,7 @@ utility(PlannedStmt *pstmt, const char *query_string, bool read_only_tree,
 	}
 	PG_FINALLY();
 	{
-		running = outer;
+		running = copy->outer;
 		paxos_builtin_is_replaced = false;
 		if (copy->rel != NULL)
 			set_statement_triggers(copy->rel, copy->before_statement, copy->after_statement);
