@@ -86,6 +86,10 @@ static ExecutorFinish_hook_type previous_finish = NULL;
 
 static const QueryDesc *replaced = NULL; /* has not run itself, for its attempts have */
 
+/* The attempt whose executor is starting, and the hooks that are set aside for it. */
+static const QueryDesc *starting = NULL;
+static ExecutorCheckPerms_hook_type permission_hooks = NULL;
+
 /* ------------------------------------------------------------------
  * Which statements
  * ------------------------------------------------------------------
@@ -166,23 +170,31 @@ is_learners_cancellation(const ErrorData *error)
 		   paxos_doomed_canceled();
 }
 
-/*
- * Who may do what has been looked at when the statement was started, with all hooks: those who write
- * that down (pgaudit) have it once.
- */
+/* Skips the hooks for the attempt only.  Starting its executor can run users' functions, whose queries need them. */
+static bool
+skip_permission_hooks(PAXOS_PERMISSIONS_ARGUMENTS)
+{
+	if (PAXOS_PERMISSIONS_RANGE_TABLE != starting->plannedstmt->rtable)
+		return permission_hooks == NULL || permission_hooks(PAXOS_PERMISSIONS_PASSED);
+	ExecutorCheckPerms_hook = permission_hooks;
+	return true;
+}
+
+/* The permission hooks have seen the statement when it was started, and an auditor should log it once. */
 static void
 start(QueryDesc *query)
 {
-	ExecutorCheckPerms_hook_type check = ExecutorCheckPerms_hook;
-
-	ExecutorCheckPerms_hook = NULL;
+	starting = query;
+	permission_hooks = ExecutorCheckPerms_hook;
+	ExecutorCheckPerms_hook = skip_permission_hooks;
 	PG_TRY();
 	{
 		ExecutorStart(query, 0);
 	}
 	PG_FINALLY();
 	{
-		ExecutorCheckPerms_hook = check;
+		if (ExecutorCheckPerms_hook == skip_permission_hooks)
+			ExecutorCheckPerms_hook = permission_hooks;
 	}
 	PG_END_TRY();
 }
