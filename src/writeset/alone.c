@@ -39,6 +39,12 @@ static bool utility_runs_plan = false;
 static ResourceOwner utility_owner = NULL;
 static bool utility_extended = false; /* it came by the extended protocol */
 
+/*
+ * It can also call functions outside of any plan, as for the arguments of EXECUTE.  SPI and SQL functions
+ * push an error context for their queries, which tells those from the utility statement's own plan.
+ */
+static const ErrorContextCallback *utility_context = NULL;
+
 static const PlannedStmt *adopted = NULL;
 
 void
@@ -137,6 +143,7 @@ count_utility(PlannedStmt *pstmt, const char *query_string, bool read_only_tree,
 		utility_runs_plan = context == PROCESS_UTILITY_TOPLEVEL &&
 							(IsA(parse, ExecuteStmt) || IsA(parse, ExplainStmt));
 		utility_owner = CurrentResourceOwner;
+		utility_context = error_context_stack;
 		utility_extended = ActivePortal != NULL && ActivePortal->visible;
 	}
 	utility_depth++;
@@ -213,7 +220,7 @@ paxos_stands_alone(PlannedStmt *plan, int depth)
 	}
 	else
 	{
-		if (utility_depth > 1 || !utility_runs_plan)
+		if (utility_depth > 1 || !utility_runs_plan || error_context_stack != utility_context)
 			return false;
 		extended = utility_extended;
 	}

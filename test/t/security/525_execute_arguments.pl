@@ -1,0 +1,27 @@
+# A statement in a function that computes an argument of EXECUTE is not an autocommit statement (src/writeset/alone.c).
+# Otherwise a caller could keep the first half of a SECURITY DEFINER function that fails.
+use strict;
+use warnings;
+use PaxosCluster;
+use Test::More;
+
+my $c = PaxosCluster->new(nodes => 1);
+my $n = $c->node(1);
+$n->sql($_) for 'CREATE ROLE app LOGIN', 'CREATE TABLE account (id int PRIMARY KEY, credit int) USING paxos',
+  'INSERT INTO account VALUES (1, 0)', <<'END';
+CREATE FUNCTION buy_credit() RETURNS int SECURITY DEFINER SET search_path = public, pg_temp LANGUAGE plpgsql AS $$
+BEGIN
+	UPDATE account SET credit = credit + 1 WHERE id = 1;
+	RAISE 'payment declined';
+END $$
+END
+
+my $session = $n->session(user => 'app');
+$session->query('PREPARE echo(int) AS SELECT $1');
+for my $statement ('SELECT buy_credit()', 'EXECUTE echo(buy_credit())', 'EXPLAIN EXECUTE echo(buy_credit())')
+{
+	like($session->query($statement), qr/payment declined/, "$statement fails");
+	is($n->sql_after_barrier('SELECT credit FROM account'), 0, 'and its update is rolled back');
+}
+
+done_testing;
