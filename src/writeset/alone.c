@@ -17,6 +17,7 @@
 #include "miscadmin.h"
 #include "optimizer/planner.h"
 #include "tcop/pquery.h"
+#include "tcop/tcopprot.h"
 #include "tcop/utility.h"
 #include "utils/portal.h"
 #include "utils/resowner.h"
@@ -200,6 +201,17 @@ is_plan_of_portal(const PlannedStmt *plan)
 }
 
 /*
+ * A function that runs outside of any plan, as a deferred trigger does, can open a cursor.  Only the text tells
+ * its portal from one of the extended protocol.  Those of the simple protocol are invisible.
+ */
+static bool
+is_portal_of_client(void)
+{
+	return !ActivePortal->visible || (debug_query_string != NULL &&
+									  strcmp(ActivePortal->sourceText, debug_query_string) == 0);
+}
+
+/*
  * The statement the client sent, or EXECUTE or EXPLAIN of it: not one in a
  * function, trigger, procedure or DO block, which could fail and roll back after
  * it.  A portal of its own is not enough: a function's cursor has one.
@@ -214,7 +226,7 @@ paxos_stands_alone(PlannedStmt *plan, int depth)
 		return false;
 	if (utility_depth == 0)
 	{
-		if (plan != adopted && !is_plan_of_portal(plan))
+		if ((plan != adopted && !is_plan_of_portal(plan)) || !is_portal_of_client())
 			return false;
 		extended = ActivePortal->visible;
 	}

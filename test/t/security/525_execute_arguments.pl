@@ -1,4 +1,4 @@
-# A statement in a function that computes an argument of EXECUTE is not an autocommit statement (src/writeset/alone.c).
+# A statement in a function that computes an argument of EXECUTE, or in a deferred trigger, is not an autocommit statement (src/writeset/alone.c).
 # Otherwise a caller could keep the first half of a SECURITY DEFINER function that fails.
 use strict;
 use warnings;
@@ -23,5 +23,24 @@ for my $statement ('SELECT buy_credit()', 'EXECUTE echo(buy_credit())', 'EXPLAIN
 	like($session->query($statement), qr/payment declined/, "$statement fails");
 	is($n->sql_after_barrier('SELECT credit FROM account'), 0, 'and its update is rolled back');
 }
+
+# A cursor of a function has a portal, like a statement of the client.
+$n->sql(<<'END');
+CREATE FUNCTION buy_in_loop() RETURNS int SECURITY DEFINER SET search_path = public, pg_temp LANGUAGE plpgsql AS $$
+DECLARE
+	total int;
+BEGIN
+	FOR total IN UPDATE account SET credit = credit + 1 WHERE id = 1 RETURNING credit LOOP
+		RAISE 'payment declined';
+	END LOOP;
+END $$
+END
+$session->query(<<'END');
+CREATE TEMP TABLE bait (n int);
+CREATE FUNCTION pg_temp.buy() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN new.n := public.buy_in_loop(); END';
+CREATE CONSTRAINT TRIGGER buy AFTER INSERT ON bait INITIALLY DEFERRED FOR EACH ROW EXECUTE FUNCTION pg_temp.buy();
+END
+like($session->query('INSERT INTO bait VALUES (1)'), qr/payment declined/, 'a deferred trigger fails');
+is($n->sql_after_barrier('SELECT credit FROM account'), 0, 'and its update is rolled back');
 
 done_testing;
