@@ -94,12 +94,15 @@ typedef struct Constraint PaxosAlterConstraint;
 /* For a COPY FROM that is started outside of DoCopy(): its privileges, and the entries of defexprs. */
 #if PG_VERSION_NUM >= 160000
 #define PaxosPermissionOf(item) ((item)->p_perminfo)
+#define PaxosCheckPermissions(pstate) \
+	ExecCheckPermissions((pstate)->p_rtable, (pstate)->p_rteperminfos, true)
 #define PaxosCopyDefaults(state) RelationGetNumberOfAttributes((state)->rel)
 #define PaxosCopyHasDefault(state, i)                                   \
 	(!TupleDescAttr(RelationGetDescr((state)->rel), i)->attisdropped && \
 	 (state)->defexprs[i] != NULL)
 #else
 #define PaxosPermissionOf(item) ((item)->p_rte)
+#define PaxosCheckPermissions(pstate) ExecCheckRTPerms((pstate)->p_rtable, true)
 #define PaxosCopyDefaults(state) ((state)->num_defaults)
 #define PaxosCopyHasDefault(state, i) true
 #endif

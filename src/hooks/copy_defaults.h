@@ -5,7 +5,12 @@
 #ifndef PAXOS_HOOKS_COPY_DEFAULTS_H
 #define PAXOS_HOOKS_COPY_DEFAULTS_H
 
-/* Before all other utility hooks of the extension, so that it runs inside of them. */
-extern void paxos_copy_defaults_install_hooks(void);
+#include "nodes/parsenodes.h"
+#include "tcop/cmdtag.h"
+#include "utils/queryenvironment.h"
+
+/* Executes such a statement.  Returns false for any other, and for one that PostgreSQL will reject. */
+extern bool paxos_copy_with_sequences(const CopyStmt *stmt, const char *query_string,
+									  QueryEnvironment *query_env, QueryCompletion *qc);
 
 #endif /* PAXOS_HOOKS_COPY_DEFAULTS_H */

@@ -307,6 +307,12 @@ utility(PlannedStmt *pstmt, const char *query_string, bool read_only_tree,
 	List *tables = NIL;
 	bool may_draw = !IsA(stmt, TransactionStmt);
 
+	if (IsA(stmt, CopyStmt) &&
+		paxos_copy_with_sequences((CopyStmt *) stmt, query_string, query_env, qc))
+	{
+		refuse_unreplaced_calls();
+		return;
+	}
 	if (IsA(stmt, DiscardStmt) && (((DiscardStmt *) stmt)->target == DISCARD_SEQUENCES ||
 								   ((DiscardStmt *) stmt)->target == DISCARD_ALL))
 		paxos_ordered_discard();
@@ -334,7 +340,6 @@ utility(PlannedStmt *pstmt, const char *query_string, bool read_only_tree,
 void
 paxos_sequence_install_hooks(void)
 {
-	paxos_copy_defaults_install_hooks();
 	previous_utility = ProcessUtility_hook ? ProcessUtility_hook : standard_ProcessUtility;
 	ProcessUtility_hook = utility;
 	previous_start = ExecutorStart_hook ? ExecutorStart_hook : standard_ExecutorStart;

@@ -1,6 +1,5 @@
-# COPY evaluates constant parts of its condition before it checks privileges.  An INSERT that runs there must not be
-# mistaken for that check, which is where the rows are loaded (src/hooks/copy_defaults.c).  From PostgreSQL 16 on, both
-# ask for the same permissions.
+# A COPY that the extension executes itself (src/hooks/copy_defaults.c) checks privileges, and functions in its
+# condition gain none.
 use strict;
 use warnings;
 use PaxosCluster;
@@ -33,8 +32,7 @@ $output = $session->query("${copy}SELECT 1");
 is(join(', ', $output =~ /the condition ran as (\w+)/g), 'app', 'with the privilege, the condition runs as the role');
 is($n->sql(q{SELECT count(*) FROM visit WHERE page = 'forged'}), 1, 'and the row is copied');
 
-# When the rows are loaded, the condition is prepared once more, with the table's statement triggers hidden.  That
-# evaluates constant parts of a domain's constraints, if they have been invalidated.
+# Preparing the condition evaluates constant parts of a domain's constraints.
 $n->sql($_) for q{CREATE FUNCTION audit() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN RAISE WARNING 'audited'; RETURN NULL; END $$},
   'CREATE TRIGGER audit BEFORE INSERT ON visit EXECUTE FUNCTION audit()';
 $session->query(<<'END');
@@ -54,6 +52,8 @@ $output = $session->query("COPY visit (page) FROM STDIN WHERE page::pg_temp.chec
 my $events = join(' ', $output =~ /WARNING: .*(inserting|audited|inserted)/g);
 like($events, qr/inserting audited inserted/, 'a constraint of a domain in the condition can insert');
 unlike($events, qr/inserting inserted/, 'but never without the statement triggers');
-like($output, qr/0A000: cannot insert into table "visit"/, 'that INSERT is refused');
+
+$n->sql("COPY visit (page) FROM STDIN WHERE id = currval('visit_id_seq');\nlast\n\\.\n");
+is($n->sql(q{SELECT count(*) FROM visit WHERE page = 'last'}), 1, 'the condition can use the sequence');
 
 done_testing;
