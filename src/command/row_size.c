@@ -28,6 +28,9 @@
  */
 #define STORED_PER_TEXT_BYTE 8
 
+/* A value that is stored in its row has no more, even if it is compressed. */
+#define MAX_INLINE_BYTES ((Size) BLCKSZ * 512)
+
 /* Is a value of this type sent as the bytes that it consists of? */
 static bool
 is_sent_as_stored(Oid type)
@@ -111,9 +114,19 @@ paxos_row_least_bytes(TupleTableSlot *row)
 	for (int i = 0; i < desc->natts; i++)
 	{
 		Form_pg_attribute att = TupleDescAttr(desc, i);
+		Size bytes;
 
-		if (is_sent_as_stored(att->atttypid) && !slot_attisnull(row, i + 1))
-			total += raw_bytes(row->tts_values[i]);
+		if (!is_sent_as_stored(att->atttypid) || slot_attisnull(row, i + 1))
+			continue;
+		bytes = raw_bytes(row->tts_values[i]);
+
+		/* A damaged length must stop this node.  It must not make the command fail here alone. */
+		if (bytes > MAX_INLINE_BYTES && !VARATT_IS_EXTERNAL(DatumGetPointer(row->tts_values[i])) &&
+			(!att->atthasmissing || bytes > PAXOS_MAX_ROW_BYTES))
+			ereport(ERROR, (errcode(ERRCODE_DATA_CORRUPTED),
+							errmsg("value of column \"%s\" has an invalid length",
+								   NameStr(att->attname))));
+		total += bytes;
 	}
 	return total;
 }
