@@ -201,14 +201,18 @@ is_plan_of_portal(const PlannedStmt *plan)
 }
 
 /*
- * A function that runs outside of any plan, as a deferred trigger does, can open a cursor.  Only the text tells
- * its portal from one of the extended protocol.  Those of the simple protocol are invisible.
+ * A function that runs outside of any plan, as a deferred trigger does, can open a cursor.  Its portal
+ * looks like one of the extended protocol, and the client can send the same text.  But a cursor returns rows, and
+ * only Bind sets formats for them.  Portals of the simple protocol are invisible.
  */
 static bool
 is_portal_of_client(void)
 {
-	return !ActivePortal->visible || (debug_query_string != NULL &&
-									  strcmp(ActivePortal->sourceText, debug_query_string) == 0);
+	if (!ActivePortal->visible)
+		return true;
+	if (ActivePortal->tupDesc != NULL && ActivePortal->formats == NULL)
+		return false;
+	return debug_query_string != NULL && strcmp(ActivePortal->sourceText, debug_query_string) == 0;
 }
 
 /*

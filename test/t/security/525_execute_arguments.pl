@@ -3,6 +3,7 @@
 use strict;
 use warnings;
 use PaxosCluster;
+use PaxosWire;
 use Test::More;
 
 my $c = PaxosCluster->new(nodes => 1);
@@ -42,5 +43,18 @@ CREATE CONSTRAINT TRIGGER buy AFTER INSERT ON bait INITIALLY DEFERRED FOR EACH R
 END
 like($session->query('INSERT INTO bait VALUES (1)'), qr/payment declined/, 'a deferred trigger fails');
 is($n->sql_after_barrier('SELECT credit FROM account'), 0, 'and its update is rolled back');
+
+# The client can send the very text of the cursor, and have it mean a table of its own.
+my $wire = PaxosWire->new($n, user => 'app');
+$wire->simple(<<'END');
+CREATE TEMP TABLE account (id int, credit int);
+INSERT INTO account VALUES (1, 0);
+CREATE FUNCTION pg_temp.buy() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN new.id := public.buy_in_loop(); END';
+CREATE CONSTRAINT TRIGGER buy AFTER UPDATE ON account INITIALLY DEFERRED FOR EACH ROW EXECUTE FUNCTION pg_temp.buy();
+END
+$wire->say(PaxosWire::message('Q', "UPDATE account SET credit = credit + 1 WHERE id = 1 RETURNING credit\0"),
+	PaxosWire::sync_point());
+like(join(', ', $wire->until_ready), qr/ERROR P0001/, 'a statement with the text of the cursor fails');
+is($n->sql_after_barrier('SELECT credit FROM account'), 0, 'and the update of the cursor is rolled back');
 
 done_testing;
