@@ -49,6 +49,7 @@
 #include "base/require.h"
 #include "base/settings.h"
 #include "base/shmem.h"
+#include "base/trial.h"
 #include "base/utility.h"
 #include "base/version.h"
 #include "command/command.h"
@@ -81,6 +82,7 @@ typedef struct Attempt
 	bool running;      /* inside the subtransaction */
 	bool done;         /* a command of the statement has been carried out */
 	bool locking;      /* it waits for table locks on all nodes */
+	const char *text;  /* of the statement, while it is running */
 	px_slot base;      /* all definitions up to here were visible when it began */
 	px_slot sent;      /* the slot at which it was found to be overtaken; 0: not sent */
 	px_usec waited_us; /* for slots */
@@ -414,6 +416,7 @@ run(PaxosUtility *u, PaxosDdlAttempt function, void *arg, px_slot overtaken_by, 
 	BeginInternalSubTransaction(NULL);
 	MemoryContextSwitchTo(own);
 	attempt.running = true;
+	attempt.text = u->query_string;
 	PG_TRY();
 	{
 		look_anew(overtaken_by);
@@ -437,23 +440,27 @@ run(PaxosUtility *u, PaxosDdlAttempt function, void *arg, px_slot overtaken_by, 
 	return error;
 }
 
-void
-paxos_ddl_until_done(PaxosUtility *u, PaxosDdlAttempt function, void *arg)
+/*
+ * A statement within an autocommit statement.  Unless it is one of its steps, it comes from a function, such as
+ * one in the query of CREATE TABLE AS.  That can still fail, so its DDL is part of the transaction.
+ */
+static void
+run_nested(PaxosUtility *u, PaxosDdlAttempt function, void *arg)
+{
+	if (u->query_string != attempt.text && !paxos_trial_runs(u->query_string))
+		paxos_ddl_in_transaction = true;
+	if (!function(u, arg))
+		give_up(NULL);
+}
+
+static void
+run_in_transaction(PaxosUtility *u, PaxosDdlAttempt function, void *arg)
 {
 	Spent spent = {0};
-	ErrorData *before = NULL;
-	px_slot overtaken_by = 0;
-	bool done = false;
 
-	if (attempt.running) /* within a statement of its own */
-	{
-		if (!function(u, arg))
-			give_up(NULL);
-		return;
-	}
 	memset(&attempt, 0, sizeof(attempt));
-	paxos_ddl_in_transaction = paxos_shared == NULL || !stands_alone(u);
-	while (paxos_ddl_in_transaction)
+	paxos_ddl_in_transaction = true;
+	for (;;)
 	{
 		begin_attempt(&spent);
 		if (function(u, arg))
@@ -463,6 +470,18 @@ paxos_ddl_until_done(PaxosUtility *u, PaxosDdlAttempt function, void *arg)
 		CHECK_FOR_INTERRUPTS();
 		AcceptInvalidationMessages();
 	}
+}
+
+static void
+run_autocommit(PaxosUtility *u, PaxosDdlAttempt function, void *arg)
+{
+	Spent spent = {0};
+	ErrorData *before = NULL;
+	px_slot overtaken_by = 0;
+	bool done = false;
+
+	memset(&attempt, 0, sizeof(attempt));
+	paxos_ddl_in_transaction = false;
 	for (;;)
 	{
 		ErrorData *error;
@@ -478,4 +497,26 @@ paxos_ddl_until_done(PaxosUtility *u, PaxosDdlAttempt function, void *arg)
 		overtaken_by = Max(Max(paxos_queue_defined(), attempt.sent), 1);
 		before = error;
 	}
+}
+
+/* A statement leaves the mode as it has found it: a deferred trigger can run DDL before an outer one is sent. */
+void
+paxos_ddl_until_done(PaxosUtility *u, PaxosDdlAttempt function, void *arg)
+{
+	bool outer = paxos_ddl_in_transaction;
+
+	PG_TRY();
+	{
+		if (attempt.running)
+			run_nested(u, function, arg);
+		else if (paxos_shared == NULL || !stands_alone(u))
+			run_in_transaction(u, function, arg);
+		else
+			run_autocommit(u, function, arg);
+	}
+	PG_FINALLY();
+	{
+		paxos_ddl_in_transaction = outer;
+	}
+	PG_END_TRY();
 }
