@@ -164,6 +164,16 @@ paxos_trial_rethrow(PaxosTrial *trial)
 	rethrow(abandon(trial));
 }
 
+void
+paxos_trial_catch_concurrent_update(PaxosTrial *trial)
+{
+	ErrorData *error = abandon(trial);
+
+	if (!paxos_trial_met(error))
+		ReThrowError(error);
+	FreeErrorData(error);
+}
+
 /* Carry out one statement, given as text, inside a trial. */
 void
 paxos_ddl_run_text(const char *sql)

@@ -35,6 +35,9 @@ extern void paxos_trial_rethrow(PaxosTrial *trial) pg_attribute_noreturn();
  */
 extern bool paxos_trial_met(const ErrorData *error);
 
+/* In PG_CATCH: ends the trial, and returns if it has failed for that reason.  Rethrows any other error. */
+extern void paxos_trial_catch_concurrent_update(PaxosTrial *trial);
+
 /*
  * Carry out one statement, given as text, inside a trial; the second: which the trial alone
  * needs, seen by no event trigger.

@@ -36,6 +36,7 @@
 #include "utils/acl.h"
 #include "utils/builtins.h"
 #include "utils/fmgroids.h"
+#include "utils/inval.h"
 #include "utils/lsyscache.h"
 #include "utils/rel.h"
 
@@ -52,6 +53,7 @@
 #include "tables/object_use.h"
 #include "tables/restriction.h"
 #include "tables/table.h"
+#include "writeset/table_lock.h"
 
 void
 paxos_deparse_privileges(StringInfo out, const GrantStmt *stmt)
@@ -105,19 +107,48 @@ paxos_deparse_grantees(StringInfo out, const GrantStmt *stmt, List **roles)
 		appendStringInfoString(out, " CASCADE");
 }
 
-/* What it does and says is found out here, and taken back. */
-void
-paxos_ddl_try_grant(PaxosUtility *u)
+/* Returns false if it has to be repeated. */
+static bool
+try_grant(PaxosUtility *u, bool repeatable)
 {
 	PaxosUtility trial_u = *u;
+	PaxosTrial trial;
+	volatile bool done = false;
 
 	trial_u.pstmt = copyObject(u->pstmt);
 	trial_u.read_only_tree = false;
-	PAXOS_TRIAL();
+	paxos_trial_begin(&trial);
+	PG_TRY();
 	{
 		paxos_utility_next(&trial_u);
+		done = true;
 	}
-	PAXOS_END_TRIAL();
+	PG_CATCH();
+	{
+		if (!repeatable)
+			paxos_trial_rethrow(&trial);
+		paxos_trial_catch_concurrent_update(&trial);
+	}
+	PG_END_TRY();
+	if (done)
+		paxos_trial_end(&trial);
+	return done;
+}
+
+/*
+ * What it does and says is found out here, and taken back.  This is also the privilege check, so it comes
+ * before any lock, and other DDL can update the catalog row meanwhile.
+ */
+void
+paxos_ddl_try_grant(PaxosUtility *u)
+{
+	bool repeatable = paxos_locks_tables_everywhere();
+
+	while (!try_grant(u, repeatable))
+	{
+		CHECK_FOR_INTERRUPTS();
+		AcceptInvalidationMessages();
+	}
 }
 
 /* The name of the column whose sequence it is. */

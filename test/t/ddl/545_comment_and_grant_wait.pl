@@ -24,6 +24,14 @@ for my $pair (
 }
 is($c->same_everywhere(q{SELECT obj_description('t'::regclass)}, 'the comment'), 'second', 'the later one stays');
 
+# On the same node, GRANT meets the other transaction earlier, in its trial (ddl/grant.c).
+my $neighbor = $near->session;
+$holder->query('BEGIN; TRUNCATE t');
+$neighbor->ask('BEGIN; GRANT TRIGGER ON t TO PUBLIC; COMMIT');
+$near->poll_sql("SELECT wait_event_type = 'Lock' FROM pg_stat_activity WHERE pid = $neighbor->{pid}");
+is($holder->end . $neighbor->answer, '', 'TRUNCATE, and then GRANT on the same node');
+is($c->same_everywhere(q{SELECT has_table_privilege('public', 't', 'TRIGGER')}, 'the privilege'), 't', 'is granted');
+
 $holder->query('BEGIN; INSERT INTO t (n) VALUES (1)');
 is($waiter->query('GRANT DELETE ON t TO PUBLIC'), '', 'GRANT does not wait for a writer');
 is($holder->end, '', 'which commits');
