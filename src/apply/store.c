@@ -22,16 +22,20 @@
 #include "access/genam.h"
 #include "access/skey.h"
 #include "access/stratnum.h"
+#include "access/subtrans.h"
 #include "access/sysattr.h"
 #include "access/tableam.h"
 #include "catalog/index.h"
 #include "executor/executor.h"
 #include "executor/nodeModifyTable.h"
 #include "nodes/execnodes.h"
+#include "storage/proc.h"
+#include "storage/procarray.h"
 #include "utils/datum.h"
 #include "utils/memutils.h"
 #include "utils/rel.h"
 #include "utils/snapmgr.h"
+#include "utils/wait_event.h"
 
 #include "apply/column.h"
 #include "apply/open_table.h"
@@ -179,19 +183,42 @@ paxos_apply_changed(int *n)
 	return changed;
 }
 
+static bool
+is_immediate_exclusion(Relation index)
+{
+	return index->rd_index->indisexclusion && index->rd_index->indimmediate;
+}
+
+/*
+ * A transaction has stored a duplicate of a key that an update keeps.  Is it certain to find the row?  A running
+ * scan for an exclusion constraint could miss both versions.  But after a wait for a transaction, PostgreSQL
+ * starts that scan again.
+ */
+static bool
+will_check_again(TransactionId xid, Relation index)
+{
+	PGPROC *proc = BackendPidGetProc(BackendXidGetPid(SubTransGetTopmostTransaction(xid)));
+
+	return proc != NULL && paxos_doomed_has_row_locks(proc) &&
+		   (!is_immediate_exclusion(index) ||
+			*(volatile uint32 *) &proc->wait_event_info == (PG_WAIT_LOCK | LOCKTAG_TRANSACTION));
+}
+
 /*
  * End transactions that have put, or are deleting, a row with a key of this one in an
  * index.  One that comes between this and our own entry is met by lock_timeout and
- * the next try.  'patient': they are first given time to fail on their own.
+ * the next try.  'patient': they are first given time to fail on their own, and are spared if
+ * they will check again.  Returns true if one was spared.
  */
-static void
+static bool
 clear_keys(PaxosApply *apply, PaxosApplyTable *t, TupleTableSlot *row, bool patient)
 {
 	EState *estate = apply->estate;
 	PaxosPatience patience;
+	bool spared = false;
 
 	if (!paxos_doomed_anyone())
-		return;
+		return false;
 	if (patient)
 		patience = paxos_patience_begin();
 	paxos_apply_open_indexes(apply, t);
@@ -253,19 +280,26 @@ clear_keys(PaxosApply *apply, PaxosApplyTable *t, TupleTableSlot *row, bool pati
 			index_rescan(scan, keys, n, NULL, 0);
 			while (!TransactionIdIsValid(xid) &&
 				   index_getnext_slot(scan, ForwardScanDirection, t->other))
-				xid = TransactionIdIsValid(dirty.xmin) ? dirty.xmin : dirty.xmax;
+			{
+				if (patient && TransactionIdIsValid(dirty.xmin) &&
+					will_check_again(dirty.xmin, index))
+					spared = true;
+				else
+					xid = TransactionIdIsValid(dirty.xmin) ? dirty.xmin : dirty.xmax;
+			}
 			index_endscan(scan);
 			ExecClearTuple(t->other);
 			if (TransactionIdIsValid(xid) && !(patient && paxos_yield_nap(&patience)))
 				paxos_end_transaction_in_the_way(xid);
 		} while (TransactionIdIsValid(xid));
 	}
+	return spared;
 }
 
 void
 paxos_apply_clear_keys(PaxosApply *apply, PaxosApplyTable *t, TupleTableSlot *row)
 {
-	clear_keys(apply, t, row, false);
+	(void) clear_keys(apply, t, row, false);
 }
 
 /*
@@ -287,8 +321,9 @@ paxos_apply_index(PaxosApply *apply, PaxosApplyTable *t, TupleTableSlot *row)
 {
 	paxos_apply_open_indexes(apply, t);
 	if (t->result->ri_NumIndices > 0)
-		recheck_keys(apply, t, row,
-					 PaxosInsertIndexTuples(t->result, row, apply->estate, false, PaxosAllIndexes));
+		recheck_keys(
+			apply, t, row,
+			PaxosInsertIndexTuples(t->result, row, apply->estate, false, false, PaxosAllIndexes));
 }
 
 /*
@@ -305,9 +340,7 @@ checks_exclusion(PaxosApply *apply, PaxosApplyTable *t)
 	paxos_apply_open_indexes(apply, t);
 	for (int i = 0; i < t->result->ri_NumIndices; i++)
 	{
-		Form_pg_index index = t->result->ri_IndexRelationDescs[i]->rd_index;
-
-		if (index->indisexclusion && index->indimmediate)
+		if (is_immediate_exclusion(t->result->ri_IndexRelationDescs[i]))
 			return true;
 	}
 	return false;
@@ -319,11 +352,12 @@ paxos_apply_store(PaxosApply *apply, PaxosApplyTable *t, bool update)
 	PaxosUpdateIndexes indexes;
 	List *recheck = NIL;
 	bool same_keys = update && paxos_keys_unchanged(t->info->keys, t->found, t->fresh);
+	bool spared = false;
 
 	if (!same_keys)
-		clear_keys(apply, t, update ? t->fresh : t->proposed, false);
+		(void) clear_keys(apply, t, update ? t->fresh : t->proposed, false);
 	else if (checks_exclusion(apply, t))
-		clear_keys(apply, t, t->fresh, true);
+		spared = clear_keys(apply, t, t->fresh, true);
 	if (t->follower != NULL && !t->replaces)
 		paxos_follow_row(t->follower, update ? t->found : NULL, update ? t->fresh : t->proposed);
 	if (!update)
@@ -338,7 +372,11 @@ paxos_apply_store(PaxosApply *apply, PaxosApplyTable *t, bool update)
 		return; /* the row stays on its page, and no index has changed */
 	paxos_apply_open_indexes(apply, t);
 	if (t->result->ri_NumIndices > 0)
-		recheck = PaxosInsertIndexTuples(t->result, t->fresh, apply->estate, true, indexes);
+		recheck = PaxosInsertIndexTuples(t->result, t->fresh, apply->estate, true, spared, indexes);
+
+	/* It may have started its next scan before the new entries were there. */
+	if (spared)
+		(void) clear_keys(apply, t, t->fresh, true);
 	if (same_keys)
 		list_free(recheck);
 	else

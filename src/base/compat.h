@@ -160,15 +160,15 @@ paxos_wait_event(uint32 *cache, const char *name)
 #define PaxosUpdateIndexes TU_UpdateIndexes
 #define PaxosAllIndexes TU_All
 #define PaxosAnyIndexes(which) ((which) != TU_None)
-#define PaxosInsertIndexTuples(result, row, estate, update, which)               \
-	ExecInsertIndexTuples((result), (row), (estate), (update), false, NULL, NIL, \
+#define PaxosInsertIndexTuples(result, row, estate, update, no_wait, which)          \
+	ExecInsertIndexTuples((result), (row), (estate), (update), (no_wait), NULL, NIL, \
 						  (which) == TU_Summarizing)
 #else
 #define PaxosUpdateIndexes bool
 #define PaxosAllIndexes true
 #define PaxosAnyIndexes(which) (which)
-#define PaxosInsertIndexTuples(result, row, estate, update, which) \
-	ExecInsertIndexTuples((result), (row), (estate), (update), false, NULL, NIL)
+#define PaxosInsertIndexTuples(result, row, estate, update, no_wait, which) \
+	ExecInsertIndexTuples((result), (row), (estate), (update), (no_wait), NULL, NIL)
 #endif
 
 /* The i-th of pgstat_fetch_stat_numbackends() backends. */

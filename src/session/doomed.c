@@ -13,8 +13,8 @@
  * yet) and below the set's own slot (else its turn had come before), so the verdict
  * can only be "lost".  Otherwise the session is told that the outcome is unknown.
  *
- * Entries are one per process, by its number.  entry.pid, transaction, defines, set and keys: paxos_queue_lock, written by
- * the process itself; canceled_*: the same lock, written by the learner for any process; 'doom' is
+ * Entries are one per process, by its number.  entry.pid, transaction, defines, row_locks, set and keys: paxos_queue_lock,
+ * written by the process itself; canceled_*: the same lock, written by the learner for any process; 'doom' is
  * written by the learner under the lock, and read by the
  * process without (it only ever rises while the process is registered).
  *
@@ -32,6 +32,7 @@
 #include "base/clusters.h"
 #include "base/compat.h"
 #include "base/error.h"
+#include "base/settings.h"
 #include "base/shmem.h"
 #include "session/doomed.h"
 #include "session/row_handover.h"
@@ -58,9 +59,10 @@ typedef struct Entry
 	LOCKTAG canceled_for;           /* and the lock that the learner needed */
 	LOCKMODE canceled_mode;
 	PaxosDoom doom;
-	bool defines; /* it has changed definitions */
-	uint64 set;   /* of which it has sent parts, or 0 */
-	int n_keys;   /* -1: more than there is room for */
+	bool defines;   /* it has changed definitions */
+	bool row_locks; /* it began with paxos.row_locks = cluster */
+	uint64 set;     /* of which it has sent parts, or 0 */
+	int n_keys;     /* -1: more than there is room for */
 	uint64 keys[ENTRY_KEYS];
 } Entry;
 
@@ -119,6 +121,7 @@ paxos_doomed_register(void)
 	e->transaction = PaxosMyTransaction();
 	e->doom = PAXOS_NOT_DOOMED;
 	e->defines = false;
+	e->row_locks = paxos_row_locks == PAXOS_LOCKS_CLUSTER;
 	e->set = 0;
 	e->n_keys = 0;
 	LWLockRelease(paxos_queue_lock);
@@ -311,6 +314,21 @@ bool
 paxos_doomed_anyone(void)
 {
 	return pg_atomic_read_u32(&doomed->n_registered) > 0;
+}
+
+bool
+paxos_doomed_has_row_locks(const PGPROC *proc)
+{
+	const Entry *e;
+	bool result;
+
+	if (PaxosProcNumber(proc) >= MaxBackends)
+		return false;
+	e = &doomed->entries[PaxosProcNumber(proc)];
+	LWLockAcquire(paxos_queue_lock, LW_SHARED);
+	result = e->pid == proc->pid && e->row_locks;
+	LWLockRelease(paxos_queue_lock);
+	return result;
 }
 
 void

@@ -81,6 +81,9 @@ extern void paxos_doomed_publish(const uint64 *keys, int n);
  * be in the way. */
 extern bool paxos_doomed_anyone(void);
 
+/* Is the transaction of this process registered, and does it take cluster-wide row locks? */
+extern bool paxos_doomed_has_row_locks(const PGPROC *proc);
+
 /* What the command at hand changes, for paxos_doom(); 'keys' stays valid. */
 extern void paxos_doomed_changing(const uint64 *keys, int n);
 
