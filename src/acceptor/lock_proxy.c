@@ -34,6 +34,7 @@
 #include "session/deadlock.h"
 #include "session/lock_bypass.h"
 #include "session/wait.h"
+#include "tables/table.h"
 
 /* A proxy without locks stays so long for the next statement of a migration. */
 #define IDLE_TIMEOUT "3s"
@@ -141,17 +142,28 @@ acquire(const LOCKTAG *tag, LOCKMODE mode, bool nowait)
 	return LockAcquire(tag, mode, true, nowait) != LOCKACQUIRE_NOT_AVAIL;
 }
 
-static PaxosLockAnswer
-lock_table(int64 id, px_slot applied, LOCKMODE mode, bool arbiter, bool nowait)
+static Oid
+find_relation(int64 id, AttrNumber sequence_of)
 {
 	Oid relid = paxos_lockable_relid(id);
+
+	return OidIsValid(relid) && sequence_of != 0 ? paxos_ddl_sequence_of(relid, sequence_of)
+												 : relid;
+}
+
+static PaxosLockAnswer
+lock_table(int64 id, AttrNumber sequence_of, px_slot applied, LOCKMODE mode, bool arbiter,
+		   bool nowait)
+{
+	Oid relid = find_relation(id, sequence_of);
 	LOCKTAG tag;
 
-	if (!OidIsValid(relid))
+	/* While a sequence is locked, the rows that the learner inserts do not advance it (apply/sequence_follow.c). */
+	if (!OidIsValid(relid) || sequence_of != 0)
 	{
 		lagging = !paxos_applied_in_time(applied, catch_up_deadline());
 		AcceptInvalidationMessages();
-		relid = paxos_lockable_relid(id);
+		relid = find_relation(id, sequence_of);
 	}
 	if (!OidIsValid(relid))
 		return PAXOS_LOCK_NO_TABLE;
@@ -177,11 +189,13 @@ watch_connection(void)
 }
 
 /*
- * paxos.lock_table(cluster, version, sender, pid, request, relation, applied, mode, arbiter, nowait)
+ * paxos.lock_table(cluster, version, sender, pid, request, relation, applied, mode, arbiter, nowait,
+ *					sequence_of)
  *
  * Locks the relation with that number, or only its arbiter lock, and returns a PaxosLockAnswer.  The
  * sender knows the relation as of slot 'applied'.  Whatever the answer, the sender has to release the
- * request.
+ * request.  The sequence of a column has no number, so it is named by its table, and by the column's
+ * number in sequence_of.
  */
 Datum
 paxos_sql_lock_table(PG_FUNCTION_ARGS)
@@ -211,7 +225,8 @@ paxos_sql_lock_table(PG_FUNCTION_ARGS)
 	PG_TRY();
 	{
 		paxos_bypass_allow_interrupt();
-		answer = lock_table(id, applied, mode, PG_GETARG_BOOL(8), PG_GETARG_BOOL(9));
+		answer = lock_table(id, (AttrNumber) PG_GETARG_INT32(10), applied, mode, PG_GETARG_BOOL(8),
+							PG_GETARG_BOOL(9));
 		(void) paxos_bypass_forbid_interrupt();
 		ReleaseCurrentSubTransaction();
 	}

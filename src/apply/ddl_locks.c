@@ -12,6 +12,7 @@
 #include "postgres.h"
 
 #include "access/relation.h"
+#include "catalog/dependency.h"
 #include "catalog/namespace.h"
 #include "catalog/pg_inherits.h"
 #include "commands/tablecmds.h"
@@ -113,6 +114,19 @@ needs_sequences(const Node *stmt)
 	return !IsA(stmt, AlterTableStmt);
 }
 
+static bool
+any_needs_sequences(List *statements)
+{
+	ListCell *lc;
+
+	foreach (lc, statements)
+	{
+		if (needs_sequences(lfirst_node(RawStmt, lc)->stmt))
+			return true;
+	}
+	return false;
+}
+
 /* A transaction that has called nextval() and then queued for the table is left alone if possible. */
 void
 paxos_alter_lock_parts(List *statements, Oid relid)
@@ -127,13 +141,10 @@ paxos_alter_lock_parts(List *statements, Oid relid)
 	}
 	if (mode_of_statements(statements) < AccessExclusiveLock)
 		return;
-	foreach (lc, statements)
+	if (any_needs_sequences(statements))
 	{
-		if (needs_sequences(lfirst_node(RawStmt, lc)->stmt))
-		{
-			paxos_ddl_lock_parts(relid);
-			return;
-		}
+		paxos_ddl_lock_parts(relid);
+		return;
 	}
 	rel = relation_open(relid, NoLock);
 	foreach (lc, RelationGetIndexList(rel))
@@ -240,7 +251,55 @@ add_lock(List *locks, Oid relid, LOCKMODE mode)
 	return lappend(locks, lock);
 }
 
-/* Views come first, as in a query. */
+/* The tables of a command that drops a partition include its parent. */
+static bool
+drops_table(const PaxosDdlOp *op, Oid relid)
+{
+	const DropStmt *stmt;
+	ListCell *lc;
+
+	if ((op->flags & PAXOS_DDL_TREE) == 0)
+		return true;
+	stmt = castNode(DropStmt, linitial_node(RawStmt, raw_parser(op->sql, RAW_PARSE_DEFAULT))->stmt);
+	foreach (lc, stmt->objects)
+	{
+		Oid named = RangeVarGetRelid(makeRangeVarFromNameList(lfirst(lc)), NoLock, true);
+
+		if (list_member_oid(find_all_inheritors(named, NoLock, NULL), relid))
+			return true;
+	}
+	return false;
+}
+
+/* The mode for the sequences of the command's table at that position, or NoLock. */
+static LOCKMODE
+mode_of_sequences(const PaxosDdlOp *op, List *statements, int position)
+{
+	switch (op->kind)
+	{
+		case PAXOS_DDL_DROP_TABLE:
+			return drops_table(op, paxos_table_relid(op->table_ids[position])) ? AccessExclusiveLock
+																			   : NoLock;
+		case PAXOS_DDL_DROP_OBJECT:
+		case PAXOS_DDL_LEAVE:
+			return AccessExclusiveLock;
+		case PAXOS_DDL_DROP_INDEX:
+			return position > 0 ? AccessExclusiveLock : NoLock;
+		case PAXOS_DDL_ALTER:
+		case PAXOS_DDL_ALTER_KEYS:
+			if (statements != NIL &&
+				changes_sequence_mode(linitial_node(RawStmt, statements)->stmt))
+				return ShareRowExclusiveLock;
+			return mode_of_table(op, statements, position) == AccessExclusiveLock &&
+						   any_needs_sequences(statements)
+					   ? AccessExclusiveLock
+					   : NoLock;
+		default:
+			return NoLock;
+	}
+}
+
+/* Views come first, as in a query, and the sequences of columns last, as in an INSERT. */
 List *
 paxos_ddl_locks(const PaxosDdlOp *op)
 {
@@ -267,6 +326,11 @@ paxos_ddl_locks(const PaxosDdlOp *op)
 			continue;
 		foreach (lc, paxos_fkey_partners(relid))
 			locks = add_lock(locks, lfirst_oid(lc), AccessExclusiveLock);
+	}
+	for (int i = 0; i < op->n_tables; i++)
+	{
+		foreach (lc, getOwnedSequences(paxos_table_relid(op->table_ids[i])))
+			locks = add_lock(locks, lfirst_oid(lc), mode_of_sequences(op, statements, i));
 	}
 	return locks;
 }

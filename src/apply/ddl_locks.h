@@ -16,7 +16,7 @@ typedef struct PaxosDdlLock
 	LOCKMODE mode;
 } PaxosDdlLock;
 
-/* The locks on tables and views that the command takes, from SHARE UPDATE EXCLUSIVE upward. */
+/* The locks on tables, views and sequences that the command takes, from SHARE UPDATE EXCLUSIVE upward. */
 extern List *paxos_ddl_locks(const PaxosDdlOp *op);
 
 /* The OIDs of the tables with whose writers it conflicts in certification. */

@@ -11,6 +11,7 @@
 
 #include "access/relation.h"
 #include "access/xact.h"
+#include "catalog/dependency.h"
 #include "catalog/heap.h"
 #include "catalog/namespace.h"
 #include "catalog/pg_inherits.h"
@@ -22,6 +23,7 @@
 #include "utils/lsyscache.h"
 #include "utils/rel.h"
 
+#include "base/compat.h"
 #include "hooks/lock_statement.h"
 #include "writeset/table_lock.h"
 
@@ -150,6 +152,23 @@ paxos_lock_for_lock_table(const LockStmt *stmt, bool top_level)
 	(void) lock_named(&locking, stmt->relations);
 }
 
+static void
+lock_sequences(const List *tables)
+{
+	ListCell *lt;
+	ListCell *ls;
+
+	foreach (lt, tables)
+	{
+		foreach (ls, getOwnedSequences(lfirst_oid(lt)))
+		{
+			if (!PaxosOwnsRelation(lfirst_oid(ls), GetUserId()))
+				return;
+			paxos_lock_table(lfirst_oid(ls), AccessExclusiveLock, false);
+		}
+	}
+}
+
 void
 paxos_lock_for_truncate(const TruncateStmt *stmt)
 {
@@ -171,4 +190,6 @@ paxos_lock_for_truncate(const TruncateStmt *stmt)
 		}
 		more = list_length(locking.locked) > before;
 	}
+	if (stmt->restart_seqs)
+		lock_sequences(locking.locked);
 }

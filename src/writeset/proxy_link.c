@@ -38,7 +38,7 @@
 /* The next statement of the client, on whatever node, should find the locks released. */
 #define RELEASE_WAIT_US UINT64CONST(500000)
 
-#define LOCK_SQL "SELECT paxos.lock_table($1, $2, $3, $4, $5, $6, $7, $8, $9, $10)"
+#define LOCK_SQL "SELECT paxos.lock_table($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11)"
 #define UNLOCK_SQL "SELECT paxos.unlock_tables($1, $2, $3, $4, $5)"
 
 typedef struct Link
@@ -162,7 +162,7 @@ static bool
 send_call(Link *link, const char *sql, const int64 *arguments, int n)
 {
 	PGconn *pg = paxos_conn_libpq(link->conn);
-	char text[7][MAXINT8LEN + 1];
+	char text[8][MAXINT8LEN + 1];
 	const char *params[3 + lengthof(text)] = {caller[0], caller[1], caller[2]};
 
 	for (int i = 0; i < n; i++)
@@ -227,7 +227,7 @@ send_request(Link *link)
 {
 	const PaxosLockRequest *r = &link->request;
 	int64 arguments[] = {MyProcPid, (int64) r->number, r->relation, (int64) paxos_applied_here(),
-						 r->mode,   r->arbiter,        r->nowait};
+						 r->mode,   r->arbiter,        r->nowait,   r->sequence_of};
 
 	if (link->first_request == 0)
 		link->first_request = r->number;

@@ -7,6 +7,8 @@
 
 #include "storage/lockdefs.h"
 
+#include "access/attnum.h"
+
 #include "acceptor/lock_proxy.h"
 #include "core/px_base.h"
 
@@ -17,6 +19,7 @@ typedef struct PaxosLockRequest
 	LOCKMODE mode;
 	bool arbiter;
 	bool nowait;
+	AttrNumber sequence_of; /* if not 0, the sequence of this column is locked instead */
 } PaxosLockRequest;
 
 /* The members, this node included, in the order of their numbers.  Returns how many there are. */

@@ -23,6 +23,7 @@
 
 #include "access/xact.h"
 #include "access/xlog.h"
+#include "catalog/dependency.h"
 #include "storage/latch.h"
 #include "storage/lmgr.h"
 #include "storage/proc.h"
@@ -57,6 +58,7 @@ typedef struct TableLock
 	LOCKMODE mode;
 	LOCKMODE arbiter_mode;
 	bool nowait;
+	AttrNumber sequence_of; /* if not 0, relid is the sequence of this column of table 'id' */
 	bool granted;
 	uint64 first_request;
 	SubTransactionId subtransaction;
@@ -136,7 +138,8 @@ lock_deadline(const TableLock *lock)
 static PaxosLockAnswer
 lock_at_arbiter(const TableLock *lock, const px_node *nodes, int n)
 {
-	PaxosLockRequest request = {++last_request, lock->id, lock->arbiter_mode, true, lock->nowait};
+	PaxosLockRequest request = {++last_request, lock->id,     lock->arbiter_mode,
+								true,           lock->nowait, lock->sequence_of};
 	LOCKTAG tag;
 
 	paxos_bypass_acquiring(lock->relid, lock->mode, true);
@@ -158,7 +161,8 @@ lock_at_arbiter(const TableLock *lock, const px_node *nodes, int n)
 static PaxosLockAnswer
 lock_on_all_nodes(const TableLock *lock, const px_node *nodes, int n, bool shared)
 {
-	PaxosLockRequest request = {++last_request, lock->id, lock->mode, false, lock->nowait};
+	PaxosLockRequest request = {++last_request, lock->id,     lock->mode,
+								false,          lock->nowait, lock->sequence_of};
 	PaxosLockAnswer answer;
 	px_usec deadline;
 	LOCKTAG tag;
@@ -284,7 +288,7 @@ is_held(const TableLock *wanted)
 	{
 		const TableLock *lock = lfirst(lc);
 
-		if (lock->id == wanted->id && covers(lock->mode, wanted->mode) &&
+		if (lock->relid == wanted->relid && covers(lock->mode, wanted->mode) &&
 			covers(lock->arbiter_mode, wanted->arbiter_mode))
 			return true;
 	}
@@ -305,17 +309,35 @@ is_upgrade(Oid relid)
 	return false;
 }
 
+/* Finds out how other nodes know the relation. */
+static void
+identify(TableLock *lock)
+{
+	Oid table;
+	int32 column;
+
+	lock->id = paxos_table_id(lock->relid);
+	if (lock->id == 0)
+		lock->id = paxos_object_id(RelationRelationId, lock->relid);
+	if (lock->id == 0 && get_rel_relkind(lock->relid) == RELKIND_SEQUENCE &&
+		(sequenceIsOwned(lock->relid, DEPENDENCY_AUTO, &table, &column) ||
+		 sequenceIsOwned(lock->relid, DEPENDENCY_INTERNAL, &table, &column)))
+	{
+		lock->id = paxos_table_id(table);
+		lock->sequence_of = (AttrNumber) column;
+	}
+}
+
 static void
 lock_table(Oid relid, LOCKMODE mode, LOCKMODE arbiter_mode, bool nowait)
 {
 	static uint32 wait_event = 0;
-	TableLock wanted = {paxos_table_id(relid), relid, mode, arbiter_mode, nowait};
+	TableLock wanted = {0, relid, mode, arbiter_mode, nowait};
 	char *name = get_rel_name(relid);
 	PaxosLockAnswer answer;
 	int requeues = 0;
 
-	if (wanted.id == 0)
-		wanted.id = paxos_object_id(RelationRelationId, relid);
+	identify(&wanted);
 	if (name == NULL || !paxos_is_lockable(wanted.id) || is_held(&wanted))
 		return;
 	while ((answer = try_to_acquire(&wanted)) == PAXOS_LOCK_REQUEUE)

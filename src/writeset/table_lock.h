@@ -14,7 +14,7 @@
 extern bool paxos_locks_tables_everywhere(void);
 
 /*
- * Locks a replicated table or view on all nodes that respond, until the transaction ends or rolls back
+ * Locks a replicated table, view or sequence on all nodes that respond, until the transaction ends or rolls back
  * to an earlier savepoint.  Afterwards this node has applied all that was committed under conflicting
  * locks.  The caller has checked privileges.  Other relations and weak modes are ignored.
  */
