@@ -123,7 +123,7 @@ at_transaction_end(XactEvent event, void *arg)
 	/* After an error its write set or keyed operation may have been applied nevertheless. */
 	if ((event == XACT_EVENT_COMMIT || event == XACT_EVENT_ABORT || event == XACT_EVENT_PREPARE) &&
 		(n_held > 0 || pending_id != 0))
-		release_since(0, paxos_turn_base());
+		release_since(0, paxos_turn_last_slot());
 }
 
 static void

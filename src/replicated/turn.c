@@ -60,6 +60,12 @@ paxos_turn_base(void)
 	return pg_atomic_read_u64(&turn->base);
 }
 
+px_slot
+paxos_turn_last_slot(void)
+{
+	return px_max64(paxos_turn_base(), committing);
+}
+
 /*
  * Before the locks of the transaction are released: who has waited for one of its rows
  * reads the base after this.

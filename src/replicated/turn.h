@@ -19,6 +19,9 @@
  */
 extern px_slot paxos_turn_base(void);
 
+/* The base, or the slot that this transaction is committing.  For callbacks that may run before that is published. */
+extern px_slot paxos_turn_last_slot(void);
+
 /* The running transaction commits everything up to this slot. */
 extern void paxos_turn_commits(px_slot slot);
 
