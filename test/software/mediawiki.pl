@@ -51,19 +51,38 @@ sub api
 	return decode_json($r->{content});
 }
 
-# Returns the new revision.  An edit conflict is the wiki's own answer to concurrent edits.
-sub edit
+# Returns the new revision, or undef after an edit conflict, which is the wiki's own answer to concurrent edits.
+sub try_edit
 {
 	my ($node, %form) = @_;
-	my $r;
-	do { $r = api($node, action => 'edit', token => '+\\', %form) } while ($r->{error}{code} // '') eq 'editconflict';
+	my $r = api($node, action => 'edit', token => '+\\', %form);
+	return if ($r->{error}{code} // '') eq 'editconflict';
 	return $r->{edit}{newrevid} // die substr($r->{error}{info} // encode_json($r), 0, 500) . "\n";
+}
+
+sub create
+{
+	my ($node, $title, $text) = @_;
+	return try_edit($node, title => $title, text => $text) // die "edit conflict on the new page $title\n";
 }
 
 sub page { my ($node, %form) = @_; return api($node, action => 'query', %form)->{query}{pages}[0]; }
 
+# Without a base revision, MediaWiki overwrites a concurrent edit of the same user or second, on one server, too.
+sub append
+{
+	my ($node, $title, $line) = @_;
+	my $revision;
+	until (defined $revision)
+	{
+		my $base = page($node, titles => $title, prop => 'revisions', rvprop => 'ids|content')->{revisions}[0];
+		$revision = try_edit($node, title => $title, text => "$base->{content}\n$line", baserevid => $base->{revid}, summary => $line);
+	}
+	return $revision;
+}
+
 PaxosCluster::poll('an instance answers', sub { api($_, action => 'query') }) for $c->nodes;
-edit($first, title => 'Common', text => 'start');
+create($first, 'Common', 'start');
 
 my @appended;
 in_three_rounds($c, sub { $c->await_leader }, sub {
@@ -74,9 +93,9 @@ in_three_rounds($c, sub { $c->await_leader }, sub {
 		my @lines;
 		for my $line (map { "$round $node->{number} $_" } 1 .. $EDITS)
 		{
-			my $revision = edit($node, title => 'Common', appendtext => "\n$line", summary => $line);
+			my $revision = append($node, 'Common', $line);
 			die "another instance does not have revision $revision\n" if page($other, titles => 'Common', prop => 'info')->{lastrevid} < $revision;
-			edit($node, title => "Page $line", text => '[[Common]] [[Category:All]]');
+			create($node, "Page $line", '[[Common]] [[Category:All]]');
 			push @lines, "appended $line";
 		}
 		return @lines;
