@@ -18,6 +18,7 @@
 #include "utils/guc.h"
 #include "utils/inval.h"
 
+#include "admin/open_transactions.h"
 #include "base/own_objects.h"
 #include "base/settings.h"
 #include "base/shmem.h"
@@ -97,6 +98,12 @@ paxos_replicate_database(PG_FUNCTION_ARGS)
 	paxos_ddl_ask_for_own_table(PAXOS_DATABASE_TABLE);
 	local_tables = count_local_tables();
 	set_replicated(true);
+	if (!paxos_await_open_transactions())
+		ereport(WARNING,
+				(errmsg("transactions that began before this call are still open"),
+				 errdetail("They take no locks on other nodes.  Until they end, they and the "
+						   "transactions that conflict with them can fail with SQLSTATE 40001."),
+				 errhint("To wait for them again, repeat the call.")));
 	if (local_tables > 0)
 		ereport(NOTICE,
 				(errmsg_plural("%lld existing table stays local to this node",

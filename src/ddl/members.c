@@ -609,6 +609,17 @@ paxos_ddl_ask_for_own_table(const char *name)
 					   params, lengthof(params), "Run ALTER EXTENSION paxos_ext UPDATE there.");
 }
 
+bool
+paxos_ddl_all_answer_true(const char *function)
+{
+	const char *params[3];
+
+	return ask_members(
+		psprintf("SELECT 'false' WHERE NOT paxos.%s($1::pg_catalog.uuid, $2::int, $3::int)",
+				 function),
+		params, lengthof(params), NULL);
+}
+
 void
 paxos_ddl_ask_for_function(const char *function, const char *schema, const char *owner)
 {

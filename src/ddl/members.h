@@ -43,4 +43,7 @@ extern bool paxos_ddl_type_in_the_way(const char *name, Oid nsp);
 /* Refuses (55000) if one of these roles, by name, is a superuser on another member. */
 extern void paxos_ddl_ask_namesakes(List *roles);
 
+/* Calls a function of schema paxos on the members that respond.  Returns false if one of them does. */
+extern bool paxos_ddl_all_answer_true(const char *function);
+
 #endif /* PAXOS_DDL_MEMBERS_H */

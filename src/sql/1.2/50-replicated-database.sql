@@ -23,3 +23,9 @@ CREATE FUNCTION @extschema@.paxos_database_is_replicated() RETURNS boolean
 LANGUAGE C VOLATILE AS 'MODULE_PATHNAME', 'paxos_database_is_replicated';
 GRANT EXECUTE ON FUNCTION @extschema@.paxos_database_is_replicated() TO PUBLIC;
 COMMENT ON FUNCTION @extschema@.paxos_database_is_replicated() IS 'whether paxos_replicate_database() is in effect on this node';
+
+CREATE FUNCTION paxos.await_transactions(cluster uuid, version int, sender int) RETURNS boolean
+LANGUAGE C VOLATILE AS 'MODULE_PATHNAME', 'paxos_sql_await_transactions';
+REVOKE ALL ON FUNCTION paxos.await_transactions FROM PUBLIC;
+GRANT EXECUTE ON FUNCTION paxos.await_transactions TO paxos_peer;
+COMMENT ON FUNCTION paxos.await_transactions IS 'waits for the transactions that are open on this node; false if one outlasts paxos.connect_timeout';

@@ -26,10 +26,16 @@ $n1->fails('BEGIN; SELECT paxos_replicate_database()', '25001', qr/transaction b
 my ($idle, $in_block, $own_value) = map { $n2->session } 1 .. 3;
 $in_block->query('BEGIN');
 $own_value->query('SET paxos.read_consistency = local');
-like($n1->try('SELECT paxos_replicate_database()')->{err}, qr/2 existing tables stay local/, 'a notice counts the local tables');
+my $said = $n1->try('SELECT paxos_replicate_database()')->{err};
+like($said, qr/2 existing tables stay local/, 'a notice counts the local tables');
+like($said, qr/WARNING: .* began before this call are still open/, 'a warning tells of an older transaction on another node');
 is($idle->query($show), $replicated, 'an open connection on another node has the new defaults');
 is($in_block->query($show), $built_in, 'a transaction keeps those that it began with');
+my $caller = $n1->session;
+$caller->ask('SELECT paxos_replicate_database()');
+$n2->poll_sql(q{SELECT count(*) = 1 FROM pg_stat_activity WHERE state = 'active' AND query LIKE 'SELECT ''false''%await_transactions%'});
 is($in_block->query("ROLLBACK; $show"), $replicated, 'the next one has the new ones');
+unlike($caller->answer, qr/WARNING|ERROR/, 'and a call that has waited for it returns without a warning');
 is($own_value->query('SHOW paxos.read_consistency; RESET ALL; SHOW paxos.read_consistency'),
 	"local\nlinearizable", 'a value of the session wins until it is reset');
 is($n2->sql("SELECT paxos_database_is_replicated(); $show", user => 'app'), "t\n$replicated", 'a new connection');
