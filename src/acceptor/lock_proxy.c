@@ -179,6 +179,14 @@ lock_table(int64 id, AttrNumber sequence_of, px_slot applied, LOCKMODE mode, boo
 	return acquire(&tag, mode, nowait) ? PAXOS_LOCK_GRANTED : PAXOS_LOCK_BUSY;
 }
 
+static PaxosLockAnswer
+lock_object(int64 key, LOCKMODE mode, bool nowait)
+{
+	LOCKTAG tag = paxos_object_lock_tag(key);
+
+	return acquire(&tag, mode, nowait) ? PAXOS_LOCK_GRANTED : PAXOS_LOCK_BUSY;
+}
+
 /* PostgreSQL starts this timer with a statement, which is too late for the first one. */
 static void
 watch_connection(void)
@@ -189,13 +197,13 @@ watch_connection(void)
 }
 
 /*
- * paxos.lock_table(cluster, version, sender, pid, request, relation, applied, mode, arbiter, nowait,
+ * paxos.lock_table(cluster, version, sender, pid, request, relation, applied, mode, target, nowait,
  *					sequence_of)
  *
- * Locks the relation with that number, or only its arbiter lock, and returns a PaxosLockAnswer.  The
- * sender knows the relation as of slot 'applied'.  Whatever the answer, the sender has to release the
- * request.  The sequence of a column has no number, so it is named by its table, and by the column's
- * number in sequence_of.
+ * Takes the lock that 'target' names, and returns a PaxosLockAnswer.  'relation' is the number of a relation
+ * that the sender knows as of slot 'applied', or the key of an object lock.  Whatever the answer, the sender
+ * has to release the request.  The sequence of a column has no number, so it is named by its table, and by
+ * the column's number in sequence_of.
  */
 Datum
 paxos_sql_lock_table(PG_FUNCTION_ARGS)
@@ -206,6 +214,7 @@ paxos_sql_lock_table(PG_FUNCTION_ARGS)
 	int64 id;
 	px_slot applied;
 	LOCKMODE mode;
+	int32 target;
 
 	begin_call(fcinfo);
 	last_request = paxos_arg_u64(fcinfo, 4, "request");
@@ -215,7 +224,11 @@ paxos_sql_lock_table(PG_FUNCTION_ARGS)
 	if (mode < AccessShareLock || mode > AccessExclusiveLock)
 		ereport(ERROR, (errcode(ERRCODE_INVALID_PARAMETER_VALUE),
 						errmsg("unrecognized lock mode: %d", mode)));
-	if (paxos_witness || !paxos_is_lockable(id))
+	target = PG_GETARG_INT32(8);
+	if (target < PAXOS_TARGET_TABLE || target > PAXOS_TARGET_OBJECT)
+		ereport(ERROR, (errcode(ERRCODE_INVALID_PARAMETER_VALUE),
+						errmsg("unrecognized lock target: %d", target)));
+	if (paxos_witness || (target != PAXOS_TARGET_OBJECT && !paxos_is_lockable(id)))
 		PG_RETURN_INT32(PAXOS_LOCK_NO_TABLE);
 	paxos_bypass_proxy(origin, last_request, true);
 	paxos_deadlock_act_for(origin, PG_GETARG_INT32(3));
@@ -225,8 +238,11 @@ paxos_sql_lock_table(PG_FUNCTION_ARGS)
 	PG_TRY();
 	{
 		paxos_bypass_allow_interrupt();
-		answer = lock_table(id, (AttrNumber) PG_GETARG_INT32(10), applied, mode, PG_GETARG_BOOL(8),
-							PG_GETARG_BOOL(9));
+		if (target == PAXOS_TARGET_OBJECT)
+			answer = lock_object(id, mode, PG_GETARG_BOOL(9));
+		else
+			answer = lock_table(id, (AttrNumber) PG_GETARG_INT32(10), applied, mode,
+								target == PAXOS_TARGET_ARBITER, PG_GETARG_BOOL(9));
 		(void) paxos_bypass_forbid_interrupt();
 		ReleaseCurrentSubTransaction();
 	}

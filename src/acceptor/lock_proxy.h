@@ -1,9 +1,17 @@
 /*
  * lock_proxy.h
- *	  What a lock proxy answers (acceptor/lock_proxy.c).
+ *	  What a lock proxy is asked, and what it answers (acceptor/lock_proxy.c).
  */
 #ifndef PAXOS_ACCEPTOR_LOCK_PROXY_H
 #define PAXOS_ACCEPTOR_LOCK_PROXY_H
+
+/* What paxos.lock_table() locks.  These numbers are part of the protocol. */
+typedef enum PaxosLockTarget
+{
+	PAXOS_TARGET_TABLE = 0,
+	PAXOS_TARGET_ARBITER = 1, /* the table's arbiter lock */
+	PAXOS_TARGET_OBJECT = 2   /* an object or a name, by its key (ddl/object_lock.c) */
+} PaxosLockTarget;
 
 /* The result of paxos.lock_table().  These numbers are part of the protocol. */
 typedef enum PaxosLockAnswer

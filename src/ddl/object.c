@@ -205,7 +205,7 @@ paxos_object_change(PaxosUtility *u, const ObjectAddress *object)
 	ListCell *lc;
 
 	begin(u);
-	if (id == 0)
+	if (id == 0 || !paxos_ddl_lock_before_trial(object))
 		return false;
 	kind = paxos_object_kind(object);
 	name = paxos_object_name(object);

@@ -55,6 +55,7 @@
 #include "command/command.h"
 #include "command/result.h"
 #include "ddl/members.h"
+#include "ddl/object_lock.h"
 #include "ddl/propagate.h"
 #include "ddl/retry.h"
 #include "ddl/sequence_mode.h"
@@ -140,15 +141,31 @@ lock_tables(const PaxosDdlOp *op, bool *locked)
 {
 	px_usec began = paxos_now_us();
 	px_slot defined = paxos_queue_defined();
-	bool acquired;
+	bool objects;
+	bool tables;
 
 	attempt.locking = true;
-	*locked = paxos_lock_tables_of_ddl(op, &acquired);
+	*locked = paxos_lock_tables_of_ddl(op, paxos_ddl_in_transaction, &tables);
+	objects = paxos_lock_objects_of_ddl(op, paxos_ddl_in_transaction);
 	attempt.locking = false;
-	if (!acquired)
+	if (!tables && !objects)
 		return true;
 	attempt.waited_us += paxos_now_us() - began;
 	return paxos_queue_defined() == defined;
+}
+
+bool
+paxos_ddl_lock_before_trial(const ObjectAddress *object)
+{
+	px_usec began = paxos_now_us();
+	px_slot defined = paxos_queue_defined();
+	bool acquired;
+
+	attempt.locking = true;
+	acquired = paxos_lock_own_object(object, paxos_ddl_in_transaction);
+	attempt.locking = false;
+	attempt.waited_us += paxos_now_us() - began;
+	return !acquired || paxos_queue_defined() == defined;
 }
 
 /* 'locked': the session holds table locks for the command, and the learner has to share them. */

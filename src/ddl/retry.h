@@ -6,6 +6,8 @@
 #ifndef PAXOS_DDL_RETRY_H
 #define PAXOS_DDL_RETRY_H
 
+#include "catalog/objectaddress.h"
+
 #include "base/utility.h"
 #include "command/command.h"
 
@@ -26,6 +28,12 @@ extern bool paxos_ddl_was_overtaken(const ErrorData *error);
 
 /* In an attempt: 25006, and who is no member; 25001 where it cannot be part of a transaction. */
 extern void paxos_ddl_begin_statement(PaxosUtility *u, const char *what);
+
+/*
+ * In an attempt, before it tries a change of the object: a trial would fail on a catalog row that another transaction
+ * has changed.  False: DDL has been applied while it waited for the lock, and nothing was done.
+ */
+pg_nodiscard extern bool paxos_ddl_lock_before_trial(const ObjectAddress *object);
 
 /*
  * In an attempt, which returns the answer: send it, wait, raise what it failed with.  False: what

@@ -46,6 +46,16 @@ paxos_lockable_relid(int64 id)
 	return relid;
 }
 
+LOCKTAG
+paxos_object_lock_tag(int64 key)
+{
+	LOCKTAG tag;
+
+	SET_LOCKTAG_OBJECT(tag, MyDatabaseId, paxos_internal_relid("object"), (uint32) key,
+					   (uint16) ((uint64) key >> 32));
+	return tag;
+}
+
 static List *
 lock_table(List *locks, int64 table_id, LOCKMODE mode)
 {

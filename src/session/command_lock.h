@@ -17,6 +17,9 @@
 #define PaxosSetArbiterLockTag(tag, relid) \
 	SET_LOCKTAG_OBJECT(tag, MyDatabaseId, RelationRelationId, relid, 0x7FFE)
 
+/* The lock on an object or a name.  In pg_locks its classid is that of paxos.object. */
+extern LOCKTAG paxos_object_lock_tag(int64 key);
+
 /* Can this table, view or sequence be locked on all nodes?  'id' is its number in the cluster. */
 extern bool paxos_is_lockable(int64 id);
 

@@ -33,11 +33,8 @@
 #include "access/xact.h"
 #include "catalog/indexing.h"
 #include "catalog/pg_authid.h"
-#include "common/cryptohash.h"
-#include "common/sha2.h"
 #include "fmgr.h"
 #include "miscadmin.h"
-#include "port/pg_bswap.h"
 #include "utils/acl.h"
 #include "utils/builtins.h"
 #include "utils/fmgroids.h"
@@ -46,6 +43,7 @@
 
 #include "base/compat.h"
 #include "base/error.h"
+#include "base/text_digest.h"
 #include "base/version.h"
 #include "tables/readable.h"
 #include "tables/subscription.h"
@@ -67,17 +65,7 @@ PG_FUNCTION_INFO_V1(paxos_subscription_owner);
 int64
 paxos_role_tag(const char *role)
 {
-	pg_cryptohash_ctx *context = pg_cryptohash_create(PG_SHA256);
-	uint8 digest[PG_SHA256_DIGEST_LENGTH];
-	uint64 bits;
-
-	if (pg_cryptohash_init(context) < 0 ||
-		pg_cryptohash_update(context, (const uint8 *) role, strlen(role)) < 0 ||
-		pg_cryptohash_final(context, digest, sizeof(digest)) < 0)
-		elog(ERROR, "could not compute SHA-256: %s", pg_cryptohash_error(context));
-	pg_cryptohash_free(context);
-	memcpy(&bits, digest, sizeof(bits));
-	return (int64) (pg_ntoh64(bits) >> 2) | TAG_BIT;
+	return (int64) (paxos_text_digest(role) >> 2) | TAG_BIT;
 }
 
 static int64

@@ -227,7 +227,7 @@ send_request(Link *link)
 {
 	const PaxosLockRequest *r = &link->request;
 	int64 arguments[] = {MyProcPid, (int64) r->number, r->relation, (int64) paxos_applied_here(),
-						 r->mode,   r->arbiter,        r->nowait,   r->sequence_of};
+						 r->mode,   r->target,         r->nowait,   r->sequence_of};
 
 	if (link->first_request == 0)
 		link->first_request = r->number;

@@ -17,7 +17,7 @@ typedef struct PaxosLockRequest
 	uint64 number; /* rises in a session */
 	int64 relation;
 	LOCKMODE mode;
-	bool arbiter;
+	PaxosLockTarget target;
 	bool nowait;
 	AttrNumber sequence_of; /* if not 0, the sequence of this column is locked instead */
 } PaxosLockRequest;

@@ -14,6 +14,9 @@
  * Until then the learners keep working on the table (session/lock_bypass.c).  When the transaction
  * ends, each proxy releases its locks as soon as its node has applied the result.
  *
+ * An object that is no table has no readers or writers to meet, so its lock is taken at the arbiter
+ * alone (ddl/object_lock.c).
+ *
  * These locks only make transactions wait.  Certification does not rely on them, so a node that does
  * not respond is left out, and a lock that is lost costs a 40001 at worst.
  *
@@ -53,8 +56,8 @@
 
 typedef struct TableLock
 {
-	int64 id;
-	Oid relid;
+	int64 id;  /* of an object lock: its key */
+	Oid relid; /* of an object lock: InvalidOid */
 	LOCKMODE mode;
 	LOCKMODE arbiter_mode;
 	bool nowait;
@@ -138,8 +141,9 @@ lock_deadline(const TableLock *lock)
 static PaxosLockAnswer
 lock_at_arbiter(const TableLock *lock, const px_node *nodes, int n)
 {
+	PaxosLockTarget target = OidIsValid(lock->relid) ? PAXOS_TARGET_ARBITER : PAXOS_TARGET_OBJECT;
 	PaxosLockRequest request = {++last_request, lock->id,     lock->arbiter_mode,
-								true,           lock->nowait, lock->sequence_of};
+								target,         lock->nowait, lock->sequence_of};
 	LOCKTAG tag;
 
 	paxos_bypass_acquiring(lock->relid, lock->mode, true);
@@ -153,7 +157,10 @@ lock_at_arbiter(const TableLock *lock, const px_node *nodes, int n)
 		if (answer != PAXOS_LOCK_NO_TABLE)
 			return answer;
 	}
-	PaxosSetArbiterLockTag(tag, lock->relid);
+	if (target == PAXOS_TARGET_OBJECT)
+		tag = paxos_object_lock_tag(lock->id);
+	else
+		PaxosSetArbiterLockTag(tag, lock->relid);
 	return lock_here(&tag, lock->arbiter_mode, lock->nowait);
 }
 
@@ -161,8 +168,8 @@ lock_at_arbiter(const TableLock *lock, const px_node *nodes, int n)
 static PaxosLockAnswer
 lock_on_all_nodes(const TableLock *lock, const px_node *nodes, int n, bool shared)
 {
-	PaxosLockRequest request = {++last_request, lock->id,     lock->mode,
-								false,          lock->nowait, lock->sequence_of};
+	PaxosLockRequest request = {++last_request,     lock->id,     lock->mode,
+								PAXOS_TARGET_TABLE, lock->nowait, lock->sequence_of};
 	PaxosLockAnswer answer;
 	px_usec deadline;
 	LOCKTAG tag;
@@ -196,7 +203,7 @@ acquire(TableLock *lock)
 	PaxosLockAnswer answer = lock_at_arbiter(lock, nodes, n);
 	LOCKTAG tag;
 
-	if (answer != PAXOS_LOCK_GRANTED)
+	if (answer != PAXOS_LOCK_GRANTED || !OidIsValid(lock->relid))
 		return answer;
 
 	/* Under a lock that it has already, the transaction may have changed the table. */
@@ -288,8 +295,8 @@ is_held(const TableLock *wanted)
 	{
 		const TableLock *lock = lfirst(lc);
 
-		if (lock->relid == wanted->relid && covers(lock->mode, wanted->mode) &&
-			covers(lock->arbiter_mode, wanted->arbiter_mode))
+		if (lock->relid == wanted->relid && lock->id == wanted->id &&
+			covers(lock->mode, wanted->mode) && covers(lock->arbiter_mode, wanted->arbiter_mode))
 			return true;
 	}
 	return false;
@@ -329,6 +336,22 @@ identify(TableLock *lock)
 }
 
 static void
+report_refusal(PaxosLockAnswer answer, LOCKMODE mode, const char *what)
+{
+	if (answer == PAXOS_LOCK_BUSY)
+		ereport(ERROR,
+				(errcode(ERRCODE_LOCK_NOT_AVAILABLE), errmsg("could not obtain lock on %s", what)));
+	if (answer == PAXOS_LOCK_DEADLOCK || answer == PAXOS_LOCK_REQUEUE)
+		ereport(ERROR, (errcode(ERRCODE_T_R_DEADLOCK_DETECTED), errmsg("deadlock detected"),
+						errdetail("Process %d waits for %s on %s on another node.", MyProcPid,
+								  GetLockmodeName(DEFAULT_LOCKMETHOD, mode), what),
+						errhint("The transaction might succeed if retried.")));
+	ereport(ERROR, (errcode(ERRCODE_QUERY_CANCELED),
+					errmsg("canceling statement due to a request on another node"),
+					errdetail("The wait for the lock on %s was canceled there.", what)));
+}
+
+static void
 lock_table(Oid relid, LOCKMODE mode, LOCKMODE arbiter_mode, bool nowait)
 {
 	static uint32 wait_event = 0;
@@ -348,19 +371,8 @@ lock_table(Oid relid, LOCKMODE mode, LOCKMODE arbiter_mode, bool nowait)
 						 paxos_wait_event(&wait_event, "PaxosTableLock"));
 		CHECK_FOR_INTERRUPTS();
 	}
-	if (answer == PAXOS_LOCK_BUSY)
-		ereport(ERROR, (errcode(ERRCODE_LOCK_NOT_AVAILABLE),
-						errmsg("could not obtain lock on relation \"%s\"", name)));
-	if (answer == PAXOS_LOCK_DEADLOCK || answer == PAXOS_LOCK_REQUEUE)
-		ereport(ERROR, (errcode(ERRCODE_T_R_DEADLOCK_DETECTED), errmsg("deadlock detected"),
-						errdetail("Process %d waits for %s on relation \"%s\" on another node.",
-								  MyProcPid, GetLockmodeName(DEFAULT_LOCKMETHOD, mode), name),
-						errhint("The transaction might succeed if retried.")));
 	if (answer != PAXOS_LOCK_GRANTED)
-		ereport(ERROR,
-				(errcode(ERRCODE_QUERY_CANCELED),
-				 errmsg("canceling statement due to a request on another node"),
-				 errdetail("The wait for the lock on relation \"%s\" was canceled there.", name)));
+		report_refusal(answer, mode, psprintf("relation \"%s\"", name));
 }
 
 void
@@ -371,9 +383,40 @@ paxos_lock_table(Oid relid, LOCKMODE mode, bool nowait)
 }
 
 bool
-paxos_lock_tables_of_ddl(const PaxosDdlOp *op, bool *acquired)
+paxos_lock_at_arbiter(int64 key, LOCKMODE mode, const char *what)
+{
+	TableLock wanted = {.id = key, .mode = mode, .arbiter_mode = mode};
+	PaxosLockAnswer answer;
+
+	if (is_held(&wanted))
+		return false;
+	answer = try_to_acquire(&wanted);
+	if (answer != PAXOS_LOCK_GRANTED)
+		report_refusal(answer, mode, what);
+	return true;
+}
+
+/*
+ * The arbiter mode for a table that the command merely refers to, or NoLock.  It conflicts with other DDL on
+ * the table, but not with its readers and writers.  Autocommit DDL on an object is simply tried again.
+ */
+static LOCKMODE
+mode_of_reference(const PaxosDdlOp *op, bool in_transaction)
+{
+	if (op->kind == PAXOS_DDL_NOTE)
+		return ShareUpdateExclusiveLock;
+	if (in_transaction && (op->flags & PAXOS_DDL_VALUES) == 0 &&
+		(op->kind == PAXOS_DDL_CREATE_OBJECT || op->kind == PAXOS_DDL_ALTER_OBJECT))
+		return ShareLock;
+	return NoLock;
+}
+
+bool
+paxos_lock_tables_of_ddl(const PaxosDdlOp *op, bool in_transaction, bool *acquired)
 {
 	List *locks = paxos_locks_tables_everywhere() ? paxos_ddl_locks(op) : NIL;
+	LOCKMODE reference =
+		paxos_locks_tables_everywhere() ? mode_of_reference(op, in_transaction) : NoLock;
 	int before = list_length(table_locks);
 	ListCell *lc;
 
@@ -385,12 +428,8 @@ paxos_lock_tables_of_ddl(const PaxosDdlOp *op, bool *acquired)
 		lock_table(lock->relid, lock->mode,
 				   lock->mode == ShareLock ? ShareRowExclusiveLock : lock->mode, false);
 	}
-
-	/* COMMENT and GRANT conflict with other DDL on the table, but not with its readers and writers. */
-	for (int i = 0;
-		 op->kind == PAXOS_DDL_NOTE && i < op->n_tables && paxos_locks_tables_everywhere(); i++)
-		lock_table(paxos_table_relid(op->table_ids[i]), AccessShareLock, ShareUpdateExclusiveLock,
-				   false);
+	for (int i = 0; reference != NoLock && i < op->n_tables; i++)
+		lock_table(paxos_table_relid(op->table_ids[i]), AccessShareLock, reference, false);
 	*acquired = list_length(table_locks) > before;
 	return locks != NIL;
 }

@@ -24,7 +24,13 @@ extern void paxos_lock_table(Oid relid, LOCKMODE mode, bool nowait);
  * Takes the locks that the learners need for this DDL.  Returns false if it needs none.  '*acquired'
  * says whether any of them is new to the transaction.
  */
-extern bool paxos_lock_tables_of_ddl(const PaxosDdlOp *op, bool *acquired);
+extern bool paxos_lock_tables_of_ddl(const PaxosDdlOp *op, bool in_transaction, bool *acquired);
+
+/*
+ * Takes the object lock with that key, for as long as a table lock is held.  Returns false if the transaction has
+ * it already.  This node may not have applied yet what the former holders have committed.
+ */
+extern bool paxos_lock_at_arbiter(int64 key, LOCKMODE mode, const char *what);
 
 /* Call before a write set that has lost is proposed again.  May wait for further locks. */
 extern void paxos_lock_out_writers(const PaxosCapture *set, px_slot base);

@@ -3,7 +3,7 @@
 
 CREATE FUNCTION paxos.lock_table(
     cluster uuid, version int, sender int, pid int, request bigint,
-    relation bigint, applied bigint, mode int, arbiter boolean, nowait boolean, sequence_of int)
+    relation bigint, applied bigint, mode int, target int, nowait boolean, sequence_of int)
 RETURNS int
 LANGUAGE C VOLATILE AS 'MODULE_PATHNAME', 'paxos_sql_lock_table';
 REVOKE ALL ON FUNCTION paxos.lock_table FROM PUBLIC;

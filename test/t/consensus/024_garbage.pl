@@ -58,12 +58,13 @@ my %known = (
 	forward => { good => [ @head, 1, 'true', "'{}'", 0 ] },
 	forward_batches => { good => [ "'\\x00'" ], fails => '08P01|22004' },		# and 302 of this
 	deliver_messages => { good => [ "'\\x00'" ], fails => '08P01' },
-	lock_table => { good => [ @head, 1, 1, 0, 0, 1, 'false', 'true', 0 ], any => [qw(relation sequence_of)], fails => '00000|22003|22004|22023|55000|0A000' },
+	lock_table => { good => [ @head, 1, 1, 0, 0, 1, 0, 'true', 0 ], any => [qw(relation sequence_of)], fails => '00000|22003|22004|22023|55000|0A000' },
 	unlock_tables => { good => [ @head, 1, 'false' ] },
 	sequence_next => { good => [ @head, 0, 1 ], fails => '00000|22003|22004|55000|0A000' },		# not at random: it waits for that slot
 	map({ $_ => { good => [ "'none'", "'x'" ], fails => '42501' } } qw(claim_any_invitation claim_invitation redeem_invitation)),
 	close_invitation => { good => [ "'none'" ], fails => '42501' },
 	fetch => { good => [ @head, 1, 2, 1000 ] },
+	await_transactions => { good => [@head] },
 	caught_up => { good => [ @head, 1, 100 ] },
 	check_statement => { good => [ @head, "'public'", "'node'", 'NULL', "'{t}'" ], any => [qw(schema owner table_id)] },
 	check_function => { good => [ @head, "'lower(text)'", 'NULL', 'NULL' ], any => [qw(function schema owner)] },

@@ -135,7 +135,7 @@ $_->sql('CREATE ROLE nobody') for @n;
 $s3->query('BEGIN; SELECT count(*) FROM t');
 $s2->query("SET ROLE nobody; SET lock_timeout = '5s'");
 for my $statement ('BEGIN; LOCK t', 'TRUNCATE t CASCADE', 'ALTER TABLE t ADD z int', 'DROP TABLE t CASCADE',
-	"SELECT paxos.lock_table(NULL, 4, 1, 1, 1, 1, 1, 8, false, false, 0)")
+	"SELECT paxos.lock_table(NULL, 4, 1, 1, 1, 1, 1, 8, 0, false, 0)")
 {
 	like($s2->query($statement), qr/42501/, "permission denied: $statement");
 	$s2->query('ROLLBACK');

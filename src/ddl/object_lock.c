@@ -1,0 +1,210 @@
+/*
+ * object_lock.c
+ *	  Cluster-wide locks on objects that are no tables, and on new names.
+ *
+ * On one server, DDL waits for a transaction that has changed the same catalog row, or has inserted the same
+ * name.  Each node has catalogs of its own, so such transactions would first meet in certification, where the
+ * later one fails with 40001.  With paxos.table_locks = cluster they meet at the arbiter instead
+ * (writeset/table_lock.c).  A statement locks
+ *
+ *	- the objects that it changes, and the names that it introduces, in EXCLUSIVE mode;
+ *	- the objects that it refers to in SHARE mode, if it is part of a transaction.  Autocommit DDL is simply
+ *	  tried again when one of them has changed.
+ *
+ * A lock is known by the SHA-256 of the object's number or of the name, so the arbiter need not have the object,
+ * and no role can choose a name whose lock is that of another role's object.
+ *
+ * No state.
+ */
+#include "postgres.h"
+
+#include "catalog/pg_class.h"
+#include "miscadmin.h"
+#include "parser/parser.h"
+#include "utils/acl.h"
+#include "utils/builtins.h"
+#include "utils/inval.h"
+
+#include "apply/object.h"
+#include "base/text_digest.h"
+#include "ddl/object_lock.h"
+#include "session/wait.h"
+#include "tables/number.h"
+#include "tables/object.h"
+#include "writeset/table_lock.h"
+
+/* An object that this transaction has created is not known to anybody else. */
+static bool
+lock_object(int64 id, LOCKMODE mode)
+{
+	ObjectAddress object;
+	int64 altered;
+	char *what;
+
+	if (paxos_number_is_open(id) || !paxos_object_of_id(id, &object, &altered))
+		return false;
+	what = getObjectDescription(&object, true);
+	return what != NULL &&
+		   paxos_lock_at_arbiter((int64) paxos_text_digest(psprintf(INT64_FORMAT, id)), mode, what);
+}
+
+/* All kinds of objects in a schema share the lock of a name, and so do the overloads of a function. */
+static bool
+lock_name(const char *schema, const char *name)
+{
+	char *what;
+
+	if (name == NULL)
+		return false;
+	what = psprintf("name %s", quote_qualified_identifier(schema, name));
+	return paxos_lock_at_arbiter((int64) paxos_text_digest(what), ExclusiveLock, what);
+}
+
+/* The name of an object, as statements have it.  A part that is not given is NULL. */
+static RangeVar
+split_name(Node *name)
+{
+	RangeVar parts = {0};
+
+	if (name != NULL && IsA(name, ObjectWithArgs))
+		name = (Node *) ((ObjectWithArgs *) name)->objname;
+	if (name != NULL && IsA(name, List))
+	{
+		if (list_length((List *) name) == 2 && IsA(linitial((List *) name), String))
+			parts.schemaname = strVal(linitial((List *) name));
+		name = llast((List *) name);
+	}
+	if (name != NULL && IsA(name, String))
+		parts.relname = strVal(name);
+	return parts;
+}
+
+/* The indexes of the constraints among the elements of CREATE TABLE, or the clauses of ALTER TABLE. */
+static bool
+lock_index_names(const char *schema, List *elements)
+{
+	bool acquired = false;
+	ListCell *lc;
+
+	foreach (lc, elements)
+	{
+		Node *node =
+			IsA(lfirst(lc), AlterTableCmd) ? lfirst_node(AlterTableCmd, lc)->def : lfirst(lc);
+		const Constraint *c = node != NULL && IsA(node, Constraint) ? (Constraint *) node : NULL;
+
+		if (c != NULL && (c->contype == CONSTR_PRIMARY || c->contype == CONSTR_UNIQUE ||
+						  c->contype == CONSTR_EXCLUSION))
+			acquired |= lock_name(schema, c->conname);
+	}
+	return acquired;
+}
+
+/* The text of a command qualifies all names. */
+static bool
+lock_new_names(Node *stmt)
+{
+	ObjectType type;
+	Node *name;
+
+	switch (nodeTag(stmt))
+	{
+		case T_CreateStmt:
+		{
+			const CreateStmt *s = (CreateStmt *) stmt;
+			bool acquired = lock_name(s->relation->schemaname, s->relation->relname);
+
+			return lock_index_names(s->relation->schemaname, s->tableElts) || acquired;
+		}
+		case T_AlterTableStmt:
+			return lock_index_names(((AlterTableStmt *) stmt)->relation->schemaname,
+									((AlterTableStmt *) stmt)->cmds);
+		case T_IndexStmt:
+			return lock_name(((IndexStmt *) stmt)->relation->schemaname,
+							 ((IndexStmt *) stmt)->idxname);
+		case T_RenameStmt:
+		{
+			const RenameStmt *s = (RenameStmt *) stmt;
+
+			/* What has a name within its table only is covered by the table's lock. */
+			if (s->subname != NULL && s->renameType != OBJECT_SCHEMA &&
+				s->renameType != OBJECT_TABCONSTRAINT)
+				return false;
+			return lock_name(s->relation != NULL ? s->relation->schemaname
+												 : split_name(s->object).schemaname,
+							 s->newname);
+		}
+		case T_AlterObjectSchemaStmt:
+		{
+			const AlterObjectSchemaStmt *s = (AlterObjectSchemaStmt *) stmt;
+
+			return lock_name(s->newschema, s->relation != NULL ? s->relation->relname
+															   : split_name(s->object).relname);
+		}
+		default:
+			return paxos_object_made_by(stmt, &type, &name) &&
+				   lock_name(split_name(name).schemaname, split_name(name).relname);
+	}
+}
+
+static bool
+may_have_new_names(const PaxosDdlOp *op)
+{
+	return op->kind == PAXOS_DDL_CREATE_TABLE || op->kind == PAXOS_DDL_CREATE_INDEX ||
+		   op->kind == PAXOS_DDL_ALTER || op->kind == PAXOS_DDL_ALTER_KEYS ||
+		   op->kind == PAXOS_DDL_CREATE_OBJECT || op->kind == PAXOS_DDL_ALTER_OBJECT;
+}
+
+static bool
+changes_object(const PaxosDdlOp *op, int position)
+{
+	if (op->kind == PAXOS_DDL_ALTER_OBJECT)
+		return position == 0;
+	return op->kind == PAXOS_DDL_NOTE_OBJECT || op->kind == PAXOS_DDL_DROP_OBJECT;
+}
+
+/* Autocommit DDL need not wait: the slot finds out whether it was tried on outdated definitions. */
+static bool
+finish(bool acquired, bool in_transaction)
+{
+	if (acquired && in_transaction)
+	{
+		(void) paxos_wait_read_index();
+		AcceptInvalidationMessages();
+	}
+	return acquired;
+}
+
+bool
+paxos_lock_objects_of_ddl(const PaxosDdlOp *op, bool in_transaction)
+{
+	bool acquired = false;
+	ListCell *lc;
+
+	/* setval() takes effect at once, whether or not its transaction commits. */
+	if (!paxos_locks_tables_everywhere() || op->kind == PAXOS_DDL_RAISE)
+		return false;
+	for (int i = 0; i < op->n_objects; i++)
+	{
+		if (changes_object(op, i))
+			acquired |= lock_object(op->object_ids[i], ExclusiveLock);
+		else if (in_transaction)
+			acquired |= lock_object(op->object_ids[i], ShareLock);
+	}
+	foreach (lc, may_have_new_names(op) ? raw_parser(op->sql, RAW_PARSE_DEFAULT) : NIL)
+		acquired |= lock_new_names(lfirst_node(RawStmt, lc)->stmt);
+	return finish(acquired, in_transaction);
+}
+
+/*
+ * A view or sequence is left to its table lock, which has to come first: a transaction that has read it would
+ * otherwise deadlock with a waiting statement as soon as it refers to it.
+ */
+bool
+paxos_lock_own_object(const ObjectAddress *object, bool in_transaction)
+{
+	if (!paxos_locks_tables_everywhere() || object->classId == RelationRelationId ||
+		!has_privs_of_role(GetUserId(), paxos_object_owner(object)))
+		return false;
+	return finish(lock_object(paxos_object_id(object->classId, object->objectId), ExclusiveLock),
+				  in_transaction);
+}
