@@ -58,7 +58,7 @@ PG_FUNCTION_INFO_V1(paxos_lastval);
 PG_FUNCTION_INFO_V1(paxos_refresh_sequence);
 
 /* A renewal reads the range again, so it is not done for every number. */
-#define RENEW_LEASE_US (PX_SEQUENCE_LEASE_US / 16)
+#define RENEW_LEASE_US (PX_SEQUENCE_LEASE_US / 4)
 
 typedef struct Entry
 {
