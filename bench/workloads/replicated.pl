@@ -1,6 +1,7 @@
 # What bench/replicated measures; see there.
 use strict;
 use warnings;
+use Bench qw(quantile);
 use List::Util qw(max min shuffle sum0);
 use PaxosCluster;
 
@@ -72,13 +73,6 @@ sub nodes_at
 }
 
 # ---- measuring -----------------------------------------------------------------------------
-
-sub quantile
-{
-	my ($q, @values) = @_;
-	@values = sort { $a <=> $b } @values;
-	return $values[ int($q * $#values + 0.5) ];
-}
 
 # One turn.  Returns the transactions per second, and for each its latency in ms and its retries.
 sub turn
