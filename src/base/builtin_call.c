@@ -17,7 +17,7 @@
 #include "base/builtin_call.h"
 #include "base/compat.h"
 
-bool paxos_builtin_is_replaced = false;
+static PaxosReplacing replacing = {false, NULL};
 
 static struct
 {
@@ -46,21 +46,44 @@ paxos_builtin_of(Oid function)
 	return function;
 }
 
+PaxosReplacing
+paxos_builtin_begin_replacing(void)
+{
+	PaxosReplacing outer = replacing;
+
+	replacing = (PaxosReplacing){true, error_context_stack};
+	return outer;
+}
+
+void
+paxos_builtin_end_replacing(PaxosReplacing outer)
+{
+	replacing = outer;
+}
+
+/* Functions in SQL and in procedural languages push an error context. */
+bool
+paxos_builtin_is_replaced(void)
+{
+	return replacing.active && replacing.context == error_context_stack;
+}
+
 void
 paxos_builtin_check_execute(Oid builtin)
 {
 	AclResult result = PaxosFunctionAclCheck(builtin, GetUserId());
+	PaxosReplacing outer;
 
 	if (result != ACLCHECK_OK)
 		aclcheck_error(result, OBJECT_FUNCTION, get_func_name(builtin));
-	paxos_builtin_is_replaced = true;
+	outer = paxos_builtin_begin_replacing();
 	PG_TRY();
 	{
 		InvokeFunctionExecuteHook(builtin);
 	}
 	PG_FINALLY();
 	{
-		paxos_builtin_is_replaced = false;
+		paxos_builtin_end_replacing(outer);
 	}
 	PG_END_TRY();
 }

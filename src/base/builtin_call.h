@@ -8,8 +8,19 @@
 /* Check EXECUTE on the built-in function and report its call to hooks, as the executor would. */
 extern void paxos_builtin_check_execute(Oid builtin);
 
-/* True during that report: the built-in function itself is not about to run. */
-extern bool paxos_builtin_is_replaced;
+/* Where built-in functions are reported although they are not about to run. */
+typedef struct PaxosReplacing
+{
+	bool active;
+	const ErrorContextCallback *context;
+} PaxosReplacing;
+
+/* Begin such a section, and end it with what the first call has returned. */
+extern PaxosReplacing paxos_builtin_begin_replacing(void);
+extern void paxos_builtin_end_replacing(PaxosReplacing outer);
+
+/* True within one, but not in a user's function that it calls. */
+extern bool paxos_builtin_is_replaced(void);
 
 /* Remember which function replaces nextval(), currval() or lastval() in this session's plans. */
 extern void paxos_builtin_note_replacement(Oid builtin, Oid replacement);

@@ -8,6 +8,7 @@
 #include "postgres.h"
 
 #include "commands/extension.h"
+#include "utils/plancache.h"
 
 #include "base/own_objects.h"
 #include "base/settings.h"
@@ -19,6 +20,23 @@ bool paxos_applying = false;
 bool paxos_applying_ahead = false;
 
 bool paxos_attempting = false;
+
+bool
+paxos_begin_trying(void)
+{
+	bool outer = paxos_trying;
+
+	paxos_trying = true;
+	return outer;
+}
+
+/* The planner hooks have stood aside, too, so the plans that functions have cached meanwhile must go. */
+void
+paxos_end_trying(bool outer)
+{
+	paxos_trying = outer;
+	ResetPlanCache();
+}
 
 bool
 paxos_in_own_script(void)

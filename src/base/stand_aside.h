@@ -10,6 +10,10 @@
  * the guard stands aside. */
 extern bool paxos_trying;
 
+/* Set it, and restore what the first call has returned.  A user's function can nest them, with setval(). */
+extern bool paxos_begin_trying(void);
+extern void paxos_end_trying(bool outer);
+
 /* In the extension's own script, which may do with paxos.kv what it likes. */
 extern bool paxos_in_own_script(void);
 

@@ -96,7 +96,7 @@ paxos_trial_begin(PaxosTrial *trial)
 	trial->nest_level = NewGUCNestLevel();
 	(void) set_config_option("default_tablespace", "", PGC_USERSET, PGC_S_SESSION, GUC_ACTION_SAVE,
 							 true, ERROR, false);
-	paxos_trying = true;
+	trial->nested = paxos_begin_trying();
 }
 
 void
@@ -112,7 +112,7 @@ paxos_trial_show(const char *schema)
 void
 paxos_trial_end(PaxosTrial *trial)
 {
-	paxos_trying = false;
+	paxos_end_trying(trial->nested);
 	AtEOXact_GUC(true, trial->nest_level);
 	RollbackAndReleaseCurrentSubTransaction();
 	MemoryContextSwitchTo(trial->context);
@@ -124,7 +124,7 @@ abandon(PaxosTrial *trial)
 {
 	ErrorData *error;
 
-	paxos_trying = false;
+	paxos_end_trying(trial->nested);
 	MemoryContextSwitchTo(trial->context);
 	error = CopyErrorData();
 	FlushErrorState();

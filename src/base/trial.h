@@ -15,6 +15,7 @@ typedef struct PaxosTrial
 	MemoryContext context;
 	ResourceOwner owner;
 	int nest_level;
+	bool nested;
 } PaxosTrial;
 
 extern void paxos_trial_begin(PaxosTrial *trial);

@@ -548,6 +548,7 @@ mark(Becoming *b)
 {
 	PaxosDdlOp *op = &b->op;
 	MemoryContext old = MemoryContextSwitchTo(b->cxt);
+	bool nested;
 
 	write_down(b);
 	op->kind = PAXOS_DDL_CREATE_TABLE;
@@ -555,14 +556,14 @@ mark(Becoming *b)
 	op->schema = b->schema;
 	op->owner = GetUserNameFromId(b->owner, false);
 
-	paxos_trying = true; /* the guard stands aside */
+	nested = paxos_begin_trying(); /* the guard stands aside */
 	PG_TRY();
 	{
 		paxos_becoming_begin(b->relid, b->set, b->made);
 	}
 	PG_FINALLY();
 	{
-		paxos_trying = false;
+		paxos_end_trying(nested);
 	}
 	PG_END_TRY();
 	MemoryContextSwitchTo(old);

@@ -142,17 +142,18 @@ carry_out(const PaxosDdlOp *op, int place)
 {
 	PaxosReplicated none = {0};
 	PaxosPowers before = paxos_take_powers();
+	bool nested;
 
 	(void) set_config_option("client_min_messages", "error", PGC_USERSET, PGC_S_SESSION,
 							 GUC_ACTION_SAVE, true, ERROR, false);
-	paxos_trying = true;
+	nested = paxos_begin_trying();
 	PG_TRY();
 	{
 		paxos_ddl_apply(op, PAXOS_OPEN_SLOT, (uint32) place, &none, paxos_shared->node_id);
 	}
 	PG_FINALLY();
 	{
-		paxos_trying = false;
+		paxos_end_trying(nested);
 	}
 	PG_END_TRY();
 	paxos_give_back(before);

@@ -156,6 +156,7 @@ copy_from(const CopyStmt *stmt, ParseState *pstate, Relation rel, const List *su
 	PaxosPermission *permission = PaxosPermissionOf(item);
 	Node *volatile condition = NULL;
 	CopyFromState volatile state;
+	PaxosReplacing outer;
 	uint64 rows;
 	ListCell *lc;
 
@@ -168,7 +169,7 @@ copy_from(const CopyStmt *stmt, ParseState *pstate, Relation rel, const List *su
 	PaxosCheckPermissions(pstate);
 
 	/* The calls that this prepares will not run. */
-	paxos_builtin_is_replaced = true;
+	outer = paxos_builtin_begin_replacing();
 	PG_TRY();
 	{
 		state = BeginCopyFrom(pstate, rel, condition, stmt->filename, stmt->is_program, NULL,
@@ -176,7 +177,7 @@ copy_from(const CopyStmt *stmt, ParseState *pstate, Relation rel, const List *su
 	}
 	PG_FINALLY();
 	{
-		paxos_builtin_is_replaced = false;
+		paxos_builtin_end_replacing(outer);
 	}
 	PG_END_TRY();
 	replace_defaults(state);

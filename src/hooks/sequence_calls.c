@@ -181,7 +181,7 @@ trial_is_evaluating(void)
 static void
 note_function(Oid function)
 {
-	if (function == F_NEXTVAL && !paxos_builtin_is_replaced &&
+	if (function == F_NEXTVAL && !paxos_builtin_is_replaced() &&
 		(paxos_trying ? trial_is_evaluating() : paxos_calls_are_replaced()))
 		unreplaced_in = PaxosMyTransaction();
 	else if (paxos_trying && function >= FirstNormalObjectId && !paxos_has_powers() &&

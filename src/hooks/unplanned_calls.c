@@ -182,7 +182,7 @@ check_builtin(Oid function)
 	if (!locks && function != F_SETVAL_REGCLASS_INT8 && function != F_SETVAL_REGCLASS_INT8_BOOL &&
 		function != F_PG_NOTIFY)
 		return;
-	if (paxos_builtin_is_replaced || !paxos_calls_are_replaced() ||
+	if (paxos_builtin_is_replaced() || !paxos_calls_are_replaced() ||
 		!(locks ? paxos_advisory_is_cluster_wide()
 				: paxos_member_here() && (function != F_PG_NOTIFY || paxos_notify)))
 		return;

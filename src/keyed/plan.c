@@ -61,6 +61,7 @@
 #include "writeset/advisory_fence.h"
 #include "writeset/alone.h"
 #include "writeset/fence.h"
+#include "writeset/propose.h"
 #include "writeset/restart.h"
 
 static planner_hook_type previous_planner = NULL;
@@ -694,7 +695,8 @@ plan_statement(Query *query, const char *text, int options, ParamListInfo params
 
 /*
  * In a block, a function, a DO the ordinary plan is executed, and becomes part of the
- * transaction's write set.  So it is if the statement starts over (writeset/restart.c).  Decided here and not where it is planned: a plan may be
+ * transaction's write set.  So it is if the statement starts over (writeset/restart.c), or if a function
+ * has written before it.  Decided here and not where it is planned: a plan may be
  * kept and executed elsewhere.  What follows in a
  * pipeline is not looked at while this is Bind, whose client may wait for an answer before it goes on.
  */
@@ -705,8 +707,9 @@ choose_plan(QueryDesc *query, int flags)
 
 	if (plan->planTree != NULL && IsA(plan->planTree, CustomScan) &&
 		((CustomScan *) plan->planTree)->methods == &paxos_keyed_scan &&
-		(paxos_restarting() || (MyXactFlags & XACT_FLAGS_PIPELINING) != 0 ||
-		 !paxos_stands_alone(plan, 0) || paxos_fence_is_set() || paxos_advisory_fence_needs_set()))
+		(paxos_restarting() || paxos_writeset_pending() ||
+		 (MyXactFlags & XACT_FLAGS_PIPELINING) != 0 || !paxos_stands_alone(plan, 0) ||
+		 paxos_fence_is_set() || paxos_advisory_fence_needs_set()))
 		query->plannedstmt =
 			llast_node(PlannedStmt, ((CustomScan *) plan->planTree)->custom_private);
 	previous_start(query, flags);

@@ -6,16 +6,23 @@
  * Two kinds of statements ask: a keyed operation takes effect at once (keyed/plan.c), and a
  * statement that was overtaken by another node is carried out again (writeset/repeat.c).
  *
+ * The second kind is certified before PostgreSQL commits it.  From then on the learner waits, and nothing
+ * can be added to the write set or undo it.  So no code of a user may be left to run: no deferred
+ * trigger, no cursor WITH HOLD, and no further action of a rule.
+ *
  * State: how deep this backend is in executor, planner and utility calls.  After an error each
- * level puts back what it found.
+ * level puts back what it found.  Also what the transaction has postponed until its commit.
  */
 #include "postgres.h"
 
 #include "access/xact.h"
+#include "commands/trigger.h"
 #include "executor/executor.h"
 #include "libpq/libpq.h"
 #include "miscadmin.h"
 #include "optimizer/planner.h"
+#include "rewrite/rewriteHandler.h"
+#include "storage/proc.h"
 #include "tcop/pquery.h"
 #include "tcop/tcopprot.h"
 #include "tcop/utility.h"
@@ -23,6 +30,7 @@
 #include "utils/resowner.h"
 
 #include "base/compat.h"
+#include "base/stand_aside.h"
 #include "session/wait.h"
 #include "writeset/alone.h"
 
@@ -37,6 +45,7 @@ static int utility_depth = 0;
 
 /* The outermost utility statement may run a plan of its own: EXECUTE, EXPLAIN. */
 static bool utility_runs_plan = false;
+static bool utility_may_run_several = false;
 static ResourceOwner utility_owner = NULL;
 static bool utility_extended = false; /* it came by the extended protocol */
 
@@ -47,6 +56,9 @@ static bool utility_extended = false; /* it came by the extended protocol */
 static const ErrorContextCallback *utility_context = NULL;
 
 static const PlannedStmt *adopted = NULL;
+
+static LocalTransactionId holds_cursor_in = InvalidLocalTransactionId;
+static uint64 n_set_constraints = 0;
 
 void
 paxos_alone_adopt(const PlannedStmt *plan)
@@ -128,6 +140,30 @@ count_finish(QueryDesc *query)
 	PG_END_TRY();
 }
 
+/*
+ * Rules can make several plans of one query, and EXPLAIN ANALYZE runs them without a portal that would
+ * show it.  Those of EXECUTE are not known before its arguments have been evaluated.
+ */
+static bool
+may_explain_several(const ExplainStmt *stmt)
+{
+	Query *query = castNode(Query, stmt->query);
+
+	if (query->commandType == CMD_SELECT || !paxos_extension_here())
+		return false;
+	return query->commandType == CMD_UTILITY || list_length(QueryRewrite(copyObject(query))) > 1;
+}
+
+static void
+note_postponed(const Node *parse)
+{
+	if (IsA(parse, ConstraintsSetStmt))
+		n_set_constraints++;
+	else if (IsA(parse, DeclareCursorStmt) &&
+			 (((const DeclareCursorStmt *) parse)->options & CURSOR_OPT_HOLD) != 0)
+		holds_cursor_in = PaxosMyTransaction();
+}
+
 static void
 count_utility(PlannedStmt *pstmt, const char *query_string, bool read_only_tree,
 			  ProcessUtilityContext context, ParamListInfo params, QueryEnvironment *query_env,
@@ -143,10 +179,13 @@ count_utility(PlannedStmt *pstmt, const char *query_string, bool read_only_tree,
 
 		utility_runs_plan = context == PROCESS_UTILITY_TOPLEVEL &&
 							(IsA(parse, ExecuteStmt) || IsA(parse, ExplainStmt));
+		utility_may_run_several =
+			IsA(parse, ExplainStmt) && may_explain_several((ExplainStmt *) parse);
 		utility_owner = CurrentResourceOwner;
 		utility_context = error_context_stack;
 		utility_extended = ActivePortal != NULL && ActivePortal->visible;
 	}
+	note_postponed(pstmt->utilityStmt);
 	utility_depth++;
 	PG_TRY();
 	{
@@ -247,7 +286,27 @@ bool
 paxos_runs_alone(PlannedStmt *plan)
 {
 	return (MyXactFlags & XACT_FLAGS_PIPELINING) == 0 && ActivePortal != NULL &&
-		   list_length(ActivePortal->stmts) == 1 && paxos_stands_alone(plan, 1);
+		   list_length(ActivePortal->stmts) == 1 &&
+		   (utility_depth == 0 || !utility_may_run_several) && paxos_stands_alone(plan, 1);
+}
+
+/* One of them can defer others again. */
+void
+paxos_alone_fire_triggers(void)
+{
+	uint64 before;
+
+	do
+	{
+		before = n_set_constraints;
+		AfterTriggerSetState(makeNode(ConstraintsSetStmt)); /* ALL IMMEDIATE */
+	} while (n_set_constraints != before);
+}
+
+bool
+paxos_alone_holds_cursor(void)
+{
+	return holds_cursor_in == PaxosMyTransaction();
 }
 
 ResourceOwner

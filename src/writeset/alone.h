@@ -20,6 +20,12 @@ extern bool paxos_stands_alone(PlannedStmt *plan, int depth);
  */
 extern bool paxos_runs_alone(PlannedStmt *plan);
 
+/* Fire deferred triggers until none is left for the commit. */
+extern void paxos_alone_fire_triggers(void);
+
+/* Has the transaction declared a cursor WITH HOLD, whose query will run during the commit? */
+extern bool paxos_alone_holds_cursor(void);
+
 /* This plan has replaced that of the client's statement (writeset/restart.c).  NULL: none has. */
 extern void paxos_alone_adopt(const PlannedStmt *plan);
 

@@ -79,6 +79,7 @@
 #include "tables/subscription.h"
 #include "tables/table.h"
 #include "writeset/capture.h"
+#include "writeset/commit.h"
 #include "writeset/fence.h"
 #include "writeset/moved_rows.h"
 #include "writeset/spill.h"
@@ -246,6 +247,8 @@ make_set(void)
 static void
 begin(bool changes)
 {
+	if (paxos_commit_is_ready())
+		elog(ERROR, "cannot add to a write set that has been certified");
 	if (IsParallelWorker() || IsInParallelMode())
 		ereport(ERROR, (errcode(ERRCODE_INVALID_TRANSACTION_STATE),
 						errmsg("cannot change consensus tables during a parallel operation")));

@@ -984,6 +984,12 @@ give_up_parts(void)
 }
 
 bool
+paxos_writeset_pending(void)
+{
+	return to_be_proposed(paxos_capture_current());
+}
+
+bool
 paxos_writeset_certify(void)
 {
 	PaxosCapture *set;

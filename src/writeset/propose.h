@@ -19,6 +19,9 @@ extern void paxos_writeset_install_hooks(void); /* writeset/propose.c */
  */
 extern bool paxos_writeset_certify(void);
 
+/* Has the transaction changed or locked anything that its commit will propose? */
+extern bool paxos_writeset_pending(void);
+
 /* Called before a set is proposed, if not NULL.  It may add steps, or raise an error. */
 extern void (*paxos_writeset_before_proposal)(void);
 

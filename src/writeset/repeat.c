@@ -26,7 +26,10 @@
  * A statement is carried out once, and can be told 40001, if
  *	- its answer is too long to be held back (PAXOS_ANSWER_BYTES);
  *	- it calls functions that refuse to run in a subtransaction;
- *	- its rows go to a receiver that cannot start over, such as that of CREATE TABLE AS.
+ *	- its rows go to a receiver that cannot start over, such as that of CREATE TABLE AS;
+ *	- a function has written before it began, as in an argument of EXECUTE: that would not be rolled
+ *	  back with an attempt, but be forgotten with its write set;
+ *	- a user's code would run after it (writeset/alone.c).
  *
  * What an attempt does outside of its transaction happens at each of them: numbers of sequences,
  * dblink.  Advisory locks of the session are restored (keeper/advisory_undo.c).
@@ -154,7 +157,7 @@ may_be_repeated(const QueryDesc *query)
 	return !paxos_attempting && !paxos_applying && ActivePortal != NULL &&
 		   !IsA(plan->planTree, CustomScan) && !IsolationUsesXactSnapshot() &&
 		   may_make_write_set(plan) && can_be_taken_back(query) && paxos_member_here() &&
-		   paxos_runs_alone(plan);
+		   !paxos_writeset_pending() && paxos_runs_alone(plan);
 }
 
 /* ------------------------------------------------------------------
@@ -270,7 +273,7 @@ execute(const QueryDesc *query, bool first)
 	ExecutorEnd(q);
 	PopActiveSnapshot();
 	FreeQueryDesc(q);
-	AfterTriggerSetState(makeNode(ConstraintsSetStmt)); /* ALL IMMEDIATE */
+	paxos_alone_fire_triggers();
 	return processed;
 }
 
@@ -379,7 +382,7 @@ attempt(QueryDesc *query, Repeated *r, MemoryContext cxt)
 			(void) paxos_applied_in_time(r->slot, paxos_now_us() + GIVE_WAY_US);
 		base = paxos_turn_base();
 		PaxosSetProcessed(query->estate, execute(query, fresh));
-		if (is_short())
+		if (is_short() && !paxos_alone_holds_cursor())
 		{
 			try_encoding();
 			if (paxos_writeset_certify())

@@ -39,6 +39,7 @@
 #include "session/doomed.h"
 #include "session/wait.h"
 #include "writeset/alone.h"
+#include "writeset/propose.h"
 #include "writeset/restart.h"
 
 /* How long to wait for the slot.  After that, the lock on the table does the waiting. */
@@ -121,6 +122,9 @@ paxos_release_statement_locks(List *relids)
 	ResourceOwner utility = paxos_alone_utility_owner();
 	ListCell *lc;
 
+	/* A function of the statement has written, and its rows may need the same locks. */
+	if (paxos_writeset_pending())
+		return;
 	if (saved != TopTransactionResourceOwner)
 		LockReassignCurrentOwner(NULL, 0);
 	if (utility != NULL && utility != saved && utility != TopTransactionResourceOwner)
