@@ -8,6 +8,7 @@
 #include "postgres.h"
 
 #include "commands/extension.h"
+#include "miscadmin.h"
 #include "utils/plancache.h"
 
 #include "base/own_objects.h"
@@ -15,18 +16,23 @@
 #include "base/stand_aside.h"
 
 bool paxos_trying = false;
+Oid paxos_trying_for = InvalidOid;
 
 bool paxos_applying = false;
 bool paxos_applying_ahead = false;
 
 bool paxos_attempting = false;
 
+/* PL/pgSQL keeps expressions prepared for a transaction, and hooks/user_code.c would not see their calls. */
 bool
 paxos_begin_trying(void)
 {
 	bool outer = paxos_trying;
 
+	if (!outer)
+		paxos_trying_for = GetUserId();
 	paxos_trying = true;
+	ResetPlanCache();
 	return outer;
 }
 

@@ -10,7 +10,10 @@
  * the guard stands aside. */
 extern bool paxos_trying;
 
-/* Set it, and restore what the first call has returned.  A user's function can nest them, with setval(). */
+/* Meanwhile: the role that has issued the statement. */
+extern Oid paxos_trying_for;
+
+/* Set the flag, and restore what the first call has returned.  A user's function can nest them, with setval(). */
 extern bool paxos_begin_trying(void);
 extern void paxos_end_trying(bool outer);
 

@@ -141,22 +141,22 @@ static void
 carry_out(const PaxosDdlOp *op, int place)
 {
 	PaxosReplicated none = {0};
-	PaxosPowers before = paxos_take_powers();
-	bool nested;
+	bool nested = paxos_begin_trying();
 
-	(void) set_config_option("client_min_messages", "error", PGC_USERSET, PGC_S_SESSION,
-							 GUC_ACTION_SAVE, true, ERROR, false);
-	nested = paxos_begin_trying();
 	PG_TRY();
 	{
+		PaxosPowers before = paxos_take_powers();
+
+		(void) set_config_option("client_min_messages", "error", PGC_USERSET, PGC_S_SESSION,
+								 GUC_ACTION_SAVE, true, ERROR, false);
 		paxos_ddl_apply(op, PAXOS_OPEN_SLOT, (uint32) place, &none, paxos_shared->node_id);
+		paxos_give_back(before);
 	}
 	PG_FINALLY();
 	{
 		paxos_end_trying(nested);
 	}
 	PG_END_TRY();
-	paxos_give_back(before);
 	CommandCounterIncrement();
 }
 

@@ -19,11 +19,15 @@
  * executed, which is all that a replicated domain may call.  The learner treats that error like a
  * missing extension: it waits until somebody repairs it.
  *
- * Neither rule applies inside an event trigger, which only a superuser can create.  But an ordinary event
- * trigger fires only in the trial, which is rolled back.  In a replicated database it must therefore not
- * change a table.
+ * Neither rule applies to an event trigger, which only a superuser can create.  But its author can count on
+ * its running as the role that issues the DDL, and that role can make it call a function of its own, with
+ * its search path or a temporary table.  So in a session the trigger runs as that role, whichever user we
+ * have become, and both rules do apply to that role's functions.
  *
- * State: the outermost event trigger function that is running.
+ * An ordinary event trigger fires only in the trial, which is rolled back.  In a replicated database it must
+ * therefore not change a table.
+ *
+ * State: the outermost event trigger function that is running, and the user that it has replaced.
  */
 #include "postgres.h"
 
@@ -41,10 +45,12 @@
 #include "miscadmin.h"
 #include "parser/parse_node.h"
 #include "tcop/utility.h"
+#include "utils/acl.h"
 #include "utils/lsyscache.h"
 #include "utils/regproc.h"
 #include "utils/syscache.h"
 
+#include "base/own_objects.h"
 #include "base/stand_aside.h"
 #include "base/trial.h"
 #include "hooks/own_access.h"
@@ -56,6 +62,10 @@ static needs_fmgr_hook_type previous_needs = NULL;
 static fmgr_hook_type previous_fmgr = NULL;
 
 static const FmgrInfo *event_trigger = NULL;
+static bool calls_issuer = false; /* it has called a function of the role that issued the DDL */
+
+static Oid replaced_user = InvalidOid;
+static int replaced_security;
 
 /* ---- functions ---- */
 
@@ -133,15 +143,48 @@ may_run(Oid function)
 	return may;
 }
 
+static FormData_pg_proc
+definition_of(Oid function)
+{
+	HeapTuple tuple = SearchSysCache1(PROCOID, ObjectIdGetDatum(function));
+	FormData_pg_proc form;
+
+	if (!HeapTupleIsValid(tuple))
+		elog(ERROR, "cache lookup failed for function %u", function);
+	form = *(Form_pg_proc) GETSTRUCT(tuple);
+	ReleaseSysCache(tuple);
+	return form;
+}
+
+/* Other nodes try statements here as the learner would execute them. */
+static bool
+is_tried_for_ordinary_role(void)
+{
+	return paxos_trying &&
+		   !has_privs_of_role(paxos_trying_for, get_role_oid(PAXOS_PEER_ROLE, true));
+}
+
+/* Within an event trigger: can the issuing role define this function, but not that of the trigger? */
+static bool
+is_issuers(Oid function)
+{
+	return event_trigger != NULL && function >= FirstNormalObjectId &&
+		   is_tried_for_ordinary_role() &&
+		   has_privs_of_role(paxos_trying_for, definition_of(function).proowner) &&
+		   !has_privs_of_role(paxos_trying_for, definition_of(event_trigger->fn_oid).proowner);
+}
+
 static bool
 is_refused(Oid function)
 {
-	return (paxos_applying || paxos_has_powers()) && event_trigger == NULL && !may_run(function);
+	return (paxos_applying || paxos_has_powers()) &&
+		   (event_trigger == NULL || is_issuers(function)) && !may_run(function);
 }
 
 void
 paxos_user_code_check_function(Oid function)
 {
+	calls_issuer = calls_issuer || is_issuers(function);
 	if (!is_refused(function))
 		return;
 	ereport(ERROR,
@@ -161,7 +204,7 @@ paxos_user_code_check_statement(const PlannedStmt *stmt, const char *text)
 {
 	Node *parse = stmt->utilityStmt;
 
-	if (!stmt->canSetTag || event_trigger != NULL || paxos_trial_runs(text))
+	if (!stmt->canSetTag || (event_trigger != NULL && !calls_issuer) || paxos_trial_runs(text))
 		return;
 	if (IsA(parse, LockStmt))
 		paxos_own_check_lock((LockStmt *) parse);
@@ -226,7 +269,28 @@ static bool
 needs_hook(Oid function)
 {
 	return (previous_needs != NULL && previous_needs(function)) || is_event_trigger(function) ||
-		   is_refused(function);
+		   is_issuers(function) || is_refused(function);
+}
+
+static void
+enter_event_trigger(const FmgrInfo *function)
+{
+	if (is_tried_for_ordinary_role() && !definition_of(function->fn_oid).prosecdef)
+	{
+		GetUserIdAndSecContext(&replaced_user, &replaced_security);
+		SetUserIdAndSecContext(paxos_trying_for, replaced_security | SECURITY_LOCAL_USERID_CHANGE);
+	}
+	event_trigger = function;
+}
+
+static void
+leave_event_trigger(void)
+{
+	if (OidIsValid(replaced_user))
+		SetUserIdAndSecContext(replaced_user, replaced_security);
+	replaced_user = InvalidOid;
+	event_trigger = NULL;
+	calls_issuer = false;
 }
 
 /* No catalog can be read after an error, so the function that was counted is remembered. */
@@ -236,11 +300,11 @@ on_call(FmgrHookEventType event, FmgrInfo *function, Datum *arg)
 	if (previous_fmgr != NULL)
 		previous_fmgr(event, function, arg);
 	if (event == FHET_START && event_trigger == NULL && is_event_trigger(function->fn_oid))
-		event_trigger = function;
+		enter_event_trigger(function);
 	else if (event == FHET_START)
 		paxos_user_code_check_function(function->fn_oid); /* called outside an expression */
 	else if (function == event_trigger)
-		event_trigger = NULL;
+		leave_event_trigger();
 }
 
 void

@@ -1,0 +1,64 @@
+# An event trigger function that is not SECURITY DEFINER needs no safe search path in PostgreSQL, because it runs as the
+# role that issues the DDL.  That must also hold while the extension acts as a superuser (src/hooks/user_code.c).
+use strict;
+use warnings;
+use PaxosCluster;
+use Test::More;
+
+my $c = PaxosCluster->new(nodes => 1);
+my $n = $c->node(1);
+$n->sql($_) for 'CREATE ROLE app LOGIN', 'GRANT CREATE ON SCHEMA public TO app',
+  'CREATE TABLE parent (id int PRIMARY KEY) USING paxos', 'GRANT REFERENCES ON parent TO app',
+  'CREATE TABLE audit (tag text) USING heap', 'GRANT INSERT ON audit TO app', <<'END';
+CREATE FUNCTION audit() RETURNS event_trigger SET search_path = public LANGUAGE plpgsql AS $$
+BEGIN
+	IF session_user = 'app' AND current_user <> 'app' THEN
+		RAISE 'fired as %', current_user;
+	END IF;
+	RAISE WARNING 'audited';
+	INSERT INTO audit VALUES (tg_tag);
+END $$
+END
+
+# The temporary table hides the one that the trigger means.
+my $app = $n->session(user => 'app');
+is($app->query(<<'END'), '', 'the role prepares a function');
+CREATE FUNCTION pg_temp.hook() RETURNS int LANGUAGE plpgsql AS $$
+BEGIN
+	IF current_setting('session_replication_role') = 'replica' THEN
+		RAISE 'ran with triggers disabled';
+	END IF;
+	IF current_setting('hook.command') <> '' THEN
+		EXECUTE set_config('hook.last', current_setting('hook.command'), true) || set_config('hook.command', '', true);
+	END IF;
+	RETURN 0;
+END $$;
+CREATE TEMP TABLE hiding (tag text, n int DEFAULT pg_temp.hook());
+SET hook.command = '';
+SET paxos.local_writes = allow
+END
+$n->sql('CREATE EVENT TRIGGER audit ON ddl_command_end EXECUTE FUNCTION audit()');
+
+sub fires_as_app
+{
+	my ($sql, $name) = @_;
+	my $output = $app->query($sql);
+	ok($output =~ /audited/ && $output !~ /ERROR/, $name) or diag($output);
+}
+
+fires_as_app('CREATE TABLE child (id int PRIMARY KEY REFERENCES parent) USING paxos', 'the trigger fires as the issuing role');
+
+$n->sql('ALTER EVENT TRIGGER audit ENABLE ALWAYS');
+fires_as_app('CREATE TABLE own (id int PRIMARY KEY) USING paxos', 'also if it is enabled ALWAYS');
+fires_as_app('BEGIN; ALTER TABLE own ADD v int; CREATE INDEX ON own (v); COMMIT', 'and in a transaction');
+
+$app->query('ALTER TABLE pg_temp.hiding RENAME TO audit');
+like($app->query('CREATE TABLE refused (id int PRIMARY KEY) USING paxos'),
+	qr/ERROR:  42501: cannot execute function pg_temp\w*.hook/, "the role's function does not run with the extension's settings");
+
+$n->sql('ALTER EVENT TRIGGER audit ENABLE');
+fires_as_app('CREATE TABLE plain (id int PRIMARY KEY) USING paxos', 'it can run with its own');
+like($app->query(q{SET hook.command = 'CREATE TEMP TABLE made ()'; CREATE TABLE tried (id int PRIMARY KEY) USING paxos}),
+	qr/cannot execute CREATE TABLE in a function/, 'but the event trigger does not let it run DDL in a trial');
+
+done_testing;
