@@ -18,6 +18,7 @@
 #include "acceptor/journal.h"
 #include "admin/cluster_key.h"
 #include "acceptor/journal_drop.h"
+#include "acceptor/vote.h"
 #include "base/database_settings.h"
 #include "base/clusters.h"
 #include "base/settings.h"
@@ -234,6 +235,10 @@ define_settings(void)
 		"paxos.apply_ahead", "Applies a log entry while it is being flushed.",
 		"The changes are committed only when a majority has accepted the entry.",
 		&paxos_apply_ahead, true, PGC_SIGHUP, 0, NULL, NULL, NULL);
+	DefineCustomBoolVariable(
+		"paxos.early_learning", "Lets distant nodes count the votes for their writes themselves.",
+		"This saves a round trip.  Only the setting of the leader has an effect.",
+		&paxos_early_learning, true, PGC_SIGHUP, 0, NULL, NULL, NULL);
 	DefineCustomIntVariable("paxos.batch_size", "Maximum size of the commands in one log entry.",
 							"A larger command is sent in an entry of its own.",
 							&paxos_batch_size_kb, 256, 1, PX_MAX_BATCH_BYTES / 1024, PGC_SIGHUP,
@@ -489,6 +494,7 @@ _PG_init(void)
 	paxos_bypass_install();
 	paxos_notified_install();
 	paxos_lock_manager_install();
+	paxos_vote_install();
 	paxos_deadlock_install();
 	paxos_wait_exchange_install();
 

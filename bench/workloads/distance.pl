@@ -1,6 +1,6 @@
 # What bench/workloads/distance measures; see there.  In namespaces of its own.
 #
-# usage: distance.pl PROGRAMS USER
+# usage: distance.pl PROGRAMS USER SHAPE
 use strict;
 use warnings;
 use PaxosCluster;
@@ -8,7 +8,7 @@ use TortureGround;
 
 $| = 1;
 $ENV{PAXOS_KEEP} = 1;    # bench/run removes everything
-my ($bin, $user) = @ARGV;
+my ($bin, $user, $shape) = @ARGV;
 my $dir = $ENV{PAXOS_WORK};
 my @rtts = split ' ', $ENV{RTT_MS};
 
@@ -25,10 +25,26 @@ my @work = (
 	[ 'linearizable read', "SELECT v FROM far WHERE k = :k;\n" ],
 );
 
+# Where the client writes: a name, the node, and the region of each node.  The leader is node 0 here, and a
+# witness is the last.
+my %places = (
+	three => [ [ leader => 0, 'abc' ], [ follower => 1, 'abc' ] ],
+	five => [
+		[ leader => 0, 'aabbc' ],
+		[ "follower in the leader's region" => 1, 'aabbc' ],
+		[ 'follower alone, leader with a neighbor' => 4, 'aabbc' ],
+		[ 'follower with a neighbor, leader alone' => 1, 'abbcc' ],
+		[ 'follower alone, leader alone' => 1, 'abccc' ],
+	]);
+$places{witness} = $places{three};
+my @places = @{ $places{$shape} // die "there is no shape \"$shape\"\n" };
+@work = grep { $_->[0] =~ /^(UPDATE by key|transaction)$/ } @work if $shape ne 'three';
+
 my $ground = TortureGround::Namespaces->new(dir => $dir, user => $user, group => (getpwnam $user)[3], disk_mb => 1024, delay => "$bin/delay");
 die "there is no /dev/net/tun\n" unless $ground->can('latency');
 $ground->{preload} = '';
-my $c = PaxosCluster->new(nodes => 3, fsync => 1, ground => $ground, conf => "shared_buffers = 64MB\n");
+my $c = PaxosCluster->new(nodes => length $places[0][2], fsync => 1, ground => $ground, conf => "shared_buffers = 64MB\n",
+	prepare => sub { $_[0]->conf('paxos.witness = on') if $shape eq 'witness' && $_[0]->id == 3 });
 $ground->{cluster} = $c;
 my $n = 0;
 $c->node(1)->sql("CREATE TABLE far (k int PRIMARY KEY, v int NOT NULL) USING paxos; INSERT INTO far SELECT i, 0 FROM generate_series(1, 100) i; SELECT paxos_kv_put('k', '1')");
@@ -54,21 +70,24 @@ sub median
 my %ms;
 for my $rtt (@rtts)
 {
-	$ground->remove('distance');
-	$ground->add('distance', map { my $from = $_; map { [ $from, $_, { delay => [ $rtt / 2, 0 ] } ] } grep { $_ != $from } 1 .. 3 } 1 .. 3) if $rtt;
-	my $leader = $c->await_followers;
-	my ($other) = grep { $_ != $leader } $c->nodes;
-	for my $w (@work)
+	for my $place (@places)
 	{
-		$ms{"$w->[0] $_->[0] $rtt"} = median($_->[1], $w->[1]) for [ leader => $leader ], [ elsewhere => $other ];
+		my ($at, $writer, $regions) = @$place;
+		my $leader = PaxosCluster::poll('a leader with tables', sub { my $l = $c->await_followers; $shape eq 'witness' && $l->id == 3 ? undef : $l });
+		my @nodes = ($leader, grep { $_ != $leader } $c->nodes);
+		my %region = map { $nodes[$_]->id => substr $regions, $_, 1 } 0 .. $#nodes;
+		$ground->remove('distance');
+		$ground->add('distance', map { my $from = $_; map { [ $from, $_, { delay => [ $rtt / 2, 0 ] } ] } grep { $region{$_} ne $region{$from} } keys %region } keys %region) if $rtt;
+		sleep 1;    # the leader takes four heartbeats to find a member distant
+		$ms{"$_->[0] $at $rtt"} = median($nodes[$writer], $_->[1]) for @work;
 	}
 }
 
-print "\nMedian ms of one client, by the round trip between nodes in ms.\n\n";
+print "\nMedian ms of one client, by the round trip between regions in ms; shape \"$shape\".\n\n";
 print '| write | at | ', join(' | ', @rtts), " | round trips |\n| --- | --- |", ' ---: |' x (@rtts + 1), "\n";
 for my $w (@work)
 {
-	for my $at (qw(leader elsewhere))
+	for my $at (map { $_->[0] } @places)
 	{
 		my @row = map { $ms{"$w->[0] $at $_"} } @rtts;
 		printf "| %s | %s | %s | %s |\n", $w->[0], $at, join(' | ', map { sprintf '%.1f', $_ } @row), $rtts[-1] > $rtts[0] ? sprintf('%.2f', ($row[-1] - $row[0]) / ($rtts[-1] - $rtts[0])) : '-';

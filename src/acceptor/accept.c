@@ -28,6 +28,7 @@
 #include "acceptor/lock.h"
 #include "acceptor/log.h"
 #include "acceptor/transition.h"
+#include "acceptor/vote.h"
 #include "base/alarm.h"
 #include "base/shmem.h"
 #include "base/idle_node.h"
@@ -199,6 +200,7 @@ paxos_accept(px_accept *m, bool may_vote, bool may_journal, px_accepted *reply)
 					(errcode(ERRCODE_DATA_CORRUPTED),
 					 errmsg("the value for slot " UINT64_FORMAT " is malformed", m->first + i)));
 	}
+	m->to = paxos_shared->node_id;
 	m->config_at = px_accept_config_at(m);
 
 	if (!answer_lightly(m, may_vote, now, reply))
@@ -214,6 +216,7 @@ paxos_accept(px_accept *m, bool may_vote, bool may_journal, px_accepted *reply)
 		}
 		PG_END_TRY();
 	}
+	paxos_vote_send(m, reply);
 	reply->watched = reply->refusal == PX_REFUSED_NOT && paxos_waits_watched();
 	reply->unused = !reply->watched && paxos_node_is_unused();
 	paxos_trace_message(m->n_values == 0 ? "heartbeat" : "accept", m->from, m->ballot, m->stream,

@@ -163,14 +163,20 @@ same_value(px_bytes a, px_bytes b)
  * 3), which we would rather notice here than in somebody's table.  A value that
  * fails its checksum proves nothing: the disk did that, and this is the repair
  * (learner/slots.c fetches what it cannot read).
+ *
+ * The exception is an Accept of a lower ballot than a fetched entry's.  Fetching
+ * promises nothing, and a crash forgets that the slot is chosen, so a deposed
+ * leader can still get here.  Its value is dropped, as the core drops it for a
+ * slot below the watermark.  Returns false in that case.
  */
-static void
+static bool
 put(Relation log, Oid index_relid, CatalogIndexState indexes, const px_entry *entry)
 {
 	ScanKeyData key;
 	SysScanDesc scan;
 	HeapTuple old = NULL;
 	HeapTuple fresh;
+	bool deposed = false;
 
 	/* Under load every slot but a new leader's first ones is a new one: nothing to look for. */
 	if (entry->slot <= paxos_shared->log_end || paxos_shared->log_end == 0)
@@ -198,7 +204,10 @@ put(Relation log, Oid index_relid, CatalogIndexState indexes, const px_entry *en
 		px_entry repaired;
 		bool keep;
 
-		if (!same && !px_value_open(standing.value, &view))
+		deposed = standing.chosen && !entry->chosen && entry->ballot < standing.ballot;
+		if (deposed)
+			keep = true;
+		else if (!same && !px_value_open(standing.value, &view))
 		{
 			repaired = *entry;
 			repaired.chosen = entry->chosen || standing.chosen;
@@ -231,6 +240,7 @@ put(Relation log, Oid index_relid, CatalogIndexState indexes, const px_entry *en
 		pfree((void *) standing.value.data);
 		systable_endscan(scan);
 	}
+	return !deposed;
 }
 
 static void
@@ -313,8 +323,8 @@ paxos_log_put_many(const px_entry *entries, int n)
 	indexes = CatalogOpenIndexes(log);
 	for (int i = 0; i < n; i++)
 	{
-		put(log, index_relid, indexes, &entries[i]);
-		paxos_configuration_note(&entries[i]);
+		if (put(log, index_relid, indexes, &entries[i]))
+			paxos_configuration_note(&entries[i]);
 	}
 	CatalogCloseIndexes(indexes);
 	PopActiveSnapshot();

@@ -43,8 +43,8 @@
  *	 promised, truncated, longest_lease_us and the stream's number are as in the
  *	 copy, and an Accept finds its stream and position unmoved: only its own
  *	 backend, this one, could have moved it by a heartbeat or closed it.
- * - learn, news and fetched only raise chosen: fewer entries would be written, not
- *	 more.
+ * - learn, news, votes and fetched only raise chosen: fewer entries would be written,
+ *	 not more.
  * - closed and hand-over only take reasons to refuse a Prepare away, or do not
  *	 touch one.  (So what was refused is not run again: it changes nothing.)
  * - A heartbeat could add one: it grants a lease.  The leader would count a lease
@@ -532,6 +532,21 @@ paxos_acceptor_hear_news(const px_accept *m)
 	LWLockAcquire(paxos_acceptor_lock, LW_EXCLUSIVE);
 	before = paxos_shared->acceptor;
 	px_acceptor_news(&paxos_shared->acceptor, m, paxos_my_owner);
+	after = paxos_shared->acceptor;
+	LWLockRelease(paxos_acceptor_lock);
+
+	wake_for_change(&before, &after);
+}
+
+void
+paxos_acceptor_hear_vote(const px_vote *m)
+{
+	px_acceptor before;
+	px_acceptor after;
+
+	LWLockAcquire(paxos_acceptor_lock, LW_EXCLUSIVE);
+	before = paxos_shared->acceptor;
+	px_acceptor_vote(&paxos_shared->acceptor, m);
 	after = paxos_shared->acceptor;
 	LWLockRelease(paxos_acceptor_lock);
 

@@ -124,6 +124,9 @@ extern bool paxos_acceptor_accept_lightly(const px_accept *m, px_usec now, px_ac
 /* What an Accept says is chosen, before its values are durable. */
 extern void paxos_acceptor_hear_news(const px_accept *m);
 
+/* The vote of another acceptor. */
+extern void paxos_acceptor_hear_vote(const px_vote *m);
+
 /* For the proposer: the leader is being heard, although the disk takes its time. */
 extern void paxos_acceptor_mark_busy(const px_accept *m, px_usec now);
 

@@ -32,6 +32,7 @@ int paxos_table_locks = PAXOS_LOCKS_LOCAL;
 int paxos_sequences = PAXOS_SEQUENCES_INTERLEAVED;
 bool paxos_direct_calls = true;
 bool paxos_apply_ahead = true;
+bool paxos_early_learning = true;
 bool paxos_journal_on = true;
 bool paxos_lease_reads = false;
 bool paxos_allow_unsafe_fsync = false;

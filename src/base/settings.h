@@ -21,6 +21,7 @@ extern int paxos_election_timeout_ms;   /* 1000 */
 extern int paxos_pipeline_depth;        /* slots in flight, 8 */
 extern bool paxos_journal_on;           /* on; acceptor/journal.c */
 extern bool paxos_direct_calls;         /* on; acceptor/direct_call.c */
+extern bool paxos_early_learning;       /* on; core/px_early.c */
 extern bool paxos_apply_ahead;          /* on; learner/ahead.c */
 extern double paxos_gather_time_ms;     /* 0.5; session/group_commit.c */
 extern int paxos_batch_size_kb;         /* most bytes of one value, 256kB; a larger single

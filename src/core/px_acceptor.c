@@ -1,7 +1,7 @@
 /*
  * px_acceptor.c
  *	  The acceptor: promise, accept, the open stream, the lease, and what this
- *	  node knows to be chosen (protocol.md §§ 3.1, 3.3, 4, 9).
+ *	  node knows to be chosen (protocol.md §§ 3.1, 3.3, 4, 4.1, 9).
  *
  * Owns: every rule by which a Prepare or an Accept is refused, and the chosen
  * watermark of the node, which moves with the stream.  Not its business: the
@@ -82,6 +82,48 @@ advance_chosen(px_acceptor *a)
 		a->chosen = px_max64(a->chosen, px_min64(a->told_chosen, a->kept_next - 1));
 	if (a->positioned && a->first <= a->chosen + 1)
 		a->chosen = px_max64(a->chosen, px_min64(a->told_chosen, a->next - 1));
+}
+
+/*
+ * Early learning: count the votes as the leader will (px_early.c).  The result is a watermark of the
+ * promised ballot, like one that its leader has sent.
+ */
+static void
+count_vote(px_acceptor *a, px_node from, px_slot accepted)
+{
+	int i = px_config_find(&a->config, from);
+
+	if (i < 0)
+		return;
+	a->votes[i] = px_max64(a->votes[i], accepted);
+	a->told_chosen =
+		px_max64(a->told_chosen, px_min64(a->early, px_quorum_watermark(&a->config, a->votes)));
+}
+
+static void
+forget_votes(px_acceptor *a)
+{
+	a->early = 0;
+	memset(a->votes, 0, sizeof(a->votes));
+}
+
+/*
+ * Only in the leader's configuration.  This node may not have recorded it yet, or may have fetched a
+ * later one that a deposed leader does not know.
+ */
+static bool
+learns_early(const px_acceptor *a, const px_accept *m)
+{
+	return m->early.upto != 0 && m->early.config == a->config.slot;
+}
+
+static void
+hear_leaders_vote(px_acceptor *a, const px_accept *m)
+{
+	if (!learns_early(a, m))
+		return;
+	a->early = px_max64(a->early, m->early.upto);
+	count_vote(a, m->from, m->early.leader_vote);
 }
 
 /*
@@ -182,6 +224,7 @@ px_acceptor_prepare(px_acceptor *a, const px_prepare *m, uint64_t owner, px_usec
 		{
 			a->kept_first = 0;
 			a->kept_next = 0;
+			forget_votes(a);
 
 			/*
 			 * Durable before the answer: else this acceptor, restarted, could
@@ -274,10 +317,15 @@ grant_lease(px_acceptor *a, const px_accept *m, px_usec now, px_acceptor_todo *t
 /*
  * Keep the newest answer to this node's requests for a read index.  Only of the ballot that is
  * promised: the leader has counted this acceptor among those who confirm it (px_read.c).
+ *
+ * An index that is not known to be chosen is left for a later Accept, which repeats it.  If the leader
+ * fails first, the log may never reach that slot, and the request must go to the next leader.
  */
 static void
 take_read_answer(px_acceptor *a, const px_accept *m)
 {
+	if (m->read.index > px_max64(a->chosen, a->told_chosen))
+		return;
 	if (m->read.seq != 0 &&
 		(m->read.incarnation > a->read.incarnation ||
 		 (m->read.incarnation == a->read.incarnation && m->read.seq > a->read.seq)))
@@ -294,8 +342,35 @@ px_acceptor_news(px_acceptor *a, const px_accept *m, uint64_t owner)
 	if (!a->open || m->ballot != a->promised || m->stream != a->stream || owner != a->owner)
 		return;
 	a->told_chosen = px_max64(a->told_chosen, m->chosen);
+	hear_leaders_vote(a, m);
 	advance_chosen(a);
 	take_read_answer(a, m);
+}
+
+void
+px_acceptor_vote(px_acceptor *a, const px_vote *m)
+{
+	if (m->ballot != a->promised)
+		return;
+	count_vote(a, m->from, m->accepted);
+	advance_chosen(a);
+}
+
+int
+px_acceptor_vote_for(const px_acceptor *a, const px_accept *m, const px_accepted *reply,
+					 px_vote *vote, px_node *to)
+{
+	int n = 0;
+
+	if (reply->refusal != PX_REFUSED_NOT || !learns_early(a, m))
+		return 0;
+	*vote = (px_vote){m->to, m->ballot, reply->next - 1};
+	for (int i = 0; i < a->config.n_members; i++)
+	{
+		if ((m->early.vote_to >> i & 1) != 0)
+			to[n++] = a->config.members[i].node;
+	}
+	return n;
 }
 
 void
@@ -336,6 +411,9 @@ px_acceptor_accept(px_acceptor *a, const px_accept *m, uint64_t owner, px_usec n
 		a->next += m->n_values;
 
 		a->told_chosen = px_max64(a->told_chosen, m->chosen);
+		hear_leaders_vote(a, m);
+		if (learns_early(a, m))
+			count_vote(a, m->to, a->next - 1);
 		advance_chosen(a);
 
 		grant_lease(a, m, now, todo);
@@ -431,6 +509,8 @@ px_acceptor_config(px_acceptor *a, const px_config *config, px_slot next)
 {
 	PX_ASSERT(px_config_valid(config) && config->slot >= a->config.slot);
 	PX_ASSERT(next == 0 || next > config->slot);
+	if (config->slot != a->config.slot)
+		forget_votes(a);
 	a->config = *config;
 	a->config_at = next;
 	a->chosen = px_max64(a->chosen, config->slot);

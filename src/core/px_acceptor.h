@@ -55,7 +55,11 @@ typedef struct px_acceptor
 	px_slot kept_first;  /* what former streams of this ballot brought: */
 	px_slot kept_next;   /* kept_first <= slot < kept_next; 0: nothing */
 	px_slot told_chosen; /* highest chosen watermark told in this stream, or
-								 * by the leader to its own node */
+								 * by the leader to its own node, or counted from votes */
+
+	/* volatile: early learning, in the promised ballot and the recorded configuration */
+	px_slot early;                 /* the leader lets votes be counted up to here */
+	px_slot votes[PX_MAX_MEMBERS]; /* px_vote.accepted, as config.members */
 
 	/* volatile: the lease */
 	px_ballot lease_ballot; /* 0: none granted */
@@ -93,8 +97,9 @@ typedef struct px_acceptor_todo
 								 * or chosen-and-stored and are not written */
 	uint16_t store;     /* Accept: then write this many, as entries
 								 * (slot, ballot, not chosen), replacing what stands
-								 * there.  An entry marked chosen is never replaced
-								 * (its value is the same) */
+								 * there.  An entry marked chosen is never replaced:
+								 * its value is the same, unless this ballot is lower
+								 * than the one that chose it */
 } px_acceptor_todo;
 
 /* Answers from the present state; changes nothing; no lock needed beyond a
@@ -121,6 +126,16 @@ extern void px_acceptor_accept(px_acceptor *a, const px_accept *m, uint64_t owne
  * wait for those slots need not wait for that flush.  Anything else is ignored.
  */
 extern void px_acceptor_news(px_acceptor *a, const px_accept *m, uint64_t owner);
+
+/*
+ * After an Accept has been made durable and answered with 'reply': this acceptor's vote, and the members
+ * that want it.  Returns their number; 'to' has room for PX_MAX_MEMBERS.
+ */
+extern int px_acceptor_vote_for(const px_acceptor *a, const px_accept *m, const px_accepted *reply,
+								px_vote *vote, px_node *to);
+
+/* The vote of another acceptor has arrived.  Needs nothing durable, like px_acceptor_news(). */
+extern void px_acceptor_vote(px_acceptor *a, const px_vote *m);
 
 /* True if taken: the sender's ballot is the one promised and of the open stream. */
 extern bool px_acceptor_handover(px_acceptor *a, const px_handover *m, px_node self, px_usec now);

@@ -116,6 +116,10 @@ px_check_proposer(const px_proposer *p)
 			CHECK(p->window[s % PX_MAX_WINDOW].slot == s &&
 					  p->window[s % PX_MAX_WINDOW].ballot == p->ballot,
 				  "proposer: the value of a slot in flight is gone");
+		CHECK(p->early <= p->proposed, "proposer: a slot that is not proposed may be learned");
+		for (px_slot s = p->chosen + 1; s <= p->early; s++)
+			CHECK(!px_value_is_config(px_proposer_value(p, s)),
+				  "proposer: a configuration may be learned early");
 	}
 	CHECK(p->applied_sequence <= p->sent_sequence && p->sent_sequence <= p->sequence,
 		  "proposer: an own batch was sent before it was complete");
@@ -142,6 +146,8 @@ check_accept(const px_proposer *p, const px_accept *m, bool handed_over)
 	CHECK(!handed_over, "update: an Accept follows the hand-over");
 	CHECK(m->chosen <= p->published_chosen || p->published_ballot != m->ballot,
 		  "update: peers are told more than the own node");
+	CHECK(m->early.upto <= p->published_early,
+		  "update: a slot may be learned early before the own node knows that");
 	CHECK(m->first <= m->chosen + 1 + PX_MAX_WINDOW, "update: an Accept is beyond the window");
 	CHECK(p->role != PX_HANDING_OVER || m->lease_us == 0,
 		  "update: a lease is asked for after it was withdrawn");

@@ -150,8 +150,21 @@ px_lock_appointer_tick(px_lock_appointer *a, px_node self, const px_lock_view *v
 		a->n_peers = 0;
 		return false;
 	}
-	renew = update_peers(a, self, view, now) || a->renew || a->epoch.ballot != view->ballot;
+	if (update_peers(a, self, view, now) || a->renew)
+	{
+		a->renew = false;
+		a->due = true;
+		a->due_at = view->read_index;
+	}
 	a->ticked_at = now;
+
+	/*
+	 * The leader's report stands in for the commits of a node that has failed.  That node may have learned
+	 * of a slot first (px_early.c).  The read index is lower again if the ballot has changed.
+	 */
+	if (a->due && view->chosen < px_min64(a->due_at, view->read_index))
+		return false;
+	renew = a->due || a->epoch.ballot != view->ballot;
 
 	/* After a failure it is the leader, the only node that all members are known to reach. */
 	if (renew)
@@ -169,7 +182,7 @@ px_lock_appointer_tick(px_lock_appointer *a, px_node self, const px_lock_view *v
 		a->epoch.ballot = view->ballot;
 		a->epoch.number++;
 		a->epoch.manager = manager;
-		a->renew = false;
+		a->due = false;
 	}
 	return true;
 }

@@ -57,6 +57,7 @@ typedef struct px_lock_view
 	px_node leader;     /* 0: unknown */
 	px_ballot ballot;   /* if this node is the leader */
 	px_slot chosen;     /* likewise */
+	px_slot read_index; /* likewise: another node may have committed slots up to here */
 	px_usec timeout_us; /* a node that is silent for so long loses its locks */
 	int n_connected;    /* members that this node is connected to, including itself */
 	px_node connected[PX_MAX_MEMBERS];
@@ -77,7 +78,9 @@ typedef struct px_lock_appointer
 {
 	px_lock_epoch epoch;
 	bool active;
-	bool renew; /* a new epoch is needed */
+	bool renew;     /* a new epoch is needed */
+	bool due;       /* that has been noticed, and it begins ... */
+	px_slot due_at; /* ... when this slot is chosen */
 	px_usec used_at;
 	px_usec window_at;
 	px_usec ticked_at;

@@ -10,6 +10,7 @@
  *	PreVote		§ 3.1			pre-candidate -> every voter
  *	Prepare		§ 3.3			candidate or leader -> every member (opens a stream)
  *	Accept		§ 4				leader -> every member; without values: heartbeat
+ *	Vote		§ 4.1			acceptor -> origin of a slot that it has accepted
  *	HandOver	§ 3.6			leader -> target
  *	Forward		§ 5, § 9		origin -> leader: origin batches, read-index request
  *	Fetch		§ 4, § 8		learner -> any member
@@ -106,9 +107,31 @@ typedef struct px_read_answer
 	px_slot index;
 } px_read_answer;
 
+/*
+ * A vote in a ballot: the acceptor has durably accepted every slot up to 'accepted', except those that
+ * the leader knew to be chosen when their stream began.
+ */
+typedef struct px_vote
+{
+	px_node from;
+	px_ballot ballot;
+	px_slot accepted;
+} px_vote;
+
+/* What an Accept says about early learning (§ 4.1).  All zero: nothing. */
+typedef struct px_early
+{
+	px_slot upto;        /* up to here the receiver may count the votes itself */
+	px_slot config;      /* slot of the configuration whose votes count */
+	px_slot leader_vote; /* px_vote.accepted of the leader's acceptor */
+	uint32_t vote_to;    /* who wants the receiver's vote, a bit for each index in the members
+								 * of that configuration */
+} px_early;
+
 typedef struct px_accept
 {
 	px_node from;
+	px_node to; /* does not travel: the receiver sets it */
 	px_ballot ballot;
 	uint64_t stream;
 	px_slot first; /* slot of values[0]; with no values the slot that
@@ -123,6 +146,7 @@ typedef struct px_accept
 	bool lease_readable;
 	px_slot truncatable; /* durably applied on every live member */
 	px_read_answer read;
+	px_early early;
 } px_accept;
 
 extern px_slot px_accept_config_at(const px_accept *m);

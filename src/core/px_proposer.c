@@ -181,7 +181,8 @@ removed_by(const px_proposer *p)
  * sessions read under the lease by what is published here: they must hear of
  * its end before an Accept withdraws it (another leads at once), of a chosen
  * slot before anybody can be told that it is in force, and of a lease not
- * without the watermark that goes with it.
+ * without the watermark that goes with it.  While other nodes may know more than
+ * the watermark, sessions are given no lease, and ask the proposer.
  */
 static void
 publish(px_proposer *p)
@@ -194,7 +195,7 @@ publish(px_proposer *p)
 	if (p->published && p->published_role == p->role && p->published_ballot == p->ballot &&
 		p->published_leader == p->leader && p->published_chosen == known_chosen(p) &&
 		p->published_lease == lease && p->published_ready == ready &&
-		p->published_removed == removed)
+		p->published_removed == removed && p->published_early == p->early)
 		return;
 
 	p->published = true;
@@ -202,6 +203,7 @@ publish(px_proposer *p)
 	p->published_ballot = p->ballot;
 	p->published_leader = p->leader;
 	p->published_chosen = known_chosen(p);
+	p->published_early = p->early;
 	p->published_lease = lease;
 	p->published_ready = ready;
 	p->published_removed = removed;
@@ -211,7 +213,7 @@ publish(px_proposer *p)
 	a->u.publish.ballot = p->ballot;
 	a->u.publish.leader = p->leader;
 	a->u.publish.chosen = known_chosen(p);
-	a->u.publish.lease_until = lease;
+	a->u.publish.lease_until = px_read_index(p) == p->chosen ? lease : 0;
 	if (ready)
 		a->u.publish.offer = px_read_offer_of(p, lease);
 	a->u.publish.ready = ready;

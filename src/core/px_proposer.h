@@ -75,6 +75,10 @@ typedef struct px_proposer_params
 	bool thrifty;                /* send new values to a majority at once, and to
 								 * the others when they are chosen or the majority
 								 * is slow.  False: to everybody at once */
+	bool early;                  /* let distant origins count the votes for their slots
+								 * (px_early.c) */
+	px_usec near_us;             /* a member is near if it answers within so much longer than
+								 * the own acceptor.  0: none is */
 	uint16_t outbox_depth;       /* own batches unapplied, 1 .. PX_MAX_OUTBOX */
 	uint32_t max_batch_bytes;    /* an encoded origin batch; <= PX_MAX_BATCH_BYTES */
 	uint32_t max_value_bytes;    /* an encoded value; >= max_batch_bytes +
@@ -114,6 +118,9 @@ extern px_proposer *px_proposer_init(void *memory, size_t bytes, const px_propos
  */
 extern void px_proposer_retime(px_proposer *p, px_usec heartbeat_us, px_usec election_timeout_us,
 							   px_usec lease_us, bool lease_readable, uint16_t pipeline_depth);
+
+/* Changes px_proposer_params.early, for the slots that are proposed from now on. */
+extern void px_proposer_allow_early(px_proposer *p, bool allowed);
 
 /*
  * ---- events ----
@@ -194,7 +201,7 @@ typedef struct px_forward_reply
 typedef struct px_read_offer
 {
 	px_ballot ballot;
-	px_slot index;
+	px_slot index; /* no node knows a later slot to be chosen in this ballot */
 	px_usec lease_until;
 	px_node partners[2]; /* each makes a majority with the leader; 0: none */
 } px_read_offer;

@@ -7,6 +7,7 @@
  *	px_election.c	pre-vote, catching up, candidacy, stepping down, hand-over
  *	px_recovery.c	a ballot's beginning: promises, and what may be chosen already
  *	px_stream.c		per-peer streams, proposing, counting chosen, Accepts
+ *	px_early.c		which origins count the votes for their slots themselves
  *	px_change.c		changing the configuration
  *	px_intake.c		the leader's queue of origin batches, and its marks
  *	px_group_commit.c		whose batches the leader waits for before it begins a slot
@@ -45,8 +46,9 @@ typedef struct px_read_request
 	uint64_t incarnation; /* the asker's */
 	uint64_t seq;         /* 0: none */
 	bool registered;      /* index and marker are set */
-	px_slot index;        /* chosen when it was registered */
+	px_slot index;        /* px_read_index() when it was registered */
 	px_usec marker;       /* last sent_at used before it was registered */
+	bool confirmed;       /* the leader's own: it only waits until index is chosen */
 } px_read_request;
 
 typedef struct px_peer
@@ -102,6 +104,11 @@ typedef struct px_peer
 	px_usec hedged_at; /* when others had to be asked because it did not
 								 * answer, last; 0: never */
 
+	/* it as an early learner (px_early.c); cleared with each stream */
+	px_usec slow_since; /* no answer has come as from nearby since then; 0: the last did */
+	px_slot early;      /* the last slot with its batches that it may learn early */
+	px_slot told_vote;  /* the own acceptor's vote, as it was last told */
+
 	/* it as an origin (px_intake.c); cleared with each ballot */
 	uint64_t mark_incarnation; /* 0: nothing taken in this ballot */
 	uint64_t mark;             /* last sequence queued */
@@ -129,6 +136,7 @@ typedef struct px_window_entry
 	px_usec proposed_at;
 	uint32_t origins; /* members whose batches it holds, a bit for each index in
 								 * config.members; all of them for a recovered value */
+	uint32_t vote_to; /* those of them that want the votes of all voters */
 } px_window_entry;
 
 typedef struct px_intake_entry
@@ -165,6 +173,7 @@ struct px_proposer
 								 * counted.  Never local.chosen: that may come from
 								 * another ballot, see px_stream.c */
 	px_slot proposed;     /* last slot proposed, or w; as CANDIDATE or above */
+	px_slot early;        /* others may learn slots up to here before this leader does */
 	uint64_t log_time_us; /* highest stamp known chosen, or given in this ballot */
 	px_usec log_time_at;  /* when, on this node's own clock */
 
@@ -260,6 +269,7 @@ struct px_proposer
 	px_ballot published_ballot;
 	px_node published_leader;
 	px_slot published_chosen;
+	px_slot published_early;
 	px_usec published_lease;
 	bool published_ready;
 	bool published_removed;
@@ -354,6 +364,14 @@ extern px_usec px_stream_quorum_answered_at(const px_proposer *p);
 extern bool px_stream_counts(const px_proposer *p, const px_peer *peer, px_slot slot);
 extern px_usec px_stream_wake(const px_proposer *p);
 
+/* px_early.c */
+extern void px_early_measure(px_proposer *p, px_peer *peer);
+extern void px_early_proposed(px_proposer *p, px_window_entry *w);
+extern uint32_t px_early_vote_to(const px_proposer *p, const px_peer *peer, px_slot from,
+								 px_slot to);
+extern bool px_early_vote_due(const px_proposer *p, const px_peer *peer);
+extern void px_early_fill(px_proposer *p, px_peer *peer, px_accept *m);
+
 /* px_change.c */
 extern void px_change_asked(px_proposer *p, const px_configure *m);
 extern void px_change_progress(px_proposer *p);
@@ -387,6 +405,8 @@ extern void px_outbox_send(px_proposer *p);
 extern px_usec px_outbox_wake(const px_proposer *p);
 
 /* px_read.c */
+extern px_slot px_read_index(const px_proposer *p);
+extern void px_read_chosen(px_proposer *p);
 extern void px_read_begin_ballot(px_proposer *p);
 extern void px_read_new_leader(px_proposer *p);
 extern void px_read_asked(px_proposer *p, px_peer *peer, uint64_t incarnation, uint64_t seq);

@@ -12,6 +12,10 @@
  * message would prove nothing: it may have been taken before another leader
  * was elected.
  *
+ * An origin can learn a slot before the leader does (px_early.c), so the index also
+ * covers the slots for which the leader has allowed that.  Such an index may never be
+ * chosen.  Sessions get it only once it is, and until then the request stays in flight.
+ *
  * A voter that asks is one of that majority, and acknowledges nothing: the answer
  * reaches it through its acceptor, which drops it if it has promised a higher ballot
  * by then (px_acceptor.c).  The leader's own answer passes no acceptor, so its own
@@ -54,6 +58,13 @@
 
 #include "px_proposer_int.h"
 
+/* No node knows a later slot to be chosen in this ballot. */
+px_slot
+px_read_index(const px_proposer *p)
+{
+	return px_max64(p->chosen, p->early);
+}
+
 void
 px_read_begin_ballot(px_proposer *p)
 {
@@ -92,6 +103,7 @@ px_read_asked(px_proposer *p, px_peer *peer, uint64_t incarnation, uint64_t seq)
 	peer->want.incarnation = incarnation;
 	peer->want.seq = seq;
 	peer->want.registered = false;
+	peer->want.confirmed = false;
 }
 
 static void
@@ -107,6 +119,13 @@ done(px_proposer *p, px_slot index)
 static void
 answer(px_proposer *p, px_peer *peer, px_slot index)
 {
+	if (peer->node == p->params.self && index > p->chosen)
+	{
+		peer->want.registered = true;
+		peer->want.confirmed = true;
+		peer->want.index = index;
+		return;
+	}
 	if (peer->node == p->params.self)
 	{
 		if (p->read_in_flight && peer->want.seq == p->read_seq)
@@ -120,6 +139,16 @@ answer(px_proposer *p, px_peer *peer, px_slot index)
 		peer->answer_new = true;
 	}
 	peer->want.seq = 0;
+}
+
+/* A slot has been chosen, which this leader's own request may have waited for. */
+void
+px_read_chosen(px_proposer *p)
+{
+	px_peer *own = px_peer_find(p, p->params.self);
+
+	if (own != NULL && own->want.seq != 0 && own->want.confirmed)
+		answer(p, own, own->want.index);
 }
 
 /*
@@ -206,11 +235,11 @@ px_read_register(px_proposer *p)
 		}
 		if (leased)
 		{
-			answer(p, peer, p->chosen);
+			answer(p, peer, px_read_index(p));
 			continue;
 		}
 		peer->want.registered = true;
-		peer->want.index = p->chosen;
+		peer->want.index = px_read_index(p);
 		peer->want.marker = p->last_sent_at;
 
 		/* nothing newer than the marker is under way yet */
@@ -261,7 +290,7 @@ px_read_local(px_proposer *p)
 px_read_offer
 px_read_offer_of(const px_proposer *p, px_usec lease_until)
 {
-	px_read_offer offer = {p->ballot, p->chosen, lease_until, {0, 0}};
+	px_read_offer offer = {p->ballot, px_read_index(p), lease_until, {0, 0}};
 	int n = 0;
 
 	if (px_quorum_size(&p->config) > 2)

@@ -48,6 +48,7 @@ px_recovery_begin(px_proposer *p)
 	PX_ASSERT(p->role == PX_CANDIDATE);
 	p->chosen = p->local.chosen;
 	p->proposed = p->chosen;
+	p->early = 0;
 	p->streams = 0;
 	p->ready_slot = 0;
 

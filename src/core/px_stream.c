@@ -41,6 +41,9 @@ px_stream_reset(px_proposer *p, px_peer *peer)
 	peer->waiting_since = 0;
 	peer->eager = false;
 	peer->held = false;
+	peer->slow_since = 0;
+	peer->early = 0;
+	peer->told_vote = 0;
 }
 
 /* A member answered that a higher ballot stands: this one is over. */
@@ -90,6 +93,7 @@ px_stream_propose(px_proposer *p, uint32_t len, uint32_t origins)
 	w->chosen = false;
 	w->len = len;
 	w->origins = origins;
+	w->vote_to = 0;
 	w->proposed_at = p->now;
 	p->proposed = slot;
 	p->proposed_at = p->now;
@@ -190,6 +194,7 @@ propose_batches(px_proposer *p)
 				   next_log_time(p));
 	px_intake_pack(p, &w, &origins);
 	px_stream_propose(p, px_value_end(&w).len, origins);
+	px_early_proposed(p, px_window_at(p, slot));
 }
 
 /*
@@ -270,8 +275,13 @@ count_chosen(px_proposer *p)
 			if ((px_window_at(p, p->chosen)->origins >> i & 1) == 0)
 				continue;
 			p->peers[i].tell = true;
-			px_gather_released(p, &p->peers[i], px_window_at(p, p->chosen));
+
+			/* The sessions of an early learner have been released before. */
+			if (p->peers[i].early < p->chosen)
+				px_gather_released(p, &p->peers[i], px_window_at(p, p->chosen));
 		}
+		if (p->chosen <= p->early)
+			px_read_chosen(p);
 	}
 }
 
@@ -411,6 +421,7 @@ send_accept(px_proposer *p, px_peer *peer, uint16_t n_values)
 	}
 	p->last_sent_at = px_max64(p->now, p->last_sent_at + 1);
 	m->from = p->params.self;
+	m->to = peer->node;
 	m->ballot = p->ballot;
 	m->stream = peer->stream;
 	m->first = peer->send_next;
@@ -426,6 +437,7 @@ send_accept(px_proposer *p, px_peer *peer, uint16_t n_values)
 	}
 	m->truncatable = truncatable(p);
 	m->read = peer->answer;
+	px_early_fill(p, peer, m);
 
 	peer->send_next += n_values;
 	peer->told_chosen = p->chosen;
@@ -470,7 +482,7 @@ tell_at(const px_proposer *p, const px_peer *peer)
 
 /*
  * Must the peer hear what is chosen although there is nothing else to send?
- * At once, if commands of its own are among it; else a moment later, for the next
+ * At once, if its own commands or its read index are among it; else a moment later, for the next
  * Accept will say it too, and each message costs both sides.  While nothing is in
  * flight no Accept follows soon: then who waits for what others change hears at once, too.
  */
@@ -479,7 +491,7 @@ must_tell(const px_proposer *p, const px_peer *peer)
 {
 	return peer->told_chosen < p->chosen &&
 		   (peer->tell || p->role != PX_LEADER || (peer->watched && p->chosen == p->proposed) ||
-			p->now >= tell_at(p, peer));
+			peer->answer.index > peer->told_chosen || p->now >= tell_at(p, peer));
 }
 
 /*
@@ -588,7 +600,8 @@ may_hold(px_proposer *p, const px_peer *peer, px_slot from)
 	return p->params.thrifty && p->role == PX_LEADER && !p->leaving &&
 		   peer->node != p->params.self && !peer->eager && !p->beat && !p->hedge &&
 		   !peer->answer_new && peer->send_next != 0 && p->proposed - from < PX_MAX_WINDOW / 2 &&
-		   !must_tell(p, peer) && !holds_batch_for(p, peer, from);
+		   !must_tell(p, peer) && !holds_batch_for(p, peer, from) &&
+		   px_early_vote_to(p, peer, from, p->proposed) == 0;
 }
 
 /*
@@ -645,10 +658,10 @@ send_to(px_proposer *p, px_peer *peer)
 	/*
 	 * Without values it goes out when the peer does not know its position or
 	 * must hear what is chosen (the own node was told by PX_DO_PUBLISH), when
-	 * an answer or a confirmation is waited for, and as heartbeat.
+	 * an answer, a confirmation or a vote is waited for, and as heartbeat.
 	 */
 	if (chunks == 0 && (peer->send_next == 0 || p->beat || peer->answer_new || peer->to_confirm ||
-						(!own && must_tell(p, peer))))
+						(!own && (must_tell(p, peer) || px_early_vote_due(p, peer)))))
 		send_accept(p, peer, 0);
 }
 
@@ -732,6 +745,7 @@ px_stream_accepted(px_proposer *p, px_peer *peer, const px_accepted *m)
 	peer->answered_at = p->now;
 	peer->acked_sent_at = px_max64(peer->acked_sent_at, m->sent_at);
 	peer->rtt_us = p->now > m->sent_at ? p->now - m->sent_at : 0;
+	px_early_measure(p, peer);
 	peer->waiting_since = m->sent_at == peer->last_sent_at ? 0 : p->now;
 
 	/* what it has received without a gap it knows chosen as soon as it is told */

@@ -208,6 +208,8 @@ add_accept(line *l, const px_accept *m)
 	else
 		add(l, " next %llu", U(m->first));
 	add(l, " chosen %llu", U(m->chosen));
+	if (m->early.upto != 0)
+		add(l, " early %llu vote %llu", U(m->early.upto), U(m->early.leader_vote));
 	if (m->lease_us == 0)
 		add(l, " no lease");
 	if (m->read.seq != 0)

@@ -26,7 +26,7 @@
  * not.  Others may have gone on meanwhile: what the log itself decides is never an answer,
  * another consensus table of that name, a table that is dropped.
  *
- * No state; the connections are of this one question and never taken from
+ * No state but the connections (ddl/check_connection.c), which are never taken from
  * those reserved for the cluster's work.  A crash of either side leaves nothing.
  */
 #include "postgres.h"
@@ -58,6 +58,7 @@
 #include "base/settings.h"
 #include "base/shmem.h"
 #include "command/command.h"
+#include "ddl/check_connection.h"
 #include "ddl/members.h"
 #include "ddl/transaction.h"
 #include "net/connection.h"
@@ -75,13 +76,6 @@ PG_FUNCTION_INFO_V1(paxos_sql_caught_up);
 PG_FUNCTION_INFO_V1(paxos_sql_check_statement);
 PG_FUNCTION_INFO_V1(paxos_sql_check_roles);
 PG_FUNCTION_INFO_V1(paxos_sql_check_function);
-
-/*
- * Not "paxos ...": that name is for the connections by which the cluster works,
- * for which members keep some free.  However many sessions ask at once, they
- * take what clients may take; a member that is full is not asked.
- */
-#define CHECK_APPLICATION_NAME PAXOS_STATEMENT_APPLICATION "check"
 
 /* ------------------------------------------------------------------
  * The member that is asked
@@ -226,6 +220,8 @@ paxos_sql_caught_up(PG_FUNCTION_ARGS)
 	if (patience_ms < 0 || patience_ms > MAX_PATIENCE_MS)
 		ereport(ERROR, (errcode(ERRCODE_NUMERIC_VALUE_OUT_OF_RANGE),
 						errmsg("patience_ms must be between 0 and %d", MAX_PATIENCE_MS)));
+
+	paxos_check_connection_serve();
 
 	/* a witness is never asked: it lacks everything, and needs nothing */
 	PG_RETURN_BOOL(!paxos_witness &&
@@ -385,6 +381,15 @@ typedef enum Step
 	ANSWERING
 } Step;
 
+typedef struct Asked
+{
+	const PaxosMember *member;
+	Step step;
+	bool reused; /* its connection has been idle, and may have been closed */
+	bool behind; /* its answer does not count */
+	char *lack;
+} Asked;
+
 /* The one value that it answers; NULL: null, or no answer. */
 static char *
 value_from(PaxosConn *conn, const PaxosMember *m)
@@ -406,47 +411,98 @@ value_from(PaxosConn *conn, const PaxosMember *m)
 }
 
 static bool
-ask_whether_caught_up(PaxosConn *conn, const Question *q)
+send_statement(PaxosConn *conn, const char *sql, int n_params, const char *const *params)
 {
-	px_usec now = paxos_now_us();
-	int left_ms = now >= q->deadline ? 0 : (int) ((q->deadline - now) / 1000);
-	const char *params[] = {q->params[0], q->params[1], q->params[2],
-							psprintf(UINT64_FORMAT, paxos_applied_here()),
-							psprintf("%d", Min(left_ms, paxos_connect_timeout_ms) / 2)};
 	char *error = NULL;
 
-	return paxos_conn_send(conn,
-						   "SELECT paxos.caught_up($1::pg_catalog.uuid, $2::int, $3::int, "
-						   "$4::bigint, $5::int)",
-						   lengthof(params), params, 0, &error);
+	return paxos_conn_send(conn, sql, n_params, params, 0, &error) &&
+		   PQpipelineSync(paxos_conn_libpq(conn));
 }
 
 /*
- * A member has done its step: begin the next.  False: there is none, for it has answered, is behind, or
- * cannot be asked.
+ * Two statements, in one round trip.  The first waits until the member has caught up.  The question needs a
+ * snapshot that is taken after that, and is not evaluated by a member that is still behind.
  */
 static bool
-go_on(const PaxosMember *m, PaxosConn *conn, Step *step, const Question *q, char **lack)
+send_question(PaxosConn *conn, const Question *q)
 {
+	px_usec now = paxos_now_us();
+	int left_ms = now >= q->deadline ? 0 : (int) ((q->deadline - now) / 1000);
+	char *caught_up =
+		psprintf("paxos.caught_up($1::pg_catalog.uuid, $2::int, $3::int, " UINT64_FORMAT,
+				 paxos_applied_here());
+
+	return PQenterPipelineMode(paxos_conn_libpq(conn)) &&
+		   send_statement(
+			   conn,
+			   psprintf("SELECT %s, %d)", caught_up, Min(left_ms, paxos_connect_timeout_ms) / 2), 3,
+			   q->params) &&
+		   send_statement(conn,
+						  psprintf("SELECT CASE WHEN %s, 0) THEN (%s) END", caught_up, q->sql),
+						  q->n_params, q->params);
+}
+
+static PaxosConn *
+connect_to(Asked *asked)
+{
+	char *error = NULL;
+	PaxosConn *conn = paxos_conn_connect(asked->member->conninfo, PAXOS_CHECK_APPLICATION,
+										 paxos_connect_timeout_ms, &error);
+
+	if (conn == NULL)
+		ereport(DEBUG1,
+				(errmsg_internal("member \"%s\" was not asked: %s", asked->member->name, error)));
+	asked->step = CONNECTING;
+	asked->reused = false;
+	return conn;
+}
+
+/* This and go_on() return the connection to wait for next; NULL: the member has answered, or cannot. */
+static PaxosConn *
+begin_asking(Asked *asked, const Question *q)
+{
+	PaxosConn *conn = paxos_check_connection_take(asked->member->node);
+
+	asked->step = CATCHING_UP;
+	asked->reused = true;
+	if (conn != NULL && send_question(conn, q))
+		return conn;
+	paxos_conn_close(conn);
+	return connect_to(asked);
+}
+
+static PaxosConn *
+go_on(Asked *asked, PaxosConn *conn, const Question *q)
+{
+	const PaxosMember *m = asked->member;
 	char *error = NULL;
 	char *value;
 
-	switch ((*step)++)
+	switch (asked->step++)
 	{
 		case CONNECTING:
-			if (paxos_conn_connected(conn, &error))
-				return ask_whether_caught_up(conn, q);
-			ereport(DEBUG1, (errmsg_internal("member \"%s\" was not asked: %s", m->name, error)));
-			return false;
+			if (!paxos_conn_connected(conn, &error))
+				ereport(DEBUG1,
+						(errmsg_internal("member \"%s\" was not asked: %s", m->name, error)));
+			else if (send_question(conn, q))
+				return conn;
+			break;
 		case CATCHING_UP:
 			value = value_from(conn, m);
-			return value != NULL && strcmp(value, "t") == 0 &&
-				   paxos_conn_send(conn, q->sql, q->n_params, q->params, 0, &error);
+			if (value == NULL)
+				break;
+			asked->behind = strcmp(value, "t") != 0;
+			return conn;
 		case ANSWERING:
-			*lack = value_from(conn, m);
-			return false;
+			value = value_from(conn, m);
+			asked->lack = asked->behind ? NULL : value;
+			if (paxos_conn_libpq(conn) == NULL)
+				break;
+			paxos_check_connection_keep(m->node, conn);
+			return NULL;
 	}
-	return false;
+	paxos_conn_close(conn);
+	return asked->reused ? connect_to(asked) : NULL;
 }
 
 /* What each of these members lacks, in their order; NULL: nothing, or it has not said so in time. */
@@ -455,32 +511,23 @@ ask_at_once(List *members, px_node self, const Question *q)
 {
 	int n = list_length(members);
 	PaxosConn **conns = palloc0_array(PaxosConn *, n);
-	Step *steps = palloc0_array(Step, n);
+	Asked *asked = palloc0_array(Asked, n);
 	char **lacks = palloc0_array(char *, n);
 	int i;
 
 	for (i = 0; i < n; i++)
 	{
-		const PaxosMember *m = list_nth(members, i);
-		char *error = NULL;
-
-		if (m->node == self)
-			continue;
-		conns[i] = paxos_conn_connect(m->conninfo, CHECK_APPLICATION_NAME, paxos_connect_timeout_ms,
-									  &error);
-		if (conns[i] == NULL)
-			ereport(DEBUG1, (errmsg_internal("member \"%s\" was not asked: %s", m->name, error)));
+		asked[i].member = list_nth(members, i);
+		if (asked[i].member->node != self)
+			conns[i] = begin_asking(&asked[i], q);
 	}
 	while ((i = paxos_conn_wait(conns, n, q->deadline)) >= 0)
-	{
-		if (!go_on(list_nth(members, i), conns[i], &steps[i], q, &lacks[i]))
-		{
-			paxos_conn_close(conns[i]);
-			conns[i] = NULL;
-		}
-	}
+		conns[i] = go_on(&asked[i], conns[i], q);
 	for (i = 0; i < n; i++)
+	{
 		paxos_conn_close(conns[i]);
+		lacks[i] = asked[i].lack;
+	}
 	return lacks;
 }
 

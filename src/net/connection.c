@@ -83,6 +83,12 @@ paxos_conn_close(PaxosConn *c)
 	pfree(c);
 }
 
+void
+paxos_conn_set_session(PaxosConn *c, bool session)
+{
+	c->session = session;
+}
+
 PGconn *
 paxos_conn_libpq(PaxosConn *c)
 {

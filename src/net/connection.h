@@ -39,6 +39,9 @@ extern PaxosConn *paxos_conn_open_as(const char *conninfo, const char *applicati
 									 int timeout_ms, bool session, char **error);
 extern void paxos_conn_close(PaxosConn *c);
 
+/* Changes 'session' of a connection that is open. */
+extern void paxos_conn_set_session(PaxosConn *c, bool session);
+
 /* For a caller that sends and receives by itself.  It is in nonblocking mode. */
 extern PGconn *paxos_conn_libpq(PaxosConn *c);
 

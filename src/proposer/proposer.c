@@ -73,6 +73,7 @@
 #include "base/settings.h"
 #include "base/shmem.h"
 #include "base/idle_node.h"
+#include "base/version.h"
 #include "base/worker.h"
 #include "locks/manager.h"
 #include "proposer/configure.h"
@@ -119,6 +120,12 @@
  * A message costs both sides about as much as a small command.
  */
 #define TELL_DELAY_US 5000
+
+/*
+ * A member whose round trip is shorter than this does not learn early.  It would gain
+ * little, and a busy machine looks the same.
+ */
+#define NEAR_US 2000
 
 /*
  * A follower sends commands on while a Forward is unanswered only so long after
@@ -421,6 +428,10 @@ publish_status(PaxosLife *life)
 	px_proposer_look(life->core, &view);
 	leads = view.role >= PX_RECOVERING;
 
+	/* A member of 1.1 would wait for a read index that may never be chosen. */
+	px_proposer_allow_early(life->core, leads && paxos_early_learning &&
+											paxos_version_in_use() >= PAXOS_VERSION_1_2);
+
 	LWLockAcquire(paxos_proposer_lock, LW_EXCLUSIVE);
 	paxos_shared->incarnation = life->incarnation;
 	paxos_shared->elections_started = view.elections_started;
@@ -467,12 +478,16 @@ publish_status(PaxosLife *life)
 static px_usec
 tick_row_locks(PaxosLife *life)
 {
-	px_lock_view view = {life->leader, life->ballot, 0, election_timeout_us()};
+	px_lock_view view = {
+		.leader = life->leader, .ballot = life->ballot, .timeout_us = election_timeout_us()};
 
 	if (life->now < life->row_locks_at && !paxos_lock_manager_wants_tick())
 		return life->row_locks_at;
 	if (life->ready)
+	{
 		view.chosen = life->chosen;
+		view.read_index = life->read_index;
+	}
 	else if (life->leader == life->self)
 		view.leader = 0;
 	for (int i = 0; i < life->n_peers; i++)
@@ -686,6 +701,7 @@ begin_life(PaxosLife *life)
 	params.unused_delay_us = PAXOS_UNUSED_GATHER_US;
 	params.gather_commands = PAXOS_GROUP_COMMIT_COMMANDS;
 	params.thrifty = true;
+	params.near_us = NEAR_US;
 	params.outbox_depth = PX_MAX_OUTBOX;
 	params.max_batch_bytes = PX_MAX_BATCH_BYTES;
 	params.max_value_bytes = PX_MAX_VALUE_BYTES;

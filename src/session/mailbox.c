@@ -4,7 +4,7 @@
  *
  * Any process can queue a message.  The proposer sends it (proposer/mail.c), and the backend that serves that
  * connection on the other node runs its handler (acceptor/mail.c).  Nothing is stored or sent again, so safety
- * must never depend on a message.
+ * must never depend on the arrival of a message.
  *
  * An encoded message is its kind and its length, two bytes each in network order, followed by its bytes.  An
  * unknown kind is ignored.

@@ -13,6 +13,7 @@ typedef union any_message
 	px_prevote prevote;
 	px_prepare prepare;
 	px_accept accept;
+	px_vote vote;
 	px_handover handover;
 	px_forward forward;
 	px_prevote_reply prevote_reply;

@@ -44,7 +44,7 @@
  *	READS		reads through the read index
  *	LEASES		reads under the leader lease
  *	ALL_READS	also follow the reads that cannot be stale
- *	EARLY		early learning, which the code does NOT implement
+ *	EARLY		a leader can let other nodes count the votes for a slot
  *
  * WITHOUT=name removes one of these rules, which README.md describes.
  */
@@ -56,7 +56,7 @@ mtype = {
 	barrier, discard_config,
 	own_noop, confirm_later, answer_in_stream, leader_promised, asker_promised, no_late_sharing,
 	lease_rejects, lease_ends,
-	hear_leader, index_accepted, config_not_early
+	durable_vote, index_early, config_not_early
 };
 #ifndef WITHOUT
 #define WITHOUT	nothing
@@ -110,6 +110,7 @@ typedef Ballot
 	byte base;					/* its first w; it has no values up to there */
 	byte chosen;
 	byte proposed;
+	byte early;					/* other nodes can count votes up to here; 0 once that is chosen */
 	byte noop;					/* the slot of its own no-op, until that is chosen */
 	bool ready;
 	byte promises;				/* who has answered in this round */
@@ -197,13 +198,13 @@ hidden byte covered[256];
 #define TOLD(m, k) \
 	(k <= (RULE(learn_from_stream) -> FROM(m, k).chosen : proposer[BALLOTS].chosen))
 
-/* Node m has accepted slot k, the leader's acceptor has too, and the two are a majority. */
+/*
+ * Node m has received slot k in a stream, may count its votes, and has heard those of a
+ * majority (§ 4.1).  Any vote can reach any node.  count_vote()
+ */
 #ifdef EARLY
-#define HEARD(m, k) \
-	(IN(m, FROM(m, k).accepted[k]) && \
-	 (IN(FROM(m, k).node, FROM(m, k).accepted[k]) || !RULE(hear_leader)) && \
-	 MAJORITY(NODE(m) | NODE(FROM(m, k).node), VOTERS(k)) && \
-	 !(LOG(m, k).value & CONFIG && RULE(config_not_early)))
+#define VOTES(m, k)	(FROM(m, k).accepted[k] | (RULE(durable_vote) -> 0 : NODE(FROM(m, k).node)))
+#define HEARD(m, k)	(k <= FROM(m, k).early && MAJORITY(VOTES(m, k), FROM(m, k).voters))
 #else
 #define HEARD(m, k)	false
 #endif
@@ -288,6 +289,7 @@ inline advance_watermark()
 {
 	B.chosen++;
 	B.accepted[B.chosen] = 0;
+	B.early = (B.early > B.chosen -> B.early : 0);
 	if
 	:: B.chosen == B.noop -> B.ready = true; B.noop = 0
 	:: else
@@ -320,10 +322,20 @@ active [BALLOTS] proctype leader()
 		propose(B.own_value);
 		B.noop = (B.ready -> 0 : B.proposed)
 	}
+#ifdef EARLY
+	/* The same, for an origin that learns early (§ 4.1).  px_early_proposed() */
+	:: d_step {
+		B.role == PROPOSING && B.proposed < SLOTS && !B.noop ->
+		propose(B.own_value);
+		B.noop = (B.ready -> 0 : B.proposed);
+		B.early = B.proposed
+	}
+#endif
 	/* A configuration, with nothing in flight and nothing after it (§ 7). */
 	:: d_step {
 		B.role == PROPOSING && B.proposed < SLOTS && B.ready && B.voters != NEW && B.chosen == B.proposed ->
 		propose(B.own_value + CONFIG);
+		B.early = (RULE(config_not_early) -> 0 : B.proposed);
 		B.role = DRAINING
 	}
 	/* A majority has accepted the next slot (§ 4). */
@@ -447,6 +459,7 @@ inline stand(w)
 	B.base = w;
 	B.chosen = w;
 	B.proposed = w;
+	B.early = 0;
 	for (i : 1 .. SLOTS) {
 		SET(B.slot[i], 0, 0, false);
 		B.accepted[i] = 0
@@ -575,16 +588,8 @@ active [BALLOTS * NODES * SLOTS] proctype stream()
 
 #define SERVES	(B.ready || !RULE(own_noop) && B.role == PROPOSING)
 
-/*
- * The read index is the chosen watermark.  With early learning, it also covers what
- * the leader's acceptor has accepted.
- */
-#ifdef EARLY
-#define OWN(k)	(RULE(index_accepted) && k <= SLOTS && IN(B.node, B.accepted[(k <= SLOTS -> k : 0)]))
-#define INDEX	(OWN(4) -> 4 : (OWN(3) -> 3 : (OWN(2) -> 2 : (OWN(1) -> 1 : B.chosen))))
-#else
-#define INDEX	B.chosen
-#endif
+/* The chosen watermark, or the last slot that can be learned early.  px_read_index() */
+#define INDEX	(B.early && RULE(index_early) -> B.early : B.chosen)
 
 /*
  * Reads change nothing, so one is enough, and it begins at the worst moment: just

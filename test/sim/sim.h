@@ -263,6 +263,9 @@ typedef struct sim_blob
 	X(cov_promise_three, "promise with entries of three ballots or more")        \
 	X(cov_read_at_once, "read index answered without the proposer")              \
 	X(cov_read_void, "such an answer, void for a higher promise")                \
+	X(cov_early_stream, "slot learned early, from the leader's vote")            \
+	X(cov_early_vote, "slot learned early, from a vote that was sent directly")  \
+	X(cov_early_index, "read index that is not known to be chosen")              \
 	X(cov_gathered, "leader waits for more commands")                            \
 	X(cov_journaled, "Accept flushed to the journal, and the WAL was not")       \
 	X(cov_journal_replaced, "entry of the journal replaced in the table")        \
@@ -574,6 +577,7 @@ typedef enum sim_msg_kind
 	M_PREVOTE,
 	M_PREPARE,
 	M_ACCEPT,
+	M_VOTE,
 	M_HANDOVER,
 	M_FORWARD,
 	M_PREVOTE_REPLY,
@@ -1139,6 +1143,7 @@ typedef struct sim_options
 	bool alike;   /* no member stands back */
 	bool early;   /* all members forward as version 1.0 does */
 	bool tables;  /* no member has a journal */
+	bool late;    /* no member learns early */
 	bool no_fault[N_FAULTS];
 	bool no_ambient[N_AMBIENT];
 	uint8_t dropped[SIM_MAX_DROPS / 8]; /* occurrences, by index */
@@ -1551,6 +1556,7 @@ typedef struct sim_range
 	bool alike;     /* the same */
 	bool early;     /* the same */
 	bool tables;    /* the same */
+	bool late;      /* the same */
 	uint64_t steps; /* the same */
 } sim_range;
 

@@ -1037,6 +1037,24 @@ compact_setup(void)
 	}
 }
 
+/* Leaders that let origins learn early: all origins, or those that they find to be distant. */
+static void
+early_setup(void)
+{
+	uint64_t state = W->seed ^ UINT64_C(0xea71);
+
+	/* By a generator of its own, too. */
+	if (W->options->late || px_random(&state) % 100 >= 40)
+		return;
+	for (int i = 1; i <= SIM_MAX_NODES; i++)
+	{
+		px_proposer_params *p = &W->nodes[i].params;
+
+		p->early = px_random(&state) % 8 != 0;
+		p->near_us = px_random(&state) % 4 != 0 ? 0 : W->latency_us;
+	}
+}
+
 /* The world of a seed. */
 void
 fault_setup(const sim_options *options)
@@ -1182,6 +1200,7 @@ fault_setup(const sim_options *options)
 	stand_back_setup();
 	compact_setup();
 	journal_setup();
+	early_setup();
 	next_fault();
 	sim_at(W->chaos_ends, E_END, P_WORLD, 0);
 }

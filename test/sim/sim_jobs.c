@@ -68,10 +68,11 @@ jobs_add(sim_plan *plan, uint64_t from, uint64_t to)
 	r->alike = false;
 	r->early = false;
 	r->tables = false;
+	r->late = false;
 	plan->n_runs += to - from + 1;
 }
 
-/* Lines: seed [nodes [steps]] [sets [definitions]] [back] [compact] [journal] [# why] */
+/* Lines: seed [nodes [steps]] [sets [definitions]] [back] [compact] [journal] [votes] [# why] */
 void
 jobs_add_file(sim_plan *plan, const char *path)
 {
@@ -100,6 +101,7 @@ jobs_add_file(sim_plan *plan, const char *path)
 		plan->ranges[plan->n_ranges - 1].alike = strstr(line, "back") == NULL;
 		plan->ranges[plan->n_ranges - 1].early = strstr(line, "compact") == NULL;
 		plan->ranges[plan->n_ranges - 1].tables = strstr(line, "journal") == NULL;
+		plan->ranges[plan->n_ranges - 1].late = strstr(line, "votes") == NULL;
 	}
 	fclose(f);
 }
@@ -182,6 +184,7 @@ work(const sim_plan *plan, shared *sh, sums *sum)
 		o.alike |= plan->ranges[k].alike;
 		o.early |= plan->ranges[k].early;
 		o.tables |= plan->ranges[k].tables;
+		o.late |= plan->ranges[k].late;
 		if (plan->ranges[k].steps != 0)
 			o.steps = plan->ranges[k].steps;
 		sum->at = o.seed;

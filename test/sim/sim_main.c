@@ -3,7 +3,7 @@
  *	  Arguments, and one run from its beginning to its end.
  *
  *	sim --seed N [--trace] [--minimise]		and what is left out: --nodes, --steps,
- *											--sessions, --plain, --rows, --alike, --early, --tables, --without, --drop, --only
+ *											--sessions, --plain, --rows, --alike, --early, --tables, --late, --without, --drop, --only
  *	sim --seeds FROM..TO [--file FILE] [--jobs N] [--coverage] [--progress] [--stop]
  */
 #include "sim.h"
@@ -124,6 +124,8 @@ sim_print_command(const sim_options *o, const char *what)
 		printf(" --early");
 	if (o->tables)
 		printf(" --tables");
+	if (o->late)
+		printf(" --late");
 	for (int i = 0; i < N_FAULTS + N_AMBIENT; i++)
 		if (i < N_FAULTS ? o->no_fault[i] : o->no_ambient[i - N_FAULTS])
 		{
@@ -156,7 +158,7 @@ usage(void)
 		stderr,
 		"usage: sim --seed N | --seeds FROM..TO | --file FILE ...\n"
 		"           [--nodes 1..%d] [--steps N] [--sessions N] [--without KIND,...] [--drop|--only N,N-N,...]\n"
-		"           [--plain] [--rows] [--alike] [--early] [--tables]\n"
+		"           [--plain] [--rows] [--alike] [--early] [--tables] [--late]\n"
 		"           [--trace] [--minimise] [--coverage] [--progress] [--jobs N] [--stop]\n",
 		SIM_FORMED);
 	exit(2);
@@ -256,6 +258,8 @@ main(int argc, char **argv)
 			o.early = true;
 		else if (strcmp(arg, "--tables") == 0)
 			o.tables = true;
+		else if (strcmp(arg, "--late") == 0)
+			o.late = true;
 		else if (value == NULL)
 			usage();
 		else

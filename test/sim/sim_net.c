@@ -265,7 +265,7 @@ net_arrive(const sim_event *e, bool out)
 		cover(cov_answer_lost);
 }
 
-/* A call outside the streams (fetch): a request or its answer. */
+/* A message outside the streams: a vote, or a fetch or its answer. */
 void
 net_rpc(px_node from, px_node to, sim_msg *m)
 {
@@ -274,7 +274,8 @@ net_rpc(px_node from, px_node to, sim_msg *m)
 	if (W->blocked[from][to] > 0 ||
 		(W->phase == PHASE_CHAOS && chance(W->ambient[AMBIENT_lost_calls])))
 		return;
-	e = sim_at(W->now + net_delay(from, to), E_RPC, m->kind == M_FETCH ? P_SERVER : P_LEARNER, to);
+	e = sim_at(W->now + net_delay(from, to), E_RPC,
+			   m->kind == M_FETCH || m->kind == M_VOTE ? P_SERVER : P_LEARNER, to);
 	e->msg = m;
 	e->a = from;
 }
@@ -313,6 +314,11 @@ net_describe(const sim_msg *m, char *buf, size_t cap)
 					 (unsigned long long) m->u.accept.stream,
 					 (unsigned long long) m->u.accept.first, m->u.accept.n_values,
 					 (unsigned long long) m->u.accept.chosen);
+			break;
+		case M_VOTE:
+			snprintf(buf, cap, "Vote %s accepted=%llu",
+					 px_trace_ballot(b1, sizeof(b1), m->u.vote.ballot),
+					 (unsigned long long) m->u.vote.accepted);
 			break;
 		case M_HANDOVER:
 			snprintf(buf, cap, "HandOver %s",

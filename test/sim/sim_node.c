@@ -256,6 +256,38 @@ answer_soon(sim_node *n, sim_conn *c)
 	e->life = n->boot;
 }
 
+/* An Accept with values is durable: its origins may want this acceptor's vote. */
+static void
+send_votes(sim_node *n, const px_accept *m, const px_accepted *reply)
+{
+	px_node to[PX_MAX_MEMBERS];
+	px_vote vote;
+	int count = px_acceptor_vote_for(&n->acceptor, m, reply, &vote, to);
+
+	for (int i = 0; i < count; i++)
+	{
+		sim_msg *out = net_msg(M_VOTE);
+
+		out->u.vote = vote;
+		n->unsafe_said |= n->unsafe;
+		net_rpc(n->place, net_home(to[i])->place, out);
+	}
+}
+
+static void
+hear_vote(sim_node *n, const sim_msg *m)
+{
+	px_acceptor before = n->acceptor;
+	char text[256];
+
+	TRACE(n, "node %u backend <- %u: %s", n->id, m->u.vote.from,
+		  net_describe(m, text, sizeof(text)));
+	px_acceptor_vote(&n->acceptor, &m->u.vote);
+	if (n->acceptor.chosen > before.chosen)
+		cover(cov_early_vote);
+	acceptor_changed(n, &before);
+}
+
 /* The transaction is over: publish, let the lock go, answer. */
 static void
 job_done(sim_node *n)
@@ -267,6 +299,8 @@ job_done(sim_node *n)
 	if (kind == J_STREAM)
 	{
 		node_boundary(n, n->job_msg->kind == M_PREPARE ? cov_prepare_flushed : cov_accept_flushed);
+		if (n->job_msg->kind == M_ACCEPT)
+			send_votes(n, &n->job_msg->u.accept, &n->job_conn->answer->u.accepted);
 		answer_soon(n, n->job_conn);
 	}
 	if (kind == J_TRUNCATE)
@@ -328,7 +362,7 @@ job_commit(sim_node *n, sim_wal *w)
 }
 
 /* A fetched or accepted entry onto the record, unless what stands there is
- * marked chosen. */
+ * marked chosen.  Only a deposed leader's value can differ from that. */
 static void
 put_cell(sim_node *n, sim_wal *w, uint16_t i, px_ballot ballot, sim_blob *value, bool is_chosen)
 {
@@ -337,7 +371,7 @@ put_cell(sim_node *n, sim_wal *w, uint16_t i, px_ballot ballot, sim_blob *value,
 
 	if (old->value != NULL && old->chosen)
 	{
-		if (old->value != value)
+		if (old->value != value && (is_chosen || ballot >= old->ballot))
 			sim_fail("node %u is given v%u for slot %llu, where v%u is marked chosen", n->id,
 					 value->id, (unsigned long long) slot, old->value->id);
 		return;
@@ -628,6 +662,8 @@ accept_lightly(sim_node *n, sim_conn *c, sim_msg *m)
 	if (answer->u.accepted.refusal == PX_REFUSED_STREAM)
 		cover(cov_accept_stream);
 	n->acceptor = copy;
+	if (copy.chosen > px_max64(before.chosen, m->u.accept.chosen))
+		cover(cov_early_stream);
 	if (answer->u.accepted.refusal == PX_REFUSED_NOT)
 		note_lease(n, m);
 	acceptor_changed(n, &before);
@@ -1018,6 +1054,8 @@ carry_out(sim_node *n, const px_action *a)
 			}
 			m->u.accept.values = m->bytes;
 			m->u.accept.config_at = px_accept_config_at(&m->u.accept);
+			if (a->u.accept.read.index > a->u.accept.chosen)
+				cover(cov_early_index);
 			if (a->u.accept.chosen > n->pub_chosen)
 				sim_fail("node %u tells node %u that %llu is chosen before it published it at home",
 						 n->id, a->to, (unsigned long long) a->u.accept.chosen);
@@ -1063,6 +1101,9 @@ carry_out(sim_node *n, const px_action *a)
 				}
 			break;
 		case PX_DO_READ_DONE:
+			if (a->u.read.index > W->prefix)
+				sim_fail("node %u is to wait for read index %llu, which may never be chosen (§ 9)",
+						 n->id, (unsigned long long) a->u.read.index);
 			for (int i = 0; i < W->n_sessions; i++)
 				if (n->sessions[i].state == S_READ_SENT && n->sessions[i].read_seq <= a->u.read.seq)
 				{
@@ -1889,6 +1930,11 @@ rpc(sim_node *n, const sim_event *e)
 
 	if (!n->up)
 		return;
+	if (m->kind == M_VOTE)
+	{
+		hear_vote(n, m);
+		return;
+	}
 	if (m->kind == M_FETCH)
 	{
 		serve_fetch(n, (px_node) e->a, m);

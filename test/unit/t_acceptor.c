@@ -462,7 +462,7 @@ test_read_and_truncatable(void)
 	next_accept.read.incarnation = 2;
 	next_accept.read.seq = 7;
 	next_accept.read.index = 30;
-	accept(B(5, 1), 1, 1, 0, 0);
+	accept(B(5, 1), 1, 1, 0, 30);
 	ok(a.read.seq == 7 && a.read.index == 30 && a.truncatable == 4, "carried along");
 	next_accept.read.seq = 6;
 	next_accept.read.index = 20;
