@@ -41,6 +41,7 @@
 #include "keeper/leader_priority.h"
 #include "keyed/plan.h"
 #include "locks/manager.h"
+#include "replicated/parallel_apply.h"
 #include "replicated/turn.h"
 #include "replicated/watermark.h"
 #include "session/change_wait.h"
@@ -60,6 +61,7 @@
 #include "writeset/foreign.h"
 #include "writeset/idle.h"
 #include "writeset/notifications.h"
+#include "writeset/parallel_apply.h"
 #include "writeset/propose.h"
 #include "writeset/repeat.h"
 
@@ -137,6 +139,7 @@ shmem_request(void)
 		RequestAddinShmemSpace(paxos_hand_over_shmem_size());
 		RequestAddinShmemSpace(paxos_rotation_shmem_size());
 		RequestAddinShmemSpace(paxos_turn_shmem_size());
+		RequestAddinShmemSpace(paxos_jobs_shmem_size());
 		RequestAddinShmemSpace(paxos_mailbox_shmem_size());
 		RequestAddinShmemSpace(paxos_lock_manager_shmem_size());
 		RequestAddinShmemSpace(paxos_kept_shmem_size());
@@ -166,6 +169,7 @@ attach(void)
 	paxos_hand_over_shmem_init();
 	paxos_rotation_shmem_init();
 	paxos_turn_shmem_init();
+	paxos_jobs_shmem_init();
 	paxos_mailbox_shmem_init();
 	paxos_lock_manager_shmem_init();
 	paxos_kept_shmem_init();
@@ -347,6 +351,12 @@ define_settings(void)
 		"Time after which a session that blocks replication is terminated instead of canceled.",
 		"A session that is idle in a transaction does not react to a cancel request.",
 		&paxos_yield_timeout_ms, 200, 10, 60 * 1000, PGC_SIGHUP, GUC_UNIT_MS, NULL, NULL, NULL);
+	DefineCustomIntVariable(
+		"paxos.parallel_apply_threshold",
+		"Size from which transactions, and DDL that scans a table, get parallel apply workers.",
+		"-1 leaves all work to the apply worker, and other writes wait for it.",
+		&paxos_parallel_apply_threshold_kb, 4096, -1, INT_MAX, PGC_SUSET, GUC_UNIT_KB, NULL, NULL,
+		NULL);
 
 	DefineCustomEnumVariable(
 		"paxos.ddl", "Which DDL statements are replicated.",
@@ -492,6 +502,7 @@ _PG_init(void)
 	paxos_cancel_install_hooks();
 	paxos_idle_install_hooks();
 	paxos_bypass_install();
+	paxos_jobs_install();
 	paxos_notified_install();
 	paxos_lock_manager_install();
 	paxos_vote_install();

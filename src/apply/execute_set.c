@@ -37,6 +37,31 @@
 #include "tables/number.h"
 
 /*
+ * Whoever changes or locks a row also notes a key of its table.  So if nobody has touched the tables of a set since
+ * its base, none of its rows can conflict, and its parts need not be read.  Steps in parts can name further tables.
+ */
+static bool
+tables_are_untouched(const PaxosWriteSet *set, px_slot slot)
+{
+	PaxosWriteSet coarse = {.base = set->base, .snapshot = set->snapshot};
+	bool overtaken;
+
+	if (paxos_execution.version < PAXOS_VERSION_1_2 || set->first_steps > 0)
+		return false;
+	coarse.n_tables = set->n_tables;
+	coarse.tables = palloc(sizeof(PaxosSetTable) * Max(set->n_tables, 1));
+	for (int i = 0; i < set->n_tables; i++)
+	{
+		uint16 hold = set->tables[i].hold;
+
+		coarse.tables[i].table_id = set->tables[i].table_id;
+		coarse.tables[i].hold = ((hold & PAXOS_TABLE_ONLY_READ) != 0 ? PAXOS_TABLE_READ : 0) |
+								((hold & ~PAXOS_TABLE_ONLY_READ) != 0 ? PAXOS_TABLE_EXCLUSIVE : 0);
+	}
+	return paxos_window_judge(paxos_execution.working, slot, &coarse, &overtaken) == PX_CERTIFIED;
+}
+
+/*
  * What a large set depends on stands in its parts.  Its base was let pass, so each of
  * them is judged as the set is.
  */
@@ -138,6 +163,31 @@ apply_all_steps(PaxosWriteSet *set, px_slot slot, px_node origin, const uint64 *
 	paxos_execution.outcome->new_definitions = true;
 }
 
+static void
+apply_changes(PaxosWriteSet *set, px_slot slot, px_node origin, const uint64 *changed, int n)
+{
+	if (PaxosSetDefines(set))
+	{
+		paxos_change_begin(0, 0);
+		apply_all_steps(set, slot, origin, changed, n);
+	}
+	apply_rows(set, origin, changed, n);
+}
+
+void
+paxos_execute_set_early(PaxosWriteSet *set, px_node origin, const uint64 *changed, int n)
+{
+	paxos_execution.inside = PAXOS_COMMAND_SET;
+	paxos_execution.version = PAXOS_VERSION_1_2;
+	paxos_change_begin_here();
+	apply_changes(set, PAXOS_OPEN_SLOT, origin, changed, n);
+	if (PaxosSetDefines(set))
+	{
+		paxos_change_begin_here();
+		paxos_change_set_defines(set);
+	}
+}
+
 /* From here on definitions of every format move the key by which a set with some is judged. */
 static void
 note_definitions(px_slot slot)
@@ -194,7 +244,7 @@ paxos_execute_set(PaxosWriteSet *set, int version, px_slot slot, px_node origin,
 		verdict = PX_LOST;
 	if (verdict == PX_CERTIFIED && !complete)
 		verdict = PX_LOST;
-	else if (verdict == PX_CERTIFIED && set->n_parts > 0)
+	else if (verdict == PX_CERTIFIED && set->n_parts > 0 && !tables_are_untouched(set, slot))
 		verdict = judge_parts(set, slot, origin, &overtaken);
 	memset(result, 0, sizeof(*result));
 	if (verdict != PX_CERTIFIED)
@@ -238,12 +288,7 @@ paxos_execute_set(PaxosWriteSet *set, int version, px_slot slot, px_node origin,
 						   paxos_execution.own_command->generation);
 	changed = paxos_window_keys_of_set(set, &n);
 	paxos_rotation_won(origin, changed, n, working->log_time_us);
-	if (PaxosSetDefines(set))
-	{
-		paxos_change_begin(0, 0);
-		apply_all_steps(set, slot, origin, changed, n);
-	}
-	apply_rows(set, origin, changed, n);
+	apply_changes(set, slot, origin, changed, n);
 	if (PaxosSetDefines(set))
 	{
 		paxos_change_begin(paxos_execution_position(slot, 0), working->log_time_us);
@@ -279,8 +324,8 @@ paxos_execute_part(const PaxosSetPart *part, px_node origin, px_bytes bytes,
 		paxos_execution_close(); /* a table may be dropped */
 		paxos_becoming_given_up(part->set);
 	}
-	fate = paxos_part_store(paxos_execution.working, origin, part, (const char *) bytes.data,
-							bytes.len);
+	fate = paxos_part_store(paxos_execution.working, origin, part, paxos_execution.version,
+							(const char *) bytes.data, bytes.len);
 	result->applied = fate == PX_PART_KEPT;
 	if (result->applied)
 		return;

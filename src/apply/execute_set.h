@@ -1,6 +1,6 @@
 /*
  * execute_set.h
- *	  A write set at its slot, and a part of one (apply/execute_set.c).  Learner only.
+ *	  A write set at its slot, and a part of one (apply/execute_set.c).
  */
 #ifndef PAXOS_APPLY_EXECUTE_SET_H
 #define PAXOS_APPLY_EXECUTE_SET_H
@@ -17,6 +17,13 @@
  */
 extern void paxos_execute_set(PaxosWriteSet *set, int version, px_slot slot, px_node origin,
 							  PaxosCommandResult *result);
+
+/*
+ * In a parallel apply worker: makes the changes of a set whose slot is not known yet, and leaves them as the origin's
+ * transaction has them before its turn.
+ */
+extern void paxos_execute_set_early(PaxosWriteSet *set, px_node origin, const uint64 *changed,
+									int n);
 
 /* bytes: those of the command, which are kept. */
 extern void paxos_execute_part(const PaxosSetPart *part, px_node origin, px_bytes bytes,

@@ -88,6 +88,8 @@ typedef enum Action
 	REPLACE_ROW /* delete, and insert later */
 } Action;
 
+pg_atomic_uint32 *paxos_apply_progress = NULL;
+
 static void
 fill(PaxosApplyTable *t, TupleTableSlot *into, const PaxosSetRow *row)
 {
@@ -149,7 +151,7 @@ typedef struct Work
 {
 	PaxosApply *apply;
 	int save_context;
-	char *actions; /* an Action for each row, when anything is left for later */
+	char *actions; /* an Action for each row, up to the last that is left for later */
 	Size n_rows;   /* met in the first pass */
 	Size room;
 	bool left[REPLACE_ROW + 1]; /* is there such an action for later? */
@@ -163,13 +165,20 @@ typedef struct Work
 static void
 note(Work *w, Action action)
 {
-	if (w->n_rows == w->room)
+	Size at = w->n_rows++;
+
+	if (action == NOTHING)
+		return;
+	if (at >= w->room)
 	{
-		w->room = Max(w->room * 2, 1024);
-		w->actions = w->actions == NULL ? MemoryContextAllocHuge(w->apply->cxt, w->room)
-										: repalloc_huge(w->actions, w->room);
+		Size room = Max(at * 2, 1024);
+
+		w->actions = w->actions == NULL ? MemoryContextAllocHuge(w->apply->cxt, room)
+										: repalloc_huge(w->actions, room);
+		memset(w->actions + w->room, NOTHING, room - w->room);
+		w->room = room;
 	}
-	w->actions[w->n_rows++] = (char) action;
+	w->actions[at] = (char) action;
 	w->left[action] = true;
 }
 
@@ -242,6 +251,7 @@ open_tables(PaxosApply *apply, const PaxosWriteSet *body)
 static void
 begin_row(Work *w, PaxosApplyTable *t)
 {
+	CHECK_FOR_INTERRUPTS();
 	MemoryContextReset(w->apply->command_cxt);
 	ResetPerTupleExprContext(w->apply->estate);
 	MemoryContextSwitchTo(w->apply->command_cxt);
@@ -251,6 +261,7 @@ begin_row(Work *w, PaxosApplyTable *t)
 static void
 store_new_rows(Work *w, PaxosApplyTable *t)
 {
+	CHECK_FOR_INTERRUPTS();
 	become_owner(t, w->save_context);
 	MemoryContextSwitchTo(w->new_cxt);
 	paxos_new_rows_store(w->apply, t);
@@ -398,8 +409,9 @@ later_pass(Work *w, const PaxosWriteSet *body, Size *at, bool updates)
 	{
 		const PaxosSetRow *row = &body->rows[i];
 		PaxosApplyTable *t = tables[row->table];
-		Action action = (Action) w->actions[(*at)++];
+		Action action = *at < w->room ? (Action) w->actions[*at] : NOTHING;
 
+		(*at)++;
 		if (action == NOTHING || (action == UPDATE_ROW) != updates)
 			continue;
 		begin_row(w, t);
@@ -461,6 +473,8 @@ pass_over(Work *w, const PaxosReplicated *r, px_node origin, const PaxosWriteSet
 
 		MemoryContextReset(cxt);
 		MemoryContextSwitchTo(cxt);
+		if (paxos_apply_progress != NULL && number > 0)
+			pg_atomic_write_u32(paxos_apply_progress, number);
 		if (number > 0)
 		{
 			(void) paxos_part_read(r, origin, set->parts_of, number, false, &part);

@@ -7,6 +7,8 @@
 #ifndef PAXOS_APPLY_WRITE_SET_H
 #define PAXOS_APPLY_WRITE_SET_H
 
+#include "port/atomics.h"
+
 #include "apply/open_table.h"
 #include "command/command.h"
 #include "replicated/watermark.h"
@@ -19,6 +21,9 @@ extern bool paxos_apply_truncates(const PaxosWriteSet *set);
 extern void paxos_apply_truncate(const PaxosWriteSet *set, const uint64 *changed, int n_changed);
 extern void paxos_apply_set(PaxosApply *apply, const PaxosReplicated *r, px_node origin,
 							const PaxosWriteSet *set, const uint64 *changed, int n_changed);
+
+/* If not NULL, receives the number of each part whose rows are applied. */
+extern pg_atomic_uint32 *paxos_apply_progress;
 
 /* New empty files for a table and what goes with it, locked. */
 extern void paxos_ddl_empty(Oid relid);

@@ -111,6 +111,7 @@ static const Setting settings[] = {
 	{"paxos.statement_timeout", AS_IT_IS, "workers set their own; peers have a minimum"},
 	{"paxos.max_sessions_per_role", AS_IT_IS, "only a superuser sets it"},
 	{"paxos.compression", AS_IT_IS, "speed"},
+	{"paxos.parallel_apply_threshold", AS_IT_IS, "speed"},
 	{"paxos.change_hold_size", AS_IT_IS, "how far back this node keeps changes"},
 	{"paxos.xmin", AS_IT_IS, "no command reads xmin"},
 	{"paxos.max_staleness", AS_IT_IS, "reads are local"},

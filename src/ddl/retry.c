@@ -54,6 +54,7 @@
 #include "base/version.h"
 #include "command/command.h"
 #include "command/result.h"
+#include "ddl/heavy.h"
 #include "ddl/members.h"
 #include "ddl/object_lock.h"
 #include "ddl/propagate.h"
@@ -68,6 +69,7 @@
 #include "session/wait.h"
 #include "writeset/advisory_fence.h"
 #include "writeset/fence.h"
+#include "writeset/propose.h"
 #include "writeset/table_lock.h"
 
 /* For an answer of the cluster about what this node lacks, when the statement has failed. */
@@ -83,6 +85,7 @@ typedef struct Attempt
 	bool running;      /* inside the subtransaction */
 	bool done;         /* a command of the statement has been carried out */
 	bool locking;      /* it waits for table locks on all nodes */
+	bool heavy;        /* an autocommit statement has become a write set (ddl/heavy.c) */
 	const char *text;  /* of the statement, while it is running */
 	px_slot base;      /* all definitions up to here were visible when it began */
 	px_slot sent;      /* the slot at which it was found to be overtaken; 0: not sent */
@@ -206,6 +209,8 @@ paxos_ddl_submit(PaxosDdlOp *op)
 	if (op->extensions != NIL)
 		paxos_ddl_ask_extensions(op->extensions);
 	paxos_sequence_mode_of_new(op);
+	if (attempt.running && !paxos_ddl_in_transaction && paxos_ddl_is_heavy(op))
+		attempt.heavy = paxos_ddl_in_transaction = true;
 	if (!lock_tables(op, &locked))
 		return false;
 	if (op->kind != PAXOS_DDL_RAISE)
@@ -511,6 +516,11 @@ run_autocommit(PaxosUtility *u, PaxosDdlAttempt function, void *arg)
 			ReThrowError(error);
 		if (was_last(&spent))
 			give_up(error);
+		if (error != NULL && attempt.heavy)
+		{
+			paxos_writeset_begin_anew();
+			attempt.heavy = paxos_ddl_in_transaction = false;
+		}
 		overtaken_by = Max(Max(paxos_queue_defined(), attempt.sent), 1);
 		before = error;
 	}

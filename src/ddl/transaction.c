@@ -42,6 +42,7 @@
 #include "base/stand_aside.h"
 #include "base/trial.h"
 #include "command/command.h"
+#include "ddl/heavy.h"
 #include "ddl/transaction.h"
 #include "replicated/watermark.h"
 #include "session/doomed.h"
@@ -173,6 +174,8 @@ paxos_ddl_define(const PaxosDdlOp *op, px_usec *waited_us)
 		return false;
 	paxos_doomed_defines();
 	add_steps(set, op);
+	if (paxos_ddl_is_heavy(op))
+		paxos_writeset_is_heavy();
 	carry_out(op, set->n_steps - 1);
 	for (int i = 0; i < op->n_tables; i++)
 		paxos_capture_defined(op->table_ids[i]);

@@ -54,6 +54,7 @@
 #include "learner/catchup.h"
 #include "learner/failure.h"
 #include "learner/learner.h"
+#include "learner/parallel_apply.h"
 #include "learner/slots.h"
 #include "learner/snapshot_load.h"
 #include "learner/snapshot_source.h"
@@ -320,6 +321,7 @@ load_snapshot(const px_acceptor *a)
 	if (paxos_learner.retry_at > paxos_now_us())
 		return false;
 
+	paxos_parallel_end_all();
 	paxos_doomed_changing(NULL, 0);
 	pgstat_report_activity(STATE_RUNNING, "loading a snapshot");
 	PG_TRY();
@@ -489,6 +491,30 @@ sweep_parts(void)
 	PG_END_TRY();
 	MemoryContextSwitchTo(TopMemoryContext);
 	return more;
+}
+
+/* True: look again soon. */
+static bool
+look_after_workers(void)
+{
+	volatile bool any = true;
+
+	PG_TRY();
+	{
+		any = paxos_parallel_look();
+	}
+	PG_CATCH();
+	{
+		ErrorData *edata = paxos_learner_take_error();
+
+		paxos_parallel_end_all();
+		ereport(LOG, (errmsg("paxos learner: could not manage parallel apply workers: %s",
+							 edata->message)));
+		FreeErrorData(edata);
+	}
+	PG_END_TRY();
+	MemoryContextSwitchTo(TopMemoryContext);
+	return any;
 }
 
 /* Tables whose session may have gone.  True: look again soon. */
@@ -720,6 +746,7 @@ paxos_learner_main(Datum arg)
 	{
 		px_acceptor a;
 		bool busy = false;
+		bool workers;
 		px_usec gather = 0;
 		px_usec failure_at = 0;
 		long ms;
@@ -773,6 +800,7 @@ paxos_learner_main(Datum arg)
 		}
 		if (!paxos_takes_part(membership))
 			busy = take_leave();
+		workers = look_after_workers();
 		if (membership == PAXOS_MEMBER && !busy && gather == 0 && paxos_learner.loaded)
 		{
 			look_again = look_after_tables();
@@ -791,7 +819,7 @@ paxos_learner_main(Datum arg)
 
 		ms = gather > 0 ? (long) (gather / 1000 + 1) : time_to_wait_ms(&a, failure_at);
 		pg_atomic_write_u32(&paxos_shared->learner_gathers, gather > 0 ? 1 : 0);
-		if (stats_pending || look_again)
+		if (stats_pending || look_again || workers)
 			ms = Min(ms, STATS_LOOK_MS);
 		rc = WaitLatch(MyLatch, WL_LATCH_SET | WL_TIMEOUT | WL_EXIT_ON_PM_DEATH, ms,
 					   paxos_wait_event(&wait_event, "PaxosLearnerMain"));

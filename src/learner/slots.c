@@ -63,6 +63,7 @@
 #include "learner/ahead.h"
 #include "learner/catchup.h"
 #include "learner/failure.h"
+#include "learner/parallel_apply.h"
 #include "learner/slots.h"
 #include "learner/snapshot_load.h"
 #include "learner/state.h"
@@ -125,7 +126,8 @@ static px_entry ahead;    /* not known chosen; while paxos_applying_ahead */
 
 /*
  * Turns.  A slot that holds a write set of this node is tried by giving its session its
- * turn; when that is over and nothing came of it, it is applied like any other.
+ * turn; when that is over and nothing came of it, it is applied like any other.  So is
+ * one with a set that a parallel apply worker has.
  */
 static px_slot turn_over = 0;
 
@@ -164,14 +166,16 @@ read_value(px_slot slot, px_entry *entry, px_value_view *view)
 	return false;
 }
 
+/* Has another process made the changes of this slot? */
 static bool
-holds_own_set(const px_value_view *view)
+needs_turn(const px_value_view *view)
 {
 	px_batch_view batch;
 	uint32_t pos = 0;
 
 	return view->kind == PX_VALUE_BATCHES && px_value_next_batch(view, &pos, &batch) &&
-		   batch.alone && batch.origin == paxos_shared->node_id;
+		   batch.alone &&
+		   (batch.origin == paxos_shared->node_id || paxos_parallel_job_of(&batch) != NULL);
 }
 
 /*
@@ -196,8 +200,8 @@ give_way(px_slot n_slots, px_usec began)
  * commit.  Stops before a slot whose value cannot be had; working.applied says
  * how far it came.
  *
- * Stops before a slot with a write set of this node, too: what is before it is committed
- * first, and then its session may have its turn.  If that is the first of all, it is judged,
+ * Stops before a slot with a write set that needs a turn, too: what is before it is committed
+ * first, and then its session or worker may have its turn.  If that is the first of all, it is judged,
  * and true returned; nothing has been done then.
  */
 static bool
@@ -226,7 +230,7 @@ apply_transaction(px_slot first, px_slot last, bool careful, px_value_view *judg
 		at_slot = slot;
 		if (!read_value(slot, &entry, &view))
 			break;
-		if (slot != turn_over && holds_own_set(&view))
+		if (slot != turn_over && needs_turn(&view))
 		{
 			judging = slot == first;
 			if (judging)
@@ -339,6 +343,19 @@ session_commits(const px_command_view *command, const px_batch_view *batch, px_s
 	return true;
 }
 
+/* The same for a write set of another node.  False: its worker has ended meanwhile. */
+static bool
+worker_commits(const px_batch_view *batch, px_slot slot)
+{
+	PaxosJob *job = paxos_parallel_job_of(batch);
+
+	if (job == NULL)
+		return false;
+	paxos_turn_write(slot, &paxos_learner.committed, &working);
+	paxos_parallel_give_turn(job);
+	return true;
+}
+
 /*
  * Has the session committed the slot?  It says so in its commit; if it has not come to
  * that, the table knows: the watermark is part of its transaction.
@@ -365,8 +382,8 @@ has_committed(px_slot slot, ItemPointer tid)
 }
 
 /*
- * The slot holds a write set of this node, which has been judged.  If it is certified and
- * its session waits, the session commits it.  True: the slot is applied, and 'working' says
+ * The slot holds a write set, which has been judged.  If it is certified and its session
+ * or worker waits, that commits it.  True: the slot is applied, and 'working' says
  * how.
  *
  * turn_over is set only when no session can have the turn any more.  Set too early, the
@@ -374,18 +391,21 @@ has_committed(px_slot slot, ItemPointer tid)
  * it told that it lost.
  */
 static bool
-run_turn(px_slot slot, const px_value_view *view, const PaxosOutcome *outcome)
+run_turn(px_slot slot, const px_value_view *view, PaxosOutcome *outcome)
 {
 	px_batch_view batch;
 	px_command_view command;
 	uint32_t pos = 0;
 	ItemPointerData tid;
+	bool own;
 
 	if (!px_value_next_batch(view, &pos, &batch))
 		elog(ERROR, "slot " UINT64_FORMAT " has lost its batch", slot);
 	pos = 0;
+	own = batch.origin == paxos_shared->node_id;
 	if (outcome->certified_keys == NULL || !px_batch_next_command(&batch, &pos, &command) ||
-		!session_commits(&command, &batch, slot) || !has_committed(slot, &tid))
+		!(own ? session_commits(&command, &batch, slot) : worker_commits(&batch, slot)) ||
+		!has_committed(slot, &tid))
 	{
 		turn_over = slot;
 		return false;
@@ -393,7 +413,8 @@ run_turn(px_slot slot, const px_value_view *view, const PaxosOutcome *outcome)
 	working.tid = tid;
 	paxos_window_row_committed(&working, slot, outcome->certified_keys, outcome->n_certified_keys);
 	if (outcome->certified_parts != 0)
-		paxos_part_finished(&working, paxos_shared->node_id, outcome->certified_parts);
+		paxos_part_finished(&working, batch.origin, outcome->certified_parts);
+	outcome->notifies |= !own; /* a worker may have left some for the notifier */
 	return true;
 }
 
@@ -745,6 +766,7 @@ paxos_learner_load(void)
 	while (!paxos_queue_withdraw_turns())
 		wait_for_session(TURN_LOOK_MS);
 	paxos_learner.turn_given = false;
+	paxos_parallel_end_all();
 
 	StartTransactionCommand();
 	PushActiveSnapshot(GetTransactionSnapshot());

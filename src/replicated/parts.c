@@ -21,6 +21,7 @@
  *
  * A part may hold tables (replicated/held.c).  A part with a large row arrives as several *fragments*,
  * each a part with its own number.  Readers get the whole as the last of them, and the others as empty.
+ * The *announcement* of a heavy set is a fragment by itself, with a copy of the set (heavy-work.md).
  *
  * Memory: a list of the sets there are, built from the table when the learner starts and
  * after an error; paxos.set_part has one entry in it for some hundred kilobytes.
@@ -41,6 +42,7 @@
 #include "utils/snapmgr.h"
 
 #include "base/shmem.h"
+#include "base/version.h"
 #include "command/command.h"
 #include "replicated/own_table.h"
 #include "replicated/parts.h"
@@ -202,6 +204,18 @@ paxos_part_begin(void)
 	loaded = true;
 }
 
+void
+paxos_part_load(void)
+{
+	if (loaded)
+		return;
+	StartTransactionCommand();
+	PushActiveSnapshot(GetTransactionSnapshot());
+	paxos_part_begin();
+	PopActiveSnapshot();
+	CommitTransactionCommand();
+}
+
 /* Rows of one set from a part number on, in order. */
 static SysScanDesc
 begin_scan(Relation parts, Relation index, ScanKeyData *keys, px_node origin, uint64 incarnation,
@@ -342,7 +356,7 @@ keep(const PaxosReplicated *r, px_part_set *e)
 }
 
 px_part_fate
-paxos_part_store(const PaxosReplicated *r, px_node origin, const PaxosSetPart *part,
+paxos_part_store(const PaxosReplicated *r, px_node origin, const PaxosSetPart *part, int version,
 				 const char *bytes, Size len)
 {
 	px_parts p = as_of(r);
@@ -372,7 +386,8 @@ paxos_part_store(const PaxosReplicated *r, px_node origin, const PaxosSetPart *p
 	for (int i = 0; i < n_wanted; i++)
 		wanted[i] = part->body.tables[i].table_id;
 	fate = px_part_judge(&p, origin, part->set, part->number, wanted, n_wanted);
-	if (fate == PX_PART_KEPT && part->number > PAXOS_MAX_PARTS)
+	if (fate == PX_PART_KEPT &&
+		part->number > (version < PAXOS_VERSION_1_2 ? PAXOS_MAX_PARTS_1_1 : PAXOS_MAX_PARTS))
 		fate = PX_PART_ALONE;
 	if (fate != PX_PART_KEPT)
 		return fate;
@@ -513,6 +528,29 @@ paxos_part_read(const PaxosReplicated *r, px_node origin, uint64 set, uint32 num
 	return wanted;
 }
 
+PaxosWriteSet
+paxos_part_read_announcement(const PaxosReplicated *r, px_node origin, uint64 set, uint32 number)
+{
+	Relation index;
+	Relation parts = open_parts(&index);
+	ScanKeyData keys[4];
+	SysScanDesc scan =
+		begin_scan(parts, index, keys, origin, incarnation_of(r, origin), set, number);
+	StringInfoData bytes;
+	PaxosCommand command;
+
+	initStringInfo(&bytes);
+	(void) decode_tuple(next_part(scan, parts, number), parts, number, &bytes);
+	systable_endscan_ordered(scan);
+	index_close(index, NoLock);
+	table_close(parts, NoLock);
+	if (!paxos_command_decode(bytes.data, bytes.len, &command) ||
+		command.kind != PAXOS_COMMAND_SET || command.u.set.parts_of != set ||
+		command.u.set.n_parts != number)
+		elog(ERROR, "part %u of a write set is not its announcement", number);
+	return command.u.set;
+}
+
 void
 paxos_part_finished(const PaxosReplicated *r, px_node origin, uint64 set)
 {
@@ -582,15 +620,14 @@ paxos_part_sweep(const PaxosReplicated *r)
 	return true;
 }
 
-/* ---- what the session calls (it sends parts in session/send_parts.c) ---- */
+/* ---- what is called in a turn (replicated/turn.c) ---- */
 
 void
-paxos_part_finish_here(Relation parts, const PaxosReplicated *r, uint64 set)
+paxos_part_finish_here(Relation parts, const PaxosReplicated *r, px_node origin, uint64 set)
 {
 	Relation index = index_open(paxos_internal_relid("set_part_pkey"), AccessShareLock);
 
-	if (!delete_first(parts, index, paxos_shared->node_id, incarnation_of(r, paxos_shared->node_id),
-					  set))
+	if (!delete_first(parts, index, origin, incarnation_of(r, origin), set))
 		elog(ERROR, "the parts of the write set are not there");
 	index_close(index, NoLock);
 }

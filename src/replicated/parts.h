@@ -17,6 +17,9 @@
 /* A transaction begins: what the table says is in memory. */
 extern void paxos_part_begin(void);
 
+/* The same outside of a transaction. */
+extern void paxos_part_load(void);
+
 /* After an error, or when the state was replaced: read it anew. */
 extern void paxos_part_reset(void);
 
@@ -25,7 +28,8 @@ extern void paxos_part_reset(void);
  * it says.
  */
 extern px_part_fate paxos_part_store(const PaxosReplicated *r, px_node origin,
-									 const PaxosSetPart *part, const char *bytes, Size len);
+									 const PaxosSetPart *part, int version, const char *bytes,
+									 Size len);
 
 /* Are all parts there? */
 extern bool paxos_part_complete(const PaxosReplicated *r, px_node origin, uint64 set,
@@ -37,6 +41,10 @@ extern bool paxos_part_complete(const PaxosReplicated *r, px_node origin, uint64
  */
 extern bool paxos_part_read(const PaxosReplicated *r, px_node origin, uint64 set, uint32 number,
 							bool keys, PaxosWriteSet *body);
+
+/* The copy of the set that paxos_part_announce() has sent as the part with this number. */
+extern PaxosWriteSet paxos_part_read_announcement(const PaxosReplicated *r, px_node origin,
+												  uint64 set, uint32 number);
 
 /* The set has been decided, in this transaction; and in a session's, which has called
  * paxos_part_finish_here(). */
@@ -70,9 +78,10 @@ typedef struct PaxosOwnSet
 
 extern bool paxos_part_next_own(const PaxosReplicated *r, int *at, PaxosOwnSet *own);
 
-/* ---- session ---- */
+/* ---- session or parallel apply worker ---- */
 
 /* In its turn: 'parts' is paxos.set_part, locked before. */
-extern void paxos_part_finish_here(Relation parts, const PaxosReplicated *r, uint64 set);
+extern void paxos_part_finish_here(Relation parts, const PaxosReplicated *r, px_node origin,
+								   uint64 set);
 
 #endif /* PAXOS_REPLICATED_PARTS_H */

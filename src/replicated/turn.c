@@ -5,7 +5,7 @@
  * The learner has committed everything below the slot and holds no lock.  It computes the replicated
  * state as it will be behind the slot, leaves it here, and lets the session write it in the session's
  * own transaction, beside what that has changed: both become visible at once, or neither.  There is
- * one turn at a time, so one place.
+ * one turn at a time, so one place.  On the other nodes, a parallel apply worker can take the place of the session.
  *
  * Who writes: the learner before the cell of the queue changes to TURN, the session reads after; the
  * cell's lock orders the two.  'base' is written by whoever commits: one at a time, for its slot is
@@ -15,13 +15,23 @@
  */
 #include "postgres.h"
 
+#include "access/table.h"
 #include "access/xact.h"
 #include "storage/shmem.h"
 
 #include "base/clusters.h"
+#include "base/settings.h"
+#include "replicated/change.h"
+#include "replicated/kv_version.h"
+#include "replicated/parts.h"
 #include "replicated/turn.h"
 #include "replicated/watermark.h"
+#include "replicated/window.h"
 #include "session/doomed.h"
+#include "session/queue.h"
+#include "tables/change_feed.h"
+#include "tables/number.h"
+#include "tables/table.h"
 
 typedef struct Turn
 {
@@ -99,18 +109,49 @@ paxos_turn_begin(px_slot applied)
 	pg_atomic_write_u64(&turn->base, applied);
 }
 
-void
-paxos_turn_read(px_slot *slot, PaxosReplicated *before, PaxosReplicated *after)
+PaxosTurnTables
+paxos_turn_open_tables(void)
 {
-	*slot = turn->slot;
-	*before = turn->before;
-	*after = turn->after;
+	PaxosTurnTables tables = {0};
+
+	tables.replicated = table_open(paxos_internal_relid("replicated"), RowExclusiveLock);
+	tables.window = table_open(paxos_internal_relid("window"), RowExclusiveLock);
+	tables.parts = table_open(paxos_internal_relid("set_part"), RowExclusiveLock);
+	return tables;
 }
 
 void
-paxos_turn_wrote(const PaxosReplicated *after)
+paxos_turn_close_tables(const PaxosTurnTables *tables)
 {
-	turn->after.tid = after->tid;
+	table_close(tables->parts, NoLock);
+	table_close(tables->window, NoLock);
+	table_close(tables->replicated, NoLock);
+}
+
+px_slot
+paxos_turn_write_slot(const PaxosTurnTables *tables, px_node origin, const PaxosWriteSet *set,
+					  const uint64 *changed, int n_changed)
+{
+	px_slot slot = turn->slot;
+	PaxosReplicated before = turn->before;
+	PaxosReplicated after = turn->after;
+
+	paxos_turn_commits(slot);
+	if (PaxosSetDefines(set))
+	{
+		paxos_number_catalogs(slot);
+		paxos_queue_defines(slot);
+	}
+	paxos_window_row(tables->window, slot, changed, n_changed);
+	if (tables->versions)
+		paxos_kv_version_of_set(&after, origin, set, paxos_leap() + px_number(slot, 0));
+	if (set->n_parts > 0)
+		paxos_part_finish_here(tables->parts, &after, origin, set->parts_of);
+	paxos_change_decided(paxos_leap() + px_number(slot, 0), after.log_time_us);
+	if (!paxos_replicated_write(tables->replicated, &before, &after))
+		elog(ERROR, "%s.%s was changed by another process", PAXOS_SCHEMA, "replicated");
+	turn->after.tid = after.tid;
+	return slot;
 }
 
 /* ---- learner ---- */

@@ -7,6 +7,7 @@
 
 #include "storage/itemptr.h"
 
+#include "command/command.h"
 #include "replicated/watermark.h"
 
 /* ---- session ---- */
@@ -25,9 +26,25 @@ extern px_slot paxos_turn_last_slot(void);
 /* The running transaction commits everything up to this slot. */
 extern void paxos_turn_commits(px_slot slot);
 
-/* In its turn: the row of paxos.replicated before and after; and where it is now. */
-extern void paxos_turn_read(px_slot *slot, PaxosReplicated *before, PaxosReplicated *after);
-extern void paxos_turn_wrote(const PaxosReplicated *after);
+/* What is written in a turn.  The tables are locked before it, so that the learner waits for no lock. */
+typedef struct PaxosTurnTables
+{
+	Relation replicated;
+	Relation window;
+	Relation parts;
+	bool versions; /* paxos_kv_version_concerns(), for the caller to set */
+} PaxosTurnTables;
+
+extern PaxosTurnTables paxos_turn_open_tables(void);
+extern void paxos_turn_close_tables(const PaxosTurnTables *tables);
+
+/*
+ * In its turn: makes the running transaction, which has the changes of the set, stand for the set's slot.  Returns
+ * that slot.
+ */
+extern px_slot paxos_turn_write_slot(const PaxosTurnTables *tables, px_node origin,
+									 const PaxosWriteSet *set, const uint64 *changed,
+									 int n_changed);
 
 /* ---- learner ---- */
 

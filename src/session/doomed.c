@@ -313,7 +313,22 @@ paxos_doomed_publish(const uint64 *keys, int n)
 bool
 paxos_doomed_anyone(void)
 {
-	return pg_atomic_read_u32(&doomed->n_registered) > 0;
+	return pg_atomic_read_u32(&doomed->n_registered) > (registered ? 1 : 0);
+}
+
+bool
+paxos_doomed_has_published(const PGPROC *proc)
+{
+	const Entry *e;
+	bool result;
+
+	if (PaxosProcNumber(proc) >= MaxBackends)
+		return false;
+	e = &doomed->entries[PaxosProcNumber(proc)];
+	LWLockAcquire(paxos_queue_lock, LW_SHARED);
+	result = e->pid == proc->pid && e->n_keys != 0;
+	LWLockRelease(paxos_queue_lock);
+	return result;
 }
 
 bool

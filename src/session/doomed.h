@@ -77,9 +77,12 @@ extern void paxos_doomed_publish(const uint64 *keys, int n);
 
 /* ---- learner ---- */
 
-/* Is any transaction changing consensus tables here?  If not, nothing of its kind can
+/* Is any other transaction changing consensus tables here?  If not, nothing of its kind can
  * be in the way. */
 extern bool paxos_doomed_anyone(void);
+
+/* Has the transaction of this process called paxos_doomed_publish()? */
+extern bool paxos_doomed_has_published(const PGPROC *proc);
 
 /* Is the transaction of this process registered, and does it take cluster-wide row locks? */
 extern bool paxos_doomed_has_row_locks(const PGPROC *proc);

@@ -66,6 +66,7 @@ typedef struct Entry
 	Oid relid;   /* or this one */
 	LOCKMODE mode;
 	bool at_arbiter;
+	bool applies; /* a parallel apply worker: it shares locks as the learner does */
 
 	/* of a proxy */
 	px_node origin;
@@ -152,6 +153,7 @@ clear_entry(int code, Datum arg)
 
 	paxos_bypass_end();
 	e->pid = 0;
+	e->applies = false;
 	e->origin = 0;
 	pg_atomic_write_u64(&e->request, 0);
 }
@@ -337,6 +339,12 @@ stop_learner_timer(XactEvent event, void *arg)
 		disable_timeout(learner_timer, false);
 }
 
+void
+paxos_bypass_like_learner(void)
+{
+	my_entry()->applies = true;
+}
+
 /* The timer runs until the transaction ends, because PostgreSQL locks the table again in other modes. */
 bool
 paxos_bypass_request(void)
@@ -480,7 +488,11 @@ paxos_bypass_serve(px_usec now)
 	for (int i = 0; i < MaxBackends; i++)
 	{
 		PGPROC *proc = GetPGProcByNumber(i);
+		PGPROC *group = *(PGPROC *volatile *) &proc->lockGroupLeader;
+		const Entry *e = entry_of(group != NULL ? group : proc);
 
+		if (e != NULL && e->applies)
+			grant_to_learner(proc, group != NULL ? group : proc);
 		if (learner >= 0 && proc->lockGroupLeader == GetPGProcByNumber(learner))
 			grant_to_learner(proc, GetPGProcByNumber(learner));
 		if (!bypass->entries[i].active)

@@ -58,6 +58,9 @@ extern px_usec paxos_bypass_silence_us(void);
  */
 extern bool paxos_bypass_request(void);
 
+/* For a parallel apply worker: its requests are granted like those of the learner. */
+extern void paxos_bypass_like_learner(void);
+
 /* The modes among 'held' that make the learner wait, if that process holds them on the table. */
 extern LOCKMASK paxos_bypass_blocking(const PGPROC *proc, Oid relid, LOCKMASK held);
 

@@ -233,10 +233,11 @@ paxos_part_send(uint64 set, uint32 number, const PaxosWriteSet *body)
 uint32
 paxos_part_count(uint32 *n_sent)
 {
-	if (*n_sent == PAXOS_MAX_PARTS)
+	if (*n_sent == PAXOS_MAX_PARTS ||
+		(*n_sent == PAXOS_MAX_PARTS_1_1 && !paxos_version_reached(PAXOS_VERSION_1_2)))
 		ereport(ERROR, (errcode(ERRCODE_PROGRAM_LIMIT_EXCEEDED),
 						errmsg("transaction changes too much for the replicated log"),
-						errdetail("A write set may have %d parts of %d kB.", PAXOS_MAX_PARTS,
+						errdetail("A write set may have %u parts of %d kB.", *n_sent,
 								  PAXOS_PART_BYTES / 1024),
 						errhint("Use several smaller transactions.")));
 	return ++*n_sent;
@@ -296,6 +297,23 @@ paxos_part_send_ahead(uint64 set, uint32 *n_sent, const PaxosWriteSet *body)
 	}
 	send_fragments(set, n_sent, bytes, len);
 	pfree(bytes);
+}
+
+/* It is a fragment that no other continues, so readers of rows and keys pass over it. */
+void
+paxos_part_announce(PaxosCommand *set)
+{
+	PaxosCommand command = {.kind = PAXOS_COMMAND_PART};
+	PaxosSetPart *part = &command.u.part;
+	char *bytes;
+	Size len;
+
+	part->set = set->u.set.parts_of;
+	part->number = paxos_part_count(&set->u.set.n_parts);
+	part->fragment = paxos_command_encode(set, &part->fragment_len);
+	bytes = paxos_command_encode(&command, &len);
+	submit_ahead(bytes, len);
+	paxos_part_settle();
 }
 
 void

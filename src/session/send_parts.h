@@ -15,8 +15,9 @@
 #include "command/command.h"
 #include "command/row_size.h"
 
-/* No set has more of them. */
-#define PAXOS_MAX_PARTS 8192
+/* No set has more of them: before version 4, and since. */
+#define PAXOS_MAX_PARTS_1_1 8192
+#define PAXOS_MAX_PARTS PG_INT32_MAX
 
 /* A set of more than this goes in parts of about so much. */
 #define PAXOS_PART_BYTES (PX_MAX_COMMAND_BYTES / 2)
@@ -72,6 +73,9 @@ extern uint32 paxos_part_count(uint32 *n_sent);
  */
 extern void paxos_part_send_ahead(uint64 set, uint32 *n_sent, const PaxosWriteSet *body);
 extern void paxos_part_settle(void);
+
+/* Sends a copy of a write set as its last part, and counts that in the set.  Waits until it is applied here. */
+extern void paxos_part_announce(PaxosCommand *set);
 
 /* The parts need not be kept; or are to be, for another while.  Raise nothing and do not wait. */
 extern void paxos_part_give_up(uint64 set);

@@ -18,7 +18,7 @@
  * be ended, a prepared transaction, makes an error of the surroundings: the slot
  * is tried again, with an alarm.
  *
- * Only the learner calls this.  No state.
+ * Only the learner and parallel apply workers call this.  No state.
  */
 #include "postgres.h"
 
@@ -52,6 +52,8 @@
 #include "session/wake.h"
 #include "session/yield.h"
 #include "tables/table.h"
+
+bool (*paxos_yield_spares)(const PGPROC *proc) = NULL;
 
 /* ---- learner ---- */
 
@@ -143,6 +145,8 @@ signal_in_the_way(const LOCKTAG *tag, LOCKMODE mode, TransactionId xid, int sign
 		proc = BackendPidGetProc(pid);
 		if (proc == NULL)
 			continue; /* gone meanwhile */
+		if (paxos_yield_spares != NULL && paxos_yield_spares(proc))
+			continue;
 		if (TransactionIdIsValid(xid))
 			paxos_hand_over_await(PaxosProcNumber(proc), pid, xid);
 		paxos_doom(PaxosProcNumber(proc), pid, PaxosLockTransaction(held), tag, mode, now);

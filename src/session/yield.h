@@ -8,7 +8,7 @@
 
 #include "executor/tuptable.h"
 #include "nodes/lockoptions.h"
-#include "storage/lockdefs.h"
+#include "storage/lock.h"
 
 #include "core/px_base.h"
 
@@ -31,6 +31,9 @@ extern void paxos_clear_row_locks(TupleTableSlot *row, LockTupleMode mode);
 
 /* Learner only: end the local transaction xid (the same way), and see it gone. */
 extern void paxos_end_transaction_in_the_way(TransactionId xid);
+
+/* In a parallel apply worker: is this process to be waited for, instead of ended? */
+extern bool (*paxos_yield_spares)(const PGPROC *proc);
 
 /* ---- learner ---- */
 

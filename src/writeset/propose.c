@@ -31,6 +31,7 @@
  * A set that is too large for one command is proposed in parts (replicated/parts.c), each
  * put together while the one before is on its way, and sent when that is applied: no node holds all
  * of it in memory, and others' commands come between.  Such a set counts as a change of its tables as wholes.
+ * A heavy set is announced first, and proposed when the other nodes have applied it (writeset/parallel_apply.c).
  *
  * base is the applied watermark when the set is proposed, not when the transaction
  * began: what was applied in between has not touched a row this transaction has
@@ -88,7 +89,6 @@
 #include "session/hot_rows.h"
 #include "session/send_parts.h"
 #include "session/wait.h"
-#include "tables/number.h"
 #include "tables/change_feed.h"
 #include "apply/sequence_follow.h"
 #include "tables/table.h"
@@ -101,6 +101,7 @@
 #include "writeset/next_row.h"
 #include "writeset/notifications.h"
 #include "writeset/notify.h"
+#include "writeset/parallel_apply.h"
 #include "writeset/propose.h"
 #include "writeset/change_feed.h"
 #include "writeset/referred.h"
@@ -113,12 +114,17 @@
 #define MAX_PROPOSALS 20
 #define MAX_CONFLICTS 1000
 
+/* Applying a row takes its time however short it is, so it counts as this much towards a heavy set. */
+#define LEAST_ROW_BYTES 256
+
 /* What has been sent of the running transaction's set. */
 static struct
 {
-	uint64 set; /* its number; 0: nothing */
-	uint32 n;   /* parts */
+	uint64 set;   /* its number; 0: nothing */
+	uint32 n;     /* parts */
+	uint64 bytes; /* of their rows and keys */
 	bool decided;
+	bool heavy; /* because of its DDL */
 } sent = {0};
 
 /* ------------------------------------------------------------------
@@ -359,6 +365,7 @@ send_rows(Sending *s)
 {
 	if (s->rows.body.n_rows > 0)
 		send_part(s, &s->rows.body);
+	sent.bytes += Max(s->rows.bytes, (Size) s->rows.body.n_rows * LEAST_ROW_BYTES);
 	paxos_part_empty(&s->rows);
 }
 
@@ -436,6 +443,7 @@ send_some_keys(Sending *s, PaxosHold hold, uint64 *keys, int n)
 	body.keys[hold] = keys;
 	if (n > 0)
 		send_part(s, &body);
+	sent.bytes += n * sizeof(uint64);
 }
 
 /* All keys, those that are held in memory and those that are not. */
@@ -767,36 +775,17 @@ to_be_proposed(const PaxosCapture *set)
  * ordinary error would say.
  */
 static void
-write_slot(const PaxosWriteSet *w, Relation replicated, Relation window, Relation parts,
-		   const uint64 *changed, int n_changed, bool notifies, bool versions)
+write_slot(const PaxosWriteSet *w, const PaxosTurnTables *tables, const uint64 *changed,
+		   int n_changed, bool notifies)
 {
 	MemoryContext caller = CurrentMemoryContext;
-	px_slot slot;
-	PaxosReplicated before;
-	PaxosReplicated after;
 
 	PG_TRY();
 	{
 		if (notifies)
 			paxos_notify_lock();
-		paxos_turn_read(&slot, &before, &after);
-		paxos_turn_commits(slot);
-		if (PaxosSetDefines(w))
-		{
-			paxos_number_catalogs(slot);
-			paxos_queue_defines(slot);
-		}
-		paxos_window_row(window, slot, changed, n_changed);
-		if (versions)
-			paxos_kv_version_of_set(&after, paxos_shared->node_id, w,
-									paxos_leap() + px_number(slot, 0));
-		if (w->n_parts > 0)
-			paxos_part_finish_here(parts, &after, w->parts_of);
-		paxos_change_decided(paxos_leap() + px_number(slot, 0), after.log_time_us);
+		(void) paxos_turn_write_slot(tables, paxos_shared->node_id, w, changed, n_changed);
 		sent.decided = true;
-		if (!paxos_replicated_write(replicated, &before, &after))
-			elog(ERROR, "%s.%s was changed by another process", PAXOS_SCHEMA, "replicated");
-		paxos_turn_wrote(&after);
 	}
 	PG_CATCH();
 	{
@@ -862,17 +851,44 @@ may_be_left(const PaxosCapture *set, bool local, bool notifies)
  * The keys of a set are coarser than cluster-wide locks, so it can lose to other rows or to DDL.  If it still
  * has its local locks, nothing that was applied meanwhile has needed them, and a newer base is as valid as the
  * first.  Reads are judged from the snapshot, though.  Parts are kept only after a conflict of keys, whose
- * verdict has no DETAIL (apply/execute_set.c).
+ * verdict has no DETAIL (apply/execute_set.c).  A heavy set is worth another proposal even without cluster-wide locks.
  */
 static bool
-may_propose_again(const PaxosWriteSet *w, const PaxosCommandResult *verdict, int attempt)
+may_propose_again(const PaxosWriteSet *w, bool heavy, const PaxosCommandResult *verdict,
+				  int attempt)
 {
-	bool locks =
-		paxos_locks_tables_everywhere() || (paxos_row_locks_wanted() && !PaxosSetDefines(w));
+	bool locks = heavy || paxos_locks_tables_everywhere() ||
+				 (paxos_row_locks_wanted() && !PaxosSetDefines(w));
 	bool has_parts = w->n_parts == 0 || verdict->detail == NULL;
 
 	return locks && has_parts && verdict->sqlstate == ERRCODE_T_R_SERIALIZATION_FAILURE &&
 		   w->snapshot == 0 && attempt < MAX_CONFLICTS && paxos_is_doomed() == PAXOS_NOT_DOOMED;
+}
+
+void
+paxos_writeset_is_heavy(void)
+{
+	sent.heavy = true;
+}
+
+static bool
+is_heavy(void)
+{
+	return sent.heavy || (sent.bytes > 0 && paxos_is_heavy(sent.bytes));
+}
+
+/* This ends the workers of an earlier announcement, for which the set now has too many parts. */
+static PaxosAnnouncement
+announce(PaxosCommand *command)
+{
+	PaxosWriteSet *w = &command->u.set;
+
+	begin_part();
+	w->parts_of = sent.set;
+	publish_keys(w); /* so that the workers of other sets spare this transaction */
+	paxos_part_announce(command);
+	sent.n = w->n_parts;
+	return (PaxosAnnouncement){sent.set, sent.n, paxos_turn_base()};
 }
 
 void (*paxos_writeset_before_proposal)(void) = NULL;
@@ -883,37 +899,34 @@ propose(PaxosCapture *set, bool repeatable)
 	MemoryContext old = MemoryContextSwitchTo(set->cxt);
 	PaxosCommand command = {0};
 	PaxosWriteSet *w = &command.u.set;
-	Relation replicated;
-	Relation window;
-	Relation parts;
+	PaxosTurnTables tables;
+	PaxosAnnouncement announced = {0};
 	uint64 *changed;
 	int n_changed;
 	px_slot snapshot = 0;
 	bool notifies = paxos_notify_pending();
 	bool local = paxos_capture_local() || paxos_commit_changed_by_functions();
 	bool leaves = repeatable && may_be_left(set, local, notifies);
-	bool versions;
 
 	if (paxos_writeset_before_proposal != NULL)
 		paxos_writeset_before_proposal();
 	paxos_writeset_check();
-	replicated = table_open(paxos_internal_relid("replicated"), RowExclusiveLock);
+	tables = paxos_turn_open_tables();
 	if (paxos_is_serializable())
 	{
 		ReleasePredicateLocks(false, false);
-		snapshot = paxos_replicated_applied(replicated, GetTransactionSnapshot());
+		snapshot = paxos_replicated_applied(tables.replicated, GetTransactionSnapshot());
 	}
 	PushActiveSnapshot(GetLatestSnapshot());
-	window = table_open(paxos_internal_relid("window"), RowExclusiveLock);
-
-	parts = table_open(paxos_internal_relid("set_part"), RowExclusiveLock);
 
 	command.kind = PAXOS_COMMAND_SET;
 	*w = put_together(set);
-	w->snapshot = snapshot;
+	w->base = w->snapshot = snapshot;
 	paxos_advisory_fence_add_key(w);
 	changed = paxos_window_keys_of_set(w, &n_changed);
-	versions = paxos_kv_version_concerns(w, true);
+	tables.versions = paxos_kv_version_concerns(w, true);
+	if (is_heavy() && paxos_parallel_possible())
+		announced = announce(&command);
 	for (int attempt = 1;; attempt++)
 	{
 		PaxosCommandResult result;
@@ -921,6 +934,8 @@ propose(PaxosCapture *set, bool repeatable)
 		char *bytes;
 		Size len;
 
+		if (announced.set != 0)
+			paxos_parallel_await(&announced);
 		if (notifies)
 			paxos_notify_look();
 
@@ -941,8 +956,12 @@ propose(PaxosCapture *set, bool repeatable)
 		paxos_advisory_fence_check(); /* then a retry is of no use */
 		if (result.sqlstate == ERRCODE_SNAPSHOT_TOO_OLD && attempt < MAX_PROPOSALS)
 			continue;
-		if (may_propose_again(w, &result, attempt))
+		if (may_propose_again(w, is_heavy(), &result, attempt))
 		{
+			/* A stronger lock on the other nodes would wait for our own workers. */
+			if (announced.set != 0 && PaxosSetDefines(w) && paxos_locks_tables_everywhere() &&
+				paxos_queue_defined() <= w->base)
+				announced = announce(&command);
 			paxos_lock_out_writers(set, w->base);
 			continue;
 		}
@@ -955,11 +974,9 @@ propose(PaxosCapture *set, bool repeatable)
 
 	/* Interrupts are held until the transaction has ended. */
 	paxos_commit_begin(local);
-	write_slot(w, replicated, window, parts, changed, n_changed, notifies, versions);
+	write_slot(w, &tables, changed, n_changed, notifies);
 	paxos_commit_ready();
-	table_close(parts, NoLock);
-	table_close(window, NoLock);
-	table_close(replicated, NoLock);
+	paxos_turn_close_tables(&tables);
 	PopActiveSnapshot();
 	MemoryContextSwitchTo(old);
 }

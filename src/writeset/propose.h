@@ -25,6 +25,9 @@ extern bool paxos_writeset_pending(void);
 /* Called before a set is proposed, if not NULL.  It may add steps, or raise an error. */
 extern void (*paxos_writeset_before_proposal)(void);
 
+/* The transaction has DDL that other nodes should execute before its slot. */
+extern void paxos_writeset_is_heavy(void);
+
 /* All that it has changed has been rolled back: as if it began now. */
 extern void paxos_writeset_begin_anew(void);
 

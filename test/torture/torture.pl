@@ -102,6 +102,7 @@ log_line_prefix = '%m [%p] %e %b %q%a '
 log_checkpoints = off
 log_autovacuum_min_duration = -1
 paxos.trace = roles
+paxos.parallel_apply_threshold = 512kB
 END
 	$ground->{cluster} = $cluster;
 	say_("  $_: $ground->{features}{$_}") for sort keys %{ $ground->{features} };

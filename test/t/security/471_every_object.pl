@@ -62,7 +62,7 @@ decide guarded => keys %guarded;
 my %open = (
 	(map { $_ => '' } qw(
 	  paxos_barrier paxos_database_is_replicated paxos_health paxos_session_token paxos_snapshot_position find_unportable_definitions
-	  lock_wait_status member_reports member_status more_node_stats node_alarms node_latencies node_stats node_status row_lock_manager session_waits snapshot_status)),
+	  lock_wait_status member_reports member_status more_node_stats node_alarms node_latencies node_stats node_status parallel_apply_status row_lock_manager session_waits snapshot_status)),
 	paxos_holds => ':token',
 	paxos_is_blocked => '1',
 	paxos_outcome => q{'00000000-0000-0000-0000-000000000001'},
@@ -91,7 +91,7 @@ decide hidden => qw(
   notification ordered_sequence recorded replicated replicated_database request sequence_range
   session sessions set_part subscription verification window zone_files);
 decide readable => qw(
-  activity alarms changes_kept cluster latencies lock_waits members object objects snapshot_progress stats status tables
+  activity alarms changes_kept cluster latencies lock_waits members object objects parallel_apply snapshot_progress stats status tables
   unportable_definitions);
 decide empty => qw(subscriptions);
 

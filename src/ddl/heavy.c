@@ -1,0 +1,119 @@
+/*
+ * heavy.c
+ *	  Which DDL takes too long to be executed at its slot (heavy-work.md).
+ *
+ * Such a statement becomes a step of a write set even in autocommit mode (ddl/retry.c), and the set is applied by
+ * parallel apply workers.  The answer is an estimate of one node.  Either way the statement has the same result.
+ *
+ * No state.
+ */
+#include "postgres.h"
+
+#include "access/relation.h"
+#include "parser/parser.h"
+#include "storage/bufmgr.h"
+#include "utils/rel.h"
+
+#include "ddl/heavy.h"
+#include "tables/table.h"
+#include "writeset/parallel_apply.h"
+
+/* A constant default is stored in the catalog, and NOT NULL then needs no scan. */
+static bool
+new_column_scans(const ColumnDef *column)
+{
+	ListCell *lc;
+
+	foreach (lc, column->constraints)
+	{
+		ConstrType type = lfirst_node(Constraint, lc)->contype;
+
+		if (type != CONSTR_NULL && type != CONSTR_NOTNULL && type != CONSTR_DEFAULT)
+			return true;
+	}
+	return false;
+}
+
+static bool
+clause_scans(const AlterTableCmd *clause)
+{
+	switch (clause->subtype)
+	{
+		case AT_AlterColumnType:
+		case AT_SetNotNull:
+		case AT_AttachPartition:
+			return true;
+		case AT_AddConstraint:
+			return !castNode(Constraint, clause->def)->skip_validation;
+		case AT_AddColumn:
+			return new_column_scans(castNode(ColumnDef, clause->def));
+		default:
+			return false;
+	}
+}
+
+static bool
+statement_scans(const Node *stmt)
+{
+	ListCell *lc;
+
+	if (IsA(stmt, IndexStmt))
+		return !((const IndexStmt *) stmt)->concurrent;
+	if (!IsA(stmt, AlterTableStmt))
+		return false;
+	foreach (lc, ((const AlterTableStmt *) stmt)->cmds)
+	{
+		if (clause_scans(lfirst_node(AlterTableCmd, lc)))
+			return true;
+	}
+	return false;
+}
+
+static bool
+scans(const PaxosDdlOp *op)
+{
+	ListCell *lc;
+
+	if (op->kind != PAXOS_DDL_CREATE_INDEX && op->kind != PAXOS_DDL_ALTER &&
+		op->kind != PAXOS_DDL_ALTER_KEYS && op->kind != PAXOS_DDL_FOREIGN_KEY)
+		return false;
+	foreach (lc, raw_parser(op->sql, RAW_PARSE_DEFAULT))
+	{
+		if (statement_scans(lfirst_node(RawStmt, lc)->stmt))
+			return true;
+	}
+	return false;
+}
+
+/* Including its TOAST table. */
+static uint64
+table_bytes(Oid relid)
+{
+	Relation rel = OidIsValid(relid) ? try_relation_open(relid, AccessShareLock) : NULL;
+	uint64 bytes = 0;
+
+	if (rel == NULL)
+		return 0;
+	if (RELKIND_HAS_STORAGE(rel->rd_rel->relkind))
+		bytes = (uint64) RelationGetNumberOfBlocks(rel) * BLCKSZ +
+				table_bytes(rel->rd_rel->reltoastrelid);
+	relation_close(rel, AccessShareLock);
+	return bytes;
+}
+
+bool
+paxos_ddl_is_heavy(const PaxosDdlOp *op)
+{
+	uint64 bytes = 0;
+
+	if (!scans(op))
+		return false;
+	for (int i = 0; i < op->n_tables; i++)
+	{
+		/* Leases cannot wait while a transaction has this table locked. */
+		if (op->table_ids[i] == PAXOS_SESSION_TABLE_ID)
+			return false;
+		bytes += table_bytes(paxos_table_relid(op->table_ids[i]));
+	}
+	return paxos_is_heavy(bytes);
+}

@@ -1,0 +1,13 @@
+/*
+ * heavy.h
+ *	  Which DDL takes too long to be executed at its slot (ddl/heavy.c).
+ */
+#ifndef PAXOS_DDL_HEAVY_H
+#define PAXOS_DDL_HEAVY_H
+
+#include "command/command.h"
+
+/* Does it scan or rewrite its tables, and do they reach paxos.parallel_apply_threshold? */
+extern bool paxos_ddl_is_heavy(const PaxosDdlOp *op);
+
+#endif /* PAXOS_DDL_HEAVY_H */

@@ -1,0 +1,80 @@
+/*
+ * parallel_apply.h
+ *	  The write sets that this node applies before their slots, and what their origins hear of that
+ *	  (replicated/parallel_apply.c).
+ */
+#ifndef PAXOS_REPLICATED_PARALLEL_APPLY_H
+#define PAXOS_REPLICATED_PARALLEL_APPLY_H
+
+#include "datatype/timestamp.h"
+
+#include "replicated/watermark.h"
+
+#define PAXOS_PARALLEL_JOBS 8
+
+/* These numbers are part of the protocol. */
+typedef enum PaxosJobState
+{
+	PAXOS_JOB_FREE,
+	PAXOS_JOB_REQUESTED, /* the learner has not seen the announcement yet */
+	PAXOS_JOB_STARTING,
+	PAXOS_JOB_APPLYING,
+	PAXOS_JOB_READY,
+	PAXOS_JOB_TURN, /* the worker may commit */
+	PAXOS_JOB_COMMITTING,
+	PAXOS_JOB_ENDED /* it has committed, or never will */
+} PaxosJobState;
+
+/* A write set whose last part is a copy of the set itself. */
+typedef struct PaxosAnnouncement
+{
+	uint64 set;
+	uint32 n_parts;
+	px_slot slot; /* the last part is at this slot or before */
+} PaxosAnnouncement;
+
+/* All fields are guarded by paxos_learner_lock, unless they say otherwise. */
+typedef struct PaxosJob
+{
+	PaxosJobState state;
+	uint64 serial; /* tells it from earlier jobs in its place */
+	px_node origin;
+	PaxosAnnouncement announced;
+	px_usec asked_at; /* by the origin, last */
+	TimestampTz started;
+	PaxosReplicated replicated; /* when the worker was started */
+	bool certified;             /* the learner waits at the set's slot */
+	int pid;                    /* of the worker, until its transaction has ended; or 0 */
+	int procno;                 /* or -1 */
+	pg_atomic_uint32 part;      /* being applied; the worker writes it without the lock */
+} PaxosJob;
+
+/* PAXOS_PARALLEL_JOBS of them. */
+extern PaxosJob *paxos_jobs;
+
+extern PaxosJobState paxos_job_state(const PaxosJob *job);
+
+/* Changes the state if it is 'from', and returns whether it was. */
+extern bool paxos_job_move(PaxosJob *job, PaxosJobState from, PaxosJobState to);
+
+/* ---- the origin's session ---- */
+
+typedef struct PaxosJobReport
+{
+	px_node node;
+	PaxosJobState state;
+	px_slot applied;
+	px_usec received_at;
+} PaxosJobReport;
+
+/* Asks a member to apply the set, or to go on with that, and for a report. */
+extern void paxos_job_request(px_node node, const PaxosAnnouncement *announced);
+
+/* Its last report on the set of this session's last request; false if there is none. */
+extern bool paxos_job_report(px_node node, PaxosJobReport *report);
+
+extern void paxos_jobs_install(void);
+extern Size paxos_jobs_shmem_size(void);
+extern void paxos_jobs_shmem_init(void);
+
+#endif /* PAXOS_REPLICATED_PARALLEL_APPLY_H */

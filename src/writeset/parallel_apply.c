@@ -1,0 +1,132 @@
+/*
+ * parallel_apply.c
+ *	  The origin of a heavy write set waits until the other members have applied it (heavy-work.md).
+ *
+ * The set has been announced in the log, and is proposed after this wait.  A member that is not ready by then has to
+ * finish at the slot, and its own sessions wait for that.  So the wait protects the other members' clients, and may
+ * end at any time without harm to the data.
+ *
+ * A member is not waited for if it has no worker, is silent, has stopped applying the log, or is much slower than
+ * the transaction was here.
+ *
+ * No state.
+ */
+#include "postgres.h"
+
+#include "access/xact.h"
+#include "miscadmin.h"
+#include "storage/latch.h"
+#include "utils/timestamp.h"
+
+#include "base/compat.h"
+#include "base/settings.h"
+#include "base/shmem.h"
+#include "base/version.h"
+#include "writeset/capture.h"
+#include "writeset/parallel_apply.h"
+
+/* A worker gets this time, and so many times what the transaction has taken on the origin. */
+#define LEAST_WAIT_US UINT64CONST(30000000)
+#define SLOWER_BY 4
+
+/* A member may make no progress for so many election timeouts. */
+#define IDLE_TIMEOUTS 2
+
+#define LONGEST_PAUSE_MS 20
+
+/* A member that is not waited for is still asked so often, which keeps its worker alive. */
+#define REMINDER_US UINT64CONST(500000)
+
+typedef struct Member
+{
+	px_node node;
+	px_usec asked_at;
+	px_usec progress_at;
+	px_slot applied; /* by then */
+} Member;
+
+int paxos_parallel_apply_threshold_kb = 4096;
+
+bool
+paxos_is_heavy(uint64 bytes)
+{
+	return paxos_parallel_apply_threshold_kb >= 0 &&
+		   bytes >= (uint64) paxos_parallel_apply_threshold_kb * 1024 &&
+		   paxos_version_in_use() >= PAXOS_VERSION_1_2;
+}
+
+/* The other members that have tables and are connected.  Returns their number. */
+static int
+list_members(Member *members)
+{
+	int n = 0;
+
+	LWLockAcquire(paxos_proposer_lock, LW_SHARED);
+	for (int i = 0; i < paxos_shared->n_peers && n < PX_MAX_MEMBERS; i++)
+	{
+		const PaxosPeerStatus *peer = &paxos_shared->peers[i];
+
+		if (peer->node != paxos_shared->node_id && peer->connected && !peer->look.witness)
+			members[n++] = (Member){.node = peer->node, .progress_at = paxos_now_us()};
+	}
+	LWLockRelease(paxos_proposer_lock);
+	return n;
+}
+
+bool
+paxos_parallel_possible(void)
+{
+	Member members[PX_MAX_MEMBERS];
+
+	return list_members(members) > 0;
+}
+
+/* Repeats the request when that is due.  Returns whether the member is worth waiting for. */
+static bool
+poll_member(Member *member, const PaxosAnnouncement *announced)
+{
+	px_usec now = paxos_now_us();
+	PaxosJobReport report = {.state = PAXOS_JOB_REQUESTED};
+	bool waits;
+
+	if (member->asked_at != 0 && paxos_job_report(member->node, &report) &&
+		(report.state != PAXOS_JOB_REQUESTED || report.applied > member->applied))
+	{
+		member->progress_at = report.received_at;
+		member->applied = report.applied;
+	}
+	waits = report.state < PAXOS_JOB_READY &&
+			now < member->progress_at + (px_usec) paxos_election_timeout_ms * 1000 * IDLE_TIMEOUTS;
+	if ((waits && report.received_at >= member->asked_at) || now >= member->asked_at + REMINDER_US)
+	{
+		member->asked_at = now;
+		paxos_job_request(member->node, announced);
+	}
+	return waits;
+}
+
+void
+paxos_parallel_await(const PaxosAnnouncement *announced)
+{
+	static uint32 wait_event = 0;
+	TimestampTz taken_us = Max(GetCurrentTimestamp() - GetCurrentTransactionStartTimestamp(), 0);
+	px_usec deadline = paxos_now_us() + LEAST_WAIT_US + (px_usec) taken_us * SLOWER_BY;
+	Member members[PX_MAX_MEMBERS];
+	int n = list_members(members);
+
+	for (long round = 0;; round++)
+	{
+		bool waits = false;
+
+		paxos_writeset_check();
+		CHECK_FOR_INTERRUPTS();
+		for (int i = 0; i < n; i++)
+			waits |= poll_member(&members[i], announced);
+		if (!waits || paxos_now_us() >= deadline)
+			return;
+		(void) WaitLatch(MyLatch, WL_LATCH_SET | WL_TIMEOUT | WL_EXIT_ON_PM_DEATH,
+						 Min(1 + round, LONGEST_PAUSE_MS),
+						 paxos_wait_event(&wait_event, "PaxosParallelApply"));
+		ResetLatch(MyLatch);
+	}
+}
