@@ -180,6 +180,7 @@ paxos_node_load(void)
 		paxos_shared->digest = 0;
 		paxos_shared->log_time_us = 0;
 		memset(&paxos_shared->origins, 0, sizeof(paxos_shared->origins));
+		memset(&paxos_shared->own_chosen, 0, sizeof(paxos_shared->own_chosen));
 		paxos_shared->cut_ordered = 0;
 		paxos_shared->serving_until = 0;
 		paxos_shared->fetch_to = 0;

@@ -613,7 +613,8 @@ describe_command(StringInfo out, Oid reader, px_bytes bytes)
 			appendStringInfoString(out, "part of a transaction");
 			break;
 		case PAXOS_COMMAND_VERIFY:
-			appendStringInfoString(out, "verify ");
+			appendStringInfoString(out, c.u.verify.step == PAXOS_VERIFY_COMPARE ? "compare "
+																				: "verify ");
 			append_table(out, c.u.verify.table_id);
 			break;
 		default:

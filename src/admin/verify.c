@@ -3,13 +3,17 @@
  *	  Comparing the contents of a table on all nodes at one slot: paxos_verify()
  *	  (protocol.md § 6).
  *
- * A command through the log.  At its slot every learner reads the whole table, as
- * it is after all slots before, and computes number and digest of its rows.  The
- * answer goes the way of every result: into the running digest, so that a node
- * whose table differs raises the alarm "divergence" by itself
- * (acceptor/divergence.c), whoever asked and whether he waits for it or not; and into
- * the table paxos.verification, where the session that called asks for it on
- * every node.
+ * The session connects to every member, and the backends that serve these connections
+ * read the table (admin/verify_reader.c).  A first command through the log fixes the
+ * slot: after committing it, each learner lets its reader take a snapshot, and goes on.
+ * A cancel closes the connections, and so ends the readers.
+ *
+ * A second command has all reports.  Each learner folds its own into the running digest,
+ * so that a node whose table differs raises the alarm "divergence" by itself
+ * (acceptor/divergence.c), and keeps it in the table paxos.verification.
+ *
+ * Until all members have version 1.2 there is one command, at whose slot each learner
+ * reads the table and applies nothing else.  The session then asks for the results.
  *
  * The digest is a sum over rows, so that their order does not matter, which is
  * different on every node; the primary key sees to it that no two are equal.  A
@@ -20,9 +24,6 @@
  * A table that cannot be read through (damaged pages, XX001) is no reason to stop
  * applying for ever: the error is that node's result, differs from the others',
  * and is an alarm for that.
- *
- * Every learner applies nothing else while it reads: a table of some gigabytes
- * holds up the cluster for as long as one scan takes.  Said in the manual.
  *
  * No state but the table, of which the last rows are kept; it is this node's own
  * record and not part of the replicated state.
@@ -55,8 +56,11 @@
 #include "base/version.h"
 #include "command/command.h"
 #include "command/result.h"
+#include "ddl/member_calls.h"
 #include "keyed/submit.h"
 #include "net/connection.h"
+#include "session/late_cancel.h"
+#include "session/wait.h"
 #include "tables/library.h"
 #include "tables/missing.h"
 #include "tables/table.h"
@@ -138,7 +142,8 @@ typedef struct Report
 {
 	char *rows; /* NULL: not known */
 	char *digest;
-	char *note; /* why not */
+	char *note;      /* why not */
+	bool unreadable; /* because the table is damaged */
 } Report;
 
 static Report
@@ -205,6 +210,140 @@ ask_member(const PaxosMember *m, px_slot slot, int64 table_id, px_usec deadline)
 	return report;
 }
 
+static px_slot
+submit(const PaxosVerifyOp *op)
+{
+	PaxosCommand command = {.kind = PAXOS_COMMAND_VERIFY, .u.verify = *op};
+	PaxosCommandResult result;
+	bool decided = paxos_command_decided;
+	px_slot slot = paxos_submit_command(&command, &result);
+
+	/* It changes nothing, so a later cancel is an ordinary one. */
+	paxos_command_decided = decided;
+	if (result.failed && ERRCODE_TO_CATEGORY(result.sqlstate) != ERRCODE_INTERNAL_ERROR)
+		paxos_result_raise(&result);
+	return slot;
+}
+
+static px_slot
+read_at_slot(List *members, int64 table_id, Report *reports)
+{
+	px_slot slot = submit(&(PaxosVerifyOp){.table_id = table_id});
+	px_usec deadline = paxos_statement_timeout_ms == 0
+						   ? PG_INT64_MAX
+						   : paxos_now_us() + (px_usec) paxos_statement_timeout_ms * 1000;
+	ListCell *lc;
+
+	foreach (lc, members)
+		reports[foreach_current_index(lc)] = ask_member(lfirst(lc), slot, table_id, deadline);
+	return slot;
+}
+
+/* How many members have reported the same as this one, including itself. */
+static int
+count_equal(const Report *reports, int n, int member)
+{
+	int equal = 0;
+
+	for (int i = 0; i < n && reports[member].digest != NULL; i++)
+		equal += reports[i].digest != NULL &&
+				 strcmp(reports[member].digest, reports[i].digest) == 0 &&
+				 strcmp(reports[member].rows, reports[i].rows) == 0;
+	return equal;
+}
+
+static Report
+report_of_reader(const PaxosMemberCall *call, px_slot slot)
+{
+	if (call->message != NULL)
+		return (Report){.note = call->message,
+						.unreadable = call->sqlstate == ERRCODE_DATA_CORRUPTED ||
+									  call->sqlstate == ERRCODE_INTERNAL_ERROR};
+	if (call->values[0] == NULL || strtou64(call->values[0], NULL, 10) != slot)
+		return (Report){.note =
+							psprintf("it has not applied slot " UINT64_FORMAT " in time", slot)};
+	return (Report){.rows = call->values[1], .digest = call->values[2]};
+}
+
+static void
+submit_reports(List *members, int64 table_id, px_slot slot, const Report *reports)
+{
+	PaxosVerifyOp op = {.table_id = table_id, .step = PAXOS_VERIFY_COMPARE, .key = slot};
+	int n = list_length(members);
+	int most = 0;
+
+	op.reports = palloc0_array(PaxosVerifyReport, n);
+	for (int i = 0; i < n; i++)
+	{
+		PaxosVerifyReport report = {((PaxosMember *) list_nth(members, i))->node,
+									reports[i].unreadable};
+		int at = op.n_reports;
+
+		if (reports[i].digest == NULL && !report.unreadable)
+			continue;
+		if (!report.unreadable)
+		{
+			report.rows = strtou64(reports[i].rows, NULL, 10);
+			report.digest = strtou64(reports[i].digest, NULL, 16);
+		}
+
+		/* The most common one comes first. */
+		if (count_equal(reports, n, i) > most)
+		{
+			most = count_equal(reports, n, i);
+			op.reports[at] = op.reports[0];
+			at = 0;
+		}
+		op.reports[at] = report;
+		op.n_reports++;
+	}
+	if (op.n_reports > 0)
+		(void) submit(&op);
+}
+
+/* Returns false, and has sent no command, if the script of a member has no readers yet. */
+static bool
+read_beside_log(List *members, int64 table_id, Report *reports, px_slot *slot)
+{
+	PaxosVerifyOp op = {.table_id = table_id, .step = PAXOS_VERIFY_SNAPSHOT};
+	List *calls = paxos_calls_new(members, "verify");
+	PaxosMemberCall *call;
+	const char *params[3];
+	bool possible = true;
+	ListCell *lc;
+
+	op.key = paxos_calls_key();
+	params[0] = psprintf(UINT64_FORMAT, op.key);
+	params[1] = psprintf(INT64_FORMAT, table_id);
+
+	/* Time for the command to be chosen, and as much again for a member to apply it. */
+	params[2] = psprintf(INT64_FORMAT, 2 * (int64) paxos_statement_timeout_ms);
+
+	foreach (lc, calls)
+		paxos_call_send(lfirst(lc), "SELECT paxos.verify_prepare($1, $2, $3, $4)", 1, params);
+	while ((call = paxos_calls_next(calls)) != NULL)
+		possible = possible && call->sqlstate != ERRCODE_UNDEFINED_FUNCTION;
+	if (possible)
+	{
+		foreach (lc, calls)
+		{
+			if (((PaxosMemberCall *) lfirst(lc))->message == NULL)
+				paxos_call_send(lfirst(lc),
+								"SELECT * FROM paxos.verify_read($1, $2, $3, $4, $5, $6)", 3,
+								params);
+		}
+		*slot = submit(&op);
+		paxos_cancel_resume();
+		while (paxos_calls_next(calls) != NULL)
+			;
+		foreach (lc, calls)
+			reports[foreach_current_index(lc)] = report_of_reader(lfirst(lc), *slot);
+		submit_reports(members, table_id, *slot, reports);
+	}
+	paxos_calls_close(calls);
+	return possible;
+}
+
 /*
  * paxos_verify(tbl regclass): a row for each member.  "agrees": more than half of
  * those that reported have the same; null for one that did not report.
@@ -214,15 +353,12 @@ paxos_verify(PG_FUNCTION_ARGS)
 {
 	ReturnSetInfo *rsinfo = (ReturnSetInfo *) fcinfo->resultinfo;
 	Oid relid;
-	PaxosCommand command;
-	PaxosCommandResult result;
-	px_slot slot;
+	int64 table_id;
+	px_slot slot = 0;
 	List *members;
 	Report *reports;
-	int n = 0;
+	int n;
 	int reported = 0;
-	px_usec deadline;
-	ListCell *lc;
 
 	paxos_require_preload();
 	if (IsTransactionBlock() || IsSubTransaction())
@@ -249,36 +385,22 @@ paxos_verify(PG_FUNCTION_ARGS)
 						errmsg("\"%s\" is not a consensus table", get_rel_name(relid))));
 	InitMaterializedSRF(fcinfo, 0);
 
-	memset(&command, 0, sizeof(command));
-	command.kind = PAXOS_COMMAND_VERIFY;
-	command.u.verify.table_id = paxos_known_table_id(relid);
-	slot = paxos_submit_command(&command, &result);
-	if (result.failed && ERRCODE_TO_CATEGORY(result.sqlstate) != ERRCODE_INTERNAL_ERROR)
-		paxos_result_raise(&result);
-
-	deadline = paxos_statement_timeout_ms == 0
-				   ? PG_INT64_MAX
-				   : paxos_now_us() + (px_usec) paxos_statement_timeout_ms * 1000;
+	table_id = paxos_known_table_id(relid);
 	members = paxos_node_members();
-	reports = palloc0(sizeof(Report) * Max(list_length(members), 1));
-	foreach (lc, members)
-	{
-		reports[n] = ask_member(lfirst(lc), slot, command.u.verify.table_id, deadline);
-		if (reports[n++].digest != NULL)
-			reported++;
-	}
+	n = list_length(members);
+	reports = palloc0(sizeof(Report) * Max(n, 1));
+	if (!paxos_version_reached(PAXOS_VERSION_1_2) ||
+		!read_beside_log(members, table_id, reports, &slot))
+		slot = read_at_slot(members, table_id, reports);
+	for (int i = 0; i < n; i++)
+		reported += reports[i].digest != NULL;
 
 	for (int i = 0; i < n; i++)
 	{
 		PaxosMember *m = list_nth(members, i);
 		Datum values[7] = {0};
 		bool nulls[7] = {false};
-		int same = 0;
 
-		for (int j = 0; j < n && reports[i].digest != NULL; j++)
-			same += reports[j].digest != NULL &&
-					strcmp(reports[i].digest, reports[j].digest) == 0 &&
-					strcmp(reports[i].rows, reports[j].rows) == 0;
 		values[0] = Int32GetDatum(m->node);
 		values[1] = CStringGetTextDatum(m->name);
 		values[2] = Int64GetDatum((int64) slot);
@@ -287,7 +409,7 @@ paxos_verify(PG_FUNCTION_ARGS)
 		{
 			values[3] = DirectFunctionCall1(int8in, CStringGetDatum(reports[i].rows));
 			values[4] = CStringGetTextDatum(reports[i].digest);
-			values[5] = BoolGetDatum(2 * same > reported);
+			values[5] = BoolGetDatum(2 * count_equal(reports, n, i) > reported);
 		}
 		nulls[6] = reports[i].note == NULL;
 		if (reports[i].note != NULL)

@@ -56,6 +56,7 @@
 #include "apply/ordered_sequence.h"
 #include "apply/sequence.h"
 #include "apply/statement.h"
+#include "apply/validate.h"
 #include "base/compat.h"
 #include "base/error.h"
 #include "command/command.h"
@@ -359,7 +360,7 @@ bind_rename(RenameStmt *stmt, Oid table)
 			stmt->relation = paxos_range_var(table);
 
 			/* a key's index is renamed with it */
-			if (OidIsValid(get_relname_relid(stmt->subname, get_rel_namespace(table))))
+			if (OidIsValid(paxos_ddl_holder_of_name(stmt->subname, get_rel_namespace(table))))
 				name_must_be_free(stmt->newname, get_rel_namespace(table));
 			break;
 		default:
@@ -891,6 +892,8 @@ paxos_alter_apply(const PaxosDdlOp *op)
 
 	if (op->n_tables == 0)
 		elog(ERROR, "a statement without a table: %s", op->sql);
+	if (paxos_validated_apply(op))
+		return NIL;
 	if ((op->flags & PAXOS_DDL_EMPTY) != 0)
 	{
 		for (int i = 0; i < op->n_tables; i++)

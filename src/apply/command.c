@@ -32,6 +32,7 @@
 #include "apply/failed.h"
 #include "apply/keyed_row.h"
 #include "apply/open_table.h"
+#include "apply/pending_index.h"
 #include "apply/store.h"
 #include "apply/command_tables.h"
 #include "apply/verify.h"
@@ -65,6 +66,10 @@ paxos_execute_error_is_result(const ErrorData *edata)
 {
 	/* What the origin has checked, and may have committed, cannot fail by itself. */
 	if (edata->elevel != ERROR || is_set(paxos_execution.inside))
+		return false;
+
+	/* Other nodes may not have that index. */
+	if (paxos_pending_failed())
 		return false;
 
 	/* A table that cannot be read is what a verification is there to find. */
@@ -198,7 +203,7 @@ execute(PaxosCommand *command, px_slot slot, uint32 index, px_node origin, px_by
 			paxos_execution.outcome->new_definitions |= command->u.ddl.kind != PAXOS_DDL_RAISE;
 			break;
 		case PAXOS_COMMAND_VERIFY:
-			paxos_verify_apply(&command->u.verify, result);
+			paxos_verify_apply(&command->u.verify, slot, result);
 			break;
 		case PAXOS_COMMAND_SET:
 			paxos_execute_set(&command->u.set, command->version, slot, origin, result);

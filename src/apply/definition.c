@@ -52,12 +52,14 @@
 #include "apply/object.h"
 #include "apply/change_feed.h"
 #include "apply/ordered_sequence.h"
+#include "apply/pending_index.h"
 #include "apply/sequence.h"
 #include "apply/statement.h"
 #include "apply/trigger.h"
 #include "apply/write_set.h"
 #include "base/compat.h"
 #include "base/error.h"
+#include "base/pending_index.h"
 #include "base/shmem.h"
 #include "base/stand_aside.h"
 #include "command/command.h"
@@ -367,6 +369,10 @@ apply_create_index(const PaxosDdlOp *op)
 		paxos_ddl_name_taken(stmt->idxname, existing);
 	}
 
+	if (paxos_pending_adopt(op, table, stmt->idxname))
+		return;
+	stmt->concurrent = false;
+
 	/* By the name it has here: another node may call the schema otherwise. */
 	stmt->relation = makeRangeVar(paxos_schema_name(nsp), paxos_relation_name(table), -1);
 	owner = paxos_ddl_role_here(op->owner);
@@ -542,12 +548,12 @@ apply_drop_index(const PaxosDdlOp *op)
 	Oid table;
 	Oid index = InvalidOid;
 
-	table = op->n_tables >= 1 ? paxos_ddl_lock_table(op->table_ids[0], AccessExclusiveLock)
+	table = op->n_tables >= 1 ? paxos_ddl_lock_table(op->table_ids[0], paxos_ddl_lock_mode(op, 0))
 							  : InvalidOid;
 	if (OidIsValid(table))
 	{
 		index = get_relname_relid(rv->relname, get_rel_namespace(table));
-		if (OidIsValid(index) && IndexGetRelation(index, true) != table)
+		if (IndexGetRelation(index, true) != table || paxos_index_is_pending(index))
 			index = InvalidOid;
 	}
 	if (!OidIsValid(index))
@@ -558,6 +564,8 @@ apply_drop_index(const PaxosDdlOp *op)
 						errmsg("index \"%s\" does not exist", rv->relname), paxos_err_decided()));
 	}
 	paxos_fkey_check_drop_index(table, index, true);
+	if (paxos_pending_retire(op, table, index))
+		return;
 	for (int i = 1; i < op->n_tables; i++)
 		paxos_ddl_lock_parts(paxos_table_relid(op->table_ids[i]));
 	(void) paxos_lock_for_apply(index, AccessExclusiveLock);
@@ -587,6 +595,7 @@ check_altered(const PaxosDdlOp *op, LOCKMODE mode)
 					 errmsg("the table was altered concurrently"),
 					 errhint("The statement might succeed if retried."), paxos_err_decided()));
 	}
+	paxos_pending_make_way(op);
 }
 
 static void

@@ -24,6 +24,7 @@
 
 #include "apply/access_method.h"
 #include "apply/names.h"
+#include "apply/pending_index.h"
 #include "base/compat.h"
 #include "base/error.h"
 #include "base/stand_aside.h"
@@ -139,6 +140,7 @@ paxos_ddl_holder_of_name(const char *name, Oid nsp)
 	Oid table;
 
 	paxos_ddl_clear_name(RelationRelationId, name, nsp);
+	paxos_pending_free_name(name, nsp);
 	existing = get_relname_relid(name, nsp);
 	table = OidIsValid(existing) ? paxos_consensus_owner(existing) : InvalidOid;
 	if (OidIsValid(table) && paxos_table_id(table) == 0)

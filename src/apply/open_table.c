@@ -23,6 +23,7 @@
 
 #include "apply/new_rows.h"
 #include "apply/open_table.h"
+#include "apply/pending_index.h"
 #include "base/invalidation.h"
 #include "command/row_key.h"
 #include "session/yield.h"
@@ -219,6 +220,7 @@ rel_info(Relation rel)
 	info->keys = paxos_keys_of(rel, paxos_table_id(relid));
 	info->plain_keys = paxos_keys_are_plain(info->keys);
 	info->key_columns = RelationGetIndexAttrBitmap(rel, INDEX_ATTR_BITMAP_KEY);
+	info->shared_key_columns = paxos_key_columns_without_pending(rel);
 	info->only_key = paxos_keys_max(info->keys) == (info->n_key > 0 ? 1 : 0);
 	info->recorded = paxos_is_recorded(relid);
 	info->triggers = paxos_only_by_writeset(rel);
@@ -269,6 +271,7 @@ paxos_apply_end(PaxosApply *apply)
 		ExecDropSingleTupleTableSlot(t->other);
 		paxos_new_rows_drop(t);
 		ExecCloseIndices(t->result);
+		paxos_pending_close(t);
 		if (t->pk != NULL)
 			index_close(t->pk, NoLock);
 		table_close(t->rel, NoLock); /* locked to the transaction's end */
@@ -286,6 +289,7 @@ paxos_apply_open_indexes(PaxosApply *apply, PaxosApplyTable *t)
 		return;
 	old = MemoryContextSwitchTo(apply->cxt);
 	ExecOpenIndices(t->result, false);
+	paxos_pending_set_apart(t);
 	t->with_indexes = true;
 	MemoryContextSwitchTo(old);
 }

@@ -96,12 +96,13 @@ typedef struct PaxosRelInfo
 	ScanKeyData scankey[INDEX_MAX_KEYS]; /* without arguments */
 	uint32 definition;                   /* paxos_definition_of() */
 	PaxosKeys *keys;
-	bool triggers;          /* or foreign keys: changed by write sets alone */
-	Bitmapset *referred;    /* but for these columns, and DELETE, if there are any */
-	bool plain_keys;        /* whether a unique key changes is seen from 'keys' */
-	Bitmapset *key_columns; /* what the heap takes for such */
-	bool only_key;          /* no other unique key than the primary one */
-	bool recorded;          /* its changes are (replicated/change.h) */
+	bool triggers;                 /* or foreign keys: changed by write sets alone */
+	Bitmapset *referred;           /* but for these columns, and DELETE, if there are any */
+	bool plain_keys;               /* whether a unique key changes is seen from 'keys' */
+	Bitmapset *key_columns;        /* what the heap takes for such */
+	Bitmapset *shared_key_columns; /* the same without pending indexes, and so on all nodes */
+	bool only_key;                 /* no other unique key than the primary one */
+	bool recorded;                 /* its changes are (replicated/change.h) */
 } PaxosRelInfo;
 
 struct PaxosNewRows;
@@ -116,6 +117,7 @@ typedef struct PaxosApplyTable
 	Relation pk;           /* open beside those of 'result' */
 	ResultRelInfo *result; /* its indexes: paxos_apply_open_indexes() */
 	bool with_indexes;
+	List *pending;                 /* a ResultRelInfo for each index that 'result' leaves out */
 	TupleTableSlot *found;         /* the row as it stands */
 	TupleTableSlot *proposed;      /* the row to insert */
 	TupleTableSlot *fresh;         /* the row to put in the place of that found */

@@ -39,6 +39,7 @@
 
 #include "apply/column.h"
 #include "apply/open_table.h"
+#include "apply/pending_index.h"
 #include "apply/row.h"
 #include "apply/row_hint.h"
 #include "apply/store.h"
@@ -132,7 +133,7 @@ keeps_key_columns(PaxosApplyTable *t, const TupleTableSlot *new)
 
 	if (new == NULL || t->info->referred == NULL)
 		return false;
-	while ((i = bms_next_member(t->info->key_columns, i)) >= 0)
+	while ((i = bms_next_member(t->info->shared_key_columns, i)) >= 0)
 	{
 		if (paxos_apply_changes_column(t, i + FirstLowInvalidHeapAttributeNumber))
 			return false;
@@ -324,6 +325,7 @@ paxos_apply_index(PaxosApply *apply, PaxosApplyTable *t, TupleTableSlot *row)
 		recheck_keys(
 			apply, t, row,
 			PaxosInsertIndexTuples(t->result, row, apply->estate, false, false, PaxosAllIndexes));
+	paxos_pending_insert(apply, t, row, false, PaxosAllIndexes);
 }
 
 /*
@@ -373,6 +375,7 @@ paxos_apply_store(PaxosApply *apply, PaxosApplyTable *t, bool update)
 	paxos_apply_open_indexes(apply, t);
 	if (t->result->ri_NumIndices > 0)
 		recheck = PaxosInsertIndexTuples(t->result, t->fresh, apply->estate, true, spared, indexes);
+	paxos_pending_insert(apply, t, t->fresh, true, indexes);
 
 	/* It may have started its next scan before the new entries were there. */
 	if (spared)

@@ -2,8 +2,10 @@
  * verify.c
  *	  paxos_verify() at the slot: the digest of a table's rows, kept until somebody asks for it.
  *
+ * admin/verify.c describes the steps.
+ *
  * State: the last few verifications, in a table of this node.  Its rows with a negative table_id
- * belong to acceptor/failure_record.c.
+ * belong to acceptor/failure_record.c.  And, until the slot is committed, the readers that wait for it.
  */
 #include "postgres.h"
 
@@ -11,18 +13,23 @@
 
 #include "access/table.h"
 #include "access/tableam.h"
+#include "access/xact.h"
 #include "catalog/pg_type.h"
 #include "executor/spi.h"
 #include "executor/tuptable.h"
 #include "miscadmin.h"
+#include "storage/proc.h"
 #include "utils/builtins.h"
 #include "utils/guc.h"
 #include "utils/memutils.h"
 #include "utils/rel.h"
 #include "utils/snapmgr.h"
 
+#include "apply/execute.h"
+#include "apply/execution.h"
 #include "apply/verify.h"
 #include "base/digest.h"
+#include "base/shmem.h"
 #include "command/command.h"
 #include "command/result.h"
 #include "command/value_text.h"
@@ -31,7 +38,18 @@
 
 #define KEPT_VERIFICATIONS 100
 
-/* ---- at the slot ---- */
+/* How long the learner waits for a reader to take its snapshot. */
+#define READER_TIMEOUT_MS 1000
+
+typedef struct Reader
+{
+	uint64 key;
+	px_slot slot;
+} Reader;
+
+static List *readers = NIL;
+
+/* ---- reading ---- */
 
 static uint64
 row_digest(TupleTableSlot *row, const FmgrInfo *outputs)
@@ -53,12 +71,12 @@ row_digest(TupleTableSlot *row, const FmgrInfo *outputs)
 	return digest;
 }
 
-void
-paxos_verify_apply(const PaxosVerifyOp *op, PaxosCommandResult *result)
+PaxosVerifyReport
+paxos_verify_read(Oid relid, Snapshot snapshot)
 {
 	MemoryContext caller = CurrentMemoryContext;
 	MemoryContext row_cxt;
-	Oid relid = paxos_table_relid(op->table_id);
+	PaxosVerifyReport report = {.node = paxos_shared->node_id};
 	Relation rel;
 	TupleDesc desc;
 	FmgrInfo *outputs;
@@ -67,23 +85,7 @@ paxos_verify_apply(const PaxosVerifyOp *op, PaxosCommandResult *result)
 	Oid save_user;
 	int save_context;
 	int nest_level;
-	uint64 rows = 0;
-	uint64 sum = 0;
 
-	memset(result, 0, sizeof(*result));
-	result->table_id = op->table_id;
-	if (!OidIsValid(relid))
-	{
-		result->failed = true;
-		result->sqlstate = ERRCODE_UNDEFINED_TABLE;
-		result->message = pstrdup("the table does not exist any more");
-		return;
-	}
-	if (!paxos_lock_for_apply(relid, AccessShareLock))
-		ereport(ERROR,
-				(errcode(ERRCODE_DATA_CORRUPTED),
-				 errmsg("relation %u of consensus table " INT64_FORMAT " is missing on this node",
-						relid, op->table_id)));
 	rel = table_open(relid, NoLock);
 
 	/* Output functions are the column types'; as the owner, as everything of his. */
@@ -95,13 +97,13 @@ paxos_verify_apply(const PaxosVerifyOp *op, PaxosCommandResult *result)
 	outputs = paxos_outputs(desc);
 	row_cxt = AllocSetContextCreate(caller, "paxos verify row", ALLOCSET_DEFAULT_SIZES);
 	row = table_slot_create(rel, NULL);
-	scan = table_beginscan(rel, SnapshotSelf, 0, NULL);
+	scan = table_beginscan(rel, snapshot, 0, NULL);
 	while (table_scan_getnextslot(scan, ForwardScanDirection, row))
 	{
 		CHECK_FOR_INTERRUPTS();
 		MemoryContextSwitchTo(row_cxt);
-		sum += row_digest(row, outputs);
-		rows++;
+		report.digest += row_digest(row, outputs);
+		report.rows++;
 		MemoryContextSwitchTo(caller);
 		MemoryContextReset(row_cxt);
 	}
@@ -112,10 +114,120 @@ paxos_verify_apply(const PaxosVerifyOp *op, PaxosCommandResult *result)
 
 	AtEOXact_GUC(false, nest_level);
 	SetUserIdAndSecContext(save_user, save_context);
+	return report;
+}
 
-	result->applied = true;
-	result->current =
-		psprintf("{\"rows\": " UINT64_FORMAT ", \"digest\": \"%016" PRIx64 "\"}", rows, sum);
+/* ---- at the slot ---- */
+
+/* This node's own report, or NULL. */
+static const PaxosVerifyReport *
+own_report(const PaxosVerifyOp *op)
+{
+	for (int i = 0; i < op->n_reports; i++)
+	{
+		if (op->reports[i].node == paxos_shared->node_id)
+			return &op->reports[i];
+	}
+	return NULL;
+}
+
+/* The result goes into the running digest, so a node whose report differs raises the alarm. */
+static void
+result_of_report(const PaxosVerifyReport *report, PaxosCommandResult *result)
+{
+	result->failed = report->unreadable;
+	result->applied = !report->unreadable;
+	if (report->unreadable)
+	{
+		result->sqlstate = ERRCODE_DATA_CORRUPTED;
+		result->message = pstrdup("the table could not be read");
+	}
+	else
+		result->current = psprintf("{\"rows\": " UINT64_FORMAT ", \"digest\": \"%016" PRIx64 "\"}",
+								   report->rows, report->digest);
+}
+
+static void
+note_reader(uint64 key, px_slot slot)
+{
+	MemoryContext caller = MemoryContextSwitchTo(TopMemoryContext);
+	Reader *reader = palloc(sizeof(Reader));
+
+	*reader = (Reader){key, slot};
+	readers = lappend(readers, reader);
+	MemoryContextSwitchTo(caller);
+
+	/* As after DDL, the transaction ends with this slot. */
+	paxos_execution.outcome->new_definitions = true;
+}
+
+void
+paxos_verify_apply(const PaxosVerifyOp *op, px_slot slot, PaxosCommandResult *result)
+{
+	PaxosVerifyReport report;
+	Oid relid;
+
+	memset(result, 0, sizeof(*result));
+	result->table_id = op->table_id;
+	if (op->step == PAXOS_VERIFY_COMPARE)
+	{
+		result_of_report(own_report(op) != NULL ? own_report(op) : &op->reports[0], result);
+		return;
+	}
+	relid = paxos_table_relid(op->table_id);
+	if (!OidIsValid(relid))
+	{
+		result->failed = true;
+		result->sqlstate = ERRCODE_UNDEFINED_TABLE;
+		result->message = pstrdup("the table does not exist any more");
+		return;
+	}
+	if (op->step == PAXOS_VERIFY_SNAPSHOT)
+	{
+		note_reader(op->key, slot);
+		result->applied = true;
+		return;
+	}
+	if (!paxos_lock_for_apply(relid, AccessShareLock))
+		ereport(ERROR,
+				(errcode(ERRCODE_DATA_CORRUPTED),
+				 errmsg("relation %u of consensus table " INT64_FORMAT " is missing on this node",
+						relid, op->table_id)));
+	report = paxos_verify_read(relid, SnapshotSelf);
+	result_of_report(&report, result);
+}
+
+/* A reader that is too slow makes this fail with a lock timeout, and has nothing to report. */
+void
+paxos_verify_offer_snapshot(px_slot applied)
+{
+	List *waiting = readers;
+	ListCell *lc;
+
+	if (waiting == NIL)
+		return;
+	readers = NIL;
+	StartTransactionCommand();
+	PG_TRY();
+	{
+		LockTimeout = READER_TIMEOUT_MS;
+		foreach (lc, waiting)
+		{
+			const Reader *reader = lfirst(lc);
+			LOCKTAG tag;
+
+			PaxosSetVerifyLockTag(tag, reader->key);
+			if (reader->slot == applied)
+				(void) LockAcquire(&tag, ExclusiveLock, false, false);
+		}
+	}
+	PG_FINALLY();
+	{
+		LockTimeout = 0;
+		list_free_deep(waiting);
+	}
+	PG_END_TRY();
+	CommitTransactionCommand();
 }
 
 /*
@@ -129,7 +241,9 @@ paxos_verify_keep(const PaxosVerifyOp *op, px_slot slot, const PaxosCommandResul
 	Datum values[4] = {0};
 	char nulls[4] = {' ', ' ', ' ', ' '};
 
-	values[0] = Int64GetDatum((int64) slot);
+	if (op->step != PAXOS_VERIFY_READ && own_report(op) == NULL)
+		return;
+	values[0] = Int64GetDatum((int64) (op->step == PAXOS_VERIFY_COMPARE ? op->key : slot));
 	values[1] = Int64GetDatum(op->table_id);
 	if (result->failed)
 	{

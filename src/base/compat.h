@@ -35,9 +35,11 @@
 /* The local number of a process's transaction, and of the one that holds a lock. */
 #if PG_VERSION_NUM >= 170000
 #define PaxosMyTransaction() (MyProc->vxid.lxid)
+#define PaxosTransactionOf(proc) ((proc)->vxid.lxid)
 #define PaxosLockTransaction(held) ((held)->vxid.localTransactionId)
 #else
 #define PaxosMyTransaction() (MyProc->lxid)
+#define PaxosTransactionOf(proc) ((proc)->lxid)
 #define PaxosLockTransaction(held) ((held)->lxid)
 #endif
 
@@ -169,6 +171,15 @@ paxos_wait_event(uint32 *cache, const char *name)
 #define PaxosAnyIndexes(which) (which)
 #define PaxosInsertIndexTuples(result, row, estate, update, no_wait, which) \
 	ExecInsertIndexTuples((result), (row), (estate), (update), (no_wait), NULL, NIL)
+#endif
+
+/* CREATE INDEX without ProcessUtility(), on a table that is locked and has no partitions. */
+#if PG_VERSION_NUM >= 160000
+#define PaxosDefineIndex(table, stmt) \
+	DefineIndex(table, stmt, InvalidOid, InvalidOid, InvalidOid, -1, false, true, true, false, true)
+#else
+#define PaxosDefineIndex(table, stmt) \
+	DefineIndex(table, stmt, InvalidOid, InvalidOid, InvalidOid, false, true, true, false, true)
 #endif
 
 /* The i-th of pgstat_fetch_stat_numbackends() backends. */

@@ -336,6 +336,8 @@ typedef struct PaxosShared
 	px_slot told_slot;
 	px_usec told_at;
 	px_origins origins;
+	px_origin
+		own_chosen;   /* own batches that are chosen and will be executed (keeper/renew_ahead.c) */
 	uint64 gaps_seen; /* own batches skipped as PX_GAP */
 	bool stuck;
 	char stuck_why[PAXOS_ERROR_TEXT];

@@ -451,6 +451,24 @@ put_set(StringInfo buf, int version, const PaxosWriteSet *op)
 	}
 }
 
+static void
+put_verify(StringInfo buf, const PaxosVerifyOp *op)
+{
+	paxos_put_uint(buf, (uint64) op->table_id, 8);
+	if (op->step == PAXOS_VERIFY_READ)
+		return;
+	paxos_put_uint(buf, op->step, 1);
+	paxos_put_uint(buf, op->key, 8);
+	paxos_put_uint(buf, op->n_reports, 1);
+	for (int i = 0; i < op->n_reports; i++)
+	{
+		paxos_put_uint(buf, op->reports[i].node, 2);
+		paxos_put_uint(buf, op->reports[i].unreadable, 1);
+		paxos_put_uint(buf, op->reports[i].rows, 8);
+		paxos_put_uint(buf, op->reports[i].digest, 8);
+	}
+}
+
 char *
 paxos_command_encode(const PaxosCommand *command, Size *len)
 {
@@ -491,7 +509,7 @@ paxos_command_encode(const PaxosCommand *command, Size *len)
 			put_ddl(&buf, version, &command->u.ddl);
 			break;
 		case PAXOS_COMMAND_VERIFY:
-			paxos_put_uint(&buf, (uint64) command->u.verify.table_id, 8);
+			put_verify(&buf, &command->u.verify);
 			break;
 		case PAXOS_COMMAND_SET:
 			put_set(&buf, version, &command->u.set);
@@ -610,6 +628,31 @@ get_keyed_list(PaxosReader *r, PaxosKeyedList *list, const Verbs *verbs)
 	list->ops = palloc0(sizeof(PaxosKeyedOp) * Max(count, 1));
 	for (uint32 i = 0; i < count && !r->bad; i++)
 		get_keyed(r, &list->ops[i], verbs);
+}
+
+static void
+get_verify(PaxosReader *r, PaxosVerifyOp *op)
+{
+	op->table_id = (int64) paxos_get_uint(r, 8);
+	if (r->version < PAXOS_VERSION_1_2 || r->left == 0)
+		return;
+	op->step = (PaxosVerifyStep) paxos_get_uint(r, 1);
+	op->key = paxos_get_uint(r, 8);
+	op->n_reports = (int) paxos_get_uint(r, 1);
+	if (op->step != (op->n_reports == 0 ? PAXOS_VERIFY_SNAPSHOT : PAXOS_VERIFY_COMPARE))
+		r->bad = true;
+	op->reports = palloc(sizeof(PaxosVerifyReport) * (op->n_reports + 1));
+	for (int i = 0; i < op->n_reports; i++)
+	{
+		uint64 unreadable;
+
+		op->reports[i].node = (px_node) paxos_get_uint(r, 2);
+		unreadable = paxos_get_uint(r, 1);
+		r->bad |= unreadable > 1;
+		op->reports[i].unreadable = unreadable != 0;
+		op->reports[i].rows = paxos_get_uint(r, 8);
+		op->reports[i].digest = paxos_get_uint(r, 8);
+	}
 }
 
 static void
@@ -957,7 +1000,7 @@ paxos_command_decode(const char *bytes, Size len, PaxosCommand *command)
 			break;
 		case PAXOS_COMMAND_VERIFY:
 			command->kind = PAXOS_COMMAND_VERIFY;
-			command->u.verify.table_id = (int64) paxos_get_uint(&r, 8);
+			get_verify(&r, &command->u.verify);
 			break;
 		case PAXOS_COMMAND_SET:
 			if (version < PAXOS_VERSION_SETS)

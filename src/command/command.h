@@ -232,10 +232,32 @@ typedef struct PaxosDdlOp
 	uint32 n_parts;
 } PaxosDdlOp;
 
+typedef enum PaxosVerifyStep
+{
+	PAXOS_VERIFY_READ, /* the learner reads the table */
+
+	/* from version 4 on */
+	PAXOS_VERIFY_SNAPSHOT, /* another process takes a snapshot after this slot, and reads the table */
+	PAXOS_VERIFY_COMPARE   /* the results of those processes */
+} PaxosVerifyStep;
+
+typedef struct PaxosVerifyReport
+{
+	px_node node;
+	bool unreadable;
+	uint64 rows;
+	uint64 digest;
+} PaxosVerifyReport;
+
 /* Changes nothing: count and digest the rows of a table (admin/verify.c). */
 typedef struct PaxosVerifyOp
 {
 	int64 table_id;
+	PaxosVerifyStep step;
+	uint64
+		key; /* SNAPSHOT: of the lock that the process holds; COMPARE: the slot of the snapshot */
+	int n_reports; /* COMPARE: the first stands for the nodes that have not reported */
+	PaxosVerifyReport *reports;
 } PaxosVerifyOp;
 
 /*

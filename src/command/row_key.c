@@ -42,6 +42,7 @@
 
 #include "base/compat.h"
 #include "base/digest.h"
+#include "base/pending_index.h"
 #include "command/row_key.h"
 
 typedef struct KeyIndex
@@ -118,7 +119,8 @@ paxos_keys_of(Relation rel, int64 table_id)
 
 		if (lfirst_oid(lc) == primary)
 			keys->primary = keys->n;
-		if (index->rd_index->indisunique || index->rd_index->indisexclusion)
+		if ((index->rd_index->indisunique || index->rd_index->indisexclusion) &&
+			!paxos_index_is_pending(lfirst_oid(lc)))
 		{
 			describe(&keys->at[keys->n++], rel, index);
 			pull_varattnos((Node *) RelationGetIndexPredicate(index), 1, &keys->condition);

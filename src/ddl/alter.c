@@ -65,6 +65,7 @@
 #include "ddl/retry.h"
 #include "ddl/sequence.h"
 #include "ddl/statement.h"
+#include "ddl/validate.h"
 #include "deparse/query.h"
 #include "deparse/table.h"
 #include "deparse/table_rules.h"
@@ -536,6 +537,7 @@ alter_table(PaxosUtility *u, AlterTableStmt *stmt, Oid table)
 	paxos_partition_ask(&s.op, s.partition_names);
 	paxos_tree_check_owners(&s.op, s.owner);
 	cascade = cascade_of(table, stmt->cmds);
+	paxos_validate_here(&s, stmt);
 	if (!paxos_alter_send(&s, CMDTAG_ALTER_TABLE))
 		return false;
 	paxos_cascade_notice(cascade);

@@ -37,6 +37,7 @@
 
 #include "apply/snapshot_table.h"
 #include "apply/statement.h"
+#include "base/pending_index.h"
 #include "base/scratch_name.h"
 #include "base/trial.h"
 #include "ddl/copy.h"
@@ -139,7 +140,8 @@ copy_one(Relation rel, const char *schema)
 	list_sort(indexes, list_oid_cmp);
 	foreach (lc, indexes)
 	{
-		if (!OidIsValid(get_index_constraint(lfirst_oid(lc))))
+		if (!OidIsValid(get_index_constraint(lfirst_oid(lc))) &&
+			!paxos_index_is_pending(lfirst_oid(lc)))
 			paxos_ddl_run_in(schema, pg_get_indexdef_string(lfirst_oid(lc)));
 	}
 	foreach (lc, paxos_ddl_constraints(table))

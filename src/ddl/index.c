@@ -3,6 +3,7 @@
  *	  CREATE INDEX and DROP INDEX on consensus tables.
  *
  * Tried on this node, sent, and carried out at the slot by every node (apply/definition.c).
+ * What CONCURRENTLY adds to that is in ddl/concurrently.c.
  *
  * No state.
  */
@@ -33,10 +34,13 @@
 
 #include "apply/foreign_key.h"
 #include "base/compat.h"
+#include "base/pending_index.h"
 #include "base/scratch_name.h"
 #include "base/trial.h"
 #include "base/utility.h"
 #include "command/command.h"
+#include "ddl/await_lockers.h"
+#include "ddl/concurrently.h"
 #include "ddl/index.h"
 #include "ddl/members.h"
 #include "ddl/partition_index.h"
@@ -47,6 +51,7 @@
 #include "deparse/table.h"
 #include "deparse/table_rules.h"
 #include "tables/library.h"
+#include "tables/parsed_text.h"
 #include "tables/table.h"
 
 /* The name PostgreSQL would choose: table, columns, "idx". */
@@ -79,9 +84,29 @@ give_to_owner(Oid copy, Oid owner)
 }
 
 static bool
+has_parsed_arguments(Oid copy)
+{
+	Relation rel = relation_open(copy, NoLock);
+	bool has = paxos_parsed_arguments(rel, PAXOS_PARSED_BY_OTHERS) != NIL;
+
+	relation_close(rel, NoLock);
+	return has;
+}
+
+typedef struct CreateIndex
+{
+	IndexStmt *stmt;
+	PaxosIndexBuild
+		*build; /* set instead of sending the command, if the index is built before that */
+	MemoryContext context; /* for 'build' */
+} CreateIndex;
+
+static bool
 create_index(PaxosUtility *u, void *arg)
 {
-	IndexStmt *stmt = arg;
+	CreateIndex *create = arg;
+	IndexStmt *stmt = create->stmt;
+	volatile bool parses_text = false;
 	PaxosDdlOp op = {0};
 	PaxosUtility trial_u = *u;
 	IndexStmt *copy;
@@ -175,6 +200,7 @@ create_index(PaxosUtility *u, void *arg)
 			paxos_ddl_check_collation(index_name, index_rel->rd_indcollation[i]);
 		index_close(index_rel, NoLock);
 		paxos_ddl_check_dependencies(&op, get_relname_relid(clone, nsp), InvalidOid);
+		parses_text = has_parsed_arguments(get_relname_relid(clone, nsp));
 
 		nest_level = paxos_deparse_begin();
 		text = pg_get_indexdef_string(index);
@@ -201,18 +227,23 @@ create_index(PaxosUtility *u, void *arg)
 	if (u->qc)
 		SetQueryCompletion(u->qc, CMDTAG_CREATE_INDEX, 0);
 	paxos_ddl_ask_members(op.schema, op.owner, table_id, list_make1(index_name));
+
+	/* The nesting limit for parsed text can be enforced only with an index that all nodes have. */
+	if (stmt->concurrent && !parses_text && paxos_concurrently_possible())
+	{
+		create->build = paxos_concurrently_prepare(&op, index_name, create->context);
+		return true;
+	}
 	if (bytes >= PAXOS_LARGE_BYTES)
 		paxos_ddl_notice_large(table_name, bytes);
 	return paxos_ddl_submit(&op);
 }
 
-/*
- * CONCURRENTLY is accepted: an index is built at its slot, on every node, and writes wait until
- * then; who has many rows is told so.  As PostgreSQL has it, such a statement stands alone.
- */
 void
 paxos_ddl_create_index(PaxosUtility *u, IndexStmt *stmt, Oid table)
 {
+	CreateIndex create = {.stmt = stmt, .context = CurrentMemoryContext};
+
 	if (stmt->concurrent)
 	{
 		PreventInTransactionBlock(u->context == PROCESS_UTILITY_TOPLEVEL,
@@ -222,7 +253,11 @@ paxos_ddl_create_index(PaxosUtility *u, IndexStmt *stmt, Oid table)
 							errmsg("cannot create index on partitioned table \"%s\" concurrently",
 								   stmt->relation->relname)));
 	}
-	paxos_ddl_until_done(u, create_index, stmt);
+	do
+	{
+		create.build = NULL;
+		paxos_ddl_until_done(u, create_index, &create);
+	} while (create.build != NULL && !paxos_concurrently_create(u, create.build));
 }
 
 /*
@@ -260,14 +295,32 @@ lock_index(RangeVar *rv, Oid *index)
 }
 
 static bool
+is_unique(Oid index)
+{
+	Relation rel = index_open(index, NoLock);
+	bool unique = rel->rd_index->indisunique;
+
+	index_close(rel, NoLock);
+	return unique;
+}
+
+typedef struct DropIndex
+{
+	DropStmt *stmt;
+	bool has_waited; /* for the transactions that use the table */
+} DropIndex;
+
+static bool
 drop_index(PaxosUtility *u, void *arg)
 {
-	DropStmt *stmt = arg;
+	DropIndex *drop = arg;
+	DropStmt *stmt = drop->stmt;
 	PaxosDdlOp op = {0};
 	RangeVar *rv;
 	Oid index;
 	Oid table;
 	int64 table_id;
+	int64 altered;
 
 	if (list_length(stmt->objects) != 1)
 		paxos_ddl_not_supported("DROP INDEX of several indexes in one statement",
@@ -283,6 +336,9 @@ drop_index(PaxosUtility *u, void *arg)
 	}
 	paxos_ddl_check_may_drop(index, OBJECT_INDEX);
 	paxos_ddl_refuse_own(table, "DROP INDEX");
+	table_id = paxos_known_table_id(table);
+	altered = paxos_table_altered(table_id);
+	paxos_refuse_pending_index(index);
 	if (OidIsValid(get_index_constraint(index)))
 		ereport(
 			ERROR,
@@ -303,7 +359,6 @@ drop_index(PaxosUtility *u, void *arg)
 	}
 	paxos_fkey_check_drop_index(table, index, false);
 
-	table_id = paxos_known_table_id(table);
 	op.kind = PAXOS_DDL_DROP_INDEX;
 	op.schema = paxos_schema_of(index);
 	op.owner = GetUserNameFromId(GetUserId(), false);
@@ -316,17 +371,33 @@ drop_index(PaxosUtility *u, void *arg)
 	}
 	op.sql = psprintf("DROP INDEX %s%s", stmt->missing_ok ? "IF EXISTS " : "",
 					  quote_qualified_identifier(op.schema, paxos_relation_name(index)));
+
+	/* A reader's plan may rely on a unique index without scanning it, so readers have to finish first. */
+	if (stmt->concurrent && !is_unique(index) && paxos_concurrently_possible())
+	{
+		op.flags = PAXOS_DDL_BESIDE;
+		op.n_tables = 1;
+		op.table_ids = &table_id;
+		op.altered = &altered;
+	}
 	UnlockRelationOid(index, AccessShareLock);
 	UnlockRelationOid(table, AccessShareLock);
 	if (u->qc)
 		SetQueryCompletion(u->qc, CMDTAG_DROP_INDEX, 0);
-	return paxos_ddl_submit(&op);
+	if (stmt->concurrent && !drop->has_waited && paxos_concurrently_possible())
+	{
+		paxos_await_lockers(table_id);
+		drop->has_waited = true;
+		return false; /* anything may have changed meanwhile */
+	}
+	return stmt->concurrent ? paxos_concurrently_submit(&op) : paxos_ddl_submit(&op);
 }
 
 void
 paxos_ddl_drop_index(PaxosUtility *u, DropStmt *stmt)
 {
-	/* CONCURRENTLY: the errors of PostgreSQL, and no other effect */
+	DropIndex drop = {.stmt = stmt};
+
 	if (stmt->concurrent)
 	{
 		Oid index =
@@ -341,6 +412,8 @@ paxos_ddl_drop_index(PaxosUtility *u, DropStmt *stmt)
 			ereport(ERROR, (errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 							errmsg("cannot drop partitioned index \"%s\" concurrently",
 								   get_rel_name(index))));
+		paxos_concurrently_until_done(u, drop_index, &drop);
 	}
-	paxos_ddl_until_done(u, drop_index, stmt);
+	else
+		paxos_ddl_until_done(u, drop_index, &drop);
 }

@@ -20,6 +20,7 @@
 #include "utils/rel.h"
 
 #include "base/compat.h"
+#include "base/pending_index.h"
 #include "base/utility.h"
 #include "command/command.h"
 #include "ddl/retry.h"
@@ -68,6 +69,7 @@ paxos_alter_begin(PaxosAlter *s, PaxosUtility *u, Oid table, Oid relid, const ch
 	relation_close(rel, NoLock);
 	s->table_id = paxos_known_table_id(table);
 	s->altered = paxos_table_altered(s->table_id);
+	paxos_refuse_pending_index(relid);
 	paxos_ddl_refuse_own(table, what);
 	initStringInfo(&s->sql);
 	s->op.kind = PAXOS_DDL_ALTER;

@@ -804,7 +804,7 @@ const char *const paxos_rest_query =
 	"  WHERE k.contype <> 'x' AND i.reloptions IS NOT NULL"
 	" UNION ALL SELECT 4, i.indexrelid::bigint, format('ALTER INDEX %s ALTER COLUMN %s"
 	" SET STATISTICS %s', i.indexrelid::regclass, a.attnum, a.attstattarget)"
-	"  FROM t JOIN pg_index i ON i.indrelid = t.oid"
+	"  FROM t JOIN pg_index i ON i.indrelid = t.oid AND i.indisvalid"
 	"  JOIN pg_attribute a ON a.attrelid = i.indexrelid WHERE a.attstattarget >= 0"
 	") x ORDER BY pass, n, statement";
 

@@ -14,9 +14,9 @@
  *	sweep	what is left of sessions that have ended (keeper/sweep.c)
  *	trim	recorded changes that are kept no more, which has nothing to do with sessions
  *
- * It waits for the result of each command before the next, so a node that does not apply the log falls
- * silent.  If there is none in time, the next beat waits until the node has caught up.  Connections whose
- * lease runs out meanwhile close themselves (keeper/deadline.c).
+ * It waits for the result of each command before the next.  If there is none in time, the next beat waits until
+ * the node has caught up.  While the learner is merely busy, keeper/renew_ahead.c renews the leases instead.
+ * Otherwise the node falls silent, and connections whose lease runs out close themselves (keeper/deadline.c).
  *
  * All sessions of the node depend on this process.  So it runs no code of users, and it does not wait long
  * for their locks: whoever blocks the tables of sessions is cancelled, by way of the learner.
@@ -293,14 +293,14 @@ submit(const PaxosTxn *txn, PaxosCommandResult *result)
 	behind = false;
 }
 
-static void
-add_beat(PaxosTxn *txn)
+void
+paxos_keeper_add_beat(PaxosTxn *txn, px_node node, int64 initial)
 {
 	PaxosKeyedOp *op = paxos_row_op(&txn->then_ops, PAXOS_VERB_UPSERT, PAXOS_KEEPER_TABLE_ID);
 
-	paxos_row_key(op, PAXOS_KEEPER_NODE, paxos_row_int(self));
-	paxos_row_value(op, PAXOS_KEEPER_NODE, paxos_row_int(self));
-	paxos_row_value(op, PAXOS_KEEPER_BEAT, "1");
+	paxos_row_key(op, PAXOS_KEEPER_NODE, paxos_row_int(node));
+	paxos_row_value(op, PAXOS_KEEPER_NODE, paxos_row_int(node));
+	paxos_row_value(op, PAXOS_KEEPER_BEAT, paxos_row_int(initial));
 	paxos_row_set(op, PAXOS_KEEPER_BEAT, PAXOS_SET_ADD, "1");
 }
 
@@ -311,7 +311,7 @@ beat(void)
 	PaxosCommandResult result;
 	px_usec sent_us;
 
-	add_beat(&txn);
+	paxos_keeper_add_beat(&txn, self, 1);
 	sent_us = paxos_now_us();
 	submit(&txn, &result);
 	beaten_at = sent_us;
@@ -338,7 +338,7 @@ renew(void)
 		return;
 	if (behind && !paxos_caught_up_in_time(now + AGAIN_US))
 		return;
-	add_beat(&txn);
+	paxos_keeper_add_beat(&txn, self, 1);
 	paxos_statement_timeout_ms = (int) (wait_us / 1000);
 	now = paxos_now_us();
 	behind = true;
@@ -346,21 +346,28 @@ renew(void)
 	behind = false;
 	paxos_statement_timeout_ms = step_timeout_ms;
 	paxos_kept_beat(interval);
-	paxos_scan_vouch(self, now);
+	paxos_scan_vouch(self, now, NULL);
 	renewed_at = now;
 }
 
 /* On the condition that no other node has become its keeper; who ends it sweeps it. */
 static void
-add_end(PaxosTxn *txn, int64 id, int32 kept, const char *why)
+add_end(PaxosTxn *txn, px_node node, int64 id, int32 kept, const char *why)
 {
 	PaxosKeyedOp *op = paxos_row_op(&txn->then_ops, PAXOS_VERB_UPDATE, PAXOS_SESSION_TABLE_ID);
 
 	paxos_row_key(op, PAXOS_SESSION_ID, paxos_row_int(id));
 	paxos_row_set(op, PAXOS_SESSION_ENDED, PAXOS_SET_ASSIGN, why);
-	paxos_row_set(op, PAXOS_SESSION_NODE, PAXOS_SET_ASSIGN, paxos_row_int(self));
+	paxos_row_set(op, PAXOS_SESSION_NODE, PAXOS_SET_ASSIGN, paxos_row_int(node));
 	paxos_row_where(op, PAXOS_SESSION_ENDED, "");
 	paxos_row_where(op, PAXOS_SESSION_KEPT, paxos_row_int(kept));
+}
+
+void
+paxos_keeper_add_gone(PaxosTxn *txn, px_node node, const px_kept *session)
+{
+	add_end(txn, node, session->id, session->kept,
+			session->connection ? "disconnected" : "client silent");
 }
 
 /* Returns whether any was there to be ended. */
@@ -375,8 +382,7 @@ end_own(void)
 	if (n == 0)
 		return false;
 	for (int i = 0; i < n; i++)
-		add_end(&txn, gone[i].s.id, gone[i].s.kept,
-				gone[i].s.connection ? "disconnected" : "client silent");
+		paxos_keeper_add_gone(&txn, self, &gone[i].s);
 	submit(&txn, &result);
 	paxos_kept_over(gone, n);
 	return true;
@@ -416,7 +422,7 @@ end_of_node(const px_pulse *p)
 		if (judged[i].node != p->node || !px_judged_over(&judged[i], p, rank, served))
 			continue;
 		over[n++] = &judged[i];
-		add_end(&txn, judged[i].id, judged[i].kept, "node silent");
+		add_end(&txn, self, judged[i].id, judged[i].kept, "node silent");
 	}
 	if (n == 0)
 		return false;

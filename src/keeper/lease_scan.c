@@ -121,7 +121,7 @@ paxos_scan_sessions(MemoryContext cxt, Snapshot snapshot, int *n, int *n_live)
 }
 
 void
-paxos_scan_vouch(px_node self, px_usec sent_us)
+paxos_scan_vouch(px_node self, px_usec sent_us, bool (*in_doubt)(int64 session))
 {
 	int n;
 	int64 *ids = paxos_kept_ids(&n);
@@ -137,6 +137,8 @@ paxos_scan_vouch(px_node self, px_usec sent_us)
 		SysScanDesc s;
 		HeapTuple tuple;
 
+		if (in_doubt != NULL && in_doubt(ids[i]))
+			continue;
 		ScanKeyInit(&key, PAXOS_SESSION_ID, BTEqualStrategyNumber, F_INT8EQ, Int64GetDatum(ids[i]));
 		s = systable_beginscan(rel, index, true, snapshot, 1, &key);
 		if (HeapTupleIsValid(tuple = systable_getnext(s)))

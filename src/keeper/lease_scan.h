@@ -14,10 +14,11 @@ extern PaxosSessionRow *paxos_scan_sessions(MemoryContext cxt, Snapshot snapshot
 											int *n_live);
 
 /*
- * A beat sent at 'sent_us' has been applied: vouch for the sessions that this node keeps, if they are still alive
- * and here.  Reads no other rows.
+ * A beat sent at 'sent_us' has been chosen: vouch for the sessions that this node keeps, if they are still alive
+ * and here.  Reads no other rows.  'in_doubt' says whether an unapplied command may have changed that for a session.
+ * It is NULL if the beat has been applied.
  */
-extern void paxos_scan_vouch(px_node self, px_usec sent_us);
+extern void paxos_scan_vouch(px_node self, px_usec sent_us, bool (*in_doubt)(int64 session));
 
 /* All nodes that have kept sessions but this one, ascending; of each its node and beat. */
 extern px_pulse *paxos_scan_pulses(MemoryContext cxt, Snapshot snapshot, px_node self, int *n);

@@ -43,6 +43,8 @@
 #include "acceptor/node.h"
 #include "acceptor/truncate.h"
 #include "apply/access_method.h"
+#include "apply/pending_index.h"
+#include "apply/verify.h"
 #include "base/alarm.h"
 #include "base/clusters.h"
 #include "base/compat.h"
@@ -517,6 +519,29 @@ look_after_workers(void)
 	return any;
 }
 
+/* What other processes do to tables beside the log.  Nothing may be applied between the last slot and this. */
+static void
+look_after_background_work(void)
+{
+	if (paxos_learner.turn_given || paxos_witness)
+		return;
+	PG_TRY();
+	{
+		paxos_verify_offer_snapshot(paxos_learner.committed.applied);
+		paxos_pending_clean_up();
+	}
+	PG_CATCH();
+	{
+		ErrorData *edata = paxos_learner_take_error();
+
+		ereport(LOG, (errmsg("paxos learner: could not attend to background work on tables: %s",
+							 edata->message)));
+		FreeErrorData(edata);
+	}
+	PG_END_TRY();
+	MemoryContextSwitchTo(TopMemoryContext);
+}
+
 /* Tables whose session may have gone.  True: look again soon. */
 static bool
 look_after_tables(void)
@@ -704,7 +729,7 @@ time_to_wait_ms(const px_acceptor *a, px_usec failure_at)
 
 	if (!paxos_takes_part(membership))
 		return IDLE_LOOK_MS;
-	if (paxos_learner.n_unflushed > 0 || paxos_journal_first() != 0)
+	if (paxos_learner.n_unflushed > 0 || paxos_journal_first() != 0 || paxos_pending_exist())
 		ms = DURABLE_LOOK_MS;
 	if (paxos_learner.library_changed || *(volatile int *) &paxos_shared->proposer_procno < 0)
 		ms = Min(ms, IDLE_LOOK_MS);
@@ -781,6 +806,7 @@ paxos_learner_main(Datum arg)
 			if (busy)
 				continue;
 			busy = !paxos_learner.newcomer && gather == 0 && paxos_learner_apply(a.chosen);
+			look_after_background_work();
 			if (busy)
 				stats_pending = true;
 			else if (gather == 0)

@@ -16,8 +16,8 @@
  * Nothing piles up.  If it cannot be said, as with a full queue of NOTIFY, it is tried once more after
  * a second, and dropped then.
  *
- * The notifier also watches for sessions that block internal tables (session/unblock.c), since nothing else depends
- * on its pace.  It therefore waits for any lock only briefly, and then begins again.
+ * The notifier also watches for sessions that block internal tables (session/unblock.c), and renews leases while
+ * the learner is busy (keeper/renew_ahead.c).  It therefore waits for any lock only briefly, and then begins again.
  *
  * State: none but the table's.  A crash of the server empties that, and ends all who listen.
  */
@@ -44,6 +44,7 @@
 #include "base/clusters.h"
 #include "base/shmem.h"
 #include "base/worker.h"
+#include "keeper/renew_ahead.h"
 #include "learner/notifier.h"
 #include "session/unblock.h"
 #include "tables/table.h"
@@ -198,6 +199,7 @@ guarded(bool deliver, bool drop, bool in_trouble)
 		{
 			CHECK_FOR_INTERRUPTS();
 			paxos_unblock_internal_tables(false);
+			paxos_renew_ahead();
 		}
 	}
 	PG_CATCH();
@@ -248,6 +250,7 @@ paxos_notifier_main(Datum arg)
 		int events;
 
 		paxos_worker_heed();
+		paxos_renew_ahead();
 		if (woken || blocked || (in_trouble && paxos_now_us() >= retry_at))
 		{
 			bool was_in_trouble = in_trouble;

@@ -493,6 +493,13 @@ paxos_sql_snapshot_parts(PG_FUNCTION_ARGS)
 			values[7] = CStringGetTextDatum(paxos_deparse_consensus_table(part->relid, true));
 			values[8] = array_of(rest);
 			values[10] = array_of(afterwards);
+
+			/* Indexes were described by their present names, which DDL can change under our lock. */
+			AcceptInvalidationMessages();
+			if (paxos_table_altered(part->table_id) != part->altered)
+				ereport(ERROR, (errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
+								errmsg("concurrent DDL ran while the snapshot was being described"),
+								errhint("The snapshot can be requested again.")));
 		}
 		else
 			nulls[7] = nulls[8] = nulls[10] = true;

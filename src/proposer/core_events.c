@@ -349,6 +349,8 @@ paxos_check_local(PaxosLife *life)
 	local.gaps_seen = paxos_shared->gaps_seen;
 	local.stuck = paxos_shared->stuck || learner != PAXOS_LEARNER_WORKS;
 	origin = px_origins_get(&paxos_shared->origins, life->self);
+	if (paxos_shared->own_chosen.incarnation == origin.incarnation)
+		origin.last = Max(origin.last, paxos_shared->own_chosen.last);
 	LWLockRelease(paxos_learner_lock);
 	local.own_incarnation = origin.incarnation;
 	local.own_last = origin.last;

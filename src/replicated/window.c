@@ -61,6 +61,7 @@
 
 #include "base/settings.h"
 #include "command/command.h"
+#include "command/ddl_option.h"
 #include "replicated/watermark.h"
 #include "replicated/own_table.h"
 #include "replicated/window.h"
@@ -222,7 +223,7 @@ static bool
 keeps_away(const PaxosDdlOp *op)
 {
 	return op->kind != PAXOS_DDL_NOTE && op->kind != PAXOS_DDL_CREATE_OBJECT &&
-		   op->kind != PAXOS_DDL_RAISE &&
+		   op->kind != PAXOS_DDL_RAISE && !paxos_ddl_leaves_writers_alone(op) &&
 		   (op->kind != PAXOS_DDL_ALTER_OBJECT || (op->flags & PAXOS_DDL_VALUES) != 0);
 }
 

@@ -21,6 +21,7 @@
 
 #include "base/error.h"
 #include "base/invalidation.h"
+#include "base/pending_index.h"
 #include "command/nesting.h"
 #include "tables/parsed_text.h"
 
@@ -83,9 +84,10 @@ of_constraints_and_indexes(Relation rel)
 
 		if (!HeapTupleIsValid(index))
 			continue;
-		arguments = list_concat(
-			arguments, paxos_nesting_index_arguments(tree_of(index, Anum_pg_index_indexprs),
-													 tree_of(index, Anum_pg_index_indpred)));
+		if (!paxos_index_is_pending(lfirst_oid(lc)))
+			arguments = list_concat(
+				arguments, paxos_nesting_index_arguments(tree_of(index, Anum_pg_index_indexprs),
+														 tree_of(index, Anum_pg_index_indpred)));
 		ReleaseSysCache(index);
 	}
 	return arguments;

@@ -1,7 +1,7 @@
 /*
  * sessions.c
  *	  Sessions and a lock in a world of its own: the decisions of px_keeper.h against clocks that
- *	  run at different speeds, pauses, cuts, restarts, learners that hang and hours without a
+ *	  run at different speeds, pauses, cuts, restarts, learners that hang or are busy, and hours without a
  *	  majority.
  *
  * What the rest of the simulator proves is taken for granted here: there is one log, every node
@@ -14,6 +14,7 @@
  *	- is the lock given on before its delay is over, counted from the end of the session that held it.
  * And what must not merely be safe:
  *	- a session whose client calls all the time, on whichever node answers, is never ended;
+ *	- a node whose learner is merely busy goes on vouching for its sessions;
  *	- when everything is whole again, but for a node that is lost, the sessions of clients that have gone
  *	  end within three times their time to live.
  *
@@ -119,6 +120,11 @@ typedef struct Node
 	Phase phase;
 	int command, last; /* the commands it waits for */
 	px_usec sent, due;
+	/* while its learner is busy (keeper/renew_ahead.c) */
+	px_usec busy_from, busy_until;
+	int ahead; /* the beat that it looks for in the log; -1: none */
+	px_usec ahead_sent;
+	bool owed[SESSIONS]; /* it had half of T left when that began */
 } Node;
 
 typedef enum Ask
@@ -166,7 +172,8 @@ typedef struct World
 {
 	uint64_t random;
 	px_usec now, ttl, delay, no_majority_until;
-	bool whole; /* no more faults */
+	bool whole;     /* no more faults */
+	bool gets_busy; /* learners do, instead of hanging, and also after a cut */
 	int nodes, n_ids;
 	Node node[NODES + 1];
 	Client client[CLIENTS];
@@ -555,6 +562,52 @@ end_delay(World *w, int n)
 		node->freeing = send(w, n, FREE, lost);
 }
 
+/* Does a command that the node has not applied, and that comes before that place in the log, name the session? */
+static bool
+named_before(const World *w, int n, int session, int place)
+{
+	for (int at = w->node[n].seen.at; at < place; at++)
+	{
+		const Command *c = &w->command[w->log[at]];
+
+		if ((c->kind == END || c->kind == TAKE) && c->session == session)
+			return true;
+	}
+	return false;
+}
+
+static void
+renew_ahead(World *w, int n)
+{
+	Node *node = &w->node[n];
+	px_usec now = node_clock(w, n);
+	const Command *beat = node->ahead >= 0 ? &w->command[node->ahead] : NULL;
+
+	if (w->now < node->busy_from || w->now >= node->busy_until)
+	{
+		node->ahead = -1;
+		return;
+	}
+	for (int s = 0; s < node->seen.n_sessions; s++)
+	{
+		const Row *row = &node->seen.session[s];
+
+		if (!node->keeps[s] || row->ended || row->node != n)
+			continue;
+		if (beat != NULL && beat->at >= 0 && !named_before(w, n, s, beat->at))
+			px_kept_proved(&node->kept[s], row->kept, node->ahead_sent,
+						   px_served_at(&node->served, now));
+		if (node->owed[s] && !node->kept[s].struck && !named_before(w, n, s, w->n_log) &&
+			px_kept_left(&node->kept[s], now) == 0)
+			wrong(w, "a node cannot vouch for a session because its learner is busy");
+	}
+	if (beat == NULL || (beat->over && now >= node->ahead_sent + px_beat_interval(w->ttl)))
+	{
+		node->ahead_sent = now;
+		node->ahead = send(w, n, BEAT, 0);
+	}
+}
+
 static void
 keeper(World *w, int n)
 {
@@ -857,8 +910,21 @@ restart(World *w, int n)
 	node->life = old.life + 1;
 	node->seen = old.seen;
 	node->cut_until = old.cut_until;
-	node->lost = node->freeing = -1;
+	node->lost = node->freeing = node->ahead = -1;
 	SAY("node %d is back", n);
+}
+
+static void
+make_busy(World *w, int n, px_usec from, px_usec until)
+{
+	Node *node = &w->node[n];
+
+	node->busy_from = from;
+	node->busy_until = node->hung_until = until;
+	for (int s = 0; s < SESSIONS; s++)
+		node->owed[s] = from == w->now && node->keeps[s] &&
+						px_kept_left(&node->kept[s], node_clock(w, n)) > w->ttl / 2;
+	SAY("the learner of node %d is busy from %.3f on", n, (double) from / 1e6);
 }
 
 /* One node at a time is in trouble, so that a client always finds another; or nobody decides. */
@@ -888,10 +954,14 @@ trouble(World *w)
 		case 1:
 			w->node[n].cut_until = until;
 			SAY("node %d is cut off", n);
+			if (w->gets_busy)
+				make_busy(w, n, until, until + w->ttl);
 			break;
 		case 2:
 			w->node[n].hung_until = until;
 			SAY("the learner of node %d hangs", n);
+			if (w->gets_busy)
+				make_busy(w, n, w->now, until);
 			break;
 		case 3:
 			w->node[n].up = false;
@@ -926,6 +996,7 @@ step(World *w)
 			continue;
 		learn(w, n);
 		keeper(w, n);
+		renew_ahead(w, n);
 	}
 	for (int i = 0; i < CALLS; i++)
 	{
@@ -950,11 +1021,12 @@ run(World *w, uint64_t seed)
 	w->nodes = one_in(w, 3) ? 5 : 3;
 	w->delay = seed % 2 == 0 ? 0 : w->ttl / 2 * (seed / 2 % 4 + 1);
 	w->truth.delays = w->delay > 0;
+	w->gets_busy = seed % 3 == 0;
 	for (int n = 1; n <= w->nodes; n++)
 	{
 		w->node[n].up = true;
 		w->node[n].life = 1;
-		w->node[n].lost = w->node[n].freeing = -1;
+		w->node[n].lost = w->node[n].freeing = w->node[n].ahead = -1;
 		w->node[n].seen.delays = w->delay > 0;
 		w->node[n].rate = 0.92 + (double) below(w, 160) / 1000;
 	}
@@ -974,7 +1046,7 @@ run(World *w, uint64_t seed)
 	/* Everything is whole, and all clients go. */
 	for (int n = 1; n <= w->nodes; n++)
 		w->node[n].paused_until = w->node[n].cut_until = w->node[n].hung_until =
-			w->node[n].down_until = 0;
+			w->node[n].busy_until = w->node[n].down_until = 0;
 	w->no_majority_until = 0;
 	w->whole = true;
 	/* But one node may be lost for good: others end its sessions. */

@@ -40,7 +40,7 @@ is($c->same_everywhere("SELECT count(*) FROM pg_constraint WHERE conname = 'book
 
 # ---- an index of a large table ----
 $n[0]->sql("INSERT INTO book (title) SELECT repeat('x', 1000) FROM generate_series(1, 9000)");
-like($n[0]->try('CREATE INDEX CONCURRENTLY book_title ON book (title)')->{err}, qr/NOTICE:.*"book" has \d+ MB: writes wait on all nodes/, 'CONCURRENTLY: who has to wait is told so');
+like($n[0]->try('CREATE INDEX book_title ON book (title)')->{err}, qr/NOTICE:.*"book" has \d+ MB: writes wait on all nodes/, 'who has to wait is told so');
 is($c->same_everywhere("SELECT count(*) FROM pg_indexes WHERE indexname = 'book_title'", 'the index'), 1, 'there');
 
 # ---- setval() raises on all nodes, wherever it is said; no number is given twice ----

@@ -25,7 +25,8 @@ decide peers => qw(
   accept accept_slots await_transactions caught_up check_extensions check_function check_roles check_statement compare_digests lock_table unlock_tables
   configure create_extension deliver_messages fetch form_begin form_contents form_identity form_lock form_probe form_reach
   form_record form_unlock forward forward_batches greet hand_over introduce is_instance join_record pre_vote
-  prepare readmit sequence_next snapshot_objects snapshot_open snapshot_parts snapshot_read transfer try_statement verified);
+  prepare readmit sequence_next snapshot_objects snapshot_open snapshot_parts snapshot_read transfer try_statement verified
+  await_lockers build_index verify_prepare verify_read);
 
 # Anybody may call these, but with these arguments they need a privilege on something else.
 my %guarded = (

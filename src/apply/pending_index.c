@@ -1,0 +1,497 @@
+/*
+ * pending_index.c
+ *	  Pending indexes (base/pending_index.c) in the learner: they are maintained, but decide nothing.
+ *
+ * A row may not fit a pending index: it is a duplicate, is too large, or makes an expression fail.  Other nodes may
+ * not have the index, and store the row.  So it is the index that gives way.  The error is no result of the command,
+ * the index is given up, and the slot is retried.  A complete pending index therefore proves that the table's rows
+ * allow it, and CREATE INDEX can adopt it at its slot with the same result as if it had built it there.
+ *
+ * An index that nobody needs is dropped in the steps of PostgreSQL's DROP INDEX CONCURRENTLY: it becomes invalid,
+ * then dead, and is then deleted.  Between two steps all transactions that had the table locked must have ended.  The
+ * learner does not wait for them, but looks again later.
+ *
+ * State: the index that has failed, and whom each step waits for.  After a crash the waits begin again.
+ */
+#include "postgres.h"
+
+#include "access/genam.h"
+#include "access/htup_details.h"
+#include "access/sysattr.h"
+#include "access/table.h"
+#include "access/xact.h"
+#include "catalog/dependency.h"
+#include "catalog/index.h"
+#include "catalog/pg_class.h"
+#include "catalog/pg_depend.h"
+#include "commands/comment.h"
+#include "commands/tablecmds.h"
+#include "executor/executor.h"
+#include "miscadmin.h"
+#include "storage/lmgr.h"
+#include "storage/proc.h"
+#include "utils/fmgroids.h"
+#include "utils/lsyscache.h"
+#include "utils/memutils.h"
+#include "utils/rel.h"
+#include "utils/snapmgr.h"
+#include "utils/syscache.h"
+
+#include "acceptor/log.h"
+#include "apply/ddl_locks.h"
+#include "apply/pending_index.h"
+#include "base/pending_index.h"
+#include "base/shmem.h"
+#include "base/stand_aside.h"
+#include "command/ddl_option.h"
+#include "session/yield.h"
+#include "tables/table.h"
+
+#define LOOK_US UINT64CONST(100000)
+#define LOCK_TIMEOUT_MS 100
+
+/* The origin may end its builders before other nodes know that its command is chosen. */
+#define LISTEN_US UINT64CONST(500000)
+
+/* The transactions that had the table locked when the last step was committed. */
+typedef struct Wait
+{
+	Oid index;
+	int n_lockers;
+	VirtualTransactionId *lockers;
+	px_usec
+		listen_until; /* for the first step: the command that adopts the index may be on its way */
+	px_slot slot;     /* what was chosen by then */
+} Wait;
+
+/* The index into which a row is being inserted.  An error leaves it set. */
+static Oid inserting_into = InvalidOid;
+
+static MemoryContext waits_cxt = NULL;
+static List *waits = NIL;
+static bool look_again = false;
+
+typedef struct IndexState
+{
+	bool live;
+	bool ready;
+	bool valid;
+} IndexState;
+
+/* All false if it is gone. */
+static IndexState
+state_of(Oid index)
+{
+	HeapTuple tuple = SearchSysCache1(INDEXRELID, ObjectIdGetDatum(index));
+	IndexState state = {0};
+	Form_pg_index form;
+
+	if (!HeapTupleIsValid(tuple))
+		return state;
+	form = (Form_pg_index) GETSTRUCT(tuple);
+	state = (IndexState){form->indislive, form->indisready, form->indisvalid};
+	ReleaseSysCache(tuple);
+	return state;
+}
+
+static void
+delete_index(Oid index, int flags)
+{
+	ObjectAddress object;
+
+	ObjectAddressSet(object, RelationRelationId, index);
+	performDeletion(&object, DROP_RESTRICT, PERFORM_DELETION_INTERNAL | flags);
+	CommandCounterIncrement();
+}
+
+/* Locks the table as the learner does.  Returns false if the index is gone, or no longer pending. */
+static bool
+lock_pending(Oid index, LOCKMODE mode)
+{
+	Oid table = IndexGetRelation(index, true);
+
+	return OidIsValid(table) && paxos_lock_for_apply(table, mode) &&
+		   paxos_lock_for_apply(index, mode) && paxos_index_is_pending(index);
+}
+
+/* ------------------------------------------------------------------
+ * Rows
+ * ------------------------------------------------------------------
+ */
+
+void
+paxos_pending_set_apart(PaxosApplyTable *t)
+{
+	ResultRelInfo *all = t->result;
+	int n = 0;
+
+	for (int i = 0; i < all->ri_NumIndices; i++)
+	{
+		Relation index = all->ri_IndexRelationDescs[i];
+		IndexInfo *info = all->ri_IndexRelationInfo[i];
+		ResultRelInfo *to = all;
+		int at = 0;
+
+		if (paxos_index_is_pending(RelationGetRelid(index)))
+		{
+			to = memcpy(palloc(sizeof(*all)), all, sizeof(*all));
+			to->ri_NumIndices = 1;
+			to->ri_IndexRelationDescs = palloc(sizeof(Relation));
+			to->ri_IndexRelationInfo = palloc(sizeof(IndexInfo *));
+			t->pending = lappend(t->pending, to);
+		}
+		else
+			at = n++;
+		to->ri_IndexRelationDescs[at] = index;
+		to->ri_IndexRelationInfo[at] = info;
+	}
+	all->ri_NumIndices = n;
+}
+
+void
+paxos_pending_close(PaxosApplyTable *t)
+{
+	ListCell *lc;
+
+	foreach (lc, t->pending)
+		ExecCloseIndices(lfirst(lc));
+}
+
+void
+paxos_pending_insert(PaxosApply *apply, PaxosApplyTable *t, TupleTableSlot *row, bool update,
+					 PaxosUpdateIndexes which)
+{
+	ListCell *lc;
+
+	foreach (lc, t->pending)
+	{
+		ResultRelInfo *one = lfirst(lc);
+
+		inserting_into = RelationGetRelid(one->ri_IndexRelationDescs[0]);
+		(void) PaxosInsertIndexTuples(one, row, apply->estate, update, false, which);
+		inserting_into = InvalidOid;
+	}
+}
+
+bool
+paxos_pending_failed(void)
+{
+	return OidIsValid(inserting_into);
+}
+
+Bitmapset *
+paxos_key_columns_without_pending(Relation rel)
+{
+	Bitmapset *columns = NULL;
+	ListCell *lc;
+
+	foreach (lc, RelationGetIndexList(rel))
+	{
+		Relation index = index_open(lfirst_oid(lc), AccessShareLock);
+		bool is_key = index->rd_index->indisunique &&
+					  heap_attisnull(index->rd_indextuple, Anum_pg_index_indexprs, NULL) &&
+					  heap_attisnull(index->rd_indextuple, Anum_pg_index_indpred, NULL) &&
+					  !paxos_index_is_pending(lfirst_oid(lc));
+
+		for (int i = 0; is_key && i < IndexRelationGetNumberOfKeyAttributes(index); i++)
+			columns = bms_add_member(columns, index->rd_index->indkey.values[i] -
+												  FirstLowInvalidHeapAttributeNumber);
+		index_close(index, AccessShareLock);
+	}
+	return columns;
+}
+
+/* ------------------------------------------------------------------
+ * DDL
+ * ------------------------------------------------------------------
+ */
+
+/* Does it use a type, function or the like that is not built in? */
+static bool
+uses_objects(Oid index)
+{
+	Relation depend = table_open(DependRelationId, AccessShareLock);
+	ScanKeyData key[2];
+	SysScanDesc scan;
+	HeapTuple tuple;
+	bool uses = false;
+
+	ScanKeyInit(&key[0], Anum_pg_depend_classid, BTEqualStrategyNumber, F_OIDEQ,
+				ObjectIdGetDatum(RelationRelationId));
+	ScanKeyInit(&key[1], Anum_pg_depend_objid, BTEqualStrategyNumber, F_OIDEQ,
+				ObjectIdGetDatum(index));
+	scan = systable_beginscan(depend, DependDependerIndexId, true, NULL, 2, key);
+	while (!uses && HeapTupleIsValid(tuple = systable_getnext(scan)))
+		uses = ((Form_pg_depend) GETSTRUCT(tuple))->deptype == DEPENDENCY_NORMAL;
+	systable_endscan(scan);
+	table_close(depend, AccessShareLock);
+	return uses;
+}
+
+/*
+ * A command with a weaker lock neither rebuilds an index nor drops what it depends on.  But it could take one for a
+ * foreign key or a partitioned index.
+ */
+static bool
+is_in_the_way(const PaxosDdlOp *op, Oid index)
+{
+	int64 table_id = paxos_table_id(IndexGetRelation(index, true));
+
+	if ((op->kind == PAXOS_DDL_DROP_OBJECT || op->kind == PAXOS_DDL_DROP_TABLE ||
+		 op->kind == PAXOS_DDL_ALTER_OBJECT) &&
+		uses_objects(index))
+		return true;
+	for (int i = 0; table_id != 0 && i < op->n_tables; i++)
+	{
+		LOCKMODE mode = op->table_ids[i] == table_id ? paxos_ddl_lock_mode(op, i) : NoLock;
+
+		if (mode == AccessExclusiveLock ||
+			(mode >= ShareLock && op->kind != PAXOS_DDL_CREATE_INDEX &&
+			 ((op->flags & PAXOS_DDL_TREE) != 0 || state_of(index).valid)))
+			return true;
+	}
+	return false;
+}
+
+void
+paxos_pending_make_way(const PaxosDdlOp *op)
+{
+	ListCell *lc;
+
+	foreach (lc, paxos_pending_indexes())
+	{
+		if (is_in_the_way(op, lfirst_oid(lc)) && lock_pending(lfirst_oid(lc), AccessExclusiveLock))
+			delete_index(lfirst_oid(lc), 0);
+	}
+}
+
+void
+paxos_pending_free_name(const char *name, Oid nsp)
+{
+	Oid index = get_relname_relid(name, nsp);
+
+	if (paxos_index_is_pending(index) && lock_pending(index, ShareUpdateExclusiveLock))
+		paxos_pending_abandon(index);
+}
+
+bool
+paxos_pending_adopt(const PaxosDdlOp *op, Oid table, const char *name)
+{
+	const char *built_as = paxos_ddl_option(op, PAXOS_OPTION_BUILT_AS);
+	Oid index;
+
+	if (built_as == NULL)
+		return false;
+	index = get_relname_relid(built_as, get_rel_namespace(table));
+	if (!OidIsValid(index) || IndexGetRelation(index, true) != table ||
+		!lock_pending(index, ShareUpdateExclusiveLock) || !state_of(index).ready)
+	{
+		ereport(LOG,
+				(errmsg("paxos learner: index \"%s\" was not built in advance on this node", name),
+				 errdetail("The node applies no further log entries until it has built it.")));
+		return false;
+	}
+	paxos_pending_unmark(index);
+	RenameRelationInternal(index, name, true, true);
+	CommandCounterIncrement();
+	paxos_index_set_valid(index, true);
+	return true;
+}
+
+bool
+paxos_pending_retire(const PaxosDdlOp *op, Oid table, Oid index)
+{
+	if ((op->flags & PAXOS_DDL_BESIDE) == 0)
+		return false;
+	if (!paxos_pending_supported())
+	{
+		(void) paxos_lock_for_apply(table, AccessExclusiveLock);
+		return false;
+	}
+	(void) paxos_lock_for_apply(index, ShareUpdateExclusiveLock);
+	DeleteComments(index, RelationRelationId, 0);
+	paxos_pending_mark(index);
+	paxos_pending_abandon(index);
+	paxos_index_set_valid(index, false);
+	return true;
+}
+
+/* ------------------------------------------------------------------
+ * Between slots
+ * ------------------------------------------------------------------
+ */
+
+/*
+ * An index that is being built has never been read, so it is enough to stop maintaining it, which cancels only its
+ * builder.  Any other may still have readers, who must not miss a row.
+ */
+static void
+give_up(Oid index)
+{
+	if (!lock_pending(index, ShareUpdateExclusiveLock))
+		return;
+	if (!paxos_pending_was_usable(index))
+	{
+		paxos_pending_abandon(index);
+		paxos_index_clear_ready(index);
+	}
+	else if (lock_pending(index, AccessExclusiveLock))
+		delete_index(index, 0);
+}
+
+static Wait *
+find_wait(Oid index)
+{
+	ListCell *lc;
+
+	foreach (lc, waits)
+	{
+		if (((Wait *) lfirst(lc))->index == index)
+			return lfirst(lc);
+	}
+	return NULL;
+}
+
+/* Call it after the commit of a step. */
+static void
+begin_wait(Oid index, Oid table)
+{
+	Wait *wait = find_wait(index);
+	VirtualTransactionId *lockers;
+	MemoryContext caller;
+	LOCKTAG tag;
+	int n;
+
+	SET_LOCKTAG_RELATION(tag, MyDatabaseId, table);
+	lockers = GetLockConflicts(&tag, AccessExclusiveLock, &n);
+	if (waits_cxt == NULL)
+		waits_cxt =
+			AllocSetContextCreate(TopMemoryContext, "paxos pending indexes", ALLOCSET_SMALL_SIZES);
+	caller = MemoryContextSwitchTo(waits_cxt);
+	if (wait == NULL)
+	{
+		wait = palloc(sizeof(Wait));
+		*wait = (Wait){.index = index, .listen_until = paxos_now_us() + LISTEN_US};
+		waits = lappend(waits, wait);
+	}
+	wait->lockers = memcpy(palloc(sizeof(*lockers) * n), lockers, sizeof(*lockers) * n);
+	wait->n_lockers = n;
+	MemoryContextSwitchTo(caller);
+}
+
+static bool
+wait_is_over(Wait *wait)
+{
+	if (paxos_now_us() < wait->listen_until)
+		return false;
+	if (wait->slot == 0)
+		wait->slot = paxos_acceptor_look().chosen;
+	if (paxos_shared->applied < wait->slot)
+		return false;
+	while (wait->n_lockers > 0 && VirtualXactLock(wait->lockers[wait->n_lockers - 1], false))
+		wait->n_lockers--;
+	return wait->n_lockers == 0;
+}
+
+/* Returns true if a wait has to follow.  It does nothing if it would have to wait for a lock. */
+static bool
+take_step(Oid index, Oid table)
+{
+	Wait *wait = find_wait(index);
+
+	if ((wait != NULL && !wait_is_over(wait)) || paxos_pending_has_builder(index) ||
+		!ConditionalLockRelationOid(table, ShareUpdateExclusiveLock) ||
+		!ConditionalLockRelationOid(index, ShareUpdateExclusiveLock) ||
+		!paxos_index_is_pending(index))
+		return false;
+	if (state_of(index).valid)
+	{
+		paxos_pending_abandon(index);
+		paxos_index_set_valid(index, false);
+	}
+	else if (wait == NULL)
+		return true; /* it may have been valid a moment ago */
+	else if (state_of(index).live)
+		index_concurrently_set_dead(table, index);
+	else
+	{
+		if (ConditionalLockRelationOid(index, AccessExclusiveLock))
+			delete_index(index, PERFORM_DELETION_CONCURRENT_LOCK);
+		return false;
+	}
+	return true;
+}
+
+static void
+begin(void)
+{
+	StartTransactionCommand();
+	PushActiveSnapshot(GetTransactionSnapshot());
+	paxos_applying = true;
+	LockTimeout = LOCK_TIMEOUT_MS;
+}
+
+static void
+commit(void)
+{
+	PopActiveSnapshot();
+	CommitTransactionCommand();
+	paxos_applying = false;
+	LockTimeout = 0;
+}
+
+void
+paxos_pending_clean_up(void)
+{
+	static px_usec looked_at = 0;
+	px_usec now = paxos_now_us();
+	List *indexes;
+	Oid index = inserting_into;
+	Oid table = InvalidOid;
+	bool stepped = false;
+	ListCell *lc;
+
+	if (paxos_pending_failed())
+	{
+		inserting_into = InvalidOid;
+		begin();
+		give_up(index);
+		commit();
+	}
+	if (now < looked_at + LOOK_US)
+	{
+		look_again = true;
+		return;
+	}
+	looked_at = now;
+
+	begin();
+	indexes = paxos_pending_indexes();
+	look_again = indexes != NIL;
+	foreach (lc, indexes)
+	{
+		index = lfirst_oid(lc);
+		table = IndexGetRelation(index, true);
+		stepped = OidIsValid(table) && take_step(index, table);
+		if (stepped)
+			break;
+	}
+	commit();
+	if (stepped)
+	{
+		begin();
+		begin_wait(index, table);
+		commit();
+	}
+	else if (!look_again && waits != NIL)
+	{
+		waits = NIL;
+		MemoryContextReset(waits_cxt);
+	}
+}
+
+bool
+paxos_pending_exist(void)
+{
+	return look_again;
+}

@@ -1,0 +1,24 @@
+/*
+ * ddl_option.h
+ *	  Options of a DDL command that say what was done before its slot (command/ddl_option.c).
+ */
+#ifndef PAXOS_COMMAND_DDL_OPTION_H
+#define PAXOS_COMMAND_DDL_OPTION_H
+
+#include "command/command.h"
+
+/* CREATE INDEX: the name of a pending index that nodes may have built (base/pending_index.c). */
+#define PAXOS_OPTION_BUILT_AS "built as"
+
+/* VALIDATE CONSTRAINT: the origin has checked the rows (ddl/validate.c). */
+#define PAXOS_OPTION_VALIDATED "validated"
+
+extern void paxos_ddl_add_option(PaxosDdlOp *op, const char *name, const char *value);
+
+/* Its value; NULL if the command does not have it. */
+extern const char *paxos_ddl_option(const PaxosDdlOp *op, const char *name);
+
+/* Is it one of the two commands that cannot make the rows of a concurrent transaction invalid? */
+extern bool paxos_ddl_leaves_writers_alone(const PaxosDdlOp *op);
+
+#endif /* PAXOS_COMMAND_DDL_OPTION_H */
