@@ -85,8 +85,6 @@ DROP INDEX CONCURRENTLY later;
 CREATE INDEX bad ON by_default (id) TABLESPACE pg_default;
 DROP INDEX by_default_pkey;
 DROP INDEX by_default_id_expr_idx, by_default_id_expr_idx1;
-DROP INDEX by_default_id_expr_idx;
-DROP INDEX IF EXISTS by_default_id_expr_idx1;
 DROP INDEX IF EXISTS by_default_id_expr_idx1;
 \d by_default
 -- an index that the rows do not allow, decided at its slot
@@ -98,12 +96,12 @@ CREATE INDEX ON twins ((1 / v));
 \d twins
 SELECT applied FROM paxos_upsert('twins', '{"id": 3, "v": 0}');
 
--- without a primary key rows are added only
+-- without a primary key
 CREATE TABLE keyless (id int) USING paxos;
 INSERT INTO keyless VALUES (1), (1);
 INSERT INTO keyless SELECT 2;
-UPDATE keyless SET id = 2;
-DELETE FROM keyless;
+UPDATE keyless SET id = id + 1;
+DELETE FROM keyless WHERE id = 3;
 SELECT id FROM keyless FOR UPDATE;
 SELECT paxos_insert_if_not_exists('keyless', '{"id": 3}');
 SELECT id FROM keyless ORDER BY id;
@@ -124,7 +122,6 @@ DROP TABLE keyless;
 -- what a definition may not have
 CREATE TEMP TABLE bad (id int PRIMARY KEY) USING paxos;
 CREATE TABLE pg_temp.bad (id int PRIMARY KEY) USING paxos;
-CREATE UNLOGGED TABLE bad (id int PRIMARY KEY) USING paxos;
 CREATE TABLE bad (id int PRIMARY KEY DEFERRABLE) USING paxos;
 CREATE TABLE bad (id text PRIMARY KEY REFERENCES paxos.kv) USING paxos;
 CREATE TABLE bad (id int PRIMARY KEY, FOREIGN KEY (id) REFERENCES paxos.tables) USING paxos;
@@ -132,8 +129,6 @@ CREATE TABLE alike (LIKE twins INCLUDING ALL) USING paxos;
 DROP TABLE alike;
 CREATE TABLE bad (x int) INHERITS (twins) USING paxos;
 CREATE TABLE bad (id int PRIMARY KEY) USING paxos TABLESPACE pg_default;
-CREATE TABLE bad (id int PRIMARY KEY, at timestamptz CHECK (at < now())) USING paxos;
-CREATE TABLE bad (id int PRIMARY KEY, at date CHECK (at < current_date)) USING paxos;
 CREATE COLLATION own_c (provider = libc, locale = 'C');
 CREATE TABLE bad (id int PRIMARY KEY, t text COLLATE own_c) USING paxos;
 CREATE TABLE bad (id int PRIMARY KEY, t text, CHECK (t < 'a' COLLATE own_c)) USING paxos;

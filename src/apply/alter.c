@@ -54,9 +54,11 @@
 #include "apply/foreign_key.h"
 #include "apply/names.h"
 #include "apply/ordered_sequence.h"
+#include "apply/origin_only.h"
 #include "apply/sequence.h"
 #include "apply/statement.h"
 #include "apply/validate.h"
+#include "apply/trigger.h"
 #include "base/compat.h"
 #include "base/error.h"
 #include "command/command.h"
@@ -720,6 +722,16 @@ refuse_if_filled(Oid table)
  * ------------------------------------------------------------------
  */
 
+/* Returns false if nothing is left of the statement. */
+static bool
+skip_origin_only(Node *stmt, Oid table)
+{
+	if (!IsA(stmt, AlterTableStmt))
+		return true;
+	paxos_origin_only_validate((AlterTableStmt *) stmt, table);
+	return ((AlterTableStmt *) stmt)->cmds != NIL;
+}
+
 /*
  * Privileges on consensus tables are changed by the log alone, so that every node finds
  * here what an earlier slot has taken from who grants by a grant option; if it were
@@ -739,9 +751,12 @@ run_one(const PaxosDdlOp *op, Node *stmt, Oid table)
 {
 	MemoryContext caller = CurrentMemoryContext;
 	bool may_lack_option = needs_grant_option(op, stmt, table);
+	bool clones = paxos_has_cloned_triggers(table);
 	Oid user;
 	int security;
 
+	if (!skip_origin_only(stmt, table))
+		return;
 	GetUserIdAndSecContext(&user, &security);
 	if ((op->flags & PAXOS_DDL_AS_OWNER) != 0)
 		SetUserIdAndSecContext(paxos_ddl_role_here(op->owner), security |
@@ -757,6 +772,9 @@ run_one(const PaxosDdlOp *op, Node *stmt, Oid table)
 
 		/* Only what is replicated can depend on a consensus table (hooks/guard.c). */
 		if (geterrcode() == ERRCODE_DEPENDENT_OBJECTS_STILL_EXIST)
+			(void) paxos_err_decided();
+		/* A partition has a trigger with the name of a clone.  The copies of a trial have no triggers. */
+		if (clones && geterrcode() == ERRCODE_DUPLICATE_OBJECT)
 			(void) paxos_err_decided();
 		if (may_lack_option && geterrcode() == ERRCODE_INSUFFICIENT_PRIVILEGE)
 		{

@@ -105,6 +105,7 @@ typedef struct PaxosRelInfo
 	bool recorded;                 /* its changes are (replicated/change.h) */
 } PaxosRelInfo;
 
+struct PaxosFinder;
 struct PaxosNewRows;
 
 /* Relations open over one transaction. */
@@ -128,6 +129,7 @@ typedef struct PaxosApplyTable
 	struct PaxosNewRows *new_rows; /* that wait to be stored (apply/new_rows.c) */
 	bool replaces;                 /* the row that is inserted is the second half of an update */
 	PaxosFollower *follower;       /* NULL: no column draws from a sequence */
+	struct PaxosFinder *finder; /* without a primary key: the rows of the set (apply/find_rows.c) */
 } PaxosApplyTable;
 
 /* Open, with this lock at least.  NULL: the replicated catalogue has no such table. */

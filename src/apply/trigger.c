@@ -6,6 +6,7 @@
  */
 #include "postgres.h"
 
+#include "access/table.h"
 #include "access/xact.h"
 #include "catalog/dependency.h"
 #include "catalog/objectaddress.h"
@@ -20,6 +21,7 @@
 #include "utils/inval.h"
 #include "utils/lsyscache.h"
 #include "utils/regproc.h"
+#include "utils/rel.h"
 
 #include "apply/binding.h"
 #include "apply/statement.h"
@@ -43,6 +45,34 @@ paxos_user_trigger(Oid table, const char *name)
 	return OidIsValid(trigger) && !paxos_trigger_form(trigger)->tgisinternal ? trigger : InvalidOid;
 }
 
+bool
+paxos_has_cloned_triggers(Oid table)
+{
+	Relation rel = table_open(table, AccessShareLock);
+	bool has = rel->rd_rel->relkind == RELKIND_PARTITIONED_TABLE && rel->trigdesc != NULL;
+
+	table_close(rel, AccessShareLock);
+	return has;
+}
+
+void
+paxos_check_drop_trigger(Oid trigger, bool at_slot)
+{
+	Form_pg_trigger form = paxos_trigger_form(trigger);
+	const char *name = NameStr(form->tgname);
+	const char *parent;
+
+	if (!OidIsValid(form->tgparentid))
+		return;
+	parent = get_rel_name(paxos_trigger_form(form->tgparentid)->tgrelid);
+	ereport(ERROR,
+			(errcode(ERRCODE_DEPENDENT_OBJECTS_STILL_EXIST),
+			 errmsg("cannot drop trigger %s on table %s because trigger %s on table %s requires it",
+					name, get_rel_name(form->tgrelid), name, parent),
+			 errhint("You can drop trigger %s on table %s instead.", name, parent),
+			 at_slot ? paxos_err_decided() : 0));
+}
+
 /* ------------------------------------------------------------------
  * At its slot
  * ------------------------------------------------------------------
@@ -51,11 +81,22 @@ paxos_user_trigger(Oid table, const char *name)
 static Oid
 lock_table_of(const PaxosDdlOp *op, LOCKMODE mode, const char *name)
 {
-	Oid table = op->n_tables == 1 ? paxos_ddl_lock_table(op->table_ids[0], mode) : InvalidOid;
+	Oid table = op->n_tables >= 1 ? paxos_ddl_lock_table(op->table_ids[0], mode) : InvalidOid;
 
 	if (!OidIsValid(table))
 		ereport(ERROR, (errcode(ERRCODE_UNDEFINED_TABLE),
 						errmsg("relation \"%s\" does not exist", name), paxos_err_decided()));
+
+	/* A command about a partitioned table lists all partitions, so that their write sets conflict with it. */
+	for (int i = 0; op->altered != NULL && i < op->n_tables; i++)
+	{
+		if (!OidIsValid(paxos_ddl_lock_table(op->table_ids[i], mode)) ||
+			paxos_table_altered(op->table_ids[i]) != op->altered[i])
+			ereport(ERROR,
+					(errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
+					 errmsg("the table was altered concurrently"),
+					 errhint("The statement might succeed if retried."), paxos_err_decided()));
+	}
 	return table;
 }
 
@@ -163,6 +204,7 @@ paxos_ddl_apply_drop_trigger(const PaxosDdlOp *op)
 							   get_rel_name(table)),
 						paxos_err_decided()));
 	}
+	paxos_check_drop_trigger(trigger, true);
 	ObjectAddressSet(object, TriggerRelationId, trigger);
 	performDeletion(&object, DROP_RESTRICT, PERFORM_DELETION_QUIETLY);
 	CommandCounterIncrement();

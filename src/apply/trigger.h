@@ -12,4 +12,10 @@ extern Oid paxos_user_trigger(Oid table, const char *name);
 extern void paxos_ddl_apply_create_trigger(const PaxosDdlOp *op);
 extern void paxos_ddl_apply_drop_trigger(const PaxosDdlOp *op);
 
+/* Is it a partitioned table with triggers?  PostgreSQL clones the row triggers to its partitions. */
+extern bool paxos_has_cloned_triggers(Oid table);
+
+/* 2BP01 if the trigger is such a clone. */
+extern void paxos_check_drop_trigger(Oid trigger, bool at_slot);
+
 #endif /* PAXOS_APPLY_TRIGGER_H */

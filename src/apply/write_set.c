@@ -64,6 +64,7 @@
 #include "utils/rel.h"
 
 #include "apply/column.h"
+#include "apply/find_rows.h"
 #include "apply/new_rows.h"
 #include "apply/open_table.h"
 #include "apply/row.h"
@@ -289,6 +290,8 @@ add_new_row(Work *w, PaxosApplyTable *t, const PaxosSetRow *row)
 static bool
 find_row(PaxosApplyTable *t, const PaxosSetRow *row)
 {
+	if (t->pk == NULL)
+		return row->n_key > 0 && paxos_find_take(t, row);
 	return row->n_key > 0 && paxos_apply_find(t, row->n_key, row->key, true);
 }
 
@@ -298,6 +301,23 @@ store_row(Work *w, PaxosApplyTable *t, const PaxosSetRow *row, bool update)
 	fill(t, update ? t->fresh : t->proposed, row);
 	paxos_apply_store(w->apply, t, update);
 	CommandCounterIncrement();
+}
+
+/* In tables without a primary key, the old rows are found first. */
+static void
+want_rows(Work *w, const PaxosWriteSet *body)
+{
+	PaxosApplyTable **tables = open_tables(w->apply, body);
+
+	for (int i = 0; i < body->n_rows; i++)
+	{
+		PaxosApplyTable *t = tables[body->rows[i].table];
+
+		if (t->pk != NULL || body->rows[i].n_key == 0)
+			continue;
+		begin_row(w, t);
+		paxos_find_want(w->apply, t, &body->rows[i]);
+	}
 }
 
 /* Rows that were locked. */
@@ -353,12 +373,19 @@ begin_change(Work *w, PaxosApplyTable *t, const PaxosSetRow *row, bool found)
 	if (!found)
 		return INSERT_ROW;
 	fill(t, t->fresh, row);
-	if ((t->info->plain_keys && same_keys(t)) ||
-		paxos_keys_unchanged(t->info->keys, t->found, t->fresh))
+	if (t->pk == NULL && paxos_keys_unchanged(t->info->keys, t->found, t->fresh))
+	{
+		store_row(w, t, row, true); /* it could not be found again */
+		return NOTHING;
+	}
+	if (t->pk == NULL)
+		paxos_find_replaces(t);
+	else if ((t->info->plain_keys && same_keys(t)) ||
+			 paxos_keys_unchanged(t->info->keys, t->found, t->fresh))
 		return UPDATE_ROW;
 	if (t->follower != NULL)
 		paxos_follow_row(t->follower, t->found, t->fresh);
-	delete_row(w, t, PAXOS_FATE_SAME_KEY);
+	delete_row(w, t, t->pk != NULL ? PAXOS_FATE_SAME_KEY : PAXOS_FATE_DELETED);
 	return REPLACE_ROW;
 }
 
@@ -420,11 +447,13 @@ later_pass(Work *w, const PaxosWriteSet *body, Size *at, bool updates)
 
 		/* Met before: in another part, or under a key that is equal and written otherwise,
 		 * as 1.0 and 1.00. */
-		if (!updates && find_row(t, row))
+		if (!updates && t->pk != NULL && find_row(t, row))
 			continue;
 		t->replaces = action == REPLACE_ROW;
 		store_row(w, t, row, updates);
 		t->replaces = false;
+		if (t->pk == NULL && action == REPLACE_ROW)
+			paxos_find_replaced(t);
 	}
 }
 
@@ -450,6 +479,7 @@ link_rows(Work *w, const PaxosWriteSet *body, Size *at)
 
 typedef enum Pass
 {
+	WANTED,
 	LOCKS,
 	FIRST,
 	UPDATES,
@@ -481,7 +511,9 @@ pass_over(Work *w, const PaxosReplicated *r, px_node origin, const PaxosWriteSet
 			paxos_number_set(&part, r->applied);
 			body = &part;
 		}
-		if (pass == LOCKS)
+		if (pass == WANTED)
+			want_rows(w, body);
+		else if (pass == LOCKS)
 			lock_rows(w, body);
 		else if (pass == FIRST)
 			first_pass(w, body);
@@ -503,6 +535,27 @@ locks_rows(const PaxosWriteSet *set)
 			return true;
 	}
 	return false;
+}
+
+static void
+find_keyless_rows(Work *w, const PaxosReplicated *r, px_node origin, const PaxosWriteSet *set,
+				  PaxosApplyTable **tables)
+{
+	bool any = false;
+
+	for (int i = 0; i < set->n_tables; i++)
+		any |= tables[i] != NULL && tables[i]->pk == NULL &&
+			   (!tables[i]->all_new || (set->tables[i].hold & PAXOS_TABLE_LOCKED) != 0);
+	if (!any)
+		return;
+	pass_over(w, r, origin, set, WANTED);
+	for (int i = 0; i < set->n_tables; i++)
+	{
+		if (tables[i] == NULL)
+			continue;
+		become_owner(tables[i], w->save_context);
+		paxos_find_rest(tables[i]);
+	}
 }
 
 void
@@ -527,6 +580,7 @@ paxos_apply_set(PaxosApply *apply, const PaxosReplicated *r, px_node origin,
 			tables[i]->all_new =
 				(set->tables[i].hold & PAXOS_TABLE_NEW_ROWS) != 0 && !paxos_new_rows_failed();
 	}
+	find_keyless_rows(&w, r, origin, set, tables);
 	if (locks_rows(set))
 		pass_over(&w, r, origin, set, LOCKS);
 	pass_over(&w, r, origin, set, FIRST);
@@ -548,6 +602,7 @@ paxos_apply_set(PaxosApply *apply, const PaxosReplicated *r, px_node origin,
 		if (tables[i] == NULL)
 			continue;
 		paxos_new_rows_end(tables[i]);
+		paxos_find_end(tables[i]);
 		tables[i]->all_new = false;
 		ExecClearTuple(tables[i]->found);
 		ExecClearTuple(tables[i]->proposed);

@@ -379,6 +379,13 @@ paxos_have_free_procs(int n)
 	((void) reindex_relation((relid), (flags), &(ReindexParams){0}))
 #endif
 
+/* An expression over a table's row, with virtual generated columns replaced (rewrite/rewriteHandler.h). */
+#if PG_VERSION_NUM >= 180000
+#define PaxosExpandGenerated(expr, rel) expand_generated_columns_in_expr((expr), (rel), 1)
+#else
+#define PaxosExpandGenerated(expr, rel) (expr)
+#endif
+
 /* The collation "POSIX": 18 has it still, but not the name. */
 #ifndef POSIX_COLLATION_OID
 #define POSIX_COLLATION_OID 951

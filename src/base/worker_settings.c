@@ -167,6 +167,8 @@ static const Setting settings[] = {
 	/* what could make a small statement slow or strange */
 	{"ignore_system_indexes", NODES, "off"},
 	{"jit", NODES, "off"},
+	{"constraint_exclusion", NODES,
+	 "off"}, /* the planner would call functions of CHECK constraints */
 	{"plan_cache_mode", ASKED, "force_generic_plan"}, /* they have no plan worth a thought */
 	{"force_parallel_mode", WORKERS, "off"},
 	{"debug_parallel_query", WORKERS, "off"},
@@ -351,7 +353,6 @@ static const Setting settings[] = {
 	{"transaction_buffers", AS_IT_IS, "memory"},
 	{"work_mem", AS_IT_IS, "memory"},
 
-	{"constraint_exclusion", AS_IT_IS, "planner"},
 	{"cpu_index_tuple_cost", AS_IT_IS, "planner"},
 	{"cpu_operator_cost", AS_IT_IS, "planner"},
 	{"cpu_tuple_cost", AS_IT_IS, "planner"},

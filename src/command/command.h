@@ -329,7 +329,7 @@ typedef struct PaxosSetRow
 {
 	uint16 table; /* in 'tables' */
 	uint8 what;   /* PAXOS_ROW_... */
-	int n_key;    /* 0: its table has no primary key, and the row is new */
+	int n_key;    /* without a primary key: 0 if the row is new, else its identity before */
 	PaxosColumn *key;
 	int n_row; /* when it is present: every column, generated ones too */
 	PaxosColumn *row;

@@ -17,7 +17,7 @@
  *	(keyed/known.c)
  *	what belongs to a table's rows		the same, or the definition is refused
  *	(deparse/suspect.c)
- *	ALTER COLUMN TYPE					refused
+ *	ALTER COLUMN TYPE					the origin computes the rows, and sends them
  *	(ddl/alter_clauses.c)
  *	a new column's default				computed once, for the rows that are there
  *	(ddl/alter_clauses.c)

@@ -7,7 +7,8 @@
  * (PaxosAlter); which clauses may be; trying them.  Not its business: how clauses are written
  * down (ddl/alter_clauses.c); RENAME, SET SCHEMA and COMMENT (ddl/rename.c); sequences of
  * columns (ddl/sequence.c); GRANT and REVOKE (ddl/grant.c); partitions
- * (ddl/partition.c) and foreign keys (ddl/foreign_key.c); what is done at the slot
+ * (ddl/partition.c) and foreign keys (ddl/foreign_key.c); rows that only the origin can compute
+ * (ddl/rewrite.c); what is done at the slot
  * (apply/alter.c).
  *
  * ALTER TABLE is tried on an empty copy of the table, with its constraints and indexes
@@ -45,6 +46,7 @@
 
 #include "apply/alter.h"
 #include "apply/sequence.h"
+#include "apply/trigger.h"
 #include "base/compat.h"
 #include "base/trial.h"
 #include "base/utility.h"
@@ -63,7 +65,9 @@
 #include "ddl/rename.h"
 #include "ddl/restore.h"
 #include "ddl/retry.h"
+#include "ddl/rewrite.h"
 #include "ddl/sequence.h"
+#include "ddl/split_table.h"
 #include "ddl/statement.h"
 #include "ddl/validate.h"
 #include "deparse/query.h"
@@ -128,38 +132,10 @@ check_validation(Oid table, const char *name)
 	ReleaseSysCache(tuple);
 }
 
-/*
- * A column that is added is written as it is when all clauses are done.  With another
- * clause's default the rows that are there would get it, which PostgreSQL gives to later ones
- * only; and with its identity that clause would fail on every node, and hold all of them up.
- */
-static void
-check_added(const PaxosAlter *s, List *cmds, const AlterTableCmd *cmd)
-{
-	ListCell *lc;
-
-	if (cmd->subtype != AT_ColumnDefault && cmd->subtype != AT_AddIdentity &&
-		cmd->subtype != AT_SetIdentity)
-		return;
-	foreach (lc, cmds)
-	{
-		AlterTableCmd *other = lfirst_node(AlterTableCmd, lc);
-
-		if (other->subtype == AT_AddColumn &&
-			strcmp(castNode(ColumnDef, other->def)->colname, cmd->name) == 0)
-			paxos_refuse(s->table,
-						 "a default or identity for a column that the same statement adds",
-						 "Specify it in ADD COLUMN, or use a separate statement.");
-	}
-}
-
 /* Refuse what is not for us, before anything is tried. */
 static void
 check_clause(const PaxosAlter *s, AlterTableCmd *cmd)
 {
-	if (paxos_switches_trigger(cmd))
-		paxos_refuse(s->table, "enabling or disabling triggers together with other clauses",
-					 "Use a separate statement.");
 	switch (cmd->subtype)
 	{
 		case AT_AddColumn:
@@ -205,9 +181,6 @@ check_clause(const PaxosAlter *s, AlterTableCmd *cmd)
 						 "Use a separate statement.");
 		case AT_SetTableSpace:
 			paxos_refuse(s->table, "a tablespace", "Tablespaces are local to a node.");
-		case AT_SetLogged:
-		case AT_SetUnLogged:
-			paxos_refuse(s->table, "SET LOGGED or UNLOGGED", NULL);
 		case AT_DetachPartitionFinalize:
 			paxos_refuse(s->table, "DETACH PARTITION ... FINALIZE", NULL);
 		case AT_AddInherit:
@@ -277,7 +250,8 @@ try_alter(PaxosAlter *s, AlterTableStmt *stmt)
 
 	trial_u.pstmt = copyObject(s->u->pstmt);
 	trial_u.read_only_tree = false;
-	changed = (AlterTableStmt *) trial_u.pstmt->utilityStmt;
+	changed = copyObject(stmt);
+	trial_u.pstmt->utilityStmt = (Node *) changed;
 	changed->relation = makeRangeVar(schema, s->name, -1);
 	changed->relation->inh = stmt->relation->inh;
 
@@ -331,8 +305,6 @@ alter_owner(PaxosAlter *s, AlterTableStmt *stmt)
 	AlterTableCmd *cmd = linitial_node(AlterTableCmd, stmt->cmds);
 	Oid role = get_rolespec_oid(cmd->newowner, false);
 
-	if (list_length(stmt->cmds) > 1)
-		paxos_refuse(s->table, "OWNER TO together with other clauses", "Use a separate statement.");
 	paxos_ddl_check_owner(s->table);
 	if (!superuser())
 	{
@@ -357,7 +329,10 @@ switch_triggers(PaxosAlter *s, const AlterTableStmt *stmt)
 	ListCell *lc;
 
 	paxos_ddl_check_owner(s->table);
-	appendStringInfo(&s->sql, "ALTER TABLE %s", paxos_alter_qualified(s));
+	if (paxos_has_cloned_triggers(s->table))
+		paxos_tree_add(&s->op, s->table, true);
+	appendStringInfo(&s->sql, "ALTER TABLE %s%s", stmt->relation->inh ? "" : "ONLY ",
+					 paxos_alter_qualified(s));
 	foreach (lc, stmt->cmds)
 	{
 		AlterTableCmd *cmd = lfirst_node(AlterTableCmd, lc);
@@ -457,6 +432,71 @@ says_of_identity(const AlterTableStmt *stmt)
 	return false;
 }
 
+/* A copy of the statement.  A consensus table is always logged. */
+static AlterTableStmt *
+without_persistence(const PaxosAlter *s, const AlterTableStmt *stmt)
+{
+	AlterTableStmt *copy = (AlterTableStmt *) copyObjectImpl(stmt);
+	ListCell *lc;
+
+	foreach (lc, copy->cmds)
+	{
+		AlterTableType type = lfirst_node(AlterTableCmd, lc)->subtype;
+
+		if (type != AT_SetLogged && type != AT_SetUnLogged)
+			continue;
+		paxos_ddl_check_owner(s->table);
+		if (type == AT_SetUnLogged)
+			paxos_ddl_notice_logged(s->name);
+		copy->cmds = foreach_delete_current (copy->cmds, lc);
+	}
+	return copy;
+}
+
+static bool
+adds_primary_key(const AlterTableCmd *cmd)
+{
+	List *constraints = cmd->subtype == AT_AddColumn ? castNode(ColumnDef, cmd->def)->constraints
+						: cmd->subtype == AT_AddConstraint ? list_make1(cmd->def)
+														   : NIL;
+	ListCell *lc;
+
+	foreach (lc, constraints)
+	{
+		if (lfirst_node(Constraint, lc)->contype == CONSTR_PRIMARY)
+			return true;
+	}
+	return false;
+}
+
+/* If the primary key goes with a column and another one is added, drop it by name.  Its name is then known to be free. */
+static void
+drop_replaced_key(Oid table, AlterTableStmt *stmt)
+{
+	Oid key;
+	Bitmapset *columns = get_primary_key_attnos(table, true, &key);
+	AlterTableCmd *drop = NULL;
+	bool adds = false;
+	ListCell *lc;
+
+	foreach (lc, stmt->cmds)
+	{
+		AlterTableCmd *cmd = lfirst_node(AlterTableCmd, lc);
+
+		adds |= adds_primary_key(cmd);
+		if (cmd->subtype == AT_DropColumn &&
+			bms_is_member(get_attnum(table, cmd->name) - FirstLowInvalidHeapAttributeNumber,
+						  columns))
+			drop = cmd;
+	}
+	if (!adds || drop == NULL || paxos_drops_constraint(stmt->cmds, get_constraint_name(key)))
+		return;
+	drop = copyObject(drop);
+	drop->subtype = AT_DropConstraint;
+	drop->name = get_constraint_name(key);
+	stmt->cmds = lcons(drop, stmt->cmds);
+}
+
 static bool
 alter_table(PaxosUtility *u, AlterTableStmt *stmt, Oid table)
 {
@@ -472,8 +512,15 @@ alter_table(PaxosUtility *u, AlterTableStmt *stmt, Oid table)
 		paxos_restore_cluster_on(table, first->name);
 		return true;
 	}
+	if (paxos_split_alter_table(u, stmt))
+		return true;
 	if (!paxos_alter_begin(&s, u, table, table, "ALTER TABLE on a consensus table"))
 		return false;
+	stmt = without_persistence(&s, stmt);
+	if (stmt->cmds == NIL)
+		return paxos_alter_nothing(&s, CMDTAG_ALTER_TABLE);
+	drop_replaced_key(table, stmt);
+	first = linitial_node(AlterTableCmd, stmt->cmds);
 	if (first->subtype == AT_SetAccessMethod && paxos_in_tree(table))
 		paxos_refuse(table, "SET ACCESS METHOD of a partitioned table or a partition",
 					 "Use DETACH PARTITION first.");
@@ -484,7 +531,6 @@ alter_table(PaxosUtility *u, AlterTableStmt *stmt, Oid table)
 		return paxos_sequence_alter_identity(&s, first);
 	if (list_length(stmt->cmds) > 1 && says_of_identity(stmt))
 	{
-		stmt = copyObject(stmt);
 		paxos_sequence_leave_out_same(table, stmt);
 		if (stmt->cmds == NIL)
 		{
@@ -508,15 +554,9 @@ alter_table(PaxosUtility *u, AlterTableStmt *stmt, Oid table)
 			return paxos_sequence_set_default(&s, first->name, sequence);
 	}
 	foreach (lc, stmt->cmds)
-	{
 		check_clause(&s, lfirst_node(AlterTableCmd, lc));
-		check_added(&s, stmt->cmds, lfirst_node(AlterTableCmd, lc));
-	}
-	foreach (lc, stmt->cmds)
-	{
-		if (lfirst_node(AlterTableCmd, lc)->subtype == AT_ChangeOwner)
-			return alter_owner(&s, stmt);
-	}
+	if (first->subtype == AT_ChangeOwner)
+		return alter_owner(&s, stmt);
 	paxos_ddl_check_owner(table);
 	foreach (lc, stmt->cmds)
 	{
@@ -538,7 +578,8 @@ alter_table(PaxosUtility *u, AlterTableStmt *stmt, Oid table)
 	paxos_tree_check_owners(&s.op, s.owner);
 	cascade = cascade_of(table, stmt->cmds);
 	paxos_validate_here(&s, stmt);
-	if (!paxos_alter_send(&s, CMDTAG_ALTER_TABLE))
+	if (paxos_alter_needs_origin(&s) ? !paxos_alter_rewrite(&s, stmt)
+									 : !paxos_alter_send(&s, CMDTAG_ALTER_TABLE))
 		return false;
 	paxos_cascade_notice(cascade);
 	return true;
@@ -634,6 +675,15 @@ relation_named(RangeVar *rv)
 	return rv != NULL ? RangeVarGetRelid(rv, NoLock, true) : InvalidOid;
 }
 
+static bool
+renames_relation(const Node *parse)
+{
+	const RenameStmt *stmt = (const RenameStmt *) parse;
+
+	return IsA(parse, RenameStmt) &&
+		   (stmt->renameType == OBJECT_SEQUENCE || stmt->renameType == OBJECT_TABLE);
+}
+
 /* '*ours': it is about a consensus table, or what belongs to one. */
 static bool
 alter(PaxosUtility *u, void *arg)
@@ -660,6 +710,11 @@ alter(PaxosUtility *u, void *arg)
 			break;
 	}
 	table = OidIsValid(relid) ? paxos_consensus_owner(relid) : InvalidOid;
+	if (OidIsValid(table) && get_rel_relkind(relid) == RELKIND_SEQUENCE && renames_relation(parse))
+	{
+		*ours = true;
+		return paxos_sequence_rename(u, (RenameStmt *) parse, table, relid);
+	}
 	*ours = OidIsValid(table) && get_rel_relkind(relid) != RELKIND_SEQUENCE;
 	if (!*ours || (relid == table && IsA(parse, AlterTableStmt) &&
 				   paxos_fkey_alter(u, (AlterTableStmt *) parse, table, &done)))

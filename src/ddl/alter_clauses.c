@@ -10,9 +10,10 @@
  * same (ddl/alter.c), for what PostgreSQL calls immutable does depend on them (a float as text
  * on extra_float_digits).
  *
- * What would come out differently on each node is refused: a new column whose default is
- * volatile, on a table that has rows (decided at the slot), and conversions that are not
- * immutable, or depend on the server.  A stable default (now()), or one that depends on the
+ * What would come out differently on each node is written down for an empty table (PAXOS_DDL_EMPTY), and the rows are
+ * computed by the origin (ddl/rewrite.c): a new column whose default is volatile, and conversions that are not
+ * immutable, or depend on the server.
+ * A stable default (now()), or one that depends on the
  * server, is computed here, once, for the rows that are there, as PostgreSQL does.
  *
  * No state.
@@ -37,6 +38,7 @@
 #include "parser/parse_node.h"
 #include "parser/parse_relation.h"
 #include "parser/parse_type.h"
+#include "pgtime.h"
 #include "rewrite/rewriteHandler.h"
 #include "utils/builtins.h"
 #include "utils/fmgroids.h"
@@ -51,12 +53,14 @@
 #include "command/portable.h"
 #include "command/value_text.h"
 #include "ddl/alter_clauses.h"
+#include "ddl/copy.h"
 #include "ddl/partition_index.h"
 #include "ddl/statement.h"
 #include "deparse/query.h"
 #include "deparse/table.h"
 #include "tables/extension.h"
 #include "tables/object_use.h"
+#include "tables/origin_only.h"
 #include "tables/table.h"
 
 /*
@@ -140,7 +144,18 @@ text_is_mutable(Oid type, bool input)
 	return func != F_ENUM_IN && func != F_ENUM_OUT && func_volatile(func) != PROVOLATILE_IMMUTABLE;
 }
 
-/* Without the conversions by way of text that are the same everywhere. */
+/* Between timestamp and timestamptz in UTC, which changes no value.  The session's zone is sent along. */
+static bool
+is_cast_in_utc(const Node *node)
+{
+	const char *zone = pg_get_timezone_name(session_timezone);
+	Oid function = IsA(node, FuncExpr) ? ((const FuncExpr *) node)->funcid : InvalidOid;
+
+	return (function == F_TIMESTAMPTZ_TIMESTAMP || function == F_TIMESTAMP_TIMESTAMPTZ) &&
+		   (strcmp(zone, "UTC") == 0 || strcmp(zone, "Etc/UTC") == 0 || strcmp(zone, "GMT") == 0);
+}
+
+/* Without the stable conversions that are the same everywhere. */
 static Node *
 without_texts(Node *node, void *context)
 {
@@ -152,6 +167,8 @@ without_texts(Node *node, void *context)
 		!text_is_mutable(c->resulttype, true))
 		return (Node *) makeRelabelType((Expr *) without_texts((Node *) c->arg, context),
 										c->resulttype, -1, c->resultcollid, COERCE_IMPLICIT_CAST);
+	if (is_cast_in_utc(node))
+		return without_texts(linitial(((FuncExpr *) node)->args), context);
 	return expression_tree_mutator(node, without_texts, context);
 }
 
@@ -189,43 +206,51 @@ calls_users_function(Node *node, void *context)
 		   expression_tree_walker(node, calls_users_function, context);
 }
 
+static Node *
+converted(ParseState *pstate, Node *expr, Oid type, int32 typmod)
+{
+	return coerce_to_target_type(pstate, copyObject(expr), exprType(expr), type, typmod,
+								 COERCION_ASSIGNMENT, COERCE_IMPLICIT_CAST, -1);
+}
+
 /*
- * Every node converts its rows by itself.  By a function that is not immutable they would
+ * Can every node convert its rows by itself?  By a function that is not immutable they would
  * come out otherwise here and there: 'now' as a timestamp, or a time of day with a zone
  * that has summer time.  Nor may it depend on anything else that servers differ in
  * (command/portable.c).
  */
-static void
-check_conversion(ParseState *pstate, Node *expr, Oid type, int32 typmod)
+static bool
+is_same_everywhere(ParseState *pstate, Node *expr, Oid type, int32 typmod)
 {
-	static const char *const instead =
-		"Add a column of the new type, fill it by UPDATE, and drop the old one.";
-	Node *value = coerce_to_target_type(pstate, copyObject(expr), exprType(expr), type, typmod,
-										COERCION_ASSIGNMENT, COERCE_IMPLICIT_CAST, -1);
-	const char *why;
+	Node *value = converted(pstate, expr, type, typmod);
 
+	if (value == NULL)
+		return true; /* PostgreSQL reports that */
 	/* Before it is simplified, which can leave nothing of a function in SQL. */
-	if (!calls_own(expr, NULL) && calls_users_function(value, NULL))
+	if (calls_users_function(value, NULL))
+		return false;
+	assign_expr_collations(pstate, value);
+	/* what SQL functions stand for, as || of a text and something else */
+	value = eval_const_expressions(NULL, value);
+	return !contain_mutable_functions(without_texts(value, NULL)) &&
+		   paxos_portable_trouble(value, PAXOS_ANY_SERVERS) == NULL;
+}
+
+/* Each node converts the column's default with its own cast, regardless of USING. */
+static void
+check_default_cast(ParseState *pstate, Relation rel, AttrNumber attnum, Oid type, int32 typmod)
+{
+	Node *expr = paxos_ddl_default(rel, attnum);
+
+	if (expr == NULL)
+		return;
+	expr = strip_implicit_coercions(expr);
+	expr = (Node *) makeNullConst(exprType(expr), -1, InvalidOid);
+	if (calls_users_function(converted(pstate, expr, type, typmod), NULL))
 		ereport(ERROR, (errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 						errmsg("the conversion to type %s uses a cast that is local to this node",
 							   format_type_be(type)),
-						errhint("%s", instead)));
-	assign_expr_collations(pstate, value);
-
-	/* what SQL functions stand for, as || of a text and something else */
-	value = eval_const_expressions(NULL, value);
-	if (value != NULL && contain_mutable_functions(without_texts(value, NULL)))
-		ereport(ERROR, (errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-						errmsg("the conversion to type %s is not immutable", format_type_be(type)),
-						errdetail("Every node computes it separately, and must get the same "
-								  "values regardless of its clock and settings."),
-						errhint("%s", instead)));
-	why = value != NULL ? paxos_portable_trouble(value, PAXOS_ANY_SERVERS) : NULL;
-	if (why != NULL)
-		ereport(ERROR, (errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-						errmsg("the conversion to type %s may give different values on other nodes",
-							   format_type_be(type)),
-						errdetail("%s", why), errhint("%s", instead)));
+						errhint("Drop the default of the column first.")));
 }
 
 /*
@@ -233,12 +258,14 @@ check_conversion(ParseState *pstate, Node *expr, Oid type, int32 typmod)
  * down, as its tree says.  NULL: without USING, or PostgreSQL has something to say.
  */
 static char *
-deparse_using(const PaxosAlter *s, Oid copy, const AlterTableCmd *cmd, const char *query_string)
+deparse_using(PaxosAlter *s, Oid copy, const AlterTableCmd *cmd, const char *query_string)
 {
 	ColumnDef *def = castNode(ColumnDef, cmd->def);
 	ParseState *pstate = make_parsestate(NULL);
 	Relation rel;
 	ParseNamespaceItem *item;
+	Form_pg_attribute att;
+	bool by_origin;
 	AttrNumber attnum = get_attnum(copy, cmd->name);
 	Node *expr;
 	Oid type;
@@ -253,28 +280,25 @@ deparse_using(const PaxosAlter *s, Oid copy, const AlterTableCmd *cmd, const cha
 	item = addRangeTableEntryForRelation(pstate, rel, AccessShareLock, NULL, false, true);
 	addNSItemToQuery(pstate, item, false, true, true);
 	typenameTypeIdAndMod(pstate, def->typeName, &type, &typmod);
+	check_default_cast(pstate, rel, attnum, type, typmod);
+	att = TupleDescAttr(RelationGetDescr(rel), attnum - 1);
 	if (def->raw_default == NULL)
-	{
-		Form_pg_attribute att = TupleDescAttr(RelationGetDescr(rel), attnum - 1);
-
-		check_conversion(
-			pstate,
-			(Node *) makeVar(1, attnum, att->atttypid, att->atttypmod, att->attcollation, 0), type,
-			typmod);
-		table_close(rel, NoLock);
-		return NULL;
-	}
-	expr = transformExpr(pstate, copyObject(def->raw_default), EXPR_KIND_ALTER_COL_TRANSFORM);
-
+		expr = (Node *) makeVar(1, attnum, att->atttypid, att->atttypmod, att->attcollation, 0);
+	else
+		expr = transformExpr(pstate, copyObject(def->raw_default), EXPR_KIND_ALTER_COL_TRANSFORM);
 	/* 'now' becomes a value here and now, not on each node when it comes to it */
 	if (exprType(expr) == UNKNOWNOID)
 		expr = coerce_type(pstate, expr, UNKNOWNOID, type, -1, COERCION_ASSIGNMENT,
 						   COERCE_IMPLICIT_CAST, -1);
-	check_conversion(pstate, expr, type, typmod);
-	if (calls_own(expr, NULL))
-		ereport(ERROR, (errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-						errmsg("the USING expression uses something that is local to this node"),
-						errhint("Use types, functions and operators that are built in.")));
+	by_origin = (def->raw_default != NULL && calls_own(expr, NULL)) ||
+				!is_same_everywhere(pstate, expr, type, typmod);
+	if (by_origin)
+		s->op.flags |= PAXOS_DDL_EMPTY;
+	if (by_origin || def->raw_default == NULL)
+	{
+		table_close(rel, NoLock);
+		return by_origin ? "NULL" : NULL;
+	}
 
 	/* With the session's settings, under which it will be read. */
 	nest_level = NewGUCNestLevel();
@@ -324,7 +348,8 @@ deparse_column(PaxosAlter *s, StringInfo out, Relation copy, const char *name, S
 		expr = build_column_default(copy, attnum);
 	appendStringInfoString(out, "ADD COLUMN ");
 	if (OidIsValid(paxos_ddl_sequence_of(RelationGetRelid(copy), attnum)) ||
-		(expr != NULL && contain_volatile_functions(expr)))
+		(expr != NULL && contain_volatile_functions(expr)) ||
+		paxos_column_is_origin_only(RelationGetDescr(copy), attnum))
 		s->op.flags |= PAXOS_DDL_EMPTY;
 	else if (expr != NULL && (contain_mutable_functions(expr) || calls_own(expr, NULL) ||
 							  paxos_portable_trouble(expr, PAXOS_ANY_SERVERS) != NULL))
@@ -345,12 +370,20 @@ deparse_column(PaxosAlter *s, StringInfo out, Relation copy, const char *name, S
 }
 
 static void
-deparse_constraint(PaxosAlter *s, StringInfo out, List *cmds, const PaxosConstraint *c)
+deparse_constraint(PaxosAlter *s, StringInfo out, StringInfo more, List *cmds, Oid copy,
+				   const PaxosConstraint *c)
 {
 	appendStringInfo(out, "%sADD CONSTRAINT %s %s", out->len > 0 ? ", " : "",
 					 quote_identifier(c->name), c->definition);
 	if (c->validated)
 		s->reads_rows = true;
+	if (c->validated && paxos_origin_only_named(copy, c->name))
+	{
+		appendStringInfoString(out, " NOT VALID");
+		appendStringInfo(more, "; ALTER TABLE %s VALIDATE CONSTRAINT %s", paxos_alter_qualified(s),
+						 quote_identifier(c->name));
+		s->validated = lappend(s->validated, c->name);
+	}
 	if (c->type == CONSTRAINT_CHECK || paxos_drops_constraint(cmds, c->name))
 		return;
 	if (OidIsValid(get_relname_relid(c->name, s->nsp)))
@@ -390,7 +423,7 @@ forget_sequence_name(AlterTableCmd *cmd)
 }
 
 char **
-paxos_alter_prepare(const PaxosAlter *s, Oid copy, List *cmds)
+paxos_alter_prepare(PaxosAlter *s, Oid copy, List *cmds)
 {
 	char **using = palloc0_array(char *, list_length(cmds));
 	ListCell *lc;
@@ -420,6 +453,33 @@ named(List *constraints, const char *name)
 	foreach (lc, constraints)
 	{
 		if (strcmp(((PaxosConstraint *) lfirst(lc))->name, name) == 0)
+			return true;
+	}
+	return false;
+}
+
+static bool
+was_valid(List *constraints, const char *name)
+{
+	ListCell *lc;
+
+	foreach (lc, constraints)
+	{
+		if (strcmp(((PaxosConstraint *) lfirst(lc))->name, name) == 0)
+			return ((PaxosConstraint *) lfirst(lc))->validated;
+	}
+	return false;
+}
+
+/* A new type makes PostgreSQL validate the column's constraints again, those of partitions included. */
+static bool
+needs_origin_check(List *below, const char *column)
+{
+	ListCell *lc;
+
+	foreach (lc, below)
+	{
+		if (paxos_origin_only_uses(paxos_copy_of(lfirst_oid(lc)), column))
 			return true;
 	}
 	return false;
@@ -556,6 +616,14 @@ deparse_clause(PaxosAlter *s, StringInfo out, List *cmds, AlterTableCmd *cmd, Re
 			break;
 		}
 		case AT_ValidateConstraint:
+			/* If the statement adds it, too, it is written down as a valid one. */
+			if (paxos_origin_only_named(RelationGetRelid(copy), cmd->name))
+			{
+				if (!named(before, cmd->name) || paxos_drops_constraint(cmds, cmd->name) ||
+					was_valid(before, cmd->name))
+					return;
+				s->validated = lappend(s->validated, cmd->name);
+			}
 			appendStringInfo(out, "VALIDATE CONSTRAINT %s", name);
 			s->reads_rows = true;
 			break;
@@ -662,9 +730,13 @@ paxos_deparse_alter(PaxosAlter *s, AlterTableStmt *stmt, Oid copy, char **using,
 	initStringInfo(&more);
 	foreach (lc, stmt->cmds)
 	{
+		AlterTableCmd *cmd = lfirst_node(AlterTableCmd, lc);
+
+		if (cmd->subtype == AT_AlterColumnType && needs_origin_check(below, cmd->name))
+			s->op.flags |= PAXOS_DDL_EMPTY;
 		resetStringInfo(&one);
-		deparse_clause(s, &one, stmt->cmds, lfirst(lc), rel, using[foreach_current_index(lc)],
-					   &more, before);
+		deparse_clause(s, &one, stmt->cmds, cmd, rel, using[foreach_current_index(lc)], &more,
+					   before);
 		if (one.len > 0)
 			appendStringInfo(&clauses, "%s%s", clauses.len > 0 ? ", " : "", one.data);
 	}
@@ -676,7 +748,7 @@ paxos_deparse_alter(PaxosAlter *s, AlterTableStmt *stmt, Oid copy, char **using,
 
 		if ((!named(before, c->name) || paxos_drops_constraint(stmt->cmds, c->name)) &&
 			!made_of_index(stmt->cmds, c->name) && (!partitioned || c->type == CONSTRAINT_CHECK))
-			deparse_constraint(s, &clauses, stmt->cmds, c);
+			deparse_constraint(s, &clauses, &more, stmt->cmds, copy, c);
 	}
 	if (clauses.len > 0)
 		appendStringInfo(&s->sql, "ALTER TABLE %s%s %s%s", stmt->relation->inh ? "" : "ONLY ",

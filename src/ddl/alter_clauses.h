@@ -14,10 +14,10 @@
 
 /*
  * Before the clauses, which are changed, are tried on the copy: names are chosen and
- * conversions looked at, 0A000 if they are not immutable.  Returns, for each clause, its USING
+ * conversions looked at, which can set PAXOS_DDL_EMPTY.  Returns, for each clause, its USING
  * written down, or NULL.
  */
-extern char **paxos_alter_prepare(const PaxosAlter *s, Oid copy, List *cmds);
+extern char **paxos_alter_prepare(PaxosAlter *s, Oid copy, List *cmds);
 
 /*
  * All clauses, from what the trial made of the copy, to s->sql; nothing, if there is nothing

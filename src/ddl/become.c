@@ -76,6 +76,7 @@
 #include "command/command.h"
 #include "command/value_text.h"
 #include "ddl/become.h"
+#include "ddl/clauses.h"
 #include "ddl/members.h"
 #include "ddl/retry.h"
 #include "ddl/statement.h"
@@ -785,8 +786,6 @@ create_as(PaxosUtility *u, void *arg)
 	Oid nsp;
 	int nest_level;
 
-	if (into->rel->relpersistence == RELPERSISTENCE_UNLOGGED)
-		paxos_ddl_not_supported("UNLOGGED", NULL);
 	if (into->tableSpaceName != NULL)
 		paxos_ddl_not_supported("a tablespace", "Tablespaces are local to a node.");
 	if (into->onCommit != ONCOMMIT_NOOP)
@@ -829,5 +828,6 @@ create_as(PaxosUtility *u, void *arg)
 void
 paxos_become_as(PaxosUtility *u, CreateTableAsStmt *stmt)
 {
+	(void) paxos_ddl_make_logged(u, (Node *) stmt);
 	become(u, create_as);
 }

@@ -47,8 +47,6 @@ paxos_ddl_check_create_clauses(CreateStmt *stmt, bool partition)
 
 	if (stmt->relation->relpersistence == RELPERSISTENCE_TEMP)
 		paxos_ddl_not_supported("TEMPORARY", "Add USING heap to create a local temporary table.");
-	if (stmt->relation->relpersistence == RELPERSISTENCE_UNLOGGED)
-		paxos_ddl_not_supported("UNLOGGED", NULL);
 	if (stmt->partbound != NULL && !partition)
 		ereport(ERROR, (errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 						errmsg("a consensus table cannot be a partition of a local table"),
@@ -72,4 +70,29 @@ paxos_ddl_check_create_clauses(CreateStmt *stmt, bool partition)
 		else if (IsA(element, Constraint))
 			check_constraints(stmt, list_make1(element));
 	}
+}
+
+void
+paxos_ddl_notice_logged(const char *table)
+{
+	ereport(NOTICE, (errmsg("UNLOGGED is ignored for consensus table \"%s\"", table),
+					 errdetail("Its rows are replicated, and survive a crash.")));
+}
+
+static RangeVar *
+created_table(Node *stmt)
+{
+	return IsA(stmt, CreateStmt) ? ((CreateStmt *) stmt)->relation
+								 : castNode(CreateTableAsStmt, stmt)->into->rel;
+}
+
+/* Applications share state through unlogged tables, too.  A crash of one node must not empty its copy. */
+Node *
+paxos_ddl_make_logged(PaxosUtility *u, Node *stmt)
+{
+	if (created_table(stmt)->relpersistence != RELPERSISTENCE_UNLOGGED)
+		return stmt;
+	paxos_ddl_notice_logged(created_table(stmt)->relname);
+	created_table(paxos_utility_copy(u))->relpersistence = RELPERSISTENCE_PERMANENT;
+	return u->pstmt->utilityStmt;
 }

@@ -46,6 +46,7 @@
 #include "ddl/partition_index.h"
 #include "ddl/partition_tree.h"
 #include "ddl/retry.h"
+#include "ddl/split_table.h"
 #include "ddl/statement.h"
 #include "deparse/query.h"
 #include "deparse/table.h"
@@ -322,9 +323,6 @@ drop_index(PaxosUtility *u, void *arg)
 	int64 table_id;
 	int64 altered;
 
-	if (list_length(stmt->objects) != 1)
-		paxos_ddl_not_supported("DROP INDEX of several indexes in one statement",
-								"Drop them one by one.");
 	paxos_ddl_begin_statement(u, "DROP INDEX on a consensus table");
 
 	rv = makeRangeVarFromNameList(linitial(stmt->objects));
@@ -398,6 +396,8 @@ paxos_ddl_drop_index(PaxosUtility *u, DropStmt *stmt)
 {
 	DropIndex drop = {.stmt = stmt};
 
+	if (paxos_split_drop_index(u, stmt))
+		return;
 	if (stmt->concurrent)
 	{
 		Oid index =

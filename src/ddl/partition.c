@@ -35,7 +35,7 @@
  * which only other such statements mind.  If there is a default partition this would
  * lock it and read it, so then it is tried on copies, too.
  *
- * Not supported, and refused: CONCURRENTLY; triggers and foreign keys on partitioned tables (a
+ * Not supported, and refused: CONCURRENTLY; foreign keys on partitioned tables (a
  * partition may have them); local tables as partitions, and of local ones.
  *
  * No state.
@@ -260,7 +260,7 @@ create_partition(PaxosUtility *u, void *arg)
 void
 paxos_partition_create(PaxosUtility *u, CreateStmt *stmt)
 {
-	paxos_ddl_until_done(u, create_partition, stmt);
+	paxos_ddl_until_done(u, create_partition, paxos_ddl_make_logged(u, (Node *) stmt));
 }
 
 /* ------------------------------------------------------------------

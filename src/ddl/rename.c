@@ -32,11 +32,13 @@
 #include "command/command.h"
 #include "ddl/copy.h"
 #include "ddl/members.h"
+#include "ddl/partition_tree.h"
 #include "ddl/rename.h"
 #include "ddl/statement.h"
 #include "ddl/trigger.h"
 #include "deparse/table.h"
 #include "deparse/table_rules.h"
+#include "tables/restriction.h"
 #include "tables/table.h"
 
 static bool
@@ -137,6 +139,14 @@ paxos_rename_part(PaxosUtility *u, RenameStmt *stmt, Oid table, Oid relid)
 				ereport(ERROR, (errcode(ERRCODE_UNDEFINED_OBJECT),
 								errmsg("trigger \"%s\" for table \"%s\" does not exist",
 									   stmt->subname, s.name)));
+			if (OidIsValid(
+					paxos_trigger_form(paxos_user_trigger(table, stmt->subname))->tgparentid))
+				ereport(ERROR, (errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+								errmsg("cannot rename trigger \"%s\" on table \"%s\"",
+									   stmt->subname, s.name),
+								errhint("Rename the trigger on the partitioned table instead.")));
+			if (paxos_has_cloned_triggers(table))
+				paxos_tree_add(&s.op, table, true);
 			paxos_ddl_check_trigger_name(stmt->newname);
 			if (OidIsValid(get_trigger_oid(table, stmt->newname, true)))
 				ereport(ERROR, (errcode(ERRCODE_DUPLICATE_OBJECT),

@@ -70,6 +70,7 @@
 #include "writeset/advisory_fence.h"
 #include "writeset/fence.h"
 #include "writeset/propose.h"
+#include "writeset/hold_tables.h"
 #include "writeset/table_lock.h"
 
 /* For an answer of the cluster about what this node lacks, when the statement has failed. */
@@ -171,6 +172,15 @@ paxos_ddl_lock_before_trial(const ObjectAddress *object)
 	return !acquired || paxos_queue_defined() == defined;
 }
 
+bool
+paxos_ddl_reserve(const PaxosDdlOp *op)
+{
+	bool locked;
+
+	paxos_ddl_in_transaction = true;
+	return lock_tables(op, &locked) && paxos_hold_tables(op, &attempt.held_us);
+}
+
 /* 'locked': the session holds table locks for the command, and the learner has to share them. */
 static char *
 send_command(const PaxosCommand *command, bool locked, Size *len, px_slot *decided_at)
@@ -249,6 +259,10 @@ paxos_ddl_submit(PaxosDdlOp *op)
 	AcceptInvalidationMessages();
 	attempt.sent = decided_at;
 	if (result.failed && result.sqlstate == ERRCODE_T_R_SERIALIZATION_FAILURE)
+		return false;
+	/* The table has got rows, which the next attempt will send (ddl/rewrite.c). */
+	if (result.failed && result.sqlstate == ERRCODE_FEATURE_NOT_SUPPORTED &&
+		(op->flags & PAXOS_DDL_EMPTY) != 0)
 		return false;
 	if (result.failed && result.sqlstate == ERRCODE_LOCK_NOT_AVAILABLE &&
 		paxos_held_wait(&command, &attempt.held_us))

@@ -42,4 +42,10 @@ pg_nodiscard extern bool paxos_ddl_lock_before_trial(const ObjectAddress *object
  */
 pg_nodiscard extern bool paxos_ddl_submit(PaxosDdlOp *op);
 
+/*
+ * In an attempt: makes the statement part of a transaction, and keeps the other nodes from changing its tables until that
+ * ends.  False: as above.
+ */
+pg_nodiscard extern bool paxos_ddl_reserve(const PaxosDdlOp *op);
+
 #endif /* PAXOS_DDL_RETRY_H */

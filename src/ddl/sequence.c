@@ -26,6 +26,7 @@
 #include "commands/defrem.h"
 #include "miscadmin.h"
 #include "parser/parse_type.h"
+#include "tcop/utility.h"
 #include "utils/acl.h"
 #include "utils/builtins.h"
 #include "utils/lsyscache.h"
@@ -37,6 +38,7 @@
 #include "base/utility.h"
 #include "base/version.h"
 #include "command/command.h"
+#include "ddl/members.h"
 #include "ddl/partition_tree.h"
 #include "ddl/restore.h"
 #include "ddl/retry.h"
@@ -656,6 +658,38 @@ paxos_sequence_drop_statement(PaxosUtility *u)
 	if (castNode(DropStmt, u->pstmt->utilityStmt)->removeType == OBJECT_SEQUENCE)
 		paxos_ddl_until_done(u, attempt_drop, &ours);
 	return ours;
+}
+
+/* ------------------------------------------------------------------
+ * RENAME
+ * ------------------------------------------------------------------
+ */
+
+bool
+paxos_sequence_rename(PaxosUtility *u, const RenameStmt *stmt, Oid table, Oid sequence)
+{
+	PaxosAlter s;
+	char *column;
+
+	paxos_version_require(PAXOS_VERSION_1_2, "statements that rename the sequence of a column");
+	if (!paxos_alter_begin(&s, u, table, sequence, "RENAME on a consensus table"))
+		return false;
+	if (!PaxosOwnsRelation(sequence, GetUserId()))
+		aclcheck_error(ACLCHECK_NOT_OWNER, OBJECT_SEQUENCE, get_rel_name(sequence));
+	if (PaxosSchemaAclCheck(s.nsp, GetUserId(), ACL_CREATE) != ACLCHECK_OK)
+		aclcheck_error(ACLCHECK_NO_PRIV, OBJECT_SCHEMA, s.schema);
+	if (OidIsValid(get_relname_relid(stmt->newname, s.nsp)))
+		ereport(ERROR, (errcode(ERRCODE_DUPLICATE_TABLE),
+						errmsg("relation \"%s\" already exists", stmt->newname)));
+	/* The command names the column, which stands for its identity if it has both. */
+	column = paxos_ddl_column_of_sequence(sequence);
+	if (column_is_identity(table, get_attnum(table, column)) &&
+		paxos_sequence_of_column(table, column, true) != sequence)
+		paxos_refuse(table, "renaming a second sequence of an identity column", "Drop it instead.");
+	paxos_ddl_ask_members(s.schema, s.op.owner, s.table_id, list_make1(stmt->newname));
+	appendStringInfo(&s.sql, "ALTER SEQUENCE %s RENAME TO %s", quote_identifier(column),
+					 quote_identifier(stmt->newname));
+	return paxos_alter_send(&s, CreateCommandTag((Node *) stmt));
 }
 
 /* ------------------------------------------------------------------

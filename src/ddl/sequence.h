@@ -41,4 +41,7 @@ extern bool paxos_sequence_set_default(PaxosAlter *s, const char *column, Oid se
 /* Those of the options that differ from what the sequence has. */
 extern List *paxos_sequence_others(Oid sequence, const List *options); /* not so already */
 
+/* In an attempt: ALTER SEQUENCE or ALTER TABLE ... RENAME TO of a column's sequence. */
+extern bool paxos_sequence_rename(PaxosUtility *u, const RenameStmt *stmt, Oid table, Oid sequence);
+
 #endif /* PAXOS_DDL_SEQUENCE_H */

@@ -132,7 +132,7 @@ create_table(PaxosUtility *u, void *arg)
 void
 paxos_ddl_create_table(PaxosUtility *u, CreateStmt *stmt)
 {
-	paxos_ddl_until_done(u, create_table, stmt);
+	paxos_ddl_until_done(u, create_table, paxos_ddl_make_logged(u, (Node *) stmt));
 }
 
 static bool

@@ -55,6 +55,7 @@
 #include "writeset/session_row.h"
 
 bool paxos_ddl_in_transaction = false;
+bool paxos_ddl_restores_rows = false;
 
 bool
 paxos_ddl_needs_own(const PaxosDdlOp *op)
@@ -167,6 +168,9 @@ paxos_ddl_define(const PaxosDdlOp *op, px_usec *waited_us)
 	PaxosCapture *set = paxos_capture_defines();
 	PaxosSessionDdl sessions;
 
+	if (paxos_ddl_restores_rows)
+		ereport(ERROR, (errcode(ERRCODE_OBJECT_IN_USE),
+						errmsg("cannot run DDL while a consensus table is being rewritten")));
 	if (!paxos_hold_tables(op, waited_us))
 		return false;
 	sessions = paxos_session_ddl_begin(op);

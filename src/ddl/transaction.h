@@ -10,6 +10,9 @@
 /* In an attempt (ddl/retry.c): the statement is part of a transaction, and there is one attempt. */
 extern bool paxos_ddl_in_transaction;
 
+/* ALTER TABLE is computing new columns (ddl/rewrite.c), whose functions cannot run DDL. */
+extern bool paxos_ddl_restores_rows;
+
 /*
  * Carry a part of a transaction out, and keep it for the commit.  False: what it was tried on was changed, or is held, and nothing was
  * done.  '*waited_us': paxos_held_wait().

@@ -42,8 +42,10 @@
 #include "catalog/objectaddress.h"
 #include "catalog/pg_class.h"
 #include "catalog/pg_depend.h"
+#include "catalog/pg_inherits.h"
 #include "catalog/pg_proc.h"
 #include "catalog/pg_trigger.h"
+#include "catalog/pg_type.h"
 #include "commands/proclang.h"
 #include "commands/trigger.h"
 #include "miscadmin.h"
@@ -52,6 +54,7 @@
 #include "utils/builtins.h"
 #include "utils/fmgroids.h"
 #include "utils/guc.h"
+#include "utils/lsyscache.h"
 #include "utils/regproc.h"
 #include "utils/rel.h"
 #include "utils/syscache.h"
@@ -61,13 +64,16 @@
 #include "base/compat.h"
 #include "base/trial.h"
 #include "base/utility.h"
+#include "base/version.h"
 #include "command/command.h"
 #include "ddl/members.h"
+#include "ddl/partition_tree.h"
 #include "ddl/retry.h"
 #include "ddl/statement.h"
 #include "ddl/trigger.h"
 #include "deparse/query.h"
 #include "deparse/table_rules.h"
+#include "tables/extension.h"
 #include "tables/library.h"
 #include "tables/object.h"
 #include "tables/object_use.h"
@@ -83,11 +89,46 @@ open_named(RangeVar *rv, const char *what)
 
 	paxos_ddl_refuse_own(RelationGetRelid(rel), what);
 	if (rel->rd_rel->relkind == RELKIND_PARTITIONED_TABLE)
-		ereport(ERROR, (errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-						errmsg("%s is not supported on partitioned consensus table \"%s\"", what,
-							   RelationGetRelationName(rel)),
-						errhint("Create the trigger on each of its partitions.")));
+		paxos_version_require(PAXOS_VERSION_1_2, "triggers on partitioned tables");
 	return rel;
+}
+
+/* The command is about the partitions, too. */
+static void
+add_partitions(PaxosDdlOp *op, Relation rel)
+{
+	if (rel->rd_rel->relkind != RELKIND_PARTITIONED_TABLE)
+		return;
+	op->n_tables = 0;
+	paxos_tree_add(op, RelationGetRelid(rel), true);
+}
+
+static void
+check_trigger_privilege(Oid table)
+{
+	ListCell *lc;
+
+	foreach (lc, find_all_inheritors(table, NoLock, NULL))
+	{
+		AclResult allowed = pg_class_aclcheck(lfirst_oid(lc), GetUserId(), ACL_TRIGGER);
+
+		if (allowed != ACLCHECK_OK)
+			aclcheck_error(allowed, OBJECT_TABLE, get_rel_name(lfirst_oid(lc)));
+	}
+}
+
+/* Each node clones the trigger to a new partition, as its owner, who needs EXECUTE on the function there. */
+static void
+check_function_of_clones(Oid function)
+{
+	if (function >= FirstNormalObjectId && paxos_object_id(ProcedureRelationId, function) == 0 &&
+		!paxos_extension_trusted(ProcedureRelationId, function))
+		ereport(ERROR,
+				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+				 errmsg("function %s cannot be used by a trigger on a partitioned consensus table",
+						format_procedure(function)),
+				 errdetail("It is local to this node."),
+				 errhint("Create it with paxos.ddl = 'all'.")));
 }
 
 void
@@ -111,9 +152,12 @@ paxos_ddl_check_trigger_name(const char *name)
 	}
 }
 
-/* What the trigger refers to beside its table and its function must be built in.  The function must not be temporary. */
+/*
+ * What the trigger refers to beside its table and its function must be built in, or be a replicated
+ * type or function.  The function must not be temporary.
+ */
 static void
-check_trigger(Oid trigger, Oid table, Oid function)
+check_trigger(PaxosDdlOp *op, Oid trigger, Oid table, Oid function)
 {
 	Relation depend = table_open(DependRelationId, AccessShareLock);
 	ScanKeyData key[2];
@@ -129,6 +173,7 @@ check_trigger(Oid trigger, Oid table, Oid function)
 	{
 		Form_pg_depend d = (Form_pg_depend) GETSTRUCT(tuple);
 		ObjectAddress other;
+		int64 id;
 
 		if ((d->refclassid == RelationRelationId && d->refobjid == table) ||
 			(d->refclassid == ProcedureRelationId && d->refobjid == function &&
@@ -136,6 +181,12 @@ check_trigger(Oid trigger, Oid table, Oid function)
 			d->deptype == DEPENDENCY_INTERNAL)
 			continue;
 		ObjectAddressSubSet(other, d->refclassid, d->refobjid, d->refobjsubid);
+		if ((d->refclassid == TypeRelationId || d->refclassid == ProcedureRelationId) &&
+			paxos_object_place(&other, &id) == PAXOS_PLACE_OBJECT)
+		{
+			paxos_object_need_use(op, id);
+			continue;
+		}
 		ereport(ERROR, (errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 						errmsg("%s cannot be used by a trigger on a consensus table",
 							   getObjectDescription(&other, false)),
@@ -261,7 +312,6 @@ create_trigger(PaxosUtility *u, void *arg)
 	char *schema = NULL;
 	char *owner = NULL;
 	List *roles = NIL;
-	AclResult allowed;
 
 	paxos_ddl_begin_statement(u, "CREATE TRIGGER on a consensus table");
 	paxos_ddl_check_trigger_name(stmt->trigname);
@@ -269,16 +319,17 @@ create_trigger(PaxosUtility *u, void *arg)
 		paxos_ddl_not_supported("FROM in a constraint trigger", NULL);
 
 	rel = open_named(stmt->relation, "CREATE TRIGGER");
-	allowed = pg_class_aclcheck(RelationGetRelid(rel), GetUserId(), ACL_TRIGGER);
-	if (allowed != ACLCHECK_OK)
-		aclcheck_error(allowed, OBJECT_TABLE, RelationGetRelationName(rel));
+	check_trigger_privilege(RelationGetRelid(rel));
 	table_id = paxos_known_table_id(RelationGetRelid(rel));
 	op.kind = PAXOS_DDL_CREATE_TRIGGER;
 	op.schema = paxos_schema_name(RelationGetNamespace(rel));
 	op.owner = GetUserNameFromId(rel->rd_rel->relowner, false);
 	op.n_tables = 1;
 	op.table_ids = &table_id;
+	add_partitions(&op, rel);
 	table = quote_qualified_identifier(op.schema, RelationGetRelationName(rel));
+	if ((op.flags & PAXOS_DDL_TREE) != 0)
+		paxos_tree_check_owners(&op, rel->rd_rel->relowner);
 	if (!stmt->replace && OidIsValid(get_trigger_oid(RelationGetRelid(rel), stmt->trigname, true)))
 		ereport(ERROR, (errcode(ERRCODE_DUPLICATE_OBJECT),
 						errmsg("trigger \"%s\" for relation \"%s\" already exists", stmt->trigname,
@@ -302,7 +353,9 @@ create_trigger(PaxosUtility *u, void *arg)
 		clone = RangeVarGetRelid(copy->relation, NoLock, false);
 		trigger = get_trigger_oid(clone, stmt->trigname, false);
 		function_oid = paxos_trigger_form(trigger)->tgfoid;
-		check_trigger(trigger, clone, function_oid);
+		check_trigger(&op, trigger, clone, function_oid);
+		if ((op.flags & PAXOS_DDL_TREE) != 0)
+			check_function_of_clones(function_oid);
 		if (!superuser())
 			roles = runs_as(function_oid, get_role_oid(op.owner, false));
 		op.sql = deparse_trigger(trigger, table, stmt->replace);
@@ -367,6 +420,8 @@ drop_trigger(PaxosUtility *u, void *arg)
 	if (!PaxosOwnsRelation(RelationGetRelid(rel), GetUserId()))
 		aclcheck_error(ACLCHECK_NOT_OWNER, OBJECT_TABLE, RelationGetRelationName(rel));
 	trigger = paxos_user_trigger(RelationGetRelid(rel), name);
+	if (OidIsValid(trigger))
+		paxos_check_drop_trigger(trigger, false);
 	if (!OidIsValid(trigger) && !stmt->missing_ok)
 		ereport(ERROR, (errcode(ERRCODE_UNDEFINED_OBJECT),
 						errmsg("trigger \"%s\" for table \"%s\" does not exist", name,
@@ -377,6 +432,7 @@ drop_trigger(PaxosUtility *u, void *arg)
 	op.owner = GetUserNameFromId(GetUserId(), false);
 	op.n_tables = 1;
 	op.table_ids = &table_id;
+	add_partitions(&op, rel);
 	op.sql = psprintf("DROP TRIGGER %s%s ON %s", stmt->missing_ok ? "IF EXISTS " : "",
 					  quote_identifier(name),
 					  quote_qualified_identifier(op.schema, RelationGetRelationName(rel)));

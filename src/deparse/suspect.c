@@ -47,6 +47,7 @@
 #include "command/portable.h"
 #include "deparse/query.h"
 #include "deparse/suspect.h"
+#include "tables/origin_only.h"
 #include "tables/table.h"
 
 PG_FUNCTION_INFO_V1(paxos_unportable_definitions);
@@ -80,13 +81,16 @@ of_columns(List *list, Relation rel)
 	const TupleConstr *constr = desc->constr;
 
 	for (int i = 0; constr != NULL && i < constr->num_check; i++)
-		list = add(list, "constraint", constr->check[i].ccname,
-				   stringToNode(constr->check[i].ccbin), PAXOS_ANY_SERVERS, true);
+	{
+		if (!paxos_check_is_origin_only(&constr->check[i]))
+			list = add(list, "constraint", constr->check[i].ccname,
+					   stringToNode(constr->check[i].ccbin), PAXOS_ANY_SERVERS, true);
+	}
 	for (int i = 0; constr != NULL && i < constr->num_defval; i++)
 	{
 		Form_pg_attribute att = TupleDescAttr(desc, constr->defval[i].adnum - 1);
 
-		if (att->attgenerated != '\0')
+		if (att->attgenerated != '\0' && !paxos_column_is_origin_only(desc, att->attnum))
 			list = add(list, "generated column", NameStr(att->attname),
 					   stringToNode(constr->defval[i].adbin), PAXOS_ANY_SERVERS, true);
 	}

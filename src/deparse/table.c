@@ -13,9 +13,8 @@
  * the words of one fixed set of settings and with every name qualified.
  *
  * What a definition may contain is what gives the same on every node: types,
- * functions, operators and collations that are built in; nothing mutable in a
- * constraint.  Defaults are free, because they are evaluated once, where a row
- * is inserted (keyed/columns.c).
+ * functions, operators and collations that are built in.  Defaults are free, because they are evaluated once, where a row
+ * is inserted (keyed/columns.c); so are some constraints and generated columns (tables/origin_only.c).
  *
  * No state.
  */
@@ -186,28 +185,8 @@ check_type(const char *column, Oid type)
 						errdetail("The type cannot be used because %s.", why)));
 }
 
-/* The first function in an expression that is not immutable. */
-static bool
-is_mutable_function(Oid func, void *context)
-{
-	if (func_volatile(func) == PROVOLATILE_IMMUTABLE)
-		return false;
-	*(Oid *) context = func;
-	return true;
-}
-
-static bool
-find_mutable_function(Node *node, Oid *func)
-{
-	if (node == NULL)
-		return false;
-	if (check_functions_in_node(node, is_mutable_function, func))
-		return true;
-	return expression_tree_walker(node, find_mutable_function, func);
-}
-
 static void
-check_constraint(Form_pg_constraint con, HeapTuple tuple)
+check_constraint(Form_pg_constraint con)
 {
 	if (con->condeferrable && con->contype == CONSTRAINT_PRIMARY)
 		paxos_ddl_not_supported("a deferrable primary key",
@@ -215,27 +194,6 @@ check_constraint(Form_pg_constraint con, HeapTuple tuple)
 								"be unique at all times.");
 	if (PaxosWithoutOverlaps(con))
 		paxos_ddl_not_supported("WITHOUT OVERLAPS", "Use an EXCLUDE constraint.");
-	if (con->contype == CONSTRAINT_CHECK)
-	{
-		bool isnull;
-		Datum bin = SysCacheGetAttr(CONSTROID, tuple, Anum_pg_constraint_conbin, &isnull);
-		Node *expr = stringToNode(TextDatumGetCString(bin));
-		Oid func = InvalidOid;
-
-		if (contain_mutable_functions(expr))
-		{
-			find_mutable_function(expr, &func);
-			ereport(
-				ERROR,
-				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-				 OidIsValid(func)
-					 ? errmsg("constraint \"%s\" calls %s, which is not immutable",
-							  NameStr(con->conname), format_procedure(func))
-					 : errmsg("constraint \"%s\" is not immutable", NameStr(con->conname)),
-				 errdetail(
-					 "Every node checks the constraint separately, and must get the same result.")));
-		}
-	}
 }
 
 /* ------------------------------------------------------------------
@@ -644,7 +602,7 @@ paxos_ddl_constraints(Oid relid)
 		Form_pg_constraint con = (Form_pg_constraint) GETSTRUCT((HeapTuple) lfirst(lc));
 		PaxosConstraint *c;
 
-		check_constraint(con, lfirst(lc));
+		check_constraint(con);
 		c = palloc(sizeof(PaxosConstraint));
 		c->oid = con->oid;
 		c->name = pstrdup(NameStr(con->conname));

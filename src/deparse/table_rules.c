@@ -23,12 +23,14 @@
 #include "catalog/pg_namespace.h"
 #include "catalog/pg_policy.h"
 #include "catalog/pg_proc.h"
+#include "catalog/pg_trigger.h"
 #include "catalog/pg_type.h"
 #include "utils/fmgroids.h"
 #include "utils/lsyscache.h"
 #include "utils/rel.h"
 #include "utils/syscache.h"
 
+#include "base/version.h"
 #include "command/command.h"
 #include "command/expression_rules.h"
 #include "command/position.h"
@@ -38,6 +40,7 @@
 #include "tables/object.h"
 #include "tables/object_order.h"
 #include "tables/object_use.h"
+#include "tables/origin_only.h"
 #include "tables/table.h"
 
 void
@@ -135,8 +138,8 @@ part_add(Parts *parts, Oid class_id, Oid object_id)
 
 /*
  * A default is computed once, where a row is inserted: it may call what every node has.  A
- * generated column, a constraint or an index calls it on every node, where it must come to the
- * same, and cannot be kept waiting.
+ * generated column or a CHECK constraint may do so, too (tables/origin_only.c).  An index calls it on every
+ * node, where it must come to the same, and cannot be kept waiting.
  */
 static bool
 is_plain_default(Form_pg_depend d)
@@ -155,6 +158,35 @@ is_plain_default(Form_pg_depend d)
 	plain = ((Form_pg_attribute) GETSTRUCT(tuple))->attgenerated == '\0';
 	ReleaseSysCache(tuple);
 	return plain;
+}
+
+static bool
+is_check_or_column(Form_pg_depend d)
+{
+	HeapTuple tuple;
+	bool is_check;
+
+	if (d->classid != ConstraintRelationId)
+		return d->classid == AttrDefaultRelationId;
+	tuple = SearchSysCache1(CONSTROID, ObjectIdGetDatum(d->objid));
+	if (!HeapTupleIsValid(tuple))
+		return false;
+	is_check = ((Form_pg_constraint) GETSTRUCT(tuple))->contype == CONSTRAINT_CHECK;
+	ReleaseSysCache(tuple);
+	return is_check;
+}
+
+/* A member of version 1.1 would evaluate them in its learner. */
+static void
+check_origin_only(Oid relid)
+{
+	Relation rel = table_open(relid, NoLock);
+
+	if (paxos_has_origin_only(rel))
+		paxos_version_require(
+			PAXOS_VERSION_1_2,
+			"user-defined and mutable functions in constraints and generated columns");
+	table_close(rel, NoLock);
 }
 
 static bool
@@ -229,8 +261,8 @@ paxos_ddl_check_dependencies(PaxosDdlOp *op, Oid relid, Oid parent)
 		SysScanDesc scan;
 		HeapTuple tuple;
 
-		/* looked at when it was made (ddl/policy.c) */
-		if (parts.at[i].classId == PolicyRelationId)
+		/* looked at when it was made (ddl/policy.c), or when that of the parent was (ddl/trigger.c) */
+		if (parts.at[i].classId == PolicyRelationId || parts.at[i].classId == TriggerRelationId)
 			continue;
 		ScanKeyInit(&key[0], Anum_pg_depend_classid, BTEqualStrategyNumber, F_OIDEQ,
 					ObjectIdGetDatum(parts.at[i].classId));
@@ -253,8 +285,8 @@ paxos_ddl_check_dependencies(PaxosDdlOp *op, Oid relid, Oid parent)
 			ObjectAddressSubSet(other, d->refclassid, d->refobjid, d->refobjsubid);
 			if (paxos_object_place(&other, &id) == PAXOS_PLACE_OBJECT &&
 				(d->refclassid == TypeRelationId || d->refclassid == NamespaceRelationId ||
-				 ((d->refclassid == ProcedureRelationId || is_sequence(&other)) &&
-				  is_plain_default(d))))
+				 (d->refclassid == ProcedureRelationId && is_check_or_column(d)) ||
+				 (is_sequence(&other) && is_plain_default(d))))
 			{
 				ObjectAddress object;
 				int64 altered;
@@ -302,7 +334,7 @@ paxos_ddl_check_dependencies(PaxosDdlOp *op, Oid relid, Oid parent)
 	}
 	table_close(depend, AccessShareLock);
 
-	/* What is left calls nobody's own functions. */
+	/* What every node evaluates calls nobody's own functions. */
 	for (int i = 0; i < parts.n; i++)
 	{
 		char kind = parts.at[i].classId == RelationRelationId
@@ -312,6 +344,7 @@ paxos_ddl_check_dependencies(PaxosDdlOp *op, Oid relid, Oid parent)
 		if (kind != RELKIND_RELATION && kind != RELKIND_PARTITIONED_TABLE)
 			continue;
 		paxos_ddl_check_column_names(parts.at[i].objectId);
+		check_origin_only(parts.at[i].objectId);
 		paxos_portable_check_table(parts.at[i].objectId);
 	}
 }

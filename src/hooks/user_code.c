@@ -56,6 +56,7 @@
 #include "hooks/own_access.h"
 #include "hooks/user_code.h"
 #include "replicated/database.h"
+#include "tables/object.h"
 #include "tables/table.h"
 
 static needs_fmgr_hook_type previous_needs = NULL;
@@ -181,8 +182,8 @@ is_refused(Oid function)
 		   (event_trigger == NULL || is_issuers(function)) && !may_run(function);
 }
 
-void
-paxos_user_code_check_function(Oid function)
+static void
+check_call(Oid function)
 {
 	calls_issuer = calls_issuer || is_issuers(function);
 	if (!is_refused(function))
@@ -194,6 +195,18 @@ paxos_user_code_check_function(Oid function)
 			 errdetail("It would run with privileges other than those of its author."),
 			 errhint("Drop the cast or type of this node that calls it.  An extension may be "
 					 "missing here.")));
+}
+
+/*
+ * The executor asks when it prepares an expression.  That of a constraint or generated column is prepared for an empty
+ * table, too (ddl/rewrite.c).  A replicated function is not built in, so on_call() sees each actual call.
+ */
+void
+paxos_user_code_check_function(Oid function)
+{
+	if (is_refused(function) &&
+		(function < FirstNormalObjectId || paxos_object_id(ProcedureRelationId, function) == 0))
+		check_call(function);
 }
 
 /* ---- statements ---- */
@@ -302,7 +315,7 @@ on_call(FmgrHookEventType event, FmgrInfo *function, Datum *arg)
 	if (event == FHET_START && event_trigger == NULL && is_event_trigger(function->fn_oid))
 		enter_event_trigger(function);
 	else if (event == FHET_START)
-		paxos_user_code_check_function(function->fn_oid); /* called outside an expression */
+		check_call(function->fn_oid);
 	else if (function == event_trigger)
 		leave_event_trigger();
 }

@@ -62,6 +62,7 @@
 #include "apply/access_method.h"
 #include "apply/binding.h"
 #include "apply/foreign_key.h"
+#include "apply/origin_only.h"
 #include "apply/sequence.h"
 #include "apply/snapshot_table.h"
 #include "apply/statement.h"
@@ -196,10 +197,15 @@ load_table(PaxosSourcePart *part, PaxosSnapshotSequences *sequences)
 {
 	char *schema = loading_schema(part->loading);
 	List *described = NIL;
+	MemoryContext old;
 	ListCell *lc;
 
 	part->relid = paxos_ddl_create_in(schema, part->definition);
+	old = MemoryContextSwitchTo(sequences->cxt);
+	part->suspended = paxos_origin_only_suspend(part->relid);
+	MemoryContextSwitchTo(old);
 	paxos_source_copy_rows(part->relid, part, true);
+	paxos_origin_only_resume(part->suspended);
 	foreach (lc, part->indexes)
 	{
 		Node *stmt = parse(lfirst(lc));
@@ -559,8 +565,12 @@ load(const PaxosMember *from, PaxosSourceState *state, MemoryContext cxt)
 	/* A source of version 1.1 may not have moved its sequences past its rows. */
 	foreach (lc, parts)
 	{
-		if (((PaxosSourcePart *) lfirst(lc))->definition != NULL)
-			paxos_follow_table(((PaxosSourcePart *) lfirst(lc))->relid);
+		PaxosSourcePart *part = lfirst(lc);
+
+		if (part->definition == NULL)
+			continue;
+		paxos_follow_table(part->relid);
+		paxos_origin_only_finish(part->suspended);
 	}
 	for (int i = 0; i < schemas; i++)
 		run(psprintf("DROP SCHEMA %s", loading_schema(i)));

@@ -84,6 +84,7 @@
 #include "replicated/database.h"
 #include "tables/object.h"
 #include "tables/ordered_sequence.h"
+#include "tables/origin_only.h"
 #include "tables/table.h"
 
 #define PIECE_BYTES (1024 * 1024)
@@ -218,14 +219,15 @@ add_part(int64 table_id, Oid relid, const char *condition)
 	part->relid = relid;
 	part->send = palloc0_array(FmgrInfo, desc->natts);
 
-	/* what COPY of the whole table takes */
+	/* what COPY of the whole table takes there (apply/origin_only.c) */
 	initStringInfo(&query);
 	appendStringInfoString(&query, "SELECT ");
 	for (int i = 0; i < desc->natts; i++)
 	{
 		Form_pg_attribute att = TupleDescAttr(desc, i);
 
-		if (att->attisdropped || att->attgenerated)
+		if (att->attisdropped ||
+			(att->attgenerated && !paxos_column_is_origin_only(desc, att->attnum)))
 			continue;
 		appendStringInfo(&query, "%s%s", any ? ", " : "", quote_identifier(NameStr(att->attname)));
 		any = true;
@@ -405,7 +407,10 @@ array_of(const List *texts)
 static const char *const afterwards_query =
 	"WITH RECURSIVE t(relid, level) AS (SELECT c.oid, 0 FROM pg_class c"
 	"  WHERE c.oid = $1 AND c.relkind = 'p' AND NOT c.relispartition"
-	"  UNION ALL SELECT h.inhrelid, level + 1 FROM t JOIN pg_inherits h ON h.inhparent = t.relid)"
+	"  UNION ALL SELECT h.inhrelid, level + 1 FROM t JOIN pg_inherits h ON h.inhparent = t.relid),"
+	/* its own triggers, and their clones on partitions */
+	" g(oid) AS (SELECT oid FROM pg_trigger WHERE tgrelid = $1 AND NOT tgisinternal AND tgparentid = 0"
+	"  UNION ALL SELECT c.oid FROM g JOIN pg_trigger c ON c.tgparentid = g.oid)"
 	"SELECT s.statement FROM (SELECT 0 AS part, row_number() OVER (ORDER BY p.pass, p.place, t.level,"
 	"  t.relid) AS oid, p.statement FROM t, paxos.table_place(t.relid::regclass) p"
 	" UNION ALL SELECT 1, c.oid::bigint, format('ALTER TABLE %s ADD CONSTRAINT %I %s',"
@@ -421,7 +426,7 @@ static const char *const afterwards_query =
 	"   JOIN pg_proc p ON p.oid = t.tgfoid JOIN pg_language l ON l.oid = p.prolang"
 	"   WHERE t.tgrelid = $1 AND NOT t.tgisinternal AND l.lanname = 'plpgsql') f"
 	" UNION ALL SELECT 3, t.oid::bigint, pg_get_triggerdef(t.oid) FROM pg_trigger t WHERE t.tgrelid = $1"
-	"  AND NOT t.tgisinternal"
+	"  AND NOT t.tgisinternal AND t.tgparentid = 0"
 	/* and that the triggers have not got another role's (apply/binding.c) */
 	" UNION ALL SELECT 6, t.oid::bigint, format('DO %L', format('DECLARE f record; BEGIN"
 	"  SELECT tgfoid::regprocedure AS name, rolname INTO f FROM pg_trigger JOIN pg_proc p ON p.oid = tgfoid"
@@ -431,12 +436,13 @@ static const char *const afterwards_query =
 	"  HINT = ''Drop or rename it, or give it the owner that it has on the other nodes.''; END IF; END',"
 	"  $1::regclass, t.tgname, pg_get_userbyid(p.proowner)))"
 	"  FROM pg_trigger t JOIN pg_proc p ON p.oid = t.tgfoid WHERE t.tgrelid = $1 AND NOT t.tgisinternal"
-	" UNION ALL SELECT 4, t.oid::bigint, format('ALTER TABLE %s %s TRIGGER %I', $1::regclass,"
+	"  AND t.tgparentid = 0"
+	" UNION ALL SELECT 4, t.oid::bigint, format('ALTER TABLE ONLY %s %s TRIGGER %I', t.tgrelid::regclass,"
 	"  CASE t.tgenabled WHEN 'D' THEN 'DISABLE' WHEN 'R' THEN 'ENABLE REPLICA' ELSE 'ENABLE ALWAYS' END, t.tgname)"
-	"  FROM pg_trigger t WHERE t.tgrelid = $1 AND NOT t.tgisinternal AND t.tgenabled <> 'O'"
-	" UNION ALL SELECT 5, t.oid::bigint, format('COMMENT ON TRIGGER %I ON %s IS %L', t.tgname, $1::regclass, d.description)"
-	"  FROM pg_trigger t JOIN pg_description d ON d.classoid = 'pg_trigger'::regclass AND d.objoid = t.oid"
-	"  WHERE t.tgrelid = $1 AND NOT t.tgisinternal"
+	"  FROM g JOIN pg_trigger t USING (oid) WHERE t.tgenabled <> 'O'"
+	" UNION ALL SELECT 5, t.oid::bigint, format('COMMENT ON TRIGGER %I ON %s IS %L', t.tgname, t.tgrelid::regclass, d.description)"
+	"  FROM g JOIN pg_trigger t USING (oid)"
+	"  JOIN pg_description d ON d.classoid = 'pg_trigger'::regclass AND d.objoid = t.oid"
 	" ) s ORDER BY s.part, s.oid";
 
 static Oid

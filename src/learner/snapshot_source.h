@@ -19,13 +19,14 @@ typedef struct PaxosSourcePart
 	char *schema_owner;
 	char *name;
 	char *owner;
-	char *definition; /* NULL: it is here and stays */
-	int64 altered;    /* as in paxos.tables */
-	List *indexes;    /* of char *: statements for when the rows are here */
-	List *grants;     /* of char * */
-	List *afterwards; /* of char *: when all tables are in their places */
-	int loading;      /* number of the schema it is loaded in */
-	Oid relid;        /* what was loaded */
+	char *definition;                 /* NULL: it is here and stays */
+	int64 altered;                    /* as in paxos.tables */
+	List *indexes;                    /* of char *: statements for when the rows are here */
+	List *grants;                     /* of char * */
+	List *afterwards;                 /* of char *: when all tables are in their places */
+	int loading;                      /* number of the schema it is loaded in */
+	Oid relid;                        /* what was loaded */
+	struct PaxosSuspended *suspended; /* while it is loaded (apply/origin_only.c) */
 } PaxosSourcePart;
 
 /* The row of paxos.replicated as text, ready for SQL. */

@@ -64,7 +64,7 @@ begin_locks(Relation rel, PaxosRowLocks *wanted)
 {
 	PaxosLockKeys *keys = paxos_row_locks_wanted() ? paxos_lock_keys(rel) : NULL;
 
-	if (keys == NULL || paxos_lock_keys_count(keys) == 0)
+	if (keys == NULL)
 		return NULL;
 	*wanted = (PaxosRowLocks){paxos_lock_keys_table_id(keys), RelationGetRelationName(rel)};
 	return keys;
@@ -76,10 +76,9 @@ want_row(PaxosRowLocks *wanted, PaxosLockKeys *keys, TupleTableSlot *row, uint8 
 {
 	HeapTupleHeader header = ExecFetchSlotHeapTuple(row, false, NULL)->t_data;
 
-	if (paxos_lock_keys_have_primary(keys) &&
-		((header->t_infomask & HEAP_UPDATED) != 0 ||
-		 !TransactionIdIsCurrentTransactionId(HeapTupleHeaderGetXmin(header))))
-		paxos_row_locks_add(wanted, paxos_lock_key(keys, 0, row), mode);
+	if (!TransactionIdIsCurrentTransactionId(HeapTupleHeaderGetXmin(header)) ||
+		((header->t_infomask & HEAP_UPDATED) != 0 && !paxos_lock_key_is_content(keys, row)))
+		paxos_row_locks_add(wanted, paxos_lock_key_of_row(keys, row), mode);
 }
 
 /* The unique values that a change adds or removes.  Either row may be NULL. */
@@ -108,6 +107,12 @@ typedef enum Operation
 	OPERATION_DELETE
 } Operation;
 
+/*
+ * Was the last row locked by its content?  If it turns out to have been updated, that lock must be released.  The row
+ * can return to the same content while this transaction waits for a later version, which would be a deadlock.
+ */
+static bool locked_content = false;
+
 /* Returns false if the row is to be skipped. */
 static bool
 lock_stored_row(Relation rel, ItemPointer tid, Operation operation, LockTupleMode mode,
@@ -117,6 +122,7 @@ lock_stored_row(Relation rel, ItemPointer tid, Operation operation, LockTupleMod
 	PaxosLockKeys *keys = begin_locks(rel, &wanted);
 	TupleTableSlot *row;
 
+	locked_content = false;
 	if (keys == NULL || !ItemPointerIsValid(tid) || ItemPointerIndicatesMovedPartitions(tid))
 		return true;
 	row = paxos_lock_keys_slot(keys);
@@ -126,7 +132,9 @@ lock_stored_row(Relation rel, ItemPointer tid, Operation operation, LockTupleMod
 	/* The slot outlives a subtransaction, and its buffer pin would not. */
 	PG_TRY();
 	{
-		if (operation == OPERATION_UPDATE && paxos_lock_keys_change(keys, row, after))
+		locked_content = paxos_lock_key_is_content(keys, row);
+		if (operation == OPERATION_UPDATE &&
+			(locked_content || paxos_lock_keys_change(keys, row, after)))
 			mode = LockTupleExclusive;
 		want_row(&wanted, keys, row, (uint8) (PX_LOCK_KEY_SHARE << mode));
 		if (operation != OPERATION_LOCK && mode == LockTupleExclusive)
@@ -260,7 +268,7 @@ index_fetch_tuple(IndexFetchTableData *scan, ItemPointer tid, Snapshot snapshot,
 static TM_Result
 finish_change(TM_Result result, int mark)
 {
-	if (result == TM_Deleted)
+	if (result == TM_Deleted || (result == TM_Updated && locked_content))
 		paxos_row_locks_release_since(mark);
 	return result;
 }
@@ -329,6 +337,8 @@ tuple_lock(Relation rel, ItemPointer tid, Snapshot snapshot, TupleTableSlot *row
 		/* The heap raises the error. */
 		if (ItemPointerIndicatesMovedPartitions(&failure->ctid))
 			return heap->tuple_lock(rel, tid, snapshot, row, cid, mode, policy, flags, failure);
+		if (locked_content)
+			paxos_row_locks_release_since(mark);
 		previous = *tid;
 		*tid = failure->ctid;
 		traversed = true;

@@ -3,7 +3,7 @@
  *	  The keys by which rows and unique values are locked across nodes.
  *
  * A key is a digest of the table's number and of a row's values in one unique index.  A row is locked by its key
- * in the primary key.  Unlike the keys of write sets (command/row_key.c), which are a stored format, these
+ * in the primary key, or else by its identity (command/row_identity.c).  Unlike the keys of write sets (command/row_key.c), which are a stored format, these
  * evaluate index expressions and predicates, so that unrelated rows do not wait for each other.
  *
  * Equal values must give equal keys on every node.  A column is left out if that is not certain: because of its
@@ -28,6 +28,7 @@
 #include "base/compat.h"
 #include "base/digest.h"
 #include "base/invalidation.h"
+#include "command/row_identity.h"
 #include "command/row_key.h"
 #include "locks/lock_key.h"
 #include "tables/table.h"
@@ -47,6 +48,7 @@ struct PaxosLockKeys
 	bool stale;
 	int64 table_id; /* 0: its rows are not locked */
 	bool has_primary;
+	PaxosIdentity *identity; /* NULL if it has a primary key */
 	int n;
 	KeyIndex *indexes;
 	Bitmapset *columns; /* as paxos_key_columns() has them */
@@ -135,6 +137,8 @@ describe(PaxosLockKeys *keys, Relation rel)
 	keys->has_primary = OidIsValid(primary);
 	if (keys->has_primary)
 		indexes = lcons_oid(primary, list_delete_oid(indexes, primary));
+	else
+		keys->identity = paxos_identity_of(rel, keys->table_id);
 	keys->indexes = palloc0(sizeof(KeyIndex) * Max(list_length(indexes), 1));
 	foreach (lc, indexes)
 	{
@@ -270,7 +274,7 @@ compute_key(PaxosLockKeys *keys, int index, TupleTableSlot *row)
 	return Max(digest, 1);
 }
 
-/* The executor calls the access method in the memory of the whole query. */
+/* The executor calls the access method in the memory of the whole query.  Index -1 stands for the row's identity. */
 uint64
 paxos_lock_key(PaxosLockKeys *keys, int index, TupleTableSlot *row)
 {
@@ -281,8 +285,20 @@ paxos_lock_key(PaxosLockKeys *keys, int index, TupleTableSlot *row)
 	if (per_key == NULL)
 		per_key = AllocSetContextCreate(TopMemoryContext, "paxos lock key", ALLOCSET_SMALL_SIZES);
 	old = MemoryContextSwitchTo(per_key);
-	key = compute_key(keys, index, row);
+	key = index < 0 ? paxos_identity_key(keys->identity, row) : compute_key(keys, index, row);
 	MemoryContextSwitchTo(old);
 	MemoryContextReset(per_key);
 	return key;
+}
+
+uint64
+paxos_lock_key_of_row(PaxosLockKeys *keys, TupleTableSlot *row)
+{
+	return paxos_lock_key(keys, keys->has_primary ? 0 : -1, row);
+}
+
+bool
+paxos_lock_key_is_content(const PaxosLockKeys *keys, TupleTableSlot *row)
+{
+	return !keys->has_primary && !paxos_identity_columns(keys->identity, row)->unique;
 }

@@ -33,6 +33,10 @@ extern bool paxos_lock_keys_change(const PaxosLockKeys *keys, TupleTableSlot *be
 /* The key of the row in one index, or 0 if it can conflict with no other row there. */
 extern uint64 paxos_lock_key(PaxosLockKeys *keys, int index, TupleTableSlot *row);
 
+/* The key by which a stored row is locked; and is that its whole content, which any update changes? */
+extern uint64 paxos_lock_key_of_row(PaxosLockKeys *keys, TupleTableSlot *row);
+extern bool paxos_lock_key_is_content(const PaxosLockKeys *keys, TupleTableSlot *row);
+
 /* Can no other row have the same key in that index, even for a time? */
 extern bool paxos_lock_key_is_exact(const PaxosLockKeys *keys, int index);
 

@@ -23,6 +23,7 @@
 #include "base/invalidation.h"
 #include "base/pending_index.h"
 #include "command/nesting.h"
+#include "tables/origin_only.h"
 #include "tables/parsed_text.h"
 
 /* Indexed by OID modulo its size; a collision costs another look at the catalogs. */
@@ -54,7 +55,8 @@ of_generated_columns(TupleDesc desc)
 	{
 		const AttrDefault *def = &desc->constr->defval[i];
 
-		if (TupleDescAttr(desc, def->adnum - 1)->attgenerated != '\0')
+		if (TupleDescAttr(desc, def->adnum - 1)->attgenerated != '\0' &&
+			!paxos_column_is_origin_only(desc, def->adnum))
 			arguments = add_arguments(arguments, def->adbin);
 	}
 	return arguments;
@@ -77,7 +79,10 @@ of_constraints_and_indexes(Relation rel)
 	ListCell *lc;
 
 	for (int i = 0; constr != NULL && i < constr->num_check; i++)
-		arguments = add_arguments(arguments, constr->check[i].ccbin);
+	{
+		if (!paxos_check_is_origin_only(&constr->check[i]))
+			arguments = add_arguments(arguments, constr->check[i].ccbin);
+	}
 	foreach (lc, RelationGetIndexList(rel))
 	{
 		HeapTuple index = SearchSysCache1(INDEXRELID, ObjectIdGetDatum(lfirst_oid(lc)));

@@ -22,6 +22,7 @@
 #include "utils/syscache.h"
 
 #include "base/settings.h"
+#include "tables/origin_only.h"
 #include "tables/restriction.h"
 #include "tables/table.h"
 
@@ -89,7 +90,7 @@ paxos_only_by_writeset(Relation rel)
 		if (!t->tgisinternal || OidIsValid(t->tgconstraint))
 			return true;
 	}
-	return has_exclusion(rel);
+	return has_exclusion(rel) || paxos_has_origin_only(rel);
 }
 
 /* The columns at the other end of a foreign key. */
@@ -139,12 +140,25 @@ paxos_referred_columns(Relation rel)
 		if (TupleDescAttr(RelationGetDescr(rel), attnum - 1)->attgenerated != '\0')
 			return NULL;
 	}
-	return columns == NULL || rel->rd_rel->relrowsecurity || has_exclusion(rel) ? NULL : columns;
+	if (columns == NULL || rel->rd_rel->relrowsecurity || has_exclusion(rel) ||
+		paxos_has_origin_only(rel))
+		return NULL;
+	return columns;
 }
 
 void
 paxos_refuse_triggers(Relation rel)
 {
+	if (paxos_has_origin_only(rel))
+		ereport(
+			ERROR,
+			(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+			 errmsg(
+				 "table \"%s\" has a constraint or generated column that this function cannot evaluate",
+				 RelationGetRelationName(rel)),
+			 errdetail(
+				 "The function is executed by every node, but user-defined and mutable functions run on one node only."),
+			 errhint("Use INSERT, UPDATE or DELETE.")));
 	ereport(
 		ERROR,
 		(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),

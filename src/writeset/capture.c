@@ -30,8 +30,7 @@
  *
  * What is captured beyond some ten thousand rows goes to temporary files (writeset/spill.c).
  *
- * A table without a primary key takes new rows only, and they are captured by the place
- * where they stand; nobody can change them in this transaction or be told to elsewhere.
+ * In a table without a primary key, changes are captured by the places of row versions (writeset/keyless.c).
  *
  * The rows of a partitioned table are those of its partitions, each a table with a number,
  * triggers and keys of its own; a row that an UPDATE moves from one to another is deleted here and
@@ -69,6 +68,7 @@
 #include "base/compat.h"
 #include "base/require.h"
 #include "base/settings.h"
+#include "base/version.h"
 #include "command/command.h"
 #include "command/row_key.h"
 #include "locks/access_method.h"
@@ -398,8 +398,11 @@ describe(PaxosCaptureTable *t)
 	t->keys = paxos_keys_of(rel, t->table_id);
 	t->plain_keys = paxos_keys_are_plain(t->keys);
 	t->pk = PaxosPrimaryKeyIndex(rel);
+	t->n_key = 0;
+	t->identity = NULL;
 	if (!OidIsValid(t->pk))
 	{
+		t->identity = paxos_identity_of(rel, t->table_id);
 		MemoryContextSwitchTo(old);
 		table_close(rel, NoLock);
 		return;
@@ -622,6 +625,21 @@ paxos_capture_truncations(int table)
 	return n;
 }
 
+/* By what a change is found again if the table has no primary key; palloc'd.  Either version may be NULL. */
+static char *
+locate(int table, const TupleTableSlot *before, const TupleTableSlot *after, uint32 *len)
+{
+	PaxosCapturePlace *place = palloc0(sizeof(PaxosCapturePlace));
+
+	if (before != NULL)
+		place->before = before->tts_tid;
+	if (after != NULL)
+		place->after = after->tts_tid;
+	place->n_truncations = paxos_capture_truncations(table);
+	*len = sizeof(PaxosCapturePlace);
+	return (char *) place;
+}
+
 /* By what the row is found again; palloc'd. */
 static char *
 identify(int table, TupleTableSlot *row, uint32 *len)
@@ -631,15 +649,6 @@ identify(int table, TupleTableSlot *row, uint32 *len)
 	bool nulls[INDEX_MAX_KEYS];
 	MinimalTuple tuple;
 
-	if (t->n_key == 0)
-	{
-		PaxosCapturePlace *place = palloc0(sizeof(PaxosCapturePlace));
-
-		place->tid = row->tts_tid;
-		place->n_truncations = paxos_capture_truncations(table);
-		*len = sizeof(PaxosCapturePlace);
-		return (char *) place;
-	}
 	for (int i = 0; i < t->n_key; i++)
 	{
 		values[i] = slot_getattr(row, t->key[i], &nulls[i]);
@@ -658,17 +667,13 @@ paxos_capture_held(uint8 what)
 }
 
 static void
-add_change(int table, TupleTableSlot *row, uint8 what)
+add_entry(int table, uint8 what, char *bytes, uint32 len)
 {
-	PaxosCaptureChange c;
+	PaxosCaptureChange c = {table, what, len, bytes};
 	bool found;
 	ChangeEntry *e;
-	char *bytes;
 
 	take(&set->tables[table], paxos_capture_held(what));
-	c.table = table;
-	c.what = what;
-	c.bytes = bytes = identify(table, row, &c.len);
 	e = hash_search(set->known_changes, &c, HASH_FIND, &found);
 	if (found && e->at >= paxos_capture_last_step(set).n_changes)
 		return;
@@ -685,6 +690,24 @@ add_change(int table, TupleTableSlot *row, uint8 what)
 	e->at = set->n_changes;
 	MAKE_ROOM(set->n_changes, set->changes_room, set->changes);
 	set->changes[set->n_changes++] = c;
+}
+
+static void
+add_change(int table, TupleTableSlot *row, uint8 what)
+{
+	uint32 len;
+	char *bytes = identify(table, row, &len);
+
+	add_entry(table, what, bytes, len);
+}
+
+static void
+add_place(int table, const TupleTableSlot *before, const TupleTableSlot *after, uint8 what)
+{
+	uint32 len;
+	char *bytes = locate(table, before, after, &len);
+
+	add_entry(table, what, bytes, len);
 }
 
 /*
@@ -704,9 +727,34 @@ spill_new_row(int table, TupleTableSlot *row, const uint64 *keys, int n_keys)
 	take(t, PAXOS_TABLE_CHANGED);
 	for (int i = 0; i < n_keys; i++)
 		paxos_spill_put(set->more_keys, PAXOS_HOLD_NO_KEY_UPDATE, &keys[i], sizeof(uint64));
-	bytes = identify(table, row, &len);
+	bytes = t->n_key > 0 ? identify(table, row, &len) : locate(table, NULL, row, &len);
 	paxos_spill_put(set->more_changes, (uint32) table | PAXOS_ROW_PRESENT << 16, bytes, len);
 	return true;
+}
+
+/* In a table without a primary key.  Either row may be NULL; 'keys' are the unique values of both. */
+static void
+capture_keyless(int table, TupleTableSlot *before, TupleTableSlot *after, const uint64 *keys,
+				int n_keys)
+{
+	PaxosCaptureTable *t = &set->tables[table];
+	bool same_values =
+		before != NULL && after != NULL && paxos_keys_unchanged(t->keys, before, after);
+
+	if (before != NULL)
+	{
+		bool same_identity = same_values && paxos_identity_columns(t->identity, before)->unique;
+
+		paxos_writeset_needs_key(t->relid, after != NULL ? "update" : "delete from");
+		add_key(paxos_identity_key(t->identity, before),
+				same_identity ? PAXOS_HOLD_NO_KEY_UPDATE : PAXOS_HOLD_UPDATE);
+	}
+	if (!same_values || t->plain_keys || !paxos_row_locks_wanted())
+	{
+		for (int i = 0; i < n_keys; i++)
+			add_key(keys[i], PAXOS_HOLD_NO_KEY_UPDATE);
+	}
+	add_place(table, before, after, PAXOS_ROW_PRESENT);
 }
 
 /* A row before and after; 'after' is NULL but for an update. */
@@ -722,6 +770,11 @@ capture_rows(int table, TupleTableSlot *before, TupleTableSlot *after, bool inse
 	paxos_moved_rows_note(t, inserted ? NULL : before, inserted ? before : after);
 	if (inserted && spill_new_row(table, before, keys, n))
 		return;
+	if (t->n_key == 0)
+	{
+		capture_keyless(table, inserted ? NULL : before, inserted ? before : after, keys, n + m);
+		return;
+	}
 
 	/* All rows share the key of an expression index, but this update leaves the index alone. */
 	if (after != NULL && !t->plain_keys && paxos_row_locks_wanted() &&
@@ -762,6 +815,12 @@ paxos_writeset_row_lock(Oid relid, TupleTableSlot *row, PaxosHold hold)
 		TransactionIdIsCurrentTransactionId(DatumGetTransactionId(xmin)))
 		return;
 	mark();
+	if (t->n_key == 0)
+	{
+		add_key(paxos_identity_key(t->identity, row), hold);
+		add_place((int) (t - set->tables), row, NULL, (uint8) (PAXOS_ROW_LOCKED + hold));
+		return;
+	}
 	add_key(paxos_key_of_row(t->keys, row), hold);
 	add_change((int) (t - set->tables), row, (uint8) (PAXOS_ROW_LOCKED + hold));
 }
@@ -769,14 +828,29 @@ paxos_writeset_row_lock(Oid relid, TupleTableSlot *row, PaxosHold hold)
 void
 paxos_writeset_needs_key(Oid relid, const char *what)
 {
-	const PaxosCaptureTable *t = find_table(relid);
+	PaxosCaptureTable *t = find_table(relid);
 
-	if (t != NULL && t->keys != NULL && t->n_key == 0)
-		ereport(ERROR, (errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-						errmsg("cannot %s table \"%s\" because it has no primary key", what,
-							   get_rel_name(relid)),
-						errdetail("Replication identifies changed rows by their primary key."),
-						errhint("Add one with ALTER TABLE ... ADD PRIMARY KEY.")));
+	if (t == NULL || t->keys == NULL || t->n_key > 0 || t->identifies)
+		return;
+	if (!paxos_version_reached(PAXOS_VERSION_1_2))
+		ereport(ERROR,
+				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+				 errmsg("cannot %s table \"%s\" because it has no primary key", what,
+						get_rel_name(relid)),
+				 errdetail("Members before version 1.2 identify rows only by their primary key."),
+				 errhint("Upgrade all members, or use ALTER TABLE ... ADD PRIMARY KEY.")));
+	t->identifies = true;
+}
+
+void
+paxos_writeset_inserted(Oid relid, TupleTableSlot *row)
+{
+	PaxosCaptureTable *t = find_table(relid);
+
+	if (t == NULL || !t->changes)
+		elog(ERROR, "a change of table %u was not announced", relid);
+	mark();
+	capture_rows((int) (t - set->tables), row, NULL, true);
 }
 
 void

@@ -16,6 +16,7 @@
 #include "utils/palloc.h"
 
 #include "command/command.h"
+#include "command/row_identity.h"
 #include "command/row_key.h"
 #include "writeset/spill.h"
 
@@ -63,15 +64,21 @@ extern void paxos_writeset_row_lock(Oid relid, TupleTableSlot *row, PaxosHold ho
 extern void paxos_writeset_truncates(Oid relid);
 extern bool paxos_writeset_restarts(bool restarts);
 
-/* Error if rows of the table, which has been announced, cannot be changed, but only added. */
+/*
+ * An existing row of the table, which has been announced, is about to be changed or locked.  Without a primary key, that is
+ * an error until all members have version 1.2.
+ */
 extern void paxos_writeset_needs_key(Oid relid, const char *what);
+
+/* A row has been stored without firing triggers, in a table that has been announced. */
+extern void paxos_writeset_inserted(Oid relid, TupleTableSlot *row);
 
 /* May the row change go on that the backstop has met? */
 extern bool paxos_writeset_captures(Oid relid);
 
 /*
  * The backstop would let pass whatever a statement that has been announced does to the rows, and has nothing
- * to note: no keys that are read (SERIALIZABLE), no row to refuse for want of a primary key.
+ * to note: no keys that are read (SERIALIZABLE), no row without a primary key.
  */
 extern bool paxos_writeset_needs_no_backstop(Oid relid);
 
@@ -105,13 +112,16 @@ typedef struct PaxosCaptureTable
 	int n_key;
 	AttrNumber key[INDEX_MAX_KEYS];
 	TupleDesc key_desc;
+	PaxosIdentity *identity; /* NULL if it has a primary key */
+	bool identifies;         /* existing rows have been changed or locked by that */
 } PaxosCaptureTable;
 
 /* In a table without a primary key.  What stood there before another TRUNCATE has gone. */
 typedef struct PaxosCapturePlace
 {
-	ItemPointerData tid;
-	int n_truncations; /* of the table, until then */
+	ItemPointerData before; /* the row version that was removed or locked; or invalid */
+	ItemPointerData after;  /* the one that was created; or invalid */
+	int n_truncations;      /* of the table, until then */
 } PaxosCapturePlace;
 
 /*

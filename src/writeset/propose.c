@@ -97,6 +97,7 @@
 #include "writeset/capture.h"
 #include "writeset/commit.h"
 #include "writeset/fence.h"
+#include "writeset/keyless.h"
 #include "writeset/moved_rows.h"
 #include "writeset/next_row.h"
 #include "writeset/notifications.h"
@@ -144,6 +145,7 @@ typedef struct OpenTable
 	PaxosFollower *follower; /* NULL: no column draws from a sequence */
 	Snapshot before;         /* shows the former rows; NULL: their fate is not needed */
 	TupleTableSlot *former;
+	PaxosRowFate fate; /* without a primary key: of the row in 'former' */
 } OpenTable;
 
 /* A set on its way: what of it is in memory, and what has been sent. */
@@ -155,6 +157,7 @@ typedef struct Sending
 	PaxosPartRows rows;        /* tables, and rows not sent yet */
 	uint32 first_part;         /* of those sent of it; 0: none */
 	PaxosRecording *recording; /* NULL: no table's changes are recorded */
+	HTAB *versions;            /* paxos_keyless_versions() */
 } Sending;
 
 static void
@@ -168,10 +171,9 @@ open_table(OpenTable *o, const PaxosCapture *set, const PaxosCaptureTable *t, bo
 	o->output = paxos_outputs(RelationGetDescr(o->rel));
 	o->pk = OidIsValid(t->pk) ? index_open(t->pk, AccessShareLock) : NULL;
 	if (o->pk != NULL && paxos_moved_rows_possible(t))
-	{
 		o->before = paxos_moved_rows_snapshot(set);
+	if (o->pk == NULL || o->before != NULL)
 		o->former = table_slot_create(o->rel, NULL);
-	}
 	for (int i = 0; i < t->n_key; i++)
 	{
 		Oid op = get_opfamily_member(o->pk->rd_opfamily[i], o->pk->rd_opcintype[i],
@@ -194,10 +196,9 @@ close_table(OpenTable *o)
 	if (o->old != NULL)
 		ExecDropSingleTupleTableSlot(o->old);
 	if (o->before != NULL)
-	{
 		UnregisterSnapshot(o->before);
+	if (o->former != NULL)
 		ExecDropSingleTupleTableSlot(o->former);
-	}
 	if (o->pk != NULL)
 		index_close(o->pk, NoLock);
 	table_close(o->rel, NoLock);
@@ -247,32 +248,20 @@ find_by_key(PaxosSetRow *out, OpenTable *o, const PaxosCaptureTable *t, const Pa
 	return true;
 }
 
-/* The row with this key, or at this place, as the transaction leaves it. */
+/* The row with this key as the transaction leaves it.  Without a primary key it has been fetched already. */
 static bool
 find_row(PaxosSetRow *out, OpenTable *o, const PaxosCaptureTable *t, const PaxosCaptureChange *c,
 		 Size *bytes)
 {
-	PaxosCapturePlace place;
-
 	if (o->pk != NULL)
+	{
+		ExecClearTuple(o->row);
 		return find_by_key(out, o, t, c, bytes);
-	memcpy(&place, c->bytes, sizeof(place));
-	if (!table_tuple_fetch_row_version(o->rel, &place.tid, SnapshotSelf, o->row))
-		elog(ERROR, "a row of table \"%s\" is not where it was put",
-			 RelationGetRelationName(o->rel));
-	return true;
-}
-
-/* Has its table been emptied since? */
-static bool
-lost_its_place(const OpenTable *o, const PaxosCaptureChange *c)
-{
-	PaxosCapturePlace place;
-
-	if (o->pk != NULL)
-		return false;
-	memcpy(&place, c->bytes, sizeof(place));
-	return place.n_truncations != paxos_capture_truncations(c->table);
+	}
+	if (!TTS_EMPTY(o->former))
+		*bytes += paxos_keyless_put_key(out, t, o->former, o->output);
+	out->fate = o->fate;
+	return !TTS_EMPTY(o->row);
 }
 
 /* Of the row that had the key which was looked for last.  Returns the bytes that this adds. */
@@ -309,7 +298,6 @@ describe_row(PaxosSetRow *out, OpenTable *o, const PaxosCaptureTable *t,
 
 	memset(out, 0, sizeof(*out));
 	out->what = c->what;
-	ExecClearTuple(o->row);
 	if (find_row(out, o, t, c, &bytes))
 	{
 		if (c->what < PAXOS_ROW_LOCKED)
@@ -381,7 +369,12 @@ record_row(Sending *s, OpenTable *o, const PaxosCaptureTable *t, const PaxosSetR
 
 	if (o->old == NULL || row->what >= PAXOS_ROW_LOCKED)
 		return true;
-	was = o->pk != NULL && look_up(o, t, paxos_recording_before(s->recording), o->old);
+	if (o->pk == NULL)
+	{
+		paxos_change_row(t->table_id, row->n_key > 0 ? o->former : NULL, present ? o->row : NULL);
+		return true;
+	}
+	was = look_up(o, t, paxos_recording_before(s->recording), o->old);
 	if (!present && !was)
 		return true;
 	if (!paxos_recording_is_new(s->recording, present ? o->row : o->old))
@@ -407,7 +400,7 @@ add_row(Sending *s, const PaxosCaptureChange *c)
 		paxos_capture_describe(t);
 		open_table(o, s->set, t, s->recording != NULL);
 	}
-	if (lost_its_place(o, c))
+	if (o->pk == NULL && !paxos_keyless_fetch(o->rel, s->versions, c, o->former, o->row, &o->fate))
 		return;
 	old = MemoryContextSwitchTo(s->rows.cxt);
 	bytes = describe_row(&row, o, t, c);
@@ -535,6 +528,7 @@ add_rows(Sending *s)
 	StringInfoData record;
 	uint32 tag;
 
+	s->versions = paxos_keyless_versions(set);
 	for (int i = from.n_changes; i < set->n_changes; i++)
 		add_row(s, &set->changes[i]);
 	if (set->more_changes == NULL)
@@ -560,6 +554,8 @@ close_tables(Sending *s)
 		if (s->open[i].rel != NULL)
 			close_table(&s->open[i]);
 	}
+	if (s->versions != NULL)
+		hash_destroy(s->versions);
 }
 
 bool
@@ -569,6 +565,7 @@ paxos_writeset_rows_so_far(PaxosCapture *set, PaxosWriteSet *rows, Size *bytes)
 	Sending s = {set};
 	MemoryContext old;
 
+	paxos_keyless_check_idle(set);
 	if (from.n_changes == set->n_changes && from.n_truncations == set->n_truncations &&
 		(set->more_changes == NULL || from.more_changes.n == paxos_spill_count(set->more_changes)))
 		return false;

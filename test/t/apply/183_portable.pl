@@ -54,9 +54,7 @@ for (
 	[ "CREATE TABLE bad (id int PRIMARY KEY, t timestamptz CONSTRAINT late CHECK (t AT TIME ZONE 'Europe/Kyiv' > '2020-01-01')) USING paxos", qr/constraint "late"/, qr/depends on time zone rules/ ],
 	[ "ALTER TABLE d ADD COLUMN z timestamp GENERATED ALWAYS AS (timezone('Europe/Kyiv', at)) STORED", qr/generated column "z"/, qr/time zone rules/ ],
 	[ "ALTER TABLE d ADD CHECK (ln(f) > 0)", qr/constraint "d_f_check"/, qr/Function ln/ ],
-	[ "CREATE UNIQUE INDEX ON d (timezone('Europe/Kyiv', at))", qr/index "d_timezone_idx1?"/, qr/time zone rules/ ],
-	[ "ALTER TABLE d ALTER at TYPE timestamp USING at AT TIME ZONE 'Europe/Kyiv'", qr/the conversion to type timestamp/, qr/time zone rules/ ],
-	[ "ALTER TABLE d ALTER n TYPE boolean USING v < 'm'", qr/the conversion to type boolean/, qr/Function text_lt\(text,text\) depends on the order of text/ ])
+	[ "CREATE UNIQUE INDEX ON d (timezone('Europe/Kyiv', at))", qr/index "d_timezone_idx1?"/, qr/time zone rules/ ])
 {
 	my ($statement, $what, $why) = @$_;
 	my $r = $n[0]->fails($statement, '0A000', $what, "refused: $statement");

@@ -113,10 +113,8 @@ $n1->sql("INSERT INTO r VALUES (1, 'one'), (2, '2'), (3, '3'), (4, '999999999999
 $c->await_equal;
 $n2->fails("ALTER TABLE r ALTER COLUMN v TYPE int USING v::int", '22000', qr/do not allow/, 'a conversion that fails');
 $n3->fails("ALTER TABLE r ADD CHECK (v <> '3')", '23514', qr/violated/, 'a check that does not hold');
-$n3->fails("ALTER TABLE r ADD COLUMN w uuid DEFAULT gen_random_uuid()", '0A000', qr/volatile/, 'values that would differ');
 $n1->sql("DELETE FROM r WHERE id IN (1, 4)");
 $n2->sql_after_barrier("ALTER TABLE r ADD COLUMN at timestamp DEFAULT '2020-01-01'");
-$n2->fails("ALTER TABLE r ALTER COLUMN at TYPE timestamptz", '0A000', qr/type timestamp with time zone is not immutable/, 'a conversion by settings of the session');
 $n2->sql("ALTER DATABASE postgres SET DateStyle = 'German, DMY'; ALTER DATABASE postgres SET extra_float_digits = 0");
 $n2->sql("ALTER TABLE r ALTER COLUMN at TYPE timestamptz USING at AT TIME ZONE interval '9 hours', ALTER COLUMN v TYPE float8 USING v::float8 / 3");
 $n2->sql("ALTER TABLE r ALTER COLUMN v TYPE text, ADD COLUMN d date DEFAULT '02.01.2020'");

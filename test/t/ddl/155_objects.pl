@@ -79,7 +79,7 @@ $n[0]->fails("${all}CREATE DOMAIN d AS timestamptz CHECK (VALUE > now())", '0A00
 $n[0]->sql_after_barrier("CREATE ROLE only_here; GRANT CREATE ON SCHEMA public TO only_here");
 $n[0]->fails("SET ROLE only_here; ${all}CREATE TYPE x AS ENUM ()", '55000', qr/node "node[23]" could not execute the statement: role "only_here" does not exist/, 'a role that others lack');
 $n[0]->sql_after_barrier("${all}CREATE FUNCTION s.one() RETURNS int LANGUAGE sql IMMUTABLE AS 'SELECT 1'");
-$n[0]->fails("CREATE TABLE t (id int PRIMARY KEY CHECK (s.one() = 1)) USING paxos", '0A000', qr/function s\.one\(\) cannot be used/, 'a CHECK calls what is built in only');
+$n[0]->fails("CREATE TABLE t (id int, EXCLUDE ((id + s.one()) WITH =)) USING paxos", '0A000', qr/function s\.one\(\) cannot be used/, 'an index calls what is built in only');
 
 $_->sql("CREATE ROLE clerk; GRANT CREATE, USAGE ON SCHEMA public TO clerk") for @n;
 $n[0]->sql_after_barrier("SET ROLE clerk; ${all}CREATE TYPE theirs AS ENUM ('a')");

@@ -40,7 +40,6 @@ is(v($n3), 4, 'USER: both fire again');
 $n1->fails("ALTER TABLE t DISABLE TRIGGER nosuch", '42704', qr/trigger "nosuch" for table "t" does not exist/, 'no such trigger');
 my $own = $n1->sql("SELECT min(tgname) FROM pg_trigger WHERE tgrelid = 't'::regclass AND tgisinternal");
 $n1->fails(qq(ALTER TABLE t DISABLE TRIGGER "$own"), '42501', qr/is a system trigger/, 'one of ours');
-$n1->fails("ALTER TABLE t DISABLE TRIGGER a, ADD COLUMN x int", '0A000', qr/together with other clauses/, 'mixed');
 $n1->sql($_)
   for "CREATE TABLE child (id int PRIMARY KEY, t int REFERENCES t) USING paxos", "ALTER TABLE child DISABLE TRIGGER USER";
 $n1->fails("ALTER TABLE child DISABLE TRIGGER ALL", '0A000', qr/triggers of foreign keys/, 'foreign keys stay');

@@ -158,9 +158,9 @@ like($n1->try("SET paxos.ddl = 'all'; $_", %app)->{sqlstate}, qr/^(00000|0A000)$
   q{ALTER TABLE moods ALTER id SET DEFAULT cardinality('{1}'::local_domain[])},
   q{ALTER TABLE moods ADD CHECK (m + 1 > 0)},
   q{CREATE INDEX ON moods ((id <-> 1))},
-  q{ALTER TABLE moods ALTER m TYPE int},
   q{UPDATE moods SET m = 'b' WHERE id = 1 AND m + 0 = 1},
-  q{SELECT paxos_record_changes('moods', '1h'); SELECT paxos_upsert('moods', '{"id": 2, "m": "a"}'); DELETE FROM moods WHERE id > 1};
+  q{SELECT paxos_record_changes('moods', '1h'); SELECT paxos_upsert('moods', '{"id": 2, "m": "a"}'); DELETE FROM moods WHERE id > 1},
+  q{ALTER TABLE moods ALTER m TYPE int};
 
 $n1->sql(<<'END', %app);
 SET paxos.ddl = 'all';

@@ -1,0 +1,395 @@
+/*
+ * find_rows.c
+ *	  Finding the rows that a write set changes or locks in a table without a primary key (protocol.md § 6).
+ *
+ * The set names each row by the text of some columns (command/row_identity.c), and equal rows as often as it changes
+ * them.  All rows are found before the first is changed, so a new version is never mistaken for an old row.
+ *
+ * Any B-tree index on such columns will do, and each node chooses for itself.  If there is none, or it returns too many
+ * other rows, one sequential scan finds all rows of the set.  So the time never grows with the product of the sizes of
+ * set and table, and the memory grows only with the set.
+ *
+ * Rows are compared by the SHA-256 of their text.  The 64-bit key of a row merely spares a scan most of that work: a user
+ * could construct two rows with one key, and nodes would then change different rows.
+ *
+ * State: the places of the rows, while one set is applied.  They stay valid because nobody else commits a change.
+ */
+#include "postgres.h"
+
+#include "access/genam.h"
+#include "access/htup_details.h"
+#include "access/tableam.h"
+#include "catalog/pg_am.h"
+#include "common/cryptohash.h"
+#include "common/sha2.h"
+#include "miscadmin.h"
+#include "storage/bufmgr.h"
+#include "utils/hsearch.h"
+#include "utils/lsyscache.h"
+#include "utils/memutils.h"
+#include "utils/rel.h"
+#include "utils/snapmgr.h"
+
+#include "apply/column.h"
+#include "apply/find_rows.h"
+#include "apply/row.h"
+#include "base/compat.h"
+#include "command/row_identity.h"
+#include "command/value_text.h"
+
+/* Index scans may pass over this many rows for each page of the table, before a sequential scan is cheaper. */
+#define MISSES_PER_PAGE 16
+#define MIN_MISSES 64
+
+typedef struct Digest
+{
+	uint8 bytes[PG_SHA256_DIGEST_LENGTH];
+} Digest;
+
+typedef struct Places
+{
+	Size n;
+	Size room;
+	ItemPointerData *at;
+} Places;
+
+/* The rows with one identity. */
+typedef struct Wanted
+{
+	Digest digest; /* hash key */
+	Size changes;  /* how often the set changes one of them, and locks one */
+	Size locks;
+	Size changed; /* how much of that has been done */
+	Size locked;
+	Places found;
+} Wanted;
+
+typedef struct PaxosFinder
+{
+	MemoryContext cxt;
+	MemoryContext per_row;
+	PaxosIdentity *identity;
+	FmgrInfo *output;
+	HTAB *wanted;
+	HTAB *keys;        /* paxos_identity_key() of all that are wanted */
+	int64 misses_left; /* negative: indexes have been given up */
+	Places replaced;
+	Size n_linked;
+} PaxosFinder;
+
+static void
+add_place(PaxosFinder *f, Places *places, ItemPointerData tid)
+{
+	if (places->n == places->room)
+	{
+		Size bytes;
+
+		places->room = Max(places->room * 2, 1);
+		bytes = sizeof(ItemPointerData) * places->room;
+		places->at = places->at == NULL ? MemoryContextAllocHuge(f->cxt, bytes)
+										: repalloc_huge(places->at, bytes);
+	}
+	places->at[places->n++] = tid;
+}
+
+static bool
+is_complete(const Wanted *w)
+{
+	return w->found.n >= Max(w->changes, w->locks);
+}
+
+static PaxosFinder *
+make_finder(PaxosApply *apply, PaxosApplyTable *t)
+{
+	MemoryContext cxt =
+		AllocSetContextCreate(apply->cxt, "paxos find rows", ALLOCSET_DEFAULT_SIZES);
+	MemoryContext old = MemoryContextSwitchTo(cxt);
+	PaxosFinder *f = palloc0(sizeof(PaxosFinder));
+	HASHCTL wanted = {.keysize = sizeof(Digest), .entrysize = sizeof(Wanted), .hcxt = cxt};
+	HASHCTL keys = {.keysize = sizeof(uint64), .entrysize = sizeof(uint64), .hcxt = cxt};
+
+	f->cxt = cxt;
+	f->per_row = AllocSetContextCreate(cxt, "paxos compared row", ALLOCSET_DEFAULT_SIZES);
+	f->identity = paxos_identity_of(t->rel, t->table_id);
+	f->output = paxos_outputs(RelationGetDescr(t->rel));
+	f->wanted =
+		hash_create("paxos wanted rows", 16, &wanted, HASH_ELEM | HASH_BLOBS | HASH_CONTEXT);
+	f->keys = hash_create("paxos wanted keys", 16, &keys, HASH_ELEM | HASH_BLOBS | HASH_CONTEXT);
+	f->misses_left = MIN_MISSES + (int64) RelationGetNumberOfBlocks(t->rel) * MISSES_PER_PAGE;
+	MemoryContextSwitchTo(old);
+	return f;
+}
+
+/* ---- comparing ---- */
+
+/* The key as a row, whose other columns are null.  It therefore has the identity of the row that is meant. */
+static TupleTableSlot *
+key_as_row(PaxosApplyTable *t, const PaxosSetRow *row)
+{
+	TupleTableSlot *slot = ExecClearTuple(t->proposed);
+
+	memset(slot->tts_isnull, true, sizeof(bool) * t->info->natts);
+	for (int i = 0; i < row->n_key; i++)
+	{
+		const PaxosColumn *c = &row->key[i];
+		int at = c->attnum - 1;
+
+		if (at >= t->info->natts || !OidIsValid(t->info->columns[at].type))
+			elog(ERROR, "a write set names column %d of table \"%s\", which it has not", c->attnum,
+				 RelationGetRelationName(t->rel));
+		slot->tts_isnull[at] = c->isnull;
+		if (!c->isnull)
+			slot->tts_values[at] = paxos_column_stored_value(&t->info->columns[at], c);
+	}
+	return ExecStoreVirtualTuple(slot);
+}
+
+static Digest
+digest_of(PaxosFinder *f, TupleTableSlot *row)
+{
+	const PaxosIdentityColumns *columns = paxos_identity_columns(f->identity, row);
+	pg_cryptohash_ctx *hash = pg_cryptohash_create(PG_SHA256);
+	bool failed = pg_cryptohash_init(hash) < 0;
+	Digest digest;
+
+	for (int i = 0; i < columns->n && !failed; i++)
+	{
+		AttrNumber attnum = columns->attnum[i];
+		bool isnull;
+		Datum value = slot_getattr(row, attnum, &isnull);
+		char *text;
+
+		if (isnull)
+			continue;
+		text = paxos_fixed_output(&f->output[attnum - 1], value);
+		failed = pg_cryptohash_update(hash, (uint8 *) &attnum, sizeof(attnum)) < 0 ||
+				 pg_cryptohash_update(hash, (uint8 *) text, strlen(text) + 1) < 0;
+	}
+	if (failed || pg_cryptohash_final(hash, digest.bytes, sizeof(digest.bytes)) < 0)
+		elog(ERROR, "could not compute the digest of a row: %s", pg_cryptohash_error(hash));
+	pg_cryptohash_free(hash);
+	return digest;
+}
+
+/* NULL if the set wants no row like this one. */
+static Wanted *
+wanted_like(PaxosFinder *f, TupleTableSlot *row)
+{
+	MemoryContext old = MemoryContextSwitchTo(f->per_row);
+	uint64 key = paxos_identity_key(f->identity, row);
+	Wanted *w = NULL;
+
+	if (hash_search(f->keys, &key, HASH_FIND, NULL) != NULL)
+	{
+		Digest digest = digest_of(f, row);
+
+		w = hash_search(f->wanted, &digest, HASH_FIND, NULL);
+	}
+	MemoryContextSwitchTo(old);
+	MemoryContextReset(f->per_row);
+	return w;
+}
+
+/* ---- by an index ---- */
+
+static bool
+identifies(const PaxosIdentityColumns *columns, AttrNumber attnum)
+{
+	for (int i = 0; i < columns->n; i++)
+	{
+		if (columns->attnum[i] == attnum)
+			return true;
+	}
+	return false;
+}
+
+/* How many of its first columns can be searched for.  0 if the index may lack the row. */
+static int
+searchable_columns(Relation index, const PaxosIdentityColumns *columns)
+{
+	int n = 0;
+
+	if (index->rd_rel->relam != BTREE_AM_OID || !index->rd_index->indisvalid ||
+		!heap_attisnull(index->rd_indextuple, Anum_pg_index_indpred, NULL))
+		return 0;
+	while (n < IndexRelationGetNumberOfKeyAttributes(index) &&
+		   identifies(columns, index->rd_index->indkey.values[n]))
+		n++;
+	return n;
+}
+
+/* A unique index that identifies the row is best, and then the one with the most columns to search for. */
+static Relation
+best_index(PaxosApplyTable *t, const PaxosIdentityColumns *columns, int *n_keys)
+{
+	Relation best = NULL;
+
+	*n_keys = 0;
+	for (int i = 0; i < t->result->ri_NumIndices; i++)
+	{
+		Relation index = t->result->ri_IndexRelationDescs[i];
+		int n = searchable_columns(index, columns);
+
+		if (n > *n_keys || (n > 0 && n == *n_keys && index->rd_index->indisunique))
+		{
+			best = index;
+			*n_keys = n;
+		}
+	}
+	return best;
+}
+
+static void
+init_scan_key(ScanKey key, Relation index, int column, TupleTableSlot *row)
+{
+	Oid type = index->rd_opcintype[column];
+	Oid equals = get_opfamily_member(index->rd_opfamily[column], type, type, BTEqualStrategyNumber);
+	bool isnull;
+	Datum value = slot_getattr(row, index->rd_index->indkey.values[column], &isnull);
+
+	if (!OidIsValid(equals))
+		elog(ERROR, "no equality operator for column %d of index %u", column + 1,
+			 RelationGetRelid(index));
+	if (isnull)
+		ScanKeyEntryInitialize(key, SK_ISNULL | SK_SEARCHNULL, column + 1, InvalidStrategy,
+							   InvalidOid, InvalidOid, InvalidOid, (Datum) 0);
+	else
+		ScanKeyEntryInitialize(key, 0, column + 1, BTEqualStrategyNumber, InvalidOid,
+							   index->rd_indcollation[column], get_opcode(equals), value);
+}
+
+/* Looks for all rows of 'w' anew.  Those that were found before count as misses. */
+static void
+search_index(PaxosFinder *f, PaxosApplyTable *t, TupleTableSlot *key, Wanted *w)
+{
+	ScanKeyData keys[INDEX_MAX_KEYS];
+	IndexScanDesc scan;
+	int n_keys;
+	Relation index = best_index(t, paxos_identity_columns(f->identity, key), &n_keys);
+
+	if (index == NULL)
+	{
+		f->misses_left = -1;
+		return;
+	}
+	for (int i = 0; i < n_keys; i++)
+		init_scan_key(&keys[i], index, i, key);
+
+	f->misses_left -= w->found.n;
+	w->found.n = 0;
+	scan = PaxosIndexBeginScan(t->rel, index, SnapshotSelf, n_keys);
+	index_rescan(scan, keys, n_keys, NULL, 0);
+	while (f->misses_left >= 0 && !is_complete(w) &&
+		   index_getnext_slot(scan, ForwardScanDirection, t->found))
+	{
+		if (wanted_like(f, t->found) == w)
+			add_place(f, &w->found, t->found->tts_tid);
+		else
+			f->misses_left--;
+	}
+	index_endscan(scan);
+	ExecClearTuple(t->found);
+
+	/* A damaged index must not hide the row. */
+	if (w->found.n == 0)
+		f->misses_left = -1;
+}
+
+void
+paxos_find_want(PaxosApply *apply, PaxosApplyTable *t, const PaxosSetRow *row)
+{
+	PaxosFinder *f = t->finder != NULL ? t->finder : (t->finder = make_finder(apply, t));
+	TupleTableSlot *key = key_as_row(t, row);
+	uint64 short_key = paxos_identity_key(f->identity, key);
+	Digest digest = digest_of(f, key);
+	bool known;
+	Wanted *w = hash_search(f->wanted, &digest, HASH_ENTER, &known);
+
+	if (!known)
+		*w = (Wanted){digest};
+	if (row->what >= PAXOS_ROW_LOCKED)
+		w->locks++;
+	else
+		w->changes++;
+	(void) hash_search(f->keys, &short_key, HASH_ENTER, NULL);
+
+	paxos_apply_open_indexes(apply, t);
+	if (f->misses_left >= 0 && !is_complete(w))
+		search_index(f, t, key, w);
+}
+
+/* ---- by a sequential scan ---- */
+
+void
+paxos_find_rest(PaxosApplyTable *t)
+{
+	PaxosFinder *f = t->finder;
+	HASH_SEQ_STATUS all;
+	TableScanDesc scan;
+	Wanted *w;
+	long incomplete;
+
+	if (f == NULL || f->misses_left >= 0)
+		return;
+	incomplete = hash_get_num_entries(f->wanted);
+	hash_seq_init(&all, f->wanted);
+	while ((w = hash_seq_search(&all)) != NULL)
+		w->found.n = 0;
+
+	scan = table_beginscan(t->rel, SnapshotSelf, 0, NULL);
+	while (incomplete > 0 && table_scan_getnextslot(scan, ForwardScanDirection, t->found))
+	{
+		CHECK_FOR_INTERRUPTS();
+		w = wanted_like(f, t->found);
+		if (w == NULL || is_complete(w))
+			continue;
+		add_place(f, &w->found, t->found->tts_tid);
+		if (is_complete(w))
+			incomplete--;
+	}
+	table_endscan(scan);
+	ExecClearTuple(t->found);
+}
+
+/* ---- using them ---- */
+
+/*
+ * A set can lock one row in several modes, so locks go round the rows that there are.  A row that is missing
+ * is treated as in a table with a primary key: this node has diverged, which paxos_verify() reports.
+ */
+bool
+paxos_find_take(PaxosApplyTable *t, const PaxosSetRow *row)
+{
+	Wanted *w = wanted_like(t->finder, key_as_row(t, row));
+	Size at;
+
+	if (w == NULL || w->found.n == 0)
+		return false;
+	at = row->what >= PAXOS_ROW_LOCKED ? w->locked++ % w->found.n : w->changed++;
+	return at < w->found.n &&
+		   table_tuple_fetch_row_version(t->rel, &w->found.at[at], SnapshotSelf, t->found);
+}
+
+void
+paxos_find_replaces(PaxosApplyTable *t)
+{
+	add_place(t->finder, &t->finder->replaced, t->found->tts_tid);
+}
+
+void
+paxos_find_replaced(PaxosApplyTable *t)
+{
+	PaxosFinder *f = t->finder;
+
+	if (!table_tuple_fetch_row_version(t->rel, &t->proposed->tts_tid, SnapshotSelf, t->found))
+		elog(ERROR, "a row of a write set vanished");
+	paxos_apply_link(t, f->replaced.at[f->n_linked++]);
+}
+
+void
+paxos_find_end(PaxosApplyTable *t)
+{
+	if (t->finder != NULL)
+		MemoryContextDelete(t->finder->cxt);
+	t->finder = NULL;
+}

@@ -1,0 +1,155 @@
+/*
+ * origin_only.c
+ *	  Applying what the origin has checked or computed, without evaluating it again (tables/origin_only.c).
+ *
+ * PostgreSQL has no statement that marks a constraint as valid without a scan, or that copies values into a generated
+ * column.  So one flag of each is changed in the catalogs.
+ *
+ * No state; all of it is part of the caller's transaction.
+ */
+#include "postgres.h"
+
+#include "access/htup_details.h"
+#include "access/table.h"
+#include "access/xact.h"
+#include "catalog/dependency.h"
+#include "catalog/indexing.h"
+#include "catalog/pg_constraint.h"
+#include "catalog/pg_inherits.h"
+#include "utils/builtins.h"
+#include "utils/fmgroids.h"
+#include "utils/inval.h"
+#include "utils/rel.h"
+#include "utils/syscache.h"
+
+#include "apply/origin_only.h"
+#include "apply/statement.h"
+#include "tables/origin_only.h"
+#include "tables/table.h"
+
+struct PaxosSuspended
+{
+	Oid relid;
+	List *names; /* of constraints */
+	List *definitions;
+	List *columns; /* attribute numbers */
+};
+
+static void
+mark_valid(Oid relid, const char *name)
+{
+	Relation catalog = table_open(ConstraintRelationId, RowExclusiveLock);
+	Oid constraint = get_relation_constraint_oid(relid, name, false);
+	HeapTuple tuple = SearchSysCacheCopy1(CONSTROID, ObjectIdGetDatum(constraint));
+
+	if (!HeapTupleIsValid(tuple))
+		elog(ERROR, "cache lookup failed for constraint %u", constraint);
+	((Form_pg_constraint) GETSTRUCT(tuple))->convalidated = true;
+	CatalogTupleUpdate(catalog, &tuple->t_self, tuple);
+	table_close(catalog, RowExclusiveLock);
+	CacheInvalidateRelcacheByRelid(relid);
+	CommandCounterIncrement();
+}
+
+static void
+mark_generated(Oid relid, List *columns, char generated)
+{
+	Relation catalog = table_open(AttributeRelationId, RowExclusiveLock);
+	ListCell *lc;
+
+	foreach (lc, columns)
+	{
+		HeapTuple tuple =
+			SearchSysCacheCopy2(ATTNUM, ObjectIdGetDatum(relid), Int16GetDatum(lfirst_int(lc)));
+
+		if (!HeapTupleIsValid(tuple))
+			elog(ERROR, "cache lookup failed for attribute %d of relation %u", lfirst_int(lc),
+				 relid);
+		((Form_pg_attribute) GETSTRUCT(tuple))->attgenerated = generated;
+		CatalogTupleUpdate(catalog, &tuple->t_self, tuple);
+	}
+	table_close(catalog, RowExclusiveLock);
+	CommandCounterIncrement();
+}
+
+void
+paxos_origin_only_validate(AlterTableStmt *stmt, Oid table)
+{
+	ListCell *lc;
+	ListCell *lt;
+
+	foreach (lc, stmt->cmds)
+	{
+		AlterTableCmd *cmd = lfirst_node(AlterTableCmd, lc);
+
+		if (cmd->subtype != AT_ValidateConstraint || !paxos_origin_only_named(table, cmd->name))
+			continue;
+		foreach (lt, find_all_inheritors(table, NoLock, NULL))
+			mark_valid(lfirst_oid(lt), cmd->name);
+		stmt->cmds = foreach_delete_current (stmt->cmds, lc);
+	}
+}
+
+/* The table has only valid constraints so far; the others follow its rows anyway. */
+PaxosSuspended *
+paxos_origin_only_suspend(Oid relid)
+{
+	PaxosSuspended *suspended = palloc0(sizeof(PaxosSuspended));
+	Relation rel = table_open(relid, NoLock);
+	TupleDesc desc = RelationGetDescr(rel);
+	ListCell *lc;
+
+	suspended->relid = relid;
+	for (int i = 0; desc->constr != NULL && i < desc->constr->num_check; i++)
+	{
+		if (paxos_check_is_origin_only(&desc->constr->check[i]))
+			suspended->names = lappend(suspended->names, pstrdup(desc->constr->check[i].ccname));
+	}
+	for (int attnum = 1; attnum <= desc->natts; attnum++)
+	{
+		if (paxos_column_is_origin_only(desc, (AttrNumber) attnum))
+			suspended->columns = lappend_int(suspended->columns, attnum);
+	}
+	table_close(rel, NoLock);
+
+	foreach (lc, suspended->names)
+	{
+		ObjectAddress check = {ConstraintRelationId,
+							   get_relation_constraint_oid(relid, lfirst(lc), false), 0};
+		Datum definition =
+			OidFunctionCall1(F_PG_GET_CONSTRAINTDEF_OID, ObjectIdGetDatum(check.objectId));
+
+		suspended->definitions = lappend(suspended->definitions, TextDatumGetCString(definition));
+		performDeletion(&check, DROP_RESTRICT, PERFORM_DELETION_INTERNAL);
+		CommandCounterIncrement();
+	}
+	mark_generated(relid, suspended->columns, '\0');
+	return suspended;
+}
+
+/* Not valid yet, because ATTACH PARTITION simplifies valid constraints, which can call their functions. */
+void
+paxos_origin_only_resume(const PaxosSuspended *suspended)
+{
+	ListCell *name;
+	ListCell *definition;
+
+	mark_generated(suspended->relid, suspended->columns, ATTRIBUTE_GENERATED_STORED);
+	forboth (name, suspended->names, definition, suspended->definitions)
+	{
+		char *sql = psprintf("ALTER TABLE %s ADD CONSTRAINT %s %s NOT VALID",
+							 paxos_qualified_name(suspended->relid), quote_identifier(lfirst(name)),
+							 (char *) lfirst(definition));
+
+		paxos_ddl_run_statement(paxos_ddl_parse_one(sql, T_AlterTableStmt), sql);
+	}
+}
+
+void
+paxos_origin_only_finish(const PaxosSuspended *suspended)
+{
+	ListCell *lc;
+
+	foreach (lc, suspended->names)
+		mark_valid(suspended->relid, lfirst(lc));
+}

@@ -1,0 +1,23 @@
+/*
+ * origin_only.h
+ *	  Applying what the origin has checked or computed, without evaluating it again (apply/origin_only.c).
+ */
+#ifndef PAXOS_APPLY_ORIGIN_ONLY_H
+#define PAXOS_APPLY_ORIGIN_ONLY_H
+
+#include "nodes/parsenodes.h"
+
+/* Executes the statement's VALIDATE CONSTRAINT clauses for such constraints, and removes them from it. */
+extern void paxos_origin_only_validate(AlterTableStmt *stmt, Oid table);
+
+/*
+ * For a table that a snapshot has just created.  Call the first before its rows are loaded, the second afterwards, and
+ * the third when all partitions have been attached.  The result of the first is in the current memory context.
+ */
+typedef struct PaxosSuspended PaxosSuspended;
+
+extern PaxosSuspended *paxos_origin_only_suspend(Oid relid);
+extern void paxos_origin_only_resume(const PaxosSuspended *suspended);
+extern void paxos_origin_only_finish(const PaxosSuspended *suspended);
+
+#endif /* PAXOS_APPLY_ORIGIN_ONLY_H */

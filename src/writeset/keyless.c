@@ -1,0 +1,204 @@
+/*
+ * keyless.c
+ *	  The rows of tables without a primary key, when a write set is assembled (protocol.md § 6).
+ *
+ * Each change is captured by the places of the row version that it removes and of the one that it creates.  Together
+ * they form a chain for each row, in whichever order the triggers have fired.  A chain begins with an insert, or with a
+ * version that other nodes have.  Only that first change is sent, with the identity of its old version and with the row
+ * at the end of the chain.  So each row is sent once, which matters because equal rows are counted.
+ *
+ * All these versions stay in their places until the transaction ends.  VACUUM cannot remove them, CLUSTER is refused,
+ * and DDL that rewrites the table begins a new step.
+ *
+ * State: a bit for each created version, while the set is assembled.
+ */
+#include "postgres.h"
+
+#include "access/htup_details.h"
+#include "access/table.h"
+#include "access/tableam.h"
+#include "commands/trigger.h"
+#include "miscadmin.h"
+#include "utils/rel.h"
+#include "utils/snapmgr.h"
+
+#include "session/send_parts.h"
+#include "writeset/keyless.h"
+#include "writeset/moved_rows.h"
+
+typedef struct PageKey
+{
+	int table;
+	BlockNumber block;
+} PageKey;
+
+typedef struct PageVersions
+{
+	PageKey key; /* hash key */
+	bits8 created[MaxHeapTuplesPerPage / BITS_PER_BYTE + 1];
+} PageVersions;
+
+/* Returns false if the table has been truncated since. */
+static bool
+place_of(const PaxosCaptureChange *change, PaxosCapturePlace *place)
+{
+	memcpy(place, change->bytes, sizeof(*place));
+	return place->n_truncations == paxos_capture_truncations(change->table);
+}
+
+static void
+note_version(HTAB *versions, PaxosCapture *set, const PaxosCaptureChange *change)
+{
+	PaxosCaptureTable *table = &set->tables[change->table];
+	PaxosCapturePlace place;
+	PageVersions *page;
+	PageKey key;
+	OffsetNumber at;
+	bool found;
+
+	if (!table->identifies)
+		return;
+	paxos_capture_describe(table); /* a savepoint may have added or dropped a primary key */
+	if (table->n_key > 0 || !place_of(change, &place) || !ItemPointerIsValid(&place.after))
+		return;
+	key = (PageKey){change->table, ItemPointerGetBlockNumber(&place.after)};
+	at = ItemPointerGetOffsetNumber(&place.after);
+	page = hash_search(versions, &key, HASH_ENTER, &found);
+	if (!found)
+		memset(page->created, 0, sizeof(page->created));
+	page->created[at / BITS_PER_BYTE] |= 1 << at % BITS_PER_BYTE;
+}
+
+static bool
+was_created(HTAB *versions, int table, ItemPointer tid)
+{
+	PageKey key = {table, ItemPointerGetBlockNumber(tid)};
+	OffsetNumber at = ItemPointerGetOffsetNumber(tid);
+	const PageVersions *page = hash_search(versions, &key, HASH_FIND, NULL);
+
+	return page != NULL && (page->created[at / BITS_PER_BYTE] & 1 << at % BITS_PER_BYTE) != 0;
+}
+
+HTAB *
+paxos_keyless_versions(PaxosCapture *set)
+{
+	PaxosCaptureStep from = paxos_capture_last_step(set);
+	HASHCTL ctl = {.keysize = sizeof(PageKey),
+				   .entrysize = sizeof(PageVersions),
+				   .hcxt = CurrentMemoryContext};
+	bool needed = false;
+	HTAB *versions;
+	PaxosSpillMark end;
+	StringInfoData record;
+	uint32 tag;
+
+	for (int i = 0; i < set->n_tables; i++)
+		needed |= set->tables[i].identifies;
+	if (!needed)
+		return NULL;
+
+	versions = hash_create("paxos row versions", 16, &ctl, HASH_ELEM | HASH_BLOBS | HASH_CONTEXT);
+	for (int i = from.n_changes; i < set->n_changes; i++)
+		note_version(versions, set, &set->changes[i]);
+	if (set->more_changes == NULL)
+		return versions;
+
+	end = paxos_spill_tell(set->more_changes);
+	initStringInfo(&record);
+	paxos_spill_read_from(set->more_changes, from.more_changes);
+	while (paxos_spill_next(set->more_changes, &tag, &record))
+	{
+		PaxosCaptureChange change = {(int) (tag & 0xffff), (uint8) (tag >> 16), (uint32) record.len,
+									 record.data};
+
+		CHECK_FOR_INTERRUPTS();
+		note_version(versions, set, &change);
+	}
+	paxos_spill_cut(set->more_changes, end);
+	return versions;
+}
+
+static void
+fetch_version(Relation rel, ItemPointer tid, TupleTableSlot *row)
+{
+	if (!table_tuple_fetch_row_version(rel, tid, SnapshotAny, row))
+		elog(ERROR, "a row of table \"%s\" is not where it was put", RelationGetRelationName(rel));
+}
+
+bool
+paxos_keyless_fetch(Relation rel, HTAB *versions, const PaxosCaptureChange *change,
+					TupleTableSlot *before, TupleTableSlot *after, PaxosRowFate *fate)
+{
+	PaxosCapturePlace place;
+	bool inserted;
+
+	ExecClearTuple(before);
+	ExecClearTuple(after);
+	*fate = PAXOS_FATE_SAME_KEY;
+	if (!place_of(change, &place))
+		return false;
+	inserted = !ItemPointerIsValid(&place.before);
+	if (!inserted && was_created(versions, change->table, &place.before))
+		return false;
+
+	if (change->what < PAXOS_ROW_LOCKED)
+	{
+		PaxosRowFate end;
+
+		/* 'before' is empty, so any row that is left counts as having a new key. */
+		fetch_version(rel, inserted ? &place.after : &place.before, after);
+		end = paxos_moved_rows_follow(rel, after, before);
+		if (end != PAXOS_FATE_NEW_KEY)
+		{
+			ExecClearTuple(after);
+			if (inserted)
+				return false;
+			*fate = end;
+		}
+	}
+	if (!inserted)
+		fetch_version(rel, &place.before, before);
+	return true;
+}
+
+Size
+paxos_keyless_put_key(PaxosSetRow *out, const PaxosCaptureTable *table, TupleTableSlot *before,
+					  FmgrInfo *outputs)
+{
+	const PaxosIdentityColumns *columns = paxos_identity_columns(table->identity, before);
+	Size bytes = 0;
+
+	out->n_key = columns->n;
+	out->key = palloc(sizeof(PaxosColumn) * columns->n);
+	for (int i = 0; i < columns->n; i++)
+	{
+		bool isnull;
+		Datum value = slot_getattr(before, columns->attnum[i], &isnull);
+
+		bytes += paxos_part_put_column(&out->key[i], columns->attnum[i], outputs, value, isnull);
+	}
+	return bytes;
+}
+
+/* A change whose trigger has not fired yet would be sent twice: as the end of a chain now, and by itself later. */
+void
+paxos_keyless_check_idle(const PaxosCapture *set)
+{
+	for (int i = 0; i < set->n_tables; i++)
+	{
+		const PaxosCaptureTable *table = &set->tables[i];
+		Relation rel;
+
+		if (!table->identifies || table->n_key > 0 || !AfterTriggerPendingOnRel(table->relid))
+			continue;
+		rel = table_open(table->relid, NoLock);
+		if (rel->rd_refcnt > 1)
+			ereport(ERROR,
+					(errcode(ERRCODE_OBJECT_IN_USE),
+					 errmsg("cannot run DDL while a statement is changing table \"%s\"",
+							RelationGetRelationName(rel)),
+					 errdetail("The table has no primary key, and has pending trigger events."),
+					 errhint("Run the DDL before or after the statement, or add a primary key.")));
+		table_close(rel, NoLock);
+	}
+}

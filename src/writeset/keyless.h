@@ -1,0 +1,32 @@
+/*
+ * keyless.h
+ *	  The rows of tables without a primary key, when a write set is assembled (writeset/keyless.c).
+ */
+#ifndef PAXOS_WRITESET_KEYLESS_H
+#define PAXOS_WRITESET_KEYLESS_H
+
+#include "utils/hsearch.h"
+
+#include "writeset/capture.h"
+
+/*
+ * The row versions that the transaction has created since its last step, in the current memory context.  NULL if
+ * no captured change can refer to one.
+ */
+extern HTAB *paxos_keyless_versions(PaxosCapture *set);
+
+/*
+ * Fetches what a captured change sends: into 'before' the row that other nodes have, and into 'after' the row as the
+ * transaction leaves it.  A slot is left empty if there is no such row.  Returns false if there is nothing to send.
+ */
+extern bool paxos_keyless_fetch(Relation rel, HTAB *versions, const PaxosCaptureChange *change,
+								TupleTableSlot *before, TupleTableSlot *after, PaxosRowFate *fate);
+
+/* Describes the identity of 'before' as the key of the row.  Returns the bytes that this takes. */
+extern Size paxos_keyless_put_key(PaxosSetRow *out, const PaxosCaptureTable *table,
+								  TupleTableSlot *before, FmgrInfo *outputs);
+
+/* Before a step ends: an error if a statement is still changing such a table. */
+extern void paxos_keyless_check_idle(const PaxosCapture *set);
+
+#endif /* PAXOS_WRITESET_KEYLESS_H */

@@ -1,0 +1,68 @@
+# CHECK constraints and generated columns with a user's function or the clock.  Only the session that writes a row
+# evaluates them: the functions here belong to an ordinary role, and a learner that called one would be stuck.
+#
+# Fails without each of these:
+#	such a table takes no keyed operation (paxos_only_by_writeset) ("paxos_upsert()")
+#	the origin validates the rows (validate_rows) ("existing rows")
+#	a snapshot loads the rows as they come (paxos_origin_only_suspend) ("joined anew")
+use strict;
+use warnings;
+use PaxosCluster;
+use PaxosSchema;
+use Test::More;
+
+my $c = PaxosCluster->new(nodes => 3);
+$c->await_leader;
+my @n = $c->nodes;
+$_->sql('CREATE ROLE app LOGIN') for @n;
+$n[0]->sql('SELECT paxos_replicate_database()');
+$n[0]->sql('CREATE SCHEMA app AUTHORIZATION app');
+my $as_app = 'SET ROLE app; SET search_path = app, public; SET client_min_messages = warning';
+my ($app, $other) = map { $_->session } @n[ 0, 1 ];
+$_->query($as_app) for $app, $other;
+
+is($app->query($_), '', substr($_, 0, 60))
+  for q{CREATE FUNCTION folded(text) RETURNS text LANGUAGE sql IMMUTABLE AS 'SELECT lower(btrim($1))'},
+  q{CREATE FUNCTION short(t text) RETURNS boolean LANGUAGE plpgsql IMMUTABLE AS 'BEGIN RETURN length(t) < 9; END'},
+  q{CREATE FUNCTION allowed() RETURNS boolean LANGUAGE sql STABLE AS $$SELECT current_setting('app.allowed', true) = 'yes'$$},
+  'CREATE TABLE guest (id int PRIMARY KEY, name text, at timestamptz CHECK (at <= now()))',
+  "INSERT INTO guest VALUES (1, ' Ada'), (2, 'Bartholomew')";
+
+like($other->query("INSERT INTO guest VALUES (3, 'x', '2999-01-01')"), qr/23514/, 'now() is checked on every node');
+like($app->query('ALTER TABLE guest ADD CHECK (short(name))'), qr/23514.*guest_name_check/, 'existing rows are validated');
+is($app->query('ALTER TABLE guest ADD CHECK (short(name)) NOT VALID'), '', 'unless the constraint is NOT VALID');
+like($app->query('ALTER TABLE guest VALIDATE CONSTRAINT guest_name_check'), qr/23514/, 'and then by VALIDATE');
+$other->query("UPDATE guest SET name = 'Bart' WHERE id = 2");
+is($app->query($_), '', substr($_, 0, 60))
+  for 'ALTER TABLE guest VALIDATE CONSTRAINT guest_name_check',
+  'BEGIN; ALTER TABLE guest ADD nick text CHECK (short(nick)); UPDATE guest SET nick = name; COMMIT',
+  'ALTER TABLE guest ALTER nick TYPE varchar(20)',
+  'ALTER TABLE guest ADD plain text GENERATED ALWAYS AS (folded(name)) STORED';
+like($app->query("ALTER TABLE guest ALTER nick TYPE text USING nick || '123456'"), qr/23514/, 'a conversion is checked');
+like($other->query("UPDATE guest SET name = 'Bartholomew' WHERE id = 2"), qr/23514/, 'the function is checked on every node');
+is($other->query("INSERT INTO guest VALUES (3, 'EVE ') RETURNING plain"), 'eve', 'and so is the column computed');
+like($other->query(q{SELECT paxos_upsert('guest', '{"id": 4}')}), qr/0A000.*cannot evaluate/, 'paxos_upsert() refuses the table');
+like($app->query('CREATE INDEX ON guest (folded(name))'), qr/0A000/, 'an index cannot call the function');
+like($app->query('DROP FUNCTION short'), qr/2BP01/, 'which cannot be dropped');
+
+# What held when the row was written need not hold later, nor elsewhere.
+$app->query("SET app.allowed = 'yes'");
+is($app->query($_), '', substr($_, 0, 60))
+  for 'CREATE TABLE part (k int, name text, plain text GENERATED ALWAYS AS (folded(name)) STORED) PARTITION BY LIST (k)',
+  'CREATE TABLE p1 PARTITION OF part FOR VALUES IN (1)', "INSERT INTO part VALUES (1, 'A')",
+  'ALTER TABLE part ADD CONSTRAINT ok CHECK (allowed() IS TRUE)',
+  'CREATE TABLE p2 PARTITION OF part DEFAULT', "INSERT INTO part VALUES (2, 'B')",
+  q{CREATE OR REPLACE FUNCTION folded(text) RETURNS text LANGUAGE sql IMMUTABLE AS 'SELECT ''other'''},
+  'ALTER FUNCTION allowed IMMUTABLE';
+$_->close for $app, $other;
+
+PaxosSchema::same_after_snapshot($c);
+is( $c->same_everywhere(
+		"SELECT string_agg(plain, ' ' ORDER BY plain) FROM (SELECT plain FROM app.guest UNION ALL SELECT plain FROM app.part) t", 'generated values'),
+	'a ada b bart eve',
+	'are not computed again');
+is($c->same_everywhere("SELECT count(*), bool_and(convalidated) FROM pg_constraint WHERE connamespace = 'app'::regnamespace AND contype = 'c'", 'constraints'),
+	'6|t', 'are valid');
+$n[2]->fails("INSERT INTO app.part VALUES (1, 'C')", '23514', qr/"ok"/, 'and are checked on the new node');
+
+done_testing();
