@@ -29,7 +29,6 @@ ALTER TABLE two RENAME TO three;
 ALTER SEQUENCE three OWNER TO CURRENT_USER;
 COMMENT ON SEQUENCE three IS 'three';
 GRANT USAGE ON SEQUENCE three TO PUBLIC;
-GRANT ALL ON ALL SEQUENCES IN SCHEMA public TO PUBLIC;
 CREATE ROLE regress_paxos_sequence;
 SET ROLE regress_paxos_sequence;
 SELECT nextval('three') > 0 AS drawn;

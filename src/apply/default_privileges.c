@@ -80,12 +80,14 @@ type_of(const ObjectAddress *object)
 void
 paxos_default_privileges_of_owner(const ObjectAddress *object)
 {
-	replace_acl(object, get_user_default_acl(type_of(object), paxos_object_owner(object),
-											 get_object_namespace(object)));
+	if (get_object_attnum_acl(object->classId) != InvalidAttrNumber)
+		replace_acl(object, get_user_default_acl(type_of(object), paxos_object_owner(object),
+												 get_object_namespace(object)));
 }
 
 void
 paxos_default_privileges_undo(const ObjectAddress *object)
 {
-	replace_acl(object, NULL);
+	if (get_object_attnum_acl(object->classId) != InvalidAttrNumber)
+		replace_acl(object, NULL);
 }

@@ -618,6 +618,7 @@ apply_definition(const PaxosDdlOp *op, px_slot at_slot, uint32 index, const Paxo
 	char *patience = GetConfigOptionByName("lock_timeout", NULL, false);
 	int nest_level = paxos_ddl_begin_apply();
 	List *partners;
+	List *statistics;
 
 	/* A session waits for locks as long as its user likes. */
 	if (!paxos_applying)
@@ -654,7 +655,9 @@ apply_definition(const PaxosDdlOp *op, px_slot at_slot, uint32 index, const Paxo
 		case PAXOS_DDL_ALTER:
 		case PAXOS_DDL_ALTER_KEYS:
 			check_altered(op, paxos_alter_lock_mode(op));
+			statistics = paxos_statistics_remember();
 			partners = paxos_alter_apply(op);
+			paxos_statistics_find_again(list_truncate(statistics, 0));
 			paxos_objects_purge(); /* DROP COLUMN ... CASCADE */
 			note_all_altered(op, PaxosTableId(at_slot, index));
 			note_partners_altered(partners, PaxosTableId(at_slot, index));

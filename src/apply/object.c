@@ -32,6 +32,7 @@
 #include "catalog/pg_class.h"
 #include "catalog/pg_namespace.h"
 #include "catalog/pg_proc.h"
+#include "catalog/pg_statistic_ext.h"
 #include "catalog/pg_type.h"
 #include "fmgr.h"
 #include "miscadmin.h"
@@ -65,92 +66,13 @@
 #include "deparse/object.h"
 #include "session/yield.h"
 #include "tables/object.h"
+#include "tables/object_name.h"
 #include "tables/object_order.h"
 #include "tables/object_use.h"
 #include "tables/sequence.h"
 #include "tables/table.h"
 
 PG_FUNCTION_INFO_V1(paxos_sql_try_statement);
-
-/* ------------------------------------------------------------------
- * What a statement makes, or renames
- * ------------------------------------------------------------------
- */
-
-static Node *
-function_named(List *name, List *parameters)
-{
-	ObjectWithArgs *result = makeNode(ObjectWithArgs);
-	ListCell *lc;
-
-	result->objname = name;
-	foreach (lc, parameters)
-	{
-		FunctionParameter *p = lfirst_node(FunctionParameter, lc);
-
-		if (p->mode != FUNC_PARAM_OUT && p->mode != FUNC_PARAM_TABLE)
-			result->objargs = lappend(result->objargs, p->argType);
-	}
-	return (Node *) result;
-}
-
-bool
-paxos_object_made_by(Node *stmt, ObjectType *type, Node **name)
-{
-	*type = OBJECT_TYPE;
-	switch (nodeTag(stmt))
-	{
-		case T_CreateSchemaStmt:
-			*type = OBJECT_SCHEMA;
-			*name = (Node *) makeString(((CreateSchemaStmt *) stmt)->schemaname);
-			return true;
-		case T_CreateEnumStmt:
-			*name = (Node *) ((CreateEnumStmt *) stmt)->typeName;
-			return true;
-		case T_CreateRangeStmt:
-			*name = (Node *) ((CreateRangeStmt *) stmt)->typeName;
-			return true;
-		case T_CreateDomainStmt:
-			*name = (Node *) ((CreateDomainStmt *) stmt)->domainname;
-			return true;
-		case T_CompositeTypeStmt:
-		{
-			RangeVar *rv = ((CompositeTypeStmt *) stmt)->typevar;
-
-			*name = (Node *) (rv->schemaname != NULL
-								  ? list_make2(makeString(rv->schemaname), makeString(rv->relname))
-								  : list_make1(makeString(rv->relname)));
-			return true;
-		}
-		case T_ViewStmt:
-		{
-			RangeVar *rv = ((ViewStmt *) stmt)->view;
-
-			*type = OBJECT_VIEW;
-			*name = (Node *) (rv->schemaname != NULL
-								  ? list_make2(makeString(rv->schemaname), makeString(rv->relname))
-								  : list_make1(makeString(rv->relname)));
-			return true;
-		}
-		case T_CreateSeqStmt:
-		{
-			RangeVar *rv = ((CreateSeqStmt *) stmt)->sequence;
-
-			*type = OBJECT_SEQUENCE;
-			*name = (Node *) (rv->schemaname != NULL
-								  ? list_make2(makeString(rv->schemaname), makeString(rv->relname))
-								  : list_make1(makeString(rv->relname)));
-			return true;
-		}
-		case T_CreateFunctionStmt:
-			*type = OBJECT_ROUTINE;
-			*name = function_named(((CreateFunctionStmt *) stmt)->funcname,
-								   ((CreateFunctionStmt *) stmt)->parameters);
-			return true;
-		default:
-			return false;
-	}
-}
 
 /* ------------------------------------------------------------------
  * Names
@@ -238,7 +160,9 @@ check_new_name(const ObjectAddress *object, Node *stmt, bool checking)
 	else
 		return;
 
-	if (name != NULL && !checking)
+	if (name != NULL && !checking &&
+		(object->classId == NamespaceRelationId || object->classId == RelationRelationId ||
+		 object->classId == TypeRelationId || object->classId == ProcedureRelationId))
 		paxos_ddl_clear_name(object->classId, name, nsp);
 	if (object->classId == NamespaceRelationId)
 	{
@@ -277,6 +201,16 @@ check_new_name(const ObjectAddress *object, Node *stmt, bool checking)
 							PointerGetDatum(&form->proargtypes), ObjectIdGetDatum(nsp)));
 		ReleaseSysCache(tuple);
 		if (OidIsValid(other.objectId))
+			check_taken(&other);
+	}
+	else
+	{
+		ObjectAddress other;
+		ObjectType type;
+		Node *old;
+
+		if (paxos_object_changed_by(stmt, &type, &old) &&
+			paxos_object_find(type, paxos_object_rename(type, old, nsp, name), &other))
 			check_taken(&other);
 	}
 }
@@ -437,11 +371,16 @@ static bool
 same_here(const PaxosDdlOp *op, const ObjectAddress *here)
 {
 	const char *definition = paxos_object_definition(here);
+	const char *to_owner =
+		psprintf("; ALTER %s %s OWNER TO ", paxos_object_kind(here), paxos_object_name(here));
 	Size len = strlen(definition);
 
-	/* other statements may follow */
+	if (!paxos_object_has_owner(here))
+		return strcmp(op->sql, definition) == 0;
+
+	/* Other statements may follow, of which the first sets the owner. */
 	return strncmp(op->sql, definition, len) == 0 &&
-		   (op->sql[len] == '\0' || op->sql[len] == ';') &&
+		   (op->sql[len] == '\0' || strncmp(op->sql + len, to_owner, strlen(to_owner)) == 0) &&
 		   strcmp(GetUserNameFromId(paxos_object_owner(here), false), op->owner) == 0;
 }
 
@@ -498,12 +437,37 @@ list_member_id(const PaxosDdlOp *op, int64 id)
 	return false;
 }
 
-/* Who reads a view is not waited for either. */
+/* As PostgreSQL locks the relation of a rule, trigger or statistics object. */
+static void
+lock_relation(Oid relid, Oid class_id)
+{
+	if (OidIsValid(relid))
+		(void) paxos_lock_for_apply(relid, class_id == StatisticExtRelationId
+											   ? ShareUpdateExclusiveLock
+											   : AccessExclusiveLock);
+}
+
+/* Who reads a view, or a table with a rule, is not waited for either. */
 static void
 lock_view(const ObjectAddress *object, bool checking)
 {
-	if (object->classId == RelationRelationId && !checking)
-		(void) paxos_lock_for_apply(object->objectId, AccessExclusiveLock);
+	if (!checking)
+		lock_relation(object->classId == RelationRelationId ? object->objectId
+															: paxos_object_relation(object),
+					  object->classId);
+}
+
+static void
+note_relatives_changed(const ObjectAddress *object, int64 number)
+{
+	ListCell *lc;
+
+	foreach (lc, paxos_object_relatives(object))
+	{
+		ObjectAddress *relative = lfirst(lc);
+
+		paxos_object_changed(paxos_object_id(relative->classId, relative->objectId), number);
+	}
 }
 
 /*
@@ -551,20 +515,20 @@ create(const PaxosDdlOp *op, List *statements, int64 number, bool checking)
 	ObjectType type;
 	Node *name;
 	ObjectAddress object;
+	RangeVar *relation = paxos_object_created_on(stmt);
+	Oid nsp = op->schema[0] != '\0' ? paxos_ddl_schema_here(op->schema) : InvalidOid;
 	bool is_here = false;
 	ListCell *lc;
 
 	if (!paxos_object_made_by(stmt, &type, &name))
 		elog(ERROR, "not a statement that makes an object: %s", op->sql);
-	if (type != OBJECT_SCHEMA)
-		(void) paxos_ddl_schema_here(op->schema);
 	(void) paxos_ddl_role_here(op->owner);
 	if ((op->flags & PAXOS_DDL_AS_OWNER) != 0)
-		check_issuer(op->owner,
-					 type == OBJECT_SCHEMA ? InvalidOid : paxos_ddl_schema_here(op->schema), NULL,
-					 checking);
+		check_issuer(op->owner, nsp, NULL, checking);
 	if (!checking)
 		clear_name(type, op->schema, name);
+	if (!checking && relation != NULL)
+		lock_relation(RangeVarGetRelid(relation, NoLock, true), paxos_object_class(type));
 	if (paxos_object_find(type, name, &object))
 	{
 		int64 id;
@@ -595,10 +559,9 @@ create(const PaxosDdlOp *op, List *statements, int64 number, bool checking)
 			paxos_binding_check(&object, op->owner); /* its privileges and rules would remain */
 	}
 	else if (type == OBJECT_SEQUENCE)
-		check_relation_name(paxos_ddl_schema_here(op->schema), strVal(llast(castNode(List, name))),
-							checking);
+		check_relation_name(nsp, strVal(llast(castNode(List, name))), checking);
 	else if (type == OBJECT_TYPE || type == OBJECT_VIEW)
-		check_type_name(paxos_ddl_schema_here(op->schema), strVal(llast(castNode(List, name))),
+		check_type_name(nsp, strVal(llast(castNode(List, name))),
 						!IsA(stmt, CreateEnumStmt) && !IsA(stmt, CreateRangeStmt) &&
 							!IsA(stmt, CreateDomainStmt),
 						checking);
@@ -623,7 +586,10 @@ create(const PaxosDdlOp *op, List *statements, int64 number, bool checking)
 			paxos_ddl_run_statement(revoke, op->sql);
 	}
 	if (!checking)
+	{
 		paxos_object_record(number, &object, 0);
+		note_relatives_changed(&object, number);
+	}
 	check_order(number, checking);
 }
 
@@ -705,6 +671,8 @@ change(const PaxosDdlOp *op, List *statements, int64 number, bool checking)
 		if (i == 0 || op->kind == PAXOS_DDL_NOTE_OBJECT)
 			paxos_object_changed(op->object_ids[i], number);
 	}
+	if (!checking)
+		note_relatives_changed(&object, number);
 	if (op->kind == PAXOS_DDL_ALTER_OBJECT)
 		check_order(op->object_ids[0], checking);
 }
@@ -763,6 +731,8 @@ drop(const PaxosDdlOp *op, bool checking)
 	CommandCounterIncrement();
 	for (int i = 0; !checking && i < op->n_objects; i++)
 		paxos_object_forget(op->object_ids[i]);
+	if (!checking)
+		paxos_objects_purge(); /* a rule, say, that has come meanwhile and needs no CASCADE */
 }
 
 void
@@ -787,6 +757,57 @@ paxos_object_apply(const PaxosDdlOp *op, int64 number, bool checking)
 			break;
 		default:
 			elog(ERROR, "statement of an unknown kind %d", (int) op->kind);
+	}
+}
+
+/* ------------------------------------------------------------------
+ * Statistics objects, which ALTER COLUMN TYPE drops and creates again
+ * ------------------------------------------------------------------
+ */
+
+typedef struct Statistics
+{
+	int64 id;
+	int64 altered;
+	List *name;
+} Statistics;
+
+List *
+paxos_statistics_remember(void)
+{
+	List *remembered = NIL;
+	ListCell *lc;
+
+	foreach (lc, paxos_object_ids())
+	{
+		Statistics s = {*(int64 *) lfirst(lc)};
+		ObjectAddress object;
+
+		if (!paxos_object_of_id(s.id, &object, &s.altered) ||
+			object.classId != StatisticExtRelationId)
+			continue;
+		s.name = PaxosQualifiedNameList(paxos_object_name(&object));
+		remembered = lappend(remembered, memcpy(palloc(sizeof(s)), &s, sizeof(s)));
+	}
+	return remembered;
+}
+
+void
+paxos_statistics_find_again(List *remembered)
+{
+	ListCell *lc;
+
+	foreach (lc, remembered)
+	{
+		const Statistics *s = lfirst(lc);
+		ObjectAddress object = {StatisticExtRelationId, get_statistics_object_oid(s->name, true),
+								0};
+
+		if (OidIsValid(object.objectId) && paxos_object_id(object.classId, object.objectId) == 0)
+		{
+			paxos_object_forget(s->id);
+			paxos_object_record(s->id, &object, s->altered);
+		}
 	}
 }
 

@@ -18,8 +18,9 @@ extern void paxos_object_apply(const PaxosDdlOp *op, int64 number, bool checking
 /* What this node lacks to carry it out, tried in a subtransaction; NULL: nothing. */
 extern char *paxos_object_try(const PaxosDdlOp *op);
 
-/* What a statement makes, as paxos_object_find() will find it; false: it makes none of ours. */
-extern bool paxos_object_made_by(Node *stmt, ObjectType *type, Node **name);
+/* Around ALTER TABLE: replicated statistics objects keep their numbers if they get new OIDs. */
+extern List *paxos_statistics_remember(void);
+extern void paxos_statistics_find_again(List *remembered);
 
 /* At the slot: 40001 unless every object that the statement needs is as it was. */
 extern void paxos_objects_check(const PaxosDdlOp *op);

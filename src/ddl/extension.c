@@ -249,7 +249,7 @@ paxos_extension_create(const CreateExtensionStmt *stmt)
 	char *lack;
 	px_node self;
 
-	if (paxos_ddl_scope == PAXOS_DDL_TABLES || creating_extension || for_peer || path == NIL ||
+	if (paxos_ddl_scope == PAXOS_DDL_TABLES || creating_extension || for_peer ||
 		(exists && !stmt->if_not_exists) || !paxos_member_here())
 		return false;
 	PreventCommandIfReadOnly("CREATE EXTENSION");
@@ -259,7 +259,7 @@ paxos_extension_create(const CreateExtensionStmt *stmt)
 	params[3] = stmt->extname;
 	params[4] = option(stmt, "new_version");
 	params[5] = option(stmt, "schema");
-	params[6] = quote_identifier(get_namespace_name(linitial_oid(path)));
+	params[6] = path != NIL ? quote_identifier(get_namespace_name(linitial_oid(path))) : "";
 	params[7] = GetUserNameFromId(GetUserId(), false);
 	params[8] = option(stmt, "cascade") != NULL ? "t" : "f";
 	params[9] = superuser() ? "t" : "f";

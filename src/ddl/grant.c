@@ -14,7 +14,7 @@
  * table's definition; if somebody was quicker, all is looked at anew.
  *
  * Not here: GRANT on schemas, types and functions of all nodes (ddl/object.c uses
- * what writes a statement down); policies (ddl/policy.c).
+ * what writes a statement down); policies (ddl/policy.c); ON ALL TABLES (ddl/object_split.c).
  *
  * No state.
  */
@@ -239,47 +239,6 @@ grant(PaxosUtility *u, GrantStmt *stmt, List *relids)
 	return paxos_ddl_submit(&op);
 }
 
-/*
- * ON ALL TABLES (SEQUENCES) IN SCHEMA: which those are is each node's own, and so would be
- * what becomes of the consensus tables among them.
- */
-static void
-refuse_all_in_schema(const GrantStmt *stmt)
-{
-	bool sequences = stmt->objtype == OBJECT_SEQUENCE;
-	Relation catalog = table_open(RelationRelationId, AccessShareLock);
-	SysScanDesc scan;
-	HeapTuple tuple;
-	List *nsps = NIL;
-	ListCell *lc;
-
-	foreach (lc, stmt->objects)
-		nsps = lappend_oid(nsps, LookupExplicitNamespace(strVal(lfirst(lc)), false));
-	/* In the order of names, so that the same one is named everywhere. */
-	scan = systable_beginscan(catalog, ClassNameNspIndexId, true, NULL, 0, NULL);
-	while (HeapTupleIsValid(tuple = systable_getnext(scan)))
-	{
-		Form_pg_class form = (Form_pg_class) GETSTRUCT(tuple);
-
-		if ((sequences ? form->relkind == RELKIND_SEQUENCE
-					   : form->relkind == RELKIND_RELATION ||
-							 form->relkind == RELKIND_PARTITIONED_TABLE) &&
-			list_member_oid(nsps, form->relnamespace) &&
-			OidIsValid(paxos_consensus_owner(form->oid)))
-			ereport(ERROR,
-					(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-					 errmsg("cannot change privileges on all %s of schema \"%s\": \"%s\" %s",
-							sequences ? "sequences" : "tables",
-							get_namespace_name(form->relnamespace), NameStr(form->relname),
-							sequences ? "belongs to a consensus table" : "is a consensus table"),
-					 errdetail("It would change them on this node only."),
-					 errhint("Name consensus tables and their sequences in one statement, and "
-							 "local objects in another.")));
-	}
-	systable_endscan(scan);
-	table_close(catalog, AccessShareLock);
-}
-
 /* DROP OWNED takes back what the roles have been granted, on this node only. */
 void
 paxos_grant_check_drop_owned(const DropOwnedStmt *stmt)
@@ -379,9 +338,6 @@ attempt(PaxosUtility *u, void *arg)
 	bool others;
 	List *relids;
 
-	if (stmt->targtype == ACL_TARGET_ALL_IN_SCHEMA &&
-		(stmt->objtype == OBJECT_TABLE || stmt->objtype == OBJECT_SEQUENCE))
-		refuse_all_in_schema(stmt);
 	relids = granted_relations(stmt, &others);
 	*ours = relids != NIL;
 	if (relids == NIL)

@@ -23,17 +23,22 @@
 
 #include "access/xact.h"
 #include "catalog/namespace.h"
+#include "catalog/pg_cast.h"
 #include "catalog/pg_class.h"
+#include "catalog/pg_default_acl.h"
 #include "catalog/pg_extension.h"
 #include "catalog/pg_namespace.h"
+#include "catalog/pg_opfamily.h"
 #include "catalog/pg_proc.h"
 #include "catalog/pg_type.h"
+#include "commands/defrem.h"
 #include "commands/extension.h"
 #include "miscadmin.h"
 #include "tcop/cmdtag.h"
 #include "tcop/utility.h"
 #include "utils/acl.h"
 #include "utils/builtins.h"
+#include "utils/formatting.h"
 #include "utils/guc.h"
 #include "utils/lsyscache.h"
 
@@ -51,10 +56,12 @@
 #include "ddl/sequence.h"
 #include "ddl/sequence_change.h"
 #include "ddl/table.h"
+#include "deparse/catalog.h"
 #include "deparse/object.h"
 #include "deparse/query.h"
 #include "tables/cascade.h"
 #include "tables/object.h"
+#include "tables/object_name.h"
 #include "tables/object_use.h"
 #include "tables/table.h"
 
@@ -87,31 +94,20 @@ send(PaxosUtility *u, PaxosDdlOp *op)
  * ------------------------------------------------------------------
  */
 
-/* Its name in full. */
-static Node *
-full_name(ObjectType type, Node *name, Oid *nsp)
-{
-	List **names =
-		IsA(name, ObjectWithArgs) ? &((ObjectWithArgs *) name)->objname : (List **) &name;
-	char *last;
-
-	*nsp = InvalidOid;
-	if (type == OBJECT_SCHEMA)
-		return name;
-	*nsp = QualifiedNameGetCreationNamespace(*names, &last);
-	*names = list_make2(makeString(paxos_schema_name(*nsp)), makeString(last));
-	return name;
-}
-
 static void
 write_new(PaxosDdlOp *op, const ObjectAddress *object, Oid nsp)
 {
-	op->owner = GetUserNameFromId(paxos_object_owner(object), false);
+	bool has_owner = paxos_object_has_owner(object);
+
+	op->owner = GetUserNameFromId(has_owner || object->classId == DefaultAclRelationId
+									  ? paxos_object_owner(object)
+									  : GetUserId(),
+								  false);
 	op->schema = OidIsValid(nsp) ? paxos_schema_name(nsp) : "";
 	op->sql = paxos_object_definition(object);
 	if (!superuser())
 		op->flags |= PAXOS_DDL_AS_OWNER;
-	if (object->classId != NamespaceRelationId) /* which says whose it is */
+	if (has_owner && object->classId != NamespaceRelationId) /* which says whose it is */
 		op->sql = psprintf("%s; ALTER %s %s OWNER TO %s", op->sql, paxos_object_kind(object),
 						   paxos_object_name(object), quote_identifier(op->owner));
 
@@ -134,16 +130,62 @@ write_new(PaxosDdlOp *op, const ObjectAddress *object, Oid nsp)
 }
 
 bool
+paxos_object_adopt(PaxosUtility *u, const ObjectAddress *object)
+{
+	PaxosDdlOp op = {.kind = PAXOS_DDL_CREATE_OBJECT, .flags = PAXOS_DDL_IF_NOT_EXISTS};
+
+	begin(u);
+	write_new(&op, object, paxos_object_schema(object));
+	return send(u, &op);
+}
+
+/* The family of a new operator class, which must be replicated; InvalidOid for other statements. */
+static Oid
+family_of_new(Node *stmt)
+{
+	CreateOpClassStmt *s = (CreateOpClassStmt *) stmt;
+	ObjectAddress family = {OperatorFamilyRelationId, InvalidOid, 0};
+
+	if (!IsA(stmt, CreateOpClassStmt))
+		return InvalidOid;
+	family.objectId = get_opfamily_oid(get_index_am_oid(s->amname, false), s->opfamilyname, false);
+	if (paxos_object_id(family.classId, family.objectId) == 0)
+		ereport(ERROR, (errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+						errmsg("cannot add a replicated operator class to %s",
+							   getObjectDescription(&family, false)),
+						errdetail("The family is not replicated."),
+						errhint("Create a family for the class.")));
+	return family.objectId;
+}
+
+/* The access method decides which members of a new class belong to the family instead. */
+static void
+write_loose_members(PaxosDdlOp *op, Oid family, List *before)
+{
+	ObjectAddress object = {OperatorFamilyRelationId, family, 0};
+	StringInfoData sql;
+
+	initStringInfo(&sql);
+	appendStringInfoString(&sql, op->sql);
+	paxos_deparse_difference(&sql, before, paxos_deparse_loose_members(family));
+	op->sql = sql.data;
+	paxos_object_needs_new(op, &object);
+}
+
+bool
 paxos_object_create(PaxosUtility *u, ObjectType type, Node *name, bool replace)
 {
 	PaxosDdlOp op = {0};
 	PaxosUtility trial_u = *u;
 	ObjectAddress object;
 	Oid nsp;
+	Oid family;
 
 	begin(u);
 	op.kind = PAXOS_DDL_CREATE_OBJECT;
-	name = full_name(type, name, &nsp);
+	nsp = paxos_object_creation_schema(type, name);
+	name = paxos_object_rename(type, name, nsp, NULL);
+	family = family_of_new(u->pstmt->utilityStmt);
 	(void) paxos_utility_copy(&trial_u);
 	if (IsA(u->pstmt->utilityStmt, CreateSchemaStmt) &&
 		((CreateSchemaStmt *) u->pstmt->utilityStmt)->if_not_exists)
@@ -158,14 +200,19 @@ paxos_object_create(PaxosUtility *u, ObjectType type, Node *name, bool replace)
 		paxos_object_need(&op, paxos_object_id(object.classId, object.objectId));
 	PAXOS_TRIAL();
 	{
+		List *members = OidIsValid(family) ? paxos_deparse_loose_members(family) : NIL;
+
 		paxos_utility_next(&trial_u);
 		CommandCounterIncrement();
-		if (!paxos_object_find(type, name, &object))
+		if (paxos_object_find(type, name, &object))
+			write_new(&op, &object, nsp);
+		else if (type != OBJECT_DEFACL) /* which need no row while they are the built-in ones */
 			elog(ERROR, "nothing was made");
-		write_new(&op, &object, nsp);
+		if (OidIsValid(family))
+			write_loose_members(&op, family, members);
 	}
 	PAXOS_END_TRIAL();
-	return send(u, &op);
+	return op.sql == NULL || send(u, &op);
 }
 
 /* ------------------------------------------------------------------
@@ -179,7 +226,7 @@ static void check_may_drop(const ObjectAddress *object);
 static bool
 changes_values(Node *stmt, const ObjectAddress *object)
 {
-	if (object->classId == RelationRelationId)
+	if (object->classId != TypeRelationId)
 		return false;
 	return (IsA(stmt, AlterEnumStmt) && ((AlterEnumStmt *) stmt)->oldVal != NULL) ||
 		   IsA(stmt, AlterTableStmt) ||
@@ -200,22 +247,26 @@ paxos_object_change(PaxosUtility *u, const ObjectAddress *object)
 	PaxosUtility trial_u = *u;
 	StringInfoData sql;
 	int64 id = paxos_object_id(object->classId, object->objectId);
-	const char *kind;
-	char *name;
+	PaxosObjectBefore before;
+	Oid relation;
 	ListCell *lc;
 
 	begin(u);
 	if (id == 0 || !paxos_ddl_lock_before_trial(object))
 		return false;
-	kind = paxos_object_kind(object);
-	name = paxos_object_name(object);
+	before.kind = paxos_object_kind(object);
+	before.name = paxos_object_name(object);
+	before.properties = paxos_deparse_properties(object);
+	relation = paxos_object_relation(object);
 	initStringInfo(&sql);
 	op.kind = changes_definition(stmt) ? PAXOS_DDL_ALTER_OBJECT : PAXOS_DDL_NOTE_OBJECT;
-	op.schema = name;
+	op.schema = before.name;
 	op.owner = GetUserNameFromId(paxos_object_owner(object), false);
 	if ((IsA(stmt, CreateFunctionStmt) || IsA(stmt, AlterFunctionStmt)) && !superuser())
 		op.flags |= PAXOS_DDL_AS_OWNER;
 	paxos_object_need(&op, id);
+	if (OidIsValid(relation) && paxos_table_id(relation) != 0)
+		paxos_object_need_table(&op, paxos_table_id(relation));
 	if (changes_values(stmt, object))
 	{
 		op.flags |= PAXOS_DDL_VALUES;
@@ -232,12 +283,18 @@ paxos_object_change(PaxosUtility *u, const ObjectAddress *object)
 		paxos_utility_next(&trial_u);
 		CommandCounterIncrement();
 		nest_level = paxos_deparse_begin();
-		paxos_deparse_object_change(&sql, stmt, object, kind, name);
+		paxos_deparse_object_change(&sql, stmt, object, &before);
 		AtEOXact_GUC(true, nest_level);
+
+		/* Default privileges that are the built-in ones again have no row. */
+		if (getObjectIdentity(object, true) == NULL)
+			op.kind = PAXOS_DDL_DROP_OBJECT;
 		if (op.kind == PAXOS_DDL_ALTER_OBJECT)
 		{
 			(void) paxos_object_definition(object); /* for what is refused */
 			paxos_object_needs_new(&needs, object);
+			foreach (lc, paxos_object_relatives(object))
+				paxos_object_needs_new(&needs, lfirst(lc));
 			for (int i = 0; i < needs.n_objects; i++)
 				paxos_object_need(&op, needs.object_ids[i]);
 
@@ -257,6 +314,10 @@ paxos_object_change(PaxosUtility *u, const ObjectAddress *object)
 	if (IsA(stmt, AlterSeqStmt))
 		paxos_sequence_unlock(object);
 	op.sql = sql.data;
+
+	/* ALTER has found its properties as it sets them. */
+	if (sql.len == 0 && paxos_deparse_is_catalog_object(object))
+		return true;
 	return send(u, &op);
 }
 
@@ -355,6 +416,16 @@ paxos_object_listed(List *objects, const ObjectAddress *object)
 	return false;
 }
 
+static char *
+describe_for_owner(const ObjectAddress *object)
+{
+	const char *kind = object->classId == TypeRelationId        ? "TYPE"
+					   : object->classId == ProcedureRelationId ? "FUNCTION"
+																: paxos_object_kind(object);
+
+	return psprintf("%s %s", asc_tolower(kind, strlen(kind)), paxos_object_name(object));
+}
+
 static void
 check_may_drop(const ObjectAddress *object)
 {
@@ -363,13 +434,66 @@ check_may_drop(const ObjectAddress *object)
 
 	if (!has_privs_of_role(GetUserId(), owner) &&
 		!(OidIsValid(nsp) && PaxosOwnsSchema(nsp, GetUserId())))
-		aclcheck_error(ACLCHECK_NOT_OWNER,
-					   object->classId == NamespaceRelationId  ? OBJECT_SCHEMA
-					   : paxos_object_is_sequence(object)      ? OBJECT_SEQUENCE
-					   : object->classId == RelationRelationId ? OBJECT_VIEW
-					   : object->classId == TypeRelationId     ? OBJECT_TYPE
-															   : OBJECT_FUNCTION,
-					   paxos_object_name(object));
+		ereport(ERROR, (errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
+						errmsg("must be owner of %s", describe_for_owner(object))));
+}
+
+/*
+ * PostgreSQL records no dependency on a cast.  A definition that has lost its cast goes on working, but no node
+ * could create it from a snapshot.  The pattern finds the conversion in a stored expression; for a cast without a
+ * function, it finds any such conversion to the target type.
+ */
+static void
+check_cast_unused(const ObjectAddress *cast)
+{
+	List *users = paxos_ddl_texts_of(
+		"SELECT pg_describe_object(class, id, 0) FROM pg_cast c, ("
+		"  SELECT tableoid, oid, ev_action::text || ev_qual::text FROM pg_rewrite"
+		"  UNION ALL SELECT tableoid, oid, prosqlbody::text FROM pg_proc"
+		"  UNION ALL SELECT tableoid, oid, proargdefaults::text FROM pg_proc"
+		"  UNION ALL SELECT tableoid, oid, typdefaultbin::text FROM pg_type"
+		"  UNION ALL SELECT tableoid, oid, adbin::text FROM pg_attrdef"
+		"  UNION ALL SELECT tableoid, oid, conbin::text FROM pg_constraint"
+		"  UNION ALL SELECT tableoid, oid, concat(polqual, polwithcheck) FROM pg_policy"
+		"  UNION ALL SELECT tableoid, oid, tgqual::text FROM pg_trigger"
+		"  UNION ALL SELECT tableoid, oid, stxexprs::text FROM pg_statistic_ext"
+		"  UNION ALL SELECT 'pg_class'::regclass, indexrelid, concat(indexprs, indpred) FROM pg_index"
+		" ) e(class, id, tree) WHERE c.oid = $1::oid AND id >= 16384 AND tree ~ CASE castmethod"
+		"  WHEN 'f' THEN format(':funcid %s (:\\w+ \\w+ ){3}:funcformat [12]', castfunc)"
+		"  WHEN 'i' THEN format(':resulttype %s :resultcollid \\d+ :coerceformat', casttarget)"
+		"  ELSE format(':resulttype %s (:\\w+ \\S+ ){2}:relabelformat', casttarget) END"
+		" AND (castmethod = 'f' OR tree ~ format('type (%s) ', castsource)) LIMIT 1",
+		cast->objectId);
+
+	if (users != NIL)
+		ereport(ERROR, (errcode(ERRCODE_DEPENDENT_OBJECTS_STILL_EXIST),
+						errmsg("cannot drop %s because %s uses it",
+							   getObjectDescription(cast, false), (char *) linitial(users)),
+						errdetail("A node that joins the cluster could not create that object."),
+						errhint("Drop or change it first.")));
+}
+
+/* This one, which would go with it. */
+static void
+check_no_extension(Oid nsp)
+{
+	Oid extension = get_extension_oid("paxos_ext", false);
+	ObjectAddress schema;
+	ListCell *lc;
+
+	ObjectAddressSet(schema, NamespaceRelationId, nsp);
+	foreach (lc, paxos_object_uses(paxos_object_parts(&schema)))
+	{
+		PaxosUse *use = lfirst(lc);
+
+		if (use->user.classId == ExtensionRelationId && use->user.objectId == extension)
+			ereport(ERROR, (errcode(ERRCODE_DEPENDENT_OBJECTS_STILL_EXIST),
+							errmsg("cannot drop schema %s because extension paxos_ext is in it",
+								   get_namespace_name(nsp)),
+							errhint("Drop the other objects in it instead.  CREATE EXTENSION "
+									"paxos_ext SCHEMA ... installs the extension in another "
+									"schema.")));
+	}
 }
 
 /*
@@ -380,6 +504,7 @@ typedef struct Going
 {
 	List *objects; /* of ObjectAddress * */
 	List *tables;  /* of ObjectAddress * */
+	List *implied; /* those of the objects that need no CASCADE */
 } Going;
 
 static void
@@ -440,7 +565,7 @@ refuse_users(const Going *going, List *uses)
 							 getObjectDescription(&use->used, false));
 	}
 	ereport(ERROR, (errcode(ERRCODE_DEPENDENT_OBJECTS_STILL_EXIST),
-					list_length(going->objects) == 1
+					list_length(going->objects) - list_length(going->implied) == 1
 						? errmsg("cannot drop %s because other objects depend on it",
 								 getObjectDescription(linitial(going->objects), false))
 						: errmsg("cannot drop desired object(s) because other objects depend on "
@@ -464,6 +589,20 @@ add_users(Going *going, DropBehavior behavior)
 		foreach (lc, list_concat_copy(going->objects, going->tables))
 			parts = list_concat(parts, paxos_object_parts(lfirst(lc)));
 		uses = paxos_object_uses(parts);
+		foreach (lc, uses)
+		{
+			ObjectAddress *user = &((PaxosUse *) lfirst(lc))->user;
+
+			if (!paxos_object_goes_with(user, parts))
+				continue;
+			if (!paxos_is_family_member(user->classId) &&
+				!paxos_object_listed(going->objects, user))
+			{
+				going->objects = lappend(going->objects, user);
+				going->implied = lappend(going->implied, user);
+			}
+			uses = foreach_delete_current (uses, lc);
+		}
 		if (behavior == DROP_RESTRICT && uses != NIL)
 			refuse_users(going, uses);
 		foreach (lc, uses)
@@ -484,7 +623,15 @@ paxos_object_drop(PaxosUtility *u, DropStmt *stmt, List *named, List *tables)
 	begin(u);
 	initStringInfo(&sql);
 	foreach (lc, named)
-		check_may_drop(lfirst(lc));
+	{
+		ObjectAddress *object = lfirst(lc);
+
+		check_may_drop(object);
+		if (object->classId == CastRelationId)
+			check_cast_unused(object);
+		if (object->classId == NamespaceRelationId)
+			check_no_extension(object->objectId);
+	}
 	add_users(&going, stmt->behavior);
 	op.kind = PAXOS_DDL_DROP_OBJECT;
 	op.schema = "";
@@ -497,8 +644,11 @@ paxos_object_drop(PaxosUtility *u, DropStmt *stmt, List *named, List *tables)
 		if (id == 0)
 			return false;
 		paxos_object_need(&op, id);
-		appendStringInfo(&sql, "%sDROP %s %s", sql.len > 0 ? "; " : "", paxos_object_kind(object),
-						 paxos_object_name(object));
+		if (object->classId == DefaultAclRelationId)
+			paxos_deparse_difference(&sql, paxos_deparse_properties(object), NIL);
+		else
+			appendStringInfo(&sql, "%sDROP %s %s", sql.len > 0 ? "; " : "",
+							 paxos_object_kind(object), paxos_object_name(object));
 	}
 	foreach (lc, going.tables)
 	{
@@ -508,8 +658,8 @@ paxos_object_drop(PaxosUtility *u, DropStmt *stmt, List *named, List *tables)
 		appendStringInfo(&sql, "; DROP TABLE %s", paxos_qualified_name(table->objectId));
 	}
 	op.sql = sql.data;
-	cascade = paxos_cascade_describe(
-		list_concat(list_copy_tail(going.objects, list_length(named)), going.tables));
+	cascade = list_difference_ptr(list_copy_tail(going.objects, list_length(named)), going.implied);
+	cascade = paxos_cascade_describe(list_concat(cascade, going.tables));
 	if (!send(u, &op))
 		return false;
 	paxos_cascade_notice(cascade);
@@ -536,25 +686,6 @@ tables_in(Oid nsp)
 	return tables;
 }
 
-/* This one, which would go with it. */
-static bool
-has_extension(Oid nsp)
-{
-	Oid extension = get_extension_oid("paxos_ext", false);
-	ObjectAddress schema;
-	ListCell *lc;
-
-	ObjectAddressSet(schema, NamespaceRelationId, nsp);
-	foreach (lc, paxos_object_uses(paxos_object_parts(&schema)))
-	{
-		PaxosUse *use = lfirst(lc);
-
-		if (use->user.classId == ExtensionRelationId && use->user.objectId == extension)
-			return true;
-	}
-	return false;
-}
-
 /*
  * DROP SCHEMA ... CASCADE of a schema that is this node's own: what exists on every node in it
  * goes from all of them first, and PostgreSQL drops the rest, here.  False as everywhere.
@@ -575,13 +706,7 @@ paxos_object_empty_schemas(PaxosUtility *u, DropStmt *stmt)
 
 		if (!OidIsValid(nsp) || !PaxosOwnsSchema(nsp, GetUserId()))
 			return true; /* which PostgreSQL says */
-		if (has_extension(nsp))
-			ereport(ERROR, (errcode(ERRCODE_DEPENDENT_OBJECTS_STILL_EXIST),
-							errmsg("cannot drop schema %s because extension paxos_ext is in it",
-								   strVal(lfirst(lc))),
-							errhint("Drop the other objects in it instead.  CREATE EXTENSION "
-									"paxos_ext SCHEMA ... installs the extension in another "
-									"schema.")));
+		check_no_extension(nsp);
 		tables = list_concat(tables, tables_in(nsp));
 		foreach (lo, paxos_object_ids())
 		{
@@ -623,9 +748,7 @@ paxos_object_guard(Oid class_id, Oid object_id, bool dropped)
 {
 	ObjectAddress object;
 
-	if ((class_id != NamespaceRelationId && class_id != TypeRelationId &&
-		 class_id != ProcedureRelationId && class_id != RelationRelationId) ||
-		paxos_object_id(class_id, object_id) == 0)
+	if (paxos_object_type(class_id) < 0 || paxos_object_id(class_id, object_id) == 0)
 		return;
 	ObjectAddressSet(object, class_id, object_id);
 	if (dropped)

@@ -19,6 +19,9 @@
 /* Under paxos.ddl = all: a statement that makes an object of this type and (qualified) name. */
 extern bool paxos_object_create(PaxosUtility *u, ObjectType type, Node *name, bool replace);
 
+/* A local schema, or local default privileges, become replicated as they are. */
+extern bool paxos_object_adopt(PaxosUtility *u, const ObjectAddress *object);
+
 /* ALTER, COMMENT, CREATE OR REPLACE of one that there is. */
 extern bool paxos_object_change(PaxosUtility *u, const ObjectAddress *object);
 

@@ -11,6 +11,7 @@
 #include "catalog/pg_class.h"
 #include "catalog/pg_constraint.h"
 #include "catalog/pg_type.h"
+#include "commands/defrem.h"
 #include "miscadmin.h"
 #include "tcop/cmdtag.h"
 #include "tcop/utility.h"
@@ -25,6 +26,7 @@
 #include "ddl/alter_clauses.h"
 #include "ddl/object_clauses.h"
 #include "ddl/sequence_change.h"
+#include "deparse/catalog.h"
 #include "deparse/object.h"
 #include "tables/object.h"
 #include "tables/object_use.h"
@@ -253,11 +255,48 @@ deparse_comment(StringInfo out, CommentStmt *stmt, const char *kind, const char 
 	appendStringInfo(out, " IS %s", stmt->comment ? quote_literal_cstr(stmt->comment) : "NULL");
 }
 
-/* As the trial left it; 'kind' and 'name' as they were before. */
+/* An option without a value is removed. */
+static void
+deparse_dictionary(StringInfo out, AlterTSDictionaryStmt *stmt, const char *name)
+{
+	ListCell *lc;
+
+	appendStringInfo(out, "ALTER TEXT SEARCH DICTIONARY %s (", name);
+	foreach (lc, stmt->options)
+	{
+		DefElem *option = lfirst_node(DefElem, lc);
+
+		appendStringInfo(out, "%s%s", foreach_current_index(lc) > 0 ? ", " : "",
+						 option->arg == NULL
+							 ? quote_identifier(option->defname)
+							 : text_to_cstring(serialize_deflist(list_make1(option))));
+	}
+	appendStringInfoChar(out, ')');
+}
+
+/* PostgreSQL 17 has more options, which cannot be reset, and so are no properties. */
+static void
+check_operator_options(AlterOperatorStmt *stmt, const ObjectAddress *object)
+{
+	ListCell *lc;
+
+	foreach (lc, stmt->options)
+	{
+		const char *option = lfirst_node(DefElem, lc)->defname;
+
+		if (strcmp(option, "restrict") != 0 && strcmp(option, "join") != 0)
+			paxos_object_refuse(object, "this form of ALTER OPERATOR",
+								"Drop the operator, and create it again.");
+	}
+}
+
 void
 paxos_deparse_object_change(StringInfo out, Node *stmt, const ObjectAddress *object,
-							const char *kind, const char *name)
+							const PaxosObjectBefore *before)
 {
+	const char *kind = before->kind;
+	const char *name = before->name;
+
 	switch (nodeTag(stmt))
 	{
 		case T_RenameStmt:
@@ -282,10 +321,28 @@ paxos_deparse_object_change(StringInfo out, Node *stmt, const ObjectAddress *obj
 		case T_AlterTableStmt:
 			if (object->classId == RelationRelationId)
 				deparse_view(out, (AlterTableStmt *) stmt, object, name);
-			else
+			else if (object->classId == TypeRelationId)
 				deparse_attributes(out, (AlterTableStmt *) stmt, object, name);
+			else
+				paxos_deparse_difference(out, before->properties, paxos_deparse_properties(object));
 			break;
-		case T_CreateFunctionStmt: /* OR REPLACE */
+		case T_AlterTSDictionaryStmt:
+			deparse_dictionary(out, (AlterTSDictionaryStmt *) stmt, name);
+			break;
+		case T_AlterOperatorStmt:
+			check_operator_options((AlterOperatorStmt *) stmt, object);
+			/* FALLTHROUGH */
+		case T_AlterOpFamilyStmt:
+		case T_AlterTSConfigurationStmt:
+		case T_AlterStatsStmt:
+		case T_AlterEventTrigStmt:
+		case T_AlterDefaultPrivilegesStmt:
+			paxos_deparse_difference(out, before->properties, paxos_deparse_properties(object));
+			break;
+		case T_CreateFunctionStmt: /* OR REPLACE, as the next three */
+		case T_DefineStmt:
+		case T_RuleStmt:
+		case T_CreateTrigStmt:
 		case T_AlterFunctionStmt:
 			appendStringInfoString(out, paxos_object_definition(object));
 			break;

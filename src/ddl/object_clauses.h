@@ -8,14 +8,22 @@
 
 #include "catalog/objectaddress.h"
 #include "lib/stringinfo.h"
-#include "nodes/nodes.h"
+#include "nodes/pg_list.h"
 
 /* 0A000 about an object that every node has; the hint may be NULL. */
 extern void paxos_object_refuse(const ObjectAddress *object, const char *what, const char *hint)
 	pg_attribute_noreturn();
 
-/* As the trial left it; 'kind' and 'name' as they were before. */
+/* What an object was before the trial. */
+typedef struct PaxosObjectBefore
+{
+	const char *kind;
+	char *name;
+	List *properties; /* deparse/catalog.h */
+} PaxosObjectBefore;
+
+/* As the trial left it. */
 extern void paxos_deparse_object_change(StringInfo out, Node *stmt, const ObjectAddress *object,
-										const char *kind, const char *name);
+										const PaxosObjectBefore *before);
 
 #endif /* PAXOS_DDL_OBJECT_CLAUSES_H */

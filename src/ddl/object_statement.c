@@ -3,10 +3,10 @@
  *	  Which statements are about objects that exist on every node, or will make one: what they name
  *	  is looked up, and ddl/object.c carries them out.
  *
- * They are CREATE SCHEMA, TYPE, DOMAIN, FUNCTION, PROCEDURE, VIEW and SEQUENCE; ALTER, COMMENT, GRANT
- * and DROP.  With paxos.ddl = all, every statement that makes such an object goes through the log.
- * Statements about an object that exists on every node always do.  Statements about other objects
- * are let pass, unless they name objects of both kinds, or would change one of all nodes here alone.
+ * With paxos.ddl = all, every statement that makes a schema, type, domain, function, procedure, view or
+ * sequence goes through the log.  In a replicated database so does one that makes any other kind (tables/object.c).
+ * Statements about an object that exists on every node always do: ALTER, COMMENT, GRANT and DROP.  Statements about
+ * other objects are let pass, unless they name objects of both kinds, or would change one of all nodes here alone.
  *
  * No state.
  */
@@ -37,19 +37,18 @@
 #include "ddl/object_statement.h"
 #include "ddl/restore.h"
 #include "ddl/retry.h"
+#include "ddl/statement.h"
+#include "replicated/database.h"
 #include "tables/object.h"
+#include "tables/object_name.h"
 #include "tables/object_use.h"
+#include "tables/table.h"
 #include "writeset/capture.h"
 
-/* Is it something that lasts, and of this database? */
-static bool
-lasts(ObjectType type, Node *name)
+bool
+paxos_replicates_all_ddl(void)
 {
-	List *names = IsA(name, ObjectWithArgs) ? ((ObjectWithArgs *) name)->objname : (List *) name;
-	char *last;
-
-	return type == OBJECT_SCHEMA ||
-		   !isAnyTempNamespace(QualifiedNameGetCreationNamespace(names, &last));
+	return paxos_ddl_scope >= PAXOS_DDL_ALL && !creating_extension && paxos_database_replicated();
 }
 
 static bool
@@ -85,14 +84,6 @@ shared_of(ObjectType type, List *names, bool *others)
 			*others = true;
 	}
 	return result;
-}
-
-static bool
-is_kind(ObjectType type)
-{
-	return type == OBJECT_SCHEMA || type == OBJECT_TYPE || type == OBJECT_DOMAIN ||
-		   type == OBJECT_FUNCTION || type == OBJECT_PROCEDURE || type == OBJECT_ROUTINE ||
-		   type == OBJECT_VIEW || type == OBJECT_SEQUENCE;
 }
 
 /* A view or a sequence. */
@@ -159,49 +150,22 @@ gives_to_column(const List *options)
 static bool
 find_subject(Node *stmt, ObjectAddress *object)
 {
+	ObjectType type;
+	Node *name;
+
+	if (paxos_object_changed_by(stmt, &type, &name))
+		return find_shared(type, name, object);
 	switch (nodeTag(stmt))
 	{
 		case T_RenameStmt:
-		{
-			RenameStmt *s = (RenameStmt *) stmt;
-
-			if (s->relation != NULL && find_view(s->relation, object))
-				return true;
-			if (s->renameType == OBJECT_VIEW || s->renameType == OBJECT_SEQUENCE)
-				return false;
-			if (s->renameType == OBJECT_SCHEMA)
-				return find_shared(OBJECT_SCHEMA, (Node *) makeString(s->subname), object);
-			if (s->renameType == OBJECT_ATTRIBUTE)
-				return find_composite(s->relation, object);
-			if (s->renameType == OBJECT_DOMCONSTRAINT)
-				return find_shared(OBJECT_DOMAIN, s->object, object);
-			return is_kind(s->renameType) && find_shared(s->renameType, s->object, object);
-		}
-		case T_AlterOwnerStmt:
-			return is_kind(((AlterOwnerStmt *) stmt)->objectType) &&
-				   find_shared(((AlterOwnerStmt *) stmt)->objectType,
-							   ((AlterOwnerStmt *) stmt)->object, object);
+			return find_view(((RenameStmt *) stmt)->relation, object) ||
+				   (((RenameStmt *) stmt)->renameType == OBJECT_ATTRIBUTE &&
+					find_composite(((RenameStmt *) stmt)->relation, object));
 		case T_AlterObjectSchemaStmt:
-			if (((AlterObjectSchemaStmt *) stmt)->relation != NULL)
-				return find_view(((AlterObjectSchemaStmt *) stmt)->relation, object);
-			return is_kind(((AlterObjectSchemaStmt *) stmt)->objectType) &&
-				   find_shared(((AlterObjectSchemaStmt *) stmt)->objectType,
-							   ((AlterObjectSchemaStmt *) stmt)->object, object);
-		case T_AlterObjectDependsStmt:
-			return is_kind(((AlterObjectDependsStmt *) stmt)->objectType) &&
-				   find_shared(((AlterObjectDependsStmt *) stmt)->objectType,
-							   ((AlterObjectDependsStmt *) stmt)->object, object);
+			return find_view(((AlterObjectSchemaStmt *) stmt)->relation, object);
 		case T_AlterSeqStmt:
 			return !gives_to_column(((AlterSeqStmt *) stmt)->options) &&
 				   find_view(((AlterSeqStmt *) stmt)->sequence, object);
-		case T_AlterEnumStmt:
-			return find_shared(OBJECT_TYPE, (Node *) ((AlterEnumStmt *) stmt)->typeName, object);
-		case T_AlterDomainStmt:
-			return find_shared(OBJECT_DOMAIN, (Node *) ((AlterDomainStmt *) stmt)->typeName,
-							   object);
-		case T_AlterFunctionStmt:
-			return find_shared(((AlterFunctionStmt *) stmt)->objtype,
-							   (Node *) ((AlterFunctionStmt *) stmt)->func, object);
 		case T_AlterTableStmt:
 			if (find_view(((AlterTableStmt *) stmt)->relation, object))
 				return true;
@@ -209,55 +173,17 @@ find_subject(Node *stmt, ObjectAddress *object)
 				   find_composite(((AlterTableStmt *) stmt)->relation, object);
 		case T_CommentStmt:
 		{
-			CommentStmt *s = (CommentStmt *) stmt;
+			List *names;
 
-			if (s->objtype == OBJECT_DOMCONSTRAINT)
-				return find_shared(OBJECT_DOMAIN, linitial(castNode(List, s->object)), object);
-			if (s->objtype == OBJECT_COLUMN)
-			{
-				List *names = list_copy(castNode(List, s->object));
-
-				names = list_truncate(names, list_length(names) - 1);
-				return names != NIL && (find_composite(makeRangeVarFromNameList(names), object) ||
-										find_view(makeRangeVarFromNameList(names), object));
-			}
-			return is_kind(s->objtype) && find_shared(s->objtype, s->object, object);
+			if (((CommentStmt *) stmt)->objtype != OBJECT_COLUMN)
+				return false;
+			names = list_copy(castNode(List, ((CommentStmt *) stmt)->object));
+			names = list_truncate(names, list_length(names) - 1);
+			return names != NIL && (find_composite(makeRangeVarFromNameList(names), object) ||
+									find_view(makeRangeVarFromNameList(names), object));
 		}
 		default:
 			return false;
-	}
-}
-
-/* ON ALL FUNCTIONS IN SCHEMA: which those are is each node's own. */
-static void
-refuse_all_in_schema(GrantStmt *stmt)
-{
-	List *nsps = NIL;
-	ListCell *lc;
-	Oid class_id = stmt->objtype == OBJECT_TABLE ? RelationRelationId : ProcedureRelationId;
-
-	if (stmt->objtype != OBJECT_FUNCTION && stmt->objtype != OBJECT_PROCEDURE &&
-		stmt->objtype != OBJECT_ROUTINE && stmt->objtype != OBJECT_TABLE)
-		return;
-	foreach (lc, stmt->objects)
-		nsps = lappend_oid(nsps, LookupExplicitNamespace(strVal(lfirst(lc)), false));
-	foreach (lc, paxos_object_ids())
-	{
-		ObjectAddress object;
-		int64 altered;
-
-		if (paxos_object_of_id(*(int64 *) lfirst(lc), &object, &altered) &&
-			object.classId == class_id && list_member_oid(nsps, paxos_object_schema(&object)))
-			ereport(
-				ERROR,
-				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-				 errmsg("cannot change privileges on all %s of the schema: %s exists on "
-						"every node",
-						class_id == RelationRelationId ? "tables" : "functions",
-						getObjectDescription(&object, false)),
-				 errdetail("It would change them on this node only."),
-				 errhint(
-					 "Name replicated objects in one statement, and local objects in another.")));
 	}
 }
 
@@ -380,6 +306,90 @@ stands_by_itself(PaxosUtility *u, const CreateSeqStmt *stmt)
 	return stmt->sequence->relpersistence == RELPERSISTENCE_PERMANENT;
 }
 
+/* OR REPLACE, or what amounts to it. */
+static bool
+replaces(const Node *stmt)
+{
+	switch (nodeTag(stmt))
+	{
+		case T_CreateFunctionStmt:
+			return ((const CreateFunctionStmt *) stmt)->replace;
+		case T_ViewStmt:
+			return ((const ViewStmt *) stmt)->replace;
+		case T_DefineStmt:
+			return ((const DefineStmt *) stmt)->replace;
+		case T_RuleStmt:
+			return ((const RuleStmt *) stmt)->replace;
+		case T_CreateTrigStmt:
+			return ((const CreateTrigStmt *) stmt)->replace;
+		default:
+			return IsA(stmt, AlterDefaultPrivilegesStmt);
+	}
+}
+
+/* A rule, trigger or statistics object is replicated if its relation is, whatever paxos.ddl says. */
+static bool
+is_on_shared_relation(Node *stmt, RangeVar *rv)
+{
+	Oid relid = RangeVarGetRelid(rv, NoLock, true);
+	bool on_select = IsA(stmt, RuleStmt) && ((RuleStmt *) stmt)->event == CMD_SELECT;
+	ObjectAddress view;
+
+	if (!OidIsValid(relid))
+		return false;
+	if (find_view(rv, &view))
+	{
+		if (!paxos_database_replicated() && !IsA(stmt, CreateStatsStmt))
+			paxos_object_refuse(&view, CreateCommandName(stmt), NULL);
+		if (on_select)
+			paxos_object_refuse(&view, "a rule ON SELECT", "Use CREATE OR REPLACE VIEW.");
+		return true;
+	}
+	if (IsA(stmt, CreateTrigStmt) || paxos_table_id(relid) == 0 || !paxos_database_replicated())
+		return false;
+	paxos_ddl_check_owner(relid); /* PostgreSQL would lock the table first */
+	paxos_ddl_refuse_own(relid, CreateCommandName(stmt));
+	if (on_select)
+		paxos_refuse(relid, "a rule ON SELECT", "Use CREATE VIEW.");
+	if (IsA(stmt, CreateStatsStmt) && ((CreateStatsStmt *) stmt)->defnames == NIL)
+		paxos_refuse(relid, "CREATE STATISTICS without a name", "Give it a name.");
+	return true;
+}
+
+/* Is the object that this statement creates to be replicated?  Views have their own rule. */
+static bool
+is_to_be_shared(Node *stmt, ObjectType type)
+{
+	RangeVar *relation = paxos_object_created_on(stmt);
+
+	if (relation != NULL)
+		return is_on_shared_relation(stmt, relation);
+	if (type == OBJECT_SCHEMA || type == OBJECT_TYPE || type == OBJECT_SEQUENCE ||
+		IsA(stmt, CreateFunctionStmt))
+		return paxos_ddl_scope >= PAXOS_DDL_ALL;
+	return paxos_replicates_all_ddl();
+}
+
+/* IF NOT EXISTS of a collation or statistics object that exists: PostgreSQL's notice, and nothing else. */
+static bool
+skips(PaxosUtility *u, ObjectType type, Node *name)
+{
+	Node *stmt = u->pstmt->utilityStmt;
+	ObjectAddress object;
+
+	if (!(IsA(stmt, DefineStmt) && ((DefineStmt *) stmt)->if_not_exists) &&
+		!(IsA(stmt, CreateStatsStmt) && ((CreateStatsStmt *) stmt)->if_not_exists))
+		return false;
+	if (!paxos_object_find(type, name, &object))
+		return false;
+	PAXOS_TRIAL();
+	{
+		paxos_utility_next(u);
+	}
+	PAXOS_END_TRIAL();
+	return true;
+}
+
 static bool
 creates(PaxosUtility *u, bool *done)
 {
@@ -387,8 +397,8 @@ creates(PaxosUtility *u, bool *done)
 	ObjectType type;
 	Node *name;
 	ObjectAddress object;
-	bool replace = (IsA(stmt, CreateFunctionStmt) && ((CreateFunctionStmt *) stmt)->replace) ||
-				   (IsA(stmt, ViewStmt) && ((ViewStmt *) stmt)->replace);
+	bool replace = replaces(stmt);
+	Oid nsp;
 
 	if (IsA(stmt, CreateSchemaStmt))
 	{
@@ -429,16 +439,20 @@ creates(PaxosUtility *u, bool *done)
 		return true;
 	}
 
-	/* of this session alone */
-	if (!lasts(type, name))
+	nsp = paxos_object_creation_schema(type, name);
+	if (isAnyTempNamespace(nsp))
 		return false;
+	if (IsA(stmt, DefineStmt) || IsA(stmt, CreateStatsStmt))
+		name = paxos_object_rename(type, name, nsp, NULL);
 	if (replace && find_shared(type, name, &object))
 	{
 		*done = paxos_object_change(u, &object);
 		return true;
 	}
-	if (paxos_ddl_scope < PAXOS_DDL_ALL)
+	if (!is_to_be_shared(stmt, type))
 		return false;
+	if (skips(u, type, name))
+		return true;
 	if (IsA(stmt, CreateSeqStmt) &&
 		((CreateSeqStmt *) stmt)->sequence->relpersistence == RELPERSISTENCE_UNLOGGED)
 		ereport(ERROR, (errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
@@ -466,8 +480,6 @@ statement(PaxosUtility *u, bool *done)
 		{
 			DropStmt *s = (DropStmt *) stmt;
 
-			if (!is_kind(s->removeType))
-				return false;
 			objects = shared_of(s->removeType, s->objects, &others);
 			if (objects == NIL)
 			{
@@ -488,16 +500,12 @@ statement(PaxosUtility *u, bool *done)
 		{
 			GrantStmt *s = (GrantStmt *) stmt;
 
-			if (s->targtype == ACL_TARGET_ALL_IN_SCHEMA)
-				refuse_all_in_schema(s);
 			if (s->targtype != ACL_TARGET_OBJECT)
 				return false;
 			if (s->objtype == OBJECT_TABLE || s->objtype == OBJECT_SEQUENCE)
 				objects = shared_views(s->objects, &others);
-			else if (is_kind(s->objtype))
-				objects = shared_of(s->objtype, s->objects, &others);
 			else
-				return false;
+				objects = shared_of(s->objtype, s->objects, &others);
 			if (objects == NIL)
 				return false;
 			if (others)
@@ -508,14 +516,6 @@ statement(PaxosUtility *u, bool *done)
 			*done = paxos_object_grant(u, s, objects);
 			return true;
 		}
-		case T_RuleStmt:
-			if (find_view(((RuleStmt *) stmt)->relation, &object))
-				paxos_object_refuse(&object, "CREATE RULE", NULL);
-			return false;
-		case T_CreateTrigStmt:
-			if (find_view(((CreateTrigStmt *) stmt)->relation, &object))
-				paxos_object_refuse(&object, "CREATE TRIGGER", NULL);
-			return false;
 		case T_RenameStmt:
 			if (((RenameStmt *) stmt)->renameType == OBJECT_SCHEMA && !find_subject(stmt, &object))
 				refuse_rename_of_schema((RenameStmt *) stmt);
@@ -542,41 +542,83 @@ attempt(PaxosUtility *u, void *arg)
 	return done;
 }
 
+static bool
+names_public(ObjectType type, List *names)
+{
+	return type == OBJECT_SCHEMA && list_member(names, makeString("public"));
+}
+
+/*
+ * Schema public is there from the start, and default privileges may have been set on each node.  They become
+ * replicated with the first statement about them that the user may execute.
+ */
+static bool
+find_adopted(Node *stmt, ObjectAddress *object)
+{
+	ObjectType type;
+	Node *name;
+	bool about_public;
+
+	if (IsA(stmt, AlterDefaultPrivilegesStmt))
+		return paxos_object_find(OBJECT_DEFACL, stmt, object) && !is_shared(object) &&
+			   has_privs_of_role(GetUserId(), paxos_object_owner(object));
+	if (IsA(stmt, GrantStmt))
+		about_public = names_public(((GrantStmt *) stmt)->objtype, ((GrantStmt *) stmt)->objects);
+	else if (IsA(stmt, DropStmt))
+		about_public = names_public(((DropStmt *) stmt)->removeType, ((DropStmt *) stmt)->objects);
+	else
+		about_public =
+			paxos_object_changed_by(stmt, &type, &name) && names_public(type, list_make1(name));
+	return about_public &&
+		   paxos_object_find(OBJECT_SCHEMA, (Node *) makeString("public"), object) &&
+		   !is_shared(object) &&
+		   PaxosSchemaAclCheck(object->objectId, GetUserId(),
+							   ACL_GRANT_OPTION_FOR(ACL_ALL_RIGHTS_SCHEMA)) == ACLCHECK_OK;
+}
+
+static bool
+adopt(PaxosUtility *u, void *arg)
+{
+	ObjectAddress object;
+
+	return !find_adopted(u->pstmt->utilityStmt, &object) || paxos_object_adopt(u, &object);
+}
+
+/* Without a look at the catalogs. */
+static bool
+may_be_about_object(Node *stmt)
+{
+	ObjectType type;
+	Node *name;
+
+	switch (nodeTag(stmt))
+	{
+		case T_DropStmt:
+		case T_GrantStmt:
+		case T_RenameStmt:
+		case T_AlterObjectSchemaStmt:
+		case T_AlterSeqStmt:
+		case T_AlterTableStmt:
+		case T_CommentStmt:
+			return true;
+		default:
+			return paxos_object_made_by(stmt, &type, &name) ||
+				   paxos_object_changed_by(stmt, &type, &name);
+	}
+}
+
 bool
 paxos_object_statement(PaxosUtility *u)
 {
+	Node *stmt = u->pstmt->utilityStmt;
+	ObjectAddress object;
 	bool ours = false;
 
 	/* what an extension brings is its own */
-	if (creating_extension)
+	if (creating_extension || !may_be_about_object(stmt))
 		return false;
-	switch (nodeTag(u->pstmt->utilityStmt))
-	{
-		case T_CreateSchemaStmt:
-		case T_CreateSeqStmt:
-		case T_AlterSeqStmt:
-		case T_CreateEnumStmt:
-		case T_CreateRangeStmt:
-		case T_CreateDomainStmt:
-		case T_CompositeTypeStmt:
-		case T_ViewStmt:
-		case T_CreateFunctionStmt:
-		case T_DropStmt:
-		case T_GrantStmt:
-		case T_RuleStmt:
-		case T_CreateTrigStmt:
-		case T_RenameStmt:
-		case T_AlterOwnerStmt:
-		case T_AlterObjectSchemaStmt:
-		case T_AlterObjectDependsStmt:
-		case T_AlterEnumStmt:
-		case T_AlterDomainStmt:
-		case T_AlterFunctionStmt:
-		case T_AlterTableStmt:
-		case T_CommentStmt:
-			paxos_ddl_until_done(u, attempt, &ours);
-			return ours;
-		default:
-			return false;
-	}
+	if (paxos_replicates_all_ddl() && find_adopted(stmt, &object))
+		paxos_ddl_until_done(u, adopt, NULL);
+	paxos_ddl_until_done(u, attempt, &ours);
+	return ours;
 }

@@ -8,6 +8,9 @@
 
 #include "base/utility.h"
 
+/* Is the database replicated, and has the session not asked for local objects? */
+extern bool paxos_replicates_all_ddl(void);
+
 /* True: it has been carried out. */
 extern bool paxos_object_statement(PaxosUtility *u);
 

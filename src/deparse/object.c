@@ -51,6 +51,7 @@
 #include "utils/syscache.h"
 #include "utils/typcache.h"
 
+#include "deparse/catalog.h"
 #include "deparse/grant.h"
 #include "deparse/object.h"
 #include "deparse/ordered_sequence.h"
@@ -383,14 +384,15 @@ paxos_object_definition(const ObjectAddress *object)
 				deparse_view(&out, object);
 			break;
 		case ProcedureRelationId:
-			if (get_func_prokind(object->objectId) == PROKIND_AGGREGATE)
-				cannot(object, "It is an aggregate.");
+			if (paxos_deparse_catalog_object(&out, object))
+				break;
 			appendStringInfoString(
 				&out, TextDatumGetCString(OidFunctionCall1(F_PG_GET_FUNCTIONDEF,
 														   ObjectIdGetDatum(object->objectId))));
 			break;
 		default:
-			cannot(object, "Objects of this kind are always local.");
+			if (!paxos_deparse_catalog_object(&out, object))
+				cannot(object, "Objects of this kind are always local.");
 	}
 	AtEOXact_GUC(true, nest_level);
 	return out.data;
@@ -405,9 +407,7 @@ paxos_sql_object_definition(PG_FUNCTION_ARGS)
 	ObjectAddressSet(object, PG_GETARG_OID(0), PG_GETARG_OID(1));
 
 	/* one that is dropped while the view is read, among others */
-	if ((object.classId != NamespaceRelationId && object.classId != TypeRelationId &&
-		 object.classId != ProcedureRelationId && object.classId != RelationRelationId) ||
-		paxos_object_id(object.classId, object.objectId) == 0 ||
+	if (paxos_object_id(object.classId, object.objectId) == 0 ||
 		getObjectIdentity(&object, true) == NULL)
 		PG_RETURN_NULL();
 	PG_RETURN_TEXT_P(cstring_to_text(paxos_object_definition(&object)));
@@ -485,7 +485,8 @@ paxos_object_rest(const ObjectAddress *object, bool grantors)
 		if (paxos_is_ordered(object->objectId))
 			rest = lappend(rest, paxos_deparse_ordered(object->objectId));
 	}
-	rest = list_concat(rest, paxos_deparse_grants(object, grantors));
+	if (get_object_attnum_acl(object->classId) != InvalidAttrNumber)
+		rest = list_concat(rest, paxos_deparse_grants(object, grantors));
 	rest = deparse_comments(rest, object);
 	AtEOXact_GUC(true, nest_level);
 	return rest;

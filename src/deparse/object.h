@@ -9,7 +9,7 @@
 #include "catalog/objectaddress.h"
 #include "nodes/pg_list.h"
 
-/* The statement that makes it, every name qualified; 0A000 for what cannot be shared. */
+/* The statements that make it, every name qualified; 0A000 for what cannot be shared. */
 extern char *paxos_object_definition(const ObjectAddress *object);
 
 /* What CREATE does not say: privileges, comments; of char *.  grantors: see deparse/grant.h. */

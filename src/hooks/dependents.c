@@ -40,6 +40,7 @@
 #include "ddl/object.h"
 #include "hooks/dependents.h"
 #include "hooks/install.h"
+#include "hooks/unreplicated.h"
 #include "hooks/user_code.h"
 #include "tables/object.h"
 #include "tables/object_use.h"
@@ -315,6 +316,8 @@ object_access(ObjectAccessType access, Oid class_id, Oid object_id, int sub_id, 
 		return;
 	if (access != OAT_DROP)
 		paxos_install_check_schema(class_id, object_id);
+	if (access == OAT_POST_CREATE && class_id == LargeObjectRelationId)
+		paxos_unreplicated_check_large_object();
 	if (paxos_trying)
 		return;
 

@@ -59,11 +59,13 @@
 #include "ddl/object_statement.h"
 #include "ddl/policy.h"
 #include "ddl/restore.h"
+#include "ddl/object_split.h"
 #include "hooks/dependents.h"
 #include "hooks/guard.h"
 #include "hooks/install.h"
 #include "hooks/query.h"
 #include "hooks/statement.h"
+#include "hooks/unreplicated.h"
 #include "hooks/user_code.h"
 #include "keeper/advisory.h"
 #include "keeper/session.h"
@@ -135,6 +137,7 @@ is_local_statement(Node *parse)
 		case T_GrantRoleStmt:
 		case T_CommentStmt:
 		case T_SecLabelStmt:
+		case T_AlterCollationStmt: /* REFRESH VERSION */
 			return true;
 		default:
 			return false;
@@ -202,6 +205,7 @@ name_of_nothing(ObjectType type)
 	switch (type)
 	{
 		case OBJECT_SCHEMA:
+		case OBJECT_EVENT_TRIGGER:
 			return (Node *) makeString(NOTHING);
 		case OBJECT_TYPE:
 		case OBJECT_DOMAIN:
@@ -209,9 +213,21 @@ name_of_nothing(ObjectType type)
 		case OBJECT_FUNCTION:
 		case OBJECT_PROCEDURE:
 		case OBJECT_ROUTINE:
+		case OBJECT_AGGREGATE:
 			function->objname = name;
 			function->args_unspecified = true;
 			return (Node *) function;
+		case OBJECT_OPERATOR:
+			function->objname = name;
+			function->objargs = list_make2(NULL, makeTypeNameFromNameList(name));
+			return (Node *) function;
+		case OBJECT_CAST:
+			return (Node *) list_make2(makeTypeNameFromNameList(name),
+									   makeTypeNameFromNameList(name));
+		case OBJECT_OPCLASS:
+		case OBJECT_OPFAMILY:
+			return (Node *) lcons(makeString("btree"), name);
+		case OBJECT_RULE:
 		case OBJECT_TRIGGER:
 		case OBJECT_POLICY:
 			return (Node *) lappend(name, makeString(NOTHING));
@@ -282,19 +298,47 @@ show_to_others(const PaxosUtility *done)
 	AtEOXact_GUC(true, nest_level);
 }
 
+static void route_statement(PaxosUtility *u);
+
+/* Several parts are steps of one transaction, like the statements of a function. */
+static void
+route_parts(const PaxosUtility *u, List *parts)
+{
+	ListCell *lc;
+
+	PreventCommandIfReadOnly(CreateCommandName(u->pstmt->utilityStmt));
+	foreach (lc, parts)
+	{
+		PaxosUtility part = *u;
+
+		(void) paxos_utility_copy(&part);
+		part.pstmt->utilityStmt = lfirst(lc);
+		if (list_length(parts) > 1)
+			part.context = PROCESS_UTILITY_QUERY;
+		route_statement(&part);
+	}
+}
+
 /* Send the statement through the log, refuse it, or execute it on this node. */
 static void
 route_statement(PaxosUtility *u)
 {
 	Node *parse = u->pstmt->utilityStmt;
 	uint64 began;
+	List *parts;
 
+	if (paxos_split_statement(parse, &parts))
+	{
+		route_parts(u, parts);
+		return;
+	}
 	paxos_utility_looks_at(u->query_string);
 	if (paxos_object_statement(u) || paxos_policy_statement(u) || paxos_alter_statement(u))
 	{
 		show_to_others(u);
 		return;
 	}
+	paxos_unreplicated_check(parse);
 	if (is_local_statement(parse))
 	{
 		/* rows that have no key are known by their place */

@@ -200,7 +200,8 @@ executor_start(QueryDesc *query, int flags)
 				paxos_row_locks_note_statement(stmt);
 				changes = true;
 			}
-			else if (get_rel_persistence(rte->relid) != RELPERSISTENCE_TEMP)
+			else if (rte->relkind != RELKIND_VIEW &&
+					 get_rel_persistence(rte->relid) != RELPERSISTENCE_TEMP)
 				paxos_writeset_local();
 		}
 		if ((flags & EXEC_FLAG_EXPLAIN_ONLY) == 0)

@@ -45,7 +45,9 @@
 #include "hooks/owner_rows.h"
 #include "hooks/read_consistency.h"
 #include "hooks/statement.h"
+#include "replicated/database.h"
 #include "tables/object.h"
+#include "tables/object_name.h"
 #include "tables/own_triggers.h"
 #include "tables/table.h"
 #include "writeset/capture.h"
@@ -202,7 +204,8 @@ handle_drop(PaxosUtility *u, DropStmt *stmt)
 			return true;
 		}
 		case OBJECT_RULE:
-			refuse_dropped_parts(stmt, "DROP RULE");
+			if (!paxos_database_replicated())
+				refuse_dropped_parts(stmt, "DROP RULE");
 			return false;
 		default:
 			return false;

@@ -40,6 +40,7 @@
 #include "catalog/pg_language.h"
 #include "catalog/pg_proc.h"
 #include "catalog/pg_type.h"
+#include "commands/extension.h"
 #include "commands/trigger.h"
 #include "fmgr.h"
 #include "miscadmin.h"
@@ -178,6 +179,9 @@ is_issuers(Oid function)
 static bool
 is_refused(Oid function)
 {
+	/* The script of an extension that a snapshot brings is the server's own code. */
+	if (paxos_applying && creating_extension)
+		return false;
 	return (paxos_applying || paxos_has_powers()) &&
 		   (event_trigger == NULL || is_issuers(function)) && !may_run(function);
 }

@@ -465,6 +465,7 @@ load(const PaxosMember *from, PaxosSourceState *state, MemoryContext cxt)
 	PushActiveSnapshot(GetTransactionSnapshot());
 	paxos_applying = true;
 	nest_level = begin_settings();
+	paxos_objects_begin_load();
 
 	/* A type that is another there: what uses it goes first, and cannot be read meanwhile. */
 	early = paxos_objects_differ(objects);
@@ -574,6 +575,7 @@ load(const PaxosMember *from, PaxosSourceState *state, MemoryContext cxt)
 	}
 	for (int i = 0; i < schemas; i++)
 		run(psprintf("DROP SCHEMA %s", loading_schema(i)));
+	paxos_objects_end_load(objects);
 	run(psprintf("UPDATE paxos.replicated SET applied = " UINT64_FORMAT ", digest = %s,"
 				 " log_time_us = %s, origins = %s::bigint[], requests = %s, request_bytes = %s,"
 				 " configuration = %s, window_from = %s, window_used = %s",

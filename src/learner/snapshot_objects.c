@@ -10,7 +10,8 @@
  *
  * An object that is here already with the number and last change that it has there is the same,
  * and stays; one whose definition is the same gets owner, privileges and comments anew.  Others go, and come anew: types and what else tables use before the tables, in
- * the order in which they need each other; functions that refer to tables behind them.
+ * the order in which they need each other; functions that refer to tables behind them.  Event triggers and
+ * default privileges would act on the DDL that loads the snapshot, so they go first and come last.
  *
  * What of this node alone uses an object that has to go is named in the error, and the
  * snapshot is tried again until somebody has taken it away.
@@ -22,7 +23,9 @@
 #include "access/xact.h"
 #include "catalog/dependency.h"
 #include "catalog/namespace.h"
+#include "catalog/pg_cast.h"
 #include "catalog/pg_namespace.h"
+#include "catalog/pg_opclass.h"
 #include "catalog/pg_type.h"
 #include "commands/defrem.h"
 #include "executor/spi.h"
@@ -43,10 +46,12 @@
 #include "command/command.h"
 #include "deparse/grant.h"
 #include "deparse/object.h"
+#include "learner/snapshot_extensions.h"
 #include "learner/snapshot_grant.h"
 #include "learner/snapshot_objects.h"
 #include "session/yield.h"
 #include "tables/object.h"
+#include "tables/object_name.h"
 #include "tables/object_order.h"
 #include "tables/object_use.h"
 #include "tables/sequence.h"
@@ -77,13 +82,32 @@ describe(const PaxosOrderedObject *object, bool grantors)
 	return part;
 }
 
+/* Definitions use casts and default operator classes without depending on them. */
+static List *
+implicitly_used_first(List *ids)
+{
+	List *first = NIL;
+	ListCell *lc;
+
+	foreach (lc, ids)
+	{
+		ObjectAddress object;
+		int64 altered;
+
+		if (paxos_object_of_id(*(int64 *) lfirst(lc), &object, &altered) &&
+			(object.classId == CastRelationId || object.classId == OperatorClassRelationId))
+			first = lappend(first, lfirst(lc));
+	}
+	return list_concat(first, ids);
+}
+
 List *
 paxos_deparse_all_objects(bool grantors)
 {
 	List *parts = NIL;
 	ListCell *lc;
 
-	foreach (lc, paxos_object_order(paxos_object_ids()))
+	foreach (lc, paxos_object_order(implicitly_used_first(paxos_object_ids())))
 		parts = lappend(parts, describe(lfirst(lc), grantors));
 	return parts;
 }
@@ -150,6 +174,13 @@ has_id(List *ids, int64 id)
 	return false;
 }
 
+/* The schema that every new database has.  It is never dropped here, and takes on what a snapshot says of it. */
+static bool
+is_initial_public(const ObjectAddress *object)
+{
+	return object->classId == NamespaceRelationId && object->objectId == PG_PUBLIC_NAMESPACE;
+}
+
 static void
 delete_all(List *ids)
 {
@@ -162,8 +193,11 @@ delete_all(List *ids)
 		ObjectAddress object;
 		int64 altered;
 
-		if (!paxos_object_of_id(*(int64 *) lfirst(lc), &object, &altered))
+		if (!paxos_object_of_id(*(int64 *) lfirst(lc), &object, &altered) ||
+			is_initial_public(&object))
 			continue;
+		if (OidIsValid(paxos_object_relation(&object)))
+			(void) paxos_lock_for_apply(paxos_object_relation(&object), AccessExclusiveLock);
 		add_exact_object_address(&object, targets);
 		parts = list_concat(parts, paxos_object_parts(&object));
 	}
@@ -173,6 +207,31 @@ delete_all(List *ids)
 	CommandCounterIncrement();
 	foreach (lc, ids)
 		paxos_object_forget(*(int64 *) lfirst(lc));
+}
+
+static bool
+acts_on_ddl(int type)
+{
+	return type == OBJECT_EVENT_TRIGGER || type == OBJECT_DEFACL;
+}
+
+void
+paxos_objects_begin_load(void)
+{
+	List *going = NIL;
+	ListCell *lc;
+
+	foreach (lc, paxos_object_ids())
+	{
+		ObjectAddress object;
+		int64 altered;
+
+		if (paxos_object_of_id(*(int64 *) lfirst(lc), &object, &altered) &&
+			acts_on_ddl(paxos_object_type(object.classId)))
+			going = lappend(going, lfirst(lc));
+	}
+	if (going != NIL)
+		delete_all(going);
 }
 
 void
@@ -260,8 +319,9 @@ give(const PaxosObjectPart *part, const ObjectAddress *object, bool with_constra
 {
 	ListCell *lc;
 
-	run_rest(psprintf("ALTER %s %s OWNER TO %s", paxos_object_kind(object),
-					  paxos_object_name(object), quote_identifier(part->owner)));
+	if (paxos_object_has_owner(object))
+		run_rest(psprintf("ALTER %s %s OWNER TO %s", paxos_object_kind(object),
+						  paxos_object_name(object), quote_identifier(part->owner)));
 	foreach (lc, part->rest)
 	{
 		if (with_constraints || strncmp(lfirst(lc), "ALTER ", 6) != 0 ||
@@ -304,19 +364,74 @@ refresh(const PaxosObjectPart *part, const ObjectAddress *object)
 	paxos_object_changed(part->id, part->altered);
 }
 
+/* Returns the statements of its definition. */
+static List *
+parse_definition(const PaxosObjectPart *part, ObjectType *type, Node **name)
+{
+	List *statements = raw_parser(part->definition, RAW_PARSE_DEFAULT);
+
+	if (!paxos_object_made_by(linitial_node(RawStmt, statements)->stmt, type, name))
+		ereport(ERROR, (errcode(ERRCODE_PROTOCOL_VIOLATION),
+						errmsg("an object of the snapshot is unknown here: %s", part->definition)));
+	return statements;
+}
+
+/* Within a stage, the order of the snapshot holds. */
+typedef enum Stage
+{
+	STAGE_SCHEMAS,
+	STAGE_EXTENSIONS,
+	STAGE_EARLY,
+	STAGE_LATE,
+	STAGE_DEFAULT_PRIVILEGES,
+	STAGE_EVENT_TRIGGERS /* which do not fire for statements about event triggers */
+} Stage;
+
+static Stage
+stage_of(const PaxosObjectPart *part)
+{
+	ObjectType type;
+	Node *name;
+
+	if (PaxosPartIsExtension(part))
+		return STAGE_EXTENSIONS;
+	(void) parse_definition(part, &type, &name);
+	if (acts_on_ddl(type))
+		return type == OBJECT_DEFACL ? STAGE_DEFAULT_PRIVILEGES : STAGE_EVENT_TRIGGERS;
+	if (type == OBJECT_SCHEMA)
+		return STAGE_SCHEMAS;
+	return part->late ? STAGE_LATE : STAGE_EARLY;
+}
+
 static void
 load(const PaxosObjectPart *part)
 {
-	Node *stmt = linitial_node(RawStmt, raw_parser(part->definition, RAW_PARSE_DEFAULT))->stmt;
 	ObjectType type;
 	Node *name;
+	List *statements = parse_definition(part, &type, &name);
 	ObjectAddress object;
+	ListCell *lc;
 
-	if (!paxos_object_made_by(stmt, &type, &name))
-		ereport(ERROR, (errcode(ERRCODE_PROTOCOL_VIOLATION),
-						errmsg("an object of the snapshot is unknown here: %s", part->definition)));
-	(void) paxos_ddl_role_here(part->owner);
-	if (paxos_object_find(type, name, &object))
+	if (type != OBJECT_TSPARSER && type != OBJECT_TSTEMPLATE && type != OBJECT_CAST)
+		(void) paxos_ddl_role_here(part->owner);
+
+	/* Local default privileges give way.  They may have become replicated while this node was away. */
+	if (type == OBJECT_DEFACL && paxos_object_find(type, name, &object))
+	{
+		performDeletion(&object, DROP_RESTRICT, PERFORM_DELETION_QUIETLY);
+		CommandCounterIncrement();
+	}
+	if (!paxos_object_find(type, name, &object))
+	{
+		foreach (lc, statements)
+			paxos_ddl_run_statement(lfirst_node(RawStmt, lc)->stmt, part->definition);
+		if (!paxos_object_find(type, name, &object))
+			elog(ERROR, "nothing was made by \"%s\"", part->definition);
+		paxos_default_privileges_undo(&object);
+	}
+	else if (is_initial_public(&object))
+		forget_rest(&object);
+	else
 	{
 		if (strcmp(paxos_object_definition(&object), part->definition) != 0)
 			ereport(ERROR,
@@ -325,13 +440,6 @@ load(const PaxosObjectPart *part)
 					 errhint("Rename or drop it.")));
 		paxos_binding_check(&object, part->owner); /* its privileges and rules would remain */
 	}
-	else
-	{
-		paxos_ddl_run_statement(stmt, part->definition);
-		if (!paxos_object_find(type, name, &object))
-			elog(ERROR, "nothing was made by \"%s\"", part->definition);
-		paxos_default_privileges_undo(&object);
-	}
 	if (paxos_object_is_sequence(&object))
 		paxos_object_record(part->id, &object, part->altered); /* which spreads it */
 	give(part, &object, true);
@@ -339,30 +447,55 @@ load(const PaxosObjectPart *part)
 		paxos_object_record(part->id, &object, part->altered);
 }
 
-void
-paxos_objects_load(List *coming, bool late)
+static void
+load_or_refresh(const PaxosObjectPart *part)
+{
+	ObjectAddress object;
+	int64 altered;
+
+	if (PaxosPartIsExtension(part))
+		paxos_extension_load(part);
+	else if (!paxos_object_of_id(part->id, &object, &altered))
+		load(part);
+	else if (altered != part->altered)
+		refresh(part, &object);
+	else if (paxos_object_is_sequence(&object))
+		run_rest(linitial(part->rest)); /* its position */
+}
+
+static void
+load_stages(List *coming, Stage first, Stage last)
 {
 	int nest_level = NewGUCNestLevel();
+	List *stages[STAGE_EVENT_TRIGGERS + 1] = {NIL};
 	ListCell *lc;
 
 	(void) set_config_option("check_function_bodies", "off", PGC_USERSET, PGC_S_SESSION,
 							 GUC_ACTION_SAVE, true, ERROR, false);
 	foreach (lc, coming)
 	{
-		PaxosObjectPart *part = lfirst(lc);
-		ObjectAddress object;
-		int64 altered;
+		Stage stage = stage_of(lfirst(lc));
 
-		if (part->late != late)
-			continue;
-		if (!paxos_object_of_id(part->id, &object, &altered))
-			load(part);
-		else if (altered != part->altered)
-			refresh(part, &object);
-		else if (paxos_object_is_sequence(&object))
-			run_rest(linitial(part->rest)); /* its position */
+		stages[stage] = lappend(stages[stage], lfirst(lc));
+	}
+	for (Stage stage = first; stage <= last; stage++)
+	{
+		foreach (lc, stages[stage])
+			load_or_refresh(lfirst(lc));
 	}
 	AtEOXact_GUC(true, nest_level);
+}
+
+void
+paxos_objects_load(List *coming, bool late)
+{
+	load_stages(coming, late ? STAGE_LATE : STAGE_SCHEMAS, late ? STAGE_LATE : STAGE_EARLY);
+}
+
+void
+paxos_objects_end_load(List *coming)
+{
+	load_stages(coming, STAGE_DEFAULT_PRIVILEGES, STAGE_EVENT_TRIGGERS);
 }
 
 /* The constraints that follow CREATE DOMAIN are those that are not valid. */

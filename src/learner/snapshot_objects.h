@@ -21,6 +21,10 @@ extern void paxos_objects_drop(List *coming, bool late);
 /* Make those that are not here, early ones or late. */
 extern void paxos_objects_load(List *coming, bool late);
 
+/* Before and after all other DDL of the load: drop event triggers and default privileges, and create them. */
+extern void paxos_objects_begin_load(void);
+extern void paxos_objects_end_load(List *coming);
+
 /* Rows can violate constraints of domains that are NOT VALID: drop those, and add them again. */
 extern void paxos_objects_suspend_checks(List *coming);
 extern void paxos_objects_resume_checks(List *coming);

@@ -78,6 +78,7 @@
 #include "deparse/grant.h"
 #include "deparse/sequence.h"
 #include "deparse/table.h"
+#include "learner/snapshot_extensions.h"
 #include "learner/snapshot_objects.h"
 #include "learner/snapshot_sequences.h"
 #include "learner/snapshot_text.h"
@@ -585,6 +586,7 @@ paxos_sql_snapshot_objects(PG_FUNCTION_ARGS)
 		elog(ERROR, "SPI_connect failed");
 	check_objects(again);
 	SPI_finish();
+	objects = list_concat(objects, paxos_deparse_extensions());
 	foreach (lc, objects)
 	{
 		PaxosObjectPart *part = lfirst(lc);

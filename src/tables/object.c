@@ -3,8 +3,8 @@
  *	  Objects that are no tables and exist on every node: which they are, what belongs to
  *	  them, and what they refer to.
  *
- * Schemas, enum, composite and range types, domains, functions, procedures, sequences and views.  With
- * paxos.ddl = all the statement that makes one goes through the log; from then on it has a
+ * The table below lists the kinds.  With paxos.ddl = all the statement that makes one goes through the
+ * log, for some kinds only in a replicated database (ddl/object_statement.c).  From then on it has a
  * number, as a consensus table has: slot and position of that statement, the same on every
  * node.  paxos.object maps it to what it is here.  What becomes of it later goes through the
  * log too, whatever the setting is; a statement that would change it on this node alone is
@@ -40,23 +40,28 @@
 #include "catalog/indexing.h"
 #include "catalog/namespace.h"
 #include "catalog/objectaddress.h"
-#include "catalog/pg_am.h"
-#include "catalog/pg_attrdef.h"
+#include "catalog/pg_authid.h"
+#include "catalog/pg_cast.h"
 #include "catalog/pg_class.h"
-#include "catalog/pg_constraint.h"
-#include "catalog/pg_database.h"
-#include "catalog/pg_extension.h"
-#include "catalog/pg_language.h"
+#include "catalog/pg_collation.h"
+#include "catalog/pg_conversion.h"
+#include "catalog/pg_default_acl.h"
+#include "catalog/pg_event_trigger.h"
 #include "catalog/pg_namespace.h"
-#include "catalog/pg_policy.h"
+#include "catalog/pg_opclass.h"
+#include "catalog/pg_operator.h"
+#include "catalog/pg_opfamily.h"
 #include "catalog/pg_proc.h"
-#include "catalog/pg_publication_rel.h"
 #include "catalog/pg_rewrite.h"
+#include "catalog/pg_statistic_ext.h"
 #include "catalog/pg_trigger.h"
+#include "catalog/pg_ts_config.h"
+#include "catalog/pg_ts_dict.h"
+#include "catalog/pg_ts_parser.h"
+#include "catalog/pg_ts_template.h"
 #include "catalog/pg_type.h"
-#include "nodes/makefuncs.h"
-#include "parser/parse_func.h"
-#include "parser/parse_type.h"
+#include "miscadmin.h"
+#include "utils/acl.h"
 #include "utils/fmgroids.h"
 #include "utils/lsyscache.h"
 #include "utils/rel.h"
@@ -137,7 +142,7 @@ paxos_object_id(Oid class_id, Oid object_id)
 	HeapTuple tuple;
 	int64 id = 0;
 
-	if (object_id < FirstNormalObjectId)
+	if (object_id < FirstNormalObjectId && object_id != PG_PUBLIC_NAMESPACE)
 		return 0;
 	index = catalog_index("object_address", &catalog);
 	if (!OidIsValid(index))
@@ -273,52 +278,63 @@ paxos_object_ids(void)
 }
 
 /* ------------------------------------------------------------------
- * By name
+ * Kinds
  * ------------------------------------------------------------------
  */
 
-static TypeName *
-type_name(Node *name)
+/* The first row of a catalog stands for all of it. */
+static const struct
 {
-	return IsA(name, List) ? makeTypeNameFromNameList((List *) name) : castNode(TypeName, name);
+	ObjectType type;
+	Oid class_id;
+	const char *keyword;
+} kinds[] = {
+	{OBJECT_SCHEMA, NamespaceRelationId, "SCHEMA"},
+	{OBJECT_TYPE, TypeRelationId, "TYPE"},
+	{OBJECT_DOMAIN, TypeRelationId, "DOMAIN"},
+	{OBJECT_FUNCTION, ProcedureRelationId, "FUNCTION"},
+	{OBJECT_PROCEDURE, ProcedureRelationId, "PROCEDURE"},
+	{OBJECT_ROUTINE, ProcedureRelationId, "ROUTINE"},
+	{OBJECT_AGGREGATE, ProcedureRelationId, "ROUTINE"}, /* AGGREGATE would need (*) for () */
+	{OBJECT_VIEW, RelationRelationId, "VIEW"},
+	{OBJECT_SEQUENCE, RelationRelationId, "SEQUENCE"},
+	{OBJECT_OPERATOR, OperatorRelationId, "OPERATOR"},
+	{OBJECT_OPCLASS, OperatorClassRelationId, "OPERATOR CLASS"},
+	{OBJECT_OPFAMILY, OperatorFamilyRelationId, "OPERATOR FAMILY"},
+	{OBJECT_CAST, CastRelationId, "CAST"},
+	{OBJECT_COLLATION, CollationRelationId, "COLLATION"},
+	{OBJECT_CONVERSION, ConversionRelationId, "CONVERSION"},
+	{OBJECT_TSPARSER, TSParserRelationId, "TEXT SEARCH PARSER"},
+	{OBJECT_TSTEMPLATE, TSTemplateRelationId, "TEXT SEARCH TEMPLATE"},
+	{OBJECT_TSDICTIONARY, TSDictionaryRelationId, "TEXT SEARCH DICTIONARY"},
+	{OBJECT_TSCONFIGURATION, TSConfigRelationId, "TEXT SEARCH CONFIGURATION"},
+	{OBJECT_STATISTIC_EXT, StatisticExtRelationId, "STATISTICS"},
+	{OBJECT_RULE, RewriteRelationId, "RULE"},
+	{OBJECT_TRIGGER, TriggerRelationId, "TRIGGER"}, /* those of tables are parts of them */
+	{OBJECT_EVENT_TRIGGER, EventTriggerRelationId, "EVENT TRIGGER"},
+	{OBJECT_DEFACL, DefaultAclRelationId, "DEFAULT PRIVILEGES"},
+};
+
+Oid
+paxos_object_class(ObjectType type)
+{
+	for (int i = 0; i < lengthof(kinds); i++)
+	{
+		if (kinds[i].type == type)
+			return kinds[i].class_id;
+	}
+	return InvalidOid;
 }
 
-bool
-paxos_object_find(ObjectType type, Node *name, ObjectAddress *object)
+int
+paxos_object_type(Oid class_id)
 {
-	Oid oid = InvalidOid;
-	Oid class_id = InvalidOid;
-
-	switch (type)
+	for (int i = 0; i < lengthof(kinds); i++)
 	{
-		case OBJECT_SCHEMA:
-			class_id = NamespaceRelationId;
-			oid = get_namespace_oid(strVal(name), true);
-			break;
-		case OBJECT_TYPE:
-		case OBJECT_DOMAIN:
-			class_id = TypeRelationId;
-			oid = LookupTypeNameOid(NULL, type_name(name), true);
-			break;
-		case OBJECT_FUNCTION:
-		case OBJECT_PROCEDURE:
-		case OBJECT_ROUTINE:
-			class_id = ProcedureRelationId;
-			oid = LookupFuncWithArgs(type, castNode(ObjectWithArgs, name), true);
-			break;
-		case OBJECT_VIEW:
-		case OBJECT_SEQUENCE:
-			class_id = RelationRelationId;
-			oid = RangeVarGetRelid(makeRangeVarFromNameList(castNode(List, name)), NoLock, true);
-			if (OidIsValid(oid) &&
-				get_rel_relkind(oid) != (type == OBJECT_VIEW ? RELKIND_VIEW : RELKIND_SEQUENCE))
-				oid = InvalidOid;
-			break;
-		default:
-			break;
+		if (kinds[i].class_id == class_id)
+			return kinds[i].type;
 	}
-	ObjectAddressSet(*object, class_id, oid);
-	return OidIsValid(oid);
+	return -1;
 }
 
 bool
@@ -328,23 +344,34 @@ paxos_object_is_sequence(const ObjectAddress *object)
 		   get_rel_relkind(object->objectId) == RELKIND_SEQUENCE;
 }
 
+static int
+exact_type(const ObjectAddress *object)
+{
+	if (object->classId == TypeRelationId && get_typtype(object->objectId) == TYPTYPE_DOMAIN)
+		return OBJECT_DOMAIN;
+	if (paxos_object_is_sequence(object))
+		return OBJECT_SEQUENCE;
+	if (object->classId == ProcedureRelationId)
+	{
+		char kind = get_func_prokind(object->objectId);
+
+		if (kind == PROKIND_PROCEDURE || kind == PROKIND_AGGREGATE)
+			return kind == PROKIND_PROCEDURE ? OBJECT_PROCEDURE : OBJECT_AGGREGATE;
+	}
+	return paxos_object_type(object->classId);
+}
+
 const char *
 paxos_object_kind(const ObjectAddress *object)
 {
-	switch (object->classId)
+	int type = exact_type(object);
+
+	for (int i = 0; i < lengthof(kinds); i++)
 	{
-		case NamespaceRelationId:
-			return "SCHEMA";
-		case TypeRelationId:
-			return get_typtype(object->objectId) == TYPTYPE_DOMAIN ? "DOMAIN" : "TYPE";
-		case RelationRelationId:
-			return paxos_object_is_sequence(object) ? "SEQUENCE" : "VIEW";
-		case ProcedureRelationId:
-			return get_func_prokind(object->objectId) == PROKIND_PROCEDURE ? "PROCEDURE"
-																		   : "FUNCTION";
-		default:
-			elog(ERROR, "object of an unknown kind %u", object->classId);
+		if ((int) kinds[i].type == type)
+			return kinds[i].keyword;
 	}
+	elog(ERROR, "object of an unknown kind %u", object->classId);
 	return NULL;
 }
 
@@ -356,24 +383,48 @@ paxos_object_is_gone(void)
 					errhint("The statement might succeed if retried.")));
 }
 
+/* A column of its row in the catalog; InvalidOid if there is no such column, or the object is gone. */
+static Oid
+oid_column(const ObjectAddress *object, AttrNumber column)
+{
+	Relation catalog;
+	HeapTuple tuple;
+	Oid value = InvalidOid;
+
+	if (column == InvalidAttrNumber)
+		return InvalidOid;
+	catalog = table_open(object->classId, AccessShareLock);
+	tuple = get_catalog_object_by_oid(catalog, get_object_attnum_oid(object->classId),
+									  object->objectId);
+	if (HeapTupleIsValid(tuple))
+	{
+		value = DatumGetObjectId(value_of(tuple, catalog, column));
+		heap_freetuple(tuple);
+	}
+	table_close(catalog, AccessShareLock);
+	return value;
+}
+
 Oid
 paxos_object_schema(const ObjectAddress *object)
 {
-	int cache = object->classId == TypeRelationId ? TYPEOID : PROCOID;
-	HeapTuple tuple;
-	Oid nsp;
+	return oid_column(object, get_object_attnum_namespace(object->classId));
+}
 
-	if (object->classId == NamespaceRelationId)
-		return InvalidOid;
-	if (object->classId == RelationRelationId)
-		return get_rel_namespace(object->objectId);
-	tuple = SearchSysCache1(cache, ObjectIdGetDatum(object->objectId));
-	if (!HeapTupleIsValid(tuple))
-		return InvalidOid;
-	nsp = cache == TYPEOID ? ((Form_pg_type) GETSTRUCT(tuple))->typnamespace
-						   : ((Form_pg_proc) GETSTRUCT(tuple))->pronamespace;
-	ReleaseSysCache(tuple);
-	return nsp;
+Oid
+paxos_object_relation(const ObjectAddress *object)
+{
+	switch (object->classId)
+	{
+		case RewriteRelationId:
+			return oid_column(object, Anum_pg_rewrite_ev_class);
+		case TriggerRelationId:
+			return oid_column(object, Anum_pg_trigger_tgrelid);
+		case StatisticExtRelationId:
+			return oid_column(object, Anum_pg_statistic_ext_stxrelid);
+		default:
+			return InvalidOid;
+	}
 }
 
 char *
@@ -386,34 +437,49 @@ paxos_object_name(const ObjectAddress *object)
 	return name;
 }
 
+bool
+paxos_object_has_owner(const ObjectAddress *object)
+{
+	return get_object_attnum_owner(object->classId) != InvalidAttrNumber;
+}
+
+/* The owner of either type may drop a cast. */
+static Oid
+owner_of_cast(const ObjectAddress *cast)
+{
+	ObjectAddress source = {TypeRelationId, oid_column(cast, Anum_pg_cast_castsource), 0};
+	ObjectAddress target = {TypeRelationId, oid_column(cast, Anum_pg_cast_casttarget), 0};
+	Oid owner = paxos_object_owner(&source);
+
+	return source.objectId >= FirstNormalObjectId && has_privs_of_role(GetUserId(), owner)
+			   ? owner
+			   : paxos_object_owner(&target);
+}
+
 Oid
 paxos_object_owner(const ObjectAddress *object)
 {
-	HeapTuple tuple;
+	ObjectAddress relation = {RelationRelationId, InvalidOid, 0};
 	Oid owner;
 
 	switch (object->classId)
 	{
-		case RelationRelationId:
-			tuple = SearchSysCache1(RELOID, ObjectIdGetDatum(object->objectId));
-			break;
-		case NamespaceRelationId:
-			tuple = SearchSysCache1(NAMESPACEOID, ObjectIdGetDatum(object->objectId));
-			break;
-		case TypeRelationId:
-			tuple = SearchSysCache1(TYPEOID, ObjectIdGetDatum(object->objectId));
+		case RewriteRelationId:
+		case TriggerRelationId:
+			relation.objectId = paxos_object_relation(object);
+			return paxos_object_owner(&relation);
+		case CastRelationId:
+			return owner_of_cast(object);
+		case TSParserRelationId:
+		case TSTemplateRelationId:
+			return BOOTSTRAP_SUPERUSERID;
+		case DefaultAclRelationId:
+			owner = oid_column(object, Anum_pg_default_acl_defaclrole);
 			break;
 		default:
-			tuple = SearchSysCache1(PROCOID, ObjectIdGetDatum(object->objectId));
-			break;
+			owner = oid_column(object, get_object_attnum_owner(object->classId));
 	}
-	if (!HeapTupleIsValid(tuple))
+	if (!OidIsValid(owner))
 		paxos_object_is_gone();
-	owner = object->classId == RelationRelationId ? ((Form_pg_class) GETSTRUCT(tuple))->relowner
-			: object->classId == NamespaceRelationId
-				? ((Form_pg_namespace) GETSTRUCT(tuple))->nspowner
-			: object->classId == TypeRelationId ? ((Form_pg_type) GETSTRUCT(tuple))->typowner
-												: ((Form_pg_proc) GETSTRUCT(tuple))->proowner;
-	ReleaseSysCache(tuple);
 	return owner;
 }

@@ -1,14 +1,11 @@
 /*
  * object.h
- *	  Objects that are no tables and exist on every node: schemas, types, domains,
- *	  functions (tables/object.c says what that is).
+ *	  Objects that are no tables and exist on every node: schemas, types, functions, operators and
+ *	  so on (tables/object.c says what that is).
  *
- * For who adds a kind of object: say in paxos_object_find() how it is looked up by name, in
- * paxos_object_kind() what SQL calls it, in deparse/object.c how it is made; and in
- * ddl/object_statement.c which statements make it (paxos_object_create() does the rest).  What a
- * statement about one does needs no more than a case in paxos_deparse_object_change()
- * (ddl/object_clauses.c).  Everything else - the number, what it needs, asking the members, the
- * slot, dropping, a newcomer - is the same for all.
+ * To add a kind of object, give it a row in tables/object.c, name its statements in
+ * tables/object_name.c, and give deparse/catalog.c the query for its definition.  Everything else - the
+ * number, what it needs, asking the members, the slot, ALTER, DROP, snapshots - is the same for all.
  */
 #ifndef PAXOS_TABLES_OBJECT_H
 #define PAXOS_TABLES_OBJECT_H
@@ -40,13 +37,24 @@ typedef enum PaxosPlace
 	PAXOS_PLACE_OBJECT /* one of ours */
 } PaxosPlace;
 
-/* By name as a statement has it, without a lock; false: there is none. */
-extern bool paxos_object_find(ObjectType type, Node *name, ObjectAddress *object);
+/* The catalog for objects of this type; InvalidOid: they are never replicated. */
+extern Oid paxos_object_class(ObjectType type);
+
+/* The reverse, as far as the catalog tells; -1 for any other catalog. */
+extern int paxos_object_type(Oid class_id);
 
 /* TYPE, FUNCTION ..., and the name with it: as statements have them. */
 extern const char *paxos_object_kind(const ObjectAddress *object);
 extern char *paxos_object_name(const ObjectAddress *object);
+
+/* For a kind without an owner, the role that may drop it: a rule's is the owner of its table. */
 extern Oid paxos_object_owner(const ObjectAddress *object);
+
+/* Does ALTER ... OWNER TO exist for it? */
+extern bool paxos_object_has_owner(const ObjectAddress *object);
+
+/* The table or view of a rule, trigger or statistics object; InvalidOid for other kinds. */
+extern Oid paxos_object_relation(const ObjectAddress *object);
 
 extern bool paxos_object_is_sequence(const ObjectAddress *object);
 

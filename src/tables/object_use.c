@@ -16,6 +16,8 @@
 #include "access/transam.h"
 #include "catalog/dependency.h"
 #include "catalog/pg_am.h"
+#include "catalog/pg_amop.h"
+#include "catalog/pg_amproc.h"
 #include "catalog/pg_attrdef.h"
 #include "catalog/pg_class.h"
 #include "catalog/pg_constraint.h"
@@ -23,8 +25,12 @@
 #include "catalog/pg_extension.h"
 #include "catalog/pg_language.h"
 #include "catalog/pg_namespace.h"
+#include "catalog/pg_opclass.h"
+#include "catalog/pg_opfamily.h"
 #include "catalog/pg_rewrite.h"
 #include "catalog/pg_trigger.h"
+#include "catalog/pg_ts_config.h"
+#include "catalog/pg_ts_dict.h"
 #include "catalog/pg_type.h"
 #include "utils/fmgroids.h"
 #include "utils/lsyscache.h"
@@ -57,7 +63,14 @@ scan_depend(Relation depend, bool referenced, Oid class_id, Oid object_id)
 							  true, NULL, 2, key);
 }
 
-/* A constraint of a table or domain, a default, a trigger, a rule: whose? */
+bool
+paxos_is_family_member(Oid class_id)
+{
+	return class_id == AccessMethodOperatorRelationId ||
+		   class_id == AccessMethodProcedureRelationId;
+}
+
+/* A constraint of a table or domain, a default, a trigger, a rule, a member of an operator family: whose? */
 static bool
 whole_of(const ObjectAddress *part, ObjectAddress *whole)
 {
@@ -74,7 +87,8 @@ whole_of(const ObjectAddress *part, ObjectAddress *whole)
 
 		if (d->deptype == DEPENDENCY_INTERNAL ||
 			(attached && d->deptype == DEPENDENCY_AUTO &&
-			 (d->refclassid == RelationRelationId || d->refclassid == TypeRelationId)))
+			 (d->refclassid == RelationRelationId || d->refclassid == TypeRelationId)) ||
+			(paxos_is_family_member(part->classId) && d->refclassid == OperatorFamilyRelationId))
 		{
 			ObjectAddressSet(*whole, d->refclassid, d->refobjid);
 			found = true;
@@ -161,6 +175,7 @@ paxos_object_parts(const ObjectAddress *object)
 			if (d->deptype == DEPENDENCY_INTERNAL ||
 				(d->deptype == DEPENDENCY_AUTO && d->classid == ConstraintRelationId &&
 				 a->classId == TypeRelationId) ||
+				(paxos_is_family_member(d->classid) && a->classId == OperatorFamilyRelationId) ||
 				(d->deptype == DEPENDENCY_AUTO && a->classId == RelationRelationId &&
 				 get_rel_relkind(a->objectId) == RELKIND_TOASTVALUE))
 				parts = add_address(parts, d->classid, d->objid);
@@ -200,6 +215,53 @@ paxos_object_uses(List *parts)
 	}
 	table_close(depend, AccessShareLock);
 	return uses;
+}
+
+bool
+paxos_object_goes_with(const ObjectAddress *user, List *parts)
+{
+	Relation depend;
+	SysScanDesc scan;
+	HeapTuple tuple;
+	bool found = false;
+	int64 id;
+
+	if (paxos_object_place(user, &id) != PAXOS_PLACE_OBJECT ||
+		(paxos_object_id(user->classId, user->objectId) != id &&
+		 !paxos_is_family_member(user->classId)))
+		return false;
+	depend = table_open(DependRelationId, AccessShareLock);
+	scan = scan_depend(depend, false, user->classId, user->objectId);
+	while (!found && HeapTupleIsValid(tuple = systable_getnext(scan)))
+	{
+		Form_pg_depend d = (Form_pg_depend) GETSTRUCT(tuple);
+
+		found = d->deptype == DEPENDENCY_AUTO && among(parts, d->refclassid, d->refobjid);
+	}
+	systable_endscan(scan);
+	table_close(depend, AccessShareLock);
+	return found;
+}
+
+List *
+paxos_object_relatives(const ObjectAddress *object)
+{
+	List *classes = NIL;
+	ListCell *lc;
+
+	if (object->classId == OperatorClassRelationId)
+		return add_address(NIL, OperatorFamilyRelationId, get_opclass_family(object->objectId));
+	if (object->classId != OperatorFamilyRelationId)
+		return NIL;
+	foreach (lc, paxos_object_uses(paxos_object_parts(object)))
+	{
+		const ObjectAddress *user = &((PaxosUse *) lfirst(lc))->user;
+
+		if (user->classId == OperatorClassRelationId &&
+			paxos_object_id(user->classId, user->objectId) != 0)
+			classes = add_address(classes, user->classId, user->objectId);
+	}
+	return classes;
 }
 
 static int
@@ -342,6 +404,20 @@ comes_with_extension(const ObjectAddress *object, bool is_new)
 			paxos_is_own_object(object->classId, object->objectId));
 }
 
+/* Learners read values of a type.  That must call no user's function, and succeed for every value that was stored. */
+static void
+check_use_by_type(const ObjectAddress *type, const ObjectAddress *used)
+{
+	if (used->classId == OperatorClassRelationId || used->classId == TSConfigRelationId ||
+		used->classId == TSDictionaryRelationId)
+		ereport(ERROR,
+				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+				 errmsg("%s cannot be replicated: it refers to %s",
+						getObjectDescription(type, false), getObjectDescription(used, false)),
+				 errdetail("A type can use such an object only if it is built in or belongs to an "
+						   "extension.")));
+}
+
 static void
 find_needs(PaxosDdlOp *op, const ObjectAddress *object, bool is_new)
 {
@@ -373,6 +449,8 @@ find_needs(PaxosDdlOp *op, const ObjectAddress *object, bool is_new)
 					paxos_object_need_table(op, id);
 					break;
 				case PAXOS_PLACE_OBJECT:
+					if (is_new && object->classId == TypeRelationId)
+						check_use_by_type(object, &other);
 					paxos_object_need_use(op, id);
 					break;
 				case PAXOS_PLACE_LOCAL:
@@ -410,6 +488,10 @@ paxos_object_needs_new(PaxosDdlOp *op, const ObjectAddress *object)
 void
 paxos_object_check_drop(const Oid *tables, int n, bool decided)
 {
+	List *going = NIL;
+
+	for (int i = 0; i < n; i++)
+		going = add_address(going, RelationRelationId, tables[i]);
 	for (int i = 0; i < n; i++)
 	{
 		ObjectAddress table;
@@ -423,9 +505,11 @@ paxos_object_check_drop(const Oid *tables, int n, bool decided)
 			PaxosUse *use = lfirst(lc);
 			int64 id;
 
-			if (paxos_object_place(&use->user, &id) != PAXOS_PLACE_OBJECT)
+			if (paxos_object_place(&use->user, &id) != PAXOS_PLACE_OBJECT ||
+				paxos_object_goes_with(&use->user, going))
 				continue;
-			if (use->user.classId == RewriteRelationId)
+			if (use->user.classId == RewriteRelationId &&
+				paxos_object_id(RewriteRelationId, use->user.objectId) == 0)
 			{
 				(void) whole_of(&use->user, &use->user);
 				use->used.objectSubId = 0;

@@ -81,7 +81,7 @@ paxos_only_by_writeset(Relation rel)
 {
 	TriggerDesc *triggers = rel->trigdesc;
 
-	if (rel->rd_rel->relrowsecurity)
+	if (rel->rd_rel->relrowsecurity || rel->rd_rules != NULL)
 		return true;
 	for (int i = 0; triggers != NULL && i < triggers->numtriggers; i++)
 	{
@@ -141,7 +141,7 @@ paxos_referred_columns(Relation rel)
 			return NULL;
 	}
 	if (columns == NULL || rel->rd_rel->relrowsecurity || has_exclusion(rel) ||
-		paxos_has_origin_only(rel))
+		rel->rd_rules != NULL || paxos_has_origin_only(rel))
 		return NULL;
 	return columns;
 }
@@ -159,6 +159,11 @@ paxos_refuse_triggers(Relation rel)
 			 errdetail(
 				 "The function is executed by every node, but user-defined and mutable functions run on one node only."),
 			 errhint("Use INSERT, UPDATE or DELETE.")));
+	if (rel->rd_rules != NULL)
+		ereport(ERROR, (errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+						errmsg("table \"%s\" has rules, which this function does not support",
+							   RelationGetRelationName(rel)),
+						errhint("Use INSERT, UPDATE or DELETE.")));
 	ereport(
 		ERROR,
 		(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),

@@ -62,11 +62,11 @@ is($c->same_everywhere("SELECT count(*) FROM pg_trigger WHERE tgname = 'stamp'",
 
 # ---- statements that would change consensus tables here only -------------------------------
 $n1->sql("GRANT SELECT ON b.t TO clerk");
-$n1->fails("GRANT INSERT ON ALL TABLES IN SCHEMA b TO clerk", '0A000', qr/cannot change privileges on all tables of schema "b"/, 'GRANT ON ALL TABLES');
-$n1->fails("REVOKE ALL ON ALL SEQUENCES IN SCHEMA b FROM clerk", '0A000', qr/belongs to a consensus table/, 'REVOKE ON ALL SEQUENCES');
+$n1->sql("GRANT INSERT ON ALL TABLES IN SCHEMA b TO clerk");
+$n1->sql("REVOKE ALL ON ALL SEQUENCES IN SCHEMA b FROM clerk");
 $n1->fails("DROP OWNED BY clerk", '0A000', qr/role "clerk" .* has privileges on consensus table "t"/, 'DROP OWNED BY who has privileges');
-is($c->same_everywhere("SELECT has_table_privilege('clerk', 'b.t', 'SELECT') || ' ' || has_table_privilege('clerk', 'b.t', 'INSERT')", 'privileges'), 'true false', 'are as they were');
-$n1->sql("REVOKE ALL ON b.t FROM clerk");
+is($c->same_everywhere("SELECT has_table_privilege('clerk', 'b.t', 'SELECT') || ' ' || has_table_privilege('clerk', 'b.t', 'INSERT')", 'privileges'), 'true true', 'are those that were granted');
+$n1->sql("REVOKE ALL ON ALL TABLES IN SCHEMA b FROM clerk");
 $n1->sql("CREATE SCHEMA plain; CREATE TABLE plain.x (id serial); GRANT SELECT ON ALL TABLES IN SCHEMA plain TO clerk; GRANT USAGE ON ALL SEQUENCES IN SCHEMA plain TO clerk; DROP OWNED BY clerk");
 is($n1->sql("SELECT has_table_privilege('clerk', 'plain.x', 'SELECT')"), 'f', 'ordinary ones are as ever');
 $n1->fails("ALTER EXTENSION plpgsql ADD TABLE w", '0A000', qr/ALTER EXTENSION ADD is not supported/, 'a table that an extension would keep here');

@@ -102,7 +102,8 @@ my $facts = "SELECT (SELECT string_agg(description, ',' ORDER BY description) FR
 	(SELECT proacl::text || prosecdef || proconfig::text FROM pg_proc WHERE proname = 'g'), (SELECT nspacl::text FROM pg_namespace WHERE nspname = 's'),
 	(SELECT string_agg(typname || coalesce((SELECT string_agg(a::text, ',' ORDER BY a::text) FROM unnest(typacl) a), '') || typowner::regrole, ' ' ORDER BY typname) FROM pg_type WHERE typname IN ('mood', '_mood', 'size', 'range', 'pair'))";
 like($c->same_everywhere($facts, 'comments, privileges, owners'), qr/es,first,gee,it's a mood,ti\|\{postgres=X\/postgres,guest=X\*\/postgres\}true\{work_mem=1MB\}\|/, 'are everywhere');
-$n[0]->fails("GRANT EXECUTE ON ALL FUNCTIONS IN SCHEMA \"O t\" TO guest", '0A000', qr/exists on every node/, 'ON ALL FUNCTIONS would act on one node');
+$n[0]->sql("GRANT EXECUTE ON ALL FUNCTIONS IN SCHEMA \"O t\" TO guest");
+$c->same_everywhere("SELECT proname, proacl FROM pg_proc WHERE pronamespace = '\"O t\"'::regnamespace ORDER BY oid", 'ON ALL FUNCTIONS');
 $n[0]->sql("CREATE ROLE only_here");
 $n[0]->fails("ALTER TYPE s.free OWNER TO only_here", '55000', qr/role "only_here" does not exist/, 'an owner that others lack');
 $n[0]->fails("GRANT USAGE ON TYPE s.free TO only_here", '55000', qr/role "only_here" does not exist/, 'a grantee');

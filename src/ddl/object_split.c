@@ -1,0 +1,324 @@
+/*
+ * object_split.c
+ *	  Statements about several objects, as a list of statements that can each be one command.
+ *
+ * A command creates one object, or changes privileges as one grantor.  These statements can do more:
+ *
+ *	- GRANT and REVOKE ON ALL ... IN SCHEMA.  Which objects those are is decided here, because each node has
+ *	  local ones, too.
+ *	- GRANT and REVOKE on objects of several owners, or on tables together with views.
+ *	- DROP IF EXISTS, if some of its objects do not exist.
+ *	- ALTER DEFAULT PRIVILEGES for several roles or schemas.
+ *	- CREATE OPERATOR CLASS, which creates a family if it names none.
+ *
+ * Not its business: executing the parts.  Each is routed like any statement (hooks/guard.c).
+ *
+ * No state.
+ */
+#include "postgres.h"
+
+#include "catalog/namespace.h"
+#include "catalog/pg_class.h"
+#include "catalog/pg_proc.h"
+#include "commands/extension.h"
+#include "nodes/makefuncs.h"
+#include "utils/lsyscache.h"
+
+#include "base/own_objects.h"
+#include "ddl/object_statement.h"
+#include "ddl/object_split.h"
+#include "deparse/query.h"
+#include "tables/object.h"
+#include "tables/object_name.h"
+#include "tables/table.h"
+
+/* ------------------------------------------------------------------
+ * GRANT and REVOKE
+ * ------------------------------------------------------------------
+ */
+
+/* What one statement can name. */
+typedef struct GrantGroup
+{
+	PaxosPlace place;
+	Oid owner; /* invalid for local objects */
+	GrantStmt *stmt;
+} GrantGroup;
+
+/* The OIDs of what the statement means in schema $1. */
+static const char *
+query_for_all(ObjectType type)
+{
+	switch (type)
+	{
+		case OBJECT_TABLE:
+			return "SELECT oid FROM pg_class WHERE relnamespace = $1::oid"
+				   " AND relkind IN ('r', 'p', 'v', 'm', 'f') ORDER BY relname";
+		case OBJECT_SEQUENCE:
+			return "SELECT oid FROM pg_class WHERE relnamespace = $1::oid AND relkind = 'S'"
+				   " ORDER BY relname";
+		case OBJECT_FUNCTION:
+			return "SELECT oid FROM pg_proc WHERE pronamespace = $1::oid AND prokind <> 'p'"
+				   " ORDER BY proname, oid";
+		case OBJECT_PROCEDURE:
+			return "SELECT oid FROM pg_proc WHERE pronamespace = $1::oid AND prokind = 'p'"
+				   " ORDER BY proname, oid";
+		default:
+			return "SELECT oid FROM pg_proc WHERE pronamespace = $1::oid ORDER BY proname, oid";
+	}
+}
+
+static Node *
+name_in_grant(const ObjectAddress *object, char *schema)
+{
+	ObjectWithArgs *function;
+	char *name;
+	Oid *types;
+	int n_types;
+
+	name = object->classId == RelationRelationId ? get_rel_name(object->objectId)
+												 : get_func_name(object->objectId);
+	if (name == NULL)
+		paxos_object_is_gone();
+	if (object->classId == RelationRelationId)
+		return (Node *) makeRangeVar(schema, name, -1);
+	function = makeNode(ObjectWithArgs);
+	function->objname = list_make2(makeString(schema), makeString(name));
+	(void) get_func_signature(object->objectId, &types, &n_types);
+	for (int i = 0; i < n_types; i++)
+		function->objargs = lappend(function->objargs, makeTypeNameFromOid(types[i], -1));
+	return (Node *) function;
+}
+
+static GrantGroup *
+group_for(List **groups, const GrantStmt *stmt, const ObjectAddress *object)
+{
+	PaxosPlace place = PAXOS_PLACE_LOCAL;
+	Oid owner = InvalidOid;
+	GrantGroup *group;
+	ListCell *lc;
+
+	if (object->classId == RelationRelationId && OidIsValid(object->objectId) &&
+		OidIsValid(paxos_consensus_owner(object->objectId)))
+		place = PAXOS_PLACE_TABLE;
+	else if (paxos_object_id(object->classId, object->objectId) != 0)
+		place = PAXOS_PLACE_OBJECT;
+	if (place != PAXOS_PLACE_LOCAL)
+		owner = paxos_object_owner(object);
+	foreach (lc, *groups)
+	{
+		group = lfirst(lc);
+		if (group->place == place && group->owner == owner)
+			return group;
+	}
+	group = palloc(sizeof(GrantGroup));
+	*group = (GrantGroup){place, owner, copyObject(unconstify(GrantStmt *, stmt))};
+	group->stmt->targtype = ACL_TARGET_OBJECT;
+	group->stmt->objects = NIL;
+	*groups = lappend(*groups, group);
+	return group;
+}
+
+/*
+ * The extension's own functions are left out.  They are usually in the application's schema, and whoever may execute
+ * paxos_add_member() can become a superuser.
+ */
+static List *
+group_all(const GrantStmt *stmt, bool *left_out)
+{
+	bool relations = stmt->objtype == OBJECT_TABLE || stmt->objtype == OBJECT_SEQUENCE;
+	List *groups = NIL;
+	ListCell *ls;
+	ListCell *lc;
+
+	foreach (ls, stmt->objects)
+	{
+		char *schema = strVal(lfirst(ls));
+		Oid nsp = LookupExplicitNamespace(schema, false);
+
+		foreach (lc, paxos_ddl_texts_of(query_for_all(stmt->objtype), nsp))
+		{
+			ObjectAddress object = {relations ? RelationRelationId : ProcedureRelationId,
+									atooid(lfirst(lc)), 0};
+			GrantStmt *part;
+
+			if (nsp != paxos_own_schema() && paxos_is_own_object(object.classId, object.objectId))
+			{
+				*left_out = true;
+				continue;
+			}
+			part = group_for(&groups, stmt, &object)->stmt;
+			part->objects = lappend(part->objects, name_in_grant(&object, schema));
+		}
+	}
+	return groups;
+}
+
+/* A name that means nothing counts as local, so that PostgreSQL reports it. */
+static List *
+group_named(const GrantStmt *stmt)
+{
+	List *groups = NIL;
+	ListCell *lc;
+
+	foreach (lc, stmt->objects)
+	{
+		ObjectAddress object = {RelationRelationId, InvalidOid, 0};
+		GrantStmt *part;
+
+		if (IsA(lfirst(lc), RangeVar))
+			object.objectId = RangeVarGetRelid(lfirst_node(RangeVar, lc), NoLock, true);
+		else
+			(void) paxos_object_find(stmt->objtype, lfirst(lc), &object);
+		part = group_for(&groups, stmt, &object)->stmt;
+		part->objects = lappend(part->objects, lfirst(lc));
+	}
+	return groups;
+}
+
+static bool
+split_grant(const GrantStmt *stmt, List **parts)
+{
+	bool all = stmt->targtype == ACL_TARGET_ALL_IN_SCHEMA;
+	GrantStmt *local = NULL;
+	bool left_out = false;
+	ListCell *lc;
+
+	if (!all && (list_length(stmt->objects) == 1 || !paxos_replicates_all_ddl()))
+		return false;
+	foreach (lc, all ? group_all(stmt, &left_out) : group_named(stmt))
+	{
+		GrantGroup *group = lfirst(lc);
+
+		if (group->place == PAXOS_PLACE_LOCAL)
+			local = group->stmt;
+		else
+			*parts = lappend(*parts, group->stmt);
+	}
+	if (*parts == NIL && !paxos_replicates_all_ddl())
+		return false;
+	if (left_out)
+		ereport(NOTICE, (errmsg("privileges on the functions of paxos_ext are not changed"),
+						 errhint("Name these functions to change them.")));
+	if (local != NULL)
+		*parts = lappend(*parts, local);
+	return all || list_length(*parts) > 1;
+}
+
+/* ------------------------------------------------------------------
+ * The others
+ * ------------------------------------------------------------------
+ */
+
+static bool
+split_drop(DropStmt *stmt, List **parts)
+{
+	DropStmt *found = copyObject(stmt);
+	DropStmt *missing = copyObject(stmt);
+	ListCell *lc;
+
+	if (!stmt->missing_ok || list_length(stmt->objects) == 1 || !paxos_replicates_all_ddl())
+		return false;
+	found->objects = missing->objects = NIL;
+	foreach (lc, stmt->objects)
+	{
+		ObjectAddress object;
+		DropStmt *part = paxos_object_find(stmt->removeType, lfirst(lc), &object) ? found : missing;
+
+		part->objects = lappend(part->objects, lfirst(lc));
+	}
+	*parts = list_make2(missing, found);
+	return found->objects != NIL && missing->objects != NIL;
+}
+
+/* One list of options for each element of that option; itself if it has none. */
+static List *
+split_option(List *options, const char *name)
+{
+	List *result = NIL;
+	ListCell *le;
+	ListCell *lc;
+
+	foreach (le, (List *) paxos_option_of(options, name))
+	{
+		List *copy = copyObject(options);
+
+		foreach (lc, copy)
+		{
+			if (strcmp(lfirst_node(DefElem, lc)->defname, name) == 0)
+				lfirst_node(DefElem, lc)->arg = (Node *) list_make1(lfirst(le));
+		}
+		result = lappend(result, copy);
+	}
+	return result != NIL ? result : list_make1(options);
+}
+
+static bool
+split_default_privileges(AlterDefaultPrivilegesStmt *stmt, List **parts)
+{
+	bool replicated = paxos_replicates_all_ddl();
+	ListCell *lr;
+	ListCell *ls;
+
+	foreach (lr, split_option(stmt->options, "roles"))
+	{
+		foreach (ls, split_option(lfirst(lr), "schemas"))
+		{
+			AlterDefaultPrivilegesStmt *part = copyObject(stmt);
+			ObjectAddress object;
+
+			part->options = lfirst(ls);
+			*parts = lappend(*parts, part);
+			replicated |= paxos_object_find(OBJECT_DEFACL, (Node *) part, &object) &&
+						  paxos_object_id(object.classId, object.objectId) != 0;
+		}
+	}
+	return replicated && list_length(*parts) > 1;
+}
+
+static bool
+split_operator_class(CreateOpClassStmt *stmt, List **parts)
+{
+	CreateOpFamilyStmt *family = makeNode(CreateOpFamilyStmt);
+	ObjectAddress object;
+	ObjectType type;
+	Node *name;
+	Oid nsp;
+
+	if (stmt->opfamilyname != NIL || !paxos_replicates_all_ddl())
+		return false;
+	family->amname = stmt->amname;
+	family->opfamilyname = stmt->opclassname;
+	(void) paxos_object_made_by((Node *) family, &type, &name);
+	nsp = paxos_object_creation_schema(type, name);
+	if (isAnyTempNamespace(nsp))
+		return false;
+	name = paxos_object_rename(type, name, nsp, NULL);
+	if (!paxos_object_find(type, name, &object))
+		*parts = list_make1(family);
+	stmt = copyObject(stmt);
+	stmt->opfamilyname = list_copy_tail(castNode(List, name), 1);
+	*parts = lappend(*parts, stmt);
+	return true;
+}
+
+bool
+paxos_split_statement(Node *stmt, List **parts)
+{
+	*parts = NIL;
+	if (creating_extension)
+		return false;
+	switch (nodeTag(stmt))
+	{
+		case T_GrantStmt:
+			return split_grant((GrantStmt *) stmt, parts);
+		case T_DropStmt:
+			return split_drop((DropStmt *) stmt, parts);
+		case T_AlterDefaultPrivilegesStmt:
+			return split_default_privileges((AlterDefaultPrivilegesStmt *) stmt, parts);
+		case T_CreateOpClassStmt:
+			return split_operator_class((CreateOpClassStmt *) stmt, parts);
+		default:
+			return false;
+	}
+}

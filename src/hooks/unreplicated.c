@@ -1,0 +1,157 @@
+/*
+ * unreplicated.c
+ *	  In a replicated database, DDL that is not replicated is rejected or raises a warning.
+ *
+ * Creating an object that only this node would have is rejected.  Changing what every node has of its own, such as an
+ * extension or a built-in function, is part of many installations, and raises a warning.  With paxos.ddl = tables the
+ * user asks for a local effect, and gets neither.
+ *
+ * docs/commands.md classifies every command, and a test compares it with what happens.
+ *
+ * No state.
+ */
+#include "postgres.h"
+
+#include "access/transam.h"
+#include "catalog/dependency.h"
+#include "catalog/namespace.h"
+#include "catalog/pg_class.h"
+#include "catalog/pg_extension.h"
+#include "commands/comment.h"
+#include "commands/extension.h"
+#include "tcop/utility.h"
+#include "utils/lsyscache.h"
+
+#include "base/settings.h"
+#include "ddl/object_statement.h"
+#include "hooks/unreplicated.h"
+#include "tables/object_name.h"
+
+#define NEEDS_LIBRARY "It depends on a library that other nodes may lack."
+#define NEEDS_SERVER "Foreign servers and their credentials are local to a node."
+
+static const struct
+{
+	NodeTag statement;
+	const char *reason;
+} rejected[] = {
+	{T_CreateTransformStmt, NEEDS_LIBRARY},    {T_CreateFdwStmt, NEEDS_LIBRARY},
+	{T_SecLabelStmt, NEEDS_LIBRARY},           {T_CreateForeignServerStmt, NEEDS_SERVER},
+	{T_CreateUserMappingStmt, NEEDS_SERVER},   {T_CreateForeignTableStmt, NEEDS_SERVER},
+	{T_ImportForeignSchemaStmt, NEEDS_SERVER},
+};
+
+static void
+reject(const char *what, const char *reason)
+{
+	ereport(ERROR, (errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+					errmsg("%s is not supported in a replicated database", what),
+					errdetail_internal("%s", reason),
+					errhint("SET paxos.ddl = tables to do this on one node only.")));
+}
+
+void
+paxos_unreplicated_check_large_object(void)
+{
+	if (paxos_replicates_all_ddl())
+		reject("creating a large object",
+			   "Large objects are not replicated.  Columns of type bytea are.");
+}
+
+/* InvalidOid also for this one, which the manual has updated on each node. */
+static Oid
+other_extension(const char *name)
+{
+	return strcmp(name, PAXOS_EXTENSION) != 0 ? get_extension_oid(name, true) : InvalidOid;
+}
+
+/* A dump repeats the comment that the extension has on every node. */
+static bool
+changes_comment_on_extension(const CommentStmt *stmt)
+{
+	Oid extension = other_extension(strVal(stmt->object));
+	char *old = GetComment(extension, ExtensionRelationId, 0);
+
+	return OidIsValid(extension) &&
+		   strcmp(old != NULL ? old : "", stmt->comment != NULL ? stmt->comment : "") != 0;
+}
+
+static bool
+changes_extension(Node *stmt)
+{
+	ListCell *lc;
+
+	switch (nodeTag(stmt))
+	{
+		case T_AlterExtensionStmt:
+			return OidIsValid(other_extension(((AlterExtensionStmt *) stmt)->extname));
+		case T_AlterExtensionContentsStmt:
+			return OidIsValid(other_extension(((AlterExtensionContentsStmt *) stmt)->extname));
+		case T_AlterObjectSchemaStmt:
+			return ((AlterObjectSchemaStmt *) stmt)->objectType == OBJECT_EXTENSION;
+		case T_CommentStmt:
+			return ((CommentStmt *) stmt)->objtype == OBJECT_EXTENSION &&
+				   changes_comment_on_extension((CommentStmt *) stmt);
+		case T_DropStmt:
+			if (((DropStmt *) stmt)->removeType != OBJECT_EXTENSION)
+				return false;
+			foreach (lc, ((DropStmt *) stmt)->objects)
+			{
+				if (OidIsValid(other_extension(strVal(lfirst(lc)))))
+					return true;
+			}
+			return false;
+		default:
+			return false;
+	}
+}
+
+/* One that is built in, or belongs to an extension. */
+static bool
+changes_installed_object(Node *stmt)
+{
+	ObjectAddress object;
+	ObjectType type;
+	Node *name;
+
+	return paxos_object_changed_by(stmt, &type, &name) && paxos_object_find(type, name, &object) &&
+		   (object.objectId < FirstNormalObjectId ||
+			OidIsValid(getExtensionOfObject(object.classId, object.objectId)));
+}
+
+static bool
+changes_lasting_privileges(const GrantStmt *stmt)
+{
+	ListCell *lc;
+
+	if (stmt->objtype != OBJECT_TABLE && stmt->objtype != OBJECT_SEQUENCE)
+		return true;
+	foreach (lc, stmt->objects)
+	{
+		Oid relid = RangeVarGetRelid(lfirst_node(RangeVar, lc), NoLock, true);
+
+		if (OidIsValid(relid) && get_rel_persistence(relid) != RELPERSISTENCE_TEMP)
+			return true;
+	}
+	return false;
+}
+
+void
+paxos_unreplicated_check(Node *stmt)
+{
+	if (GetCommandLogLevel(stmt) != LOGSTMT_DDL || !paxos_replicates_all_ddl())
+		return;
+	for (int i = 0; i < lengthof(rejected); i++)
+	{
+		if (nodeTag(stmt) == rejected[i].statement)
+			reject(CreateCommandName(stmt), rejected[i].reason);
+	}
+	if (IsA(stmt, DefineStmt) && ((DefineStmt *) stmt)->kind == OBJECT_TYPE)
+		reject("creating a base type", NEEDS_LIBRARY);
+	if (changes_extension(stmt) || changes_installed_object(stmt) ||
+		(IsA(stmt, GrantStmt) && changes_lasting_privileges((GrantStmt *) stmt)))
+		ereport(WARNING,
+				(errmsg("%s changes objects that are not replicated, on this node only",
+						CreateCommandName(stmt)),
+				 errhint("Repeat the change on the other nodes, and on those that join later.")));
+}

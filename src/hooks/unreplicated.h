@@ -1,0 +1,16 @@
+/*
+ * unreplicated.h
+ *	  In a replicated database, DDL that is not replicated is rejected or raises a warning.
+ */
+#ifndef PAXOS_HOOKS_UNREPLICATED_H
+#define PAXOS_HOOKS_UNREPLICATED_H
+
+#include "nodes/nodes.h"
+
+/* Call this for a statement that is not about a replicated object. */
+extern void paxos_unreplicated_check(Node *stmt);
+
+/* Call this when a large object has been created. */
+extern void paxos_unreplicated_check_large_object(void);
+
+#endif /* PAXOS_HOOKS_UNREPLICATED_H */

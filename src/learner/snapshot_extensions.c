@@ -1,0 +1,112 @@
+/*
+ * snapshot_extensions.c
+ *	  The extensions of a replicated database, in a snapshot.
+ *
+ * CREATE EXTENSION reaches the members of the moment, and is not in the log (ddl/extension.c).  A node that loads a
+ * snapshot therefore creates the extensions that its source has.  It may lack their files.  That does not keep it
+ * from loading the snapshot, unless something in there needs the extension.  No extension is updated or dropped.
+ *
+ * No state; all is part of the transaction that loads the snapshot.
+ */
+#include "postgres.h"
+
+#include "access/tableam.h"
+#include "access/xact.h"
+#include "catalog/namespace.h"
+#include "commands/extension.h"
+#include "miscadmin.h"
+#include "utils/guc.h"
+#include "utils/resowner.h"
+
+#include "apply/statement.h"
+#include "base/settings.h"
+#include "deparse/query.h"
+#include "learner/snapshot_extensions.h"
+#include "replicated/database.h"
+#include "tables/object_name.h"
+
+/* In the order of their creation, so that each follows those that it requires. */
+#define EXTENSIONS                                                                        \
+	"SELECT unnest(ARRAY[pg_get_userbyid(extowner)::text,"                                \
+	"  format('CREATE EXTENSION %I SCHEMA %I VERSION %L', extname, nspname, extversion)," \
+	"  format('CREATE SCHEMA %I AUTHORIZATION %I', nspname, pg_get_userbyid(nspowner))])" \
+	" FROM pg_extension e JOIN pg_namespace n ON n.oid = extnamespace"                    \
+	" WHERE extname <> '" PAXOS_EXTENSION "' ORDER BY e.oid"
+
+List *
+paxos_deparse_extensions(void)
+{
+	List *texts =
+		paxos_database_replicated() ? paxos_ddl_texts(EXTENSIONS, 0, NULL, NULL, NULL) : NIL;
+	List *parts = NIL;
+
+	for (int i = 0; i < list_length(texts); i += 3)
+	{
+		PaxosObjectPart *part = palloc0(sizeof(PaxosObjectPart));
+
+		part->owner = list_nth(texts, i);
+		part->definition = list_nth(texts, i + 1);
+		part->rest = list_make1(list_nth(texts, i + 2));
+		parts = lappend(parts, part);
+	}
+	return parts;
+}
+
+/* As its owner, so that no role gets an extension that it could not have created here. */
+static void
+create(const PaxosObjectPart *part, CreateExtensionStmt *stmt)
+{
+	const char *create_schema = linitial(part->rest);
+	int nest_level = NewGUCNestLevel();
+	Oid user;
+	int security;
+
+	if (!OidIsValid(get_namespace_oid(strVal(paxos_option_of(stmt->options, "schema")), true)))
+		paxos_ddl_run_statement(paxos_ddl_parse_one(create_schema, T_CreateSchemaStmt),
+								create_schema);
+	(void) set_config_option("default_table_access_method", DEFAULT_TABLE_ACCESS_METHOD,
+							 PGC_USERSET, PGC_S_SESSION, GUC_ACTION_SAVE, true, ERROR, false);
+	GetUserIdAndSecContext(&user, &security);
+	SetUserIdAndSecContext(paxos_ddl_role_here(part->owner),
+						   security | SECURITY_LOCAL_USERID_CHANGE);
+	paxos_ddl_run_statement((Node *) stmt, part->definition);
+	SetUserIdAndSecContext(user, security);
+	AtEOXact_GUC(true, nest_level);
+}
+
+void
+paxos_extension_load(const PaxosObjectPart *part)
+{
+	CreateExtensionStmt *stmt =
+		(CreateExtensionStmt *) paxos_ddl_parse_one(part->definition, T_CreateExtensionStmt);
+	MemoryContext context = CurrentMemoryContext;
+	ResourceOwner owner = CurrentResourceOwner;
+
+	if (OidIsValid(get_extension_oid(stmt->extname, true)))
+		return;
+	BeginInternalSubTransaction(NULL);
+	PG_TRY();
+	{
+		create(part, stmt);
+		ReleaseCurrentSubTransaction();
+	}
+	PG_CATCH();
+	{
+		ErrorData *error;
+
+		MemoryContextSwitchTo(context);
+		error = CopyErrorData();
+		FlushErrorState();
+		RollbackAndReleaseCurrentSubTransaction();
+		MemoryContextSwitchTo(context);
+		CurrentResourceOwner = owner;
+		if (ERRCODE_TO_CATEGORY(error->sqlerrcode) == ERRCODE_OPERATOR_INTERVENTION)
+			ReThrowError(error);
+		ereport(WARNING, (errmsg("paxos learner: could not create extension \"%s\": %s",
+								 stmt->extname, error->message),
+						  errhint("Other nodes have it.  Create it on this node, too.")));
+	}
+	PG_END_TRY();
+	MemoryContextSwitchTo(context);
+	CurrentResourceOwner = owner;
+}

@@ -1,0 +1,267 @@
+# docs/commands.md classifies every command tag of PostgreSQL, and each command does what the page says:
+# it changes another node, changes none, warns, or fails with a reason.
+use strict;
+use warnings;
+use FindBin;
+use PaxosCluster;
+use Test::More;
+
+my (%class_of, $class);
+for (split /\n/, PaxosCluster::Node::slurp("$FindBin::RealBin/../../../docs/commands.md"))
+{
+	$class = lc $1 if /^## (.*)/;
+	my ($cell) = /\| ((?:`[A-Z ]+`(?:, )?)+) \|$/ or next;
+	for my $tag ($cell =~ /`(.*?)`/g)
+	{
+		fail("$tag is listed once") if $class_of{$tag};
+		$class_of{$tag} = $class;
+	}
+}
+
+# The copy of pg_config that the tests use puts its own directory in front of the real path.
+my $include = qx('$PaxosCluster::BINDIR/pg_config' --includedir-server) =~ s/\n//r;
+$include =~ s{^/[^/]*}{} or die "cannot find the headers of PostgreSQL\n" until -d $include;
+my @tags = PaxosCluster::Node::slurp("$include/tcop/cmdtaglist.h") =~ /^PG_CMDTAG\(\w+, "([A-Z ]+)"/mg;
+cmp_ok(scalar @tags, '>', 180, "PostgreSQL's command tags");
+is(join(', ', grep { !$class_of{$_} } @tags), '', '... are all classified');
+
+# Their effect on other nodes is not one on the database's catalogs or rows, and has tests of its own.
+my %tried = map { $_ => 1 } 'LOCK TABLE', 'NOTIFY', 'ALTER DATABASE', grep { /^SELECT FOR|ROLE$/ } @tags;
+
+my $c = PaxosCluster->new(nodes => 2, conf => "max_prepared_transactions = 1\nallow_in_place_tablespaces = on\nautovacuum = off");
+$c->await_followers;
+my ($n1, $n2) = $c->nodes;
+$_->sql('CREATE ROLE boss') for $c->nodes;
+$n1->sql(<<'SQL');
+CREATE FOREIGN DATA WRAPPER wrapper;
+CREATE SERVER remote FOREIGN DATA WRAPPER wrapper;
+CREATE USER MAPPING FOR PUBLIC SERVER remote;
+CREATE FOREIGN TABLE far () SERVER remote;
+CREATE LANGUAGE tongue HANDLER plpgsql_call_handler;
+CREATE TRANSFORM FOR point LANGUAGE sql (FROM SQL WITH FUNCTION prsd_lextype(internal));
+CREATE ACCESS METHOD pile TYPE TABLE HANDLER heap_tableam_handler;
+CREATE MATERIALIZED VIEW stored AS SELECT 1;
+SELECT lo_create(4711);
+SQL
+$n1->sql('SELECT paxos_replicate_database()');
+$n1->sql('CREATE TABLE t (id int PRIMARY KEY, v int); ALTER TABLE t OWNER TO boss');
+
+# Any change of a row of these tables changes the answer.
+my ($here, $there) = map { $_->session } $n1, $n2;
+my $rows = $n2->sql(<<'SQL');
+SELECT string_agg(format('SELECT xmin::text FROM %s', oid::regclass), ' UNION ALL ')
+FROM pg_class WHERE relnamespace = 'pg_catalog'::regnamespace AND relkind = 'r'
+SQL
+$there->query("PREPARE state AS SELECT count(*), sum(hashtext(x)) FROM ($rows UNION ALL SELECT t::text FROM t) r(x)");
+sub state_there { return $there->query('SELECT FROM paxos_barrier(); EXECUTE state'); }
+my $state = state_there();
+
+sub observe
+{
+	my ($sql) = @_;
+	my $answer = $here->query($sql);
+	my $before = $state;
+	$state = state_there();
+	return 'rejected' if $answer =~ /ERROR:  0A000.*(?:^DETAIL|^HINT|on consensus table)/ms && $state eq $before;
+	return $answer if $answer =~ /ERROR:/;
+	return 'replicated' if $state ne $before;
+	return $answer =~ /WARNING:.*on this node only/ ? 'local with a warning' : 'local';
+}
+
+# A line is a statement that begins with its tag, or "tag: statements".
+while (my $line = <DATA>)
+{
+	chomp $line;
+	next if $line eq '';
+	my ($tag, $sql) = $line =~ /^([A-Z ]+): (.*)/;
+	($tag) = sort { length $b <=> length $a } grep { $line =~ /^$_\b/ } @tags if !defined $tag;
+	is(observe($sql // $line), $class_of{$tag}, $tag);
+	$tried{$tag} = 1;
+}
+is(join(', ', grep { !$tried{$_} && $class_of{$_} ne 'other tags' } @tags), '', 'every command has been tried');
+
+# What the page says beside its tables.
+is(observe($_), 'rejected', $_) for 'CREATE TYPE base', 'SELECT lo_create(0)', q{SELECT lo_from_bytea(0, 'x')};
+is(observe($_), 'local with a warning', $_)
+  for 'ALTER TEXT SEARCH CONFIGURATION english DROP MAPPING FOR email', 'REVOKE ALL ON FUNCTION pg_sleep FROM PUBLIC';
+is(observe($_), 'local', $_)
+  for 'CREATE TEMP TABLE mine (); GRANT ALL ON mine TO boss', 'CREATE AGGREGATE pg_temp.most(int) (SFUNC = int4larger, STYPE = int)',
+  'SET paxos.ddl = tables; CREATE TYPE base; SELECT lo_create(0); CREATE FOREIGN DATA WRAPPER w; CREATE COLLATION l FROM "C"';
+
+done_testing();
+
+__DATA__
+INSERT INTO t VALUES (1, 1)
+UPDATE t SET v = 2
+MERGE INTO t USING (SELECT 1) s ON true WHEN MATCHED THEN UPDATE SET v = 3
+DELETE FROM t
+COPY t (id) FROM PROGRAM 'echo 2'
+TRUNCATE TABLE t
+CREATE FUNCTION put(int) RETURNS void LANGUAGE sql AS 'INSERT INTO t VALUES ($1)'
+CREATE PROCEDURE clear() LANGUAGE sql AS 'DELETE FROM t'
+SELECT put(1)
+CALL clear()
+DO 'BEGIN PERFORM put(2); END'
+PREPARE three AS SELECT put(3)
+EXECUTE three
+EXPLAIN ANALYZE SELECT put(4)
+ALTER FUNCTION put STRICT
+ALTER PROCEDURE clear SECURITY DEFINER
+ALTER ROUTINE put COST 5
+DROP FUNCTION put
+DROP PROCEDURE clear
+
+CREATE TABLE a (id int PRIMARY KEY, v int)
+CREATE TABLE AS: CREATE TABLE b AS TABLE t
+SELECT INTO: SELECT * INTO c FROM t
+ALTER TABLE a ADD w int
+CREATE INDEX i ON a (v)
+ALTER INDEX i RENAME TO j
+DROP INDEX j
+CREATE VIEW v AS TABLE a
+ALTER VIEW v OWNER TO boss
+DROP VIEW v
+CREATE STATISTICS s ON v, w FROM a
+ALTER STATISTICS s RENAME TO z
+DROP STATISTICS z
+CREATE TRIGGER g BEFORE UPDATE ON a FOR EACH ROW EXECUTE FUNCTION suppress_redundant_updates_trigger()
+ALTER TRIGGER g ON a RENAME TO h
+DROP TRIGGER h ON a
+CREATE RULE r AS ON DELETE TO a DO INSTEAD NOTHING
+ALTER RULE r ON a RENAME TO q
+DROP RULE q ON a
+CREATE POLICY p ON a USING (true)
+ALTER POLICY p ON a USING (false)
+DROP POLICY p ON a
+GRANT SELECT ON a TO boss
+REVOKE SELECT ON a FROM boss
+COMMENT ON TABLE a IS 'a'
+DROP TABLE a, b, c
+ALTER DEFAULT PRIVILEGES GRANT USAGE ON SEQUENCES TO boss
+CREATE SEQUENCE s
+ALTER SEQUENCE s CACHE 2
+DROP SEQUENCE s
+CREATE SCHEMA s
+ALTER SCHEMA s RENAME TO z
+DROP SCHEMA z
+CREATE TYPE e AS ENUM ()
+ALTER TYPE e ADD VALUE 'a'
+CREATE CAST (int AS e) WITH INOUT
+DROP CAST (int AS e)
+DROP TYPE e
+CREATE DOMAIN d int
+ALTER DOMAIN d SET DEFAULT 1
+DROP DOMAIN d
+CREATE AGGREGATE most(int) (SFUNC = int4larger, STYPE = int)
+ALTER AGGREGATE most(int) OWNER TO boss
+DROP AGGREGATE most(int)
+CREATE OPERATOR === (FUNCTION = int4eq, LEFTARG = int, RIGHTARG = int)
+ALTER OPERATOR === (int, int) SET (RESTRICT = eqsel)
+DROP OPERATOR === (int, int)
+CREATE OPERATOR FAMILY f USING hash
+ALTER OPERATOR FAMILY f USING hash ADD OPERATOR 1 = (int, bigint)
+CREATE OPERATOR CLASS c FOR TYPE int USING hash FAMILY f AS FUNCTION 1 hashint4(int)
+ALTER OPERATOR CLASS c USING hash OWNER TO boss
+DROP OPERATOR CLASS c USING hash
+DROP OPERATOR FAMILY f USING hash
+CREATE COLLATION c FROM "C"
+ALTER COLLATION c OWNER TO boss
+DROP COLLATION c
+CREATE CONVERSION c FOR 'LATIN1' TO 'UTF8' FROM iso8859_1_to_utf8
+ALTER CONVERSION c RENAME TO k
+DROP CONVERSION k
+CREATE TEXT SEARCH PARSER p (START = prsd_start, GETTOKEN = prsd_nexttoken, END = prsd_end, LEXTYPES = prsd_lextype)
+CREATE TEXT SEARCH TEMPLATE t (LEXIZE = dsimple_lexize, INIT = dsimple_init)
+CREATE TEXT SEARCH DICTIONARY d (TEMPLATE = t)
+CREATE TEXT SEARCH CONFIGURATION c (PARSER = p)
+ALTER TEXT SEARCH PARSER p RENAME TO q
+ALTER TEXT SEARCH TEMPLATE t RENAME TO u
+ALTER TEXT SEARCH DICTIONARY d (ACCEPT = false)
+ALTER TEXT SEARCH CONFIGURATION c ADD MAPPING FOR word WITH d
+DROP TEXT SEARCH CONFIGURATION c
+DROP TEXT SEARCH DICTIONARY d
+DROP TEXT SEARCH TEMPLATE u
+DROP TEXT SEARCH PARSER q
+CREATE FUNCTION nothing() RETURNS event_trigger LANGUAGE plpgsql AS 'BEGIN END'
+CREATE EVENT TRIGGER e ON sql_drop EXECUTE FUNCTION nothing()
+ALTER EVENT TRIGGER e DISABLE
+DROP EVENT TRIGGER e
+DROP ROUTINE nothing
+CREATE EXTENSION seg
+ALTER EXTENSION seg UPDATE
+DROP EXTENSION seg
+
+BEGIN
+SAVEPOINT s
+RELEASE s
+SET CONSTRAINTS ALL IMMEDIATE
+DECLARE CURSOR: DECLARE c CURSOR FOR TABLE t
+FETCH c
+MOVE c
+CLOSE CURSOR: CLOSE c
+CLOSE CURSOR ALL: CLOSE ALL
+COMMIT
+START TRANSACTION
+ROLLBACK
+COMMIT PREPARED: BEGIN; PREPARE TRANSACTION 'p'; COMMIT PREPARED 'p'
+ROLLBACK PREPARED: BEGIN; PREPARE TRANSACTION 'p'; ROLLBACK PREPARED 'p'
+SET work_mem = '5MB'
+SHOW work_mem
+RESET work_mem
+LOAD 'plpgsql'
+LISTEN channel
+UNLISTEN channel
+DEALLOCATE three
+DEALLOCATE ALL
+DISCARD PLANS
+DISCARD SEQUENCES
+DISCARD TEMP
+DISCARD ALL
+VACUUM t
+ANALYZE t
+CLUSTER t USING t_pkey
+REINDEX TABLE t
+CHECKPOINT
+ALTER SYSTEM SET work_mem = '5MB'
+CREATE DATABASE other
+DROP DATABASE other
+CREATE TABLESPACE space LOCATION ''
+ALTER TABLESPACE space OWNER TO boss
+DROP TABLESPACE space
+CREATE PUBLICATION p
+ALTER PUBLICATION p ADD TABLE t
+DROP PUBLICATION p
+CREATE SUBSCRIPTION s CONNECTION '' PUBLICATION p WITH (connect = false, slot_name = NONE)
+ALTER SUBSCRIPTION s RENAME TO z
+DROP SUBSCRIPTION z
+
+CREATE ACCESS METHOD m TYPE TABLE HANDLER heap_tableam_handler
+CREATE LANGUAGE l HANDLER plpgsql_call_handler
+CREATE TRANSFORM FOR bigint LANGUAGE sql (FROM SQL WITH FUNCTION prsd_lextype(internal))
+CREATE FOREIGN DATA WRAPPER w
+SECURITY LABEL ON TABLE t IS 'secret'
+CREATE SERVER s FOREIGN DATA WRAPPER wrapper
+CREATE USER MAPPING FOR boss SERVER remote
+CREATE FOREIGN TABLE f () SERVER remote
+IMPORT FOREIGN SCHEMA s FROM SERVER remote INTO public
+CREATE MATERIALIZED VIEW m AS TABLE t
+DROP OWNED BY boss
+REASSIGN OWNED BY boss TO CURRENT_USER
+PREPARE TRANSACTION: BEGIN; TABLE t; PREPARE TRANSACTION 'p'; ROLLBACK
+
+ALTER FOREIGN DATA WRAPPER wrapper OPTIONS (a 'b')
+ALTER SERVER remote VERSION '2'
+ALTER USER MAPPING FOR PUBLIC SERVER remote OPTIONS (a 'b')
+ALTER FOREIGN TABLE far ADD a int
+DROP FOREIGN TABLE far
+DROP USER MAPPING FOR PUBLIC SERVER remote
+DROP SERVER remote
+DROP FOREIGN DATA WRAPPER wrapper
+ALTER LANGUAGE tongue RENAME TO speech
+DROP LANGUAGE speech
+DROP TRANSFORM FOR point LANGUAGE sql
+DROP ACCESS METHOD pile
+ALTER LARGE OBJECT 4711 OWNER TO boss
+ALTER MATERIALIZED VIEW stored RENAME TO kept
+REFRESH MATERIALIZED VIEW kept
+DROP MATERIALIZED VIEW kept
