@@ -45,6 +45,7 @@
 #include "net/connection.h"
 #include "replicated/database.h"
 #include "replicated/own_table.h"
+#include "replicated/role.h"
 #include "tables/ordered_sequence.h"
 #include "tables/table.h"
 
@@ -105,6 +106,7 @@ clear_tables(void)
 	paxos_own_table_clear("lock");
 	paxos_own_table_clear("subscription");
 	paxos_database_clear();
+	paxos_replicated_roles_clear();
 	run("DELETE FROM paxos.request", SPI_OK_DELETE);
 	run("DELETE FROM paxos.window", SPI_OK_DELETE);
 	run("TRUNCATE paxos.set_part", SPI_OK_UTILITY);

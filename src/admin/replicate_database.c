@@ -5,7 +5,7 @@
  * Each of the first two sends one command (replicated/database.c), and waits until the other members
  * have applied it, so that a client which goes to one of them next finds the new defaults.  Both can
  * be repeated, for example after an unknown outcome.  Neither converts a table, but both change the
- * mode of all replicated sequences.
+ * mode of all replicated sequences.  The first also sends this node's roles (ddl/role.c).
  *
  * No state.
  */
@@ -26,6 +26,7 @@
 #include "command/result.h"
 #include "ddl/members.h"
 #include "ddl/propagate.h"
+#include "ddl/role.h"
 #include "ddl/sequence_mode.h"
 #include "keyed/submit.h"
 #include "replicated/database.h"
@@ -71,6 +72,21 @@ begin_call(const char *function)
 }
 
 static void
+replicate_roles(void)
+{
+	ListCell *lc;
+
+	foreach (lc, paxos_role_commands_for_all())
+	{
+		PaxosCommandResult result;
+
+		(void) paxos_submit_command(lfirst(lc), &result);
+		if (result.failed)
+			paxos_result_raise(&result);
+	}
+}
+
+static void
 set_replicated(bool replicated)
 {
 	PaxosCommand command = paxos_database_command(replicated);
@@ -80,6 +96,8 @@ set_replicated(bool replicated)
 
 	if (result.failed)
 		paxos_result_raise(&result);
+	if (replicated)
+		replicate_roles();
 	paxos_sequences_set_mode(replicated);
 	slot = Max(slot, paxos_applied_here());
 	foreach (lc, paxos_ddl_await_members(slot, (px_usec) paxos_connect_timeout_ms * 1000))

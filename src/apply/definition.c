@@ -53,6 +53,7 @@
 #include "apply/change_feed.h"
 #include "apply/ordered_sequence.h"
 #include "apply/pending_index.h"
+#include "apply/role.h"
 #include "apply/sequence.h"
 #include "apply/statement.h"
 #include "apply/trigger.h"
@@ -66,6 +67,7 @@
 #include "deparse/table.h"
 #include "replicated/database.h"
 #include "replicated/parts.h"
+#include "replicated/role.h"
 #include "replicated/watermark.h"
 #include "session/queue.h"
 #include "session/yield.h"
@@ -625,6 +627,7 @@ apply_definition(const PaxosDdlOp *op, px_slot at_slot, uint32 index, const Paxo
 		(void) set_config_option("lock_timeout", patience, PGC_SUSET, PGC_S_SESSION,
 								 GUC_ACTION_SAVE, true, ERROR, false);
 	paxos_objects_check(op);
+	paxos_roles_check(op);
 	switch (op->kind)
 	{
 		case PAXOS_DDL_CREATE_TABLE:
@@ -703,6 +706,9 @@ apply_definition(const PaxosDdlOp *op, px_slot at_slot, uint32 index, const Paxo
 			break;
 		case PAXOS_DDL_REPLICATE:
 			paxos_database_apply(op, at_slot);
+			break;
+		case PAXOS_DDL_ROLE:
+			paxos_roles_apply(op);
 			break;
 	}
 

@@ -31,6 +31,7 @@
 #include "apply/execute.h"
 #include "apply/execution.h"
 #include "apply/open_table.h"
+#include "apply/role.h"
 #include "base/digest.h"
 #include "base/settings.h"
 #include "base/shmem.h"
@@ -124,8 +125,11 @@ apply_batch(const px_batch_view *batch, px_slot slot, uint32 *index, bool carefu
 	if (paxos_witness)
 	{
 		while (verdict == PX_EXECUTE && px_batch_next_command(batch, &pos, &command))
+		{
 			paxos_database_apply_on_witness((const char *) command.bytes.data, command.bytes.len,
 											slot);
+			paxos_roles_note_on_witness((const char *) command.bytes.data, command.bytes.len);
+		}
 		*index += batch->n_commands;
 		return;
 	}

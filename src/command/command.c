@@ -332,6 +332,9 @@ put_keyed_list(StringInfo buf, int version, const PaxosKeyedList *list)
 		put_keyed(buf, version, &list->ops[i]);
 }
 
+/* In the byte that says whether PaxosDdlOp.altered follows. */
+#define DDL_SAYS_ROLES 0x80
+
 static void
 put_ddl(StringInfo buf, int version, const PaxosDdlOp *op)
 {
@@ -347,7 +350,9 @@ put_ddl(StringInfo buf, int version, const PaxosDdlOp *op)
 		paxos_put_uint(buf, (uint64) op->table_ids[i], 8);
 	if (version < PAXOS_VERSION_DEFINITIONS)
 		return;
-	paxos_put_uint(buf, op->altered != NULL, 1);
+	paxos_put_uint(buf, (op->altered != NULL) | (op->roles != 0 ? DDL_SAYS_ROLES : 0), 1);
+	if (op->roles != 0)
+		paxos_put_uint(buf, op->roles, 8);
 	for (int i = 0; op->altered != NULL && i < op->n_tables; i++)
 		paxos_put_uint(buf, (uint64) op->altered[i], 8);
 	paxos_put_uint(buf, op->n_settings, 1);
@@ -664,7 +669,7 @@ get_ddl(PaxosReader *r, PaxosDdlOp *op)
 
 	if (r->version >= PAXOS_VERSION_DEFINITIONS)
 		op->flags = (uint8) paxos_get_uint(r, 1);
-	if (kind < PAXOS_DDL_CREATE_TABLE || kind > PAXOS_DDL_REPLICATE ||
+	if (kind < PAXOS_DDL_CREATE_TABLE || (kind > PAXOS_DDL_REPLICATE && kind != PAXOS_DDL_ROLE) ||
 		(kind > PAXOS_DDL_RECORD && r->version < PAXOS_VERSION_1_2) ||
 		(kind > PAXOS_DDL_LEAVE && r->version < PAXOS_VERSION_TOOLS) ||
 		(kind > PAXOS_DDL_DROP_INDEX && r->version < PAXOS_VERSION_DEFINITIONS) ||
@@ -692,6 +697,12 @@ get_ddl(PaxosReader *r, PaxosDdlOp *op)
 	if (r->version < PAXOS_VERSION_DEFINITIONS)
 		return;
 	says_altered = (uint8) paxos_get_uint(r, 1);
+	if ((says_altered & DDL_SAYS_ROLES) != 0 && r->version >= PAXOS_VERSION_1_2)
+	{
+		says_altered &= ~DDL_SAYS_ROLES;
+		op->roles = paxos_get_uint(r, 8);
+		r->bad |= op->roles == 0;
+	}
 	if (says_altered > 1 || (says_altered && r->left / 8 < (Size) count))
 	{
 		r->bad = true;

@@ -192,7 +192,8 @@ typedef enum PaxosDdlKind
 	PAXOS_DDL_RECORD,     /* changes of a table are recorded, or no more (changes/change_feed.c) */
 
 	/* from version 4 on */
-	PAXOS_DDL_REPLICATE /* the whole database, or no more (replicated/database.c) */
+	PAXOS_DDL_REPLICATE, /* the whole database, or no more (replicated/database.c) */
+	PAXOS_DDL_ROLE = PAXOS_DDL_REPLICATE + 16 /* roles and settings (command/role_change.h) */
 } PaxosDdlKind;
 
 /* PaxosDdlOp.flags */
@@ -230,6 +231,8 @@ typedef struct PaxosDdlOp
 	struct List *extensions; /* that it needs, by OID; asked for where it is issued, and not sent */
 	uint64 parts_of;         /* PAXOS_DDL_ROWS: the number of the parts with its rows */
 	uint32 n_parts;
+	uint64
+		roles; /* from version 4 on, a digest of those it was tried on (replicated/role.c); or 0 */
 } PaxosDdlOp;
 
 typedef enum PaxosVerifyStep

@@ -60,8 +60,11 @@
 #include "command/command.h"
 #include "ddl/check_connection.h"
 #include "ddl/members.h"
+#include "ddl/role.h"
 #include "ddl/transaction.h"
 #include "net/connection.h"
+#include "replicated/database.h"
+#include "replicated/role.h"
 #include "session/wait.h"
 #include "tables/extension.h"
 #include "tables/number.h"
@@ -628,7 +631,7 @@ paxos_ddl_ask_members(const char *schema, const char *owner, int64 table_id, Lis
 	const char *params[7];
 	int64 made = paxos_object_id(NamespaceRelationId, get_namespace_oid(schema, true));
 
-	if (paxos_number_is_open(made))
+	if (paxos_number_is_open(made) || paxos_needs_uncommitted_role("", owner))
 		return; /* by this transaction, and nobody else has it */
 	params[3] = schema;
 	params[4] = owner;
@@ -672,6 +675,8 @@ paxos_ddl_ask_for_function(const char *function, const char *schema, const char 
 {
 	const char *params[6];
 
+	if (paxos_needs_uncommitted_role("", owner))
+		return;
 	params[3] = function;
 	params[4] = schema;
 	params[5] = owner;
@@ -689,7 +694,7 @@ paxos_ddl_ask_to_try(const PaxosDdlOp *op)
 	char *bytes;
 	char *hex;
 
-	if (paxos_ddl_needs_own(op))
+	if (paxos_ddl_needs_own(op) || paxos_needs_uncommitted_role(op->sql, op->owner))
 		return;
 	command.kind = PAXOS_COMMAND_DDL;
 	command.u.ddl = *op;
@@ -737,11 +742,24 @@ void
 paxos_ddl_ask_roles(List *roles)
 {
 	const char *params[4];
+	List *committed = NIL;
+	ListCell *lc;
 
-	params[3] = names_as_text(roles);
+	foreach (lc, roles)
+	{
+		if (paxos_replicated_role(lfirst(lc), NULL) == NULL ||
+			!paxos_needs_uncommitted_role(lfirst(lc), NULL))
+			committed = lappend(committed, lfirst(lc));
+	}
+	if (committed == NIL)
+		return;
+	params[3] = names_as_text(committed);
 	(void) ask_members(
 		"SELECT paxos.check_roles($1::pg_catalog.uuid, $2::int, $3::int, $4::text[])", params,
-		lengthof(params), "Roles are not replicated.  Create the role on that node.");
+		lengthof(params),
+		paxos_database_replicated()
+			? "To replicate a local role, run ALTER ROLE on it here as a superuser."
+			: "Roles are not replicated.  Create the role on that node.");
 }
 
 void
@@ -756,6 +774,17 @@ paxos_ddl_ask_namesakes(List *roles)
 		" WHERE rolsuper AND rolname = ANY ($4::name[])",
 		params, lengthof(params),
 		"Give the role the same attributes on all nodes, or issue the statement as a superuser.");
+}
+
+void
+paxos_ddl_ask_about_role(const char *query, const char *role, const char *hint)
+{
+	const char *params[4];
+
+	params[3] = role;
+	(void) ask_members(
+		psprintf("SELECT (%s) FROM (SELECT $1::uuid, $2::int, $3::int) AS sender", query), params,
+		lengthof(params), hint);
 }
 
 PG_FUNCTION_INFO_V1(paxos_sql_check_extensions);

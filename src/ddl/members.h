@@ -46,4 +46,7 @@ extern void paxos_ddl_ask_namesakes(List *roles);
 /* Calls a function of schema paxos on the members that respond.  Returns false if one of them does. */
 extern bool paxos_ddl_all_answer_true(const char *function);
 
+/* 55000 if the query, in which $4 is the name of a role, returns an objection on some member. */
+extern void paxos_ddl_ask_about_role(const char *query, const char *role, const char *hint);
+
 #endif /* PAXOS_DDL_MEMBERS_H */

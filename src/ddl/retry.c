@@ -62,6 +62,7 @@
 #include "ddl/sequence_mode.h"
 #include "ddl/transaction.h"
 #include "replicated/held.h"
+#include "replicated/role.h"
 #include "session/command_lock.h"
 #include "session/doomed.h"
 #include "session/late_cancel.h"
@@ -89,6 +90,7 @@ typedef struct Attempt
 	bool heavy;        /* an autocommit statement has become a write set (ddl/heavy.c) */
 	const char *text;  /* of the statement, while it is running */
 	px_slot base;      /* all definitions up to here were visible when it began */
+	List *roles;       /* the replicated roles at that time, while it is running */
 	px_slot sent;      /* the slot at which it was found to be overtaken; 0: not sent */
 	px_usec waited_us; /* for slots */
 	px_usec held_us;   /* for held tables, in all attempts of the statement */
@@ -239,6 +241,8 @@ paxos_ddl_submit(PaxosDdlOp *op)
 	}
 	command.kind = PAXOS_COMMAND_DDL;
 	command.u.ddl = *op;
+	if (attempt.running && op->kind != PAXOS_DDL_RAISE)
+		command.u.ddl.roles = paxos_roles_digest(op, attempt.roles);
 	command.lease = paxos_advisory_lease;
 
 	/* A statement has no argument for a request id, but who stops waiting wants to ask. */
@@ -434,6 +438,7 @@ look_anew(px_slot overtaken_by)
 	attempt.sent = 0;
 	AcceptInvalidationMessages();
 	PushActiveSnapshot(GetLatestSnapshot());
+	attempt.roles = paxos_replicated_roles(GetActiveSnapshot());
 }
 
 /*

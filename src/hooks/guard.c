@@ -60,6 +60,7 @@
 #include "ddl/policy.h"
 #include "ddl/restore.h"
 #include "ddl/object_split.h"
+#include "ddl/role.h"
 #include "hooks/dependents.h"
 #include "hooks/guard.h"
 #include "hooks/install.h"
@@ -333,6 +334,8 @@ route_statement(PaxosUtility *u)
 		return;
 	}
 	paxos_utility_looks_at(u->query_string);
+	if (paxos_role_statement(u))
+		return;
 	if (paxos_object_statement(u) || paxos_policy_statement(u) || paxos_alter_statement(u))
 	{
 		show_to_others(u);

@@ -61,6 +61,7 @@
 #include "learner/snapshot_load.h"
 #include "learner/snapshot_source.h"
 #include "learner/state.h"
+#include "learner/witness_roles.h"
 #include "replicated/held.h"
 #include "replicated/parts.h"
 #include "session/doomed.h"
@@ -772,6 +773,7 @@ paxos_learner_main(Datum arg)
 		px_acceptor a;
 		bool busy = false;
 		bool workers;
+		bool roles_wanted = false;
 		px_usec gather = 0;
 		px_usec failure_at = 0;
 		long ms;
@@ -811,6 +813,7 @@ paxos_learner_main(Datum arg)
 				stats_pending = true;
 			else if (gather == 0)
 				busy = fetch_missing(&a);
+			roles_wanted = paxos_witness_fetch_roles();
 			look_after_journal();
 			paxos_learner_publish_durable();
 			if (gather == 0 && truncate_some())
@@ -845,7 +848,7 @@ paxos_learner_main(Datum arg)
 
 		ms = gather > 0 ? (long) (gather / 1000 + 1) : time_to_wait_ms(&a, failure_at);
 		pg_atomic_write_u32(&paxos_shared->learner_gathers, gather > 0 ? 1 : 0);
-		if (stats_pending || look_again || workers)
+		if (stats_pending || look_again || workers || roles_wanted)
 			ms = Min(ms, STATS_LOOK_MS);
 		rc = WaitLatch(MyLatch, WL_LATCH_SET | WL_TIMEOUT | WL_EXIT_ON_PM_DEATH, ms,
 					   paxos_wait_event(&wait_event, "PaxosLearnerMain"));

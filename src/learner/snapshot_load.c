@@ -63,6 +63,7 @@
 #include "apply/binding.h"
 #include "apply/foreign_key.h"
 #include "apply/origin_only.h"
+#include "apply/role.h"
 #include "apply/sequence.h"
 #include "apply/snapshot_table.h"
 #include "apply/statement.h"
@@ -426,6 +427,23 @@ comes(const List *parts, int64 table_id)
 	return false;
 }
 
+/* They come with the row of a replicated database, in the place of grants.  NULL if there is none. */
+static const char *
+roles_of(const List *parts)
+{
+	ListCell *lc;
+
+	foreach (lc, parts)
+	{
+		const PaxosSourcePart *part = lfirst(lc);
+
+		if (part->table_id == 0 && strcmp(part->name, PAXOS_DATABASE_TABLE) == 0 &&
+			part->grants != NIL)
+			return linitial(part->grants);
+	}
+	return NULL;
+}
+
 /* Everything, in one transaction. */
 static void
 load(const PaxosMember *from, PaxosSourceState *state, MemoryContext cxt)
@@ -433,6 +451,7 @@ load(const PaxosMember *from, PaxosSourceState *state, MemoryContext cxt)
 	uint64 bytes_expected;
 	List *parts;
 	List *objects;
+	List *dropped_roles;
 	PaxosSnapshotSequences sequences = {cxt};
 	bool early;
 	ListCell *lc;
@@ -466,6 +485,7 @@ load(const PaxosMember *from, PaxosSourceState *state, MemoryContext cxt)
 	paxos_applying = true;
 	nest_level = begin_settings();
 	paxos_objects_begin_load();
+	dropped_roles = paxos_roles_restore(roles_of(parts), paxos_node_applied() == 0);
 
 	/* A type that is another there: what uses it goes first, and cannot be read meanwhile. */
 	early = paxos_objects_differ(objects);
@@ -576,6 +596,7 @@ load(const PaxosMember *from, PaxosSourceState *state, MemoryContext cxt)
 	for (int i = 0; i < schemas; i++)
 		run(psprintf("DROP SCHEMA %s", loading_schema(i)));
 	paxos_objects_end_load(objects);
+	paxos_roles_drop(dropped_roles);
 	run(psprintf("UPDATE paxos.replicated SET applied = " UINT64_FORMAT ", digest = %s,"
 				 " log_time_us = %s, origins = %s::bigint[], requests = %s, request_bytes = %s,"
 				 " configuration = %s, window_from = %s, window_used = %s",

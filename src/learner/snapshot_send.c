@@ -76,6 +76,7 @@
 #include "base/trial.h"
 #include "base/version.h"
 #include "deparse/grant.h"
+#include "deparse/role.h"
 #include "deparse/sequence.h"
 #include "deparse/table.h"
 #include "learner/snapshot_extensions.h"
@@ -513,6 +514,8 @@ paxos_sql_snapshot_parts(PG_FUNCTION_ARGS)
 		if (part->table_id != 0)
 			values[9] = array_of(texts_of_query(
 				to_1_2 ? paxos_table_grants_query : paxos_grants_query, part->relid));
+		else if (part->relid == paxos_internal_relid(PAXOS_DATABASE_TABLE))
+			values[9] = array_of(list_make1(paxos_deparse_roles(kept)));
 		else
 			nulls[9] = true;
 		values[11] = Int64GetDatum(part->altered);

@@ -24,6 +24,7 @@
 #include "base/invalidation.h"
 #include "base/settings.h"
 #include "replicated/database.h"
+#include "replicated/role.h"
 #include "tables/table.h"
 
 /* PaxosDdlOp.sql of the command. */
@@ -48,7 +49,7 @@ invalidate(Datum arg, Oid relid)
 }
 
 static bool
-has_row(Oid relid)
+has_row(Oid relid, Snapshot snapshot)
 {
 	Relation rel = try_table_open(relid, AccessShareLock);
 	SysScanDesc scan;
@@ -56,7 +57,7 @@ has_row(Oid relid)
 
 	if (rel == NULL)
 		return false;
-	scan = systable_beginscan(rel, InvalidOid, false, NULL, 0, NULL);
+	scan = systable_beginscan(rel, InvalidOid, false, snapshot, 0, NULL);
 	found = HeapTupleIsValid(systable_getnext(scan));
 	systable_endscan(scan);
 	table_close(rel, AccessShareLock);
@@ -76,10 +77,16 @@ paxos_database_replicated(void)
 		uint64 began_at = invalidations;
 
 		cached_relid = paxos_internal_relid(PAXOS_DATABASE_TABLE);
-		cached_answer = OidIsValid(cached_relid) && has_row(cached_relid);
+		cached_answer = OidIsValid(cached_relid) && has_row(cached_relid, NULL);
 		loaded_at = began_at;
 	}
 	return cached_answer;
+}
+
+bool
+paxos_database_replicated_in(Snapshot snapshot)
+{
+	return has_row(paxos_database_table(), snapshot);
 }
 
 Oid
@@ -133,10 +140,11 @@ paxos_database_apply(const PaxosDdlOp *op, px_slot slot)
 
 	if (strcmp(op->sql, TURN_ON) != 0)
 	{
+		paxos_replicated_roles_clear();
 		paxos_database_clear();
 		return;
 	}
-	if (has_row(paxos_database_table()))
+	if (has_row(paxos_database_table(), NULL))
 		return;
 	rel = table_open(paxos_database_table(), RowExclusiveLock);
 	CatalogTupleInsert(rel, heap_form_tuple(RelationGetDescr(rel), &since, &isnull));

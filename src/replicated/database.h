@@ -5,6 +5,8 @@
 #ifndef PAXOS_REPLICATED_DATABASE_H
 #define PAXOS_REPLICATED_DATABASE_H
 
+#include "utils/snapshot.h"
+
 #include "command/command.h"
 
 /* The table in schema paxos.  Scripts before 1.2 do not create it. */
@@ -15,6 +17,9 @@ extern Oid paxos_database_table(void);
 
 /* Is it, as far as this node has applied the log?  Needs a transaction, but takes no snapshot. */
 extern bool paxos_database_replicated(void);
+
+/* Is it in this snapshot? */
+extern bool paxos_database_replicated_in(Snapshot snapshot);
 
 /* The command that turns it on or off. */
 extern PaxosCommand paxos_database_command(bool replicated);

@@ -346,6 +346,17 @@ paxos_lock_object_for_apply(Oid class_id, Oid object_id, LOCKMODE mode)
 		AcceptInvalidationMessages();
 }
 
+void
+paxos_lock_shared_for_apply(Oid class_id, Oid object_id, LOCKMODE mode)
+{
+	LOCKTAG tag;
+
+	SET_LOCKTAG_OBJECT(tag, InvalidOid, class_id, object_id, 0);
+	if (LockAcquire(&tag, mode, false, paxos_applying) == LOCKACQUIRE_NOT_AVAIL)
+		clear_the_way(tag, mode, InvalidTransactionId);
+	AcceptInvalidationMessages();
+}
+
 /* As the heap: each lock of a row by a lock of a table that conflicts with the same. */
 static LOCKMODE
 as_table_lock(LockTupleMode mode)

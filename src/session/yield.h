@@ -23,6 +23,9 @@ extern bool paxos_lock_for_apply(Oid relid, LOCKMODE mode);
 /* The same of something else in the catalogs. */
 extern void paxos_lock_object_for_apply(Oid class_id, Oid object_id, LOCKMODE mode);
 
+/* And of a role or a database. */
+extern void paxos_lock_shared_for_apply(Oid class_id, Oid object_id, LOCKMODE mode);
+
 /*
  * Learner only: see that no transaction holds a lock on this row that conflicts with
  * 'mode', which it is about to take.

@@ -70,6 +70,7 @@ my %known = (
 	check_function => { good => [ @head, "'lower(text)'", 'NULL', 'NULL' ], any => [qw(function schema owner)] },
 	try_statement => { good => [ @head, "'\\x00'" ], fails => '08P01|22...|55000|0A000' },
 	object_definition => { good => [ 0, 0 ], any => [qw(classid objid)], fails => '00000|0A000|22...' },
+	describe_roles => { good => [ @head, 0 ] },
 	check_extensions => { good => [ @head, "'{plpgsql,1.0,pg_catalog}'" ] },
 	create_extension => { good => [ @head, "'plpgsql'", 'NULL', 'NULL', "'public'", "'node'", 'false' ], any => [qw(name of_version schema path owner cascade)] },
 	check_roles => { good => [ @head, "'{node}'" ], any => [qw(roles)] },

@@ -23,10 +23,10 @@ sub require_password
 }
 
 my @shards = map { PaxosCluster->new(nodes => 3, database => 'app', relay => 1, prepare => \&require_password) } 0, 1;
-$shards[1]->node(1)->sql('SELECT paxos_replicate_database()');
+$_->sql(q{CREATE ROLE app LOGIN PASSWORD 'secret'}) for $shards[0]->nodes;
+$shards[1]->node(1)->sql(q{SELECT paxos_replicate_database(); CREATE ROLE app LOGIN PASSWORD 'secret'});
 for my $shard (@shards)
 {
-	$_->sql(q{CREATE ROLE app LOGIN PASSWORD 'secret'}) for $shard->nodes;
 	$shard->node(1)->sql($on_shard);
 	my $ports = join ',', map { $_->{port} } $shard->nodes;
 	$on_router =~ s/host '\w+,\w+,\w+', port '5432'/host '127.0.0.1,127.0.0.1,127.0.0.1', port '$ports'/ or die "no list of hosts\n";

@@ -50,7 +50,7 @@ is($later->query('SHOW transaction_read_only'), 'on', 'it shows that it is read-
 $later->query(q{SET statement_timeout = '20s'});
 for my $sql ((map { "SELECT count(*) FROM paxos.$_" } qw(status members stats alarms activity snapshot_progress)),
 	'SELECT * FROM paxos_health()', 'SELECT count(*) FROM pg_stat_user_tables', '\dt', 'SELECT paxos_truncate_log(1000)',
-	'BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT state FROM paxos.status; COMMIT', 'CREATE ROLE operator')
+	'BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT state FROM paxos.status; COMMIT', 'SET paxos.ddl = tables; CREATE ROLE operator; RESET paxos.ddl')
 {
 	unlike($later->query($sql), qr/ERROR/, "works there: $sql");
 }

@@ -30,7 +30,7 @@ follow_doctor($n1, qr/^node3: has the alarm "stuck"/, 'a local table is moved ou
 psql($n1, $db, 'INSERT INTO seat VALUES (1)');
 is(psql($n3, $db, 'TABLE local_public.seat; TABLE seat'), "7\n1", 'with its rows');
 
-psql($_, $db, q{CREATE ROLE "it's me"}) for $n1, $n2;
+psql($_, $db, q{SET paxos.ddl = tables; CREATE ROLE "it's me"}) for $n1, $n2;
 psql($n1, $db, q{SET paxos.ddl = tables; CREATE TABLE mine () USING heap; ALTER TABLE mine OWNER TO "it's me"});
 follow_doctor($n1, qr/^node3: lacks roles/, 'a missing role is created');
 

@@ -23,7 +23,7 @@ decide closed => qw(
 decide peers => qw(
   paxos_add_member paxos_remove_member claim_any_invitation close_invitation member_conninfos role_definitions
   accept accept_slots await_transactions caught_up check_extensions check_function check_roles check_statement compare_digests lock_table unlock_tables
-  configure create_extension deliver_messages fetch form_begin form_contents form_identity form_lock form_probe form_reach
+  configure create_extension deliver_messages describe_roles fetch form_begin form_contents form_identity form_lock form_probe form_reach
   form_record form_unlock forward forward_batches greet hand_over introduce is_instance join_record pre_vote
   prepare readmit sequence_next snapshot_objects snapshot_open snapshot_parts snapshot_read transfer try_statement verified
   await_lockers build_index verify_prepare verify_read);
@@ -92,7 +92,7 @@ decide hidden => qw(
   notification ordered_sequence recorded replicated replicated_database request sequence_range
   session sessions set_part subscription verification window zone_files);
 decide readable => qw(
-  activity alarms changes_kept cluster latencies lock_waits members object objects parallel_apply snapshot_progress stats status tables
+  activity alarms changes_kept cluster latencies lock_waits members object objects parallel_apply replicated_role snapshot_progress stats status tables
   unportable_definitions);
 decide empty => qw(subscriptions);
 

@@ -1,0 +1,156 @@
+/*
+ * role_change.c
+ *	  The encoding of changes of roles, for the log, for snapshots and for witnesses.
+ *
+ * A change is its kind and three fields.  A field is "-" for NULL, or its length, a colon and its
+ * bytes.  The text contains password verifiers, so it is never part of a message, and a command
+ * carries it beside PaxosDdlOp.sql, which is shown in paxos.log and enters the digest.
+ *
+ * No state.
+ */
+#include "postgres.h"
+
+#include "lib/stringinfo.h"
+
+#include "command/role_change.h"
+
+#define CHANGES "changes"
+
+List *
+paxos_role_change_add(List *changes, PaxosRoleChangeKind kind, const char *role, const char *name,
+					  const char *value)
+{
+	PaxosRoleChange *change = palloc(sizeof(PaxosRoleChange));
+
+	*change = (PaxosRoleChange){kind, role, name, value};
+	return lappend(changes, change);
+}
+
+static void
+put_field(StringInfo out, const char *field)
+{
+	if (field == NULL)
+		appendStringInfoChar(out, '-');
+	else
+		appendStringInfo(out, "%zu:%s", strlen(field), field);
+}
+
+char *
+paxos_role_changes_encode(const List *changes)
+{
+	StringInfoData out;
+	ListCell *lc;
+
+	initStringInfo(&out);
+	foreach (lc, changes)
+	{
+		const PaxosRoleChange *change = lfirst(lc);
+
+		appendStringInfoChar(&out, (char) change->kind);
+		put_field(&out, change->role);
+		put_field(&out, change->name);
+		put_field(&out, change->value);
+	}
+	return out.data;
+}
+
+static void
+require(bool well_formed)
+{
+	if (!well_formed)
+		ereport(ERROR, (errcode(ERRCODE_PROTOCOL_VIOLATION),
+						errmsg("a change of roles could not be decoded")));
+}
+
+static char *
+get_field(const char **at)
+{
+	char *colon;
+	Size len;
+
+	if (**at == '-')
+	{
+		(*at)++;
+		return NULL;
+	}
+	len = strtoul(*at, &colon, 10);
+	require(colon != *at && *colon == ':' && strnlen(colon + 1, len) == len);
+	*at = colon + 1 + len;
+	return pnstrdup(colon + 1, len);
+}
+
+static bool
+is_role(const char *name)
+{
+	return name != NULL && strlen(name) < NAMEDATALEN;
+}
+
+static bool
+is_well_formed(const PaxosRoleChange *c)
+{
+	switch (c->kind)
+	{
+		case PAXOS_ROLE_DEFINE:
+			return is_role(c->role) && c->name != NULL && c->value != NULL;
+		case PAXOS_ROLE_RENAME:
+		case PAXOS_ROLE_REVOKE:
+			return is_role(c->role) && is_role(c->name);
+		case PAXOS_ROLE_DROP:
+			return is_role(c->role);
+		case PAXOS_ROLE_ATTRIBUTE:
+			return is_role(c->role) && c->name != NULL;
+		case PAXOS_ROLE_GRANT:
+			return is_role(c->role) && is_role(c->name) && c->value != NULL &&
+				   strchr(c->value, ':') != NULL;
+		case PAXOS_ROLE_SETTING:
+		case PAXOS_ROLE_DATABASE_SETTING:
+			return c->name != NULL;
+		case PAXOS_ROLE_PRIVILEGES:
+			return c->value != NULL;
+		case PAXOS_ROLE_RESET:
+		case PAXOS_ROLE_OWNER:
+			return true;
+	}
+	return false;
+}
+
+List *
+paxos_role_changes_decode(const char *text)
+{
+	List *changes = NIL;
+
+	while (*text != '\0')
+	{
+		PaxosRoleChangeKind kind = (PaxosRoleChangeKind) *text++;
+		char *role = get_field(&text);
+		char *name = get_field(&text);
+		char *value = get_field(&text);
+
+		changes = paxos_role_change_add(changes, kind, role, name, value);
+		require(is_well_formed(llast(changes)));
+	}
+	return changes;
+}
+
+PaxosDdlOp
+paxos_role_op(const char *what, const List *changes, bool by_superuser)
+{
+	PaxosDdlOp op = {.kind = PAXOS_DDL_ROLE,
+					 .flags = by_superuser ? PAXOS_DDL_BY_SUPERUSER : 0,
+					 .sql = pstrdup(what),
+					 .schema = "",
+					 .owner = "",
+					 .n_settings = 1,
+					 .settings = palloc(2 * sizeof(char *))};
+
+	op.settings[0] = CHANGES;
+	op.settings[1] = paxos_role_changes_encode(changes);
+	return op;
+}
+
+List *
+paxos_role_changes_of(const PaxosDdlOp *op)
+{
+	require(op->n_settings == 1 && strcmp(op->settings[0], CHANGES) == 0);
+	return paxos_role_changes_decode(op->settings[1]);
+}

@@ -1,0 +1,231 @@
+/*
+ * owned.c
+ *	  DROP OWNED and REASSIGN OWNED in a replicated database.
+ *
+ * What a role owns differs between nodes, so the statement cannot be sent.  It is tried first, which raises
+ * PostgreSQL's errors and notices, also those of RESTRICT.  Each replicated object then gets a statement of its
+ * own, as the same user and in the same transaction, which is replicated like any other.  At last the
+ * statement itself runs, and finds only local objects.  The guard rejects it if it finds another.
+ *
+ * Not its business: the database's owner and privileges, and memberships (ddl/role.c).
+ *
+ * No state.
+ */
+#include "postgres.h"
+
+#include "access/genam.h"
+#include "access/htup_details.h"
+#include "access/table.h"
+#include "catalog/dependency.h"
+#include "catalog/objectaddress.h"
+#include "catalog/pg_authid.h"
+#include "catalog/pg_class.h"
+#include "catalog/pg_namespace.h"
+#include "catalog/pg_policy.h"
+#include "catalog/pg_proc.h"
+#include "catalog/pg_shdepend.h"
+#include "catalog/pg_statistic_ext.h"
+#include "catalog/pg_type.h"
+#include "lib/stringinfo.h"
+#include "miscadmin.h"
+#include "utils/acl.h"
+#include "utils/array.h"
+#include "utils/builtins.h"
+#include "utils/fmgroids.h"
+#include "utils/guc.h"
+#include "utils/rel.h"
+
+#include "base/trial.h"
+#include "ddl/grant.h"
+#include "ddl/owned.h"
+#include "tables/object.h"
+#include "tables/restriction.h"
+#include "tables/table.h"
+
+static bool
+is_replicated(const FormData_pg_shdepend *d)
+{
+	if (d->classid == PolicyRelationId)
+		return OidIsValid(paxos_policy_table(d->objid));
+
+	/* The sequence of a column has its own privileges, but the owner of its table. */
+	if (d->classid == RelationRelationId && OidIsValid(paxos_consensus_owner(d->objid)))
+		return d->deptype != SHARED_DEPENDENCY_OWNER || paxos_consensus_owner(d->objid) == d->objid;
+	return paxos_object_id(d->classid, d->objid) != 0;
+}
+
+/* Copies of the role's rows in pg_shdepend, as far as they are of this kind and about replicated objects. */
+static List *
+dependents_of(Oid role, SharedDependencyType kind)
+{
+	Relation rel = table_open(SharedDependRelationId, AccessShareLock);
+	List *found = NIL;
+	ScanKeyData key[2];
+	SysScanDesc scan;
+	HeapTuple tuple;
+
+	ScanKeyInit(&key[0], Anum_pg_shdepend_refclassid, BTEqualStrategyNumber, F_OIDEQ,
+				ObjectIdGetDatum(AuthIdRelationId));
+	ScanKeyInit(&key[1], Anum_pg_shdepend_refobjid, BTEqualStrategyNumber, F_OIDEQ,
+				ObjectIdGetDatum(role));
+	scan = systable_beginscan(rel, SharedDependReferenceIndexId, true, NULL, 2, key);
+	while (HeapTupleIsValid(tuple = systable_getnext(scan)))
+	{
+		Form_pg_shdepend d = (Form_pg_shdepend) GETSTRUCT(heap_copytuple(tuple));
+
+		if (d->dbid != MyDatabaseId || d->deptype != (char) kind || !is_replicated(d))
+			continue;
+
+		/* A new owner needs the CREATE privilege on the schema, so that comes first. */
+		found = d->classid == NamespaceRelationId ? lcons(d, found) : lappend(found, d);
+	}
+	systable_endscan(scan);
+	table_close(rel, AccessShareLock);
+	return found;
+}
+
+/* As DROP and ALTER name the object; NULL if it has gone with another. */
+static char *
+kind_and_name(const FormData_pg_shdepend *d)
+{
+	ObjectAddress object;
+	char *name;
+
+	ObjectAddressSet(object, d->classid, d->objid);
+	name = getObjectIdentity(&object, true);
+	if (name == NULL)
+		return NULL;
+	return psprintf("%s %s",
+					d->classid == StatisticExtRelationId ? "statistics"
+														 : getObjectTypeDescription(&object, false),
+					name);
+}
+
+static const char *
+name_of(Oid role)
+{
+	return quote_identifier(GetUserNameFromId(role, false));
+}
+
+/* A REVOKE on a table covers its columns, and works on a sequence or view, too. */
+static void
+revoke_privileges(const FormData_pg_shdepend *d)
+{
+	const char *kind = d->classid == RelationRelationId    ? "TABLE"
+					   : d->classid == ProcedureRelationId ? "ROUTINE"
+					   : d->classid == NamespaceRelationId ? "SCHEMA"
+					   : d->classid == TypeRelationId      ? "TYPE"
+														   : NULL;
+	ObjectAddress object;
+
+	ObjectAddressSet(object, d->classid, d->objid);
+	if (kind != NULL)
+		paxos_ddl_run_text(psprintf("REVOKE ALL ON %s %s FROM %s CASCADE", kind,
+									getObjectIdentity(&object, false), name_of(d->refobjid)));
+}
+
+/* A policy that applies to no other role is dropped. */
+static void
+leave_policy(const FormData_pg_shdepend *d)
+{
+	Relation rel = table_open(PolicyRelationId, AccessShareLock);
+	HeapTuple tuple = get_catalog_object_by_oid(rel, Anum_pg_policy_oid, d->objid);
+	StringInfoData others;
+	ArrayType *roles;
+	bool isnull;
+
+	if (tuple == NULL)
+		elog(ERROR, "could not find policy %u", d->objid);
+	roles = DatumGetArrayTypeP(
+		heap_getattr(tuple, Anum_pg_policy_polroles, RelationGetDescr(rel), &isnull));
+	table_close(rel, AccessShareLock);
+	initStringInfo(&others);
+	for (int i = 0; i < ARR_DIMS(roles)[0]; i++)
+	{
+		Oid role = ((Oid *) ARR_DATA_PTR(roles))[i];
+
+		if (role != d->refobjid)
+			appendStringInfo(&others, "%s%s", others.len > 0 ? ", " : "", name_of(role));
+	}
+	paxos_ddl_run_text(others.len > 0 ? psprintf("ALTER %s TO %s", kind_and_name(d), others.data)
+									  : psprintf("DROP %s", kind_and_name(d)));
+}
+
+/* Relations come first and schemas last, so that as little as possible is left to CASCADE. */
+static int
+drop_rank(const ListCell *lc)
+{
+	Oid class_id = ((const FormData_pg_shdepend *) lfirst(lc))->classid;
+
+	return class_id == RelationRelationId ? 0 : class_id == NamespaceRelationId ? 2 : 1;
+}
+
+static int
+compare_drop_rank(const ListCell *a, const ListCell *b)
+{
+	return drop_rank(a) - drop_rank(b);
+}
+
+static void
+drop_owned(Oid role)
+{
+	List *owned = dependents_of(role, SHARED_DEPENDENCY_OWNER);
+	ListCell *lc;
+
+	list_sort(owned, compare_drop_rank);
+	foreach (lc, owned)
+	{
+		char *object = kind_and_name(lfirst(lc));
+
+		if (object != NULL)
+			paxos_ddl_run_text(psprintf("DROP %s CASCADE", object));
+	}
+	foreach (lc, dependents_of(role, SHARED_DEPENDENCY_POLICY))
+		leave_policy(lfirst(lc));
+	foreach (lc, dependents_of(role, SHARED_DEPENDENCY_ACL))
+		revoke_privileges(lfirst(lc));
+}
+
+static void
+reassign_owned(Oid role, Oid new_owner)
+{
+	ListCell *lc;
+
+	foreach (lc, dependents_of(role, SHARED_DEPENDENCY_OWNER))
+	{
+		char *object = kind_and_name(lfirst(lc));
+
+		if (object != NULL)
+			paxos_ddl_run_text(psprintf("ALTER %s OWNER TO %s", object, name_of(new_owner)));
+	}
+}
+
+void
+paxos_owned_execute(PaxosUtility *u, const List *roles)
+{
+	Node *parse = u->pstmt->utilityStmt;
+	int nest_level;
+	ListCell *lc;
+
+	PAXOS_TRIAL();
+	{
+		paxos_utility_next(u);
+	}
+	PAXOS_END_TRIAL();
+
+	nest_level = NewGUCNestLevel();
+	(void) set_config_option("client_min_messages", "error", PGC_USERSET, PGC_S_SESSION,
+							 GUC_ACTION_SAVE, true, ERROR, false);
+	foreach (lc, roles)
+	{
+		if (IsA(parse, DropOwnedStmt))
+			drop_owned(lfirst_oid(lc));
+		else
+			reassign_owned(lfirst_oid(lc),
+						   get_rolespec_oid(((ReassignOwnedStmt *) parse)->newrole, false));
+	}
+	if (IsA(parse, DropOwnedStmt))
+		paxos_grant_check_drop_owned((DropOwnedStmt *) parse);
+	paxos_utility_next(u);
+	AtEOXact_GUC(true, nest_level);
+}
