@@ -847,7 +847,7 @@ paxos_object_try(const PaxosDdlOp *op)
 		MemoryContextSwitchTo(trial.context);
 		error = CopyErrorData();
 		FlushErrorState();
-		paxos_trying = false;
+		paxos_end_trying(trial.nested);
 		RollbackAndReleaseCurrentSubTransaction();
 		MemoryContextSwitchTo(trial.context);
 		CurrentResourceOwner = trial.owner;

@@ -193,7 +193,7 @@ typedef enum PaxosDdlKind
 
 	/* from version 4 on */
 	PAXOS_DDL_REPLICATE, /* the whole database, or no more (replicated/database.c) */
-	PAXOS_DDL_ROLE = PAXOS_DDL_REPLICATE + 16 /* roles and settings (command/role_change.h) */
+	PAXOS_DDL_ROLE       /* roles and settings (command/role_change.h) */
 } PaxosDdlKind;
 
 /* PaxosDdlOp.flags */
@@ -231,8 +231,9 @@ typedef struct PaxosDdlOp
 	struct List *extensions; /* that it needs, by OID; asked for where it is issued, and not sent */
 	uint64 parts_of;         /* PAXOS_DDL_ROWS: the number of the parts with its rows */
 	uint32 n_parts;
-	uint64
-		roles; /* from version 4 on, a digest of those it was tried on (replicated/role.c); or 0 */
+
+	/* from version 4 on, a digest of the roles that it was tried on (replicated/role.c); or 0 */
+	uint64 roles;
 } PaxosDdlOp;
 
 typedef enum PaxosVerifyStep
@@ -257,8 +258,7 @@ typedef struct PaxosVerifyOp
 {
 	int64 table_id;
 	PaxosVerifyStep step;
-	uint64
-		key; /* SNAPSHOT: of the lock that the process holds; COMPARE: the slot of the snapshot */
+	uint64 key;    /* SNAPSHOT: of the lock that the process holds; COMPARE: the snapshot's slot */
 	int n_reports; /* COMPARE: the first stands for the nodes that have not reported */
 	PaxosVerifyReport *reports;
 } PaxosVerifyOp;

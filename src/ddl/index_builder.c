@@ -78,7 +78,8 @@ at_transaction_end(XactEvent event, void *arg)
 		return;
 	SetUserIdAndSecContext(caller, 0);
 	caller = InvalidOid;
-	marks_next_relation = paxos_trying = false;
+	marks_next_relation = false;
+	paxos_end_trying(false);
 }
 
 static void
@@ -162,7 +163,7 @@ build(const PaxosDdlOp *op, Oid table, uint64 key, MemoryContext context)
 	install_hooks();
 	MemoryContextSwitchTo(context);
 	caller = GetUserId();
-	paxos_trying = true;
+	(void) paxos_begin_trying();
 	if (OidIsValid(earlier))
 		paxos_pending_abandon(earlier);
 	before = paxos_take_powers();
@@ -191,7 +192,7 @@ build(const PaxosDdlOp *op, Oid table, uint64 key, MemoryContext context)
 
 	before.nest_level = NewGUCNestLevel(); /* the first commit has ended the one that it had */
 	paxos_give_back(before);
-	paxos_trying = false;
+	paxos_end_trying(false);
 	caller = InvalidOid;
 }
 

@@ -25,12 +25,12 @@
 #include "utils/builtins.h"
 #include "utils/inval.h"
 
-#include "apply/object.h"
 #include "base/text_digest.h"
 #include "ddl/object_lock.h"
 #include "session/wait.h"
 #include "tables/number.h"
 #include "tables/object.h"
+#include "tables/object_name.h"
 #include "writeset/table_lock.h"
 
 /* An object that this transaction has created is not known to anybody else. */
