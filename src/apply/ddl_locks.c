@@ -15,6 +15,7 @@
 #include "catalog/dependency.h"
 #include "catalog/namespace.h"
 #include "catalog/pg_inherits.h"
+#include "catalog/pg_statistic_ext.h"
 #include "commands/tablecmds.h"
 #include "parser/parser.h"
 #include "utils/rel.h"
@@ -25,6 +26,8 @@
 #include "session/command_lock.h"
 #include "session/yield.h"
 #include "tables/foreign_key.h"
+#include "tables/object.h"
+#include "tables/object_name.h"
 #include "tables/table.h"
 
 static bool
@@ -251,6 +254,34 @@ add_lock(List *locks, Oid relid, LOCKMODE mode)
 	return lappend(locks, lock);
 }
 
+/* A rule, a view's trigger and a statistics object need a lock on their relation. */
+static List *
+add_locks_of_parts(List *locks, const PaxosDdlOp *op)
+{
+	if (op->kind == PAXOS_DDL_CREATE_OBJECT)
+	{
+		Node *stmt = linitial_node(RawStmt, raw_parser(op->sql, RAW_PARSE_DEFAULT))->stmt;
+		RangeVar *relation = paxos_object_created_on(stmt);
+
+		if (relation != NULL)
+			locks = add_lock(locks, RangeVarGetRelid(relation, NoLock, true),
+							 IsA(stmt, CreateStatsStmt) ? ShareUpdateExclusiveLock
+														: AccessExclusiveLock);
+	}
+	for (int i = 0; i < op->n_objects; i++)
+	{
+		ObjectAddress object;
+		int64 altered;
+
+		if ((op->kind == PAXOS_DDL_DROP_OBJECT || (op->kind == PAXOS_DDL_ALTER_OBJECT && i == 0)) &&
+			paxos_object_of_id(op->object_ids[i], &object, &altered))
+			locks = add_lock(locks, paxos_object_relation(&object),
+							 object.classId == StatisticExtRelationId ? ShareUpdateExclusiveLock
+																	  : AccessExclusiveLock);
+	}
+	return locks;
+}
+
 /* The tables of a command that drops a partition include its parent. */
 static bool
 drops_table(const PaxosDdlOp *op, Oid relid)
@@ -305,7 +336,7 @@ paxos_ddl_locks(const PaxosDdlOp *op)
 {
 	List *statements = statements_of(op);
 	bool partners = needs_partners(op, statements);
-	List *locks = NIL;
+	List *locks = add_locks_of_parts(NIL, op);
 	ListCell *lc;
 
 	for (int i = 0; i < op->n_objects; i++)

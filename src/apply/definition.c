@@ -660,7 +660,7 @@ apply_definition(const PaxosDdlOp *op, px_slot at_slot, uint32 index, const Paxo
 			check_altered(op, paxos_alter_lock_mode(op));
 			statistics = paxos_statistics_remember();
 			partners = paxos_alter_apply(op);
-			paxos_statistics_find_again(list_truncate(statistics, 0));
+			paxos_statistics_find_again(statistics);
 			paxos_objects_purge(); /* DROP COLUMN ... CASCADE */
 			note_all_altered(op, PaxosTableId(at_slot, index));
 			note_partners_altered(partners, PaxosTableId(at_slot, index));

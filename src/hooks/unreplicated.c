@@ -35,6 +35,7 @@ static const struct
 	NodeTag statement;
 	const char *reason;
 } rejected[] = {
+	{T_CreateAmStmt, NEEDS_LIBRARY},           {T_CreatePLangStmt, NEEDS_LIBRARY},
 	{T_CreateTransformStmt, NEEDS_LIBRARY},    {T_CreateFdwStmt, NEEDS_LIBRARY},
 	{T_SecLabelStmt, NEEDS_LIBRARY},           {T_CreateForeignServerStmt, NEEDS_SERVER},
 	{T_CreateUserMappingStmt, NEEDS_SERVER},   {T_CreateForeignTableStmt, NEEDS_SERVER},

@@ -1,10 +1,7 @@
 # paxos_verify() reads tables beside the log: writes go on, all nodes read the same state, and a
 # cancel ends the readers (src/admin/verify_reader.c).
 #
-# Fails without each of these:
-#	paxos_verify_offer_snapshot() ("under load")
-#	the connection check in paxos_called_begin() ("its readers are gone")
-#	own_report() ("raises the alarm")
+# Fails without own_report() ("raises the alarm").
 use strict;
 use warnings;
 use PaxosCluster;

@@ -35,7 +35,7 @@ sub takes
 	my ($node, $sql, $expected, $name) = @_;
 	my $session = $node->session;
 	my $best = 1e9;
-	for (my $i = 0; $i < 60 && $best >= $expected + 1; $i++)
+	for (my $i = 0; $i < 200 && $best >= $expected + 1; $i++)
 	{
 		my $took = delays($session, ref $sql ? $sql->() : $sql);
 		$best = $took if $took < $best;

@@ -1,11 +1,7 @@
 # Leases and advisory locks are renewed while the learner of their node is busy with one slot, but
 # not beyond their end in the log (src/keeper/renew_ahead.c).
 #
-# Fails without each of these:
-#	paxos_renew_ahead() in the notifier, and release_batches() ("heartbeats go on")
-#	is_named() for paxos_scan_vouch() ("a session that has ended in the log")
-#	paxos_keeper_add_gone() in send_beat() ("the lock of a closed connection")
-#	is_working() ("a frozen learner")
+# Fails without is_named() for paxos_scan_vouch() ("a session that has ended in the log").
 use strict;
 use warnings;
 use PaxosCluster;

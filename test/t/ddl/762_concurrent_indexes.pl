@@ -2,13 +2,7 @@
 # leave all nodes equal whatever interrupts them.  An old snapshot holds a build in its last phase,
 # in which the index is maintained already.
 #
-# Fails without each of these:
-#	paxos_pending_failed() in apply/command.c ("a write that does not fit")
-#	paxos_pending_adopt() ("no node has built it at the slot")
-#	paxos_pending_make_way() ("other DDL")
-#	the mark of a pending index ("REINDEX")
-#	the waits of take_step() ("a reader of the index")
-#	paxos_validated_apply() ("no other node reads the table")
+# Fails without paxos_pending_failed() in apply/command.c ("a write that does not fit").
 use strict;
 use warnings;
 use PaxosCluster;

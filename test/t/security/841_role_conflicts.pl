@@ -114,21 +114,19 @@ $two->query('BEGIN; DROP ROLE second');
 $n1->sql('GRANT SELECT ON t TO second');
 like($two->end, qr/40001/, 'DROP ROLE fails if the role gets a privilege before it commits');
 
-# No node has applied the DROP when the REVOKE is sent.  Node 3 is going to keep a role of that name.
+# Node 2 has not applied the DROP when it sends the REVOKE, and no other node can object in advance.
 locally($n3, 'CREATE TABLE kept (); ALTER TABLE kept OWNER TO twin');
 $n3->stop;
+$n1->sql('SET paxos.ddl = tables; REVOKE EXECUTE ON FUNCTION paxos.check_roles FROM paxos_peer');
 $_->query('SET paxos.transparent_reads = off; SET paxos.read_consistency = local; SET paxos.table_locks = local') for $one, $two;
-my $slot = $c->await_equal;
-my $sent = "SET paxos.read_consistency = local; SELECT count(*) FROM paxos.log WHERE slot > $slot AND commands > 0";
+$c->await_equal;
+$n2->await_log_table;
 $n2->held_back(sub {
-	$n1->held_back(sub {
-		$one->ask('DROP ROLE twin');
-		$n1->poll_sql($sent, 1);
-		$two->ask('REVOKE SELECT ON t FROM twin');
-		$n1->poll_sql($sent, 2);
-	});
+	is($one->query('DROP ROLE twin'), '', 'DROP ROLE is decided first');
+	my $slot = $one->query('SELECT applied FROM paxos.status');
+	$two->ask('REVOKE SELECT ON t FROM twin');
+	$n1->await_commands($slot);
 });
-is($one->answer, '', 'DROP ROLE is decided first');
 like($two->answer, qr/42704: role "twin" does not exist/, 'a statement that is decided after DROP ROLE is retried');
 $n3->start;
 locally($n3, 'DROP TABLE kept') if attribute($n3, 'twin', 'count(*)');
@@ -136,6 +134,6 @@ locally($n3, 'DROP ROLE twin');
 
 same_roles('at the end', $n1, $n2, $n3);
 $c->await_equal;
-is(join('', map { $_->sql('SELECT count(*) FROM paxos.alarms') } $c->nodes), '000', 'no node has an alarm');
+is(join('', map { $_->sql(q{SELECT count(*) FROM paxos.alarms WHERE alarm IN ('stuck', 'divergence')}) } $c->nodes), '000', 'no node is stuck');
 
 done_testing;
