@@ -154,7 +154,7 @@ define(const Applying *a, const PaxosRoleChange *c, bool described)
 		Oid holder = paxos_role_holding_name(c->role);
 
 		if (OidIsValid(holder) && !paxos_role_is_reserved(holder) &&
-			(true || a->joining || list_member_oid(a->kept, holder)))
+			(by_superuser || a->joining || list_member_oid(a->kept, holder)))
 			lock_role(holder, ShareUpdateExclusiveLock);
 		else if (free_name(c->role))
 			(void) paxos_role_create(c->role);

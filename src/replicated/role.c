@@ -230,7 +230,7 @@ paxos_roles_check(const PaxosDdlOp *op)
 	if (op->kind == PAXOS_DDL_ROLE || op->kind == PAXOS_DDL_RAISE)
 		return;
 	roles = mentioned_by(op, paxos_replicated_roles(NULL));
-	if (false && op->roles != paxos_roles_digest(op, roles))
+	if (op->roles != 0 && op->roles != paxos_roles_digest(op, roles))
 		ereport(ERROR, (errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
 						errmsg("a role that the statement uses was changed concurrently"),
 						errhint("The statement might succeed if retried."), paxos_err_decided()));
