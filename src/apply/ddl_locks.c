@@ -17,12 +17,12 @@
 #include "catalog/pg_inherits.h"
 #include "catalog/pg_statistic_ext.h"
 #include "commands/tablecmds.h"
-#include "parser/parser.h"
 #include "utils/rel.h"
 
 #include "apply/ddl_locks.h"
 #include "apply/statement.h"
 #include "replicated/window.h"
+#include "base/command_text.h"
 #include "session/command_lock.h"
 #include "session/yield.h"
 #include "tables/foreign_key.h"
@@ -92,7 +92,7 @@ mode_of_statements(List *statements)
 LOCKMODE
 paxos_alter_lock_mode(const PaxosDdlOp *op)
 {
-	return mode_of_statements(raw_parser(op->sql, RAW_PARSE_DEFAULT));
+	return mode_of_statements(paxos_parse_command_text(op->sql));
 }
 
 bool
@@ -202,7 +202,7 @@ statements_of(const PaxosDdlOp *op)
 	bool alters = op->kind == PAXOS_DDL_ALTER || op->kind == PAXOS_DDL_ALTER_KEYS ||
 				  op->kind == PAXOS_DDL_FOREIGN_KEY;
 
-	return alters ? raw_parser(op->sql, RAW_PARSE_DEFAULT) : NIL;
+	return alters ? paxos_parse_command_text(op->sql) : NIL;
 }
 
 LOCKMODE
@@ -237,7 +237,7 @@ changes_relation(const PaxosDdlOp *op, int position, Oid relid)
 		return op->kind == PAXOS_DDL_DROP_OBJECT || position == 0;
 	if (op->kind != PAXOS_DDL_CREATE_OBJECT || (op->flags & PAXOS_DDL_REPLACE) == 0)
 		return false;
-	stmt = linitial_node(RawStmt, raw_parser(op->sql, RAW_PARSE_DEFAULT))->stmt;
+	stmt = linitial_node(RawStmt, paxos_parse_command_text(op->sql))->stmt;
 	return IsA(stmt, ViewStmt) &&
 		   RangeVarGetRelid(((const ViewStmt *) stmt)->view, NoLock, true) == relid;
 }
@@ -291,7 +291,7 @@ drops_table(const PaxosDdlOp *op, Oid relid)
 
 	if ((op->flags & PAXOS_DDL_TREE) == 0)
 		return true;
-	stmt = castNode(DropStmt, linitial_node(RawStmt, raw_parser(op->sql, RAW_PARSE_DEFAULT))->stmt);
+	stmt = castNode(DropStmt, linitial_node(RawStmt, paxos_parse_command_text(op->sql))->stmt);
 	foreach (lc, stmt->objects)
 	{
 		Oid named = RangeVarGetRelid(makeRangeVarFromNameList(lfirst(lc)), NoLock, true);

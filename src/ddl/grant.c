@@ -45,6 +45,7 @@
 #include "base/utility.h"
 #include "command/command.h"
 #include "ddl/grant.h"
+#include "ddl/grant_option.h"
 #include "ddl/members.h"
 #include "ddl/retry.h"
 #include "ddl/statement.h"
@@ -168,7 +169,7 @@ column_of_sequence(Oid sequence)
 static bool
 grant(PaxosUtility *u, GrantStmt *stmt, List *relids)
 {
-	int n = list_length(relids);
+	int n;
 	PaxosDdlOp op = {0};
 	StringInfoData sql;
 	List *roles = NIL;
@@ -178,6 +179,10 @@ grant(PaxosUtility *u, GrantStmt *stmt, List *relids)
 	paxos_ddl_begin_statement(u, stmt->is_grant ? "GRANT on a consensus table"
 												: "REVOKE on a consensus table");
 	paxos_ddl_try_grant(u);
+	relids = paxos_grantable_relations(relids);
+	if (relids == NIL)
+		return true;
+	n = list_length(relids);
 	initStringInfo(&sql);
 	op.kind = PAXOS_DDL_NOTE;
 	op.flags = PAXOS_DDL_AS_OWNER;

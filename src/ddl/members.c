@@ -41,7 +41,6 @@
 #include "catalog/pg_type.h"
 #include "fmgr.h"
 #include "miscadmin.h"
-#include "parser/parser.h"
 #include "utils/acl.h"
 #include "utils/array.h"
 #include "utils/builtins.h"
@@ -54,6 +53,7 @@
 #include "acceptor/caller.h"
 #include "acceptor/configuration.h"
 #include "apply/binding.h"
+#include "base/command_text.h"
 #include "base/compat.h"
 #include "base/settings.h"
 #include "base/shmem.h"
@@ -621,7 +621,7 @@ target_schema(const PaxosDdlOp *op)
 		return op->schema;
 	if (op->kind != PAXOS_DDL_ALTER_OBJECT || op->sql[0] == '\0')
 		return NULL;
-	stmt = linitial_node(RawStmt, raw_parser(op->sql, RAW_PARSE_DEFAULT))->stmt;
+	stmt = linitial_node(RawStmt, paxos_parse_command_text(op->sql))->stmt;
 	return IsA(stmt, AlterObjectSchemaStmt) ? ((AlterObjectSchemaStmt *) stmt)->newschema : NULL;
 }
 

@@ -49,6 +49,7 @@
 #include "base/version.h"
 #include "command/command.h"
 #include "ddl/grant.h"
+#include "ddl/grant_option.h"
 #include "ddl/members.h"
 #include "ddl/object.h"
 #include "ddl/object_clauses.h"
@@ -360,6 +361,9 @@ paxos_object_grant(PaxosUtility *u, GrantStmt *stmt, List *objects)
 
 	begin(u);
 	paxos_ddl_try_grant(u);
+	objects = paxos_grantable_objects(objects);
+	if (objects == NIL)
+		return true;
 	initStringInfo(&sql);
 	op.kind = PAXOS_DDL_NOTE_OBJECT;
 	foreach (lc, objects)

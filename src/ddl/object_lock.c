@@ -20,14 +20,15 @@
 
 #include "catalog/pg_class.h"
 #include "miscadmin.h"
-#include "parser/parser.h"
 #include "utils/acl.h"
 #include "utils/builtins.h"
 #include "utils/inval.h"
 
+#include "base/command_text.h"
 #include "base/text_digest.h"
 #include "ddl/object_lock.h"
 #include "session/wait.h"
+#include "tables/name_parts.h"
 #include "tables/number.h"
 #include "tables/object.h"
 #include "tables/object_name.h"
@@ -190,7 +191,14 @@ paxos_lock_objects_of_ddl(const PaxosDdlOp *op, bool in_transaction)
 		else if (in_transaction)
 			acquired |= lock_object(op->object_ids[i], ShareLock);
 	}
-	foreach (lc, may_have_new_names(op) ? raw_parser(op->sql, RAW_PARSE_DEFAULT) : NIL)
+	if (in_transaction)
+	{
+		const PaxosDdlOp *parts = paxos_name_parts(op);
+
+		for (int i = 0; i < parts->n_objects; i++)
+			acquired |= lock_object(parts->object_ids[i], ShareLock);
+	}
+	foreach (lc, may_have_new_names(op) ? paxos_parse_command_text(op->sql) : NIL)
 		acquired |= lock_new_names(lfirst_node(RawStmt, lc)->stmt);
 	return finish(acquired, in_transaction);
 }

@@ -36,6 +36,7 @@
 #include "access/xact.h"
 #include "storage/lmgr.h"
 #include "utils/guc.h"
+#include "utils/inval.h"
 
 #include "apply/definition.h"
 #include "base/shmem.h"
@@ -46,6 +47,7 @@
 #include "ddl/transaction.h"
 #include "replicated/watermark.h"
 #include "session/doomed.h"
+#include "tables/name_parts.h"
 #include "tables/number.h"
 #include "tables/object.h"
 #include "tables/table.h"
@@ -125,6 +127,7 @@ static void
 add_steps(PaxosCapture *set, const PaxosDdlOp *op)
 {
 	PaxosSetStep step = {0};
+	const PaxosDdlOp *name_parts;
 	MemoryContext old;
 	Size bytes;
 
@@ -134,8 +137,13 @@ add_steps(PaxosCapture *set, const PaxosDdlOp *op)
 	step.defines = true;
 	old = MemoryContextSwitchTo(set->cxt);
 	step.ddl = copy_of(op, &bytes);
+	name_parts = paxos_name_parts(op);
 	MemoryContextSwitchTo(old);
 	paxos_capture_add_step(&step, bytes);
+	set->steps[set->n_steps - 1].name_parts = name_parts;
+
+	/* The names must be looked up in catalogs that are no older than what has just been noted. */
+	AcceptInvalidationMessages();
 }
 
 /* With the learner's powers and settings.  The guard stands aside, as for the learner. */

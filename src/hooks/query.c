@@ -159,6 +159,7 @@ check_trial_writes(const PlannedStmt *stmt)
 {
 	ListCell *lc;
 
+	paxos_user_code_check_rules(stmt);
 	foreach (lc, stmt->resultRelations)
 	{
 		Oid table = rt_fetch(lfirst_int(lc), stmt->rtable)->relid;

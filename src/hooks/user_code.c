@@ -39,6 +39,7 @@
 #include "catalog/pg_event_trigger.h"
 #include "catalog/pg_language.h"
 #include "catalog/pg_proc.h"
+#include "catalog/pg_range.h"
 #include "catalog/pg_type.h"
 #include "commands/extension.h"
 #include "commands/trigger.h"
@@ -275,10 +276,73 @@ paxos_user_code_check_write(Oid table)
 						 "the statement is applied.")));
 }
 
+/* Is it a view, or a table with rules, that the issuing role can define? */
+static bool
+has_issuers_rules(Oid relid)
+{
+	HeapTuple tuple = SearchSysCache1(RELOID, ObjectIdGetDatum(relid));
+	bool has;
+
+	if (!HeapTupleIsValid(tuple))
+		return false;
+	has = ((Form_pg_class) GETSTRUCT(tuple))->relhasrules &&
+		  has_privs_of_role(paxos_trying_for, ((Form_pg_class) GETSTRUCT(tuple))->relowner);
+	ReleaseSysCache(tuple);
+	return has;
+}
+
+/* Rules are code, too: they could redirect a write to a table whose triggers and foreign keys are then disabled. */
+void
+paxos_user_code_check_rules(const PlannedStmt *stmt)
+{
+	ListCell *lc;
+
+	if (event_trigger == NULL || stmt->resultRelations == NIL || !paxos_has_powers() ||
+		!is_tried_for_ordinary_role() ||
+		has_privs_of_role(paxos_trying_for, definition_of(event_trigger->fn_oid).proowner))
+		return;
+	foreach (lc, stmt->rtable)
+	{
+		Oid relid = lfirst_node(RangeTblEntry, lc)->relid;
+
+		if (OidIsValid(relid) && has_issuers_rules(relid))
+			ereport(ERROR,
+					(errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
+					 errmsg("cannot use the rules of \"%s\" while applying a replicated change",
+							get_rel_name(relid)),
+					 errdetail("They would write with triggers and foreign keys disabled."),
+					 errhint("Qualify the names of tables in the event trigger's function.")));
+	}
+}
+
 static bool
 is_event_trigger(Oid function)
 {
 	return (paxos_trying || paxos_applying) && get_func_rettype(function) == EVENT_TRIGGEROID;
+}
+
+/*
+ * The type cache prepares the subtype_diff function of a range type once for the whole session, which can be before
+ * a trial.  It is the only such function that an ordinary role can supply.
+ */
+static bool
+is_subtype_diff(Oid function)
+{
+	bool found = false;
+	Relation rel;
+	SysScanDesc scan;
+	HeapTuple tuple;
+
+	if (function < FirstNormalObjectId || get_func_rettype(function) != FLOAT8OID ||
+		get_func_nargs(function) != 2 || !paxos_extension_here())
+		return false;
+	rel = table_open(RangeRelationId, AccessShareLock);
+	scan = systable_beginscan(rel, InvalidOid, false, NULL, 0, NULL);
+	while (!found && HeapTupleIsValid(tuple = systable_getnext(scan)))
+		found = ((Form_pg_range) GETSTRUCT(tuple))->rngsubdiff == function;
+	systable_endscan(scan);
+	table_close(rel, AccessShareLock);
+	return found && definition_of(function).prolang != ClanguageId;
 }
 
 /* This also keeps a function in SQL from being inlined, after which nobody would ask about it. */
@@ -286,7 +350,7 @@ static bool
 needs_hook(Oid function)
 {
 	return (previous_needs != NULL && previous_needs(function)) || is_event_trigger(function) ||
-		   is_issuers(function) || is_refused(function);
+		   is_issuers(function) || is_refused(function) || is_subtype_diff(function);
 }
 
 static void

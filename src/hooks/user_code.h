@@ -18,4 +18,7 @@ extern void paxos_user_code_check_write(Oid table);
 
 extern void paxos_user_code_install_hooks(void);
 
+/* An error if an event trigger that has our settings writes through a rule or view of the issuing role. */
+extern void paxos_user_code_check_rules(const PlannedStmt *stmt);
+
 #endif /* PAXOS_HOOKS_USER_CODE_H */

@@ -352,6 +352,7 @@ open_for_op(PaxosKeyedOp *op, PaxosVerb verb, Oid relid, Relation *rel)
 {
 	PaxosApiTable *t = paxos_api_open(relid, rel);
 
+	paxos_require_schema_usage(relid);
 	if (verb != PAXOS_VERB_EXISTS && verb != PAXOS_VERB_ABSENT && verb != PAXOS_VERB_GET)
 		paxos_refuse_kept_table(relid);
 	paxos_api_refuse_row_security(t);

@@ -82,10 +82,16 @@ paxos_role_reads_everything(Oid role)
 }
 
 void
-paxos_require_select(Oid relid, bool all_columns)
+paxos_require_schema_usage(Oid relid)
 {
 	if (!may_use_schema(relid, GetUserId()))
 		aclcheck_error(ACLCHECK_NO_PRIV, OBJECT_SCHEMA, paxos_schema_of(relid));
+}
+
+void
+paxos_require_select(Oid relid, bool all_columns)
+{
+	paxos_require_schema_usage(relid);
 	if (!may_select(relid, GetUserId(), all_columns ? ACLMASK_ALL : ACLMASK_ANY))
 		aclcheck_error(ACLCHECK_NO_PRIV, OBJECT_TABLE, paxos_relation_name(relid));
 }

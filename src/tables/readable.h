@@ -15,6 +15,9 @@ extern bool paxos_role_reads_table(Oid relid, Oid role);
 /* Does no privilege and no policy keep any row of any table from this role? */
 extern bool paxos_role_reads_everything(Oid role);
 
+/* Raise 42501 without USAGE on the table's schema.  PostgreSQL does not check that for a table given by its OID. */
+extern void paxos_require_schema_usage(Oid relid);
+
 /* Raise 42501 unless the current user has SELECT on all columns of the table, or on any. */
 extern void paxos_require_select(Oid relid, bool all_columns);
 

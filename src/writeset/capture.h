@@ -160,7 +160,8 @@ typedef struct PaxosCaptureStep
 	PaxosSpillMark more_changes;
 	Size bytes; /* what it takes in a command */
 	PaxosSetStep step;
-	CommandId command; /* the first one whose changes are not in it */
+	CommandId command;            /* the first one whose changes are not in it */
+	const PaxosDdlOp *name_parts; /* of DDL (tables/name_parts.c), else NULL */
 } PaxosCaptureStep;
 
 struct PaxosCaptureMark;

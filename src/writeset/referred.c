@@ -63,6 +63,15 @@ refer(Referred *all, int *n, bool table, int64 id, int64 altered)
 		all[(*n)++] = (Referred){table, id, altered};
 }
 
+static void
+refer_to_all(Referred *all, int *n, const PaxosDdlOp *op)
+{
+	for (int i = 0; op->altered != NULL && i < op->n_tables; i++)
+		refer(all, n, true, op->table_ids[i], op->altered[i]);
+	for (int i = 0; i < op->n_objects; i++)
+		refer(all, n, false, op->object_ids[i], op->objects_altered[i]);
+}
+
 void
 paxos_define_check(const PaxosCapture *set)
 {
@@ -72,16 +81,19 @@ paxos_define_check(const PaxosCapture *set)
 	bool changed = false;
 
 	for (int i = 0; i < set->n_steps; i++)
-		room += set->steps[i].step.ddl.n_tables + set->steps[i].step.ddl.n_objects;
+	{
+		const PaxosCaptureStep *s = &set->steps[i];
+
+		room += s->step.ddl.n_tables + s->step.ddl.n_objects;
+		if (s->name_parts != NULL)
+			room += s->name_parts->n_tables + s->name_parts->n_objects;
+	}
 	all = palloc(sizeof(Referred) * Max(room, 1));
 	for (int i = 0; i < set->n_steps; i++)
 	{
-		const PaxosDdlOp *op = &set->steps[i].step.ddl;
-
-		for (int j = 0; op->altered != NULL && j < op->n_tables; j++)
-			refer(all, &n, true, op->table_ids[j], op->altered[j]);
-		for (int j = 0; j < op->n_objects; j++)
-			refer(all, &n, false, op->object_ids[j], op->objects_altered[j]);
+		refer_to_all(all, &n, &set->steps[i].step.ddl);
+		if (set->steps[i].name_parts != NULL)
+			refer_to_all(all, &n, set->steps[i].name_parts);
 	}
 	qsort(all, n, sizeof(Referred), compare);
 	for (int i = 0; i < n && !changed; i++)

@@ -61,4 +61,39 @@ fires_as_app('CREATE TABLE plain (id int PRIMARY KEY) USING paxos', 'it can run 
 like($app->query(q{SET hook.command = 'CREATE TEMP TABLE made ()'; CREATE TABLE tried (id int PRIMARY KEY) USING paxos}),
 	qr/cannot execute CREATE TABLE in a function/, 'but the event trigger does not let it run DDL in a trial');
 
+# The type cache keeps the subtype_diff function of a range type prepared.  A GiST index calls it.
+$n->sql('ALTER EVENT TRIGGER audit DISABLE');
+is($app->query(<<'END'), '', 'the role prepares a range type');
+SET hook.command = '';
+DROP TABLE pg_temp.audit;
+CREATE FUNCTION pg_temp.diff(int, int) RETURNS float8 IMMUTABLE LANGUAGE plpgsql AS $$
+BEGIN
+	IF current_setting('hook.command') <> '' THEN
+		EXECUTE set_config('hook.last', current_setting('hook.command'), true) || set_config('hook.command', '', true);
+	END IF;
+	RETURN 0;
+END $$;
+CREATE TYPE pg_temp.span AS RANGE (subtype = int, subtype_diff = pg_temp.diff);
+ALTER FUNCTION pg_temp.diff VOLATILE;
+CREATE TEMP TABLE audit (tag text, s pg_temp.span DEFAULT '[0,99999)');
+CREATE INDEX ON audit USING gist (s);
+INSERT INTO audit SELECT '', pg_temp.span(g, g + 1) FROM generate_series(1, 2000) g
+END
+$n->sql('ALTER EVENT TRIGGER audit ENABLE');
+like($app->query(q{SET hook.command = 'CREATE TEMP TABLE made ()'; CREATE TABLE tried (id int PRIMARY KEY) USING paxos}),
+	qr/cannot execute CREATE TABLE in a function/, 'a function that was prepared before the trial cannot run DDL either');
+
+# A trigger that is enabled ALWAYS also fires with session_replication_role = replica.
+$n->sql($_) for 'ALTER EVENT TRIGGER audit DISABLE', 'CREATE TABLE known (tag text PRIMARY KEY)', 'CREATE TABLE checked (tag text REFERENCES known)',
+  'GRANT INSERT ON checked TO app';
+is($app->query(<<'END'), '', 'the role prepares a rule');
+SET hook.command = '';
+CREATE RULE r AS ON INSERT TO pg_temp.audit WHERE current_setting('session_replication_role') = 'replica' DO INSERT INTO public.checked VALUES ('unknown');
+ALTER TABLE pg_temp.audit ENABLE ALWAYS RULE r, DROP s
+END
+$n->sql('ALTER EVENT TRIGGER audit ENABLE ALWAYS');
+like($app->query('BEGIN; CREATE TABLE ruled (id int PRIMARY KEY) USING paxos; COMMIT'), qr/ERROR:  42501: cannot use the rules of "audit"/,
+	"the role's rule does not run with the extension's settings");
+is($n->sql('SELECT count(*) FROM checked'), '0', 'so no row bypasses its foreign key');
+
 done_testing;

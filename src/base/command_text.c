@@ -1,0 +1,28 @@
+/*
+ * command_text.c
+ *	  Parsing the text of replicated DDL in a user's session.
+ *
+ * The text is written for standard_conforming_strings = on.  Under the session's setting a backslash could move the
+ * end of a string, and so turn the contents of the next one into statements.
+ *
+ * No state.
+ */
+#include "postgres.h"
+
+#include "parser/parser.h"
+#include "utils/guc.h"
+
+#include "base/command_text.h"
+
+List *
+paxos_parse_command_text(const char *sql)
+{
+	int nest_level = NewGUCNestLevel();
+	List *statements;
+
+	(void) set_config_option("standard_conforming_strings", "on", PGC_USERSET, PGC_S_SESSION,
+							 GUC_ACTION_SAVE, true, ERROR, false);
+	statements = raw_parser(sql, RAW_PARSE_DEFAULT);
+	AtEOXact_GUC(true, nest_level);
+	return statements;
+}
