@@ -260,7 +260,7 @@ add_locks_of_parts(List *locks, const PaxosDdlOp *op)
 {
 	if (op->kind == PAXOS_DDL_CREATE_OBJECT)
 	{
-		Node *stmt = linitial_node(RawStmt, raw_parser(op->sql, RAW_PARSE_DEFAULT))->stmt;
+		Node *stmt = linitial_node(RawStmt, paxos_parse_command_text(op->sql))->stmt;
 		RangeVar *relation = paxos_object_created_on(stmt);
 
 		if (relation != NULL)

@@ -10,10 +10,10 @@
 #include "postgres.h"
 
 #include "access/relation.h"
-#include "parser/parser.h"
 #include "storage/bufmgr.h"
 #include "utils/rel.h"
 
+#include "base/command_text.h"
 #include "ddl/heavy.h"
 #include "tables/table.h"
 #include "writeset/parallel_apply.h"
@@ -77,7 +77,7 @@ scans(const PaxosDdlOp *op)
 	if (op->kind != PAXOS_DDL_CREATE_INDEX && op->kind != PAXOS_DDL_ALTER &&
 		op->kind != PAXOS_DDL_ALTER_KEYS && op->kind != PAXOS_DDL_FOREIGN_KEY)
 		return false;
-	foreach (lc, raw_parser(op->sql, RAW_PARSE_DEFAULT))
+	foreach (lc, paxos_parse_command_text(op->sql))
 	{
 		if (statement_scans(lfirst_node(RawStmt, lc)->stmt))
 			return true;

@@ -11,8 +11,10 @@
  *	- the objects that it refers to in SHARE mode, if it is part of a transaction.  Autocommit DDL is simply
  *	  tried again when one of them has changed.
  *
- * A lock is known by the SHA-256 of the object's number or of the name, so the arbiter need not have the object,
- * and no role can choose a name whose lock is that of another role's object.
+ * Roles are locked by name, in PostgreSQL's modes (ddl/role.c).
+ *
+ * A lock is known by 48 bits of the SHA-256 of the object's number or of the name, so the arbiter need not have the
+ * object.  A collision costs only a wait, and is expensive to construct.
  *
  * No state.
  */
@@ -27,6 +29,7 @@
 #include "base/command_text.h"
 #include "base/text_digest.h"
 #include "ddl/object_lock.h"
+#include "replicated/role.h"
 #include "session/wait.h"
 #include "tables/name_parts.h"
 #include "tables/number.h"
@@ -156,6 +159,14 @@ may_have_new_names(const PaxosDdlOp *op)
 }
 
 static bool
+lock_role(const char *name, LOCKMODE mode)
+{
+	char *what = name != NULL ? psprintf("role %s", quote_identifier(name)) : "this database";
+
+	return paxos_lock_at_arbiter((int64) paxos_text_digest(what), mode, what);
+}
+
+static bool
 changes_object(const PaxosDdlOp *op, int position)
 {
 	if (op->kind == PAXOS_DDL_ALTER_OBJECT)
@@ -198,6 +209,8 @@ paxos_lock_objects_of_ddl(const PaxosDdlOp *op, bool in_transaction)
 		for (int i = 0; i < parts->n_objects; i++)
 			acquired |= lock_object(parts->object_ids[i], ShareLock);
 	}
+	foreach (lc, paxos_roles_mentioned(op))
+		acquired |= lock_role(NameStr(((PaxosReplicatedRole *) lfirst(lc))->name), AccessShareLock);
 	foreach (lc, may_have_new_names(op) ? paxos_parse_command_text(op->sql) : NIL)
 		acquired |= lock_new_names(lfirst_node(RawStmt, lc)->stmt);
 	return finish(acquired, in_transaction);
@@ -215,4 +228,11 @@ paxos_lock_own_object(const ObjectAddress *object, bool in_transaction)
 		return false;
 	return finish(lock_object(paxos_object_id(object->classId, object->objectId), ExclusiveLock),
 				  in_transaction);
+}
+
+void
+paxos_lock_role_name(const char *name, LOCKMODE mode)
+{
+	if (paxos_locks_tables_everywhere())
+		(void) finish(lock_role(name, mode), true);
 }

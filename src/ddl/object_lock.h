@@ -6,11 +6,12 @@
 #define PAXOS_DDL_OBJECT_LOCK_H
 
 #include "catalog/objectaddress.h"
+#include "storage/lockdefs.h"
 
 #include "command/command.h"
 
 /*
- * Both do nothing unless paxos.table_locks is cluster, and return whether they have taken a lock that the
+ * The next two do nothing unless paxos.table_locks is cluster, and return whether they have taken a lock that the
  * transaction did not have.  If so, and with 'in_transaction', this node has applied what the former holders
  * have committed.
  */
@@ -20,5 +21,8 @@ extern bool paxos_lock_objects_of_ddl(const PaxosDdlOp *op, bool in_transaction)
 
 /* The exclusive lock on an object, if the current user has the privileges of its owner. */
 extern bool paxos_lock_own_object(const ObjectAddress *object, bool in_transaction);
+
+/* Locks a role, or with NULL the database's settings and privileges, and waits for what former holders have committed. */
+extern void paxos_lock_role_name(const char *name, LOCKMODE mode);
 
 #endif /* PAXOS_DDL_OBJECT_LOCK_H */

@@ -13,7 +13,7 @@
  *
  * A local role becomes replicated when a superuser's statement names it.
  *
- * Roles are locked before the statement runs, by the rule of apply/role.c.
+ * Roles are locked before the statement runs, by the rule of apply/role.c, and on all nodes (ddl/object_lock.c).
  *
  * No state.
  */
@@ -30,11 +30,13 @@
 #include "commands/extension.h"
 #include "miscadmin.h"
 #include "storage/lmgr.h"
+#include "utils/acl.h"
 #include "utils/builtins.h"
 #include "utils/snapmgr.h"
 
 #include "base/settings.h"
 #include "ddl/members.h"
+#include "ddl/object_lock.h"
 #include "ddl/owned.h"
 #include "ddl/propagate.h"
 #include "ddl/role.h"
@@ -78,11 +80,28 @@ roles_of(const List *specs)
 	return roles;
 }
 
+/* The cluster-wide lock comes first: the learner may need the local one to apply its former holder. */
 static void
 lock_role(Oid role, LOCKMODE mode)
 {
-	if (OidIsValid(role))
-		LockSharedObject(AuthIdRelationId, role, 0, mode);
+	char *name = OidIsValid(role) ? GetUserNameFromId(role, true) : NULL;
+
+	if (name == NULL)
+		return;
+	if (!paxos_role_is_reserved(role))
+		paxos_lock_role_name(name, mode);
+	LockSharedObject(AuthIdRelationId, role, 0, mode);
+}
+
+/*
+ * Waits for the transactions whose DDL mentions the name.  Later DDL queues behind that wait, so it is not for a role
+ * whose statement is going to be rejected.
+ */
+static void
+lock_out_users(const char *name)
+{
+	if (has_createrole_privilege(GetUserId()))
+		paxos_lock_role_name(name, AccessExclusiveLock);
 }
 
 static void
@@ -97,6 +116,7 @@ lock_roles(const List *roles, LOCKMODE mode)
 static void
 lock_database(void)
 {
+	paxos_lock_role_name(NULL, ShareUpdateExclusiveLock);
 	LockSharedObject(DatabaseRelationId, MyDatabaseId, 0, ShareUpdateExclusiveLock);
 }
 
@@ -258,6 +278,8 @@ create_role(Statement *s, const CreateRoleStmt *stmt)
 	Oid role;
 	ListCell *lc;
 
+	if (!OidIsValid(get_role_oid(stmt->role, true)))
+		lock_out_users(stmt->role);
 	foreach (lc, stmt->options)
 	{
 		if (lock_option(lfirst(lc)))
@@ -308,7 +330,8 @@ alter_role(Statement *s, const AlterRoleStmt *stmt)
 static void
 comment_on_role(Statement *s, const char *name)
 {
-	run(s); /* which locks the role */
+	lock_role(get_role_oid(name, true), ShareUpdateExclusiveLock);
+	run(s);
 	if (replicate(s, get_role_oid(name, false)))
 		paxos_describe_attribute(&s->d, get_role_oid(name, false), PAXOS_ROLE_COMMENT);
 }
@@ -318,6 +341,8 @@ rename_role(Statement *s, const RenameStmt *stmt)
 {
 	Oid role;
 
+	lock_out_users(stmt->subname);
+	lock_out_users(stmt->newname);
 	lock_role(get_role_oid(stmt->subname, true), ShareUpdateExclusiveLock);
 	run(s);
 	role = get_role_oid(stmt->newname, false);
@@ -342,6 +367,11 @@ drop_roles(Statement *s, const DropRoleStmt *stmt)
 	ListCell *lc;
 	ListCell *ln;
 
+	foreach (lc, roles_of(stmt->roles))
+	{
+		if (is_replicated(s, lfirst_oid(lc)))
+			lock_out_users(GetUserNameFromId(lfirst_oid(lc), false));
+	}
 	lock_roles(roles_of(stmt->roles), ShareUpdateExclusiveLock);
 	foreach (lc, roles_of(stmt->roles))
 	{

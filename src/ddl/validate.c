@@ -17,11 +17,11 @@
 #include "catalog/pg_class.h"
 #include "catalog/pg_constraint.h"
 #include "catalog/pg_inherits.h"
-#include "parser/parser.h"
 #include "utils/lsyscache.h"
 #include "utils/syscache.h"
 
 #include "apply/alter.h"
+#include "base/command_text.h"
 #include "base/trial.h"
 #include "base/version.h"
 #include "command/ddl_option.h"
@@ -61,7 +61,7 @@ only_validates(const PaxosAlter *s, const AlterTableStmt *stmt)
 	}
 	return get_rel_relkind(s->table) == RELKIND_RELATION && !has_subclass(s->table) &&
 		   (s->op.flags & PAXOS_DDL_TREE) == 0 &&
-		   list_length(raw_parser(s->sql.data, RAW_PARSE_DEFAULT)) == 1;
+		   list_length(paxos_parse_command_text(s->sql.data)) == 1;
 }
 
 void

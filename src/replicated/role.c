@@ -221,6 +221,12 @@ paxos_roles_digest(const PaxosDdlOp *op, const List *roles)
 	return digest;
 }
 
+List *
+paxos_roles_mentioned(const PaxosDdlOp *op)
+{
+	return mentioned_by(op, paxos_replicated_roles(NULL));
+}
+
 void
 paxos_roles_check(const PaxosDdlOp *op)
 {
@@ -229,7 +235,7 @@ paxos_roles_check(const PaxosDdlOp *op)
 
 	if (op->kind == PAXOS_DDL_ROLE || op->kind == PAXOS_DDL_RAISE)
 		return;
-	roles = mentioned_by(op, paxos_replicated_roles(NULL));
+	roles = paxos_roles_mentioned(op);
 	if (op->roles != 0 && op->roles != paxos_roles_digest(op, roles))
 		ereport(ERROR, (errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
 						errmsg("a role that the statement uses was changed concurrently"),

@@ -35,6 +35,9 @@ extern void paxos_replicated_roles_clear(void);
 /* May this text refer to the role? */
 extern bool paxos_mentions_role(const char *sql, const char *name);
 
+/* The replicated roles that the command may refer to. */
+extern List *paxos_roles_mentioned(const PaxosDdlOp *op);
+
 /* For PaxosDdlOp.roles: a digest of those of these roles that the command mentions; 0 if none. */
 extern uint64 paxos_roles_digest(const PaxosDdlOp *op, const List *roles);
 

@@ -36,6 +36,11 @@ my @pairs = (
 	[ 'ALTER TABLE b RENAME TO j', 'CREATE VIEW j AS SELECT 1', '42P07' ],
 	[ 'ALTER TABLE t ADD CONSTRAINT k UNIQUE (n)', 'ALTER TABLE c RENAME TO k', '42P07' ],
 	[ sprintf("CREATE $function", 's.m', 1), sprintf("CREATE $function", 'm', 1) . '; ALTER FUNCTION m() SET SCHEMA s', '42723' ],
+	[ 'CREATE ROLE twin', 'CREATE ROLE twin', '42710' ],
+	[ 'ALTER ROLE twin LOGIN', 'GRANT stranger TO twin' ],
+	[ 'ALTER DATABASE postgres SET jit = off', 'ALTER DATABASE postgres SET work_mem = 5000' ],
+	[ 'GRANT SELECT ON t TO twin', 'DROP ROLE twin', '2BP01' ],
+	[ 'ALTER ROLE twin RENAME TO single', 'GRANT INSERT ON t TO twin', '42704' ],
 	[ 'CREATE SCHEMA z', 'CREATE SCHEMA z', '42P06' ],
 	[ sprintf("CREATE OR REPLACE $function", 'h', 1), sprintf("CREATE OR REPLACE $function", 'h', 2) ]);
 my @places = ([ $s1, $s2 ], [ $s2, $s3 ], [ $s3, $s1 ]);

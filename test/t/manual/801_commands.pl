@@ -26,7 +26,7 @@ cmp_ok(scalar @tags, '>', 180, "PostgreSQL's command tags");
 is(join(', ', grep { !$class_of{$_} } @tags), '', '... are all classified');
 
 # Their effect on other nodes is not one on the database's catalogs or rows, and has tests of its own.
-my %tried = map { $_ => 1 } 'LOCK TABLE', 'NOTIFY', 'ALTER DATABASE', grep { /^SELECT FOR|ROLE$/ } @tags;
+my %tried = map { $_ => 1 } 'LOCK TABLE', 'NOTIFY', grep { /^SELECT FOR/ } @tags;
 
 my $c = PaxosCluster->new(nodes => 2, conf => "max_prepared_transactions = 1\nallow_in_place_tablespaces = on\nautovacuum = off");
 $c->await_followers;
@@ -245,8 +245,6 @@ CREATE USER MAPPING FOR boss SERVER remote
 CREATE FOREIGN TABLE f () SERVER remote
 IMPORT FOREIGN SCHEMA s FROM SERVER remote INTO public
 CREATE MATERIALIZED VIEW m AS TABLE t
-DROP OWNED BY boss
-REASSIGN OWNED BY boss TO CURRENT_USER
 PREPARE TRANSACTION: BEGIN; TABLE t; PREPARE TRANSACTION 'p'; ROLLBACK
 
 ALTER FOREIGN DATA WRAPPER wrapper OPTIONS (a 'b')
@@ -265,3 +263,14 @@ ALTER LARGE OBJECT 4711 OWNER TO boss
 ALTER MATERIALIZED VIEW stored RENAME TO kept
 REFRESH MATERIALIZED VIEW kept
 DROP MATERIALIZED VIEW kept
+
+CREATE ROLE clerk
+ALTER ROLE clerk LOGIN
+GRANT ROLE: GRANT boss TO clerk
+REVOKE ROLE: REVOKE boss FROM clerk
+ALTER DATABASE postgres SET jit = off
+CREATE SCHEMA AUTHORIZATION clerk
+REASSIGN OWNED BY clerk TO CURRENT_USER
+GRANT USAGE ON SCHEMA clerk TO clerk
+DROP OWNED BY clerk
+DROP ROLE clerk

@@ -92,6 +92,8 @@ $other_database->query(q{BEGIN; ALTER ROLE app PASSWORD 'held'; ALTER ROLE app S
 $n1->sql(q{ALTER ROLE app PASSWORD 'new'; ALTER ROLE app SET jit = off});
 same_roles('an open transaction of another database does not block a change', $n1, $n2);
 
+# Without cluster-wide locks, certification decides.  test/t/ddl/547_object_locks.pl has the waits.
+local $ENV{PGOPTIONS} = '-c paxos.table_locks=local';
 my ($one, $two) = map { $_->session } $n1, $n2;
 $two->query('BEGIN; REVOKE reader FROM app');
 $n1->sql('GRANT reader TO app');
