@@ -1,6 +1,7 @@
 # What bench/heavy measures; see there.
 use strict;
 use warnings;
+use Bench qw(synchronous_postgres);
 use IPC::Open3;
 use List::Util qw(max sum0);
 use PaxosCluster;
@@ -17,27 +18,20 @@ local $SIG{INT} = sub { exit 130 };
 my @statements = (
 	[ 'INSERT ... SELECT', "INSERT INTO big SELECT i, i, md5(i::text) FROM generate_series(1, $ROWS) i" ],
 	[ 'CREATE INDEX', 'CREATE INDEX ON big (a)' ],
+	[ 'CREATE INDEX CONCURRENTLY', 'CREATE INDEX CONCURRENTLY ON big (a, id)' ],
 	[ 'UPDATE of a quarter', 'UPDATE big SET a = a + 1 WHERE id % 4 = 0' ],
 	[ 'ALTER COLUMN TYPE', 'ALTER TABLE big ALTER a TYPE bigint' ],
 	[ 'ADD CONSTRAINT', 'ALTER TABLE big ADD CHECK (a > 0)' ],
 	[ 'SET NOT NULL', 'ALTER TABLE big ALTER t SET NOT NULL' ],
 	[ 'DELETE of half', 'DELETE FROM big WHERE id % 2 = 0' ],
-	[ 'COPY of half', "COPY big FROM PROGRAM 'seq -f \"%.0f,1,x\" 2 2 $ROWS' (FORMAT csv)" ]);
+	[ 'COPY of half', "COPY big FROM PROGRAM 'seq -f \"%.0f,1,x\" 2 2 $ROWS' (FORMAT csv)" ],
+	[ 'paxos_verify()', "SELECT paxos_verify('big')", 'needs the extension' ]);
 
 # ---- systems: each returns its cluster, the clause that its tables need, and its writable servers ----
 
 sub postgres
 {
-	my $c = PaxosCluster->new(nodes => 1, form => 0, extension => 0, fsync => 1, conf => "${conf}shared_preload_libraries = ''\n");
-	my $primary = $c->node(1);
-	my $standby = $primary->copy('standby', sub {
-		$_[0]->run('base backup', 'pg_basebackup', '-D', $_[0]->datadir, qw(-c fast -R -d), $primary->conninfo);
-		chmod oct 700, $_[0]->datadir;
-	});
-	$standby->start;
-	$primary->conf("synchronous_standby_names = '*'");
-	$primary->reload;
-	$primary->poll_sql("SELECT count(*) = 1 FROM pg_stat_replication WHERE sync_state = 'sync'");
+	my ($c, $primary) = synchronous_postgres(1, $conf);
 	return ($c, '', $primary);
 }
 
@@ -127,6 +121,7 @@ for my $name (@wanted)
 	$c->await_equal if @nodes > 1;
 	for my $statement (@statements)
 	{
+		next if $statement->[2] && $using eq '';
 		my ($took, $longest, $errors) = measure($c, $statement->[1], @nodes);
 		printf "| %s | %s | %.1f | %.0f | %d |\n", $name, $statement->[0], $took, $longest * 1000, $errors;
 	}
