@@ -43,6 +43,7 @@
 #include "session/command_lock.h"
 #include "session/lock_bypass.h"
 #include "session/wait.h"
+#include "tables/name_parts.h"
 #include "tables/object.h"
 #include "tables/table.h"
 #include "writeset/proxy_link.h"
@@ -430,6 +431,14 @@ paxos_lock_tables_of_ddl(const PaxosDdlOp *op, bool in_transaction, bool *acquir
 	}
 	for (int i = 0; reference != NoLock && i < op->n_tables; i++)
 		lock_table(paxos_table_relid(op->table_ids[i]), AccessShareLock, reference, false);
+	if (in_transaction && op->kind == PAXOS_DDL_NOTE_OBJECT && paxos_locks_tables_everywhere())
+	{
+		/* The name of a function can include the row type of a table. */
+		const PaxosDdlOp *parts = paxos_name_parts(op);
+
+		for (int i = 0; i < parts->n_tables; i++)
+			lock_table(paxos_table_relid(parts->table_ids[i]), AccessShareLock, ShareLock, false);
+	}
 	*acquired = list_length(table_locks) > before;
 	return locks != NIL;
 }

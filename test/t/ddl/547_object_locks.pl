@@ -13,7 +13,8 @@ my ($n1, $n2, $n3) = $c->nodes;
 $_->sql('CREATE ROLE stranger LOGIN') for $c->nodes;
 my $function = 'FUNCTION %s() RETURNS int LANGUAGE sql RETURN %d';
 $n1->sql($_) for 'SELECT paxos_replicate_database()', 'CREATE SCHEMA s', q{CREATE TYPE mood AS ENUM ('sad')}, 'CREATE DOMAIN age AS int',
-  'CREATE TABLE t (id int PRIMARY KEY, n int)', 'CREATE TABLE u (id int PRIMARY KEY)', map { sprintf "CREATE $function", $_, 1 } qw(f g gone);
+  'CREATE TABLE t (id int PRIMARY KEY, n int)', 'CREATE TABLE u (id int PRIMARY KEY)',
+  'CREATE FUNCTION of_row(u) RETURNS int LANGUAGE sql RETURN 1', map { sprintf "CREATE $function", $_, 1 } qw(f g gone);
 my ($s1, $s2, $t2, $s3) = map { session_on($_) } $n1, $n2, $n2, $n3;
 
 # The first statement, the second, and the error of the second.  Node 1 is the arbiter.
@@ -27,6 +28,7 @@ my @pairs = (
 	[ 'CREATE VIEW v AS SELECT f()', 'ALTER FUNCTION f() COST 3' ],
 	[ 'ALTER FUNCTION g() COST 3', 'CREATE VIEW w AS SELECT g()' ],
 	[ 'CREATE VIEW x AS SELECT n FROM t', 'CREATE INDEX ON t (n)' ],
+	[ q{COMMENT ON FUNCTION of_row IS 'one'}, 'ALTER TABLE u SET (fillfactor = 90)' ],
 	[ 'SELECT FROM u', 'CREATE RULE r AS ON DELETE TO u DO INSTEAD NOTHING' ],
 	[ 'SELECT FROM u', 'DROP RULE r ON u' ],
 	[ 'DROP FUNCTION gone()', 'ALTER FUNCTION gone() COST 2', '42883' ],
