@@ -360,7 +360,7 @@ paxos_renew_ahead(void)
 	static px_usec worked_at = 0;
 	px_usec interval_us = px_beat_interval(paxos_kept_shortest());
 	px_usec now = paxos_now_us();
-	px_slot chosen = paxos_acceptor_look().chosen;
+	px_acceptor acceptor = paxos_acceptor_look();
 	px_origins as_applied;
 	int learner;
 
@@ -373,7 +373,11 @@ paxos_renew_ahead(void)
 
 	if (applied >= read_to)
 		forget_log();
-	if (!lags(chosen, now, interval_us / 2) || interval_us == 0 || learner < 0)
+	if (!lags(acceptor.chosen, now, interval_us / 2) || interval_us == 0 || learner < 0)
+		return;
+
+	/* A snapshot has just been loaded.  The entries that are left below it may never have been chosen. */
+	if (applied < acceptor.truncated)
 		return;
 	if (is_working(GetPGProcByNumber(learner)))
 		worked_at = now;
@@ -382,7 +386,7 @@ paxos_renew_ahead(void)
 
 	PG_TRY();
 	{
-		renew(chosen, &as_applied, now >= beaten_at + interval_us);
+		renew(acceptor.chosen, &as_applied, now >= beaten_at + interval_us);
 	}
 	PG_CATCH();
 	{
