@@ -816,11 +816,12 @@ paxos_statistics_find_again(List *remembered)
  * ------------------------------------------------------------------
  */
 
-char *
-paxos_object_try(const PaxosDdlOp *op)
+/* Returns the error that this node would have at the slot, or NULL. */
+static ErrorData *
+try_once(const PaxosDdlOp *op)
 {
 	PaxosTrial trial;
-	char *volatile lack = NULL;
+	ErrorData *volatile lack = NULL;
 	Oid user;
 	int security;
 
@@ -852,16 +853,31 @@ paxos_object_try(const PaxosDdlOp *op)
 		MemoryContextSwitchTo(trial.context);
 		CurrentResourceOwner = trial.owner;
 		SetUserIdAndSecContext(user, security);
-		if (ERRCODE_TO_CATEGORY(error->sqlerrcode) == ERRCODE_OPERATOR_INTERVENTION)
+		if (ERRCODE_TO_CATEGORY(error->sqlerrcode) == ERRCODE_OPERATOR_INTERVENTION ||
+			error->sqlerrcode == ERRCODE_T_R_DEADLOCK_DETECTED)
 			ReThrowError(error);
 
 		/* Who has a lock here, or a row of the catalogs, will have ended, at the slot. */
 		if (!paxos_err_was_decided() && error->sqlerrcode != ERRCODE_LOCK_NOT_AVAILABLE &&
 			!paxos_error_of_catalogs(error) && !paxos_trial_met(error))
-			lack = error->message;
+			lack = error;
 	}
 	PG_END_TRY();
 	return lack;
+}
+
+/* An internal error, such as a failed cache lookup, can be due to DDL that the learner has applied meanwhile. */
+char *
+paxos_object_try(const PaxosDdlOp *op)
+{
+	ErrorData *error = try_once(op);
+
+	if (error != NULL && error->sqlerrcode == ERRCODE_INTERNAL_ERROR)
+	{
+		AcceptInvalidationMessages();
+		error = try_once(op);
+	}
+	return error != NULL ? error->message : NULL;
 }
 
 /* paxos.try_statement(cluster, version, sender, command) */
