@@ -9,7 +9,8 @@
  * Values count as their text, in which they travel, so types need no equality operator.  Generated columns are left
  * out of a whole row: they add nothing, and a node that loads a snapshot computes them anew.
  *
- * Every node must choose alike.  Indexes are therefore ranked by their columns, and not by their OIDs.
+ * Every node must choose alike.  Indexes are therefore ranked by their columns, and not by their OIDs.  Pending
+ * indexes do not count, not even after REINDEX has made one valid.
  *
  * No state.
  */
@@ -22,6 +23,7 @@
 #include "utils/rel.h"
 
 #include "base/digest.h"
+#include "base/pending_index.h"
 #include "command/row_identity.h"
 #include "command/row_key.h"
 #include "command/value_text.h"
@@ -51,6 +53,7 @@ can_be_referenced(Relation index)
 	Form_pg_index form = index->rd_index;
 
 	return form->indisunique && form->indimmediate && form->indisvalid &&
+		   !paxos_index_is_pending(RelationGetRelid(index)) &&
 		   heap_attisnull(index->rd_indextuple, Anum_pg_index_indpred, NULL) &&
 		   heap_attisnull(index->rd_indextuple, Anum_pg_index_indexprs, NULL);
 }

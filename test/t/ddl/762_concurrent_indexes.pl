@@ -118,6 +118,13 @@ like($s->answer, qr/57014/, 'the statement is canceled');
 settled('', 'and with it the builds, although one waits');
 $old->query('ROLLBACK');
 
+$s->query('CREATE TABLE bag (a int, b int) USING paxos; INSERT INTO bag VALUES (1, 1), (2, 2)');
+start_held('CREATE UNIQUE INDEX CONCURRENTLY ON bag (a)');
+$n3->sql('REINDEX TABLE bag; DELETE FROM bag WHERE a = 1', user => 'app');
+$c->await_equal;
+is(finish(), '', 'a table without a primary key gets a unique index');
+is($c->same_everywhere('SELECT * FROM bag', 'which identified no row while it was pending'), '2|2', 'so the row is deleted');
+
 # ---- other DDL ----
 start_held('CREATE UNIQUE INDEX CONCURRENTLY ua ON t (a)');
 is($n3->try('ALTER TABLE t ALTER a TYPE bigint USING a / 2')->{err}, '', 'other DDL takes no notice of a pending index');
