@@ -7,7 +7,8 @@
  * all its values.  Equal rows then have one identity, and a change of any of them has the same effect on the table.
  *
  * Values count as their text, in which they travel, so types need no equality operator.  Generated columns are left
- * out of a whole row: they add nothing, and a node that loads a snapshot computes them anew.
+ * out of a whole row: they add nothing, and a node that loads a snapshot computes them anew.  Neither holds for those
+ * that call a user's function, which can have been replaced (tables/origin_only.c).
  *
  * Every node must choose alike.  Indexes are therefore ranked by their columns, and not by their OIDs.  Pending
  * indexes do not count, not even after REINDEX has made one valid.
@@ -18,7 +19,12 @@
 
 #include "access/genam.h"
 #include "access/htup_details.h"
+#include "access/transam.h"
+#include "catalog/dependency.h"
 #include "catalog/pg_index.h"
+#include "catalog/pg_proc.h"
+#include "nodes/nodeFuncs.h"
+#include "rewrite/rewriteHandler.h"
 #include "utils/lsyscache.h"
 #include "utils/rel.h"
 
@@ -69,16 +75,35 @@ columns_of_index(Relation index)
 	return columns;
 }
 
-static PaxosIdentityColumns *
-columns_of_row(TupleDesc desc, bool generated)
+static bool
+is_users_function(Oid function, void *context)
 {
+	return function >= FirstNormalObjectId &&
+		   !OidIsValid(getExtensionOfObject(ProcedureRelationId, function));
+}
+
+static bool
+calls_users_function(Node *node, void *context)
+{
+	if (node == NULL)
+		return false;
+	return check_functions_in_node(node, is_users_function, NULL) ||
+		   expression_tree_walker(node, calls_users_function, context);
+}
+
+static PaxosIdentityColumns *
+columns_of_row(Relation rel, bool generated)
+{
+	TupleDesc desc = RelationGetDescr(rel);
 	PaxosIdentityColumns *columns = make_columns(desc->natts, false);
 
 	for (int i = 0; i < desc->natts; i++)
 	{
 		Form_pg_attribute att = TupleDescAttr(desc, i);
 
-		if (!att->attisdropped && (generated || att->attgenerated == '\0'))
+		if (!att->attisdropped &&
+			(generated || att->attgenerated == '\0' ||
+			 calls_users_function(build_column_default(rel, att->attnum), NULL)))
 			columns->attnum[columns->n++] = att->attnum;
 	}
 	return columns;
@@ -116,9 +141,9 @@ paxos_identity_of(Relation rel, int64 table_id)
 	list_free(indexes);
 	list_sort(identity->unique, compare_columns);
 
-	identity->whole = columns_of_row(desc, false);
+	identity->whole = columns_of_row(rel, false);
 	if (identity->whole->n == 0)
-		identity->whole = columns_of_row(desc, true);
+		identity->whole = columns_of_row(rel, true);
 
 	identity->output = paxos_outputs(desc);
 	identity->folded = palloc0(sizeof(Oid) * Max(desc->natts, 1));

@@ -45,6 +45,14 @@ like($other->query(q{SELECT paxos_upsert('guest', '{"id": 4}')}), qr/0A000.*cann
 like($app->query('CREATE INDEX ON guest (folded(name))'), qr/0A000/, 'an index cannot call the function');
 like($app->query('DROP FUNCTION short'), qr/2BP01/, 'which cannot be dropped');
 
+# Without a primary key, rows can differ in nothing but a generated column.
+$app->query($_)
+  for q{CREATE FUNCTION edition(int) RETURNS int LANGUAGE sql IMMUTABLE AS 'SELECT 1'},
+  'CREATE TABLE bag (a int, b int GENERATED ALWAYS AS (edition(a)) STORED)', 'INSERT INTO bag VALUES (1)',
+  q{CREATE OR REPLACE FUNCTION edition(int) RETURNS int LANGUAGE sql IMMUTABLE AS 'SELECT 2'},
+  'INSERT INTO bag VALUES (1)', 'DELETE FROM bag WHERE b = 2';
+is($c->same_everywhere('SELECT * FROM app.bag', 'one of two such rows is deleted'), '1|1', 'the right one');
+
 # What held when the row was written need not hold later, nor elsewhere.
 $app->query("SET app.allowed = 'yes'");
 is($app->query($_), '', substr($_, 0, 60))
