@@ -35,7 +35,9 @@
  */
 #include "postgres.h"
 
+#include "access/relation.h"
 #include "access/xact.h"
+#include "catalog/pg_proc.h"
 #include "miscadmin.h"
 #include "storage/latch.h"
 #include "storage/lwlock.h"
@@ -68,6 +70,9 @@
 #include "session/late_cancel.h"
 #include "session/lock_bypass.h"
 #include "session/wait.h"
+#include "tables/object.h"
+#include "tables/origin_only.h"
+#include "tables/table.h"
 #include "writeset/advisory_fence.h"
 #include "writeset/fence.h"
 #include "writeset/propose.h"
@@ -205,6 +210,41 @@ send_command(const PaxosCommand *command, bool locked, Size *len, px_slot *decid
 	return bytes;
 }
 
+/*
+ * PostgreSQL simplifies constraints and generated columns, which can call their functions.  No learner would get past
+ * that (hooks/user_code.c), and DDL on partitions is not rehearsed.  As a transaction, it fails on the origin instead.
+ */
+static bool
+may_call_users_function(const PaxosDdlOp *op)
+{
+	bool may = (op->flags & PAXOS_DDL_EMPTY) != 0;
+
+	if ((op->flags & PAXOS_DDL_TREE) == 0 || op->n_tables == 0 ||
+		(op->kind != PAXOS_DDL_CREATE_TABLE && op->kind != PAXOS_DDL_ALTER &&
+		 op->kind != PAXOS_DDL_ALTER_KEYS) ||
+		paxos_version_in_use() < PAXOS_VERSION_1_2)
+		return false;
+	for (int i = 0; i < op->n_objects && !may; i++)
+	{
+		ObjectAddress object;
+		int64 altered;
+
+		may = paxos_object_of_id(op->object_ids[i], &object, &altered) &&
+			  object.classId == ProcedureRelationId;
+	}
+	for (int i = 0; i < op->n_tables && !may; i++)
+	{
+		Oid relid = paxos_table_relid(op->table_ids[i]);
+		Relation rel = OidIsValid(relid) ? try_relation_open(relid, AccessShareLock) : NULL;
+
+		if (rel == NULL)
+			continue;
+		may = paxos_has_origin_only(rel);
+		relation_close(rel, AccessShareLock);
+	}
+	return may;
+}
+
 bool
 paxos_ddl_submit(PaxosDdlOp *op)
 {
@@ -221,7 +261,8 @@ paxos_ddl_submit(PaxosDdlOp *op)
 	if (op->extensions != NIL)
 		paxos_ddl_ask_extensions(op->extensions);
 	paxos_sequence_mode_of_new(op);
-	if (attempt.running && !paxos_ddl_in_transaction && paxos_ddl_is_heavy(op))
+	if (attempt.running && !paxos_ddl_in_transaction &&
+		(paxos_ddl_is_heavy(op) || may_call_users_function(op)))
 		attempt.heavy = paxos_ddl_in_transaction = true;
 	if (!lock_tables(op, &locked))
 		return false;

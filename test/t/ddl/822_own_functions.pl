@@ -62,6 +62,10 @@ is($app->query($_), '', substr($_, 0, 60))
   'CREATE TABLE p2 PARTITION OF part DEFAULT', "INSERT INTO part VALUES (2, 'B')",
   q{CREATE OR REPLACE FUNCTION folded(text) RETURNS text LANGUAGE sql IMMUTABLE AS 'SELECT ''other'''},
   'ALTER FUNCTION allowed IMMUTABLE';
+
+# PostgreSQL would call the function on every node, to simplify the expression.
+like($app->query($_), qr/42501.*cannot execute function/, "refused: $_")
+  for 'CREATE TABLE p3 PARTITION OF part FOR VALUES IN (3)', 'ALTER TABLE part ALTER name SET NOT NULL';
 $_->close for $app, $other;
 
 PaxosSchema::same_after_snapshot($c);
