@@ -18,7 +18,9 @@
 #include "access/relation.h"
 #include "access/table.h"
 #include "catalog/dependency.h"
+#include "catalog/pg_attrdef.h"
 #include "catalog/pg_class.h"
+#include "catalog/pg_constraint.h"
 #include "catalog/pg_depend.h"
 #include "catalog/pg_namespace.h"
 #include "catalog/pg_proc.h"
@@ -237,6 +239,51 @@ check_column_type(int64 id, const ObjectAddress *type, int64 late_id)
 	}
 }
 
+/* Does a default, generated column or CHECK constraint of a consensus table call it? */
+static bool
+is_called_by_table(const ObjectAddress *function, bool only_generated)
+{
+	ListCell *lc;
+
+	foreach (lc, paxos_object_uses(paxos_object_parts(function)))
+	{
+		const ObjectAddress *user = &((PaxosUse *) lfirst(lc))->user;
+		ObjectAddress column;
+		int64 id;
+
+		if ((user->classId != AttrDefaultRelationId && user->classId != ConstraintRelationId) ||
+			paxos_object_place(user, &id) != PAXOS_PLACE_TABLE)
+			continue;
+		if (!only_generated)
+			return true;
+		if (user->classId != AttrDefaultRelationId)
+			continue;
+		column = GetAttrDefaultColumnAddress(user->objectId);
+		if (get_attgenerated(column.objectId, (AttrNumber) column.objectSubId) != '\0')
+			return true;
+	}
+	return false;
+}
+
+/* A table calls this function, so it must exist before the tables do. */
+static void
+check_called_function(int64 id, const ObjectAddress *function, int64 late_id)
+{
+	ListCell *lc;
+
+	foreach (lc, paxos_object_order(list_make1(&id)))
+	{
+		if (((PaxosOrderedObject *) lfirst(lc))->id == late_id)
+			ereport(ERROR,
+					(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+					 errmsg("%s would depend on a consensus table",
+							getObjectDescription(function, false)),
+					 errdetail("A default, generated column or constraint calls it, so a node that "
+							   "joins the cluster creates it before the tables."),
+					 errhint("Write the body of the function as a string."), paxos_err_decided()));
+	}
+}
+
 void
 paxos_object_check_order(int64 id)
 {
@@ -254,11 +301,24 @@ paxos_object_check_order(int64 id)
 	foreach (lc, changed->late ? paxos_object_ids() : NIL)
 	{
 		int64 other = *(int64 *) lfirst(lc);
-		ObjectAddress type;
+		ObjectAddress object;
 		int64 altered;
 
-		if (paxos_object_of_id(other, &type, &altered) && type.classId == TypeRelationId &&
-			paxos_object_type_trouble(type.objectId) == NULL)
-			check_column_type(other, &type, id);
+		if (!paxos_object_of_id(other, &object, &altered))
+			continue;
+		if (object.classId == TypeRelationId && paxos_object_type_trouble(object.objectId) == NULL)
+			check_column_type(other, &object, id);
+		if (object.classId == ProcedureRelationId && is_called_by_table(&object, false))
+			check_called_function(other, &object, id);
 	}
+	if (changed->address.classId == ProcedureRelationId &&
+		func_volatile(changed->address.objectId) != PROVOLATILE_IMMUTABLE &&
+		is_called_by_table(&changed->address, true))
+		ereport(ERROR,
+				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+				 errmsg("%s must remain immutable", getObjectDescription(&changed->address, false)),
+				 errdetail("A generated column calls it.  A node that joins the cluster could not "
+						   "create that table."),
+				 errhint("Declare it IMMUTABLE, or drop the expression of the column first."),
+				 paxos_err_decided()));
 }

@@ -45,6 +45,11 @@ like($other->query(q{SELECT paxos_upsert('guest', '{"id": 4}')}), qr/0A000.*cann
 like($app->query('CREATE INDEX ON guest (folded(name))'), qr/0A000/, 'an index cannot call the function');
 like($app->query('DROP FUNCTION short'), qr/2BP01/, 'which cannot be dropped');
 
+# A node that joins could not create the table.
+like($app->query('CREATE OR REPLACE FUNCTION short(t text) RETURNS boolean LANGUAGE sql RETURN EXISTS (SELECT FROM guest)'),
+	qr/0A000.*would depend on a consensus table/, 'nor be made to depend on a table');
+like($app->query('ALTER FUNCTION folded STABLE'), qr/0A000.*must remain immutable/, 'that of a generated column stays immutable');
+
 # Without a primary key, rows can differ in nothing but a generated column.
 $app->query($_)
   for q{CREATE FUNCTION edition(int) RETURNS int LANGUAGE sql IMMUTABLE AS 'SELECT 1'},
