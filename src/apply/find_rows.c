@@ -12,7 +12,8 @@
  * Rows are compared by the SHA-256 of their text.  The 64-bit key of a row merely spares a scan most of that work: a user
  * could construct two rows with one key, and nodes would then change different rows.
  *
- * State: the places of the rows, while one set is applied.  They stay valid because nobody else commits a change.
+ * State: the places of the rows, while one set is applied.  In the learner they stay valid, because nobody else commits
+ * a change.  A parallel apply worker gives up if it misses a row (apply/write_set.c).
  */
 #include "postgres.h"
 

@@ -287,11 +287,26 @@ add_new_row(Work *w, PaxosApplyTable *t, const PaxosSetRow *row)
 		paxos_follow_row(t->follower, NULL, new);
 }
 
+/*
+ * A parallel apply worker chooses among equal rows before it locks one.  An earlier slot can take that row, and still
+ * leave the origin's alone.  The worker then gives up, and the learner chooses again.
+ */
+static bool
+find_keyless_row(PaxosApplyTable *t, const PaxosSetRow *row)
+{
+	bool found = paxos_find_take(t, row);
+	bool in_worker = paxos_apply_progress != NULL;
+
+	if (!found && in_worker)
+		elog(ERROR, "a row of table \"%s\" is gone", RelationGetRelationName(t->rel));
+	return found;
+}
+
 static bool
 find_row(PaxosApplyTable *t, const PaxosSetRow *row)
 {
 	if (t->pk == NULL)
-		return row->n_key > 0 && paxos_find_take(t, row);
+		return row->n_key > 0 && find_keyless_row(t, row);
 	return row->n_key > 0 && paxos_apply_find(t, row->n_key, row->key, true);
 }
 

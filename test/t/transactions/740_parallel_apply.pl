@@ -47,6 +47,16 @@ like($c->same_everywhere("SELECT count(*), md5(string_agg(c::text, '')) FROM pax
 ok(PaxosCluster::poll('the notification', sub { $listener->query('SELECT 1') =~ /payload "done"/ }), 'a listener is notified');
 $n1->sql("SELECT paxos_record_changes('big', NULL)");
 
+# Without a primary key, an earlier slot can take the one of two equal rows that a worker has chosen.  That race is
+# too short to be held, so the row is removed behind the extension's back.
+$n1->sql('CREATE TABLE bag (a int, filler text) USING paxos; INSERT INTO bag SELECT id, filler FROM big');
+$c->await_equal;
+$n2->tamper('bag', 'DELETE FROM bag WHERE a = 1');
+$from = $n2->log_size;
+$n1->sql('DELETE FROM bag');
+nothing_left($c, 'no primary key');
+like($n2->log_since($from), qr/gave up .* a row of table "bag" is gone/, 'a worker that misses a row leaves the set to the learner');
+
 # ---- before the commit ----
 
 my $update = "BEGIN; UPDATE big SET a = a + 1 WHERE id > 10; COMMENT ON TABLE small IS 'gate'; COMMIT";
