@@ -67,6 +67,7 @@
 #include "ddl/partition.h"
 #include "ddl/partition_index.h"
 #include "ddl/partition_tree.h"
+#include "ddl/rehearse.h"
 #include "ddl/retry.h"
 #include "ddl/statement.h"
 #include "deparse/query.h"
@@ -74,6 +75,7 @@
 #include "deparse/table_rules.h"
 #include "tables/object.h"
 #include "tables/object_use.h"
+#include "tables/origin_only.h"
 #include "tables/table.h"
 
 /* ------------------------------------------------------------------
@@ -624,6 +626,8 @@ adopt(PaxosUtility *u, void *arg)
 		op.owner = GetUserNameFromId(rel->rd_rel->relowner, false);
 		initStringInfo(&out);
 		paxos_partition_append(&out, paxos_deparse_table(relid, NULL, false, false, false));
+		if (paxos_has_origin_only(rel))
+			paxos_rehearse_table(relid, paxos_deparse_table(relid, NULL, false, false, false));
 		foreach (lc, RelationGetIndexList(rel))
 		{
 			if (!OidIsValid(get_index_constraint(lfirst_oid(lc))))

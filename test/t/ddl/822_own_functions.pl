@@ -71,6 +71,18 @@ is($app->query($_), '', substr($_, 0, 60))
 # PostgreSQL would call the function on every node, to simplify the expression.
 like($app->query($_), qr/42501.*cannot execute function/, "refused: $_")
   for 'CREATE TABLE p3 PARTITION OF part FOR VALUES IN (3)', 'ALTER TABLE part ALTER name SET NOT NULL';
+
+# A local partitioned table is created on all nodes when it gets its first consensus partition.
+for my $case ([ 'good', 'name', qr/becomes a consensus table/ ], [ 'bad', "'x'", qr/42501.*cannot execute function/ ])
+{
+	my ($table, $argument, $answer) = @$case;
+	$app->query("CREATE TABLE ${table}_1 (k int, name text, plain text GENERATED ALWAYS AS (folded(name)) STORED)");
+	$app->query('SET paxos.ddl = tables; SET default_table_access_method = heap; SET client_min_messages = notice');
+	$app->query("CREATE TABLE $table (k int, name text, plain text GENERATED ALWAYS AS (folded($argument)) STORED) PARTITION BY LIST (k)");
+	like($app->query("ALTER TABLE $table ATTACH PARTITION ${table}_1 DEFAULT"), $answer, "a local parent with folded($argument)");
+	$app->query('RESET paxos.ddl; RESET default_table_access_method; SET client_min_messages = warning');
+}
+$app->query('DROP TABLE bad');
 $_->close for $app, $other;
 
 PaxosSchema::same_after_snapshot($c);
