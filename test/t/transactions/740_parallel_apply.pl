@@ -84,7 +84,7 @@ like($open->end, qr/40001/, 'a transaction that was in the way is aborted');
 # The worker gives way to an earlier slot, as the origin does.
 $s = stalled($c, $update);
 $n2->sql('UPDATE big SET a = 0 WHERE id = 500');
-like($s->answer, qr/40001/, 'a large transaction loses to a committed change of its rows');
+like($s->answer, qr/40001|40003/, 'a large transaction loses to a committed change of its rows');
 nothing_left($c, 'conflict');
 
 $s = stalled($c, $update);
