@@ -83,7 +83,7 @@ CREATE TEXT SEARCH DICTIONARY stems (TEMPLATE = snowball, LANGUAGE = english, ST
 CREATE TEXT SEARCH CONFIGURATION words (COPY = english)
 CREATE STATISTICS deed_ab (ndistinct) ON a, b FROM deed
 CREATE STATISTICS IF NOT EXISTS deed_ab ON id, b FROM deed
-CREATE STATISTICS deed_sum ON (a + id) FROM deed
+CREATE STATISTICS deed_sum ON a, id FROM deed
 CREATE RULE keep AS ON DELETE TO deed DO INSTEAD UPDATE deed SET gone = true WHERE id = OLD.id
 CREATE RULE note AS ON INSERT TO deed DO ALSO (INSERT INTO trail VALUES (NEW.id); NOTIFY deeds)
 CREATE RULE never AS ON UPDATE TO products DO INSTEAD NOTHING
@@ -195,6 +195,8 @@ $n2->fails('DROP TABLE "S s".trail', '2BP01', qr/rule note on table "S s".deed d
 $n2->fails($_, '0A000', qr/cannot be replicated: it refers to/, "reading a value would depend on it: $_")
   for 'CREATE TYPE span AS RANGE (SUBTYPE = int, SUBTYPE_OPCLASS = "S s".odd_ops)',
   q{SET session_replication_role = replica; CREATE DOMAIN d text CHECK (to_tsvector('"S s".words', VALUE) <> '')};
+$n2->fails("CREATE STATISTICS $_ ON (a + 1 / 0) FROM \"S s\".deed", '0A000', qr/not supported on consensus table/, "no expression in statistics $_")
+  for 'other.folded', 'pg_temp.folded';
 $n2->fails('ALTER STATISTICS "S s".deed_ab RENAME TO deed_sum', '42710', qr/already exists/, 'a name that is taken');
 $n2->fails('ALTER AGGREGATE "S s".many(*) SET SCHEMA nowhere', '3F000', qr/nowhere/, "an error is PostgreSQL's");
 $n2->fails("SET ROLE clerk; $_", '42501', qr/must be|permission denied/, "not for everybody: $_")
