@@ -604,6 +604,19 @@ adopt(PaxosUtility *u, void *arg)
 	return !find_adopted(u->pstmt->utilityStmt, &object) || paxos_object_adopt(u, &object);
 }
 
+/* PostgreSQL deletes them on one node when it cleans the schema, so they cannot be replicated. */
+static bool
+sets_temporary_default_privileges(Node *stmt)
+{
+	List *schemas;
+
+	if (!IsA(stmt, AlterDefaultPrivilegesStmt))
+		return false;
+	schemas = (List *) paxos_option_of(((AlterDefaultPrivilegesStmt *) stmt)->options, "schemas");
+	return list_length(schemas) == 1 &&
+		   isAnyTempNamespace(get_namespace_oid(strVal(linitial(schemas)), true));
+}
+
 /* Without a look at the catalogs. */
 static bool
 may_be_about_object(Node *stmt)
@@ -635,7 +648,7 @@ paxos_object_statement(PaxosUtility *u)
 	bool ours = false;
 
 	/* what an extension brings is its own */
-	if (creating_extension || !may_be_about_object(stmt))
+	if (creating_extension || !may_be_about_object(stmt) || sets_temporary_default_privileges(stmt))
 		return false;
 	if (paxos_replicates_all_ddl() && find_adopted(stmt, &object))
 		paxos_ddl_until_done(u, adopt, NULL);

@@ -206,6 +206,14 @@ $n2->fails("SET ROLE clerk; $_", '42501', qr/must be|permission denied/, "not fo
 $n2->fails('CREATE RULE r AS ON INSERT TO paxos.kv DO INSTEAD NOTHING', '0A000', qr/not supported on paxos.kv/, "no rule on the extension's tables");
 $n2->fails('REASSIGN OWNED BY boss TO clerk', '0A000', qr/./, 'nothing changes its owner on one node');
 
+is($n2->sql(<<'SQL', user => 'guest'), 0, 'default privileges in a temporary schema are local');
+CREATE TEMP TABLE scratch ();
+DO $$BEGIN FOR i IN 1 .. 2 LOOP
+  EXECUTE format('ALTER DEFAULT PRIVILEGES IN SCHEMA %s GRANT SELECT ON TABLES TO PUBLIC', pg_my_temp_schema()::regnamespace);
+END LOOP; END$$;
+SELECT count(*) FROM paxos.objects WHERE identity ~ 'pg_temp'
+SQL
+
 # A node that has these objects gets their changes by a snapshot.
 $c->misses_the_log(
 	$n3,
