@@ -20,6 +20,7 @@
 #include "catalog/objectaddress.h"
 #include "catalog/pg_authid.h"
 #include "catalog/pg_class.h"
+#include "catalog/pg_default_acl.h"
 #include "catalog/pg_namespace.h"
 #include "catalog/pg_policy.h"
 #include "catalog/pg_proc.h"
@@ -38,6 +39,7 @@
 #include "base/trial.h"
 #include "ddl/grant.h"
 #include "ddl/owned.h"
+#include "deparse/catalog.h"
 #include "tables/object.h"
 #include "tables/restriction.h"
 #include "tables/table.h"
@@ -95,10 +97,9 @@ kind_and_name(const FormData_pg_shdepend *d)
 	name = getObjectIdentity(&object, true);
 	if (name == NULL)
 		return NULL;
-	return psprintf("%s %s",
-					d->classid == StatisticExtRelationId ? "statistics"
-														 : getObjectTypeDescription(&object, false),
-					name);
+	if (d->classid == StatisticExtRelationId || d->classid == ProcedureRelationId)
+		return psprintf("%s %s", paxos_object_kind(&object), name);
+	return psprintf("%s %s", getObjectTypeDescription(&object, false), name);
 }
 
 static const char *
@@ -151,6 +152,20 @@ leave_policy(const FormData_pg_shdepend *d)
 									  : psprintf("DROP %s", kind_and_name(d)));
 }
 
+/* They have no DROP, and go when they are the built-in ones again. */
+static void
+reset_default_privileges(const FormData_pg_shdepend *d)
+{
+	ObjectAddress object;
+	StringInfoData sql;
+
+	ObjectAddressSet(object, d->classid, d->objid);
+	initStringInfo(&sql);
+	paxos_deparse_difference(&sql, paxos_deparse_properties(&object), NIL);
+	if (sql.len > 0)
+		paxos_ddl_run_text(sql.data);
+}
+
 /* Relations come first and schemas last, so that as little as possible is left to CASCADE. */
 static int
 drop_rank(const ListCell *lc)
@@ -175,9 +190,12 @@ drop_owned(Oid role)
 	list_sort(owned, compare_drop_rank);
 	foreach (lc, owned)
 	{
-		char *object = kind_and_name(lfirst(lc));
+		const FormData_pg_shdepend *d = lfirst(lc);
+		char *object = kind_and_name(d);
 
-		if (object != NULL)
+		if (d->classid == DefaultAclRelationId)
+			reset_default_privileges(d);
+		else if (object != NULL)
 			paxos_ddl_run_text(psprintf("DROP %s CASCADE", object));
 	}
 	foreach (lc, dependents_of(role, SHARED_DEPENDENCY_POLICY))
@@ -193,9 +211,11 @@ reassign_owned(Oid role, Oid new_owner)
 
 	foreach (lc, dependents_of(role, SHARED_DEPENDENCY_OWNER))
 	{
-		char *object = kind_and_name(lfirst(lc));
+		const FormData_pg_shdepend *d = lfirst(lc);
+		char *object = kind_and_name(d);
 
-		if (object != NULL)
+		/* PostgreSQL does not reassign default privileges. */
+		if (object != NULL && d->classid != DefaultAclRelationId)
 			paxos_ddl_run_text(psprintf("ALTER %s OWNER TO %s", object, name_of(new_owner)));
 	}
 }

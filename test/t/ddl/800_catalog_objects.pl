@@ -204,7 +204,9 @@ $n2->fails("SET ROLE clerk; $_", '42501', qr/must be|permission denied/, "not fo
   'DROP TEXT SEARCH PARSER "S s".reader', 'CREATE RULE r AS ON INSERT TO "S s".deed DO NOTHING',
   'ALTER DEFAULT PRIVILEGES FOR ROLE boss GRANT ALL ON TABLES TO clerk', 'ALTER SCHEMA public OWNER TO clerk';
 $n2->fails('CREATE RULE r AS ON INSERT TO paxos.kv DO INSTEAD NOTHING', '0A000', qr/not supported on paxos.kv/, "no rule on the extension's tables");
-$n2->fails('REASSIGN OWNED BY boss TO clerk', '0A000', qr/./, 'nothing changes its owner on one node');
+is($n2->sql(q{BEGIN; REASSIGN OWNED BY boss TO clerk; SELECT count(*) FROM pg_shdepend JOIN pg_database d ON d.oid = dbid
+  WHERE datname = 'postgres' AND refobjid = 'boss'::regrole AND classid <> 'pg_default_acl'::regclass AND deptype = 'o'; ROLLBACK}),
+	0, 'REASSIGN OWNED knows all kinds');
 
 is($n2->sql(<<'SQL', user => 'guest'), 0, 'default privileges in a temporary schema are local');
 CREATE TEMP TABLE scratch ();
