@@ -23,8 +23,11 @@
 #include "miscadmin.h"
 #include "nodes/nodeFuncs.h"
 #include "parser/analyze.h"
+#include "parser/parse_coerce.h"
+#include "parser/parse_type.h"
 #include "tcop/utility.h"
 #include "utils/acl.h"
+#include "utils/builtins.h"
 #include "utils/lsyscache.h"
 
 #include "apply/object.h"
@@ -410,6 +413,28 @@ skips(PaxosUtility *u, ObjectType type, Node *name)
 	return true;
 }
 
+/*
+ * Stored expressions may convert between the two types without a cast, as from an enum to text.  A node that creates
+ * them from a snapshot would use the new cast instead, and so call its function as whoever reads the view, for example.
+ */
+static void
+check_cast_replaces_nothing(const CreateCastStmt *stmt)
+{
+	Oid source = typenameTypeId(NULL, stmt->sourcetype);
+	Oid target = typenameTypeId(NULL, stmt->targettype);
+
+	if (stmt->func != NULL && !superuser() &&
+		can_coerce_type(1, &source, &target, COERCION_EXPLICIT))
+		ereport(ERROR,
+				(errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
+				 errmsg("must be superuser to replace the conversion from %s to %s in a replicated "
+						"database",
+						format_type_be(source), format_type_be(target)),
+				 errdetail("On a node that joins the cluster, existing definitions would call the "
+						   "function of the cast."),
+				 errhint("Call the function by its name, or have a superuser create the cast.")));
+}
+
 static bool
 creates(PaxosUtility *u, bool *done)
 {
@@ -473,6 +498,8 @@ creates(PaxosUtility *u, bool *done)
 		return false;
 	if (skips(u, type, name))
 		return true;
+	if (IsA(stmt, CreateCastStmt) && !paxos_object_find(type, name, &object))
+		check_cast_replaces_nothing((CreateCastStmt *) stmt);
 	if (IsA(stmt, CreateSeqStmt) &&
 		((CreateSeqStmt *) stmt)->sequence->relpersistence == RELPERSISTENCE_UNLOGGED)
 		ereport(ERROR, (errcode(ERRCODE_FEATURE_NOT_SUPPORTED),

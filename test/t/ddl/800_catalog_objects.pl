@@ -191,6 +191,8 @@ is($c->same_everywhere('SELECT d, array(TABLE "S s".trail ORDER BY 1) FROM "S s"
 $n1->fails(q{SELECT paxos_upsert('"S s".deed', '{"id": 5}')}, '0A000', qr/has rules/, 'a function does not bypass a rule');
 
 $n2->fails('DROP CAST ("S s".lamp AS boolean)', '2BP01', qr/view "S s".lit uses it/, 'a cast that a snapshot needs stays');
+$n2->fails(q{BEGIN; SET ROLE boss; CREATE FUNCTION other.label("S s".lamp) RETURNS text LANGUAGE sql RETURN 'lamp';
+  CREATE CAST ("S s".lamp AS text) WITH FUNCTION other.label}, '42501', qr/replace the conversion/, "a user's cast changes no definition of a snapshot");
 $n2->fails('DROP TABLE "S s".trail', '2BP01', qr/rule note on table "S s".deed depends/, 'so does a table that a rule needs');
 $n2->fails($_, '0A000', qr/cannot be replicated: it refers to/, "reading a value would depend on it: $_")
   for 'CREATE TYPE span AS RANGE (SUBTYPE = int, SUBTYPE_OPCLASS = "S s".odd_ops)',
