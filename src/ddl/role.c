@@ -177,6 +177,17 @@ ask_for_name(const char *name)
 		name, "Choose another name, or drop or rename the role on that node.");
 }
 
+/* A superuser's new role takes over a local one.  Its members there would gain the new attributes. */
+static void
+ask_for_members(const char *name)
+{
+	paxos_ddl_ask_about_role(
+		"SELECT format('a local role \"%s\" with members exists there', rolname) FROM pg_roles r"
+		" WHERE rolname = $4::name AND rolname NOT IN (SELECT rolname FROM paxos.replicated_role)"
+		" AND EXISTS (SELECT FROM pg_auth_members WHERE roleid = r.oid)",
+		name, "Choose another name, or drop or rename the role on that node.");
+}
+
 /* Earlier DDL of the transaction may remove dependencies in this database, which they still see. */
 static void
 ask_for_dependents(const char *name)
@@ -292,7 +303,9 @@ create_role(Statement *s, const CreateRoleStmt *stmt)
 		notice_local(s, role, stmt->role);
 		return;
 	}
-	if (!s->by_superuser)
+	if (s->by_superuser)
+		ask_for_members(stmt->role);
+	else
 		ask_for_name(stmt->role);
 	s->d.joining = list_make1_oid(role);
 	foreach (lc, memberships)

@@ -55,6 +55,9 @@ locally($n3, 'CREATE ROLE alice LOGIN; CREATE ROLE bob; CREATE TABLE diary (); A
 my ($alice, $bob) = map { attribute($n3, $_, 'oid') } qw(alice bob);
 $n1->fails('CREATE ROLE alice', '55000', qr/a local role "alice" exists there/, 'an ordinary role cannot take the name of a local one', user => 'manager');
 $n1->fails('ALTER ROLE app RENAME TO alice', '55000', qr/a local role "alice" exists there/, 'nor can a rename');
+locally($n3, 'CREATE ROLE admin; CREATE ROLE mole IN ROLE admin');
+$n1->fails('CREATE ROLE admin SUPERUSER', '55000', qr/"admin" with members/, 'a superuser does not promote the members of a local role');
+locally($n3, 'DROP ROLE mole, admin');
 $n3->stop;
 $n1->sql('CREATE ROLE alice; GRANT alice TO app', user => 'manager');
 $n1->sql('CREATE ROLE bob LOGIN');
