@@ -360,6 +360,10 @@ is_doubtful(const ErrorData *error, const ErrorData *before)
 		return false;
 	if (is_learners_cancellation(error))
 		return true;
+
+	/* An attempt that was overtaken keeps its locks for the next, which would close the same cycle again. */
+	if (error->sqlerrcode == ERRCODE_T_R_DEADLOCK_DETECTED && paxos_holds_locks_everywhere())
+		return false;
 	if (attempt.locking && error->sqlerrcode != ERRCODE_T_R_DEADLOCK_DETECTED)
 		return false;
 	if (ERRCODE_TO_CATEGORY(error->sqlerrcode) == ERRCODE_OPERATOR_INTERVENTION ||

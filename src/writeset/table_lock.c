@@ -78,6 +78,12 @@ paxos_locks_tables_everywhere(void)
 		   !RecoveryInProgress() && paxos_member_here();
 }
 
+bool
+paxos_holds_locks_everywhere(void)
+{
+	return table_locks != NIL;
+}
+
 /* ------------------------------------------------------------------
  * Releasing
  * ------------------------------------------------------------------

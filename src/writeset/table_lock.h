@@ -13,6 +13,9 @@
 /* Does paxos.table_locks ask for them, and can this session take them? */
 extern bool paxos_locks_tables_everywhere(void);
 
+/* Does the transaction hold any such lock, on a table or on an object? */
+extern bool paxos_holds_locks_everywhere(void);
+
 /*
  * Locks a replicated table, view or sequence on all nodes that respond, until the transaction ends or rolls back
  * to an earlier savepoint.  Afterwards this node has applied all that was committed under conflicting

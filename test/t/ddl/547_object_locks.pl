@@ -79,4 +79,14 @@ $s3->ask('ALTER FUNCTION f() COST 11');
 my %errors = errors($s2, $s3);
 is(join(' ', map { /ERROR: +(\w{5})/ } values %errors), '40P01', 'a deadlock ends one of the transactions');
 
+# The autocommit statement keeps its lock on g() when it starts again after the first commit.
+$s1->query('BEGIN; ALTER FUNCTION g() COST 12');
+$s3->query('BEGIN; LOCK u');
+$s2->query(q{SET deadlock_timeout = '100ms'});
+blocks($s2, 'CREATE OR REPLACE FUNCTION g() RETURNS int LANGUAGE sql RETURN (SELECT min(id) FROM u)');
+$s1->end;
+$n2->poll_sql("SELECT count(*) = 1 FROM pg_locks WHERE pid = $s2->{pid} AND relation = 'u'::regclass AND NOT granted");
+$s3->ask('ALTER FUNCTION g() COST 13');
+victim_is($s2, 'autocommit DDL does not retry a deadlock that its remaining locks would close again', $s2, $s3);
+
 done_testing;
