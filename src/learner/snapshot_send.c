@@ -447,6 +447,12 @@ static const char *const afterwards_query =
 	"  JOIN pg_description d ON d.classoid = 'pg_trigger'::regclass AND d.objoid = t.oid"
 	" ) s ORDER BY s.part, s.oid";
 
+/* Indexes are described by their present names, which DDL can change under our lock. */
+static const char *const renamed_query =
+	"SELECT c.relname::text FROM pg_index i JOIN pg_class c ON c.oid = i.indexrelid"
+	" WHERE i.indrelid = $1 AND i.indisvalid AND quote_ident(c.relname) IS DISTINCT FROM"
+	" (pg_identify_object(c.tableoid, c.oid, 0)).name";
+
 static Oid
 owner_of_schema(Oid nsp)
 {
@@ -502,9 +508,8 @@ paxos_sql_snapshot_parts(PG_FUNCTION_ARGS)
 			values[8] = array_of(rest);
 			values[10] = array_of(afterwards);
 
-			/* Indexes were described by their present names, which DDL can change under our lock. */
 			AcceptInvalidationMessages();
-			if (paxos_table_altered(part->table_id) != part->altered)
+			if (texts_of_query(renamed_query, part->relid) != NIL)
 				ereport(ERROR, (errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
 								errmsg("concurrent DDL ran while the snapshot was being described"),
 								errhint("The snapshot can be requested again.")));

@@ -127,6 +127,9 @@ $c->await_equal;
 is($reader->query("SELECT cardinality(indexes) FROM paxos.snapshot_parts() WHERE name = 'stays'"), 0, 'no index of a later slot');
 is($reader->query("SELECT count(*) FROM paxos.snapshot_parts() WHERE name = 'made_later_too'"), 0, 'no table of a later slot');
 is($reader->query("SELECT r.rows FROM paxos.snapshot_parts() p, LATERAL paxos.snapshot_read(p.part) r WHERE p.name = 'stays'"), 20, 'no row of a later slot');
+$leader->sql('ALTER INDEX stays_pkey RENAME TO renamed_later');
+$c->await_equal;
+like($reader->query('SELECT FROM paxos.snapshot_parts()'), qr/40001/, 'no name of a later slot');
 $reader->query('ROLLBACK');
 
 # Only members that have opened one read a snapshot.
