@@ -8,8 +8,7 @@
  * (writeset/table_lock.c).  A statement locks
  *
  *	- the objects that it changes, and the names that it introduces, in EXCLUSIVE mode;
- *	- the objects that it refers to in SHARE mode, if it is part of a transaction.  Autocommit DDL is simply
- *	  tried again when one of them has changed.
+ *	- the objects that it refers to in SHARE mode.
  *
  * Roles are locked by name, in PostgreSQL's modes (ddl/role.c).
  *
@@ -196,12 +195,8 @@ paxos_lock_objects_of_ddl(const PaxosDdlOp *op, bool in_transaction)
 	if (!paxos_locks_tables_everywhere() || op->kind == PAXOS_DDL_RAISE)
 		return false;
 	for (int i = 0; i < op->n_objects; i++)
-	{
-		if (changes_object(op, i))
-			acquired |= lock_object(op->object_ids[i], ExclusiveLock);
-		else if (in_transaction)
-			acquired |= lock_object(op->object_ids[i], ShareLock);
-	}
+		acquired |=
+			lock_object(op->object_ids[i], changes_object(op, i) ? ExclusiveLock : ShareLock);
 	if (in_transaction)
 	{
 		const PaxosDdlOp *parts = paxos_name_parts(op);

@@ -65,6 +65,10 @@ for my $waiter ($t2, $s3)
 	is($s2->end . $waiter->answer, '', "autocommit DDL on node $waiter->{on}{number} waits, too");
 }
 
+$s2->query('BEGIN; ALTER FUNCTION f() COST 5');
+blocks($s3, 'CREATE VIEW y AS SELECT f()');
+is($s2->end . $s3->answer, '', 'and so does autocommit DDL that only refers to the object');
+
 $s2->query('BEGIN; SAVEPOINT p; ALTER FUNCTION f() COST 6; CREATE TABLE s.d (id int PRIMARY KEY)');
 like($s3->query(q{BEGIN; SET LOCAL lock_timeout = '50ms'; ALTER FUNCTION f() COST 7}), qr/55P03/, 'lock_timeout ends the wait');
 is($s3->query('ROLLBACK; BEGIN; CREATE TABLE s.e (id int PRIMARY KEY)') . $s3->end, '', 'two transactions can refer to one object');
