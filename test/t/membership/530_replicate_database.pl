@@ -33,7 +33,7 @@ is($idle->query($show), $replicated, 'an open connection on another node has the
 is($in_block->query($show), $built_in, 'a transaction keeps those that it began with');
 my $caller = $n1->session;
 $caller->ask('SELECT paxos_replicate_database()');
-$n2->poll_sql(q{SELECT count(*) = 1 FROM pg_stat_activity WHERE state = 'active' AND query LIKE 'SELECT ''false''%await_transactions%'});
+$n2->poll_sql(q{SELECT count(*) = 1 FROM pg_stat_activity WHERE state = 'active' AND application_name = 'paxos_ext check' AND query LIKE '%await_transactions%'});
 is($in_block->query("ROLLBACK; $show"), $replicated, 'the next one has the new ones');
 unlike($caller->answer, qr/WARNING|ERROR/, 'and a call that has waited for it returns without a warning');
 is($own_value->query('SHOW paxos.read_consistency; RESET ALL; SHOW paxos.read_consistency'),

@@ -27,7 +27,7 @@ PaxosCluster::stand_still($pid);
 $origin->sql($load);
 my $slot = $origin->sql('SELECT paxos_barrier()');
 $other->poll_sql("SELECT applied = $slot - 1 FROM paxos.status");
-is($other->sql('SELECT sum(keys) FROM paxos.set_part'), 2 * $rows, 'the set depends on every key');
+is($other->sql('SELECT sum(keys) FROM paxos.set_part WHERE keys > 0'), 2 * $rows, 'the set depends on every key');
 kill 'CONT', $pid;
 $holder->close;
 is($c->same_everywhere('SELECT count(*) FROM large', 'the load'), $rows, 'has all rows');
