@@ -66,7 +66,10 @@ for my $table (sort keys %consumer)
 {
 	my $k = $consumer{$table};
 	my $end = $n[0]->sql('SELECT paxos_snapshot_position()');
-	PaxosCluster::poll("the copy of $table is complete", sub { follow($table, $n[ $k->{asked} % 3 ]); return $k->{position} >= $end });
+	while ((my $from = $k->{position}) < $end)
+	{
+		PaxosCluster::poll("the copy of $table advances", sub { follow($table, $n[ $k->{asked} % 3 ]); return $k->{position} > $from });
+	}
 	is(join("\n", @{ $k->{wrong} }[ 0 .. ($#{ $k->{wrong} } > 4 ? 4 : $#{ $k->{wrong} }) ]), '', "$table: each of $k->{changes} changes was the next one");
 	my $copy = join "\n", sort values %{ $k->{rows} };
 	for (@n)
