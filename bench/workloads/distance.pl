@@ -25,6 +25,9 @@ my @work = (
 	[ 'linearizable read', "SELECT v FROM far WHERE k = :k;\n" ],
 );
 
+# What a round trip really takes: a packet that has been held back must also wake a sleeping processor.
+my $PING = '`SELECT 1` in another region';
+
 # Where the client writes: a name, the node, and the region of each node.  The leader is node 0 here, and a
 # witness is the last.
 my %places = (
@@ -49,10 +52,11 @@ $ground->{cluster} = $c;
 my $n = 0;
 $c->node(1)->sql("CREATE TABLE far (k int PRIMARY KEY, v int NOT NULL) USING paxos; INSERT INTO far SELECT i, 0 FROM generate_series(1, 100) i; SELECT paxos_kv_put('k', '1')");
 
-# Median in ms of one client at that node.
+# Median in ms of one client at that node.  It connects to the node's own server, unless another one is given.
 sub median
 {
-	my ($node, $sql) = @_;
+	my ($node, $sql, $server) = @_;
+	my @address = ('-h', $server ? $ground->host($server) : '127.0.0.1', '-p', ($server // $node)->{port});
 	local $ENV{PGOPTIONS} = $sql =~ /^SELECT v/ ? '-c paxos.read_consistency=linearizable' : '';
 	my $log = "$dir/lat";
 	open my $f, '>', "$dir/script" or die "$dir/script: $!\n";
@@ -60,7 +64,7 @@ sub median
 	close $f;
 	unlink glob "$log.*";
 	$n += $ENV{TIMES} + 10;
-	my ($ok, $out) = TortureGround::run_quietly($ground->inside($node, "$PaxosCluster::BINDIR/pgbench", '-n', '-h', '127.0.0.1', '-p', $node->{port}, '-U', 'postgres', '-D', "n=$n",
+	my ($ok, $out) = TortureGround::run_quietly($ground->inside($node, "$PaxosCluster::BINDIR/pgbench", '-n', @address, '-U', 'postgres', '-D', "n=$n",
 		'-t', $ENV{TIMES}, '-l', "--log-prefix=$log", '-f', "$dir/script", 'postgres'));
 	die "pgbench failed:\n$out" unless $ok;
 	my @ms = sort { $a <=> $b } map { open my $l, '<', $_ or die "$_: $!\n"; map { (split)[2] / 1000 } <$l> } glob "$log.*";
@@ -80,17 +84,20 @@ for my $rtt (@rtts)
 		$ground->add('distance', map { my $from = $_; map { [ $from, $_, { delay => [ $rtt / 2, 0 ] } ] } grep { $region{$_} ne $region{$from} } keys %region } keys %region) if $rtt;
 		sleep 1;    # the leader takes four heartbeats to find a member distant
 		$ms{"$_->[0] $at $rtt"} = median($nodes[$writer], $_->[1]) for @work;
+		my ($distant) = grep { $region{ $_->id } ne $region{ $nodes[$writer]->id } } @nodes;
+		$ms{"$PING $at $rtt"} = median($nodes[$writer], "SELECT 1;\n", $distant);
 	}
 }
 
 print "\nMedian ms of one client, by the round trip between regions in ms; shape \"$shape\".\n\n";
 print '| write | at | ', join(' | ', @rtts), " | round trips |\n| --- | --- |", ' ---: |' x (@rtts + 1), "\n";
-for my $w (@work)
+for my $name ($PING, map { $_->[0] } @work)
 {
 	for my $at (map { $_->[0] } @places)
 	{
-		my @row = map { $ms{"$w->[0] $at $_"} } @rtts;
-		printf "| %s | %s | %s | %s |\n", $w->[0], $at, join(' | ', map { sprintf '%.1f', $_ } @row), $rtts[-1] > $rtts[0] ? sprintf('%.2f', ($row[-1] - $row[0]) / ($rtts[-1] - $rtts[0])) : '-';
+		my @row = map { $ms{"$name $at $_"} } @rtts;
+		my $round_trip = $ms{"$PING $at $rtts[-1]"} - $ms{"$PING $at $rtts[0]"};
+		printf "| %s | %s | %s | %s |\n", $name, $at, join(' | ', map { sprintf '%.1f', $_ } @row), $rtts[-1] > $rtts[0] ? sprintf('%.2f', ($row[-1] - $row[0]) / $round_trip) : '-';
 	}
 }
 $c->stop_all;

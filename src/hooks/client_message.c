@@ -200,15 +200,9 @@ put_message(char type, const char *s, size_t n)
 	return to_client->putmessage(type, s, n);
 }
 
-static int
-flush(void)
+static void
+work_between_requests(void)
 {
-	int result = to_client->flush();
-	bool ready = says_ready;
-
-	says_ready = false;
-	if (!ready || between_requests)
-		return result;
 	between_requests = true;
 	PG_TRY();
 	{
@@ -220,6 +214,18 @@ flush(void)
 	}
 	PG_END_TRY();
 	paxos_transparent_begin_request();
+}
+
+static int
+flush(void)
+{
+	int result = to_client->flush();
+	bool ready = says_ready;
+
+	says_ready = false;
+	if (ready && !between_requests &&
+		(paxos_connection_lock_is_used() || paxos_transparent_awaits_requests()))
+		work_between_requests();
 	return result;
 }
 

@@ -61,6 +61,12 @@ must_change_lock(void)
 }
 
 bool
+paxos_connection_lock_is_used(void)
+{
+	return paxos_connection_lock[0] != '\0' || !paxos_advisory_has_named(paxos_connection_lock);
+}
+
+bool
 paxos_connection_lock_is_due(void)
 {
 	return paxos_connection_lock[0] != '\0' && must_change_lock();

@@ -12,6 +12,9 @@ extern char *paxos_connection_lock; /* paxos.connection_lock */
 
 extern bool paxos_check_connection_lock(char **newval, void **extra, GucSource source);
 
+/* Does the session want such a lock, or still hold one? */
+extern bool paxos_connection_lock_is_used(void);
+
 /* Between requests (hooks/client_message.c): must the lock be taken before the next one? */
 extern bool paxos_connection_lock_is_due(void);
 extern void paxos_connection_lock_take(void);

@@ -39,6 +39,7 @@ static ExecutorCheckPerms_hook_type previous_check = NULL;
 
 static Oid protected_oids[2 * lengthof(protected_tables)];
 static int n_protected = 0;
+static Oid highest_protected = InvalidOid; /* most tables are newer than the extension */
 static uint64 invalidations = 1;
 static uint64 cached_at = 0; /* the value of the former for which the OIDs are valid */
 
@@ -66,6 +67,9 @@ look_up_tables(void)
 		protected_oids[n_protected++] = ((Form_pg_class) GETSTRUCT(tuple))->reltoastrelid;
 		ReleaseSysCache(tuple);
 	}
+	highest_protected = InvalidOid;
+	for (int i = 0; i < n_protected; i++)
+		highest_protected = Max(highest_protected, protected_oids[i]);
 	cached_at = began;
 }
 
@@ -76,7 +80,7 @@ is_protected(Oid relid)
 		return false;
 	while (cached_at != invalidations)
 		look_up_tables();
-	for (int i = 0; i < n_protected; i++)
+	for (int i = 0; relid <= highest_protected && i < n_protected; i++)
 	{
 		if (protected_oids[i] == relid)
 			return true;

@@ -149,7 +149,7 @@ static List *waited_queries = NIL;
 
 /* The query that runs now: its snapshot, and what it has waited for. */
 static Snapshot running = InvalidSnapshot;
-static Waited running_waited = {PAXOS_READ_LOCAL, 0, {0, 0}};
+static const Waited *running_waited = &nothing;
 
 static ExecutorStart_hook_type previous_start = NULL;
 static ExecutorRun_hook_type previous_run = NULL;
@@ -528,7 +528,7 @@ check_running(QueryDesc *query, const Waited *want)
 	px_slot target;
 	px_slot shown;
 
-	if (covers(&running_waited, want))
+	if (covers(running_waited, want))
 		return;
 	target = wait_for(want);
 	shown = shown_by(query->snapshot);
@@ -568,17 +568,17 @@ freshen(QueryDesc *query)
 typedef struct Outer
 {
 	Snapshot snapshot;
-	Waited waited;
+	const Waited *waited;
 	bool pushed;
 } Outer;
 
-static Outer
+static inline Outer
 enter(QueryDesc *query)
 {
 	Outer outer = {running, running_waited, false};
 	WaitedQuery *w = waited_queries != NIL ? find_waited(query) : NULL;
 
-	running_waited = w != NULL ? w->waited : nothing;
+	running_waited = w != NULL ? &w->waited : &nothing;
 	if (w != NULL && ActiveSnapshotSet() && GetActiveSnapshot() != query->snapshot)
 	{
 		PushActiveSnapshot(query->snapshot);

@@ -15,6 +15,7 @@
  * address nobody spoke of is handed on at once.  The end of standard input ends
  * the program, and with it the device.
  */
+#define _GNU_SOURCE
 #include <arpa/inet.h>
 #include <errno.h>
 #include <fcntl.h>
@@ -162,9 +163,12 @@ main(int argc, char **argv)
 	for (;;)
 	{
 		struct pollfd fds[2] = {{STDIN_FILENO, POLLIN, 0}, {tun, POLLIN, 0}};
+		struct timespec wait = {0};
 		int64_t wait_us = held ? heap[0].due_us - now_us() : 1000000;
 
-		poll(fds, 2, wait_us <= 0 ? 0 : (int) ((wait_us + 999) / 1000));
+		if (wait_us > 0)
+			wait = (struct timespec){.tv_sec = wait_us / 1000000, .tv_nsec = wait_us % 1000000 * 1000};
+		ppoll(fds, 2, &wait, NULL);
 
 		if (fds[0].revents)
 		{
