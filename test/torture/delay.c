@@ -167,7 +167,8 @@ main(int argc, char **argv)
 		int64_t wait_us = held ? heap[0].due_us - now_us() : 1000000;
 
 		if (wait_us > 0)
-			wait = (struct timespec){.tv_sec = wait_us / 1000000, .tv_nsec = wait_us % 1000000 * 1000};
+			wait =
+				(struct timespec){.tv_sec = wait_us / 1000000, .tv_nsec = wait_us % 1000000 * 1000};
 		ppoll(fds, 2, &wait, NULL);
 
 		if (fds[0].revents)

@@ -113,7 +113,7 @@ END
 	$n3->sql('CREATE EXTENSION paxos_ext');
 	$n1->sql("SELECT paxos_add_member('" . $n3->member_conninfo . "', 'node3')");
 	$n3->poll_sql("SELECT state = 'member' FROM paxos.status");
-	$n3->sql("INSERT INTO seat VALUES (2, 'bob')");
+	$n3->sql_after_barrier("INSERT INTO seat VALUES (2, 'bob')");
 	is($c->same_everywhere('SELECT count(*) FROM seat', 'it is a member again'), 2, 'and writes');
 	carry_out("pg_ctlcluster $new main stop", 'the end');
 	$n3->{running} = 0;
