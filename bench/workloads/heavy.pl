@@ -5,27 +5,35 @@ use Bench qw(synchronous_postgres);
 use IPC::Open3;
 use List::Util qw(max sum0);
 use PaxosCluster;
+use POSIX ();
 use Time::HiRes qw(usleep);
 
 my $ROWS = $ENV{ROWS} // 2_000_000;
-my $PAUSE_US = 5000;    # between two writes of a client
+my $PAUSE_US = 20_000;    # between two writes of a table, by whichever client
 
 my $dir = $ENV{PAXOS_WORK};
 my $conf = "shared_buffers = 512MB\nmax_wal_size = 4GB\n";
 STDOUT->autoflush(1);
 local $SIG{INT} = sub { exit 130 };
 
+# "then" is not measured.  It keeps each statement from depending on which others are selected.
 my @statements = (
-	[ 'INSERT ... SELECT', "INSERT INTO big SELECT i, i, md5(i::text) FROM generate_series(1, $ROWS) i" ],
-	[ 'CREATE INDEX', 'CREATE INDEX ON big (a)' ],
-	[ 'CREATE INDEX CONCURRENTLY', 'CREATE INDEX CONCURRENTLY ON big (a, id)' ],
-	[ 'UPDATE of a quarter', 'UPDATE big SET a = a + 1 WHERE id % 4 = 0' ],
-	[ 'ALTER COLUMN TYPE', 'ALTER TABLE big ALTER a TYPE bigint' ],
-	[ 'ADD CONSTRAINT', 'ALTER TABLE big ADD CHECK (a > 0)' ],
-	[ 'SET NOT NULL', 'ALTER TABLE big ALTER t SET NOT NULL' ],
-	[ 'DELETE of half', 'DELETE FROM big WHERE id % 2 = 0' ],
-	[ 'COPY of half', "COPY big FROM PROGRAM 'seq -f \"%.0f,1,x\" 2 2 $ROWS' (FORMAT csv)" ],
-	[ 'paxos_verify()', "SELECT paxos_verify('big')", 'needs the extension' ]);
+	{ id => 'insert', name => 'INSERT ... SELECT', sql => "INSERT INTO big SELECT i, i, md5(i::text) FROM generate_series(1, $ROWS) i" },
+	{ id => 'index', name => 'CREATE INDEX', sql => 'CREATE INDEX big_a ON big (a)', then => 'DROP INDEX big_a' },
+	{ id => 'concurrently', name => 'CREATE INDEX CONCURRENTLY', sql => 'CREATE INDEX CONCURRENTLY big_a ON big (a)', then => 'DROP INDEX big_a' },
+	{ id => 'update', name => 'UPDATE of a quarter', sql => 'UPDATE big SET a = a + 1 WHERE id % 4 = 0', same_table => 1 },
+	{ id => 'type', name => 'ALTER COLUMN TYPE', sql => 'ALTER TABLE big ALTER a TYPE bigint' },
+	{ id => 'check', name => 'ADD CONSTRAINT', sql => 'ALTER TABLE big ADD CHECK (a > 0)' },
+	{ id => 'notnull', name => 'SET NOT NULL', sql => 'ALTER TABLE big ALTER t SET NOT NULL' },
+	{ id => 'delete', name => 'DELETE of half', sql => 'DELETE FROM big WHERE id % 2 = 0' },
+	{ id => 'copy', name => 'COPY of half', sql => "COPY big FROM PROGRAM 'seq -f %.0f,1,x @{[ $ROWS + 1 ]} @{[ int($ROWS * 1.5) ]}' (FORMAT csv)" },
+	{ id => 'verify', name => 'paxos_verify()', sql => "SELECT paxos_verify('big')", needs_extension => 1 });
+
+my %selected = map { $_ => 1 } split /[ ,]+/, $ENV{STATEMENTS} // join ' ', map { $_->{id} } @statements;
+for my $id (keys %selected)
+{
+	die "no statement is called $id\n" if !grep { $_->{id} eq $id } @statements;
+}
 
 # ---- systems: each returns its cluster, the clause that its tables need, and its writable servers ----
 
@@ -49,7 +57,7 @@ sub cluster
 # Writes until the file "stop" exists.  Then prints its longest wait in seconds, and its number of errors.
 sub client
 {
-	my ($node) = @_;
+	my ($node, $table, $n_clients) = @_;
 	my $pid = open3(my $to, my $from, undef, $node->command("$PaxosCluster::BINDIR/psql", '-XAtq', '-d', $node->conninfo));
 	my ($longest, $errors) = (0, 0);
 	print "started\n";
@@ -57,13 +65,14 @@ sub client
 	{
 		my $began = PaxosCluster::now();
 		my $line;
-		print $to "UPDATE small SET n = n + 1 WHERE id = $node->{number};\n\\echo done\n";
+		my $id = $node->{number} + ($table eq 'big' ? 4 * int rand $ROWS / 4 : 0);
+		print $to "UPDATE $table SET a = a + 1 WHERE id = $id;\n\\echo done\n";
 		while (($line = <$from> // die "node $node->{number}: the connection was lost\n") ne "done\n")
 		{
 			$errors++ if $line =~ /ERROR/;
 		}
 		$longest = max($longest, PaxosCluster::now() - $began);
-		usleep($PAUSE_US);
+		usleep($PAUSE_US * $n_clients);
 	}
 	close $to;
 	waitpid $pid, 0;
@@ -73,25 +82,36 @@ sub client
 
 sub start_client
 {
-	my ($node) = @_;
+	my ($node, $table, $n_clients) = @_;
 	my $pid = open(my $output, '-|') // die "fork: $!\n";
 	if ($pid == 0)
 	{
 		STDOUT->autoflush(1);
-		eval { client($node); 1 } or print STDERR $@;
+		eval { client($node, $table, $n_clients); 1 } or print STDERR $@;
 		POSIX::_exit(0);
 	}
 	readline $output;
 	return $output;
 }
 
-# Returns the seconds that the statement took, the longest wait of a client, and the number of failed writes.
-sub measure
+# The processor time that the servers' processes have used, including those that have exited.
+sub processor_seconds
 {
-	my ($c, $sql, @nodes) = @_;
-	$_->sql('CHECKPOINT') for @nodes;
-	unlink "$dir/stop";
-	my @clients = map { start_client($_) } @nodes;
+	my $ticks = 0;
+	for my $process (glob '/proc/[0-9]*')
+	{
+		next if index(readlink("$process/cwd") // '', "$dir/") != 0;
+		open my $file, '<', "$process/stat" or next;
+		my ($fields) = (readline($file) // '') =~ /\(postgres\) (.*)/ or next;
+		close $file;
+		$ticks += sum0((split ' ', $fields)[ 11 .. 14 ]);
+	}
+	return $ticks / POSIX::sysconf(POSIX::_SC_CLK_TCK());
+}
+
+sub run
+{
+	my ($sql, @nodes) = @_;
 	my $began = PaxosCluster::now();
 	my $result = $nodes[0]->finish_sql($nodes[0]->start_sql($sql), 7200);
 	my $took = PaxosCluster::now() - $began;
@@ -99,10 +119,33 @@ sub measure
 
 	# A node that is still applying the statement would keep its client waiting.
 	if (@nodes > 1) { $_->sql("SET paxos.statement_timeout = '1h'; SELECT paxos_barrier()") for @nodes; }
+	return $took;
+}
+
+# Returns the longest wait in milliseconds, and the number of failed writes.
+sub results_of
+{
+	my @clients = @_;
+	my @results = map { [ split ' ', readline($_) // die "a client has failed\n" ] } @clients;
+	return (@results ? sprintf('%.0f', 1000 * max(map { $_->[0] } @results)) : '', sum0(map { $_->[1] } @results));
+}
+
+# Returns the figures of one line of the table.
+sub measure
+{
+	my ($statement, @nodes) = @_;
+	$_->finish_sql($_->start_sql('CHECKPOINT'), 7200) for @nodes;
+	unlink "$dir/stop";
+	my @of_small = map { start_client($_, 'small', scalar @nodes) } @nodes;
+	my @of_big = map { start_client($_, 'big', scalar @nodes) } $statement->{same_table} ? @nodes : ();
+	my $used = processor_seconds();
+	my $took = run($statement->{sql}, @nodes);
+	$used = processor_seconds() - $used;
 	open my $stop, '>', "$dir/stop" or die "stop: $!\n";
 	close $stop;
-	my @results = map { [ split ' ', readline($_) // die "a client has failed\n" ] } @clients;
-	return ($took, max(map { $_->[0] } @results), sum0(map { $_->[1] } @results));
+	my ($small_wait, $small_errors) = results_of(@of_small);
+	my ($big_wait, $big_errors) = results_of(@of_big);
+	return ((map { sprintf '%.1f', $_ } $took, $used), $small_wait, $big_wait, $small_errors + $big_errors);
 }
 
 my @systems = (postgres => \&postgres, tables => sub { cluster(0) }, replicated => sub { cluster(1) });
@@ -110,20 +153,27 @@ my %system = @systems;
 my @wanted = @ARGV ? @ARGV : grep { !ref } @systems;
 $system{$_} or die "no system is called $_\n" for @wanted;
 
-print "$ROWS rows\n\n| system | statement | seconds | longest wait of another table's writer, ms | writes that failed |\n",
-  "| --- | --- | ---: | ---: | ---: |\n";
+print "$ROWS rows\n\n| system | statement | seconds | processor seconds, all servers | longest wait of another table's writer, ms ",
+  "| of a writer of other rows, ms | writes that failed |\n| --- | --- | ---: | ---: | ---: | ---: | ---: |\n";
 for my $name (@wanted)
 {
 	my ($c, $using, @nodes) = $system{$name}->();
 	$nodes[0]->sql("CREATE TABLE big (id int PRIMARY KEY, a int, t text) $using;
-		CREATE TABLE small (id int PRIMARY KEY, n bigint) $using;
+		CREATE TABLE small (id int PRIMARY KEY, a bigint) $using;
 		INSERT INTO small VALUES (1, 0), (2, 0), (3, 0)");
 	$c->await_equal if @nodes > 1;
 	for my $statement (@statements)
 	{
-		next if $statement->[2] && $using eq '';
-		my ($took, $longest, $errors) = measure($c, $statement->[1], @nodes);
-		printf "| %s | %s | %.1f | %.0f | %d |\n", $name, $statement->[0], $took, $longest * 1000, $errors;
+		next if $statement->{needs_extension} && $using eq '';
+		if ($selected{ $statement->{id} })
+		{
+			print '| ', join(' | ', $name, $statement->{name}, measure($statement, @nodes)), " |\n";
+			run($statement->{then}, @nodes) if $statement->{then};
+		}
+		elsif ($statement->{id} eq 'insert')
+		{
+			run($statement->{sql}, @nodes);
+		}
 	}
 	$c->stop_all;
 }

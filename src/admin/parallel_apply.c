@@ -18,10 +18,10 @@
 PG_FUNCTION_INFO_V1(paxos_parallel_apply_status);
 
 static const char *const state_names[] = {
-	[PAXOS_JOB_REQUESTED] = "waiting", [PAXOS_JOB_STARTING] = "waiting",
-	[PAXOS_JOB_APPLYING] = "applying", [PAXOS_JOB_READY] = "ready",
-	[PAXOS_JOB_TURN] = "committing",   [PAXOS_JOB_COMMITTING] = "committing",
-	[PAXOS_JOB_ENDED] = "ended",
+	[PX_JOB_REQUESTED] = "waiting", [PX_JOB_STARTING] = "waiting",
+	[PX_JOB_APPLYING] = "applying", [PX_JOB_READY] = "ready",
+	[PX_JOB_TURN] = "committing",   [PX_JOB_COMMITTING] = "committing",
+	[PX_JOB_ENDED] = "ended",
 };
 
 static void
@@ -50,7 +50,7 @@ paxos_parallel_apply_status(PG_FUNCTION_ARGS)
 	LWLockRelease(paxos_learner_lock);
 	for (int i = 0; i < PAXOS_PARALLEL_JOBS; i++)
 	{
-		if (jobs[i].state != PAXOS_JOB_FREE)
+		if (jobs[i].state != PX_JOB_FREE)
 			add_row((ReturnSetInfo *) fcinfo->resultinfo, &jobs[i]);
 	}
 	return (Datum) 0;

@@ -30,6 +30,7 @@
 #include "replicated/held.h"
 #include "replicated/kv_version.h"
 #include "replicated/parts.h"
+#include "replicated/set_index.h"
 #include "replicated/window.h"
 #include "session/doomed.h"
 #include "session/queue.h"
@@ -244,7 +245,8 @@ paxos_execute_set(PaxosWriteSet *set, int version, px_slot slot, px_node origin,
 		verdict = PX_LOST;
 	if (verdict == PX_CERTIFIED && !complete)
 		verdict = PX_LOST;
-	else if (verdict == PX_CERTIFIED && set->n_parts > 0 && !tables_are_untouched(set, slot))
+	else if (verdict == PX_CERTIFIED && set->n_parts > 0 && !tables_are_untouched(set, slot) &&
+			 !paxos_set_index_shows_no_conflict(working, slot, origin, set))
 		verdict = judge_parts(set, slot, origin, &overtaken);
 	memset(result, 0, sizeof(*result));
 	if (verdict != PX_CERTIFIED)

@@ -68,6 +68,7 @@
 #include "apply/new_rows.h"
 #include "apply/open_table.h"
 #include "apply/row.h"
+#include "apply/row_notes.h"
 #include "apply/store.h"
 #include "apply/write_set.h"
 #include "base/compat.h"
@@ -140,27 +141,16 @@ become_owner(PaxosApplyTable *t, int save_context)
 	SetUserIdAndSecContext(t->info->owner, save_context | SECURITY_RESTRICTED_OPERATION);
 }
 
-/* A deleted row version that is to be linked to its successor. */
-typedef struct Link
-{
-	Size row; /* counted as in Work.actions */
-	ItemPointerData tid;
-} Link;
-
 /* One set being applied; the rows of its bodies count on. */
 typedef struct Work
 {
 	PaxosApply *apply;
 	int save_context;
-	char *actions; /* an Action for each row, up to the last that is left for later */
-	Size n_rows;   /* met in the first pass */
-	Size room;
+	PaxosRowNotes actions;      /* what is left for later */
+	Size n_rows;                /* met in the first pass */
 	bool left[REPLACE_ROW + 1]; /* is there such an action for later? */
-	Link *links;                /* in the order of the rows */
-	Size n_links;
-	Size links_room;
-	Size n_linked;
-	MemoryContext new_cxt; /* values of new rows that wait (apply/new_rows.c) */
+	PaxosRowNotes links;        /* deleted versions that are to be linked to their successors */
+	MemoryContext new_cxt;      /* values of new rows that wait (apply/new_rows.c) */
 } Work;
 
 static void
@@ -170,16 +160,7 @@ note(Work *w, Action action)
 
 	if (action == NOTHING)
 		return;
-	if (at >= w->room)
-	{
-		Size room = Max(at * 2, 1024);
-
-		w->actions = w->actions == NULL ? MemoryContextAllocHuge(w->apply->cxt, room)
-										: repalloc_huge(w->actions, room);
-		memset(w->actions + w->room, NOTHING, room - w->room);
-		w->room = room;
-	}
-	w->actions[at] = (char) action;
+	paxos_row_notes_add(&w->actions, w->apply->cxt, (PaxosRowNote){.row = at, .action = action});
 	w->left[action] = true;
 }
 
@@ -188,16 +169,7 @@ static void
 delete_row(Work *w, PaxosApplyTable *t, PaxosRowFate fate)
 {
 	if (fate == PAXOS_FATE_SAME_KEY || fate == PAXOS_FATE_NEW_KEY)
-	{
-		if (w->n_links == w->links_room)
-		{
-			w->links_room = Max(w->links_room * 2, 64);
-			w->links = w->links == NULL
-						   ? MemoryContextAllocHuge(w->apply->cxt, sizeof(Link) * w->links_room)
-						   : repalloc_huge(w->links, sizeof(Link) * w->links_room);
-		}
-		w->links[w->n_links++] = (Link){w->n_rows, t->found->tts_tid};
-	}
+		paxos_row_notes_add(&w->links, w->apply->cxt, (PaxosRowNote){w->n_rows, t->found->tts_tid});
 	paxos_apply_delete(t, fate == PAXOS_FATE_NEW_PARTITION);
 	CommandCounterIncrement();
 }
@@ -443,18 +415,18 @@ first_pass(Work *w, const PaxosWriteSet *body)
 
 /* The updates, or the inserts. */
 static void
-later_pass(Work *w, const PaxosWriteSet *body, Size *at, bool updates)
+later_pass(Work *w, const PaxosWriteSet *body, Size at, bool updates)
 {
 	PaxosApplyTable **tables = open_tables(w->apply, body);
+	PaxosRowNote note;
 
-	for (int i = 0; i < body->n_rows; i++)
+	while (paxos_row_notes_next(&w->actions, at + body->n_rows, &note))
 	{
-		const PaxosSetRow *row = &body->rows[i];
+		const PaxosSetRow *row = &body->rows[note.row - at];
 		PaxosApplyTable *t = tables[row->table];
-		Action action = *at < w->room ? (Action) w->actions[*at] : NOTHING;
+		Action action = (Action) note.action;
 
-		(*at)++;
-		if (action == NOTHING || (action == UPDATE_ROW) != updates)
+		if ((action == UPDATE_ROW) != updates)
 			continue;
 		begin_row(w, t);
 		if (updates && !find_row(t, row))
@@ -473,23 +445,21 @@ later_pass(Work *w, const PaxosWriteSet *body, Size *at, bool updates)
 }
 
 static void
-link_rows(Work *w, const PaxosWriteSet *body, Size *at)
+link_rows(Work *w, const PaxosWriteSet *body, Size at)
 {
 	PaxosApplyTable **tables = open_tables(w->apply, body);
+	PaxosRowNote link;
 
-	for (; w->n_linked < w->n_links && w->links[w->n_linked].row < *at + body->n_rows;
-		 w->n_linked++)
+	while (paxos_row_notes_next(&w->links, at + body->n_rows, &link))
 	{
-		const Link *link = &w->links[w->n_linked];
-		const PaxosSetRow *row = &body->rows[link->row - *at];
+		const PaxosSetRow *row = &body->rows[link.row - at];
 		PaxosApplyTable *t = tables[row->table];
 
 		begin_row(w, t);
 		if (paxos_apply_find(t, row->n_key,
 							 row->fate == PAXOS_FATE_NEW_KEY ? row->new_key : row->key, true))
-			paxos_apply_link(t, link->tid);
+			paxos_apply_link(t, link.tid);
 	}
-	*at += body->n_rows;
 }
 
 typedef enum Pass
@@ -508,6 +478,8 @@ pass_over(Work *w, const PaxosReplicated *r, px_node origin, const PaxosWriteSet
 	MemoryContext caller = CurrentMemoryContext;
 	MemoryContext cxt = AllocSetContextCreate(w->apply->cxt, "paxos part", ALLOCSET_DEFAULT_SIZES);
 	Size at = 0;
+
+	paxos_row_notes_rewind(pass == LINKS ? &w->links : &w->actions);
 
 	/* whose rows come in parts says nothing of them itself */
 	for (uint32 number = set->first_part; number <= (set->first_part > 0 ? set->n_parts : 0);
@@ -533,9 +505,10 @@ pass_over(Work *w, const PaxosReplicated *r, px_node origin, const PaxosWriteSet
 		else if (pass == FIRST)
 			first_pass(w, body);
 		else if (pass == LINKS)
-			link_rows(w, body, &at);
+			link_rows(w, body, at);
 		else
-			later_pass(w, body, &at, pass == UPDATES);
+			later_pass(w, body, at, pass == UPDATES);
+		at += body->n_rows;
 	}
 	MemoryContextSwitchTo(caller);
 	MemoryContextDelete(cxt);
@@ -603,13 +576,10 @@ paxos_apply_set(PaxosApply *apply, const PaxosReplicated *r, px_node origin,
 		pass_over(&w, r, origin, set, UPDATES);
 	if (w.left[INSERT_ROW] || w.left[REPLACE_ROW])
 		pass_over(&w, r, origin, set, INSERTS);
-	if (w.links != NULL)
-	{
+	if (w.links.n > 0)
 		pass_over(&w, r, origin, set, LINKS);
-		pfree(w.links);
-	}
-	if (w.actions != NULL)
-		pfree(w.actions);
+	paxos_row_notes_free(&w.links);
+	paxos_row_notes_free(&w.actions);
 	MemoryContextDelete(w.new_cxt);
 	paxos_new_rows_forgive();
 	for (int i = 0; i < set->n_tables; i++)

@@ -24,9 +24,12 @@ typedef enum px_lock_message_kind
 	PX_LOCK_MSG_LOCK, /* to the manager: a request, or a lock that is held from an earlier epoch */
 	PX_LOCK_MSG_REPORTED, /* all of the latter have been sent; lock.slot: the last commit */
 	PX_LOCK_MSG_RELEASE,  /* of lock.owner from lock.id on; lock.slot: its commit */
-	PX_LOCK_MSG_ANSWER,   /* manager to the node of a request */
+	PX_LOCK_MSG_ANSWER,   /* manager to the node of a request; count: the marks that belong to it */
 	PX_LOCK_MSG_PROBE,    /* manager to a node that blocks a NOWAIT request; lock.slot: a number */
 	PX_LOCK_MSG_PROBED,   /* the same back, after all releases so far */
+	PX_LOCK_MSG_MARK, /* manager to the node of implicit lock lock.id: lock.key is locked already */
+	PX_LOCK_MSG_INQUIRE, /* the same: has lock.owner the row, in one of lock.modes?  lock.slot: a number */
+	PX_LOCK_MSG_INQUIRED, /* the same back; lock.modes: 0 if it has not */
 	PX_LOCK_MSG_KINDS
 } px_lock_message_kind;
 

@@ -7,6 +7,11 @@
  * reports what it holds and awaits.  The manager grants nothing until all members have reported.  So
  * conflicting locks are held at the same time only if a node was excluded from an epoch.
  *
+ * The holder of an implicit lock adds rows to a list of its own without asking, unless they are *marked* on its node.
+ * Invariant: a row is marked there before another transaction can hold it together with the implicit lock.  The manager
+ * names the rows that are locked when it grants the implicit lock, and later ones are marked by their inquiries.  Marks
+ * are bits that many rows share, and are cleared only when the node has no implicit lock.  A needless one costs a request.
+ *
  * Nothing is durable, and nothing needs to be.  Locks make transactions wait; certification (px_window.c) keeps
  * the data right.
  *
@@ -16,8 +21,12 @@
 
 #include "px_lock_manager.h"
 
-/* A call produces at most two actions for each lock, a probe and an answer, and these. */
+/* A call produces at most two actions for each lock, a question and an answer, and these. */
+#define MARK_ACTIONS(capacity) ((capacity) / 4)
 #define OTHER_ACTIONS (2 * PX_MAX_MEMBERS + 4)
+#define MOST_ACTIONS(capacity) (2 * (capacity) + MARK_ACTIONS(capacity) + OTHER_ACTIONS)
+
+#define MARK_BYTES(capacity) (16 * (size_t) (capacity))
 
 /* What the manager has received from a node in this epoch. */
 typedef struct sender
@@ -50,9 +59,12 @@ struct px_locks
 
 	px_lock_appointer appointer;
 
+	uint32_t own_implicit; /* held or awaited */
+	uint32_t n_inquiries;
+
 	uint32_t n_actions;
 	uint32_t n_taken;
-	px_lock_table table; /* followed by its entries, and then by the actions */
+	px_lock_table table; /* followed by its entries, the actions, the inquiries, and the marks */
 };
 
 static px_lock_action *
@@ -61,11 +73,24 @@ actions(px_locks *l)
 	return (px_lock_action *) ((char *) &l->table + px_lock_table_bytes(l->table.capacity));
 }
 
+static px_lock_message *
+inquiries(px_locks *l)
+{
+	return (px_lock_message *) (actions(l) + MOST_ACTIONS(l->table.capacity));
+}
+
+static uint8_t *
+marks(px_locks *l)
+{
+	return (uint8_t *) (inquiries(l) + l->table.capacity);
+}
+
 size_t
 px_locks_bytes(uint32_t capacity)
 {
 	return offsetof(px_locks, table) + px_lock_table_bytes(capacity) +
-		   sizeof(px_lock_action) * (2 * capacity + OTHER_ACTIONS);
+		   sizeof(px_lock_action) * MOST_ACTIONS(capacity) + sizeof(px_lock_message) * capacity +
+		   MARK_BYTES(capacity);
 }
 
 px_locks *
@@ -122,11 +147,50 @@ act(px_locks *l, px_lock_action_kind kind, px_node to, px_lock_message_kind mess
 {
 	px_lock_action *action = &actions(l)[l->n_actions++];
 
-	PX_ASSERT(l->n_actions <= 2 * l->table.capacity + OTHER_ACTIONS);
+	PX_ASSERT(l->n_actions <= MOST_ACTIONS(l->table.capacity));
 	*action = (px_lock_action){kind, to, {.kind = (uint8_t) message, .epoch = l->epoch}};
 	if (lock != NULL)
 		action->message.lock = *lock;
 	return &action->message;
+}
+
+/* ---- marks and inquiries, on the node of an implicit lock ---- */
+
+static uint32_t
+mark_of(const px_locks *l, uint64_t key)
+{
+	return (uint32_t) ((key * l->table.secret >> 32) * (8 * MARK_BYTES(l->table.capacity)) >> 32);
+}
+
+static void
+mark(px_locks *l, uint64_t key)
+{
+	marks(l)[mark_of(l, key) / 8] |= (uint8_t) (1 << mark_of(l, key) % 8);
+}
+
+bool
+px_locks_is_marked(px_locks *l, uint64_t key)
+{
+	return (marks(l)[mark_of(l, key) / 8] >> mark_of(l, key) % 8 & 1) != 0;
+}
+
+static void
+keep_inquiry(px_locks *l, const px_lock *question)
+{
+	mark(l, question->key);
+	if (l->n_inquiries == l->table.capacity)
+		l->lost = true; /* the next epoch asks again */
+	else
+		inquiries(l)[l->n_inquiries++] = (px_lock_message){.epoch = l->epoch, .lock = *question};
+}
+
+bool
+px_locks_next_inquiry(px_locks *l, px_lock_message *inquiry)
+{
+	if (l->n_inquiries == 0)
+		return false;
+	*inquiry = inquiries(l)[--l->n_inquiries];
+	return true;
 }
 
 /* ---- the manager ---- */
@@ -181,16 +245,70 @@ refuse_or_probe(px_locks *l, px_lock_ref ref, px_node probed)
 	act(l, PX_LOCK_REPLY, unsure, PX_LOCK_MSG_PROBE, request);
 }
 
+/* The answer counts all marks, also those for which there is no room.  The node can thus tell if it lacks one. */
+static void
+answer_with_marks(px_locks *l, const px_lock *implicit)
+{
+	px_lock named = *implicit;
+	uint32_t n = 0;
+
+	for (px_lock_ref r = 0; (r = px_lock_next(&l->table, r)) != 0;)
+	{
+		const px_lock *row = px_lock_at(&l->table, r);
+
+		if (row->scope != PX_LOCK_ROW || !px_lock_is_taken(&l->table, r) ||
+			!px_lock_blocks(implicit, row))
+			continue;
+		n++;
+		named.key = row->key;
+		if (implicit->node == l->self)
+			mark(l, row->key);
+		else if (l->n_actions < MARK_ACTIONS(l->table.capacity))
+			act(l, PX_LOCK_SEND, implicit->node, PX_LOCK_MSG_MARK, &named);
+	}
+	if (implicit->node == l->self)
+		answer(l, implicit);
+	else
+		act(l, PX_LOCK_SEND, implicit->node, PX_LOCK_MSG_ANSWER, implicit)->count = n;
+}
+
+/* During an inquiry, the request keeps the number of the question in its slot. */
+static void
+inquire_or_grant(px_locks *l, px_lock_ref ref)
+{
+	px_lock *request = px_lock_at(&l->table, ref);
+	px_lock_ref about = px_lock_inquire(&l->table, ref);
+	px_lock question;
+
+	if (about == 0)
+	{
+		px_lock_grant(&l->table, ref);
+		if (request->scope == PX_LOCK_IMPLICIT)
+			answer_with_marks(l, request);
+		else
+			answer(l, request);
+		return;
+	}
+	question = *px_lock_at(&l->table, about);
+	question.key = request->key;
+	question.modes = (uint8_t) px_lock_conflicting(request->modes);
+	question.slot = request->slot = ++l->last_probe;
+	if (question.node == l->self)
+		keep_inquiry(l, &question);
+	else
+		act(l, PX_LOCK_SEND, question.node, PX_LOCK_MSG_INQUIRE, &question);
+}
+
 /* Returns whether it has granted the lock. */
 static bool
 decide_one(px_locks *l, px_lock_ref ref)
 {
 	const px_lock *lock = px_lock_at(&l->table, ref);
 
-	if (!may_grant(l) || lock->state != PX_LOCK_WAITING)
+	if (!may_grant(l) || lock->state != PX_LOCK_WAITING || px_lock_is_taken(&l->table, ref))
 		return false;
-	if (px_lock_decide(&l->table, ref))
-		answer(l, lock);
+	if (px_lock_is_free(&l->table, ref))
+		inquire_or_grant(l, ref);
 	else if ((lock->flags & PX_LOCK_NOWAIT) != 0 && lock->slot == 0)
 		refuse_or_probe(l, ref, 0);
 	return lock->state == PX_LOCK_GRANTED;
@@ -229,6 +347,28 @@ decide_key(px_locks *l, uint64_t key)
 }
 
 static void
+take_inquired(px_locks *l, const px_lock *found)
+{
+	for (px_lock_ref ref = 0; (ref = px_lock_next_of_key(&l->table, found->key, ref)) != 0;)
+	{
+		px_lock *request = px_lock_at(&l->table, ref);
+		px_lock_inquiry *inquiry = px_lock_inquiry_at(&l->table, ref);
+
+		if (inquiry->state != PX_INQUIRY_OPEN || request->slot != found->slot)
+			continue;
+		if (found->modes == 0)
+			inquire_or_grant(l, ref);
+		else
+		{
+			inquiry->state = PX_INQUIRY_HELD;
+			request->slot = 0;
+			decide_key(l, found->key);
+		}
+		return;
+	}
+}
+
+static void
 decide_all(px_locks *l)
 {
 	for (px_lock_ref ref = 0; may_grant(l) && (ref = px_lock_next(&l->table, ref)) != 0;)
@@ -252,7 +392,7 @@ static uint32_t
 remove_locks(px_locks *l, px_node node, uint32_t owner, uint64_t from_id, px_slot committed)
 {
 	uint32_t n = 0;
-	uint32_t n_rest = l->table.n_rest;
+	uint32_t n_implicit = l->table.n_implicit;
 	px_lock_ref ref = px_lock_next_of_owner(&l->table, node, owner, 0);
 
 	l->committed = px_max64(l->committed, committed);
@@ -268,11 +408,12 @@ remove_locks(px_locks *l, px_node node, uint32_t owner, uint64_t from_id, px_slo
 	{
 		uint64_t key = px_lock_at(&l->table, ref)->key;
 
+		l->own_implicit -= node == l->self && px_lock_at(&l->table, ref)->scope == PX_LOCK_IMPLICIT;
 		px_lock_remove(&l->table, ref, committed);
 		decide_key(l, key);
 		ref = px_lock_next_of_owner(&l->table, node, owner, 0);
 	}
-	if (l->table.n_rest < n_rest)
+	if (l->table.n_implicit < n_implicit)
 		decide_all(l);
 	return n;
 }
@@ -324,6 +465,8 @@ serve(px_locks *l, px_node from, const px_lock_message *m)
 		count_report(l, m->lock.slot);
 	else if (m->kind == PX_LOCK_MSG_PROBED)
 		take_probe(l, from, &m->lock);
+	else if (m->kind == PX_LOCK_MSG_INQUIRED)
+		take_inquired(l, &m->lock);
 	else
 		(void) remove_locks(l, from, m->lock.owner, m->lock.id, m->lock.slot);
 }
@@ -335,6 +478,19 @@ tell_manager(px_locks *l, px_lock_message_kind kind, const px_lock *lock)
 {
 	if (l->member && !manages(l))
 		act(l, PX_LOCK_SEND, l->epoch.manager, kind, lock)->count = ++l->sent;
+}
+
+void
+px_locks_answer_inquiry(px_locks *l, px_lock_message inquiry, bool held)
+{
+	if (px_lock_epoch_compare(&inquiry.epoch, &l->epoch) != 0)
+		return;
+	if (!held)
+		inquiry.lock.modes = 0;
+	if (manages(l))
+		take_inquired(l, &inquiry.lock);
+	else
+		tell_manager(l, PX_LOCK_MSG_INQUIRED, &inquiry.lock);
 }
 
 /* Oldest first, because the manager relies on the order of each owner's locks. */
@@ -365,12 +521,14 @@ enter_epoch(px_locks *l, const px_lock_epoch *epoch, bool member)
 	l->lost = false;
 	l->sent = 0;
 	l->n_reported = l->n_senders = 0;
+	l->n_inquiries = 0;
 	for (px_lock_ref ref = 0; (ref = px_lock_next(&l->table, ref)) != 0;)
 	{
 		px_lock *lock = px_lock_at(&l->table, ref);
 
 		if (lock->state == PX_LOCK_WAITING)
-			lock->slot = 0; /* its probe is void */
+			lock->slot = 0; /* its probe, inquiry or count of marks is void */
+		*px_lock_inquiry_at(&l->table, ref) = (px_lock_inquiry){0};
 		if (lock->node != l->self)
 			px_lock_remove(&l->table, ref, 0);
 		else if (px_lock_next_of_owner(&l->table, l->self, lock->owner, 0) == ref)
@@ -381,19 +539,41 @@ enter_epoch(px_locks *l, const px_lock_epoch *epoch, bool member)
 		count_report(l, l->committed);
 }
 
-static void
-take_answer(px_locks *l, const px_lock *decided)
+/* The request of this node that a message of the manager names; NULL if it has been withdrawn. */
+static px_lock *
+find_waiting(px_locks *l, const px_lock *named)
 {
 	px_lock_ref ref = 0;
 	px_lock *lock;
 
 	do
 	{
-		ref = px_lock_next_of_owner(&l->table, l->self, decided->owner, ref);
+		ref = px_lock_next_of_owner(&l->table, l->self, named->owner, ref);
 		lock = ref != 0 ? px_lock_at(&l->table, ref) : NULL;
-	} while (lock != NULL && lock->id > decided->id);
-	if (lock == NULL || lock->id != decided->id || lock->state != PX_LOCK_WAITING)
-		return; /* withdrawn */
+	} while (lock != NULL && lock->id > named->id);
+	return lock != NULL && lock->id == named->id && lock->state == PX_LOCK_WAITING ? lock : NULL;
+}
+
+/* A waiting implicit lock counts its marks in its slot. */
+static void
+take_mark(px_locks *l, const px_lock *named)
+{
+	px_lock *implicit = find_waiting(l, named);
+
+	mark(l, named->key);
+	if (implicit != NULL)
+		implicit->slot++;
+}
+
+static void
+take_answer(px_locks *l, const px_lock *decided, uint32_t n_marks)
+{
+	px_lock *lock = find_waiting(l, decided);
+
+	if (lock == NULL)
+		return;
+	if (lock->slot < n_marks)
+		memset(marks(l), 0xff, MARK_BYTES(l->table.capacity));
 	lock->state = decided->state;
 	lock->slot = decided->slot;
 	l->committed = px_max64(l->committed, decided->slot);
@@ -450,7 +630,15 @@ px_locks_receive(px_locks *l, px_node from, const px_lock_message *m, px_usec no
 			break;
 		case PX_LOCK_MSG_ANSWER:
 			if (order == 0 && from == px_locks_manager(l))
-				take_answer(l, &m->lock);
+				take_answer(l, &m->lock, m->count);
+			break;
+		case PX_LOCK_MSG_MARK:
+			if (order == 0)
+				take_mark(l, &m->lock);
+			break;
+		case PX_LOCK_MSG_INQUIRE:
+			if (order == 0)
+				keep_inquiry(l, &m->lock);
 			break;
 		case PX_LOCK_MSG_PROBE:
 			if (order == 0)
@@ -515,6 +703,8 @@ px_locks_request(px_locks *l, const px_lock *request)
 	ref = px_lock_add(&l->table, &lock);
 	if (ref == 0)
 		return 0;
+	if (lock.scope == PX_LOCK_IMPLICIT && l->own_implicit++ == 0)
+		memset(marks(l), 0, MARK_BYTES(l->table.capacity));
 	l->own++;
 	l->requests++;
 	tell_manager(l, PX_LOCK_MSG_LOCK, &lock);

@@ -50,6 +50,19 @@ extern px_lock_state px_locks_state(px_locks *l, uint32_t owner, uint64_t from_i
 /* Releases or withdraws them.  'committed' is a slot by which the transaction has committed, or 0. */
 extern void px_locks_release(px_locks *l, uint32_t owner, uint64_t from_id, px_slot committed);
 
+/*
+ * May another transaction have locked this row?  If not, the holder of an implicit lock may add the row to its own
+ * list, provided that no other call is made in between.  Otherwise it must hold a lock on the row while it does so.
+ */
+extern bool px_locks_is_marked(px_locks *l, uint64_t key);
+
+/*
+ * Takes a question: does the list of lock.owner have lock.key in one of lock.modes?  The caller looks, at any
+ * later time, and passes the answer.  A list may be dropped only after its implicit locks have been released.
+ */
+extern bool px_locks_next_inquiry(px_locks *l, px_lock_message *inquiry);
+extern void px_locks_answer_inquiry(px_locks *l, px_lock_message inquiry, bool held);
+
 /* When the leader last confirmed that this node takes part; 0 if never. */
 extern px_usec px_locks_confirmed_at(const px_locks *l);
 

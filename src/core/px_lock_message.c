@@ -66,6 +66,6 @@ px_lock_message_get(const uint8_t *from, size_t len, px_lock_message *m)
 	m->lock.flags = (uint8_t) get(&from, 1);
 	m->lock.state = (uint8_t) get(&from, 1);
 	return m->kind < PX_LOCK_MSG_KINDS && m->epoch.n_members <= PX_MAX_MEMBERS &&
-		   m->lock.modes <= PX_LOCK_ALL_MODES && m->lock.scope <= PX_LOCK_REST &&
+		   m->lock.modes <= PX_LOCK_ALL_MODES && m->lock.scope <= PX_LOCK_IMPLICIT &&
 		   m->lock.state <= PX_LOCK_FULL;
 }

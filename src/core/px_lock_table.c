@@ -7,9 +7,9 @@
  * sessions keep passing a row among themselves does not starve the other nodes.  A transaction that holds the key
  * already never queues, because the earlier requests may be waiting for it.
  *
- * A transaction that escalates asks for the whole table, which waits for all intent locks.  But their holders may
- * be waiting for it, where one server would see no deadlock.  So after a short time it leaves that request in the
- * queue, and takes the rest of the table (locks/transaction.c).  From then on no other node gets a row lock there.
+ * A transaction that escalates takes an *implicit* lock on the table.  From then on only its own node knows which rows
+ * it locks.  A request for a row that is otherwise free is therefore granted only after an *inquiry* there.  Meanwhile
+ * it blocks later requests, so that the answer stays true.
  *
  * A grant names the last slot at which a transaction that held the key has committed.  That is remembered for
  * each hash bucket, so it may be later than necessary, but never earlier.
@@ -61,6 +61,12 @@ px_lock_at(px_lock_table *t, px_lock_ref ref)
 	return &entry(t, ref)->lock;
 }
 
+px_lock_inquiry *
+px_lock_inquiry_at(px_lock_table *t, px_lock_ref ref)
+{
+	return &entry(t, ref)->inquiry;
+}
+
 /* A lock that was granted in an earlier epoch has had its room. */
 static bool
 has_room(const px_lock_table *t, const px_lock *lock)
@@ -89,8 +95,8 @@ px_lock_add(px_lock_table *t, const px_lock *lock)
 		ref = ++t->highest;
 	t->used++;
 	t->unreserved += (lock->flags & PX_LOCK_RESERVED) == 0;
-	t->n_rest += lock->scope == PX_LOCK_REST;
-	*entry(t, ref) = (px_lock_entry){*lock, 0, *of_owner};
+	t->n_implicit += lock->scope == PX_LOCK_IMPLICIT;
+	*entry(t, ref) = (px_lock_entry){.lock = *lock, .next_of_owner = *of_owner};
 	*of_owner = ref;
 	while (*last != 0)
 		last = &entry(t, *last)->next_of_key;
@@ -114,11 +120,11 @@ px_lock_remove(px_lock_table *t, px_lock_ref ref, px_slot committed)
 
 	*slot = px_max64(*slot, committed);
 
-	/* Transactions that it has passed hold their intent lock already, so their row locks must name the slot. */
-	if (e->lock.scope == PX_LOCK_REST)
+	/* Its rows are not known here, so every later grant names the slot. */
+	if (e->lock.scope == PX_LOCK_IMPLICIT)
 	{
 		t->floor = px_max64(t->floor, committed);
-		t->n_rest--;
+		t->n_implicit--;
 	}
 	while (*link != ref)
 		link = &entry(t, *link)->next_of_key;
@@ -165,9 +171,8 @@ px_lock_next(px_lock_table *t, px_lock_ref ref)
 
 /* ---- the rules ---- */
 
-/* The modes that conflict with any of these. */
-static unsigned
-conflicting(unsigned modes)
+unsigned
+px_lock_conflicting(unsigned modes)
 {
 	unsigned with = modes & PX_LOCK_UNIQUE;
 
@@ -196,13 +201,13 @@ same_object(const px_lock *a, const px_lock *b)
 		   (a->scope == PX_LOCK_ROW) == (b->scope == PX_LOCK_ROW);
 }
 
-/* Would they conflict on one server?  A lock on the rest of a table conflicts with later row locks only. */
+/* Would they conflict on one server? */
 static bool
 conflict(const px_lock *a, const px_lock *b)
 {
-	if (same_owner(a, b) || (conflicting(a->modes) & b->modes) == 0)
+	if (same_owner(a, b) || (px_lock_conflicting(a->modes) & b->modes) == 0)
 		return false;
-	if (a->scope == PX_LOCK_REST && b->scope == PX_LOCK_ROW)
+	if (a->scope == PX_LOCK_IMPLICIT && b->scope == PX_LOCK_ROW)
 		return a->table == b->table;
 	if (a->scope == PX_LOCK_INTENT || b->scope == PX_LOCK_INTENT)
 		return same_object(a, b) && (a->scope == PX_LOCK_TABLE || b->scope == PX_LOCK_TABLE);
@@ -217,6 +222,15 @@ px_lock_blocks(const px_lock *a, const px_lock *b)
 	return a->node != b->node || ((a->flags | b->flags) & PX_LOCK_KEYED) != 0;
 }
 
+bool
+px_lock_is_taken(px_lock_table *t, px_lock_ref ref)
+{
+	const px_lock_entry *e = entry(t, ref);
+
+	return e->lock.state == PX_LOCK_GRANTED ||
+		   (e->lock.state == PX_LOCK_WAITING && e->inquiry.state == PX_INQUIRY_OPEN);
+}
+
 /* What a request meets at its key. */
 typedef struct standing
 {
@@ -227,17 +241,27 @@ typedef struct standing
 	bool behind_table; /* and that one is for the whole table */
 } standing;
 
-/* The next granted lock on the rest of a requested row's table. */
+/* The next granted implicit lock on a requested row's table. */
 static px_lock_ref
-next_rest(px_lock_table *t, const px_lock *request, px_lock_ref ref)
+next_implicit(px_lock_table *t, const px_lock *request, px_lock_ref ref)
 {
-	if (t->n_rest == 0 || request->scope != PX_LOCK_ROW)
+	if (t->n_implicit == 0 || request->scope != PX_LOCK_ROW)
 		return 0;
 	do
 		ref = px_lock_next_of_key(t, px_key_any(request->table), ref);
-	while (ref != 0 && (px_lock_at(t, ref)->scope != PX_LOCK_REST ||
+	while (ref != 0 && (px_lock_at(t, ref)->scope != PX_LOCK_IMPLICIT ||
 						px_lock_at(t, ref)->state != PX_LOCK_GRANTED));
 	return ref;
+}
+
+static bool
+is_known_to_include(px_lock_table *t, px_lock_ref implicit, px_lock_ref row)
+{
+	const px_lock_inquiry *inquiry = px_lock_inquiry_at(t, row);
+	const px_lock *lock = px_lock_at(t, implicit);
+
+	return inquiry->state == PX_INQUIRY_HELD && inquiry->node == lock->node &&
+		   inquiry->id == lock->id;
 }
 
 static standing
@@ -252,12 +276,12 @@ look(px_lock_table *t, px_lock_ref ref)
 		const px_lock *other = px_lock_at(t, r);
 
 		earlier = earlier && r != ref;
-		if (other->state == PX_LOCK_GRANTED)
+		if (px_lock_is_taken(t, r))
 		{
 			s.blocked |= px_lock_blocks(other, request);
 			s.contended |= conflict(other, request);
 			s.holds |= same_owner(other, request) && same_object(other, request);
-			if (s.blocked && request->scope != PX_LOCK_TABLE)
+			if (s.blocked)
 				break;
 		}
 		else if (other->state == PX_LOCK_WAITING && earlier && px_lock_blocks(other, request))
@@ -266,10 +290,10 @@ look(px_lock_table *t, px_lock_ref ref)
 			s.behind_table |= other->scope == PX_LOCK_TABLE;
 		}
 	}
-	s.holds |= request->scope == PX_LOCK_REST;
-	for (px_lock_ref r = 0; (r = next_rest(t, request, r)) != 0;)
+	s.holds |= request->scope == PX_LOCK_IMPLICIT;
+	for (px_lock_ref r = 0; (r = next_implicit(t, request, r)) != 0;)
 	{
-		s.blocked |= px_lock_blocks(px_lock_at(t, r), request);
+		s.blocked |= is_known_to_include(t, r, ref);
 		s.holds |= same_owner(px_lock_at(t, r), request);
 	}
 	return s;
@@ -282,8 +306,8 @@ queues(standing s)
 }
 
 /*
- * A row is requested together with its intent lock, to save a round trip.  If it were granted first, the escalating
- * transaction for which the intent lock waits could need the row.
+ * A row is requested together with its intent lock, to save a round trip.  If it were granted first, the holder
+ * of the table, for which the intent lock waits, could need the row.
  */
 static bool
 awaits_intent(px_lock_table *t, px_lock_ref ref)
@@ -302,21 +326,54 @@ awaits_intent(px_lock_table *t, px_lock_ref ref)
 }
 
 bool
-px_lock_decide(px_lock_table *t, px_lock_ref ref)
+px_lock_is_free(px_lock_table *t, px_lock_ref ref)
 {
-	px_lock *request = px_lock_at(t, ref);
 	standing s = look(t, ref);
 
-	PX_ASSERT(request->state == PX_LOCK_WAITING);
-	if (!s.blocked && !queues(s) && !awaits_intent(t, ref))
+	PX_ASSERT(px_lock_at(t, ref)->state == PX_LOCK_WAITING);
+	return !s.blocked && !queues(s) && !awaits_intent(t, ref);
+}
+
+/* Implicit locks are asked about in this order, which does not change when some are released. */
+static bool
+precedes(px_lock_inquiry a, px_lock_inquiry b)
+{
+	return a.node != b.node ? a.node < b.node : a.id < b.id;
+}
+
+px_lock_ref
+px_lock_inquire(px_lock_table *t, px_lock_ref ref)
+{
+	const px_lock *request = px_lock_at(t, ref);
+	px_lock_inquiry *inquiry = px_lock_inquiry_at(t, ref);
+	px_lock_inquiry last = inquiry->state == PX_INQUIRY_OPEN ? *inquiry : (px_lock_inquiry){0};
+	px_lock_ref next = 0;
+
+	*inquiry = (px_lock_inquiry){0};
+	for (px_lock_ref r = 0; (r = next_implicit(t, request, r)) != 0;)
 	{
-		request->state = PX_LOCK_GRANTED;
-		request->slot = px_max64(t->floor, *released_at(t, request->key, false));
-		if (request->scope == PX_LOCK_TABLE)
-			request->slot = px_max64(request->slot, *released_at(t, request->key, true));
-		return true;
+		const px_lock *implicit = px_lock_at(t, r);
+		px_lock_inquiry about = {implicit->id, implicit->node, PX_INQUIRY_OPEN};
+
+		if (px_lock_blocks(implicit, request) && precedes(last, about) &&
+			(next == 0 || precedes(about, *inquiry)))
+		{
+			*inquiry = about;
+			next = r;
+		}
 	}
-	return false;
+	return next;
+}
+
+void
+px_lock_grant(px_lock_table *t, px_lock_ref ref)
+{
+	px_lock *request = px_lock_at(t, ref);
+
+	request->state = PX_LOCK_GRANTED;
+	request->slot = px_max64(t->floor, *released_at(t, request->key, false));
+	if (request->scope >= PX_LOCK_TABLE)
+		request->slot = px_max64(request->slot, *released_at(t, request->key, true));
 }
 
 static bool
@@ -334,8 +391,7 @@ px_lock_next_blocker(px_lock_table *t, px_lock_ref waiter, px_lock_ref after)
 	standing s = look(t, waiter);
 	bool at_table = after != 0 && px_lock_at(t, after)->key != request->key;
 
-	/* The transaction does not wait long for an escalation, so that is no part of a deadlock. */
-	if (request->scope == PX_LOCK_TABLE && (request->flags & (PX_LOCK_KEYED | PX_LOCK_NOWAIT)) == 0)
+	if (px_lock_is_taken(t, waiter))
 		return 0;
 	while (!at_table && (after = px_lock_next_of_key(t, request->key, after)) != 0)
 	{
@@ -343,12 +399,12 @@ px_lock_next_blocker(px_lock_table *t, px_lock_ref waiter, px_lock_ref after)
 
 		if (!px_lock_blocks(other, request))
 			continue;
-		if (other->state == PX_LOCK_GRANTED ||
+		if (px_lock_is_taken(t, after) ||
 			(other->state == PX_LOCK_WAITING && !s.blocked && is_earlier(t, after, waiter)))
 			return after;
 	}
 	do
-		after = next_rest(t, request, after);
-	while (after != 0 && !px_lock_blocks(px_lock_at(t, after), request));
+		after = next_implicit(t, request, after);
+	while (after != 0 && !is_known_to_include(t, after, waiter));
 	return after;
 }

@@ -20,10 +20,10 @@
 
 typedef enum px_lock_scope
 {
-	PX_LOCK_ROW,    /* the key stands for a row, or for a value of a unique index */
-	PX_LOCK_INTENT, /* it stands for a table, some of whose rows are locked in these modes */
-	PX_LOCK_TABLE,  /* and all of whose rows are: lock escalation */
-	PX_LOCK_REST    /* and all of whose rows are, except those that others have locked already */
+	PX_LOCK_ROW,     /* the key stands for a row, or for a value of a unique index */
+	PX_LOCK_INTENT,  /* it stands for a table, some of whose rows are locked in these modes */
+	PX_LOCK_TABLE,   /* and all of whose rows are */
+	PX_LOCK_IMPLICIT /* and in which the owner's node knows the locked rows: lock escalation */
 } px_lock_scope;
 
 #define PX_LOCK_NOWAIT 0x01
@@ -57,9 +57,25 @@ typedef struct px_lock
 /* Locks are named by their position, from 1 on.  0 is none. */
 typedef uint32_t px_lock_ref;
 
+typedef enum px_lock_inquiry_state
+{
+	PX_INQUIRY_NONE,
+	PX_INQUIRY_OPEN, /* the request blocks later ones, as if it were granted */
+	PX_INQUIRY_HELD  /* it waits until that implicit lock is released */
+} px_lock_inquiry_state;
+
+/* The manager asks, for one implicit lock after the other, whether it includes a requested row. */
+typedef struct px_lock_inquiry
+{
+	uint64_t id; /* of the last implicit lock that was asked about */
+	px_node node;
+	uint8_t state;
+} px_lock_inquiry;
+
 typedef struct px_lock_entry
 {
 	px_lock lock;
+	px_lock_inquiry inquiry;
 	px_lock_ref next_of_key;   /* in the order of arrival; also the list of free entries */
 	px_lock_ref next_of_owner; /* newest first */
 } px_lock_entry;
@@ -76,9 +92,9 @@ typedef struct px_lock_table
 	uint32_t unreserved; /* of those, the entries without PX_LOCK_RESERVED */
 	px_lock_ref highest; /* entries above it have never been used */
 	px_lock_ref free;
-	uint64_t secret; /* an odd random number, by which keys are hashed */
-	uint32_t n_rest; /* entries with PX_LOCK_REST */
-	px_slot floor;   /* every grant names at least this slot */
+	uint64_t secret;     /* an odd random number, by which keys are hashed */
+	uint32_t n_implicit; /* entries with PX_LOCK_IMPLICIT */
+	px_slot floor;       /* every grant names at least this slot */
 	px_lock_ref of_key[PX_LOCK_BUCKETS];
 	px_lock_ref of_owner[PX_LOCK_OWNER_BUCKETS];
 	px_slot released_at[PX_LOCK_BUCKETS]; /* the last commit that held a key of the bucket */
@@ -87,6 +103,7 @@ typedef struct px_lock_table
 extern size_t px_lock_table_bytes(uint32_t capacity);
 extern void px_lock_table_init(px_lock_table *t, uint32_t capacity, uint64_t secret);
 extern px_lock *px_lock_at(px_lock_table *t, px_lock_ref ref);
+extern px_lock_inquiry *px_lock_inquiry_at(px_lock_table *t, px_lock_ref ref);
 
 /*
  * Returns 0 if there is no room.  Unreserved row locks can fill half of the table.  Unreserved locks on tables, and
@@ -105,11 +122,22 @@ extern px_lock_ref px_lock_next_of_owner(px_lock_table *t, px_node node, uint32_
 /* The lock after 'ref' in no particular order.  The lock 'ref' may have been removed. */
 extern px_lock_ref px_lock_next(px_lock_table *t, px_lock_ref ref);
 
-/* Can 'b' not be granted while 'a' is held? */
+/* The modes that conflict with any of these. */
+extern unsigned px_lock_conflicting(unsigned modes);
+
+/* Can 'b' not be granted while 'a' is held?  For an implicit lock and a row: if it includes the row. */
 extern bool px_lock_blocks(const px_lock *a, const px_lock *b);
 
-/* Grants a waiting lock if the rules allow it, and returns whether it has. */
-extern bool px_lock_decide(px_lock_table *t, px_lock_ref ref);
+/* Is it granted, or does it count as granted during its inquiry? */
+extern bool px_lock_is_taken(px_lock_table *t, px_lock_ref ref);
+
+/* Do the rules allow a waiting lock, unless an implicit lock includes its row? */
+extern bool px_lock_is_free(px_lock_table *t, px_lock_ref ref);
+
+/* Begins or continues the inquiry of a free lock.  Returns the implicit lock to ask about, or 0 if none is left. */
+extern px_lock_ref px_lock_inquire(px_lock_table *t, px_lock_ref ref);
+
+extern void px_lock_grant(px_lock_table *t, px_lock_ref ref);
 
 /* The next lock after 'after' (0: the first) that a waiting one's transaction waits for. */
 extern px_lock_ref px_lock_next_blocker(px_lock_table *t, px_lock_ref waiter, px_lock_ref after);

@@ -247,6 +247,20 @@ px_window_last(px_window *w, px_slot slot, uint64_t key)
 	return last <= slot && slot - last <= w->max_slots ? last : 0;
 }
 
+int
+px_window_changes(px_window *w, const px_window_span *span, px_slot slot, px_slot since,
+				  uint64_t *keys, int room)
+{
+	uint64_t from = first_behind(w, since);
+	int n = 0;
+
+	if (span->from == 0 || !reaches_back(w, span, slot, since) || w->next - from > (uint64_t) room)
+		return -1;
+	while (from < w->next)
+		keys[n++] = entry_of(w, from++)->key;
+	return n;
+}
+
 bool
 px_window_record(px_window *w, const px_window_span *span, px_slot slot, px_keys keys)
 {

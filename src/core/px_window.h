@@ -76,6 +76,13 @@ extern px_certificate px_window_judge(px_window *w, px_window_span *span, px_slo
 /* The last slot at which this key was changed, if a verdict at 'slot' may depend on it; or 0. */
 extern px_slot px_window_last(px_window *w, px_slot slot, uint64_t key);
 
+/*
+ * Copies the keys that were changed behind 'since' and before a verdict at 'slot', and returns their number.  Returns -1
+ * if they are not all known, or exceed the room.
+ */
+extern int px_window_changes(px_window *w, const px_window_span *span, px_slot slot, px_slot since,
+							 uint64_t *keys, int room);
+
 /* These were changed at this slot.  False: nothing is noted now, and nothing to keep. */
 extern bool px_window_record(px_window *w, const px_window_span *span, px_slot slot, px_keys keys);
 

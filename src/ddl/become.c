@@ -19,7 +19,8 @@
  *		the parts.  Its slot does everything or nothing.
  *
  * CREATE TABLE AS makes an ordinary table in the first of them, and goes on like that.  So
- * the query is run once, and what goes wrong leaves no empty table behind.
+ * the query is run once, and what goes wrong leaves no empty table behind.  If that table is
+ * large, it is copied within the first transaction instead, which parallel apply workers apply (heavy-work.md).
  *
  * What fails, and whoever dies, between them: the parts are given up through the log, and
  * then the table is what it was.  A crash: the same (apply/access_method.c).
@@ -77,6 +78,7 @@
 #include "command/value_text.h"
 #include "ddl/become.h"
 #include "ddl/clauses.h"
+#include "ddl/heavy.h"
 #include "ddl/members.h"
 #include "ddl/retry.h"
 #include "ddl/statement.h"
@@ -93,6 +95,7 @@
 #include "tables/object_use.h"
 #include "tables/table.h"
 #include "writeset/capture.h"
+#include "writeset/propose.h"
 
 /* Whom other nodes must know. */
 static const char *const grantees_query =
@@ -745,6 +748,26 @@ paxos_become_alter(PaxosUtility *u, AlterTableStmt *stmt)
 	become(u, alter);
 }
 
+/* Creates the table in this transaction, with the columns, options and rows of another. */
+static void
+create_from(Oid source, const IntoClause *into, Oid nsp)
+{
+	const char *name = quote_qualified_identifier(paxos_schema_name(nsp), into->rel->relname);
+	const char *rows = quote_qualified_identifier(
+		get_namespace_name_or_temp(get_rel_namespace(source)), get_rel_name(source));
+	StringInfoData create;
+	bool any = false;
+
+	initStringInfo(&create);
+	appendStringInfo(&create, "CREATE TABLE %s (LIKE %s) USING paxos", name, rows);
+	paxos_deparse_reloptions(&create, "", source, &any);
+	if (any)
+		appendStringInfoChar(&create, ')');
+	paxos_ddl_run_text(create.data);
+	if (!into->skipData)
+		paxos_ddl_run_text(psprintf("INSERT INTO %s SELECT * FROM %s", name, rows));
+}
+
 /*
  * In a transaction nothing has to be sent before the commit: the query runs once, into a temporary
  * table, and its rows are the transaction's like any others.
@@ -755,24 +778,29 @@ create_as_part(PaxosUtility *u, const IntoClause *into, Oid nsp)
 	PaxosUtility local_u = *u;
 	IntoClause *copy = ((CreateTableAsStmt *) paxos_utility_copy(&local_u))->into;
 	char *rows = psprintf("paxos_as_%d", MyProcPid);
-	const char *name = quote_qualified_identifier(paxos_schema_name(nsp), into->rel->relname);
-	StringInfoData create;
-	bool any = false;
 
 	copy->rel = makeRangeVar("pg_temp", rows, -1);
 	copy->rel->relpersistence = RELPERSISTENCE_TEMP;
 	copy->accessMethod = pstrdup(DEFAULT_TABLE_ACCESS_METHOD);
 	paxos_utility_next(&local_u);
 	CommandCounterIncrement();
-	initStringInfo(&create);
-	appendStringInfo(&create, "CREATE TABLE %s (LIKE pg_temp.%s) USING paxos", name, rows);
-	paxos_deparse_reloptions(&create, "", RangeVarGetRelid(copy->rel, NoLock, false), &any);
-	if (any)
-		appendStringInfoChar(&create, ')');
-	paxos_ddl_run_text(create.data);
-	if (!into->skipData)
-		paxos_ddl_run_text(psprintf("INSERT INTO %s SELECT * FROM pg_temp.%s", name, rows));
+	create_from(RangeVarGetRelid(copy->rel, NoLock, false), into, nsp);
 	paxos_ddl_run_text(psprintf("DROP TABLE pg_temp.%s", rows));
+}
+
+/* The query has filled an ordinary table, which gives its name and its rows to the new one. */
+static void
+create_as_heavy(Oid filled, const IntoClause *into, Oid nsp)
+{
+	ObjectAddress object;
+
+	paxos_ddl_continue_as_transaction();
+	RenameRelationInternal(filled, paxos_scratch_name("rows"), true, false);
+	CommandCounterIncrement();
+	create_from(filled, into, nsp);
+	ObjectAddressSet(object, RelationRelationId, filled);
+	performDeletion(&object, DROP_RESTRICT, PERFORM_DELETION_INTERNAL);
+	paxos_writeset_is_heavy();
 }
 
 static bool
@@ -784,6 +812,7 @@ create_as(PaxosUtility *u, void *arg)
 	IntoClause *into = stmt->into;
 	Becoming *b;
 	Oid nsp;
+	Oid filled;
 	int nest_level;
 
 	if (into->tableSpaceName != NULL)
@@ -816,9 +845,15 @@ create_as(PaxosUtility *u, void *arg)
 	paxos_utility_next(&local_u);
 	AtEOXact_GUC(true, nest_level);
 	CommandCounterIncrement();
+	filled = RangeVarGetRelid(makeRangeVar(paxos_schema_name(nsp), into->rel->relname, -1),
+							  AccessExclusiveLock, false);
 	b->made = true;
-	look(b, RangeVarGetRelid(makeRangeVar(paxos_schema_name(nsp), into->rel->relname, -1),
-							 AccessExclusiveLock, false));
+	look(b, filled);
+	if (paxos_table_is_heavy(filled) && paxos_writeset_take_back_local())
+	{
+		create_as_heavy(filled, into, nsp);
+		return true;
+	}
 	ask(b);
 	mark(b);
 	*to_ship = b;

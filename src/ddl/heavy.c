@@ -14,6 +14,7 @@
 #include "utils/rel.h"
 
 #include "base/command_text.h"
+#include "command/ddl_option.h"
 #include "ddl/heavy.h"
 #include "tables/table.h"
 #include "writeset/parallel_apply.h"
@@ -35,14 +36,19 @@ new_column_scans(const ColumnDef *column)
 }
 
 static bool
-clause_scans(const AlterTableCmd *clause)
+clause_scans(const PaxosDdlOp *op, const AlterTableCmd *clause)
 {
+	/* A new table is empty, but a new partition is checked against the rows of the default partition. */
+	if (op->kind == PAXOS_DDL_CREATE_TABLE)
+		return clause->subtype == AT_AttachPartition;
 	switch (clause->subtype)
 	{
 		case AT_AlterColumnType:
 		case AT_SetNotNull:
 		case AT_AttachPartition:
 			return true;
+		case AT_ValidateConstraint:
+			return paxos_ddl_option(op, PAXOS_OPTION_VALIDATED) == NULL;
 		case AT_AddConstraint:
 			return !castNode(Constraint, clause->def)->skip_validation;
 		case AT_AddColumn:
@@ -52,21 +58,51 @@ clause_scans(const AlterTableCmd *clause)
 	}
 }
 
+/* The subtypes are ADD CONSTRAINT, SET NOT NULL and VALIDATE CONSTRAINT. */
 static bool
-statement_scans(const Node *stmt)
+domain_change_scans(const AlterDomainStmt *stmt)
+{
+	if (stmt->subtype == 'C')
+		return !castNode(Constraint, stmt->def)->skip_validation;
+	return stmt->subtype == 'O' || stmt->subtype == 'V';
+}
+
+static bool
+statement_scans(const PaxosDdlOp *op, const Node *stmt)
 {
 	ListCell *lc;
 
 	if (IsA(stmt, IndexStmt))
-		return !((const IndexStmt *) stmt)->concurrent;
-	if (!IsA(stmt, AlterTableStmt))
+		return op->kind != PAXOS_DDL_CREATE_TABLE && !((const IndexStmt *) stmt)->concurrent;
+	if (IsA(stmt, AlterDomainStmt))
+		return domain_change_scans((const AlterDomainStmt *) stmt);
+	if (!IsA(stmt, AlterTableStmt) || op->kind == PAXOS_DDL_ALTER_OBJECT)
 		return false;
 	foreach (lc, ((const AlterTableStmt *) stmt)->cmds)
 	{
-		if (clause_scans(lfirst_node(AlterTableCmd, lc)))
+		if (clause_scans(op, lfirst_node(AlterTableCmd, lc)))
 			return true;
 	}
 	return false;
+}
+
+static bool
+may_scan(const PaxosDdlOp *op)
+{
+	switch (op->kind)
+	{
+		case PAXOS_DDL_CREATE_INDEX:
+		case PAXOS_DDL_ALTER:
+		case PAXOS_DDL_ALTER_KEYS:
+		case PAXOS_DDL_FOREIGN_KEY:
+			return true;
+		case PAXOS_DDL_CREATE_TABLE:
+			return (op->flags & PAXOS_DDL_TREE) != 0 && op->n_tables > 1;
+		case PAXOS_DDL_ALTER_OBJECT:
+			return (op->flags & PAXOS_DDL_VALUES) != 0;
+		default:
+			return false;
+	}
 }
 
 static bool
@@ -74,12 +110,11 @@ scans(const PaxosDdlOp *op)
 {
 	ListCell *lc;
 
-	if (op->kind != PAXOS_DDL_CREATE_INDEX && op->kind != PAXOS_DDL_ALTER &&
-		op->kind != PAXOS_DDL_ALTER_KEYS && op->kind != PAXOS_DDL_FOREIGN_KEY)
+	if (!may_scan(op))
 		return false;
 	foreach (lc, paxos_parse_command_text(op->sql))
 	{
-		if (statement_scans(lfirst_node(RawStmt, lc)->stmt))
+		if (statement_scans(op, lfirst_node(RawStmt, lc)->stmt))
 			return true;
 	}
 	return false;
@@ -99,6 +134,12 @@ table_bytes(Oid relid)
 				table_bytes(rel->rd_rel->reltoastrelid);
 	relation_close(rel, AccessShareLock);
 	return bytes;
+}
+
+bool
+paxos_table_is_heavy(Oid relid)
+{
+	return paxos_is_heavy(table_bytes(relid)) && paxos_parallel_possible();
 }
 
 bool

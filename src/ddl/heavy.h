@@ -10,4 +10,7 @@
 /* Does it scan or rewrite its tables, and do they reach paxos.parallel_apply_threshold? */
 extern bool paxos_ddl_is_heavy(const PaxosDdlOp *op);
 
+/* Should other nodes get the rows of this new table through parallel apply workers? */
+extern bool paxos_table_is_heavy(Oid relid);
+
 #endif /* PAXOS_DDL_HEAVY_H */

@@ -245,6 +245,12 @@ may_call_users_function(const PaxosDdlOp *op)
 	return may;
 }
 
+void
+paxos_ddl_continue_as_transaction(void)
+{
+	attempt.heavy = paxos_ddl_in_transaction = true;
+}
+
 bool
 paxos_ddl_submit(PaxosDdlOp *op)
 {
@@ -263,7 +269,7 @@ paxos_ddl_submit(PaxosDdlOp *op)
 	paxos_sequence_mode_of_new(op);
 	if (attempt.running && !paxos_ddl_in_transaction &&
 		(paxos_ddl_is_heavy(op) || may_call_users_function(op)))
-		attempt.heavy = paxos_ddl_in_transaction = true;
+		paxos_ddl_continue_as_transaction();
 	if (!lock_tables(op, &locked))
 		return false;
 	if (op->kind != PAXOS_DDL_RAISE)

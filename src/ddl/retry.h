@@ -42,6 +42,9 @@ pg_nodiscard extern bool paxos_ddl_lock_before_trial(const ObjectAddress *object
  */
 pg_nodiscard extern bool paxos_ddl_submit(PaxosDdlOp *op);
 
+/* In an attempt of an autocommit statement: what it does from here on is a transaction. */
+extern void paxos_ddl_continue_as_transaction(void);
+
 /*
  * In an attempt: makes the statement part of a transaction, and keeps the other nodes from changing its tables until that
  * ends.  False: as above.

@@ -31,8 +31,9 @@ typedef struct PaxosKeyedForm
 	List *sets;       /* UPDATE, DO UPDATE: as 'row' */
 	List *conditions; /* UPDATE, DELETE, DO UPDATE */
 
-	Bitmapset *referred; /* the columns that they refer to; not kept */
-	const char *why;     /* it is none; NULL: no more can be said */
+	Bitmapset *referred;   /* the columns that they refer to; not kept */
+	const char *why;       /* it is none; NULL: no more can be said */
+	NullableDatum *values; /* during execution: of the last new row, by column */
 } PaxosKeyedForm;
 
 #endif /* PAXOS_KEYED_PLAN_H */

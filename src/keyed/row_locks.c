@@ -6,8 +6,7 @@
  * for such transactions before it is sent.  Keyed operations do not wait for each other.
  *
  * Only the primary key is known before the slot.  An operation that may change another unique value locks all
- * unique values of the table.  SQL statements avoid that by taking the ordinary path.  They also take it while a
- * transaction of their own node has escalated on the table, because they then wait only for its actual rows.
+ * unique values of the table.  SQL statements avoid that by taking the ordinary path.
  *
  * No state.
  */
@@ -22,7 +21,6 @@
 #include "keyed/row_locks.h"
 #include "locks/access_method.h"
 #include "locks/lock_key.h"
-#include "locks/manager.h"
 #include "locks/transaction.h"
 #include "session/command_lock.h"
 #include "tables/table.h"
@@ -63,8 +61,7 @@ paxos_keyed_can_lock(Relation rel, const PaxosKeyedOp *op)
 {
 	const PaxosLockKeys *keys = paxos_row_locks_wanted() ? paxos_lock_keys(rel) : NULL;
 
-	return keys == NULL || (!changes_other_unique_values(keys, rel, op) &&
-							!paxos_lock_manager_has_escalated(paxos_lock_keys_table_id(keys)));
+	return keys == NULL || !changes_other_unique_values(keys, rel, op);
 }
 
 /* Returns 0 if the key is not known before the slot, or names no row. */

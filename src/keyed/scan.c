@@ -30,14 +30,18 @@
 #include "mb/pg_wchar.h"
 #include "miscadmin.h"
 #include "nodes/extensible.h"
+#include "nodes/makefuncs.h"
 #include "nodes/nodeFuncs.h"
 #include "optimizer/optimizer.h"
+#include "parser/parsetree.h"
 #include "rewrite/rewriteManip.h"
 #include "storage/lmgr.h"
 #include "utils/array.h"
 #include "utils/builtins.h"
+#include "utils/datum.h"
 #include "utils/fmgroids.h"
 #include "utils/lsyscache.h"
+#include "utils/memutils.h"
 #include "utils/rel.h"
 #include "utils/ruleutils.h"
 #include "utils/xml.h"
@@ -274,6 +278,8 @@ put_row(PaxosKeyedOp *op, PaxosKeyedForm *form, List *values, TupleDesc desc, Pl
 	ListCell *lc;
 
 	op->row = palloc_array(PaxosColumn, list_length(form->row) + 1);
+	if (form->values == NULL && form->row != NIL)
+		form->values = palloc_array(NullableDatum, desc->natts);
 	foreach (lc, form->row)
 	{
 		TargetEntry *tle = lfirst_node(TargetEntry, lc);
@@ -287,6 +293,7 @@ put_row(PaxosKeyedOp *op, PaxosKeyedForm *form, List *values, TupleDesc desc, Pl
 			continue;
 		}
 		value = evaluate_here(expr, ps, &isnull);
+		form->values[tle->resno - 1] = (NullableDatum){value, isnull};
 		put_value(&op->row[op->n_row++], tle->resno, TupleDescAttr(desc, tle->resno - 1)->atttypid,
 				  value, isnull);
 	}
@@ -362,14 +369,48 @@ op_bytes(const PaxosKeyedOp *op)
 
 /*
  * The values of an INSERT may call functions such as lo_create() or pg_advisory_lock(), and there is
- * no subtransaction that would undo them.  Once they have been evaluated, the statement cannot start
- * over.
+ * no subtransaction that would undo them.  Once they have been evaluated, the statement can start
+ * over only with their results.
  */
 static bool
 can_evaluate_again(const PaxosKeyedForm *form)
 {
 	return !paxos_expr_has_effect((Node *) form->row) &&
 		   !paxos_expr_has_effect((Node *) form->rows);
+}
+
+/*
+ * The ordinary plan of a single-row INSERT, with the values that have been evaluated in place of their expressions.
+ * Returns NULL if the plan has another shape.
+ */
+static PlannedStmt *
+plan_with_values(const PaxosKeyedForm *form, const PaxosKeyedOp *op, PlanState *ps)
+{
+	PlannedStmt *plan = llast_node(PlannedStmt, ((CustomScan *) ps->plan)->custom_private);
+	MemoryContext old;
+
+	if (form->rows != NIL || !IsA(outerPlan(plan->planTree), Result))
+		return NULL;
+	old = MemoryContextSwitchTo(TopTransactionContext);
+	plan = copyObject(plan);
+	for (int i = 0; i < op->n_row; i++)
+	{
+		TargetEntry *tle =
+			get_tle_by_resno(outerPlan(plan->planTree)->targetlist, op->row[i].attnum);
+		NullableDatum given = form->values[tle->resno - 1];
+		Node *expr = (Node *) tle->expr;
+		Const *value;
+
+		if (op->row[i].op == PAXOS_VALUE_EXPRESSION)
+			continue;
+		value = makeNullConst(exprType(expr), exprTypmod(expr), exprCollation(expr));
+		value->constisnull = given.isnull;
+		if (!given.isnull)
+			value->constvalue = datumCopy(given.value, value->constbyval, value->constlen);
+		tle->expr = (Expr *) value;
+	}
+	MemoryContextSwitchTo(old);
+	return plan;
 }
 
 /* Decided before anything is evaluated, so that starting over draws no number twice. */
@@ -394,9 +435,10 @@ typedef enum Made
 	NEEDS_WRITE_SET
 } Made;
 
-/* One command, an operation for each row. */
+/* One command, an operation for each row.  If a write set is needed, *ordinary may be set to its plan. */
 static Made
-make_command(PaxosCommand *command, PaxosKeyedForm *form, Relation rel, PlanState *ps)
+make_command(PaxosCommand *command, PaxosKeyedForm *form, Relation rel, PlanState *ps,
+			 PlannedStmt **ordinary)
 {
 	Relation pk;
 	bool possible = true;
@@ -433,8 +475,12 @@ make_command(PaxosCommand *command, PaxosKeyedForm *form, Relation rel, PlanStat
 		command->kind = PAXOS_COMMAND_KEYED;
 		possible = make_op(&command->u.keyed, form, form->rows != NIL ? linitial(form->rows) : NIL,
 						   rel, pk, ps);
-		too_large = possible && op_bytes(&command->u.keyed) > PAXOS_COMMAND_ROW_BYTES &&
-					can_evaluate_again(form);
+		too_large = possible && op_bytes(&command->u.keyed) > PAXOS_COMMAND_ROW_BYTES;
+		if (too_large && !can_evaluate_again(form))
+		{
+			*ordinary = plan_with_values(form, &command->u.keyed, ps);
+			too_large = *ordinary != NULL;
+		}
 	}
 	index_close(pk, NoLock);
 	return !possible ? MADE_NOTHING : too_large ? NEEDS_WRITE_SET : MADE_COMMAND;
@@ -584,6 +630,7 @@ execute(KeyedState *state)
 	List *locked;
 	List *sequences;
 	Relation rel;
+	PlannedStmt *ordinary = NULL;
 	Made made;
 
 	if (form->never)
@@ -599,7 +646,7 @@ execute(KeyedState *state)
 
 	rel = table_open(form->relid, AccessShareLock);
 	(void) paxos_known_table_id(form->relid);
-	made = make_command(&command, form, rel, ps);
+	made = make_command(&command, form, rel, ps, &ordinary);
 	if (form->returning)
 	{
 		state->desc = CreateTupleDescCopy(RelationGetDescr(rel));
@@ -613,7 +660,7 @@ execute(KeyedState *state)
 	locked = list_concat(locked, sequences);
 	table_close(rel, NoLock);
 	if (made == NEEDS_WRITE_SET)
-		paxos_restart();
+		paxos_restart(ordinary);
 	if (made != MADE_COMMAND)
 		return;
 

@@ -2,7 +2,7 @@
  * parallel_apply.c
  *	  The learner starts parallel apply workers, gives them their turns, and ends them (heavy-work.md).
  *
- * Not its business: the states of a job (replicated/parallel_apply.c), what a worker does
+ * Not its business: the states of a job (core/px_job.c), what a worker does
  * (learner/parallel_worker.c), and ending one that is in the way of a slot, which is done as for any session
  * (session/yield.c).
  *
@@ -43,8 +43,7 @@
 typedef struct Supervision
 {
 	BackgroundWorkerHandle *handle; /* NULL: no worker was started */
-	px_usec silent_since;           /* the origin's last request, once that is long ago */
-	px_slot chosen_then;
+	px_job_silence silence;
 } Supervision;
 
 static Supervision supervised[PAXOS_PARALLEL_JOBS];
@@ -59,19 +58,15 @@ supervision_of(const PaxosJob *job)
 static bool
 is_used(const PaxosJob *job)
 {
-	return *(const volatile PaxosJobState *) &job->state != PAXOS_JOB_FREE;
+	return *(const volatile px_job_state *) &job->state != PX_JOB_FREE;
 }
 
 static void
 end_job(PaxosJob *job)
 {
 	LWLockAcquire(paxos_learner_lock, LW_EXCLUSIVE);
-	if (job->state != PAXOS_JOB_FREE && job->state < PAXOS_JOB_COMMITTING)
-	{
-		job->state = PAXOS_JOB_ENDED;
-		if (job->pid != 0)
-			(void) kill(job->pid, SIGINT);
-	}
+	if (px_job_step(&job->state, PX_JOB_CANCEL) && job->pid != 0)
+		(void) kill(job->pid, SIGINT);
 	LWLockRelease(paxos_learner_lock);
 }
 
@@ -117,7 +112,7 @@ start_worker(PaxosJob *job)
 
 	LWLockAcquire(paxos_learner_lock, LW_EXCLUSIVE);
 	job->replicated = paxos_learner.committed;
-	job->state = PAXOS_JOB_STARTING;
+	(void) px_job_step(&job->state, PX_JOB_START);
 	LWLockRelease(paxos_learner_lock);
 	old = MemoryContextSwitchTo(TopMemoryContext);
 	started = RegisterDynamicBackgroundWorker(&worker, &supervision_of(job)->handle);
@@ -140,7 +135,7 @@ end_if_not_started(PaxosJob *job)
 	pid_t pid;
 
 	if (handle != NULL && GetBackgroundWorkerPid(handle, &pid) == BGWH_STOPPED)
-		(void) paxos_job_move(job, PAXOS_JOB_STARTING, PAXOS_JOB_ENDED);
+		(void) paxos_job_step(job, PX_JOB_NOT_STARTED);
 }
 
 static void
@@ -150,9 +145,7 @@ free_job(PaxosJob *job)
 	bool gone;
 
 	LWLockAcquire(paxos_learner_lock, LW_EXCLUSIVE);
-	gone = job->pid == 0;
-	if (gone)
-		job->state = PAXOS_JOB_FREE;
+	gone = job->pid == 0 && px_job_step(&job->state, PX_JOB_RELEASE);
 	LWLockRelease(paxos_learner_lock);
 	if (!gone)
 		return;
@@ -161,30 +154,19 @@ free_job(PaxosJob *job)
 	*s = (Supervision){0};
 }
 
-/*
- * The parts of an origin that has crashed stay for minutes, which is too long for a worker's locks.  An origin
- * also stops asking when it proposes the set, so this node must first have applied what had been chosen.
- */
 static bool
 is_abandoned(PaxosJob *job, px_usec asked_at)
 {
-	Supervision *s = supervision_of(job);
-
-	if (paxos_now_us() < asked_at + paxos_bypass_silence_us())
-		return false;
-	if (s->silent_since != asked_at)
-	{
-		s->silent_since = asked_at;
-		s->chosen_then = paxos_acceptor_look().chosen;
-	}
-	return paxos_learner.committed.applied >= s->chosen_then;
+	return paxos_now_us() >= asked_at + paxos_bypass_silence_us() &&
+		   px_job_is_abandoned(&supervision_of(job)->silence, asked_at,
+							   paxos_learner.committed.applied, paxos_acceptor_look().chosen);
 }
 
 static void
 look_after(PaxosJob *job)
 {
 	const PaxosReplicated *r = &paxos_learner.committed;
-	PaxosJobState state;
+	px_job_state state;
 	px_usec asked_at;
 	bool announced;
 
@@ -205,7 +187,7 @@ look_after(PaxosJob *job)
 	}
 	else if (paxos_learner.library_changed)
 		end_job(job); /* indexes may be out of order (tables/library.c) */
-	else if (announced && state == PAXOS_JOB_REQUESTED)
+	else if (announced && state == PX_JOB_REQUESTED)
 		start_worker(job);
 }
 
@@ -248,10 +230,10 @@ paxos_parallel_job_of(const px_batch_view *batch)
 {
 	for (PaxosJob *job = paxos_jobs; job < paxos_jobs + PAXOS_PARALLEL_JOBS; job++)
 	{
-		PaxosJobState state = is_used(job) ? paxos_job_state(job) : PAXOS_JOB_FREE;
+		px_job_state state = is_used(job) ? paxos_job_state(job) : PX_JOB_FREE;
 
-		if (state >= PAXOS_JOB_STARTING && state <= PAXOS_JOB_READY &&
-			job->origin == batch->origin && is_set_of(job, batch))
+		if (state >= PX_JOB_STARTING && state <= PX_JOB_READY && job->origin == batch->origin &&
+			is_set_of(job, batch))
 			return job;
 	}
 	return NULL;
@@ -265,22 +247,18 @@ paxos_parallel_give_turn(PaxosJob *job)
 	/* An error or exit would leave the outcome open, so interrupts are served only before the turn. */
 	for (;;)
 	{
-		PaxosJobState state;
+		px_job_state state;
 
 		end_if_not_started(job);
 		LWLockAcquire(paxos_learner_lock, LW_EXCLUSIVE);
 		job->certified = true;
-		if (job->state == PAXOS_JOB_READY)
-		{
-			job->state = PAXOS_JOB_TURN;
-			if (job->procno >= 0)
-				SetLatch(PaxosProcLatch(job->procno));
-		}
+		if (px_job_step(&job->state, PX_JOB_GIVE_TURN) && job->procno >= 0)
+			SetLatch(PaxosProcLatch(job->procno));
 		state = job->state;
 		LWLockRelease(paxos_learner_lock);
-		if (state == PAXOS_JOB_ENDED)
+		if (state == PX_JOB_ENDED)
 			return;
-		if (state < PAXOS_JOB_TURN)
+		if (state < PX_JOB_TURN)
 			CHECK_FOR_INTERRUPTS();
 		(void) WaitLatch(MyLatch, WL_LATCH_SET | WL_TIMEOUT | WL_EXIT_ON_PM_DEATH, TURN_LOOK_MS,
 						 paxos_wait_event(&wait_event, "PaxosLearnerTurn"));

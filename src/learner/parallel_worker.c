@@ -44,6 +44,7 @@
 #include "replicated/kv_version.h"
 #include "replicated/parallel_apply.h"
 #include "replicated/parts.h"
+#include "replicated/set_index.h"
 #include "replicated/turn.h"
 #include "replicated/window.h"
 #include "session/doomed.h"
@@ -72,7 +73,7 @@ leave_job(int code, Datum arg)
 {
 	LWLockReleaseAll();
 	LWLockAcquire(paxos_learner_lock, LW_EXCLUSIVE);
-	job->state = PAXOS_JOB_ENDED;
+	(void) px_job_step(&job->state, PX_JOB_LEAVE);
 	job->pid = 0;
 	LWLockRelease(paxos_learner_lock);
 	paxos_wake_learner();
@@ -86,12 +87,9 @@ take_job(const PaxosWorkerArgument *argument)
 
 	job = &paxos_jobs[argument->job];
 	LWLockAcquire(paxos_learner_lock, LW_EXCLUSIVE);
-	taken = job->serial == argument->serial && job->state == PAXOS_JOB_STARTING;
+	taken = job->serial == argument->serial && px_job_step(&job->state, PX_JOB_TAKE);
 	if (taken)
-	{
-		job->state = PAXOS_JOB_APPLYING;
 		job->pid = MyProcPid;
-	}
 	LWLockRelease(paxos_learner_lock);
 	if (taken)
 		before_shmem_exit(leave_job, (Datum) 0);
@@ -102,8 +100,7 @@ take_job(const PaxosWorkerArgument *argument)
 static void
 end_turn(ResourceReleasePhase phase, bool committed, bool top_level, void *arg)
 {
-	if (top_level && phase == RESOURCE_RELEASE_AFTER_LOCKS &&
-		paxos_job_move(job, PAXOS_JOB_COMMITTING, PAXOS_JOB_ENDED))
+	if (top_level && phase == RESOURCE_RELEASE_AFTER_LOCKS && paxos_job_step(job, PX_JOB_COMMIT))
 		paxos_wake_learner();
 }
 
@@ -168,17 +165,17 @@ await_turn(void)
 	XLogFlush(XactLastRecEnd);
 
 	pgstat_report_activity(STATE_IDLEINTRANSACTION, NULL);
-	if (!paxos_job_move(job, PAXOS_JOB_APPLYING, PAXOS_JOB_READY))
+	if (!paxos_job_step(job, PX_JOB_APPLIED))
 		return false;
 	paxos_wake_learner();
-	while (paxos_job_state(job) == PAXOS_JOB_READY)
+	while (paxos_job_state(job) == PX_JOB_READY)
 	{
 		(void) WaitLatch(MyLatch, WL_LATCH_SET | WL_EXIT_ON_PM_DEATH, 0,
 						 paxos_wait_event(&wait_event, "PaxosParallelApplyTurn"));
 		ResetLatch(MyLatch);
 		CHECK_FOR_INTERRUPTS();
 	}
-	return paxos_job_move(job, PAXOS_JOB_TURN, PAXOS_JOB_COMMITTING);
+	return paxos_job_step(job, PX_JOB_TAKE_TURN);
 }
 
 static void
@@ -197,6 +194,7 @@ run_transaction(void)
 
 	set = paxos_part_read_announcement(&replicated, job->origin, job->announced.set,
 									   job->announced.n_parts);
+	paxos_set_index_build(&replicated, job->origin, &set);
 	if (PaxosSetDefines(&set))
 		paxos_doomed_defines();
 	changed = paxos_window_keys_of_set(&set, &n_changed);
@@ -256,7 +254,7 @@ paxos_parallel_worker_main(Datum arg)
 		error = CopyErrorData();
 		FlushErrorState();
 		LWLockReleaseAll();
-		if (paxos_job_state(job) != PAXOS_JOB_ENDED)
+		if (paxos_job_state(job) != PX_JOB_ENDED)
 			ereport(LOG, (errmsg("paxos parallel apply: gave up a transaction of node %u: %s",
 								 job->origin,
 								 paxos_is_doomed() != PAXOS_NOT_DOOMED ? "it blocked replication"

@@ -4,7 +4,8 @@
  *
  * There is no process for it.  Whichever process has an event runs the core under one LWLock: a session that
  * requests or releases, the backend that receives another node's messages, or the proposer, which supplies time.
- * Messages are queued before that lock is released, so they keep their order.
+ * Messages are queued before that lock is released, so they keep their order.  The same process then answers the
+ * inquiries about implicit locks, for which it reads their holders' files without the lock.
  *
  * State: the core's.  A crash loses it, and so does a new node id.  The leader then begins a new epoch.
  */
@@ -19,7 +20,6 @@
 
 #include "base/clusters.h"
 #include "base/shmem.h"
-#include "core/px_table.h"
 #include "locks/manager.h"
 #include "locks/row_wait.h"
 #include "session/mailbox.h"
@@ -90,9 +90,8 @@ wake(int pid)
 		SetLatch(&proc->procLatch);
 }
 
-/* Executes the core's actions, and releases the lock. */
 static void
-leave(px_locks *locks)
+run_actions(px_locks *locks)
 {
 	px_lock_action action;
 	uint8 bytes[PX_LOCK_MESSAGE_BYTES];
@@ -109,6 +108,32 @@ leave(px_locks *locks)
 			(void) paxos_mailbox_reply(action.to, PAXOS_MAIL_ROW_LOCKS, bytes, sizeof(bytes));
 		else
 			(void) paxos_mailbox_send(action.to, PAXOS_MAIL_ROW_LOCKS, bytes, sizeof(bytes));
+	}
+}
+
+PaxosKeyFileName
+paxos_lock_manager_list_of(int pid)
+{
+	return paxos_key_file_name("locks", (uint64) pid);
+}
+
+/* Executes the core's actions, answers its inquiries, and releases the lock. */
+static void
+leave(px_locks *locks)
+{
+	px_lock_message inquiry;
+
+	run_actions(locks);
+	while (px_locks_next_inquiry(locks, &inquiry))
+	{
+		const px_lock *row = &inquiry.lock;
+		uint8 modes;
+
+		LWLockRelease(manager_lock);
+		modes = paxos_key_file_find(paxos_lock_manager_list_of((int) row->owner), &row->key, 1);
+		LWLockAcquire(manager_lock, LW_EXCLUSIVE);
+		px_locks_answer_inquiry(locks, inquiry, (modes & row->modes) != 0);
+		run_actions(locks);
 	}
 	LWLockRelease(manager_lock);
 }
@@ -175,23 +200,17 @@ paxos_lock_manager_release(uint64 first_id, px_slot committed)
 }
 
 bool
-paxos_lock_manager_has_escalated(int64 table_id)
+paxos_lock_manager_list_unmarked(PaxosKeyFile *list, uint64 key, uint8 modes)
 {
-	px_lock_table *table = px_locks_table(core());
-	uint64 key = px_key_any(table_id);
-	px_lock_ref ref = 0;
-	bool found = false;
+	uint64 *place = paxos_key_file_place(list, key);
+	bool marked;
 
 	LWLockAcquire(manager_lock, LW_SHARED);
-	while (!found && shared->node != 0 && (ref = px_lock_next_of_key(table, key, ref)) != 0)
-	{
-		const px_lock *lock = px_lock_at(table, ref);
-
-		found = lock->node == shared->node && lock->scope == PX_LOCK_TABLE &&
-				(lock->flags & PX_LOCK_KEYED) == 0;
-	}
+	marked = px_locks_is_marked(core(), key);
+	if (!marked)
+		paxos_key_file_put(list, place, key, modes);
 	LWLockRelease(manager_lock);
-	return found;
+	return !marked;
 }
 
 /* ---- other nodes, and time ---- */
@@ -269,7 +288,7 @@ static const char *
 mode_name(const px_lock *lock)
 {
 	if (lock->scope >= PX_LOCK_TABLE)
-		return "all rows";
+		return lock->scope == PX_LOCK_TABLE ? "all rows" : "many rows";
 	if (lock->modes & PX_LOCK_UPDATE)
 		return "FOR UPDATE";
 	if (lock->modes & PX_LOCK_UNIQUE)

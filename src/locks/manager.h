@@ -5,6 +5,7 @@
 #ifndef PAXOS_LOCKS_MANAGER_H
 #define PAXOS_LOCKS_MANAGER_H
 
+#include "base/key_file.h"
 #include "core/px_lock_manager.h"
 
 /* Locks of all transactions that one node has room for. */
@@ -26,8 +27,11 @@ extern px_lock_state paxos_lock_manager_state(uint64 first_id, px_slot *slot,
 /* Releases this process's locks from that one on.  Never raises an error. */
 extern void paxos_lock_manager_release(uint64 first_id, px_slot committed);
 
-/* Does a transaction of this node hold or await a lock on all rows of the table? */
-extern bool paxos_lock_manager_has_escalated(int64 table_id);
+/* The name of the key file in which a process lists the rows of its implicit locks. */
+extern PaxosKeyFileName paxos_lock_manager_list_of(int pid);
+
+/* Adds a row to this process's list, unless another transaction may have it.  Returns whether it has. */
+extern bool paxos_lock_manager_list_unmarked(PaxosKeyFile *list, uint64 key, uint8 modes);
 
 /* ---- proposer ---- */
 

@@ -3,20 +3,19 @@
  *	  The cluster-wide row locks of the running transaction: acquiring, waiting, releasing (protocol.md § 6.4).
  *
  * The first lock of a mode on a table comes with an intent lock on the table.  A transaction that has many
- * locks escalates: it locks the whole table in that mode, and takes no further row locks there.  So its memory
- * is bounded, here and in the lock manager.  A table in which it has few locks is spared up to a second limit.
+ * locks escalates: it takes an implicit lock on the table in that mode, and lists further rows in a temporary file.
+ * The lock manager asks this node about the rows that others request.  So memory is bounded, here and in the lock
+ * manager.  A table in which the transaction has few locks is spared up to a second limit.
  *
- * The lock on the table has to wait for all other transactions that have rows in it.  If they do not end soon, the
- * transaction locks the rest of the table, and continues.  It then locks each row only for a moment, which makes it
- * wait if one of those transactions has the row.  It stops doing so when the first request has been granted.
+ * A row that another transaction may have is still requested, but only for the moment in which it is listed.
  *
  * The first locks of every transaction have room reserved in the lock manager, so that large transactions cannot
  * crowd out the others.  A few more are reserved for the escalation that follows if there is no other room.
  *
  * Locks are released when the transaction has ended, with the slot that it has committed.  A rolled-back
- * subtransaction releases its own.
+ * subtransaction releases its own, except for rows that it has listed under an older implicit lock.
  *
- * State: a stack of the locks that are held, and a hash table that finds them by key.
+ * State: a stack of the locks that are held, a hash table that finds them by key, and the list.
  */
 #include "postgres.h"
 
@@ -47,16 +46,7 @@
 #define RESERVED_FOR_ROWS 32
 #define RESERVED_IN_ALL 48
 #define CHECK_INTERVAL_MS 100
-#define ESCALATION_WAIT_US 200000
 #define BRIEF_LOCKS_AT_ONCE 256
-
-typedef enum Wait
-{
-	NO_WAIT, /* the request is refused if it would have to wait */
-	WAIT_UNTIL_GRANTED,
-	WAIT_BRIEFLY, /* the request then stays in the queue */
-	ONLY_ENQUEUE
-} Wait;
 
 typedef struct Held
 {
@@ -65,15 +55,14 @@ typedef struct Held
 	uint64 first_id; /* of the request that it was a part of */
 	SubTransactionId subid;
 	uint8 scope;
-	uint8 before;  /* the modes in which the key was held until then */
-	uint8 awaited; /* the modes of an escalation that has stayed in the queue */
+	uint8 before; /* the modes in which the key was held until then */
 } Held;
 
 typedef struct KeyModes
 {
 	uint64 key;
 	int n_held;
-	uint8 modes[PX_LOCK_REST + 1]; /* by scope */
+	uint8 modes[PX_LOCK_IMPLICIT + 1]; /* by scope */
 } KeyModes;
 
 /* These outlive transactions, so that a short one allocates nothing. */
@@ -81,6 +70,11 @@ static Held *held = NULL;
 static int n_held = 0;
 static int held_room = 0;
 static HTAB *by_key = NULL;
+static const KeyModes *last_table = NULL; /* every row asks for its table's entry several times */
+
+/* The rows of implicit locks.  It goes with the first of those, which is held[listed_from]. */
+static PaxosKeyFile *listed = NULL;
+static int listed_from = 0;
 
 /* The request that is being waited for; an error leaves it to the abort. */
 static uint64 pending_id = 0;
@@ -94,6 +88,8 @@ find(uint64 key)
 static void
 forget_since(int mark)
 {
+	if (n_held > mark)
+		last_table = NULL;
 	while (n_held > mark)
 	{
 		const Held *last = &held[n_held - 1];
@@ -117,6 +113,17 @@ release_since(int mark, px_slot committed)
 	forget_since(mark);
 }
 
+/* Dropping a large file takes time, so it is left to the end of the transaction's memory unless 'now'. */
+static void
+forget_list(bool now)
+{
+	if (listed == NULL || n_held > listed_from)
+		return;
+	if (now)
+		paxos_key_file_drop(listed);
+	listed = NULL;
+}
+
 static void
 at_transaction_end(XactEvent event, void *arg)
 {
@@ -124,6 +131,7 @@ at_transaction_end(XactEvent event, void *arg)
 	if ((event == XACT_EVENT_COMMIT || event == XACT_EVENT_ABORT || event == XACT_EVENT_PREPARE) &&
 		(n_held > 0 || pending_id != 0))
 		release_since(0, paxos_turn_last_slot());
+	forget_list(false);
 }
 
 static void
@@ -137,6 +145,7 @@ at_subtransaction_end(SubXactEvent event, SubTransactionId subid, SubTransaction
 	while (mark > 0 && held[mark - 1].subid >= subid)
 		mark--;
 	release_since(mark, 0);
+	forget_list(true);
 }
 
 /* Everything that could fail after the grant is done before the request. */
@@ -160,7 +169,7 @@ make_room(int n)
 }
 
 static void
-remember(const px_lock *lock, uint64 first_id, bool granted)
+remember(const px_lock *lock, uint64 first_id)
 {
 	bool found;
 	KeyModes *entry = hash_search(by_key, &lock->key, HASH_ENTER, &found);
@@ -172,24 +181,29 @@ remember(const px_lock *lock, uint64 first_id, bool granted)
 							.first_id = first_id,
 							.subid = GetCurrentSubTransactionId(),
 							.scope = lock->scope,
-							.before = entry->modes[lock->scope],
-							.awaited = granted ? 0 : lock->modes};
+							.before = entry->modes[lock->scope]};
 	entry->n_held++;
-	if (granted)
-		entry->modes[lock->scope] |= lock->modes;
+	entry->modes[lock->scope] |= lock->modes;
+}
+
+/* Each of PostgreSQL's modes includes the weaker ones. */
+static uint8
+not_included(uint8 modes, uint8 has)
+{
+	for (uint8 mode = PX_LOCK_UPDATE; mode > PX_LOCK_KEY_SHARE; mode >>= 1)
+		has |= (has & mode) >> 1;
+	return modes & ~has;
 }
 
 /* Those of 'modes' that the transaction's locks on the key do not include. */
 static uint8
 missing(uint64 key, px_lock_scope scope, uint8 modes)
 {
-	const KeyModes *entry = find(key);
-	uint8 has = entry != NULL ? entry->modes[scope] : 0;
+	const KeyModes *entry = last_table != NULL && last_table->key == key ? last_table : find(key);
 
-	/* Each of PostgreSQL's modes includes the weaker ones. */
-	for (uint8 mode = PX_LOCK_UPDATE; mode > PX_LOCK_KEY_SHARE; mode >>= 1)
-		has |= (has & mode) >> 1;
-	return modes & ~has;
+	if (scope != PX_LOCK_ROW)
+		last_table = entry;
+	return not_included(modes, entry != NULL ? entry->modes[scope] : 0);
 }
 
 /* ---- waiting ---- */
@@ -219,7 +233,7 @@ check_timeouts(const PaxosRowLocks *wanted, px_usec began, px_usec confirmed_at,
 }
 
 static px_lock_state
-await_decision(const PaxosRowLocks *wanted, Wait wait, px_slot *slot)
+await_decision(const PaxosRowLocks *wanted, bool may_wait, px_slot *slot)
 {
 	static uint32 wait_event = 0;
 	px_usec began = paxos_now_us();
@@ -234,11 +248,10 @@ await_decision(const PaxosRowLocks *wanted, Wait wait, px_slot *slot)
 						 paxos_wait_event(&wait_event, "PaxosRowLock"));
 		ResetLatch(MyLatch);
 		state = paxos_lock_manager_state(pending_id, slot, &confirmed_at);
-		if (state != PX_LOCK_WAITING ||
-			(wait == WAIT_BRIEFLY && paxos_now_us() - began >= ESCALATION_WAIT_US))
+		if (state != PX_LOCK_WAITING)
 			return state;
 		CHECK_FOR_INTERRUPTS();
-		check_timeouts(wanted, began, confirmed_at, wait != NO_WAIT);
+		check_timeouts(wanted, began, confirmed_at, may_wait);
 		paxos_deadlock_check();
 	}
 }
@@ -254,7 +267,7 @@ is_reserved(const px_lock *lock, int position)
 }
 
 static px_lock_state
-request(const PaxosRowLocks *wanted, px_lock *locks, int n, Wait wait)
+request(const PaxosRowLocks *wanted, px_lock *locks, int n, bool may_wait)
 {
 	px_slot slot = 0;
 	px_lock_state state;
@@ -263,19 +276,19 @@ request(const PaxosRowLocks *wanted, px_lock *locks, int n, Wait wait)
 	{
 		locks[i].table = wanted->table_id;
 		locks[i].flags = (locks[i].flags & PX_LOCK_BRIEF) | (wanted->keyed ? PX_LOCK_KEYED : 0) |
-						 (wait == NO_WAIT ? PX_LOCK_NOWAIT : 0) |
+						 (may_wait ? 0 : PX_LOCK_NOWAIT) |
 						 (is_reserved(&locks[i], n_held + i) ? PX_LOCK_RESERVED : 0);
 	}
 	make_room(n);
 	state = paxos_lock_manager_request(locks, n, &pending_id, &slot);
-	if (state == PX_LOCK_WAITING && wait != ONLY_ENQUEUE)
+	if (state == PX_LOCK_WAITING)
 	{
 		bool shown = paxos_waits_begin(PAXOS_WAIT_ROW_LOCK, wanted->table_id);
 
 		paxos_deadlock_wait_begin();
 		PG_TRY();
 		{
-			state = await_decision(wanted, wait, &slot);
+			state = await_decision(wanted, may_wait, &slot);
 		}
 		PG_FINALLY();
 		{
@@ -290,7 +303,7 @@ request(const PaxosRowLocks *wanted, px_lock *locks, int n, Wait wait)
 		return state;
 	}
 	for (int i = 0; i < n; i++)
-		remember(&locks[i], pending_id, state == PX_LOCK_GRANTED);
+		remember(&locks[i], pending_id);
 	pending_id = 0;
 
 	/* A keyed operation comes after that slot anyway. */
@@ -348,35 +361,16 @@ require_room(px_lock_state state)
 }
 
 static px_lock_state
-lock_table(const PaxosRowLocks *wanted, px_lock_scope scope, uint8 modes, Wait wait)
+lock_table(const PaxosRowLocks *wanted, px_lock_scope scope, uint8 modes, bool may_wait)
 {
 	px_lock lock = {.key = px_key_any(wanted->table_id), .modes = modes, .scope = (uint8) scope};
 
-	return require_room(request(wanted, &lock, 1, wait));
+	return require_room(request(wanted, &lock, 1, may_wait));
 }
 
-/* Takes over the escalations on the table that have been granted since they were left in the queue. */
-static void
-collect_escalations(uint64 table, uint8 modes)
-{
-	for (int i = n_held - 1; i >= 0 && missing(table, PX_LOCK_TABLE, modes) != 0; i--)
-	{
-		px_usec confirmed_at;
-		px_slot slot;
-
-		if (held[i].key != table || held[i].awaited == 0)
-			continue;
-		if (paxos_lock_manager_state(held[i].first_id, &slot, &confirmed_at) != PX_LOCK_GRANTED)
-			return;
-		if (slot > paxos_turn_base())
-			paxos_wait_applied(slot);
-		find(table)->modes[PX_LOCK_TABLE] |= held[i].awaited;
-	}
-}
-
-/* The transaction has the rest of the table, so a row that is free now stays free. */
+/* The transaction has an implicit lock, so a row that it lists while it holds it stays locked. */
 static px_lock_state
-check_rows(const PaxosRowLocks *wanted, px_lock *rows, int n, Wait wait)
+lock_and_list(const PaxosRowLocks *wanted, px_lock *rows, int n, bool may_wait)
 {
 	px_lock_state state = PX_LOCK_GRANTED;
 	int mark = n_held;
@@ -387,7 +381,9 @@ check_rows(const PaxosRowLocks *wanted, px_lock *rows, int n, Wait wait)
 	{
 		int count = Min(n - done, at_once);
 
-		state = request(wanted, rows + done, count, wait);
+		state = request(wanted, rows + done, count, may_wait);
+		for (int i = done; i < done + count && state == PX_LOCK_GRANTED; i++)
+			paxos_key_file_add(listed, rows[i].key, rows[i].modes);
 		release_since(mark, 0);
 		if (state == PX_LOCK_FULL && count > 1)
 		{
@@ -400,43 +396,56 @@ check_rows(const PaxosRowLocks *wanted, px_lock *rows, int n, Wait wait)
 	return require_room(state);
 }
 
-static px_lock_state
-escalate(const PaxosRowLocks *wanted, uint8 modes, Wait wait)
+static bool
+is_listed(const px_lock *row)
 {
-	uint64 table = px_key_any(wanted->table_id);
-	int mark = n_held;
+	uint8 has = paxos_key_file_find(paxos_lock_manager_list_of(MyProcPid), &row->key, 1);
+
+	return has != PAXOS_KEY_FILE_UNKNOWN && not_included(row->modes, has) == 0;
+}
+
+static px_lock_state
+escalate(const PaxosRowLocks *wanted, uint8 modes, bool may_wait)
+{
+	px_lock *rows = wanted->locks + 1;
+	int n_marked = 0;
 
 	if (wanted->keyed)
-		return lock_table(wanted, PX_LOCK_TABLE, modes, wait);
-	if (missing(table, PX_LOCK_REST, modes) != 0)
+		return lock_table(wanted, PX_LOCK_TABLE, modes, may_wait);
+	if (listed == NULL)
 	{
-		if (lock_table(wanted, PX_LOCK_TABLE, modes,
-					   wait == NO_WAIT ? ONLY_ENQUEUE : WAIT_BRIEFLY) == PX_LOCK_GRANTED)
-			return PX_LOCK_GRANTED;
-		if (lock_table(wanted, PX_LOCK_REST, modes, wait) != PX_LOCK_GRANTED)
-		{
-			release_since(mark, 0);
-			return PX_LOCK_BUSY;
-		}
+		listed = paxos_key_file_create(paxos_lock_manager_list_of(MyProcPid));
+		listed_from = n_held;
 	}
-	collect_escalations(table, modes);
-	if (missing(table, PX_LOCK_TABLE, modes) == 0)
-		return PX_LOCK_GRANTED;
-	return check_rows(wanted, wanted->locks + 1, wanted->n, wait);
+	if (missing(px_key_any(wanted->table_id), PX_LOCK_IMPLICIT, modes) != 0 &&
+		lock_table(wanted, PX_LOCK_IMPLICIT, modes, may_wait) != PX_LOCK_GRANTED)
+	{
+		forget_list(true);
+		return PX_LOCK_BUSY;
+	}
+
+	/* A request that must not wait could be refused because of an inquiry about the transaction's own row. */
+	for (int i = 0; i < wanted->n; i++)
+	{
+		if (!paxos_lock_manager_list_unmarked(listed, rows[i].key, rows[i].modes) &&
+			(may_wait || !is_listed(&rows[i])))
+			rows[n_marked++] = rows[i];
+	}
+	return lock_and_list(wanted, rows, n_marked, may_wait);
 }
 
 /* Returns PX_LOCK_FULL if the transaction must escalate. */
 static px_lock_state
-lock_rows(const PaxosRowLocks *wanted, uint8 modes, Wait wait)
+lock_rows(const PaxosRowLocks *wanted, uint8 modes, bool may_wait)
 {
 	uint64 table = px_key_any(wanted->table_id);
 	int n_intents = missing(table, PX_LOCK_INTENT, modes) != 0;
 
-	if (missing(table, PX_LOCK_REST, modes) == 0 ||
+	if (missing(table, PX_LOCK_IMPLICIT, modes) == 0 ||
 		!has_room(wanted->table_id, n_intents + wanted->n))
 		return PX_LOCK_FULL;
 	wanted->locks[0] = (px_lock){.key = table, .modes = modes, .scope = PX_LOCK_INTENT};
-	return request(wanted, wanted->locks + 1 - n_intents, n_intents + wanted->n, wait);
+	return request(wanted, wanted->locks + 1 - n_intents, n_intents + wanted->n, may_wait);
 }
 
 /* A leader that runs release 1.1 appoints no lock manager. */
@@ -454,21 +463,21 @@ require_support(void)
 bool
 paxos_row_locks_acquire(PaxosRowLocks *wanted, LockWaitPolicy policy)
 {
-	Wait wait = policy == LockWaitBlock ? WAIT_UNTIL_GRANTED : NO_WAIT;
+	bool may_wait = policy == LockWaitBlock;
 	px_lock_state state;
 	uint8 modes = 0;
 
 	if (n_held == 0 && (wanted->n > 0 || wanted->table_modes != 0))
 		require_support();
 	if (missing(px_key_any(wanted->table_id), PX_LOCK_TABLE, wanted->table_modes) != 0)
-		(void) lock_table(wanted, PX_LOCK_TABLE, wanted->table_modes, WAIT_UNTIL_GRANTED);
+		(void) lock_table(wanted, PX_LOCK_TABLE, wanted->table_modes, true);
 	if (wanted->n == 0)
 		return true;
 	for (int i = 1; i <= wanted->n; i++)
 		modes |= wanted->locks[i].modes;
-	state = lock_rows(wanted, modes, wait);
+	state = lock_rows(wanted, modes, may_wait);
 	if (state == PX_LOCK_FULL)
-		state = escalate(wanted, modes, wait);
+		state = escalate(wanted, modes, may_wait);
 	pfree(wanted->locks);
 	wanted->n = wanted->room = 0;
 	if (state != PX_LOCK_GRANTED && policy == LockWaitError)
@@ -493,7 +502,7 @@ paxos_row_locks_release_applied(int mark)
 void
 paxos_row_locks_release_since(int mark)
 {
-	/* An escalation stays, or the next row would have to wait for it again. */
+	/* An escalation stays, or the next row would have to request it again. */
 	for (int i = mark; i < n_held; i++)
 	{
 		if (held[i].scope >= PX_LOCK_TABLE)

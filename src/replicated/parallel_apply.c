@@ -5,17 +5,8 @@
  *
  * The origin of a heavy write set asks the other members, through the mailbox, to apply it.  It repeats the
  * request until their workers are ready, and each request is answered with a report.  The first request makes a
- * *job*, which then moves through these states:
- *
- *	REQUESTED  -> STARTING		the learner has the announcement (learner/parallel_apply.c)
- *	STARTING   -> APPLYING		the worker runs (learner/parallel_worker.c)
- *	APPLYING   -> READY			it has applied the set, and has not committed
- *	READY	   -> TURN			the learner has certified the set, and waits
- *	TURN	   -> COMMITTING	the worker has taken its turn
- *	any		   -> ENDED			by the worker; or by the learner, unless the state is COMMITTING
- *	ENDED	   -> FREE			the set has been decided or given up
- *
- * A job stays ENDED while its set is alive, so that a further request does not start a worker that has failed.
+ * *job*.  Its states are those of core/px_job.c.  The learner (learner/parallel_apply.c) and the worker
+ * (learner/parallel_worker.c) move it through them.
  *
  * Nothing here is replicated, and no verdict depends on it.  If a message or a job is lost, the learner applies the
  * set at its slot.
@@ -47,7 +38,7 @@ typedef struct Message
 	uint64 slot; /* of the announcement; in a report, the applied watermark */
 	uint32 n_parts;
 	uint32 session; /* the number of its process on the origin */
-	uint64 state;   /* PAXOS_JOB_FREE in a request */
+	uint64 state;   /* PX_JOB_FREE in a request */
 } Message;
 
 typedef struct Reports
@@ -55,7 +46,7 @@ typedef struct Reports
 	uint64 set;
 	uint32 n_parts;
 	int n;
-	PaxosJobReport of[PX_MAX_MEMBERS];
+	px_job_report of[PX_MAX_MEMBERS];
 } Reports;
 
 typedef struct Shared
@@ -92,10 +83,10 @@ paxos_jobs_shmem_init(void)
 	}
 }
 
-PaxosJobState
+px_job_state
 paxos_job_state(const PaxosJob *job)
 {
-	PaxosJobState state;
+	px_job_state state;
 
 	LWLockAcquire(paxos_learner_lock, LW_SHARED);
 	state = job->state;
@@ -104,14 +95,12 @@ paxos_job_state(const PaxosJob *job)
 }
 
 bool
-paxos_job_move(PaxosJob *job, PaxosJobState from, PaxosJobState to)
+paxos_job_step(PaxosJob *job, px_job_event event)
 {
 	bool moves;
 
 	LWLockAcquire(paxos_learner_lock, LW_EXCLUSIVE);
-	moves = job->state == from;
-	if (moves)
-		job->state = to;
+	moves = px_job_step(&job->state, event);
 	LWLockRelease(paxos_learner_lock);
 	return moves;
 }
@@ -126,7 +115,7 @@ find_or_add(px_node origin, const PaxosAnnouncement *announced)
 
 	for (PaxosJob *job = paxos_jobs; job < paxos_jobs + PAXOS_PARALLEL_JOBS; job++)
 	{
-		if (job->state == PAXOS_JOB_FREE)
+		if (job->state == PX_JOB_FREE)
 			unused = job;
 		else if (job->origin == origin && job->announced.set == announced->set &&
 				 job->announced.n_parts == announced->n_parts)
@@ -134,7 +123,7 @@ find_or_add(px_node origin, const PaxosAnnouncement *announced)
 	}
 	if (unused == NULL)
 		return NULL;
-	unused->state = PAXOS_JOB_REQUESTED;
+	(void) px_job_step(&unused->state, PX_JOB_REQUEST);
 	unused->serial = ++shared->last_serial;
 	unused->origin = origin;
 	unused->announced = *announced;
@@ -149,7 +138,7 @@ answer_request(px_node from, Message *message)
 {
 	PaxosAnnouncement announced = {pg_ntoh64(message->set), pg_ntoh32(message->n_parts),
 								   pg_ntoh64(message->slot)};
-	PaxosJobState state = PAXOS_JOB_ENDED;
+	px_job_state state = PX_JOB_ENDED;
 	PaxosJob *job = NULL;
 
 	LWLockAcquire(paxos_learner_lock, LW_EXCLUSIVE);
@@ -163,7 +152,7 @@ answer_request(px_node from, Message *message)
 	message->slot = pg_hton64(paxos_shared->applied);
 	LWLockRelease(paxos_learner_lock);
 
-	if (state == PAXOS_JOB_REQUESTED)
+	if (state == PX_JOB_REQUESTED)
 	{
 		paxos_use_note(); /* an unused node would apply the log only now and then */
 		paxos_wake_learner();
@@ -180,7 +169,7 @@ paxos_job_request(px_node node, const PaxosAnnouncement *announced)
 	Reports *reports = &shared->reports[PaxosMyProcNumber()];
 	Message message = {pg_hton64(announced->set), pg_hton64(announced->slot),
 					   pg_hton32(announced->n_parts), pg_hton32((uint32) PaxosMyProcNumber()),
-					   PAXOS_JOB_FREE};
+					   PX_JOB_FREE};
 
 	LWLockAcquire(paxos_learner_lock, LW_EXCLUSIVE);
 	if (reports->set != announced->set || reports->n_parts != announced->n_parts)
@@ -201,7 +190,7 @@ position_of(const Reports *reports, px_node node)
 }
 
 bool
-paxos_job_report(px_node node, PaxosJobReport *report)
+paxos_job_report(px_node node, px_job_report *report)
 {
 	const Reports *reports = &shared->reports[PaxosMyProcNumber()];
 	int at;
@@ -224,7 +213,7 @@ store_report(px_node from, const Message *message)
 	Reports *reports;
 	int at;
 
-	if (session >= (uint32) MaxBackends || state > PAXOS_JOB_ENDED)
+	if (session >= (uint32) MaxBackends || state > PX_JOB_ENDED)
 		return;
 	reports = &shared->reports[session];
 	LWLockAcquire(paxos_learner_lock, LW_EXCLUSIVE);
@@ -233,11 +222,11 @@ store_report(px_node from, const Message *message)
 		reports->n_parts == pg_ntoh32(message->n_parts) && at < PX_MAX_MEMBERS)
 	{
 		reports->of[at] =
-			(PaxosJobReport){from, (PaxosJobState) state, pg_ntoh64(message->slot), paxos_now_us()};
+			(px_job_report){from, (px_job_state) state, pg_ntoh64(message->slot), paxos_now_us()};
 		reports->n = Max(reports->n, at + 1);
 	}
 	LWLockRelease(paxos_learner_lock);
-	if (state >= PAXOS_JOB_READY)
+	if (state >= PX_JOB_READY)
 		SetLatch(PaxosProcLatch((int) session));
 }
 
@@ -249,7 +238,7 @@ receive(px_node from, const char *data, uint32 len)
 	if (len != sizeof(message))
 		return;
 	memcpy(&message, data, len);
-	if (message.state == PAXOS_JOB_FREE)
+	if (message.state == PX_JOB_FREE)
 		answer_request(from, &message);
 	else
 		store_report(from, &message);

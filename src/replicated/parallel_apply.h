@@ -8,22 +8,10 @@
 
 #include "datatype/timestamp.h"
 
+#include "core/px_job.h"
 #include "replicated/watermark.h"
 
 #define PAXOS_PARALLEL_JOBS 8
-
-/* These numbers are part of the protocol. */
-typedef enum PaxosJobState
-{
-	PAXOS_JOB_FREE,
-	PAXOS_JOB_REQUESTED, /* the learner has not seen the announcement yet */
-	PAXOS_JOB_STARTING,
-	PAXOS_JOB_APPLYING,
-	PAXOS_JOB_READY,
-	PAXOS_JOB_TURN, /* the worker may commit */
-	PAXOS_JOB_COMMITTING,
-	PAXOS_JOB_ENDED /* it has committed, or never will */
-} PaxosJobState;
 
 /* A write set whose last part is a copy of the set itself. */
 typedef struct PaxosAnnouncement
@@ -36,7 +24,7 @@ typedef struct PaxosAnnouncement
 /* All fields are guarded by paxos_learner_lock, unless they say otherwise. */
 typedef struct PaxosJob
 {
-	PaxosJobState state;
+	px_job_state state;
 	uint64 serial; /* tells it from earlier jobs in its place */
 	px_node origin;
 	PaxosAnnouncement announced;
@@ -52,26 +40,18 @@ typedef struct PaxosJob
 /* PAXOS_PARALLEL_JOBS of them. */
 extern PaxosJob *paxos_jobs;
 
-extern PaxosJobState paxos_job_state(const PaxosJob *job);
+extern px_job_state paxos_job_state(const PaxosJob *job);
 
-/* Changes the state if it is 'from', and returns whether it was. */
-extern bool paxos_job_move(PaxosJob *job, PaxosJobState from, PaxosJobState to);
+/* px_job_step() under the lock. */
+extern bool paxos_job_step(PaxosJob *job, px_job_event event);
 
 /* ---- the origin's session ---- */
-
-typedef struct PaxosJobReport
-{
-	px_node node;
-	PaxosJobState state;
-	px_slot applied;
-	px_usec received_at;
-} PaxosJobReport;
 
 /* Asks a member to apply the set, or to go on with that, and for a report. */
 extern void paxos_job_request(px_node node, const PaxosAnnouncement *announced);
 
 /* Its last report on the set of this session's last request; false if there is none. */
-extern bool paxos_job_report(px_node node, PaxosJobReport *report);
+extern bool paxos_job_report(px_node node, px_job_report *report);
 
 extern void paxos_jobs_install(void);
 extern Size paxos_jobs_shmem_size(void);

@@ -199,6 +199,12 @@ paxos_window_judge(PaxosReplicated *r, px_slot slot, const PaxosWriteSet *set, b
 	return verdict;
 }
 
+int
+paxos_window_changes(const PaxosReplicated *r, px_slot slot, px_slot since, uint64 *keys, int room)
+{
+	return px_window_changes(window, &r->window, slot, since, keys, room);
+}
+
 static void
 append_entries(StringInfo to, px_slot slot, const uint64 *keys, int n)
 {

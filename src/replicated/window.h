@@ -22,6 +22,10 @@ extern void paxos_window_slot(PaxosReplicated *r, px_slot slot);
 extern px_certificate paxos_window_judge(PaxosReplicated *r, px_slot slot, const PaxosWriteSet *set,
 										 bool *overtaken);
 
+/* As px_window_changes(). */
+extern int paxos_window_changes(const PaxosReplicated *r, px_slot slot, px_slot since, uint64 *keys,
+								int room);
+
 /* Do definitions written as by release 1.0 move the key that all have in common? */
 extern bool paxos_window_knows_definitions(px_slot slot);
 

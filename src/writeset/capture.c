@@ -59,6 +59,7 @@
 #include "commands/trigger.h"
 #include "common/hashfn.h"
 #include "fmgr.h"
+#include "utils/datum.h"
 #include "utils/guc.h"
 #include "utils/hsearch.h"
 #include "utils/lsyscache.h"
@@ -118,7 +119,7 @@ typedef struct PaxosCaptureMark
 static PaxosCapture *set = NULL; /* of the running transaction */
 static bool proposing = false;   /* it changes consensus tables, or locks their rows */
 static bool changing = false;    /* it changes consensus tables */
-static bool local = false;       /* it has changed permanent local tables */
+static uint64 local = 0;         /* how often it has changed permanent local tables */
 static const char *local_hint = NULL;
 static bool foreign = false;    /* it has changed foreign tables */
 static bool restarting = false; /* a TRUNCATE ... RESTART IDENTITY is running */
@@ -169,15 +170,24 @@ paxos_writeset_local_by(const char *hint)
 {
 	if (changing && paxos_local_writes == PAXOS_LOCAL_REFUSE)
 		refuse_mixed(hint);
-	if (!local)
+	if (local == 0)
 		local_hint = hint;
-	local = true;
+	local++;
+}
+
+bool
+paxos_writeset_take_back_local(void)
+{
+	if (local != 1)
+		return false;
+	local = 0;
+	return true;
 }
 
 void
 paxos_writeset_check_local(void)
 {
-	if (local && paxos_local_writes == PAXOS_LOCAL_REFUSE)
+	if (local > 0 && paxos_local_writes == PAXOS_LOCAL_REFUSE)
 		refuse_mixed(local_hint);
 }
 
@@ -268,7 +278,7 @@ begin(bool changes)
 PaxosCapture *
 paxos_capture_for_notifications(void)
 {
-	if (local || foreign)
+	if (local > 0 || foreign)
 		return NULL;
 	begin(false);
 	return set;
@@ -595,18 +605,20 @@ static void
 add_key(uint64 key, PaxosHold hold)
 {
 	bool found;
-	KeyEntry *e = hash_search(set->known_keys, &key, HASH_FIND, NULL);
+	KeyEntry *e;
 
-	if (e != NULL && (e->holds & at_least(hold)) != 0)
-		return;
 	/* what was read stays when a savepoint goes, and is not too much: MOST_READ */
 	if (hold != PAXOS_HOLD_READ && goes_to_file(set->more_keys, set->n_keys[hold], KEYS_IN_MEMORY))
 	{
+		/* To look for it in memory would take longer than to send it twice. */
 		if (set->more_keys == NULL)
 			set->more_keys = paxos_spill_create(set->cxt);
 		paxos_spill_put(set->more_keys, (uint32) hold, &key, sizeof(key));
 		return;
 	}
+	e = hash_search(set->known_keys, &key, HASH_FIND, NULL);
+	if (e != NULL && (e->holds & at_least(hold)) != 0)
+		return;
 	e = hash_search(set->known_keys, &key, HASH_ENTER, &found);
 	if (!found)
 		e->holds = 0;
@@ -757,6 +769,22 @@ capture_keyless(int table, TupleTableSlot *before, TupleTableSlot *after, const 
 	add_place(table, before, after, PAXOS_ROW_PRESENT);
 }
 
+bool
+paxos_capture_key_differs(const PaxosCaptureTable *t, TupleTableSlot *before, TupleTableSlot *after)
+{
+	for (int i = 0; i < t->n_key; i++)
+	{
+		Form_pg_attribute column = TupleDescAttr(t->key_desc, i);
+		bool isnull;
+
+		if (!datum_image_eq(slot_getattr(before, t->key[i], &isnull),
+							slot_getattr(after, t->key[i], &isnull), column->attbyval,
+							column->attlen))
+			return true;
+	}
+	return false;
+}
+
 /* A row before and after; 'after' is NULL but for an update. */
 static void
 capture_rows(int table, TupleTableSlot *before, TupleTableSlot *after, bool inserted)
@@ -766,7 +794,9 @@ capture_rows(int table, TupleTableSlot *before, TupleTableSlot *after, bool inse
 	uint64 *keys = palloc(sizeof(uint64) * (2 * max + 1));
 	int n = paxos_keys_of_row(t->keys, before, keys);
 	int m = after != NULL ? paxos_keys_of_row(t->keys, after, keys + n) : 0;
+	uint64 gone = 0;
 
+	t->more_than_deleted |= inserted || after != NULL;
 	paxos_moved_rows_note(t, inserted ? NULL : before, inserted ? before : after);
 	if (inserted && spill_new_row(table, before, keys, n))
 		return;
@@ -789,11 +819,19 @@ capture_rows(int table, TupleTableSlot *before, TupleTableSlot *after, bool inse
 	 * of another one will delete and insert. */
 	if (!inserted && !(t->plain_keys && n == m && memcmp(keys, keys + n, sizeof(uint64) * n) == 0 &&
 					   (after == NULL || !paxos_keys_may_move(t->keys, before, after))))
-		add_key(paxos_key_of_row(t->keys, before), PAXOS_HOLD_UPDATE);
+	{
+		gone = paxos_key_of_row(t->keys, before);
+		add_key(gone, PAXOS_HOLD_UPDATE);
+	}
+
+	/* What goes to a file is not looked for there, so a key that the update keeps would be sent twice. */
 	for (int i = 0; i < n + m; i++)
-		add_key(keys[i], PAXOS_HOLD_NO_KEY_UPDATE);
+	{
+		if (keys[i] != gone && (i < n || n != m || keys[i] != keys[i - n]))
+			add_key(keys[i], PAXOS_HOLD_NO_KEY_UPDATE);
+	}
 	add_change(table, before, PAXOS_ROW_PRESENT);
-	if (after != NULL)
+	if (after != NULL && paxos_capture_key_differs(t, before, after))
 		add_change(table, after, PAXOS_ROW_PRESENT);
 }
 
@@ -985,7 +1023,7 @@ capture_owner_rows(int table, const TriggerData *data)
 		MakeSingleTupleTableSlot(RelationGetDescr(data->tg_relation), &TTSOpsHeapTuple);
 	ListCell *lc;
 
-	set->tables[table].more_than_new = true;
+	set->tables[table].more_than_new = set->tables[table].more_than_deleted = true;
 	foreach (lc, rows)
 		capture_rows(table, ExecStoreHeapTuple(lfirst(lc), row, false), NULL, false);
 	ExecDropSingleTupleTableSlot(row);
@@ -1170,7 +1208,7 @@ paxos_capture_is_empty(void)
 bool
 paxos_capture_local(void)
 {
-	return local;
+	return local > 0;
 }
 
 void
@@ -1188,7 +1226,8 @@ paxos_capture_forget(void)
 {
 	set = NULL; /* its memory goes with the transaction's */
 	proposing = changing = false;
-	local = foreign = false;
+	foreign = false;
+	local = 0;
 }
 
 /* ------------------------------------------------------------------

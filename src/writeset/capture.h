@@ -102,10 +102,11 @@ typedef struct PaxosCaptureTable
 	bool plain_keys;
 	MemoryContext cxt; /* of what describe() finds out */
 	SubTransactionId described_in;
-	bool stale;         /* the lock under which it was described may have gone */
-	uint16 rows;        /* PAXOS_TABLE_CHANGED, _LOCKED: one has been captured */
-	bool more_than_new; /* not all that was done to rows was to insert them */
-	bool has_inserted;  /* these three are for writeset/moved_rows.c */
+	bool stale;             /* the lock under which it was described may have gone */
+	uint16 rows;            /* PAXOS_TABLE_CHANGED, _LOCKED: one has been captured */
+	bool more_than_new;     /* not all that was done to rows was to insert them */
+	bool more_than_deleted; /* rows have been inserted or updated */
+	bool has_inserted;      /* these three are for writeset/moved_rows.c */
 	bool has_deleted;
 	bool has_moved;
 	Oid pk;
@@ -244,5 +245,12 @@ extern void paxos_capture_close_files(PaxosCapture *set);
 
 /* The transaction has ended. */
 extern void paxos_capture_forget(void);
+
+/* Takes back the caller's paxos_writeset_local(), unless something else has changed a local table, too. */
+extern bool paxos_writeset_take_back_local(void);
+
+/* Is the primary key stored differently in the two versions of a row? */
+extern bool paxos_capture_key_differs(const PaxosCaptureTable *t, TupleTableSlot *before,
+									  TupleTableSlot *after);
 
 #endif /* PAXOS_WRITESET_CAPTURE_H */

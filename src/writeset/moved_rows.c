@@ -17,7 +17,6 @@
 #include "access/htup_details.h"
 #include "access/tableam.h"
 #include "miscadmin.h"
-#include "utils/datum.h"
 #include "utils/snapmgr.h"
 
 #include "locks/access_method.h"
@@ -30,22 +29,6 @@ left_partition(TupleTableSlot *row)
 		ExecFetchSlotHeapTuple(row, false, NULL)->t_data);
 }
 
-static bool
-key_differs(const PaxosCaptureTable *t, TupleTableSlot *before, TupleTableSlot *after)
-{
-	for (int i = 0; i < t->n_key; i++)
-	{
-		Form_pg_attribute column = TupleDescAttr(t->key_desc, i);
-		bool isnull;
-
-		if (!datum_image_eq(slot_getattr(before, t->key[i], &isnull),
-							slot_getattr(after, t->key[i], &isnull), column->attbyval,
-							column->attlen))
-			return true;
-	}
-	return false;
-}
-
 void
 paxos_moved_rows_note(PaxosCaptureTable *t, TupleTableSlot *before, TupleTableSlot *after)
 {
@@ -54,7 +37,8 @@ paxos_moved_rows_note(PaxosCaptureTable *t, TupleTableSlot *before, TupleTableSl
 	t->has_inserted |= before == NULL;
 	t->has_deleted |= after == NULL;
 	if (before != NULL)
-		t->has_moved = after != NULL ? key_differs(t, before, after) : left_partition(before);
+		t->has_moved =
+			after != NULL ? paxos_capture_key_differs(t, before, after) : left_partition(before);
 }
 
 bool

@@ -34,17 +34,6 @@
 
 #define LONGEST_PAUSE_MS 20
 
-/* A member that is not waited for is still asked so often, which keeps its worker alive. */
-#define REMINDER_US UINT64CONST(500000)
-
-typedef struct Member
-{
-	px_node node;
-	px_usec asked_at;
-	px_usec progress_at;
-	px_slot applied; /* by then */
-} Member;
-
 int paxos_parallel_apply_threshold_kb = 4096;
 
 bool
@@ -57,7 +46,7 @@ paxos_is_heavy(uint64 bytes)
 
 /* The other members that have tables and are connected.  Returns their number. */
 static int
-list_members(Member *members)
+list_members(px_job_member *members)
 {
 	int n = 0;
 
@@ -67,7 +56,7 @@ list_members(Member *members)
 		const PaxosPeerStatus *peer = &paxos_shared->peers[i];
 
 		if (peer->node != paxos_shared->node_id && peer->connected && !peer->look.witness)
-			members[n++] = (Member){.node = peer->node, .progress_at = paxos_now_us()};
+			members[n++] = (px_job_member){.node = peer->node, .progress_at = paxos_now_us()};
 	}
 	LWLockRelease(paxos_proposer_lock);
 	return n;
@@ -76,32 +65,23 @@ list_members(Member *members)
 bool
 paxos_parallel_possible(void)
 {
-	Member members[PX_MAX_MEMBERS];
+	px_job_member members[PX_MAX_MEMBERS];
 
 	return list_members(members) > 0;
 }
 
 /* Repeats the request when that is due.  Returns whether the member is worth waiting for. */
 static bool
-poll_member(Member *member, const PaxosAnnouncement *announced)
+poll_member(px_job_member *member, const PaxosAnnouncement *announced)
 {
-	px_usec now = paxos_now_us();
-	PaxosJobReport report = {.state = PAXOS_JOB_REQUESTED};
-	bool waits;
+	px_usec idle_us = (px_usec) paxos_election_timeout_ms * 1000 * IDLE_TIMEOUTS;
+	px_job_report report;
+	bool reported = paxos_job_report(member->node, &report);
+	bool ask;
+	bool waits = px_job_poll(member, reported ? &report : NULL, paxos_now_us(), idle_us, &ask);
 
-	if (member->asked_at != 0 && paxos_job_report(member->node, &report) &&
-		(report.state != PAXOS_JOB_REQUESTED || report.applied > member->applied))
-	{
-		member->progress_at = report.received_at;
-		member->applied = report.applied;
-	}
-	waits = report.state < PAXOS_JOB_READY &&
-			now < member->progress_at + (px_usec) paxos_election_timeout_ms * 1000 * IDLE_TIMEOUTS;
-	if ((waits && report.received_at >= member->asked_at) || now >= member->asked_at + REMINDER_US)
-	{
-		member->asked_at = now;
+	if (ask)
 		paxos_job_request(member->node, announced);
-	}
 	return waits;
 }
 
@@ -111,7 +91,7 @@ paxos_parallel_await(const PaxosAnnouncement *announced)
 	static uint32 wait_event = 0;
 	TimestampTz taken_us = Max(GetCurrentTimestamp() - GetCurrentTransactionStartTimestamp(), 0);
 	px_usec deadline = paxos_now_us() + LEAST_WAIT_US + (px_usec) taken_us * SLOWER_BY;
-	Member members[PX_MAX_MEMBERS];
+	px_job_member members[PX_MAX_MEMBERS];
 	int n = list_members(members);
 
 	for (long round = 0;; round++)

@@ -80,6 +80,7 @@
 #include "replicated/change.h"
 #include "replicated/kv_version.h"
 #include "replicated/parts.h"
+#include "replicated/set_index.h"
 #include "replicated/turn.h"
 #include "replicated/watermark.h"
 #include "replicated/window.h"
@@ -240,6 +241,10 @@ find_by_key(PaxosSetRow *out, OpenTable *o, const PaxosCaptureTable *t, const Pa
 							  out->key[i].text);
 		o->scankey[i].sk_argument = values[i];
 	}
+
+	/* Of a locked row only the key is sent, and a deleted one cannot have come back. */
+	if (c->what >= PAXOS_ROW_LOCKED || !t->more_than_deleted)
+		return false;
 	if (paxos_next_row_is(&o->next, o->rel, t->n_key, t->key, values, o->row))
 		return true;
 	if (!look_up(o, t, SnapshotSelf, o->row))
@@ -348,12 +353,18 @@ send_part(Sending *s, const PaxosWriteSet *body)
 		s->first_part = sent.n;
 }
 
+static uint64
+weight_of(const PaxosPartRows *rows)
+{
+	return Max(rows->bytes, (Size) rows->body.n_rows * LEAST_ROW_BYTES);
+}
+
 static void
 send_rows(Sending *s)
 {
 	if (s->rows.body.n_rows > 0)
 		send_part(s, &s->rows.body);
-	sent.bytes += Max(s->rows.bytes, (Size) s->rows.body.n_rows * LEAST_ROW_BYTES);
+	sent.bytes += weight_of(&s->rows);
 	paxos_part_empty(&s->rows);
 }
 
@@ -576,6 +587,7 @@ paxos_writeset_rows_so_far(PaxosCapture *set, PaxosWriteSet *rows, Size *bytes)
 	add_rows(&s);
 	if (s.first_part > 0)
 		send_rows(&s);
+	sent.bytes += weight_of(&s.rows);
 	paxos_part_settle();
 	close_tables(&s);
 	PopActiveSnapshot();
@@ -707,7 +719,10 @@ put_together(PaxosCapture *set)
 	s.recording = paxos_recording_begin(w);
 	add_rows(&s);
 	paxos_recording_end(s.recording);
-	if (s.first_part > 0 || many)
+
+	/* The announcement of a heavy set is a copy of it, which must not have the rows. */
+	if (s.first_part > 0 || many ||
+		(w->n_rows > 0 && paxos_is_heavy(weight_of(&s.rows)) && paxos_parallel_possible()))
 	{
 		send_rows(&s);
 		send_keys(&s);
@@ -922,6 +937,8 @@ propose(PaxosCapture *set, bool repeatable)
 	paxos_advisory_fence_add_key(w);
 	changed = paxos_window_keys_of_set(w, &n_changed);
 	tables.versions = paxos_kv_version_concerns(w, true);
+	if (is_heavy())
+		paxos_set_index_build_own(w);
 	if (is_heavy() && paxos_parallel_possible())
 		announced = announce(&command);
 	for (int attempt = 1;; attempt++)

@@ -55,13 +55,15 @@ typedef enum Request
 static ExecutorRun_hook_type previous_run = NULL;
 
 static Request request = NO_RESTART;
+static PlannedStmt *given_plan = NULL;
 static px_slot awaited_slot = 0;
 static List *to_relock = NIL;
 static bool restarting = false;
 
 void
-paxos_restart(void)
+paxos_restart(PlannedStmt *plan)
 {
+	given_plan = plan;
 	request = SAME_STATEMENT;
 }
 
@@ -293,7 +295,7 @@ start_over(QueryDesc *query, px_usec deadline)
 	TupleDesc columns = CreateTupleDescCopy(query->tupDesc);
 	int flags = query->estate->es_top_eflags;
 	bool replans = request == NEW_PLAN;
-	PlannedStmt *plan = replans ? NULL : query->plannedstmt;
+	PlannedStmt *plan = replans ? NULL : given_plan != NULL ? given_plan : query->plannedstmt;
 	ListCell *lc;
 
 	/* The learner keeps canceling the statement until the locks are gone. */

@@ -12,11 +12,12 @@
 /*
  * To be called in ExecutorRun of an autocommit statement that has had no effect, and returns no
  * rows from this run.  The statement starts over when the run returns, without the fast path.
+ * The first function takes the plan for that, which must last as long as the statement; NULL keeps the present one.
  *
  * The second function plans it again first, once this node has applied the given slot.  It
  * requires paxos_restart_can_replan().
  */
-extern void paxos_restart(void);
+extern void paxos_restart(PlannedStmt *plan);
 extern void paxos_restart_replanned(px_slot slot);
 
 /*

@@ -20,7 +20,7 @@ SEEDS ?= 1..12000
 SAN_SEEDS ?= 1..400
 JOBS ?= 2
 
-all: sim sessions failures sequences locks
+all: sim sessions failures sequences locks workers
 
 sim: $(SRC) $(HDR) Makefile
 	$(CC) $(SIM_CFLAGS) -o $@ $(SRC)
@@ -62,25 +62,36 @@ sequences: $(SEQUENCES) $(HDR) Makefile
 sequences-san: $(SEQUENCES) $(HDR) Makefile
 	$(CC) $(SIM_CFLAGS) $(SAN) -o $@ $(SEQUENCES)
 
-check: sim sessions failures sequences locks
+# Parallel apply workers, in another.
+WORKERS = workers.c $(CORE)/px_job.c
+
+workers: $(WORKERS) $(HDR) Makefile
+	$(CC) $(SIM_CFLAGS) -o $@ $(WORKERS)
+
+workers-san: $(WORKERS) $(HDR) Makefile
+	$(CC) $(SIM_CFLAGS) $(SAN) -o $@ $(WORKERS)
+
+check: sim sessions failures sequences locks workers
 	./sim --file seeds.txt --seeds $(SEEDS) --jobs $(JOBS) --coverage
 	./sessions 1 300
 	./failures 1 10000
 	./sequences 1 3000
 	./locks 1 3000
+	./workers 1 10000
 
 # New seeds, as many processes as there are processors.
 soak: sim
 	./sim --file seeds.txt --seeds $(SEEDS) --jobs $$(getconf _NPROCESSORS_ONLN) --progress
 
-check-san: sim-san sessions-san failures-san sequences-san locks-san
+check-san: sim-san sessions-san failures-san sequences-san locks-san workers-san
 	./sim-san --file seeds.txt --seeds $(SAN_SEEDS) --jobs $(JOBS)
 	./sessions-san 1 10
 	./failures-san 1 1000
 	./sequences-san 1 200
 	./locks-san 1 200
+	./workers-san 1 1000
 
 clean:
-	rm -f sim sim-san sessions sessions-san failures failures-san sequences sequences-san locks locks-san
+	rm -f sim sim-san sessions sessions-san failures failures-san sequences sequences-san locks locks-san workers workers-san
 
 .PHONY: all check soak check-san clean

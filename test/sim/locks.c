@@ -5,8 +5,8 @@
  *
  * What the rest of the simulator proves is taken for granted: there is one log, and every node applies it at
  * its own pace.  Transactions lock rows in ascending order, so they cannot deadlock.  Each reads the counters of the
- * rows that it changes from its node, and commits through the real window (px_window.h).  Some lock the rest of the
- * table instead, and then lock each row only briefly, skipping those that are taken.
+ * rows that it changes from its node, and commits through the real window (px_window.h).  Some escalate: they take an
+ * implicit lock on the table, and list their rows.  Inquiries about those lists are answered late, and in any order.
  *
  * At no moment
  *	- is an increment lost, whatever the lock manager forgets;
@@ -59,6 +59,7 @@ typedef struct Client
 	int n_held;
 	px_lock held[MOST_HELD]; /* and, while it waits, the request after them */
 	bool contested;          /* a conflicting lock or request has existed during that request */
+	px_lock listed[ROWS];    /* by row; without modes if it is not listed */
 	bool increments[ROWS];
 	int read[ROWS];
 	px_slot base;
@@ -93,13 +94,22 @@ typedef enum Situation
 	SEEN_LOST_SET,
 	SEEN_TABLE_LOCK,
 	SEEN_BRIEF_LOCK,
+	SEEN_UNMARKED,
+	SEEN_LISTED,
+	SEEN_NOT_LISTED,
 	N_SITUATIONS
 } Situation;
 
-static const char *const situations[N_SITUATIONS] = {
-	"a request waits",        "a request is refused",        "memory is full",
-	"the manager moves",      "certification rejects a set", "a table is locked",
-	"a row is locked briefly"};
+static const char *const situations[N_SITUATIONS] = {"a request waits",
+													 "a request is refused",
+													 "memory is full",
+													 "the manager moves",
+													 "certification rejects a set",
+													 "a table is locked",
+													 "a row is locked briefly",
+													 "a row is listed without a request",
+													 "an inquiry finds the row",
+													 "an inquiry does not find it"};
 static uint64_t seen[N_SITUATIONS];
 
 static struct
@@ -318,17 +328,9 @@ finish(px_node n, Client *c, px_slot committed)
 static bool exclude(const px_lock *a, const px_lock *b);
 
 static bool
-has_rest(const Client *c)
+has_escalated(const Client *c)
 {
-	return c->n_held > 0 && c->held[0].scope == PX_LOCK_REST;
-}
-
-/* A lock on the rest of the table is also in the way of requests for rows. */
-static bool
-contests(const px_lock *other, const px_lock *request)
-{
-	return exclude(other, request) ||
-		   (other->scope == PX_LOCK_REST && request->scope == PX_LOCK_ROW);
+	return c->n_held > 0 && c->held[0].scope == PX_LOCK_IMPLICIT;
 }
 
 static void
@@ -343,12 +345,16 @@ note_contest(Client *c, const px_lock *lock)
 
 			for (int i = 0; other != c && i < other->n_held + (other->phase == WAITING); i++)
 			{
-				c->contested |= contests(&other->held[i], lock);
-				other->contested |= i == other->n_held && contests(lock, &other->held[i]);
+				c->contested |= exclude(&other->held[i], lock);
+				other->contested |= i == other->n_held && exclude(lock, &other->held[i]);
 			}
+			for (int row = 0; other != c && row < ROWS; row++)
+				c->contested |= exclude(&other->listed[row], lock);
 		}
 	}
 }
+
+static void list_row(px_node n, Client *c, const px_lock *lock);
 
 static void
 request(px_node n, Client *c, uint64_t key, px_lock_scope scope, uint8_t modes)
@@ -361,8 +367,14 @@ request(px_node n, Client *c, uint64_t key, px_lock_scope scope, uint8_t modes)
 					  .modes = modes,
 					  .scope = (uint8_t) scope,
 					  .flags = c->flags | (c->n_held < 2 ? PX_LOCK_RESERVED : 0) |
-							   (one_in(8) || has_rest(c) ? PX_LOCK_NOWAIT : 0)};
+							   (one_in(8) ? PX_LOCK_NOWAIT : 0)};
 	note_contest(c, lock);
+	if (has_escalated(c) && !px_locks_is_marked(world.nodes[n].locks, key))
+	{
+		seen[SEEN_UNMARKED]++;
+		list_row(n, c, lock);
+		return;
+	}
 	lock->id = px_locks_request(world.nodes[n].locks, lock);
 	flush(n);
 	c->phase = WAITING;
@@ -414,6 +426,11 @@ check_grant(const Client *c, const px_lock *lock)
 				if (exclude(lock, &other->held[i]))
 					wrong("two transactions hold conflicting locks");
 			}
+			for (int row = 0; other != c && row < ROWS && !world.forgotten; row++)
+			{
+				if (exclude(lock, &other->listed[row]))
+					wrong("a row is granted that another transaction has listed");
+			}
 		}
 	}
 }
@@ -425,6 +442,32 @@ change_row(px_node n, Client *c, int row)
 	c->read[row] = counters[world.nodes[n].applied][row];
 	if (c->base == 0)
 		c->base = world.nodes[n].applied;
+}
+
+static void
+list_row(px_node n, Client *c, const px_lock *lock)
+{
+	int row = (int) lock->key - 1;
+
+	check_grant(c, lock);
+	c->listed[row] = *lock;
+	if (lock->modes >= PX_LOCK_NO_KEY_UPDATE && !locked_locally(n, c, row))
+		change_row(n, c, row);
+}
+
+static void
+answer_inquiry(px_node n)
+{
+	px_lock_message inquiry;
+	bool held;
+
+	if (!px_locks_next_inquiry(world.nodes[n].locks, &inquiry))
+		return;
+	held = (world.nodes[n].clients[inquiry.lock.owner - 1].listed[inquiry.lock.key - 1].modes &
+			inquiry.lock.modes) != 0;
+	seen[held ? SEEN_LISTED : SEEN_NOT_LISTED]++;
+	px_locks_answer_inquiry(world.nodes[n].locks, inquiry, held);
+	flush(n);
 }
 
 static void
@@ -447,12 +490,10 @@ await(px_node n, Client *c)
 	}
 	if (state == PX_LOCK_WAITING || world.nodes[n].applied < slot)
 		return;
-	if (has_rest(c))
+	if (has_escalated(c))
 	{
 		seen[SEEN_BRIEF_LOCK]++;
-		check_grant(c, lock);
-		if (writes && !locked_locally(n, c, (int) lock->key - 1))
-			change_row(n, c, (int) lock->key - 1);
+		list_row(n, c, lock);
 		release(n, c, lock->id, 0);
 		c->phase = REQUESTING;
 		return;
@@ -532,9 +573,9 @@ run_client(px_node n, Client *c)
 				break;
 			c->flags = one_in(5) ? PX_LOCK_KEYED : 0;
 			request(n, c, TABLE_KEY,
-					c->flags != 0 || !one_in(10) ? PX_LOCK_INTENT
-					: one_in(2)                  ? PX_LOCK_TABLE
-												 : PX_LOCK_REST,
+					c->flags != 0 || !one_in(5) ? PX_LOCK_INTENT
+					: one_in(4)                 ? PX_LOCK_TABLE
+												: PX_LOCK_IMPLICIT,
 					PX_LOCK_UPDATE);
 			break;
 		case REQUESTING:
@@ -573,6 +614,8 @@ step(void)
 		if (one_in(2))
 			deliver(from, n, below(2));
 	}
+	if (one_in(2))
+		answer_inquiry(n);
 	run_client(n, &node->clients[below(CLIENTS)]);
 	if (px_locks_table(node->locks)->used > world.capacity)
 		wrong("a table exceeds its capacity");

@@ -221,6 +221,30 @@ set_is_command(uint8_t kind)
 	return kind >= KIND_SET;
 }
 
+/* The learner certifies a heavy set by looking for the changed keys among the set's (replicated/set_index.c). */
+static void
+check_index(px_window *w, const px_window_span *span, px_slot slot, const px_depends *depends,
+			px_certificate verdict)
+{
+	px_slot since =
+		depends[1].keys.n > 0 ? px_min64(depends[0].since, depends[1].since) : depends[0].since;
+	uint64_t changed[64];
+	int n = px_window_changes(w, span, slot, since, changed, 64);
+	bool found = false;
+
+	for (int i = 0; i < n; i++)
+	{
+		for (const px_depends *d = depends; d < depends + 2; d++)
+		{
+			for (size_t j = 0; j < d->keys.n; j++)
+				found |= d->keys.at[j] == changed[i];
+		}
+	}
+	if (n >= 0 && !found && verdict != PX_CERTIFIED && depends[0].since < slot)
+		sim_fail("slot %llu: the index of a set shows no conflict, but the set is \"%s\"",
+				 (unsigned long long) slot, px_certificate_name(verdict));
+}
+
 static px_certificate
 judge(sim_tables *t, const sim_set *set, px_slot slot, const sim_applying *a)
 {
@@ -246,6 +270,7 @@ judge(sim_tables *t, const sim_set *set, px_slot slot, const sim_applying *a)
 							  depends[1].keys.n > 0 ? 2 : 1, &met);
 	if (t == &W->tables)
 		check_verdict(set, slot, &before, depends, verdict);
+	check_index(a->window, &t->window_span, slot, depends, verdict);
 	return W->definitions ? define_judge(t, set, a, verdict) : verdict;
 }
 

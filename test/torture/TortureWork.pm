@@ -7,7 +7,7 @@ One process of test/torture/workload on every node, in its network namespace; ea
 history of its own (test/history/hist_file.c), and together they are one.  Beside it one
 of test/torture/transactions, whose history is for test/history/cycle.h; and clients with locks,
 a process of test/torture/locks each, which the nemesis stops and wakes; clients of a counter
-under an advisory lock (test/torture/advisory); and programs that follow
+under an advisory lock (test/torture/advisory); heavy work (test/torture/heavy); and programs that follow
 the recorded tables (test/torture/consumers).  Here all are
 started and ended, watched for service, and counted; the verdict is that of test/torture/verify,
 which asks the checkers.
@@ -47,6 +47,8 @@ sub prepare
 		die "the tables of the clients could not be made\n$out" unless $ok;
 	}
 	$self->list_nodes;
+	my ($ok, $out) = TortureGround::run_quietly($^X, "$FindBin::Bin/heavy", '--dir', $self->{dir}, '--setup');
+	die "the table for heavy work could not be made\n$out" unless $ok;
 	$self->record;
 	$self->{cluster}->await_equal($self->served);
 }
@@ -72,19 +74,18 @@ sub record
 	}
 }
 
-# In brisk runs each program of them has to be worth its time.
-sub start_consumers
+# A script of this directory that talks to all nodes.
+sub start_script
 {
-	my ($self) = @_;
-	my @tables = $self->{brisk} ? qw(paxos.kv torture_bank torture_list) : sort keys %TortureFeed::KEYS;
+	my ($self, $script, @arguments) = @_;
 	my $pid = fork() // die "fork: $!\n";
 	if ($pid == 0)
 	{
-		open STDOUT, '>', "$self->{dir}/consumers.log";
+		open STDOUT, '>', "$self->{dir}/$script.log";
 		open STDERR, '>&', \*STDOUT;
-		exec $^X, "$FindBin::Bin/consumers", '--dir', $self->{dir}, '--seed', $self->{seed}, @tables or POSIX::_exit(127);
+		exec $^X, "$FindBin::Bin/$script", '--dir', $self->{dir}, '--seed', $self->{seed}, @arguments or POSIX::_exit(127);
 	}
-	$self->{pids}{$pid} = 'consumers.log';
+	$self->{pids}{$pid} = "$script.log";
 }
 
 # In the order of the nodes; the own one as clients of it see it.
@@ -97,7 +98,10 @@ sub conninfos
 sub start
 {
 	my ($self) = @_;
-	$self->start_consumers;
+
+	# In brisk runs each consumer has to be worth its time.
+	$self->start_script('consumers', $self->{brisk} ? qw(paxos.kv torture_bank torture_list) : sort keys %TortureFeed::KEYS);
+	$self->start_script('heavy');
 	for my $n ($self->served)
 	{
 		$self->start_one($n, 'workload', 'clients', $self->file($n), "w$n->{number}", '--clients', $self->{clients});
@@ -240,7 +244,7 @@ sub check
 	close $starts;
 	my ($ok, $out) = TortureGround::run_quietly($^X, "$FindBin::Bin/verify", '--dir', $self->{dir}, '--hist', "$self->{bin}/hist", '--seed', $self->{seed},
 		'--cycle', "$self->{bin}/cycle", map({ ('--transactions', $self->transactions($_)) } $self->served),
-		map({ ('--locks', $_) } $self->locks), map({ ('--advisory', $self->advisory($_)) } $self->served), '--feeds', $self->files);
+		map({ ('--locks', $_) } $self->locks), map({ ('--advisory', $self->advisory($_)) } $self->served), '--feeds', '--heavy', $self->files);
 	open my $f, '>', "$self->{dir}/verify.log" or die $!;
 	print $f $out;
 	close $f;
@@ -248,6 +252,7 @@ sub check
 	($self->{locked}) = $out =~ /^# LOCKS (.*)/m;
 	($self->{counted}) = $out =~ /^# ADVISORY (.*)/m;
 	($self->{followed}) = $out =~ /^# FEEDS (.*)/m;
+	($self->{heavy}) = $out =~ /^# HEAVY (.*)/m;
 	($self->{verdict}) = $out =~ /^(\d+ passed, \d+ failed)$/m;
 	my @wrong = $out =~ /^(not ok - .*(?:\n#   .*)*)/mg;
 	push @wrong, "verify did not end well:\n$out" if !@wrong && !$ok;

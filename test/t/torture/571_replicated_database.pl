@@ -21,5 +21,6 @@ my %f = ($figures // '') =~ /(\w+)=(\S+)/g;
 diag('report: ', $figures // 'no figures');
 cmp_ok($f{acknowledged} // 0, '>', 500, 'operations were acknowledged');
 cmp_ok($f{txn_committed} // 0, '>', 50, 'transactions committed');
+cmp_ok($f{heavy_by_workers} // 0, '>', 0, 'parallel apply workers committed');
 cmp_ok($f{elections} // 0, '>', 1, 'the leader has changed');
 done_testing();

@@ -156,7 +156,7 @@ is($holder->query('COMMIT'), '', 'the holder has not been disturbed');
 # ---- escalation ----
 
 is(after_waiting('INSERT INTO plain SELECT generate_series(100, 6000)', 'INSERT INTO plain VALUES (6000) ON CONFLICT DO NOTHING RETURNING id'),
-	'', 'a transaction with many rows locks the table');
+	'', 'a transaction with many rows keeps them locked');
 
 # A write set that travels in parts counts as a change of the whole table.
 $leader->sql('CREATE TABLE document (id int PRIMARY KEY, body text) USING paxos');

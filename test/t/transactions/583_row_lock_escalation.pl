@@ -1,6 +1,9 @@
-# A transaction with many row locks locks the table that has them against other nodes.  It does not lock a table
-# in which it has few rows, nor does it hold up other rows on its own node.  It does not deadlock with
-# transactions that wait for it, and it waits for the rows that others had locked before.
+# A transaction with many row locks escalates: only its own node knows its further rows.  Sessions of all nodes still
+# wait for exactly those rows, and it waits for theirs, whether they were locked before or after the escalation.
+#
+# Fails without each of these:
+#	rows are listed (paxos_lock_manager_list_unmarked)
+#	a marked row is requested (px_locks_is_marked)
 use strict;
 use warnings;
 use PaxosCluster;
@@ -20,19 +23,22 @@ sub outcome
 	return $node->try($statement, options => '-c lock_timeout=' . ($timeout // '5s'))->{sqlstate};
 }
 
+sub lists_of { return scalar(() = glob $_[0]->datadir . '/base/pgsql_tmp/*paxos_locks*'); }
+
 my $loader = $near->session;
-is($loader->query('BEGIN; INSERT INTO event SELECT generate_series(1, 5000); UPDATE job SET n = 1 WHERE id = 1'),
+is($loader->query('BEGIN; INSERT INTO event SELECT generate_series(1, 20000); UPDATE job SET n = 1 WHERE id = 1'),
 	'', 'a transaction loads one table and updates a row of another');
-
-is(outcome($far, 'INSERT INTO event VALUES (5000)', '100ms'), '55P03', 'another node waits for the loaded table');
-is(outcome($far, 'UPDATE job SET n = 2 WHERE id = 1', '100ms'), '55P03', 'and for the updated row');
+is(lists_of($near), 1, 'it has escalated');
+is(outcome($far, 'UPDATE job SET n = 2 WHERE id = 1', '100ms'), '55P03', 'another node waits for the updated row');
 is(outcome($far, 'UPDATE job SET n = 2 WHERE id = 2'), '00000', 'but not for the rest of that table');
-
-is(outcome($near, 'INSERT INTO event VALUES (6000)'), '00000', 'a single-row statement on the same node does not wait');
-is(outcome($near, 'INSERT INTO event VALUES (5000)', '100ms'), '55P03', 'except for a row of the transaction');
-
-is($loader->query('COMMIT'), '', 'which commits');
-is($c->same_everywhere('SELECT count(*) FROM event', 'the rows'), 5001, 'with all its rows');
+for my $node ($near, $far)
+{
+	is(outcome($node, "INSERT INTO event VALUES ($_)", '100ms'), '55P03', "node $node->{number} waits for key $_") for 1, 5000, 20_000;
+	is(outcome($node, "INSERT INTO event VALUES (-$node->{number})"), '00000', 'but inserts another key');
+}
+is($loader->query('COMMIT'), '', 'the transaction commits');
+is($c->same_everywhere('SELECT count(*) FROM event', 'the rows'), 20_002, 'with all its rows');
+is(lists_of($near), 0, 'and its list is gone');
 
 sub await_blocked
 {
@@ -51,26 +57,43 @@ await_blocked($other);
 is($loader->query('UPDATE job SET n = 10 WHERE id <= 5000; COMMIT'), '', 'a transaction escalates while another waits for it');
 is($other->answer, 11, 'and the other continues afterwards');
 
-# The late transaction arrives while the escalation is waiting, or after it has gone on.
+# ---- rows of others ----
+
 $other->query('BEGIN; UPDATE job SET n = 20 WHERE id = 15000');
-$loader->ask('BEGIN; SELECT count(*) FROM (SELECT FROM job WHERE id < 15000 ORDER BY id FOR UPDATE) s');
-$near->poll_sql("SELECT state = 'idle in transaction' OR wait_event_type = 'Extension' AND backend_xid IS NOT NULL"
-	  . " FROM pg_stat_activity WHERE pid = $loader->{pid}");
-$late->ask('BEGIN; UPDATE job SET n = n + 1 WHERE id = 14999; COMMIT');
-is($loader->answer, 14999, 'an escalation does not wait for a transaction that has another row');
-like($loader->query('SAVEPOINT s; SELECT FROM job WHERE id = 15000 FOR UPDATE NOWAIT; ROLLBACK TO s'), qr/55P03/,
-	'that row stays locked');
-$loader->query('UPDATE job SET n = 30 WHERE id = 14998');
-$other->ask('UPDATE job SET n = n + 1 WHERE id = 14998 RETURNING n; COMMIT');
+is($loader->query('BEGIN; SELECT count(*) FROM (SELECT FROM job WHERE id < 14990 ORDER BY id FOR NO KEY UPDATE) s'),
+	14_989, 'an escalation does not wait for a transaction that has another row');
+is($late->query('BEGIN; UPDATE job SET n = 20 WHERE id = 14999'), '', 'nor does a later transaction wait for the escalation');
+is($loader->query('SELECT max(id) FROM (SELECT id FROM job FOR NO KEY UPDATE SKIP LOCKED) s'), 14_998, 'both rows stay locked');
+is($late->query('SELECT id FROM job WHERE id > 14990 FOR SHARE SKIP LOCKED'), 14_999, 'and so do those of the escalation');
+is($late->query('SELECT id FROM job WHERE id = 14000 FOR KEY SHARE NOWAIT'), 14_000, 'in their own mode only');
+$loader->ask('UPDATE job SET n = n + 1 WHERE id = 14999 RETURNING n');
+await_blocked($loader);
+$late->query('COMMIT');
+is($loader->answer, 21, 'it waits for such a row, and sees its change');
+$other->ask('UPDATE job SET n = n + 1 WHERE id = 14999 RETURNING n; COMMIT');
 await_blocked($other);
 is($loader->query('COMMIT'), '', 'the escalated transaction commits');
-is($other->answer . $late->answer, 31, 'and the others, which have waited for it');
+is($other->answer, 22, 'and so does the other, which has waited for it');
+
+$loader->query('BEGIN; UPDATE job SET n = 30 WHERE id <= 10000');
+$other->query(q{BEGIN; SET LOCAL deadlock_timeout = '100ms'; UPDATE job SET n = 0 WHERE id = 15000});
+$loader->ask(q{SET LOCAL deadlock_timeout = '1min'; UPDATE job SET n = 30 WHERE id = 15000; COMMIT});
+await_blocked($loader);
+like($other->query('UPDATE job SET n = 0 WHERE id = 4999; ROLLBACK'), qr/40P01/, 'a deadlock over a listed row is detected');
+is($loader->answer, '', 'and resolved');
+
+$loader->query('BEGIN; SAVEPOINT s; UPDATE job SET n = 0; ROLLBACK TO s');
+is(outcome($far, 'UPDATE job SET n = n WHERE id = 9000'), '00000', 'a rollback to a savepoint ends an escalation');
+is(lists_of($near), 0, 'and drops its list');
+$loader->query('COMMIT');
 
 # Each has almost as many row locks as it can have without escalating.
 $loader->query('BEGIN; UPDATE job SET n = 40 WHERE id <= 4000');
 $other->query('BEGIN; UPDATE job SET n = 50 WHERE id > 11000');
-$loader->ask('UPDATE job SET n = 40 WHERE id BETWEEN 4001 AND 5000; COMMIT');
-$other->ask('UPDATE job SET n = 50 WHERE id BETWEEN 4500 AND 11000; COMMIT');
-is($other->answer . $loader->answer, '', 'transactions on two nodes escalate in one table, with rows in common');
+$loader->query('UPDATE job SET n = 40 WHERE id BETWEEN 4001 AND 5000');
+$other->ask('UPDATE job SET n = n + 10 WHERE id BETWEEN 4900 AND 11000; COMMIT');
+await_blocked($other);
+is($loader->query('COMMIT') . $other->answer, '', 'transactions on two nodes escalate in one table, with rows in common');
+is($near->sql_after_barrier('SELECT n FROM job WHERE id = 5000'), 50, 'one after the other');
 
 done_testing;

@@ -1,0 +1,22 @@
+# A transaction of more than 4 GB, which release 1.1 could not send.  Its values compress to almost nothing.
+#
+# Takes long: both nodes read and write every byte several times.
+use strict;
+use warnings;
+use PaxosCluster;
+use Test::More;
+
+my $ROWS = 8500;    # each needs a part of its own, and 1.1 allows 8192
+
+my $c = PaxosCluster->new(nodes => 2, conf => "paxos.statement_timeout = '5min'\n");
+my ($n1, $n2) = $c->nodes;
+$c->await_leader;
+$n1->sql('CREATE TABLE doc (id int PRIMARY KEY, t text COMPRESSION lz4) USING paxos');
+$n1->sql(q{CREATE TABLE sample (t text COMPRESSION lz4); INSERT INTO sample VALUES (repeat('x', 510000))});
+my $result = $n1->finish_sql($n1->start_sql("INSERT INTO doc SELECT i, t FROM sample, generate_series(1, $ROWS) i"), 900);
+is($result->{err}, '', 'the transaction commits');
+my $bytes = $n2->sql_after_barrier('SELECT sum(octet_length(t)) FROM doc');
+is($bytes, $ROWS * 510_000, 'the other node has all rows');
+cmp_ok($bytes, '>', 2**32, 'which exceed 4 GB');
+is($n2->sql("SELECT t = repeat('x', 510000) FROM doc WHERE id = $ROWS"), 't', 'the last one is right');
+done_testing;
