@@ -53,9 +53,11 @@
 #include "apply/binding.h"
 #include "apply/default_privileges.h"
 #include "apply/execution.h"
+#include "apply/loadable.h"
 #include "apply/names.h"
 #include "apply/object.h"
 #include "apply/ordered_sequence.h"
+#include "apply/placeholder.h"
 #include "apply/statement.h"
 #include "base/compat.h"
 #include "base/error.h"
@@ -69,6 +71,7 @@
 #include "tables/object_name.h"
 #include "tables/object_order.h"
 #include "tables/object_use.h"
+#include "tables/resolution.h"
 #include "tables/sequence.h"
 #include "tables/table.h"
 
@@ -311,7 +314,7 @@ paxos_objects_check(const PaxosDdlOp *op)
 {
 	if (paxos_applying)
 		lock_referred(op);
-	if (!unchanged(op))
+	if (!unchanged(op) || (op->unseen != 0 && paxos_resolution_last_change(op) >= op->unseen))
 		retry();
 }
 
@@ -509,6 +512,13 @@ check_order(int64 id, bool checking)
 }
 
 static void
+check_loadable(const PaxosDdlOp *op, const PaxosChange *change)
+{
+	if (!paxos_loadable_applied(op, change))
+		retry();
+}
+
+static void
 create(const PaxosDdlOp *op, List *statements, int64 number, bool checking)
 {
 	Node *stmt = linitial_node(RawStmt, statements)->stmt;
@@ -523,6 +533,7 @@ create(const PaxosDdlOp *op, List *statements, int64 number, bool checking)
 	if (!paxos_object_made_by(stmt, &type, &name))
 		elog(ERROR, "not a statement that makes an object: %s", op->sql);
 	(void) paxos_ddl_role_here(op->owner);
+	paxos_placeholders_for(stmt);
 	if ((op->flags & PAXOS_DDL_AS_OWNER) != 0)
 		check_issuer(op->owner, nsp, NULL, checking);
 	if (!checking)
@@ -587,6 +598,7 @@ create(const PaxosDdlOp *op, List *statements, int64 number, bool checking)
 	}
 	if (!checking)
 	{
+		check_loadable(op, paxos_loadable_change(op, &object));
 		paxos_object_record(number, &object, 0);
 		note_relatives_changed(&object, number);
 	}
@@ -665,6 +677,9 @@ change(const PaxosDdlOp *op, List *statements, int64 number, bool checking)
 		run(op, stmt);
 	}
 
+	if (!checking)
+		check_loadable(op, paxos_loadable_change(op, &object));
+
 	/* Of a note (COMMENT, GRANT) all, of an alteration the first, which may need others. */
 	for (int i = 0; !checking && i < op->n_objects; i++)
 	{
@@ -686,6 +701,8 @@ drop(const PaxosDdlOp *op, bool checking)
 {
 	ObjectAddresses *targets = new_object_addresses();
 	List *parts = NIL;
+	List *changes = NIL;
+	ListCell *lc;
 
 	for (int i = 0; i < op->n_objects; i++)
 	{
@@ -698,7 +715,10 @@ drop(const PaxosDdlOp *op, bool checking)
 
 		/* before its users are looked for: one that comes behind would be taken for an answer */
 		if (!checking)
+		{
 			lock(&object);
+			changes = lappend(changes, paxos_loadable_change(op, &object));
+		}
 		add_exact_object_address(&object, targets);
 		parts = list_concat(parts, paxos_object_parts(&object));
 	}
@@ -733,6 +753,8 @@ drop(const PaxosDdlOp *op, bool checking)
 		paxos_object_forget(op->object_ids[i]);
 	if (!checking)
 		paxos_objects_purge(); /* a rule, say, that has come meanwhile and needs no CASCADE */
+	foreach (lc, changes)
+		check_loadable(op, lfirst(lc));
 }
 
 void

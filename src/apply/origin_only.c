@@ -14,11 +14,14 @@
 #include "access/xact.h"
 #include "catalog/dependency.h"
 #include "catalog/indexing.h"
+#include "catalog/namespace.h"
+#include "catalog/partition.h"
 #include "catalog/pg_constraint.h"
 #include "catalog/pg_inherits.h"
 #include "utils/builtins.h"
 #include "utils/fmgroids.h"
 #include "utils/inval.h"
+#include "utils/lsyscache.h"
 #include "utils/rel.h"
 #include "utils/syscache.h"
 
@@ -36,7 +39,7 @@ struct PaxosSuspended
 };
 
 static void
-mark_valid(Oid relid, const char *name)
+mark_valid(Oid relid, const char *name, bool valid)
 {
 	Relation catalog = table_open(ConstraintRelationId, RowExclusiveLock);
 	Oid constraint = get_relation_constraint_oid(relid, name, false);
@@ -44,7 +47,7 @@ mark_valid(Oid relid, const char *name)
 
 	if (!HeapTupleIsValid(tuple))
 		elog(ERROR, "cache lookup failed for constraint %u", constraint);
-	((Form_pg_constraint) GETSTRUCT(tuple))->convalidated = true;
+	((Form_pg_constraint) GETSTRUCT(tuple))->convalidated = valid;
 	CatalogTupleUpdate(catalog, &tuple->t_self, tuple);
 	table_close(catalog, RowExclusiveLock);
 	CacheInvalidateRelcacheByRelid(relid);
@@ -85,8 +88,105 @@ paxos_origin_only_validate(AlterTableStmt *stmt, Oid table)
 		if (cmd->subtype != AT_ValidateConstraint || !paxos_origin_only_named(table, cmd->name))
 			continue;
 		foreach (lt, find_all_inheritors(table, NoLock, NULL))
-			mark_valid(lfirst_oid(lt), cmd->name);
+			mark_valid(lfirst_oid(lt), cmd->name, true);
 		stmt->cmds = foreach_delete_current (stmt->cmds, lc);
+	}
+}
+
+/* The tables whose valid constraints PostgreSQL simplifies for this clause, or compares with such. */
+static List *
+tables_simplified_by(const AlterTableCmd *cmd, Oid table)
+{
+	List *tables;
+	Oid other;
+
+	if (cmd->subtype == AT_SetNotNull || cmd->subtype == AT_AlterColumnType ||
+		(cmd->subtype == AT_AddConstraint && ((Constraint *) cmd->def)->contype == CONSTR_PRIMARY))
+		return find_all_inheritors(table, NoLock, NULL);
+	if (cmd->subtype != AT_AttachPartition || get_rel_relkind(table) != RELKIND_PARTITIONED_TABLE)
+		return NIL;
+	other = RangeVarGetRelid(castNode(PartitionCmd, cmd->def)->name, NoLock, false);
+	tables = lcons_oid(table, find_all_inheritors(other, NoLock, NULL));
+	other = get_default_partition_oid(table);
+	return OidIsValid(other) ? list_concat(tables, find_all_inheritors(other, NoLock, NULL))
+							 : tables;
+}
+
+/* The constraint that has this name after the statement would be another one. */
+static bool
+reuses_name(const AlterTableStmt *stmt, const char *name)
+{
+	ListCell *lc;
+
+	foreach (lc, stmt->cmds)
+	{
+		const AlterTableCmd *cmd = lfirst_node(AlterTableCmd, lc);
+		const Constraint *c = (Constraint *) cmd->def;
+
+		if (cmd->subtype == AT_AddConstraint && c->conname != NULL && strcmp(c->conname, name) == 0)
+			return true;
+	}
+	return false;
+}
+
+static PaxosSuspended *
+hide_checks(Oid relid, const AlterTableStmt *stmt)
+{
+	PaxosSuspended *hidden = palloc0(sizeof(PaxosSuspended));
+	Relation rel = table_open(relid, AccessShareLock);
+	const TupleConstr *constr = RelationGetDescr(rel)->constr;
+	ListCell *lc;
+
+	hidden->relid = relid;
+	for (int i = 0; constr != NULL && i < constr->num_check; i++)
+	{
+		const ConstrCheck *check = &constr->check[i];
+
+		if (check->ccvalid && paxos_check_is_origin_only(check) &&
+			!reuses_name(stmt, check->ccname))
+			hidden->names = lappend(hidden->names, pstrdup(check->ccname));
+	}
+	table_close(rel, AccessShareLock);
+	foreach (lc, hidden->names)
+		mark_valid(relid, lfirst(lc), false);
+	return hidden;
+}
+
+List *
+paxos_origin_only_hide(const Node *node)
+{
+	const AlterTableStmt *stmt = (const AlterTableStmt *) node;
+	List *tables = NIL;
+	List *hidden = NIL;
+	Oid table;
+	ListCell *lc;
+
+	if (!IsA(node, AlterTableStmt) || stmt->objtype != OBJECT_TABLE)
+		return NIL;
+	table = RangeVarGetRelid(stmt->relation, NoLock, true);
+	foreach (lc, OidIsValid(table) ? stmt->cmds : NIL)
+		tables = list_concat_unique_oid(tables, tables_simplified_by(lfirst(lc), table));
+	foreach (lc, tables)
+		hidden = lappend(hidden, hide_checks(lfirst_oid(lc), stmt));
+	return hidden;
+}
+
+/* The statement can have dropped some. */
+void
+paxos_origin_only_show(const List *hidden)
+{
+	ListCell *lc;
+	ListCell *ln;
+
+	foreach (lc, hidden)
+	{
+		const PaxosSuspended *table = lfirst(lc);
+
+		foreach (ln, table->names)
+		{
+			if (OidIsValid(get_relation_constraint_oid(table->relid, lfirst(ln), true)))
+				mark_valid(table->relid, lfirst(ln), true);
+		}
 	}
 }
 
@@ -151,5 +251,5 @@ paxos_origin_only_finish(const PaxosSuspended *suspended)
 	ListCell *lc;
 
 	foreach (lc, suspended->names)
-		mark_valid(suspended->relid, lfirst(lc));
+		mark_valid(suspended->relid, lfirst(lc), true);
 }

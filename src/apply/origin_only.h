@@ -20,4 +20,11 @@ extern PaxosSuspended *paxos_origin_only_suspend(Oid relid);
 extern void paxos_origin_only_resume(const PaxosSuspended *suspended);
 extern void paxos_origin_only_finish(const PaxosSuspended *suspended);
 
+/*
+ * Around any statement.  To avoid a scan, PostgreSQL simplifies the valid constraints of a table, which calls immutable
+ * functions that have constant arguments.  So these constraints count as not valid meanwhile.
+ */
+extern List *paxos_origin_only_hide(const Node *stmt);
+extern void paxos_origin_only_show(const List *hidden);
+
 #endif /* PAXOS_APPLY_ORIGIN_ONLY_H */

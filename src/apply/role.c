@@ -3,10 +3,13 @@
  *	  Changes of roles and settings, at their slot and from a snapshot (docs/roles.md).
  *
  * Roles belong to the server, and other databases can change them.  So this node may have a role that
- * it should lack, or the reverse.  A change never fails for that reason:
+ * it should lack, or the reverse.  A change does not fail for that reason, with one exception:
  *
- *	- A superuser's new role takes over a local role of its name.  For anybody else that would be a way to
- *	  that role's objects, so the local role is renamed instead.
+ *	- A role takes over the local role of its name only if a superuser has said that they are the same user: by
+ *	  replicating a role that exists, or by adding this node.  Even then, members that it lacks on the origin lose it.
+ *	- Otherwise the local role is renamed.  Its members, its sessions and its SECURITY DEFINER functions would gain
+ *	  what the new role has, and the creator of the new role would gain its objects.
+ *	- An ordinary role cannot have a superuser renamed.  This is the exception: the learner waits for an administrator.
  *	- Reserved roles (deparse/role.c) are left alone.  So is a superuser, unless a superuser changes it.
  *	- A change of a missing role is skipped.
  *	- A role that local objects depend on is disabled instead of dropped.
@@ -25,6 +28,7 @@
 
 #include "access/htup_details.h"
 #include "access/transam.h"
+#include "catalog/dependency.h"
 #include "catalog/pg_auth_members.h"
 #include "catalog/pg_authid.h"
 #include "catalog/pg_database.h"
@@ -35,6 +39,7 @@
 #include "apply/role.h"
 #include "apply/role_catalog.h"
 #include "base/own_objects.h"
+#include "base/settings.h"
 #include "base/stand_aside.h"
 #include "command/role_change.h"
 #include "deparse/role.h"
@@ -52,6 +57,7 @@ typedef struct Applying
 {
 	bool by_superuser;
 	bool on_origin; /* the statement has been executed in this transaction */
+	bool snapshot;  /* it does not say who has made each change */
 	bool joining;   /* a snapshot takes over all roles of the same names */
 	List *kept;     /* OIDs of the roles that a snapshot brings again */
 	List *gone;     /* and of those that it does not */
@@ -115,9 +121,19 @@ move_aside(Oid role, const char *name)
 	paxos_role_rename(role, other);
 }
 
+static bool
+may_rename(const Applying *a, Oid role)
+{
+	if (!superuser_arg(role))
+		return true;
+	if (!a->snapshot)
+		return a->by_superuser;
+	return a->joining || list_member_oid(a->kept, role) || list_member_oid(a->gone, role);
+}
+
 /* Returns false if the name belongs to a reserved role. */
 static bool
-free_name(const char *name)
+free_name(const Applying *a, const char *name)
 {
 	Oid holder = paxos_role_holding_name(name);
 
@@ -129,37 +145,145 @@ free_name(const char *name)
 						  errdetail("A reserved role has that name here.")));
 		return false;
 	}
+	if (!may_rename(a, holder))
+		ereport(ERROR, (errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+						errmsg("local superuser \"%s\" blocks replication", name),
+						errdetail("A replicated role has its name."),
+						errhint("Rename the superuser, in another database of this server.")));
 	move_aside(holder, name);
 	return true;
 }
 
 static void
-give_name(Oid role, const char *name)
+give_name(const Applying *a, Oid role, const char *name)
 {
 	lock_role(role, AccessExclusiveLock);
-	if (free_name(name))
+	if (free_name(a, name))
 		paxos_role_rename(role, name);
 }
 
 /* ---- roles ---- */
 
-/* 'described': its attributes follow.  They do not if the source of a snapshot lacks the role. */
-static void
-define(const Applying *a, const PaxosRoleChange *c, bool described)
+/* What a DEFINE and the changes after it say about a role. */
+typedef struct Definition
 {
-	bool by_superuser = c->value[0] == 't';
+	const char *name;
+	int64 id;
+	bool existed;   /* it was a local role, which a superuser has replicated */
+	bool described; /* it is not if the source of a snapshot lacks the role */
+	bool superuser;
+	List *members; /* their names */
+} Definition;
 
-	if (!a->on_origin && described)
+static Definition
+read_definition(const List *changes, int position)
+{
+	const PaxosRoleChange *c = list_nth(changes, position);
+	Definition d = {
+		.name = c->role, .id = strtoi64(c->name, NULL, 10), .existed = c->value[0] == 't'};
+	ListCell *lc;
+
+	for_each_from(lc, changes, position + 1)
 	{
-		Oid holder = paxos_role_holding_name(c->role);
-
-		if (OidIsValid(holder) && !paxos_role_is_reserved(holder) &&
-			(by_superuser || a->joining || list_member_oid(a->kept, holder)))
-			lock_role(holder, ShareUpdateExclusiveLock);
-		else if (free_name(c->role))
-			(void) paxos_role_create(c->role);
+		c = lfirst(lc);
+		if (c->kind == PAXOS_ROLE_MEMBER)
+			d.members = lappend(d.members, makeString(pstrdup(c->name)));
+		else if (c->kind != PAXOS_ROLE_ATTRIBUTE)
+			break;
+		else if (strcmp(c->name, "superuser") == 0 && strcmp(c->role, d.name) == 0)
+			d.superuser = c->value != NULL && c->value[0] == 't';
+		d.described = true;
 	}
-	paxos_replicated_role_put(c->role, strtoi64(c->name, NULL, 10), by_superuser);
+	return d;
+}
+
+/* A superuser can define a role again, to repair a node that has lost it. */
+static bool
+is_replicated_already(const Applying *a, const Definition *d, Oid holder)
+{
+	if (a->snapshot)
+		return list_member_oid(a->kept, holder);
+	return a->by_superuser && paxos_replicated_role(d->name, NULL) != NULL;
+}
+
+/* Whoever can act as a local superuser has nothing to gain.  No ordinary role becomes a superuser. */
+static bool
+may_take_over(const Applying *a, const Definition *d, Oid holder)
+{
+	if (superuser_arg(holder))
+		return d->superuser || d->existed;
+	return !d->superuser && (d->existed || a->joining);
+}
+
+static void
+revoke_from_strangers(const Definition *d, Oid role)
+{
+	ListCell *lc;
+
+	foreach (lc, paxos_catalog_rows_to_change(paxos_key_of_grants(InvalidOid, role)))
+	{
+		Oid member = ((Form_pg_auth_members) GETSTRUCT((HeapTuple) lfirst(lc)))->member;
+		char *name = GetUserNameFromId(member, false);
+
+		if (list_member(d->members, makeString(name)) || superuser_arg(member))
+			continue;
+		ereport(WARNING,
+				(errmsg("role \"%s\" was revoked from role \"%s\"", d->name, name),
+				 errdetail("It is replicated now, and had this member on this node only.")));
+		paxos_role_revoke(lfirst(lc));
+	}
+}
+
+static bool
+is_unused(Oid role)
+{
+	char *detail;
+	char *detail_log;
+
+	lock_role(role, AccessExclusiveLock);
+	return paxos_catalog_rows(paxos_key_of_grants(InvalidOid, role), NULL) == NIL &&
+		   !checkSharedDependencies(AuthIdRelationId, role, &detail, &detail_log);
+}
+
+/* Returns false if the role is to stay unknown on this node. */
+static bool
+provide_role(const Applying *a, const Definition *d)
+{
+	Oid holder = paxos_role_holding_name(d->name);
+
+	if (OidIsValid(holder) && !paxos_role_is_reserved(holder))
+	{
+		lock_role(holder, ShareUpdateExclusiveLock);
+		if (is_replicated_already(a, d, holder))
+			return true;
+		if (may_take_over(a, d, holder))
+		{
+			revoke_from_strangers(d, holder);
+			return true;
+		}
+
+		/* A witness applies no DDL, so it can do without the role. */
+		if (paxos_witness && !may_rename(a, holder))
+		{
+			ereport(WARNING, (errmsg("role \"%s\" is not replicated to this node", d->name),
+							  errdetail("A superuser has that name here.")));
+			return false;
+		}
+		if (a->by_superuser && !a->snapshot && is_unused(holder))
+			paxos_role_drop(holder);
+	}
+	if (free_name(a, d->name))
+		(void) paxos_role_create(d->name);
+	return true;
+}
+
+static void
+define(const Applying *a, const List *changes, int position)
+{
+	Definition d = read_definition(changes, position);
+
+	if (a->on_origin || !d.described || provide_role(a, &d))
+		paxos_replicated_role_put(d.name, d.id, d.existed);
 }
 
 static void
@@ -169,15 +293,15 @@ rename_role(const Applying *a, const PaxosRoleChange *c)
 	PaxosReplicatedRole *known = paxos_replicated_role(c->role, NULL);
 
 	if (OidIsValid(role) && !PaxosRoleIsBuiltIn(role))
-		give_name(role, c->name);
+		give_name(a, role, c->name);
 	else if (!a->on_origin && !a->by_superuser)
-		(void) free_name(c->name);
+		(void) free_name(a, c->name);
 	if (known == NULL)
 		return;
 	paxos_replicated_role_remove(c->role);
 
 	/* A node that has missed the role must not let it take over a local one by its new name. */
-	paxos_replicated_role_put(c->name, known->id, known->by_superuser && a->by_superuser);
+	paxos_replicated_role_put(c->name, known->id, false);
 }
 
 static void
@@ -367,14 +491,11 @@ apply_changes(const Applying *a, const List *changes)
 	foreach (lc, changes)
 	{
 		const PaxosRoleChange *c = lfirst(lc);
-		const ListCell *next = lnext(changes, lc);
 
 		switch (c->kind)
 		{
 			case PAXOS_ROLE_DEFINE:
-				define(a, c,
-					   next != NULL &&
-						   ((PaxosRoleChange *) lfirst(next))->kind == PAXOS_ROLE_ATTRIBUTE);
+				define(a, changes, foreach_current_index(lc));
 				break;
 			case PAXOS_ROLE_RENAME:
 				rename_role(a, c);
@@ -400,6 +521,7 @@ apply_changes(const Applying *a, const List *changes)
 			case PAXOS_ROLE_OWNER:
 				set_privileges(a, changes, foreach_current_index(lc));
 				break;
+			case PAXOS_ROLE_MEMBER:
 			case PAXOS_ROLE_PRIVILEGES:
 				break;
 		}
@@ -436,7 +558,7 @@ name_of_id(const List *changes, int64 id)
 List *
 paxos_roles_restore(const char *description, bool joining)
 {
-	Applying a = {.by_superuser = true, .joining = joining};
+	Applying a = {.by_superuser = true, .snapshot = true, .joining = joining};
 	List *changes = description != NULL ? paxos_role_changes_decode(description) : NIL;
 	List *names = NIL;
 	ListCell *lc;
@@ -461,7 +583,7 @@ paxos_roles_restore(const char *description, bool joining)
 	forboth (lc, a.kept, ln, names)
 	{
 		if (paxos_role_holding_name(lfirst(ln)) != lfirst_oid(lc))
-			give_name(lfirst_oid(lc), lfirst(ln));
+			give_name(&a, lfirst_oid(lc), lfirst(ln));
 	}
 	apply_changes(&a, changes);
 	return a.gone;

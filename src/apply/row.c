@@ -25,6 +25,7 @@
 #include "access/sysattr.h"
 #include "access/tableam.h"
 #include "access/xact.h"
+#include "catalog/pg_publication.h"
 #include "executor/executor.h"
 #include "miscadmin.h"
 #include "storage/bufmgr.h"
@@ -35,6 +36,7 @@
 #include "apply/open_table.h"
 #include "apply/row.h"
 #include "base/compat.h"
+#include "base/log_rate.h"
 #include "session/doomed.h"
 #include "session/row_handover.h"
 #include "session/yield.h"
@@ -114,13 +116,37 @@ paxos_apply_lock(PaxosApplyTable *t, LockTupleMode mode)
 	}
 }
 
+/*
+ * PostgreSQL refuses a change that its subscribers could not apply.  But a publication belongs to one node, and any
+ * owner of a table may be able to create one, so it must not hold up a change that has been decided.
+ */
+static void
+warn_if_unpublishable(Relation rel, CmdType command)
+{
+	static PaxosLogRate said;
+	PublicationDesc published;
+
+	if (rel->rd_rel->relreplident == REPLICA_IDENTITY_FULL ||
+		OidIsValid(RelationGetReplicaIndex(rel)))
+		return;
+	RelationBuildPublicationDesc(rel, &published);
+	if ((command == CMD_UPDATE ? published.pubactions.pubupdate : published.pubactions.pubdelete) &&
+		paxos_may_log(&said, RelationGetRelationName(rel)))
+		ereport(WARNING,
+				(errmsg("published table \"%s\" was changed without a replica identity",
+						RelationGetRelationName(rel)),
+				 errdetail("Subscribers cannot apply its updates and deletes."),
+				 errhint("Set REPLICA IDENTITY using ALTER TABLE, and copy the table to the "
+						 "subscribers again.")));
+}
+
 void
 paxos_apply_delete(PaxosApplyTable *t, bool moved)
 {
 	TM_FailureData failure;
 	TM_Result result;
 
-	CheckCmdReplicaIdentity(t->rel, CMD_DELETE);
+	warn_if_unpublishable(t->rel, CMD_DELETE);
 	paxos_clear_row_locks(t->found, LockTupleExclusive);
 	result = table_tuple_delete(t->rel, &t->found->tts_tid, GetCurrentCommandId(true),
 								GetActiveSnapshot(), InvalidSnapshot, false, &failure, moved);
@@ -205,7 +231,7 @@ paxos_apply_replace(PaxosApplyTable *t, PaxosUpdateIndexes *indexes)
 	LockTupleMode mode;
 	TM_Result result;
 
-	CheckCmdReplicaIdentity(t->rel, CMD_UPDATE);
+	warn_if_unpublishable(t->rel, CMD_UPDATE);
 	if (paxos_doomed_anyone())
 		paxos_apply_lock(t, needed);
 	else

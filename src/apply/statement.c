@@ -36,6 +36,8 @@
 #include "apply/execution.h"
 #include "apply/index_build.h"
 #include "apply/limits.h"
+#include "apply/origin_only.h"
+#include "apply/placeholder.h"
 #include "apply/statement.h"
 #include "base/error.h"
 #include "base/own_objects.h"
@@ -116,6 +118,7 @@ paxos_ddl_run_statement(Node *stmt, const char *sql)
 	PlannedStmt *p = makeNode(PlannedStmt);
 	bool pushed = false;
 	List *tables;
+	List *hidden;
 	MemoryContext caller = CurrentMemoryContext;
 	MemoryContext own = AllocSetContextCreate(caller, "paxos statement", ALLOCSET_DEFAULT_SIZES);
 
@@ -133,6 +136,8 @@ paxos_ddl_run_statement(Node *stmt, const char *sql)
 	/* in memory of its own, as paxos_utility_next() has it */
 	MemoryContextSwitchTo(own);
 	tables = checks_limits() ? paxos_limits_before_ddl(stmt, sql) : NIL;
+	paxos_placeholders_for(stmt);
+	hidden = paxos_origin_only_hide(stmt);
 	paxos_index_builds_begin();
 	PG_TRY();
 	{
@@ -144,6 +149,7 @@ paxos_ddl_run_statement(Node *stmt, const char *sql)
 	}
 	PG_END_TRY();
 	CommandCounterIncrement();
+	paxos_origin_only_show(hidden);
 	paxos_binding_check_noted();
 	paxos_limits_after_ddl(tables);
 	MemoryContextSwitchTo(caller);

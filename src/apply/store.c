@@ -236,7 +236,8 @@ clear_keys(PaxosApply *apply, PaxosApplyTable *t, TupleTableSlot *row, bool pati
 		bool nulls = false;
 		TransactionId xid;
 
-		if (!exclusion && !ii->ii_Unique)
+		/* The copy that REINDEX CONCURRENTLY makes cannot be read until it has been built. */
+		if ((!exclusion && !ii->ii_Unique) || !ii->ii_ReadyForInserts)
 			continue;
 		if (!exclusion && ii->ii_UniqueProcs == NULL)
 		{

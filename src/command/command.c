@@ -334,6 +334,7 @@ put_keyed_list(StringInfo buf, int version, const PaxosKeyedList *list)
 
 /* In the byte that says whether PaxosDdlOp.altered follows. */
 #define DDL_SAYS_ROLES 0x80
+#define DDL_SAYS_UNSEEN 0x40
 
 static void
 put_ddl(StringInfo buf, int version, const PaxosDdlOp *op)
@@ -350,9 +351,14 @@ put_ddl(StringInfo buf, int version, const PaxosDdlOp *op)
 		paxos_put_uint(buf, (uint64) op->table_ids[i], 8);
 	if (version < PAXOS_VERSION_DEFINITIONS)
 		return;
-	paxos_put_uint(buf, (op->altered != NULL) | (op->roles != 0 ? DDL_SAYS_ROLES : 0), 1);
+	paxos_put_uint(buf,
+				   (op->altered != NULL) | (op->roles != 0 ? DDL_SAYS_ROLES : 0) |
+					   (op->unseen != 0 && version >= PAXOS_VERSION_1_2 ? DDL_SAYS_UNSEEN : 0),
+				   1);
 	if (op->roles != 0)
 		paxos_put_uint(buf, op->roles, 8);
+	if (op->unseen != 0 && version >= PAXOS_VERSION_1_2)
+		paxos_put_uint(buf, (uint64) op->unseen, 8);
 	for (int i = 0; op->altered != NULL && i < op->n_tables; i++)
 		paxos_put_uint(buf, (uint64) op->altered[i], 8);
 	paxos_put_uint(buf, op->n_settings, 1);
@@ -702,6 +708,12 @@ get_ddl(PaxosReader *r, PaxosDdlOp *op)
 		says_altered &= ~DDL_SAYS_ROLES;
 		op->roles = paxos_get_uint(r, 8);
 		r->bad |= op->roles == 0;
+	}
+	if ((says_altered & DDL_SAYS_UNSEEN) != 0 && r->version >= PAXOS_VERSION_1_2)
+	{
+		says_altered &= ~DDL_SAYS_UNSEEN;
+		op->unseen = (int64) paxos_get_uint(r, 8);
+		r->bad |= op->unseen <= 0;
 	}
 	if (says_altered > 1 || (says_altered && r->left / 8 < (Size) count))
 	{

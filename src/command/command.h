@@ -234,6 +234,9 @@ typedef struct PaxosDdlOp
 
 	/* from version 4 on, a digest of the roles that it was tried on (replicated/role.c); or 0 */
 	uint64 roles;
+
+	/* from version 4 on, the lowest number that its trial may not have seen (tables/resolution.c); or 0 */
+	int64 unseen;
 } PaxosDdlOp;
 
 typedef enum PaxosVerifyStep

@@ -92,6 +92,7 @@ is_well_formed(const PaxosRoleChange *c)
 	{
 		case PAXOS_ROLE_DEFINE:
 			return is_role(c->role) && c->name != NULL && c->value != NULL;
+		case PAXOS_ROLE_MEMBER:
 		case PAXOS_ROLE_RENAME:
 		case PAXOS_ROLE_REVOKE:
 			return is_role(c->role) && is_role(c->name);

@@ -11,7 +11,8 @@
  * A change states a result, so applying it twice does no harm.
  *
  *	kind				role		name			value
- *	DEFINE				the role	its ID			"t" if a superuser defines it, else "f"
+ *	DEFINE				the role	its ID			"t" if a superuser replicates a local role, else "f"
+ *	MEMBER				the role	a member that it has on the origin	(follows DEFINE and the attributes)
  *	RENAME				the role	its new name
  *	DROP				the role
  *	ATTRIBUTE			the role	the attribute	its value, or NULL
@@ -28,6 +29,7 @@
 typedef enum PaxosRoleChangeKind
 {
 	PAXOS_ROLE_DEFINE = 'C',
+	PAXOS_ROLE_MEMBER = 'M',
 	PAXOS_ROLE_RENAME = 'N',
 	PAXOS_ROLE_DROP = 'D',
 	PAXOS_ROLE_ATTRIBUTE = 'A',

@@ -22,6 +22,7 @@
 #include "postgres.h"
 
 #include "access/xact.h"
+#include "catalog/dependency.h"
 #include "catalog/namespace.h"
 #include "catalog/pg_cast.h"
 #include "catalog/pg_class.h"
@@ -42,6 +43,7 @@
 #include "utils/guc.h"
 #include "utils/lsyscache.h"
 
+#include "apply/loadable.h"
 #include "apply/object.h"
 #include "base/compat.h"
 #include "base/trial.h"
@@ -64,6 +66,7 @@
 #include "tables/object.h"
 #include "tables/object_name.h"
 #include "tables/object_use.h"
+#include "tables/resolution.h"
 #include "tables/table.h"
 
 static void
@@ -94,6 +97,15 @@ send(PaxosUtility *u, PaxosDdlOp *op)
  * Making one
  * ------------------------------------------------------------------
  */
+
+/* In the trial of a statement that has created or altered the object. */
+static void
+check_loadable(PaxosDdlOp *op, const ObjectAddress *object)
+{
+	paxos_need_subdictionary(op, object);
+	paxos_loadable_check_new(object);
+	paxos_loadable_check(paxos_loadable_change(op, object));
+}
 
 static void
 write_new(PaxosDdlOp *op, const ObjectAddress *object, Oid nsp)
@@ -128,6 +140,7 @@ write_new(PaxosDdlOp *op, const ObjectAddress *object, Oid nsp)
 			paxos_object_need(op, id);
 	}
 	paxos_object_needs_new(op, object);
+	check_loadable(op, object);
 }
 
 bool
@@ -302,6 +315,7 @@ paxos_object_change(PaxosUtility *u, const ObjectAddress *object)
 			/* types that have tables for fields are nobody's column (tables/object.c) */
 			for (int i = 0; i < needs.n_tables && (op.flags & PAXOS_DDL_VALUES) == 0; i++)
 				paxos_object_need_table(&op, needs.table_ids[i]);
+			check_loadable(&op, object);
 		}
 		if (IsA(stmt, AlterObjectSchemaStmt))
 		{
@@ -442,39 +456,19 @@ check_may_drop(const ObjectAddress *object)
 						errmsg("must be owner of %s", describe_for_owner(object))));
 }
 
-/*
- * PostgreSQL records no dependency on a cast.  A definition that has lost its cast goes on working, but no node
- * could create it from a snapshot.  The pattern finds the conversion in a stored expression; for a cast without a
- * function, it finds any such conversion to the target type.
- */
+/* PostgreSQL records no dependency on a cast, so its users are found by dropping it in a trial. */
 static void
-check_cast_unused(const ObjectAddress *cast)
+check_cast_unused(const PaxosDdlOp *op, const ObjectAddress *cast)
 {
-	List *users = paxos_ddl_texts_of(
-		"SELECT pg_describe_object(class, id, 0) FROM pg_cast c, ("
-		"  SELECT tableoid, oid, ev_action::text || ev_qual::text FROM pg_rewrite"
-		"  UNION ALL SELECT tableoid, oid, prosqlbody::text FROM pg_proc"
-		"  UNION ALL SELECT tableoid, oid, proargdefaults::text FROM pg_proc"
-		"  UNION ALL SELECT tableoid, oid, typdefaultbin::text FROM pg_type"
-		"  UNION ALL SELECT tableoid, oid, adbin::text FROM pg_attrdef"
-		"  UNION ALL SELECT tableoid, oid, conbin::text FROM pg_constraint"
-		"  UNION ALL SELECT tableoid, oid, concat(polqual, polwithcheck) FROM pg_policy"
-		"  UNION ALL SELECT tableoid, oid, tgqual::text FROM pg_trigger"
-		"  UNION ALL SELECT tableoid, oid, stxexprs::text FROM pg_statistic_ext"
-		"  UNION ALL SELECT 'pg_class'::regclass, indexrelid, concat(indexprs, indpred) FROM pg_index"
-		" ) e(class, id, tree) WHERE c.oid = $1::oid AND id >= 16384 AND tree ~ CASE castmethod"
-		"  WHEN 'f' THEN format(':funcid %s (:\\w+ \\w+ ){3}:funcformat [12]', castfunc)"
-		"  WHEN 'i' THEN format(':resulttype %s :resultcollid \\d+ :coerceformat', casttarget)"
-		"  ELSE format(':resulttype %s (:\\w+ \\S+ ){2}:relabelformat', casttarget) END"
-		" AND (castmethod = 'f' OR tree ~ format('type (%s) ', castsource)) LIMIT 1",
-		cast->objectId);
+	PAXOS_TRIAL();
+	{
+		PaxosChange *change = paxos_loadable_change(op, cast);
 
-	if (users != NIL)
-		ereport(ERROR, (errcode(ERRCODE_DEPENDENT_OBJECTS_STILL_EXIST),
-						errmsg("cannot drop %s because %s uses it",
-							   getObjectDescription(cast, false), (char *) linitial(users)),
-						errdetail("A node that joins the cluster could not create that object."),
-						errhint("Drop or change it first.")));
+		performDeletion(cast, DROP_RESTRICT, PERFORM_DELETION_QUIETLY);
+		CommandCounterIncrement();
+		paxos_loadable_check(change);
+	}
+	PAXOS_END_TRIAL();
 }
 
 /* This one, which would go with it. */
@@ -618,7 +612,7 @@ add_users(Going *going, DropBehavior behavior)
 bool
 paxos_object_drop(PaxosUtility *u, DropStmt *stmt, List *named, List *tables)
 {
-	PaxosDdlOp op = {0};
+	PaxosDdlOp op = {.kind = PAXOS_DDL_DROP_OBJECT};
 	Going going = {list_copy(named), list_copy(tables)};
 	List *cascade;
 	StringInfoData sql;
@@ -631,13 +625,14 @@ paxos_object_drop(PaxosUtility *u, DropStmt *stmt, List *named, List *tables)
 		ObjectAddress *object = lfirst(lc);
 
 		check_may_drop(object);
+		if (object->classId == CastRelationId && !paxos_ddl_lock_before_trial(object))
+			return false;
 		if (object->classId == CastRelationId)
-			check_cast_unused(object);
+			check_cast_unused(&op, object);
 		if (object->classId == NamespaceRelationId)
 			check_no_extension(object->objectId);
 	}
 	add_users(&going, stmt->behavior);
-	op.kind = PAXOS_DDL_DROP_OBJECT;
 	op.schema = "";
 	op.owner = GetUserNameFromId(GetUserId(), false);
 	foreach (lc, going.objects)

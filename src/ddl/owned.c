@@ -36,6 +36,7 @@
 #include "utils/guc.h"
 #include "utils/rel.h"
 
+#include "base/own_objects.h"
 #include "base/trial.h"
 #include "ddl/grant.h"
 #include "ddl/owned.h"
@@ -108,6 +109,32 @@ name_of(Oid role)
 	return quote_identifier(GetUserNameFromId(role, false));
 }
 
+/*
+ * PostgreSQL asks for no privilege on the role whose defaults they are, so the statement runs as that role.  The
+ * identity reads "for role r in schema s on tables".
+ */
+static void
+revoke_default_privileges(const FormData_pg_shdepend *d)
+{
+	ObjectAddress object = {DefaultAclRelationId, d->objid, 0};
+	int nest_level = paxos_secure_search_path();
+	char *whose = getObjectIdentity(&object, false);
+	char *on = strstr(whose, " on ");
+	Oid user;
+	int security;
+
+	while (strstr(on + 1, " on ") != NULL)
+		on = strstr(on + 1, " on ");
+	GetUserIdAndSecContext(&user, &security);
+	if (!has_privs_of_role(user, paxos_object_owner(&object)))
+		SetUserIdAndSecContext(paxos_object_owner(&object),
+							   security | SECURITY_LOCAL_USERID_CHANGE);
+	paxos_ddl_run_text(psprintf("ALTER DEFAULT PRIVILEGES %.*s REVOKE ALL%s FROM %s",
+								(int) (on - whose), whose, on, name_of(d->refobjid)));
+	SetUserIdAndSecContext(user, security);
+	AtEOXact_GUC(true, nest_level);
+}
+
 /* A REVOKE on a table covers its columns, and works on a sequence or view, too. */
 static void
 revoke_privileges(const FormData_pg_shdepend *d)
@@ -120,7 +147,9 @@ revoke_privileges(const FormData_pg_shdepend *d)
 	ObjectAddress object;
 
 	ObjectAddressSet(object, d->classid, d->objid);
-	if (kind != NULL)
+	if (d->classid == DefaultAclRelationId)
+		revoke_default_privileges(d);
+	else if (kind != NULL)
 		paxos_ddl_run_text(psprintf("REVOKE ALL ON %s %s FROM %s CASCADE", kind,
 									getObjectIdentity(&object, false), name_of(d->refobjid)));
 }

@@ -58,6 +58,7 @@
 #include "tables/object.h"
 #include "tables/object_order.h"
 #include "tables/object_use.h"
+#include "tables/reparse.h"
 #include "tables/table.h"
 
 /* A sub-select, be it of the table itself, would be written with the name of the copy. */
@@ -90,6 +91,7 @@ check_expressions(Oid policy)
 	}
 	systable_endscan(scan);
 	table_close(catalog, AccessShareLock);
+	paxos_reparse_check_names(PolicyRelationId, policy);
 }
 
 /* An object of all nodes that a newcomer makes before the tables, or of an extension. */

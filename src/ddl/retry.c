@@ -72,6 +72,7 @@
 #include "session/wait.h"
 #include "tables/object.h"
 #include "tables/origin_only.h"
+#include "tables/resolution.h"
 #include "tables/table.h"
 #include "writeset/advisory_fence.h"
 #include "writeset/fence.h"
@@ -96,6 +97,7 @@ typedef struct Attempt
 	const char *text;  /* of the statement, while it is running */
 	px_slot base;      /* all definitions up to here were visible when it began */
 	List *roles;       /* the replicated roles at that time, while it is running */
+	List *casts;       /* and the replicated casts */
 	px_slot sent;      /* the slot at which it was found to be overtaken; 0: not sent */
 	px_usec waited_us; /* for slots */
 	px_usec held_us;   /* for held tables, in all attempts of the statement */
@@ -251,6 +253,22 @@ paxos_ddl_continue_as_transaction(void)
 	attempt.heavy = paxos_ddl_in_transaction = true;
 }
 
+/* The trial may have used one that has been dropped since, and that the command would not list. */
+static bool
+has_lost_cast(void)
+{
+	ListCell *lc;
+
+	foreach (lc, attempt.running && !attempt.done ? attempt.casts : NIL)
+	{
+		const ObjectAddress *cast = lfirst(lc);
+
+		if (paxos_object_id(cast->classId, cast->objectId) == 0)
+			return true;
+	}
+	return false;
+}
+
 bool
 paxos_ddl_submit(PaxosDdlOp *op)
 {
@@ -267,6 +285,7 @@ paxos_ddl_submit(PaxosDdlOp *op)
 	if (op->extensions != NIL)
 		paxos_ddl_ask_extensions(op->extensions);
 	paxos_sequence_mode_of_new(op);
+	paxos_need_casts(op);
 	if (attempt.running && !paxos_ddl_in_transaction &&
 		(paxos_ddl_is_heavy(op) || may_call_users_function(op)))
 		paxos_ddl_continue_as_transaction();
@@ -286,10 +305,15 @@ paxos_ddl_submit(PaxosDdlOp *op)
 		attempt.waited_us += paxos_now_us() - began;
 		return done;
 	}
+	if (has_lost_cast())
+		return false;
 	command.kind = PAXOS_COMMAND_DDL;
 	command.u.ddl = *op;
 	if (attempt.running && op->kind != PAXOS_DDL_RAISE)
+	{
 		command.u.ddl.roles = paxos_roles_digest(op, attempt.roles);
+		command.u.ddl.unseen = PaxosTableId(Max(attempt.base, attempt.sent) + 1, 0);
+	}
 	command.lease = paxos_advisory_lease;
 
 	/* A statement has no argument for a request id, but who stops waiting wants to ask. */
@@ -490,6 +514,7 @@ look_anew(px_slot overtaken_by)
 	AcceptInvalidationMessages();
 	PushActiveSnapshot(GetLatestSnapshot());
 	attempt.roles = paxos_replicated_roles(GetActiveSnapshot());
+	attempt.casts = paxos_replicated_casts();
 }
 
 /*

@@ -177,15 +177,19 @@ ask_for_name(const char *name)
 		name, "Choose another name, or drop or rename the role on that node.");
 }
 
-/* A superuser's new role takes over a local one.  Its members there would gain the new attributes. */
+/* A superuser's new role replaces a local one, unless that is in use (apply/role.c). */
 static void
-ask_for_members(const char *name)
+ask_for_users(const char *name)
 {
 	paxos_ddl_ask_about_role(
-		"SELECT format('a local role \"%s\" with members exists there', rolname) FROM pg_roles r"
+		"SELECT format('a local role \"%s\" with members, objects or privileges exists there', rolname)"
+		" FROM pg_roles r"
 		" WHERE rolname = $4::name AND rolname NOT IN (SELECT rolname FROM paxos.replicated_role)"
-		" AND EXISTS (SELECT FROM pg_auth_members WHERE roleid = r.oid)",
-		name, "Choose another name, or drop or rename the role on that node.");
+		" AND (r.oid IN (SELECT roleid FROM pg_auth_members) OR r.oid IN"
+		"  (SELECT refobjid FROM pg_shdepend WHERE refclassid = 'pg_authid'::regclass))",
+		name,
+		"Choose another name, or drop or rename the role on that node.  To replicate that role, "
+		"name it in ALTER ROLE there.");
 }
 
 /* Earlier DDL of the transaction may remove dependencies in this database, which they still see. */
@@ -304,10 +308,11 @@ create_role(Statement *s, const CreateRoleStmt *stmt)
 		return;
 	}
 	if (s->by_superuser)
-		ask_for_members(stmt->role);
+		ask_for_users(stmt->role);
 	else
 		ask_for_name(stmt->role);
 	s->d.joining = list_make1_oid(role);
+	s->d.created = role;
 	foreach (lc, memberships)
 		describe_option(s, role, lfirst(lc));
 }
@@ -656,7 +661,7 @@ paxos_role_statement(PaxosUtility *u)
 	s.by_superuser = superuser();
 	execute(&s, copyObject(parse));
 
-	joining = (PaxosRoleDescription){.joining = s.d.joining};
+	joining = (PaxosRoleDescription){.joining = s.d.joining, .created = s.d.created};
 	paxos_describe_roles(&joining, joining.joining, s.by_superuser, false);
 	if (joining.changes == NIL && s.d.changes == NIL)
 		return true;

@@ -47,9 +47,11 @@
 #include "ddl/transaction.h"
 #include "replicated/watermark.h"
 #include "session/doomed.h"
+#include "session/wait.h"
 #include "tables/name_parts.h"
 #include "tables/number.h"
 #include "tables/object.h"
+#include "tables/resolution.h"
 #include "tables/table.h"
 #include "writeset/capture.h"
 #include "writeset/hold_tables.h"
@@ -127,7 +129,7 @@ static void
 add_steps(PaxosCapture *set, const PaxosDdlOp *op)
 {
 	PaxosSetStep step = {0};
-	const PaxosDdlOp *name_parts;
+	PaxosDdlOp *name_parts;
 	MemoryContext old;
 	Size bytes;
 
@@ -139,6 +141,8 @@ add_steps(PaxosCapture *set, const PaxosDdlOp *op)
 	step.ddl = copy_of(op, &bytes);
 	name_parts = paxos_name_parts(op);
 	MemoryContextSwitchTo(old);
+	name_parts->unseen =
+		Max(paxos_resolution_last_change(op) + 1, PaxosTableId(paxos_applied_here() + 1, 0));
 	paxos_capture_add_step(&step, bytes);
 	set->steps[set->n_steps - 1].name_parts = name_parts;
 

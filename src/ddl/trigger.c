@@ -79,6 +79,7 @@
 #include "tables/object_use.h"
 #include "tables/own_triggers.h"
 #include "tables/restriction.h"
+#include "tables/reparse.h"
 #include "tables/table.h"
 
 /* The table that the statement names, open; it must be one whose definition may change. */
@@ -164,6 +165,7 @@ check_trigger(PaxosDdlOp *op, Oid trigger, Oid table, Oid function)
 	SysScanDesc scan;
 	HeapTuple tuple;
 
+	paxos_reparse_check_names(TriggerRelationId, trigger);
 	ScanKeyInit(&key[0], Anum_pg_depend_classid, BTEqualStrategyNumber, F_OIDEQ,
 				ObjectIdGetDatum(TriggerRelationId));
 	ScanKeyInit(&key[1], Anum_pg_depend_objid, BTEqualStrategyNumber, F_OIDEQ,

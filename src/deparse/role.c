@@ -265,12 +265,22 @@ describe_definition(PaxosRoleDescription *d, Oid role, bool by_superuser)
 	const char *name = paxos_role_shared_name(d, role);
 	PaxosReplicatedRole *known =
 		list_member_oid(d->joining, role) ? NULL : paxos_replicated_role(name, d->snapshot);
+	bool existed = known != NULL ? known->by_superuser : by_superuser && role != d->created;
+	ListCell *lc;
 
 	add(d, PAXOS_ROLE_DEFINE, name, psprintf(INT64_FORMAT, known ? known->id : new_role_id()),
-		by_superuser || (known && known->by_superuser) ? "t" : "f");
+		existed ? "t" : "f");
 	for (const PaxosRoleAttribute *a = paxos_role_attributes; a->name != NULL; a++)
 		paxos_describe_attribute(d, role, a->name);
 	paxos_describe_attribute(d, role, PAXOS_ROLE_COMMENT);
+	foreach (lc, paxos_catalog_rows(paxos_key_of_grants(InvalidOid, role), d->snapshot))
+	{
+		Oid member = ((Form_pg_auth_members) GETSTRUCT((HeapTuple) lfirst(lc)))->member;
+		HeapTuple row = paxos_catalog_row(paxos_key_of_role(member), d->snapshot);
+
+		if (row != NULL)
+			add(d, PAXOS_ROLE_MEMBER, name, name_in(row), NULL);
+	}
 }
 
 static void

@@ -41,6 +41,7 @@
 #include "tables/object_order.h"
 #include "tables/object_use.h"
 #include "tables/origin_only.h"
+#include "tables/reparse.h"
 #include "tables/table.h"
 
 void
@@ -264,6 +265,7 @@ paxos_ddl_check_dependencies(PaxosDdlOp *op, Oid relid, Oid parent)
 		/* looked at when it was made (ddl/policy.c), or when that of the parent was (ddl/trigger.c) */
 		if (parts.at[i].classId == PolicyRelationId || parts.at[i].classId == TriggerRelationId)
 			continue;
+		paxos_reparse_check_names(parts.at[i].classId, parts.at[i].objectId);
 		ScanKeyInit(&key[0], Anum_pg_depend_classid, BTEqualStrategyNumber, F_OIDEQ,
 					ObjectIdGetDatum(parts.at[i].classId));
 		ScanKeyInit(&key[1], Anum_pg_depend_objid, BTEqualStrategyNumber, F_OIDEQ,

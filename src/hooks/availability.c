@@ -34,12 +34,19 @@
 
 #define START_POLL_MS 10
 
+/* By its name, because the workers may not have started yet. */
+static bool
+in_cluster_database(void)
+{
+	return MyProcPort != NULL ? strcmp(MyProcPort->database_name, paxos_database) == 0
+							  : paxos_shared->database_oid == MyDatabaseId;
+}
+
 bool
 paxos_serves_client(void)
 {
 	return MyBackendType == B_BACKEND && !IsBinaryUpgrade && !RecoveryInProgress() &&
-		   strcmp(MyProcPort->database_name, paxos_database) == 0 &&
-		   !paxos_is_node_application(application_name);
+		   in_cluster_database() && !paxos_is_node_application(application_name);
 }
 
 static PaxosMembership
@@ -87,8 +94,11 @@ bool
 paxos_try_catch_up(void)
 {
 	static uint32 wait_event = 0;
-	px_usec deadline = end_of_grace();
+	px_usec deadline;
 
+	if (!in_cluster_database())
+		return false;
+	deadline = end_of_grace();
 	while (!paxos_witness && membership() == PAXOS_NO_DATABASE && paxos_now_us() < deadline)
 	{
 		(void) WaitLatch(MyLatch, WL_LATCH_SET | WL_TIMEOUT | WL_EXIT_ON_PM_DEATH, START_POLL_MS,

@@ -35,6 +35,7 @@
 #include "access/htup_details.h"
 #include "access/table.h"
 #include "access/transam.h"
+#include "catalog/dependency.h"
 #include "catalog/pg_class.h"
 #include "catalog/pg_event_trigger.h"
 #include "catalog/pg_language.h"
@@ -177,11 +178,18 @@ is_issuers(Oid function)
 		   !has_privs_of_role(paxos_trying_for, definition_of(event_trigger->fn_oid).proowner);
 }
 
+/* The script of an extension that a snapshot brings is the server's own code.  A user's overload that it meets is not. */
+static bool
+is_for_scripts(Oid function)
+{
+	return function < FirstNormalObjectId || superuser_arg(definition_of(function).proowner) ||
+		   getExtensionOfObject(ProcedureRelationId, function) == CurrentExtensionObject;
+}
+
 static bool
 is_refused(Oid function)
 {
-	/* The script of an extension that a snapshot brings is the server's own code. */
-	if (paxos_applying && creating_extension)
+	if (paxos_applying && creating_extension && is_for_scripts(function))
 		return false;
 	return (paxos_applying || paxos_has_powers()) &&
 		   (event_trigger == NULL || is_issuers(function)) && !may_run(function);
@@ -193,6 +201,16 @@ check_call(Oid function)
 	calls_issuer = calls_issuer || is_issuers(function);
 	if (!is_refused(function))
 		return;
+	if (event_trigger == NULL && !is_reading_constant() &&
+		func_volatile(function) == PROVOLATILE_IMMUTABLE &&
+		paxos_object_id(ProcedureRelationId, function) != 0)
+		ereport(ERROR,
+				(errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
+				 errmsg("cannot execute function %s to simplify a replicated definition",
+						format_procedure_qualified(function)),
+				 errdetail("PostgreSQL evaluates an immutable function whose arguments are "
+						   "constants.  Every node would do so with a superuser's privileges."),
+				 errhint("Replace the call with its result.")));
 	ereport(ERROR,
 			(errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
 			 errmsg("cannot execute function %s while applying a replicated change",

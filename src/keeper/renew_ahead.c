@@ -354,6 +354,22 @@ report_error(void)
 	FreeErrorData(error);
 }
 
+/* The process outlives a change of cluster, after which the same slots hold other commands.  Returns true then. */
+static bool
+follow_identity(void)
+{
+	static pg_uuid_t cluster;
+	bool changed;
+
+	LWLockAcquire(paxos_identity_lock, LW_SHARED);
+	changed = self != paxos_shared->node_id ||
+			  memcmp(&cluster, &paxos_shared->cluster_id, sizeof(cluster)) != 0;
+	self = paxos_shared->node_id;
+	cluster = paxos_shared->cluster_id;
+	LWLockRelease(paxos_identity_lock);
+	return changed;
+}
+
 void
 paxos_renew_ahead(void)
 {
@@ -369,9 +385,8 @@ paxos_renew_ahead(void)
 	as_applied = paxos_shared->origins;
 	learner = paxos_shared->stuck ? -1 : paxos_shared->learner_procno;
 	LWLockRelease(paxos_learner_lock);
-	self = paxos_shared->node_id;
 
-	if (applied >= read_to)
+	if (follow_identity() || applied >= read_to)
 		forget_log();
 	if (!lags(acceptor.chosen, now, interval_us / 2) || interval_us == 0 || learner < 0)
 		return;

@@ -63,6 +63,7 @@
 #include "apply/binding.h"
 #include "apply/foreign_key.h"
 #include "apply/origin_only.h"
+#include "apply/placeholder.h"
 #include "apply/role.h"
 #include "apply/sequence.h"
 #include "apply/snapshot_table.h"
@@ -495,9 +496,10 @@ load(const PaxosMember *from, PaxosSourceState *state, MemoryContext cxt)
 		drop_old_tables(&sequences);
 		paxos_objects_drop(objects, false);
 	}
+	paxos_objects_load_schemas(objects);
+	make_loading_schemas(parts);
 	paxos_objects_load(objects, false);
 	paxos_objects_suspend_checks(objects);
-	make_loading_schemas(parts);
 
 	/* they come with the others if there is anything in them */
 	if (OidIsValid(paxos_internal_relid("recorded")))
@@ -578,6 +580,7 @@ load(const PaxosMember *from, PaxosSourceState *state, MemoryContext cxt)
 		{
 			Node *stmt = parse(lfirst(la));
 
+			paxos_placeholders_for(stmt);
 			if (!paxos_sequence_apply(stmt, part->relid) && !paxos_fkey_restore(stmt, lfirst(la)))
 				run(lfirst(la));
 		}

@@ -42,10 +42,12 @@
 #include "apply/default_privileges.h"
 #include "apply/object.h"
 #include "apply/ordered_sequence.h"
+#include "apply/placeholder.h"
 #include "apply/statement.h"
 #include "command/command.h"
 #include "deparse/grant.h"
 #include "deparse/object.h"
+#include "learner/snapshot_dictionary.h"
 #include "learner/snapshot_extensions.h"
 #include "learner/snapshot_grant.h"
 #include "learner/snapshot_objects.h"
@@ -403,6 +405,27 @@ stage_of(const PaxosObjectPart *part)
 	return part->late ? STAGE_LATE : STAGE_EARLY;
 }
 
+/* Its schema can be a local one of the source. */
+static void
+provide_schema(ObjectType type, Node *name)
+{
+	char *schema = paxos_object_qualifier(type, name);
+
+	if (type == OBJECT_DEFACL)
+		paxos_placeholders_for(name);
+	else if (schema != NULL)
+		paxos_placeholder_schema(schema);
+}
+
+static void
+run_definition(Node *stmt, const char *sql)
+{
+	if (IsA(stmt, DefineStmt) && ((DefineStmt *) stmt)->kind == OBJECT_TSDICTIONARY)
+		paxos_dictionary_load((DefineStmt *) stmt, sql);
+	else
+		paxos_ddl_run_statement(stmt, sql);
+}
+
 static void
 load(const PaxosObjectPart *part)
 {
@@ -414,6 +437,7 @@ load(const PaxosObjectPart *part)
 
 	if (type != OBJECT_TSPARSER && type != OBJECT_TSTEMPLATE && type != OBJECT_CAST)
 		(void) paxos_ddl_role_here(part->owner);
+	provide_schema(type, name);
 
 	/* Local default privileges give way.  They may have become replicated while this node was away. */
 	if (type == OBJECT_DEFACL && paxos_object_find(type, name, &object))
@@ -424,7 +448,7 @@ load(const PaxosObjectPart *part)
 	if (!paxos_object_find(type, name, &object))
 	{
 		foreach (lc, statements)
-			paxos_ddl_run_statement(lfirst_node(RawStmt, lc)->stmt, part->definition);
+			run_definition(lfirst_node(RawStmt, lc)->stmt, part->definition);
 		if (!paxos_object_find(type, name, &object))
 			elog(ERROR, "nothing was made by \"%s\"", part->definition);
 		paxos_default_privileges_undo(&object);
@@ -487,9 +511,15 @@ load_stages(List *coming, Stage first, Stage last)
 }
 
 void
+paxos_objects_load_schemas(List *coming)
+{
+	load_stages(coming, STAGE_SCHEMAS, STAGE_EXTENSIONS);
+}
+
+void
 paxos_objects_load(List *coming, bool late)
 {
-	load_stages(coming, late ? STAGE_LATE : STAGE_SCHEMAS, late ? STAGE_LATE : STAGE_EARLY);
+	load_stages(coming, late ? STAGE_LATE : STAGE_EARLY, late ? STAGE_LATE : STAGE_EARLY);
 }
 
 void

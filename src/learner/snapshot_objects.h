@@ -18,7 +18,8 @@ extern List *paxos_deparse_all_objects(bool grantors);
 extern bool paxos_objects_differ(List *coming);
 extern void paxos_objects_drop(List *coming, bool late);
 
-/* Make those that are not here, early ones or late. */
+/* Make those that are not here: schemas and extensions, then the early ones or the late. */
+extern void paxos_objects_load_schemas(List *coming);
 extern void paxos_objects_load(List *coming, bool late);
 
 /* Before and after all other DDL of the load: drop event triggers and default privileges, and create them. */

@@ -309,6 +309,14 @@ name_in_schema(ObjectType type, Node *name)
 	return IsA(name, ObjectWithArgs) ? ((ObjectWithArgs *) name)->objname : castNode(List, name);
 }
 
+char *
+paxos_object_qualifier(ObjectType type, Node *name)
+{
+	List *names = name_in_schema(type, name);
+
+	return list_length(names) == 2 ? strVal(linitial(names)) : NULL;
+}
+
 Oid
 paxos_object_creation_schema(ObjectType type, Node *name)
 {

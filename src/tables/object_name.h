@@ -32,4 +32,7 @@ extern RangeVar *paxos_object_created_on(Node *stmt);
 /* The argument of an option of a statement, or NULL. */
 extern Node *paxos_option_of(List *options, const char *name);
 
+/* The schema with which the name is qualified, or NULL. */
+extern char *paxos_object_qualifier(ObjectType type, Node *name);
+
 #endif /* PAXOS_TABLES_OBJECT_NAME_H */

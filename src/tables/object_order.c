@@ -19,6 +19,7 @@
 #include "access/table.h"
 #include "catalog/dependency.h"
 #include "catalog/pg_attrdef.h"
+#include "catalog/pg_cast.h"
 #include "catalog/pg_class.h"
 #include "catalog/pg_constraint.h"
 #include "catalog/pg_depend.h"
@@ -36,6 +37,8 @@
 #include "tables/object.h"
 #include "tables/object_order.h"
 #include "tables/object_use.h"
+#include "tables/reparse.h"
+#include "tables/resolution.h"
 
 typedef struct Visit
 {
@@ -132,6 +135,25 @@ needs_itself(const ObjectAddress *object)
 	return found;
 }
 
+/* PostgreSQL records no dependency on a cast. */
+static void
+need_casts(PaxosDdlOp *needs, const ObjectAddress *object)
+{
+	ListCell *lc;
+	ListCell *lk;
+
+	foreach (lc, paxos_replicated_casts() != NIL ? paxos_object_parts(object) : NIL)
+	{
+		foreach (lk, paxos_reparse_casts(lfirst(lc)))
+		{
+			int64 id = paxos_object_id(CastRelationId, lfirst_oid(lk));
+
+			if (id != 0)
+				paxos_object_need(needs, id);
+		}
+	}
+}
+
 /* NULL if there is no such object. */
 static Visit *
 begin_visit(HTAB *visits, int64 id)
@@ -145,6 +167,7 @@ begin_visit(HTAB *visits, int64 id)
 	visit = hash_search(visits, &id, HASH_ENTER, NULL);
 	*visit = (Visit){.object = object};
 	paxos_object_needs(&visit->needs, &object.address);
+	need_casts(&visit->needs, &object.address);
 	if (object.address.classId != NamespaceRelationId)
 		schema = paxos_object_id(NamespaceRelationId, paxos_object_schema(&object.address));
 	if (schema != 0)

@@ -10,10 +10,12 @@
  */
 #include "postgres.h"
 
+#include "apply/loadable.h"
 #include "base/error.h"
 #include "command/command.h"
 #include "tables/number.h"
 #include "tables/object.h"
+#include "tables/resolution.h"
 #include "tables/table.h"
 #include "writeset/capture.h"
 #include "writeset/referred.h"
@@ -104,7 +106,14 @@ paxos_define_check(const PaxosCapture *set)
 			changed = has_changed(&all[i]);
 	}
 	pfree(all);
-	if (changed)
+	for (int i = 0; i < set->n_steps && !changed; i++)
+	{
+		const PaxosCaptureStep *s = &set->steps[i];
+
+		changed = s->name_parts != NULL &&
+				  paxos_resolution_last_change(&s->step.ddl) >= s->name_parts->unseen;
+	}
+	if (changed || !paxos_loadable_still())
 		ereport(ERROR,
 				(errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
 				 errmsg("could not serialize access due to a concurrent change on another "

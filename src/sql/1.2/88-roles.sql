@@ -11,7 +11,7 @@ GRANT SELECT ON paxos.replicated_role TO PUBLIC;
 COMMENT ON TABLE paxos.replicated_role IS 'the roles that are the same on all nodes of a replicated database';
 COMMENT ON COLUMN paxos.replicated_role.rolname IS 'the name of the role';
 COMMENT ON COLUMN paxos.replicated_role.role_id IS 'a random number that is the same on all nodes, and stays when the role is renamed';
-COMMENT ON COLUMN paxos.replicated_role.by_superuser IS 'whether a superuser replicated the role, so that it takes over a local role of the same name';
+COMMENT ON COLUMN paxos.replicated_role.by_superuser IS 'whether a superuser replicated an existing role of this name, so that it takes over a local role of the same name';
 
 CREATE FUNCTION paxos.describe_roles(cluster uuid, version int, sender int, applied bigint) RETURNS text
 LANGUAGE C VOLATILE AS 'MODULE_PATHNAME', 'paxos_sql_describe_roles';

@@ -48,7 +48,7 @@ like($app->query('DROP FUNCTION short'), qr/2BP01/, 'which cannot be dropped');
 # A node that joins could not create the table.
 like($app->query('CREATE OR REPLACE FUNCTION short(t text) RETURNS boolean LANGUAGE sql RETURN EXISTS (SELECT FROM guest)'),
 	qr/0A000.*would depend on a consensus table/, 'nor be made to depend on a table');
-like($app->query('ALTER FUNCTION folded STABLE'), qr/0A000.*must remain immutable/, 'that of a generated column stays immutable');
+like($app->query('ALTER FUNCTION folded STABLE'), qr/0A000.*must remain immutable/s, 'that of a generated column stays immutable');
 
 # Without a primary key, rows can differ in nothing but a generated column.
 $app->query($_)
@@ -68,12 +68,16 @@ is($app->query($_), '', substr($_, 0, 60))
   q{CREATE OR REPLACE FUNCTION folded(text) RETURNS text LANGUAGE sql IMMUTABLE AS 'SELECT ''other'''},
   'ALTER FUNCTION allowed IMMUTABLE';
 
-# PostgreSQL would call the function on every node, to simplify the expression.
-like($app->query($_), qr/42501.*cannot execute function/, "refused: $_")
-  for 'CREATE TABLE p3 PARTITION OF part FOR VALUES IN (3)', 'ALTER TABLE part ALTER name SET NOT NULL';
+# PostgreSQL would call the function on every node, to simplify the constraint.
+is($app->query($_), '', $_)
+  for 'CREATE TABLE p3 PARTITION OF part FOR VALUES IN (3)', 'ALTER TABLE part ALTER name SET NOT NULL',
+  'CREATE TABLE kept (id int, v int CONSTRAINT ok CHECK (v > 0 AND allowed()))', 'INSERT INTO kept VALUES (1, 1)',
+  'ALTER TABLE kept ADD PRIMARY KEY (id)', 'ALTER TABLE kept ALTER v TYPE bigint';
+like($app->query('ALTER TABLE kept ALTER v TYPE int USING -v'), qr/23514/, 'the constraint is checked');
+is($c->same_everywhere(q{SELECT count(*), bool_and(convalidated) FROM pg_constraint WHERE conname = 'ok'}, 'the constraints'), '5|t', 'and stays valid');
 
 # A local partitioned table is created on all nodes when it gets its first consensus partition.
-for my $case ([ 'good', 'name', qr/becomes a consensus table/ ], [ 'bad', "'x'", qr/42501.*cannot execute function/ ])
+for my $case ([ 'good', 'name', qr/becomes a consensus table/ ], [ 'bad', "'x'", qr/42501.*cannot execute function .* to simplify/ ])
 {
 	my ($table, $argument, $answer) = @$case;
 	$app->query("CREATE TABLE ${table}_1 (k int, name text, plain text GENERATED ALWAYS AS (folded(name)) STORED)");
@@ -91,7 +95,7 @@ is( $c->same_everywhere(
 	'a ada b bart eve',
 	'are not computed again');
 is($c->same_everywhere("SELECT count(*), bool_and(convalidated) FROM pg_constraint WHERE connamespace = 'app'::regnamespace AND contype = 'c'", 'constraints'),
-	'6|t', 'are valid');
+	'8|t', 'are valid');
 $n[2]->fails("INSERT INTO app.part VALUES (1, 'C')", '23514', qr/"ok"/, 'and are checked on the new node');
 
 done_testing();

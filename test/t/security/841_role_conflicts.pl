@@ -64,7 +64,7 @@ $n1->sql('CREATE ROLE bob LOGIN');
 $n3->start;
 same_roles('with a node that is down', $n1, $n3);
 is($n3->sql("SELECT ${alice}::regrole, pg_has_role('app', $alice, 'MEMBER')"), "alice_local_$alice|f", 'its role is renamed, not taken over');
-is(attribute($n3, 'bob', 'oid, rolcanlogin'), "$bob|t", "a superuser's role takes over");
+is(attribute($n3, 'bob', "oid = $bob, rolcanlogin, ${bob}::regrole"), "f|t|$bob", "a superuser's role replaces one that is not in use");
 
 locally($n3, 'CREATE ROLE carol');
 my $carol = attribute($n3, 'carol', 'oid');

@@ -1,0 +1,338 @@
+/*
+ * loadable.c
+ *	  DDL must leave the stored definitions such that a snapshot can create them.
+ *
+ * PostgreSQL allows changes after which a definition goes on working, but can no longer be created from its text: an
+ * overload that makes a call ambiguous, the loss of a cast, the new name of a label in an aggregate's INITCOND.  One
+ * such definition would keep all nodes from joining.  Worse, a joining node could bind somebody's view to the new
+ * overload.  So the origin finds the definitions that a change can affect, and rejects it if one of them would not be
+ * parsed as it is stored (tables/reparse.c).
+ *
+ * Other nodes do not repeat that check, because their local objects could change the answer.  They only make sure
+ * that none of these definitions is newer than what the origin has seen.  For a transaction the origin does that
+ * itself, before it proposes the write set.
+ *
+ * State: the changes of the running transaction.  One that a subtransaction has undone costs a retry at worst.
+ */
+#include "postgres.h"
+
+#include "access/htup_details.h"
+#include "access/table.h"
+#include "access/xact.h"
+#include "catalog/pg_attrdef.h"
+#include "catalog/pg_cast.h"
+#include "catalog/pg_class.h"
+#include "catalog/pg_proc.h"
+#include "catalog/pg_type.h"
+#include "miscadmin.h"
+#include "utils/hsearch.h"
+#include "utils/memutils.h"
+
+#include "apply/loadable.h"
+#include "base/stand_aside.h"
+#include "base/trial.h"
+#include "deparse/query.h"
+#include "tables/object.h"
+#include "tables/object_use.h"
+#include "tables/reparse.h"
+#include "tables/resolution.h"
+#include "tables/table.h"
+
+/* Which definitions are affected, among those that depend on the roots directly or indirectly. */
+typedef enum Reach
+{
+	REACH_GENERATED, /* generated columns, also through the default arguments of other functions */
+	REACH_CALLERS,   /* those, and all that use a root directly */
+	REACH_VALUES,    /* all, except through tables and views */
+	REACH_ALL
+} Reach;
+
+struct PaxosChange
+{
+	ObjectAddress object;
+	Reach reach;
+	List *roots;       /* of ObjectAddress * */
+	char *description; /* of an object that is dropped, else NULL */
+	int64 unseen;      /* in a transaction: as PaxosDdlOp.unseen */
+};
+
+static List *changes = NIL; /* in TopTransactionContext */
+
+/* ---- which definitions ---- */
+
+static List *
+everything_replicated(void)
+{
+	List *all = NIL;
+	ListCell *lc;
+
+	foreach (lc, paxos_ddl_texts("SELECT relid::oid FROM paxos.tables", 0, NULL, NULL, NULL))
+		all = paxos_append_address(all, RelationRelationId, atooid(lfirst(lc)));
+	foreach (lc, paxos_object_ids())
+	{
+		ObjectAddress object;
+		int64 altered;
+
+		if (paxos_object_of_id(*(int64 *) lfirst(lc), &object, &altered))
+			all = paxos_append_address(all, object.classId, object.objectId);
+	}
+	return all;
+}
+
+/* NIL if neither is replicated.  Such types can be used without a dependency. */
+static List *
+types_of_cast(Oid cast)
+{
+	Relation rel = table_open(CastRelationId, AccessShareLock);
+	HeapTuple tuple = get_catalog_object_by_oid(rel, Anum_pg_cast_oid, cast);
+	List *types = NIL;
+
+	table_close(rel, AccessShareLock);
+	if (tuple == NULL)
+		paxos_object_is_gone();
+	for (int i = 0; i < 2; i++)
+	{
+		Form_pg_cast form = (Form_pg_cast) GETSTRUCT(tuple);
+		ObjectAddress type = {TypeRelationId, i == 0 ? form->castsource : form->casttarget, 0};
+		ObjectAddress whole;
+
+		if (paxos_replicated_whole(&type, &whole))
+			types = paxos_append_address(types, whole.classId, whole.objectId);
+	}
+	return types;
+}
+
+PaxosChange *
+paxos_loadable_change(const PaxosDdlOp *op, const ObjectAddress *object)
+{
+	PaxosChange change = {.object = *object};
+	bool altered = op->kind == PAXOS_DDL_ALTER_OBJECT;
+	bool dropped = op->kind == PAXOS_DDL_DROP_OBJECT;
+
+	if (op->kind == PAXOS_DDL_NOTE_OBJECT || (dropped && object->classId != CastRelationId))
+		return NULL;
+	if (object->classId == CastRelationId)
+	{
+		change.reach = REACH_ALL;
+		change.roots = types_of_cast(object->objectId);
+		change.description = dropped ? getObjectDescription(object, false) : NULL;
+	}
+	else if ((change.roots = paxos_overloads_of(object)) != NIL)
+		change.reach = REACH_CALLERS;
+	else if (altered &&
+			 (object->classId == ProcedureRelationId || (op->flags & PAXOS_DDL_VALUES) != 0))
+	{
+		change.reach = object->classId == ProcedureRelationId ? REACH_GENERATED : REACH_VALUES;
+		change.roots = paxos_append_address(NIL, object->classId, object->objectId);
+	}
+	else
+		return NULL;
+	return memcpy(palloc(sizeof(change)), &change, sizeof(change));
+}
+
+static bool
+is_first_visit(HTAB *visited, const ObjectAddress *object)
+{
+	Oid key[2] = {object->classId, object->objectId};
+	bool found;
+
+	(void) hash_search(visited, key, HASH_ENTER, &found);
+	return !found;
+}
+
+static bool
+leads_on(Reach reach, const ObjectAddress *whole)
+{
+	if (reach == REACH_GENERATED || reach == REACH_CALLERS)
+		return whole->classId == ProcedureRelationId;
+	return reach == REACH_ALL || whole->classId != RelationRelationId;
+}
+
+/* The parts of replicated tables and objects that the change can affect. */
+static List *
+affected_by(const PaxosChange *change)
+{
+	HASHCTL ctl = {
+		.keysize = 2 * sizeof(Oid), .entrysize = 2 * sizeof(Oid), .hcxt = CurrentMemoryContext};
+	HTAB *listed = hash_create("paxos parts", 64, &ctl, HASH_ELEM | HASH_BLOBS | HASH_CONTEXT);
+	HTAB *queued = hash_create("paxos objects", 64, &ctl, HASH_ELEM | HASH_BLOBS | HASH_CONTEXT);
+	List *queue = change->roots != NIL ? list_copy(change->roots) : everything_replicated();
+	int n_roots = list_length(queue);
+	List *affected = NIL;
+
+	for (int i = 0; i < list_length(queue); i++)
+	{
+		List *parts = paxos_object_parts(list_nth(queue, i));
+		List *candidates = change->reach >= REACH_VALUES ? list_copy(parts) : NIL;
+		bool all = change->reach >= REACH_VALUES || (change->reach == REACH_CALLERS && i < n_roots);
+		ListCell *lc;
+
+		CHECK_FOR_INTERRUPTS();
+		foreach (lc, paxos_object_uses(parts))
+			candidates = lappend(candidates, &((PaxosUse *) lfirst(lc))->user);
+		foreach (lc, candidates)
+		{
+			ObjectAddress *part = lfirst(lc);
+			ObjectAddress whole;
+
+			if (!paxos_replicated_whole(part, &whole))
+				continue;
+			if ((all ? paxos_needs_parsing(part) : paxos_is_generation_expression(part)) &&
+				is_first_visit(listed, part))
+				affected = lappend(affected, part);
+			if (leads_on(change->reach, &whole) && is_first_visit(queued, &whole))
+				queue = paxos_append_address(queue, whole.classId, whole.objectId);
+		}
+	}
+	hash_destroy(listed);
+	hash_destroy(queued);
+	return affected;
+}
+
+/* ---- on the origin ---- */
+
+static void
+name_definition(void *description)
+{
+	errcontext("while checking that a node that joins the cluster could create %s",
+			   (char *) description);
+}
+
+static char *
+problem_of(const ObjectAddress *part, char *description, bool is_new)
+{
+	ErrorContextCallback context = {error_context_stack, name_definition, description};
+	PaxosPowers before = paxos_take_powers();
+	char *problem;
+
+	error_context_stack = &context;
+	problem = paxos_reparse_problem(part, is_new);
+	error_context_stack = context.previous;
+	paxos_give_back(before);
+	return problem;
+}
+
+void
+paxos_loadable_check(const PaxosChange *change)
+{
+	ListCell *lc;
+
+	foreach (lc, change != NULL ? affected_by(change) : NIL)
+	{
+		char *user = getObjectDescription(lfirst(lc), true);
+		char *problem = user != NULL ? problem_of(lfirst(lc), user, false) : NULL;
+
+		if (problem == NULL)
+			continue;
+		ereport(ERROR, (change->description != NULL ? errcode(ERRCODE_DEPENDENT_OBJECTS_STILL_EXIST)
+													: errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+						change->description != NULL
+							? errmsg("cannot drop %s because %s uses it", change->description, user)
+							: errmsg("%s would invalidate %s",
+									 getObjectDescription(&change->object, false), user),
+						errdetail("A node that joins the cluster could not create that object.  %s",
+								  problem),
+						errhint("Drop or change it first.")));
+	}
+}
+
+void
+paxos_loadable_check_new(const ObjectAddress *object)
+{
+	List *parts = paxos_object_parts(object);
+	ListCell *lc;
+
+	/* The defaults of a view's columns. */
+	foreach (lc, object->classId == RelationRelationId ? paxos_object_uses(parts) : NIL)
+	{
+		ObjectAddress *user = &((PaxosUse *) lfirst(lc))->user;
+
+		if (user->classId == AttrDefaultRelationId &&
+			GetAttrDefaultColumnAddress(user->objectId).objectId == object->objectId)
+			parts = lappend(parts, user);
+	}
+	foreach (lc, parts)
+	{
+		const ObjectAddress *part = lfirst(lc);
+		char *description;
+		char *problem;
+
+		if (!paxos_needs_parsing(part))
+			continue;
+		paxos_reparse_check_names(part->classId, part->objectId);
+		description = getObjectDescription(object, false);
+		problem = problem_of(part, description, true);
+		if (problem != NULL)
+			ereport(ERROR,
+					(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+					 errmsg("%s cannot be replicated", description),
+					 errdetail("A node that joins the cluster might be unable to create it.  %s",
+							   problem)));
+	}
+}
+
+/* ---- concurrent DDL ---- */
+
+/* A function that has been renamed can meet a new overload. */
+static int64
+last_change(const PaxosChange *change)
+{
+	return paxos_last_change_of(
+		list_concat(affected_by(change), paxos_overloads_of(&change->object)));
+}
+
+static void
+forget_changes(XactEvent event, void *arg)
+{
+	if (event == XACT_EVENT_COMMIT || event == XACT_EVENT_ABORT || event == XACT_EVENT_PREPARE)
+		changes = NIL;
+}
+
+static void
+remember(const PaxosChange *change, int64 unseen)
+{
+	static bool registered = false;
+	MemoryContext caller = MemoryContextSwitchTo(TopTransactionContext);
+	PaxosChange *copy = palloc(sizeof(PaxosChange));
+	ListCell *lc;
+
+	if (!registered)
+		RegisterXactCallback(forget_changes, NULL);
+	registered = true;
+	*copy = (PaxosChange){.object = change->object, .reach = change->reach, .unseen = unseen};
+	foreach (lc, change->roots)
+		copy->roots = paxos_append_address(copy->roots, ((ObjectAddress *) lfirst(lc))->classId,
+										   ((ObjectAddress *) lfirst(lc))->objectId);
+	changes = lappend(changes, copy);
+	MemoryContextSwitchTo(caller);
+}
+
+bool
+paxos_loadable_applied(const PaxosDdlOp *op, const PaxosChange *change)
+{
+	int64 last;
+
+	if (change == NULL)
+		return true;
+	if (paxos_applying)
+		return op->unseen == 0 || last_change(change) < op->unseen;
+	last = last_change(change);
+	paxos_loadable_check(change);
+	remember(change, last + 1);
+	return true;
+}
+
+bool
+paxos_loadable_still(void)
+{
+	ListCell *lc;
+
+	foreach (lc, changes)
+	{
+		const PaxosChange *change = lfirst(lc);
+
+		if (last_change(change) >= change->unseen)
+			return false;
+	}
+	return true;
+}

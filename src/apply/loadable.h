@@ -1,0 +1,33 @@
+/*
+ * loadable.h
+ *	  DDL must leave the stored definitions such that a snapshot can create them (apply/loadable.c).
+ */
+#ifndef PAXOS_APPLY_LOADABLE_H
+#define PAXOS_APPLY_LOADABLE_H
+
+#include "catalog/objectaddress.h"
+
+#include "command/command.h"
+
+/* A change of an object, as far as it can affect other definitions. */
+typedef struct PaxosChange PaxosChange;
+
+/* Call it after the object has been created or altered, or before it is dropped.  NULL if nothing can be affected. */
+extern PaxosChange *paxos_loadable_change(const PaxosDdlOp *op, const ObjectAddress *object);
+
+/* In a trial, after the change: raise an error if it has invalidated a definition. */
+extern void paxos_loadable_check(const PaxosChange *change);
+
+/* In a trial: the same for the definition of the object itself. */
+extern void paxos_loadable_check_new(const ObjectAddress *object);
+
+/*
+ * After the command has been executed.  Returns false if it has to be retried, because it may affect a definition
+ * that its trial has not seen.
+ */
+pg_nodiscard extern bool paxos_loadable_applied(const PaxosDdlOp *op, const PaxosChange *change);
+
+/* Before a transaction is proposed: the same for all of its DDL. */
+extern bool paxos_loadable_still(void);
+
+#endif /* PAXOS_APPLY_LOADABLE_H */

@@ -1,0 +1,13 @@
+/*
+ * snapshot_dictionary.h
+ *	  Text search dictionaries in a snapshot (learner/snapshot_dictionary.c).
+ */
+#ifndef PAXOS_LEARNER_SNAPSHOT_DICTIONARY_H
+#define PAXOS_LEARNER_SNAPSHOT_DICTIONARY_H
+
+#include "nodes/parsenodes.h"
+
+/* Execute CREATE TEXT SEARCH DICTIONARY without checking its options. */
+extern void paxos_dictionary_load(const DefineStmt *stmt, const char *sql);
+
+#endif /* PAXOS_LEARNER_SNAPSHOT_DICTIONARY_H */

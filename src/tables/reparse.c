@@ -1,0 +1,573 @@
+/*
+ * reparse.c
+ *	  Would a stored definition be the same if it were parsed again from its text?
+ *
+ * PostgreSQL stores parsed trees, which outlive a change of the catalogs that would make the parser decide
+ * differently.  A snapshot has only their text.  To create the definition again would lock its table or view, so each
+ * decision in the tree is put to the parser's own functions instead: which function a call means, which operator,
+ * which cast, and which value a constant.
+ *
+ * No state.
+ */
+#include "postgres.h"
+
+#include "access/genam.h"
+#include "access/htup_details.h"
+#include "access/table.h"
+#include "access/transam.h"
+#include "catalog/pg_aggregate.h"
+#include "catalog/pg_attrdef.h"
+#include "catalog/pg_cast.h"
+#include "catalog/pg_class.h"
+#include "catalog/pg_constraint.h"
+#include "catalog/pg_index.h"
+#include "catalog/pg_namespace.h"
+#include "catalog/pg_operator.h"
+#include "catalog/pg_partitioned_table.h"
+#include "catalog/pg_policy.h"
+#include "catalog/pg_proc.h"
+#include "catalog/pg_rewrite.h"
+#include "catalog/pg_trigger.h"
+#include "catalog/pg_type.h"
+#include "miscadmin.h"
+#include "nodes/nodeFuncs.h"
+#include "optimizer/optimizer.h"
+#include "parser/parse_agg.h"
+#include "parser/parse_coerce.h"
+#include "parser/parse_func.h"
+#include "parser/parse_oper.h"
+#include "utils/array.h"
+#include "utils/builtins.h"
+#include "utils/fmgroids.h"
+#include "utils/lsyscache.h"
+#include "utils/regproc.h"
+#include "utils/rel.h"
+#include "utils/syscache.h"
+#include "utils/typcache.h"
+
+#include "tables/object.h"
+#include "tables/reparse.h"
+
+/* ---- where the trees are ---- */
+
+/* The OID of the object is the first column of each catalog. */
+static const struct
+{
+	Oid class_id;
+	Oid catalog;
+	Oid index;
+	AttrNumber trees[2];
+} stores[] = {
+	{RewriteRelationId,
+	 RewriteRelationId,
+	 RewriteOidIndexId,
+	 {Anum_pg_rewrite_ev_qual, Anum_pg_rewrite_ev_action}},
+	{ProcedureRelationId,
+	 ProcedureRelationId,
+	 ProcedureOidIndexId,
+	 {Anum_pg_proc_proargdefaults, Anum_pg_proc_prosqlbody}},
+	{TypeRelationId, TypeRelationId, TypeOidIndexId, {Anum_pg_type_typdefaultbin}},
+	{AttrDefaultRelationId, AttrDefaultRelationId, AttrDefaultOidIndexId, {Anum_pg_attrdef_adbin}},
+	{ConstraintRelationId, ConstraintRelationId, ConstraintOidIndexId, {Anum_pg_constraint_conbin}},
+	{PolicyRelationId,
+	 PolicyRelationId,
+	 PolicyOidIndexId,
+	 {Anum_pg_policy_polqual, Anum_pg_policy_polwithcheck}},
+	{TriggerRelationId, TriggerRelationId, TriggerOidIndexId, {Anum_pg_trigger_tgqual}},
+	{RelationRelationId,
+	 IndexRelationId,
+	 IndexRelidIndexId,
+	 {Anum_pg_index_indexprs, Anum_pg_index_indpred}},
+	{RelationRelationId,
+	 PartitionedRelationId,
+	 PartitionedRelidIndexId,
+	 {Anum_pg_partitioned_table_partexprs}},
+};
+
+/* As strings. */
+static List *
+trees_of(const ObjectAddress *part)
+{
+	List *trees = NIL;
+
+	for (int i = 0; i < lengthof(stores); i++)
+	{
+		Relation catalog;
+		ScanKeyData key;
+		SysScanDesc scan;
+		HeapTuple tuple;
+
+		if (stores[i].class_id != part->classId)
+			continue;
+		catalog = table_open(stores[i].catalog, AccessShareLock);
+		ScanKeyInit(&key, 1, BTEqualStrategyNumber, F_OIDEQ, ObjectIdGetDatum(part->objectId));
+		scan = systable_beginscan(catalog, stores[i].index, true, NULL, 1, &key);
+		tuple = systable_getnext(scan);
+		for (int j = 0; tuple != NULL && j < 2 && stores[i].trees[j] != InvalidAttrNumber; j++)
+		{
+			bool isnull;
+			Datum tree =
+				heap_getattr(tuple, stores[i].trees[j], RelationGetDescr(catalog), &isnull);
+
+			if (!isnull)
+				trees = lappend(trees, TextDatumGetCString(tree));
+		}
+		systable_endscan(scan);
+		table_close(catalog, AccessShareLock);
+	}
+	return trees;
+}
+
+static HeapTuple
+aggregate_row(const ObjectAddress *part)
+{
+	return part->classId == ProcedureRelationId
+			   ? SearchSysCacheCopy1(AGGFNOID, ObjectIdGetDatum(part->objectId))
+			   : NULL;
+}
+
+bool
+paxos_needs_parsing(const ObjectAddress *part)
+{
+	return aggregate_row(part) != NULL || trees_of(part) != NIL;
+}
+
+bool
+paxos_is_generation_expression(const ObjectAddress *part)
+{
+	ObjectAddress column;
+
+	if (part->classId != AttrDefaultRelationId)
+		return false;
+	column = GetAttrDefaultColumnAddress(part->objectId);
+	return OidIsValid(column.objectId) &&
+		   get_attgenerated(column.objectId, (AttrNumber) column.objectSubId) != '\0';
+}
+
+/* ---- functions, operators and casts ---- */
+
+/* What only concerns built-in objects cannot change. */
+static bool
+all_built_in(Oid object, int n, const Oid *types)
+{
+	for (int i = 0; i < n; i++)
+	{
+		if (types[i] >= FirstNormalObjectId)
+			return false;
+	}
+	return object < FirstNormalObjectId;
+}
+
+static List *
+qualified(Oid class_id, Oid object_id, char *name)
+{
+	ObjectAddress object = {class_id, object_id, 0};
+
+	if (name == NULL)
+		paxos_object_is_gone();
+	return list_make2(makeString(get_namespace_name(paxos_object_schema(&object))),
+					  makeString(name));
+}
+
+static char *
+call_problem(Oid function, int n, Oid *types, List *names, bool variadic, bool with_defaults)
+{
+	Oid found = InvalidOid;
+	Oid result_type;
+	Oid variadic_type;
+	Oid *declared;
+	bool returns_set;
+	int n_variadic;
+
+	if (all_built_in(function, n, types))
+		return NULL;
+	(void) func_get_detail(qualified(ProcedureRelationId, function, get_func_name(function)), NIL,
+						   names, n, types, !variadic, with_defaults, false, &found, &result_type,
+						   &returns_set, &n_variadic, &variadic_type, &declared, NULL);
+	if (found == function)
+		return NULL;
+	if (OidIsValid(found))
+		return psprintf("Its call of %s would mean %s.", format_procedure(function),
+						format_procedure(found));
+	return psprintf("Its call of %s would be ambiguous.", format_procedure(function));
+}
+
+static char *
+function_problem(Oid function, const List *args, bool variadic)
+{
+	Oid types[FUNC_MAX_ARGS];
+	List *names = NIL;
+	int n = 0;
+	ListCell *lc;
+
+	foreach (lc, args)
+	{
+		if (IsA(lfirst(lc), NamedArgExpr))
+			names = lappend(names, lfirst_node(NamedArgExpr, lc)->name);
+		types[n++] = exprType(lfirst(lc));
+	}
+	return call_problem(function, n, types, names, variadic, true);
+}
+
+static char *
+operator_problem(Oid opno, const List *args, bool on_elements)
+{
+	Oid types[] = {list_length(args) == 2 ? exprType(linitial(args)) : InvalidOid,
+				   exprType(llast(args))};
+	Oid found = InvalidOid;
+	List *name;
+	Operator tuple;
+
+	if (on_elements)
+		types[1] = get_base_element_type(types[1]);
+	if (all_built_in(opno, lengthof(types), types))
+		return NULL;
+	name = qualified(OperatorRelationId, opno, get_opname(opno));
+	tuple = OidIsValid(types[0]) ? oper(NULL, name, types[0], types[1], true, -1)
+								 : left_oper(NULL, name, types[1], true, -1);
+	if (tuple != NULL)
+	{
+		found = oprid(tuple);
+		ReleaseSysCache(tuple);
+	}
+	if (found == opno)
+		return NULL;
+	return psprintf("Its operator %s would be ambiguous, or mean another.", format_operator(opno));
+}
+
+/* A superuser's cast may replace a conversion that needed no function (ddl/object_statement.c). */
+static char *
+conversion_problem(Node *arg, Oid target, Oid function)
+{
+	Oid source = exprType(arg);
+	Oid found;
+
+	if (function < FirstNormalObjectId &&
+		(source == UNKNOWNOID || IsBinaryCoercible(source, target)))
+		return NULL;
+	if (find_coercion_pathway(target, source, COERCION_EXPLICIT, &found) != COERCION_PATH_NONE &&
+		(function < FirstNormalObjectId || found == function))
+		return NULL;
+	return psprintf("It converts %s to %s.", format_type_be(source), format_type_be(target));
+}
+
+/* ---- values ---- */
+
+static bool
+is_object_name(Oid type)
+{
+	switch (type)
+	{
+		case REGCLASSOID:
+		case REGCOLLATIONOID:
+		case REGCONFIGOID:
+		case REGDICTIONARYOID:
+		case REGNAMESPACEOID:
+		case REGOPEROID:
+		case REGOPERATOROID:
+		case REGPROCOID:
+		case REGPROCEDUREOID:
+		case REGROLEOID:
+		case REGTYPEOID:
+			return true;
+		default:
+			return false;
+	}
+}
+
+static bool
+can_contain_names(Oid type)
+{
+	bool can = false;
+	TupleDesc desc;
+
+	check_stack_depth();
+	type = getBaseType(type);
+	if (OidIsValid(get_element_type(type)))
+		return can_contain_names(get_element_type(type));
+	if (type_is_multirange(type))
+		return can_contain_names(get_multirange_range(type));
+	if (type_is_range(type))
+		return can_contain_names(get_range_subtype(type));
+	if (get_typtype(type) != TYPTYPE_COMPOSITE)
+		return is_object_name(type) || type == ACLITEMOID;
+	desc = lookup_rowtype_tupdesc_copy(type, -1);
+	for (int i = 0; i < desc->natts && !can; i++)
+		can = !TupleDescAttr(desc, i)->attisdropped &&
+			  can_contain_names(TupleDescAttr(desc, i)->atttypid);
+	return can;
+}
+
+/* PostgreSQL records a dependency for a name by itself, but not for one within an array or a row. */
+static bool
+has_untracked_names(const Const *c)
+{
+	Oid element = get_element_type(c->consttype);
+	Datum *values;
+	bool *nulls;
+	int n;
+
+	if (c->consttype == REGNAMESPACEOID)
+		return DatumGetObjectId(c->constvalue) >= FirstNormalObjectId &&
+			   paxos_object_id(NamespaceRelationId, DatumGetObjectId(c->constvalue)) == 0;
+	if (!is_object_name(element))
+		return !is_object_name(c->consttype) && can_contain_names(c->consttype);
+	deconstruct_array(DatumGetArrayTypeP(c->constvalue), element, sizeof(Oid), true, TYPALIGN_INT,
+					  &values, &nulls, &n);
+	for (int i = 0; i < n; i++)
+	{
+		if (!nulls[i] && DatumGetObjectId(values[i]) >= FirstNormalObjectId)
+			return true;
+	}
+	return false;
+}
+
+static void
+read_value(Oid type, char *text)
+{
+	Oid input;
+	Oid parameter;
+
+	getTypeInputInfo(type, &input, &parameter);
+	(void) OidInputFunctionCall(input, text, parameter, -1);
+}
+
+static void
+check_constant(const Const *c)
+{
+	Oid output;
+	bool varlena;
+
+	if (c->constisnull || (c->consttype < FirstNormalObjectId && c->consttype != REGPROCOID &&
+						   c->consttype != REGOPEROID))
+		return;
+	getTypeOutputInfo(c->consttype, &output, &varlena);
+	read_value(c->consttype, OidOutputFunctionCall(output, c->constvalue));
+}
+
+/* ---- trees ---- */
+
+static bool
+is_cast(const FuncExpr *f)
+{
+	return f->funcformat == COERCE_EXPLICIT_CAST || f->funcformat == COERCE_IMPLICIT_CAST;
+}
+
+static char *
+node_problem(Node *node)
+{
+	switch (nodeTag(node))
+	{
+		case T_Const:
+			check_constant((Const *) node);
+			return NULL;
+		case T_FuncExpr:
+		{
+			const FuncExpr *f = (FuncExpr *) node;
+
+			if (is_cast(f))
+				return conversion_problem(linitial(f->args), f->funcresulttype, f->funcid);
+			return function_problem(f->funcid, f->args, f->funcvariadic);
+		}
+		case T_Aggref:
+		{
+			Aggref *a = (Aggref *) node;
+			Oid types[FUNC_MAX_ARGS];
+			int n = get_aggregate_argtypes(a, types);
+
+			return call_problem(a->aggfnoid, n, types, NIL, a->aggvariadic, true);
+		}
+		case T_WindowFunc:
+			return function_problem(((WindowFunc *) node)->winfnoid, ((WindowFunc *) node)->args,
+									false);
+		case T_OpExpr:
+		case T_DistinctExpr:
+		case T_NullIfExpr:
+			return operator_problem(((OpExpr *) node)->opno, ((OpExpr *) node)->args, false);
+		case T_ScalarArrayOpExpr:
+			return operator_problem(((ScalarArrayOpExpr *) node)->opno,
+									((ScalarArrayOpExpr *) node)->args, true);
+		case T_CoerceViaIO:
+			return conversion_problem((Node *) ((CoerceViaIO *) node)->arg, exprType(node),
+									  InvalidOid);
+		case T_RelabelType:
+			return conversion_problem((Node *) ((RelabelType *) node)->arg, exprType(node),
+									  InvalidOid);
+		default:
+			return NULL;
+	}
+}
+
+static bool
+find_problem(Node *node, void *context)
+{
+	char **problem = context;
+
+	if (node == NULL)
+		return false;
+	if (IsA(node, Query))
+		return query_tree_walker((Query *) node, find_problem, context, 0);
+	*problem = node_problem(node);
+	return *problem != NULL || expression_tree_walker(node, find_problem, context);
+}
+
+static List *
+append_cast(List *casts, Node *arg, Oid target, char method)
+{
+	HeapTuple tuple =
+		SearchSysCache2(CASTSOURCETARGET, ObjectIdGetDatum(getBaseType(exprType(arg))),
+						ObjectIdGetDatum(getBaseType(target)));
+
+	if (!HeapTupleIsValid(tuple))
+		return casts;
+	if (((Form_pg_cast) GETSTRUCT(tuple))->castmethod == method)
+		casts = list_append_unique_oid(casts, ((Form_pg_cast) GETSTRUCT(tuple))->oid);
+	ReleaseSysCache(tuple);
+	return casts;
+}
+
+static bool
+find_casts(Node *node, void *context)
+{
+	List **casts = context;
+
+	if (node == NULL)
+		return false;
+	if (IsA(node, Query))
+		return query_tree_walker((Query *) node, find_casts, context, 0);
+	if (IsA(node, FuncExpr) && is_cast((FuncExpr *) node))
+		*casts = append_cast(*casts, linitial(((FuncExpr *) node)->args), exprType(node),
+							 COERCION_METHOD_FUNCTION);
+	else if (IsA(node, CoerceViaIO))
+		*casts = append_cast(*casts, (Node *) ((CoerceViaIO *) node)->arg, exprType(node),
+							 COERCION_METHOD_INOUT);
+	else if (IsA(node, RelabelType))
+		*casts = append_cast(*casts, (Node *) ((RelabelType *) node)->arg, exprType(node),
+							 COERCION_METHOD_BINARY);
+	return expression_tree_walker(node, find_casts, context);
+}
+
+List *
+paxos_reparse_casts(const ObjectAddress *part)
+{
+	List *casts = NIL;
+	ListCell *lc;
+
+	foreach (lc, trees_of(part))
+		(void) find_casts(stringToNode(lfirst(lc)), &casts);
+	return casts;
+}
+
+static bool
+refuse_names(Node *node, void *context)
+{
+	if (node == NULL)
+		return false;
+	if (IsA(node, Query))
+		return query_tree_walker((Query *) node, refuse_names, context, 0);
+	if (IsA(node, Const) && !((Const *) node)->constisnull && has_untracked_names((Const *) node))
+		ereport(
+			ERROR,
+			(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+			 errmsg("this constant of type %s cannot be part of a replicated definition",
+					format_type_be(exprType(node))),
+			 errdetail("It names objects that a node that joins the cluster might lack."),
+			 errhint("Use ARRAY[] or ROW() with a constant for each name, or cast from text.")));
+	return expression_tree_walker(node, refuse_names, context);
+}
+
+void
+paxos_reparse_check_names(Oid class_id, Oid object_id)
+{
+	ObjectAddress part = {class_id, object_id, 0};
+	ListCell *lc;
+
+	foreach (lc, trees_of(&part))
+		(void) refuse_names(stringToNode(lfirst(lc)), NULL);
+}
+
+/* ---- aggregates ---- */
+
+static Oid
+element_or_self(Oid type)
+{
+	return OidIsValid(get_element_type(type)) ? get_element_type(type) : type;
+}
+
+/* An aggregate depends on its state type only through its signature, or that of a function that is not polymorphic. */
+static bool
+depends_on_type(Oid aggregate, Oid transition, Oid type)
+{
+	Oid *arguments;
+	int n;
+	Oid result = get_func_signature(aggregate, &arguments, &n);
+	bool depends = type < FirstNormalObjectId || get_func_rettype(transition) == type ||
+				   element_or_self(result) == element_or_self(type);
+
+	for (int i = 0; i < n; i++)
+		depends |= element_or_self(arguments[i]) == element_or_self(type);
+	return depends;
+}
+
+/* The initial state is stored as text. */
+static char *
+state_problem(HeapTuple row, Oid transition, Oid type, AttrNumber column, bool is_new)
+{
+	Form_pg_aggregate form = (Form_pg_aggregate) GETSTRUCT(row);
+	Oid types[FUNC_MAX_ARGS + 1] = {type};
+	bool isnull;
+	Datum initial = SysCacheGetAttr(AGGFNOID, row, column, &isnull);
+	Oid relid;
+	Oid *arguments;
+	int n;
+
+	if (!OidIsValid(transition))
+		return NULL;
+	if (is_new && !depends_on_type(form->aggfnoid, transition, type))
+		return psprintf("Nothing keeps its state type %s from being dropped.",
+						format_type_be(type));
+	if (!isnull && get_typtype(type) != TYPTYPE_PSEUDO)
+	{
+		relid = get_typ_typrelid(element_or_self(getBaseType(type)));
+		if (is_new && (can_contain_names(type) ||
+					   (OidIsValid(relid) && get_rel_relkind(relid) != RELKIND_COMPOSITE_TYPE)))
+			return psprintf("Nothing keeps an initial state of type %s valid.",
+							format_type_be(type));
+		read_value(type, TextDatumGetCString(initial));
+	}
+	if (form->aggkind != AGGKIND_NORMAL)
+		return NULL;
+	(void) get_func_signature(form->aggfnoid, &arguments, &n);
+	memcpy(types + 1, arguments, sizeof(Oid) * n);
+	return call_problem(transition, n + 1, types, NIL, true, false);
+}
+
+char *
+paxos_reparse_problem(const ObjectAddress *part, bool is_new)
+{
+	HeapTuple aggregate = aggregate_row(part);
+	char *problem = NULL;
+	ListCell *lc;
+
+	foreach (lc, trees_of(part))
+	{
+		Node *tree = stringToNode(lfirst(lc));
+
+		if (find_problem(tree, &problem))
+			return problem;
+		if (paxos_is_generation_expression(part) &&
+			contain_mutable_functions_after_planning((Expr *) tree))
+			return pstrdup("The functions of a generated column must remain immutable.");
+	}
+	if (aggregate != NULL)
+	{
+		Form_pg_aggregate form = (Form_pg_aggregate) GETSTRUCT(aggregate);
+
+		problem = state_problem(aggregate, form->aggtransfn, form->aggtranstype,
+								Anum_pg_aggregate_agginitval, is_new);
+		if (problem == NULL)
+			problem = state_problem(aggregate, form->aggmtransfn, form->aggmtranstype,
+									Anum_pg_aggregate_aggminitval, is_new);
+	}
+	return problem;
+}

@@ -1,0 +1,29 @@
+/*
+ * reparse.h
+ *	  Would a stored definition be the same if it were parsed again from its text (tables/reparse.c)?
+ */
+#ifndef PAXOS_TABLES_REPARSE_H
+#define PAXOS_TABLES_REPARSE_H
+
+#include "catalog/objectaddress.h"
+
+/* Is it an aggregate, or does it have an expression or query?  A view has one in its rule, a column in its default. */
+extern bool paxos_needs_parsing(const ObjectAddress *part);
+
+/*
+ * Returns a sentence that says why it would not, or NULL.  An input function can raise an error instead.  'is_new'
+ * also objects to an aggregate whose state nothing keeps valid.
+ *
+ * The caller must have taken a superuser's powers (base/trial.h), so that no user's function is executed.
+ */
+extern char *paxos_reparse_problem(const ObjectAddress *part, bool is_new);
+
+/* The OIDs of the casts that the parser would have to find. */
+extern List *paxos_reparse_casts(const ObjectAddress *part);
+
+/* For a new definition: 0A000 if a constant names objects on which PostgreSQL records no dependency. */
+extern void paxos_reparse_check_names(Oid class_id, Oid object_id);
+
+extern bool paxos_is_generation_expression(const ObjectAddress *part);
+
+#endif /* PAXOS_TABLES_REPARSE_H */

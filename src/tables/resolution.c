@@ -1,0 +1,358 @@
+/*
+ * resolution.c
+ *	  The objects that decide what the text of DDL means, although it does not depend on them.
+ *
+ * Each node parses the text again.  PostgreSQL records no dependency on a cast, nor on the absence of an overload or
+ * implicit cast that would make a call ambiguous.  If one of these changes between the trial of a statement and its
+ * slot, the text fails there or calls another function.  The origin of a transaction would not even notice.
+ *
+ * So a command needs the casts between the types that it can reach, like the objects that it refers to.  For those
+ * that do not exist yet, it carries the lowest number that its origin has not seen.  It is retried if a cast or
+ * overload that concerns it has such a number (apply/object.c, writeset/referred.c).
+ *
+ * The opposite order, in which a definition is stored first, is the business of apply/loadable.c.
+ *
+ * No state.
+ */
+#include "postgres.h"
+
+#include "access/genam.h"
+#include "access/htup_details.h"
+#include "access/table.h"
+#include "access/transam.h"
+#include "catalog/dependency.h"
+#include "catalog/namespace.h"
+#include "catalog/pg_cast.h"
+#include "catalog/pg_class.h"
+#include "catalog/pg_depend.h"
+#include "catalog/pg_operator.h"
+#include "catalog/pg_policy.h"
+#include "catalog/pg_proc.h"
+#include "catalog/pg_ts_dict.h"
+#include "catalog/pg_type.h"
+#include "commands/defrem.h"
+#include "parser/scanner.h"
+#include "utils/catcache.h"
+#include "utils/fmgroids.h"
+#include "utils/lsyscache.h"
+#include "utils/regproc.h"
+#include "utils/syscache.h"
+#include "utils/varlena.h"
+
+#include "base/compat.h"
+#include "tables/number.h"
+#include "tables/object.h"
+#include "tables/object_use.h"
+#include "tables/resolution.h"
+#include "tables/restriction.h"
+#include "tables/table.h"
+
+List *
+paxos_append_address(List *objects, Oid class_id, Oid object_id)
+{
+	ObjectAddress *object = palloc(sizeof(ObjectAddress));
+
+	ObjectAddressSet(*object, class_id, object_id);
+	return lappend(objects, object);
+}
+
+bool
+paxos_replicated_whole(const ObjectAddress *part, ObjectAddress *whole)
+{
+	int64 altered;
+	int64 id;
+	PaxosPlace place;
+
+	if (part->classId == PolicyRelationId)
+	{
+		ObjectAddressSet(*whole, RelationRelationId, paxos_policy_table(part->objectId));
+		return OidIsValid(whole->objectId) && paxos_table_id(whole->objectId) != 0;
+	}
+	place = paxos_object_place(part, &id);
+	if (place == PAXOS_PLACE_TABLE)
+		ObjectAddressSet(*whole, RelationRelationId, paxos_table_relid(id));
+	return place == PAXOS_PLACE_TABLE ||
+		   (place == PAXOS_PLACE_OBJECT && paxos_object_of_id(id, whole, &altered));
+}
+
+static bool
+has_expressions(const PaxosDdlOp *op)
+{
+	return op->kind == PAXOS_DDL_CREATE_TABLE || op->kind == PAXOS_DDL_CREATE_INDEX ||
+		   op->kind == PAXOS_DDL_ALTER || op->kind == PAXOS_DDL_ALTER_KEYS ||
+		   op->kind == PAXOS_DDL_CREATE_TRIGGER || op->kind == PAXOS_DDL_CREATE_OBJECT ||
+		   op->kind == PAXOS_DDL_ALTER_OBJECT;
+}
+
+/* ---- overloads ---- */
+
+static List *
+overloads_named(Oid class_id, Oid schema, const char *name)
+{
+	bool functions = class_id == ProcedureRelationId;
+	CatCList *named =
+		SearchSysCacheList1(functions ? PROCNAMEARGSNSP : OPERNAMENSP, CStringGetDatum(name));
+	List *found = NIL;
+
+	for (int i = 0; i < named->n_members; i++)
+	{
+		const void *row = GETSTRUCT(&named->members[i]->tuple);
+
+		if (functions && ((const FormData_pg_proc *) row)->pronamespace == schema)
+			found = paxos_append_address(found, class_id, ((const FormData_pg_proc *) row)->oid);
+		else if (!functions && ((const FormData_pg_operator *) row)->oprnamespace == schema)
+			found =
+				paxos_append_address(found, class_id, ((const FormData_pg_operator *) row)->oid);
+	}
+	ReleaseSysCacheList(named);
+	return found;
+}
+
+List *
+paxos_overloads_of(const ObjectAddress *object)
+{
+	char *name = object->classId == ProcedureRelationId  ? get_func_name(object->objectId)
+				 : object->classId == OperatorRelationId ? get_opname(object->objectId)
+														 : NULL;
+	List *all =
+		name != NULL ? overloads_named(object->classId, paxos_object_schema(object), name) : NIL;
+
+	return list_length(all) > 1 ? all : NIL;
+}
+
+/* The text of a command qualifies the names of users' functions and operators. */
+static List *
+overloads_mentioned(const char *sql)
+{
+	core_yy_extra_type extra;
+	core_yyscan_t scanner = scanner_init(sql, &extra, &ScanKeywords, ScanKeywordTokens);
+	core_YYSTYPE value;
+	YYLTYPE starts[4] = {0}; /* of the last tokens */
+	List *found = NIL;
+	int token;
+
+	extra.standard_conforming_strings = true;
+	extra.escape_string_warning = false;
+	do
+	{
+		List *names;
+		Oid schema;
+
+		memmove(starts, starts + 1, sizeof(YYLTYPE) * 3);
+		token = core_yylex(&value, &starts[3], scanner);
+		if (token == 0 || starts[1] == starts[0] || sql[starts[1]] != '.' ||
+			!SplitIdentifierString(pnstrdup(sql + starts[0], starts[3] - starts[0]), '.', &names) ||
+			list_length(names) != 2)
+			continue;
+		schema = get_namespace_oid(linitial(names), true);
+		if (!OidIsValid(schema))
+			continue;
+		found = list_concat(found, overloads_named(ProcedureRelationId, schema, lsecond(names)));
+		found = list_concat(found, overloads_named(OperatorRelationId, schema, lsecond(names)));
+	} while (token != 0);
+	scanner_finish(scanner);
+	return found;
+}
+
+/* ---- casts ---- */
+
+static List *
+rows_of_users_casts(void)
+{
+	Relation rel = table_open(CastRelationId, AccessShareLock);
+	List *rows = NIL;
+	ScanKeyData key;
+	SysScanDesc scan;
+	HeapTuple tuple;
+
+	ScanKeyInit(&key, Anum_pg_cast_oid, BTGreaterEqualStrategyNumber, F_OIDGE,
+				ObjectIdGetDatum(FirstNormalObjectId));
+	scan = systable_beginscan(rel, CastOidIndexId, true, NULL, 1, &key);
+	while (HeapTupleIsValid(tuple = systable_getnext(scan)))
+	{
+		if (paxos_object_id(CastRelationId, ((Form_pg_cast) GETSTRUCT(tuple))->oid) != 0)
+			rows = lappend(rows, GETSTRUCT(heap_copytuple(tuple)));
+	}
+	systable_endscan(scan);
+	table_close(rel, AccessShareLock);
+	return rows;
+}
+
+List *
+paxos_replicated_casts(void)
+{
+	List *casts = NIL;
+	ListCell *lc;
+
+	foreach (lc, rows_of_users_casts())
+		casts = paxos_append_address(casts, CastRelationId, ((Form_pg_cast) lfirst(lc))->oid);
+	return casts;
+}
+
+static List *
+reach(List *reached, ObjectAddresses *known, Oid class_id, Oid object_id)
+{
+	ObjectAddress object = {class_id, object_id, 0};
+
+	if (object_id < FirstNormalObjectId || class_id == CastRelationId ||
+		object_address_present(&object, known))
+		return reached;
+	add_exact_object_address(&object, known);
+	return paxos_append_address(reached, class_id, object_id);
+}
+
+/* What the command refers to, with the types of columns, arguments, results and elements. */
+static ObjectAddresses *
+reachable_from(const PaxosDdlOp *op)
+{
+	ObjectAddresses *known = new_object_addresses();
+	Relation depend = table_open(DependRelationId, AccessShareLock);
+	List *reached = NIL;
+
+	for (int i = 0; i < op->n_tables; i++)
+		reached = reach(reached, known, RelationRelationId, paxos_table_relid(op->table_ids[i]));
+	for (int i = 0; i < op->n_objects; i++)
+	{
+		ObjectAddress object;
+		int64 altered;
+
+		if (paxos_object_of_id(op->object_ids[i], &object, &altered))
+			reached = reach(reached, known, object.classId, object.objectId);
+	}
+	for (int i = 0; i < list_length(reached); i++)
+	{
+		const ObjectAddress *object = list_nth(reached, i);
+		ScanKeyData key[2];
+		SysScanDesc scan;
+		HeapTuple tuple;
+
+		if (object->classId == TypeRelationId)
+			reached = reach(reached, known, RelationRelationId, get_typ_typrelid(object->objectId));
+		ScanKeyInit(&key[0], Anum_pg_depend_classid, BTEqualStrategyNumber, F_OIDEQ,
+					ObjectIdGetDatum(object->classId));
+		ScanKeyInit(&key[1], Anum_pg_depend_objid, BTEqualStrategyNumber, F_OIDEQ,
+					ObjectIdGetDatum(object->objectId));
+		scan = systable_beginscan(depend, DependDependerIndexId, true, NULL, 2, key);
+		while (HeapTupleIsValid(tuple = systable_getnext(scan)))
+		{
+			Form_pg_depend d = (Form_pg_depend) GETSTRUCT(tuple);
+
+			reached = reach(reached, known, d->refclassid, d->refobjid);
+		}
+		systable_endscan(scan);
+	}
+	table_close(depend, AccessShareLock);
+	return known;
+}
+
+/* Any command can have values of a type that is built in or comes with an extension. */
+static bool
+may_use(const FormData_pg_cast *cast, ObjectAddresses *reachable)
+{
+	Oid types[] = {cast->castsource, cast->casttarget};
+	bool any_replicated = false;
+
+	for (int i = 0; i < lengthof(types); i++)
+	{
+		ObjectAddress type = {TypeRelationId, types[i], 0};
+		ObjectAddress whole;
+
+		if (!paxos_replicated_whole(&type, &whole))
+			continue;
+		any_replicated = true;
+		if (object_address_present(&whole, reachable))
+			return true;
+	}
+	return !any_replicated;
+}
+
+static List *
+casts_of(const PaxosDdlOp *op)
+{
+	List *rows = rows_of_users_casts();
+	ObjectAddresses *reachable = rows != NIL ? reachable_from(op) : NULL;
+	List *casts = NIL;
+	ListCell *lc;
+
+	foreach (lc, rows)
+	{
+		if (may_use(lfirst(lc), reachable))
+			casts = paxos_append_address(casts, CastRelationId, ((Form_pg_cast) lfirst(lc))->oid);
+	}
+	return casts;
+}
+
+/* ---- commands ---- */
+
+void
+paxos_need_casts(PaxosDdlOp *op)
+{
+	ListCell *lc;
+
+	foreach (lc, has_expressions(op) ? casts_of(op) : NIL)
+		paxos_object_need(
+			op, paxos_object_id(CastRelationId, ((ObjectAddress *) lfirst(lc))->objectId));
+}
+
+void
+paxos_need_subdictionary(PaxosDdlOp *op, const ObjectAddress *object)
+{
+	HeapTuple tuple = object->classId == TSDictionaryRelationId
+						  ? SearchSysCacheCopy1(TSDICTOID, ObjectIdGetDatum(object->objectId))
+						  : NULL;
+	bool isnull = true;
+	Datum options = 0;
+	ListCell *lc;
+
+	if (tuple != NULL)
+		options = SysCacheGetAttr(TSDICTOID, tuple, Anum_pg_ts_dict_dictinitoption, &isnull);
+	foreach (lc, isnull ? NIL : deserialize_deflist(options))
+	{
+		DefElem *option = lfirst(lc);
+		int64 id;
+
+		if (strcmp(option->defname, "dictionary") != 0)
+			continue;
+		id = paxos_object_id(TSDictionaryRelationId,
+							 get_ts_dict_oid(PaxosQualifiedNameList(defGetString(option)), true));
+		if (id != 0)
+			paxos_object_need_use(op, id);
+	}
+}
+
+static int64
+later(int64 last, int64 number)
+{
+	return paxos_number_is_open(number) ? last : Max(last, number);
+}
+
+int64
+paxos_last_change_of(const List *objects)
+{
+	int64 last = 0;
+	ListCell *lc;
+
+	foreach (lc, objects)
+	{
+		ObjectAddress whole;
+		int64 altered = 0;
+		int64 id;
+
+		if (!paxos_replicated_whole(lfirst(lc), &whole))
+			continue;
+		if (paxos_object_place(&whole, &id) == PAXOS_PLACE_TABLE)
+			altered = paxos_table_altered(id);
+		else
+			(void) paxos_object_of_id(id, &whole, &altered);
+		last = later(later(last, id), altered);
+	}
+	return last;
+}
+
+int64
+paxos_resolution_last_change(const PaxosDdlOp *op)
+{
+	if (!has_expressions(op))
+		return 0;
+	return paxos_last_change_of(list_concat(casts_of(op), overloads_mentioned(op->sql)));
+}

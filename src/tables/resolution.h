@@ -1,0 +1,39 @@
+/*
+ * resolution.h
+ *	  The objects that decide what the text of DDL means, although it does not depend on them (tables/resolution.c).
+ */
+#ifndef PAXOS_TABLES_RESOLUTION_H
+#define PAXOS_TABLES_RESOLUTION_H
+
+#include "catalog/objectaddress.h"
+
+#include "command/command.h"
+
+/* Append to a list of ObjectAddress *. */
+extern List *paxos_append_address(List *objects, Oid class_id, Oid object_id);
+
+/* The consensus table or replicated object that 'part' is, or is a part of.  Returns false if there is none. */
+extern bool paxos_replicated_whole(const ObjectAddress *part, ObjectAddress *whole);
+
+/* The replicated casts, of ObjectAddress *. */
+extern List *paxos_replicated_casts(void);
+
+/* The functions or operators that have the schema and name of this one, itself included.  NIL if it has no other. */
+extern List *paxos_overloads_of(const ObjectAddress *object);
+
+/* Add the casts that the command may use to the objects that it needs. */
+extern void paxos_need_casts(PaxosDdlOp *op);
+
+/* The same for the dictionary that a thesaurus names in its options.  Does nothing for other objects. */
+extern void paxos_need_subdictionary(PaxosDdlOp *op, const ObjectAddress *object);
+
+/*
+ * The number of the last committed change of any of these objects, or of the replicated table or object that it is a
+ * part of; 0 if there is none.
+ */
+extern int64 paxos_last_change_of(const List *objects);
+
+/* The same for the casts and overloads that the command may use.  Compare it with PaxosDdlOp.unseen. */
+extern int64 paxos_resolution_last_change(const PaxosDdlOp *op);
+
+#endif /* PAXOS_TABLES_RESOLUTION_H */
