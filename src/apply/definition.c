@@ -48,6 +48,7 @@
 #include "apply/definition.h"
 #include "apply/fill.h"
 #include "apply/foreign_key.h"
+#include "apply/index_code.h"
 #include "apply/names.h"
 #include "apply/object.h"
 #include "apply/change_feed.h"
@@ -389,7 +390,8 @@ apply_create_index(const PaxosDdlOp *op)
 	{
 		ErrorData *error;
 
-		if (!paxos_ddl_is_data_error())
+		/* With users' code the origin is alone in meeting the error, so it need not be the same on all nodes. */
+		if (op->runs_code || !paxos_ddl_is_data_error())
 			PG_RE_THROW();
 		MemoryContextSwitchTo(TopTransactionContext);
 		error = CopyErrorData();
@@ -621,6 +623,7 @@ apply_definition(const PaxosDdlOp *op, px_slot at_slot, uint32 index, const Paxo
 	int nest_level = paxos_ddl_begin_apply();
 	List *partners;
 	List *statistics;
+	List *code_users;
 
 	/* A session waits for locks as long as its user likes. */
 	if (!paxos_applying)
@@ -628,6 +631,7 @@ apply_definition(const PaxosDdlOp *op, px_slot at_slot, uint32 index, const Paxo
 								 GUC_ACTION_SAVE, true, ERROR, false);
 	paxos_objects_check(op);
 	paxos_roles_check(op);
+	code_users = paxos_code_before_command(op);
 	switch (op->kind)
 	{
 		case PAXOS_DDL_CREATE_TABLE:
@@ -659,7 +663,7 @@ apply_definition(const PaxosDdlOp *op, px_slot at_slot, uint32 index, const Paxo
 		case PAXOS_DDL_ALTER_KEYS:
 			check_altered(op, paxos_alter_lock_mode(op));
 			statistics = paxos_statistics_remember();
-			partners = paxos_alter_apply(op);
+			partners = paxos_code_rebuild(op) ? NIL : paxos_alter_apply(op);
 			paxos_statistics_find_again(statistics);
 			paxos_objects_purge(); /* DROP COLUMN ... CASCADE */
 			note_all_altered(op, PaxosTableId(at_slot, index));
@@ -683,6 +687,7 @@ apply_definition(const PaxosDdlOp *op, px_slot at_slot, uint32 index, const Paxo
 		case PAXOS_DDL_CREATE_OBJECT:
 		case PAXOS_DDL_ALTER_OBJECT:
 		case PAXOS_DDL_NOTE_OBJECT:
+		case PAXOS_DDL_EXTENSION:
 			check_altered(op, (op->flags & PAXOS_DDL_VALUES) != 0 ? AccessExclusiveLock
 																  : AccessShareLock);
 			paxos_object_apply(op, PaxosTableId(at_slot, index), false);
@@ -711,6 +716,7 @@ apply_definition(const PaxosDdlOp *op, px_slot at_slot, uint32 index, const Paxo
 			paxos_roles_apply(op);
 			break;
 	}
+	paxos_code_after_command(op, code_users);
 
 	AtEOXact_GUC(true, nest_level);
 	if (paxos_applying && op->kind != PAXOS_DDL_RAISE && at_slot != PX_OPEN_SLOT)

@@ -38,6 +38,7 @@
 #include "command/command.h"
 #include "replicated/parts.h"
 #include "replicated/watermark.h"
+#include "tables/origin_only.h"
 #include "tables/table.h"
 
 typedef struct Filling
@@ -46,6 +47,7 @@ typedef struct Filling
 	TupleTableSlot *row;
 	FmgrInfo *input; /* by column */
 	Oid *ioparam;
+	int32 *typmod;
 	BulkInsertState bulk;
 } Filling;
 
@@ -57,13 +59,18 @@ prepare(Filling *f)
 	f->row = MakeSingleTupleTableSlot(desc, &TTSOpsVirtual);
 	f->input = palloc0(sizeof(FmgrInfo) * desc->natts);
 	f->ioparam = palloc0(sizeof(Oid) * desc->natts);
+	f->typmod = palloc0(sizeof(int32) * desc->natts);
 	for (int i = 0; i < desc->natts; i++)
 	{
+		Oid type = TupleDescAttr(desc, i)->atttypid;
 		Oid input;
 
 		if (TupleDescAttr(desc, i)->attisdropped)
 			continue;
-		getTypeInputInfo(TupleDescAttr(desc, i)->atttypid, &input, &f->ioparam[i]);
+		f->typmod[i] = TupleDescAttr(desc, i)->atttypmod;
+		if (paxos_type_is_origin_only(type))
+			type = getBaseTypeAndTypmod(type, &f->typmod[i]);
+		getTypeInputInfo(type, &input, &f->ioparam[i]);
 		fmgr_info(input, &f->input[i]);
 	}
 	f->bulk = GetBulkInsertState();
@@ -86,8 +93,8 @@ put_row(Filling *f, const PaxosSetRow *row)
 				 RelationGetRelationName(f->rel), c->attnum);
 		if (c->isnull)
 			continue;
-		f->row->tts_values[at] = InputFunctionCall(&f->input[at], c->text, f->ioparam[at],
-												   TupleDescAttr(desc, at)->atttypmod);
+		f->row->tts_values[at] =
+			InputFunctionCall(&f->input[at], c->text, f->ioparam[at], f->typmod[at]);
 		f->row->tts_isnull[at] = false;
 	}
 	ExecStoreVirtualTuple(f->row);

@@ -18,18 +18,25 @@
 #include "postgres.h"
 
 #include "access/amapi.h"
+#include "access/htup_details.h"
 #include "access/relation.h"
+#include "access/table.h"
 #include "access/tableam.h"
 #include "access/xact.h"
+#include "catalog/index.h"
+#include "catalog/indexing.h"
 #include "catalog/objectaccess.h"
 #include "catalog/pg_class.h"
 #include "executor/tuptable.h"
 #include "miscadmin.h"
 #include "nodes/execnodes.h"
+#include "utils/inval.h"
 #include "utils/rel.h"
 #include "utils/snapmgr.h"
+#include "utils/syscache.h"
 
 #include "apply/index_build.h"
+#include "base/compat.h"
 
 static object_access_hook_type previous_access = NULL;
 static int depth = 0;
@@ -107,4 +114,37 @@ void
 paxos_index_builds_end(void)
 {
 	depth--;
+}
+
+/* Unlike CREATE INDEX, REINDEX does not set the mark. */
+static void
+hide_from_older_snapshots(Oid index)
+{
+	Relation catalog = table_open(IndexRelationId, RowExclusiveLock);
+	HeapTuple tuple = SearchSysCacheCopy1(INDEXRELID, ObjectIdGetDatum(index));
+
+	if (!HeapTupleIsValid(tuple))
+		elog(ERROR, "cache lookup failed for index %u", index);
+	((Form_pg_index) GETSTRUCT(tuple))->indcheckxmin = true;
+	CatalogTupleUpdate(catalog, &tuple->t_self, tuple);
+	table_close(catalog, RowExclusiveLock);
+}
+
+void
+paxos_index_rebuild(Oid index)
+{
+	Relation rel;
+
+	/* The relation cache has the expressions with their constant parts evaluated. */
+	CacheInvalidateRelcacheByRelid(index);
+	CommandCounterIncrement();
+
+	/* The lock keeps the entry from being invalidated before the build has opened it. */
+	rel = relation_open(index, NoLock);
+	rel->rd_indam->ambuild = build_from_live_rows;
+	relation_close(rel, NoLock);
+	PaxosReindexIndex(index);
+	CommandCounterIncrement();
+	hide_from_older_snapshots(index);
+	CommandCounterIncrement();
 }

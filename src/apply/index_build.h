@@ -12,4 +12,7 @@
 extern void paxos_index_builds_begin(void);
 extern void paxos_index_builds_end(void);
 
+/* REINDEX in the same way.  The caller has locked the index and its table. */
+extern void paxos_index_rebuild(Oid index);
+
 #endif /* PAXOS_APPLY_INDEX_BUILD_H */

@@ -19,7 +19,7 @@
  * Who may do what has been found out where the statement was issued.  Here it is carried out by
  * the learner, in a security-restricted operation, and given to its owner: a privilege that is
  * revoked through the log meanwhile would hold up every node, with no way to grant it again.
- * No code of the issuer's runs but what CHECK constraints of domains call, which is built in;
+ * No code of the issuer's runs but the built-in functions of domain constraints (tables/origin_only.c);
  * the bodies of functions are not looked at.
  *
  * No state; what a crash interrupts is rolled back with the slot's transaction.
@@ -53,10 +53,12 @@
 #include "apply/binding.h"
 #include "apply/default_privileges.h"
 #include "apply/execution.h"
+#include "apply/extension.h"
 #include "apply/loadable.h"
 #include "apply/names.h"
 #include "apply/object.h"
 #include "apply/ordered_sequence.h"
+#include "apply/origin_only.h"
 #include "apply/placeholder.h"
 #include "apply/statement.h"
 #include "base/compat.h"
@@ -664,7 +666,8 @@ change(const PaxosDdlOp *op, List *statements, int64 number, bool checking)
 			lock_view(&object, checking);
 		if (!checking && IsA(stmt, AlterTableStmt))
 			lock(&object);
-		if (!checking && paxos_ordered_apply(stmt, object.objectId))
+		if ((!checking && paxos_ordered_apply(stmt, object.objectId)) ||
+			paxos_origin_only_validate_domain(stmt, object.objectId))
 			continue;
 
 		/* each node of its own, in numbers of its own */
@@ -679,6 +682,13 @@ change(const PaxosDdlOp *op, List *statements, int64 number, bool checking)
 
 	if (!checking)
 		check_loadable(op, paxos_loadable_change(op, &object));
+	/* Whether a table takes keyed operations depends on the constraints of its domains. */
+	if (op->kind == PAXOS_DDL_ALTER_OBJECT && object.classId == TypeRelationId &&
+		get_typtype(object.objectId) == TYPTYPE_DOMAIN)
+	{
+		foreach (lc, paxos_object_tables(&object))
+			CacheInvalidateRelcacheByRelid(paxos_table_relid(*(int64 *) lfirst(lc)));
+	}
 
 	/* Of a note (COMMENT, GRANT) all, of an alteration the first, which may need others. */
 	for (int i = 0; !checking && i < op->n_objects; i++)
@@ -776,6 +786,9 @@ paxos_object_apply(const PaxosDdlOp *op, int64 number, bool checking)
 			break;
 		case PAXOS_DDL_DROP_OBJECT:
 			drop(op, checking);
+			break;
+		case PAXOS_DDL_EXTENSION:
+			paxos_extension_apply(op, linitial_node(RawStmt, statements)->stmt);
 			break;
 		default:
 			elog(ERROR, "statement of an unknown kind %d", (int) op->kind);
@@ -917,7 +930,7 @@ paxos_sql_try_statement(PG_FUNCTION_ARGS)
 	bytes = PG_GETARG_BYTEA_PP(3);
 	if (!paxos_command_decode(VARDATA_ANY(bytes), VARSIZE_ANY_EXHDR(bytes), &command) ||
 		command.kind != PAXOS_COMMAND_DDL || command.u.ddl.kind < PAXOS_DDL_CREATE_OBJECT ||
-		command.u.ddl.kind > PAXOS_DDL_DROP_OBJECT)
+		(command.u.ddl.kind > PAXOS_DDL_DROP_OBJECT && command.u.ddl.kind != PAXOS_DDL_EXTENSION))
 		ereport(ERROR, (errcode(ERRCODE_PROTOCOL_VIOLATION),
 						errmsg("the command is not DDL on replicated objects")));
 	lack = paxos_object_try(&command.u.ddl);

@@ -18,15 +18,21 @@
 #include "catalog/partition.h"
 #include "catalog/pg_constraint.h"
 #include "catalog/pg_inherits.h"
+#include "commands/typecmds.h"
+#include "nodes/makefuncs.h"
+#include "parser/parse_type.h"
 #include "utils/builtins.h"
 #include "utils/fmgroids.h"
 #include "utils/inval.h"
 #include "utils/lsyscache.h"
+#include "utils/regproc.h"
 #include "utils/rel.h"
 #include "utils/syscache.h"
 
 #include "apply/origin_only.h"
 #include "apply/statement.h"
+#include "base/compat.h"
+#include "base/trial.h"
 #include "tables/origin_only.h"
 #include "tables/table.h"
 
@@ -39,19 +45,24 @@ struct PaxosSuspended
 };
 
 static void
-mark_valid(Oid relid, const char *name, bool valid)
+set_validated(Oid constraint, bool validated)
 {
 	Relation catalog = table_open(ConstraintRelationId, RowExclusiveLock);
-	Oid constraint = get_relation_constraint_oid(relid, name, false);
 	HeapTuple tuple = SearchSysCacheCopy1(CONSTROID, ObjectIdGetDatum(constraint));
 
 	if (!HeapTupleIsValid(tuple))
 		elog(ERROR, "cache lookup failed for constraint %u", constraint);
-	((Form_pg_constraint) GETSTRUCT(tuple))->convalidated = valid;
+	((Form_pg_constraint) GETSTRUCT(tuple))->convalidated = validated;
 	CatalogTupleUpdate(catalog, &tuple->t_self, tuple);
 	table_close(catalog, RowExclusiveLock);
-	CacheInvalidateRelcacheByRelid(relid);
 	CommandCounterIncrement();
+}
+
+static void
+mark_valid(Oid relid, const char *name, bool valid)
+{
+	CacheInvalidateRelcacheByRelid(relid);
+	set_validated(get_relation_constraint_oid(relid, name, false), valid);
 }
 
 static void
@@ -252,4 +263,74 @@ paxos_origin_only_finish(const PaxosSuspended *suspended)
 
 	foreach (lc, suspended->names)
 		mark_valid(suspended->relid, lfirst(lc), true);
+}
+
+/* ---- domains ---- */
+
+bool
+paxos_origin_only_validate_domain(const Node *stmt, Oid domain)
+{
+	const AlterDomainStmt *alter = (const AlterDomainStmt *) stmt;
+
+	if (!IsA(stmt, AlterDomainStmt) || alter->subtype != 'V' ||
+		!list_member(paxos_domain_origin_only(domain), makeString(alter->name)))
+		return false;
+	set_validated(get_domain_constraint_oid(domain, alter->name, false), true);
+	return true;
+}
+
+/* PostgreSQL need not read the rows for a constraint that is marked as valid. */
+void
+paxos_origin_only_check_rows(Oid domain, const char *constraint)
+{
+	List *name = PaxosQualifiedNameList(format_type_be_qualified(domain));
+
+	PAXOS_TRIAL();
+	{
+		set_validated(get_domain_constraint_oid(domain, constraint, false), false);
+		(void) AlterDomainValidateConstraint(name, constraint);
+	}
+	PAXOS_END_TRIAL();
+}
+
+static Oid
+domain_of(const CreateDomainStmt *definition)
+{
+	return typenameTypeId(NULL, makeTypeNameFromNameList(definition->domainname));
+}
+
+void
+paxos_origin_only_suspend_domain(const CreateDomainStmt *definition)
+{
+	ListCell *lc;
+
+	foreach (lc, paxos_domain_origin_only(domain_of(definition)))
+	{
+		(void) AlterDomainDropConstraint(definition->domainname, strVal(lfirst(lc)), DROP_RESTRICT,
+										 false);
+		CommandCounterIncrement();
+	}
+}
+
+void
+paxos_origin_only_resume_domain(const CreateDomainStmt *definition, const char *sql)
+{
+	Oid domain = domain_of(definition);
+	ListCell *lc;
+
+	foreach (lc, definition->constraints)
+	{
+		Constraint *check = copyObject(lfirst_node(Constraint, lc));
+		AlterDomainStmt *add = makeNode(AlterDomainStmt);
+
+		if (check->contype != CONSTR_CHECK ||
+			OidIsValid(get_domain_constraint_oid(domain, check->conname, true)))
+			continue;
+		check->skip_validation = true;
+		add->subtype = 'C';
+		add->typeName = definition->domainname;
+		add->def = (Node *) check;
+		paxos_ddl_run_statement((Node *) add, sql);
+		set_validated(get_domain_constraint_oid(domain, check->conname, false), true);
+	}
 }

@@ -27,4 +27,14 @@ extern void paxos_origin_only_finish(const PaxosSuspended *suspended);
 extern List *paxos_origin_only_hide(const Node *stmt);
 extern void paxos_origin_only_show(const List *hidden);
 
+/* Executes the statement and returns true, if it validates such a constraint of this domain. */
+extern bool paxos_origin_only_validate_domain(const Node *stmt, Oid domain);
+
+/* What the origin does instead, once it has locked the tables. */
+extern void paxos_origin_only_check_rows(Oid domain, const char *constraint);
+
+/* For a domain of a snapshot, before and after the rows are loaded. */
+extern void paxos_origin_only_suspend_domain(const CreateDomainStmt *definition);
+extern void paxos_origin_only_resume_domain(const CreateDomainStmt *definition, const char *sql);
+
 #endif /* PAXOS_APPLY_ORIGIN_ONLY_H */

@@ -374,9 +374,13 @@ paxos_have_free_procs(int n)
 #if PG_VERSION_NUM >= 170000
 #define PaxosReindexRelation(relid, flags) \
 	((void) reindex_relation(NULL, (relid), (flags), &(ReindexParams){0}))
+#define PaxosReindexIndex(index) \
+	reindex_index(NULL, (index), false, RELPERSISTENCE_PERMANENT, &(ReindexParams){0})
 #else
 #define PaxosReindexRelation(relid, flags) \
 	((void) reindex_relation((relid), (flags), &(ReindexParams){0}))
+#define PaxosReindexIndex(index) \
+	reindex_index((index), false, RELPERSISTENCE_PERMANENT, &(ReindexParams){0})
 #endif
 
 /* An expression over a table's row, with virtual generated columns replaced (rewrite/rewriteHandler.h). */

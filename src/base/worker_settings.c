@@ -53,6 +53,9 @@ PG_FUNCTION_INFO_V1(paxos_setting_decided);
 /* GIVEN, but what a superuser has set for the very role of the nodes counts. */
 #define UNLESS_ROLE (1 << 4)
 
+/* Fixed while a function of an index runs, in any process. */
+#define FUNCTIONS (1 << 5)
+
 #define NODES (WORKERS | ASKED)
 #define OF_SUPERUSER (WORKERS | GIVEN)
 #define LOGGED (WORKERS | GIVEN | UNLESS_ROLE)
@@ -133,27 +136,27 @@ static const Setting settings[] = {
 
 	/* what shapes data */
 	{"client_encoding", WORKERS, database_encoding}, /* rows of a snapshot are read by it */
-	{"DateStyle", NODES | DATA, "ISO, MDY"},
-	{"IntervalStyle", NODES | DATA, "postgres"},
-	{"TimeZone", NODES | DATA, "UTC"},
-	{"timezone_abbreviations", WORKERS | DATA, "Default"},
-	{"extra_float_digits", NODES | DATA, "1"},
-	{"bytea_output", NODES | DATA, "hex"},
-	{"xmlbinary", WORKERS | DATA, "base64"},
-	{"xmloption", WORKERS | DATA, "content"},
+	{"DateStyle", NODES | DATA | FUNCTIONS, "ISO, MDY"},
+	{"IntervalStyle", NODES | DATA | FUNCTIONS, "postgres"},
+	{"TimeZone", NODES | DATA | FUNCTIONS, "UTC"},
+	{"timezone_abbreviations", WORKERS | DATA | FUNCTIONS, "Default"},
+	{"extra_float_digits", NODES | DATA | FUNCTIONS, "1"},
+	{"bytea_output", NODES | DATA | FUNCTIONS, "hex"},
+	{"xmlbinary", WORKERS | DATA | FUNCTIONS, "base64"},
+	{"xmloption", WORKERS | DATA | FUNCTIONS, "content"},
 	{"lc_messages", WORKERS | DATA, "C"},
-	{"lc_monetary", WORKERS | DATA, "C"},
-	{"lc_numeric", WORKERS | DATA, "C"},
-	{"lc_time", WORKERS | DATA, "C"},
-	{"default_text_search_config", WORKERS | DATA, "pg_catalog.simple"},
+	{"lc_monetary", WORKERS | DATA | FUNCTIONS, "C"},
+	{"lc_numeric", WORKERS | DATA | FUNCTIONS, "C"},
+	{"lc_time", WORKERS | DATA | FUNCTIONS, "C"},
+	{"default_text_search_config", WORKERS | DATA | FUNCTIONS, "pg_catalog.simple"},
 	{"default_toast_compression", WORKERS | DATA, "pglz"},
 	{"default_table_access_method", WORKERS | DATA, "heap"},
 	{"default_tablespace", WORKERS | DATA, ""},
-	{"array_nulls", WORKERS | DATA, "on"},
-	{"backslash_quote", WORKERS | DATA, "safe_encoding"},
-	{"standard_conforming_strings", WORKERS | DATA, "on"},
-	{"transform_null_equals", WORKERS | DATA, "off"},
-	{"quote_all_identifiers", WORKERS | DATA, "off"},
+	{"array_nulls", WORKERS | DATA | FUNCTIONS, "on"},
+	{"backslash_quote", WORKERS | DATA | FUNCTIONS, "safe_encoding"},
+	{"standard_conforming_strings", WORKERS | DATA | FUNCTIONS, "on"},
+	{"transform_null_equals", WORKERS | DATA | FUNCTIONS, "off"},
+	{"quote_all_identifiers", WORKERS | DATA | FUNCTIONS, "off"},
 	{"check_function_bodies", WORKERS | DATA, "on"},
 	{"session_replication_role", WORKERS | DATA, "origin"},
 	{"composite_type_mismatch", OF_SUPERUSER | DATA, "error"},
@@ -161,8 +164,8 @@ static const Setting settings[] = {
 	{"allow_system_table_mods", WORKERS, "off"},
 	{"gin_fuzzy_search_limit", WORKERS, "0"}, /* leaves out rows */
 	{"plpgsql.extra_errors", WORKERS, "none"},
-	{"plpgsql.variable_conflict", WORKERS, "error"},
-	{"plpgsql.check_asserts", WORKERS, "on"},
+	{"plpgsql.variable_conflict", WORKERS | FUNCTIONS, "error"},
+	{"plpgsql.check_asserts", WORKERS | FUNCTIONS, "on"},
 
 	/* what could make a small statement slow or strange */
 	{"ignore_system_indexes", NODES, "off"},
@@ -597,6 +600,35 @@ paxos_fix_settings_of_data(void)
 	{
 		if (settings[i].where & DATA)
 			fix(&settings[i], PGC_S_SESSION, GUC_ACTION_SAVE);
+	}
+}
+
+static bool
+is_listed(const List *names, const char *name)
+{
+	ListCell *lc;
+
+	foreach (lc, names)
+	{
+		if (pg_strcasecmp(lfirst(lc), name) == 0)
+			return true;
+	}
+	return false;
+}
+
+/* This is called for every row, and most settings have their value already. */
+void
+paxos_fix_settings_of_functions(const char *search_path, const List *except)
+{
+	(void) set_config_option("search_path", search_path, PGC_USERSET, PGC_S_SESSION,
+							 GUC_ACTION_SAVE, true, ERROR, false);
+	for (int i = 0; i < lengthof(settings); i++)
+	{
+		const Setting *s = &settings[i];
+		const char *value = s->where & FUNCTIONS ? GetConfigOption(s->name, true, false) : NULL;
+
+		if (value != NULL && strcmp(value, s->value) != 0 && !is_listed(except, s->name))
+			fix(s, PGC_S_SESSION, GUC_ACTION_SAVE);
 	}
 }
 

@@ -6,11 +6,16 @@
 #ifndef PAXOS_BASE_WORKER_SETTINGS_H
 #define PAXOS_BASE_WORKER_SETTINGS_H
 
+#include "nodes/pg_list.h"
+
 /* In a worker, once it is connected to its database. */
 extern void paxos_fix_worker_settings(void);
 
 /* Those that shape data, in a session, until its GUC nest level ends. */
 extern void paxos_fix_settings_of_data(void);
+
+/* The same for those on which the result of a function can depend, but for the names in 'except'. */
+extern void paxos_fix_settings_of_functions(const char *search_path, const List *except);
 
 /* In a backend that serves a peer: what a peer's role may not set itself.  Quick
  * when it has been done. */

@@ -193,7 +193,8 @@ typedef enum PaxosDdlKind
 
 	/* from version 4 on */
 	PAXOS_DDL_REPLICATE, /* the whole database, or no more (replicated/database.c) */
-	PAXOS_DDL_ROLE       /* roles and settings (command/role_change.h) */
+	PAXOS_DDL_ROLE,      /* roles and settings (command/role_change.h) */
+	PAXOS_DDL_EXTENSION  /* ALTER or DROP EXTENSION (apply/extension.c) */
 } PaxosDdlKind;
 
 /* PaxosDdlOp.flags */
@@ -237,6 +238,10 @@ typedef struct PaxosDdlOp
 
 	/* from version 4 on, the lowest number that its trial may not have seen (tables/resolution.c); or 0 */
 	int64 unseen;
+
+	/* known where it is issued, and not sent */
+	bool runs_code;     /* see tables/index_code.c */
+	bool may_take_long; /* for each row (ddl/heavy.c) */
 } PaxosDdlOp;
 
 typedef enum PaxosVerifyStep

@@ -13,6 +13,9 @@
 /* VALIDATE CONSTRAINT: the origin has checked the rows (ddl/validate.c). */
 #define PAXOS_OPTION_VALIDATED "validated"
 
+/* ALTER: the name of an index of its table that is to be rebuilt (ddl/index_code.c). */
+#define PAXOS_OPTION_REBUILD "rebuild"
+
 extern void paxos_ddl_add_option(PaxosDdlOp *op, const char *name, const char *value);
 
 /* Its value; NULL if the command does not have it. */

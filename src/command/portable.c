@@ -457,6 +457,38 @@ paxos_portable_trouble(Node *expr, PaxosLikeness between)
 }
 
 static bool
+takes_long(Oid function, void *context)
+{
+	Dependence on = dependence_of(function);
+
+	switch (function)
+	{
+		case F_NUMERIC_POWER:
+		case F_POWER_NUMERIC_NUMERIC:
+		case F_POW_NUMERIC_NUMERIC:
+		case F_EXP_NUMERIC:
+		case F_LN_NUMERIC:
+		case F_LOG_NUMERIC_NUMERIC:
+			return true;
+		default:
+			return on == ON_PATIENCE || on == ON_REGEX || function >= FirstNormalObjectId;
+	}
+}
+
+static bool
+find_long(Node *node, void *context)
+{
+	return node != NULL && (check_functions_in_node(node, takes_long, context) ||
+							expression_tree_walker(node, find_long, context));
+}
+
+bool
+paxos_portable_takes_long(Node *expr)
+{
+	return find_long(expr, NULL);
+}
+
+static bool
 goes_by_zones(Oid function, void *args)
 {
 	return dependence_of(function) == ON_ZONE && !is_utc(args);

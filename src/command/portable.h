@@ -36,6 +36,9 @@ extern bool paxos_portable_comparison(Oid type, Oid collation, bool order);
 /* As paxos_portable_call(), of a whole expression. */
 extern const char *paxos_portable_trouble(Node *expr, PaxosLikeness between);
 
+/* Does it call a function that can take long even for small arguments? */
+extern bool paxos_portable_takes_long(Node *expr);
+
 /* Does this node of an expression, itself, call a function that goes by time zone rules? */
 extern bool paxos_portable_goes_by_zones(Node *node);
 

@@ -72,11 +72,14 @@ finish(uint64 digest)
 	return digest == 0 ? 1 : digest;
 }
 
-/* What an extension's operator class takes for equal it alone knows, also of a built-in type. */
+/* Only another operator class itself knows which values are equal, and so does a nondeterministic collation. */
 bool
 paxos_key_opclass_is_built_in(Relation index, int column)
 {
+	Oid collation = index->rd_indcollation[column];
+
 	return index->rd_opfamily[column] < FirstNormalObjectId &&
+		   (!OidIsValid(collation) || get_collation_isdeterministic(collation)) &&
 		   index_getprocid(index, (AttrNumber) (column + 1), 1) < FirstNormalObjectId;
 }
 

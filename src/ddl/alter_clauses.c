@@ -227,7 +227,7 @@ is_same_everywhere(ParseState *pstate, Node *expr, Oid type, int32 typmod)
 	if (value == NULL)
 		return true; /* PostgreSQL reports that */
 	/* Before it is simplified, which can leave nothing of a function in SQL. */
-	if (calls_users_function(value, NULL))
+	if (calls_users_function(value, NULL) || paxos_converts_to_origin_only(value))
 		return false;
 	assign_expr_collations(pstate, value);
 	/* what SQL functions stand for, as || of a text and something else */
@@ -292,6 +292,7 @@ deparse_using(PaxosAlter *s, Oid copy, const AlterTableCmd *cmd, const char *que
 						   COERCE_IMPLICIT_CAST, -1);
 	by_origin = (def->raw_default != NULL && calls_own(expr, NULL)) ||
 				!is_same_everywhere(pstate, expr, type, typmod);
+	s->op.may_take_long |= !by_origin && paxos_portable_takes_long(expr);
 	if (by_origin)
 		s->op.flags |= PAXOS_DDL_EMPTY;
 	if (by_origin || def->raw_default == NULL)
@@ -349,7 +350,8 @@ deparse_column(PaxosAlter *s, StringInfo out, Relation copy, const char *name, S
 	appendStringInfoString(out, "ADD COLUMN ");
 	if (OidIsValid(paxos_ddl_sequence_of(RelationGetRelid(copy), attnum)) ||
 		(expr != NULL && contain_volatile_functions(expr)) ||
-		paxos_column_is_origin_only(RelationGetDescr(copy), attnum))
+		paxos_column_is_origin_only(RelationGetDescr(copy), attnum) ||
+		paxos_type_is_origin_only(att->atttypid) || paxos_converts_to_origin_only(expr))
 		s->op.flags |= PAXOS_DDL_EMPTY;
 	else if (expr != NULL && (contain_mutable_functions(expr) || calls_own(expr, NULL) ||
 							  paxos_portable_trouble(expr, PAXOS_ANY_SERVERS) != NULL))

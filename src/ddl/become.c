@@ -79,6 +79,7 @@
 #include "ddl/become.h"
 #include "ddl/clauses.h"
 #include "ddl/heavy.h"
+#include "ddl/index_code.h"
 #include "ddl/members.h"
 #include "ddl/retry.h"
 #include "ddl/statement.h"
@@ -303,6 +304,7 @@ try_on_copy(Becoming *b, const char *definition, List *rest)
 		paxos_give_back(before);
 		CommandCounterIncrement();
 		paxos_ddl_check_dependencies(&b->op, copy, InvalidOid);
+		paxos_code_try_rows(copy, b->relid);
 	}
 	PAXOS_END_TRIAL();
 }

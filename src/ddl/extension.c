@@ -12,7 +12,7 @@
  * A member that is away, or has no such files, lacks the extension until somebody creates it there, which a
  * WARNING says.  Who has it already does nothing, so the statement can be given again, with IF NOT EXISTS.
  *
- * Not its business: whether members have what a definition needs (ddl/members.c asks them).
+ * Not its business: ALTER and DROP EXTENSION (ddl/extension_change.c); whether members have what a definition needs (ddl/members.c asks them).
  *
  * State: none.
  */
@@ -35,8 +35,11 @@
 #include "acceptor/configuration.h"
 #include "base/require.h"
 #include "base/settings.h"
+#include "base/shmem.h"
 #include "ddl/extension.h"
 #include "net/connection.h"
+#include "replicated/database.h"
+#include "session/wait.h"
 #include "tables/extension.h"
 
 /* The scripts of some take long. */
@@ -54,6 +57,8 @@
 	"  $7::text, $8::text, $9::boolean)"                                                     \
 	" WHEN NOT EXISTS (SELECT FROM pg_catalog.pg_extension WHERE extname = $4::text)"        \
 	" THEN format('role \"%s\" is a superuser there, and not here', $8::text) END"
+
+#define CATCH_UP_US UINT64CONST(5000000)
 
 #define ARGUMENTS 10
 
@@ -118,6 +123,18 @@ try_to_create(Oid role, const char *sql, const char *path)
 	return lack;
 }
 
+/* A DROP EXTENSION can still be on its way through the log. */
+static bool
+has_extension(const char *name)
+{
+	if (OidIsValid(get_extension_oid(name, true)) && paxos_database_replicated())
+	{
+		(void) paxos_caught_up_in_time(paxos_now_us() + CATCH_UP_US);
+		AcceptInvalidationMessages();
+	}
+	return OidIsValid(get_extension_oid(name, true));
+}
+
 /*
  * paxos.create_extension(cluster, version, sender, name, of_version, schema, path, owner, cascade): what keeps this node
  * from having the extension; null: nothing, it is there.  of_version and schema may be null, as in
@@ -138,7 +155,7 @@ paxos_sql_create_extension(PG_FUNCTION_ARGS)
 						errmsg("name, path and owner must not be null")));
 	name = text_to_cstring(PG_GETARG_TEXT_PP(3));
 	owner = text_to_cstring(PG_GETARG_TEXT_PP(7));
-	if (paxos_witness || OidIsValid(get_extension_oid(name, true))) /* a witness needs none */
+	if (paxos_witness || has_extension(name)) /* a witness needs none */
 		PG_RETURN_NULL();
 	role = get_role_oid(owner, true);
 	if (!OidIsValid(role))

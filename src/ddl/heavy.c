@@ -5,6 +5,9 @@
  * Such a statement becomes a step of a write set even in autocommit mode (ddl/retry.c), and the set is applied by
  * parallel apply workers.  The answer is an estimate of one node.  Either way the statement has the same result.
  *
+ * An autocommit statement has to be judged before it has run: by the size of its tables, and by the functions that it
+ * calls for each row.  A step has run on its origin, so its duration counts, too.
+ *
  * No state.
  */
 #include "postgres.h"
@@ -18,6 +21,8 @@
 #include "ddl/heavy.h"
 #include "tables/table.h"
 #include "writeset/parallel_apply.h"
+
+#define HEAVY_US (250 * 1000)
 
 /* A constant default is stored in the catalog, and NOT NULL then needs no scan. */
 static bool
@@ -77,7 +82,7 @@ statement_scans(const PaxosDdlOp *op, const Node *stmt)
 	if (IsA(stmt, AlterDomainStmt))
 		return domain_change_scans((const AlterDomainStmt *) stmt);
 	if (!IsA(stmt, AlterTableStmt) || op->kind == PAXOS_DDL_ALTER_OBJECT)
-		return false;
+		return IsA(stmt, ReindexStmt);
 	foreach (lc, ((const AlterTableStmt *) stmt)->cmds)
 	{
 		if (clause_scans(op, lfirst_node(AlterTableCmd, lc)))
@@ -136,6 +141,18 @@ table_bytes(Oid relid)
 	return bytes;
 }
 
+/* Are there workers for it at all?  Leases cannot wait while a transaction has their table locked. */
+static bool
+may_be_heavy(const PaxosDdlOp *op)
+{
+	for (int i = 0; i < op->n_tables; i++)
+	{
+		if (op->table_ids[i] == PAXOS_SESSION_TABLE_ID)
+			return false;
+	}
+	return paxos_is_heavy(UINT64_MAX);
+}
+
 bool
 paxos_table_is_heavy(Oid relid)
 {
@@ -147,14 +164,15 @@ paxos_ddl_is_heavy(const PaxosDdlOp *op)
 {
 	uint64 bytes = 0;
 
-	if (!scans(op))
+	if (!scans(op) || !may_be_heavy(op))
 		return false;
 	for (int i = 0; i < op->n_tables; i++)
-	{
-		/* Leases cannot wait while a transaction has this table locked. */
-		if (op->table_ids[i] == PAXOS_SESSION_TABLE_ID)
-			return false;
 		bytes += table_bytes(paxos_table_relid(op->table_ids[i]));
-	}
-	return paxos_is_heavy(bytes);
+	return paxos_is_heavy(bytes) || (bytes > 0 && op->may_take_long);
+}
+
+bool
+paxos_ddl_was_heavy(const PaxosDdlOp *op, px_usec took_us)
+{
+	return took_us >= HEAVY_US && may_be_heavy(op);
 }

@@ -229,8 +229,8 @@ create_index(PaxosUtility *u, void *arg)
 		SetQueryCompletion(u->qc, CMDTAG_CREATE_INDEX, 0);
 	paxos_ddl_ask_members(op.schema, op.owner, table_id, list_make1(index_name));
 
-	/* The nesting limit for parsed text can be enforced only with an index that all nodes have. */
-	if (stmt->concurrent && !parses_text && paxos_concurrently_possible())
+	/* The rules for parsed text and for users' code can be enforced only with an index that all nodes have. */
+	if (stmt->concurrent && !parses_text && !op.runs_code && paxos_concurrently_possible())
 	{
 		create->build = paxos_concurrently_prepare(&op, index_name, create->context);
 		return true;

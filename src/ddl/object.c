@@ -45,6 +45,7 @@
 
 #include "apply/loadable.h"
 #include "apply/object.h"
+#include "apply/origin_only.h"
 #include "base/compat.h"
 #include "base/trial.h"
 #include "base/utility.h"
@@ -66,6 +67,7 @@
 #include "tables/object.h"
 #include "tables/object_name.h"
 #include "tables/object_use.h"
+#include "tables/origin_only.h"
 #include "tables/resolution.h"
 #include "tables/table.h"
 
@@ -76,9 +78,8 @@ begin(PaxosUtility *u)
 		u, psprintf("replicated %s", GetCommandTagName(CreateCommandTag(u->pstmt->utilityStmt))));
 }
 
-/* False: something that it speaks of or needs was changed meanwhile. */
-pg_nodiscard static bool
-send(PaxosUtility *u, PaxosDdlOp *op)
+bool
+paxos_object_send(PaxosUtility *u, PaxosDdlOp *op)
 {
 	char *lack = paxos_object_try(op);
 
@@ -105,6 +106,14 @@ check_loadable(PaxosDdlOp *op, const ObjectAddress *object)
 	paxos_need_subdictionary(op, object);
 	paxos_loadable_check_new(object);
 	paxos_loadable_check(paxos_loadable_change(op, object));
+}
+
+/* A member of version 1.1 would evaluate the constraints in its learner. */
+static void
+check_domain_version(const ObjectAddress *object)
+{
+	if (object->classId == TypeRelationId && paxos_domain_origin_only(object->objectId) != NIL)
+		paxos_version_require(PAXOS_VERSION_1_2, "user-defined and mutable functions in domains");
 }
 
 static void
@@ -141,6 +150,7 @@ write_new(PaxosDdlOp *op, const ObjectAddress *object, Oid nsp)
 	}
 	paxos_object_needs_new(op, object);
 	check_loadable(op, object);
+	check_domain_version(object);
 }
 
 bool
@@ -150,7 +160,7 @@ paxos_object_adopt(PaxosUtility *u, const ObjectAddress *object)
 
 	begin(u);
 	write_new(&op, object, paxos_object_schema(object));
-	return send(u, &op);
+	return paxos_object_send(u, &op);
 }
 
 /* The family of a new operator class, which must be replicated; InvalidOid for other statements. */
@@ -226,7 +236,7 @@ paxos_object_create(PaxosUtility *u, ObjectType type, Node *name, bool replace)
 			write_loose_members(&op, family, members);
 	}
 	PAXOS_END_TRIAL();
-	return op.sql == NULL || send(u, &op);
+	return op.sql == NULL || paxos_object_send(u, &op);
 }
 
 /* ------------------------------------------------------------------
@@ -263,6 +273,7 @@ paxos_object_change(PaxosUtility *u, const ObjectAddress *object)
 	int64 id = paxos_object_id(object->classId, object->objectId);
 	PaxosObjectBefore before;
 	Oid relation;
+	char *volatile validated = NULL;
 	ListCell *lc;
 
 	begin(u);
@@ -317,6 +328,16 @@ paxos_object_change(PaxosUtility *u, const ObjectAddress *object)
 				paxos_object_need_table(&op, needs.table_ids[i]);
 			check_loadable(&op, object);
 		}
+		if ((op.flags & PAXOS_DDL_VALUES) != 0)
+		{
+			for (int i = 0; i < op.n_tables; i++)
+				paxos_origin_only_check_domains(paxos_table_relid(op.table_ids[i]));
+		}
+		if (IsA(stmt, AlterDomainStmt))
+		{
+			check_domain_version(object);
+			validated = paxos_domain_validated_by_origin((AlterDomainStmt *) stmt, object);
+		}
 		if (IsA(stmt, AlterObjectSchemaStmt))
 		{
 			int64 schema = paxos_object_id(NamespaceRelationId, paxos_object_schema(object));
@@ -333,7 +354,14 @@ paxos_object_change(PaxosUtility *u, const ObjectAddress *object)
 	/* ALTER has found its properties as it sets them. */
 	if (sql.len == 0 && paxos_deparse_is_catalog_object(object))
 		return true;
-	return send(u, &op);
+
+	/* Rows can have come since the trial.  As a step of a transaction, the command leaves the tables locked. */
+	op.runs_code = validated != NULL && op.n_tables > 0;
+	if (!paxos_object_send(u, &op))
+		return false;
+	if (op.runs_code)
+		paxos_origin_only_check_rows(object->objectId, validated);
+	return true;
 }
 
 /* What is said of a sequence and is so already is left out; OWNED BY NONE is. */
@@ -411,7 +439,7 @@ paxos_object_grant(PaxosUtility *u, GrantStmt *stmt, List *objects)
 	}
 	op.owner = GetUserNameFromId(grantor, false);
 	op.sql = sql.data;
-	return send(u, &op);
+	return paxos_object_send(u, &op);
 }
 
 /* ------------------------------------------------------------------
@@ -659,7 +687,7 @@ paxos_object_drop(PaxosUtility *u, DropStmt *stmt, List *named, List *tables)
 	op.sql = sql.data;
 	cascade = list_difference_ptr(list_copy_tail(going.objects, list_length(named)), going.implied);
 	cascade = paxos_cascade_describe(list_concat(cascade, going.tables));
-	if (!send(u, &op))
+	if (!paxos_object_send(u, &op))
 		return false;
 	paxos_cascade_notice(cascade);
 	return true;

@@ -10,6 +10,7 @@
 #include "nodes/parsenodes.h"
 
 #include "base/utility.h"
+#include "command/command.h"
 
 /*
  * In an attempt (ddl/retry.h), which returns the answer.  False: something that the statement
@@ -45,5 +46,8 @@ extern bool paxos_object_listed(List *objects, const ObjectAddress *object);
 
 /* 0A000 if this is an object that is changed through the log, or part of one. */
 extern void paxos_object_guard(Oid class_id, Oid object_id, bool dropped);
+
+/* Tries the command on all members, and sends it.  False: something that it needs was changed meanwhile. */
+pg_nodiscard extern bool paxos_object_send(PaxosUtility *u, PaxosDdlOp *op);
 
 #endif /* PAXOS_DDL_OBJECT_H */

@@ -30,6 +30,7 @@
 #include "deparse/object.h"
 #include "tables/object.h"
 #include "tables/object_use.h"
+#include "tables/origin_only.h"
 
 /* 0A000 about an object that every node has; the hint may be NULL. */
 void
@@ -57,6 +58,19 @@ newest_constraint(Oid domain)
 			newest = Max(newest, part->objectId);
 	}
 	return newest;
+}
+
+char *
+paxos_domain_validated_by_origin(const AlterDomainStmt *stmt, const ObjectAddress *domain)
+{
+	char *name = stmt->subtype == 'V' ? stmt->name : NULL;
+
+	if (stmt->subtype == 'C' && castNode(Constraint, stmt->def)->contype == CONSTR_CHECK &&
+		!castNode(Constraint, stmt->def)->skip_validation)
+		name = get_constraint_name(newest_constraint(domain->objectId));
+	return name != NULL && list_member(paxos_domain_origin_only(domain->objectId), makeString(name))
+			   ? name
+			   : NULL;
 }
 
 static void
@@ -102,6 +116,9 @@ deparse_domain(StringInfo out, AlterDomainStmt *stmt, const ObjectAddress *objec
 							 quote_identifier(get_constraint_name(constraint)),
 							 TextDatumGetCString(OidFunctionCall1(F_PG_GET_CONSTRAINTDEF_OID,
 																  ObjectIdGetDatum(constraint))));
+			if (paxos_domain_validated_by_origin(stmt, object) != NULL)
+				appendStringInfo(out, " NOT VALID; ALTER DOMAIN %s VALIDATE CONSTRAINT %s", name,
+								 quote_identifier(get_constraint_name(constraint)));
 			break;
 		}
 		case 'X':

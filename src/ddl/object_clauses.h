@@ -26,4 +26,8 @@ typedef struct PaxosObjectBefore
 extern void paxos_deparse_object_change(StringInfo out, Node *stmt, const ObjectAddress *object,
 										const PaxosObjectBefore *before);
 
+/* After its trial: the constraint that the statement validates, if only the origin evaluates it; or NULL. */
+extern char *paxos_domain_validated_by_origin(const AlterDomainStmt *stmt,
+											  const ObjectAddress *domain);
+
 #endif /* PAXOS_DDL_OBJECT_CLAUSES_H */

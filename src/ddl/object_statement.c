@@ -35,6 +35,7 @@
 #include "base/settings.h"
 #include "base/trial.h"
 #include "base/utility.h"
+#include "ddl/extension_change.h"
 #include "ddl/object.h"
 #include "ddl/object_clauses.h"
 #include "ddl/object_statement.h"
@@ -330,23 +331,6 @@ replaces(const Node *stmt)
 	}
 }
 
-/*
- * The planner evaluates the constant parts of such an expression for every query on the table.  That includes the
- * queries that read a snapshot or validate a foreign key, which must neither call a user's function nor fail.
- */
-static bool
-has_expressions(const CreateStatsStmt *stmt)
-{
-	ListCell *lc;
-
-	foreach (lc, stmt->exprs)
-	{
-		if (lfirst_node(StatsElem, lc)->expr != NULL)
-			return true;
-	}
-	return false;
-}
-
 /* A rule, trigger or statistics object is replicated if its relation is, whatever paxos.ddl says. */
 static bool
 is_on_shared_relation(Node *stmt, RangeVar *rv)
@@ -373,9 +357,6 @@ is_on_shared_relation(Node *stmt, RangeVar *rv)
 		paxos_refuse(relid, "a rule ON SELECT", "Use CREATE VIEW.");
 	if (IsA(stmt, CreateStatsStmt) && ((CreateStatsStmt *) stmt)->defnames == NIL)
 		paxos_refuse(relid, "CREATE STATISTICS without a name", "Give it a name.");
-	if (IsA(stmt, CreateStatsStmt) && has_expressions((CreateStatsStmt *) stmt))
-		paxos_refuse(relid, "CREATE STATISTICS on an expression",
-					 "Name only columns, or create an index on the expression.");
 	return true;
 }
 
@@ -673,6 +654,9 @@ paxos_object_statement(PaxosUtility *u)
 	Node *stmt = u->pstmt->utilityStmt;
 	ObjectAddress object;
 	bool ours = false;
+
+	if (paxos_replicates_all_ddl() && paxos_extension_statement(u))
+		return true;
 
 	/* what an extension brings is its own */
 	if (creating_extension || !may_be_about_object(stmt) || sets_temporary_default_privileges(stmt))

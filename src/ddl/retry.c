@@ -57,6 +57,7 @@
 #include "command/command.h"
 #include "command/result.h"
 #include "ddl/heavy.h"
+#include "ddl/index_code.h"
 #include "ddl/members.h"
 #include "ddl/object_lock.h"
 #include "ddl/propagate.h"
@@ -93,6 +94,7 @@ typedef struct Attempt
 	bool running;      /* inside the subtransaction */
 	bool done;         /* a command of the statement has been carried out */
 	bool locking;      /* it waits for table locks on all nodes */
+	bool runs_code;    /* the slot has found that it must become one (apply/index_code.c) */
 	bool heavy;        /* an autocommit statement has become a write set (ddl/heavy.c) */
 	const char *text;  /* of the statement, while it is running */
 	px_slot base;      /* all definitions up to here were visible when it began */
@@ -287,7 +289,8 @@ paxos_ddl_submit(PaxosDdlOp *op)
 	paxos_sequence_mode_of_new(op);
 	paxos_need_casts(op);
 	if (attempt.running && !paxos_ddl_in_transaction &&
-		(paxos_ddl_is_heavy(op) || may_call_users_function(op)))
+		(paxos_ddl_is_heavy(op) || may_call_users_function(op) || attempt.runs_code ||
+		 paxos_code_in_statement(op)))
 		paxos_ddl_continue_as_transaction();
 	if (!lock_tables(op, &locked))
 		return false;
@@ -300,9 +303,12 @@ paxos_ddl_submit(PaxosDdlOp *op)
 		: op->kind == PAXOS_DDL_RECORD ? false
 									   : paxos_ddl_in_transaction)
 	{
+		PaxosCodeBefore before = paxos_code_before_step(op);
 		bool done = paxos_ddl_define(op, &attempt.held_us);
 
 		attempt.waited_us += paxos_now_us() - began;
+		if (done)
+			paxos_code_after_step(op, &before);
 		return done;
 	}
 	if (has_lost_cast())
@@ -335,6 +341,11 @@ paxos_ddl_submit(PaxosDdlOp *op)
 	attempt.sent = decided_at;
 	if (result.failed && result.sqlstate == ERRCODE_T_R_SERIALIZATION_FAILURE)
 		return false;
+	if (result.failed && result.sqlstate == ERRCODE_NO_ACTIVE_SQL_TRANSACTION && attempt.running)
+	{
+		attempt.runs_code = true;
+		return false;
+	}
 	/* The table has got rows, which the next attempt will send (ddl/rewrite.c). */
 	if (result.failed && result.sqlstate == ERRCODE_FEATURE_NOT_SUPPORTED &&
 		(op->flags & PAXOS_DDL_EMPTY) != 0)

@@ -179,6 +179,7 @@ paxos_ddl_define(const PaxosDdlOp *op, px_usec *waited_us)
 {
 	PaxosCapture *set = paxos_capture_defines();
 	PaxosSessionDdl sessions;
+	px_usec began;
 
 	if (paxos_ddl_restores_rows)
 		ereport(ERROR, (errcode(ERRCODE_OBJECT_IN_USE),
@@ -192,7 +193,10 @@ paxos_ddl_define(const PaxosDdlOp *op, px_usec *waited_us)
 	add_steps(set, op);
 	if (paxos_ddl_is_heavy(op))
 		paxos_writeset_is_heavy();
+	began = paxos_now_us();
 	carry_out(op, set->n_steps - 1);
+	if (paxos_ddl_was_heavy(op, paxos_now_us() - began))
+		paxos_writeset_is_heavy();
 	for (int i = 0; i < op->n_tables; i++)
 		paxos_capture_defined(op->table_ids[i]);
 	paxos_session_ddl_end(&sessions, op);

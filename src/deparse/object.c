@@ -8,10 +8,6 @@
  * may mean another thing elsewhere.  It is what travels in the log, what a newcomer gets, and
  * what two nodes compare.
  *
- * A domain's constraint is checked wherever a value is read from text, also by the
- * learner, which must come to the same answer on every node, and cannot be kept waiting: so
- * it may call what is immutable and built in, as that of a table.
- *
  * No state.
  */
 #include "postgres.h"
@@ -36,8 +32,6 @@
 #include "catalog/pg_type.h"
 #include "commands/comment.h"
 #include "miscadmin.h"
-#include "nodes/nodeFuncs.h"
-#include "optimizer/optimizer.h"
 #include "utils/acl.h"
 #include "utils/array.h"
 #include "utils/builtins.h"
@@ -58,7 +52,6 @@
 #include "deparse/query.h"
 #include "deparse/sequence.h"
 #include "deparse/table.h"
-#include "tables/extension.h"
 #include "tables/object.h"
 #include "tables/object_use.h"
 #include "tables/sequence.h"
@@ -153,14 +146,6 @@ qualified_name(Oid catalog, Oid id)
 	return result;
 }
 
-static bool
-is_local(Oid function)
-{
-	return function >= FirstNormalObjectId &&
-		   !paxos_extension_trusted(ProcedureRelationId, function);
-}
-
-/* What reads a value, or puts it into an index, is called by learners. */
 static void
 deparse_range(StringInfo out, const ObjectAddress *object)
 {
@@ -171,9 +156,6 @@ deparse_range(StringInfo out, const ObjectAddress *object)
 	if (!HeapTupleIsValid(tuple))
 		elog(ERROR, "cache lookup failed for range type %u", type);
 	form = (Form_pg_range) GETSTRUCT(tuple);
-	if (is_local(form->rngcanonical) || is_local(form->rngsubdiff))
-		cannot(object, "Its function CANONICAL or SUBTYPE_DIFF is neither built in nor of an "
-					   "extension; every node calls it separately.");
 	appendStringInfo(out,
 					 " AS RANGE (SUBTYPE = %s, SUBTYPE_OPCLASS = %s, MULTIRANGE_TYPE_NAME = %s",
 					 format_type_be_qualified(form->rngsubtype),
@@ -189,21 +171,6 @@ deparse_range(StringInfo out, const ObjectAddress *object)
 						 qualified_name(ProcedureRelationId, form->rngsubdiff));
 	ReleaseSysCache(tuple);
 	appendStringInfoChar(out, ')');
-}
-
-static bool
-is_own(Oid function, void *context)
-{
-	return function >= FirstNormalObjectId;
-}
-
-static bool
-calls_own(Node *node, void *context)
-{
-	if (node == NULL)
-		return false;
-	return check_functions_in_node(node, is_own, NULL) ||
-		   expression_tree_walker(node, calls_own, context);
 }
 
 /* Constraints in the order of their names, which is that of their checks. */
@@ -242,17 +209,10 @@ deparse_domain(StringInfo out, const ObjectAddress *domain, List **more)
 	while (HeapTupleIsValid(row = systable_getnext(scan)))
 	{
 		Form_pg_constraint con = (Form_pg_constraint) GETSTRUCT(row);
-		Node *expr;
 		char *clause;
 
 		if (con->contype != CONSTRAINT_CHECK)
 			continue; /* NOT NULL, which has been written */
-		expr = stringToNode(TextDatumGetCString(
-			heap_getattr(row, Anum_pg_constraint_conbin, RelationGetDescr(catalog), &isnull)));
-		if (contain_mutable_functions(expr) || calls_own(expr, NULL))
-			cannot(domain, psprintf("Constraint \"%s\" calls a function that is not both "
-									"immutable and built in; every node checks it separately.",
-									NameStr(con->conname)));
 		clause = psprintf("CONSTRAINT %s %s", quote_identifier(NameStr(con->conname)),
 						  TextDatumGetCString(OidFunctionCall1(F_PG_GET_CONSTRAINTDEF_OID,
 															   ObjectIdGetDatum(con->oid))));

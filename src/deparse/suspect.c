@@ -101,7 +101,8 @@ of_columns(List *list, Relation rel)
 		ListCell *lc;
 
 		if (att->attisdropped || att->atttypid < FirstNormalObjectId ||
-			get_typtype(att->atttypid) != TYPTYPE_DOMAIN)
+			get_typtype(att->atttypid) != TYPTYPE_DOMAIN ||
+			paxos_type_is_origin_only(att->atttypid))
 			continue;
 		domain = palloc(sizeof(DomainConstraintRef)); /* lives as long as this context */
 		InitDomainConstraintRef(att->atttypid, domain, CurrentMemoryContext, false);
@@ -191,6 +192,19 @@ paxos_portable_row_trouble(Relation rel)
 			return psprintf("Nodes may evaluate %s \"%s\" differently.  %s", d->kind, d->name, why);
 	}
 	return NULL;
+}
+
+bool
+paxos_portable_table_takes_long(Oid relid)
+{
+	Relation rel = table_open(relid, NoLock);
+	bool found = false;
+	ListCell *lc;
+
+	foreach (lc, definitions_of(rel))
+		found |= paxos_portable_takes_long(((Definition *) lfirst(lc))->expr);
+	table_close(rel, NoLock);
+	return found;
 }
 
 /* An expression, or several. */

@@ -29,4 +29,7 @@ extern List *paxos_portable_suspects(void);
  */
 extern bool paxos_portable_alarm(void);
 
+/* Can one of the expressions that every node evaluates for a row of this locked table take long? */
+extern bool paxos_portable_table_takes_long(Oid relid);
+
 #endif /* PAXOS_DEPARSE_SUSPECT_H */

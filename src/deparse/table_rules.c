@@ -16,7 +16,6 @@
 #include "catalog/partition.h"
 #include "catalog/pg_am.h"
 #include "catalog/pg_attrdef.h"
-#include "catalog/pg_attribute.h"
 #include "catalog/pg_collation.h"
 #include "catalog/pg_constraint.h"
 #include "catalog/pg_depend.h"
@@ -32,11 +31,11 @@
 
 #include "base/version.h"
 #include "command/command.h"
-#include "command/expression_rules.h"
 #include "command/position.h"
 #include "deparse/suspect.h"
 #include "deparse/table_rules.h"
 #include "tables/extension.h"
+#include "tables/index_code.h"
 #include "tables/object.h"
 #include "tables/object_order.h"
 #include "tables/object_use.h"
@@ -87,13 +86,14 @@ paxos_ddl_check_column_names(Oid relid)
 void
 paxos_ddl_check_collation(const char *column, Oid collation)
 {
-	if (!paxos_expr_portable_collation(collation))
+	if (!paxos_object_collation_is_shared(collation))
 		ereport(ERROR,
 				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 				 errmsg("collation \"%s\" of column \"%s\" is not supported for a consensus table",
 						get_collation_name(collation), column),
-				 errdetail("Nodes may order text under it differently."),
-				 errhint("Use the database's default collation or \"C\".")));
+				 errdetail("Other nodes may lack it."),
+				 errhint("Use the database's default collation, \"C\", or one that was made with "
+						 "CREATE COLLATION in a replicated database.")));
 }
 
 /*
@@ -137,44 +137,15 @@ part_add(Parts *parts, Oid class_id, Oid object_id)
 	parts->n++;
 }
 
-/*
- * A default is computed once, where a row is inserted: it may call what every node has.  A
- * generated column or a CHECK constraint may do so, too (tables/origin_only.c).  An index calls it on every
- * node, where it must come to the same, and cannot be kept waiting.
- */
 static bool
 is_plain_default(Form_pg_depend d)
 {
 	ObjectAddress column;
-	HeapTuple tuple;
-	bool plain;
 
 	if (d->classid != AttrDefaultRelationId)
 		return false;
 	column = GetAttrDefaultColumnAddress(d->objid);
-	tuple = SearchSysCache2(ATTNUM, ObjectIdGetDatum(column.objectId),
-							Int16GetDatum(column.objectSubId));
-	if (!HeapTupleIsValid(tuple))
-		return false;
-	plain = ((Form_pg_attribute) GETSTRUCT(tuple))->attgenerated == '\0';
-	ReleaseSysCache(tuple);
-	return plain;
-}
-
-static bool
-is_check_or_column(Form_pg_depend d)
-{
-	HeapTuple tuple;
-	bool is_check;
-
-	if (d->classid != ConstraintRelationId)
-		return d->classid == AttrDefaultRelationId;
-	tuple = SearchSysCache1(CONSTROID, ObjectIdGetDatum(d->objid));
-	if (!HeapTupleIsValid(tuple))
-		return false;
-	is_check = ((Form_pg_constraint) GETSTRUCT(tuple))->contype == CONSTRAINT_CHECK;
-	ReleaseSysCache(tuple);
-	return is_check;
+	return get_attgenerated(column.objectId, (AttrNumber) column.objectSubId) == '\0';
 }
 
 /* A member of version 1.1 would evaluate them in its learner. */
@@ -188,6 +159,7 @@ check_origin_only(Oid relid)
 			PAXOS_VERSION_1_2,
 			"user-defined and mutable functions in constraints and generated columns");
 	table_close(rel, NoLock);
+	paxos_origin_only_check_domains(relid);
 }
 
 static bool
@@ -225,6 +197,16 @@ belongs_to(const Form_pg_depend d, Oid table)
 		owner = table_of_constraint(d->refobjid);
 	return owner == table || (OidIsValid(owner) && get_rel_relispartition(table) &&
 							  list_member_oid(get_partition_ancestors(table), owner));
+}
+
+/* Every node prepares the constraints of a new column's domain, for which their functions must be as they were tried. */
+static void
+need_all(PaxosDdlOp *op, int64 id)
+{
+	ListCell *lc;
+
+	foreach (lc, paxos_object_order(list_make1(&id)))
+		paxos_object_need(op, ((PaxosOrderedObject *) lfirst(lc))->id);
 }
 
 void
@@ -286,8 +268,7 @@ paxos_ddl_check_dependencies(PaxosDdlOp *op, Oid relid, Oid parent)
 				continue;
 			ObjectAddressSubSet(other, d->refclassid, d->refobjid, d->refobjsubid);
 			if (paxos_object_place(&other, &id) == PAXOS_PLACE_OBJECT &&
-				(d->refclassid == TypeRelationId || d->refclassid == NamespaceRelationId ||
-				 (d->refclassid == ProcedureRelationId && is_check_or_column(d)) ||
+				(d->refclassid != RelationRelationId ||
 				 (is_sequence(&other) && is_plain_default(d))))
 			{
 				ObjectAddress object;
@@ -299,7 +280,13 @@ paxos_ddl_check_dependencies(PaxosDdlOp *op, Oid relid, Oid parent)
 									errmsg("%s cannot be used by a consensus table",
 										   getObjectDescription(&other, false)),
 									errdetail("It refers to a consensus table itself.")));
+				if (d->refclassid != TypeRelationId && d->refclassid != NamespaceRelationId &&
+					d->refclassid != ProcedureRelationId && d->refclassid != RelationRelationId)
+					paxos_version_require(PAXOS_VERSION_1_2, "operators, collations and text "
+															 "search objects in tables");
 				paxos_object_need_use(op, id);
+				if (d->refclassid == TypeRelationId && paxos_type_is_origin_only(d->refobjid))
+					need_all(op, id);
 				continue;
 			}
 			if (d->refclassid == NamespaceRelationId)
@@ -328,15 +315,14 @@ paxos_ddl_check_dependencies(PaxosDdlOp *op, Oid relid, Oid parent)
 					 ? errhint("Make the column serial or an identity, create the sequence with "
 							   "paxos.ddl = 'all', or attach it to the column with ALTER "
 							   "SEQUENCE ... OWNED BY.")
-					 : errhint("Use types, functions, operators and collations that are built "
-							   "in or belong to an extension; types, and functions in defaults, "
-							   "can be created on all nodes with paxos.ddl = 'all'.")));
+					 : errhint("Use objects that are built in, replicated, or part of an "
+							   "extension.  Types and functions are replicated with paxos.ddl = "
+							   "'all', and other objects in a replicated database.")));
 		}
 		systable_endscan(scan);
 	}
 	table_close(depend, AccessShareLock);
 
-	/* What every node evaluates calls nobody's own functions. */
 	for (int i = 0; i < parts.n; i++)
 	{
 		char kind = parts.at[i].classId == RelationRelationId
@@ -347,6 +333,8 @@ paxos_ddl_check_dependencies(PaxosDdlOp *op, Oid relid, Oid parent)
 			continue;
 		paxos_ddl_check_column_names(parts.at[i].objectId);
 		check_origin_only(parts.at[i].objectId);
+		paxos_code_check_table(op, parts.at[i].objectId);
 		paxos_portable_check_table(parts.at[i].objectId);
+		op->may_take_long |= paxos_portable_table_takes_long(parts.at[i].objectId);
 	}
 }

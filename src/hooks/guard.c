@@ -207,6 +207,7 @@ name_of_nothing(ObjectType type)
 	{
 		case OBJECT_SCHEMA:
 		case OBJECT_EVENT_TRIGGER:
+		case OBJECT_EXTENSION:
 			return (Node *) makeString(NOTHING);
 		case OBJECT_TYPE:
 		case OBJECT_DOMAIN:

@@ -84,12 +84,8 @@ changes_extension(Node *stmt)
 
 	switch (nodeTag(stmt))
 	{
-		case T_AlterExtensionStmt:
-			return OidIsValid(other_extension(((AlterExtensionStmt *) stmt)->extname));
 		case T_AlterExtensionContentsStmt:
 			return OidIsValid(other_extension(((AlterExtensionContentsStmt *) stmt)->extname));
-		case T_AlterObjectSchemaStmt:
-			return ((AlterObjectSchemaStmt *) stmt)->objectType == OBJECT_EXTENSION;
 		case T_CommentStmt:
 			return ((CommentStmt *) stmt)->objtype == OBJECT_EXTENSION &&
 				   changes_comment_on_extension((CommentStmt *) stmt);

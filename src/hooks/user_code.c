@@ -19,6 +19,8 @@
  * executed, which is all that a replicated domain may call.  The learner treats that error like a
  * missing extension: it waits until somebody repairs it.
  *
+ * The functions of indexes are an exception to the second rule, and have their own (hooks/index_function.c).
+ *
  * Neither rule applies to an event trigger, which only a superuser can create.  But its author can count on
  * its running as the role that issues the DDL, and that role can make it call a function of its own, with
  * its search path or a temporary table.  So in a session the trigger runs as that role, whichever user we
@@ -53,9 +55,11 @@
 #include "utils/regproc.h"
 #include "utils/syscache.h"
 
+#include "apply/extension.h"
 #include "base/own_objects.h"
 #include "base/stand_aside.h"
 #include "base/trial.h"
+#include "hooks/index_function.h"
 #include "hooks/own_access.h"
 #include "hooks/user_code.h"
 #include "replicated/database.h"
@@ -178,7 +182,15 @@ is_issuers(Oid function)
 		   !has_privs_of_role(paxos_trying_for, definition_of(event_trigger->fn_oid).proowner);
 }
 
-/* The script of an extension that a snapshot brings is the server's own code.  A user's overload that it meets is not. */
+/* The script of an extension that a snapshot brings, or that a command updates, is the server's own code. */
+static bool
+runs_script(void)
+{
+	return creating_extension &&
+		   (paxos_applying || (paxos_updating_extension && event_trigger == NULL));
+}
+
+/* A user's overload that the script meets is not. */
 static bool
 is_for_scripts(Oid function)
 {
@@ -189,17 +201,17 @@ is_for_scripts(Oid function)
 static bool
 is_refused(Oid function)
 {
-	if (paxos_applying && creating_extension && is_for_scripts(function))
+	if (runs_script() && is_for_scripts(function))
 		return false;
 	return (paxos_applying || paxos_has_powers()) &&
 		   (event_trigger == NULL || is_issuers(function)) && !may_run(function);
 }
 
 static void
-check_call(Oid function)
+check_call(Oid function, bool is_admitted)
 {
 	calls_issuer = calls_issuer || is_issuers(function);
-	if (!is_refused(function))
+	if (!is_refused(function) || is_admitted)
 		return;
 	if (event_trigger == NULL && !is_reading_constant() &&
 		func_volatile(function) == PROVOLATILE_IMMUTABLE &&
@@ -216,8 +228,11 @@ check_call(Oid function)
 			 errmsg("cannot execute function %s while applying a replicated change",
 					format_procedure_qualified(function)),
 			 errdetail("It would run with privileges other than those of its author."),
-			 errhint("Drop the cast or type of this node that calls it.  An extension may be "
-					 "missing here.")));
+			 paxos_object_id(ProcedureRelationId, function) != 0
+				 ? errhint("If it is called with constant arguments, write its result instead, or "
+						   "make a superuser its owner.")
+				 : errhint("Drop the cast or type of this node that calls it.  An extension may "
+						   "be missing here.")));
 }
 
 /*
@@ -229,7 +244,7 @@ paxos_user_code_check_function(Oid function)
 {
 	if (is_refused(function) &&
 		(function < FirstNormalObjectId || paxos_object_id(ProcedureRelationId, function) == 0))
-		check_call(function);
+		check_call(function, false);
 }
 
 /* ---- statements ---- */
@@ -240,7 +255,8 @@ paxos_user_code_check_statement(const PlannedStmt *stmt, const char *text)
 {
 	Node *parse = stmt->utilityStmt;
 
-	if (!stmt->canSetTag || (event_trigger != NULL && !calls_issuer) || paxos_trial_runs(text))
+	if (!stmt->canSetTag || (event_trigger != NULL && !calls_issuer) || paxos_trial_runs(text) ||
+		runs_script())
 		return;
 	if (IsA(parse, LockStmt))
 		paxos_own_check_lock((LockStmt *) parse);
@@ -368,7 +384,8 @@ static bool
 needs_hook(Oid function)
 {
 	return (previous_needs != NULL && previous_needs(function)) || is_event_trigger(function) ||
-		   is_issuers(function) || is_refused(function) || is_subtype_diff(function);
+		   is_issuers(function) || is_refused(function) || is_subtype_diff(function) ||
+		   paxos_index_function_needs_hook(function);
 }
 
 static void
@@ -401,9 +418,14 @@ on_call(FmgrHookEventType event, FmgrInfo *function, Datum *arg)
 	if (event == FHET_START && event_trigger == NULL && is_event_trigger(function->fn_oid))
 		enter_event_trigger(function);
 	else if (event == FHET_START)
-		check_call(function->fn_oid);
+	{
+		check_call(function->fn_oid, paxos_index_function_admits(function));
+		paxos_index_function_enter(function);
+	}
 	else if (function == event_trigger)
 		leave_event_trigger();
+	else
+		paxos_index_function_leave(function, event == FHET_END);
 }
 
 void
@@ -413,4 +435,5 @@ paxos_user_code_install_hooks(void)
 	needs_fmgr_hook = needs_hook;
 	previous_fmgr = fmgr_hook;
 	fmgr_hook = on_call;
+	paxos_index_function_install_hook();
 }

@@ -4,7 +4,8 @@
  *
  * CREATE EXTENSION reaches the members of the moment, and is not in the log (ddl/extension.c).  A node that loads a
  * snapshot therefore creates the extensions that its source has.  It may lack their files.  That does not keep it
- * from loading the snapshot, unless something in there needs the extension.  No extension is updated or dropped.
+ * from loading the snapshot, unless something in there needs the extension.  Those that it has are
+ * updated and moved likewise.  None is dropped, because it may be a local one.
  *
  * No state; all is part of the transaction that loads the snapshot.
  */
@@ -13,8 +14,9 @@
 #include "access/tableam.h"
 #include "access/xact.h"
 #include "catalog/namespace.h"
-#include "commands/extension.h"
 #include "miscadmin.h"
+#include "parser/parser.h"
+#include "utils/builtins.h"
 #include "utils/guc.h"
 #include "utils/resowner.h"
 
@@ -23,6 +25,7 @@
 #include "deparse/query.h"
 #include "learner/snapshot_extensions.h"
 #include "replicated/database.h"
+#include "tables/extension.h"
 #include "tables/object_name.h"
 
 /* In the order of their creation, so that each follows those that it requires. */
@@ -52,14 +55,37 @@ paxos_deparse_extensions(void)
 	return parts;
 }
 
+/* The statements that are missing on this node, which may have the extension in another version or schema. */
+static List *
+missing_statements(const PaxosObjectPart *part, const CreateExtensionStmt *stmt)
+{
+	const char *name = quote_identifier(stmt->extname);
+	const char *new_version = strVal(paxos_option_of(stmt->options, "new_version"));
+	const char *new_schema = strVal(paxos_option_of(stmt->options, "schema"));
+	List *statements = NIL;
+	char *version;
+	char *schema;
+
+	if (!paxos_extension_look_up(stmt->extname, &version, &schema))
+		return list_make1(part->definition);
+	if (strcmp(version, new_version) != 0)
+		statements = lappend(statements, psprintf("ALTER EXTENSION %s UPDATE TO %s", name,
+												  quote_literal_cstr(new_version)));
+	if (strcmp(schema, new_schema) != 0)
+		statements = lappend(statements, psprintf("ALTER EXTENSION %s SET SCHEMA %s", name,
+												  quote_identifier(new_schema)));
+	return statements;
+}
+
 /* As its owner, so that no role gets an extension that it could not have created here. */
 static void
-create(const PaxosObjectPart *part, CreateExtensionStmt *stmt)
+create(const PaxosObjectPart *part, const CreateExtensionStmt *stmt, List *statements)
 {
 	const char *create_schema = linitial(part->rest);
 	int nest_level = NewGUCNestLevel();
 	Oid user;
 	int security;
+	ListCell *lc;
 
 	if (!OidIsValid(get_namespace_oid(strVal(paxos_option_of(stmt->options, "schema")), true)))
 		paxos_ddl_run_statement(paxos_ddl_parse_one(create_schema, T_CreateSchemaStmt),
@@ -69,7 +95,9 @@ create(const PaxosObjectPart *part, CreateExtensionStmt *stmt)
 	GetUserIdAndSecContext(&user, &security);
 	SetUserIdAndSecContext(paxos_ddl_role_here(part->owner),
 						   security | SECURITY_LOCAL_USERID_CHANGE);
-	paxos_ddl_run_statement((Node *) stmt, part->definition);
+	foreach (lc, statements)
+		paxos_ddl_run_statement(
+			linitial_node(RawStmt, raw_parser(lfirst(lc), RAW_PARSE_DEFAULT))->stmt, lfirst(lc));
 	SetUserIdAndSecContext(user, security);
 	AtEOXact_GUC(true, nest_level);
 }
@@ -81,13 +109,14 @@ paxos_extension_load(const PaxosObjectPart *part)
 		(CreateExtensionStmt *) paxos_ddl_parse_one(part->definition, T_CreateExtensionStmt);
 	MemoryContext context = CurrentMemoryContext;
 	ResourceOwner owner = CurrentResourceOwner;
+	List *statements = missing_statements(part, stmt);
 
-	if (OidIsValid(get_extension_oid(stmt->extname, true)))
+	if (statements == NIL)
 		return;
 	BeginInternalSubTransaction(NULL);
 	PG_TRY();
 	{
-		create(part, stmt);
+		create(part, stmt, statements);
 		ReleaseCurrentSubTransaction();
 	}
 	PG_CATCH();
@@ -102,9 +131,10 @@ paxos_extension_load(const PaxosObjectPart *part)
 		CurrentResourceOwner = owner;
 		if (ERRCODE_TO_CATEGORY(error->sqlerrcode) == ERRCODE_OPERATOR_INTERVENTION)
 			ReThrowError(error);
-		ereport(WARNING, (errmsg("paxos learner: could not create extension \"%s\": %s",
+		ereport(WARNING, (errmsg("paxos learner: could not %s extension \"%s\": %s",
+								 linitial(statements) == part->definition ? "create" : "alter",
 								 stmt->extname, error->message),
-						  errhint("Other nodes have it.  Create it on this node, too.")));
+						  errhint("Install it on this node as on the others.")));
 	}
 	PG_END_TRY();
 	MemoryContextSwitchTo(context);

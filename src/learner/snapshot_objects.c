@@ -42,6 +42,7 @@
 #include "apply/default_privileges.h"
 #include "apply/object.h"
 #include "apply/ordered_sequence.h"
+#include "apply/origin_only.h"
 #include "apply/placeholder.h"
 #include "apply/statement.h"
 #include "command/command.h"
@@ -528,6 +529,15 @@ paxos_objects_end_load(List *coming)
 	load_stages(coming, STAGE_DEFAULT_PRIVILEGES, STAGE_EVENT_TRIGGERS);
 }
 
+/* NULL if it is no domain that tables can use. */
+static const CreateDomainStmt *
+domain_definition(const PaxosObjectPart *part)
+{
+	if (part->late || strncmp(part->definition, "CREATE DOMAIN ", strlen("CREATE DOMAIN ")) != 0)
+		return NULL;
+	return (CreateDomainStmt *) paxos_ddl_parse_one(part->definition, T_CreateDomainStmt);
+}
+
 /* The constraints that follow CREATE DOMAIN are those that are not valid. */
 void
 paxos_objects_suspend_checks(List *coming)
@@ -539,6 +549,8 @@ paxos_objects_suspend_checks(List *coming)
 	{
 		PaxosObjectPart *part = lfirst(lc);
 
+		if (domain_definition(part) != NULL)
+			paxos_origin_only_suspend_domain(domain_definition(part));
 		foreach (lr, part->late ? NIL : part->rest)
 		{
 			Node *stmt = linitial_node(RawStmt, raw_parser(lfirst(lr), RAW_PARSE_DEFAULT))->stmt;
@@ -562,6 +574,8 @@ paxos_objects_resume_checks(List *coming)
 	{
 		PaxosObjectPart *part = lfirst(lc);
 
+		if (domain_definition(part) != NULL)
+			paxos_origin_only_resume_domain(domain_definition(part), part->definition);
 		foreach (lr, part->late ? NIL : part->rest)
 		{
 			Node *stmt = linitial_node(RawStmt, raw_parser(lfirst(lr), RAW_PARSE_DEFAULT))->stmt;

@@ -14,12 +14,15 @@
 
 #include "access/detoast.h"
 #include "access/htup_details.h"
+#include "access/transam.h"
 #include "executor/tuptable.h"
 #include "miscadmin.h"
+#include "storage/proc.h"
 #include "utils/lsyscache.h"
 #include "utils/memutils.h"
 #include "utils/rel.h"
 
+#include "base/compat.h"
 #include "base/version.h"
 #include "command/command.h"
 #include "command/compress.h"
@@ -28,6 +31,7 @@
 #include "command/value_text.h"
 #include "session/send_parts.h"
 #include "session/wait.h"
+#include "tables/origin_only.h"
 #include "tables/parsed_text.h"
 #include "tables/table.h"
 
@@ -50,6 +54,39 @@ paxos_part_put_column(PaxosColumn *out, AttrNumber attnum, FmgrInfo *outputs, Da
 	out->isnull = isnull;
 	out->text = isnull ? "" : paxos_fixed_output(&outputs[attnum - 1], value);
 	return PAXOS_PART_COLUMN_BYTES + paxos_command_text_bytes(out->text);
+}
+
+/* The answer is kept for the transaction.  An outdated one only adds or omits a check that has been made before. */
+static bool
+is_origin_only(Oid type)
+{
+	static struct
+	{
+		Oid type;
+		LocalTransactionId asked_in;
+		bool answer;
+	} known[16];
+	int i = (int) (type % lengthof(known));
+
+	if (known[i].type != type || known[i].asked_in != PaxosMyTransaction())
+	{
+		known[i].answer = paxos_type_is_origin_only(type);
+		known[i].type = type;
+		known[i].asked_in = PaxosMyTransaction();
+	}
+	return known[i].answer;
+}
+
+/* Other nodes do not evaluate such constraints, and a value that an update keeps need not satisfy them any more. */
+static void
+check_value(const FormData_pg_attribute *att, Datum value, const char *text)
+{
+	Oid type = att->atttypid;
+	int32 typmod = att->atttypmod;
+
+	if (type >= FirstNormalObjectId && is_origin_only(type))
+		type = getBaseTypeAndTypmod(type, &typmod);
+	paxos_value_check_sent(type, typmod, value, text);
 }
 
 Size
@@ -79,7 +116,7 @@ paxos_part_put_row(PaxosSetRow *out, Relation rel, TupleTableSlot *row, FmgrInfo
 		}
 		bytes += paxos_part_put_column(column, (AttrNumber) (i + 1), outputs, value, isnull);
 		if (!isnull)
-			paxos_value_check_sent(att->atttypid, att->atttypmod, value, column->text);
+			check_value(att, value, column->text);
 		out->n_row++;
 	}
 	paxos_parsed_check_row(paxos_parsed_arguments(rel, PAXOS_PARSED_BY_ANY), row);

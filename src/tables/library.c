@@ -19,8 +19,8 @@
  * tried again (learner/state.c); what nodes with different libraries would compute differently, which
  * does not travel (command/expression_write.c).
  *
- * Consensus tables use the database's default collation, "C" and "POSIX" alone
- * (paxos_ddl_check_collation), so the version of the database decides for them; the
+ * Consensus tables use the database's default collation, "C", "POSIX" and replicated collations
+ * alone (paxos_ddl_check_collation), so the versions of these decide for them; the
  * rebuilding looks at every collation and every index of the database, because writing
  * down the new version silences PostgreSQL's warning for all of them.  It rebuilds what was
  * computed with other time zone rules along with them (tables/time_zones.c), which keeps nobody waiting.
@@ -68,6 +68,7 @@
 #include "base/stand_aside.h"
 #include "command/portable.h"
 #include "tables/library.h"
+#include "tables/object.h"
 #include "tables/table.h"
 #include "tables/time_zones.h"
 
@@ -168,6 +169,26 @@ collation_changed(Versions *v, Oid collation)
 	else
 		v->same = lappend_oid(v->same, collation);
 	return changed;
+}
+
+/* Of the collations that consensus tables can use, one that has changed: its description and versions.  Or NULL. */
+static char *
+changed_collation(char **recorded, char **actual)
+{
+	ListCell *lc;
+
+	if (database_changed(recorded, actual))
+		return "its collation";
+	foreach (lc, paxos_objects_of_class(CollationRelationId))
+	{
+		*recorded = recorded_version(COLLOID, lfirst_oid(lc), Anum_pg_collation_collversion);
+		if (*recorded == NULL)
+			continue;
+		*actual = actual_version(F_PG_COLLATION_ACTUAL_VERSION, lfirst_oid(lc));
+		if (differ(*recorded, *actual))
+			return psprintf("collation \"%s\"", get_collation_name(lfirst_oid(lc)));
+	}
+	return NULL;
 }
 
 /*
@@ -376,6 +397,7 @@ paxos_library_look(bool begins)
 	Versions v = {NIL, NIL, false};
 	char *recorded;
 	char *actual;
+	const char *collation;
 	bool changed;
 
 	if (begins)
@@ -383,7 +405,8 @@ paxos_library_look(bool begins)
 
 	StartTransactionCommand();
 	PushActiveSnapshot(GetTransactionSnapshot());
-	changed = database_changed(&recorded, &actual);
+	collation = changed_collation(&recorded, &actual);
+	changed = collation != NULL;
 	if (changed && !listed)
 	{
 		StringInfoData names;
@@ -393,9 +416,9 @@ paxos_library_look(bool begins)
 		initStringInfo(&detail);
 		list_tables(&v, &names);
 		appendStringInfo(&detail,
-						 "indexes of database \"%s\" were built with version %s of its collation, "
+						 "indexes of database \"%s\" were built with version %s of %s, "
 						 "the system has %s; ",
-						 get_database_name(MyDatabaseId), recorded, actual);
+						 get_database_name(MyDatabaseId), recorded, collation, actual);
 		if (n_waiting > 0)
 			appendStringInfo(&detail, "nothing is applied to tables whose indexes order text: %s",
 							 names.data);
@@ -437,7 +460,7 @@ paxos_library_require_here(Oid relid)
 
 	if (pg_atomic_read_u32(&paxos_shared->library) == PAXOS_LIBRARY_SAME)
 		return;
-	if (collation_changed(&v, DEFAULT_COLLATION_OID) && table_changed(&v, relid))
+	if (table_changed(&v, relid))
 		refuse(paxos_relation_name(relid));
 }
 

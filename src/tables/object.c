@@ -277,6 +277,29 @@ paxos_object_ids(void)
 	return ids;
 }
 
+List *
+paxos_objects_of_class(Oid class_id)
+{
+	Oid catalog;
+	Oid index = catalog_index("object_address", &catalog);
+	List *oids = NIL;
+	ScanKeyData key;
+	Relation rel;
+	SysScanDesc scan;
+	HeapTuple tuple;
+
+	if (!OidIsValid(index))
+		return NIL;
+	ScanKeyInit(&key, OBJECT_CLASS, BTEqualStrategyNumber, F_OIDEQ, ObjectIdGetDatum(class_id));
+	rel = table_open(catalog, AccessShareLock);
+	scan = systable_beginscan(rel, index, true, SnapshotSelf, 1, &key);
+	while (HeapTupleIsValid(tuple = systable_getnext(scan)))
+		oids = lappend_oid(oids, DatumGetObjectId(value_of(tuple, rel, OBJECT_OID)));
+	systable_endscan(scan);
+	table_close(rel, AccessShareLock);
+	return oids;
+}
+
 /* ------------------------------------------------------------------
  * Kinds
  * ------------------------------------------------------------------

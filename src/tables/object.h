@@ -29,6 +29,9 @@ extern void paxos_object_forget(int64 id);
 /* All of them: of int64 *. */
 extern List *paxos_object_ids(void);
 
+/* The OIDs of those in one catalog. */
+extern List *paxos_objects_of_class(Oid class_id);
+
 /* What something is, or is part of. */
 typedef enum PaxosPlace
 {

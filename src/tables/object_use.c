@@ -20,6 +20,7 @@
 #include "catalog/pg_amproc.h"
 #include "catalog/pg_attrdef.h"
 #include "catalog/pg_class.h"
+#include "catalog/pg_collation.h"
 #include "catalog/pg_constraint.h"
 #include "catalog/pg_depend.h"
 #include "catalog/pg_extension.h"
@@ -408,8 +409,7 @@ comes_with_extension(const ObjectAddress *object, bool is_new)
 static void
 check_use_by_type(const ObjectAddress *type, const ObjectAddress *used)
 {
-	if (used->classId == OperatorClassRelationId || used->classId == TSConfigRelationId ||
-		used->classId == TSDictionaryRelationId)
+	if (used->classId == TSConfigRelationId || used->classId == TSDictionaryRelationId)
 		ereport(ERROR,
 				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 				 errmsg("%s cannot be replicated: it refers to %s",
@@ -593,6 +593,13 @@ paxos_objects_purge(void)
 	}
 }
 
+bool
+paxos_object_collation_is_shared(Oid collation)
+{
+	return paxos_expr_portable_collation(collation) ||
+		   paxos_object_id(CollationRelationId, collation) != 0;
+}
+
 const char *
 paxos_object_type_trouble(Oid type)
 {
@@ -615,7 +622,7 @@ paxos_object_type_trouble(Oid type)
 		case TYPTYPE_DOMAIN:
 			return paxos_object_type_trouble(getBaseType(type));
 		case TYPTYPE_RANGE:
-			return paxos_expr_portable_collation(get_range_collation(type))
+			return paxos_object_collation_is_shared(get_range_collation(type))
 					   ? paxos_object_type_trouble(get_range_subtype(type))
 					   : "nodes may order its values differently";
 		case TYPTYPE_MULTIRANGE:
@@ -634,7 +641,7 @@ paxos_object_type_trouble(Oid type)
 				Form_pg_attribute att = TupleDescAttr(desc, i);
 
 				if (!att->attisdropped)
-					why = paxos_expr_portable_collation(att->attcollation)
+					why = paxos_object_collation_is_shared(att->attcollation)
 							  ? paxos_object_type_trouble(att->atttypid)
 							  : "nodes may order its values differently";
 			}

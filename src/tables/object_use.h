@@ -39,6 +39,9 @@ extern void paxos_object_needs(PaxosDdlOp *op, const ObjectAddress *object);
 /* The same for a statement that is being issued: 0A000 also for what a user has added to an extension. */
 extern void paxos_object_needs_new(PaxosDdlOp *op, const ObjectAddress *object);
 
+/* Does every node have this collation?  True for InvalidOid. */
+extern bool paxos_object_collation_is_shared(Oid collation);
+
 /* May a column of a consensus table be of this type?  If not, why: the end of a sentence. */
 extern const char *paxos_object_type_trouble(Oid type);
 

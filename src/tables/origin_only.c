@@ -10,20 +10,38 @@
  *	ALTER TABLE			the origin validates or rewrites the rows (ddl/rewrite.c)
  *	snapshots			the rows are loaded as they come (apply/origin_only.c)
  *
+ * The constraints of a domain are treated likewise if they call any function that is not built in, or are not immutable.
+ * A learner reads the value of such a column as one of the base type.  It could not do that within an array or a
+ * composite value, so no table may have the domain there.
+ *
  * The answer depends on the expression and on replicated state alone, so it is the same on every node.
  *
  * No state.
  */
 #include "postgres.h"
 
+#include "access/genam.h"
+#include "access/htup_details.h"
 #include "access/sysattr.h"
 #include "access/table.h"
 #include "access/transam.h"
+#include "catalog/pg_collation.h"
+#include "catalog/pg_constraint.h"
+#include "catalog/pg_index.h"
 #include "catalog/pg_proc.h"
+#include "catalog/pg_ts_config.h"
+#include "catalog/pg_ts_dict.h"
+#include "catalog/pg_type.h"
+#include "miscadmin.h"
 #include "nodes/nodeFuncs.h"
 #include "optimizer/optimizer.h"
+#include "utils/builtins.h"
+#include "utils/fmgroids.h"
 #include "utils/lsyscache.h"
+#include "utils/partcache.h"
 #include "utils/rel.h"
+#include "utils/syscache.h"
+#include "utils/typcache.h"
 
 #include "tables/object.h"
 #include "tables/origin_only.h"
@@ -35,13 +53,196 @@ is_replicated(Oid function, void *context)
 }
 
 static bool
+is_replicated_object(Oid class_id, Oid object_id)
+{
+	return paxos_object_id(class_id, object_id) != 0;
+}
+
+/* Whether two nodes agree on these depends on their libraries, and DDL can change what they do. */
+static bool
+uses_replicated_text_rules(const Node *node)
+{
+	const Const *c = (const Const *) node;
+
+	if (IsA(node, Const) && !c->constisnull &&
+		(c->consttype == REGCONFIGOID || c->consttype == REGDICTIONARYOID))
+		return is_replicated_object(c->consttype == REGCONFIGOID ? TSConfigRelationId
+																 : TSDictionaryRelationId,
+									DatumGetObjectId(c->constvalue));
+	return !IsA(node, List) && is_replicated_object(CollationRelationId, exprInputCollation(node));
+}
+
+static bool
+has_origin_only_type(Node *node)
+{
+	return (IsA(node, CoerceToDomain) || IsA(node, CoerceViaIO) || IsA(node, Const)) &&
+		   paxos_type_is_origin_only(exprType(node));
+}
+
+static bool
 calls_replicated(Node *node, void *context)
 {
 	if (node == NULL)
 		return false;
-	return check_functions_in_node(node, is_replicated, NULL) ||
-		   expression_tree_walker(node, calls_replicated, context);
+	return check_functions_in_node(node, is_replicated, NULL) || uses_replicated_text_rules(node) ||
+		   has_origin_only_type(node) || expression_tree_walker(node, calls_replicated, context);
 }
+
+/* ---- domains ---- */
+
+static bool
+is_not_built_in(Oid function, void *context)
+{
+	return function >= FirstNormalObjectId;
+}
+
+static bool
+calls_not_built_in(Node *node, void *context)
+{
+	return node != NULL && (check_functions_in_node(node, is_not_built_in, NULL) ||
+							expression_tree_walker(node, calls_not_built_in, context));
+}
+
+/* From the catalog, because the type cache would simplify them, and could call their functions for that. */
+List *
+paxos_domain_origin_only(Oid domain)
+{
+	Relation catalog = table_open(ConstraintRelationId, AccessShareLock);
+	List *names = NIL;
+	ScanKeyData key;
+	SysScanDesc scan;
+	HeapTuple tuple;
+
+	ScanKeyInit(&key, Anum_pg_constraint_contypid, BTEqualStrategyNumber, F_OIDEQ,
+				ObjectIdGetDatum(domain));
+	scan = systable_beginscan(catalog, ConstraintTypidIndexId, true, NULL, 1, &key);
+	while (HeapTupleIsValid(tuple = systable_getnext(scan)))
+	{
+		bool isnull;
+		Datum tree =
+			heap_getattr(tuple, Anum_pg_constraint_conbin, RelationGetDescr(catalog), &isnull);
+		Node *expr = isnull ? NULL : stringToNode(TextDatumGetCString(tree));
+
+		if (contain_mutable_functions(expr) || calls_not_built_in(expr, NULL) ||
+			calls_replicated(expr, NULL))
+			names = lappend(names, makeString(pstrdup(
+									   NameStr(((Form_pg_constraint) GETSTRUCT(tuple))->conname))));
+	}
+	systable_endscan(scan);
+	table_close(catalog, AccessShareLock);
+	return names;
+}
+
+static Oid
+type_below(Oid domain)
+{
+	HeapTuple tuple = SearchSysCacheCopy1(TYPEOID, ObjectIdGetDatum(domain));
+
+	return HeapTupleIsValid(tuple) ? ((Form_pg_type) GETSTRUCT(tuple))->typbasetype : InvalidOid;
+}
+
+static bool
+has_origin_only_field(Oid type)
+{
+	TupleDesc desc = lookup_rowtype_tupdesc_copy(type, -1);
+
+	for (int i = 0; i < desc->natts; i++)
+	{
+		if (paxos_type_is_origin_only(TupleDescAttr(desc, i)->atttypid))
+			return true;
+	}
+	return false;
+}
+
+bool
+paxos_type_is_origin_only(Oid type)
+{
+	check_stack_depth();
+	if (type < FirstNormalObjectId)
+		return false;
+	switch (get_typtype(type))
+	{
+		case TYPTYPE_DOMAIN:
+			return (is_replicated_object(TypeRelationId, type) &&
+					paxos_domain_origin_only(type) != NIL) ||
+				   paxos_type_is_origin_only(type_below(type));
+		case TYPTYPE_COMPOSITE:
+			return has_origin_only_field(type);
+		case TYPTYPE_RANGE:
+			return paxos_type_is_origin_only(get_range_subtype(type));
+		case TYPTYPE_MULTIRANGE:
+			return paxos_type_is_origin_only(get_multirange_range(type));
+		default:
+			return paxos_type_is_origin_only(get_element_type(type));
+	}
+}
+
+static bool
+converts_to_origin_only(Node *node, void *context)
+{
+	return node != NULL && (has_origin_only_type(node) ||
+							expression_tree_walker(node, converts_to_origin_only, context));
+}
+
+bool
+paxos_converts_to_origin_only(Node *expr)
+{
+	return converts_to_origin_only(expr, NULL);
+}
+
+static bool
+index_converts(Oid index, AttrNumber column)
+{
+	HeapTuple tuple = SearchSysCacheCopy1(INDEXRELID, ObjectIdGetDatum(index));
+	bool isnull = true;
+	Datum tree = HeapTupleIsValid(tuple) ? SysCacheGetAttr(INDEXRELID, tuple, column, &isnull) : 0;
+
+	return !isnull && converts_to_origin_only(stringToNode(TextDatumGetCString(tree)), NULL);
+}
+
+static void
+refuse_domain(Relation rel, const char *part)
+{
+	ereport(ERROR,
+			(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+			 errmsg("every node would have to check a domain for %s of table \"%s\"", part,
+					RelationGetRelationName(rel)),
+			 errdetail("A constraint of the domain is not immutable, or calls a function that is "
+					   "not built in.  Such a domain can only be the type of a column."),
+			 errhint("Use the base type of the domain, and a CHECK constraint on the table.")));
+}
+
+void
+paxos_origin_only_check_domains(Oid relid)
+{
+	Relation rel = table_open(relid, AccessShareLock);
+	TupleDesc desc = RelationGetDescr(rel);
+	PartitionKey key = RelationGetPartitionKey(rel);
+	ListCell *lc;
+
+	for (int i = 0; i < desc->natts; i++)
+	{
+		const FormData_pg_attribute *att = TupleDescAttr(desc, i);
+
+		if (!att->attisdropped && paxos_type_is_origin_only(getBaseType(att->atttypid)))
+			refuse_domain(rel, psprintf("column \"%s\"", NameStr(att->attname)));
+	}
+	for (int i = 0; key != NULL && i < key->partnatts; i++)
+	{
+		if (paxos_type_is_origin_only(key->parttypid[i]) ||
+			converts_to_origin_only((Node *) key->partexprs, NULL))
+			refuse_domain(rel, "the partition key");
+	}
+	foreach (lc, RelationGetIndexList(rel))
+	{
+		if (index_converts(lfirst_oid(lc), Anum_pg_index_indexprs) ||
+			index_converts(lfirst_oid(lc), Anum_pg_index_indpred))
+			refuse_domain(rel, psprintf("index \"%s\"", get_rel_name(lfirst_oid(lc))));
+	}
+	table_close(rel, AccessShareLock);
+}
+
+/* ---- tables ---- */
 
 bool
 paxos_check_is_origin_only(const ConstrCheck *check)
@@ -76,7 +277,8 @@ paxos_has_origin_only(Relation rel)
 	}
 	for (int i = 0; i < desc->natts; i++)
 	{
-		if (paxos_column_is_origin_only(desc, (AttrNumber) (i + 1)))
+		if (paxos_column_is_origin_only(desc, (AttrNumber) (i + 1)) ||
+			paxos_type_is_origin_only(TupleDescAttr(desc, i)->atttypid))
 			return true;
 	}
 	return false;

@@ -5,12 +5,23 @@
 #ifndef PAXOS_TABLES_ORIGIN_ONLY_H
 #define PAXOS_TABLES_ORIGIN_ONLY_H
 
+#include "nodes/pg_list.h"
 #include "utils/relcache.h"
 
 extern bool paxos_check_is_origin_only(const ConstrCheck *check);
 
 /* False for a column that is not generated. */
 extern bool paxos_column_is_origin_only(TupleDesc desc, AttrNumber attnum);
+
+/* The names of such constraints of this very domain, as String nodes. */
+extern List *paxos_domain_origin_only(Oid domain);
+
+/* Would reading a value of the type evaluate one of those? */
+extern bool paxos_type_is_origin_only(Oid type);
+extern bool paxos_converts_to_origin_only(Node *expr);
+
+/* Raises 0A000 if the table uses such a type in a way that every node would evaluate. */
+extern void paxos_origin_only_check_domains(Oid relid);
 
 /* Has the table such a constraint or column? */
 extern bool paxos_has_origin_only(Relation rel);

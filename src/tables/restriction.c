@@ -22,6 +22,7 @@
 #include "utils/syscache.h"
 
 #include "base/settings.h"
+#include "tables/index_code.h"
 #include "tables/origin_only.h"
 #include "tables/restriction.h"
 #include "tables/table.h"
@@ -71,6 +72,13 @@ has_exclusion(Relation rel)
 	return result;
 }
 
+/* It has to run in the user's session, or to run there first. */
+static bool
+has_users_code(Relation rel)
+{
+	return paxos_has_origin_only(rel) || paxos_rows_need_code(RelationGetRelid(rel));
+}
+
 /*
  * Our own triggers are internal and belong to no constraint; those of a deferrable one do.
  * Of a row that an exclusion constraint forbids and a unique key too, the learners might
@@ -90,7 +98,7 @@ paxos_only_by_writeset(Relation rel)
 		if (!t->tgisinternal || OidIsValid(t->tgconstraint))
 			return true;
 	}
-	return has_exclusion(rel) || paxos_has_origin_only(rel);
+	return has_exclusion(rel) || has_users_code(rel);
 }
 
 /* The columns at the other end of a foreign key. */
@@ -141,7 +149,7 @@ paxos_referred_columns(Relation rel)
 			return NULL;
 	}
 	if (columns == NULL || rel->rd_rel->relrowsecurity || has_exclusion(rel) ||
-		rel->rd_rules != NULL || paxos_has_origin_only(rel))
+		rel->rd_rules != NULL || has_users_code(rel))
 		return NULL;
 	return columns;
 }
@@ -159,6 +167,15 @@ paxos_refuse_triggers(Relation rel)
 			 errdetail(
 				 "The function is executed by every node, but user-defined and mutable functions run on one node only."),
 			 errhint("Use INSERT, UPDATE or DELETE.")));
+	if (paxos_rows_need_code(RelationGetRelid(rel)))
+		ereport(ERROR,
+				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+				 errmsg("table \"%s\" has an index or partition key that this function cannot "
+						"evaluate",
+						RelationGetRelationName(rel)),
+				 errdetail("The function is executed by every node at once, but user-defined code "
+						   "must first have succeeded on one."),
+				 errhint("Use INSERT, UPDATE or DELETE.")));
 	if (rel->rd_rules != NULL)
 		ereport(ERROR, (errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 						errmsg("table \"%s\" has rules, which this function does not support",

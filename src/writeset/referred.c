@@ -6,19 +6,36 @@
  * Some changes of other nodes end nobody who merely refers to an object (GRANT, REVOKE, CREATE INDEX).
  * A definition that was made before them would be carried out on a newer state elsewhere.
  *
- * No state.
+ * State: whether the transaction depends on all definitions.
  */
 #include "postgres.h"
 
+#include "storage/proc.h"
+
 #include "apply/loadable.h"
+#include "base/compat.h"
 #include "base/error.h"
 #include "command/command.h"
+#include "session/wait.h"
+#include "tables/index_code.h"
 #include "tables/number.h"
 #include "tables/object.h"
 #include "tables/resolution.h"
 #include "tables/table.h"
 #include "writeset/capture.h"
 #include "writeset/referred.h"
+
+/* The last DDL that this node had applied when that transaction came to depend on all definitions. */
+static px_slot all_as_of = 0;
+static LocalTransactionId all_in = InvalidLocalTransactionId;
+
+void
+paxos_define_depends_on_all(px_slot defined)
+{
+	if (all_in != PaxosMyTransaction())
+		all_as_of = defined;
+	all_in = PaxosMyTransaction();
+}
 
 /* What a definition refers to, and the number of the change by which it was found. */
 typedef struct Referred
@@ -80,7 +97,7 @@ paxos_define_check(const PaxosCapture *set)
 	Referred *all;
 	int room = 0;
 	int n = 0;
-	bool changed = false;
+	bool changed = all_in == PaxosMyTransaction() && paxos_queue_defined() != all_as_of;
 
 	for (int i = 0; i < set->n_steps; i++)
 	{
@@ -113,7 +130,7 @@ paxos_define_check(const PaxosCapture *set)
 		changed = s->name_parts != NULL &&
 				  paxos_resolution_last_change(&s->step.ddl) >= s->name_parts->unseen;
 	}
-	if (changed || !paxos_loadable_still())
+	if (changed || !paxos_loadable_still() || paxos_code_changed_concurrently())
 		ereport(ERROR,
 				(errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
 				 errmsg("could not serialize access due to a concurrent change on another "

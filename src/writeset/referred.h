@@ -14,4 +14,7 @@
  */
 extern void paxos_define_check(const PaxosCapture *set);
 
+/* That check is also to fail if any DDL is applied after this slot.  Commands do not say which extensions they use. */
+extern void paxos_define_depends_on_all(px_slot defined);
+
 #endif /* PAXOS_WRITESET_REFERRED_H */

@@ -74,12 +74,10 @@ $n[0]->sql_after_barrier("${all}CREATE TYPE taken AS ENUM ('mine')");
 is($n[1]->sql_after_barrier("SELECT count(*) FROM paxos.objects WHERE identity = 'public.taken'"), 1, 'unless it is the same, word for word');
 $n[0]->sql_after_barrier("CREATE TYPE mine AS ENUM ('a'); CREATE FUNCTION mine() RETURNS int LANGUAGE sql IMMUTABLE AS 'SELECT 1'");
 $n[0]->fails("${all}CREATE DOMAIN d AS mine", '0A000', qr/refers to type mine, which is local/, 'what refers to a local type');
-$n[0]->fails("${all}CREATE DOMAIN d AS int CHECK (VALUE > mine())", '0A000', qr/not both immutable and built in/, 'a check that calls a function of ours');
-$n[0]->fails("${all}CREATE DOMAIN d AS timestamptz CHECK (VALUE > now())", '0A000', qr/not both immutable and built in/, 'one that is not immutable');
+$n[0]->fails("${all}CREATE DOMAIN d AS int CHECK (VALUE > mine())", '0A000', qr/refers to function mine\(\), which is local/, 'a check that calls a local function');
 $n[0]->sql_after_barrier("CREATE ROLE only_here; GRANT CREATE ON SCHEMA public TO only_here");
 $n[0]->fails("SET ROLE only_here; ${all}CREATE TYPE x AS ENUM ()", '55000', qr/node "node[23]" could not execute the statement: role "only_here" does not exist/, 'a role that others lack');
 $n[0]->sql_after_barrier("${all}CREATE FUNCTION s.one() RETURNS int LANGUAGE sql IMMUTABLE AS 'SELECT 1'");
-$n[0]->fails("CREATE TABLE t (id int, EXCLUDE ((id + s.one()) WITH =)) USING paxos", '0A000', qr/function s\.one\(\) cannot be used/, 'an index calls what is built in only');
 
 $_->sql("CREATE ROLE clerk; GRANT CREATE, USAGE ON SCHEMA public TO clerk") for @n;
 $n[0]->sql_after_barrier("SET ROLE clerk; ${all}CREATE TYPE theirs AS ENUM ('a')");

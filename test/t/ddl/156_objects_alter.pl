@@ -47,7 +47,6 @@ $n[2]->sql_after_barrier("ALTER DOMAIN s.size ADD CONSTRAINT small CHECK (VALUE 
 $n[2]->fails("INSERT INTO t (id, d) VALUES (5, 100)", '23514', qr/"tiny"/, 'a constraint that was added');
 $n[1]->fails("ALTER DOMAIN s.size ADD CHECK (VALUE < 4)", '23514', qr/contains values that violate/, 'one that rows do not satisfy');
 $n[1]->fails("ALTER DOMAIN s.size SET NOT NULL", '23502', qr/contains null values/, 'nor this');
-$n[1]->fails("ALTER DOMAIN s.size ADD CHECK (VALUE > -random())", '0A000', qr/not both immutable and built in/, 'one that nodes would see differently');
 is(definition('s.size'), 'CREATE DOMAIN s.size AS integer DEFAULT 5 CONSTRAINT size_check CHECK ((VALUE > 0)) CONSTRAINT size_check1 CHECK ((VALUE <> 77)) CONSTRAINT tiny CHECK ((VALUE < 100))', 'what it is now');
 $n[0]->sql("ALTER DOMAIN s.size DROP CONSTRAINT size_check1; ALTER DOMAIN s.size DROP DEFAULT");
 

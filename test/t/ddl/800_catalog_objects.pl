@@ -194,11 +194,10 @@ $n2->fails('DROP CAST ("S s".lamp AS boolean)', '2BP01', qr/view "S s".lit uses 
 $n2->fails(q{BEGIN; SET ROLE boss; CREATE FUNCTION other.label("S s".lamp) RETURNS text LANGUAGE sql RETURN 'lamp';
   CREATE CAST ("S s".lamp AS text) WITH FUNCTION other.label}, '42501', qr/replace the conversion/, "a user's cast changes no definition of a snapshot");
 $n2->fails('DROP TABLE "S s".trail', '2BP01', qr/rule note on table "S s".deed depends/, 'so does a table that a rule needs');
-$n2->fails($_, '0A000', qr/cannot be replicated: it refers to/, "reading a value would depend on it: $_")
-  for 'CREATE TYPE span AS RANGE (SUBTYPE = int, SUBTYPE_OPCLASS = "S s".odd_ops)',
-  q{SET session_replication_role = replica; CREATE DOMAIN d text CHECK (to_tsvector('"S s".words', VALUE) <> '')};
-$n2->fails("CREATE STATISTICS $_ ON (a + 1 / 0) FROM \"S s\".deed", '0A000', qr/not supported on consensus table/, "no expression in statistics $_")
-  for 'other.folded', 'pg_temp.folded';
+$n2->fails(q{SET session_replication_role = replica; CREATE DOMAIN d text CHECK (to_tsvector('"S s".words', VALUE) <> '')},
+	'0A000', qr/cannot be replicated: it refers to/, 'reading a value would depend on a text search configuration');
+$n2->fails('CREATE STATISTICS other.folded ON (a + 1 / 0) FROM "S s".deed', '22012', qr/division/, 'statistics that no query could be planned with');
+$n2->fails('CREATE STATISTICS pg_temp.folded ON (a + 1) FROM "S s".deed', '0A000', qr/not supported on consensus table/, 'temporary statistics');
 $n2->fails('ALTER STATISTICS "S s".deed_ab RENAME TO deed_sum', '42710', qr/already exists/, 'a name that is taken');
 $n2->fails('ALTER AGGREGATE "S s".many(*) SET SCHEMA nowhere', '3F000', qr/nowhere/, "an error is PostgreSQL's");
 $n2->fails("SET ROLE clerk; $_", '42501', qr/must be|permission denied/, "not for everybody: $_")

@@ -42,7 +42,7 @@ like($app->query("ALTER TABLE guest ALTER nick TYPE text USING nick || '123456'"
 like($other->query("UPDATE guest SET name = 'Bartholomew' WHERE id = 2"), qr/23514/, 'the function is checked on every node');
 is($other->query("INSERT INTO guest VALUES (3, 'EVE ') RETURNING plain"), 'eve', 'and so is the column computed');
 like($other->query(q{SELECT paxos_upsert('guest', '{"id": 4}')}), qr/0A000.*cannot evaluate/, 'paxos_upsert() refuses the table');
-like($app->query('CREATE INDEX ON guest (folded(name))'), qr/0A000/, 'an index cannot call the function');
+like($app->query('CREATE INDEX ON guest (short(name))'), qr/0A000/, 'an index cannot call the function in PL/pgSQL');
 like($app->query('DROP FUNCTION short'), qr/2BP01/, 'which cannot be dropped');
 
 # A node that joins could not create the table.

@@ -83,7 +83,8 @@ is(join(', ', grep { !$tried{$_} && $class_of{$_} ne 'other tags' } @tags), '', 
 # What the page says beside its tables.
 is(observe($_), 'rejected', $_) for 'CREATE TYPE base', 'SELECT lo_create(0)', q{SELECT lo_from_bytea(0, 'x')};
 is(observe($_), 'local with a warning', $_)
-  for 'ALTER TEXT SEARCH CONFIGURATION english DROP MAPPING FOR email', 'REVOKE ALL ON FUNCTION pg_sleep FROM PUBLIC';
+  for 'ALTER TEXT SEARCH CONFIGURATION english DROP MAPPING FOR email', 'REVOKE ALL ON FUNCTION pg_sleep FROM PUBLIC',
+  q{COMMENT ON EXTENSION plpgsql IS 'other'};
 is(observe($_), 'local', $_)
   for 'CREATE TEMP TABLE mine (); GRANT ALL ON mine TO boss', 'CREATE AGGREGATE pg_temp.most(int) (SFUNC = int4larger, STYPE = int)',
   'SET paxos.ddl = tables; CREATE TYPE base; SELECT lo_create(0); CREATE FOREIGN DATA WRAPPER w; CREATE COLLATION l FROM "C"';
@@ -187,7 +188,7 @@ CREATE EVENT TRIGGER e ON sql_drop EXECUTE FUNCTION nothing()
 ALTER EVENT TRIGGER e DISABLE
 DROP EVENT TRIGGER e
 DROP ROUTINE nothing
-CREATE EXTENSION seg
+CREATE EXTENSION seg VERSION '1.3'
 ALTER EXTENSION seg UPDATE
 DROP EXTENSION seg
 

@@ -21,7 +21,7 @@ $n1->fails("ALTER TABLE spying SET ACCESS METHOD paxos", '0A000', qr/function sp
 
 # ---- range types: what an index on them would call in every learner ------------------------
 $n1->sql("SET ROLE alice; ${all}CREATE FUNCTION distance(float8, float8) RETURNS float8 IMMUTABLE LANGUAGE sql AS 'SELECT \$1 - \$2'");
-$n1->fails("SET ROLE alice; ${all}CREATE TYPE far AS RANGE (SUBTYPE = float8, SUBTYPE_DIFF = distance)", '0A000', qr/cannot be replicated.*SUBTYPE_DIFF/s, 'a range type that would call a function of the user');
+$n1->fails("SET ROLE alice; ${all}CREATE TYPE far AS RANGE (SUBTYPE = float8, SUBTYPE_DIFF = distance)", '0A000', qr/not every node could execute.*range type/s, 'a range type that would call a function of the user');
 $n1->sql("SET ROLE alice; ${all}CREATE TYPE near AS RANGE (SUBTYPE = float8, SUBTYPE_DIFF = float8mi)");
 
 # ---- functions that are made part of an extension -----------------------------------------

@@ -1,0 +1,182 @@
+/*
+ * extension.c
+ *	  ALTER EXTENSION and DROP EXTENSION at their slot.
+ *
+ * Unlike CREATE EXTENSION (ddl/extension.c), these must keep their place among other DDL: a node that lags still needs
+ * the old extension for the commands before them.
+ *
+ * An extension is no replicated object, because a node can lack its files.  Such a node has nothing to do here.  One
+ * that lacks only the script of an update, or has a local object that depends on a dropped extension, does not get past
+ * the slot until that is repaired.  Members are asked about both beforehand (apply/object.c).
+ *
+ * State: whether an update is running.
+ */
+#include "postgres.h"
+
+#include "catalog/dependency.h"
+#include "catalog/pg_extension.h"
+#include "catalog/pg_operator.h"
+#include "commands/extension.h"
+#include "miscadmin.h"
+
+#include "apply/extension.h"
+#include "apply/statement.h"
+#include "base/error.h"
+#include "tables/extension.h"
+#include "tables/index_code.h"
+#include "tables/object_use.h"
+
+bool paxos_updating_extension = false;
+
+/* The extensions with their members, and with the parts of those, such as the indexes of a table. */
+static List *
+parts_of(const List *extensions)
+{
+	List *parts = NIL;
+	ListCell *le;
+	ListCell *lc;
+
+	foreach (le, extensions)
+	{
+		List *itself = paxos_object_parts(&(ObjectAddress){ExtensionRelationId, lfirst_oid(le), 0});
+
+		parts = list_concat(parts, itself);
+		foreach (lc, paxos_object_uses(itself))
+		{
+			const ObjectAddress *user = &((PaxosUse *) lfirst(lc))->user;
+
+			if (getExtensionOfObject(user->classId, user->objectId) == lfirst_oid(le))
+				parts = list_concat(parts, paxos_object_parts(user));
+		}
+	}
+	return parts;
+}
+
+List *
+paxos_extension_uses(const List *extensions)
+{
+	return paxos_object_uses(parts_of(extensions));
+}
+
+/* PostgreSQL does not know what the body of a function uses. */
+static void
+check_not_named(Oid extension)
+{
+	ListCell *lu;
+	ListCell *lc;
+
+	foreach (lu, paxos_code_users())
+	{
+		const PaxosCodeUser *user = lfirst(lu);
+
+		foreach (lc, OidIsValid(user->table) ? user->named : NIL)
+		{
+			const ObjectAddress *object = lfirst(lc);
+
+			if (object->classId != OperatorRelationId &&
+				paxos_extension_of(object->classId, object->objectId) == extension)
+				ereport(ERROR, (errcode(ERRCODE_DEPENDENT_OBJECTS_STILL_EXIST),
+								errmsg("a function of %s uses extension \"%s\"",
+									   paxos_code_describe(user), get_extension_name(extension)),
+								errhint("Drop the index first."), paxos_err_decided()));
+		}
+	}
+}
+
+/* An ordinary role must neither change what belongs to another role here, nor act as a superuser of its name. */
+static void
+check_issuer(const PaxosDdlOp *op, Oid extension)
+{
+	Oid role;
+
+	if ((op->flags & PAXOS_DDL_AS_OWNER) == 0)
+		return;
+	role = paxos_ddl_role_here(op->owner);
+	if (superuser_arg(role) ||
+		paxos_object_owner(&(ObjectAddress){ExtensionRelationId, extension, 0}) != role)
+		ereport(ERROR, (errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
+						errmsg("extension \"%s\" does not belong to an ordinary role \"%s\" on "
+							   "this node",
+							   get_extension_name(extension), op->owner)));
+}
+
+static void
+drop(const PaxosDdlOp *op, DropStmt *stmt)
+{
+	List *extensions = NIL;
+	ListCell *lc;
+
+	foreach (lc, stmt->objects)
+	{
+		Oid extension = get_extension_oid(strVal(lfirst(lc)), true);
+
+		if (!OidIsValid(extension))
+			continue;
+		check_issuer(op, extension);
+		check_not_named(extension);
+		extensions = lappend_oid(extensions, extension);
+	}
+	foreach (lc, paxos_extension_uses(extensions))
+	{
+		const PaxosUse *use = lfirst(lc);
+		int64 id;
+
+		if (paxos_object_place(&use->user, &id) != PAXOS_PLACE_LOCAL)
+			ereport(ERROR, (errcode(ERRCODE_DEPENDENT_OBJECTS_STILL_EXIST),
+							errmsg("cannot drop extension %s because other objects depend on it",
+								   get_extension_name(linitial_oid(extensions))),
+							errdetail("%s depends on %s", getObjectDescription(&use->user, false),
+									  getObjectDescription(&use->used, false)),
+							errhint("Drop the replicated objects first.  CASCADE does not drop "
+									"them."),
+							paxos_err_decided()));
+	}
+	paxos_ddl_run_statement((Node *) stmt, op->sql);
+}
+
+/* The script of an update runs as the role that PostgreSQL would choose for the issuer. */
+static void
+update(const PaxosDdlOp *op, Node *stmt)
+{
+	Oid user;
+	int security;
+
+	GetUserIdAndSecContext(&user, &security);
+	if ((op->flags & PAXOS_DDL_AS_OWNER) != 0)
+		SetUserIdAndSecContext(paxos_ddl_role_here(op->owner),
+							   security | SECURITY_LOCAL_USERID_CHANGE);
+	paxos_updating_extension = true;
+	PG_TRY();
+	{
+		paxos_ddl_run_statement(stmt, op->sql);
+	}
+	PG_FINALLY();
+	{
+		paxos_updating_extension = false;
+	}
+	PG_END_TRY();
+	SetUserIdAndSecContext(user, security);
+}
+
+void
+paxos_extension_apply(const PaxosDdlOp *op, Node *stmt)
+{
+	Oid extension;
+
+	if (IsA(stmt, DropStmt))
+	{
+		drop(op, (DropStmt *) stmt);
+		return;
+	}
+	extension = get_extension_oid(op->schema, true);
+	if (!OidIsValid(extension))
+		return;
+	check_issuer(op, extension);
+	if (IsA(stmt, AlterExtensionStmt))
+		update(op, stmt);
+	else
+	{
+		check_not_named(extension);
+		paxos_ddl_run_statement(stmt, op->sql);
+	}
+}

@@ -1,0 +1,13 @@
+/*
+ * extension_change.h
+ *	  ALTER EXTENSION and DROP EXTENSION in a replicated database (ddl/extension_change.c).
+ */
+#ifndef PAXOS_DDL_EXTENSION_CHANGE_H
+#define PAXOS_DDL_EXTENSION_CHANGE_H
+
+#include "base/utility.h"
+
+/* True: the statement has been replicated.  False: it is another one, or PostgreSQL is to execute it on this node. */
+extern bool paxos_extension_statement(PaxosUtility *u);
+
+#endif /* PAXOS_DDL_EXTENSION_CHANGE_H */

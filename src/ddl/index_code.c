@@ -1,0 +1,241 @@
+/*
+ * index_code.c
+ *	  DDL that affects the code of indexes, on its origin.
+ *
+ * After each step of a transaction, the users that it has affected are checked (tables/index_code.c).
+ *
+ * PostgreSQL leaves an index alone when its function is replaced.  But a node that joins builds the index with the new
+ * function, and would then disagree with the others about duplicates, or fail.  So a further step rebuilds the index.
+ * That step also makes concurrent writers of the table fail or wait, whose rows have met only the old function.
+ *
+ * No state.
+ */
+#include "postgres.h"
+
+#include "access/genam.h"
+#include "access/htup_details.h"
+#include "access/table.h"
+#include "access/tableam.h"
+#include "catalog/index.h"
+#include "catalog/pg_class.h"
+#include "catalog/pg_inherits.h"
+#include "catalog/pg_opclass.h"
+#include "catalog/pg_range.h"
+#include "catalog/pg_type.h"
+#include "executor/executor.h"
+#include "miscadmin.h"
+#include "utils/lsyscache.h"
+#include "utils/snapmgr.h"
+#include "utils/syscache.h"
+
+#include "apply/index_code.h"
+#include "base/command_text.h"
+#include "base/error.h"
+#include "base/trial.h"
+#include "command/ddl_option.h"
+#include "ddl/index_code.h"
+#include "ddl/retry.h"
+#include "deparse/object.h"
+#include "tables/index_code.h"
+#include "tables/object.h"
+#include "tables/object_use.h"
+#include "tables/table.h"
+
+bool
+paxos_code_in_statement(const PaxosDdlOp *op)
+{
+	bool alters = op->kind == PAXOS_DDL_ALTER || op->kind == PAXOS_DDL_ALTER_KEYS;
+
+	for (int i = 0; alters && !paxos_ddl_leaves_writers_alone(op) && i < op->n_tables; i++)
+	{
+		if (paxos_code_users_of(paxos_table_relid(op->table_ids[i])) != NIL)
+			return true;
+	}
+
+	/* The command that converts a table cannot be a step.  See paxos_code_try_rows(). */
+	return op->runs_code && (op->flags & PAXOS_DDL_ROWS) == 0;
+}
+
+static void
+try_index(Oid index, Relation table)
+{
+	Relation rel = index_open(index, AccessShareLock);
+	IndexInfo *info = BuildIndexInfo(rel);
+	EState *estate = CreateExecutorState();
+	ExprContext *econtext = GetPerTupleExprContext(estate);
+	ExprState *predicate = ExecPrepareQual(info->ii_Predicate, estate);
+	TupleTableSlot *row = table_slot_create(table, NULL);
+	Snapshot snapshot = RegisterSnapshot(GetLatestSnapshot());
+	TableScanDesc scan = table_beginscan(table, snapshot, 0, NULL);
+	Datum values[INDEX_MAX_KEYS];
+	bool nulls[INDEX_MAX_KEYS];
+
+	econtext->ecxt_scantuple = row;
+	while (table_scan_getnextslot(scan, ForwardScanDirection, row))
+	{
+		CHECK_FOR_INTERRUPTS();
+		if (ExecQual(predicate, econtext))
+			FormIndexDatum(info, row, estate, values, nulls);
+		ResetExprContext(econtext);
+	}
+	table_endscan(scan);
+	UnregisterSnapshot(snapshot);
+	ExecDropSingleTupleTableSlot(row);
+	FreeExecutorState(estate);
+	index_close(rel, AccessShareLock);
+}
+
+/* The table's own indexes prove nothing: their functions may have been replaced, and have run with any settings. */
+void
+paxos_code_try_rows(Oid copy, Oid relid)
+{
+	Relation table = table_open(relid, AccessShareLock);
+	PaxosPowers before = paxos_take_powers();
+	ListCell *lc;
+
+	SetUserIdAndSecContext(table->rd_rel->relowner, before.security | SECURITY_LOCAL_USERID_CHANGE |
+														SECURITY_RESTRICTED_OPERATION);
+	foreach (lc, paxos_code_users_of(copy))
+		try_index(((PaxosCodeUser *) lfirst(lc))->address.objectId, table);
+	paxos_give_back(before);
+	table_close(table, AccessShareLock);
+}
+
+/* The definition of the object that the step changes.  NULL if the change cannot alter any value. */
+static char *
+changed_definition(const PaxosDdlOp *op)
+{
+	ObjectAddress object;
+	int64 altered;
+	List *statements;
+	Node *stmt;
+
+	if (op->kind != PAXOS_DDL_ALTER_OBJECT ||
+		!paxos_object_of_id(op->object_ids[0], &object, &altered))
+		return NULL;
+	statements = paxos_parse_command_text(op->sql);
+	stmt = statements != NIL ? linitial_node(RawStmt, statements)->stmt : NULL;
+	if (stmt == NULL || IsA(stmt, RenameStmt) || IsA(stmt, AlterObjectSchemaStmt) ||
+		(IsA(stmt, AlterEnumStmt) && ((AlterEnumStmt *) stmt)->oldVal == NULL))
+		return NULL;
+	return paxos_object_definition(&object);
+}
+
+PaxosCodeBefore
+paxos_code_before_step(const PaxosDdlOp *op)
+{
+	PaxosCodeBefore before = {paxos_code_users()};
+
+	if (before.users != NIL)
+		before.definition = changed_definition(op);
+	return before;
+}
+
+static bool
+needs(const PaxosCodeUser *user, int64 id)
+{
+	for (int i = 0; i < user->needs.n_objects; i++)
+	{
+		if (user->needs.object_ids[i] == id)
+			return true;
+	}
+	return false;
+}
+
+/* If not, a name in a string can mean another object now. */
+static bool
+needs_the_same(const PaxosCodeUser *old, const PaxosCodeUser *new)
+{
+	for (int i = 0; i < old->needs.n_objects; i++)
+	{
+		if (!needs(new, old->needs.object_ids[i]))
+			return false;
+	}
+	return old->needs.n_objects == new->needs.n_objects &&
+		   old->schemas.n_objects == new->schemas.n_objects &&list_length(old->named) ==
+			   list_length(new->named);
+}
+
+static void
+rebuild(const PaxosCodeUser *user)
+{
+	Oid index = user->address.objectId;
+	PaxosDdlOp op = {.kind = PAXOS_DDL_ALTER, .may_take_long = true};
+
+	op.schema = paxos_schema_of(index);
+	op.owner = GetUserNameFromId(GetUserId(), false);
+	op.sql = psprintf("REINDEX INDEX %s", paxos_qualified_name(index));
+	paxos_ddl_add_option(&op, PAXOS_OPTION_REBUILD, paxos_relation_name(index));
+	paxos_object_need_table(&op, paxos_table_id(user->table));
+
+	/* The first refusal can mean just that other DDL was applied while the lock was taken. */
+	if (!paxos_ddl_submit(&op) && !paxos_ddl_submit(&op))
+		ereport(ERROR, (errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
+						errmsg("the table of index \"%s\" was altered concurrently",
+							   paxos_relation_name(index)),
+						errhint("The statement might succeed if retried.")));
+}
+
+/* Is it a range type whose bounds are compared by a replicated operator class? */
+static bool
+is_ordered_range(const ObjectAddress *user)
+{
+	HeapTuple tuple = user->classId == TypeRelationId
+						  ? SearchSysCacheCopy1(RANGETYPE, ObjectIdGetDatum(user->objectId))
+						  : NULL;
+
+	return HeapTupleIsValid(tuple) &&
+		   paxos_object_id(OperatorClassRelationId,
+						   ((Form_pg_range) GETSTRUCT(tuple))->rngsubopc) != 0;
+}
+
+static void
+follow_new_values(const PaxosCodeUser *user)
+{
+	char kind = user->address.classId == RelationRelationId
+					? get_rel_relkind(user->address.objectId)
+					: '\0';
+
+	if (kind == RELKIND_INDEX)
+		rebuild(user);
+	else if (kind == RELKIND_PARTITIONED_TABLE &&
+			 find_inheritance_children(user->table, NoLock) != NIL)
+		ereport(ERROR,
+				(errcode(ERRCODE_DEPENDENT_OBJECTS_STILL_EXIST),
+				 errmsg("the statement could change the values of %s", paxos_code_describe(user)),
+				 errdetail("Rows would be in the wrong partitions, and no node could join the "
+						   "cluster."),
+				 errhint("Detach the partitions first, and attach them again afterwards.")));
+	else if (is_ordered_range(&user->address) && paxos_object_tables(&user->address) != NIL)
+		ereport(
+			ERROR,
+			(errcode(ERRCODE_DEPENDENT_OBJECTS_STILL_EXIST),
+			 errmsg("the statement could change the order within %s", paxos_code_describe(user)),
+			 errdetail("A node that joins the cluster could not read the values that are stored."),
+			 errhint("Convert the columns of that type first.")));
+}
+
+void
+paxos_code_after_step(const PaxosDdlOp *op, const PaxosCodeBefore *before)
+{
+	bool redefined =
+		before->definition != NULL && strcmp(before->definition, changed_definition(op)) != 0;
+	List *outdated = NIL;
+	ListCell *lc;
+
+	foreach (lc, paxos_code_users())
+	{
+		PaxosCodeUser *user = lfirst(lc);
+		const PaxosCodeUser *old = paxos_code_find(before->users, user);
+
+		if (!paxos_code_differs(before->users, user))
+			continue;
+		paxos_code_check(user);
+		paxos_code_note_checked(user);
+		if (old != NULL && paxos_code_may_change(op) &&
+			(!needs_the_same(old, user) || (redefined && needs(user, op->object_ids[0]))))
+			outdated = lappend(outdated, user);
+	}
+	foreach (lc, outdated)
+		follow_new_values(lfirst(lc));
+}

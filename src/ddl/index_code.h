@@ -1,0 +1,28 @@
+/*
+ * index_code.h
+ *	  DDL that affects the code of indexes, on its origin (ddl/index_code.c).
+ */
+#ifndef PAXOS_DDL_INDEX_CODE_H
+#define PAXOS_DDL_INDEX_CODE_H
+
+#include "nodes/pg_list.h"
+
+#include "command/command.h"
+
+/* Can executing the statement run such code?  Then it has to be part of a transaction. */
+extern bool paxos_code_in_statement(const PaxosDdlOp *op);
+
+/* Before a local table is converted: evaluates the indexes of its empty copy for all its rows, as a learner will. */
+extern void paxos_code_try_rows(Oid copy, Oid relid);
+
+typedef struct PaxosCodeBefore
+{
+	List *users;
+	char *definition; /* of the object that the step redefines, or NULL */
+} PaxosCodeBefore;
+
+/* Call these around each step of a transaction.  The second can raise an error, and can add steps. */
+extern PaxosCodeBefore paxos_code_before_step(const PaxosDdlOp *op);
+extern void paxos_code_after_step(const PaxosDdlOp *op, const PaxosCodeBefore *before);
+
+#endif /* PAXOS_DDL_INDEX_CODE_H */

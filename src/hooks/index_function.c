@@ -1,0 +1,308 @@
+/*
+ * index_function.c
+ *	  Executing the functions of indexes in the same way on every node.
+ *
+ * The origin evaluates an index expression in a user's session, and the other nodes in a learner.  If a setting of the
+ * session could change the result, a role could commit a row that fails everywhere else.  So a function that an index
+ * calls (tables/index_code.c) always runs with the same search path and settings, also in queries, which must
+ * agree with the index.  It is never inlined.
+ *
+ * While it runs, only functions that qualify (tables/function_rules.c) can be called, and no table can be read.  This
+ * holds in sessions, too, so that the origin is the first to fail.
+ *
+ * State: facts about functions, until the catalogs change; the calls that are running.
+ */
+#include "postgres.h"
+
+#include "access/transam.h"
+#include "access/xact.h"
+#include "catalog/pg_proc.h"
+#include "executor/executor.h"
+#include "miscadmin.h"
+#include "utils/acl.h"
+#include "utils/guc.h"
+#include "utils/lsyscache.h"
+#include "utils/memutils.h"
+#include "utils/regproc.h"
+#include "utils/snapmgr.h"
+#include "utils/syscache.h"
+
+#include "base/compat.h"
+#include "base/invalidation.h"
+#include "base/stand_aside.h"
+#include "base/trial.h"
+#include "base/worker_settings.h"
+#include "hooks/index_function.h"
+#include "tables/extension.h"
+#include "tables/function_rules.h"
+#include "tables/index_code.h"
+#include "tables/object.h"
+
+typedef struct Facts
+{
+	Oid function; /* hash key */
+	bool is_replicated;
+	bool is_installed; /* with an extension */
+	bool is_immutable;
+	bool is_trusted;
+	bool is_called; /* by an index */
+
+	/* The rest is found out at the first call. */
+	bool is_examined;
+	const char *trouble;
+	const char *search_path;
+	List *schemas;
+	List *settings;
+} Facts;
+
+typedef struct Call
+{
+	const FmgrInfo *info;
+	int nest_level; /* 0: the function manager has begun one */
+	bool has_snapshot;
+} Call;
+
+static ExecutorStart_hook_type previous_start = NULL;
+
+static MemoryContext facts_context = NULL;
+static HTAB *known = NULL;
+static uint64 invalidations = 0;
+static uint64 known_at = 0;
+
+static List *running = NIL; /* of Call *, in TopMemoryContext */
+
+/* ---- facts ---- */
+
+static void
+invalidate(Datum arg, int cache, uint32 hash)
+{
+	invalidations++;
+}
+
+static void
+invalidate_relation(Datum arg, Oid relid)
+{
+	invalidations++;
+}
+
+static void
+forget_outdated(void)
+{
+	static const int caches[] = {PROCOID,          OPEROID,      TYPEOID,
+								 CASTSOURCETARGET, NAMESPACEOID, AUTHOID};
+	HASHCTL ctl = {.keysize = sizeof(Oid), .entrysize = sizeof(Facts)};
+
+	if (facts_context == NULL)
+	{
+		facts_context =
+			AllocSetContextCreate(TopMemoryContext, "paxos index functions", ALLOCSET_SMALL_SIZES);
+		for (int i = 0; i < lengthof(caches); i++)
+			CacheRegisterSyscacheCallback(caches[i], invalidate, (Datum) 0);
+		paxos_register_relcache_callback(invalidate_relation);
+	}
+	if (known != NULL && known_at == invalidations)
+		return;
+	known = NULL;
+	MemoryContextReset(facts_context);
+	ctl.hcxt = facts_context;
+	known = hash_create("paxos index functions", 16, &ctl, HASH_ELEM | HASH_BLOBS | HASH_CONTEXT);
+	known_at = invalidations;
+}
+
+static void
+look_up(Facts *facts)
+{
+	Oid function = facts->function;
+
+	facts->is_immutable = func_volatile(function) == PROVOLATILE_IMMUTABLE;
+	facts->is_replicated = paxos_object_id(ProcedureRelationId, function) != 0;
+	if (!facts->is_replicated)
+	{
+		facts->is_installed = paxos_extension_trusted(ProcedureRelationId, function);
+		return;
+	}
+	facts->is_trusted = paxos_function_is_trusted(function);
+	facts->is_called = facts->is_immutable && paxos_code_is_called(function);
+}
+
+static void
+examine(Facts *facts)
+{
+	List *callees = NIL;
+
+	facts->trouble = paxos_function_trouble(facts->function, &callees);
+	facts->search_path = paxos_function_search_path(facts->function);
+	facts->schemas = paxos_function_schemas(facts->function);
+	facts->settings = paxos_function_settings(facts->function);
+	facts->is_examined = true;
+}
+
+static void
+remember(const Facts *facts)
+{
+	MemoryContext caller = MemoryContextSwitchTo(facts_context);
+	Facts copy = *facts;
+	ListCell *lc;
+
+	if (facts->is_examined)
+	{
+		copy.trouble = facts->trouble != NULL ? pstrdup(facts->trouble) : NULL;
+		copy.search_path = pstrdup(facts->search_path);
+		copy.schemas = list_copy(facts->schemas);
+		copy.settings = NIL;
+		foreach (lc, facts->settings)
+			copy.settings = lappend(copy.settings, pstrdup(lfirst(lc)));
+	}
+	*(Facts *) hash_search(known, &facts->function, HASH_ENTER, NULL) = copy;
+	MemoryContextSwitchTo(caller);
+}
+
+/* Its pointers are valid until the next call.  Reading the catalogs can lead to further calls. */
+static Facts
+facts_of(Oid function, bool examined)
+{
+	uint64 before = invalidations;
+	Facts facts = {.function = function};
+	const Facts *entry;
+
+	forget_outdated();
+	entry = hash_search(known, &function, HASH_FIND, NULL);
+	if (entry != NULL && (entry->is_examined || !examined))
+		return *entry;
+	look_up(&facts);
+	if (examined)
+		examine(&facts);
+	if (invalidations == before)
+		remember(&facts);
+	return facts;
+}
+
+/* ---- calls ---- */
+
+/*
+ * Until a new index exists, its functions are not known to be called.  But PostgreSQL already simplifies its
+ * expressions, and a trusted function then needs its search path.
+ */
+bool
+paxos_index_function_needs_hook(Oid function)
+{
+	Facts facts;
+
+	if (function < FirstNormalObjectId ||
+		(running == NIL &&
+		 (func_volatile(function) != PROVOLATILE_IMMUTABLE || !paxos_extension_here())))
+		return false;
+	facts = facts_of(function, false);
+	if (running != NIL)
+		return !facts.is_installed && get_func_rettype(function) != TABLE_AM_HANDLEROID;
+	return facts.is_called || (facts.is_trusted && (paxos_applying || paxos_has_powers()));
+}
+
+/* That is how PostgreSQL simplifies an expression, which need not belong to an index. */
+static bool
+has_constant_arguments(const FmgrInfo *call)
+{
+	ListCell *lc;
+
+	if (call->fn_expr == NULL || !IsA(call->fn_expr, FuncExpr))
+		return call->fn_expr == NULL;
+	foreach (lc, ((FuncExpr *) call->fn_expr)->args)
+	{
+		if (!IsA(lfirst(lc), Const))
+			return false;
+	}
+	return true;
+}
+
+/* paxos_index_function_enter() then makes sure that the function qualifies. */
+bool
+paxos_index_function_admits(const FmgrInfo *call)
+{
+	return (running != NIL || !has_constant_arguments(call)) &&
+		   paxos_index_function_needs_hook(call->fn_oid);
+}
+
+void
+paxos_index_function_enter(const FmgrInfo *info)
+{
+	Call call = {.info = info};
+	MemoryContext caller;
+	Facts facts;
+	ListCell *lc;
+
+	if (!paxos_index_function_needs_hook(info->fn_oid))
+		return;
+	facts = facts_of(info->fn_oid, true);
+	if (facts.trouble != NULL)
+		ereport(ERROR, (errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
+						errmsg("cannot execute function %s for an index of a consensus table",
+							   format_procedure_qualified(info->fn_oid)),
+						errdetail_internal("%s", facts.trouble),
+						errhint("Make it a replicated function that a superuser owns.")));
+
+	/* PostgreSQL would leave such a schema out of the path, and could find another function of the same name. */
+	foreach (lc, facts.schemas)
+	{
+		if (PaxosSchemaAclCheck(lfirst_oid(lc), GetUserId(), ACL_USAGE) != ACLCHECK_OK)
+			aclcheck_error(ACLCHECK_NO_PRIV, OBJECT_SCHEMA, get_namespace_name(lfirst_oid(lc)));
+	}
+
+	/* The function manager ends its own nest level before it calls us again. */
+	if (facts.settings == NIL)
+		call.nest_level = NewGUCNestLevel();
+	paxos_fix_settings_of_functions(facts.search_path, facts.settings);
+
+	/* A learner stores rows without a snapshot. */
+	call.has_snapshot = !ActiveSnapshotSet();
+	if (call.has_snapshot)
+		PushActiveSnapshot(GetTransactionSnapshot());
+	caller = MemoryContextSwitchTo(TopMemoryContext);
+	running = lappend(running, memcpy(palloc(sizeof(Call)), &call, sizeof(Call)));
+	MemoryContextSwitchTo(caller);
+}
+
+void
+paxos_index_function_leave(const FmgrInfo *info, bool succeeded)
+{
+	Call call;
+
+	if (running == NIL || ((Call *) llast(running))->info != info)
+		return;
+	call = *(Call *) llast(running);
+	pfree(llast(running));
+	running = list_delete_last(running);
+	if (call.has_snapshot && succeeded)
+		PopActiveSnapshot();
+	if (call.nest_level != 0)
+		AtEOXact_GUC(false, call.nest_level);
+}
+
+/* ---- queries ---- */
+
+/* A table has other rows when the function is called on another node, and none while a snapshot is loaded. */
+static void
+executor_start(QueryDesc *query, int flags)
+{
+	ListCell *lc;
+
+	foreach (lc, running != NIL ? query->plannedstmt->rtable : NIL)
+	{
+		Oid relid = lfirst_node(RangeTblEntry, lc)->relid;
+
+		if (relid >= FirstNormalObjectId)
+			ereport(ERROR,
+					(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+					 errmsg("cannot use \"%s\" in a function of an index of a consensus table",
+							get_rel_name(relid)),
+					 errdetail("The function would have other results on other nodes."),
+					 errhint("Let a trigger store the value in a column, and index that.")));
+	}
+	previous_start(query, flags);
+}
+
+void
+paxos_index_function_install_hook(void)
+{
+	previous_start = ExecutorStart_hook ? ExecutorStart_hook : standard_ExecutorStart;
+	ExecutorStart_hook = executor_start;
+}

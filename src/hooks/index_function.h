@@ -1,0 +1,20 @@
+/*
+ * index_function.h
+ *	  Executing the functions of indexes in the same way on every node (hooks/index_function.c).
+ */
+#ifndef PAXOS_HOOKS_INDEX_FUNCTION_H
+#define PAXOS_HOOKS_INDEX_FUNCTION_H
+
+#include "fmgr.h"
+
+/* For the hooks of the function manager (hooks/user_code.c). */
+extern bool paxos_index_function_needs_hook(Oid function);
+extern void paxos_index_function_enter(const FmgrInfo *call);
+extern void paxos_index_function_leave(const FmgrInfo *call, bool succeeded);
+
+/* May a learner make this call, even if the function belongs to an ordinary role? */
+extern bool paxos_index_function_admits(const FmgrInfo *call);
+
+extern void paxos_index_function_install_hook(void);
+
+#endif /* PAXOS_HOOKS_INDEX_FUNCTION_H */

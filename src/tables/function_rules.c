@@ -1,0 +1,614 @@
+/*
+ * function_rules.c
+ *	  Which functions of users every node may execute.
+ *
+ * The function of an index runs in the learner, for a row that its origin has already committed.  If it failed there,
+ * or did not return, no other node would get past that slot.  IMMUTABLE is only a claim, so a function qualifies in one
+ * of two ways:
+ *
+ *	trusted		a superuser owns it, or it is written in C, which only a superuser can do.
+ *	verified	it is one expression in SQL, and every part of that is known to give the same result on every node.  It
+ *				then does on the other nodes what it has done on the origin.
+ *
+ * Either kind runs with fixed settings (hooks/index_function.c).  That makes some STABLE functions safe, which are
+ * what applications usually wrap.
+ *
+ * A body that is a string is parsed again by each process, and has no recorded dependencies.  They are approximated by
+ * its words, in a way that depends on the replicated objects alone.  A verified body is held to that approximation.
+ *
+ * No state.
+ */
+#include "postgres.h"
+
+#include "access/htup_details.h"
+#include "access/transam.h"
+#include "catalog/namespace.h"
+#include "catalog/pg_collation.h"
+#include "catalog/pg_language.h"
+#include "catalog/pg_namespace.h"
+#include "catalog/pg_operator.h"
+#include "catalog/pg_proc.h"
+#include "catalog/pg_ts_config.h"
+#include "catalog/pg_ts_dict.h"
+#include "catalog/pg_type.h"
+#include "executor/functions.h"
+#include "miscadmin.h"
+#include "nodes/nodeFuncs.h"
+#include "parser/analyze.h"
+#include "parser/parse_coerce.h"
+#include "parser/parser.h"
+#include "parser/scansup.h"
+#include "utils/array.h"
+#include "utils/builtins.h"
+#include "utils/catcache.h"
+#include "utils/guc.h"
+#include "utils/lsyscache.h"
+#include "utils/regproc.h"
+#include "utils/syscache.h"
+#include "utils/varlena.h"
+
+#include "base/worker_settings.h"
+#include "command/expression_rules.h"
+#include "command/portable.h"
+#include "tables/extension.h"
+#include "tables/function_rules.h"
+#include "tables/object.h"
+#include "tables/object_use.h"
+
+#define OPERATOR_CHARACTERS "+-*/<>=~!@#%^&|`?"
+
+static HeapTuple
+row_of(Oid function)
+{
+	HeapTuple row = SearchSysCacheCopy1(PROCOID, ObjectIdGetDatum(function));
+
+	if (!HeapTupleIsValid(row))
+		paxos_object_is_gone();
+	return row;
+}
+
+/* NULL if the column is null. */
+static char *
+text_of(HeapTuple row, AttrNumber column)
+{
+	bool isnull;
+	Datum value = SysCacheGetAttr(PROCOID, row, column, &isnull);
+
+	return isnull ? NULL : TextDatumGetCString(value);
+}
+
+static bool
+is_compiled(HeapTuple row)
+{
+	Oid language = ((Form_pg_proc) GETSTRUCT(row))->prolang;
+
+	return language == ClanguageId || language == INTERNALlanguageId;
+}
+
+bool
+paxos_function_is_trusted(Oid function)
+{
+	HeapTuple row = row_of(function);
+
+	return is_compiled(row) || superuser_arg(((Form_pg_proc) GETSTRUCT(row))->proowner);
+}
+
+/* ------------------------------------------------------------------
+ * Settings
+ * ------------------------------------------------------------------
+ */
+
+/* Returns the names.  '*path' is set if search_path is among them. */
+static List *
+read_settings(HeapTuple row, char **path)
+{
+	bool isnull;
+	Datum array = SysCacheGetAttr(PROCOID, row, Anum_pg_proc_proconfig, &isnull);
+	List *names = NIL;
+	Datum *settings;
+	int n = 0;
+
+	if (!isnull)
+		deconstruct_array(DatumGetArrayTypeP(array), TEXTOID, -1, false, TYPALIGN_INT, &settings,
+						  NULL, &n);
+	for (int i = 0; i < n; i++)
+	{
+		char *name;
+		char *value;
+
+		ParseLongOption(TextDatumGetCString(settings[i]), &name, &value);
+		if (strcmp(name, "search_path") == 0)
+			*path = value;
+		names = lappend(names, name);
+	}
+	return names;
+}
+
+List *
+paxos_function_settings(Oid function)
+{
+	char *path;
+
+	return read_settings(row_of(function), &path);
+}
+
+/* Its declared search path, or else its own schema and public.  Without what depends on the role or the session. */
+static List *
+schemas_of(HeapTuple row)
+{
+	char *declared = NULL;
+	List *schemas = NIL;
+	ListCell *lc;
+
+	(void) read_settings(row, &declared);
+	if (declared == NULL)
+		schemas =
+			list_make2(get_namespace_name(((Form_pg_proc) GETSTRUCT(row))->pronamespace), "public");
+	else
+		(void) SplitIdentifierString(declared, ',', &schemas);
+	foreach (lc, schemas)
+	{
+		const char *schema = lfirst(lc);
+
+		if (schema == NULL || strcmp(schema, "$user") == 0 || strncmp(schema, "pg_", 3) == 0)
+			schemas = foreach_delete_current (schemas, lc);
+	}
+	return schemas;
+}
+
+char *
+paxos_function_search_path(Oid function)
+{
+	StringInfoData path;
+	ListCell *lc;
+
+	initStringInfo(&path);
+	appendStringInfoString(&path, "pg_catalog");
+	foreach (lc, schemas_of(row_of(function)))
+		appendStringInfo(&path, ", %s", quote_identifier(lfirst(lc)));
+	appendStringInfoString(&path, ", pg_temp");
+	return path.data;
+}
+
+/* ------------------------------------------------------------------
+ * The words of a body
+ * ------------------------------------------------------------------
+ */
+
+static List *
+add_object(List *objects, Oid class_id, Oid object_id)
+{
+	ObjectAddress *object = palloc(sizeof(ObjectAddress));
+
+	ObjectAddressSet(*object, class_id, object_id);
+	return lappend(objects, object);
+}
+
+static bool
+is_listed(const List *objects, Oid class_id, Oid object_id)
+{
+	ListCell *lc;
+
+	foreach (lc, objects)
+	{
+		const ObjectAddress *object = lfirst(lc);
+
+		if (object->classId == class_id && object->objectId == object_id)
+			return true;
+	}
+	return false;
+}
+
+static List *
+add_schema(List *objects, const char *name)
+{
+	Oid schema = get_namespace_oid(name, true);
+
+	return OidIsValid(schema) ? add_object(objects, NamespaceRelationId, schema) : objects;
+}
+
+/* The first key of each cache is the name. */
+static List *
+add_named(List *objects, int cache, Oid class_id, const char *name)
+{
+	CatCList *rows = SearchSysCacheList1(cache, CStringGetDatum(name));
+
+	for (int i = 0; i < rows->n_members; i++)
+	{
+		bool isnull;
+		Oid id = DatumGetObjectId(SysCacheGetAttr(cache, &rows->members[i]->tuple,
+												  get_object_attnum_oid(class_id), &isnull));
+
+		if (id >= FirstNormalObjectId)
+			objects = add_object(objects, class_id, id);
+	}
+	ReleaseSysCacheList(rows);
+	return objects;
+}
+
+static List *
+add_word(List *objects, const char *word, char next)
+{
+	if (next == '.')
+		return add_schema(objects, word);
+	if (next == '(')
+		objects = add_named(objects, PROCNAMEARGSNSP, ProcedureRelationId, word);
+	objects = add_named(objects, TYPENAMENSP, TypeRelationId, word);
+	objects = add_named(objects, COLLNAMEENCNSP, CollationRelationId, word);
+	objects = add_named(objects, TSCONFIGNAMENSP, TSConfigRelationId, word);
+	return add_named(objects, TSDICTNAMENSP, TSDictionaryRelationId, word);
+}
+
+static int
+word_length(const char *p)
+{
+	int n = 0;
+
+	while (IS_HIGHBIT_SET(p[n]) || isalnum((unsigned char) p[n]) || p[n] == '_')
+		n++;
+	return n;
+}
+
+/* Literals and comments count, too: a literal can name a dictionary. */
+List *
+paxos_function_names(Oid function)
+{
+	HeapTuple row = row_of(function);
+	List *objects;
+	ListCell *lc;
+
+	if (is_compiled(row) || text_of(row, Anum_pg_proc_prosqlbody) != NULL)
+		return NIL;
+	objects = add_named(NIL, OPERNAMENSP, OperatorRelationId, "="); /* of CASE, IN and NULLIF */
+	foreach (lc, schemas_of(row))
+		objects = add_schema(objects, lfirst(lc));
+	for (const char *p = text_of(row, Anum_pg_proc_prosrc); *p != '\0';)
+	{
+		int n = word_length(p);
+
+		if (n > 0 && n < NAMEDATALEN)
+			objects = add_word(
+				objects, p[n] == '"' ? pnstrdup(p, n) : downcase_identifier(p, n, false, false),
+				p[n + strspn(p + n, "\" \t\r\n")]);
+		else if (n == 0 && (n = (int) strspn(p, OPERATOR_CHARACTERS)) > 0 && n < NAMEDATALEN)
+			objects = add_named(objects, OPERNAMENSP, OperatorRelationId, pnstrdup(p, n));
+		p += Max(n, 1);
+	}
+	foreach (lc, objects)
+	{
+		const ObjectAddress *object = lfirst(lc);
+
+		if (object->classId != NamespaceRelationId &&
+			!is_listed(objects, NamespaceRelationId, paxos_object_schema(object)))
+			objects = foreach_delete_current (objects, lc);
+	}
+	return objects;
+}
+
+/* Most bodies name the operator "=", and few of them mean that of an extension. */
+List *
+paxos_function_schemas(Oid function)
+{
+	List *schemas = NIL;
+	ListCell *lc;
+
+	foreach (lc, paxos_function_names(function))
+	{
+		const ObjectAddress *o = lfirst(lc);
+
+		if (o->classId != NamespaceRelationId &&
+			(paxos_object_id(o->classId, o->objectId) != 0 ||
+			 (o->classId != OperatorRelationId &&
+			  paxos_extension_trusted(o->classId, o->objectId))))
+			schemas = list_append_unique_oid(schemas, paxos_object_schema(o));
+	}
+	return schemas;
+}
+
+/* ------------------------------------------------------------------
+ * Text search objects, whose OIDs differ between nodes
+ * ------------------------------------------------------------------
+ */
+
+static bool
+is_text_search_constant(const Node *node)
+{
+	return IsA(node, Const) &&
+		   (exprType(node) == REGCONFIGOID || exprType(node) == REGDICTIONARYOID);
+}
+
+/* The first argument of a function such as to_tsvector(), or NULL. */
+static Const *
+text_search_argument(const Node *node)
+{
+	const FuncExpr *call = (const FuncExpr *) node;
+	Oid *types;
+	int n;
+
+	if (!IsA(node, FuncExpr) || call->args == NIL || !is_text_search_constant(linitial(call->args)))
+		return NULL;
+	(void) get_func_signature(call->funcid, &types, &n);
+	return types[0] == exprType(linitial(call->args)) ? linitial(call->args) : NULL;
+}
+
+static bool
+exposes_oid(Node *node, void *context)
+{
+	if (node == NULL)
+		return false;
+	if (text_search_argument(node) != NULL)
+		return exposes_oid((Node *) list_copy_tail(((FuncExpr *) node)->args, 1), context);
+	return (is_text_search_constant(node) &&
+			DatumGetObjectId(((Const *) node)->constvalue) >= FirstNormalObjectId) ||
+		   expression_tree_walker(node, exposes_oid, context);
+}
+
+bool
+paxos_expression_exposes_oid(Node *expr)
+{
+	return exposes_oid(expr, NULL);
+}
+
+/* ------------------------------------------------------------------
+ * Verifying a body
+ * ------------------------------------------------------------------
+ */
+
+typedef struct Verification
+{
+	bool is_string;
+	List *names; /* paxos_function_names() */
+	List *callees;
+	const char *why;
+} Verification;
+
+static bool
+fail(Verification *v, const char *why)
+{
+	v->why = why;
+	return true;
+}
+
+/* Do all nodes have the object, and would a change of it be noticed? */
+static bool
+is_unsafe_object(Verification *v, Oid class_id, Oid object_id)
+{
+	ObjectAddress object = {class_id, object_id, 0};
+
+	if (object_id < FirstNormalObjectId || paxos_extension_trusted(class_id, object_id))
+		return false;
+	if (paxos_object_id(class_id, object_id) == 0)
+		return fail(v, psprintf("It uses %s, which is local to this node.",
+								getObjectDescription(&object, false)));
+	if (is_listed(v->names, class_id, object_id))
+		return false;
+	return v->is_string && fail(v, psprintf("Its body is a string, and uses %s without naming it.",
+											getObjectDescription(&object, false)));
+}
+
+/* They are STABLE only because of settings, or because they look up a dictionary. */
+static bool
+is_stable_by_settings(Oid function)
+{
+	static const char *const names[] = {"array_to_string", "concat",     "concat_ws", "format",
+										"textanycat",      "anytextcat", "to_char",   "unaccent"};
+	const char *name = get_func_name(function);
+
+	if (func_volatile(function) != PROVOLATILE_STABLE ||
+		paxos_object_id(ProcedureRelationId, function) != 0)
+		return false;
+	for (int i = 0; i < lengthof(names); i++)
+	{
+		if (strcmp(name, names[i]) == 0)
+			return true;
+	}
+	return false;
+}
+
+static bool
+is_unsafe_call(Oid function, void *context)
+{
+	Verification *v = context;
+
+	if (is_unsafe_object(v, ProcedureRelationId, function))
+		return true;
+	if (func_volatile(function) != PROVOLATILE_IMMUTABLE && !is_stable_by_settings(function))
+		return fail(v,
+					psprintf("It calls %s, which is not immutable.", format_procedure(function)));
+	if (!paxos_portable_is_known(function))
+		return fail(v, psprintf("It calls %s, which older versions of PostgreSQL lack.",
+								format_procedure(function)));
+	if (paxos_object_id(ProcedureRelationId, function) != 0)
+		v->callees = list_append_unique_oid(v->callees, function);
+	return false;
+}
+
+/* The input of a date, for one, can mean today. */
+static bool
+has_fixed_input(Oid type)
+{
+	Oid element = get_element_type(type);
+	Oid input;
+	Oid parameter;
+
+	if (OidIsValid(element))
+		type = element;
+	getTypeInputInfo(type, &input, &parameter);
+	return func_volatile(input) == PROVOLATILE_IMMUTABLE || type == INTERVALOID ||
+		   type_is_enum(type);
+}
+
+static bool
+is_unsafe_value(Node *node, Verification *v)
+{
+	Oid type = exprType(node);
+	Oid collation = exprCollation(node);
+	bool is_read = IsA(node, CoerceViaIO) ||
+				   (IsA(node, Const) && v->is_string && !((Const *) node)->constisnull);
+
+	if (type != UNKNOWNOID && paxos_object_type_trouble(type) != NULL)
+		return fail(v, psprintf("It uses a value of type %s.", format_type_be(type)));
+	if (is_read && !has_fixed_input(type))
+		return fail(v, psprintf("It converts text to type %s whenever it is executed.",
+								format_type_be(type)));
+	if (collation < FirstNormalObjectId && !paxos_expr_portable_collation(collation))
+		return fail(v, "It uses a collation of the operating system.");
+	return IsA(node, CollateExpr) && is_unsafe_object(v, CollationRelationId, collation);
+}
+
+static bool
+is_unsafe(Node *node, Verification *v)
+{
+	const Const *search;
+
+	if (node == NULL)
+		return false;
+	switch (nodeTag(node))
+	{
+		case T_List:
+		case T_CaseWhen:
+			return expression_tree_walker(node, is_unsafe, v);
+		case T_OpExpr:
+		case T_DistinctExpr:
+		case T_NullIfExpr:
+			if (is_unsafe_object(v, OperatorRelationId, ((OpExpr *) node)->opno))
+				return true;
+			break;
+		case T_ScalarArrayOpExpr:
+			if (is_unsafe_object(v, OperatorRelationId, ((ScalarArrayOpExpr *) node)->opno))
+				return true;
+			break;
+		case T_Const:
+		case T_Param:
+		case T_FuncExpr:
+		case T_NamedArgExpr:
+		case T_BoolExpr:
+		case T_SubscriptingRef:
+		case T_FieldSelect:
+		case T_RelabelType:
+		case T_CoerceViaIO:
+		case T_ArrayCoerceExpr:
+		case T_CollateExpr:
+		case T_CaseExpr:
+		case T_CaseTestExpr:
+		case T_ArrayExpr:
+		case T_CoalesceExpr:
+		case T_MinMaxExpr:
+		case T_NullTest:
+		case T_BooleanTest:
+			break;
+		default:
+			return fail(v,
+						"It has a part that is not known to give the same result on every node.");
+	}
+	if (is_unsafe_value(node, v) ||
+		(!IsA(node, CoerceViaIO) && check_functions_in_node(node, is_unsafe_call, v)))
+		return true;
+	search = text_search_argument(node);
+	if (search == NULL)
+		return expression_tree_walker(node, is_unsafe, v);
+	return is_unsafe_object(
+			   v, search->consttype == REGCONFIGOID ? TSConfigRelationId : TSDictionaryRelationId,
+			   DatumGetObjectId(search->constvalue)) ||
+		   is_unsafe((Node *) list_copy_tail(((FuncExpr *) node)->args, 1), v);
+}
+
+static void
+set_up_parser(ParseState *pstate, void *info)
+{
+	sql_fn_parser_setup(pstate, info);
+}
+
+/* The only statement of the body, or NULL. */
+static Query *
+parse_body(Oid function, HeapTuple row)
+{
+	char *tree = text_of(row, Anum_pg_proc_prosqlbody);
+	char *source = text_of(row, Anum_pg_proc_prosrc);
+	Query *query = NULL;
+	List *statements;
+	int nest_level;
+
+	if (tree != NULL)
+	{
+		Node *body = stringToNode(tree);
+
+		statements = IsA(body, List) ? linitial((List *) body) : list_make1(body);
+		return list_length(statements) == 1 ? linitial_node(Query, statements) : NULL;
+	}
+	nest_level = NewGUCNestLevel();
+	paxos_fix_settings_of_functions(paxos_function_search_path(function), NIL);
+	statements = raw_parser(source, RAW_PARSE_DEFAULT);
+	if (list_length(statements) == 1 && IsA(linitial_node(RawStmt, statements)->stmt, SelectStmt) &&
+		((SelectStmt *) linitial_node(RawStmt, statements)->stmt)->fromClause == NIL)
+		query = parse_analyze_withcb(linitial(statements), source, set_up_parser,
+									 prepare_sql_fn_parse_info(row, NULL, InvalidOid), NULL);
+	AtEOXact_GUC(true, nest_level);
+	return query;
+}
+
+/* Including the cast to the result type.  NULL if the query is more than that. */
+static Node *
+only_expression(const Query *query, Oid type)
+{
+	Node *expr;
+
+	if (query == NULL || query->commandType != CMD_SELECT || query->rtable != NIL ||
+		query->cteList != NIL || query->hasTargetSRFs || query->jointree->quals != NULL ||
+		query->havingQual != NULL || query->groupingSets != NIL || query->groupClause != NIL ||
+		query->sortClause != NIL || query->distinctClause != NIL || query->limitCount != NULL ||
+		query->limitOffset != NULL || list_length(query->targetList) != 1)
+		return NULL;
+	expr = (Node *) linitial_node(TargetEntry, query->targetList)->expr;
+	return coerce_to_target_type(NULL, expr, exprType(expr), type, -1, COERCION_ASSIGNMENT,
+								 COERCE_IMPLICIT_CAST, -1);
+}
+
+static const char *
+declaration_trouble(HeapTuple row)
+{
+	const FormData_pg_proc *form = (Form_pg_proc) GETSTRUCT(row);
+	char *path = NULL;
+	List *settings = read_settings(row, &path);
+
+	if (form->prolang != SQLlanguageId)
+		return "It is not written in SQL.";
+	if (form->prosecdef)
+		return "It is SECURITY DEFINER.";
+	if (list_length(settings) > (path != NULL ? 1 : 0))
+		return "It changes a setting other than search_path.";
+	for (int i = 0; i < form->pronargs; i++)
+	{
+		if (IsPolymorphicType(form->proargtypes.values[i]))
+			return "It is polymorphic.";
+	}
+	return NULL;
+}
+
+const char *
+paxos_function_trouble(Oid function, List **callees)
+{
+	HeapTuple row = row_of(function);
+	char *defaults = text_of(row, Anum_pg_proc_proargdefaults);
+	Verification v = {0};
+	Node *expr;
+
+	if (paxos_object_id(ProcedureRelationId, function) == 0)
+		return "It is local to this node.";
+	if (paxos_function_is_trusted(function))
+		return NULL;
+	v.why = declaration_trouble(row);
+	if (v.why != NULL || (defaults != NULL && is_unsafe(stringToNode(defaults), &v)))
+		return v.why;
+	expr = only_expression(parse_body(function, row), get_func_rettype(function));
+	if (expr == NULL)
+		return "Its body is more than one expression.";
+	v.is_string = text_of(row, Anum_pg_proc_prosqlbody) == NULL;
+	v.names = paxos_function_names(function);
+	if (is_unsafe(expr, &v))
+		return v.why;
+	*callees = list_concat_unique_oid(*callees, v.callees);
+	return paxos_portable_trouble(
+		defaults != NULL ? (Node *) list_make2(expr, stringToNode(defaults)) : expr,
+		PAXOS_LIKE_SERVERS);
+}

@@ -1,0 +1,37 @@
+/*
+ * function_rules.h
+ *	  Which functions of users every node may execute (tables/function_rules.c).
+ */
+#ifndef PAXOS_TABLES_FUNCTION_RULES_H
+#define PAXOS_TABLES_FUNCTION_RULES_H
+
+#include "nodes/pg_list.h"
+
+/* Does a superuser answer for its code? */
+extern bool paxos_function_is_trusted(Oid function);
+
+/*
+ * Why not every node may execute this function, as a sentence; NULL if they may.  The replicated functions that an
+ * untrusted one calls are added to '*callees', and have to be examined, too.  Errors in its body are raised.
+ */
+extern const char *paxos_function_trouble(Oid function, List **callees);
+
+/* The search path with which every node executes it. */
+extern char *paxos_function_search_path(Oid function);
+
+/* The names of the settings in its SET clauses. */
+extern List *paxos_function_settings(Oid function);
+
+/*
+ * If its body is a string: the schemas in which it looks for names, and the objects there that are not built in and
+ * whose names occur in it, as ObjectAddress *.  The body can depend on no others, unless it computes names.
+ */
+extern List *paxos_function_names(Oid function);
+
+/* The OIDs of those schemas that a role must be able to look into, for the body to have its one meaning. */
+extern List *paxos_function_schemas(Oid function);
+
+/* Could the value of the expression depend on the OID of a text search configuration or dictionary? */
+extern bool paxos_expression_exposes_oid(Node *expr);
+
+#endif /* PAXOS_TABLES_FUNCTION_RULES_H */

@@ -1,0 +1,696 @@
+/*
+ * index_code.c
+ *	  Replicated functions and similar objects that every node executes.
+ *
+ * Each node maintains its own indexes and routes rows to partitions.  Indexes and partition keys are therefore *users*
+ * of code that runs in the learner: functions, operators, operator classes, collations and text search objects.  So are
+ * range types, and statistics objects, whose expressions the planner simplifies.  The constraint of a domain is a user
+ * that calls nothing: only origins evaluate it, but any process may simplify it.
+ *
+ * Invariant: a user's code does on every node what it has done on the origin.  Its functions qualify
+ * (tables/function_rules.c), the table's owner may execute them, and they exist before the tables of a snapshot do.
+ * Three rules maintain that:
+ *
+ *	- Rows reach such a table only in write sets, so the code has first run on the origin (tables/restriction.c).
+ *	- DDL that creates or affects a user runs as a transaction.  Its origin checks the user after each statement, and
+ *	  rebuilds an index whose values can have changed (ddl/index_code.c).  An autocommit command that turns out at its
+ *	  slot to affect a user has no effect, and is sent again as a transaction (apply/index_code.c).
+ *	- Such a transaction fails if other DDL affects the same user before it is proposed.
+ *
+ * So only origins judge, and a judgement may depend on the local state of a node, such as which roles are superusers.
+ * Which users there are, and what they need, depends on replicated state alone.
+ *
+ * State: the users that this transaction has checked.
+ */
+#include "postgres.h"
+
+#include "access/genam.h"
+#include "access/htup_details.h"
+#include "access/table.h"
+#include "access/transam.h"
+#include "catalog/index.h"
+#include "catalog/partition.h"
+#include "catalog/pg_amproc.h"
+#include "catalog/pg_cast.h"
+#include "catalog/pg_collation.h"
+#include "catalog/pg_constraint.h"
+#include "catalog/pg_depend.h"
+#include "catalog/pg_index.h"
+#include "catalog/pg_namespace.h"
+#include "catalog/pg_opclass.h"
+#include "catalog/pg_operator.h"
+#include "catalog/pg_opfamily.h"
+#include "catalog/pg_partitioned_table.h"
+#include "catalog/pg_proc.h"
+#include "catalog/pg_statistic_ext.h"
+#include "catalog/pg_ts_config.h"
+#include "catalog/pg_ts_dict.h"
+#include "catalog/pg_type.h"
+#include "miscadmin.h"
+#include "optimizer/optimizer.h"
+#include "storage/proc.h"
+#include "utils/acl.h"
+#include "utils/array.h"
+#include "utils/builtins.h"
+#include "utils/fmgroids.h"
+#include "utils/lsyscache.h"
+#include "utils/memutils.h"
+#include "utils/regproc.h"
+#include "utils/rel.h"
+#include "utils/syscache.h"
+
+#include "base/compat.h"
+#include "base/trial.h"
+#include "base/version.h"
+#include "tables/extension.h"
+#include "tables/function_rules.h"
+#include "tables/index_code.h"
+#include "tables/number.h"
+#include "tables/object_use.h"
+#include "tables/table.h"
+
+static const Oid code_classes[] = {ProcedureRelationId, OperatorRelationId, OperatorClassRelationId,
+								   CollationRelationId, TSConfigRelationId, TSDictionaryRelationId};
+
+static List *checked = NIL; /* their states, in TopTransactionContext */
+static LocalTransactionId checked_in = InvalidLocalTransactionId;
+
+/* Copies of the rows that have these OIDs in the leading columns of an index.  The second may be omitted. */
+static List *
+rows_of(Oid catalog, Oid index, AttrNumber column, Oid first, Oid second)
+{
+	Relation rel = table_open(catalog, AccessShareLock);
+	List *rows = NIL;
+	ScanKeyData key[2];
+	SysScanDesc scan;
+	HeapTuple tuple;
+
+	ScanKeyInit(&key[0], column, BTEqualStrategyNumber, F_OIDEQ, ObjectIdGetDatum(first));
+	ScanKeyInit(&key[1], (AttrNumber) (column + 1), BTEqualStrategyNumber, F_OIDEQ,
+				ObjectIdGetDatum(second));
+	scan = systable_beginscan(rel, index, true, NULL, OidIsValid(second) ? 2 : 1, key);
+	while (HeapTupleIsValid(tuple = systable_getnext(scan)))
+		rows = lappend(rows, GETSTRUCT(heap_copytuple(tuple)));
+	systable_endscan(scan);
+	table_close(rel, AccessShareLock);
+	return rows;
+}
+
+/* Of Form_pg_depend.  Without an object: on any object of the class. */
+static List *
+dependencies_on(Oid class_id, Oid object_id)
+{
+	return rows_of(DependRelationId, DependReferenceIndexId, Anum_pg_depend_refclassid, class_id,
+				   object_id);
+}
+
+/* ------------------------------------------------------------------
+ * What a user needs
+ * ------------------------------------------------------------------
+ */
+
+typedef enum Use
+{
+	USE_CALLED,
+	USE_SUPPORT,
+	USE_INDIRECT
+} Use;
+
+static void reach(PaxosCodeUser *user, const ObjectAddress *object, Use use);
+
+static void
+reach_names(PaxosCodeUser *user, Oid function)
+{
+	ListCell *lc;
+
+	foreach (lc, paxos_function_names(function))
+	{
+		ObjectAddress *object = lfirst(lc);
+		int64 id = paxos_object_id(object->classId, object->objectId);
+
+		if (object->classId == NamespaceRelationId)
+		{
+			if (id != 0)
+				paxos_object_need(&user->schemas, id);
+		}
+		else if (id != 0 || paxos_extension_trusted(object->classId, object->objectId))
+		{
+			user->named = lappend(user->named, object);
+			reach(user, object, USE_INDIRECT);
+		}
+	}
+}
+
+static void
+reach_casts(PaxosCodeUser *user, Oid type)
+{
+	ListCell *lc;
+
+	foreach (lc, dependencies_on(TypeRelationId, type))
+	{
+		const FormData_pg_depend *d = lfirst(lc);
+
+		if (d->classid == CastRelationId)
+			reach(user, &(ObjectAddress){d->classid, d->objid, 0}, USE_INDIRECT);
+	}
+}
+
+static void
+reach(PaxosCodeUser *user, const ObjectAddress *object, Use use)
+{
+	int64 id = paxos_object_id(object->classId, object->objectId);
+	int known = user->needs.n_objects;
+	PaxosDdlOp next = {0};
+
+	check_stack_depth();
+	if (id == 0)
+		return;
+	if (object->classId == ProcedureRelationId && use == USE_CALLED)
+		user->called = list_append_unique_oid(user->called, object->objectId);
+	if (object->classId == ProcedureRelationId && use == USE_SUPPORT)
+		user->support = list_append_unique_oid(user->support, object->objectId);
+
+	if (object->classId == OperatorClassRelationId || object->classId == OperatorFamilyRelationId)
+		use = use == USE_INDIRECT ? use : USE_SUPPORT;
+	else if (object->classId != OperatorRelationId)
+		use = USE_INDIRECT;
+
+	/* An operator that a body has named can also be one that the index calls. */
+	paxos_object_need(&user->needs, id);
+	if (user->needs.n_objects == known &&
+		(use == USE_INDIRECT || object->classId != OperatorRelationId))
+		return;
+	paxos_object_needs(&next, object);
+	user->is_late |= next.n_tables > 0;
+	for (int i = 0; i < next.n_objects; i++)
+	{
+		ObjectAddress needed;
+		int64 altered;
+
+		if (paxos_object_of_id(next.object_ids[i], &needed, &altered) &&
+			needed.classId != NamespaceRelationId)
+			reach(user, &needed, use);
+	}
+	if (object->classId == ProcedureRelationId)
+		reach_names(user, object->objectId);
+	if (object->classId == TypeRelationId)
+		reach_casts(user, object->objectId);
+}
+
+/* The replicated code on which the object as a whole depends, as ObjectAddress *. */
+static List *
+code_of(Oid class_id, Oid object_id)
+{
+	List *code = NIL;
+	ListCell *lc;
+
+	foreach (lc, rows_of(DependRelationId, DependDependerIndexId, Anum_pg_depend_classid, class_id,
+						 object_id))
+	{
+		const FormData_pg_depend *d = lfirst(lc);
+
+		for (int i = 0; i < lengthof(code_classes) && d->objsubid == 0; i++)
+		{
+			ObjectAddress *object;
+
+			if (d->refclassid != code_classes[i] ||
+				paxos_object_id(d->refclassid, d->refobjid) == 0)
+				continue;
+			object = palloc(sizeof(ObjectAddress));
+			ObjectAddressSet(*object, d->refclassid, d->refobjid);
+			code = lappend(code, object);
+		}
+	}
+	return code;
+}
+
+static List *
+add_expression(List *expressions, int cache, Oid object_id, AttrNumber column)
+{
+	HeapTuple tuple = SearchSysCacheCopy1(cache, ObjectIdGetDatum(object_id));
+	bool isnull = true;
+	Datum tree = HeapTupleIsValid(tuple) ? SysCacheGetAttr(cache, tuple, column, &isnull) : 0;
+
+	return isnull ? expressions : lappend(expressions, stringToNode(TextDatumGetCString(tree)));
+}
+
+/* As they were written.  The relation cache would simplify them. */
+static List *
+expressions_of(const ObjectAddress *user)
+{
+	Oid id = user->objectId;
+
+	if (user->classId == StatisticExtRelationId)
+		return add_expression(NIL, STATEXTOID, id, Anum_pg_statistic_ext_stxexprs);
+	if (user->classId == ConstraintRelationId)
+		return add_expression(NIL, CONSTROID, id, Anum_pg_constraint_conbin);
+	if (user->classId != RelationRelationId)
+		return NIL;
+	return add_expression(
+		add_expression(add_expression(NIL, INDEXRELID, id, Anum_pg_index_indexprs), INDEXRELID, id,
+					   Anum_pg_index_indpred),
+		PARTRELID, id, Anum_pg_partitioned_table_partexprs);
+}
+
+static List *
+add_user(List *users, Oid class_id, Oid object_id, Oid table)
+{
+	ObjectAddress address = {class_id, object_id, 0};
+	List *code = code_of(class_id, object_id);
+	PaxosCodeUser *user;
+	ListCell *lc;
+
+	if (class_id == StatisticExtRelationId ? expressions_of(&address) == NIL : code == NIL)
+		return users;
+	user = palloc0(sizeof(PaxosCodeUser));
+	user->address = address;
+	user->table = table;
+	if (OidIsValid(table))
+		user->table_altered = paxos_table_altered(paxos_table_id(table));
+
+	/* Operator classes first, so that their families have not been reached in another way. */
+	foreach (lc, code)
+	{
+		if (((ObjectAddress *) lfirst(lc))->classId == OperatorClassRelationId)
+			reach(user, lfirst(lc), USE_SUPPORT);
+	}
+	foreach (lc, code)
+		reach(user, lfirst(lc),
+			  class_id == ConstraintRelationId ? USE_INDIRECT
+			  : class_id == TypeRelationId     ? USE_SUPPORT
+											   : USE_CALLED);
+	return lappend(users, user);
+}
+
+/* ------------------------------------------------------------------
+ * Which users there are
+ * ------------------------------------------------------------------
+ */
+
+static List *
+indexes_of(Oid relid)
+{
+	return rows_of(IndexRelationId, IndexIndrelidIndexId, Anum_pg_index_indrelid, relid,
+				   InvalidOid);
+}
+
+List *
+paxos_code_users_of(Oid relid)
+{
+	List *users = NIL;
+	ListCell *lc;
+
+	if (!OidIsValid(relid))
+		return NIL;
+	users = add_user(users, RelationRelationId, relid, relid);
+	foreach (lc, indexes_of(relid))
+		users =
+			add_user(users, RelationRelationId, ((Form_pg_index) lfirst(lc))->indexrelid, relid);
+	foreach (lc, rows_of(StatisticExtRelationId, StatisticExtRelidIndexId,
+						 Anum_pg_statistic_ext_stxrelid, relid, InvalidOid))
+		users = add_user(users, StatisticExtRelationId, ((Form_pg_statistic_ext) lfirst(lc))->oid,
+						 relid);
+	return users;
+}
+
+static bool
+is_range(const FormData_pg_depend *d)
+{
+	return d->classid == TypeRelationId && type_is_range(d->objid) &&
+		   paxos_object_id(d->classid, d->objid) != 0;
+}
+
+static bool
+is_domain_constraint(const FormData_pg_depend *d)
+{
+	int64 id;
+
+	return d->classid == ConstraintRelationId &&
+		   paxos_object_place(&(ObjectAddress){d->classid, d->objid, 0}, &id) == PAXOS_PLACE_OBJECT;
+}
+
+/* The consensus table whose index or partition key has this dependency, or InvalidOid. */
+static Oid
+table_of(const FormData_pg_depend *d)
+{
+	return d->classid == RelationRelationId && d->objsubid == 0 ? paxos_consensus_owner(d->objid)
+																: InvalidOid;
+}
+
+static List *
+tables_with_statistics(void)
+{
+	Relation rel = table_open(StatisticExtRelationId, AccessShareLock);
+	SysScanDesc scan = systable_beginscan(rel, InvalidOid, false, NULL, 0, NULL);
+	List *tables = NIL;
+	HeapTuple tuple;
+
+	while (HeapTupleIsValid(tuple = systable_getnext(scan)))
+		tables =
+			list_append_unique_oid(tables, ((Form_pg_statistic_ext) GETSTRUCT(tuple))->stxrelid);
+	systable_endscan(scan);
+	table_close(rel, AccessShareLock);
+	return tables;
+}
+
+List *
+paxos_code_users(void)
+{
+	List *tables = tables_with_statistics();
+	List *ranges = NIL;
+	List *constraints = NIL;
+	List *users = NIL;
+	ListCell *lc;
+
+	for (int i = 0; i < lengthof(code_classes); i++)
+	{
+		foreach (lc, dependencies_on(code_classes[i], InvalidOid))
+		{
+			const FormData_pg_depend *d = lfirst(lc);
+
+			if (is_range(d))
+				ranges = list_append_unique_oid(ranges, d->objid);
+			else if (is_domain_constraint(d))
+				constraints = list_append_unique_oid(constraints, d->objid);
+			else if (OidIsValid(table_of(d)) && paxos_object_id(d->refclassid, d->refobjid) != 0)
+				tables = list_append_unique_oid(tables, table_of(d));
+		}
+	}
+	foreach (lc, ranges)
+		users = add_user(users, TypeRelationId, lfirst_oid(lc), InvalidOid);
+	foreach (lc, constraints)
+		users = add_user(users, ConstraintRelationId, lfirst_oid(lc), InvalidOid);
+	foreach (lc, tables)
+	{
+		if (paxos_table_id(lfirst_oid(lc)) != 0)
+			users = list_concat(users, paxos_code_users_of(lfirst_oid(lc)));
+	}
+	return users;
+}
+
+bool
+paxos_rows_need_code(Oid relid)
+{
+	List *relations = get_rel_relispartition(relid) ? get_partition_ancestors(relid) : NIL;
+	ListCell *lc;
+
+	foreach (lc, indexes_of(relid))
+		relations = lappend_oid(relations, ((Form_pg_index) lfirst(lc))->indexrelid);
+	foreach (lc, relations)
+	{
+		if (code_of(RelationRelationId, lfirst_oid(lc)) != NIL)
+			return true;
+	}
+	return false;
+}
+
+static bool
+has_user(Oid class_id, Oid object_id)
+{
+	ListCell *lc;
+
+	foreach (lc, dependencies_on(class_id, object_id))
+	{
+		const FormData_pg_depend *d = lfirst(lc);
+
+		if (OidIsValid(table_of(d)) || is_range(d) ||
+			(d->classid == StatisticExtRelationId && paxos_object_id(d->classid, d->objid) != 0) ||
+			(d->classid == OperatorRelationId && has_user(d->classid, d->objid)))
+			return true;
+
+		/* No dependency leads from a support function to its indexes. */
+		if (d->classid == AccessMethodProcedureRelationId && paxos_function_is_trusted(object_id))
+			return true;
+	}
+	return false;
+}
+
+bool
+paxos_code_is_called(Oid function)
+{
+	return has_user(ProcedureRelationId, function);
+}
+
+/* ------------------------------------------------------------------
+ * The invariant
+ * ------------------------------------------------------------------
+ */
+
+char *
+paxos_code_describe(const PaxosCodeUser *user)
+{
+	if (user->address.classId != RelationRelationId)
+		return getObjectDescription(&user->address, false);
+	return psprintf(user->address.objectId == user->table ? "the partition key of table \"%s\""
+														  : "index \"%s\"",
+					get_rel_name(user->address.objectId));
+}
+
+static void
+refuse_function(const PaxosCodeUser *user, Oid function, const char *why, const char *hint)
+{
+	ereport(ERROR, (errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+					errmsg("not every node could execute function %s for %s",
+						   format_procedure(function), paxos_code_describe(user)),
+					errdetail_internal("%s", why), errhint("%s", hint)));
+}
+
+static void
+check_functions(const PaxosCodeUser *user)
+{
+	List *functions = list_concat_unique_oid(list_copy(user->called), user->support);
+
+	/* The list grows on the way. */
+	for (int i = 0; i < list_length(functions); i++)
+	{
+		Oid function = list_nth_oid(functions, i);
+		const char *why;
+
+		/* Its arguments depend on the layout of the index, so it could fail on other nodes alone. */
+		if (list_member_oid(user->support, function) && !paxos_function_is_trusted(function))
+			refuse_function(user, function, "It supports an operator class or a range type.",
+							"Make a superuser its owner.");
+		if (func_volatile(function) != PROVOLATILE_IMMUTABLE)
+			refuse_function(user, function, "It is not immutable.", "Declare it IMMUTABLE.");
+		why = paxos_function_trouble(function, &functions);
+		if (why != NULL)
+			refuse_function(user, function, why,
+							"Write it in SQL as one immutable expression, or make a superuser its "
+							"owner.");
+	}
+}
+
+/* Memberships do not count, because they can be revoked without DDL on the object. */
+static bool
+has_direct_privilege(const ObjectAddress *object, Oid role, AclMode mode)
+{
+	int cache = get_object_catcache_oid(object->classId);
+	HeapTuple tuple = SearchSysCacheCopy1(cache, ObjectIdGetDatum(object->objectId));
+	bool isnull;
+	Datum stored;
+	const Acl *acl;
+
+	if (!HeapTupleIsValid(tuple))
+		paxos_object_is_gone();
+	stored = SysCacheGetAttr(cache, tuple, get_object_attnum_acl(object->classId), &isnull);
+	acl = isnull ? acldefault(paxos_object_type(object->classId), paxos_object_owner(object))
+				 : DatumGetAclP(stored);
+	for (int i = 0; i < ACL_NUM(acl); i++)
+	{
+		const AclItem *item = &ACL_DAT(acl)[i];
+
+		if ((item->ai_grantee == role || item->ai_grantee == ACL_ID_PUBLIC) &&
+			(ACLITEM_GET_PRIVS(*item) & mode) != 0)
+			return true;
+	}
+	return false;
+}
+
+static void
+require_privilege(const PaxosCodeUser *user, const ObjectAddress *object, AclMode mode)
+{
+	Oid owner = paxos_object_owner(&(ObjectAddress){RelationRelationId, user->table, 0});
+
+	if (!superuser_arg(owner) && !has_direct_privilege(object, owner, mode))
+		ereport(ERROR,
+				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+				 errmsg("role \"%s\" needs privilege %s on %s for %s",
+						GetUserNameFromId(owner, false), mode == ACL_EXECUTE ? "EXECUTE" : "USAGE",
+						getObjectDescription(object, false), paxos_code_describe(user)),
+				 errdetail("Other nodes evaluate its expressions as the owner of the table."),
+				 errhint("Grant the privilege directly to that role first.")));
+}
+
+static void
+check_privileges(const PaxosCodeUser *user)
+{
+	ListCell *lc;
+
+	for (int i = 0; i < user->needs.n_objects; i++)
+	{
+		ObjectAddress object;
+		int64 altered;
+
+		if (!paxos_object_of_id(user->needs.object_ids[i], &object, &altered) ||
+			object.classId != ProcedureRelationId)
+			continue;
+		require_privilege(user, &object, ACL_EXECUTE);
+		foreach (lc, paxos_function_schemas(object.objectId))
+			require_privilege(user, &(ObjectAddress){NamespaceRelationId, lfirst_oid(lc), 0},
+							  ACL_USAGE);
+	}
+}
+
+void
+paxos_code_check(const PaxosCodeUser *user)
+{
+	List *expressions = expressions_of(&user->address);
+	PaxosPowers before;
+
+	paxos_version_require(PAXOS_VERSION_1_2,
+						  "user-defined objects in indexes, partition keys and types");
+	if (user->is_late)
+		ereport(ERROR, (errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+						errmsg("%s would use a function that depends on a consensus table",
+							   paxos_code_describe(user)),
+						errdetail("A node that joins the cluster creates such a function after the "
+								  "tables.")));
+	if (paxos_expression_exposes_oid((Node *) expressions))
+		ereport(ERROR, (errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+						errmsg("%s would depend on the OID of a text search object",
+							   paxos_code_describe(user)),
+						errdetail("OIDs differ between nodes.")));
+	if (OidIsValid(user->table))
+		check_privileges(user);
+	check_functions(user);
+
+	/* What is constant in them is computed by each process that opens the table.  Try that as a learner. */
+	before = paxos_take_powers();
+	(void) eval_const_expressions(NULL, (Node *) expressions);
+	paxos_give_back(before);
+}
+
+void
+paxos_code_check_table(PaxosDdlOp *op, Oid relid)
+{
+	ListCell *lu;
+	ListCell *lc;
+
+	foreach (lu, paxos_code_users_of(relid))
+	{
+		const PaxosCodeUser *user = lfirst(lu);
+
+		paxos_code_check(user);
+		op->runs_code = true;
+		for (int i = 0; i < user->needs.n_objects; i++)
+			paxos_object_need(op, user->needs.object_ids[i]);
+		for (int i = 0; i < user->schemas.n_objects; i++)
+			paxos_object_need(op, user->schemas.object_ids[i]);
+		foreach (lc, user->named)
+		{
+			const ObjectAddress *object = lfirst(lc);
+			Oid extension = paxos_extension_of(object->classId, object->objectId);
+
+			if (OidIsValid(extension) && object->classId != OperatorRelationId)
+				op->extensions = list_append_unique_oid(op->extensions, extension);
+		}
+	}
+}
+
+/* ------------------------------------------------------------------
+ * Changes
+ * ------------------------------------------------------------------
+ */
+
+/* A text that changes with every statement about one of the user's objects. */
+static char *
+state_of(const PaxosCodeUser *user)
+{
+	StringInfoData state;
+
+	initStringInfo(&state);
+	appendStringInfo(&state, "%u " INT64_FORMAT, user->address.objectId, user->table_altered);
+	for (int i = 0; i < user->needs.n_objects; i++)
+		appendStringInfo(&state, " " INT64_FORMAT ":" INT64_FORMAT, user->needs.object_ids[i],
+						 user->needs.objects_altered[i]);
+
+	/* That a schema has become replicated changes nothing. */
+	for (int i = 0; i < user->schemas.n_objects; i++)
+	{
+		if (user->schemas.objects_altered[i] != 0)
+			appendStringInfo(&state, " " INT64_FORMAT, user->schemas.objects_altered[i]);
+	}
+	return state.data;
+}
+
+const PaxosCodeUser *
+paxos_code_find(const List *users, const PaxosCodeUser *user)
+{
+	ListCell *lc;
+
+	foreach (lc, users)
+	{
+		const PaxosCodeUser *other = lfirst(lc);
+
+		if (other->address.classId == user->address.classId &&
+			other->address.objectId == user->address.objectId)
+			return other;
+	}
+	return NULL;
+}
+
+bool
+paxos_code_differs(const List *before, const PaxosCodeUser *user)
+{
+	const PaxosCodeUser *old = paxos_code_find(before, user);
+
+	return old == NULL || strcmp(state_of(old), state_of(user)) != 0;
+}
+
+static List *
+checked_states(void)
+{
+	return checked_in == PaxosMyTransaction() ? checked : NIL;
+}
+
+/* Earlier states stay in the list, because a rollback to a savepoint can bring them back. */
+void
+paxos_code_note_checked(const PaxosCodeUser *user)
+{
+	MemoryContext caller = MemoryContextSwitchTo(TopTransactionContext);
+
+	checked = lappend(checked_states(), makeString(state_of(user)));
+	checked_in = PaxosMyTransaction();
+	MemoryContextSwitchTo(caller);
+}
+
+static bool
+has_open_number(const PaxosDdlOp *objects)
+{
+	for (int i = 0; i < objects->n_objects; i++)
+	{
+		if (paxos_number_is_open(objects->object_ids[i]) ||
+			paxos_number_is_open(objects->objects_altered[i]))
+			return true;
+	}
+	return false;
+}
+
+bool
+paxos_code_changed_concurrently(void)
+{
+	ListCell *lc;
+
+	foreach (lc, paxos_code_users())
+	{
+		const PaxosCodeUser *user = lfirst(lc);
+
+		if ((paxos_number_is_open(user->table_altered) || has_open_number(&user->needs) ||
+			 has_open_number(&user->schemas) ||
+			 paxos_number_is_open(paxos_object_id(user->address.classId, user->address.objectId)) ||
+			 (OidIsValid(user->table) && paxos_number_is_open(paxos_table_id(user->table)))) &&
+			!list_member(checked_states(), makeString(state_of(user))))
+			return true;
+	}
+	return false;
+}

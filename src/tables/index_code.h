@@ -1,0 +1,55 @@
+/*
+ * index_code.h
+ *	  Replicated functions and similar objects that every node executes (tables/index_code.c).
+ */
+#ifndef PAXOS_TABLES_INDEX_CODE_H
+#define PAXOS_TABLES_INDEX_CODE_H
+
+#include "catalog/objectaddress.h"
+
+#include "command/command.h"
+
+/* An index, the key of a partitioned table, a statistics object with expressions, a range type, or the constraint of a domain. */
+typedef struct PaxosCodeUser
+{
+	ObjectAddress address;
+	Oid table; /* InvalidOid for a type */
+	int64 table_altered;
+	List *called;       /* OIDs of the replicated functions that its expressions call */
+	List *support;      /* and of those of its operator classes, or of the range type */
+	PaxosDdlOp needs;   /* all replicated objects on which its values can depend */
+	List *named;        /* those, and members of extensions, that bodies name in strings */
+	PaxosDdlOp schemas; /* the replicated schemas in which they look for these names */
+	bool is_late;       /* one of the objects depends on a table */
+} PaxosCodeUser;
+
+/* The users among the parts of a table, which can be a copy in a trial; and those of the whole database. */
+extern List *paxos_code_users_of(Oid relid);
+extern List *paxos_code_users(void);
+
+/* Does storing a row in this table execute such code? */
+extern bool paxos_rows_need_code(Oid relid);
+
+/* Does a user call this replicated function directly? */
+extern bool paxos_code_is_called(Oid function);
+
+/* For messages. */
+extern char *paxos_code_describe(const PaxosCodeUser *user);
+
+/* Raises 0A000 unless every node can execute the user's code.  Only the origin of DDL asks. */
+extern void paxos_code_check(const PaxosCodeUser *user);
+
+/* The same for the users of a new or altered table.  What they need is noted in 'op'. */
+extern void paxos_code_check_table(PaxosDdlOp *op, Oid relid);
+
+/* The entry for the same index, key or type in another list, or NULL. */
+extern const PaxosCodeUser *paxos_code_find(const List *users, const PaxosCodeUser *user);
+
+/* Was the user not in that list, or has DDL since changed its table or one of its objects? */
+extern bool paxos_code_differs(const List *before, const PaxosCodeUser *user);
+
+/* This transaction has checked the user.  Has other DDL since affected a user that the transaction has changed? */
+extern void paxos_code_note_checked(const PaxosCodeUser *user);
+extern bool paxos_code_changed_concurrently(void);
+
+#endif /* PAXOS_TABLES_INDEX_CODE_H */
