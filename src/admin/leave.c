@@ -35,6 +35,7 @@
 #include "acceptor/node.h"
 #include "admin/form.h"
 #include "admin/form_node.h"
+#include "apply/matview.h"
 #include "base/hold_off.h"
 #include "base/own_objects.h"
 #include "base/settings.h"
@@ -81,6 +82,7 @@ clear_tables(void)
 	StringInfoData drop;
 	ListCell *lc;
 
+	paxos_matviews_to_tables();
 	paxos_objects_leave(true);
 	SPI_connect();
 	if (SPI_execute("SELECT relid::text FROM paxos.tables t JOIN pg_catalog.pg_class c"

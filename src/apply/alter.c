@@ -65,6 +65,7 @@
 #include "deparse/table.h"
 #include "session/yield.h"
 #include "tables/foreign_key.h"
+#include "tables/inheritance.h"
 #include "tables/object.h"
 #include "tables/object_use.h"
 #include "tables/ordered_sequence.h"
@@ -191,7 +192,8 @@ take_sequence(const PaxosDdlOp *op, Oid table, AttrNumber attnum, const char *na
 	DefElem *owned_by = makeDefElem("owned_by", (Node *) owner, -1);
 	Oid sequence;
 
-	if (OidIsValid(existing) && paxos_ddl_may_take_sequence(existing, rel->rd_rel->relowner) &&
+	if (OidIsValid(existing) &&
+		paxos_ddl_may_take_sequence(existing, rel->rd_rel->relowner, InvalidOid) &&
 		paxos_lock_for_apply(existing, AccessExclusiveLock))
 	{
 		AlterSeqStmt *alter = makeNode(AlterSeqStmt);
@@ -210,7 +212,8 @@ take_sequence(const PaxosDdlOp *op, Oid table, AttrNumber attnum, const char *na
 											  : pstrdup(name),
 						 -1);
 		create->options = list_make2(
-			makeDefElem("as", (Node *) makeTypeNameFromOid(att->atttypid, -1), -1), owned_by);
+			makeDefElem("as", (Node *) makeTypeNameFromOid(getBaseType(att->atttypid), -1), -1),
+			owned_by);
 		create->ownerId = rel->rd_rel->relowner;
 		sequence = DefineSequence(make_parsestate(NULL), create).objectId;
 	}
@@ -236,16 +239,9 @@ static Node *
 bind_sequence(const PaxosDdlOp *op, AlterTableCmd *cmd, Oid table, const char *name)
 {
 	AttrNumber attnum = get_attnum(table, cmd->name);
-	Oid sequence = paxos_ddl_sequence_of(table, attnum);
+	Oid sequence = paxos_nearest_sequence(table, cmd->name);
 	AlterTableStmt *stmt;
-	ListCell *lc;
 
-	/* A partition draws from the sequence of its parent (ddl/partition.c). */
-	foreach (lc, get_rel_relispartition(table) ? get_partition_ancestors(table) : NIL)
-	{
-		if (!OidIsValid(sequence))
-			sequence = paxos_ddl_sequence_of(lfirst_oid(lc), get_attnum(lfirst_oid(lc), cmd->name));
-	}
 	if (!OidIsValid(sequence))
 		sequence = take_sequence(op, table, attnum, name);
 	stmt = (AlterTableStmt *) paxos_ddl_parse_one(
@@ -306,6 +302,24 @@ bind_partition(const PaxosDdlOp *op, PartitionCmd *p, Oid made, bool index)
 	p->name = paxos_range_var(index ? index_of(relid, p->name->relname) : relid);
 }
 
+/* Neither a trial's copy nor the number of a table's last change knows of its triggers. */
+static void
+check_may_inherit(Oid table)
+{
+	Relation rel = table_open(table, NoLock);
+	const char *trigger = FindTriggerIncompatibleWithInheritance(rel->trigdesc);
+
+	if (trigger != NULL)
+		ereport(ERROR,
+				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+				 errmsg("trigger \"%s\" prevents table \"%s\" from becoming an inheritance child",
+						trigger, RelationGetRelationName(rel)),
+				 errdetail("ROW triggers with transition tables are not supported in inheritance "
+						   "hierarchies."),
+				 paxos_err_decided()));
+	table_close(rel, NoLock);
+}
+
 static void
 bind_alter(const PaxosDdlOp *op, AlterTableStmt *stmt, Oid table, Oid made)
 {
@@ -329,6 +343,11 @@ bind_alter(const PaxosDdlOp *op, AlterTableStmt *stmt, Oid table, Oid made)
 
 		if (cmd->subtype == AT_AlterColumnType)
 			paxos_object_check_column(table, cmd->name, true);
+		if (cmd->subtype == AT_AddInherit)
+			check_may_inherit(table);
+		if (cmd->subtype == AT_AddInherit || cmd->subtype == AT_DropInherit)
+			cmd->def = (Node *) paxos_range_var(
+				paxos_alter_table_named(op, castNode(RangeVar, cmd->def), made));
 
 		/* CREATE and DROP TRIGGER do not count as changes of the definition. */
 		if (cmd->name != NULL && paxos_switches_trigger(cmd) &&
@@ -469,6 +488,7 @@ bind_comment(CommentStmt *stmt, Oid table)
 	switch (stmt->objtype)
 	{
 		case OBJECT_TABLE:
+		case OBJECT_MATVIEW:
 			stmt->object = (Node *) names_of(table);
 			break;
 		case OBJECT_INDEX:
@@ -534,6 +554,9 @@ bind(const PaxosDdlOp *op, Node *stmt, Oid table, Oid made)
 			break;
 		case T_CreatePolicyStmt:
 			((CreatePolicyStmt *) stmt)->table = paxos_range_var(table);
+			break;
+		case T_RefreshMatViewStmt:
+			((RefreshMatViewStmt *) stmt)->relation = paxos_range_var(table);
 			break;
 		case T_DropStmt: /* of a policy */
 			bind_drop((DropStmt *) stmt, table);
@@ -651,6 +674,17 @@ sqlstate_of(Node *node, Oid table)
 }
 
 static bool
+moves_partition(const Node *node)
+{
+	AlterTableType type;
+
+	if (!IsA(node, AlterTableStmt))
+		return false;
+	type = linitial_node(AlterTableCmd, ((const AlterTableStmt *) node)->cmds)->subtype;
+	return type == AT_AttachPartition || type == AT_DetachPartition;
+}
+
+static bool
 adds_primary_key_alone(Node *node)
 {
 	AlterTableCmd *cmd;
@@ -670,6 +704,10 @@ refuse_rows(Node *stmt, Oid table, ErrorData *error)
 		ReThrowError(error);
 	if (adds_primary_key_alone(stmt) && (error->sqlerrcode == ERRCODE_UNIQUE_VIOLATION ||
 										 error->sqlerrcode == ERRCODE_NOT_NULL_VIOLATION))
+		state = error->sqlerrcode;
+	/* These are about foreign keys, and do not depend on the order of the rows. */
+	if (moves_partition(stmt) && (error->sqlerrcode == ERRCODE_FOREIGN_KEY_VIOLATION ||
+								  error->sqlerrcode == ERRCODE_FEATURE_NOT_SUPPORTED))
 		state = error->sqlerrcode;
 	if (state == error->sqlerrcode)
 	{
@@ -694,7 +732,7 @@ refuse_if_filled(Oid table)
 	TableScanDesc scan;
 	bool filled;
 
-	if (get_rel_relkind(table) == RELKIND_PARTITIONED_TABLE)
+	if (get_rel_relkind(table) != RELKIND_RELATION)
 		return;
 	rel = table_open(table, NoLock);
 	row = table_slot_create(rel, NULL);

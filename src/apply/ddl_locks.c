@@ -20,12 +20,14 @@
 #include "utils/rel.h"
 
 #include "apply/ddl_locks.h"
+#include "apply/inheritance.h"
 #include "apply/statement.h"
 #include "replicated/window.h"
 #include "base/command_text.h"
 #include "session/command_lock.h"
 #include "session/yield.h"
 #include "tables/foreign_key.h"
+#include "tables/inheritance.h"
 #include "tables/object.h"
 #include "tables/object_name.h"
 #include "tables/table.h"
@@ -65,6 +67,8 @@ mode_of_statement(const Node *stmt)
 		return AccessExclusiveLock;
 	if (changes_sequence_mode(stmt))
 		return ShareRowExclusiveLock;
+	if (paxos_links_parents(stmt)) /* the child is new */
+		return ShareUpdateExclusiveLock;
 	if (IsA(stmt, AlterTableStmt))
 		return AlterTableGetLockLevel(((const AlterTableStmt *) stmt)->cmds);
 	if (IsA(stmt, IndexStmt))
@@ -349,6 +353,13 @@ paxos_ddl_locks(const PaxosDdlOp *op)
 	for (int i = 0; i < op->n_tables; i++)
 		locks =
 			add_lock(locks, paxos_table_relid(op->table_ids[i]), mode_of_table(op, statements, i));
+	for (int i = 0; op->kind == PAXOS_DDL_CREATE_TABLE && op->altered == NULL && i < op->n_tables;
+		 i++)
+	{
+		/* the partitions of a table that a foreign key refers to */
+		for_each_from(lc, paxos_with_partitions(paxos_table_relid(op->table_ids[i])), 1) locks =
+			add_lock(locks, lfirst_oid(lc), ShareRowExclusiveLock);
+	}
 	for (int i = 0; partners && i < op->n_tables; i++)
 	{
 		Oid relid = paxos_table_relid(op->table_ids[i]);

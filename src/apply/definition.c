@@ -18,7 +18,7 @@
  * In a transaction that changes definitions a session does the same, on its own node, before there
  * is a slot (ddl/transaction.c).  It waits for locks where the learner ends who has them.
  *
- * State: none; what a crash interrupts is rolled back with the slot's transaction.
+ * State: the current command; what a crash interrupts is rolled back with the slot's transaction.
  */
 #include "postgres.h"
 
@@ -73,12 +73,16 @@
 #include "session/queue.h"
 #include "session/yield.h"
 #include "tables/foreign_key.h"
+#include "tables/inheritance.h"
 #include "tables/object_use.h"
 #include "tables/ordered_sequence.h"
 #include "tables/own_triggers.h"
 #include "apply/sequence_follow.h"
 #include "tables/sequence.h"
 #include "tables/table.h"
+
+/* The command that is being executed. */
+static const PaxosDdlOp *current = NULL;
 
 /* Never returns. */
 static void refuse_rows(IndexStmt *stmt, ErrorData *error) pg_attribute_noreturn();
@@ -444,8 +448,8 @@ lock_for_drop(const PaxosDdlOp *op)
 }
 
 /*
- * Partitions go with what they are partitions of; those of the command's tables that are
- * not named stay.
+ * Partitions go with their parents, and with CASCADE so do children and materialized views.  The command's other tables
+ * stay.
  */
 static void
 apply_drop_tree(const PaxosDdlOp *op, int64 altered)
@@ -462,7 +466,9 @@ apply_drop_tree(const PaxosDdlOp *op, int64 altered)
 		named = list_append_unique_oid(
 			named, paxos_alter_table_named(op, makeRangeVarFromNameList(lfirst(lc)), InvalidOid));
 	foreach (lc, named)
-		all = list_concat_unique_oid(all, find_all_inheritors(lfirst_oid(lc), NoLock, NULL));
+		all = list_concat_unique_oid(all, stmt->behavior == DROP_CASCADE
+											  ? find_all_inheritors(lfirst_oid(lc), NoLock, NULL)
+											  : paxos_with_partitions(lfirst_oid(lc)));
 	relids = palloc_array(Oid, list_length(all));
 	foreach (lc, all)
 	{
@@ -479,8 +485,6 @@ apply_drop_tree(const PaxosDdlOp *op, int64 altered)
 		paxos_fkey_check_drop(relids, list_length(all), true);
 		paxos_object_check_drop(relids, list_length(all), true);
 	}
-	foreach (lc, all)
-		paxos_ddl_forget_table(paxos_table_id(lfirst_oid(lc)), lfirst_oid(lc));
 	foreach (lc, named)
 	{
 		if (get_rel_relkind(lfirst_oid(lc)) != '\0') /* or it has gone with its parent */
@@ -535,10 +539,8 @@ apply_drop_table(const PaxosDdlOp *op, int64 altered)
 
 	for (int i = 0; i < op->n_tables; i++)
 	{
-		if (!OidIsValid(relids[i]))
-			continue;
-		paxos_ddl_forget_table(op->table_ids[i], relids[i]);
-		paxos_ddl_drop_relation(relids[i]);
+		if (get_rel_relkind(relids[i]) != '\0') /* or it has gone with another */
+			paxos_ddl_drop_relation(relids[i]);
 	}
 	paxos_objects_purge();
 	note_partners_altered(partners, altered);
@@ -723,10 +725,35 @@ apply_definition(const PaxosDdlOp *op, px_slot at_slot, uint32 index, const Paxo
 		paxos_queue_defines(at_slot);
 }
 
+/*
+ * Only the tables that a command lists are locked on all nodes, and conflict with write sets.  CASCADE can reach another
+ * one that has been created since the statement was tried.
+ */
+void
+paxos_ddl_note_drop(Oid relid)
+{
+	int64 table_id = current != NULL ? paxos_table_id(relid) : 0;
+
+	if (table_id == 0)
+		return;
+	for (int i = 0; i < current->n_tables; i++)
+	{
+		if (current->table_ids[i] == table_id)
+		{
+			paxos_ddl_forget_table(table_id, relid);
+			return;
+		}
+	}
+	ereport(ERROR, (errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
+					errmsg("an object that depends on the dropped one was created concurrently"),
+					errhint("The statement might succeed if retried."), paxos_err_decided()));
+}
+
 void
 paxos_ddl_apply(const PaxosDdlOp *op, px_slot at_slot, uint32 index, const PaxosReplicated *r,
 				px_node origin)
 {
+	current = op;
 	paxos_ordered_seed = paxos_ordered_seed_of(op);
 	PG_TRY();
 	{
@@ -735,6 +762,7 @@ paxos_ddl_apply(const PaxosDdlOp *op, px_slot at_slot, uint32 index, const Paxos
 	PG_FINALLY();
 	{
 		paxos_ordered_seed = 0;
+		current = NULL;
 	}
 	PG_END_TRY();
 }

@@ -16,4 +16,7 @@
 extern void paxos_ddl_apply(const PaxosDdlOp *op, px_slot at_slot, uint32 index,
 							const PaxosReplicated *r, px_node origin);
 
+/* PostgreSQL is about to drop this relation.  If a command does so to a consensus table, its number is forgotten. */
+extern void paxos_ddl_note_drop(Oid relid);
+
 #endif /* PAXOS_APPLY_DEFINITION_H */

@@ -19,7 +19,9 @@
 #include "apply/statement.h"
 #include "base/error.h"
 #include "command/command.h"
+#include "session/yield.h"
 #include "tables/foreign_key.h"
+#include "tables/inheritance.h"
 #include "tables/table.h"
 
 /* Errors that the definitions of consensus tables make, and so on every node. */
@@ -36,6 +38,10 @@ of_the_tables(int sqlstate)
 static void
 add_at_slot(const PaxosDdlOp *op, AlterTableStmt *stmt, Oid table, Oid parent)
 {
+	ListCell *lc;
+
+	for_each_from(lc, paxos_with_partitions(parent), 1)(void)
+		paxos_lock_for_apply(lfirst_oid(lc), ShareRowExclusiveLock);
 	stmt->relation = paxos_range_var(table);
 	paxos_fkey_added(stmt)->pktable = paxos_range_var(parent);
 	PG_TRY();
@@ -53,8 +59,8 @@ add_at_slot(const PaxosDdlOp *op, AlterTableStmt *stmt, Oid table, Oid parent)
 	CacheInvalidateRelcacheByRelid(parent);
 }
 
-static bool
-adds_key(Node *stmt)
+bool
+paxos_adds_foreign_key(Node *stmt)
 {
 	AlterTableCmd *cmd;
 
@@ -70,7 +76,7 @@ paxos_fkey_apply_clause(const PaxosDdlOp *op, Node *stmt)
 {
 	AlterTableStmt *alter = (AlterTableStmt *) stmt;
 
-	if (!adds_key(stmt))
+	if (!paxos_adds_foreign_key(stmt))
 		return false;
 	add_at_slot(op, alter, paxos_alter_table_named(op, alter->relation, InvalidOid),
 				paxos_alter_table_named(op, paxos_fkey_added(alter)->pktable, InvalidOid));
@@ -80,7 +86,7 @@ paxos_fkey_apply_clause(const PaxosDdlOp *op, Node *stmt)
 bool
 paxos_fkey_restore(Node *stmt, const char *sql)
 {
-	if (!adds_key(stmt))
+	if (!paxos_adds_foreign_key(stmt))
 		return false;
 	paxos_fkey_added((AlterTableStmt *) stmt)->skip_validation = true;
 	paxos_ddl_run_statement(stmt, sql);
@@ -126,8 +132,13 @@ paxos_fkey_apply_alter(const PaxosDdlOp *op)
 	Oid parent;
 	ObjectAddress object;
 
-	for (int i = 0; i < 2 && i < op->n_tables; i++)
-		tables[i] = paxos_ddl_lock_table(op->table_ids[i], paxos_ddl_lock_mode(op, i));
+	for (int i = 0; i < op->n_tables; i++)
+	{
+		Oid relid = paxos_ddl_lock_table(op->table_ids[i], paxos_ddl_lock_mode(op, i));
+
+		if (i < lengthof(tables)) /* their partitions follow */
+			tables[i] = relid;
+	}
 	if (!OidIsValid(tables[0]) || (!OidIsValid(tables[1]) && !drop))
 		ereport(ERROR, (errcode(ERRCODE_UNDEFINED_TABLE),
 						errmsg("table \"%s\" or what it refers to does not exist",

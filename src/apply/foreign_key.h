@@ -31,4 +31,7 @@ extern void paxos_fkey_check_drop(const Oid *relids, int n, bool at_slot);
 /* The same if a foreign key needs this index of the table referred to. */
 extern void paxos_fkey_check_drop_index(Oid table, Oid index, bool at_slot);
 
+/* Is it an ALTER TABLE that adds one, and does nothing else? */
+extern bool paxos_adds_foreign_key(Node *stmt);
+
 #endif /* PAXOS_APPLY_FOREIGN_KEY_H */

@@ -250,7 +250,7 @@ paxos_limits_before_ddl(Node *stmt, const char *sql)
 		return NIL;
 	foreach (lc, name->inh ? find_all_inheritors(relid, NoLock, NULL) : list_make1_oid(relid))
 	{
-		if (get_rel_relkind(lfirst_oid(lc)) == RELKIND_RELATION)
+		if (RELKIND_HAS_TABLE_AM(get_rel_relkind(lfirst_oid(lc))))
 			tables = lappend(tables, check_before(lfirst_oid(lc), &e, sql));
 	}
 	return tables;

@@ -93,6 +93,14 @@ begin_bulk(PaxosApply *apply)
 	return bulk;
 }
 
+/* As on the origin, older snapshots see the new rows of a materialized view, and not an empty one. */
+static bool
+is_being_refreshed(Relation rel)
+{
+	return rel->rd_rel->relkind == RELKIND_MATVIEW &&
+		   PaxosNewFileSubid(rel) == GetCurrentSubTransactionId();
+}
+
 void
 paxos_new_rows_store(PaxosApply *apply, PaxosApplyTable *t)
 {
@@ -105,7 +113,8 @@ paxos_new_rows_store(PaxosApply *apply, PaxosApplyTable *t)
 	storing = true;
 	for (int i = 0; i < new->n; i++)
 		paxos_apply_clear_keys(apply, t, new->rows[i]);
-	table_multi_insert(t->rel, new->rows, new->n, GetCurrentCommandId(true), 0, new->bulk);
+	table_multi_insert(t->rel, new->rows, new->n, GetCurrentCommandId(true),
+					   is_being_refreshed(t->rel) ? TABLE_INSERT_FROZEN : 0, new->bulk);
 	for (int i = 0; i < new->n; i++)
 	{
 		ResetPerTupleExprContext(apply->estate);

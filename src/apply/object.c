@@ -73,6 +73,7 @@
 #include "tables/object_name.h"
 #include "tables/object_order.h"
 #include "tables/object_use.h"
+#include "tables/own_triggers.h"
 #include "tables/resolution.h"
 #include "tables/sequence.h"
 #include "tables/table.h"
@@ -244,6 +245,30 @@ paxos_object_check_users(List *parts)
 						getObjectDescription(&use->used, false)),
 				 errhint(
 					 "Drop it, or the part of it that has the dependency, on that node first.")));
+	}
+}
+
+/* PostgreSQL would alter them along with the type, which no command about the type accounts for. */
+static void
+check_no_typed_tables(const ObjectAddress *type, const Node *stmt)
+{
+	ListCell *lc;
+
+	if (type->classId != TypeRelationId ||
+		(!IsA(stmt, AlterTableStmt) &&
+		 !(IsA(stmt, RenameStmt) && ((const RenameStmt *) stmt)->renameType == OBJECT_ATTRIBUTE)))
+		return;
+	foreach (lc, paxos_object_uses(list_make1((ObjectAddress *) type)))
+	{
+		const ObjectAddress *user = &((PaxosUse *) lfirst(lc))->user;
+
+		if (user->classId == RelationRelationId && user->objectSubId == 0 &&
+			paxos_is_consensus_table(user->objectId))
+			ereport(ERROR, (errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+							errmsg("cannot alter the attributes of the type of a consensus table"),
+							errhint("Use ALTER TABLE ... NOT OF, alter the type and the table, and "
+									"then use ALTER TABLE ... OF."),
+							paxos_err_decided()));
 	}
 }
 
@@ -421,7 +446,7 @@ clear_name(ObjectType type, const char *schema, Node *name)
 	else if (type == OBJECT_SEQUENCE)
 		paxos_ddl_clear_name(RelationRelationId, strVal(llast(castNode(List, name))),
 							 paxos_ddl_schema_here(schema));
-	else if (type == OBJECT_TYPE || type == OBJECT_VIEW)
+	else if (type == OBJECT_TYPE || type == OBJECT_VIEW || type == OBJECT_MATVIEW)
 		paxos_ddl_clear_name(TypeRelationId, strVal(llast(castNode(List, name))),
 							 paxos_ddl_schema_here(schema));
 	else if (type == OBJECT_ROUTINE)
@@ -546,6 +571,8 @@ create(const PaxosDdlOp *op, List *statements, int64 number, bool checking)
 	{
 		int64 id;
 
+		if (type == OBJECT_MATVIEW) /* a local one has other rows */
+			check_taken(&object);
 		if (paxos_object_place(&object, &id) != PAXOS_PLACE_LOCAL)
 		{
 			if ((op->flags & PAXOS_DDL_IF_NOT_EXISTS) != 0)
@@ -573,7 +600,7 @@ create(const PaxosDdlOp *op, List *statements, int64 number, bool checking)
 	}
 	else if (type == OBJECT_SEQUENCE)
 		check_relation_name(nsp, strVal(llast(castNode(List, name))), checking);
-	else if (type == OBJECT_TYPE || type == OBJECT_VIEW)
+	else if (type == OBJECT_TYPE || type == OBJECT_VIEW || type == OBJECT_MATVIEW)
 		check_type_name(nsp, strVal(llast(castNode(List, name))),
 						!IsA(stmt, CreateEnumStmt) && !IsA(stmt, CreateRangeStmt) &&
 							!IsA(stmt, CreateDomainStmt),
@@ -598,12 +625,18 @@ create(const PaxosDdlOp *op, List *statements, int64 number, bool checking)
 		if (IsA(revoke, GrantStmt))
 			paxos_ddl_run_statement(revoke, op->sql);
 	}
-	if (!checking)
+	if (checking)
+		return;
+	check_loadable(op, paxos_loadable_change(op, &object));
+	if (type == OBJECT_MATVIEW)
 	{
-		check_loadable(op, paxos_loadable_change(op, &object));
-		paxos_object_record(number, &object, 0);
-		note_relatives_changed(&object, number);
+		paxos_backstop_create(object.objectId);
+		paxos_ddl_record_table(number, object.objectId, 0);
+		CommandCounterIncrement();
+		return;
 	}
+	paxos_object_record(number, &object, 0);
+	note_relatives_changed(&object, number);
 	check_order(number, checking);
 }
 
@@ -651,6 +684,7 @@ change(const PaxosDdlOp *op, List *statements, int64 number, bool checking)
 	{
 		Node *stmt = lfirst_node(RawStmt, lc)->stmt;
 
+		check_no_typed_tables(&object, stmt);
 		if (looks_at_users(stmt))
 		{
 			paxos_object_check_users(paxos_object_parts(&object));
@@ -743,9 +777,7 @@ drop(const PaxosDdlOp *op, bool checking)
 
 		ObjectAddressSet(table, RelationRelationId, paxos_table_relid(op->table_ids[i]));
 		add_exact_object_address(&table, targets);
-		paxos_ddl_forget_table(op->table_ids[i], table.objectId);
 	}
-	CommandCounterIncrement();
 	PG_TRY();
 	{
 		performMultipleDeletions(targets, DROP_RESTRICT, PERFORM_DELETION_QUIETLY);

@@ -334,7 +334,7 @@ paxos_apply_open(PaxosApply *apply, int64 table_id, LOCKMODE lock)
 	t->table_id = table_id;
 	t->lock = lock;
 	t->rel = table_open(relid, NoLock);
-	if (t->rel->rd_rel->relkind != RELKIND_RELATION || !paxos_is_consensus_table(relid))
+	if (!RELKIND_HAS_TABLE_AM(t->rel->rd_rel->relkind) || !paxos_is_consensus_table(relid))
 		ereport(ERROR, (errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 						errmsg("relation \"%s\" stands for consensus table " INT64_FORMAT
 							   " but is not one",

@@ -58,6 +58,17 @@ set_validated(Oid constraint, bool validated)
 	CommandCounterIncrement();
 }
 
+/* Do children inherit it? */
+static bool
+is_inherited(Oid constraint)
+{
+	HeapTuple tuple = SearchSysCacheCopy1(CONSTROID, ObjectIdGetDatum(constraint));
+
+	if (!HeapTupleIsValid(tuple))
+		elog(ERROR, "cache lookup failed for constraint %u", constraint);
+	return !((Form_pg_constraint) GETSTRUCT(tuple))->connoinherit;
+}
+
 static void
 mark_valid(Oid relid, const char *name, bool valid)
 {
@@ -98,7 +109,7 @@ paxos_origin_only_validate(AlterTableStmt *stmt, Oid table)
 
 		if (cmd->subtype != AT_ValidateConstraint || !paxos_origin_only_named(table, cmd->name))
 			continue;
-		foreach (lt, find_all_inheritors(table, NoLock, NULL))
+		foreach (lt, is_inherited(get_relation_constraint_oid(table, cmd->name, false)) ? find_all_inheritors(table, NoLock, NULL) : list_make1_oid(table))
 			mark_valid(lfirst_oid(lt), cmd->name, true);
 		stmt->cmds = foreach_delete_current (stmt->cmds, lc);
 	}

@@ -147,6 +147,9 @@ paxos_ddl_run_in(const char *schema, const char *statement)
 		case T_CommentStmt:
 			linitial(castNode(List, ((CommentStmt *) stmt)->object)) = makeString(pstrdup(schema));
 			break;
+		case T_RefreshMatViewStmt:
+			((RefreshMatViewStmt *) stmt)->relation->schemaname = pstrdup(schema);
+			break;
 		case T_CreatePolicyStmt:
 			((CreatePolicyStmt *) stmt)->table->schemaname = pstrdup(schema);
 			break;

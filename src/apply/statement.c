@@ -35,7 +35,9 @@
 #include "apply/binding.h"
 #include "apply/execution.h"
 #include "apply/index_build.h"
+#include "apply/inheritance.h"
 #include "apply/limits.h"
+#include "apply/matview.h"
 #include "apply/origin_only.h"
 #include "apply/placeholder.h"
 #include "apply/statement.h"
@@ -112,6 +114,22 @@ checks_limits(void)
 		   paxos_execution.version >= PAXOS_VERSION_1_2;
 }
 
+/* Two statements mean something else in commands and snapshots than they do to PostgreSQL. */
+static void
+execute(PlannedStmt *p, const char *sql)
+{
+	Node *stmt = p->utilityStmt;
+
+	if (IsA(stmt, CreateTableAsStmt))
+		p->utilityStmt = (Node *) paxos_matview_analyze(stmt, sql);
+	if (IsA(stmt, RefreshMatViewStmt))
+		paxos_matview_set_state((RefreshMatViewStmt *) stmt);
+	else if (paxos_links_parents(stmt))
+		paxos_link_parents((AlterTableStmt *) stmt);
+	else
+		ProcessUtility(p, sql, true, PROCESS_UTILITY_QUERY, NULL, NULL, None_Receiver, NULL);
+}
+
 void
 paxos_ddl_run_statement(Node *stmt, const char *sql)
 {
@@ -141,7 +159,7 @@ paxos_ddl_run_statement(Node *stmt, const char *sql)
 	paxos_index_builds_begin();
 	PG_TRY();
 	{
-		ProcessUtility(p, sql, true, PROCESS_UTILITY_QUERY, NULL, NULL, None_Receiver, NULL);
+		execute(p, sql);
 	}
 	PG_FINALLY();
 	{

@@ -368,8 +368,10 @@ paxos_have_free_procs(int n)
  */
 #if PG_VERSION_NUM >= 160000
 #define PaxosNewFile(rel) RelationSetNewRelfilenumber((rel), (rel)->rd_rel->relpersistence)
+#define PaxosNewFileSubid(rel) ((rel)->rd_newRelfilelocatorSubid)
 #else
 #define PaxosNewFile(rel) RelationSetNewRelfilenode((rel), (rel)->rd_rel->relpersistence)
+#define PaxosNewFileSubid(rel) ((rel)->rd_newRelfilenodeSubid)
 #endif
 #if PG_VERSION_NUM >= 170000
 #define PaxosReindexRelation(relid, flags) \
@@ -381,6 +383,13 @@ paxos_have_free_procs(int n)
 	((void) reindex_relation((relid), (flags), &(ReindexParams){0}))
 #define PaxosReindexIndex(index) \
 	reindex_index((index), false, RELPERSISTENCE_PERMANENT, &(ReindexParams){0})
+#endif
+
+/* Who may refresh a materialized view.  (Needs commands/tablecmds.h.) */
+#if PG_VERSION_NUM >= 170000
+#define PaxosCallbackMayRefresh RangeVarCallbackMaintainsTable
+#else
+#define PaxosCallbackMayRefresh RangeVarCallbackOwnsTable
 #endif
 
 /* An expression over a table's row, with virtual generated columns replaced (rewrite/rewriteHandler.h). */

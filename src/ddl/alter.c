@@ -33,6 +33,7 @@
 #include "catalog/pg_class.h"
 #include "catalog/pg_constraint.h"
 #include "catalog/pg_depend.h"
+#include "catalog/pg_inherits.h"
 #include "catalog/pg_trigger.h"
 #include "miscadmin.h"
 #include "nodes/makefuncs.h"
@@ -50,6 +51,7 @@
 #include "base/compat.h"
 #include "base/trial.h"
 #include "base/utility.h"
+#include "base/version.h"
 #include "command/command.h"
 #include "ddl/alter.h"
 #include "ddl/alter_clauses.h"
@@ -57,6 +59,7 @@
 #include "ddl/copy.h"
 #include "ddl/foreign_key.h"
 #include "ddl/grant.h"
+#include "ddl/inheritance.h"
 #include "ddl/members.h"
 #include "ddl/partition.h"
 #include "ddl/partition_index.h"
@@ -75,6 +78,8 @@
 #include "deparse/table_rules.h"
 #include "tables/cascade.h"
 #include "tables/foreign_key.h"
+#include "tables/inheritance.h"
+#include "tables/matview.h"
 #include "tables/object_use.h"
 #include "tables/table.h"
 
@@ -85,9 +90,9 @@
 
 /* Its trigger on the copy is missing: said at the slot, this would be no answer of every build. */
 static void
-check_triggers_use(const PaxosAlter *s, const AlterTableCmd *cmd)
+check_triggers_use(Oid table, const AlterTableCmd *cmd)
 {
-	AttrNumber attnum = get_attnum(s->table, cmd->name);
+	AttrNumber attnum = get_attnum(table, cmd->name);
 	Relation depend = table_open(DependRelationId, AccessShareLock);
 	ScanKeyData key[3];
 	SysScanDesc scan;
@@ -96,7 +101,7 @@ check_triggers_use(const PaxosAlter *s, const AlterTableCmd *cmd)
 	ScanKeyInit(&key[0], Anum_pg_depend_refclassid, BTEqualStrategyNumber, F_OIDEQ,
 				ObjectIdGetDatum(RelationRelationId));
 	ScanKeyInit(&key[1], Anum_pg_depend_refobjid, BTEqualStrategyNumber, F_OIDEQ,
-				ObjectIdGetDatum(s->table));
+				ObjectIdGetDatum(table));
 	ScanKeyInit(&key[2], Anum_pg_depend_refobjsubid, BTEqualStrategyNumber, F_INT4EQ,
 				Int32GetDatum(attnum));
 	scan = systable_beginscan(depend, DependReferenceIndexId, true, NULL, 3, key);
@@ -183,11 +188,10 @@ check_clause(const PaxosAlter *s, AlterTableCmd *cmd)
 			paxos_refuse(s->table, "a tablespace", "Tablespaces are local to a node.");
 		case AT_DetachPartitionFinalize:
 			paxos_refuse(s->table, "DETACH PARTITION ... FINALIZE", NULL);
-		case AT_AddInherit:
-		case AT_DropInherit:
 		case AT_AddOf:
 		case AT_DropOf:
-			paxos_refuse(s->table, "inheritance", NULL);
+			paxos_version_require(PAXOS_VERSION_1_2, "typed consensus tables");
+			break;
 		default:
 			paxos_refuse(s->table, "this form of ALTER TABLE", NULL);
 	}
@@ -378,9 +382,9 @@ set_access_method(PaxosAlter *s, const char *method)
 		return paxos_alter_nothing(s, CMDTAG_ALTER_TABLE);
 	if (strcmp(method, DEFAULT_TABLE_ACCESS_METHOD) != 0)
 		paxos_refuse(s->table, "SET ACCESS METHOD to a method other than heap", NULL);
-	if (paxos_in_tree(s->table))
-		paxos_refuse(s->table, "SET ACCESS METHOD heap with partitions",
-					 "Detach the partition first.");
+	if (paxos_is_matview(s->table))
+		paxos_refuse(s->table, "SET ACCESS METHOD heap of a materialized view",
+					 "Drop it, and create it again with USING heap.");
 	if (paxos_fkey_any(s->table))
 		ereport(ERROR,
 				(errcode(ERRCODE_DEPENDENT_OBJECTS_STILL_EXIST),
@@ -392,31 +396,68 @@ set_access_method(PaxosAlter *s, const char *method)
 	return paxos_alter_send(s, CMDTAG_ALTER_TABLE);
 }
 
-/* What goes with columns and constraints that are dropped with CASCADE. */
-static List *
-cascade_of(Oid table, List *cmds)
+/* A child keeps a column that it defines itself, or also has from a parent that does not lose it. */
+static bool
+loses_column(Oid child, const char *column, List *losing)
 {
-	List *going = NIL;
+	HeapTuple tuple = SearchSysCacheCopyAttName(child, column);
+	List *parents = paxos_parents(child);
+	int n_parents = list_length(parents) - list_length(list_difference_oid(parents, losing));
+
+	return HeapTupleIsValid(tuple) && !((Form_pg_attribute) GETSTRUCT(tuple))->attislocal &&
+		   ((Form_pg_attribute) GETSTRUCT(tuple))->attinhcount == n_parents;
+}
+
+/* Appends the addresses of a column in all tables from which the statement drops it. */
+static List *
+add_dropped_column(List *dropped, Oid table, const char *column, bool recurse)
+{
+	List *losing = list_make1_oid(table);
 	ListCell *lc;
 
-	foreach (lc, cmds)
+	/* grows on the way */
+	for (int i = 0; i < list_length(losing); i++)
+	{
+		Oid relid = list_nth_oid(losing, i);
+		ObjectAddress *object = palloc(sizeof(ObjectAddress));
+
+		ObjectAddressSubSet(*object, RelationRelationId, relid, get_attnum(relid, column));
+		dropped = lappend(dropped, object);
+		foreach (lc, recurse ? find_inheritance_children(relid, NoLock) : NIL)
+		{
+			if (loses_column(lfirst_oid(lc), column, losing))
+				losing = list_append_unique_oid(losing, lfirst_oid(lc));
+		}
+	}
+	return dropped;
+}
+
+/* The columns and constraints that are dropped with CASCADE. */
+static List *
+dropped_with_cascade(Oid table, const AlterTableStmt *stmt)
+{
+	List *dropped = NIL;
+	ListCell *lc;
+
+	foreach (lc, stmt->cmds)
 	{
 		AlterTableCmd *cmd = lfirst_node(AlterTableCmd, lc);
-		ObjectAddress *object = palloc(sizeof(ObjectAddress));
 
 		if (cmd->behavior != DROP_CASCADE)
 			continue;
 		if (cmd->subtype == AT_DropColumn && get_attnum(table, cmd->name) > 0)
-			ObjectAddressSubSet(*object, RelationRelationId, table, get_attnum(table, cmd->name));
+			dropped = add_dropped_column(dropped, table, cmd->name, stmt->relation->inh);
 		else if (cmd->subtype == AT_DropConstraint &&
 				 OidIsValid(get_relation_constraint_oid(table, cmd->name, true)))
+		{
+			ObjectAddress *object = palloc(sizeof(ObjectAddress));
+
 			ObjectAddressSet(*object, ConstraintRelationId,
 							 get_relation_constraint_oid(table, cmd->name, true));
-		else
-			continue;
-		going = lappend(going, object);
+			dropped = lappend(dropped, object);
+		}
 	}
-	return paxos_cascade_from(going);
+	return dropped;
 }
 
 static bool
@@ -443,7 +484,7 @@ without_persistence(const PaxosAlter *s, const AlterTableStmt *stmt)
 	{
 		AlterTableType type = lfirst_node(AlterTableCmd, lc)->subtype;
 
-		if (type != AT_SetLogged && type != AT_SetUnLogged)
+		if ((type != AT_SetLogged && type != AT_SetUnLogged) || paxos_is_matview(s->table))
 			continue;
 		paxos_ddl_check_owner(s->table);
 		if (type == AT_SetUnLogged)
@@ -502,8 +543,10 @@ alter_table(PaxosUtility *u, AlterTableStmt *stmt, Oid table)
 {
 	AlterTableCmd *first = linitial_node(AlterTableCmd, stmt->cmds);
 	PaxosAlter s;
+	List *dropped;
 	List *cascade;
 	ListCell *lc;
+	ListCell *lt;
 
 	if (first->subtype == AT_AttachPartition || first->subtype == AT_DetachPartition)
 		return paxos_partition_alter(u, stmt, table);
@@ -514,6 +557,8 @@ alter_table(PaxosUtility *u, AlterTableStmt *stmt, Oid table)
 	}
 	if (paxos_split_alter_table(u, stmt))
 		return true;
+	if (first->subtype == AT_AddInherit || first->subtype == AT_DropInherit)
+		return paxos_inheritance_alter(u, stmt, table);
 	if (!paxos_alter_begin(&s, u, table, table, "ALTER TABLE on a consensus table"))
 		return false;
 	stmt = without_persistence(&s, stmt);
@@ -522,8 +567,8 @@ alter_table(PaxosUtility *u, AlterTableStmt *stmt, Oid table)
 	drop_replaced_key(table, stmt);
 	first = linitial_node(AlterTableCmd, stmt->cmds);
 	if (first->subtype == AT_SetAccessMethod && paxos_in_tree(table))
-		paxos_refuse(table, "SET ACCESS METHOD of a partitioned table or a partition",
-					 "Use DETACH PARTITION first.");
+		paxos_refuse(table, "SET ACCESS METHOD with partitioning or inheritance",
+					 "Use DETACH PARTITION or NO INHERIT first.");
 	if (first->subtype == AT_SetAccessMethod && list_length(stmt->cmds) == 1)
 		return set_access_method(&s, first->name ? first->name : default_table_access_method);
 	if (first->subtype == AT_SetIdentity && list_length(stmt->cmds) == 1 &&
@@ -551,7 +596,7 @@ alter_table(PaxosUtility *u, AlterTableStmt *stmt, Oid table)
 		Oid sequence = paxos_sequence_made_default(table, first);
 
 		if (OidIsValid(sequence))
-			return paxos_sequence_set_default(&s, first->name, sequence);
+			return paxos_sequence_set_default(&s, first->name, sequence, stmt->relation->inh);
 	}
 	foreach (lc, stmt->cmds)
 		check_clause(&s, lfirst_node(AlterTableCmd, lc));
@@ -562,7 +607,8 @@ alter_table(PaxosUtility *u, AlterTableStmt *stmt, Oid table)
 	{
 		if (lfirst_node(AlterTableCmd, lc)->subtype != AT_AlterColumnType)
 			continue;
-		check_triggers_use(&s, lfirst_node(AlterTableCmd, lc));
+		foreach (lt, find_all_inheritors(table, NoLock, NULL))
+			check_triggers_use(lfirst_oid(lt), lfirst_node(AlterTableCmd, lc));
 		paxos_object_check_column(table, lfirst_node(AlterTableCmd, lc)->name, false);
 		if (s.op.settings == NULL)
 			send_settings(&s);
@@ -576,7 +622,9 @@ alter_table(PaxosUtility *u, AlterTableStmt *stmt, Oid table)
 		paxos_ddl_ask_members(s.schema, s.op.owner, s.table_id, s.names);
 	paxos_partition_ask(&s.op, s.partition_names);
 	paxos_tree_check_owners(&s.op, s.owner);
-	cascade = cascade_of(table, stmt->cmds);
+	dropped = dropped_with_cascade(table, stmt);
+	cascade = paxos_cascade_from(dropped);
+	paxos_tree_add_cascade(&s.op, dropped);
 	paxos_validate_here(&s, stmt);
 	if (paxos_alter_needs_origin(&s) ? !paxos_alter_rewrite(&s, stmt)
 									 : !paxos_alter_send(&s, CMDTAG_ALTER_TABLE))
@@ -684,6 +732,23 @@ renames_relation(const Node *parse)
 		   (stmt->renameType == OBJECT_SEQUENCE || stmt->renameType == OBJECT_TABLE);
 }
 
+/* Which kind of relation does the statement expect? */
+static ObjectType
+expected_type(const Node *parse)
+{
+	switch (nodeTag(parse))
+	{
+		case T_AlterTableStmt:
+			return ((const AlterTableStmt *) parse)->objtype;
+		case T_RenameStmt:
+			return ((const RenameStmt *) parse)->renameType;
+		case T_AlterObjectSchemaStmt:
+			return ((const AlterObjectSchemaStmt *) parse)->objectType;
+		default:
+			return ((const CommentStmt *) parse)->objtype;
+	}
+}
+
 /* '*ours': it is about a consensus table, or what belongs to one. */
 static bool
 alter(PaxosUtility *u, void *arg)
@@ -716,6 +781,9 @@ alter(PaxosUtility *u, void *arg)
 		return paxos_sequence_rename(u, (RenameStmt *) parse, table, relid);
 	}
 	*ours = OidIsValid(table) && get_rel_relkind(relid) != RELKIND_SEQUENCE;
+	if (*ours && expected_type(parse) == OBJECT_MATVIEW && !paxos_is_matview(relid))
+		ereport(ERROR, (errcode(ERRCODE_WRONG_OBJECT_TYPE),
+						errmsg("\"%s\" is not a materialized view", get_rel_name(relid))));
 	if (!*ours || (relid == table && IsA(parse, AlterTableStmt) &&
 				   paxos_fkey_alter(u, (AlterTableStmt *) parse, table, &done)))
 		return done;

@@ -681,6 +681,12 @@ deparse_clause(PaxosAlter *s, StringInfo out, List *cmds, AlterTableCmd *cmd, Re
 																		: "");
 			break;
 		}
+		case AT_AddOf:
+			appendStringInfo(out, "OF %s", format_type_be_qualified(copy->rd_rel->reloftype));
+			break;
+		case AT_DropOf:
+			appendStringInfoString(out, "NOT OF");
+			break;
 		case AT_EnableRowSecurity:
 			appendStringInfoString(out, "ENABLE ROW LEVEL SECURITY");
 			break;
@@ -710,6 +716,24 @@ made_of_index(List *cmds, const char *constraint)
 
 		if (cmd->subtype == AT_AddConstraint && c->indexname != NULL &&
 			strcmp(c->conname ? c->conname : c->indexname, constraint) == 0)
+			return true;
+	}
+	return false;
+}
+
+/* PostgreSQL merges it with an inherited constraint of that name, which then is the table's own, too. */
+static bool
+adds_check(List *cmds, const char *constraint)
+{
+	ListCell *lc;
+
+	foreach (lc, cmds)
+	{
+		AlterTableCmd *cmd = lfirst_node(AlterTableCmd, lc);
+		Constraint *c = (Constraint *) cmd->def;
+
+		if (cmd->subtype == AT_AddConstraint && c->contype == CONSTR_CHECK && c->conname != NULL &&
+			strcmp(c->conname, constraint) == 0)
 			return true;
 	}
 	return false;
@@ -748,7 +772,8 @@ paxos_deparse_alter(PaxosAlter *s, AlterTableStmt *stmt, Oid copy, char **using,
 	{
 		PaxosConstraint *c = lfirst(lc);
 
-		if ((!named(before, c->name) || paxos_drops_constraint(stmt->cmds, c->name)) &&
+		if ((!named(before, c->name) || paxos_drops_constraint(stmt->cmds, c->name) ||
+			 adds_check(stmt->cmds, c->name)) &&
 			!made_of_index(stmt->cmds, c->name) && (!partitioned || c->type == CONSTRAINT_CHECK))
 			deparse_constraint(s, &clauses, &more, stmt->cmds, copy, c);
 	}

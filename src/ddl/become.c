@@ -92,6 +92,7 @@
 #include "session/send_parts.h"
 #include "tables/foreign_key.h"
 #include "tables/library.h"
+#include "tables/matview.h"
 #include "tables/object.h"
 #include "tables/object_use.h"
 #include "tables/table.h"
@@ -742,6 +743,9 @@ alter(PaxosUtility *u, void *arg)
 void
 paxos_become_alter(PaxosUtility *u, AlterTableStmt *stmt)
 {
+	if (paxos_is_matview(RangeVarGetRelid(stmt->relation, NoLock, true)))
+		paxos_ddl_not_supported("converting a materialized view",
+								"Drop it, and create it again with USING paxos.");
 	if (stmt->objtype != OBJECT_TABLE)
 	{
 		paxos_utility_next(u); /* says what is wrong */

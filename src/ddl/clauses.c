@@ -8,6 +8,7 @@
 
 #include "catalog/pg_class.h"
 
+#include "base/version.h"
 #include "ddl/clauses.h"
 #include "ddl/foreign_key.h"
 #include "deparse/table_rules.h"
@@ -35,8 +36,6 @@ check_constraints(CreateStmt *stmt, List *constraints)
 {
 	List *others = paxos_fkey_leave_out(constraints);
 
-	if (stmt->partspec != NULL && list_length(others) < list_length(constraints))
-		paxos_ddl_not_supported("a foreign key of a partitioned table", NULL);
 	paxos_ddl_check_constraint_clauses(stmt->partbound != NULL ? constraints : others);
 }
 
@@ -51,10 +50,8 @@ paxos_ddl_check_create_clauses(CreateStmt *stmt, bool partition)
 		ereport(ERROR, (errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 						errmsg("a consensus table cannot be a partition of a local table"),
 						errhint("Add USING heap to create a local partition.")));
-	if (stmt->inhRelations != NIL && !partition)
-		paxos_ddl_not_supported("inheritance", NULL);
 	if (stmt->ofTypename != NULL)
-		paxos_ddl_not_supported("CREATE TABLE OF", NULL);
+		paxos_version_require(PAXOS_VERSION_1_2, "typed consensus tables");
 	if (stmt->tablespacename != NULL)
 		paxos_ddl_not_supported("a tablespace", "Tablespaces are local to a node.");
 	if (stmt->oncommit != ONCOMMIT_NOOP)

@@ -3,7 +3,7 @@
  *	  Empty copies of consensus tables, to try a statement on.
  *
  * Owns: the copies that exist inside of a trial (ddl/table.c) and go with it: with the
- * constraints and indexes of the tables under their own names, partitions in their places,
+ * constraints and indexes of the tables under their own names, partitions and children in their places,
  * each in a schema that stands for the one of its table.  Not its business: what is tried on
  * them.
  *
@@ -20,6 +20,7 @@
 #include "access/table.h"
 #include "access/xact.h"
 #include "catalog/dependency.h"
+#include "catalog/indexing.h"
 #include "catalog/namespace.h"
 #include "catalog/pg_authid.h"
 #include "catalog/pg_class.h"
@@ -31,10 +32,13 @@
 #include "parser/parser.h"
 #include "utils/array.h"
 #include "utils/builtins.h"
+#include "utils/inval.h"
 #include "utils/lsyscache.h"
 #include "utils/rel.h"
 #include "utils/ruleutils.h"
+#include "utils/syscache.h"
 
+#include "apply/inheritance.h"
 #include "apply/snapshot_table.h"
 #include "apply/statement.h"
 #include "base/pending_index.h"
@@ -43,10 +47,12 @@
 #include "ddl/copy.h"
 #include "ddl/partition_tree.h"
 #include "ddl/statement.h"
+#include "deparse/inheritance.h"
 #include "deparse/policy.h"
 #include "deparse/query.h"
 #include "deparse/table.h"
 #include "tables/constraint.h"
+#include "tables/matview.h"
 #include "tables/object.h"
 #include "tables/table.h"
 
@@ -121,6 +127,43 @@ owner_of(Relation rel)
 	return (char *) quote_identifier(GetUserNameFromId(rel->rd_rel->relowner, false));
 }
 
+/* By a constraint that checks nothing and is not handed down, which a partitioned table could not declare. */
+static void
+take_constraint_name(Oid copy, const FormData_pg_constraint *original)
+{
+	const char *name = NameStr(original->conname);
+	Relation catalog;
+	HeapTuple tuple;
+	Oid constraint;
+
+	paxos_ddl_run_text(psprintf("ALTER TABLE %s ADD CONSTRAINT %s CHECK (true)",
+								paxos_qualified_name(copy), quote_identifier(name)));
+	constraint = get_relation_constraint_oid(copy, name, false);
+	tuple = SearchSysCacheCopy1(CONSTROID, ObjectIdGetDatum(constraint));
+	if (!HeapTupleIsValid(tuple))
+		elog(ERROR, "cache lookup failed for constraint %u", constraint);
+	((Form_pg_constraint) GETSTRUCT(tuple))->connoinherit = true;
+	((Form_pg_constraint) GETSTRUCT(tuple))->coninhcount = original->coninhcount;
+	catalog = table_open(ConstraintRelationId, RowExclusiveLock);
+	CatalogTupleUpdate(catalog, &tuple->t_self, tuple);
+	table_close(catalog, RowExclusiveLock);
+	CacheInvalidateRelcacheByRelid(copy);
+	CommandCounterIncrement();
+}
+
+/* The copy cannot have these defaults themselves, but what PostgreSQL allows depends on there being one. */
+static void
+imitate_late_defaults(Relation rel, const char *copy)
+{
+	for (AttrNumber attnum = 1; attnum <= RelationGetNumberOfAttributes(rel); attnum++)
+	{
+		if (OidIsValid(paxos_late_sequence(rel, attnum)))
+			paxos_ddl_run_text(
+				psprintf("ALTER TABLE %s ALTER COLUMN %s SET DEFAULT nextval(NULL)", copy,
+						 quote_identifier(get_attname(RelationGetRelid(rel), attnum, false))));
+	}
+}
+
 /* In a schema that is there; its owner is the table's.  What keys and indexes a partitioned
  * table has is made when its partitions are in their places. */
 static Oid
@@ -156,12 +199,7 @@ copy_one(Relation rel, const char *schema)
 
 	/* Their names are taken: said at the slot only, that would hold up every learner. */
 	foreach (lc, paxos_constraints_of(table, not_copied))
-	{
-		Form_pg_constraint con = (Form_pg_constraint) GETSTRUCT((HeapTuple) lfirst(lc));
-
-		paxos_ddl_run_text(psprintf("ALTER TABLE %s ADD CONSTRAINT %s CHECK (true)", qualified,
-									quote_identifier(NameStr(con->conname))));
-	}
+		take_constraint_name(copy, (Form_pg_constraint) GETSTRUCT((HeapTuple) lfirst(lc)));
 	foreach (lc, paxos_policies_of(table, qualified, NULL))
 		paxos_ddl_run_text(lfirst(lc));
 
@@ -174,7 +212,14 @@ copy_one(Relation rel, const char *schema)
 			paxos_ddl_run_text(psprintf("ALTER TABLE %s REPLICA IDENTITY USING INDEX %s", qualified,
 										quote_identifier(index)));
 	}
+	if (OidIsValid(rel->rd_rel->reloftype))
+		paxos_ddl_run_text(psprintf("ALTER TABLE %s OF %s", qualified,
+									format_type_be_qualified(rel->rd_rel->reloftype)));
+	if (!partitioned) /* a new partition would get them */
+		imitate_late_defaults(rel, qualified);
 	paxos_ddl_run_text(psprintf("ALTER TABLE %s OWNER TO %s", qualified, owner_of(rel)));
+	if (rel->rd_rel->relkind == RELKIND_MATVIEW)
+		paxos_set_relkind(copy, RELKIND_MATVIEW);
 	return copy;
 }
 
@@ -184,9 +229,17 @@ paxos_ddl_make_copy(Oid table, const char *schema)
 	Relation rel = table_open(table, AccessShareLock);
 	PaxosPowers before = paxos_take_powers();
 	Oid copy;
+	ListCell *lc;
 
 	paxos_ddl_run_text(psprintf("CREATE SCHEMA %s AUTHORIZATION %s", schema, owner_of(rel)));
 	copy = copy_one(rel, schema);
+	if (rel->rd_rel->relkind == RELKIND_PARTITIONED_TABLE)
+	{
+		foreach (lc, paxos_ddl_texts_of("SELECT statement FROM paxos.table_place($1)"
+										" WHERE pass = 2 ORDER BY place",
+										table))
+			paxos_ddl_run_in(schema, lfirst(lc));
+	}
 	paxos_give_back(before);
 	table_close(rel, NoLock);
 	CommandCounterIncrement();
@@ -243,6 +296,30 @@ put_all_in_place(List *relids)
 		put_in_place(lfirst(lc));
 }
 
+/* To those of its parents that have a copy. */
+static void
+link_parents(Oid relid, const List *copied)
+{
+	char *sql = paxos_deparse_inheritance(relid);
+	AlterTableStmt *stmt;
+	ListCell *lc;
+
+	if (sql == NULL)
+		return;
+	stmt = (AlterTableStmt *) paxos_ddl_parse_one(sql, T_AlterTableStmt);
+	divert(stmt->relation);
+	for_each_from(lc, stmt->cmds, 1)
+	{
+		RangeVar *parent = castNode(RangeVar, lfirst_node(AlterTableCmd, lc)->def);
+
+		if (list_member_oid(copied, RangeVarGetRelid(parent, NoLock, true)))
+			divert(parent);
+		else
+			stmt->cmds = foreach_delete_current (stmt->cmds, lc);
+	}
+	paxos_link_parents(stmt);
+}
+
 void
 paxos_copy_make(List *relids)
 {
@@ -260,7 +337,11 @@ paxos_copy_make(List *relids)
 		trees |= paxos_in_tree(lfirst_oid(lc));
 	}
 	if (trees)
+	{
 		put_all_in_place(relids);
+		foreach (lc, relids)
+			link_parents(lfirst_oid(lc), relids);
+	}
 	paxos_give_back(before);
 	CommandCounterIncrement();
 }

@@ -32,7 +32,9 @@
  *
  * In a snapshot they come when all tables are in their places.
  *
- * No state.
+ * PostgreSQL itself carries a key down to the partitions of both tables, on each node.  The command lists them all.
+ *
+ * State: a counter for the names of copies.
  */
 #include "postgres.h"
 
@@ -64,9 +66,12 @@
 #include "command/command.h"
 #include "ddl/copy.h"
 #include "ddl/foreign_key.h"
+#include "ddl/partition_tree.h"
 #include "ddl/retry.h"
 #include "ddl/statement.h"
+#include "ddl/transaction.h"
 #include "deparse/query.h"
+#include "deparse/table_rules.h"
 #include "tables/extension.h"
 #include "tables/foreign_key.h"
 #include "tables/library.h"
@@ -80,9 +85,6 @@ typedef struct Parent
 	Oid relid;
 	Oid copy;
 } Parent;
-
-/* Numbers of copies in the trial of an ALTER TABLE, which makes others behind its clauses. */
-#define FIRST_BESIDE 1000
 
 /* ------------------------------------------------------------------
  * Where a statement is issued
@@ -128,18 +130,6 @@ check_privilege(Oid parent, const Constraint *c)
 		aclcheck_error(allowed, OBJECT_TABLE, get_rel_name(parent));
 }
 
-/* Its triggers would have to follow every change of the partitions. */
-static void
-refuse_partitioned(Oid table, const char *which)
-{
-	if (get_rel_relkind(table) == RELKIND_PARTITIONED_TABLE)
-		ereport(ERROR, (errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-						errmsg("a foreign key %s partitioned consensus table \"%s\" is not "
-							   "supported",
-							   which, get_rel_name(table)),
-						errhint("A partition may have one, or be referred to.")));
-}
-
 /*
  * Rows that go with a session.  The end of one changes other columns than the id, and its row is
  * deleted some time later: neither may depend on who refers to it.
@@ -173,7 +163,6 @@ parent_of(const Constraint *c)
 		check_session_key(c);
 	else
 		paxos_ddl_refuse_own(parent, "a foreign key");
-	refuse_partitioned(parent, "to");
 	check_privilege(parent, c);
 	return parent;
 }
@@ -209,9 +198,10 @@ is_self(const RangeVar *pktable, const RangeVar *table, const char *schema)
  * refer to the table has been looked at.
  */
 static Oid
-empty_copy(Oid relid, int number)
+empty_copy(Oid relid)
 {
-	char *schema = psprintf("%s_%d", paxos_scratch_name("trial"), number);
+	static uint32 n_copies = 0;
+	char *schema = psprintf("%s_%u", paxos_scratch_name("referred"), n_copies++);
 	char *who = (char *) quote_identifier(GetUserNameFromId(GetUserId(), false));
 	Oid copy = paxos_ddl_make_copy(relid, schema);
 	Oid user;
@@ -247,7 +237,7 @@ divert(List *parents, Constraint *c, const RangeVar *table, const char *schema)
 			return parents;
 		}
 	}
-	p->copy = empty_copy(p->relid, list_length(parents));
+	p->copy = empty_copy(p->relid);
 	c->pktable = paxos_range_var(p->copy);
 	return lappend(parents, p);
 }
@@ -374,6 +364,23 @@ check_types(HeapTuple key, Oid child, Oid parent, bool to_session)
 	}
 }
 
+static void
+check_partitioned(Oid table, Oid parent)
+{
+	bool is_partitioned = get_rel_relkind(table) == RELKIND_PARTITIONED_TABLE;
+
+	/* The rows of an ended session are looked for without the planner (tables/session_key.c). */
+	if (is_partitioned && is_session_table(parent))
+		paxos_ddl_not_supported("a foreign key from a partitioned table to paxos.session",
+								"Add it to the partitions.");
+	if (!is_partitioned && get_rel_relkind(parent) != RELKIND_PARTITIONED_TABLE)
+		return;
+	paxos_version_require(PAXOS_VERSION_1_2, "foreign keys of or to partitioned tables");
+
+	/* The trial has had no partitions.  What they make fail must do so on the origin. */
+	paxos_ddl_in_transaction = true;
+}
+
 /* As tried, with all the statement's other clauses. */
 static void
 check_tried_key(HeapTuple key, Oid parent)
@@ -382,6 +389,7 @@ check_tried_key(HeapTuple key, Oid parent)
 	AttrNumber nulled = nulled_by_session(key, parent);
 	Relation rel;
 
+	check_partitioned(tried, parent);
 	check_types(key, tried, ((Form_pg_constraint) GETSTRUCT(key))->confrelid,
 				is_session_table(parent));
 	if (nulled == 0)
@@ -478,7 +486,15 @@ check_table(Oid table)
 	if (!PaxosOwnsRelation(table, GetUserId()))
 		aclcheck_error(ACLCHECK_NOT_OWNER, OBJECT_TABLE, get_rel_name(table));
 	paxos_ddl_refuse_own(table, "a foreign key");
-	refuse_partitioned(table, "of");
+}
+
+static void
+add_partitions(PaxosDdlOp *op, Oid table)
+{
+	uint8 flags = op->flags;
+
+	paxos_tree_add(op, table, get_rel_relkind(table) == RELKIND_PARTITIONED_TABLE);
+	op->flags = flags; /* its statements know their tables as before */
 }
 
 static void
@@ -491,6 +507,15 @@ begin_key_command(PaxosDdlOp *op, Oid table, Oid parent)
 	op->table_ids = palloc_array(int64, 2);
 	op->table_ids[0] = paxos_known_table_id(table);
 	op->table_ids[1] = paxos_known_table_id(parent);
+
+	/* The definitions that are checked must be those at the slot.  Version 1.1 would ignore this. */
+	if (paxos_version_in_use() < PAXOS_VERSION_1_2)
+		return;
+	op->altered = palloc_array(int64, op->n_tables);
+	for (int i = 0; i < op->n_tables; i++)
+		op->altered[i] = paxos_table_altered(op->table_ids[i]);
+	add_partitions(op, table);
+	add_partitions(op, parent);
 }
 
 /* Tried on empty copies of both tables; the rows are looked at where it is carried out. */
@@ -508,13 +533,6 @@ add_key(PaxosUtility *u, AlterTableStmt *stmt, Oid table)
 	parent = parent_of(c);
 	begin_key_command(&op, table, parent);
 
-	/* The types that are checked below must be those at the slot.  Version 1.1 would ignore this. */
-	if (paxos_version_in_use() >= PAXOS_VERSION_1_2)
-	{
-		op.altered = palloc_array(int64, op.n_tables);
-		for (int i = 0; i < op.n_tables; i++)
-			op.altered[i] = paxos_table_altered(op.table_ids[i]);
-	}
 	if (c->conname == NULL)
 		c->conname = choose_name(table, c, NIL);
 
@@ -522,14 +540,15 @@ add_key(PaxosUtility *u, AlterTableStmt *stmt, Oid table)
 	trial_u.pstmt->utilityStmt = (Node *) copy;
 	PAXOS_TRIAL();
 	{
-		Oid child = empty_copy(table, 0);
+		Oid child = empty_copy(table);
 		Oid other = child;
 		List *keys;
 		int nest_level;
 
 		copy->relation = paxos_range_var(child);
+		copy->relation->inh = stmt->relation->inh;
 		if (parent != table)
-			other = empty_copy(parent, 1);
+			other = empty_copy(parent);
 		c->pktable = paxos_range_var(other);
 		paxos_utility_next(&trial_u);
 		CommandCounterIncrement();
@@ -608,7 +627,7 @@ divert_clause(List *parents, Constraint *c, const char *column, Oid table, Oid c
 			p->copy = ((Parent *) lfirst(lc))->copy;
 	}
 	if (!OidIsValid(p->copy))
-		p->copy = empty_copy(p->relid, FIRST_BESIDE + list_length(parents));
+		p->copy = empty_copy(p->relid);
 	c->pktable = paxos_range_var(p->copy);
 	return lappend(parents, p);
 }
@@ -621,7 +640,6 @@ paxos_fkey_divert_clauses(AlterTableStmt *stmt, Oid table, Oid copy)
 	ListCell *lc;
 	ListCell *lk;
 
-	refuse_partitioned(table, "of");
 	foreach (lc, stmt->cmds)
 	{
 		AlterTableCmd *cmd = lfirst_node(AlterTableCmd, lc);
@@ -656,6 +674,8 @@ paxos_deparse_fkey_clauses(PaxosDdlOp *op, Oid table, Oid copy, List *parents)
 		Oid parent = InvalidOid;
 		ObjectAddress key;
 
+		if (OidIsValid(con->conparentid))
+			continue;
 		foreach (lp, parents)
 		{
 			if (((Parent *) lfirst(lp))->copy == con->confrelid)
@@ -665,7 +685,7 @@ paxos_deparse_fkey_clauses(PaxosDdlOp *op, Oid table, Oid copy, List *parents)
 			elog(ERROR, "foreign key \"%s\" refers to something unknown", NameStr(con->conname));
 		check_tried_key(lfirst(lc), parent);
 		appendStringInfo(&out, "; %s", deparse_key(table, con, parent));
-		paxos_object_need_table(op, paxos_known_table_id(parent));
+		add_partitions(op, parent);
 
 		/* What is left of the trial is compared with what the other clauses make. */
 		ObjectAddressSet(key, ConstraintRelationId, con->oid);
@@ -699,6 +719,10 @@ drop_key(PaxosUtility *u, const AlterTableCmd *cmd, Oid table, bool *done)
 
 	if (!OidIsValid(paxos_fkey_named(table, cmd->name, &parent)))
 		return false;
+	if (paxos_fkey_is_derived(table, cmd->name, true))
+		ereport(ERROR, (errcode(ERRCODE_INVALID_TABLE_DEFINITION),
+						errmsg("cannot drop inherited constraint \"%s\" of relation \"%s\"",
+							   cmd->name, get_rel_name(table))));
 	*done = change_key(u, table, parent,
 					   psprintf("DROP CONSTRAINT %s%s", cmd->missing_ok ? "IF EXISTS " : "",
 								quote_identifier(cmd->name)));
@@ -724,6 +748,11 @@ alter_key(PaxosUtility *u, const PaxosAlterConstraint *c, Oid table, bool *done)
 							  : errmsg("constraint \"%s\" of relation \"%s\" does not exist",
 									   c->conname, get_rel_name(table))));
 	}
+	if (paxos_fkey_is_derived(table, c->conname, true))
+		ereport(ERROR, (errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+						errmsg("cannot alter constraint \"%s\" on relation \"%s\"", c->conname,
+							   get_rel_name(table)),
+						errhint("You may alter the constraint it derives from instead.")));
 	*done = change_key(u, table, parent,
 					   psprintf("ALTER CONSTRAINT %s %s", quote_identifier(c->conname),
 								!c->deferrable    ? "NOT DEFERRABLE"
@@ -804,7 +833,6 @@ void
 paxos_fkey_try(Oid table, Oid copy, List *cmds)
 {
 	ListCell *lcmd;
-	int n = 0;
 
 	foreach (lcmd, cmds)
 	{
@@ -826,13 +854,13 @@ paxos_fkey_try(Oid table, Oid copy, List *cmds)
 			Oid child = copy;
 			Oid parent = copy;
 
-			if (!is_retyped(key, table, cmds) ||
+			if (OidIsValid(con->conparentid) || !is_retyped(key, table, cmds) ||
 				(from == 0 && con->conrelid == table)) /* once is enough */
 				continue;
 			if (con->conrelid != table)
-				child = empty_copy(con->conrelid, n++);
+				child = empty_copy(con->conrelid);
 			if (con->confrelid != table)
-				parent = empty_copy(con->confrelid, n++);
+				parent = empty_copy(con->confrelid);
 
 			/* the copy has something else of its name */
 			paxos_ddl_run_text(psprintf("ALTER TABLE %s DROP CONSTRAINT %s",

@@ -360,7 +360,7 @@ drop_index(PaxosUtility *u, void *arg)
 	op.kind = PAXOS_DDL_DROP_INDEX;
 	op.schema = paxos_schema_of(index);
 	op.owner = GetUserNameFromId(GetUserId(), false);
-	if (paxos_in_tree(table))
+	if (get_rel_relkind(table) == RELKIND_PARTITIONED_TABLE || get_rel_relispartition(table))
 		paxos_tree_add(&op, table, true);
 	else
 	{

@@ -31,6 +31,7 @@
 #include "catalog/pg_namespace.h"
 #include "catalog/pg_opfamily.h"
 #include "catalog/pg_proc.h"
+#include "catalog/pg_rewrite.h"
 #include "catalog/pg_type.h"
 #include "commands/defrem.h"
 #include "commands/extension.h"
@@ -64,6 +65,7 @@
 #include "deparse/object.h"
 #include "deparse/query.h"
 #include "tables/cascade.h"
+#include "tables/matview.h"
 #include "tables/object.h"
 #include "tables/object_name.h"
 #include "tables/object_use.h"
@@ -533,6 +535,17 @@ typedef struct Going
 	List *implied; /* those of the objects that need no CASCADE */
 } Going;
 
+/* A table goes with its schema and with its parents, and a materialized view also with what its query uses. */
+static bool
+goes_as_a_whole(const PaxosUse *use, Oid table)
+{
+	if (use->used.classId == NamespaceRelationId)
+		return get_rel_namespace(table) == use->used.objectId;
+	if (use->user.classId == RelationRelationId && use->user.objectId == table)
+		return use->user.objectSubId == 0 || paxos_is_matview(table);
+	return use->user.classId == RewriteRelationId;
+}
+
 static void
 add_user(Going *going, const PaxosUse *use)
 {
@@ -553,8 +566,7 @@ add_user(Going *going, const PaxosUse *use)
 		ObjectAddressSet(*user, RelationRelationId, paxos_table_relid(id));
 		if (paxos_object_listed(going->tables, user))
 			return;
-		if (use->used.classId == NamespaceRelationId &&
-			get_rel_namespace(user->objectId) == use->used.objectId)
+		if (goes_as_a_whole(use, user->objectId))
 			going->tables = lappend(going->tables, user);
 		else
 			user = NULL;

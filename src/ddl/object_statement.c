@@ -451,7 +451,8 @@ creates(PaxosUtility *u, bool *done)
 			!PaxosOwnsSchema(object.objectId, GetUserId()))
 			return false; /* as PostgreSQL has it; but nobody shares what is another's */
 	}
-	if (!paxos_object_made_by(stmt, &type, &name))
+	/* A materialized view is replicated if its access method says so (hooks/statement.c). */
+	if (!paxos_object_made_by(stmt, &type, &name) || type == OBJECT_MATVIEW)
 		return false;
 	if (IsA(stmt, CreateSeqStmt) && !stands_by_itself(u, (CreateSeqStmt *) stmt))
 		return false;

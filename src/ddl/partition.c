@@ -33,10 +33,9 @@
  * (ddl/copy.c).  A new partition is tried on its parent itself, because copies
  * of all its siblings would make the thousandth a thousand times as dear as the first; that takes a lock
  * which only other such statements mind.  If there is a default partition this would
- * lock it and read it, so then it is tried on copies, too.
+ * lock it and read it, so then it is tried on copies, too.  Likewise if foreign keys would lock other tables.
  *
- * Not supported, and refused: CONCURRENTLY; foreign keys on partitioned tables (a
- * partition may have them); local tables as partitions, and of local ones.
+ * Not supported, and refused: CONCURRENTLY; local tables as partitions, and of local ones.
  *
  * No state.
  */
@@ -70,9 +69,12 @@
 #include "ddl/rehearse.h"
 #include "ddl/retry.h"
 #include "ddl/statement.h"
+#include "ddl/transaction.h"
 #include "deparse/query.h"
 #include "deparse/table.h"
 #include "deparse/table_rules.h"
+#include "tables/foreign_key.h"
+#include "tables/inheritance.h"
 #include "tables/object.h"
 #include "tables/object_use.h"
 #include "tables/origin_only.h"
@@ -93,6 +95,21 @@ add_parent(PaxosDdlOp *op, Oid parent)
 	other = get_default_partition_oid(parent);
 	if (OidIsValid(other))
 		paxos_tree_add(op, other, true);
+}
+
+/*
+ * A partition that comes or goes gets or loses its share of the parent's foreign keys.  Copies have none, so the statement
+ * becomes a transaction, which fails on the origin and not at its slot.
+ */
+static void
+add_partners(PaxosDdlOp *op, Oid parent)
+{
+	ListCell *lc;
+
+	if (paxos_fkey_any(parent))
+		paxos_ddl_in_transaction = true;
+	foreach (lc, paxos_fkey_partners(parent))
+		paxos_tree_add(op, lfirst_oid(lc), false);
 }
 
 /* ------------------------------------------------------------------
@@ -142,7 +159,7 @@ deparse_sequences(StringInfo out, Oid relid, const char *table)
 static bool
 on_copies(CreateStmt *copy, Oid parent, Oid nsp)
 {
-	if (!OidIsValid(get_default_partition_oid(parent)))
+	if (!OidIsValid(get_default_partition_oid(parent)) && !paxos_fkey_any(parent))
 		return false;
 	if (PaxosSchemaAclCheck(nsp, GetUserId(), ACL_CREATE) != ACLCHECK_OK)
 		aclcheck_error(ACLCHECK_NO_PRIV, OBJECT_SCHEMA, get_namespace_name(nsp));
@@ -246,6 +263,7 @@ create_partition(PaxosUtility *u, void *arg)
 
 		check_parent(stmt, parent);
 		add_parent(&op, parent);
+		add_partners(&op, parent);
 		copies = on_copies(copy, parent, nsp);
 		paxos_utility_next(&trial_u);
 		CommandCounterIncrement();
@@ -526,6 +544,7 @@ paxos_partition_alter(PaxosUtility *u, AlterTableStmt *stmt, Oid table)
 		else
 			paxos_tree_add(&op, table, false);
 		paxos_tree_add(&op, child, true);
+		add_partners(&op, table);
 		around = paxos_tree_around(child);
 		relids = list_concat_unique_oid(paxos_tree_around(table), around);
 		below = paxos_tree_below(around, child);
@@ -690,7 +709,7 @@ paxos_partition_drop(PaxosDdlOp *op, const Oid *relids, int *n)
 		if (OidIsValid(parent))
 			add_parent(op, parent);
 		paxos_tree_add(op, relids[i], true);
-		goes = list_concat_unique_oid(goes, find_all_inheritors(relids[i], NoLock, NULL));
+		goes = list_concat_unique_oid(goes, paxos_with_partitions(relids[i]));
 	}
 	result = palloc_array(Oid, list_length(goes));
 	foreach (lc, goes)

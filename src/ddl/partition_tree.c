@@ -1,6 +1,6 @@
 /*
  * partition_tree.c
- *	  The tree of partitions that a table is part of: a definition may concern all of it.
+ *	  The hierarchy that a table is part of, by partitioning or inheritance: a definition may concern all of it.
  *
  * No state.
  */
@@ -18,13 +18,17 @@
 #include "base/compat.h"
 #include "command/command.h"
 #include "ddl/partition_tree.h"
+#include "tables/cascade.h"
+#include "tables/inheritance.h"
 #include "tables/library.h"
+#include "tables/object_use.h"
 #include "tables/table.h"
 
 bool
 paxos_in_tree(Oid relid)
 {
-	return get_rel_relkind(relid) == RELKIND_PARTITIONED_TABLE || get_rel_relispartition(relid);
+	return get_rel_relkind(relid) == RELKIND_PARTITIONED_TABLE || has_superclass(relid) ||
+		   find_inheritance_children(relid, NoLock) != NIL;
 }
 
 List *
@@ -66,7 +70,7 @@ paxos_tree_top(Oid relid)
 List *
 paxos_tree_around(Oid relid)
 {
-	List *above = paxos_tree_above(relid);
+	List *above = paxos_ancestors(relid);
 	List *result = NIL;
 	ListCell *lc;
 
@@ -76,7 +80,7 @@ paxos_tree_around(Oid relid)
 
 		foreach (lc, above)
 			LockRelationOid(lfirst_oid(lc), AccessShareLock);
-		now = paxos_tree_above(relid);
+		now = paxos_ancestors(relid);
 		if (equal(now, above))
 			break;
 		above = now;
@@ -97,15 +101,14 @@ paxos_tree_below(List *around, Oid relid)
 	return list_copy_tail(around, n);
 }
 
+/* Returns whether the table is new to the command. */
 static bool
-is_about(const PaxosDdlOp *op, int64 table_id)
+add_one(PaxosDdlOp *op, Oid relid)
 {
-	for (int i = 0; i < op->n_tables; i++)
-	{
-		if (op->table_ids[i] == table_id)
-			return true;
-	}
-	return false;
+	int n = op->n_tables;
+
+	paxos_object_need_table(op, paxos_known_table_id(relid));
+	return op->n_tables > n;
 }
 
 /*
@@ -115,25 +118,28 @@ is_about(const PaxosDdlOp *op, int64 table_id)
 void
 paxos_tree_add(PaxosDdlOp *op, Oid relid, bool below)
 {
-	int64 table_id = paxos_known_table_id(relid);
-	int64 altered = paxos_table_altered(table_id);
+	(void) add_one(op, relid);
+	op->flags |= PAXOS_DDL_TREE;
+	while (below)
+	{
+		ListCell *lc;
+
+		below = false;
+		foreach (lc, find_all_inheritors(relid, NoLock, NULL))
+			below |= add_one(op, lfirst_oid(lc));
+	}
+}
+
+void
+paxos_tree_add_cascade(PaxosDdlOp *op, const List *objects)
+{
 	ListCell *lc;
 
-	if (!is_about(op, table_id))
+	foreach (lc, paxos_cascade_tables(objects))
 	{
-		int n = op->n_tables++;
-		Size size = sizeof(int64) * op->n_tables;
-
-		op->table_ids = n == 0 ? palloc(size) : repalloc(op->table_ids, size);
-		op->altered = n == 0 || op->altered == NULL ? palloc(size) : repalloc(op->altered, size);
-		op->table_ids[n] = table_id;
-		op->altered[n] = altered;
+		if (add_one(op, lfirst_oid(lc)))
+			op->flags |= PAXOS_DDL_TREE;
 	}
-	op->flags |= PAXOS_DDL_TREE;
-	if (!below || get_rel_relkind(relid) != RELKIND_PARTITIONED_TABLE)
-		return;
-	foreach (lc, find_inheritance_children(relid, NoLock))
-		paxos_tree_add(op, lfirst_oid(lc), true);
 }
 
 /*
@@ -152,11 +158,12 @@ paxos_tree_check_owners(const PaxosDdlOp *op, Oid owner)
 
 		/* A table that a new foreign key refers to is not altered. */
 		if (op->kind == PAXOS_DDL_ALTER_KEYS &&
-			paxos_tree_top(relid) != paxos_tree_top(paxos_table_relid(op->table_ids[0])))
+			!list_member_oid(find_all_inheritors(paxos_table_relid(op->table_ids[0]), NoLock, NULL),
+							 relid))
 			continue;
 		ereport(ERROR, (errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 						errmsg("cannot alter consensus tables of several owners in one statement"),
-						errdetail("Role \"%s\" does not own partition \"%s\".",
+						errdetail("Role \"%s\" does not own table \"%s\".",
 								  GetUserNameFromId(owner, false), get_rel_name(relid))));
 	}
 }

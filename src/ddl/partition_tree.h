@@ -1,6 +1,6 @@
 /*
  * partition_tree.h
- *	  The tree of partitions that a table is part of: a definition may concern all of it.
+ *	  The hierarchy that a table is part of, by partitioning or inheritance: a definition may concern all of it.
  */
 #ifndef PAXOS_DDL_PARTITION_TREE_H
 #define PAXOS_DDL_PARTITION_TREE_H
@@ -9,10 +9,10 @@
 
 #include "command/command.h"
 
-/* Is it partitioned, or a partition? */
+/* Is it partitioned, or has it parents or children? */
 extern bool paxos_in_tree(Oid relid);
 
-/* What is at the top of what it is a part of: itself, if it is in no tree. */
+/* The partitioned table at the top of its tree; itself, if it is no partition. */
 extern Oid paxos_tree_top(Oid relid);
 
 /* The tables above it, it, and those below it, in this order; locked ACCESS SHARE. */
@@ -26,6 +26,9 @@ extern List *paxos_tree_below(List *around, Oid relid);
  * called when nothing of the table has been looked at yet, or all is locked.
  */
 extern void paxos_tree_add(PaxosDdlOp *op, Oid relid, bool below);
+
+/* And about the other tables that DROP ... CASCADE of these objects (ObjectAddress *) reaches. */
+extern void paxos_tree_add_cascade(PaxosDdlOp *op, const List *objects);
 
 /* 0A000 if one of the statement's tables belongs to somebody else. */
 extern void paxos_tree_check_owners(const PaxosDdlOp *op, Oid owner);

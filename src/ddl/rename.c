@@ -13,6 +13,7 @@
 #include "postgres.h"
 
 #include "catalog/namespace.h"
+#include "catalog/objectaddress.h"
 #include "catalog/pg_class.h"
 #include "catalog/pg_constraint.h"
 #include "commands/policy.h"
@@ -38,6 +39,7 @@
 #include "ddl/trigger.h"
 #include "deparse/table.h"
 #include "deparse/table_rules.h"
+#include "tables/foreign_key.h"
 #include "tables/restriction.h"
 #include "tables/table.h"
 
@@ -55,6 +57,14 @@ check_name_free(const char *name, Oid nsp)
 	if (OidIsValid(get_relname_relid(name, nsp)))
 		ereport(ERROR,
 				(errcode(ERRCODE_DUPLICATE_TABLE), errmsg("relation \"%s\" already exists", name)));
+}
+
+static void
+check_constraint_name(Oid table, const char *name)
+{
+	if (paxos_fkey_is_derived(table, name, false))
+		paxos_refuse(table, "naming the foreign key to a single partition",
+					 "Name the constraint that it derives from.");
 }
 
 /* Columns and constraints: tried on a copy, which says all that PostgreSQL says. */
@@ -92,6 +102,7 @@ paxos_rename_part(PaxosUtility *u, RenameStmt *stmt, Oid table, Oid relid)
 	switch (stmt->renameType)
 	{
 		case OBJECT_TABLE:
+		case OBJECT_MATVIEW:
 		case OBJECT_INDEX:
 			if (!PaxosOwnsRelation(relid, GetUserId()))
 				aclcheck_error(ACLCHECK_NOT_OWNER, index ? OBJECT_INDEX : OBJECT_TABLE,
@@ -118,6 +129,7 @@ paxos_rename_part(PaxosUtility *u, RenameStmt *stmt, Oid table, Oid relid)
 							 paxos_alter_qualified(&s), quote_identifier(stmt->subname), to);
 			break;
 		case OBJECT_TABCONSTRAINT:
+			check_constraint_name(table, stmt->subname);
 			if (!paxos_is_foreign_key(table, stmt->subname))
 				try_rename(&s, stmt);
 			else if (ConstraintNameIsUsed(CONSTRAINT_RELATION, table, stmt->newname))
@@ -202,6 +214,7 @@ paxos_rename_commented(CommentStmt *stmt)
 	switch (stmt->objtype)
 	{
 		case OBJECT_TABLE:
+		case OBJECT_MATVIEW:
 		case OBJECT_INDEX:
 			return makeRangeVarFromNameList(castNode(List, stmt->object));
 		case OBJECT_COLUMN:
@@ -240,6 +253,7 @@ paxos_rename_comment(PaxosUtility *u, CommentStmt *stmt, Oid table, Oid relid)
 			break;
 		case OBJECT_TABCONSTRAINT:
 			(void) get_relation_constraint_oid(table, part, false);
+			check_constraint_name(table, part);
 			appendStringInfo(&s.sql, "CONSTRAINT %s ON %s", quote_identifier(part),
 							 paxos_alter_qualified(&s));
 			break;
@@ -255,12 +269,15 @@ paxos_rename_comment(PaxosUtility *u, CommentStmt *stmt, Oid table, Oid relid)
 							 paxos_alter_qualified(&s));
 			break;
 		default:
-			if ((stmt->objtype == OBJECT_INDEX) != is_index(relid))
+			if (stmt->objtype != get_relkind_objtype(get_rel_relkind(relid)))
 				ereport(ERROR, (errcode(ERRCODE_WRONG_OBJECT_TYPE),
 								stmt->objtype == OBJECT_INDEX
 									? errmsg("\"%s\" is not an index", get_rel_name(relid))
 									: errmsg("\"%s\" is not a table", get_rel_name(relid))));
-			appendStringInfo(&s.sql, "%s %s", stmt->objtype == OBJECT_INDEX ? "INDEX" : "TABLE",
+			appendStringInfo(&s.sql, "%s %s",
+							 stmt->objtype == OBJECT_INDEX     ? "INDEX"
+							 : stmt->objtype == OBJECT_MATVIEW ? "MATERIALIZED VIEW"
+															   : "TABLE",
 							 quote_qualified_identifier(s.schema, paxos_relation_name(relid)));
 			break;
 	}

@@ -40,12 +40,14 @@
 #include "catalog/pg_proc.h"
 #include "miscadmin.h"
 #include "storage/latch.h"
+#include "storage/lmgr.h"
 #include "storage/lwlock.h"
 #include "utils/inval.h"
 #include "utils/memutils.h"
 #include "utils/resowner.h"
 #include "utils/snapmgr.h"
 
+#include "apply/ddl_locks.h"
 #include "base/compat.h"
 #include "base/error.h"
 #include "base/require.h"
@@ -189,7 +191,20 @@ paxos_ddl_reserve(const PaxosDdlOp *op)
 	bool locked;
 
 	paxos_ddl_in_transaction = true;
-	return lock_tables(op, &locked) && paxos_hold_tables(op, &attempt.held_us);
+	if (!lock_tables(op, &locked) || !paxos_hold_tables(op, &attempt.held_us))
+		return false;
+	for (int i = 0; i < op->n_tables; i++)
+	{
+		Oid relid = paxos_table_relid(op->table_ids[i]);
+
+		if (!OidIsValid(relid))
+			return false;
+		LockRelationOid(relid, paxos_ddl_lock_mode(op, i));
+		if (paxos_table_relid(op->table_ids[i]) != relid ||
+			paxos_table_altered(op->table_ids[i]) != op->altered[i])
+			return false;
+	}
+	return true;
 }
 
 /* 'locked': the session holds table locks for the command, and the learner has to share them. */

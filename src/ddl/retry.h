@@ -46,7 +46,7 @@ pg_nodiscard extern bool paxos_ddl_submit(PaxosDdlOp *op);
 extern void paxos_ddl_continue_as_transaction(void);
 
 /*
- * In an attempt: makes the statement part of a transaction, and keeps the other nodes from changing its tables until that
+ * In an attempt: makes the statement part of a transaction, locks its tables, and keeps the other nodes from changing them until that
  * ends.  False: as above.
  */
 pg_nodiscard extern bool paxos_ddl_reserve(const PaxosDdlOp *op);

@@ -50,7 +50,6 @@
 #include "utils/tuplestore.h"
 
 #include "apply/alter.h"
-#include "apply/ddl_locks.h"
 #include "apply/write_set.h"
 #include "base/compat.h"
 #include "base/error.h"
@@ -61,7 +60,7 @@
 #include "tables/table.h"
 #include "writeset/capture.h"
 
-/* A table with rows: the one that the statement names, or one of its partitions. */
+/* A table with rows: the one that the statement names, or one below it. */
 typedef struct Rewrite
 {
 	Oid relid;
@@ -165,17 +164,6 @@ take_tables(PaxosAlter *s)
 	UnlockRelationOid(s->table, AccessShareLock);
 	if (!paxos_ddl_reserve(&s->op))
 		return false;
-	for (int i = 0; i < s->op.n_tables; i++)
-	{
-		Oid relid = paxos_table_relid(s->op.table_ids[i]);
-
-		if (!OidIsValid(relid))
-			return false;
-		LockRelationOid(relid, paxos_ddl_lock_mode(&s->op, i));
-		if (paxos_table_relid(s->op.table_ids[i]) != relid ||
-			paxos_table_altered(s->op.table_ids[i]) != s->op.altered[i])
-			return false;
-	}
 	LockRelationOid(s->table, AccessShareLock); /* paxos_alter_send() releases it */
 	return true;
 }

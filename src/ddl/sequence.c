@@ -20,7 +20,9 @@
 #include "catalog/dependency.h"
 #include "catalog/namespace.h"
 #include "catalog/partition.h"
+#include "catalog/pg_attrdef.h"
 #include "catalog/pg_class.h"
+#include "catalog/pg_inherits.h"
 #include "catalog/pg_sequence.h"
 #include "catalog/pg_type.h"
 #include "commands/defrem.h"
@@ -46,6 +48,8 @@
 #include "ddl/statement.h"
 #include "deparse/sequence.h"
 #include "deparse/table.h"
+#include "tables/inheritance.h"
+#include "tables/matview.h"
 #include "tables/object.h"
 #include "tables/object_use.h"
 #include "tables/ordered_sequence.h"
@@ -369,37 +373,63 @@ owned_by_column(Oid sequence, Oid table, const char *column)
 		   attnum == get_attnum(table, column);
 }
 
-/* A partition has the default of its parent. */
 static bool
-owned_above(Oid sequence, Oid table, const char *column)
+is_partitioned_or_partition(Oid table)
 {
-	ListCell *lc;
-
-	if (!OidIsValid(sequence) || !get_rel_relispartition(table))
-		return false;
-	foreach (lc, get_partition_ancestors(table))
-	{
-		if (owned_by_column(sequence, lfirst_oid(lc), column))
-			return true;
-	}
-	return false;
+	return get_rel_relkind(table) == RELKIND_PARTITIONED_TABLE || get_rel_relispartition(table);
 }
 
-/* A dump sets the default by itself, and has none for a column that has lost it. */
-static bool
-default_comes_later(const PaxosAlter *s)
+static Form_pg_attribute
+column_named(Oid table, const char *column)
 {
-	return paxos_restoring() && !paxos_in_tree(s->table);
+	HeapTuple tuple = SearchSysCacheCopyAttName(table, column);
+
+	if (!HeapTupleIsValid(tuple) || ((Form_pg_attribute) GETSTRUCT(tuple))->attnum <= 0)
+		ereport(ERROR, (errcode(ERRCODE_UNDEFINED_COLUMN),
+						errmsg("column \"%s\" of relation \"%s\" does not exist", column,
+							   get_rel_name(table))));
+	return (Form_pg_attribute) GETSTRUCT(tuple);
+}
+
+/* These statements have no trial.  A column that is not like "serial" has its default set late in a snapshot. */
+static bool
+may_draw(Oid table, const FormData_pg_attribute *att)
+{
+	Oid type = getBaseType(att->atttypid);
+
+	return att->attidentity == '\0' && att->attgenerated == '\0' && !paxos_is_matview(table) &&
+		   (paxos_is_serial_like(att) ||
+			((type == INT2OID || type == INT4OID || type == INT8OID) &&
+			 !is_partitioned_or_partition(table) && paxos_version_reached(PAXOS_VERSION_1_2)));
+}
+
+/* The column's default if that draws from the sequence already. */
+static Oid
+default_drawing_from(Oid table, AttrNumber attnum, Oid sequence)
+{
+	Relation rel = table_open(table, AccessShareLock);
+	bool draws = paxos_default_sequence(rel, attnum) == sequence;
+
+	table_close(rel, AccessShareLock);
+	return draws ? GetAttrDefaultOid(table, attnum) : InvalidOid;
+}
+
+/* Does OWNED BY leave the column without a default?  A dump sets it by itself, if there is one. */
+static bool
+default_comes_later(const PaxosAlter *s, const FormData_pg_attribute *att)
+{
+	return !att->atthasdef && !is_partitioned_or_partition(s->table) &&
+		   (paxos_restoring() || !paxos_is_serial_like(att));
 }
 
 static void
 check_may_own(const PaxosAlter *s, Oid sequence, const char *column)
 {
 	HeapTuple tuple = SearchSysCache1(RELOID, ObjectIdGetDatum(sequence));
-	AttrNumber attnum = get_attnum(s->table, column);
+	Form_pg_attribute att = column_named(s->table, column);
+	FormData_pg_attribute as_needed = *att;
+	Oid own_default = default_drawing_from(s->table, att->attnum, sequence);
 	Form_pg_class c;
-	Relation rel;
-	Form_pg_attribute att;
 
 	if (!HeapTupleIsValid(tuple))
 		elog(ERROR, "cache lookup failed for relation %u", sequence);
@@ -415,30 +445,20 @@ check_may_own(const PaxosAlter *s, Oid sequence, const char *column)
 	if (c->relnamespace != s->nsp)
 		ereport(ERROR, (errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 						errmsg("sequence must be in same schema as table it is linked to")));
-	if (!paxos_ddl_may_take_sequence(sequence, s->owner))
+	if (!paxos_ddl_may_take_sequence(sequence, s->owner, own_default))
 		paxos_refuse(
 			s->table, "owning such a sequence",
 			"It must be logged, owned and used by nothing else, and have no INCREMENT, CYCLE or "
 			"small MAXVALUE.");
 	ReleaseSysCache(tuple);
 
-	if (attnum <= 0)
-		ereport(ERROR,
-				(errcode(ERRCODE_UNDEFINED_COLUMN),
-				 errmsg("column \"%s\" of relation \"%s\" does not exist", column, s->name)));
-	rel = table_open(s->table, AccessShareLock);
-	att = TupleDescAttr(RelationGetDescr(rel), attnum - 1);
-	if ((!att->attnotnull && !default_comes_later(s)) || att->atthasdef ||
-		att->attidentity != '\0' ||
-		(att->atttypid != INT2OID && att->atttypid != INT4OID && att->atttypid != INT8OID) ||
-		OidIsValid(paxos_ddl_sequence_of(s->table, attnum)))
-		paxos_refuse(
-			s->table, "a sequence of a column that cannot become serial",
-			"The column must be of an integer type and NOT NULL, and have no default and no "
-			"sequence yet.");
-	table_close(
-		rel,
-		AccessShareLock); /* else we were in the learner's way: paxos_alter_begin() has its own */
+	/* A dump has no default for a column that has lost NOT NULL. */
+	as_needed.attnotnull |= paxos_restoring() && default_comes_later(s, att);
+	if ((att->atthasdef && !OidIsValid(own_default)) ||
+		OidIsValid(paxos_nearest_sequence(s->table, column)) || !may_draw(s->table, &as_needed))
+		paxos_refuse(s->table, "a sequence of a column that cannot become serial",
+					 "The column must be of an integer type, and have no other default and no "
+					 "sequence yet.");
 }
 
 /*
@@ -462,13 +482,19 @@ append_options(PaxosAlter *s, const char *column, Oid sequence)
 
 /* At the slot it is known by this form that the column's own sequence is meant. */
 static bool
-make_serial(PaxosAlter *s, const char *column, Oid sequence, CommandTag tag)
+make_serial(PaxosAlter *s, const char *column, Oid sequence, bool recurse, CommandTag tag)
 {
 	char *name = quote_qualified_identifier(s->schema, paxos_relation_name(sequence));
+	Form_pg_attribute att = column_named(s->table, column);
+	char *alter = psprintf("ALTER TABLE %s%s ALTER COLUMN %s",
+						   recurse || is_partitioned_or_partition(s->table) ? "" : "ONLY ",
+						   paxos_alter_qualified(s), quote_identifier(column));
 
-	appendStringInfo(&s->sql,
-					 "ALTER TABLE %s ALTER COLUMN %s SET DEFAULT nextval(%s::pg_catalog.regclass)",
-					 paxos_alter_qualified(s), quote_identifier(column), quote_literal_cstr(name));
+	/* A node takes the sequence only if nothing uses it. */
+	if (tag == CMDTAG_ALTER_SEQUENCE && att->atthasdef)
+		appendStringInfo(&s->sql, "%s DROP DEFAULT; ", alter);
+	appendStringInfo(&s->sql, "%s SET DEFAULT nextval(%s::pg_catalog.regclass)", alter,
+					 quote_literal_cstr(name));
 	s->op.flags |= PAXOS_DDL_AS_OWNER;
 
 	/* One of all nodes is the column's from then on (apply/alter.c). */
@@ -479,9 +505,8 @@ make_serial(PaxosAlter *s, const char *column, Oid sequence, CommandTag tag)
 	}
 	else if (!OidIsValid(paxos_consensus_owner(sequence)))
 		append_options(s, column, sequence);
-	if (tag == CMDTAG_ALTER_SEQUENCE && default_comes_later(s))
-		appendStringInfo(&s->sql, "; ALTER TABLE %s ALTER COLUMN %s DROP DEFAULT",
-						 paxos_alter_qualified(s), quote_identifier(column));
+	if (tag == CMDTAG_ALTER_SEQUENCE && default_comes_later(s, att))
+		appendStringInfo(&s->sql, "; %s DROP DEFAULT", alter);
 	return paxos_alter_send(s, tag);
 }
 
@@ -496,7 +521,7 @@ own_sequence(PaxosUtility *u, AlterSeqStmt *stmt, Oid table, Oid sequence, const
 	if (list_length(stmt->options) != 1)
 		paxos_refuse(table, "OWNED BY together with other options", "Use a separate statement.");
 	check_may_own(&s, sequence, column);
-	return make_serial(&s, column, sequence, CMDTAG_ALTER_SEQUENCE);
+	return make_serial(&s, column, sequence, false, CMDTAG_ALTER_SEQUENCE);
 }
 
 /* The consensus table in OWNED BY, and the column's name. */
@@ -528,26 +553,31 @@ paxos_sequence_made_default(Oid table, const AlterTableCmd *cmd)
 {
 	Oid sequence = paxos_ddl_sequence_drawn_from(cmd->def);
 
-	return owned_by_column(sequence, table, cmd->name) || owned_above(sequence, table, cmd->name)
+	return OidIsValid(sequence) && sequence == paxos_nearest_sequence(table, cmd->name) &&
+				   owned_by_column(sequence, paxos_consensus_owner(sequence), cmd->name)
 			   ? sequence
 			   : InvalidOid;
 }
 
 bool
-paxos_sequence_set_default(PaxosAlter *s, const char *column, Oid sequence)
+paxos_sequence_set_default(PaxosAlter *s, const char *column, Oid sequence, bool recurse)
 {
-	Relation rel = table_open(s->table, AccessShareLock);
-	Form_pg_attribute att =
-		TupleDescAttr(RelationGetDescr(rel), paxos_alter_column(rel, column) - 1);
+	ListCell *lc;
 
-	/* Else it could not be written down for a newcomer (paxos_serial_sequence()). */
-	if (!att->attnotnull ||
-		(att->atttypid != INT2OID && att->atttypid != INT4OID && att->atttypid != INT8OID))
-		paxos_refuse(s->table,
-					 "a default from a sequence for a column that is not a NOT NULL integer", NULL);
-	table_close(rel, AccessShareLock);
 	paxos_ddl_check_owner(s->table);
-	return make_serial(s, column, sequence, CMDTAG_ALTER_TABLE);
+	if (recurse && paxos_in_tree(s->table))
+	{
+		paxos_tree_add(&s->op, s->table, true);
+		paxos_tree_check_owners(&s->op, s->owner);
+	}
+	foreach (lc, recurse ? find_all_inheritors(s->table, NoLock, NULL) : list_make1_oid(s->table))
+	{
+		if (!may_draw(lfirst_oid(lc), column_named(lfirst_oid(lc), column)))
+			paxos_refuse(lfirst_oid(lc),
+						 "a default from a sequence for a column that is not a plain integer",
+						 "In a partitioned table it must also be NOT NULL.");
+	}
+	return make_serial(s, column, sequence, recurse, CMDTAG_ALTER_TABLE);
 }
 
 /* ------------------------------------------------------------------
@@ -626,6 +656,7 @@ attempt_drop(PaxosUtility *u, void *arg)
 	DropStmt *stmt = castNode(DropStmt, u->pstmt->utilityStmt);
 	Oid sequence = first_of_a_column(stmt);
 	Oid table = OidIsValid(sequence) ? paxos_consensus_owner(sequence) : InvalidOid;
+	ObjectAddress address = {RelationRelationId, sequence, 0};
 	bool *ours = arg;
 	PaxosAlter s;
 
@@ -640,8 +671,9 @@ attempt_drop(PaxosUtility *u, void *arg)
 		return false;
 	paxos_ddl_check_may_drop(sequence, OBJECT_SEQUENCE);
 
-	/* Partitions can draw from it, too.  The statement itself is about the first table. */
+	/* Other tables can use it, too.  The statement itself is about the first table. */
 	paxos_tree_add(&s.op, table, true);
+	paxos_tree_add_cascade(&s.op, list_make1(&address));
 	s.op.flags &= ~PAXOS_DDL_TREE;
 	try_drop(u);
 	appendStringInfo(&s.sql, "DROP SEQUENCE %s%s",

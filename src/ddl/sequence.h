@@ -36,7 +36,8 @@ extern bool paxos_sequence_alter_identity(PaxosAlter *s, const AlterTableCmd *cm
  * it does something else.  And to send that.
  */
 extern Oid paxos_sequence_made_default(Oid table, const AlterTableCmd *cmd);
-extern bool paxos_sequence_set_default(PaxosAlter *s, const char *column, Oid sequence);
+extern bool paxos_sequence_set_default(PaxosAlter *s, const char *column, Oid sequence,
+									   bool recurse);
 
 /* Those of the options that differ from what the sequence has. */
 extern List *paxos_sequence_others(Oid sequence, const List *options); /* not so already */

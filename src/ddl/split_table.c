@@ -78,6 +78,11 @@ stands_alone(const AlterTableStmt *stmt, const AlterTableCmd *cmd)
 	{
 		case AT_ColumnDefault:
 			return cmd->def != NULL && adds_column(stmt, cmd->name);
+		case AT_AddInherit:
+		case AT_DropInherit:
+		case AT_AddOf:
+		case AT_DropOf:
+			return true;
 		case AT_AddIdentity:
 		case AT_SetIdentity:
 			return adds_column(stmt, cmd->name);

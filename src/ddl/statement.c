@@ -9,6 +9,7 @@
 
 #include "access/relation.h"
 #include "catalog/namespace.h"
+#include "catalog/objectaddress.h"
 #include "catalog/pg_class.h"
 #include "catalog/pg_namespace.h"
 #include "miscadmin.h"
@@ -105,6 +106,13 @@ paxos_check_sees_schema(Oid role, Oid nsp)
 								  GetUserNameFromId(role, false))));
 }
 
+/* ALTER MATERIALIZED VIEW is sent as ALTER TABLE. */
+static CommandTag
+completion_tag(const PaxosAlter *s, CommandTag tag)
+{
+	return tag == CMDTAG_ALTER_TABLE ? CreateCommandTag(s->u->pstmt->utilityStmt) : tag;
+}
+
 bool
 paxos_alter_send(PaxosAlter *s, CommandTag tag)
 {
@@ -116,7 +124,7 @@ paxos_alter_send(PaxosAlter *s, CommandTag tag)
 	if ((s->op.flags & PAXOS_DDL_AS_OWNER) != 0)
 		paxos_check_sees_schema(s->owner, s->nsp);
 	if (s->u->qc)
-		SetQueryCompletion(s->u->qc, tag, 0);
+		SetQueryCompletion(s->u->qc, completion_tag(s, tag), 0);
 	s->op.sql = s->sql.data;
 	if (bytes >= PAXOS_LARGE_BYTES)
 		paxos_ddl_notice_large(s->name, bytes);
@@ -128,7 +136,7 @@ paxos_alter_nothing(PaxosAlter *s, CommandTag tag)
 {
 	UnlockRelationOid(s->table, AccessShareLock);
 	if (s->u->qc)
-		SetQueryCompletion(s->u->qc, tag, 0);
+		SetQueryCompletion(s->u->qc, completion_tag(s, tag), 0);
 	return true;
 }
 
@@ -166,7 +174,8 @@ void
 paxos_ddl_check_owner(Oid table)
 {
 	if (!PaxosOwnsRelation(table, GetUserId()))
-		aclcheck_error(ACLCHECK_NOT_OWNER, OBJECT_TABLE, get_rel_name(table));
+		aclcheck_error(ACLCHECK_NOT_OWNER, get_relkind_objtype(get_rel_relkind(table)),
+					   get_rel_name(table));
 }
 
 void
@@ -195,8 +204,10 @@ paxos_ddl_check_may_drop(Oid relid, ObjectType type)
 void
 paxos_ddl_report_missing(const DropStmt *stmt, const RangeVar *rv)
 {
-	bool table = stmt->removeType == OBJECT_TABLE;
-	const char *what = table ? "table" : "index";
+	bool table = stmt->removeType != OBJECT_INDEX;
+	const char *what = stmt->removeType == OBJECT_MATVIEW ? "materialized view"
+					   : table                            ? "table"
+														  : "index";
 	const char *name = rv->relname;
 	int sqlstate = table ? ERRCODE_UNDEFINED_TABLE : ERRCODE_UNDEFINED_OBJECT;
 

@@ -35,6 +35,7 @@
 #include "command/command.h"
 #include "ddl/clauses.h"
 #include "ddl/foreign_key.h"
+#include "ddl/inheritance.h"
 #include "ddl/members.h"
 #include "ddl/partition.h"
 #include "ddl/partition_tree.h"
@@ -74,6 +75,7 @@ create_table(PaxosUtility *u, void *arg)
 	CreateStmt *stmt = arg;
 	PaxosDdlOp op = {0};
 	PaxosUtility trial_u = *u;
+	PaxosChild child = {0};
 	CreateStmt *copy;
 	List *names = NIL; /* its own and those of its indexes, as chosen here */
 	Oid nsp;
@@ -94,6 +96,9 @@ create_table(PaxosUtility *u, void *arg)
 	op.schema = paxos_schema_name(nsp);
 	op.owner = GetUserNameFromId(GetUserId(), false);
 
+	if (stmt->inhRelations != NIL && !paxos_child_begin(&child, stmt, &op))
+		return false;
+
 	copy = (CreateStmt *) paxos_utility_copy(&trial_u);
 	copy->accessMethod = copy->partspec == NULL ? pstrdup("paxos") : NULL;
 	paxos_partition_leave_out_defaults(copy);
@@ -112,6 +117,8 @@ create_table(PaxosUtility *u, void *arg)
 			elog(ERROR, "table \"%s\" was not created", stmt->relation->relname);
 		paxos_ddl_check_column_names(relid);
 		nest_level = paxos_deparse_begin();
+		if (stmt->inhRelations != NIL)
+			paxos_child_tried(&child, relid);
 		op.sql = paxos_deparse_table(relid, NULL, stmt->if_not_exists, false, false);
 		paxos_rehearse_table(relid, op.sql);
 		paxos_deparse_fkeys(&op, relid, parents);
@@ -126,7 +133,11 @@ create_table(PaxosUtility *u, void *arg)
 	if (u->qc)
 		SetQueryCompletion(u->qc, CMDTAG_CREATE_TABLE, 0);
 	paxos_ddl_ask_members(op.schema, op.owner, 0, names);
-	return paxos_ddl_submit(&op);
+	if (!paxos_ddl_submit(&op))
+		return false;
+	if (stmt->inhRelations != NIL)
+		paxos_child_finish(&child, get_relname_relid(stmt->relation->relname, nsp));
+	return true;
 }
 
 void
@@ -143,7 +154,9 @@ drop_tables(PaxosUtility *u, void *arg)
 	StringInfoData sql;
 	Oid *relids = palloc_array(Oid, list_length(stmt->objects));
 	int n_relids;
-	bool tree = false; /* there are partitions, or partitioned ones, among them */
+	bool tree = false; /* the statement concerns other tables, too */
+	List *named = NIL;
+	List *named_relids = NIL;
 	List *cascade = NIL;
 	ListCell *lc;
 
@@ -160,6 +173,7 @@ drop_tables(PaxosUtility *u, void *arg)
 	{
 		RangeVar *rv = makeRangeVarFromNameList(lfirst(lc));
 		Oid relid = RangeVarGetRelid(rv, AccessShareLock, true);
+		ObjectAddress *table = palloc(sizeof(ObjectAddress));
 		char *schema;
 
 		/* Locked while it is looked at, as above. */
@@ -168,7 +182,7 @@ drop_tables(PaxosUtility *u, void *arg)
 			paxos_ddl_report_missing(stmt, rv);
 			continue;
 		}
-		paxos_ddl_check_may_drop(relid, OBJECT_TABLE);
+		paxos_ddl_check_may_drop(relid, stmt->removeType);
 		paxos_ddl_refuse_own(relid, "DROP TABLE");
 		schema = paxos_schema_of(relid);
 		if (op.schema == NULL)
@@ -176,10 +190,15 @@ drop_tables(PaxosUtility *u, void *arg)
 		appendStringInfo(&sql, "%s%s", op.n_tables > 0 ? ", " : "",
 						 quote_qualified_identifier(schema, paxos_relation_name(relid)));
 		tree |= paxos_in_tree(relid);
+		ObjectAddressSet(*table, RelationRelationId, relid);
+		named = lappend(named, table);
+		named_relids = lappend_oid(named_relids, relid);
 		relids[op.n_tables] = relid;
 		op.table_ids[op.n_tables++] = paxos_known_table_id(relid);
 		UnlockRelationOid(relid, AccessShareLock);
 	}
+	if (stmt->behavior == DROP_CASCADE && !tree)
+		tree = list_difference_oid(paxos_cascade_tables(named), named_relids) != NIL;
 	if (tree)
 		relids = paxos_partition_drop(&op, relids, &n_relids);
 	else
@@ -192,17 +211,12 @@ drop_tables(PaxosUtility *u, void *arg)
 	else
 	{
 		appendStringInfoString(&sql, " CASCADE");
-		for (int i = 0; i < n_relids; i++)
-		{
-			ObjectAddress *table = palloc(sizeof(ObjectAddress));
-
-			ObjectAddressSet(*table, RelationRelationId, relids[i]);
-			cascade = lappend(cascade, table);
-		}
-		cascade = paxos_cascade_from(cascade);
+		if (tree)
+			paxos_tree_add_cascade(&op, named);
+		cascade = paxos_cascade_from(named);
 	}
 	if (u->qc)
-		SetQueryCompletion(u->qc, CMDTAG_DROP_TABLE, 0);
+		SetQueryCompletion(u->qc, CreateCommandTag((Node *) stmt), 0);
 
 	/* Somebody else's DROP may have been applied since the names were looked at
 	 * first: a statement without a name could not be parsed at its slot. */

@@ -42,7 +42,6 @@
 #include "catalog/objectaddress.h"
 #include "catalog/pg_class.h"
 #include "catalog/pg_depend.h"
-#include "catalog/pg_inherits.h"
 #include "catalog/pg_proc.h"
 #include "catalog/pg_trigger.h"
 #include "catalog/pg_type.h"
@@ -74,6 +73,7 @@
 #include "deparse/query.h"
 #include "deparse/table_rules.h"
 #include "tables/extension.h"
+#include "tables/inheritance.h"
 #include "tables/library.h"
 #include "tables/object.h"
 #include "tables/object_use.h"
@@ -109,7 +109,7 @@ check_trigger_privilege(Oid table)
 {
 	ListCell *lc;
 
-	foreach (lc, find_all_inheritors(table, NoLock, NULL))
+	foreach (lc, paxos_with_partitions(table))
 	{
 		AclResult allowed = pg_class_aclcheck(lfirst_oid(lc), GetUserId(), ACL_TRIGGER);
 

@@ -52,6 +52,7 @@
 #include "deparse/query.h"
 #include "deparse/sequence.h"
 #include "deparse/table.h"
+#include "deparse/table_rules.h"
 #include "tables/object.h"
 #include "tables/object_use.h"
 #include "tables/sequence.h"
@@ -256,12 +257,13 @@ deparse_type(StringInfo out, const ObjectAddress *type)
  * ------------------------------------------------------------------
  */
 
-/* With the names of its columns, and CHECK OPTION among the options. */
+/* With the names of its columns, and CHECK OPTION among the options.  A materialized one is created empty. */
 static void
 deparse_view(StringInfo out, const ObjectAddress *view)
 {
 	Relation rel = relation_open(view->objectId, AccessShareLock);
 	TupleDesc desc = RelationGetDescr(rel);
+	bool materialized = rel->rd_rel->relkind == RELKIND_MATVIEW;
 	char *query;
 	Size len;
 	bool any = false;
@@ -274,14 +276,31 @@ deparse_view(StringInfo out, const ObjectAddress *view)
 	len = strlen(query);
 	while (len > 0 && (query[len - 1] == ';' || query[len - 1] == '\n'))
 		query[--len] = '\0';
-	appendStringInfo(out, "CREATE OR REPLACE VIEW %s (", paxos_object_name(view));
+	appendStringInfo(out, "CREATE %s VIEW %s", materialized ? "MATERIALIZED" : "OR REPLACE",
+					 paxos_object_name(view));
 	for (int i = 0; i < desc->natts; i++)
-		appendStringInfo(out, "%s%s", i > 0 ? ", " : "",
-						 quote_identifier(NameStr(TupleDescAttr(desc, i)->attname)));
-	appendStringInfoChar(out, ')');
+		appendStringInfo(out, "%s%s%s", i > 0 ? ", " : " (",
+						 quote_identifier(NameStr(TupleDescAttr(desc, i)->attname)),
+						 i == desc->natts - 1 ? ")" : "");
+	if (materialized)
+	{
+		/* for what a consensus table must not consist of */
+		(void) paxos_deparse_table(view->objectId, NULL, false, true, false);
+		paxos_ddl_check_column_names(view->objectId);
+		appendStringInfoString(out, " USING paxos");
+	}
 	paxos_deparse_reloptions(out, "", view->objectId, &any);
-	appendStringInfo(out, "%s AS %s", any ? ")" : "", query);
+	if (OidIsValid(rel->rd_rel->reltoastrelid))
+		paxos_deparse_reloptions(out, "toast.", rel->rd_rel->reltoastrelid, &any);
+	appendStringInfo(out, "%s AS %s%s", any ? ")" : "", query, materialized ? " WITH NO DATA" : "");
 	relation_close(rel, NoLock);
+}
+
+char *
+paxos_deparse_matview_state(Oid relid, bool populated)
+{
+	return psprintf("REFRESH MATERIALIZED VIEW %s WITH %s", paxos_qualified_name(relid),
+					populated ? "DATA" : "NO DATA");
 }
 
 char *

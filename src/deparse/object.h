@@ -18,4 +18,7 @@ extern List *paxos_object_rest(const ObjectAddress *object, bool grantors);
 /* The default of a view's column, written down; NULL: it has none. */
 extern char *paxos_view_default(const ObjectAddress *view, const char *column);
 
+/* The statement that says whether a materialized view is populated (apply/matview.c). */
+extern char *paxos_deparse_matview_state(Oid relid, bool populated);
+
 #endif /* PAXOS_DEPARSE_OBJECT_H */

@@ -62,11 +62,13 @@
 #include "utils/varlena.h"
 
 #include "base/compat.h"
+#include "deparse/object.h"
 #include "deparse/query.h"
 #include "deparse/table.h"
 #include "deparse/table_query.h"
 #include "deparse/table_rules.h"
 #include "tables/constraint.h"
+#include "tables/matview.h"
 #include "tables/object.h"
 #include "tables/object_use.h"
 #include "tables/ordered_sequence.h"
@@ -263,12 +265,12 @@ check_sequence(Oid sequence, const char *column, bool spread)
 }
 
 /*
- * Could this sequence become a serial column's?  Nothing may depend on it: what does is this
+ * Could this sequence become a serial column's?  Nothing but the default 'used_by' may depend on it: what does is this
  * node's alone, and would decide here what DROP TABLE does everywhere.  And where it is taken
  * it must be possible to spread it.
  */
 bool
-paxos_ddl_may_take_sequence(Oid relid, Oid role)
+paxos_ddl_may_take_sequence(Oid relid, Oid role, Oid used_by)
 {
 	HeapTuple tuple = SearchSysCache1(RELOID, ObjectIdGetDatum(relid));
 	Relation depend;
@@ -300,8 +302,12 @@ paxos_ddl_may_take_sequence(Oid relid, Oid role)
 	ScanKeyInit(&key[1], Anum_pg_depend_refobjid, BTEqualStrategyNumber, F_OIDEQ,
 				ObjectIdGetDatum(relid));
 	scan = systable_beginscan(depend, DependReferenceIndexId, true, NULL, 2, key);
-	if (HeapTupleIsValid(systable_getnext(scan)))
-		fits = false;
+	while (HeapTupleIsValid(tuple = systable_getnext(scan)))
+	{
+		Form_pg_depend d = (Form_pg_depend) GETSTRUCT(tuple);
+
+		fits &= d->classid == AttrDefaultRelationId && d->objid == used_by;
+	}
 	systable_endscan(scan);
 	table_close(depend, AccessShareLock);
 	return fits;
@@ -340,6 +346,67 @@ names_sequence(Node *node, void *context)
 	return expression_tree_walker(node, names_sequence, context);
 }
 
+bool
+paxos_is_serial_like(const FormData_pg_attribute *att)
+{
+	return att->attnotnull &&
+		   (att->atttypid == INT2OID || att->atttypid == INT4OID || att->atttypid == INT8OID);
+}
+
+Oid
+paxos_default_sequence(Relation rel, AttrNumber attnum)
+{
+	const FuncExpr *call = (FuncExpr *) strip_implicit_coercions(paxos_ddl_default(rel, attnum));
+	const Const *name;
+
+	if (call == NULL || !IsA(call, FuncExpr) || call->funcid != F_NEXTVAL)
+		return InvalidOid;
+	name = linitial(call->args);
+	return IsA(name, Const) && !name->constisnull ? DatumGetObjectId(name->constvalue) : InvalidOid;
+}
+
+Oid
+paxos_late_sequence(Relation rel, AttrNumber attnum)
+{
+	Oid sequence = paxos_default_sequence(rel, attnum);
+	Oid table;
+	int32 column;
+
+	if (get_rel_relkind(sequence) != RELKIND_SEQUENCE ||
+		!sequenceIsOwned(sequence, DEPENDENCY_AUTO, &table, &column) ||
+		!paxos_is_consensus_table(table) ||
+		(table == RelationGetRelid(rel) && column == attnum &&
+		 paxos_is_serial_like(TupleDescAttr(RelationGetDescr(rel), attnum - 1))))
+		return InvalidOid;
+	return sequence;
+}
+
+List *
+paxos_deparse_late_defaults(Relation rel)
+{
+	List *statements = NIL;
+
+	for (AttrNumber attnum = 1; attnum <= RelationGetNumberOfAttributes(rel); attnum++)
+	{
+		Oid sequence = paxos_late_sequence(rel, attnum);
+		char *head;
+		char *body;
+
+		if (!OidIsValid(sequence))
+			continue;
+		head = psprintf("ALTER TABLE ONLY %s ALTER COLUMN %s SET DEFAULT nextval(",
+						paxos_qualified_name(RelationGetRelid(rel)),
+						quote_identifier(get_attname(RelationGetRelid(rel), attnum, false)));
+		body = psprintf(
+			"BEGIN EXECUTE %s || quote_literal(pg_get_serial_sequence(%s, %s)) || ')'; END",
+			quote_literal_cstr(head),
+			quote_literal_cstr(paxos_qualified_name(paxos_consensus_owner(sequence))),
+			quote_literal_cstr(paxos_ddl_column_of_sequence(sequence)));
+		statements = lappend(statements, psprintf("DO %s", quote_literal_cstr(body)));
+	}
+	return statements;
+}
+
 /*
  * The sequence that "serial" made for a column, if its default still draws from it; one
  * that is left over, its default gone, says nothing of the column.  A column that draws from
@@ -361,8 +428,7 @@ paxos_serial_sequence(Relation rel, AttrNumber attnum)
 		if (!sequenceIsOwned(sequence, DEPENDENCY_AUTO, &table, &column) || column != attnum ||
 			!names_sequence(paxos_ddl_default(rel, attnum), &sequence))
 			continue;
-		if (!att->attnotnull ||
-			(att->atttypid != INT2OID && att->atttypid != INT4OID && att->atttypid != INT8OID))
+		if (!paxos_is_serial_like(att))
 			ereport(ERROR, (errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 							errmsg("column \"%s\" draws its default from a sequence, and can only "
 								   "be a not-null integer",
@@ -451,7 +517,8 @@ paxos_deparse_column(StringInfo out, Relation rel, AttrNumber attnum, bool sprea
 	List *sequences = getOwnedSequences(RelationGetRelid(rel));
 	const char *name = NameStr(att->attname);
 	Oid identity = InvalidOid;
-	Oid serial = paxos_serial_sequence(rel, attnum);
+	bool late = spread && OidIsValid(paxos_late_sequence(rel, attnum));
+	Oid serial = late ? InvalidOid : paxos_serial_sequence(rel, attnum);
 	ListCell *lc;
 
 	check_type(name, att->atttypid);
@@ -501,7 +568,7 @@ paxos_deparse_column(StringInfo out, Relation rel, AttrNumber attnum, bool sprea
 	}
 	else if (instead != NULL)
 		appendStringInfo(out, " DEFAULT %s", instead);
-	else if (att->atthasdef && !OidIsValid(paxos_ddl_sequence_above(rel, attnum)))
+	else if (att->atthasdef && !late && !OidIsValid(paxos_ddl_sequence_above(rel, attnum)))
 	{
 		char *text = paxos_deparse_expression(rel, paxos_ddl_default(rel, attnum));
 
@@ -738,12 +805,12 @@ paxos_ddl_next_value(Oid relid, AttrNumber attnum, Oid sequence)
 }
 
 /*
- * paxos.table_rest() lacks two things.  Of constraints that need equal indexes, CREATE TABLE makes
+ * paxos.table_rest() lacks the type of a typed table, and two more things.  Of constraints that need equal indexes, CREATE TABLE makes
  * only one: the primary key, or else the first.  And the definition of an index leaves out its
  * statistics targets.
  */
 const char *const paxos_rest_query =
-	"WITH t AS (SELECT oid FROM pg_class WHERE oid = $1 AND relkind = 'r'),"
+	"WITH t AS (SELECT oid FROM pg_class WHERE oid = $1 AND relkind IN ('r', 'm')),"
 	" k AS (SELECT c.oid, c.conname, c.contype, c.conindid, pg_get_constraintdef(c.oid) AS def"
 	"  FROM t JOIN pg_constraint c ON c.conrelid = t.oid AND c.contype IN ('p', 'u', 'x')),"
 	" repeated AS (SELECT * FROM k WHERE EXISTS (SELECT FROM k e"
@@ -764,6 +831,8 @@ const char *const paxos_rest_query =
 	" SET STATISTICS %s', i.indexrelid::regclass, a.attnum, a.attstattarget)"
 	"  FROM t JOIN pg_index i ON i.indrelid = t.oid AND i.indisvalid"
 	"  JOIN pg_attribute a ON a.attrelid = i.indexrelid WHERE a.attstattarget >= 0"
+	" UNION ALL SELECT 5, 0, format('ALTER TABLE %s OF %s', $1::regclass, reloftype::regtype)"
+	"  FROM pg_class WHERE oid = $1 AND reloftype <> 0"
 	") x ORDER BY pass, n, statement";
 
 List *
@@ -815,7 +884,9 @@ paxos_table_statement(PG_FUNCTION_ARGS)
 							   get_rel_name(relid) != NULL
 								   ? psprintf("\"%s\"", get_rel_name(relid))
 								   : psprintf("the relation with OID %u", relid))));
-	sql = paxos_deparse_consensus_table(relid, false);
+	sql = paxos_is_matview(relid)
+			  ? paxos_object_definition(&(ObjectAddress){RelationRelationId, relid, 0})
+			  : paxos_deparse_consensus_table(relid, false);
 	PG_RETURN_TEXT_P(cstring_to_text(sql));
 }
 

@@ -41,8 +41,21 @@ extern void paxos_ddl_warn_of_default(const char *column, Node *expr);
 extern void paxos_deparse_column(StringInfo out, Relation rel, AttrNumber attnum, bool spread,
 								 const char *instead);
 
-/* Could this sequence become that of a serial column of a table of this role? */
-extern bool paxos_ddl_may_take_sequence(Oid relid, Oid role);
+/* Could this sequence become that of a column of a table of this role?  'used_by' is that column's default, if any. */
+extern bool paxos_ddl_may_take_sequence(Oid relid, Oid role, Oid used_by);
+
+/* Is the column what "serial" makes, apart from its default? */
+extern bool paxos_is_serial_like(const FormData_pg_attribute *att);
+
+/* The sequence if the column's default is nothing but a call of nextval(); else InvalidOid. */
+extern Oid paxos_default_sequence(Relation rel, AttrNumber attnum);
+
+/*
+ * The same if the sequence belongs to a column, and CREATE TABLE cannot say so with "serial".  Each node has its own name for
+ * it, so a snapshot sets these defaults afterwards, with the statements of the second function.
+ */
+extern Oid paxos_late_sequence(Relation rel, AttrNumber attnum);
+extern List *paxos_deparse_late_defaults(Relation rel);
 
 /* A column's own default, or what it is generated from; NULL: it has none. */
 extern Node *paxos_ddl_default(Relation rel, AttrNumber attnum);

@@ -209,6 +209,14 @@ need_all(PaxosDdlOp *op, int64 id)
 		paxos_object_need(op, ((PaxosOrderedObject *) lfirst(lc))->id);
 }
 
+/* Parents are checked where a table gets them (ddl/inheritance.c). */
+static bool
+is_inheritance(const FormData_pg_depend *d)
+{
+	return d->classid == RelationRelationId && d->refclassid == RelationRelationId &&
+		   d->deptype == DEPENDENCY_NORMAL && get_rel_relkind(d->objid) == RELKIND_RELATION;
+}
+
 void
 paxos_ddl_check_dependencies(PaxosDdlOp *op, Oid relid, Oid parent)
 {
@@ -264,7 +272,8 @@ paxos_ddl_check_dependencies(PaxosDdlOp *op, Oid relid, Oid parent)
 			if (d->refobjid < FirstNormalObjectId && d->refclassid != CollationRelationId)
 				continue;
 			if (d->refclassid == AccessMethodRelationId ||
-				part_known(&parts, d->refclassid, d->refobjid) || belongs_to(d, parent))
+				part_known(&parts, d->refclassid, d->refobjid) || belongs_to(d, parent) ||
+				is_inheritance(d))
 				continue;
 			ObjectAddressSubSet(other, d->refclassid, d->refobjid, d->refobjsubid);
 			if (paxos_object_place(&other, &id) == PAXOS_PLACE_OBJECT &&

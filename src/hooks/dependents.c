@@ -35,6 +35,7 @@
 #include "utils/memutils.h"
 
 #include "apply/binding.h"
+#include "apply/definition.h"
 #include "base/stand_aside.h"
 #include "base/utility.h"
 #include "ddl/object.h"
@@ -42,6 +43,7 @@
 #include "hooks/install.h"
 #include "hooks/unreplicated.h"
 #include "hooks/user_code.h"
+#include "tables/matview.h"
 #include "tables/object.h"
 #include "tables/object_use.h"
 #include "tables/restriction.h"
@@ -237,9 +239,9 @@ check_object(ObjectAddress object)
 						getObjectDescription(&object, false), get_rel_name(table)),
 				 errdetail("A local object that depends on the table would make DDL on the table "
 						   "behave differently between nodes."),
-				 errhint("Query the table itself.  Rules, statistics objects and materialized "
-						 "views on it, views that combine it with local tables, and foreign "
-						 "keys from local tables to it are not supported.")));
+				 errhint("Query the table itself.  Views and materialized views that combine it "
+						 "with local tables, and foreign keys from local tables to it are not "
+						 "supported.")));
 	}
 	systable_endscan(scan);
 	table_close(depend, AccessShareLock);
@@ -310,6 +312,10 @@ object_access(ObjectAccessType access, Oid class_id, Oid object_id, int sub_id, 
 	if (paxos_applying && MyBgworkerEntry != NULL &&
 		(access == OAT_POST_CREATE || access == OAT_POST_ALTER))
 		paxos_binding_note(class_id, object_id, sub_id);
+	if (access == OAT_DROP && class_id == RelationRelationId && sub_id == 0)
+		paxos_ddl_note_drop(object_id);
+	if (access == OAT_DROP && class_id == TriggerRelationId)
+		paxos_matview_release_trigger(object_id);
 	if (paxos_applying || IsBinaryUpgrade || !IsNormalProcessingMode() ||
 		(access != OAT_POST_CREATE && access != OAT_POST_ALTER && access != OAT_DROP) ||
 		!paxos_extension_here())

@@ -36,9 +36,11 @@
 #include "ddl/alter.h"
 #include "ddl/become.h"
 #include "ddl/index.h"
+#include "ddl/matview.h"
 #include "ddl/partition.h"
 #include "ddl/table.h"
 #include "ddl/trigger.h"
+#include "hooks/dependents.h"
 #include "hooks/lock_statement.h"
 #include "hooks/own_access.h"
 #include "hooks/own_tables.h"
@@ -82,6 +84,12 @@ refuse_name(RangeVar *rv, const char *what, const char *hint)
 
 	if (OidIsValid(table))
 		paxos_refuse(table, what, hint);
+}
+
+static void
+refuse_local_child(RangeVar *parent)
+{
+	refuse_name(parent, "inheritance by a local table", "Make the child a consensus table, too.");
 }
 
 /* DROP RULE, POLICY: the table's name, then the object's. */
@@ -157,6 +165,7 @@ handle_drop(PaxosUtility *u, DropStmt *stmt)
 	switch (stmt->removeType)
 	{
 		case OBJECT_TABLE:
+		case OBJECT_MATVIEW:
 		case OBJECT_INDEX:
 			n = count_consensus(stmt, &missing);
 			if (n == 0)
@@ -166,18 +175,18 @@ handle_drop(PaxosUtility *u, DropStmt *stmt)
 						(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 						 errmsg("cannot drop consensus tables and local tables in one statement"),
 						 errhint("Drop them one by one.")));
-			if (stmt->removeType == OBJECT_TABLE)
+			if (stmt->removeType != OBJECT_INDEX)
 			{
 				ListCell *lc;
 
-				/* A name that is an index or sequence: PostgreSQL's own error. */
+				/* A relation of another kind: PostgreSQL's own error. */
 				foreach (lc, stmt->objects)
 				{
 					Oid relid =
 						RangeVarGetRelid(makeRangeVarFromNameList(lfirst(lc)), NoLock, true);
 
-					if (OidIsValid(relid) && get_rel_relkind(relid) != RELKIND_RELATION &&
-						get_rel_relkind(relid) != RELKIND_PARTITIONED_TABLE)
+					if (OidIsValid(relid) &&
+						get_relkind_objtype(get_rel_relkind(relid)) != stmt->removeType)
 						return false;
 				}
 				paxos_ddl_drop_tables(u, stmt);
@@ -233,7 +242,7 @@ check_alter_table(AlterTableStmt *stmt)
 							"which is not a consensus table",
 							((PartitionCmd *) cmd->def)->name->relname, stmt->relation->relname)));
 		if (cmd->subtype == AT_AddInherit)
-			refuse_name((RangeVar *) cmd->def, "inheritance", NULL);
+			refuse_local_child((RangeVar *) cmd->def);
 	}
 }
 
@@ -501,6 +510,8 @@ paxos_changes_nothing_local(Node *parse)
 			return drops_temporary((DropStmt *) parse);
 		case T_IndexStmt:
 			return is_temporary(((IndexStmt *) parse)->relation);
+		case T_AlterTableStmt:
+			return is_temporary(((AlterTableStmt *) parse)->relation);
 		case T_CreateStmt:
 			return ((CreateStmt *) parse)->relation->relpersistence == RELPERSISTENCE_TEMP;
 		case T_CreateFunctionStmt:
@@ -594,6 +605,14 @@ truncate_tables(PaxosUtility *u, TruncateStmt *stmt)
 	PG_END_TRY();
 }
 
+/* It exchanges files as VACUUM FULL does.  The guard resets the flag. */
+static void
+refresh_here(PaxosUtility *u)
+{
+	paxos_local_statement = true;
+	paxos_utility_next(u);
+}
+
 /* True if the statement has been carried out. */
 bool
 paxos_handle_statement(PaxosUtility *u)
@@ -638,7 +657,7 @@ paxos_handle_statement(PaxosUtility *u)
 			if (u->context == PROCESS_UTILITY_TOPLEVEL && !IsTransactionBlock())
 				paxos_partition_release(u, stmt);
 			foreach (lc, stmt->inhRelations)
-				refuse_name(lfirst(lc), "inheritance", NULL);
+				refuse_local_child(lfirst(lc));
 			return false;
 		}
 		case T_CreateTableAsStmt:
@@ -654,13 +673,15 @@ paxos_handle_statement(PaxosUtility *u)
 			if (!effective_am_is_paxos(into->accessMethod))
 				return false;
 			if (stmt->objtype == OBJECT_MATVIEW)
-				ereport(ERROR,
-						(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-						 errmsg("CREATE MATERIALIZED VIEW is not supported for a consensus table"),
-						 errhint("Add USING heap to create a local one.")));
-			paxos_become_as(u, (CreateTableAsStmt *) u->pstmt->utilityStmt);
+				paxos_matview_create(u, refresh_here);
+			else
+				paxos_become_as(u, (CreateTableAsStmt *) u->pstmt->utilityStmt);
 			return true;
 		}
+
+		case T_RefreshMatViewStmt:
+			paxos_matview_refresh(u, refresh_here);
+			return true;
 		case T_ExplainStmt:
 			if (explains_table_as((ExplainStmt *) parse))
 				ereport(ERROR, (errcode(ERRCODE_FEATURE_NOT_SUPPORTED),

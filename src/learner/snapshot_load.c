@@ -62,6 +62,8 @@
 #include "apply/access_method.h"
 #include "apply/binding.h"
 #include "apply/foreign_key.h"
+#include "apply/inheritance.h"
+#include "apply/matview.h"
 #include "apply/origin_only.h"
 #include "apply/placeholder.h"
 #include "apply/role.h"
@@ -313,16 +315,16 @@ drop_old_tables(PaxosSnapshotSequences *sequences)
 	}
 	SPI_finish();
 
-	/* All of them first: with a table go the foreign keys of others to it. */
-	for (uint64 i = 0; i < n; i++)
-		(void) paxos_lock_for_apply(relids[i], AccessExclusiveLock);
+	/* All of them first: with a table go its children, and the foreign keys of others to it. */
 	for (uint64 i = 0; i < n; i++)
 	{
 		if (paxos_lock_for_apply(relids[i], AccessExclusiveLock))
-		{
 			paxos_sequences_remember(sequences, ids[i], relids[i]);
+	}
+	for (uint64 i = 0; i < n; i++)
+	{
+		if (paxos_lock_for_apply(relids[i], AccessExclusiveLock))
 			paxos_ddl_replace_table(ids[i], relids[i]);
-		}
 		else
 			run(psprintf("DELETE FROM paxos.tables WHERE table_id = " INT64_FORMAT, ids[i]));
 	}
@@ -364,13 +366,43 @@ run_keys(PaxosSourcePart *part)
 	{
 		Node *stmt = parse(linitial(part->afterwards));
 
-		if (!IsA(stmt, IndexStmt) && !is_clause(stmt, AT_AttachPartition) &&
-			!is_clause(stmt, AT_AddConstraint))
+		if (paxos_adds_foreign_key(stmt) ||
+			(!IsA(stmt, IndexStmt) && !is_clause(stmt, AT_AttachPartition) &&
+			 !is_clause(stmt, AT_AddConstraint)))
 			break;
-		if (!paxos_fkey_restore(stmt, linitial(part->afterwards)))
-			run(linitial(part->afterwards));
+		run(linitial(part->afterwards));
 		part->afterwards = list_delete_first(part->afterwards);
 	}
+}
+
+/* When all tables have their keys and partitions. */
+static void
+run_foreign_keys(PaxosSourcePart *part)
+{
+	ListCell *lc;
+
+	foreach (lc, part->afterwards)
+	{
+		if (paxos_fkey_restore(parse(lfirst(lc)), lfirst(lc)))
+			part->afterwards = foreach_delete_current (part->afterwards, lc);
+	}
+}
+
+static void
+run_afterwards(Oid relid, const char *sql)
+{
+	Node *stmt = parse(sql);
+
+	paxos_placeholders_for(stmt);
+	if (IsA(stmt, CreateTableAsStmt))
+	{
+		paxos_matview_set_query(relid, stmt, sql);
+		paxos_binding_check_noted();
+	}
+	else if (paxos_links_parents(stmt))
+		paxos_link_parents((AlterTableStmt *) stmt);
+	else if (!paxos_sequence_apply(stmt, relid))
+		run(sql);
 }
 
 static void
@@ -492,6 +524,7 @@ load(const PaxosMember *from, PaxosSourceState *state, MemoryContext cxt)
 	early = paxos_objects_differ(objects);
 	if (early)
 	{
+		paxos_matviews_to_tables();
 		paxos_objects_drop(objects, true);
 		drop_old_tables(&sequences);
 		paxos_objects_drop(objects, false);
@@ -549,6 +582,7 @@ load(const PaxosMember *from, PaxosSourceState *state, MemoryContext cxt)
 	paxos_progress_is(PAXOS_SNAPSHOT_FINISHING, "");
 	if (!early)
 	{
+		paxos_matviews_to_tables();
 		paxos_objects_drop(objects, true);
 		drop_old_tables(&sequences);
 	}
@@ -570,6 +604,8 @@ load(const PaxosMember *from, PaxosSourceState *state, MemoryContext cxt)
 	paxos_sequences_finish(&sequences);
 	foreach (lc, parts)
 		run_keys(lfirst(lc));
+	foreach (lc, parts)
+		run_foreign_keys(lfirst(lc));
 	paxos_objects_load(objects, true);
 	foreach (lc, parts)
 	{
@@ -577,13 +613,7 @@ load(const PaxosMember *from, PaxosSourceState *state, MemoryContext cxt)
 		ListCell *la;
 
 		foreach (la, part->afterwards)
-		{
-			Node *stmt = parse(lfirst(la));
-
-			paxos_placeholders_for(stmt);
-			if (!paxos_sequence_apply(stmt, part->relid) && !paxos_fkey_restore(stmt, lfirst(la)))
-				run(lfirst(la));
-		}
+			run_afterwards(part->relid, lfirst(la));
 	}
 
 	/* A source of version 1.1 may not have moved its sequences past its rows. */

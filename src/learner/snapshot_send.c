@@ -47,6 +47,7 @@
 #include "access/table.h"
 #include "access/tableam.h"
 #include "access/xact.h"
+#include "catalog/pg_class.h"
 #include "catalog/pg_namespace.h"
 #include "catalog/pg_type.h"
 #include "executor/spi.h"
@@ -76,6 +77,8 @@
 #include "base/trial.h"
 #include "base/version.h"
 #include "deparse/grant.h"
+#include "deparse/inheritance.h"
+#include "deparse/object.h"
 #include "deparse/role.h"
 #include "deparse/sequence.h"
 #include "deparse/table.h"
@@ -219,6 +222,7 @@ add_part(int64 table_id, Oid relid, const char *condition)
 
 	part->table_id = table_id;
 	part->relid = relid;
+	part->done = !RelationIsPopulated(rel);
 	part->send = palloc0_array(FmgrInfo, desc->natts);
 
 	/* what COPY of the whole table takes there (apply/origin_only.c) */
@@ -415,9 +419,13 @@ static const char *const afterwards_query =
 	"  UNION ALL SELECT c.oid FROM g JOIN pg_trigger c ON c.tgparentid = g.oid)"
 	"SELECT s.statement FROM (SELECT 0 AS part, row_number() OVER (ORDER BY p.pass, p.place, t.level,"
 	"  t.relid) AS oid, p.statement FROM t, paxos.table_place(t.relid::regclass) p"
-	" UNION ALL SELECT 1, c.oid::bigint, format('ALTER TABLE %s ADD CONSTRAINT %I %s',"
+	/* Those of partitions come first, so that they keep their names when the parent's adopts them. */
+	" UNION ALL SELECT 1, row_number() OVER (ORDER BY t.level DESC, c.oid),"
+	"  format('ALTER TABLE %s ADD CONSTRAINT %I %s',"
 	"  c.conrelid::regclass, c.conname, pg_get_constraintdef(c.oid)) AS statement"
-	"  FROM pg_constraint c WHERE c.conrelid = $1 AND c.contype = 'f' AND c.conparentid = 0"
+	"  FROM (TABLE t UNION SELECT oid, 0 FROM pg_class WHERE oid = $1 AND NOT relispartition) t"
+	"  JOIN pg_constraint c ON c.conrelid = t.relid AND c.contype = 'f' WHERE NOT EXISTS"
+	"  (SELECT FROM pg_constraint p WHERE p.oid = c.conparentid AND p.conrelid = c.conrelid)"
 	/* the functions of its triggers, for who has none of that name */
 	" UNION ALL SELECT 2, f.oid::bigint, format('DO %L', format('BEGIN IF to_regprocedure(%L) IS NULL THEN"
 	"  EXECUTE %L; EXECUTE %L; %sEND IF; END', f.name, pg_get_functiondef(f.oid),"
@@ -466,6 +474,18 @@ owner_of_schema(Oid nsp)
 	return owner;
 }
 
+/* What ties the relation to others comes when all are there. */
+static List *
+describe_links(Relation rel)
+{
+	ObjectAddress self = {RelationRelationId, RelationGetRelid(rel), 0};
+	List *statements = paxos_deparse_late_defaults(rel);
+	char *link = rel->rd_rel->relkind == RELKIND_MATVIEW ? paxos_object_definition(&self)
+														 : paxos_deparse_inheritance(self.objectId);
+
+	return link != NULL ? lappend(statements, link) : statements;
+}
+
 Datum
 paxos_sql_snapshot_parts(PG_FUNCTION_ARGS)
 {
@@ -503,7 +523,11 @@ paxos_sql_snapshot_parts(PG_FUNCTION_ARGS)
 				rest = list_concat(rest, paxos_sequences_describe(part->relid));
 				afterwards = list_concat(afterwards, paxos_deparse_sequence_comments(part->relid));
 				afterwards = list_concat(afterwards, paxos_sequences_describe_ordered(part->relid));
+				afterwards = list_concat(afterwards, describe_links(rel));
 			}
+			if (rel->rd_rel->relkind == RELKIND_MATVIEW)
+				rest =
+					lcons(paxos_deparse_matview_state(part->relid, RelationIsPopulated(rel)), rest);
 			values[7] = CStringGetTextDatum(paxos_deparse_consensus_table(part->relid, true));
 			values[8] = array_of(rest);
 			values[10] = array_of(afterwards);

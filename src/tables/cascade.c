@@ -18,6 +18,7 @@
 #include "access/table.h"
 #include "catalog/dependency.h"
 #include "catalog/objectaddress.h"
+#include "catalog/pg_attrdef.h"
 #include "catalog/pg_class.h"
 #include "catalog/pg_depend.h"
 #include "lib/stringinfo.h"
@@ -25,6 +26,8 @@
 #include "utils/fmgroids.h"
 
 #include "tables/cascade.h"
+#include "tables/object_use.h"
+#include "tables/table.h"
 
 /* As many are named to the client; the server's log has all. */
 #define MAX_NAMED 100
@@ -146,6 +149,27 @@ paxos_cascade_from(const List *objects)
 			result = lappend(result, &g->object);
 	}
 	return paxos_cascade_describe(result);
+}
+
+List *
+paxos_cascade_tables(const List *objects)
+{
+	List *going = NIL;
+	List *tables = NIL;
+	ListCell *lc;
+
+	foreach (lc, objects)
+		going = visit(going, lfirst(lc), false);
+	foreach (lc, going)
+	{
+		const ObjectAddress *object = &((Going *) lfirst(lc))->object;
+		int64 id;
+
+		if ((object->classId == RelationRelationId || object->classId == AttrDefaultRelationId) &&
+			paxos_object_place(object, &id) == PAXOS_PLACE_TABLE)
+			tables = list_append_unique_oid(tables, paxos_table_relid(id));
+	}
+	return tables;
 }
 
 List *

@@ -13,6 +13,9 @@
  */
 extern List *paxos_cascade_from(const List *objects);
 
+/* The consensus tables that go with these objects, or lose a column, an index or a default. */
+extern List *paxos_cascade_tables(const List *objects);
+
 /* Descriptions of these themselves. */
 extern List *paxos_cascade_describe(const List *objects);
 

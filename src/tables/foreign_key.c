@@ -13,6 +13,7 @@
 
 #include "tables/constraint.h"
 #include "tables/foreign_key.h"
+#include "tables/inheritance.h"
 
 /* ------------------------------------------------------------------
  * Where a statement is issued
@@ -78,11 +79,35 @@ paxos_fkey_partners(Oid relid)
 	List *partners = NIL;
 	ListCell *lc;
 
-	foreach (lc, paxos_fkey_at(relid, true))
-		partners = list_append_unique_oid(
-			partners, ((Form_pg_constraint) GETSTRUCT((HeapTuple) lfirst(lc)))->confrelid);
-	foreach (lc, paxos_fkey_at(relid, false))
-		partners = list_append_unique_oid(
-			partners, ((Form_pg_constraint) GETSTRUCT((HeapTuple) lfirst(lc)))->conrelid);
+	foreach (lc, list_concat(paxos_fkey_at(relid, true), paxos_fkey_at(relid, false)))
+	{
+		Form_pg_constraint con = (Form_pg_constraint) GETSTRUCT((HeapTuple) lfirst(lc));
+
+		partners = list_concat_unique_oid(
+			partners,
+			paxos_with_partitions(con->conrelid == relid ? con->confrelid : con->conrelid));
+	}
 	return list_delete_oid(partners, relid);
+}
+
+bool
+paxos_fkey_is_derived(Oid table, const char *name, bool or_inherited)
+{
+	List *keys = paxos_fkey_at(table, true);
+	Oid from = InvalidOid;
+	ListCell *lc;
+
+	foreach (lc, keys)
+	{
+		Form_pg_constraint con = (Form_pg_constraint) GETSTRUCT((HeapTuple) lfirst(lc));
+
+		if (strcmp(NameStr(con->conname), name) == 0)
+			from = con->conparentid;
+	}
+	foreach (lc, keys)
+	{
+		if (((Form_pg_constraint) GETSTRUCT((HeapTuple) lfirst(lc)))->oid == from)
+			return true;
+	}
+	return or_inherited && OidIsValid(from);
 }

@@ -70,6 +70,7 @@
 
 #include "base/error.h"
 #include "base/settings.h"
+#include "tables/matview.h"
 #include "tables/object.h"
 #include "tables/sequence.h"
 #include "tables/table.h"
@@ -320,6 +321,7 @@ static const struct
 	{OBJECT_ROUTINE, ProcedureRelationId, "ROUTINE"},
 	{OBJECT_AGGREGATE, ProcedureRelationId, "ROUTINE"}, /* AGGREGATE would need (*) for () */
 	{OBJECT_VIEW, RelationRelationId, "VIEW"},
+	{OBJECT_MATVIEW, RelationRelationId, "MATERIALIZED VIEW"}, /* once created, it is a table */
 	{OBJECT_SEQUENCE, RelationRelationId, "SEQUENCE"},
 	{OBJECT_OPERATOR, OperatorRelationId, "OPERATOR"},
 	{OBJECT_OPCLASS, OperatorClassRelationId, "OPERATOR CLASS"},
@@ -374,6 +376,8 @@ exact_type(const ObjectAddress *object)
 		return OBJECT_DOMAIN;
 	if (paxos_object_is_sequence(object))
 		return OBJECT_SEQUENCE;
+	if (object->classId == RelationRelationId && paxos_is_matview(object->objectId))
+		return OBJECT_MATVIEW;
 	if (object->classId == ProcedureRelationId)
 	{
 		char kind = get_func_prokind(object->objectId);

@@ -160,6 +160,9 @@ paxos_object_made_by(Node *stmt, ObjectType *type, Node **name)
 			return NAMES(OBJECT_TYPE, relation_name(((CompositeTypeStmt *) stmt)->typevar));
 		case T_ViewStmt:
 			return NAMES(OBJECT_VIEW, relation_name(((ViewStmt *) stmt)->view));
+		case T_CreateTableAsStmt:
+			return ((CreateTableAsStmt *) stmt)->objtype == OBJECT_MATVIEW &&
+				   NAMES(OBJECT_MATVIEW, relation_name(((CreateTableAsStmt *) stmt)->into->rel));
 		case T_CreateSeqStmt:
 			return NAMES(OBJECT_SEQUENCE, relation_name(((CreateSeqStmt *) stmt)->sequence));
 		case T_CreateFunctionStmt:
@@ -441,6 +444,8 @@ find_oid(ObjectType type, Node *name)
 			return LookupFuncWithArgs(type, castNode(ObjectWithArgs, name), true);
 		case OBJECT_VIEW:
 			return find_relation(castNode(List, name), RELKIND_VIEW);
+		case OBJECT_MATVIEW:
+			return find_relation(castNode(List, name), RELKIND_MATVIEW);
 		case OBJECT_SEQUENCE:
 			return find_relation(castNode(List, name), RELKIND_SEQUENCE);
 		case OBJECT_RULE:

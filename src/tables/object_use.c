@@ -24,6 +24,7 @@
 #include "catalog/pg_constraint.h"
 #include "catalog/pg_depend.h"
 #include "catalog/pg_extension.h"
+#include "catalog/pg_inherits.h"
 #include "catalog/pg_language.h"
 #include "catalog/pg_namespace.h"
 #include "catalog/pg_opclass.h"
@@ -387,11 +388,10 @@ paxos_object_need_table(PaxosDdlOp *op, int64 table_id)
 		if (op->table_ids[i] == table_id)
 			return;
 	}
-	op->table_ids = op->table_ids == NULL
-						? palloc(sizeof(int64))
-						: repalloc(op->table_ids, sizeof(int64) * (op->n_tables + 1));
-	op->altered = op->altered == NULL ? palloc(sizeof(int64))
-									  : repalloc(op->altered, sizeof(int64) * (op->n_tables + 1));
+	op->table_ids = op->n_tables == 0 ? palloc(sizeof(int64))
+									  : repalloc(op->table_ids, sizeof(int64) * (op->n_tables + 1));
+	op->altered = op->n_tables == 0 ? palloc(sizeof(int64))
+									: repalloc(op->altered, sizeof(int64) * (op->n_tables + 1));
 	op->table_ids[op->n_tables] = table_id;
 	op->altered[op->n_tables++] = paxos_table_altered(table_id);
 }
@@ -485,6 +485,35 @@ paxos_object_needs_new(PaxosDdlOp *op, const ObjectAddress *object)
 	find_needs(op, object, true);
 }
 
+/*
+ * What replicated objects and other consensus tables use of this relation: a materialized view reads it, a child inherits
+ * from it, or a former child draws from its sequence.  Relations that are 'going' do not count.
+ */
+static List *
+uses_by_others(Oid relid, List *going)
+{
+	List *found = NIL;
+	ListCell *lr;
+	ListCell *lc;
+
+	foreach (lr, lcons_oid(relid, getOwnedSequences(relid)))
+	{
+		ObjectAddress used = {RelationRelationId, lfirst_oid(lr), 0};
+
+		foreach (lc, paxos_object_uses(paxos_object_parts(&used)))
+		{
+			int64 id;
+			PaxosPlace place = paxos_object_place(&((PaxosUse *) lfirst(lc))->user, &id);
+
+			if (place == PAXOS_PLACE_TABLE
+					? !among(going, RelationRelationId, paxos_table_relid(id))
+					: place == PAXOS_PLACE_OBJECT && used.objectId == relid)
+				found = lappend(found, lfirst(lc));
+		}
+	}
+	return found;
+}
+
 void
 paxos_object_check_drop(const Oid *tables, int n, bool decided)
 {
@@ -494,19 +523,16 @@ paxos_object_check_drop(const Oid *tables, int n, bool decided)
 		going = add_address(going, RelationRelationId, tables[i]);
 	for (int i = 0; i < n; i++)
 	{
-		ObjectAddress table;
+		ObjectAddress table = {RelationRelationId, tables[i], 0};
 		ListCell *lc;
 
 		if (!OidIsValid(tables[i]))
 			continue;
-		ObjectAddressSet(table, RelationRelationId, tables[i]);
-		foreach (lc, paxos_object_uses(paxos_object_parts(&table)))
+		foreach (lc, uses_by_others(tables[i], going))
 		{
 			PaxosUse *use = lfirst(lc);
-			int64 id;
 
-			if (paxos_object_place(&use->user, &id) != PAXOS_PLACE_OBJECT ||
-				paxos_object_goes_with(&use->user, going))
+			if (paxos_object_goes_with(&use->user, going))
 				continue;
 			if (use->user.classId == RewriteRelationId &&
 				paxos_object_id(RewriteRelationId, use->user.objectId) == 0)
@@ -517,8 +543,8 @@ paxos_object_check_drop(const Oid *tables, int n, bool decided)
 			if (decided)
 				(void) paxos_err_decided();
 			ereport(ERROR, (errcode(ERRCODE_DEPENDENT_OBJECTS_STILL_EXIST),
-							errmsg("cannot drop table %s because other objects depend on it",
-								   get_rel_name(tables[i])),
+							errmsg("cannot drop %s because other objects depend on it",
+								   getObjectDescription(&table, false)),
 							errdetail("%s depends on %s", getObjectDescription(&use->user, false),
 									  getObjectDescription(&use->used, false)),
 							errhint("Use DROP ... CASCADE to drop the dependent objects too.")));
@@ -526,8 +552,8 @@ paxos_object_check_drop(const Oid *tables, int n, bool decided)
 	}
 }
 
-void
-paxos_object_check_column(Oid table, const char *column, bool decided)
+static void
+check_column(Oid table, const char *column, bool decided)
 {
 	AttrNumber attnum = get_attnum(table, column);
 	ObjectAddress address;
@@ -551,19 +577,22 @@ paxos_object_check_column(Oid table, const char *column, bool decided)
 }
 
 void
-paxos_object_check_leave(Oid table, bool decided)
+paxos_object_check_column(Oid table, const char *column, bool decided)
 {
-	ObjectAddress address;
 	ListCell *lc;
 
-	ObjectAddressSet(address, RelationRelationId, table);
-	foreach (lc, paxos_object_uses(paxos_object_parts(&address)))
-	{
-		PaxosUse *use = lfirst(lc);
-		int64 id;
+	foreach (lc, find_all_inheritors(table, NoLock, NULL))
+		check_column(lfirst_oid(lc), column, decided);
+}
 
-		if (paxos_object_place(&use->user, &id) != PAXOS_PLACE_OBJECT)
-			continue;
+void
+paxos_object_check_leave(Oid table, bool decided)
+{
+	List *uses = uses_by_others(table, add_address(NIL, RelationRelationId, table));
+
+	if (uses != NIL)
+	{
+		const PaxosUse *use = linitial(uses);
 		if (decided)
 			(void) paxos_err_decided();
 		ereport(ERROR,

@@ -8,9 +8,11 @@
 #include "postgres.h"
 
 #include "access/xact.h"
+#include "catalog/pg_class.h"
 #include "catalog/pg_trigger.h"
 #include "commands/trigger.h"
 
+#include "tables/matview.h"
 #include "tables/own_triggers.h"
 #include "tables/table.h"
 
@@ -71,10 +73,16 @@ make_backstop(Oid relid, const char *name, int16 events, bool row)
 void
 paxos_backstop_create(Oid relid)
 {
+	bool is_matview = paxos_is_matview(relid);
+
+	if (is_matview)
+		paxos_set_relkind(relid, RELKIND_RELATION);
 	make_backstop(relid, ROW_BACKSTOP,
 				  TRIGGER_TYPE_INSERT | TRIGGER_TYPE_UPDATE | TRIGGER_TYPE_DELETE, true);
 	make_backstop(relid, "paxos_backstop_truncate", TRIGGER_TYPE_TRUNCATE, false);
 	paxos_capture_create(relid);
+	if (is_matview)
+		paxos_set_relkind(relid, RELKIND_MATVIEW);
 }
 
 static bool

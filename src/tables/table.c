@@ -75,6 +75,7 @@ paxos_consensus_owner(Oid relid)
 	switch (get_rel_relkind(relid))
 	{
 		case RELKIND_RELATION:
+		case RELKIND_MATVIEW:
 		case RELKIND_PARTITIONED_TABLE:
 			table = relid;
 			break;
@@ -569,7 +570,8 @@ paxos_is_consensus_table(Oid relid)
 		return false;
 	form = (Form_pg_class) GETSTRUCT(tuple);
 	relkind = form->relkind;
-	relam = form->relam;
+	/* REFRESH ... CONCURRENTLY makes a temporary table with the access method of its view. */
+	relam = form->relpersistence != RELPERSISTENCE_TEMP ? form->relam : InvalidOid;
 	ReleaseSysCache(tuple);
 	if (relkind == RELKIND_PARTITIONED_TABLE)
 		return is_partitioned_consensus(relid);

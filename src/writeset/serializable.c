@@ -523,9 +523,8 @@ paxos_serializable_watch(QueryDesc *query)
 	{
 		RangeTblEntry *rte = lfirst_node(RangeTblEntry, lc);
 
-		any = any || (rte->rtekind == RTE_RELATION &&
-					  (rte->relkind == RELKIND_PARTITIONED_TABLE ||
-					   (rte->relkind == RELKIND_RELATION && paxos_is_consensus_table(rte->relid))));
+		any = any || (rte->rtekind == RTE_RELATION && (rte->relkind == RELKIND_PARTITIONED_TABLE ||
+													   paxos_is_consensus_table(rte->relid)));
 	}
 	if (!any)
 		return;
@@ -548,7 +547,7 @@ paxos_serializable_watch(QueryDesc *query)
 			else if (paxos_is_consensus_table(rte->relid))
 				paxos_writeset_read_all(rte->relid);
 		}
-		if (rte->rtekind != RTE_RELATION || rte->relkind != RELKIND_RELATION ||
+		if (rte->rtekind != RTE_RELATION || !RELKIND_HAS_TABLE_AM(rte->relkind) ||
 			!paxos_is_consensus_table(rte->relid) ||
 			(!w.seen[rti] && !w.whole[rti] && inserted(stmt, rti, false)))
 		{

@@ -33,13 +33,13 @@ COMMENT ON FUNCTION paxos.verify_read IS 'reads a table for paxos_verify(), as o
 
 COMMENT ON FUNCTION @extschema@.paxos_verify IS 'compares the contents of a consensus-backed table on all nodes at one slot; every node reads the whole table';
 
--- As in 1.0, but without the indexes that only this node has.
+-- As in 1.0, but also for materialized views, and without the indexes that only this node has.
 CREATE OR REPLACE FUNCTION paxos.table_rest(tbl regclass) RETURNS SETOF text
     LANGUAGE sql STABLE STRICT SET search_path = pg_catalog, pg_temp AS $$
 SELECT statement FROM (
     SELECT 1 AS pass, i.indexrelid::bigint AS place, pg_get_indexdef(i.indexrelid) AS statement
     FROM pg_index i JOIN pg_class p ON p.oid = i.indrelid
-    WHERE i.indrelid = $1 AND p.relkind = 'r' AND NOT EXISTS (SELECT FROM pg_constraint c WHERE c.conindid = i.indexrelid AND c.conrelid = $1)
+    WHERE i.indrelid = $1 AND p.relkind <> 'p' AND NOT EXISTS (SELECT FROM pg_constraint c WHERE c.conindid = i.indexrelid AND c.conrelid = $1)
       AND i.indisvalid AND NOT EXISTS (SELECT FROM pg_depend d WHERE (d.classid, d.objid) = ('pg_class'::regclass, i.indexrelid)
           AND (d.refclassid, d.refobjid) = ('pg_proc'::regclass, 'paxos.build_index'::regproc))
   UNION ALL
@@ -63,14 +63,15 @@ SELECT statement FROM (
         ELSE format('USING INDEX %I', (SELECT x.relname FROM pg_index i JOIN pg_class x ON x.oid = i.indexrelid WHERE i.indrelid = $1 AND i.indisreplident)) END)
     FROM pg_class c WHERE c.oid = $1 AND c.relreplident <> 'd'
   UNION ALL
-    SELECT 7, d.objsubid, CASE WHEN d.objsubid = 0 THEN format('COMMENT ON TABLE %s IS %L', $1, d.description)
+    SELECT 7, d.objsubid, CASE WHEN d.objsubid = 0 THEN format('COMMENT ON %s %s IS %L',
+            (SELECT CASE c.relkind WHEN 'm' THEN 'MATERIALIZED VIEW' ELSE 'TABLE' END FROM pg_class c WHERE c.oid = $1), $1, d.description)
         ELSE format('COMMENT ON COLUMN %s.%I IS %L', $1,
             (SELECT a.attname FROM pg_attribute a WHERE a.attrelid = $1 AND a.attnum = d.objsubid), d.description) END
     FROM pg_description d WHERE d.classoid = 'pg_class'::regclass AND d.objoid = $1
   UNION ALL
     SELECT 8, d.objoid::bigint, format('COMMENT ON INDEX %s IS %L', d.objoid::regclass, d.description)
     FROM pg_description d JOIN pg_index i ON i.indexrelid = d.objoid JOIN pg_class p ON p.oid = i.indrelid
-    WHERE d.classoid = 'pg_class'::regclass AND i.indrelid = $1 AND p.relkind = 'r'
+    WHERE d.classoid = 'pg_class'::regclass AND i.indrelid = $1 AND p.relkind <> 'p'
   UNION ALL
     SELECT 9, c.oid::bigint, format('COMMENT ON CONSTRAINT %I ON %s IS %L', c.conname, $1, d.description)
     FROM pg_description d JOIN pg_constraint c ON c.oid = d.objoid JOIN pg_class p ON p.oid = c.conrelid

@@ -77,9 +77,9 @@ is($m->sql("SELECT count(*) FROM ticket WHERE holder = 'NOBODY'"), 4, 'the trigg
 
 # A name that is taken elsewhere is no matter, and what cannot be serial is said.
 $new->node(1)->sql("CREATE TABLE mine_id_seq () USING heap");
-$m->sql("CREATE TABLE mine (id bigint NOT NULL, v int) USING paxos");
+$m->sql("CREATE TABLE mine (id bigint NOT NULL, v text) USING paxos");
 $m->sql("CREATE SEQUENCE mine_id_seq");
-$m->fails("ALTER SEQUENCE mine_id_seq OWNED BY mine.v", '0A000', qr/cannot become serial/, 'a column that may be null');
+$m->fails("ALTER SEQUENCE mine_id_seq OWNED BY mine.v", '0A000', qr/cannot become serial/, 'a column that is no integer');
 $m->fails("ALTER SEQUENCE mine_id_seq OWNED BY mine.w", '42703', qr/does not exist/, 'a column that is not there');
 $m->sql("CREATE TABLE theirs (id int DEFAULT nextval('mine_id_seq')) USING heap");
 $m->fails("ALTER SEQUENCE mine_id_seq OWNED BY mine.id", '0A000', qr/such a sequence/, 'a sequence that something of this node uses');

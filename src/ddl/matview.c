@@ -1,0 +1,215 @@
+/*
+ * matview.c
+ *	  CREATE and REFRESH MATERIALIZED VIEW, where they are issued.
+ *
+ * The query may use the clock, or any function, so it runs on the origin alone.  CREATE is replicated like that of a view,
+ * WITH NO DATA, and is followed by a REFRESH in the same transaction.  PostgreSQL executes REFRESH itself, under its own
+ * lock, which is taken on all nodes:
+ *
+ *	- CONCURRENTLY deletes and inserts the rows that differ, and the triggers capture that as in any table.
+ *	- Otherwise it fills a new file.  The write set gets a TRUNCATE, and all rows of that file.
+ *
+ * All other statements treat a materialized view as the consensus table that it is (tables/matview.c).
+ *
+ * No state.
+ */
+#include "postgres.h"
+
+#include "access/table.h"
+#include "access/tableam.h"
+#include "access/xact.h"
+#include "catalog/namespace.h"
+#include "commands/tablecmds.h"
+#include "miscadmin.h"
+#include "nodes/makefuncs.h"
+#include "storage/lmgr.h"
+#include "utils/fmgrprotos.h"
+#include "utils/lsyscache.h"
+#include "utils/memutils.h"
+#include "utils/rel.h"
+#include "utils/snapmgr.h"
+
+#include "base/version.h"
+#include "ddl/matview.h"
+#include "ddl/object.h"
+#include "ddl/retry.h"
+#include "ddl/statement.h"
+#include "ddl/transaction.h"
+#include "deparse/object.h"
+#include "deparse/table_rules.h"
+#include "tables/matview.h"
+#include "tables/object_name.h"
+#include "tables/table.h"
+#include "writeset/capture.h"
+#include "writeset/table_lock.h"
+
+/* ---- REFRESH ---- */
+
+static bool
+send_state(PaxosUtility *u, void *arg)
+{
+	const RefreshMatViewStmt *stmt = castNode(RefreshMatViewStmt, u->pstmt->utilityStmt);
+	Oid relid = *(Oid *) arg;
+	PaxosAlter s;
+
+	if (!paxos_alter_begin(&s, u, relid, relid, "REFRESH MATERIALIZED VIEW"))
+		return false;
+	paxos_ddl_in_transaction = true;
+	appendStringInfoString(&s.sql, paxos_deparse_matview_state(relid, !stmt->skipData));
+	return paxos_alter_send(&s, CMDTAG_REFRESH_MATERIALIZED_VIEW);
+}
+
+static void
+capture_all_rows(Oid relid)
+{
+	MemoryContext row_cxt =
+		AllocSetContextCreate(CurrentMemoryContext, "paxos refreshed row", ALLOCSET_DEFAULT_SIZES);
+	Relation rel = table_open(relid, NoLock);
+	TupleTableSlot *row = table_slot_create(rel, NULL);
+	Snapshot snapshot = RegisterSnapshot(GetLatestSnapshot());
+	TableScanDesc scan = table_beginscan_strat(rel, snapshot, 0, NULL, true, false);
+	bool restarts = paxos_writeset_restarts(false);
+
+	paxos_writeset_truncates(relid);
+	(void) paxos_writeset_restarts(restarts);
+	paxos_writeset_changes(relid);
+	while (table_scan_getnextslot(scan, ForwardScanDirection, row))
+	{
+		MemoryContext old = MemoryContextSwitchTo(row_cxt);
+
+		CHECK_FOR_INTERRUPTS();
+		paxos_writeset_inserted(relid, row);
+		MemoryContextSwitchTo(old);
+		MemoryContextReset(row_cxt);
+	}
+	table_endscan(scan);
+	UnregisterSnapshot(snapshot);
+	ExecDropSingleTupleTableSlot(row);
+	table_close(rel, NoLock);
+	MemoryContextDelete(row_cxt);
+}
+
+static bool
+is_replicated(Oid relid)
+{
+	return paxos_is_matview(relid) && paxos_is_consensus_table(relid);
+}
+
+/* While we wait, the name can pass to another relation. */
+static Oid
+lock_named(const RangeVar *name, LOCKMODE mode)
+{
+	Oid locked = InvalidOid;
+	Oid relid;
+
+	while ((relid = RangeVarGetRelidExtended(name, NoLock, 0, PaxosCallbackMayRefresh, NULL)) !=
+		   locked)
+	{
+		if (is_replicated(relid))
+			paxos_lock_table(relid, mode, false);
+		if (paxos_is_matview(relid))
+			LockRelationOid(relid, mode);
+		locked = relid;
+	}
+	return relid;
+}
+
+static Oid
+file_of(Oid relid)
+{
+	return paxos_is_matview(relid) ? DatumGetObjectId(DirectFunctionCall1(pg_relation_filenode,
+																		  ObjectIdGetDatum(relid)))
+								   : InvalidOid;
+}
+
+void
+paxos_matview_refresh(PaxosUtility *u, void (*execute)(PaxosUtility *u))
+{
+	const RefreshMatViewStmt *stmt = castNode(RefreshMatViewStmt, u->pstmt->utilityStmt);
+	Oid relid;
+	Oid old_file;
+
+	PreventCommandIfReadOnly("REFRESH MATERIALIZED VIEW");
+	relid = lock_named(stmt->relation, stmt->concurrent ? ExclusiveLock : AccessExclusiveLock);
+	if (is_replicated(relid))
+	{
+		paxos_writeset_changes(relid);
+		paxos_writeset_whole(relid, ExclusiveLock);
+		if (!stmt->concurrent && paxos_is_populated(relid) == stmt->skipData)
+			paxos_ddl_until_done(u, send_state, &relid);
+	}
+	else if (paxos_is_matview(relid))
+		paxos_writeset_local();
+
+	old_file = file_of(relid);
+	execute(u);
+	CommandCounterIncrement();
+	if (stmt->concurrent)
+		return;
+
+	/*
+	 * PostgreSQL has looked up the name again, and no lock keeps a schema from being renamed.  It must not have filled a
+	 * replicated view on this node alone.
+	 */
+	if (file_of(relid) == old_file)
+		ereport(ERROR, (errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
+						errmsg("the name \"%s\" has passed to another relation concurrently",
+							   stmt->relation->relname),
+						errhint("The statement might succeed if retried.")));
+	if (is_replicated(relid))
+		capture_all_rows(relid);
+}
+
+/* ---- CREATE ---- */
+
+/* '*created' stays NULL if the view exists already. */
+static bool
+create_empty(PaxosUtility *u, void *arg)
+{
+	RangeVar **created = arg;
+	PaxosUtility empty = *u;
+	CreateTableAsStmt *stmt = (CreateTableAsStmt *) paxos_utility_copy(&empty);
+	RangeVar *name = stmt->into->rel;
+	Oid nsp = RangeVarGetCreationNamespace(name);
+
+	paxos_ddl_begin_statement(u, "CREATE MATERIALIZED VIEW");
+	paxos_version_require(PAXOS_VERSION_1_2, "replicated materialized views");
+	if (stmt->into->tableSpaceName != NULL)
+		paxos_ddl_not_supported("a tablespace", "Tablespaces are local to a node.");
+	if (isAnyTempNamespace(nsp))
+		paxos_ddl_not_supported("TEMPORARY", "Add USING heap to create a local one.");
+	if (stmt->if_not_exists && OidIsValid(get_relname_relid(name->relname, nsp)))
+	{
+		paxos_ddl_notice_exists(name->relname);
+		return true;
+	}
+
+	/* The parser has locked what the query reads, so the statement cannot wait for a slot. */
+	paxos_ddl_in_transaction = true;
+	stmt->if_not_exists = false;
+	stmt->into->skipData = true;
+	stmt->into->accessMethod = pstrdup("paxos");
+	*created = makeRangeVar(paxos_schema_name(nsp), name->relname, -1);
+	return paxos_object_create(
+		&empty, OBJECT_MATVIEW,
+		(Node *) list_make2(makeString((*created)->schemaname), makeString(name->relname)), false);
+}
+
+void
+paxos_matview_create(PaxosUtility *u, void (*execute)(PaxosUtility *u))
+{
+	RefreshMatViewStmt *refresh = makeNode(RefreshMatViewStmt);
+	PaxosUtility fill = *u;
+
+	paxos_ddl_until_done(u, create_empty, &refresh->relation);
+	if (refresh->relation == NULL ||
+		castNode(CreateTableAsStmt, u->pstmt->utilityStmt)->into->skipData)
+		return;
+
+	(void) paxos_utility_copy(&fill);
+	fill.pstmt->utilityStmt = (Node *) refresh;
+	fill.context = PROCESS_UTILITY_SUBCOMMAND; /* which fires no event triggers */
+	paxos_matview_refresh(&fill, execute);
+	if (u->qc)
+		u->qc->commandTag = CMDTAG_SELECT;
+}

@@ -1,0 +1,14 @@
+/*
+ * matview.h
+ *	  CREATE and REFRESH MATERIALIZED VIEW (ddl/matview.c).
+ */
+#ifndef PAXOS_DDL_MATVIEW_H
+#define PAXOS_DDL_MATVIEW_H
+
+#include "base/utility.h"
+
+/* 'execute' has PostgreSQL execute a REFRESH on this node.  The second function is for local views, too. */
+extern void paxos_matview_create(PaxosUtility *u, void (*execute)(PaxosUtility *u));
+extern void paxos_matview_refresh(PaxosUtility *u, void (*execute)(PaxosUtility *u));
+
+#endif /* PAXOS_DDL_MATVIEW_H */
