@@ -118,6 +118,7 @@ COPY (SELECT * FROM c ORDER BY id) TO stdout;
 COPY c TO stdout;
 CREATE TABLE snap USING heap AS SELECT * FROM c;
 CREATE TEMP VIEW tv AS SELECT * FROM c;
+DROP VIEW tv;
 CREATE TEMP TABLE tt (id int);
 DROP TABLE snap, tt;
 -- the extension's own tables

@@ -64,7 +64,7 @@ SELECT count(*) FROM paxos.objects WHERE identity = 'public.serial_id_seq';
 TRUNCATE serial RESTART IDENTITY;
 INSERT INTO serial DEFAULT VALUES RETURNING id;
 DROP TABLE serial;
-DROP SEQUENCE three, blocks, down, dumped;
+DROP SEQUENCE blocks, down, dumped;
 DROP SEQUENCE here, one_here;
 
 -- schemas with all that is in them: of all nodes, and of this one

@@ -57,6 +57,7 @@
 #include "apply/origin_only.h"
 #include "apply/sequence.h"
 #include "apply/statement.h"
+#include "apply/temporary.h"
 #include "apply/validate.h"
 #include "apply/trigger.h"
 #include "base/compat.h"
@@ -329,6 +330,7 @@ bind_alter(const PaxosDdlOp *op, AlterTableStmt *stmt, Oid table, Oid made)
 	stmt->relation = paxos_range_var(
 		stmt->objtype == OBJECT_INDEX ? index_of(table, stmt->relation->relname) : table);
 	stmt->relation->inh = inh;
+	paxos_drop_temporary_views_for(stmt, table);
 	foreach (lc, stmt->cmds)
 	{
 		AlterTableCmd *cmd = lfirst_node(AlterTableCmd, lc);

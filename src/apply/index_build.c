@@ -36,6 +36,7 @@
 #include "utils/syscache.h"
 
 #include "apply/index_build.h"
+#include "apply/scratch_storage.h"
 #include "base/compat.h"
 
 static object_access_hook_type previous_access = NULL;
@@ -68,6 +69,9 @@ build_from_live_rows(Relation table, Relation index, IndexInfo *info)
 	IndexBuildResult *result;
 
 	index->rd_indam->ambuild = build;
+	result = paxos_scratch_index_build(table, index, info);
+	if (result != NULL)
+		return result;
 	if (!has_recently_dead_rows(table))
 		return build(table, index, info);
 	info->ii_Concurrent = true;

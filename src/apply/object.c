@@ -31,6 +31,7 @@
 #include "catalog/namespace.h"
 #include "catalog/pg_class.h"
 #include "catalog/pg_namespace.h"
+#include "catalog/pg_policy.h"
 #include "catalog/pg_proc.h"
 #include "catalog/pg_statistic_ext.h"
 #include "catalog/pg_type.h"
@@ -61,6 +62,7 @@
 #include "apply/origin_only.h"
 #include "apply/placeholder.h"
 #include "apply/statement.h"
+#include "apply/temporary.h"
 #include "base/compat.h"
 #include "base/error.h"
 #include "base/stand_aside.h"
@@ -487,11 +489,25 @@ lock_view(const ObjectAddress *object, bool checking)
 					  object->classId);
 }
 
+/* Commands on a table's other policies rely on its number to tell whether their names are as they were. */
+static void
+note_table_changed(Oid table, int64 number)
+{
+	int64 table_id = paxos_table_id(table);
+
+	paxos_ddl_forget_table(table_id, table);
+	CommandCounterIncrement();
+	paxos_ddl_record_table(table_id, table, number);
+	CommandCounterIncrement();
+}
+
 static void
 note_relatives_changed(const ObjectAddress *object, int64 number)
 {
 	ListCell *lc;
 
+	if (object->classId == PolicyRelationId)
+		note_table_changed(paxos_object_relation(object), number);
 	foreach (lc, paxos_object_relatives(object))
 	{
 		ObjectAddress *relative = lfirst(lc);
@@ -570,10 +586,13 @@ create(const PaxosDdlOp *op, List *statements, int64 number, bool checking)
 	if (paxos_object_find(type, name, &object))
 	{
 		int64 id;
+		PaxosPlace place = paxos_object_place(&object, &id);
+		bool adopts_policy = type == OBJECT_POLICY && place == PAXOS_PLACE_TABLE &&
+							 (op->flags & PAXOS_DDL_IF_NOT_EXISTS) != 0;
 
 		if (type == OBJECT_MATVIEW) /* a local one has other rows */
 			check_taken(&object);
-		if (paxos_object_place(&object, &id) != PAXOS_PLACE_LOCAL)
+		if (place != PAXOS_PLACE_LOCAL && !adopts_policy)
 		{
 			if ((op->flags & PAXOS_DDL_IF_NOT_EXISTS) != 0)
 				return;
@@ -590,7 +609,7 @@ create(const PaxosDdlOp *op, List *statements, int64 number, bool checking)
 			}
 			name_taken(&object, true);
 		}
-		is_here = same_here(op, &object) || take_empty_schema(op, name, &object);
+		is_here = adopts_policy || same_here(op, &object) || take_empty_schema(op, name, &object);
 		if (!is_here && (op->flags & PAXOS_DDL_REPLACE) == 0)
 			name_taken(&object, false);
 		if (!is_here && (op->flags & PAXOS_DDL_AS_OWNER) != 0)
@@ -730,7 +749,7 @@ change(const PaxosDdlOp *op, List *statements, int64 number, bool checking)
 		if (i == 0 || op->kind == PAXOS_DDL_NOTE_OBJECT)
 			paxos_object_changed(op->object_ids[i], number);
 	}
-	if (!checking)
+	if (!checking && (op->kind == PAXOS_DDL_ALTER_OBJECT || object.classId != PolicyRelationId))
 		note_relatives_changed(&object, number);
 	if (op->kind == PAXOS_DDL_ALTER_OBJECT)
 		check_order(op->object_ids[0], checking);
@@ -776,6 +795,7 @@ drop(const PaxosDdlOp *op, bool checking)
 		ObjectAddress table;
 
 		ObjectAddressSet(table, RelationRelationId, paxos_table_relid(op->table_ids[i]));
+		paxos_drop_temporary_views(table.objectId);
 		add_exact_object_address(&table, targets);
 	}
 	PG_TRY();

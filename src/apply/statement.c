@@ -41,6 +41,7 @@
 #include "apply/origin_only.h"
 #include "apply/placeholder.h"
 #include "apply/statement.h"
+#include "apply/temporary.h"
 #include "base/error.h"
 #include "base/own_objects.h"
 #include "base/settings.h"
@@ -272,6 +273,7 @@ paxos_ddl_drop_relation(Oid relid)
 	ObjectAddress object;
 	ListCell *lc;
 
+	paxos_drop_temporary_views(relid);
 	ObjectAddressSet(object, RelationRelationId, relid);
 	foreach (lc, paxos_object_uses(paxos_object_parts(&object)))
 	{

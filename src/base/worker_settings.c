@@ -598,8 +598,12 @@ paxos_fix_settings_of_data(void)
 {
 	for (int i = 0; i < lengthof(settings); i++)
 	{
-		if (settings[i].where & DATA)
-			fix(&settings[i], PGC_S_SESSION, GUC_ACTION_SAVE);
+		const Setting *s = &settings[i];
+		const char *value = s->where & DATA ? GetConfigOption(s->name, true, false) : NULL;
+
+		/* Setting a value again is not free: timezone_abbreviations reads a file. */
+		if ((s->where & DATA) && (value == NULL || strcmp(value, s->value) != 0))
+			fix(s, PGC_S_SESSION, GUC_ACTION_SAVE);
 	}
 }
 

@@ -66,7 +66,6 @@
 #include "ddl/partition_tree.h"
 #include "ddl/rehearse.h"
 #include "ddl/rename.h"
-#include "ddl/restore.h"
 #include "ddl/retry.h"
 #include "ddl/rewrite.h"
 #include "ddl/sequence.h"
@@ -168,6 +167,9 @@ check_clause(const PaxosAlter *s, AlterTableCmd *cmd)
 		case AT_DropIdentity:
 		case AT_ChangeOwner:
 		case AT_ReplicaIdentity:
+		case AT_ClusterOn:
+		case AT_DropCluster:
+		case AT_DropOids:
 		case AT_EnableRowSecurity:
 		case AT_DisableRowSecurity:
 		case AT_ForceRowSecurity:
@@ -408,10 +410,11 @@ loses_column(Oid child, const char *column, List *losing)
 		   ((Form_pg_attribute) GETSTRUCT(tuple))->attinhcount == n_parents;
 }
 
-/* Appends the addresses of a column in all tables from which the statement drops it. */
+/* The addresses of a column in all tables from which the statement drops it. */
 static List *
-add_dropped_column(List *dropped, Oid table, const char *column, bool recurse)
+dropped_column(Oid table, const char *column, bool recurse)
 {
+	List *dropped = NIL;
 	List *losing = list_make1_oid(table);
 	ListCell *lc;
 
@@ -432,7 +435,7 @@ add_dropped_column(List *dropped, Oid table, const char *column, bool recurse)
 	return dropped;
 }
 
-/* The columns and constraints that are dropped with CASCADE. */
+/* The columns and constraints that are dropped with CASCADE.  Without it, a dependent object is an error. */
 static List *
 dropped_with_cascade(Oid table, const AlterTableStmt *stmt)
 {
@@ -442,11 +445,12 @@ dropped_with_cascade(Oid table, const AlterTableStmt *stmt)
 	foreach (lc, stmt->cmds)
 	{
 		AlterTableCmd *cmd = lfirst_node(AlterTableCmd, lc);
+		List *objects = NIL;
 
-		if (cmd->behavior != DROP_CASCADE)
+		if (cmd->behavior != DROP_CASCADE && list_length(stmt->cmds) > 1)
 			continue;
 		if (cmd->subtype == AT_DropColumn && get_attnum(table, cmd->name) > 0)
-			dropped = add_dropped_column(dropped, table, cmd->name, stmt->relation->inh);
+			objects = dropped_column(table, cmd->name, stmt->relation->inh);
 		else if (cmd->subtype == AT_DropConstraint &&
 				 OidIsValid(get_relation_constraint_oid(table, cmd->name, true)))
 		{
@@ -454,8 +458,12 @@ dropped_with_cascade(Oid table, const AlterTableStmt *stmt)
 
 			ObjectAddressSet(*object, ConstraintRelationId,
 							 get_relation_constraint_oid(table, cmd->name, true));
-			dropped = lappend(dropped, object);
+			objects = list_make1(object);
 		}
+		if (cmd->behavior == DROP_CASCADE)
+			dropped = list_concat(dropped, objects);
+		else
+			paxos_cascade_restrict(objects);
 	}
 	return dropped;
 }
@@ -550,11 +558,6 @@ alter_table(PaxosUtility *u, AlterTableStmt *stmt, Oid table)
 
 	if (first->subtype == AT_AttachPartition || first->subtype == AT_DetachPartition)
 		return paxos_partition_alter(u, stmt, table);
-	if (first->subtype == AT_ClusterOn && list_length(stmt->cmds) == 1 && paxos_restoring())
-	{
-		paxos_restore_cluster_on(table, first->name);
-		return true;
-	}
 	if (paxos_split_alter_table(u, stmt))
 		return true;
 	if (first->subtype == AT_AddInherit || first->subtype == AT_DropInherit)

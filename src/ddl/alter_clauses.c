@@ -687,6 +687,15 @@ deparse_clause(PaxosAlter *s, StringInfo out, List *cmds, AlterTableCmd *cmd, Re
 		case AT_DropOf:
 			appendStringInfoString(out, "NOT OF");
 			break;
+		case AT_ClusterOn:
+			appendStringInfo(out, "CLUSTER ON %s", quote_identifier(cmd->name));
+			break;
+		case AT_DropCluster:
+			appendStringInfoString(out, "SET WITHOUT CLUSTER");
+			break;
+		case AT_DropOids:
+			appendStringInfoString(out, "SET WITHOUT OIDS");
+			break;
 		case AT_EnableRowSecurity:
 			appendStringInfoString(out, "ENABLE ROW LEVEL SECURITY");
 			break;

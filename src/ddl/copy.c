@@ -26,6 +26,7 @@
 #include "catalog/pg_class.h"
 #include "catalog/pg_constraint.h"
 #include "catalog/pg_namespace.h"
+#include "catalog/pg_policy.h"
 #include "catalog/pg_type.h"
 #include "miscadmin.h"
 #include "nodes/makefuncs.h"
@@ -39,6 +40,7 @@
 #include "utils/syscache.h"
 
 #include "apply/inheritance.h"
+#include "apply/scratch_storage.h"
 #include "apply/snapshot_table.h"
 #include "apply/statement.h"
 #include "base/pending_index.h"
@@ -66,6 +68,7 @@ paxos_alter_make_copy(PaxosAlter *s)
 {
 	List *around;
 
+	paxos_scratch_storage_begin(s->u->pstmt->utilityStmt);
 	if (paxos_in_tree(s->table))
 	{
 		s->op.n_tables = 0;
@@ -200,8 +203,12 @@ copy_one(Relation rel, const char *schema)
 	/* Their names are taken: said at the slot only, that would hold up every learner. */
 	foreach (lc, paxos_constraints_of(table, not_copied))
 		take_constraint_name(copy, (Form_pg_constraint) GETSTRUCT((HeapTuple) lfirst(lc)));
-	foreach (lc, paxos_policies_of(table, qualified, NULL))
-		paxos_ddl_run_text(lfirst(lc));
+	if (paxos_catalog_names(PolicyRelationId, PolicyPolrelidPolnameIndexId, Anum_pg_policy_polrelid,
+							table))
+	{
+		foreach (lc, paxos_policies_of(table, qualified, NULL))
+			paxos_ddl_run_text(lfirst(lc));
+	}
 
 	/* What its index needs may not be taken away. */
 	if (rel->rd_rel->relreplident == REPLICA_IDENTITY_INDEX && !partitioned)

@@ -57,6 +57,7 @@
 #include "utils/fmgroids.h"
 #include "utils/lsyscache.h"
 
+#include "apply/scratch_storage.h"
 #include "apply/statement.h"
 #include "base/compat.h"
 #include "base/scratch_name.h"
@@ -540,11 +541,13 @@ add_key(PaxosUtility *u, AlterTableStmt *stmt, Oid table)
 	trial_u.pstmt->utilityStmt = (Node *) copy;
 	PAXOS_TRIAL();
 	{
-		Oid child = empty_copy(table);
-		Oid other = child;
+		Oid child;
+		Oid other;
 		List *keys;
 		int nest_level;
 
+		paxos_scratch_storage_begin((Node *) stmt);
+		child = other = empty_copy(table);
 		copy->relation = paxos_range_var(child);
 		copy->relation->inh = stmt->relation->inh;
 		if (parent != table)

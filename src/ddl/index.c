@@ -33,6 +33,7 @@
 #include "utils/ruleutils.h"
 
 #include "apply/foreign_key.h"
+#include "apply/scratch_storage.h"
 #include "base/compat.h"
 #include "base/pending_index.h"
 #include "base/scratch_name.h"
@@ -187,7 +188,8 @@ create_index(PaxosUtility *u, void *arg)
 		StringInfoData out;
 		Relation index_rel;
 
-		paxos_ddl_run_unseen(psprintf("CREATE TABLE %s (LIKE %s) USING heap", clone_name,
+		paxos_scratch_storage_begin((Node *) stmt);
+		paxos_ddl_run_unseen(psprintf("CREATE TABLE %s (LIKE %s) USING paxos", clone_name,
 									  quote_qualified_identifier(schema, table_name)));
 		give_to_owner(get_relname_relid(clone, nsp), owner);
 		paxos_utility_next(&trial_u);

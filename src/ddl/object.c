@@ -12,7 +12,7 @@
  * looked up.
  *
  * DROP ... CASCADE takes along what goes through the log, and with a schema the consensus
- * tables in it; parts of other tables, and what is of this node alone, must be dropped before.  (A
+ * tables in it.  Parts of other tables go first (ddl/cascade.c).  Local objects must be dropped before.  (A
  * schema of this node alone goes with what is in it, those tables among it.)
  *
  * A role makes what he may make: that is found out here.
@@ -52,6 +52,7 @@
 #include "base/utility.h"
 #include "base/version.h"
 #include "command/command.h"
+#include "ddl/cascade.h"
 #include "ddl/grant.h"
 #include "ddl/grant_option.h"
 #include "ddl/members.h"
@@ -532,7 +533,7 @@ typedef struct Going
 {
 	List *objects; /* of ObjectAddress * */
 	List *tables;  /* of ObjectAddress * */
-	List *implied; /* those of the objects that need no CASCADE */
+	List *parts;   /* of PaxosUse *, by parts of other consensus tables */
 } Going;
 
 /* A table goes with its schema and with its parents, and a materialized view also with what its query uses. */
@@ -547,7 +548,19 @@ goes_as_a_whole(const PaxosUse *use, Oid table)
 }
 
 static void
-add_user(Going *going, const PaxosUse *use)
+refuse_cascade(const Going *going, const PaxosUse *use, const char *why)
+{
+	ereport(
+		ERROR,
+		(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+		 errmsg("cannot drop %s with CASCADE: %s uses %s",
+				getObjectDescription(linitial(going->objects), false),
+				getObjectDescription(&use->user, false), getObjectDescription(&use->used, false)),
+		 errdetail_internal("%s", why), errhint("Drop it first, in a separate statement.")));
+}
+
+static void
+add_user(Going *going, PaxosUse *use)
 {
 	ObjectAddress *user = palloc(sizeof(ObjectAddress));
 	PaxosPlace place;
@@ -557,63 +570,28 @@ add_user(Going *going, const PaxosUse *use)
 	place = paxos_object_place(&use->user, &id);
 	if (place == PAXOS_PLACE_OBJECT && paxos_object_of_id(id, user, &altered))
 	{
-		if (paxos_object_listed(going->objects, user))
-			return;
-		going->objects = lappend(going->objects, user);
+		if (!paxos_object_listed(going->objects, user))
+			going->objects = lappend(going->objects, user);
+		return;
 	}
-	else if (place == PAXOS_PLACE_TABLE)
-	{
-		ObjectAddressSet(*user, RelationRelationId, paxos_table_relid(id));
-		if (paxos_object_listed(going->tables, user))
-			return;
-		if (goes_as_a_whole(use, user->objectId))
-			going->tables = lappend(going->tables, user);
-		else
-			user = NULL;
-	}
+	if (use->user.classId == RewriteRelationId && use->used.classId == RelationRelationId &&
+		paxos_is_consensus_table(use->used.objectId) &&
+		paxos_is_temporary_view(paxos_object_relation(&use->user)))
+		return; /* apply/temporary.c */
+	if (place != PAXOS_PLACE_TABLE)
+		refuse_cascade(going, use,
+					   "That is local to this node, but the statement runs on all nodes.");
+	ObjectAddressSet(*user, RelationRelationId, paxos_table_relid(id));
+	if (paxos_object_listed(going->tables, user))
+		return;
+	if (goes_as_a_whole(use, user->objectId))
+		going->tables = lappend(going->tables, user);
 	else
-		user = NULL;
-	if (user == NULL)
-		ereport(ERROR, (errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-						errmsg("cannot drop %s with CASCADE: %s uses %s",
-							   getObjectDescription(linitial(going->objects), false),
-							   getObjectDescription(&use->user, false),
-							   getObjectDescription(&use->used, false)),
-						place == PAXOS_PLACE_TABLE
-							? errdetail("That is part of a consensus table.")
-							: errdetail("That is local to this node, but the statement runs on all "
-										"nodes."),
-						errhint("Drop it first, in a separate statement.")));
+		going->parts = lappend(going->parts, use);
 }
 
 static void
-refuse_users(const Going *going, List *uses)
-{
-	StringInfoData detail;
-	ListCell *lc;
-
-	initStringInfo(&detail);
-	foreach (lc, uses)
-	{
-		PaxosUse *use = lfirst(lc);
-
-		if (foreach_current_index(lc) < 100)
-			appendStringInfo(&detail, "%s%s depends on %s", detail.len > 0 ? "\n" : "",
-							 getObjectDescription(&use->user, false),
-							 getObjectDescription(&use->used, false));
-	}
-	ereport(ERROR, (errcode(ERRCODE_DEPENDENT_OBJECTS_STILL_EXIST),
-					list_length(going->objects) - list_length(going->implied) == 1
-						? errmsg("cannot drop %s because other objects depend on it",
-								 getObjectDescription(linitial(going->objects), false))
-						: errmsg("cannot drop desired object(s) because other objects depend on "
-								 "them"),
-					errdetail_internal("%s", detail.data),
-					errhint("Use DROP ... CASCADE to drop the dependent objects too.")));
-}
-
-static void
-add_users(Going *going, DropBehavior behavior)
+add_users(Going *going)
 {
 	int n;
 
@@ -624,6 +602,7 @@ add_users(Going *going, DropBehavior behavior)
 		ListCell *lc;
 
 		n = list_length(going->objects) + list_length(going->tables);
+		going->parts = NIL;
 		foreach (lc, list_concat_copy(going->objects, going->tables))
 			parts = list_concat(parts, paxos_object_parts(lfirst(lc)));
 		uses = paxos_object_uses(parts);
@@ -635,17 +614,36 @@ add_users(Going *going, DropBehavior behavior)
 				continue;
 			if (!paxos_is_family_member(user->classId) &&
 				!paxos_object_listed(going->objects, user))
-			{
 				going->objects = lappend(going->objects, user);
-				going->implied = lappend(going->implied, user);
-			}
 			uses = foreach_delete_current (uses, lc);
 		}
-		if (behavior == DROP_RESTRICT && uses != NIL)
-			refuse_users(going, uses);
 		foreach (lc, uses)
 			add_user(going, lfirst(lc));
 	} while (list_length(going->objects) + list_length(going->tables) > n);
+}
+
+/* Dropping one part can take others along, so the users are looked up again each time. */
+static Going
+drop_parts_of_tables(List *objects, List *tables, DropBehavior behavior)
+{
+	for (;;)
+	{
+		Going going = {list_copy(objects), list_copy(tables)};
+		ListCell *lc;
+
+		add_users(&going);
+		if (behavior == DROP_RESTRICT)
+			paxos_cascade_restrict(objects); /* again, for users that have come meanwhile */
+		if (going.parts == NIL)
+			return going;
+		foreach (lc, going.parts)
+		{
+			if (paxos_cascade_drop_part(&((PaxosUse *) lfirst(lc))->user))
+				break;
+		}
+		if (lc == NULL)
+			refuse_cascade(&going, linitial(going.parts), "That is inherited from another table.");
+	}
 }
 
 /* tables: consensus tables that go, too (paxos_object_empty_schemas()). */
@@ -653,7 +651,7 @@ bool
 paxos_object_drop(PaxosUtility *u, DropStmt *stmt, List *named, List *tables)
 {
 	PaxosDdlOp op = {.kind = PAXOS_DDL_DROP_OBJECT};
-	Going going = {list_copy(named), list_copy(tables)};
+	Going going;
 	List *cascade;
 	StringInfoData sql;
 	ListCell *lc;
@@ -672,7 +670,11 @@ paxos_object_drop(PaxosUtility *u, DropStmt *stmt, List *named, List *tables)
 		if (object->classId == NamespaceRelationId)
 			check_no_extension(object->objectId);
 	}
-	add_users(&going, stmt->behavior);
+	cascade = list_concat(paxos_cascade_describe(tables),
+						  paxos_cascade_from(list_concat_copy(named, tables)));
+	if (stmt->behavior == DROP_RESTRICT)
+		paxos_cascade_restrict(named);
+	going = drop_parts_of_tables(named, tables, stmt->behavior);
 	op.schema = "";
 	op.owner = GetUserNameFromId(GetUserId(), false);
 	foreach (lc, going.objects)
@@ -697,8 +699,6 @@ paxos_object_drop(PaxosUtility *u, DropStmt *stmt, List *named, List *tables)
 		appendStringInfo(&sql, "; DROP TABLE %s", paxos_qualified_name(table->objectId));
 	}
 	op.sql = sql.data;
-	cascade = list_difference_ptr(list_copy_tail(going.objects, list_length(named)), going.implied);
-	cascade = paxos_cascade_describe(list_concat(cascade, going.tables));
 	if (!paxos_object_send(u, &op))
 		return false;
 	paxos_cascade_notice(cascade);

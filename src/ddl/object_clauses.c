@@ -352,6 +352,7 @@ paxos_deparse_object_change(StringInfo out, Node *stmt, const ObjectAddress *obj
 		case T_AlterOpFamilyStmt:
 		case T_AlterTSConfigurationStmt:
 		case T_AlterStatsStmt:
+		case T_AlterPolicyStmt:
 		case T_AlterEventTrigStmt:
 		case T_AlterDefaultPrivilegesStmt:
 			paxos_deparse_difference(out, before->properties, paxos_deparse_properties(object));

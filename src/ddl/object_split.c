@@ -7,7 +7,7 @@
  *	- GRANT and REVOKE ON ALL ... IN SCHEMA.  Which objects those are is decided here, because each node has
  *	  local ones, too.
  *	- GRANT and REVOKE on objects of several owners, or on tables together with views.
- *	- DROP IF EXISTS, if some of its objects do not exist.
+ *	- DROP of replicated objects together with others: temporary ones or, with IF EXISTS, missing ones.
  *	- ALTER DEFAULT PRIVILEGES for several roles or schemas.
  *	- CREATE OPERATOR CLASS, which creates a family if it names none.
  *
@@ -211,24 +211,37 @@ split_grant(const GrantStmt *stmt, List **parts)
  */
 
 static bool
+is_replicated(ObjectType type, Node *name)
+{
+	ObjectAddress object;
+	Oid relid;
+
+	if (type != OBJECT_TABLE && type != OBJECT_INDEX)
+		return paxos_object_find(type, name, &object) &&
+			   paxos_object_id(object.classId, object.objectId) != 0;
+	relid = RangeVarGetRelid(makeRangeVarFromNameList(castNode(List, name)), NoLock, true);
+	return OidIsValid(relid) && OidIsValid(paxos_consensus_owner(relid));
+}
+
+/* The others go first, because they can depend on replicated objects, but not the other way round. */
+static bool
 split_drop(DropStmt *stmt, List **parts)
 {
-	DropStmt *found = copyObject(stmt);
-	DropStmt *missing = copyObject(stmt);
+	DropStmt *replicated = copyObject(stmt);
+	DropStmt *others = copyObject(stmt);
 	ListCell *lc;
 
-	if (!stmt->missing_ok || list_length(stmt->objects) == 1 || !paxos_replicates_all_ddl())
+	if (stmt->concurrent || list_length(stmt->objects) == 1 || !paxos_replicates_all_ddl())
 		return false;
-	found->objects = missing->objects = NIL;
+	replicated->objects = others->objects = NIL;
 	foreach (lc, stmt->objects)
 	{
-		ObjectAddress object;
-		DropStmt *part = paxos_object_find(stmt->removeType, lfirst(lc), &object) ? found : missing;
+		DropStmt *part = is_replicated(stmt->removeType, lfirst(lc)) ? replicated : others;
 
 		part->objects = lappend(part->objects, lfirst(lc));
 	}
-	*parts = list_make2(missing, found);
-	return found->objects != NIL && missing->objects != NIL;
+	*parts = list_make2(others, replicated);
+	return replicated->objects != NIL && others->objects != NIL;
 }
 
 /* One list of options for each element of that option; itself if it has none. */

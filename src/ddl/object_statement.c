@@ -39,8 +39,10 @@
 #include "ddl/object.h"
 #include "ddl/object_clauses.h"
 #include "ddl/object_statement.h"
+#include "ddl/policy.h"
 #include "ddl/restore.h"
 #include "ddl/retry.h"
+#include "ddl/split_table.h"
 #include "ddl/statement.h"
 #include "replicated/database.h"
 #include "tables/object.h"
@@ -262,7 +264,8 @@ view_is_shared(PaxosUtility *u, ViewStmt *stmt)
 	Relations r = {false};
 	RawStmt *raw = makeNode(RawStmt);
 
-	if (stmt->view->relpersistence == RELPERSISTENCE_TEMP)
+	if (stmt->view->relpersistence == RELPERSISTENCE_TEMP ||
+		isAnyTempNamespace(RangeVarGetCreationNamespace(stmt->view)))
 		return false;
 	raw->stmt = copyObject(stmt->query);
 	raw->stmt_location = u->pstmt->stmt_location;
@@ -331,7 +334,7 @@ replaces(const Node *stmt)
 	}
 }
 
-/* A rule, trigger or statistics object is replicated if its relation is, whatever paxos.ddl says. */
+/* A rule, trigger, policy or statistics object is replicated if its relation is, whatever paxos.ddl says. */
 static bool
 is_on_shared_relation(Node *stmt, RangeVar *rv)
 {
@@ -339,7 +342,8 @@ is_on_shared_relation(Node *stmt, RangeVar *rv)
 	bool on_select = IsA(stmt, RuleStmt) && ((RuleStmt *) stmt)->event == CMD_SELECT;
 	ObjectAddress view;
 
-	if (!OidIsValid(relid))
+	if (!OidIsValid(relid) || (IsA(stmt, CreatePolicyStmt) &&
+							   (!paxos_policy_has_subquery(stmt) || paxos_table_id(relid) == 0)))
 		return false;
 	if (find_view(rv, &view))
 	{
@@ -360,6 +364,30 @@ is_on_shared_relation(Node *stmt, RangeVar *rv)
 	return true;
 }
 
+static bool
+is_temporary_type(const TypeName *name)
+{
+	ObjectAddress type = {TypeRelationId, InvalidOid, 0};
+
+	if (name != NULL && !name->pct_type)
+		type.objectId = LookupTypeNameOid(NULL, name, true);
+	return OidIsValid(type.objectId) && isAnyTempNamespace(paxos_object_schema(&type));
+}
+
+/* PostgreSQL drops such a function at the end of the session, so it is as temporary as the type. */
+static bool
+has_temporary_type(const CreateFunctionStmt *stmt)
+{
+	ListCell *lc;
+
+	foreach (lc, stmt->parameters)
+	{
+		if (is_temporary_type(lfirst_node(FunctionParameter, lc)->argType))
+			return true;
+	}
+	return is_temporary_type(stmt->returnType);
+}
+
 /* Is the object that this statement creates to be replicated?  Views have their own rule. */
 static bool
 is_to_be_shared(Node *stmt, ObjectType type)
@@ -368,6 +396,8 @@ is_to_be_shared(Node *stmt, ObjectType type)
 
 	if (relation != NULL)
 		return is_on_shared_relation(stmt, relation);
+	if (IsA(stmt, CreateFunctionStmt) && has_temporary_type((CreateFunctionStmt *) stmt))
+		return false;
 	if (type == OBJECT_SCHEMA || type == OBJECT_TYPE || type == OBJECT_SEQUENCE ||
 		IsA(stmt, CreateFunctionStmt))
 		return paxos_ddl_scope >= PAXOS_DDL_ALL;
@@ -432,16 +462,16 @@ creates(PaxosUtility *u, bool *done)
 
 		if (paxos_ddl_scope < PAXOS_DDL_ALL)
 			return false;
-		if (s->schemaElts != NIL)
-			ereport(ERROR, (errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-							errmsg("CREATE SCHEMA with subcommands cannot be replicated"),
-							errhint("Create the schema first, and its objects in separate "
-									"statements.")));
 		if (s->schemaname == NULL)
 		{
 			s = copyObject(s);
 			s->schemaname = GetUserNameFromId(get_rolespec_oid(s->authrole, false), false);
 			stmt = (Node *) s;
+		}
+		if (s->schemaElts != NIL)
+		{
+			paxos_split_create_schema(u, s);
+			return true;
 		}
 		if (s->if_not_exists &&
 			find_shared(OBJECT_SCHEMA, (Node *) makeString(s->schemaname), &object))
@@ -579,7 +609,8 @@ names_public(ObjectType type, List *names)
 
 /*
  * Schema public is there from the start, and default privileges may have been set on each node.  They become
- * replicated with the first statement about them that the user may execute.
+ * replicated with the first statement about them that the user may execute.  A policy becomes an object of
+ * its own when it gets a subquery.
  */
 static bool
 find_adopted(Node *stmt, ObjectAddress *object)
@@ -590,6 +621,11 @@ find_adopted(Node *stmt, ObjectAddress *object)
 
 	if (IsA(stmt, AlterDefaultPrivilegesStmt))
 		return paxos_object_find(OBJECT_DEFACL, stmt, object) && !is_shared(object) &&
+			   has_privs_of_role(GetUserId(), paxos_object_owner(object));
+	if (IsA(stmt, AlterPolicyStmt))
+		return paxos_policy_has_subquery(stmt) && paxos_object_changed_by(stmt, &type, &name) &&
+			   paxos_object_find(type, name, object) && !is_shared(object) &&
+			   paxos_table_id(paxos_object_relation(object)) != 0 &&
 			   has_privs_of_role(GetUserId(), paxos_object_owner(object));
 	if (IsA(stmt, GrantStmt))
 		about_public = names_public(((GrantStmt *) stmt)->objtype, ((GrantStmt *) stmt)->objects);

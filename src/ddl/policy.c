@@ -17,6 +17,9 @@
  * on one of them alone: the table's own columns, what is built in or of an extension, and types and
  * functions of all nodes; no other table.  Its roles are asked for on all members.
  *
+ * A policy with a subquery depends on other relations, as a rule does.  In a replicated database it is
+ * therefore a replicated object (ddl/object_statement.c), and does not come here.
+ *
  * No state; at the slot: apply/alter.c.
  */
 #include "postgres.h"
@@ -35,6 +38,7 @@
 #include "commands/policy.h"
 #include "miscadmin.h"
 #include "nodes/makefuncs.h"
+#include "nodes/nodeFuncs.h"
 #include "nodes/nodes.h"
 #include "rewrite/rewriteManip.h"
 #include "storage/lmgr.h"
@@ -69,9 +73,28 @@ check_expression(HeapTuple tuple, Relation catalog, AttrNumber column)
 	Datum expr = heap_getattr(tuple, column, RelationGetDescr(catalog), &isnull);
 
 	if (!isnull && checkExprHasSubLink(stringToNode(TextDatumGetCString(expr))))
-		ereport(ERROR, (errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-						errmsg("a policy of a consensus table cannot have a subquery"),
-						errhint("Use the table's own columns, and functions that are built in.")));
+		ereport(ERROR,
+				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+				 errmsg("a policy of a consensus table cannot have a subquery"),
+				 errhint("Put the query into a function, or replicate the whole database.")));
+}
+
+static bool
+contains_subquery(Node *node, void *context)
+{
+	return node != NULL &&
+		   (IsA(node, SubLink) || raw_expression_tree_walker(node, contains_subquery, context));
+}
+
+bool
+paxos_policy_has_subquery(Node *stmt)
+{
+	if (IsA(stmt, CreatePolicyStmt))
+		return contains_subquery(((CreatePolicyStmt *) stmt)->qual, NULL) ||
+			   contains_subquery(((CreatePolicyStmt *) stmt)->with_check, NULL);
+	return IsA(stmt, AlterPolicyStmt) &&
+		   (contains_subquery(((AlterPolicyStmt *) stmt)->qual, NULL) ||
+			contains_subquery(((AlterPolicyStmt *) stmt)->with_check, NULL));
 }
 
 static void

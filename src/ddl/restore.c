@@ -7,28 +7,19 @@
  * dump means by it is that the extension's dumped table, paxos.kv, is empty before its rows are
  * loaded; that is done instead.
  *
- * CLUSTER runs on one node, and marks the index that it has used.  The dump of that node sets the
- * mark again, which is as local as CLUSTER itself.
- *
  * No state.
  */
 #include "postgres.h"
 
-#include "access/table.h"
 #include "catalog/namespace.h"
-#include "commands/cluster.h"
 #include "miscadmin.h"
-#include "tcop/utility.h"
 #include "utils/guc.h"
 #include "utils/guc_tables.h"
-#include "utils/lsyscache.h"
-#include "utils/rel.h"
 
 #include "base/compat.h"
 #include "base/require.h"
 #include "base/trial.h"
 #include "ddl/restore.h"
-#include "ddl/statement.h"
 #include "tables/table.h"
 
 static bool
@@ -67,23 +58,4 @@ paxos_restore_keeps_extension(const DropStmt *stmt)
 							   "emptied.")));
 	paxos_ddl_run_text("DELETE FROM paxos.kv");
 	return true;
-}
-
-void
-paxos_restore_cluster_on(Oid table, const char *index_name)
-{
-	Oid index;
-	Relation rel;
-
-	PreventCommandIfReadOnly("ALTER TABLE");
-	paxos_ddl_check_owner(table);
-	rel = table_open(table, ShareUpdateExclusiveLock);
-	index = get_relname_relid(index_name, RelationGetNamespace(rel));
-	if (!OidIsValid(index))
-		ereport(ERROR, (errcode(ERRCODE_UNDEFINED_OBJECT),
-						errmsg("index \"%s\" for table \"%s\" does not exist", index_name,
-							   RelationGetRelationName(rel))));
-	check_index_is_clusterable(rel, index, ShareUpdateExclusiveLock);
-	mark_index_clustered(rel, index, false);
-	table_close(rel, NoLock);
 }

@@ -16,7 +16,4 @@ extern bool paxos_restoring(void);
  */
 extern bool paxos_restore_keeps_extension(const DropStmt *stmt);
 
-/* ALTER TABLE ... CLUSTER ON, on this node only.  The table is replicated. */
-extern void paxos_restore_cluster_on(Oid table, const char *index_name);
-
 #endif /* PAXOS_DDL_RESTORE_H */

@@ -2,7 +2,8 @@
  * split_table.c
  *	  Statements that are executed as several, in one transaction.
  *
- * Some clauses of ALTER TABLE can be replicated only by themselves, and a command drops one index.  A statement that
+ * Some clauses of ALTER TABLE can be replicated only by themselves, and a command drops one index or creates one object.
+ * A statement that
  * combines more is split into parts.  Each part is checked and replicated like a statement of the user's, and they take
  * effect together (ddl/transaction.c).
  *
@@ -15,11 +16,17 @@
 #include "catalog/index.h"
 #include "catalog/namespace.h"
 #include "catalog/pg_constraint.h"
+#include "miscadmin.h"
 #include "nodes/makefuncs.h"
+#include "parser/parse_utilcmd.h"
 #include "tcop/utility.h"
+#include "utils/acl.h"
+#include "utils/builtins.h"
+#include "utils/guc.h"
 #include "utils/lsyscache.h"
 
 #include "apply/alter.h"
+#include "base/trial.h"
 #include "ddl/retry.h"
 #include "ddl/split_table.h"
 #include "ddl/statement.h"
@@ -221,4 +228,29 @@ paxos_split_drop_index(PaxosUtility *u, DropStmt *stmt)
 		return false;
 	paxos_ddl_until_done(u, drop_indexes, stmt);
 	return true;
+}
+
+/* ---- CREATE SCHEMA ---- */
+
+/* As in PostgreSQL, the owner creates the elements, with the schema first in the search path. */
+void
+paxos_split_create_schema(PaxosUtility *u, const CreateSchemaStmt *stmt)
+{
+	CreateSchemaStmt *empty = (CreateSchemaStmt *) copyObjectImpl(stmt);
+	Oid owner = stmt->authrole != NULL ? get_rolespec_oid(stmt->authrole, false) : GetUserId();
+	List *elements = empty->schemaElts;
+	int nest_level;
+	Oid user;
+	int security;
+
+	empty->schemaElts = NIL;
+	run_parts(u, list_make1(empty));
+
+	nest_level = NewGUCNestLevel();
+	paxos_trial_show(quote_identifier(stmt->schemaname));
+	GetUserIdAndSecContext(&user, &security);
+	SetUserIdAndSecContext(owner, security | SECURITY_LOCAL_USERID_CHANGE);
+	run_parts(u, transformCreateSchemaStmtElements(elements, stmt->schemaname));
+	SetUserIdAndSecContext(user, security);
+	AtEOXact_GUC(true, nest_level);
 }

@@ -11,4 +11,7 @@
 extern bool paxos_split_alter_table(PaxosUtility *u, const AlterTableStmt *stmt);
 extern bool paxos_split_drop_index(PaxosUtility *u, DropStmt *stmt);
 
+/* CREATE SCHEMA with elements, in an attempt. */
+extern void paxos_split_create_schema(PaxosUtility *u, const CreateSchemaStmt *stmt);
+
 #endif /* PAXOS_DDL_SPLIT_TABLE_H */

@@ -20,16 +20,20 @@
  */
 #include "postgres.h"
 
+#include "access/table.h"
 #include "access/xact.h"
 #include "catalog/namespace.h"
 #include "catalog/pg_class.h"
+#include "catalog/pg_constraint.h"
 #include "miscadmin.h"
 #include "storage/lmgr.h"
 #include "utils/builtins.h"
 #include "utils/guc.h"
 #include "utils/lsyscache.h"
+#include "utils/rel.h"
 
 #include "apply/foreign_key.h"
+#include "apply/scratch_storage.h"
 #include "base/trial.h"
 #include "base/utility.h"
 #include "command/command.h"
@@ -51,11 +55,37 @@
 #include "tables/object_use.h"
 #include "tables/table.h"
 
+/* Most new tables have no such parts, and the query for them takes longer than creating the table. */
+static bool
+may_have_rest(const CreateStmt *stmt, Oid relid)
+{
+	bool may = stmt->inhRelations != NIL;
+	Relation rel = table_open(relid, NoLock);
+	ListCell *lc;
+
+	foreach (lc, stmt->tableElts)
+		may |= IsA(lfirst(lc), TableLikeClause);
+	foreach (lc, paxos_ddl_constraints(relid))
+	{
+		const PaxosConstraint *c = lfirst(lc);
+
+		may |= !c->validated || c->type == CONSTRAINT_EXCLUSION;
+	}
+	for (int i = 0; i < RelationGetNumberOfAttributes(rel); i++)
+	{
+		Form_pg_attribute att = TupleDescAttr(RelationGetDescr(rel), i);
+
+		may |= att->attstorage != get_typstorage(att->atttypid);
+	}
+	table_close(rel, NoLock);
+	return may;
+}
+
 /* What a column's clauses and LIKE have brought, and CREATE TABLE cannot say. */
 static void
-append_rest(PaxosDdlOp *op, Oid relid)
+append_rest(PaxosDdlOp *op, const CreateStmt *stmt, Oid relid)
 {
-	List *rest = paxos_deparse_rest(relid);
+	List *rest = may_have_rest(stmt, relid) ? paxos_deparse_rest(relid) : NIL;
 	StringInfoData sql;
 	ListCell *lc;
 
@@ -107,9 +137,10 @@ create_table(PaxosUtility *u, void *arg)
 	{
 		Oid relid;
 		int nest_level;
+		List *parents;
 
-		List *parents = paxos_fkey_divert(copy, op.schema);
-
+		paxos_scratch_storage_begin((Node *) stmt);
+		parents = paxos_fkey_divert(copy, op.schema);
 		paxos_utility_next(&trial_u);
 		CommandCounterIncrement();
 		relid = get_relname_relid(stmt->relation->relname, nsp);
@@ -124,7 +155,7 @@ create_table(PaxosUtility *u, void *arg)
 		paxos_deparse_fkeys(&op, relid, parents);
 		AtEOXact_GUC(true, nest_level);
 		paxos_ddl_check_dependencies(&op, relid, InvalidOid);
-		append_rest(&op, relid);
+		append_rest(&op, stmt, relid);
 		names = paxos_ddl_names_taken(relid);
 	}
 	PAXOS_END_TRIAL();
@@ -205,6 +236,7 @@ drop_tables(PaxosUtility *u, void *arg)
 		n_relids = op.n_tables;
 	if (stmt->behavior == DROP_RESTRICT)
 	{
+		paxos_cascade_restrict(named);
 		paxos_fkey_check_drop(relids, n_relids, false);
 		paxos_object_check_drop(relids, n_relids, false);
 	}

@@ -22,6 +22,7 @@
 #include "catalog/pg_opclass.h"
 #include "catalog/pg_operator.h"
 #include "catalog/pg_opfamily.h"
+#include "catalog/pg_policy.h"
 #include "catalog/pg_proc.h"
 #include "catalog/pg_rewrite.h"
 #include "catalog/pg_statistic_ext.h"
@@ -194,6 +195,18 @@ static const Kind kinds[] = {
 
 	{TriggerRelationId, /* on views only */
 	 "SELECT 'CREATE OR REPLACE' || substr(pg_get_triggerdef($1), length('CREATE') + 1)"},
+
+	/* PostgreSQL cannot remove a clause, so the statements that would reset them only tell them apart. */
+	{PolicyRelationId,
+	 "SELECT format('CREATE POLICY %s AS %s FOR %s', $2, CASE WHEN polpermissive THEN 'PERMISSIVE' ELSE 'RESTRICTIVE' END,"
+	 " CASE polcmd WHEN 'r' THEN 'SELECT' WHEN 'a' THEN 'INSERT' WHEN 'w' THEN 'UPDATE' WHEN 'd' THEN 'DELETE' ELSE 'ALL' END)"
+	 " FROM pg_policy WHERE oid = $1",
+	 "SELECT format('ALTER POLICY %s %s %s', $2, clause, value), clause FROM pg_policy, LATERAL (VALUES"
+	 " ('TO', (SELECT string_agg(coalesce(nullif(r, 0)::regrole::text, 'PUBLIC'), ', ' ORDER BY n)"
+	 "  FROM unnest(polroles) WITH ORDINALITY u(r, n))),"
+	 " ('USING', '(' || pg_get_expr(polqual, polrelid) || ')'),"
+	 " ('WITH CHECK', '(' || pg_get_expr(polwithcheck, polrelid) || ')')) v(clause, value)"
+	 " WHERE oid = $1 AND value IS NOT NULL"},
 
 	{EventTriggerRelationId,
 	 "SELECT format('CREATE EVENT TRIGGER %s ON %I%s EXECUTE FUNCTION %s()', $2, evtevent,"

@@ -805,9 +805,11 @@ paxos_ddl_next_value(Oid relid, AttrNumber attnum, Oid sequence)
 }
 
 /*
- * paxos.table_rest() lacks the type of a typed table, and two more things.  Of constraints that need equal indexes, CREATE TABLE makes
+ * paxos.table_rest() lacks the type of a typed table, and three more things.  Of constraints that need equal indexes, CREATE TABLE makes
  * only one: the primary key, or else the first.  And the definition of an index leaves out its
- * statistics targets.
+ * statistics targets, and whether it is marked for CLUSTER.
+ *
+ * It also returns policies that are replicated objects, and come with those.
  */
 const char *const paxos_rest_query =
 	"WITH t AS (SELECT oid FROM pg_class WHERE oid = $1 AND relkind IN ('r', 'm')),"
@@ -822,6 +824,10 @@ const char *const paxos_rest_query =
 	"  FROM repeated"
 	" UNION ALL SELECT 2, r.n, r.statement"
 	"  FROM paxos.table_rest($1) WITH ORDINALITY r(statement, n)"
+	"  WHERE NOT EXISTS (SELECT FROM pg_policy p JOIN paxos.object o"
+	"   ON (o.classid, o.objid) = (p.tableoid, p.oid) WHERE p.polrelid = $1"
+	"   AND (starts_with(r.statement, format('CREATE POLICY %I ON ', p.polname))"
+	"    OR starts_with(r.statement, format('COMMENT ON POLICY %I ON ', p.polname))))"
 	" UNION ALL SELECT 3, k.oid::bigint, format('ALTER INDEX %s SET (%s)', i.oid::regclass,"
 	"  (SELECT string_agg(format('%I = %L', option_name, option_value), ', ')"
 	"   FROM pg_options_to_table(i.reloptions)))"
@@ -833,6 +839,9 @@ const char *const paxos_rest_query =
 	"  JOIN pg_attribute a ON a.attrelid = i.indexrelid WHERE a.attstattarget >= 0"
 	" UNION ALL SELECT 5, 0, format('ALTER TABLE %s OF %s', $1::regclass, reloftype::regtype)"
 	"  FROM pg_class WHERE oid = $1 AND reloftype <> 0"
+	" UNION ALL SELECT 6, 0, format('ALTER TABLE %s CLUSTER ON %I', $1::regclass, c.relname)"
+	"  FROM t JOIN pg_index i ON i.indrelid = t.oid AND i.indisclustered"
+	"  JOIN pg_class c ON c.oid = i.indexrelid"
 	") x ORDER BY pass, n, statement";
 
 List *

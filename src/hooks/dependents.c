@@ -26,6 +26,7 @@
 #include "catalog/pg_policy.h"
 #include "catalog/pg_publication.h"
 #include "catalog/pg_publication_rel.h"
+#include "catalog/pg_rewrite.h"
 #include "catalog/pg_trigger.h"
 #include "catalog/pg_type.h"
 #include "miscadmin.h"
@@ -43,6 +44,7 @@
 #include "hooks/install.h"
 #include "hooks/unreplicated.h"
 #include "hooks/user_code.h"
+#include "tables/cascade.h"
 #include "tables/matview.h"
 #include "tables/object.h"
 #include "tables/object_use.h"
@@ -187,6 +189,19 @@ is_unused_temporary_function(Oid class_id, Oid object_id)
 		   paxos_object_uses(list_make1(&function)) == NIL;
 }
 
+/* It gives way to DDL (apply/temporary.c). */
+static bool
+is_query_of_temporary_view(const FormData_pg_depend *d)
+{
+	ObjectAddress rule = {d->classid, d->objid, 0};
+	ObjectAddress view;
+
+	if (d->classid != RewriteRelationId)
+		return false;
+	view = paxos_cascade_whole(&rule);
+	return view.classId == RelationRelationId && paxos_is_temporary_view(view.objectId);
+}
+
 /*
  * A temporary function is dropped with the table (apply/statement.c), so it may depend on the table as a whole.  One
  * that depends on a column, constraint, index or sequence would make ALTER TABLE fail on this node.  Nothing may depend
@@ -202,6 +217,8 @@ table_held_by(const FormData_pg_depend *d)
 
 	if (paxos_is_temporary_function(d->refclassid, d->refobjid))
 		return table_used_by(d->refobjid);
+	if (is_query_of_temporary_view(d) && (d->refobjid == table || whole))
+		return InvalidOid;
 	if (!OidIsValid(table) || !whole)
 		return table;
 	if (d->classid == PublicationRelRelationId ||

@@ -33,6 +33,7 @@
 #include "postgres.h"
 
 #include "access/xact.h"
+#include "access/xlog.h"
 #include "commands/dbcommands.h"
 #include "commands/defrem.h"
 #include "commands/trigger.h"
@@ -350,6 +351,10 @@ route_statement(PaxosUtility *u)
 			ereport(ERROR, (errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 							errmsg("cannot CLUSTER in a transaction that changes consensus "
 								   "tables")));
+
+		/* Replicated rows are committed asynchronously.  VACUUM cannot mark them all-visible until that is flushed. */
+		if (IsA(parse, VacuumStmt) && !RecoveryInProgress())
+			XLogFlush(GetLastImportantRecPtr() + 1);
 		paxos_local_statement = true;
 		paxos_utility_next(u);
 		return;

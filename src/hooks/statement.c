@@ -514,6 +514,8 @@ paxos_changes_nothing_local(Node *parse)
 			return is_temporary(((AlterTableStmt *) parse)->relation);
 		case T_CreateStmt:
 			return ((CreateStmt *) parse)->relation->relpersistence == RELPERSISTENCE_TEMP;
+		case T_ViewStmt:
+			return ((ViewStmt *) parse)->view->relpersistence == RELPERSISTENCE_TEMP;
 		case T_CreateFunctionStmt:
 			return names_temporary_function(((CreateFunctionStmt *) parse)->funcname);
 		case T_CreateTableAsStmt:

@@ -424,6 +424,14 @@ index_validate_scan(Relation rel, Relation index, IndexInfo *info, Snapshot snap
 	PG_END_TRY();
 }
 
+bool paxos_without_toast = false;
+
+static bool
+relation_needs_toast_table(Relation rel)
+{
+	return !paxos_without_toast && heap->relation_needs_toast_table(rel);
+}
+
 /* paxos.table_handler(internal) */
 Datum
 paxos_table_handler(PG_FUNCTION_ARGS)
@@ -449,6 +457,7 @@ paxos_table_handler(PG_FUNCTION_ARGS)
 		routine.tuple_lock = tuple_lock;
 		routine.index_build_range_scan = index_build_range_scan;
 		routine.index_validate_scan = index_validate_scan;
+		routine.relation_needs_toast_table = relation_needs_toast_table;
 	}
 	PG_RETURN_POINTER(&routine);
 }

@@ -17,4 +17,7 @@ extern void paxos_row_locks_require(Relation rel);
 /* The statement is about to change consensus tables. */
 extern void paxos_row_locks_note_statement(const PlannedStmt *stmt);
 
+/* New consensus tables get no TOAST table (apply/scratch_storage.c). */
+extern bool paxos_without_toast;
+
 #endif /* PAXOS_LOCKS_ACCESS_METHOD_H */

@@ -26,6 +26,7 @@
 #include "utils/fmgroids.h"
 
 #include "tables/cascade.h"
+#include "tables/object.h"
 #include "tables/object_use.h"
 #include "tables/table.h"
 
@@ -35,7 +36,8 @@
 typedef struct Going
 {
 	ObjectAddress object;
-	bool named; /* by nothing but dependencies that need CASCADE */
+	ObjectAddress dependee; /* the first object that it was found to depend on */
+	bool named;             /* by nothing but dependencies that need CASCADE */
 } Going;
 
 /* Of the dependencies of an object, or on it: a list of Form_pg_depend. */
@@ -68,19 +70,24 @@ dependencies(const ObjectAddress *object, bool on_it)
 	return result;
 }
 
-/* The older first, as PostgreSQL names them. */
+/* The newer first, as PostgreSQL visits them. */
 static int
 compare(const ListCell *a, const ListCell *b)
 {
 	const FormData_pg_depend *x = lfirst(a);
 	const FormData_pg_depend *y = lfirst(b);
 
-	return x->objid < y->objid ? -1 : x->objid > y->objid;
+	return x->objid != y->objid ? (x->objid > y->objid ? -1 : 1) : x->objsubid - y->objsubid;
 }
 
-/* What it is an inner part of, and cannot go without: the view of a rule. */
-static ObjectAddress
-whole_of(const ObjectAddress *part)
+List *
+paxos_dependencies_of(const ObjectAddress *object)
+{
+	return dependencies(object, false);
+}
+
+ObjectAddress
+paxos_cascade_whole(const ObjectAddress *part)
 {
 	ObjectAddress whole = *part;
 	ListCell *lc;
@@ -89,14 +96,15 @@ whole_of(const ObjectAddress *part)
 	{
 		const FormData_pg_depend *d = lfirst(lc);
 
-		if (d->deptype == DEPENDENCY_INTERNAL)
-			ObjectAddressSet(whole, d->refclassid, d->refobjid);
+		if (d->deptype == DEPENDENCY_INTERNAL && d->objsubid == part->objectSubId)
+			ObjectAddressSubSet(whole, d->refclassid, d->refobjid, d->refobjsubid);
 	}
 	return whole;
 }
 
+/* Like PostgreSQL, this names objects in the reverse of the order in which it has finished with them. */
 static List *
-visit(List *going, const ObjectAddress *object, bool named)
+visit(List *going, const ObjectAddress *object, const ObjectAddress *dependee, bool named)
 {
 	List *users;
 	ListCell *lc;
@@ -106,14 +114,18 @@ visit(List *going, const ObjectAddress *object, bool named)
 	foreach (lc, going)
 	{
 		g = lfirst(lc);
-		if (g->object.classId != object->classId || g->object.objectId != object->objectId ||
-			(g->object.objectSubId != 0 && g->object.objectSubId != object->objectSubId))
+		if (g->object.classId != object->classId || g->object.objectId != object->objectId)
 			continue;
-		g->named &= named;
-		return going;
+		if (g->object.objectSubId == object->objectSubId)
+			g->named &= named;
+		else if (object->objectSubId == 0)
+			g->named = false; /* a column goes with its table */
+		if (g->object.objectSubId == 0 || g->object.objectSubId == object->objectSubId)
+			return going;
 	}
 	g = palloc(sizeof(Going));
 	g->object = *object;
+	g->dependee = *dependee;
 	g->named = named;
 	going = lappend(going, g);
 
@@ -125,9 +137,46 @@ visit(List *going, const ObjectAddress *object, bool named)
 		ObjectAddress user;
 
 		ObjectAddressSubSet(user, d->classid, d->objid, d->objsubid);
-		if (d->deptype == DEPENDENCY_NORMAL)
-			user = whole_of(&user);
-		going = visit(going, &user, d->deptype == DEPENDENCY_NORMAL);
+		if (d->deptype != DEPENDENCY_INTERNAL)
+			user = paxos_cascade_whole(&user);
+		going = visit(going, &user, object, d->deptype == DEPENDENCY_NORMAL);
+	}
+	return lcons(g, list_delete_ptr(going, g));
+}
+
+/* A list of Going. */
+static List *
+find_all(const List *objects)
+{
+	List *going = NIL;
+	ListCell *lc;
+
+	foreach (lc, objects)
+		going = visit(going, lfirst(lc), lfirst(lc), false);
+	return going;
+}
+
+List *
+paxos_cascade_all(const List *objects)
+{
+	List *result = NIL;
+	ListCell *lc;
+
+	foreach (lc, find_all(objects))
+		result = lappend(result, &((Going *) lfirst(lc))->object);
+	return result;
+}
+
+static List *
+find_named(const List *objects)
+{
+	List *going = find_all(objects);
+	ListCell *lc;
+
+	foreach (lc, going)
+	{
+		if (!((Going *) lfirst(lc))->named)
+			going = foreach_delete_current (going, lc);
 	}
 	return going;
 }
@@ -135,34 +184,61 @@ visit(List *going, const ObjectAddress *object, bool named)
 List *
 paxos_cascade_from(const List *objects)
 {
-	List *going = NIL;
 	List *result = NIL;
 	ListCell *lc;
 
-	foreach (lc, objects)
-		going = visit(going, lfirst(lc), false);
-	foreach (lc, going)
-	{
-		Going *g = lfirst(lc);
-
-		if (g->named)
-			result = lappend(result, &g->object);
-	}
+	foreach (lc, find_named(objects))
+		result = lappend(result, &((Going *) lfirst(lc))->object);
 	return paxos_cascade_describe(result);
+}
+
+void
+paxos_cascade_restrict(const List *objects)
+{
+	List *named = find_named(objects);
+	StringInfoData detail;
+	ListCell *lc;
+
+	foreach (lc, named)
+	{
+		const ObjectAddress *user = &((Going *) lfirst(lc))->object;
+
+		if (((ObjectAddress *) linitial(objects))->classId == RelationRelationId &&
+			paxos_is_temporary_function(user->classId, user->objectId))
+			named = foreach_delete_current (named, lc);
+	}
+	if (named == NIL)
+		return;
+	initStringInfo(&detail);
+	for (int i = 0; i < Min(list_length(named), MAX_NAMED); i++)
+	{
+		const Going *g = list_nth(named, i);
+
+		appendStringInfo(&detail, "%s%s depends on %s", i > 0 ? "\n" : "",
+						 getObjectDescription(&g->object, false),
+						 getObjectDescription(&g->dependee, false));
+	}
+	if (list_length(named) > MAX_NAMED)
+		appendStringInfo(&detail, "\nand %d other objects", list_length(named) - MAX_NAMED);
+	ereport(ERROR, (errcode(ERRCODE_DEPENDENT_OBJECTS_STILL_EXIST),
+					list_length(objects) == 1
+						? errmsg("cannot drop %s because other objects depend on it",
+								 getObjectDescription(linitial(objects), false))
+						: errmsg("cannot drop desired object(s) because other objects depend on "
+								 "them"),
+					errdetail_internal("%s", detail.data),
+					errhint("Use DROP ... CASCADE to drop the dependent objects too.")));
 }
 
 List *
 paxos_cascade_tables(const List *objects)
 {
-	List *going = NIL;
 	List *tables = NIL;
 	ListCell *lc;
 
-	foreach (lc, objects)
-		going = visit(going, lfirst(lc), false);
-	foreach (lc, going)
+	foreach (lc, paxos_cascade_all(objects))
 	{
-		const ObjectAddress *object = &((Going *) lfirst(lc))->object;
+		const ObjectAddress *object = lfirst(lc);
 		int64 id;
 
 		if ((object->classId == RelationRelationId || object->classId == AttrDefaultRelationId) &&

@@ -5,7 +5,14 @@
 #ifndef PAXOS_TABLES_CASCADE_H
 #define PAXOS_TABLES_CASCADE_H
 
+#include "catalog/objectaddress.h"
 #include "nodes/pg_list.h"
+
+/* Copies of the object's rows in pg_depend (Form_pg_depend).  Those of a relation include its columns'. */
+extern List *paxos_dependencies_of(const ObjectAddress *object);
+
+/* What has to be dropped to drop this: the view of a rule, the column of a generation expression; or itself. */
+extern ObjectAddress paxos_cascade_whole(const ObjectAddress *part);
 
 /*
  * Descriptions (char *) of what goes with these objects or columns (ObjectAddress *), without
@@ -15,6 +22,15 @@ extern List *paxos_cascade_from(const List *objects);
 
 /* The consensus tables that go with these objects, or lose a column, an index or a default. */
 extern List *paxos_cascade_tables(const List *objects);
+
+/* These objects and everything that goes with them (ObjectAddress *). */
+extern List *paxos_cascade_all(const List *objects);
+
+/*
+ * Raises PostgreSQL's error for DROP without CASCADE, if anything would go with these objects.  A temporary function
+ * does not keep a table from being dropped.
+ */
+extern void paxos_cascade_restrict(const List *objects);
 
 /* Descriptions of these themselves. */
 extern List *paxos_cascade_describe(const List *objects);

@@ -51,6 +51,7 @@
 #include "catalog/pg_opclass.h"
 #include "catalog/pg_operator.h"
 #include "catalog/pg_opfamily.h"
+#include "catalog/pg_policy.h"
 #include "catalog/pg_proc.h"
 #include "catalog/pg_rewrite.h"
 #include "catalog/pg_statistic_ext.h"
@@ -91,6 +92,12 @@ paxos_is_temporary_function(Oid class_id, Oid object_id)
 
 	ObjectAddressSet(object, class_id, object_id);
 	return class_id == ProcedureRelationId && isAnyTempNamespace(paxos_object_schema(&object));
+}
+
+bool
+paxos_is_temporary_view(Oid relid)
+{
+	return get_rel_relkind(relid) == RELKIND_VIEW && isAnyTempNamespace(get_rel_namespace(relid));
 }
 
 /* Columns of paxos.object; src/sql/35-object.sql. */
@@ -336,6 +343,7 @@ static const struct
 	{OBJECT_STATISTIC_EXT, StatisticExtRelationId, "STATISTICS"},
 	{OBJECT_RULE, RewriteRelationId, "RULE"},
 	{OBJECT_TRIGGER, TriggerRelationId, "TRIGGER"}, /* those of tables are parts of them */
+	{OBJECT_POLICY, PolicyRelationId, "POLICY"},    /* so are those without a subquery */
 	{OBJECT_EVENT_TRIGGER, EventTriggerRelationId, "EVENT TRIGGER"},
 	{OBJECT_DEFACL, DefaultAclRelationId, "DEFAULT PRIVILEGES"},
 };
@@ -447,6 +455,8 @@ paxos_object_relation(const ObjectAddress *object)
 			return oid_column(object, Anum_pg_rewrite_ev_class);
 		case TriggerRelationId:
 			return oid_column(object, Anum_pg_trigger_tgrelid);
+		case PolicyRelationId:
+			return oid_column(object, Anum_pg_policy_polrelid);
 		case StatisticExtRelationId:
 			return oid_column(object, Anum_pg_statistic_ext_stxrelid);
 		default:
@@ -493,6 +503,7 @@ paxos_object_owner(const ObjectAddress *object)
 	{
 		case RewriteRelationId:
 		case TriggerRelationId:
+		case PolicyRelationId:
 			relation.objectId = paxos_object_relation(object);
 			return paxos_object_owner(&relation);
 		case CastRelationId:

@@ -86,5 +86,6 @@ extern void paxos_object_is_gone(void);
 
 /* A function of this session alone? */
 extern bool paxos_is_temporary_function(Oid class_id, Oid object_id);
+extern bool paxos_is_temporary_view(Oid relid);
 
 #endif /* PAXOS_TABLES_OBJECT_H */

@@ -12,6 +12,7 @@
 #include "catalog/pg_class.h"
 #include "catalog/pg_default_acl.h"
 #include "commands/defrem.h"
+#include "commands/policy.h"
 #include "commands/trigger.h"
 #include "miscadmin.h"
 #include "nodes/makefuncs.h"
@@ -191,6 +192,9 @@ paxos_object_made_by(Node *stmt, ObjectType *type, Node **name)
 		case T_CreateTrigStmt:
 			return NAMES(OBJECT_TRIGGER, name_on_relation(((CreateTrigStmt *) stmt)->relation,
 														  ((CreateTrigStmt *) stmt)->trigname));
+		case T_CreatePolicyStmt:
+			return NAMES(OBJECT_POLICY, name_on_relation(((CreatePolicyStmt *) stmt)->table,
+														 ((CreatePolicyStmt *) stmt)->policy_name));
 		case T_CreateEventTrigStmt:
 			return NAMES(OBJECT_EVENT_TRIGGER,
 						 makeString(((CreateEventTrigStmt *) stmt)->trigname));
@@ -212,6 +216,7 @@ renamed_by(RenameStmt *stmt, ObjectType *type, Node **name)
 			return NAMES(OBJECT_DOMAIN, stmt->object);
 		case OBJECT_RULE:
 		case OBJECT_TRIGGER:
+		case OBJECT_POLICY:
 			return NAMES(stmt->renameType, name_on_relation(stmt->relation, stmt->subname));
 		default:
 			return stmt->relation == NULL && NAMES(stmt->renameType, stmt->object);
@@ -274,6 +279,9 @@ paxos_object_changed_by(Node *stmt, ObjectType *type, Node **name)
 			return NAMES(OBJECT_TSCONFIGURATION, ((AlterTSConfigurationStmt *) stmt)->cfgname);
 		case T_AlterStatsStmt:
 			return NAMES(OBJECT_STATISTIC_EXT, ((AlterStatsStmt *) stmt)->defnames);
+		case T_AlterPolicyStmt:
+			return NAMES(OBJECT_POLICY, name_on_relation(((AlterPolicyStmt *) stmt)->table,
+														 ((AlterPolicyStmt *) stmt)->policy_name));
 		case T_AlterEventTrigStmt:
 			return NAMES(OBJECT_EVENT_TRIGGER, makeString(((AlterEventTrigStmt *) stmt)->trigname));
 		case T_AlterTableStmt:
@@ -290,6 +298,8 @@ paxos_object_created_on(Node *stmt)
 		return ((RuleStmt *) stmt)->relation;
 	if (IsA(stmt, CreateTrigStmt))
 		return ((CreateTrigStmt *) stmt)->relation;
+	if (IsA(stmt, CreatePolicyStmt))
+		return ((CreatePolicyStmt *) stmt)->table;
 	if (IsA(stmt, CreateStatsStmt) &&
 		IsA(linitial(((CreateStatsStmt *) stmt)->relations), RangeVar))
 		return linitial(((CreateStatsStmt *) stmt)->relations);
@@ -372,6 +382,8 @@ find_on_relation(ObjectType type, List *name)
 
 	if (!OidIsValid(relid))
 		return InvalidOid;
+	if (type == OBJECT_POLICY)
+		return get_relation_policy_oid(relid, strVal(llast(name)), true);
 	return type == OBJECT_RULE ? get_rewrite_oid(relid, strVal(llast(name)), true)
 							   : get_trigger_oid(relid, strVal(llast(name)), true);
 }
@@ -450,6 +462,7 @@ find_oid(ObjectType type, Node *name)
 			return find_relation(castNode(List, name), RELKIND_SEQUENCE);
 		case OBJECT_RULE:
 		case OBJECT_TRIGGER:
+		case OBJECT_POLICY:
 			return find_on_relation(type, castNode(List, name));
 		case OBJECT_DEFACL:
 			return find_default_privileges(castNode(AlterDefaultPrivilegesStmt, name));

@@ -29,6 +29,8 @@
 #include "catalog/pg_namespace.h"
 #include "catalog/pg_opclass.h"
 #include "catalog/pg_opfamily.h"
+#include "catalog/pg_policy.h"
+#include "catalog/pg_proc.h"
 #include "catalog/pg_rewrite.h"
 #include "catalog/pg_trigger.h"
 #include "catalog/pg_ts_config.h"
@@ -72,14 +74,15 @@ paxos_is_family_member(Oid class_id)
 		   class_id == AccessMethodProcedureRelationId;
 }
 
-/* A constraint of a table or domain, a default, a trigger, a rule, a member of an operator family: whose? */
+/* A constraint of a table or domain, a default, a trigger, a rule, a policy, a member of an operator family: whose? */
 static bool
 whole_of(const ObjectAddress *part, ObjectAddress *whole)
 {
 	Relation depend = table_open(DependRelationId, AccessShareLock);
 	SysScanDesc scan = scan_depend(depend, false, part->classId, part->objectId);
 	bool attached = part->classId == ConstraintRelationId || part->classId == TriggerRelationId ||
-					part->classId == AttrDefaultRelationId || part->classId == RewriteRelationId;
+					part->classId == AttrDefaultRelationId || part->classId == RewriteRelationId ||
+					part->classId == PolicyRelationId;
 	bool found = false;
 	HeapTuple tuple;
 
@@ -177,6 +180,8 @@ paxos_object_parts(const ObjectAddress *object)
 			if (d->deptype == DEPENDENCY_INTERNAL ||
 				(d->deptype == DEPENDENCY_AUTO && d->classid == ConstraintRelationId &&
 				 a->classId == TypeRelationId) ||
+				(d->deptype == DEPENDENCY_AUTO && d->classid == AttrDefaultRelationId &&
+				 get_rel_relkind(a->objectId) == RELKIND_VIEW) ||
 				(paxos_is_family_member(d->classid) && a->classId == OperatorFamilyRelationId) ||
 				(d->deptype == DEPENDENCY_AUTO && a->classId == RelationRelationId &&
 				 get_rel_relkind(a->objectId) == RELKIND_TOASTVALUE))
@@ -552,6 +557,16 @@ paxos_object_check_drop(const Oid *tables, int n, bool decided)
 	}
 }
 
+/* PostgreSQL's words for the users that keep a column from changing its type; NULL for others. */
+static const char *
+kind_that_fixes_type(Oid class_id)
+{
+	return class_id == RewriteRelationId     ? "by a view or rule"
+		   : class_id == PolicyRelationId    ? "in a policy definition"
+		   : class_id == ProcedureRelationId ? "by a function or procedure"
+											 : NULL;
+}
+
 static void
 check_column(Oid table, const char *column, bool decided)
 {
@@ -563,14 +578,15 @@ check_column(Oid table, const char *column, bool decided)
 	foreach (lc, paxos_object_uses(paxos_object_parts(&address)))
 	{
 		PaxosUse *use = lfirst(lc);
+		const char *kind = kind_that_fixes_type(use->user.classId);
 
-		if (use->user.classId != RewriteRelationId || use->used.classId != RelationRelationId ||
+		if (kind == NULL || use->used.classId != RelationRelationId ||
 			use->used.objectId != table || use->used.objectSubId != attnum)
 			continue;
 		if (decided)
 			(void) paxos_err_decided();
 		ereport(ERROR, (errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-						errmsg("cannot alter type of a column used by a view or rule"),
+						errmsg("cannot alter type of a column used %s", kind),
 						errdetail("%s depends on column \"%s\"",
 								  getObjectDescription(&use->user, false), column)));
 	}

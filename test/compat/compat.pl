@@ -1,16 +1,18 @@
 # PostgreSQL's own regression scripts against one node of three (test/compat/run).
 #
-# Twice each, and both times with paxos.ddl = all.  As written: every new table is a consensus
-# table (default_table_access_method), compared with what PostgreSQL expects; those without a primary key are refused, and so is
-# all that needs them.  Keyed: tables that can be are given a primary key (a column at the
-# end) and are consensus tables, all others stay local; compared with the same script on a
-# PostgreSQL without the extension, statement by statement.  After each script all consensus
-# tables are compared on all three nodes.  Then the third joins anew, by a snapshot, and must have
-# the schema and the rows of the others.
+# Each script also runs on a PostgreSQL without the extension, and the two outputs are compared
+# statement by statement.  There are two modes:
+#
+#   as written  the unmodified scripts, in a replicated database
+#   keyed       with paxos.ddl = all: tables that can be consensus tables get USING paxos and a
+#               primary key, and all others stay local
+#
+# After each script all consensus tables are compared on all three nodes.  Then the third joins
+# anew, by a snapshot, and must have the schema and the rows of the others.
 use strict;
 use warnings;
 
-use Cwd;
+use Causes;
 use Getopt::Long;
 use PaxosCluster;
 use PaxosSchema;
@@ -29,21 +31,23 @@ my @all = qw([test_setup] insert insert_conflict [create_misc] create_table [cre
   plancache limit plpgsql copy2 temp domain rangefuncs prepare truncate alter_table sequence polymorphism rowtypes returning largeobject with
   partition_prune indexing enum jsonb groupingsets event_trigger fast_default inherit typed_table vacuum cluster async dependency);
 
-my ($keyed, $written) = (0, 0);
-GetOptions('keyed' => \$keyed, 'as-written' => \$written) or die "usage: run [--keyed] [--as-written] [script...]\n";
-$keyed = $written = 1 if !$keyed && !$written;
+my ($keyed, $written, $join_every) = (0, 0, 1);
+GetOptions('keyed' => \$keyed, 'as-written' => \$written, 'join-every=i' => \$join_every) && $join_every > 0
+  or die "usage: run [--as-written] [--keyed] [--join-every N] [script...]\n";
+$written = 1 if !$keyed;
 my %wanted = map { $_ => 1 } @ARGV ? @ARGV : grep { !/^\[/ } @all;
 my @others = grep { my $s = $_; !grep { $_ eq $s || $_ eq "[$s]" } @all } @ARGV;
 my $last;
 my @order = @all;
 for my $i (0 .. $#order) { $last = $i if $wanted{ $order[$i] =~ s/[\[\]]//gr } }
-@order = (@order[ 0 .. ($last // 0) ], @others);
+@order = grep { /^\[/ || $wanted{$_} } @order[ 0 .. ($last // 0) ], @others;
+-f "$regress/sql/$_.sql" or die "there is no script $_\n" for @others;
 
 sub slurp { my ($f) = @_; open my $h, '<', $f or return ''; local $/; my $s = <$h> // ''; $s =~ s/\r//g; return $s; }
 sub spew { my ($f, $t) = @_; open my $h, '>', $f or die "$f: $!\n"; print $h $t; close $h; }
 
 my $database = 'regression';
-my $conf = "log_error_verbosity = verbose\npaxos.local_writes = allow\nmax_prepared_transactions = 2\nwal_level = logical\nautovacuum = off\n";
+my $conf = "log_error_verbosity = verbose\nallow_in_place_tablespaces = on\nmax_prepared_transactions = 2\nwal_level = logical\nautovacuum = off\n";
 
 sub settings
 {
@@ -52,8 +56,8 @@ sub settings
 	  for "lc_messages TO 'C'", "lc_monetary TO 'C'", "lc_numeric TO 'C'", "lc_time TO 'C'", "bytea_output TO 'hex'", "timezone_abbreviations TO 'Default'";
 }
 
-# Roles are each server's own; whoever creates one creates it everywhere.  So are schemas where
-# the script says so (Script::keyed), and privileges on schemas.
+# In the keyed mode roles are local, so they are created on every node.  So are schemas where the
+# script says so (Script::keyed), and privileges on schemas.
 sub create_locals
 {
 	my ($script, @nodes) = @_;
@@ -74,7 +78,8 @@ sub rename_roles
 # One script through psql, as pg_regress runs it; how it ended.
 sub run_psql
 {
-	my ($n, $file, $out, $options, $seconds) = @_;
+	my ($n, $file, $out) = @_;
+	my $seconds = 600;
 	my $pid = fork() // die "fork: $!\n";
 	if ($pid == 0)
 	{
@@ -82,7 +87,7 @@ sub run_psql
 		chdir $regress;
 		my %env = (PGAPPNAME => 'compat', PG_ABS_SRCDIR => $regress, PG_ABS_BUILDDIR => $regress,
 			PG_LIBDIR => $regress, PG_DLSUFFIX => '.so', PGTZ => 'PST8PDT', PGDATESTYLE => 'Postgres, MDY',
-			PGOPTIONS => "-c intervalstyle=postgres_verbose $options",
+			PGOPTIONS => '-c intervalstyle=postgres_verbose',
 			LC_MESSAGES => 'C', PGHOST => '127.0.0.1', PGPORT => $n->{port}, PGUSER => 'postgres', PGDATABASE => $database);
 		@ENV{ keys %env } = values %env;
 		delete $ENV{LC_ALL};
@@ -132,14 +137,15 @@ SQL
 # The same, and how the schema of a node differs that has loaded a snapshot.
 sub differences_after_snapshot
 {
-	my ($c) = @_;
+	my ($c, $mode) = @_;
 	my $before = differences($c);
 	return $before if $before ne '';
 	my @n = $c->nodes;
 	PaxosSchema::join_anew($c, $n[2]);
 
-	# The script "privileges" sets default privileges in that schema, which are local to a node.
-	return PaxosSchema::differences($n[2], [ @n[ 0, 1 ] ], except => qr/Type: ACL; Schema: testns;/) . differences($c);
+	# The script "privileges" sets default privileges in that schema, which are local in the keyed mode.
+	my @except = $mode eq 'keyed' ? (except => qr/Type: ACL; Schema: testns;/) : ();
+	return PaxosSchema::differences($n[2], [ @n[ 0, 1 ] ], @except) . differences($c);
 }
 
 sub internal_errors
@@ -152,157 +158,108 @@ sub internal_errors
 	return \%e;
 }
 
-# ---- why a statement's output differs ------------------------------------------------------
-
-# In this order; what stands in front is found in what our server said and PostgreSQL did not.
-my @causes = (
-	['no primary key', qr/must have a primary key|has no primary key/],
-	['refused', qr/consensus table/],
-	['refused', qr/paxos/],
-	['overtaken', qr/could not serialize access/],
-	['follows', qr/(?:relation|table|view|function|type|index|trigger|constraint|column|sequence|schema|prepared statement|cursor|rule|policy|role|publication|operator|aggregate)[^\n]*does not exist|current transaction is aborted|already exists/],
-	['plan', qr/QUERY PLAN/],
-);
-
-sub cause
-{
-	my ($ours, $theirs) = @_;
-	my %theirs = map { $_ => 1 } split /\n/, $theirs;
-	my $new = join "\n", grep { !$theirs{$_} } split /\n/, $ours;
-	my @shape = map { s/\d+/0/gr =~ s/[ -]+/ /gr } ($ours, $theirs);
-	return 'sequence' if $shape[0] eq $shape[1];
-	for my $c (@causes)
-	{
-		return $c->[0] if $new =~ $c->[1] || ($c->[0] eq 'plan' && $ours =~ $c->[1]);
-	}
-	return 'other';
-}
-
+# Writes the statements whose outputs differ to a file.  Returns the numbers of all statements and of equal ones.
 sub compare
 {
-	my ($name, $mode, $text, $ours, $theirs) = @_;
-	my $statements = Script::parse($text);
-	my ($a, $b) = (Script::split_output($statements, $ours), Script::split_output($statements, $theirs));
-	my %r = (total => scalar @$statements, same => 0, causes => {}, messages => {});
-	my $report = '';
-	my %touched;	# what statements were about that came out differently
-	for my $i (0 .. $#$statements)
+	my ($causes, $name, $base) = @_;
+	my $statements = Script::parse(slurp("$base.sql"));
+	my $ours = Script::split_output($statements, slurp("$base.out"));
+	my $theirs = Script::split_output($statements, Script::unstep(slurp("$base.ref"), 32));
+	my ($total, $same, $report) = (0, 0, '');
+	for my $i (grep { !Script::is_ours($statements->[$_]{text}) } 0 .. $#$statements)
 	{
-		if (Script::is_ours($statements->[$i]{text})) { $r{total}--; next }
-		my ($x, $y) = map { ($_ // '') =~ s/^LINE \d+:.*\n\s*\^\n//mgr } ($a->[$i], $b->[$i]);
-		if ($x eq $y) { $r{same}++; next }
-		my $why = cause($x, $y);
-		my $plain = lc $statements->[$i]{text} =~ s/--[^\n]*|'[^']*'//gr;
-		$why = 'follows' if $why =~ /^(other|plan)$/ && grep { $touched{$_} } $plain =~ /[a-z_]\w+/g;
-		$touched{$_}++ for grep { !/^(?:conflict|delete|update|insert|select|set|stdin|stdout|values|commit|all|public|each|current|true|false|if|as|unnest|generate_series|lateral|pg_\w+)$/ } $plain =~ /\b(?:table|view|into|update|from|on|join|trigger|function|procedure|index|rule|type|domain|sequence|schema|savepoint|to|policy)\s+(?:if\s+(?:not\s+)?exists\s+)?(?:only\s+)?(?:\w+\.)?([a-z_]\w+)/g;
-		$r{causes}{$why}++;
-		$r{messages}{ $1 =~ s/"[^"]*"/"..."/gr }++ if $x =~ /^(ERROR:.*)/m && index($y, $1) < 0;
-		$report .= "---- line " . ($statements->[$i]{first} + 1) . " [$why]\n" . ($statements->[$i]{text} =~ s/\A\s+//r) . "\n<<<< expected\n$y>>>> here\n$x\n";
+		my ($x, $y) = map { ($_ // '') =~ s/^LINE \d+:.*\n\s*\^\n//mgr } $ours->[$i], $theirs->[$i];
+		my $class = $causes->note($name, $statements->[$i]{text}, $x, $y);
+		$total++;
+		if (!defined $class) { $same++; next }
+		$report .= '---- line ' . ($statements->[$i]{first} + 1) . " [$class]\n" . ($statements->[$i]{text} =~ s/\A\s+//r)
+		  . "\n<<<< expected\n$y>>>> here\n$x\n";
 	}
-	spew("$results/$mode/$name.differences", $report);
-	return \%r;
+	spew("$base.differences", $report);
+	return ($total, $same);
 }
 
-# ---- the two ways ---------------------------------------------------------------------------
-
-mkdir "$results/$_" for 'as-written', 'keyed';
-mkdir "$regress/results";
-mkdir "$regress/testtablespace";
-
-my (%report, @broken);
-
-sub fresh
+# Returns a cluster, and a server without the extension.
+sub start_servers
 {
-	my $c = PaxosCluster->new(nodes => 3, database => $database, conf => $conf);
-	settings($_) for $c->nodes;
-	$_->sql("ALTER SYSTEM SET allow_in_place_tablespaces = on", database => $database), $_->reload for $c->nodes;
-	return $c;
+	my ($mode) = @_;
+	my $c = PaxosCluster->new(nodes => 3, database => $database,
+		conf => $conf . ($mode eq 'keyed' ? "paxos.ddl = 'all'\npaxos.local_writes = allow\n" : ''));
+	my $plain = PaxosCluster->new(nodes => 1, extension => 0, database => $database, conf => "${conf}shared_preload_libraries = ''\n");
+	$plain->node(1)->sql("CREATE DATABASE $database", database => 'postgres');
+	settings($_) for $c->nodes, $plain->nodes;
+	if   ($mode eq 'keyed') { $plain->node(1)->sql('CREATE ACCESS METHOD paxos TYPE TABLE HANDLER heap_tableam_handler') }
+	else                    { $c->node(1)->sql('SELECT paxos_replicate_database()') }
+	return ($c, $plain);
 }
 
+# Runs a script on both sides.  Returns what went wrong on ours, apart from the output.
+sub run_script
+{
+	my ($c, $plain, $mode, $entry, $base) = @_;
+	my $text = slurp("$regress/sql/" . ($entry =~ s/[\[\]]//gr) . '.sql');
+	my @others = $mode eq 'keyed' ? ($c->nodes)[ 1, 2 ] : ();
+	$text = Script::keyed($text) if $mode eq 'keyed' && $entry !~ /^\[/;
+	spew("$base.sql", $text);
+
+	# An interleaved sequence counts in steps of 32.
+	spew("$base.ref.sql", Script::step($text, 32));
+	run_psql($plain->node(1), "$base.ref.sql", "$base.ref") eq 'done' or die "$entry has failed without the extension\n";
+	my $theirs = slurp("$base.ref");
+
+	create_locals($text, @others);
+	my @marks = map { $_->log_size } $c->nodes;
+	my @wrong = grep { $_ ne 'done' } run_psql($c->node(1), "$base.sql", "$base.out");
+	rename_roles($text, @others);
+	for my $n ($c->nodes)
+	{
+		my $errors = internal_errors($n, shift @marks);
+		push @wrong, map { "node $n->{number}: $_" } grep { index($theirs, s/^XX\w+: //r) < 0 } sort keys %$errors;
+	}
+	return join '; ', @wrong;
+}
+
+# Returns the scripts after which the cluster was broken.
 sub run_all
 {
 	my ($mode) = @_;
-	my $options = '-c paxos.ddl=all' . ($mode eq 'keyed' ? '' : ' -c default_table_access_method=paxos');
-	my $c = fresh();
-	my $reference;
-	if ($mode eq 'keyed')
+	my ($c, $plain) = start_servers($mode);
+	my $causes = Causes->new;
+	my ($all_total, $all_same, @broken) = (0, 0);
+	mkdir "$results/$mode";
+	for my $i (0 .. $#order)
 	{
-		$reference = PaxosCluster->new(nodes => 1, extension => 0, conf => "shared_preload_libraries = ''\n" . $conf =~ s/^paxos.*\n//mr)->node(1);
-		$reference->sql("CREATE DATABASE $database");
-		$reference->sql("CREATE ACCESS METHOD paxos TYPE TABLE HANDLER heap_tableam_handler", database => $database);
-		settings($reference);
+		my $name = $order[$i] =~ s/[\[\]]//gr;
+		my $wrong = run_script($c, $plain, $mode, $order[$i], "$results/$mode/$name");
+		my ($total, $same) = compare($causes, $name, "$results/$mode/$name");
+		if ($wanted{$name}) { $all_total += $total; $all_same += $same }
+		else                { $causes->leave_out($name) }
+
+		my $joins = ($i + 1) % $join_every == 0 || $i == $#order;
+		my $unequal = eval { $joins ? differences_after_snapshot($c, $mode) : differences($c) } // "no comparison: $@";
+		printf "%-10s %-18s %5d statements %5d the same\n", $mode, $wanted{$name} ? $name : "($name)", $total, $same;
+		print "      WRONG: $wrong\n" if $wrong ne '';
+		print "      NOT EQUAL: $unequal\n" if $unequal ne '';
+		next if $unequal eq '' && $wrong !~ /TRAP|signal|lost|hung/;
+
+		push @broken, "$mode $name";
+		last if $i == $#order;
+		print "      a new cluster\n";
+		$_->stop_all for $c, $plain;
+		($c, $plain) = start_servers($mode);
+		run_script($c, $plain, $mode, $_, "$results/$mode/again") for grep { /^\[/ } @order[ 0 .. $i ];
 	}
-	my @done;
-	for (my $i = 0; $i < @order; $i++)
-	{
-		my ($name, $prepares) = ($order[$i] =~ s/[\[\]]//gr, $order[$i] =~ /^\[/ || !$wanted{ $order[$i] =~ s/[\[\]]//gr });
-		next if $prepares && $order[$i] !~ /^\[/;	# not asked for, and nobody needs it
-		my $text = slurp("$regress/sql/$name.sql");
-		my $n = ($c->nodes)[0];
-		my $file = "$results/$mode/$name.sql";
-		my $as_is = $prepares && $mode eq 'keyed';
-		$text = Script::keyed($text) if $mode eq 'keyed' && !$as_is;
-		spew($file, $text);
-		create_locals($text, ($c->nodes)[ 1, 2 ]);
-		my @marks = map { $_->log_size } $c->nodes;
-		my $ended = run_psql($n, $file, "$results/$mode/$name.out", $options, 300);
-		rename_roles($text, ($c->nodes)[ 1, 2 ]);
-		my $theirs = '';
-		if ($reference)
-		{
-			# a consensus table's sequence counts in steps of 32, for nodes to take turns
-			spew("$file.ref", Script::step($text, 32));
-			run_psql($reference, "$file.ref", "$results/$mode/$name.ref", '', 300);
-			$theirs = Script::unstep(slurp("$results/$mode/$name.ref"), 32);
-		}
-		my $r;
-		if ($reference) { $r = compare($name, $mode, $text, slurp("$results/$mode/$name.out"), $theirs) }
-		else
-		{
-			for my $expected (grep { -f } "$regress/expected/$name.out", map { "$regress/expected/${name}_$_.out" } 1 .. 9)
-			{
-				my $one = compare($name, $mode, $text, slurp("$results/$mode/$name.out"), slurp($expected));
-				($r, $theirs) = ($one, slurp($expected)) if !$r || $one->{same} > $r->{same};
-			}
-		}
-		my $wrong = $ended eq 'done' ? '' : $ended;
-		for my $k (0 .. 2)
-		{
-			my $e = internal_errors(($c->nodes)[$k], $marks[$k]);
-			$wrong .= "; node " . ($k + 1) . ": $_" for grep { $theirs !~ /\Q@{[s!^XX\w+: !!r]}\E/ && $r->{total} } sort keys %$e;
-		}
-		my $unequal = $ended eq 'connection lost' ? '' : eval { differences_after_snapshot($c) } // "no comparison: " . ($@ =~ s/.*\n(?=ERROR)//sr);
-		printf "%-10s %-18s %5d statements %5d the same%s%s%s\n", $mode, ($prepares ? "($name)" : $name), $r->{total}, $r->{same},
-		  join('', map { "  $_: $r->{causes}{$_}" } sort keys %{ $r->{causes} }),
-		  $wrong ne '' ? "\n      WRONG: " . $wrong =~ s/^; //r : '', $unequal ne '' ? "\n      NOT EQUAL: $unequal" : '';
-		STDOUT->flush;
-		$report{$name}{$mode} = $r if !$prepares;
-		push @broken, "$mode $name" if $unequal ne '' || ($wrong =~ /TRAP|signal|lost|hung/);
-		if ($unequal =~ /cannot load a snapshot/ || $ended ne 'done' && !eval { $_->sql('SELECT 1', database => $database) for $c->nodes; $unequal eq '' })
-		{
-			print "      a new cluster\n";
-			$c->stop_all;
-			$c = fresh();
-			run_psql(($c->nodes)[0], "$results/$mode/test_setup.sql", "$results/$mode/again.out", $options, 300);
-		}
-	}
-	$c->stop_all;
+	$_->stop_all for $c, $plain;
+
+	my $summary = sprintf "%s\n%s: %d of %d statements print the same (%.1f %%)\n", $causes->table, $mode, $all_same, $all_total,
+	  100 * $all_same / $all_total;
+	spew("$results/$mode/classes", $summary);
+	print "\n$summary";
+	return @broken;
 }
 
 STDOUT->autoflush(1);
-run_all('as-written') if $written;
-run_all('keyed') if $keyed;
-
-my @lines = ("| script | as written: statements | the same | keyed: the same | what differs, keyed |\n", "| --- | ---: | ---: | ---: | --- |\n");
-for my $name (grep { $report{$_} } map { s/[\[\]]//gr } @order)
-{
-	my ($w, $k) = @{ $report{$name} }{ 'as-written', 'keyed' };
-	push @lines, sprintf "| %s | %s | %s | %s | %s |\n", $name, $w ? $w->{total} : $k->{total}, $w ? $w->{same} : '', $k ? $k->{same} : '',
-	  $k ? join(', ', map { "$_ $k->{causes}{$_}" } sort keys %{ $k->{causes} }) : '';
-}
-spew("$results/table", join '', @lines);
-my %messages;
-for my $r (map { values %$_ } values %report) { $messages{$_} += $r->{messages}{$_} for keys %{ $r->{messages} } }
-spew("$results/messages", join '', map { sprintf "%5d %s\n", $messages{$_}, $_ } sort { $messages{$b} <=> $messages{$a} || $a cmp $b } keys %messages);
+mkdir "$regress/results";
+my @broken = map { run_all($_) } ($written ? 'as-written' : ()), ($keyed ? 'keyed' : ());
 print "broken: @broken\n" if @broken;
 exit(@broken ? 1 : 0);

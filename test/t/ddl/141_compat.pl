@@ -5,6 +5,7 @@ use warnings;
 
 use FindBin;
 use lib "$FindBin::Bin/../../compat";
+use Causes;
 use Script;
 use Spec;
 use Test::More;
@@ -46,6 +47,20 @@ is(Script::keyed("BEGIN;\nCREATE TABLE i (x int);\nROLLBACK TO s;\nCREATE TABLE 
 is(Script::keyed("-- a\nCREATE SCHEMA s;\n"), "SET paxos.ddl = 'tables';\n-- a\nCREATE SCHEMA s;\nSET paxos.ddl = 'all';\n", 'so is a schema');
 ok(Script::is_ours("SET paxos.ddl = 'all';") && Script::is_ours("SET LOCAL paxos.ddl = 'tables';") && !Script::is_ours("SET paxos.ddl = 'all'; SELECT 1;"), 'and such lines are not counted');
 like(Script::keyed("BEGIN;\nCOMMIT;\nCREATE TABLE l (x int);\n"), qr/USING paxos/, 'behind a block again');
+
+my $causes = Causes->new;
+my $refusal = qq{ERROR:  no "x" for a consensus table\n};
+my $class = 'ERROR: no "..." for a consensus table';
+my @classes = map { scalar $causes->note(@$_) // 'same' } (
+	[ 'one', 'CREATE TABLE a (x int)', $refusal, '' ],
+	[ 'one', 'INSERT INTO b SELECT * FROM a', qq{ERROR:  relation "a" does not exist\n}, '' ],
+	[ 'one', 'SELECT 1', "ERROR:  current transaction is aborted\n", "1\n" ],
+	[ 'one', 'TABLE b', '', "1\n" ],
+	[ 'one', 'TABLE c', "1\n2\n", "2\n1\n" ],
+	[ 'one', 'TABLE d', "1\n", "1\n" ],
+	[ 'two', 'TABLE b', '', "1\n" ]);
+is_deeply(\@classes, [ ($class) x 4, 'rows in another order', 'same', 'other rows' ], 'consequences count for their first cause, within a script');
+like($causes->table, qr/^\| -.*\n\| 4 \| 3 \| \Q$class\E \| one 4 \|$/m, 'the most costly class comes first');
 
 my $spec = Spec::read(<<'SPEC');
 # a comment

@@ -116,7 +116,6 @@ $n[0]->fails("DROP OWNED BY clerk", '0A000', qr/it has privileges on (type s\.mo
 
 # DROP: who uses it, here and elsewhere.
 $n[0]->fails("DROP TYPE s.mood", '2BP01', qr/cannot drop type s\.mood because other objects depend on it/, 'a table uses it');
-$n[0]->fails("DROP TYPE s.mood CASCADE", '0A000', qr/column \w+ of table person uses type s\.mood/, 'a column is not dropped with CASCADE');
 $n[0]->fails("DROP SCHEMA s", '2BP01', qr/cannot drop schema s because/, 'a schema with something in it');
 $n[2]->sql_after_barrier("CREATE VIEW sees AS SELECT 'mine'::taken");
 $n[0]->fails("DROP TYPE taken", '55000', qr/node "node3" could not execute the statement: .*of this node uses type/, 'a view of another node uses it');
@@ -125,10 +124,7 @@ $n[0]->sql_after_barrier("DROP TYPE taken");
 $n[0]->sql_after_barrier("DROP FUNCTION mine(); DROP TYPE mine");
 $n[0]->sql_after_barrier("DROP TABLE person");
 $n[0]->sql_after_barrier("CREATE TABLE s.parent (m s.mood PRIMARY KEY) USING paxos; CREATE TABLE s.child (id serial PRIMARY KEY, m s.mood REFERENCES s.parent, long text) USING paxos; INSERT INTO s.parent VALUES ('ok'); INSERT INTO s.child (m) VALUES ('ok')");
-$n[0]->sql_after_barrier("CREATE TABLE outside (m s.mood PRIMARY KEY) USING paxos");
 $n[1]->sql_after_barrier("SELECT 1");
-$n[1]->fails("DROP SCHEMA s CASCADE", '0A000', qr/column m of table outside uses type s\.mood/, 'no column of a table elsewhere');
-$n[1]->sql_after_barrier("DROP TABLE outside");
 $n[2]->sql_after_barrier("CREATE TABLE s.mine (id int)");
 $n[1]->fails("DROP SCHEMA s CASCADE", '55000', qr/node "node3" could not execute the statement: table s\.mine of this node uses schema s/, 'and no table of one node');
 $n[2]->sql_after_barrier("DROP TABLE s.mine");

@@ -84,7 +84,6 @@ $n1->sql_after_barrier("CREATE TABLE own (id int)");
 $n1->sql_after_barrier("CREATE VIEW of_own AS SELECT * FROM own");
 is($n2->sql_after_barrier("SELECT to_regclass('of_own') IS NULL"), 't', 'a view of what is local is local');
 $n1->fails("CREATE VIEW mixed AS SELECT * FROM own JOIN t USING (id)", '0A000', qr/view mixed would depend on consensus table/, 'one of both is refused');
-$n1->fails("CREATE TEMP VIEW short AS SELECT * FROM t", '0A000', qr/would depend on consensus table/, 'so is a temporary one');
 $n1->fails("CREATE OR REPLACE VIEW simple AS SELECT t.id, t.value AS v, t.w, 'new'::text AS less FROM t, own", '0A000', qr/refers to table own, which is local to this node/, 'and a change into one');
 $n1->fails("ALTER TABLE t SET ACCESS METHOD heap", '2BP01', qr/replicated objects depend on it/, 'a table with views stays what it is');
 $n1->fails("CREATE RULE r AS ON INSERT TO simple DO INSTEAD NOTHING", '0A000', qr/CREATE RULE is not supported/, 'no rules on it');

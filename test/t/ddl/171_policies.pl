@@ -83,7 +83,6 @@ $n[0]->sql("SET paxos.ddl = 'all'; CREATE FUNCTION ours(text) RETURNS boolean LA
 $n[0]->sql("CREATE POLICY called ON letter FOR SELECT USING (ours(tenant))");
 $n[1]->sql_after_barrier("SELECT 1");
 $n[1]->fails("DROP FUNCTION ours(text)", '2BP01', qr/depend/, 'a function that a policy calls stays');
-$n[1]->fails("DROP FUNCTION ours(text) CASCADE", '0A000', qr/policy called on table letter uses function ours/, 'and takes no policy along');
 $n[1]->sql("ALTER FUNCTION ours(text) RENAME TO theirs");
 $n[1]->sql("ALTER TABLE letter ALTER more SET DEFAULT 1");
 is($c->same_everywhere("SELECT qual FROM pg_policies WHERE policyname = 'called'", 'a policy that calls it'), 'theirs(tenant)', 'whatever its name is');

@@ -1,0 +1,90 @@
+/*
+ * temporary.c
+ *	  Temporary views that depend on a consensus table.
+ *
+ * Such a view exists on one node, and must not make DDL fail there that succeeds on the others.  It therefore gives
+ * way, as its session's open transaction would.  DDL that is issued on the view's own node sees the view, and is
+ * rejected beforehand, as in PostgreSQL.
+ *
+ * A view may depend on the table and its columns, and on nothing else of it (hooks/dependents.c).
+ *
+ * No state.
+ */
+#include "postgres.h"
+
+#include "access/xact.h"
+#include "catalog/dependency.h"
+#include "catalog/pg_class.h"
+#include "catalog/pg_inherits.h"
+#include "utils/lsyscache.h"
+
+#include "apply/temporary.h"
+#include "session/yield.h"
+#include "tables/cascade.h"
+#include "tables/object.h"
+
+/* Its session can hold a lock on anything that depends on the view, for as long as it likes. */
+static void
+drop_view(const ObjectAddress *view)
+{
+	ListCell *lc;
+
+	foreach (lc, paxos_cascade_all(list_make1(unconstify(ObjectAddress *, view))))
+	{
+		const ObjectAddress *object = lfirst(lc);
+
+		if (object->classId == RelationRelationId)
+			(void) paxos_lock_for_apply(object->objectId, AccessExclusiveLock);
+		else
+			paxos_lock_object_for_apply(object->classId, object->objectId, AccessExclusiveLock);
+	}
+	if (get_rel_relkind(view->objectId) == RELKIND_VIEW)
+		performDeletion(view, DROP_CASCADE,
+						PERFORM_DELETION_QUIETLY | PERFORM_DELETION_INTERNAL |
+							PERFORM_DELETION_SKIP_EXTENSIONS);
+	CommandCounterIncrement();
+}
+
+/* InvalidAttrNumber stands for the whole relation. */
+static void
+drop_views_of(Oid relid, AttrNumber attnum)
+{
+	ObjectAddress used = {RelationRelationId, relid, attnum};
+	ListCell *lc;
+
+	foreach (lc, paxos_cascade_all(list_make1(&used)))
+	{
+		const ObjectAddress *user = lfirst(lc);
+
+		if (user->classId == RelationRelationId && paxos_is_temporary_view(user->objectId))
+			drop_view(user);
+	}
+}
+
+void
+paxos_drop_temporary_views(Oid relid)
+{
+	drop_views_of(relid, InvalidAttrNumber);
+}
+
+void
+paxos_drop_temporary_views_for(const AlterTableStmt *stmt, Oid table)
+{
+	ListCell *lc;
+	ListCell *lt;
+
+	foreach (lc, stmt->cmds)
+	{
+		const AlterTableCmd *cmd = lfirst_node(AlterTableCmd, lc);
+
+		if (cmd->subtype != AT_DropColumn && cmd->subtype != AT_AlterColumnType)
+			continue;
+		foreach (lt, find_all_inheritors(table, NoLock, NULL))
+		{
+			AttrNumber attnum = get_attnum(lfirst_oid(lt), cmd->name);
+
+			if (attnum != InvalidAttrNumber)
+				drop_views_of(lfirst_oid(lt), attnum);
+		}
+	}
+}

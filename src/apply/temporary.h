@@ -1,0 +1,16 @@
+/*
+ * temporary.h
+ *	  Temporary views that depend on a consensus table (apply/temporary.c).
+ */
+#ifndef PAXOS_APPLY_TEMPORARY_H
+#define PAXOS_APPLY_TEMPORARY_H
+
+#include "nodes/parsenodes.h"
+
+/* Drop the temporary views that read this table or view.  The caller has locked it exclusively. */
+extern void paxos_drop_temporary_views(Oid relid);
+
+/* Only those that use a column which the statement drops or converts, also in the table's children. */
+extern void paxos_drop_temporary_views_for(const AlterTableStmt *stmt, Oid table);
+
+#endif /* PAXOS_APPLY_TEMPORARY_H */

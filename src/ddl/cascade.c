@@ -1,0 +1,115 @@
+/*
+ * cascade.c
+ *	  DROP ... CASCADE of an object that parts of consensus tables use.
+ *
+ * The command that drops a function or type changes no table that remains.  So each part that depends on the
+ * object is dropped first, by the statement that its owner would use, and all of them take effect in one
+ * transaction (ddl/transaction.c).
+ *
+ * As in PostgreSQL, this needs no privilege on the tables.  The statements run as their owners, but under none of the
+ * session's settings, and in a security-restricted operation.
+ *
+ * No state.
+ */
+#include "postgres.h"
+
+#include "access/htup_details.h"
+#include "access/xact.h"
+#include "catalog/dependency.h"
+#include "catalog/pg_attrdef.h"
+#include "catalog/pg_class.h"
+#include "catalog/pg_constraint.h"
+#include "catalog/pg_depend.h"
+#include "miscadmin.h"
+#include "utils/builtins.h"
+#include "utils/guc.h"
+#include "utils/lsyscache.h"
+#include "utils/syscache.h"
+
+#include "base/trial.h"
+#include "ddl/cascade.h"
+#include "ddl/transaction.h"
+#include "deparse/query.h"
+#include "tables/cascade.h"
+#include "tables/object.h"
+#include "tables/object_use.h"
+#include "tables/table.h"
+
+static bool
+is_inherited(const ObjectAddress *part)
+{
+	HeapTuple tuple;
+	bool inherited = false;
+	ListCell *lc;
+
+	foreach (lc, paxos_dependencies_of(part))
+		inherited |= ((Form_pg_depend) lfirst(lc))->deptype == DEPENDENCY_PARTITION_PRI;
+	if (part->classId == ConstraintRelationId)
+	{
+		tuple = SearchSysCacheCopy1(CONSTROID, ObjectIdGetDatum(part->objectId));
+		inherited |= tuple != NULL && ((Form_pg_constraint) GETSTRUCT(tuple))->coninhcount > 0;
+	}
+	else if (part->objectSubId != 0)
+	{
+		tuple = SearchSysCacheCopyAttNum(part->objectId, (AttrNumber) part->objectSubId);
+		inherited |= tuple != NULL && ((Form_pg_attribute) GETSTRUCT(tuple))->attinhcount > 0;
+	}
+	return inherited;
+}
+
+static const char *
+column_name(const ObjectAddress *column)
+{
+	return quote_identifier(get_attname(column->objectId, (AttrNumber) column->objectSubId, false));
+}
+
+static char *
+drop_statement(const ObjectAddress *part, Oid table)
+{
+	char *alter = psprintf("ALTER TABLE %s", paxos_qualified_name(table));
+
+	if (part->classId == AttrDefaultRelationId)
+	{
+		ObjectAddress column = GetAttrDefaultColumnAddress(part->objectId);
+
+		return psprintf("ALTER TABLE ONLY %s ALTER COLUMN %s DROP DEFAULT",
+						paxos_qualified_name(table), column_name(&column));
+	}
+	if (part->classId == ConstraintRelationId)
+		return psprintf("%s DROP CONSTRAINT %s CASCADE", alter,
+						quote_identifier(get_constraint_name(part->objectId)));
+	if (part->objectSubId != 0)
+		return psprintf("%s DROP COLUMN %s CASCADE", alter, column_name(part));
+	return psprintf("DROP %s %s CASCADE", getObjectTypeDescription(part, false),
+					paxos_object_name(part));
+}
+
+bool
+paxos_cascade_drop_part(const ObjectAddress *part)
+{
+	ObjectAddress whole = paxos_cascade_whole(part);
+	ObjectAddress table = {RelationRelationId, InvalidOid, 0};
+	int64 table_id;
+	int nest_level;
+	Oid user;
+	int security;
+
+	if (paxos_object_place(&whole, &table_id) != PAXOS_PLACE_TABLE)
+		paxos_object_is_gone();
+	if (is_inherited(&whole))
+		return false;
+	table.objectId = paxos_table_relid(table_id);
+
+	paxos_ddl_in_transaction = true;
+	nest_level = paxos_deparse_begin();
+	(void) set_config_option("client_min_messages", "warning", PGC_USERSET, PGC_S_SESSION,
+							 GUC_ACTION_SAVE, true, ERROR, false);
+	GetUserIdAndSecContext(&user, &security);
+	SetUserIdAndSecContext(paxos_object_owner(&table),
+						   security | SECURITY_LOCAL_USERID_CHANGE | SECURITY_RESTRICTED_OPERATION);
+	paxos_ddl_run_unseen(drop_statement(&whole, table.objectId));
+	SetUserIdAndSecContext(user, security);
+	AtEOXact_GUC(true, nest_level);
+	CommandCounterIncrement();
+	return true;
+}

@@ -1,0 +1,17 @@
+/*
+ * cascade.h
+ *	  DROP ... CASCADE of an object that parts of consensus tables use (ddl/cascade.c).
+ */
+#ifndef PAXOS_DDL_CASCADE_H
+#define PAXOS_DDL_CASCADE_H
+
+#include "catalog/objectaddress.h"
+
+/*
+ * Drop a column, default, constraint, index, trigger or policy, as a step of the current transaction.  The caller has
+ * checked that the user may drop what it depends on.  Returns false, and does nothing, if the part can only be
+ * dropped together with that of a parent table.
+ */
+extern bool paxos_cascade_drop_part(const ObjectAddress *part);
+
+#endif /* PAXOS_DDL_CASCADE_H */
