@@ -40,6 +40,7 @@
 #include "keeper/wait_exchange.h"
 #include "keeper/leader_priority.h"
 #include "keyed/plan.h"
+#include "learner/snapshot_log.h"
 #include "locks/manager.h"
 #include "replicated/parallel_apply.h"
 #include "replicated/turn.h"
@@ -503,6 +504,7 @@ _PG_init(void)
 	paxos_idle_install_hooks();
 	paxos_bypass_install();
 	paxos_jobs_install();
+	paxos_snapshot_log_install();
 	paxos_notified_install();
 	paxos_lock_manager_install();
 	paxos_vote_install();

@@ -2,6 +2,7 @@
  * leave.c
  *	  Leaving a cluster for good: paxos_leave_cluster() makes this server what
  *	  CREATE EXTENSION left, and paxos_rejoin() lets it join again as a new node.
+ *	  paxos_detach_database() leaves, too, but keeps the tables and objects as local ones.
  *
  * Owns: the clearing of all of this node's tables.  Not its business: that the
  * others take it out of the configuration (admin/member.c).
@@ -19,13 +20,16 @@
 #include "postgres.h"
 
 #include "access/xact.h"
+#include "catalog/pg_class.h"
 #include "commands/defrem.h"
 #include "executor/spi.h"
 #include "lib/stringinfo.h"
 #include "miscadmin.h"
 #include "storage/latch.h"
+#include "storage/lmgr.h"
 #include "utils/builtins.h"
 #include "utils/guc.h"
+#include "utils/lsyscache.h"
 #include "utils/snapmgr.h"
 #include "utils/wait_event.h"
 
@@ -35,6 +39,7 @@
 #include "acceptor/node.h"
 #include "admin/form.h"
 #include "admin/form_node.h"
+#include "apply/access_method.h"
 #include "apply/matview.h"
 #include "base/hold_off.h"
 #include "base/own_objects.h"
@@ -42,15 +47,19 @@
 #include "base/shmem.h"
 #include "base/stand_aside.h"
 #include "base/version.h"
+#include "deparse/query.h"
 #include "learner/snapshot_objects.h"
 #include "net/connection.h"
 #include "replicated/database.h"
 #include "replicated/own_table.h"
 #include "replicated/role.h"
+#include "session/wait.h"
+#include "tables/object.h"
 #include "tables/ordered_sequence.h"
 #include "tables/table.h"
 
 PG_FUNCTION_INFO_V1(paxos_leave_cluster);
+PG_FUNCTION_INFO_V1(paxos_detach_database);
 PG_FUNCTION_INFO_V1(paxos_rejoin);
 
 #define READMIT_TIMEOUT_MS 120000
@@ -72,19 +81,16 @@ run(const char *sql, int expected)
 }
 
 /*
- * All tables of this node.  Consensus tables go as DROP TABLE would: an object
- * of this server that depends on one is named in the error, and nothing is lost.
+ * Consensus tables go as DROP TABLE would: an object of this server that depends
+ * on one is named in the error, and nothing is lost.
  */
 static void
-clear_tables(void)
+drop_replicated(void)
 {
-	int nest_level = paxos_secure_search_path();
 	StringInfoData drop;
-	ListCell *lc;
 
 	paxos_matviews_to_tables();
 	paxos_objects_leave(true);
-	SPI_connect();
 	if (SPI_execute("SELECT relid::text FROM paxos.tables t JOIN pg_catalog.pg_class c"
 					" ON c.oid = t.relid WHERE table_id > " OWN_TABLES " ORDER BY table_id",
 					true, 0) != SPI_OK_SELECT)
@@ -96,8 +102,44 @@ clear_tables(void)
 	if (drop.len > 0)
 		run(drop.data, SPI_OK_UTILITY);
 	run("DELETE FROM paxos.tables WHERE table_id > " OWN_TABLES, SPI_OK_DELETE);
-	run("UPDATE paxos.tables SET altered = 0", SPI_OK_UPDATE);
 	paxos_objects_leave(false);
+}
+
+/* Only catalogs are changed. */
+static void
+make_replicated_local(void)
+{
+	ListCell *lc;
+
+	foreach (lc, paxos_ddl_texts("SELECT relid::oid::text FROM paxos.tables"
+								 " WHERE table_id > " OWN_TABLES " ORDER BY table_id",
+								 0, NULL, NULL, NULL))
+	{
+		Oid relid = atooid(lfirst(lc));
+
+		LockRelationOid(relid, AccessExclusiveLock);
+		paxos_ddl_forget_table(paxos_table_id(relid), relid);
+		CommandCounterIncrement();
+		if (get_rel_relkind(relid) != RELKIND_PARTITIONED_TABLE)
+			paxos_method_heap(relid);
+	}
+	foreach (lc, paxos_object_ids())
+		paxos_object_forget(*(int64 *) lfirst(lc));
+}
+
+/* All tables of this node. */
+static void
+clear_tables(bool keep_replicated)
+{
+	int nest_level = paxos_secure_search_path();
+	ListCell *lc;
+
+	SPI_connect();
+	if (keep_replicated)
+		make_replicated_local();
+	else
+		drop_replicated();
+	run("UPDATE paxos.tables SET altered = 0", SPI_OK_UPDATE);
 	foreach (lc, paxos_ordered_relids())
 		paxos_ordered_end(lfirst_oid(lc));
 	paxos_own_table_clear("sequence_range");
@@ -148,7 +190,7 @@ end_of_leave(XactEvent event, void *arg)
 }
 
 static void
-leave(void)
+leave(bool keep_replicated)
 {
 	static bool watching = false;
 
@@ -167,7 +209,7 @@ leave(void)
 	paxos_applying = true;
 	PG_TRY();
 	{
-		clear_tables();
+		clear_tables(keep_replicated);
 	}
 	PG_FINALLY();
 	{
@@ -209,7 +251,36 @@ paxos_leave_cluster(PG_FUNCTION_ARGS)
 								  "member that is down."),
 						errhint("Call paxos_remove_member() on another node first, or "
 								"paxos_leave_cluster(force => true).")));
-	leave();
+	leave(false);
+	PG_RETURN_VOID();
+}
+
+/* paxos_detach_database(force boolean DEFAULT false) RETURNS void */
+Datum
+paxos_detach_database(PG_FUNCTION_ARGS)
+{
+	bool force = !PG_ARGISNULL(0) && PG_GETARG_BOOL(0);
+
+	if (!superuser())
+		ereport(ERROR, (errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
+						errmsg("must be superuser to call %s", "paxos_detach_database()")));
+	if (IsTransactionBlock() || IsSubTransaction())
+		ereport(ERROR, (errcode(ERRCODE_ACTIVE_SQL_TRANSACTION),
+						errmsg("paxos_detach_database() cannot run inside a transaction block"),
+						errhint("Call it as a single statement, without BEGIN.")));
+	if (own_membership() == PAXOS_MEMBER && !force)
+	{
+		if (list_length(paxos_node_members()) > 1)
+			ereport(
+				ERROR,
+				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+				 errmsg("the cluster has other members"),
+				 errdetail("They would go on writing tables of which this node has an old copy."),
+				 errhint("Remove them with paxos_remove_member() first, or call "
+						 "paxos_detach_database(force => true).")));
+		paxos_wait_applied(paxos_wait_read_index());
+	}
+	leave(true);
 	PG_RETURN_VOID();
 }
 
@@ -352,7 +423,7 @@ paxos_rejoin(PG_FUNCTION_ARGS)
 	require_working_cluster(members, self, &cluster);
 
 	SPI_connect_ext(SPI_OPT_NONATOMIC);
-	leave();
+	leave(false);
 	SPI_commit();
 
 	/* From here on this server is in no cluster, and the call can be repeated by

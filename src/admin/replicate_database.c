@@ -1,8 +1,9 @@
 /*
  * replicate_database.c
- *	  paxos_replicate_database(), paxos_unreplicate_database() and paxos_database_is_replicated().
+ *	  paxos_replicate_database() and its relatives.
  *
- * Each of the first two sends one command (replicated/database.c), and waits until the other members
+ * A database that has local objects is converted by admin/convert.c.  Otherwise, turning replication on or off
+ * sends one command (replicated/database.c), and waits until the other members
  * have applied it, so that a client which goes to one of them next finds the new defaults.  Both can
  * be repeated, for example after an unknown outcome.  Neither converts a table, but both change the
  * mode of all replicated sequences.  The first also sends this node's roles (ddl/role.c).
@@ -18,6 +19,7 @@
 #include "utils/guc.h"
 #include "utils/inval.h"
 
+#include "admin/convert.h"
 #include "admin/open_transactions.h"
 #include "base/own_objects.h"
 #include "base/settings.h"
@@ -32,6 +34,8 @@
 #include "replicated/database.h"
 
 PG_FUNCTION_INFO_V1(paxos_replicate_database);
+PG_FUNCTION_INFO_V1(paxos_replicate_new_objects);
+PG_FUNCTION_INFO_V1(paxos_conversion_obstacles);
 PG_FUNCTION_INFO_V1(paxos_unreplicate_database);
 PG_FUNCTION_INFO_V1(paxos_database_is_replicated);
 
@@ -106,15 +110,11 @@ set_replicated(bool replicated)
 				 errdetail("The change takes effect there when that node has caught up.")));
 }
 
-/* paxos_replicate_database() RETURNS void */
-Datum
-paxos_replicate_database(PG_FUNCTION_ARGS)
+static void
+replicate_new_objects(void)
 {
-	int64 local_tables;
+	int64 local_tables = count_local_tables();
 
-	begin_call("paxos_replicate_database()");
-	paxos_ddl_ask_for_own_table(PAXOS_DATABASE_TABLE);
-	local_tables = count_local_tables();
 	set_replicated(true);
 	if (!paxos_await_open_transactions())
 		ereport(WARNING,
@@ -130,7 +130,36 @@ paxos_replicate_database(PG_FUNCTION_ARGS)
 				 errdetail("Only tables that are created from now on are replicated."),
 				 errhint("Use ALTER TABLE ... SET ACCESS METHOD paxos to replicate an existing "
 						 "table.")));
+}
+
+/* paxos_replicate_database() RETURNS void */
+Datum
+paxos_replicate_database(PG_FUNCTION_ARGS)
+{
+	begin_call("paxos_replicate_database()");
+	paxos_ddl_ask_for_own_table(PAXOS_DATABASE_TABLE);
+	if (!paxos_convert_database())
+		replicate_new_objects();
 	PG_RETURN_VOID();
+}
+
+/* paxos_replicate_new_objects() RETURNS void */
+Datum
+paxos_replicate_new_objects(PG_FUNCTION_ARGS)
+{
+	begin_call("paxos_replicate_new_objects()");
+	paxos_ddl_ask_for_own_table(PAXOS_DATABASE_TABLE);
+	replicate_new_objects();
+	PG_RETURN_VOID();
+}
+
+/* paxos_conversion_obstacles() RETURNS SETOF record */
+Datum
+paxos_conversion_obstacles(PG_FUNCTION_ARGS)
+{
+	begin_call("paxos_conversion_obstacles()");
+	paxos_convert_dry_run(fcinfo);
+	return (Datum) 0;
 }
 
 /* paxos_unreplicate_database() RETURNS void */

@@ -88,7 +88,7 @@ set_method(Oid relid, Oid am, bool toast)
 
 	/* VACUUM changes this row in its place, and would be overwritten */
 	if (toast)
-		LockRelationOid(relid, AccessExclusiveLock);
+		(void) paxos_lock_for_apply(relid, ShareUpdateExclusiveLock);
 	tuple = SearchSysCacheCopy1(RELOID, ObjectIdGetDatum(relid));
 	if (!HeapTupleIsValid(tuple))
 		elog(ERROR, "cache lookup failed for relation %u", relid);
@@ -156,10 +156,16 @@ paxos_method_heap(Oid relid)
 	CacheInvalidateRelcacheByRelid(relid);
 }
 
-static void
-method_paxos(Oid relid)
+void
+paxos_method_pretend(Oid relid)
 {
 	set_method(relid, get_table_am_oid("paxos", false), false);
+}
+
+void
+paxos_method_paxos(Oid relid)
+{
+	paxos_method_pretend(relid);
 	paxos_backstop_create(relid);
 	CacheInvalidateRelcacheByRelid(relid);
 }
@@ -177,7 +183,7 @@ typedef struct Entry
 	bool made;
 } Entry;
 
-/* All of them: one or two, if any. */
+/* All of them. */
 static List *
 entries(void)
 {
@@ -242,20 +248,35 @@ life(Oid relid)
 /* ---- session ---- */
 
 void
-paxos_becoming_begin(Oid relid, uint64 set, bool made)
+paxos_becoming_mark(Oid relid, uint64 set, bool made)
 {
-	LOCKTAG tag = life(relid);
 	Relation rel;
 	Datum values[BECOMING_COLUMNS];
 	bool nulls[BECOMING_COLUMNS] = {false};
 
-	method_paxos(relid);
+	paxos_method_paxos(relid);
 	rel = table_open(paxos_internal_relid("becoming"), RowExclusiveLock);
 	values[BECOMING_RELID - 1] = ObjectIdGetDatum(relid);
 	values[BECOMING_SET - 1] = Int64GetDatum((int64) set);
 	values[BECOMING_MADE - 1] = BoolGetDatum(made);
 	CatalogTupleInsert(rel, heap_form_tuple(RelationGetDescr(rel), values, nulls));
 	table_close(rel, NoLock);
+}
+
+void
+paxos_becoming_claim(Oid relid)
+{
+	LOCKTAG tag = life(relid);
+
+	(void) LockAcquire(&tag, ExclusiveLock, false, false);
+}
+
+void
+paxos_becoming_begin(Oid relid, uint64 set, bool made)
+{
+	LOCKTAG tag = life(relid);
+
+	paxos_becoming_mark(relid, set, made);
 
 	/* Before anybody can see the row, and beyond the transaction's end. */
 	(void) LockAcquire(&tag, ExclusiveLock, true, false);
@@ -344,13 +365,13 @@ paxos_becoming_given_up(uint64 set)
 
 	if (pg_atomic_read_u32(&paxos_shared->becoming) == 0)
 		return;
-	e = find(set, InvalidOid);
-	if (e == NULL)
-		return;
-	ereport(LOG, (errmsg("paxos learner: %s table \"%s\" does not become a consensus table",
-						 e->made ? "new" : "local",
-						 get_rel_name(e->relid) ? get_rel_name(e->relid) : "")));
-	(void) put_back(e);
+	while ((e = find(set, InvalidOid)) != NULL)
+	{
+		ereport(LOG, (errmsg("paxos learner: %s table \"%s\" does not become a consensus table",
+							 e->made ? "new" : "local",
+							 get_rel_name(e->relid) ? get_rel_name(e->relid) : "")));
+		(void) put_back(e);
+	}
 }
 
 static void

@@ -37,4 +37,12 @@ extern bool paxos_becoming_look(void);
 /* A consensus table, locked with its parts, becomes an ordinary table of this node. */
 extern void paxos_method_heap(Oid relid);
 
+/* For the conversion of a database (apply/conversion.c).  The second leaves out the triggers, and their lock. */
+extern void paxos_method_paxos(Oid relid);
+extern void paxos_method_pretend(Oid relid);
+
+/* The two halves of paxos_becoming_begin(): the learner marks the table, which a session's transaction has claimed. */
+extern void paxos_becoming_mark(Oid relid, uint64 set, bool made);
+extern void paxos_becoming_claim(Oid relid);
+
 #endif /* PAXOS_APPLY_ACCESS_METHOD_H */

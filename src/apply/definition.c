@@ -44,6 +44,7 @@
 
 #include "apply/access_method.h"
 #include "apply/alter.h"
+#include "apply/conversion.h"
 #include "apply/ddl_locks.h"
 #include "apply/definition.h"
 #include "apply/fill.h"
@@ -716,6 +717,10 @@ apply_definition(const PaxosDdlOp *op, px_slot at_slot, uint32 index, const Paxo
 			break;
 		case PAXOS_DDL_ROLE:
 			paxos_roles_apply(op);
+			break;
+		case PAXOS_DDL_FREEZE:
+		case PAXOS_DDL_CONVERT:
+			paxos_conversion_apply(op, at_slot, r, origin);
 			break;
 	}
 	paxos_code_after_command(op, code_users);

@@ -109,7 +109,9 @@ paxos_origin_only_validate(AlterTableStmt *stmt, Oid table)
 
 		if (cmd->subtype != AT_ValidateConstraint || !paxos_origin_only_named(table, cmd->name))
 			continue;
-		foreach (lt, is_inherited(get_relation_constraint_oid(table, cmd->name, false)) ? find_all_inheritors(table, NoLock, NULL) : list_make1_oid(table))
+		foreach (lt, is_inherited(get_relation_constraint_oid(table, cmd->name, false))
+						 ? find_all_inheritors(table, NoLock, NULL)
+						 : list_make1_oid(table))
 			mark_valid(lfirst_oid(lt), cmd->name, true);
 		stmt->cmds = foreach_delete_current (stmt->cmds, lc);
 	}

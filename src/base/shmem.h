@@ -213,6 +213,21 @@ typedef enum PaxosGathers
 	PAXOS_GATHERS_FOR_CROWD   /* sessions that are about to come back (session/group_commit.c) */
 } PaxosGathers;
 
+/* The row of paxos.conversion_progress (admin/convert.c). */
+typedef struct PaxosConversionProgress
+{
+	int pid; /* 0: there is none */
+	bool dry_run;
+	TimestampTz started;
+	int phase;
+	int objects;
+	int objects_checked;
+	int tables;
+	int tables_sent;
+	int64 rows_sent;
+	int64 bytes_sent;
+} PaxosConversionProgress;
+
 typedef struct PaxosShared
 {
 	/*
@@ -404,6 +419,11 @@ typedef struct PaxosShared
 
 	/* 0: nothing is in paxos.becoming for certain (apply/access_method.c). */
 	pg_atomic_uint32 becoming;
+
+	PaxosConversionProgress conversion; /* under paxos_learner_lock */
+
+	/* Counts DDL statements while the database is not replicated (ddl/conversion_lock.c). */
+	pg_atomic_uint64 local_ddl;
 
 	/* Of the server's first cluster: before that (CLOCK_BOOTTIME us) no other cluster asks for
 	 * leadership so that this server has its share (keeper/leader_priority.c). */

@@ -675,7 +675,7 @@ get_ddl(PaxosReader *r, PaxosDdlOp *op)
 
 	if (r->version >= PAXOS_VERSION_DEFINITIONS)
 		op->flags = (uint8) paxos_get_uint(r, 1);
-	if (kind < PAXOS_DDL_CREATE_TABLE || kind > PAXOS_DDL_EXTENSION ||
+	if (kind < PAXOS_DDL_CREATE_TABLE || kind > PAXOS_DDL_CONVERT ||
 		(kind > PAXOS_DDL_RECORD && r->version < PAXOS_VERSION_1_2) ||
 		(kind > PAXOS_DDL_LEAVE && r->version < PAXOS_VERSION_TOOLS) ||
 		(kind > PAXOS_DDL_DROP_INDEX && r->version < PAXOS_VERSION_DEFINITIONS) ||

@@ -194,7 +194,9 @@ typedef enum PaxosDdlKind
 	/* from version 4 on */
 	PAXOS_DDL_REPLICATE, /* the whole database, or no more (replicated/database.c) */
 	PAXOS_DDL_ROLE,      /* roles and settings (command/role_change.h) */
-	PAXOS_DDL_EXTENSION  /* ALTER or DROP EXTENSION (apply/extension.c) */
+	PAXOS_DDL_EXTENSION, /* ALTER or DROP EXTENSION (apply/extension.c) */
+	PAXOS_DDL_FREEZE,    /* local tables of the origin become read-only (apply/conversion.c) */
+	PAXOS_DDL_CONVERT    /* its local objects become replicated */
 } PaxosDdlKind;
 
 /* PaxosDdlOp.flags */

@@ -80,6 +80,8 @@ PG_FUNCTION_INFO_V1(paxos_sql_check_statement);
 PG_FUNCTION_INFO_V1(paxos_sql_check_roles);
 PG_FUNCTION_INFO_V1(paxos_sql_check_function);
 
+bool paxos_ddl_asks_members = true;
+
 /* ------------------------------------------------------------------
  * The member that is asked
  * ------------------------------------------------------------------
@@ -554,6 +556,9 @@ ask_members(const char *sql, const char **params, int n_params, const char *hint
 	char **lacks;
 	px_node self;
 
+	if (!paxos_ddl_asks_members)
+		return true;
+
 	/* nobody has what it has made for this node */
 	if (paxos_ddl_in_transaction)
 		paxos_writeset_check_local();
@@ -779,9 +784,15 @@ paxos_ddl_ask_namesakes(List *roles)
 void
 paxos_ddl_ask_about_role(const char *query, const char *role, const char *hint)
 {
+	paxos_ddl_ask(query, role, hint);
+}
+
+void
+paxos_ddl_ask(const char *query, const char *argument, const char *hint)
+{
 	const char *params[4];
 
-	params[3] = role;
+	params[3] = argument;
 	(void) ask_members(
 		psprintf("SELECT (%s) FROM (SELECT $1::uuid, $2::int, $3::int) AS sender", query), params,
 		lengthof(params), hint);

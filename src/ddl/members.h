@@ -49,4 +49,10 @@ extern bool paxos_ddl_all_answer_true(const char *function);
 /* 55000 if the query, in which $4 is the name of a role, returns an objection on some member. */
 extern void paxos_ddl_ask_about_role(const char *query, const char *role, const char *hint);
 
+/* The same with any text as $4. */
+extern void paxos_ddl_ask(const char *query, const char *argument, const char *hint);
+
+/* False while DDL is executed that will never be sent (admin/obstacles.c). */
+extern bool paxos_ddl_asks_members;
+
 #endif /* PAXOS_DDL_MEMBERS_H */

@@ -56,6 +56,7 @@
 #include "base/trial.h"
 #include "base/utility.h"
 #include "ddl/alter.h"
+#include "ddl/conversion_lock.h"
 #include "ddl/extension.h"
 #include "ddl/object_statement.h"
 #include "ddl/policy.h"
@@ -330,6 +331,10 @@ route_statement(PaxosUtility *u)
 	uint64 began;
 	List *parts;
 
+	if (IsA(parse, TruncateStmt) || (IsA(parse, CopyStmt) && ((CopyStmt *) parse)->is_from))
+		paxos_conversion_await(false);
+	else if (GetCommandLogLevel(parse) == LOGSTMT_DDL && !paxos_changes_nothing_local(parse))
+		paxos_conversion_await(true);
 	if (paxos_split_statement(parse, &parts))
 	{
 		route_parts(u, parts);

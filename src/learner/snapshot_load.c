@@ -76,6 +76,7 @@
 #include "base/settings.h"
 #include "base/shmem.h"
 #include "base/stand_aside.h"
+#include "core/px_table.h"
 #include "deparse/query.h"
 #include "deparse/grant.h"
 #include "learner/snapshot_grant.h"
@@ -89,6 +90,7 @@
 #include "replicated/watermark.h"
 #include "session/yield.h"
 #include "apply/sequence_follow.h"
+#include "tables/object.h"
 #include "tables/table.h"
 
 PG_FUNCTION_INFO_V1(paxos_resync);
@@ -477,6 +479,87 @@ roles_of(const List *parts)
 	return NULL;
 }
 
+/* What follows when all tables are in their places.  'schemas' is the number of loading schemas. */
+static void
+finish_loading(List *parts, List *objects, PaxosSnapshotSequences *sequences, int schemas)
+{
+	ListCell *lc;
+
+	paxos_objects_resume_checks(objects);
+	paxos_sequences_finish(sequences);
+	foreach (lc, parts)
+		run_keys(lfirst(lc));
+	foreach (lc, parts)
+		run_foreign_keys(lfirst(lc));
+	paxos_objects_load(objects, true);
+	foreach (lc, parts)
+	{
+		PaxosSourcePart *part = lfirst(lc);
+		ListCell *la;
+
+		foreach (la, part->afterwards)
+			run_afterwards(part->relid, lfirst(la));
+	}
+
+	/* A source of version 1.1 may not have moved its sequences past its rows. */
+	foreach (lc, parts)
+	{
+		PaxosSourcePart *part = lfirst(lc);
+
+		if (part->definition == NULL)
+			continue;
+		paxos_follow_table(part->relid);
+		paxos_origin_only_finish(part->suspended);
+	}
+	for (int i = 0; i < schemas; i++)
+		run(psprintf("DROP SCHEMA %s", loading_schema(i)));
+	paxos_objects_end_load(objects);
+}
+
+void
+paxos_snapshot_add(px_slot slot)
+{
+	MemoryContext cxt = CurrentMemoryContext;
+	MemoryContext part_cxt =
+		AllocSetContextCreate(cxt, "paxos snapshot part", ALLOCSET_DEFAULT_SIZES);
+	PaxosSnapshotSequences sequences = {cxt};
+	uint64 bytes_expected;
+	List *parts = paxos_source_parts(&bytes_expected);
+	List *objects = paxos_source_objects();
+	int nest_level = begin_settings();
+	int schemas = 0;
+	ListCell *lc;
+
+	foreach (lc, objects)
+	{
+		PaxosObjectPart *object = lfirst(lc);
+
+		object->id = px_number_at(object->id, slot);
+	}
+	paxos_objects_load_schemas(objects);
+	make_loading_schemas(parts);
+	paxos_objects_load(objects, false);
+	paxos_objects_suspend_checks(objects);
+	foreach (lc, parts)
+	{
+		PaxosSourcePart *part = lfirst(lc);
+
+		part->table_id = px_number_at(part->table_id, slot);
+		schemas = Max(schemas, part->loading + 1);
+		MemoryContextSwitchTo(part_cxt);
+		load_table(part, &sequences);
+		MemoryContextSwitchTo(cxt);
+		MemoryContextReset(part_cxt);
+	}
+	foreach (lc, parts)
+	{
+		take_place(lfirst(lc));
+		grant_all(lfirst(lc));
+	}
+	finish_loading(parts, objects, &sequences, schemas);
+	AtEOXact_GUC(true, nest_level);
+}
+
 /* Everything, in one transaction. */
 static void
 load(const PaxosMember *from, PaxosSourceState *state, MemoryContext cxt)
@@ -600,35 +683,7 @@ load(const PaxosMember *from, PaxosSourceState *state, MemoryContext cxt)
 						 part->altered, part->table_id));
 		grant_all(part);
 	}
-	paxos_objects_resume_checks(objects);
-	paxos_sequences_finish(&sequences);
-	foreach (lc, parts)
-		run_keys(lfirst(lc));
-	foreach (lc, parts)
-		run_foreign_keys(lfirst(lc));
-	paxos_objects_load(objects, true);
-	foreach (lc, parts)
-	{
-		PaxosSourcePart *part = lfirst(lc);
-		ListCell *la;
-
-		foreach (la, part->afterwards)
-			run_afterwards(part->relid, lfirst(la));
-	}
-
-	/* A source of version 1.1 may not have moved its sequences past its rows. */
-	foreach (lc, parts)
-	{
-		PaxosSourcePart *part = lfirst(lc);
-
-		if (part->definition == NULL)
-			continue;
-		paxos_follow_table(part->relid);
-		paxos_origin_only_finish(part->suspended);
-	}
-	for (int i = 0; i < schemas; i++)
-		run(psprintf("DROP SCHEMA %s", loading_schema(i)));
-	paxos_objects_end_load(objects);
+	finish_loading(parts, objects, &sequences, schemas);
 	paxos_roles_drop(dropped_roles);
 	run(psprintf("UPDATE paxos.replicated SET applied = " UINT64_FORMAT ", digest = %s,"
 				 " log_time_us = %s, origins = %s::bigint[], requests = %s, request_bytes = %s,"

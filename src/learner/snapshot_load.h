@@ -36,4 +36,10 @@ extern bool paxos_snapshot_needed(void);
  */
 extern void paxos_snapshot_order(void);
 
+/*
+ * In the running transaction, adds the tables and objects of a converted database to those of this node
+ * (learner/snapshot_log.c).  Their open numbers become those of this slot.
+ */
+extern void paxos_snapshot_add(px_slot slot);
+
 #endif /* PAXOS_LEARNER_SNAPSHOT_LOAD_H */

@@ -84,6 +84,7 @@
 #include "deparse/table.h"
 #include "learner/snapshot_extensions.h"
 #include "learner/snapshot_objects.h"
+#include "learner/snapshot_send.h"
 #include "learner/snapshot_sequences.h"
 #include "learner/snapshot_text.h"
 #include "replicated/database.h"
@@ -119,6 +120,7 @@ static Snapshot kept = NULL;
 static List *parts = NIL; /* of Part * */
 static px_slot kept_slot = 0;
 static bool to_1_2 = false; /* the receiver runs version 1.2 or later */
+static bool with_definitions = true;
 
 static void
 forget(XactEvent event, void *arg)
@@ -324,6 +326,7 @@ paxos_sql_snapshot_open(PG_FUNCTION_ARGS)
 
 	watch_transaction();
 	parts = NIL;
+	with_definitions = true;
 	to_1_2 = PG_GETARG_INT32(1) >= PAXOS_VERSION_1_2;
 	if (SPI_connect() != SPI_OK_CONNECT)
 		elog(ERROR, "SPI_connect failed");
@@ -369,6 +372,29 @@ paxos_sql_snapshot_open(PG_FUNCTION_ARGS)
 	row = SPI_returntuple(heap_form_tuple(desc, values, nulls), desc);
 	SPI_finish();
 	PG_RETURN_HEAPTUPLEHEADER(row);
+}
+
+void
+paxos_snapshot_open_tables(List *relids, bool definitions)
+{
+	ListCell *lc;
+
+	watch_transaction();
+	paxos_read_as_it_is = true;
+	to_1_2 = true;
+	with_definitions = definitions;
+	kept = RegisterSnapshotOnOwner(GetLatestSnapshot(), TopTransactionResourceOwner);
+	kept_slot = 0;
+	parts = NIL;
+	foreach (lc, relids)
+		(void) add_part(paxos_table_id(lfirst_oid(lc)), lfirst_oid(lc), "");
+}
+
+void
+paxos_snapshot_close(void)
+{
+	UnregisterSnapshotFromOwner(kept, TopTransactionResourceOwner);
+	kept = NULL;
 }
 
 /*
@@ -528,7 +554,8 @@ paxos_sql_snapshot_parts(PG_FUNCTION_ARGS)
 			if (rel->rd_rel->relkind == RELKIND_MATVIEW)
 				rest =
 					lcons(paxos_deparse_matview_state(part->relid, RelationIsPopulated(rel)), rest);
-			values[7] = CStringGetTextDatum(paxos_deparse_consensus_table(part->relid, true));
+			values[7] = CStringGetTextDatum(
+				with_definitions ? paxos_deparse_consensus_table(part->relid, true) : "");
 			values[8] = array_of(rest);
 			values[10] = array_of(afterwards);
 
@@ -767,7 +794,8 @@ paxos_sql_snapshot_read(PG_FUNCTION_ARGS)
 	}
 	SPI_finish();
 	MemoryContextDelete(row_cxt);
-	hold_log();
+	if (kept_slot != 0)
+		hold_log();
 
 	result[0] = Int64GetDatum(rows);
 	if (rows > 0)

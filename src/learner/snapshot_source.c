@@ -38,6 +38,7 @@
 #include "base/settings.h"
 #include "base/shmem.h"
 #include "base/version.h"
+#include "learner/snapshot_log.h"
 #include "learner/snapshot_progress.h"
 #include "learner/snapshot_source.h"
 #include "learner/snapshot_text.h"
@@ -71,7 +72,9 @@ static PGresult *
 ask(const char *sql, int n_params, const char *const *params, int format, int timeout_ms)
 {
 	char *error = NULL;
-	PGresult *res = paxos_conn_exec(conn, sql, n_params, params, format, timeout_ms, &error);
+	PGresult *res = paxos_snapshot_log_is_read()
+						? paxos_snapshot_log_next()
+						: paxos_conn_exec(conn, sql, n_params, params, format, timeout_ms, &error);
 	char *message;
 
 	if (res == NULL)
@@ -296,7 +299,8 @@ next_piece(int part)
 		incoming.run[2].left = sizeof(copy_tail) - 1;
 	}
 	memcpy(&rows, PQgetvalue(incoming.piece, 0, 0), sizeof(rows));
-	paxos_progress_adds(0, pg_ntoh64(rows), incoming.run[1].left);
+	if (!paxos_snapshot_log_is_read())
+		paxos_progress_adds(0, pg_ntoh64(rows), incoming.run[1].left);
 	return true;
 }
 

@@ -23,6 +23,8 @@
 
 #include "base/invalidation.h"
 #include "base/settings.h"
+#include "base/shmem.h"
+#include "core/px_table.h"
 #include "replicated/database.h"
 #include "replicated/role.h"
 #include "tables/table.h"
@@ -134,7 +136,8 @@ paxos_database_clear(void)
 void
 paxos_database_apply(const PaxosDdlOp *op, px_slot slot)
 {
-	Datum since = Int64GetDatum((int64) slot);
+	/* The step of a conversion does not know its slot yet. */
+	Datum since = Int64GetDatum((int64) (slot == PX_OPEN_SLOT ? paxos_shared->applied + 1 : slot));
 	bool isnull = false;
 	Relation rel;
 

@@ -307,12 +307,11 @@ check_called_function(int64 id, const ObjectAddress *function, int64 late_id)
 	}
 }
 
-void
-paxos_object_check_order(int64 id)
+const PaxosOrderedObject *
+paxos_object_check_cycle(int64 id)
 {
 	List *order = paxos_object_order(list_make1(&id));
 	const PaxosOrderedObject *changed = llast(order);
-	ListCell *lc;
 
 	if (changed->circular || needs_itself(&changed->address))
 		ereport(
@@ -321,6 +320,15 @@ paxos_object_check_order(int64 id)
 			 errmsg("%s would depend on itself", getObjectDescription(&changed->address, false)),
 			 errdetail("A node that joins the cluster could not create it."),
 			 errhint("Write the body of a recursive function as a string."), paxos_err_decided()));
+	return changed;
+}
+
+void
+paxos_object_check_order(int64 id)
+{
+	const PaxosOrderedObject *changed = paxos_object_check_cycle(id);
+	ListCell *lc;
+
 	foreach (lc, changed->late ? paxos_object_ids() : NIL)
 	{
 		int64 other = *(int64 *) lfirst(lc);

@@ -27,4 +27,7 @@ extern bool paxos_object_late(const ObjectAddress *object);
 /* After this object was created or changed: 0A000, on every node alike, if that leaves no such order. */
 extern void paxos_object_check_order(int64 id);
 
+/* The part of that which does not depend on the object's users.  Returns the object. */
+extern const PaxosOrderedObject *paxos_object_check_cycle(int64 id);
+
 #endif /* PAXOS_TABLES_OBJECT_ORDER_H */

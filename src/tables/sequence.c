@@ -83,6 +83,8 @@ paxos_sequence_spread(Oid sequence)
 	FormData_pg_sequence s = paxos_sequence_options(sequence);
 	int64 increment;
 
+	if (paxos_is_ordered(sequence))
+		return;
 	if (paxos_ordered_seed != 0)
 		paxos_ordered_create(sequence, &(px_sequence_position){s.seqstart, false});
 	else if (!pg_mul_s64_overflow(paxos_sequence_step(s.seqincrement), PAXOS_SEQUENCE_STEP,

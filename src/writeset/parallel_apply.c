@@ -35,6 +35,7 @@
 #define LONGEST_PAUSE_MS 20
 
 int paxos_parallel_apply_threshold_kb = 4096;
+bool paxos_parallel_apply_required = false;
 
 bool
 paxos_is_heavy(uint64 bytes)
@@ -76,10 +77,15 @@ poll_member(px_job_member *member, const PaxosAnnouncement *announced)
 {
 	px_usec idle_us = (px_usec) paxos_election_timeout_ms * 1000 * IDLE_TIMEOUTS;
 	px_job_report report;
-	bool reported = paxos_job_report(member->node, &report);
+	bool reported = member->asked_at != 0 && paxos_job_report(member->node, &report);
 	bool ask;
 	bool waits = px_job_poll(member, reported ? &report : NULL, paxos_now_us(), idle_us, &ask);
 
+	if (paxos_parallel_apply_required && reported && report.state == PX_JOB_ENDED)
+		ereport(ERROR, (errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+						errmsg("node %u could not apply the transaction", member->node),
+						errdetail("The transaction has been rolled back."),
+						errhint("The server log of that node has the reason.")));
 	if (ask)
 		paxos_job_request(member->node, announced);
 	return waits;
@@ -102,7 +108,7 @@ paxos_parallel_await(const PaxosAnnouncement *announced)
 		CHECK_FOR_INTERRUPTS();
 		for (int i = 0; i < n; i++)
 			waits |= poll_member(&members[i], announced);
-		if (!waits || paxos_now_us() >= deadline)
+		if (!waits || (paxos_now_us() >= deadline && !paxos_parallel_apply_required))
 			return;
 		(void) WaitLatch(MyLatch, WL_LATCH_SET | WL_TIMEOUT | WL_EXIT_ON_PM_DEATH,
 						 Min(1 + round, LONGEST_PAUSE_MS),

@@ -23,4 +23,7 @@ extern bool paxos_parallel_possible(void);
  */
 extern void paxos_parallel_await(const PaxosAnnouncement *announced);
 
+/* Set for a transaction that waits for the workers without a time limit, and fails if one of them does. */
+extern bool paxos_parallel_apply_required;
+
 #endif /* PAXOS_WRITESET_PARALLEL_APPLY_H */

@@ -334,6 +334,13 @@ send_next(const PaxosWriteSet *body)
 	paxos_part_send_ahead(sent.set, &sent.n, body);
 }
 
+uint64
+paxos_writeset_send_part(const PaxosWriteSet *body)
+{
+	send_next(body);
+	return sent.set;
+}
+
 bool
 paxos_writeset_send_held(const PaxosWriteSet *body)
 {

@@ -40,4 +40,7 @@ extern bool paxos_writeset_rows_so_far(PaxosCapture *set, PaxosWriteSet *rows, S
 /* Say in the log that it holds these tables; false: another transaction does (writeset/propose.c). */
 extern bool paxos_writeset_send_held(const PaxosWriteSet *body);
 
+/* Sends a part that only a step will read, as paxos_part_send_ahead() does.  Returns the number of the set. */
+extern uint64 paxos_writeset_send_part(const PaxosWriteSet *body);
+
 #endif /* PAXOS_WRITESET_PROPOSE_H */

@@ -99,7 +99,7 @@ command_init(void)
 	if (!formed)
 		plan_add(create_cluster_step, NULL, "form a cluster of this server");
 	if (options.replicate_database)
-		plan_add(replicate_step, NULL, "make new tables and other objects replicated by default");
+		plan_add(replicate_step, NULL, "replicate existing and new tables and other objects");
 	plan_run();
 	remove_file(INIT_FILE);
 

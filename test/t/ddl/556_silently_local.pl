@@ -8,7 +8,7 @@ my $cluster = PaxosCluster->new(nodes => 1);
 $cluster->await_leader;
 my $node = $cluster->node(1);
 $node->sql(q{SET paxos.ddl = 'database'; CREATE UNLOGGED SEQUENCE earlier});
-$node->sql('SELECT paxos_replicate_database()');
+$node->sql('SELECT paxos_replicate_new_objects()');
 $node->sql('CREATE TABLE t (id int NOT NULL); CREATE TABLE audit (id int, tag text) USING heap');
 
 $node->fails('CREATE UNLOGGED SEQUENCE u', '0A000', qr/unlogged sequences cannot be replicated/, 'an unlogged sequence');

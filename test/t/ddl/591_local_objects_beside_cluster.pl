@@ -8,7 +8,7 @@ my $cluster = PaxosCluster->new(nodes => 1);
 $cluster->await_leader;
 my $node = $cluster->node(1);
 $node->sql('CREATE TABLE l (id serial, v int); INSERT INTO l (v) VALUES (1); CREATE VIEW v AS TABLE l');
-$node->sql('SELECT paxos_replicate_database()');
+$node->sql('SELECT paxos_replicate_new_objects()');
 $node->sql('CREATE SEQUENCE s START 100');
 my $session = $node->session;
 

@@ -16,7 +16,7 @@ $n1->sql('CREATE DATABASE plain');
 my $earlier = 'ALTER DEFAULT PRIVILEGES FOR ROLE clerk GRANT SELECT ON SEQUENCES TO guest';
 $_->sql($earlier) for $c->nodes;
 $n1->sql($earlier, database => 'plain');
-$n1->sql('SELECT paxos_replicate_database()');
+$n1->sql('SELECT paxos_replicate_new_objects()');
 $c->await_equal;
 
 sub dump_of

@@ -144,7 +144,15 @@ my $fresh = sub {
 	$db4->create_extension;
 };
 my $votes = sub { $server{db4}->poll_sql("SELECT bool_and(voter) FROM paxos.members WHERE self") };
+my $removed = sub {
+	$fresh->();
+	$server{db1}->sql("SELECT paxos_add_member('" . $server{db4}->member_conninfo . "', 'leaving')");
+	$votes->();
+	$server{db1}->sql("SELECT paxos_remove_member('leaving')");
+	$server{db4}->poll_sql("SELECT state = 'removed' FROM paxos.status");
+};
 my @before = (
+	[ qr/paxos_detach_database/ => $removed ],
 	[ qr/paxos_add_member/ => $fresh ],
 	[ qr/paxos_demote_member/ => $votes ],
 	[ qr/CALL paxos_rejoin/ => sub { $server{db4}->poll_sql("SELECT state = 'removed' FROM paxos.status") } ],

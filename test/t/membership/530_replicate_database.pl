@@ -26,7 +26,7 @@ $n1->fails('BEGIN; SELECT paxos_replicate_database()', '25001', qr/transaction b
 my ($idle, $in_block, $own_value) = map { $n2->session } 1 .. 3;
 $in_block->query('BEGIN');
 $own_value->query('SET paxos.read_consistency = local');
-my $said = $n1->try('SELECT paxos_replicate_database()')->{err};
+my $said = $n1->try('SELECT paxos_replicate_new_objects()')->{err};
 like($said, qr/2 existing tables stay local/, 'a notice counts the local tables');
 like($said, qr/WARNING: .* began before this call are still open/, 'a warning tells of an older transaction on another node');
 is($idle->query($show), $replicated, 'an open connection on another node has the new defaults');

@@ -15,14 +15,14 @@ decide closed => qw(
   lock_invitation
   paxos_alter_member paxos_create_cluster paxos_demote_member paxos_fail_command paxos_leave_cluster
   paxos_promote_member paxos_rebuild_text paxos_recover_from_majority_loss paxos_rejoin
-  paxos_replicate_database paxos_unreplicate_database
+  paxos_conversion_obstacles paxos_detach_database paxos_replicate_database paxos_replicate_new_objects paxos_unreplicate_database
   paxos_resync paxos_table_definition paxos_transfer_leadership paxos_truncate_log paxos_trust_node paxos_verify
   backstop backstop_install capture log_entries policies_of table_handler table_place table_rest table_statement);
 
 # The same, and for members of paxos_peer.
 decide peers => qw(
   paxos_add_member paxos_remove_member claim_any_invitation close_invitation member_conninfos role_definitions
-  accept accept_slots await_transactions caught_up check_extensions check_function check_roles check_statement compare_digests lock_table unlock_tables
+  accept accept_slots await_transactions caught_up check_conversion check_extensions check_function check_roles check_statement compare_digests lock_table unlock_tables
   configure create_extension deliver_messages describe_roles fetch form_begin form_contents form_identity form_lock form_probe form_reach
   form_record form_unlock forward forward_batches greet hand_over introduce is_instance join_record pre_vote
   prepare readmit sequence_next snapshot_objects snapshot_open snapshot_parts snapshot_read transfer try_statement verified
@@ -63,7 +63,7 @@ decide guarded => keys %guarded;
 my %open = (
 	(map { $_ => '' } qw(
 	  paxos_barrier paxos_database_is_replicated paxos_health paxos_session_token paxos_snapshot_position find_unportable_definitions
-	  lock_wait_status member_reports member_status more_node_stats node_alarms node_latencies node_stats node_status parallel_apply_status row_lock_manager session_waits snapshot_status)),
+	  conversion_status lock_wait_status member_reports member_status more_node_stats node_alarms node_latencies node_stats node_status parallel_apply_status row_lock_manager session_waits snapshot_status)),
 	paxos_holds => ':token',
 	paxos_is_blocked => '1',
 	paxos_outcome => q{'00000000-0000-0000-0000-000000000001'},
@@ -92,7 +92,7 @@ decide hidden => qw(
   notification ordered_sequence recorded replicated replicated_database request sequence_range
   session sessions set_part subscription verification window zone_files);
 decide readable => qw(
-  activity alarms changes_kept cluster latencies lock_waits members object objects parallel_apply replicated_role snapshot_progress stats status tables
+  activity alarms changes_kept cluster conversion_progress latencies lock_waits members object objects parallel_apply replicated_role snapshot_progress stats status tables
   unportable_definitions);
 decide empty => qw(subscriptions);
 

@@ -151,7 +151,7 @@ $n1->sql('DROP EVENT TRIGGER audit');
 
 # ---- with cluster-wide locks ----
 
-$n1->sql('ALTER TABLE big DROP CONSTRAINT big_a_fkey; DROP INDEX big_a; SELECT paxos_replicate_database()');
+$n1->sql('ALTER TABLE big DROP CONSTRAINT big_a_fkey; DROP INDEX big_a; SELECT paxos_replicate_new_objects()');
 by_workers($c, 'UPDATE big SET a = a + 1');
 $s = stalled($c, 'ALTER TABLE big ALTER a TYPE numeric');
 others_go_on('replicated database');

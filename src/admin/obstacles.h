@@ -1,0 +1,22 @@
+/*
+ * obstacles.h
+ *	  What keeps a database from being converted (admin/obstacles.c).
+ */
+#ifndef PAXOS_ADMIN_OBSTACLES_H
+#define PAXOS_ADMIN_OBSTACLES_H
+
+#include "apply/conversion.h"
+
+typedef struct PaxosObstacle
+{
+	char *object; /* its description */
+	ErrorData *error;
+} PaxosObstacle;
+
+/*
+ * Returns a list of PaxosObstacle *.  The objects must be locked (ddl/conversion_lock.c).  Changes nothing.
+ * 'report' is called for each object that has been checked.
+ */
+extern List *paxos_find_obstacles(const PaxosConversion *conversion, void (*report)(void));
+
+#endif /* PAXOS_ADMIN_OBSTACLES_H */

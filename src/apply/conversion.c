@@ -1,0 +1,214 @@
+/*
+ * conversion.c
+ *	  The commands that convert a database with data (moving-in.md).
+ *
+ * Both list local objects of the origin by their OIDs, which mean nothing to other nodes.
+ *
+ * PAXOS_DDL_CONVERT is a step of a write set.  The origin adopts its objects as they are: it changes catalogs, and
+ * reads no row.  Every other member loads a snapshot of these objects from the parts of the set.
+ *
+ * PAXOS_DDL_FREEZE precedes that set if there are other members, and has an effect only on the origin.  It makes the
+ * tables read-only, durably, until the set has been decided or given up (apply/access_method.c).  The session's locks
+ * are not enough: after a crash, rows could be written before the learner applies the set, and no other node would
+ * have them.  A cluster of one node needs no freeze, because the tables of its node are the only copy.
+ *
+ * No state.
+ */
+#include "postgres.h"
+
+#include "access/xact.h"
+#include "catalog/dependency.h"
+#include "catalog/pg_class.h"
+#include "utils/lsyscache.h"
+
+#include "apply/access_method.h"
+#include "apply/conversion.h"
+#include "apply/statement.h"
+#include "base/compat.h"
+#include "base/shmem.h"
+#include "core/px_table.h"
+#include "session/yield.h"
+#include "tables/object.h"
+#include "tables/ordered_sequence.h"
+#include "tables/sequence.h"
+#include "tables/table.h"
+
+void (*paxos_conversion_load)(const PaxosConversion *conversion, px_slot slot,
+							  const PaxosReplicated *r, px_node origin) = NULL;
+
+PaxosConvertedKind
+paxos_converted_kind(const ObjectAddress *object)
+{
+	char relkind;
+	Oid table;
+	int32 column;
+
+	if (object->classId != RelationRelationId)
+		return paxos_object_type(object->classId) >= 0 ? PAXOS_CONVERTED_OBJECT
+													   : PAXOS_CONVERTED_UNSUPPORTED;
+	relkind = get_rel_relkind(object->objectId);
+	if (RELKIND_HAS_TABLE_AM(relkind) || relkind == RELKIND_PARTITIONED_TABLE)
+		return PAXOS_CONVERTED_TABLE;
+	if (relkind != RELKIND_SEQUENCE)
+		return relkind == RELKIND_VIEW ? PAXOS_CONVERTED_OBJECT : PAXOS_CONVERTED_UNSUPPORTED;
+	return sequenceIsOwned(object->objectId, DEPENDENCY_AUTO, &table, &column) ||
+				   sequenceIsOwned(object->objectId, DEPENDENCY_INTERNAL, &table, &column)
+			   ? PAXOS_CONVERTED_COLUMN_SEQUENCE
+			   : PAXOS_CONVERTED_OBJECT;
+}
+
+/* ---- the text of the commands: a list of integers ---- */
+
+PaxosDdlOp
+paxos_conversion_command(const PaxosConversion *conversion, PaxosDdlKind kind)
+{
+	StringInfoData text;
+	ListCell *lc;
+
+	initStringInfo(&text);
+	appendStringInfo(&text, INT64_FORMAT " " INT64_FORMAT " %u", (int64) conversion->seed,
+					 (int64) conversion->set, conversion->n_parts);
+	foreach (lc, conversion->objects)
+	{
+		const PaxosConverted *object = lfirst(lc);
+
+		appendStringInfo(&text, " %u %u " INT64_FORMAT " %d", object->address.classId,
+						 object->address.objectId, object->position.value, object->position.called);
+	}
+	return (PaxosDdlOp){.kind = kind, .sql = text.data, .schema = "", .owner = ""};
+}
+
+static int64
+next_integer(char **text)
+{
+	char *start = *text;
+	int64 value = strtoi64(start, text, 10);
+
+	if (*text == start)
+		elog(ERROR, "malformed command for the conversion of a database");
+	return value;
+}
+
+static PaxosConversion
+parse_command(const PaxosDdlOp *op)
+{
+	PaxosConversion conversion = {NIL};
+	char *text = op->sql;
+
+	conversion.seed = (uint64) next_integer(&text);
+	conversion.set = (uint64) next_integer(&text);
+	conversion.n_parts = (uint32) next_integer(&text);
+	while (*text != '\0')
+	{
+		PaxosConverted *object = palloc0(sizeof(PaxosConverted));
+
+		object->address.classId = (Oid) next_integer(&text);
+		object->address.objectId = (Oid) next_integer(&text);
+		object->position.value = next_integer(&text);
+		object->position.called = next_integer(&text) != 0;
+		conversion.objects = lappend(conversion.objects, object);
+	}
+	return conversion;
+}
+
+/* ---- the origin ---- */
+
+/* Unlike paxos_ordered_create(), this does not write the position, which a rollback would not restore. */
+static void
+make_ordered(const PaxosConversion *conversion, const PaxosConverted *object)
+{
+	Oid relid = object->address.objectId;
+	PaxosOrdered sequence = {
+		.id = px_fold(conversion->seed, relid) >> 3 | 1,
+		.relid = relid,
+		.state = {.version = 1, .restarted = 1},
+	};
+
+	sequence.state.start = conversion->set != 0 ? object->position : paxos_sequence_position(relid);
+	paxos_ordered_store(&sequence);
+}
+
+static void
+adopt_table(Oid relid, int64 number, bool pretend)
+{
+	if (get_rel_relkind(relid) != RELKIND_PARTITIONED_TABLE)
+	{
+		if (pretend)
+			paxos_method_pretend(relid);
+		else if (paxos_is_consensus_table(relid))
+			paxos_becoming_done(relid);
+		else
+			paxos_method_paxos(relid);
+	}
+	paxos_ddl_record_table(number, relid, 0);
+	CommandCounterIncrement();
+}
+
+static void
+adopt(const PaxosConversion *conversion, px_slot slot, bool pretend)
+{
+	ListCell *lc;
+
+	foreach (lc, conversion->objects)
+	{
+		const PaxosConverted *object = lfirst(lc);
+		const ObjectAddress *address = &object->address;
+		int64 number = PaxosTableId(slot, PG_UINT16_MAX - foreach_current_index(lc));
+		PaxosConvertedKind kind = paxos_converted_kind(address);
+
+		/* If the session has died, its locks have not kept the object from being dropped. */
+		if (!pretend && getObjectIdentity(address, true) == NULL)
+			continue;
+		if (!pretend && (kind == PAXOS_CONVERTED_TABLE || paxos_object_is_sequence(address)) &&
+			!paxos_lock_for_apply(address->objectId, ShareRowExclusiveLock))
+			continue;
+		if (paxos_object_is_sequence(address))
+			make_ordered(conversion, object);
+		if (kind == PAXOS_CONVERTED_TABLE)
+			adopt_table(address->objectId, number, pretend);
+		else if (kind == PAXOS_CONVERTED_OBJECT)
+			paxos_object_record(number, address, 0);
+	}
+}
+
+void
+paxos_conversion_pretend(const PaxosConversion *conversion)
+{
+	adopt(conversion, PX_OPEN_SLOT, true);
+}
+
+static void
+freeze(const PaxosConversion *conversion)
+{
+	ListCell *lc;
+
+	foreach (lc, conversion->objects)
+	{
+		const ObjectAddress *address = &((PaxosConverted *) lfirst(lc))->address;
+
+		if (paxos_converted_kind(address) == PAXOS_CONVERTED_TABLE &&
+			paxos_lock_for_apply(address->objectId, ShareRowExclusiveLock) &&
+			get_rel_relkind(address->objectId) != RELKIND_PARTITIONED_TABLE &&
+			!paxos_is_consensus_table(address->objectId))
+			paxos_becoming_mark(address->objectId, conversion->set, false);
+	}
+	pg_atomic_write_u32(&paxos_shared->becoming, 1);
+	ForceSyncCommit();
+}
+
+void
+paxos_conversion_apply(const PaxosDdlOp *op, px_slot slot, const PaxosReplicated *r, px_node origin)
+{
+	PaxosConversion conversion = parse_command(op);
+	bool on_origin = origin == paxos_shared->node_id;
+
+	if (op->kind == PAXOS_DDL_FREEZE)
+	{
+		if (on_origin)
+			freeze(&conversion);
+	}
+	else if (on_origin)
+		adopt(&conversion, slot, false);
+	else
+		paxos_conversion_load(&conversion, slot, r, origin);
+}

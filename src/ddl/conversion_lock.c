@@ -1,0 +1,192 @@
+/*
+ * conversion_lock.c
+ *	  The locks under which a database is converted.
+ *
+ * Tables and sequences are locked in EXCLUSIVE mode, so reads go on.  A query that writes takes its locks before it is
+ * planned, and so finds the tables converted when it has waited.  A utility statement does not: the hooks have chosen
+ * its path before PostgreSQL locks anything, and DDL on most objects takes no lock at all.  These statements therefore
+ * share one more lock, the schema lock, as long as the database is not replicated.
+ *
+ * Applications lock tables in any order, and must not be the victims of a deadlock.  So the conversion waits
+ * indefinitely only for its first lock.  If it cannot get another one soon, it releases all and begins with that one.
+ *
+ * Obstacles are looked for before all that, while writes go on.  The result still holds under the locks if the version of the
+ * schema is the same.
+ *
+ * State: a counter of DDL statements, in shared memory.
+ */
+#include "postgres.h"
+
+#include "access/table.h"
+#include "access/xact.h"
+#include "catalog/pg_class.h"
+#include "miscadmin.h"
+#include "storage/lmgr.h"
+#include "storage/proc.h"
+#include "utils/guc.h"
+#include "utils/inval.h"
+#include "utils/rel.h"
+#include "utils/resowner.h"
+
+#include "apply/conversion.h"
+#include "base/error.h"
+#include "base/shmem.h"
+#include "ddl/conversion_lock.h"
+#include "ddl/inventory.h"
+#include "replicated/database.h"
+#include "session/wait.h"
+#include "tables/object.h"
+#include "tables/table.h"
+
+/* In place of a relation's OID. */
+#define SCHEMA_LOCK InvalidOid
+
+/* The share of deadlock_timeout for which a further lock is waited for. */
+#define PATIENCE_DIVISOR 10
+
+typedef struct Locking
+{
+	bool dry_run;
+	Oid first;
+	Oid wanted; /* the last one that was requested */
+} Locking;
+
+static LOCKTAG
+schema_lock(void)
+{
+	LOCKTAG tag;
+
+	SET_LOCKTAG_OBJECT(tag, MyDatabaseId, paxos_database_table(), 0, 0);
+	return tag;
+}
+
+static void
+acquire(Locking *locking, Oid relid, LOCKMODE mode)
+{
+	LOCKTAG tag = schema_lock();
+
+	locking->wanted = relid;
+	if (relid != SCHEMA_LOCK)
+		LockRelationOid(relid, locking->dry_run ? ShareUpdateExclusiveLock : mode);
+	else if (!locking->dry_run)
+		(void) LockAcquire(&tag, ExclusiveLock, false, false);
+	AcceptInvalidationMessages();
+}
+
+/* The TOAST table changes its access method, too, which VACUUM would overwrite. */
+static void
+lock_table(Locking *locking, Oid relid)
+{
+	Relation rel;
+
+	acquire(locking, relid, ExclusiveLock);
+	rel = try_table_open(relid, NoLock);
+	if (rel == NULL)
+		return;
+	if (OidIsValid(rel->rd_rel->reltoastrelid))
+		acquire(locking, rel->rd_rel->reltoastrelid, ShareUpdateExclusiveLock);
+	table_close(rel, NoLock);
+}
+
+static List *
+lock_all(Locking *locking)
+{
+	int nest_level = NewGUCNestLevel();
+	List *objects;
+	ListCell *lc;
+
+	(void) set_config_option("lock_timeout",
+							 psprintf("%d", Max(DeadlockTimeout / PATIENCE_DIVISOR, 1)),
+							 PGC_USERSET, PGC_S_SESSION, GUC_ACTION_SAVE, true, ERROR, false);
+	acquire(locking, SCHEMA_LOCK, ExclusiveLock);
+	objects = paxos_local_objects();
+	foreach (lc, objects)
+	{
+		const ObjectAddress *object = &((PaxosConverted *) lfirst(lc))->address;
+
+		if (paxos_converted_kind(object) == PAXOS_CONVERTED_TABLE)
+			lock_table(locking, object->objectId);
+		else if (paxos_object_is_sequence(object))
+			acquire(locking, object->objectId, ExclusiveLock);
+	}
+	AtEOXact_GUC(true, nest_level);
+	return objects;
+}
+
+/* False if it has released the locks again. */
+static bool
+try_to_lock(Locking *locking, List **objects)
+{
+	MemoryContext caller = CurrentMemoryContext;
+	ResourceOwner owner = CurrentResourceOwner;
+	ErrorData *volatile error = NULL;
+	volatile bool has_first = false;
+
+	BeginInternalSubTransaction(NULL);
+	MemoryContextSwitchTo(caller);
+	PG_TRY();
+	{
+		acquire(locking, locking->first, ExclusiveLock);
+		has_first = true;
+		*objects = lock_all(locking);
+		ReleaseCurrentSubTransaction();
+	}
+	PG_CATCH();
+	{
+		MemoryContextSwitchTo(caller);
+		error = CopyErrorData();
+		FlushErrorState();
+		RollbackAndReleaseCurrentSubTransaction();
+	}
+	PG_END_TRY();
+	MemoryContextSwitchTo(caller);
+	CurrentResourceOwner = owner;
+	if (error != NULL && !(has_first && error->sqlerrcode == ERRCODE_LOCK_NOT_AVAILABLE))
+		ReThrowError(error);
+	return error == NULL;
+}
+
+List *
+paxos_conversion_lock(bool dry_run)
+{
+	Locking locking = {.dry_run = dry_run, .first = SCHEMA_LOCK};
+	List *objects = NIL;
+
+	while (!try_to_lock(&locking, &objects))
+		locking.first = locking.wanted;
+	return objects;
+}
+
+uint64
+paxos_schema_version(void)
+{
+	LOCKTAG tag = schema_lock();
+	uint64 version;
+
+	/* A statement counts when it begins, so it must have ended. */
+	(void) LockAcquire(&tag, ExclusiveLock, false, false);
+	version = pg_atomic_read_u64(&paxos_shared->local_ddl) + paxos_queue_defined();
+	(void) LockRelease(&tag, ExclusiveLock, false);
+	return version;
+}
+
+void
+paxos_conversion_await(bool is_ddl)
+{
+	LOCKTAG tag;
+
+	if (paxos_shared == NULL || !OidIsValid(paxos_internal_relid(PAXOS_DATABASE_TABLE)) ||
+		paxos_database_replicated())
+		return;
+	tag = schema_lock();
+	(void) LockAcquire(&tag, RowExclusiveLock, false, false);
+	AcceptInvalidationMessages();
+	if (is_ddl)
+		pg_atomic_fetch_add_u64(&paxos_shared->local_ddl, 1);
+
+	/* The transaction has the old defaults, with which it would create local objects. */
+	if (is_ddl && paxos_database_replicated())
+		ereport(ERROR, (errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
+						errmsg("the database has become replicated concurrently"),
+						errhint("The transaction might succeed if retried.")));
+}

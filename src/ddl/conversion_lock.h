@@ -1,0 +1,22 @@
+/*
+ * conversion_lock.h
+ *	  The locks under which a database is converted (ddl/conversion_lock.c).
+ */
+#ifndef PAXOS_DDL_CONVERSION_LOCK_H
+#define PAXOS_DDL_CONVERSION_LOCK_H
+
+#include "nodes/pg_list.h"
+
+/*
+ * Locks the local objects until the transaction ends, and returns them as paxos_local_objects() does.  A dry run only
+ * keeps DDL away from the tables.  Otherwise all writes and all local DDL wait.
+ */
+extern List *paxos_conversion_lock(bool dry_run);
+
+/* A number that rises with all DDL on this node.  Waits for the transactions that have run local DDL. */
+extern uint64 paxos_schema_version(void);
+
+/* For a statement that is about to find out whether its objects are replicated. */
+extern void paxos_conversion_await(bool is_ddl);
+
+#endif /* PAXOS_DDL_CONVERSION_LOCK_H */

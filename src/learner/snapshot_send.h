@@ -1,0 +1,17 @@
+/*
+ * snapshot_send.h
+ *	  A snapshot for this session's own use (learner/snapshot_send.c).
+ */
+#ifndef PAXOS_LEARNER_SNAPSHOT_SEND_H
+#define PAXOS_LEARNER_SNAPSHOT_SEND_H
+
+#include "nodes/pg_list.h"
+
+/*
+ * In place of paxos.snapshot_open(): a snapshot of just these consensus tables, which the caller has locked.
+ * Unless 'definitions', paxos.snapshot_parts() leaves out CREATE TABLE, and so does not check the columns.
+ */
+extern void paxos_snapshot_open_tables(List *relids, bool definitions);
+extern void paxos_snapshot_close(void);
+
+#endif /* PAXOS_LEARNER_SNAPSHOT_SEND_H */
