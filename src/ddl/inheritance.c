@@ -26,6 +26,7 @@
 #include "utils/lsyscache.h"
 #include "utils/rel.h"
 
+#include "base/error.h"
 #include "base/trial.h"
 #include "base/version.h"
 #include "ddl/copy.h"

@@ -29,6 +29,7 @@
 #include "utils/rel.h"
 #include "utils/snapmgr.h"
 
+#include "base/error.h"
 #include "base/version.h"
 #include "ddl/matview.h"
 #include "ddl/object.h"

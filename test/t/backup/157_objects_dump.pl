@@ -59,7 +59,7 @@ is($other->sql_after_barrier("SELECT t FROM shop.ord WHERE id = 1"), '7.00', 'a 
 
 # A table, and what refers to it.
 $n->fails("DROP TABLE shop.ord", '2BP01', qr/function shop\.open\(shop\.ord\) depends on type shop\.ord|function shop\.close/, 'a function of all nodes refers to a table');
-$n->fails("ALTER TABLE shop.ord ALTER COLUMN s TYPE text", '22000', qr/used by a function/, 'and to a column');
+$n->fails("ALTER TABLE shop.ord ALTER COLUMN s TYPE text", '0A000', qr/used by a function/, 'and to a column');
 $n->fails("ALTER TABLE shop.ord DROP COLUMN s", '2BP01', qr/other objects depend on it/, 'so that neither goes');
 $c->node(1)->sql("DROP TABLE shop.ord CASCADE");
 is($c->same_everywhere("SELECT string_agg(identity, ' ' ORDER BY identity) FROM paxos.objects", 'with CASCADE'), 'public.prices shop shop.amount shop.line shop.loud() shop.state shop.total(shop.line[])', 'what refers to it goes, too');

@@ -40,7 +40,7 @@ sub delivers
 delivers('by default, it stays on its node', "NOTIFY x, 'a'", 'a', '');
 delivers('the setting works by itself', "SET paxos.notify_always = on; NOTIFY x, 'a'", 'a', 'a');
 
-$n1->sql('SELECT paxos_replicate_database()');
+$n1->sql('SELECT paxos_replicate_new_objects()');
 delivers('NOTIFY by an ordinary role', "NOTIFY x, 'a'", 'a', 'a', user => 'app');
 delivers('pg_notify(), without duplicates', "SELECT pg_notify('x', p) FROM unnest('{a,b,a}'::text[]) p", 'a b', 'a b');
 delivers("a transaction that is $_", "BEGIN $_; SELECT * FROM shared; NOTIFY x, 'a'; COMMIT", 'a', 'a')

@@ -73,6 +73,7 @@ my %known = (
 	describe_roles => { good => [ @head, 0 ] },
 	check_extensions => { good => [ @head, "'{plpgsql,1.0,pg_catalog}'" ] },
 	create_extension => { good => [ @head, "'plpgsql'", 'NULL', 'NULL', "'public'", "'node'", 'false' ], any => [qw(name of_version schema path owner cascade)] },
+	check_conversion => { good => [ @head, "'{}'" ] },
 	check_roles => { good => [ @head, "'{node}'" ], any => [qw(roles)] },
 	greet => { good => [ @head, $incarnation, $instance, 0, 0, 0, $node, $version ],
 		lie => [qw(speaks incarnation instance remembered_incarnation remembered_promised remembered_accepted)] },
@@ -114,7 +115,7 @@ my %known = (
 	lastval => { good => [], fails => '55000' },
 	member_kind => { good => [ $node ], any => [qw(node_id)], fails => '00000' },
 	function_depends_on => { good => [ "'lower(text)'" ], any => [qw(function)] },
-	map { $_ => { good => [] } } qw(lock_wait_status member_conninfos parallel_apply_status role_definitions row_lock_manager),
+	map { $_ => { good => [] } } qw(conversion_status lock_wait_status member_conninfos parallel_apply_status role_definitions row_lock_manager),
 	  qw(find_unportable_definitions member_reports member_status more_node_stats node_alarms node_latencies node_stats node_status session_waits snapshot_status));
 
 # name, kind, strict, then each input argument as name:type (not those a procedure answers with)
