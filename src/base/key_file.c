@@ -140,12 +140,16 @@ paxos_key_file_drop(PaxosKeyFile *file)
 	MemoryContextDelete(file->cxt);
 }
 
-/* The space is allocated first, because a full disk would otherwise raise SIGBUS. */
+/*
+ * The space is allocated first, because a full disk would otherwise raise SIGBUS.  A file that somebody has removed is not
+ * created again: its earlier segments would read as empty.
+ */
 static void
 append_segment(PaxosKeyFile *file)
 {
-	Segment s = file->entries == NULL ? first_segment : segment_after(file->segment);
-	int fd = OpenTransientFile(file->name.path, O_RDWR | O_CREAT | PG_BINARY);
+	bool first = file->entries == NULL;
+	Segment s = first ? first_segment : segment_after(file->segment);
+	int fd = OpenTransientFile(file->name.path, O_RDWR | (first ? O_CREAT : 0) | PG_BINARY);
 	void *entries = MAP_FAILED;
 
 	if (fd >= 0)

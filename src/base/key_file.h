@@ -21,7 +21,10 @@ typedef struct PaxosKeyFileName
 /* The name is unique within this database. */
 extern PaxosKeyFileName paxos_key_file_name(const char *kind, uint64 number);
 
-/* The file is removed when the memory of the top transaction is freed, unless it was dropped before. */
+/*
+ * No other running process may own a file of this name.  The file is removed when the memory of the top transaction is
+ * freed, unless it was dropped before.
+ */
 extern PaxosKeyFile *paxos_key_file_create(PaxosKeyFileName name);
 extern void paxos_key_file_drop(PaxosKeyFile *file);
 

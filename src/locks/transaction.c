@@ -75,6 +75,7 @@ static const KeyModes *last_table = NULL; /* every row asks for its table's entr
 /* The rows of implicit locks.  It goes with the first of those, which is held[listed_from]. */
 static PaxosKeyFile *listed = NULL;
 static int listed_from = 0;
+static bool list_has_released_rows = false; /* a later implicit lock has been rolled back */
 
 /* The request that is being waited for; an error leaves it to the abort. */
 static uint64 pending_id = 0;
@@ -143,7 +144,7 @@ at_subtransaction_end(SubXactEvent event, SubTransactionId subid, SubTransaction
 	if (event != SUBXACT_EVENT_ABORT_SUB)
 		return;
 	while (mark > 0 && held[mark - 1].subid >= subid)
-		mark--;
+		list_has_released_rows |= held[--mark].scope == PX_LOCK_IMPLICIT;
 	release_since(mark, 0);
 	forget_list(true);
 }
@@ -397,10 +398,13 @@ lock_and_list(const PaxosRowLocks *wanted, px_lock *rows, int n, bool may_wait)
 }
 
 static bool
-is_listed(const px_lock *row)
+is_known_to_be_held(const px_lock *row)
 {
-	uint8 has = paxos_key_file_find(paxos_lock_manager_list_of(MyProcPid), &row->key, 1);
+	uint8 has;
 
+	if (list_has_released_rows)
+		return false;
+	has = paxos_key_file_find(paxos_lock_manager_list_of(MyProcPid), &row->key, 1);
 	return has != PAXOS_KEY_FILE_UNKNOWN && not_included(row->modes, has) == 0;
 }
 
@@ -416,6 +420,7 @@ escalate(const PaxosRowLocks *wanted, uint8 modes, bool may_wait)
 	{
 		listed = paxos_key_file_create(paxos_lock_manager_list_of(MyProcPid));
 		listed_from = n_held;
+		list_has_released_rows = false;
 	}
 	if (missing(px_key_any(wanted->table_id), PX_LOCK_IMPLICIT, modes) != 0 &&
 		lock_table(wanted, PX_LOCK_IMPLICIT, modes, may_wait) != PX_LOCK_GRANTED)
@@ -428,7 +433,7 @@ escalate(const PaxosRowLocks *wanted, uint8 modes, bool may_wait)
 	for (int i = 0; i < wanted->n; i++)
 	{
 		if (!paxos_lock_manager_list_unmarked(listed, rows[i].key, rows[i].modes) &&
-			(may_wait || !is_listed(&rows[i])))
+			(may_wait || !is_known_to_be_held(&rows[i])))
 			rows[n_marked++] = rows[i];
 	}
 	return lock_and_list(wanted, rows, n_marked, may_wait);

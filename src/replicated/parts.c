@@ -35,12 +35,14 @@
 #include "access/table.h"
 #include "access/xact.h"
 #include "catalog/indexing.h"
+#include "miscadmin.h"
 #include "utils/builtins.h"
 #include "utils/fmgroids.h"
 #include "utils/memutils.h"
 #include "utils/rel.h"
 #include "utils/snapmgr.h"
 
+#include "base/error.h"
 #include "base/shmem.h"
 #include "base/version.h"
 #include "command/command.h"
@@ -437,15 +439,20 @@ paxos_part_complete(const PaxosReplicated *r, px_node origin, uint64 set, uint32
 	return px_part_complete(&p, origin, set, n_parts);
 }
 
+/* A session reads its parts before it proposes the set, and so can find that they have been dropped. */
 static HeapTuple
 next_part(SysScanDesc scan, Relation parts, uint32 number)
 {
 	HeapTuple tuple = systable_getnext_ordered(scan, ForwardScanDirection);
 
-	if (!HeapTupleIsValid(tuple) ||
-		(uint32) DatumGetInt32(column(tuple, parts, PART_NUMBER)) != number)
+	if (HeapTupleIsValid(tuple) &&
+		(uint32) DatumGetInt32(column(tuple, parts, PART_NUMBER)) == number)
+		return tuple;
+	if (MyBackendType != B_BACKEND)
 		elog(ERROR, "part %u of a write set is missing", number);
-	return tuple;
+	ereport(ERROR, (errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
+					errmsg("parts of the transaction's write set were lost"),
+					errhint("The transaction might succeed if retried.")));
 }
 
 static PaxosSetPart

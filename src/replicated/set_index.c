@@ -29,12 +29,17 @@
 /* If more keys have been changed, it is quicker to read the parts. */
 #define MOST_SEARCHED 16384
 
+/*
+ * A set that is announced again has one more part, and a new worker while the last one may still be running.  The origin
+ * keeps one index for all announcements.
+ */
 static PaxosKeyFileName
 name_of(px_node origin, const PaxosWriteSet *set)
 {
-	char kind[16];
+	char kind[32];
 
-	snprintf(kind, sizeof(kind), "set%u", origin);
+	snprintf(kind, sizeof(kind), "set%u.%u", origin,
+			 origin == paxos_shared->node_id ? 0 : set->n_parts);
 	return paxos_key_file_name(kind, set->parts_of);
 }
 

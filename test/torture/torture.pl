@@ -126,7 +126,7 @@ END
 	# Not earlier: the clients also have objects that are each node's own.
 	if ($o{replicated})
 	{
-		$cluster->node(1)->sql('SELECT paxos_replicate_database()');
+		$cluster->node(1)->sql('SELECT paxos_replicate_new_objects()');
 		$cluster->await_equal(grep { !$_->{witness} } $cluster->nodes);
 	}
 	$nemesis->{clients} = $work;

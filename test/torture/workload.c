@@ -845,6 +845,8 @@ client_main(const Start *start)
 
 /* ---- the end ---- */
 
+#define MANY_OPERATIONS 5000
+
 static int
 figures(int64_t ended)
 {
@@ -862,8 +864,14 @@ figures(int64_t ended)
 		printf("%-20s %9ld %9ld %9ld\n", kind_names[k], counts[k][0], counts[k][1], counts[k][2]);
 		for (int i = 0; i < 3; i++)
 			all[i] += counts[k][i];
-		/* Nothing to retry is luck; all others must have worked. */
-		if (counts[k][0] == 0 && (k < RETRY || counts[k][1] + counts[k][2] > 10))
+	}
+
+	/* It is luck to have nothing to retry, and not to draw a rare kind among few operations. */
+	for (int k = 0; k < N_KINDS; k++)
+	{
+		bool was_due = counts[k][1] + counts[k][2] > 10 || (k < RETRY && all[0] >= MANY_OPERATIONS);
+
+		if (counts[k][0] == 0 && (was_due || all[0] == 0))
 		{
 			printf("no %s ever succeeded\n", kind_names[k]);
 			status = 1;

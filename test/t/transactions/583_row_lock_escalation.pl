@@ -4,6 +4,7 @@
 # Fails without each of these:
 #	rows are listed (paxos_lock_manager_list_unmarked)
 #	a marked row is requested (px_locks_is_marked)
+#	the list is not trusted after a rollback (list_has_released_rows)
 use strict;
 use warnings;
 use PaxosCluster;
@@ -86,6 +87,13 @@ $loader->query('BEGIN; SAVEPOINT s; UPDATE job SET n = 0; ROLLBACK TO s');
 is(outcome($far, 'UPDATE job SET n = n WHERE id = 9000'), '00000', 'a rollback to a savepoint ends an escalation');
 is(lists_of($near), 0, 'and drops its list');
 $loader->query('COMMIT');
+
+# The list stays because of another table, and still has the rows that the rollback has released.
+$loader->query('BEGIN; UPDATE event SET n = 1 WHERE id <= 5000; SAVEPOINT s; UPDATE job SET n = 0 WHERE id <= 5000; ROLLBACK TO s');
+is($other->query('BEGIN; UPDATE job SET n = n WHERE id = 4000'), '', 'another node takes a row that a rollback has released');
+is($loader->query('SELECT count(*) FROM (SELECT FROM job WHERE id <= 5000 FOR NO KEY UPDATE SKIP LOCKED) s'), 4999,
+	'a second escalation skips that row');
+$_->query('ROLLBACK') for $loader, $other;
 
 # Each has almost as many row locks as it can have without escalating.
 $loader->query('BEGIN; UPDATE job SET n = 40 WHERE id <= 4000');
