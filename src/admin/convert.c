@@ -46,6 +46,7 @@
 #include "session/late_cancel.h"
 #include "session/lock_bypass.h"
 #include "session/wait.h"
+#include "tables/index_code.h"
 #include "tables/object.h"
 #include "tables/object_use.h"
 #include "tables/sequence.h"
@@ -300,7 +301,7 @@ freeze_tables(const PaxosConversion *conversion)
 	PaxosCommandResult result;
 	ListCell *lc;
 
-	foreach (lc, paxos_tables_among(conversion->objects))
+	foreach (lc, lappend_oid(paxos_tables_among(conversion->objects), paxos_database_table()))
 		paxos_becoming_claim(lfirst_oid(lc));
 	paxos_bypass_all();
 	PG_TRY();
@@ -372,6 +373,11 @@ convert(PaxosConversion *conversion)
 	op.object_ids = needs.object_ids;
 	op.objects_altered = needs.objects_altered;
 	add_step(&op);
+	foreach (lc, paxos_code_users())
+	{
+		paxos_code_check(lfirst(lc));
+		paxos_code_note_checked(lfirst(lc));
+	}
 
 	propagate_at_commit();
 	old = MemoryContextSwitchTo(TopTransactionContext);
@@ -397,7 +403,7 @@ paxos_convert_database(void)
 	if (paxos_database_replicated()) /* by a call whose locks this one has waited for */
 		return false;
 
-	/* A large object is created without DDL. */
+	/* The count tells of a first large object, which is created without DDL. */
 	if (paxos_schema_version() != version || list_length(conversion.objects) != progress.objects)
 		reject_obstacles(check(&conversion));
 

@@ -29,6 +29,7 @@
 #include "storage/lmgr.h"
 #include "utils/builtins.h"
 #include "utils/guc.h"
+#include "utils/inval.h"
 #include "utils/lsyscache.h"
 #include "utils/snapmgr.h"
 #include "utils/wait_event.h"
@@ -125,6 +126,9 @@ make_replicated_local(void)
 	}
 	foreach (lc, paxos_object_ids())
 		paxos_object_forget(*(int64 *) lfirst(lc));
+
+	/* Queries inline the functions of indexes again, and would not match the cached expressions. */
+	CacheInvalidateRelcacheAll();
 }
 
 /* All tables of this node. */

@@ -9,10 +9,10 @@
  * The rules for tables are spread over the statements that create their parts.  So the tables are moved out of their
  * schemas, and created again, empty, by executing a snapshot's description of them as a user's DDL.  Other sessions do
  * not notice, because the original tables are not locked for that.  What the description omits, the copy lacks, and
- * so would every other node: that is an obstacle, too.
+ * so would every other node: that is an obstacle, too.  As in a snapshot, the copy of a materialized view is a table.
  *
  * All of this runs with a superuser's privileges, under which no function of an ordinary role is executed
- * (hooks/user_code.c).
+ * (hooks/user_code.c).  Only those of indexes and partition keys are, as the table's owner (admin/index_values.c).
  *
  * No state.
  */
@@ -38,10 +38,14 @@
 #include "utils/lsyscache.h"
 #include "utils/rel.h"
 #include "utils/resowner.h"
+#include "utils/snapmgr.h"
 
 #include "acceptor/caller.h"
+#include "admin/index_values.h"
 #include "admin/obstacles.h"
 #include "apply/access_method.h"
+#include "apply/foreign_key.h"
+#include "apply/loadable.h"
 #include "apply/statement.h"
 #include "base/command_text.h"
 #include "base/compat.h"
@@ -56,6 +60,9 @@
 #include "deparse/table.h"
 #include "learner/snapshot_send.h"
 #include "replicated/database.h"
+#include "tables/index_code.h"
+#include "tables/matview.h"
+#include "tables/number.h"
 #include "tables/object.h"
 #include "tables/object_order.h"
 #include "tables/object_use.h"
@@ -69,6 +76,8 @@ typedef struct Search
 	int n_of_columns; /* so many are from describing tables, and recur where a copy refers to one */
 	char *object;     /* the one that is being checked */
 	List *definitions; /* for the other members: descriptions and definitions in turn */
+	Snapshot rows;     /* those for which users' functions are evaluated */
+	List *evaluated;   /* of Code * */
 } Search;
 
 typedef struct Table
@@ -78,34 +87,39 @@ typedef struct Table
 	char *name; /* qualified and quoted */
 	RangeVar *range_var;
 	List *features;
-	char *definition;  /* NULL if it is an obstacle */
-	List *constraints; /* statements that add them one by one */
-	List *indexes;     /* the statements that follow CREATE TABLE */
-	List *afterwards;  /* and those that follow when all tables exist */
+	char *definition;   /* NULL if it is an obstacle */
+	List *constraints;  /* statements that add them one by one */
+	List *indexes;      /* the statements that follow CREATE TABLE */
+	List *afterwards;   /* and those that follow when all tables exist */
+	List *foreign_keys; /* and when they have their keys */
 	bool has_obstacle;
 } Table;
 
-/* What a copy of table $1 has to have in common with it.  Sequences can have other names there. */
+/*
+ * What a copy of table $1 has to have in common with it.  Sequences can have other names there.  A snapshot can set any
+ * default that is just a call of nextval(), with statements that the copy does without.
+ */
 static const char *const features_query =
 	"WITH r AS (SELECT * FROM pg_class WHERE oid = $1"
 	"  OR oid IN (SELECT indexrelid FROM pg_index WHERE indrelid = $1))"
-	"SELECT pg_describe_object('pg_class'::regclass, $1, 0)"
-	" UNION ALL SELECT 'UNLOGGED' FROM r WHERE oid = $1 AND relpersistence = 'u'"
+	"SELECT 'dependency on ' || pg_describe_object(refclassid, refobjid, refobjsubid)"
+	"  FROM pg_depend WHERE classid = 'pg_class'::regclass AND objid = $1"
 	" UNION ALL SELECT format('tablespace %I of %s', spcname, r.oid::regclass)"
 	"  FROM r JOIN pg_tablespace t ON t.oid = reltablespace"
 	" UNION ALL SELECT format('invalid index %s', indexrelid::regclass)"
 	"  FROM pg_index WHERE indrelid = $1 AND NOT indisvalid"
-	" UNION ALL SELECT 'dependency on ' || pg_describe_object(refclassid, refobjid, refobjsubid)"
-	"  FROM pg_depend WHERE classid = 'pg_class'::regclass AND objid = $1"
 	" UNION ALL SELECT format('default %s of column %I',"
 	"   regexp_replace(pg_get_expr(adbin, adrelid), '''[^'']*''::regclass', '...', 'g'), attname)"
 	"  FROM r JOIN pg_attrdef ON adrelid = r.oid"
 	"  JOIN pg_attribute ON (attrelid, attnum) = (adrelid, adnum)"
+	"  WHERE pg_get_expr(adbin, adrelid) !~ '^nextval[(]''[^'']*''::regclass[)]$'"
 	" UNION ALL SELECT pg_describe_object(classid, objid, 0) FROM pg_depend"
 	"  WHERE refclassid = 'pg_class'::regclass AND refobjid = $1 AND deptype IN ('a', 'i')"
 	"  AND CASE classid::regclass::text WHEN 'pg_class' THEN objid IN (SELECT oid FROM r)"
 	"   WHEN 'pg_trigger' THEN (SELECT NOT tgisinternal FROM pg_trigger WHERE oid = objid)"
-	"   WHEN 'pg_constraint' THEN (SELECT contype <> 'n' FROM pg_constraint WHERE oid = objid)"
+	"   WHEN 'pg_rewrite' THEN deptype = 'a'"
+	"   WHEN 'pg_constraint' THEN (SELECT contype <> 'n' AND (contype <> 'f' OR conparentid = 0)"
+	"    FROM pg_constraint WHERE oid = objid)"
 	"   ELSE classid::regclass::text NOT IN ('pg_type', 'pg_attrdef', 'pg_publication_rel') END";
 
 /* Foreign keys are among the statements of the snapshot. */
@@ -115,15 +129,11 @@ static const char *const constraints_query =
 	" WHERE conrelid = $1 AND convalidated"
 	" AND (contype = 'c' OR (contype IN ('p', 'u', 'x') AND relkind <> 'p')) ORDER BY c.oid";
 
-/* A snapshot creates every table by itself, and has no user's words for these two. */
+/* A snapshot says this with a statement that only its loader understands. */
 static const char *const parents_query =
 	"SELECT format('ALTER TABLE %s INHERIT %s', inhrelid::regclass, inhparent::regclass)"
 	" FROM pg_inherits JOIN pg_class c ON c.oid = inhrelid"
 	" WHERE inhrelid = $1 AND NOT relispartition ORDER BY inhseqno";
-
-static const char *const matview_query =
-	"SELECT format('CREATE MATERIALIZED VIEW %s AS %s WITH NO DATA', $1::regclass,"
-	" rtrim(pg_get_viewdef($1), ';'))";
 
 static bool
 has_text(const List *texts, const char *text)
@@ -172,9 +182,9 @@ add_obstacle(Search *search, ErrorData *error)
 	search->obstacles = lappend(search->obstacles, obstacle);
 }
 
-/* Returns false if the check has raised an error, which is now an obstacle of the current object. */
-static bool
-passes(Search *search, void (*check)(void *arg), void *arg)
+/* Returns the error that the check has raised, or NULL.  One that says nothing about the object is raised again. */
+static ErrorData *
+error_of(void (*check)(void *arg), void *arg)
 {
 	MemoryContext caller = CurrentMemoryContext;
 	ResourceOwner owner = CurrentResourceOwner;
@@ -200,12 +210,20 @@ passes(Search *search, void (*check)(void *arg), void *arg)
 	MemoryContextSwitchTo(caller);
 	CurrentResourceOwner = owner;
 	paxos_trying = trying;
-	if (error == NULL)
-		return true;
-	if (!is_obstacle(error))
+	if (error != NULL && !is_obstacle(error))
 		ReThrowError(error);
-	add_obstacle(search, error);
-	return false;
+	return error;
+}
+
+/* Returns false if the check has raised an error, which is now an obstacle of the current object. */
+static bool
+passes(Search *search, void (*check)(void *arg), void *arg)
+{
+	ErrorData *error = error_of(check, arg);
+
+	if (error != NULL)
+		add_obstacle(search, error);
+	return error == NULL;
 }
 
 /* ------------------------------------------------------------------
@@ -224,18 +242,21 @@ check_object(void *arg)
 {
 	Object *object = arg;
 	const ObjectAddress *address = object->address;
-	PaxosDdlOp needs = {0};
+	PaxosDdlOp op = {.kind = PAXOS_DDL_CREATE_OBJECT};
 
 	if (paxos_converted_kind(address) == PAXOS_CONVERTED_UNSUPPORTED)
 		ereport(ERROR, (errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 						errmsg("%s cannot be replicated", getObjectDescription(address, false)),
 						errdetail("Objects of this kind are always local."), errhint("Drop it.")));
 	object->definition = paxos_object_definition(address);
-	paxos_object_needs_new(&needs, address);
-	(void) paxos_object_check_cycle(paxos_object_id(address->classId, address->objectId));
+	paxos_object_needs_new(&op, address);
+	paxos_loadable_check_new(address);
+	paxos_loadable_check(paxos_loadable_change(&op, address));
+	if (paxos_converted_kind(address) == PAXOS_CONVERTED_OBJECT)
+		(void) paxos_object_check_cycle(paxos_object_id(address->classId, address->objectId));
 }
 
-/* A rule or statistics object is also created again with its table. */
+/* A rule, policy or statistics object is also created again with its table. */
 static void
 add_to_table(List *tables, const Object *object)
 {
@@ -261,9 +282,13 @@ check_objects(Search *search, const List *objects, List *tables, void (*report)(
 		Object object = {&((PaxosConverted *) lfirst(lc))->address};
 		PaxosConvertedKind kind = paxos_converted_kind(object.address);
 
-		if (kind == PAXOS_CONVERTED_TABLE)
-			continue;
 		search->object = getObjectDescription(object.address, true);
+		if (kind == PAXOS_CONVERTED_TABLE)
+		{
+			if (paxos_is_matview(object.address->objectId))
+				(void) passes(search, check_object, &object);
+			continue;
+		}
 		if (kind != PAXOS_CONVERTED_COLUMN_SEQUENCE && search->object != NULL &&
 			passes(search, check_object, &object))
 		{
@@ -272,6 +297,84 @@ check_objects(Search *search, const List *objects, List *tables, void (*report)(
 				lappend(lappend(search->definitions, search->object), object.definition);
 		}
 		report();
+	}
+}
+
+/* ------------------------------------------------------------------
+ * Code that every node would execute
+ * ------------------------------------------------------------------
+ */
+
+typedef struct Code
+{
+	const PaxosCodeUser *user;
+	char *object; /* its table, if it has one */
+	Snapshot rows;
+	uint64 digest; /* of its values */
+} Code;
+
+static void
+check_rules(void *code)
+{
+	paxos_code_check(((Code *) code)->user);
+}
+
+static void
+compute_values(void *arg)
+{
+	Code *code = arg;
+
+	code->digest = paxos_index_values_digest(code->user, code->rows);
+}
+
+/* The copies of tables do not suffice for this, because they have no rows, and a superuser owns them. */
+static void
+check_code(Search *search)
+{
+	ListCell *lc;
+
+	foreach (lc, paxos_code_users())
+	{
+		const PaxosCodeUser *user = lfirst(lc);
+		ObjectAddress table = {RelationRelationId, user->table, 0};
+		Code *code = palloc(sizeof(Code));
+
+		search->object =
+			getObjectDescription(OidIsValid(user->table) ? &table : &user->address, false);
+		*code = (Code){user, search->object, search->rows};
+		if (passes(search, check_rules, code) && paxos_index_values_are_stored(user) &&
+			paxos_number_is_open(paxos_table_id(user->table)) &&
+			passes(search, compute_values, code))
+			search->evaluated = lappend(search->evaluated, code);
+	}
+}
+
+static void
+reject_values(void *code)
+{
+	ereport(ERROR,
+			(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+			 errmsg("the values of %s would change", paxos_code_describe(((Code *) code)->user)),
+			 errdetail("One of its functions depends on a setting, such as TimeZone, which is "
+					   "fixed for indexes and partition keys of consensus tables."),
+			 errhint("Use ALTER FUNCTION ... SET to give the function the value with which the "
+					 "rows were written.")));
+}
+
+/* After the pretense.  A function that needs the application's search path can fail now, which proves nothing. */
+static void
+compare_values(Search *search)
+{
+	ListCell *lc;
+
+	foreach (lc, search->evaluated)
+	{
+		const Code *replicated = lfirst(lc);
+		Code local = *replicated;
+
+		search->object = local.object;
+		if (error_of(compute_values, &local) == NULL && local.digest != replicated->digest)
+			(void) passes(search, reject_values, &local);
 	}
 }
 
@@ -308,14 +411,54 @@ list_tables(const List *objects)
 	return tables;
 }
 
+static Node *
+parse(const char *sql)
+{
+	return linitial_node(RawStmt, paxos_parse_command_text(sql))->stmt;
+}
+
+static void
+describe_statements(void *arg)
+{
+	Table *table = arg;
+	List **statements = &table->indexes;
+	ListCell *lc;
+
+	foreach (lc, paxos_ddl_texts("SELECT unnest(indexes || ''::text || afterwards)"
+								 " FROM paxos.snapshot_parts()",
+								 0, NULL, NULL, NULL))
+	{
+		char *sql = lfirst(lc);
+
+		if (*sql == '\0')
+			statements = &table->afterwards;
+		else if (paxos_adds_foreign_key(parse(sql)))
+			table->foreign_keys = lappend(table->foreign_keys, sql);
+		else
+			*statements = lappend(*statements, sql);
+	}
+	table->afterwards =
+		list_concat(table->afterwards, paxos_ddl_texts_of(parents_query, table->relid));
+	table->constraints = paxos_ddl_texts_of(constraints_query, table->relid);
+}
+
 static void
 describe_definition(void *arg)
 {
 	Table *table = arg;
 
 	table->definition = paxos_deparse_consensus_table(table->relid, false);
-	if (get_rel_relkind(table->relid) == RELKIND_MATVIEW)
-		table->definition = linitial(paxos_ddl_texts_of(matview_query, table->relid));
+}
+
+/* CREATE ignores UNLOGGED.  An existing table would have to be rewritten, during which nobody could read it. */
+static void
+check_logged(void *table)
+{
+	if (get_rel_persistence(((Table *) table)->relid) == RELPERSISTENCE_UNLOGGED)
+		ereport(ERROR, (errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+						errmsg("an unlogged table cannot be converted"),
+						errdetail("Consensus tables are logged."),
+						errhint("Use ALTER TABLE ... SET LOGGED, which rewrites the table.")));
 }
 
 typedef struct Column
@@ -338,22 +481,14 @@ describe_column(void *arg)
 static void
 describe_table(Search *search, Table *table)
 {
-	List *statements;
 	Relation rel;
 	int n_columns;
 
-	paxos_snapshot_open_tables(list_make1_oid(table->relid), false);
-	statements = paxos_ddl_texts(
-		"SELECT unnest(indexes || ''::text || afterwards) FROM paxos.snapshot_parts()", 0, NULL,
-		NULL, NULL);
-	paxos_snapshot_close();
-	for (; *(char *) linitial(statements) != '\0'; statements = list_delete_first(statements))
-		table->indexes = lappend(table->indexes, linitial(statements));
-	table->afterwards =
-		list_concat(list_delete_first(statements), paxos_ddl_texts_of(parents_query, table->relid));
-	table->constraints = paxos_ddl_texts_of(constraints_query, table->relid);
-
 	search->object = table->description;
+	(void) passes(search, check_logged, table);
+	paxos_snapshot_open_tables(list_make1_oid(table->relid), false);
+	table->has_obstacle = !passes(search, describe_statements, table);
+	paxos_snapshot_close();
 	search->definitions = lappend(lappend(search->definitions, table->description), "");
 	if (passes(search, describe_definition, table))
 		return;
@@ -428,13 +563,13 @@ execute_as_user_ddl(void *sql)
 static bool
 is_users_ddl(const char *sql)
 {
-	Node *stmt = linitial_node(RawStmt, paxos_parse_command_text(sql))->stmt;
+	Node *stmt = parse(sql);
 
 	if (IsA(stmt, AlterTableStmt))
 		return ((AlterTableStmt *) stmt)->objtype != OBJECT_SEQUENCE &&
 			   list_length(((AlterTableStmt *) stmt)->cmds) == 1;
 	return IsA(stmt, IndexStmt) || IsA(stmt, CreateTrigStmt) || IsA(stmt, CreatePolicyStmt) ||
-		   IsA(stmt, RuleStmt) || IsA(stmt, CreateStatsStmt) || IsA(stmt, DoStmt);
+		   IsA(stmt, RuleStmt) || IsA(stmt, CreateStatsStmt);
 }
 
 static void
@@ -518,9 +653,7 @@ check_tables(Search *search, List *tables, void (*report)(void))
 
 	foreach (lc, tables)
 		move_table_away(((Table *) lfirst(lc))->relid);
-	foreach (
-		lc,
-		tables) /* in the order of their creation, so a materialized view follows what it reads */
+	foreach (lc, tables)
 	{
 		create_table(search, lfirst(lc));
 		report();
@@ -533,6 +666,8 @@ check_tables(Search *search, List *tables, void (*report)(void))
 		any_failed |=
 			table->has_obstacle && get_rel_relkind(table->relid) == RELKIND_PARTITIONED_TABLE;
 	}
+	foreach (lc, tables)
+		execute_all(search, lfirst(lc), ((Table *) lfirst(lc))->foreign_keys);
 	foreach (lc, tables)
 		compare_with_copy(search, lfirst(lc), any_failed);
 }
@@ -656,6 +791,7 @@ search_here(Search *search, const PaxosConversion *conversion, void (*report)(vo
 		describe_table(search, lfirst(lc));
 	search->n_of_columns = list_length(search->obstacles);
 	check_objects(search, conversion->objects, tables, report);
+	check_code(search);
 	check_tables(search, tables, report);
 	paxos_give_back(before);
 }
@@ -679,6 +815,7 @@ paxos_find_obstacles(const PaxosConversion *conversion, void (*report)(void))
 		ereport(ERROR, (errcode(ERRCODE_PROGRAM_LIMIT_EXCEEDED),
 						errmsg("cannot convert more than %d objects", PAXOS_MAX_CONVERTED),
 						errhint("Restore a dump into a new replicated database.")));
+	search->rows = RegisterSnapshot(GetLatestSnapshot());
 	paxos_ddl_asks_members = false;
 	PG_TRY();
 	{
@@ -689,6 +826,8 @@ paxos_find_obstacles(const PaxosConversion *conversion, void (*report)(void))
 		paxos_ddl_asks_members = true;
 	}
 	PG_END_TRY();
+	compare_values(search);
+	UnregisterSnapshot(search->rows);
 	search->object = "other members";
 	(void) passes(search, ask_about_names, search->definitions);
 	(void) passes(search, ask_about_extensions, NULL);

@@ -30,6 +30,9 @@
  * the lock that stands for its life.  Parts that were sent before it are decided before
  * it, or never (px_origins): so what it finds undecided stays so.
  *
+ * The conversion of a database has an entry for each table, and one that names paxos.replicated_database and stands
+ * for all other objects (apply/conversion.c).
+ *
  * A crash leaves what was committed, and one of the ways is still to come.
  */
 #include "postgres.h"
@@ -60,8 +63,10 @@
 #include "apply/statement.h"
 #include "base/shmem.h"
 #include "deparse/table.h"
+#include "replicated/database.h"
 #include "session/send_parts.h"
 #include "session/yield.h"
+#include "tables/matview.h"
 #include "tables/own_triggers.h"
 #include "tables/table.h"
 
@@ -151,7 +156,11 @@ drop_own_triggers(Oid relid)
 void
 paxos_method_heap(Oid relid)
 {
-	drop_own_triggers(relid);
+	bool is_matview = paxos_is_matview(relid);
+
+	drop_own_triggers(relid); /* which leaves a table (tables/matview.c) */
+	if (is_matview)
+		paxos_set_relkind(relid, RELKIND_MATVIEW);
 	set_method(relid, HEAP_TABLE_AM_OID, false);
 	CacheInvalidateRelcacheByRelid(relid);
 }
@@ -182,6 +191,13 @@ typedef struct Entry
 	uint64 set;
 	bool made;
 } Entry;
+
+/* InvalidOid with the script of version 1.1. */
+static Oid
+whole_database(void)
+{
+	return paxos_internal_relid(PAXOS_DATABASE_TABLE);
+}
 
 /* All of them. */
 static List *
@@ -254,13 +270,20 @@ paxos_becoming_mark(Oid relid, uint64 set, bool made)
 	Datum values[BECOMING_COLUMNS];
 	bool nulls[BECOMING_COLUMNS] = {false};
 
-	paxos_method_paxos(relid);
+	if (relid != whole_database())
+		paxos_method_paxos(relid);
 	rel = table_open(paxos_internal_relid("becoming"), RowExclusiveLock);
 	values[BECOMING_RELID - 1] = ObjectIdGetDatum(relid);
 	values[BECOMING_SET - 1] = Int64GetDatum((int64) set);
 	values[BECOMING_MADE - 1] = BoolGetDatum(made);
 	CatalogTupleInsert(rel, heap_form_tuple(RelationGetDescr(rel), values, nulls));
 	table_close(rel, NoLock);
+}
+
+bool
+paxos_becoming_database(void)
+{
+	return find(0, whole_database()) != NULL;
 }
 
 void
@@ -365,6 +388,9 @@ paxos_becoming_given_up(uint64 set)
 
 	if (pg_atomic_read_u32(&paxos_shared->becoming) == 0)
 		return;
+	e = find(0, whole_database());
+	if (e != NULL && e->set == set)
+		forget(e);
 	while ((e = find(set, InvalidOid)) != NULL)
 	{
 		ereport(LOG, (errmsg("paxos learner: %s table \"%s\" does not become a consensus table",

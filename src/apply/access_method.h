@@ -45,4 +45,7 @@ extern void paxos_method_pretend(Oid relid);
 extern void paxos_becoming_mark(Oid relid, uint64 set, bool made);
 extern void paxos_becoming_claim(Oid relid);
 
+/* Has this node frozen its database for a conversion, and not yet applied the outcome? */
+extern bool paxos_becoming_database(void);
+
 #endif /* PAXOS_APPLY_ACCESS_METHOD_H */

@@ -8,18 +8,22 @@
  * reads no row.  Every other member loads a snapshot of these objects from the parts of the set.
  *
  * PAXOS_DDL_FREEZE precedes that set if there are other members, and has an effect only on the origin.  It makes the
- * tables read-only, durably, until the set has been decided or given up (apply/access_method.c).  The session's locks
- * are not enough: after a crash, rows could be written before the learner applies the set, and no other node would
- * have them.  A cluster of one node needs no freeze, because the tables of its node are the only copy.
+ * tables read-only and keeps DDL away, durably, until the set has been decided or given up (apply/access_method.c).
+ * The session's locks are not enough: after a crash, rows could be written before the learner applies the set, and no
+ * other node would have them.  A cluster of one node needs no freeze, because the tables of its node are the only copy.
  *
  * No state.
  */
 #include "postgres.h"
 
+#include "access/table.h"
 #include "access/xact.h"
 #include "catalog/dependency.h"
+#include "catalog/pg_am.h"
 #include "catalog/pg_class.h"
+#include "utils/inval.h"
 #include "utils/lsyscache.h"
+#include "utils/rel.h"
 
 #include "apply/access_method.h"
 #include "apply/conversion.h"
@@ -27,6 +31,7 @@
 #include "base/compat.h"
 #include "base/shmem.h"
 #include "core/px_table.h"
+#include "replicated/database.h"
 #include "session/yield.h"
 #include "tables/object.h"
 #include "tables/ordered_sequence.h"
@@ -128,13 +133,25 @@ make_ordered(const PaxosConversion *conversion, const PaxosConverted *object)
 	paxos_ordered_store(&sequence);
 }
 
+/* Any other access method is an obstacle, and its files must not be read as a heap meanwhile. */
+static void
+pretend_method(Oid relid)
+{
+	Relation rel = table_open(relid, NoLock);
+	bool is_heap = rel->rd_rel->relam == HEAP_TABLE_AM_OID;
+
+	table_close(rel, NoLock);
+	if (is_heap)
+		paxos_method_pretend(relid);
+}
+
 static void
 adopt_table(Oid relid, int64 number, bool pretend)
 {
 	if (get_rel_relkind(relid) != RELKIND_PARTITIONED_TABLE)
 	{
 		if (pretend)
-			paxos_method_pretend(relid);
+			pretend_method(relid);
 		else if (paxos_is_consensus_table(relid))
 			paxos_becoming_done(relid);
 		else
@@ -169,6 +186,12 @@ adopt(const PaxosConversion *conversion, px_slot slot, bool pretend)
 		else if (kind == PAXOS_CONVERTED_OBJECT)
 			paxos_object_record(number, address, 0);
 	}
+	if (!pretend)
+		paxos_becoming_done(paxos_database_table());
+
+	/* Indexes and plans may have inlined functions that now have to be called (hooks/index_function.c). */
+	CacheInvalidateRelcacheAll();
+	CommandCounterIncrement();
 }
 
 void
@@ -192,6 +215,7 @@ freeze(const PaxosConversion *conversion)
 			!paxos_is_consensus_table(address->objectId))
 			paxos_becoming_mark(address->objectId, conversion->set, false);
 	}
+	paxos_becoming_mark(paxos_database_table(), conversion->set, false);
 	pg_atomic_write_u32(&paxos_shared->becoming, 1);
 	ForceSyncCommit();
 }

@@ -28,6 +28,7 @@
 #include "utils/rel.h"
 #include "utils/resowner.h"
 
+#include "apply/access_method.h"
 #include "apply/conversion.h"
 #include "base/error.h"
 #include "base/shmem.h"
@@ -181,11 +182,19 @@ paxos_conversion_await(bool is_ddl)
 	tag = schema_lock();
 	(void) LockAcquire(&tag, RowExclusiveLock, false, false);
 	AcceptInvalidationMessages();
-	if (is_ddl)
-		pg_atomic_fetch_add_u64(&paxos_shared->local_ddl, 1);
+	if (!is_ddl)
+		return;
+	pg_atomic_fetch_add_u64(&paxos_shared->local_ddl, 1);
+
+	/* Its session has ended, and the other members may have taken over the objects as they were. */
+	if (paxos_becoming_database())
+		ereport(ERROR, (errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+						errmsg("the outcome of a conversion of the database is not known yet"),
+						errhint("Retry when this node has caught up with the cluster.")));
 
 	/* The transaction has the old defaults, with which it would create local objects. */
-	if (is_ddl && paxos_database_replicated())
+	AcceptInvalidationMessages();
+	if (paxos_database_replicated())
 		ereport(ERROR, (errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
 						errmsg("the database has become replicated concurrently"),
 						errhint("The transaction might succeed if retried.")));

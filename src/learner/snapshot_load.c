@@ -485,7 +485,6 @@ finish_loading(List *parts, List *objects, PaxosSnapshotSequences *sequences, in
 {
 	ListCell *lc;
 
-	paxos_objects_resume_checks(objects);
 	paxos_sequences_finish(sequences);
 	foreach (lc, parts)
 		run_keys(lfirst(lc));
@@ -527,6 +526,7 @@ paxos_snapshot_add(px_slot slot)
 	List *parts = paxos_source_parts(&bytes_expected);
 	List *objects = paxos_source_objects();
 	int nest_level = begin_settings();
+	List *all_objects = list_concat(paxos_deparse_all_objects(true), objects);
 	int schemas = 0;
 	ListCell *lc;
 
@@ -539,7 +539,7 @@ paxos_snapshot_add(px_slot slot)
 	paxos_objects_load_schemas(objects);
 	make_loading_schemas(parts);
 	paxos_objects_load(objects, false);
-	paxos_objects_suspend_checks(objects);
+	paxos_objects_suspend_checks(all_objects);
 	foreach (lc, parts)
 	{
 		PaxosSourcePart *part = lfirst(lc);
@@ -556,6 +556,7 @@ paxos_snapshot_add(px_slot slot)
 		take_place(lfirst(lc));
 		grant_all(lfirst(lc));
 	}
+	paxos_objects_resume_checks(all_objects);
 	finish_loading(parts, objects, &sequences, schemas);
 	AtEOXact_GUC(true, nest_level);
 }
@@ -683,6 +684,7 @@ load(const PaxosMember *from, PaxosSourceState *state, MemoryContext cxt)
 						 part->altered, part->table_id));
 		grant_all(part);
 	}
+	paxos_objects_resume_checks(objects);
 	finish_loading(parts, objects, &sequences, schemas);
 	paxos_roles_drop(dropped_roles);
 	run(psprintf("UPDATE paxos.replicated SET applied = " UINT64_FORMAT ", digest = %s,"

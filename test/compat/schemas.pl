@@ -7,8 +7,9 @@ use File::Basename;
 use Getopt::Long;
 use PaxosSchemaFile;
 
-my $owner = 0;
-GetOptions('owner' => \$owner) or die "usage: run --schemas [--owner] file...\n";
+my ($owner, $convert) = (0, 0);
+GetOptions('owner' => \$owner, 'convert' => \$convert) or die "usage: run --schemas [--owner] [--convert] file...\n";
+my $compare = $convert ? \&PaxosSchemaFile::convert_and_compare : \&PaxosSchemaFile::load_and_compare;
 my @files = glob "$ENV{COMPAT_SCHEMAS}/*";
 my $equal = 0;
 
@@ -17,7 +18,7 @@ print "| schema | objects | errors in PostgreSQL | differences | the first of th
 for my $file (@files)
 {
 	my $name = basename($file, '.sql');
-	my $result = eval { PaxosSchemaFile::load_and_compare($file, owner => $owner) } // { objects => 0, errors => 0, differences => [$@] };
+	my $result = eval { $compare->($file, owner => $owner) } // { objects => 0, errors => 0, differences => [$@] };
 	my @differences = @{ $result->{differences} };
 	printf "| %s | %d | %d | %d | %s |\n", $name, $result->{objects}, $result->{errors}, scalar @differences, ($differences[0] // '') =~ s/\n.*//sr;
 	$equal++ if !@differences;

@@ -19,6 +19,12 @@ rows in each table, and the same position of each sequence.  All nodes have the 
 are not compared with plain PostgreSQL's, because they can contain the time.  A definition may
 also be the one that PostgreSQL has after restoring its own dump.
 
+	my $result = PaxosSchemaFile::convert_and_compare($file [, owner => 1]);
+
+loads the file into one of two members as local objects, makes its tables logged, and converts the
+database.  A third node joins by a snapshot.  Then each node takes the way back.  All must have the
+original definitions and rows, before that and afterwards.
+
 =cut
 
 package PaxosSchemaFile;
@@ -40,6 +46,11 @@ SELECT CASE relkind
 FROM pg_class c
 WHERE relkind IN ('r', 'm', 'S') AND relispopulated AND relpersistence <> 't'
   AND relnamespace::regnamespace::text NOT IN ('pg_catalog', 'information_schema', 'paxos') \gexec
+SQL
+
+my $SET_LOGGED = <<'SQL';
+SELECT format('ALTER TABLE %s SET LOGGED', oid::regclass) FROM pg_class
+WHERE relkind = 'r' AND relpersistence = 'u' AND relnamespace <> 'paxos'::regnamespace \gexec
 SQL
 
 # Returns the errors and warnings, each with its line in the file.
@@ -142,6 +153,44 @@ sub load_and_compare
 	push @differences, compare_definitions("node $_->{number}", definitions($_), $definitions, $restore_once) for @nodes;
 	$_->stop_all for $c, $plain;
 	return { objects => scalar keys %$definitions, errors => scalar(grep { /^\d+: ERROR/ } @$messages), differences => \@differences };
+}
+
+sub convert_and_compare
+{
+	my ($file, %opt) = @_;
+	my $c = PaxosCluster->new(nodes => 2, database => 'app', conf => $CONF);
+	my $origin = $c->node(1);
+	$origin->sql('CREATE ROLE app LOGIN; ALTER DATABASE app OWNER TO app');
+	my $errors = grep { /^\d+: ERROR/ } @{ load($origin, $file, $opt{owner} ? 'app' : 'postgres') };
+	$origin->sql($SET_LOGGED);
+	my ($definitions, $contents) = (definitions($origin), contents($origin));
+	my $result = { objects => scalar keys %$definitions, errors => $errors, differences => [] };
+
+	my $conversion = $origin->finish_sql($origin->start_sql('SELECT paxos_replicate_database()'), 3600);
+	if (!$conversion->{ok} || !eval { join_by_snapshot($c); 1 })
+	{
+		push @{ $result->{differences} }, $conversion->{ok} ? "no node can join: $@" : $conversion->{err};
+		$c->stop_all;
+		return $result;
+	}
+
+	my @states = map { [ $_, 'converted', definitions($_), contents($_) ] } $c->nodes;
+	for my $node ($c->nodes)
+	{
+		$node->sql($_) for 'SELECT paxos_detach_database(force => true)', 'DROP EXTENSION paxos_ext';
+		push @states, [ $node, 'detached', definitions($node), contents($node) ];
+	}
+	my $restored;
+	for (@states)
+	{
+		my ($node, $state, $has, $holds) = @$_;
+		my $name = "node $node->{number}, $state";
+		my $also_right = sub { $node == $origin ? $definitions : ($restored //= definitions_after_restore($origin)) };
+		push @{ $result->{differences} }, compare_lines($name, $holds, 'PostgreSQL', $contents),
+		  compare_definitions($name, $has, $definitions, $also_right);
+	}
+	$c->stop_all;
+	return $result;
 }
 
 1;

@@ -20,6 +20,14 @@ sub application
 $n1->sql(application_sql());
 $n1->sql('CREATE TABLE other (id int PRIMARY KEY) USING paxos');
 $n1->sql('CREATE TABLE counter (id serial PRIMARY KEY, client text)');
+$n1->sql(<<'END');
+SET paxos.ddl = 'all';
+CREATE FUNCTION is_client(text) RETURNS boolean LANGUAGE plpgsql AS 'BEGIN RETURN $1 <> $$nobody$$; END';
+ALTER FUNCTION is_client OWNER TO pg_monitor;
+CREATE DOMAIN client AS text CHECK (is_client(VALUE));
+RESET paxos.ddl;
+CREATE TABLE regular AS SELECT 'somebody'::client;
+END
 $n1->sql('CHECKPOINT');    # or a crash would advance the sequences, as on any server
 my $original = dump_of($n1);
 my $files = q{SELECT string_agg(relfilenode::text, ' ' ORDER BY oid) FROM pg_class WHERE relnamespace = 'shop'::regnamespace};
@@ -34,7 +42,7 @@ sub is_as_before
 	is( $c->same_everywhere(
 			q{SELECT paxos_database_is_replicated(), (SELECT count(*) FROM paxos.object), (SELECT count(*) FROM paxos.replicated_role)},
 			"$name: all nodes agree", $n1, $n2, $n3),
-		'f|0|0', "$name: nothing is replicated");
+		'f|2|0', "$name: nothing is replicated");
 	is($n3->sql(q{SELECT to_regnamespace('shop'), to_regrole('clerk')}), '|', "$name: other nodes have got nothing");
 	return;
 }
@@ -49,13 +57,30 @@ $n1->sql(<<'END');
 CREATE SCHEMA bad;
 CREATE TABLE bad.columns (id int PRIMARY KEY, a regclass, b regproc);
 ALTER TABLE bad.columns ADD EXCLUDE (id WITH =);
-CREATE STATISTICS bad.on_expression ON (id + 1), id FROM bad.columns;
+CREATE MATERIALIZED VIEW bad.innocent_summary AS SELECT id FROM bad.columns;
+CREATE MATERIALIZED VIEW bad.summary AS SELECT 1::money AS c;
+CREATE FUNCTION bad.hour(timestamptz) RETURNS text LANGUAGE sql IMMUTABLE RETURN to_char($1, 'HH24');
+CREATE FUNCTION bad.looks_up(int) RETURNS int LANGUAGE plpgsql IMMUTABLE AS 'BEGIN RETURN (SELECT count(*) FROM public.other); END';
+CREATE FUNCTION bad.unverified(int) RETURNS int LANGUAGE plpgsql IMMUTABLE AS 'BEGIN RETURN $1; END';
+ALTER FUNCTION bad.unverified OWNER TO clerk;
+CREATE TABLE bad.code (at timestamptz, n int) PARTITION BY LIST (bad.hour(at));
+CREATE TABLE bad.noon PARTITION OF bad.code FOR VALUES IN ('12');
+CREATE INDEX by_hour ON bad.noon (bad.hour(at));
+CREATE INDEX ON bad.noon (bad.looks_up(n));
+CREATE INDEX ON bad.noon (bad.unverified(n));
+SET TimeZone = 'UTC+2';
+INSERT INTO bad.code VALUES ('2020-01-01 12:00', 1);
+CREATE FUNCTION bad.overloaded(a int) RETURNS int LANGUAGE sql RETURN 1;
+CREATE VIEW bad.ambiguous AS SELECT bad.overloaded(1);
+CREATE FUNCTION bad.overloaded(a int, b int DEFAULT 0) RETURNS int LANGUAGE sql RETURN 2;
 CREATE TABLE bad.innocent (id int REFERENCES bad.columns);
 CREATE VIEW bad.innocent_view AS SELECT * FROM bad.columns;
 CREATE TABLE bad.deferred (id int PRIMARY KEY DEFERRABLE);
 CREATE UNLOGGED TABLE bad.cache (id int);
 CREATE TABLE bad.doubled (id serial);
 ALTER TABLE bad.doubled ALTER id SET DEFAULT nextval('bad.doubled_id_seq') * 2;
+CREATE ACCESS METHOD bad TYPE TABLE HANDLER heap_tableam_handler;
+CREATE TABLE bad.stored (id int PRIMARY KEY) USING bad;
 CREATE TYPE bad.shell;
 CREATE FOREIGN DATA WRAPPER bad;
 SELECT lo_create(4711);
@@ -64,15 +89,18 @@ $n2->sql('CREATE TABLE counter ()');
 my @expected = (
 	qr/^foreign-data wrapper bad: .*cannot be replicated/, qr/^large object 4711: /,
 	qr/^other members: .*table public.counter exists there/,
-	qr/^table bad.cache: UNLOGGED/, qr/^table bad.columns: .*STATISTICS on an expression/,
+	qr/^table bad.cache: an unlogged table/, qr/^materialized view bad.summary: column "c" of type money/,
+	qr/^table bad.code: the values of the partition key/, qr/^table bad.noon: the values of index "by_hour"/,
+	qr/^table bad.noon: cannot use "other"/, qr/^table bad.noon: not every node could execute function bad.unverified/,
+	qr/^view bad.ambiguous: /, qr/^function bad.overloaded\(integer\): /, qr/^function bad.overloaded\(integer,integer\): /,
 	qr/^table bad.columns: column "a" of type regclass/, qr/^table bad.columns: column "b" of type regproc/,
 	qr/^table bad.deferred: a deferrable primary key/, qr/^table bad.doubled: default .* of column id/,
-	qr/^type bad.shell: /);
-my @found = split /\n/, $n1->sql($obstacles);
+	qr/^access method bad: /, qr/^table bad.stored: .*access method bad/, qr/^type bad.shell: /);
+my @found = split /\n/, $n1->sql("SET TimeZone = 'UTC+2'; $obstacles");
 is(scalar @found, scalar @expected, 'the dry run lists all obstacles, and nothing that merely uses one') or diag(join "\n", @found);
 for my $pattern (@expected) { is(scalar(grep { $_ =~ $pattern } @found), 1, "obstacle $pattern") }
-$n1->fails($convert, '0A000', qr/because of 10 obstacles.*bad\.cache/s, 'the conversion names them');
-$n1->sql('DROP SCHEMA bad CASCADE; DROP FOREIGN DATA WRAPPER bad; SELECT lo_unlink(4711)');
+$n1->fails($convert, '0A000', qr/because of \d+ obstacles.*bad\.cache/s, 'the conversion names them');
+$n1->sql('DROP SCHEMA bad CASCADE; DROP ACCESS METHOD bad; DROP FOREIGN DATA WRAPPER bad; SELECT lo_unlink(4711)');
 $n2->sql('DROP TABLE counter');
 is_as_before('after obstacles');
 
@@ -121,7 +149,7 @@ $n3->stop;
 $c->await_leader;
 $session = start_and_pause();
 is($n1->sql('SELECT pid, dry_run, phase, objects_checked = objects, tables, tables_sent, rows_sent FROM paxos.conversion_progress'),
-	"$session->{pid}|f|committing|t|7|7|2162", 'progress is shown');
+	"$session->{pid}|f|committing|t|17|17|2218", 'progress is shown');
 is($n1->sql('SELECT length(notes), (SELECT count(*) FROM shop.revenue), (SELECT last_value FROM shop.invoice_number) FROM shop.customer WHERE id = 1'),
 	'1600000|100|10990', 'reads go on');
 $_->sql('INSERT INTO other VALUES (' . $_->id . ')') for $n1, $n2;
@@ -164,6 +192,14 @@ is($n2->sql('INSERT INTO shop.orders (customer, net) VALUES (1, 10) RETURNING id
 is($n1->sql(q{SELECT count(*) FROM shop.audit WHERE what = 'order 1500'}), 1, 'the trigger has fired once');
 $n2->fails('INSERT INTO shop.orders (customer) VALUES (4711)', '23503', qr/foreign key/, 'foreign keys hold');
 $n2->sql(q{UPDATE shop.customer SET notes = 'moved' WHERE id = 3; UPDATE shop.audit SET what = 'both' WHERE what = 'twice'});
+$n2->sql('REFRESH MATERIALIZED VIEW CONCURRENTLY shop.best; REFRESH MATERIALIZED VIEW shop.later');
+is($n1->sql('TABLE shop.later'), $n2->sql('SELECT count(*) FROM shop.revenue WHERE sum > 5000'), 'materialized views can be refreshed');
+is($n2->sql('INSERT INTO shop.complaint DEFAULT VALUES RETURNING ticket, item'), '2|4', 'owned and shared sequences continue');
+$n2->fails(q{INSERT INTO shop.item (name) VALUES ('SPOON')}, '23505', qr/item_name/, 'an index calls its function');
+$n2->fails(q{INSERT INTO shop.coupon VALUES ('much too long', 'sale')}, '23514', qr/domain/, 'and so does a domain');
+$n2->fails(q{INSERT INTO regular VALUES ('nobody')}, '23514', qr/domain/, 'also one that was replicated before');
+is($n2->sql(q{SELECT count(*) FROM paxos.object WHERE classid = 'pg_policy'::regclass}), 1, 'a policy with a subquery is an object');
+$n2->sql('ALTER TABLE shop.item ADD price shop.price; DROP TABLE shop.visit CASCADE');
 $n2->sql('ALTER TABLE shop.customer ADD vip boolean; DROP VIEW shop.revenue; ALTER TYPE shop.state ADD VALUE $$lost$$');
 $c->await_equal($n1, $n2);
 is(application($n1), application($n2), 'writes and DDL on converted objects are replicated');

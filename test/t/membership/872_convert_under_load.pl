@@ -107,6 +107,7 @@ $n1->held_back(sub {
 	$n2->poll_sql('SELECT paxos_database_is_replicated()');
 	$n1->sql("SELECT pg_terminate_backend($session->{pid}, 60000)");
 	$n1->fails('DELETE FROM account', '55000', qr/not known to the cluster/, 'until the origin has applied the conversion, it does not write');
+	$n1->fails('ALTER SEQUENCE ticket INCREMENT 2', '55000', qr/outcome of a conversion/, 'nor change other objects');
 });
 $n1->poll_sql('SELECT paxos_database_is_replicated()');
 $_->sql(q{INSERT INTO history (ticket) VALUES (nextval('ticket'))}) for $n1, $n2;
