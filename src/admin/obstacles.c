@@ -70,6 +70,8 @@
 
 PG_FUNCTION_INFO_V1(paxos_sql_check_conversion);
 
+void (*paxos_check_local_dependents)(Oid relid) = NULL;
+
 typedef struct Search
 {
 	List *obstacles;
@@ -479,6 +481,12 @@ describe_column(void *arg)
 }
 
 static void
+check_dependents(void *table)
+{
+	paxos_check_local_dependents(((Table *) table)->relid);
+}
+
+static void
 describe_table(Search *search, Table *table)
 {
 	Relation rel;
@@ -486,6 +494,7 @@ describe_table(Search *search, Table *table)
 
 	search->object = table->description;
 	(void) passes(search, check_logged, table);
+	(void) passes(search, check_dependents, table);
 	paxos_snapshot_open_tables(list_make1_oid(table->relid), false);
 	table->has_obstacle = !passes(search, describe_statements, table);
 	paxos_snapshot_close();
@@ -645,6 +654,13 @@ compare_with_copy(Search *search, const Table *table, bool any_failed)
 	}
 }
 
+/* Its copy has just been parsed, and can use other functions and casts than it does. */
+static void
+check_original(void *table)
+{
+	paxos_loadable_check_new(&(ObjectAddress){RelationRelationId, ((Table *) table)->relid, 0});
+}
+
 static void
 check_tables(Search *search, List *tables, void (*report)(void))
 {
@@ -669,7 +685,14 @@ check_tables(Search *search, List *tables, void (*report)(void))
 	foreach (lc, tables)
 		execute_all(search, lfirst(lc), ((Table *) lfirst(lc))->foreign_keys);
 	foreach (lc, tables)
-		compare_with_copy(search, lfirst(lc), any_failed);
+	{
+		Table *table = lfirst(lc);
+
+		search->object = table->description;
+		if (!table->has_obstacle)
+			(void) passes(search, check_original, table);
+		compare_with_copy(search, table, any_failed);
+	}
 }
 
 /* ------------------------------------------------------------------

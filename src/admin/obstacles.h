@@ -19,4 +19,7 @@ typedef struct PaxosObstacle
  */
 extern List *paxos_find_obstacles(const PaxosConversion *conversion, void (*report)(void));
 
+/* Raises an error if an object that stays local depends on the table.  The rule is in a higher layer, which sets this. */
+extern void (*paxos_check_local_dependents)(Oid relid);
+
 #endif /* PAXOS_ADMIN_OBSTACLES_H */

@@ -5,7 +5,7 @@
  * Both list local objects of the origin by their OIDs, which mean nothing to other nodes.
  *
  * PAXOS_DDL_CONVERT is a step of a write set.  The origin adopts its objects as they are: it changes catalogs, and
- * reads no row.  Every other member loads a snapshot of these objects from the parts of the set.
+ * reads rows only for users' code in indexes and partition keys (apply/converted_code.c).  Every other member loads a snapshot of these objects from the parts of the set.
  *
  * PAXOS_DDL_FREEZE precedes that set if there are other members, and has an effect only on the origin.  It makes the
  * tables read-only and keeps DDL away, durably, until the set has been decided or given up (apply/access_method.c).
@@ -27,6 +27,7 @@
 
 #include "apply/access_method.h"
 #include "apply/conversion.h"
+#include "apply/converted_code.h"
 #include "apply/statement.h"
 #include "base/compat.h"
 #include "base/shmem.h"
@@ -164,6 +165,7 @@ adopt_table(Oid relid, int64 number, bool pretend)
 static void
 adopt(const PaxosConversion *conversion, px_slot slot, bool pretend)
 {
+	List *tables = NIL;
 	ListCell *lc;
 
 	foreach (lc, conversion->objects)
@@ -181,6 +183,8 @@ adopt(const PaxosConversion *conversion, px_slot slot, bool pretend)
 			continue;
 		if (paxos_object_is_sequence(address))
 			make_ordered(conversion, object);
+		if (kind == PAXOS_CONVERTED_TABLE && !pretend)
+			tables = lappend_oid(tables, address->objectId);
 		if (kind == PAXOS_CONVERTED_TABLE)
 			adopt_table(address->objectId, number, pretend);
 		else if (kind == PAXOS_CONVERTED_OBJECT)
@@ -192,6 +196,8 @@ adopt(const PaxosConversion *conversion, px_slot slot, bool pretend)
 	/* Indexes and plans may have inlined functions that now have to be called (hooks/index_function.c). */
 	CacheInvalidateRelcacheAll();
 	CommandCounterIncrement();
+	foreach (lc, tables)
+		paxos_converted_code_adopt(lfirst_oid(lc));
 }
 
 void

@@ -65,6 +65,7 @@
 #include "base/pending_index.h"
 #include "base/shmem.h"
 #include "base/stand_aside.h"
+#include "base/version.h"
 #include "command/command.h"
 #include "deparse/table.h"
 #include "replicated/database.h"
@@ -618,6 +619,15 @@ note_all_altered(const PaxosDdlOp *op, int64 altered)
 	}
 }
 
+/* A trigger has no number by which concurrent DDL would notice its WHEN clause (apply/loadable.c). */
+static bool
+has_condition(const PaxosDdlOp *create_trigger)
+{
+	List *statements = raw_parser(create_trigger->sql, RAW_PARSE_DEFAULT);
+
+	return castNode(CreateTrigStmt, llast_node(RawStmt, statements)->stmt)->whenClause != NULL;
+}
+
 static void
 apply_definition(const PaxosDdlOp *op, px_slot at_slot, uint32 index, const PaxosReplicated *r,
 				 px_node origin)
@@ -678,6 +688,8 @@ apply_definition(const PaxosDdlOp *op, px_slot at_slot, uint32 index, const Paxo
 			break;
 		case PAXOS_DDL_CREATE_TRIGGER:
 			paxos_ddl_apply_create_trigger(op);
+			if (has_condition(op) && paxos_version_of_statement() >= PAXOS_VERSION_1_2)
+				note_all_altered(op, PaxosTableId(at_slot, index));
 			break;
 		case PAXOS_DDL_DROP_TRIGGER:
 			paxos_ddl_apply_drop_trigger(op);

@@ -13,18 +13,21 @@
  */
 #include "postgres.h"
 
+#include "access/xact.h"
 #include "catalog/dependency.h"
 #include "catalog/pg_extension.h"
-#include "catalog/pg_operator.h"
 #include "commands/extension.h"
 #include "miscadmin.h"
 
 #include "apply/extension.h"
 #include "apply/statement.h"
 #include "base/error.h"
-#include "tables/extension.h"
+#include "session/yield.h"
+#include "tables/function_rules.h"
 #include "tables/index_code.h"
 #include "tables/object_use.h"
+#include "tables/resolution.h"
+#include "tables/table.h"
 
 bool paxos_updating_extension = false;
 
@@ -59,8 +62,8 @@ paxos_extension_uses(const List *extensions)
 }
 
 /* PostgreSQL does not know what the body of a function uses. */
-static void
-check_not_named(Oid extension)
+void
+paxos_extension_check_not_named(Oid extension)
 {
 	ListCell *lu;
 	ListCell *lc;
@@ -71,10 +74,7 @@ check_not_named(Oid extension)
 
 		foreach (lc, OidIsValid(user->table) ? user->named : NIL)
 		{
-			const ObjectAddress *object = lfirst(lc);
-
-			if (object->classId != OperatorRelationId &&
-				paxos_extension_of(object->classId, object->objectId) == extension)
+			if (paxos_function_extension_of(lfirst(lc)) == extension)
 				ereport(ERROR, (errcode(ERRCODE_DEPENDENT_OBJECTS_STILL_EXIST),
 								errmsg("a function of %s uses extension \"%s\"",
 									   paxos_code_describe(user), get_extension_name(extension)),
@@ -100,6 +100,24 @@ check_issuer(const PaxosDdlOp *op, Oid extension)
 							   get_extension_name(extension), op->owner)));
 }
 
+/* ALTER EXTENSION ... ADD is local, and can have preceded the command that made the object replicated. */
+static void
+check_members_are_local(const List *extensions)
+{
+	ListCell *lc;
+
+	foreach (lc, parts_of(extensions))
+	{
+		int64 id;
+
+		if (paxos_object_place(lfirst(lc), &id) != PAXOS_PLACE_LOCAL)
+			ereport(ERROR, (errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+							errmsg("replicated %s belongs to an extension on this node",
+								   getObjectDescription(lfirst(lc), false)),
+							errhint("Use ALTER EXTENSION ... DROP there.")));
+	}
+}
+
 static void
 drop(const PaxosDdlOp *op, DropStmt *stmt)
 {
@@ -113,9 +131,10 @@ drop(const PaxosDdlOp *op, DropStmt *stmt)
 		if (!OidIsValid(extension))
 			continue;
 		check_issuer(op, extension);
-		check_not_named(extension);
+		paxos_extension_check_not_named(extension);
 		extensions = lappend_oid(extensions, extension);
 	}
+	check_members_are_local(extensions);
 	foreach (lc, paxos_extension_uses(extensions))
 	{
 		const PaxosUse *use = lfirst(lc);
@@ -176,7 +195,20 @@ paxos_extension_apply(const PaxosDdlOp *op, Node *stmt)
 		update(op, stmt);
 	else
 	{
-		check_not_named(extension);
+		paxos_extension_check_not_named(extension);
 		paxos_ddl_run_statement(stmt, op->sql);
 	}
+}
+
+/* The lock lets a learner end a transaction that has changed the same row. */
+void
+paxos_extension_note_change(int64 number)
+{
+	Oid relid = paxos_table_relid(PAXOS_EXTENSIONS_CHANGED_IN);
+
+	paxos_lock_object_for_apply(ExtensionRelationId, InvalidOid, AccessExclusiveLock);
+	paxos_ddl_forget_table(PAXOS_EXTENSIONS_CHANGED_IN, relid);
+	CommandCounterIncrement();
+	paxos_ddl_record_table(PAXOS_EXTENSIONS_CHANGED_IN, relid, number);
+	CommandCounterIncrement();
 }

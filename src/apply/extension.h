@@ -15,6 +15,12 @@ extern bool paxos_updating_extension;
 
 extern void paxos_extension_apply(const PaxosDdlOp *op, Node *stmt);
 
+/* After that: DDL that was tried before this statement has to be tried again (tables/resolution.c). */
+extern void paxos_extension_note_change(int64 number);
+
+/* Raises 2BP01 if a function of an index names a member of the extension in its body. */
+extern void paxos_extension_check_not_named(Oid extension);
+
 /* What depends on these extensions, given by OID, or on their members: a list of PaxosUse *. */
 extern List *paxos_extension_uses(const List *extensions);
 

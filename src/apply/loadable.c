@@ -19,7 +19,6 @@
 #include "access/htup_details.h"
 #include "access/table.h"
 #include "access/xact.h"
-#include "catalog/pg_attrdef.h"
 #include "catalog/pg_cast.h"
 #include "catalog/pg_class.h"
 #include "catalog/pg_proc.h"
@@ -32,6 +31,7 @@
 #include "base/stand_aside.h"
 #include "base/trial.h"
 #include "deparse/query.h"
+#include "tables/cascade.h"
 #include "tables/object.h"
 #include "tables/object_use.h"
 #include "tables/reparse.h"
@@ -239,19 +239,10 @@ paxos_loadable_check(const PaxosChange *change)
 void
 paxos_loadable_check_new(const ObjectAddress *object)
 {
-	List *parts = paxos_object_parts(object);
 	ListCell *lc;
 
-	/* The defaults of a view's columns. */
-	foreach (lc, object->classId == RelationRelationId ? paxos_object_uses(parts) : NIL)
-	{
-		ObjectAddress *user = &((PaxosUse *) lfirst(lc))->user;
-
-		if (user->classId == AttrDefaultRelationId &&
-			GetAttrDefaultColumnAddress(user->objectId).objectId == object->objectId)
-			parts = lappend(parts, user);
-	}
-	foreach (lc, parts)
+	foreach (lc, object->classId == RelationRelationId ? paxos_table_parts(object->objectId)
+													   : paxos_object_parts(object))
 	{
 		const ObjectAddress *part = lfirst(lc);
 		char *description;

@@ -18,7 +18,7 @@ extern PaxosChange *paxos_loadable_change(const PaxosDdlOp *op, const ObjectAddr
 /* In a trial, after the change: raise an error if it has invalidated a definition. */
 extern void paxos_loadable_check(const PaxosChange *change);
 
-/* In a trial: the same for the definition of the object itself. */
+/* The same for the definitions of an object or table that is new, or is about to become replicated. */
 extern void paxos_loadable_check_new(const ObjectAddress *object);
 
 /*

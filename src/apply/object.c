@@ -540,9 +540,8 @@ take_empty_schema(const PaxosDdlOp *op, Node *plain_name, ObjectAddress *here)
 	return paxos_object_find(OBJECT_SCHEMA, plain_name, here);
 }
 
-/* That of the command; in a session, the one in which its transaction will be written. */
-static int
-version_of_statement(void)
+int
+paxos_version_of_statement(void)
 {
 	return paxos_execution.working != NULL ? paxos_execution.version : paxos_version_in_use();
 }
@@ -550,7 +549,7 @@ version_of_statement(void)
 static void
 check_order(int64 id, bool checking)
 {
-	if (!checking && version_of_statement() >= PAXOS_VERSION_1_2)
+	if (!checking && paxos_version_of_statement() >= PAXOS_VERSION_1_2)
 		paxos_object_check_order(id);
 }
 
@@ -637,7 +636,7 @@ create(const PaxosDdlOp *op, List *statements, int64 number, bool checking)
 			run(op, lfirst_node(RawStmt, lc)->stmt);
 		if (!paxos_object_find(type, name, &object))
 			elog(ERROR, "nothing was made by \"%s\"", op->sql);
-		if (!replaces && version_of_statement() >= PAXOS_VERSION_1_2)
+		if (!replaces && paxos_version_of_statement() >= PAXOS_VERSION_1_2)
 			paxos_default_privileges_of_owner(&object);
 
 		/* Not as the owner, who may lack USAGE on the schema of this node. */
@@ -841,6 +840,8 @@ paxos_object_apply(const PaxosDdlOp *op, int64 number, bool checking)
 			break;
 		case PAXOS_DDL_EXTENSION:
 			paxos_extension_apply(op, linitial_node(RawStmt, statements)->stmt);
+			if (!checking)
+				paxos_extension_note_change(number);
 			break;
 		default:
 			elog(ERROR, "statement of an unknown kind %d", (int) op->kind);

@@ -28,4 +28,7 @@ extern void paxos_objects_check(const PaxosDdlOp *op);
 /* An error if anything local to this node uses one of these parts of objects. */
 extern void paxos_object_check_users(List *parts);
 
+/* That of the command; in a session, the one in which its transaction will be written. */
+extern int paxos_version_of_statement(void);
+
 #endif /* PAXOS_APPLY_OBJECT_H */

@@ -18,6 +18,7 @@
 #include "catalog/partition.h"
 #include "catalog/pg_constraint.h"
 #include "catalog/pg_inherits.h"
+#include "catalog/pg_type.h"
 #include "commands/typecmds.h"
 #include "nodes/makefuncs.h"
 #include "parser/parse_type.h"
@@ -312,15 +313,35 @@ domain_of(const CreateDomainStmt *definition)
 	return typenameTypeId(NULL, makeTypeNameFromNameList(definition->domainname));
 }
 
+static void
+set_not_null(Oid domain, bool not_null)
+{
+	Relation catalog = table_open(TypeRelationId, RowExclusiveLock);
+	HeapTuple tuple = SearchSysCacheCopy1(TYPEOID, ObjectIdGetDatum(domain));
+
+	if (!HeapTupleIsValid(tuple))
+		elog(ERROR, "cache lookup failed for type %u", domain);
+	((Form_pg_type) GETSTRUCT(tuple))->typnotnull = not_null;
+	CatalogTupleUpdate(catalog, &tuple->t_self, tuple);
+	table_close(catalog, RowExclusiveLock);
+	CommandCounterIncrement();
+}
+
+/* All of its constraints, because an outer join yields null values that have passed none. */
 void
 paxos_origin_only_suspend_domain(const CreateDomainStmt *definition)
 {
 	ListCell *lc;
 
-	foreach (lc, paxos_domain_origin_only(domain_of(definition)))
+	foreach (lc, definition->constraints)
 	{
-		(void) AlterDomainDropConstraint(definition->domainname, strVal(lfirst(lc)), DROP_RESTRICT,
-										 false);
+		const Constraint *c = lfirst_node(Constraint, lc);
+
+		if (c->contype == CONSTR_NOTNULL)
+			set_not_null(domain_of(definition), false);
+		else if (c->contype == CONSTR_CHECK)
+			(void) AlterDomainDropConstraint(definition->domainname, c->conname, DROP_RESTRICT,
+											 false);
 		CommandCounterIncrement();
 	}
 }
@@ -336,8 +357,9 @@ paxos_origin_only_resume_domain(const CreateDomainStmt *definition, const char *
 		Constraint *check = copyObject(lfirst_node(Constraint, lc));
 		AlterDomainStmt *add = makeNode(AlterDomainStmt);
 
-		if (check->contype != CONSTR_CHECK ||
-			OidIsValid(get_domain_constraint_oid(domain, check->conname, true)))
+		if (check->contype == CONSTR_NOTNULL)
+			set_not_null(domain, true);
+		if (check->contype != CONSTR_CHECK)
 			continue;
 		check->skip_validation = true;
 		add->subtype = 'C';

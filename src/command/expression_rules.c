@@ -21,6 +21,28 @@
 #include "base/compat.h"
 #include "command/expression_rules.h"
 
+bool
+paxos_expr_is_object_name(Oid type)
+{
+	switch (type)
+	{
+		case REGCLASSOID:
+		case REGCOLLATIONOID:
+		case REGCONFIGOID:
+		case REGDICTIONARYOID:
+		case REGNAMESPACEOID:
+		case REGOPEROID:
+		case REGOPERATOROID:
+		case REGPROCOID:
+		case REGPROCEDUREOID:
+		case REGROLEOID:
+		case REGTYPEOID:
+			return true;
+		default:
+			return false;
+	}
+}
+
 const char *
 paxos_expr_type_trouble(Oid type)
 {
@@ -30,30 +52,16 @@ paxos_expr_type_trouble(Oid type)
 
 	if (base >= FirstNormalObjectId)
 		return "it is not built in";
-	switch (base)
-	{
-		case REGPROCOID:
-		case REGPROCEDUREOID:
-		case REGOPEROID:
-		case REGOPERATOROID:
-		case REGCLASSOID:
-		case REGCOLLATIONOID:
-		case REGTYPEOID:
-		case REGROLEOID:
-		case REGNAMESPACEOID:
-		case REGCONFIGOID:
-		case REGDICTIONARYOID:
-		case ACLITEMOID:
-			return "its values refer to objects that differ between nodes";
-		case MONEYOID:
-			return "its text depends on lc_monetary";
-		default:
-			kind = get_typtype(base);
-			if (kind != TYPTYPE_BASE && kind != TYPTYPE_RANGE && kind != TYPTYPE_MULTIRANGE)
-				return "it is neither a base type nor a range";
-			/* initdb gives other numbers above this in each release */
-			return base >= FirstGenbkiObjectId ? "it is not built in" : NULL;
-	}
+	if (paxos_expr_is_object_name(base) || base == ACLITEMOID)
+		return "its values refer to objects that differ between nodes";
+	if (base == MONEYOID)
+		return "its text depends on lc_monetary";
+	kind = get_typtype(base);
+	if (kind != TYPTYPE_BASE && kind != TYPTYPE_RANGE && kind != TYPTYPE_MULTIRANGE)
+		return "it is neither a base type nor a range";
+
+	/* initdb gives other numbers above this in each release */
+	return base >= FirstGenbkiObjectId ? "it is not built in" : NULL;
 }
 
 bool

@@ -39,4 +39,7 @@ extern bool paxos_expr_same_bits(Oid from, Oid to);
 /* Is text of the one type input of the other, and looks neither at a setting? */
 extern bool paxos_expr_via_text(Oid from, Oid to);
 
+/* Is it regclass, or another type whose values are OIDs that are written as names? */
+extern bool paxos_expr_is_object_name(Oid type);
+
 #endif /* PAXOS_COMMAND_EXPRESSION_RULES_H */

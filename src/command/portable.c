@@ -27,6 +27,7 @@
 #include "postgres.h"
 
 #include "access/htup_details.h"
+#include "access/sysattr.h"
 #include "access/transam.h"
 #include "catalog/pg_class.h"
 #include "catalog/pg_collation.h"
@@ -44,6 +45,7 @@
 #include "utils/typcache.h"
 
 #include "base/compat.h"
+#include "command/expression_rules.h"
 #include "command/portable.h"
 #include "command/portable_list.h"
 
@@ -447,13 +449,110 @@ find(Node *node, Search *s)
 	return check_functions_in_node(node, differs, s) || expression_tree_walker(node, find, s);
 }
 
+/* ---- the local state of a server, above all its OIDs ---- */
+
+typedef struct LocalSearch
+{
+	Node *parent;
+	const char *why;
+} LocalSearch;
+
+static bool
+is_object_name(Node *node)
+{
+	Oid type = getBaseType(exprType(node));
+
+	return paxos_expr_is_object_name(OidIsValid(get_element_type(type)) ? get_element_type(type)
+																		: type);
+}
+
+/* Is the node indifferent to the OID behind a name that it is given?  Text search functions only look it up. */
+static bool
+passes_name_on(Node *node, Oid type)
+{
+	Oid *types;
+	int n;
+
+	if (!IsA(node, FuncExpr))
+		return IsA(node, CaseExpr) || IsA(node, CoalesceExpr) || IsA(node, ArrayExpr) ||
+			   IsA(node, SubscriptingRef) || IsA(node, NullTest);
+	(void) get_func_signature(((FuncExpr *) node)->funcid, &types, &n);
+	return n > 0 && types[0] == type && (type == REGCONFIGOID || type == REGDICTIONARYOID);
+}
+
+/* No immutable function can look up a name. */
+static bool
+is_made_of_number(Node *name)
+{
+	return IsA(name, RelabelType) || IsA(name, ArrayCoerceExpr) ||
+		   (IsA(name, FuncExpr) &&
+			func_volatile(((FuncExpr *) name)->funcid) == PROVOLATILE_IMMUTABLE);
+}
+
+/* For a call of one of the image_functions.  The operators among them compare rows. */
+static bool
+may_pass_enum(Node *call)
+{
+	Oid type = IsA(call, FuncExpr) ? exprType(linitial(((FuncExpr *) call)->args)) : RECORDOID;
+
+	return type >= FirstNormalObjectId || type == RECORDOID || type == RECORDARRAYOID;
+}
+
+static bool
+reads_local_state(Oid function, void *context)
+{
+	LocalSearch *s = context;
+	const char *name = listed_name(function);
+
+	if (name != NULL && (dependence_of(function) == ON_SERVER ||
+						 (bsearch(name, image_functions, lengthof(image_functions), sizeof(char *),
+								  compare_names) != NULL &&
+						  may_pass_enum(s->parent))))
+		s->why = psprintf("Function %s %s.", format_procedure(function), kinds[ON_SERVER].why);
+	return s->why != NULL;
+}
+
+static bool
+find_local(Node *node, LocalSearch *s)
+{
+	Node *parent = s->parent;
+	bool found;
+
+	if (node == NULL)
+		return false;
+	if (IsA(node, List))
+		return expression_tree_walker(node, find_local, s);
+	if (is_hash_partition_bound(node))
+		return find_local((Node *) list_copy_tail(((FuncExpr *) node)->args, 1), s);
+	if ((IsA(node, Var) && ((Var *) node)->varattno == TableOidAttributeNumber) ||
+		(is_object_name(node) &&
+		 (is_made_of_number(node) || (parent != NULL && !passes_name_on(parent, exprType(node))))))
+	{
+		s->why = "It depends on an OID, and each node has its own.";
+		return true;
+	}
+	s->parent = node;
+	found = check_functions_in_node(node, reads_local_state, s) ||
+			expression_tree_walker(node, find_local, s);
+	s->parent = parent;
+	return found;
+}
+
+const char *
+paxos_portable_local_trouble(Node *expr)
+{
+	LocalSearch s = {NULL};
+
+	(void) find_local(expr, &s);
+	return s.why;
+}
+
 const char *
 paxos_portable_trouble(Node *expr, PaxosLikeness between)
 {
 	Search s = {.between = between};
 
-	(void) find(expr, &s);
-	return s.why;
+	return find(expr, &s) ? s.why : paxos_portable_local_trouble(expr);
 }
 
 static bool

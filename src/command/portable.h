@@ -36,6 +36,9 @@ extern bool paxos_portable_comparison(Oid type, Oid collation, bool order);
 /* As paxos_portable_call(), of a whole expression. */
 extern const char *paxos_portable_trouble(Node *expr, PaxosLikeness between);
 
+/* The part of that which holds even between servers that are alike in all software and hardware. */
+extern const char *paxos_portable_local_trouble(Node *expr);
+
 /* Does it call a function that can take long even for small arguments? */
 extern bool paxos_portable_takes_long(Node *expr);
 

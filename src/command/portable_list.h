@@ -88,7 +88,7 @@ static const char *const exact_functions[] = {
 	"hash_range", "hash_range_extended", "hash_record", "hash_record_extended", "hashbool",
 	"hashboolextended", "hashbpchar", "hashbpcharextended", "hashbytea", "hashbyteaextended",
 	"hashchar", "hashcharextended", "hashcid", "hashcidextended", "hashdate", "hashdateextended",
-	"hashenum", "hashenumextended", "hashfloat4", "hashfloat4extended", "hashfloat8",
+	"hashfloat4", "hashfloat4extended", "hashfloat8",
 	"hashfloat8extended", "hashinet", "hashinetextended", "hashint2", "hashint2extended",
 	"hashint4", "hashint4extended", "hashint8", "hashint8extended", "hashmacaddr",
 	"hashmacaddr8", "hashmacaddr8extended", "hashmacaddrextended", "hashname",
@@ -217,9 +217,7 @@ static const char *const exact_functions[] = {
 	"range_overright", "range_overright_multirange", "range_union", "range_upper",
 	"range_upper_inc", "range_upper_inf", "record_eq", "record_image_eq", "record_image_ge",
 	"record_image_gt", "record_image_le", "record_image_lt", "record_image_ne", "record_ne",
-	"regclasssend", "regcollationsend", "regconfigsend", "regdictionarysend", "regnamespacesend",
-	"regoperatorsend", "regopersend", "regproceduresend", "regprocsend", "regrolesend",
-	"regtypesend", "round", "rtrim", "rtrim1", "sha224_bytea",
+	"round", "rtrim", "rtrim1", "sha224_bytea",
 	"sha256_bytea", "sha384_bytea", "sha512_bytea", "shell_in", "shell_out", "similar_escape",
 	"similar_to_escape_1", "similar_to_escape_2", "spg_poly_quad_compress", "split_part",
 	"table_am_handler_in", "table_am_handler_out", "text_char", "text_left", "text_name",
@@ -365,14 +363,25 @@ static const char *const fused_functions[] = {
 
 /* What this server alone knows. */
 static const char *const here_functions[] = {
-	"pg_partition_root", "pg_visible_in_snapshot", "pg_walfile_name", "pg_walfile_name_offset",
-	"postgresql_fdw_validator", "satisfies_hash_partition"
+	"hashenum", "hashenumextended", "pg_partition_root", "pg_visible_in_snapshot",
+	"pg_walfile_name", "pg_walfile_name_offset", "postgresql_fdw_validator", "regclasssend",
+	"regcollationsend", "regconfigsend", "regdictionarysend", "regnamespacesend",
+	"regoperatorsend", "regopersend", "regproceduresend", "regprocsend", "regrolesend",
+	"regtypesend", "satisfies_hash_partition"
 };
 
 /* Same everywhere, but as long, or as large, as their arguments like. */
 static const char *const long_functions[] = {
 	"array_fill", "array_fill_with_lower_bounds", "array_replace", "lpad", "numeric_fac",
 	"repeat", "replace_text", "rpad"
+};
+
+/* Those of the above that see the OID of an enum's label within a value. */
+static const char *const image_functions[] = {
+	"btrecordimagecmp", "hash_array", "hash_array_extended", "hash_multirange",
+	"hash_multirange_extended", "hash_range", "hash_range_extended", "hash_record",
+	"hash_record_extended", "record_image_ge", "record_image_gt", "record_image_le",
+	"record_image_lt"
 };
 
 /* Those of the above that PostgreSQL 15 does not have. */

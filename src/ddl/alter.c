@@ -331,10 +331,13 @@ alter_owner(PaxosAlter *s, AlterTableStmt *stmt)
 static bool
 switch_triggers(PaxosAlter *s, const AlterTableStmt *stmt)
 {
-	Relation rel = table_open(s->table, AccessShareLock);
+	Relation rel;
 	ListCell *lc;
 
 	paxos_ddl_check_owner(s->table);
+	if (get_rel_relkind(s->table) == RELKIND_MATVIEW)
+		paxos_utility_next(s->u); /* says what is wrong */
+	rel = table_open(s->table, AccessShareLock);
 	if (paxos_has_cloned_triggers(s->table))
 		paxos_tree_add(&s->op, s->table, true);
 	appendStringInfo(&s->sql, "ALTER TABLE %s%s", stmt->relation->inh ? "" : "ONLY ",

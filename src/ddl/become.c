@@ -63,6 +63,7 @@
 #include "utils/syscache.h"
 
 #include "apply/access_method.h"
+#include "apply/loadable.h"
 #include "apply/snapshot_table.h"
 #include "base/compat.h"
 #include "base/error.h"
@@ -90,6 +91,7 @@
 #include "deparse/table.h"
 #include "deparse/table_rules.h"
 #include "session/send_parts.h"
+#include "session/wait.h"
 #include "tables/foreign_key.h"
 #include "tables/library.h"
 #include "tables/matview.h"
@@ -349,7 +351,12 @@ write_down(Becoming *b)
 	if (paxos_object_place(&schema, &id) == PAXOS_PLACE_OBJECT)
 		paxos_object_need(&b->op, id);
 	rest = paxos_deparse_rest(b->relid);
+
+	/* This node keeps its definitions, so their text must mean the same, now and at the slot. */
+	b->op.unseen = PaxosTableId(paxos_applied_here() + 1, 0);
+	AcceptInvalidationMessages();
 	check_definition(b, definition, rest);
+	paxos_loadable_check_new(&(ObjectAddress){RelationRelationId, b->relid, 0});
 	appendStringInfoString(&b->sql, definition);
 	append_all(b, rest);
 	append_all(b, paxos_ddl_texts_of(paxos_grants_query, b->relid));

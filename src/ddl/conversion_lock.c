@@ -2,7 +2,8 @@
  * conversion_lock.c
  *	  The locks under which a database is converted.
  *
- * Tables and sequences are locked in EXCLUSIVE mode, so reads go on.  A query that writes takes its locks before it is
+ * Tables and sequences are locked in EXCLUSIVE mode, so reads go on, except where an index has to be rebuilt
+ * (apply/converted_code.c).  A query that writes takes its locks before it is
  * planned, and so finds the tables converted when it has waited.  A utility statement does not: the hooks have chosen
  * its path before PostgreSQL locks anything, and DDL on most objects takes no lock at all.  These statements therefore
  * share one more lock, the schema lock, as long as the database is not replicated.
@@ -30,6 +31,7 @@
 
 #include "apply/access_method.h"
 #include "apply/conversion.h"
+#include "apply/converted_code.h"
 #include "base/error.h"
 #include "base/shmem.h"
 #include "ddl/conversion_lock.h"
@@ -49,7 +51,9 @@ typedef struct Locking
 {
 	bool dry_run;
 	Oid first;
+	LOCKMODE first_mode;
 	Oid wanted; /* the last one that was requested */
+	LOCKMODE wanted_mode;
 } Locking;
 
 static LOCKTAG
@@ -67,6 +71,7 @@ acquire(Locking *locking, Oid relid, LOCKMODE mode)
 	LOCKTAG tag = schema_lock();
 
 	locking->wanted = relid;
+	locking->wanted_mode = mode;
 	if (relid != SCHEMA_LOCK)
 		LockRelationOid(relid, locking->dry_run ? ShareUpdateExclusiveLock : mode);
 	else if (!locking->dry_run)
@@ -79,6 +84,7 @@ static void
 lock_table(Locking *locking, Oid relid)
 {
 	Relation rel;
+	ListCell *lc;
 
 	acquire(locking, relid, ExclusiveLock);
 	rel = try_table_open(relid, NoLock);
@@ -87,6 +93,8 @@ lock_table(Locking *locking, Oid relid)
 	if (OidIsValid(rel->rd_rel->reltoastrelid))
 		acquire(locking, rel->rd_rel->reltoastrelid, ShareUpdateExclusiveLock);
 	table_close(rel, NoLock);
+	foreach (lc, locking->dry_run ? NIL : paxos_converted_code_indexes(relid))
+		acquire(locking, lfirst_oid(lc), AccessExclusiveLock);
 }
 
 static List *
@@ -127,7 +135,7 @@ try_to_lock(Locking *locking, List **objects)
 	MemoryContextSwitchTo(caller);
 	PG_TRY();
 	{
-		acquire(locking, locking->first, ExclusiveLock);
+		acquire(locking, locking->first, locking->first_mode);
 		has_first = true;
 		*objects = lock_all(locking);
 		ReleaseCurrentSubTransaction();
@@ -150,11 +158,14 @@ try_to_lock(Locking *locking, List **objects)
 List *
 paxos_conversion_lock(bool dry_run)
 {
-	Locking locking = {.dry_run = dry_run, .first = SCHEMA_LOCK};
+	Locking locking = {.dry_run = dry_run, .first = SCHEMA_LOCK, .first_mode = ExclusiveLock};
 	List *objects = NIL;
 
 	while (!try_to_lock(&locking, &objects))
+	{
 		locking.first = locking.wanted;
+		locking.first_mode = locking.wanted_mode;
+	}
 	return objects;
 }
 

@@ -65,6 +65,8 @@
 #include "deparse/catalog.h"
 #include "deparse/object.h"
 #include "deparse/query.h"
+#include "deparse/suspect.h"
+#include "deparse/table_rules.h"
 #include "tables/cascade.h"
 #include "tables/matview.h"
 #include "tables/object.h"
@@ -119,6 +121,16 @@ check_domain_version(const ObjectAddress *object)
 		paxos_version_require(PAXOS_VERSION_1_2, "user-defined and mutable functions in domains");
 }
 
+/* Other nodes store its rows as those of a table. */
+static void
+check_matview(Oid relid)
+{
+	if (get_attname(relid, 1, true) == NULL)
+		paxos_ddl_not_supported("a materialized view without columns", NULL);
+	paxos_origin_only_check_domains(relid);
+	paxos_portable_check_table(relid);
+}
+
 static void
 write_new(PaxosDdlOp *op, const ObjectAddress *object, Oid nsp)
 {
@@ -154,6 +166,8 @@ write_new(PaxosDdlOp *op, const ObjectAddress *object, Oid nsp)
 	paxos_object_needs_new(op, object);
 	check_loadable(op, object);
 	check_domain_version(object);
+	if (object->classId == RelationRelationId && paxos_is_matview(object->objectId))
+		check_matview(object->objectId);
 }
 
 bool
@@ -339,6 +353,8 @@ paxos_object_change(PaxosUtility *u, const ObjectAddress *object)
 		if (IsA(stmt, AlterDomainStmt))
 		{
 			check_domain_version(object);
+			if (((AlterDomainStmt *) stmt)->subtype == 'C' && paxos_object_tables(object) != NIL)
+				paxos_portable_check_domain(object->objectId);
 			validated = paxos_domain_validated_by_origin((AlterDomainStmt *) stmt, object);
 		}
 		if (IsA(stmt, AlterObjectSchemaStmt))

@@ -16,7 +16,8 @@
  * definition that depends on them is refused.
  *
  * An index that is not unique is each node's own.  It only must not be able to fail on one node
- * alone while a keyed operation is carried out.
+ * alone while a keyed operation is carried out.  Nor may it depend on the local state of a server,
+ * such as an OID, by which anybody could make it fail on all nodes but the origin.
  *
  * What 1.0 has accepted stays, and is named by an alarm and the view
  * paxos.unportable_definitions.  Keyed operations on such a table that come all the same, from
@@ -33,6 +34,8 @@
 #include "catalog/pg_index.h"
 #include "catalog/pg_type.h"
 #include "funcapi.h"
+#include "miscadmin.h"
+#include "nodes/nodeFuncs.h"
 #include "storage/lmgr.h"
 #include "utils/builtins.h"
 #include "utils/lsyscache.h"
@@ -74,6 +77,103 @@ add(List *list, const char *kind, const char *name, void *expr, PaxosLikeness be
 	return lappend(list, d);
 }
 
+static bool
+is_listed(const List *list, const Definition *d)
+{
+	ListCell *lc;
+
+	foreach (lc, list)
+	{
+		if (equal(((Definition *) lfirst(lc))->expr, d->expr))
+			return true;
+	}
+	return false;
+}
+
+/* Those of its elements, fields or bounds. */
+static List *
+types_within(Oid type)
+{
+	List *types = NIL;
+	TupleDesc desc;
+
+	switch (get_typtype(type))
+	{
+		case TYPTYPE_RANGE:
+			return list_make1_oid(get_range_subtype(type));
+		case TYPTYPE_MULTIRANGE:
+			return list_make1_oid(get_multirange_range(type));
+		case TYPTYPE_COMPOSITE:
+			desc = lookup_rowtype_tupdesc(type, -1);
+			for (int i = 0; i < desc->natts; i++)
+			{
+				if (!TupleDescAttr(desc, i)->attisdropped)
+					types = list_append_unique_oid(types, TupleDescAttr(desc, i)->atttypid);
+			}
+			ReleaseTupleDesc(desc);
+			return types;
+		default:
+			return type_is_array(type) ? list_make1_oid(get_element_type(type)) : NIL;
+	}
+}
+
+/* The domains that a node checks when it reads a value of this type. */
+static List *
+of_type(List *list, Oid type)
+{
+	DomainConstraintRef *domain;
+	ListCell *lc;
+
+	check_stack_depth();
+	if (type < FirstNormalObjectId)
+		return list;
+	if (get_typtype(type) == TYPTYPE_DOMAIN && !paxos_type_is_origin_only(type))
+	{
+		domain = palloc(sizeof(DomainConstraintRef)); /* lives as long as this context */
+		InitDomainConstraintRef(type, domain, CurrentMemoryContext, false);
+		foreach (lc, domain->constraints)
+		{
+			DomainConstraintState *c = lfirst(lc);
+
+			if (c->constrainttype == DOM_CONSTRAINT_CHECK)
+				list = add(list, "domain constraint", c->name, copyObject(c->check_expr),
+						   PAXOS_ANY_SERVERS, true);
+		}
+	}
+	foreach (lc, types_within(getBaseType(type)))
+		list = of_type(list, lfirst_oid(lc));
+	return list;
+}
+
+static bool
+add_casts_to_domains(Node *node, List **list)
+{
+	if (node == NULL)
+		return false;
+	if (IsA(node, CoerceToDomain) || IsA(node, CoerceViaIO))
+		*list = of_type(*list, exprType(node));
+	return expression_tree_walker(node, add_casts_to_domains, list);
+}
+
+/* The list grows on the way.  A constraint can cast to its own domain. */
+static List *
+with_casts_to_domains(List *list)
+{
+	for (int i = 0; i < list_length(list); i++)
+	{
+		List *more = NIL;
+		ListCell *lc;
+
+		(void) add_casts_to_domains(((Definition *) list_nth(list, i))->expr, &more);
+		foreach (lc, more)
+		{
+			if (!is_listed(list, lfirst(lc)))
+				list = lappend(list, lfirst(lc));
+		}
+	}
+	return list;
+}
+
 static List *
 of_columns(List *list, Relation rel)
 {
@@ -95,26 +195,7 @@ of_columns(List *list, Relation rel)
 					   stringToNode(constr->defval[i].adbin), PAXOS_ANY_SERVERS, true);
 	}
 	for (int i = 0; i < desc->natts; i++)
-	{
-		Form_pg_attribute att = TupleDescAttr(desc, i);
-		DomainConstraintRef *domain;
-		ListCell *lc;
-
-		if (att->attisdropped || att->atttypid < FirstNormalObjectId ||
-			get_typtype(att->atttypid) != TYPTYPE_DOMAIN ||
-			paxos_type_is_origin_only(att->atttypid))
-			continue;
-		domain = palloc(sizeof(DomainConstraintRef)); /* lives as long as this context */
-		InitDomainConstraintRef(att->atttypid, domain, CurrentMemoryContext, false);
-		foreach (lc, domain->constraints)
-		{
-			DomainConstraintState *c = lfirst(lc);
-
-			if (c->constrainttype == DOM_CONSTRAINT_CHECK)
-				list = add(list, "domain constraint", c->name, copyObject(c->check_expr),
-						   PAXOS_ANY_SERVERS, true);
-		}
-	}
+		list = of_type(list, TupleDescAttr(desc, i)->atttypid);
 	return list;
 }
 
@@ -175,7 +256,7 @@ definitions_of(Relation rel)
 	if (rel->rd_rel->relkind == RELKIND_PARTITIONED_TABLE)
 		list = add(list, "partition key", RelationGetRelationName(rel),
 				   RelationGetPartitionKey(rel)->partexprs, PAXOS_ANY_SERVERS, true);
-	return list;
+	return with_casts_to_domains(list);
 }
 
 const char *
@@ -236,7 +317,8 @@ suspects_of(Oid relid)
 	foreach (lc, definitions_of(rel))
 	{
 		Definition *d = lfirst(lc);
-		const char *why = d->kept ? paxos_portable_trouble(d->expr, PAXOS_LIKE_SERVERS) : NULL;
+		const char *why = d->kept ? paxos_portable_trouble(d->expr, PAXOS_LIKE_SERVERS)
+								  : paxos_portable_local_trouble(d->expr);
 		PaxosSuspect *s;
 
 		if (why == NULL)
@@ -302,6 +384,19 @@ stands_already(const PaxosSuspect *new, List *old)
 	return false;
 }
 
+static void
+refuse(const char *kind, const char *name, const char *why)
+{
+	ereport(ERROR,
+			(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+			 errmsg("%s \"%s\" of a consensus table may give different values on other nodes", kind,
+					name),
+			 errdetail("%s", why),
+			 errhint("Use numeric instead of floating point, and UTC instead of a named time "
+					 "zone.  Or use a trigger, which runs on one node, and whose results are "
+					 "replicated.")));
+}
+
 void
 paxos_portable_check_table(Oid relid)
 {
@@ -313,16 +408,23 @@ paxos_portable_check_table(Oid relid)
 	{
 		const PaxosSuspect *s = lfirst(lc);
 
-		if (stands_already(s, old))
-			continue;
-		ereport(ERROR,
-				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-				 errmsg("%s \"%s\" of a consensus table may give different values on other nodes",
-						s->kind, s->name),
-				 errdetail("%s", s->why),
-				 errhint("Use numeric instead of floating point, and UTC instead of a named time "
-						 "zone.  Or use a trigger, which runs on one node, and whose results are "
-						 "replicated.")));
+		if (!stands_already(s, old))
+			refuse(s->kind, s->name, s->why);
+	}
+}
+
+void
+paxos_portable_check_domain(Oid domain)
+{
+	ListCell *lc;
+
+	foreach (lc, with_casts_to_domains(of_type(NIL, domain)))
+	{
+		const Definition *d = lfirst(lc);
+		const char *why = paxos_portable_trouble(d->expr, PAXOS_LIKE_SERVERS);
+
+		if (why != NULL)
+			refuse(d->kind, d->name, why);
 	}
 }
 

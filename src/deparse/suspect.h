@@ -20,6 +20,9 @@ extern const char *paxos_portable_row_trouble(Relation rel);
  */
 extern void paxos_portable_check_table(Oid relid);
 
+/* The same for the constraints of a domain that tables use. */
+extern void paxos_portable_check_domain(Oid domain);
+
 /* All of them: PaxosSuspect *.  Needs a transaction. */
 extern List *paxos_portable_suspects(void);
 

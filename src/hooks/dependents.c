@@ -29,14 +29,17 @@
 #include "catalog/pg_rewrite.h"
 #include "catalog/pg_trigger.h"
 #include "catalog/pg_type.h"
+#include "commands/extension.h"
 #include "miscadmin.h"
 #include "postmaster/bgworker.h"
 #include "utils/fmgroids.h"
 #include "utils/lsyscache.h"
 #include "utils/memutils.h"
 
+#include "admin/obstacles.h"
 #include "apply/binding.h"
 #include "apply/definition.h"
+#include "apply/extension.h"
 #include "base/stand_aside.h"
 #include "base/utility.h"
 #include "ddl/object.h"
@@ -228,17 +231,13 @@ table_held_by(const FormData_pg_depend *d)
 }
 
 static void
-check_object(ObjectAddress object)
+check_dependencies(ObjectAddress object)
 {
 	Relation depend = table_open(DependRelationId, AccessShareLock);
 	ScanKeyData key[2];
 	SysScanDesc scan;
 	HeapTuple tuple;
 
-	/* A default is announced by its column. */
-	if (object.classId == AttrDefaultRelationId)
-		ObjectAddressSet(object, AttrDefaultRelationId,
-						 GetAttrDefaultOid(object.objectId, object.objectSubId));
 	ScanKeyInit(&key[0], Anum_pg_depend_classid, BTEqualStrategyNumber, F_OIDEQ,
 				ObjectIdGetDatum(object.classId));
 	ScanKeyInit(&key[1], Anum_pg_depend_objid, BTEqualStrategyNumber, F_OIDEQ,
@@ -264,6 +263,16 @@ check_object(ObjectAddress object)
 	table_close(depend, AccessShareLock);
 }
 
+/* A default is announced by its column. */
+static void
+check_object(ObjectAddress object)
+{
+	if (object.classId == AttrDefaultRelationId)
+		ObjectAddressSet(object, AttrDefaultRelationId,
+						 GetAttrDefaultOid(object.objectId, object.objectSubId));
+	check_dependencies(object);
+}
+
 /* CREATE PUBLICATION does not announce its entries, whose row filters have dependencies. */
 static void
 check_publication(const ObjectAddress *publication)
@@ -272,6 +281,26 @@ check_publication(const ObjectAddress *publication)
 
 	foreach (lc, paxos_object_uses(paxos_object_parts(publication)))
 		check_object(((PaxosUse *) lfirst(lc))->user);
+}
+
+/* For a table that is being converted.  The entries of publications are obstacles by themselves (ddl/inventory.c). */
+static void
+check_table(Oid relid)
+{
+	List *parts = NIL;
+	ListCell *lc;
+
+	foreach (lc, paxos_table_parts(relid))
+		parts = list_concat(parts, paxos_object_parts(lfirst(lc)));
+	foreach (lc, paxos_object_uses(parts))
+	{
+		ObjectAddress user = ((PaxosUse *) lfirst(lc))->user;
+		int64 id;
+
+		if (user.classId != PublicationRelRelationId &&
+			paxos_object_place(&user, &id) == PAXOS_PLACE_LOCAL)
+			check_dependencies(user);
+	}
 }
 
 uint64
@@ -318,6 +347,19 @@ touch(Oid class_id, Oid object_id, int sub_id)
 	MemoryContextSwitchTo(old);
 }
 
+/* A local statement must not take from an index what the body of its function names.  A superuser may be repairing it. */
+static void
+check_extension_member(Oid class_id, Oid object_id)
+{
+	Oid extension;
+
+	if (creating_extension || superuser() || class_id == LargeObjectRelationId)
+		return;
+	extension = getExtensionOfObject(class_id, object_id);
+	if (OidIsValid(extension))
+		paxos_extension_check_not_named(extension);
+}
+
 static void
 object_access(ObjectAccessType access, Oid class_id, Oid object_id, int sub_id, void *arg)
 {
@@ -355,6 +397,7 @@ object_access(ObjectAccessType access, Oid class_id, Oid object_id, int sub_id, 
 			(drop && (drop->dropflags & PERFORM_DELETION_INTERNAL) != 0))
 			return;
 		paxos_object_guard(class_id, object_id, true);
+		check_extension_member(class_id, object_id);
 		table = table_of_part(class_id, object_id);
 		if (OidIsValid(table))
 			ereport(ERROR, (errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
@@ -411,6 +454,7 @@ paxos_dependents_install_hook(void)
 {
 	previous_object_access = object_access_hook;
 	object_access_hook = object_access;
+	paxos_check_local_dependents = check_table;
 	RegisterXactCallback(at_transaction_end, NULL);
 	RegisterSubXactCallback(forget_touched_inside, NULL);
 }

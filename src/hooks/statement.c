@@ -37,6 +37,7 @@
 #include "ddl/become.h"
 #include "ddl/index.h"
 #include "ddl/matview.h"
+#include "ddl/object_clauses.h"
 #include "ddl/partition.h"
 #include "ddl/table.h"
 #include "ddl/trigger.h"
@@ -50,6 +51,7 @@
 #include "replicated/database.h"
 #include "tables/object.h"
 #include "tables/object_name.h"
+#include "tables/object_use.h"
 #include "tables/own_triggers.h"
 #include "tables/table.h"
 #include "writeset/capture.h"
@@ -84,6 +86,18 @@ refuse_name(RangeVar *rv, const char *what, const char *hint)
 
 	if (OidIsValid(table))
 		paxos_refuse(table, what, hint);
+}
+
+/* It would be dropped with the extension, on this node alone. */
+static void
+refuse_replicated_member(const AlterExtensionContentsStmt *stmt)
+{
+	ObjectAddress object;
+	int64 id;
+
+	if (paxos_object_find(stmt->objtype, stmt->object, &object) &&
+		paxos_object_place(&object, &id) != PAXOS_PLACE_LOCAL)
+		paxos_object_refuse(&object, "ALTER EXTENSION ADD", NULL);
 }
 
 static void
@@ -729,6 +743,8 @@ paxos_handle_statement(PaxosUtility *u)
 				 stmt->objtype == OBJECT_INDEX))
 				refuse_name(makeRangeVarFromNameList(castNode(List, stmt->object)),
 							"ALTER EXTENSION ADD", NULL);
+			else if (stmt->action > 0)
+				refuse_replicated_member(stmt);
 			return false;
 		}
 		case T_AlterSeqStmt:

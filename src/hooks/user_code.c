@@ -37,6 +37,7 @@
 #include "access/htup_details.h"
 #include "access/table.h"
 #include "access/transam.h"
+#include "access/xact.h"
 #include "catalog/dependency.h"
 #include "catalog/pg_class.h"
 #include "catalog/pg_event_trigger.h"
@@ -190,12 +191,25 @@ runs_script(void)
 		   (paxos_applying || (paxos_updating_extension && event_trigger == NULL));
 }
 
-/* A user's overload that the script meets is not. */
+static bool
+is_of_this_transaction(Oid function)
+{
+	HeapTuple tuple = SearchSysCacheCopy1(PROCOID, ObjectIdGetDatum(function));
+
+	return HeapTupleIsValid(tuple) &&
+		   TransactionIdIsCurrentTransactionId(HeapTupleHeaderGetXmin(tuple->t_data));
+}
+
+/*
+ * A user's overload that the script meets is not.  Nor is an older member that belongs to an ordinary role: the owner
+ * of the extension can have added or replaced it on one node.
+ */
 static bool
 is_for_scripts(Oid function)
 {
 	return function < FirstNormalObjectId || superuser_arg(definition_of(function).proowner) ||
-		   getExtensionOfObject(ProcedureRelationId, function) == CurrentExtensionObject;
+		   (getExtensionOfObject(ProcedureRelationId, function) == CurrentExtensionObject &&
+			is_of_this_transaction(function));
 }
 
 static bool

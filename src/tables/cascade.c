@@ -24,10 +24,12 @@
 #include "lib/stringinfo.h"
 #include "miscadmin.h"
 #include "utils/fmgroids.h"
+#include "utils/lsyscache.h"
 
 #include "tables/cascade.h"
 #include "tables/object.h"
 #include "tables/object_use.h"
+#include "tables/resolution.h"
 #include "tables/table.h"
 
 /* As many are named to the client; the server's log has all. */
@@ -84,6 +86,35 @@ List *
 paxos_dependencies_of(const ObjectAddress *object)
 {
 	return dependencies(object, false);
+}
+
+List *
+paxos_table_parts(Oid relid)
+{
+	List *parts = paxos_append_address(NIL, RelationRelationId, relid);
+	ObjectAddresses *known = new_object_addresses();
+
+	/* The list grows on the way. */
+	for (int i = 0; i < list_length(parts); i++)
+	{
+		ListCell *lc;
+
+		foreach (lc, dependencies(list_nth(parts, i), true))
+		{
+			const FormData_pg_depend *d = lfirst(lc);
+			ObjectAddress part = {d->classid, d->objid, 0};
+			bool is_table = d->classid == RelationRelationId &&
+							(d->objid == relid || get_rel_relkind(d->objid) == RELKIND_RELATION ||
+							 get_rel_relkind(d->objid) == RELKIND_PARTITIONED_TABLE);
+
+			if ((d->deptype != DEPENDENCY_AUTO && d->deptype != DEPENDENCY_INTERNAL) || is_table ||
+				object_address_present(&part, known))
+				continue;
+			add_exact_object_address(&part, known);
+			parts = paxos_append_address(parts, d->classid, d->objid);
+		}
+	}
+	return parts;
 }
 
 ObjectAddress

@@ -38,4 +38,7 @@ extern List *paxos_cascade_describe(const List *objects);
 /* NOTICE: "drop cascades to ...", as PostgreSQL says it; nothing for none. */
 extern void paxos_cascade_notice(const List *descriptions);
 
+/* The table and what is dropped with it even without CASCADE, other than partitions: a list of ObjectAddress *. */
+extern List *paxos_table_parts(Oid relid);
+
 #endif /* PAXOS_TABLES_CASCADE_H */

@@ -47,6 +47,7 @@
 #include "utils/syscache.h"
 #include "utils/varlena.h"
 
+#include "base/trial.h"
 #include "base/worker_settings.h"
 #include "command/expression_rules.h"
 #include "command/portable.h"
@@ -285,7 +286,24 @@ paxos_function_names(Oid function)
 	return objects;
 }
 
-/* Most bodies name the operator "=", and few of them mean that of an extension. */
+/*
+ * Most bodies name the operator "=", and few of them mean that of an extension.  An operator on one of the extension's
+ * types does not count, because whoever uses it gets that type from elsewhere.
+ */
+Oid
+paxos_function_extension_of(const ObjectAddress *named)
+{
+	Oid left = InvalidOid;
+	Oid right = InvalidOid;
+
+	if (named->classId == OperatorRelationId)
+		op_input_types(named->objectId, &left, &right);
+	if (left >= FirstNormalObjectId || right >= FirstNormalObjectId ||
+		!paxos_extension_trusted(named->classId, named->objectId))
+		return InvalidOid;
+	return paxos_extension_of(named->classId, named->objectId);
+}
+
 List *
 paxos_function_schemas(Oid function)
 {
@@ -296,10 +314,8 @@ paxos_function_schemas(Oid function)
 	{
 		const ObjectAddress *o = lfirst(lc);
 
-		if (o->classId != NamespaceRelationId &&
-			(paxos_object_id(o->classId, o->objectId) != 0 ||
-			 (o->classId != OperatorRelationId &&
-			  paxos_extension_trusted(o->classId, o->objectId))))
+		if (o->classId != NamespaceRelationId && (paxos_object_id(o->classId, o->objectId) != 0 ||
+												  OidIsValid(paxos_function_extension_of(o))))
 			schemas = list_append_unique_oid(schemas, paxos_object_schema(o));
 	}
 	return schemas;
@@ -519,7 +535,10 @@ set_up_parser(ParseState *pstate, void *info)
 	sql_fn_parser_setup(pstate, info);
 }
 
-/* The only statement of the body, or NULL. */
+/*
+ * The only statement of the body, or NULL.  Reading a constant can check the constraints of a domain, which must not
+ * run as whoever has the function examined.  So users' functions are refused, as in a learner (hooks/user_code.c).
+ */
 static Query *
 parse_body(Oid function, HeapTuple row)
 {
@@ -527,7 +546,7 @@ parse_body(Oid function, HeapTuple row)
 	char *source = text_of(row, Anum_pg_proc_prosrc);
 	Query *query = NULL;
 	List *statements;
-	int nest_level;
+	PaxosPowers before;
 
 	if (tree != NULL)
 	{
@@ -536,14 +555,15 @@ parse_body(Oid function, HeapTuple row)
 		statements = IsA(body, List) ? linitial((List *) body) : list_make1(body);
 		return list_length(statements) == 1 ? linitial_node(Query, statements) : NULL;
 	}
-	nest_level = NewGUCNestLevel();
+	before = paxos_take_powers();
+	SetUserIdAndSecContext(before.user, before.security | SECURITY_RESTRICTED_OPERATION);
 	paxos_fix_settings_of_functions(paxos_function_search_path(function), NIL);
 	statements = raw_parser(source, RAW_PARSE_DEFAULT);
 	if (list_length(statements) == 1 && IsA(linitial_node(RawStmt, statements)->stmt, SelectStmt) &&
 		((SelectStmt *) linitial_node(RawStmt, statements)->stmt)->fromClause == NIL)
 		query = parse_analyze_withcb(linitial(statements), source, set_up_parser,
 									 prepare_sql_fn_parse_info(row, NULL, InvalidOid), NULL);
-	AtEOXact_GUC(true, nest_level);
+	paxos_give_back(before);
 	return query;
 }
 

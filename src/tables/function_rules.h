@@ -5,6 +5,7 @@
 #ifndef PAXOS_TABLES_FUNCTION_RULES_H
 #define PAXOS_TABLES_FUNCTION_RULES_H
 
+#include "catalog/objectaddress.h"
 #include "nodes/pg_list.h"
 
 /* Does a superuser answer for its code? */
@@ -27,6 +28,9 @@ extern List *paxos_function_settings(Oid function);
  * whose names occur in it, as ObjectAddress *.  The body can depend on no others, unless it computes names.
  */
 extern List *paxos_function_names(Oid function);
+
+/* The extension that a body needs because it names this object, or InvalidOid. */
+extern Oid paxos_function_extension_of(const ObjectAddress *named);
 
 /* The OIDs of those schemas that a role must be able to look into, for the body to have its one meaning. */
 extern List *paxos_function_schemas(Oid function);

@@ -588,10 +588,9 @@ paxos_code_check_table(PaxosDdlOp *op, Oid relid)
 			paxos_object_need(op, user->schemas.object_ids[i]);
 		foreach (lc, user->named)
 		{
-			const ObjectAddress *object = lfirst(lc);
-			Oid extension = paxos_extension_of(object->classId, object->objectId);
+			Oid extension = paxos_function_extension_of(lfirst(lc));
 
-			if (OidIsValid(extension) && object->classId != OperatorRelationId)
+			if (OidIsValid(extension))
 				op->extensions = list_append_unique_oid(op->extensions, extension);
 		}
 	}

@@ -27,6 +27,7 @@
 #include "catalog/pg_policy.h"
 #include "catalog/pg_proc.h"
 #include "catalog/pg_rewrite.h"
+#include "catalog/pg_statistic_ext.h"
 #include "catalog/pg_trigger.h"
 #include "catalog/pg_type.h"
 #include "miscadmin.h"
@@ -45,6 +46,7 @@
 #include "utils/syscache.h"
 #include "utils/typcache.h"
 
+#include "command/expression_rules.h"
 #include "tables/object.h"
 #include "tables/reparse.h"
 
@@ -74,6 +76,10 @@ static const struct
 	 PolicyOidIndexId,
 	 {Anum_pg_policy_polqual, Anum_pg_policy_polwithcheck}},
 	{TriggerRelationId, TriggerRelationId, TriggerOidIndexId, {Anum_pg_trigger_tgqual}},
+	{StatisticExtRelationId,
+	 StatisticExtRelationId,
+	 StatisticExtOidIndexId,
+	 {Anum_pg_statistic_ext_stxexprs}},
 	{RelationRelationId,
 	 IndexRelationId,
 	 IndexRelidIndexId,
@@ -235,9 +241,12 @@ operator_problem(Oid opno, const List *args, bool on_elements)
 	return psprintf("Its operator %s would be ambiguous, or mean another.", format_operator(opno));
 }
 
-/* A superuser's cast may replace a conversion that needed no function (ddl/object_statement.c). */
+/*
+ * A superuser's cast may replace a conversion that needed no function (ddl/object_statement.c).  If the definition has
+ * been local, anybody can have created that cast.
+ */
 static char *
-conversion_problem(Node *arg, Oid target, Oid function)
+conversion_problem(Node *arg, Oid target, Oid function, bool is_new)
 {
 	Oid source = exprType(arg);
 	Oid found;
@@ -246,34 +255,13 @@ conversion_problem(Node *arg, Oid target, Oid function)
 		(source == UNKNOWNOID || IsBinaryCoercible(source, target)))
 		return NULL;
 	if (find_coercion_pathway(target, source, COERCION_EXPLICIT, &found) != COERCION_PATH_NONE &&
-		(function < FirstNormalObjectId || found == function))
+		(found == function ||
+		 (function < FirstNormalObjectId && (!is_new || found < FirstNormalObjectId))))
 		return NULL;
 	return psprintf("It converts %s to %s.", format_type_be(source), format_type_be(target));
 }
 
 /* ---- values ---- */
-
-static bool
-is_object_name(Oid type)
-{
-	switch (type)
-	{
-		case REGCLASSOID:
-		case REGCOLLATIONOID:
-		case REGCONFIGOID:
-		case REGDICTIONARYOID:
-		case REGNAMESPACEOID:
-		case REGOPEROID:
-		case REGOPERATOROID:
-		case REGPROCOID:
-		case REGPROCEDUREOID:
-		case REGROLEOID:
-		case REGTYPEOID:
-			return true;
-		default:
-			return false;
-	}
-}
 
 static bool
 can_contain_names(Oid type)
@@ -290,7 +278,7 @@ can_contain_names(Oid type)
 	if (type_is_range(type))
 		return can_contain_names(get_range_subtype(type));
 	if (get_typtype(type) != TYPTYPE_COMPOSITE)
-		return is_object_name(type) || type == ACLITEMOID;
+		return paxos_expr_is_object_name(type) || type == ACLITEMOID;
 	desc = lookup_rowtype_tupdesc_copy(type, -1);
 	for (int i = 0; i < desc->natts && !can; i++)
 		can = !TupleDescAttr(desc, i)->attisdropped &&
@@ -310,8 +298,8 @@ has_untracked_names(const Const *c)
 	if (c->consttype == REGNAMESPACEOID)
 		return DatumGetObjectId(c->constvalue) >= FirstNormalObjectId &&
 			   paxos_object_id(NamespaceRelationId, DatumGetObjectId(c->constvalue)) == 0;
-	if (!is_object_name(element))
-		return !is_object_name(c->consttype) && can_contain_names(c->consttype);
+	if (!paxos_expr_is_object_name(element))
+		return !paxos_expr_is_object_name(c->consttype) && can_contain_names(c->consttype);
 	deconstruct_array(DatumGetArrayTypeP(c->constvalue), element, sizeof(Oid), true, TYPALIGN_INT,
 					  &values, &nulls, &n);
 	for (int i = 0; i < n; i++)
@@ -354,7 +342,7 @@ is_cast(const FuncExpr *f)
 }
 
 static char *
-node_problem(Node *node)
+node_problem(Node *node, bool is_new)
 {
 	switch (nodeTag(node))
 	{
@@ -366,7 +354,7 @@ node_problem(Node *node)
 			const FuncExpr *f = (FuncExpr *) node;
 
 			if (is_cast(f))
-				return conversion_problem(linitial(f->args), f->funcresulttype, f->funcid);
+				return conversion_problem(linitial(f->args), f->funcresulttype, f->funcid, is_new);
 			return function_problem(f->funcid, f->args, f->funcvariadic);
 		}
 		case T_Aggref:
@@ -389,26 +377,32 @@ node_problem(Node *node)
 									((ScalarArrayOpExpr *) node)->args, true);
 		case T_CoerceViaIO:
 			return conversion_problem((Node *) ((CoerceViaIO *) node)->arg, exprType(node),
-									  InvalidOid);
+									  InvalidOid, is_new);
 		case T_RelabelType:
 			return conversion_problem((Node *) ((RelabelType *) node)->arg, exprType(node),
-									  InvalidOid);
+									  InvalidOid, is_new);
 		default:
 			return NULL;
 	}
 }
 
+typedef struct Search
+{
+	bool is_new;
+	char *problem;
+} Search;
+
 static bool
 find_problem(Node *node, void *context)
 {
-	char **problem = context;
+	Search *search = context;
 
 	if (node == NULL)
 		return false;
 	if (IsA(node, Query))
 		return query_tree_walker((Query *) node, find_problem, context, 0);
-	*problem = node_problem(node);
-	return *problem != NULL || expression_tree_walker(node, find_problem, context);
+	search->problem = node_problem(node, search->is_new);
+	return search->problem != NULL || expression_tree_walker(node, find_problem, context);
 }
 
 static List *
@@ -552,9 +546,10 @@ paxos_reparse_problem(const ObjectAddress *part, bool is_new)
 	foreach (lc, trees_of(part))
 	{
 		Node *tree = stringToNode(lfirst(lc));
+		Search search = {is_new};
 
-		if (find_problem(tree, &problem))
-			return problem;
+		if (find_problem(tree, &search))
+			return search.problem;
 		if (paxos_is_generation_expression(part) &&
 			contain_mutable_functions_after_planning((Expr *) tree))
 			return pstrdup("The functions of a generated column must remain immutable.");

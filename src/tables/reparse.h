@@ -12,7 +12,7 @@ extern bool paxos_needs_parsing(const ObjectAddress *part);
 
 /*
  * Returns a sentence that says why it would not, or NULL.  An input function can raise an error instead.  'is_new'
- * also objects to an aggregate whose state nothing keeps valid.
+ * also objects to an aggregate whose state nothing keeps valid, and to a cast that has replaced a conversion.
  *
  * The caller must have taken a superuser's powers (base/trial.h), so that no user's function is executed.
  */

@@ -8,7 +8,8 @@
  *
  * So a command needs the casts between the types that it can reach, like the objects that it refers to.  For those
  * that do not exist yet, it carries the lowest number that its origin has not seen.  It is retried if a cast or
- * overload that concerns it has such a number (apply/object.c, writeset/referred.c).
+ * overload that concerns it has such a number, or the last change of an extension does (apply/object.c,
+ * writeset/referred.c).
  *
  * The opposite order, in which a definition is stored first, is the business of apply/loadable.c.
  *
@@ -354,5 +355,6 @@ paxos_resolution_last_change(const PaxosDdlOp *op)
 {
 	if (!has_expressions(op))
 		return 0;
-	return paxos_last_change_of(list_concat(casts_of(op), overloads_mentioned(op->sql)));
+	return later(paxos_last_change_of(list_concat(casts_of(op), overloads_mentioned(op->sql))),
+				 paxos_table_altered(PAXOS_EXTENSIONS_CHANGED_IN));
 }

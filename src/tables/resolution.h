@@ -8,6 +8,13 @@
 #include "catalog/objectaddress.h"
 
 #include "command/command.h"
+#include "tables/table.h"
+
+/*
+ * An extension is no replicated object, and has no number.  The last ALTER or DROP of any extension is recorded as a
+ * change of this internal table, which every node and every snapshot has.
+ */
+#define PAXOS_EXTENSIONS_CHANGED_IN PAXOS_KV_VERSION_TABLE_ID
 
 /* Append to a list of ObjectAddress *. */
 extern List *paxos_append_address(List *objects, Oid class_id, Oid object_id);
@@ -33,7 +40,7 @@ extern void paxos_need_subdictionary(PaxosDdlOp *op, const ObjectAddress *object
  */
 extern int64 paxos_last_change_of(const List *objects);
 
-/* The same for the casts and overloads that the command may use.  Compare it with PaxosDdlOp.unseen. */
+/* The same for the casts, overloads and extensions that the command may use.  Compare it with PaxosDdlOp.unseen. */
 extern int64 paxos_resolution_last_change(const PaxosDdlOp *op);
 
 #endif /* PAXOS_TABLES_RESOLUTION_H */

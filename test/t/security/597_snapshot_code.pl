@@ -14,6 +14,7 @@ my $private = tempdir(CLEANUP => 1) . '/stage';
 system('cp', '-a', '--no-preserve=ownership', $stage, $private) == 0 or die "cannot copy $stage\n";
 my ($directory) = split /\n/, qx(find $private -name paxos_ext.control -printf '%h\\n');
 my %files = ('careless.control' => "default_version = '1'\ntrusted = true\n", 'careless--1.sql' => "SELECT length('x'::varchar);\n");
+$files{'careless--1--2.sql'} = $files{'careless--1.sql'};
 for my $name (keys %files)
 {
 	open my $file, '>', "$directory/$name" or die "$name: $!\n";
@@ -57,5 +58,10 @@ PaxosSchema::resync($c, $n2);
 unlike($n1->log_since($before[0]) . $n2->log_since($before[1]), qr/called as/, "neither node calls a user's function");
 like($n2->log_since($before[1]), qr/could not create extension "careless": cannot execute function public.length/, 'not even for a script');
 is($n2->sql(q{SELECT d = '2020-01-02', list[1] IS NULL, f = 0.1::float8 + 0.2, (SELECT count(*) FROM t) FROM day}), 't|t|t|2', 'the rows are the same');
+
+$n2->sql($_, %app) for map { "SET paxos.ddl = tables; $_" } 'DROP FUNCTION public.length(varchar)', 'CREATE EXTENSION careless',
+  "CREATE FUNCTION public.length(varchar) RETURNS int $spy", 'ALTER EXTENSION careless ADD FUNCTION public.length(varchar)';
+$n1->fails(q{ALTER EXTENSION careless UPDATE TO '2'}, '55000', qr/cannot execute function public.length/, 'nor one that was added to the extension', %app);
+unlike($n2->log_since($before[1]), qr/called as/, 'it has not run');
 
 done_testing;

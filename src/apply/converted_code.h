@@ -1,0 +1,16 @@
+/*
+ * converted_code.h
+ *	  Users' code in the indexes and partition keys of converted tables (apply/converted_code.c).
+ */
+#ifndef PAXOS_APPLY_CONVERTED_CODE_H
+#define PAXOS_APPLY_CONVERTED_CODE_H
+
+#include "nodes/pg_list.h"
+
+/* The OIDs of the indexes of this locked table that its conversion rebuilds. */
+extern List *paxos_converted_code_indexes(Oid relid);
+
+/* Call it when all objects have been recorded as replicated.  Raises an error if the rows do not fit the code. */
+extern void paxos_converted_code_adopt(Oid relid);
+
+#endif /* PAXOS_APPLY_CONVERTED_CODE_H */
