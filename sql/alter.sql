@@ -14,7 +14,6 @@ ALTER TABLE a ADD COLUMN at timestamptz DEFAULT now();
 SELECT count(DISTINCT at), max(at) < now() AS past FROM a;
 ALTER TABLE a ADD COLUMN f int NOT NULL;
 ALTER TABLE a ADD COLUMN bad regclass;
-ALTER TABLE a ADD COLUMN bad money;
 INSERT INTO a VALUES (3) RETURNING id, v, t, n, g;
 ALTER TABLE a ALTER COLUMN v SET DEFAULT 5, ALTER n SET NOT NULL;
 UPDATE a SET n = id;
@@ -199,7 +198,6 @@ DROP ROLE regress_paxos_alter;
 
 -- what is not the same everywhere
 CREATE TABLE conv (id int PRIMARY KEY, t text, d date, ts timestamp, tm time, f float8, a text[], b bytea, c char(5)) USING paxos;
-ALTER TABLE conv ALTER COLUMN t TYPE money USING t::money;
 ALTER TABLE conv ALTER COLUMN t TYPE regclass USING t::regclass;
 BEGIN;
 INSERT INTO conv (id, t, d, ts, tm) VALUES (1, '2020-01-02', '2020-01-03', '2020-01-04', '12:00');

@@ -45,6 +45,7 @@
 #include "utils/inval.h"
 #include "utils/lsyscache.h"
 #include "utils/rel.h"
+#include "utils/rls.h"
 #include "utils/snapmgr.h"
 #include "utils/syscache.h"
 #include "utils/varlena.h"
@@ -62,6 +63,7 @@
 #include "apply/trigger.h"
 #include "base/compat.h"
 #include "base/error.h"
+#include "base/stand_aside.h"
 #include "command/command.h"
 #include "deparse/table.h"
 #include "session/yield.h"
@@ -697,6 +699,20 @@ adds_primary_key_alone(Node *node)
 	return cmd->subtype == AT_AddConstraint && ((Constraint *) cmd->def)->contype == CONSTR_PRIMARY;
 }
 
+/* A step of a transaction fails on its origin alone, which can name the row to a role that may read it. */
+static bool
+may_see_row(const ErrorData *error)
+{
+	Oid relid;
+
+	if (paxos_applying || !paxos_trying || error->schema_name == NULL || error->table_name == NULL)
+		return false;
+	relid = get_relname_relid(error->table_name, get_namespace_oid(error->schema_name, true));
+	return OidIsValid(relid) &&
+		   pg_class_aclcheck(relid, paxos_trying_for, ACL_SELECT) == ACLCHECK_OK &&
+		   check_enable_rls(relid, paxos_trying_for, true) != RLS_ENABLED;
+}
+
 static void
 refuse_rows(Node *stmt, Oid table, ErrorData *error)
 {
@@ -715,7 +731,7 @@ refuse_rows(Node *stmt, Oid table, ErrorData *error)
 	{
 		/* which row it is may be another elsewhere */
 		if (error->detail != NULL && state != ERRCODE_UNIQUE_VIOLATION &&
-			state != ERRCODE_EXCLUSION_VIOLATION)
+			state != ERRCODE_EXCLUSION_VIOLATION && !may_see_row(error))
 			error->detail = NULL;
 		ReThrowError(error);
 	}

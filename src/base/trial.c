@@ -14,6 +14,7 @@
 #include "catalog/pg_authid.h"
 #include "executor/spi.h"
 #include "miscadmin.h"
+#include "parser/scansup.h"
 #include "utils/guc.h"
 #include "utils/resowner.h"
 
@@ -104,6 +105,8 @@ paxos_trial_show(const char *schema)
 {
 	const char *path = GetConfigOption("search_path", false, false);
 
+	while (scanner_isspace(*path))
+		path++;
 	(void) set_config_option("search_path",
 							 *path == '\0' ? schema : psprintf("%s, %s", schema, path), PGC_USERSET,
 							 PGC_S_SESSION, GUC_ACTION_SAVE, true, ERROR, false);

@@ -812,8 +812,12 @@ get_rows(PaxosReader *r, PaxosWriteSet *op)
 			(op->tables[row->table].hold &
 			 (row->what < PAXOS_ROW_LOCKED ? PAXOS_TABLE_CHANGED : PAXOS_TABLE_LOCKED)) == 0 ||
 			(row->n_key == 0 && row->what != PAXOS_ROW_PRESENT) ||
-			(row->n_row > 0) != (row->what == PAXOS_ROW_PRESENT))
+			(row->n_row > 0 && row->what != PAXOS_ROW_PRESENT))
 			r->bad = true;
+
+		/* Only a new row of a table without columns has no values. */
+		if (row->what == PAXOS_ROW_PRESENT && row->n_row == 0)
+			r->bad |= row->n_key > 0 || r->version < PAXOS_VERSION_1_2;
 	}
 }
 

@@ -22,7 +22,6 @@
 #include "utils/guc.h"
 #include "utils/lsyscache.h"
 #include "utils/timestamp.h"
-#include "utils/xml.h"
 
 #include "base/error.h"
 #include "base/version.h"
@@ -94,22 +93,15 @@ static void
 read_back(Oid type, int32 typmod, const char *text)
 {
 	MemoryContext caller = CurrentMemoryContext;
-	bool array_nulls = Array_nulls;
-	int xml_option = xmloption;
 	ErrorData *volatile error = NULL;
-	Oid input;
-	Oid parameter;
 
 	/* Reading an empty tsquery would raise a notice. */
 	if (type == TSQUERYOID && text[0] == '\0')
 		return;
 	check_encoding(text, strlen(text));
-	getTypeInputInfo(type, &input, &parameter);
 	PG_TRY();
 	{
-		Array_nulls = true;
-		xmloption = XMLOPTION_CONTENT;
-		(void) OidInputFunctionCall(input, pstrdup(text), parameter, typmod);
+		(void) paxos_fixed_input(type, typmod, text);
 	}
 	PG_CATCH();
 	{
@@ -118,8 +110,6 @@ read_back(Oid type, int32 typmod, const char *text)
 		FlushErrorState();
 	}
 	PG_END_TRY();
-	Array_nulls = array_nulls;
-	xmloption = xml_option;
 
 	if (error == NULL)
 		return;

@@ -10,6 +10,7 @@
  */
 #include "postgres.h"
 
+#include "access/transam.h"
 #include "catalog/pg_type.h"
 #include "miscadmin.h"
 #include "pgtime.h"
@@ -18,10 +19,17 @@
 #include "utils/bytea.h"
 #include "utils/float.h"
 #include "utils/fmgroids.h"
+#include "utils/guc.h"
 #include "utils/lsyscache.h"
+#include "utils/typcache.h"
+#include "utils/xml.h"
 
 #include "base/version.h"
 #include "command/value_text.h"
+
+/* Their header depends on the version of PostgreSQL, and can need those of ICU. */
+extern PGDLLIMPORT char *locale_monetary;
+extern void assign_locale_monetary(const char *newval, void *extra);
 
 /* What values have had in their text since PostgreSQL 17; older ones cannot read it. */
 static const char *const since_17[][2] = {
@@ -66,6 +74,39 @@ check_read_by_all(Oid output, Datum value, const char *text)
 	}
 }
 
+bool
+paxos_type_has_money(Oid type, int32 typmod)
+{
+	TupleDesc desc;
+	bool has = false;
+
+	if (type < FirstGenbkiObjectId && type != RECORDOID)
+		return type == MONEYOID || type == MONEYARRAYOID;
+	check_stack_depth();
+	type = getBaseType(type);
+	if (OidIsValid(get_element_type(type)))
+		return paxos_type_has_money(get_element_type(type), -1);
+	if (type_is_multirange(type))
+		type = get_multirange_range(type);
+	if (type_is_range(type))
+		return paxos_type_has_money(get_range_subtype(type), -1);
+	if (!type_is_rowtype(type))
+		return type == MONEYOID;
+	desc = lookup_rowtype_tupdesc(type, typmod);
+	for (int i = 0; i < desc->natts && !has; i++)
+		has = paxos_type_has_money(TupleDescAttr(desc, i)->atttypid, -1);
+	ReleaseTupleDesc(desc);
+	return has;
+}
+
+static void
+use_monetary_locale(char *locale)
+{
+	if (strcmp(locale, locale_monetary) != 0)
+		assign_locale_monetary(locale, NULL);
+	locale_monetary = locale;
+}
+
 /* The variables are exchanged around the call, which reads them and cannot change them. */
 char *
 paxos_fixed_output(FmgrInfo *output, Datum value)
@@ -76,6 +117,7 @@ paxos_fixed_output(FmgrInfo *output, Datum value)
 	int float_digits = extra_float_digits;
 	int bytea_style = bytea_output;
 	pg_tz *zone = session_timezone;
+	char *monetary = locale_monetary;
 	static pg_tz *gmt = NULL;
 	char *text;
 
@@ -90,6 +132,7 @@ paxos_fixed_output(FmgrInfo *output, Datum value)
 		extra_float_digits = 1;
 		bytea_output = BYTEA_OUTPUT_HEX;
 		session_timezone = gmt;
+		use_monetary_locale("C");
 		text = OutputFunctionCall(output, value);
 	}
 	PG_FINALLY();
@@ -100,6 +143,7 @@ paxos_fixed_output(FmgrInfo *output, Datum value)
 		extra_float_digits = float_digits;
 		bytea_output = bytea_style;
 		session_timezone = zone;
+		use_monetary_locale(monetary);
 	}
 	PG_END_TRY();
 	check_read_by_all(output->fn_oid, value, text);
@@ -116,6 +160,39 @@ paxos_fixed_text(Oid type, Datum value)
 	getTypeOutputInfo(type, &function, &varlena);
 	fmgr_info(function, &output);
 	return paxos_fixed_output(&output, value);
+}
+
+/* The constraint of a domain can call a function that sets lc_monetary, so that variable cannot just be exchanged. */
+Datum
+paxos_fixed_input(Oid type, int32 typmod, const char *text)
+{
+	bool array_nulls = Array_nulls;
+	int xml_option = xmloption;
+	bool money = strcmp(locale_monetary, "C") != 0 && paxos_type_has_money(type, typmod);
+	int nest_level = money ? NewGUCNestLevel() : 0;
+	Oid input;
+	Oid parameter;
+	Datum value;
+
+	getTypeInputInfo(type, &input, &parameter);
+	PG_TRY();
+	{
+		Array_nulls = true;
+		xmloption = XMLOPTION_CONTENT;
+		if (money)
+			(void) set_config_option("lc_monetary", "C", PGC_USERSET, PGC_S_SESSION,
+									 GUC_ACTION_SAVE, true, ERROR, false);
+		value = OidInputFunctionCall(input, pstrdup(text), parameter, typmod);
+	}
+	PG_FINALLY();
+	{
+		if (money)
+			AtEOXact_GUC(false, nest_level);
+		Array_nulls = array_nulls;
+		xmloption = xml_option;
+	}
+	PG_END_TRY();
+	return value;
 }
 
 FmgrInfo *

@@ -164,6 +164,7 @@ check_clause(const PaxosAlter *s, AlterTableCmd *cmd)
 		case AT_SetRelOptions:
 		case AT_ResetRelOptions:
 		case AT_AddIdentity:
+		case AT_SetIdentity:
 		case AT_DropIdentity:
 		case AT_ChangeOwner:
 		case AT_ReplicaIdentity:
@@ -177,11 +178,6 @@ check_clause(const PaxosAlter *s, AlterTableCmd *cmd)
 			break;
 		case AT_ValidateConstraint:
 			check_validation(s->table, cmd->name);
-			break;
-		case AT_SetIdentity:
-			if (paxos_sequence_has_options(castNode(List, cmd->def)))
-				paxos_refuse(s->table, "a change of sequence options together with other clauses",
-							 "Use a separate statement.");
 			break;
 		case AT_SetAccessMethod:
 			paxos_refuse(s->table, "SET ACCESS METHOD together with other clauses",
@@ -471,19 +467,6 @@ dropped_with_cascade(Oid table, const AlterTableStmt *stmt)
 	return dropped;
 }
 
-static bool
-says_of_identity(const AlterTableStmt *stmt)
-{
-	ListCell *lc;
-
-	foreach (lc, stmt->cmds)
-	{
-		if (lfirst_node(AlterTableCmd, lc)->subtype == AT_SetIdentity)
-			return true;
-	}
-	return false;
-}
-
 /* A copy of the statement.  A consensus table is always logged. */
 static AlterTableStmt *
 without_persistence(const PaxosAlter *s, const AlterTableStmt *stmt)
@@ -580,16 +563,6 @@ alter_table(PaxosUtility *u, AlterTableStmt *stmt, Oid table)
 	if (first->subtype == AT_SetIdentity && list_length(stmt->cmds) == 1 &&
 		paxos_sequence_has_options(castNode(List, first->def)))
 		return paxos_sequence_alter_identity(&s, first);
-	if (list_length(stmt->cmds) > 1 && says_of_identity(stmt))
-	{
-		paxos_sequence_leave_out_same(table, stmt);
-		if (stmt->cmds == NIL)
-		{
-			paxos_ddl_check_owner(table);
-			return paxos_alter_nothing(&s, CMDTAG_ALTER_TABLE);
-		}
-		first = linitial_node(AlterTableCmd, stmt->cmds);
-	}
 	foreach (lc, stmt->cmds)
 	{
 		if (!paxos_switches_trigger(lfirst_node(AlterTableCmd, lc)))

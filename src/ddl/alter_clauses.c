@@ -309,6 +309,8 @@ deparse_using(PaxosAlter *s, Oid copy, const AlterTableCmd *cmd, const char *que
 							 GUC_ACTION_SAVE, true, ERROR, false);
 	(void) set_config_option("standard_conforming_strings", "on", PGC_USERSET, PGC_S_SESSION,
 							 GUC_ACTION_SAVE, true, ERROR, false);
+	(void) set_config_option("lc_monetary", "C", PGC_USERSET, PGC_S_SESSION, GUC_ACTION_SAVE, true,
+							 ERROR, false);
 	text = paxos_deparse_expression(rel, expr);
 	AtEOXact_GUC(true, nest_level);
 	table_close(rel, NoLock);
@@ -748,6 +750,32 @@ adds_check(List *cmds, const char *constraint)
 	return false;
 }
 
+/* The names that the clauses give to new constraints, and those that they drop. */
+static List *
+redefined_constraints(List *cmds)
+{
+	List *names = NIL;
+	ListCell *lc;
+	ListCell *lk;
+
+	foreach (lc, cmds)
+	{
+		AlterTableCmd *cmd = lfirst_node(AlterTableCmd, lc);
+		List *added = cmd->subtype == AT_AddColumn ? castNode(ColumnDef, cmd->def)->constraints
+					  : cmd->subtype == AT_AddConstraint ? list_make1(cmd->def)
+														 : NIL;
+
+		if (cmd->subtype == AT_DropConstraint)
+			names = lappend(names, makeString(cmd->name));
+		foreach (lk, added)
+		{
+			if (lfirst_node(Constraint, lk)->conname != NULL)
+				names = lappend(names, makeString(lfirst_node(Constraint, lk)->conname));
+		}
+	}
+	return names;
+}
+
 void
 paxos_deparse_alter(PaxosAlter *s, AlterTableStmt *stmt, Oid copy, char **using, List *before,
 					List *below, List *indexes)
@@ -793,6 +821,10 @@ paxos_deparse_alter(PaxosAlter *s, AlterTableStmt *stmt, Oid copy, char **using,
 	{
 		int len = s->sql.len;
 
+		indexes =
+			list_concat(paxos_partition_rebuilt(below, indexes, redefined_constraints(stmt->cmds),
+												&s->partition_names),
+						indexes);
 		paxos_deparse_partition_indexes(&s->sql, s->table, below, indexes, &s->partition_names);
 		s->reads_rows |= s->sql.len > len;
 	}

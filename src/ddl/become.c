@@ -50,6 +50,7 @@
 #include "miscadmin.h"
 #include "nodes/makefuncs.h"
 #include "storage/lmgr.h"
+#include "utils/acl.h"
 #include "utils/builtins.h"
 #include "utils/fmgroids.h"
 #include "utils/fmgrprotos.h"
@@ -761,15 +762,15 @@ paxos_become_alter(PaxosUtility *u, AlterTableStmt *stmt)
 	become(u, alter);
 }
 
-/* Creates the table in this transaction, with the columns, options and rows of another. */
-static void
-create_from(Oid source, const IntoClause *into, Oid nsp)
+void
+paxos_create_from(Oid source, const IntoClause *into, Oid nsp)
 {
 	const char *name = quote_qualified_identifier(paxos_schema_name(nsp), into->rel->relname);
 	const char *rows = quote_qualified_identifier(
 		get_namespace_name_or_temp(get_rel_namespace(source)), get_rel_name(source));
 	StringInfoData create;
 	bool any = false;
+	bool withheld;
 
 	initStringInfo(&create);
 	appendStringInfo(&create, "CREATE TABLE %s (LIKE %s) USING paxos", name, rows);
@@ -777,8 +778,17 @@ create_from(Oid source, const IntoClause *into, Oid nsp)
 	if (any)
 		appendStringInfoChar(&create, ')');
 	paxos_ddl_run_text(create.data);
-	if (!into->skipData)
-		paxos_ddl_run_text(psprintf("INSERT INTO %s SELECT * FROM %s", name, rows));
+	if (into->skipData)
+		return;
+
+	/* Default privileges can withhold INSERT from the owner, who needs none to create the table with rows. */
+	withheld = pg_class_aclcheck(get_relname_relid(into->rel->relname, nsp), GetUserId(),
+								 ACL_INSERT) != ACLCHECK_OK;
+	if (withheld)
+		paxos_ddl_run_text(psprintf("GRANT INSERT ON %s TO CURRENT_USER", name));
+	paxos_ddl_run_text(psprintf("INSERT INTO %s SELECT * FROM %s", name, rows));
+	if (withheld)
+		paxos_ddl_run_text(psprintf("REVOKE INSERT ON %s FROM CURRENT_USER", name));
 }
 
 /*
@@ -797,7 +807,7 @@ create_as_part(PaxosUtility *u, const IntoClause *into, Oid nsp)
 	copy->accessMethod = pstrdup(DEFAULT_TABLE_ACCESS_METHOD);
 	paxos_utility_next(&local_u);
 	CommandCounterIncrement();
-	create_from(RangeVarGetRelid(copy->rel, NoLock, false), into, nsp);
+	paxos_create_from(RangeVarGetRelid(copy->rel, NoLock, false), into, nsp);
 	paxos_ddl_run_text(psprintf("DROP TABLE pg_temp.%s", rows));
 }
 
@@ -810,7 +820,7 @@ create_as_heavy(Oid filled, const IntoClause *into, Oid nsp)
 	paxos_ddl_continue_as_transaction();
 	RenameRelationInternal(filled, paxos_scratch_name("rows"), true, false);
 	CommandCounterIncrement();
-	create_from(filled, into, nsp);
+	paxos_create_from(filled, into, nsp);
 	ObjectAddressSet(object, RelationRelationId, filled);
 	performDeletion(&object, DROP_RESTRICT, PERFORM_DELETION_INTERNAL);
 	paxos_writeset_is_heavy();
@@ -828,13 +838,8 @@ create_as(PaxosUtility *u, void *arg)
 	Oid filled;
 	int nest_level;
 
-	if (into->tableSpaceName != NULL)
-		paxos_ddl_not_supported("a tablespace", "Tablespaces are local to a node.");
-	if (into->onCommit != ONCOMMIT_NOOP)
-		paxos_ddl_not_supported("ON COMMIT", NULL);
 	nsp = RangeVarGetCreationNamespace(into->rel);
-	if (isAnyTempNamespace(nsp))
-		paxos_ddl_not_supported("TEMPORARY", "Add USING heap to create a local temporary table.");
+	paxos_ddl_check_into(into, nsp);
 	paxos_ddl_begin_statement(u, "CREATE TABLE AS ... USING paxos");
 	if (stmt->if_not_exists && OidIsValid(get_relname_relid(into->rel->relname, nsp)))
 	{

@@ -18,4 +18,7 @@
 extern void paxos_become_alter(PaxosUtility *u, AlterTableStmt *stmt);
 extern void paxos_become_as(PaxosUtility *u, CreateTableAsStmt *stmt);
 
+/* Creates the table in this transaction, with the columns, options and rows of another. */
+extern void paxos_create_from(Oid source, const IntoClause *into, Oid nsp);
+
 #endif /* PAXOS_DDL_BECOME_H */

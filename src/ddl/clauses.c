@@ -6,7 +6,9 @@
  */
 #include "postgres.h"
 
+#include "catalog/namespace.h"
 #include "catalog/pg_class.h"
+#include "utils/lsyscache.h"
 
 #include "base/version.h"
 #include "ddl/clauses.h"
@@ -39,11 +41,45 @@ check_constraints(CreateStmt *stmt, List *constraints)
 	paxos_ddl_check_constraint_clauses(stmt->partbound != NULL ? constraints : others);
 }
 
+static void
+check_on_commit(OnCommitAction action)
+{
+	if (action != ONCOMMIT_NOOP)
+		ereport(ERROR, (errcode(ERRCODE_INVALID_TABLE_DEFINITION),
+						errmsg("ON COMMIT can only be used on temporary tables")));
+}
+
+void
+paxos_ddl_check_into(const IntoClause *into, Oid nsp)
+{
+	if (into->tableSpaceName != NULL)
+		paxos_ddl_not_supported("a tablespace", "Tablespaces are local to a node.");
+	if (isAnyTempNamespace(nsp))
+		paxos_ddl_not_supported("TEMPORARY", "Add USING heap to create a local temporary table.");
+	check_on_commit(into->onCommit);
+}
+
+/* PostgreSQL's rule, which makes more sense to the user than that the other table is local. */
+static void
+check_same_persistence(const CreateStmt *stmt)
+{
+	Oid parent = RangeVarGetRelid(linitial(stmt->inhRelations), NoLock, false);
+	bool temporary = stmt->relation->relpersistence == RELPERSISTENCE_TEMP;
+
+	if (temporary != isAnyTempNamespace(get_rel_namespace(parent)))
+		ereport(ERROR, (errcode(ERRCODE_WRONG_OBJECT_TYPE),
+						errmsg("cannot create a %s relation as partition of %s relation \"%s\"",
+							   temporary ? "temporary" : "permanent",
+							   temporary ? "permanent" : "temporary", get_rel_name(parent))));
+}
+
 void
 paxos_ddl_check_create_clauses(CreateStmt *stmt, bool partition)
 {
 	ListCell *lc;
 
+	if (stmt->partbound != NULL)
+		check_same_persistence(stmt);
 	if (stmt->relation->relpersistence == RELPERSISTENCE_TEMP)
 		paxos_ddl_not_supported("TEMPORARY", "Add USING heap to create a local temporary table.");
 	if (stmt->partbound != NULL && !partition)
@@ -54,8 +90,7 @@ paxos_ddl_check_create_clauses(CreateStmt *stmt, bool partition)
 		paxos_version_require(PAXOS_VERSION_1_2, "typed consensus tables");
 	if (stmt->tablespacename != NULL)
 		paxos_ddl_not_supported("a tablespace", "Tablespaces are local to a node.");
-	if (stmt->oncommit != ONCOMMIT_NOOP)
-		paxos_ddl_not_supported("ON COMMIT", NULL);
+	check_on_commit(stmt->oncommit);
 
 	paxos_ddl_check_constraint_clauses(stmt->constraints);
 	foreach (lc, stmt->tableElts)

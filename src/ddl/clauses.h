@@ -17,6 +17,9 @@
 extern void paxos_ddl_check_constraint_clauses(List *constraints);
 extern void paxos_ddl_check_create_clauses(CreateStmt *stmt, bool partition);
 
+/* The same for CREATE TABLE AS, which creates its table in schema 'nsp'. */
+extern void paxos_ddl_check_into(const IntoClause *into, Oid nsp);
+
 /* For CREATE TABLE and CREATE TABLE AS: removes UNLOGGED from the statement of 'u', and returns that. */
 extern Node *paxos_ddl_make_logged(PaxosUtility *u, Node *stmt);
 extern void paxos_ddl_notice_logged(const char *table);

@@ -119,8 +119,8 @@ paxos_copy_make_schema(Oid nsp)
 		return;
 	GetUserIdAndSecContext(&user, &security);
 	SetUserIdAndSecContext(BOOTSTRAP_SUPERUSERID, security | SECURITY_LOCAL_USERID_CHANGE);
-	paxos_ddl_run_text(psprintf("CREATE SCHEMA %s", schema));
-	paxos_ddl_run_text(psprintf("GRANT ALL ON SCHEMA %s TO PUBLIC", schema));
+	paxos_ddl_run_unseen(psprintf("CREATE SCHEMA %s", schema));
+	paxos_ddl_run_unseen(psprintf("GRANT ALL ON SCHEMA %s TO PUBLIC", schema));
 	SetUserIdAndSecContext(user, security);
 }
 

@@ -49,6 +49,7 @@
 #include "catalog/pg_class.h"
 #include "catalog/pg_constraint.h"
 #include "catalog/pg_type.h"
+#include "commands/tablecmds.h"
 #include "miscadmin.h"
 #include "parser/parse_coerce.h"
 #include "storage/lmgr.h"
@@ -56,6 +57,7 @@
 #include "utils/builtins.h"
 #include "utils/fmgroids.h"
 #include "utils/lsyscache.h"
+#include "utils/syscache.h"
 
 #include "apply/scratch_storage.h"
 #include "apply/statement.h"
@@ -75,6 +77,7 @@
 #include "deparse/table_rules.h"
 #include "tables/extension.h"
 #include "tables/foreign_key.h"
+#include "tables/inheritance.h"
 #include "tables/library.h"
 #include "tables/object_use.h"
 #include "tables/session_key.h"
@@ -210,8 +213,8 @@ empty_copy(Oid relid)
 
 	GetUserIdAndSecContext(&user, &security);
 	SetUserIdAndSecContext(BOOTSTRAP_SUPERUSERID, security | SECURITY_LOCAL_USERID_CHANGE);
-	paxos_ddl_run_text(psprintf("GRANT USAGE ON SCHEMA %s TO %s", schema, who));
-	paxos_ddl_run_text(psprintf("GRANT REFERENCES ON %s TO %s", paxos_qualified_name(copy), who));
+	paxos_ddl_run_unseen(psprintf("GRANT USAGE ON SCHEMA %s TO %s", schema, who));
+	paxos_ddl_run_unseen(psprintf("GRANT REFERENCES ON %s TO %s", paxos_qualified_name(copy), who));
 	SetUserIdAndSecContext(user, security);
 	CommandCounterIncrement();
 	return copy;
@@ -715,6 +718,23 @@ change_key(PaxosUtility *u, Oid table, Oid parent, const char *change)
 	return paxos_ddl_submit(&op);
 }
 
+/* The triggers of a key must not go while they have events pending.  They are on both sides, and on all partitions. */
+static void
+check_not_in_use(Oid table)
+{
+	ListCell *lc;
+
+	foreach (lc, paxos_with_partitions(table))
+	{
+		Relation rel = try_table_open(lfirst_oid(lc), AccessShareLock);
+
+		if (rel == NULL)
+			continue;
+		CheckTableNotInUse(rel, "ALTER TABLE");
+		table_close(rel, AccessShareLock);
+	}
+}
+
 static bool
 drop_key(PaxosUtility *u, const AlterTableCmd *cmd, Oid table, bool *done)
 {
@@ -726,10 +746,37 @@ drop_key(PaxosUtility *u, const AlterTableCmd *cmd, Oid table, bool *done)
 		ereport(ERROR, (errcode(ERRCODE_INVALID_TABLE_DEFINITION),
 						errmsg("cannot drop inherited constraint \"%s\" of relation \"%s\"",
 							   cmd->name, get_rel_name(table))));
+	check_not_in_use(table);
+	check_not_in_use(parent);
 	*done = change_key(u, table, parent,
 					   psprintf("DROP CONSTRAINT %s%s", cmd->missing_ok ? "IF EXISTS " : "",
 								quote_identifier(cmd->name)));
 	return true;
+}
+
+static void
+check_not_derived(Oid table, const char *name)
+{
+	Oid key = get_relation_constraint_oid(table, name, false);
+	Form_pg_constraint top;
+
+	do
+	{
+		HeapTuple tuple = SearchSysCacheCopy1(CONSTROID, ObjectIdGetDatum(key));
+
+		if (!HeapTupleIsValid(tuple))
+			elog(ERROR, "cache lookup failed for constraint %u", key);
+		top = (Form_pg_constraint) GETSTRUCT(tuple);
+		key = top->conparentid;
+	} while (OidIsValid(key));
+	if (paxos_fkey_is_derived(table, name, true))
+		ereport(
+			ERROR,
+			(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+			 errmsg("cannot alter constraint \"%s\" on relation \"%s\"", name, get_rel_name(table)),
+			 errdetail("Constraint \"%s\" is derived from constraint \"%s\" of relation \"%s\".",
+					   name, NameStr(top->conname), get_rel_name(top->conrelid)),
+			 errhint("You may alter the constraint it derives from, instead.")));
 }
 
 /* ALTER CONSTRAINT: whether it is deferrable. */
@@ -751,11 +798,7 @@ alter_key(PaxosUtility *u, const PaxosAlterConstraint *c, Oid table, bool *done)
 							  : errmsg("constraint \"%s\" of relation \"%s\" does not exist",
 									   c->conname, get_rel_name(table))));
 	}
-	if (paxos_fkey_is_derived(table, c->conname, true))
-		ereport(ERROR, (errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-						errmsg("cannot alter constraint \"%s\" on relation \"%s\"", c->conname,
-							   get_rel_name(table)),
-						errhint("You may alter the constraint it derives from instead.")));
+	check_not_derived(table, c->conname);
 	*done = change_key(u, table, parent,
 					   psprintf("ALTER CONSTRAINT %s %s", quote_identifier(c->conname),
 								!c->deferrable    ? "NOT DEFERRABLE"

@@ -15,13 +15,14 @@
 #include "catalog/dependency.h"
 #include "catalog/index.h"
 #include "catalog/namespace.h"
-#include "catalog/partition.h"
 #include "catalog/pg_authid.h"
 #include "catalog/pg_class.h"
+#include "catalog/pg_constraint.h"
 #include "commands/defrem.h"
 #include "commands/tablecmds.h"
 #include "miscadmin.h"
 #include "nodes/makefuncs.h"
+#include "nodes/nodeFuncs.h"
 #include "storage/lmgr.h"
 #include "utils/acl.h"
 #include "utils/builtins.h"
@@ -95,6 +96,25 @@ has_parsed_arguments(Oid copy)
 	return has;
 }
 
+/* Columns can be qualified with the table's name, names[0].  The copy has names[1]. */
+static bool
+rename_table_in(Node *node, void *names)
+{
+	if (node == NULL)
+		return false;
+	if (IsA(node, IndexElem))
+		return rename_table_in(((IndexElem *) node)->expr, names);
+	if (IsA(node, ColumnRef) && list_length(((ColumnRef *) node)->fields) > 1)
+	{
+		List *fields = ((ColumnRef *) node)->fields;
+		String *table = list_nth_node(String, fields, list_length(fields) - 2);
+
+		if (strcmp(table->sval, ((char **) names)[0]) == 0)
+			table->sval = ((char **) names)[1];
+	}
+	return raw_expression_tree_walker(node, rename_table_in, names);
+}
+
 typedef struct CreateIndex
 {
 	IndexStmt *stmt;
@@ -119,6 +139,7 @@ create_index(PaxosUtility *u, void *arg)
 	char *table_name;
 	char *index_name;
 	char *clone = paxos_scratch_name("trial");
+	char *names[2] = {stmt->relation->relname, clone};
 	Oid owner;
 	int64 table_id;
 	int64 altered;
@@ -175,6 +196,8 @@ create_index(PaxosUtility *u, void *arg)
 	copy = (IndexStmt *) paxos_utility_copy(&trial_u);
 	copy->idxname = index_name;
 	copy->relation = makeRangeVar(schema, clone, -1);
+	(void) rename_table_in((Node *) copy->indexParams, names);
+	(void) rename_table_in(copy->whereClause, names);
 	copy->concurrent = false;
 
 	PAXOS_TRIAL();
@@ -307,6 +330,25 @@ is_unique(Oid index)
 	return unique;
 }
 
+/* The index of a constraint, or a part of a partitioned index, goes only with that. */
+static void
+check_not_required(Oid index)
+{
+	ObjectAddress object = {RelationRelationId, index, 0};
+	ObjectAddress whole = {ConstraintRelationId, get_index_constraint(index), 0};
+	char *other;
+
+	if (OidIsValid(paxos_tree_parent(index)))
+		ObjectAddressSet(whole, RelationRelationId, paxos_tree_parent(index));
+	if (!OidIsValid(whole.objectId))
+		return;
+	other = getObjectDescription(&whole, false);
+	ereport(ERROR, (errcode(ERRCODE_DEPENDENT_OBJECTS_STILL_EXIST),
+					errmsg("cannot drop %s because %s requires it",
+						   getObjectDescription(&object, false), other),
+					errhint("You can drop %s instead.", other)));
+}
+
 typedef struct DropIndex
 {
 	DropStmt *stmt;
@@ -339,24 +381,7 @@ drop_index(PaxosUtility *u, void *arg)
 	table_id = paxos_known_table_id(table);
 	altered = paxos_table_altered(table_id);
 	paxos_refuse_pending_index(index);
-	if (OidIsValid(get_index_constraint(index)))
-		ereport(
-			ERROR,
-			(errcode(ERRCODE_DEPENDENT_OBJECTS_STILL_EXIST),
-			 errmsg(
-				 "cannot drop index \"%s\" because constraint \"%s\" on table \"%s\" requires it",
-				 get_rel_name(index), get_constraint_name(get_index_constraint(index)),
-				 get_rel_name(table))));
-
-	if (get_rel_relispartition(index) && get_partition_ancestors(index) != NIL)
-	{
-		char *parent = paxos_relation_name(linitial_oid(get_partition_ancestors(index)));
-
-		ereport(ERROR, (errcode(ERRCODE_DEPENDENT_OBJECTS_STILL_EXIST),
-						errmsg("cannot drop index %s because index %s requires it",
-							   get_rel_name(index), parent),
-						errhint("You can drop index %s instead.", parent)));
-	}
+	check_not_required(index);
 	paxos_fkey_check_drop_index(table, index, false);
 
 	op.kind = PAXOS_DDL_DROP_INDEX;

@@ -214,3 +214,49 @@ paxos_matview_create(PaxosUtility *u, void (*execute)(PaxosUtility *u))
 	if (u->qc)
 		u->qc->commandTag = CMDTAG_SELECT;
 }
+
+/* The view is new, so it has no indexes. */
+static void
+copy_rows(Oid source, Oid relid)
+{
+	Relation from = table_open(source, AccessShareLock);
+	Relation to = table_open(relid, AccessExclusiveLock);
+	TupleTableSlot *row = table_slot_create(from, NULL);
+	TupleTableSlot *copy = table_slot_create(to, NULL);
+	Snapshot snapshot = RegisterSnapshot(GetLatestSnapshot());
+	TableScanDesc scan = table_beginscan(from, snapshot, 0, NULL);
+
+	while (table_scan_getnextslot(scan, ForwardScanDirection, row))
+	{
+		CHECK_FOR_INTERRUPTS();
+		simple_table_tuple_insert(to, ExecCopySlot(copy, row));
+	}
+	table_endscan(scan);
+	UnregisterSnapshot(snapshot);
+	ExecDropSingleTupleTableSlot(copy);
+	ExecDropSingleTupleTableSlot(row);
+	table_close(to, NoLock);
+	table_close(from, NoLock);
+	CommandCounterIncrement();
+}
+
+void
+paxos_matview_create_from(PaxosUtility *u, Oid source)
+{
+	RefreshMatViewStmt *refresh = makeNode(RefreshMatViewStmt);
+	PaxosUtility fill = *u;
+	Oid relid;
+
+	paxos_ddl_until_done(u, create_empty, &refresh->relation);
+	if (refresh->relation == NULL ||
+		castNode(CreateTableAsStmt, u->pstmt->utilityStmt)->into->skipData)
+		return;
+
+	relid = RangeVarGetRelid(refresh->relation, AccessExclusiveLock, false);
+	(void) paxos_utility_copy(&fill);
+	fill.pstmt->utilityStmt = (Node *) refresh;
+	fill.context = PROCESS_UTILITY_SUBCOMMAND;
+	paxos_ddl_until_done(&fill, send_state, &relid);
+	copy_rows(source, relid);
+	capture_all_rows(relid);
+}

@@ -11,4 +11,7 @@
 extern void paxos_matview_create(PaxosUtility *u, void (*execute)(PaxosUtility *u));
 extern void paxos_matview_refresh(PaxosUtility *u, void (*execute)(PaxosUtility *u));
 
+/* CREATE, with the rows of a table that holds the result of the query. */
+extern void paxos_matview_create_from(PaxosUtility *u, Oid source);
+
 #endif /* PAXOS_DDL_MATVIEW_H */

@@ -30,8 +30,10 @@
 #include "catalog/pg_extension.h"
 #include "catalog/pg_namespace.h"
 #include "catalog/pg_opfamily.h"
+#include "catalog/pg_policy.h"
 #include "catalog/pg_proc.h"
 #include "catalog/pg_rewrite.h"
+#include "catalog/pg_trigger.h"
 #include "catalog/pg_type.h"
 #include "commands/defrem.h"
 #include "commands/extension.h"
@@ -481,14 +483,32 @@ paxos_object_listed(List *objects, const ObjectAddress *object)
 	return false;
 }
 
+/* In PostgreSQL's words. */
 static char *
 describe_for_owner(const ObjectAddress *object)
 {
-	const char *kind = object->classId == TypeRelationId        ? "TYPE"
-					   : object->classId == ProcedureRelationId ? "FUNCTION"
-																: paxos_object_kind(object);
+	const char *kind = paxos_object_kind(object);
+	Oid oid = object->objectId;
 
-	return psprintf("%s %s", asc_tolower(kind, strlen(kind)), paxos_object_name(object));
+	switch (object->classId)
+	{
+		case TypeRelationId:
+			return psprintf("type %s", format_type_be(oid));
+		case ProcedureRelationId:
+			return psprintf("%s %s",
+							get_func_prokind(oid) == PROKIND_AGGREGATE   ? "aggregate"
+							: get_func_prokind(oid) == PROKIND_PROCEDURE ? "procedure"
+																		 : "function",
+							get_func_name(oid));
+		case PolicyRelationId:
+		case RewriteRelationId:
+		case TriggerRelationId:
+			return psprintf("relation %s", get_rel_name(paxos_object_relation(object)));
+		default:
+			return psprintf("%s %s", asc_tolower(kind, strlen(kind)),
+							object->classId == RelationRelationId ? get_rel_name(oid)
+																  : paxos_object_name(object));
+	}
 }
 
 static void

@@ -586,6 +586,8 @@ statement(PaxosUtility *u, bool *done)
 		return false;
 	if (IsA(stmt, AlterObjectDependsStmt))
 		paxos_object_refuse(&object, "DEPENDS ON EXTENSION", NULL);
+	if (paxos_split_alter_type(u, &object))
+		return true;
 	*done = IsA(stmt, AlterSeqStmt) ? paxos_object_alter_sequence(u, &object)
 									: paxos_object_change(u, &object);
 	return true;

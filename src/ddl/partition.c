@@ -328,6 +328,7 @@ becomes_local(Oid table, const RangeVar *name)
 	Oid child = RangeVarGetRelid(name, NoLock, true);
 
 	return OidIsValid(child) && !paxos_is_consensus_table(child) && is_empty(table) &&
+		   get_rel_persistence(child) != RELPERSISTENCE_TEMP &&
 		   PaxosOwnsRelation(child, GetUserId());
 }
 
@@ -397,9 +398,44 @@ paxos_partition_release(PaxosUtility *u, CreateStmt *stmt)
 	paxos_ddl_until_done(u, release, stmt);
 }
 
+/* Where PostgreSQL would reject it, too, that is the error. */
 static void
-check_partition(Oid child, const PartitionCmd *p)
+refuse_concurrently(const PaxosUtility *u, Oid table)
 {
+	if (paxos_ddl_in_transaction)
+		PreventInTransactionBlock(u->context == PROCESS_UTILITY_TOPLEVEL,
+								  "ALTER TABLE ... DETACH CONCURRENTLY");
+	if (OidIsValid(get_default_partition_oid(table)))
+		ereport(ERROR,
+				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+				 errmsg("cannot detach partitions concurrently when a default partition exists")));
+	paxos_ddl_not_supported("DETACH PARTITION CONCURRENTLY", "Use DETACH PARTITION.");
+}
+
+/* Copies have no triggers.  Those of a table can keep it from becoming a partition, which must show on the origin. */
+static void
+mind_triggers(List *tables)
+{
+	ListCell *lc;
+
+	foreach (lc, tables)
+	{
+		Relation rel = table_open(lfirst_oid(lc), NoLock);
+
+		for (int i = 0; rel->trigdesc != NULL && i < rel->trigdesc->numtriggers; i++)
+			paxos_ddl_in_transaction |= !rel->trigdesc->triggers[i].tgisinternal;
+		table_close(rel, NoLock);
+	}
+}
+
+static void
+check_partition(Oid table, Oid child, const PartitionCmd *p)
+{
+	if (p->bound != NULL && get_rel_persistence(child) == RELPERSISTENCE_TEMP)
+		ereport(ERROR, (errcode(ERRCODE_WRONG_OBJECT_TYPE),
+						errmsg("cannot attach a temporary relation as partition of permanent "
+							   "relation \"%s\"",
+							   get_rel_name(table))));
 	if (!paxos_is_consensus_table(child))
 		ereport(ERROR, (errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 						errmsg("local table \"%s\" cannot be a partition of a consensus table",
@@ -519,7 +555,7 @@ paxos_partition_alter(PaxosUtility *u, AlterTableStmt *stmt, Oid table)
 		return true;
 	}
 	if (p->concurrent)
-		paxos_ddl_not_supported("DETACH PARTITION CONCURRENTLY", "Use DETACH PARTITION.");
+		refuse_concurrently(u, table);
 	op.kind = PAXOS_DDL_ALTER;
 	op.flags = attach ? PAXOS_DDL_BESIDE : 0;
 	op.owner = GetUserNameFromId(GetUserId(), false);
@@ -536,7 +572,7 @@ paxos_partition_alter(PaxosUtility *u, AlterTableStmt *stmt, Oid table)
 		StringInfoData out;
 		int nest_level;
 
-		check_partition(child, p);
+		check_partition(table, child, p);
 		LockRelationOid(table, AccessShareLock);
 		op.schema = paxos_schema_of(table);
 		if (get_rel_relkind(table) == RELKIND_PARTITIONED_TABLE)
@@ -548,6 +584,8 @@ paxos_partition_alter(PaxosUtility *u, AlterTableStmt *stmt, Oid table)
 		around = paxos_tree_around(child);
 		relids = list_concat_unique_oid(paxos_tree_around(table), around);
 		below = paxos_tree_below(around, child);
+		if (attach)
+			mind_triggers(below);
 		child_name = paxos_relation_name(child);
 		bytes = attach ? paxos_tree_bytes(child) : 0;
 		paxos_copy_make(relids);

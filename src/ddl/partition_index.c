@@ -180,7 +180,7 @@ deparse_not_null(StringInfo out, Oid index, Oid relid)
 	Relation rel = index_open(index, NoLock);
 	Relation real = table_open(relid, NoLock);
 
-	for (int i = 0; i < rel->rd_index->indnkeyatts; i++)
+	for (int i = 0; rel->rd_index->indisprimary && i < rel->rd_index->indnkeyatts; i++)
 	{
 		char *column = get_attname(rel->rd_index->indrelid, rel->rd_index->indkey.values[i], false);
 		AttrNumber attnum = get_attnum(relid, column);
@@ -227,6 +227,39 @@ copied(Oid copy, List *relids)
 			return lfirst_oid(lc);
 	}
 	return InvalidOid;
+}
+
+static bool
+has_index_named(Oid relid, const char *name)
+{
+	return OidIsValid(relid) &&
+		   IndexGetRelation(get_relname_relid(name, get_rel_namespace(relid)), true) == relid;
+}
+
+List *
+paxos_partition_rebuilt(List *relids, List *before, List *redefined, List **names)
+{
+	List *rebuilt = NIL;
+	ListCell *lc;
+
+	foreach (lc, list_difference_oid(paxos_partition_indexes(relids), before))
+	{
+		Oid index = lfirst_oid(lc);
+		Oid top = paxos_tree_top(index);
+		Oid relid = copied(IndexGetRelation(index, false), relids);
+		Oid nsp = get_rel_namespace(relid);
+		char *name = paxos_relation_name(index);
+
+		if (!has_index_named(copied(IndexGetRelation(top, false), relids),
+							 paxos_relation_name(top)) ||
+			list_member(redefined, makeString(paxos_relation_name(top))))
+			continue;
+		paxos_partition_settle_name(index, nsp, relid, true);
+		if (!has_index_named(relid, name))
+			*names = paxos_partition_note_name(*names, nsp, relid, name);
+		rebuilt = lappend_oid(rebuilt, index);
+	}
+	return rebuilt;
 }
 
 static bool
@@ -369,6 +402,9 @@ paxos_partition_attach_index(PaxosUtility *u, AlterTableStmt *stmt, Oid index)
 		Oid child = RangeVarGetRelid(p->name, NoLock, false);
 		Oid tables[2] = {IndexGetRelation(index, true), IndexGetRelation(child, true)};
 
+		if (!OidIsValid(tables[1]))
+			ereport(ERROR, (errcode(ERRCODE_WRONG_OBJECT_TYPE),
+							errmsg("\"%s\" is not an index", p->name->relname)));
 		for (int i = 0; i < lengthof(tables); i++)
 		{
 			if (!OidIsValid(tables[i]) || !paxos_is_consensus_table(tables[i]))

@@ -29,6 +29,12 @@ extern void paxos_partition_settle_name(Oid index, Oid nsp, Oid relid, bool said
 /* In a trial on copies: the indexes that those of these tables have. */
 extern List *paxos_partition_indexes(List *relids);
 
+/*
+ * Those that are not among 'before' only because ALTER COLUMN TYPE has built them again, as it will at the slot.  Their
+ * names are added to 'names' if they are new.  'redefined' are the names of constraints that the statement adds or drops.
+ */
+extern List *paxos_partition_rebuilt(List *relids, List *before, List *redefined, List **names);
+
 /* "[UNIQUE] INDEX name ON [ONLY] table ...", with another table. */
 extern char *paxos_deparse_partition_index(Oid index, const char *table);
 

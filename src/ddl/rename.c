@@ -107,9 +107,6 @@ paxos_rename_part(PaxosUtility *u, RenameStmt *stmt, Oid table, Oid relid)
 			if (!PaxosOwnsRelation(relid, GetUserId()))
 				aclcheck_error(ACLCHECK_NOT_OWNER, index ? OBJECT_INDEX : OBJECT_TABLE,
 							   get_rel_name(relid));
-			if (!index && stmt->renameType == OBJECT_INDEX)
-				ereport(ERROR, (errcode(ERRCODE_WRONG_OBJECT_TYPE),
-								errmsg("\"%s\" is not an index", get_rel_name(relid))));
 			if (PaxosSchemaAclCheck(s.nsp, GetUserId(), ACL_CREATE) != ACLCHECK_OK)
 				aclcheck_error(ACLCHECK_NO_PRIV, OBJECT_SCHEMA, s.schema);
 			check_name_free(stmt->newname, s.nsp);
@@ -153,10 +150,12 @@ paxos_rename_part(PaxosUtility *u, RenameStmt *stmt, Oid table, Oid relid)
 									   stmt->subname, s.name)));
 			if (OidIsValid(
 					paxos_trigger_form(paxos_user_trigger(table, stmt->subname))->tgparentid))
-				ereport(ERROR, (errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-								errmsg("cannot rename trigger \"%s\" on table \"%s\"",
-									   stmt->subname, s.name),
-								errhint("Rename the trigger on the partitioned table instead.")));
+				ereport(
+					ERROR,
+					(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+					 errmsg("cannot rename trigger \"%s\" on table \"%s\"", stmt->subname, s.name),
+					 errhint("Rename the trigger on the partitioned table \"%s\" instead.",
+							 get_rel_name(paxos_tree_parent(table)))));
 			if (paxos_has_cloned_triggers(table))
 				paxos_tree_add(&s.op, table, true);
 			paxos_ddl_check_trigger_name(stmt->newname);

@@ -42,6 +42,7 @@
 #include "storage/latch.h"
 #include "storage/lmgr.h"
 #include "storage/lwlock.h"
+#include "tcop/utility.h"
 #include "utils/inval.h"
 #include "utils/memutils.h"
 #include "utils/resowner.h"
@@ -108,6 +109,9 @@ typedef struct Attempt
 } Attempt;
 
 static Attempt attempt = {0};
+
+/* Since the last autocommit statement began, this session has executed DDL as a step of a transaction. */
+static bool ran_step = false;
 
 /* ------------------------------------------------------------------
  * Sending
@@ -322,6 +326,7 @@ paxos_ddl_submit(PaxosDdlOp *op)
 		bool done = paxos_ddl_define(op, &attempt.held_us);
 
 		attempt.waited_us += paxos_now_us() - began;
+		ran_step |= done;
 		if (done)
 			paxos_code_after_step(op, &before);
 		return done;
@@ -509,7 +514,7 @@ paxos_ddl_begin_statement(PaxosUtility *u, const char *what)
 	/* In an attempt there is a subtransaction, and all else has been looked at. */
 	if (attempt.running)
 		MyXactFlags |= XACT_FLAGS_NEEDIMMEDIATECOMMIT;
-	PreventCommandIfReadOnly(what);
+	PreventCommandIfReadOnly(CreateCommandName(u->pstmt->utilityStmt));
 	PreventCommandDuringRecovery(what);
 	paxos_require_tables();
 }
@@ -625,6 +630,11 @@ run_autocommit(PaxosUtility *u, PaxosDdlAttempt function, void *arg)
 
 	memset(&attempt, 0, sizeof(attempt));
 	paxos_ddl_in_transaction = false;
+
+	/* Until the learner has passed our own commit, that looks like concurrent DDL, and a failure would be repeated. */
+	if (ran_step && paxos_queue_defined() > paxos_applied_here())
+		overtaken_by = paxos_queue_defined();
+	ran_step = false;
 	for (;;)
 	{
 		ErrorData *error;

@@ -125,26 +125,6 @@ paxos_sequence_others(Oid sequence, const List *options)
 	return others;
 }
 
-void
-paxos_sequence_leave_out_same(Oid table, AlterTableStmt *stmt)
-{
-	ListCell *lc;
-
-	foreach (lc, stmt->cmds)
-	{
-		AlterTableCmd *cmd = lfirst_node(AlterTableCmd, lc);
-		Oid sequence = cmd->subtype == AT_SetIdentity
-						   ? paxos_ddl_sequence_of(table, get_attnum(table, cmd->name))
-						   : InvalidOid;
-
-		if (!OidIsValid(sequence))
-			continue;
-		cmd->def = (Node *) paxos_sequence_others(sequence, castNode(List, cmd->def));
-		if (cmd->def == NULL)
-			stmt->cmds = foreach_delete_current (stmt->cmds, lc);
-	}
-}
-
 /* The clause of ALTER TABLE that travels. */
 static char *
 deparse_change(Oid table, AttrNumber attnum, Oid sequence, const List *options)

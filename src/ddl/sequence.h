@@ -25,9 +25,6 @@ extern bool paxos_sequence_drop_statement(PaxosUtility *u);
 /* The same for COMMENT ON SEQUENCE. */
 extern bool paxos_sequence_comment_statement(PaxosUtility *u);
 
-/* Take away what the clauses say of identity columns' sequences, and is so already. */
-extern void paxos_sequence_leave_out_same(Oid table, AlterTableStmt *stmt);
-
 /* ALTER COLUMN ... SET of an identity's options.  False, as paxos_alter_send(). */
 extern bool paxos_sequence_alter_identity(PaxosAlter *s, const AlterTableCmd *cmd);
 

@@ -16,6 +16,7 @@
 #include "catalog/index.h"
 #include "catalog/namespace.h"
 #include "catalog/pg_constraint.h"
+#include "catalog/pg_type.h"
 #include "miscadmin.h"
 #include "nodes/makefuncs.h"
 #include "parser/parse_utilcmd.h"
@@ -26,12 +27,15 @@
 #include "utils/lsyscache.h"
 
 #include "apply/alter.h"
+#include "apply/sequence.h"
 #include "base/trial.h"
+#include "ddl/foreign_key.h"
 #include "ddl/retry.h"
 #include "ddl/split_table.h"
 #include "ddl/statement.h"
 #include "ddl/transaction.h"
 #include "tables/foreign_key.h"
+#include "tables/object_use.h"
 #include "tables/table.h"
 
 static void
@@ -91,8 +95,10 @@ stands_alone(const AlterTableStmt *stmt, const AlterTableCmd *cmd)
 		case AT_DropOf:
 			return true;
 		case AT_AddIdentity:
-		case AT_SetIdentity:
 			return adds_column(stmt, cmd->name);
+		case AT_SetIdentity:
+			return adds_column(stmt, cmd->name) ||
+				   paxos_sequence_has_options(castNode(List, cmd->def));
 		default:
 			return false;
 	}
@@ -108,6 +114,38 @@ with_clauses(const AlterTableStmt *stmt, List *cmds)
 	return part;
 }
 
+/* SET GENERATED changes the column, and the other options of that clause change its sequence. */
+static List *
+separate_generated(List *cmds)
+{
+	List *result = NIL;
+	ListCell *lc;
+	ListCell *lo;
+
+	foreach (lc, cmds)
+	{
+		AlterTableCmd *cmd = copyObject(lfirst_node(AlterTableCmd, lc));
+		List *generated = NIL;
+		List *others = NIL;
+
+		foreach (lo, cmd->subtype == AT_SetIdentity ? castNode(List, cmd->def) : NIL)
+		{
+			if (strcmp(lfirst_node(DefElem, lo)->defname, "generated") == 0)
+				generated = lappend(generated, lfirst(lo));
+			else
+				others = lappend(others, lfirst(lo));
+		}
+		if (generated != NIL && others != NIL)
+		{
+			cmd->def = (Node *) generated;
+			result = lappend(result, copyObject(cmd));
+			cmd->def = (Node *) others;
+		}
+		result = lappend(result, cmd);
+	}
+	return result;
+}
+
 /* A new owner comes last, because the user may lose the right to do the rest. */
 bool
 paxos_split_alter_table(PaxosUtility *u, const AlterTableStmt *stmt)
@@ -118,7 +156,7 @@ paxos_split_alter_table(PaxosUtility *u, const AlterTableStmt *stmt)
 	List *parts = NIL;
 	ListCell *lc;
 
-	foreach (lc, stmt->cmds)
+	foreach (lc, separate_generated(stmt->cmds))
 	{
 		AlterTableCmd *cmd = lfirst_node(AlterTableCmd, lc);
 
@@ -139,6 +177,170 @@ paxos_split_alter_table(PaxosUtility *u, const AlterTableStmt *stmt)
 	if (list_length(parts) < 2)
 		return false;
 	run_parts(u, parts);
+	return true;
+}
+
+/* ---- ALTER TYPE ... CASCADE ---- */
+
+static bool
+cascades_to_typed_tables(const Node *stmt)
+{
+	ListCell *lc;
+
+	if (IsA(stmt, RenameStmt))
+		return ((const RenameStmt *) stmt)->renameType == OBJECT_ATTRIBUTE &&
+			   ((const RenameStmt *) stmt)->behavior == DROP_CASCADE;
+	if (!IsA(stmt, AlterTableStmt))
+		return false;
+	foreach (lc, ((const AlterTableStmt *) stmt)->cmds)
+	{
+		if (lfirst_node(AlterTableCmd, lc)->behavior != DROP_CASCADE)
+			return false;
+	}
+	return true;
+}
+
+static AlterTableStmt *
+alter_table(RangeVar *table, AlterTableType subtype, Node *definition)
+{
+	AlterTableStmt *alter = makeNode(AlterTableStmt);
+	AlterTableCmd *cmd = makeNode(AlterTableCmd);
+
+	cmd->subtype = subtype;
+	cmd->def = definition;
+	alter->objtype = OBJECT_TABLE;
+	alter->relation = table;
+	alter->cmds = list_make1(cmd);
+	return alter;
+}
+
+/* What the statement does to the attributes of a type, for the columns of a table. */
+static Node *
+for_table(const Node *stmt, Oid table)
+{
+	Node *copy = copyObjectImpl(stmt);
+
+	if (IsA(copy, RenameStmt))
+	{
+		((RenameStmt *) copy)->renameType = OBJECT_COLUMN;
+		((RenameStmt *) copy)->relationType = OBJECT_TABLE;
+		((RenameStmt *) copy)->relation = paxos_range_var(table);
+	}
+	else
+	{
+		castNode(AlterTableStmt, copy)->objtype = OBJECT_TABLE;
+		castNode(AlterTableStmt, copy)->relation = paxos_range_var(table);
+	}
+	return copy;
+}
+
+/* The typed tables are untyped meanwhile, and are altered by themselves. */
+bool
+paxos_split_alter_type(PaxosUtility *u, ObjectAddress *type)
+{
+	Node *stmt = u->pstmt->utilityStmt;
+	List *parts = list_make1(stmt);
+	ListCell *lc;
+
+	if (type->classId != TypeRelationId || !cascades_to_typed_tables(stmt))
+		return false;
+	foreach (lc, paxos_object_uses(list_make1(type)))
+	{
+		const ObjectAddress *user = &((PaxosUse *) lfirst(lc))->user;
+		Oid table = user->objectId;
+
+		if (user->classId != RelationRelationId || user->objectSubId != 0 ||
+			!paxos_is_consensus_table(table))
+			continue;
+		parts = lcons(alter_table(paxos_range_var(table), AT_DropOf, NULL), parts);
+		parts = lappend(parts, for_table(stmt, table));
+		parts = lappend(parts, alter_table(paxos_range_var(table), AT_AddOf,
+										   (Node *) makeTypeNameFromOid(type->objectId, -1)));
+	}
+	if (list_length(parts) == 1)
+		return false;
+	run_parts(u, parts);
+	return true;
+}
+
+/* ---- CREATE TABLE ... PARTITION OF ---- */
+
+/* Removes the foreign keys of a column, and returns them as constraints of the table. */
+static List *
+take_foreign_keys(ColumnDef *column)
+{
+	List *others = paxos_fkey_leave_out(column->constraints);
+	List *keys = NIL;
+	ListCell *lc;
+
+	foreach (lc, list_difference_ptr(column->constraints, others))
+	{
+		Constraint *c = lfirst_node(Constraint, lc);
+		Constraint *key;
+
+		if (c->contype == CONSTR_FOREIGN)
+		{
+			c->fk_attrs = list_make1(makeString(column->colname));
+			keys = lappend(keys, c);
+		}
+		else if (c->contype > CONSTR_ATTR_IMMEDIATE)
+			return NIL; /* which is rejected later */
+		key = llast(keys);
+		key->initdeferred |= c->contype == CONSTR_ATTR_DEFERRED;
+		key->deferrable |= key->initdeferred || c->contype == CONSTR_ATTR_DEFERRABLE;
+	}
+	column->constraints = others;
+	return keys;
+}
+
+static bool
+run_attempt(PaxosUtility *u, void *arg)
+{
+	run_parts(u, arg);
+	return true;
+}
+
+/* PostgreSQL, too, adds the partition's own foreign keys after those of its parent. */
+bool
+paxos_split_create_partition(PaxosUtility *u, const CreateStmt *stmt)
+{
+	CreateStmt *create = (CreateStmt *) copyObjectImpl(stmt);
+	List *keys = NIL;
+	List *parts = list_make1(create);
+	Oid nsp;
+	ListCell *lc;
+
+	foreach (lc, create->tableElts)
+	{
+		Node *element = lfirst(lc);
+
+		if (IsA(element, ColumnDef))
+			keys = list_concat(keys, take_foreign_keys((ColumnDef *) element));
+		else if (castNode(Constraint, element)->contype == CONSTR_FOREIGN)
+		{
+			keys = lappend(keys, element);
+			create->tableElts = foreach_delete_current (create->tableElts, lc);
+		}
+	}
+	if (keys == NIL)
+		return false;
+	nsp = RangeVarGetCreationNamespace(create->relation);
+	if (create->if_not_exists && OidIsValid(get_relname_relid(create->relation->relname, nsp)))
+	{
+		paxos_ddl_notice_exists(create->relation->relname);
+		return true;
+	}
+	create->if_not_exists = false;
+	foreach (lc, keys)
+	{
+		Constraint *key = lfirst(lc);
+		RangeVar *table = makeRangeVar(get_namespace_name(nsp), create->relation->relname, -1);
+
+		key->initially_valid = true; /* CREATE TABLE ignores NOT VALID */
+		key->skip_validation = false;
+		parts = lappend(parts, alter_table(table, AT_AddConstraint, (Node *) key));
+	}
+	paxos_ddl_until_done(u, run_attempt, parts);
 	return true;
 }
 

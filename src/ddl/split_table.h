@@ -5,10 +5,14 @@
 #ifndef PAXOS_DDL_SPLIT_TABLE_H
 #define PAXOS_DDL_SPLIT_TABLE_H
 
+#include "catalog/objectaddress.h"
+
 #include "base/utility.h"
 
-/* Both return false, and do nothing, if the statement needs no splitting.  The first is called in an attempt. */
+/* These return false, and do nothing, if the statement needs no splitting.  The first two are called in an attempt. */
 extern bool paxos_split_alter_table(PaxosUtility *u, const AlterTableStmt *stmt);
+extern bool paxos_split_alter_type(PaxosUtility *u, ObjectAddress *type);
+extern bool paxos_split_create_partition(PaxosUtility *u, const CreateStmt *stmt);
 extern bool paxos_split_drop_index(PaxosUtility *u, DropStmt *stmt);
 
 /* CREATE SCHEMA with elements, in an attempt. */

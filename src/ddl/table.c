@@ -22,15 +22,19 @@
 
 #include "access/table.h"
 #include "access/xact.h"
+#include "catalog/dependency.h"
 #include "catalog/namespace.h"
 #include "catalog/pg_class.h"
 #include "catalog/pg_constraint.h"
+#include "catalog/pg_statistic_ext.h"
+#include "commands/comment.h"
 #include "miscadmin.h"
 #include "storage/lmgr.h"
 #include "utils/builtins.h"
 #include "utils/guc.h"
 #include "utils/lsyscache.h"
 #include "utils/rel.h"
+#include "utils/ruleutils.h"
 
 #include "apply/foreign_key.h"
 #include "apply/scratch_storage.h"
@@ -47,11 +51,15 @@
 #include "ddl/retry.h"
 #include "ddl/statement.h"
 #include "ddl/table.h"
+#include "ddl/transaction.h"
 #include "deparse/query.h"
 #include "deparse/table.h"
 #include "deparse/table_rules.h"
+#include "replicated/database.h"
 #include "tables/cascade.h"
 #include "tables/library.h"
+#include "tables/object.h"
+#include "tables/object_name.h"
 #include "tables/object_use.h"
 #include "tables/table.h"
 
@@ -59,7 +67,7 @@
 static bool
 may_have_rest(const CreateStmt *stmt, Oid relid)
 {
-	bool may = stmt->inhRelations != NIL;
+	bool may = stmt->inhRelations != NIL || stmt->ofTypename != NULL;
 	Relation rel = table_open(relid, NoLock);
 	ListCell *lc;
 
@@ -79,6 +87,43 @@ may_have_rest(const CreateStmt *stmt, Oid relid)
 	}
 	table_close(rel, NoLock);
 	return may;
+}
+
+/* LIKE can have copied statistics objects.  They are dropped again; returns the statements that create them. */
+static List *
+postpone_statistics(Oid relid)
+{
+	Relation rel = table_open(relid, NoLock);
+	List *statistics = RelationGetStatExtList(rel);
+	List *statements = NIL;
+	ListCell *lc;
+
+	table_close(rel, NoLock);
+	foreach (lc, paxos_database_replicated() ? statistics : NIL)
+	{
+		ObjectAddress object = {StatisticExtRelationId, lfirst_oid(lc), 0};
+		char *comment = GetComment(object.objectId, object.classId, 0);
+
+		statements = lappend(statements, pg_get_statisticsobjdef_string(object.objectId));
+		if (comment != NULL)
+			statements = lappend(statements,
+								 psprintf("COMMENT ON STATISTICS %s IS %s",
+										  paxos_object_name(&object), quote_literal_cstr(comment)));
+		performDeletion(&object, DROP_RESTRICT, PERFORM_DELETION_INTERNAL);
+		CommandCounterIncrement();
+	}
+	return statements;
+}
+
+static void
+create_statistics(List *statements)
+{
+	int nest_level = paxos_deparse_begin(); /* they are read as they were written */
+	ListCell *lc;
+
+	foreach (lc, statements)
+		paxos_ddl_run_text(lfirst(lc));
+	AtEOXact_GUC(true, nest_level);
 }
 
 /* What a column's clauses and LIKE have brought, and CREATE TABLE cannot say. */
@@ -108,6 +153,7 @@ create_table(PaxosUtility *u, void *arg)
 	PaxosChild child = {0};
 	CreateStmt *copy;
 	List *names = NIL; /* its own and those of its indexes, as chosen here */
+	List *volatile statistics = NIL;
 	Oid nsp;
 
 	paxos_ddl_check_create_clauses(stmt, false);
@@ -126,7 +172,9 @@ create_table(PaxosUtility *u, void *arg)
 	op.schema = paxos_schema_name(nsp);
 	op.owner = GetUserNameFromId(GetUserId(), false);
 
-	if (stmt->inhRelations != NIL && !paxos_child_begin(&child, stmt, &op))
+	/* The trial rejects a child that is partitioned. */
+	if (stmt->inhRelations != NIL && stmt->partspec == NULL &&
+		!paxos_child_begin(&child, stmt, &op))
 		return false;
 
 	copy = (CreateStmt *) paxos_utility_copy(&trial_u);
@@ -148,6 +196,7 @@ create_table(PaxosUtility *u, void *arg)
 			elog(ERROR, "table \"%s\" was not created", stmt->relation->relname);
 		paxos_ddl_check_column_names(relid);
 		nest_level = paxos_deparse_begin();
+		statistics = postpone_statistics(relid);
 		if (stmt->inhRelations != NIL)
 			paxos_child_tried(&child, relid);
 		op.sql = paxos_deparse_table(relid, NULL, stmt->if_not_exists, false, false);
@@ -164,8 +213,12 @@ create_table(PaxosUtility *u, void *arg)
 	if (u->qc)
 		SetQueryCompletion(u->qc, CMDTAG_CREATE_TABLE, 0);
 	paxos_ddl_ask_members(op.schema, op.owner, 0, names);
+	if (statistics != NIL)
+		paxos_ddl_in_transaction = true;
 	if (!paxos_ddl_submit(&op))
 		return false;
+	if (statistics != NIL)
+		create_statistics(statistics);
 	if (stmt->inhRelations != NIL)
 		paxos_child_finish(&child, get_relname_relid(stmt->relation->relname, nsp));
 	return true;

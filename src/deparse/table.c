@@ -173,7 +173,7 @@ PG_FUNCTION_INFO_V1(paxos_table_statement);
 
 /*
  * Types whose text does not mean the same everywhere: object ids differ between
- * nodes, roles may, money is written by lc_monetary.
+ * nodes, and roles may.
  */
 static void
 check_type(const char *column, Oid type)

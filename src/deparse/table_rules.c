@@ -32,6 +32,7 @@
 #include "base/version.h"
 #include "command/command.h"
 #include "command/position.h"
+#include "command/value_text.h"
 #include "deparse/suspect.h"
 #include "deparse/table_rules.h"
 #include "tables/extension.h"
@@ -342,6 +343,10 @@ paxos_ddl_check_dependencies(PaxosDdlOp *op, Oid relid, Oid parent)
 			continue;
 		paxos_ddl_check_column_names(parts.at[i].objectId);
 		check_origin_only(parts.at[i].objectId);
+
+		/* A session of version 1.1 would send the values in its own locale. */
+		if (paxos_type_has_money(get_rel_type_id(parts.at[i].objectId), -1))
+			paxos_version_require(PAXOS_VERSION_1_2, "columns of type money");
 		paxos_code_check_table(op, parts.at[i].objectId);
 		paxos_portable_check_table(parts.at[i].objectId);
 		op->may_take_long |= paxos_portable_table_takes_long(parts.at[i].objectId);

@@ -302,53 +302,13 @@ show_to_others(const PaxosUtility *done)
 	AtEOXact_GUC(true, nest_level);
 }
 
-static void route_statement(PaxosUtility *u);
-
-/* Several parts are steps of one transaction, like the statements of a function. */
+/* A statement that is not about a replicated role or object. */
 static void
-route_parts(const PaxosUtility *u, List *parts)
-{
-	ListCell *lc;
-
-	PreventCommandIfReadOnly(CreateCommandName(u->pstmt->utilityStmt));
-	foreach (lc, parts)
-	{
-		PaxosUtility part = *u;
-
-		(void) paxos_utility_copy(&part);
-		part.pstmt->utilityStmt = lfirst(lc);
-		if (list_length(parts) > 1)
-			part.context = PROCESS_UTILITY_QUERY;
-		route_statement(&part);
-	}
-}
-
-/* Send the statement through the log, refuse it, or execute it on this node. */
-static void
-route_statement(PaxosUtility *u)
+run_remaining(PaxosUtility *u)
 {
 	Node *parse = u->pstmt->utilityStmt;
 	uint64 began;
-	List *parts;
 
-	if (IsA(parse, TruncateStmt) || (IsA(parse, CopyStmt) && ((CopyStmt *) parse)->is_from))
-		paxos_conversion_await(false);
-	else if (GetCommandLogLevel(parse) == LOGSTMT_DDL && !paxos_changes_nothing_local(parse))
-		paxos_conversion_await(true);
-	if (paxos_split_statement(parse, &parts))
-	{
-		route_parts(u, parts);
-		return;
-	}
-	paxos_utility_looks_at(u->query_string);
-	if (paxos_role_statement(u))
-		return;
-	if (paxos_object_statement(u) || paxos_policy_statement(u) || paxos_alter_statement(u))
-	{
-		show_to_others(u);
-		return;
-	}
-	paxos_unreplicated_check(parse);
 	if (is_local_statement(parse))
 	{
 		/* rows that have no key are known by their place */
@@ -376,6 +336,58 @@ route_statement(PaxosUtility *u)
 	else
 		paxos_beside_run(u);
 	paxos_dependents_check(began);
+}
+
+static void route_statement(PaxosUtility *u);
+
+/* Several parts are steps of one transaction, like the statements of a function. */
+static void
+route_parts(const PaxosUtility *u, List *parts)
+{
+	ListCell *lc;
+
+	PreventCommandIfReadOnly(CreateCommandName(u->pstmt->utilityStmt));
+	foreach (lc, parts)
+	{
+		PaxosUtility part = *u;
+
+		(void) paxos_utility_copy(&part);
+		part.pstmt->utilityStmt = lfirst(lc);
+		if (list_length(parts) > 1)
+			part.context = PROCESS_UTILITY_QUERY;
+		route_statement(&part);
+	}
+}
+
+/* Send the statement through the log, refuse it, or execute it on this node. */
+static void
+route_statement(PaxosUtility *u)
+{
+	Node *parse = u->pstmt->utilityStmt;
+	List *parts;
+	bool warns;
+
+	if (IsA(parse, TruncateStmt) || (IsA(parse, CopyStmt) && ((CopyStmt *) parse)->is_from))
+		paxos_conversion_await(false);
+	else if (GetCommandLogLevel(parse) == LOGSTMT_DDL && !paxos_changes_nothing_local(parse))
+		paxos_conversion_await(true);
+	if (paxos_split_statement(parse, &parts))
+	{
+		route_parts(u, parts);
+		return;
+	}
+	paxos_utility_looks_at(u->query_string);
+	if (paxos_role_statement(u))
+		return;
+	if (paxos_object_statement(u) || paxos_policy_statement(u) || paxos_alter_statement(u))
+	{
+		show_to_others(u);
+		return;
+	}
+	warns = paxos_unreplicated_check(parse);
+	run_remaining(u);
+	if (warns)
+		paxos_unreplicated_warn(parse);
 }
 
 static void

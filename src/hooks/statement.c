@@ -35,10 +35,12 @@
 #include "base/utility.h"
 #include "ddl/alter.h"
 #include "ddl/become.h"
+#include "ddl/explain.h"
 #include "ddl/index.h"
 #include "ddl/matview.h"
 #include "ddl/object_clauses.h"
 #include "ddl/partition.h"
+#include "ddl/split_table.h"
 #include "ddl/table.h"
 #include "ddl/trigger.h"
 #include "hooks/dependents.h"
@@ -77,6 +79,14 @@ owner_of_name(RangeVar *rv)
 		return InvalidOid;
 	relid = RangeVarGetRelid(rv, NoLock, true);
 	return OidIsValid(relid) ? paxos_consensus_owner(relid) : InvalidOid;
+}
+
+static bool
+is_temporary(const RangeVar *rv)
+{
+	Oid relid = RangeVarGetRelid(rv, NoLock, true);
+
+	return OidIsValid(relid) && get_rel_persistence(relid) == RELPERSISTENCE_TEMP;
 }
 
 static void
@@ -248,7 +258,8 @@ check_alter_table(AlterTableStmt *stmt)
 	{
 		AlterTableCmd *cmd = lfirst_node(AlterTableCmd, lc);
 
-		if (cmd->subtype == AT_AttachPartition &&
+		/* PostgreSQL itself gives no permanent partition to a temporary table. */
+		if (cmd->subtype == AT_AttachPartition && !is_temporary(stmt->relation) &&
 			OidIsValid(owner_of_name(((PartitionCmd *) cmd->def)->name)))
 			ereport(ERROR,
 					(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
@@ -260,29 +271,17 @@ check_alter_table(AlterTableStmt *stmt)
 	}
 }
 
-/* What EXPLAIN ANALYZE executes passes no utility hook. */
+/* Returns true if it has been carried out. */
 static bool
-explains_table_as(ExplainStmt *stmt)
+explain(PaxosUtility *u)
 {
-	Query *query = (Query *) stmt->query;
-	IntoClause *into;
-	ListCell *lc;
+	const CreateTableAsStmt *stmt = paxos_explained_creation((ExplainStmt *) u->pstmt->utilityStmt);
 
-	if (!IsA(query, Query) || query->commandType != CMD_UTILITY ||
-		!IsA(query->utilityStmt, CreateTableAsStmt))
+	if (stmt == NULL || !effective_am_is_paxos(stmt->into->accessMethod) ||
+		heap_by_default(stmt->into->accessMethod, stmt->into->rel))
 		return false;
-	into = ((CreateTableAsStmt *) query->utilityStmt)->into;
-	if (!effective_am_is_paxos(into->accessMethod) ||
-		heap_by_default(into->accessMethod, into->rel))
-		return false;
-	foreach (lc, stmt->options)
-	{
-		DefElem *e = lfirst_node(DefElem, lc);
-
-		if (strcmp(e->defname, "analyze") == 0)
-			return defGetBoolean(e);
-	}
-	return false;
+	paxos_explain_creation(u);
+	return true;
 }
 
 /* ALTER TABLE ... SET ACCESS METHOD paxos of an ordinary table. */
@@ -438,14 +437,6 @@ notice_default_privileges(const GrantStmt *stmt)
 						 errdetail("Consensus tables created from now on would have different "
 								   "privileges here than on other nodes."),
 						 errhint("Issue the same statement on every node.")));
-}
-
-static bool
-is_temporary(const RangeVar *rv)
-{
-	Oid relid = RangeVarGetRelid(rv, NoLock, true);
-
-	return OidIsValid(relid) && get_rel_persistence(relid) == RELPERSISTENCE_TEMP;
 }
 
 static bool
@@ -648,7 +639,8 @@ paxos_handle_statement(PaxosUtility *u)
 
 				if (OidIsValid(owner_of_name(parent)))
 				{
-					paxos_partition_create(u, stmt);
+					if (!paxos_split_create_partition(u, stmt))
+						paxos_partition_create(u, stmt);
 					return true;
 				}
 
@@ -699,12 +691,7 @@ paxos_handle_statement(PaxosUtility *u)
 			paxos_matview_refresh(u, refresh_here);
 			return true;
 		case T_ExplainStmt:
-			if (explains_table_as((ExplainStmt *) parse))
-				ereport(ERROR, (errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-								errmsg("EXPLAIN ANALYZE of CREATE TABLE AS is not supported for a "
-									   "consensus table"),
-								errhint("Add USING heap, or EXPLAIN the query.")));
-			return false;
+			return explain(u);
 		case T_IndexStmt:
 		{
 			Oid table = owner_of_name(((IndexStmt *) parse)->relation);
@@ -748,8 +735,13 @@ paxos_handle_statement(PaxosUtility *u)
 			return false;
 		}
 		case T_AlterSeqStmt:
-			refuse_name(((AlterSeqStmt *) parse)->sequence, "ALTER SEQUENCE", NULL);
+		{
+			RangeVar *name = ((AlterSeqStmt *) parse)->sequence;
+
+			if (get_rel_relkind(RangeVarGetRelid(name, NoLock, true)) == RELKIND_SEQUENCE)
+				refuse_name(name, "ALTER SEQUENCE", NULL);
 			return false;
+		}
 		case T_CreateTrigStmt:
 			if (!OidIsValid(owner_of_name(((CreateTrigStmt *) parse)->relation)))
 				return false;

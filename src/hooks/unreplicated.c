@@ -133,11 +133,11 @@ changes_lasting_privileges(const GrantStmt *stmt)
 	return false;
 }
 
-void
+bool
 paxos_unreplicated_check(Node *stmt)
 {
 	if (GetCommandLogLevel(stmt) != LOGSTMT_DDL || !paxos_replicates_all_ddl())
-		return;
+		return false;
 	for (int i = 0; i < lengthof(rejected); i++)
 	{
 		if (nodeTag(stmt) == rejected[i].statement)
@@ -145,10 +145,15 @@ paxos_unreplicated_check(Node *stmt)
 	}
 	if (IsA(stmt, DefineStmt) && ((DefineStmt *) stmt)->kind == OBJECT_TYPE)
 		reject("creating a base type", NEEDS_LIBRARY);
-	if (changes_extension(stmt) || changes_installed_object(stmt) ||
-		(IsA(stmt, GrantStmt) && changes_lasting_privileges((GrantStmt *) stmt)))
-		ereport(WARNING,
-				(errmsg("%s changes objects that are not replicated, on this node only",
-						CreateCommandName(stmt)),
-				 errhint("Repeat the change on the other nodes, and on those that join later.")));
+	return changes_extension(stmt) || changes_installed_object(stmt) ||
+		   (IsA(stmt, GrantStmt) && changes_lasting_privileges((GrantStmt *) stmt));
+}
+
+void
+paxos_unreplicated_warn(Node *stmt)
+{
+	ereport(WARNING,
+			(errmsg("%s changes objects that are not replicated, on this node only",
+					CreateCommandName(stmt)),
+			 errhint("Repeat the change on the other nodes, and on those that join later.")));
 }

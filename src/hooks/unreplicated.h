@@ -7,8 +7,9 @@
 
 #include "nodes/nodes.h"
 
-/* Call this for a statement that is not about a replicated object. */
-extern void paxos_unreplicated_check(Node *stmt);
+/* Call this for a statement that is not about a replicated object.  If it returns true, warn when that has succeeded. */
+extern bool paxos_unreplicated_check(Node *stmt);
+extern void paxos_unreplicated_warn(Node *stmt);
 
 /* Call this when a large object has been created. */
 extern void paxos_unreplicated_check_large_object(void);

@@ -70,14 +70,9 @@ holds(const PaxosApiColumn *c, const PaxosColumn *condition, const char *text)
 {
 	Oid type = getBaseType(c->type);
 	TypeCacheEntry *entry = lookup_type_cache(type, TYPECACHE_CMP_PROC_FINFO);
-	Oid input;
-	Oid param;
-	Datum have;
-	Datum want;
+	Datum have = paxos_fixed_input(type, -1, text);
+	Datum want = paxos_fixed_input(type, -1, condition->text);
 
-	getTypeInputInfo(type, &input, &param);
-	have = OidInputFunctionCall(input, unconstify(char *, text), param, -1);
-	want = OidInputFunctionCall(input, condition->text, param, -1);
 	return paxos_known_meets(condition->op, DatumGetInt32(FunctionCall2Coll(
 												&entry->cmp_proc_finfo, c->collation, have, want)));
 }
@@ -156,8 +151,8 @@ find_row(const PaxosKeyedOp *op, PaxosApiTable *t, Relation rel, TupleTableSlot 
 	index = index_open(PaxosPrimaryKeyIndex(rel), AccessShareLock);
 	paxos_primary_key_scan(index, keys);
 	for (int i = 0; i < t->n_key; i++)
-		keys[i].sk_argument = InputFunctionCall(&t->key[i]->input, op->key[i].text,
-												t->key[i]->ioparam, t->key[i]->typmod);
+		keys[i].sk_argument =
+			paxos_fixed_input(t->key[i]->type, t->key[i]->typmod, op->key[i].text);
 
 	/*
 	 * What is committed now, whatever the snapshot of the statement is.  It sees a row that is

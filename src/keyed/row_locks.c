@@ -18,6 +18,7 @@
 #include "utils/rel.h"
 
 #include "base/compat.h"
+#include "command/value_text.h"
 #include "keyed/row_locks.h"
 #include "locks/access_method.h"
 #include "locks/lock_key.h"
@@ -75,15 +76,11 @@ primary_key(PaxosLockKeys *keys, Relation rel, const PaxosKeyedOp *op)
 	for (int i = 0; i < op->n_key; i++)
 	{
 		const PaxosColumn *column = &op->key[i];
-		Oid input;
-		Oid parameter;
 
 		if (column->isnull || column->op == PAXOS_VALUE_EXPRESSION || column->attnum > desc->natts)
 			continue;
-		getTypeInputInfo(getBaseType(TupleDescAttr(desc, column->attnum - 1)->atttypid), &input,
-						 &parameter);
-		row->tts_values[column->attnum - 1] =
-			OidInputFunctionCall(input, column->text, parameter, -1);
+		row->tts_values[column->attnum - 1] = paxos_fixed_input(
+			getBaseType(TupleDescAttr(desc, column->attnum - 1)->atttypid), -1, column->text);
 		row->tts_isnull[column->attnum - 1] = false;
 	}
 	key = paxos_lock_key(keys, 0, row);

@@ -44,7 +44,6 @@
 #include "utils/memutils.h"
 #include "utils/rel.h"
 #include "utils/ruleutils.h"
-#include "utils/xml.h"
 
 #include "base/version.h"
 #include "command/command.h"
@@ -585,33 +584,14 @@ take(KeyedState *state, bool applied, char *previous, char *current)
 		state->images = lappend(state->images, image);
 }
 
-/*
- * The row, as the scan's tuple.  Its text was written under the learner's settings;
- * of this session's own, these two could make input refuse it or take it for another,
- * when it is too late for an error.
- */
+/* The row, as the scan's tuple.  Its text was written under the learner's settings. */
 static void
 fill_tuple(TupleTableSlot *tuple, TupleDesc desc, const char *image)
 {
-	bool array_nulls = Array_nulls;
-	int xml_option = xmloption;
-	Datum record;
-	HeapTupleHeader header;
+	HeapTupleHeader header =
+		DatumGetHeapTupleHeader(paxos_fixed_input(RECORDOID, desc->tdtypmod, image));
 	HeapTupleData row = {0};
 
-	PG_TRY();
-	{
-		Array_nulls = true;
-		xmloption = XMLOPTION_CONTENT;
-		record = OidInputFunctionCall(F_RECORD_IN, pstrdup(image), RECORDOID, desc->tdtypmod);
-	}
-	PG_FINALLY();
-	{
-		Array_nulls = array_nulls;
-		xmloption = xml_option;
-	}
-	PG_END_TRY();
-	header = DatumGetHeapTupleHeader(record);
 	row.t_len = HeapTupleHeaderGetDatumLength(header);
 	row.t_data = header;
 	ExecClearTuple(tuple);

@@ -470,7 +470,10 @@ check_functions(const PaxosCodeUser *user)
 		if (list_member_oid(user->support, function) && !paxos_function_is_trusted(function))
 			refuse_function(user, function, "It supports an operator class or a range type.",
 							"Make a superuser its owner.");
-		if (func_volatile(function) != PROVOLATILE_IMMUTABLE)
+
+		/* PostgreSQL takes that for granted of a support function, and few authors declare it. */
+		if (func_volatile(function) != PROVOLATILE_IMMUTABLE &&
+			(!list_member_oid(user->support, function) || list_member_oid(user->called, function)))
 			refuse_function(user, function, "It is not immutable.", "Declare it IMMUTABLE.");
 		why = paxos_function_trouble(function, &functions);
 		if (why != NULL)

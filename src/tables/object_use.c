@@ -653,6 +653,9 @@ paxos_object_type_trouble(Oid type)
 	const char *why;
 	int64 id;
 
+	/* Columns can have it, but the expressions of keyed operations cannot. */
+	if (type == MONEYOID || type == MONEYARRAYOID)
+		return NULL;
 	if (type < FirstNormalObjectId)
 		return paxos_expr_type_trouble(type);
 	ObjectAddressSet(address, TypeRelationId, type);

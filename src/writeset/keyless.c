@@ -19,6 +19,7 @@
 #include "access/tableam.h"
 #include "commands/trigger.h"
 #include "miscadmin.h"
+#include "utils/lsyscache.h"
 #include "utils/rel.h"
 #include "utils/snapmgr.h"
 
@@ -168,6 +169,13 @@ paxos_keyless_put_key(PaxosSetRow *out, const PaxosCaptureTable *table, TupleTab
 	const PaxosIdentityColumns *columns = paxos_identity_columns(table->identity, before);
 	Size bytes = 0;
 
+	if (columns->n == 0)
+		ereport(
+			ERROR,
+			(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+			 errmsg("cannot delete or lock rows of consensus table \"%s\", which has no columns",
+					get_rel_name(table->relid)),
+			 errdetail("Other nodes find a row by its values."), errhint("Use TRUNCATE.")));
 	out->n_key = columns->n;
 	out->key = palloc(sizeof(PaxosColumn) * columns->n);
 	for (int i = 0; i < columns->n; i++)

@@ -90,7 +90,9 @@ my @ids = map { $_->sql("INSERT INTO mine DEFAULT VALUES RETURNING id") } $new->
 is("@ids", '1 2', 'a sequence whose name is taken on another node has another one there');
 $m->sql("ALTER TABLE mine ALTER COLUMN id DROP DEFAULT");
 $m->sql("ALTER TABLE mine ALTER COLUMN id DROP NOT NULL");
-$m->fails("ALTER TABLE mine ALTER COLUMN id SET DEFAULT nextval('mine_id_seq')", '0A000', qr/not a NOT NULL integer/, 'a column that is serial no more may not draw');
+$m->sql("ALTER TABLE mine ALTER COLUMN id SET DEFAULT nextval('mine_id_seq')");
+$new->await_equal;
+is($_->sql("INSERT INTO mine DEFAULT VALUES RETURNING id > 2"), 't', 'a column that may be null draws from its sequence again') for $new->nodes;
 $m->sql("DROP TABLE mine");
 $new->await_equal;
 is($_->sql("SELECT count(*) FROM pg_class WHERE relkind = 'S' AND relname LIKE 'mine%'"), 0, "and goes with the table") for $new->nodes;

@@ -64,7 +64,7 @@ $n2->fails("ALTER TABLE m ATTACH PARTITION alone FOR VALUES IN (5)", '0A000', qr
 $n2->fails("ALTER TABLE here ATTACH PARTITION m4 DEFAULT", '0A000', qr/not a consensus table/, 'no partition of a local table');
 $n2->fails("CREATE TABLE here2 PARTITION OF here FOR VALUES IN (2) USING paxos", '0A000', qr/cannot be a partition/, 'nor a new one');
 $n2->fails("CREATE TABLE child () INHERITS (m1) USING paxos", '42809', qr/cannot inherit from partition/, 'no inheritance from a partition');
-$n2->fails("ALTER TABLE m DETACH PARTITION m4 CONCURRENTLY", '0A000', qr/CONCURRENTLY/, 'not concurrently');
+$n2->fails("ALTER TABLE m DETACH PARTITION m4 CONCURRENTLY", '55000', qr/when a default partition exists/, 'not concurrently');
 $n2->sql("DROP TABLE here, alone");
 
 # ---- rows --------------------------------------------------------------------------------------

@@ -235,7 +235,8 @@ $n1->sql("ALTER TABLE seen SET ACCESS METHOD paxos");
 is($s->query("SELECT count(*) FROM seen"), 10, 'who has an older snapshot does not find it empty');
 $s->query("COMMIT");
 $s->close;
-$n1->fails("EXPLAIN ANALYZE CREATE TABLE bad USING paxos AS SELECT 1 AS a", '0A000', qr/EXPLAIN ANALYZE of CREATE TABLE AS/, 'EXPLAIN ANALYZE makes none');
+$n1->sql("EXPLAIN ANALYZE CREATE TABLE explained USING paxos AS SELECT 1 AS a");
+is($n2->sql_after_barrier("TABLE explained"), 1, 'EXPLAIN ANALYZE makes one, too');
 
 # ---- rows that do not fit ------------------------------------------------------------------
 $n1->sql("CREATE TABLE broken (id int, t text, a name[] COMPRESSION lz4)");

@@ -24,7 +24,7 @@ is($c->same_everywhere(q{SELECT count(*), max(n), pg_collation_for(max(t)),
 	'2000|2000|"C"|(maker,{fillfactor=70})', 'its query has run once');
 is($n1->sql(q{SELECT count(*) FROM pg_class WHERE relname LIKE 'paxos\_rows%'}), 0, 'no other table is left');
 like($n1->sql("\\set QUIET off\nCREATE TABLE counted USING paxos AS TABLE big"), qr/^SELECT 2000$/, 'it reports its rows');
-$n1->fails('CREATE TABLE refused USING paxos AS SELECT filler, 1::money FROM big', '0A000', qr/money/, 'a type that is not supported');
+$n1->fails('CREATE TABLE refused USING paxos AS SELECT filler, 1::regclass FROM big', '0A000', qr/regclass/, 'a type that is not supported');
 is($n1->sql(q{SELECT to_regclass('refused') IS NULL}), 't', 'leaves no table');
 
 # ---- domains ----

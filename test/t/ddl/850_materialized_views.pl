@@ -85,7 +85,7 @@ BEGIN READ ONLY
 REFRESH MATERIALIZED VIEW per_shop
 ROLLBACK
 SQL
-$n1->fails('ALTER TABLE sale DROP note', '2BP01', qr/materialized view public.later depends/, 'a column that one reads');
+$n1->fails('ALTER TABLE sale DROP note', '2BP01', qr/materialized view later depends/, 'a column that one reads');
 
 PaxosPlain::same_output($n1, 'in transactions', <<'SQL');
 BEGIN

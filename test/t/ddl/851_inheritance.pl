@@ -112,7 +112,6 @@ ALTER TABLE untyped OF pair
 ALTER TABLE typed NOT OF
 ALTER TYPE pair ADD ATTRIBUTE w int
 SQL
-$n2->fails('ALTER TYPE pair ADD ATTRIBUTE w int CASCADE', '0A000', qr/type of a consensus table/, 'their type stays as it is');
 PaxosPlain::same_contents($c, 'altered');
 
 PaxosSchema::resync($c, $n2);
@@ -125,8 +124,11 @@ $n1->fails('CREATE TEMP TABLE child () INHERITS (author)', '0A000', qr/inheritan
 $n1->fails('ALTER TABLE loose SET ACCESS METHOD heap', '0A000', qr/inheritance/, '... also later');
 $n1->fails('CREATE TABLE child () INHERITS (paxos.kv)', '0A000', qr/belongs to the extension/, "nor one of the extension's tables");
 $n1->sql('DROP TABLE mine');
-$n1->sql('ALTER TABLE paper DROP CONSTRAINT recent');
-is($n1->sql(q{SELECT existed FROM paxos_delete_if('paper', '{"id": 2}', '{}')}), 'f', 'a keyed function acts on the named table only');
+$n1->fails('CREATE TABLE child () INHERITS (other.memo)', '0A000', qr/sequence paper_id_seq cannot be used/, 'no default from a former ancestor');
+$n1->sql('CREATE TABLE above (id int PRIMARY KEY); CREATE TABLE below () INHERITS (above); INSERT INTO below VALUES (2)');
+is($n1->sql(q{SELECT existed, (SELECT count(*) FROM below) FROM paxos_delete_if('above', '{"id": 2}', '{}')}),
+	'f|1', 'a keyed function acts on the named table only');
+$n1->sql('DROP TABLE above, below');
 
 PaxosPlain::same_output($n3, 'TRUNCATE and DROP', <<'SQL');
 ALTER TABLE paper DROP late
@@ -138,7 +140,6 @@ DROP TABLE dated
 DROP TABLE letter, "Both", newest
 DROP TABLE loose
 DROP TABLE paper
-CREATE TABLE grandchild () INHERITS (other.memo)
 DROP TABLE paper CASCADE
 DROP SCHEMA other CASCADE
 DROP TABLE era, typed

@@ -89,7 +89,7 @@ for my $case (
 	$app->query("CREATE OR REPLACE FUNCTION doubtful(text) RETURNS text LANGUAGE sql IMMUTABLE $body");
 	like($app->query('CREATE INDEX ON guest (doubtful(name))'), qr/0A000.*$why/s, "refused: $body");
 }
-like($app->query(q{CREATE INDEX ON guest (id) WHERE name = folded('X')}), qr/42501.*constant arguments/s, 'a call that is a constant');
+like($app->query(q{CREATE INDEX ON guest (id) WHERE name = folded('X')}), qr/42501.*arguments are constants/s, 'a call that is a constant');
 
 # ---- later changes ----
 

@@ -19,7 +19,7 @@ $n->sql("SELECT paxos_create_cluster(ARRAY['" . $n->member_conninfo . "'])");
 $n->poll_sql("SELECT state = 'member' AND leader IS NOT NULL AND learner_running FROM paxos.status");
 
 my $begun = PaxosCluster::now();
-$n->fails("CREATE TABLE refused (id int PRIMARY KEY, m money) USING paxos", '0A000', qr/type money is not supported/, "definition $_ is refused") for 1 .. 12;
+$n->fails("CREATE TABLE refused (id int PRIMARY KEY, m aclitem) USING paxos", '0A000', qr/type aclitem is not supported/, "definition $_ is refused") for 1 .. 12;
 cmp_ok(PaxosCluster::now() - $begun, '<', 55, 'none of them waits for a slot of the first cluster');
 $n->sql("CREATE TABLE early (id int PRIMARY KEY) USING paxos; INSERT INTO early VALUES (1)");
 is($n->sql("SELECT count(*) FROM early"), 1, 'a table can have the name of one that was given up');

@@ -1,0 +1,117 @@
+# Clauses that a replicated database executes in several steps, and errors that it has to raise by itself, print what
+# PostgreSQL prints.  Afterwards all nodes, and one that joins, have the same schema and rows.
+use strict;
+use warnings;
+use PaxosPlain;
+use PaxosSchema;
+use Test::More;
+
+my $c = PaxosPlain::cluster('clerk');
+my ($n1, $n2, $n3) = $c->nodes;
+
+PaxosPlain::same_output($n1, 'EXPLAIN ANALYZE creates tables and materialized views', <<'SQL');
+EXPLAIN (ANALYZE, COSTS OFF, SUMMARY OFF, TIMING OFF) CREATE TABLE counted (n) AS SELECT generate_series(1, 3)
+EXPLAIN (ANALYZE, COSTS OFF, SUMMARY OFF, TIMING OFF) CREATE TABLE counted AS SELECT 1 / 0
+EXPLAIN (ANALYZE, COSTS OFF, SUMMARY OFF, TIMING OFF) CREATE TABLE IF NOT EXISTS counted AS SELECT 1 / 0
+EXPLAIN (ANALYZE, COSTS OFF, SUMMARY OFF, TIMING OFF) CREATE TABLE uncounted AS SELECT 1 AS n WITH NO DATA
+EXPLAIN (ANALYZE, COSTS OFF, SUMMARY OFF, TIMING OFF) CREATE MATERIALIZED VIEW long AS SELECT string_agg(md5(g::text), '') FROM generate_series(1, 300) g
+EXPLAIN (ANALYZE, COSTS OFF, SUMMARY OFF, TIMING OFF) CREATE MATERIALIZED VIEW later AS SELECT 1 AS n WITH NO DATA
+EXPLAIN (ANALYZE, ANALYZE off, COSTS OFF) CREATE TABLE never AS SELECT 1
+EXPLAIN ANALYZE CREATE TABLE never AS SELECT 1 / (n - 3) FROM counted
+CREATE TABLE never ON COMMIT DROP AS SELECT 1
+CREATE SCHEMA desk AUTHORIZATION clerk
+SET ROLE clerk
+EXPLAIN ANALYZE CREATE TABLE never AS SELECT 1
+ALTER DEFAULT PRIVILEGES REVOKE INSERT ON TABLES FROM clerk
+EXPLAIN (ANALYZE, COSTS OFF, SUMMARY OFF, TIMING OFF) CREATE TABLE desk.sealed AS SELECT 1 AS n
+INSERT INTO desk.sealed VALUES (2)
+ALTER DEFAULT PRIVILEGES GRANT INSERT ON TABLES TO clerk
+SQL
+
+PaxosPlain::same_output($n2, 'partitioned tables', <<'SQL');
+CREATE TABLE hall (id int PRIMARY KEY)
+CREATE TABLE seat (hall int, place text, other int) PARTITION BY LIST (hall)
+CREATE TABLE seat_1 PARTITION OF seat (other REFERENCES hall INITIALLY DEFERRED, FOREIGN KEY (hall) REFERENCES hall NOT VALID) FOR VALUES IN (1)
+CREATE TABLE IF NOT EXISTS seat_1 PARTITION OF seat (other REFERENCES hall) FOR VALUES IN (1)
+CREATE TABLE never PARTITION OF seat (other REFERENCES missing) FOR VALUES IN (2)
+CREATE TEMP TABLE never PARTITION OF seat FOR VALUES IN (2)
+ALTER TABLE seat ADD UNIQUE (hall, place)
+CREATE INDEX by_place ON seat (place)
+CREATE INDEX own ON seat_1 (place, other)
+ALTER INDEX seat_1_place_idx RENAME TO renamed
+INSERT INTO hall VALUES (1)
+INSERT INTO seat VALUES (1, '7', 1), (1, NULL, NULL)
+ALTER TABLE seat ALTER place TYPE int USING place::int, ADD CONSTRAINT wider UNIQUE (hall, place, other)
+DROP INDEX seat_1_hall_place_key
+BEGIN
+INSERT INTO seat VALUES (1, 8, 1)
+ALTER TABLE seat_1 DROP CONSTRAINT seat_1_other_fkey
+ROLLBACK
+CREATE FUNCTION nothing() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RETURN NULL; END'
+CREATE TABLE watched (LIKE seat)
+CREATE TRIGGER watch AFTER INSERT ON watched REFERENCING NEW TABLE AS added FOR EACH ROW EXECUTE FUNCTION nothing()
+ALTER TABLE seat ATTACH PARTITION watched DEFAULT
+CREATE TABLE bare (id int) PARTITION BY LIST (id)
+CREATE TEMP TABLE brief (id int)
+ALTER TABLE bare ATTACH PARTITION brief DEFAULT
+CREATE FUNCTION backwards(int, int) RETURNS int LANGUAGE sql RETURN btint4cmp($2, $1)
+CREATE OPERATOR CLASS backwards FOR TYPE int USING btree AS OPERATOR 1 >, OPERATOR 2 >=, OPERATOR 3 =, OPERATOR 4 <=, OPERATOR 5 <, FUNCTION 1 backwards(int, int)
+CREATE TABLE countdown (n int) PARTITION BY RANGE (n backwards)
+CREATE TABLE countdown_1 PARTITION OF countdown FOR VALUES FROM (9) TO (0)
+INSERT INTO countdown VALUES (9), (1)
+SQL
+$n2->fails('ALTER TABLE seat DETACH PARTITION seat_1 CONCURRENTLY', '0A000', qr/CONCURRENTLY is not supported/, 'none is detached concurrently');
+is($n2->sql(q{SELECT count(*) FROM paxos.alarms WHERE alarm = 'command failed'}), 0, 'no error has held up the log');
+
+# The values of a row are shown only to a role that may read them.
+$n1->sql(<<'SQL');
+CREATE TABLE secret_key (id int PRIMARY KEY) PARTITION BY LIST (id);
+CREATE TABLE secret_key_7 PARTITION OF secret_key FOR VALUES IN (7);
+ALTER TABLE secret_key OWNER TO clerk; ALTER TABLE secret_key_7 OWNER TO clerk;
+CREATE TABLE secret (id int REFERENCES secret_key);
+INSERT INTO secret_key VALUES (7); INSERT INTO secret VALUES (7);
+SQL
+my $detach = 'ALTER TABLE secret_key DETACH PARTITION secret_key_7';
+like($n1->try($detach)->{err}, qr/violates foreign key.*Key \(id\)=\(7\)/s, 'a violated foreign key names the row');
+like($n1->try("SET ROLE clerk; $detach")->{err}, qr/\A(?!.*Key \(id\)).*violates foreign key/s, '... but not to everybody');
+$n1->sql('DROP TABLE secret, secret_key');
+
+PaxosPlain::same_output($n3, 'other tables', <<'SQL');
+CREATE TYPE pair AS (k int, v text)
+CREATE TABLE typed OF pair
+CREATE TABLE heir () INHERITS (typed)
+INSERT INTO heir VALUES (1, 'one')
+ALTER TABLE typed RENAME k TO n
+ALTER TYPE pair ADD ATTRIBUTE w int, ALTER ATTRIBUTE k TYPE bigint
+ALTER TYPE pair ADD ATTRIBUTE w int CASCADE, ALTER ATTRIBUTE k TYPE bigint CASCADE
+ALTER TYPE pair RENAME ATTRIBUTE v TO word CASCADE
+ALTER TYPE pair DROP ATTRIBUTE w CASCADE
+CREATE TABLE model (a int, b int, id int GENERATED ALWAYS AS IDENTITY)
+CREATE STATISTICS related ON a, (b + 1) FROM model
+COMMENT ON STATISTICS related IS 'it''s copied'
+CREATE TABLE alike (LIKE model INCLUDING ALL EXCLUDING IDENTITY)
+ALTER TABLE model ALTER id SET GENERATED BY DEFAULT SET INCREMENT 5 RESTART 100, ALTER a SET NOT NULL
+INSERT INTO model (a) VALUES (1), (2)
+CREATE INDEX ON model ((model.a + 1)) WHERE public.model.b > 0
+ALTER INDEX alike RENAME TO twin
+CREATE TABLE hollow ()
+INSERT INTO hollow SELECT FROM model
+GRANT USAGE ON LANGUAGE c TO PUBLIC
+SET search_path = ''
+SELECT set_config('search_path', ' ', false)
+CREATE SCHEMA blank CREATE TABLE t (a int) CREATE VIEW v AS TABLE t
+RESET search_path
+BEGIN READ ONLY
+DROP TABLE twin
+ROLLBACK
+SET ROLE clerk
+DROP FUNCTION nothing()
+DROP TYPE pair
+SQL
+$n1->fails('DELETE FROM hollow', '0A000', qr/has no columns/, 'rows without values cannot be told apart');
+
+PaxosPlain::same_contents($c, 'afterwards');
+PaxosSchema::join_anew($c, $n3);
+PaxosPlain::same_contents($c, 'after a snapshot', $n3);
+
+done_testing;
