@@ -295,7 +295,7 @@ check_roles(const Cluster *cluster)
 		problem(m, "roles", "lacks roles that own objects or have privileges on other members: %s",
 				missing);
 		suggest(FIX, "to create them without the right to log in",
-				sql_on(m, "%s", statement_to_create_roles(m->conn, roles)));
+				sql_on(m, "SET paxos.ddl = tables; %s", statement_to_create_roles(m->conn, roles)));
 	}
 }
 

@@ -85,8 +85,8 @@ cmp_ok(draw($_, 'filled_id_seq'), '>', 6, 'a table that has become local keeps a
 
 my $modes = 'SELECT string_agg(DISTINCT paxos_sequence_mode(seqrelid), \',\') FROM pg_sequence';
 my $before = draw($three, 't_id_seq');
-$two->sql('SELECT paxos_replicate_database()');
-is($one->sql($modes), 'ordered', 'paxos_replicate_database() makes all of them ordered');
+$two->sql('SELECT paxos_replicate_new_objects()');
+is($one->sql($modes), 'ordered', 'replicating the database makes all of them ordered');
 my $after = draw($one, 't_id_seq');
 ok($after > $before && draw($two, 't_id_seq') == $after + 1, 'and they count on');
 like($two->try('SELECT paxos_unreplicate_database()')->{err}, qr/WARNING: .*"wheel" cannot be interleaved/,

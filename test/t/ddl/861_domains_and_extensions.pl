@@ -54,7 +54,7 @@ works($app, 'CREATE DOMAIN label AS text', 'CREATE TYPE pair AS (a int)', 'CREAT
 like($app->query($_), qr/0A000.*every node would have to check a domain/, "refused: $_")
   for 'CREATE TABLE bad (names nick[])', 'ALTER DOMAIN label ADD CHECK (short(VALUE)) NOT VALID', 'ALTER TYPE pair ADD ATTRIBUTE b nick',
   'CREATE TABLE bad (name nick) PARTITION BY LIST (name)', q{CREATE INDEX ON guest (((name || 'x')::nick))};
-like($app->query('ALTER FUNCTION most IMMUTABLE'), qr/42501.*constant arguments/s, 'no learner could simplify the constraint');
+like($app->query('ALTER FUNCTION most IMMUTABLE'), qr/42501.*arguments are constants/s, 'no learner could simplify the constraint');
 
 # ---- extensions ----
 

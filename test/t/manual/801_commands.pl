@@ -42,7 +42,7 @@ CREATE TRANSFORM FOR point LANGUAGE sql (FROM SQL WITH FUNCTION prsd_lextype(int
 CREATE ACCESS METHOD pile TYPE TABLE HANDLER heap_tableam_handler;
 SELECT lo_create(4711);
 SQL
-$n1->sql('SELECT paxos_replicate_database()');
+$n1->sql('SELECT paxos_replicate_new_objects()');
 $n1->sql('CREATE TABLE t (id int PRIMARY KEY, v int); ALTER TABLE t OWNER TO boss');
 
 # Any change of a row of these tables changes the answer.
