@@ -30,7 +30,8 @@ CREATE TABLE regular AS SELECT 'somebody'::client;
 END
 $n1->sql('CHECKPOINT');    # or a crash would advance the sequences, as on any server
 my $original = dump_of($n1);
-my $files = q{SELECT string_agg(relfilenode::text, ' ' ORDER BY oid) FROM pg_class WHERE relnamespace = 'shop'::regnamespace};
+my $files = q{SELECT string_agg(relfilenode::text, ' ' ORDER BY oid) FROM pg_class WHERE relnamespace = 'shop'::regnamespace
+	AND relname NOT IN ('item_name', 'coupon_to_tsvector_idx', 'coupon_percent_idx')};
 my $original_files = $n1->sql($files);
 
 sub is_as_before
@@ -58,7 +59,7 @@ CREATE SCHEMA bad;
 CREATE TABLE bad.columns (id int PRIMARY KEY, a regclass, b regproc);
 ALTER TABLE bad.columns ADD EXCLUDE (id WITH =);
 CREATE MATERIALIZED VIEW bad.innocent_summary AS SELECT id FROM bad.columns;
-CREATE MATERIALIZED VIEW bad.summary AS SELECT 1::money AS c;
+CREATE MATERIALIZED VIEW bad.summary AS SELECT 'int'::regtype AS c;
 CREATE FUNCTION bad.hour(timestamptz) RETURNS text LANGUAGE sql IMMUTABLE RETURN to_char($1, 'HH24');
 CREATE FUNCTION bad.looks_up(int) RETURNS int LANGUAGE plpgsql IMMUTABLE AS 'BEGIN RETURN (SELECT count(*) FROM public.other); END';
 CREATE FUNCTION bad.unverified(int) RETURNS int LANGUAGE plpgsql IMMUTABLE AS 'BEGIN RETURN $1; END';
@@ -89,7 +90,7 @@ $n2->sql('CREATE TABLE counter ()');
 my @expected = (
 	qr/^foreign-data wrapper bad: .*cannot be replicated/, qr/^large object 4711: /,
 	qr/^other members: .*table public.counter exists there/,
-	qr/^table bad.cache: an unlogged table/, qr/^materialized view bad.summary: column "c" of type money/,
+	qr/^table bad.cache: an unlogged table/, qr/^materialized view bad.summary: column "c" of type regtype/,
 	qr/^table bad.code: the values of the partition key/, qr/^table bad.noon: the values of index "by_hour"/,
 	qr/^table bad.noon: cannot use "other"/, qr/^table bad.noon: not every node could execute function bad.unverified/,
 	qr/^view bad.ambiguous: /, qr/^function bad.overloaded\(integer\): /, qr/^function bad.overloaded\(integer,integer\): /,
@@ -167,7 +168,7 @@ is($waiting[0]->answer . $waiting[1]->answer, '', 'writes have waited');
 like($waiting[2]->answer, qr/40001/, 'DDL that has waited creates no local table');
 $n3->start;
 is($c->same_everywhere(q{SELECT string_agg(id::text, ' ' ORDER BY id) FROM counter}, 'their rows are replicated', $n1, $n2, $n3), '1 2', 'with the next numbers');
-is($n1->sql($files), $original_files, 'no file has been rewritten');
+is($n1->sql($files), $original_files, 'no file has been rewritten, except for indexes with users\' code');
 is($n1->sql('SELECT count(*) FROM paxos.conversion_progress'), 0, 'the progress is gone');
 like($n2->log_since(0), qr/parallel apply: committed/, 'a worker has loaded the tables');
 unlike($n3->log_since(0), qr/parallel apply: committed|loading a snapshot/, 'a member that was down has loaded them from the log');
