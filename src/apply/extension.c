@@ -142,8 +142,12 @@ drop(const PaxosDdlOp *op, DropStmt *stmt)
 
 		if (paxos_object_place(&use->user, &id) != PAXOS_PLACE_LOCAL)
 			ereport(ERROR, (errcode(ERRCODE_DEPENDENT_OBJECTS_STILL_EXIST),
-							errmsg("cannot drop extension %s because other objects depend on it",
-								   get_extension_name(linitial_oid(extensions))),
+							list_length(extensions) == 1
+								? errmsg("cannot drop extension %s because other objects depend "
+										 "on it",
+										 get_extension_name(linitial_oid(extensions)))
+								: errmsg("cannot drop desired object(s) because other objects "
+										 "depend on them"),
 							errdetail("%s depends on %s", getObjectDescription(&use->user, false),
 									  getObjectDescription(&use->used, false)),
 							errhint("Drop the replicated objects first.  CASCADE does not drop "
