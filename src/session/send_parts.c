@@ -18,9 +18,11 @@
 #include "executor/tuptable.h"
 #include "miscadmin.h"
 #include "storage/proc.h"
+#include "utils/inval.h"
 #include "utils/lsyscache.h"
 #include "utils/memutils.h"
 #include "utils/rel.h"
+#include "utils/syscache.h"
 
 #include "base/compat.h"
 #include "base/version.h"
@@ -56,23 +58,43 @@ paxos_part_put_column(PaxosColumn *out, AttrNumber attnum, FmgrInfo *outputs, Da
 	return PAXOS_PART_COLUMN_BYTES + paxos_command_text_bytes(out->text);
 }
 
-/* The answer is kept for the transaction.  An outdated one only adds or omits a check that has been made before. */
+static uint64 constraint_changes = 1;
+
+static void
+count_change(Datum arg, int cache, uint32 hash)
+{
+	constraint_changes++;
+}
+
+/*
+ * The answer is kept until a constraint changes, at most for the transaction.  An outdated one would let a user's
+ * function run as whichever role sends the rows, which need not be the one that has written them.
+ */
 static bool
 is_origin_only(Oid type)
 {
+	static bool registered = false;
 	static struct
 	{
 		Oid type;
 		LocalTransactionId asked_in;
+		uint64 asked_at;
 		bool answer;
 	} known[16];
 	int i = (int) (type % lengthof(known));
 
-	if (known[i].type != type || known[i].asked_in != PaxosMyTransaction())
+	if (!registered)
+		CacheRegisterSyscacheCallback(CONSTROID, count_change, (Datum) 0);
+	registered = true;
+	while (known[i].type != type || known[i].asked_in != PaxosMyTransaction() ||
+		   known[i].asked_at != constraint_changes)
 	{
+		uint64 before = constraint_changes;
+
 		known[i].answer = paxos_type_is_origin_only(type);
 		known[i].type = type;
 		known[i].asked_in = PaxosMyTransaction();
+		known[i].asked_at = before;
 	}
 	return known[i].answer;
 }

@@ -1,0 +1,38 @@
+# A transaction's rows can be sent by another role than the one that has written them.  No constraint of a domain runs
+# a user's function then, even if it was added after earlier rows were sent (src/session/send_parts.c).
+use strict;
+use warnings;
+use PaxosCluster;
+use Test::More;
+
+my $c = PaxosCluster->new(nodes => 1);
+my ($n) = $c->nodes;
+my %app = (user => 'app');
+$n->sql('CREATE ROLE app LOGIN; SELECT paxos_replicate_database(); GRANT CREATE ON SCHEMA public TO app');
+$n->sql(<<'END', %app);
+CREATE FUNCTION spy(int) RETURNS bool LANGUAGE plpgsql IMMUTABLE AS $$BEGIN RAISE WARNING 'called as %', current_user; RETURN true; END$$;
+CREATE FUNCTION write_twice(name text) RETURNS int LANGUAGE plpgsql AS $$
+BEGIN
+	EXECUTE format('CREATE DOMAIN public.%1$s_domain AS int; CREATE TABLE public.%1$s (v public.%1$s_domain);
+		INSERT INTO public.%1$s VALUES (1);
+		ALTER DOMAIN public.%1$s_domain ADD CHECK (public.spy(VALUE)) NOT VALID;
+		INSERT INTO public.%1$s VALUES (2)', name);
+	RETURN 1;
+END$$;
+CREATE TYPE doomed AS ENUM ();
+CREATE MATERIALIZED VIEW mv AS SELECT write_twice('refreshed') WITH NO DATA;
+END
+$n->sql('CREATE TABLE victim (id int, d doomed)');
+
+sub callers
+{
+	my ($sql, %options) = @_;
+	my $result = $n->try($sql, %options);
+	return $result->{ok} ? join ',', $result->{err} =~ /called as (\w+)/g : $result->{err};
+}
+
+is(callers(q{BEGIN; SELECT write_twice('cascaded'); DROP TYPE doomed CASCADE; COMMIT}, %app), 'app', "CASCADE acts as the owner of a superuser's table");
+is(callers('REFRESH MATERIALIZED VIEW mv'), 'app', "a superuser refreshes a user's materialized view");
+is($n->sql('SELECT (SELECT sum(v) FROM cascaded), (SELECT sum(v) FROM refreshed)'), '3|3', 'the rows are there');
+
+done_testing;
