@@ -34,6 +34,7 @@
 #include "ddl/matview.h"
 #include "ddl/object.h"
 #include "ddl/retry.h"
+#include "ddl/rewrite.h"
 #include "ddl/statement.h"
 #include "ddl/transaction.h"
 #include "deparse/object.h"
@@ -226,6 +227,7 @@ copy_rows(Oid source, Oid relid)
 	Snapshot snapshot = RegisterSnapshot(GetLatestSnapshot());
 	TableScanDesc scan = table_beginscan(from, snapshot, 0, NULL);
 
+	paxos_check_computed_types(RelationGetDescr(from), to);
 	while (table_scan_getnextslot(scan, ForwardScanDirection, row))
 	{
 		CHECK_FOR_INTERRUPTS();

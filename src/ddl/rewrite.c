@@ -44,6 +44,7 @@
 #include "rewrite/rewriteHandler.h"
 #include "storage/lmgr.h"
 #include "tcop/tcopprot.h"
+#include "utils/builtins.h"
 #include "utils/lsyscache.h"
 #include "utils/rel.h"
 #include "utils/snapmgr.h"
@@ -305,6 +306,30 @@ truncate_table(Oid relid)
 
 /* ---- step 3 ---- */
 
+/* The user's functions have run in between, and can have changed a type, or what its name means. */
+void
+paxos_check_computed_types(TupleDesc computed, Relation rel)
+{
+	TupleDesc desc = RelationGetDescr(rel);
+
+	if (computed->natts > desc->natts)
+		elog(ERROR, "rows have more columns than relation \"%s\"", RelationGetRelationName(rel));
+	for (int i = 0; i < computed->natts; i++)
+	{
+		Form_pg_attribute att = TupleDescAttr(desc, i);
+		Oid type = TupleDescAttr(computed, i)->atttypid;
+
+		if (!att->attisdropped && att->atttypid != type)
+			ereport(ERROR,
+					(errcode(ERRCODE_DATATYPE_MISMATCH),
+					 errmsg("column \"%s\" of relation \"%s\" is of type %s, but its values were "
+							"computed as type %s",
+							NameStr(att->attname), RelationGetRelationName(rel),
+							format_type_be(att->atttypid), format_type_be(type)),
+					 errdetail("A type or the search path was changed during the statement.")));
+	}
+}
+
 /* What a query would evaluate.  The planner's hook redirects the calls of ordered sequences. */
 static Expr *
 as_planned(Node *expr)
@@ -449,6 +474,7 @@ restore_rows(Rewrite *r)
 	List *checks = prepare_checks(r, rel, estate);
 	BulkInsertState bulk = GetBulkInsertState();
 
+	paxos_check_computed_types(r->desc, rel);
 	for (int i = r->desc->natts; i < desc->natts; i++)
 	{
 		if (is_stored(TupleDescAttr(desc, i)))

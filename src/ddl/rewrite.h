@@ -5,6 +5,8 @@
 #ifndef PAXOS_DDL_REWRITE_H
 #define PAXOS_DDL_REWRITE_H
 
+#include "utils/relcache.h"
+
 #include "ddl/statement.h"
 
 /*
@@ -13,5 +15,11 @@
  */
 extern bool paxos_alter_needs_origin(const PaxosAlter *s);
 extern bool paxos_alter_rewrite(PaxosAlter *s, const AlterTableStmt *stmt);
+
+/*
+ * For rows that were computed before their relation got its definition, and that are stored without the executor.  Raises
+ * 42804 unless its leading columns have the types of 'computed'.
+ */
+extern void paxos_check_computed_types(TupleDesc computed, Relation rel);
 
 #endif /* PAXOS_DDL_REWRITE_H */
