@@ -333,6 +333,7 @@ paxos_origin_only_suspend_domain(const CreateDomainStmt *definition)
 {
 	ListCell *lc;
 
+	paxos_domain_stays_origin_only(domain_of(definition));
 	foreach (lc, definition->constraints)
 	{
 		const Constraint *c = lfirst_node(Constraint, lc);

@@ -479,15 +479,21 @@ roles_of(const List *parts)
 	return NULL;
 }
 
-/* What follows when all tables are in their places.  'schemas' is the number of loading schemas. */
+/*
+ * What follows when all tables are in their places.  'schemas' is the number of loading schemas.  The domains among
+ * 'suspended' get their constraints back once the partitions are attached: ALTER DOMAIN checks neither bounds nor the
+ * expressions of a partition key.
+ */
 static void
-finish_loading(List *parts, List *objects, PaxosSnapshotSequences *sequences, int schemas)
+finish_loading(List *parts, List *objects, List *suspended, PaxosSnapshotSequences *sequences,
+			   int schemas)
 {
 	ListCell *lc;
 
 	paxos_sequences_finish(sequences);
 	foreach (lc, parts)
 		run_keys(lfirst(lc));
+	paxos_objects_resume_checks(suspended);
 	foreach (lc, parts)
 		run_foreign_keys(lfirst(lc));
 	paxos_objects_load(objects, true);
@@ -556,8 +562,7 @@ paxos_snapshot_add(px_slot slot)
 		take_place(lfirst(lc));
 		grant_all(lfirst(lc));
 	}
-	paxos_objects_resume_checks(all_objects);
-	finish_loading(parts, objects, &sequences, schemas);
+	finish_loading(parts, objects, all_objects, &sequences, schemas);
 	AtEOXact_GUC(true, nest_level);
 }
 
@@ -684,8 +689,7 @@ load(const PaxosMember *from, PaxosSourceState *state, MemoryContext cxt)
 						 part->altered, part->table_id));
 		grant_all(part);
 	}
-	paxos_objects_resume_checks(objects);
-	finish_loading(parts, objects, &sequences, schemas);
+	finish_loading(parts, objects, objects, &sequences, schemas);
 	paxos_roles_drop(dropped_roles);
 	run(psprintf("UPDATE paxos.replicated SET applied = " UINT64_FORMAT ", digest = %s,"
 				 " log_time_us = %s, origins = %s::bigint[], requests = %s, request_bytes = %s,"

@@ -57,6 +57,7 @@
 #include "tables/object_name.h"
 #include "tables/object_order.h"
 #include "tables/object_use.h"
+#include "tables/origin_only.h"
 #include "tables/sequence.h"
 #include "tables/table.h"
 
@@ -585,6 +586,7 @@ paxos_objects_resume_checks(List *coming)
 				paxos_ddl_run_statement(stmt, lfirst(lr));
 		}
 	}
+	paxos_domains_resumed();
 }
 
 /* ------------------------------------------------------------------

@@ -16,7 +16,7 @@
  *
  * The answer depends on the expression and on replicated state alone, so it is the same on every node.
  *
- * No state.
+ * State: the domains whose constraints the running transaction has suspended.
  */
 #include "postgres.h"
 
@@ -35,14 +35,17 @@
 #include "miscadmin.h"
 #include "nodes/nodeFuncs.h"
 #include "optimizer/optimizer.h"
+#include "storage/proc.h"
 #include "utils/builtins.h"
 #include "utils/fmgroids.h"
 #include "utils/lsyscache.h"
+#include "utils/memutils.h"
 #include "utils/partcache.h"
 #include "utils/rel.h"
 #include "utils/syscache.h"
 #include "utils/typcache.h"
 
+#include "base/compat.h"
 #include "tables/object.h"
 #include "tables/origin_only.h"
 
@@ -89,6 +92,34 @@ calls_replicated(Node *node, void *context)
 }
 
 /* ---- domains ---- */
+
+static List *suspended = NIL; /* in TopTransactionContext */
+static LocalTransactionId suspended_in = InvalidLocalTransactionId;
+
+static List *
+suspended_domains(void)
+{
+	return suspended_in == PaxosMyTransaction() ? suspended : NIL;
+}
+
+void
+paxos_domain_stays_origin_only(Oid domain)
+{
+	MemoryContext caller;
+
+	if (paxos_domain_origin_only(domain) == NIL)
+		return;
+	caller = MemoryContextSwitchTo(TopTransactionContext);
+	suspended = lappend_oid(suspended_domains(), domain);
+	suspended_in = PaxosMyTransaction();
+	MemoryContextSwitchTo(caller);
+}
+
+void
+paxos_domains_resumed(void)
+{
+	suspended = NIL;
+}
 
 static bool
 is_not_built_in(Oid function, void *context)
@@ -165,6 +196,7 @@ paxos_type_is_origin_only(Oid type)
 		case TYPTYPE_DOMAIN:
 			return (is_replicated_object(TypeRelationId, type) &&
 					paxos_domain_origin_only(type) != NIL) ||
+				   list_member_oid(suspended_domains(), type) ||
 				   paxos_type_is_origin_only(type_below(type));
 		case TYPTYPE_COMPOSITE:
 			return has_origin_only_field(type);

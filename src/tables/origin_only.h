@@ -16,6 +16,13 @@ extern bool paxos_column_is_origin_only(TupleDesc desc, AttrNumber attnum);
 /* The names of such constraints of this very domain, as String nodes. */
 extern List *paxos_domain_origin_only(Oid domain);
 
+/*
+ * A snapshot is loaded without the constraints of domains, but has the values of the generated columns that would check
+ * them.  So call the first before a domain loses its constraints, and the second when all have them again.
+ */
+extern void paxos_domain_stays_origin_only(Oid domain);
+extern void paxos_domains_resumed(void);
+
 /* Would reading a value of the type evaluate one of those? */
 extern bool paxos_type_is_origin_only(Oid type);
 extern bool paxos_converts_to_origin_only(Node *expr);
