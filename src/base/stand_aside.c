@@ -17,6 +17,7 @@
 
 bool paxos_trying = false;
 Oid paxos_trying_for = InvalidOid;
+Oid paxos_acting_for = InvalidOid;
 
 bool paxos_applying = false;
 bool paxos_applying_ahead = false;
@@ -29,7 +30,7 @@ paxos_begin_trying(void)
 {
 	bool outer = paxos_trying;
 
-	if (!outer)
+	if (!outer && !OidIsValid(paxos_acting_for))
 		paxos_trying_for = GetUserId();
 	paxos_trying = true;
 	ResetPlanCache();

@@ -216,3 +216,26 @@ paxos_ddl_run_unseen(const char *sql)
 	paxos_ddl_run_text(sql);
 	AtEOXact_GUC(true, nest_level);
 }
+
+void
+paxos_ddl_run_as(Oid role, int security_flags, void (*run)(const char *sql), const char *sql)
+{
+	Oid outer = paxos_acting_for;
+	Oid user;
+	int security;
+
+	GetUserIdAndSecContext(&user, &security);
+	if (!OidIsValid(outer))
+		paxos_acting_for = paxos_trying_for = user;
+	SetUserIdAndSecContext(role, security | SECURITY_LOCAL_USERID_CHANGE | security_flags);
+	PG_TRY();
+	{
+		run(sql);
+	}
+	PG_FINALLY();
+	{
+		paxos_acting_for = outer;
+	}
+	PG_END_TRY();
+	SetUserIdAndSecContext(user, security);
+}

@@ -46,6 +46,13 @@ extern void paxos_trial_catch_concurrent_update(PaxosTrial *trial);
 extern void paxos_ddl_run_text(const char *sql);
 extern void paxos_ddl_run_unseen(const char *sql);
 
+/*
+ * Executes a part of the current user's statement as another role, with one of those two.  Event triggers still run as
+ * the current user (hooks/user_code.c).
+ */
+extern void paxos_ddl_run_as(Oid role, int security_flags, void (*run)(const char *sql),
+							 const char *sql);
+
 /* Is this, by its address, the text that one of those two is executing? */
 extern bool paxos_trial_runs(const char *sql);
 

@@ -91,8 +91,6 @@ paxos_cascade_drop_part(const ObjectAddress *part)
 	ObjectAddress table = {RelationRelationId, InvalidOid, 0};
 	int64 table_id;
 	int nest_level;
-	Oid user;
-	int security;
 
 	if (paxos_object_place(&whole, &table_id) != PAXOS_PLACE_TABLE)
 		paxos_object_is_gone();
@@ -104,11 +102,8 @@ paxos_cascade_drop_part(const ObjectAddress *part)
 	nest_level = paxos_deparse_begin();
 	(void) set_config_option("client_min_messages", "warning", PGC_USERSET, PGC_S_SESSION,
 							 GUC_ACTION_SAVE, true, ERROR, false);
-	GetUserIdAndSecContext(&user, &security);
-	SetUserIdAndSecContext(paxos_object_owner(&table),
-						   security | SECURITY_LOCAL_USERID_CHANGE | SECURITY_RESTRICTED_OPERATION);
-	paxos_ddl_run_unseen(drop_statement(&whole, table.objectId));
-	SetUserIdAndSecContext(user, security);
+	paxos_ddl_run_as(paxos_object_owner(&table), SECURITY_RESTRICTED_OPERATION,
+					 paxos_ddl_run_unseen, drop_statement(&whole, table.objectId));
 	AtEOXact_GUC(true, nest_level);
 	CommandCounterIncrement();
 	return true;

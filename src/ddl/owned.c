@@ -120,18 +120,17 @@ revoke_default_privileges(const FormData_pg_shdepend *d)
 	int nest_level = paxos_secure_search_path();
 	char *whose = getObjectIdentity(&object, false);
 	char *on = strstr(whose, " on ");
-	Oid user;
-	int security;
+	Oid owner = paxos_object_owner(&object);
+	char *sql;
 
 	while (strstr(on + 1, " on ") != NULL)
 		on = strstr(on + 1, " on ");
-	GetUserIdAndSecContext(&user, &security);
-	if (!has_privs_of_role(user, paxos_object_owner(&object)))
-		SetUserIdAndSecContext(paxos_object_owner(&object),
-							   security | SECURITY_LOCAL_USERID_CHANGE);
-	paxos_ddl_run_text(psprintf("ALTER DEFAULT PRIVILEGES %.*s REVOKE ALL%s FROM %s",
-								(int) (on - whose), whose, on, name_of(d->refobjid)));
-	SetUserIdAndSecContext(user, security);
+	sql = psprintf("ALTER DEFAULT PRIVILEGES %.*s REVOKE ALL%s FROM %s", (int) (on - whose), whose,
+				   on, name_of(d->refobjid));
+	if (has_privs_of_role(GetUserId(), owner))
+		paxos_ddl_run_text(sql);
+	else
+		paxos_ddl_run_as(owner, 0, paxos_ddl_run_text, sql);
 	AtEOXact_GUC(true, nest_level);
 }
 
