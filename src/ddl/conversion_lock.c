@@ -6,7 +6,8 @@
  * (apply/converted_code.c).  A query that writes takes its locks before it is
  * planned, and so finds the tables converted when it has waited.  A utility statement does not: the hooks have chosen
  * its path before PostgreSQL locks anything, and DDL on most objects takes no lock at all.  These statements therefore
- * share one more lock, the schema lock, as long as the database is not replicated.
+ * share one more lock, the schema lock, as long as the database is not replicated.  DDL on a temporary object takes it
+ * only if the object depends on a permanent table (hooks/dependents.c).
  *
  * Applications lock tables in any order, and must not be the victims of a deadlock.  So the conversion waits
  * indefinitely only for its first lock.  If it cannot get another one soon, it releases all and begins with that one.

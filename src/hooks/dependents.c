@@ -14,6 +14,7 @@
 #include "access/genam.h"
 #include "access/htup_details.h"
 #include "access/table.h"
+#include "access/transam.h"
 #include "access/xact.h"
 #include "catalog/dependency.h"
 #include "catalog/objectaccess.h"
@@ -42,6 +43,7 @@
 #include "apply/extension.h"
 #include "base/stand_aside.h"
 #include "base/utility.h"
+#include "ddl/conversion_lock.h"
 #include "ddl/object.h"
 #include "hooks/dependents.h"
 #include "hooks/install.h"
@@ -230,6 +232,36 @@ table_held_by(const FormData_pg_depend *d)
 	return table;
 }
 
+/* Could table_held_by() object once the database has been converted? */
+static bool
+may_hold_converted(const FormData_pg_depend *d)
+{
+	Oid relid = d->refobjid;
+
+	if (d->deptype != DEPENDENCY_NORMAL || d->refobjid < FirstNormalObjectId)
+		return false;
+	if (d->refclassid == TypeRelationId)
+		relid = get_typ_typrelid(type_is_array(relid) ? get_element_type(relid) : relid);
+	else if (d->refclassid != RelationRelationId)
+		return d->refclassid == ConstraintRelationId ||
+			   paxos_is_temporary_function(d->refclassid, d->refobjid);
+	if (!OidIsValid(relid) || get_rel_persistence(relid) == RELPERSISTENCE_TEMP)
+		return false;
+	switch (get_rel_relkind(relid))
+	{
+		case RELKIND_RELATION:
+		case RELKIND_PARTITIONED_TABLE:
+		case RELKIND_MATVIEW:
+			return !is_query_of_temporary_view(d);
+		case RELKIND_INDEX:
+		case RELKIND_PARTITIONED_INDEX:
+		case RELKIND_SEQUENCE:
+			return true;
+		default:
+			return false;
+	}
+}
+
 static void
 check_dependencies(ObjectAddress object)
 {
@@ -245,8 +277,13 @@ check_dependencies(ObjectAddress object)
 	scan = systable_beginscan(depend, DependDependerIndexId, true, NULL, 2, key);
 	while (HeapTupleIsValid(tuple = systable_getnext(scan)))
 	{
-		Oid table = table_held_by((Form_pg_depend) GETSTRUCT(tuple));
+		Form_pg_depend d = (Form_pg_depend) GETSTRUCT(tuple);
+		Oid table;
 
+		/* Otherwise DDL on temporary objects goes on during a conversion, which would not see this one. */
+		if (may_hold_converted(d))
+			paxos_conversion_await(true);
+		table = table_held_by(d);
 		if (OidIsValid(table))
 			ereport(
 				ERROR,
