@@ -37,6 +37,7 @@
 #include "base/settings.h"
 #include "base/shmem.h"
 #include "ddl/extension.h"
+#include "ddl/members.h"
 #include "net/connection.h"
 #include "replicated/database.h"
 #include "session/wait.h"
@@ -184,7 +185,7 @@ paxos_sql_create_extension(PG_FUNCTION_ARGS)
 
 /* False: there was no answer; '*lack' is NULL if the member has the extension. */
 static bool
-ask(const PaxosMember *m, const char *const *params, char **lack)
+ask(const PaxosMember *m, const char *request, const char *const *params, char **lack)
 {
 	char *error = NULL;
 	PaxosConn *conn = paxos_conn_open_as(m->conninfo, PAXOS_STATEMENT_APPLICATION "extension",
@@ -195,7 +196,7 @@ ask(const PaxosMember *m, const char *const *params, char **lack)
 	*lack = NULL;
 	if (conn == NULL)
 		return false;
-	result = paxos_conn_exec(conn, REQUEST, ARGUMENTS, params, 0, PATIENCE_MS, &error);
+	result = paxos_conn_exec(conn, request, ARGUMENTS, params, 0, PATIENCE_MS, &error);
 	answered = result != NULL && PQresultStatus(result) == PGRES_TUPLES_OK;
 	if (answered && !PQgetisnull(result, 0, 0))
 		*lack = pstrdup(PQgetvalue(result, 0, 0));
@@ -204,9 +205,14 @@ ask(const PaxosMember *m, const char *const *params, char **lack)
 	return answered;
 }
 
+/* As any new object, it is not put into a schema that a third role owns there. */
 static void
-ask_others(px_node self, const char *name, const char *const *params)
+ask_others(px_node self, const char *name, const char *schema, const char *const *params)
 {
+	char *request = psprintf(
+		"SELECT coalesce((SELECT %s::text WHERE NOT EXISTS"
+		" (SELECT FROM pg_catalog.pg_extension WHERE extname = $4::text)), (%s))",
+		paxos_ddl_schema_objection(schema, GetUserNameFromId(GetUserId(), false)), REQUEST);
 	ListCell *lc;
 
 	foreach (lc, paxos_node_members())
@@ -216,7 +222,7 @@ ask_others(px_node self, const char *name, const char *const *params)
 
 		if (m->node == self)
 			continue;
-		if (!ask(m, params, &lack))
+		if (!ask(m, request, params, &lack))
 			lack = "it cannot be reached, or runs an older version";
 		if (lack != NULL)
 			ereport(WARNING, (errmsg("extension \"%s\" was not created on node \"%s\": %s", name,
@@ -283,7 +289,7 @@ paxos_extension_create(const CreateExtensionStmt *stmt)
 	if (!exists)
 	{
 		here = member_of(self);
-		if (here == NULL || !ask(here, params, &lack) || lack != NULL)
+		if (here == NULL || !ask(here, REQUEST, params, &lack) || lack != NULL)
 			return false;
 		AcceptInvalidationMessages();
 	}
@@ -291,6 +297,6 @@ paxos_extension_create(const CreateExtensionStmt *stmt)
 		return false;
 	params[4] = version;
 	params[8] = "t"; /* what it needs is here, and so belongs there */
-	ask_others(self, stmt->extname, params);
+	ask_others(self, stmt->extname, schema, params);
 	return !exists;
 }

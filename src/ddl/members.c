@@ -599,8 +599,8 @@ ask_members(const char *sql, const char **params, int n_params, const char *hint
  * as here, to the owner of the new object, or to a superuser.  This is an expression for that node to evaluate, which
  * takes the place of any other answer.
  */
-static char *
-schema_objection(const char *schema, const char *owner)
+char *
+paxos_ddl_schema_objection(const char *schema, const char *owner)
 {
 	ObjectAddress here;
 
@@ -624,7 +624,8 @@ target_schema(const PaxosDdlOp *op)
 
 	if (op->kind == PAXOS_DDL_CREATE_OBJECT)
 		return op->schema;
-	if (op->kind != PAXOS_DDL_ALTER_OBJECT || op->sql[0] == '\0')
+	if ((op->kind != PAXOS_DDL_ALTER_OBJECT && op->kind != PAXOS_DDL_EXTENSION) ||
+		op->sql[0] == '\0')
 		return NULL;
 	stmt = linitial_node(RawStmt, paxos_parse_command_text(op->sql))->stmt;
 	return IsA(stmt, AlterObjectSchemaStmt) ? ((AlterObjectSchemaStmt *) stmt)->newschema : NULL;
@@ -645,7 +646,7 @@ paxos_ddl_ask_members(const char *schema, const char *owner, int64 table_id, Lis
 	(void) ask_members(
 		psprintf("SELECT coalesce(%s, paxos.check_statement($1::pg_catalog.uuid, $2::int, $3::int, "
 				 "$4, $5, $6::bigint, $7::text[]))",
-				 schema_objection(table_id == 0 ? schema : NULL, owner)),
+				 paxos_ddl_schema_objection(table_id == 0 ? schema : NULL, owner)),
 		params, lengthof(params),
 		"Roles, schemas, grants and local relations are not replicated.  Create the missing "
 		"object on that node, or rename the conflicting one.  With paxos.ddl = 'all', schemas "
@@ -712,7 +713,7 @@ paxos_ddl_ask_to_try(const PaxosDdlOp *op)
 	(void) ask_members(
 		psprintf(
 			"SELECT coalesce(%s, paxos.try_statement($1::pg_catalog.uuid, $2::int, $3::int, $4::bytea))",
-			schema_objection(target_schema(op), op->owner)),
+			paxos_ddl_schema_objection(target_schema(op), op->owner)),
 		params, lengthof(params),
 		"Roles, privileges, languages, extensions and local objects must exist on every node.  "
 		"Create the missing object on that node, or drop the conflicting one.");

@@ -25,7 +25,10 @@ extern void paxos_ddl_ask_members(const char *schema, const char *owner, int64 t
 extern void paxos_ddl_ask_for_function(const char *function, const char *schema, const char *owner);
 extern void paxos_ddl_ask_to_try(const struct PaxosDdlOp *op);
 
-/* The same of one of the extension's own tables, which an older script lacks. */
+/* An expression that says why a member's schema of this name must not get an object of that owner, or is null. */
+extern char *paxos_ddl_schema_objection(const char *schema, const char *owner);
+
+/* As paxos_ddl_ask_members(), of one of the extension's own tables, which an older script lacks. */
 extern void paxos_ddl_ask_for_own_table(const char *name);
 
 /* The same of extensions, by OID: also if it has another version, or has it elsewhere. */

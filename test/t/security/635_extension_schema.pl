@@ -1,0 +1,25 @@
+# An extension is not put into a schema that a third role has created under the same name on another node, and from
+# which that role could drop it (src/ddl/extension.c, src/ddl/members.c).
+use strict;
+use warnings;
+use PaxosCluster;
+use Test::More;
+
+my $c = PaxosCluster->new(nodes => 2);
+my ($n1, $n2) = $c->nodes;
+my $local = 'SET paxos.ddl = tables;';
+$n1->sql('CREATE ROLE guest LOGIN; GRANT CREATE ON DATABASE postgres TO guest; SELECT paxos_replicate_database()');
+$n1->sql("$local CREATE SCHEMA taken; CREATE SCHEMA shared");
+$n2->sql("$local CREATE SCHEMA shared");
+$n2->sql("$local CREATE SCHEMA taken", user => 'guest');
+my $objection = qr/schema "taken" of that node belongs to role "guest"/;
+
+like($n1->try('CREATE EXTENSION hstore SCHEMA taken')->{err}, qr/WARNING.*$objection/, 'CREATE EXTENSION');
+$n1->sql('CREATE EXTENSION citext');
+$n1->fails('ALTER EXTENSION citext SET SCHEMA taken', '55000', $objection, 'SET SCHEMA');
+is($n2->sql(q{SELECT count(*) FROM pg_extension WHERE extnamespace = 'taken'::regnamespace}), 0, 'the schema has got none');
+
+is($n1->try('CREATE EXTENSION unaccent SCHEMA shared; ALTER EXTENSION citext SET SCHEMA shared')->{err}, '', 'a schema with the same owner');
+is($n2->sql(q{SELECT count(*) FROM pg_extension WHERE extnamespace = 'shared'::regnamespace}), 2, 'gets both');
+
+done_testing;
