@@ -169,7 +169,9 @@ rebuild(const PaxosCodeUser *user)
 	paxos_object_need_table(&op, paxos_table_id(user->table));
 
 	/* The first refusal can mean just that other DDL was applied while the lock was taken. */
-	if (!paxos_ddl_submit(&op) && !paxos_ddl_submit(&op))
+	if (paxos_ddl_submit(&op))
+		return;
+	if (!paxos_ddl_submit(&op))
 		ereport(ERROR, (errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
 						errmsg("the table of index \"%s\" was altered concurrently",
 							   paxos_relation_name(index)),

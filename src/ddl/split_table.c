@@ -283,7 +283,7 @@ take_foreign_keys(ColumnDef *column)
 			c->fk_attrs = list_make1(makeString(column->colname));
 			keys = lappend(keys, c);
 		}
-		else if (c->contype > CONSTR_ATTR_IMMEDIATE)
+		else if (keys == NIL || c->contype > CONSTR_ATTR_IMMEDIATE)
 			return NIL; /* which is rejected later */
 		key = llast(keys);
 		key->initdeferred |= c->contype == CONSTR_ATTR_DEFERRED;

@@ -82,7 +82,7 @@ typedef struct PaxosObjectPart
 } PaxosObjectPart;
 
 /* 40001: it was dropped while the statement looked at it. */
-extern void paxos_object_is_gone(void);
+extern void paxos_object_is_gone(void) pg_attribute_noreturn();
 
 /* A function of this session alone? */
 extern bool paxos_is_temporary_function(Oid class_id, Oid object_id);
