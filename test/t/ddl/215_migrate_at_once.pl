@@ -65,9 +65,9 @@ sub rounds
 	return @ended;
 }
 
-# 23502: it adds a column that the other has just added, and has no value for it.
+# 23502: it adds a column that the other has just added, and has no value for it.  40P01: they can deadlock, too.
 my @ordinary = rounds(3, [ ($n[0]) x 3 ], database => 'ordinary');
-is(join(' ', grep { !/^(00000|23505|42P07|42710|23502)$/ } keys %{ $ordinary[0] }), '', 'ordinary tables: it is there already');
+is(join(' ', grep { !/^(00000|23505|42P07|42710|23502|40P01)$/ } keys %{ $ordinary[0] }), '', 'ordinary tables: it is there already');
 is(join(' ', keys %{ $ordinary[1] // { '00000' => 1 } }), '00000', 'whoever is started again finds it done');
 
 my @ours = rounds(6, \@n);

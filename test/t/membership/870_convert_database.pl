@@ -31,7 +31,7 @@ END
 $n1->sql('CHECKPOINT');    # or a crash would advance the sequences, as on any server
 my $original = dump_of($n1);
 my $files = q{SELECT string_agg(relfilenode::text, ' ' ORDER BY oid) FROM pg_class WHERE relnamespace = 'shop'::regnamespace
-	AND relname NOT IN ('item_name', 'coupon_to_tsvector_idx', 'coupon_percent_idx')};
+	AND relname NOT IN ('item_name', 'coupon_sale_to_tsvector_idx')};
 my $original_files = $n1->sql($files);
 
 sub is_as_before

@@ -58,6 +58,7 @@ like($n3->log_since(0), qr/role "team" was revoked from role "mole"/, 'with a wa
 locally($n3, 'GRANT team TO mole');
 PaxosSchema::resync($c, $n3);
 is(members($n3, 'team'), 'known mole', 'a snapshot leaves local grants of a role that was replicated already');
+locally($n3, 'REVOKE team FROM mole');    # a node that joins can get its snapshot from this one
 
 # ---- a local superuser ----
 
