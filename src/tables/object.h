@@ -10,6 +10,7 @@
 #ifndef PAXOS_TABLES_OBJECT_H
 #define PAXOS_TABLES_OBJECT_H
 
+#include "base/compat.h"
 #include "catalog/objectaddress.h"
 #include "nodes/nodes.h"
 #include "nodes/parsenodes.h"
