@@ -131,7 +131,7 @@ sub with_key
 	if ($all =~ /\bATTACH\s+PARTITION\s+$table\b/i)
 	{
 		$columns =~ s/([(,]\s*$_\s+\w+)/$1 NOT NULL/ for @partition_keys;
-		return "$head$columns, paxos_key int NOT NULL" . substr $rest, $end;
+		return "$head$columns, paxos_key int NOT NULL DEFAULT 0" . substr $rest, $end;
 	}
 	my $key = join ', ', 'paxos_key', $rest =~ /\bPARTITION\s+BY\b/i ? @partition_keys : ();
 	return "$head$columns, paxos_key serial, PRIMARY KEY ($key)" . substr $rest, $end;
