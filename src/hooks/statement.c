@@ -86,7 +86,7 @@ is_temporary(const RangeVar *rv)
 {
 	Oid relid = RangeVarGetRelid(rv, NoLock, true);
 
-	return OidIsValid(relid) && get_rel_persistence(relid) == RELPERSISTENCE_TEMP;
+	return OidIsValid(relid) && paxos_is_temporary_relation(relid);
 }
 
 static void
@@ -377,7 +377,7 @@ copy_in(PaxosUtility *u, CopyStmt *stmt)
 	relid = stmt->relation != NULL ? RangeVarGetRelid(stmt->relation, NoLock, true) : InvalidOid;
 	if (OidIsValid(relid))
 		paxos_own_check(relid);
-	if (OidIsValid(relid) && get_rel_persistence(relid) != RELPERSISTENCE_TEMP)
+	if (OidIsValid(relid) && !paxos_is_temporary_relation(relid))
 		paxos_writeset_local();
 	return false;
 }

@@ -26,6 +26,7 @@
 #include "ddl/object_statement.h"
 #include "hooks/unreplicated.h"
 #include "tables/object_name.h"
+#include "tables/table.h"
 
 #define NEEDS_LIBRARY "It depends on a library that other nodes may lack."
 #define NEEDS_SERVER "Foreign servers and their credentials are local to a node."
@@ -127,7 +128,7 @@ changes_lasting_privileges(const GrantStmt *stmt)
 	{
 		Oid relid = RangeVarGetRelid(lfirst_node(RangeVar, lc), NoLock, true);
 
-		if (OidIsValid(relid) && get_rel_persistence(relid) != RELPERSISTENCE_TEMP)
+		if (OidIsValid(relid) && !paxos_is_temporary_relation(relid))
 			return true;
 	}
 	return false;

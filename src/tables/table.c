@@ -114,6 +114,12 @@ paxos_ddl_is_known(Oid relid)
 	return OidIsValid(table) && paxos_table_id(table) != 0;
 }
 
+bool
+paxos_is_temporary_relation(Oid relid)
+{
+	return isAnyTempNamespace(get_rel_namespace(relid));
+}
+
 Oid
 paxos_ddl_owner_of(Oid relid)
 {

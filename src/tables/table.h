@@ -107,4 +107,7 @@ extern bool paxos_catalog_names(Oid catalog_id, Oid index, AttrNumber column, Oi
 /* A table of the extension by its name; an error if it is missing. */
 extern Relation paxos_open_internal(const char *name, LOCKMODE mode);
 
+/* Needs no lock.  False if the relation has been dropped, where get_rel_persistence() fails. */
+extern bool paxos_is_temporary_relation(Oid relid);
+
 #endif /* PAXOS_TABLES_TABLE_H */

@@ -148,7 +148,7 @@ note_sequence(RangeVar *rv)
 	Oid relid = RangeVarGetRelid(rv, NoLock, true);
 	MemoryContext old;
 
-	if (!OidIsValid(relid) || get_rel_persistence(relid) == RELPERSISTENCE_TEMP)
+	if (!OidIsValid(relid) || paxos_is_temporary_relation(relid))
 		return;
 	if (!watching)
 		RegisterXactCallback(at_transaction_end, NULL);
