@@ -14,6 +14,7 @@
 #include "ddl/clauses.h"
 #include "ddl/foreign_key.h"
 #include "deparse/table_rules.h"
+#include "tables/table.h"
 
 /* What can be seen in the statement before it is tried. */
 void
@@ -66,7 +67,7 @@ check_same_persistence(const CreateStmt *stmt)
 	Oid parent = RangeVarGetRelid(linitial(stmt->inhRelations), NoLock, false);
 	bool temporary = stmt->relation->relpersistence == RELPERSISTENCE_TEMP;
 
-	if (temporary != isAnyTempNamespace(get_rel_namespace(parent)))
+	if (temporary != paxos_is_temporary_relation(parent))
 		ereport(ERROR, (errcode(ERRCODE_WRONG_OBJECT_TYPE),
 						errmsg("cannot create a %s relation as partition of %s relation \"%s\"",
 							   temporary ? "temporary" : "permanent",

@@ -245,7 +245,7 @@ may_hold_converted(const FormData_pg_depend *d)
 	else if (d->refclassid != RelationRelationId)
 		return d->refclassid == ConstraintRelationId ||
 			   paxos_is_temporary_function(d->refclassid, d->refobjid);
-	if (!OidIsValid(relid) || get_rel_persistence(relid) == RELPERSISTENCE_TEMP)
+	if (!OidIsValid(relid) || paxos_is_temporary_relation(relid))
 		return false;
 	switch (get_rel_relkind(relid))
 	{

@@ -97,7 +97,7 @@ paxos_is_temporary_function(Oid class_id, Oid object_id)
 bool
 paxos_is_temporary_view(Oid relid)
 {
-	return get_rel_relkind(relid) == RELKIND_VIEW && isAnyTempNamespace(get_rel_namespace(relid));
+	return get_rel_relkind(relid) == RELKIND_VIEW && paxos_is_temporary_relation(relid);
 }
 
 /* Columns of paxos.object; src/sql/35-object.sql. */
