@@ -8,7 +8,7 @@
  * (ddl/become.c), and what is done at the slot (apply/definition.c, apply/fill.c).
  *
  * To the storage both access methods are the same, so a turn is one of catalogs: the
- * method itself, and the triggers of backstop and capture.
+ * method itself, and the internal triggers.
  *
  * A table on its way *is* one of access method paxos, which the cluster does not know
  * yet.  So every rule about consensus tables keeps writers and other statements away

@@ -216,7 +216,7 @@ paxos_matview_create(PaxosUtility *u, void (*execute)(PaxosUtility *u))
 		u->qc->commandTag = CMDTAG_SELECT;
 }
 
-/* The view is new, so it has no indexes. */
+/* The view is new, so it has no indexes.  The heap is called directly, because the rows are captured afterwards. */
 static void
 copy_rows(Oid source, Oid relid)
 {
@@ -231,7 +231,8 @@ copy_rows(Oid source, Oid relid)
 	while (table_scan_getnextslot(scan, ForwardScanDirection, row))
 	{
 		CHECK_FOR_INTERRUPTS();
-		simple_table_tuple_insert(to, ExecCopySlot(copy, row));
+		GetHeapamTableAmRoutine()->tuple_insert(to, ExecCopySlot(copy, row),
+												GetCurrentCommandId(true), 0, NULL);
 	}
 	table_endscan(scan);
 	UnregisterSnapshot(snapshot);

@@ -5,7 +5,7 @@
  *
  * A partitioned table has no rows, and no access method to be known by: it is a consensus
  * table because paxos.tables has it.  Its partitions, and theirs, are consensus tables of
- * the ordinary kind, each with a number, triggers that capture, and keys in the window: so what
+ * the ordinary kind, each with a number, internal triggers, and keys in the window: so what
  * becomes of rows needs nothing of its own (writeset/capture.c, writeset/serializable.c).  All tables of a tree
  * are consensus tables, or none: rows that an UPDATE moves would change from what all
  * nodes have to what one has.

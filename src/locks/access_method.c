@@ -10,6 +10,9 @@
  * A row is locked in the mode that the learners of other nodes will need.  That is PostgreSQL's own, except that
  * a change of any column of a unique index takes FOR UPDATE, even if the index is partial or on an expression.
  *
+ * After the heap has changed a row, the change is reported for the write set (writeset/capture.c).  An AFTER trigger
+ * would need memory for each row until the statement ends.
+ *
  * State: the relation whose index is being built, and whether the transaction has used ON CONFLICT DO NOTHING.
  */
 #include "postgres.h"
@@ -39,6 +42,21 @@ PG_FUNCTION_INFO_V1(paxos_table_handler);
 
 static const TableAmRoutine *heap = NULL;
 static TableAmRoutine routine;
+
+PaxosRowChangeHook paxos_row_change_hook = NULL;
+
+bool
+paxos_reports_row_changes(Relation rel)
+{
+	return rel->rd_tableam == &routine;
+}
+
+static void
+report_change(Relation rel, ItemPointer before, TupleTableSlot *after)
+{
+	if (paxos_row_change_hook != NULL)
+		paxos_row_change_hook(rel, before, after);
+}
 
 bool
 paxos_row_locks_wanted(void)
@@ -168,6 +186,7 @@ tuple_insert(Relation rel, TupleTableSlot *row, CommandId cid, int options, Bulk
 {
 	lock_new_rows(rel, &row, 1);
 	heap->tuple_insert(rel, row, cid, options, bulk);
+	report_change(rel, NULL, row);
 }
 
 static void
@@ -176,6 +195,8 @@ multi_insert(Relation rel, TupleTableSlot **rows, int n, CommandId cid, int opti
 {
 	lock_new_rows(rel, rows, n);
 	heap->multi_insert(rel, rows, n, cid, options, bulk);
+	for (int i = 0; i < n; i++)
+		report_change(rel, NULL, rows[i]);
 }
 
 /* If another node inserts the key meanwhile, the insertion into the index fails, and ON CONFLICT starts over. */
@@ -194,7 +215,9 @@ static void
 tuple_complete_speculative(Relation rel, TupleTableSlot *row, uint32 token, bool succeeded)
 {
 	heap->tuple_complete_speculative(rel, row, token, succeeded);
-	if (!succeeded)
+	if (succeeded)
+		report_change(rel, NULL, row);
+	else
 		paxos_row_locks_release_since(speculation_mark);
 }
 
@@ -266,9 +289,11 @@ index_fetch_tuple(IndexFetchTableData *scan, ItemPointer tid, Snapshot snapshot,
  * After TM_Updated the executor locks the newest version next, so the transaction keeps its place at the row.
  */
 static TM_Result
-finish_change(TM_Result result, int mark)
+finish_change(TM_Result result, int mark, Relation rel, ItemPointer before, TupleTableSlot *after)
 {
-	if (result == TM_Deleted || (result == TM_Updated && locked_content))
+	if (result == TM_Ok)
+		report_change(rel, before, after);
+	else if (result == TM_Deleted || (result == TM_Updated && locked_content))
 		paxos_row_locks_release_since(mark);
 	return result;
 }
@@ -282,7 +307,7 @@ tuple_delete(Relation rel, ItemPointer tid, CommandId cid, Snapshot snapshot, Sn
 	(void) lock_stored_row(rel, tid, OPERATION_DELETE, LockTupleExclusive, NULL, LockWaitBlock);
 	return finish_change(
 		heap->tuple_delete(rel, tid, cid, snapshot, crosscheck, wait, failure, changing_partition),
-		mark);
+		mark, rel, tid, NULL);
 }
 
 static TM_Result
@@ -291,11 +316,12 @@ tuple_update(Relation rel, ItemPointer tid, TupleTableSlot *row, CommandId cid, 
 			 PaxosUpdateIndexes *indexes)
 {
 	int mark = paxos_row_locks_mark();
+	ItemPointerData before = *tid; /* 'tid' can point into 'row', which gets the new place */
 
 	(void) lock_stored_row(rel, tid, OPERATION_UPDATE, LockTupleNoKeyExclusive, row, LockWaitBlock);
 	return finish_change(
 		heap->tuple_update(rel, tid, row, cid, snapshot, crosscheck, wait, failure, mode, indexes),
-		mark);
+		mark, rel, &before, row);
 }
 
 /*

@@ -5,8 +5,16 @@
 #ifndef PAXOS_LOCKS_ACCESS_METHOD_H
 #define PAXOS_LOCKS_ACCESS_METHOD_H
 
+#include "executor/tuptable.h"
 #include "nodes/plannodes.h"
 #include "utils/relcache.h"
+
+/* Called after each change of a row.  'before' is NULL for an insert, and 'after' for a delete. */
+typedef void (*PaxosRowChangeHook)(Relation rel, ItemPointer before, TupleTableSlot *after);
+extern PaxosRowChangeHook paxos_row_change_hook;
+
+/* False before the extension's script is updated to 1.2, when consensus tables have the heap's handler. */
+extern bool paxos_reports_row_changes(Relation rel);
 
 /* Does this session lock rows across nodes now? */
 extern bool paxos_row_locks_wanted(void);

@@ -3,7 +3,7 @@
  *	  Materialized views among the consensus tables.
  *
  * A replicated materialized view is a consensus table without a primary key: it has a number in paxos.tables, the
- * triggers that capture changes, and its rows travel in write sets (ddl/matview.c).  It differs by its relkind, and by the
+ * backstop's triggers, and its rows travel in write sets (ddl/matview.c).  It differs by its relkind, and by the
  * rule that holds its query.  PostgreSQL refuses to create or drop triggers on one, or to copy rows into it, although both work.
  * So it is a table for as long as that takes.
  *

@@ -1,27 +1,42 @@
 /*
  * own_triggers.c
- *	  The triggers that every consensus table has: the one that captures changes, and the backstop
- *	  against changes that nobody has announced.
+ *	  The internal triggers of consensus tables.
+ *
+ * Every table has the backstop against changes that nobody has announced.  A table that is created before the
+ * extension's script is updated to 1.2 also has a trigger that captures its changes.  For later ones the access method
+ * does that.  The update keeps the trigger, because dropping it would have to lock every table.
  *
  * No state.
  */
 #include "postgres.h"
 
+#include "access/table.h"
+#include "access/tableam.h"
 #include "access/xact.h"
 #include "catalog/pg_class.h"
 #include "catalog/pg_trigger.h"
 #include "commands/trigger.h"
+#include "utils/rel.h"
 
 #include "tables/matview.h"
 #include "tables/own_triggers.h"
 #include "tables/table.h"
 
 /* ------------------------------------------------------------------
- * Definitions among the changes
+ * The capture trigger
  * ------------------------------------------------------------------
  */
 
-/* The triggers that capture changes of a consensus table, beside the backstop. */
+static bool
+has_heap_handler(Oid relid)
+{
+	Relation rel = table_open(relid, NoLock);
+	bool is_heap = rel->rd_tableam == GetHeapamTableAmRoutine();
+
+	table_close(rel, NoLock);
+	return is_heap;
+}
+
 static void
 paxos_capture_create(Oid relid)
 {
@@ -80,15 +95,48 @@ paxos_backstop_create(Oid relid)
 	make_backstop(relid, ROW_BACKSTOP,
 				  TRIGGER_TYPE_INSERT | TRIGGER_TYPE_UPDATE | TRIGGER_TYPE_DELETE, true);
 	make_backstop(relid, "paxos_backstop_truncate", TRIGGER_TYPE_TRUNCATE, false);
-	paxos_capture_create(relid);
+	if (has_heap_handler(relid))
+		paxos_capture_create(relid);
 	if (is_matview)
 		paxos_set_relkind(relid, RELKIND_MATVIEW);
+}
+
+/* PostgreSQL adds a number to the name of an internal trigger. */
+static bool
+is_called(const Trigger *t, const char *prefix)
+{
+	return t->tgisinternal && strncmp(t->tgname, prefix, strlen(prefix)) == 0;
 }
 
 static bool
 is_row_backstop(const Trigger *t)
 {
-	return t->tgisinternal && strncmp(t->tgname, ROW_BACKSTOP "_", sizeof(ROW_BACKSTOP)) == 0;
+	return is_called(t, ROW_BACKSTOP "_");
+}
+
+static bool
+always_fires(const TriggerDesc *triggers, const char *prefix)
+{
+	for (int i = 0; triggers != NULL && i < triggers->numtriggers; i++)
+	{
+		const Trigger *t = &triggers->triggers[i];
+
+		if (t->tgenabled == TRIGGER_FIRES_ALWAYS && is_called(t, prefix))
+			return true;
+	}
+	return false;
+}
+
+bool
+paxos_has_backstop(const TriggerDesc *triggers)
+{
+	return always_fires(triggers, ROW_BACKSTOP "_");
+}
+
+bool
+paxos_has_capture_trigger(const TriggerDesc *triggers)
+{
+	return always_fires(triggers, PAXOS_CAPTURE_TRIGGER "_");
 }
 
 /* The events for which the table has a BEFORE ROW trigger beside the backstop. */

@@ -1,7 +1,6 @@
 /*
  * own_triggers.h
- *	  The triggers that every consensus table has: the one that captures changes, and the backstop
- *	  against changes that nobody has announced.
+ *	  The internal triggers of consensus tables (tables/own_triggers.c).
  */
 #ifndef PAXOS_TABLES_OWN_TRIGGERS_H
 #define PAXOS_TABLES_OWN_TRIGGERS_H
@@ -21,7 +20,11 @@ extern void paxos_backstop_spare(TriggerDesc *triggers);
 /* The same for new rows only, and the way back. */
 extern void paxos_backstop_spare_inserts(TriggerDesc *triggers, bool spare);
 
-/* On every consensus table, enabled always; PostgreSQL adds a number to the name. */
+/* Does the table have that trigger, enabled always?  'triggers' may be NULL. */
+extern bool paxos_has_backstop(const TriggerDesc *triggers);
+extern bool paxos_has_capture_trigger(const TriggerDesc *triggers);
+
+/* PostgreSQL adds a number to the name. */
 #define PAXOS_CAPTURE_TRIGGER "paxos_capture_row"
 
 #endif /* PAXOS_TABLES_OWN_TRIGGERS_H */

@@ -7,12 +7,11 @@
  * it; what of that a rolled-back savepoint takes back.  Not its business: how the set is
  * put together, proposed and committed (writeset/propose.c).
  *
- * What is captured are primary keys, not rows.  AFTER ROW triggers do not fire in the
- * order of execution: a function called by an UPDATE may change a row that the UPDATE
- * has changed before, and its trigger fires first.  To merge images in the order they
- * come in would end with the older one.  So the row is looked up when the set is put
- * together, by its key, as this transaction sees it last: there or not, and how.  It
- * makes savepoints easy as well, and large rows cost nothing before the commit.
+ * Changes are reported by the access method, or by an AFTER ROW trigger in tables that have one
+ * (tables/own_triggers.c).  What is captured are primary keys, not rows.  The row is looked up when
+ * the set is put together, by its key, as this transaction sees it last: there or not, and how.  So
+ * the order in which triggers fire does not matter, savepoints are easy, and large rows cost nothing
+ * before the commit.
  * Besides, the keys (command/row_key.h) of every row before and after each change: by them the
  * set is judged.
  *
@@ -51,6 +50,7 @@
 #include "access/genam.h"
 #include "access/parallel.h"
 #include "access/table.h"
+#include "access/tableam.h"
 #include "access/toast_compression.h"
 #include "access/xact.h"
 #include "catalog/partition.h"
@@ -65,6 +65,7 @@
 #include "utils/lsyscache.h"
 #include "utils/memutils.h"
 #include "utils/rel.h"
+#include "utils/snapmgr.h"
 
 #include "base/compat.h"
 #include "base/require.h"
@@ -235,6 +236,7 @@ make_set(void)
 	cxt = AllocSetContextCreate(TopTransactionContext, "paxos write set", ALLOCSET_DEFAULT_SIZES);
 	set = MemoryContextAllocZero(cxt, sizeof(PaxosCapture));
 	set->cxt = cxt;
+	set->row_cxt = AllocSetContextCreate(cxt, "paxos changed row", ALLOCSET_DEFAULT_SIZES);
 	ctl.keysize = sizeof(PaxosCaptureChange);
 	ctl.entrysize = sizeof(ChangeEntry);
 	ctl.hash = change_hash;
@@ -356,32 +358,16 @@ give_back(SubTransactionId subid)
 	}
 }
 
-static bool
-has_capture(Relation rel)
-{
-	TriggerDesc *triggers = rel->trigdesc;
-
-	for (int i = 0; triggers != NULL && i < triggers->numtriggers; i++)
-	{
-		const Trigger *t = &triggers->triggers[i];
-
-		if (t->tgisinternal && t->tgenabled == TRIGGER_FIRES_ALWAYS &&
-			strncmp(t->tgname, PAXOS_CAPTURE_TRIGGER "_", sizeof(PAXOS_CAPTURE_TRIGGER)) == 0)
-			return true;
-	}
-	return false;
-}
-
 static void
 require_capture(Oid relid)
 {
 	Relation rel = table_open(relid, NoLock);
 
-	if (!has_capture(rel))
-		ereport(ERROR,
-				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-				 errmsg("changes of table \"%s\" cannot be captured", get_rel_name(relid)),
-				 errdetail("It lacks the trigger %s, enabled always.", PAXOS_CAPTURE_TRIGGER)));
+	if (!paxos_has_capture_trigger(rel->trigdesc) &&
+		!(paxos_reports_row_changes(rel) && paxos_has_backstop(rel->trigdesc)))
+		ereport(ERROR, (errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+						errmsg("changes of table \"%s\" cannot be captured", get_rel_name(relid)),
+						errdetail("Its internal triggers are missing or disabled.")));
 	table_close(rel, NoLock);
 }
 
@@ -404,6 +390,7 @@ describe(PaxosCaptureTable *t)
 	t->keys = NULL;
 	t->described_in = GetCurrentSubTransactionId();
 	t->stale = false;
+	t->has_trigger = paxos_has_capture_trigger(rel->trigdesc);
 	old = MemoryContextSwitchTo(t->cxt);
 	t->keys = paxos_keys_of(rel, t->table_id);
 	t->plain_keys = paxos_keys_are_plain(t->keys);
@@ -1023,10 +1010,53 @@ capture_owner_rows(int table, const TriggerData *data)
 		MakeSingleTupleTableSlot(RelationGetDescr(data->tg_relation), &TTSOpsHeapTuple);
 	ListCell *lc;
 
+	mark();
 	set->tables[table].more_than_new = set->tables[table].more_than_deleted = true;
 	foreach (lc, rows)
 		capture_rows(table, ExecStoreHeapTuple(lfirst(lc), row, false), NULL, false);
 	ExecDropSingleTupleTableSlot(row);
+}
+
+/* Either row may be NULL. */
+static void
+capture_change(PaxosCaptureTable *t, TupleTableSlot *before, TupleTableSlot *after)
+{
+	if (after != NULL)
+		require_check(t);
+	t->more_than_new |= before != NULL;
+	mark();
+	if (before == NULL)
+		capture_rows((int) (t - set->tables), after, NULL, true);
+	else
+		capture_rows((int) (t - set->tables), before, after, false);
+}
+
+/*
+ * The backstop has rejected the change of a table that was not announced.  The table can have become stale since, by
+ * DDL that a function of the running statement has executed, so that is not asked.
+ */
+void
+paxos_capture_row_change(Relation rel, ItemPointer before, TupleTableSlot *after)
+{
+	PaxosCaptureTable *t = find_table(RelationGetRelid(rel));
+	TupleTableSlot *old = NULL;
+	MemoryContext caller;
+
+	if (t == NULL || t->keys == NULL || t->has_trigger)
+		return;
+	caller = MemoryContextSwitchTo(set->row_cxt);
+	if (before != NULL)
+	{
+		old = table_slot_create(rel, NULL);
+		if (!table_tuple_fetch_row_version(rel, before, SnapshotAny, old))
+			elog(ERROR, "could not fetch the changed row of table \"%s\"",
+				 RelationGetRelationName(rel));
+	}
+	capture_change(t, old, after);
+	if (old != NULL)
+		ExecDropSingleTupleTableSlot(old);
+	MemoryContextSwitchTo(caller);
+	MemoryContextReset(set->row_cxt);
 }
 
 /* paxos.capture(): the trigger function; runs in per-tuple memory. */
@@ -1035,7 +1065,6 @@ paxos_capture(PG_FUNCTION_ARGS)
 {
 	TriggerData *data = (TriggerData *) fcinfo->context;
 	PaxosCaptureTable *t;
-	int table;
 
 	if (!CALLED_AS_TRIGGER(fcinfo) || !TRIGGER_FIRED_AFTER(data->tg_event) ||
 		!TRIGGER_FIRED_FOR_ROW(data->tg_event))
@@ -1045,16 +1074,13 @@ paxos_capture(PG_FUNCTION_ARGS)
 	if (t == NULL || t->keys == NULL)
 		elog(ERROR, "a change of table \"%s\" was not announced",
 			 RelationGetRelationName(data->tg_relation));
-	if (!TRIGGER_FIRED_BY_DELETE(data->tg_event))
-		require_check(t);
-	t->more_than_new |= !TRIGGER_FIRED_BY_INSERT(data->tg_event);
-	table = (int) (t - set->tables);
-	mark();
 	if (t->table_id == PAXOS_SUBSCRIPTION_TABLE_ID)
-		capture_owner_rows(table, data);
-	capture_rows(table, data->tg_trigslot,
-				 TRIGGER_FIRED_BY_UPDATE(data->tg_event) ? data->tg_newslot : NULL,
-				 TRIGGER_FIRED_BY_INSERT(data->tg_event));
+		capture_owner_rows((int) (t - set->tables), data);
+	if (TRIGGER_FIRED_BY_INSERT(data->tg_event))
+		capture_change(t, NULL, data->tg_trigslot);
+	else
+		capture_change(t, data->tg_trigslot,
+					   TRIGGER_FIRED_BY_UPDATE(data->tg_event) ? data->tg_newslot : NULL);
 	return PointerGetDatum(NULL);
 }
 

@@ -14,6 +14,7 @@
 #include "storage/lockdefs.h"
 #include "utils/hsearch.h"
 #include "utils/palloc.h"
+#include "utils/relcache.h"
 
 #include "command/command.h"
 #include "command/row_identity.h"
@@ -70,7 +71,10 @@ extern bool paxos_writeset_restarts(bool restarts);
  */
 extern void paxos_writeset_needs_key(Oid relid, const char *what);
 
-/* A row has been stored without firing triggers, in a table that has been announced. */
+/* The access method has changed a row; see paxos_row_change_hook. */
+extern void paxos_capture_row_change(Relation rel, ItemPointer before, TupleTableSlot *after);
+
+/* A row has been stored by the heap directly, in a table that has been announced. */
 extern void paxos_writeset_inserted(Oid relid, TupleTableSlot *row);
 
 /* May the row change go on that the backstop has met? */
@@ -100,6 +104,7 @@ typedef struct PaxosCaptureTable
 	bool upserts;    /* what an INSERT proposes is compared with rows that are there */
 	PaxosKeys *keys; /* NULL: no row of it has been changed or locked */
 	bool plain_keys;
+	bool has_trigger;  /* which captures its changes, instead of the access method */
 	MemoryContext cxt; /* of what describe() finds out */
 	SubTransactionId described_in;
 	bool stale;             /* the lock under which it was described may have gone */
@@ -170,6 +175,7 @@ struct PaxosCaptureMark;
 typedef struct PaxosCapture
 {
 	MemoryContext cxt;
+	MemoryContext row_cxt; /* reset after each row */
 	int n_tables;
 	int tables_room;
 	PaxosCaptureTable *tables;

@@ -1126,6 +1126,7 @@ at_subtransaction_end(SubXactEvent event, SubTransactionId my_subid, SubTransact
 void
 paxos_writeset_install_hooks(void)
 {
+	paxos_row_change_hook = paxos_capture_row_change;
 	RegisterXactCallback(at_transaction_end, NULL);
 	RegisterSubXactCallback(at_subtransaction_end, NULL);
 }

@@ -104,8 +104,8 @@ $n[0]->fails("CREATE TRIGGER stamp AFTER INSERT ON item FOR EACH ROW EXECUTE FUN
 $n[0]->fails("DROP FUNCTION audit() CASCADE", '0A000', qr/part of consensus table "item"/, 'the function is not taken away from under it');
 $n[0]->fails("DROP TRIGGER nothing ON item", '42704', qr/does not exist/, 'a trigger that is not there');
 is($n[0]->sql("DROP TRIGGER IF EXISTS nothing ON item"), '', 'IF EXISTS');
-my $internal = $n[0]->sql("SELECT tgname FROM pg_trigger WHERE tgrelid = 'item'::regclass AND tgname LIKE 'paxos_capture%'");
-$n[0]->fails("DROP TRIGGER \"$internal\" ON item", '42704', qr/does not exist/, 'the capture trigger is no trigger of a user');
+my $internal = $n[0]->sql("SELECT tgname FROM pg_trigger WHERE tgrelid = 'item'::regclass AND tgname LIKE 'paxos_backstop_row%'");
+$n[0]->fails("DROP TRIGGER \"$internal\" ON item", '42704', qr/does not exist/, 'an internal trigger is no trigger of a user');
 $n[0]->fails("ALTER TRIGGER \"$internal\" ON item RENAME TO x", '42704', qr/does not exist/, 'nor has it another name');
 $n[0]->fails("ALTER TRIGGER total ON item RENAME TO stamp", '42710', qr/trigger "stamp" for relation "item" already exists/, 'a new name that is taken');
 $n[0]->sql("ALTER TRIGGER total ON item RENAME TO sums");

@@ -33,7 +33,7 @@ $n2->sql("ALTER TABLE t ENABLE ALWAYS TRIGGER a, DISABLE TRIGGER b");
 is($n3->sql("SELECT paxos_barrier() > 0; $enabled"), "t\naA bD", 'two at once');
 $n3->sql("ALTER TABLE t DISABLE TRIGGER ALL");
 is(v($n1), 1, 'ALL: none fires');
-is($n1->sql($ours), 3, 'but what captures changes');
+is($n1->sql($ours), 2, 'but the internal ones stay enabled');
 $c->same_everywhere("SELECT count(*), sum(v) FROM t", 'and what was written is everywhere');
 $n1->sql("ALTER TABLE t ENABLE TRIGGER USER");
 is(v($n3), 4, 'USER: both fire again');
