@@ -10,6 +10,7 @@ use Time::HiRes qw(usleep);
 
 my $ROWS = $ENV{ROWS} // 2_000_000;
 my $PAUSE_US = 20_000;    # between two writes of a table, by whichever client
+my $SAMPLE_US = 200_000;
 
 my $dir = $ENV{PAXOS_WORK};
 my $conf = "shared_buffers = 512MB\nmax_wal_size = 4GB\n";
@@ -80,14 +81,40 @@ sub client
 	return;
 }
 
-sub start_client
+sub server_processes
 {
-	my ($node, $table, $n_clients) = @_;
+	return grep { index(readlink("$_/cwd") // '', "$dir/") == 0 } glob '/proc/[0-9]*';
+}
+
+# Samples until the file "stop" exists.  Then prints the largest private memory of a server's process, in MB.
+sub watch_memory
+{
+	my $kb = 0;
+	print "started\n";
+	until (-e "$dir/stop")
+	{
+		for my $process (server_processes())
+		{
+			open my $file, '<', "$process/status" or next;
+			my $status = join '', <$file>;
+			close $file;
+			$kb = max($kb, $status =~ /\AName:\s+postgres\n.*^RssAnon:\s+(\d+)/ms);
+		}
+		usleep($SAMPLE_US);
+	}
+	printf "%.0f", $kb / 1024;
+	return;
+}
+
+# Calls the function in a new process.  Returns its output, after the first line.
+sub start
+{
+	my ($function, @arguments) = @_;
 	my $pid = open(my $output, '-|') // die "fork: $!\n";
 	if ($pid == 0)
 	{
 		STDOUT->autoflush(1);
-		eval { client($node, $table, $n_clients); 1 } or print STDERR $@;
+		eval { $function->(@arguments); 1 } or print STDERR $@;
 		POSIX::_exit(0);
 	}
 	readline $output;
@@ -98,9 +125,8 @@ sub start_client
 sub processor_seconds
 {
 	my $ticks = 0;
-	for my $process (glob '/proc/[0-9]*')
+	for my $process (server_processes())
 	{
-		next if index(readlink("$process/cwd") // '', "$dir/") != 0;
 		open my $file, '<', "$process/stat" or next;
 		my ($fields) = (readline($file) // '') =~ /\(postgres\) (.*)/ or next;
 		close $file;
@@ -136,8 +162,9 @@ sub measure
 	my ($statement, @nodes) = @_;
 	$_->finish_sql($_->start_sql('CHECKPOINT'), 7200) for @nodes;
 	unlink "$dir/stop";
-	my @of_small = map { start_client($_, 'small', scalar @nodes) } @nodes;
-	my @of_big = map { start_client($_, 'big', scalar @nodes) } $statement->{same_table} ? @nodes : ();
+	my @of_small = map { start(\&client, $_, 'small', scalar @nodes) } @nodes;
+	my @of_big = map { start(\&client, $_, 'big', scalar @nodes) } $statement->{same_table} ? @nodes : ();
+	my $memory = start(\&watch_memory);
 	my $used = processor_seconds();
 	my $took = run($statement->{sql}, @nodes);
 	$used = processor_seconds() - $used;
@@ -145,7 +172,7 @@ sub measure
 	close $stop;
 	my ($small_wait, $small_errors) = results_of(@of_small);
 	my ($big_wait, $big_errors) = results_of(@of_big);
-	return ((map { sprintf '%.1f', $_ } $took, $used), $small_wait, $big_wait, $small_errors + $big_errors);
+	return ((map { sprintf '%.1f', $_ } $took, $used), $small_wait, $big_wait, $small_errors + $big_errors, scalar readline $memory);
 }
 
 my @systems = (postgres => \&postgres, tables => sub { cluster(0) }, replicated => sub { cluster(1) });
@@ -154,7 +181,7 @@ my @wanted = @ARGV ? @ARGV : grep { !ref } @systems;
 $system{$_} or die "no system is called $_\n" for @wanted;
 
 print "$ROWS rows\n\n| system | statement | seconds | processor seconds, all servers | longest wait of another table's writer, ms ",
-  "| of a writer of other rows, ms | writes that failed |\n| --- | --- | ---: | ---: | ---: | ---: | ---: |\n";
+  "| of a writer of other rows, ms | writes that failed | private memory of the largest process, MB |\n| --- | --- | ---: | ---: | ---: | ---: | ---: | ---: |\n";
 for my $name (@wanted)
 {
 	my ($c, $using, @nodes) = $system{$name}->();
