@@ -20,9 +20,11 @@
 
 #include "miscadmin.h"
 #include "storage/procarray.h"
+#include "utils/hsearch.h"
 #include "utils/memutils.h"
 #include "utils/timestamp.h"
 
+#include "base/preemption.h"
 #include "base/shmem.h"
 #include "core/px_deadlock.h"
 #include "keeper/deadlock.h"
@@ -130,6 +132,37 @@ paxos_deadlock_detect_at(void)
  * ------------------------------------------------------------------
  */
 
+/*
+ * The search cannot be interrupted, and any number of leases can share a lock.  So blockers that wait for nothing,
+ * and are in no cycle, are removed.  One stays, because every wait counts when a victim is chosen.
+ */
+static void
+remove_idle_blockers(List *waits)
+{
+	HASHCTL ctl = {.keysize = sizeof(PaxosParty),
+				   .entrysize = sizeof(PaxosParty),
+				   .hcxt = CurrentMemoryContext};
+	HTAB *waiters = hash_create("paxos waiters", 64, &ctl, HASH_ELEM | HASH_BLOBS | HASH_CONTEXT);
+	ListCell *lc;
+
+	foreach (lc, waits)
+		(void) hash_search(waiters, &((PaxosLockWait *) lfirst(lc))->waiter, HASH_ENTER, NULL);
+	foreach (lc, waits)
+	{
+		PaxosLockWait *wait = lfirst(lc);
+		int n = 0;
+
+		for (int i = 0; i < wait->n_blockers; i++)
+		{
+			paxos_check_urgent();
+			if (i == 0 || hash_search(waiters, &wait->blockers[i], HASH_FIND, NULL) != NULL)
+				wait->blockers[n++] = wait->blockers[i];
+		}
+		wait->n_blockers = n;
+	}
+	hash_destroy(waiters);
+}
+
 static Edges
 make_edges(List *waits, bool with_queues)
 {
@@ -137,6 +170,7 @@ make_edges(List *waits, bool with_queues)
 	Size room = 0;
 	ListCell *lc;
 
+	remove_idle_blockers(waits);
 	foreach (lc, waits)
 		room += ((PaxosLockWait *) lfirst(lc))->n_blockers;
 	graph.edges = palloc_array(px_wait_edge, room);

@@ -12,14 +12,19 @@
  * Of a node that does not report, such as one of release 1.1, only the rows in paxos.lock are known.  They count as
  * waits, so a cycle of such locks is found as long as a majority is up.
  *
+ * Users decide how many leases share a lock, so the loops over them give way to renewals (base/preemption.h).
+ *
  * No state.
  */
 #include "postgres.h"
 
 #include "storage/proc.h"
+#include "utils/hsearch.h"
+#include "utils/memutils.h"
 #include "utils/snapmgr.h"
 #include "utils/timestamp.h"
 
+#include "base/preemption.h"
 #include "keeper/wait_graph.h"
 #include "replicated/lock_queue.h"
 #include "tables/table.h"
@@ -32,7 +37,9 @@ typedef struct Graph
 	const PaxosWaitReport *report;
 	Snapshot snapshot;
 	List *waits;
-	List *unowned; /* int64: leases that block somebody and have no known process */
+	List *unowned;         /* int64: leases that block somebody and have no known process */
+	HTAB *listed;          /* the same, as a set */
+	MemoryContext scratch; /* for reading one queue */
 } Graph;
 
 static const PaxosClusterWait *
@@ -66,27 +73,27 @@ party_of_lease(Graph *graph, int64 lease)
 }
 
 static void
-note_unowned(Graph *graph, int64 *lease)
+note_unowned(Graph *graph, int64 lease)
 {
-	ListCell *lc;
+	bool found;
+	int64 *entry = hash_search(graph->listed, &lease, HASH_ENTER, &found);
 
-	foreach (lc, graph->unowned)
-	{
-		if (*(int64 *) lfirst(lc) == *lease)
-			return;
-	}
-	graph->unowned = lappend(graph->unowned, lease);
+	if (!found)
+		graph->unowned = lappend(graph->unowned, entry);
 }
 
 static PaxosLockWait *
 add_queue_wait(Graph *graph, PaxosParty waiter, const PaxosPlace *place)
 {
+	MemoryContext caller = MemoryContextSwitchTo(graph->scratch);
 	bool any_one;
 	List *blockers = paxos_place_blockers(place, graph->snapshot, &any_one);
-	PaxosLockWait *wait = paxos_lock_wait_make(
-		any_one ? PAXOS_LOCK_KIND_SEMAPHORE : PAXOS_LOCK_KIND_QUEUE, waiter, list_length(blockers));
+	PaxosLockWait *wait;
 	ListCell *lc;
 
+	MemoryContextSwitchTo(caller);
+	wait = paxos_lock_wait_make(any_one ? PAXOS_LOCK_KIND_SEMAPHORE : PAXOS_LOCK_KIND_QUEUE, waiter,
+								list_length(blockers));
 	wait->locktype = paxos_lock_is_advisory(place->name) ? "advisory" : "paxos_lock";
 	wait->mode = place->places == 1 ? "ExclusiveLock" : "ShareLock";
 	wait->object = paxos_lock_upgraded(place->name);
@@ -95,10 +102,12 @@ add_queue_wait(Graph *graph, PaxosParty waiter, const PaxosPlace *place)
 		PaxosPlace *blocker = lfirst(lc);
 		PaxosParty party = party_of_lease(graph, blocker->session);
 
+		paxos_check_urgent();
 		wait->blockers[wait->n_blockers++] = party;
 		if (paxos_party_node(party) == 0)
-			note_unowned(graph, &blocker->session);
+			note_unowned(graph, blocker->session);
 	}
+	MemoryContextReset(graph->scratch);
 	graph->waits = lappend(graph->waits, wait);
 	return wait;
 }
@@ -133,10 +142,14 @@ add_unreported_queue_waits(Graph *graph, int64 lease)
 	foreach (lc, paxos_places_of_session(lease, graph->snapshot))
 	{
 		const PaxosPlace *place = lfirst(lc);
+		MemoryContext caller = MemoryContextSwitchTo(graph->scratch);
+		bool waits = !place->stays && !paxos_place_holds(place, graph->snapshot);
 		PaxosLockWait *wait;
 
-		if (place->stays || paxos_place_holds(place, graph->snapshot) ||
-			find_cluster_wait(graph->report, 0, place->token) != NULL)
+		MemoryContextSwitchTo(caller);
+		MemoryContextReset(graph->scratch);
+		paxos_check_urgent();
+		if (!waits || find_cluster_wait(graph->report, 0, place->token) != NULL)
 			continue;
 		wait = add_queue_wait(graph, PAXOS_PARTY_LEASE | (uint64) lease, place);
 		wait->since = place->since;
@@ -168,6 +181,8 @@ add_reported_wait(Graph *graph, PaxosLockWait *wait)
 List *
 paxos_wait_graph(const PaxosWaitReport *report)
 {
+	HASHCTL ctl = {
+		.keysize = sizeof(int64), .entrysize = sizeof(int64), .hcxt = CurrentMemoryContext};
 	Graph graph = {.report = report};
 	ListCell *lc;
 
@@ -176,6 +191,10 @@ paxos_wait_graph(const PaxosWaitReport *report)
 	if (!OidIsValid(paxos_internal_relid("lock")))
 		return graph.waits;
 
+	graph.listed =
+		hash_create("paxos blocking leases", 64, &ctl, HASH_ELEM | HASH_BLOBS | HASH_CONTEXT);
+	graph.scratch =
+		AllocSetContextCreate(CurrentMemoryContext, "paxos lock queue", ALLOCSET_DEFAULT_SIZES);
 	graph.snapshot = RegisterSnapshot(GetLatestSnapshot());
 	foreach (lc, report->cluster_waits)
 	{
@@ -189,5 +208,7 @@ paxos_wait_graph(const PaxosWaitReport *report)
 	for (int i = 0; report->missing != NIL && i < list_length(graph.unowned); i++)
 		add_unreported_queue_waits(&graph, *(int64 *) list_nth(graph.unowned, i));
 	UnregisterSnapshot(graph.snapshot);
+	MemoryContextDelete(graph.scratch);
+	hash_destroy(graph.listed);
 	return graph.waits;
 }

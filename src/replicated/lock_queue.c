@@ -33,6 +33,7 @@
 #include "utils/rel.h"
 #include "utils/timestamp.h"
 
+#include "base/preemption.h"
 #include "replicated/lock_queue.h"
 #include "tables/table.h"
 
@@ -213,6 +214,7 @@ next_place(Walk *w, int64 before, PaxosPlace *place)
 
 	while (HeapTupleIsValid(tuple = systable_getnext_ordered(w->scan, ForwardScanDirection)))
 	{
+		paxos_check_urgent();
 		read_place(tuple, RelationGetDescr(w->rel), place);
 		if (place->token >= before)
 			return false;
@@ -381,6 +383,7 @@ paxos_places_from(int64 session, const char *from, int most, Snapshot snapshot)
 	{
 		PaxosPlace *place = palloc(sizeof(PaxosPlace));
 
+		paxos_check_urgent();
 		read_place(tuple, RelationGetDescr(rel), place);
 		places = lappend(places, place);
 	}
