@@ -338,7 +338,7 @@ paxos_execute_command(px_bytes bytes, px_slot slot, uint32 index, px_node origin
 			result.sqlstate = ERRCODE_PROTOCOL_VIOLATION;
 			result.message = pstrdup("a write set must be alone in its slot");
 		}
-		else if (command.lease != 0 && !paxos_place_owner(command.lease, SnapshotSelf, NULL))
+		else if (command.lease != 0 && !paxos_connection_lease_lives(command.lease, SnapshotSelf))
 		{
 			/* Fenced (writeset/advisory_fence.c).  As with a held table, it leaves no trace. */
 			memset(&result, 0, sizeof(result));

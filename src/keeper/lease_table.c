@@ -328,13 +328,22 @@ paxos_kept_gave_back(int64 id)
 	LWLockRelease(paxos_keeper_lock);
 }
 
+/* A connection may have lost its session, and a client opened one with that number. */
+static PaxosKept *
+find_of_connection(int64 id)
+{
+	PaxosKept *kept = hash_search(table, &id, HASH_FIND, NULL);
+
+	return kept != NULL && kept->s.connection ? kept : NULL;
+}
+
 void
 paxos_kept_needed(int64 id, bool needed)
 {
 	PaxosKept *kept;
 
 	LWLockAcquire(paxos_keeper_lock, LW_EXCLUSIVE);
-	kept = hash_search(table, &id, HASH_FIND, NULL);
+	kept = find_of_connection(id);
 	if (kept != NULL)
 	{
 		kept->disconnects = needed;
@@ -369,7 +378,7 @@ paxos_kept_disconnect(int64 id)
 
 	paxos_deadline_watch(id, NULL);
 	LWLockAcquire(paxos_keeper_lock, LW_EXCLUSIVE);
-	kept = hash_search(table, &id, HASH_FIND, NULL);
+	kept = find_of_connection(id);
 	if (kept != NULL && kept->noted_us == ON_ITS_WAY)
 		remove_entry(kept);
 	else if (kept != NULL)

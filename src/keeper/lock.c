@@ -114,9 +114,11 @@ find_place(int64 token, PaxosPlace *place, PaxosPlaceOwner *owner)
  * SET ROLE is allowed: not in a SECURITY DEFINER function, nor in maintenance of another role's table.
  */
 static bool
-may_release(int64 session, Oid role)
+may_release(int64 session, const PaxosPlaceOwner *owner)
 {
-	if (paxos_session_is_own(session))
+	Oid role = get_role_oid(owner->role, true);
+
+	if (owner->connection && paxos_session_is_own(session))
 		return true;
 	if (!OidIsValid(role))
 		return false;
@@ -137,7 +139,7 @@ paxos_unlock(PG_FUNCTION_ARGS)
 		PG_RETURN_NULL();
 	while (find_place(PG_GETARG_INT64(0), &place, &owner))
 	{
-		if (!may_release(place.session, get_role_oid(owner.role, true)))
+		if (!may_release(place.session, &owner))
 			ereport(ERROR, (errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
 							errmsg("permission denied for session that has this token"),
 							errdetail("Another role has opened it.")));

@@ -312,6 +312,14 @@ paxos_session_is_own(int64 session)
 	return session != 0 && (session == own || session == own_for_locks);
 }
 
+/* If this connection has lost a session, another role may have opened one with its number. */
+static bool
+find_kept(int64 session, bool heard, PaxosKept *kept)
+{
+	return paxos_kept_find(session, heard, kept) &&
+		   (kept->s.connection || !paxos_session_is_own(session));
+}
+
 static void
 discard(int64 *which)
 {
@@ -447,11 +455,11 @@ paxos_session_use(bool named, int64 session)
 		return open_own((px_usec) paxos_session_ttl_ms * 1000);
 	if (!named)
 		session = own;
-	if (paxos_kept_find(session, false, &kept))
+	if (find_kept(session, false, &kept))
 	{
 		if (!paxos_session_is_own(session)) /* whatever role the connection has taken since */
 			check_role(session, kept.role);
-		if (paxos_kept_find(session, true, &kept))
+		if (find_kept(session, true, &kept))
 			return session;
 	}
 	if (paxos_session_is_own(session))
@@ -508,7 +516,7 @@ paxos_session_for_locks(bool holds)
 {
 	PaxosKept kept;
 
-	if (own_for_locks != 0 && !paxos_kept_find(own_for_locks, true, &kept))
+	if (own_for_locks != 0 && !find_kept(own_for_locks, true, &kept))
 	{
 		if (holds)
 			ereport(FATAL, (errcode(ERRCODE_ADMIN_SHUTDOWN),
@@ -538,7 +546,7 @@ paxos_session_left(int64 session)
 {
 	PaxosKept kept;
 
-	return paxos_kept_find(session, false, &kept) ? px_kept_left(&kept.s, paxos_now_us()) : 0;
+	return find_kept(session, false, &kept) ? px_kept_left(&kept.s, paxos_now_us()) : 0;
 }
 
 /* What waits here speaks for its client, which may have gone without a word. */
@@ -681,6 +689,11 @@ paxos_session_close(PG_FUNCTION_ARGS)
 		(void) paxos_wait_read_index();
 		if (!read_row(session, &row))
 			PG_RETURN_BOOL(false);
+	}
+	if (session == own && !row.connection) /* see find_kept() */
+	{
+		discard(&own);
+		PG_RETURN_BOOL(false);
 	}
 	if (session != own)
 		check_role(session, row.role);

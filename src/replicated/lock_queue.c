@@ -40,6 +40,7 @@
 /* Columns of paxos.session; src/sql/1.1/70-session.sql. */
 #define SESSION_ID 1
 #define SESSION_ENDED 2
+#define SESSION_CONNECTION 5
 #define SESSION_ROLE 7
 #define SESSION_COLUMNS 8
 
@@ -160,6 +161,7 @@ look_up(int64 session, Snapshot snapshot, PaxosPlaceOwner *owner)
 		if (owner != NULL)
 		{
 			owner->role = TextDatumGetCString(values[SESSION_ROLE - 1]);
+			owner->connection = DatumGetBool(values[SESSION_CONNECTION - 1]);
 			owner->tid = tuple->t_self;
 		}
 	}
@@ -172,6 +174,14 @@ bool
 paxos_place_owner(int64 session, Snapshot snapshot, PaxosPlaceOwner *owner)
 {
 	return look_up(session, snapshot, owner) == LIVES;
+}
+
+bool
+paxos_connection_lease_lives(int64 session, Snapshot snapshot)
+{
+	PaxosPlaceOwner owner;
+
+	return paxos_place_owner(session, snapshot, &owner) && owner.connection;
 }
 
 bool

@@ -58,6 +58,7 @@ typedef struct PaxosPlace
 typedef struct PaxosPlaceOwner
 {
 	char *role;
+	bool connection;
 	ItemPointerData tid;
 } PaxosPlaceOwner;
 
@@ -72,6 +73,9 @@ extern bool paxos_place_first(const char *name, int64 session, Snapshot snapshot
 
 /* Does the session live?  'owner' may be NULL. */
 extern bool paxos_place_owner(int64 session, Snapshot snapshot, PaxosPlaceOwner *owner);
+
+/* The same for a connection's session.  Once that is gone, any client can open one with its number. */
+extern bool paxos_connection_lease_lives(int64 session, Snapshot snapshot);
 
 /*
  * Does it keep others out?  As long as its session lives; and after that if the session was lost, until

@@ -90,7 +90,8 @@ paxos_advisory_fence_add_key(PaxosWriteSet *set)
 void
 paxos_advisory_fence_check(void)
 {
-	if (paxos_advisory_lease != 0 && !paxos_place_owner(paxos_advisory_lease, SnapshotSelf, NULL))
+	if (paxos_advisory_lease != 0 &&
+		!paxos_connection_lease_lives(paxos_advisory_lease, SnapshotSelf))
 		paxos_advisory_fence_terminate();
 }
 
