@@ -13,7 +13,8 @@
  * one whose connection has gone.
  *
  * No role can use up the table.  Sessions of connections, and with them advisory locks, have reserved entries.
- * The others share paxos.max_sessions entries, with a limit for each role.
+ * The others share paxos.max_sessions entries, with a limit for each role.  Calls check that before they send
+ * their command.  Many can do so at once, or give up and leave the row for the keeper to find, so has_room() checks again.
  *
  * State: all of it volatile.  After a crash the keeper finds rows that are not here: those of
  * connections have lost them, and those of clients get a full time to live from then on.
@@ -44,6 +45,8 @@ typedef struct Shared
 	px_usec shortest_us; /* no session here has a shorter time to live; 0: there is none */
 
 	int n_pooled; /* sessions that count toward paxos.max_sessions */
+
+	bool recovered; /* the keeper has entered the sessions from before the start of the server */
 } Shared;
 
 /* How many of those a role has. */
@@ -139,25 +142,60 @@ too_many(bool connection)
 
 /* By default a role has to leave a tenth of what the other roles do not use. */
 static int
-limit_of_role(int used_by_others)
+default_limit(int used_by_others)
 {
 	int available = paxos_max_sessions - used_by_others;
 
-	if (paxos_max_sessions_per_role >= 0)
-		return paxos_max_sessions_per_role;
 	return available - available / 10;
+}
+
+static int
+limit_of_role(int used_by_others)
+{
+	return paxos_max_sessions_per_role >= 0 ? paxos_max_sessions_per_role
+											: default_limit(used_by_others);
+}
+
+static int
+count_of_role(Oid role)
+{
+	const RoleCount *count = hash_search(roles, &role, HASH_FIND, NULL);
+
+	return count != NULL ? count->n : 0;
+}
+
+static int
+count_reserved(void)
+{
+	return (int) hash_get_num_entries(table) - shared->n_pooled;
+}
+
+bool
+paxos_kept_has_backlog(Oid role)
+{
+	HASH_SEQ_STATUS seq;
+	PaxosKept *kept;
+	int n = 0;
+
+	LWLockAcquire(paxos_keeper_lock, LW_SHARED);
+	if (count_reserved() >= reserved_entries() / 4)
+	{
+		hash_seq_init(&seq, table);
+		while ((kept = hash_seq_search(&seq)) != NULL)
+			n += kept->s.disconnected && kept->role == role;
+	}
+	LWLockRelease(paxos_keeper_lock);
+	return n >= reserved_entries() / 8;
 }
 
 void
 paxos_kept_need_room(Oid role)
 {
-	const RoleCount *count;
 	int total;
 	int own;
 
 	LWLockAcquire(paxos_keeper_lock, LW_SHARED);
-	count = hash_search(roles, &role, HASH_FIND, NULL);
-	own = count != NULL ? count->n : 0;
+	own = count_of_role(role);
 	total = shared->n_pooled;
 	LWLockRelease(paxos_keeper_lock);
 	if (total >= paxos_max_sessions)
@@ -170,16 +208,29 @@ paxos_kept_need_room(Oid role)
 				 errhint("Close some, use another node, or raise paxos.max_sessions_per_role.")));
 }
 
+/* The keeper does not know a role's own limit, so here it cannot be below the default. */
+static bool
+has_room(const PaxosSessionRow *row, bool may_fill)
+{
+	int own;
+
+	if (row->connection)
+		return count_reserved() < (may_fill ? reserved_entries() : reserved_entries() / 4 * 3);
+	own = count_of_role(row->role);
+	return shared->n_pooled < paxos_max_sessions &&
+		   (may_fill ||
+			own < Max(default_limit(shared->n_pooled - own), paxos_max_sessions_per_role));
+}
+
 /* Find the entry of a session, or make one without a proof.  NULL: there is no room. */
 static PaxosKept *
-enter(const PaxosSessionRow *row)
+enter(const PaxosSessionRow *row, bool may_fill)
 {
 	PaxosKept *kept = hash_search(table, &row->id, HASH_FIND, NULL);
 
 	if (kept != NULL)
 		return kept;
-	if (row->connection ? hash_get_num_entries(table) - shared->n_pooled >= reserved_entries()
-						: shared->n_pooled >= paxos_max_sessions)
+	if (!has_room(row, may_fill))
 		return NULL;
 	kept = hash_search(table, &row->id, HASH_ENTER, NULL);
 	memset(kept, 0, sizeof(*kept));
@@ -256,7 +307,7 @@ paxos_kept_begin(const PaxosSessionRow *row, bool disconnects)
 	PaxosKept *kept;
 
 	LWLockAcquire(paxos_keeper_lock, LW_EXCLUSIVE);
-	kept = enter(row);
+	kept = enter(row, true);
 	if (kept != NULL)
 	{
 		kept->pid = MyProcPid;
@@ -271,6 +322,7 @@ paxos_kept_begin(const PaxosSessionRow *row, bool disconnects)
 void
 paxos_kept_note(const PaxosSessionRow *row, px_usec sent_us)
 {
+	bool may_fill = row->connection || !OidIsValid(row->role) || superuser_arg(row->role);
 	PaxosKept *kept;
 	bool too_late;
 
@@ -283,7 +335,7 @@ paxos_kept_note(const PaxosSessionRow *row, px_usec sent_us)
 		(void) end_connection(kept);
 		remove_entry(kept);
 	}
-	kept = enter(row);
+	kept = enter(row, may_fill);
 	if (kept != NULL)
 	{
 		kept->s.ttl_us = row->ttl_us;
@@ -295,6 +347,8 @@ paxos_kept_note(const PaxosSessionRow *row, px_usec sent_us)
 	}
 	too_late = shared->interval_us == 0 || px_beat_interval(row->ttl_us) < shared->interval_us;
 	LWLockRelease(paxos_keeper_lock);
+	if (kept == NULL && !row->connection)
+		paxos_kept_need_room(row->role); /* says which limit it is */
 	if (kept == NULL)
 		too_many(row->connection);
 	if (too_late)
@@ -477,7 +531,7 @@ paxos_kept_compare(const PaxosSessionRow *rows, int n, px_node self, px_usec loo
 		if (row->ended || row->node != self)
 			continue;
 		kept = hash_search(table, &row->id, HASH_FIND, NULL);
-		if (kept == NULL && (kept = enter(row)) != NULL)
+		if (kept == NULL && (kept = enter(row, !shared->recovered)) != NULL)
 		{
 			kept->s.disconnected = row->connection;
 			shared->disconnected = shared->disconnected || row->connection;
@@ -488,6 +542,7 @@ paxos_kept_compare(const PaxosSessionRow *rows, int n, px_node self, px_usec loo
 		prove(kept, row->kept, sent_us, served);
 		note_ttl(row->ttl_us);
 	}
+	shared->recovered = shared->recovered || rows != NULL;
 	LWLockRelease(paxos_keeper_lock);
 	say_ended(n_ended);
 }

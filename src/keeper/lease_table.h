@@ -45,6 +45,9 @@ extern bool paxos_kept_find(int64 id, bool heard, PaxosKept *copy);
 /* This connection is about to open one of its own.  53400 if there are too many here. */
 extern void paxos_kept_begin(const PaxosSessionRow *row, bool disconnects);
 
+/* Has the role left so many sessions of connections to the keeper that it should wait before it opens another? */
+extern bool paxos_kept_has_backlog(Oid role);
+
 /* 53400 unless this node has room for another session of the role that is not a connection's. */
 extern void paxos_kept_need_room(Oid role);
 

@@ -394,6 +394,22 @@ need_privilege(void)
 		aclcheck_error(allowed, OBJECT_TABLE, get_rel_name(relid));
 }
 
+/* A role that gives sessions up faster than the keeper ends them would take the entries of all connections. */
+static void
+wait_for_backlog(Oid role)
+{
+	static uint32 wait_event = 0;
+	px_usec until = paxos_now_us() + KEEPER_WITHIN_US;
+
+	while (paxos_kept_has_backlog(role) && paxos_now_us() < until)
+	{
+		(void) WaitLatch(MyLatch, WL_LATCH_SET | WL_TIMEOUT | WL_EXIT_ON_PM_DEATH, LOOK_MS,
+						 paxos_wait_event(&wait_event, "PaxosLock"));
+		ResetLatch(MyLatch);
+		CHECK_FOR_INTERRUPTS();
+	}
+}
+
 /*
  * Whoever has the privileges of a session's role can close it, which terminates the connection.  Advisory locks
  * are taken under any role, so theirs is the one that has logged in, as for pg_terminate_backend().
@@ -414,6 +430,7 @@ open_connections(int64 *which, px_usec ttl_us, const char *label, bool disconnec
 		before_shmem_exit(at_exit, (Datum) 0);
 	watching = true;
 	look_after_client(ttl_us);
+	wait_for_backlog(row.role);
 	paxos_kept_begin(&row, disconnects);
 	*which = row.id;
 	PG_TRY();
