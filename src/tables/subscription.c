@@ -302,6 +302,7 @@ require_owner(Relation rel, const char *name)
 /*
  * This is called by an AFTER trigger.  A function in a DELETE may insert the same name again, and its
  * trigger fires first.  So a new name is checked, too, and the table says which names still exist.
+ * Likewise a function may rename a row that has no owner yet, so a new name always gets one.
  */
 List *
 paxos_subscription_changed(Relation rel, TupleTableSlot *old, TupleTableSlot *new)
@@ -309,12 +310,11 @@ paxos_subscription_changed(Relation rel, TupleTableSlot *old, TupleTableSlot *ne
 	char *old_name = old == NULL ? NULL : checked_name(old, false);
 	char *new_name = new == NULL ? NULL : checked_name(new, false);
 	List *changed = NIL;
-	int64 owner;
+	int64 owner = old == NULL ? 0 : require_owner(rel, old_name);
 
-	if (old != NULL)
-		owner = require_owner(rel, old_name);
-	else
-		owner = paxos_version_reached(PAXOS_VERSION_1_2) ? current_tag() : 0;
+	if (owner == 0 && new != NULL && (old == NULL || strcmp(old_name, new_name) != 0) &&
+		paxos_version_reached(PAXOS_VERSION_1_2))
+		owner = current_tag();
 	if (old != NULL && find_row(rel, "", old_name) == NULL)
 		changed = store_owner(rel, old_name, 0, changed);
 	if (new != NULL)

@@ -82,6 +82,19 @@ my $recorded = $n1->sql(q{SELECT paxos_record_changes('paxos.subscription', '1 d
 run_as('ada', q{BEGIN; INSERT INTO paxos.subscription VALUES ('h', 1); COMMIT; DELETE FROM paxos.subscription}, $n1);
 is(run_as('ada', "SELECT string_agg(op, '') FROM paxos_changes('paxos.subscription', $recorded)"), 'IDP', 'the feed of the table has subscriptions only');
 
+# The trigger of a nested statement fires before the outer one has recorded the owner.
+run_as('bob', <<'END');
+CREATE FUNCTION pg_temp.rename(old text) RETURNS int LANGUAGE sql
+	AS $$UPDATE paxos.subscription SET name = old || '2' WHERE name = old RETURNING 1$$;
+BEGIN;
+INSERT INTO paxos.subscription VALUES ('i', 1) RETURNING pg_temp.rename(name);
+INSERT INTO paxos.subscription VALUES ('x', 1);
+UPDATE paxos.subscription SET name = 'j' WHERE name = 'x' RETURNING pg_temp.rename(name);
+COMMIT
+END
+is(owners(), 'i2:1:bob j2:1:bob', 'a subscription that is renamed within the statement that made it has an owner');
+$n1->sql('DELETE FROM paxos.subscription');
+
 # ---- a role's limit ----
 $n1->sql(q{ALTER ROLE bob SET paxos.change_hold_size = '1MB'});
 $n1->fails(q{ALTER ROLE bob SET paxos.change_hold_size = 0}, '42501', qr/permission denied/, 'a role cannot lift its limit', user => 'bob');
