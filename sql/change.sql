@@ -107,6 +107,7 @@ SELECT paxos_record_changes('kinds', '1 day') = :since AS same;
 SELECT op, old -> 'id' AS old, CASE jsonb_typeof(new) WHEN 'string' THEN new ELSE new -> 'id' END AS new FROM paxos_changes('kinds', :since) OFFSET 3;
 
 -- who may, and what cannot be
+SELECT paxos_record_changes('stock', interval '-1 day -9223371950454775808 us' - interval '1 us');
 SELECT paxos_record_changes('stock', '0');
 SELECT paxos_record_changes('pg_class', '1 day');
 SELECT paxos_changes('stock', NULL);

@@ -42,7 +42,8 @@ static int64
 keep_us(const Interval *keep)
 {
 	int64 days = Min((int64) keep->month * DAYS_PER_MONTH + keep->day, MOST_DAYS);
-	int64 us = Max(days, -MOST_DAYS) * USECS_PER_DAY + Min(keep->time, MOST_DAYS * USECS_PER_DAY);
+	int64 time = Min(keep->time, MOST_DAYS * USECS_PER_DAY);
+	int64 us = Max(days, -MOST_DAYS) * USECS_PER_DAY + Max(time, -MOST_DAYS * USECS_PER_DAY);
 
 	if (us <= 0)
 		ereport(ERROR, (errcode(ERRCODE_INVALID_PARAMETER_VALUE),
