@@ -312,6 +312,14 @@ paxos_session_is_own(int64 session)
 	return session != 0 && (session == own || session == own_for_locks);
 }
 
+/* If this connection has lost a session, another role may have opened one with its number. */
+static bool
+find_kept(int64 session, bool heard, PaxosKept *kept)
+{
+	return paxos_kept_find(session, heard, kept) &&
+		   (kept->s.connection || !paxos_session_is_own(session));
+}
+
 static void
 discard(int64 *which)
 {
@@ -386,6 +394,22 @@ need_privilege(void)
 		aclcheck_error(allowed, OBJECT_TABLE, get_rel_name(relid));
 }
 
+/* A role that gives sessions up faster than the keeper ends them would take the entries of all connections. */
+static void
+wait_for_backlog(Oid role)
+{
+	static uint32 wait_event = 0;
+	px_usec until = paxos_now_us() + KEEPER_WITHIN_US;
+
+	while (paxos_kept_has_backlog(role) && paxos_now_us() < until)
+	{
+		(void) WaitLatch(MyLatch, WL_LATCH_SET | WL_TIMEOUT | WL_EXIT_ON_PM_DEATH, LOOK_MS,
+						 paxos_wait_event(&wait_event, "PaxosLock"));
+		ResetLatch(MyLatch);
+		CHECK_FOR_INTERRUPTS();
+	}
+}
+
 /*
  * Whoever has the privileges of a session's role can close it, which terminates the connection.  Advisory locks
  * are taken under any role, so theirs is the one that has logged in, as for pg_terminate_backend().
@@ -406,6 +430,7 @@ open_connections(int64 *which, px_usec ttl_us, const char *label, bool disconnec
 		before_shmem_exit(at_exit, (Datum) 0);
 	watching = true;
 	look_after_client(ttl_us);
+	wait_for_backlog(row.role);
 	paxos_kept_begin(&row, disconnects);
 	*which = row.id;
 	PG_TRY();
@@ -447,11 +472,11 @@ paxos_session_use(bool named, int64 session)
 		return open_own((px_usec) paxos_session_ttl_ms * 1000);
 	if (!named)
 		session = own;
-	if (paxos_kept_find(session, false, &kept))
+	if (find_kept(session, false, &kept))
 	{
 		if (!paxos_session_is_own(session)) /* whatever role the connection has taken since */
 			check_role(session, kept.role);
-		if (paxos_kept_find(session, true, &kept))
+		if (find_kept(session, true, &kept))
 			return session;
 	}
 	if (paxos_session_is_own(session))
@@ -508,7 +533,7 @@ paxos_session_for_locks(bool holds)
 {
 	PaxosKept kept;
 
-	if (own_for_locks != 0 && !paxos_kept_find(own_for_locks, true, &kept))
+	if (own_for_locks != 0 && !find_kept(own_for_locks, true, &kept))
 	{
 		if (holds)
 			ereport(FATAL, (errcode(ERRCODE_ADMIN_SHUTDOWN),
@@ -538,7 +563,7 @@ paxos_session_left(int64 session)
 {
 	PaxosKept kept;
 
-	return paxos_kept_find(session, false, &kept) ? px_kept_left(&kept.s, paxos_now_us()) : 0;
+	return find_kept(session, false, &kept) ? px_kept_left(&kept.s, paxos_now_us()) : 0;
 }
 
 /* What waits here speaks for its client, which may have gone without a word. */
@@ -681,6 +706,11 @@ paxos_session_close(PG_FUNCTION_ARGS)
 		(void) paxos_wait_read_index();
 		if (!read_row(session, &row))
 			PG_RETURN_BOOL(false);
+	}
+	if (session == own && !row.connection) /* see find_kept() */
+	{
+		discard(&own);
+		PG_RETURN_BOOL(false);
 	}
 	if (session != own)
 		check_role(session, row.role);

@@ -33,12 +33,14 @@
 #include "utils/rel.h"
 #include "utils/timestamp.h"
 
+#include "base/preemption.h"
 #include "replicated/lock_queue.h"
 #include "tables/table.h"
 
 /* Columns of paxos.session; src/sql/1.1/70-session.sql. */
 #define SESSION_ID 1
 #define SESSION_ENDED 2
+#define SESSION_CONNECTION 5
 #define SESSION_ROLE 7
 #define SESSION_COLUMNS 8
 
@@ -159,6 +161,7 @@ look_up(int64 session, Snapshot snapshot, PaxosPlaceOwner *owner)
 		if (owner != NULL)
 		{
 			owner->role = TextDatumGetCString(values[SESSION_ROLE - 1]);
+			owner->connection = DatumGetBool(values[SESSION_CONNECTION - 1]);
 			owner->tid = tuple->t_self;
 		}
 	}
@@ -171,6 +174,14 @@ bool
 paxos_place_owner(int64 session, Snapshot snapshot, PaxosPlaceOwner *owner)
 {
 	return look_up(session, snapshot, owner) == LIVES;
+}
+
+bool
+paxos_connection_lease_lives(int64 session, Snapshot snapshot)
+{
+	PaxosPlaceOwner owner;
+
+	return paxos_place_owner(session, snapshot, &owner) && owner.connection;
 }
 
 bool
@@ -213,6 +224,7 @@ next_place(Walk *w, int64 before, PaxosPlace *place)
 
 	while (HeapTupleIsValid(tuple = systable_getnext_ordered(w->scan, ForwardScanDirection)))
 	{
+		paxos_check_urgent();
 		read_place(tuple, RelationGetDescr(w->rel), place);
 		if (place->token >= before)
 			return false;
@@ -381,6 +393,7 @@ paxos_places_from(int64 session, const char *from, int most, Snapshot snapshot)
 	{
 		PaxosPlace *place = palloc(sizeof(PaxosPlace));
 
+		paxos_check_urgent();
 		read_place(tuple, RelationGetDescr(rel), place);
 		places = lappend(places, place);
 	}
