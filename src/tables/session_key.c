@@ -13,7 +13,9 @@
 #include "access/genam.h"
 #include "access/htup_details.h"
 #include "access/stratnum.h"
+#include "access/relscan.h"
 #include "access/table.h"
+#include "access/tableam.h"
 #include "catalog/pg_class.h"
 #include "catalog/pg_constraint.h"
 #include "catalog/pg_index.h"
@@ -34,6 +36,9 @@
 
 /* A table of up to this size is read in some milliseconds. */
 #define QUICK_SCAN_BLOCKS 512
+
+/* So are this many row versions that an index points to. */
+#define QUICK_SCAN_VERSIONS 4096
 
 bool
 paxos_is_session_type(Oid type)
@@ -160,22 +165,28 @@ find_index(Relation rel, AttrNumber column)
 	return InvalidOid;
 }
 
+/* Each invisible version that is passed takes one from '*budget'.  The search stops when that is used up. */
 static bool
-is_in_index(Relation rel, Oid index, AttrNumber column, int64 session)
+is_in_index(Relation rel, Oid index, AttrNumber column, int64 session, int64 *budget)
 {
 	Oid type = column_type(rel, column);
 	Snapshot snapshot = RegisterSnapshot(GetLatestSnapshot());
 	ScanKeyData key;
 	SysScanDesc scan;
-	bool found;
+	bool found = false;
 
 	ScanKeyEntryInitialize(&key, 0, column, BTEqualStrategyNumber, INT8OID, InvalidOid,
 						   type == INT8OID   ? F_INT8EQ
 						   : type == INT4OID ? F_INT48EQ
 											 : F_INT28EQ,
 						   Int64GetDatum(session));
-	scan = systable_beginscan(rel, index, true, snapshot, 1, &key);
-	found = HeapTupleIsValid(systable_getnext(scan));
+	scan = systable_beginscan(rel, index, true, SnapshotAny, 1, &key);
+	while (!found && *budget > 0 && HeapTupleIsValid(systable_getnext(scan)))
+	{
+		CHECK_FOR_INTERRUPTS();
+		found = table_tuple_satisfies_snapshot(rel, scan->slot, snapshot);
+		*budget -= !found;
+	}
 	systable_endscan(scan);
 	UnregisterSnapshot(snapshot);
 	return found;
@@ -211,8 +222,11 @@ paxos_session_key_find(const PaxosSessionKey *key, const int64 *sessions, int n,
 
 	if (OidIsValid(index))
 	{
-		for (int i = 0; i < n; i++)
-			found[i] = found[i] || is_in_index(rel, index, key->column, sessions[i]);
+		int64 budget = quickly ? QUICK_SCAN_VERSIONS : PG_INT64_MAX;
+
+		for (int i = 0; i < n && budget > 0; i++)
+			found[i] = found[i] || is_in_index(rel, index, key->column, sessions[i], &budget);
+		answered = budget > 0;
 	}
 	else if (key->needs_cast)
 		answered = blocks == 0;

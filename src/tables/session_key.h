@@ -32,7 +32,7 @@ extern bool paxos_session_key_is_current(const PaxosSessionKey *key);
 /*
  * Set found[i] if a row refers to sessions[i]; 'sessions' is sorted.  The table must be locked.  Returns false,
  * without an answer, if that would take a cast; or if 'quickly' is set and the table is large and has no suitable
- * index.
+ * index, or the index leads to many dead rows.
  */
 extern bool paxos_session_key_find(const PaxosSessionKey *key, const int64 *sessions, int n,
 								   bool quickly, bool *found);
