@@ -140,10 +140,8 @@ position(void)
 static void
 require_lease(PaxosTxn *txn, int64 session)
 {
-	PaxosKeyedOp *op = paxos_row_op(&txn->guards, PAXOS_VERB_EXISTS, PAXOS_SESSION_TABLE_ID);
-
-	paxos_row_key(op, PAXOS_SESSION_ID, paxos_row_int(session));
-	paxos_row_where(op, PAXOS_SESSION_ENDED, "");
+	paxos_session_require(paxos_row_op(&txn->guards, PAXOS_VERB_EXISTS, PAXOS_SESSION_TABLE_ID),
+						  session);
 }
 
 static void

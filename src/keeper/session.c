@@ -86,14 +86,15 @@ static int64 own_for_locks = 0;
  * ------------------------------------------------------------------
  */
 
-/* The row as this node has applied it; false: there is none. */
-static bool
+/* The row as this node has applied it.  Returns the name of its role, or NULL if there is no row. */
+static char *
 read_row(int64 id, PaxosSessionRow *row)
 {
 	Relation rel = table_open(paxos_table_relid(PAXOS_SESSION_TABLE_ID), AccessShareLock);
 	ScanKeyData key;
 	SysScanDesc scan;
 	HeapTuple tuple;
+	char *role = NULL;
 
 	ScanKeyInit(&key, PAXOS_SESSION_ID, BTEqualStrategyNumber, F_INT8EQ, Int64GetDatum(id));
 	scan = systable_beginscan(rel, PaxosPrimaryKeyIndex(rel), true, SnapshotSelf, 1, &key);
@@ -110,11 +111,12 @@ read_row(int64 id, PaxosSessionRow *row)
 		row->kept = DatumGetInt32(values[PAXOS_SESSION_KEPT - 1]);
 		row->connection = DatumGetBool(values[PAXOS_SESSION_CONNECTION - 1]);
 		row->ttl_us = (px_usec) DatumGetInt32(values[PAXOS_SESSION_TTL_MS - 1]) * 1000;
-		row->role = get_role_oid(TextDatumGetCString(values[PAXOS_SESSION_ROLE - 1]), true);
+		role = TextDatumGetCString(values[PAXOS_SESSION_ROLE - 1]);
+		row->role = get_role_oid(role, true);
 	}
 	systable_endscan(scan);
 	table_close(rel, AccessShareLock); /* nothing is locked while a command is waited for */
-	return HeapTupleIsValid(tuple);
+	return role;
 }
 
 /* Has anybody ever kept a session?  Then all members have had the tables. */
@@ -235,6 +237,24 @@ session_over(int64 id)
  * ------------------------------------------------------------------
  */
 
+void
+paxos_session_require(PaxosKeyedOp *op, int64 session)
+{
+	PaxosSessionRow row;
+	const char *role;
+
+	paxos_row_key(op, PAXOS_SESSION_ID, paxos_row_int(session));
+	paxos_row_where(op, PAXOS_SESSION_ENDED, "");
+	if (paxos_session_is_own(session))
+	{
+		paxos_row_where(op, PAXOS_SESSION_CONNECTION, "t");
+		return;
+	}
+	role = read_row(session, &row);
+	paxos_row_where(op, PAXOS_SESSION_ROLE,
+					role != NULL ? role : GetUserNameFromId(GetUserId(), false));
+}
+
 /* Whoever keeps a session has a row there: its beat is a condition of others. */
 static void
 need_keeper(PaxosTxn *txn)
@@ -288,10 +308,9 @@ take_over(int64 id)
 
 	need_keeper(&txn);
 	op = paxos_row_op(&txn.then_ops, PAXOS_VERB_UPDATE, PAXOS_SESSION_TABLE_ID);
-	paxos_row_key(op, PAXOS_SESSION_ID, paxos_row_int(id));
+	paxos_session_require(op, id);
 	paxos_row_set(op, PAXOS_SESSION_NODE, PAXOS_SET_ASSIGN, paxos_row_int(paxos_shared->node_id));
 	paxos_row_set(op, PAXOS_SESSION_KEPT, PAXOS_SET_ADD, "1");
-	paxos_row_where(op, PAXOS_SESSION_ENDED, "");
 	paxos_row_submit(&txn, &result);
 	if (!result.parts[1].applied)
 		session_over(id);
@@ -723,10 +742,9 @@ paxos_session_close(PG_FUNCTION_ARGS)
 	if (session == own)
 		own = 0;
 	op = paxos_row_op(&txn.then_ops, PAXOS_VERB_UPDATE, PAXOS_SESSION_TABLE_ID);
-	paxos_row_key(op, PAXOS_SESSION_ID, paxos_row_int(session));
+	paxos_session_require(op, session);
 	paxos_row_set(op, PAXOS_SESSION_ENDED, PAXOS_SET_ASSIGN, by_client ? "closed" : "killed");
 	paxos_row_set(op, PAXOS_SESSION_NODE, PAXOS_SET_ASSIGN, paxos_row_int(paxos_shared->node_id));
-	paxos_row_where(op, PAXOS_SESSION_ENDED, "");
 	paxos_row_submit(&txn, &result);
 	paxos_wake_keeper();
 

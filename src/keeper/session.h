@@ -5,6 +5,7 @@
 #ifndef PAXOS_KEEPER_SESSION_H
 #define PAXOS_KEEPER_SESSION_H
 
+#include "command/command.h"
 #include "core/px_base.h"
 
 /*
@@ -35,6 +36,12 @@ extern px_usec paxos_session_waits(int64 session);
  * what it has waited for.  An ordinary block is no obstacle, and ROLLBACK does not undo what was done.
  */
 extern void paxos_session_may_wait(const char *function);
+
+/*
+ * Makes 'op' an operation on the session's row, provided that the session lives and is still the one that this node
+ * knows.  Privileges are checked here, and by the command's slot another role may have opened a session with that number.
+ */
+extern void paxos_session_require(PaxosKeyedOp *op, int64 session);
 
 /* Is it one of this connection's own sessions? */
 extern bool paxos_session_is_own(int64 session);

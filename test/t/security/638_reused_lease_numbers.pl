@@ -62,6 +62,24 @@ is($bob->query('SELECT paxos_session_close()'), 'f', 'nor close it');
 $bob->close;
 $node->sql("SELECT paxos_session_close($id)");
 
+# ---- a node that lags still takes the number for that of the role's own lease
+$third->sql(q{SELECT paxos_session_open('1 day', session => 7)}, user => 'bob');
+my @calls = ('paxos_session_close(7)', 'paxos_session_keep(7)', q{paxos_lock('b', session => 7)});
+my @callers = map { $node->session(user => 'bob') } @calls;
+$_->query('SELECT paxos_barrier()') for @callers;
+$node->held_back(
+	sub {
+		$third->sql('SELECT paxos_session_close(7)', user => 'bob');
+		reuse($third, 7);
+		$callers[$_]->ask("SELECT $calls[$_]") for 0 .. $#calls;
+		$node->poll_sql(q{SELECT count(*) FROM pg_stat_activity WHERE usename = 'bob' AND state = 'active' AND wait_event_type = 'Extension'}, scalar @calls);
+	});
+$_->answer for @callers;
+is($third->sql_after_barrier('SELECT role, ended, node FROM paxos.session WHERE id = 7'), 'alice||' . $third->id, 'the new lease is neither closed nor moved');
+is($third->sql('SELECT count(*) FROM paxos.lock WHERE session = 7'), 0, 'and has no lock');
+$_->close for @callers;
+$third->sql('SELECT paxos_session_close(7)');
+
 # ---- a write that is sent under an advisory lock, and arrives after the lock was lost
 $bob = $node->session(user => 'bob');
 $bob->query(q{SET paxos.session_ttl = '3s'; SELECT pg_advisory_lock(2)});
