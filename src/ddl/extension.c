@@ -72,11 +72,16 @@ static bool for_peer = false; /* this session creates one because it was asked *
  * ------------------------------------------------------------------
  */
 
+/*
+ * An event trigger can reach code of that role.  It must leave nothing behind, such as a deferred trigger, that would
+ * later run as the user of this session.
+ */
 static void
 create_as(Oid role, const char *sql, const char *path)
 {
 	Oid save_user;
 	int save_context;
+	int restricted = superuser_arg(role) ? 0 : SECURITY_RESTRICTED_OPERATION;
 	int nest_level = NewGUCNestLevel();
 
 	(void) set_config_option("search_path", path, PGC_USERSET, PGC_S_SESSION, GUC_ACTION_SAVE, true,
@@ -85,12 +90,12 @@ create_as(Oid role, const char *sql, const char *path)
 	(void) set_config_option("lock_timeout", "2s", PGC_USERSET, PGC_S_SESSION, GUC_ACTION_SAVE,
 							 true, ERROR, false);
 	GetUserIdAndSecContext(&save_user, &save_context);
-	SetUserIdAndSecContext(role, save_context | SECURITY_LOCAL_USERID_CHANGE);
+	SetUserIdAndSecContext(role, save_context | SECURITY_LOCAL_USERID_CHANGE | restricted);
 	SPI_connect();
 	(void) SPI_execute(sql, false, 0);
 	SPI_finish();
 	SetUserIdAndSecContext(save_user, save_context);
-	AtEOXact_GUC(true, nest_level);
+	AtEOXact_GUC(false, nest_level);
 }
 
 /* What is wrong with it; NULL: it has been created. */
