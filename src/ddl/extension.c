@@ -210,14 +210,20 @@ ask(const PaxosMember *m, const char *request, const char *const *params, char *
 	return answered;
 }
 
-/* As any new object, it is not put into a schema that a third role owns there. */
+/*
+ * As any new object, it is not put into a schema that a third role owns there.  That is the 'target' of the statement,
+ * unless the extension's files prescribe the 'schema' that it has here.
+ */
 static void
-ask_others(px_node self, const char *name, const char *schema, const char *const *params)
+ask_others(px_node self, const char *name, const char *schema, const char *target,
+		   const char *const *params)
 {
-	char *request = psprintf(
-		"SELECT coalesce((SELECT %s::text WHERE NOT EXISTS"
-		" (SELECT FROM pg_catalog.pg_extension WHERE extname = $4::text)), (%s))",
-		paxos_ddl_schema_objection(schema, GetUserNameFromId(GetUserId(), false)), REQUEST);
+	const char *owner = GetUserNameFromId(GetUserId(), false);
+	char *request =
+		psprintf("SELECT coalesce((SELECT coalesce(%s::text, %s::text) WHERE NOT EXISTS"
+				 " (SELECT FROM pg_catalog.pg_extension WHERE extname = $4::text)), (%s))",
+				 paxos_ddl_schema_objection(schema, owner),
+				 paxos_ddl_schema_objection(target, owner), REQUEST);
 	ListCell *lc;
 
 	foreach (lc, paxos_node_members())
@@ -270,6 +276,7 @@ paxos_extension_create(const CreateExtensionStmt *stmt)
 	const char *params[ARGUMENTS];
 	bool exists = OidIsValid(get_extension_oid(stmt->extname, true));
 	List *path = fetch_search_path(false);
+	const char *first = path != NIL ? get_namespace_name(linitial_oid(path)) : NULL;
 	const PaxosMember *here;
 	char *arguments[3];
 	char *version;
@@ -287,7 +294,7 @@ paxos_extension_create(const CreateExtensionStmt *stmt)
 	params[3] = stmt->extname;
 	params[4] = option(stmt, "new_version");
 	params[5] = option(stmt, "schema");
-	params[6] = path != NIL ? quote_identifier(get_namespace_name(linitial_oid(path))) : "";
+	params[6] = first != NULL ? quote_identifier(first) : "";
 	params[7] = GetUserNameFromId(GetUserId(), false);
 	params[8] = option(stmt, "cascade") != NULL ? "t" : "f";
 	params[9] = superuser() ? "t" : "f";
@@ -302,6 +309,6 @@ paxos_extension_create(const CreateExtensionStmt *stmt)
 		return false;
 	params[4] = version;
 	params[8] = "t"; /* what it needs is here, and so belongs there */
-	ask_others(self, stmt->extname, schema, params);
+	ask_others(self, stmt->extname, schema, params[5] != NULL ? params[5] : first, params);
 	return !exists;
 }

@@ -17,6 +17,9 @@ my $objection = qr/schema "taken" of that node belongs to role "guest"/;
 like($n1->try('CREATE EXTENSION hstore SCHEMA taken')->{err}, qr/WARNING.*$objection/, 'CREATE EXTENSION');
 $n1->sql('CREATE EXTENSION citext');
 $n1->fails('ALTER EXTENSION citext SET SCHEMA taken', '55000', $objection, 'SET SCHEMA');
+$n1->sql("$local CREATE EXTENSION tcn");
+like($n1->try($_)->{err}, qr/WARNING.*$objection/, "an extension that is elsewhere on this node: $_")
+  for 'CREATE EXTENSION IF NOT EXISTS tcn SCHEMA taken', 'SET search_path = taken; CREATE EXTENSION IF NOT EXISTS tcn';
 is($n2->sql(q{SELECT count(*) FROM pg_extension WHERE extnamespace = 'taken'::regnamespace}), 0, 'the schema has got none');
 
 is($n1->try('CREATE EXTENSION unaccent SCHEMA shared; ALTER EXTENSION citext SET SCHEMA shared')->{err}, '', 'a schema with the same owner');
