@@ -80,6 +80,7 @@
 #include "command/value_text.h"
 #include "ddl/become.h"
 #include "ddl/clauses.h"
+#include "ddl/conversion_lock.h"
 #include "ddl/heavy.h"
 #include "ddl/index_code.h"
 #include "ddl/members.h"
@@ -210,6 +211,27 @@ is_constraint_of(Oid constraint, Oid relid)
 	return name != NULL && get_relation_constraint_oid(relid, name, true) == constraint;
 }
 
+/* The table, its indexes and its sequences. */
+static List *
+relations_of(Oid relid)
+{
+	Relation rel = table_open(relid, AccessShareLock);
+	List *relations = list_concat(RelationGetIndexList(rel), getOwnedSequences(relid));
+
+	table_close(rel, AccessShareLock);
+	return lcons_oid(relid, relations);
+}
+
+/* Waits for the transactions that have made something depend on it, and keeps others from doing so. */
+static void
+lock_dependents(Oid relid)
+{
+	ListCell *lc;
+
+	foreach (lc, relations_of(relid))
+		paxos_conversion_lock_dependents(lfirst_oid(lc), ExclusiveLock);
+}
+
 /*
  * Nothing else of this node may hang on it, its row type, its indexes or its sequences: DROP TABLE at a
  * slot would be refused here alone.
@@ -219,12 +241,9 @@ check_dependents(Oid relid)
 {
 	Relation depend = table_open(DependRelationId, AccessShareLock);
 	Oid type = get_rel_type_id(relid);
-	Relation rel = table_open(relid, AccessShareLock);
 	List *types = list_make2_oid(type, get_array_type(type));
-	List *relations = list_concat(RelationGetIndexList(rel), getOwnedSequences(relid));
-	List *parts = list_concat_copy(types, lcons_oid(relid, relations));
+	List *parts = list_concat_copy(types, relations_of(relid));
 
-	table_close(rel, AccessShareLock);
 	for (int i = 0; i < list_length(parts); i++)
 	{
 		bool is_type = i < list_length(types);
@@ -742,6 +761,7 @@ alter(PaxosUtility *u, void *arg)
 		(void) paxos_known_table_id(relid);
 		return true;
 	}
+	lock_dependents(relid);
 	look(b, relid);
 	mark(b);
 	*to_ship = b;

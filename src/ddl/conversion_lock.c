@@ -9,6 +9,9 @@
  * share one more lock, the schema lock, as long as the database is not replicated.  DDL on a temporary object takes it
  * only if the object depends on a permanent table (hooks/dependents.c).
  *
+ * SET ACCESS METHOD converts one table (ddl/become.c).  Its lock on that table does not stop DDL that makes an object
+ * depend on the table's sequences, indexes or row type.  So both take a lock on the dependents of each relation.
+ *
  * Applications lock tables in any order, and must not be the victims of a deadlock.  So the conversion waits
  * indefinitely only for its first lock.  If it cannot get another one soon, it releases all and begins with that one.
  *
@@ -44,6 +47,9 @@
 
 /* In place of a relation's OID. */
 #define SCHEMA_LOCK InvalidOid
+
+/* The subobject number that tells the lock on a relation's dependents from other locks. */
+#define DEPENDENTS_LOCK 1
 
 /* The share of deadlock_timeout for which a further lock is waited for. */
 #define PATIENCE_DIVISOR 10
@@ -210,4 +216,10 @@ paxos_conversion_await(bool is_ddl)
 		ereport(ERROR, (errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
 						errmsg("the database has become replicated concurrently"),
 						errhint("The transaction might succeed if retried.")));
+}
+
+void
+paxos_conversion_lock_dependents(Oid relid, LOCKMODE mode)
+{
+	LockDatabaseObject(RelationRelationId, relid, DEPENDENTS_LOCK, mode);
 }

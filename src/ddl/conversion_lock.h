@@ -5,6 +5,8 @@
 #ifndef PAXOS_DDL_CONVERSION_LOCK_H
 #define PAXOS_DDL_CONVERSION_LOCK_H
 
+#include "storage/lockdefs.h"
+
 #include "nodes/pg_list.h"
 
 /*
@@ -18,5 +20,8 @@ extern uint64 paxos_schema_version(void);
 
 /* For a statement that is about to find out whether its objects are replicated. */
 extern void paxos_conversion_await(bool is_ddl);
+
+/* Until the transaction ends: RowExclusiveLock to add a local dependent, ExclusiveLock to know them all. */
+extern void paxos_conversion_lock_dependents(Oid relid, LOCKMODE mode);
 
 #endif /* PAXOS_DDL_CONVERSION_LOCK_H */

@@ -232,19 +232,29 @@ table_held_by(const FormData_pg_depend *d)
 	return table;
 }
 
-/* Could table_held_by() object once the database has been converted? */
+/* The relation that is referred to, itself or by its row type, or InvalidOid. */
+static Oid
+relation_referred_to(const FormData_pg_depend *d)
+{
+	Oid id = d->refobjid;
+
+	if (d->refclassid == TypeRelationId)
+		return get_typ_typrelid(type_is_array(id) ? get_element_type(id) : id);
+	return d->refclassid == RelationRelationId ? id : InvalidOid;
+}
+
+/* Could table_held_by() object once the database, or a table, has been converted? */
 static bool
 may_hold_converted(const FormData_pg_depend *d)
 {
-	Oid relid = d->refobjid;
+	Oid relid;
 
 	if (d->deptype != DEPENDENCY_NORMAL || d->refobjid < FirstNormalObjectId)
 		return false;
-	if (d->refclassid == TypeRelationId)
-		relid = get_typ_typrelid(type_is_array(relid) ? get_element_type(relid) : relid);
-	else if (d->refclassid != RelationRelationId)
+	if (d->refclassid != TypeRelationId && d->refclassid != RelationRelationId)
 		return d->refclassid == ConstraintRelationId ||
 			   paxos_is_temporary_function(d->refclassid, d->refobjid);
+	relid = relation_referred_to(d);
 	if (!OidIsValid(relid) || paxos_is_temporary_relation(relid))
 		return false;
 	switch (get_rel_relkind(relid))
@@ -260,6 +270,17 @@ may_hold_converted(const FormData_pg_depend *d)
 		default:
 			return false;
 	}
+}
+
+/* A conversion would not see a dependent that is not committed yet. */
+static void
+await_conversions(const FormData_pg_depend *d)
+{
+	Oid relid = relation_referred_to(d);
+
+	paxos_conversion_await(true);
+	if (OidIsValid(relid))
+		paxos_conversion_lock_dependents(relid, RowExclusiveLock);
 }
 
 static void
@@ -280,9 +301,8 @@ check_dependencies(ObjectAddress object)
 		Form_pg_depend d = (Form_pg_depend) GETSTRUCT(tuple);
 		Oid table;
 
-		/* Otherwise DDL on temporary objects goes on during a conversion, which would not see this one. */
 		if (may_hold_converted(d))
-			paxos_conversion_await(true);
+			await_conversions(d);
 		table = table_held_by(d);
 		if (OidIsValid(table))
 			ereport(
