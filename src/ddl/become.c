@@ -91,6 +91,7 @@
 #include "deparse/query.h"
 #include "deparse/sequence.h"
 #include "deparse/table.h"
+#include "deparse/table_query.h"
 #include "deparse/table_rules.h"
 #include "session/send_parts.h"
 #include "session/wait.h"
@@ -785,12 +786,14 @@ paxos_become_alter(PaxosUtility *u, AlterTableStmt *stmt)
 void
 paxos_create_from(Oid source, const IntoClause *into, Oid nsp)
 {
-	const char *name = quote_qualified_identifier(paxos_schema_name(nsp), into->rel->relname);
+	RangeVar *target = makeRangeVar(paxos_schema_name(nsp), into->rel->relname, -1);
+	const char *name = quote_qualified_identifier(target->schemaname, target->relname);
 	const char *rows = quote_qualified_identifier(
 		get_namespace_name_or_temp(get_rel_namespace(source)), get_rel_name(source));
 	StringInfoData create;
 	bool any = false;
 	bool withheld;
+	Oid relid;
 
 	initStringInfo(&create);
 	appendStringInfo(&create, "CREATE TABLE %s (LIKE %s) USING paxos", name, rows);
@@ -800,13 +803,13 @@ paxos_create_from(Oid source, const IntoClause *into, Oid nsp)
 	paxos_ddl_run_text(create.data);
 	if (into->skipData)
 		return;
+	relid = paxos_created_relation(target);
 
 	/* Default privileges can withhold INSERT from the owner, who needs none to create the table with rows. */
-	withheld = pg_class_aclcheck(get_relname_relid(into->rel->relname, nsp), GetUserId(),
-								 ACL_INSERT) != ACLCHECK_OK;
+	withheld = pg_class_aclcheck(relid, GetUserId(), ACL_INSERT) != ACLCHECK_OK;
 	if (withheld)
 		paxos_ddl_run_text(psprintf("GRANT INSERT ON %s TO CURRENT_USER", name));
-	paxos_ddl_run_text(psprintf("INSERT INTO %s SELECT * FROM %s", name, rows));
+	paxos_insert_from_table(relid, source, psprintf("INSERT INTO %s SELECT * FROM %s", name, rows));
 	if (withheld)
 		paxos_ddl_run_text(psprintf("REVOKE INSERT ON %s FROM CURRENT_USER", name));
 }
@@ -883,8 +886,7 @@ create_as(PaxosUtility *u, void *arg)
 	paxos_utility_next(&local_u);
 	AtEOXact_GUC(true, nest_level);
 	CommandCounterIncrement();
-	filled = RangeVarGetRelid(makeRangeVar(paxos_schema_name(nsp), into->rel->relname, -1),
-							  AccessExclusiveLock, false);
+	filled = paxos_created_relation(makeRangeVar(paxos_schema_name(nsp), into->rel->relname, -1));
 	b->made = true;
 	look(b, filled);
 	if (paxos_table_is_heavy(filled) && paxos_writeset_take_back_local())

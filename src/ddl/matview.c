@@ -38,6 +38,7 @@
 #include "ddl/statement.h"
 #include "ddl/transaction.h"
 #include "deparse/object.h"
+#include "deparse/table_query.h"
 #include "deparse/table_rules.h"
 #include "tables/matview.h"
 #include "tables/object_name.h"
@@ -254,7 +255,7 @@ paxos_matview_create_from(PaxosUtility *u, Oid source)
 		castNode(CreateTableAsStmt, u->pstmt->utilityStmt)->into->skipData)
 		return;
 
-	relid = RangeVarGetRelid(refresh->relation, AccessExclusiveLock, false);
+	relid = paxos_created_relation(refresh->relation);
 	(void) paxos_utility_copy(&fill);
 	fill.pstmt->utilityStmt = (Node *) refresh;
 	fill.context = PROCESS_UTILITY_SUBCOMMAND;

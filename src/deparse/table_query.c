@@ -10,6 +10,7 @@
  */
 #include "postgres.h"
 
+#include "access/relation.h"
 #include "access/xact.h"
 #include "executor/executor.h"
 #include "executor/tstoreReceiver.h"
@@ -19,6 +20,7 @@
 #include "parser/parser.h"
 #include "tcop/tcopprot.h"
 #include "utils/lsyscache.h"
+#include "utils/rel.h"
 #include "utils/snapmgr.h"
 
 #include "base/compat.h"
@@ -26,31 +28,45 @@
 #include "base/trial.h"
 #include "deparse/table_query.h"
 
+static void
+refuse_renamed(Oid relid)
+{
+	ereport(ERROR, (errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
+					errmsg("schema of table \"%s\" was renamed concurrently", get_rel_name(relid)),
+					errhint("The statement might succeed if retried.")));
+}
+
 static bool
-reads_another(Node *node, Oid *relid)
+uses_another(Node *node, List *relids)
 {
 	if (node == NULL)
 		return false;
 	if (IsA(node, RangeTblEntry))
 		return ((RangeTblEntry *) node)->rtekind == RTE_RELATION &&
-			   ((RangeTblEntry *) node)->relid != *relid;
+			   !list_member_oid(relids, ((RangeTblEntry *) node)->relid);
 	if (IsA(node, Query))
-		return query_tree_walker((Query *) node, reads_another, relid, QTW_EXAMINE_RTES_BEFORE);
-	return expression_tree_walker(node, reads_another, relid);
+		return query_tree_walker((Query *) node, uses_another, relids, QTW_EXAMINE_RTES_BEFORE);
+	return expression_tree_walker(node, uses_another, relids);
 }
 
-static PlannedStmt *
-plan_query(Oid relid, const char *sql)
+/* It runs under the active snapshot.  The caller ends it. */
+static QueryDesc *
+run_query(List *relids, const char *sql, DestReceiver *receiver)
 {
 	RawStmt *raw = linitial_node(RawStmt, raw_parser(sql, RAW_PARSE_DEFAULT));
-	Query *query = parse_analyze_fixedparams(raw, sql, NULL, 0, NULL);
+	Query *parsed = parse_analyze_fixedparams(raw, sql, NULL, 0, NULL);
+	PlannedStmt *plan;
+	QueryDesc *query;
 
-	if (reads_another((Node *) query, &relid))
-		ereport(ERROR,
-				(errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
-				 errmsg("schema of table \"%s\" was renamed concurrently", get_rel_name(relid)),
-				 errhint("The statement might succeed if retried.")));
-	return pg_plan_query(linitial_node(Query, pg_rewrite_query(query)), sql, 0, NULL);
+	if (uses_another((Node *) parsed, relids))
+		refuse_renamed(linitial_oid(relids));
+	plan = pg_plan_query(linitial_node(Query, pg_rewrite_query(parsed)), sql, 0, NULL);
+	query =
+		CreateQueryDesc(plan, sql, GetActiveSnapshot(), InvalidSnapshot, receiver, NULL, NULL, 0);
+	ExecutorStart(query, 0);
+	PaxosRunAll(query);
+	ExecutorFinish(query);
+	return query;
 }
 
 static char *
@@ -83,11 +99,7 @@ paxos_query_table(Oid relid, const char *sql)
 	SetTuplestoreDestReceiverParams(receiver, rows, CurrentMemoryContext, false, NULL, NULL);
 	CommandCounterIncrement();
 	PushActiveSnapshot(GetLatestSnapshot());
-	query = CreateQueryDesc(plan_query(relid, sql), sql, GetActiveSnapshot(), InvalidSnapshot,
-							receiver, NULL, NULL, 0);
-	ExecutorStart(query, 0);
-	PaxosRunAll(query);
-	ExecutorFinish(query);
+	query = run_query(list_make1_oid(relid), sql, receiver);
 	text = first_value(rows, query->tupDesc);
 	ExecutorEnd(query);
 	FreeQueryDesc(query);
@@ -96,4 +108,30 @@ paxos_query_table(Oid relid, const char *sql)
 	tuplestore_end(rows);
 	paxos_give_back(before);
 	return text;
+}
+
+void
+paxos_insert_from_table(Oid relid, Oid source, const char *sql)
+{
+	QueryDesc *query;
+
+	CommandCounterIncrement();
+	PushActiveSnapshot(GetTransactionSnapshot());
+	query = run_query(list_make2_oid(relid, source), sql, None_Receiver);
+	ExecutorEnd(query);
+	FreeQueryDesc(query);
+	PopActiveSnapshot();
+	CommandCounterIncrement();
+}
+
+Oid
+paxos_created_relation(const RangeVar *name)
+{
+	Relation rel = relation_openrv(name, AccessExclusiveLock);
+	Oid relid = RelationGetRelid(rel);
+
+	if (rel->rd_createSubid == InvalidSubTransactionId)
+		refuse_renamed(relid);
+	relation_close(rel, NoLock);
+	return relid;
 }
