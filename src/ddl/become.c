@@ -80,6 +80,7 @@
 #include "command/value_text.h"
 #include "ddl/become.h"
 #include "ddl/clauses.h"
+#include "ddl/conversion_lock.h"
 #include "ddl/heavy.h"
 #include "ddl/index_code.h"
 #include "ddl/members.h"
@@ -90,6 +91,7 @@
 #include "deparse/query.h"
 #include "deparse/sequence.h"
 #include "deparse/table.h"
+#include "deparse/table_query.h"
 #include "deparse/table_rules.h"
 #include "session/send_parts.h"
 #include "session/wait.h"
@@ -210,6 +212,27 @@ is_constraint_of(Oid constraint, Oid relid)
 	return name != NULL && get_relation_constraint_oid(relid, name, true) == constraint;
 }
 
+/* The table, its indexes and its sequences. */
+static List *
+relations_of(Oid relid)
+{
+	Relation rel = table_open(relid, AccessShareLock);
+	List *relations = list_concat(RelationGetIndexList(rel), getOwnedSequences(relid));
+
+	table_close(rel, AccessShareLock);
+	return lcons_oid(relid, relations);
+}
+
+/* Waits for the transactions that have made something depend on it, and keeps others from doing so. */
+static void
+lock_dependents(Oid relid)
+{
+	ListCell *lc;
+
+	foreach (lc, relations_of(relid))
+		paxos_conversion_lock_dependents(lfirst_oid(lc), ExclusiveLock);
+}
+
 /*
  * Nothing else of this node may hang on it, its row type, its indexes or its sequences: DROP TABLE at a
  * slot would be refused here alone.
@@ -219,12 +242,9 @@ check_dependents(Oid relid)
 {
 	Relation depend = table_open(DependRelationId, AccessShareLock);
 	Oid type = get_rel_type_id(relid);
-	Relation rel = table_open(relid, AccessShareLock);
 	List *types = list_make2_oid(type, get_array_type(type));
-	List *relations = list_concat(RelationGetIndexList(rel), getOwnedSequences(relid));
-	List *parts = list_concat_copy(types, lcons_oid(relid, relations));
+	List *parts = list_concat_copy(types, relations_of(relid));
 
-	table_close(rel, AccessShareLock);
 	for (int i = 0; i < list_length(parts); i++)
 	{
 		bool is_type = i < list_length(types);
@@ -742,6 +762,7 @@ alter(PaxosUtility *u, void *arg)
 		(void) paxos_known_table_id(relid);
 		return true;
 	}
+	lock_dependents(relid);
 	look(b, relid);
 	mark(b);
 	*to_ship = b;
@@ -765,12 +786,14 @@ paxos_become_alter(PaxosUtility *u, AlterTableStmt *stmt)
 void
 paxos_create_from(Oid source, const IntoClause *into, Oid nsp)
 {
-	const char *name = quote_qualified_identifier(paxos_schema_name(nsp), into->rel->relname);
+	RangeVar *target = makeRangeVar(paxos_schema_name(nsp), into->rel->relname, -1);
+	const char *name = quote_qualified_identifier(target->schemaname, target->relname);
 	const char *rows = quote_qualified_identifier(
 		get_namespace_name_or_temp(get_rel_namespace(source)), get_rel_name(source));
 	StringInfoData create;
 	bool any = false;
 	bool withheld;
+	Oid relid;
 
 	initStringInfo(&create);
 	appendStringInfo(&create, "CREATE TABLE %s (LIKE %s) USING paxos", name, rows);
@@ -780,13 +803,13 @@ paxos_create_from(Oid source, const IntoClause *into, Oid nsp)
 	paxos_ddl_run_text(create.data);
 	if (into->skipData)
 		return;
+	relid = paxos_created_relation(target);
 
 	/* Default privileges can withhold INSERT from the owner, who needs none to create the table with rows. */
-	withheld = pg_class_aclcheck(get_relname_relid(into->rel->relname, nsp), GetUserId(),
-								 ACL_INSERT) != ACLCHECK_OK;
+	withheld = pg_class_aclcheck(relid, GetUserId(), ACL_INSERT) != ACLCHECK_OK;
 	if (withheld)
 		paxos_ddl_run_text(psprintf("GRANT INSERT ON %s TO CURRENT_USER", name));
-	paxos_ddl_run_text(psprintf("INSERT INTO %s SELECT * FROM %s", name, rows));
+	paxos_insert_from_table(relid, source, psprintf("INSERT INTO %s SELECT * FROM %s", name, rows));
 	if (withheld)
 		paxos_ddl_run_text(psprintf("REVOKE INSERT ON %s FROM CURRENT_USER", name));
 }
@@ -863,8 +886,7 @@ create_as(PaxosUtility *u, void *arg)
 	paxos_utility_next(&local_u);
 	AtEOXact_GUC(true, nest_level);
 	CommandCounterIncrement();
-	filled = RangeVarGetRelid(makeRangeVar(paxos_schema_name(nsp), into->rel->relname, -1),
-							  AccessExclusiveLock, false);
+	filled = paxos_created_relation(makeRangeVar(paxos_schema_name(nsp), into->rel->relname, -1));
 	b->made = true;
 	look(b, filled);
 	if (paxos_table_is_heavy(filled) && paxos_writeset_take_back_local())
