@@ -328,6 +328,7 @@ try_on_copy(Becoming *b, const char *definition, List *rest)
 		paxos_give_back(before);
 		CommandCounterIncrement();
 		paxos_ddl_check_dependencies(&b->op, copy, InvalidOid);
+		paxos_code_check_conversion(copy);
 		paxos_code_try_rows(copy, b->relid);
 	}
 	PAXOS_END_TRIAL();

@@ -20,11 +20,15 @@
 #include "catalog/pg_class.h"
 #include "catalog/pg_inherits.h"
 #include "catalog/pg_opclass.h"
+#include "catalog/pg_proc.h"
 #include "catalog/pg_range.h"
 #include "catalog/pg_type.h"
 #include "executor/executor.h"
 #include "miscadmin.h"
+#include "utils/acl.h"
+#include "utils/builtins.h"
 #include "utils/lsyscache.h"
+#include "utils/regproc.h"
 #include "utils/snapmgr.h"
 #include "utils/syscache.h"
 
@@ -54,6 +58,116 @@ paxos_code_in_statement(const PaxosDdlOp *op)
 
 	/* The command that converts a table cannot be a step.  See paxos_code_try_rows(). */
 	return op->runs_code && (op->flags & PAXOS_DDL_ROWS) == 0;
+}
+
+static bool
+needs(const PaxosCodeUser *user, int64 id)
+{
+	for (int i = 0; i < user->needs.n_objects; i++)
+	{
+		if (user->needs.object_ids[i] == id)
+			return true;
+	}
+	return false;
+}
+
+/* Did this index, or another object of its owner, use the function before? */
+static bool
+was_needed(const List *before, const PaxosCodeUser *user, int64 function)
+{
+	const PaxosCodeUser *old = paxos_code_find(before, user);
+	ListCell *lc;
+
+	foreach (lc, before)
+	{
+		const PaxosCodeUser *other = lfirst(lc);
+
+		if ((other == old || other->owner == user->owner) && needs(other, function))
+			return true;
+	}
+	return false;
+}
+
+/* As the function's owner, or by a grant other than that to PUBLIC. */
+static bool
+may_execute_by_name(Oid role, const ObjectAddress *function)
+{
+	HeapTuple tuple = SearchSysCacheCopy1(PROCOID, ObjectIdGetDatum(function->objectId));
+	bool isnull;
+	Datum stored;
+	const Acl *acl;
+
+	if (!HeapTupleIsValid(tuple))
+		paxos_object_is_gone();
+	if (has_privs_of_role(role, ((Form_pg_proc) GETSTRUCT(tuple))->proowner))
+		return true;
+	stored = SysCacheGetAttr(PROCOID, tuple, Anum_pg_proc_proacl, &isnull);
+	acl = isnull ? make_empty_acl() : DatumGetAclP(stored);
+	for (int i = 0; i < ACL_NUM(acl); i++)
+	{
+		const AclItem *item = &ACL_DAT(acl)[i];
+
+		if (item->ai_grantee != ACL_ID_PUBLIC && has_privs_of_role(role, item->ai_grantee))
+			return true;
+	}
+	return false;
+}
+
+/* Only a superuser can put a function into an operator class, whereas any role can name a SUBTYPE_DIFF. */
+static bool
+is_of_operator_class(const PaxosCodeUser *user, Oid function)
+{
+	HeapTuple range;
+
+	if (!list_member_oid(user->support, function) || list_member_oid(user->called, function))
+		return false;
+	if (user->address.classId != TypeRelationId)
+		return true;
+	range = SearchSysCacheCopy1(RANGETYPE, ObjectIdGetDatum(user->address.objectId));
+	return !HeapTupleIsValid(range) || ((Form_pg_range) GETSTRUCT(range))->rngsubdiff != function;
+}
+
+/*
+ * An index changes how its functions run for all callers, and restricts what their owners can do to them.  So
+ * the privilege that PUBLIC has by default is not enough to begin using one.
+ */
+static void
+check_new_functions(const List *before, const PaxosCodeUser *user)
+{
+	for (int i = 0; OidIsValid(user->owner) && i < user->needs.n_objects; i++)
+	{
+		ObjectAddress function;
+		int64 altered;
+
+		if (!paxos_object_of_id(user->needs.object_ids[i], &function, &altered) ||
+			function.classId != ProcedureRelationId ||
+			is_of_operator_class(user, function.objectId) ||
+			may_execute_by_name(GetUserId(), &function) ||
+			may_execute_by_name(user->owner, &function) ||
+			was_needed(before, user, user->needs.object_ids[i]))
+			continue;
+		ereport(
+			ERROR,
+			(errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
+			 errmsg("permission denied to use function %s for %s",
+					format_procedure(function.objectId), paxos_code_describe(user)),
+			 errdetail(
+				 "That would restrict the function for all roles, so a privilege of PUBLIC is not enough."),
+			 errhint("Its owner can allow it with GRANT EXECUTE ON FUNCTION %s TO %s.",
+					 format_procedure(function.objectId),
+					 quote_identifier(GetUserNameFromId(user->owner, false)))));
+	}
+}
+
+void
+paxos_code_check_conversion(Oid copy)
+{
+	List *users = paxos_code_users_of(copy);
+	List *before = users != NIL ? paxos_code_users() : NIL;
+	ListCell *lc;
+
+	foreach (lc, users)
+		check_new_functions(before, lfirst(lc));
 }
 
 static void
@@ -129,17 +243,6 @@ paxos_code_before_step(const PaxosDdlOp *op)
 	if (before.users != NIL)
 		before.definition = changed_definition(op);
 	return before;
-}
-
-static bool
-needs(const PaxosCodeUser *user, int64 id)
-{
-	for (int i = 0; i < user->needs.n_objects; i++)
-	{
-		if (user->needs.object_ids[i] == id)
-			return true;
-	}
-	return false;
 }
 
 /* If not, a name in a string can mean another object now. */
@@ -233,6 +336,7 @@ paxos_code_after_step(const PaxosDdlOp *op, const PaxosCodeBefore *before)
 		if (!paxos_code_differs(before->users, user))
 			continue;
 		paxos_code_check(user);
+		check_new_functions(before->users, user);
 		paxos_code_note_checked(user);
 		if (old != NULL && paxos_code_may_change(op) &&
 			(!needs_the_same(old, user) || (redefined && needs(user, op->object_ids[0]))))

@@ -12,6 +12,9 @@
 /* Can executing the statement run such code?  Then it has to be part of a transaction. */
 extern bool paxos_code_in_statement(const PaxosDdlOp *op);
 
+/* Raises 42501 unless the indexes of a table that is to be converted may use their functions.  Takes its copy. */
+extern void paxos_code_check_conversion(Oid copy);
+
 /* Before a local table is converted: evaluates the indexes of its empty copy for all its rows, as a learner will. */
 extern void paxos_code_try_rows(Oid copy, Oid relid);
 

@@ -266,7 +266,12 @@ add_user(List *users, Oid class_id, Oid object_id, Oid table)
 	user->address = address;
 	user->table = table;
 	if (OidIsValid(table))
+	{
 		user->table_altered = paxos_table_altered(paxos_table_id(table));
+		user->owner = paxos_object_owner(&(ObjectAddress){RelationRelationId, table, 0});
+	}
+	else if (class_id == TypeRelationId)
+		user->owner = paxos_object_owner(&address);
 
 	/* Operator classes first, so that their families have not been reached in another way. */
 	foreach (lc, code)
@@ -512,13 +517,12 @@ has_direct_privilege(const ObjectAddress *object, Oid role, AclMode mode)
 static void
 require_privilege(const PaxosCodeUser *user, const ObjectAddress *object, AclMode mode)
 {
-	Oid owner = paxos_object_owner(&(ObjectAddress){RelationRelationId, user->table, 0});
-
-	if (!superuser_arg(owner) && !has_direct_privilege(object, owner, mode))
+	if (!superuser_arg(user->owner) && !has_direct_privilege(object, user->owner, mode))
 		ereport(ERROR,
 				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 				 errmsg("role \"%s\" needs privilege %s on %s for %s",
-						GetUserNameFromId(owner, false), mode == ACL_EXECUTE ? "EXECUTE" : "USAGE",
+						GetUserNameFromId(user->owner, false),
+						mode == ACL_EXECUTE ? "EXECUTE" : "USAGE",
 						getObjectDescription(object, false), paxos_code_describe(user)),
 				 errdetail("Other nodes evaluate its expressions as the owner of the table."),
 				 errhint("Grant the privilege directly to that role first.")));

@@ -15,6 +15,7 @@ typedef struct PaxosCodeUser
 	ObjectAddress address;
 	Oid table; /* InvalidOid for a type */
 	int64 table_altered;
+	Oid owner;          /* of the table or range type; InvalidOid for a constraint */
 	List *called;       /* OIDs of the replicated functions that its expressions call */
 	List *support;      /* and of those of its operator classes, or of the range type */
 	PaxosDdlOp needs;   /* all replicated objects on which its values can depend */

@@ -142,7 +142,8 @@ like($app->query('COMMIT'), qr/40001/, 'a transaction fails if an overload has c
 works($app, 'CREATE TABLE other (i int)');
 works($root, 'ALTER FUNCTION looping OWNER TO CURRENT_USER',
 	q{CREATE FUNCTION peek(int) RETURNS int LANGUAGE plpgsql IMMUTABLE AS 'BEGIN RETURN (SELECT count(*) FROM other); END'},
-	q{CREATE FUNCTION bare(text) RETURNS text LANGUAGE sql IMMUTABLE AS 'SELECT unaccent($1)'});
+	q{CREATE FUNCTION bare(text) RETURNS text LANGUAGE sql IMMUTABLE AS 'SELECT unaccent($1)'},
+	'GRANT EXECUTE ON FUNCTION looping, peek, bare TO app');
 works($app, 'CREATE INDEX ON guest (looping(name))', q{CREATE INDEX ON guest (bare(name)) WHERE name <> bare('x')});
 works($other, q{INSERT INTO guest VALUES (3, 'Eve')});
 by_index(q{SELECT id FROM guest WHERE looping(name) = 'EVE0'}, 3, 'PL/pgSQL runs on every node if a superuser owns it');
@@ -179,7 +180,8 @@ works($root, q{CREATE FUNCTION by_size(a int, b int) RETURNS int LANGUAGE sql IM
 	q{CREATE FUNCTION same_size(a int, b int) RETURNS boolean LANGUAGE sql IMMUTABLE RETURN abs(a) = abs(b)},
 	'CREATE OPERATOR |=| (FUNCTION = same_size, LEFTARG = int, RIGHTARG = int)',
 	'CREATE OPERATOR CLASS size_ops FOR TYPE int USING btree AS OPERATOR 3 |=|, FUNCTION 1 by_size(int, int)',
-	q{CREATE FUNCTION seconds(a time, b time) RETURNS float8 LANGUAGE sql IMMUTABLE STRICT AS 'SELECT extract(epoch FROM a - b)'});
+	q{CREATE FUNCTION seconds(a time, b time) RETURNS float8 LANGUAGE sql IMMUTABLE STRICT AS 'SELECT extract(epoch FROM a - b)'},
+	'GRANT EXECUTE ON FUNCTION seconds TO app');
 works($app, 'CREATE TYPE hours AS RANGE (SUBTYPE = time, SUBTYPE_DIFF = seconds)',
 	q{CREATE COLLATION bytes (LOCALE = 'C')},
 	'CREATE TEXT SEARCH CONFIGURATION words (COPY = simple)',
