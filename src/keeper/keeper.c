@@ -350,9 +350,12 @@ renew(void)
 	renewed_at = now;
 }
 
-/* On the condition that no other node has become its keeper; who ends it sweeps it. */
+/*
+ * On the condition that no other node has become its keeper, nor opened a new session with its number.  The node that
+ * ends it sweeps it.
+ */
 static void
-add_end(PaxosTxn *txn, px_node node, int64 id, int32 kept, const char *why)
+add_end(PaxosTxn *txn, px_node node, px_node keeper, int64 id, int32 kept, const char *why)
 {
 	PaxosKeyedOp *op = paxos_row_op(&txn->then_ops, PAXOS_VERB_UPDATE, PAXOS_SESSION_TABLE_ID);
 
@@ -360,13 +363,14 @@ add_end(PaxosTxn *txn, px_node node, int64 id, int32 kept, const char *why)
 	paxos_row_set(op, PAXOS_SESSION_ENDED, PAXOS_SET_ASSIGN, why);
 	paxos_row_set(op, PAXOS_SESSION_NODE, PAXOS_SET_ASSIGN, paxos_row_int(node));
 	paxos_row_where(op, PAXOS_SESSION_ENDED, "");
+	paxos_row_where(op, PAXOS_SESSION_NODE, paxos_row_int(keeper));
 	paxos_row_where(op, PAXOS_SESSION_KEPT, paxos_row_int(kept));
 }
 
 void
 paxos_keeper_add_gone(PaxosTxn *txn, px_node node, const px_kept *session)
 {
-	add_end(txn, node, session->id, session->kept,
+	add_end(txn, node, node, session->id, session->kept,
 			session->connection ? "disconnected" : "client silent");
 }
 
@@ -422,7 +426,7 @@ end_of_node(const px_pulse *p)
 		if (judged[i].node != p->node || !px_judged_over(&judged[i], p, rank, served))
 			continue;
 		over[n++] = &judged[i];
-		add_end(&txn, self, judged[i].id, judged[i].kept, "node silent");
+		add_end(&txn, self, p->node, judged[i].id, judged[i].kept, "node silent");
 	}
 	if (n == 0)
 		return false;

@@ -533,7 +533,9 @@ paxos_place_upgrade(const PaxosPlace *place, const PaxosPlace *upgrade)
 	/* If that request leaves before this command's slot, the shared ones behind it get the lock. */
 	if (barrier.token != 0)
 	{
-		require_lease(&txn, barrier.session);
+		op = paxos_row_op(&txn.guards, PAXOS_VERB_EXISTS, PAXOS_SESSION_TABLE_ID);
+		paxos_row_key(op, PAXOS_SESSION_ID, paxos_row_int(barrier.session));
+		paxos_row_where(op, PAXOS_SESSION_ENDED, "");
 		paxos_row_where(add_op(&txn.guards, PAXOS_VERB_EXISTS, &barrier), PAXOS_LOCK_TOKEN,
 						paxos_row_int(barrier.token));
 	}

@@ -251,6 +251,8 @@ paxos_session_require(PaxosKeyedOp *op, int64 session)
 		return;
 	}
 	role = read_row(session, &row);
+	if (role != NULL)
+		check_role(session, row.role); /* the node may have caught up since the caller's check */
 	paxos_row_where(op, PAXOS_SESSION_ROLE,
 					role != NULL ? role : GetUserNameFromId(GetUserId(), false));
 }
@@ -737,14 +739,15 @@ paxos_session_close(PG_FUNCTION_ARGS)
 	/* Another role's word says nothing of what the client is doing. */
 	by_client = session == own || row.role == GetUserId() || row.role == GetSessionUserId();
 
-	/* Before anybody can take its locks nobody here relies on it any more. */
-	had_connection = paxos_kept_remove(session);
-	if (session == own)
-		own = 0;
 	op = paxos_row_op(&txn.then_ops, PAXOS_VERB_UPDATE, PAXOS_SESSION_TABLE_ID);
 	paxos_session_require(op, session);
 	paxos_row_set(op, PAXOS_SESSION_ENDED, PAXOS_SET_ASSIGN, by_client ? "closed" : "killed");
 	paxos_row_set(op, PAXOS_SESSION_NODE, PAXOS_SET_ASSIGN, paxos_row_int(paxos_shared->node_id));
+
+	/* Before anybody can take its locks nobody here relies on it any more. */
+	had_connection = paxos_kept_remove(session);
+	if (session == own)
+		own = 0;
 	paxos_row_submit(&txn, &result);
 	paxos_wake_keeper();
 

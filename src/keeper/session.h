@@ -39,7 +39,8 @@ extern void paxos_session_may_wait(const char *function);
 
 /*
  * Makes 'op' an operation on the session's row, provided that the session lives and is still the one that this node
- * knows.  Privileges are checked here, and by the command's slot another role may have opened a session with that number.
+ * knows: by the command's slot another role may have opened one with that number.  Raises an error if the current user
+ * may not act for it.
  */
 extern void paxos_session_require(PaxosKeyedOp *op, int64 session);
 
