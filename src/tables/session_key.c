@@ -13,7 +13,6 @@
 #include "access/genam.h"
 #include "access/htup_details.h"
 #include "access/stratnum.h"
-#include "access/relscan.h"
 #include "access/table.h"
 #include "access/tableam.h"
 #include "catalog/pg_class.h"
@@ -30,6 +29,7 @@
 #include "utils/snapmgr.h"
 #include "utils/syscache.h"
 
+#include "base/compat.h"
 #include "tables/foreign_key.h"
 #include "tables/session_key.h"
 #include "tables/table.h"
@@ -37,7 +37,7 @@
 /* A table of up to this size is read in some milliseconds. */
 #define QUICK_SCAN_BLOCKS 512
 
-/* So are this many row versions that an index points to. */
+/* So are this many entries of an index, with their rows. */
 #define QUICK_SCAN_VERSIONS 4096
 
 bool
@@ -165,29 +165,33 @@ find_index(Relation rel, AttrNumber column)
 	return InvalidOid;
 }
 
-/* Each invisible version that is passed takes one from '*budget'.  The search stops when that is used up. */
+/* Each entry without a visible row takes one from '*budget'.  The search stops when that is used up. */
 static bool
 is_in_index(Relation rel, Oid index, AttrNumber column, int64 session, int64 *budget)
 {
 	Oid type = column_type(rel, column);
 	Snapshot snapshot = RegisterSnapshot(GetLatestSnapshot());
+	Relation btree = index_open(index, NoLock);
+	IndexScanDesc scan = PaxosIndexBeginScan(rel, btree, snapshot, 1);
+	TupleTableSlot *row = table_slot_create(rel, NULL);
 	ScanKeyData key;
-	SysScanDesc scan;
 	bool found = false;
 
-	ScanKeyEntryInitialize(&key, 0, column, BTEqualStrategyNumber, INT8OID, InvalidOid,
+	ScanKeyEntryInitialize(&key, 0, 1, BTEqualStrategyNumber, INT8OID, InvalidOid,
 						   type == INT8OID   ? F_INT8EQ
 						   : type == INT4OID ? F_INT48EQ
 											 : F_INT28EQ,
 						   Int64GetDatum(session));
-	scan = systable_beginscan(rel, index, true, SnapshotAny, 1, &key);
-	while (!found && *budget > 0 && HeapTupleIsValid(systable_getnext(scan)))
+	index_rescan(scan, &key, 1, NULL, 0);
+	while (!found && *budget > 0 && index_getnext_tid(scan, ForwardScanDirection) != NULL)
 	{
 		CHECK_FOR_INTERRUPTS();
-		found = table_tuple_satisfies_snapshot(rel, scan->slot, snapshot);
+		found = index_fetch_heap(scan, row);
 		*budget -= !found;
 	}
-	systable_endscan(scan);
+	ExecDropSingleTupleTableSlot(row);
+	index_endscan(scan);
+	index_close(btree, NoLock);
 	UnregisterSnapshot(snapshot);
 	return found;
 }
