@@ -69,6 +69,10 @@ static MemoryContext left_cxt = NULL;
 static Left left[MOST];
 static int n_left = 0;
 
+/* The last row that was read since the notifier woke up.  An old snapshot can keep all earlier ones in the index. */
+static int64 last_slot = 0;
+static int32 last_number = 0;
+
 static bool blocked = false; /* the last attempt has run into lock_timeout */
 
 /* ------------------------------------------------------------------
@@ -90,6 +94,7 @@ static void
 read_left(void)
 {
 	static SPIPlanPtr plan = NULL;
+	Datum after[] = {Int64GetDatum(last_slot), Int32GetDatum(last_number)};
 
 	MemoryContextReset(left_cxt);
 	n_left = 0;
@@ -99,18 +104,19 @@ read_left(void)
 	SPI_connect();
 	if (plan == NULL)
 	{
-		SPIPlanPtr fresh = SPI_prepare(
+		Oid types[] = {INT8OID, INT4OID};
+		SPIPlanPtr fresh = SPI_prepare_cursor(
 			"SELECT ctid, slot, coalesce(lag(slot) OVER (PARTITION BY channel, payload"
-			" ORDER BY slot, number), 0), channel, payload"
-			" FROM (SELECT ctid, * FROM paxos.notification ORDER BY slot, number LIMIT " MOST_AS_TEXT
-			") AS oldest ORDER BY slot, number",
-			0, NULL);
+			" ORDER BY slot, number), 0), channel, payload, number"
+			" FROM (SELECT ctid, * FROM paxos.notification WHERE (slot, number) > ($1, $2)"
+			" ORDER BY slot, number LIMIT " MOST_AS_TEXT ") AS oldest ORDER BY slot, number",
+			lengthof(types), types, CURSOR_OPT_GENERIC_PLAN);
 
 		if (fresh == NULL || SPI_keepplan(fresh) != 0)
 			elog(ERROR, "could not prepare to read notifications");
 		plan = fresh;
 	}
-	if (SPI_execute_plan(plan, NULL, NULL, true, 0) != SPI_OK_SELECT)
+	if (SPI_execute_plan(plan, after, NULL, true, 0) != SPI_OK_SELECT)
 		elog(ERROR, "could not read notifications");
 	for (uint64 i = 0; i < SPI_processed; i++)
 	{
@@ -121,6 +127,8 @@ read_left(void)
 		left[i].same_at = DatumGetInt64(column(i, 3));
 		left[i].channel = TextDatumGetCString(column(i, 4));
 		left[i].payload = TextDatumGetCString(column(i, 5));
+		last_slot = left[i].slot;
+		last_number = DatumGetInt32(column(i, 6));
 		MemoryContextSwitchTo(old);
 	}
 	n_left = (int) SPI_processed;
@@ -188,6 +196,7 @@ guarded(bool deliver, bool drop, bool in_trouble)
 	volatile bool good = true;
 
 	blocked = false;
+	last_slot = 0;
 	PG_TRY();
 	{
 		paxos_unblock_internal_tables(was_blocked);
@@ -239,6 +248,10 @@ paxos_notifier_main(Datum arg)
 	SetConfigOption("synchronous_commit", "off", PGC_SUSET, PGC_S_OVERRIDE);
 	SetConfigOption("lock_timeout", CppAsString2(PAXOS_UNBLOCK_INTERVAL_MS), PGC_SUSET,
 					PGC_S_OVERRIDE);
+
+	/* The table is nearly always empty when the plan is made, and any role can fill it. */
+	SetConfigOption("enable_seqscan", "off", PGC_SUSET, PGC_S_OVERRIDE);
+	SetConfigOption("enable_bitmapscan", "off", PGC_SUSET, PGC_S_OVERRIDE);
 
 	left_cxt = AllocSetContextCreate(TopMemoryContext, "paxos notifier", ALLOCSET_DEFAULT_SIZES);
 	LWLockAcquire(paxos_learner_lock, LW_EXCLUSIVE);
