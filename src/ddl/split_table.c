@@ -89,6 +89,7 @@ stands_alone(const AlterTableStmt *stmt, const AlterTableCmd *cmd)
 	{
 		case AT_ColumnDefault:
 			return cmd->def != NULL && adds_column(stmt, cmd->name);
+		case AT_AlterConstraint:
 		case AT_AddInherit:
 		case AT_DropInherit:
 		case AT_AddOf:

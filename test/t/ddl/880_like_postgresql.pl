@@ -173,6 +173,14 @@ ALTER TABLE shop.item CLUSTER ON missing;
 SELECT relname FROM pg_index JOIN pg_class c ON c.oid = indexrelid WHERE indisclustered;
 SQL
 
+same('ALTER CONSTRAINT among other clauses', qr/\Aedge_a_fkey\|t\nedge_b_fkey\|t\n.*"missing" of relation "edge" does not exist/s, <<'SQL');
+CREATE TABLE vertex (id int PRIMARY KEY);
+CREATE TABLE edge (a int REFERENCES vertex, b int REFERENCES vertex);
+ALTER TABLE edge ALTER CONSTRAINT edge_a_fkey INITIALLY DEFERRED, ADD weight int, ALTER CONSTRAINT edge_b_fkey INITIALLY DEFERRED;
+ALTER TABLE edge ALTER CONSTRAINT edge_a_fkey NOT DEFERRABLE, ALTER CONSTRAINT missing NOT DEFERRABLE;
+SELECT conname, condeferred FROM pg_constraint WHERE conrelid = 'edge'::regclass ORDER BY 1;
+SQL
+
 PaxosSchema::same_after_snapshot($c);
 is($n3->sql('SELECT indexrelid::regclass FROM pg_index WHERE indisclustered'), 'shop.item_price_idx', 'a snapshot has the mark of CLUSTER ON');
 is($n3->sql('SET ROLE ada; SELECT body FROM note'), 'shared', 'the node that has joined enforces the policies');
