@@ -2,6 +2,7 @@
 use strict;
 use warnings;
 use Bench qw(synchronous_postgres);
+use Fcntl qw(O_CREAT O_DSYNC O_WRONLY SEEK_SET);
 use IPC::Open3;
 use List::Util qw(max sum0);
 use PaxosCluster;
@@ -106,6 +107,24 @@ sub watch_memory
 	return;
 }
 
+# Overwrites a block durably until the file "stop" exists.  Then prints the longest time for that, in milliseconds.
+sub watch_disk
+{
+	my $longest = 0;
+	sysopen my $file, "$dir/block", O_WRONLY | O_CREAT | O_DSYNC or die "block: $!\n";
+	print "started\n";
+	until (-e "$dir/stop")
+	{
+		my $began = PaxosCluster::now();
+		sysseek $file, 0, SEEK_SET and syswrite $file, 'x' x 8192 or die "block: $!\n";
+		$longest = max($longest, PaxosCluster::now() - $began);
+		usleep($PAUSE_US);
+	}
+	close $file;
+	printf '%.0f', 1000 * $longest;
+	return;
+}
+
 # Calls the function in a new process.  Returns its output, after the first line.
 sub start
 {
@@ -164,7 +183,7 @@ sub measure
 	unlink "$dir/stop";
 	my @of_small = map { start(\&client, $_, 'small', scalar @nodes) } @nodes;
 	my @of_big = map { start(\&client, $_, 'big', scalar @nodes) } $statement->{same_table} ? @nodes : ();
-	my $memory = start(\&watch_memory);
+	my @watchers = map { start($_) } \&watch_memory, \&watch_disk;
 	my $used = processor_seconds();
 	my $took = run($statement->{sql}, @nodes);
 	$used = processor_seconds() - $used;
@@ -172,7 +191,7 @@ sub measure
 	close $stop;
 	my ($small_wait, $small_errors) = results_of(@of_small);
 	my ($big_wait, $big_errors) = results_of(@of_big);
-	return ((map { sprintf '%.1f', $_ } $took, $used), $small_wait, $big_wait, $small_errors + $big_errors, scalar readline $memory);
+	return ((map { sprintf '%.1f', $_ } $took, $used), $small_wait, $big_wait, $small_errors + $big_errors, map { scalar readline $_ } @watchers);
 }
 
 my @systems = (postgres => \&postgres, tables => sub { cluster(0) }, replicated => sub { cluster(1) });
@@ -181,7 +200,7 @@ my @wanted = @ARGV ? @ARGV : grep { !ref } @systems;
 $system{$_} or die "no system is called $_\n" for @wanted;
 
 print "$ROWS rows\n\n| system | statement | seconds | processor seconds, all servers | longest wait of another table's writer, ms ",
-  "| of a writer of other rows, ms | writes that failed | private memory of the largest process, MB |\n| --- | --- | ---: | ---: | ---: | ---: | ---: | ---: |\n";
+  "| of a writer of other rows, ms | writes that failed | private memory of the largest process, MB | longest flush of the disk, ms |\n| --- | --- | ---: | ---: | ---: | ---: | ---: | ---: | ---: |\n";
 for my $name (@wanted)
 {
 	my ($c, $using, @nodes) = $system{$name}->();
