@@ -18,6 +18,7 @@
 #include "utils/relcache.h"
 #include "utils/typcache.h"
 
+#include "base/next_row.h"
 #include "command/row_key.h"
 #include "apply/sequence_follow.h"
 
@@ -125,6 +126,7 @@ typedef struct PaxosApplyTable
 	TupleTableSlot *other;         /* one in the way of it */
 	uint64 sought;                 /* key of the row last looked for, or 0 (apply/row_hint.c) */
 	BlockNumber known_blocks;      /* it has so many at least */
+	PaxosNextRow next;             /* begun only while a large set is applied */
 	bool all_new;                  /* so are all rows that the set at hand says of it */
 	struct PaxosNewRows *new_rows; /* that wait to be stored (apply/new_rows.c) */
 	bool replaces;                 /* the row that is inserted is the second half of an update */

@@ -54,6 +54,7 @@ paxos_apply_find(PaxosApplyTable *t, int n_key, const PaxosColumn *key, bool sto
 {
 	PaxosRelInfo *info = t->info;
 	ScanKeyData keys[INDEX_MAX_KEYS];
+	Datum values[INDEX_MAX_KEYS];
 	IndexScanDesc scan;
 	bool found;
 
@@ -81,14 +82,19 @@ paxos_apply_find(PaxosApplyTable *t, int n_key, const PaxosColumn *key, bool sto
 								   RelationGetRelationName(t->rel))));
 		keys[i].sk_argument = stored ? paxos_column_stored_value(&info->columns[c->attnum - 1], c)
 									 : paxos_column_value(&info->columns[c->attnum - 1], c);
+		values[i] = keys[i].sk_argument;
 	}
 
 	if (paxos_row_hint_follow(t, keys))
+		return true;
+	if (paxos_next_row_find(&t->next, t->rel, info->n_key, info->key, values, t->found))
 		return true;
 	scan = PaxosIndexBeginScan(t->rel, t->pk, SnapshotSelf, info->n_key);
 	index_rescan(scan, keys, info->n_key, NULL, 0);
 	found = index_getnext_slot(scan, ForwardScanDirection, t->found);
 	index_endscan(scan);
+	if (found)
+		paxos_next_row_after(&t->next, t->found);
 	return found;
 }
 

@@ -564,9 +564,12 @@ paxos_apply_set(PaxosApply *apply, const PaxosReplicated *r, px_node origin,
 	w.new_cxt = AllocSetContextCreate(apply->cxt, "paxos new rows", ALLOCSET_DEFAULT_SIZES);
 	for (int i = 0; i < set->n_tables; i++)
 	{
-		if (tables[i] != NULL)
-			tables[i]->all_new =
-				(set->tables[i].hold & PAXOS_TABLE_NEW_ROWS) != 0 && !paxos_new_rows_failed();
+		if (tables[i] == NULL)
+			continue;
+		tables[i]->all_new =
+			(set->tables[i].hold & PAXOS_TABLE_NEW_ROWS) != 0 && !paxos_new_rows_failed();
+		if (set->first_part > 0)
+			paxos_next_row_begin(&tables[i]->next, tables[i]->rel);
 	}
 	find_keyless_rows(&w, r, origin, set, tables);
 	if (locks_rows(set))
@@ -589,6 +592,7 @@ paxos_apply_set(PaxosApply *apply, const PaxosReplicated *r, px_node origin,
 		paxos_new_rows_end(tables[i]);
 		paxos_find_end(tables[i]);
 		tables[i]->all_new = false;
+		tables[i]->next = (PaxosNextRow){0};
 		ExecClearTuple(tables[i]->found);
 		ExecClearTuple(tables[i]->proposed);
 		ExecClearTuple(tables[i]->fresh);

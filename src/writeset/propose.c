@@ -70,6 +70,7 @@
 
 #include "base/compat.h"
 #include "base/error.h"
+#include "base/next_row.h"
 #include "base/settings.h"
 #include "base/shmem.h"
 #include "command/command.h"
@@ -100,7 +101,6 @@
 #include "writeset/fence.h"
 #include "writeset/keyless.h"
 #include "writeset/moved_rows.h"
-#include "writeset/next_row.h"
 #include "writeset/notifications.h"
 #include "writeset/notify.h"
 #include "writeset/parallel_apply.h"
@@ -245,7 +245,7 @@ find_by_key(PaxosSetRow *out, OpenTable *o, const PaxosCaptureTable *t, const Pa
 	/* Of a locked row only the key is sent, and a deleted one cannot have come back. */
 	if (c->what >= PAXOS_ROW_LOCKED || !t->more_than_deleted)
 		return false;
-	if (paxos_next_row_is(&o->next, o->rel, t->n_key, t->key, values, o->row))
+	if (paxos_next_row_find(&o->next, o->rel, t->n_key, t->key, values, o->row))
 		return true;
 	if (!look_up(o, t, SnapshotSelf, o->row))
 		return false;
