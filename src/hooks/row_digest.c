@@ -7,8 +7,10 @@
  * by name, because a partition can have them in another order than its parent.  Null values do not
  * count, so that adding a column changes no version.
  *
- * A role may see xmin and not every column.  To keep it from finding the others by trial, the digest has
- * a key (admin/cluster_key.c).  Nor can the role have the server compute the digest of a row of its choice:
+ * PostgreSQL lets a role read xmin without the other columns, by a privilege on that column or through a view.  A
+ * digest would tell it when those return to earlier values, and confirm a guess that it writes.  So it is refused.
+ * In case a version is passed on to such a role, the digest also has a key (admin/cluster_key.c).  Nor can the role
+ * have the server compute the digest of a row of its choice:
  *
  * - Each table has a key of its own, so a table with the same columns does not help.
  * - Only calls that the planner has made use the key.  They are marked as SQL syntax, which the parser does
@@ -29,8 +31,10 @@
 #include "catalog/pg_type.h"
 #include "fmgr.h"
 #include "lib/stringinfo.h"
+#include "miscadmin.h"
 #include "nodes/makefuncs.h"
 #include "port/pg_bswap.h"
+#include "utils/acl.h"
 #include "utils/lsyscache.h"
 #include "utils/typcache.h"
 
@@ -38,6 +42,7 @@
 #include "base/digest.h"
 #include "command/value_text.h"
 #include "hooks/row_digest.h"
+#include "tables/readable.h"
 #include "tables/table.h"
 
 PG_FUNCTION_INFO_V1(paxos_row_version);
@@ -51,12 +56,18 @@ typedef struct RowType
 	PaxosClusterKey key;
 } RowType;
 
-/* equal() ignores the mark.  The collation keeps the planner from merging this call with a user's. */
+/*
+ * equal() ignores the mark.  The collation keeps the planner from merging this call with a user's, and says whether
+ * the row is read with another role's privileges.
+ */
+#define AS_CURRENT_USER C_COLLATION_OID
+#define AS_OTHER_ROLE POSIX_COLLATION_OID
+
 FuncExpr *
-paxos_row_digest_call(Oid function, Var *row)
+paxos_row_digest_call(Oid function, Var *row, bool as_other_role)
 {
-	return makeFuncExpr(function, XIDOID, list_make1(row), InvalidOid, C_COLLATION_OID,
-						COERCE_SQL_SYNTAX);
+	return makeFuncExpr(function, XIDOID, list_make1(row), InvalidOid,
+						as_other_role ? AS_OTHER_ROLE : AS_CURRENT_USER, COERCE_SQL_SYNTAX);
 }
 
 bool
@@ -101,6 +112,25 @@ describe_type(HeapTupleHeader row, bool from_planner)
 	return type;
 }
 
+/* A row that the current user reads with its own privileges has passed its policies. */
+static void
+check_privileges(Oid relid, bool as_other_role)
+{
+	Oid user = GetUserId();
+
+	if (as_other_role
+			? paxos_role_reads_table(relid, user)
+			: pg_class_aclcheck(relid, user, ACL_SELECT) == ACLCHECK_OK ||
+				  pg_attribute_aclcheck_all(relid, user, ACL_SELECT, ACLMASK_ALL) == ACLCHECK_OK)
+		return;
+	ereport(ERROR,
+			(errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
+			 errmsg("permission denied for row versions of table %s", get_rel_name(relid)),
+			 errdetail("xmin of a consensus table is a digest of the whole row, so the current "
+					   "user must be able to read that row from the table itself."),
+			 errhint("Use a version column, or set paxos.xmin to \"transaction\".")));
+}
+
 /* The planner's calls always get rows of one table.  Those of users can get any. */
 static const RowType *
 type_of(FunctionCallInfo fcinfo, HeapTupleHeader row)
@@ -111,6 +141,8 @@ type_of(FunctionCallInfo fcinfo, HeapTupleHeader row)
 	{
 		MemoryContext old = MemoryContextSwitchTo(fcinfo->flinfo->fn_mcxt);
 
+		check_privileges(get_typ_typrelid(HeapTupleHeaderGetTypeId(row)),
+						 PG_GET_COLLATION() == AS_OTHER_ROLE);
 		fcinfo->flinfo->fn_extra = describe_type(row, true);
 		MemoryContextSwitchTo(old);
 	}

@@ -7,8 +7,11 @@
 
 #include "nodes/primnodes.h"
 
-/* The call that replaces xmin; 'function' is paxos.row_version(), 'row' a whole-row reference. */
-extern FuncExpr *paxos_row_digest_call(Oid function, Var *row);
+/*
+ * The call that replaces xmin; 'function' is paxos.row_version(), 'row' a whole-row reference.  'as_other_role': a
+ * view or rule reads the row with its owner's privileges.
+ */
+extern FuncExpr *paxos_row_digest_call(Oid function, Var *row, bool as_other_role);
 
 /* Was the node made by the former? */
 extern bool paxos_is_row_digest_call(const Node *node, Oid function);

@@ -50,6 +50,17 @@
 	"To copy changed rows by xmin, set paxos.xmin to \"transaction\" and read from one node only, " \
 	"or use paxos_changes()."
 
+/* From 16 on, required permissions are in a list of their own. */
+#if PG_VERSION_NUM >= 160000
+#define PaxosCheckAsUser(query, rte)                                                         \
+	((rte)->perminfoindex == 0                                                               \
+		 ? InvalidOid                                                                        \
+		 : list_nth_node(RTEPermissionInfo, (query)->rteperminfos, (rte)->perminfoindex - 1) \
+			   ->checkAsUser)
+#else
+#define PaxosCheckAsUser(query, rte) ((rte)->checkAsUser)
+#endif
+
 int paxos_xmin = PAXOS_XMIN_VERSION;
 
 static needs_fmgr_hook_type previous_needs = NULL;
@@ -331,6 +342,16 @@ check_comparison(Node *node, const PaxosQueryLevel *level)
 			 errhint(XMIN_HINT)));
 }
 
+/* This matters for tables with row-level security, whose plans are made anew for each user. */
+static bool
+is_read_as_other_role(const Var *var, const PaxosQueryLevel *level)
+{
+	const Query *query = level_up(level, var->varlevelsup)->query;
+	Oid role = PaxosCheckAsUser(query, rt_fetch(var->varno, query->rtable));
+
+	return OidIsValid(role) && role != GetUserId();
+}
+
 static Node *
 replace(Node *node, void *context)
 {
@@ -357,7 +378,8 @@ replace(Node *node, void *context)
 
 		row->varattno = InvalidAttrNumber;
 		row->vartype = get_rel_type_id(table);
-		return (Node *) paxos_row_digest_call(r->function, row);
+		return (Node *) paxos_row_digest_call(r->function, row,
+											  is_read_as_other_role(row, r->level));
 	}
 	else
 	{

@@ -1,4 +1,4 @@
-# xmin of a consensus table: as a row version it reveals no hidden column and is the same however it is read;
+# xmin of a consensus table: as a row version it has a key and is the same however it is read;
 # as a transaction ID it gives the right answer, or a message that names paxos.xmin.
 use strict;
 use warnings;
@@ -9,10 +9,10 @@ my $c = PaxosCluster->new(nodes => 2);
 my ($n1, $n2) = $c->nodes;
 $_->sql('CREATE ROLE clerk LOGIN; GRANT CREATE ON SCHEMA public TO clerk') for $n1, $n2;
 $n1->sql($_) for 'CREATE TABLE staff (id int PRIMARY KEY, name text, salary int) USING paxos', q{INSERT INTO staff VALUES (1, 'ada', 735)},
-  'CREATE VIEW names AS SELECT id, name, xmin AS version FROM staff', 'GRANT SELECT, UPDATE ON names TO clerk', 'GRANT SELECT (id, name, xmin) ON staff TO clerk';
+  'CREATE VIEW names AS SELECT id, name, xmin AS version FROM staff', 'GRANT SELECT, UPDATE ON names TO clerk', 'GRANT SELECT ON staff TO clerk';
 sub as_clerk { my ($sql, $node) = @_; return ($node // $n2)->sql_after_barrier($sql, user => 'clerk') }
 
-# ---- hidden columns ----
+# ---- a version cannot be computed from a guess (for roles with hidden columns, see 751_xmin_of_hidden_columns.pl) ----
 my $version = $n1->sql('SELECT xmin FROM staff');
 is(as_clerk('SELECT version FROM names; SELECT xmin FROM staff'), "$version\n$version", 'the version is the same for all roles, on all nodes');
 my $guess = q{SELECT s FROM generate_series(1, 1000) s, LATERAL (SELECT (1, 'ada', s)::staff AS r) g WHERE paxos.row_version(r) = '%s'};
