@@ -9,6 +9,7 @@
  */
 #include "postgres.h"
 
+#include "catalog/pg_type.h"
 #include "fmgr.h"
 #include "miscadmin.h"
 #include "utils/acl.h"
@@ -17,6 +18,7 @@
 #include "utils/snapmgr.h"
 
 #include "base/shmem.h"
+#include "command/value_check.h"
 #include "keeper/lock_request.h"
 #include "keeper/session.h"
 #include "keyed/functions.h"
@@ -77,6 +79,7 @@ paxos_lock(PG_FUNCTION_ARGS)
 		Jsonb *value = PG_GETARG_JSONB_P(5);
 
 		call.value = JsonbToCString(NULL, &value->root, VARSIZE(value));
+		paxos_value_check_sent(JSONBOID, -1, JsonbPGetDatum(value), call.value);
 	}
 	call.stay = !PG_ARGISNULL(6) && PG_GETARG_BOOL(6);
 	if (!PG_ARGISNULL(7))

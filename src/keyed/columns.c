@@ -67,7 +67,7 @@ typedef struct ApiEntry
 
 static HTAB *api_tables = NULL;
 
-/* Counts changes of pg_proc: a default may contain the body of a function. */
+/* Counts changes of functions, whose bodies a default may contain, and of the roles that may execute them. */
 static uint64 functions_changed = 0;
 
 /* ------------------------------------------------------------------
@@ -217,6 +217,8 @@ paxos_api_open(Oid relid, Relation *rel)
 		api_tables = hash_create("paxos tables", 32, &ctl, HASH_ELEM | HASH_BLOBS | HASH_CONTEXT);
 		paxos_register_relcache_callback(api_table_invalidated);
 		CacheRegisterSyscacheCallback(PROCOID, function_changed, (Datum) 0);
+		CacheRegisterSyscacheCallback(AUTHOID, function_changed, (Datum) 0);
+		CacheRegisterSyscacheCallback(AUTHMEMROLEMEM, function_changed, (Datum) 0);
 	}
 
 	r = try_relation_open(relid, AccessShareLock);
@@ -501,19 +503,22 @@ evaluate_default(PaxosApiTable *t, PaxosApiColumn *c, Relation rel, ExprContext 
 
 /*
  * Execute permission on a default's functions is checked when it is prepared,
- * and what they do may be written into it then.
+ * and what they do may be written into it then, with names found by the search path.
  */
 static void
 forget_old_defaults(PaxosApiTable *t)
 {
-	if ((t->defaults_of == GetUserId() && t->defaults_at == functions_changed) || t->evaluating)
+	if (t->evaluating || (t->defaults_of == GetUserId() && t->defaults_at == functions_changed &&
+						  strcmp(t->defaults_path, namespace_search_path) == 0))
 		return;
+	t->defaults_of = InvalidOid; /* in case of an error */
 	for (int i = 0; i < t->n_columns; i++)
 		t->columns[i].default_state = NULL;
 	if (t->defaults_cxt != NULL)
 		MemoryContextReset(t->defaults_cxt);
 	else
 		t->defaults_cxt = AllocSetContextCreate(t->context, "paxos defaults", ALLOCSET_SMALL_SIZES);
+	t->defaults_path = MemoryContextStrdup(t->defaults_cxt, namespace_search_path);
 	t->defaults_of = GetUserId();
 	t->defaults_at = functions_changed;
 }
@@ -521,9 +526,12 @@ forget_old_defaults(PaxosApiTable *t)
 void
 paxos_api_put_default(PaxosColumn *out, PaxosApiTable *t, PaxosApiColumn *c)
 {
+	PaxosApiList one = {1, out, &c};
 	Relation rel;
 	ExprContext *econtext;
 
+	/* An identity column draws from its sequence without any privilege on that. */
+	paxos_api_need_columns(t, &one, ACL_UPDATE);
 	paxos_api_put_null(out, c);
 	out->op = 0;
 	if (!c->has_default)

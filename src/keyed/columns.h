@@ -66,6 +66,7 @@ typedef struct PaxosApiTable
 
 	Oid defaults_of;            /* role for which default_states were prepared */
 	uint64 defaults_at;         /* 'functions_changed' then */
+	char *defaults_path;        /* search_path then */
 	MemoryContext defaults_cxt; /* holds them */
 	bool evaluating;            /* one of them, just now */
 } PaxosApiTable;
@@ -98,7 +99,8 @@ extern void paxos_api_put_text(PaxosColumn *out, PaxosApiColumn *c, char *text);
 extern void paxos_api_put_value(PaxosColumn *out, PaxosApiColumn *c, Datum value);
 
 /* The column's default: evaluated, or the expression of what is given at the slot, and then 'op' is
- * PAXOS_VALUE_EXPRESSION. */
+ * PAXOS_VALUE_EXPRESSION.  Raises 42501 unless the caller may update the column.
+ */
 extern void paxos_api_put_default(PaxosColumn *out, PaxosApiTable *t, PaxosApiColumn *c);
 
 /* 428C9 if the column cannot be given a value. */

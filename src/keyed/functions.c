@@ -35,6 +35,7 @@
 #include "access/table.h"
 #include "access/xact.h"
 #include "catalog/namespace.h"
+#include "catalog/pg_type.h"
 #include "fmgr.h"
 #include "funcapi.h"
 #include "miscadmin.h"
@@ -57,6 +58,7 @@
 #include "base/shmem.h"
 #include "command/command.h"
 #include "command/result.h"
+#include "command/value_check.h"
 #include "keyed/columns.h"
 #include "keyed/functions.h"
 #include "keyed/json.h"
@@ -190,6 +192,7 @@ paxos_api_call(FunctionCallInfo fcinfo, int request_arg, PaxosCommand *command,
 	MemoryContext round =
 		AllocSetContextCreate(caller, "paxos call", ALLOCSET_DEFAULT_SIZES); /* has the result */
 
+	check_stack_depth(); /* callers call themselves again if the table has changed */
 	if (!PG_ARGISNULL(request_arg))
 	{
 		command->has_request_id = true;
@@ -653,6 +656,7 @@ kv_value(KvOp *kv, Jsonb *json, uint8 op)
 	if (out.column[0] == NULL)
 		paxos_api_no_column(kv->table, "value", 5);
 	paxos_api_put_text(out.at, out.column[0], JsonbToCString(NULL, &json->root, VARSIZE(json)));
+	paxos_value_check_sent(JSONBOID, -1, JsonbPGetDatum(json), out.at[0].text);
 	out.at[0].op = op;
 	return out;
 }
