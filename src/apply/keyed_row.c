@@ -28,9 +28,11 @@
  */
 #include "postgres.h"
 
+#include "access/detoast.h"
 #include "access/genam.h"
 #include "access/sysattr.h"
 #include "access/xact.h"
+#include "catalog/pg_type.h"
 #include "executor/executor.h"
 #include "executor/nodeModifyTable.h"
 #include "miscadmin.h"
@@ -65,6 +67,9 @@
 
 /* A row whose image is shorter than this is not measured against the limit on its size. */
 #define SMALL_IMAGE_BYTES (PAXOS_COMMAND_ROW_BYTES / 16)
+
+/* A number has fewer than 150,000 digits, and is stored in more than five bytes. */
+#define MOST_DIGITS_PER_BYTE 30000
 
 /* Nodes of version 1.1 do not know the limits, so they hold from the next format on. */
 static bool
@@ -108,13 +113,62 @@ check_size(const PaxosApplyTable *t, Size bytes, Size limit)
 	paxos_row_check_fast_path(RelationGetRelationName(t->rel), bytes, limit);
 }
 
+/*
+ * The keeper ends leases and deletes locks of many roles in one command.  Their labels and values must not make it
+ * exceed a limit, and it needs no images.
+ */
+static bool
+has_images(const PaxosApply *apply, const PaxosKeyedOp *op)
+{
+	return !has_limits(apply) || op->verb == PAXOS_VERB_GET ||
+		   (op->table_id != PAXOS_SESSION_TABLE_ID && op->table_id != PAXOS_LOCK_TABLE_ID);
+}
+
+/* Could the text of the row that was found exceed the limit?  This reads no value. */
+static bool
+may_be_too_large(PaxosApplyTable *t)
+{
+	TupleDesc desc = RelationGetDescr(t->rel);
+	uint64 most = 0;
+
+	for (int i = 0; i < desc->natts; i++)
+	{
+		Oid type = t->info->columns[i].base_type;
+
+		if (TupleDescAttr(desc, i)->attisdropped || TupleDescAttr(desc, i)->attlen > 0 ||
+			slot_attisnull(t->found, i + 1))
+			continue;
+		if (type == TEXTOID || type == VARCHAROID || type == BPCHAROID || type == BYTEAOID ||
+			type == JSONOID)
+			most += toast_raw_datum_size(t->found->tts_values[i]);
+		else if (type == NUMERICOID || type == JSONBOID)
+			most += (uint64) toast_raw_datum_size(t->found->tts_values[i]) * MOST_DIGITS_PER_BYTE;
+		else
+			return true;
+	}
+
+	/* The key counts twice, and columns of fixed length have not been counted. */
+	return most > PAXOS_KEYED_READ_BYTES / 4;
+}
+
+/* Only the origin needs the image of a row that is updated.  The other nodes must refuse the same rows. */
+static void
+check_without_image(PaxosApply *apply, PaxosApplyTable *t, const PaxosKeyedOp *op)
+{
+	if (has_limits(apply) && has_images(apply, op) && may_be_too_large(t))
+		check_size(t, paxos_row_command_bytes(t->rel, t->found), PAXOS_KEYED_READ_BYTES);
+}
+
 /* The image of the row that was found, or of one that was stored.  Raises an error above the limit. */
 static char *
 image_of(PaxosApply *apply, PaxosApplyTable *t, const PaxosKeyedOp *op, TupleTableSlot *row,
 		 MemoryContext where)
 {
-	char *image = paxos_row_image(row, op->as_record, where);
+	char *image;
 
+	if (!has_images(apply, op))
+		return NULL;
+	image = paxos_row_image(row, op->as_record, where);
 	if (has_limits(apply) && strlen(image) >= SMALL_IMAGE_BYTES)
 		check_size(t, paxos_row_command_bytes(t->rel, row),
 				   row == t->found ? PAXOS_KEYED_READ_BYTES : PAXOS_COMMAND_ROW_BYTES);
@@ -459,6 +513,8 @@ paxos_apply_keyed(PaxosApply *apply, const PaxosKeyedOp *op, bool want_previous,
 	if (found && !guard && !result->failed &&
 		(want_previous || !result->applied || op->verb == PAXOS_VERB_DELETE))
 		result->previous = image_of(apply, t, op, t->found, caller);
+	else if (found && !guard && !result->failed)
+		check_without_image(apply, t, op);
 
 	if (is_signed && found && result->applied)
 		paxos_subscription_check(t->rel, op, t->found);
