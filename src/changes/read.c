@@ -310,7 +310,10 @@ answer_set(Reading *r, int64 position, int64 log_time_us, int64 rows)
 	HeapTuple tuple;
 
 	while (HeapTupleIsValid(tuple = systable_getnext_ordered(scan, ForwardScanDirection)))
+	{
+		CHECK_FOR_INTERRUPTS();
 		answer_change(r, position, log_time_us, op_of(r, tuple), tuple);
+	}
 	systable_endscan_ordered(scan);
 }
 

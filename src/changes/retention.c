@@ -24,6 +24,7 @@
 #include "utils/snapmgr.h"
 
 #include "base/preemption.h"
+#include "changes/paced_scan.h"
 #include "changes/retention.h"
 #include "tables/feed_position.h"
 #include "tables/subscription.h"
@@ -70,32 +71,34 @@ find_limit(Datum settings, int *limit_mb)
 }
 
 /* Settings for this database come before those for all databases. */
+static bool
+add_role_limit(HeapTuple row, TupleDesc desc, void *arg)
+{
+	List **limits = arg;
+	Form_pg_db_role_setting form = (Form_pg_db_role_setting) GETSTRUCT(row);
+	char *role = GetUserNameFromId(form->setrole, true);
+	bool here = form->setdatabase == MyDatabaseId;
+	RoleLimit *limit = palloc(sizeof(RoleLimit));
+	bool isnull;
+	Datum settings = heap_getattr(row, Anum_pg_db_role_setting_setconfig, desc, &isnull);
+
+	if (role == NULL || isnull || (OidIsValid(form->setdatabase) && !here) ||
+		!find_limit(settings, &limit->limit_mb))
+		return true;
+	limit->tag = paxos_role_tag(role);
+	*limits = here ? lcons(limit, *limits) : lappend(*limits, limit);
+	return true;
+}
+
 static List *
 read_role_limits(void)
 {
 	Relation rel = table_open(DbRoleSettingRelationId, AccessShareLock);
-	SysScanDesc scan = systable_beginscan(rel, InvalidOid, false, NULL, 0, NULL);
+	Snapshot snapshot = RegisterSnapshot(GetCatalogSnapshot(DbRoleSettingRelationId));
 	List *limits = NIL;
-	HeapTuple tuple;
 
-	while (HeapTupleIsValid(tuple = systable_getnext(scan)))
-	{
-		Form_pg_db_role_setting form = (Form_pg_db_role_setting) GETSTRUCT(tuple);
-		char *role = GetUserNameFromId(form->setrole, true);
-		bool here = form->setdatabase == MyDatabaseId;
-		RoleLimit *limit = palloc(sizeof(RoleLimit));
-		bool isnull;
-		Datum settings =
-			heap_getattr(tuple, Anum_pg_db_role_setting_setconfig, RelationGetDescr(rel), &isnull);
-
-		paxos_check_urgent();
-		if (role == NULL || isnull || (OidIsValid(form->setdatabase) && !here) ||
-			!find_limit(settings, &limit->limit_mb))
-			continue;
-		limit->tag = paxos_role_tag(role);
-		limits = here ? lcons(limit, limits) : lappend(limits, limit);
-	}
-	systable_endscan(scan);
+	paxos_paced_scan(rel, snapshot, add_role_limit, &limits);
+	UnregisterSnapshot(snapshot);
 	table_close(rel, AccessShareLock);
 	return limits;
 }
@@ -126,34 +129,41 @@ compare_positions(const ListCell *a, const ListCell *b)
 	return (x > y) - (x < y);
 }
 
+typedef struct Reading
+{
+	Relation rel;
+	List *limits;
+	List *claims;
+	Size cost;
+} Reading;
+
+static bool
+add_claim(HeapTuple row, TupleDesc desc, void *arg)
+{
+	Reading *r = arg;
+	PaxosClaim *claim = palloc(sizeof(PaxosClaim));
+	bool isnull;
+
+	claim->name = TextDatumGetCString(heap_getattr(row, PAXOS_SUBSCRIPTION_NAME, desc, &isnull));
+	claim->position = DatumGetInt64(heap_getattr(row, PAXOS_SUBSCRIPTION_POSITION, desc, &isnull));
+	r->cost += strlen(claim->name) + ROW_COST;
+	if (!paxos_is_owner_row(claim->name) && paxos_position_hear(&claim->position))
+	{
+		claim->limit_mb = limit_of(r->rel, claim->name, r->limits);
+		r->claims = lappend(r->claims, claim);
+	}
+	return r->cost <= READ_BUDGET;
+}
+
 bool
 paxos_claims_read(List **claims)
 {
-	List *limits = read_role_limits();
-	Relation rel = paxos_open_internal("subscription", AccessShareLock);
-	SysScanDesc scan = systable_beginscan(rel, InvalidOid, false, SnapshotSelf, 0, NULL);
-	Size cost = 0;
-	HeapTuple tuple;
-	bool isnull;
+	Reading r = {.limits = read_role_limits()};
 
-	*claims = NIL;
-	while (cost <= READ_BUDGET && HeapTupleIsValid(tuple = systable_getnext(scan)))
-	{
-		PaxosClaim *claim = palloc(sizeof(PaxosClaim));
-
-		claim->name = TextDatumGetCString(
-			heap_getattr(tuple, PAXOS_SUBSCRIPTION_NAME, RelationGetDescr(rel), &isnull));
-		claim->position = DatumGetInt64(
-			heap_getattr(tuple, PAXOS_SUBSCRIPTION_POSITION, RelationGetDescr(rel), &isnull));
-		paxos_check_urgent();
-		cost += strlen(claim->name) + ROW_COST;
-		if (paxos_is_owner_row(claim->name) || !paxos_position_hear(&claim->position))
-			continue;
-		claim->limit_mb = limit_of(rel, claim->name, limits);
-		*claims = lappend(*claims, claim);
-	}
-	systable_endscan(scan);
-	table_close(rel, AccessShareLock);
-	list_sort(*claims, compare_positions);
-	return cost <= READ_BUDGET;
+	r.rel = paxos_open_internal("subscription", AccessShareLock);
+	paxos_paced_scan(r.rel, SnapshotSelf, add_claim, &r);
+	table_close(r.rel, AccessShareLock);
+	list_sort(r.claims, compare_positions);
+	*claims = r.claims;
+	return r.cost <= READ_BUDGET;
 }

@@ -40,6 +40,7 @@
 #include "base/settings.h"
 #include "base/shmem.h"
 #include "base/preemption.h"
+#include "changes/paced_scan.h"
 #include "changes/retention.h"
 #include "changes/trim.h"
 #include "replicated/change.h"
@@ -117,7 +118,7 @@ static int64
 next_position(const Trim *t, int64 table_id, int64 position)
 {
 	SysScanDesc scan = begin_scan(t, table_id, position, BTGreaterStrategyNumber, F_INT8GT);
-	HeapTuple tuple = systable_getnext_ordered(scan, ForwardScanDirection);
+	HeapTuple tuple = paxos_paced_next(scan);
 	int64 next =
 		HeapTupleIsValid(tuple) ? number_at(t, tuple, PAXOS_CHANGE_POSITION) : PG_INT64_MAX;
 
@@ -137,7 +138,7 @@ next_table(const Trim *t, int64 table_id)
 	ScanKeyInit(&key, PAXOS_CHANGE_TABLE_ID, BTGreaterStrategyNumber, F_INT8GT,
 				Int64GetDatum(table_id));
 	scan = systable_beginscan_ordered(t->changes, t->index, SnapshotSelf, 1, &key);
-	tuple = systable_getnext_ordered(scan, ForwardScanDirection);
+	tuple = paxos_paced_next(scan);
 	next = HeapTupleIsValid(tuple) ? number_at(t, tuple, PAXOS_CHANGE_TABLE_ID) : 0;
 	systable_endscan_ordered(scan);
 	return next;
@@ -259,7 +260,7 @@ size_of(const Trim *t, int64 table_id, HeapTuple tuple)
 		return size;
 	scan = begin_scan(t, table_id, number_at(t, tuple, PAXOS_CHANGE_ROWS), BTEqualStrategyNumber,
 					  F_INT8EQ);
-	while (HeapTupleIsValid(tuple = systable_getnext_ordered(scan, ForwardScanDirection)))
+	while (HeapTupleIsValid(tuple = paxos_paced_next(scan)))
 		size += size_of_one(t, tuple);
 	systable_endscan_ordered(scan);
 	return size;
@@ -282,7 +283,7 @@ pass_over(Trim *t, Held *h, int64 keep_us, int64 from, int64 upto, bool holds)
 	HeapTuple tuple;
 	int n = 0;
 
-	while (HeapTupleIsValid(tuple = systable_getnext_ordered(scan, ForwardScanDirection)))
+	while (HeapTupleIsValid(tuple = paxos_paced_next(scan)))
 	{
 		int64 next = number_at(t, tuple, PAXOS_CHANGE_POSITION);
 
@@ -414,6 +415,7 @@ move_on(Trim *t, int64 table_id, PaxosRecorded *recorded)
 		since = pass_over(t, h, recorded->keep_us, since, free_up_to(claims, n), false);
 		t->more = true;
 	}
+	list_free(claims); /* there may be many tables */
 	if (since == recorded->since)
 		return;
 	report_loser(t, table_id, recorded->since, since);
@@ -452,8 +454,7 @@ delete_set(const Trim *t, int64 table_id, int64 rows, int *deleted)
 	SysScanDesc scan = begin_scan(t, table_id, rows, BTEqualStrategyNumber, F_INT8EQ);
 	HeapTuple tuple = NULL;
 
-	while (*deleted < DELETED_AT_ONCE &&
-		   HeapTupleIsValid(tuple = systable_getnext_ordered(scan, ForwardScanDirection)))
+	while (*deleted < DELETED_AT_ONCE && HeapTupleIsValid(tuple = paxos_paced_next(scan)))
 	{
 		CatalogTupleDelete(t->changes, &tuple->t_self);
 		paxos_check_urgent();
@@ -473,7 +474,7 @@ delete_changes(Trim *t, int64 table_id, int64 upto)
 	int64 position = 0;
 	HeapTuple tuple;
 
-	while (HeapTupleIsValid(tuple = systable_getnext_ordered(scan, ForwardScanDirection)))
+	while (HeapTupleIsValid(tuple = paxos_paced_next(scan)))
 	{
 		position = number_at(t, tuple, PAXOS_CHANGE_POSITION);
 		if (position > upto)

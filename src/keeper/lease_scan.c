@@ -19,10 +19,29 @@
 #include "utils/rel.h"
 #include "utils/snapmgr.h"
 
-#include "base/preemption.h"
+#include "changes/paced_scan.h"
 #include "keeper/keyed_op.h"
 #include "keeper/lease_scan.h"
 #include "tables/table.h"
+
+typedef struct Taker
+{
+	void (*take)(void *found, const Datum *values);
+	void *found;
+} Taker;
+
+static bool
+take_row(HeapTuple row, TupleDesc desc, void *arg)
+{
+	const Taker *taker = arg;
+	Datum values[PAXOS_SESSION_LABEL];
+	bool nulls[PAXOS_SESSION_LABEL];
+
+	Assert(desc->natts <= lengthof(values));
+	heap_deform_tuple(row, desc, values, nulls);
+	taker->take(taker->found, values);
+	return true;
+}
 
 /* Calls 'take' for each row of a table of the extension. */
 static void
@@ -30,19 +49,9 @@ scan(const char *table, Snapshot snapshot, void (*take)(void *found, const Datum
 	 void *found)
 {
 	Relation rel = paxos_open_internal(table, AccessShareLock);
-	SysScanDesc s = systable_beginscan(rel, InvalidOid, false, snapshot, 0, NULL);
-	Datum values[PAXOS_SESSION_LABEL];
-	bool nulls[PAXOS_SESSION_LABEL];
-	HeapTuple tuple;
+	Taker taker = {take, found};
 
-	Assert(RelationGetDescr(rel)->natts <= lengthof(values));
-	while (HeapTupleIsValid(tuple = systable_getnext(s)))
-	{
-		paxos_check_urgent();
-		heap_deform_tuple(tuple, RelationGetDescr(rel), values, nulls);
-		take(found, values);
-	}
-	systable_endscan(s);
+	paxos_paced_scan(rel, snapshot, take_row, &taker);
 	table_close(rel, AccessShareLock);
 }
 
