@@ -32,6 +32,8 @@
 #include "keeper/wait_exchange.h"
 #include "keeper/wait_graph.h"
 #include "session/deadlock.h"
+#include "tables/readable.h"
+#include "tables/table.h"
 
 /* Waits are looked at so often, and collected no more often. */
 #define WATCH_MS 100
@@ -194,9 +196,11 @@ make_edges(List *waits, bool with_queues)
 }
 
 static void
-append_party(StringInfo text, PaxosParty party, bool capital)
+append_party(StringInfo text, PaxosParty party, bool capital, bool lease_numbers)
 {
-	if (paxos_party_node(party) == 0)
+	if (paxos_party_node(party) == 0 && !lease_numbers)
+		appendStringInfoString(text, capital ? "A lease" : "a lease");
+	else if (paxos_party_node(party) == 0)
 		appendStringInfo(text, "%s " INT64_FORMAT, capital ? "Lease" : "lease",
 						 (int64) (party & ~PAXOS_PARTY_LEASE));
 	else
@@ -219,9 +223,21 @@ describe_lock(const PaxosLockWait *wait, bool own)
 	return psprintf("%s on %s", wait->mode, wait->object);
 }
 
+/* Only the role that has logged in is known of another process. */
+static bool
+may_list_leases(PaxosParty victim)
+{
+	const PGPROC *proc = BackendPidGetProc((int) victim);
+	Oid role = proc != NULL ? proc->roleId : InvalidOid;
+
+	return OidIsValid(role) &&
+		   paxos_role_reads_table(paxos_table_relid(PAXOS_SESSION_TABLE_ID), role);
+}
+
 static char *
 describe_cycle(List *waits, const px_wait_edge *edges, const uint32 *cycle, uint32 length)
 {
+	bool lease_numbers = may_list_leases(edges[cycle[0]].waiter);
 	StringInfoData text;
 
 	initStringInfo(&text);
@@ -232,12 +248,12 @@ describe_cycle(List *waits, const px_wait_edge *edges, const uint32 *cycle, uint
 
 		if (i > 0)
 			appendStringInfoChar(&text, '\n');
-		append_party(&text, edge->waiter, true);
+		append_party(&text, edge->waiter, true, lease_numbers);
 		if (wait->kind == PAXOS_LOCK_KIND_LEASE)
 			appendStringInfoString(&text, " is used by ");
 		else
 			appendStringInfo(&text, " waits for %s; blocked by ", describe_lock(wait, i == 0));
-		append_party(&text, edge->blocker, false);
+		append_party(&text, edge->blocker, false, lease_numbers);
 		appendStringInfoChar(&text, '.');
 	}
 	return text.data;

@@ -15,6 +15,7 @@
  * No role can use up the table.  Sessions of connections, and with them advisory locks, have reserved entries.
  * The others share paxos.max_sessions entries, with a limit for each role.  Calls check that before they send
  * their command.  Many can do so at once, or give up and leave the row for the keeper to find, so has_room() checks again.
+ * An entry counts until its session has ended, even if a call has begun to close it.
  *
  * State: all of it volatile.  After a crash the keeper finds rows that are not here: those of
  * connections have lost them, and those of clients get a full time to live from then on.
@@ -56,11 +57,19 @@ typedef struct RoleCount
 	int n;    /* never 0 */
 } RoleCount;
 
+/* paxos.max_sessions_per_role as the last call for a role has seen it.  The keeper does not have the role's settings. */
+typedef struct RoleLimit
+{
+	Oid role; /* hash key */
+	int limit;
+} RoleLimit;
+
 #define LOOK_THROUGH_US UINT64CONST(100000)
 
 static Shared *shared = NULL;
 static HTAB *table = NULL;
 static HTAB *roles = NULL;
+static HTAB *limits = NULL;
 
 /* Its command is on its way: no look knows more. */
 #define ON_ITS_WAY PG_UINT64_MAX
@@ -77,7 +86,8 @@ paxos_kept_shmem_size(void)
 {
 	return MAXALIGN(sizeof(Shared)) +
 		   add_size(hash_estimate_size(paxos_max_sessions + reserved_entries(), sizeof(PaxosKept)),
-					hash_estimate_size(paxos_max_sessions, sizeof(RoleCount)));
+					add_size(hash_estimate_size(paxos_max_sessions, sizeof(RoleCount)),
+							 hash_estimate_size(paxos_max_sessions, sizeof(RoleLimit))));
 }
 
 void
@@ -98,6 +108,9 @@ paxos_kept_shmem_init(void)
 	ctl.entrysize = sizeof(RoleCount);
 	roles = ShmemInitHash(paxos_shmem_name("paxos sessions by role"), paxos_max_sessions,
 						  paxos_max_sessions, &ctl, HASH_ELEM | HASH_BLOBS | HASH_FIXED_SIZE);
+	ctl.entrysize = sizeof(RoleLimit);
+	limits = ShmemInitHash(paxos_shmem_name("paxos role limits"), paxos_max_sessions,
+						   paxos_max_sessions, &ctl, HASH_ELEM | HASH_BLOBS | HASH_FIXED_SIZE);
 }
 
 /* ---- sessions of PostgreSQL ---- */
@@ -116,7 +129,7 @@ paxos_kept_find(int64 id, bool heard, PaxosKept *copy)
 
 	LWLockAcquire(paxos_keeper_lock, heard ? LW_EXCLUSIVE : LW_SHARED);
 	kept = hash_search(table, &id, HASH_FIND, NULL);
-	found = kept != NULL && !kept->s.struck && kept->noted_us != ON_ITS_WAY;
+	found = kept != NULL && !kept->s.struck && !kept->closing && kept->noted_us != ON_ITS_WAY;
 	if (found && heard)
 		(void) px_kept_heard(&kept->s, paxos_now_us(), served_now());
 	if (found)
@@ -188,19 +201,37 @@ paxos_kept_has_backlog(Oid role)
 	return n >= reserved_entries() / 8;
 }
 
-void
-paxos_kept_need_room(Oid role)
+static void
+note_limit(Oid role, int limit)
 {
+	RoleLimit *entry = hash_search(limits, &role, limit >= 0 ? HASH_ENTER_NULL : HASH_REMOVE, NULL);
+
+	if (limit >= 0 && entry != NULL)
+		entry->limit = limit;
+}
+
+void
+paxos_kept_need_room(const PaxosSessionRow *row)
+{
+	Oid role = row->role;
+	bool limited = OidIsValid(role) && !superuser_arg(role);
+	const PaxosKept *kept;
+	bool counted;
 	int total;
 	int own;
 
-	LWLockAcquire(paxos_keeper_lock, LW_SHARED);
+	LWLockAcquire(paxos_keeper_lock, LW_EXCLUSIVE);
+	note_limit(role, limited ? paxos_max_sessions_per_role : -1);
+	kept = hash_search(table, &row->id, HASH_FIND, NULL);
+	counted = kept != NULL && !kept->s.connection && kept->role == role;
 	own = count_of_role(role);
 	total = shared->n_pooled;
 	LWLockRelease(paxos_keeper_lock);
+	if (counted)
+		return;
 	if (total >= paxos_max_sessions)
 		too_many(false);
-	if (own >= limit_of_role(total - own) && OidIsValid(role) && !superuser_arg(role))
+	if (limited && own >= limit_of_role(total - own))
 		ereport(ERROR,
 				(errcode(ERRCODE_CONFIGURATION_LIMIT_EXCEEDED),
 				 errmsg("too many sessions for role \"%s\"", GetUserNameFromId(role, false)),
@@ -208,18 +239,21 @@ paxos_kept_need_room(Oid role)
 				 errhint("Close some, use another node, or raise paxos.max_sessions_per_role.")));
 }
 
-/* The keeper does not know a role's own limit, so here it cannot be below the default. */
+/* Where a role's own limit is not known, it cannot be below the default. */
 static bool
 has_room(const PaxosSessionRow *row, bool may_fill)
 {
+	const RoleLimit *known;
 	int own;
+	int limit;
 
 	if (row->connection)
 		return count_reserved() < (may_fill ? reserved_entries() : reserved_entries() / 4 * 3);
 	own = count_of_role(row->role);
-	return shared->n_pooled < paxos_max_sessions &&
-		   (may_fill ||
-			own < Max(default_limit(shared->n_pooled - own), paxos_max_sessions_per_role));
+	known = hash_search(limits, &row->role, HASH_FIND, NULL);
+	limit = known != NULL ? known->limit
+						  : Max(default_limit(shared->n_pooled - own), paxos_max_sessions_per_role);
+	return shared->n_pooled < paxos_max_sessions && (may_fill || own < limit);
 }
 
 /* Find the entry of a session, or make one without a proof.  NULL: there is no room. */
@@ -319,8 +353,8 @@ paxos_kept_begin(const PaxosSessionRow *row, bool disconnects)
 		too_many(true);
 }
 
-void
-paxos_kept_note(const PaxosSessionRow *row, px_usec sent_us)
+bool
+paxos_kept_note(const PaxosSessionRow *row, px_usec sent_us, bool opened)
 {
 	bool may_fill = row->connection || !OidIsValid(row->role) || superuser_arg(row->role);
 	PaxosKept *kept;
@@ -330,7 +364,8 @@ paxos_kept_note(const PaxosSessionRow *row, px_usec sent_us)
 
 	/* The number of a session that is gone can be used again before the keeper has noticed. */
 	kept = hash_search(table, &row->id, HASH_FIND, NULL);
-	if (kept != NULL && (kept->role != row->role || kept->s.connection != row->connection))
+	if (kept != NULL && (kept->role != row->role || kept->s.connection != row->connection ||
+						 (opened && !row->connection && kept->s.kept != row->kept)))
 	{
 		(void) end_connection(kept);
 		remove_entry(kept);
@@ -340,6 +375,7 @@ paxos_kept_note(const PaxosSessionRow *row, px_usec sent_us)
 	{
 		kept->s.ttl_us = row->ttl_us;
 		kept->noted_us = paxos_now_us();
+		kept->closing = false;
 		note_ttl(row->ttl_us);
 		prove(kept, row->kept, sent_us, served_now());
 		if (kept->pid == MyProcPid)
@@ -347,12 +383,17 @@ paxos_kept_note(const PaxosSessionRow *row, px_usec sent_us)
 	}
 	too_late = shared->interval_us == 0 || px_beat_interval(row->ttl_us) < shared->interval_us;
 	LWLockRelease(paxos_keeper_lock);
-	if (kept == NULL && !row->connection)
-		paxos_kept_need_room(row->role); /* says which limit it is */
-	if (kept == NULL)
-		too_many(row->connection);
-	if (too_late)
+	if (kept != NULL && too_late)
 		paxos_wake_keeper();
+	return kept != NULL;
+}
+
+void
+paxos_kept_refuse(const PaxosSessionRow *row)
+{
+	if (!row->connection)
+		paxos_kept_need_room(row); /* says which limit it is */
+	too_many(row->connection);
 }
 
 bool
@@ -458,6 +499,18 @@ say_ended(int n)
 							   (unsigned long) n, n)));
 }
 
+void
+paxos_kept_closing(int64 id)
+{
+	PaxosKept *kept;
+
+	LWLockAcquire(paxos_keeper_lock, LW_EXCLUSIVE);
+	kept = hash_search(table, &id, HASH_FIND, NULL);
+	if (kept != NULL && !kept->s.connection)
+		kept->closing = true;
+	LWLockRelease(paxos_keeper_lock);
+}
+
 bool
 paxos_kept_remove(int64 id)
 {
@@ -510,7 +563,7 @@ paxos_kept_compare(const PaxosSessionRow *rows, int n, px_node self, px_usec loo
 	served = served_now();
 	shared->shortest_us = 0;
 
-	/* What has ended, or moved. */
+	/* What has ended, or moved.  With another count of moves, the row may be that of a later session. */
 	hash_seq_init(&seq, table);
 	while ((kept = hash_seq_search(&seq)) != NULL)
 	{
@@ -518,7 +571,8 @@ paxos_kept_compare(const PaxosSessionRow *rows, int n, px_node self, px_usec loo
 
 		if (kept->noted_us >= looked_us && kept->noted_us != ON_ITS_WAY)
 			note_ttl(kept->s.ttl_us);
-		if (kept->noted_us >= looked_us || (row != NULL && !row->ended && row->node == self))
+		if (kept->noted_us >= looked_us ||
+			(row != NULL && !row->ended && row->node == self && row->kept == kept->s.kept))
 			continue;
 		n_ended += end_connection(kept);
 		remove_entry(kept);
@@ -531,6 +585,8 @@ paxos_kept_compare(const PaxosSessionRow *rows, int n, px_node self, px_usec loo
 		if (row->ended || row->node != self)
 			continue;
 		kept = hash_search(table, &row->id, HASH_FIND, NULL);
+		if (kept != NULL && kept->s.kept != row->kept)
+			continue; /* a command knows better than this look */
 		if (kept == NULL && (kept = enter(row, !shared->recovered)) != NULL)
 		{
 			kept->s.disconnected = row->connection;
@@ -582,7 +638,7 @@ paxos_kept_vouch(int64 id, int32 times_moved, px_usec sent_us)
 
 	LWLockAcquire(paxos_keeper_lock, LW_EXCLUSIVE);
 	kept = hash_search(table, &id, HASH_FIND, NULL);
-	if (kept != NULL)
+	if (kept != NULL && kept->s.kept == times_moved)
 		prove(kept, times_moved, sent_us, served_now());
 	LWLockRelease(paxos_keeper_lock);
 }

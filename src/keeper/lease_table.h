@@ -17,6 +17,7 @@ typedef struct PaxosKept
 	int pid;                /* of the connection whose own it is, as long as that is there; or 0 */
 	bool disconnects;       /* which ends when nobody can vouch for the session any more */
 	PaxosDeadline deadline; /* ... at this time; its timer reads this without the lock */
+	bool closing;           /* not vouched for until a command shows that it lives */
 	int64 places;           /* in queues of locks, at most, if it is a connection's */
 	px_usec
 		noted_us; /* when its last own command was applied: an older look at the tables knows less */
@@ -48,11 +49,17 @@ extern void paxos_kept_begin(const PaxosSessionRow *row, bool disconnects);
 /* Has the role left so many sessions of connections to the keeper that it should wait before it opens another? */
 extern bool paxos_kept_has_backlog(Oid role);
 
-/* 53400 unless this node has room for another session of the role that is not a connection's. */
-extern void paxos_kept_need_room(Oid role);
+/* 53400 unless this node has room for the session, which is not a connection's. */
+extern void paxos_kept_need_room(const PaxosSessionRow *row);
 
-/* A command sent at 'sent_us' has opened it or brought it here; it has been applied. */
-extern void paxos_kept_note(const PaxosSessionRow *row, px_usec sent_us);
+/* A command sent at 'sent_us' has opened it or brought it here; it has been applied.  False: there is no room. */
+extern bool paxos_kept_note(const PaxosSessionRow *row, px_usec sent_us, bool opened);
+
+/* Raises 53400 in that case. */
+extern void paxos_kept_refuse(const PaxosSessionRow *row);
+
+/* A command is about to close a session that is not a connection's.  It keeps its room, in case that fails. */
+extern void paxos_kept_closing(int64 id);
 
 /*
  * It asks for a place in the queue of a lock: might it have that already?  And: it has given one back.  Who uses a

@@ -271,6 +271,20 @@ need_keeper(PaxosTxn *txn)
 
 typedef void (*Submit)(const PaxosTxn *txn, PaxosCommandResult *result);
 
+/* Concurrent calls have taken the room.  Nobody would know this session's number, and it would take the next room. */
+static void
+close_unknown(const PaxosSessionRow *row)
+{
+	PaxosTxn txn = {0};
+	PaxosCommandResult result;
+	PaxosKeyedOp *op = paxos_row_op(&txn.then_ops, PAXOS_VERB_UPDATE, PAXOS_SESSION_TABLE_ID);
+
+	paxos_session_require(op, row->id);
+	paxos_row_set(op, PAXOS_SESSION_ENDED, PAXOS_SET_ASSIGN, "closed");
+	paxos_row_submit(&txn, &result);
+	paxos_wake_keeper();
+}
+
 /* False: there is one with this number, or was. */
 static bool
 insert_row(const PaxosSessionRow *row, const char *label, Submit submit)
@@ -286,7 +300,7 @@ insert_row(const PaxosSessionRow *row, const char *label, Submit submit)
 	paxos_row_value(op, PAXOS_SESSION_ID, paxos_row_int(row->id));
 	paxos_row_value(op, PAXOS_SESSION_ENDED, "");
 	paxos_row_value(op, PAXOS_SESSION_NODE, paxos_row_int(row->node));
-	paxos_row_value(op, PAXOS_SESSION_KEPT, "0");
+	paxos_row_value(op, PAXOS_SESSION_KEPT, paxos_row_int(row->kept));
 	paxos_row_value(op, PAXOS_SESSION_CONNECTION, row->connection ? "t" : "f");
 	paxos_row_value(op, PAXOS_SESSION_TTL_MS, paxos_row_int((int64) (row->ttl_us / 1000)));
 	paxos_row_value(op, PAXOS_SESSION_ROLE, GetUserNameFromId(row->role, false));
@@ -294,7 +308,12 @@ insert_row(const PaxosSessionRow *row, const char *label, Submit submit)
 	submit(&txn, &result);
 	if (!result.parts[1].applied)
 		return false;
-	paxos_kept_note(row, sent_us);
+	if (!paxos_kept_note(row, sent_us, true))
+	{
+		if (!row->connection && row->kept == 0) /* see first_move_count() */
+			close_unknown(row);
+		paxos_kept_refuse(row);
+	}
 	return true;
 }
 
@@ -318,8 +337,9 @@ take_over(int64 id)
 		session_over(id);
 
 	/* Others may have ended it or taken it over since: then there is nothing to vouch for. */
-	if (read_row(id, &row) && !row.ended && row.node == paxos_shared->node_id)
-		paxos_kept_note(&row, sent_us);
+	if (read_row(id, &row) && !row.ended && row.node == paxos_shared->node_id &&
+		!paxos_kept_note(&row, sent_us, false))
+		paxos_kept_refuse(&row);
 }
 
 /* ------------------------------------------------------------------
@@ -403,6 +423,17 @@ new_number(void)
 		number >>= 2;
 	} while (number == 0);
 	return (int64) number;
+}
+
+/*
+ * A number that a client has chosen may have been used before, even on this node.  Keepers tell sessions apart by
+ * their count of moves, in their memory and in the commands that end them.  So that count begins at random: far
+ * from zero, where those of other sessions begin, and from the end of its range.
+ */
+static int32
+first_move_count(void)
+{
+	return (int32) ((1 << 29) + new_number() % (1 << 29));
 }
 
 static void
@@ -523,7 +554,7 @@ paxos_session_use(bool named, int64 session)
 				 errmsg("session %lld belongs to a connection to node %u", (long long) session,
 						row.node),
 				 errhint("Use paxos_session_open() for a session that several nodes can use.")));
-	paxos_kept_need_room(row.role);
+	paxos_kept_need_room(&row);
 	take_over(session);
 	return session;
 }
@@ -656,6 +687,7 @@ Datum
 paxos_session_open(PG_FUNCTION_ARGS)
 {
 	PaxosSessionRow row = {.id = PG_ARGISNULL(2) ? new_number() : PG_GETARG_INT64(2),
+						   .kept = PG_ARGISNULL(2) ? 0 : first_move_count(),
 						   .ttl_us = ttl_argument(fcinfo, 0),
 						   .role = GetUserId()};
 	char *label = PG_ARGISNULL(1) ? NULL : text_to_cstring(PG_GETARG_TEXT_PP(1));
@@ -666,7 +698,7 @@ paxos_session_open(PG_FUNCTION_ARGS)
 	paxos_require_preload();
 	need_privilege();
 	begin_command("paxos_session_open()");
-	paxos_kept_need_room(row.role);
+	paxos_kept_need_room(&row);
 	row.node = paxos_shared->node_id;
 	if (!insert_row(&row, label, paxos_row_submit))
 		(void) paxos_session_use(true, row.id); /* the call is repeated, perhaps on another node */
@@ -745,10 +777,13 @@ paxos_session_close(PG_FUNCTION_ARGS)
 	paxos_row_set(op, PAXOS_SESSION_NODE, PAXOS_SET_ASSIGN, paxos_row_int(paxos_shared->node_id));
 
 	/* Before anybody can take its locks nobody here relies on it any more. */
-	had_connection = paxos_kept_remove(session);
+	paxos_kept_closing(session);
+	had_connection = row.connection && paxos_kept_remove(session);
 	if (session == own)
 		own = 0;
 	paxos_row_submit(&txn, &result);
+	if (!row.connection && result.parts[0].applied)
+		(void) paxos_kept_remove(session);
 	paxos_wake_keeper();
 
 	/* the keeper may have been quicker, when it saw the connection end */
