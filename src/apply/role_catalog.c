@@ -41,6 +41,7 @@
 #include "base/compat.h"
 #include "base/stand_aside.h"
 #include "command/role_change.h"
+#include "core/px_base.h"
 #include "session/yield.h"
 
 /* ---- rows ---- */
@@ -284,11 +285,30 @@ paxos_role_grant(Oid member, Oid group, Oid grantor, const char *options)
 
 /* ---- settings ---- */
 
+/* No command has brought such an entry.  A role can set it on one node, to leave no room in the row for others. */
+static List *
+without_oversized(List *entries)
+{
+	ListCell *lc;
+
+	foreach (lc, entries)
+	{
+		const char *entry = lfirst(lc);
+
+		if (strlen(entry) <= PX_MAX_COMMAND_BYTES)
+			continue;
+		ereport(WARNING, (errmsg("local setting \"%s\" was removed, because it is too large",
+								 pnstrdup(entry, strcspn(entry, "=")))));
+		entries = foreach_delete_current (entries, lc);
+	}
+	return entries;
+}
+
 void
 paxos_role_set_setting(Oid database, Oid role, const char *name, const char *value)
 {
 	HeapTuple row = row_to_change(paxos_key_of_settings(database, role));
-	List *old = name != NULL ? paxos_settings_of_row(row) : NIL;
+	List *old = name != NULL ? without_oversized(paxos_settings_of_row(row)) : NIL;
 	Datum *entries = palloc_array(Datum, list_length(old) + 1);
 	char *entry = value != NULL ? psprintf("%s=%s", name, value) : NULL;
 	Datum values[Natts_pg_db_role_setting];

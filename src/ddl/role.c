@@ -14,6 +14,8 @@
  * A local role becomes replicated when a superuser's statement names it.
  *
  * Roles are locked before the statement runs, by the rule of apply/role.c, and on all nodes (ddl/object_lock.c).
+ * But a role that is going to be rejected, or to change nothing, must not keep others waiting.  It gets the locks only
+ * if PostgreSQL has accepted its statement after all.
  *
  * No state.
  */
@@ -34,6 +36,7 @@
 #include "utils/builtins.h"
 #include "utils/snapmgr.h"
 
+#include "base/compat.h"
 #include "base/settings.h"
 #include "ddl/members.h"
 #include "ddl/object_lock.h"
@@ -49,10 +52,18 @@
 /* paxos_replicate_database() begins another command after this many bytes. */
 #define COMMAND_BYTES (PX_MAX_COMMAND_BYTES / 4)
 
+typedef struct RoleLock
+{
+	Oid role;
+	LOCKMODE mode;
+} RoleLock;
+
 typedef struct Statement
 {
 	PaxosUtility *u;
 	bool by_superuser; /* before the statement, which can change that */
+	bool entitled;     /* to lock roles other than the user's own */
+	List *postponed;   /* of RoleLock *, which it was not entitled to */
 	PaxosRoleDescription d;
 	List *local; /* OIDs of the roles for which a notice has been given */
 } Statement;
@@ -82,12 +93,20 @@ roles_of(const List *specs)
 
 /* The cluster-wide lock comes first: the learner may need the local one to apply its former holder. */
 static void
-lock_role(Oid role, LOCKMODE mode)
+lock_role(Statement *s, Oid role, LOCKMODE mode)
 {
 	char *name = OidIsValid(role) ? GetUserNameFromId(role, true) : NULL;
 
 	if (name == NULL)
 		return;
+	if (!s->entitled && role != GetUserId())
+	{
+		RoleLock *lock = palloc(sizeof(RoleLock));
+
+		*lock = (RoleLock){role, mode};
+		s->postponed = lappend(s->postponed, lock);
+		return;
+	}
 	if (!paxos_role_is_reserved(role))
 		paxos_lock_role_name(name, mode);
 	LockSharedObject(AuthIdRelationId, role, 0, mode);
@@ -105,12 +124,12 @@ lock_out_users(const char *name)
 }
 
 static void
-lock_roles(const List *roles, LOCKMODE mode)
+lock_roles(Statement *s, const List *roles, LOCKMODE mode)
 {
 	ListCell *lc;
 
 	foreach (lc, roles)
-		lock_role(lfirst_oid(lc), mode);
+		lock_role(s, lfirst_oid(lc), mode);
 }
 
 static void
@@ -118,6 +137,24 @@ lock_database(void)
 {
 	paxos_lock_role_name(NULL, ShareUpdateExclusiveLock);
 	LockSharedObject(DatabaseRelationId, MyDatabaseId, 0, ShareUpdateExclusiveLock);
+}
+
+/* Anybody else's GRANT or DROP OWNED succeeds, and leaves the privileges on the database as they are. */
+static bool
+may_grant_on_database(void)
+{
+	HeapTuple row = paxos_catalog_row(paxos_key_of_database(), NULL);
+
+	return PaxosOwnsDatabase(MyDatabaseId, GetUserId()) ||
+		   aclmask(paxos_database_acl(row), GetUserId(),
+				   ((Form_pg_database) GETSTRUCT(row))->datdba,
+				   ACL_GRANT_OPTION_FOR(ACL_ALL_RIGHTS_DATABASE), ACLMASK_ANY) != 0;
+}
+
+static void
+entitle_admin_of(Statement *s, Oid group)
+{
+	s->entitled |= OidIsValid(group) && is_admin_of_role(GetUserId(), group);
 }
 
 static void
@@ -153,17 +190,28 @@ replicate(Statement *s, Oid role)
 	}
 	if (!is_replicated(s, role))
 	{
-		lock_role(role, ShareUpdateExclusiveLock);
+		lock_role(s, role, ShareUpdateExclusiveLock);
 		s->d.joining = lappend_oid(s->d.joining, role);
 	}
 	return true;
 }
 
 static void
+note_accepted(Statement *s)
+{
+	ListCell *lc;
+
+	CommandCounterIncrement();
+	s->entitled = true;
+	foreach (lc, s->postponed)
+		lock_role(s, ((RoleLock *) lfirst(lc))->role, ((RoleLock *) lfirst(lc))->mode);
+}
+
+static void
 run(Statement *s)
 {
 	paxos_utility_next(s->u);
-	CommandCounterIncrement();
+	note_accepted(s);
 }
 
 /* ---- questions to the other members ---- */
@@ -239,13 +287,13 @@ describe_option(Statement *s, Oid role, const DefElem *option)
 
 /* Locks those roles, and returns whether the option names any. */
 static bool
-lock_option(const DefElem *option)
+lock_option(Statement *s, const DefElem *option)
 {
 	if (option->arg == NULL || !IsA(option->arg, List))
 		return false;
-	lock_roles(roles_of((List *) option->arg), strcmp(option->defname, "addroleto") == 0
-												   ? AccessShareLock
-												   : ShareUpdateExclusiveLock);
+	lock_roles(s, roles_of((List *) option->arg),
+			   strcmp(option->defname, "addroleto") == 0 ? AccessShareLock
+														 : ShareUpdateExclusiveLock);
 	return true;
 }
 
@@ -253,17 +301,19 @@ lock_option(const DefElem *option)
 static void
 grant_roles(Statement *s, const GrantRoleStmt *stmt)
 {
+	const char *first = linitial_node(AccessPriv, stmt->granted_roles)->priv_name;
 	List *grants = NIL;
 	ListCell *lc;
 	ListCell *lm;
 
-	lock_roles(roles_of(stmt->grantee_roles), ShareUpdateExclusiveLock);
+	entitle_admin_of(s, first != NULL ? get_role_oid(first, true) : InvalidOid);
+	lock_roles(s, roles_of(stmt->grantee_roles), ShareUpdateExclusiveLock);
 	foreach (lc, stmt->granted_roles)
 	{
 		const char *name = lfirst_node(AccessPriv, lc)->priv_name;
 		Oid group = name != NULL ? get_role_oid(name, true) : InvalidOid;
 
-		lock_role(group, AccessShareLock);
+		lock_role(s, group, AccessShareLock);
 		if (OidIsValid(group) && !stmt->is_grant && stmt->behavior == DROP_CASCADE)
 			grants = list_concat(grants,
 								 paxos_catalog_rows(paxos_key_of_grants(InvalidOid, group), NULL));
@@ -279,7 +329,7 @@ grant_roles(Statement *s, const GrantRoleStmt *stmt)
 	{
 		Form_pg_auth_members grant = (Form_pg_auth_members) GETSTRUCT((HeapTuple) lfirst(lc));
 
-		lock_role(grant->member, ShareUpdateExclusiveLock);
+		lock_role(s, grant->member, ShareUpdateExclusiveLock);
 		paxos_describe_membership(&s->d, grant->member, grant->roleid);
 	}
 }
@@ -297,7 +347,7 @@ create_role(Statement *s, const CreateRoleStmt *stmt)
 		lock_out_users(stmt->role);
 	foreach (lc, stmt->options)
 	{
-		if (lock_option(lfirst(lc)))
+		if (lock_option(s, lfirst(lc)))
 			memberships = lappend(memberships, lfirst(lc));
 	}
 	run(s);
@@ -324,10 +374,11 @@ alter_role(Statement *s, const AlterRoleStmt *stmt)
 	Oid role;
 	ListCell *lc;
 
-	lock_role(role_of(stmt->role), ShareUpdateExclusiveLock);
+	entitle_admin_of(s, role_of(stmt->role));
+	lock_role(s, role_of(stmt->role), ShareUpdateExclusiveLock);
 	foreach (lc, stmt->options)
 	{
-		if (lock_option(lfirst(lc)))
+		if (lock_option(s, lfirst(lc)))
 			memberships = lappend(memberships, lfirst(lc));
 	}
 	run(s);
@@ -348,7 +399,7 @@ alter_role(Statement *s, const AlterRoleStmt *stmt)
 static void
 comment_on_role(Statement *s, const char *name)
 {
-	lock_role(get_role_oid(name, true), ShareUpdateExclusiveLock);
+	lock_role(s, get_role_oid(name, true), ShareUpdateExclusiveLock);
 	run(s);
 	if (replicate(s, get_role_oid(name, false)))
 		paxos_describe_attribute(&s->d, get_role_oid(name, false), PAXOS_ROLE_COMMENT);
@@ -361,7 +412,7 @@ rename_role(Statement *s, const RenameStmt *stmt)
 
 	lock_out_users(stmt->subname);
 	lock_out_users(stmt->newname);
-	lock_role(get_role_oid(stmt->subname, true), ShareUpdateExclusiveLock);
+	lock_role(s, get_role_oid(stmt->subname, true), ShareUpdateExclusiveLock);
 	run(s);
 	role = get_role_oid(stmt->newname, false);
 	if (paxos_role_is_reserved(role) || paxos_replicated_role(stmt->subname, NULL) == NULL)
@@ -371,7 +422,7 @@ rename_role(Statement *s, const RenameStmt *stmt)
 	}
 
 	/* Wait for transactions whose DDL uses the old name (replicated/role.c). */
-	lock_role(role, AccessExclusiveLock);
+	lock_role(s, role, AccessExclusiveLock);
 	ask_for_name(stmt->newname);
 	s->d.changes =
 		paxos_role_change_add(NIL, PAXOS_ROLE_RENAME, stmt->subname, stmt->newname, NULL);
@@ -390,7 +441,7 @@ drop_roles(Statement *s, const DropRoleStmt *stmt)
 		if (is_replicated(s, lfirst_oid(lc)))
 			lock_out_users(GetUserNameFromId(lfirst_oid(lc), false));
 	}
-	lock_roles(roles_of(stmt->roles), ShareUpdateExclusiveLock);
+	lock_roles(s, roles_of(stmt->roles), ShareUpdateExclusiveLock);
 	foreach (lc, roles_of(stmt->roles))
 	{
 		char *name = GetUserNameFromId(lfirst_oid(lc), false);
@@ -446,11 +497,13 @@ alter_settings(Statement *s, const RoleSpec *spec, Oid database, const VariableS
 	List *after;
 	ListCell *lc;
 
-	if (spec == NULL)
+	if (spec == NULL && PaxosOwnsDatabase(MyDatabaseId, GetUserId()))
 		lock_database();
-	lock_role(role, ShareUpdateExclusiveLock);
+	lock_role(s, role, ShareUpdateExclusiveLock);
 	before = settings_of(database, role);
 	run(s);
+	if (spec == NULL)
+		lock_database();
 	role = spec != NULL ? role_of(spec) : InvalidOid;
 	if (spec != NULL && !replicate(s, role))
 		return;
@@ -489,6 +542,11 @@ alter_privileges(Statement *s, const List *specs)
 	char *before;
 	ListCell *lc;
 
+	if (!may_grant_on_database())
+	{
+		run(s);
+		return;
+	}
 	lock_database();
 	before = privileges_now();
 	run(s);
@@ -523,14 +581,17 @@ alter_owned(Statement *s, const List *specs, const RoleSpec *new_owner)
 {
 	List *roles = roles_of(specs);
 	List *grants = paxos_catalog_rows(paxos_key_of_grants(InvalidOid, InvalidOid), NULL);
-	char *before;
+	char *before = NULL;
 	ListCell *lc;
 
-	lock_database();
-	before = privileges_now();
+	if (may_grant_on_database())
+	{
+		lock_database();
+		before = privileges_now();
+	}
 	paxos_owned_execute(s->u, roles);
-	CommandCounterIncrement();
-	if (strcmp(before, privileges_now()) != 0)
+	note_accepted(s);
+	if (before != NULL && strcmp(before, privileges_now()) != 0)
 	{
 		if (new_owner != NULL && !PaxosRoleIsBuiltIn(role_of(new_owner)))
 			(void) replicate(s, role_of(new_owner));
@@ -542,7 +603,7 @@ alter_owned(Statement *s, const List *specs, const RoleSpec *new_owner)
 
 		if (!list_member_oid(roles, grant->grantor) || is_still_granted(grant))
 			continue;
-		lock_role(grant->member, ShareUpdateExclusiveLock);
+		lock_role(s, grant->member, ShareUpdateExclusiveLock);
 		paxos_describe_membership(&s->d, grant->member, grant->roleid);
 	}
 }
@@ -659,6 +720,7 @@ paxos_role_statement(PaxosUtility *u)
 		!is_role_statement(parse) || !paxos_replicated_roles_lock())
 		return false;
 	s.by_superuser = superuser();
+	s.entitled = has_createrole_privilege(GetUserId());
 	execute(&s, copyObject(parse));
 
 	joining = (PaxosRoleDescription){.joining = s.d.joining, .created = s.d.created};

@@ -28,12 +28,14 @@
 
 #include "acceptor/configuration.h"
 #include "base/own_objects.h"
+#include "core/px_base.h"
 #include "deparse/role.h"
 #include "replicated/role.h"
 #include "tables/role_catalog.h"
 
-/* Invitations of paxosctl are its members. */
+/* Invitations of paxosctl are its members, and have such names. */
 #define INVITED_ROLE "paxos_invited"
+#define INVITATION_PREFIX "paxos_invitation_"
 
 /* ---- which roles ---- */
 
@@ -43,6 +45,20 @@ belongs_to(Oid role, const char *group_name)
 	Oid group = get_role_oid(group_name, true);
 
 	return OidIsValid(group) && is_member_of_role_nosuper(role, group);
+}
+
+/*
+ * Without paxosctl, any role with CREATEROLE can create the group, and grant it to whomever it likes.  That must not
+ * exempt those roles from replicated changes.
+ */
+static bool
+is_invitation(Oid role)
+{
+	const char *name = GetUserNameFromId(role, true);
+
+	return name != NULL && (strcmp(name, INVITED_ROLE) == 0 ||
+							(strncmp(name, INVITATION_PREFIX, strlen(INVITATION_PREFIX)) == 0 &&
+							 belongs_to(role, INVITED_ROLE)));
 }
 
 static bool
@@ -63,8 +79,7 @@ paxos_role_is_reserved(Oid role)
 {
 	ListCell *lc;
 
-	if (PaxosRoleIsBuiltIn(role) || belongs_to(role, PAXOS_PEER_ROLE) ||
-		belongs_to(role, INVITED_ROLE))
+	if (PaxosRoleIsBuiltIn(role) || belongs_to(role, PAXOS_PEER_ROLE) || is_invitation(role))
 		return true;
 	foreach (lc, superuser_arg(role) ? paxos_node_members() : NIL)
 	{
@@ -207,6 +222,14 @@ settings_of(const PaxosRoleDescription *d, Oid database, Oid role)
 		paxos_catalog_row(paxos_key_of_settings(database, role), d->snapshot));
 }
 
+static void
+add_setting(PaxosRoleDescription *d, Oid database, Oid role, const char *name, const char *value)
+{
+	add(d, OidIsValid(database) ? PAXOS_ROLE_DATABASE_SETTING : PAXOS_ROLE_SETTING,
+		OidIsValid(role) ? name_in(paxos_catalog_row(paxos_key_of_role(role), d->snapshot)) : NULL,
+		name, value);
+}
+
 void
 paxos_describe_setting(PaxosRoleDescription *d, Oid database, Oid role, const char *name)
 {
@@ -218,9 +241,7 @@ paxos_describe_setting(PaxosRoleDescription *d, Oid database, Oid role, const ch
 		if (value == NULL)
 			value = paxos_setting_value(lfirst(lc), name);
 	}
-	add(d, OidIsValid(database) ? PAXOS_ROLE_DATABASE_SETTING : PAXOS_ROLE_SETTING,
-		OidIsValid(role) ? name_in(paxos_catalog_row(paxos_key_of_role(role), d->snapshot)) : NULL,
-		name, value);
+	add_setting(d, database, role, name, value);
 }
 
 void
@@ -259,6 +280,23 @@ new_role_id(void)
 	return id & PG_INT64_MAX;
 }
 
+/*
+ * On one node, any role can give itself a password or settings of up to 1 GB, which no command could carry.  They must
+ * not make the description of all roles too large.  So the last change loses such a value.
+ */
+static void
+omit_if_oversized(PaxosRoleDescription *d)
+{
+	PaxosRoleChange *change = llast(d->changes);
+
+	if (change->value == NULL || strlen(change->value) <= PX_MAX_COMMAND_BYTES)
+		return;
+	ereport(WARNING,
+			(errmsg("\"%s\" of %s is too large to be replicated", change->name,
+					change->role != NULL ? psprintf("role \"%s\"", change->role) : "all roles")));
+	change->value = NULL;
+}
+
 static void
 describe_definition(PaxosRoleDescription *d, Oid role, bool by_superuser)
 {
@@ -271,8 +309,12 @@ describe_definition(PaxosRoleDescription *d, Oid role, bool by_superuser)
 	add(d, PAXOS_ROLE_DEFINE, name, psprintf(INT64_FORMAT, known ? known->id : new_role_id()),
 		existed ? "t" : "f");
 	for (const PaxosRoleAttribute *a = paxos_role_attributes; a->name != NULL; a++)
+	{
 		paxos_describe_attribute(d, role, a->name);
+		omit_if_oversized(d);
+	}
 	paxos_describe_attribute(d, role, PAXOS_ROLE_COMMENT);
+	omit_if_oversized(d);
 	foreach (lc, paxos_catalog_rows(paxos_key_of_grants(InvalidOid, role), d->snapshot))
 	{
 		Oid member = ((Form_pg_auth_members) GETSTRUCT((HeapTuple) lfirst(lc)))->member;
@@ -289,7 +331,12 @@ describe_settings(PaxosRoleDescription *d, Oid database, Oid role)
 	ListCell *lc;
 
 	foreach (lc, settings_of(d, database, role))
-		paxos_describe_setting(d, database, role, pnstrdup(lfirst(lc), strcspn(lfirst(lc), "=")));
+	{
+		const char *name = pnstrdup(lfirst(lc), strcspn(lfirst(lc), "="));
+
+		add_setting(d, database, role, name, paxos_setting_value(lfirst(lc), name));
+		omit_if_oversized(d);
+	}
 }
 
 /* All definitions come first, because a membership can refer to any of them. */
