@@ -62,6 +62,7 @@
 #include "utils/varlena.h"
 
 #include "base/compat.h"
+#include "base/scratch_name.h"
 #include "deparse/object.h"
 #include "deparse/query.h"
 #include "deparse/table.h"
@@ -326,12 +327,23 @@ paxos_ddl_default(Relation rel, AttrNumber attnum)
 	return NULL;
 }
 
-char *
-paxos_deparse_expression(Relation rel, Node *expr)
+static char *
+deparse_for(Relation rel, Node *expr)
 {
 	return deparse_expression(
 		expr, deparse_context_for(RelationGetRelationName(rel), RelationGetRelid(rel)), false,
 		false);
+}
+
+/* A trial's copy of the table, and its parts, are in a schema that no node will have. */
+char *
+paxos_deparse_expression(Relation rel, Node *expr)
+{
+	char *text = deparse_for(rel, expr);
+
+	if (strstr(text, paxos_scratch_name("trial")) != NULL)
+		paxos_ddl_not_supported("an expression that names its own table, or a part of it,", NULL);
+	return text;
 }
 
 static bool
@@ -570,7 +582,7 @@ paxos_deparse_column(StringInfo out, Relation rel, AttrNumber attnum, bool sprea
 		appendStringInfo(out, " DEFAULT %s", instead);
 	else if (att->atthasdef && !late && !OidIsValid(paxos_ddl_sequence_above(rel, attnum)))
 	{
-		char *text = paxos_deparse_expression(rel, paxos_ddl_default(rel, attnum));
+		char *text = deparse_for(rel, paxos_ddl_default(rel, attnum));
 
 		if (att->attgenerated)
 			appendStringInfo(out, " GENERATED ALWAYS AS (%s) %s", text,

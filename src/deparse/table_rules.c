@@ -34,6 +34,7 @@
 #include "command/position.h"
 #include "command/value_text.h"
 #include "deparse/suspect.h"
+#include "deparse/table.h"
 #include "deparse/table_rules.h"
 #include "tables/extension.h"
 #include "tables/index_code.h"
@@ -184,6 +185,14 @@ table_of_constraint(Oid constraint)
 	return table;
 }
 
+static bool
+is_check(Oid constraint)
+{
+	HeapTuple tuple = SearchSysCacheCopy1(CONSTROID, ObjectIdGetDatum(constraint));
+
+	return tuple != NULL && ((Form_pg_constraint) GETSTRUCT(tuple))->contype == CONSTRAINT_CHECK;
+}
+
 /* Is it a part of this consensus table, or of one above it? */
 static bool
 belongs_to(const Form_pg_depend d, Oid table)
@@ -216,6 +225,42 @@ is_inheritance(const FormData_pg_depend *d)
 {
 	return d->classid == RelationRelationId && d->refclassid == RelationRelationId &&
 		   d->deptype == DEPENDENCY_NORMAL && get_rel_relkind(d->objid) == RELKIND_RELATION;
+}
+
+/* A column can draw from its own sequence.  A default that is just nextval() is set when all tables exist. */
+static bool
+may_name_sequence(Oid attrdef, Oid sequence)
+{
+	ObjectAddress column = GetAttrDefaultColumnAddress(attrdef);
+	Relation rel = table_open(column.objectId, AccessShareLock);
+	Oid table;
+	int32 attnum;
+	bool may = paxos_default_sequence(rel, (AttrNumber) column.objectSubId) == sequence ||
+			   (sequenceIsOwned(sequence, DEPENDENCY_AUTO, &table, &attnum) &&
+				table == column.objectId && attnum == column.objectSubId);
+
+	table_close(rel, AccessShareLock);
+	return may;
+}
+
+/*
+ * Of a dependency between parts of the table.  An expression cannot name the table, its row type or an index: a
+ * snapshot creates the table in another schema, and the indexes later.
+ */
+static void
+check_own_reference(const FormData_pg_depend *d)
+{
+	ObjectAddress used = {d->refclassid, d->refobjid, 0};
+	bool in_default = d->classid == AttrDefaultRelationId;
+	bool in_check = d->classid == ConstraintRelationId && is_check(d->objid);
+
+	if (d->deptype != DEPENDENCY_NORMAL || d->refobjsubid != 0)
+		return;
+	if (d->refclassid != TypeRelationId &&
+		(d->refclassid != RelationRelationId || !(in_default || in_check)))
+		return;
+	if (!in_default || !is_sequence(&used) || !may_name_sequence(d->objid, d->refobjid))
+		paxos_ddl_not_supported("an expression that names its own table, or a part of it,", NULL);
 }
 
 void
@@ -272,6 +317,8 @@ paxos_ddl_check_dependencies(PaxosDdlOp *op, Oid relid, Oid parent)
 			/* what initdb makes is everywhere (text search in English), but for the system's collations */
 			if (d->refobjid < FirstNormalObjectId && d->refclassid != CollationRelationId)
 				continue;
+			if (part_known(&parts, d->refclassid, d->refobjid))
+				check_own_reference(d);
 			if (d->refclassid == AccessMethodRelationId ||
 				part_known(&parts, d->refclassid, d->refobjid) || belongs_to(d, parent) ||
 				is_inheritance(d))
