@@ -236,11 +236,28 @@ paxos_loadable_check(const PaxosChange *change)
 	}
 }
 
+/* PostgreSQL accepts this SET clause only in a transaction that has the same level. */
+static void
+check_isolation_clause(const ObjectAddress *function)
+{
+	if (paxos_ddl_texts_of("SELECT setting FROM pg_proc, unnest(proconfig) setting"
+						   " WHERE oid = $1 AND starts_with(setting, 'transaction_isolation=')",
+						   function->objectId) != NIL)
+		ereport(ERROR,
+				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+				 errmsg("%s cannot be replicated", getObjectDescription(function, false)),
+				 errdetail("A node that joins the cluster might be unable to create it.  "
+						   "It sets transaction_isolation."),
+				 errhint("Remove the SET clause.  A function cannot change the isolation level.")));
+}
+
 void
 paxos_loadable_check_new(const ObjectAddress *object)
 {
 	ListCell *lc;
 
+	if (object->classId == ProcedureRelationId)
+		check_isolation_clause(object);
 	foreach (lc, object->classId == RelationRelationId ? paxos_table_parts(object->objectId)
 													   : paxos_object_parts(object))
 	{

@@ -75,6 +75,8 @@ paxos_placeholders_for(const Node *stmt)
 	}
 	else if (IsA(stmt, CreatePolicyStmt))
 		provide_roles(((const CreatePolicyStmt *) stmt)->roles);
+	else if (IsA(stmt, AlterPolicyStmt))
+		provide_roles(((const AlterPolicyStmt *) stmt)->roles);
 	else if (IsA(stmt, GrantStmt))
 		provide_roles(((const GrantStmt *) stmt)->grantees);
 }

@@ -10,11 +10,13 @@
 #include "catalog/namespace.h"
 #include "catalog/pg_class.h"
 #include "catalog/pg_constraint.h"
+#include "catalog/pg_type.h"
 #include "commands/defrem.h"
 #include "commands/tablecmds.h"
 #include "parser/parser.h"
 #include "storage/lmgr.h"
 #include "utils/lsyscache.h"
+#include "utils/syscache.h"
 
 #include "apply/snapshot_table.h"
 #include "apply/statement.h"
@@ -41,6 +43,16 @@ sequence_gives_way(const char *name, const char *schema)
 	RenameRelationInternal(existing, ChooseRelationName(name, NULL, "seq", nsp, false), false,
 						   false);
 	CommandCounterIncrement();
+}
+
+void
+paxos_array_type_give_way(const char *name, Oid nsp)
+{
+	Oid existing = GetSysCacheOid2(TYPENAMENSP, Anum_pg_type_oid, CStringGetDatum(name),
+								   ObjectIdGetDatum(nsp));
+
+	if (OidIsValid(existing))
+		(void) moveArrayTypeName(existing, name, nsp);
 }
 
 /* Of constraints that need equal indexes, CREATE TABLE has made only one. */

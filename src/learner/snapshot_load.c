@@ -43,6 +43,7 @@
 #include "catalog/dependency.h"
 #include "catalog/namespace.h"
 #include "catalog/pg_namespace.h"
+#include "catalog/pg_type.h"
 #include "commands/cluster.h"
 #include "executor/spi.h"
 #include "miscadmin.h"
@@ -83,6 +84,7 @@
 #include "learner/snapshot_load.h"
 #include "learner/snapshot_objects.h"
 #include "learner/snapshot_progress.h"
+#include "learner/snapshot_schemas.h"
 #include "learner/snapshot_sequences.h"
 #include "learner/snapshot_source.h"
 #include "replicated/database.h"
@@ -151,12 +153,19 @@ require_role(const char *role)
 
 /* The owner of a schema can drop or replace its tables. */
 static void
-check_schema(const PaxosSourcePart *part)
+provide_schema(const PaxosSourcePart *part)
 {
 	ObjectAddress schema;
 
-	ObjectAddressSet(schema, NamespaceRelationId, get_namespace_oid(part->schema, true));
-	if (OidIsValid(schema.objectId) && paxos_binding_objection(&schema, part->owner) != NULL)
+	if (!OidIsValid(get_namespace_oid(part->schema, true)))
+	{
+		require_role(part->schema_owner);
+		run(psprintf("CREATE SCHEMA %s AUTHORIZATION %s", quote_identifier(part->schema),
+					 quote_identifier(part->schema_owner)));
+	}
+	paxos_schema_hold(part->schema);
+	ObjectAddressSet(schema, NamespaceRelationId, get_namespace_oid(part->schema, false));
+	if (paxos_binding_objection(&schema, part->owner) != NULL)
 		paxos_binding_check(&schema, part->schema_owner);
 }
 
@@ -176,7 +185,7 @@ make_loading_schemas(List *parts)
 		if (part->definition == NULL)
 			continue;
 		require_role(part->owner);
-		check_schema(part);
+		provide_schema(part);
 		foreach (other, schemas)
 		{
 			if (strcmp(lfirst(other), part->schema) == 0)
@@ -188,12 +197,6 @@ make_loading_schemas(List *parts)
 			continue;
 		schemas = lappend(schemas, part->schema);
 		run(psprintf("CREATE SCHEMA %s", loading_schema(n)));
-		if (!OidIsValid(get_namespace_oid(part->schema, true)))
-		{
-			require_role(part->schema_owner);
-			run(psprintf("CREATE SCHEMA %s AUTHORIZATION %s", quote_identifier(part->schema),
-						 quote_identifier(part->schema_owner)));
-		}
 	}
 }
 
@@ -390,11 +393,24 @@ run_foreign_keys(PaxosSourcePart *part)
 	}
 }
 
+/* The function of a trigger can be in a local schema. */
 static void
-run_afterwards(Oid relid, const char *sql)
+provide_function_schemas(const PaxosSourcePart *part)
 {
-	Node *stmt = parse(sql);
+	ListCell *lc;
 
+	foreach (lc, part->afterwards)
+	{
+		CreateTrigStmt *stmt = (CreateTrigStmt *) parse(lfirst(lc));
+
+		if (IsA(stmt, CreateTrigStmt) && list_length(stmt->funcname) == 2)
+			paxos_schema_provide(strVal(linitial(stmt->funcname)));
+	}
+}
+
+static void
+run_afterwards(Oid relid, Node *stmt, const char *sql)
+{
 	paxos_placeholders_for(stmt);
 	if (IsA(stmt, CreateTableAsStmt))
 	{
@@ -407,14 +423,45 @@ run_afterwards(Oid relid, const char *sql)
 		run(sql);
 }
 
+/* Either the comments, or all else. */
+static void
+run_remaining(const PaxosSourcePart *part, bool comments)
+{
+	ListCell *lc;
+
+	foreach (lc, part->afterwards)
+	{
+		Node *stmt = parse(lfirst(lc));
+
+		if (IsA(stmt, CommentStmt) == comments)
+			run_afterwards(part->relid, stmt, lfirst(lc));
+	}
+}
+
+static void
+rename_type(Oid type, const char *name, Oid nsp)
+{
+	RenameTypeInternal(type, name, nsp);
+	CommandCounterIncrement();
+}
+
+/*
+ * The names of array types are generated, and give way to other names when a table is created.  SET SCHEMA fails
+ * instead.  So the table's own moves under a name that collides with nothing.
+ */
 static void
 take_place(PaxosSourcePart *part)
 {
 	char *loading = loading_schema(part->loading);
+	Oid nsp = get_namespace_oid(part->schema, false);
+	Oid array = get_array_type(get_rel_type_id(part->relid));
 
-	paxos_becoming_clear_names(part->relid, get_namespace_oid(part->schema, false));
+	paxos_becoming_clear_names(part->relid, nsp);
+	paxos_array_type_give_way(part->name, nsp);
+	rename_type(array, paxos_scratch_name("array"), get_rel_namespace(part->relid));
 	run(psprintf("ALTER TABLE %s SET SCHEMA %s", quote_qualified_identifier(loading, part->name),
 				 quote_identifier(part->schema)));
+	rename_type(array, makeArrayTypeName(part->name, nsp), nsp);
 	paxos_ddl_adopt_table(part->table_id, part->relid, part->altered);
 }
 
@@ -498,14 +545,12 @@ finish_loading(List *parts, List *objects, List *suspended, PaxosSnapshotSequenc
 		run_foreign_keys(lfirst(lc));
 	paxos_objects_load(objects, true);
 	foreach (lc, parts)
-	{
-		PaxosSourcePart *part = lfirst(lc);
-		ListCell *la;
-
-		foreach (la, part->afterwards)
-			run_afterwards(part->relid, lfirst(la));
-	}
-
+		provide_function_schemas(lfirst(lc));
+	/* A comment can be on a constraint that a partition gets from a later table. */
+	foreach (lc, parts)
+		run_remaining(lfirst(lc), false);
+	foreach (lc, parts)
+		run_remaining(lfirst(lc), true);
 	/* A source of version 1.1 may not have moved its sequences past its rows. */
 	foreach (lc, parts)
 	{

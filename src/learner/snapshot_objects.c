@@ -44,6 +44,7 @@
 #include "apply/ordered_sequence.h"
 #include "apply/origin_only.h"
 #include "apply/placeholder.h"
+#include "apply/snapshot_table.h"
 #include "apply/statement.h"
 #include "command/command.h"
 #include "deparse/grant.h"
@@ -52,6 +53,8 @@
 #include "learner/snapshot_extensions.h"
 #include "learner/snapshot_grant.h"
 #include "learner/snapshot_objects.h"
+#include "learner/snapshot_range.h"
+#include "learner/snapshot_schemas.h"
 #include "session/yield.h"
 #include "tables/object.h"
 #include "tables/object_name.h"
@@ -83,6 +86,11 @@ describe(const PaxosOrderedObject *object, bool grantors)
 	part->owner = GetUserNameFromId(paxos_object_owner(&object->address), false);
 	part->definition = paxos_object_definition(&object->address);
 	part->rest = paxos_object_rest(&object->address, grantors);
+	/* A receiver that knows grantors, that is one of version 1.2, also knows this. */
+	if (grantors && object->address.classId == TypeRelationId &&
+		type_is_range(object->address.objectId))
+		part->rest =
+			list_concat(paxos_range_describe_constructors(object->address.objectId), part->rest);
 	return part;
 }
 
@@ -291,7 +299,7 @@ run_rest(const char *sql)
 				sequence, defGetInt64(linitial_node(DefElem, ((AlterSeqStmt *) stmt)->options)));
 		return;
 	}
-	if (paxos_ordered_apply(stmt, InvalidOid))
+	if (paxos_range_names_constructors(stmt) || paxos_ordered_apply(stmt, InvalidOid))
 		return;
 	if (IsA(stmt, GrantStmt))
 		paxos_snapshot_grant(list_make1(pstrdup(sql)), InvalidOid);
@@ -326,7 +334,7 @@ give(const PaxosObjectPart *part, const ObjectAddress *object, bool with_constra
 	if (paxos_object_has_owner(object))
 		run_rest(psprintf("ALTER %s %s OWNER TO %s", paxos_object_kind(object),
 						  paxos_object_name(object), quote_identifier(part->owner)));
-	foreach (lc, part->rest)
+	foreach (lc, paxos_snapshot_order_grants(part->rest))
 	{
 		if (with_constraints || strncmp(lfirst(lc), "ALTER ", 6) != 0 ||
 			paxos_object_is_sequence(object))
@@ -416,16 +424,26 @@ provide_schema(ObjectType type, Node *name)
 	if (type == OBJECT_DEFACL)
 		paxos_placeholders_for(name);
 	else if (schema != NULL)
-		paxos_placeholder_schema(schema);
+		paxos_schema_provide(schema);
+}
+
+/* An array type can have got the name here, because objects are not created in their original order. */
+static void
+clear_type_name(List *names)
+{
+	paxos_array_type_give_way(strVal(llast(names)),
+							  get_namespace_oid(strVal(linitial(names)), false));
 }
 
 static void
-run_definition(Node *stmt, const char *sql)
+run_definition(Node *stmt, const PaxosObjectPart *part)
 {
 	if (IsA(stmt, DefineStmt) && ((DefineStmt *) stmt)->kind == OBJECT_TSDICTIONARY)
-		paxos_dictionary_load((DefineStmt *) stmt, sql);
+		paxos_dictionary_load((DefineStmt *) stmt, part->definition);
+	else if (IsA(stmt, CreateRangeStmt))
+		paxos_range_load((CreateRangeStmt *) stmt, part->definition, part->rest);
 	else
-		paxos_ddl_run_statement(stmt, sql);
+		paxos_ddl_run_statement(stmt, part->definition);
 }
 
 static void
@@ -440,6 +458,8 @@ load(const PaxosObjectPart *part)
 	if (type != OBJECT_TSPARSER && type != OBJECT_TSTEMPLATE && type != OBJECT_CAST)
 		(void) paxos_ddl_role_here(part->owner);
 	provide_schema(type, name);
+	if (type == OBJECT_TYPE)
+		clear_type_name(castNode(List, name));
 
 	/* Local default privileges give way.  They may have become replicated while this node was away. */
 	if (type == OBJECT_DEFACL && paxos_object_find(type, name, &object))
@@ -450,7 +470,7 @@ load(const PaxosObjectPart *part)
 	if (!paxos_object_find(type, name, &object))
 	{
 		foreach (lc, statements)
-			run_definition(lfirst_node(RawStmt, lc)->stmt, part->definition);
+			run_definition(lfirst_node(RawStmt, lc)->stmt, part);
 		if (!paxos_object_find(type, name, &object))
 			elog(ERROR, "nothing was made by \"%s\"", part->definition);
 		paxos_default_privileges_undo(&object);
@@ -484,7 +504,14 @@ load_or_refresh(const PaxosObjectPart *part)
 	else if (!paxos_object_of_id(part->id, &object, &altered))
 		load(part);
 	else if (altered != part->altered)
+	{
+		ObjectType type;
+		Node *name;
+
+		(void) parse_definition(part, &type, &name);
+		provide_schema(type, name);
 		refresh(part, &object);
+	}
 	else if (paxos_object_is_sequence(&object))
 		run_rest(linitial(part->rest)); /* its position */
 }

@@ -83,7 +83,9 @@
 #include "deparse/sequence.h"
 #include "deparse/table.h"
 #include "learner/snapshot_extensions.h"
+#include "learner/snapshot_functions.h"
 #include "learner/snapshot_objects.h"
+#include "learner/snapshot_schemas.h"
 #include "learner/snapshot_send.h"
 #include "learner/snapshot_sequences.h"
 #include "learner/snapshot_text.h"
@@ -434,15 +436,12 @@ array_of(const List *texts)
 
 /*
  * With the table at the top of a tree of partitions, all that puts these in their places;
- * foreign keys (ddl/foreign_key.c) and users' triggers (ddl/trigger.c).
+ * and foreign keys (ddl/foreign_key.c).
  */
-static const char *const afterwards_query =
+static const char *const keys_query =
 	"WITH RECURSIVE t(relid, level) AS (SELECT c.oid, 0 FROM pg_class c"
 	"  WHERE c.oid = $1 AND c.relkind = 'p' AND NOT c.relispartition"
-	"  UNION ALL SELECT h.inhrelid, level + 1 FROM t JOIN pg_inherits h ON h.inhparent = t.relid),"
-	/* its own triggers, and their clones on partitions */
-	" g(oid) AS (SELECT oid FROM pg_trigger WHERE tgrelid = $1 AND NOT tgisinternal AND tgparentid = 0"
-	"  UNION ALL SELECT c.oid FROM g JOIN pg_trigger c ON c.tgparentid = g.oid)"
+	"  UNION ALL SELECT h.inhrelid, level + 1 FROM t JOIN pg_inherits h ON h.inhparent = t.relid)"
 	"SELECT s.statement FROM (SELECT 0 AS part, row_number() OVER (ORDER BY p.pass, p.place, t.level,"
 	"  t.relid) AS oid, p.statement FROM t, paxos.table_place(t.relid::regclass) p"
 	/* Those of partitions come first, so that they keep their names when the parent's adopts them. */
@@ -452,17 +451,35 @@ static const char *const afterwards_query =
 	"  FROM (TABLE t UNION SELECT oid, 0 FROM pg_class WHERE oid = $1 AND NOT relispartition) t"
 	"  JOIN pg_constraint c ON c.conrelid = t.relid AND c.contype = 'f' WHERE NOT EXISTS"
 	"  (SELECT FROM pg_constraint p WHERE p.oid = c.conparentid AND p.conrelid = c.conrelid)"
-	/* the functions of its triggers, for who has none of that name */
-	" UNION ALL SELECT 2, f.oid::bigint, format('DO %L', format('BEGIN IF to_regprocedure(%L) IS NULL THEN"
-	"  EXECUTE %L; EXECUTE %L; %sEND IF; END', f.name, pg_get_functiondef(f.oid),"
-	"  format('ALTER FUNCTION %s OWNER TO %I', f.name, pg_get_userbyid(f.proowner)),"
-	"  CASE WHEN has_function_privilege('public', f.oid, 'EXECUTE') THEN ''"
-	"   ELSE format('EXECUTE %L; ', format('REVOKE ALL ON FUNCTION %s FROM PUBLIC', f.name)) END))"
-	"  FROM (SELECT p.oid, p.proowner, p.oid::regprocedure::text AS name FROM pg_trigger t"
-	"   JOIN pg_proc p ON p.oid = t.tgfoid JOIN pg_language l ON l.oid = p.prolang"
-	"   WHERE t.tgrelid = $1 AND NOT t.tgisinternal AND l.lanname = 'plpgsql') f"
-	" UNION ALL SELECT 3, t.oid::bigint, pg_get_triggerdef(t.oid) FROM pg_trigger t WHERE t.tgrelid = $1"
-	"  AND NOT t.tgisinternal AND t.tgparentid = 0"
+	" ) s ORDER BY s.part, s.oid";
+
+static const char *const trigger_functions_query =
+	"SELECT DISTINCT p.oid FROM pg_trigger t JOIN pg_proc p ON p.oid = t.tgfoid"
+	" JOIN pg_language l ON l.oid = p.prolang"
+	" WHERE t.tgrelid = $1 AND NOT t.tgisinternal AND l.lanname = 'plpgsql' ORDER BY 1";
+
+/*
+ * Users' triggers (ddl/trigger.c).  A constraint trigger and its constraint can be renamed separately.  If they have been,
+ * they are created under a name that collides with nothing.
+ */
+static const char *const triggers_query =
+	/* its own triggers, and their clones on partitions */
+	"WITH RECURSIVE g(oid, root) AS (SELECT oid, oid FROM pg_trigger WHERE tgrelid = $1"
+	"  AND NOT tgisinternal AND tgparentid = 0"
+	"  UNION ALL SELECT c.oid, root FROM g JOIN pg_trigger c ON c.tgparentid = g.oid),"
+	" apart AS (SELECT DISTINCT root, 'paxos_trigger_' || md5(root::text || now()::text) AS scratch"
+	"  FROM g JOIN pg_trigger t USING (oid) JOIN pg_constraint c ON c.oid = t.tgconstraint"
+	"  WHERE c.conname <> t.tgname)"
+	"SELECT s.statement FROM ("
+	" SELECT 1, t.oid::bigint, CASE WHEN scratch IS NULL THEN def ELSE 'CREATE CONSTRAINT TRIGGER ' ||"
+	"  scratch || substr(def, length('CREATE CONSTRAINT TRIGGER ' || quote_ident(t.tgname)) + 1) END"
+	"  FROM pg_trigger t LEFT JOIN apart ON root = t.oid, pg_get_triggerdef(t.oid) def"
+	"  WHERE t.tgrelid = $1 AND NOT t.tgisinternal AND t.tgparentid = 0"
+	" UNION ALL SELECT 2, t.oid::bigint, format('ALTER TRIGGER %I ON %s RENAME TO %I', scratch,"
+	"  t.tgrelid::regclass, t.tgname) FROM apart JOIN pg_trigger t ON t.oid = root"
+	" UNION ALL SELECT 3, t.oid::bigint, format('ALTER TABLE %s RENAME CONSTRAINT %I TO %I',"
+	"  t.tgrelid::regclass, scratch, c.conname) FROM apart JOIN g USING (root)"
+	"  JOIN pg_trigger t USING (oid) JOIN pg_constraint c ON c.oid = t.tgconstraint"
 	/* and that the triggers have not got another role's (apply/binding.c) */
 	" UNION ALL SELECT 6, t.oid::bigint, format('DO %L', format('DECLARE f record; BEGIN"
 	"  SELECT tgfoid::regprocedure AS name, rolname INTO f FROM pg_trigger JOIN pg_proc p ON p.oid = tgfoid"
@@ -479,7 +496,7 @@ static const char *const afterwards_query =
 	" UNION ALL SELECT 5, t.oid::bigint, format('COMMENT ON TRIGGER %I ON %s IS %L', t.tgname, t.tgrelid::regclass, d.description)"
 	"  FROM g JOIN pg_trigger t USING (oid)"
 	"  JOIN pg_description d ON d.classoid = 'pg_trigger'::regclass AND d.objoid = t.oid"
-	" ) s ORDER BY s.part, s.oid";
+	" ) s(part, oid, statement) ORDER BY s.part, s.oid";
 
 /* Indexes are described by their present names, which DDL can change under our lock. */
 static const char *const renamed_query =
@@ -498,6 +515,17 @@ owner_of_schema(Oid nsp)
 	owner = ((Form_pg_namespace) GETSTRUCT(tuple))->nspowner;
 	ReleaseSysCache(tuple);
 	return owner;
+}
+
+static List *
+describe_keys_and_triggers(Oid relid)
+{
+	List *statements = texts_of_query(keys_query, relid);
+	ListCell *lc;
+
+	foreach (lc, texts_of_query(trigger_functions_query, relid))
+		statements = lappend(statements, paxos_trigger_function_describe(atooid(lfirst(lc))));
+	return list_concat(statements, texts_of_query(triggers_query, relid));
 }
 
 /* What ties the relation to others comes when all are there. */
@@ -519,6 +547,7 @@ paxos_sql_snapshot_parts(PG_FUNCTION_ARGS)
 	ListCell *lc;
 
 	require_open();
+	paxos_schemas_require_unchanged(kept);
 	InitMaterializedSRF(fcinfo, 0);
 	if (SPI_connect() != SPI_OK_CONNECT)
 		elog(ERROR, "SPI_connect failed");
@@ -541,7 +570,7 @@ paxos_sql_snapshot_parts(PG_FUNCTION_ARGS)
 		if (made)
 		{
 			List *rest = texts_of_query(paxos_rest_query, part->relid);
-			List *afterwards = texts_of_query(afterwards_query, part->relid);
+			List *afterwards = describe_keys_and_triggers(part->relid);
 
 			paxos_snapshot_postpone(&rest, &afterwards);
 			if (to_1_2)
@@ -646,6 +675,7 @@ paxos_sql_snapshot_objects(PG_FUNCTION_ARGS)
 	check_objects(again);
 	SPI_finish();
 	objects = list_concat(objects, paxos_deparse_extensions());
+	paxos_schemas_require_unchanged(kept);
 	foreach (lc, objects)
 	{
 		PaxosObjectPart *part = lfirst(lc);

@@ -33,7 +33,8 @@ COMMENT ON FUNCTION paxos.verify_read IS 'reads a table for paxos_verify(), as o
 
 COMMENT ON FUNCTION @extschema@.paxos_verify IS 'compares the contents of a consensus-backed table on all nodes at one slot; every node reads the whole table';
 
--- As in 1.0, but also for materialized views, and without the indexes that only this node has.
+-- As in 1.0, but also for materialized views, and without the indexes that only this node has.  The value of an option
+-- need not be a number in SQL, as in '0x10'.  A replica identity whose index has been dropped means NOTHING.
 CREATE OR REPLACE FUNCTION paxos.table_rest(tbl regclass) RETURNS SETOF text
     LANGUAGE sql STABLE STRICT SET search_path = pg_catalog, pg_temp AS $$
 SELECT statement FROM (
@@ -52,15 +53,19 @@ SELECT statement FROM (
     FROM pg_attribute a WHERE a.attrelid = $1 AND a.attnum > 0 AND NOT a.attisdropped AND a.attstattarget >= 0
   UNION ALL
     SELECT 4, a.attnum, format('ALTER TABLE %s ALTER COLUMN %I SET (%s)', $1, a.attname, o.options)
-    FROM pg_attribute a, LATERAL (SELECT string_agg(u, ', ') AS options FROM unnest(a.attoptions) u WHERE u !~ '^pg_') o
+    FROM pg_attribute a, LATERAL (
+        SELECT string_agg(format(CASE WHEN option_value ~ '^-?[0-9]+([.][0-9]+)?$' THEN '%I=%s' ELSE '%I=%L' END,
+                                 option_name, option_value), ', ') AS options
+        FROM pg_options_to_table(a.attoptions) WHERE option_name !~ '^pg_') o
     WHERE a.attrelid = $1 AND a.attnum > 0 AND NOT a.attisdropped AND o.options IS NOT NULL
   UNION ALL
     SELECT 5, c.oid::bigint, format('ALTER TABLE %s ADD CONSTRAINT %I %s', $1, c.conname, pg_get_constraintdef(c.oid))
     FROM pg_constraint c WHERE c.conrelid = $1 AND c.contype = 'c' AND NOT c.convalidated
   UNION ALL
     SELECT 6, 0, format('ALTER TABLE %s REPLICA IDENTITY %s', $1,
-        CASE c.relreplident WHEN 'n' THEN 'NOTHING' WHEN 'f' THEN 'FULL'
-        ELSE format('USING INDEX %I', (SELECT x.relname FROM pg_index i JOIN pg_class x ON x.oid = i.indexrelid WHERE i.indrelid = $1 AND i.indisreplident)) END)
+        CASE c.relreplident WHEN 'f' THEN 'FULL' ELSE coalesce('USING INDEX ' || (
+            SELECT quote_ident(x.relname) FROM pg_index i JOIN pg_class x ON x.oid = i.indexrelid
+            WHERE i.indrelid = $1 AND i.indisreplident AND c.relreplident = 'i'), 'NOTHING') END)
     FROM pg_class c WHERE c.oid = $1 AND c.relreplident <> 'd'
   UNION ALL
     SELECT 7, d.objsubid, CASE WHEN d.objsubid = 0 THEN format('COMMENT ON %s %s IS %L',

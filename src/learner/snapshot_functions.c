@@ -1,0 +1,150 @@
+/*
+ * snapshot_functions.c
+ *	  The functions of triggers in a snapshot.
+ *
+ * Such a function can be local.  Its owner can then rename or alter it at any time, and nothing checks the result.
+ *
+ * A superuser creates it on the receiver, and then gives it away.  So both statements must have the same name in
+ * them, even if it is renamed meanwhile.
+ *
+ * PostgreSQL accepts functions whose text it cannot write, or read again: one with COST Infinity, for example.  That
+ * must not keep nodes from joining.  The receiver then creates a placeholder, which rejects what fires the trigger.
+ *
+ * No state.
+ */
+#include "postgres.h"
+
+#include "access/htup_details.h"
+#include "catalog/pg_proc.h"
+#include "catalog/pg_type.h"
+#include "miscadmin.h"
+#include "utils/acl.h"
+#include "utils/array.h"
+#include "utils/builtins.h"
+#include "utils/fmgrprotos.h"
+#include "utils/guc.h"
+#include "utils/lsyscache.h"
+#include "utils/syscache.h"
+#include "utils/varlena.h"
+
+#include "deparse/query.h"
+#include "learner/snapshot_functions.h"
+
+#define CREATE "CREATE OR REPLACE FUNCTION "
+
+static void
+raise_changed(void)
+{
+	ereport(ERROR, (errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
+					errmsg("concurrent DDL ran while the snapshot was being described"),
+					errhint("The snapshot can be requested again.")));
+}
+
+/* SET ... FROM CURRENT can store a list that pg_get_functiondef() fails to split. */
+static bool
+has_malformed_setting(HeapTuple row)
+{
+	bool isnull;
+	Datum array = SysCacheGetAttr(PROCOID, row, Anum_pg_proc_proconfig, &isnull);
+	Datum *settings = NULL;
+	int n = 0;
+
+	if (!isnull)
+		deconstruct_array(DatumGetArrayTypeP(array), TEXTOID, -1, false, TYPALIGN_INT, &settings,
+						  NULL, &n);
+	for (int i = 0; i < n; i++)
+	{
+		char *name = TextDatumGetCString(settings[i]);
+		char *value = strchr(name, '=');
+		List *items;
+
+		if (value == NULL)
+			continue;
+		*value++ = '\0';
+		if ((GetConfigOptionFlags(name, true) & GUC_LIST_QUOTE) != 0 &&
+			!SplitGUCList(value, ',', &items))
+			return true;
+	}
+	return false;
+}
+
+static char *
+definition_of(Oid function, const char *name)
+{
+	char *head = psprintf(CREATE "%s\n", name);
+	char *definition =
+		TextDatumGetCString(DirectFunctionCall1(pg_get_functiondef, ObjectIdGetDatum(function)));
+
+	if (strncmp(definition, head, strlen(head)) != 0)
+		raise_changed();
+	return definition;
+}
+
+static char *
+execute(const char *sql)
+{
+	return psprintf("EXECUTE %s;", quote_literal_cstr(sql));
+}
+
+static char *
+create_placeholder(const char *name)
+{
+	char *message =
+		quote_literal_cstr(psprintf("function %s could not be copied to this node", name));
+	char *report =
+		psprintf("USING MESSAGE = %s, HINT = 'Replace it with the function that the other "
+				 "nodes have.';",
+				 message);
+	char *body = psprintf("BEGIN RAISE object_not_in_prerequisite_state %s END", report);
+
+	return psprintf("%s RAISE WARNING %s",
+					execute(psprintf(CREATE "%s RETURNS trigger LANGUAGE plpgsql AS %s", name,
+									 quote_literal_cstr(body))),
+					report);
+}
+
+static bool
+public_may_execute(Oid function)
+{
+	return DatumGetBool(DirectFunctionCall3(
+		has_function_privilege_name_id, DirectFunctionCall1(namein, CStringGetDatum("public")),
+		ObjectIdGetDatum(function), CStringGetTextDatum("EXECUTE")));
+}
+
+/* Troubles of the receiver, such as a timeout, are not caught.  They end with another attempt. */
+char *
+paxos_trigger_function_describe(Oid function)
+{
+	int nest_level = paxos_deparse_begin();
+	HeapTuple row = SearchSysCacheCopy1(PROCOID, ObjectIdGetDatum(function));
+	Form_pg_proc form;
+	StringInfoData body;
+	char *schema;
+	char *name;
+
+	form = row != NULL ? (Form_pg_proc) GETSTRUCT(row) : NULL;
+	schema = form != NULL ? get_namespace_name(form->pronamespace) : NULL;
+	if (schema == NULL)
+		raise_changed();
+	name = psprintf("%s()", quote_qualified_identifier(schema, NameStr(form->proname)));
+
+	initStringInfo(&body);
+	appendStringInfo(&body, "BEGIN IF to_regprocedure(%s) IS NULL THEN ", quote_literal_cstr(name));
+	if (has_malformed_setting(row))
+		appendStringInfoString(&body, create_placeholder(name));
+	else
+		appendStringInfo(&body,
+						 "BEGIN %s EXCEPTION WHEN syntax_error_or_access_rule_violation"
+						 " OR data_exception OR invalid_transaction_state OR feature_not_supported"
+						 " THEN %s END;",
+						 execute(definition_of(function, name)), create_placeholder(name));
+	appendStringInfoString(
+		&body, execute(psprintf("ALTER FUNCTION %s OWNER TO %s", name,
+								quote_identifier(GetUserNameFromId(form->proowner, false)))));
+	if (!public_may_execute(function))
+		appendStringInfoString(&body,
+							   execute(psprintf("REVOKE ALL ON FUNCTION %s FROM PUBLIC", name)));
+	appendStringInfoString(&body, " END IF; END");
+	AtEOXact_GUC(true, nest_level);
+	return psprintf("DO %s", quote_literal_cstr(body.data));
+}

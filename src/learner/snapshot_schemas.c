@@ -1,0 +1,107 @@
+/*
+ * snapshot_schemas.c
+ *	  Schemas keep their names while a snapshot is described and loaded.
+ *
+ * A snapshot is a series of statements that a superuser executes, and that refer to each other's objects by name.  The
+ * owner of a local schema can rename it on one node, and not all statements lock the schema.  If two schemas swapped
+ * their names between two statements, a GRANT would reach another role's table, or ALTER ... OWNER would miss a
+ * SECURITY DEFINER function and leave it to the superuser.
+ *
+ * The source only reads, so it compares the versions of the rows of pg_namespace, and gives up if one has changed.
+ * Names would not do, because they can be swapped back.  The receiver locks the rows.
+ *
+ * No state.
+ */
+#include "postgres.h"
+
+#include "access/htup_details.h"
+#include "access/table.h"
+#include "access/tableam.h"
+#include "access/xact.h"
+#include "catalog/namespace.h"
+#include "catalog/pg_namespace.h"
+#include "utils/inval.h"
+#include "utils/snapmgr.h"
+#include "utils/syscache.h"
+
+#include "apply/placeholder.h"
+#include "apply/role_catalog.h"
+#include "learner/snapshot_schemas.h"
+
+/* Of all schemas for InvalidOid. */
+static PaxosCatalogKey
+key_of_schema(Oid schema)
+{
+	return (PaxosCatalogKey){NamespaceRelationId,
+							 NamespaceOidIndexId,
+							 {OidIsValid(schema) ? Anum_pg_namespace_oid : InvalidAttrNumber},
+							 {ObjectIdGetDatum(schema)}};
+}
+
+static void
+raise_changed(const char *name)
+{
+	ereport(ERROR, (errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
+					errmsg("schema \"%s\" was changed concurrently", name),
+					errhint("The snapshot can be requested again.")));
+}
+
+/* A schema that has been dropped had nothing of the snapshot in it. */
+static bool
+is_other_version(HeapTuple row, HeapTuple other)
+{
+	return other != NULL &&
+		   HeapTupleHeaderGetRawXmin(row->t_data) != HeapTupleHeaderGetRawXmin(other->t_data);
+}
+
+/* Names are read both from the catalog and from its cache, which can lag. */
+void
+paxos_schemas_require_unchanged(Snapshot snapshot)
+{
+	ListCell *lc;
+
+	AcceptInvalidationMessages();
+	foreach (lc, paxos_catalog_rows(key_of_schema(InvalidOid), snapshot))
+	{
+		HeapTuple row = lfirst(lc);
+		Form_pg_namespace form = (Form_pg_namespace) GETSTRUCT(row);
+
+		if (is_other_version(row, SearchSysCacheCopy1(NAMESPACEOID, ObjectIdGetDatum(form->oid))) ||
+			is_other_version(row, paxos_catalog_row(key_of_schema(form->oid), NULL)))
+			raise_changed(NameStr(form->nspname));
+	}
+}
+
+/* FOR KEY SHARE, which lets GRANT pass. */
+static bool
+lock_row(HeapTuple row)
+{
+	Relation catalog = table_open(NamespaceRelationId, RowShareLock);
+	TupleTableSlot *slot = table_slot_create(catalog, NULL);
+	TM_FailureData failure;
+	TM_Result result =
+		table_tuple_lock(catalog, &row->t_self, SnapshotSelf, slot, GetCurrentCommandId(true),
+						 LockTupleKeyShare, LockWaitBlock, 0, &failure);
+
+	ExecDropSingleTupleTableSlot(slot);
+	table_close(catalog, NoLock);
+	return result == TM_Ok;
+}
+
+void
+paxos_schema_hold(const char *name)
+{
+	List *rows = paxos_catalog_rows_to_change(key_of_schema(get_namespace_oid(name, false)));
+	HeapTuple row = rows != NIL ? linitial(rows) : NULL;
+
+	if (row == NULL || strcmp(NameStr(((Form_pg_namespace) GETSTRUCT(row))->nspname), name) != 0 ||
+		!lock_row(row))
+		raise_changed(name);
+}
+
+void
+paxos_schema_provide(const char *name)
+{
+	paxos_placeholder_schema(name);
+	paxos_schema_hold(name);
+}

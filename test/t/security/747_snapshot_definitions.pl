@@ -1,0 +1,118 @@
+# What an ordinary role defines does not keep a node from joining (src/learner/snapshot_*.c, paxos.table_rest()).
+use strict;
+use warnings;
+use PaxosCluster;
+use PaxosSchema;
+use Test::More;
+
+my %app = (user => 'app');
+my $TRIGGER = q{RETURNS trigger LANGUAGE plpgsql AS 'BEGIN NEW.a := 7; RETURN NEW; END'};
+
+# Runs the statements on a node of its own, and adds a second one.  'check' gets the cluster and both nodes.
+sub joins_after
+{
+	my ($name, $sql, $check) = @_;
+	my $c = PaxosCluster->new(nodes => 1);
+	my ($n1) = $c->nodes;
+	$n1->sql('CREATE ROLE app LOGIN; GRANT CREATE ON DATABASE postgres TO app; SELECT paxos_replicate_database()');
+	$n1->sql('GRANT CREATE ON SCHEMA public TO app');
+	$n1->sql('CREATE ROLE local_role', database => 'template1');
+	$n1->sql($sql, %app);
+
+	my $n2 = $c->add_server;
+	$n2->start;
+	$n2->create_extension;
+	$n1->sql("SELECT paxos_add_member('" . $n2->member_conninfo . "', 'two')");
+	my $state = eval { PaxosSchema::await_snapshot($n2, 0); 'loaded' } // $@;
+	if (is($state, 'loaded', "$name: a node joins"))
+	{
+		$c->await_equal;
+		$check ? $check->($c, $n1, $n2) : is(PaxosSchema::differences($n2, [$n1]), '', "$name: with the same schema");
+	}
+	$c->stop_all;
+	return;
+}
+
+joins_after('an option that is no number in SQL', q{CREATE TABLE t (a int, b int); ALTER TABLE t ALTER a SET (n_distinct = '0x10'), ALTER b SET (n_distinct = -0.5)});
+
+joins_after('a replica identity without its index', <<'END', sub { is($_[2]->sql(q{SELECT relreplident FROM pg_class WHERE relname = 't'}), 'n', 'which means NOTHING') });
+CREATE TABLE t (a int NOT NULL); CREATE UNIQUE INDEX i ON t (a); ALTER TABLE t REPLICA IDENTITY USING INDEX i; DROP INDEX i;
+END
+
+joins_after('names of array types', <<'END');
+CREATE TYPE _t AS ENUM ('a'); CREATE TABLE t (a int);
+CREATE TYPE e AS ENUM ('a'); CREATE TABLE _e (a e[]);
+CREATE TABLE u (a int); CREATE TABLE _u (a int); CREATE TABLE __u (a int);
+CREATE TYPE x AS ENUM (); CREATE TYPE _y AS ENUM (); ALTER TYPE x RENAME TO y;
+END
+
+joins_after('constructors of range types', <<'END', sub {
+CREATE TYPE r AS RANGE (subtype = int); CREATE VIEW v AS SELECT r(1, 2), r_multirange(); ALTER TYPE r RENAME TO renamed;
+CREATE FUNCTION renamed(int, int) RETURNS int RETURN 1; CREATE TYPE r AS ENUM ();
+CREATE SCHEMA s; CREATE TYPE moved AS RANGE (subtype = date); CREATE TABLE t (a moved DEFAULT moved(NULL, NULL)); ALTER TYPE moved SET SCHEMA s;
+COMMENT ON TYPE s.moved IS 'x';
+END
+	my ($c, $n1, $n2) = @_;
+	$c->same_everywhere(q{SELECT string_agg(oid::regprocedure::text, ' ' ORDER BY oid::regprocedure::text) FROM pg_proc WHERE prosrc ~ 'range_constructor'},
+		'with the same constructors');
+	is($n2->sql('TABLE v'), '[1,2)|{}', 'which work');
+	is(PaxosSchema::differences($n2, [$n1]), '', 'and the same schema');
+});
+
+joins_after('a policy with a subquery, for a local role', <<'END');
+CREATE TABLE t (a int); CREATE TABLE u (a int); CREATE POLICY p ON t TO local_role USING (a IN (SELECT a FROM u));
+END
+
+joins_after('a trigger function in a local schema', <<"END", sub { is($_[2]->sql('INSERT INTO t VALUES (1) RETURNING a'), 7, 'which fires') });
+SET paxos.ddl = tables; CREATE SCHEMA mine; CREATE FUNCTION mine."f'%s"() $TRIGGER; RESET paxos.ddl;
+CREATE TABLE t (a int); CREATE TRIGGER g BEFORE INSERT ON t FOR EACH ROW EXECUTE FUNCTION mine."f'%s"();
+END
+
+joins_after('constraint triggers and their constraints, renamed separately', <<"END", sub {
+CREATE FUNCTION f() $TRIGGER; CREATE TABLE p (a int); CREATE TABLE t (a int) PARTITION BY LIST (a); ALTER TABLE t ATTACH PARTITION p DEFAULT;
+CREATE CONSTRAINT TRIGGER g AFTER INSERT ON t FOR EACH ROW EXECUTE FUNCTION f();
+COMMENT ON CONSTRAINT g ON t IS 'parent'; COMMENT ON CONSTRAINT g ON p IS 'partition';
+CREATE TABLE u (a int); CREATE CONSTRAINT TRIGGER g AFTER INSERT ON u FOR EACH ROW EXECUTE FUNCTION f();
+ALTER TRIGGER g ON t RENAME TO h; ALTER TRIGGER g ON u RENAME TO "H h"; ALTER TABLE u ADD CONSTRAINT "H h" CHECK (a > 0);
+END
+	$_[0]->same_everywhere(q{SELECT string_agg(concat_ws(' ', conrelid::regclass, tgname, conname, obj_description(c.oid)), ', ' ORDER BY conrelid::regclass::text)
+		FROM pg_trigger JOIN pg_constraint c ON c.oid = tgconstraint WHERE contype = 't'}, 'with the same names');
+});
+
+my @broken = qw(list cost level);
+joins_after('trigger functions without a valid text', join('', map { <<"EACH" } @broken) . <<'END', sub {
+SET paxos.ddl = tables; CREATE FUNCTION $_() $TRIGGER; RESET paxos.ddl;
+CREATE TABLE $_ (a int); CREATE TRIGGER g BEFORE INSERT ON $_ FOR EACH ROW EXECUTE FUNCTION $_();
+EACH
+SET paxos.ddl = tables;
+SELECT set_config('local_preload_libraries', '"a', false); ALTER FUNCTION list SET local_preload_libraries FROM CURRENT;
+ALTER FUNCTION cost COST 1e39;
+BEGIN ISOLATION LEVEL SERIALIZABLE; ALTER FUNCTION level SET transaction_isolation = serializable; COMMIT;
+END
+	my ($c, $n1, $n2) = @_;
+	$n2->fails("INSERT INTO $_ VALUES (1)", '55000', qr/function public\.$_\(\) could not be copied/, "a placeholder stands for $_()") for @broken;
+	is($n2->sql(q{SELECT proowner::regrole FROM pg_proc WHERE proname = 'cost'}), 'app', 'which its owner can replace');
+});
+
+# No other node is there to object.
+my $alone = PaxosCluster->new(nodes => 1)->node(1);
+$alone->sql('SELECT paxos_replicate_database()');
+$alone->sql('CREATE FUNCTION f() RETURNS int RETURN 1');
+$alone->fails("BEGIN ISOLATION LEVEL SERIALIZABLE; $_ SET transaction_isolation = serializable; COMMIT", '0A000', qr/sets transaction_isolation/,
+	"$_ cannot set the isolation level")
+  for q{CREATE FUNCTION g() RETURNS int LANGUAGE sql AS 'SELECT 1'}, 'ALTER FUNCTION f';
+
+# The text of these would name the copy on which they are tried, and no node could apply it.
+$alone->sql(q{CREATE TABLE t (a serial, b int); CREATE INDEX i ON t (b); CREATE FUNCTION known(regclass) RETURNS bool RETURN true});
+$alone->sql(q{SET paxos.ddl = tables; CREATE TABLE mine (a text DEFAULT 'mine'::regclass) USING heap});
+for my $sql (q{ALTER TABLE t ALTER b SET DEFAULT nextval('t_a_seq') * 2}, q{ALTER TABLE t ALTER b SET DEFAULT 'i'::regclass::int},
+	q{ALTER TABLE t ALTER b SET DEFAULT (ROW(1, 2)::t).a}, q{ALTER TABLE t ADD c text DEFAULT 't'::regclass},
+	q{ALTER TABLE t ADD CHECK (known('t'))}, q{ALTER TABLE t ADD c int DEFAULT nextval('t_a_seq')},
+	q{CREATE TABLE u (a text DEFAULT 'u'::regclass)}, 'ALTER TABLE mine SET ACCESS METHOD paxos')
+{
+	my $result = $alone->try("SET statement_timeout = '10s'; $sql");
+	is($result->{sqlstate}, '0A000', "rejected: $sql") or diag($result->{err});
+	last if $result->{sqlstate} eq '40003';
+}
+
+done_testing;
