@@ -336,13 +336,19 @@ deparse_for(Relation rel, Node *expr)
 }
 
 /* A trial's copy of the table, and its parts, are in a schema that no node will have. */
+static void
+refuse_trial_names(const char *text)
+{
+	if (strstr(text, paxos_scratch_name("trial")) != NULL)
+		paxos_ddl_not_supported("an expression that names its own table, or a part of it,", NULL);
+}
+
 char *
 paxos_deparse_expression(Relation rel, Node *expr)
 {
 	char *text = deparse_for(rel, expr);
 
-	if (strstr(text, paxos_scratch_name("trial")) != NULL)
-		paxos_ddl_not_supported("an expression that names its own table, or a part of it,", NULL);
+	refuse_trial_names(text);
 	return text;
 }
 
@@ -521,9 +527,8 @@ paxos_ddl_warn_of_default(const char *column, Node *expr)
 			 errhint("Create the sequence with paxos.ddl = 'all', so that it is replicated.")));
 }
 
-void
-paxos_deparse_column(StringInfo out, Relation rel, AttrNumber attnum, bool spread,
-					 const char *instead)
+static void
+deparse_column(StringInfo out, Relation rel, AttrNumber attnum, bool spread, const char *instead)
 {
 	Form_pg_attribute att = TupleDescAttr(RelationGetDescr(rel), attnum - 1);
 	List *sequences = getOwnedSequences(RelationGetRelid(rel));
@@ -595,6 +600,16 @@ paxos_deparse_column(StringInfo out, Relation rel, AttrNumber attnum, bool sprea
 	}
 	if (att->attnotnull)
 		appendStringInfoString(out, " NOT NULL");
+}
+
+void
+paxos_deparse_column(StringInfo out, Relation rel, AttrNumber attnum, bool spread,
+					 const char *instead)
+{
+	int start = out->len;
+
+	deparse_column(out, rel, attnum, spread, instead);
+	refuse_trial_names(out->data + start);
 }
 
 /* CREATE TABLE makes them in this order, whatever was said: so a copy has it too. */
@@ -772,7 +787,7 @@ paxos_deparse_table(Oid relid, const char *schema, bool if_not_exists, bool spre
 		if (att->attisdropped)
 			appendStringInfo(&out, "%s integer", quote_identifier(NameStr(att->attname)));
 		else
-			paxos_deparse_column(&out, rel, att->attnum, spread, NULL);
+			deparse_column(&out, rel, att->attnum, spread, NULL);
 	}
 
 	/* Constraints with their names, which another node might choose otherwise,
