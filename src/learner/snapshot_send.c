@@ -434,6 +434,9 @@ array_of(const List *texts)
 		construct_array(elements, list_length(texts), TEXTOID, -1, false, TYPALIGN_INT));
 }
 
+#define TRIGGER_STATE \
+	"CASE t.tgenabled WHEN 'D' THEN 'DISABLE' WHEN 'R' THEN 'ENABLE REPLICA' ELSE 'ENABLE ALWAYS' END"
+
 /*
  * With the table at the top of a tree of partitions, all that puts these in their places;
  * and foreign keys (ddl/foreign_key.c).
@@ -491,8 +494,20 @@ static const char *const triggers_query =
 	"  FROM pg_trigger t JOIN pg_proc p ON p.oid = t.tgfoid WHERE t.tgrelid = $1 AND NOT t.tgisinternal"
 	"  AND t.tgparentid = 0"
 	" UNION ALL SELECT 4, t.oid::bigint, format('ALTER TABLE ONLY %s %s TRIGGER %I', t.tgrelid::regclass,"
-	"  CASE t.tgenabled WHEN 'D' THEN 'DISABLE' WHEN 'R' THEN 'ENABLE REPLICA' ELSE 'ENABLE ALWAYS' END, t.tgname)"
+	"  " TRIGGER_STATE ", t.tgname)"
 	"  FROM g JOIN pg_trigger t USING (oid) WHERE t.tgenabled <> 'O'"
+	/* Each node names the triggers of foreign keys, and the keys that it derives for partitions, by itself. */
+	" UNION ALL SELECT 4, t.oid::bigint, format('DO %L', format('DECLARE n name; BEGIN FOR n IN"
+	"  WITH RECURSIVE k(oid) AS (SELECT oid FROM pg_constraint WHERE conrelid = to_regclass(%L) AND conname = %L"
+	"   UNION ALL SELECT c.oid FROM k JOIN pg_constraint c ON c.conparentid = k.oid)"
+	"  SELECT tgname FROM k JOIN pg_trigger ON tgconstraint = k.oid WHERE tgrelid = to_regclass(%L) AND tgfoid = %s"
+	"  LOOP EXECUTE %L || quote_ident(n); END LOOP; END', k.conrelid::regclass, k.conname, t.tgrelid::regclass,"
+	"  t.tgfoid, format('ALTER TABLE ONLY %s %s TRIGGER ', t.tgrelid::regclass, " TRIGGER_STATE
+	")))"
+	"  FROM pg_trigger t, LATERAL (WITH RECURSIVE up AS (SELECT * FROM pg_constraint WHERE oid = t.tgconstraint"
+	"   UNION ALL SELECT c.* FROM up JOIN pg_constraint c ON c.oid = up.conparentid)"
+	"   SELECT conrelid, conname FROM up WHERE conparentid = 0 AND contype = 'f') k"
+	"  WHERE t.tgrelid = $1 AND t.tgenabled <> 'O'"
 	" UNION ALL SELECT 5, t.oid::bigint, format('COMMENT ON TRIGGER %I ON %s IS %L', t.tgname, t.tgrelid::regclass, d.description)"
 	"  FROM g JOIN pg_trigger t USING (oid)"
 	"  JOIN pg_description d ON d.classoid = 'pg_trigger'::regclass AND d.objoid = t.oid"
