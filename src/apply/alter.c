@@ -332,6 +332,7 @@ bind_alter(const PaxosDdlOp *op, AlterTableStmt *stmt, Oid table, Oid made)
 	stmt->relation = paxos_range_var(
 		stmt->objtype == OBJECT_INDEX ? index_of(table, stmt->relation->relname) : table);
 	stmt->relation->inh = inh;
+	stmt->cmds = paxos_expand_all_triggers(stmt->cmds, table);
 	paxos_drop_temporary_views_for(stmt, table);
 	foreach (lc, stmt->cmds)
 	{

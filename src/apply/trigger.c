@@ -1,6 +1,6 @@
 /*
  * trigger.c
- *	  CREATE and DROP TRIGGER at the slot.
+ *	  CREATE, DROP, ENABLE and DISABLE TRIGGER at the slot.
  *
  * No state.
  */
@@ -77,6 +77,60 @@ paxos_check_drop_trigger(Oid trigger, bool at_slot)
  * At its slot
  * ------------------------------------------------------------------
  */
+
+bool
+paxos_switches_all_triggers(const AlterTableCmd *cmd)
+{
+	return cmd->subtype == AT_EnableTrigAll || cmd->subtype == AT_DisableTrigAll;
+}
+
+static AlterTableCmd *
+trigger_clause(AlterTableType subtype, const char *name)
+{
+	AlterTableCmd *cmd = makeNode(AlterTableCmd);
+
+	cmd->subtype = subtype;
+	cmd->name = name != NULL ? pstrdup(name) : NULL;
+	return cmd;
+}
+
+/*
+ * ALL means the triggers of users and of foreign keys.  Only origins fire those, and a snapshot does not validate
+ * foreign keys, so no node minds the rows that get in meanwhile.  The other internal triggers stay enabled: ours, and
+ * those of deferrable keys, whose duplicates no node could index.
+ */
+List *
+paxos_expand_all_triggers(List *cmds, Oid table)
+{
+	List *expanded = NIL;
+	ListCell *lc;
+
+	foreach (lc, cmds)
+	{
+		AlterTableCmd *cmd = lfirst_node(AlterTableCmd, lc);
+		bool enable = cmd->subtype == AT_EnableTrigAll;
+		Relation rel;
+
+		if (!paxos_switches_all_triggers(cmd))
+		{
+			expanded = lappend(expanded, cmd);
+			continue;
+		}
+		expanded = lappend(expanded,
+						   trigger_clause(enable ? AT_EnableTrigUser : AT_DisableTrigUser, NULL));
+		rel = table_open(table, NoLock);
+		for (int i = 0; rel->trigdesc != NULL && i < rel->trigdesc->numtriggers; i++)
+		{
+			const Trigger *t = &rel->trigdesc->triggers[i];
+
+			if (t->tgisinternal && RI_FKey_trigger_type(t->tgfoid) != RI_TRIGGER_NONE)
+				expanded = lappend(
+					expanded, trigger_clause(enable ? AT_EnableTrig : AT_DisableTrig, t->tgname));
+		}
+		table_close(rel, NoLock);
+	}
+	return expanded;
+}
 
 static Oid
 lock_table_of(const PaxosDdlOp *op, LOCKMODE mode, const char *name)

@@ -1,9 +1,11 @@
 /*
  * trigger.h
- *	  CREATE and DROP TRIGGER at the slot.
+ *	  CREATE, DROP, ENABLE and DISABLE TRIGGER at the slot.
  */
 #ifndef PAXOS_APPLY_TRIGGER_H
 #define PAXOS_APPLY_TRIGGER_H
+
+#include "nodes/parsenodes.h"
 
 #include "command/command.h"
 
@@ -14,6 +16,12 @@ extern void paxos_ddl_apply_drop_trigger(const PaxosDdlOp *op);
 
 /* Is it a partitioned table with triggers?  PostgreSQL clones the row triggers to its partitions. */
 extern bool paxos_has_cloned_triggers(Oid table);
+
+/* Is it ENABLE or DISABLE TRIGGER ALL? */
+extern bool paxos_switches_all_triggers(const AlterTableCmd *cmd);
+
+/* The clauses of an ALTER TABLE, with those replaced by the ones that this node has to execute. */
+extern List *paxos_expand_all_triggers(List *cmds, Oid table);
 
 /* 2BP01 if the trigger is such a clone. */
 extern void paxos_check_drop_trigger(Oid trigger, bool at_slot);

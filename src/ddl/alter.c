@@ -320,13 +320,35 @@ alter_owner(PaxosAlter *s, AlterTableStmt *stmt)
 	return paxos_alter_send(s, CMDTAG_ALTER_TABLE);
 }
 
-/*
- * ENABLE and DISABLE TRIGGER: of users' triggers.  ALL means those, too: foreign keys and what
- * captures changes are no triggers on other nodes, and stay as they are.
- */
+static void
+refuse_system_trigger(const char *name)
+{
+	ereport(ERROR, (errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
+					errmsg("permission denied: \"%s\" is a system trigger", name)));
+}
+
+/* Does ALL mean more than USER here?  Only a superuser may switch the triggers of constraints. */
+static bool
+switches_constraints(Relation rel)
+{
+	for (int i = 0; rel->trigdesc != NULL && i < rel->trigdesc->numtriggers; i++)
+	{
+		const Trigger *trigger = &rel->trigdesc->triggers[i];
+
+		if (trigger->tgisinternal && OidIsValid(trigger->tgconstraint) && !superuser())
+			refuse_system_trigger(trigger->tgname);
+	}
+	if (paxos_fkey_any(RelationGetRelid(rel)))
+		paxos_version_require(PAXOS_VERSION_1_2,
+							  "ENABLE and DISABLE TRIGGER ALL with foreign keys");
+	return superuser() && paxos_version_reached(PAXOS_VERSION_1_2);
+}
+
+/* ENABLE and DISABLE TRIGGER.  Each node finds out which triggers ALL means (apply/trigger.c). */
 static bool
 switch_triggers(PaxosAlter *s, const AlterTableStmt *stmt)
 {
+	bool as_owner = true;
 	Relation rel;
 	ListCell *lc;
 
@@ -341,6 +363,7 @@ switch_triggers(PaxosAlter *s, const AlterTableStmt *stmt)
 	foreach (lc, stmt->cmds)
 	{
 		AlterTableCmd *cmd = lfirst_node(AlterTableCmd, lc);
+		bool all = paxos_switches_all_triggers(cmd) && switches_constraints(rel);
 		const Trigger *trigger = NULL;
 
 		for (int i = 0;
@@ -354,12 +377,8 @@ switch_triggers(PaxosAlter *s, const AlterTableStmt *stmt)
 					(errcode(ERRCODE_UNDEFINED_OBJECT),
 					 errmsg("trigger \"%s\" for table \"%s\" does not exist", cmd->name, s->name)));
 		if (trigger != NULL && trigger->tgisinternal)
-			ereport(ERROR, (errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
-							errmsg("permission denied: \"%s\" is a system trigger", cmd->name)));
-		if ((cmd->subtype == AT_DisableTrigAll || cmd->subtype == AT_EnableTrigAll) &&
-			paxos_fkey_any(s->table))
-			paxos_refuse(s->table, "enabling or disabling the triggers of foreign keys",
-						 "Use ENABLE or DISABLE TRIGGER USER.");
+			refuse_system_trigger(cmd->name);
+		as_owner &= !all;
 		appendStringInfo(&s->sql, "%s %s TRIGGER %s", foreach_current_index(lc) > 0 ? "," : "",
 						 cmd->subtype == AT_EnableAlwaysTrig    ? "ENABLE ALWAYS"
 						 : cmd->subtype == AT_EnableReplicaTrig ? "ENABLE REPLICA"
@@ -367,10 +386,13 @@ switch_triggers(PaxosAlter *s, const AlterTableStmt *stmt)
 								 cmd->subtype == AT_DisableTrigUser
 							 ? "DISABLE"
 							 : "ENABLE",
-						 cmd->name != NULL ? quote_identifier(cmd->name) : "USER");
+						 cmd->name != NULL ? quote_identifier(cmd->name)
+						 : all             ? "ALL"
+										   : "USER");
 	}
 	table_close(rel, AccessShareLock);
-	s->op.flags |= PAXOS_DDL_AS_OWNER;
+	if (as_owner)
+		s->op.flags |= PAXOS_DDL_AS_OWNER;
 	return paxos_alter_send(s, CMDTAG_ALTER_TABLE);
 }
 
@@ -532,6 +554,14 @@ drop_replaced_key(Oid table, AlterTableStmt *stmt)
 	stmt->cmds = lcons(drop, stmt->cmds);
 }
 
+/* pg_dump --disable-triggers does that for paxos.kv, too, which can have neither triggers nor foreign keys. */
+static bool
+switches_no_trigger(Oid table, const AlterTableStmt *stmt)
+{
+	return paxos_table_id(table) == PAXOS_KV_TABLE_ID && list_length(stmt->cmds) == 1 &&
+		   paxos_switches_all_triggers(linitial(stmt->cmds)) && superuser();
+}
+
 static bool
 alter_table(PaxosUtility *u, AlterTableStmt *stmt, Oid table)
 {
@@ -544,7 +574,7 @@ alter_table(PaxosUtility *u, AlterTableStmt *stmt, Oid table)
 
 	if (first->subtype == AT_AttachPartition || first->subtype == AT_DetachPartition)
 		return paxos_partition_alter(u, stmt, table);
-	if (paxos_split_alter_table(u, stmt))
+	if (switches_no_trigger(table, stmt) || paxos_split_alter_table(u, stmt))
 		return true;
 	if (first->subtype == AT_AddInherit || first->subtype == AT_DropInherit)
 		return paxos_inheritance_alter(u, stmt, table);

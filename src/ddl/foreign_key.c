@@ -30,7 +30,8 @@
  * tried with these (ddl/alter.c), and travels behind them in one command
  * (PAXOS_DDL_ALTER_KEYS): all or nothing.
  *
- * In a snapshot they come when all tables are in their places.
+ * In a snapshot they come when all tables are in their places.  They are not validated there, because a superuser can
+ * store rows that violate them: with session_replication_role = replica, or after DISABLE TRIGGER ALL.
  *
  * PostgreSQL itself carries a key down to the partitions of both tables, on each node.  The command lists them all.
  *

@@ -42,9 +42,8 @@ my $own = $n1->sql("SELECT min(tgname) FROM pg_trigger WHERE tgrelid = 't'::regc
 $n1->fails(qq(ALTER TABLE t DISABLE TRIGGER "$own"), '42501', qr/is a system trigger/, 'one of ours');
 $n1->sql($_)
   for "CREATE TABLE child (id int PRIMARY KEY, t int REFERENCES t) USING paxos", "ALTER TABLE child DISABLE TRIGGER USER";
-$n1->fails("ALTER TABLE child DISABLE TRIGGER ALL", '0A000', qr/triggers of foreign keys/, 'foreign keys stay');
 $c->await_equal;
-$n2->fails("INSERT INTO child VALUES (1, 12345)", '23503', qr/child_t_fkey/, 'and hold');
+$n2->fails("INSERT INTO child VALUES (1, 12345)", '23503', qr/child_t_fkey/, 'USER: foreign keys hold');
 
 # Sequences.
 $n1->sql("ALTER SEQUENCE t_s_seq RESTART WITH 1000");
