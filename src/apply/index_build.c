@@ -38,6 +38,8 @@
 #include "apply/index_build.h"
 #include "apply/scratch_storage.h"
 #include "base/compat.h"
+#include "base/stand_aside.h"
+#include "tables/index_code.h"
 
 static object_access_hook_type previous_access = NULL;
 static int depth = 0;
@@ -139,15 +141,30 @@ paxos_index_rebuild(Oid index)
 {
 	Relation rel;
 
-	/* The relation cache has the expressions with their constant parts evaluated. */
+	/* The relation cache has the expressions with their constant parts evaluated, and with functions inlined. */
 	CacheInvalidateRelcacheByRelid(index);
 	CommandCounterIncrement();
 
 	/* The lock keeps the entry from being invalidated before the build has opened it. */
 	rel = relation_open(index, NoLock);
 	rel->rd_indam->ambuild = build_from_live_rows;
+
+	/*
+	 * The expressions of an index that this transaction has built survive invalidations.  So a session must not put the
+	 * new body there, which a rollback to a savepoint would leave behind.
+	 */
+	rel->rd_indexprs = rel->rd_indpred = NIL;
 	relation_close(rel, NoLock);
-	PaxosReindexIndex(index);
+	paxos_code_keeps_calls = !paxos_applying;
+	PG_TRY();
+	{
+		PaxosReindexIndex(index);
+	}
+	PG_FINALLY();
+	{
+		paxos_code_keeps_calls = false;
+	}
+	PG_END_TRY();
 	CommandCounterIncrement();
 	hide_from_older_snapshots(index);
 	CommandCounterIncrement();

@@ -158,6 +158,7 @@ static const Setting settings[] = {
 	{"transform_null_equals", WORKERS | DATA | FUNCTIONS, "off"},
 	{"quote_all_identifiers", WORKERS | DATA | FUNCTIONS, "off"},
 	{"check_function_bodies", WORKERS | DATA, "on"},
+	{"cpu_operator_cost", WORKERS | DATA, "0.0025"}, /* what is inlined into an index */
 	{"session_replication_role", WORKERS | DATA, "origin"},
 	{"composite_type_mismatch", OF_SUPERUSER | DATA, "error"},
 	{"icu_validation_level", WORKERS | DATA, "warning"},
@@ -357,7 +358,6 @@ static const Setting settings[] = {
 	{"work_mem", AS_IT_IS, "memory"},
 
 	{"cpu_index_tuple_cost", AS_IT_IS, "planner"},
-	{"cpu_operator_cost", AS_IT_IS, "planner"},
 	{"cpu_tuple_cost", AS_IT_IS, "planner"},
 	{"cursor_tuple_fraction", AS_IT_IS, "planner"},
 	{"debug_copy_parse_plan_trees", AS_IT_IS, "planner"},

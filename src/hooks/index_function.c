@@ -5,20 +5,28 @@
  * The origin evaluates an index expression in a user's session, and the other nodes in a learner.  If a setting of the
  * session could change the result, a role could commit a row that fails everywhere else.  So a function that an index
  * calls (tables/index_code.c) always runs with the same search path and settings, also in queries, which must
- * agree with the index.  It is never inlined.
+ * agree with the index.  It is not inlined.
+ *
+ * The exception is a function that is not declared IMMUTABLE, which PostgreSQL accepts in an index only if it can
+ * inline it.  That is allowed where its body means what it does with the fixed settings, as it always does in a learner
+ * (tables/index_code.c).  Any other process calls it like the rest, and gets the same values.
  *
  * While it runs, only functions that qualify (tables/function_rules.c) can be called, and no table can be read.  This
  * holds in sessions, too, so that the origin is the first to fail.
  *
- * State: facts about functions, until the catalogs change; the calls that are running.
+ * State: facts about functions, until the catalogs change; the calls that are running; whether a statement
+ * is running that can create an index.
  */
 #include "postgres.h"
 
+#include "access/htup_details.h"
 #include "access/transam.h"
 #include "access/xact.h"
+#include "catalog/pg_language.h"
 #include "catalog/pg_proc.h"
 #include "executor/executor.h"
 #include "miscadmin.h"
+#include "tcop/utility.h"
 #include "utils/acl.h"
 #include "utils/guc.h"
 #include "utils/lsyscache.h"
@@ -50,6 +58,7 @@ typedef struct Facts
 	/* The rest is found out at the first call. */
 	bool is_examined;
 	const char *trouble;
+	char *meaning; /* of its body, if it has to be inlined and may be */
 	const char *search_path;
 	List *schemas;
 	List *settings;
@@ -63,6 +72,7 @@ typedef struct Call
 } Call;
 
 static ExecutorStart_hook_type previous_start = NULL;
+static ProcessUtility_hook_type previous_utility = NULL;
 
 static MemoryContext facts_context = NULL;
 static HTAB *known = NULL;
@@ -71,7 +81,23 @@ static uint64 known_at = 0;
 
 static List *running = NIL; /* of Call *, in TopMemoryContext */
 
+static bool defines_index = false;
+
 /* ---- facts ---- */
+
+static bool
+needs_inlining(Oid function)
+{
+	HeapTuple tuple = SearchSysCache1(PROCOID, ObjectIdGetDatum(function));
+	bool needs;
+
+	if (!HeapTupleIsValid(tuple))
+		elog(ERROR, "cache lookup failed for function %u", function);
+	needs = ((Form_pg_proc) GETSTRUCT(tuple))->provolatile != PROVOLATILE_IMMUTABLE &&
+			((Form_pg_proc) GETSTRUCT(tuple))->prolang == SQLlanguageId;
+	ReleaseSysCache(tuple);
+	return needs;
+}
 
 static void
 invalidate(Datum arg, int cache, uint32 hash)
@@ -122,7 +148,8 @@ look_up(Facts *facts)
 		return;
 	}
 	facts->is_trusted = paxos_function_is_trusted(function);
-	facts->is_called = facts->is_immutable && paxos_code_is_called(function);
+	facts->is_called =
+		(facts->is_immutable || needs_inlining(function)) && paxos_code_is_called(function);
 }
 
 static void
@@ -131,6 +158,11 @@ examine(Facts *facts)
 	List *callees = NIL;
 
 	facts->trouble = paxos_function_trouble(facts->function, &callees);
+
+	/* The body of a trusted function is not parsed just because another one calls it. */
+	if (facts->trouble == NULL && needs_inlining(facts->function) &&
+		(facts->is_called || !facts->is_trusted))
+		(void) paxos_function_inlining_trouble(facts->function, &facts->meaning);
 	facts->search_path = paxos_function_search_path(facts->function);
 	facts->schemas = paxos_function_schemas(facts->function);
 	facts->settings = paxos_function_settings(facts->function);
@@ -147,6 +179,7 @@ remember(const Facts *facts)
 	if (facts->is_examined)
 	{
 		copy.trouble = facts->trouble != NULL ? pstrdup(facts->trouble) : NULL;
+		copy.meaning = facts->meaning != NULL ? pstrdup(facts->meaning) : NULL;
 		copy.search_path = pstrdup(facts->search_path);
 		copy.schemas = list_copy(facts->schemas);
 		copy.settings = NIL;
@@ -190,12 +223,29 @@ paxos_index_function_needs_hook(Oid function)
 
 	if (function < FirstNormalObjectId ||
 		(running == NIL &&
-		 (func_volatile(function) != PROVOLATILE_IMMUTABLE || !paxos_extension_here())))
+		 ((func_volatile(function) != PROVOLATILE_IMMUTABLE && !needs_inlining(function)) ||
+		  !paxos_extension_here())))
 		return false;
 	facts = facts_of(function, false);
 	if (running != NIL)
 		return !facts.is_installed && get_func_rettype(function) != TABLE_AM_HANDLEROID;
-	return facts.is_called || (facts.is_trusted && (paxos_applying || paxos_has_powers()));
+	return facts.is_called ||
+		   (facts.is_immutable && facts.is_trusted && (paxos_applying || paxos_has_powers()));
+}
+
+bool
+paxos_index_function_may_inline(Oid function)
+{
+	Facts facts;
+
+	if (running != NIL || paxos_code_keeps_calls || !needs_inlining(function) ||
+		!paxos_extension_here())
+		return false;
+	facts = facts_of(function, false);
+	if (!facts.is_replicated || !(facts.is_called || defines_index))
+		return false;
+	facts = facts_of(function, true);
+	return facts.meaning != NULL && paxos_function_means(function, pstrdup(facts.meaning));
 }
 
 /* That is how PostgreSQL simplifies an expression, which need not belong to an index. */
@@ -218,7 +268,7 @@ has_constant_arguments(const FmgrInfo *call)
 bool
 paxos_index_function_admits(const FmgrInfo *call)
 {
-	return (running != NIL || !has_constant_arguments(call)) &&
+	return (running != NIL || !has_constant_arguments(call) || needs_inlining(call->fn_oid)) &&
 		   paxos_index_function_needs_hook(call->fn_oid);
 }
 
@@ -300,9 +350,54 @@ executor_start(QueryDesc *query, int flags)
 	previous_start(query, flags);
 }
 
+/* ---- statements ---- */
+
+/* Converting a column drops its indexes, and creates them again. */
+static bool
+can_create_index(const Node *stmt)
+{
+	ListCell *lc;
+
+	if (!IsA(stmt, AlterTableStmt))
+		return IsA(stmt, IndexStmt);
+	foreach (lc, ((const AlterTableStmt *) stmt)->cmds)
+	{
+		const AlterTableCmd *cmd = lfirst_node(AlterTableCmd, lc);
+
+		if (cmd->subtype == AT_AlterColumnType ||
+			(cmd->subtype == AT_AddConstraint &&
+			 castNode(Constraint, cmd->def)->contype == CONSTR_EXCLUSION))
+			return true;
+	}
+	return false;
+}
+
+static void
+utility(PlannedStmt *stmt, const char *text, bool read_only_tree, ProcessUtilityContext context,
+		ParamListInfo params, QueryEnvironment *env, DestReceiver *dest, QueryCompletion *qc)
+{
+	if (defines_index || !can_create_index(stmt->utilityStmt))
+	{
+		previous_utility(stmt, text, read_only_tree, context, params, env, dest, qc);
+		return;
+	}
+	defines_index = true;
+	PG_TRY();
+	{
+		previous_utility(stmt, text, read_only_tree, context, params, env, dest, qc);
+	}
+	PG_FINALLY();
+	{
+		defines_index = false;
+	}
+	PG_END_TRY();
+}
+
 void
 paxos_index_function_install_hook(void)
 {
+	previous_utility = ProcessUtility_hook ? ProcessUtility_hook : standard_ProcessUtility;
+	ProcessUtility_hook = utility;
 	previous_start = ExecutorStart_hook ? ExecutorStart_hook : standard_ExecutorStart;
 	ExecutorStart_hook = executor_start;
 }

@@ -12,6 +12,9 @@ extern bool paxos_index_function_needs_hook(Oid function);
 extern void paxos_index_function_enter(const FmgrInfo *call);
 extern void paxos_index_function_leave(const FmgrInfo *call, bool succeeded);
 
+/* May PostgreSQL inline it all the same? */
+extern bool paxos_index_function_may_inline(Oid function);
+
 /* May a learner make this call, even if the function belongs to an ordinary role? */
 extern bool paxos_index_function_admits(const FmgrInfo *call);
 

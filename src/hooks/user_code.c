@@ -29,7 +29,8 @@
  * An ordinary event trigger fires only in the trial, which is rolled back.  In a replicated database it must
  * therefore not change a table.
  *
- * State: the outermost event trigger function that is running, and the user that it has replaced.
+ * State: the outermost event trigger function that is running, and the user that it has replaced; the function whose
+ * call is being prepared.
  */
 #include "postgres.h"
 
@@ -72,6 +73,9 @@ static fmgr_hook_type previous_fmgr = NULL;
 
 static const FmgrInfo *event_trigger = NULL;
 static bool calls_issuer = false; /* it has called a function of the role that issued the DDL */
+
+/* The executor has announced a call.  Inlining asks needs_hook() the same question, without that. */
+static Oid preparing = InvalidOid;
 
 static Oid replaced_user = InvalidOid;
 static int replaced_security;
@@ -266,6 +270,7 @@ paxos_user_code_check_function(Oid function)
 	if (is_refused(function) &&
 		(function < FirstNormalObjectId || paxos_object_id(ProcedureRelationId, function) == 0))
 		check_call(function, false);
+	preparing = function;
 }
 
 /* ---- statements ---- */
@@ -404,9 +409,14 @@ is_subtype_diff(Oid function)
 static bool
 needs_hook(Oid function)
 {
-	return (previous_needs != NULL && previous_needs(function)) || is_event_trigger(function) ||
-		   is_issuers(function) || is_refused(function) || is_subtype_diff(function) ||
-		   paxos_index_function_needs_hook(function);
+	bool is_call = function == preparing;
+
+	preparing = InvalidOid;
+	if ((previous_needs != NULL && previous_needs(function)) || is_event_trigger(function) ||
+		is_issuers(function) || is_subtype_diff(function))
+		return true;
+	return (is_refused(function) || paxos_index_function_needs_hook(function)) &&
+		   (is_call || !paxos_index_function_may_inline(function));
 }
 
 static void

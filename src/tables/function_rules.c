@@ -13,6 +13,10 @@
  * Either kind runs with fixed settings (hooks/index_function.c).  That makes some STABLE functions safe, which are
  * what applications usually wrap.
  *
+ * A function that is not declared IMMUTABLE can be part of an index only because PostgreSQL *inlines* it.  Its body then
+ * runs with the settings of each process, like the rest of the expression.  So it must be verified whoever owns it, and
+ * must need neither fixed settings nor another replicated function.
+ *
  * A body that is a string is parsed again by each process, and has no recorded dependencies.  They are approximated by
  * its words, in a way that depends on the replicated objects alone.  A verified body is held to that approximation.
  *
@@ -38,9 +42,11 @@
 #include "parser/parse_coerce.h"
 #include "parser/parser.h"
 #include "parser/scansup.h"
+#include "storage/sinval.h"
 #include "utils/array.h"
 #include "utils/builtins.h"
 #include "utils/catcache.h"
+#include "utils/fmgroids.h"
 #include "utils/guc.h"
 #include "utils/lsyscache.h"
 #include "utils/regproc.h"
@@ -373,6 +379,7 @@ paxos_expression_exposes_oid(Node *expr)
 typedef struct Verification
 {
 	bool is_string;
+	bool is_inlined;
 	List *names; /* paxos_function_names() */
 	List *callees;
 	const char *why;
@@ -428,15 +435,18 @@ is_unsafe_call(Oid function, void *context)
 
 	if (is_unsafe_object(v, ProcedureRelationId, function))
 		return true;
-	if (func_volatile(function) != PROVOLATILE_IMMUTABLE && !is_stable_by_settings(function))
+	if (func_volatile(function) != PROVOLATILE_IMMUTABLE &&
+		(v->is_inlined || !is_stable_by_settings(function)))
 		return fail(v,
 					psprintf("It calls %s, which is not immutable.", format_procedure(function)));
 	if (!paxos_portable_is_known(function))
 		return fail(v, psprintf("It calls %s, which older versions of PostgreSQL lack.",
 								format_procedure(function)));
-	if (paxos_object_id(ProcedureRelationId, function) != 0)
-		v->callees = list_append_unique_oid(v->callees, function);
-	return false;
+	if (paxos_object_id(ProcedureRelationId, function) == 0)
+		return false;
+	v->callees = list_append_unique_oid(v->callees, function);
+	return v->is_inlined &&
+		   fail(v, psprintf("It calls %s, which is user-defined.", format_procedure(function)));
 }
 
 /* The input of a date, for one, can mean today. */
@@ -454,6 +464,32 @@ has_fixed_input(Oid type)
 		   type_is_enum(type);
 }
 
+/* That of bytea and float8, for two, is declared immutable and depends on settings. */
+static bool
+has_fixed_output(Oid type)
+{
+	static const Oid types[] = {INT2OID, INT4OID,    INT8OID,   NUMERICOID, UUIDOID,
+								TEXTOID, VARCHAROID, BPCHAROID, JSONOID,    JSONBOID};
+
+	for (int i = 0; i < lengthof(types); i++)
+	{
+		if (type == types[i])
+			return true;
+	}
+	return false;
+}
+
+/* The operator || for text and another type is only STABLE, but is itself inlined as a cast. */
+static bool
+joins_fixed_output(const Node *node)
+{
+	const OpExpr *op = (const OpExpr *) node;
+
+	return IsA(node, OpExpr) && (op->opfuncid == F_TEXTANYCAT || op->opfuncid == F_ANYTEXTCAT) &&
+		   has_fixed_output(exprType(linitial(op->args))) &&
+		   has_fixed_output(exprType(lsecond(op->args)));
+}
+
 static bool
 is_unsafe_value(Node *node, Verification *v)
 {
@@ -467,6 +503,9 @@ is_unsafe_value(Node *node, Verification *v)
 	if (is_read && !has_fixed_input(type))
 		return fail(v, psprintf("It converts text to type %s whenever it is executed.",
 								format_type_be(type)));
+	if (v->is_inlined && IsA(node, CoerceViaIO) &&
+		!has_fixed_output(exprType((Node *) ((CoerceViaIO *) node)->arg)))
+		return fail(v, "It has a cast that can depend on settings.");
 	if (collation < FirstNormalObjectId && !paxos_expr_portable_collation(collation))
 		return fail(v, "It uses a collation of the operating system.");
 	return IsA(node, CollateExpr) && is_unsafe_object(v, CollationRelationId, collation);
@@ -517,8 +556,8 @@ is_unsafe(Node *node, Verification *v)
 			return fail(v,
 						"It has a part that is not known to give the same result on every node.");
 	}
-	if (is_unsafe_value(node, v) ||
-		(!IsA(node, CoerceViaIO) && check_functions_in_node(node, is_unsafe_call, v)))
+	if (is_unsafe_value(node, v) || (!IsA(node, CoerceViaIO) && !joins_fixed_output(node) &&
+									 check_functions_in_node(node, is_unsafe_call, v)))
 		return true;
 	search = text_search_argument(node);
 	if (search == NULL)
@@ -535,6 +574,21 @@ set_up_parser(ParseState *pstate, void *info)
 	sql_fn_parser_setup(pstate, info);
 }
 
+/* With the current role and settings.  NULL unless it is one SELECT without FROM. */
+static Query *
+parse_string(HeapTuple row)
+{
+	char *source = text_of(row, Anum_pg_proc_prosrc);
+	List *statements = raw_parser(source, RAW_PARSE_DEFAULT);
+
+	if (list_length(statements) != 1 ||
+		!IsA(linitial_node(RawStmt, statements)->stmt, SelectStmt) ||
+		((SelectStmt *) linitial_node(RawStmt, statements)->stmt)->fromClause != NIL)
+		return NULL;
+	return parse_analyze_withcb(linitial(statements), source, set_up_parser,
+								prepare_sql_fn_parse_info(row, NULL, InvalidOid), NULL);
+}
+
 /*
  * The only statement of the body, or NULL.  Reading a constant can check the constraints of a domain, which must not
  * run as whoever has the function examined.  So users' functions are refused, as in a learner (hooks/user_code.c).
@@ -543,8 +597,7 @@ static Query *
 parse_body(Oid function, HeapTuple row)
 {
 	char *tree = text_of(row, Anum_pg_proc_prosqlbody);
-	char *source = text_of(row, Anum_pg_proc_prosrc);
-	Query *query = NULL;
+	Query *query;
 	List *statements;
 	PaxosPowers before;
 
@@ -558,11 +611,7 @@ parse_body(Oid function, HeapTuple row)
 	before = paxos_take_powers();
 	SetUserIdAndSecContext(before.user, before.security | SECURITY_RESTRICTED_OPERATION);
 	paxos_fix_settings_of_functions(paxos_function_search_path(function), NIL);
-	statements = raw_parser(source, RAW_PARSE_DEFAULT);
-	if (list_length(statements) == 1 && IsA(linitial_node(RawStmt, statements)->stmt, SelectStmt) &&
-		((SelectStmt *) linitial_node(RawStmt, statements)->stmt)->fromClause == NIL)
-		query = parse_analyze_withcb(linitial(statements), source, set_up_parser,
-									 prepare_sql_fn_parse_info(row, NULL, InvalidOid), NULL);
+	query = parse_string(row);
 	paxos_give_back(before);
 	return query;
 }
@@ -605,30 +654,84 @@ declaration_trouble(HeapTuple row)
 	return NULL;
 }
 
-const char *
-paxos_function_trouble(Oid function, List **callees)
+/* '*body' is set to the expression, unless an earlier check fails. */
+static const char *
+verify(Oid function, Verification *v, Node **body)
 {
 	HeapTuple row = row_of(function);
 	char *defaults = text_of(row, Anum_pg_proc_proargdefaults);
+
+	v->why = declaration_trouble(row);
+	if (v->why != NULL || (defaults != NULL && is_unsafe(stringToNode(defaults), v)))
+		return v->why;
+	*body = only_expression(parse_body(function, row), get_func_rettype(function));
+	if (*body == NULL)
+		return "Its body is more than one expression.";
+	v->is_string = text_of(row, Anum_pg_proc_prosqlbody) == NULL;
+	v->names = paxos_function_names(function);
+	if (is_unsafe(*body, v))
+		return v->why;
+	return paxos_portable_trouble(
+		defaults != NULL ? (Node *) list_make2(*body, stringToNode(defaults)) : *body,
+		PAXOS_LIKE_SERVERS);
+}
+
+const char *
+paxos_function_trouble(Oid function, List **callees)
+{
 	Verification v = {0};
-	Node *expr;
+	const char *why;
+	Node *body;
 
 	if (paxos_object_id(ProcedureRelationId, function) == 0)
 		return "It is local to this node.";
 	if (paxos_function_is_trusted(function))
 		return NULL;
-	v.why = declaration_trouble(row);
-	if (v.why != NULL || (defaults != NULL && is_unsafe(stringToNode(defaults), &v)))
-		return v.why;
-	expr = only_expression(parse_body(function, row), get_func_rettype(function));
-	if (expr == NULL)
-		return "Its body is more than one expression.";
-	v.is_string = text_of(row, Anum_pg_proc_prosqlbody) == NULL;
-	v.names = paxos_function_names(function);
-	if (is_unsafe(expr, &v))
-		return v.why;
+	why = verify(function, &v, &body);
 	*callees = list_concat_unique_oid(*callees, v.callees);
-	return paxos_portable_trouble(
-		defaults != NULL ? (Node *) list_make2(expr, stringToNode(defaults)) : expr,
-		PAXOS_LIKE_SERVERS);
+	return why;
+}
+
+/* ------------------------------------------------------------------
+ * Inlining
+ * ------------------------------------------------------------------
+ */
+
+const char *
+paxos_function_inlining_trouble(Oid function, char **meaning)
+{
+	Verification v = {.is_inlined = true};
+	Node *body = NULL;
+	const char *why;
+
+	if (paxos_function_settings(function) != NIL)
+		return "It has a SET clause.";
+	why = verify(function, &v, &body);
+	if (why == NULL)
+		*meaning = nodeToString(body);
+	return why;
+}
+
+/*
+ * PostgreSQL is about to parse the string again.  It finds the same objects if it needs no catalog for that, as it
+ * then takes no lock and accepts no invalidation.  So this is repeated until the caches have kept all its lookups.
+ */
+bool
+paxos_function_means(Oid function, const char *meaning)
+{
+	uint64 invalidations;
+	Node *body;
+
+	do
+	{
+		HeapTuple row;
+
+		CHECK_FOR_INTERRUPTS();
+		invalidations = SharedInvalidMessageCounter;
+		row = row_of(function);
+		if (text_of(row, Anum_pg_proc_prosqlbody) != NULL)
+			return true;
+		body = only_expression(parse_string(row), get_func_rettype(function));
+	} while (invalidations != SharedInvalidMessageCounter);
+	return strcmp(nodeToString(body), meaning) == 0;
 }

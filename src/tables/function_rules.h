@@ -17,6 +17,15 @@ extern bool paxos_function_is_trusted(Oid function);
  */
 extern const char *paxos_function_trouble(Oid function, List **callees);
 
+/*
+ * The same for a replicated function that is not declared IMMUTABLE, and that an index would have to inline.  If it
+ * may, '*meaning' is set to a text that stands for its body.
+ */
+extern const char *paxos_function_inlining_trouble(Oid function, char **meaning);
+
+/* Does the body mean that with the current search path and settings, too?  Errors in it are raised. */
+extern bool paxos_function_means(Oid function, const char *meaning);
+
 /* The search path with which every node executes it. */
 extern char *paxos_function_search_path(Oid function);
 

@@ -72,6 +72,8 @@
 static const Oid code_classes[] = {ProcedureRelationId, OperatorRelationId, OperatorClassRelationId,
 								   CollationRelationId, TSConfigRelationId, TSDictionaryRelationId};
 
+bool paxos_code_keeps_calls = false;
+
 static List *checked = NIL; /* their states, in TopTransactionContext */
 static LocalTransactionId checked_in = InvalidLocalTransactionId;
 
@@ -410,7 +412,7 @@ paxos_rows_need_code(Oid relid)
 }
 
 static bool
-has_user(Oid class_id, Oid object_id)
+has_user(Oid class_id, Oid object_id, bool tables_only)
 {
 	ListCell *lc;
 
@@ -418,9 +420,13 @@ has_user(Oid class_id, Oid object_id)
 	{
 		const FormData_pg_depend *d = lfirst(lc);
 
-		if (OidIsValid(table_of(d)) || is_range(d) ||
-			(d->classid == StatisticExtRelationId && paxos_object_id(d->classid, d->objid) != 0) ||
-			(d->classid == OperatorRelationId && has_user(d->classid, d->objid)))
+		if (OidIsValid(table_of(d)) ||
+			(d->classid == OperatorRelationId && has_user(d->classid, d->objid, tables_only)))
+			return true;
+		if (tables_only)
+			continue;
+		if (is_range(d) ||
+			(d->classid == StatisticExtRelationId && paxos_object_id(d->classid, d->objid) != 0))
 			return true;
 
 		/* No dependency leads from a support function to its indexes. */
@@ -433,7 +439,8 @@ has_user(Oid class_id, Oid object_id)
 bool
 paxos_code_is_called(Oid function)
 {
-	return has_user(ProcedureRelationId, function);
+	return has_user(ProcedureRelationId, function,
+					func_volatile(function) != PROVOLATILE_IMMUTABLE);
 }
 
 /* ------------------------------------------------------------------
@@ -460,10 +467,33 @@ refuse_function(const PaxosCodeUser *user, Oid function, const char *why, const 
 					errdetail_internal("%s", why), errhint("%s", hint)));
 }
 
+/*
+ * The relation cache keeps an inlined body.  Only for the index of a plain table is that renewed when the function
+ * changes (apply/index_build.c), and never compared with another index's.
+ */
 static void
+check_inlining(const PaxosCodeUser *user, Oid function)
+{
+	const char *why;
+	char *meaning;
+
+	if (user->address.classId != RelationRelationId ||
+		get_rel_relkind(user->address.objectId) != RELKIND_INDEX ||
+		get_rel_relispartition(user->table))
+		refuse_function(user, function, "It is not immutable.", "Declare it IMMUTABLE.");
+	why = paxos_function_inlining_trouble(function, &meaning);
+	if (why != NULL)
+		refuse_function(user, function,
+						psprintf("It is not immutable, and cannot be inlined.  %s", why),
+						"Declare it IMMUTABLE.");
+}
+
+/* Returns one that has to be inlined, or InvalidOid. */
+static Oid
 check_functions(const PaxosCodeUser *user)
 {
 	List *functions = list_concat_unique_oid(list_copy(user->called), user->support);
+	Oid inlined = InvalidOid;
 
 	/* The list grows on the way. */
 	for (int i = 0; i < list_length(functions); i++)
@@ -479,13 +509,17 @@ check_functions(const PaxosCodeUser *user)
 		/* PostgreSQL takes that for granted of a support function, and few authors declare it. */
 		if (func_volatile(function) != PROVOLATILE_IMMUTABLE &&
 			(!list_member_oid(user->support, function) || list_member_oid(user->called, function)))
-			refuse_function(user, function, "It is not immutable.", "Declare it IMMUTABLE.");
+		{
+			check_inlining(user, function);
+			inlined = function;
+		}
 		why = paxos_function_trouble(function, &functions);
 		if (why != NULL)
 			refuse_function(user, function, why,
 							"Write it in SQL as one immutable expression, or make a superuser its "
 							"owner.");
 	}
+	return inlined;
 }
 
 /* Memberships do not count, because they can be revoked without DDL on the object. */
@@ -553,6 +587,8 @@ paxos_code_check(const PaxosCodeUser *user)
 {
 	List *expressions = expressions_of(&user->address);
 	PaxosPowers before;
+	Node *simplified;
+	Oid inlined;
 
 	paxos_version_require(PAXOS_VERSION_1_2,
 						  "user-defined objects in indexes, partition keys and types");
@@ -569,12 +605,18 @@ paxos_code_check(const PaxosCodeUser *user)
 						errdetail("OIDs differ between nodes.")));
 	if (OidIsValid(user->table))
 		check_privileges(user);
-	check_functions(user);
+	inlined = check_functions(user);
 
 	/* What is constant in them is computed by each process that opens the table.  Try that as a learner. */
 	before = paxos_take_powers();
-	(void) eval_const_expressions(NULL, (Node *) expressions);
+	simplified = eval_const_expressions(NULL, (Node *) expressions);
 	paxos_give_back(before);
+
+	/* A node that joins could not create the index. */
+	if (OidIsValid(inlined) && contain_mutable_functions(simplified))
+		refuse_function(user, inlined,
+						"It is not immutable, and PostgreSQL would not inline it on every node.",
+						"Declare it IMMUTABLE.");
 }
 
 void

@@ -31,7 +31,10 @@ extern List *paxos_code_users(void);
 /* Does storing a row in this table execute such code? */
 extern bool paxos_rows_need_code(Oid relid);
 
-/* Does a user call this replicated function directly? */
+/* While it is set, no function is inlined that an index calls (hooks/index_function.c). */
+extern bool paxos_code_keeps_calls;
+
+/* Does a user call this replicated function directly?  Unless it is immutable, only indexes count. */
 extern bool paxos_code_is_called(Oid function);
 
 /* For messages. */
