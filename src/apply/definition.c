@@ -47,6 +47,7 @@
 #include "apply/conversion.h"
 #include "apply/ddl_locks.h"
 #include "apply/definition.h"
+#include "apply/drop_events.h"
 #include "apply/fill.h"
 #include "apply/foreign_key.h"
 #include "apply/index_code.h"
@@ -630,7 +631,7 @@ has_condition(const PaxosDdlOp *create_trigger)
 
 static void
 apply_definition(const PaxosDdlOp *op, px_slot at_slot, uint32 index, const PaxosReplicated *r,
-				 px_node origin)
+				 px_node origin, const PaxosDropEvents *events)
 {
 	char *patience = GetConfigOptionByName("lock_timeout", NULL, false);
 	int nest_level = paxos_ddl_begin_apply();
@@ -645,6 +646,7 @@ apply_definition(const PaxosDdlOp *op, px_slot at_slot, uint32 index, const Paxo
 	paxos_objects_check(op);
 	paxos_roles_check(op);
 	code_users = paxos_code_before_command(op);
+	paxos_drop_events_before(events);
 	switch (op->kind)
 	{
 		case PAXOS_DDL_CREATE_TABLE:
@@ -736,6 +738,7 @@ apply_definition(const PaxosDdlOp *op, px_slot at_slot, uint32 index, const Paxo
 			break;
 	}
 	paxos_code_after_command(op, code_users);
+	paxos_drop_events_after(events);
 
 	AtEOXact_GUC(true, nest_level);
 	if (paxos_applying && op->kind != PAXOS_DDL_RAISE && at_slot != PX_OPEN_SLOT)
@@ -770,14 +773,18 @@ void
 paxos_ddl_apply(const PaxosDdlOp *op, px_slot at_slot, uint32 index, const PaxosReplicated *r,
 				px_node origin)
 {
-	current = op;
+	PaxosDropEvents events;
+
 	paxos_ordered_seed = paxos_ordered_seed_of(op);
+	events = paxos_drop_events_begin(op);
+	current = op;
 	PG_TRY();
 	{
-		apply_definition(op, at_slot, index, r, origin);
+		apply_definition(op, at_slot, index, r, origin, &events);
 	}
 	PG_FINALLY();
 	{
+		paxos_drop_events_end(&events);
 		paxos_ordered_seed = 0;
 		current = NULL;
 	}

@@ -28,6 +28,7 @@
 
 #include "base/trial.h"
 #include "ddl/cascade.h"
+#include "ddl/retry.h"
 #include "ddl/transaction.h"
 #include "deparse/query.h"
 #include "tables/cascade.h"
@@ -98,6 +99,7 @@ paxos_cascade_drop_part(const ObjectAddress *part)
 		return false;
 	table.objectId = paxos_table_relid(table_id);
 
+	paxos_ddl_try_drop();
 	paxos_ddl_in_transaction = true;
 	nest_level = paxos_deparse_begin();
 	(void) set_config_option("client_min_messages", "warning", PGC_USERSET, PGC_S_SESSION,

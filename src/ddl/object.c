@@ -737,7 +737,7 @@ paxos_object_drop(PaxosUtility *u, DropStmt *stmt, List *named, List *tables)
 	op.sql = sql.data;
 	if (!paxos_object_send(u, &op))
 		return false;
-	paxos_cascade_notice(cascade);
+	paxos_ddl_notice_cascade(cascade);
 	return true;
 }
 
@@ -809,7 +809,7 @@ paxos_object_empty_schemas(PaxosUtility *u, DropStmt *stmt)
 	objects = paxos_cascade_describe(tables);
 	part.qc = NULL;
 	paxos_ddl_drop_tables(&part, instead);
-	paxos_cascade_notice(objects);
+	paxos_ddl_notice_cascade(objects);
 	return true;
 }
 

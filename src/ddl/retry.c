@@ -49,11 +49,13 @@
 #include "utils/snapmgr.h"
 
 #include "apply/ddl_locks.h"
+#include "apply/drop_events.h"
 #include "base/compat.h"
 #include "base/error.h"
 #include "base/require.h"
 #include "base/settings.h"
 #include "base/shmem.h"
+#include "base/stand_aside.h"
 #include "base/trial.h"
 #include "base/utility.h"
 #include "base/version.h"
@@ -74,6 +76,7 @@
 #include "session/late_cancel.h"
 #include "session/lock_bypass.h"
 #include "session/wait.h"
+#include "tables/cascade.h"
 #include "tables/object.h"
 #include "tables/origin_only.h"
 #include "tables/resolution.h"
@@ -112,6 +115,10 @@ static Attempt attempt = {0};
 
 /* Since the last autocommit statement began, this session has executed DDL as a step of a transaction. */
 static bool ran_step = false;
+
+/* The DROP that is running, until its event triggers have fired; and whether they have. */
+static const PaxosUtility *untried_drop = NULL;
+static bool drop_was_tried = false;
 
 /* ------------------------------------------------------------------
  * Sending
@@ -290,6 +297,35 @@ has_lost_cast(void)
 	return false;
 }
 
+/*
+ * Other statements fire event triggers in their trial.  DROP needs none otherwise, and is tried on the objects
+ * themselves, so that the triggers see what goes.  That waits until the statement has its locks.
+ */
+void
+paxos_ddl_try_drop(void)
+{
+	PaxosUtility u;
+
+	if (untried_drop == NULL || paxos_trying)
+		return;
+	u = *untried_drop;
+	u.qc = NULL;
+	PAXOS_TRIAL();
+	{
+		paxos_utility_next(&u);
+	}
+	PAXOS_END_TRIAL();
+	untried_drop = NULL;
+	drop_was_tried = true;
+}
+
+void
+paxos_ddl_notice_cascade(const List *descriptions)
+{
+	if (!drop_was_tried)
+		paxos_cascade_notice(descriptions);
+}
+
 bool
 paxos_ddl_submit(PaxosDdlOp *op)
 {
@@ -313,6 +349,7 @@ paxos_ddl_submit(PaxosDdlOp *op)
 		paxos_ddl_continue_as_transaction();
 	if (!lock_tables(op, &locked))
 		return false;
+	paxos_ddl_try_drop();
 	if (op->kind != PAXOS_DDL_RAISE)
 		paxos_ddl_note_issued();
 
@@ -661,8 +698,15 @@ run_autocommit(PaxosUtility *u, PaxosDdlAttempt function, void *arg)
 void
 paxos_ddl_until_done(PaxosUtility *u, PaxosDdlAttempt function, void *arg)
 {
+	const Node *stmt = u->pstmt->utilityStmt;
 	bool outer = paxos_ddl_in_transaction;
 
+	/* The trial of DROP INDEX CONCURRENTLY would block the table.  Parts of a cascade are not the user's statements. */
+	bool tries_drop = paxos_drop_has_events(stmt) && !((const DropStmt *) stmt)->concurrent &&
+					  !paxos_trial_runs(u->query_string);
+
+	if (tries_drop)
+		untried_drop = u;
 	PG_TRY();
 	{
 		if (attempt.running)
@@ -675,6 +719,11 @@ paxos_ddl_until_done(PaxosUtility *u, PaxosDdlAttempt function, void *arg)
 	PG_FINALLY();
 	{
 		paxos_ddl_in_transaction = outer;
+		if (tries_drop)
+		{
+			untried_drop = NULL;
+			drop_was_tried = false;
+		}
 	}
 	PG_END_TRY();
 }

@@ -310,7 +310,7 @@ drop_tables(PaxosUtility *u, void *arg)
 	op.sql = sql.data;
 	if (!paxos_ddl_submit(&op))
 		return false;
-	paxos_cascade_notice(cascade);
+	paxos_ddl_notice_cascade(cascade);
 	return true;
 }
 
