@@ -2,7 +2,6 @@
 #
 # Fails without each of these:
 #	a body is inlined only where it has its meaning (paxos_function_means) ("whatever the search path is")
-#	a call that is not inlined has fixed settings (needs_hook) ("nor if the path changes")
 #	a rebuild forgets the old body, and does not cache the new one (paxos_index_rebuild) ("in one transaction")
 #	a learner must be able to inline it (paxos_code_check) ("costly arguments")
 use strict;
