@@ -16,16 +16,18 @@ sub quantile
 }
 
 # PostgreSQL without the extension, whose commits wait for any one of so many standbys.  Returns the
-# cluster, which keeps the servers running, the primary, and the standbys.
+# cluster, which keeps the servers running, the primary, and the standbys.  $prepare, if given, is
+# called with each server before its first start.
 sub synchronous_postgres
 {
-	my ($n_standbys, $conf) = @_;
-	my $c = PaxosCluster->new(nodes => 1, form => 0, extension => 0, fsync => 1, conf => "$conf\nshared_preload_libraries = ''\n");
+	my ($n_standbys, $conf, $prepare) = @_;
+	my $c = PaxosCluster->new(nodes => 1, form => 0, extension => 0, fsync => 1, prepare => $prepare, conf => "$conf\nshared_preload_libraries = ''\n");
 	my $primary = $c->node(1);
 	my $backup = sub {
 		my ($standby) = @_;
 		$standby->run('base backup', 'pg_basebackup', '-D', $standby->datadir, qw(-c fast -R -d), $primary->conninfo);
 		chmod oct 700, $standby->datadir;
+		$prepare->($standby) if $prepare;
 	};
 	my @standbys = map { $primary->copy("standby$_", $backup) } 1 .. $n_standbys;
 	$_->start for @standbys;

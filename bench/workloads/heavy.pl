@@ -3,6 +3,7 @@ use strict;
 use warnings;
 use Bench qw(synchronous_postgres);
 use Fcntl qw(O_CREAT O_DSYNC O_WRONLY SEEK_SET);
+use File::Temp ();
 use IPC::Open3;
 use List::Util qw(max sum0);
 use PaxosCluster;
@@ -14,7 +15,7 @@ my $PAUSE_US = 20_000;    # between two writes of a table, by whichever client
 my $SAMPLE_US = 200_000;
 
 my $dir = $ENV{PAXOS_WORK};
-my $conf = "shared_buffers = 512MB\nmax_wal_size = 4GB\n";
+my $conf = "shared_buffers = 512MB\nmax_wal_size = 2GB\n";
 STDOUT->autoflush(1);
 local $SIG{INT} = sub { exit 130 };
 
@@ -39,16 +40,30 @@ for my $id (keys %selected)
 
 # ---- systems: each returns its cluster, the clause that its tables need, and its writable servers ----
 
+my @wal_directories;    # removed with their objects
+
+sub place_wal
+{
+	my ($node) = @_;
+	return if !$ENV{WAL_DIR};
+	my $directory = File::Temp->newdir(DIR => $ENV{WAL_DIR});
+	my $wal = $node->datadir . '/pg_wal';
+	push @wal_directories, $directory;
+	system('mv', $wal, $directory) == 0 or die "cannot move $wal\n";
+	symlink "$directory/pg_wal", $wal or die "$wal: $!\n";
+	return;
+}
+
 sub postgres
 {
-	my ($c, $primary) = synchronous_postgres(1, $conf);
+	my ($c, $primary) = synchronous_postgres(1, $conf, \&place_wal);
 	return ($c, '', $primary);
 }
 
 sub cluster
 {
 	my ($replicated) = @_;
-	my $c = PaxosCluster->new(nodes => 3, fsync => 1, impatient => 1, conf => $conf);
+	my $c = PaxosCluster->new(nodes => 3, fsync => 1, impatient => 1, prepare => \&place_wal, conf => $conf);
 	$c->await_followers;
 	$c->node(1)->sql('SELECT paxos_replicate_database()') if $replicated;
 	return ($c, 'USING paxos', $c->nodes);
@@ -154,6 +169,15 @@ sub processor_seconds
 	return $ticks / POSIX::sysconf(POSIX::_SC_CLK_TCK());
 }
 
+# What the whole machine has written to its disks.
+sub megabytes_written
+{
+	open my $file, '<', '/proc/vmstat' or die "vmstat: $!\n";
+	my ($kb) = join('', <$file>) =~ /^pgpgout (\d+)/m;
+	close $file;
+	return $kb / 1024;
+}
+
 sub run
 {
 	my ($sql, @nodes) = @_;
@@ -184,14 +208,14 @@ sub measure
 	my @of_small = map { start(\&client, $_, 'small', scalar @nodes) } @nodes;
 	my @of_big = map { start(\&client, $_, 'big', scalar @nodes) } $statement->{same_table} ? @nodes : ();
 	my @watchers = map { start($_) } \&watch_memory, \&watch_disk;
-	my $used = processor_seconds();
+	my ($used, $written) = (processor_seconds(), megabytes_written());
 	my $took = run($statement->{sql}, @nodes);
-	$used = processor_seconds() - $used;
+	($used, $written) = (processor_seconds() - $used, megabytes_written() - $written);
 	open my $stop, '>', "$dir/stop" or die "stop: $!\n";
 	close $stop;
 	my ($small_wait, $small_errors) = results_of(@of_small);
 	my ($big_wait, $big_errors) = results_of(@of_big);
-	return ((map { sprintf '%.1f', $_ } $took, $used), $small_wait, $big_wait, $small_errors + $big_errors, map { scalar readline $_ } @watchers);
+	return ((map { sprintf '%.1f', $_ } $took, $used), int $written, $small_wait, $big_wait, $small_errors + $big_errors, map { scalar readline $_ } @watchers);
 }
 
 my @systems = (postgres => \&postgres, tables => sub { cluster(0) }, replicated => sub { cluster(1) });
@@ -199,8 +223,8 @@ my %system = @systems;
 my @wanted = @ARGV ? @ARGV : grep { !ref } @systems;
 $system{$_} or die "no system is called $_\n" for @wanted;
 
-print "$ROWS rows\n\n| system | statement | seconds | processor seconds, all servers | longest wait of another table's writer, ms ",
-  "| of a writer of other rows, ms | writes that failed | private memory of the largest process, MB | longest flush of the disk, ms |\n| --- | --- | ---: | ---: | ---: | ---: | ---: | ---: | ---: |\n";
+print "$ROWS rows\n\n| system | statement | seconds | processor seconds, all servers | written to disk, MB | longest wait of another table's writer, ms ",
+  "| of a writer of other rows, ms | writes that failed | private memory of the largest process, MB | longest flush of the disk, ms |\n| --- | --- | ---: | ---: | ---: | ---: | ---: | ---: | ---: | ---: |\n";
 for my $name (@wanted)
 {
 	my ($c, $using, @nodes) = $system{$name}->();
@@ -222,4 +246,5 @@ for my $name (@wanted)
 		}
 	}
 	$c->stop_all;
+	@wal_directories = ();
 }
