@@ -27,6 +27,7 @@
 #include "utils/syscache.h"
 #include "utils/varlena.h"
 
+#include "base/error.h"
 #include "deparse/query.h"
 #include "learner/snapshot_functions.h"
 

@@ -26,6 +26,7 @@
 
 #include "apply/placeholder.h"
 #include "apply/role_catalog.h"
+#include "base/error.h"
 #include "learner/snapshot_schemas.h"
 
 /* Of all schemas for InvalidOid. */
