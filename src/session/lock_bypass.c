@@ -220,15 +220,16 @@ paxos_bypass_end(void)
 
 /*
  * Runs in a signal handler.  A signal from the other process could arrive after the wait has ended,
- * and cancel something else.
+ * and cancel something else.  A FATAL error leaves the timer running, also after MyProc is gone.
  */
 static void
 check_interrupt(void)
 {
-	Entry *e = &bypass->entries[PaxosMyProcNumber()];
+	Entry *e;
 
-	if (interrupted != PAXOS_INTERRUPT_NONE || QueryCancelPending)
+	if (proc_exit_inprogress || interrupted != PAXOS_INTERRUPT_NONE || QueryCancelPending)
 		return;
+	e = &bypass->entries[PaxosMyProcNumber()];
 	if (e->origin != 0 && pg_atomic_read_u64(&e->withdrawn) >= pg_atomic_read_u64(&e->request))
 		interrupted = PAXOS_INTERRUPT_WITHDRAWN;
 	else if (e->requeue)
@@ -328,6 +329,8 @@ wake_proposer_if_waiting(void)
 {
 	static unsigned ticks = 0;
 
+	if (proc_exit_inprogress)
+		return;
 	if (MyProc->waitLock != NULL || ++ticks % TICKS_PER_WORKER_CHECK == 0)
 		paxos_wake_proposer();
 }
