@@ -19,6 +19,7 @@
 #include "admin/cluster_key.h"
 #include "acceptor/journal_drop.h"
 #include "acceptor/vote.h"
+#include "apply/index_entry.h"
 #include "base/database_settings.h"
 #include "base/clusters.h"
 #include "base/settings.h"
@@ -495,6 +496,7 @@ _PG_init(void)
 
 	/* first, so that its transaction callback is the last to run */
 	paxos_writeset_install_hooks();
+	paxos_index_entry_install_hooks();
 	paxos_sequence_install_hooks();
 	paxos_advisory_install();
 	paxos_commit_install();

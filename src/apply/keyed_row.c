@@ -99,7 +99,10 @@ complete_row(PaxosApply *apply, PaxosApplyTable *t, TupleTableSlot *row)
 			paxos_limits_check_generated(row);
 	}
 	if (has_limits(apply))
+	{
+		paxos_row_check_plain(t->rel, row);
 		paxos_parsed_check_row(paxos_parsed_arguments(t->rel, PAXOS_PARSED_BY_OTHERS), row);
+	}
 	if (constr != NULL)
 		ExecConstraints(t->result, row, estate);
 	if (t->rel->rd_rel->relispartition)

@@ -13,6 +13,8 @@
 #include "postgres.h"
 
 #include "access/detoast.h"
+#include "access/heaptoast.h"
+#include "access/htup_details.h"
 #include "access/sysattr.h"
 #include "access/transam.h"
 #include "catalog/pg_type.h"
@@ -158,4 +160,45 @@ void
 paxos_row_check_size(Relation rel, TupleTableSlot *row)
 {
 	paxos_row_check_bytes(rel, measure(rel, row, paxos_value_bytes));
+}
+
+static bool
+is_always_inline(const FormData_pg_attribute *att)
+{
+	return att->attlen == -1 && att->attstorage == TYPSTORAGE_PLAIN && !att->attisdropped;
+}
+
+void
+paxos_row_check_plain(Relation rel, TupleTableSlot *row)
+{
+	TupleDesc desc = RelationGetDescr(rel);
+	Size bytes = MAXALIGN(SizeofHeapTupleHeader + BITMAPLEN(desc->natts));
+	bool any = false;
+
+	for (int i = 0; i < desc->natts && !any; i++)
+		any = is_always_inline(TupleDescAttr(desc, i));
+	if (!any)
+		return;
+	slot_getallattrs(row);
+	for (int i = 0; i < desc->natts; i++)
+	{
+		Form_pg_attribute att = TupleDescAttr(desc, i);
+
+		if (att->attisdropped || row->tts_isnull[i])
+			continue;
+		bytes = att_align_nominal(bytes, att->attalign);
+		if (att->attlen != -1)
+			bytes = att_addlength_datum(bytes, att->attlen, row->tts_values[i]);
+		else if (is_always_inline(att))
+			bytes += toast_raw_datum_size(row->tts_values[i]);
+		else
+			bytes += Min(toast_raw_datum_size(row->tts_values[i]), MAXALIGN(TOAST_POINTER_SIZE));
+	}
+	if (bytes > MaxHeapTupleSize)
+		ereport(ERROR, (errcode(ERRCODE_PROGRAM_LIMIT_EXCEEDED),
+						errmsg("row is too big: size %zu, maximum size %zu", bytes,
+							   (Size) MaxHeapTupleSize),
+						errdetail("In table \"%s\", columns with storage PLAIN count uncompressed.",
+								  RelationGetRelationName(rel)),
+						errhint("Use ALTER TABLE ... SET STORAGE to allow compression.")));
 }

@@ -39,4 +39,10 @@ extern void paxos_row_check_bytes(Relation rel, Size bytes);
 /* Measures a row, and raises 54000 if it exceeds PAXOS_MAX_ROW_BYTES. */
 extern void paxos_row_check_size(Relation rel, TupleTableSlot *row);
 
+/*
+ * Raises 54000 if the row would not fit into a page with its PLAIN columns uncompressed, as other nodes store them.
+ * This node can have them compressed or out of line, from another table or an earlier storage mode.
+ */
+extern void paxos_row_check_plain(Relation rel, TupleTableSlot *row);
+
 #endif /* PAXOS_COMMAND_ROW_SIZE_H */

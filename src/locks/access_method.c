@@ -44,6 +44,8 @@ static const TableAmRoutine *heap = NULL;
 static TableAmRoutine routine;
 
 PaxosRowChangeHook paxos_row_change_hook = NULL;
+void (*paxos_row_store_hook)(Relation rel, TupleTableSlot *row) = NULL;
+IndexBuildCallback paxos_index_build_hook = NULL;
 
 bool
 paxos_reports_row_changes(Relation rel)
@@ -56,6 +58,13 @@ report_change(Relation rel, ItemPointer before, TupleTableSlot *after)
 {
 	if (paxos_row_change_hook != NULL)
 		paxos_row_change_hook(rel, before, after);
+}
+
+static void
+prepare_row(Relation rel, TupleTableSlot *row)
+{
+	if (paxos_row_store_hook != NULL)
+		paxos_row_store_hook(rel, row);
 }
 
 bool
@@ -185,6 +194,7 @@ static void
 tuple_insert(Relation rel, TupleTableSlot *row, CommandId cid, int options, BulkInsertState bulk)
 {
 	lock_new_rows(rel, &row, 1);
+	prepare_row(rel, row);
 	heap->tuple_insert(rel, row, cid, options, bulk);
 	report_change(rel, NULL, row);
 }
@@ -194,6 +204,8 @@ multi_insert(Relation rel, TupleTableSlot **rows, int n, CommandId cid, int opti
 			 BulkInsertState bulk)
 {
 	lock_new_rows(rel, rows, n);
+	for (int i = 0; i < n; i++)
+		prepare_row(rel, rows[i]);
 	heap->multi_insert(rel, rows, n, cid, options, bulk);
 	for (int i = 0; i < n; i++)
 		report_change(rel, NULL, rows[i]);
@@ -208,6 +220,7 @@ tuple_insert_speculative(Relation rel, TupleTableSlot *row, CommandId cid, int o
 {
 	speculation_mark = paxos_row_locks_mark();
 	lock_new_rows(rel, &row, 1);
+	prepare_row(rel, row);
 	heap->tuple_insert_speculative(rel, row, cid, options, bulk, token);
 }
 
@@ -319,6 +332,7 @@ tuple_update(Relation rel, ItemPointer tid, TupleTableSlot *row, CommandId cid, 
 	ItemPointerData before = *tid; /* 'tid' can point into 'row', which gets the new place */
 
 	(void) lock_stored_row(rel, tid, OPERATION_UPDATE, LockTupleNoKeyExclusive, row, LockWaitBlock);
+	prepare_row(rel, row);
 	return finish_change(
 		heap->tuple_update(rel, tid, row, cid, snapshot, crosscheck, wait, failure, mode, indexes),
 		mark, rel, &before, row);
@@ -417,13 +431,16 @@ index_build_range_scan(Relation rel, Relation index, IndexInfo *info, bool allow
 					   bool any_visible, bool progress, BlockNumber start, BlockNumber n_blocks,
 					   IndexBuildCallback callback, void *state, TableScanDesc scan)
 {
+	PaxosIndexBuild build = {rel, callback, state};
+	bool hooked = paxos_index_build_hook != NULL;
 	Relation outer = begin_heap_scan(rel);
 	volatile double n_rows = 0;
 
 	PG_TRY();
 	{
-		n_rows = heap->index_build_range_scan(rel, index, info, allow_sync, any_visible, progress,
-											  start, n_blocks, callback, state, scan);
+		n_rows = heap->index_build_range_scan(
+			rel, index, info, allow_sync, any_visible, progress, start, n_blocks,
+			hooked ? paxos_index_build_hook : callback, hooked ? &build : state, scan);
 	}
 	PG_FINALLY();
 	{

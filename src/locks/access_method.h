@@ -5,6 +5,7 @@
 #ifndef PAXOS_LOCKS_ACCESS_METHOD_H
 #define PAXOS_LOCKS_ACCESS_METHOD_H
 
+#include "access/tableam.h"
 #include "executor/tuptable.h"
 #include "nodes/plannodes.h"
 #include "utils/relcache.h"
@@ -12,6 +13,19 @@
 /* Called after each change of a row.  'before' is NULL for an insert, and 'after' for a delete. */
 typedef void (*PaxosRowChangeHook)(Relation rel, ItemPointer before, TupleTableSlot *after);
 extern PaxosRowChangeHook paxos_row_change_hook;
+
+/* Called before a row is stored.  It may give the slot's values another stored form. */
+extern void (*paxos_row_store_hook)(Relation rel, TupleTableSlot *row);
+
+/* Called for each row of an index build in place of the build's own callback, with a PaxosIndexBuild as its state. */
+extern IndexBuildCallback paxos_index_build_hook;
+
+typedef struct PaxosIndexBuild
+{
+	Relation table;
+	IndexBuildCallback callback;
+	void *state;
+} PaxosIndexBuild;
 
 /* False before the extension's script is updated to 1.2, when consensus tables have the heap's handler. */
 extern bool paxos_reports_row_changes(Relation rel);

@@ -141,6 +141,7 @@ paxos_part_put_row(PaxosSetRow *out, Relation rel, TupleTableSlot *row, FmgrInfo
 			check_value(att, value, column->text);
 		out->n_row++;
 	}
+	paxos_row_check_plain(rel, row);
 	paxos_parsed_check_row(paxos_parsed_arguments(rel, PAXOS_PARSED_BY_ANY), row);
 	return bytes;
 }
