@@ -249,6 +249,17 @@ paxos_wait_event(uint32 *cache, const char *name)
 #define PAXOS_ROLE_OF_RESERVED InvalidOid
 #endif
 
+/* The role whose privileges apply to a range table entry, or InvalidOid for the current user. */
+#if PG_VERSION_NUM >= 160000
+#define PaxosCheckAsUser(query, rte)                                                         \
+	((rte)->perminfoindex == 0                                                               \
+		 ? InvalidOid                                                                        \
+		 : list_nth_node(RTEPermissionInfo, (query)->rteperminfos, (rte)->perminfoindex - 1) \
+			   ->checkAsUser)
+#else
+#define PaxosCheckAsUser(query, rte) ((rte)->checkAsUser)
+#endif
+
 /* ExecutorCheckPerms_hook: from 16 on, required permissions are in a list of their own. */
 #if PG_VERSION_NUM >= 160000
 #define PaxosPermission RTEPermissionInfo

@@ -50,17 +50,6 @@
 	"To copy changed rows by xmin, set paxos.xmin to \"transaction\" and read from one node only, " \
 	"or use paxos_changes()."
 
-/* From 16 on, required permissions are in a list of their own. */
-#if PG_VERSION_NUM >= 160000
-#define PaxosCheckAsUser(query, rte)                                                         \
-	((rte)->perminfoindex == 0                                                               \
-		 ? InvalidOid                                                                        \
-		 : list_nth_node(RTEPermissionInfo, (query)->rteperminfos, (rte)->perminfoindex - 1) \
-			   ->checkAsUser)
-#else
-#define PaxosCheckAsUser(query, rte) ((rte)->checkAsUser)
-#endif
-
 int paxos_xmin = PAXOS_XMIN_VERSION;
 
 static needs_fmgr_hook_type previous_needs = NULL;
