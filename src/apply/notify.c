@@ -25,7 +25,6 @@
 #include "apply/notify.h"
 #include "base/shmem.h"
 #include "replicated/parts.h"
-#include "session/yield.h"
 #include "tables/table.h"
 
 static void
@@ -61,10 +60,9 @@ paxos_apply_notifications(const PaxosReplicated *r, px_node origin, const PaxosW
 	if (set->n_notifications == 0 && set->first_notifying == 0)
 		return false;
 	relid = paxos_internal_relid("notification");
-	if (!*(volatile bool *) &paxos_shared->notifier_seen || !OidIsValid(relid) ||
-		!paxos_lock_for_apply(relid, RowExclusiveLock))
+	if (!*(volatile bool *) &paxos_shared->notifier_seen || !OidIsValid(relid))
 		return false;
-	rel = table_open(relid, NoLock);
+	rel = table_open(relid, RowExclusiveLock);
 	cxt =
 		AllocSetContextCreate(CurrentMemoryContext, "paxos notifications", ALLOCSET_DEFAULT_SIZES);
 	old = MemoryContextSwitchTo(cxt);

@@ -9,14 +9,21 @@ my $c = PaxosCluster->new(nodes => 2, builds => [ $released, $released ]);
 my ($n1, $n2) = $c->nodes;
 $_->sql('CREATE ROLE ada LOGIN; CREATE ROLE bob LOGIN') for $n1, $n2;
 $n1->sql($_) for 'CREATE TABLE person (id int PRIMARY KEY, card text, name text) USING paxos', 'GRANT SELECT (id, name) ON person TO ada',
-  'GRANT ALL ON paxos.subscription TO ada, bob';
+  'GRANT ALL ON paxos.subscription TO ada, bob', 'CREATE TABLE news (id int PRIMARY KEY) USING paxos';
 my $since = $n1->sql(q{SELECT paxos_record_changes('person', '1 day')});
 $n1->sql($_) for q{INSERT INTO person VALUES (1, 'secret', 'a')}, 'ALTER TABLE person DROP card', q{INSERT INTO person VALUES (2, 'b')};
 $n1->sql(q{INSERT INTO paxos.subscription VALUES ('old', 1)}, user => 'ada');
 
 $n1->restart_with(undef);
 $c->await_followers;
-$n1->sql('ALTER EXTENSION paxos_ext UPDATE');
+my $updater = $n1->session;
+$updater->query('BEGIN; ALTER EXTENSION paxos_ext UPDATE');
+$n2->sql(q{BEGIN; INSERT INTO news VALUES (1); NOTIFY news; COMMIT});
+my $waits = q{FROM pg_locks WHERE relation = 'paxos.notification'::regclass AND pid = } . $n1->worker_pid('learner');
+$n1->poll_sql("SELECT count(*) > 0 $waits");
+my $began = $n1->sql('SELECT now()');
+$n1->poll_sql("SELECT count(*) > 0 $waits AND NOT granted AND now() > timestamptz '$began' + '300 ms'");
+is($updater->query(q{COMMIT; SELECT extversion FROM pg_extension WHERE extname = 'paxos_ext'}), '1.2', 'a notification does not cancel the update');
 is($n1->sql("SELECT new FROM paxos_changes('person', $since) WHERE op = 'I'", user => 'ada'),
 	qq({"id": 1, "name": "a"}\n{"id": 2, "name": "b"}), 'a dropped column is removed from changes that 1.1 recorded');
 my $version = $n2->sql_after_barrier('SELECT xmin FROM person WHERE id = 1');
