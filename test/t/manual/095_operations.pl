@@ -296,6 +296,7 @@ $_->sql("CREATE SCHEMA lounge") for $n1, $n2;
 $n1->sql("CREATE TABLE lounge.chair (id int PRIMARY KEY) USING paxos");
 $n3->start;
 until_it_says($n3, 'SELECT stuck, stuck_slot', qr/^t\|\d+\|.*lounge/, 'stuck: it says why');
+PaxosCluster::poll('the others answer', sub { carry_out($n3, 'paxos_fail_command')->{err} !~ /57P03/ });
 like(carry_out($n3, 'paxos_fail_command')->{err}, qr/cannot fail a command that node \d+ has applied/, 'what others have applied cannot be failed');
 $n3->sql("CREATE SCHEMA lounge");
 until_it_says($n3, 'SELECT stuck, stuck_slot', qr/^f\|/, 'and goes on when that has been put right');
