@@ -8,11 +8,14 @@
  */
 #include "postgres.h"
 
+#include "commands/event_trigger.h"
 #include "tcop/utility.h"
+#include "utils/evtcache.h"
 #include "utils/lsyscache.h"
 #include "utils/memutils.h"
 
 #include "base/stand_aside.h"
+#include "base/trial.h"
 #include "base/utility.h"
 
 static ProcessUtility_hook_type previous_utility = NULL;
@@ -83,6 +86,42 @@ paxos_utility_next(PaxosUtility *u)
 		return;
 	MemoryContextSwitchTo(caller);
 	MemoryContextDelete(own);
+}
+
+static void
+fire_events(Node *stmt)
+{
+	bool collects = EventTriggerBeginCompleteQuery();
+
+	PG_TRY();
+	{
+		EventTriggerDDLCommandStart(stmt);
+		EventTriggerDDLCommandEnd(stmt);
+	}
+	PG_FINALLY();
+	{
+		if (collects)
+			EventTriggerEndCompleteQuery();
+	}
+	PG_END_TRY();
+}
+
+/* A DROP has a trial of its own (ddl/retry.c). */
+void
+paxos_utility_try_events(const PaxosUtility *u)
+{
+	Node *stmt = u->pstmt->utilityStmt;
+
+	if ((shown && u->query_string == looked_at) || IsA(stmt, DropStmt) || paxos_trying ||
+		paxos_trial_runs(u->query_string) ||
+		(EventCacheLookup(EVT_DDLCommandStart) == NIL &&
+		 EventCacheLookup(EVT_DDLCommandEnd) == NIL))
+		return;
+	PAXOS_TRIAL();
+	{
+		fire_events(stmt);
+	}
+	PAXOS_END_TRIAL();
 }
 
 Node *

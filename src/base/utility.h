@@ -31,6 +31,9 @@ typedef struct PaxosUtility
 /* Carry it out as if this library were not there. */
 extern void paxos_utility_next(PaxosUtility *u);
 
+/* Before a statement is sent: if it has had no trial, fires its event triggers in one, so that they can reject it. */
+extern void paxos_utility_try_events(const PaxosUtility *u);
+
 /* Give it a statement of its own, a copy to be changed; returns that. */
 extern Node *paxos_utility_copy(PaxosUtility *u);
 

@@ -713,6 +713,7 @@ change_key(PaxosUtility *u, Oid table, Oid parent, const char *change)
 	check_table(table);
 	begin_key_command(&op, table, parent);
 	op.sql = psprintf("ALTER TABLE %s %s", paxos_qualified_name(table), change);
+	paxos_utility_try_events(u);
 	UnlockRelationOid(table, AccessShareLock);
 	if (u->qc)
 		SetQueryCompletion(u->qc, CMDTAG_ALTER_TABLE, 0);

@@ -118,6 +118,7 @@ paxos_alter_send(PaxosAlter *s, CommandTag tag)
 {
 	int64 bytes = 0;
 
+	paxos_utility_try_events(s->u);
 	if (s->reads_rows)
 		bytes = DatumGetInt64(DirectFunctionCall1(pg_table_size, ObjectIdGetDatum(s->table)));
 	UnlockRelationOid(s->table, AccessShareLock);
