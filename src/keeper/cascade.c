@@ -11,6 +11,9 @@
  * Deferred triggers cannot escape, because a security-restricted operation refuses to defer them.  Actions within
  * the tables of one owner run as they always do.
  *
+ * The owner's code also runs while an action is planned and started, and in the queries that its rules add.  These
+ * are treated like the action itself.
+ *
  * State: the user who will fire the innermost trigger queue.
  */
 #include "postgres.h"
@@ -18,32 +21,68 @@
 #include "commands/trigger.h"
 #include "executor/executor.h"
 #include "miscadmin.h"
+#include "optimizer/planner.h"
 #include "utils/guc.h"
 
 #include "base/compat.h"
 #include "base/own_objects.h"
 #include "keeper/cascade.h"
 
+static planner_hook_type previous_planner = NULL;
 static ExecutorStart_hook_type previous_start = NULL;
 static ExecutorRun_hook_type previous_run = NULL;
+static ExecutorFinish_hook_type previous_finish = NULL;
 
 static Oid firing_user = InvalidOid;
 
-/* Only referential actions change rows and leave the triggers to others.  They run once, right after the start. */
+static bool
+changes_rows(const QueryDesc *query)
+{
+	return query->operation != CMD_SELECT || query->plannedstmt->hasModifyingCTE;
+}
+
+/*
+ * Only referential actions change rows and leave the triggers to others.  They run once, right after the start.  So
+ * does a SELECT that a rule has added.
+ */
 static bool
 changes_owner(const QueryDesc *query, int flags)
 {
-	return (flags & EXEC_FLAG_SKIP_TRIGGERS) != 0 && query->operation != CMD_SELECT &&
-		   GetUserId() != firing_user;
+	return (flags & EXEC_FLAG_SKIP_TRIGGERS) != 0 && GetUserId() != firing_user &&
+		   (changes_rows(query) || !query->plannedstmt->canSetTag);
+}
+
+/* The planner evaluates immutable functions, which can change settings all the same. */
+static PlannedStmt *
+plan_query(Query *query, const char *text, int options, ParamListInfo params)
+{
+	int nest_level;
+	PlannedStmt *plan;
+
+	if (GetUserId() == firing_user)
+		return previous_planner(query, text, options, params);
+	nest_level = NewGUCNestLevel();
+	plan = previous_planner(query, text, options, params);
+	AtEOXact_GUC(false, nest_level);
+	return plan;
 }
 
 /* Transition tables belong to the queue that is open when the executor starts. */
 static void
 executor_start(QueryDesc *query, int flags)
 {
-	if (changes_owner(query, flags))
+	int nest_level;
+
+	if (!changes_owner(query, flags))
+	{
+		previous_start(query, flags);
+		return;
+	}
+	if (changes_rows(query))
 		AfterTriggerBeginQuery();
+	nest_level = NewGUCNestLevel();
 	previous_start(query, flags);
+	AtEOXact_GUC(false, nest_level);
 }
 
 static void
@@ -62,7 +101,11 @@ executor_run(PAXOS_RUN_ARGUMENTS)
 	PG_TRY();
 	{
 		previous_run(PAXOS_RUN_PASSED);
-		AfterTriggerEndQuery(query->estate);
+
+		/* This completes what a rule's WITH changes, which may queue triggers, too. */
+		previous_finish(query);
+		if (changes_rows(query))
+			AfterTriggerEndQuery(query->estate);
 	}
 	PG_FINALLY();
 	{
@@ -72,12 +115,23 @@ executor_run(PAXOS_RUN_ARGUMENTS)
 	AtEOXact_GUC(false, nest_level);
 }
 
+static void
+executor_finish(QueryDesc *query)
+{
+	if (!query->estate->es_finished)
+		previous_finish(query);
+}
+
 void
 paxos_cascade_install_hooks(Oid owner)
 {
 	firing_user = owner;
+	previous_planner = planner_hook ? planner_hook : standard_planner;
+	planner_hook = plan_query;
 	previous_start = ExecutorStart_hook ? ExecutorStart_hook : standard_ExecutorStart;
 	ExecutorStart_hook = executor_start;
 	previous_run = ExecutorRun_hook ? ExecutorRun_hook : standard_ExecutorRun;
 	ExecutorRun_hook = executor_run;
+	previous_finish = ExecutorFinish_hook ? ExecutorFinish_hook : standard_ExecutorFinish;
+	ExecutorFinish_hook = executor_finish;
 }
