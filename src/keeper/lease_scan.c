@@ -13,6 +13,7 @@
 #include "access/htup_details.h"
 #include "access/stratnum.h"
 #include "access/table.h"
+#include "storage/lmgr.h"
 #include "utils/acl.h"
 #include "utils/builtins.h"
 #include "utils/fmgroids.h"
@@ -129,13 +130,32 @@ paxos_scan_sessions(MemoryContext cxt, Snapshot snapshot, int *n, int *n_live)
 	return s.rows;
 }
 
+/*
+ * DDL on a foreign key keeps paxos.session locked in the learner for as long as the referencing table takes.  It
+ * changes neither the rows nor the columns, so the table is read regardless.  Whatever replaces its files has to
+ * lock the index, too, which the caller has done.
+ */
+static Relation
+open_without_waiting(bool *locked)
+{
+	Oid relid = paxos_internal_relid("session");
+	Relation rel;
+
+	*locked = ConditionalLockRelationOid(relid, AccessShareLock);
+	rel = RelationIdGetRelation(relid);
+	if (!RelationIsValid(rel))
+		elog(ERROR, "could not open relation with OID %u", relid);
+	return rel;
+}
+
 void
 paxos_scan_vouch(px_node self, px_usec sent_us, bool (*in_doubt)(int64 session))
 {
 	int n;
 	int64 *ids = paxos_kept_ids(&n);
-	Relation rel = paxos_open_internal("session", AccessShareLock);
-	Oid index = paxos_internal_relid("session_pkey");
+	Relation index = index_open(paxos_internal_relid("session_pkey"), AccessShareLock);
+	bool locked;
+	Relation rel = open_without_waiting(&locked);
 	Snapshot snapshot = RegisterSnapshot(GetLatestSnapshot());
 	Datum values[PAXOS_SESSION_LABEL];
 	bool nulls[PAXOS_SESSION_LABEL];
@@ -149,7 +169,7 @@ paxos_scan_vouch(px_node self, px_usec sent_us, bool (*in_doubt)(int64 session))
 		if (in_doubt != NULL && in_doubt(ids[i]))
 			continue;
 		ScanKeyInit(&key, PAXOS_SESSION_ID, BTEqualStrategyNumber, F_INT8EQ, Int64GetDatum(ids[i]));
-		s = systable_beginscan(rel, index, true, snapshot, 1, &key);
+		s = systable_beginscan(rel, RelationGetRelid(index), true, snapshot, 1, &key);
 		if (HeapTupleIsValid(tuple = systable_getnext(s)))
 		{
 			heap_deform_tuple(tuple, RelationGetDescr(rel), values, nulls);
@@ -160,7 +180,8 @@ paxos_scan_vouch(px_node self, px_usec sent_us, bool (*in_doubt)(int64 session))
 		systable_endscan(s);
 	}
 	UnregisterSnapshot(snapshot);
-	table_close(rel, AccessShareLock);
+	table_close(rel, locked ? AccessShareLock : NoLock);
+	index_close(index, AccessShareLock);
 	pfree(ids);
 }
 
