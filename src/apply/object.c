@@ -574,6 +574,10 @@ create(const PaxosDdlOp *op, List *statements, int64 number, bool checking)
 
 	if (!paxos_object_made_by(stmt, &type, &name))
 		elog(ERROR, "not a statement that makes an object: %s", op->sql);
+
+	/* It differs from op->schema if schemas were renamed on the origin before the trial. */
+	if (paxos_object_qualifier(type, name) != NULL)
+		(void) paxos_ddl_schema_here(paxos_object_qualifier(type, name));
 	(void) paxos_ddl_role_here(op->owner);
 	paxos_placeholders_for(stmt);
 	if ((op->flags & PAXOS_DDL_AS_OWNER) != 0)
@@ -716,7 +720,8 @@ change(const PaxosDdlOp *op, List *statements, int64 number, bool checking)
 		check_new_name(&object, stmt, checking);
 		if (op->kind == PAXOS_DDL_ALTER_OBJECT)
 			lock_view(&object, checking);
-		if (!checking && IsA(stmt, AlterTableStmt))
+		if (!checking && (IsA(stmt, AlterTableStmt) || (object.classId == NamespaceRelationId &&
+														op->kind == PAXOS_DDL_ALTER_OBJECT)))
 			lock(&object);
 		if ((!checking && paxos_ordered_apply(stmt, object.objectId)) ||
 			paxos_origin_only_validate_domain(stmt, object.objectId))

@@ -180,8 +180,13 @@ paxos_ddl_run_statement(Node *stmt, const char *sql)
 Oid
 paxos_ddl_schema_here(const char *schema)
 {
-	Oid nsp = get_namespace_oid(schema, true);
+	Oid nsp;
 
+	do
+	{
+		nsp = get_namespace_oid(schema, true);
+		paxos_schema_keep_name(nsp);
+	} while (get_namespace_oid(schema, true) != nsp);
 	if (!OidIsValid(nsp))
 		ereport(ERROR, (errcode(ERRCODE_INVALID_SCHEMA_NAME),
 						errmsg("schema \"%s\" does not exist on this node", schema),

@@ -20,7 +20,7 @@ extern int paxos_ddl_begin_apply(void);
 extern Node *paxos_ddl_parse_one(const char *sql, NodeTag tag);
 extern void paxos_ddl_run_statement(Node *stmt, const char *sql);
 
-/* What is missing on this node is trouble of this node. */
+/* What is missing on this node is trouble of this node.  The schema keeps its name until the transaction ends. */
 extern Oid paxos_ddl_schema_here(const char *schema);
 extern Oid paxos_ddl_role_here(const char *role);
 

@@ -200,6 +200,10 @@ paxos_ddl_apply_create_trigger(const PaxosDdlOp *op)
 	Oid function;
 	int nest_level;
 
+	/* The function is created under its name, and then given to its owner under that name. */
+	if (list_length(stmt->funcname) == 2)
+		(void) paxos_ddl_schema_here(strVal(linitial(stmt->funcname)));
+
 	/* What it refers to may be missing here: it is not called here. */
 	nest_level = NewGUCNestLevel();
 	(void) set_config_option("check_function_bodies", "off", PGC_USERSET, PGC_S_SESSION,

@@ -100,6 +100,7 @@ paxos_cascade_drop_part(const ObjectAddress *part)
 	table.objectId = paxos_table_relid(table_id);
 
 	paxos_ddl_try_drop();
+	paxos_schema_keep_name(get_rel_namespace(table.objectId));
 	paxos_ddl_in_transaction = true;
 	nest_level = paxos_deparse_begin();
 	(void) set_config_option("client_min_messages", "warning", PGC_USERSET, PGC_S_SESSION,

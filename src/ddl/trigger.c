@@ -49,6 +49,7 @@
 #include "commands/trigger.h"
 #include "miscadmin.h"
 #include "nodes/makefuncs.h"
+#include "storage/lmgr.h"
 #include "utils/acl.h"
 #include "utils/builtins.h"
 #include "utils/fmgroids.h"
@@ -355,6 +356,10 @@ create_trigger(PaxosUtility *u, void *arg)
 		clone = RangeVarGetRelid(copy->relation, NoLock, false);
 		trigger = get_trigger_oid(clone, stmt->trigname, false);
 		function_oid = paxos_trigger_form(trigger)->tgfoid;
+
+		/* All statements of the command must name the same function. */
+		LockDatabaseObject(ProcedureRelationId, function_oid, 0, AccessShareLock);
+		paxos_schema_keep_name(get_func_namespace(function_oid));
 		check_trigger(&op, trigger, clone, function_oid);
 		if ((op.flags & PAXOS_DDL_TREE) != 0)
 			check_function_of_clones(function_oid);

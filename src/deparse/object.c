@@ -344,6 +344,7 @@ paxos_object_definition(const ObjectAddress *object)
 	int nest_level = paxos_deparse_begin();
 	StringInfoData out;
 
+	paxos_schema_keep_name_for_sql(paxos_object_schema(object));
 	initStringInfo(&out);
 	switch (object->classId)
 	{

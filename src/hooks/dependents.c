@@ -24,6 +24,7 @@
 #include "catalog/pg_constraint.h"
 #include "catalog/pg_depend.h"
 #include "catalog/pg_largeobject.h"
+#include "catalog/pg_namespace.h"
 #include "catalog/pg_policy.h"
 #include "catalog/pg_publication.h"
 #include "catalog/pg_publication_rel.h"
@@ -49,6 +50,7 @@
 #include "hooks/install.h"
 #include "hooks/unreplicated.h"
 #include "hooks/user_code.h"
+#include "session/yield.h"
 #include "tables/cascade.h"
 #include "tables/matview.h"
 #include "tables/object.h"
@@ -432,6 +434,10 @@ object_access(ObjectAccessType access, Oid class_id, Oid object_id, int sub_id, 
 		paxos_ddl_note_drop(object_id);
 	if (access == OAT_DROP && class_id == TriggerRelationId)
 		paxos_matview_release_trigger(object_id);
+
+	/* paxos_schema_keep_name() needs this lock, which PostgreSQL does not always take. */
+	if (access == OAT_POST_ALTER && class_id == NamespaceRelationId && paxos_extension_here())
+		paxos_lock_object_for_apply(class_id, object_id, AccessExclusiveLock);
 	if (paxos_applying || IsBinaryUpgrade || !IsNormalProcessingMode() ||
 		(access != OAT_POST_CREATE && access != OAT_POST_ALTER && access != OAT_DROP) ||
 		!paxos_extension_here())
@@ -512,6 +518,7 @@ paxos_dependents_install_hook(void)
 	previous_object_access = object_access_hook;
 	object_access_hook = object_access;
 	paxos_check_local_dependents = check_table;
+	paxos_lock_schema_with = paxos_lock_object_for_apply;
 	RegisterXactCallback(at_transaction_end, NULL);
 	RegisterSubXactCallback(forget_touched_inside, NULL);
 }

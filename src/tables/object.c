@@ -467,8 +467,10 @@ paxos_object_relation(const ObjectAddress *object)
 char *
 paxos_object_name(const ObjectAddress *object)
 {
-	char *name = getObjectIdentity(object, true);
+	char *name;
 
+	paxos_schema_keep_name_for_sql(paxos_object_schema(object));
+	name = getObjectIdentity(object, true);
 	if (name == NULL)
 		paxos_object_is_gone();
 	return name;

@@ -27,7 +27,9 @@
 #include "catalog/indexing.h"
 #include "catalog/namespace.h"
 #include "catalog/pg_class.h"
+#include "catalog/pg_namespace.h"
 #include "catalog/pg_proc.h"
+#include "miscadmin.h"
 #include "nodes/makefuncs.h"
 #include "utils/builtins.h"
 #include "utils/fmgroids.h"
@@ -43,6 +45,7 @@
 #include "base/invalidation.h"
 #include "base/own_objects.h"
 #include "base/settings.h"
+#include "base/stand_aside.h"
 #include "tables/table.h"
 
 /* ------------------------------------------------------------------
@@ -449,11 +452,29 @@ paxos_relation_name(Oid relid)
 	return name;
 }
 
+void (*paxos_lock_schema_with)(Oid class_id, Oid object_id, LOCKMODE mode) = NULL;
+
+void
+paxos_schema_keep_name(Oid nsp)
+{
+	if (OidIsValid(nsp) && paxos_lock_schema_with != NULL)
+		paxos_lock_schema_with(NamespaceRelationId, nsp, AccessShareLock);
+}
+
+void
+paxos_schema_keep_name_for_sql(Oid nsp)
+{
+	if (paxos_trying || paxos_applying || InSecurityRestrictedOperation())
+		paxos_schema_keep_name(nsp);
+}
+
 char *
 paxos_schema_name(Oid nsp)
 {
-	char *name = get_namespace_name(nsp);
+	char *name;
 
+	paxos_schema_keep_name_for_sql(nsp);
+	name = get_namespace_name(nsp);
 	if (name == NULL)
 		ereport(ERROR, (errcode(ERRCODE_UNDEFINED_SCHEMA),
 						errmsg("schema with OID %u does not exist", nsp),

@@ -62,6 +62,17 @@ extern char *paxos_qualified_name(Oid relid);
 extern RangeVar *paxos_range_var(Oid relid);
 
 /*
+ * The owner of two schemas can exchange their names, and so redirect SQL that we execute with another role's privileges.
+ * These keep a schema from being renamed until the (sub)transaction ends.  The second does so only in a trial, in a
+ * learner, or in a security-restricted operation; the functions above call it.  Both ignore InvalidOid.
+ */
+extern void paxos_schema_keep_name(Oid nsp);
+extern void paxos_schema_keep_name_for_sql(Oid nsp);
+
+/* How they lock it.  A learner must not wait for a session (session/yield.c). */
+extern void (*paxos_lock_schema_with)(Oid class_id, Oid object_id, LOCKMODE mode);
+
+/*
  * The last statement that changed the definition of a table, as a number like that
  * of a table; 0: none has.  A statement is carried out at its slot only on the
  * definition it was tried on.
