@@ -102,8 +102,8 @@ typedef struct Table
  * default that is just a call of nextval(), with statements that the copy does without.
  */
 static const char *const features_query =
-	"WITH r AS (SELECT * FROM pg_class WHERE oid = $1"
-	"  OR oid IN (SELECT indexrelid FROM pg_index WHERE indrelid = $1))"
+	"WITH r AS (SELECT * FROM pg_class"
+	"  WHERE oid = ANY ($1::oid || ARRAY(SELECT indexrelid FROM pg_index WHERE indrelid = $1)))"
 	"SELECT 'dependency on ' || pg_describe_object(refclassid, refobjid, refobjsubid)"
 	"  FROM pg_depend WHERE classid = 'pg_class'::regclass AND objid = $1"
 	" UNION ALL SELECT format('tablespace %I of %s', spcname, r.oid::regclass)"
@@ -112,9 +112,8 @@ static const char *const features_query =
 	"  FROM pg_index WHERE indrelid = $1 AND NOT indisvalid"
 	" UNION ALL SELECT format('default %s of column %I',"
 	"   regexp_replace(pg_get_expr(adbin, adrelid), '''[^'']*''::regclass', '...', 'g'), attname)"
-	"  FROM r JOIN pg_attrdef ON adrelid = r.oid"
-	"  JOIN pg_attribute ON (attrelid, attnum) = (adrelid, adnum)"
-	"  WHERE pg_get_expr(adbin, adrelid) !~ '^nextval[(]''[^'']*''::regclass[)]$'"
+	"  FROM pg_attrdef JOIN pg_attribute ON (attrelid, attnum) = (adrelid, adnum)"
+	"  WHERE adrelid = $1 AND pg_get_expr(adbin, adrelid) !~ '^nextval[(]''[^'']*''::regclass[)]$'"
 	" UNION ALL SELECT pg_describe_object(classid, objid, 0) FROM pg_depend"
 	"  WHERE refclassid = 'pg_class'::regclass AND refobjid = $1 AND deptype IN ('a', 'i')"
 	"  AND CASE classid::regclass::text WHEN 'pg_class' THEN objid IN (SELECT oid FROM r)"
