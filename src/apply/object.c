@@ -122,6 +122,22 @@ check_relation_name(Oid nsp, const char *name, bool checking)
 	}
 }
 
+static bool
+is_generated_array(Oid type)
+{
+	return OidIsValid(get_element_type(type)) && get_array_type(get_element_type(type)) == type;
+}
+
+/* The object that has the name of a new one.  PostgreSQL renames an array type, which version 1.1 did not allow. */
+static bool
+find_existing(ObjectType type, Node *name, ObjectAddress *object)
+{
+	if (paxos_object_find(type, name, object) && object->classId == TypeRelationId &&
+		is_generated_array(object->objectId) && paxos_version_of_statement() >= PAXOS_VERSION_1_2)
+		object->objectId = InvalidOid;
+	return OidIsValid(object->objectId);
+}
+
 /*
  * The name must be free among types, and (of a composite) among relations.  An array type
  * would move away.
@@ -135,8 +151,7 @@ check_type_name(Oid nsp, const char *name, bool relation, bool checking)
 
 	if (relation)
 		check_relation_name(nsp, name, checking);
-	if (OidIsValid(type) &&
-		!(OidIsValid(get_element_type(type)) && get_array_type(get_element_type(type)) == type))
+	if (OidIsValid(type) && !is_generated_array(type))
 	{
 		ObjectAddressSet(object, TypeRelationId, type);
 		check_taken(&object);
@@ -586,7 +601,7 @@ create(const PaxosDdlOp *op, List *statements, int64 number, bool checking)
 		clear_name(type, op->schema, name);
 	if (!checking && relation != NULL)
 		lock_relation(RangeVarGetRelid(relation, NoLock, true), paxos_object_class(type));
-	if (paxos_object_find(type, name, &object))
+	if (find_existing(type, name, &object))
 	{
 		int64 id;
 		PaxosPlace place = paxos_object_place(&object, &id);

@@ -11,6 +11,7 @@
 
 #include "access/genam.h"
 #include "access/relation.h"
+#include "access/sysattr.h"
 #include "access/xact.h"
 #include "catalog/dependency.h"
 #include "catalog/index.h"
@@ -23,6 +24,8 @@
 #include "miscadmin.h"
 #include "nodes/makefuncs.h"
 #include "nodes/nodeFuncs.h"
+#include "optimizer/optimizer.h"
+#include "parser/parse_utilcmd.h"
 #include "storage/lmgr.h"
 #include "utils/acl.h"
 #include "utils/builtins.h"
@@ -94,6 +97,22 @@ has_parsed_arguments(Oid copy)
 
 	relation_close(rel, NoLock);
 	return has;
+}
+
+/* The copy has another row type.  A snapshot could not create a function of the row type before the table, either. */
+static void
+refuse_whole_row(Oid table, IndexStmt *stmt, const char *query)
+{
+	IndexStmt *analyzed = transformIndexStmt(table, copyObject(stmt), query);
+	Bitmapset *columns = NULL;
+	ListCell *lc;
+
+	pull_varattnos(analyzed->whereClause, 1, &columns);
+	foreach (lc, analyzed->indexParams)
+		pull_varattnos(lfirst_node(IndexElem, lc)->expr, 1, &columns);
+	if (bms_is_member(InvalidAttrNumber - FirstLowInvalidHeapAttributeNumber, columns))
+		paxos_ddl_not_supported("a whole-row reference in an index",
+								"Pass the columns that the expression needs instead of the row.");
 }
 
 /* Columns can be qualified with the table's name, names[0].  The copy has names[1]. */
@@ -169,6 +188,7 @@ create_index(PaxosUtility *u, void *arg)
 		relation_close(rel, AccessShareLock);
 		return true;
 	}
+	refuse_whole_row(table, stmt, u->query_string);
 	index_name = stmt->idxname ? stmt->idxname : choose_index_name(table, stmt);
 	altered = paxos_table_altered(table_id);
 	bytes = DatumGetInt64(DirectFunctionCall1(pg_table_size, ObjectIdGetDatum(table)));

@@ -181,6 +181,22 @@ ALTER TABLE edge ALTER CONSTRAINT edge_a_fkey NOT DEFERRABLE, ALTER CONSTRAINT m
 SELECT conname, condeferred FROM pg_constraint WHERE conrelid = 'edge'::regclass ORDER BY 1;
 SQL
 
+same('types that take the generated name of an array type', qr/\A1\|\{a\}\|\{b\}\|\(2\)\|\{\(3\)\}\n+\z/, <<'SQL');
+CREATE TABLE bag (id int PRIMARY KEY);
+CREATE DOMAIN _bag AS int;
+CREATE TYPE size AS ENUM ('a');
+CREATE TYPE _size AS ENUM ('b');
+CREATE TYPE pair AS (a int);
+CREATE TYPE _pair AS (b int);
+CREATE TABLE mix (id _bag PRIMARY KEY, a size[], b _size[], c _pair, d pair[]);
+INSERT INTO mix VALUES (1, '{a}', '{b}', '(2)', '{(3)}');
+TABLE mix;
+SQL
+
+$n1->sql('CREATE FUNCTION label(bag) RETURNS int IMMUTABLE LANGUAGE sql RETURN $1.id');
+like($n1->try("CREATE INDEX ON bag $_")->{err}, qr/0A000: a whole-row reference in an index/, "an index cannot have $_")
+  for '(label(bag))', '(label(bag.*))', '((bag.label))', '(id) WHERE bag IS NOT NULL';
+
 PaxosSchema::same_after_snapshot($c);
 is($n3->sql('SELECT indexrelid::regclass FROM pg_index WHERE indisclustered'), 'shop.item_price_idx', 'a snapshot has the mark of CLUSTER ON');
 is($n3->sql('SET ROLE ada; SELECT body FROM note'), 'shared', 'the node that has joined enforces the policies');
