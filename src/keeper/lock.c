@@ -124,7 +124,7 @@ may_release(int64 session, const PaxosPlaceOwner *owner)
 	if (owner->connection && paxos_session_is_own(session))
 		return true;
 	if (!OidIsValid(role))
-		return false;
+		return superuser();
 	return has_privs_of_role(GetUserId(), role) ||
 		   (!InLocalUserIdChange() && !InSecurityRestrictedOperation() &&
 			is_member_of_role(GetSessionUserId(), role));
