@@ -276,12 +276,13 @@ look(px_usec sent_us)
 
 /*
  * How long an answer is awaited: as long as a lease can be of use.  That is longer than from one beat to the
- * next, because other nodes may be far away.
+ * next, because other nodes may be far away.  Any role can have a short lease, which must not make the keeper give
+ * up on the others.
  */
 static px_usec
 patience(void)
 {
-	return 4 * Max(beat_interval, AGAIN_US / 4);
+	return 4 * Max(beat_interval, px_beat_interval((px_usec) paxos_session_ttl_ms * 1000));
 }
 
 static void
@@ -330,7 +331,7 @@ renew(void)
 	px_usec interval = px_beat_interval(paxos_kept_shortest());
 	px_usec now = paxos_now_us();
 	int step_timeout_ms = paxos_statement_timeout_ms;
-	px_usec wait_us = Max(4 * interval, AGAIN_US);
+	px_usec wait_us = Max(4 * interval, patience());
 	PaxosTxn txn = {0};
 	PaxosCommandResult result;
 
