@@ -30,6 +30,7 @@
 #include "miscadmin.h"
 #include "storage/ipc.h"
 #include "storage/latch.h"
+#include "storage/proc.h"
 #include "utils/acl.h"
 #include "utils/builtins.h"
 #include "utils/fmgroids.h"
@@ -474,8 +475,7 @@ open_connections(int64 *which, px_usec ttl_us, const char *label, bool disconnec
 						   .node = paxos_shared->node_id,
 						   .connection = true,
 						   .ttl_us = ttl_us,
-						   .role =
-							   which == &own_for_locks ? GetAuthenticatedUserId() : GetUserId()};
+						   .role = which == &own_for_locks ? MyProc->roleId : GetUserId()};
 
 	paxos_deadline_prepare();
 	if (!watching)

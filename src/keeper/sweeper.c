@@ -32,6 +32,7 @@
 #include "postmaster/bgworker.h"
 #include "storage/dsm.h"
 #include "storage/lmgr.h"
+#include "storage/proc.h"
 #include "tcop/tcopprot.h"
 #include "utils/array.h"
 #include "utils/builtins.h"
@@ -122,6 +123,7 @@ become_owner(void)
 	CommitTransactionCommand();
 	if (GetSessionUserId() != job->owner || GetUserId() != job->owner)
 		elog(FATAL, "could not become role %u", job->owner);
+	MyProc->roleId = job->owner; /* counts as the role that has logged in */
 	paxos_cascade_install_hooks(job->owner);
 }
 
