@@ -430,12 +430,14 @@ inlined_body(const RangeTblFunction *function)
 	return body;
 }
 
+static bool check_function(const RangeTblFunction *function, List *callers);
+
 static bool
 calls_reader_of_xmin(Node *node, void *context)
 {
 	if (node == NULL)
 		return false;
-	if (IsA(node, RangeTblFunction) && paxos_row_version_check_function((RangeTblFunction *) node))
+	if (IsA(node, RangeTblFunction) && check_function((RangeTblFunction *) node, context))
 		return true;
 	if (IsA(node, Query))
 		return query_tree_walker((Query *) node, calls_reader_of_xmin, context, 0);
@@ -445,22 +447,34 @@ calls_reader_of_xmin(Node *node, void *context)
 /*
  * The planner inlines a set-returning SQL function after our hook has seen the query.  The text of the body
  * does not tell whether it reads xmin, which may come from a view.  So inline it on trial, and look.
+ * 'callers' are the functions whose bodies are being searched already.
  */
-bool
-paxos_row_version_check_function(const RangeTblFunction *function)
+static bool
+check_function(const RangeTblFunction *function, List *callers)
 {
+	const FuncExpr *call = (FuncExpr *) function->funcexpr;
 	MemoryContext old;
 	Node *body;
 
-	if (paxos_xmin == PAXOS_XMIN_TRANSACTION || !paxos_extension_here())
+	CHECK_FOR_INTERRUPTS();
+	if (!IsA(call, FuncExpr) || list_member_oid(callers, call->funcid))
 		return false;
 	body = (Node *) inlined_body(function);
-	if (!has_xmin(body, NULL) && !calls_reader_of_xmin(body, NULL))
+	if (body == NULL ||
+		(!has_xmin(body, NULL) &&
+		 !calls_reader_of_xmin(body, lappend_oid(list_copy(callers), call->funcid))))
 		return false;
 	old = MemoryContextSwitchTo(TopMemoryContext);
-	not_inlined = list_append_unique_oid(not_inlined, ((FuncExpr *) function->funcexpr)->funcid);
+	not_inlined = list_append_unique_oid(not_inlined, call->funcid);
 	MemoryContextSwitchTo(old);
 	return true;
+}
+
+bool
+paxos_row_version_check_function(const RangeTblFunction *function)
+{
+	return paxos_xmin != PAXOS_XMIN_TRANSACTION && paxos_extension_here() &&
+		   check_function(function, NIL);
 }
 
 /* A function that needs a hook is executed, and then its body passes through the planner. */
@@ -495,6 +509,7 @@ column_is_version(Query *query, AttrNumber column, const Replacing *outside)
 	ListCell *lc;
 
 	check_stack_depth();
+	CHECK_FOR_INTERRUPTS(); /* a column is visited once for each path that leads to it */
 	if (query->setOperations == NULL)
 		return entry != NULL && is_version((Node *) entry->expr, &inside);
 	foreach (lc, query->rtable)
