@@ -17,9 +17,6 @@
 
 #define WORK_US UINT64CONST(20000)
 
-/* The clock is read at every so many checks. */
-#define CHECKS_PER_READING 64
-
 static void (*urgent)(void) = NULL;
 static px_usec due_us = 0;
 
@@ -30,14 +27,14 @@ paxos_set_urgent(void (*duty)(void))
 	due_us = paxos_now_us() + WORK_US;
 }
 
+/* The clock is read every time, because the caller may have waited for a lock since the last check. */
 void
 paxos_check_urgent(void)
 {
-	static unsigned checks = 0;
 	void (*duty)(void) = urgent;
 
 	CHECK_FOR_INTERRUPTS(); /* the learner terminates a process that does not give way in time */
-	if (duty == NULL || ++checks % CHECKS_PER_READING != 0 || paxos_now_us() < due_us)
+	if (duty == NULL || paxos_now_us() < due_us)
 		return;
 	urgent = NULL; /* it must not interrupt itself */
 	duty();
