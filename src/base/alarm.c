@@ -22,6 +22,7 @@
 #include "postgres.h"
 
 #include "funcapi.h"
+#include "mb/pg_wchar.h"
 #include "utils/builtins.h"
 #include "utils/timestamp.h"
 
@@ -134,6 +135,7 @@ void
 paxos_alarm_raise(PaxosAlarmKind kind, px_slot subject, const char *detail)
 {
 	PaxosAlarm *a;
+	int length = pg_mbcliplen(detail, (int) strlen(detail), sizeof(a->detail) - 1);
 	bool fresh;
 
 	LWLockAcquire(paxos_integrity_lock, LW_EXCLUSIVE);
@@ -147,7 +149,7 @@ paxos_alarm_raise(PaxosAlarmKind kind, px_slot subject, const char *detail)
 		a->since = GetCurrentTimestamp();
 	}
 	if (a != NULL)
-		strlcpy(a->detail, detail, sizeof(a->detail));
+		strlcpy(a->detail, detail, length + 1);
 	LWLockRelease(paxos_integrity_lock);
 
 	if (fresh)

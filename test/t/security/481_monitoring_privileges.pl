@@ -30,6 +30,12 @@ PaxosCluster::poll('the alarm', sub {
 });
 only_monitor_sees(q{SELECT detail FROM paxos.alarms WHERE alarm = 'changes held'}, qr/confidential/);
 
+# The detail has room for a part of this name, which ends within a character.
+$node->sql(q{UPDATE paxos.subscription SET name = 'a' || repeat(U&'\20AC', 600)});
+PaxosCluster::poll('the new name', sub { $node->try(q{SELECT strpos(detail, 'confidential') FROM paxos.alarms})->{out} !~ /[1-9]/ });
+is($node->try('SELECT length(detail) FROM paxos.alarms')->{err}, '', 'a long name leaves the detail valid text');
+$node->sql(q{UPDATE paxos.subscription SET name = 'confidential'});
+
 # ---- COPY TO shows what SELECT shows, so COPY FROM accepts its output
 is($node->sql('COPY paxos.subscription TO STDOUT'), "confidential\t$since", 'COPY TO omits the rows that record owners');
 is($node->sql('COPY paxos.subscription (position, name) TO STDOUT (FORMAT csv, HEADER, FORCE_QUOTE (name))'),
