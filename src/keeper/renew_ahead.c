@@ -55,6 +55,9 @@
 /* So many sessions are considered for one heartbeat to end. */
 #define MOST_GONE 1000
 
+/* Any role's lease can make heartbeats frequent.  At that rate these still span twice the default time to live. */
+#define BEATS_REMEMBERED (16 * PX_BEATS_PER_TTL)
+
 typedef struct Beat
 {
 	px_usec sent_us;
@@ -69,8 +72,7 @@ typedef struct Named
 	px_slot slot;  /* of the last such command */
 } Named;
 
-/* An older one would prove nothing. */
-static Beat beats[PX_BEATS_PER_TTL];
+static Beat beats[BEATS_REMEMBERED];
 static uint64 n_beats = 0;
 static px_usec beaten_at = 0;
 static bool awaited = false; /* the last one has not turned up yet */
