@@ -8,6 +8,7 @@
 
 #include "catalog/pg_authid.h"
 #include "funcapi.h"
+#include "mb/pg_wchar.h"
 #include "miscadmin.h"
 #include "utils/acl.h"
 #include "utils/builtins.h"
@@ -75,7 +76,7 @@ paxos_progress_is(PaxosSnapshotState state, const char *why)
 	p->state = state;
 	if (state != PAXOS_SNAPSHOT_FINISHING)
 		p->ended = GetCurrentTimestamp();
-	strlcpy(p->last_error, why, sizeof(p->last_error));
+	strlcpy(p->last_error, why, pg_mbcliplen(why, (int) strlen(why), sizeof(p->last_error) - 1) + 1);
 	LWLockRelease(paxos_learner_lock);
 }
 
