@@ -60,14 +60,16 @@
  */
 
 /*
- * The first table that has it: one of that name in a schema of that name; or of that name,
- * for a schema may be called otherwise here; or with an index of that name, likewise.
+ * The table of that name in a schema of that name; or of that name, for a schema may be called otherwise here; or
+ * with an index of that name, likewise.  There is no choice among several: the others can belong to another role.
  */
 Oid
 paxos_alter_table_named(const PaxosDdlOp *op, const RangeVar *rv, Oid made)
 {
 	for (int pass = 0; pass < 4; pass++)
 	{
+		Oid table = InvalidOid;
+
 		for (int i = 0; i <= op->n_tables; i++)
 		{
 			Oid relid = i < op->n_tables ? paxos_table_relid(op->table_ids[i]) : made;
@@ -77,8 +79,18 @@ paxos_alter_table_named(const PaxosDdlOp *op, const RangeVar *rv, Oid made)
 			if (!OidIsValid(found) || (pass < 2 ? found : IndexGetRelation(found, true)) != relid ||
 				(pass % 2 == 0 && strcmp(paxos_schema_name(nsp), rv->schemaname) != 0))
 				continue;
-			return relid;
+			if (OidIsValid(table) && table != relid)
+				ereport(
+					ERROR,
+					(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+					 errmsg("\"%s.%s\" can mean several of the statement's tables on this node",
+							rv->schemaname, rv->relname),
+					 errhint(
+						 "Give the schemas the names that they have on the node where the statement was issued.")));
+			table = relid;
 		}
+		if (OidIsValid(table))
+			return table;
 	}
 	ereport(ERROR,
 			(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
