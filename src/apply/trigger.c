@@ -204,11 +204,15 @@ paxos_ddl_apply_create_trigger(const PaxosDdlOp *op)
 	if (list_length(stmt->funcname) == 2)
 		(void) paxos_ddl_schema_here(strVal(linitial(stmt->funcname)));
 
-	/* What it refers to may be missing here: it is not called here. */
+	/*
+	 * What it refers to may be missing here: it is not called here.  Without a definition, ALTER FUNCTION only says
+	 * whose the function must be.  Executed, it could give away one that has been created just now.
+	 */
 	nest_level = NewGUCNestLevel();
 	(void) set_config_option("check_function_bodies", "off", PGC_USERSET, PGC_S_SESSION,
 							 GUC_ACTION_SAVE, true, ERROR, false);
-	if (!OidIsValid(LookupFuncName(stmt->funcname, 0, NULL, true)))
+	if (IsA(linitial_node(RawStmt, statements)->stmt, CreateFunctionStmt) &&
+		!OidIsValid(LookupFuncName(stmt->funcname, 0, NULL, true)))
 	{
 		for (int i = 0; i < list_length(statements) - 1; i++)
 			paxos_ddl_run_statement(list_nth_node(RawStmt, statements, i)->stmt, op->sql);
