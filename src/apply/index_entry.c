@@ -60,15 +60,21 @@ raw_bytes(const FormData_pg_attribute *att, Datum value, bool isnull)
 	return att->attlen == -1 ? toast_raw_datum_size(value) : (Size) Max(att->attlen, 0);
 }
 
-/* Like PostgreSQL, this leaves small values alone, and those of a type that cannot be compressed. */
+/* Like PostgreSQL, we leave small values alone, and those of a type that cannot be compressed. */
+static bool
+is_compressible(const FormData_pg_attribute *att, Datum value)
+{
+	return att->attlen == -1 && toast_raw_datum_size(value) > TOAST_INDEX_TARGET &&
+		   get_typstorage(att->atttypid) != TYPSTORAGE_PLAIN;
+}
+
 static Datum
 smallest_form(const FormData_pg_attribute *att, Datum value)
 {
 	Datum raw;
 	Datum smallest;
 
-	if (att->attlen != -1 || toast_raw_datum_size(value) <= TOAST_INDEX_TARGET ||
-		get_typstorage(att->atttypid) == TYPSTORAGE_PLAIN)
+	if (!is_compressible(att, value))
 		return value;
 	smallest = raw = PointerGetDatum(PG_DETOAST_DATUM(value));
 	for (int i = 0; i < lengthof(methods); i++)
@@ -156,23 +162,41 @@ recompressed(const TupleTableSlot *row, const Bitmapset *columns)
 	return heap_form_tuple(desc, values, row->tts_isnull);
 }
 
+static Bitmapset *
+columns_to_recompress(Relation rel, const TupleTableSlot *row)
+{
+	Bitmapset *columns = NULL;
+	List *indexes = RelationGetIndexList(rel);
+	ListCell *lc;
+
+	foreach (lc, indexes)
+		columns = bms_join(columns, columns_of_large_entry(lfirst_oid(lc), row));
+	list_free(indexes);
+	return columns != NULL && all_nodes_recompress() ? columns : NULL;
+}
+
+bool
+paxos_index_entry_may_compress(Relation rel, TupleTableSlot *row, int column)
+{
+	return is_compressible(TupleDescAttr(RelationGetDescr(rel), column), row->tts_values[column]) &&
+		   is_large(row) && bms_is_member(column, columns_to_recompress(rel, row));
+}
+
 /* The executor takes the values of the index entries from the slot, after the row has been stored. */
 static void
 prepare_row(Relation rel, TupleTableSlot *row)
 {
-	Bitmapset *columns = NULL;
+	Bitmapset *columns;
 	MemoryContext scratch;
 	MemoryContext caller;
-	ListCell *lc;
 
 	if (!is_large(row))
 		return;
 	scratch =
 		AllocSetContextCreate(CurrentMemoryContext, "paxos index entry", ALLOCSET_SMALL_SIZES);
 	caller = MemoryContextSwitchTo(scratch);
-	foreach (lc, RelationGetIndexList(rel))
-		columns = bms_join(columns, columns_of_large_entry(lfirst_oid(lc), row));
-	if (columns != NULL && all_nodes_recompress())
+	columns = columns_to_recompress(rel, row);
+	if (columns != NULL)
 	{
 		ItemPointerData place = row->tts_tid;
 

@@ -5,6 +5,12 @@
 #ifndef PAXOS_APPLY_INDEX_ENTRY_H
 #define PAXOS_APPLY_INDEX_ENTRY_H
 
+#include "executor/tuptable.h"
+#include "utils/relcache.h"
+
+/* Can this value of the row get another form when the row is stored?  It is not null, and 'column' counts from 0. */
+extern bool paxos_index_entry_may_compress(Relation rel, TupleTableSlot *row, int column);
+
 extern void paxos_index_entry_install_hooks(void);
 
 #endif /* PAXOS_APPLY_INDEX_ENTRY_H */
