@@ -238,6 +238,50 @@ check_new_name(const ObjectAddress *object, Node *stmt, bool checking)
 	}
 }
 
+/* From now on the name means the same object, whatever the owners of the schemas in it do. */
+static void
+keep_names(ObjectType type, Node *name)
+{
+	ListCell *lc;
+
+	foreach (lc, paxos_object_qualifiers(type, name))
+		(void) paxos_ddl_schema_here(lfirst(lc));
+}
+
+static void
+means_another(const char *kind, const char *name)
+{
+	ereport(
+		ERROR,
+		(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+		 errmsg("the name of %s \"%s\" has another meaning on this node", kind, name),
+		 errhint(
+			 "Give the schemas the names that they have on the node where the statement was issued.")));
+}
+
+/*
+ * A superuser executes the statement, so it must reach no other object than the command's.  Schemas can have been
+ * renamed here, or on the origin while it wrote the command.
+ */
+static void
+check_subject(const ObjectAddress *object, Node *stmt)
+{
+	ObjectAddress named;
+	ObjectType type = OBJECT_ROUTINE;
+	Node *name;
+
+	if (IsA(stmt, GrantStmt))
+		name = linitial(((GrantStmt *) stmt)->objects);
+	else if (!paxos_object_made_by(stmt, &type, &name) &&
+			 !paxos_object_changed_by(stmt, &type, &name))
+		return;
+	if (paxos_object_class(type) != object->classId || type == OBJECT_DEFACL)
+		return;
+	keep_names(type, name);
+	if (!paxos_object_find(type, name, &named) || named.objectId != object->objectId)
+		means_another(getObjectTypeDescription(object, false), paxos_object_name(object));
+}
+
 /* ------------------------------------------------------------------
  * Users
  * ------------------------------------------------------------------
@@ -590,9 +634,7 @@ create(const PaxosDdlOp *op, List *statements, int64 number, bool checking)
 	if (!paxos_object_made_by(stmt, &type, &name))
 		elog(ERROR, "not a statement that makes an object: %s", op->sql);
 
-	/* It differs from op->schema if schemas were renamed on the origin before the trial. */
-	if (paxos_object_qualifier(type, name) != NULL)
-		(void) paxos_ddl_schema_here(paxos_object_qualifier(type, name));
+	keep_names(type, name);
 	(void) paxos_ddl_role_here(op->owner);
 	paxos_placeholders_for(stmt);
 	if ((op->flags & PAXOS_DDL_AS_OWNER) != 0)
@@ -652,7 +694,11 @@ create(const PaxosDdlOp *op, List *statements, int64 number, bool checking)
 		if (replaces)
 			lock_view(&object, checking);
 		foreach (lc, statements)
+		{
+			if (foreach_current_index(lc) > 0 && paxos_object_find(type, name, &object))
+				check_subject(&object, lfirst_node(RawStmt, lc)->stmt);
 			run(op, lfirst_node(RawStmt, lc)->stmt);
+		}
 		if (!paxos_object_find(type, name, &object))
 			elog(ERROR, "nothing was made by \"%s\"", op->sql);
 		if (!replaces && paxos_version_of_statement() >= PAXOS_VERSION_1_2)
@@ -660,7 +706,10 @@ create(const PaxosDdlOp *op, List *statements, int64 number, bool checking)
 
 		/* Not as the owner, who may lack USAGE on the schema of this node. */
 		if (IsA(revoke, GrantStmt))
+		{
+			check_subject(&object, revoke);
 			paxos_ddl_run_statement(revoke, op->sql);
+		}
 	}
 	if (checking)
 		return;
@@ -721,6 +770,9 @@ change(const PaxosDdlOp *op, List *statements, int64 number, bool checking)
 	{
 		Node *stmt = lfirst_node(RawStmt, lc)->stmt;
 
+		/* A GRANT can be about several objects, and is executed as its grantor. */
+		if (!IsA(stmt, GrantStmt))
+			check_subject(&object, stmt);
 		check_no_typed_tables(&object, stmt);
 		if (looks_at_users(stmt))
 		{

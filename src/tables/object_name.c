@@ -330,6 +330,39 @@ paxos_object_qualifier(ObjectType type, Node *name)
 	return list_length(names) == 2 ? strVal(linitial(names)) : NULL;
 }
 
+/* The types in the name of a function, operator or cast.  A prefix operator has NULL for one. */
+static List *
+types_in(ObjectType type, Node *name)
+{
+	if (type == OBJECT_CAST)
+		return castNode(List, name);
+	return IsA(name, ObjectWithArgs) ? ((ObjectWithArgs *) name)->objargs : NIL;
+}
+
+static List *
+add_qualifier(List *schemas, const List *names, int n_own_parts)
+{
+	return list_length(names) == n_own_parts + 1 ? lappend(schemas, strVal(linitial(names)))
+												 : schemas;
+}
+
+List *
+paxos_object_qualifiers(ObjectType type, Node *name)
+{
+	List *schemas = NIL;
+	ListCell *lc;
+
+	if (type == OBJECT_RULE || type == OBJECT_TRIGGER || type == OBJECT_POLICY)
+		return add_qualifier(NIL, castNode(List, name), 2);
+	foreach (lc, types_in(type, name))
+	{
+		if (lfirst(lc) != NULL)
+			schemas = add_qualifier(schemas, lfirst_node(TypeName, lc)->names, 1);
+	}
+	return IsA(name, TypeName) ? add_qualifier(schemas, ((TypeName *) name)->names, 1)
+							   : add_qualifier(schemas, name_in_schema(type, name), 1);
+}
+
 Oid
 paxos_object_creation_schema(ObjectType type, Node *name)
 {

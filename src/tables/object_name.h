@@ -35,4 +35,7 @@ extern Node *paxos_option_of(List *options, const char *name);
 /* The schema with which the name is qualified, or NULL. */
 extern char *paxos_object_qualifier(ObjectType type, Node *name);
 
+/* The names of all schemas in it: also those of its argument types, or of its relation. */
+extern List *paxos_object_qualifiers(ObjectType type, Node *name);
+
 #endif /* PAXOS_TABLES_OBJECT_NAME_H */
