@@ -28,10 +28,14 @@
 #include "catalog/pg_extension.h"
 #include "catalog/pg_language.h"
 #include "catalog/pg_namespace.h"
+#include "catalog/pg_operator.h"
 #include "catalog/pg_trigger.h"
 #include "miscadmin.h"
+#include "parser/parse_oper.h"
+#include "utils/acl.h"
 #include "utils/fmgroids.h"
 #include "utils/guc.h"
+#include "utils/lsyscache.h"
 #include "utils/memutils.h"
 #include "utils/rel.h"
 
@@ -102,6 +106,29 @@ paxos_binding_check(const ObjectAddress *object, const char *owner)
 			(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE), errmsg("%s", objection),
 			 errdetail("A replicated definition would use it in place of another object."),
 			 errhint("Drop or rename it, or give it the owner that it has on the other nodes.")));
+}
+
+/* A snapshot leaves shells of its own, which are new, between two operators that name each other. */
+void
+paxos_binding_check_shell(ObjectWithArgs *name, const char *owner)
+{
+	ObjectAddress shell = {OperatorRelationId, LookupOperWithArgs(name, true), 0};
+	Oid new_owner = get_role_oid(owner, false);
+	bool is_new;
+	Oid role;
+
+	if (!OidIsValid(shell.objectId) || OidIsValid(get_opcode(shell.objectId)))
+		return;
+	role = owner_of(&shell, &is_new);
+	if (!is_new && !has_privs_of_role(new_owner, role))
+		ereport(
+			ERROR,
+			(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+			 errmsg("%s of this node is a shell that belongs to role \"%s\"",
+					getObjectDescription(&shell, false), GetUserNameFromId(role, false)),
+			 errdetail(
+				 "A replicated operator would become the commutator or negator of a local one."),
+			 errhint("Drop the shell.")));
 }
 
 /* ---- dependencies ---- */

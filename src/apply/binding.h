@@ -16,6 +16,9 @@ extern char *paxos_binding_objection(const ObjectAddress *object, const char *ow
 /* Raises that reason as an error of this node: the command or snapshot is tried again until it is repaired. */
 extern void paxos_binding_check(const ObjectAddress *object, const char *owner);
 
+/* The same for a shell that a new operator of this name would fill.  Here a superuser's will not do. */
+extern void paxos_binding_check_shell(ObjectWithArgs *name, const char *owner);
+
 /* The learner has created or altered this object.  For a default, it is the table and the column. */
 extern void paxos_binding_note(Oid class_id, Oid object_id, int sub_id);
 

@@ -38,6 +38,7 @@
 #include "fmgr.h"
 #include "miscadmin.h"
 #include "nodes/makefuncs.h"
+#include "parser/parse_type.h"
 #include "parser/parser.h"
 #include "utils/acl.h"
 #include "utils/builtins.h"
@@ -528,6 +529,58 @@ list_member_id(const PaxosDdlOp *op, int64 id)
 	return false;
 }
 
+/* The origin has checked who owns the relation of a new rule, trigger, policy or statistics object. */
+static Oid
+relation_of_new(const PaxosDdlOp *op, const RangeVar *name)
+{
+	Oid relid;
+
+	(void) paxos_ddl_schema_here(name->schemaname);
+	relid = RangeVarGetRelid(name, NoLock, false);
+	if (!list_member_id(op, paxos_object_id(RelationRelationId, relid)) &&
+		(op->n_tables == 0 || relid != paxos_table_relid(op->table_ids[0])))
+		means_another("relation", quote_qualified_identifier(name->schemaname, name->relname));
+	return relid;
+}
+
+static bool
+is_among_types(int64 id, List *names)
+{
+	ListCell *lc;
+
+	foreach (lc, names)
+	{
+		ObjectAddress type = {TypeRelationId, typenameTypeId(NULL, lfirst_node(TypeName, lc)), 0};
+		int64 whole;
+
+		if (paxos_object_place(&type, &whole) != PAXOS_PLACE_LOCAL && whole == id)
+			return true;
+	}
+	return false;
+}
+
+/* The issuer owns one of the types of a new cast.  The command lists those, or their tables, and no others. */
+static void
+check_types_of_cast(const PaxosDdlOp *op, List *names)
+{
+	bool same = true;
+
+	for (int i = 0; i < op->n_tables; i++)
+		same &= is_among_types(op->table_ids[i], names);
+	for (int i = 0; i < op->n_objects; i++)
+	{
+		ObjectAddress object;
+		int64 altered;
+
+		if (paxos_object_of_id(op->object_ids[i], &object, &altered) &&
+			object.classId == TypeRelationId)
+			same &= is_among_types(op->object_ids[i], names);
+	}
+	if (!same)
+		means_another("cast", psprintf("%s AS %s", TypeNameToString(linitial(names)),
+									   TypeNameToString(lsecond(names))));
+}
+
 /* As PostgreSQL locks the relation of a rule, trigger or statistics object. */
 static void
 lock_relation(Oid relid, Oid class_id)
@@ -641,8 +694,17 @@ create(const PaxosDdlOp *op, List *statements, int64 number, bool checking)
 		check_issuer(op->owner, nsp, NULL, checking);
 	if (!checking)
 		clear_name(type, op->schema, name);
-	if (!checking && relation != NULL)
-		lock_relation(RangeVarGetRelid(relation, NoLock, true), paxos_object_class(type));
+	if (type == OBJECT_CAST)
+		check_types_of_cast(op, castNode(List, name));
+	if (type == OBJECT_OPERATOR)
+		paxos_binding_check_shell(castNode(ObjectWithArgs, name), op->owner);
+	if (relation != NULL)
+	{
+		Oid relid = relation_of_new(op, relation);
+
+		if (!checking)
+			lock_relation(relid, paxos_object_class(type));
+	}
 	if (find_existing(type, name, &object))
 	{
 		int64 id;

@@ -137,7 +137,11 @@ static void
 write_new(PaxosDdlOp *op, const ObjectAddress *object, Oid nsp)
 {
 	bool has_owner = paxos_object_has_owner(object);
+	Oid relation = paxos_object_relation(object);
 
+	/* The table that it is on must be the command's first (apply/object.c). */
+	if (OidIsValid(relation) && paxos_table_id(relation) != 0)
+		paxos_object_need_table(op, paxos_table_id(relation));
 	op->owner = GetUserNameFromId(has_owner || object->classId == DefaultAclRelationId
 									  ? paxos_object_owner(object)
 									  : GetUserId(),

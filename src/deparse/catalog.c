@@ -55,12 +55,16 @@
 #define FIRES(code) \
 	"CASE " code " WHEN 'D' THEN 'DISABLE' WHEN 'R' THEN 'ENABLE REPLICA' ELSE 'ENABLE ALWAYS' END"
 
-/* Not one that is yet to be defined, or is local: naming it would leave a placeholder on the other nodes. */
+/*
+ * Not one that is yet to be defined, or is local: naming it would leave a placeholder on the other nodes, or alter
+ * another role's operator there.  What an ordinary role has added to an extension is local.
+ */
 #define OPERATOR(option, id) \
 	"(SELECT format('" option " = OPERATOR(%s.%s)', x.oprnamespace::regnamespace, x.oprname) FROM pg_operator x" \
 	" WHERE x.oid = " id " AND (x.oid = $1 OR x.oid < 16384" \
 	"  OR (x.tableoid, x.oid) IN (SELECT classid, objid FROM paxos.object)" \
-	"  OR EXISTS (SELECT FROM pg_depend WHERE (classid, objid, deptype) = (x.tableoid, x.oid, 'e'))))"
+	"  OR EXISTS (SELECT FROM pg_depend WHERE (classid, objid, deptype) = (x.tableoid, x.oid, 'e'))" \
+	"   AND (SELECT rolsuper FROM pg_roles WHERE oid = x.oprowner)))"
 
 /* The members of operator families that depend on $1 in this catalog, or else on one of its classes. */
 #define MEMBERS(catalog, condition) \

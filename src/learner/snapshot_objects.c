@@ -460,6 +460,8 @@ load(const PaxosObjectPart *part)
 	provide_schema(type, name);
 	if (type == OBJECT_TYPE)
 		clear_type_name(castNode(List, name));
+	if (type == OBJECT_OPERATOR)
+		paxos_binding_check_shell(castNode(ObjectWithArgs, name), part->owner);
 
 	/* Local default privileges give way.  They may have become replicated while this node was away. */
 	if (type == OBJECT_DEFACL && paxos_object_find(type, name, &object))
