@@ -11,6 +11,7 @@
 #include "catalog/dependency.h"
 #include "catalog/pg_class.h"
 #include "catalog/pg_constraint.h"
+#include "utils/builtins.h"
 #include "utils/inval.h"
 #include "utils/lsyscache.h"
 
@@ -75,10 +76,17 @@ bool
 paxos_fkey_apply_clause(const PaxosDdlOp *op, Node *stmt)
 {
 	AlterTableStmt *alter = (AlterTableStmt *) stmt;
+	Oid table;
 
 	if (!paxos_adds_foreign_key(stmt))
 		return false;
-	add_at_slot(op, alter, paxos_alter_table_named(op, alter->relation, InvalidOid),
+
+	/* A superuser adds the key, and the issuer need not own the command's other tables. */
+	table = paxos_alter_table_named(op, alter->relation, InvalidOid);
+	if (table != paxos_table_relid(op->table_ids[0]))
+		paxos_ddl_name_differs("relation", quote_qualified_identifier(alter->relation->schemaname,
+																	  alter->relation->relname));
+	add_at_slot(op, alter, table,
 				paxos_alter_table_named(op, paxos_fkey_added(alter)->pktable, InvalidOid));
 	return true;
 }

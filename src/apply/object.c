@@ -249,17 +249,6 @@ keep_names(ObjectType type, Node *name)
 		(void) paxos_ddl_schema_here(lfirst(lc));
 }
 
-static void
-means_another(const char *kind, const char *name)
-{
-	ereport(
-		ERROR,
-		(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-		 errmsg("the name of %s \"%s\" has another meaning on this node", kind, name),
-		 errhint(
-			 "Give the schemas the names that they have on the node where the statement was issued.")));
-}
-
 /*
  * A superuser executes the statement, so it must reach no other object than the command's.  Schemas can have been
  * renamed here, or on the origin while it wrote the command.
@@ -280,7 +269,7 @@ check_subject(const ObjectAddress *object, Node *stmt)
 		return;
 	keep_names(type, name);
 	if (!paxos_object_find(type, name, &named) || named.objectId != object->objectId)
-		means_another(getObjectTypeDescription(object, false), paxos_object_name(object));
+		paxos_ddl_name_differs(getObjectTypeDescription(object, false), paxos_object_name(object));
 }
 
 /* ------------------------------------------------------------------
@@ -539,7 +528,8 @@ relation_of_new(const PaxosDdlOp *op, const RangeVar *name)
 	relid = RangeVarGetRelid(name, NoLock, false);
 	if (!list_member_id(op, paxos_object_id(RelationRelationId, relid)) &&
 		(op->n_tables == 0 || relid != paxos_table_relid(op->table_ids[0])))
-		means_another("relation", quote_qualified_identifier(name->schemaname, name->relname));
+		paxos_ddl_name_differs("relation",
+							   quote_qualified_identifier(name->schemaname, name->relname));
 	return relid;
 }
 
@@ -577,8 +567,8 @@ check_types_of_cast(const PaxosDdlOp *op, List *names)
 			same &= is_among_types(op->object_ids[i], names);
 	}
 	if (!same)
-		means_another("cast", psprintf("%s AS %s", TypeNameToString(linitial(names)),
-									   TypeNameToString(lsecond(names))));
+		paxos_ddl_name_differs("cast", psprintf("%s AS %s", TypeNameToString(linitial(names)),
+												TypeNameToString(lsecond(names))));
 }
 
 /* As PostgreSQL locks the relation of a rule, trigger or statistics object. */

@@ -59,6 +59,17 @@
  * ------------------------------------------------------------------
  */
 
+void
+paxos_ddl_name_differs(const char *kind, const char *name)
+{
+	ereport(
+		ERROR,
+		(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+		 errmsg("the name of %s \"%s\" has another meaning on this node", kind, name),
+		 errhint(
+			 "Give the schemas the names that they have on the node where the statement was issued.")));
+}
+
 /*
  * The table of that name in a schema of that name; or of that name, for a schema may be called otherwise here; or
  * with an index of that name, likewise.  There is no choice among several: the others can belong to another role.

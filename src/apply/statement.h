@@ -37,6 +37,9 @@ extern void paxos_ddl_lock_parts(Oid relid);
 /* An error that the rows cause, and so the same rows on every node. */
 extern bool paxos_ddl_is_data_error(void);
 
+/* Raises an error of this node, where a schema has another name than in the command. */
+extern void paxos_ddl_name_differs(const char *kind, const char *name) pg_attribute_noreturn();
+
 /* Which of the command's tables, or 'made', has this name, or an index of this name? */
 extern Oid paxos_alter_table_named(const PaxosDdlOp *op, const RangeVar *rv, Oid made);
 

@@ -1,7 +1,7 @@
 # A command's tables can have the same name in different schemas.  The owner of one of these schemas does not get
-# another role's table dropped by renaming the schema on one node.
+# another role's table dropped or altered by renaming the schema on one node.
 #
-# Fails without the check for a second candidate in paxos_alter_table_named().
+# Fails without the check for a second candidate in paxos_alter_table_named(), or that in paxos_fkey_apply_clause().
 use strict;
 use warnings;
 use PaxosCluster;
@@ -26,5 +26,22 @@ is($n2->sql(q{SELECT count(*) FROM pg_class WHERE relname = 'others'}), 1, 'the 
 $n2->sql('ALTER SCHEMA mine RENAME TO renamed');
 $c->await_equal;
 is($n2->try('SELECT * FROM t')->{out}, 2, 'with equal names, the node drops the partition');
+
+# ---- the tenant owns the schema of a table that it may only refer to, and exchanges its name on node 2 ----
+
+$_->sql('CREATE SCHEMA a; CREATE SCHEMA b', %tenant) for $n1, $n2;
+$n1->sql('CREATE TABLE b.u (id int PRIMARY KEY) USING paxos; GRANT REFERENCES ON b.u TO tenant');
+$n1->sql('CREATE TABLE a.u (id int PRIMARY KEY) USING paxos', %tenant);
+$c->await_equal;
+
+my $swap = 'ALTER SCHEMA a RENAME TO aside; ALTER SCHEMA b RENAME TO a; ALTER SCHEMA aside RENAME TO b';
+$n2->sql($swap, %tenant);
+$n1->sql('ALTER TABLE a.u ALTER id SET DEFAULT 1, ADD CONSTRAINT k FOREIGN KEY (id) REFERENCES b.u ON DELETE CASCADE', %tenant);
+$applied = $n1->sql('SELECT paxos_barrier()');
+$n2->poll_sql("SELECT stuck OR applied >= $applied FROM paxos.status");
+$n2->sql($swap, %tenant);
+$c->await_equal;
+is($n2->sql(q{SELECT conrelid::regclass || ' ' || confrelid::regclass FROM pg_constraint WHERE conname = 'k'}),
+	'a.u b.u', "a foreign key is not added to the other role's table");
 
 done_testing;
