@@ -19,6 +19,7 @@
 #include "storage/lmgr.h"
 #include "utils/array.h"
 #include "utils/guc.h"
+#include "utils/resowner.h"
 #include "utils/snapmgr.h"
 
 #include "base/compat.h"
@@ -35,19 +36,25 @@ paxos_probe_deadline(void)
 	return paxos_now_us() + PROBE_US;
 }
 
+/* All referencing tables and their indexes together may not fit into the lock table, so no lock is kept. */
 PaxosProbe
 paxos_probe(const PaxosSessionKey *key, const int64 *sessions, int n, px_usec deadline, bool *found)
 {
+	ResourceOwner caller = CurrentResourceOwner;
+	ResourceOwner locks;
 	PaxosProbe result = PAXOS_PROBE_DONE;
 
 	if (!key->needs_cast && deadline != 0 && paxos_now_us() >= deadline)
 		return PAXOS_PROBE_TOO_SLOW;
-	if (!ConditionalLockRelationOid(key->table, AccessShareLock))
-		return PAXOS_PROBE_LOCKED;
-	if (!paxos_session_key_is_current(key))
+	CurrentResourceOwner = locks = ResourceOwnerCreate(caller, "paxos probe");
+	if (!ConditionalLockRelationOid(key->table, AccessShareLock) ||
+		!paxos_session_key_is_current(key))
 		result = PAXOS_PROBE_LOCKED;
 	else if (!paxos_session_key_find(key, sessions, n, deadline != 0, found))
 		result = key->needs_cast ? PAXOS_PROBE_NEEDS_CAST : PAXOS_PROBE_TOO_SLOW;
+	LockReleaseCurrentOwner(NULL, 0);
+	CurrentResourceOwner = caller;
+	ResourceOwnerDelete(locks);
 	return result;
 }
 

@@ -23,7 +23,8 @@ typedef enum PaxosProbe
 extern px_usec paxos_probe_deadline(void);
 
 /*
- * As paxos_session_key_find(), but takes the lock, without waiting.  'deadline' is 0 where there is no hurry.
+ * As paxos_session_key_find(), but takes the lock, without waiting, and releases it.  'deadline' is 0 where there
+ * is no hurry.
  */
 extern PaxosProbe paxos_probe(const PaxosSessionKey *key, const int64 *sessions, int n,
 							  px_usec deadline, bool *found);
