@@ -12,7 +12,7 @@
  *	  referencing tables quickly.  Otherwise that is a task, too, without an owner.
  *
  * So a session that nothing refers to needs no further process.  A task that fails is retried every 10 seconds,
- * in a transaction of its own and after all new ones.
+ * in a transaction of its own and after its owner's new ones.  If worker slots are short, owners take turns.
  *
  * The node that has ended a session sweeps it.  If the session is still there after 10 seconds, the leader helps,
  * and later every node.  Concurrent sweeps conflict like any transactions, so one of them takes effect.
@@ -70,7 +70,14 @@ typedef struct Ended
 	List *tasks;
 } Ended;
 
+typedef struct Turn
+{
+	Oid owner;          /* hash key */
+	px_usec started_us; /* of its last sweeper */
+} Turn;
+
 static HTAB *ended = NULL;
+static HTAB *turns = NULL;
 static px_node this_node = 0;
 
 /* The sessions that were examined last. */
@@ -102,7 +109,9 @@ paxos_sweep_note(const PaxosSessionRow *rows, int n, px_node self)
 	if (ended == NULL)
 	{
 		HASHCTL ctl = {.keysize = sizeof(int64), .entrysize = sizeof(Ended)};
+		HASHCTL turn_ctl = {.keysize = sizeof(Oid), .entrysize = sizeof(Turn)};
 
+		turns = hash_create("paxos sweepers' turns", 16, &turn_ctl, HASH_ELEM | HASH_BLOBS);
 		ended = hash_create("paxos ended sessions", 64, &ctl, HASH_ELEM | HASH_BLOBS);
 	}
 	this_node = self;
@@ -505,7 +514,19 @@ typedef struct Candidate
 {
 	int64 session;
 	const Task *task;
+	px_usec turn_us; /* when its owner last had a sweeper; 0: never */
 } Candidate;
+
+static Turn *
+turn_of(Oid owner)
+{
+	bool found;
+	Turn *turn = hash_search(turns, &owner, HASH_ENTER, &found);
+
+	if (!found)
+		turn->started_us = 0;
+	return turn;
+}
 
 /* New tasks first, then those of failed batches, then those that have failed themselves. */
 static int
@@ -514,16 +535,19 @@ rank(const Task *task)
 	return task->singly + task->failed;
 }
 
+/* The turn counts before the rank, because an owner can always have new tasks. */
 static int
 by_priority(const ListCell *a, const ListCell *b)
 {
-	const Task *x = ((const Candidate *) lfirst(a))->task;
-	const Task *y = ((const Candidate *) lfirst(b))->task;
+	const Candidate *x = lfirst(a);
+	const Candidate *y = lfirst(b);
 
 	paxos_check_urgent();
-	if (rank(x) != rank(y))
-		return rank(x) - rank(y);
-	return (x->due_us > y->due_us) - (x->due_us < y->due_us);
+	if (x->turn_us != y->turn_us)
+		return x->turn_us > y->turn_us ? 1 : -1;
+	if (rank(x->task) != rank(y->task))
+		return rank(x->task) - rank(y->task);
+	return (x->task->due_us > y->task->due_us) - (x->task->due_us < y->task->due_us);
 }
 
 static bool
@@ -549,9 +573,10 @@ due_tasks(px_usec now)
 		{
 			Candidate candidate = {e->id, lfirst(lc)};
 
-			if (can_start(candidate.task) && candidate.task->due_us <= now)
-				due =
-					lappend(due, memcpy(palloc(sizeof(candidate)), &candidate, sizeof(candidate)));
+			if (!can_start(candidate.task) || candidate.task->due_us > now)
+				continue;
+			candidate.turn_us = turn_of(candidate.task->owner)->started_us;
+			due = lappend(due, memcpy(palloc(sizeof(candidate)), &candidate, sizeof(candidate)));
 		}
 	}
 	list_sort(due, by_priority);
@@ -564,6 +589,7 @@ start_job(const Task *task, List *due)
 {
 	int64 sessions[PAXOS_SWEEP_AT_ONCE];
 	int n = 0;
+	bool new_task_waits = false;
 	ListCell *lc;
 
 	foreach (lc, due)
@@ -571,6 +597,7 @@ start_job(const Task *task, List *due)
 		const Candidate *other = lfirst(lc);
 
 		paxos_check_urgent();
+		new_task_waits |= rank(other->task) == 0 && can_start(other->task);
 		if (n < lengthof(sessions) && other->task->owner == task->owner &&
 			rank(other->task) == rank(task))
 			sessions[n++] = other->session;
@@ -579,7 +606,10 @@ start_job(const Task *task, List *due)
 	/* One by one, they keep their order, or one that hangs would always come first. */
 	if (!task->singly)
 		qsort(sessions, n, sizeof(int64), paxos_compare_sessions);
-	return paxos_sweep_job_start(task->owner, sessions, n, task->singly, rank(task) == 0);
+	if (!paxos_sweep_job_start(task->owner, sessions, n, task->singly, new_task_waits))
+		return false;
+	turn_of(task->owner)->started_us = paxos_now_us();
+	return true;
 }
 
 static void
