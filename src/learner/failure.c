@@ -74,10 +74,20 @@ static px_usec resume_at = 0; /* after an error in here */
  * ---- which errors count ----
  */
 
+/* Any role that may create tables can write a command that needs more locks than a server has room for. */
+static bool
+is_full_lock_table(const ErrorData *edata)
+{
+	return edata->sqlerrcode == ERRCODE_OUT_OF_MEMORY && edata->filename != NULL &&
+		   strcmp(edata->filename, "lock.c") == 0;
+}
+
 /* It may pass, or an operator can fix it, and the command is not to blame. */
 static bool
 is_of_machine(const ErrorData *edata)
 {
+	if (is_full_lock_table(edata))
+		return false;
 	switch (ERRCODE_TO_CATEGORY(edata->sqlerrcode))
 	{
 		case ERRCODE_CONNECTION_EXCEPTION:                /* class 08 */

@@ -76,7 +76,8 @@ paxos_progress_is(PaxosSnapshotState state, const char *why)
 	p->state = state;
 	if (state != PAXOS_SNAPSHOT_FINISHING)
 		p->ended = GetCurrentTimestamp();
-	strlcpy(p->last_error, why, pg_mbcliplen(why, (int) strlen(why), sizeof(p->last_error) - 1) + 1);
+	strlcpy(p->last_error, why,
+			pg_mbcliplen(why, (int) strlen(why), sizeof(p->last_error) - 1) + 1);
 	LWLockRelease(paxos_learner_lock);
 }
 

@@ -161,6 +161,7 @@ find_index(Relation rel, AttrNumber column)
 		index_close(index, NoLock);
 		if (suits)
 			return lfirst_oid(lc);
+		UnlockRelationOid(lfirst_oid(lc), AccessShareLock);
 	}
 	return InvalidOid;
 }
