@@ -332,13 +332,34 @@ becomes_local(Oid table, const RangeVar *name)
 		   PaxosOwnsRelation(child, GetUserId());
 }
 
+/* Before the table is dropped, which cannot be undone. */
+static void
+check_may_create_again(Oid table, Oid owner)
+{
+	Oid nsp = get_rel_namespace(table);
+
+	paxos_check_sees_schema(owner, nsp);
+	if (PaxosSchemaAclCheck(nsp, owner, ACL_CREATE) != ACLCHECK_OK)
+		ereport(
+			ERROR,
+			(errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
+			 errmsg("permission denied for schema %s", get_namespace_name(nsp)),
+			 errdetail(
+				 "The owner of table \"%s\", role \"%s\", may not create it there as a local table.",
+				 get_rel_name(table), GetUserNameFromId(owner, false))));
+}
+
+/* Its owner creates it again: the definition can call that role's functions. */
 pg_nodiscard static bool
 make_local(Oid table)
 {
+	Oid owner = paxos_ddl_owner_of(table);
 	PaxosDdlOp op = {0};
 	List *volatile statements = NIL;
 	int nest_level;
 	ListCell *lc;
+
+	check_may_create_again(table, owner);
 
 	/* The locks that are taken meanwhile would be in the learner's way. */
 	PAXOS_TRIAL();
@@ -366,8 +387,13 @@ make_local(Oid table)
 	(void) set_config_option("default_table_access_method", DEFAULT_TABLE_ACCESS_METHOD,
 							 PGC_USERSET, PGC_S_SESSION, GUC_ACTION_SAVE, true, ERROR, false);
 	foreach (lc, statements)
-		paxos_ddl_run_text(lfirst(lc));
-	AtEOXact_GUC(true, nest_level);
+	{
+		if (owner == GetUserId())
+			paxos_ddl_run_text(lfirst(lc));
+		else
+			paxos_ddl_run_as(owner, SECURITY_RESTRICTED_OPERATION, paxos_ddl_run_text, lfirst(lc));
+	}
+	AtEOXact_GUC(false, nest_level); /* undo SET done by an owner's function */
 	CommandCounterIncrement();
 	return true;
 }
