@@ -26,6 +26,7 @@
  */
 #include "postgres.h"
 
+#include "access/htup_details.h"
 #include "access/xact.h"
 #include "catalog/dependency.h"
 #include "catalog/namespace.h"
@@ -981,7 +982,8 @@ typedef struct Statistics
 {
 	int64 id;
 	int64 altered;
-	List *name;
+	Oid nsp; /* its name would have to be kept, and that lock would conflict with ALTER SCHEMA */
+	NameData name;
 } Statistics;
 
 List *
@@ -994,11 +996,17 @@ paxos_statistics_remember(void)
 	{
 		Statistics s = {*(int64 *) lfirst(lc)};
 		ObjectAddress object;
+		HeapTuple tuple;
 
 		if (!paxos_object_of_id(s.id, &object, &s.altered) ||
 			object.classId != StatisticExtRelationId)
 			continue;
-		s.name = PaxosQualifiedNameList(paxos_object_name(&object));
+		tuple = SearchSysCache1(STATEXTOID, ObjectIdGetDatum(object.objectId));
+		if (!HeapTupleIsValid(tuple))
+			continue;
+		s.nsp = ((Form_pg_statistic_ext) GETSTRUCT(tuple))->stxnamespace;
+		s.name = ((Form_pg_statistic_ext) GETSTRUCT(tuple))->stxname;
+		ReleaseSysCache(tuple);
 		remembered = lappend(remembered, memcpy(palloc(sizeof(s)), &s, sizeof(s)));
 	}
 	return remembered;
@@ -1012,7 +1020,9 @@ paxos_statistics_find_again(List *remembered)
 	foreach (lc, remembered)
 	{
 		const Statistics *s = lfirst(lc);
-		ObjectAddress object = {StatisticExtRelationId, get_statistics_object_oid(s->name, true),
+		ObjectAddress object = {StatisticExtRelationId,
+								GetSysCacheOid2(STATEXTNAMENSP, Anum_pg_statistic_ext_oid,
+												NameGetDatum(&s->name), ObjectIdGetDatum(s->nsp)),
 								0};
 
 		if (OidIsValid(object.objectId) && paxos_object_id(object.classId, object.objectId) == 0)
