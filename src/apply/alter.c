@@ -65,6 +65,7 @@
 #include "base/error.h"
 #include "base/stand_aside.h"
 #include "command/command.h"
+#include "command/ddl_option.h"
 #include "deparse/table.h"
 #include "session/yield.h"
 #include "tables/foreign_key.h"
@@ -870,7 +871,8 @@ apply_settings(const PaxosDdlOp *op)
 {
 	for (int i = 0; i < op->n_settings; i++)
 	{
-		if (strcmp(op->settings[2 * i], PAXOS_ORDERED_SEED_SETTING) != 0)
+		if (strcmp(op->settings[2 * i], PAXOS_ORDERED_SEED_SETTING) != 0 &&
+			strcmp(op->settings[2 * i], PAXOS_OPTION_SCHEMAS) != 0)
 			(void) set_config_option(op->settings[2 * i], op->settings[2 * i + 1], PGC_USERSET,
 									 PGC_S_SESSION, GUC_ACTION_SAVE, true, ERROR, false);
 	}

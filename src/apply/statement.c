@@ -31,6 +31,7 @@
 #include "utils/rel.h"
 #include "utils/snapmgr.h"
 #include "utils/syscache.h"
+#include "utils/varlena.h"
 
 #include "apply/binding.h"
 #include "apply/execution.h"
@@ -49,6 +50,7 @@
 #include "base/stand_aside.h"
 #include "base/version.h"
 #include "command/command.h"
+#include "command/ddl_option.h"
 #include "session/yield.h"
 #include "tables/object.h"
 #include "tables/object_use.h"
@@ -71,12 +73,18 @@ paxos_ddl_name_differs(const char *kind, const char *name)
 }
 
 /*
- * The table of that name in a schema of that name; or of that name, for a schema may be called otherwise here; or
- * with an index of that name, likewise.  There is no choice among several: the others can belong to another role.
+ * The table that has that name, or an index of that name, in a schema of that name: the origin's, if the command has
+ * it.  Failing that, in any schema, for one may be called otherwise here.  There is no choice among several: the others
+ * can belong to another role.
  */
 Oid
 paxos_alter_table_named(const PaxosDdlOp *op, const RangeVar *rv, Oid made)
 {
+	const char *option = paxos_ddl_option(op, PAXOS_OPTION_SCHEMAS);
+	List *schemas = NIL;
+
+	if (option != NULL && !SplitIdentifierString(pstrdup(option), ',', &schemas))
+		elog(ERROR, "not a list of schemas: %s", option);
 	for (int pass = 0; pass < 4; pass++)
 	{
 		Oid table = InvalidOid;
@@ -87,8 +95,12 @@ paxos_alter_table_named(const PaxosDdlOp *op, const RangeVar *rv, Oid made)
 			Oid nsp = OidIsValid(relid) ? get_rel_namespace(relid) : InvalidOid;
 			Oid found = OidIsValid(nsp) ? get_relname_relid(rv->relname, nsp) : InvalidOid;
 
-			if (!OidIsValid(found) || (pass < 2 ? found : IndexGetRelation(found, true)) != relid ||
-				(pass % 2 == 0 && strcmp(paxos_schema_name(nsp), rv->schemaname) != 0))
+			if (!OidIsValid(found) ||
+				(pass % 2 == 0 ? found : IndexGetRelation(found, true)) != relid)
+				continue;
+			if (pass < 2 &&
+				strcmp(i < list_length(schemas) ? list_nth(schemas, i) : paxos_schema_name(nsp),
+					   rv->schemaname) != 0)
 				continue;
 			if (OidIsValid(table) && table != relid)
 				ereport(

@@ -242,8 +242,9 @@ typedef struct PaxosDdlOp
 	int64 unseen;
 
 	/* known where it is issued, and not sent */
-	bool runs_code;     /* see tables/index_code.c */
-	bool may_take_long; /* for each row (ddl/heavy.c) */
+	bool runs_code;       /* see tables/index_code.c */
+	bool may_take_long;   /* for each row (ddl/heavy.c) */
+	struct List *schemas; /* of its tables, as 'sql' names them (ddl/partition_tree.c) */
 } PaxosDdlOp;
 
 typedef enum PaxosVerifyStep

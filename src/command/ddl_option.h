@@ -16,6 +16,9 @@
 /* ALTER: the name of an index of its table that is to be rebuilt (ddl/index_code.c). */
 #define PAXOS_OPTION_REBUILD "rebuild"
 
+/* Statements that find their tables by name: the origin's name of each table's schema, as a list of identifiers. */
+#define PAXOS_OPTION_SCHEMAS "schemas"
+
 extern void paxos_ddl_add_option(PaxosDdlOp *op, const char *name, const char *value);
 
 /* Its value; NULL if the command does not have it. */

@@ -65,6 +65,7 @@
 #include "ddl/index_code.h"
 #include "ddl/members.h"
 #include "ddl/object_lock.h"
+#include "ddl/partition_tree.h"
 #include "ddl/propagate.h"
 #include "ddl/retry.h"
 #include "ddl/sequence_mode.h"
@@ -343,6 +344,8 @@ paxos_ddl_submit(PaxosDdlOp *op)
 		paxos_ddl_ask_extensions(op->extensions);
 	paxos_sequence_mode_of_new(op);
 	paxos_need_casts(op);
+	if (!paxos_tree_send_schemas(op))
+		return false;
 	if (attempt.running && !paxos_ddl_in_transaction &&
 		(paxos_ddl_is_heavy(op) || may_call_users_function(op) || attempt.runs_code ||
 		 paxos_code_in_statement(op)))

@@ -24,6 +24,7 @@
 #include "base/pending_index.h"
 #include "base/utility.h"
 #include "command/command.h"
+#include "ddl/partition_tree.h"
 #include "ddl/retry.h"
 #include "ddl/statement.h"
 #include "tables/library.h"
@@ -64,7 +65,7 @@ paxos_alter_begin(PaxosAlter *s, PaxosUtility *u, Oid table, Oid relid, const ch
 		return false;
 	}
 	s->nsp = RelationGetNamespace(rel);
-	s->schema = paxos_schema_name(s->nsp);
+	s->schema = paxos_tree_note_schema(&s->op, s->nsp);
 	s->name = pstrdup(RelationGetRelationName(rel));
 	s->owner = rel->rd_rel->relowner;
 	relation_close(rel, NoLock);

@@ -1,7 +1,8 @@
 # A command's tables can have the same name in different schemas.  The owner of one of these schemas does not get
 # another role's table dropped or altered by renaming the schema on one node.
 #
-# Fails without the check for a second candidate in paxos_alter_table_named(), or that in paxos_fkey_apply_clause().
+# Fails without PAXOS_OPTION_SCHEMAS, if the check for a second candidate in paxos_alter_table_named() or that in
+# paxos_fkey_apply_clause() is missing, too.
 use strict;
 use warnings;
 use PaxosCluster;

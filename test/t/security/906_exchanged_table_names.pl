@@ -1,0 +1,54 @@
+# A command's tables can have the same name in different schemas.  The owner of these schemas does not get another role's
+# table attached, or attached to, by exchanging their names on one node.
+#
+# Fails without PAXOS_OPTION_SCHEMAS, and if paxos_alter_table_named() prefers a table elsewhere to the named index.
+use strict;
+use warnings;
+use PaxosCluster;
+use Test::More;
+
+my $c = PaxosCluster->new(nodes => 2);
+my ($n1, $n2) = $c->nodes;
+my %tenant = (user => 'tenant');
+my $SWAP = 'ALTER SCHEMA a RENAME TO aside; ALTER SCHEMA "B, b" RENAME TO a; ALTER SCHEMA aside RENAME TO "B, b"';
+
+sub with_exchanged_names
+{
+	my ($sql) = @_;
+
+	$c->await_equal;
+	$n2->sql($SWAP, %tenant);
+	$n1->sql($sql, %tenant);
+	my $applied = $n1->sql('SELECT paxos_barrier()');
+	$n2->poll_sql("SELECT stuck OR applied >= $applied FROM paxos.status");
+	$n2->sql($SWAP, %tenant);
+	$n2->poll_sql("SELECT applied >= $applied FROM paxos.status");
+	return;
+}
+
+for my $node ($n1, $n2)
+{
+	$node->sql('CREATE ROLE tenant LOGIN; GRANT CREATE ON DATABASE postgres TO tenant; GRANT CREATE ON SCHEMA public TO tenant');
+	$node->sql('CREATE SCHEMA a; CREATE SCHEMA "B, b"', %tenant);
+}
+
+$n1->sql($_, %tenant) for 'CREATE TABLE p (id int PRIMARY KEY, up int, v text) PARTITION BY LIST (id) USING paxos',
+  'CREATE TABLE a.t (id int PRIMARY KEY, up int, v text) USING paxos';
+$n1->sql($_) for 'CREATE TABLE "B, b".t (id int PRIMARY KEY, up int REFERENCES p, v text) USING paxos',
+  q{INSERT INTO "B, b".t VALUES (1, NULL, 'secret')};
+with_exchanged_names('ALTER TABLE p ATTACH PARTITION a.t FOR VALUES IN (1)');
+is($n2->sql('SET paxos.read_consistency = local; SELECT count(v) FROM p', %tenant), 0, "the tenant cannot read the other role's row");
+is($n2->sql(q{SELECT inhrelid::regclass FROM pg_inherits WHERE inhparent = 'p'::regclass}), 'a.t', 'its own table is attached');
+
+$n1->sql('CREATE TABLE "B, b".q (id int PRIMARY KEY) PARTITION BY LIST (id) USING paxos; GRANT REFERENCES ON "B, b".q TO tenant');
+$n1->sql($_, %tenant) for 'CREATE TABLE a.q (id int PRIMARY KEY) PARTITION BY LIST (id) USING paxos',
+  'ALTER TABLE a.q ADD FOREIGN KEY (id) REFERENCES "B, b".q';
+with_exchanged_names('CREATE TABLE part PARTITION OF a.q DEFAULT');
+is($n2->sql(q{SELECT inhparent::regclass FROM pg_inherits WHERE inhrelid = 'part'::regclass}), 'a.q', 'a new partition gets its own parent');
+
+# ---- an index has the name of a table in another schema ----
+
+$n1->sql($_) for 'CREATE TABLE r (id int PRIMARY KEY, v int) PARTITION BY LIST (id) USING paxos', 'CREATE TABLE a.x PARTITION OF r DEFAULT';
+is($n1->try('SET statement_timeout = 10000; CREATE INDEX x ON r (v)')->{err}, '', 'the index is created');
+
+done_testing;
