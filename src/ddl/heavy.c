@@ -13,8 +13,10 @@
 #include "postgres.h"
 
 #include "access/relation.h"
+#include "parser/parse_type.h"
 #include "storage/bufmgr.h"
 #include "utils/rel.h"
+#include "utils/typcache.h"
 
 #include "base/command_text.h"
 #include "command/ddl_option.h"
@@ -28,8 +30,12 @@
 static bool
 new_column_scans(const ColumnDef *column)
 {
+	Oid column_type = LookupTypeNameOid(NULL, column->typeName, true);
 	ListCell *lc;
 
+	/* PostgreSQL rewrites the table to check a domain's constraints, even without a default. */
+	if (OidIsValid(column_type) && DomainHasConstraints(column_type))
+		return true;
 	foreach (lc, column->constraints)
 	{
 		ConstrType type = lfirst_node(Constraint, lc)->contype;
