@@ -17,6 +17,7 @@
 #include "catalog/pg_inherits.h"
 #include "catalog/pg_statistic_ext.h"
 #include "commands/tablecmds.h"
+#include "utils/lsyscache.h"
 #include "utils/rel.h"
 
 #include "apply/ddl_locks.h"
@@ -104,6 +105,34 @@ paxos_alter_needs_partners(const Node *stmt)
 {
 	return has_clause(stmt, AT_DropConstraint) || has_clause(stmt, AT_DropColumn) ||
 		   has_clause(stmt, AT_AlterColumnType);
+}
+
+static bool
+may_change_foreign_key(const Node *stmt, Oid table)
+{
+	ListCell *lc;
+
+	if (!has_clause(stmt, AT_AlterColumnType) || has_clause(stmt, AT_DropConstraint) ||
+		has_clause(stmt, AT_DropColumn))
+		return paxos_alter_needs_partners(stmt);
+	foreach (lc, ((const AlterTableStmt *) stmt)->cmds)
+	{
+		const AlterTableCmd *cmd = lfirst_node(AlterTableCmd, lc);
+
+		if (cmd->subtype == AT_AlterColumnType &&
+			paxos_fkey_has_column(table, get_attnum(table, cmd->name)))
+			return true;
+	}
+	return false;
+}
+
+/* The partners count as altered even if the keys stay, so other DDL has to wait.  Their writers do not. */
+LOCKMODE
+paxos_alter_partner_mode(const Node *stmt, Oid table)
+{
+	if (may_change_foreign_key(stmt, table))
+		return AccessExclusiveLock;
+	return paxos_alter_needs_partners(stmt) ? ShareUpdateExclusiveLock : NoLock;
 }
 
 static bool
@@ -229,6 +258,44 @@ needs_partners(const PaxosDdlOp *op, List *statements)
 			return true;
 	}
 	return false;
+}
+
+/* For a command that needs its partners.  DROP has no statements here. */
+static LOCKMODE
+mode_of_partners(List *statements, Oid table)
+{
+	LOCKMODE mode = statements == NIL ? AccessExclusiveLock : NoLock;
+	ListCell *lc;
+
+	foreach (lc, statements)
+	{
+		LOCKMODE needed = paxos_alter_partner_mode(lfirst_node(RawStmt, lc)->stmt, table);
+
+		mode = Max(mode, needed);
+	}
+	return mode;
+}
+
+List *
+paxos_ddl_exclusive_partners(const PaxosDdlOp *op)
+{
+	List *statements = statements_of(op);
+	List *tables = NIL;
+	List *partners = NIL;
+	ListCell *lc;
+
+	if (!needs_partners(op, statements))
+		return NIL;
+	for (int i = 0; i < op->n_tables; i++)
+		tables = lappend_oid(tables, paxos_table_relid(op->table_ids[i]));
+	foreach (lc, tables)
+	{
+		Oid relid = lfirst_oid(lc);
+
+		if (OidIsValid(relid) && mode_of_partners(statements, relid) == AccessExclusiveLock)
+			partners = list_concat_unique_oid(partners, paxos_fkey_partners(relid));
+	}
+	return list_difference_oid(partners, tables);
 }
 
 /* Does the command change or drop this view or sequence, or merely refer to it? */
@@ -367,7 +434,7 @@ paxos_ddl_locks(const PaxosDdlOp *op)
 		if (!OidIsValid(relid))
 			continue;
 		foreach (lc, paxos_fkey_partners(relid))
-			locks = add_lock(locks, lfirst_oid(lc), AccessExclusiveLock);
+			locks = add_lock(locks, lfirst_oid(lc), mode_of_partners(statements, relid));
 	}
 	for (int i = 0; i < op->n_tables; i++)
 	{

@@ -34,4 +34,10 @@ extern void paxos_alter_lock_parts(List *statements, Oid relid);
 /* Can the statement drop or rebuild a foreign key, and so need the table at its other end? */
 extern bool paxos_alter_needs_partners(const Node *stmt);
 
+/* The mode in which a statement on 'table' locks those partners; or NoLock. */
+extern LOCKMODE paxos_alter_partner_mode(const Node *stmt, Oid table);
+
+/* The OIDs of the partners that the command locks exclusively, without its own tables. */
+extern List *paxos_ddl_exclusive_partners(const PaxosDdlOp *op);
+
 #endif /* PAXOS_APPLY_DDL_LOCKS_H */

@@ -18,6 +18,7 @@
 #include "utils/rel.h"
 #include "utils/typcache.h"
 
+#include "apply/ddl_locks.h"
 #include "base/command_text.h"
 #include "command/ddl_option.h"
 #include "ddl/heavy.h"
@@ -169,11 +170,16 @@ bool
 paxos_ddl_is_heavy(const PaxosDdlOp *op)
 {
 	uint64 bytes = 0;
+	ListCell *lc;
 
 	if (!scans(op) || !may_be_heavy(op))
 		return false;
 	for (int i = 0; i < op->n_tables; i++)
 		bytes += table_bytes(paxos_table_relid(op->table_ids[i]));
+
+	/* A foreign key is validated again if one of its columns gets a new type. */
+	foreach (lc, paxos_ddl_exclusive_partners(op))
+		bytes += table_bytes(lfirst_oid(lc));
 	return paxos_is_heavy(bytes) || (bytes > 0 && op->may_take_long);
 }
 

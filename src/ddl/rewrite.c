@@ -104,37 +104,12 @@ tables_with_rows(Oid table)
 }
 
 static bool
-is_in_foreign_key(Oid relid, AttrNumber attnum, bool referencing)
-{
-	ListCell *lc;
-
-	foreach (lc, paxos_fkey_at(relid, referencing))
-	{
-		AttrNumber from[INDEX_MAX_KEYS];
-		AttrNumber to[INDEX_MAX_KEYS];
-		int n;
-
-		DeconstructFkConstraintRow(lfirst(lc), &n, from, to, NULL, NULL, NULL, NULL, NULL);
-		for (int i = 0; i < n; i++)
-		{
-			if ((referencing ? from[i] : to[i]) == attnum)
-				return true;
-		}
-	}
-	return false;
-}
-
-static bool
 clause_validates_foreign_key(Oid relid, const AlterTableCmd *cmd)
 {
-	AttrNumber attnum;
-
 	if (cmd->subtype == AT_ValidateConstraint)
 		return paxos_is_foreign_key(relid, cmd->name);
-	if (cmd->subtype != AT_AlterColumnType)
-		return false;
-	attnum = get_attnum(relid, cmd->name);
-	return is_in_foreign_key(relid, attnum, true) || is_in_foreign_key(relid, attnum, false);
+	return cmd->subtype == AT_AlterColumnType &&
+		   paxos_fkey_has_column(relid, get_attnum(relid, cmd->name));
 }
 
 static void

@@ -38,6 +38,7 @@
 #include "utils/guc.h"
 #include "utils/inval.h"
 
+#include "apply/ddl_locks.h"
 #include "apply/definition.h"
 #include "base/shmem.h"
 #include "base/stand_aside.h"
@@ -174,6 +175,28 @@ carry_out(const PaxosDdlOp *op, int place)
 	CommandCounterIncrement();
 }
 
+/* Heavy DDL also holds the partners that it locks.  Otherwise their writers on other nodes would abort every attempt. */
+static bool
+hold_tables(const PaxosDdlOp *op, px_usec *waited_us)
+{
+	List *partners = paxos_ddl_exclusive_partners(op);
+	PaxosDdlOp wider = *op;
+	ListCell *lc;
+
+	if (partners == NIL || !paxos_ddl_is_heavy(op))
+		return paxos_hold_tables(op, waited_us);
+	wider.table_ids = palloc_array(int64, op->n_tables + list_length(partners));
+	memcpy(wider.table_ids, op->table_ids, sizeof(int64) * op->n_tables);
+	foreach (lc, partners)
+	{
+		int64 id = paxos_table_id(lfirst_oid(lc));
+
+		if (id != 0)
+			wider.table_ids[wider.n_tables++] = id;
+	}
+	return paxos_hold_tables(&wider, waited_us);
+}
+
 bool
 paxos_ddl_define(const PaxosDdlOp *op, px_usec *waited_us)
 {
@@ -184,7 +207,7 @@ paxos_ddl_define(const PaxosDdlOp *op, px_usec *waited_us)
 	if (paxos_ddl_restores_rows)
 		ereport(ERROR, (errcode(ERRCODE_OBJECT_IN_USE),
 						errmsg("cannot run DDL while a consensus table is being rewritten")));
-	if (!paxos_hold_tables(op, waited_us))
+	if (!hold_tables(op, waited_us))
 		return false;
 	sessions = paxos_session_ddl_begin(op);
 	if (!lock_objects(op))

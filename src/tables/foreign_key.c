@@ -41,6 +41,33 @@ paxos_fkey_at(Oid relid, bool from)
 	return from ? paxos_constraints_of(relid, types) : paxos_constraints_to(relid, types);
 }
 
+static bool
+is_in_foreign_key(Oid relid, AttrNumber attnum, bool referencing)
+{
+	ListCell *lc;
+
+	foreach (lc, paxos_fkey_at(relid, referencing))
+	{
+		AttrNumber from[INDEX_MAX_KEYS];
+		AttrNumber to[INDEX_MAX_KEYS];
+		int n;
+
+		DeconstructFkConstraintRow(lfirst(lc), &n, from, to, NULL, NULL, NULL, NULL, NULL);
+		for (int i = 0; i < n; i++)
+		{
+			if ((referencing ? from[i] : to[i]) == attnum)
+				return true;
+		}
+	}
+	return false;
+}
+
+bool
+paxos_fkey_has_column(Oid relid, AttrNumber attnum)
+{
+	return is_in_foreign_key(relid, attnum, true) || is_in_foreign_key(relid, attnum, false);
+}
+
 /* ---- ALTER TABLE that does other things as well ---- */
 
 /* A foreign key of the table by its name; parent: what it refers to. */

@@ -19,6 +19,9 @@ extern List *paxos_fkey_partners(Oid relid);
  */
 extern List *paxos_fkey_at(Oid relid, bool from);
 
+/* Is the column at either end of a foreign key? */
+extern bool paxos_fkey_has_column(Oid relid, AttrNumber attnum);
+
 /* The foreign key of that name and its parent, or InvalidOid. */
 extern Oid paxos_fkey_named(Oid table, const char *name, Oid *parent);
 
