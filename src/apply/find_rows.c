@@ -7,7 +7,8 @@
  *
  * Any B-tree index on such columns will do, and each node chooses for itself.  If there is none, or it returns too many
  * other rows, one sequential scan finds all rows of the set.  So the time never grows with the product of the sizes of
- * set and table, and the memory grows only with the set.
+ * set and table.  The rows are kept in a hash table, up to maintenance_work_mem.  Further ones are found by that scan, too,
+ * and matched by sorting (apply/match_rows.c).
  *
  * Rows are compared by the SHA-256 of their text.  The 64-bit key of a row merely spares a scan most of that work: a user
  * could construct two rows with one key, and nodes would then change different rows.
@@ -23,6 +24,7 @@
 #include "catalog/pg_am.h"
 #include "common/cryptohash.h"
 #include "common/sha2.h"
+#include "lib/bloomfilter.h"
 #include "miscadmin.h"
 #include "storage/bufmgr.h"
 #include "utils/hsearch.h"
@@ -33,7 +35,9 @@
 
 #include "apply/column.h"
 #include "apply/find_rows.h"
+#include "apply/match_rows.h"
 #include "apply/row.h"
+#include "apply/row_notes.h"
 #include "base/compat.h"
 #include "command/row_identity.h"
 #include "command/value_text.h"
@@ -42,10 +46,12 @@
 #define MISSES_PER_PAGE 16
 #define MIN_MISSES 64
 
-typedef struct Digest
-{
-	uint8 bytes[PG_SHA256_DIGEST_LENGTH];
-} Digest;
+/* Roughly what the hash tables take for a row. */
+#define BYTES_PER_WANTED 192
+
+/* The filter for further rows.  With more rows than this, more of the table's are sorted in vain. */
+#define FILTER_ROWS 4000000
+#define FILTER_KB 8192
 
 typedef struct Places
 {
@@ -57,8 +63,8 @@ typedef struct Places
 /* The rows with one identity. */
 typedef struct Wanted
 {
-	Digest digest; /* hash key */
-	Size changes;  /* how often the set changes one of them, and locks one */
+	PaxosRowDigest digest; /* hash key */
+	Size changes;          /* how often the set changes one of them, and locks one */
 	Size locks;
 	Size changed; /* how much of that has been done */
 	Size locked;
@@ -74,8 +80,12 @@ typedef struct PaxosFinder
 	HTAB *wanted;
 	HTAB *keys;        /* paxos_identity_key() of all that are wanted */
 	int64 misses_left; /* negative: indexes have been given up */
-	Places replaced;
-	Size n_linked;
+	PaxosRowNotes replaced;
+
+	/* the rows that the hash table has no room for; NULL if there are none */
+	bloom_filter *further_keys;
+	PaxosMatcher *further_changes;
+	PaxosMatcher *further_locks;
 } PaxosFinder;
 
 static void
@@ -106,7 +116,7 @@ make_finder(PaxosApply *apply, PaxosApplyTable *t)
 		AllocSetContextCreate(apply->cxt, "paxos find rows", ALLOCSET_DEFAULT_SIZES);
 	MemoryContext old = MemoryContextSwitchTo(cxt);
 	PaxosFinder *f = palloc0(sizeof(PaxosFinder));
-	HASHCTL wanted = {.keysize = sizeof(Digest), .entrysize = sizeof(Wanted), .hcxt = cxt};
+	HASHCTL wanted = {.keysize = sizeof(PaxosRowDigest), .entrysize = sizeof(Wanted), .hcxt = cxt};
 	HASHCTL keys = {.keysize = sizeof(uint64), .entrysize = sizeof(uint64), .hcxt = cxt};
 
 	f->cxt = cxt;
@@ -145,13 +155,13 @@ key_as_row(PaxosApplyTable *t, const PaxosSetRow *row)
 	return ExecStoreVirtualTuple(slot);
 }
 
-static Digest
+static PaxosRowDigest
 digest_of(PaxosFinder *f, TupleTableSlot *row)
 {
 	const PaxosIdentityColumns *columns = paxos_identity_columns(f->identity, row);
 	pg_cryptohash_ctx *hash = pg_cryptohash_create(PG_SHA256);
 	bool failed = pg_cryptohash_init(hash) < 0;
-	Digest digest;
+	PaxosRowDigest digest;
 
 	for (int i = 0; i < columns->n && !failed; i++)
 	{
@@ -182,7 +192,7 @@ wanted_like(PaxosFinder *f, TupleTableSlot *row)
 
 	if (hash_search(f->keys, &key, HASH_FIND, NULL) != NULL)
 	{
-		Digest digest = digest_of(f, row);
+		PaxosRowDigest digest = digest_of(f, row);
 
 		w = hash_search(f->wanted, &digest, HASH_FIND, NULL);
 	}
@@ -296,16 +306,82 @@ search_index(PaxosFinder *f, PaxosApplyTable *t, TupleTableSlot *key, Wanted *w)
 		f->misses_left = -1;
 }
 
+/* ---- beyond the hash table ---- */
+
+static bool
+is_full(const PaxosFinder *f)
+{
+	return f->further_keys != NULL || hash_get_num_entries(f->wanted) >=
+										  (int64) maintenance_work_mem * 1024 / BYTES_PER_WANTED;
+}
+
+static PaxosMatcher *
+matcher_for(const PaxosFinder *f, const PaxosSetRow *row)
+{
+	return row->what >= PAXOS_ROW_LOCKED ? f->further_locks : f->further_changes;
+}
+
+static void
+want_further(PaxosFinder *f, const PaxosSetRow *row, uint64 key, const PaxosRowDigest *digest)
+{
+	if (f->further_keys == NULL)
+	{
+		MemoryContext old = MemoryContextSwitchTo(f->cxt);
+
+		f->further_keys = bloom_create(FILTER_ROWS, FILTER_KB, 0);
+		f->further_changes = paxos_match_begin(false);
+		f->further_locks = paxos_match_begin(true);
+		MemoryContextSwitchTo(old);
+	}
+	f->misses_left = -1;
+	bloom_add_element(f->further_keys, (unsigned char *) &key, sizeof(key));
+	paxos_match_want(matcher_for(f, row), digest);
+}
+
+static void
+offer_further(PaxosFinder *f, TupleTableSlot *row)
+{
+	MemoryContext old = MemoryContextSwitchTo(f->per_row);
+	uint64 key = paxos_identity_key(f->identity, row);
+
+	if (!bloom_lacks_element(f->further_keys, (unsigned char *) &key, sizeof(key)))
+	{
+		PaxosRowDigest digest = digest_of(f, row);
+
+		paxos_match_offer(f->further_changes, &digest, row->tts_tid);
+		paxos_match_offer(f->further_locks, &digest, row->tts_tid);
+	}
+	MemoryContextSwitchTo(old);
+	MemoryContextReset(f->per_row);
+}
+
+static bool
+take_further(PaxosApplyTable *t, const PaxosSetRow *row, TupleTableSlot *key)
+{
+	PaxosRowDigest digest = digest_of(t->finder, key);
+	ItemPointerData tid;
+
+	return paxos_match_next(matcher_for(t->finder, row), &digest, &tid) &&
+		   table_tuple_fetch_row_version(t->rel, &tid, SnapshotSelf, t->found);
+}
+
+/* ---- collecting them ---- */
+
 void
 paxos_find_want(PaxosApply *apply, PaxosApplyTable *t, const PaxosSetRow *row)
 {
 	PaxosFinder *f = t->finder != NULL ? t->finder : (t->finder = make_finder(apply, t));
 	TupleTableSlot *key = key_as_row(t, row);
 	uint64 short_key = paxos_identity_key(f->identity, key);
-	Digest digest = digest_of(f, key);
+	PaxosRowDigest digest = digest_of(f, key);
 	bool known;
-	Wanted *w = hash_search(f->wanted, &digest, HASH_ENTER, &known);
+	Wanted *w = hash_search(f->wanted, &digest, is_full(f) ? HASH_FIND : HASH_ENTER, &known);
 
+	if (w == NULL)
+	{
+		want_further(f, row, short_key, &digest);
+		return;
+	}
 	if (!known)
 		*w = (Wanted){digest};
 	if (row->what >= PAXOS_ROW_LOCKED)
@@ -338,10 +414,13 @@ paxos_find_rest(PaxosApplyTable *t)
 		w->found.n = 0;
 
 	scan = table_beginscan(t->rel, SnapshotSelf, 0, NULL);
-	while (incomplete > 0 && table_scan_getnextslot(scan, ForwardScanDirection, t->found))
+	while ((incomplete > 0 || f->further_keys != NULL) &&
+		   table_scan_getnextslot(scan, ForwardScanDirection, t->found))
 	{
 		CHECK_FOR_INTERRUPTS();
 		w = wanted_like(f, t->found);
+		if (w == NULL && f->further_keys != NULL)
+			offer_further(f, t->found);
 		if (w == NULL || is_complete(w))
 			continue;
 		add_place(f, &w->found, t->found->tts_tid);
@@ -350,6 +429,11 @@ paxos_find_rest(PaxosApplyTable *t)
 	}
 	table_endscan(scan);
 	ExecClearTuple(t->found);
+	if (f->further_keys != NULL)
+	{
+		paxos_match_run(f->further_changes);
+		paxos_match_run(f->further_locks);
+	}
 }
 
 /* ---- using them ---- */
@@ -361,9 +445,12 @@ paxos_find_rest(PaxosApplyTable *t)
 bool
 paxos_find_take(PaxosApplyTable *t, const PaxosSetRow *row)
 {
-	Wanted *w = wanted_like(t->finder, key_as_row(t, row));
+	TupleTableSlot *key = key_as_row(t, row);
+	Wanted *w = wanted_like(t->finder, key);
 	Size at;
 
+	if (w == NULL && t->finder->further_keys != NULL)
+		return take_further(t, row, key);
 	if (w == NULL || w->found.n == 0)
 		return false;
 	at = row->what >= PAXOS_ROW_LOCKED ? w->locked++ % w->found.n : w->changed++;
@@ -374,23 +461,37 @@ paxos_find_take(PaxosApplyTable *t, const PaxosSetRow *row)
 void
 paxos_find_replaces(PaxosApplyTable *t)
 {
-	add_place(t->finder, &t->finder->replaced, t->found->tts_tid);
+	paxos_row_notes_add(&t->finder->replaced, t->finder->cxt,
+						(PaxosRowNote){.tid = t->found->tts_tid});
 }
 
 void
 paxos_find_replaced(PaxosApplyTable *t)
 {
-	PaxosFinder *f = t->finder;
+	PaxosRowNotes *replaced = &t->finder->replaced;
+	PaxosRowNote old;
 
-	if (!table_tuple_fetch_row_version(t->rel, &t->proposed->tts_tid, SnapshotSelf, t->found))
+	if (replaced->n_read == 0)
+		paxos_row_notes_rewind(replaced);
+	if (!paxos_row_notes_next(replaced, PG_UINT64_MAX, &old) ||
+		!table_tuple_fetch_row_version(t->rel, &t->proposed->tts_tid, SnapshotSelf, t->found))
 		elog(ERROR, "a row of a write set vanished");
-	paxos_apply_link(t, f->replaced.at[f->n_linked++]);
+	paxos_apply_link(t, old.tid);
 }
 
 void
 paxos_find_end(PaxosApplyTable *t)
 {
-	if (t->finder != NULL)
-		MemoryContextDelete(t->finder->cxt);
+	PaxosFinder *f = t->finder;
+
+	if (f == NULL)
+		return;
+	if (f->further_keys != NULL)
+	{
+		paxos_match_end(f->further_changes);
+		paxos_match_end(f->further_locks);
+	}
+	paxos_row_notes_free(&f->replaced);
+	MemoryContextDelete(f->cxt);
 	t->finder = NULL;
 }

@@ -249,6 +249,14 @@ paxos_wait_event(uint32 *cache, const char *name)
 #define PAXOS_ROLE_OF_RESERVED InvalidOid
 #endif
 
+/* The next value of a sort, copied into the current memory context. */
+#if PG_VERSION_NUM >= 160000
+#define PaxosSortCopyNext(sort, value, isnull) \
+	tuplesort_getdatum(sort, true, true, value, isnull, NULL)
+#else
+#define PaxosSortCopyNext(sort, value, isnull) tuplesort_getdatum(sort, true, value, isnull, NULL)
+#endif
+
 /* The role whose privileges apply to a range table entry, or InvalidOid for the current user. */
 #if PG_VERSION_NUM >= 160000
 #define PaxosCheckAsUser(query, rte)                                                         \
