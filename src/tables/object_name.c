@@ -349,18 +349,19 @@ add_qualifier(List *schemas, const List *names, int n_own_parts)
 List *
 paxos_object_qualifiers(ObjectType type, Node *name)
 {
-	List *schemas = NIL;
+	List *schemas;
 	ListCell *lc;
 
 	if (type == OBJECT_RULE || type == OBJECT_TRIGGER || type == OBJECT_POLICY)
 		return add_qualifier(NIL, castNode(List, name), 2);
+	schemas = add_qualifier(
+		NIL, IsA(name, TypeName) ? ((TypeName *) name)->names : name_in_schema(type, name), 1);
 	foreach (lc, types_in(type, name))
 	{
 		if (lfirst(lc) != NULL)
 			schemas = add_qualifier(schemas, lfirst_node(TypeName, lc)->names, 1);
 	}
-	return IsA(name, TypeName) ? add_qualifier(schemas, ((TypeName *) name)->names, 1)
-							   : add_qualifier(schemas, name_in_schema(type, name), 1);
+	return schemas;
 }
 
 Oid
