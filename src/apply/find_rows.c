@@ -7,8 +7,8 @@
  *
  * Any B-tree index on such columns will do, and each node chooses for itself.  If there is none, or it returns too many
  * other rows, one sequential scan finds all rows of the set.  So the time never grows with the product of the sizes of
- * set and table.  The rows are kept in a hash table, up to maintenance_work_mem.  Further ones are found by that scan, too,
- * and matched by sorting (apply/match_rows.c).
+ * set and table.  A hash table of up to maintenance_work_mem holds the wanted rows.  Those that do not fit are matched
+ * with the rows of the sequential scan by sorting (apply/match_rows.c).
  *
  * Rows are compared by the SHA-256 of their text.  The 64-bit key of a row merely spares a scan most of that work: a user
  * could construct two rows with one key, and nodes would then change different rows.

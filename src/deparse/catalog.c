@@ -56,7 +56,7 @@
 	"CASE " code " WHEN 'D' THEN 'DISABLE' WHEN 'R' THEN 'ENABLE REPLICA' ELSE 'ENABLE ALWAYS' END"
 
 /*
- * Not one that is yet to be defined, or is local: naming it would leave a placeholder on the other nodes, or alter
+ * Not a shell, or a local operator: naming it would create a shell on the other nodes, or alter
  * another role's operator there.  What an ordinary role has added to an extension is local.
  */
 #define OPERATOR(option, id) \

@@ -3,6 +3,7 @@
 use strict;
 use warnings;
 use PaxosCluster;
+use PaxosLocks;
 use Test::More;
 
 my $c = PaxosCluster->new(nodes => 1, conf => "max_locks_per_transaction = 10\nmax_connections = 20\nautovacuum = off\n");
@@ -13,17 +14,7 @@ $n->sql('GRANT INSERT, REFERENCES ON paxos.session TO alice, bob');
 my $key = 's bigint REFERENCES paxos.session ON DELETE CASCADE';
 $n->sql("CREATE TABLE alice (id int PRIMARY KEY, $key) USING paxos", user => 'alice');
 
-# How many locks fit into the lock table.
-my $room = $n->sql(<<'SQL');
-SET paxos.advisory_locks = local;
-CREATE FUNCTION pg_temp.room() RETURNS int LANGUAGE plpgsql AS $$
-DECLARE n int := 0;
-BEGIN
-	LOOP PERFORM pg_advisory_xact_lock(n); n := n + 1; END LOOP;
-EXCEPTION WHEN out_of_memory THEN RETURN n;
-END $$;
-SELECT pg_temp.room()
-SQL
+my $room = room_for_locks($n);
 my $columns = join ', ', map { "c$_ int UNIQUE" } 1 .. 50;
 my $bob = $n->session(user => 'bob');
 $bob->query("CREATE TABLE t$_ (id int PRIMARY KEY, $key, $columns) USING paxos") for 1 .. $room / 40;
