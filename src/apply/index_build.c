@@ -11,6 +11,10 @@
  * index is then marked like one that has met broken HOT chains (pg_index.indcheckxmin), which keeps
  * older snapshots from using it.
  *
+ * Before version 17, PostgreSQL syncs the file of every new B-tree, and the whole log would wait for that.  So a plain
+ * B-tree on an empty table gets its metapage through the buffer pool and WAL instead.  Any other index is built as
+ * usual, because the build can raise an error.
+ *
  * PostgreSQL has no hook between creating an index and building it.  The relation cache entry of the
  * new index has its own copy of the access method's callbacks, and the build callback is replaced
  * there.
@@ -19,24 +23,28 @@
 
 #include "access/amapi.h"
 #include "access/htup_details.h"
+#include "access/nbtree.h"
 #include "access/relation.h"
 #include "access/table.h"
 #include "access/tableam.h"
+#include "access/transam.h"
 #include "access/xact.h"
+#include "access/xloginsert.h"
 #include "catalog/index.h"
 #include "catalog/indexing.h"
 #include "catalog/objectaccess.h"
+#include "catalog/pg_am.h"
 #include "catalog/pg_class.h"
 #include "executor/tuptable.h"
 #include "miscadmin.h"
 #include "nodes/execnodes.h"
+#include "storage/bufmgr.h"
 #include "utils/inval.h"
 #include "utils/rel.h"
 #include "utils/snapmgr.h"
 #include "utils/syscache.h"
 
 #include "apply/index_build.h"
-#include "apply/scratch_storage.h"
 #include "base/compat.h"
 #include "base/stand_aside.h"
 #include "tables/index_code.h"
@@ -64,6 +72,35 @@ has_recently_dead_rows(Relation table)
 	return found;
 }
 
+static bool
+is_plain_btree(Relation index, const IndexInfo *info)
+{
+	for (int i = 0; i < IndexRelationGetNumberOfKeyAttributes(index); i++)
+	{
+		if (index->rd_opfamily[i] >= FirstNormalObjectId)
+			return false;
+	}
+	return index->rd_rel->relam == BTREE_AM_OID && info->ii_Expressions == NIL &&
+		   info->ii_Predicate == NIL;
+}
+
+static IndexBuildResult *
+build_empty_btree(Relation index)
+{
+	bool all_equal_image = _bt_allequalimage(index, false);
+	Buffer buffer = ReadBuffer(index, P_NEW);
+
+	LockBuffer(buffer, BUFFER_LOCK_EXCLUSIVE);
+	START_CRIT_SECTION();
+	_bt_initmetapage(BufferGetPage(buffer), P_NONE, 0, all_equal_image);
+	MarkBufferDirty(buffer);
+	if (RelationNeedsWAL(index))
+		(void) log_newpage_buffer(buffer, true);
+	END_CRIT_SECTION();
+	UnlockReleaseBuffer(buffer);
+	return palloc0(sizeof(IndexBuildResult));
+}
+
 static IndexBuildResult *
 build_from_live_rows(Relation table, Relation index, IndexInfo *info)
 {
@@ -71,9 +108,8 @@ build_from_live_rows(Relation table, Relation index, IndexInfo *info)
 	IndexBuildResult *result;
 
 	index->rd_indam->ambuild = build;
-	result = paxos_scratch_index_build(table, index, info);
-	if (result != NULL)
-		return result;
+	if (is_plain_btree(index, info) && RelationGetNumberOfBlocks(table) == 0)
+		return build_empty_btree(index);
 	if (!has_recently_dead_rows(table))
 		return build(table, index, info);
 	info->ii_Concurrent = true;
