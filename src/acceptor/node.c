@@ -181,6 +181,7 @@ paxos_node_load(void)
 		paxos_shared->log_time_us = 0;
 		memset(&paxos_shared->origins, 0, sizeof(paxos_shared->origins));
 		memset(&paxos_shared->own_chosen, 0, sizeof(paxos_shared->own_chosen));
+		memset(&paxos_shared->ddl_progress, 0, sizeof(paxos_shared->ddl_progress));
 		paxos_shared->cut_ordered = 0;
 		paxos_shared->serving_until = 0;
 		paxos_shared->fetch_to = 0;

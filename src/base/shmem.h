@@ -202,6 +202,9 @@ typedef struct PaxosMemberProgress
 typedef struct PaxosDdlProgress
 {
 	px_slot announced; /* the highest slot that has been announced to this node */
+	px_node announcer; /* is to be told when that slot has been applied, or 0 */
+	px_slot awaited;   /* the slot of the session that has last announced one, and its latch */
+	struct Latch *waiter;
 	PaxosMemberProgress members[PX_MAX_MEMBERS];
 } PaxosDdlProgress;
 

@@ -5,7 +5,8 @@
  * PostgreSQL resolves the names in a statement before any hook can see the statement.  A session that
  * asked for a read index first would have to ask before BEGIN, COMMIT and SELECT 1, too.  DDL is rare,
  * so its session pays instead.  It announces the slot to the other members through the mailbox, and
- * repeats that until they have applied it, for an election timeout at most.
+ * waits until they have applied it, for an election timeout at most.  A member answers at once, and again when
+ * it has applied the slot.  Only the latest announcement gets that second answer, so the session also repeats its own.
  *
  * Invariant: when DDL has been acknowledged, paxos_ddl_may_be_missing() is true on every node that has
  * not applied it.  Either the node has had the announcement, or it has been out of reach for so long
@@ -25,6 +26,7 @@
 #include "miscadmin.h"
 #include "port/pg_bswap.h"
 #include "storage/latch.h"
+#include "storage/proc.h"
 
 #include "acceptor/log.h"
 #include "acceptor/staleness.h"
@@ -36,7 +38,7 @@
 #include "ddl/propagate.h"
 #include "session/mailbox.h"
 
-#define LONGEST_PAUSE_MS 16
+#define PAUSE_MS 10
 
 /* A message is one of these bytes, and a slot in network byte order. */
 #define ANNOUNCEMENT 'D' /* DDL has been chosen at this slot */
@@ -112,6 +114,8 @@ answer_announcement(px_node from, px_slot slot)
 	LWLockAcquire(paxos_learner_lock, LW_EXCLUSIVE);
 	progress->announced = Max(progress->announced, slot);
 	applied = paxos_shared->applied;
+	if (slot == progress->announced && slot > applied)
+		progress->announcer = from;
 	LWLockRelease(paxos_learner_lock);
 
 	/* An unused node would apply the log only now and then. */
@@ -120,6 +124,46 @@ answer_announcement(px_node from, px_slot slot)
 	(void) paxos_mailbox_reply(from, PAXOS_MAIL_DDL,
 							   encode(message, is_stale() ? STALE_ANSWER : ANSWER, applied),
 							   MESSAGE_BYTES);
+}
+
+void
+paxos_ddl_confirm(px_slot applied)
+{
+	PaxosDdlProgress *progress = &paxos_shared->ddl_progress;
+	char message[MESSAGE_BYTES];
+	px_node announcer = 0;
+
+	/* Without the lock, an announcement that is just arriving can be missed.  It is repeated. */
+	if (progress->announcer == 0)
+		return;
+	LWLockAcquire(paxos_learner_lock, LW_EXCLUSIVE);
+	if (applied >= progress->announced)
+	{
+		announcer = progress->announcer;
+		progress->announcer = 0;
+	}
+	LWLockRelease(paxos_learner_lock);
+	if (announcer != 0)
+		(void) paxos_mailbox_send(announcer, PAXOS_MAIL_DDL, encode(message, ANSWER, applied),
+								  MESSAGE_BYTES);
+}
+
+/* The two answers to an announcement take different connections, and can arrive in either order. */
+static void
+note_answer(px_node from, px_slot applied, bool stale)
+{
+	PaxosDdlProgress *progress = &paxos_shared->ddl_progress;
+	PaxosMemberProgress *entry;
+	Latch *waiter;
+
+	LWLockAcquire(paxos_learner_lock, LW_EXCLUSIVE);
+	entry = progress_of(from);
+	*entry = (PaxosMemberProgress){
+		.node = from, .applied = Max(entry->applied, applied), .stale = stale};
+	waiter = stale || applied >= progress->awaited ? progress->waiter : NULL;
+	LWLockRelease(paxos_learner_lock);
+	if (waiter != NULL)
+		SetLatch(waiter);
 }
 
 static void
@@ -133,12 +177,7 @@ receive(px_node from, const char *data, uint32 len)
 	if (data[0] == ANNOUNCEMENT)
 		answer_announcement(from, pg_ntoh64(bytes));
 	else if (data[0] == ANSWER || data[0] == STALE_ANSWER)
-	{
-		LWLockAcquire(paxos_learner_lock, LW_EXCLUSIVE);
-		*progress_of(from) = (PaxosMemberProgress){
-			.node = from, .applied = pg_ntoh64(bytes), .stale = data[0] == STALE_ANSWER};
-		LWLockRelease(paxos_learner_lock);
-	}
+		note_answer(from, pg_ntoh64(bytes), data[0] == STALE_ANSWER);
 }
 
 /* No answer will come, so the member's silence means nothing. */
@@ -224,19 +263,22 @@ paxos_ddl_await_members(px_slot slot, px_usec timeout_us)
 	px_usec deadline = paxos_now_us() + timeout_us;
 	List *pending = other_members(true);
 
-	for (long round = 0;; round++)
+	LWLockAcquire(paxos_learner_lock, LW_EXCLUSIVE);
+	paxos_shared->ddl_progress.awaited = slot;
+	paxos_shared->ddl_progress.waiter = &MyProc->procLatch;
+	LWLockRelease(paxos_learner_lock);
+	for (bool first = true;; first = false)
 	{
 		ListCell *lc;
 
 		foreach (lc, pending)
 		{
-			if (!poll_member((px_node) lfirst_int(lc), slot, round == 0))
+			if (!poll_member((px_node) lfirst_int(lc), slot, first))
 				pending = foreach_delete_current (pending, lc);
 		}
 		if (pending == NIL || paxos_now_us() >= deadline || ProcDiePending || QueryCancelPending)
 			break;
-		(void) WaitLatch(MyLatch, WL_LATCH_SET | WL_TIMEOUT | WL_EXIT_ON_PM_DEATH,
-						 Min(1 + round / 4, LONGEST_PAUSE_MS),
+		(void) WaitLatch(MyLatch, WL_LATCH_SET | WL_TIMEOUT | WL_EXIT_ON_PM_DEATH, PAUSE_MS,
 						 paxos_wait_event(&wait_event, "PaxosDefinition"));
 		ResetLatch(MyLatch);
 	}

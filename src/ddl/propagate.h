@@ -19,6 +19,9 @@ extern bool paxos_ddl_may_be_missing(void);
  */
 extern List *paxos_ddl_await_members(px_slot slot, px_usec timeout_us);
 
+/* The learner has applied this slot.  Tells the node whose session is waiting for that. */
+extern void paxos_ddl_confirm(px_slot applied);
+
 /* This session is executing replicated DDL. */
 extern void paxos_ddl_note_issued(void);
 

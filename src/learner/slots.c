@@ -60,6 +60,7 @@
 #include "base/shmem.h"
 #include "base/stand_aside.h"
 #include "base/idle_node.h"
+#include "ddl/propagate.h"
 #include "learner/ahead.h"
 #include "learner/catchup.h"
 #include "learner/failure.h"
@@ -520,6 +521,7 @@ tell(const PaxosOutcome *outcome)
 		paxos_learner.removal_applied = s->new_incarnation == PAXOS_NO_MORE_INCARNATIONS;
 	}
 	paxos_queue_applied(paxos_learner.committed.applied);
+	paxos_ddl_confirm(paxos_learner.committed.applied);
 	paxos_change_wait_ring(&outcome->changed);
 	paxos_lock_wait_call(&outcome->freed);
 	if (outcome->notifies)
