@@ -16,6 +16,7 @@
  */
 #include "postgres.h"
 
+#include "access/genam.h"
 #include "access/htup_details.h"
 #include "access/table.h"
 #include "access/xact.h"
@@ -247,6 +248,81 @@ paxos_ddl_make_copy(Oid table, const char *schema)
 										table))
 			paxos_ddl_run_in(schema, lfirst(lc));
 	}
+	paxos_give_back(before);
+	table_close(rel, NoLock);
+	CommandCounterIncrement();
+	return copy;
+}
+
+/* Those that a foreign key could refer to, or that PostgreSQL would name in its refusal. */
+static void
+copy_unique_indexes(Relation rel, const char *schema)
+{
+	ListCell *lc;
+
+	foreach (lc, RelationGetIndexList(rel))
+	{
+		Relation index = index_open(lfirst_oid(lc), AccessShareLock);
+		Oid constraint = get_index_constraint(lfirst_oid(lc));
+		bool wanted = index->rd_index->indisunique && !paxos_index_is_pending(lfirst_oid(lc)) &&
+					  heap_attisnull(index->rd_indextuple, Anum_pg_index_indexprs, NULL) &&
+					  heap_attisnull(index->rd_indextuple, Anum_pg_index_indpred, NULL);
+
+		index_close(index, AccessShareLock);
+		if (wanted)
+			paxos_ddl_run_in(schema, OidIsValid(constraint)
+										 ? pg_get_constraintdef_command(constraint)
+										 : pg_get_indexdef_string(lfirst_oid(lc)));
+	}
+}
+
+/* A foreign key depends on whether a column is generated, but not on how. */
+static char *
+bare_columns(Relation rel)
+{
+	StringInfoData out;
+
+	initStringInfo(&out);
+	for (int i = 0; i < RelationGetNumberOfAttributes(rel); i++)
+	{
+		Form_pg_attribute att = TupleDescAttr(RelationGetDescr(rel), i);
+
+		if (att->attisdropped)
+			continue;
+		appendStringInfo(&out, "%s%s %s", out.len > 0 ? ", " : "",
+						 quote_identifier(NameStr(att->attname)),
+						 format_type_with_typemod(att->atttypid, att->atttypmod));
+		if (OidIsValid(att->attcollation))
+			appendStringInfo(&out, " COLLATE %s", generate_collation_name(att->attcollation));
+		if (att->attgenerated != '\0')
+			appendStringInfo(&out, " GENERATED ALWAYS AS (NULL) %s",
+							 att->attgenerated == ATTRIBUTE_GENERATED_STORED ? "STORED"
+																			 : "VIRTUAL");
+		if (att->attnotnull)
+			appendStringInfoString(&out, " NOT NULL");
+	}
+	return out.data;
+}
+
+Oid
+paxos_copy_for_key(Oid table, const char *schema, bool referenced)
+{
+	Relation rel;
+	PaxosPowers before;
+	char *name;
+	Oid copy;
+
+	if (get_rel_relkind(table) != RELKIND_RELATION)
+		return paxos_ddl_make_copy(table, schema);
+	rel = table_open(table, AccessShareLock);
+	name = quote_qualified_identifier(schema, RelationGetRelationName(rel));
+	before = paxos_take_powers();
+	paxos_ddl_run_text(psprintf("CREATE SCHEMA %s AUTHORIZATION %s", schema, owner_of(rel)));
+	copy = paxos_ddl_create_in(
+		schema, psprintf("CREATE TABLE %s (%s) USING paxos", name, bare_columns(rel)));
+	if (referenced)
+		copy_unique_indexes(rel, schema);
+	paxos_ddl_run_text(psprintf("ALTER TABLE %s OWNER TO %s", name, owner_of(rel)));
 	paxos_give_back(before);
 	table_close(rel, NoLock);
 	CommandCounterIncrement();

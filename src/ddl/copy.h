@@ -20,6 +20,9 @@ extern List *paxos_alter_make_copy(PaxosAlter *s);
 /* An empty copy of a table, under its own name in a new schema. */
 extern Oid paxos_ddl_make_copy(Oid table, const char *schema);
 
+/* The same for the trial of a foreign key.  It may have only the columns and, if 'referenced', the unique indexes. */
+extern Oid paxos_copy_for_key(Oid table, const char *schema, bool referenced);
+
 /*
  * Empty copies of these tables, parents before their partitions, which are locked; which
  * copy a table has; and the schema that stands for another (where it is not made by a table

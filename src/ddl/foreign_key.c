@@ -203,12 +203,12 @@ is_self(const RangeVar *pktable, const RangeVar *table, const char *schema)
  * refer to the table has been looked at.
  */
 static Oid
-empty_copy(Oid relid)
+empty_copy(Oid relid, bool referenced)
 {
 	static uint32 n_copies = 0;
 	char *schema = psprintf("%s_%u", paxos_scratch_name("referred"), n_copies++);
 	char *who = (char *) quote_identifier(GetUserNameFromId(GetUserId(), false));
-	Oid copy = paxos_ddl_make_copy(relid, schema);
+	Oid copy = paxos_copy_for_key(relid, schema, referenced);
 	Oid user;
 	int security;
 
@@ -242,7 +242,7 @@ divert(List *parents, Constraint *c, const RangeVar *table, const char *schema)
 			return parents;
 		}
 	}
-	p->copy = empty_copy(p->relid);
+	p->copy = empty_copy(p->relid, true);
 	c->pktable = paxos_range_var(p->copy);
 	return lappend(parents, p);
 }
@@ -540,6 +540,10 @@ add_key(PaxosUtility *u, AlterTableStmt *stmt, Oid table)
 
 	if (c->conname == NULL)
 		c->conname = choose_name(table, c, NIL);
+	else if (ConstraintNameIsUsed(CONSTRAINT_RELATION, table, c->conname))
+		ereport(ERROR, (errcode(ERRCODE_DUPLICATE_OBJECT),
+						errmsg("constraint \"%s\" for relation \"%s\" already exists", c->conname,
+							   get_rel_name(table))));
 
 	(void) paxos_utility_copy(&trial_u);
 	trial_u.pstmt->utilityStmt = (Node *) copy;
@@ -551,11 +555,11 @@ add_key(PaxosUtility *u, AlterTableStmt *stmt, Oid table)
 		int nest_level;
 
 		paxos_scratch_storage_begin((Node *) stmt);
-		child = other = empty_copy(table);
+		child = other = empty_copy(table, parent == table);
 		copy->relation = paxos_range_var(child);
 		copy->relation->inh = stmt->relation->inh;
 		if (parent != table)
-			other = empty_copy(parent);
+			other = empty_copy(parent, true);
 		c->pktable = paxos_range_var(other);
 		paxos_utility_next(&trial_u);
 		CommandCounterIncrement();
@@ -634,7 +638,7 @@ divert_clause(List *parents, Constraint *c, const char *column, Oid table, Oid c
 			p->copy = ((Parent *) lfirst(lc))->copy;
 	}
 	if (!OidIsValid(p->copy))
-		p->copy = empty_copy(p->relid);
+		p->copy = empty_copy(p->relid, true);
 	c->pktable = paxos_range_var(p->copy);
 	return lappend(parents, p);
 }
@@ -906,14 +910,15 @@ paxos_fkey_try(Oid table, Oid copy, List *cmds)
 				(from == 0 && con->conrelid == table)) /* once is enough */
 				continue;
 			if (con->conrelid != table)
-				child = empty_copy(con->conrelid);
+				child = empty_copy(con->conrelid, false);
 			if (con->confrelid != table)
-				parent = empty_copy(con->confrelid);
+				parent = empty_copy(con->confrelid, true);
 
-			/* the copy has something else of its name */
-			paxos_ddl_run_text(psprintf("ALTER TABLE %s DROP CONSTRAINT %s",
-										paxos_qualified_name(child),
-										quote_identifier(NameStr(con->conname))));
+			/* The copy can have a placeholder of its name. */
+			if (ConstraintNameIsUsed(CONSTRAINT_RELATION, child, NameStr(con->conname)))
+				paxos_ddl_run_text(psprintf("ALTER TABLE %s DROP CONSTRAINT %s",
+											paxos_qualified_name(child),
+											quote_identifier(NameStr(con->conname))));
 			check_types(key, child, parent, is_session_table(con->confrelid));
 			paxos_ddl_run_text(deparse_key(child, con, parent));
 		}

@@ -10,6 +10,8 @@
  * makes another table than the user has been shown.  Both are errors of ours; met here, they
  * are errors of one statement, and nothing has been sent.
  *
+ * A step of a transaction is not rehearsed, because its text is executed on the origin before it is sent.
+ *
  * In the caller's trial, which is rolled back: copies stand in schemas that exist only there.
  *
  * No state.
@@ -34,6 +36,7 @@
 #include "command/command.h"
 #include "ddl/copy.h"
 #include "ddl/rehearse.h"
+#include "ddl/transaction.h"
 #include "deparse/query.h"
 #include "deparse/table.h"
 #include "tables/table.h"
@@ -123,8 +126,11 @@ compare(Oid tried, Oid again)
 void
 paxos_rehearse_table(Oid tried, const char *definition)
 {
-	PaxosPowers before = enter();
+	PaxosPowers before;
 
+	if (paxos_ddl_in_transaction)
+		return;
+	before = enter();
 	paxos_ddl_run_text(psprintf("CREATE SCHEMA %s", stage()));
 	compare(tried, paxos_ddl_create_in(stage(), definition));
 	paxos_give_back(before);
@@ -133,9 +139,13 @@ paxos_rehearse_table(Oid tried, const char *definition)
 void
 paxos_rehearse_alter(const PaxosDdlOp *op, Oid table, Oid tried)
 {
-	PaxosPowers before = enter();
-	Oid again = paxos_ddl_make_copy(table, stage());
+	PaxosPowers before;
+	Oid again;
 
+	if (paxos_ddl_in_transaction)
+		return;
+	before = enter();
+	again = paxos_ddl_make_copy(table, stage());
 	paxos_alter_run_on(op, again);
 	compare(tried, again);
 	paxos_give_back(before);
