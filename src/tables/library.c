@@ -39,6 +39,7 @@
 #include "access/stratnum.h"
 #include "access/table.h"
 #include "access/xact.h"
+#include "catalog/index.h"
 #include "catalog/pg_am.h"
 #include "catalog/pg_collation.h"
 #include "catalog/pg_database.h"
@@ -51,6 +52,7 @@
 #include "miscadmin.h"
 #include "nodes/nodeFuncs.h"
 #include "nodes/parsenodes.h"
+#include "storage/lmgr.h"
 #include "utils/builtins.h"
 #include "utils/fmgroids.h"
 #include "utils/guc.h"
@@ -499,6 +501,19 @@ run(const char *statement)
 		elog(ERROR, "could not execute: %s", statement);
 }
 
+/* As REINDEX does, but before the name is looked up, so that it stays that of this index.  False: it is gone. */
+static bool
+lock_for_rebuild(Oid index)
+{
+	Oid table = IndexGetRelation(index, true);
+
+	if (!OidIsValid(table))
+		return false;
+	LockRelationOid(table, ShareLock);
+	LockRelationOid(index, AccessExclusiveLock);
+	return IndexGetRelation(index, true) == table;
+}
+
 /*
  * CALL paxos_rebuild_text()
  *
@@ -540,7 +555,7 @@ paxos_rebuild_text(PG_FUNCTION_ARGS)
 		Versions v = {NIL, NIL, zones};
 		Oid index = lfirst_oid(lc);
 
-		if (!index_changed(&v, index))
+		if (!index_changed(&v, index) || !lock_for_rebuild(index))
 			continue;
 		run(psprintf("REINDEX INDEX %s", paxos_qualified_name(index)));
 		SPI_commit();
