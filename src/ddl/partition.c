@@ -70,6 +70,7 @@
 #include "ddl/retry.h"
 #include "ddl/statement.h"
 #include "ddl/transaction.h"
+#include "deparse/grant.h"
 #include "deparse/query.h"
 #include "deparse/table.h"
 #include "deparse/table_rules.h"
@@ -332,24 +333,23 @@ becomes_local(Oid table, const RangeVar *name)
 		   PaxosOwnsRelation(child, GetUserId());
 }
 
-/* Before the table is dropped, which cannot be undone. */
 static void
-check_may_create_again(Oid table, Oid owner)
+check_loses_nothing(Relation rel)
 {
-	Oid nsp = get_rel_namespace(table);
-
-	paxos_check_sees_schema(owner, nsp);
-	if (PaxosSchemaAclCheck(nsp, owner, ACL_CREATE) != ACLCHECK_OK)
-		ereport(
-			ERROR,
-			(errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
-			 errmsg("permission denied for schema %s", get_namespace_name(nsp)),
-			 errdetail(
-				 "The owner of table \"%s\", role \"%s\", may not create it there as a local table.",
-				 get_rel_name(table), GetUserNameFromId(owner, false))));
+	if (rel->trigdesc != NULL || rel->rd_rules != NULL || RelationGetStatExtList(rel) != NIL)
+		ereport(ERROR,
+				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+				 errmsg("consensus table \"%s\" cannot get a local partition",
+						RelationGetRelationName(rel)),
+				 errdetail("It has triggers, foreign keys, rules or extended statistics, so it "
+						   "cannot become a local table."),
+				 errhint("Create the partition with USING paxos.")));
 }
 
-/* Its owner creates it again: the definition can call that role's functions. */
+/*
+ * The table is dropped on all nodes, and created again here, in one transaction.  Its owner does that: the definition
+ * can call that role's functions.
+ */
 pg_nodiscard static bool
 make_local(Oid table)
 {
@@ -359,19 +359,29 @@ make_local(Oid table)
 	int nest_level;
 	ListCell *lc;
 
-	check_may_create_again(table, owner);
-
 	/* The locks that are taken meanwhile would be in the learner's way. */
 	PAXOS_TRIAL();
 	{
+		Relation rel = table_open(table, AccessShareLock);
+
+		check_loses_nothing(rel);
+		table_close(rel, NoLock);
 		statements = paxos_ddl_texts_of(
 			"SELECT statement FROM (SELECT 0 AS n, 0::bigint AS m, paxos.table_statement($1) AS statement"
 			" UNION ALL SELECT 1, r.m, r.statement FROM paxos.table_rest($1) WITH ORDINALITY AS r(statement, m)"
 			" UNION ALL SELECT p.pass + 1, p.place, p.statement FROM paxos.table_place($1) p) x ORDER BY n, m",
 			table);
+		foreach (lc, lcons_oid(table, getOwnedSequences(table)))
+			statements =
+				list_concat(statements, paxos_ddl_texts_of(paxos_grants_query, lfirst_oid(lc)));
 	}
 	PAXOS_END_TRIAL();
 
+	/* A crash during the commit can lose the local table, but that has no rows of its own. */
+	if (!paxos_ddl_in_transaction)
+		(void) set_config_option("paxos.local_writes", "allow", PGC_SUSET, PGC_S_SESSION,
+								 GUC_ACTION_LOCAL, true, ERROR, false);
+	paxos_ddl_in_transaction = true;
 	op.kind = PAXOS_DDL_DROP_TABLE;
 	op.schema = paxos_schema_of(table);
 	op.owner = GetUserNameFromId(GetUserId(), false);
