@@ -20,10 +20,10 @@
 #include "postgres.h"
 
 #include "access/xact.h"
+#include "catalog/dependency.h"
 #include "catalog/pg_class.h"
 #include "commands/defrem.h"
 #include "executor/spi.h"
-#include "lib/stringinfo.h"
 #include "miscadmin.h"
 #include "storage/latch.h"
 #include "storage/lmgr.h"
@@ -81,6 +81,25 @@ run(const char *sql, int expected)
 		elog(ERROR, "could not clear the tables of this node: %s", SPI_result_code_string(rc));
 }
 
+/* Locks the consensus tables of users, and returns their OIDs.  A name could lead elsewhere after a wait. */
+static List *
+lock_tables(void)
+{
+	List *tables = NIL;
+	ListCell *lc;
+
+	foreach (lc, paxos_ddl_texts("SELECT relid::oid::text FROM paxos.tables"
+								 " WHERE table_id > " OWN_TABLES " ORDER BY table_id",
+								 0, NULL, NULL, NULL))
+	{
+		Oid relid = atooid(lfirst(lc));
+
+		LockRelationOid(relid, AccessExclusiveLock);
+		tables = lappend_oid(tables, relid);
+	}
+	return tables;
+}
+
 /*
  * Consensus tables go as DROP TABLE would: an object of this server that depends
  * on one is named in the error, and nothing is lost.
@@ -88,20 +107,20 @@ run(const char *sql, int expected)
 static void
 drop_replicated(void)
 {
-	StringInfoData drop;
+	ObjectAddresses *tables = new_object_addresses();
+	ListCell *lc;
 
 	paxos_matviews_to_tables();
 	paxos_objects_leave(true);
-	if (SPI_execute("SELECT relid::text FROM paxos.tables t JOIN pg_catalog.pg_class c"
-					" ON c.oid = t.relid WHERE table_id > " OWN_TABLES " ORDER BY table_id",
-					true, 0) != SPI_OK_SELECT)
-		elog(ERROR, "could not list the tables of this node");
-	initStringInfo(&drop);
-	for (uint64 i = 0; i < SPI_processed; i++)
-		appendStringInfo(&drop, "%s%s", i > 0 ? ", " : "DROP TABLE ",
-						 SPI_getvalue(SPI_tuptable->vals[i], SPI_tuptable->tupdesc, 1));
-	if (drop.len > 0)
-		run(drop.data, SPI_OK_UTILITY);
+	foreach (lc, lock_tables())
+	{
+		ObjectAddress table = {RelationRelationId, lfirst_oid(lc), 0};
+
+		if (get_rel_relkind(table.objectId) != '\0')
+			add_exact_object_address(&table, tables);
+	}
+	performMultipleDeletions(tables, DROP_RESTRICT, 0);
+	free_object_addresses(tables);
 	run("DELETE FROM paxos.tables WHERE table_id > " OWN_TABLES, SPI_OK_DELETE);
 	paxos_objects_leave(false);
 }
@@ -112,13 +131,10 @@ make_replicated_local(void)
 {
 	ListCell *lc;
 
-	foreach (lc, paxos_ddl_texts("SELECT relid::oid::text FROM paxos.tables"
-								 " WHERE table_id > " OWN_TABLES " ORDER BY table_id",
-								 0, NULL, NULL, NULL))
+	foreach (lc, lock_tables())
 	{
-		Oid relid = atooid(lfirst(lc));
+		Oid relid = lfirst_oid(lc);
 
-		LockRelationOid(relid, AccessExclusiveLock);
 		paxos_ddl_forget_table(paxos_table_id(relid), relid);
 		CommandCounterIncrement();
 		if (get_rel_relkind(relid) != RELKIND_PARTITIONED_TABLE)
