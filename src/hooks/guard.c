@@ -66,6 +66,8 @@
 #include "hooks/dependents.h"
 #include "hooks/guard.h"
 #include "hooks/install.h"
+#include "hooks/local_alter.h"
+#include "hooks/own_tables.h"
 #include "hooks/query.h"
 #include "hooks/statement.h"
 #include "hooks/unreplicated.h"
@@ -331,10 +333,8 @@ run_remaining(PaxosUtility *u)
 	}
 
 	began = paxos_dependents_begin(parse);
-	if (paxos_changes_nothing_local(parse))
-		paxos_utility_next(u);
-	else
-		paxos_beside_run(u);
+	paxos_local_alter_run(u, paxos_changes_nothing_local(parse) ? paxos_utility_next
+																: paxos_beside_run);
 	paxos_dependents_check(began);
 }
 
@@ -539,6 +539,8 @@ paxos_guard_install_hooks(void)
 	paxos_utility_install(process_utility);
 	paxos_query_install_hooks();
 	paxos_dependents_install_hook();
+	paxos_own_tables_install_hooks();
+	paxos_local_alter_install();
 	paxos_user_code_install_hooks();
 	RegisterXactCallback(at_transaction_end, NULL);
 }

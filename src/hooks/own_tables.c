@@ -10,24 +10,33 @@
  * (hooks/statement.c and hooks/query.c ask), with the name of the function that does what he may have
  * wanted.  Who knows better sets allow_system_table_mods, as for PostgreSQL's own catalogs.
  *
+ * For COPY and TRUNCATE, hooks/statement.c can only look up a name.  PostgreSQL looks it up again, and finds another table
+ * if the first is dropped while it waits for the lock.  So the check is repeated where PostgreSQL reports the table's OID.
+ *
  * What this extension does with them passes: the learner and whoever leaves a cluster or recovers
  * one set paxos_applying, the rest goes by no statement at all; and so do its scripts (CREATE
  * EXTENSION, ALTER EXTENSION UPDATE).
  *
- * No state.
+ * No state beside the hooks that were there before.
  */
 #include "postgres.h"
 
+#include "catalog/objectaccess.h"
 #include "catalog/pg_class.h"
+#include "executor/executor.h"
 #include "miscadmin.h"
 #include "utils/lsyscache.h"
 
+#include "base/compat.h"
 #include "base/own_objects.h"
 #include "base/settings.h"
 #include "base/stand_aside.h"
 #include "hooks/own_tables.h"
 #include "tables/restriction.h"
 #include "tables/table.h"
+
+static ExecutorCheckPerms_hook_type previous_check = NULL;
+static object_access_hook_type previous_access = NULL;
 
 static const struct
 {
@@ -74,4 +83,38 @@ paxos_own_check(Oid relid)
 	ereport(ERROR, (errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
 					errmsg("table \"%s.%s\" is written by paxos_ext only", PAXOS_SCHEMA, name),
 					errdetail("The other nodes rely on its contents."), errhint("%s", hint)));
+}
+
+static bool
+check_permissions(PAXOS_PERMISSIONS_ARGUMENTS)
+{
+	ListCell *lc;
+
+	foreach (lc, permissions)
+	{
+		const PaxosPermission *p = lfirst(lc);
+
+		if ((p->requiredPerms & ACL_INSERT) != 0 && get_rel_relkind(p->relid) == RELKIND_RELATION)
+			paxos_own_check(p->relid);
+	}
+	return previous_check == NULL || previous_check(PAXOS_PERMISSIONS_PASSED);
+}
+
+/* In a trial, users' functions cannot run TRUNCATE at all (hooks/user_code.c). */
+static void
+object_access(ObjectAccessType access, Oid class_id, Oid object_id, int sub_id, void *arg)
+{
+	if (previous_access != NULL)
+		previous_access(access, class_id, object_id, sub_id, arg);
+	if (access == OAT_TRUNCATE && !paxos_trying)
+		paxos_own_check(object_id);
+}
+
+void
+paxos_own_tables_install_hooks(void)
+{
+	previous_check = ExecutorCheckPerms_hook;
+	ExecutorCheckPerms_hook = check_permissions;
+	previous_access = object_access_hook;
+	object_access_hook = object_access;
 }

@@ -1,0 +1,15 @@
+/*
+ * local_alter.h
+ *	  An ALTER that was meant for a local relation must not change a replicated one (hooks/local_alter.c).
+ */
+#ifndef PAXOS_HOOKS_LOCAL_ALTER_H
+#define PAXOS_HOOKS_LOCAL_ALTER_H
+
+#include "base/utility.h"
+
+/* Executes a statement on this node alone, with 'run'.  40001 if one of its names has led to a replicated relation. */
+extern void paxos_local_alter_run(PaxosUtility *u, void (*run)(PaxosUtility *u));
+
+extern void paxos_local_alter_install(void);
+
+#endif /* PAXOS_HOOKS_LOCAL_ALTER_H */
