@@ -26,6 +26,8 @@
 #include "storage/lmgr.h"
 #include "tcop/pquery.h"
 #include "tcop/tcopprot.h"
+#include "utils/builtins.h"
+#include "utils/fmgroids.h"
 #include "utils/memutils.h"
 #include "utils/rel.h"
 #include "utils/resowner.h"
@@ -85,13 +87,74 @@ paxos_restart_relock(const List *sequences)
 }
 
 /*
+ * The memory of all portals has one parent.  ThereAreNoReadyPortals() is of no use: when it returns false, it leaves a
+ * scan of the portals open.
+ */
+static bool
+is_only_portal(Portal portal)
+{
+	for (MemoryContext c = portal->portalContext->parent->firstchild; c != NULL; c = c->nextchild)
+	{
+		if (c != portal->portalContext && c != portal->holdContext)
+			return false;
+	}
+	return true;
+}
+
+/* PostgreSQL exports no other way to list the portals. */
+static Tuplestorestate *
+list_portals(TupleDesc *desc)
+{
+	ReturnSetInfo result = {.type = T_ReturnSetInfo, .allowedModes = SFRM_Materialize};
+	LOCAL_FCINFO(call, 0);
+	FmgrInfo function;
+
+	result.econtext = CreateStandaloneExprContext();
+	fmgr_info(F_PG_CURSOR, &function);
+	InitFunctionCallInfoData(*call, &function, 0, InvalidOid, NULL, (Node *) &result);
+	(void) FunctionCallInvoke(call);
+	FreeExprContext(result.econtext, true);
+	*desc = result.setDesc;
+	return result.setResult;
+}
+
+/*
+ * A function of the statement can have opened a cursor, and a client can have bound another portal.  These rely on the
+ * locks of the transaction.  A cursor WITH HOLD of an earlier transaction has its rows already.
+ */
+static bool
+has_open_cursor(void)
+{
+	Tuplestorestate *portals;
+	TupleTableSlot *row;
+	TupleDesc desc;
+	bool found = false;
+
+	if (is_only_portal(ActivePortal))
+		return false;
+	portals = list_portals(&desc);
+	row = MakeSingleTupleTableSlot(desc, &TTSOpsMinimalTuple);
+	while (!found && tuplestore_gettupleslot(portals, true, false, row))
+	{
+		bool isnull;
+		Portal portal = GetPortalByName(TextDatumGetCString(slot_getattr(row, 1, &isnull)));
+
+		found = portal->status == PORTAL_READY && portal->createSubid != InvalidSubTransactionId;
+	}
+	ExecDropSingleTupleTableSlot(row);
+	tuplestore_end(portals);
+	return found;
+}
+
+/*
  * A transaction snapshot would miss the rows of a table that has been rewritten.  And the portal of
- * a plain SELECT refers to the state of its executor.
+ * a plain SELECT refers to the state of its executor.  With an open cursor, the locks would stay in the way of DDL.
  */
 bool
 paxos_restart_can_replan(void)
 {
-	return !IsolationUsesXactSnapshot() && ActivePortal->strategy != PORTAL_ONE_SELECT;
+	return !IsolationUsesXactSnapshot() && ActivePortal->strategy != PORTAL_ONE_SELECT &&
+		   !has_open_cursor();
 }
 
 bool
@@ -124,8 +187,8 @@ paxos_release_statement_locks(List *relids)
 	ResourceOwner utility = paxos_alone_utility_owner();
 	ListCell *lc;
 
-	/* A function of the statement has written, and its rows may need the same locks. */
-	if (paxos_writeset_pending())
+	/* Rows that a function of the statement has written may need the same locks, and so may a cursor. */
+	if (paxos_writeset_pending() || has_open_cursor())
 		return;
 	if (saved != TopTransactionResourceOwner)
 		LockReassignCurrentOwner(NULL, 0);
