@@ -114,7 +114,8 @@ paxos_shmem_startup(void)
 		pg_atomic_init_u64(&s->log_failed_at_us, 0);
 		pg_atomic_init_u64(&s->spreading_until, 0);
 		s->next_owner = 1;
-		if (!pg_strong_random(&s->instance, sizeof(s->instance)))
+		if (!pg_strong_random(&s->instance, sizeof(s->instance)) ||
+			!pg_strong_random(s->secret, sizeof(s->secret)))
 			ereport(FATAL,
 					(errcode(ERRCODE_INTERNAL_ERROR), errmsg("could not generate random values")));
 		s->instance = s->instance >> 2 | 1; /* travels as a bigint, and 0 is none */

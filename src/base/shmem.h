@@ -256,6 +256,9 @@ typedef struct PaxosShared
 	 * are equal in everything durable.  Never changes. */
 	uint64 instance;
 
+	/* Random, and unlike 'instance' never sent or shown to anybody.  Never changes. */
+	uint64 secret[2];
+
 	/* Forming a cluster (admin/form.c): the attempt that holds this server's
 	 * forming lock, and which of its nodes this server is; identity_lock. */
 	pg_uuid_t form_attempt;

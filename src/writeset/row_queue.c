@@ -42,6 +42,8 @@
 
 #include "acceptor/lock.h"
 #include "base/compat.h"
+#include "base/shmem.h"
+#include "base/text_digest.h"
 #include "command/row_key.h"
 #include "session/hot_rows.h"
 #include "tables/table.h"
@@ -143,9 +145,23 @@ forget_held(XactEvent event, void *arg)
 		n_held = 0;
 }
 
+/*
+ * Every role sees this number in pg_locks.  The key itself would give away the row's primary key, and could be made
+ * equal to that of a row of another table.
+ */
+static uint64
+lock_number(Oid relid, uint64 key)
+{
+	char text[80];
+
+	snprintf(text, sizeof(text), UINT64_FORMAT " " UINT64_FORMAT " %u " UINT64_FORMAT,
+			 paxos_shared->secret[0], paxos_shared->secret[1], relid, key);
+	return paxos_text_digest(text);
+}
+
 /* In the name of the subtransaction, not of the statement's portal: only a lock's owner can give it back. */
 static void
-lock_key(uint64 key)
+take_lock(uint64 number)
 {
 	static bool registered = false;
 	ResourceOwner caller = CurrentResourceOwner;
@@ -154,7 +170,7 @@ lock_key(uint64 key)
 	if (!registered)
 		RegisterXactCallback(forget_held, NULL);
 	registered = true;
-	SET_LOCKTAG_ADVISORY(lock.tag, MyDatabaseId, (uint32) (key >> 32), (uint32) key,
+	SET_LOCKTAG_ADVISORY(lock.tag, MyDatabaseId, (uint32) (number >> 32), (uint32) number,
 						 PAXOS_LOCK_ROW);
 	CurrentResourceOwner = lock.owner;
 	(void) LockAcquire(&lock.tag, ExclusiveLock, false, false);
@@ -192,7 +208,7 @@ stand_in_queue(Watched *w, TupleTableSlot *row)
 	key = key_of(w, row);
 	if (!wanted && !paxos_rotation_rests(key))
 		return;
-	lock_key(key);
+	take_lock(lock_number(RelationGetRelid(((ScanState *) w->scan)->ss_currentRelation), key));
 	w->n_locks++;
 	if (paxos_rotation_is_active())
 		paxos_rotation_rest(key);
