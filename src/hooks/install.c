@@ -21,9 +21,7 @@
 #include "access/table.h"
 #include "catalog/objectaddress.h"
 #include "catalog/pg_auth_members.h"
-#include "catalog/pg_class.h"
-#include "catalog/pg_proc.h"
-#include "catalog/pg_type.h"
+#include "catalog/pg_extension.h"
 #include "commands/extension.h"
 #include "lib/stringinfo.h"
 #include "miscadmin.h"
@@ -92,6 +90,18 @@ paxos_install_secure_script(void)
 							 GUC_ACTION_SAVE, true, ERROR, false);
 }
 
+/* Of a catalog whose objects have an owner and a schema.  An extension counts, because its script runs as a superuser. */
+static AttrNumber
+schema_column(Oid class_id)
+{
+	if (class_id == ExtensionRelationId)
+		return Anum_pg_extension_extnamespace;
+	if (!is_objectclass_supported(class_id) ||
+		get_object_attnum_owner(class_id) == InvalidAttrNumber)
+		return InvalidAttrNumber;
+	return get_object_attnum_namespace(class_id);
+}
+
 /* The row is not visible to the caches yet. */
 static Oid
 schema_of_changed(Oid class_id, Oid object_id, Oid *owner)
@@ -109,8 +119,8 @@ schema_of_changed(Oid class_id, Oid object_id, Oid *owner)
 	tuple = systable_getnext(scan);
 	if (HeapTupleIsValid(tuple))
 	{
-		schema = DatumGetObjectId(heap_getattr(tuple, get_object_attnum_namespace(class_id),
-											   RelationGetDescr(catalog), &isnull));
+		schema = DatumGetObjectId(
+			heap_getattr(tuple, schema_column(class_id), RelationGetDescr(catalog), &isnull));
 		*owner = DatumGetObjectId(heap_getattr(tuple, get_object_attnum_owner(class_id),
 											   RelationGetDescr(catalog), &isnull));
 	}
@@ -125,9 +135,8 @@ paxos_install_check_schema(Oid class_id, Oid object_id)
 {
 	Oid owner = InvalidOid;
 
-	if ((class_id != ProcedureRelationId && class_id != RelationRelationId &&
-		 class_id != TypeRelationId) ||
-		superuser() || schema_of_changed(class_id, object_id, &owner) != paxos_own_schema() ||
+	if (schema_column(class_id) == InvalidAttrNumber || superuser() ||
+		schema_of_changed(class_id, object_id, &owner) != paxos_own_schema() ||
 		!OidIsValid(owner) || PaxosOwnsSchema(paxos_own_schema(), owner))
 		return;
 	ereport(ERROR, (errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
