@@ -68,6 +68,7 @@
 #include "command/ddl_option.h"
 #include "deparse/table.h"
 #include "session/yield.h"
+#include "tables/constraint.h"
 #include "tables/foreign_key.h"
 #include "tables/inheritance.h"
 #include "tables/object.h"
@@ -189,7 +190,7 @@ static Oid
 take_sequence(const PaxosDdlOp *op, Oid table, AttrNumber attnum, const char *name)
 {
 	Oid nsp = get_rel_namespace(table);
-	Oid existing = paxos_ddl_holder_of_name(name, nsp);
+	Oid existing = paxos_ddl_holder_for_sequence(name, nsp);
 	Relation rel = table_open(table, NoLock);
 	Form_pg_attribute att = TupleDescAttr(RelationGetDescr(rel), attnum - 1);
 	List *owner = lappend(names_of(table), makeString(pstrdup(NameStr(att->attname))));
@@ -271,7 +272,7 @@ bind_identity(Constraint *c, Oid table)
 		if (strcmp(e->defname, "sequence_name") != 0)
 			continue;
 		name = strVal(llast(castNode(List, e->arg)));
-		if (OidIsValid(paxos_ddl_holder_of_name(name, nsp)))
+		if (OidIsValid(paxos_ddl_holder_for_sequence(name, nsp)))
 			c->options = foreach_delete_current (c->options, lc);
 		else
 			e->arg = (Node *) list_make2(makeString(paxos_schema_name(nsp)), makeString(name));
@@ -387,7 +388,7 @@ bind_rename(RenameStmt *stmt, Oid table)
 			stmt->relation = paxos_range_var(table);
 
 			/* a key's index is renamed with it */
-			if (OidIsValid(paxos_ddl_holder_of_name(stmt->subname, get_rel_namespace(table))))
+			if (paxos_constraint_has_index(table, stmt->subname))
 				name_must_be_free(stmt->newname, get_rel_namespace(table));
 			break;
 		default:
@@ -463,7 +464,7 @@ make_way(Oid table, Oid nsp)
 	{
 		Oid sequence = lfirst_oid(lc);
 
-		if (OidIsValid(paxos_ddl_holder_of_name(paxos_relation_name(sequence), nsp)))
+		if (OidIsValid(paxos_ddl_holder_for_sequence(paxos_relation_name(sequence), nsp)))
 			RenameRelationInternal(sequence, name_free_in_both(table, "", "seq", nsp), false,
 								   false);
 		CommandCounterIncrement();

@@ -126,6 +126,13 @@ paxos_ddl_clear_name(Oid class_id, const char *name, Oid nsp)
 	}
 }
 
+Oid
+paxos_ddl_holder_for_sequence(const char *name, Oid nsp)
+{
+	paxos_ddl_clear_name(RelationRelationId, name, nsp);
+	return get_relname_relid(name, nsp);
+}
+
 /*
  * What has this name, after whoever is making it has been cleared away;
  * InvalidOid if the name is free.  The sequence of a serial or identity column

@@ -14,6 +14,9 @@
  */
 extern Oid paxos_ddl_holder_of_name(const char *name, Oid nsp);
 
+/* The same for the sequence of a column, which can take another name.  So nothing makes room for it. */
+extern Oid paxos_ddl_holder_for_sequence(const char *name, Oid nsp);
+
 /* In the learner: end whoever is making something of this name, of this catalog. */
 extern void paxos_ddl_clear_name(Oid class_id, const char *name, Oid nsp);
 

@@ -390,24 +390,46 @@ deparse_constraint(PaxosAlter *s, StringInfo out, StringInfo more, List *cmds, O
 	}
 	if (c->type == CONSTRAINT_CHECK || paxos_drops_constraint(cmds, c->name))
 		return;
-	if (OidIsValid(get_relname_relid(c->name, s->nsp)))
-		ereport(ERROR, (errcode(ERRCODE_DUPLICATE_TABLE),
-						errmsg("relation \"%s\" already exists", c->name)));
+	paxos_ddl_check_name_free(c->name, s->nsp);
 	s->names = lappend(s->names, c->name);
 }
 
-/* What ADD GENERATED AS IDENTITY calls its sequence (pg_dump says so always). */
+/* Do the clauses that drop something take this sequence along? */
+static bool
+drops_sequence(Oid table, List *cmds, Oid sequence)
+{
+	ListCell *lc;
+
+	foreach (lc, cmds)
+	{
+		AlterTableCmd *cmd = lfirst_node(AlterTableCmd, lc);
+
+		if ((cmd->subtype == AT_DropColumn || cmd->subtype == AT_DropIdentity) &&
+			paxos_ddl_sequence_of(table, get_attnum(table, cmd->name)) == sequence)
+			return true;
+	}
+	return false;
+}
+
+/* What ADD GENERATED AS IDENTITY calls its sequence (pg_dump says so always), qualified; or NULL. */
 static char *
-sequence_name(AlterTableCmd *cmd)
+sequence_name(const PaxosAlter *s, List *cmds, AlterTableCmd *cmd)
 {
 	ListCell *lc;
 
 	foreach (lc, castNode(Constraint, cmd->def)->options)
 	{
 		DefElem *e = lfirst_node(DefElem, lc);
+		char *name;
+		Oid holder;
 
-		if (strcmp(e->defname, "sequence_name") == 0)
-			return makeRangeVarFromNameList(castNode(List, e->arg))->relname;
+		if (strcmp(e->defname, "sequence_name") != 0)
+			continue;
+		name = makeRangeVarFromNameList(castNode(List, e->arg))->relname;
+		holder = get_relname_relid(name, s->nsp);
+		if (OidIsValid(holder) && !drops_sequence(s->table, cmds, holder))
+			paxos_ddl_check_name_free(name, s->nsp);
+		return quote_qualified_identifier(s->schema, name);
 	}
 	return NULL;
 }
@@ -608,6 +630,9 @@ deparse_clause(PaxosAlter *s, StringInfo out, List *cmds, AlterTableCmd *cmd, Re
 
 			if (c->indexname == NULL)
 				return;
+			if (c->conname != NULL && strcmp(c->conname, c->indexname) != 0 &&
+				!paxos_drops_constraint(cmds, c->conname))
+				paxos_ddl_check_name_free(c->conname, s->nsp);
 			appendStringInfo(out, "ADD CONSTRAINT %s %s USING INDEX %s",
 							 quote_identifier(c->conname ? c->conname : c->indexname),
 							 c->contype == CONSTR_PRIMARY ? "PRIMARY KEY" : "UNIQUE",
@@ -642,25 +667,10 @@ deparse_clause(PaxosAlter *s, StringInfo out, List *cmds, AlterTableCmd *cmd, Re
 			paxos_deparse_options(out, castNode(List, cmd->def), cmd->subtype == AT_SetRelOptions);
 			break;
 		case AT_AddIdentity:
-		{
-			StringInfoData column;
-			char *generated;
-
-			/* "name type GENERATED ... (...)[ NOT NULL]" */
-			initStringInfo(&column);
-			paxos_deparse_column(&column, copy, paxos_alter_column(copy, cmd->name), false, NULL);
-			generated = strstr(column.data, " GENERATED ");
-			if (generated == NULL)
-				elog(ERROR, "column \"%s\" has got no identity", cmd->name);
-			*(strrchr(generated, ')') + 1) = '\0';
-			appendStringInfo(out, "ALTER COLUMN %s ADD%.*s(", name, (int) strcspn(generated, "("),
-							 generated);
-			if (sequence_name(cmd) != NULL)
-				appendStringInfo(out, "SEQUENCE NAME %s ",
-								 quote_qualified_identifier(s->schema, sequence_name(cmd)));
-			appendStringInfoString(out, strchr(generated, '(') + 1);
+			appendStringInfo(out, "ALTER COLUMN %s ADD", name);
+			paxos_deparse_identity(out, copy, paxos_alter_column(copy, cmd->name), false,
+								   sequence_name(s, cmds, cmd));
 			break;
-		}
 		case AT_SetIdentity:
 			att = TupleDescAttr(RelationGetDescr(copy), paxos_alter_column(copy, cmd->name) - 1);
 			appendStringInfo(out, "ALTER COLUMN %s SET GENERATED %s", name,

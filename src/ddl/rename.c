@@ -39,6 +39,7 @@
 #include "ddl/trigger.h"
 #include "deparse/table.h"
 #include "deparse/table_rules.h"
+#include "tables/constraint.h"
 #include "tables/foreign_key.h"
 #include "tables/restriction.h"
 #include "tables/table.h"
@@ -49,14 +50,6 @@ is_index(Oid relid)
 	char kind = get_rel_relkind(relid);
 
 	return kind == RELKIND_INDEX || kind == RELKIND_PARTITIONED_INDEX;
-}
-
-static void
-check_name_free(const char *name, Oid nsp)
-{
-	if (OidIsValid(get_relname_relid(name, nsp)))
-		ereport(ERROR,
-				(errcode(ERRCODE_DUPLICATE_TABLE), errmsg("relation \"%s\" already exists", name)));
 }
 
 static void
@@ -109,7 +102,7 @@ paxos_rename_part(PaxosUtility *u, RenameStmt *stmt, Oid table, Oid relid)
 							   get_rel_name(relid));
 			if (PaxosSchemaAclCheck(s.nsp, GetUserId(), ACL_CREATE) != ACLCHECK_OK)
 				aclcheck_error(ACLCHECK_NO_PRIV, OBJECT_SCHEMA, s.schema);
-			check_name_free(stmt->newname, s.nsp);
+			paxos_ddl_check_name_free(stmt->newname, s.nsp);
 			if (!index && paxos_ddl_type_in_the_way(stmt->newname, s.nsp))
 				ereport(ERROR, (errcode(ERRCODE_DUPLICATE_OBJECT),
 								errmsg("type \"%s\" already exists", stmt->newname)));
@@ -134,9 +127,9 @@ paxos_rename_part(PaxosUtility *u, RenameStmt *stmt, Oid table, Oid relid)
 								errmsg("constraint \"%s\" for relation \"%s\" already exists",
 									   stmt->newname, s.name)));
 			paxos_ddl_check_owner(table);
-			if (OidIsValid(get_relname_relid(stmt->subname, s.nsp)))
+			if (paxos_constraint_has_index(table, stmt->subname))
 			{
-				check_name_free(stmt->newname, s.nsp);
+				paxos_ddl_check_name_free(stmt->newname, s.nsp);
 				s.names = list_make1(stmt->newname);
 			}
 			appendStringInfo(&s.sql, "ALTER TABLE %s RENAME CONSTRAINT %s TO %s",
@@ -193,7 +186,7 @@ paxos_rename_schema(PaxosUtility *u, AlterObjectSchemaStmt *stmt, Oid table)
 	{
 		paxos_alter_need_schema(&s, nsp);
 		foreach (lc, paxos_ddl_names_taken(table))
-			check_name_free(lfirst(lc), nsp);
+			paxos_ddl_check_name_free(lfirst(lc), nsp);
 		if (paxos_ddl_type_in_the_way(s.name, nsp))
 			ereport(ERROR, (errcode(ERRCODE_DUPLICATE_OBJECT),
 							errmsg("type \"%s\" already exists in schema \"%s\"", s.name,

@@ -224,3 +224,11 @@ paxos_ddl_report_missing(const DropStmt *stmt, const RangeVar *rv)
 	else
 		ereport(ERROR, (errcode(sqlstate), errmsg("%s \"%s\" does not exist", what, name)));
 }
+
+void
+paxos_ddl_check_name_free(const char *name, Oid nsp)
+{
+	if (OidIsValid(get_relname_relid(name, nsp)))
+		ereport(ERROR,
+				(errcode(ERRCODE_DUPLICATE_TABLE), errmsg("relation \"%s\" already exists", name)));
+}

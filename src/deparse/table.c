@@ -527,29 +527,58 @@ paxos_ddl_warn_of_default(const char *column, Node *expr)
 			 errhint("Create the sequence with paxos.ddl = 'all', so that it is replicated.")));
 }
 
-static void
-deparse_column(StringInfo out, Relation rel, AttrNumber attnum, bool spread, const char *instead)
+/* InvalidOid also for a partition that has the identity of its parent. */
+static Oid
+identity_sequence(Relation rel, AttrNumber attnum)
 {
-	Form_pg_attribute att = TupleDescAttr(RelationGetDescr(rel), attnum - 1);
-	List *sequences = getOwnedSequences(RelationGetRelid(rel));
-	const char *name = NameStr(att->attname);
-	Oid identity = InvalidOid;
-	bool late = spread && OidIsValid(paxos_late_sequence(rel, attnum));
-	Oid serial = late ? InvalidOid : paxos_serial_sequence(rel, attnum);
 	ListCell *lc;
 
-	check_type(name, att->atttypid);
-	paxos_ddl_check_collation(name, att->attcollation);
-
-	foreach (lc, sequences)
+	if (TupleDescAttr(RelationGetDescr(rel), attnum - 1)->attidentity == '\0')
+		return InvalidOid;
+	foreach (lc, getOwnedSequences(RelationGetRelid(rel)))
 	{
 		Oid table;
 		int32 column;
 
 		if (sequenceIsOwned(lfirst_oid(lc), DEPENDENCY_INTERNAL, &table, &column) &&
-			column == att->attnum)
-			identity = lfirst_oid(lc);
+			column == attnum)
+			return lfirst_oid(lc);
 	}
+	return InvalidOid;
+}
+
+void
+paxos_deparse_identity(StringInfo out, Relation rel, AttrNumber attnum, bool spread,
+					   const char *sequence_name)
+{
+	Form_pg_attribute att = TupleDescAttr(RelationGetDescr(rel), attnum - 1);
+	Oid sequence = identity_sequence(rel, attnum);
+	Form_pg_sequence s = check_sequence(sequence, NameStr(att->attname), spread);
+
+	appendStringInfo(out, " GENERATED %s AS IDENTITY (",
+					 att->attidentity == ATTRIBUTE_IDENTITY_ALWAYS ? "ALWAYS" : "BY DEFAULT");
+	if (sequence_name != NULL)
+		appendStringInfo(out, "SEQUENCE NAME %s ", sequence_name);
+	appendStringInfo(out,
+					 "START WITH " INT64_FORMAT " MINVALUE " INT64_FORMAT " MAXVALUE " INT64_FORMAT
+					 " CACHE " INT64_FORMAT,
+					 s->seqstart, s->seqmin, s->seqmax, s->seqcache);
+	if (s->seqincrement != 1 &&
+		(s->seqincrement != PAXOS_SEQUENCE_STEP || paxos_ordered_or_to_be(sequence)))
+		appendStringInfo(out, " INCREMENT BY " INT64_FORMAT, s->seqincrement);
+	appendStringInfoString(out, s->seqcycle ? " CYCLE)" : ")");
+}
+
+static void
+deparse_column(StringInfo out, Relation rel, AttrNumber attnum, bool spread, const char *instead)
+{
+	Form_pg_attribute att = TupleDescAttr(RelationGetDescr(rel), attnum - 1);
+	const char *name = NameStr(att->attname);
+	bool late = spread && OidIsValid(paxos_late_sequence(rel, attnum));
+	Oid serial = late ? InvalidOid : paxos_serial_sequence(rel, attnum);
+
+	check_type(name, att->atttypid);
+	paxos_ddl_check_collation(name, att->attcollation);
 
 	appendStringInfo(out, "%s ", quote_identifier(name));
 	if (OidIsValid(serial))
@@ -569,20 +598,8 @@ deparse_column(StringInfo out, Relation rel, AttrNumber attnum, bool spread, con
 	if (OidIsValid(att->attcollation) && att->attcollation != get_typcollation(att->atttypid))
 		appendStringInfo(out, " COLLATE %s", generate_collation_name(att->attcollation));
 
-	if (OidIsValid(identity))
-	{
-		Form_pg_sequence s = check_sequence(identity, name, spread);
-
-		appendStringInfo(out,
-						 " GENERATED %s AS IDENTITY (START WITH " INT64_FORMAT
-						 " MINVALUE " INT64_FORMAT " MAXVALUE " INT64_FORMAT " CACHE " INT64_FORMAT,
-						 att->attidentity == ATTRIBUTE_IDENTITY_ALWAYS ? "ALWAYS" : "BY DEFAULT",
-						 s->seqstart, s->seqmin, s->seqmax, s->seqcache);
-		if (s->seqincrement != 1 &&
-			(s->seqincrement != PAXOS_SEQUENCE_STEP || paxos_ordered_or_to_be(identity)))
-			appendStringInfo(out, " INCREMENT BY " INT64_FORMAT, s->seqincrement);
-		appendStringInfoString(out, s->seqcycle ? " CYCLE)" : ")");
-	}
+	if (OidIsValid(identity_sequence(rel, attnum)))
+		paxos_deparse_identity(out, rel, attnum, spread, NULL);
 	else if (instead != NULL)
 		appendStringInfo(out, " DEFAULT %s", instead);
 	else if (att->atthasdef && !late && !OidIsValid(paxos_ddl_sequence_above(rel, attnum)))

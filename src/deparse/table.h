@@ -41,6 +41,10 @@ extern void paxos_ddl_warn_of_default(const char *column, Node *expr);
 extern void paxos_deparse_column(StringInfo out, Relation rel, AttrNumber attnum, bool spread,
 								 const char *instead);
 
+/* The clause GENERATED ... AS IDENTITY of a column, with a leading space.  'sequence_name' is quoted, or NULL. */
+extern void paxos_deparse_identity(StringInfo out, Relation rel, AttrNumber attnum, bool spread,
+								   const char *sequence_name);
+
 /* Could this sequence become that of a column of a table of this role?  'used_by' is that column's default, if any. */
 extern bool paxos_ddl_may_take_sequence(Oid relid, Oid role, Oid used_by);
 

@@ -14,6 +14,7 @@
 #include "access/table.h"
 #include "catalog/pg_constraint.h"
 #include "utils/fmgroids.h"
+#include "utils/lsyscache.h"
 
 #include "tables/constraint.h"
 
@@ -59,4 +60,10 @@ List *
 paxos_constraints_to(Oid relid, const char *types)
 {
 	return find(Anum_pg_constraint_confrelid, relid, types);
+}
+
+bool
+paxos_constraint_has_index(Oid relid, const char *name)
+{
+	return OidIsValid(get_constraint_index(get_relation_constraint_oid(relid, name, true)));
 }

@@ -16,4 +16,7 @@ extern List *paxos_constraints_of(Oid relid, const char *types);
 /* The same of the constraints of other tables that refer to this one. */
 extern List *paxos_constraints_to(Oid relid, const char *types);
 
+/* Has the table a constraint of this name that owns an index? */
+extern bool paxos_constraint_has_index(Oid relid, const char *name);
+
 #endif /* PAXOS_TABLES_CONSTRAINT_H */
