@@ -909,6 +909,10 @@ paxos_fkey_try(Oid table, Oid copy, List *cmds)
 			if (OidIsValid(con->conparentid) || !is_retyped(key, table, cmds) ||
 				(from == 0 && con->conrelid == table)) /* once is enough */
 				continue;
+
+			/* The table's owner creates the key again, and needs privileges that this trial does not. */
+			if (!superuser_arg(paxos_ddl_owner_of(table)))
+				paxos_ddl_continue_as_transaction();
 			if (con->conrelid != table)
 				child = empty_copy(con->conrelid, false);
 			if (con->confrelid != table)

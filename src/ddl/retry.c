@@ -65,6 +65,7 @@
 #include "ddl/index_code.h"
 #include "ddl/members.h"
 #include "ddl/object_lock.h"
+#include "ddl/owner_privileges.h"
 #include "ddl/partition_tree.h"
 #include "ddl/propagate.h"
 #include "ddl/retry.h"
@@ -347,8 +348,8 @@ paxos_ddl_submit(PaxosDdlOp *op)
 	if (!paxos_tree_send_schemas(op))
 		return false;
 	if (attempt.running && !paxos_ddl_in_transaction &&
-		(paxos_ddl_is_heavy(op) || may_call_users_function(op) || attempt.runs_code ||
-		 paxos_code_in_statement(op)))
+		(paxos_ddl_is_heavy(op) || may_call_users_function(op) ||
+		 paxos_owner_may_lack_privilege(op) || attempt.runs_code || paxos_code_in_statement(op)))
 		paxos_ddl_continue_as_transaction();
 	if (!lock_tables(op, &locked))
 		return false;

@@ -84,10 +84,14 @@ is_full_lock_table(const ErrorData *edata)
 
 /* It may pass, or an operator can fix it, and the command is not to blame. */
 static bool
-is_of_machine(const ErrorData *edata)
+is_of_machine(const PaxosAttempt *attempt, const ErrorData *edata)
 {
 	if (is_full_lock_table(edata))
 		return false;
+
+	/* DDL is executed as its owner, who can revoke a privilege on all nodes meanwhile. */
+	if (edata->sqlerrcode == ERRCODE_INSUFFICIENT_PRIVILEGE)
+		return attempt->set_origin != 0;
 	switch (ERRCODE_TO_CATEGORY(edata->sqlerrcode))
 	{
 		case ERRCODE_CONNECTION_EXCEPTION:                /* class 08 */
@@ -102,7 +106,6 @@ is_of_machine(const ErrorData *edata)
 			return true;
 		default:
 			return edata->sqlerrcode == ERRCODE_UNDEFINED_OBJECT || /* a role */
-				   edata->sqlerrcode == ERRCODE_INSUFFICIENT_PRIVILEGE ||
 				   edata->sqlerrcode == ERRCODE_DATA_CORRUPTED ||
 				   edata->sqlerrcode == ERRCODE_INDEX_CORRUPTED || paxos_error_of_catalogs(edata);
 	}
@@ -208,10 +211,10 @@ paxos_failure_note(const PaxosAttempt *attempt, const ErrorData *edata)
 		record.sqlstate != failing.record.sqlstate)
 	{
 		begin_failing(&record);
-		if (!is_of_machine(edata))
+		if (!is_of_machine(attempt, edata))
 			paxos_learner.quiet_until = paxos_now_us() + GRACE_US;
 	}
-	failing.facts.of_machine = is_of_machine(edata);
+	failing.facts.of_machine = is_of_machine(attempt, edata);
 	failing.facts.may_have_applied = may_have_applied(attempt);
 	failing.repeats++;
 }
