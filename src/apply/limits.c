@@ -174,6 +174,13 @@ parsed_arguments(Relation rel, List *expressions, List *changed_columns, const c
 	return arguments;
 }
 
+/* Stored rows lack the columns that were added with a constant default.  On a node that joins they have them. */
+static bool
+has_missing_values(TupleDesc desc)
+{
+	return desc->constr != NULL && desc->constr->missing != NULL;
+}
+
 /* Checks the arguments over every row, and with 'whole' also the values and size of the row. */
 static void
 check_rows(Relation rel, List *arguments, bool whole)
@@ -194,6 +201,8 @@ check_rows(Relation rel, List *arguments, bool whole)
 		{
 			check_values(row, false);
 			paxos_row_check_size(rel, row);
+			if (has_missing_values(RelationGetDescr(rel)))
+				paxos_row_check_fits(rel, row);
 		}
 		MemoryContextSwitchTo(caller);
 		MemoryContextReset(per_row);
@@ -256,11 +265,12 @@ paxos_limits_before_ddl(Node *stmt, const char *sql)
 	return tables;
 }
 
-/* Checks the defaults that the existing rows have been given.  Returns whether they are large. */
+/* Checks the defaults that the existing rows have been given.  Returns whether they can make a row too large. */
 static bool
 check_new_defaults(TupleDesc desc, int old_natts)
 {
 	Size bytes = 0;
+	bool any = false;
 
 	for (int i = old_natts; i < desc->natts; i++)
 	{
@@ -272,8 +282,9 @@ check_new_defaults(TupleDesc desc, int old_natts)
 			continue;
 		paxos_value_check_computed(att->atttypid, att->atttypmod, value);
 		bytes += paxos_value_bytes(att->atttypid, value);
+		any = true;
 	}
-	return bytes > LARGE_DEFAULT_BYTES;
+	return bytes > LARGE_DEFAULT_BYTES || (any && !paxos_row_always_fits(desc));
 }
 
 void

@@ -25,11 +25,16 @@
 #include "catalog/pg_type.h"
 #include "miscadmin.h"
 #include "utils/hsearch.h"
+#include "utils/lsyscache.h"
 #include "utils/memutils.h"
+#include "utils/syscache.h"
 
 #include "apply/loadable.h"
+#include "apply/statement.h"
+#include "base/scratch_name.h"
 #include "base/stand_aside.h"
 #include "base/trial.h"
+#include "deparse/object.h"
 #include "deparse/query.h"
 #include "tables/cascade.h"
 #include "tables/object.h"
@@ -41,7 +46,7 @@
 /* Which definitions are affected, among those that depend on the roots directly or indirectly. */
 typedef enum Reach
 {
-	REACH_GENERATED, /* generated columns, also through the default arguments of other functions */
+	REACH_GENERATED, /* aggregates; generated columns, also through default arguments of functions */
 	REACH_CALLERS,   /* those, and all that use a root directly */
 	REACH_VALUES,    /* all, except through tables and views */
 	REACH_ALL
@@ -122,7 +127,9 @@ paxos_loadable_change(const PaxosDdlOp *op, const ObjectAddress *object)
 	else if (altered &&
 			 (object->classId == ProcedureRelationId || (op->flags & PAXOS_DDL_VALUES) != 0))
 	{
-		change.reach = object->classId == ProcedureRelationId ? REACH_GENERATED : REACH_VALUES;
+		change.reach = object->classId == ProcedureRelationId               ? REACH_GENERATED
+					   : get_typtype(object->objectId) == TYPTYPE_COMPOSITE ? REACH_ALL
+																			: REACH_VALUES;
 		change.roots = paxos_append_address(NIL, object->classId, object->objectId);
 	}
 	else
@@ -146,6 +153,13 @@ leads_on(Reach reach, const ObjectAddress *whole)
 	if (reach == REACH_GENERATED || reach == REACH_CALLERS)
 		return whole->classId == ProcedureRelationId;
 	return reach == REACH_ALL || whole->classId != RelationRelationId;
+}
+
+static bool
+is_aggregate(const ObjectAddress *part)
+{
+	return part->classId == ProcedureRelationId &&
+		   SearchSysCacheExists1(AGGFNOID, ObjectIdGetDatum(part->objectId));
 }
 
 /* The parts of replicated tables and objects that the change can affect. */
@@ -177,7 +191,8 @@ affected_by(const PaxosChange *change)
 
 			if (!paxos_replicated_whole(part, &whole))
 				continue;
-			if ((all ? paxos_needs_parsing(part) : paxos_is_generation_expression(part)) &&
+			if ((all ? paxos_needs_parsing(part)
+					 : paxos_is_generation_expression(part) || is_aggregate(part)) &&
 				is_first_visit(listed, part))
 				affected = lappend(affected, part);
 			if (leads_on(change->reach, &whole) && is_first_visit(queued, &whole))
@@ -198,6 +213,21 @@ name_definition(void *description)
 			   (char *) description);
 }
 
+/* CREATE AGGREGATE has rules for its functions that ALTER FUNCTION does not know, and it locks no table. */
+static void
+create_aggregate_again(const ObjectAddress *aggregate)
+{
+	char *sql = paxos_object_definition(aggregate);
+	DefineStmt *stmt = (DefineStmt *) paxos_ddl_parse_one(sql, T_DefineStmt);
+
+	llast(stmt->defnames) = makeString(paxos_scratch_name("aggregate"));
+	PAXOS_TRIAL();
+	{
+		paxos_ddl_run_statement((Node *) stmt, sql);
+	}
+	PAXOS_END_TRIAL();
+}
+
 static char *
 problem_of(const ObjectAddress *part, char *description, bool is_new)
 {
@@ -207,6 +237,8 @@ problem_of(const ObjectAddress *part, char *description, bool is_new)
 
 	error_context_stack = &context;
 	problem = paxos_reparse_problem(part, is_new);
+	if (problem == NULL && !is_new && is_aggregate(part))
+		create_aggregate_again(part);
 	error_context_stack = context.previous;
 	paxos_give_back(before);
 	return problem;

@@ -168,37 +168,80 @@ is_always_inline(const FormData_pg_attribute *att)
 	return att->attlen == -1 && att->attstorage == TYPSTORAGE_PLAIN && !att->attisdropped;
 }
 
-void
-paxos_row_check_plain(Relation rel, TupleTableSlot *row)
-{
-	TupleDesc desc = RelationGetDescr(rel);
-	Size bytes = MAXALIGN(SizeofHeapTupleHeader + BITMAPLEN(desc->natts));
-	bool any = false;
+/* TOAST leaves smaller values as they are, and makes the others no larger than this. */
+#define MAX_TOASTED_BYTES MAXALIGN(TOAST_POINTER_SIZE)
 
-	for (int i = 0; i < desc->natts && !any; i++)
-		any = is_always_inline(TupleDescAttr(desc, i));
-	if (!any)
-		return;
-	slot_getallattrs(row);
+static Size
+header_bytes(TupleDesc desc)
+{
+	return MAXALIGN(SizeofHeapTupleHeader + BITMAPLEN(desc->natts));
+}
+
+bool
+paxos_row_always_fits(TupleDesc desc)
+{
+	Size bytes = header_bytes(desc);
+
 	for (int i = 0; i < desc->natts; i++)
 	{
 		Form_pg_attribute att = TupleDescAttr(desc, i);
 
+		if (is_always_inline(att))
+			return false;
+		if (!att->attisdropped)
+			bytes = att_align_nominal(bytes, att->attalign) +
+					(att->attlen > 0 ? att->attlen : MAX_TOASTED_BYTES);
+	}
+	return bytes <= MaxHeapTupleSize;
+}
+
+void
+paxos_row_check_plain(Relation rel, TupleTableSlot *row)
+{
+	TupleDesc desc = RelationGetDescr(rel);
+
+	for (int i = 0; i < desc->natts; i++)
+	{
+		if (is_always_inline(TupleDescAttr(desc, i)))
+		{
+			paxos_row_check_fits(rel, row);
+			return;
+		}
+	}
+}
+
+void
+paxos_row_check_fits(Relation rel, TupleTableSlot *row)
+{
+	TupleDesc desc = RelationGetDescr(rel);
+	Size bytes = header_bytes(desc);
+	bool any_plain = false;
+
+	slot_getallattrs(row);
+	for (int i = 0; i < desc->natts; i++)
+	{
+		Form_pg_attribute att = TupleDescAttr(desc, i);
+		Size size;
+
 		if (att->attisdropped || row->tts_isnull[i])
 			continue;
-		bytes = att_align_nominal(bytes, att->attalign);
-		if (att->attlen != -1)
-			bytes = att_addlength_datum(bytes, att->attlen, row->tts_values[i]);
-		else if (is_always_inline(att))
-			bytes += toast_raw_datum_size(row->tts_values[i]);
+		size = att->attlen == -1 ? toast_raw_datum_size(row->tts_values[i]) : (Size) att->attlen;
+		any_plain |= is_always_inline(att);
+		if (att->attlen != -1 || is_always_inline(att))
+			bytes = att_align_nominal(bytes, att->attalign) + size;
+		else if (size <= MAX_TOASTED_BYTES)
+			bytes += size - VARHDRSZ + VARHDRSZ_SHORT;
 		else
-			bytes += Min(toast_raw_datum_size(row->tts_values[i]), MAXALIGN(TOAST_POINTER_SIZE));
+			bytes = att_align_nominal(bytes, att->attalign) + MAX_TOASTED_BYTES;
 	}
 	if (bytes > MaxHeapTupleSize)
-		ereport(ERROR, (errcode(ERRCODE_PROGRAM_LIMIT_EXCEEDED),
-						errmsg("row is too big: size %zu, maximum size %zu", bytes,
-							   (Size) MaxHeapTupleSize),
-						errdetail("In table \"%s\", columns with storage PLAIN count uncompressed.",
-								  RelationGetRelationName(rel)),
-						errhint("Use ALTER TABLE ... SET STORAGE to allow compression.")));
+		ereport(
+			ERROR,
+			(errcode(ERRCODE_PROGRAM_LIMIT_EXCEEDED),
+			 errmsg("row is too big: size %zu, maximum size %zu", bytes, (Size) MaxHeapTupleSize),
+			 !any_plain
+				 ? 0
+				 : errdetail("In table \"%s\", columns with storage PLAIN count uncompressed.",
+							 RelationGetRelationName(rel)),
+			 !any_plain ? 0 : errhint("Use ALTER TABLE ... SET STORAGE to allow compression.")));
 }

@@ -45,4 +45,8 @@ extern void paxos_row_check_size(Relation rel, TupleTableSlot *row);
  */
 extern void paxos_row_check_plain(Relation rel, TupleTableSlot *row);
 
+/* The same, also if the table has no such column.  And whether no row could fail that check. */
+extern void paxos_row_check_fits(Relation rel, TupleTableSlot *row);
+extern bool paxos_row_always_fits(TupleDesc desc);
+
 #endif /* PAXOS_COMMAND_ROW_SIZE_H */

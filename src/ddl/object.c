@@ -54,6 +54,7 @@
 #include "base/utility.h"
 #include "base/version.h"
 #include "command/command.h"
+#include "ddl/attribute.h"
 #include "ddl/cascade.h"
 #include "ddl/grant.h"
 #include "ddl/grant_option.h"
@@ -328,6 +329,9 @@ paxos_object_change(PaxosUtility *u, const ObjectAddress *object)
 		int nest_level;
 		PaxosDdlOp needs = {0};
 
+		if (IsA(stmt, AlterTableStmt) && (op.flags & PAXOS_DDL_VALUES) != 0 &&
+			has_privs_of_role(GetUserId(), paxos_object_owner(object)))
+			paxos_attributes_check_users(object->objectId, (AlterTableStmt *) stmt);
 		paxos_utility_next(&trial_u);
 		CommandCounterIncrement();
 		nest_level = paxos_deparse_begin();
@@ -351,10 +355,13 @@ paxos_object_change(PaxosUtility *u, const ObjectAddress *object)
 				paxos_object_need_table(&op, needs.table_ids[i]);
 			check_loadable(&op, object);
 		}
-		if ((op.flags & PAXOS_DDL_VALUES) != 0)
+		for (int i = 0; (op.flags & PAXOS_DDL_VALUES) != 0 && i < op.n_tables; i++)
 		{
-			for (int i = 0; i < op.n_tables; i++)
-				paxos_origin_only_check_domains(paxos_table_relid(op.table_ids[i]));
+			Oid table = paxos_table_relid(op.table_ids[i]);
+
+			paxos_origin_only_check_domains(table);
+			if (IsA(stmt, AlterTableStmt))
+				paxos_attributes_check_table(table, object->objectId, (AlterTableStmt *) stmt);
 		}
 		if (IsA(stmt, AlterDomainStmt))
 		{

@@ -36,6 +36,7 @@
 #include "deparse/suspect.h"
 #include "deparse/table.h"
 #include "deparse/table_rules.h"
+#include "tables/composite.h"
 #include "tables/extension.h"
 #include "tables/index_code.h"
 #include "tables/object.h"
@@ -169,6 +170,13 @@ is_sequence(const ObjectAddress *object)
 {
 	return object->classId == RelationRelationId &&
 		   get_rel_relkind(object->objectId) == RELKIND_SEQUENCE;
+}
+
+static bool
+is_attribute(const ObjectAddress *object)
+{
+	return object->classId == RelationRelationId &&
+		   get_rel_relkind(object->objectId) == RELKIND_COMPOSITE_TYPE;
 }
 
 static Oid
@@ -325,7 +333,7 @@ paxos_ddl_check_dependencies(PaxosDdlOp *op, Oid relid, Oid parent)
 				continue;
 			ObjectAddressSubSet(other, d->refclassid, d->refobjid, d->refobjsubid);
 			if (paxos_object_place(&other, &id) == PAXOS_PLACE_OBJECT &&
-				(d->refclassid != RelationRelationId ||
+				(d->refclassid != RelationRelationId || is_attribute(&other) ||
 				 (is_sequence(&other) && is_plain_default(d))))
 			{
 				ObjectAddress object;
@@ -341,6 +349,8 @@ paxos_ddl_check_dependencies(PaxosDdlOp *op, Oid relid, Oid parent)
 					d->refclassid != ProcedureRelationId && d->refclassid != RelationRelationId)
 					paxos_version_require(PAXOS_VERSION_1_2, "operators, collations and text "
 															 "search objects in tables");
+				if (is_attribute(&other))
+					paxos_version_require(PAXOS_VERSION_1_2, "fields of composite types in tables");
 				paxos_object_need_use(op, id);
 				if (d->refclassid == TypeRelationId && paxos_type_is_origin_only(d->refobjid))
 					need_all(op, id);
@@ -386,6 +396,8 @@ paxos_ddl_check_dependencies(PaxosDdlOp *op, Oid relid, Oid parent)
 						? get_rel_relkind(parts.at[i].objectId)
 						: '\0';
 
+		if (kind == RELKIND_INDEX || kind == RELKIND_PARTITIONED_INDEX)
+			paxos_check_key_types(parts.at[i].objectId);
 		if (kind != RELKIND_RELATION && kind != RELKIND_PARTITIONED_TABLE)
 			continue;
 		paxos_ddl_check_column_names(parts.at[i].objectId);

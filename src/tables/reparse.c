@@ -47,6 +47,7 @@
 #include "utils/typcache.h"
 
 #include "command/expression_rules.h"
+#include "tables/composite.h"
 #include "tables/object.h"
 #include "tables/reparse.h"
 
@@ -121,6 +122,17 @@ trees_of(const ObjectAddress *part)
 		systable_endscan(scan);
 		table_close(catalog, AccessShareLock);
 	}
+	return trees;
+}
+
+List *
+paxos_stored_trees(const ObjectAddress *part)
+{
+	List *trees = trees_of(part);
+	ListCell *lc;
+
+	foreach (lc, trees)
+		lfirst(lc) = stringToNode(lfirst(lc));
 	return trees;
 }
 
@@ -261,29 +273,71 @@ conversion_problem(Node *arg, Oid target, Oid function, bool is_new)
 	return psprintf("It converts %s to %s.", format_type_be(source), format_type_be(target));
 }
 
+/* ---- sorting and grouping ---- */
+
+/* The parser takes the generic operators for a row or an array only if they can handle what it contains. */
+static char *
+sort_problem(const SortGroupClause *clause, Oid type)
+{
+	if ((clause->eqop != RECORD_EQ_OP && clause->eqop != ARRAY_EQ_OP) ||
+		!OidIsValid(paxos_type_without(type, OidIsValid(clause->sortop) ? TYPECACHE_CMP_PROC
+																		: TYPECACHE_EQ_OPR)))
+		return NULL;
+	return psprintf("It sorts or groups values of type %s, which could not be compared.",
+					format_type_be(type));
+}
+
+static char *
+sorts_problem(const List *clauses, List *targets)
+{
+	char *problem = NULL;
+
+	for (int i = 0; problem == NULL && i < list_length(clauses); i++)
+	{
+		SortGroupClause *clause = list_nth_node(SortGroupClause, clauses, i);
+
+		problem = sort_problem(clause, exprType(get_sortgroupclause_expr(clause, targets)));
+	}
+	return problem;
+}
+
+static char *
+query_problem(const Query *query)
+{
+	List *clauses =
+		list_concat(list_concat_copy(query->sortClause, query->groupClause), query->distinctClause);
+	ListCell *lc;
+
+	foreach (lc, query->windowClause)
+		clauses = list_concat(list_concat(clauses, lfirst_node(WindowClause, lc)->partitionClause),
+							  lfirst_node(WindowClause, lc)->orderClause);
+	return sorts_problem(clauses, query->targetList);
+}
+
+static char *
+set_operation_problem(const SetOperationStmt *operation)
+{
+	char *problem = NULL;
+
+	for (int i = 0; problem == NULL && i < list_length(operation->groupClauses); i++)
+		problem = sort_problem(list_nth_node(SortGroupClause, operation->groupClauses, i),
+							   list_nth_oid(operation->colTypes, i));
+	return problem;
+}
+
 /* ---- values ---- */
 
 static bool
 can_contain_names(Oid type)
 {
-	bool can = false;
-	TupleDesc desc;
+	ListCell *lc;
 
-	check_stack_depth();
-	type = getBaseType(type);
-	if (OidIsValid(get_element_type(type)))
-		return can_contain_names(get_element_type(type));
-	if (type_is_multirange(type))
-		return can_contain_names(get_multirange_range(type));
-	if (type_is_range(type))
-		return can_contain_names(get_range_subtype(type));
-	if (get_typtype(type) != TYPTYPE_COMPOSITE)
-		return paxos_expr_is_object_name(type) || type == ACLITEMOID;
-	desc = lookup_rowtype_tupdesc_copy(type, -1);
-	for (int i = 0; i < desc->natts && !can; i++)
-		can = !TupleDescAttr(desc, i)->attisdropped &&
-			  can_contain_names(TupleDescAttr(desc, i)->atttypid);
-	return can;
+	foreach (lc, paxos_types_within(type))
+	{
+		if (paxos_expr_is_object_name(lfirst_oid(lc)) || lfirst_oid(lc) == ACLITEMOID)
+			return true;
+	}
+	return false;
 }
 
 /* PostgreSQL records a dependency for a name by itself, but not for one within an array or a row. */
@@ -362,9 +416,15 @@ node_problem(Node *node, bool is_new)
 			Aggref *a = (Aggref *) node;
 			Oid types[FUNC_MAX_ARGS];
 			int n = get_aggregate_argtypes(a, types);
+			char *problem = sorts_problem(list_concat_copy(a->aggorder, a->aggdistinct), a->args);
 
-			return call_problem(a->aggfnoid, n, types, NIL, a->aggvariadic, true);
+			return problem != NULL ? problem
+								   : call_problem(a->aggfnoid, n, types, NIL, a->aggvariadic, true);
 		}
+		case T_Query:
+			return query_problem((Query *) node);
+		case T_SetOperationStmt:
+			return set_operation_problem((SetOperationStmt *) node);
 		case T_WindowFunc:
 			return function_problem(((WindowFunc *) node)->winfnoid, ((WindowFunc *) node)->args,
 									false);
@@ -399,10 +459,11 @@ find_problem(Node *node, void *context)
 
 	if (node == NULL)
 		return false;
-	if (IsA(node, Query))
-		return query_tree_walker((Query *) node, find_problem, context, 0);
 	search->problem = node_problem(node, search->is_new);
-	return search->problem != NULL || expression_tree_walker(node, find_problem, context);
+	if (search->problem != NULL)
+		return true;
+	return IsA(node, Query) ? query_tree_walker((Query *) node, find_problem, context, 0)
+							: expression_tree_walker(node, find_problem, context);
 }
 
 static List *
@@ -445,10 +506,8 @@ List *
 paxos_reparse_casts(const ObjectAddress *part)
 {
 	List *casts = NIL;
-	ListCell *lc;
 
-	foreach (lc, trees_of(part))
-		(void) find_casts(stringToNode(lfirst(lc)), &casts);
+	(void) find_casts((Node *) paxos_stored_trees(part), &casts);
 	return casts;
 }
 
@@ -474,10 +533,8 @@ void
 paxos_reparse_check_names(Oid class_id, Oid object_id)
 {
 	ObjectAddress part = {class_id, object_id, 0};
-	ListCell *lc;
 
-	foreach (lc, trees_of(&part))
-		(void) refuse_names(stringToNode(lfirst(lc)), NULL);
+	(void) refuse_names((Node *) paxos_stored_trees(&part), NULL);
 }
 
 /* ---- aggregates ---- */
@@ -543,9 +600,9 @@ paxos_reparse_problem(const ObjectAddress *part, bool is_new)
 	char *problem = NULL;
 	ListCell *lc;
 
-	foreach (lc, trees_of(part))
+	foreach (lc, paxos_stored_trees(part))
 	{
-		Node *tree = stringToNode(lfirst(lc));
+		Node *tree = lfirst(lc);
 		Search search = {is_new};
 
 		if (find_problem(tree, &search))

@@ -1,0 +1,196 @@
+/*
+ * attribute.c
+ *	  ALTER TYPE ... ADD or DROP ATTRIBUTE of a type that consensus tables use.
+ *
+ * The statement changes every stored value of the type, and PostgreSQL checks nothing again.  Other nodes do, when they
+ * apply a change of the row or load a snapshot, and would stop at a row that has become invalid.  So the statement is
+ * rejected if a rule about the rows uses such a value as a whole.  Selecting a field is safe, and so is a B-tree or a
+ * range if attributes are only added: these are null in all values, which therefore keep their order.
+ *
+ * No state.
+ */
+#include "postgres.h"
+
+#include "access/genam.h"
+#include "access/htup_details.h"
+#include "access/table.h"
+#include "access/transam.h"
+#include "catalog/pg_am.h"
+#include "catalog/pg_class.h"
+#include "catalog/pg_constraint.h"
+#include "catalog/pg_type.h"
+#include "nodes/nodeFuncs.h"
+#include "utils/builtins.h"
+#include "utils/lsyscache.h"
+#include "utils/partcache.h"
+#include "utils/rel.h"
+#include "utils/typcache.h"
+
+#include "ddl/attribute.h"
+#include "deparse/table.h"
+#include "tables/cascade.h"
+#include "tables/composite.h"
+#include "tables/object_use.h"
+#include "tables/origin_only.h"
+#include "tables/reparse.h"
+
+typedef struct Change
+{
+	Oid type;
+	bool only_adds;
+} Change;
+
+static void
+refuse(const Change *change, const ObjectAddress *user)
+{
+	ereport(ERROR, (errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+					errmsg("cannot alter type %s because %s uses its values as a whole",
+						   format_type_be(change->type), getObjectDescription(user, false)),
+					errdetail("Rows of consensus tables could become invalid."),
+					errhint("Drop that object first, and create it again afterwards.")));
+}
+
+static bool
+is_changed(const Change *change, Oid type)
+{
+	return list_member_oid(paxos_types_within(type), change->type);
+}
+
+static bool
+keeps_order(const Change *change, Oid type)
+{
+	return !is_changed(change, type) ||
+		   (change->only_adds && !OidIsValid(paxos_type_without(type, TYPECACHE_CMP_PROC)));
+}
+
+static bool
+uses_whole_value(Node *node, void *change)
+{
+	if (node == NULL)
+		return false;
+	if (!IsA(node, List) && !IsA(node, CaseWhen) && is_changed(change, exprType(node)))
+		return true;
+	while (IsA(node, FieldSelect))
+		node = (Node *) ((FieldSelect *) node)->arg;
+	return expression_tree_walker(node, uses_whole_value, change);
+}
+
+static void
+check_expressions(const Change *change, const ObjectAddress *part)
+{
+	if (uses_whole_value((Node *) paxos_stored_trees(part), (Change *) change))
+		refuse(change, part);
+}
+
+static void
+check_index(const Change *change, const ObjectAddress *index)
+{
+	Relation rel = index_open(index->objectId, AccessShareLock);
+
+	for (int i = 0; i < IndexRelationGetNumberOfKeyAttributes(rel); i++)
+	{
+		AttrNumber column = rel->rd_index->indkey.values[i];
+		Oid type =
+			column != InvalidAttrNumber ? get_atttype(rel->rd_index->indrelid, column) : InvalidOid;
+		bool is_sorted =
+			rel->rd_rel->relam == BTREE_AM_OID && rel->rd_opfamily[i] < FirstNormalObjectId;
+
+		if (is_sorted ? !keeps_order(change, type) : is_changed(change, type))
+			refuse(change, index);
+	}
+	index_close(rel, AccessShareLock);
+	check_expressions(change, index);
+}
+
+/* Hash partitioning by a user's type is not possible. */
+static void
+check_partition_key(const Change *change, Relation rel)
+{
+	ObjectAddress table = {RelationRelationId, RelationGetRelid(rel), 0};
+	PartitionKey key = RelationGetPartitionKey(rel);
+
+	for (int i = 0; key != NULL && i < key->partnatts; i++)
+	{
+		if (!keeps_order(change, key->parttypid[i]))
+			refuse(change, &table);
+	}
+	check_expressions(change, &table);
+}
+
+/* The constraints of domains, and the bounds of ranges, are checked whenever a value is read from text. */
+static void
+check_column_types(const Change *change, Oid row_type)
+{
+	ListCell *lt;
+	ListCell *lc;
+
+	foreach (lt, paxos_types_within(row_type))
+	{
+		ObjectAddress type = {TypeRelationId, lfirst_oid(lt), 0};
+
+		if (get_typtype(type.objectId) == TYPTYPE_RANGE && !keeps_order(change, type.objectId))
+			refuse(change, &type);
+		foreach (lc, get_typtype(type.objectId) == TYPTYPE_DOMAIN ? paxos_object_parts(&type) : NIL)
+		{
+			if (((ObjectAddress *) lfirst(lc))->classId == ConstraintRelationId)
+				check_expressions(change, lfirst(lc));
+		}
+	}
+}
+
+void
+paxos_attributes_check_table(Oid relid, Oid type, const AlterTableStmt *stmt)
+{
+	Change change = {type, true};
+	Relation rel = table_open(relid, AccessShareLock);
+	ListCell *lc;
+
+	foreach (lc, stmt->cmds)
+		change.only_adds &= lfirst_node(AlterTableCmd, lc)->subtype == AT_AddColumn;
+	(void) paxos_deparse_consensus_table(relid, false); /* rejects types that no column may have */
+	check_column_types(&change, rel->rd_rel->reltype);
+	check_partition_key(&change, rel);
+	foreach (lc, paxos_table_parts(relid))
+	{
+		const ObjectAddress *part = lfirst(lc);
+		char kind = part->classId == RelationRelationId ? get_rel_relkind(part->objectId) : '\0';
+
+		if (kind == RELKIND_INDEX || kind == RELKIND_PARTITIONED_INDEX)
+			check_index(&change, part);
+		else if (paxos_is_generation_expression(part) ||
+				 (part->classId == ConstraintRelationId &&
+				  !paxos_origin_only_named(relid, get_constraint_name(part->objectId))))
+			check_expressions(&change, part);
+	}
+	table_close(rel, NoLock);
+}
+
+/* The command about the type does not account for changes of the tables' definitions. */
+void
+paxos_attributes_check_users(Oid type, const AlterTableStmt *stmt)
+{
+	ObjectAddress attributes = {RelationRelationId, get_typ_typrelid(type), 0};
+	ListCell *lc;
+	ListCell *lu;
+
+	foreach (lc, stmt->cmds)
+	{
+		const AlterTableCmd *cmd = lfirst_node(AlterTableCmd, lc);
+
+		if (cmd->subtype != AT_DropColumn && cmd->subtype != AT_AlterColumnType)
+			continue;
+		foreach (lu, paxos_object_uses(list_make1(&attributes)))
+		{
+			const PaxosUse *use = lfirst(lu);
+			int64 id;
+
+			if (use->used.objectSubId == get_attnum(attributes.objectId, cmd->name) &&
+				paxos_object_place(&use->user, &id) == PAXOS_PLACE_TABLE)
+				ereport(ERROR, (errcode(ERRCODE_DEPENDENT_OBJECTS_STILL_EXIST),
+								errmsg("cannot change %s because %s depends on it",
+									   getObjectDescription(&use->used, false),
+									   getObjectDescription(&use->user, false)),
+								errhint("Drop that object first.")));
+		}
+	}
+}

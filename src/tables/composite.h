@@ -1,0 +1,22 @@
+/*
+ * composite.h
+ *	  Types whose values consist of other values: rows, arrays, ranges and domains (tables/composite.c).
+ */
+#ifndef PAXOS_TABLES_COMPOSITE_H
+#define PAXOS_TABLES_COMPOSITE_H
+
+#include "nodes/pg_list.h"
+
+/* The OIDs of the type itself, and of all types that its values contain at any depth. */
+extern List *paxos_types_within(Oid type);
+
+/*
+ * The first of those that PostgreSQL's generic operators for rows and arrays could not handle, or InvalidOid.
+ * 'operation' is TYPECACHE_EQ_OPR, TYPECACHE_CMP_PROC or TYPECACHE_HASH_PROC.
+ */
+extern Oid paxos_type_without(Oid type, int operation);
+
+/* Raises 42883 if the index would have to compare or hash values of such a type. */
+extern void paxos_check_key_types(Oid index);
+
+#endif /* PAXOS_TABLES_COMPOSITE_H */
