@@ -258,6 +258,26 @@ paxos_queue_withdraw_turns(void)
 	return clear;
 }
 
+int
+paxos_queue_committer(uint64 *generation)
+{
+	int number = -1;
+
+	if (pg_atomic_read_u32(&paxos_queue->n_waiting) == 0)
+		return -1;
+	LWLockAcquire(paxos_queue_lock, LW_SHARED);
+	for (int i = 0; i < paxos_queue->n_cells && number < 0; i++)
+	{
+		if (paxos_queue->cells[i].state == PAXOS_CELL_COMMITTING)
+		{
+			number = i;
+			*generation = paxos_queue->cells[i].generation;
+		}
+	}
+	LWLockRelease(paxos_queue_lock);
+	return number;
+}
+
 void
 paxos_queue_lost(uint64 incarnation, uint64 last)
 {

@@ -86,6 +86,9 @@ extern void paxos_queue_disown(uint32 cell, uint64 generation);
 /* A new learner: turns its predecessor gave are withdrawn.  False: one is taken and not over. */
 extern bool paxos_queue_withdraw_turns(void);
 
+/* The cell of the session that has taken its turn and not ended it, and its generation; or -1. */
+extern int paxos_queue_committer(uint64 *generation);
+
 /*
  * Cells numbered (incarnation, <= last), or in an older incarnation, that still
  * wait will get no result any more (the learner restarted between its

@@ -1,6 +1,6 @@
 /*
  * unblock.c
- *	  Cancels ordinary sessions that block the extension's internal tables.
+ *	  Cancels ordinary sessions that block the extension's internal tables, or a commit that the learner waits for.
  *
  * Many statements, such as CREATE RULE, lock the relation that they name before PostgreSQL checks their privileges.
  * Any role can therefore queue for an exclusive lock on the log table, behind a weak lock of its own, or hold one
@@ -11,7 +11,11 @@
  * lock that would keep an internal table from being written.  A session that persists is terminated.  Weak locks
  * are left alone: only the learner conflicts with those, and it clears its own way (session/yield.c).
  *
- * State: the sessions that were found recently.
+ * The learner cannot do that while it waits for a session's turn, and nothing interrupts that session.  The end of its
+ * commit is PostgreSQL's, which may wait for a lock (ON COMMIT DELETE ROWS, NOTIFY) or send messages to the client.
+ * If a turn lasts too long, the holders of that lock are treated in the same way, and that client is disconnected.
+ *
+ * State: the sessions that were found recently, and the turn that was seen last.
  */
 #include "postgres.h"
 
@@ -33,6 +37,8 @@
 #include "base/compat.h"
 #include "base/own_objects.h"
 #include "base/shmem.h"
+#include "session/queue.h"
+#include "session/stalled_client.h"
 #include "session/unblock.h"
 #include "tables/table.h"
 
@@ -62,6 +68,23 @@ anyone_waits(void)
 			return true;
 	}
 	return false;
+}
+
+/* The session whose turn has lasted too long, or 0. */
+static int
+overdue_committer(px_usec now)
+{
+	static int last_cell = -1;
+	static uint64 last_generation = 0;
+	static px_usec since_us = 0;
+	uint64 generation = 0;
+	int cell = paxos_queue_committer(&generation);
+
+	if (cell != last_cell || generation != last_generation)
+		since_us = now;
+	last_cell = cell;
+	last_generation = generation;
+	return cell >= 0 && now > since_us + PATIENCE_US ? GetPGProcByNumber(cell)->pid : 0;
 }
 
 static bool
@@ -140,15 +163,33 @@ forget_old(px_usec now)
 	}
 }
 
+static int
+leader_of(const LockInstanceData *lock)
+{
+	return lock->leaderPid != 0 ? lock->leaderPid : lock->pid;
+}
+
+/* 'blocked' says in the log what it blocks. */
+static void
+signal_blocker(const Blocker *blocker, const char *blocked)
+{
+	bool terminate = blocker->last_seen_us > blocker->first_seen_us + PATIENCE_US;
+
+	ereport(LOG, (errmsg("paxos: %s process %d, which blocks %s",
+						 terminate ? "terminating" : "canceling", blocker->pid, blocked)));
+	(void) kill(blocker->pid, terminate ? SIGTERM : SIGINT);
+	if (terminate)
+		(void) paxos_stalled_client_drop(blocker->pid);
+}
+
 /* Names and numbers come from the system catalogs alone, because paxos.tables may be the one that is blocked. */
 static void
 check_lock(const LockInstanceData *lock, px_usec now)
 {
 	Oid relid = lock->locktag.locktag_field2;
-	int pid = lock->leaderPid != 0 ? lock->leaderPid : lock->pid;
+	int pid = leader_of(lock);
 	Oid table;
 	bool may_lock_briefly;
-	bool terminate;
 	Blocker *blocker;
 
 	if (!OidIsValid(paxos_own_schema()) || get_rel_namespace(relid) != paxos_own_schema())
@@ -170,11 +211,30 @@ check_lock(const LockInstanceData *lock, px_usec now)
 	if (may_lock_briefly && blocker->first_seen_us == now)
 		return;
 
-	terminate = now > blocker->first_seen_us + PATIENCE_US;
-	ereport(LOG, (errmsg("paxos: %s process %d, which blocks internal relation %s.%s",
-						 terminate ? "terminating" : "canceling", pid,
-						 get_namespace_name(paxos_own_schema()), get_rel_name(relid))));
-	(void) kill(pid, terminate ? SIGTERM : SIGINT);
+	signal_blocker(blocker, psprintf("internal relation %s.%s",
+									 get_namespace_name(paxos_own_schema()), get_rel_name(relid)));
+}
+
+/* Requests that are ahead in the queue count once they have been granted. */
+static void
+check_holders(const LockData *locks, const LockInstanceData *request, px_usec now)
+{
+	LOCKMASK conflicts =
+		GetLockTagsMethodTable(&request->locktag)->conflictTab[request->waitLockMode];
+
+	for (const LockInstanceData *lock = locks->locks; lock < locks->locks + locks->nelements;
+		 lock++)
+	{
+		int pid = leader_of(lock);
+		Blocker *blocker;
+
+		if (memcmp(&lock->locktag, &request->locktag, sizeof(LOCKTAG)) != 0 ||
+			(lock->holdMask & conflicts) == 0 || pid == request->pid || is_trusted(pid))
+			continue;
+		blocker = remember(pid, InvalidLocalTransactionId, now);
+		blocker->last_seen_us = now;
+		signal_blocker(blocker, psprintf("the commit of process %d", request->pid));
+	}
 }
 
 void
@@ -183,20 +243,29 @@ paxos_unblock_internal_tables(bool was_blocked)
 	static px_usec due_us = 0;
 	px_usec now = paxos_now_us();
 	LockData *locks;
+	int committer;
 
 	if (now < due_us)
 		return;
 	due_us = now + (px_usec) PAXOS_UNBLOCK_INTERVAL_MS * 1000;
 	forget_old(now);
-	if (!was_blocked && !anyone_waits())
+	committer = overdue_committer(now);
+	if (committer != 0 && paxos_stalled_client_drop(committer))
+		ereport(LOG, (errmsg("paxos: disconnecting the client of process %d, which blocks a commit",
+							 committer)));
+	if (!was_blocked && committer == 0 && !anyone_waits())
 		return;
 
 	StartTransactionCommand();
 	locks = GetLockStatusData();
 	for (int i = 0; i < locks->nelements; i++)
 	{
-		if (keeps_writers_out(&locks->locks[i]))
-			check_lock(&locks->locks[i], now);
+		const LockInstanceData *lock = &locks->locks[i];
+
+		if (keeps_writers_out(lock))
+			check_lock(lock, now);
+		if (committer != 0 && lock->pid == committer && lock->waitLockMode != NoLock)
+			check_holders(locks, lock, now);
 	}
 	CommitTransactionCommand();
 }

@@ -1,6 +1,6 @@
 /*
  * unblock.h
- *	  Cancels ordinary sessions that block the extension's internal tables.
+ *	  Cancels ordinary sessions that block the extension's internal tables, or a commit that the learner waits for.
  */
 #ifndef PAXOS_SESSION_UNBLOCK_H
 #define PAXOS_SESSION_UNBLOCK_H
