@@ -56,6 +56,7 @@
 #include "session/queue.h"
 #include "session/hot_rows.h"
 #include "session/sequence_counter.h"
+#include "session/stalled_client.h"
 #include "session/wait_state.h"
 #include "writeset/cancel.h"
 #include "writeset/commit.h"
@@ -512,6 +513,7 @@ _PG_init(void)
 	paxos_vote_install();
 	paxos_deadlock_install();
 	paxos_wait_exchange_install();
+	paxos_stalled_client_install();
 
 	/* inside of those that choose another plan, or refuse */
 	paxos_read_install_hooks();

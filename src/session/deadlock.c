@@ -24,7 +24,6 @@
 #include "base/compat.h"
 #include "base/shmem.h"
 #include "session/deadlock.h"
-#include "session/stalled_client.h"
 
 /* A shorter wait does not wake the keeper, unless deadlock_timeout is shorter, too. */
 #define WAKE_KEEPER_MS 100
@@ -232,7 +231,4 @@ paxos_deadlock_install(void)
 	}
 	previous_emit_log = emit_log_hook;
 	emit_log_hook = add_detail;
-
-	/* A cycle can also lead through a client, where no detector sees it. */
-	paxos_stalled_client_install();
 }
