@@ -224,3 +224,14 @@ paxos_held_wait(const PaxosCommand *command, px_usec *waited_us)
 	paxos_waits_end(waits);
 	return true;
 }
+
+bool
+paxos_held_here(int64 table_id)
+{
+	bool held;
+
+	LWLockAcquire(paxos_learner_lock, LW_SHARED);
+	held = held_here(NULL, table_id);
+	LWLockRelease(paxos_learner_lock);
+	return held;
+}

@@ -17,6 +17,9 @@
  */
 extern bool paxos_held_wait(const PaxosCommand *command, px_usec *waited_us);
 
+/* Is the table held, as far as this node has applied the log? */
+extern bool paxos_held_here(int64 table_id);
+
 /* ---- learner ---- */
 
 /* Is the command about a table that is held?  Then it has no effect. */

@@ -45,6 +45,7 @@
 #include "miscadmin.h"
 #include "nodes/nodeFuncs.h"
 #include "parser/parsetree.h"
+#include "storage/proc.h"
 #include "tcop/pquery.h"
 #include "utils/memutils.h"
 #include "utils/portal.h"
@@ -63,6 +64,7 @@
 #include "command/command.h"
 #include "command/result.h"
 #include "command/value_text.h"
+#include "replicated/held.h"
 #include "replicated/turn.h"
 #include "session/doomed.h"
 #include "session/late_cancel.h"
@@ -494,6 +496,31 @@ changes_consensus_tables(const PlannedStmt *plan)
 }
 
 /*
+ * All attempts lose while a transaction on another node holds one of the tables for DDL, which amounts to waiting for a
+ * lock.  '*since' is when the first of them has lost, or 0.
+ */
+static void
+check_lock_timeout(const PlannedStmt *plan, px_usec *since)
+{
+	bool held = false;
+	ListCell *lc;
+
+	foreach (lc, LockTimeout > 0 ? plan->resultRelations : NIL)
+	{
+		int64 table_id = paxos_table_id(rt_fetch(lfirst_int(lc), plan->rtable)->relid);
+
+		held |= table_id != 0 && paxos_held_here(table_id);
+	}
+	if (!held)
+		*since = 0;
+	else if (*since == 0)
+		*since = paxos_now_us();
+	else if (paxos_now_us() - *since > (px_usec) LockTimeout * 1000)
+		ereport(ERROR, (errcode(ERRCODE_LOCK_NOT_AVAILABLE),
+						errmsg("canceling statement due to lock timeout")));
+}
+
+/*
  * The attempt had to give back its locks when its set had been sent already.  If that is certified, the
  * learner has applied it, and what the client is to see is as the attempt has left it.
  */
@@ -519,6 +546,7 @@ run_until_certified(QueryDesc *query)
 	bool had_timeout = get_timeout_active(STATEMENT_TIMEOUT);
 	Repeated r = {0};
 	ErrorData *before = NULL;
+	px_usec held_since = 0;
 
 	if (paxos_statement_timeout_ms != 0)
 		r.deadline = paxos_now_us() + (px_usec) paxos_statement_timeout_ms * 1000;
@@ -573,6 +601,7 @@ run_until_certified(QueryDesc *query)
 		}
 		before = error;
 		take_back(query);
+		check_lock_timeout(query->plannedstmt, &held_since);
 		MemoryContextDelete(cxt);
 		pg_atomic_fetch_add_u64(&paxos_shared->n_repeated, 1);
 	}

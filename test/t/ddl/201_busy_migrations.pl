@@ -86,6 +86,7 @@ $other->ask('UPDATE hot SET a = 0 WHERE id = 1');
 waits($n[1], $other, 'a statement on another node waits');
 $third->query(q(SET lock_timeout = '100ms'));
 like($third->query('UPDATE hot SET a = 0 WHERE id = 2'), qr/55P03/, 'no longer than lock_timeout');
+like($third->query('UPDATE hot SET a = 0 WHERE a > 0'), qr/55P03/, 'nor does one off the fast path');
 $third->query($_) for 'BEGIN', 'UPDATE hot SET a = 0 WHERE a > 0';
 like($third->end, qr/40001/, 'a transaction of another node is told to try again');
 $third->query('RESET lock_timeout');
