@@ -217,12 +217,12 @@ send_settings(PaxosAlter *s)
 static void
 check_owner_may_create(const PaxosAlter *s)
 {
-	if (s->names != NIL && PaxosSchemaAclCheck(s->nsp, s->owner, ACL_CREATE) != ACLCHECK_OK)
-		ereport(ERROR,
-				(errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
-				 errmsg("permission denied for schema %s", s->schema),
-				 errdetail("The owner of the table, role \"%s\", may not create an index there.",
-						   s->op.owner)));
+	if ((s->names != NIL || s->creates_sequence) &&
+		PaxosSchemaAclCheck(s->nsp, s->owner, ACL_CREATE) != ACLCHECK_OK)
+		ereport(ERROR, (errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
+						errmsg("permission denied for schema %s", s->schema),
+						errdetail("The owner of the table, role \"%s\", may not create %s there.",
+								  s->op.owner, s->names != NIL ? "an index" : "a sequence")));
 }
 
 /* The copy has none: they are tried when all else has been written down. */

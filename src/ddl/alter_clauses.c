@@ -344,14 +344,15 @@ deparse_column(PaxosAlter *s, StringInfo out, Relation copy, const char *name, S
 	Node *expr = att->attgenerated ? NULL : paxos_ddl_default(copy, attnum);
 	bool of_type =
 		expr == NULL && !att->attgenerated && get_typtype(att->atttypid) == TYPTYPE_DOMAIN;
+	bool has_sequence = OidIsValid(paxos_ddl_sequence_of(RelationGetRelid(copy), attnum));
 	char *instead = NULL;
 
 	/* the rows that are there get a domain's default, too */
 	if (of_type)
 		expr = build_column_default(copy, attnum);
 	appendStringInfoString(out, "ADD COLUMN ");
-	if (OidIsValid(paxos_ddl_sequence_of(RelationGetRelid(copy), attnum)) ||
-		(expr != NULL && contain_volatile_functions(expr)) ||
+	s->creates_sequence |= has_sequence;
+	if (has_sequence || (expr != NULL && contain_volatile_functions(expr)) ||
 		paxos_column_is_origin_only(RelationGetDescr(copy), attnum) ||
 		paxos_type_is_origin_only(att->atttypid) || paxos_converts_to_origin_only(expr))
 		s->op.flags |= PAXOS_DDL_EMPTY;
@@ -667,6 +668,7 @@ deparse_clause(PaxosAlter *s, StringInfo out, List *cmds, AlterTableCmd *cmd, Re
 			paxos_deparse_options(out, castNode(List, cmd->def), cmd->subtype == AT_SetRelOptions);
 			break;
 		case AT_AddIdentity:
+			s->creates_sequence = true;
 			appendStringInfo(out, "ALTER COLUMN %s ADD", name);
 			paxos_deparse_identity(out, copy, paxos_alter_column(copy, cmd->name), false,
 								   sequence_name(s, cmds, cmd));

@@ -44,7 +44,11 @@ paxos_owner_may_lack_privilege(const PaxosDdlOp *op)
 	{
 		Oid nsp = get_rel_namespace(paxos_table_relid(op->table_ids[i]));
 
-		has_all &= may_use_schema(nsp, owner, ACL_USAGE) && may_use_schema(nsp, owner, ACL_CREATE);
+		has_all &= may_use_schema(nsp, owner, ACL_USAGE);
+
+		/* Partitions get indexes that the statement does not mention. */
+		if ((op->flags & PAXOS_DDL_TREE) != 0)
+			has_all &= may_use_schema(nsp, owner, ACL_CREATE);
 	}
 	for (int i = 0; i < op->n_objects; i++)
 	{

@@ -32,6 +32,7 @@ typedef struct PaxosAlter
 	List *names;           /* that it takes in the table's schema */
 	List *partition_names; /* and in those of its partitions */
 	bool reads_rows;
+	bool creates_sequence;
 	List *validated; /* names of constraints that the origin has to validate (ddl/rewrite.c) */
 } PaxosAlter;
 

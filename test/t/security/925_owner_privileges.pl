@@ -44,7 +44,7 @@ my ($away) = grep { $_ != $n1 && $_ != $c->await_followers } $c->nodes;
 $away->stop;
 for (
 	'ALTER TABLE fixed.t ADD n serial',
-	'ALTER TABLE fixed.t ADD n int GENERATED ALWAYS AS IDENTITY',
+	'ALTER TABLE fixed.t ALTER id ADD GENERATED ALWAYS AS IDENTITY',
 	q{CREATE INDEX ON t (id) WHERE m = 'ok'},
 	'CREATE TABLE u (LIKE t)',
 	q{CREATE POLICY p ON t USING (m = 'ok')},
