@@ -3,9 +3,10 @@
  *	  ALTER TYPE ... ADD or DROP ATTRIBUTE of a type that consensus tables use.
  *
  * The statement changes every stored value of the type, and PostgreSQL checks nothing again.  Other nodes do, when they
- * apply a change of the row or load a snapshot, and would stop at a row that has become invalid.  So the statement is
- * rejected if a rule about the rows uses such a value as a whole.  Selecting a field is safe, and so is a B-tree or a
- * range if attributes are only added: these are null in all values, which therefore keep their order.
+ * apply a change of the row or load a snapshot, and would stop at a row that has become invalid.  So an index that
+ * uses such a value as a whole is rebuilt, and any other rule about the rows that does so makes the statement fail.
+ * Selecting a field is safe, and so is a B-tree or a range if attributes are only added: these are null in all values,
+ * which therefore keep their order.
  *
  * No state.
  */
@@ -26,6 +27,8 @@
 #include "utils/rel.h"
 #include "utils/typcache.h"
 
+#include "base/pending_index.h"
+#include "base/version.h"
 #include "ddl/attribute.h"
 #include "deparse/table.h"
 #include "tables/cascade.h"
@@ -82,10 +85,11 @@ check_expressions(const Change *change, const ObjectAddress *part)
 		refuse(change, part);
 }
 
-static void
-check_index(const Change *change, const ObjectAddress *index)
+static bool
+needs_rebuild(const Change *change, const ObjectAddress *index)
 {
 	Relation rel = index_open(index->objectId, AccessShareLock);
+	bool needs = uses_whole_value((Node *) paxos_stored_trees(index), (Change *) change);
 
 	for (int i = 0; i < IndexRelationGetNumberOfKeyAttributes(rel); i++)
 	{
@@ -95,11 +99,10 @@ check_index(const Change *change, const ObjectAddress *index)
 		bool is_sorted =
 			rel->rd_rel->relam == BTREE_AM_OID && rel->rd_opfamily[i] < FirstNormalObjectId;
 
-		if (is_sorted ? !keeps_order(change, type) : is_changed(change, type))
-			refuse(change, index);
+		needs |= is_sorted ? !keeps_order(change, type) : is_changed(change, type);
 	}
 	index_close(rel, AccessShareLock);
-	check_expressions(change, index);
+	return needs;
 }
 
 /* Hash partitioning by a user's type is not possible. */
@@ -138,11 +141,12 @@ check_column_types(const Change *change, Oid row_type)
 	}
 }
 
-void
+List *
 paxos_attributes_check_table(Oid relid, Oid type, const AlterTableStmt *stmt)
 {
 	Change change = {type, true};
 	Relation rel = table_open(relid, AccessShareLock);
+	List *outdated = NIL;
 	ListCell *lc;
 
 	foreach (lc, stmt->cmds)
@@ -156,13 +160,22 @@ paxos_attributes_check_table(Oid relid, Oid type, const AlterTableStmt *stmt)
 		char kind = part->classId == RelationRelationId ? get_rel_relkind(part->objectId) : '\0';
 
 		if (kind == RELKIND_INDEX || kind == RELKIND_PARTITIONED_INDEX)
-			check_index(&change, part);
+		{
+			if (paxos_index_is_pending(part->objectId) || !needs_rebuild(&change, part))
+				continue;
+			paxos_check_key_types(part->objectId);
+			if (kind == RELKIND_INDEX)
+				outdated = lappend_oid(outdated, part->objectId);
+		}
 		else if (paxos_is_generation_expression(part) ||
 				 (part->classId == ConstraintRelationId &&
 				  !paxos_origin_only_named(relid, get_constraint_name(part->objectId))))
 			check_expressions(&change, part);
 	}
 	table_close(rel, NoLock);
+	if (outdated != NIL)
+		paxos_version_require(PAXOS_VERSION_1_2, "changes of attributes that affect an index");
+	return outdated;
 }
 
 /* The command about the type does not account for changes of the tables' definitions. */

@@ -10,7 +10,10 @@
 /* In the trial, before the statement: 2BP01 if it would drop or rebuild a part of a consensus table. */
 extern void paxos_attributes_check_users(Oid type, const AlterTableStmt *stmt);
 
-/* In the trial, after the statement: raises an error unless the table and its rows are still valid. */
-extern void paxos_attributes_check_table(Oid relid, Oid type, const AlterTableStmt *stmt);
+/*
+ * In the trial, after the statement: raises an error unless the table and its rows are still valid.  Returns the OIDs of
+ * the indexes that have to be rebuilt.
+ */
+extern List *paxos_attributes_check_table(Oid relid, Oid type, const AlterTableStmt *stmt);
 
 #endif /* PAXOS_DDL_ATTRIBUTE_H */

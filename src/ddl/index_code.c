@@ -259,17 +259,16 @@ needs_the_same(const PaxosCodeUser *old, const PaxosCodeUser *new)
 			   list_length(new->named);
 }
 
-static void
-rebuild(const PaxosCodeUser *user)
+void
+paxos_ddl_rebuild_index(Oid index)
 {
-	Oid index = user->address.objectId;
 	PaxosDdlOp op = {.kind = PAXOS_DDL_ALTER, .may_take_long = true};
 
 	op.schema = paxos_schema_of(index);
 	op.owner = GetUserNameFromId(GetUserId(), false);
 	op.sql = psprintf("REINDEX INDEX %s", paxos_qualified_name(index));
 	paxos_ddl_add_option(&op, PAXOS_OPTION_REBUILD, paxos_relation_name(index));
-	paxos_object_need_table(&op, paxos_table_id(user->table));
+	paxos_object_need_table(&op, paxos_table_id(IndexGetRelation(index, false)));
 
 	/* The first refusal can mean just that other DDL was applied while the lock was taken. */
 	if (paxos_ddl_submit(&op))
@@ -302,7 +301,7 @@ follow_new_values(const PaxosCodeUser *user)
 					: '\0';
 
 	if (kind == RELKIND_INDEX)
-		rebuild(user);
+		paxos_ddl_rebuild_index(user->address.objectId);
 	else if (kind == RELKIND_PARTITIONED_TABLE &&
 			 find_inheritance_children(user->table, NoLock) != NIL)
 		ereport(ERROR,

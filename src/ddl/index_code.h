@@ -28,4 +28,7 @@ typedef struct PaxosCodeBefore
 extern PaxosCodeBefore paxos_code_before_step(const PaxosDdlOp *op);
 extern void paxos_code_after_step(const PaxosDdlOp *op, const PaxosCodeBefore *before);
 
+/* Adds a step to the transaction that builds the index again on every node. */
+extern void paxos_ddl_rebuild_index(Oid index);
+
 #endif /* PAXOS_DDL_INDEX_CODE_H */

@@ -58,6 +58,7 @@
 #include "ddl/cascade.h"
 #include "ddl/grant.h"
 #include "ddl/grant_option.h"
+#include "ddl/index_code.h"
 #include "ddl/members.h"
 #include "ddl/object.h"
 #include "ddl/object_clauses.h"
@@ -298,6 +299,7 @@ paxos_object_change(PaxosUtility *u, const ObjectAddress *object)
 	PaxosObjectBefore before;
 	Oid relation;
 	char *volatile validated = NULL;
+	List *volatile outdated = NIL;
 	ListCell *lc;
 
 	begin(u);
@@ -361,7 +363,9 @@ paxos_object_change(PaxosUtility *u, const ObjectAddress *object)
 
 			paxos_origin_only_check_domains(table);
 			if (IsA(stmt, AlterTableStmt))
-				paxos_attributes_check_table(table, object->objectId, (AlterTableStmt *) stmt);
+				outdated =
+					list_concat(outdated, paxos_attributes_check_table(table, object->objectId,
+																	   (AlterTableStmt *) stmt));
 		}
 		if (IsA(stmt, AlterDomainStmt))
 		{
@@ -389,8 +393,12 @@ paxos_object_change(PaxosUtility *u, const ObjectAddress *object)
 
 	/* Rows can have come since the trial.  As a step of a transaction, the command leaves the tables locked. */
 	op.runs_code = validated != NULL && op.n_tables > 0;
+	if (outdated != NIL)
+		paxos_ddl_continue_as_transaction();
 	if (!paxos_object_send(u, &op))
 		return false;
+	foreach (lc, outdated)
+		paxos_ddl_rebuild_index(lfirst_oid(lc));
 	if (op.runs_code)
 		paxos_origin_only_check_rows(object->objectId, validated);
 	return true;

@@ -35,11 +35,6 @@ change('CREATE TABLE t (v c CHECK (v IS NOT NULL))', $add, @whole);
 change('CREATE TABLE t (v c, g boolean GENERATED ALWAYS AS (v IS NULL) STORED)', $drop, @whole);
 change('CREATE TABLE t (n int CHECK (ROW(n, n)::c IS NOT NULL))', $add, @whole);
 change('CREATE DOMAIN d AS c CHECK (VALUE IS NOT NULL); CREATE TABLE t (v d[])', $add, @whole);
-change('CREATE TABLE t (v c UNIQUE)', $drop, @whole);
-change('CREATE TABLE t (v c PRIMARY KEY)', $add_json, @whole);
-change('CREATE TYPE o AS (x c); CREATE TABLE t (v o[]); CREATE INDEX ON t (v)', $add_json, @whole);
-change('CREATE TABLE t (v c); CREATE INDEX ON t USING hash (v)', $add, @whole);
-change('CREATE TABLE t (v c, n int); CREATE UNIQUE INDEX ON t (n) WHERE v IS NULL', $drop, @whole);
 change('CREATE TABLE t (v c) PARTITION BY LIST (v)', $drop, @whole);
 change('CREATE TYPE r AS RANGE (subtype = c); CREATE TABLE t (v r)', $drop, @whole);
 change('CREATE TABLE t (v c)', 'ALTER TYPE c ADD ATTRIBUTE r regclass', '0A000', qr/not supported for a consensus table/);
@@ -47,7 +42,10 @@ change("CREATE TABLE t (v c); CREATE VIEW w AS $_", $add_json, '0A000', qr/sorts
   for 'SELECT DISTINCT v FROM t', 'SELECT count(DISTINCT v) FROM t', 'SELECT 1 AS n FROM t GROUP BY t',
   'SELECT rank() OVER (ORDER BY v) FROM t', 'SELECT count(*) FROM (TABLE t UNION TABLE t) u';
 
-change('CREATE TYPE j AS (j json)', $_, '42883', qr/could not identify a comparison function for type json/)
+my @no_order = ('42883', qr/could not identify a comparison function for type json/);
+change('CREATE TABLE t (v c PRIMARY KEY)', $add_json, @no_order);
+change('CREATE TYPE o AS (x c); CREATE TABLE t (v o[]); CREATE INDEX ON t (v)', $add_json, @no_order);
+change('CREATE TYPE j AS (j json)', $_, @no_order)
   for 'CREATE TABLE t (k j PRIMARY KEY)', 'CREATE TABLE t (k json[]); CREATE INDEX ON t (k)';
 
 change('CREATE TABLE t (v c, g int GENERATED ALWAYS AS ((v).b) STORED)', "$drop CASCADE", '2BP01', qr/depends on it/);
@@ -57,6 +55,15 @@ change("CREATE TABLE t (v c PRIMARY KEY CHECK ((v).a > 0)); $rows", "$add; DELET
 change("CREATE TABLE t (v c); CREATE INDEX ON t (((v).a)); $rows; CREATE VIEW w AS SELECT DISTINCT v FROM t",
 	"$drop; UPDATE t SET v.a = 2");
 change("CREATE TABLE t (v c); $rows; CREATE VIEW w AS SELECT v FROM t", "$add_json; DELETE FROM t WHERE (v).b = 1");
+
+# ---- indexes are rebuilt ----
+change("CREATE TABLE t (v c UNIQUE); $rows", $drop, '23505', qr/could not create unique index/);
+change("CREATE TABLE t (v c); CREATE UNIQUE INDEX ON t ((1)) WHERE NOT v IS NOT NULL; $rows", $add, '23505', qr/could not create unique index/);
+my $by_index = 'SET enable_seqscan = off; SELECT count(*)';
+change("CREATE TABLE t (v c); CREATE INDEX ON t USING hash (v); $rows", $add);
+is($n2->sql("$by_index FROM s$cases.t WHERE v = '(1,2,)'::s$cases.c"), 1, 'a hash index finds the row');
+change('CREATE TABLE t (v c PRIMARY KEY); INSERT INTO t SELECT ROW(i, 100 - i)::c FROM generate_series(1, 99) i', 'ALTER TYPE c DROP ATTRIBUTE a');
+is($n2->sql("$by_index FROM s$cases.t WHERE v < '(10)'::s$cases.c"), 9, 'a B-tree has the new order');
 
 # ---- constant defaults are not stored in the rows that exist ----
 sub additions { my ($from, $to, $type) = @_; return 'ALTER TABLE t ' . join ', ', map { "ADD c$_ $type DEFAULT 'x'" } $from .. $to; }
