@@ -323,7 +323,7 @@ run_remaining(PaxosUtility *u)
 		if (IsA(parse, VacuumStmt) && !RecoveryInProgress())
 			XLogFlush(GetLastImportantRecPtr() + 1);
 		paxos_local_statement = true;
-		paxos_utility_next(u);
+		paxos_local_alter_run(u, paxos_utility_next);
 		return;
 	}
 	if (paxos_handle_statement(u))

@@ -1,6 +1,6 @@
 /*
  * local_alter.c
- *	  An ALTER that was meant for a local relation must not change a replicated one.
+ *	  An ALTER, GRANT or COMMENT that was meant for a local object must not change a replicated one.
  *
  * The guard decides by a statement's names that it is local.  PostgreSQL then looks them up again, and finds another
  * relation if, for example, the first one is dropped while the statement waits for its lock.  The object access hook
@@ -10,27 +10,46 @@
  * Every change of a definition invalidates the relation's cache entry, though.  So a statement has altered a relation if
  * that has one of the statement's names, and was invalidated while this process held a lock that excludes other DDL.
  *
+ * GRANT takes no lock, and need not name its objects.  It is recognized by the catalog rows that it has written.  COMMENT
+ * keeps its object locked, so its name is looked up once more.
+ *
  * State: the statements that are running.
  */
 #include "postgres.h"
 
+#include "access/htup_details.h"
 #include "access/xact.h"
+#include "catalog/namespace.h"
 #include "catalog/pg_class.h"
+#include "catalog/pg_namespace.h"
+#include "catalog/pg_proc.h"
+#include "catalog/pg_type.h"
+#include "commands/extension.h"
 #include "miscadmin.h"
 #include "storage/lock.h"
+#include "utils/catcache.h"
 #include "utils/lsyscache.h"
 #include "utils/memutils.h"
+#include "utils/syscache.h"
 
 #include "base/compat.h"
 #include "base/error.h"
 #include "base/invalidation.h"
+#include "base/version.h"
+#include "ddl/rename.h"
 #include "hooks/local_alter.h"
 #include "tables/object.h"
+#include "tables/object_name.h"
+#include "tables/object_use.h"
 #include "tables/table.h"
+#include "writeset/capture.h"
 
 typedef struct Running
 {
 	struct Running *outer;
+	const GrantStmt *grant; /* NULL for other statements */
+	CommandId first_command;
+	int steps;         /* of the write set, when it began */
 	List *names;       /* of its relations, without schemas */
 	List *invalidated; /* in TopMemoryContext, because DETACH PARTITION CONCURRENTLY commits */
 } Running;
@@ -92,11 +111,14 @@ note_invalidation(Datum arg, Oid relid)
 {
 	MemoryContext caller;
 
-	if (running == NULL || !is_locked_for_ddl(relid))
+	if (running == NULL)
 		return;
 	caller = MemoryContextSwitchTo(TopMemoryContext);
 	for (Running *r = running; r != NULL; r = r->outer)
-		r->invalidated = list_append_unique_oid(r->invalidated, relid);
+	{
+		if (r->grant != NULL || is_locked_for_ddl(relid))
+			r->invalidated = list_append_unique_oid(r->invalidated, relid);
+	}
 	MemoryContextSwitchTo(caller);
 }
 
@@ -114,41 +136,184 @@ has_name(const Running *statement, const char *name)
 }
 
 static void
+refuse(Oid class_id, Oid object_id)
+{
+	ObjectAddress object = {class_id, object_id, 0};
+
+	ereport(ERROR, (errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
+					errmsg("could not serialize access due to concurrent DDL"),
+					errdetail("The statement has come to refer to %s, which is replicated.",
+							  getObjectDescription(&object, false)),
+					errhint("The statement might succeed if retried.")));
+}
+
+static bool
+is_replicated(Oid relid)
+{
+	return OidIsValid(paxos_consensus_owner(relid)) ||
+		   paxos_object_id(RelationRelationId, relid) != 0;
+}
+
+/* ---- GRANT and REVOKE ---- */
+
+static int
+count_steps(void)
+{
+	const PaxosCapture *set = paxos_capture_current();
+
+	return set != NULL ? set->n_steps : 0;
+}
+
+static bool
+has_written(const Running *statement, HeapTuple row)
+{
+	return TransactionIdIsCurrentTransactionId(HeapTupleHeaderGetXmin(row->t_data)) &&
+		   HeapTupleHeaderGetCmin(row->t_data) >= statement->first_command;
+}
+
+static bool
+has_written_object(const Running *statement, int cache, Oid object_id)
+{
+	HeapTuple row = SearchSysCache1(cache, ObjectIdGetDatum(object_id));
+	bool written;
+
+	if (!HeapTupleIsValid(row))
+		return false;
+	written = has_written(statement, row);
+	ReleaseSysCache(row);
+	return written;
+}
+
+static bool
+has_written_column(const Running *statement, Oid relid)
+{
+	CatCList *columns = SearchSysCacheList1(ATTNUM, ObjectIdGetDatum(relid));
+	bool written = false;
+
+	for (int i = 0; i < columns->n_members && !written; i++)
+		written = has_written(statement, &columns->members[i]->tuple);
+	ReleaseSysCacheList(columns);
+	return written;
+}
+
+static void
+check_granted_objects(const Running *statement, Oid class_id, int cache)
+{
+	ListCell *lc;
+
+	foreach (lc, paxos_objects_of_class(class_id))
+	{
+		if (has_written_object(statement, cache, lfirst_oid(lc)))
+			refuse(class_id, lfirst_oid(lc));
+	}
+}
+
+static void
+check_grant(const Running *statement)
+{
+	Oid class_id = paxos_object_class(statement->grant->objtype);
+	ListCell *lc;
+
+	/* An event trigger has run replicated DDL, whose rows cannot be told from those of the statement. */
+	if (count_steps() != statement->steps)
+		return;
+	if (class_id == ProcedureRelationId)
+		check_granted_objects(statement, class_id, PROCOID);
+	else if (class_id == TypeRelationId)
+		check_granted_objects(statement, class_id, TYPEOID);
+	else if (class_id == NamespaceRelationId)
+		check_granted_objects(statement, class_id, NAMESPACEOID);
+	foreach (lc, statement->invalidated)
+	{
+		Oid relid = lfirst_oid(lc);
+
+		if (is_replicated(relid) &&
+			(has_written_object(statement, RELOID, relid) || has_written_column(statement, relid)))
+			refuse(RelationRelationId, relid);
+	}
+}
+
+/* ---- COMMENT ---- */
+
+static void
+check_commented_relation(CommentStmt *stmt)
+{
+	bool is_sequence = stmt->objtype == OBJECT_SEQUENCE;
+	RangeVar *name = is_sequence ? makeRangeVarFromNameList(castNode(List, stmt->object))
+								 : paxos_rename_commented(stmt);
+	ObjectAddress relation = {RelationRelationId, InvalidOid, 0};
+	PaxosPlace place;
+	int64 id;
+
+	/* Beside a member of version 1.1, the comment on a column's sequence stays on this node. */
+	if (name == NULL || (is_sequence && paxos_version_in_use() < PAXOS_VERSION_1_2))
+		return;
+	relation.objectId = RangeVarGetRelid(name, NoLock, true);
+	if (!OidIsValid(relation.objectId))
+		return;
+	place = paxos_object_place(&relation, &id);
+	if (place == PAXOS_PLACE_TABLE ||
+		(place == PAXOS_PLACE_OBJECT && stmt->objtype == OBJECT_COLUMN))
+		refuse(RelationRelationId, relation.objectId);
+}
+
+static void
+check_comment(CommentStmt *stmt)
+{
+	ObjectAddress object;
+	ObjectType type;
+	Node *name;
+
+	check_commented_relation(stmt);
+	if (paxos_object_changed_by((Node *) stmt, &type, &name) &&
+		paxos_object_find(type, name, &object) &&
+		paxos_object_id(object.classId, object.objectId) != 0)
+		refuse(object.classId, object.objectId);
+}
+
+/* ---- running a statement ---- */
+
+static void
 check(const Running *statement)
 {
 	ListCell *lc;
 
 	CommandCounterIncrement(); /* delivers the statement's own invalidations */
+	if (statement->grant != NULL)
+	{
+		check_grant(statement);
+		return;
+	}
 	foreach (lc, statement->invalidated)
 	{
 		Oid relid = lfirst_oid(lc);
 		char *name = get_rel_name(relid);
 
-		if (name != NULL && has_name(statement, name) &&
-			(OidIsValid(paxos_consensus_owner(relid)) ||
-			 paxos_object_id(RelationRelationId, relid) != 0))
-			ereport(ERROR, (errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
-							errmsg("could not serialize access due to concurrent DDL"),
-							errdetail("A name in the statement has come to refer to the "
-									  "replicated relation \"%s\".",
-									  name),
-							errhint("The statement might succeed if retried.")));
+		if (name != NULL && has_name(statement, name) && is_replicated(relid))
+			refuse(RelationRelationId, relid);
 	}
 }
 
 void
 paxos_local_alter_run(PaxosUtility *u, void (*run)(PaxosUtility *u))
 {
-	List *names = names_in(u->pstmt->utilityStmt);
+	Node *stmt = u->pstmt->utilityStmt;
+	const GrantStmt *grant = IsA(stmt, GrantStmt) ? (GrantStmt *) stmt : NULL;
+	List *names = names_in(stmt);
 	Running *statement;
 
-	if (names == NIL)
+	/* The script of an extension runs on each node, and may name replicated objects. */
+	if (names == NIL && (grant == NULL || creating_extension))
 	{
 		run(u);
+		if (IsA(stmt, CommentStmt) && !creating_extension)
+			check_comment((CommentStmt *) stmt);
 		return;
 	}
+	if (grant != NULL)
+		CommandCounterIncrement(); /* an earlier part of it may have been replicated */
 	statement = palloc(sizeof(Running));
-	*statement = (Running){running, names, NIL};
+	*statement = (Running){running, grant, GetCurrentCommandId(false), count_steps(), names, NIL};
 	running = statement;
 	PG_TRY();
 	{

@@ -1,13 +1,13 @@
 /*
  * local_alter.h
- *	  An ALTER that was meant for a local relation must not change a replicated one (hooks/local_alter.c).
+ *	  DDL that was meant for a local object must not change a replicated one (hooks/local_alter.c).
  */
 #ifndef PAXOS_HOOKS_LOCAL_ALTER_H
 #define PAXOS_HOOKS_LOCAL_ALTER_H
 
 #include "base/utility.h"
 
-/* Executes a statement on this node alone, with 'run'.  40001 if one of its names has led to a replicated relation. */
+/* Executes a statement on this node alone, with 'run'.  40001 if one of its names has led to a replicated object. */
 extern void paxos_local_alter_run(PaxosUtility *u, void (*run)(PaxosUtility *u));
 
 extern void paxos_local_alter_install(void);

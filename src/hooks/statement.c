@@ -396,6 +396,13 @@ copy_out(CopyStmt *stmt)
 		paxos_writeset_read_all(table);
 }
 
+static void
+prepare_lock(const PaxosUtility *u, const LockStmt *stmt)
+{
+	paxos_own_check_lock(stmt);
+	paxos_lock_for_lock_table(stmt, u->context == PROCESS_UTILITY_TOPLEVEL);
+}
+
 /*
  * LOCK TABLE that keeps writers away: what the transaction changes then depends on
  * no other node's having changed the table either.
@@ -778,11 +785,12 @@ paxos_handle_statement(PaxosUtility *u)
 			paxos_owner_rows_copy(u);
 			return false;
 		case T_LockStmt:
-			paxos_own_check_lock((LockStmt *) parse);
-			paxos_lock_for_lock_table((LockStmt *) parse, u->context == PROCESS_UTILITY_TOPLEVEL);
+			prepare_lock(u, (LockStmt *) parse);
 
 			/* Before it has the lock, somebody else's partition may still come. */
 			paxos_utility_next(u);
+			/* While it waited, a name can have come to mean another table. */
+			prepare_lock(u, (LockStmt *) parse);
 			lock_whole((LockStmt *) parse);
 			return true;
 		case T_TruncateStmt:
