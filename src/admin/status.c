@@ -621,7 +621,7 @@ describe_command(StringInfo out, Oid reader, px_bytes bytes)
 			appendStringInfoString(out, "unknown command");
 			break;
 	}
-	if (c.has_request_id)
+	if (c.has_request_id && OidIsValid(reader) && paxos_role_reads_everything(reader))
 		appendStringInfo(
 			out, " [%s]",
 			DatumGetCString(DirectFunctionCall1(uuid_out, UUIDPGetDatum(&c.request_id))));
