@@ -5,7 +5,7 @@ CREATE FUNCTION paxos.member_reports(
     OUT node_id int, OUT address text, OUT error text, OUT state text, OUT role text,
     OUT chosen bigint, OUT applied bigint, OUT server_version text, OUT extension_version text,
     OUT protocol_speaks int, OUT alarms text[], OUT alarm_details text[]) RETURNS SETOF record
-    LANGUAGE C VOLATILE PARALLEL RESTRICTED ROWS 5 AS 'MODULE_PATHNAME', 'paxos_member_reports';
+    LANGUAGE C VOLATILE PARALLEL UNSAFE ROWS 5 AS 'MODULE_PATHNAME', 'paxos_member_reports';
 COMMENT ON FUNCTION paxos.member_reports() IS 'what each member reports about itself, for paxos.cluster';
 
 -- MATERIALIZED: the members are asked once, whatever the plan.

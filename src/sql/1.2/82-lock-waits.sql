@@ -5,7 +5,7 @@ CREATE FUNCTION paxos.lock_wait_status(
     OUT node int, OUT pid int, OUT blocker_node int, OUT blocker_pid int, OUT blocker_session bigint,
     OUT locktype text, OUT lock_node int, OUT relation text, OUT object text, OUT mode text,
     OUT waitstart timestamptz) RETURNS SETOF record
-    LANGUAGE C VOLATILE PARALLEL RESTRICTED ROWS 10 AS 'MODULE_PATHNAME', 'paxos_lock_waits';
+    LANGUAGE C VOLATILE PARALLEL UNSAFE ROWS 10 AS 'MODULE_PATHNAME', 'paxos_lock_waits';
 COMMENT ON FUNCTION paxos.lock_wait_status() IS 'the rows of paxos.lock_waits';
 
 CREATE VIEW paxos.lock_waits AS SELECT * FROM paxos.lock_wait_status();
@@ -24,7 +24,7 @@ COMMENT ON COLUMN paxos.lock_waits.mode IS 'the requested mode';
 COMMENT ON COLUMN paxos.lock_waits.waitstart IS 'when the wait began';
 
 CREATE FUNCTION @extschema@.paxos_is_blocked(pid int, node int DEFAULT NULL) RETURNS boolean
-    LANGUAGE C VOLATILE PARALLEL RESTRICTED AS 'MODULE_PATHNAME', 'paxos_is_blocked';
+    LANGUAGE C VOLATILE PARALLEL UNSAFE AS 'MODULE_PATHNAME', 'paxos_is_blocked';
 COMMENT ON FUNCTION @extschema@.paxos_is_blocked(int, int) IS
     'does this process, of this node by default, wait for a lock of a session on any node; null if its node does not answer';
 
