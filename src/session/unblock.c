@@ -12,8 +12,11 @@
  * are left alone: only the learner conflicts with those, and it clears its own way (session/yield.c).
  *
  * The learner cannot do that while it waits for a session's turn, and nothing interrupts that session.  The end of its
- * commit is PostgreSQL's, which may wait for a lock (ON COMMIT DELETE ROWS, NOTIFY) or send messages to the client.
+ * commit is PostgreSQL's, which may wait for a lock (ON COMMIT DELETE ROWS) or send messages to the client.
  * If a turn lasts too long, the holders of that lock are treated in the same way, and that client is disconnected.
+ *
+ * The NOTIFY lock is exempt, because the wait for it has a bound (writeset/notify.c).  Its holder is any committing
+ * session of the server, and a cancel would end that session's wait for a synchronous standby.
  *
  * State: the sessions that were found recently, and the turn that was seen last.
  */
@@ -24,6 +27,7 @@
 #include "access/xact.h"
 #include "catalog/index.h"
 #include "catalog/pg_authid.h"
+#include "catalog/pg_database.h"
 #include "miscadmin.h"
 #include "postmaster/bgworker.h"
 #include "storage/lock.h"
@@ -215,6 +219,15 @@ check_lock(const LockInstanceData *lock, px_usec now)
 									 get_namespace_name(paxos_own_schema()), get_rel_name(relid)));
 }
 
+static bool
+is_notify_lock(const LOCKTAG *tag)
+{
+	LOCKTAG notify;
+
+	SET_LOCKTAG_OBJECT(notify, InvalidOid, DatabaseRelationId, InvalidOid, 0);
+	return memcmp(tag, &notify, sizeof(LOCKTAG)) == 0;
+}
+
 /* Requests that are ahead in the queue count once they have been granted. */
 static void
 check_holders(const LockData *locks, const LockInstanceData *request, px_usec now)
@@ -264,7 +277,8 @@ paxos_unblock_internal_tables(bool was_blocked)
 
 		if (keeps_writers_out(lock))
 			check_lock(lock, now);
-		if (committer != 0 && lock->pid == committer && lock->waitLockMode != NoLock)
+		if (committer != 0 && lock->pid == committer && lock->waitLockMode != NoLock &&
+			!is_notify_lock(&lock->locktag))
 			check_holders(locks, lock, now);
 	}
 	CommitTransactionCommand();
