@@ -32,6 +32,7 @@
 #include "base/settings.h"
 #include "base/shmem.h"
 #include "keeper/lease_table.h"
+#include "keeper/role_limit.h"
 
 /* keeper_lock protects this and the table. */
 typedef struct Shared
@@ -47,6 +48,8 @@ typedef struct Shared
 
 	int n_pooled; /* sessions that count toward paxos.max_sessions */
 
+	int keepers_limit; /* paxos.max_sessions_per_role in the keeper, which has no user's settings */
+
 	bool recovered; /* the keeper has entered the sessions from before the start of the server */
 } Shared;
 
@@ -57,7 +60,7 @@ typedef struct RoleCount
 	int n;    /* never 0 */
 } RoleCount;
 
-/* paxos.max_sessions_per_role as the last call for a role has seen it.  The keeper does not have the role's settings. */
+/* paxos.max_sessions_per_role of a role, as of the last call for it.  The keeper does not have the role's settings. */
 typedef struct RoleLimit
 {
 	Oid role; /* hash key */
@@ -99,7 +102,7 @@ paxos_kept_shmem_init(void)
 
 	shared = ShmemInitStruct(paxos_shmem_name("paxos keeper"), sizeof(Shared), &found);
 	if (!found)
-		memset(shared, 0, sizeof(*shared));
+		*shared = (Shared){.keepers_limit = paxos_max_sessions_per_role};
 	ctl.keysize = sizeof(int64);
 	ctl.entrysize = sizeof(PaxosKept);
 	table = ShmemInitHash(paxos_shmem_name("paxos sessions"), entries, entries, &ctl,
@@ -163,13 +166,6 @@ default_limit(int used_by_others)
 }
 
 static int
-limit_of_role(int used_by_others)
-{
-	return paxos_max_sessions_per_role >= 0 ? paxos_max_sessions_per_role
-											: default_limit(used_by_others);
-}
-
-static int
 count_of_role(Oid role)
 {
 	const RoleCount *count = hash_search(roles, &role, HASH_FIND, NULL);
@@ -215,13 +211,14 @@ paxos_kept_need_room(const PaxosSessionRow *row)
 {
 	Oid role = row->role;
 	bool limited = OidIsValid(role) && !superuser_arg(role);
+	int limit = limited ? paxos_role_session_limit(role, shared->keepers_limit) : -1;
 	const PaxosKept *kept;
 	bool counted;
 	int total;
 	int own;
 
 	LWLockAcquire(paxos_keeper_lock, LW_EXCLUSIVE);
-	note_limit(role, limited ? paxos_max_sessions_per_role : -1);
+	note_limit(role, limit);
 	kept = hash_search(table, &row->id, HASH_FIND, NULL);
 	counted = kept != NULL && !kept->s.connection && kept->role == role;
 	own = count_of_role(role);
@@ -231,7 +228,7 @@ paxos_kept_need_room(const PaxosSessionRow *row)
 		return;
 	if (total >= paxos_max_sessions)
 		too_many(false);
-	if (limited && own >= limit_of_role(total - own))
+	if (limited && own >= (limit >= 0 ? limit : default_limit(total - own)))
 		ereport(ERROR,
 				(errcode(ERRCODE_CONFIGURATION_LIMIT_EXCEEDED),
 				 errmsg("too many sessions for role \"%s\"", GetUserNameFromId(role, false)),
@@ -252,7 +249,7 @@ has_room(const PaxosSessionRow *row, bool may_fill)
 	own = count_of_role(row->role);
 	known = hash_search(limits, &row->role, HASH_FIND, NULL);
 	limit = known != NULL ? known->limit
-						  : Max(default_limit(shared->n_pooled - own), paxos_max_sessions_per_role);
+						  : Max(default_limit(shared->n_pooled - own), shared->keepers_limit);
 	return shared->n_pooled < paxos_max_sessions && (may_fill || own < limit);
 }
 
@@ -710,5 +707,6 @@ paxos_kept_sleeps(px_usec interval_us)
 {
 	LWLockAcquire(paxos_keeper_lock, LW_EXCLUSIVE);
 	shared->interval_us = interval_us;
+	shared->keepers_limit = paxos_max_sessions_per_role;
 	LWLockRelease(paxos_keeper_lock);
 }
