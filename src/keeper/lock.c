@@ -121,7 +121,7 @@ may_release(int64 session, const PaxosPlaceOwner *owner)
 {
 	Oid role = get_role_oid(owner->role, true);
 
-	if (owner->connection && paxos_session_is_own(session))
+	if (owner->connection && paxos_session_skips_role_check(session))
 		return true;
 	if (!OidIsValid(role))
 		return superuser();

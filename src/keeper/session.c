@@ -362,6 +362,12 @@ find_kept(int64 session, bool heard, PaxosKept *kept)
 		   (kept->s.connection || !paxos_session_is_own(session));
 }
 
+bool
+paxos_session_skips_role_check(int64 session)
+{
+	return paxos_session_is_own(session) && !InSecurityRestrictedOperation();
+}
+
 static void
 discard(int64 *which)
 {
@@ -465,7 +471,8 @@ wait_for_backlog(Oid role)
 
 /*
  * Whoever has the privileges of a session's role can close it, which terminates the connection.  Advisory locks
- * are taken under any role, so theirs is the one that has logged in, as for pg_terminate_backend().
+ * are taken under any role, so theirs is the one that has logged in, as for pg_terminate_backend().  The other
+ * session outlives the function that opens it, too, so it does not belong to the owner of a SECURITY DEFINER one.
  */
 static int64
 open_connections(int64 *which, px_usec ttl_us, const char *label, bool disconnects, Submit submit)
@@ -475,7 +482,7 @@ open_connections(int64 *which, px_usec ttl_us, const char *label, bool disconnec
 						   .node = paxos_shared->node_id,
 						   .connection = true,
 						   .ttl_us = ttl_us,
-						   .role = which == &own_for_locks ? MyProc->roleId : GetUserId()};
+						   .role = which == &own_for_locks ? MyProc->roleId : GetOuterUserId()};
 
 	paxos_deadline_prepare();
 	if (!watching)
@@ -502,6 +509,10 @@ open_connections(int64 *which, px_usec ttl_us, const char *label, bool disconnec
 static int64
 open_own(px_usec ttl_us)
 {
+	if (InSecurityRestrictedOperation())
+		ereport(ERROR, (errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
+						errmsg("cannot open the session of a connection within "
+							   "security-restricted operation")));
 	need_privilege();
 	begin_command("paxos_session()");
 	return open_connections(&own, ttl_us, NULL, paxos_session_loss == PAXOS_LOSS_DISCONNECT,
@@ -526,7 +537,7 @@ paxos_session_use(bool named, int64 session)
 		session = own;
 	if (find_kept(session, false, &kept))
 	{
-		if (!paxos_session_is_own(session)) /* whatever role the connection has taken since */
+		if (!paxos_session_skips_role_check(session))
 			check_role(session, kept.role);
 		if (find_kept(session, true, &kept))
 			return session;
@@ -765,7 +776,7 @@ paxos_session_close(PG_FUNCTION_ARGS)
 		discard(&own);
 		PG_RETURN_BOOL(false);
 	}
-	if (session != own)
+	if (!paxos_session_skips_role_check(session))
 		check_role(session, row.role);
 
 	/* Another role's word says nothing of what the client is doing. */

@@ -47,6 +47,12 @@ extern void paxos_session_require(PaxosKeyedOp *op, int64 session);
 /* Is it one of this connection's own sessions? */
 extern bool paxos_session_is_own(int64 session);
 
+/*
+ * A connection may use its own sessions whatever role it has taken since, as it may its advisory locks.  Code that
+ * maintenance runs may not, because nobody has chosen to call it.
+ */
+extern bool paxos_session_skips_role_check(int64 session);
+
 /* This connection's own session, if it has one, ends: DISCARD ALL. */
 extern void paxos_session_discard(void);
 
