@@ -732,6 +732,23 @@ paxos_session_keep(PG_FUNCTION_ARGS)
 	return left_as_interval(paxos_session_use(true, session_argument(fcinfo, 0)));
 }
 
+/* The result of paxos.session_vouched() shows these columns. */
+static bool
+may_see_vouched(void)
+{
+	static const AttrNumber shown[] = {PAXOS_SESSION_ID, PAXOS_SESSION_NODE, PAXOS_SESSION_TTL_MS};
+	Oid relid = paxos_internal_relid("session");
+
+	if (pg_class_aclcheck(relid, GetUserId(), ACL_SELECT) == ACLCHECK_OK)
+		return true;
+	for (int i = 0; i < lengthof(shown); i++)
+	{
+		if (pg_attribute_aclcheck(relid, shown[i], GetUserId(), ACL_SELECT) != ACLCHECK_OK)
+			return false;
+	}
+	return true;
+}
+
 /* paxos.session_vouched(session bigint): no sign of life; null if another node keeps it */
 Datum
 paxos_session_vouched(PG_FUNCTION_ARGS)
@@ -739,7 +756,7 @@ paxos_session_vouched(PG_FUNCTION_ARGS)
 	PaxosKept kept;
 
 	paxos_require_preload();
-	if (!paxos_kept_find(PG_GETARG_INT64(0), false, &kept))
+	if (!may_see_vouched() || !paxos_kept_find(PG_GETARG_INT64(0), false, &kept))
 		PG_RETURN_NULL();
 	return left_as_interval(PG_GETARG_INT64(0));
 }
