@@ -56,7 +56,7 @@
 #include "session/queue.h"
 #include "session/hot_rows.h"
 #include "session/sequence_counter.h"
-#include "session/stalled_client.h"
+#include "session/terminate.h"
 #include "session/wait_state.h"
 #include "writeset/cancel.h"
 #include "writeset/commit.h"

@@ -37,7 +37,7 @@
 #include "session/doomed.h"
 #include "session/row_handover.h"
 #include "session/late_cancel.h"
-#include "session/stalled_client.h"
+#include "session/terminate.h"
 #include "session/wake.h"
 
 /* A set of more keys than this that has to make way is told "unknown". */
@@ -421,7 +421,7 @@ paxos_doomed_end_definers(int signal_number)
 		paxos_doom(i, pid, transaction, &no_lock, NoLock, now);
 		(void) kill(pid, signal_number);
 		if (signal_number == SIGTERM)
-			(void) paxos_stalled_client_drop(pid);
+			paxos_terminate_waits(pid);
 		paxos_idle_wake(pid); /* between two statements it does not hear the signal */
 	}
 }

@@ -42,7 +42,7 @@
 #include "base/own_objects.h"
 #include "base/shmem.h"
 #include "session/queue.h"
-#include "session/stalled_client.h"
+#include "session/terminate.h"
 #include "session/unblock.h"
 #include "tables/table.h"
 
@@ -183,7 +183,7 @@ signal_blocker(const Blocker *blocker, const char *blocked)
 						 terminate ? "terminating" : "canceling", blocker->pid, blocked)));
 	(void) kill(blocker->pid, terminate ? SIGTERM : SIGINT);
 	if (terminate)
-		(void) paxos_stalled_client_drop(blocker->pid);
+		paxos_terminate_waits(blocker->pid);
 }
 
 /* Names and numbers come from the system catalogs alone, because paxos.tables may be the one that is blocked. */

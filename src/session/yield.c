@@ -49,7 +49,7 @@
 #include "session/doomed.h"
 #include "session/lock_bypass.h"
 #include "session/row_handover.h"
-#include "session/stalled_client.h"
+#include "session/terminate.h"
 #include "session/wake.h"
 #include "session/yield.h"
 #include "tables/table.h"
@@ -158,7 +158,7 @@ signal_in_the_way(const LOCKTAG *tag, LOCKMODE mode, TransactionId xid, int sign
 #endif
 			deaf = pid;
 		if (signal_number == SIGTERM)
-			(void) paxos_stalled_client_drop(pid);
+			paxos_terminate_waits(pid);
 
 		/*
 		 * An idle session ignores the signal, and hears this.  In the other order its client

@@ -1,13 +1,16 @@
 /*
- * stalled_client.c
- *	  Ends the wait of a session for a client that does not read.
+ * terminate.c
+ *	  Ends the waits of a session that SIGTERM does not end: for a client that does not read, and for a lock.
  *
- * SIGTERM does not end that wait while interrupts are held.  PostgreSQL holds them while it sends an error, which it
+ * The signal has no effect while interrupts are held.  PostgreSQL holds them while it sends an error, which it
  * does before it releases the locks of the transaction.  A session also holds them during its turn.  Any client
  * could thus keep the learner waiting for as long as it likes.
  *
  * So another signal makes the session shut down its own socket.  The write then fails as if the client had gone.  The
  * session completes its abort or commit, and exits.
+ *
+ * Interrupts are also held while an exiting session drops its temporary objects, for which it takes locks.  That wait
+ * is ended as a deadlock would end it.  The objects remain, as after a crash.
  *
  * No state.
  */
@@ -18,14 +21,18 @@
 
 #include "libpq/libpq-be.h"
 #include "miscadmin.h"
+#include "storage/lock.h"
 #include "storage/proc.h"
 #include "storage/procarray.h"
+#include "utils/timestamp.h"
 #include "utils/wait_event.h"
 
-#include "session/stalled_client.h"
+#include "session/terminate.h"
 
 /* keeper/deadline.c uses SIGRTMIN. */
 #define DROP_SIGNAL (SIGRTMIN + 1)
+
+#define LOCK_PATIENCE_MS 1000
 
 static bool
 waits_to_send(const volatile PGPROC *proc)
@@ -58,4 +65,30 @@ bool
 paxos_stalled_client_drop(int pid)
 {
 	return waits_to_send(BackendPidGetProc(pid)) && kill(pid, DROP_SIGNAL) == 0;
+}
+
+static void
+end_lock_wait(PGPROC *proc, int pid)
+{
+	for (int i = 0; i < NUM_LOCK_PARTITIONS; i++)
+		LWLockAcquire(LockHashPartitionLockByIndex(i), LW_EXCLUSIVE);
+	if (proc->pid == pid && proc->waitStatus == PROC_WAIT_STATUS_WAITING &&
+		proc->wait_event_info == (PG_WAIT_LOCK | proc->waitLock->tag.locktag_type))
+	{
+		RemoveFromWaitQueue(proc, LockTagHashCode(&proc->waitLock->tag));
+		SetLatch(&proc->procLatch);
+	}
+	for (int i = NUM_LOCK_PARTITIONS - 1; i >= 0; i--)
+		LWLockRelease(LockHashPartitionLockByIndex(i));
+}
+
+void
+paxos_terminate_waits(int pid)
+{
+	PGPROC *proc = BackendPidGetProc(pid);
+	TimestampTz since = proc != NULL ? (TimestampTz) pg_atomic_read_u64(&proc->waitStart) : 0;
+
+	if (!paxos_stalled_client_drop(pid) && since != 0 &&
+		TimestampDifferenceExceeds(since, GetCurrentTimestamp(), LOCK_PATIENCE_MS))
+		end_lock_wait(proc, pid);
 }

@@ -1,0 +1,17 @@
+/*
+ * terminate.h
+ *	  Ends the waits of a session that SIGTERM does not end (session/terminate.c).
+ */
+#ifndef PAXOS_SESSION_TERMINATE_H
+#define PAXOS_SESSION_TERMINATE_H
+
+/* In the postmaster, so that every process inherits the handler. */
+extern void paxos_stalled_client_install(void);
+
+/* If that process is waiting to send to its client, its connection is shut down.  Returns whether it was waiting. */
+extern bool paxos_stalled_client_drop(int pid);
+
+/* Whoever terminates a session that others wait for has to call this, too, until the session has gone. */
+extern void paxos_terminate_waits(int pid);
+
+#endif /* PAXOS_SESSION_TERMINATE_H */
