@@ -70,7 +70,8 @@ sub additions { my ($from, $to, $type) = @_; return 'ALTER TABLE t ' . join ', '
 my $table = 'CREATE TABLE t (id int); INSERT INTO t VALUES (1)';
 change($table, additions(1, 130, 'name'), '22000', qr/row is too big/);
 change("$table; " . additions(1, 125, 'name'), additions(126, 128, 'name'), '22000', qr/row is too big/);
-change($table, additions(1, 1200, 'text'));
+change('CREATE TABLE t (' . join(', ', map { "c$_ text" } 1 .. 1100) . '); INSERT INTO t VALUES (' . join(', ', (q{'abc'}) x 1100) . ')',
+	additions(1101, 1101, 'text'));
 
 # ---- CREATE AGGREGATE has rules for its functions ----
 my $aggregate = q{CREATE FUNCTION f(bigint, text) RETURNS bigint RETURN 1; CREATE AGGREGATE a(text) (SFUNC = f, STYPE = bigint)};
