@@ -36,6 +36,7 @@
 #include "catalog/pg_ts_config.h"
 #include "catalog/pg_ts_dict.h"
 #include "catalog/pg_type.h"
+#include "miscadmin.h"
 #include "utils/fmgroids.h"
 #include "utils/lsyscache.h"
 #include "utils/typcache.h"
@@ -301,35 +302,27 @@ List *
 paxos_object_tables(const ObjectAddress *type)
 {
 	List *ids = NIL;
-	List *parts = paxos_object_parts(type);
-	List *todo = paxos_object_uses(parts);
-	ListCell *lc;
+	List *types = list_make1_oid(type->objectId);
 
-	foreach (lc, todo)
+	/* The list grows on the way.  It has each type once, however many ways lead to it. */
+	for (int i = 0; i < list_length(types); i++)
 	{
-		PaxosUse *use = lfirst(lc);
-		ObjectAddress object;
-		int64 id;
-		int64 altered;
+		ObjectAddress used = {TypeRelationId, list_nth_oid(types, i), 0};
+		ListCell *lc;
 
-		switch (paxos_object_place(&use->user, &id))
+		CHECK_FOR_INTERRUPTS();
+		foreach (lc, paxos_object_uses(paxos_object_parts(&used)))
 		{
-			case PAXOS_PLACE_TABLE:
-				ids = add_id(ids, id);
-				break;
-			case PAXOS_PLACE_OBJECT:
-				if (paxos_object_of_id(id, &object, &altered) && object.classId == TypeRelationId &&
-					!among(parts, object.classId, object.objectId))
-				{
-					List *inside = paxos_object_tables(&object);
-					ListCell *li;
+			ObjectAddress object;
+			int64 id;
+			int64 altered;
+			PaxosPlace place = paxos_object_place(&((PaxosUse *) lfirst(lc))->user, &id);
 
-					foreach (li, inside)
-						ids = add_id(ids, *(int64 *) lfirst(li));
-				}
-				break;
-			case PAXOS_PLACE_LOCAL:
-				break;
+			if (place == PAXOS_PLACE_TABLE)
+				ids = add_id(ids, id);
+			else if (place == PAXOS_PLACE_OBJECT && paxos_object_of_id(id, &object, &altered) &&
+					 object.classId == TypeRelationId)
+				types = list_append_unique_oid(types, object.objectId);
 		}
 	}
 	list_sort(ids, compare_ids);
