@@ -289,6 +289,9 @@ bare_columns(Relation rel)
 
 		if (att->attisdropped)
 			continue;
+
+		/* The dry run of a conversion has such tables, without their keys (admin/obstacles.c). */
+		paxos_ddl_check_type(NameStr(att->attname), att->atttypid);
 		appendStringInfo(&out, "%s%s %s", out.len > 0 ? ", " : "",
 						 quote_identifier(NameStr(att->attname)),
 						 format_type_with_typemod(att->atttypid, att->atttypmod));

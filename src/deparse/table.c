@@ -176,8 +176,8 @@ PG_FUNCTION_INFO_V1(paxos_table_statement);
  * Types whose text does not mean the same everywhere: object ids differ between
  * nodes, and roles may.
  */
-static void
-check_type(const char *column, Oid type)
+void
+paxos_ddl_check_type(const char *column, Oid type)
 {
 	const char *why = paxos_object_type_trouble(type);
 
@@ -577,7 +577,7 @@ deparse_column(StringInfo out, Relation rel, AttrNumber attnum, bool spread, con
 	bool late = spread && OidIsValid(paxos_late_sequence(rel, attnum));
 	Oid serial = late ? InvalidOid : paxos_serial_sequence(rel, attnum);
 
-	check_type(name, att->atttypid);
+	paxos_ddl_check_type(name, att->atttypid);
 	paxos_ddl_check_collation(name, att->attcollation);
 
 	appendStringInfo(out, "%s ", quote_identifier(name));

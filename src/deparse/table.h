@@ -41,6 +41,9 @@ extern void paxos_ddl_warn_of_default(const char *column, Node *expr);
 extern void paxos_deparse_column(StringInfo out, Relation rel, AttrNumber attnum, bool spread,
 								 const char *instead);
 
+/* 0A000 unless a column of a consensus table may have this type. */
+extern void paxos_ddl_check_type(const char *column, Oid type);
+
 /* The clause GENERATED ... AS IDENTITY of a column, with a leading space.  'sequence_name' is quoted, or NULL. */
 extern void paxos_deparse_identity(StringInfo out, Relation rel, AttrNumber attnum, bool spread,
 								   const char *sequence_name);
