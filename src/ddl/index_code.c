@@ -43,6 +43,7 @@
 #include "tables/index_code.h"
 #include "tables/object.h"
 #include "tables/object_use.h"
+#include "tables/readable.h"
 #include "tables/table.h"
 
 bool
@@ -259,8 +260,8 @@ needs_the_same(const PaxosCodeUser *old, const PaxosCodeUser *new)
 			   list_length(new->named);
 }
 
-void
-paxos_ddl_rebuild_index(Oid index)
+static void
+submit_rebuild(Oid index)
 {
 	PaxosDdlOp op = {.kind = PAXOS_DDL_ALTER, .may_take_long = true};
 
@@ -278,6 +279,26 @@ paxos_ddl_rebuild_index(Oid index)
 						errmsg("the table of index \"%s\" was altered concurrently",
 							   paxos_relation_name(index)),
 						errhint("The statement might succeed if retried.")));
+}
+
+/* The index is built as its owner, so PostgreSQL shows conflicting keys.  The user may own no more than a type in it. */
+void
+paxos_ddl_rebuild_index(Oid index)
+{
+	bool may_read = paxos_role_reads_table(IndexGetRelation(index, false), GetUserId());
+
+	PG_TRY();
+	{
+		submit_rebuild(index);
+	}
+	PG_CATCH();
+	{
+		if (!may_read &&
+			ERRCODE_TO_CATEGORY(geterrcode()) == ERRCODE_INTEGRITY_CONSTRAINT_VIOLATION)
+			(void) errdetail("The rows of the table do not allow the index.");
+		PG_RE_THROW();
+	}
+	PG_END_TRY();
 }
 
 /* Is it a range type whose bounds are compared by a replicated operator class? */
