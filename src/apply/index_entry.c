@@ -7,8 +7,9 @@
  * log and snapshots carry it uncompressed.  So a row that one node has stored could be refused by all others.
  *
  * The values of an entry that might be too large are therefore given their smallest form, whatever the column's
- * settings are.  That form depends on the value alone.  This covers the columns that an index stores as they are: all
- * plain columns of a B-tree, and those of INCLUDE.
+ * settings are.  That form depends on the value alone, so a composite value is first put into the form that other
+ * nodes have (tables/composite.c).  This covers the columns that an index stores as they are: all plain columns of a
+ * B-tree, and those of INCLUDE.
  *
  * No state.
  */
@@ -32,6 +33,7 @@
 #include "base/stand_aside.h"
 #include "base/version.h"
 #include "locks/access_method.h"
+#include "tables/composite.h"
 
 /* Values of this total size fit into a B-tree uncompressed, with the entry's header and their alignment. */
 #define FITTING_BYTES (BLCKSZ / 3 - 128)
@@ -52,11 +54,33 @@ all_nodes_recompress(void)
 	return IsParallelWorker() || paxos_version_reached(PAXOS_VERSION_1_2);
 }
 
+static bool
+holds_rows(const FormData_pg_attribute *att)
+{
+	return att->attlen == -1 && !att->attisdropped && paxos_type_holds_rows(att->atttypid);
+}
+
+/* The larger of its two forms. */
+static Size
+composite_bytes(Oid type, Datum value)
+{
+	MemoryContext scratch =
+		AllocSetContextCreate(CurrentMemoryContext, "paxos index entry", ALLOCSET_SMALL_SIZES);
+	MemoryContext caller = MemoryContextSwitchTo(scratch);
+	Size bytes = toast_raw_datum_size(paxos_value_as_read(type, value));
+
+	MemoryContextSwitchTo(caller);
+	MemoryContextDelete(scratch);
+	return Max(bytes, toast_raw_datum_size(value));
+}
+
 static Size
 raw_bytes(const FormData_pg_attribute *att, Datum value, bool isnull)
 {
 	if (isnull)
 		return 0;
+	if (holds_rows(att))
+		return composite_bytes(att->atttypid, value);
 	return att->attlen == -1 ? toast_raw_datum_size(value) : (Size) Max(att->attlen, 0);
 }
 
@@ -74,6 +98,8 @@ smallest_form(const FormData_pg_attribute *att, Datum value)
 	Datum raw;
 	Datum smallest;
 
+	if (holds_rows(att))
+		value = paxos_value_as_read(att->atttypid, value);
 	if (!is_compressible(att, value))
 		return value;
 	smallest = raw = PointerGetDatum(PG_DETOAST_DATUM(value));
@@ -137,15 +163,20 @@ columns_of_large_entry(Oid index, const TupleTableSlot *row)
 	return bytes > FITTING_BYTES ? columns : NULL;
 }
 
+/* Composite values are expensive to measure, so that is left until they are known to be in an index. */
 static bool
-is_large(TupleTableSlot *row)
+may_be_large(TupleTableSlot *row)
 {
 	TupleDesc desc = row->tts_tupleDescriptor;
 	Size bytes = 0;
 
 	slot_getallattrs(row);
 	for (int i = 0; i < desc->natts; i++)
+	{
+		if (!row->tts_isnull[i] && holds_rows(TupleDescAttr(desc, i)))
+			return true;
 		bytes += raw_bytes(TupleDescAttr(desc, i), row->tts_values[i], row->tts_isnull[i]);
+	}
 	return bytes > FITTING_BYTES;
 }
 
@@ -178,8 +209,10 @@ columns_to_recompress(Relation rel, const TupleTableSlot *row)
 bool
 paxos_index_entry_may_compress(Relation rel, TupleTableSlot *row, int column)
 {
-	return is_compressible(TupleDescAttr(RelationGetDescr(rel), column), row->tts_values[column]) &&
-		   is_large(row) && bms_is_member(column, columns_to_recompress(rel, row));
+	const FormData_pg_attribute *att = TupleDescAttr(RelationGetDescr(rel), column);
+
+	return (is_compressible(att, row->tts_values[column]) || holds_rows(att)) &&
+		   may_be_large(row) && bms_is_member(column, columns_to_recompress(rel, row));
 }
 
 /* The executor takes the values of the index entries from the slot, after the row has been stored. */
@@ -190,7 +223,7 @@ prepare_row(Relation rel, TupleTableSlot *row)
 	MemoryContext scratch;
 	MemoryContext caller;
 
-	if (!is_large(row))
+	if (!may_be_large(row))
 		return;
 	scratch =
 		AllocSetContextCreate(CurrentMemoryContext, "paxos index entry", ALLOCSET_SMALL_SIZES);

@@ -34,6 +34,7 @@
 #include "apply/statement.h"
 #include "base/compat.h"
 #include "base/trial.h"
+#include "tables/composite.h"
 #include "tables/origin_only.h"
 #include "tables/table.h"
 
@@ -215,7 +216,10 @@ paxos_origin_only_show(const List *hidden)
 	}
 }
 
-/* The table has only valid constraints so far; the others follow its rows anyway. */
+/*
+ * The table has only valid constraints so far; the others follow its rows anyway.  One that uses a composite value, or
+ * the whole row, need not hold for the rows either: PostgreSQL does not check it when columns are added or dropped.
+ */
 PaxosSuspended *
 paxos_origin_only_suspend(Oid relid)
 {
@@ -227,7 +231,8 @@ paxos_origin_only_suspend(Oid relid)
 	suspended->relid = relid;
 	for (int i = 0; desc->constr != NULL && i < desc->constr->num_check; i++)
 	{
-		if (paxos_check_is_origin_only(&desc->constr->check[i]))
+		if (paxos_check_is_origin_only(&desc->constr->check[i]) ||
+			paxos_expression_has_rows(stringToNode(desc->constr->check[i].ccbin)))
 			suspended->names = lappend(suspended->names, pstrdup(desc->constr->check[i].ccname));
 	}
 	for (int attnum = 1; attnum <= desc->natts; attnum++)

@@ -1,25 +1,27 @@
 /*
  * attribute.c
- *	  ALTER TYPE ... ADD or DROP ATTRIBUTE of a type that consensus tables use.
+ *	  ALTER TYPE ... ADD or DROP ATTRIBUTE, and ALTER DOMAIN, of a type that consensus tables use.
  *
- * The statement changes every stored value of the type, and PostgreSQL checks nothing again.  Other nodes do, when they
+ * ALTER TYPE changes every stored value of the type, and PostgreSQL checks nothing again.  Other nodes do, when they
  * apply a change of the row or load a snapshot, and would stop at a row that has become invalid.  So an index that
  * uses such a value as a whole is rebuilt, and any other rule about the rows that does so makes the statement fail.
- * Selecting a field is safe, and so is a B-tree or a range if attributes are only added: these are null in all values,
- * which therefore keep their order.
+ * Selecting a field is safe, and so is a partition key or a range if attributes are only added: these are null in all
+ * values, which therefore keep their order.  They do grow, so they may no longer fit into an index.
+ *
+ * Nor is a new constraint of a domain checked for the expressions that convert to the domain.  In an index, such an
+ * expression could then fail on other nodes alone, because the origin does not evaluate it for a HOT update.  So that
+ * index is rebuilt, too.
  *
  * No state.
  */
 #include "postgres.h"
 
-#include "access/genam.h"
 #include "access/htup_details.h"
 #include "access/table.h"
-#include "access/transam.h"
-#include "catalog/pg_am.h"
 #include "catalog/pg_class.h"
 #include "catalog/pg_constraint.h"
 #include "catalog/pg_type.h"
+#include "miscadmin.h"
 #include "nodes/nodeFuncs.h"
 #include "utils/builtins.h"
 #include "utils/lsyscache.h"
@@ -66,6 +68,30 @@ keeps_order(const Change *change, Oid type)
 		   (change->only_adds && !OidIsValid(paxos_type_without(type, TYPECACHE_CMP_PROC)));
 }
 
+/* The expressions that a conversion to a domain evaluates.  NIL for any other node. */
+static Node *
+checks_of_conversion(Node *node)
+{
+	List *checks = NIL;
+	ListCell *lt;
+	ListCell *lc;
+
+	CHECK_FOR_INTERRUPTS();
+	foreach (lt, IsA(node, CoerceToDomain) ? paxos_types_within(exprType(node)) : NIL)
+	{
+		ObjectAddress type = {TypeRelationId, lfirst_oid(lt), 0};
+
+		if (get_typtype(type.objectId) != TYPTYPE_DOMAIN)
+			break;
+		foreach (lc, paxos_object_parts(&type))
+		{
+			if (((ObjectAddress *) lfirst(lc))->classId == ConstraintRelationId)
+				checks = list_concat(checks, paxos_stored_trees(lfirst(lc)));
+		}
+	}
+	return (Node *) checks;
+}
+
 static bool
 uses_whole_value(Node *node, void *change)
 {
@@ -75,7 +101,8 @@ uses_whole_value(Node *node, void *change)
 		return true;
 	while (IsA(node, FieldSelect))
 		node = (Node *) ((FieldSelect *) node)->arg;
-	return expression_tree_walker(node, uses_whole_value, change);
+	return uses_whole_value(checks_of_conversion(node), change) ||
+		   expression_tree_walker(node, uses_whole_value, change);
 }
 
 static void
@@ -85,23 +112,25 @@ check_expressions(const Change *change, const ObjectAddress *part)
 		refuse(change, part);
 }
 
+/* A stored ROW() keeps its old arguments, and IS NULL looks at these.  A node that joins would parse it with the new ones. */
+static bool
+constructs_row(Node *node, void *change)
+{
+	if (node == NULL)
+		return false;
+	return (IsA(node, RowExpr) && exprType(node) == ((Change *) change)->type) ||
+		   constructs_row(checks_of_conversion(node), change) ||
+		   expression_tree_walker(node, constructs_row, change);
+}
+
 static bool
 needs_rebuild(const Change *change, const ObjectAddress *index)
 {
-	Relation rel = index_open(index->objectId, AccessShareLock);
 	bool needs = uses_whole_value((Node *) paxos_stored_trees(index), (Change *) change);
+	ListCell *lc;
 
-	for (int i = 0; i < IndexRelationGetNumberOfKeyAttributes(rel); i++)
-	{
-		AttrNumber column = rel->rd_index->indkey.values[i];
-		Oid type =
-			column != InvalidAttrNumber ? get_atttype(rel->rd_index->indrelid, column) : InvalidOid;
-		bool is_sorted =
-			rel->rd_rel->relam == BTREE_AM_OID && rel->rd_opfamily[i] < FirstNormalObjectId;
-
-		needs |= is_sorted ? !keeps_order(change, type) : is_changed(change, type);
-	}
-	index_close(rel, AccessShareLock);
+	foreach (lc, paxos_index_column_types(index->objectId))
+		needs |= is_changed(change, lfirst_oid(lc));
 	return needs;
 }
 
@@ -163,6 +192,8 @@ paxos_attributes_check_table(Oid relid, Oid type, const AlterTableStmt *stmt)
 		{
 			if (paxos_index_is_pending(part->objectId) || !needs_rebuild(&change, part))
 				continue;
+			if (constructs_row((Node *) paxos_stored_trees(part), &change))
+				refuse(&change, part);
 			paxos_check_key_types(part->objectId);
 			if (kind == RELKIND_INDEX)
 				outdated = lappend_oid(outdated, part->objectId);
@@ -206,4 +237,39 @@ paxos_attributes_check_users(Oid type, const AlterTableStmt *stmt)
 								errhint("Drop that object first.")));
 		}
 	}
+}
+
+/* ---- domains ---- */
+
+static bool
+converts_to(Node *node, void *domain)
+{
+	if (node == NULL)
+		return false;
+	if (IsA(node, CoerceToDomain) &&
+		list_member_oid(paxos_types_within(exprType(node)), *(Oid *) domain))
+		return true;
+	return converts_to(checks_of_conversion(node), domain) ||
+		   expression_tree_walker(node, converts_to, domain);
+}
+
+List *
+paxos_domain_outdated_indexes(Oid relid, Oid domain)
+{
+	List *outdated = NIL;
+	ListCell *lc;
+
+	foreach (lc, paxos_table_parts(relid))
+	{
+		const ObjectAddress *part = lfirst(lc);
+
+		if (part->classId == RelationRelationId &&
+			get_rel_relkind(part->objectId) == RELKIND_INDEX &&
+			!paxos_index_is_pending(part->objectId) &&
+			converts_to((Node *) paxos_stored_trees(part), &domain))
+			outdated = lappend_oid(outdated, part->objectId);
+	}
+	if (outdated != NIL)
+		paxos_version_require(PAXOS_VERSION_1_2, "changes of domains that affect an index");
+	return outdated;
 }

@@ -1,6 +1,6 @@
 /*
  * attribute.h
- *	  ALTER TYPE ... ADD or DROP ATTRIBUTE of a type that consensus tables use (ddl/attribute.c).
+ *	  ALTER TYPE ... ADD or DROP ATTRIBUTE, and ALTER DOMAIN, of a type that consensus tables use (ddl/attribute.c).
  */
 #ifndef PAXOS_DDL_ATTRIBUTE_H
 #define PAXOS_DDL_ATTRIBUTE_H
@@ -15,5 +15,8 @@ extern void paxos_attributes_check_users(Oid type, const AlterTableStmt *stmt);
  * the indexes that have to be rebuilt.
  */
 extern List *paxos_attributes_check_table(Oid relid, Oid type, const AlterTableStmt *stmt);
+
+/* The OIDs of the table's indexes that have to be rebuilt if the domain gets a new constraint. */
+extern List *paxos_domain_outdated_indexes(Oid relid, Oid domain);
 
 #endif /* PAXOS_DDL_ATTRIBUTE_H */

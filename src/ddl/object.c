@@ -366,6 +366,9 @@ paxos_object_change(PaxosUtility *u, const ObjectAddress *object)
 				outdated =
 					list_concat(outdated, paxos_attributes_check_table(table, object->objectId,
 																	   (AlterTableStmt *) stmt));
+			else if (IsA(stmt, AlterDomainStmt) && ((AlterDomainStmt *) stmt)->subtype != 'V')
+				outdated =
+					list_concat(outdated, paxos_domain_outdated_indexes(table, object->objectId));
 		}
 		if (IsA(stmt, AlterDomainStmt))
 		{

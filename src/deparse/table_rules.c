@@ -9,6 +9,7 @@
 
 #include "access/genam.h"
 #include "access/htup_details.h"
+#include "access/sysattr.h"
 #include "access/table.h"
 #include "access/transam.h"
 #include "catalog/dependency.h"
@@ -24,6 +25,7 @@
 #include "catalog/pg_proc.h"
 #include "catalog/pg_trigger.h"
 #include "catalog/pg_type.h"
+#include "optimizer/optimizer.h"
 #include "utils/fmgroids.h"
 #include "utils/lsyscache.h"
 #include "utils/rel.h"
@@ -271,6 +273,18 @@ check_own_reference(const FormData_pg_depend *d)
 		paxos_ddl_not_supported("an expression that names its own table, or a part of it,", NULL);
 }
 
+/* In an index or a partition key.  A change of the columns would change its value, and nothing is rebuilt for that. */
+static void
+refuse_whole_row(const ObjectAddress *relation, const char *where)
+{
+	Bitmapset *columns = NULL;
+
+	pull_varattnos((Node *) paxos_stored_trees(relation), 1, &columns);
+	if (bms_is_member(InvalidAttrNumber - FirstLowInvalidHeapAttributeNumber, columns))
+		paxos_ddl_not_supported(psprintf("a whole-row reference in %s", where),
+								"Pass the columns that the expression needs instead of the row.");
+}
+
 void
 paxos_ddl_check_dependencies(PaxosDdlOp *op, Oid relid, Oid parent)
 {
@@ -397,7 +411,12 @@ paxos_ddl_check_dependencies(PaxosDdlOp *op, Oid relid, Oid parent)
 						: '\0';
 
 		if (kind == RELKIND_INDEX || kind == RELKIND_PARTITIONED_INDEX)
+		{
+			refuse_whole_row(&parts.at[i], "an index");
 			paxos_check_key_types(parts.at[i].objectId);
+		}
+		if (kind == RELKIND_PARTITIONED_TABLE)
+			refuse_whole_row(&parts.at[i], "a partition key");
 		if (kind != RELKIND_RELATION && kind != RELKIND_PARTITIONED_TABLE)
 			continue;
 		paxos_ddl_check_column_names(parts.at[i].objectId);

@@ -6,6 +6,9 @@
  * compare two values that it cannot.  When that happens depends on the dead entries of the index, so a write that has
  * succeeded on its origin could fail on another node.  Such an index is therefore rejected.
  *
+ * Equal rows can be stored in different forms.  One that is older than a change of its type has the former attributes,
+ * and one that was made from compressed values has compressed fields.  Other nodes read it from text, and have neither.
+ *
  * The type cache does not notice when an inner type changes, so it is asked about base types only.
  *
  * No state.
@@ -14,15 +17,19 @@
 
 #include "access/genam.h"
 #include "access/htup_details.h"
+#include "access/transam.h"
 #include "catalog/pg_am.h"
 #include "catalog/pg_type.h"
+#include "miscadmin.h"
 #include "nodes/nodeFuncs.h"
+#include "utils/array.h"
 #include "utils/builtins.h"
 #include "utils/lsyscache.h"
 #include "utils/rel.h"
 #include "utils/syscache.h"
 #include "utils/typcache.h"
 
+#include "command/value_text.h"
 #include "tables/composite.h"
 
 /* Unlike getBaseType(), it does not skip domains. */
@@ -124,4 +131,115 @@ paxos_check_key_types(Oid index)
 									  RelationGetRelationName(rel), format_type_be(type))));
 	}
 	index_close(rel, AccessShareLock);
+}
+
+bool
+paxos_type_holds_rows(Oid type)
+{
+	while (type >= FirstGenbkiObjectId && get_typtype(type) != TYPTYPE_COMPOSITE)
+	{
+		List *inner = inner_types(type);
+
+		if (inner == NIL)
+			return false;
+		type = linitial_oid(inner);
+		list_free(inner);
+	}
+	return type >= FirstGenbkiObjectId;
+}
+
+static bool
+has_rows(Node *node, void *context)
+{
+	if (node == NULL)
+		return false;
+	return (!IsA(node, List) && !IsA(node, CaseWhen) && paxos_type_holds_rows(exprType(node))) ||
+		   expression_tree_walker(node, has_rows, context);
+}
+
+bool
+paxos_expression_has_rows(Node *expr)
+{
+	return has_rows(expr, NULL);
+}
+
+static Datum
+row_as_read(HeapTupleHeader header)
+{
+	TupleDesc desc =
+		lookup_rowtype_tupdesc(HeapTupleHeaderGetTypeId(header), HeapTupleHeaderGetTypMod(header));
+	HeapTupleData tuple = {.t_len = HeapTupleHeaderGetDatumLength(header), .t_data = header};
+	Datum *values = palloc_array(Datum, desc->natts);
+	bool *nulls = palloc_array(bool, desc->natts);
+	HeapTuple result;
+
+	heap_deform_tuple(&tuple, desc, values, nulls);
+	for (int i = 0; i < desc->natts; i++)
+	{
+		const FormData_pg_attribute *att = TupleDescAttr(desc, i);
+
+		nulls[i] |= att->attisdropped;
+		if (!nulls[i] && att->attlen == -1)
+			values[i] = paxos_value_as_read(att->atttypid, values[i]);
+	}
+	result = heap_form_tuple(desc, values, nulls);
+	ReleaseTupleDesc(desc);
+	return PointerGetDatum(result->t_data);
+}
+
+/* Its elements hold rows, so they have a variable length. */
+static Datum
+array_as_read(ArrayType *array)
+{
+	Oid element = ARR_ELEMTYPE(array);
+	Datum *values;
+	bool *nulls;
+	int16 length;
+	bool by_value;
+	char align;
+	int n;
+
+	get_typlenbyvalalign(element, &length, &by_value, &align);
+	deconstruct_array(array, element, length, by_value, align, &values, &nulls, &n);
+	for (int i = 0; i < n; i++)
+	{
+		if (!nulls[i])
+			values[i] = paxos_value_as_read(element, values[i]);
+	}
+	return PointerGetDatum(construct_md_array(values, nulls, ARR_NDIM(array), ARR_DIMS(array),
+											  ARR_LBOUND(array), element, length, by_value, align));
+}
+
+/* Only ranges go through text, which is slow and checks the constraints of domains. */
+Datum
+paxos_value_as_read(Oid type, Datum value)
+{
+	check_stack_depth();
+	CHECK_FOR_INTERRUPTS();
+	if (!paxos_type_holds_rows(type))
+		return PointerGetDatum(PG_DETOAST_DATUM(value));
+	type = getBaseType(type);
+	if (type_is_rowtype(type))
+		return row_as_read(DatumGetHeapTupleHeader(value));
+	if (OidIsValid(get_element_type(type)))
+		return array_as_read(DatumGetArrayTypeP(value));
+	return paxos_fixed_input(type, -1, paxos_fixed_text(type, value));
+}
+
+List *
+paxos_index_column_types(Oid index)
+{
+	HeapTuple tuple = SearchSysCacheCopy1(INDEXRELID, ObjectIdGetDatum(index));
+	Form_pg_index form;
+	List *types = NIL;
+
+	if (!HeapTupleIsValid(tuple))
+		elog(ERROR, "cache lookup failed for index %u", index);
+	form = (Form_pg_index) GETSTRUCT(tuple);
+	for (int i = 0; i < form->indnatts; i++)
+	{
+		if (form->indkey.values[i] != InvalidAttrNumber)
+			types = lappend_oid(types, get_atttype(form->indrelid, form->indkey.values[i]));
+	}
+	return types;
 }

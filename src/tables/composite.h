@@ -19,4 +19,16 @@ extern Oid paxos_type_without(Oid type, int operation);
 /* Raises 42883 if the index would have to compare or hash values of such a type. */
 extern void paxos_check_key_types(Oid index);
 
+/* Is it a row type, or do its values contain rows? */
+extern bool paxos_type_holds_rows(Oid type);
+
+/* Has any part of the expression such a type?  Then DDL can change its result for rows that are stored. */
+extern bool paxos_expression_has_rows(Node *expr);
+
+/* A value of variable length, uncompressed, and in the form that a node has which has read it from its text. */
+extern Datum paxos_value_as_read(Oid type, Datum value);
+
+/* The types of the table's columns that are in the index, as keys or with INCLUDE. */
+extern List *paxos_index_column_types(Oid index);
+
 #endif /* PAXOS_TABLES_COMPOSITE_H */
