@@ -7,31 +7,45 @@
  * that joins might be unable to build the index.  So the origin rebuilds it.  For the same reason it checks that each
  * row is in the right partition.
  *
+ * The same goes for whatever has been computed from composite values, or has converted to a domain: ALTER TYPE and
+ * ALTER DOMAIN can have changed these while the table was local (ddl/attribute.c).
+ *
  * No state; all of it is part of the caller's transaction.
  */
 #include "postgres.h"
 
+#include "access/htup_details.h"
 #include "access/table.h"
 #include "access/tableam.h"
 #include "access/transam.h"
 #include "catalog/partition.h"
 #include "catalog/pg_depend.h"
 #include "catalog/pg_operator.h"
+#include "catalog/pg_partitioned_table.h"
 #include "catalog/pg_proc.h"
 #include "catalog/pg_ts_config.h"
 #include "catalog/pg_ts_dict.h"
 #include "executor/executor.h"
 #include "miscadmin.h"
+#include "nodes/nodeFuncs.h"
+#include "rewrite/rewriteHandler.h"
 #include "utils/lsyscache.h"
 #include "utils/partcache.h"
 #include "utils/rel.h"
 #include "utils/snapmgr.h"
+#include "utils/syscache.h"
 
 #include "apply/converted_code.h"
 #include "apply/index_build.h"
+#include "base/compat.h"
+#include "base/trial.h"
+#include "command/value_text.h"
 #include "session/yield.h"
 #include "tables/cascade.h"
+#include "tables/composite.h"
 #include "tables/extension.h"
+#include "tables/origin_only.h"
+#include "tables/reparse.h"
 
 /* For an index or a partitioned table, whether it is replicated yet or not. */
 static bool
@@ -52,6 +66,42 @@ calls_users_code(Oid relid)
 	return false;
 }
 
+static bool
+converts_to_domain(Node *node, void *context)
+{
+	return node != NULL &&
+		   (IsA(node, CoerceToDomain) || expression_tree_walker(node, converts_to_domain, context));
+}
+
+/* For an index or a partitioned table, and the types of its plain keys. */
+static bool
+may_be_outdated(Oid relid, const List *types)
+{
+	Node *expressions = (Node *) paxos_stored_trees(&(ObjectAddress){RelationRelationId, relid, 0});
+	bool may = calls_users_code(relid) || paxos_expression_has_rows(expressions) ||
+			   converts_to_domain(expressions, NULL);
+
+	for (int i = 0; !may && i < list_length(types); i++)
+		may = paxos_type_holds_rows(list_nth_oid(types, i));
+	return may;
+}
+
+/* Not from the relation cache, which would simplify the key's expressions. */
+static List *
+partition_column_types(Oid relid)
+{
+	HeapTuple tuple = SearchSysCacheCopy1(PARTRELID, ObjectIdGetDatum(relid));
+	Form_pg_partitioned_table key;
+	List *types = NIL;
+
+	if (!HeapTupleIsValid(tuple))
+		elog(ERROR, "cache lookup failed for the partition key of relation %u", relid);
+	key = (Form_pg_partitioned_table) GETSTRUCT(tuple);
+	for (int i = 0; i < key->partnatts; i++)
+		types = lappend_oid(types, get_atttype(relid, key->partattrs.values[i]));
+	return types;
+}
+
 List *
 paxos_converted_code_indexes(Oid relid)
 {
@@ -62,14 +112,14 @@ paxos_converted_code_indexes(Oid relid)
 	table_close(rel, NoLock);
 	foreach (lc, indexes)
 	{
-		if (!calls_users_code(lfirst_oid(lc)))
+		if (!may_be_outdated(lfirst_oid(lc), paxos_index_column_types(lfirst_oid(lc))))
 			indexes = foreach_delete_current (indexes, lc);
 	}
 	return indexes;
 }
 
 static bool
-is_routed_by_users_code(Oid relid)
+may_be_misrouted(Oid relid)
 {
 	ListCell *lc;
 
@@ -77,7 +127,7 @@ is_routed_by_users_code(Oid relid)
 		return false;
 	foreach (lc, get_partition_ancestors(relid))
 	{
-		if (calls_users_code(lfirst_oid(lc)))
+		if (may_be_outdated(lfirst_oid(lc), partition_column_types(lfirst_oid(lc))))
 			return true;
 	}
 	return false;
@@ -102,8 +152,9 @@ check_rows(Relation partition)
 					(errcode(ERRCODE_CHECK_VIOLATION),
 					 errmsg("partition constraint of relation \"%s\" is violated by some row",
 							RelationGetRelationName(partition)),
-					 errdetail("A function of the partition key has been replaced, or depends on "
-							   "settings."),
+					 errdetail(
+						 "A function or type of the partition key has been changed, or depends on "
+						 "settings."),
 					 errhint("Move such rows to the right partitions.")));
 		ResetExprContext(econtext);
 	}
@@ -128,12 +179,124 @@ check_partition(Oid relid)
 	table_close(partition, NoLock);
 }
 
+/* ---- values ---- */
+
+typedef struct Column
+{
+	const FormData_pg_attribute *att;
+	ExprState *generation; /* NULL unless it has to be computed again */
+} Column;
+
+static bool
+has_range_of_rows(Oid type)
+{
+	ListCell *lc;
+
+	foreach (lc, paxos_type_holds_rows(type) ? paxos_types_within(type) : NIL)
+	{
+		if (type_is_range(lfirst_oid(lc)) && paxos_type_holds_rows(lfirst_oid(lc)))
+			return true;
+	}
+	return false;
+}
+
+/* Those whose values a node that joins would compute differently, or might be unable to read. */
+static List *
+doubtful_columns(Relation rel, EState *estate)
+{
+	TupleDesc desc = RelationGetDescr(rel);
+	List *columns = NIL;
+
+	for (int i = 0; i < desc->natts; i++)
+	{
+		Column column = {TupleDescAttr(desc, i)};
+		Node *expr = NULL;
+
+		if (column.att->attisdropped)
+			continue;
+		if (column.att->attgenerated == ATTRIBUTE_GENERATED_STORED &&
+			!paxos_column_is_origin_only(desc, column.att->attnum))
+			expr = build_column_default(rel, column.att->attnum);
+		if (paxos_expression_has_rows(expr))
+			column.generation = ExecPrepareExpr((Expr *) expr, estate);
+		if (column.generation != NULL || has_range_of_rows(column.att->atttypid))
+			columns = lappend(columns, memcpy(palloc(sizeof(column)), &column, sizeof(column)));
+	}
+	return columns;
+}
+
+static void
+check_value(Relation rel, const Column *column, ExprContext *econtext)
+{
+	Oid type = column->att->atttypid;
+	bool stored_null;
+	Datum stored = slot_getattr(econtext->ecxt_scantuple, column->att->attnum, &stored_null);
+	bool computed_null;
+	Datum computed;
+
+	if (!stored_null && paxos_type_holds_rows(type))
+		(void) paxos_value_as_read(type, stored);
+	if (column->generation == NULL)
+		return;
+	computed = ExecEvalExpr(column->generation, econtext, &computed_null);
+	if (computed_null != stored_null ||
+		(!stored_null &&
+		 strcmp(paxos_fixed_text(type, computed), paxos_fixed_text(type, stored)) != 0))
+		ereport(ERROR, (errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+						errmsg("generated column \"%s\" of table \"%s\" has outdated values",
+							   NameStr(column->att->attname), RelationGetRelationName(rel)),
+						errdetail("A composite type that it uses has been altered."),
+						errhint("Drop the column, and add it again.")));
+}
+
+static void
+check_values(Relation rel, const List *columns, ExprContext *econtext)
+{
+	Snapshot snapshot = RegisterSnapshot(GetLatestSnapshot());
+	TableScanDesc scan = table_beginscan(rel, snapshot, 0, NULL);
+	ListCell *lc;
+
+	econtext->ecxt_scantuple = table_slot_create(rel, NULL);
+	while (table_scan_getnextslot(scan, ForwardScanDirection, econtext->ecxt_scantuple))
+	{
+		MemoryContext caller = MemoryContextSwitchTo(econtext->ecxt_per_tuple_memory);
+
+		CHECK_FOR_INTERRUPTS();
+		foreach (lc, columns)
+			check_value(rel, lfirst(lc), econtext);
+		MemoryContextSwitchTo(caller);
+		ResetExprContext(econtext);
+	}
+	table_endscan(scan);
+	UnregisterSnapshot(snapshot);
+	ExecDropSingleTupleTableSlot(econtext->ecxt_scantuple);
+}
+
+void
+paxos_converted_check_values(Oid relid)
+{
+	Relation rel = table_open(relid, NoLock);
+	EState *estate = CreateExecutorState();
+	PaxosPowers before = paxos_take_powers();
+	List *columns;
+
+	SetUserIdAndSecContext(rel->rd_rel->relowner, before.security | SECURITY_LOCAL_USERID_CHANGE |
+													  SECURITY_RESTRICTED_OPERATION);
+	columns = RELKIND_HAS_STORAGE(rel->rd_rel->relkind) ? doubtful_columns(rel, estate) : NIL;
+	if (columns != NIL)
+		check_values(rel, columns, GetPerTupleExprContext(estate));
+	paxos_give_back(before);
+	FreeExecutorState(estate);
+	table_close(rel, NoLock);
+}
+
 void
 paxos_converted_code_adopt(Oid relid)
 {
 	ListCell *lc;
 
-	if (is_routed_by_users_code(relid))
+	paxos_converted_check_values(relid);
+	if (may_be_misrouted(relid))
 		check_partition(relid);
 	foreach (lc, paxos_converted_code_indexes(relid))
 	{

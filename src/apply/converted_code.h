@@ -10,6 +10,9 @@
 /* The OIDs of the indexes of this locked table that its conversion rebuilds. */
 extern List *paxos_converted_code_indexes(Oid relid);
 
+/* Raises an error if ALTER TYPE has left values in this locked table that a node that joins would not get. */
+extern void paxos_converted_check_values(Oid relid);
+
 /* Call it when all objects have been recorded as replicated.  Raises an error if the rows do not fit the code. */
 extern void paxos_converted_code_adopt(Oid relid);
 

@@ -64,6 +64,7 @@
 #include "utils/syscache.h"
 
 #include "apply/access_method.h"
+#include "apply/converted_code.h"
 #include "apply/loadable.h"
 #include "apply/snapshot_table.h"
 #include "base/compat.h"
@@ -330,6 +331,7 @@ try_on_copy(Becoming *b, const char *definition, List *rest)
 		paxos_ddl_check_dependencies(&b->op, copy, InvalidOid);
 		paxos_code_check_conversion(copy);
 		paxos_code_try_rows(copy, b->relid);
+		paxos_converted_check_values(b->relid);
 	}
 	PAXOS_END_TRIAL();
 }
