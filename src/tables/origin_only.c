@@ -46,6 +46,7 @@
 #include "utils/typcache.h"
 
 #include "base/compat.h"
+#include "tables/composite.h"
 #include "tables/object.h"
 #include "tables/origin_only.h"
 
@@ -164,49 +165,21 @@ paxos_domain_origin_only(Oid domain)
 	return names;
 }
 
-static Oid
-type_below(Oid domain)
-{
-	HeapTuple tuple = SearchSysCacheCopy1(TYPEOID, ObjectIdGetDatum(domain));
-
-	return HeapTupleIsValid(tuple) ? ((Form_pg_type) GETSTRUCT(tuple))->typbasetype : InvalidOid;
-}
-
-static bool
-has_origin_only_field(Oid type)
-{
-	TupleDesc desc = lookup_rowtype_tupdesc_copy(type, -1);
-
-	for (int i = 0; i < desc->natts; i++)
-	{
-		if (paxos_type_is_origin_only(TupleDescAttr(desc, i)->atttypid))
-			return true;
-	}
-	return false;
-}
-
 bool
 paxos_type_is_origin_only(Oid type)
 {
-	check_stack_depth();
-	if (type < FirstNormalObjectId)
-		return false;
-	switch (get_typtype(type))
+	ListCell *lc;
+
+	foreach (lc, type >= FirstNormalObjectId ? paxos_types_within(type) : NIL)
 	{
-		case TYPTYPE_DOMAIN:
-			return (is_replicated_object(TypeRelationId, type) &&
-					paxos_domain_origin_only(type) != NIL) ||
-				   list_member_oid(suspended_domains(), type) ||
-				   paxos_type_is_origin_only(type_below(type));
-		case TYPTYPE_COMPOSITE:
-			return has_origin_only_field(type);
-		case TYPTYPE_RANGE:
-			return paxos_type_is_origin_only(get_range_subtype(type));
-		case TYPTYPE_MULTIRANGE:
-			return paxos_type_is_origin_only(get_multirange_range(type));
-		default:
-			return paxos_type_is_origin_only(get_element_type(type));
+		Oid inner = lfirst_oid(lc);
+
+		if (get_typtype(inner) == TYPTYPE_DOMAIN && ((is_replicated_object(TypeRelationId, inner) &&
+													  paxos_domain_origin_only(inner) != NIL) ||
+													 list_member_oid(suspended_domains(), inner)))
+			return true;
 	}
+	return false;
 }
 
 static bool
