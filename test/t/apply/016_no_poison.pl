@@ -40,9 +40,8 @@ sub at_once
 }
 
 # ---- errors of a class that may also be a node's own ---------------------------------
-# A type without an order inside one that has: met when two keys are compared.
-$n->sql("CREATE TABLE dots (id int PRIMARY KEY, p point[] UNIQUE) USING paxos");
-$n->sql(q{SELECT paxos_upsert('dots', '{"id": 1, "p": ["(1,2)"]}')});
+# A type without an order inside one that has: met when two values are compared.
+$n->sql("CREATE TABLE dots (id int PRIMARY KEY, p point[] CHECK (p >= p)) USING paxos");
 $n->fails(q{SELECT paxos_upsert('dots', '{"id": 2, "p": ["(3,4)"]}')}, '42883', qr/comparison function/, 'elements without an order');
 is($n->sql("SELECT apply_retries FROM paxos.stats"), 0, "and is no trouble of the node");
 goes_on('an undefined function');
@@ -57,7 +56,7 @@ goes_on('a feature not supported');
 # The same of rows that are there already, met by a new index.
 $n->sql("CREATE TABLE spots (id int PRIMARY KEY, p point[], words text) USING paxos");
 $n->sql(qq{SELECT paxos_upsert('spots', '{"id": $_, "p": ["(1,$_)"], "words": "a b"}')}) for 1 .. 3;
-$n->fails("CREATE INDEX ON spots (p)", '54000', qr/do not allow/, 'rows without an order');
+$n->fails("CREATE INDEX ON spots (id) WHERE p >= p", '22000', qr/do not allow/, 'rows without an order');
 goes_on('an index over them');
 $n->fails("CREATE INDEX ON spots ((words::tsquery::text))", '22000', qr/do not allow/, 'rows that cannot be parsed');
 goes_on('an index over those');
