@@ -218,7 +218,8 @@ paxos_form_survey(FormNode *node)
 	char *wanted;
 
 	if (node->conn == NULL)
-		node->conn = paxos_form_connect(node->conninfo, &error);
+		node->conn = paxos_conn_open_as(node->conninfo, PAXOS_SURVEY_APPLICATION,
+										PAXOS_FORM_CONNECT_MS, false, &error);
 	if (node->conn == NULL)
 		ereport(ERROR, (errcode(ERRCODE_SQLCLIENT_UNABLE_TO_ESTABLISH_SQLCONNECTION),
 						errmsg("could not connect to node \"%s\" (%s)", node->name, node->conninfo),

@@ -425,6 +425,9 @@ object_access(ObjectAccessType access, Oid class_id, Oid object_id, int sub_id, 
 	if (previous_object_access)
 		previous_object_access(access, class_id, object_id, sub_id, arg);
 
+	if (access == OAT_NAMESPACE_SEARCH &&
+		((ObjectAccessNamespaceSearch *) arg)->ereport_on_violation)
+		paxos_install_check_search(object_id);
 	if (access == OAT_FUNCTION_EXECUTE)
 		paxos_user_code_check_function(object_id);
 	if (paxos_applying && MyBgworkerEntry != NULL &&

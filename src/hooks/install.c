@@ -12,6 +12,9 @@
  *
  * The scripts of released versions cannot change, so the checks are made here.
  *
+ * After DROP EXTENSION the name "paxos" is free, while connections of other nodes can still be open.  They must not
+ * use a schema that has taken it.  New connections are refused (net/login.c).
+ *
  * No state.
  */
 #include "postgres.h"
@@ -24,11 +27,13 @@
 #include "catalog/pg_extension.h"
 #include "commands/extension.h"
 #include "lib/stringinfo.h"
+#include "libpq/libpq-be.h"
 #include "miscadmin.h"
 #include "utils/acl.h"
 #include "utils/catcache.h"
 #include "utils/fmgroids.h"
 #include "utils/guc.h"
+#include "utils/lsyscache.h"
 #include "utils/rel.h"
 #include "utils/snapmgr.h"
 #include "utils/syscache.h"
@@ -37,6 +42,7 @@
 #include "base/own_objects.h"
 #include "base/settings.h"
 #include "hooks/install.h"
+#include "net/connection.h"
 
 /*
  * Members are normal: the role outlives DROP EXTENSION, and comes with a dump of the roles.  But a
@@ -143,4 +149,19 @@ paxos_install_check_schema(Oid class_id, Oid object_id)
 					errmsg("schema \"%s\" is reserved for extension \"%s\"", PAXOS_SCHEMA,
 						   PAXOS_EXTENSION),
 					errhint("Use another schema.")));
+}
+
+void
+paxos_install_check_search(Oid schema)
+{
+	const char *name;
+
+	if (MyProcPort == NULL || MyProcPort->application_name == NULL ||
+		!paxos_is_node_application(MyProcPort->application_name) || schema == paxos_own_schema())
+		return;
+	name = get_namespace_name(schema);
+	if (name != NULL && strcmp(name, PAXOS_SCHEMA) == 0)
+		ereport(ERROR, (errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+						errmsg("schema \"%s\" does not belong to extension \"%s\"", PAXOS_SCHEMA,
+							   PAXOS_EXTENSION)));
 }

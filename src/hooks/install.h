@@ -14,4 +14,7 @@ extern void paxos_install_secure_script(void);
 /* An object has just been created or altered: raises 42501 if an ordinary role has put it into schema paxos. */
 extern void paxos_install_check_schema(Oid class_id, Oid object_id);
 
+/* A name is looked up in this schema: raises 55000 if another node would take it for the extension's. */
+extern void paxos_install_check_search(Oid schema);
+
 #endif /* PAXOS_HOOKS_INSTALL_H */

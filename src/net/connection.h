@@ -20,6 +20,9 @@
 /* The same of the short connections that a statement opens, for which no slots are reserved. */
 #define PAXOS_STATEMENT_APPLICATION "paxos_ext "
 
+/* The only connection that is accepted by a database without the extension.  Its user must check for that. */
+#define PAXOS_SURVEY_APPLICATION PAXOS_NODE_APPLICATION "survey"
+
 /* Does it begin with one of them?  Any client can claim that, so it must grant nothing. */
 extern bool paxos_is_node_application(const char *name);
 

@@ -43,9 +43,18 @@
 
 #include "base/shmem.h"
 #include "base/worker_settings.h"
+#include "net/connection.h"
 #include "net/login.h"
 
 #define ERROR_SIZE 512
+
+/*
+ * Nodes call each other's functions by name.  In a database without the extension, its owner can create functions of
+ * those names.  PostgreSQL refuses the login if the access method "paxos", which only a superuser can create, does
+ * not exist.  That needs no round trip, and works where the library is not loaded, too.
+ */
+#define PROBED_SETTING "default_table_access_method"
+#define REQUIRE_EXTENSION " -c " PROBED_SETTING "=paxos -c " PROBED_SETTING "=heap"
 
 /* What libpq, OpenSSL and Kerberos have in a client's main thread.  musl would give a thread only 128 kB. */
 #define THREAD_STACK_BYTES (8 * 1024 * 1024)
@@ -159,6 +168,10 @@ note_failure(PaxosLogin *login, const PGconn *conn, bool answered)
 			snprintf(login->error + used, ERROR_SIZE - used, "%s%s\n",
 					 sqlstate[0] != '\0' ? "\t" : "", line);
 	}
+
+	if (strcmp(sqlstate, "22023") == 0 && strstr(login->error, PROBED_SETTING) != NULL)
+		snprintf(login->error, ERROR_SIZE, "extension paxos_ext is missing in database \"%s\"",
+				 PQdb(conn));
 
 	/* Classes 53 and 57: the server is full, or is starting or stopping. */
 	login->refused = answered && strncmp(sqlstate, "53", 2) != 0 && strncmp(sqlstate, "57", 2) != 0;
@@ -344,9 +357,10 @@ gather_params(Params *p, const char *conninfo, const char *application_name, cha
 		add_param(p, ours[i][0], ours[i][1]);
 
 	/* Later "-c" options override earlier ones, so ours come last. */
-	add_param(p, "options",
-			  given == NULL ? paxos_peer_options()
-							: psprintf("%s %s", given, paxos_peer_options()));
+	add_param(
+		p, "options",
+		psprintf("%s %s%s", given != NULL ? given : "", paxos_peer_options(),
+				 strcmp(application_name, PAXOS_SURVEY_APPLICATION) == 0 ? "" : REQUIRE_EXTENSION));
 	return true;
 }
 

@@ -124,6 +124,7 @@ load_cluster(bool ask_others)
 	{
 		Member *member = &cluster.members[cluster.n_members++];
 		PGconn *conn = NULL;
+		const char *missing;
 
 		read_member(member, rows, i);
 		if (member->self)
@@ -131,7 +132,10 @@ load_cluster(bool ask_others)
 		else if (ask_others && member->conninfo != NULL && server.data_directory != NULL)
 			conn = try_connect(member->conninfo, &member->error);
 		member->session = conn;
-		if (conn != NULL)
+		missing = conn != NULL ? extension_problem(conn) : NULL;
+		if (missing != NULL)
+			member->error = missing;
+		else if (conn != NULL)
 			ask_member(member, conn);
 		complete_from_view(member, view);
 

@@ -171,6 +171,21 @@ field_number(const PGresult *result, int row, const char *column)
 }
 
 const char *
+extension_problem(PGconn *conn)
+{
+	PGresult *found =
+		try_query(conn, "SELECT FROM pg_extension WHERE extname = 'paxos_ext'", NO_PARAMETERS);
+	const char *problem = NULL;
+
+	if (!succeeded(found))
+		problem = one_line(PQerrorMessage(conn));
+	else if (PQntuples(found) == 0)
+		problem = format("extension paxos_ext is missing in database \"%s\"", PQdb(conn));
+	PQclear(found);
+	return problem;
+}
+
+const char *
 extension_schema(PGconn *conn)
 {
 	return query_value(

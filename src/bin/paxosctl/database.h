@@ -45,6 +45,9 @@ extern const char *field(const PGresult *result, int row, const char *column);
 extern bool field_is_true(const PGresult *result, int row, const char *column);
 extern long long field_number(const PGresult *result, int row, const char *column);
 
+/* Why the objects of schema paxos must not be used: without the extension, any role can have made them.  Or NULL. */
+extern const char *extension_problem(PGconn *conn);
+
 /* The schema of the functions paxos_*(), quoted; NULL if the extension does not exist. */
 extern const char *extension_schema(PGconn *conn);
 

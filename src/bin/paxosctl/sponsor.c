@@ -101,7 +101,7 @@ connect_as_node(Sponsor *sponsor)
 	PQfinish(sponsor->conn);
 	sponsor->conn =
 		try_connect(node_conninfo(sponsor->token.sponsor, sponsor->token.database), &error);
-	if (sponsor->conn == NULL)
+	if (sponsor->conn == NULL || (error = extension_problem(sponsor->conn)) != NULL)
 		fail(EXIT_NO_CONNECTION, error, "Run \"paxosctl doctor\" on that member.",
 			 "could not connect to the member at %s", address_text(sponsor->token.sponsor));
 	sponsor->as_node = true;
