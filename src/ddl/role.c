@@ -49,8 +49,11 @@
 #include "tables/role_catalog.h"
 #include "writeset/capture.h"
 
-/* paxos_replicate_database() begins another command after this many bytes. */
+/* paxos_replicate_database() begins another command instead of exceeding this many bytes. */
 #define COMMAND_BYTES (PX_MAX_COMMAND_BYTES / 4)
+
+/* For what a command must carry beside its largest value, such as the other attributes and the members of a role. */
+#define RESERVED_BYTES (PX_MAX_COMMAND_BYTES / 16)
 
 typedef struct RoleLock
 {
@@ -810,11 +813,31 @@ add_command(List *commands, const List *changes)
 	return lappend(commands, command);
 }
 
-/* A role that is replicated already keeps its ID.  A command ends only where a role begins. */
+/* Other changes are applied together with those before them. */
+static bool
+can_begin_command(const PaxosRoleChange *change)
+{
+	return change->kind == PAXOS_ROLE_DEFINE || change->kind == PAXOS_ROLE_RESET ||
+		   change->kind == PAXOS_ROLE_SETTING || change->kind == PAXOS_ROLE_DATABASE_SETTING;
+}
+
+/* The change at this position, and those that must be in the same command. */
+static List *
+inseparable_from(const List *changes, int position)
+{
+	List *group = list_make1(list_nth(changes, position));
+
+	while (++position < list_length(changes) && !can_begin_command(list_nth(changes, position)))
+		group = lappend(group, list_nth(changes, position));
+	return group;
+}
+
+/* A role that is replicated already keeps its ID. */
 List *
 paxos_role_commands_for_all(void)
 {
-	PaxosRoleDescription d = {.snapshot = RegisterSnapshot(GetLatestSnapshot())};
+	PaxosRoleDescription d = {.snapshot = RegisterSnapshot(GetLatestSnapshot()),
+							  .reserve = RESERVED_BYTES};
 	List *roles = roles_to_replicate(d.snapshot);
 	List *commands = NIL;
 	List *changes = NIL;
@@ -828,19 +851,20 @@ paxos_role_commands_for_all(void)
 	}
 	paxos_describe_roles(&d, roles, true, true);
 	UnregisterSnapshot(d.snapshot);
-	foreach (lc, d.changes)
+	for (int position = 0; position < list_length(d.changes);)
 	{
-		const PaxosRoleChange *change = lfirst(lc);
+		List *group = inseparable_from(d.changes, position);
+		Size size = strlen(paxos_role_changes_encode(group));
 
-		if (bytes > COMMAND_BYTES &&
-			(change->kind == PAXOS_ROLE_DEFINE || change->kind == PAXOS_ROLE_RESET))
+		if (changes != NIL && bytes + size > COMMAND_BYTES)
 		{
 			commands = add_command(commands, changes);
 			changes = NIL;
 			bytes = 0;
 		}
-		changes = lappend(changes, lfirst(lc));
-		bytes += strlen(paxos_role_changes_encode(list_make1(lfirst(lc))));
+		changes = list_concat(changes, group);
+		bytes += size;
+		position += list_length(group);
 	}
 	return add_command(commands, changes);
 }

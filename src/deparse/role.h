@@ -14,6 +14,7 @@ typedef struct PaxosRoleDescription
 	Snapshot snapshot; /* NULL: the latest state */
 	List *joining;     /* OIDs of roles that count as replicated, and are about to be */
 	Oid created;       /* of those, the one that the statement has created */
+	Size reserve;      /* bytes that a value must leave free in a command */
 	List *changes;     /* the result, of PaxosRoleChange * */
 } PaxosRoleDescription;
 

@@ -1,0 +1,35 @@
+# Any role can give itself large settings.  They do not keep the database from being replicated (src/ddl/role.c).
+use strict;
+use warnings;
+use PaxosCluster;
+use Test::More;
+
+my $c = PaxosCluster->new(nodes => 2);
+my ($n1, $n2) = $c->nodes;
+$n1->sql('CREATE ROLE app LOGIN; CREATE ROLE later LOGIN');
+
+sub set_path
+{
+	my ($role, $where, $length) = @_;
+	$n1->sql("SELECT set_config('search_path', repeat('x', $length), false) IS NULL; ALTER ROLE $role $where SET search_path FROM CURRENT",
+		database => 'template1', user => $role);
+	return;
+}
+
+my $LENGTHS = q{SELECT string_agg(format('%s %s', setrole::regrole, length(s) - length('search_path=')), ', ' ORDER BY setrole::regrole::text, setdatabase)
+	FROM pg_db_role_setting, unnest(setconfig) s};
+
+set_path('app', '', 900_000);
+set_path('app', 'IN DATABASE postgres', 800_000);
+set_path('later', '', 200_000);
+is($n1->try('SELECT paxos_replicate_database()')->{sqlstate}, '00000', 'the settings of a role can fill several commands');
+$c->await_equal;
+is($n2->sql($LENGTHS), 'app 900000, app 800000, later 200000', 'all of them arrive');
+
+set_path('later', '', 1024 * 1024 - 10);
+like($n1->try('SELECT paxos_replicate_database()')->{err}, qr/\AWARNING: .*"search_path" of role "later" is too large(?!.*ERROR)/s,
+	'a value that leaves no room for the rest of its command is left out');
+$c->await_equal;
+is($n2->sql($LENGTHS), 'app 900000, app 800000', 'the others stay');
+
+done_testing;
