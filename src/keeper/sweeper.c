@@ -308,15 +308,19 @@ paxos_sweeper_main(Datum arg)
 	pqsignal(SIGTERM, die);
 	BackgroundWorkerUnblockSignals();
 	BackgroundWorkerInitializeConnection(paxos_database, NULL, 0);
+	limit = RegisterTimeout(USER_TIMEOUT, terminate_self);
+	began = paxos_now_us();
+	pg_atomic_write_u64(&job->began_us, began);
 	if (OidIsValid(job->owner))
+	{
+		/* A role can give itself settings that take minutes to check. */
+		enable_timeout_after(limit, PAXOS_SWEEP_LIMIT_MS);
 		become_owner();
+	}
 	else
 		paxos_fix_worker_settings();
 
-	limit = RegisterTimeout(USER_TIMEOUT, terminate_self);
 	step = job->singly ? 1 : job->n;
-	began = paxos_now_us();
-	pg_atomic_write_u64(&job->began_us, began);
 	for (int i = 0; i < job->n && (i == 0 || paxos_now_us() < began + PAXOS_SWEEP_SLICE_US);
 		 i += step)
 	{

@@ -11,7 +11,7 @@
 #include "base/shmem.h"
 #include "keeper/removal.h"
 
-/* A sweeper terminates itself if one transaction takes longer. */
+/* A sweeper terminates itself if one transaction, or taking the owner's settings, takes longer. */
 #define PAXOS_SWEEP_LIMIT_MS 10000
 
 /* After this time it begins no further transaction, and may be terminated to make room for another role. */
@@ -40,7 +40,7 @@ typedef struct PaxosSweepJob
 	PaxosSweepResult results[PAXOS_SWEEP_AT_ONCE];
 	char error[PAXOS_ERROR_TEXT]; /* of the last transaction that failed, or empty */
 
-	pg_atomic_uint64 began_us; /* when its first transaction began; 0: not yet */
+	pg_atomic_uint64 began_us; /* when it had connected; 0: not yet */
 } PaxosSweepJob;
 
 extern PGDLLEXPORT void paxos_sweeper_main(Datum arg);
