@@ -12,7 +12,10 @@
 #include "access/genam.h"
 #include "access/htup_details.h"
 #include "access/table.h"
+#include "catalog/objectaddress.h"
+#include "catalog/pg_class.h"
 #include "catalog/pg_constraint.h"
+#include "catalog/pg_depend.h"
 #include "utils/fmgroids.h"
 #include "utils/lsyscache.h"
 
@@ -27,8 +30,14 @@ compare_age(const ListCell *a, const ListCell *b)
 	return x < y ? -1 : x > y;
 }
 
-static List *
-find(AttrNumber column, Oid relid, const char *types)
+static bool
+has_type(HeapTuple constraint, const char *types)
+{
+	return strchr(types, ((Form_pg_constraint) GETSTRUCT(constraint))->contype) != NULL;
+}
+
+List *
+paxos_constraints_of(Oid relid, const char *types)
 {
 	Relation catalog = table_open(ConstraintRelationId, AccessShareLock);
 	ScanKeyData key;
@@ -36,12 +45,12 @@ find(AttrNumber column, Oid relid, const char *types)
 	HeapTuple tuple;
 	List *found = NIL;
 
-	ScanKeyInit(&key, column, BTEqualStrategyNumber, F_OIDEQ, ObjectIdGetDatum(relid));
-	scan = systable_beginscan(catalog, ConstraintRelidTypidNameIndexId,
-							  column == Anum_pg_constraint_conrelid, NULL, 1, &key);
+	ScanKeyInit(&key, Anum_pg_constraint_conrelid, BTEqualStrategyNumber, F_OIDEQ,
+				ObjectIdGetDatum(relid));
+	scan = systable_beginscan(catalog, ConstraintRelidTypidNameIndexId, true, NULL, 1, &key);
 	while (HeapTupleIsValid(tuple = systable_getnext(scan)))
 	{
-		if (strchr(types, ((Form_pg_constraint) GETSTRUCT(tuple))->contype) != NULL)
+		if (has_type(tuple, types))
 			found = lappend(found, heap_copytuple(tuple));
 	}
 	systable_endscan(scan);
@@ -50,16 +59,52 @@ find(AttrNumber column, Oid relid, const char *types)
 	return found;
 }
 
-List *
-paxos_constraints_of(Oid relid, const char *types)
+/* Their OIDs, in ascending order. */
+static List *
+dependent_constraints(Oid relid)
 {
-	return find(Anum_pg_constraint_conrelid, relid, types);
+	Relation depend = table_open(DependRelationId, AccessShareLock);
+	ScanKeyData key[2];
+	SysScanDesc scan;
+	HeapTuple tuple;
+	List *oids = NIL;
+
+	ScanKeyInit(&key[0], Anum_pg_depend_refclassid, BTEqualStrategyNumber, F_OIDEQ,
+				ObjectIdGetDatum(RelationRelationId));
+	ScanKeyInit(&key[1], Anum_pg_depend_refobjid, BTEqualStrategyNumber, F_OIDEQ,
+				ObjectIdGetDatum(relid));
+	scan = systable_beginscan(depend, DependReferenceIndexId, true, NULL, 2, key);
+	while (HeapTupleIsValid(tuple = systable_getnext(scan)))
+	{
+		if (((Form_pg_depend) GETSTRUCT(tuple))->classid == ConstraintRelationId)
+			oids = lappend_oid(oids, ((Form_pg_depend) GETSTRUCT(tuple))->objid);
+	}
+	systable_endscan(scan);
+	table_close(depend, AccessShareLock);
+	list_sort(oids, list_oid_cmp);
+	list_deduplicate_oid(oids);
+	return oids;
 }
 
+/* pg_constraint has no index for this.  Any role can bloat it, and the keeper must not be held up by a scan. */
 List *
 paxos_constraints_to(Oid relid, const char *types)
 {
-	return find(Anum_pg_constraint_confrelid, relid, types);
+	Relation catalog = table_open(ConstraintRelationId, AccessShareLock);
+	List *found = NIL;
+	ListCell *lc;
+
+	foreach (lc, dependent_constraints(relid))
+	{
+		HeapTuple tuple =
+			get_catalog_object_by_oid(catalog, Anum_pg_constraint_oid, lfirst_oid(lc));
+
+		if (tuple != NULL && ((Form_pg_constraint) GETSTRUCT(tuple))->confrelid == relid &&
+			has_type(tuple, types))
+			found = lappend(found, tuple);
+	}
+	table_close(catalog, AccessShareLock);
+	return found;
 }
 
 bool
