@@ -16,6 +16,7 @@
 #include "access/stratnum.h"
 #include "access/table.h"
 #include "catalog/pg_attrdef.h"
+#include "catalog/pg_attribute.h"
 #include "catalog/pg_constraint.h"
 #include "catalog/pg_policy.h"
 #include "catalog/pg_rewrite.h"
@@ -40,6 +41,7 @@ static const Catalog catalogs[] = {
 	{RewriteRelationId, RewriteRelRulenameIndexId, Anum_pg_rewrite_ev_class},
 	{TriggerRelationId, TriggerRelidNameIndexId, Anum_pg_trigger_tgrelid},
 	{ConstraintRelationId, ConstraintRelidTypidNameIndexId, Anum_pg_constraint_conrelid},
+	{AttributeRelationId, AttributeRelidNumIndexId, Anum_pg_attribute_attrelid},
 	{AttrDefaultRelationId, AttrDefaultIndexId, Anum_pg_attrdef_adrelid}};
 
 static Size
