@@ -635,10 +635,15 @@ void
 paxos_ddl_ask_members(const char *schema, const char *owner, int64 table_id, List *names)
 {
 	const char *params[7];
-	int64 made = paxos_object_id(NamespaceRelationId, get_namespace_oid(schema, true));
+	int64 id = paxos_object_id(NamespaceRelationId, get_namespace_oid(schema, true));
+	ObjectAddress object;
+	int64 altered;
 
-	if (paxos_number_is_open(made) || paxos_needs_uncommitted_role("", owner))
-		return; /* by this transaction, and nobody else has it */
+	/* No other node knows yet how this transaction has created, renamed or opened the schema. */
+	if (paxos_number_is_open(id) ||
+		(id != 0 && paxos_object_of_id(id, &object, &altered) && paxos_number_is_open(altered)) ||
+		paxos_needs_uncommitted_role("", owner))
+		return;
 	params[3] = schema;
 	params[4] = owner;
 	params[5] = table_id == 0 ? NULL : psprintf(INT64_FORMAT, table_id);
