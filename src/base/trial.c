@@ -10,13 +10,19 @@
  */
 #include "postgres.h"
 
+#include "access/htup_details.h"
 #include "access/xact.h"
 #include "catalog/pg_authid.h"
+#include "catalog/pg_namespace.h"
 #include "executor/spi.h"
 #include "miscadmin.h"
 #include "parser/scansup.h"
+#include "storage/lmgr.h"
+#include "utils/builtins.h"
 #include "utils/guc.h"
+#include "utils/memutils.h"
 #include "utils/resowner.h"
+#include "utils/syscache.h"
 
 #include "base/compat.h"
 #include "base/error.h"
@@ -29,6 +35,15 @@
 static SubTransactionId powers_taken_in = InvalidSubTransactionId;
 
 static const char *running_text = NULL;
+
+typedef struct SchemaName
+{
+	Oid nsp;
+	NameData name;
+} SchemaName;
+
+static bool watches_names = false;
+static List *schema_names = NIL; /* in TopMemoryContext */
 
 static void
 at_subtransaction_end(SubXactEvent event, SubTransactionId id, SubTransactionId parent, void *arg)
@@ -86,6 +101,58 @@ paxos_give_back(PaxosPowers before)
  * Trying
  * ------------------------------------------------------------------
  */
+
+void
+paxos_trial_watch_schema_names(bool watch)
+{
+	list_free_deep(schema_names);
+	schema_names = NIL;
+	watches_names = watch;
+}
+
+void
+paxos_trial_note_schema_name(Oid nsp, const char *name)
+{
+	MemoryContext caller;
+	SchemaName *noted;
+	ListCell *lc;
+
+	if (!watches_names || paxos_trying)
+		return;
+	foreach (lc, schema_names)
+	{
+		noted = lfirst(lc);
+		if (noted->nsp == nsp && strcmp(NameStr(noted->name), name) == 0)
+			return;
+	}
+	caller = MemoryContextSwitchTo(TopMemoryContext);
+	noted = palloc(sizeof(SchemaName));
+	noted->nsp = nsp;
+	namestrcpy(&noted->name, name);
+	schema_names = lappend(schema_names, noted);
+	MemoryContextSwitchTo(caller);
+}
+
+void
+paxos_trial_keep_schema_names(void)
+{
+	ListCell *lc;
+
+	foreach (lc, schema_names)
+	{
+		SchemaName *noted = lfirst(lc);
+		HeapTuple row;
+
+		LockDatabaseObject(NamespaceRelationId, noted->nsp, 0, AccessShareLock);
+		row = SearchSysCacheCopy1(NAMESPACEOID, ObjectIdGetDatum(noted->nsp));
+		if (HeapTupleIsValid(row) &&
+			!TransactionIdIsCurrentTransactionId(HeapTupleHeaderGetXmin(row->t_data)) &&
+			namestrcmp(&((Form_pg_namespace) GETSTRUCT(row))->nspname, NameStr(noted->name)) != 0)
+			ereport(ERROR, (errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
+							errmsg("schema \"%s\" was renamed concurrently", NameStr(noted->name)),
+							errhint("The statement might succeed if retried.")));
+	}
+}
 
 void
 paxos_trial_begin(PaxosTrial *trial)

@@ -21,6 +21,15 @@ typedef struct PaxosTrial
 extern void paxos_trial_begin(PaxosTrial *trial);
 extern void paxos_trial_end(PaxosTrial *trial);
 
+/*
+ * A statement takes the names of schemas before its trial, without a lock, and the trial's SQL uses them.  So from the
+ * first call with 'true' to the next call, the names that are noted are checked when a trial begins (40001), and
+ * locked while it runs.
+ */
+extern void paxos_trial_watch_schema_names(bool watch);
+extern void paxos_trial_note_schema_name(Oid nsp, const char *name);
+extern void paxos_trial_keep_schema_names(void);
+
 /* What stands in this schema is called by its bare name, in messages too. */
 extern void paxos_trial_show(const char *schema);
 
@@ -90,7 +99,8 @@ extern bool paxos_has_powers(void);
 	{                               \
 		PaxosTrial trial_;          \
 		paxos_trial_begin(&trial_); \
-	PG_TRY()
+		PG_TRY();                   \
+	paxos_trial_keep_schema_names()
 
 #define PAXOS_END_TRIAL()             \
 	PG_CATCH();                       \

@@ -29,12 +29,14 @@
 #include "catalog/pg_type.h"
 #include "lib/stringinfo.h"
 #include "miscadmin.h"
+#include "storage/lmgr.h"
 #include "utils/acl.h"
 #include "utils/array.h"
 #include "utils/builtins.h"
 #include "utils/fmgroids.h"
 #include "utils/guc.h"
 #include "utils/rel.h"
+#include "utils/snapmgr.h"
 
 #include "base/own_objects.h"
 #include "base/trial.h"
@@ -57,7 +59,52 @@ is_replicated(const FormData_pg_shdepend *d)
 	return paxos_object_id(d->classid, d->objid) != 0;
 }
 
-/* Copies of the role's rows in pg_shdepend, as far as they are of this kind and about replicated objects. */
+static bool
+is_recorded(Relation shdepend, const FormData_pg_shdepend *d)
+{
+	ScanKeyData key[3];
+	SysScanDesc scan;
+	HeapTuple tuple;
+	bool found = false;
+
+	ScanKeyInit(&key[0], Anum_pg_shdepend_dbid, BTEqualStrategyNumber, F_OIDEQ,
+				ObjectIdGetDatum(d->dbid));
+	ScanKeyInit(&key[1], Anum_pg_shdepend_classid, BTEqualStrategyNumber, F_OIDEQ,
+				ObjectIdGetDatum(d->classid));
+	ScanKeyInit(&key[2], Anum_pg_shdepend_objid, BTEqualStrategyNumber, F_OIDEQ,
+				ObjectIdGetDatum(d->objid));
+	scan = systable_beginscan(shdepend, SharedDependDependerIndexId, true, NULL, 3, key);
+	while (!found && HeapTupleIsValid(tuple = systable_getnext(scan)))
+		found = ((Form_pg_shdepend) GETSTRUCT(tuple))->refobjid == d->refobjid &&
+				((Form_pg_shdepend) GETSTRUCT(tuple))->deptype == d->deptype;
+	systable_endscan(scan);
+	return found;
+}
+
+/*
+ * The statement for an object names it, and the owner of a schema could give that name to another role's object.  So the
+ * object and its schema are locked first.  Returns false if it no longer depends on the role.
+ */
+static bool
+lock_dependent(Relation shdepend, const FormData_pg_shdepend *d)
+{
+	ObjectAddress object = {d->classid, d->objid, 0};
+
+	if (d->classid == PolicyRelationId)
+		ObjectAddressSet(object, RelationRelationId, paxos_policy_table(d->objid));
+	if (object.classId == RelationRelationId)
+		LockRelationOid(object.objectId, AccessShareLock);
+	else
+		LockDatabaseObject(object.classId, object.objectId, 0, AccessShareLock);
+	InvalidateCatalogSnapshot();
+	if (!is_recorded(shdepend, d))
+		return false;
+	if (object.classId != DefaultAclRelationId)
+		paxos_schema_keep_name(paxos_object_schema(&object));
+	return true;
+}
+
+/* Copies of the role's rows in pg_shdepend, as far as they are of this kind and about replicated objects.  Locks those. */
 static List *
 dependents_of(Oid role, SharedDependencyType kind)
 {
@@ -76,7 +123,8 @@ dependents_of(Oid role, SharedDependencyType kind)
 	{
 		Form_pg_shdepend d = (Form_pg_shdepend) GETSTRUCT(heap_copytuple(tuple));
 
-		if (d->dbid != MyDatabaseId || d->deptype != (char) kind || !is_replicated(d))
+		if (d->dbid != MyDatabaseId || d->deptype != (char) kind || !is_replicated(d) ||
+			!lock_dependent(rel, d))
 			continue;
 
 		/* A new owner needs the CREATE privilege on the schema, so that comes first. */

@@ -525,6 +525,7 @@ begin_attempt(Spent *spent)
 	spent->held_us = attempt.held_us;
 	attempt.waited_us = 0;
 	attempt.locking = false;
+	paxos_trial_watch_schema_names(true);
 }
 
 /* It has come to no end.  Was it the last one? */
@@ -702,6 +703,7 @@ run_autocommit(PaxosUtility *u, PaxosDdlAttempt function, void *arg)
 void
 paxos_ddl_until_done(PaxosUtility *u, PaxosDdlAttempt function, void *arg)
 {
+	static int depth = 0;
 	const Node *stmt = u->pstmt->utilityStmt;
 	bool outer = paxos_ddl_in_transaction;
 
@@ -711,6 +713,7 @@ paxos_ddl_until_done(PaxosUtility *u, PaxosDdlAttempt function, void *arg)
 
 	if (tries_drop)
 		untried_drop = u;
+	depth++;
 	PG_TRY();
 	{
 		if (attempt.running)
@@ -723,6 +726,8 @@ paxos_ddl_until_done(PaxosUtility *u, PaxosDdlAttempt function, void *arg)
 	PG_FINALLY();
 	{
 		paxos_ddl_in_transaction = outer;
+		if (--depth == 0)
+			paxos_trial_watch_schema_names(false);
 		if (tries_drop)
 		{
 			untried_drop = NULL;

@@ -20,6 +20,7 @@
  */
 #include "postgres.h"
 
+#include "access/relation.h"
 #include "access/table.h"
 #include "access/xact.h"
 #include "catalog/dependency.h"
@@ -144,6 +145,38 @@ append_rest(PaxosDdlOp *op, const CreateStmt *stmt, Oid relid)
 	op->sql = sql.data;
 }
 
+/* With IF NOT EXISTS, the trial can have found a table that another session has just created. */
+static bool
+is_new(Oid relid)
+{
+	Relation rel = relation_open(relid, AccessShareLock);
+	bool created = rel->rd_createSubid != InvalidSubTransactionId;
+
+	relation_close(rel, NoLock);
+	return created;
+}
+
+/* Completes the command from the table that the trial has created.  Returns its name and those of its indexes. */
+static List *
+deparse_new_table(PaxosDdlOp *op, const CreateStmt *stmt, Oid relid, List *parents,
+				  PaxosChild *child, List **statistics)
+{
+	int nest_level;
+
+	paxos_ddl_check_column_names(relid);
+	nest_level = paxos_deparse_begin();
+	*statistics = postpone_statistics(relid);
+	if (stmt->inhRelations != NIL)
+		paxos_child_tried(child, relid);
+	op->sql = paxos_deparse_table(relid, NULL, stmt->if_not_exists, false, false);
+	paxos_rehearse_table(relid, op->sql);
+	paxos_deparse_fkeys(op, relid, parents);
+	AtEOXact_GUC(true, nest_level);
+	paxos_ddl_check_dependencies(op, relid, InvalidOid);
+	append_rest(op, stmt, relid);
+	return paxos_ddl_names_taken(relid);
+}
+
 static bool
 create_table(PaxosUtility *u, void *arg)
 {
@@ -152,8 +185,8 @@ create_table(PaxosUtility *u, void *arg)
 	PaxosUtility trial_u = *u;
 	PaxosChild child = {0};
 	CreateStmt *copy;
-	List *names = NIL; /* its own and those of its indexes, as chosen here */
-	List *volatile statistics = NIL;
+	List *volatile names = NIL;
+	List *statistics = NIL;
 	Oid nsp;
 
 	paxos_ddl_check_create_clauses(stmt, false);
@@ -179,12 +212,12 @@ create_table(PaxosUtility *u, void *arg)
 
 	copy = (CreateStmt *) paxos_utility_copy(&trial_u);
 	copy->accessMethod = copy->partspec == NULL ? pstrdup("paxos") : NULL;
+	copy->relation->schemaname = op.schema;
 	paxos_partition_leave_out_defaults(copy);
 
 	PAXOS_TRIAL();
 	{
 		Oid relid;
-		int nest_level;
 		List *parents;
 
 		paxos_scratch_storage_begin((Node *) stmt);
@@ -194,20 +227,12 @@ create_table(PaxosUtility *u, void *arg)
 		relid = get_relname_relid(stmt->relation->relname, nsp);
 		if (!OidIsValid(relid))
 			elog(ERROR, "table \"%s\" was not created", stmt->relation->relname);
-		paxos_ddl_check_column_names(relid);
-		nest_level = paxos_deparse_begin();
-		statistics = postpone_statistics(relid);
-		if (stmt->inhRelations != NIL)
-			paxos_child_tried(&child, relid);
-		op.sql = paxos_deparse_table(relid, NULL, stmt->if_not_exists, false, false);
-		paxos_rehearse_table(relid, op.sql);
-		paxos_deparse_fkeys(&op, relid, parents);
-		AtEOXact_GUC(true, nest_level);
-		paxos_ddl_check_dependencies(&op, relid, InvalidOid);
-		append_rest(&op, stmt, relid);
-		names = paxos_ddl_names_taken(relid);
+		if (is_new(relid))
+			names = deparse_new_table(&op, stmt, relid, parents, &child, &statistics);
 	}
 	PAXOS_END_TRIAL();
+	if (names == NIL)
+		return false;
 
 	/* The completion is of what the log does, not of the trial. */
 	if (u->qc)

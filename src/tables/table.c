@@ -46,6 +46,7 @@
 #include "base/own_objects.h"
 #include "base/settings.h"
 #include "base/stand_aside.h"
+#include "base/trial.h"
 #include "tables/table.h"
 
 /* ------------------------------------------------------------------
@@ -479,6 +480,7 @@ paxos_schema_name(Oid nsp)
 		ereport(ERROR, (errcode(ERRCODE_UNDEFINED_SCHEMA),
 						errmsg("schema with OID %u does not exist", nsp),
 						errdetail("It was dropped concurrently.")));
+	paxos_trial_note_schema_name(nsp, name);
 	return name;
 }
 
