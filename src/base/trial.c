@@ -12,6 +12,7 @@
 
 #include "access/htup_details.h"
 #include "access/xact.h"
+#include "catalog/namespace.h"
 #include "catalog/pg_authid.h"
 #include "catalog/pg_namespace.h"
 #include "executor/spi.h"
@@ -142,12 +143,18 @@ paxos_trial_keep_schema_names(void)
 	{
 		SchemaName *noted = lfirst(lc);
 		HeapTuple row;
+		Oid holder;
 
 		LockDatabaseObject(NamespaceRelationId, noted->nsp, 0, AccessShareLock);
 		row = SearchSysCacheCopy1(NAMESPACEOID, ObjectIdGetDatum(noted->nsp));
-		if (HeapTupleIsValid(row) &&
-			!TransactionIdIsCurrentTransactionId(HeapTupleHeaderGetXmin(row->t_data)) &&
-			namestrcmp(&((Form_pg_namespace) GETSTRUCT(row))->nspname, NameStr(noted->name)) != 0)
+		holder = get_namespace_oid(NameStr(noted->name), true);
+		if (holder == noted->nsp)
+			continue;
+
+		/* The statement itself may have renamed or dropped it. */
+		if (HeapTupleIsValid(row)
+				? !TransactionIdIsCurrentTransactionId(HeapTupleHeaderGetXmin(row->t_data))
+				: OidIsValid(holder))
 			ereport(ERROR, (errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
 							errmsg("schema \"%s\" was renamed concurrently", NameStr(noted->name)),
 							errhint("The statement might succeed if retried.")));

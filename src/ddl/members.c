@@ -34,6 +34,7 @@
 #include "access/genam.h"
 #include "access/htup_details.h"
 #include "access/table.h"
+#include "access/xact.h"
 #include "catalog/namespace.h"
 #include "catalog/pg_authid.h"
 #include "catalog/pg_namespace.h"
@@ -48,6 +49,7 @@
 #include "utils/inval.h"
 #include "utils/lsyscache.h"
 #include "utils/rel.h"
+#include "utils/snapmgr.h"
 #include "utils/syscache.h"
 
 #include "acceptor/caller.h"
@@ -631,20 +633,39 @@ target_schema(const PaxosDdlOp *op)
 	return IsA(stmt, AlterObjectSchemaStmt) ? ((AlterObjectSchemaStmt *) stmt)->newschema : NULL;
 }
 
+/* The name by which other nodes know a replicated schema that this transaction may have renamed to 'name'. */
+static const char *
+committed_name(Oid nsp, const char *name)
+{
+	Relation catalog = table_open(NamespaceRelationId, AccessShareLock);
+	ScanKeyData key;
+	SysScanDesc scan;
+	HeapTuple row;
+
+	ScanKeyInit(&key, Anum_pg_namespace_oid, BTEqualStrategyNumber, F_OIDEQ, ObjectIdGetDatum(nsp));
+	scan = systable_beginscan(catalog, NamespaceOidIndexId, true, SnapshotAny, 1, &key);
+	while (HeapTupleIsValid(row = systable_getnext(scan)))
+	{
+		if (!TransactionIdIsCurrentTransactionId(HeapTupleHeaderGetXmin(row->t_data)) &&
+			TransactionIdIsCurrentTransactionId(HeapTupleHeaderGetRawXmax(row->t_data)))
+			name = pstrdup(NameStr(((Form_pg_namespace) GETSTRUCT(row))->nspname));
+	}
+	systable_endscan(scan);
+	table_close(catalog, AccessShareLock);
+	return name;
+}
+
 void
 paxos_ddl_ask_members(const char *schema, const char *owner, int64 table_id, List *names)
 {
 	const char *params[7];
-	int64 id = paxos_object_id(NamespaceRelationId, get_namespace_oid(schema, true));
-	ObjectAddress object;
-	int64 altered;
+	Oid nsp = get_namespace_oid(schema, true);
 
-	/* No other node knows yet how this transaction has created, renamed or opened the schema. */
-	if (paxos_number_is_open(id) ||
-		(id != 0 && paxos_object_of_id(id, &object, &altered) && paxos_number_is_open(altered)) ||
+	if (paxos_number_is_open(paxos_object_id(NamespaceRelationId, nsp)) ||
 		paxos_needs_uncommitted_role("", owner))
-		return;
-	params[3] = schema;
+		return; /* by this transaction, and nobody else has it */
+	params[3] =
+		paxos_object_id(NamespaceRelationId, nsp) != 0 ? committed_name(nsp, schema) : schema;
 	params[4] = owner;
 	params[5] = table_id == 0 ? NULL : psprintf(INT64_FORMAT, table_id);
 	params[6] = names_as_text(names);

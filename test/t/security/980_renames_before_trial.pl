@@ -71,5 +71,17 @@ is($n2->sql(q{SELECT count(*) FROM pg_class WHERE relname = 't' AND relowner = '
 $n1->sql('CREATE SCHEMA early');
 $n1->sql('BEGIN; ALTER SCHEMA early RENAME TO late; CREATE TABLE late.t (id int PRIMARY KEY); CREATE INDEX i ON late.t (id); COMMIT');
 is($n2->sql(q{SELECT to_regclass('late.i')}), 'late.i', 'a table is created in a schema that was just renamed');
+$n2->sql('SET paxos.ddl = tables; CREATE TABLE late.local () USING heap');
+$n1->fails('BEGIN; ALTER SCHEMA late RENAME TO later; CREATE TABLE later.local (); COMMIT', '55000', qr/already exists/,
+	'the other nodes are still asked');
+
+# ---- another schema has taken the name of one that was dropped ----
+$n1->sql('CREATE SCHEMA gone; CREATE SCHEMA heir');
+$owner = $n1->session;
+$owner->query('BEGIN; DROP SCHEMA gone; ALTER SCHEMA heir RENAME TO gone');
+$admin->ask('BEGIN; CREATE TABLE gone.t (id int PRIMARY KEY)');
+await_lock($admin);
+$owner->query('COMMIT');
+like($admin->answer, qr/\AERROR:  40001/, 'a transaction is told to retry');
 
 done_testing;
