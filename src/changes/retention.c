@@ -23,8 +23,6 @@
 #include "utils/rel.h"
 #include "utils/snapmgr.h"
 
-#include "base/preemption.h"
-#include "changes/paced_scan.h"
 #include "changes/retention.h"
 #include "tables/feed_position.h"
 #include "tables/subscription.h"
@@ -71,10 +69,9 @@ find_limit(Datum settings, int *limit_mb)
 }
 
 /* Settings for this database come before those for all databases. */
-static bool
-add_role_limit(HeapTuple row, TupleDesc desc, void *arg)
+static List *
+add_role_limit(List *limits, HeapTuple row, TupleDesc desc)
 {
-	List **limits = arg;
 	Form_pg_db_role_setting form = (Form_pg_db_role_setting) GETSTRUCT(row);
 	char *role = GetUserNameFromId(form->setrole, true);
 	bool here = form->setdatabase == MyDatabaseId;
@@ -84,21 +81,22 @@ add_role_limit(HeapTuple row, TupleDesc desc, void *arg)
 
 	if (role == NULL || isnull || (OidIsValid(form->setdatabase) && !here) ||
 		!find_limit(settings, &limit->limit_mb))
-		return true;
+		return limits;
 	limit->tag = paxos_role_tag(role);
-	*limits = here ? lcons(limit, *limits) : lappend(*limits, limit);
-	return true;
+	return here ? lcons(limit, limits) : lappend(limits, limit);
 }
 
 static List *
 read_role_limits(void)
 {
 	Relation rel = table_open(DbRoleSettingRelationId, AccessShareLock);
-	Snapshot snapshot = RegisterSnapshot(GetCatalogSnapshot(DbRoleSettingRelationId));
+	SysScanDesc scan = systable_beginscan(rel, InvalidOid, false, NULL, 0, NULL);
 	List *limits = NIL;
+	HeapTuple row;
 
-	paxos_paced_scan(rel, snapshot, add_role_limit, &limits);
-	UnregisterSnapshot(snapshot);
+	while (HeapTupleIsValid(row = systable_getnext(scan)))
+		limits = add_role_limit(limits, row, RelationGetDescr(rel));
+	systable_endscan(scan);
 	table_close(rel, AccessShareLock);
 	return limits;
 }
@@ -113,7 +111,7 @@ limit_of(Relation subscriptions, const char *name, const List *limits)
 	{
 		const RoleLimit *limit = lfirst(lc);
 
-		paxos_check_urgent();
+		CHECK_FOR_INTERRUPTS();
 		if (limit->tag == owner)
 			return limit->limit_mb;
 	}
@@ -129,41 +127,35 @@ compare_positions(const ListCell *a, const ListCell *b)
 	return (x > y) - (x < y);
 }
 
-typedef struct Reading
-{
-	Relation rel;
-	List *limits;
-	List *claims;
-	Size cost;
-} Reading;
-
-static bool
-add_claim(HeapTuple row, TupleDesc desc, void *arg)
-{
-	Reading *r = arg;
-	PaxosClaim *claim = palloc(sizeof(PaxosClaim));
-	bool isnull;
-
-	claim->name = TextDatumGetCString(heap_getattr(row, PAXOS_SUBSCRIPTION_NAME, desc, &isnull));
-	claim->position = DatumGetInt64(heap_getattr(row, PAXOS_SUBSCRIPTION_POSITION, desc, &isnull));
-	r->cost += strlen(claim->name) + ROW_COST;
-	if (!paxos_is_owner_row(claim->name) && paxos_position_hear(&claim->position))
-	{
-		claim->limit_mb = limit_of(r->rel, claim->name, r->limits);
-		r->claims = lappend(r->claims, claim);
-	}
-	return r->cost <= READ_BUDGET;
-}
-
 bool
 paxos_claims_read(List **claims)
 {
-	Reading r = {.limits = read_role_limits()};
+	List *limits = read_role_limits();
+	Relation rel = paxos_open_internal("subscription", AccessShareLock);
+	TupleDesc desc = RelationGetDescr(rel);
+	SysScanDesc scan = systable_beginscan(rel, InvalidOid, false, SnapshotSelf, 0, NULL);
+	Size cost = 0;
+	HeapTuple row;
 
-	r.rel = paxos_open_internal("subscription", AccessShareLock);
-	paxos_paced_scan(r.rel, SnapshotSelf, add_claim, &r);
-	table_close(r.rel, AccessShareLock);
-	list_sort(r.claims, compare_positions);
-	*claims = r.claims;
-	return r.cost <= READ_BUDGET;
+	*claims = NIL;
+	while (cost <= READ_BUDGET && HeapTupleIsValid(row = systable_getnext(scan)))
+	{
+		PaxosClaim *claim = palloc(sizeof(PaxosClaim));
+		bool isnull;
+
+		claim->name =
+			TextDatumGetCString(heap_getattr(row, PAXOS_SUBSCRIPTION_NAME, desc, &isnull));
+		claim->position =
+			DatumGetInt64(heap_getattr(row, PAXOS_SUBSCRIPTION_POSITION, desc, &isnull));
+		cost += strlen(claim->name) + ROW_COST;
+		if (!paxos_is_owner_row(claim->name) && paxos_position_hear(&claim->position))
+		{
+			claim->limit_mb = limit_of(rel, claim->name, limits);
+			*claims = lappend(*claims, claim);
+		}
+	}
+	systable_endscan(scan);
+	table_close(rel, AccessShareLock);
+	list_sort(*claims, compare_positions);
+	return cost <= READ_BUDGET;
 }

@@ -15,9 +15,6 @@
  * longer, up to paxos.change_hold_size in all.  Beyond that the slowest program has to begin anew, and an
  * alarm says so before.  A role can have a smaller limit, which applies to each table (changes/retention.c).
  *
- * A step can take long, because users decide how many tables, subscriptions and rows of a transaction there are.  So
- * its loops give way to the renewal of leases (base/preemption.h).
- *
  * State: how much subscriptions hold, which is counted again after a crash, and a hint.  A crash in between
  * leaves changes that are deleted later.
  */
@@ -29,6 +26,7 @@
 #include "access/stratnum.h"
 #include "access/table.h"
 #include "catalog/indexing.h"
+#include "miscadmin.h"
 #include "nodes/pg_list.h"
 #include "storage/lmgr.h"
 #include "utils/fmgroids.h"
@@ -39,8 +37,6 @@
 #include "base/alarm.h"
 #include "base/settings.h"
 #include "base/shmem.h"
-#include "base/preemption.h"
-#include "changes/paced_scan.h"
 #include "changes/retention.h"
 #include "changes/trim.h"
 #include "replicated/change.h"
@@ -118,7 +114,7 @@ static int64
 next_position(const Trim *t, int64 table_id, int64 position)
 {
 	SysScanDesc scan = begin_scan(t, table_id, position, BTGreaterStrategyNumber, F_INT8GT);
-	HeapTuple tuple = paxos_paced_next(scan);
+	HeapTuple tuple = systable_getnext_ordered(scan, ForwardScanDirection);
 	int64 next =
 		HeapTupleIsValid(tuple) ? number_at(t, tuple, PAXOS_CHANGE_POSITION) : PG_INT64_MAX;
 
@@ -138,7 +134,7 @@ next_table(const Trim *t, int64 table_id)
 	ScanKeyInit(&key, PAXOS_CHANGE_TABLE_ID, BTGreaterStrategyNumber, F_INT8GT,
 				Int64GetDatum(table_id));
 	scan = systable_beginscan_ordered(t->changes, t->index, SnapshotSelf, 1, &key);
-	tuple = paxos_paced_next(scan);
+	tuple = systable_getnext_ordered(scan, ForwardScanDirection);
 	next = HeapTupleIsValid(tuple) ? number_at(t, tuple, PAXOS_CHANGE_TABLE_ID) : 0;
 	systable_endscan_ordered(scan);
 	return next;
@@ -164,7 +160,7 @@ held_of(int64 table_id, int limit_mb)
 
 	foreach (lc, held)
 	{
-		paxos_check_urgent();
+		CHECK_FOR_INTERRUPTS();
 		h = lfirst(lc);
 		if (h->table_id == table_id && h->limit_mb == limit_mb)
 			return h;
@@ -188,7 +184,7 @@ forget_unused(void)
 	{
 		Held *h = lfirst(lc);
 
-		paxos_check_urgent();
+		CHECK_FOR_INTERRUPTS();
 		if (!h->used)
 		{
 			held = foreach_delete_current (held, lc);
@@ -209,7 +205,7 @@ all_held(void)
 	{
 		const Held *h = lfirst(lc);
 
-		paxos_check_urgent();
+		CHECK_FOR_INTERRUPTS();
 		bytes += h->limit_mb == 0 ? h->bytes : 0;
 	}
 	return bytes;
@@ -225,7 +221,7 @@ has_slowest(const Held *h)
 	{
 		const Held *other = lfirst(lc);
 
-		paxos_check_urgent();
+		CHECK_FOR_INTERRUPTS();
 		if (other->limit_mb == 0 && other->bytes > 0 && other->slowest < h->slowest)
 			return false;
 	}
@@ -237,7 +233,7 @@ size_of_one(const Trim *t, HeapTuple tuple)
 {
 	uint64 size = tuple->t_len;
 
-	paxos_check_urgent();
+	CHECK_FOR_INTERRUPTS();
 	for (int i = PAXOS_CHANGE_OLD; i <= PAXOS_CHANGE_NEW; i++)
 	{
 		bool isnull;
@@ -260,7 +256,7 @@ size_of(const Trim *t, int64 table_id, HeapTuple tuple)
 		return size;
 	scan = begin_scan(t, table_id, number_at(t, tuple, PAXOS_CHANGE_ROWS), BTEqualStrategyNumber,
 					  F_INT8EQ);
-	while (HeapTupleIsValid(tuple = paxos_paced_next(scan)))
+	while (HeapTupleIsValid(tuple = systable_getnext_ordered(scan, ForwardScanDirection)))
 		size += size_of_one(t, tuple);
 	systable_endscan_ordered(scan);
 	return size;
@@ -283,11 +279,11 @@ pass_over(Trim *t, Held *h, int64 keep_us, int64 from, int64 upto, bool holds)
 	HeapTuple tuple;
 	int n = 0;
 
-	while (HeapTupleIsValid(tuple = paxos_paced_next(scan)))
+	while (HeapTupleIsValid(tuple = systable_getnext_ordered(scan, ForwardScanDirection)))
 	{
 		int64 next = number_at(t, tuple, PAXOS_CHANGE_POSITION);
 
-		paxos_check_urgent();
+		CHECK_FOR_INTERRUPTS();
 		if (next > upto || number_at(t, tuple, PAXOS_CHANGE_LOG_TIME) + keep_us >= (int64) t->now)
 			break;
 		if (next != position && n++ >= PASSED_AT_ONCE)
@@ -345,7 +341,7 @@ claims_on(Trim *t, int64 table_id, const PaxosRecorded *recorded)
 		PaxosClaim *claim = lfirst(lc);
 		Held *window;
 
-		paxos_check_urgent();
+		CHECK_FOR_INTERRUPTS();
 		if (claim->position < recorded->since)
 			continue;
 		window = claim->limit_mb == 0 ? NULL : held_of(table_id, claim->limit_mb);
@@ -377,7 +373,7 @@ report_loser(const Trim *t, int64 table_id, int64 before, int64 since)
 	{
 		const PaxosClaim *claim = lfirst(lc);
 
-		paxos_check_urgent();
+		CHECK_FOR_INTERRUPTS();
 		if (claim->position < before)
 			continue;
 		if (claim->position < since)
@@ -423,7 +419,7 @@ move_on(Trim *t, int64 table_id, PaxosRecorded *recorded)
 	paxos_recorded_write(table_id, recorded);
 	foreach (lc, held)
 	{
-		paxos_check_urgent();
+		CHECK_FOR_INTERRUPTS();
 		h = lfirst(lc);
 		if (h->table_id == table_id && h->limit_mb != 0 && h->from < since)
 			move_window(t, h, recorded);
@@ -454,10 +450,11 @@ delete_set(const Trim *t, int64 table_id, int64 rows, int *deleted)
 	SysScanDesc scan = begin_scan(t, table_id, rows, BTEqualStrategyNumber, F_INT8EQ);
 	HeapTuple tuple = NULL;
 
-	while (*deleted < DELETED_AT_ONCE && HeapTupleIsValid(tuple = paxos_paced_next(scan)))
+	while (*deleted < DELETED_AT_ONCE &&
+		   HeapTupleIsValid(tuple = systable_getnext_ordered(scan, ForwardScanDirection)))
 	{
 		CatalogTupleDelete(t->changes, &tuple->t_self);
-		paxos_check_urgent();
+		CHECK_FOR_INTERRUPTS();
 		(*deleted)++;
 	}
 	systable_endscan_ordered(scan);
@@ -474,7 +471,7 @@ delete_changes(Trim *t, int64 table_id, int64 upto)
 	int64 position = 0;
 	HeapTuple tuple;
 
-	while (HeapTupleIsValid(tuple = paxos_paced_next(scan)))
+	while (HeapTupleIsValid(tuple = systable_getnext_ordered(scan, ForwardScanDirection)))
 	{
 		position = number_at(t, tuple, PAXOS_CHANGE_POSITION);
 		if (position > upto)
@@ -487,7 +484,7 @@ delete_changes(Trim *t, int64 table_id, int64 upto)
 			break;
 		}
 		CatalogTupleDelete(t->changes, &tuple->t_self);
-		paxos_check_urgent();
+		CHECK_FOR_INTERRUPTS();
 		deleted++;
 	}
 	systable_endscan_ordered(scan);
@@ -502,7 +499,7 @@ trim_table(Trim *t, int64 table_id)
 {
 	PaxosRecorded recorded;
 
-	paxos_check_urgent();
+	CHECK_FOR_INTERRUPTS();
 	if (OidIsValid(paxos_table_relid(table_id)) &&
 		paxos_recorded_read(table_id, SnapshotSelf, &recorded))
 	{

@@ -24,7 +24,6 @@
 #include "utils/memutils.h"
 #include "utils/timestamp.h"
 
-#include "base/preemption.h"
 #include "base/shmem.h"
 #include "core/px_deadlock.h"
 #include "keeper/deadlock.h"
@@ -156,7 +155,7 @@ remove_idle_blockers(List *waits)
 
 		for (int i = 0; i < wait->n_blockers; i++)
 		{
-			paxos_check_urgent();
+			CHECK_FOR_INTERRUPTS();
 			if (i == 0 || hash_search(waiters, &wait->blockers[i], HASH_FIND, NULL) != NULL)
 				wait->blockers[n++] = wait->blockers[i];
 		}

@@ -3,7 +3,7 @@
  *	  Whether the keeper can afford to open a user's table.
  *
  * To open a table, PostgreSQL decompresses its policies, rules, triggers, constraints and defaults, and parses some of
- * them.  Their owner can make that take minutes, and no lease could be renewed meanwhile.  So their sizes are added up
+ * them.  Their owner can make that take minutes, and the keeper would do nothing else meanwhile.  So their sizes are added up
  * first, from the headers of the values.
  *
  * No state.
@@ -24,7 +24,6 @@
 #include "utils/fmgroids.h"
 #include "utils/rel.h"
 
-#include "changes/paced_scan.h"
 #include "keeper/definition_size.h"
 
 #define SMALL_BYTES (1024 * 1024)
@@ -74,7 +73,8 @@ add_rows(Size size, const Catalog *catalog, Oid table)
 	ScanKeyInit(&key, catalog->table_column, BTEqualStrategyNumber, F_OIDEQ,
 				ObjectIdGetDatum(table));
 	scan = systable_beginscan_ordered(rel, index, NULL, 1, &key);
-	while (size <= SMALL_BYTES && HeapTupleIsValid(row = paxos_paced_next(scan)))
+	while (size <= SMALL_BYTES &&
+		   HeapTupleIsValid(row = systable_getnext_ordered(scan, ForwardScanDirection)))
 		size += uncompressed_size(row, RelationGetDescr(rel));
 	systable_endscan_ordered(scan);
 	index_close(index, AccessShareLock);

@@ -5,7 +5,7 @@
 #ifndef PAXOS_KEEPER_DEFINITION_SIZE_H
 #define PAXOS_KEEPER_DEFINITION_SIZE_H
 
-/* Can it be opened in some milliseconds?  Reads only the catalogs, and gives way to renewals (base/preemption.h). */
+/* Can it be opened in some milliseconds?  Reads only the catalogs. */
 extern bool paxos_definition_is_small(Oid table);
 
 #endif /* PAXOS_KEEPER_DEFINITION_SIZE_H */

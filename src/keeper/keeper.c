@@ -21,8 +21,8 @@
  * All sessions of the node depend on this process.  So it runs no code of users, and it does not wait long
  * for their locks: whoever blocks the tables of sessions is cancelled, by way of the learner.
  *
- * Users also decide how many ended sessions and recorded changes there are.  A step that takes long for that reason
- * renews the leases in between (renew()), at a cost that depends only on the sessions that this node keeps.
+ * Users also decide how long its steps take, with their ended sessions, recorded changes and catalog entries.
+ * keeper/renew_ahead.c renews the leases then, too.
  *
  * As long as there is no row in paxos.session, and no table's changes are recorded, it sleeps at the bell
  * of the former, which every definition rings, and nobody hears of it.  The rows it has read are good until
@@ -55,7 +55,6 @@
 #include "base/require.h"
 #include "base/settings.h"
 #include "base/shmem.h"
-#include "base/preemption.h"
 #include "base/worker.h"
 #include "changes/trim.h"
 #include "command/result.h"
@@ -320,38 +319,6 @@ beat(void)
 }
 
 /*
- * Beat and vouch, if that is due, in the middle of a step that takes long.  This changes nothing that the step
- * works on, and does not put off the beat of the next turn, after which other nodes are judged.  An error ends the
- * step.
- */
-static void
-renew(void)
-{
-	static px_usec renewed_at = 0;
-	px_usec interval = px_beat_interval(paxos_kept_shortest());
-	px_usec now = paxos_now_us();
-	int step_timeout_ms = paxos_statement_timeout_ms;
-	px_usec wait_us = Max(4 * interval, patience());
-	PaxosTxn txn = {0};
-	PaxosCommandResult result;
-
-	if (interval == 0 || now < Max(tried_at, renewed_at) + interval)
-		return;
-	if (behind && !paxos_caught_up_in_time(now + AGAIN_US))
-		return;
-	paxos_keeper_add_beat(&txn, self, 1);
-	paxos_statement_timeout_ms = (int) (wait_us / 1000);
-	now = paxos_now_us();
-	behind = true;
-	paxos_row_submit_part(&txn, &result);
-	behind = false;
-	paxos_statement_timeout_ms = step_timeout_ms;
-	paxos_kept_beat(interval);
-	paxos_scan_vouch(self, now, NULL);
-	renewed_at = now;
-}
-
-/*
  * On the condition that no other node has become its keeper, nor opened a new session with its number.  The node that
  * ends it sweeps it.
  */
@@ -389,7 +356,8 @@ end_own(void)
 	for (int i = 0; i < n; i++)
 		paxos_keeper_add_gone(&txn, self, &gone[i].s);
 	submit(&txn, &result);
-	paxos_kept_over(gone, n);
+	for (int i = 0; i < n; i++)
+		paxos_kept_over(gone[i].s.id);
 	return true;
 }
 
@@ -617,7 +585,6 @@ guarded(Step step)
 	StartTransactionCommand();
 	PG_TRY();
 	{
-		paxos_set_urgent(renew);
 		outcome = take(step) ? DONE : NOTHING;
 		CommitTransactionCommand();
 	}
@@ -633,7 +600,6 @@ guarded(Step step)
 		FreeErrorData(edata);
 	}
 	PG_END_TRY();
-	paxos_set_urgent(NULL);
 	MemoryContextSwitchTo(TopMemoryContext);
 	return outcome;
 }

@@ -20,29 +20,9 @@
 #include "utils/rel.h"
 #include "utils/snapmgr.h"
 
-#include "changes/paced_scan.h"
 #include "keeper/keyed_op.h"
 #include "keeper/lease_scan.h"
 #include "tables/table.h"
-
-typedef struct Taker
-{
-	void (*take)(void *found, const Datum *values);
-	void *found;
-} Taker;
-
-static bool
-take_row(HeapTuple row, TupleDesc desc, void *arg)
-{
-	const Taker *taker = arg;
-	Datum values[PAXOS_SESSION_LABEL];
-	bool nulls[PAXOS_SESSION_LABEL];
-
-	Assert(desc->natts <= lengthof(values));
-	heap_deform_tuple(row, desc, values, nulls);
-	taker->take(taker->found, values);
-	return true;
-}
 
 /* Calls 'take' for each row of a table of the extension. */
 static void
@@ -50,9 +30,18 @@ scan(const char *table, Snapshot snapshot, void (*take)(void *found, const Datum
 	 void *found)
 {
 	Relation rel = paxos_open_internal(table, AccessShareLock);
-	Taker taker = {take, found};
+	SysScanDesc rows = systable_beginscan(rel, InvalidOid, false, snapshot, 0, NULL);
+	Datum values[PAXOS_SESSION_LABEL];
+	bool nulls[PAXOS_SESSION_LABEL];
+	HeapTuple row;
 
-	paxos_paced_scan(rel, snapshot, take_row, &taker);
+	Assert(RelationGetDescr(rel)->natts <= lengthof(values));
+	while (HeapTupleIsValid(row = systable_getnext(rows)))
+	{
+		heap_deform_tuple(row, RelationGetDescr(rel), values, nulls);
+		take(found, values);
+	}
+	systable_endscan(rows);
 	table_close(rel, AccessShareLock);
 }
 
@@ -165,18 +154,22 @@ paxos_scan_vouch(px_node self, px_usec sent_us, bool (*in_doubt)(int64 session))
 		ScanKeyData key;
 		SysScanDesc s;
 		HeapTuple tuple;
+		bool is_kept = false;
 
-		if (in_doubt != NULL && in_doubt(ids[i]))
+		if (in_doubt(ids[i]))
 			continue;
 		ScanKeyInit(&key, PAXOS_SESSION_ID, BTEqualStrategyNumber, F_INT8EQ, Int64GetDatum(ids[i]));
 		s = systable_beginscan(rel, RelationGetRelid(index), true, snapshot, 1, &key);
 		if (HeapTupleIsValid(tuple = systable_getnext(s)))
 		{
 			heap_deform_tuple(tuple, RelationGetDescr(rel), values, nulls);
-			if (!has_ended(values) &&
-				(px_node) DatumGetInt32(values[PAXOS_SESSION_NODE - 1]) == self)
-				paxos_kept_vouch(ids[i], DatumGetInt32(values[PAXOS_SESSION_KEPT - 1]), sent_us);
+			is_kept = !has_ended(values) &&
+					  (px_node) DatumGetInt32(values[PAXOS_SESSION_NODE - 1]) == self;
 		}
+		if (is_kept)
+			paxos_kept_vouch(ids[i], DatumGetInt32(values[PAXOS_SESSION_KEPT - 1]), sent_us);
+		else
+			paxos_kept_over(ids[i]);
 		systable_endscan(s);
 	}
 	UnregisterSnapshot(snapshot);

@@ -16,7 +16,6 @@ extern PaxosSessionRow *paxos_scan_sessions(MemoryContext cxt, Snapshot snapshot
 /*
  * A beat sent at 'sent_us' has been chosen: vouch for the sessions that this node keeps, if they are still alive
  * and here.  Reads no other rows.  'in_doubt' says whether an unapplied command may have changed that for a session.
- * It is NULL if the beat has been applied.
  */
 extern void paxos_scan_vouch(px_node self, px_usec sent_us, bool (*in_doubt)(int64 session));
 

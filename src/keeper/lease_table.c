@@ -44,6 +44,8 @@ typedef struct Shared
 	bool disconnected;
 	px_usec struck_us;
 
+	px_usec renewed_us; /* when the keeper sent the last beat that has renewed all sessions */
+
 	px_usec shortest_us; /* no session here has a shorter time to live; 0: there is none */
 
 	int n_pooled; /* sessions that count toward paxos.max_sessions */
@@ -559,6 +561,7 @@ paxos_kept_compare(const PaxosSessionRow *rows, int n, px_node self, px_usec loo
 	LWLockAcquire(paxos_keeper_lock, LW_EXCLUSIVE);
 	served = served_now();
 	shared->shortest_us = 0;
+	shared->renewed_us = px_max64(shared->renewed_us, sent_us);
 
 	/* What has ended, or moved.  With another count of moves, the row may be that of a later session. */
 	hash_seq_init(&seq, table);
@@ -609,6 +612,17 @@ paxos_kept_shortest(void)
 	shortest_us = shared->shortest_us;
 	LWLockRelease(paxos_keeper_lock);
 	return shortest_us;
+}
+
+px_usec
+paxos_kept_renewed(void)
+{
+	px_usec renewed_us;
+
+	LWLockAcquire(paxos_keeper_lock, LW_SHARED);
+	renewed_us = shared->renewed_us;
+	LWLockRelease(paxos_keeper_lock);
+	return renewed_us;
 }
 
 int64 *
@@ -670,16 +684,14 @@ paxos_kept_strike(PaxosKept *found, int most)
 
 /* One that has come back since is no more struck out. */
 void
-paxos_kept_over(const PaxosKept *gone, int n)
+paxos_kept_over(int64 id)
 {
-	LWLockAcquire(paxos_keeper_lock, LW_EXCLUSIVE);
-	for (int i = 0; i < n; i++)
-	{
-		PaxosKept *kept = hash_search(table, &gone[i].s.id, HASH_FIND, NULL);
+	PaxosKept *kept;
 
-		if (kept != NULL && kept->s.struck)
-			remove_entry(kept);
-	}
+	LWLockAcquire(paxos_keeper_lock, LW_EXCLUSIVE);
+	kept = hash_search(table, &id, HASH_FIND, NULL);
+	if (kept != NULL && kept->s.struck)
+		remove_entry(kept);
 	LWLockRelease(paxos_keeper_lock);
 }
 

@@ -90,6 +90,9 @@ extern void paxos_kept_disconnect(int64 id);
 extern void paxos_kept_compare(const PaxosSessionRow *rows, int n, px_node self, px_usec looked_us,
 							   px_usec sent_us);
 
+/* The latest 'sent_us' of such a comparison. */
+extern px_usec paxos_kept_renewed(void);
+
 /* The shortest time to live that this node keeps, or has kept since that comparison; 0: none. */
 extern px_usec paxos_kept_shortest(void);
 
@@ -100,8 +103,8 @@ extern void paxos_kept_vouch(int64 id, int32 times_moved, px_usec sent_us);
 /* Those to be ended, for their clients have gone; they are struck out.  Returns how many. */
 extern int paxos_kept_strike(PaxosKept *found, int most);
 
-/* The ends of these have been decided. */
-extern void paxos_kept_over(const PaxosKept *gone, int n);
+/* Forgets a session that was struck out.  Its end has been applied, or it has moved. */
+extern void paxos_kept_over(int64 id);
 
 /* The served clock (px_keeper.h), and that this node has beaten. */
 extern px_usec paxos_kept_served(void);

@@ -1,6 +1,6 @@
 /*
  * renew_ahead.c
- *	  Renewing leases while the learner is busy (protocol.md § 9.1).
+ *	  Renewing leases while the learner or the keeper is busy (protocol.md § 9.1).
  *
  * The keeper waits for the result of each heartbeat, and that comes from the learner.  But a heartbeat needs no
  * result.  Once it is chosen, no other node can end this node's sessions at a later slot for 1.2 T.  What remains
@@ -11,10 +11,14 @@
  * When one of these heartbeats turns up in a batch that will be executed, it renews each session that is alive in
  * the tables and that no unapplied command names.  Whether such a command takes effect is not worked out.
  *
- * The served clock is not advanced, so no client counts as silent meanwhile: it may be waiting for the learner.
- * Sessions of closed connections are ended, however, because other nodes may not lag.
+ * The same is done while the keeper is late.  Users decide how long its steps take, and some of that time is spent
+ * inside PostgreSQL, as when it loads a role with a huge password.  What is done here must therefore depend on nothing
+ * but the sessions that this node keeps.
  *
- * A learner that is stuck, gone or frozen gets no such help, and its node loses its sessions.
+ * The heartbeats also end the sessions whose clients have gone.  The served clock advances only with those that the
+ * learner has applied, so no client counts as silent while the node lags: it may be waiting for the learner.
+ *
+ * A worker that is stuck, gone or frozen gets no such help, and its node loses its sessions.
  *
  * This runs in the notifier, because the keeper may be waiting for any command when the lag begins.
  *
@@ -75,7 +79,8 @@ typedef struct Named
 static Beat beats[BEATS_REMEMBERED];
 static uint64 n_beats = 0;
 static px_usec beaten_at = 0;
-static bool awaited = false; /* the last one has not turned up yet */
+static px_slot beaten_in = 0; /* the slot in which one turned up last */
+static bool awaited = false;  /* the last one has not turned up yet */
 
 static px_slot read_to = 0;
 static px_origins origins; /* as of read_to */
@@ -85,7 +90,7 @@ static px_node self = 0;
 static px_slot applied = 0; /* as of the start of this call */
 
 /* ------------------------------------------------------------------
- * Is the learner busy?
+ * Is a worker busy?
  * ------------------------------------------------------------------
  */
 
@@ -104,20 +109,38 @@ lags(px_slot chosen, px_usec now, px_usec for_us)
 	return now >= marked_at + for_us;
 }
 
-/* It is in a transaction, which may be waiting for the disk, or it has run since the last call. */
+/* Has its heartbeat been due for half an interval?  The first one is due as soon as there is a session. */
 static bool
-is_working(const PGPROC *learner)
+keeper_is_late(px_usec now, px_usec interval_us)
 {
-	static struct timespec before;
+	static px_usec on_time_at = 0;
+
+	if (interval_us == 0 || now < paxos_kept_renewed() + interval_us)
+		on_time_at = now;
+	return now > on_time_at + interval_us / 2;
+}
+
+typedef struct Activity
+{
+	struct timespec used; /* processor time */
+	px_usec seen_at;
+} Activity;
+
+/* Has the worker run within the last interval?  If 'may_wait', it is enough to be in a transaction. */
+static bool
+is_working(Activity *activity, int procno, bool may_wait, px_usec now, px_usec interval_us)
+{
+	const PGPROC *worker = procno >= 0 ? GetPGProcByNumber(procno) : NULL;
 	struct timespec used;
 	clockid_t clock;
-	bool has_run;
 
-	if (clock_getcpuclockid(learner->pid, &clock) != 0 || clock_gettime(clock, &used) != 0)
+	if (worker == NULL || clock_getcpuclockid(worker->pid, &clock) != 0 ||
+		clock_gettime(clock, &used) != 0)
 		return false;
-	has_run = used.tv_sec != before.tv_sec || used.tv_nsec != before.tv_nsec;
-	before = used;
-	return has_run || LocalTransactionIdIsValid(PaxosTransactionOf(learner));
+	if (used.tv_sec != activity->used.tv_sec || used.tv_nsec != activity->used.tv_nsec ||
+		(may_wait && LocalTransactionIdIsValid(PaxosTransactionOf(worker))))
+		*activity = (Activity){used, now};
+	return now <= activity->seen_at + interval_us;
 }
 
 /* ------------------------------------------------------------------
@@ -131,6 +154,7 @@ forget_log(void)
 	if (named != NULL)
 		hash_destroy(named);
 	named = NULL;
+	awaited = false;
 }
 
 static void
@@ -238,6 +262,8 @@ read_slot(void)
 				proof_us = px_max64(proof_us, sent_at(command.bytes));
 		}
 	}
+	if (proof_us != 0)
+		beaten_in = slot;
 	read_to = slot;
 	return proof_us;
 }
@@ -319,11 +345,12 @@ send_beat(void)
 }
 
 static void
-renew(px_slot chosen, const px_origins *as_applied, bool beat_is_due)
+renew(px_slot chosen, const px_origins *as_applied, px_usec interval_us, bool lagging)
 {
 	px_usec proof_us;
+	bool beat_is_due;
 
-	if (named == NULL || read_to < applied)
+	if (named == NULL)
 		begin_reading(as_applied);
 	StartTransactionCommand();
 	proof_us = read_log(chosen);
@@ -331,9 +358,14 @@ renew(px_slot chosen, const px_origins *as_applied, bool beat_is_due)
 	/* Its snapshot shows at least 'applied', so together with the log it covers every slot up to the heartbeat. */
 	if (proof_us != 0)
 		paxos_scan_vouch(self, proof_us, is_named);
+	if (proof_us != 0 && beaten_in <= applied)
+		paxos_kept_beat(interval_us);
 	if (proof_us == beaten_at)
 		awaited = false;
-	if (beat_is_due || awaited)
+
+	/* The keeper is also late when there is no majority, and heartbeats must not pile up then. */
+	beat_is_due = paxos_now_us() >= beaten_at + interval_us && (lagging || !awaited);
+	if (lagging && (beat_is_due || awaited))
 		release_batches();
 	if (beat_is_due)
 		send_beat();
@@ -375,12 +407,15 @@ follow_identity(void)
 void
 paxos_renew_ahead(void)
 {
-	static px_usec worked_at = 0;
+	static Activity of_learner;
+	static Activity of_keeper;
 	px_usec interval_us = px_beat_interval(paxos_kept_shortest());
 	px_usec now = paxos_now_us();
 	px_acceptor acceptor = paxos_acceptor_look();
 	px_origins as_applied;
 	int learner;
+	bool lagging;
+	bool late;
 
 	LWLockAcquire(paxos_learner_lock, LW_SHARED);
 	applied = paxos_shared->applied;
@@ -388,22 +423,29 @@ paxos_renew_ahead(void)
 	learner = paxos_shared->stuck ? -1 : paxos_shared->learner_procno;
 	LWLockRelease(paxos_learner_lock);
 
-	if (follow_identity() || applied >= read_to)
+	if (interval_us == 0 || paxos_kept_renewed() > beaten_at)
+		awaited = false;
+	if (follow_identity() || read_to < acceptor.truncated || (applied >= read_to && !awaited))
 		forget_log();
-	if (!lags(acceptor.chosen, now, interval_us / 2) || interval_us == 0 || learner < 0)
+	lagging = lags(acceptor.chosen, now, interval_us / 2);
+	late = keeper_is_late(now, interval_us);
+	if (!(lagging || late) || interval_us == 0 || learner < 0)
 		return;
 
 	/* A snapshot has just been loaded.  The entries that are left below it may never have been chosen. */
 	if (applied < acceptor.truncated)
 		return;
-	if (is_working(GetPGProcByNumber(learner)))
-		worked_at = now;
-	if (now > worked_at + interval_us || !paxos_member_here())
+
+	/* The learner may be waiting for the disk.  The keeper waits for nothing that takes long. */
+	if (lagging ? !is_working(&of_learner, learner, true, now, interval_us)
+				: !is_working(&of_keeper, paxos_shared->keeper_procno, false, now, interval_us))
+		return;
+	if (!paxos_member_here())
 		return;
 
 	PG_TRY();
 	{
-		renew(acceptor.chosen, &as_applied, now >= beaten_at + interval_us);
+		renew(acceptor.chosen, &as_applied, interval_us, lagging);
 	}
 	PG_CATCH();
 	{

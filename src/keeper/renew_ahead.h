@@ -1,6 +1,6 @@
 /*
  * renew_ahead.h
- *	  Renewing leases while the learner is busy (keeper/renew_ahead.c).
+ *	  Renewing leases while the learner or the keeper is busy (keeper/renew_ahead.c).
  */
 #ifndef PAXOS_KEEPER_RENEW_AHEAD_H
 #define PAXOS_KEEPER_RENEW_AHEAD_H

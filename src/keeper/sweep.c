@@ -29,7 +29,6 @@
 
 #include "base/log_rate.h"
 #include "base/shmem.h"
-#include "base/preemption.h"
 #include "keeper/lock_delay.h"
 #include "keeper/removal.h"
 #include "keeper/sweep.h"
@@ -120,7 +119,7 @@ paxos_sweep_note(const PaxosSessionRow *rows, int n, px_node self)
 	{
 		bool found;
 
-		paxos_check_urgent();
+		CHECK_FOR_INTERRUPTS();
 		if (!rows[i].ended)
 			continue;
 		e = hash_search(ended, &rows[i].id, HASH_ENTER, &found);
@@ -132,7 +131,7 @@ paxos_sweep_note(const PaxosSessionRow *rows, int n, px_node self)
 	hash_seq_init(&seq, ended);
 	while ((e = hash_seq_search(&seq)) != NULL)
 	{
-		paxos_check_urgent();
+		CHECK_FOR_INTERRUPTS();
 		if (e->reading != reading)
 		{
 			list_free_deep(e->tasks);
@@ -187,7 +186,7 @@ longest_due(px_usec (*time_of)(const Ended *), px_usec now, Ended **due, int mos
 		px_usec due_us = time_of(e);
 		int at;
 
-		paxos_check_urgent();
+		CHECK_FOR_INTERRUPTS();
 		if (due_here(e, due_us, takeover_us) > now || (n == most && due_us >= time_of(due[n - 1])))
 			continue;
 		n = Min(n + 1, most);
@@ -542,7 +541,7 @@ by_priority(const ListCell *a, const ListCell *b)
 	const Candidate *x = lfirst(a);
 	const Candidate *y = lfirst(b);
 
-	paxos_check_urgent();
+	CHECK_FOR_INTERRUPTS();
 	if (x->turn_us != y->turn_us)
 		return x->turn_us > y->turn_us ? 1 : -1;
 	if (rank(x->task) != rank(y->task))
@@ -568,7 +567,7 @@ due_tasks(px_usec now)
 	{
 		ListCell *lc;
 
-		paxos_check_urgent();
+		CHECK_FOR_INTERRUPTS();
 		foreach (lc, e->tasks)
 		{
 			Candidate candidate = {e->id, lfirst(lc)};
@@ -596,7 +595,7 @@ start_job(const Task *task, List *due)
 	{
 		const Candidate *other = lfirst(lc);
 
-		paxos_check_urgent();
+		CHECK_FOR_INTERRUPTS();
 		new_task_waits |= rank(other->task) == 0 && can_start(other->task);
 		if (n < lengthof(sessions) && other->task->owner == task->owner &&
 			rank(other->task) == rank(task))
@@ -622,7 +621,7 @@ report_no_slot(List *due)
 
 	foreach (lc, due)
 	{
-		paxos_check_urgent();
+		CHECK_FOR_INTERRUPTS();
 		owners = list_append_unique_oid(owners, ((const Candidate *) lfirst(lc))->task->owner);
 	}
 	list_sort(owners, list_oid_cmp);
@@ -665,7 +664,7 @@ paxos_sweep_dispatch(void)
 	{
 		const Task *task = ((const Candidate *) lfirst(lc))->task;
 
-		paxos_check_urgent();
+		CHECK_FOR_INTERRUPTS();
 		if (can_start(task) && !start_job(task, due))
 		{
 			no_slot_until = paxos_now_us() + AFTER_NO_SLOT_US;
@@ -690,7 +689,7 @@ paxos_sweep_next(void)
 	{
 		ListCell *lc;
 
-		paxos_check_urgent();
+		CHECK_FOR_INTERRUPTS();
 		next = Min(next, due_here(e, Min(e->release_us, e->examine_us), takeover_us));
 		foreach (lc, e->tasks)
 		{

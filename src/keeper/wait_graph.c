@@ -12,19 +12,17 @@
  * Of a node that does not report, such as one of release 1.1, only the rows in paxos.lock are known.  They count as
  * waits, so a cycle of such locks is found as long as a majority is up.
  *
- * Users decide how many leases share a lock, so the loops over them give way to renewals (base/preemption.h).
- *
  * No state.
  */
 #include "postgres.h"
 
+#include "miscadmin.h"
 #include "storage/proc.h"
 #include "utils/hsearch.h"
 #include "utils/memutils.h"
 #include "utils/snapmgr.h"
 #include "utils/timestamp.h"
 
-#include "base/preemption.h"
 #include "keeper/wait_graph.h"
 #include "replicated/lock_queue.h"
 #include "tables/table.h"
@@ -102,7 +100,7 @@ add_queue_wait(Graph *graph, PaxosParty waiter, const PaxosPlace *place)
 		PaxosPlace *blocker = lfirst(lc);
 		PaxosParty party = party_of_lease(graph, blocker->session);
 
-		paxos_check_urgent();
+		CHECK_FOR_INTERRUPTS();
 		wait->blockers[wait->n_blockers++] = party;
 		if (paxos_party_node(party) == 0)
 			note_unowned(graph, blocker->session);
@@ -148,7 +146,7 @@ add_unreported_queue_waits(Graph *graph, int64 lease)
 
 		MemoryContextSwitchTo(caller);
 		MemoryContextReset(graph->scratch);
-		paxos_check_urgent();
+		CHECK_FOR_INTERRUPTS();
 		if (!waits || find_cluster_wait(graph->report, 0, place->token) != NULL)
 			continue;
 		wait = add_queue_wait(graph, PAXOS_PARTY_LEASE | (uint64) lease, place);

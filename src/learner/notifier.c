@@ -17,7 +17,8 @@
  * a second, and dropped then.
  *
  * The notifier also watches for sessions that block internal tables (session/unblock.c), and renews leases while
- * the learner is busy (keeper/renew_ahead.c).  It therefore waits for any lock only briefly, and then begins again.
+ * the learner or the keeper is busy (keeper/renew_ahead.c).  It therefore waits for any lock only briefly, and then
+ * begins again.
  *
  * State: none but the table's.  A crash of the server empties that, and ends all who listen.
  */
@@ -168,6 +169,7 @@ say_all(bool drop)
 		StartTransactionCommand();
 		i = say(i, drop);
 		CommitTransactionCommand();
+		paxos_renew_ahead();
 	}
 }
 
@@ -208,7 +210,6 @@ guarded(bool deliver, bool drop, bool in_trouble)
 		{
 			CHECK_FOR_INTERRUPTS();
 			paxos_unblock_internal_tables(false);
-			paxos_renew_ahead();
 		}
 	}
 	PG_CATCH();

@@ -28,12 +28,12 @@
 #include "access/htup_details.h"
 #include "access/stratnum.h"
 #include "access/table.h"
+#include "miscadmin.h"
 #include "utils/builtins.h"
 #include "utils/fmgroids.h"
 #include "utils/rel.h"
 #include "utils/timestamp.h"
 
-#include "base/preemption.h"
 #include "replicated/lock_queue.h"
 #include "tables/table.h"
 
@@ -224,7 +224,7 @@ next_place(Walk *w, int64 before, PaxosPlace *place)
 
 	while (HeapTupleIsValid(tuple = systable_getnext_ordered(w->scan, ForwardScanDirection)))
 	{
-		paxos_check_urgent();
+		CHECK_FOR_INTERRUPTS();
 		read_place(tuple, RelationGetDescr(w->rel), place);
 		if (place->token >= before)
 			return false;
@@ -393,7 +393,7 @@ paxos_places_from(int64 session, const char *from, int most, Snapshot snapshot)
 	{
 		PaxosPlace *place = palloc(sizeof(PaxosPlace));
 
-		paxos_check_urgent();
+		CHECK_FOR_INTERRUPTS();
 		read_place(tuple, RelationGetDescr(rel), place);
 		places = lappend(places, place);
 	}

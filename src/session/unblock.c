@@ -24,6 +24,10 @@
 
 #include <signal.h>
 
+#include "access/genam.h"
+#include "access/htup_details.h"
+#include "access/stratnum.h"
+#include "access/table.h"
 #include "access/xact.h"
 #include "catalog/index.h"
 #include "catalog/pg_authid.h"
@@ -34,6 +38,7 @@
 #include "storage/proc.h"
 #include "storage/procarray.h"
 #include "utils/acl.h"
+#include "utils/fmgroids.h"
 #include "utils/lsyscache.h"
 #include "utils/memutils.h"
 #include "utils/wait_event.h"
@@ -106,6 +111,25 @@ keeps_writers_out(const LockInstanceData *lock)
 	return false;
 }
 
+/* Unlike superuser_arg(), does not fetch the password, which the role can make as large as it likes. */
+static bool
+is_superuser(Oid role)
+{
+	Relation rel = table_open(AuthIdRelationId, AccessShareLock);
+	ScanKeyData key;
+	SysScanDesc scan;
+	HeapTuple row;
+	bool result;
+
+	ScanKeyInit(&key, Anum_pg_authid_oid, BTEqualStrategyNumber, F_OIDEQ, ObjectIdGetDatum(role));
+	scan = systable_beginscan(rel, AuthIdOidIndexId, true, NULL, 1, &key);
+	row = systable_getnext(scan);
+	result = HeapTupleIsValid(row) && ((Form_pg_authid) GETSTRUCT(row))->rolsuper;
+	systable_endscan(scan);
+	table_close(rel, AccessShareLock);
+	return result;
+}
+
 /*
  * Trusted with availability are superusers, the owner of the database, the other nodes, and workers that have no
  * role.  The sweeper has none, but it runs users' triggers.
@@ -125,8 +149,8 @@ is_trusted(int pid)
 	role = proc->roleId;
 	if (!OidIsValid(role))
 		return worker != NULL;
-	return has_privs_of_role(role, ROLE_PG_DATABASE_OWNER) ||
-		   (OidIsValid(peer) && has_privs_of_role(role, peer));
+	return is_superuser(role) || is_member_of_role_nosuper(role, ROLE_PG_DATABASE_OWNER) ||
+		   (OidIsValid(peer) && is_member_of_role_nosuper(role, peer));
 }
 
 static Blocker *

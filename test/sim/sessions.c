@@ -1,8 +1,8 @@
 /*
  * sessions.c
  *	  Sessions and a lock in a world of its own: the decisions of px_keeper.h against clocks that
- *	  run at different speeds, pauses, cuts, restarts, learners that hang or are busy, and hours without a
- *	  majority.
+ *	  run at different speeds, pauses, cuts, restarts, learners that hang or are busy, keepers that are
+ *	  busy, and hours without a majority.
  *
  * What the rest of the simulator proves is taken for granted here: there is one log, every node
  * applies it in order, and a node's commands take effect in the order in which it sent them, once or
@@ -14,7 +14,7 @@
  *	- is the lock given on before its delay is over, counted from the end of the session that held it.
  * And what must not merely be safe:
  *	- a session whose client calls all the time, on whichever node answers, is never ended;
- *	- a node whose learner is merely busy goes on vouching for its sessions;
+ *	- a node whose learner or keeper is merely busy goes on vouching for its sessions;
  *	- when everything is whole again, but for a node that is lost, the sessions of clients that have gone
  *	  end within three times their time to live.
  *
@@ -120,9 +120,10 @@ typedef struct Node
 	Phase phase;
 	int command, last; /* the commands it waits for */
 	px_usec sent, due;
-	/* while its learner is busy (keeper/renew_ahead.c) */
+	/* while its learner or keeper is busy (keeper/renew_ahead.c) */
 	px_usec busy_from, busy_until;
-	int ahead; /* the beat that it looks for in the log; -1: none */
+	bool keeper_is_busy; /* and not the learner */
+	int ahead;           /* the beat that it looks for in the log; -1: none */
 	px_usec ahead_sent;
 	bool owed[SESSIONS]; /* it had half of T left when that began */
 } Node;
@@ -173,7 +174,7 @@ typedef struct World
 	uint64_t random;
 	px_usec now, ttl, delay, no_majority_until;
 	bool whole;     /* no more faults */
-	bool gets_busy; /* learners do, instead of hanging, and also after a cut */
+	bool gets_busy; /* learners or keepers do, instead of a hang; learners also after a cut */
 	int nodes, n_ids;
 	Node node[NODES + 1];
 	Client client[CLIENTS];
@@ -500,9 +501,8 @@ look(World *w, int n, px_usec sent)
 	return work ? px_beat_interval(w->ttl) : 0;
 }
 
-/* The ends that are due; the commands follow one another. */
 static void
-end_sessions(World *w, int n)
+end_own(World *w, int n)
 {
 	Node *node = &w->node[n];
 	px_usec served = px_served_at(&node->served, node_clock(w, n));
@@ -517,6 +517,16 @@ end_sessions(World *w, int n)
 			w->command[node->last].kept = node->kept[s].kept;
 		}
 	}
+}
+
+/* The ends that are due; the commands follow one another. */
+static void
+end_sessions(World *w, int n)
+{
+	Node *node = &w->node[n];
+	px_usec served = px_served_at(&node->served, node_clock(w, n));
+
+	end_own(w, n);
 	for (size_t i = 0; i < node->n_judged; i++)
 	{
 		const px_judged *s = &node->judged[i];
@@ -576,6 +586,12 @@ named_before(const World *w, int n, int session, int place)
 	return false;
 }
 
+static bool
+is_busy(const World *w, int n)
+{
+	return w->now >= w->node[n].busy_from && w->now < w->node[n].busy_until;
+}
+
 static void
 renew_ahead(World *w, int n)
 {
@@ -583,7 +599,7 @@ renew_ahead(World *w, int n)
 	px_usec now = node_clock(w, n);
 	const Command *beat = node->ahead >= 0 ? &w->command[node->ahead] : NULL;
 
-	if (w->now < node->busy_from || w->now >= node->busy_until)
+	if (!is_busy(w, n))
 	{
 		node->ahead = -1;
 		return;
@@ -598,11 +614,16 @@ renew_ahead(World *w, int n)
 			px_kept_proved(&node->kept[s], row->kept, node->ahead_sent,
 						   px_served_at(&node->served, now));
 		if (node->owed[s] && !node->kept[s].struck && !named_before(w, n, s, w->n_log) &&
-			px_kept_left(&node->kept[s], now) == 0)
-			wrong(w, "a node cannot vouch for a session because its learner is busy");
+			px_kept_left(&node->kept[s], now) < w->ttl / 4)
+			wrong(w, "a promise is running out because a worker is busy");
 	}
 	if (beat == NULL || (beat->over && now >= node->ahead_sent + px_beat_interval(w->ttl)))
 	{
+		if (beat != NULL && result(w, n, node->ahead) > 0)
+		{
+			px_served_beat(&node->served, now, px_beat_interval(w->ttl));
+			end_own(w, n);
+		}
 		node->ahead_sent = now;
 		node->ahead = send(w, n, BEAT, 0);
 	}
@@ -615,6 +636,8 @@ keeper(World *w, int n)
 	px_usec now = node_clock(w, n);
 	px_usec interval;
 
+	if (node->keeper_is_busy && is_busy(w, n))
+		return;
 	if (w->delay > 0)
 		end_delay(w, n);
 	switch (node->phase)
@@ -915,16 +938,19 @@ restart(World *w, int n)
 }
 
 static void
-make_busy(World *w, int n, px_usec from, px_usec until)
+make_busy(World *w, int n, bool keeper, px_usec from, px_usec until)
 {
 	Node *node = &w->node[n];
 
 	node->busy_from = from;
-	node->busy_until = node->hung_until = until;
+	node->busy_until = until;
+	node->hung_until = keeper ? 0 : until;
+	node->keeper_is_busy = keeper;
 	for (int s = 0; s < SESSIONS; s++)
 		node->owed[s] = from == w->now && node->keeps[s] &&
 						px_kept_left(&node->kept[s], node_clock(w, n)) > w->ttl / 2;
-	SAY("the learner of node %d is busy from %.3f on", n, (double) from / 1e6);
+	SAY("the %s of node %d is busy from %.3f on", keeper ? "keeper" : "learner", n,
+		(double) from / 1e6);
 }
 
 /* One node at a time is in trouble, so that a client always finds another; or nobody decides. */
@@ -940,7 +966,7 @@ trouble(World *w)
 		const Node *node = &w->node[m];
 
 		if (!node->up || w->now < node->paused_until || w->now < node->cut_until ||
-			w->now < node->hung_until)
+			w->now < node->hung_until || w->now < node->busy_until)
 			return;
 	}
 	if (w->now < w->no_majority_until)
@@ -955,13 +981,13 @@ trouble(World *w)
 			w->node[n].cut_until = until;
 			SAY("node %d is cut off", n);
 			if (w->gets_busy)
-				make_busy(w, n, until, until + w->ttl);
+				make_busy(w, n, false, until, until + w->ttl);
 			break;
 		case 2:
 			w->node[n].hung_until = until;
 			SAY("the learner of node %d hangs", n);
 			if (w->gets_busy)
-				make_busy(w, n, w->now, until);
+				make_busy(w, n, one_in(w, 2), w->now, until);
 			break;
 		case 3:
 			w->node[n].up = false;

@@ -1,4 +1,4 @@
-# The keeper renews leases while it scans tables that are full of dead rows (changes/paced_scan.c).
+# Leases are renewed, and expire, while the keeper scans a table that is full of dead rows (keeper/renew_ahead.c).
 use strict;
 use warnings;
 use PaxosCluster;
@@ -8,10 +8,11 @@ my $c = PaxosCluster->new(nodes => 1, conf => "autovacuum = off\n");
 my ($node) = $c->nodes;
 $node->sql($_) for 'CREATE TABLE t (id int PRIMARY KEY) USING paxos', q{SELECT paxos_record_changes('t', '1h')};
 
-# Sparse files stand for what a role leaves behind when it inserts gigabytes of rows, and rolls back.
+# Sparse files stand for what a role leaves behind when it inserts rows, and rolls back.  The scan outlasts
+# the test.
 my $file = $node->datadir . '/' . $node->sql(q{SELECT pg_relation_filepath('paxos.subscription')});
 $node->stop;
-for my $segment ($file, map { "$file.$_" } 1 .. 7)
+for my $segment ($file, map { "$file.$_" } 1 .. 1000)
 {
 	open my $f, '>>', $segment or die "$segment: $!";
 	truncate $f, 1024**3 or die "$segment: $!";
@@ -24,8 +25,13 @@ my $holder = $node->session;
 PaxosCluster::poll('the node is ready', sub { $node->try('SELECT paxos_barrier()')->{ok} });
 $holder->query(q{SELECT paxos_session('2s')});
 my $connected = "EXISTS (SELECT FROM pg_stat_activity WHERE pid = $holder->{pid})";
-my $scans = q{(SELECT seq_scan FROM pg_stat_all_tables WHERE relid = 'paxos.subscription'::regclass)};
-my $before = $node->sql("SELECT $scans");
-$node->poll_sql("SELECT $scans >= $before + 2 OR NOT $connected", 't', 180);
+my $start = $node->sql('SELECT now()');
+
+# More than one heartbeat can end.
+$node->sql(q{SELECT paxos_session_open('2s') FROM generate_series(1, 40)});
+$node->poll_sql(q{SELECT count(*) <= 1 FROM paxos.session WHERE ended = ''});
+$node->poll_sql("SELECT now() > '$start'::timestamptz + '6s' OR NOT $connected");
 is($node->sql("SELECT $connected"), 't', 'a short lease is renewed meanwhile');
+is($node->sql(q{SELECT count(*) FROM paxos.session WHERE ended = 'client silent'}),
+	40, 'those of silent clients have ended, and the keeper has not got around to their rows');
 done_testing;

@@ -1,5 +1,5 @@
 # The notifier tolerates brief requests for a lock on paxos.session (session/unblock.c), and any role can make one
-# after the other.  Each of the keeper's look-ups then waits, and it must still renew leases (base/preemption.c).
+# after the other.  Each of the keeper's look-ups then waits, and it must still renew leases (keeper/renew_ahead.c).
 use strict;
 use warnings;
 use PaxosCluster;
