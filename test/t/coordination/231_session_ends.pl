@@ -65,13 +65,18 @@ $n->start;
 $n->poll_sql('SELECT learner_running AND leader IS NOT NULL FROM paxos.status');
 
 # ---- no majority: nobody is silent -----------------------------------------------------------
-my @ids = map { (opened($_, $T))[0] } $n, $other;
 $own = $leader->session;
 $own_id = $own->query("SELECT paxos_session('$T s')");
 my $stays = $leader->session;
 my $stays_id = $stays->query("SET paxos.session_loss = keep; SELECT paxos_session('$T s')");
 my $waited = $leader->sql("SELECT paxos_session_open('$T s')");
 my $lock = $leader->sql("SELECT paxos_lock('a', session => $waited)");
+
+# The time before and after the outage counts, so the clients call right before it, and right after it.
+my %clients = map { $_->id => $_->session } $c->nodes;
+my %leases = map { $_->id => $clients{ $_->id }->query("SELECT paxos_session_open('$T s')") } $n, $other;
+$leases{ $leader->id } = $waited;
+$clients{$_}->query("SELECT paxos_session_keep($leases{$_})") for keys %leases;
 $_->sigstop for $n, $other;
 $leader->poll_sql("SELECT count(*) FROM pg_stat_activity WHERE pid = $own->{pid}", 0);
 pass('a connection ends when its node cannot vouch for its session');
@@ -81,11 +86,12 @@ is($leader->sql("SELECT paxos_session_keep($waited)"), '00:00:00', 'a client is 
 my $until = $now->() + 2 * $T;
 PaxosCluster::poll('more than a time to live passes', sub { $now->() > $until });
 $_->sigcont for $n, $other;
+my $client = $clients{ $leader->id };
 $c->await_leader;
-is($leader->sql("SELECT paxos_session_keep($_) IS NOT NULL"), 't', 'an hour without a majority ends nothing') for @ids, $waited;
-is($leader->sql("SELECT paxos_holds($lock)"), 't', 'nor a lock');
+is($client->query("SELECT paxos_session_keep($_) IS NOT NULL"), 't', 'an hour without a majority ends nothing') for values %leases;
+is($client->query("SELECT paxos_holds($lock)"), 't', 'nor a lock');
 is($stays->query("SELECT paxos_session() = $stays_id"), 't', 'the session of a connection that stayed neither');
-$stays->close;
+$_->close for $stays, values %clients;
 
 # ---- the server starts again --------------------------------------------------------------------
 $own = $n->session;
