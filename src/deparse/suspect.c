@@ -34,7 +34,6 @@
 #include "catalog/pg_index.h"
 #include "catalog/pg_type.h"
 #include "funcapi.h"
-#include "miscadmin.h"
 #include "nodes/nodeFuncs.h"
 #include "storage/lmgr.h"
 #include "utils/builtins.h"
@@ -50,6 +49,7 @@
 #include "command/portable.h"
 #include "deparse/query.h"
 #include "deparse/suspect.h"
+#include "tables/composite.h"
 #include "tables/origin_only.h"
 #include "tables/table.h"
 
@@ -90,59 +90,57 @@ is_listed(const List *list, const Definition *d)
 	return false;
 }
 
-/* Those of its elements, fields or bounds. */
+/* The constraints of a domain include those of the domains under it. */
 static List *
-types_within(Oid type)
+of_domain(List *list, Oid type)
 {
-	List *types = NIL;
-	TupleDesc desc;
+	DomainConstraintRef *domain =
+		palloc(sizeof(DomainConstraintRef)); /* lives as long as this context */
+	ListCell *lc;
 
-	switch (get_typtype(type))
+	InitDomainConstraintRef(type, domain, CurrentMemoryContext, false);
+	foreach (lc, domain->constraints)
 	{
-		case TYPTYPE_RANGE:
-			return list_make1_oid(get_range_subtype(type));
-		case TYPTYPE_MULTIRANGE:
-			return list_make1_oid(get_multirange_range(type));
-		case TYPTYPE_COMPOSITE:
-			desc = lookup_rowtype_tupdesc(type, -1);
-			for (int i = 0; i < desc->natts; i++)
-			{
-				if (!TupleDescAttr(desc, i)->attisdropped)
-					types = list_append_unique_oid(types, TupleDescAttr(desc, i)->atttypid);
-			}
-			ReleaseTupleDesc(desc);
-			return types;
-		default:
-			return type_is_array(type) ? list_make1_oid(get_element_type(type)) : NIL;
+		const DomainConstraintState *c = lfirst(lc);
+
+		if (c->constrainttype == DOM_CONSTRAINT_CHECK)
+			list = add(list, "domain constraint", c->name, copyObject(c->check_expr),
+					   PAXOS_ANY_SERVERS, true);
 	}
+	return list;
+}
+
+static List *
+with_unlisted(List *list, List *more)
+{
+	ListCell *lc;
+
+	foreach (lc, more)
+	{
+		if (!is_listed(list, lfirst(lc)))
+			list = lappend(list, lfirst(lc));
+	}
+	return list;
 }
 
 /* The domains that a node checks when it reads a value of this type. */
 static List *
 of_type(List *list, Oid type)
 {
-	DomainConstraintRef *domain;
+	List *found = NIL;
 	ListCell *lc;
 
-	check_stack_depth();
 	if (type < FirstNormalObjectId)
 		return list;
-	if (get_typtype(type) == TYPTYPE_DOMAIN && !paxos_type_is_origin_only(type))
+	foreach (lc, paxos_types_within(type))
 	{
-		domain = palloc(sizeof(DomainConstraintRef)); /* lives as long as this context */
-		InitDomainConstraintRef(type, domain, CurrentMemoryContext, false);
-		foreach (lc, domain->constraints)
-		{
-			DomainConstraintState *c = lfirst(lc);
+		Oid inner = lfirst_oid(lc);
 
-			if (c->constrainttype == DOM_CONSTRAINT_CHECK)
-				list = add(list, "domain constraint", c->name, copyObject(c->check_expr),
-						   PAXOS_ANY_SERVERS, true);
-		}
+		if (inner >= FirstNormalObjectId && get_typtype(inner) == TYPTYPE_DOMAIN &&
+			!paxos_type_is_origin_only(inner))
+			found = with_unlisted(found, of_domain(NIL, inner));
 	}
-	foreach (lc, types_within(getBaseType(type)))
-		list = of_type(list, lfirst_oid(lc));
-	return list;
+	return list_concat(list, found);
 }
 
 static bool
@@ -162,14 +160,9 @@ with_casts_to_domains(List *list)
 	for (int i = 0; i < list_length(list); i++)
 	{
 		List *more = NIL;
-		ListCell *lc;
 
 		(void) add_casts_to_domains(((Definition *) list_nth(list, i))->expr, &more);
-		foreach (lc, more)
-		{
-			if (!is_listed(list, lfirst(lc)))
-				list = lappend(list, lfirst(lc));
-		}
+		list = with_unlisted(list, more);
 	}
 	return list;
 }

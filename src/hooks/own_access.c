@@ -77,28 +77,29 @@ refuse(const char *action, Oid relid, const char *hint)
  * ------------------------------------------------------------------
  */
 
-static bool check_locked_query(Node *node, List *views);
+static bool check_locked_query(Node *node, List **views);
 
-/* LOCK TABLE of a view locks all that it reads.  'views' are those around it, which can form a cycle. */
+/* LOCK TABLE of a view locks all that it reads.  'views' have been checked: many ways can lead to one. */
 static void
-check_locked_relation(Oid relid, List *views)
+check_locked_relation(Oid relid, List **views)
 {
 	Relation view;
 
 	if (is_internal(relid))
 		refuse("lock", relid, "Use paxos_lock() or pg_advisory_lock() for mutual exclusion.");
-	if (get_rel_relkind(relid) != RELKIND_VIEW || list_member_oid(views, relid))
+	if (get_rel_relkind(relid) != RELKIND_VIEW || list_member_oid(*views, relid))
 		return;
+	*views = lappend_oid(*views, relid);
 	check_stack_depth();
 	view = try_relation_open(relid, AccessShareLock);
 	if (view == NULL)
 		return;
-	(void) check_locked_query((Node *) get_view_query(view), lappend_oid(list_copy(views), relid));
+	(void) check_locked_query((Node *) get_view_query(view), views);
 	relation_close(view, NoLock);
 }
 
 static bool
-check_locked_query(Node *node, List *views)
+check_locked_query(Node *node, List **views)
 {
 	if (node == NULL)
 		return false;
@@ -115,6 +116,7 @@ check_locked_query(Node *node, List *views)
 void
 paxos_own_check_lock(const LockStmt *stmt)
 {
+	List *views = NIL;
 	ListCell *lc;
 
 	if (stmt->mode <= RowExclusiveLock || superuser())
@@ -124,7 +126,7 @@ paxos_own_check_lock(const LockStmt *stmt)
 		Oid relid = RangeVarGetRelid(lfirst_node(RangeVar, lc), NoLock, true);
 
 		if (OidIsValid(relid))
-			check_locked_relation(relid, NIL);
+			check_locked_relation(relid, &views);
 	}
 }
 
