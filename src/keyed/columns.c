@@ -36,7 +36,6 @@
 #include "utils/rel.h"
 #include "utils/resowner.h"
 #include "utils/rls.h"
-#include "utils/syscache.h"
 #include "utils/typcache.h"
 
 #include "base/compat.h"
@@ -67,9 +66,6 @@ typedef struct ApiEntry
 
 static HTAB *api_tables = NULL;
 
-/* Counts changes of functions, whose bodies a default may contain, and of the roles that may execute them. */
-static uint64 functions_changed = 0;
-
 /* ------------------------------------------------------------------
  * What we know about a table
  * ------------------------------------------------------------------
@@ -92,12 +88,6 @@ api_table_invalidated(Datum arg, Oid relid)
 	hash_seq_init(&scan, api_tables);
 	while ((e = hash_seq_search(&scan)) != NULL)
 		e->valid = false;
-}
-
-static void
-function_changed(Datum arg, int cacheid, uint32 hashvalue)
-{
-	functions_changed++;
 }
 
 /* Nobody finds it any more; who holds it still may use it in this transaction. */
@@ -216,9 +206,6 @@ paxos_api_open(Oid relid, Relation *rel)
 		ctl.hcxt = CacheMemoryContext;
 		api_tables = hash_create("paxos tables", 32, &ctl, HASH_ELEM | HASH_BLOBS | HASH_CONTEXT);
 		paxos_register_relcache_callback(api_table_invalidated);
-		CacheRegisterSyscacheCallback(PROCOID, function_changed, (Datum) 0);
-		CacheRegisterSyscacheCallback(AUTHOID, function_changed, (Datum) 0);
-		CacheRegisterSyscacheCallback(AUTHMEMROLEMEM, function_changed, (Datum) 0);
 	}
 
 	r = try_relation_open(relid, AccessShareLock);
@@ -397,8 +384,10 @@ release_sequences(PaxosApiTable *t)
 
 		SET_LOCKTAG_RELATION(tag, MyDatabaseId, lfirst_oid(lc));
 		CurrentResourceOwner = TopTransactionResourceOwner;
-		while (PaxosLockHeldByMe(&tag, RowExclusiveLock))
-			UnlockRelationOid(lfirst_oid(lc), RowExclusiveLock);
+		/* A lock that a statement has taken on the sequence has another owner, and stays. */
+		while (PaxosLockHeldByMe(&tag, RowExclusiveLock) &&
+			   LockRelease(&tag, RowExclusiveLock, false))
+			;
 		CurrentResourceOwner = old;
 	}
 }
@@ -416,24 +405,6 @@ lock_sequences(PaxosApiTable *t)
 	CurrentResourceOwner = old;
 }
 
-/* Ready to be evaluated, in the given context; NULL if there is no default. */
-static ExprState *
-prepare_default(PaxosApiColumn *c, Relation rel, MemoryContext context)
-{
-	MemoryContext old;
-	Node *expr;
-	ExprState *state;
-
-	expr = build_column_default(rel, c->attnum);
-	if (expr == NULL)
-		return NULL;
-	old = MemoryContextSwitchTo(context);
-	expr = (Node *) expression_planner((Expr *) copyObject(expr));
-	state = ExecInitExpr((Expr *) expr, NULL);
-	MemoryContextSwitchTo(old);
-	return state;
-}
-
 void
 paxos_api_put_value(PaxosColumn *out, PaxosApiColumn *c, Datum value)
 {
@@ -447,14 +418,28 @@ value_of_part(Expr *part, void *arg, bool *isnull)
 	return ExecEvalExprSwitchContext(ExecInitExpr(part, NULL), arg, isnull);
 }
 
-/* Its value, or the expression of a value that is given at the slot. */
+/*
+ * The value of a column's default, or the expression of a value that is given at the slot.
+ *
+ * It is prepared anew for each call, as for a statement.  A prepared expression depends on the user, the search path,
+ * functions and types, and preparing it can run functions that call us again.
+ */
 static void
-put_default(PaxosColumn *out, PaxosApiColumn *c, ExprState *state, ExprContext *econtext)
+evaluate_default(PaxosApiColumn *c, Relation rel, ExprContext *econtext, PaxosColumn *out)
 {
-	Node *expr = (Node *) state->expr;
+	MemoryContext caller = MemoryContextSwitchTo(econtext->ecxt_per_tuple_memory);
+	Node *expr = build_column_default(rel, c->attnum);
+	ExprState *state;
 	const char *why;
 	Datum value;
 	bool isnull;
+
+	if (expr != NULL)
+		expr = (Node *) expression_planner((Expr *) expr);
+	state = ExecInitExpr((Expr *) expr, NULL);
+	MemoryContextSwitchTo(caller);
+	if (expr == NULL)
+		return;
 
 	if (paxos_has_position(expr) && paxos_expr_expressible(expr, &why))
 	{
@@ -465,62 +450,6 @@ put_default(PaxosColumn *out, PaxosApiColumn *c, ExprState *state, ExprContext *
 	value = ExecEvalExprSwitchContext(state, econtext, &isnull);
 	if (!isnull)
 		paxos_api_put_value(out, c, value);
-}
-
-/*
- * The default of a column, evaluated.  What was prepared is kept; but one that is
- * being evaluated cannot be evaluated once more inside of itself.
- */
-static void
-evaluate_default(PaxosApiTable *t, PaxosApiColumn *c, Relation rel, ExprContext *econtext,
-				 PaxosColumn *out)
-{
-	ExprState *state = c->default_state;
-
-	if (t->evaluating)
-	{
-		state = prepare_default(c, rel, CurrentMemoryContext);
-		if (state != NULL)
-			put_default(out, c, state, econtext);
-		return;
-	}
-
-	if (state == NULL)
-		state = c->default_state = prepare_default(c, rel, t->defaults_cxt);
-	if (state == NULL)
-		return;
-	t->evaluating = true;
-	PG_TRY();
-	{
-		put_default(out, c, state, econtext);
-	}
-	PG_FINALLY();
-	{
-		t->evaluating = false;
-	}
-	PG_END_TRY();
-}
-
-/*
- * Execute permission on a default's functions is checked when it is prepared,
- * and what they do may be written into it then, with names found by the search path.
- */
-static void
-forget_old_defaults(PaxosApiTable *t)
-{
-	if (t->evaluating || (t->defaults_of == GetUserId() && t->defaults_at == functions_changed &&
-						  strcmp(t->defaults_path, namespace_search_path) == 0))
-		return;
-	t->defaults_of = InvalidOid; /* in case of an error */
-	for (int i = 0; i < t->n_columns; i++)
-		t->columns[i].default_state = NULL;
-	if (t->defaults_cxt != NULL)
-		MemoryContextReset(t->defaults_cxt);
-	else
-		t->defaults_cxt = AllocSetContextCreate(t->context, "paxos defaults", ALLOCSET_SMALL_SIZES);
-	t->defaults_path = MemoryContextStrdup(t->defaults_cxt, namespace_search_path);
-	t->defaults_of = GetUserId();
-	t->defaults_at = functions_changed;
 }
 
 void
@@ -537,10 +466,9 @@ paxos_api_put_default(PaxosColumn *out, PaxosApiTable *t, PaxosApiColumn *c)
 	if (!c->has_default)
 		return;
 	rel = table_open(t->relid, AccessShareLock);
-	forget_old_defaults(t);
 	lock_sequences(t);
 	econtext = CreateStandaloneExprContext();
-	evaluate_default(t, c, rel, econtext, out);
+	evaluate_default(c, rel, econtext, out);
 	FreeExprContext(econtext, true);
 	release_sequences(t);
 	table_close(rel, AccessShareLock);
@@ -560,7 +488,6 @@ complete_row(PaxosApiTable *t, Relation rel, const PaxosApiList *given)
 	out.at = palloc_array(PaxosColumn, t->n_columns);
 	out.column = palloc_array(PaxosApiColumn *, t->n_columns);
 
-	forget_old_defaults(t);
 	for (int i = 0; i < t->n_columns; i++)
 	{
 		PaxosApiColumn *c = &t->columns[i];
@@ -581,7 +508,7 @@ complete_row(PaxosApiTable *t, Relation rel, const PaxosApiList *given)
 					lock_sequences(t);
 					econtext = CreateStandaloneExprContext();
 				}
-				evaluate_default(t, c, rel, econtext, &out.at[out.n]);
+				evaluate_default(c, rel, econtext, &out.at[out.n]);
 			}
 		}
 		out.column[out.n] = c;

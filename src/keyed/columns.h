@@ -48,7 +48,6 @@ typedef struct PaxosApiColumn
 	bool ordered_alike;
 	bool can_add; /* pg_catalog has type + type = type */
 	bool can_subtract;
-	ExprState *default_state; /* NULL: not prepared, or no default */
 } PaxosApiColumn;
 
 typedef struct PaxosApiTable
@@ -63,12 +62,6 @@ typedef struct PaxosApiTable
 	int n_key;
 	PaxosApiColumn **key; /* in the primary key's order */
 	List *sequences;      /* owned by the table's columns */
-
-	Oid defaults_of;            /* role for which default_states were prepared */
-	uint64 defaults_at;         /* 'functions_changed' then */
-	char *defaults_path;        /* search_path then */
-	MemoryContext defaults_cxt; /* holds them */
-	bool evaluating;            /* one of them, just now */
 } PaxosApiTable;
 
 /* Columns with what is said of each. */
