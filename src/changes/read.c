@@ -32,7 +32,6 @@
 #include "utils/fmgroids.h"
 #include "utils/fmgrprotos.h"
 #include "utils/inval.h"
-#include "utils/json.h"
 #include "utils/jsonb.h"
 #include "utils/jsonpath.h"
 #include "utils/lsyscache.h"
@@ -45,6 +44,7 @@
 #include "base/compat.h"
 #include "base/require.h"
 #include "base/shmem.h"
+#include "command/row_json.h"
 #include "core/px_table.h"
 #include "keyed/functions.h"
 #include "replicated/change.h"
@@ -153,29 +153,14 @@ first_key_column(Oid relid)
 static Datum
 image(const char *json)
 {
-	MemoryContext context = CurrentMemoryContext;
-	volatile Datum value = (Datum) 0;
+	Jsonb *row = paxos_row_jsonb(json);
+	JsonbValue string = {.type = jbvString};
 
-	PG_TRY();
-	{
-		value = DirectFunctionCall1(jsonb_in, CStringGetDatum(json));
-	}
-	PG_CATCH();
-	{
-		StringInfoData string;
-		int sqlstate = geterrcode();
-
-		if (ERRCODE_TO_CATEGORY(sqlstate) != ERRCODE_DATA_EXCEPTION &&
-			sqlstate != ERRCODE_PROGRAM_LIMIT_EXCEEDED)
-			PG_RE_THROW();
-		MemoryContextSwitchTo(context);
-		FlushErrorState();
-		initStringInfo(&string);
-		escape_json(&string, json);
-		value = DirectFunctionCall1(jsonb_in, CStringGetDatum(string.data));
-	}
-	PG_END_TRY();
-	return value;
+	if (row != NULL)
+		return JsonbPGetDatum(row);
+	string.val.string.val = unconstify(char *, json);
+	string.val.string.len = (int) strlen(json);
+	return JsonbPGetDatum(JsonbValueToJsonb(&string));
 }
 
 static bool

@@ -20,8 +20,10 @@
 #include "lib/stringinfo.h"
 #include "miscadmin.h"
 #include "utils/array.h"
+#include "utils/fmgrprotos.h"
 #include "utils/json.h"
 #include "utils/lsyscache.h"
+#include "utils/memutils.h"
 #include "utils/typcache.h"
 
 #include "command/row_json.h"
@@ -183,4 +185,44 @@ paxos_row_json(TupleTableSlot *row)
 	initStringInfo(&out);
 	put_columns(&out, row->tts_tupleDescriptor, row->tts_values, row->tts_isnull);
 	return out.data;
+}
+
+/*
+ * Is the error due to the text?  An escape that the encoding lacks can be "not supported", and an array of many
+ * millions of elements exceeds the allocation limit, which is an internal error.
+ */
+static bool
+is_unrepresentable(int sqlstate)
+{
+	int category = ERRCODE_TO_CATEGORY(sqlstate);
+
+	return category == ERRCODE_DATA_EXCEPTION || category == ERRCODE_PROGRAM_LIMIT_EXCEEDED ||
+		   category == ERRCODE_FEATURE_NOT_SUPPORTED || sqlstate == ERRCODE_INTERNAL_ERROR;
+}
+
+Jsonb *
+paxos_row_jsonb(const char *json)
+{
+	MemoryContext caller = CurrentMemoryContext;
+	MemoryContext parsing = AllocSetContextCreate(caller, "paxos jsonb", ALLOCSET_DEFAULT_SIZES);
+	Jsonb *volatile row = NULL;
+
+	MemoryContextSwitchTo(parsing);
+	PG_TRY();
+	{
+		Datum parsed = DirectFunctionCall1(jsonb_in, CStringGetDatum(json));
+
+		MemoryContextSwitchTo(caller);
+		row = DatumGetJsonbPCopy(parsed);
+	}
+	PG_CATCH();
+	{
+		if (!is_unrepresentable(geterrcode()))
+			PG_RE_THROW();
+		MemoryContextSwitchTo(caller);
+		FlushErrorState();
+	}
+	PG_END_TRY();
+	MemoryContextDelete(parsing);
+	return row;
 }

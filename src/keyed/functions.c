@@ -58,6 +58,7 @@
 #include "base/shmem.h"
 #include "command/command.h"
 #include "command/result.h"
+#include "command/row_json.h"
 #include "command/value_check.h"
 #include "keyed/columns.h"
 #include "keyed/functions.h"
@@ -137,37 +138,20 @@ result_descriptor(FunctionCallInfo fcinfo)
 void
 paxos_api_image(const char *json, bool visible, Datum *value, bool *isnull)
 {
-	MemoryContext context = CurrentMemoryContext;
-	volatile bool failed = false;
+	Jsonb *row;
 
 	*isnull = json == NULL || !visible;
 	if (*isnull)
 		return;
-	PG_TRY();
-	{
-		*value = DirectFunctionCall1(jsonb_in, CStringGetDatum(json));
-	}
-	PG_CATCH();
-	{
-		int sqlstate = geterrcode();
-
-		if (ERRCODE_TO_CATEGORY(sqlstate) != ERRCODE_DATA_EXCEPTION &&
-			sqlstate != ERRCODE_PROGRAM_LIMIT_EXCEEDED)
-			PG_RE_THROW();
-		MemoryContextSwitchTo(context);
-		FlushErrorState();
-		failed = true;
-	}
-	PG_END_TRY();
-	if (failed)
-	{
-		*isnull = true;
+	row = paxos_row_jsonb(json);
+	*value = PointerGetDatum(row);
+	*isnull = row == NULL;
+	if (*isnull)
 		ereport(
 			WARNING,
 			(errcode(ERRCODE_UNTRANSLATABLE_CHARACTER), errmsg("the row cannot be shown as jsonb"),
 			 errdetail(
 				 "The command was applied nevertheless, and the rest of the result is valid.")));
-	}
 }
 
 static void

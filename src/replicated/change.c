@@ -107,11 +107,11 @@ image(TupleTableSlot *row)
 {
 	char *json = paxos_row_json(row);
 
-	if (strlen(json) > JENTRY_OFFLENMASK)
+	if (strlen(json) > PAXOS_MAX_JSONB_STRING)
 		ereport(ERROR, (errcode(ERRCODE_PROGRAM_LIMIT_EXCEEDED),
 						errmsg("row is too large for its change to be recorded"),
 						errdetail("As JSON it has %zu bytes; it may have %d.", strlen(json),
-								  JENTRY_OFFLENMASK),
+								  PAXOS_MAX_JSONB_STRING),
 						errhint("paxos_record_changes() can end the recording of the table.")));
 	return CStringGetTextDatum(json);
 }
