@@ -40,6 +40,7 @@
 #include "hooks/sequence_calls.h"
 #include "hooks/unplanned_calls.h"
 #include "keeper/advisory.h"
+#include "keyed/columns.h"
 #include "tables/ordered_sequence.h"
 #include "writeset/notifications.h"
 
@@ -219,20 +220,23 @@ paxos_calls_are_replaced(void)
 }
 
 /* Users' functions also run while DDL is tried or applied, and nextval() is never rolled back. */
-static PlannedStmt *
-plan(Query *query, const char *text, int options, ParamListInfo params)
+static Node *
+replace_in(Node *node)
 {
 	Looking l = {.only_sequences = paxos_applying || paxos_trying};
 
-	if (extension_is_usable() && (!l.only_sequences || paxos_ordered_any()))
-	{
-		(void) look_through((Node *) query, &l);
-		if (l.versions)
-			query = paxos_row_version_replace(query);
-		if (l.identity && paxos_ordered_any())
-			query = (Query *) paxos_sequence_replace_identities((Node *) query);
-	}
-	return previous_planner(query, text, options, params);
+	if (!extension_is_usable() || (l.only_sequences && !paxos_ordered_any()))
+		return node;
+	(void) look_through(node, &l);
+	if (l.versions)
+		node = (Node *) paxos_row_version_replace(castNode(Query, node));
+	return l.identity && paxos_ordered_any() ? paxos_sequence_replace_identities(node) : node;
+}
+
+static PlannedStmt *
+plan(Query *query, const char *text, int options, ParamListInfo params)
+{
+	return previous_planner((Query *) replace_in((Node *) query), text, options, params);
 }
 
 static bool
@@ -260,5 +264,6 @@ paxos_replaced_install_hooks(void)
 	planner_hook = plan;
 	previous_needs = needs_fmgr_hook;
 	needs_fmgr_hook = must_not_be_inlined;
+	paxos_api_replace_calls = replace_in;
 	paxos_unplanned_calls_install_hooks();
 }

@@ -66,6 +66,8 @@ typedef struct ApiEntry
 
 static HTAB *api_tables = NULL;
 
+Node *(*paxos_api_replace_calls)(Node *expression) = NULL;
+
 /* ------------------------------------------------------------------
  * What we know about a table
  * ------------------------------------------------------------------
@@ -435,7 +437,7 @@ evaluate_default(PaxosApiColumn *c, Relation rel, ExprContext *econtext, PaxosCo
 	bool isnull;
 
 	if (expr != NULL)
-		expr = (Node *) expression_planner((Expr *) expr);
+		expr = (Node *) expression_planner((Expr *) paxos_api_replace_calls(expr));
 	state = ExecInitExpr((Expr *) expr, NULL);
 	MemoryContextSwitchTo(caller);
 	if (expr == NULL)

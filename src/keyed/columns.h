@@ -72,6 +72,9 @@ typedef struct PaxosApiList
 	PaxosApiColumn **column; /* of each */
 } PaxosApiList;
 
+/* Replaces the calls in a default that the planner hook would replace (hooks/call_rewrite.c). */
+extern Node *(*paxos_api_replace_calls)(Node *expression);
+
 /*
  * Look up a consensus table; *rel comes back open with AccessShareLock.  42809
  * if it is something else.  What is returned lives to the end of the transaction.
