@@ -15,12 +15,15 @@
  * tables in it.  Parts of other tables go first (ddl/cascade.c).  Local objects must be dropped before.  (A
  * schema of this node alone goes with what is in it, those tables among it.)
  *
- * A role makes what he may make: that is found out here.
+ * Privileges are checked here, and not at the slot.  PostgreSQL checks them in the trial, but looks up the name again for
+ * that, and can find another object than the command's.  So what the trial has done is compared with the command's object.
  *
  * No state.
  */
 #include "postgres.h"
 
+#include "access/htup_details.h"
+#include "access/table.h"
 #include "access/xact.h"
 #include "catalog/dependency.h"
 #include "catalog/namespace.h"
@@ -45,11 +48,13 @@
 #include "utils/formatting.h"
 #include "utils/guc.h"
 #include "utils/lsyscache.h"
+#include "utils/rel.h"
 
 #include "apply/loadable.h"
 #include "apply/object.h"
 #include "apply/origin_only.h"
 #include "base/compat.h"
+#include "base/error.h"
 #include "base/trial.h"
 #include "base/utility.h"
 #include "base/version.h"
@@ -85,6 +90,12 @@ begin(PaxosUtility *u)
 {
 	paxos_ddl_begin_statement(
 		u, psprintf("replicated %s", GetCommandTagName(CreateCommandTag(u->pstmt->utilityStmt))));
+}
+
+static bool
+is_owned(const ObjectAddress *object)
+{
+	return has_privs_of_role(GetUserId(), paxos_object_owner(object));
 }
 
 bool
@@ -229,6 +240,7 @@ paxos_object_create(PaxosUtility *u, ObjectType type, Node *name, bool replace)
 	ObjectAddress object;
 	Oid nsp;
 	Oid family;
+	volatile bool redirected = false;
 
 	begin(u);
 	op.kind = PAXOS_DDL_CREATE_OBJECT;
@@ -253,15 +265,20 @@ paxos_object_create(PaxosUtility *u, ObjectType type, Node *name, bool replace)
 
 		paxos_utility_next(&trial_u);
 		CommandCounterIncrement();
-		if (paxos_object_find(type, name, &object))
+		if (!paxos_object_find(type, name, &object))
+		{
+			if (type != OBJECT_DEFACL) /* which need no row while they are the built-in ones */
+				elog(ERROR, "nothing was made");
+		}
+		else if (OidIsValid(nsp) && paxos_object_has_owner(&object) && !is_owned(&object))
+			redirected = true; /* another schema has become the first of the search path */
+		else
 			write_new(&op, &object, nsp);
-		else if (type != OBJECT_DEFACL) /* which need no row while they are the built-in ones */
-			elog(ERROR, "nothing was made");
-		if (OidIsValid(family))
+		if (OidIsValid(family) && !redirected)
 			write_loose_members(&op, family, members);
 	}
 	PAXOS_END_TRIAL();
-	return op.sql == NULL || paxos_object_send(u, &op);
+	return !redirected && (op.sql == NULL || paxos_object_send(u, &op));
 }
 
 /* ------------------------------------------------------------------
@@ -286,6 +303,82 @@ static bool
 changes_definition(Node *stmt)
 {
 	return !IsA(stmt, CommentStmt);
+}
+
+/* The two exceptions are written down from the catalogs, so they send nothing that the trial has not done. */
+static bool
+may_change(const Node *stmt, const ObjectAddress *object)
+{
+	return IsA(stmt, AlterDefaultPrivilegesStmt) || IsA(stmt, CreateTrigStmt) || is_owned(object);
+}
+
+static bool
+has_name(const ObjectAddress *object, const char *name)
+{
+	Relation catalog = table_open(object->classId, AccessShareLock);
+	HeapTuple row = get_catalog_object_by_oid(catalog, get_object_attnum_oid(object->classId),
+											  object->objectId);
+	bool isnull;
+	bool same = row != NULL &&
+				namestrcmp(DatumGetName(heap_getattr(row, get_object_attnum_name(object->classId),
+													 RelationGetDescr(catalog), &isnull)),
+						   name) == 0;
+
+	table_close(catalog, AccessShareLock);
+	return same;
+}
+
+/* The last one that the statement sets; NULL if none. */
+static const RoleSpec *
+new_owner(const Node *stmt)
+{
+	const RoleSpec *owner =
+		IsA(stmt, AlterOwnerStmt) ? ((const AlterOwnerStmt *) stmt)->newowner : NULL;
+	ListCell *lc;
+
+	foreach (lc, IsA(stmt, AlterTableStmt) ? ((const AlterTableStmt *) stmt)->cmds : NIL)
+	{
+		if (lfirst_node(AlterTableCmd, lc)->subtype == AT_ChangeOwner)
+			owner = lfirst_node(AlterTableCmd, lc)->newowner;
+	}
+	return owner;
+}
+
+/* A new owner, schema or name needs more privileges than ownership.  Has the trial given it to this object? */
+static bool
+has_taken_effect(const Node *stmt, const ObjectAddress *object)
+{
+	const RenameStmt *rename = (const RenameStmt *) stmt;
+
+	if (new_owner(stmt) != NULL)
+		return paxos_object_owner(object) == get_rolespec_oid(new_owner(stmt), false);
+	if (IsA(stmt, AlterObjectSchemaStmt))
+		return paxos_object_schema(object) ==
+			   get_namespace_oid(((const AlterObjectSchemaStmt *) stmt)->newschema, false);
+	if (IsA(stmt, RenameStmt) && rename->renameType != OBJECT_COLUMN &&
+		rename->renameType != OBJECT_ATTRIBUTE && rename->renameType != OBJECT_DOMCONSTRAINT)
+		return has_name(object, rename->newname);
+	return true;
+}
+
+/*
+ * For a role that may not change the object, so that PostgreSQL says why.  It accepts the owner or schema that the object
+ * has already.  If it accepts anything else, the name has passed to another object, and false is returned.
+ */
+static bool
+try_without_privilege(PaxosUtility *u, const ObjectAddress *object)
+{
+	Node *stmt = u->pstmt->utilityStmt;
+	PaxosUtility trial_u = *u;
+
+	(void) paxos_utility_copy(&trial_u);
+	PAXOS_TRIAL();
+	{
+		paxos_utility_next(&trial_u);
+	}
+	PAXOS_END_TRIAL();
+	return (IsA(stmt, AlterOwnerStmt) || IsA(stmt, AlterObjectSchemaStmt)) &&
+		   has_taken_effect(stmt, object);
 }
 
 bool
@@ -318,6 +411,10 @@ paxos_object_change(PaxosUtility *u, const ObjectAddress *object)
 	paxos_object_need(&op, id);
 	if (OidIsValid(relation) && paxos_table_id(relation) != 0)
 		paxos_object_need_table(&op, paxos_table_id(relation));
+
+	/* From here on, a new owner makes the command fail. */
+	if (!may_change(stmt, object))
+		return try_without_privilege(u, object);
 	if (changes_values(stmt, object))
 	{
 		op.flags |= PAXOS_DDL_VALUES;
@@ -331,11 +428,15 @@ paxos_object_change(PaxosUtility *u, const ObjectAddress *object)
 		int nest_level;
 		PaxosDdlOp needs = {0};
 
-		if (IsA(stmt, AlterTableStmt) && (op.flags & PAXOS_DDL_VALUES) != 0 &&
-			has_privs_of_role(GetUserId(), paxos_object_owner(object)))
+		if (IsA(stmt, AlterTableStmt) && (op.flags & PAXOS_DDL_VALUES) != 0)
 			paxos_attributes_check_users(object->objectId, (AlterTableStmt *) stmt);
 		paxos_utility_next(&trial_u);
 		CommandCounterIncrement();
+		if (!has_taken_effect(stmt, object))
+			ereport(ERROR, (errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
+							errmsg("the name of %s has passed to another object concurrently",
+								   before.name),
+							errhint("The statement might succeed if retried.")));
 		nest_level = paxos_deparse_begin();
 		paxos_deparse_object_change(&sql, stmt, object, &before);
 		AtEOXact_GUC(true, nest_level);
