@@ -43,8 +43,10 @@ typedef struct SchemaName
 	NameData name;
 } SchemaName;
 
-static bool watches_names = false;
 static List *schema_names = NIL; /* in TopMemoryContext */
+
+/* How many of them belong to the statements around the current one; -1 if none is running. */
+static int outer_names = -1;
 
 static void
 at_subtransaction_end(SubXactEvent event, SubTransactionId id, SubTransactionId parent, void *arg)
@@ -103,12 +105,30 @@ paxos_give_back(PaxosPowers before)
  * ------------------------------------------------------------------
  */
 
-void
-paxos_trial_watch_schema_names(bool watch)
+int
+paxos_trial_watch_schema_names(void)
 {
-	list_free_deep(schema_names);
-	schema_names = NIL;
-	watches_names = watch;
+	int before = outer_names;
+
+	outer_names = list_length(schema_names);
+	return before;
+}
+
+void
+paxos_trial_forget_schema_names(void)
+{
+	while (list_length(schema_names) > outer_names)
+	{
+		pfree(llast(schema_names));
+		schema_names = list_delete_last(schema_names);
+	}
+}
+
+void
+paxos_trial_unwatch_schema_names(int before)
+{
+	paxos_trial_forget_schema_names();
+	outer_names = before;
 }
 
 void
@@ -118,7 +138,7 @@ paxos_trial_note_schema_name(Oid nsp, const char *name)
 	SchemaName *noted;
 	ListCell *lc;
 
-	if (!watches_names || paxos_trying)
+	if (outer_names < 0 || paxos_trying)
 		return;
 	foreach (lc, schema_names)
 	{

@@ -22,11 +22,13 @@ extern void paxos_trial_begin(PaxosTrial *trial);
 extern void paxos_trial_end(PaxosTrial *trial);
 
 /*
- * A statement takes the names of schemas before its trial, without a lock, and the trial's SQL uses them.  So from the
- * first call with 'true' to the next call, the names that are noted are checked when a trial begins (40001), and
- * locked while it runs.
+ * A statement takes the names of schemas before its trial, without a lock, and the trial's SQL uses them.  So between
+ * the first two calls, the names that are noted are checked when a trial begins (40001), and locked while it runs.
+ * A new attempt forgets those of its own statement, but not those of the statements around it.
  */
-extern void paxos_trial_watch_schema_names(bool watch);
+extern int paxos_trial_watch_schema_names(void);
+extern void paxos_trial_unwatch_schema_names(int before);
+extern void paxos_trial_forget_schema_names(void);
 extern void paxos_trial_note_schema_name(Oid nsp, const char *name);
 extern void paxos_trial_keep_schema_names(void);
 

@@ -525,7 +525,7 @@ begin_attempt(Spent *spent)
 	spent->held_us = attempt.held_us;
 	attempt.waited_us = 0;
 	attempt.locking = false;
-	paxos_trial_watch_schema_names(true);
+	paxos_trial_forget_schema_names();
 }
 
 /* It has come to no end.  Was it the last one? */
@@ -703,9 +703,9 @@ run_autocommit(PaxosUtility *u, PaxosDdlAttempt function, void *arg)
 void
 paxos_ddl_until_done(PaxosUtility *u, PaxosDdlAttempt function, void *arg)
 {
-	static int depth = 0;
 	const Node *stmt = u->pstmt->utilityStmt;
 	bool outer = paxos_ddl_in_transaction;
+	int outer_names;
 
 	/* The trial of DROP INDEX CONCURRENTLY would block the table.  Parts of a cascade are not the user's statements. */
 	bool tries_drop = paxos_drop_has_events(stmt) && !((const DropStmt *) stmt)->concurrent &&
@@ -713,7 +713,7 @@ paxos_ddl_until_done(PaxosUtility *u, PaxosDdlAttempt function, void *arg)
 
 	if (tries_drop)
 		untried_drop = u;
-	depth++;
+	outer_names = paxos_trial_watch_schema_names();
 	PG_TRY();
 	{
 		if (attempt.running)
@@ -726,8 +726,7 @@ paxos_ddl_until_done(PaxosUtility *u, PaxosDdlAttempt function, void *arg)
 	PG_FINALLY();
 	{
 		paxos_ddl_in_transaction = outer;
-		if (--depth == 0)
-			paxos_trial_watch_schema_names(false);
+		paxos_trial_unwatch_schema_names(outer_names);
 		if (tries_drop)
 		{
 			untried_drop = NULL;

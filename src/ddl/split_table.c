@@ -20,6 +20,7 @@
 #include "miscadmin.h"
 #include "nodes/makefuncs.h"
 #include "parser/parse_utilcmd.h"
+#include "storage/lmgr.h"
 #include "tcop/utility.h"
 #include "utils/acl.h"
 #include "utils/builtins.h"
@@ -58,6 +59,22 @@ run_parts(PaxosUtility *u, List *parts)
 	}
 	if (u->qc)
 		SetQueryCompletion(u->qc, tag, 0);
+}
+
+/*
+ * The name by which a part finds a table that the user has not named.  The owner of its schema could give that name to
+ * another role's table, so the schema stays locked.
+ */
+static RangeVar *
+kept_name(Oid table)
+{
+	RangeVar *name;
+
+	LockRelationOid(table, AccessShareLock);
+	paxos_schema_keep_name(get_rel_namespace(table));
+	name = paxos_range_var(table);
+	UnlockRelationOid(table, AccessShareLock);
+	return name;
 }
 
 /* ---- ALTER TABLE ---- */
@@ -217,7 +234,7 @@ alter_table(RangeVar *table, AlterTableType subtype, Node *definition)
 
 /* What the statement does to the attributes of a type, for the columns of a table. */
 static Node *
-for_table(const Node *stmt, Oid table)
+for_table(const Node *stmt, RangeVar *table)
 {
 	Node *copy = copyObjectImpl(stmt);
 
@@ -225,12 +242,12 @@ for_table(const Node *stmt, Oid table)
 	{
 		((RenameStmt *) copy)->renameType = OBJECT_COLUMN;
 		((RenameStmt *) copy)->relationType = OBJECT_TABLE;
-		((RenameStmt *) copy)->relation = paxos_range_var(table);
+		((RenameStmt *) copy)->relation = table;
 	}
 	else
 	{
 		castNode(AlterTableStmt, copy)->objtype = OBJECT_TABLE;
-		castNode(AlterTableStmt, copy)->relation = paxos_range_var(table);
+		castNode(AlterTableStmt, copy)->relation = table;
 	}
 	return copy;
 }
@@ -248,15 +265,16 @@ paxos_split_alter_type(PaxosUtility *u, ObjectAddress *type)
 	foreach (lc, paxos_object_uses(list_make1(type)))
 	{
 		const ObjectAddress *user = &((PaxosUse *) lfirst(lc))->user;
-		Oid table = user->objectId;
+		RangeVar *table;
 
 		if (user->classId != RelationRelationId || user->objectSubId != 0 ||
-			!paxos_is_consensus_table(table))
+			!paxos_is_consensus_table(user->objectId))
 			continue;
-		parts = lcons(alter_table(paxos_range_var(table), AT_DropOf, NULL), parts);
+		table = kept_name(user->objectId);
+		parts = lcons(alter_table(table, AT_DropOf, NULL), parts);
 		parts = lappend(parts, for_table(stmt, table));
-		parts = lappend(parts, alter_table(paxos_range_var(table), AT_AddOf,
-										   (Node *) makeTypeNameFromOid(type->objectId, -1)));
+		parts = lappend(
+			parts, alter_table(table, AT_AddOf, (Node *) makeTypeNameFromOid(type->objectId, -1)));
 	}
 	if (list_length(parts) == 1)
 		return false;
@@ -294,10 +312,40 @@ take_foreign_keys(ColumnDef *column)
 	return keys;
 }
 
-static bool
-run_attempt(PaxosUtility *u, void *arg)
+typedef struct Partition
 {
-	run_parts(u, arg);
+	const CreateStmt *create; /* without the foreign keys */
+	List *keys;
+} Partition;
+
+/* The search path is consulted only once, so that all parts mean the same table. */
+static bool
+create_partition(PaxosUtility *u, void *arg)
+{
+	const Partition *partition = arg;
+	CreateStmt *create = (CreateStmt *) copyObjectImpl(partition->create);
+	RangeVar *table = create->relation;
+	Oid nsp = RangeVarGetCreationNamespace(table);
+	List *parts = list_make1(create);
+	ListCell *lc;
+
+	if (create->if_not_exists && OidIsValid(get_relname_relid(table->relname, nsp)))
+	{
+		paxos_ddl_notice_exists(table->relname);
+		return true;
+	}
+	create->if_not_exists = false;
+	paxos_schema_keep_name(nsp);
+	table->schemaname = paxos_schema_name(nsp);
+	foreach (lc, partition->keys)
+	{
+		Constraint *key = lfirst(lc);
+
+		key->initially_valid = true; /* CREATE TABLE ignores NOT VALID */
+		key->skip_validation = false;
+		parts = lappend(parts, alter_table(table, AT_AddConstraint, (Node *) key));
+	}
+	run_parts(u, parts);
 	return true;
 }
 
@@ -307,8 +355,6 @@ paxos_split_create_partition(PaxosUtility *u, const CreateStmt *stmt)
 {
 	CreateStmt *create = (CreateStmt *) copyObjectImpl(stmt);
 	List *keys = NIL;
-	List *parts = list_make1(create);
-	Oid nsp;
 	ListCell *lc;
 
 	foreach (lc, create->tableElts)
@@ -325,23 +371,7 @@ paxos_split_create_partition(PaxosUtility *u, const CreateStmt *stmt)
 	}
 	if (keys == NIL)
 		return false;
-	nsp = RangeVarGetCreationNamespace(create->relation);
-	if (create->if_not_exists && OidIsValid(get_relname_relid(create->relation->relname, nsp)))
-	{
-		paxos_ddl_notice_exists(create->relation->relname);
-		return true;
-	}
-	create->if_not_exists = false;
-	foreach (lc, keys)
-	{
-		Constraint *key = lfirst(lc);
-		RangeVar *table = makeRangeVar(get_namespace_name(nsp), create->relation->relname, -1);
-
-		key->initially_valid = true; /* CREATE TABLE ignores NOT VALID */
-		key->skip_validation = false;
-		parts = lappend(parts, alter_table(table, AT_AddConstraint, (Node *) key));
-	}
-	paxos_ddl_until_done(u, run_attempt, parts);
+	paxos_ddl_until_done(u, create_partition, &(Partition){create, keys});
 	return true;
 }
 
@@ -368,7 +398,7 @@ drop_foreign_keys(Oid index)
 		cmd->name = pstrdup(NameStr(key->conname));
 		cmd->behavior = DROP_RESTRICT;
 		alter->objtype = OBJECT_TABLE;
-		alter->relation = paxos_range_var(key->conrelid);
+		alter->relation = kept_name(key->conrelid);
 		alter->cmds = list_make1(cmd);
 		parts = lappend(parts, alter);
 	}
