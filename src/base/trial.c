@@ -19,10 +19,12 @@
 #include "miscadmin.h"
 #include "parser/scansup.h"
 #include "storage/lmgr.h"
+#include "tcop/utility.h"
 #include "utils/builtins.h"
 #include "utils/guc.h"
 #include "utils/memutils.h"
 #include "utils/resowner.h"
+#include "utils/snapmgr.h"
 #include "utils/syscache.h"
 
 #include "base/compat.h"
@@ -291,6 +293,31 @@ paxos_ddl_run_text(const char *sql)
 	}
 	PG_END_TRY();
 	SPI_finish();
+}
+
+void
+paxos_ddl_run_parsed(const char *sql, Node *stmt)
+{
+	const char *outer = running_text;
+	PlannedStmt *planned = makeNode(PlannedStmt);
+
+	planned->commandType = CMD_UTILITY;
+	planned->canSetTag = true;
+	planned->utilityStmt = stmt;
+	CommandCounterIncrement();
+	PushActiveSnapshot(GetTransactionSnapshot());
+	running_text = sql;
+	PG_TRY();
+	{
+		ProcessUtility(planned, sql, true, PROCESS_UTILITY_QUERY, NULL, NULL, None_Receiver, NULL);
+	}
+	PG_FINALLY();
+	{
+		running_text = outer;
+	}
+	PG_END_TRY();
+	PopActiveSnapshot();
+	CommandCounterIncrement();
 }
 
 bool

@@ -64,7 +64,10 @@ extern void paxos_ddl_run_unseen(const char *sql);
 extern void paxos_ddl_run_as(Oid role, int security_flags, void (*run)(const char *sql),
 							 const char *sql);
 
-/* Is this, by its address, the text that one of those two is executing? */
+/* Like paxos_ddl_run_text(), for a caller that has parsed the text and changed the tree. */
+extern void paxos_ddl_run_parsed(const char *sql, Node *stmt);
+
+/* Is this, by its address, the text that one of these functions is executing? */
 extern bool paxos_trial_runs(const char *sql);
 
 /*

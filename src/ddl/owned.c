@@ -22,6 +22,7 @@
 #include "catalog/pg_class.h"
 #include "catalog/pg_default_acl.h"
 #include "catalog/pg_namespace.h"
+#include "catalog/pg_operator.h"
 #include "catalog/pg_policy.h"
 #include "catalog/pg_proc.h"
 #include "catalog/pg_shdepend.h"
@@ -29,12 +30,15 @@
 #include "catalog/pg_type.h"
 #include "lib/stringinfo.h"
 #include "miscadmin.h"
+#include "nodes/makefuncs.h"
+#include "parser/parser.h"
 #include "storage/lmgr.h"
 #include "utils/acl.h"
 #include "utils/array.h"
 #include "utils/builtins.h"
 #include "utils/fmgroids.h"
 #include "utils/guc.h"
+#include "utils/lsyscache.h"
 #include "utils/rel.h"
 #include "utils/snapmgr.h"
 
@@ -135,6 +139,68 @@ dependents_of(Oid role, SharedDependencyType kind)
 	return found;
 }
 
+/* NULL if the object has gone.  Its lock does not keep a type from moving, so the schema is locked again. */
+static char *
+kept_identity(const ObjectAddress *object)
+{
+	Oid nsp;
+	char *name;
+
+	if (getObjectIdentity(object, true) == NULL)
+		return NULL;
+	do
+	{
+		nsp = paxos_object_schema(object);
+		paxos_schema_keep_name(nsp);
+		name = getObjectIdentity(object, true);
+	} while (name != NULL && paxos_object_schema(object) != nsp);
+	return name;
+}
+
+static List *
+argument_types(const FormData_pg_shdepend *d)
+{
+	List *names = NIL;
+	Oid operands[2];
+	Oid *types = operands;
+	int n_types = lengthof(operands);
+
+	if (d->classid == OperatorRelationId)
+		op_input_types(d->objid, &operands[0], &operands[1]);
+	else
+		(void) get_func_signature(d->objid, &types, &n_types);
+	for (int i = 0; i < n_types; i++)
+		names = lappend(names, OidIsValid(types[i]) ? makeTypeNameFromOid(types[i], -1) : NULL);
+	return names;
+}
+
+/*
+ * Executes a DROP, ALTER ... OWNER or REVOKE on the object.  No lock keeps the owner of a type from renaming it, which
+ * could lead to another role's overload.  So argument types are given by OID.
+ */
+static void
+run_on(const FormData_pg_shdepend *d, const char *sql)
+{
+	ObjectWithArgs *name;
+	Node *stmt;
+
+	if (d->classid != ProcedureRelationId && d->classid != OperatorRelationId)
+	{
+		paxos_ddl_run_text(sql);
+		return;
+	}
+	stmt = linitial_node(RawStmt, raw_parser(sql, RAW_PARSE_DEFAULT))->stmt;
+	if (IsA(stmt, DropStmt))
+		name = linitial_node(ObjectWithArgs, ((DropStmt *) stmt)->objects);
+	else if (IsA(stmt, GrantStmt))
+		name = linitial_node(ObjectWithArgs, ((GrantStmt *) stmt)->objects);
+	else
+		name = castNode(ObjectWithArgs, castNode(AlterOwnerStmt, stmt)->object);
+	name->objargs = argument_types(d);
+	name->objfuncargs = NIL;
+	paxos_ddl_run_parsed(sql, stmt);
+}
+
 /* As DROP and ALTER name the object; NULL if it has gone with another. */
 static char *
 kind_and_name(const FormData_pg_shdepend *d)
@@ -143,7 +209,7 @@ kind_and_name(const FormData_pg_shdepend *d)
 	char *name;
 
 	ObjectAddressSet(object, d->classid, d->objid);
-	name = getObjectIdentity(&object, true);
+	name = kept_identity(&object);
 	if (name == NULL)
 		return NULL;
 	if (d->classid == StatisticExtRelationId || d->classid == ProcedureRelationId)
@@ -191,14 +257,14 @@ revoke_privileges(const FormData_pg_shdepend *d)
 					   : d->classid == NamespaceRelationId ? "SCHEMA"
 					   : d->classid == TypeRelationId      ? "TYPE"
 														   : NULL;
-	ObjectAddress object;
+	ObjectAddress object = {d->classid, d->objid, 0};
+	char *name = kind != NULL ? kept_identity(&object) : NULL;
 
-	ObjectAddressSet(object, d->classid, d->objid);
 	if (d->classid == DefaultAclRelationId)
 		revoke_default_privileges(d);
-	else if (kind != NULL)
-		paxos_ddl_run_text(psprintf("REVOKE ALL ON %s %s FROM %s CASCADE", kind,
-									getObjectIdentity(&object, false), name_of(d->refobjid)));
+	else if (name != NULL)
+		run_on(d,
+			   psprintf("REVOKE ALL ON %s %s FROM %s CASCADE", kind, name, name_of(d->refobjid)));
 }
 
 /* A policy that applies to no other role is dropped. */
@@ -272,7 +338,7 @@ drop_owned(Oid role)
 		if (d->classid == DefaultAclRelationId)
 			reset_default_privileges(d);
 		else if (object != NULL)
-			paxos_ddl_run_text(psprintf("DROP %s CASCADE", object));
+			run_on(d, psprintf("DROP %s CASCADE", object));
 	}
 	foreach (lc, dependents_of(role, SHARED_DEPENDENCY_POLICY))
 		leave_policy(lfirst(lc));
@@ -292,7 +358,7 @@ reassign_owned(Oid role, Oid new_owner)
 
 		/* PostgreSQL does not reassign default privileges. */
 		if (object != NULL && d->classid != DefaultAclRelationId)
-			paxos_ddl_run_text(psprintf("ALTER %s OWNER TO %s", object, name_of(new_owner)));
+			run_on(d, psprintf("ALTER %s OWNER TO %s", object, name_of(new_owner)));
 	}
 }
 
