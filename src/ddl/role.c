@@ -49,7 +49,7 @@
 #include "tables/role_catalog.h"
 #include "writeset/capture.h"
 
-/* paxos_replicate_database() begins another command instead of exceeding this many bytes. */
+/* Another command or step is begun instead of exceeding this many bytes. */
 #define COMMAND_BYTES (PX_MAX_COMMAND_BYTES / 4)
 
 /* For what a command must carry beside its largest value, such as the other attributes and the members of a role. */
@@ -611,6 +611,51 @@ alter_owned(Statement *s, const List *specs, const RoleSpec *new_owner)
 	}
 }
 
+/* ---- commands ---- */
+
+/* Other changes are applied together with those before them. */
+static bool
+can_begin_command(const PaxosRoleChange *change)
+{
+	return change->kind == PAXOS_ROLE_DEFINE || change->kind == PAXOS_ROLE_RESET ||
+		   change->kind == PAXOS_ROLE_SETTING || change->kind == PAXOS_ROLE_DATABASE_SETTING;
+}
+
+/* The change at this position, and those that must be in the same command. */
+static List *
+inseparable_from(const List *changes, int position)
+{
+	List *group = list_make1(list_nth(changes, position));
+
+	while (++position < list_length(changes) && !can_begin_command(list_nth(changes, position)))
+		group = lappend(group, list_nth(changes, position));
+	return group;
+}
+
+/* Returns a list of changes for each command. */
+static List *
+split_changes(const List *changes)
+{
+	List *parts = NIL;
+	Size bytes = 0;
+
+	for (int position = 0; position < list_length(changes);)
+	{
+		List *group = inseparable_from(changes, position);
+		Size size = strlen(paxos_role_changes_encode(group));
+
+		if (parts == NIL || bytes + size > COMMAND_BYTES)
+		{
+			parts = lappend(parts, NIL);
+			bytes = 0;
+		}
+		llast(parts) = list_concat(llast(parts), group);
+		bytes += size;
+		position += list_length(group);
+	}
+	return parts;
+}
+
 /* ---- statements ---- */
 
 static bool
@@ -716,8 +761,8 @@ paxos_role_statement(PaxosUtility *u)
 	Node *parse = u->pstmt->utilityStmt;
 	Statement s = {.u = u};
 	PaxosRoleDescription joining;
-	PaxosDdlOp op;
 	px_usec waited_us = 0;
+	ListCell *lc;
 
 	if (paxos_ddl_scope == PAXOS_DDL_TABLES || creating_extension || XactReadOnly ||
 		!is_role_statement(parse) || !paxos_replicated_roles_lock())
@@ -726,15 +771,17 @@ paxos_role_statement(PaxosUtility *u)
 	s.entitled = has_createrole_privilege(GetUserId());
 	execute(&s, copyObject(parse));
 
-	joining = (PaxosRoleDescription){.joining = s.d.joining, .created = s.d.created};
+	joining = (PaxosRoleDescription){
+		.joining = s.d.joining, .created = s.d.created, .reserve = RESERVED_BYTES};
 	paxos_describe_roles(&joining, joining.joining, s.by_superuser, false);
-	if (joining.changes == NIL && s.d.changes == NIL)
-		return true;
-	op = paxos_role_op(CreateCommandName(parse), list_concat(joining.changes, s.d.changes),
-					   s.by_superuser);
-	paxos_ddl_note_issued();
-	if (!paxos_ddl_define(&op, &waited_us))
-		elog(ERROR, "a change of roles has waited for a table");
+	foreach (lc, split_changes(list_concat(joining.changes, s.d.changes)))
+	{
+		PaxosDdlOp op = paxos_role_op(CreateCommandName(parse), lfirst(lc), s.by_superuser);
+
+		paxos_ddl_note_issued();
+		if (!paxos_ddl_define(&op, &waited_us))
+			elog(ERROR, "a change of roles has waited for a table");
+	}
 	return true;
 }
 
@@ -803,35 +850,6 @@ roles_to_replicate(Snapshot snapshot)
 	return roles;
 }
 
-static List *
-add_command(List *commands, const List *changes)
-{
-	PaxosCommand *command = palloc0(sizeof(PaxosCommand));
-
-	command->kind = PAXOS_COMMAND_DDL;
-	command->u.ddl = paxos_role_op("all roles", changes, true);
-	return lappend(commands, command);
-}
-
-/* Other changes are applied together with those before them. */
-static bool
-can_begin_command(const PaxosRoleChange *change)
-{
-	return change->kind == PAXOS_ROLE_DEFINE || change->kind == PAXOS_ROLE_RESET ||
-		   change->kind == PAXOS_ROLE_SETTING || change->kind == PAXOS_ROLE_DATABASE_SETTING;
-}
-
-/* The change at this position, and those that must be in the same command. */
-static List *
-inseparable_from(const List *changes, int position)
-{
-	List *group = list_make1(list_nth(changes, position));
-
-	while (++position < list_length(changes) && !can_begin_command(list_nth(changes, position)))
-		group = lappend(group, list_nth(changes, position));
-	return group;
-}
-
 /* A role that is replicated already keeps its ID. */
 List *
 paxos_role_commands_for_all(void)
@@ -840,8 +858,6 @@ paxos_role_commands_for_all(void)
 							  .reserve = RESERVED_BYTES};
 	List *roles = roles_to_replicate(d.snapshot);
 	List *commands = NIL;
-	List *changes = NIL;
-	Size bytes = 0;
 	ListCell *lc;
 
 	foreach (lc, roles)
@@ -851,20 +867,13 @@ paxos_role_commands_for_all(void)
 	}
 	paxos_describe_roles(&d, roles, true, true);
 	UnregisterSnapshot(d.snapshot);
-	for (int position = 0; position < list_length(d.changes);)
+	foreach (lc, split_changes(d.changes))
 	{
-		List *group = inseparable_from(d.changes, position);
-		Size size = strlen(paxos_role_changes_encode(group));
+		PaxosCommand *command = palloc0(sizeof(PaxosCommand));
 
-		if (changes != NIL && bytes + size > COMMAND_BYTES)
-		{
-			commands = add_command(commands, changes);
-			changes = NIL;
-			bytes = 0;
-		}
-		changes = list_concat(changes, group);
-		bytes += size;
-		position += list_length(group);
+		command->kind = PAXOS_COMMAND_DDL;
+		command->u.ddl = paxos_role_op("all roles", lfirst(lc), true);
+		commands = lappend(commands, command);
 	}
-	return add_command(commands, changes);
+	return commands;
 }
