@@ -357,6 +357,16 @@ copy_without_backstop(PaxosUtility *u, Oid table)
 	table_close(rel, NoLock);
 }
 
+/* COPY checks privileges only after our hook.  A table that it rejects must not become part of the transaction. */
+static void
+check_copy_privilege(Oid table, AclMode mode)
+{
+	if (pg_class_aclcheck(table, GetUserId(), mode) != ACLCHECK_OK &&
+		pg_attribute_aclcheck_all(table, GetUserId(), mode, ACLMASK_ANY) != ACLCHECK_OK)
+		aclcheck_error(ACLCHECK_NO_PRIV, get_relkind_objtype(get_rel_relkind(table)),
+					   get_rel_name(table));
+}
+
 /* COPY FROM: its rows are captured like others.  True if it has been carried out. */
 static bool
 copy_in(PaxosUtility *u, CopyStmt *stmt)
@@ -368,6 +378,7 @@ copy_in(PaxosUtility *u, CopyStmt *stmt)
 	{
 		PreventCommandIfReadOnly("COPY FROM");
 		paxos_own_check(table);
+		check_copy_privilege(table, ACL_INSERT);
 		paxos_writeset_changes(table);
 		if (!paxos_writeset_inserts_need_no_backstop(table))
 			return false;
@@ -392,8 +403,10 @@ copy_out(CopyStmt *stmt)
 		return;
 	paxos_refuse_on_witness(table);
 	paxos_use_note();
-	if (paxos_is_serializable())
-		paxos_writeset_read_all(table);
+	if (!paxos_is_serializable())
+		return;
+	check_copy_privilege(table, ACL_SELECT);
+	paxos_writeset_read_all(table);
 }
 
 static void
