@@ -9,7 +9,7 @@
  *
  * PostgreSQL sends through a table of functions, which parallel workers replace to send to their
  * leader.  We replace it to append to a buffer.  What is in it goes out
- *	- when it becomes longer than PAXOS_ANSWER_BYTES, while the statement runs: then it cannot be
+ *	- when it becomes longer than PAXOS_ANSWER_BYTES, except in a turn: then it cannot be
  *	  taken back, and the statement is carried out once;
  *	- with the first flush behind the end of the transaction;
  *	- when the process exits, for the client is told why.
@@ -91,16 +91,30 @@ is_send_pending(void)
 	return false;
 }
 
+/* Nothing may fail while a message is appended, because send_held() relies on the length in its header. */
+static void
+make_room(size_t n)
+{
+	if (held.len + n >= MaxAllocSize)
+	{
+		resetStringInfo(&held); /* the error needs room, too */
+		ereport(ERROR, (errcode(ERRCODE_PROGRAM_LIMIT_EXCEEDED),
+						errmsg("result of the statement is too large to keep until the commit")));
+	}
+	enlargeStringInfo(&held, (int) n);
+}
+
 static int
 put_message(char type, const char *s, size_t n)
 {
 	uint32 len = (uint32) n;
 
-	if (state == ANSWER_HELD && held.len + n > PAXOS_ANSWER_BYTES)
+	if (held.len + n > PAXOS_ANSWER_BYTES && !paxos_commit_begun())
 	{
 		send_held();
 		return to_client->putmessage(type, s, n);
 	}
+	make_room(1 + sizeof(len) + n);
 	appendStringInfoCharMacro(&held, type);
 	appendBinaryStringInfo(&held, (const char *) &len, sizeof(len));
 	appendBinaryStringInfo(&held, s, (int) n);
