@@ -13,10 +13,14 @@
  * languages are assumed to reach a consensus table.  A table that is reached only through a column
  * default, an operator or a cast is missed; a conflict on it is then reported to the client (40001).
  *
+ * Any role can create objects with such names, if only temporary ones.  So the search is bounded, and one
+ * that meets a bound assumes that a consensus table is reached.
+ *
  * State: the answers, in this process, until a function or a relation changes.
  */
 #include "postgres.h"
 
+#include "access/detoast.h"
 #include "access/genam.h"
 #include "access/htup_details.h"
 #include "access/table.h"
@@ -38,6 +42,10 @@
 #include "tables/table.h"
 #include "writeset/function_reach.h"
 
+#define MOST_OBJECTS 1000
+#define MOST_NAMES 5000
+#define MOST_CODE_BYTES ((Size) 1024 * 1024)
+
 typedef struct Answer
 {
 	Oid function;
@@ -53,11 +61,14 @@ typedef struct Search
 	List *functions;
 	List *relations;
 	HTAB *names;
+	int n_objects;
+	Size code_bytes;
 } Search;
 
 typedef bool (*Visit)(Search *search, HeapTuple tuple);
 
 static bool visit_function(Search *search, Oid function);
+static bool visit_proc_row(Search *search, HeapTuple tuple);
 static bool visit_relation(Search *search, Oid relation);
 
 /* Visit the rows of a catalog that have this value in the first column of the index. */
@@ -91,10 +102,11 @@ visit_class_row(Search *search, HeapTuple tuple)
 	return visit_relation(search, ((Form_pg_class) GETSTRUCT(tuple))->oid);
 }
 
+/* Counts one more function or relation.  Returns true if the search has to give up. */
 static bool
-visit_proc_row(Search *search, HeapTuple tuple)
+is_exhausted(Search *search)
 {
-	return visit_function(search, ((Form_pg_proc) GETSTRUCT(tuple))->oid);
+	return ++search->n_objects > MOST_OBJECTS || stack_is_too_deep();
 }
 
 static bool
@@ -107,7 +119,8 @@ visit_relation(Search *search, Oid relation)
 
 	if (relation < FirstNormalObjectId || list_member_oid(search->relations, relation))
 		return false;
-	check_stack_depth();
+	if (is_exhausted(search))
+		return true;
 	search->relations = lappend_oid(search->relations, relation);
 	tuple = SearchSysCache1(RELOID, ObjectIdGetDatum(relation));
 	if (!HeapTupleIsValid(tuple))
@@ -129,10 +142,13 @@ visit_name(Search *search, const char *word)
 	ScanKeyData key;
 	bool visited;
 
+	CHECK_FOR_INTERRUPTS();
 	namestrcpy(&name, word);
 	(void) hash_search(search->names, &name, HASH_ENTER, &visited);
 	if (visited)
 		return false;
+	if (hash_get_num_entries(search->names) > MOST_NAMES)
+		return true;
 	ScanKeyInit(&key, Anum_pg_class_relname, BTEqualStrategyNumber, F_NAMEEQ, NameGetDatum(&name));
 	if (visit_rows(search, RelationRelationId, ClassNameNspIndexId, &key, visit_class_row))
 		return true;
@@ -187,23 +203,22 @@ visit_tree(Search *search, const char *tree, const char *field, bool (*visit)(Se
 	return false;
 }
 
+/* The catalog cache is not used, because it would load a body of any size. */
 static bool
-visit_function(Search *search, Oid function)
+visit_proc_row(Search *search, HeapTuple tuple)
 {
-	HeapTuple tuple;
-	Oid language;
+	Oid function = ((Form_pg_proc) GETSTRUCT(tuple))->oid;
+	Oid language = ((Form_pg_proc) GETSTRUCT(tuple))->prolang;
 	Datum body;
 	bool is_source;
 	char *code;
 
-	if (function < FirstNormalObjectId || list_member_oid(search->functions, function))
+	if (function < FirstNormalObjectId || language == ClanguageId ||
+		language == INTERNALlanguageId || list_member_oid(search->functions, function))
 		return false;
-	check_stack_depth();
+	if (is_exhausted(search))
+		return true;
 	search->functions = lappend_oid(search->functions, function);
-	tuple = SearchSysCache1(PROCOID, ObjectIdGetDatum(function));
-	if (!HeapTupleIsValid(tuple))
-		return false;
-	language = ((Form_pg_proc) GETSTRUCT(tuple))->prolang;
 	body = SysCacheGetAttr(PROCOID, tuple, Anum_pg_proc_prosqlbody, &is_source);
 	if (is_source)
 	{
@@ -211,17 +226,28 @@ visit_function(Search *search, Oid function)
 
 		body = SysCacheGetAttr(PROCOID, tuple, Anum_pg_proc_prosrc, &isnull);
 	}
+	search->code_bytes += toast_raw_datum_size(body);
+	if (search->code_bytes > MOST_CODE_BYTES)
+		return true;
 	code = TextDatumGetCString(body);
-	ReleaseSysCache(tuple);
 
-	if (language == ClanguageId || language == INTERNALlanguageId)
-		return false;
 	if (!is_source)
 		return visit_tree(search, code, ":relid ", visit_relation) ||
 			   visit_tree(search, code, ":funcid ", visit_function);
 	if (language != SQLlanguageId && strcmp(get_language_name(language, false), "plpgsql") != 0)
 		return true;
 	return visit_source(search, code);
+}
+
+static bool
+visit_function(Search *search, Oid function)
+{
+	ScanKeyData key;
+
+	if (function < FirstNormalObjectId)
+		return false;
+	ScanKeyInit(&key, Anum_pg_proc_oid, BTEqualStrategyNumber, F_OIDEQ, ObjectIdGetDatum(function));
+	return visit_rows(search, ProcedureRelationId, ProcedureOidIndexId, &key, visit_proc_row);
 }
 
 static bool
