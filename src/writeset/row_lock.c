@@ -26,6 +26,7 @@
 
 #include "access/tableam.h"
 #include "executor/executor.h"
+#include "miscadmin.h"
 #include "nodes/nodeFuncs.h"
 #include "parser/parsetree.h"
 #include "utils/lsyscache.h"
@@ -147,9 +148,11 @@ watch(PlanState *state, void *again)
 
 	if (state == NULL)
 		return false;
+	CHECK_FOR_INTERRUPTS();
 	if (IsA(state, LockRowsState))
 		watch_node((LockRowsState *) state, again != NULL);
-	foreach (lc, state->subPlan)
+	/* The walker visits them, too.  To do both at every level would take exponential time. */
+	foreach (lc, again == NULL ? state->subPlan : NIL)
 		(void) watch(lfirst_node(SubPlanState, lc)->planstate, &yes);
 	return planstate_tree_walker(state, watch, again);
 }
