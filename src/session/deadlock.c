@@ -40,6 +40,7 @@ typedef struct Entry
 
 	/* written by the keeper */
 	pg_atomic_uint64 victim; /* the 'since' of a wait that has to end; written after 'detail' */
+	int detail_for;          /* a pid: what the detail shows depends on that session's privileges */
 	char detail[DETAIL_BYTES];
 } Entry;
 
@@ -180,6 +181,7 @@ paxos_deadlock_choose(PGPROC *proc, TimestampTz since, const char *detail)
 		return;
 	strlcpy(entry->detail, detail,
 			pg_mbcliplen(detail, (int) strlen(detail), DETAIL_BYTES - 1) + 1);
+	entry->detail_for = proc->pid;
 	pg_write_barrier();
 	pg_atomic_write_u64(&entry->victim, (uint64) since);
 	SetLatch(&proc->procLatch);
@@ -197,7 +199,7 @@ add_detail(ErrorData *edata)
 	{
 		Entry *entry = &entries[PaxosMyProcNumber()];
 
-		if (pg_atomic_read_u64(&entry->victim) != 0)
+		if (pg_atomic_read_u64(&entry->victim) != 0 && entry->detail_for == MyProcPid)
 		{
 			edata->detail = pstrdup(entry->detail);
 			edata->detail_log = NULL;
