@@ -74,8 +74,9 @@ disconnect(Link *link)
 static void
 leave_out(Link *link, const char *why)
 {
-	ereport(LOG, (errmsg("paxos: table locks are not taken on node \"%s\": %s", link->member.name,
-						 why)));
+	/* The reason is confidential, and any client can ask for messages of level LOG. */
+	ereport(LOG_SERVER_ONLY, (errmsg("paxos: table locks are not taken on node \"%s\": %s",
+									 link->member.name, why)));
 	disconnect(link);
 	link->left_out = true;
 	link->waiting = false;
