@@ -1,10 +1,10 @@
 /*
  * confidential.c
- *	  Texts of monitoring that can quote rows.
+ *	  Error messages that not every role may see.
  *
  * Every role may ask why a node is stuck, but the error is that of another role's command, and its message can
- * contain values.  Such texts are for members of pg_read_all_stats, which see the queries of other roles, too.
- * Other nodes get them for their view paxos.cluster.
+ * contain values.  The error of a connection between nodes names addresses and roles.  Such texts are for members
+ * of pg_read_all_stats, which see the queries of other roles, too.  Other nodes get them for their view paxos.cluster.
  *
  * No state.
  */

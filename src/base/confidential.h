@@ -1,6 +1,6 @@
 /*
  * confidential.h
- *	  Texts of monitoring that can quote rows (base/confidential.c).
+ *	  Error messages that not every role may see (base/confidential.c).
  */
 #ifndef PAXOS_BASE_CONFIDENTIAL_H
 #define PAXOS_BASE_CONFIDENTIAL_H

@@ -20,6 +20,7 @@
 
 #include "acceptor/caller.h"
 #include "base/compat.h"
+#include "base/confidential.h"
 #include "base/settings.h"
 #include "base/shmem.h"
 #include "base/worker_settings.h"
@@ -81,7 +82,7 @@ paxos_calls_key(void)
 static void
 fail(PaxosMemberCall *call, const char *why)
 {
-	call->message = pstrdup(why != NULL ? why : "could not connect");
+	call->message = pstrdup(why != NULL ? paxos_confidential(why) : "could not connect");
 	disconnect(call);
 }
 

@@ -57,6 +57,7 @@
 #include "apply/binding.h"
 #include "base/command_text.h"
 #include "base/compat.h"
+#include "base/confidential.h"
 #include "base/settings.h"
 #include "base/shmem.h"
 #include "command/command.h"
@@ -411,8 +412,9 @@ value_from(PaxosConn *conn, const PaxosMember *m)
 			value = pstrdup(PQgetvalue(result, 0, 0));
 	}
 	else
-		ereport(DEBUG1, (errmsg_internal("member \"%s\" did not answer: %s", m->name,
-										 result ? PQresultErrorMessage(result) : error)));
+		ereport(DEBUG1, (errmsg_internal(
+							"member \"%s\" did not answer: %s", m->name,
+							paxos_confidential(result ? PQresultErrorMessage(result) : error))));
 	PQclear(result);
 	return value;
 }
@@ -457,8 +459,8 @@ connect_to(Asked *asked)
 										 paxos_connect_timeout_ms, &error);
 
 	if (conn == NULL)
-		ereport(DEBUG1,
-				(errmsg_internal("member \"%s\" was not asked: %s", asked->member->name, error)));
+		ereport(DEBUG1, (errmsg_internal("member \"%s\" was not asked: %s", asked->member->name,
+										 paxos_confidential(error))));
 	asked->step = CONNECTING;
 	asked->reused = false;
 	return conn;
@@ -489,8 +491,8 @@ go_on(Asked *asked, PaxosConn *conn, const Question *q)
 	{
 		case CONNECTING:
 			if (!paxos_conn_connected(conn, &error))
-				ereport(DEBUG1,
-						(errmsg_internal("member \"%s\" was not asked: %s", m->name, error)));
+				ereport(DEBUG1, (errmsg_internal("member \"%s\" was not asked: %s", m->name,
+												 paxos_confidential(error))));
 			else if (send_question(conn, q))
 				return conn;
 			break;

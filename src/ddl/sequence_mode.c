@@ -340,8 +340,9 @@ ask_for_next(const PaxosMember *member, const char *const *params, int n_params,
 							n_params, params, 0, 2 * paxos_connect_timeout_ms, &error);
 	answered = PQresultStatus(result) == PGRES_TUPLES_OK && PQntuples(result) == 1;
 	if (!answered)
-		ereport(LOG, (errmsg("could not ask node \"%s\" about a sequence: %s", member->name,
-							 result != NULL ? PQresultErrorMessage(result) : error)));
+		ereport(LOG_SERVER_ONLY,
+				(errmsg("could not ask node \"%s\" about a sequence: %s", member->name,
+						result != NULL ? PQresultErrorMessage(result) : error)));
 	else if (!PQgetisnull(result, 0, 0))
 		*next = strtoi64(PQgetvalue(result, 0, 0), NULL, 10);
 	PQclear(result);

@@ -22,4 +22,9 @@ my $log = $node->log_size;
 my $r = $node->try('SET client_min_messages = log; BEGIN; LOCK TABLE t; ROLLBACK', user => 'app');
 like($node->log_since($log), qr/table locks are not taken.*pg_hba/, 'the log has the reason');
 unlike($r->{err}, qr/pg_hba/, 'the client does not');
+
+$node->sql('GRANT CREATE ON SCHEMA public TO app');
+$r = $node->try('SET client_min_messages = debug1; CREATE TABLE u (id int PRIMARY KEY) USING paxos', user => 'app');
+like($r->{err}, qr/was not asked/, 'the check that precedes DDL leaves the member out');
+unlike($r->{err}, qr/pg_hba/, 'and does not say why');
 done_testing();
