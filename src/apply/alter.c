@@ -163,7 +163,7 @@ own_sequence_named(AlterTableCmd *cmd)
 		list_length(f->args) != 1 || strcmp(strVal(llast(f->funcname)), "nextval") != 0)
 		return NULL;
 	cast = linitial(f->args);
-	if (!IsA(cast, TypeCast) || !IsA(cast->arg, A_Const) ||
+	if (!IsA(cast, TypeCast) || !IsA(cast->arg, A_Const) || ((A_Const *) cast->arg)->isnull ||
 		strcmp(strVal(llast(cast->typeName->names)), "regclass") != 0)
 		return NULL;
 	return makeRangeVarFromNameList(
