@@ -45,6 +45,7 @@
 #include "apply/access_method.h"
 #include "apply/alter.h"
 #include "apply/conversion.h"
+#include "apply/create_table.h"
 #include "apply/ddl_locks.h"
 #include "apply/definition.h"
 #include "apply/drop_events.h"
@@ -173,7 +174,10 @@ run_as(Node *stmt, const char *sql, Oid role)
 	GetUserIdAndSecContext(&user, &security);
 	SetUserIdAndSecContext(role,
 						   security | SECURITY_LOCAL_USERID_CHANGE | SECURITY_RESTRICTED_OPERATION);
-	paxos_ddl_run_statement(stmt, sql);
+	if (IsA(stmt, CreateStmt))
+		(void) paxos_create_table((CreateStmt *) stmt, sql);
+	else
+		paxos_ddl_run_statement(stmt, sql);
 	SetUserIdAndSecContext(user, security);
 }
 
@@ -227,8 +231,6 @@ apply_create_table(const PaxosDdlOp *op, int64 table_id, const PaxosReplicated *
 	{
 		run_as((Node *) stmt, op->sql, owner);
 		relid = get_relname_relid(stmt->relation->relname, nsp);
-		if (!OidIsValid(relid))
-			elog(ERROR, "table \"%s\" was not created", stmt->relation->relname);
 		paxos_ddl_drop_holes(paxos_schema_name(nsp), relid);
 		if (stmt->partspec == NULL)
 			paxos_backstop_create(relid);

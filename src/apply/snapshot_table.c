@@ -18,9 +18,9 @@
 #include "utils/lsyscache.h"
 #include "utils/syscache.h"
 
+#include "apply/create_table.h"
 #include "apply/snapshot_table.h"
 #include "apply/statement.h"
-#include "base/scratch_name.h"
 #include "base/shmem.h"
 #include "deparse/table.h"
 #include "session/queue.h"
@@ -97,45 +97,18 @@ Oid
 paxos_ddl_create_in(const char *schema, const char *definition)
 {
 	CreateStmt *stmt = (CreateStmt *) paxos_ddl_parse_one(definition, T_CreateStmt);
-	Oid nsp = get_namespace_oid(schema, false);
-	List *renamed = NIL;
 	ListCell *lc;
 	Oid relid;
 
-	/*
-	 * The table's own sequences are made first, and by the rule one may have the name that a
-	 * key's index has got since.  So that comes by another name, and gets its own when the
-	 * sequence can give way.
-	 */
 	sequence_gives_way(stmt->relation->relname, schema);
 	foreach (lc, stmt->tableElts)
 	{
-		Constraint *c = lfirst(lc);
-
-		if (!IsA(c, Constraint) || c->conname == NULL)
-			continue;
-		sequence_gives_way(c->conname, schema);
-		if ((c->contype != CONSTR_PRIMARY && c->contype != CONSTR_UNIQUE) ||
-			strstr(c->conname, "_seq") == NULL)
-			continue;
-		renamed = lappend(
-			renamed, list_make2(psprintf("%s_%d", paxos_scratch_name("key"), list_length(renamed)),
-								pstrdup(c->conname)));
-		c->conname = linitial(llast(renamed));
+		if (IsA(lfirst(lc), Constraint))
+			sequence_gives_way(lfirst_node(Constraint, lc)->conname, schema);
 	}
 	stmt->relation->schemaname = pstrdup(schema);
-	paxos_ddl_run_statement((Node *) stmt, definition);
-	relid = get_relname_relid(stmt->relation->relname, nsp);
-	if (!OidIsValid(relid))
-		elog(ERROR, "table \"%s\" was not created", stmt->relation->relname);
+	relid = paxos_create_table(stmt, definition);
 	add_merged_constraints(stmt, relid, definition);
-	foreach (lc, renamed)
-	{
-		sequence_gives_way(lsecond(lfirst(lc)), schema);
-		RenameRelationInternal(get_relname_relid(linitial(lfirst(lc)), nsp), lsecond(lfirst(lc)),
-							   false, true);
-		CommandCounterIncrement();
-	}
 	paxos_ddl_drop_holes(schema, relid);
 	return relid;
 }

@@ -1,0 +1,13 @@
+/*
+ * create_table.h
+ *	  CREATE TABLE from a deparsed definition (apply/create_table.c).
+ */
+#ifndef PAXOS_APPLY_CREATE_TABLE_H
+#define PAXOS_APPLY_CREATE_TABLE_H
+
+#include "nodes/parsenodes.h"
+
+/* Executes it as the current user, and returns the table.  The name must be qualified.  It can change the statement. */
+extern Oid paxos_create_table(CreateStmt *stmt, const char *sql);
+
+#endif /* PAXOS_APPLY_CREATE_TABLE_H */
