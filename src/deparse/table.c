@@ -554,15 +554,18 @@ paxos_deparse_identity(StringInfo out, Relation rel, AttrNumber attnum, bool spr
 	Form_pg_attribute att = TupleDescAttr(RelationGetDescr(rel), attnum - 1);
 	Oid sequence = identity_sequence(rel, attnum);
 	Form_pg_sequence s = check_sequence(sequence, NameStr(att->attname), spread);
+	int64 most = att->atttypid == INT2OID ? PG_INT16_MAX : PG_INT32_MAX;
 
 	appendStringInfo(out, " GENERATED %s AS IDENTITY (",
 					 att->attidentity == ATTRIBUTE_IDENTITY_ALWAYS ? "ALWAYS" : "BY DEFAULT");
 	if (sequence_name != NULL)
 		appendStringInfo(out, "SEQUENCE NAME %s ", sequence_name);
-	appendStringInfo(out,
-					 "START WITH " INT64_FORMAT " MINVALUE " INT64_FORMAT " MAXVALUE " INT64_FORMAT
-					 " CACHE " INT64_FORMAT,
-					 s->seqstart, s->seqmin, s->seqmax, s->seqcache);
+	/* ALTER SEQUENCE can give it a wider type than the column.  Its bounds are then left to the statements that follow. */
+	if (get_typlen(s->seqtypid) <= att->attlen || (s->seqmin >= -most - 1 && s->seqmax <= most))
+		appendStringInfo(
+			out, "START WITH " INT64_FORMAT " MINVALUE " INT64_FORMAT " MAXVALUE " INT64_FORMAT " ",
+			s->seqstart, s->seqmin, s->seqmax);
+	appendStringInfo(out, "CACHE " INT64_FORMAT, s->seqcache);
 	if (s->seqincrement != 1 &&
 		(s->seqincrement != PAXOS_SEQUENCE_STEP || paxos_ordered_or_to_be(sequence)))
 		appendStringInfo(out, " INCREMENT BY " INT64_FORMAT, s->seqincrement);

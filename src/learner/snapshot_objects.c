@@ -20,23 +20,30 @@
  */
 #include "postgres.h"
 
+#include "access/htup_details.h"
+#include "access/table.h"
 #include "access/xact.h"
 #include "catalog/dependency.h"
+#include "catalog/indexing.h"
 #include "catalog/namespace.h"
 #include "catalog/pg_cast.h"
+#include "catalog/pg_conversion.h"
 #include "catalog/pg_namespace.h"
 #include "catalog/pg_opclass.h"
 #include "catalog/pg_type.h"
 #include "commands/defrem.h"
+#include "commands/tablecmds.h"
 #include "executor/spi.h"
 #include "funcapi.h"
 #include "miscadmin.h"
+#include "nodes/makefuncs.h"
 #include "parser/parser.h"
 #include "utils/acl.h"
 #include "utils/array.h"
 #include "utils/builtins.h"
 #include "utils/guc.h"
 #include "utils/lsyscache.h"
+#include "utils/syscache.h"
 
 #include "apply/binding.h"
 #include "apply/default_privileges.h"
@@ -46,6 +53,7 @@
 #include "apply/placeholder.h"
 #include "apply/snapshot_table.h"
 #include "apply/statement.h"
+#include "base/scratch_name.h"
 #include "command/command.h"
 #include "deparse/grant.h"
 #include "deparse/object.h"
@@ -435,11 +443,69 @@ clear_type_name(List *names)
 							  get_namespace_oid(strVal(linitial(names)), false));
 }
 
+/* A commutator or negator can come later in the snapshot, and be the first object in its schema. */
+static void
+provide_schemas_of_partners(const DefineStmt *stmt)
+{
+	static const char *const options[] = {"commutator", "negator"};
+
+	for (int i = 0; i < lengthof(options); i++)
+	{
+		List *name = (List *) paxos_option_of(stmt->definition, options[i]);
+
+		if (list_length(name) == 2)
+			paxos_schema_provide(strVal(linitial(name)));
+	}
+}
+
+/* A sequence can be renamed to the name of a type, but cannot be created with it. */
+static void
+create_sequence(CreateSeqStmt *stmt, const char *sql)
+{
+	RangeVar *scratch =
+		makeRangeVar(stmt->sequence->schemaname, paxos_scratch_name("sequence"), -1);
+	CreateSeqStmt renamed = *stmt;
+
+	renamed.sequence = scratch;
+	paxos_ddl_run_statement((Node *) &renamed, sql);
+	RenameRelationInternal(RangeVarGetRelid(scratch, NoLock, false), stmt->sequence->relname, true,
+						   false);
+	CommandCounterIncrement();
+}
+
+/* SET SCHEMA can bring two default conversions for the same encodings together, which CREATE would refuse. */
+static void
+create_default_conversion(const CreateConversionStmt *stmt, const char *sql)
+{
+	CreateConversionStmt plain = *stmt;
+	Relation catalog;
+	HeapTuple tuple;
+
+	plain.def = false;
+	paxos_ddl_run_statement((Node *) &plain, sql);
+	tuple = SearchSysCacheCopy1(CONVOID,
+								ObjectIdGetDatum(get_conversion_oid(stmt->conversion_name, false)));
+	if (!HeapTupleIsValid(tuple))
+		elog(ERROR, "cache lookup failed for conversion %s",
+			 NameListToString(stmt->conversion_name));
+	((Form_pg_conversion) GETSTRUCT(tuple))->condefault = true;
+	catalog = table_open(ConversionRelationId, RowExclusiveLock);
+	CatalogTupleUpdate(catalog, &tuple->t_self, tuple);
+	table_close(catalog, RowExclusiveLock);
+	CommandCounterIncrement();
+}
+
 static void
 run_definition(Node *stmt, const PaxosObjectPart *part)
 {
+	if (IsA(stmt, DefineStmt) && ((DefineStmt *) stmt)->kind == OBJECT_OPERATOR)
+		provide_schemas_of_partners((DefineStmt *) stmt);
 	if (IsA(stmt, DefineStmt) && ((DefineStmt *) stmt)->kind == OBJECT_TSDICTIONARY)
 		paxos_dictionary_load((DefineStmt *) stmt, part->definition);
+	else if (IsA(stmt, CreateSeqStmt))
+		create_sequence((CreateSeqStmt *) stmt, part->definition);
+	else if (IsA(stmt, CreateConversionStmt) && ((CreateConversionStmt *) stmt)->def)
+		create_default_conversion((CreateConversionStmt *) stmt, part->definition);
 	else if (IsA(stmt, CreateRangeStmt))
 		paxos_range_load((CreateRangeStmt *) stmt, part->definition, part->rest);
 	else
