@@ -53,6 +53,7 @@
 #include "apply/alter.h"
 #include "apply/ddl_locks.h"
 #include "apply/foreign_key.h"
+#include "apply/loadable.h"
 #include "apply/names.h"
 #include "apply/ordered_sequence.h"
 #include "apply/origin_only.h"
@@ -896,6 +897,23 @@ paxos_alter_run_on(const PaxosDdlOp *op, Oid copy)
 	}
 }
 
+static bool
+changes_columns(const Node *stmt)
+{
+	ListCell *lc;
+
+	if (IsA(stmt, RenameStmt))
+		return ((const RenameStmt *) stmt)->renameType != OBJECT_INDEX;
+	foreach (lc, IsA(stmt, AlterTableStmt) ? ((const AlterTableStmt *) stmt)->cmds : NIL)
+	{
+		AlterTableType type = lfirst_node(AlterTableCmd, lc)->subtype;
+
+		if (type == AT_AddColumn || type == AT_DropColumn || type == AT_AlterColumnType)
+			return true;
+	}
+	return false;
+}
+
 static void
 apply_statement(const PaxosDdlOp *op, Node *stmt, Oid table, Oid made)
 {
@@ -914,6 +932,8 @@ apply_statement(const PaxosDdlOp *op, Node *stmt, Oid table, Oid made)
 	}
 	CacheInvalidateRelcacheByRelid(table);
 	CommandCounterIncrement();
+	if (changes_columns(stmt))
+		paxos_loadable_check_columns(table);
 }
 
 static const RangeVar *

@@ -21,6 +21,7 @@
 #include "access/xact.h"
 #include "catalog/pg_cast.h"
 #include "catalog/pg_class.h"
+#include "catalog/pg_inherits.h"
 #include "catalog/pg_proc.h"
 #include "catalog/pg_type.h"
 #include "miscadmin.h"
@@ -31,6 +32,7 @@
 
 #include "apply/loadable.h"
 #include "apply/statement.h"
+#include "base/error.h"
 #include "base/scratch_name.h"
 #include "base/stand_aside.h"
 #include "base/trial.h"
@@ -49,6 +51,7 @@ typedef enum Reach
 	REACH_GENERATED, /* aggregates; generated columns, also through default arguments of functions */
 	REACH_CALLERS,   /* those, and all that use a root directly */
 	REACH_VALUES,    /* all, except through tables and views */
+	REACH_ROWS, /* all, except through tables, whose columns cannot have row types of relations */
 	REACH_ALL
 } Reach;
 
@@ -152,6 +155,8 @@ leads_on(Reach reach, const ObjectAddress *whole)
 {
 	if (reach == REACH_GENERATED || reach == REACH_CALLERS)
 		return whole->classId == ProcedureRelationId;
+	if (reach == REACH_ROWS && whole->classId == RelationRelationId)
+		return get_rel_relkind(whole->objectId) == RELKIND_VIEW;
 	return reach == REACH_ALL || whole->classId != RelationRelationId;
 }
 
@@ -244,27 +249,85 @@ problem_of(const ObjectAddress *part, char *description, bool is_new)
 	return problem;
 }
 
+static void
+check_part(const PaxosChange *change, const ObjectAddress *part)
+{
+	char *user = getObjectDescription(part, true);
+	char *problem = user != NULL ? problem_of(part, user, false) : NULL;
+
+	if (problem == NULL)
+		return;
+	ereport(
+		ERROR,
+		(change->description != NULL ? errcode(ERRCODE_DEPENDENT_OBJECTS_STILL_EXIST)
+									 : errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+		 change->description != NULL
+			 ? errmsg("cannot drop %s because %s uses it", change->description, user)
+			 : errmsg("%s would invalidate %s", getObjectDescription(&change->object, false), user),
+		 errdetail("A node that joins the cluster could not create that object.  %s", problem),
+		 errhint("Drop or change it first.")));
+}
+
+/* ALTER PROCEDURE and ALTER ROUTINE also compare their list of types with the input and output arguments together. */
+static void
+check_signature(const ObjectAddress *routine)
+{
+	List *others =
+		paxos_ddl_texts_of("SELECT (CASE WHEN a.oid = $1 THEN b.oid ELSE a.oid END)::regprocedure"
+						   " FROM pg_proc r JOIN pg_proc a USING (proname, pronamespace)"
+						   " JOIN pg_proc b USING (proname, pronamespace)"
+						   " WHERE r.oid = $1 AND r.oid IN (a.oid, b.oid) AND a.oid <> b.oid"
+						   " AND (a.prokind = 'a' OR a.prokind = 'p' AND b.prokind = 'p')"
+						   " AND b.proallargtypes = ARRAY(SELECT unnest(a.proargtypes))",
+						   routine->objectId);
+
+	if (others != NIL)
+		ereport(
+			ERROR,
+			(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+			 errmsg("%s cannot be replicated", getObjectDescription(routine, false)),
+			 errdetail(
+				 "A node that joins the cluster could not tell it from %s, because of output arguments.",
+				 (char *) linitial(others)),
+			 errhint("Rename one of them.")));
+}
+
 void
 paxos_loadable_check(const PaxosChange *change)
 {
 	ListCell *lc;
 
+	if (change != NULL && change->reach == REACH_CALLERS &&
+		change->object.classId == ProcedureRelationId)
+		check_signature(&change->object);
 	foreach (lc, change != NULL ? affected_by(change) : NIL)
-	{
-		char *user = getObjectDescription(lfirst(lc), true);
-		char *problem = user != NULL ? problem_of(lfirst(lc), user, false) : NULL;
+		check_part(change, lfirst(lc));
+}
 
-		if (problem == NULL)
+/*
+ * The copy on which ALTER TABLE is tried has nothing that depends on it.  So the slot finds out whether there is
+ * something to check, and has the statement retried as a transaction (ddl/retry.c).
+ */
+void
+paxos_loadable_check_columns(Oid relid)
+{
+	PaxosChange change = {.object = {RelationRelationId, relid, 0}, .reach = REACH_ROWS};
+	ListCell *lc;
+
+	if (!paxos_ddl_can_be_refused())
+		return;
+	foreach (lc, find_all_inheritors(relid, NoLock, NULL))
+		change.roots = paxos_append_address(change.roots, RelationRelationId, lfirst_oid(lc));
+	foreach (lc, affected_by(&change))
+	{
+		if (!paxos_reparse_minds_columns(lfirst(lc)))
 			continue;
-		ereport(ERROR, (change->description != NULL ? errcode(ERRCODE_DEPENDENT_OBJECTS_STILL_EXIST)
-													: errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-						change->description != NULL
-							? errmsg("cannot drop %s because %s uses it", change->description, user)
-							: errmsg("%s would invalidate %s",
-									 getObjectDescription(&change->object, false), user),
-						errdetail("A node that joins the cluster could not create that object.  %s",
-								  problem),
-						errhint("Drop or change it first.")));
+		if (paxos_applying)
+			ereport(ERROR,
+					(errcode(ERRCODE_NO_ACTIVE_SQL_TRANSACTION),
+					 errmsg("the statement affects %s", getObjectDescription(lfirst(lc), false)),
+					 errhint("Execute it in a transaction block."), paxos_err_decided()));
+		check_part(&change, lfirst(lc));
 	}
 }
 

@@ -716,7 +716,10 @@ create(const PaxosDdlOp *op, List *statements, int64 number, bool checking)
 				foreach (lc, statements)
 					run(op, lfirst_node(RawStmt, lc)->stmt);
 				if (!checking)
+				{
+					paxos_loadable_check_columns(object.objectId);
 					paxos_object_changed(id, number);
+				}
 				check_order(id, checking);
 				return;
 			}
@@ -855,6 +858,8 @@ change(const PaxosDdlOp *op, List *statements, int64 number, bool checking)
 			continue;
 		}
 		run(op, stmt);
+		if (!checking && IsA(stmt, RenameStmt) && object.classId == RelationRelationId)
+			paxos_loadable_check_columns(object.objectId);
 	}
 
 	if (!checking)

@@ -141,8 +141,8 @@ paxos_ddl_parse_one(const char *sql, NodeTag tag)
  * session that makes it a step of a write set.  Other nodes must apply such a step, and a snapshot,
  * as they come.
  */
-static bool
-checks_limits(void)
+bool
+paxos_ddl_can_be_refused(void)
 {
 	if (!paxos_applying)
 		return true;
@@ -189,7 +189,7 @@ paxos_ddl_run_statement(Node *stmt, const char *sql)
 
 	/* in memory of its own, as paxos_utility_next() has it */
 	MemoryContextSwitchTo(own);
-	tables = checks_limits() ? paxos_limits_before_ddl(stmt, sql) : NIL;
+	tables = paxos_ddl_can_be_refused() ? paxos_limits_before_ddl(stmt, sql) : NIL;
 	paxos_placeholders_for(stmt);
 	hidden = paxos_origin_only_hide(stmt);
 	paxos_index_builds_begin();

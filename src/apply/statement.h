@@ -55,4 +55,7 @@ extern void paxos_ddl_drop_relation(Oid relid);
  */
 extern void paxos_ddl_drop_holes(const char *schema, Oid relid);
 
+/* False while a step of a write set, a snapshot or a command of version 1.1 is applied. */
+extern bool paxos_ddl_can_be_refused(void);
+
 #endif /* PAXOS_APPLY_STATEMENT_H */

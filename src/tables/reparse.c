@@ -13,6 +13,7 @@
 
 #include "access/genam.h"
 #include "access/htup_details.h"
+#include "access/sysattr.h"
 #include "access/table.h"
 #include "access/transam.h"
 #include "catalog/pg_aggregate.h"
@@ -30,6 +31,7 @@
 #include "catalog/pg_statistic_ext.h"
 #include "catalog/pg_trigger.h"
 #include "catalog/pg_type.h"
+#include "funcapi.h"
 #include "miscadmin.h"
 #include "nodes/nodeFuncs.h"
 #include "optimizer/optimizer.h"
@@ -50,6 +52,7 @@
 #include "tables/composite.h"
 #include "tables/object.h"
 #include "tables/reparse.h"
+#include "tables/restriction.h"
 
 /* ---- where the trees are ---- */
 
@@ -147,7 +150,8 @@ aggregate_row(const ObjectAddress *part)
 bool
 paxos_needs_parsing(const ObjectAddress *part)
 {
-	return aggregate_row(part) != NULL || trees_of(part) != NIL;
+	return part->classId == StatisticExtRelationId || aggregate_row(part) != NULL ||
+		   trees_of(part) != NIL;
 }
 
 bool
@@ -323,6 +327,33 @@ set_operation_problem(const SetOperationStmt *operation)
 		problem = sort_problem(list_nth_node(SortGroupClause, operation->groupClauses, i),
 							   list_nth_oid(operation->colTypes, i));
 	return problem;
+}
+
+/* Statistics need a sort order, unless they are on a single expression. */
+static char *
+statistics_problem(const ObjectAddress *statistics)
+{
+	HeapTuple row = SearchSysCacheCopy1(STATEXTOID, ObjectIdGetDatum(statistics->objectId));
+	List *trees = paxos_stored_trees(statistics);
+	List *types = NIL;
+	Form_pg_statistic_ext form;
+	ListCell *lc;
+
+	if (row == NULL)
+		paxos_object_is_gone();
+	form = (Form_pg_statistic_ext) GETSTRUCT(row);
+	for (int i = 0; i < form->stxkeys.dim1; i++)
+		types = lappend_oid(types, get_atttype(form->stxrelid, form->stxkeys.values[i]));
+	foreach (lc, trees != NIL ? (List *) linitial(trees) : NIL)
+		types = lappend_oid(types, exprType(lfirst(lc)));
+	foreach (lc, list_length(types) > 1 ? types : NIL)
+	{
+		if (paxos_type_holds_rows(lfirst_oid(lc)) &&
+			OidIsValid(paxos_type_without(lfirst_oid(lc), TYPECACHE_CMP_PROC)))
+			return psprintf("Values of type %s could not be compared.",
+							format_type_be(lfirst_oid(lc)));
+	}
+	return NULL;
 }
 
 /* ---- values ---- */
@@ -537,6 +568,187 @@ paxos_reparse_check_names(Oid class_id, Oid object_id)
 	(void) refuse_names((Node *) paxos_stored_trees(&part), NULL);
 }
 
+/* ---- the columns of a relation, taken as a whole ---- */
+
+/* Including dropped ones.  From the catalog, which takes no lock on the relation. */
+static List *
+columns_of(Oid relid)
+{
+	List *columns = NIL;
+	HeapTuple tuple;
+
+	while ((tuple = SearchSysCacheCopy2(ATTNUM, ObjectIdGetDatum(relid),
+										Int16GetDatum(list_length(columns) + 1))) != NULL)
+		columns = lappend(columns, GETSTRUCT(tuple));
+	return columns;
+}
+
+static bool
+returns_columns(const List *returning, const List *columns)
+{
+	ListCell *lr;
+	ListCell *lc;
+
+	forboth (lr, returning, lc, columns)
+	{
+		const Node *expr = (Node *) lfirst_node(TargetEntry, lr)->expr;
+		const FormData_pg_attribute *att = lfirst(lc);
+
+		if (att->attisdropped || att->atttypid != exprType(expr) ||
+			(att->atttypmod != exprTypmod(expr) && att->atttypmod != -1 && exprTypmod(expr) != -1))
+			return false;
+	}
+	return list_length(returning) == list_length(columns);
+}
+
+static char *
+rule_problem(const ObjectAddress *rule, Node *tree)
+{
+	ListCell *lc;
+
+	foreach (lc, tree != NULL && IsA(tree, List) ? (List *) tree : NIL)
+	{
+		const List *returning = lfirst_node(Query, lc)->returningList;
+
+		if (returning != NIL &&
+			!returns_columns(returning, columns_of(paxos_object_relation(rule))))
+			return pstrdup(
+				"Its RETURNING list must match the columns of a relation that has no dropped ones.");
+	}
+	return NULL;
+}
+
+static char *
+trigger_problem(Oid trigger, Node *condition)
+{
+	const FormData_pg_trigger *form = paxos_trigger_form(trigger);
+	Bitmapset *used = NULL;
+	ListCell *lc;
+
+	pull_varattnos(condition, PRS2_NEW_VARNO, &used);
+	if (!TRIGGER_FOR_BEFORE(form->tgtype) ||
+		!bms_is_member(InvalidAttrNumber - FirstLowInvalidHeapAttributeNumber, used))
+		return NULL;
+	foreach (lc, columns_of(form->tgrelid))
+	{
+		if (((Form_pg_attribute) lfirst(lc))->attgenerated != '\0')
+			return pstrdup(
+				"Its WHEN condition refers to the whole new row, which has a generated column.");
+	}
+	return NULL;
+}
+
+typedef struct Scope
+{
+	char *function;
+	int n_parameters;
+	char **parameters; /* NULL if none has a name */
+	List *rtable;      /* of the enclosing queries */
+	char *hidden;      /* the result */
+} Scope;
+
+static bool
+has_column(const RangeTblEntry *rte, const char *table, char *column)
+{
+	const Alias *names = rte->rtekind == RTE_RELATION ? rte->alias : rte->eref;
+	const char *name = names != NULL ? names->aliasname : get_rel_name(rte->relid);
+
+	if (name == NULL || strcmp(name, table) != 0)
+		return false;
+	return (names != NULL && list_member(names->colnames, makeString(column))) ||
+		   (rte->rtekind == RTE_RELATION && get_attnum(rte->relid, column) != InvalidAttrNumber);
+}
+
+static bool
+find_hidden_parameter(Node *node, void *context)
+{
+	Scope *scope = context;
+	const Param *param = (Param *) node;
+	ListCell *lc;
+
+	if (node == NULL)
+		return false;
+	if (IsA(node, Query))
+	{
+		List *outer = scope->rtable;
+		bool found;
+
+		scope->rtable = list_concat_copy(outer, ((Query *) node)->rtable);
+		found = query_tree_walker((Query *) node, find_hidden_parameter, context, 0);
+		scope->rtable = outer;
+		return found;
+	}
+	if (!IsA(node, Param) || param->paramkind != PARAM_EXTERN ||
+		param->paramid > scope->n_parameters)
+		return expression_tree_walker(node, find_hidden_parameter, context);
+	foreach (lc, scope->rtable)
+	{
+		if (has_column(lfirst(lc), scope->function, scope->parameters[param->paramid - 1]))
+			scope->hidden = scope->parameters[param->paramid - 1];
+	}
+	return scope->hidden != NULL;
+}
+
+/* PostgreSQL deparses a parameter as function.parameter, even if it was written as $1.  A column would take precedence. */
+static char *
+parameter_problem(Oid function, Node *body)
+{
+	HeapTuple row = SearchSysCacheCopy1(PROCOID, ObjectIdGetDatum(function));
+	Scope scope = {0};
+	Oid *types;
+	char *modes;
+
+	if (row == NULL)
+		paxos_object_is_gone();
+	scope.function = NameStr(((Form_pg_proc) GETSTRUCT(row))->proname);
+	scope.n_parameters = get_func_arg_info(row, &types, &scope.parameters, &modes);
+	if (scope.parameters == NULL || !find_hidden_parameter(body, &scope))
+		return NULL;
+	return psprintf("Its parameter would be mistaken for column %s.",
+					quote_qualified_identifier(scope.function, scope.hidden));
+}
+
+static char *
+columns_problem(const ObjectAddress *part, Node *tree)
+{
+	if (part->classId == ProcedureRelationId)
+		return parameter_problem(part->objectId, tree);
+	if (part->classId == RewriteRelationId)
+		return rule_problem(part, tree);
+	return part->classId == TriggerRelationId ? trigger_problem(part->objectId, tree) : NULL;
+}
+
+static bool
+may_sort_or_read_rows(Node *node, void *context)
+{
+	if (node == NULL)
+		return false;
+	if (IsA(node, Const))
+		return !((Const *) node)->constisnull && paxos_type_holds_rows(exprType(node));
+	if (IsA(node, SortGroupClause))
+		return ((SortGroupClause *) node)->eqop == RECORD_EQ_OP ||
+			   ((SortGroupClause *) node)->eqop == ARRAY_EQ_OP;
+	if (IsA(node, Query))
+		return query_tree_walker((Query *) node, may_sort_or_read_rows, context,
+								 QTW_EXAMINE_SORTGROUP);
+	return (IsA(node, SetOperationStmt) &&
+			may_sort_or_read_rows((Node *) ((SetOperationStmt *) node)->groupClauses, context)) ||
+		   expression_tree_walker(node, may_sort_or_read_rows, context);
+}
+
+bool
+paxos_reparse_minds_columns(const ObjectAddress *part)
+{
+	ListCell *lc;
+
+	foreach (lc, paxos_stored_trees(part))
+	{
+		if (columns_problem(part, lfirst(lc)) != NULL || may_sort_or_read_rows(lfirst(lc), NULL))
+			return true;
+	}
+	return false;
+}
+
 /* ---- aggregates ---- */
 
 static Oid
@@ -603,14 +815,16 @@ paxos_reparse_problem(const ObjectAddress *part, bool is_new)
 	foreach (lc, paxos_stored_trees(part))
 	{
 		Node *tree = lfirst(lc);
-		Search search = {is_new};
+		Search search = {is_new, columns_problem(part, tree)};
 
-		if (find_problem(tree, &search))
+		if (search.problem != NULL || find_problem(tree, &search))
 			return search.problem;
 		if (paxos_is_generation_expression(part) &&
 			contain_mutable_functions_after_planning((Expr *) tree))
 			return pstrdup("The functions of a generated column must remain immutable.");
 	}
+	if (part->classId == StatisticExtRelationId)
+		return statistics_problem(part);
 	if (aggregate != NULL)
 	{
 		Form_pg_aggregate form = (Form_pg_aggregate) GETSTRUCT(aggregate);

@@ -29,4 +29,10 @@ extern void paxos_reparse_check_names(Oid class_id, Oid object_id);
 
 extern bool paxos_is_generation_expression(const ObjectAddress *part);
 
+/*
+ * Might it have a problem because the columns of a relation have changed?  Unlike the problem itself, this depends
+ * on replicated state alone.
+ */
+extern bool paxos_reparse_minds_columns(const ObjectAddress *part);
+
 #endif /* PAXOS_TABLES_REPARSE_H */
