@@ -162,6 +162,20 @@ has_columns(Relation rel)
 	return false;
 }
 
+/* A column that draws from its own sequence is deparsed as serial, which would lose the rest of its default. */
+static void
+check_serial_columns(Relation rel)
+{
+	for (AttrNumber attnum = 1; attnum <= RelationGetNumberOfAttributes(rel); attnum++)
+	{
+		Oid sequence = paxos_serial_sequence(rel, attnum);
+
+		if (OidIsValid(sequence) && paxos_default_sequence(rel, attnum) != sequence)
+			paxos_ddl_not_supported("a serial column with another default than nextval()",
+									"Use DROP DEFAULT first.");
+	}
+}
+
 /* In the words of CREATE TABLE (ddl/table.c) where it has them. */
 static void
 check_table(Relation rel)
@@ -201,6 +215,7 @@ check_table(Relation rel)
 								"Drop it, and add it again between consensus tables afterwards.");
 	if (has_user_trigger(rel))
 		paxos_ddl_not_supported("a trigger", "Drop it, and create it again afterwards.");
+	check_serial_columns(rel);
 	paxos_ddl_check_column_names(relid);
 	paxos_ddl_check_parts(relid);
 }

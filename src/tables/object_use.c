@@ -646,6 +646,9 @@ paxos_object_type_trouble(Oid type)
 	const char *why;
 	int64 id;
 
+	check_stack_depth();
+	CHECK_FOR_INTERRUPTS();
+
 	/* Columns can have it, but the expressions of keyed operations cannot. */
 	if (type == MONEYOID || type == MONEYARRAYOID)
 		return NULL;
