@@ -56,6 +56,7 @@
 #include "ddl/copy.h"
 #include "ddl/partition_index.h"
 #include "ddl/statement.h"
+#include "ddl/subject.h"
 #include "deparse/query.h"
 #include "deparse/table.h"
 #include "tables/extension.h"
@@ -280,6 +281,9 @@ deparse_using(PaxosAlter *s, Oid copy, const AlterTableCmd *cmd, const char *que
 	item = addRangeTableEntryForRelation(pstate, rel, AccessShareLock, NULL, false, true);
 	addNSItemToQuery(pstate, item, false, true, true);
 	typenameTypeIdAndMod(pstate, def->typeName, &type, &typmod);
+	if (s->new_types == NULL)
+		s->new_types = palloc0_array(Oid, MaxHeapAttributeNumber + 1);
+	s->new_types[attnum] = type;
 	check_default_cast(pstate, rel, attnum, type, typmod);
 	att = TupleDescAttr(RelationGetDescr(rel), attnum - 1);
 	if (def->raw_default == NULL)
@@ -616,6 +620,9 @@ deparse_clause(PaxosAlter *s, StringInfo out, List *cmds, AlterTableCmd *cmd, Re
 			break;
 		case AT_AlterColumnType:
 			att = TupleDescAttr(RelationGetDescr(copy), paxos_alter_column(copy, cmd->name) - 1);
+			if (s->new_types == NULL || s->new_types[att->attnum] != att->atttypid)
+				paxos_subject_report_missed(
+					psprintf("type %s", TypeNameToString(castNode(ColumnDef, cmd->def)->typeName)));
 			(void) paxos_serial_sequence(copy, att->attnum);
 			appendStringInfo(out, "ALTER COLUMN %s TYPE %s", name,
 							 format_type_with_typemod(att->atttypid, att->atttypmod));

@@ -29,6 +29,7 @@
 #include "catalog/namespace.h"
 #include "catalog/pg_cast.h"
 #include "catalog/pg_class.h"
+#include "catalog/pg_constraint.h"
 #include "catalog/pg_default_acl.h"
 #include "catalog/pg_extension.h"
 #include "catalog/pg_namespace.h"
@@ -70,6 +71,7 @@
 #include "ddl/retry.h"
 #include "ddl/sequence.h"
 #include "ddl/sequence_change.h"
+#include "ddl/subject.h"
 #include "ddl/table.h"
 #include "deparse/catalog.h"
 #include "deparse/object.h"
@@ -232,6 +234,15 @@ write_loose_members(PaxosDdlOp *op, Oid family, List *before)
 	paxos_object_needs_new(op, &object);
 }
 
+/* Another schema can have become the first of the search path, and a view's name can have passed to a table (ddl/trigger.c). */
+static bool
+is_other_than_meant(const ObjectAddress *object, Oid nsp)
+{
+	if (object->classId == TriggerRelationId)
+		return get_rel_relkind(paxos_object_relation(object)) != RELKIND_VIEW;
+	return OidIsValid(nsp) && paxos_object_has_owner(object) && !is_owned(object);
+}
+
 bool
 paxos_object_create(PaxosUtility *u, ObjectType type, Node *name, bool replace)
 {
@@ -270,8 +281,8 @@ paxos_object_create(PaxosUtility *u, ObjectType type, Node *name, bool replace)
 			if (type != OBJECT_DEFACL) /* which need no row while they are the built-in ones */
 				elog(ERROR, "nothing was made");
 		}
-		else if (OidIsValid(nsp) && paxos_object_has_owner(&object) && !is_owned(&object))
-			redirected = true; /* another schema has become the first of the search path */
+		else if (is_other_than_meant(&object, nsp))
+			redirected = true;
 		else
 			write_new(&op, &object, nsp);
 		if (OidIsValid(family) && !redirected)
@@ -344,7 +355,28 @@ new_owner(const Node *stmt)
 	return owner;
 }
 
-/* A new owner, schema or name needs more privileges than ownership.  Has the trial given it to this object? */
+/* DROP ATTRIBUTE IF EXISTS can have been tried on a type without the attribute, where it has changed nothing. */
+static bool
+has_dropped_attributes(const AlterTableStmt *stmt, Oid type)
+{
+	bool all_gone = true;
+	ListCell *lc;
+
+	foreach (lc, stmt->cmds)
+	{
+		const AlterTableCmd *cmd = lfirst_node(AlterTableCmd, lc);
+
+		if (cmd->subtype != AT_DropColumn)
+			return true;
+		all_gone &= get_attnum(get_typ_typrelid(type), cmd->name) == InvalidAttrNumber;
+	}
+	return all_gone;
+}
+
+/*
+ * A new owner, schema or name needs more privileges than ownership.  Has the trial given it to this object?  This also covers
+ * the statements that can succeed on another object without changing it (ddl/subject.c).
+ */
 static bool
 has_taken_effect(const Node *stmt, const ObjectAddress *object)
 {
@@ -358,6 +390,11 @@ has_taken_effect(const Node *stmt, const ObjectAddress *object)
 	if (IsA(stmt, RenameStmt) && rename->renameType != OBJECT_COLUMN &&
 		rename->renameType != OBJECT_ATTRIBUTE && rename->renameType != OBJECT_DOMCONSTRAINT)
 		return has_name(object, rename->newname);
+	if (IsA(stmt, AlterDomainStmt) && ((const AlterDomainStmt *) stmt)->subtype == 'V')
+		return OidIsValid(get_domain_constraint_oid(object->objectId,
+													((const AlterDomainStmt *) stmt)->name, true));
+	if (IsA(stmt, AlterTableStmt) && object->classId == TypeRelationId)
+		return has_dropped_attributes((const AlterTableStmt *) stmt, object->objectId);
 	return true;
 }
 
@@ -430,13 +467,9 @@ paxos_object_change(PaxosUtility *u, const ObjectAddress *object)
 
 		if (IsA(stmt, AlterTableStmt) && (op.flags & PAXOS_DDL_VALUES) != 0)
 			paxos_attributes_check_users(object->objectId, (AlterTableStmt *) stmt);
-		paxos_utility_next(&trial_u);
-		CommandCounterIncrement();
-		if (!has_taken_effect(stmt, object))
-			ereport(ERROR, (errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
-							errmsg("the name of %s has passed to another object concurrently",
-								   before.name),
-							errhint("The statement might succeed if retried.")));
+		if (paxos_subject_missed(paxos_subject_try(&trial_u), object) ||
+			!has_taken_effect(stmt, object))
+			paxos_subject_report_missed(before.name);
 		nest_level = paxos_deparse_begin();
 		paxos_deparse_object_change(&sql, stmt, object, &before);
 		AtEOXact_GUC(true, nest_level);

@@ -21,6 +21,7 @@
 #include "catalog/pg_type.h"
 #include "commands/extension.h"
 #include "miscadmin.h"
+#include "nodes/makefuncs.h"
 #include "nodes/nodeFuncs.h"
 #include "parser/analyze.h"
 #include "parser/parse_coerce.h"
@@ -429,13 +430,14 @@ skips(PaxosUtility *u, ObjectType type, Node *name)
  * them from a snapshot would use the new cast instead, and so call its function as whoever reads the view, for example.
  */
 static void
-check_cast_replaces_nothing(const CreateCastStmt *stmt)
+check_cast_replaces_nothing(Oid source, Oid target)
 {
-	Oid source = typenameTypeId(NULL, stmt->sourcetype);
-	Oid target = typenameTypeId(NULL, stmt->targettype);
-
-	if (stmt->func != NULL && !superuser() &&
-		can_coerce_type(1, &source, &target, COERCION_EXPLICIT))
+	/* Not left to the trial, because the cast can have been dropped by then. */
+	if (OidIsValid(get_cast_oid(source, target, true)))
+		ereport(ERROR, (errcode(ERRCODE_DUPLICATE_OBJECT),
+						errmsg("cast from type %s to type %s already exists",
+							   format_type_be(source), format_type_be(target))));
+	if (can_coerce_type(1, &source, &target, COERCION_EXPLICIT))
 		ereport(ERROR,
 				(errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
 				 errmsg("must be superuser to replace the conversion from %s to %s in a replicated "
@@ -444,6 +446,23 @@ check_cast_replaces_nothing(const CreateCastStmt *stmt)
 				 errdetail("On a node that joins the cluster, existing definitions would call the "
 						   "function of the cast."),
 				 errhint("Call the function by its name, or have a superuser create the cast.")));
+}
+
+/* The types are looked up once, so that the trial and the command have those that were checked. */
+static bool
+create_cast(PaxosUtility *u)
+{
+	PaxosUtility resolved = *u;
+	CreateCastStmt *stmt = (CreateCastStmt *) paxos_utility_copy(&resolved);
+	Oid source = typenameTypeId(NULL, stmt->sourcetype);
+	Oid target = typenameTypeId(NULL, stmt->targettype);
+
+	if (stmt->func != NULL && !superuser())
+		check_cast_replaces_nothing(source, target);
+	stmt->sourcetype = makeTypeNameFromOid(source, -1);
+	stmt->targettype = makeTypeNameFromOid(target, -1);
+	return paxos_object_create(&resolved, OBJECT_CAST,
+							   (Node *) list_make2(stmt->sourcetype, stmt->targettype), false);
 }
 
 static bool
@@ -510,8 +529,11 @@ creates(PaxosUtility *u, bool *done)
 		return false;
 	if (skips(u, type, name))
 		return true;
-	if (IsA(stmt, CreateCastStmt) && !paxos_object_find(type, name, &object))
-		check_cast_replaces_nothing((CreateCastStmt *) stmt);
+	if (IsA(stmt, CreateCastStmt))
+	{
+		*done = create_cast(u);
+		return true;
+	}
 	if (IsA(stmt, CreateSeqStmt) &&
 		((CreateSeqStmt *) stmt)->sequence->relpersistence == RELPERSISTENCE_UNLOGGED)
 		ereport(ERROR, (errcode(ERRCODE_FEATURE_NOT_SUPPORTED),

@@ -254,6 +254,7 @@ create_partition(PaxosUtility *u, void *arg)
 
 	copy = (CreateStmt *) paxos_utility_copy(&trial_u);
 	copy->accessMethod = copy->partspec == NULL ? pstrdup("paxos") : NULL;
+	copy->relation->schemaname = op.schema;
 
 	PAXOS_TRIAL();
 	{
@@ -265,6 +266,9 @@ create_partition(PaxosUtility *u, void *arg)
 		check_parent(stmt, parent);
 		add_parent(&op, parent);
 		add_partners(&op, parent);
+
+		/* A superuser will attach the partition, so the trial must check the privileges on this parent. */
+		copy->inhRelations = list_make1(paxos_range_var(parent));
 		copies = on_copies(copy, parent, nsp);
 		paxos_utility_next(&trial_u);
 		CommandCounterIncrement();

@@ -46,6 +46,7 @@
 #include "ddl/retry.h"
 #include "ddl/sequence.h"
 #include "ddl/statement.h"
+#include "ddl/subject.h"
 #include "deparse/sequence.h"
 #include "deparse/table.h"
 #include "tables/inheritance.h"
@@ -617,7 +618,7 @@ first_of_a_column(const DropStmt *stmt)
 
 /* PostgreSQL checks privileges and dependencies, and says what CASCADE takes along. */
 static void
-try_drop(PaxosUtility *u)
+try_drop(PaxosUtility *u, const ObjectAddress *sequence)
 {
 	PaxosUtility trial_u = *u;
 
@@ -625,7 +626,8 @@ try_drop(PaxosUtility *u)
 	trial_u.read_only_tree = false;
 	PAXOS_TRIAL();
 	{
-		paxos_utility_next(&trial_u);
+		if (paxos_subject_missed(paxos_subject_try(&trial_u), sequence))
+			paxos_subject_report_missed(paxos_qualified_name(sequence->objectId));
 	}
 	PAXOS_END_TRIAL();
 }
@@ -655,7 +657,7 @@ attempt_drop(PaxosUtility *u, void *arg)
 	paxos_tree_add(&s.op, table, true);
 	paxos_tree_add_cascade(&s.op, list_make1(&address));
 	s.op.flags &= ~PAXOS_DDL_TREE;
-	try_drop(u);
+	try_drop(u, &address);
 	appendStringInfo(&s.sql, "DROP SEQUENCE %s%s",
 					 quote_identifier(paxos_ddl_column_of_sequence(sequence)),
 					 stmt->behavior == DROP_CASCADE ? " CASCADE" : "");

@@ -1,0 +1,22 @@
+/*
+ * subject.h
+ *	  Has a trial changed the object that the command is about (ddl/subject.c)?
+ */
+#ifndef PAXOS_DDL_SUBJECT_H
+#define PAXOS_DDL_SUBJECT_H
+
+#include "catalog/objectaddress.h"
+#include "nodes/pg_list.h"
+
+#include "base/utility.h"
+
+/* In a trial: executes the statement, and returns what it has changed, for the next two. */
+extern List *paxos_subject_try(PaxosUtility *u);
+
+/* In the same trial: has it left the object alone, and changed another one of its catalog? */
+extern bool paxos_subject_missed(const List *changes, const ObjectAddress *subject);
+
+/* 40001 */
+extern void paxos_subject_report_missed(const char *name) pg_attribute_noreturn();
+
+#endif /* PAXOS_DDL_SUBJECT_H */
