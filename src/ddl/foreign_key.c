@@ -191,11 +191,25 @@ paxos_fkey_leave_out(List *constraints)
 	return others;
 }
 
+/* Will the name mean the table that is being created? */
 static bool
 is_self(const RangeVar *pktable, const RangeVar *table, const char *schema)
 {
-	return strcmp(pktable->relname, table->relname) == 0 &&
-		   (pktable->schemaname == NULL || strcmp(pktable->schemaname, schema) == 0);
+	Oid own = get_namespace_oid(schema, false);
+	ListCell *lc;
+
+	if (strcmp(pktable->relname, table->relname) != 0)
+		return false;
+	if (pktable->schemaname != NULL)
+		return strcmp(pktable->schemaname, schema) == 0;
+	foreach (lc, fetch_search_path(true))
+	{
+		if (lfirst_oid(lc) == own)
+			return true;
+		if (OidIsValid(get_relname_relid(table->relname, lfirst_oid(lc))))
+			return false;
+	}
+	return false;
 }
 
 /*

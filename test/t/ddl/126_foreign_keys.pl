@@ -150,6 +150,11 @@ like($n[0]->try("DROP TABLE p CASCADE")->{err}, qr/NOTICE:  00000: drop cascades
 is($c->same_everywhere($keys, 'DROP ... CASCADE'), '', 'takes the keys along');
 $n[1]->sql_after_barrier("INSERT INTO plain VALUES (200, 200)");
 like($n[1]->sql("EXPLAIN DELETE FROM plain WHERE id = 1"), qr/Paxos/, 'statements have the keyed form again');
+
+$_->sql('CREATE SCHEMA archive') for @n;
+$n[0]->sql('CREATE TABLE archive.plain (id int PRIMARY KEY REFERENCES plain) USING paxos');
+is($n[1]->sql_after_barrier(q{SELECT confrelid::regclass FROM pg_constraint WHERE conrelid = 'archive.plain'::regclass AND contype = 'f'}),
+	'plain', "the search path decides whether the new table's name means itself");
 $c->await_equal;
 PaxosSchema::same_after_snapshot($c);
 done_testing();
