@@ -31,6 +31,7 @@
 #include "catalog/dependency.h"
 #include "catalog/namespace.h"
 #include "catalog/pg_class.h"
+#include "catalog/pg_inherits.h"
 #include "catalog/pg_namespace.h"
 #include "catalog/pg_policy.h"
 #include "catalog/pg_proc.h"
@@ -300,6 +301,25 @@ paxos_object_check_users(List *parts)
 	}
 }
 
+/* A superuser executes the statement here, and the origin has checked privileges only on its own local tables. */
+static void
+check_owners_of_typed_table(const ObjectAddress *type, Oid table)
+{
+	ListCell *lc;
+
+	foreach (lc, find_all_inheritors(table, NoLock, NULL))
+	{
+		ObjectAddress member = {RelationRelationId, lfirst_oid(lc), 0};
+
+		if (!has_privs_of_role(paxos_object_owner(type), paxos_object_owner(&member)))
+			ereport(ERROR, (errcode(ERRCODE_DEPENDENT_OBJECTS_STILL_EXIST),
+							errmsg("%s of this node uses %s", getObjectDescription(&member, false),
+								   getObjectDescription(type, false)),
+							errdetail("The table belongs to another role than the type."),
+							errhint("Use ALTER TABLE ... NOT OF on that node first.")));
+	}
+}
+
 /* PostgreSQL would alter them along with the type, which no command about the type accounts for. */
 static void
 check_no_typed_tables(const ObjectAddress *type, const Node *stmt)
@@ -314,13 +334,16 @@ check_no_typed_tables(const ObjectAddress *type, const Node *stmt)
 	{
 		const ObjectAddress *user = &((PaxosUse *) lfirst(lc))->user;
 
-		if (user->classId == RelationRelationId && user->objectSubId == 0 &&
-			paxos_is_consensus_table(user->objectId))
+		if (user->classId != RelationRelationId || user->objectSubId != 0)
+			continue;
+		if (paxos_is_consensus_table(user->objectId))
 			ereport(ERROR, (errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 							errmsg("cannot alter the attributes of the type of a consensus table"),
 							errhint("Use ALTER TABLE ... NOT OF, alter the type and the table, and "
 									"then use ALTER TABLE ... OF."),
 							paxos_err_decided()));
+		if (IsA(stmt, RenameStmt) && ((const RenameStmt *) stmt)->behavior == DROP_CASCADE)
+			check_owners_of_typed_table(type, user->objectId);
 	}
 }
 
