@@ -195,7 +195,8 @@ create_empty(PaxosUtility *u, void *arg)
 	*created = makeRangeVar(paxos_schema_name(nsp), name->relname, -1);
 	return paxos_object_create(
 		&empty, OBJECT_MATVIEW,
-		(Node *) list_make2(makeString((*created)->schemaname), makeString(name->relname)), false);
+		(Node *) list_make2(makeString((*created)->schemaname), makeString(name->relname)),
+		InvalidOid, false);
 }
 
 void

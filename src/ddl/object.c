@@ -234,17 +234,16 @@ write_loose_members(PaxosDdlOp *op, Oid family, List *before)
 	paxos_object_needs_new(op, &object);
 }
 
-/* Another schema can have become the first of the search path, and a view's name can have passed to a table (ddl/trigger.c). */
+/* Another schema can have become the first of the search path, and a relation's name can have passed to another. */
 static bool
-is_other_than_meant(const ObjectAddress *object, Oid nsp)
+is_other_than_meant(const ObjectAddress *object, Oid nsp, Oid relation)
 {
-	if (object->classId == TriggerRelationId)
-		return get_rel_relkind(paxos_object_relation(object)) != RELKIND_VIEW;
-	return OidIsValid(nsp) && paxos_object_has_owner(object) && !is_owned(object);
+	return paxos_object_relation(object) != relation ||
+		   (OidIsValid(nsp) && paxos_object_has_owner(object) && !is_owned(object));
 }
 
 bool
-paxos_object_create(PaxosUtility *u, ObjectType type, Node *name, bool replace)
+paxos_object_create(PaxosUtility *u, ObjectType type, Node *name, Oid relation, bool replace)
 {
 	PaxosDdlOp op = {0};
 	PaxosUtility trial_u = *u;
@@ -281,7 +280,7 @@ paxos_object_create(PaxosUtility *u, ObjectType type, Node *name, bool replace)
 			if (type != OBJECT_DEFACL) /* which need no row while they are the built-in ones */
 				elog(ERROR, "nothing was made");
 		}
-		else if (is_other_than_meant(&object, nsp))
+		else if (is_other_than_meant(&object, nsp, relation))
 			redirected = true;
 		else
 			write_new(&op, &object, nsp);

@@ -17,8 +17,12 @@
  * speaks of or needs was changed meanwhile, and nothing was done.
  */
 
-/* Under paxos.ddl = all: a statement that makes an object of this type and (qualified) name. */
-extern bool paxos_object_create(PaxosUtility *u, ObjectType type, Node *name, bool replace);
+/*
+ * Under paxos.ddl = all: a statement that makes an object of this type and (qualified) name.
+ * 'relation' is the one for which a rule, trigger, policy or statistics object has been checked, or InvalidOid.
+ */
+extern bool paxos_object_create(PaxosUtility *u, ObjectType type, Node *name, Oid relation,
+								bool replace);
 
 /* A local schema, or local default privileges, become replicated as they are. */
 extern bool paxos_object_adopt(PaxosUtility *u, const ObjectAddress *object);

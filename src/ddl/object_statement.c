@@ -95,15 +95,18 @@ shared_of(ObjectType type, List *names, bool *others)
 
 /* A view or a sequence. */
 static bool
-find_view(RangeVar *rv, ObjectAddress *object)
+is_shared_view(Oid relid, ObjectAddress *object)
 {
-	Oid relid = rv != NULL ? RangeVarGetRelid(rv, NoLock, true) : InvalidOid;
-
-	if (!OidIsValid(relid) ||
-		(get_rel_relkind(relid) != RELKIND_VIEW && get_rel_relkind(relid) != RELKIND_SEQUENCE))
+	if (get_rel_relkind(relid) != RELKIND_VIEW && get_rel_relkind(relid) != RELKIND_SEQUENCE)
 		return false;
 	ObjectAddressSet(*object, RelationRelationId, relid);
 	return is_shared(object);
+}
+
+static bool
+find_view(RangeVar *rv, ObjectAddress *object)
+{
+	return rv != NULL && is_shared_view(RangeVarGetRelid(rv, NoLock, true), object);
 }
 
 /* A composite type by its name as a relation. */
@@ -337,16 +340,15 @@ replaces(const Node *stmt)
 
 /* A rule, trigger, policy or statistics object is replicated if its relation is, whatever paxos.ddl says. */
 static bool
-is_on_shared_relation(Node *stmt, RangeVar *rv)
+is_on_shared_relation(Node *stmt, Oid relid)
 {
-	Oid relid = RangeVarGetRelid(rv, NoLock, true);
 	bool on_select = IsA(stmt, RuleStmt) && ((RuleStmt *) stmt)->event == CMD_SELECT;
 	ObjectAddress view;
 
 	if (!OidIsValid(relid) || (IsA(stmt, CreatePolicyStmt) &&
 							   (!paxos_policy_has_subquery(stmt) || paxos_table_id(relid) == 0)))
 		return false;
-	if (find_view(rv, &view))
+	if (is_shared_view(relid, &view))
 	{
 		if (!paxos_database_replicated() && !IsA(stmt, CreateStatsStmt))
 			paxos_object_refuse(&view, CreateCommandName(stmt), NULL);
@@ -393,10 +395,6 @@ has_temporary_type(const CreateFunctionStmt *stmt)
 static bool
 is_to_be_shared(Node *stmt, ObjectType type)
 {
-	RangeVar *relation = paxos_object_created_on(stmt);
-
-	if (relation != NULL)
-		return is_on_shared_relation(stmt, relation);
 	if (IsA(stmt, CreateFunctionStmt) && has_temporary_type((CreateFunctionStmt *) stmt))
 		return false;
 	if (type == OBJECT_SCHEMA || type == OBJECT_TYPE || type == OBJECT_SEQUENCE ||
@@ -462,7 +460,8 @@ create_cast(PaxosUtility *u)
 	stmt->sourcetype = makeTypeNameFromOid(source, -1);
 	stmt->targettype = makeTypeNameFromOid(target, -1);
 	return paxos_object_create(&resolved, OBJECT_CAST,
-							   (Node *) list_make2(stmt->sourcetype, stmt->targettype), false);
+							   (Node *) list_make2(stmt->sourcetype, stmt->targettype), InvalidOid,
+							   false);
 }
 
 static bool
@@ -473,6 +472,8 @@ creates(PaxosUtility *u, bool *done)
 	Node *name;
 	ObjectAddress object;
 	bool replace = replaces(stmt);
+	RangeVar *on = paxos_object_created_on(stmt);
+	Oid relation = InvalidOid;
 	Oid nsp;
 
 	if (IsA(stmt, CreateSchemaStmt))
@@ -511,7 +512,7 @@ creates(PaxosUtility *u, bool *done)
 
 		if ((!known || !replace) && !view_is_shared(u, (ViewStmt *) stmt))
 			return false;
-		*done = paxos_object_create(u, type, name, replace);
+		*done = paxos_object_create(u, type, name, InvalidOid, replace);
 		return true;
 	}
 
@@ -525,7 +526,9 @@ creates(PaxosUtility *u, bool *done)
 		*done = paxos_object_change(u, &object);
 		return true;
 	}
-	if (!is_to_be_shared(stmt, type))
+	if (on != NULL)
+		relation = RangeVarGetRelid(on, NoLock, true);
+	if (on != NULL ? !is_on_shared_relation(stmt, relation) : !is_to_be_shared(stmt, type))
 		return false;
 	if (skips(u, type, name))
 		return true;
@@ -540,7 +543,7 @@ creates(PaxosUtility *u, bool *done)
 						errmsg("unlogged sequences cannot be replicated"),
 						errhint("Omit UNLOGGED, or SET paxos.ddl = tables to create the sequence "
 								"on this node only.")));
-	*done = paxos_object_create(u, type, name, replace);
+	*done = paxos_object_create(u, type, name, relation, replace);
 	return true;
 }
 

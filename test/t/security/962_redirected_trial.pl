@@ -35,7 +35,7 @@ GRANT ALL ON gate TO app;
 CREATE FUNCTION pause() RETURNS event_trigger LANGUAGE plpgsql
 	AS $$BEGIN IF current_setting('test.pause', true) = 'on' THEN PERFORM FROM public.gate; END IF; END$$;
 CREATE EVENT TRIGGER pause ON ddl_command_start
-	WHEN TAG IN ('ALTER DOMAIN', 'ALTER TABLE', 'ALTER TYPE', 'CREATE CAST', 'CREATE TABLE', 'CREATE TRIGGER', 'DROP SEQUENCE')
+	WHEN TAG IN ('ALTER DOMAIN', 'ALTER TABLE', 'ALTER TYPE', 'CREATE CAST', 'CREATE TABLE', 'CREATE TRIGGER', 'CREATE RULE', 'DROP SEQUENCE')
 	EXECUTE FUNCTION pause();
 SQL
 my ($issuer, $holder) = ($n1->session(%app), $n1->session(%app));
@@ -82,6 +82,12 @@ $n1->sql('CREATE VIEW first.t AS SELECT 1 AS k', %app);
 race('CREATE TRIGGER "RI_ConstraintTrigger_a_1" BEFORE INSERT ON t EXECUTE FUNCTION fire()', 'DROP VIEW first.t');
 is($n2->sql_after_barrier(q{SELECT count(*) FROM pg_trigger WHERE tgname = 'RI_ConstraintTrigger_a_1'}),
 	0, 'a trigger that was meant for a view does not get past the rules for tables');
+
+$n1->sql('CREATE VIEW first.lones AS SELECT 1 AS k', %app);
+like(race('CREATE RULE r AS ON DELETE TO lones DO INSTEAD NOTHING', "DROP VIEW first.lones; $LOCAL; CREATE TABLE first.lones ()"),
+	qr/^$/, 'a rule whose view has gone is created for the local table that has the name now');
+is($n2->sql_after_barrier(q{SELECT count(*) FROM pg_rewrite WHERE rulename = 'r'}), 0, 'and stays local');
+$n1->sql('DROP TABLE first.lones', %app);
 
 is(redirect('CREATE TABLE decoy.parent (k int PRIMARY KEY) PARTITION BY LIST (k)', 'CREATE TABLE part PARTITION OF parent DEFAULT'),
 	'', 'a partition is tried with the schema and parent of its command');
