@@ -581,10 +581,14 @@ paxos_kept_compare(const PaxosSessionRow *rows, int n, px_node self, px_usec loo
 	for (int i = 0; i < n; i++)
 	{
 		const PaxosSessionRow *row = &rows[i];
+		px_usec proof_us;
 
 		if (row->ended || row->node != self)
 			continue;
 		kept = hash_search(table, &row->id, HASH_FIND, NULL);
+
+		/* Another process may have ended it, and removed its entry, since the look.  The next one will show. */
+		proof_us = kept != NULL ? sent_us : 0;
 		if (kept != NULL && kept->s.kept != row->kept)
 			continue; /* a command knows better than this look */
 		if (kept == NULL && (kept = enter(row, !shared->recovered)) != NULL)
@@ -595,7 +599,7 @@ paxos_kept_compare(const PaxosSessionRow *rows, int n, px_node self, px_usec loo
 		}
 		if (kept == NULL)
 			continue; /* when there is room */
-		prove(kept, row->kept, sent_us, served);
+		prove(kept, row->kept, proof_us, served);
 		note_ttl(row->ttl_us);
 	}
 	shared->recovered = shared->recovered || rows != NULL;

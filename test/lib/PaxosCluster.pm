@@ -988,6 +988,25 @@ sub tamper
 		UPDATE pg_class SET relam = (SELECT oid FROM pg_am WHERE amname = 'paxos') WHERE oid = '$table'::regclass;");
 }
 
+# Restarts the node with a table extended to so many gigabytes.  Sparse files stand for the dead rows that a role can leave behind.
+sub bloat
+{
+	my ($self, $table, $gigabytes) = @_;
+	my $file = $self->datadir . '/' . $self->sql("SELECT pg_relation_filepath('$table')");
+	$self->stop;
+	for my $n (0 .. $gigabytes - 1)
+	{
+		my $segment = $n == 0 ? $file : "$file.$n";
+		open my $f, '>>', $segment or croak "$segment: $!";
+		truncate $f, 1024**3 or croak "$segment: $!";
+		close $f;
+		chown((stat $file)[ 4, 5 ], $segment);
+	}
+	$self->start;
+	PaxosCluster::poll('the node is ready', sub { $self->try('SELECT paxos_barrier()')->{ok} });
+	return;
+}
+
 sub create_extension
 {
 	my ($self) = @_;

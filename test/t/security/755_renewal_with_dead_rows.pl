@@ -8,21 +8,10 @@ my $c = PaxosCluster->new(nodes => 1, conf => "autovacuum = off\n");
 my ($node) = $c->nodes;
 $node->sql($_) for 'CREATE TABLE t (id int PRIMARY KEY) USING paxos', q{SELECT paxos_record_changes('t', '1h')};
 
-# Sparse files stand for what a role leaves behind when it inserts rows, and rolls back.  The scan outlasts
-# the test.
-my $file = $node->datadir . '/' . $node->sql(q{SELECT pg_relation_filepath('paxos.subscription')});
-$node->stop;
-for my $segment ($file, map { "$file.$_" } 1 .. 1000)
-{
-	open my $f, '>>', $segment or die "$segment: $!";
-	truncate $f, 1024**3 or die "$segment: $!";
-	close $f;
-	chown((stat $file)[ 4, 5 ], $segment);
-}
-$node->start;
+# The keeper's scan of this table outlasts the test.
+$node->bloat('paxos.subscription', 1000);
 
 my $holder = $node->session;
-PaxosCluster::poll('the node is ready', sub { $node->try('SELECT paxos_barrier()')->{ok} });
 $holder->query(q{SELECT paxos_session('2s')});
 my $connected = "EXISTS (SELECT FROM pg_stat_activity WHERE pid = $holder->{pid})";
 my $start = $node->sql('SELECT now()');
