@@ -18,6 +18,9 @@
  * The NOTIFY lock is exempt, because the wait for it has a bound (writeset/notify.c).  Its holder is any committing
  * session of the server, and a cancel would end that session's wait for a synchronous standby.
  *
+ * The watching process has locks of its own to get, and a session that it has canceled may be back in the queue before it.
+ * So for these it joins the queue first, and cancels those ahead of it from a timer.
+ *
  * State: the sessions that were found recently, and the turn that was seen last.
  */
 #include "postgres.h"
@@ -34,6 +37,7 @@
 #include "catalog/pg_database.h"
 #include "miscadmin.h"
 #include "postmaster/bgworker.h"
+#include "storage/lmgr.h"
 #include "storage/lock.h"
 #include "storage/proc.h"
 #include "storage/procarray.h"
@@ -41,6 +45,8 @@
 #include "utils/fmgroids.h"
 #include "utils/lsyscache.h"
 #include "utils/memutils.h"
+#include "utils/timeout.h"
+#include "utils/timestamp.h"
 #include "utils/wait_event.h"
 
 #include "base/compat.h"
@@ -53,6 +59,8 @@
 
 /* A session that keeps blocking for this long is terminated.  One that has stopped for this long is forgotten. */
 #define PATIENCE_US UINT64CONST(1000000)
+
+#define QUEUED_MS 2
 
 typedef struct Blocker
 {
@@ -306,4 +314,69 @@ paxos_unblock_internal_tables(bool was_blocked)
 			check_holders(locks, lock, now);
 	}
 	CommitTransactionCommand();
+}
+
+static List *ahead = NIL; /* process IDs */
+static volatile sig_atomic_t ahead_canceled = false;
+
+/* Runs in a signal handler. */
+static void
+cancel_ahead(void)
+{
+	if (ahead_canceled || MyProc->waitStatus != PROC_WAIT_STATUS_WAITING)
+		return;
+	for (int i = 0; i < list_length(ahead); i++)
+		(void) kill(list_nth_int(ahead, i), SIGINT);
+	ahead_canceled = true;
+}
+
+/* The ordinary sessions that hold or request a lock which keeps readers out. */
+static List *
+find_ahead(Oid relid)
+{
+	LockData *locks = GetLockStatusData();
+	List *pids = NIL;
+	LOCKTAG tag;
+
+	SET_LOCKTAG_RELATION(tag, MyDatabaseId, relid);
+	for (const LockInstanceData *lock = locks->locks; lock < locks->locks + locks->nelements;
+		 lock++)
+	{
+		if (memcmp(&lock->locktag, &tag, sizeof(LOCKTAG)) == 0 &&
+			((lock->holdMask & LOCKBIT_ON(AccessExclusiveLock)) != 0 ||
+			 lock->waitLockMode == AccessExclusiveLock) &&
+			!is_trusted(leader_of(lock)))
+			pids = lappend_int(pids, leader_of(lock));
+	}
+	return pids;
+}
+
+void
+paxos_unblock_and_lock(Oid relid)
+{
+	static TimeoutId timer = MAX_TIMEOUTS;
+	ListCell *lc;
+
+	if (ConditionalLockRelationOid(relid, AccessShareLock))
+		return;
+	if (timer == MAX_TIMEOUTS)
+		timer = RegisterTimeout(USER_TIMEOUT, cancel_ahead);
+	ahead = find_ahead(relid);
+	ahead_canceled = false;
+	enable_timeout_every(timer, TimestampTzPlusMilliseconds(GetCurrentTimestamp(), QUEUED_MS),
+						 QUEUED_MS);
+	PG_TRY();
+	{
+		LockRelationOid(relid, AccessShareLock);
+	}
+	PG_FINALLY();
+	{
+		disable_timeout(timer, false);
+	}
+	PG_END_TRY();
+	if (!ahead_canceled)
+		return;
+	foreach (lc, ahead)
+		ereport(LOG, (errmsg("paxos: canceling process %d, which blocks the renewal of leases",
+							 lfirst_int(lc))));
 }

@@ -13,4 +13,7 @@
  */
 extern void paxos_unblock_internal_tables(bool was_blocked);
 
+/* For the same process: takes AccessShareLock on an internal relation, and cancels ordinary sessions in the way. */
+extern void paxos_unblock_and_lock(Oid relid);
+
 #endif /* PAXOS_SESSION_UNBLOCK_H */
