@@ -24,8 +24,11 @@
  */
 #include "postgres.h"
 
+#include "access/genam.h"
 #include "access/heapam.h"
+#include "access/relscan.h"
 #include "access/table.h"
+#include "access/tableam.h"
 #include "access/xact.h"
 #include "catalog/pg_type.h"
 #include "commands/async.h"
@@ -43,6 +46,7 @@
 #include "utils/snapmgr.h"
 
 #include "base/clusters.h"
+#include "base/compat.h"
 #include "base/shmem.h"
 #include "base/worker.h"
 #include "keeper/renew_ahead.h"
@@ -55,6 +59,9 @@
 /* Read at once. */
 #define MOST 1000
 #define MOST_AS_TEXT "1000"
+
+/* So many deleted rows are passed over in one transaction. */
+#define MOST_DELETED 10000
 
 /* One row of the table. */
 typedef struct Left
@@ -88,6 +95,72 @@ column(uint64 row, int n)
 	bool isnull;
 
 	return SPI_getbinval(SPI_tuptable->vals[row], SPI_tuptable->tupdesc, n, &isnull);
+}
+
+/*
+ * Move the position over deleted rows, of which an old snapshot can keep millions.  Returns true if there may be more.
+ * The active snapshot shows at least 'applied'.  A later slot may still get rows, so it is not passed over.
+ */
+static bool
+skip_deleted(Oid index_id, px_slot applied)
+{
+	Relation rel = paxos_open_internal("notification", AccessShareLock);
+	Relation index = index_open(index_id, AccessShareLock);
+	TupleTableSlot *row = table_slot_create(rel, NULL);
+	ScanKeyData position[2];
+	ScanKeyData key = {.sk_flags = SK_ROW_HEADER,
+					   .sk_attno = 1,
+					   .sk_strategy = BTGreaterStrategyNumber,
+					   .sk_argument = PointerGetDatum(position)};
+	IndexScanDesc scan;
+	int n = 0;
+
+	ScanKeyInit(&position[0], 1, BTGreaterStrategyNumber, F_BTINT8CMP, Int64GetDatum(last_slot));
+	ScanKeyInit(&position[1], 2, BTGreaterStrategyNumber, F_BTINT4CMP, Int32GetDatum(last_number));
+	position[0].sk_flags = SK_ROW_MEMBER;
+	position[1].sk_flags = SK_ROW_MEMBER | SK_ROW_END;
+	scan = PaxosIndexBeginScan(rel, index, GetActiveSnapshot(), 1);
+	scan->xs_want_itup = true;
+	index_rescan(scan, &key, 1, NULL, 0);
+	while (n < MOST_DELETED && index_getnext_tid(scan, ForwardScanDirection) != NULL &&
+		   !index_fetch_heap(scan, row))
+	{
+		bool isnull;
+		int64 slot = DatumGetInt64(index_getattr(scan->xs_itup, 1, scan->xs_itupdesc, &isnull));
+
+		if (slot > (int64) applied)
+			break;
+
+		/* Stay before it: if it was rolled back, another row can have the same key. */
+		last_slot = slot;
+		last_number =
+			DatumGetInt32(index_getattr(scan->xs_itup, 2, scan->xs_itupdesc, &isnull)) - 1;
+		n++;
+	}
+	index_endscan(scan);
+	ExecDropSingleTupleTableSlot(row);
+	index_close(index, NoLock);
+	table_close(rel, NoLock);
+	return n == MOST_DELETED;
+}
+
+static bool
+look_and_skip(void)
+{
+	px_slot applied;
+	Oid index_id;
+	bool more;
+
+	LWLockAcquire(paxos_learner_lock, LW_SHARED);
+	applied = paxos_shared->applied;
+	LWLockRelease(paxos_learner_lock);
+	StartTransactionCommand();
+	index_id = paxos_internal_relid("notification_order"); /* an older script has none */
+	PushActiveSnapshot(GetTransactionSnapshot());
+	more = OidIsValid(index_id) && skip_deleted(index_id, applied);
+	PopActiveSnapshot();
+	CommitTransactionCommand();
+	return more;
 }
 
 /* The oldest, in their order. */
@@ -206,6 +279,12 @@ guarded(bool deliver, bool drop, bool in_trouble)
 		/* who finds the queue full does not look whether all listeners have read on; this does */
 		if (in_trouble)
 			(void) OidFunctionCall0(F_PG_NOTIFICATION_QUEUE_USAGE);
+		while (deliver && look_and_skip())
+		{
+			CHECK_FOR_INTERRUPTS();
+			paxos_renew_ahead();
+			paxos_unblock_internal_tables(false);
+		}
 		while (deliver && look_and_say(drop))
 		{
 			CHECK_FOR_INTERRUPTS();

@@ -1,0 +1,34 @@
+# An old snapshot keeps delivered notifications in their table, and any role can send millions.  The notifier must renew
+# leases while it passes over them (learner/notifier.c).
+# Takes long
+use strict;
+use warnings;
+use PaxosCluster;
+use Test::More;
+
+my $c = PaxosCluster->new(nodes => 2, conf => "autovacuum = off\n");
+my ($origin, $node) = $c->nodes;
+$node->sql($_) for 'CREATE TABLE t (id int PRIMARY KEY) USING paxos', q{SELECT paxos_record_changes('t', '1h')};
+
+# The keeper's scan of this table outlasts the test.
+$node->bloat('paxos.subscription', 1000);
+
+my $reader = $node->session;
+$reader->query('BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT 1');
+
+# These stand for delivered ones.  They are in random order, so that fewer take as long.
+$node->sql(<<'SQL');
+BEGIN;
+SET LOCAL allow_system_table_mods = on;
+INSERT INTO paxos.notification SELECT 1, i, 'c', '' FROM generate_series(1, 3000000) i ORDER BY random();
+DELETE FROM paxos.notification;
+COMMIT;
+SQL
+
+my $holder = $node->session;
+$holder->query(q{SELECT paxos_session('2s')});
+$origin->sql("SET paxos.notify_always = on; NOTIFY c, 'n$_'; SELECT pg_sleep(1)") for 1 .. 6;
+$node->sql('SELECT paxos_barrier()');
+ok($node->poll_sql('SELECT count(*) FROM paxos.notification', 0), 'new notifications are delivered');
+is($node->sql("SELECT count(*) FROM pg_stat_activity WHERE pid = $holder->{pid}"), 1, 'a short lease is renewed meanwhile');
+done_testing;
