@@ -245,9 +245,11 @@ look(px_usec sent_us)
 		LockRelationOid(own_tables[i], AccessShareLock);
 	}
 	now = paxos_now_us();
-	served = paxos_kept_served();
 	(void) hear(0);
 	snapshot = RegisterSnapshot(GetLatestSnapshot());
+
+	/* After the snapshot, or a pause in between would count as silence after a heartbeat that it shows. */
+	served = paxos_kept_served();
 	if (changed && (sent_us != 0 || now >= next_reading()))
 	{
 		read_sessions(snapshot, now, served);
