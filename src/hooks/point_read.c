@@ -43,6 +43,7 @@
 #include "hooks/transparent_read.h"
 #include "tables/table.h"
 #include "writeset/calls.h"
+#include "writeset/row_lock.h"
 
 /* ---- which statements ---- */
 
@@ -123,6 +124,7 @@ bool
 paxos_is_point_read(const PlannedStmt *stmt)
 {
 	const Plan *plan = stmt->planTree;
+	bool locks = true;
 
 	if (!paxos_row_locks_replace_read_index() || stmt->subplans != NIL || paxos_calls_reader(stmt))
 		return false;
@@ -132,7 +134,9 @@ paxos_is_point_read(const PlannedStmt *stmt)
 			plan = outerPlan(plan);
 		if (IsA(plan, LockRows))
 			plan = outerPlan(plan);
-		else if (!TransactionIdIsValid(GetTopTransactionIdIfAny()))
+		else if (TransactionIdIsValid(GetTopTransactionIdIfAny()))
+			locks = false;
+		else
 			return false;
 	}
 	else if ((stmt->commandType == CMD_UPDATE || stmt->commandType == CMD_DELETE) &&
@@ -141,6 +145,7 @@ paxos_is_point_read(const PlannedStmt *stmt)
 	else
 		return false;
 	return (IsA(plan, SeqScan) || IsA(plan, IndexScan)) && !plan->parallel_aware &&
+		   (!locks || paxos_plan_locks_rows_of(stmt, ((const Scan *) plan)->scanrelid)) &&
 		   scans_by_primary_key(stmt, plan);
 }
 

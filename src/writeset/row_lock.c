@@ -158,6 +158,21 @@ watch(PlanState *state, void *again)
 }
 
 bool
+paxos_plan_locks_rows_of(const PlannedStmt *stmt, Index scanrelid)
+{
+	ListCell *lc;
+
+	foreach (lc, stmt->rowMarks)
+	{
+		const PlanRowMark *mark = lfirst_node(PlanRowMark, lc);
+
+		if (mark->rti == scanrelid && RowMarkRequiresRowShareLock(mark->markType))
+			return true;
+	}
+	return list_member_int(stmt->resultRelations, (int) scanrelid);
+}
+
+bool
 paxos_rowlock_announce(PlannedStmt *stmt)
 {
 	bool any = false;

@@ -47,6 +47,7 @@
 #include "command/row_key.h"
 #include "session/hot_rows.h"
 #include "tables/table.h"
+#include "writeset/row_lock.h"
 #include "writeset/row_queue.h"
 
 /* A statement that finds more rows taken waits for the others at the row: locks take room that all share. */
@@ -234,6 +235,8 @@ paxos_row_queue_watch_scan(PlanState *scan)
 
 	if (scan == NULL || IsolationUsesXactSnapshot() || watched_scan(scan) != NULL ||
 		(!IsA(scan, IndexScanState) && !IsA(scan, SeqScanState) && !IsA(scan, BitmapHeapScanState)))
+		return;
+	if (!paxos_plan_locks_rows_of(scan->state->es_plannedstmt, ((Scan *) scan->plan)->scanrelid))
 		return;
 	rel = ((ScanState *) scan)->ss_currentRelation;
 	if (!paxos_is_consensus_table(RelationGetRelid(rel)) || !OidIsValid(PaxosPrimaryKeyIndex(rel)))
