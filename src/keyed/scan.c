@@ -584,6 +584,27 @@ take(KeyedState *state, bool applied, char *previous, char *current)
 		state->images = lappend(state->images, image);
 }
 
+/*
+ * Domains are read as their base types.  A value that the statement has kept need not satisfy a constraint that is
+ * NOT VALID, and an error would say that the statement has failed.
+ */
+static TupleDesc
+image_descriptor(Relation rel)
+{
+	TupleDesc desc = CreateTupleDescCopy(RelationGetDescr(rel));
+
+	for (int i = 0; i < desc->natts; i++)
+	{
+		Form_pg_attribute att = TupleDescAttr(desc, i);
+
+		if (!att->attisdropped)
+			att->atttypid = getBaseTypeAndTypmod(att->atttypid, &att->atttypmod);
+	}
+	desc->tdtypeid = RECORDOID;
+	desc->tdtypmod = -1;
+	return BlessTupleDesc(desc);
+}
+
 /* The row, as the scan's tuple.  Its text was written under the learner's settings. */
 static void
 fill_tuple(TupleTableSlot *tuple, TupleDesc desc, const char *image)
@@ -628,12 +649,7 @@ execute(KeyedState *state)
 	(void) paxos_known_table_id(form->relid);
 	made = make_command(&command, form, rel, ps, &ordinary);
 	if (form->returning)
-	{
-		state->desc = CreateTupleDescCopy(RelationGetDescr(rel));
-		state->desc->tdtypeid = RECORDOID;
-		state->desc->tdtypmod = -1;
-		state->desc = BlessTupleDesc(state->desc);
-	}
+		state->desc = image_descriptor(rel);
 	locked = list_copy(RelationGetIndexList(rel));
 	locked = lappend_oid(locked, form->relid);
 	sequences = locked_sequences(form);
