@@ -7,7 +7,8 @@
  * uses the table there.  Two rules prevent that.
  *
  * Where the origin means a local object (a trigger function, a schema), or a local object is about to become the
- * replicated one, it must have the same owner as on the origin, or belong to a superuser.
+ * replicated one, it must have the same owner as on the origin, or belong to a superuser.  A snapshot gives a
+ * superuser's object to no ordinary role, which could then replace what local code calls.
  *
  * Everything else that a definition refers to is built in, replicated, or part of an extension; the origin has
  * checked that.  So the learner reads the dependencies of whatever it has created or altered, and a local object of
@@ -105,6 +106,24 @@ paxos_binding_check(const ObjectAddress *object, const char *owner)
 			ERROR,
 			(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE), errmsg("%s", objection),
 			 errdetail("A replicated definition would use it in place of another object."),
+			 errhint("Drop or rename it, or give it the owner that it has on the other nodes.")));
+}
+
+void
+paxos_binding_check_transfer(const ObjectAddress *object, const char *owner)
+{
+	Oid new_owner = get_role_oid(owner, true);
+	bool is_new;
+	Oid role = owner_of(object, &is_new);
+
+	paxos_binding_check(object, owner);
+	if (OidIsValid(role) && role != new_owner && !superuser_arg(new_owner))
+		ereport(
+			ERROR,
+			(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+			 errmsg("%s of this node belongs to role \"%s\"", getObjectDescription(object, false),
+					GetUserNameFromId(role, false)),
+			 errdetail("It would become a replicated object of role \"%s\".", owner),
 			 errhint("Drop or rename it, or give it the owner that it has on the other nodes.")));
 }
 

@@ -16,6 +16,9 @@ extern char *paxos_binding_objection(const ObjectAddress *object, const char *ow
 /* Raises that reason as an error of this node: the command or snapshot is tried again until it is repaired. */
 extern void paxos_binding_check(const ObjectAddress *object, const char *owner);
 
+/* The same for an object that is about to be given to 'owner'.  A superuser's will do only for another superuser. */
+extern void paxos_binding_check_transfer(const ObjectAddress *object, const char *owner);
+
 /* The same for a shell that a new operator of this name would fill.  Here a superuser's will not do. */
 extern void paxos_binding_check_shell(ObjectWithArgs *name, const char *owner);
 

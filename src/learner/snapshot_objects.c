@@ -552,7 +552,7 @@ load(const PaxosObjectPart *part)
 					(errcode(ERRCODE_DUPLICATE_OBJECT),
 					 errmsg("local %s blocks replication", getObjectDescription(&object, false)),
 					 errhint("Rename or drop it.")));
-		paxos_binding_check(&object, part->owner); /* its privileges and rules would remain */
+		paxos_binding_check_transfer(&object, part->owner);
 	}
 	if (paxos_object_is_sequence(&object))
 		paxos_object_record(part->id, &object, part->altered); /* which spreads it */
