@@ -53,6 +53,7 @@
 #include "apply/placeholder.h"
 #include "apply/snapshot_table.h"
 #include "apply/statement.h"
+#include "apply/temporary.h"
 #include "base/scratch_name.h"
 #include "command/command.h"
 #include "deparse/grant.h"
@@ -218,6 +219,8 @@ delete_all(List *ids)
 			continue;
 		if (OidIsValid(paxos_object_relation(&object)))
 			(void) paxos_lock_for_apply(paxos_object_relation(&object), AccessExclusiveLock);
+		if (object.classId == RelationRelationId)
+			paxos_drop_temporary_views(object.objectId);
 		add_exact_object_address(&object, targets);
 		parts = list_concat(parts, paxos_object_parts(&object));
 	}
