@@ -806,12 +806,42 @@ needs_grant_option(const PaxosDdlOp *op, Node *stmt, Oid table)
 							   ACL_USAGE) == ACLCHECK_OK;
 }
 
+/* The description of a local object that can make PostgreSQL refuse to change the table's row type, or NULL. */
+static char *
+local_user_of_rows(const Node *stmt, Oid table)
+{
+	ListCell *lc;
+
+	foreach (lc, paxos_row_type_uses(stmt, table))
+	{
+		const ObjectAddress *user = &((PaxosUse *) lfirst(lc))->user;
+		int64 id;
+
+		if (paxos_object_place(user, &id) == PAXOS_PLACE_LOCAL)
+			return getObjectDescription(user, true);
+	}
+	return NULL;
+}
+
+/* Replaces PostgreSQL's error, which would be taken for the result of the command on all nodes. */
+static void
+report_local_user(const char *user)
+{
+	FlushErrorState();
+	paxos_err_forget();
+	ereport(ERROR,
+			(errcode(ERRCODE_DEPENDENT_OBJECTS_STILL_EXIST),
+			 errmsg("%s of this node uses the row type of a consensus table that is altered", user),
+			 errhint("Drop it, or the part of it that has the dependency.")));
+}
+
 static void
 run_one(const PaxosDdlOp *op, Node *stmt, Oid table)
 {
 	MemoryContext caller = CurrentMemoryContext;
 	bool may_lack_option = needs_grant_option(op, stmt, table);
 	bool clones = paxos_has_cloned_triggers(table);
+	const char *local_user = local_user_of_rows(stmt, table);
 	Oid user;
 	int security;
 
@@ -830,6 +860,11 @@ run_one(const PaxosDdlOp *op, Node *stmt, Oid table)
 	{
 		ErrorData *error;
 
+		if (local_user != NULL && geterrcode() == ERRCODE_FEATURE_NOT_SUPPORTED)
+		{
+			MemoryContextSwitchTo(caller);
+			report_local_user(local_user);
+		}
 		/* Only what is replicated can depend on a consensus table (hooks/guard.c). */
 		if (geterrcode() == ERRCODE_DEPENDENT_OBJECTS_STILL_EXIST)
 			(void) paxos_err_decided();

@@ -855,7 +855,9 @@ change(const PaxosDdlOp *op, List *statements, int64 number, bool checking)
 		check_no_typed_tables(&object, stmt);
 		if (looks_at_users(stmt))
 		{
-			paxos_object_check_users(paxos_object_parts(&object));
+			paxos_object_check_users(object.classId == TypeRelationId
+										 ? paxos_object_containers(object.objectId)
+										 : paxos_object_parts(&object));
 
 			/* rows are read at the slot alone */
 			if (checking && op->n_tables > 0)
@@ -907,6 +909,24 @@ change(const PaxosDdlOp *op, List *statements, int64 number, bool checking)
 		check_order(op->object_ids[0], checking);
 }
 
+/* They go with the table, as they do for DROP TABLE.  Their sessions may be dropping them. */
+static void
+add_temporary_functions(const ObjectAddress *table, ObjectAddresses *targets)
+{
+	ListCell *lc;
+
+	foreach (lc, paxos_object_uses(paxos_object_parts(table)))
+	{
+		const ObjectAddress *user = &((PaxosUse *) lfirst(lc))->user;
+
+		if (!paxos_is_temporary_function(user->classId, user->objectId))
+			continue;
+		paxos_lock_object_for_apply(user->classId, user->objectId, AccessExclusiveLock);
+		if (SearchSysCacheExists1(PROCOID, ObjectIdGetDatum(user->objectId)))
+			add_exact_object_address(user, targets);
+	}
+}
+
 /*
  * All or none, and nothing else: what else uses one of them, and goes through the log,
  * has come meanwhile.
@@ -948,6 +968,7 @@ drop(const PaxosDdlOp *op, bool checking)
 
 		ObjectAddressSet(table, RelationRelationId, paxos_table_relid(op->table_ids[i]));
 		paxos_drop_temporary_views(table.objectId);
+		add_temporary_functions(&table, targets);
 		add_exact_object_address(&table, targets);
 	}
 	PG_TRY();

@@ -16,12 +16,16 @@
 #include "catalog/dependency.h"
 #include "catalog/pg_class.h"
 #include "catalog/pg_inherits.h"
+#include "catalog/pg_rewrite.h"
+#include "catalog/pg_type.h"
+#include "parser/parse_type.h"
 #include "utils/lsyscache.h"
 
 #include "apply/temporary.h"
 #include "session/yield.h"
 #include "tables/cascade.h"
 #include "tables/object.h"
+#include "tables/object_use.h"
 
 /* Its session can hold a lock on anything that depends on the view, for as long as it likes. */
 static void
@@ -67,12 +71,57 @@ paxos_drop_temporary_views(Oid relid)
 	drop_views_of(relid, InvalidAttrNumber);
 }
 
+/* A new column needs values if it has a default or is generated, or if a domain has to be checked. */
+static bool
+computes_values(const AlterTableCmd *cmd)
+{
+	const ColumnDef *column = (const ColumnDef *) cmd->def;
+
+	if (cmd->subtype != AT_AddColumn)
+		return cmd->subtype == AT_AlterColumnType;
+	return column->constraints != NIL ||
+		   get_typtype(LookupTypeNameOid(NULL, column->typeName, true)) == TYPTYPE_DOMAIN;
+}
+
+List *
+paxos_row_type_uses(const Node *stmt, Oid table)
+{
+	List *uses = NIL;
+	bool computes = false;
+	ListCell *lc;
+
+	foreach (lc, IsA(stmt, AlterTableStmt) ? ((const AlterTableStmt *) stmt)->cmds : NIL)
+		computes |= computes_values(lfirst_node(AlterTableCmd, lc));
+	foreach (lc, computes ? find_all_inheritors(table, NoLock, NULL) : NIL)
+		uses = list_concat(
+			uses, paxos_object_uses(paxos_object_containers(get_rel_type_id(lfirst_oid(lc)))));
+	return uses;
+}
+
+/* Recent releases of PostgreSQL refuse to change a row type that a stored expression names. */
+static void
+drop_users_of_row_type(const AlterTableStmt *stmt, Oid table)
+{
+	ListCell *lc;
+
+	foreach (lc, paxos_row_type_uses((const Node *) stmt, table))
+	{
+		const ObjectAddress *user = &((PaxosUse *) lfirst(lc))->user;
+		ObjectAddress view = paxos_cascade_whole(user);
+
+		if (user->classId == RewriteRelationId && view.classId == RelationRelationId &&
+			paxos_is_temporary_view(view.objectId))
+			drop_view(&view);
+	}
+}
+
 void
 paxos_drop_temporary_views_for(const AlterTableStmt *stmt, Oid table)
 {
 	ListCell *lc;
 	ListCell *lt;
 
+	drop_users_of_row_type(stmt, table);
 	foreach (lc, stmt->cmds)
 	{
 		const AlterTableCmd *cmd = lfirst_node(AlterTableCmd, lc);

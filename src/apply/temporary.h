@@ -13,4 +13,7 @@ extern void paxos_drop_temporary_views(Oid relid);
 /* Only those that use a column which the statement drops or converts, also in the table's children. */
 extern void paxos_drop_temporary_views_for(const AlterTableStmt *stmt, Oid table);
 
+/* If the statement computes values of a column: the PaxosUse of the table's row type, and of the types that contain it. */
+extern List *paxos_row_type_uses(const Node *stmt, Oid table);
+
 #endif /* PAXOS_APPLY_TEMPORARY_H */

@@ -329,6 +329,43 @@ paxos_object_tables(const ObjectAddress *type)
 	return ids;
 }
 
+/* InvalidOid unless the user is a type, or a column of a relation with a row type. */
+static Oid
+containing_type(const ObjectAddress *user)
+{
+	if (user->classId == TypeRelationId)
+		return user->objectId;
+	return user->classId == RelationRelationId ? get_rel_type_id(user->objectId) : InvalidOid;
+}
+
+List *
+paxos_object_containers(Oid type)
+{
+	List *all = NIL;
+	List *types = list_make1_oid(type);
+
+	/* The list grows on the way. */
+	for (int i = 0; i < list_length(types); i++)
+	{
+		List *parts =
+			paxos_object_parts(&(ObjectAddress){TypeRelationId, list_nth_oid(types, i), 0});
+		ListCell *lc;
+
+		CHECK_FOR_INTERRUPTS();
+		foreach (lc, paxos_object_uses(parts))
+		{
+			const ObjectAddress *user = &((PaxosUse *) lfirst(lc))->user;
+			int64 id;
+
+			if (OidIsValid(containing_type(user)) &&
+				paxos_object_place(user, &id) != PAXOS_PLACE_LOCAL)
+				types = list_append_unique_oid(types, containing_type(user));
+		}
+		all = list_concat(all, parts);
+	}
+	return all;
+}
+
 /* ------------------------------------------------------------------
  * What a statement needs
  * ------------------------------------------------------------------

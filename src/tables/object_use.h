@@ -29,6 +29,12 @@ extern List *paxos_object_relatives(const ObjectAddress *object);
 /* The numbers of the consensus tables that hold values of this type, in order. */
 extern List *paxos_object_tables(const ObjectAddress *type);
 
+/*
+ * The parts of a type, and of the replicated types and row types that contain it at any depth.  PostgreSQL examines
+ * the users of all of them before it changes the type.
+ */
+extern List *paxos_object_containers(Oid type);
+
 /* A command needs this object, as it is now; or all that this new one refers to.
  * 0A000 for what is of this node alone. */
 extern void paxos_object_need(PaxosDdlOp *op, int64 id);
