@@ -6,7 +6,8 @@
  * way, as its session's open transaction would.  DDL that is issued on the view's own node sees the view, and is
  * rejected beforehand, as in PostgreSQL.
  *
- * A view may depend on the table and its columns, and on nothing else of it (hooks/dependents.c).
+ * A view may depend on the table and its columns, and on nothing else of it (hooks/dependents.c).  A temporary function
+ * gives way if it uses the row type and has parsed expressions.
  *
  * No state.
  */
@@ -20,20 +21,22 @@
 #include "catalog/pg_type.h"
 #include "parser/parse_type.h"
 #include "utils/lsyscache.h"
+#include "utils/syscache.h"
 
 #include "apply/temporary.h"
 #include "session/yield.h"
 #include "tables/cascade.h"
 #include "tables/object.h"
 #include "tables/object_use.h"
+#include "tables/reparse.h"
 
-/* Its session can hold a lock on anything that depends on the view, for as long as it likes. */
+/* Its session can hold a lock on anything that depends on the view or function, for as long as it likes. */
 static void
-drop_view(const ObjectAddress *view)
+drop_temporary(const ObjectAddress *temporary)
 {
 	ListCell *lc;
 
-	foreach (lc, paxos_cascade_all(list_make1(unconstify(ObjectAddress *, view))))
+	foreach (lc, paxos_cascade_all(list_make1(unconstify(ObjectAddress *, temporary))))
 	{
 		const ObjectAddress *object = lfirst(lc);
 
@@ -42,8 +45,9 @@ drop_view(const ObjectAddress *view)
 		else
 			paxos_lock_object_for_apply(object->classId, object->objectId, AccessExclusiveLock);
 	}
-	if (get_rel_relkind(view->objectId) == RELKIND_VIEW)
-		performDeletion(view, DROP_CASCADE,
+	if (SearchSysCacheExists1(temporary->classId == RelationRelationId ? RELOID : PROCOID,
+							  ObjectIdGetDatum(temporary->objectId)))
+		performDeletion(temporary, DROP_CASCADE,
 						PERFORM_DELETION_QUIETLY | PERFORM_DELETION_INTERNAL |
 							PERFORM_DELETION_SKIP_EXTENSIONS);
 	CommandCounterIncrement();
@@ -61,7 +65,7 @@ drop_views_of(Oid relid, AttrNumber attnum)
 		const ObjectAddress *user = lfirst(lc);
 
 		if (user->classId == RelationRelationId && paxos_is_temporary_view(user->objectId))
-			drop_view(user);
+			drop_temporary(user);
 	}
 }
 
@@ -111,7 +115,10 @@ drop_users_of_row_type(const AlterTableStmt *stmt, Oid table)
 
 		if (user->classId == RewriteRelationId && view.classId == RelationRelationId &&
 			paxos_is_temporary_view(view.objectId))
-			drop_view(&view);
+			drop_temporary(&view);
+		else if (paxos_is_temporary_function(user->classId, user->objectId) &&
+				 paxos_needs_parsing(user))
+			drop_temporary(user);
 	}
 }
 

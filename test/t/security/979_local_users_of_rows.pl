@@ -35,7 +35,10 @@ $n1->sql('ALTER TABLE t ALTER a TYPE numeric');
 is($n2->sql_after_barrier($columns), 'numeric', 'and gives way');
 
 is($bob->query('CREATE FUNCTION pg_temp.f() RETURNS bool RETURN NULL::t IS NULL'), '', 'a temporary function names it');
-applied('ALTER TABLE t ALTER a TYPE bigint', 'DROP FUNCTION IF EXISTS pg_temp.f', 'the nodes agree');
+$bob->query(q{CREATE FUNCTION pg_temp.g(t) RETURNS int LANGUAGE sql AS 'SELECT $1.k'});
+$n1->sql('ALTER TABLE t ALTER a TYPE bigint');
+is($n2->sql_after_barrier($columns), 'bigint', 'and gives way, too');
+is($bob->query('SELECT pg_temp.g((1, 2))'), 1, 'one that merely takes a row stays');
 
 is($bob->query('SET paxos.ddl = tables; CREATE TABLE l (v v) USING heap'), '', 'a local table stores rows through a view');
 $n1->sql('ALTER TABLE t ADD b text');
