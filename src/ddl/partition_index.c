@@ -330,6 +330,14 @@ paxos_deparse_partition_indexes(StringInfo out, Oid target, List *relids, List *
  * ------------------------------------------------------------------
  */
 
+/* The copies are in schemas that are open to everybody, and a superuser creates the real indexes. */
+static void
+check_may_create_in(Oid nsp)
+{
+	if (PaxosSchemaAclCheck(nsp, GetUserId(), ACL_CREATE) != ACLCHECK_OK)
+		aclcheck_error(ACLCHECK_NO_PRIV, OBJECT_SCHEMA, get_namespace_name(nsp));
+}
+
 bool
 paxos_partition_create_index(PaxosUtility *u, IndexStmt *stmt, Oid table, const char *name)
 {
@@ -340,8 +348,7 @@ paxos_partition_create_index(PaxosUtility *u, IndexStmt *stmt, Oid table, const 
 	int64 bytes = 0;
 	Oid nsp = get_rel_namespace(table);
 
-	if (PaxosSchemaAclCheck(nsp, GetUserId(), ACL_CREATE) != ACLCHECK_OK)
-		aclcheck_error(ACLCHECK_NO_PRIV, OBJECT_SCHEMA, get_namespace_name(nsp));
+	check_may_create_in(nsp);
 	op.kind = PAXOS_DDL_ALTER;
 	op.schema = paxos_schema_name(nsp);
 	op.owner = GetUserNameFromId(GetUserId(), false);
@@ -354,6 +361,7 @@ paxos_partition_create_index(PaxosUtility *u, IndexStmt *stmt, Oid table, const 
 		List *before;
 		StringInfoData out;
 		int nest_level;
+		ListCell *lc;
 
 		LockRelationOid(table, AccessShareLock);
 		paxos_tree_add(&op, table, true);
@@ -373,6 +381,8 @@ paxos_partition_create_index(PaxosUtility *u, IndexStmt *stmt, Oid table, const 
 		initStringInfo(&out);
 		paxos_deparse_partition_indexes(&out, table, below, before, &names);
 		AtEOXact_GUC(true, nest_level);
+		foreach (lc, names)
+			check_may_create_in(((NameTaken *) lfirst(lc))->nsp);
 		op.sql = out.data;
 		paxos_ddl_check_dependencies(&op, paxos_copy_of(paxos_tree_top(table)), InvalidOid);
 	}
