@@ -84,11 +84,11 @@
 #include "ddl/conversion_lock.h"
 #include "ddl/heavy.h"
 #include "ddl/index_code.h"
+#include "ddl/kept_privileges.h"
 #include "ddl/members.h"
 #include "ddl/retry.h"
 #include "ddl/statement.h"
 #include "ddl/transaction.h"
-#include "deparse/grant.h"
 #include "deparse/query.h"
 #include "deparse/sequence.h"
 #include "deparse/table.h"
@@ -104,16 +104,6 @@
 #include "tables/table.h"
 #include "writeset/capture.h"
 #include "writeset/propose.h"
-
-/* Whom other nodes must know. */
-static const char *const grantees_query =
-	"SELECT DISTINCT pg_get_userbyid(a.grantee) FROM"
-	" (SELECT x.* FROM pg_class c, aclexplode(c.relacl) x WHERE c.oid = $1 UNION ALL"
-	"  SELECT x.* FROM pg_depend d JOIN pg_class c ON c.oid = d.objid, aclexplode(c.relacl) x"
-	"  WHERE d.classid = 'pg_class'::regclass AND d.refclassid = 'pg_class'::regclass"
-	"  AND d.refobjid = $1 AND c.relkind = 'S' UNION ALL"
-	"  SELECT x.* FROM pg_attribute b, aclexplode(b.attacl) x"
-	"  WHERE b.attrelid = $1 AND NOT b.attisdropped) a WHERE a.grantee <> 0";
 
 /* A table on its way. */
 typedef struct Becoming
@@ -398,7 +388,7 @@ write_down(Becoming *b)
 	paxos_loadable_check_new(&(ObjectAddress){RelationRelationId, b->relid, 0});
 	appendStringInfoString(&b->sql, definition);
 	append_all(b, rest);
-	append_all(b, paxos_ddl_texts_of(paxos_grants_query, b->relid));
+	append_all(b, paxos_kept_privileges(b->relid, true));
 	if (paxos_version_in_use() >= PAXOS_VERSION_1_2)
 		append_all(b, paxos_deparse_sequences(b->relid));
 }
@@ -579,11 +569,9 @@ static void
 ask(Becoming *b)
 {
 	char *owner = GetUserNameFromId(b->owner, false);
-	List *roles = paxos_ddl_texts_of(grantees_query, b->relid);
 
 	paxos_ddl_ask_members(b->schema, owner, 0, paxos_ddl_names_taken(b->relid));
-	if (roles != NIL)
-		paxos_ddl_ask_roles(roles);
+	paxos_kept_privileges_ask(b->relid);
 }
 
 static void

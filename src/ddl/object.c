@@ -65,6 +65,7 @@
 #include "ddl/grant.h"
 #include "ddl/grant_option.h"
 #include "ddl/index_code.h"
+#include "ddl/kept_privileges.h"
 #include "ddl/members.h"
 #include "ddl/object.h"
 #include "ddl/object_clauses.h"
@@ -148,6 +149,23 @@ check_matview(Oid relid)
 	paxos_portable_check_table(relid);
 }
 
+/* CREATE OR REPLACE of a local function or view keeps its privileges.  It must not be more open elsewhere. */
+static void
+append_revoked_defaults(PaxosDdlOp *op, const ObjectAddress *object)
+{
+	bool is_local_view = object->classId == RelationRelationId &&
+						 get_rel_relkind(object->objectId) == RELKIND_VIEW &&
+						 paxos_object_id(object->classId, object->objectId) == 0;
+	char *revoke;
+
+	if ((object->classId != ProcedureRelationId && !is_local_view) ||
+		paxos_version_in_use() < PAXOS_VERSION_1_2)
+		return;
+	revoke = paxos_revoked_defaults(object);
+	if (revoke != NULL)
+		op->sql = psprintf("%s; %s", op->sql, revoke);
+}
+
 static void
 write_new(PaxosDdlOp *op, const ObjectAddress *object, Oid nsp)
 {
@@ -169,11 +187,7 @@ write_new(PaxosDdlOp *op, const ObjectAddress *object, Oid nsp)
 		op->sql = psprintf("%s; ALTER %s %s OWNER TO %s", op->sql, paxos_object_kind(object),
 						   paxos_object_name(object), quote_identifier(op->owner));
 
-	/* CREATE OR REPLACE of a local function keeps its privileges.  It must not be open elsewhere. */
-	if (object->classId == ProcedureRelationId && paxos_version_in_use() >= PAXOS_VERSION_1_2 &&
-		PaxosFunctionAclCheck(object->objectId, ACL_ID_PUBLIC) != ACLCHECK_OK)
-		op->sql = psprintf("%s; REVOKE ALL ON ROUTINE %s FROM PUBLIC", op->sql,
-						   paxos_object_name(object));
+	append_revoked_defaults(op, object);
 	if (OidIsValid(nsp))
 	{
 		ObjectAddress schema;

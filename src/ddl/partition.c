@@ -49,6 +49,7 @@
 #include "catalog/partition.h"
 #include "catalog/pg_class.h"
 #include "catalog/pg_inherits.h"
+#include "catalog/pg_policy.h"
 #include "miscadmin.h"
 #include "storage/lmgr.h"
 #include "utils/acl.h"
@@ -63,6 +64,7 @@
 #include "command/command.h"
 #include "ddl/clauses.h"
 #include "ddl/copy.h"
+#include "ddl/kept_privileges.h"
 #include "ddl/partition.h"
 #include "ddl/partition_index.h"
 #include "ddl/partition_tree.h"
@@ -70,7 +72,6 @@
 #include "ddl/retry.h"
 #include "ddl/statement.h"
 #include "ddl/transaction.h"
-#include "deparse/grant.h"
 #include "deparse/query.h"
 #include "deparse/table.h"
 #include "deparse/table_rules.h"
@@ -337,10 +338,17 @@ becomes_local(Oid table, const RangeVar *name)
 		   PaxosOwnsRelation(child, GetUserId());
 }
 
+/* These are not among the statements that create the table again. */
+static bool
+has_attached_objects(Relation rel)
+{
+	return rel->trigdesc != NULL || rel->rd_rules != NULL || RelationGetStatExtList(rel) != NIL;
+}
+
 static void
 check_loses_nothing(Relation rel)
 {
-	if (rel->trigdesc != NULL || rel->rd_rules != NULL || RelationGetStatExtList(rel) != NIL)
+	if (has_attached_objects(rel))
 		ereport(ERROR,
 				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 				 errmsg("consensus table \"%s\" cannot get a local partition",
@@ -375,9 +383,7 @@ make_local(Oid table)
 			" UNION ALL SELECT 1, r.m, r.statement FROM paxos.table_rest($1) WITH ORDINALITY AS r(statement, m)"
 			" UNION ALL SELECT p.pass + 1, p.place, p.statement FROM paxos.table_place($1) p) x ORDER BY n, m",
 			table);
-		foreach (lc, lcons_oid(table, getOwnedSequences(table)))
-			statements =
-				list_concat(statements, paxos_ddl_texts_of(paxos_grants_query, lfirst_oid(lc)));
+		statements = list_concat(statements, paxos_kept_privileges(table, false));
 	}
 	PAXOS_END_TRIAL();
 
@@ -688,6 +694,22 @@ deparse_owned_sequences(StringInfo out, Oid relid)
 	}
 }
 
+static void
+check_may_adopt(Relation rel)
+{
+	if (has_attached_objects(rel) || rel->rd_rel->relrowsecurity ||
+		rel->rd_rel->relforcerowsecurity || !paxos_privileges_are_default(RelationGetRelid(rel)) ||
+		paxos_catalog_names(PolicyRelationId, PolicyPolrelidPolnameIndexId, Anum_pg_policy_polrelid,
+							RelationGetRelid(rel)))
+		ereport(ERROR,
+				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+				 errmsg("local table \"%s\" cannot get a consensus table as its partition",
+						RelationGetRelationName(rel)),
+				 errdetail("It has changed privileges, row-level security, triggers, foreign keys, "
+						   "rules or extended statistics, so it cannot become a consensus table."),
+				 errhint("Create the partitioned table with USING paxos.")));
+}
+
 static bool
 adopt(PaxosUtility *u, void *arg)
 {
@@ -719,6 +741,7 @@ adopt(PaxosUtility *u, void *arg)
 		StringInfoData out;
 		ListCell *lc;
 
+		check_may_adopt(rel);
 		op.schema = paxos_schema_name(RelationGetNamespace(rel));
 		op.owner = GetUserNameFromId(rel->rd_rel->relowner, false);
 		initStringInfo(&out);

@@ -40,6 +40,7 @@
 #include "base/utility.h"
 #include "base/version.h"
 #include "command/command.h"
+#include "ddl/kept_privileges.h"
 #include "ddl/members.h"
 #include "ddl/partition_tree.h"
 #include "ddl/restore.h"
@@ -101,7 +102,7 @@ is_so(const DefElem *e, const FormData_pg_sequence *s, bool ordered)
 	if (strcmp(e->defname, "maxvalue") == 0)
 		return s->seqmax == (given ? defGetInt64((DefElem *) e) : last_of_type(s->seqtypid));
 	if (strcmp(e->defname, "cycle") == 0)
-		return boolVal(e->arg) == s->seqcycle;
+		return given && boolVal(e->arg) == s->seqcycle;
 	if (strcmp(e->defname, "as") == 0)
 		return typenameTypeId(NULL, defGetTypeName((DefElem *) e)) == s->seqtypid;
 	return false;
@@ -444,13 +445,14 @@ check_may_own(const PaxosAlter *s, Oid sequence, const char *column)
 
 /*
  * The other nodes create the column's sequence with default options.  Give them those of the local
- * sequence that it is made from, and its position.
+ * sequence that it is made from, its position and its privileges.
  */
 static void
 append_options(PaxosAlter *s, const char *column, Oid sequence)
 {
 	FormData_pg_sequence options = paxos_sequence_options(sequence);
 	int64 next = paxos_sequence_next(sequence);
+	ListCell *lc;
 
 	appendStringInfo(&s->sql, "; %s",
 					 paxos_deparse_sequence_options(paxos_alter_qualified(s), column, sequence));
@@ -459,6 +461,8 @@ append_options(PaxosAlter *s, const char *column, Oid sequence)
 						 paxos_ordered_or_to_be(sequence)
 							 ? Max(Min(next, options.seqmax), options.seqmin)
 							 : Min(next, options.seqmax - PAXOS_SEQUENCE_STEP));
+	foreach (lc, paxos_kept_sequence_privileges(sequence, column))
+		appendStringInfo(&s->sql, "; %s", (char *) lfirst(lc));
 }
 
 /* At the slot it is known by this form that the column's own sequence is meant. */
