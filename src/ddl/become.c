@@ -101,6 +101,7 @@
 #include "tables/matview.h"
 #include "tables/object.h"
 #include "tables/object_use.h"
+#include "tables/sequence.h"
 #include "tables/table.h"
 #include "writeset/capture.h"
 #include "writeset/propose.h"
@@ -166,6 +167,27 @@ check_serial_columns(Relation rel)
 	}
 }
 
+/* Other nodes get only the sequences of serial and identity columns, and would stop at DDL on another one. */
+static void
+check_owned_sequences(Relation rel)
+{
+	List *others = getOwnedSequences(RelationGetRelid(rel));
+
+	for (AttrNumber attnum = 1; attnum <= RelationGetNumberOfAttributes(rel); attnum++)
+	{
+		Form_pg_attribute att = TupleDescAttr(RelationGetDescr(rel), attnum - 1);
+		Oid used = att->attidentity != '\0' ? paxos_sequence_of_column(RelationGetRelid(rel),
+																	   NameStr(att->attname), true)
+											: paxos_serial_sequence(rel, attnum);
+
+		others = list_delete_oid(others, used);
+	}
+	if (others != NIL)
+		paxos_ddl_not_supported("a sequence that its column does not draw from",
+								psprintf("Use ALTER SEQUENCE %s OWNED BY NONE first.",
+										 paxos_qualified_name(linitial_oid(others))));
+}
+
 /* In the words of CREATE TABLE (ddl/table.c) where it has them. */
 static void
 check_table(Relation rel)
@@ -206,6 +228,7 @@ check_table(Relation rel)
 	if (has_user_trigger(rel))
 		paxos_ddl_not_supported("a trigger", "Drop it, and create it again afterwards.");
 	check_serial_columns(rel);
+	check_owned_sequences(rel);
 	paxos_ddl_check_column_names(relid);
 	paxos_ddl_check_parts(relid);
 }
