@@ -17,6 +17,7 @@
 #include "catalog/dependency.h"
 #include "catalog/namespace.h"
 #include "catalog/objectaddress.h"
+#include "catalog/pg_authid.h"
 #include "catalog/pg_class.h"
 #include "catalog/pg_inherits.h"
 #include "commands/defrem.h"
@@ -367,6 +368,15 @@ check_copy_privilege(Oid table, AclMode mode)
 					   get_rel_name(table));
 }
 
+/* PostgreSQL checks this first, and reports it. */
+static bool
+may_read_source(const CopyStmt *stmt)
+{
+	return stmt->filename == NULL ||
+		   has_privs_of_role(GetUserId(), stmt->is_program ? ROLE_PG_EXECUTE_SERVER_PROGRAM
+														   : ROLE_PG_READ_SERVER_FILES);
+}
+
 /* COPY FROM: its rows are captured like others.  True if it has been carried out. */
 static bool
 copy_in(PaxosUtility *u, CopyStmt *stmt)
@@ -378,6 +388,8 @@ copy_in(PaxosUtility *u, CopyStmt *stmt)
 	{
 		PreventCommandIfReadOnly("COPY FROM");
 		paxos_own_check(table);
+		if (!may_read_source(stmt))
+			return false;
 		check_copy_privilege(table, ACL_INSERT);
 		paxos_writeset_changes(table);
 		if (!paxos_writeset_inserts_need_no_backstop(table))
