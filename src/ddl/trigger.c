@@ -16,7 +16,7 @@
  * Disabled or not makes no difference to this: what enables it is a matter of a
  * session too (session_replication_role), and must not decide what a slot does.
  *
- * The statement is tried on an empty temporary copy of the table, for a lock on
+ * The statement is tried on an empty copy of the table, for a lock on
  * the table itself would stand in the learner's way; written down from the catalogs; and carried out
  * at its slot under a lock that keeps writers away, so a transaction
  * either has fired the trigger or had no row changed before it was there.  The trigger
@@ -66,6 +66,7 @@
 #include "base/utility.h"
 #include "base/version.h"
 #include "command/command.h"
+#include "ddl/copy.h"
 #include "ddl/members.h"
 #include "ddl/partition_tree.h"
 #include "ddl/retry.h"
@@ -290,14 +291,26 @@ runs_as(Oid function, Oid table_owner)
 	return roles;
 }
 
-/* The table's own, for messages; if a temporary table of this session has it, another. */
-static char *
-trial_name(const char *table)
+/* In a trial: a table with the same name and columns, which belongs to the user.  That takes no privileges of the user's. */
+static RangeVar *
+make_clone(Oid table)
 {
-	if (OidIsValid(
-			RangeVarGetRelid(makeRangeVar(pstrdup("pg_temp"), pstrdup(table), -1), NoLock, true)))
-		return psprintf("paxos_trial_%d", MyProcPid);
-	return pstrdup(table);
+	char *user = GetUserNameFromId(GetUserId(), false);
+	RangeVar *clone;
+	char *name;
+	PaxosPowers before;
+
+	LockRelationOid(table, AccessShareLock);
+	clone = paxos_copy_name(table);
+	name = quote_qualified_identifier(clone->schemaname, clone->relname);
+	paxos_copy_make_schema(get_rel_namespace(table));
+	before = paxos_take_powers();
+	paxos_ddl_run_text(
+		psprintf("CREATE TABLE %s (LIKE %s) USING heap", name, paxos_qualified_name(table)));
+	paxos_ddl_run_text(psprintf("ALTER TABLE %s OWNER TO %s", name, quote_identifier(user)));
+	paxos_give_back(before);
+	paxos_trial_show(clone->schemaname);
+	return clone;
 }
 
 static bool
@@ -308,6 +321,7 @@ create_trigger(PaxosUtility *u, void *arg)
 	PaxosUtility trial_u = *u;
 	CreateTrigStmt *copy;
 	Relation rel;
+	Oid relid;
 	int64 table_id;
 	char *table;
 	char *function = NULL;
@@ -322,8 +336,9 @@ create_trigger(PaxosUtility *u, void *arg)
 		paxos_ddl_not_supported("FROM in a constraint trigger", NULL);
 
 	rel = open_named(stmt->relation, "CREATE TRIGGER");
-	check_trigger_privilege(RelationGetRelid(rel));
-	table_id = paxos_known_table_id(RelationGetRelid(rel));
+	relid = RelationGetRelid(rel);
+	check_trigger_privilege(relid);
+	table_id = paxos_known_table_id(relid);
 	op.kind = PAXOS_DDL_CREATE_TRIGGER;
 	op.schema = paxos_schema_name(RelationGetNamespace(rel));
 	op.owner = GetUserNameFromId(rel->rd_rel->relowner, false);
@@ -333,24 +348,21 @@ create_trigger(PaxosUtility *u, void *arg)
 	table = quote_qualified_identifier(op.schema, RelationGetRelationName(rel));
 	if ((op.flags & PAXOS_DDL_TREE) != 0)
 		paxos_tree_check_owners(&op, rel->rd_rel->relowner);
-	if (!stmt->replace && OidIsValid(get_trigger_oid(RelationGetRelid(rel), stmt->trigname, true)))
+	if (!stmt->replace && OidIsValid(get_trigger_oid(relid, stmt->trigname, true)))
 		ereport(ERROR, (errcode(ERRCODE_DUPLICATE_OBJECT),
 						errmsg("trigger \"%s\" for relation \"%s\" already exists", stmt->trigname,
 							   RelationGetRelationName(rel))));
 	relation_close(rel, AccessShareLock);
 
 	copy = (CreateTrigStmt *) paxos_utility_copy(&trial_u);
-	copy->relation = makeRangeVar(pstrdup("pg_temp"), trial_name(stmt->relation->relname), -1);
 
 	PAXOS_TRIAL();
 	{
 		Oid clone;
 		Oid trigger;
 		Oid function_oid;
-		char *same_name = copy->relation->relname;
 
-		paxos_ddl_run_unseen(psprintf("CREATE TEMP TABLE %s (LIKE %s) USING heap",
-									  quote_identifier(same_name), table));
+		copy->relation = make_clone(relid);
 		paxos_utility_next(&trial_u);
 		CommandCounterIncrement();
 		clone = RangeVarGetRelid(copy->relation, NoLock, false);

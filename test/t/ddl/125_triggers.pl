@@ -131,6 +131,12 @@ is($c->same_everywhere("SELECT obj_description(oid, 'pg_trigger') FROM pg_trigge
 $c->same_everywhere("SELECT string_agg(pg_get_triggerdef(oid), '; ' ORDER BY tgname) FROM pg_trigger WHERE NOT tgisinternal", 'a snapshot brings the triggers');
 $n[2]->sql_after_barrier("INSERT INTO item VALUES (40, 2)");
 is($c->same_everywhere("SELECT by || ' ' || v FROM item WHERE id = 40", 'a row made there'), "$n[2]{port} again 4", 'and they fire there, functions and all');
+
+$_->sql('CREATE ROLE auditor LOGIN; REVOKE TEMPORARY ON DATABASE postgres FROM PUBLIC') for @n;
+$n[0]->sql('GRANT TRIGGER ON item TO auditor');
+my $created = $n[0]->try('CREATE TRIGGER quiet BEFORE UPDATE ON item FOR EACH ROW EXECUTE FUNCTION suppress_redundant_updates_trigger()',
+	user => 'auditor');
+ok($created->{ok}, 'the TRIGGER privilege is enough, without SELECT and TEMPORARY') or diag $created->{err};
 $c->await_equal;
 PaxosSchema::same_after_snapshot($c);
 done_testing();
