@@ -35,6 +35,7 @@
 #include "catalog/pg_depend.h"
 #include "catalog/pg_namespace.h"
 #include "catalog/pg_policy.h"
+#include "commands/comment.h"
 #include "commands/policy.h"
 #include "miscadmin.h"
 #include "nodes/makefuncs.h"
@@ -235,6 +236,18 @@ about(Node *stmt, About *a)
 	}
 }
 
+/* ALTER POLICY is sent as DROP and CREATE. */
+static char *
+with_comment(char *sql, Oid table, const char *policy, const char *qualified)
+{
+	char *comment = GetComment(get_relation_policy_oid(table, policy, false), PolicyRelationId, 0);
+
+	return comment == NULL
+			   ? sql
+			   : psprintf("%s; COMMENT ON POLICY %s ON %s IS %s", sql, quote_identifier(policy),
+						  qualified, quote_literal_cstr(comment));
+}
+
 /* Tried on a copy, which says all that PostgreSQL says; the text that makes it anew. */
 static char *
 try_policy(PaxosUtility *u, PaxosDdlOp *op, Oid table, const char *table_name,
@@ -274,6 +287,8 @@ try_policy(PaxosUtility *u, PaxosDdlOp *op, Oid table, const char *table_name,
 					? psprintf("DROP POLICY %s ON %s; ", quote_identifier(a.name), qualified)
 					: "",
 				(char *) linitial(written));
+			if (IsA(trial_u.pstmt->utilityStmt, AlterPolicyStmt))
+				sql = with_comment(sql, table, a.name, qualified);
 		}
 	}
 	PAXOS_END_TRIAL();

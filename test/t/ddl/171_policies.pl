@@ -88,7 +88,11 @@ $n[1]->sql("ALTER TABLE letter ALTER more SET DEFAULT 1");
 is($c->same_everywhere("SELECT qual FROM pg_policies WHERE policyname = 'called'", 'a policy that calls it'), 'theirs(tenant)', 'whatever its name is');
 
 # Changed, renamed, dropped.
-$n[1]->sql_after_barrier("ALTER POLICY everything ON letter TO boss, keeper WITH CHECK (id < 200)");
+$n[1]->sql_after_barrier("COMMENT ON POLICY everything ON letter IS 'it''s all'");
+$n[1]->sql("ALTER POLICY everything ON letter TO boss, keeper WITH CHECK (id < 200)");
+is($c->same_everywhere("SELECT obj_description(oid, 'pg_policy') FROM pg_policy WHERE polname = 'everything'", 'comment'),
+	"it's all", 'ALTER POLICY keeps the comment');
+$n[1]->sql("COMMENT ON POLICY everything ON letter IS NULL");
 $n[1]->sql("ALTER POLICY everything ON letter RENAME TO most");
 $n[2]->sql_after_barrier("DROP POLICY own ON letter");
 is($c->same_everywhere($policies, 'changed'), 'called PERMISSIVE SELECT {public} theirs(tenant); most PERMISSIVE ALL {boss,keeper} true (id < 200); open RESTRICTIVE SELECT {clerk} (NOT secret)', 'as it was said');
