@@ -241,8 +241,13 @@ divert(List *parents, Constraint *c, const RangeVar *table, const char *schema)
 	Parent *p;
 	ListCell *lc;
 
-	if (c->contype != CONSTR_FOREIGN || is_self(c->pktable, table, schema))
+	if (c->contype != CONSTR_FOREIGN)
 		return parents;
+	if (is_self(c->pktable, table, schema))
+	{
+		c->pktable->schemaname = pstrdup(schema); /* the search path is not consulted again */
+		return parents;
+	}
 	p = palloc0(sizeof(Parent));
 	p->relid = parent_of(c);
 	foreach (lc, parents)
