@@ -23,6 +23,7 @@
 #include PAXOS_EXPLAIN_HEADER
 #include "access/genam.h"
 #include "access/table.h"
+#include "access/transam.h"
 #include "catalog/dependency.h"
 #include "catalog/pg_type.h"
 #include "executor/executor.h"
@@ -62,6 +63,7 @@
 #include "session/late_cancel.h"
 #include "session/send_parts.h"
 #include "session/wait.h"
+#include "tables/composite.h"
 #include "tables/definition.h"
 #include "tables/library.h"
 #include "tables/parsed_text.h"
@@ -585,24 +587,57 @@ take(KeyedState *state, bool applied, char *previous, char *current)
 }
 
 /*
- * Domains are read as their base types.  A value that the statement has kept need not satisfy a constraint that is
- * NOT VALID, and an error would say that the statement has failed.
+ * How the row's image is read.  An error would say that the statement has failed, and could quote a column that the
+ * user may not read.  So a column that is not returned stays text.  Domains are read as their base types, because a
+ * value that the statement has kept need not satisfy a constraint that is NOT VALID.
  */
 static TupleDesc
-image_descriptor(Relation rel)
+image_descriptor(Relation rel, const List *returning)
 {
 	TupleDesc desc = CreateTupleDescCopy(RelationGetDescr(rel));
+	Bitmapset *returned = NULL;
+	ListCell *lc;
 
+	foreach (lc, returning)
+	{
+		const Expr *expr = lfirst_node(TargetEntry, lc)->expr;
+
+		if (IsA(expr, Var))
+			returned = bms_add_member(returned, ((const Var *) expr)->varattno);
+	}
 	for (int i = 0; i < desc->natts; i++)
 	{
 		Form_pg_attribute att = TupleDescAttr(desc, i);
 
-		if (!att->attisdropped)
+		if (bms_is_member(att->attnum, returned))
 			att->atttypid = getBaseTypeAndTypmod(att->atttypid, &att->atttypmod);
+		else if (!att->attisdropped)
+			TupleDescInitEntry(desc, att->attnum, NameStr(att->attname), TEXTOID, -1, 0);
 	}
 	desc->tdtypeid = RECORDOID;
 	desc->tdtypmod = -1;
 	return BlessTupleDesc(desc);
+}
+
+/* The input function of an array, row or range checks the domains within it, and stored values need not pass. */
+static bool
+can_read_image(PaxosVerb verb, TupleDesc desc)
+{
+	if (verb == PAXOS_VERB_INSERT_NEW || verb == PAXOS_VERB_INSERT_NOTHING)
+		return true;
+	for (int i = 0; i < desc->natts; i++)
+	{
+		ListCell *lc;
+
+		if (TupleDescAttr(desc, i)->atttypid < FirstGenbkiObjectId)
+			continue;
+		foreach (lc, paxos_types_within(TupleDescAttr(desc, i)->atttypid))
+		{
+			if (get_typtype(lfirst_oid(lc)) == TYPTYPE_DOMAIN)
+				return false;
+		}
+	}
+	return true;
 }
 
 /* The row, as the scan's tuple.  Its text was written under the learner's settings. */
@@ -647,9 +682,12 @@ execute(KeyedState *state)
 
 	rel = table_open(form->relid, AccessShareLock);
 	(void) paxos_known_table_id(form->relid);
-	made = make_command(&command, form, rel, ps, &ordinary);
 	if (form->returning)
-		state->desc = image_descriptor(rel);
+		state->desc = image_descriptor(rel, ps->plan->targetlist);
+	if (form->returning && !can_read_image(form->verb, state->desc))
+		made = NEEDS_WRITE_SET;
+	else
+		made = make_command(&command, form, rel, ps, &ordinary);
 	locked = list_copy(RelationGetIndexList(rel));
 	locked = lappend_oid(locked, form->relid);
 	sequences = locked_sequences(form);
