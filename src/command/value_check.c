@@ -89,8 +89,12 @@ check_encoding(const char *text, Size len)
 	(void) pg_verifymbstr(text, (int) len, false);
 }
 
+/*
+ * The reason can quote the value, and a write set also has the columns that its user may not read.  The DETAIL of an
+ * error at a slot is shown only to a role that may read the row, so there it has the reason.
+ */
 static void
-read_back(Oid type, int32 typmod, const char *text)
+read_back(Oid type, int32 typmod, const char *text, bool at_slot)
 {
 	MemoryContext caller = CurrentMemoryContext;
 	ErrorData *volatile error = NULL;
@@ -121,8 +125,12 @@ read_back(Oid type, int32 typmod, const char *text)
 			(errcode(ERRCODE_DATA_EXCEPTION),
 			 errmsg("value of type %s cannot be stored in a consensus table", format_type_be(type)),
 			 errdetail("Values are replicated as text, and the type does not accept the "
-					   "text of this one: %s.",
-					   error->message)));
+					   "text of this one%s%s.",
+					   at_slot ? ": " : "", at_slot ? error->message : ""),
+			 at_slot ? 0
+					 : errdetail_log("The type does not accept the text of the value: %s.",
+									 error->message),
+			 at_slot ? 0 : errhint("See the server log for the reason.")));
 }
 
 void
@@ -144,13 +152,13 @@ paxos_value_check_sent(Oid type, int32 typmod, Datum value, const char *text)
 		return;
 	if (!is_long || type < FirstGenbkiObjectId)
 	{
-		read_back(type, typmod, text);
+		read_back(type, typmod, text, false);
 		return;
 	}
 	nest_level = NewGUCNestLevel();
 	(void) set_config_option("max_stack_depth", SENDER_STACK, PGC_SUSET, PGC_S_SESSION,
 							 GUC_ACTION_SAVE, true, ERROR, false);
-	read_back(type, typmod, text);
+	read_back(type, typmod, text, false);
 	AtEOXact_GUC(true, nest_level);
 }
 
@@ -180,5 +188,5 @@ paxos_value_check_computed(Oid type, int32 typmod, Datum value)
 		return;
 	paxos_nesting_check_value(type, value);
 	if (!is_json(type))
-		read_back(type, typmod, paxos_fixed_text(type, value));
+		read_back(type, typmod, paxos_fixed_text(type, value), true);
 }

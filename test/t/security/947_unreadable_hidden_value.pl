@@ -1,0 +1,18 @@
+# The error about a value that cannot be replicated does not quote it (src/command/value_check.c).
+use strict;
+use warnings;
+use PaxosCluster;
+use Test::More;
+
+my $c = PaxosCluster->new(nodes => 1);
+my $n = $c->await_leader;
+$n->sql($_) for 'SELECT paxos_replicate_database()', 'CREATE ROLE app LOGIN', 'CREATE DOMAIN code AS text',
+  'CREATE TABLE item (id code PRIMARY KEY, n int, c code)', q{INSERT INTO item VALUES ('1', 0, 'secret')},
+  'GRANT SELECT (n), UPDATE (n) ON item TO app', 'ALTER DOMAIN code ADD CHECK (VALUE::int > 0) NOT VALID';
+
+my $error = $n->try('UPDATE item SET n = 1', user => 'app')->{err};
+like($error, qr/22000: value of type code cannot be stored/, 'an UPDATE keeps a value that a later constraint cannot evaluate');
+unlike($error, qr/secret/, 'the client is not shown the hidden column');
+like($n->log_since(0), qr/DETAIL: .*"secret"/, 'the server log has the reason');
+
+done_testing;
