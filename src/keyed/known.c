@@ -257,7 +257,7 @@ learn_for(PaxosKeyedOp *op, const PaxosCommandResult *met, MemoryContext keep)
 			met != NULL ? paxos_api_column(t, met->column_name, (int) strlen(met->column_name))
 						: NULL;
 
-		if (c != NULL)
+		if (c != NULL && met->detail != NULL)
 			learn_value(op, t, c, met->detail, keep);
 		look_at_row(op, t, rel, keep);
 	}
