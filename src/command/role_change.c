@@ -6,11 +6,16 @@
  * bytes.  The text contains password verifiers, so it is never part of a message, and a command
  * carries it beside PaxosDdlOp.sql, which is shown in paxos.log and enters the digest.
  *
+ * The strings of a command must be valid in the database's encoding, but those of the shared catalogs can be in any.
+ * A field that is not valid has an "x" in place of the colon, and its bytes and length are those of its hex form.
+ *
  * No state.
  */
 #include "postgres.h"
 
 #include "lib/stringinfo.h"
+#include "mb/pg_wchar.h"
+#include "utils/builtins.h"
 
 #include "command/role_change.h"
 
@@ -26,11 +31,30 @@ paxos_role_change_add(List *changes, PaxosRoleChangeKind kind, const char *role,
 	return lappend(changes, change);
 }
 
+static bool
+needs_hex(const char *field)
+{
+	return !pg_verifymbstr(field, (int) strlen(field), true);
+}
+
+Size
+paxos_role_field_length(const char *field)
+{
+	return strlen(field) * (needs_hex(field) ? 2 : 1);
+}
+
 static void
 put_field(StringInfo out, const char *field)
 {
 	if (field == NULL)
 		appendStringInfoChar(out, '-');
+	else if (needs_hex(field))
+	{
+		char *hex = palloc0(2 * strlen(field) + 1);
+
+		(void) hex_encode(field, strlen(field), hex);
+		appendStringInfo(out, "%zux%s", strlen(hex), hex);
+	}
 	else
 		appendStringInfo(out, "%zu:%s", strlen(field), field);
 }
@@ -65,7 +89,8 @@ require(bool well_formed)
 static char *
 get_field(const char **at)
 {
-	char *colon;
+	char *mark;
+	char *field;
 	Size len;
 
 	if (**at == '-')
@@ -73,10 +98,15 @@ get_field(const char **at)
 		(*at)++;
 		return NULL;
 	}
-	len = strtoul(*at, &colon, 10);
-	require(colon != *at && *colon == ':' && strnlen(colon + 1, len) == len);
-	*at = colon + 1 + len;
-	return pnstrdup(colon + 1, len);
+	len = strtoul(*at, &mark, 10);
+	require(mark != *at && (*mark == ':' || *mark == 'x') && strnlen(mark + 1, len) == len);
+	*at = mark + 1 + len;
+	if (*mark == ':')
+		return pnstrdup(mark + 1, len);
+	require(len % 2 == 0 && strspn(mark + 1, "0123456789abcdef") >= len);
+	field = palloc0(len / 2 + 1);
+	(void) hex_decode(mark + 1, len, field);
+	return field;
 }
 
 static bool

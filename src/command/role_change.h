@@ -69,6 +69,9 @@ extern List *paxos_role_change_add(List *changes, PaxosRoleChangeKind kind, cons
 
 extern char *paxos_role_changes_encode(const List *changes);
 
+/* The bytes that it needs for the contents of a field. */
+extern Size paxos_role_field_length(const char *field);
+
 /* 08P01 for malformed text. */
 extern List *paxos_role_changes_decode(const char *text);
 

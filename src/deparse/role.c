@@ -289,7 +289,8 @@ omit_if_oversized(PaxosRoleDescription *d)
 {
 	PaxosRoleChange *change = llast(d->changes);
 
-	if (change->value == NULL || strlen(change->value) + d->reserve <= PX_MAX_COMMAND_BYTES)
+	if (change->value == NULL ||
+		paxos_role_field_length(change->value) + d->reserve <= PX_MAX_COMMAND_BYTES)
 		return;
 	ereport(WARNING,
 			(errmsg("\"%s\" of %s is too large to be replicated", change->name,
