@@ -19,9 +19,11 @@
 #include "commands/extension.h"
 #include "miscadmin.h"
 
+#include "apply/binding.h"
 #include "apply/extension.h"
 #include "apply/statement.h"
 #include "base/error.h"
+#include "command/ddl_option.h"
 #include "session/yield.h"
 #include "tables/function_rules.h"
 #include "tables/index_code.h"
@@ -157,9 +159,12 @@ drop(const PaxosDdlOp *op, DropStmt *stmt)
 	paxos_ddl_run_statement((Node *) stmt, op->sql);
 }
 
-/* The script of an update runs as the role that PostgreSQL would choose for the issuer. */
+/*
+ * As the issuer, because the origin's checks prove nothing: it skips most of them if its extension has that version or
+ * schema already.  The script of an update then runs as the role that PostgreSQL would choose.
+ */
 static void
-update(const PaxosDdlOp *op, Node *stmt)
+alter(const PaxosDdlOp *op, Node *stmt)
 {
 	Oid user;
 	int security;
@@ -168,7 +173,7 @@ update(const PaxosDdlOp *op, Node *stmt)
 	if ((op->flags & PAXOS_DDL_AS_OWNER) != 0)
 		SetUserIdAndSecContext(paxos_ddl_role_here(op->owner),
 							   security | SECURITY_LOCAL_USERID_CHANGE);
-	paxos_updating_extension = true;
+	paxos_updating_extension = IsA(stmt, AlterExtensionStmt);
 	PG_TRY();
 	{
 		paxos_ddl_run_statement(stmt, op->sql);
@@ -195,13 +200,14 @@ paxos_extension_apply(const PaxosDdlOp *op, Node *stmt)
 	if (!OidIsValid(extension))
 		return;
 	check_issuer(op, extension);
-	if (IsA(stmt, AlterExtensionStmt))
-		update(op, stmt);
-	else
+	if (IsA(stmt, AlterObjectSchemaStmt))
 	{
+		/* Whatever its owner has added to it would be moved, too. */
+		paxos_binding_check(&(ObjectAddress){ExtensionRelationId, extension, 0},
+							paxos_ddl_option(op, PAXOS_OPTION_EXTENSION_OWNER));
 		paxos_extension_check_not_named(extension);
-		paxos_ddl_run_statement(stmt, op->sql);
 	}
+	alter(op, stmt);
 }
 
 /* The lock lets a learner end a transaction that has changed the same row. */

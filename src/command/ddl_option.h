@@ -19,6 +19,9 @@
 /* Statements that find their tables by name: the origin's name of each table's schema, as a list of identifiers. */
 #define PAXOS_OPTION_SCHEMAS "schemas"
 
+/* ALTER EXTENSION ... SET SCHEMA: the owner of the extension on the origin. */
+#define PAXOS_OPTION_EXTENSION_OWNER "extension owner"
+
 extern void paxos_ddl_add_option(PaxosDdlOp *op, const char *name, const char *value);
 
 /* Its value; NULL if the command does not have it. */

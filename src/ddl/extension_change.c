@@ -20,6 +20,7 @@
 #include "apply/object.h"
 #include "base/settings.h"
 #include "base/trial.h"
+#include "command/ddl_option.h"
 #include "ddl/extension_change.h"
 #include "ddl/object.h"
 #include "ddl/retry.h"
@@ -81,8 +82,14 @@ write_alter(PaxosUtility *u, PaxosDdlOp *op)
 		op->sql = psprintf("ALTER EXTENSION %s UPDATE TO %s", quote_identifier(op->schema),
 						   quote_literal_cstr(version));
 	else
+	{
+		ObjectAddress extension = {ExtensionRelationId, get_extension_oid(op->schema, false), 0};
+
 		op->sql = psprintf("ALTER EXTENSION %s SET SCHEMA %s", quote_identifier(op->schema),
 						   quote_identifier(schema));
+		paxos_ddl_add_option(op, PAXOS_OPTION_EXTENSION_OWNER,
+							 GetUserNameFromId(paxos_object_owner(&extension), false));
+	}
 }
 
 /*

@@ -14,12 +14,15 @@
 #include "access/tableam.h"
 #include "access/xact.h"
 #include "catalog/namespace.h"
+#include "catalog/pg_extension.h"
+#include "commands/extension.h"
 #include "miscadmin.h"
 #include "parser/parser.h"
 #include "utils/builtins.h"
 #include "utils/guc.h"
 #include "utils/resowner.h"
 
+#include "apply/binding.h"
 #include "apply/statement.h"
 #include "base/settings.h"
 #include "deparse/query.h"
@@ -96,8 +99,16 @@ create(const PaxosObjectPart *part, const CreateExtensionStmt *stmt, List *state
 	SetUserIdAndSecContext(paxos_ddl_role_here(part->owner),
 						   security | SECURITY_LOCAL_USERID_CHANGE);
 	foreach (lc, statements)
-		paxos_ddl_run_statement(
-			linitial_node(RawStmt, raw_parser(lfirst(lc), RAW_PARSE_DEFAULT))->stmt, lfirst(lc));
+	{
+		Node *parse = linitial_node(RawStmt, raw_parser(lfirst(lc), RAW_PARSE_DEFAULT))->stmt;
+
+		/* Whatever its owner has added to it would be moved, too. */
+		if (IsA(parse, AlterObjectSchemaStmt))
+			paxos_binding_check(
+				&(ObjectAddress){ExtensionRelationId, get_extension_oid(stmt->extname, false), 0},
+				part->owner);
+		paxos_ddl_run_statement(parse, lfirst(lc));
+	}
 	SetUserIdAndSecContext(user, security);
 	AtEOXact_GUC(true, nest_level);
 }
