@@ -10,6 +10,12 @@
 #define QUALIFIED_NAME "format('%I.%I', nspname, relname)"
 #define RELATIONS "pg_class c JOIN pg_namespace n ON n.oid = relnamespace"
 
+/* A name that no schema has, because the owner of an existing one could drop the tables. */
+#define NEW_SCHEMA                                                                                   \
+	"(SELECT quote_ident(candidate) FROM generate_series(0, (SELECT count(*) FROM pg_namespace)) i," \
+	" CAST(concat('local', nullif(i, 0), '_', n.nspname) AS name) candidate"                         \
+	" WHERE candidate NOT IN (SELECT nspname FROM pg_namespace) ORDER BY i LIMIT 1)"
+
 PGresult *
 tables_in_the_way(PGconn *conn, PGconn *member)
 {
@@ -22,7 +28,7 @@ tables_in_the_way(PGconn *conn, PGconn *member)
 
 	return try_query(
 		conn,
-		format("SELECT %s AS name, quote_ident('local_' || nspname) AS new_schema FROM " RELATIONS
+		format("SELECT %s AS name, " NEW_SCHEMA " AS new_schema FROM " RELATIONS
 			   " WHERE relkind IN ('r', 'p') AND %s = ANY ($1) %s ORDER BY new_schema, name",
 			   QUALIFIED_NAME, QUALIFIED_NAME,
 			   extension_schema(conn) != NULL ? "AND c.oid NOT IN (SELECT relid FROM paxos.tables)"
@@ -43,7 +49,7 @@ statement_to_move(const PGresult *tables)
 		if (!equal(schema, field(tables, i, "new_schema")))
 		{
 			schema = field(tables, i, "new_schema");
-			append(&sql, "; CREATE SCHEMA IF NOT EXISTS %s", schema);
+			append(&sql, "; CREATE SCHEMA %s", schema);
 		}
 		append(&sql, "; ALTER TABLE %s SET SCHEMA %s", field(tables, i, "name"), schema);
 	}

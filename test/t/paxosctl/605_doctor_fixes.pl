@@ -20,7 +20,7 @@ ctl_ok($n1, [qw(transfer node1)], 'node1 leads from now on');
 
 # ---- a member that has missed a CREATE TABLE ----
 
-psql($n3, $db, 'SET paxos.ddl = tables; CREATE TABLE seat (id serial PRIMARY KEY) USING heap; INSERT INTO seat VALUES (7)');
+psql($n3, $db, 'SET paxos.ddl = tables; CREATE TABLE seat (id serial PRIMARY KEY) USING heap; INSERT INTO seat VALUES (7); CREATE SCHEMA local_public');
 $n3->stop;
 ctl_fails($n1, ['doctor'], 4, qr/^node3: is unreachable.*^  fix: if its server is stopped, on node3, run: pg_ctl start .*^  check: .*pg_isready/ms,
 	'a stopped server, as text');
@@ -28,7 +28,7 @@ psql($n1, $db, 'CREATE TABLE seat (id serial PRIMARY KEY)');
 follow_doctor($n1, qr/^cluster: tolerates no further failure/, 'is started');
 follow_doctor($n1, qr/^node3: has the alarm "stuck"/, 'a local table is moved out of the way');
 psql($n1, $db, 'INSERT INTO seat VALUES (1)');
-is(psql($n3, $db, 'TABLE local_public.seat; TABLE seat'), "7\n1", 'with its rows');
+is(psql($n3, $db, 'TABLE local1_public.seat; TABLE seat'), "7\n1", 'with its rows, into a new schema');
 
 psql($_, $db, q{SET paxos.ddl = tables; CREATE ROLE "it's me"}) for $n1, $n2;
 psql($n1, $db, q{SET paxos.ddl = tables; CREATE TABLE mine () USING heap; ALTER TABLE mine OWNER TO "it's me"});
