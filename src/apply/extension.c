@@ -205,6 +205,7 @@ paxos_extension_apply(const PaxosDdlOp *op, Node *stmt)
 		/* Whatever its owner has added to it would be moved, too. */
 		paxos_binding_check(&(ObjectAddress){ExtensionRelationId, extension, 0},
 							paxos_ddl_option(op, PAXOS_OPTION_EXTENSION_OWNER));
+		check_members_are_local(list_make1_oid(extension));
 		paxos_extension_check_not_named(extension);
 	}
 	alter(op, stmt);

@@ -42,4 +42,12 @@ $n1->sql($MOVE);
 is($n2->sql_after_barrier(q{SELECT extnamespace::regnamespace FROM pg_extension WHERE extname = 'hstore'}),
 	'admin', "a superuser's extension is moved");
 
+$n2->sql('CREATE FUNCTION admin.shared() RETURNS int RETURN 1; ALTER EXTENSION hstore ADD FUNCTION admin.shared()', %locally);
+$n1->sql('CREATE OR REPLACE FUNCTION admin.shared() RETURNS int RETURN 1');
+for my $node ($n1, $n2)
+{
+	like($node->try('ALTER EXTENSION hstore SET SCHEMA public')->{err},
+		qr/replicated function .*shared\(\) belongs to an extension/, 'a replicated object is not moved on one node only');
+}
+
 done_testing;
