@@ -38,6 +38,7 @@
 #include "access/relation.h"
 #include "access/xact.h"
 #include "catalog/pg_proc.h"
+#include "mb/pg_wchar.h"
 #include "miscadmin.h"
 #include "storage/latch.h"
 #include "storage/lmgr.h"
@@ -339,6 +340,9 @@ paxos_ddl_submit(PaxosDdlOp *op)
 	PaxosCommandResult result;
 	bool locked;
 
+	/* Names and settings can come from a database with another encoding, or from the startup packet. */
+	if (op->sql != NULL)
+		(void) pg_verifymbstr(op->sql, (int) strlen(op->sql), false);
 	if (!is_read_by_all(op))
 		paxos_version_require_oldest();
 	if (op->extensions != NIL)

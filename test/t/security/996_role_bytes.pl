@@ -55,4 +55,8 @@ PaxosSchema::resync($c, $n2);
 is(state_of('app'), "t|$digest", 'a snapshot brings the setting');
 is($n2->sql($MEMBERS), $n1->sql($MEMBERS), 'and keeps the role');
 
+$n1->sql('GRANT CREATE ON SCHEMA public TO app');
+is($n1->try('CREATE FUNCTION public.f() RETURNS int SET search_path FROM CURRENT RETURN 1', user => 'app')->{sqlstate},
+	'22021', 'other DDL with such bytes is rejected');
+
 done_testing;
