@@ -10,7 +10,4 @@
 /* Gives it the privileges that it would have if its present owner had created it. */
 extern void paxos_default_privileges_of_owner(const ObjectAddress *object);
 
-/* Gives it the privileges that it would have without any ALTER DEFAULT PRIVILEGES. */
-extern void paxos_default_privileges_undo(const ObjectAddress *object);
-
 #endif /* PAXOS_APPLY_DEFAULT_PRIVILEGES_H */

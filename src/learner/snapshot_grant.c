@@ -2,30 +2,30 @@
  * snapshot_grant.c
  *	  Privileges in a snapshot: the statements of deparse/grant.c, executed by the receiver.
  *
- * A privilege is granted again by the role that granted it on the source.  Otherwise a later
- * REVOKE by that role, or of its grant option, would take it away on the other nodes only.  So a
- * privilege that its grantor cannot grant here is left out.
+ * A privilege keeps the grantor that it has on the source.  Otherwise a later REVOKE by that role, or of its grant
+ * option, would take it away on the other nodes only.  GRANT cannot do that in all cases, so those of other grantors than
+ * the owner are written into the ACL (apply/acl.c).  One that rests on a role that this node lacks is left out.
  *
  * No state; all is part of the transaction that loads the snapshot.
  */
 #include "postgres.h"
 
-#include "access/xact.h"
-#include "catalog/pg_type.h"
+#include "catalog/dependency.h"
+#include "catalog/namespace.h"
+#include "catalog/pg_class.h"
 #include "common/hashfn.h"
-#include "miscadmin.h"
+#include "nodes/makefuncs.h"
 #include "nodes/parsenodes.h"
 #include "utils/acl.h"
 #include "utils/builtins.h"
 #include "utils/hsearch.h"
 #include "utils/lsyscache.h"
-#include "utils/resowner.h"
 
+#include "apply/acl.h"
 #include "apply/sequence.h"
 #include "apply/statement.h"
-#include "base/trial.h"
-#include "deparse/query.h"
 #include "learner/snapshot_grant.h"
+#include "tables/object.h"
 
 /* The sequence of a table is named by its column. */
 static GrantStmt *
@@ -91,8 +91,8 @@ can_run(HTAB *options, const char *sql)
 }
 
 /* In an ACL, a grant can precede the option that it rests on, if its grantor had another one at the time. */
-List *
-paxos_snapshot_order_grants(List *statements)
+static List *
+order_grants(List *statements)
 {
 	HASHCTL ctl = {
 		.keysize = sizeof(uint64), .entrysize = sizeof(uint64), .hcxt = CurrentMemoryContext};
@@ -120,109 +120,99 @@ paxos_snapshot_order_grants(List *statements)
 	return list_concat(ordered, statements);
 }
 
-/* The quoted names of the schemas that the statement may need, and that the role cannot use. */
-static List *
-closed_schemas(const char *sql, Oid table, Oid role)
+/* The object or column that the statement is about. */
+static ObjectAddress
+address_of(const GrantStmt *stmt)
 {
-	Oid types[] = {TEXTOID, OIDOID, OIDOID};
-	Datum args[] = {CStringGetTextDatum(sql), ObjectIdGetDatum(get_rel_namespace(table)),
-					ObjectIdGetDatum(role)};
+	const AccessPriv *privilege = linitial_node(AccessPriv, stmt->privileges);
+	Node *name = linitial(stmt->objects);
+	ObjectAddress object;
+	Relation none;
 
-	return paxos_ddl_texts("SELECT quote_ident(nspname) FROM pg_namespace"
-						   " WHERE (oid = $2 OR strpos($1, quote_ident(nspname) || '.') > 0)"
-						   " AND NOT has_schema_privilege($3, oid, 'USAGE')",
-						   lengthof(args), types, args, NULL);
+	if (!IsA(name, RangeVar))
+	{
+		if (stmt->objtype == OBJECT_TYPE || stmt->objtype == OBJECT_DOMAIN)
+			name = (Node *) makeTypeNameFromNameList(castNode(List, name));
+		return get_object_address(stmt->objtype, name, &none, AccessShareLock, false);
+	}
+	ObjectAddressSet(object, RelationRelationId,
+					 RangeVarGetRelid((RangeVar *) name, NoLock, false));
+	if (privilege->cols == NIL)
+		return object;
+	object.objectSubId = get_attnum(object.objectId, strVal(linitial(privilege->cols)));
+	if (object.objectSubId == InvalidAttrNumber)
+		elog(ERROR, "column \"%s\" of the snapshot is missing", strVal(linitial(privilege->cols)));
+	return object;
 }
 
-static void
-set_usage(const List *schemas, Oid role, bool granted)
+static bool
+grantor_has_option(const ObjectAddress *object, const AclItem *item)
+{
+	ObjectAddress whole = {object->classId, object->objectId, 0};
+
+	return aclmask(aclconcat(paxos_acl_of(&whole), paxos_acl_of(object)), item->ai_grantor,
+				   paxos_object_owner(object), ACL_GRANT_OPTION_FOR(ACLITEM_GET_PRIVS(*item)),
+				   ACLMASK_ANY) != 0;
+}
+
+/* Returns false if the privilege is left out. */
+static bool
+add_with_grantor(const GrantStmt *stmt, bool needs_option)
+{
+	RoleSpec *grantee = linitial_node(RoleSpec, stmt->grantees);
+	Oid grantor = get_rolespec_oid(stmt->grantor, true);
+	ObjectAddress object = address_of(stmt);
+	AclItem *item;
+
+	if (!OidIsValid(grantor))
+		return false;
+	item = DatumGetAclItemP(DirectFunctionCall4(
+		makeaclitem,
+		ObjectIdGetDatum(grantee->roletype == ROLESPEC_PUBLIC ? ACL_ID_PUBLIC
+															  : get_rolespec_oid(grantee, false)),
+		ObjectIdGetDatum(grantor),
+		CStringGetTextDatum(linitial_node(AccessPriv, stmt->privileges)->priv_name),
+		BoolGetDatum(stmt->grant_option)));
+	if (needs_option && !grantor_has_option(&object, item))
+		return false;
+	paxos_acl_add(&object, item);
+	return true;
+}
+
+static bool
+lacks_grantor(List *statements)
 {
 	ListCell *lc;
 
-	foreach (lc, schemas)
+	foreach (lc, statements)
 	{
-		char *sql = psprintf("%s USAGE ON SCHEMA %s %s %s", granted ? "GRANT" : "REVOKE",
-							 (char *) lfirst(lc), granted ? "TO" : "FROM",
-							 quote_identifier(GetUserNameFromId(role, false)));
+		RoleSpec *grantor = parse_grant(lfirst(lc), InvalidOid)->grantor;
 
-		paxos_ddl_run_statement((Node *) parse_grant(sql, InvalidOid), sql);
+		if (grantor != NULL && !OidIsValid(get_rolespec_oid(grantor, true)))
+			return true;
 	}
-}
-
-/* False if the role may not grant that here. */
-static bool
-grant_as(GrantStmt *stmt, const char *sql, Oid role)
-{
-	MemoryContext context = CurrentMemoryContext;
-	ResourceOwner owner = CurrentResourceOwner;
-	volatile bool granted = true;
-	Oid user;
-	int security;
-
-	GetUserIdAndSecContext(&user, &security);
-	BeginInternalSubTransaction(NULL);
-	PG_TRY();
-	{
-		SetUserIdAndSecContext(role, security | SECURITY_LOCAL_USERID_CHANGE |
-										 SECURITY_RESTRICTED_OPERATION);
-		paxos_ddl_run_statement((Node *) stmt, sql);
-		SetUserIdAndSecContext(user, security);
-		ReleaseCurrentSubTransaction();
-	}
-	PG_CATCH();
-	{
-		ErrorData *error;
-
-		MemoryContextSwitchTo(context);
-		error = CopyErrorData();
-		FlushErrorState();
-		RollbackAndReleaseCurrentSubTransaction();
-		MemoryContextSwitchTo(context);
-		CurrentResourceOwner = owner;
-		if (error->sqlerrcode != ERRCODE_INSUFFICIENT_PRIVILEGE)
-			ReThrowError(error);
-		granted = false;
-	}
-	PG_END_TRY();
-	MemoryContextSwitchTo(context);
-	CurrentResourceOwner = owner;
-	return granted;
-}
-
-/* A grant outlasts its grantor's USAGE on the schema.  And local schemas have privileges of their own. */
-static bool
-grant_with_usage(GrantStmt *stmt, const char *sql, Oid table, Oid role)
-{
-	List *schemas = closed_schemas(sql, table, role);
-	bool granted;
-
-	set_usage(schemas, role, true);
-	granted = grant_as(stmt, sql, role);
-	set_usage(schemas, role, false);
-	return granted;
+	return false;
 }
 
 void
 paxos_snapshot_grant(List *statements, Oid table)
 {
+	bool incomplete = lacks_grantor(statements);
 	ListCell *lc;
 
-	foreach (lc, paxos_snapshot_order_grants(statements))
+	foreach (lc, incomplete ? order_grants(statements) : statements)
 	{
 		const char *sql = lfirst(lc);
 		GrantStmt *stmt = parse_grant(sql, table);
 		RoleSpec *grantee = linitial_node(RoleSpec, stmt->grantees);
-		bool by_owner = stmt->grantor == NULL;
-		Oid grantor = !by_owner ? get_rolespec_oid(stmt->grantor, true) : InvalidOid;
 
-		stmt->grantor = NULL;
 		if (grantee->roletype == ROLESPEC_CSTRING && !OidIsValid(get_rolespec_oid(grantee, true)))
 			ereport(LOG, (errmsg("paxos learner: role \"%s\" does not exist on this node and gets "
 								 "no privileges: %s",
 								 grantee->rolename, sql)));
-		else if (by_owner)
+		else if (stmt->grantor == NULL)
 			paxos_ddl_run_statement((Node *) stmt, sql);
-		else if (!OidIsValid(grantor) || !grant_with_usage(stmt, sql, table, grantor))
+		else if (!add_with_grantor(stmt, incomplete))
 			ereport(LOG, (errmsg("paxos learner: a privilege is left out, because its grantor does "
 								 "not exist on this node or cannot grant it: %s",
 								 sql)));
@@ -230,20 +220,10 @@ paxos_snapshot_grant(List *statements, Oid table)
 }
 
 void
-paxos_snapshot_revoke(List *statements, Oid table)
+paxos_snapshot_revoke(Oid table)
 {
-	/* Backwards, so that the owner gets its privileges last. */
-	for (int i = list_length(statements) - 1; i >= 0; i--)
-	{
-		const char *sql = list_nth(statements, i);
-		GrantStmt *stmt = parse_grant(sql, table);
+	ListCell *lc;
 
-		if (!stmt->is_grant && linitial_node(RoleSpec, stmt->grantees)->roletype == ROLESPEC_PUBLIC)
-			continue;
-		stmt->is_grant = !stmt->is_grant;
-		stmt->grant_option = false;
-		stmt->grantor = NULL;
-		stmt->behavior = DROP_CASCADE;
-		paxos_ddl_run_statement((Node *) stmt, sql);
-	}
+	foreach (lc, lcons_oid(table, getOwnedSequences(table)))
+		paxos_acl_reset(&(ObjectAddress){RelationRelationId, lfirst_oid(lc), 0});
 }

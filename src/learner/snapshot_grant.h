@@ -13,10 +13,7 @@
  */
 extern void paxos_snapshot_grant(List *statements, Oid table);
 
-/* Undo them: only the owner has privileges afterwards, and has all. */
-extern void paxos_snapshot_revoke(List *statements, Oid table);
-
-/* The statements, with each GRANT after the one that gives its grantor the option.  Others keep their order. */
-extern List *paxos_snapshot_order_grants(List *statements);
+/* Afterwards only the owner has privileges on the table and its sequences, and has all. */
+extern void paxos_snapshot_revoke(Oid table);
 
 #endif /* PAXOS_LEARNER_SNAPSHOT_GRANT_H */

@@ -79,7 +79,6 @@
 #include "base/stand_aside.h"
 #include "core/px_table.h"
 #include "deparse/query.h"
-#include "deparse/grant.h"
 #include "learner/snapshot_grant.h"
 #include "learner/snapshot_load.h"
 #include "learner/snapshot_objects.h"
@@ -337,8 +336,7 @@ drop_old_tables(PaxosSnapshotSequences *sequences)
 
 /*
  * The privileges become those on the source.  A new table may have got some from ALTER DEFAULT
- * PRIVILEGES of this node, and paxos.kv has kept its old ones.  Those on the extension's other
- * tables come from its script, which may be newer here than on the source, and are only added to.
+ * PRIVILEGES of this node, and the extension's own tables have kept their old ones.
  */
 static void
 grant_all(const PaxosSourcePart *part)
@@ -348,8 +346,7 @@ grant_all(const PaxosSourcePart *part)
 	if (part->table_id == 0)
 		return;
 	relid = paxos_table_relid(part->table_id);
-	if (part->definition != NULL || part->table_id == PAXOS_KV_TABLE_ID)
-		paxos_snapshot_revoke(paxos_ddl_texts_of(paxos_table_grants_query, relid), relid);
+	paxos_snapshot_revoke(relid);
 	paxos_snapshot_grant(part->grants, relid);
 }
 

@@ -45,8 +45,8 @@
 #include "utils/lsyscache.h"
 #include "utils/syscache.h"
 
+#include "apply/acl.h"
 #include "apply/binding.h"
-#include "apply/default_privileges.h"
 #include "apply/object.h"
 #include "apply/ordered_sequence.h"
 #include "apply/origin_only.h"
@@ -56,7 +56,6 @@
 #include "apply/temporary.h"
 #include "base/scratch_name.h"
 #include "command/command.h"
-#include "deparse/grant.h"
 #include "deparse/object.h"
 #include "learner/snapshot_dictionary.h"
 #include "learner/snapshot_extensions.h"
@@ -312,10 +311,7 @@ run_rest(const char *sql)
 	}
 	if (paxos_range_names_constructors(stmt) || paxos_ordered_apply(stmt, InvalidOid))
 		return;
-	if (IsA(stmt, GrantStmt))
-		paxos_snapshot_grant(list_make1(pstrdup(sql)), InvalidOid);
-	else
-		paxos_ddl_run_statement(stmt, sql);
+	paxos_ddl_run_statement(stmt, sql);
 }
 
 /* Remove privileges and comments, before those of the snapshot are set. */
@@ -324,7 +320,7 @@ forget_rest(const ObjectAddress *object)
 {
 	ListCell *lc;
 
-	paxos_snapshot_revoke(paxos_deparse_grants(object, false), InvalidOid);
+	paxos_acl_reset(object);
 	foreach (lc, paxos_object_rest(object, false))
 	{
 		char *sql = lfirst(lc);
@@ -340,17 +336,23 @@ forget_rest(const ObjectAddress *object)
 static void
 give(const PaxosObjectPart *part, const ObjectAddress *object, bool with_constraints)
 {
+	List *grants = NIL;
 	ListCell *lc;
 
 	if (paxos_object_has_owner(object))
 		run_rest(psprintf("ALTER %s %s OWNER TO %s", paxos_object_kind(object),
 						  paxos_object_name(object), quote_identifier(part->owner)));
-	foreach (lc, paxos_snapshot_order_grants(part->rest))
+	foreach (lc, part->rest)
 	{
-		if (with_constraints || strncmp(lfirst(lc), "ALTER ", 6) != 0 ||
-			paxos_object_is_sequence(object))
+		Node *stmt = linitial_node(RawStmt, raw_parser(lfirst(lc), RAW_PARSE_DEFAULT))->stmt;
+
+		if (IsA(stmt, GrantStmt))
+			grants = lappend(grants, lfirst(lc));
+		else if (with_constraints || strncmp(lfirst(lc), "ALTER ", 6) != 0 ||
+				 paxos_object_is_sequence(object))
 			run_rest(lfirst(lc));
 	}
+	paxos_snapshot_grant(grants, InvalidOid);
 }
 
 /* By the definition, name and schema that it has there. */
@@ -544,7 +546,7 @@ load(const PaxosObjectPart *part)
 			run_definition(lfirst_node(RawStmt, lc)->stmt, part);
 		if (!paxos_object_find(type, name, &object))
 			elog(ERROR, "nothing was made by \"%s\"", part->definition);
-		paxos_default_privileges_undo(&object);
+		paxos_acl_reset(&object);
 	}
 	else if (is_initial_public(&object))
 		forget_rest(&object);
@@ -556,6 +558,7 @@ load(const PaxosObjectPart *part)
 					 errmsg("local %s blocks replication", getObjectDescription(&object, false)),
 					 errhint("Rename or drop it.")));
 		paxos_binding_check_transfer(&object, part->owner);
+		paxos_acl_reset(&object);
 	}
 	if (paxos_object_is_sequence(&object))
 		paxos_object_record(part->id, &object, part->altered); /* which spreads it */
