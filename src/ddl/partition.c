@@ -406,6 +406,8 @@ make_local(Oid table)
 	nest_level = paxos_deparse_begin(); /* they are read as they were written */
 	(void) set_config_option("default_table_access_method", DEFAULT_TABLE_ACCESS_METHOD,
 							 PGC_USERSET, PGC_S_SESSION, GUC_ACTION_SAVE, true, ERROR, false);
+	(void) set_config_option("paxos.ddl", "tables", PGC_SUSET, PGC_S_SESSION, GUC_ACTION_SAVE, true,
+							 ERROR, false);
 	foreach (lc, statements)
 	{
 		if (owner == GetUserId())
