@@ -112,6 +112,18 @@ public_may_execute(Oid function)
 		ObjectIdGetDatum(function), CStringGetTextDatum("EXECUTE")));
 }
 
+/* The superuser who has created the function may have default privileges. */
+static char *
+revoke_from_others(const char *name)
+{
+	return psprintf("DECLARE other regrole; BEGIN FOR other IN SELECT DISTINCT a.grantee"
+					" FROM pg_proc p, aclexplode(p.proacl) a WHERE p.oid = to_regprocedure(%s)"
+					" AND a.grantee <> 0 AND a.grantee <> p.proowner"
+					" LOOP EXECUTE %s || other::text; END LOOP; END;",
+					quote_literal_cstr(name),
+					quote_literal_cstr(psprintf("REVOKE ALL ON FUNCTION %s FROM ", name)));
+}
+
 /* Troubles of the receiver, such as a timeout, are not caught.  They end with another attempt. */
 char *
 paxos_trigger_function_describe(Oid function)
@@ -142,6 +154,7 @@ paxos_trigger_function_describe(Oid function)
 	appendStringInfoString(
 		&body, execute(psprintf("ALTER FUNCTION %s OWNER TO %s", name,
 								quote_identifier(GetUserNameFromId(form->proowner, false)))));
+	appendStringInfoString(&body, revoke_from_others(name));
 	if (!public_may_execute(function))
 		appendStringInfoString(&body,
 							   execute(psprintf("REVOKE ALL ON FUNCTION %s FROM PUBLIC", name)));

@@ -314,7 +314,7 @@ run_rest(const char *sql)
 	paxos_ddl_run_statement(stmt, sql);
 }
 
-/* Remove privileges and comments, before those of the snapshot are set. */
+/* Remove privileges, comments and the defaults of a view, before those of the snapshot are set. */
 static void
 forget_rest(const ObjectAddress *object)
 {
@@ -326,9 +326,12 @@ forget_rest(const ObjectAddress *object)
 		char *sql = lfirst(lc);
 		Node *stmt = linitial_node(RawStmt, raw_parser(sql, RAW_PARSE_DEFAULT))->stmt;
 
-		if (!IsA(stmt, CommentStmt))
+		if (IsA(stmt, CommentStmt))
+			((CommentStmt *) stmt)->comment = NULL;
+		else if (IsA(stmt, AlterTableStmt) && ((AlterTableStmt *) stmt)->objtype == OBJECT_VIEW)
+			linitial_node(AlterTableCmd, ((AlterTableStmt *) stmt)->cmds)->def = NULL;
+		else
 			continue;
-		((CommentStmt *) stmt)->comment = NULL;
 		paxos_ddl_run_statement(stmt, sql);
 	}
 }
@@ -348,8 +351,7 @@ give(const PaxosObjectPart *part, const ObjectAddress *object, bool with_constra
 
 		if (IsA(stmt, GrantStmt))
 			grants = lappend(grants, lfirst(lc));
-		else if (with_constraints || strncmp(lfirst(lc), "ALTER ", 6) != 0 ||
-				 paxos_object_is_sequence(object))
+		else if (with_constraints || !IsA(stmt, AlterDomainStmt))
 			run_rest(lfirst(lc));
 	}
 	paxos_snapshot_grant(grants, InvalidOid);
@@ -370,7 +372,7 @@ refresh_sequence(const CreateSeqStmt *there, const ObjectAddress *object)
 	paxos_sequence_become(object->objectId, there);
 }
 
-/* It is the same but for its owner, privileges and comments, and, of a schema, its name. */
+/* It is the same but for its owner, privileges and comments, the defaults of a view, and the name of a schema. */
 static void
 refresh(const PaxosObjectPart *part, const ObjectAddress *object)
 {
@@ -558,7 +560,7 @@ load(const PaxosObjectPart *part)
 					 errmsg("local %s blocks replication", getObjectDescription(&object, false)),
 					 errhint("Rename or drop it.")));
 		paxos_binding_check_transfer(&object, part->owner);
-		paxos_acl_reset(&object);
+		forget_rest(&object);
 	}
 	if (paxos_object_is_sequence(&object))
 		paxos_object_record(part->id, &object, part->altered); /* which spreads it */
