@@ -31,6 +31,7 @@
 #include "ddl/role.h"
 #include "ddl/sequence_mode.h"
 #include "keyed/submit.h"
+#include "deparse/query.h"
 #include "replicated/database.h"
 
 PG_FUNCTION_INFO_V1(paxos_replicate_database);
@@ -62,6 +63,47 @@ count_local_tables(void)
 	SPI_finish();
 	AtEOXact_GUC(true, nest_level);
 	return count;
+}
+
+/* The privileges of information_schema are not in pg_init_privs. */
+static const char *const changed_privileges_query =
+	"SELECT pg_describe_object(o.class, o.id, 0) FROM"
+	" (SELECT tableoid, oid, pronamespace, proacl, acldefault('f', proowner) FROM pg_proc UNION ALL"
+	"  SELECT tableoid, oid, relnamespace, relacl,"
+	"   acldefault(CASE relkind WHEN 'S' THEN 's' ELSE 'r' END::\"char\", relowner) FROM pg_class UNION ALL"
+	"  SELECT tableoid, oid, typnamespace, typacl, acldefault('T', typowner) FROM pg_type UNION ALL"
+	"  SELECT tableoid, oid, 0, lanacl, acldefault('l', lanowner) FROM pg_language)"
+	"  o(class, id, schema, acl, built_in)"
+	" LEFT JOIN pg_init_privs i ON (i.classoid, i.objoid, i.objsubid) = (o.class, o.id, 0),"
+	" coalesce(i.initprivs, o.built_in) initial"
+	" WHERE NOT (o.acl @> initial AND o.acl <@ initial)"
+	" AND o.schema IS DISTINCT FROM to_regnamespace('information_schema')"
+	" AND (o.id < $1 OR EXISTS (SELECT FROM pg_depend d JOIN pg_extension e ON e.oid = d.refobjid"
+	"  WHERE (d.classid, d.objid, d.deptype) = (o.class, o.id, 'e') AND e.extname <> 'paxos_ext'))"
+	" ORDER BY 1";
+
+#define OBJECTS_SHOWN 10
+
+static void
+warn_of_local_privileges(void)
+{
+	List *objects = paxos_ddl_texts_of(changed_privileges_query, FirstNormalObjectId);
+	int n = list_length(objects);
+	StringInfoData detail;
+
+	if (n == 0)
+		return;
+	initStringInfo(&detail);
+	for (int i = 0; i < Min(n, OBJECTS_SHOWN); i++)
+		appendStringInfo(&detail, "%s%s", i > 0 ? "\n" : "", (char *) list_nth(objects, i));
+	ereport(
+		WARNING,
+		(errmsg_plural(
+			 "changed privileges on %d object of the system or of an extension stay local to this node",
+			 "changed privileges on %d objects of the system or of extensions stay local to this node",
+			 n, n),
+		 errdetail_internal("%s%s", detail.data, n > OBJECTS_SHOWN ? "\n..." : ""),
+		 errhint("Repeat the changes on the other nodes, and on those that join later.")));
 }
 
 /* A GRANT is not enough: the call changes what the statements of all roles do. */
@@ -138,6 +180,8 @@ paxos_replicate_database(PG_FUNCTION_ARGS)
 {
 	begin_call("paxos_replicate_database()");
 	paxos_ddl_ask_for_own_table(PAXOS_DATABASE_TABLE);
+	if (!paxos_database_replicated())
+		warn_of_local_privileges();
 	if (!paxos_convert_database())
 		replicate_new_objects();
 	PG_RETURN_VOID();
