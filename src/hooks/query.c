@@ -23,6 +23,7 @@
 #include "base/idle_node.h"
 #include "hooks/own_tables.h"
 #include "hooks/query.h"
+#include "hooks/row_digest.h"
 #include "hooks/user_code.h"
 #include "locks/access_method.h"
 #include "tables/own_triggers.h"
@@ -211,6 +212,7 @@ executor_start(QueryDesc *query, int flags)
 
 	previous_executor_start(query, flags);
 
+	paxos_row_digest_check_plan(stmt);
 	if (changes)
 	{
 		spare_backstops(query);

@@ -20,7 +20,11 @@
  * Other calls return the plain digest of version 1.1.  So do all while a member runs that version, because
  * a version that was read there must be accepted here.
  *
- * State: per call site, for the duration of the query.
+ * The refusal must not depend on the rows.  The planner pushes a condition on a view's column into the view, even
+ * through a security barrier, where the call meets rows that the view hides.  So the calls that remain in a plan are
+ * checked when the executor starts.  Each call checks again, because a cursor can be read by another user.
+ *
+ * State: per call site, for the duration of the query; the function that this process has put into plans.
  */
 #include "postgres.h"
 
@@ -33,9 +37,11 @@
 #include "lib/stringinfo.h"
 #include "miscadmin.h"
 #include "nodes/makefuncs.h"
+#include "nodes/nodeFuncs.h"
 #include "port/pg_bswap.h"
 #include "utils/acl.h"
 #include "utils/lsyscache.h"
+#include "utils/syscache.h"
 #include "utils/typcache.h"
 
 #include "admin/cluster_key.h"
@@ -63,9 +69,14 @@ typedef struct RowType
 #define AS_CURRENT_USER C_COLLATION_OID
 #define AS_OTHER_ROLE POSIX_COLLATION_OID
 
+static Oid planned_function = InvalidOid;
+static uint32 planned_hash = 0; /* as in the dependencies of a plan */
+
 FuncExpr *
 paxos_row_digest_call(Oid function, Var *row, bool as_other_role)
 {
+	planned_hash = GetSysCacheHashValue1(PROCOID, ObjectIdGetDatum(function));
+	planned_function = function;
 	return makeFuncExpr(function, XIDOID, list_make1(row), InvalidOid,
 						as_other_role ? AS_OTHER_ROLE : AS_CURRENT_USER, COERCE_SQL_SYNTAX);
 }
@@ -129,6 +140,118 @@ check_privileges(Oid relid, bool as_other_role)
 			 errdetail("xmin of a consensus table is a digest of the whole row, so the current "
 					   "user must be able to read that row from the table itself."),
 			 errhint("Use a version column, or set paxos.xmin to \"transaction\".")));
+}
+
+static bool
+check_calls(Node *node, void *context)
+{
+	if (paxos_is_row_digest_call(node, planned_function))
+	{
+		const FuncExpr *call = (FuncExpr *) node;
+
+		check_privileges(get_typ_typrelid(exprType(linitial(call->args))),
+						 call->inputcollid == AS_OTHER_ROLE);
+	}
+	return expression_tree_walker(node, check_calls, context);
+}
+
+/* The conditions that a node has besides its qual. */
+static List *
+conditions_of(const Plan *plan)
+{
+	switch (nodeTag(plan))
+	{
+		case T_Result:
+			return list_make1(((const Result *) plan)->resconstantqual);
+		case T_IndexScan:
+			return ((const IndexScan *) plan)->indexqualorig;
+		case T_IndexOnlyScan:
+			return ((const IndexOnlyScan *) plan)->indexqual;
+		case T_BitmapHeapScan:
+			return ((const BitmapHeapScan *) plan)->bitmapqualorig;
+		case T_TidScan:
+			return ((const TidScan *) plan)->tidquals;
+		case T_TidRangeScan:
+			return ((const TidRangeScan *) plan)->tidrangequals;
+		case T_ForeignScan:
+			return ((const ForeignScan *) plan)->fdw_exprs;
+		case T_CustomScan:
+			return ((const CustomScan *) plan)->custom_exprs;
+		case T_NestLoop:
+			return ((const Join *) plan)->joinqual;
+		case T_MergeJoin:
+			return list_make2(((const Join *) plan)->joinqual,
+							  ((const MergeJoin *) plan)->mergeclauses);
+		case T_HashJoin:
+			return list_make2(((const Join *) plan)->joinqual,
+							  ((const HashJoin *) plan)->hashclauses);
+		default:
+			return NIL;
+	}
+}
+
+/* The inputs that a node has besides its left and right one. */
+static List *
+inputs_of(const Plan *plan)
+{
+	switch (nodeTag(plan))
+	{
+		case T_Append:
+			return ((const Append *) plan)->appendplans;
+		case T_MergeAppend:
+			return ((const MergeAppend *) plan)->mergeplans;
+		case T_SubqueryScan:
+			return list_make1(((const SubqueryScan *) plan)->subplan);
+		case T_CustomScan:
+			return ((const CustomScan *) plan)->custom_plans;
+		default:
+			return NIL;
+	}
+}
+
+static void
+check_plan(const Plan *plan)
+{
+	ListCell *lc;
+
+	if (plan == NULL)
+		return;
+	check_stack_depth();
+	CHECK_FOR_INTERRUPTS();
+	(void) check_calls((Node *) plan->targetlist, NULL);
+	(void) check_calls((Node *) plan->qual, NULL);
+	(void) check_calls((Node *) conditions_of(plan), NULL);
+	check_plan(plan->lefttree);
+	check_plan(plan->righttree);
+	foreach (lc, inputs_of(plan))
+		check_plan(lfirst(lc));
+}
+
+static bool
+may_have_calls(const PlannedStmt *stmt)
+{
+	ListCell *lc;
+
+	foreach (lc, stmt->invalItems)
+	{
+		const PlanInvalItem *item = lfirst_node(PlanInvalItem, lc);
+
+		if (item->cacheId == PROCOID && item->hashValue == planned_hash)
+			return true;
+	}
+	return false;
+}
+
+void
+paxos_row_digest_check_plan(const PlannedStmt *stmt)
+{
+	ListCell *lc;
+
+	if (!OidIsValid(planned_function) || !may_have_calls(stmt))
+		return;
+	check_plan(stmt->planTree);
+	foreach (lc, stmt->subplans)
+		check_plan(lfirst(lc));
 }
 
 /* The planner's calls always get rows of one table.  Those of users can get any. */

@@ -5,7 +5,7 @@
 #ifndef PAXOS_HOOKS_ROW_DIGEST_H
 #define PAXOS_HOOKS_ROW_DIGEST_H
 
-#include "nodes/primnodes.h"
+#include "nodes/plannodes.h"
 
 /*
  * The call that replaces xmin; 'function' is paxos.row_version(), 'row' a whole-row reference.  'as_other_role': a
@@ -15,5 +15,8 @@ extern FuncExpr *paxos_row_digest_call(Oid function, Var *row, bool as_other_rol
 
 /* Was the node made by the former? */
 extern bool paxos_is_row_digest_call(const Node *node, Oid function);
+
+/* Refuse the plan if it computes versions that the current user may not see. */
+extern void paxos_row_digest_check_plan(const PlannedStmt *stmt);
 
 #endif /* PAXOS_HOOKS_ROW_DIGEST_H */
