@@ -1,6 +1,6 @@
 /*
  * snapshot_schemas.c
- *	  Schemas keep their names while a snapshot is described and loaded.
+ *	  Schemas keep their names while a snapshot is described and loaded, and roles while it is described.
  *
  * A snapshot is a series of statements that a superuser executes, and that refer to each other's objects by name.  The
  * owner of a local schema can rename it on one node, and not all statements lock the schema.  If two schemas swapped
@@ -9,6 +9,9 @@
  *
  * The source only reads, so it compares the versions of the rows of pg_namespace, and gives up if one has changed.
  * Names would not do, because they can be swapped back.  The receiver locks the rows.
+ *
+ * A snapshot brings the roles as they were at its slot, but owners, privileges and policies are written with the present
+ * names.  Only the names of roles are compared, because any role can change its own row, by setting a password.
  *
  * No state.
  */
@@ -19,7 +22,9 @@
 #include "access/tableam.h"
 #include "access/xact.h"
 #include "catalog/namespace.h"
+#include "catalog/pg_authid.h"
 #include "catalog/pg_namespace.h"
+#include "miscadmin.h"
 #include "utils/inval.h"
 #include "utils/snapmgr.h"
 #include "utils/syscache.h"
@@ -40,10 +45,10 @@ key_of_schema(Oid schema)
 }
 
 static void
-raise_changed(const char *name)
+raise_changed(const char *kind, const char *name)
 {
 	ereport(ERROR, (errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
-					errmsg("schema \"%s\" was changed concurrently", name),
+					errmsg("%s \"%s\" was changed concurrently", kind, name),
 					errhint("The snapshot can be requested again.")));
 }
 
@@ -53,6 +58,23 @@ is_other_version(HeapTuple row, HeapTuple other)
 {
 	return other != NULL &&
 		   HeapTupleHeaderGetRawXmin(row->t_data) != HeapTupleHeaderGetRawXmin(other->t_data);
+}
+
+/* The privileges of a role that has been dropped are left out, and have been revoked after the slot. */
+static void
+require_same_role_names(Snapshot snapshot)
+{
+	PaxosCatalogKey all = {AuthIdRelationId, AuthIdOidIndexId, {InvalidAttrNumber}};
+	ListCell *lc;
+
+	foreach (lc, paxos_catalog_rows(all, snapshot))
+	{
+		Form_pg_authid then = (Form_pg_authid) GETSTRUCT((HeapTuple) lfirst(lc));
+		const char *now = GetUserNameFromId(then->oid, true);
+
+		if (now != NULL && strcmp(now, NameStr(then->rolname)) != 0)
+			raise_changed("role", NameStr(then->rolname));
+	}
 }
 
 /* Names are read both from the catalog and from its cache, which can lag. */
@@ -69,8 +91,9 @@ paxos_schemas_require_unchanged(Snapshot snapshot)
 
 		if (is_other_version(row, SearchSysCacheCopy1(NAMESPACEOID, ObjectIdGetDatum(form->oid))) ||
 			is_other_version(row, paxos_catalog_row(key_of_schema(form->oid), NULL)))
-			raise_changed(NameStr(form->nspname));
+			raise_changed("schema", NameStr(form->nspname));
 	}
+	require_same_role_names(snapshot);
 }
 
 /* FOR KEY SHARE, which lets GRANT pass. */
@@ -97,7 +120,7 @@ paxos_schema_hold(const char *name)
 
 	if (row == NULL || strcmp(NameStr(((Form_pg_namespace) GETSTRUCT(row))->nspname), name) != 0 ||
 		!lock_row(row))
-		raise_changed(name);
+		raise_changed("schema", name);
 }
 
 void

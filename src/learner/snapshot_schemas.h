@@ -7,7 +7,7 @@
 
 #include "utils/snapshot.h"
 
-/* On the source, before and after the description: 40001 if a schema is not as it was in 'snapshot'. */
+/* On the source, before and after the description: 40001 if a schema, or the name of a role, is not as it was in 'snapshot'. */
 extern void paxos_schemas_require_unchanged(Snapshot snapshot);
 
 /* On the receiver: the schema, which must exist, cannot be renamed or dropped until the transaction ends. */
