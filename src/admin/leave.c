@@ -72,6 +72,13 @@ PG_FUNCTION_INFO_V1(paxos_rejoin);
 /* The extension's own, which stay: PaxosTableIsOwn(). */
 #define OWN_TABLES CppAsString2(PAXOS_LAST_OWN_TABLE_ID)
 
+typedef enum Purpose
+{
+	LEAVE,
+	DETACH, /* tables and objects stay, as local ones */
+	REJOIN  /* the list of replicated roles stays, so that the snapshot can drop and rename them */
+} Purpose;
+
 static void
 run(const char *sql, int expected)
 {
@@ -149,13 +156,13 @@ make_replicated_local(void)
 
 /* All tables of this node. */
 static void
-clear_tables(bool keep_replicated)
+clear_tables(Purpose purpose)
 {
 	int nest_level = paxos_secure_search_path();
 	ListCell *lc;
 
 	SPI_connect();
-	if (keep_replicated)
+	if (purpose == DETACH)
 		make_replicated_local();
 	else
 		drop_replicated();
@@ -170,7 +177,8 @@ clear_tables(bool keep_replicated)
 	paxos_own_table_clear("lock");
 	paxos_own_table_clear("subscription");
 	paxos_database_clear();
-	paxos_replicated_roles_clear();
+	if (purpose != REJOIN)
+		paxos_replicated_roles_clear();
 	run("DELETE FROM paxos.request", SPI_OK_DELETE);
 	run("DELETE FROM paxos.window", SPI_OK_DELETE);
 	run("TRUNCATE paxos.set_part", SPI_OK_UTILITY);
@@ -210,7 +218,7 @@ end_of_leave(XactEvent event, void *arg)
 }
 
 static void
-leave(bool keep_replicated)
+leave(Purpose purpose)
 {
 	static bool watching = false;
 
@@ -229,7 +237,7 @@ leave(bool keep_replicated)
 	paxos_applying = true;
 	PG_TRY();
 	{
-		clear_tables(keep_replicated);
+		clear_tables(purpose);
 	}
 	PG_FINALLY();
 	{
@@ -271,7 +279,7 @@ paxos_leave_cluster(PG_FUNCTION_ARGS)
 								  "member that is down."),
 						errhint("Call paxos_remove_member() on another node first, or "
 								"paxos_leave_cluster(force => true).")));
-	leave(false);
+	leave(LEAVE);
 	PG_RETURN_VOID();
 }
 
@@ -300,7 +308,7 @@ paxos_detach_database(PG_FUNCTION_ARGS)
 						 "paxos_detach_database(force => true).")));
 		paxos_wait_applied(paxos_wait_read_index());
 	}
-	leave(true);
+	leave(DETACH);
 	PG_RETURN_VOID();
 }
 
@@ -443,7 +451,7 @@ paxos_rejoin(PG_FUNCTION_ARGS)
 	require_working_cluster(members, self, &cluster);
 
 	SPI_connect_ext(SPI_OPT_NONATOMIC);
-	leave(false);
+	leave(REJOIN);
 	SPI_commit();
 
 	/* From here on this server is in no cluster, and the call can be repeated by
