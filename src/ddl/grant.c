@@ -165,6 +165,34 @@ column_of_sequence(Oid sequence)
 	return get_attname(table, (AttrNumber) column, false);
 }
 
+/* GRANT ... ON TABLE ignores the privileges that a sequence lacks, but ON SEQUENCE rejects them.  NULL if none is left. */
+static const GrantStmt *
+as_sent_for(const GrantStmt *stmt, Oid relid)
+{
+	GrantStmt *copy;
+	ListCell *lc;
+
+	if (get_rel_relkind(relid) != RELKIND_SEQUENCE || stmt->privileges == NIL)
+		return stmt;
+	copy = copyObjectImpl(stmt);
+	foreach (lc, copy->privileges)
+	{
+		const AccessPriv *privilege = lfirst_node(AccessPriv, lc);
+
+		if (privilege->cols != NIL)
+			ereport(ERROR, (errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+							errmsg("column privileges are not supported on sequence \"%s\"",
+								   get_rel_name(relid)),
+							errdetail("It belongs to a consensus table."),
+							errhint("Use a privilege on the whole sequence.")));
+		if (strcmp(privilege->priv_name, "usage") != 0 &&
+			strcmp(privilege->priv_name, "select") != 0 &&
+			strcmp(privilege->priv_name, "update") != 0)
+			copy->privileges = foreach_delete_current (copy->privileges, lc);
+	}
+	return copy->privileges != NIL ? copy : NULL;
+}
+
 /* All its objects are, or belong to, consensus tables. */
 static bool
 grant(PaxosUtility *u, GrantStmt *stmt, List *relids)
@@ -180,6 +208,11 @@ grant(PaxosUtility *u, GrantStmt *stmt, List *relids)
 												: "REVOKE on a consensus table");
 	paxos_ddl_try_grant(u);
 	relids = paxos_grantable_relations(relids);
+	foreach (lc, relids)
+	{
+		if (as_sent_for(stmt, lfirst_oid(lc)) == NULL)
+			relids = foreach_delete_current (relids, lc);
+	}
 	if (relids == NIL)
 		return true;
 	n = list_length(relids);
@@ -227,7 +260,7 @@ grant(PaxosUtility *u, GrantStmt *stmt, List *relids)
 		if (op.schema == NULL)
 			op.schema = schema;
 		appendStringInfoString(&sql, sql.len > 0 ? "; " : "");
-		paxos_deparse_privileges(&sql, stmt);
+		paxos_deparse_privileges(&sql, as_sent_for(stmt, relid));
 		if (sequence)
 			appendStringInfo(&sql, " ON SEQUENCE %s", quote_identifier(column_of_sequence(relid)));
 		else

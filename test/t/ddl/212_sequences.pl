@@ -100,6 +100,15 @@ for my $n (@n)
 	cmp_ok($n->sql("INSERT INTO s.buy (customer) VALUES ($r) RETURNING ticket"), '>', 46, 'with a ticket of its own');
 }
 is($c->same_everywhere('SELECT count(*) - count(DISTINCT ticket) FROM s.buy', 'tickets'), 0, 'none twice');
+
+# ---- GRANT ... ON TABLE can name a sequence, which lacks most privileges of tables ----
+my $granter = ($c->nodes)[0];
+my $acls = q{SELECT string_agg(relacl[2]::text, ' ' ORDER BY relname) FROM pg_class WHERE relname IN ('open', 'open_id_seq')};
+$granter->sql('CREATE TABLE open (id serial PRIMARY KEY) USING paxos');
+$granter->sql('GRANT DELETE ON open_id_seq TO PUBLIC');
+$granter->sql('GRANT SELECT, INSERT ON open, open_id_seq TO PUBLIC');
+is($c->same_everywhere($acls, 'privileges'), '=ar/postgres =r/postgres', 'those that it lacks are ignored');
+$granter->fails('GRANT SELECT (last_value) ON open_id_seq TO PUBLIC', '0A000', qr/column privileges/, 'those on its columns are rejected');
 $c->await_equal;
 PaxosSchema::same_after_snapshot($c);
 done_testing();
