@@ -33,6 +33,7 @@
 #include "base/shmem.h"
 #include "base/version.h"
 #include "net/connection.h"
+#include "replicated/role.h"
 
 PG_FUNCTION_INFO_V1(paxos_form_lock);
 PG_FUNCTION_INFO_V1(paxos_form_unlock);
@@ -379,6 +380,7 @@ paxos_form_record(PG_FUNCTION_ARGS)
 				 "To reuse that server, call paxos_leave_cluster(force => true) there, which drops its consensus tables.")));
 
 	paxos_require_new_node();
+	paxos_replicated_roles_clear(); /* left by a paxos_rejoin() that has failed */
 	row.cluster_id = *cluster;
 	row.node_id = (px_node) node;
 	row.begun = false;

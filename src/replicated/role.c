@@ -2,8 +2,8 @@
  * role.c
  *	  Which roles are replicated: the table paxos.replicated_role.
  *
- * The table follows from the log alone, and is empty unless the database is replicated.  It has only
- * names.  What a role is stands in the catalogs, which other databases of the server can change, too.
+ * The table follows from the log alone, and is empty unless the database is replicated, or the node is rejoining.
+ * It has only names.  What a role is stands in the catalogs, which other databases of the server can change, too.
  *
  * DDL names its roles in its text, so a DROP ROLE or a rename that is decided before it would make it
  * fail on every node.  Two rules prevent that:
