@@ -105,10 +105,11 @@ postpone_defaults(PaxosChild *child, Oid relid)
 		if (!OidIsValid(sequence) || paxos_consensus_owner(sequence) == relid ||
 			sequence != paxos_nearest_sequence(relid, column))
 			continue;
-		child->defaults = lappend(
-			child->defaults, psprintf("ALTER TABLE ONLY %s ALTER COLUMN %s SET DEFAULT nextval(%s)",
-									  paxos_qualified_name(relid), quote_identifier(column),
-									  quote_literal_cstr(paxos_qualified_name(sequence))));
+		child->defaults =
+			lappend(child->defaults, psprintf("ALTER TABLE ONLY %s ALTER COLUMN %s SET DEFAULT "
+											  "pg_catalog.nextval(%s::pg_catalog.regclass)",
+											  paxos_qualified_name(relid), quote_identifier(column),
+											  quote_literal_cstr(paxos_qualified_name(sequence))));
 		RemoveAttrDefault(relid, attnum, DROP_RESTRICT, true, true);
 		CommandCounterIncrement();
 	}
