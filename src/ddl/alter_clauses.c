@@ -62,6 +62,7 @@
 #include "tables/extension.h"
 #include "tables/object_use.h"
 #include "tables/origin_only.h"
+#include "tables/object.h"
 #include "tables/table.h"
 
 /*
@@ -237,6 +238,32 @@ is_same_everywhere(ParseState *pstate, Node *expr, Oid type, int32 typmod)
 		   paxos_portable_trouble(value, PAXOS_ANY_SERVERS) == NULL;
 }
 
+/*
+ * At the slot, nextval('name'::regclass) stands for the column's own sequence, which is created if there is none
+ * (apply/alter.c).  A cast that changes nothing keeps a call about any other relation from being read that way.
+ */
+static char *
+deparse_default(Relation copy, Node *expr)
+{
+	char *text = paxos_deparse_expression(copy, expr);
+	FuncExpr *call = (FuncExpr *) strip_implicit_coercions(expr);
+	Const *name;
+	Oid relid;
+
+	if (!IsA(call, FuncExpr) || list_length(call->args) != 1 ||
+		strcmp(get_func_name(call->funcid), "nextval") != 0)
+		return text;
+	name = linitial(call->args);
+	relid = IsA(name, Const) && name->consttype == REGCLASSOID && !name->constisnull
+				? DatumGetObjectId(name->constvalue)
+				: InvalidOid;
+	if (get_rel_relkind(relid) == RELKIND_SEQUENCE &&
+		(paxos_object_id(RelationRelationId, relid) != 0 ||
+		 OidIsValid(paxos_consensus_owner(relid))))
+		return text;
+	return psprintf("CAST(%s AS %s)", text, format_type_with_typemod(call->funcresulttype, -1));
+}
+
 /* Each node converts the column's default with its own cast, regardless of USING. */
 static void
 check_default_cast(ParseState *pstate, Relation rel, AttrNumber attnum, Oid type, int32 typmod)
@@ -366,7 +393,7 @@ deparse_column(PaxosAlter *s, StringInfo out, Relation copy, const char *name, S
 		instead = value_now(copy, attnum, expr);
 		appendStringInfo(more, "; ALTER TABLE %s ALTER COLUMN %s %s%s", paxos_alter_qualified(s),
 						 quote_identifier(name), of_type ? "DROP DEFAULT" : "SET DEFAULT ",
-						 of_type ? "" : paxos_deparse_expression(copy, expr));
+						 of_type ? "" : deparse_default(copy, expr));
 	}
 	paxos_deparse_column(out, copy, attnum, false, instead);
 	if (att->attstorage != get_typstorage(att->atttypid))
@@ -585,7 +612,7 @@ deparse_clause(PaxosAlter *s, StringInfo out, List *cmds, AlterTableCmd *cmd, Re
 				appendStringInfo(out, "ALTER COLUMN %s DROP DEFAULT", name);
 			else
 				appendStringInfo(out, "ALTER COLUMN %s SET DEFAULT %s", name,
-								 paxos_deparse_expression(copy, expr));
+								 deparse_default(copy, expr));
 			paxos_ddl_warn_of_default(cmd->name, expr);
 			break;
 		}
@@ -654,7 +681,7 @@ deparse_clause(PaxosAlter *s, StringInfo out, List *cmds, AlterTableCmd *cmd, Re
 		}
 		case AT_ValidateConstraint:
 			/* If the statement adds it, too, it is written down as a valid one. */
-			if (paxos_origin_only_named(RelationGetRelid(copy), cmd->name))
+			if (cmd->name != NULL && paxos_origin_only_named(RelationGetRelid(copy), cmd->name))
 			{
 				if (!named(before, cmd->name) || paxos_drops_constraint(cmds, cmd->name) ||
 					was_valid(before, cmd->name))
