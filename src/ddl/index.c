@@ -73,19 +73,17 @@ choose_index_name(Oid table, IndexStmt *stmt)
 /*
  * What an index computes is computed as the owner of its table, so that nobody's function
  * runs with the rights of a superuser who creates an index: on the copy as on the table.
+ * A superuser creates the copy, because LIKE requires SELECT and CREATE INDEX does not.
  */
 static void
-give_to_owner(Oid copy, Oid owner)
+make_clone(Oid nsp, const char *name, const char *table, Oid owner)
 {
-	Oid user;
-	int security;
+	PaxosPowers before = paxos_take_powers();
 
-	if (owner == GetUserId())
-		return;
-	GetUserIdAndSecContext(&user, &security);
-	SetUserIdAndSecContext(BOOTSTRAP_SUPERUSERID, security | SECURITY_LOCAL_USERID_CHANGE);
-	ATExecChangeOwner(copy, owner, false, AccessExclusiveLock);
-	SetUserIdAndSecContext(user, security);
+	paxos_ddl_run_text(psprintf("CREATE TABLE %s (LIKE %s) USING paxos",
+								quote_qualified_identifier(paxos_schema_name(nsp), name), table));
+	ATExecChangeOwner(get_relname_relid(name, nsp), owner, false, AccessExclusiveLock);
+	paxos_give_back(before);
 	CommandCounterIncrement();
 }
 
@@ -227,14 +225,11 @@ create_index(PaxosUtility *u, void *arg)
 		char *text;
 		char *place;
 		char *head;
-		char *clone_name = quote_qualified_identifier(schema, clone);
 		StringInfoData out;
 		Relation index_rel;
 
 		paxos_scratch_storage_begin((Node *) stmt);
-		paxos_ddl_run_unseen(psprintf("CREATE TABLE %s (LIKE %s) USING paxos", clone_name,
-									  quote_qualified_identifier(schema, table_name)));
-		give_to_owner(get_relname_relid(clone, nsp), owner);
+		make_clone(nsp, clone, quote_qualified_identifier(schema, table_name), owner);
 		paxos_utility_next(&trial_u);
 		CommandCounterIncrement();
 		index = get_relname_relid(index_name, nsp);
