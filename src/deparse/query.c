@@ -30,6 +30,8 @@ paxos_deparse_begin(void)
 		{"lc_monetary", "C"},
 		{"quote_all_identifiers", "off"},
 		{"standard_conforming_strings", "on"},
+		{"array_nulls", "on"},
+		{"xmloption", "content"},
 	};
 	int nest_level = NewGUCNestLevel();
 
