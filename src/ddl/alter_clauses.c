@@ -60,9 +60,9 @@
 #include "deparse/query.h"
 #include "deparse/table.h"
 #include "tables/extension.h"
+#include "tables/object.h"
 #include "tables/object_use.h"
 #include "tables/origin_only.h"
-#include "tables/object.h"
 #include "tables/table.h"
 
 /*
@@ -257,7 +257,7 @@ deparse_default(Relation copy, Node *expr)
 	relid = IsA(name, Const) && name->consttype == REGCLASSOID && !name->constisnull
 				? DatumGetObjectId(name->constvalue)
 				: InvalidOid;
-	if (get_rel_relkind(relid) == RELKIND_SEQUENCE &&
+	if (call->funcid == F_NEXTVAL && get_rel_relkind(relid) == RELKIND_SEQUENCE &&
 		(paxos_object_id(RelationRelationId, relid) != 0 ||
 		 OidIsValid(paxos_consensus_owner(relid))))
 		return text;

@@ -38,6 +38,8 @@ for my $table (qw(t p))
 		qr/ERROR/, "$_() cannot draw from the sequence of an unrelated table")
 	  for qw(nextval own.nextval);
 }
+is($n1->try(q{ALTER TABLE own.other ALTER id SET DEFAULT own.nextval('own.other_id_seq')}, user => 'app')->{sqlstate},
+	'0A000', "a user's function is not taken for the built-in one");
 
 $c->await_equal;
 PaxosSchema::resync($c, $n2);
