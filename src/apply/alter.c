@@ -1011,7 +1011,10 @@ paxos_alter_run(const PaxosDdlOp *op, List *statements, Oid made)
 
 		if (op->kind == PAXOS_DDL_ALTER_KEYS && paxos_fkey_apply_clause(op, stmt))
 			continue;
-		apply_statement(op, stmt, paxos_alter_table_named(op, relation_of(stmt), made), made);
+		if (IsA(stmt, GrantStmt) && OidIsValid(made))
+			apply_statement(op, stmt, made, made);
+		else
+			apply_statement(op, stmt, paxos_alter_table_named(op, relation_of(stmt), made), made);
 	}
 	return partners;
 }

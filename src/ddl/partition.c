@@ -61,6 +61,7 @@
 #include "base/compat.h"
 #include "base/trial.h"
 #include "base/utility.h"
+#include "base/version.h"
 #include "command/command.h"
 #include "ddl/clauses.h"
 #include "ddl/copy.h"
@@ -72,6 +73,7 @@
 #include "ddl/retry.h"
 #include "ddl/statement.h"
 #include "ddl/transaction.h"
+#include "deparse/grant.h"
 #include "deparse/query.h"
 #include "deparse/table.h"
 #include "deparse/table_rules.h"
@@ -699,17 +701,38 @@ deparse_owned_sequences(StringInfo out, Oid relid)
 static void
 check_may_adopt(Relation rel)
 {
-	if (has_attached_objects(rel) || rel->rd_rel->relrowsecurity ||
-		rel->rd_rel->relforcerowsecurity || !paxos_privileges_are_default(RelationGetRelid(rel)) ||
+	if (has_attached_objects(rel) ||
 		paxos_catalog_names(PolicyRelationId, PolicyPolrelidPolnameIndexId, Anum_pg_policy_polrelid,
 							RelationGetRelid(rel)))
 		ereport(ERROR,
 				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 				 errmsg("local table \"%s\" cannot get a consensus table as its partition",
 						RelationGetRelationName(rel)),
-				 errdetail("It has changed privileges, row-level security, triggers, foreign keys, "
+				 errdetail("It has policies, triggers, foreign keys, "
 						   "rules or extended statistics, so it cannot become a consensus table."),
 				 errhint("Create the partitioned table with USING paxos.")));
+}
+
+static void
+deparse_security(StringInfo out, Relation rel)
+{
+	Oid relid = RelationGetRelid(rel);
+	char *name = paxos_qualified_name(relid);
+	List *grants;
+	ListCell *lc;
+
+	if (rel->rd_rel->relrowsecurity)
+		paxos_partition_append(out, psprintf("ALTER TABLE %s ENABLE ROW LEVEL SECURITY", name));
+	if (rel->rd_rel->relforcerowsecurity)
+		paxos_partition_append(out, psprintf("ALTER TABLE %s FORCE ROW LEVEL SECURITY", name));
+	if (paxos_privileges_are_default(relid))
+		return;
+	paxos_version_require(PAXOS_VERSION_1_2,
+						  "privileges on a partitioned table that becomes a consensus table");
+	grants = list_concat(paxos_kept_privileges(relid, true),
+						 paxos_ddl_texts_of(paxos_sequence_grants_query, relid));
+	foreach (lc, grants)
+		paxos_partition_append(out, lfirst(lc));
 }
 
 static bool
@@ -757,6 +780,7 @@ adopt(PaxosUtility *u, void *arg)
 												 lfirst_oid(lc), paxos_qualified_name(relid)));
 		}
 		deparse_owned_sequences(&out, relid);
+		deparse_security(&out, rel);
 		op.sql = out.data;
 		AtEOXact_GUC(true, nest_level);
 		foreach (lc, paxos_ddl_names_taken(relid))
@@ -771,6 +795,8 @@ adopt(PaxosUtility *u, void *arg)
 	}
 	PAXOS_END_TRIAL();
 	paxos_partition_ask(&op, names);
+	if (!paxos_privileges_are_default(relid))
+		paxos_kept_privileges_ask(relid);
 	if (!paxos_ddl_submit(&op))
 		return false;
 	ereport(NOTICE,

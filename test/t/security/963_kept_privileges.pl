@@ -39,6 +39,16 @@ $before = create_closed('leaving', 'PARTITION BY LIST (id) USING paxos');
 $n1->sql($_, %alice) for 'CREATE TABLE leaving1 (id int PRIMARY KEY, v int)', 'ALTER TABLE leaving ATTACH PARTITION leaving1 DEFAULT';
 is($n1->sql(privileges('leaving')), $before, 'nor does a first partition that is local');
 
+$before = create_closed('adopted', 'PARTITION BY LIST (id)');
+$n1->sql($_, %alice)
+  for 'ALTER TABLE adopted ENABLE ROW LEVEL SECURITY, FORCE ROW LEVEL SECURITY', 'CREATE TABLE adopted1 (id int PRIMARY KEY, v int) USING paxos',
+  'ALTER TABLE adopted ATTACH PARTITION adopted1 DEFAULT';
+for my $n ($n1, $n2)
+{
+	is($n->sql_after_barrier(privileges('adopted')), $before, 'nor one that is a consensus table');
+	is($n->sql(q{SELECT relrowsecurity, relforcerowsecurity FROM pg_class WHERE relname = 'adopted'}), 't|t', 'row-level security stays on');
+}
+
 # ---- other local objects that become replicated ----
 $_->sql('ALTER DEFAULT PRIVILEGES FOR ROLE alice GRANT EXECUTE ON FUNCTIONS TO carol') for $n1, $n2;
 $n1->sql($_, %alice)
@@ -68,9 +78,6 @@ $n1->fails('ALTER TABLE passed SET ACCESS METHOD paxos', '0A000', qr/role "bob" 
 $n1->sql($_, %alice) for 'CREATE TABLE guarded (id int PRIMARY KEY) PARTITION BY LIST (id)', 'CREATE TABLE guarded1 (id int PRIMARY KEY) USING paxos';
 my $attach = 'ALTER TABLE guarded ATTACH PARTITION guarded1 DEFAULT';
 for my $case (
-	[ 'REVOKE SELECT ON guarded FROM carol', 'GRANT SELECT ON guarded TO carol' ],
-	[ 'GRANT UPDATE (id) ON guarded TO bob', 'REVOKE UPDATE (id) ON guarded FROM bob' ],
-	[ 'ALTER TABLE guarded ENABLE ROW LEVEL SECURITY', 'ALTER TABLE guarded DISABLE ROW LEVEL SECURITY' ],
 	[ 'CREATE POLICY nothing ON guarded USING (false)', 'DROP POLICY nothing ON guarded' ],
 	[ 'CREATE TRIGGER quiet BEFORE UPDATE ON guarded FOR EACH ROW EXECUTE FUNCTION suppress_redundant_updates_trigger()', 'DROP TRIGGER quiet ON guarded' ])
 {
