@@ -248,12 +248,16 @@ write_loose_members(PaxosDdlOp *op, Oid family, List *before)
 	paxos_object_needs_new(op, &object);
 }
 
-/* Another schema can have become the first of the search path, and a relation's name can have passed to another. */
+/*
+ * Another schema can have become the first of the search path, and a relation's name can have passed to another.  An
+ * event trigger can have given a new object away.
+ */
 static bool
-is_other_than_meant(const ObjectAddress *object, Oid nsp, Oid relation)
+is_other_than_meant(const ObjectAddress *object, Oid nsp, Oid relation, const List *changes)
 {
 	return paxos_object_relation(object) != relation ||
-		   (OidIsValid(nsp) && paxos_object_has_owner(object) && !is_owned(object));
+		   (OidIsValid(nsp) && paxos_object_has_owner(object) && !is_owned(object) &&
+			!paxos_subject_created(changes, object));
 }
 
 bool
@@ -286,15 +290,14 @@ paxos_object_create(PaxosUtility *u, ObjectType type, Node *name, Oid relation, 
 	PAXOS_TRIAL();
 	{
 		List *members = OidIsValid(family) ? paxos_deparse_loose_members(family) : NIL;
+		List *changes = paxos_subject_try(&trial_u);
 
-		paxos_utility_next(&trial_u);
-		CommandCounterIncrement();
 		if (!paxos_object_find(type, name, &object))
 		{
 			if (type != OBJECT_DEFACL) /* which need no row while they are the built-in ones */
 				elog(ERROR, "nothing was made");
 		}
-		else if (is_other_than_meant(&object, nsp, relation))
+		else if (is_other_than_meant(&object, nsp, relation, changes))
 			redirected = true;
 		else
 			write_new(&op, &object, nsp);
@@ -480,7 +483,8 @@ paxos_object_change(PaxosUtility *u, const ObjectAddress *object)
 
 		if (IsA(stmt, AlterTableStmt) && (op.flags & PAXOS_DDL_VALUES) != 0)
 			paxos_attributes_check_users(object->objectId, (AlterTableStmt *) stmt);
-		if (paxos_subject_missed(paxos_subject_try(&trial_u), object) ||
+		if ((paxos_subject_missed(paxos_subject_try(&trial_u), object) &&
+			 !IsA(stmt, CommentStmt)) ||
 			!has_taken_effect(stmt, object))
 			paxos_subject_report_missed(before.name);
 		nest_level = paxos_deparse_begin();

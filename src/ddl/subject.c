@@ -30,8 +30,7 @@
 typedef struct Change
 {
 	ObjectAddress object;
-	bool
-		is_new_table_or_type; /* which an event trigger may well create, whatever the statement does */
+	bool is_new;
 } Change;
 
 typedef struct Recording
@@ -56,8 +55,7 @@ object_access(ObjectAccessType access, Oid class_id, Oid object_id, int sub_id, 
 		return;
 	caller = MemoryContextSwitchTo(recording->context);
 	change = palloc(sizeof(Change));
-	change->is_new_table_or_type = access == OAT_POST_CREATE && sub_id == 0 &&
-								   (class_id == RelationRelationId || class_id == TypeRelationId);
+	change->is_new = access == OAT_POST_CREATE && sub_id == 0;
 
 	/* A new default is reported with the OID of its relation. */
 	if (class_id == AttrDefaultRelationId && access == OAT_POST_CREATE)
@@ -127,9 +125,28 @@ paxos_subject_missed(const List *changes, const ObjectAddress *subject)
 			continue;
 		if (changed.objectId == subject->objectId)
 			return false;
-		missed |= !change->is_new_table_or_type;
+
+		/* An event trigger may well create a table or type, whatever the statement does. */
+		missed |= !change->is_new || (change->object.classId != RelationRelationId &&
+									  change->object.classId != TypeRelationId);
 	}
 	return missed;
+}
+
+bool
+paxos_subject_created(const List *changes, const ObjectAddress *subject)
+{
+	ListCell *lc;
+
+	foreach (lc, changes)
+	{
+		const Change *change = lfirst(lc);
+
+		if (change->is_new && change->object.classId == subject->classId &&
+			change->object.objectId == subject->objectId)
+			return true;
+	}
+	return false;
 }
 
 void

@@ -16,6 +16,9 @@ extern List *paxos_subject_try(PaxosUtility *u);
 /* In the same trial: has it left the object alone, and changed another one of its catalog? */
 extern bool paxos_subject_missed(const List *changes, const ObjectAddress *subject);
 
+/* Has it created the object, or replaced it as CREATE OR REPLACE FUNCTION does? */
+extern bool paxos_subject_created(const List *changes, const ObjectAddress *subject);
+
 /* 40001 */
 extern void paxos_subject_report_missed(const char *name) pg_attribute_noreturn();
 

@@ -111,4 +111,15 @@ is(redirect('CREATE DOMAIN decoy.number AS int CONSTRAINT other CHECK (true)', '
 is($n1->try('INSERT INTO own.t (i) VALUES (7)')->{sqlstate}, '00000', 'the cluster still applies the log');
 is($n1->sql($ALARMS), '', 'and no command has failed in it');
 
+# ---- an event trigger that changes the owner is no other object ----
+$n1->sql(<<'SQL');
+CREATE ROLE keeper;
+GRANT ALL ON SCHEMA own TO keeper;
+CREATE FUNCTION hand_over() RETURNS event_trigger LANGUAGE plpgsql SECURITY DEFINER
+	AS $$BEGIN ALTER FUNCTION own.given OWNER TO keeper; END$$;
+CREATE EVENT TRIGGER hand_over ON ddl_command_end WHEN TAG IN ('CREATE FUNCTION') EXECUTE FUNCTION hand_over();
+SQL
+$n1->sql('CREATE FUNCTION own.given() RETURNS int RETURN 1', %app);
+is($n2->sql_after_barrier(q{SELECT proowner::regrole FROM pg_proc WHERE proname = 'given'}), 'keeper', 'the new object has its new owner');
+
 done_testing;
