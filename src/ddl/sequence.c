@@ -533,12 +533,21 @@ owner_named(AlterSeqStmt *stmt, char **column)
 	return InvalidOid;
 }
 
+static bool
+names_other_schema(const FuncCall *call)
+{
+	int n = list_length(call->funcname);
+
+	return n > 1 && strcmp(strVal(list_nth(call->funcname, n - 2)), "pg_catalog") != 0;
+}
+
 Oid
 paxos_sequence_made_default(Oid table, const AlterTableCmd *cmd)
 {
 	Oid sequence = paxos_ddl_sequence_drawn_from(cmd->def);
 
-	return OidIsValid(sequence) && sequence == paxos_nearest_sequence(table, cmd->name) &&
+	return OidIsValid(sequence) && !names_other_schema(castNode(FuncCall, cmd->def)) &&
+				   sequence == paxos_nearest_sequence(table, cmd->name) &&
 				   owned_by_column(sequence, paxos_consensus_owner(sequence), cmd->name)
 			   ? sequence
 			   : InvalidOid;

@@ -964,9 +964,7 @@ paxos_ddl_sequence_drawn_from(Node *raw)
 	Node *arg;
 
 	if (raw == NULL || !IsA(raw, FuncCall) || list_length(f->args) != 1 ||
-		strcmp(strVal(llast(f->funcname)), "nextval") != 0 ||
-		(list_length(f->funcname) > 1 &&
-		 strcmp(strVal(list_nth(f->funcname, list_length(f->funcname) - 2)), "pg_catalog") != 0))
+		strcmp(strVal(llast(f->funcname)), "nextval") != 0)
 		return InvalidOid;
 	arg = linitial(f->args);
 	if (IsA(arg, TypeCast))
