@@ -30,8 +30,8 @@
 #include "ddl/propagate.h"
 #include "ddl/role.h"
 #include "ddl/sequence_mode.h"
-#include "keyed/submit.h"
 #include "deparse/query.h"
+#include "keyed/submit.h"
 #include "replicated/database.h"
 
 PG_FUNCTION_INFO_V1(paxos_replicate_database);

@@ -1,6 +1,6 @@
 /*
  * temporary.c
- *	  Temporary views that depend on a consensus table.
+ *	  Temporary views and functions that depend on a consensus table.
  *
  * Such a view exists on one node, and must not make DDL fail there that succeeds on the others.  It therefore gives
  * way, as its session's open transaction would.  DDL that is issued on the view's own node sees the view, and is

@@ -10,7 +10,7 @@
 /* Drop the temporary views that read this table or view.  The caller has locked it exclusively. */
 extern void paxos_drop_temporary_views(Oid relid);
 
-/* Only those that use a column which the statement drops or converts, also in the table's children. */
+/* Only those in the way of the statement, also in the table's children; and such temporary functions. */
 extern void paxos_drop_temporary_views_for(const AlterTableStmt *stmt, Oid table);
 
 /* If the statement computes values of a column: the PaxosUse of the table's row type, and of the types that contain it. */

@@ -78,7 +78,6 @@
 #include "base/shmem.h"
 #include "base/stand_aside.h"
 #include "core/px_table.h"
-#include "deparse/query.h"
 #include "learner/snapshot_grant.h"
 #include "learner/snapshot_load.h"
 #include "learner/snapshot_objects.h"

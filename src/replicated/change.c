@@ -29,7 +29,6 @@
 #include "catalog/indexing.h"
 #include "nodes/pg_list.h"
 #include "utils/builtins.h"
-#include "utils/jsonb.h"
 #include "utils/memutils.h"
 #include "utils/rel.h"
 
