@@ -15,15 +15,14 @@
 #include "catalog/dependency.h"
 #include "catalog/objectaddress.h"
 #include "catalog/pg_class.h"
-#include "catalog/pg_proc.h"
 #include "catalog/pg_type.h"
 #include "miscadmin.h"
 #include "utils/acl.h"
 #include "utils/array.h"
 #include "utils/builtins.h"
 #include "utils/lsyscache.h"
-#include "utils/syscache.h"
 
+#include "apply/acl.h"
 #include "base/version.h"
 #include "ddl/kept_privileges.h"
 #include "ddl/members.h"
@@ -65,27 +64,12 @@ default_privileges(Oid relid)
 								paxos_ddl_owner_of(relid), get_rel_namespace(relid));
 }
 
-/* A copy. */
-static Acl *
-acl_of(const ObjectAddress *object, ObjectType type, Oid owner)
-{
-	int cache = get_object_catcache_oid(object->classId);
-	HeapTuple row = SearchSysCacheCopy1(cache, ObjectIdGetDatum(object->objectId));
-	Datum stored;
-	bool isnull;
-
-	if (!HeapTupleIsValid(row))
-		paxos_object_is_gone();
-	stored = SysCacheGetAttr(cache, row, get_object_attnum_acl(object->classId), &isnull);
-	return isnull ? acldefault(type, owner) : DatumGetAclPCopy(stored);
-}
-
 static bool
 has_default_acl(Oid relid)
 {
 	ObjectType type = get_relkind_objtype(get_rel_relkind(relid));
 	Oid owner = paxos_ddl_owner_of(relid);
-	Acl *acl = acl_of(&(ObjectAddress){RelationRelationId, relid, 0}, type, owner);
+	Acl *acl = paxos_acl_of(&(ObjectAddress){RelationRelationId, relid, 0});
 	Acl *of_new = default_privileges(relid);
 
 	aclitemsort(acl);
@@ -213,10 +197,10 @@ granted_to(const Acl *acl, Oid grantee)
 char *
 paxos_revoked_defaults(const ObjectAddress *object)
 {
-	ObjectType type = object->classId == ProcedureRelationId ? OBJECT_FUNCTION : OBJECT_TABLE;
+	ObjectType type = paxos_acl_type(object);
 	Oid owner = paxos_object_owner(object);
 	Acl *of_new = get_user_default_acl(type, owner, paxos_object_schema(object));
-	Acl *acl = acl_of(object, type, owner);
+	Acl *acl = paxos_acl_of(object);
 	StringInfoData roles;
 
 	/* Another node may lack the default privileges that take the built-in ones away. */
