@@ -44,7 +44,6 @@ static const TableAmRoutine *heap = NULL;
 static TableAmRoutine routine;
 
 PaxosRowChangeHook paxos_row_change_hook = NULL;
-void (*paxos_row_store_hook)(Relation rel, TupleTableSlot *row) = NULL;
 IndexBuildCallback paxos_index_build_hook = NULL;
 
 bool
@@ -58,13 +57,6 @@ report_change(Relation rel, ItemPointer before, TupleTableSlot *after)
 {
 	if (paxos_row_change_hook != NULL)
 		paxos_row_change_hook(rel, before, after);
-}
-
-static void
-prepare_row(Relation rel, TupleTableSlot *row)
-{
-	if (paxos_row_store_hook != NULL)
-		paxos_row_store_hook(rel, row);
 }
 
 bool
@@ -194,7 +186,7 @@ static void
 tuple_insert(Relation rel, TupleTableSlot *row, CommandId cid, int options, BulkInsertState bulk)
 {
 	lock_new_rows(rel, &row, 1);
-	prepare_row(rel, row);
+	paxos_row_prepare(rel, row);
 	heap->tuple_insert(rel, row, cid, options, bulk);
 	report_change(rel, NULL, row);
 }
@@ -205,7 +197,7 @@ multi_insert(Relation rel, TupleTableSlot **rows, int n, CommandId cid, int opti
 {
 	lock_new_rows(rel, rows, n);
 	for (int i = 0; i < n; i++)
-		prepare_row(rel, rows[i]);
+		paxos_row_prepare(rel, rows[i]);
 	heap->multi_insert(rel, rows, n, cid, options, bulk);
 	for (int i = 0; i < n; i++)
 		report_change(rel, NULL, rows[i]);
@@ -220,7 +212,7 @@ tuple_insert_speculative(Relation rel, TupleTableSlot *row, CommandId cid, int o
 {
 	speculation_mark = paxos_row_locks_mark();
 	lock_new_rows(rel, &row, 1);
-	prepare_row(rel, row);
+	paxos_row_prepare(rel, row);
 	heap->tuple_insert_speculative(rel, row, cid, options, bulk, token);
 }
 
@@ -332,7 +324,7 @@ tuple_update(Relation rel, ItemPointer tid, TupleTableSlot *row, CommandId cid, 
 	ItemPointerData before = *tid; /* 'tid' can point into 'row', which gets the new place */
 
 	(void) lock_stored_row(rel, tid, OPERATION_UPDATE, LockTupleNoKeyExclusive, row, LockWaitBlock);
-	prepare_row(rel, row);
+	paxos_row_prepare(rel, row);
 	return finish_change(
 		heap->tuple_update(rel, tid, row, cid, snapshot, crosscheck, wait, failure, mode, indexes),
 		mark, rel, &before, row);

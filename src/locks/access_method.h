@@ -10,12 +10,11 @@
 #include "nodes/plannodes.h"
 #include "utils/relcache.h"
 
+#include "replicated/stored_form.h"
+
 /* Called after each change of a row.  'before' is NULL for an insert, and 'after' for a delete. */
 typedef void (*PaxosRowChangeHook)(Relation rel, ItemPointer before, TupleTableSlot *after);
 extern PaxosRowChangeHook paxos_row_change_hook;
-
-/* Called before a row is stored.  It may give the slot's values another stored form. */
-extern void (*paxos_row_store_hook)(Relation rel, TupleTableSlot *row);
 
 /* Called for each row of an index build in place of the build's own callback, with a PaxosIndexBuild as its state. */
 extern IndexBuildCallback paxos_index_build_hook;

@@ -41,6 +41,7 @@
 #include "replicated/kv_version.h"
 #include "replicated/own_table.h"
 #include "replicated/parts.h"
+#include "replicated/stored_form.h"
 #include "tables/change_feed.h"
 #include "tables/table.h"
 
@@ -52,6 +53,7 @@ typedef struct Keeping
 	Relation rel;
 	Oid index;
 	CatalogIndexState indexes;
+	TupleTableSlot *row;
 	int64 position;
 } Keeping;
 
@@ -62,6 +64,7 @@ open_versions(int64 position)
 
 	k.rel = paxos_own_table("kv_version", "kv_version_pkey", &k.index);
 	k.indexes = CatalogOpenIndexes(k.rel);
+	k.row = MakeSingleTupleTableSlot(RelationGetDescr(k.rel), &TTSOpsHeapTuple);
 	return k;
 }
 
@@ -69,11 +72,13 @@ open_versions(int64 position)
 static void
 close_versions(const Keeping *k)
 {
+	ExecDropSingleTupleTableSlot(k->row);
 	CatalogCloseIndexes(k->indexes);
 	table_close(k->rel, NoLock);
 	CommandCounterIncrement();
 }
 
+/* The key gets the form that it has in paxos.kv.  In another it might not fit into the index, after the commit is decided. */
 static void
 put(const Keeping *k, HeapTuple old, Datum key, int64 created, int64 version)
 {
@@ -85,12 +90,14 @@ put(const Keeping *k, HeapTuple old, Datum key, int64 created, int64 version)
 	values[PAXOS_KV_VERSION_CREATED - 1] = Int64GetDatum(created);
 	values[PAXOS_KV_VERSION_CHANGED - 1] = Int64GetDatum(k->position);
 	values[PAXOS_KV_VERSION_VERSION - 1] = Int64GetDatum(version);
-	new = heap_form_tuple(RelationGetDescr(k->rel), values, nulls);
+	ExecStoreHeapTuple(heap_form_tuple(RelationGetDescr(k->rel), values, nulls), k->row, true);
+	paxos_row_prepare(k->rel, k->row);
+	new = ExecFetchSlotHeapTuple(k->row, false, NULL);
 	if (old == NULL)
 		CatalogTupleInsertWithInfo(k->rel, new, k->indexes);
 	else
 		CatalogTupleUpdateWithInfo(k->rel, &old->t_self, new, k->indexes);
-	heap_freetuple(new);
+	ExecClearTuple(k->row);
 }
 
 static int64

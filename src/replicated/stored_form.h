@@ -1,0 +1,16 @@
+/*
+ * stored_form.h
+ *	  The form in which the values of a consensus table's row are stored (replicated/stored_form.c).
+ */
+#ifndef PAXOS_REPLICATED_STORED_FORM_H
+#define PAXOS_REPLICATED_STORED_FORM_H
+
+#include "executor/tuptable.h"
+#include "utils/relcache.h"
+
+extern void (*paxos_row_store_hook)(Relation rel, TupleTableSlot *row);
+
+/* Call this before a row is stored.  It may give the slot's values another stored form. */
+extern void paxos_row_prepare(Relation rel, TupleTableSlot *row);
+
+#endif /* PAXOS_REPLICATED_STORED_FORM_H */
