@@ -83,6 +83,8 @@ static px_usec beaten_at = 0;
 static px_slot beaten_in = 0; /* the slot in which one turned up last */
 static bool awaited = false;  /* the last one has not turned up yet */
 
+static uint64 beaten_by = 0; /* the proposer's incarnation just before the last one was sent */
+
 static px_slot read_to = 0;
 static px_origins origins; /* as of read_to */
 static HTAB *named = NULL; /* NULL: nothing has been read */
@@ -318,6 +320,17 @@ encode(const PaxosCommand *command, Beat *beat)
 	return true;
 }
 
+static uint64
+proposer_incarnation(void)
+{
+	uint64 incarnation;
+
+	LWLockAcquire(paxos_proposer_lock, LW_SHARED);
+	incarnation = paxos_shared->incarnation;
+	LWLockRelease(paxos_proposer_lock);
+	return incarnation;
+}
+
 static void
 send_beat(void)
 {
@@ -342,6 +355,7 @@ send_beat(void)
 			break;
 	}
 	awaited = true;
+	beaten_by = proposer_incarnation();
 	(void) paxos_submit_and_leave(beat->bytes, beat->len, false);
 }
 
@@ -369,7 +383,9 @@ renew(px_slot chosen, const px_origins *as_applied, px_usec interval_us, bool la
 	}
 	if (proof_us != 0 && beaten_in <= applied)
 		paxos_kept_beat(interval_us);
-	if (proof_us == beaten_at)
+
+	/* A proposer that restarts forgets the batches that are not chosen yet. */
+	if (proof_us == beaten_at || proposer_incarnation() != beaten_by)
 		awaited = false;
 
 	/* The keeper is also late when there is no majority, and heartbeats must not pile up then. */
