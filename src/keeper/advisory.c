@@ -85,7 +85,7 @@ bool paxos_advisory_lock_upgrade = false;
 /* Added to that field for the request for an upgrade.  Nobody holds such a lock, so settle() withdraws it. */
 #define UPGRADE 4
 
-/* So many places have room in a command that is left to the proposer (session/wait.h). */
+/* A command for so many places fits into the session's cell, and needs no other memory (session/cells.h). */
 #define AT_ONCE 6
 
 typedef enum Act

@@ -474,6 +474,23 @@ leave_set(int number)
 	return left;
 }
 
+/* Copy a command to a free cell, which only its session touches.  False: there is no room in the queue's memory. */
+static bool
+copy_command(PaxosCell *cell, const char *command, Size len, dsa_pointer *bytes)
+{
+	*bytes = InvalidDsaPointer;
+	if (len <= PAXOS_CELL_BYTES)
+	{
+		memcpy(cell->here, command, len);
+		return true;
+	}
+	*bytes = dsa_allocate_extended(paxos_queue_area, len, DSA_ALLOC_NO_OOM | DSA_ALLOC_HUGE);
+	if (*bytes == InvalidDsaPointer)
+		return false;
+	memcpy(dsa_get_address(paxos_queue_area, *bytes), command, len);
+	return true;
+}
+
 /* Put a command into this session's cell, for the proposer. */
 static void
 enqueue(const char *command, Size len, Submitted what)
@@ -482,7 +499,7 @@ enqueue(const char *command, Size len, Submitted what)
 	bool released;
 	int number;
 	PaxosCell *cell;
-	dsa_pointer bytes = InvalidDsaPointer;
+	dsa_pointer bytes;
 
 	paxos_require_member();
 	refuse_if_stuck();
@@ -495,21 +512,13 @@ enqueue(const char *command, Size len, Submitted what)
 	packed = paxos_command_pack(command, &len);
 	number = my_cell();
 	cell = &paxos_queue->cells[number];
-	if (len > PAXOS_CELL_BYTES)
-	{
-		bytes = dsa_allocate_extended(paxos_queue_area, len, DSA_ALLOC_NO_OOM | DSA_ALLOC_HUGE);
-		if (bytes == InvalidDsaPointer)
-			ereport(
-				ERROR,
-				(errcode(ERRCODE_CONFIGURATION_LIMIT_EXCEEDED),
-				 errmsg("queue of the replicated log is full"),
-				 errdetail("There is no room for a command of %zu bytes in paxos.queue_memory.",
-						   len),
-				 errhint("The command was not sent.  Retry later, or raise paxos.queue_memory.")));
-		memcpy(dsa_get_address(paxos_queue_area, bytes), packed, len);
-	}
-	else
-		memcpy(cell->here, packed, len); /* FREE: ours alone */
+	if (!copy_command(cell, packed, len, &bytes))
+		ereport(
+			ERROR,
+			(errcode(ERRCODE_CONFIGURATION_LIMIT_EXCEEDED),
+			 errmsg("queue of the replicated log is full"),
+			 errdetail("There is no room for a command of %zu bytes in paxos.queue_memory.", len),
+			 errhint("The command was not sent.  Retry later, or raise paxos.queue_memory.")));
 	if (packed != command)
 		pfree(unconstify(char *, packed));
 
@@ -766,17 +775,23 @@ paxos_submit_and_leave(const char *command, Size len, bool decided)
 	int number;
 	PaxosCell *cell;
 	PaxosCellState state;
+	dsa_pointer bytes;
 	bool done;
 
-	if (len > PAXOS_CELL_BYTES || paxos_queue == NULL)
+	if (len > PX_MAX_COMMAND_BYTES || paxos_queue == NULL)
 		return false;
 	HOLD_INTERRUPTS();
 	number = my_cell();
 	cell = &paxos_queue->cells[number];
-	memcpy(cell->here, command, len);
+	if (!copy_command(cell, command, len, &bytes))
+	{
+		RESUME_INTERRUPTS();
+		return false;
+	}
 	LWLockAcquire(paxos_queue_lock, LW_EXCLUSIVE);
 	cell->generation++;
 	cell->len = len;
+	cell->bytes = bytes;
 	cell->alone = false;
 	paxos_cell_move(number, PAXOS_CELL_QUEUED);
 	LWLockRelease(paxos_queue_lock);

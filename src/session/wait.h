@@ -70,7 +70,7 @@ extern void paxos_submit_part_ahead(const char *command, Size len);
 extern char *paxos_submit_part_answer(Size *result_len);
 
 /*
- * Give a short command to the proposer, if that takes it soon, and do not wait for what
+ * Give a command to the proposer, if that takes it soon, and do not wait for what
  * becomes of it; or, if 'decided', wait a little for that, too.  Returns whether it has come so far.  If the
  * proposer has not taken it by then it does so later, unless this session sends something else before.
  * Raises nothing; for a transaction that is being aborted, or has just ended.
