@@ -129,9 +129,12 @@ describe_column(PaxosApiColumn *c, Form_pg_attribute att, MemoryContext context)
 	c->collation = att->attcollation;
 	c->generated = att->attgenerated != '\0';
 	c->identity = att->attidentity;
-	c->has_default = att->atthasdef || att->attidentity != '\0';
 
+	/* A domain can get a default without invalidating the table's entry. */
 	base = getBaseType(c->type);
+	c->may_have_default = att->atthasdef || att->attidentity != '\0' || base != c->type ||
+						  get_typdefault(c->type) != NULL;
+
 	element = get_element_type(base);
 	if (base == JSONBOID || base == JSONOID)
 		c->shape = PAXOS_SHAPE_JSON;
@@ -464,7 +467,7 @@ paxos_api_put_default(PaxosColumn *out, PaxosApiTable *t, PaxosApiColumn *c)
 	paxos_api_need_columns(t, &one, ACL_UPDATE);
 	paxos_api_put_null(out, c);
 	out->op = 0;
-	if (!c->has_default)
+	if (!c->may_have_default)
 		return;
 	rel = table_open(t->relid, AccessShareLock);
 	lock_sequences(t);
@@ -502,7 +505,7 @@ complete_row(PaxosApiTable *t, Relation rel, const PaxosApiList *given)
 		else
 		{
 			paxos_api_put_null(&out.at[out.n], c);
-			if (c->has_default)
+			if (c->may_have_default)
 			{
 				if (econtext == NULL)
 				{

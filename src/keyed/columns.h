@@ -35,7 +35,7 @@ typedef struct PaxosApiColumn
 	bool dropped;
 	bool is_key;
 	bool generated;
-	bool has_default;
+	bool may_have_default; /* of its own, or of its type */
 	char identity;
 	PaxosApiShape shape;
 	char delimiter; /* between the elements of an array */
