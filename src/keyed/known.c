@@ -30,6 +30,7 @@
 #include "postgres.h"
 
 #include "access/genam.h"
+#include "access/htup_details.h"
 #include "access/relation.h"
 #include "access/tableam.h"
 #include "utils/lsyscache.h"
@@ -46,6 +47,9 @@
 #include "keyed/columns.h"
 #include "keyed/known.h"
 #include "tables/table.h"
+
+/* The longest list of conditions that decodes (command/command.c). */
+#define MAX_ENTRIES (MaxHeapAttributeNumber * (PAXOS_MAX_KNOWN + 1))
 
 /* ------------------------------------------------------------------
  * What is known
@@ -87,6 +91,10 @@ put_known(PaxosKeyedOp *op, PaxosColumn *group, AttrNumber attnum, bool true_wit
 		n++;
 	if (n == PAXOS_MAX_KNOWN)
 		memmove(group + 1, group, sizeof(PaxosColumn) * (n - 1));
+	else if (op->n_known >= MAX_ENTRIES)
+		ereport(ERROR,
+				(errcode(ERRCODE_PROGRAM_LIMIT_EXCEEDED), errmsg("too many conditions on one row"),
+				 errhint("Use fewer conditions, or UPDATE or DELETE.")));
 	else
 	{
 		memmove(group + 1, group, sizeof(PaxosColumn) * (op->known + op->n_known - group));

@@ -371,6 +371,9 @@ conditions_fit(PaxosKeyedForm *form)
 {
 	ListCell *lc;
 
+	/* Commands of every version can hold so many. */
+	if (list_length(form->conditions) > MaxHeapAttributeNumber)
+		return is_not(form, "It has too many conditions.");
 	foreach (lc, form->conditions)
 	{
 		if (!paxos_expr_expressible(lfirst(lc), &form->why))
