@@ -23,13 +23,13 @@
 #include "miscadmin.h"
 #include "utils/builtins.h"
 #include "utils/guc.h"
+#include "utils/inval.h"
 #include "utils/lsyscache.h"
 #include "utils/syscache.h"
 
 #include "base/trial.h"
 #include "ddl/cascade.h"
 #include "ddl/retry.h"
-#include "ddl/transaction.h"
 #include "deparse/query.h"
 #include "tables/cascade.h"
 #include "tables/object.h"
@@ -85,10 +85,39 @@ drop_statement(const ObjectAddress *part, Oid table)
 					paxos_object_name(part));
 }
 
-bool
-paxos_cascade_drop_part(const ObjectAddress *part)
+/* The statement finds the part by name, so nobody else may change the table once the dependency has been seen. */
+static bool
+reserve_table(int64 table_id)
 {
-	ObjectAddress whole = paxos_cascade_whole(part);
+	PaxosDdlOp op = {.kind = PAXOS_DDL_ALTER};
+
+	op.schema = paxos_schema_of(paxos_table_relid(table_id));
+	op.owner = GetUserNameFromId(GetUserId(), false);
+	op.sql = "ALTER TABLE t DISABLE ROW LEVEL SECURITY"; /* for the lock mode */
+	paxos_object_need_table(&op, table_id);
+	return paxos_ddl_reserve(&op);
+}
+
+static bool
+still_exists(const PaxosUse *use)
+{
+	ListCell *lc;
+
+	foreach (lc, paxos_dependencies_of(&use->user))
+	{
+		const FormData_pg_depend *d = lfirst(lc);
+
+		if (d->objsubid == use->user.objectSubId && d->refclassid == use->used.classId &&
+			d->refobjid == use->used.objectId)
+			return true;
+	}
+	return false;
+}
+
+bool
+paxos_cascade_drop_part(const PaxosUse *use)
+{
+	ObjectAddress whole = paxos_cascade_whole(&use->user);
 	ObjectAddress table = {RelationRelationId, InvalidOid, 0};
 	int64 table_id;
 	int nest_level;
@@ -97,11 +126,16 @@ paxos_cascade_drop_part(const ObjectAddress *part)
 		paxos_object_is_gone();
 	if (is_inherited(&whole))
 		return false;
-	table.objectId = paxos_table_relid(table_id);
 
 	paxos_ddl_try_drop();
+	if (!reserve_table(table_id) || !still_exists(use))
+	{
+		CHECK_FOR_INTERRUPTS();
+		AcceptInvalidationMessages();
+		return true;
+	}
+	table.objectId = paxos_table_relid(table_id);
 	paxos_schema_keep_name(get_rel_namespace(table.objectId));
-	paxos_ddl_in_transaction = true;
 	nest_level = paxos_deparse_begin();
 	(void) set_config_option("client_min_messages", "warning", PGC_USERSET, PGC_S_SESSION,
 							 GUC_ACTION_SAVE, true, ERROR, false);

@@ -5,13 +5,14 @@
 #ifndef PAXOS_DDL_CASCADE_H
 #define PAXOS_DDL_CASCADE_H
 
-#include "catalog/objectaddress.h"
+#include "tables/object.h"
 
 /*
  * Drop a column, default, constraint, index, trigger or policy, as a step of the current transaction.  The caller has
  * checked that the user may drop what it depends on.  Returns false, and does nothing, if the part can only be
- * dropped together with that of a parent table.
+ * dropped together with that of a parent table.  It also does nothing if the table has changed while its lock was waited
+ * for, so the caller must look for the users again.
  */
-extern bool paxos_cascade_drop_part(const ObjectAddress *part);
+extern bool paxos_cascade_drop_part(const PaxosUse *use);
 
 #endif /* PAXOS_DDL_CASCADE_H */

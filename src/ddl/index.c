@@ -419,6 +419,7 @@ drop_index(PaxosUtility *u, void *arg)
 		op.table_ids = &table_id;
 		op.altered = &altered;
 	}
+	paxos_ddl_need_unaltered(&op);
 	UnlockRelationOid(index, AccessShareLock);
 	UnlockRelationOid(table, AccessShareLock);
 	if (u->qc)

@@ -48,6 +48,7 @@
 #include "utils/builtins.h"
 #include "utils/formatting.h"
 #include "utils/guc.h"
+#include "utils/inval.h"
 #include "utils/lsyscache.h"
 #include "utils/rel.h"
 
@@ -72,6 +73,7 @@
 #include "ddl/retry.h"
 #include "ddl/sequence.h"
 #include "ddl/sequence_change.h"
+#include "ddl/statement.h"
 #include "ddl/subject.h"
 #include "ddl/table.h"
 #include "deparse/catalog.h"
@@ -847,7 +849,7 @@ drop_parts_of_tables(List *objects, List *tables, DropBehavior behavior)
 			return going;
 		foreach (lc, going.parts)
 		{
-			if (paxos_cascade_drop_part(&((PaxosUse *) lfirst(lc))->user))
+			if (paxos_cascade_drop_part(lfirst(lc)))
 				break;
 		}
 		if (lc == NULL)
@@ -907,6 +909,13 @@ paxos_object_drop(PaxosUtility *u, DropStmt *stmt, List *named, List *tables)
 		paxos_object_need_table(&op, paxos_table_id(table->objectId));
 		appendStringInfo(&sql, "; DROP TABLE %s", paxos_qualified_name(table->objectId));
 	}
+
+	/* Dropping the parts can have taken any time.  From here on, a new owner or schema makes the command fail. */
+	AcceptInvalidationMessages();
+	foreach (lc, named)
+		check_may_drop(lfirst(lc));
+	foreach (lc, tables)
+		paxos_ddl_check_may_drop(((ObjectAddress *) lfirst(lc))->objectId, OBJECT_TABLE);
 	op.sql = sql.data;
 	if (!paxos_object_send(u, &op))
 		return false;

@@ -399,6 +399,9 @@ make_local(Oid table)
 	op.owner = GetUserNameFromId(GetUserId(), false);
 	op.sql = psprintf("DROP TABLE %s", paxos_qualified_name(table));
 	paxos_tree_add(&op, table, true);
+	paxos_ddl_need_unaltered(&op);
+	if (paxos_ddl_owner_of(table) != owner)
+		return false;
 	ereport(NOTICE,
 			(errmsg("partitioned table \"%s\" becomes local to this node, as its partition is",
 					get_rel_name(table))));
@@ -766,6 +769,7 @@ adopt(PaxosUtility *u, void *arg)
 		StringInfoData out;
 		ListCell *lc;
 
+		paxos_ddl_check_owner(relid); /* again, under the lock */
 		check_may_adopt(rel);
 		op.schema = paxos_schema_name(RelationGetNamespace(rel));
 		op.owner = GetUserNameFromId(rel->rd_rel->relowner, false);

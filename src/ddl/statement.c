@@ -17,12 +17,14 @@
 #include "utils/acl.h"
 #include "utils/builtins.h"
 #include "utils/fmgrprotos.h"
+#include "utils/inval.h"
 #include "utils/lsyscache.h"
 #include "utils/rel.h"
 
 #include "base/compat.h"
 #include "base/pending_index.h"
 #include "base/utility.h"
+#include "base/version.h"
 #include "command/command.h"
 #include "ddl/partition_tree.h"
 #include "ddl/retry.h"
@@ -190,6 +192,19 @@ paxos_ddl_refuse_own(Oid table, const char *what)
 						errmsg("%s is not supported on %s", what, paxos_qualified_name(table)),
 						errhint("The %s belongs to the extension.",
 								id == PAXOS_KV_TABLE_ID ? "key-value table" : "table")));
+}
+
+/* Version 1.1 would ignore the numbers for some commands. */
+void
+paxos_ddl_need_unaltered(PaxosDdlOp *op)
+{
+	if (op->altered == NULL && paxos_version_in_use() >= PAXOS_VERSION_1_2)
+	{
+		op->altered = palloc_array(int64, op->n_tables);
+		for (int i = 0; i < op->n_tables; i++)
+			op->altered[i] = paxos_table_altered(op->table_ids[i]);
+	}
+	AcceptInvalidationMessages();
 }
 
 /* Who may drop a table: its owner, the schema's, a superuser. */

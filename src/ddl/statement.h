@@ -91,6 +91,12 @@ extern void paxos_check_sees_schema(Oid role, Oid nsp);
 /* What DROP names does not exist: says so, as a notice with IF EXISTS. */
 extern void paxos_ddl_report_missing(const DropStmt *stmt, const RangeVar *rv);
 
+/*
+ * Makes the command fail if its tables are altered from now on.  The check of their owner must follow, or be made under the
+ * same lock: the statement can still have to wait, and the tables can get another owner meanwhile.
+ */
+extern void paxos_ddl_need_unaltered(PaxosDdlOp *op);
+
 /* An error unless the user owns the relation, or its schema. */
 extern void paxos_ddl_check_may_drop(Oid relid, ObjectType type);
 

@@ -332,6 +332,15 @@ drop_tables(PaxosUtility *u, void *arg)
 	 * first: a statement without a name could not be parsed at its slot. */
 	if (op.n_tables == 0)
 		return true;
+
+	/* A table has not stayed locked while the next one was waited for. */
+	paxos_ddl_need_unaltered(&op);
+	foreach (lc, named_relids)
+	{
+		if (get_rel_relkind(lfirst_oid(lc)) == '\0')
+			return false;
+		paxos_ddl_check_may_drop(lfirst_oid(lc), stmt->removeType);
+	}
 	op.sql = sql.data;
 	if (!paxos_ddl_submit(&op))
 		return false;

@@ -344,6 +344,7 @@ create_trigger(PaxosUtility *u, void *arg)
 	op.n_tables = 1;
 	op.table_ids = &table_id;
 	add_partitions(&op, rel);
+	paxos_ddl_need_unaltered(&op);
 	table = quote_qualified_identifier(op.schema, RelationGetRelationName(rel));
 	if ((op.flags & PAXOS_DDL_TREE) != 0)
 		paxos_tree_check_owners(&op, rel->rd_rel->relowner);
@@ -451,6 +452,7 @@ drop_trigger(PaxosUtility *u, void *arg)
 	op.n_tables = 1;
 	op.table_ids = &table_id;
 	add_partitions(&op, rel);
+	paxos_ddl_need_unaltered(&op);
 	op.sql = psprintf("DROP TRIGGER %s%s ON %s", stmt->missing_ok ? "IF EXISTS " : "",
 					  quote_identifier(name),
 					  quote_qualified_identifier(op.schema, RelationGetRelationName(rel)));
