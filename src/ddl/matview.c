@@ -218,6 +218,26 @@ paxos_matview_create(PaxosUtility *u, void (*execute)(PaxosUtility *u))
 		u->qc->commandTag = CMDTAG_SELECT;
 }
 
+/* The source was found by name after the query had run, whose functions can have renamed it, or changed a type. */
+static void
+check_source(Relation from, Relation to)
+{
+	TupleDesc computed = RelationGetDescr(from);
+	TupleDesc desc = RelationGetDescr(to);
+	bool fits = from->rd_rel->relkind == RELKIND_RELATION && computed->natts == desc->natts;
+
+	if (fits)
+		paxos_check_computed_types(computed, to);
+	for (int i = 0; fits && i < desc->natts; i++)
+		fits = TupleDescAttr(computed, i)->atttypmod == TupleDescAttr(desc, i)->atttypmod;
+	if (!fits)
+		ereport(ERROR,
+				(errcode(ERRCODE_DATATYPE_MISMATCH),
+				 errmsg("the computed rows do not fit materialized view \"%s\"",
+						RelationGetRelationName(to)),
+				 errdetail("A type or a temporary table was changed during the statement.")));
+}
+
 /* The view is new, so it has no indexes.  The heap is called directly, because the rows are captured afterwards. */
 static void
 copy_rows(Oid source, Oid relid)
@@ -225,11 +245,12 @@ copy_rows(Oid source, Oid relid)
 	Relation from = table_open(source, AccessShareLock);
 	Relation to = table_open(relid, AccessExclusiveLock);
 	TupleTableSlot *row = table_slot_create(from, NULL);
-	TupleTableSlot *copy = table_slot_create(to, NULL);
+	TupleTableSlot *copy = MakeSingleTupleTableSlot(RelationGetDescr(to), &TTSOpsVirtual);
 	Snapshot snapshot = RegisterSnapshot(GetLatestSnapshot());
-	TableScanDesc scan = table_beginscan(from, snapshot, 0, NULL);
+	TableScanDesc scan;
 
-	paxos_check_computed_types(RelationGetDescr(from), to);
+	check_source(from, to);
+	scan = table_beginscan(from, snapshot, 0, NULL);
 	while (table_scan_getnextslot(scan, ForwardScanDirection, row))
 	{
 		CHECK_FOR_INTERRUPTS();

@@ -71,6 +71,26 @@ typedef struct Rewrite
 	List *checked;        /* the expressions of its valid CHECK constraints */
 } Rewrite;
 
+/*
+ * The user's functions cannot begin a new step while rows are computed or checked.  They could take a column from a table
+ * that is yet to be read.  And until the indexes are built, the rows cannot be found by their keys.
+ */
+#define WITHOUT_DDL(statement)                \
+	do                                        \
+	{                                         \
+		bool outer = paxos_ddl_computes_rows; \
+		paxos_ddl_computes_rows = true;       \
+		PG_TRY();                             \
+		{                                     \
+			statement;                        \
+		}                                     \
+		PG_FINALLY();                         \
+		{                                     \
+			paxos_ddl_computes_rows = outer;  \
+		}                                     \
+		PG_END_TRY();                         \
+	} while (0)
+
 /* ---- which tables ---- */
 
 static bool
@@ -484,25 +504,6 @@ restore_rows(Rewrite *r)
 	CommandCounterIncrement();
 }
 
-/* Until the indexes are built, the rows cannot be found by their keys.  So no function may begin a new step. */
-static void
-restore_all(List *rewrites)
-{
-	ListCell *lc;
-
-	paxos_ddl_restores_rows = true;
-	PG_TRY();
-	{
-		foreach (lc, rewrites)
-			restore_rows(lfirst(lc));
-	}
-	PG_FINALLY();
-	{
-		paxos_ddl_restores_rows = false;
-	}
-	PG_END_TRY();
-}
-
 /* ---- without a rewrite ---- */
 
 static void
@@ -517,6 +518,8 @@ validate_rows(Oid relid, List *names)
 	List *checks = NIL;
 	ListCell *lc;
 
+	/* The slot pins the descriptor, and so 'constr', before the planner calls any function. */
+	econtext->ecxt_scantuple = table_slot_create(rel, NULL);
 	foreach (lc, names)
 	{
 		for (int i = 0; constr != NULL && i < constr->num_check; i++)
@@ -525,7 +528,6 @@ validate_rows(Oid relid, List *names)
 				checks = lappend(checks, prepare_check(rel, &constr->check[i], estate));
 		}
 	}
-	econtext->ecxt_scantuple = table_slot_create(rel, NULL);
 	while (table_scan_getnextslot(scan, ForwardScanDirection, econtext->ecxt_scantuple))
 	{
 		CHECK_FOR_INTERRUPTS();
@@ -547,7 +549,7 @@ send_and_validate(PaxosAlter *s)
 	if (!take_tables(s) || !paxos_alter_send(s, CMDTAG_ALTER_TABLE))
 		return false;
 	foreach (lc, tables_with_rows(s->table))
-		validate_rows(lfirst_oid(lc), s->validated);
+		WITHOUT_DDL(validate_rows(lfirst_oid(lc), s->validated));
 	return true;
 }
 
@@ -579,9 +581,11 @@ paxos_alter_rewrite(PaxosAlter *s, const AlterTableStmt *stmt)
 	foreach (lc, tables)
 		check_foreign_keys(s, stmt, lfirst_oid(lc));
 	foreach (lc, tables)
-		rewrites =
-			lappend(rewrites, save_rows(s, stmt, lfirst_oid(lc),
-										Max(maintenance_work_mem / list_length(tables), 64)));
+	{
+		int memory_kb = Max(maintenance_work_mem / list_length(tables), 64);
+
+		WITHOUT_DDL(rewrites = lappend(rewrites, save_rows(s, stmt, lfirst_oid(lc), memory_kb)));
+	}
 	foreach (lc, tables)
 		truncate_table(lfirst_oid(lc));
 
@@ -593,6 +597,7 @@ paxos_alter_rewrite(PaxosAlter *s, const AlterTableStmt *stmt)
 						errmsg("an object that the statement uses was changed concurrently"),
 						errhint("The statement might succeed if retried.")));
 	}
-	restore_all(rewrites);
+	foreach (lc, rewrites)
+		WITHOUT_DDL(restore_rows(lfirst(lc)));
 	return true;
 }

@@ -60,7 +60,7 @@
 #include "writeset/session_row.h"
 
 bool paxos_ddl_in_transaction = false;
-bool paxos_ddl_restores_rows = false;
+bool paxos_ddl_computes_rows = false;
 
 bool
 paxos_ddl_needs_own(const PaxosDdlOp *op)
@@ -204,9 +204,11 @@ paxos_ddl_define(const PaxosDdlOp *op, px_usec *waited_us)
 	PaxosSessionDdl sessions;
 	px_usec began;
 
-	if (paxos_ddl_restores_rows)
-		ereport(ERROR, (errcode(ERRCODE_OBJECT_IN_USE),
-						errmsg("cannot run DDL while a consensus table is being rewritten")));
+	if (paxos_ddl_computes_rows)
+		ereport(
+			ERROR,
+			(errcode(ERRCODE_OBJECT_IN_USE),
+			 errmsg("cannot run DDL while the rows of a consensus table are computed or checked")));
 	if (!hold_tables(op, waited_us))
 		return false;
 	sessions = paxos_session_ddl_begin(op);

@@ -10,8 +10,8 @@
 /* In an attempt (ddl/retry.c): the statement is part of a transaction, and there is one attempt. */
 extern bool paxos_ddl_in_transaction;
 
-/* ALTER TABLE is computing new columns (ddl/rewrite.c), whose functions cannot run DDL. */
-extern bool paxos_ddl_restores_rows;
+/* ALTER TABLE is computing or checking rows (ddl/rewrite.c), with functions that cannot run DDL. */
+extern bool paxos_ddl_computes_rows;
 
 /*
  * Carry a part of a transaction out, and keep it for the commit.  False: what it was tried on was changed, or is held, and nothing was
