@@ -136,10 +136,10 @@ check_function_of_clones(Oid function)
 void
 paxos_ddl_check_trigger_name(const char *name)
 {
-	static const char *const internal[] = {"RI_ConstraintTrigger_a_", "RI_ConstraintTrigger_c_",
-										   "PK_ConstraintTrigger_",   "Unique_ConstraintTrigger_",
-										   "paxos_backstop_row_",     "paxos_backstop_truncate_",
-										   PAXOS_CAPTURE_TRIGGER "_"};
+	static const char *const internal[] = {"RI_ConstraintTrigger_a_",  "RI_ConstraintTrigger_c_",
+										   "PK_ConstraintTrigger_",    "Unique_ConstraintTrigger_",
+										   "paxos_backstop_row_",      "paxos_backstop_truncate_",
+										   (PAXOS_CAPTURE_TRIGGER "_")};
 
 	for (int i = 0; i < lengthof(internal); i++)
 	{
