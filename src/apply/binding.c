@@ -8,7 +8,8 @@
  *
  * Where the origin means a local object (a trigger function, a schema), or a local object is about to become the
  * replicated one, it must have the same owner as on the origin, or belong to a superuser.  A snapshot gives a
- * superuser's object to no ordinary role, which could then replace what local code calls.
+ * superuser's object to no ordinary role, which could then replace what local code calls.  Nothing checks EXECUTE when
+ * a trigger fires, so a superuser's function replaces that of another role only if that role may use it.
  *
  * Everything else that a definition refers to is built in, replicated, or part of an extension; the origin has
  * checked that.  So the learner reads the dependencies of whatever it has created or altered, and a local object of
@@ -30,6 +31,7 @@
 #include "catalog/pg_language.h"
 #include "catalog/pg_namespace.h"
 #include "catalog/pg_operator.h"
+#include "catalog/pg_proc.h"
 #include "catalog/pg_trigger.h"
 #include "miscadmin.h"
 #include "parser/parse_oper.h"
@@ -38,14 +40,17 @@
 #include "utils/guc.h"
 #include "utils/lsyscache.h"
 #include "utils/memutils.h"
+#include "utils/regproc.h"
 #include "utils/rel.h"
 
 #include "apply/binding.h"
 #include "apply/execution.h"
+#include "base/compat.h"
 #include "base/error.h"
 #include "base/own_objects.h"
 #include "base/version.h"
 #include "tables/object_use.h"
+#include "tables/restriction.h"
 
 static List *noted = NIL; /* of ObjectAddress *, in TopTransactionContext */
 
@@ -96,17 +101,44 @@ paxos_binding_objection(const ObjectAddress *object, const char *owner)
 	return objection;
 }
 
-void
-paxos_binding_check(const ObjectAddress *object, const char *owner)
+static void
+raise_objection(const char *objection)
 {
-	char *objection = paxos_binding_objection(object, owner);
-
 	if (objection != NULL)
 		ereport(
 			ERROR,
 			(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE), errmsg("%s", objection),
 			 errdetail("A replicated definition would use it in place of another object."),
 			 errhint("Drop or rename it, or give it the owner that it has on the other nodes.")));
+}
+
+void
+paxos_binding_check(const ObjectAddress *object, const char *owner)
+{
+	raise_objection(paxos_binding_objection(object, owner));
+}
+
+/* A snapshot has the same check in SQL (learner/snapshot_send.c). */
+char *
+paxos_binding_trigger_objection(Oid function, const char *owner)
+{
+	ObjectAddress object = {ProcedureRelationId, function, 0};
+	char *objection = paxos_binding_objection(&object, owner);
+	Oid role = get_role_oid(owner, true); /* a missing one counts as PUBLIC */
+	bool is_new;
+
+	if (objection != NULL || owner_of(&object, &is_new) == role ||
+		(PaxosFunctionAclCheck(function, role) == ACLCHECK_OK &&
+		 PaxosSchemaAclCheck(get_func_namespace(function), role, ACL_USAGE) == ACLCHECK_OK))
+		return objection;
+	return psprintf("role \"%s\" has no permission for function %s of this node", owner,
+					format_procedure_qualified(function));
+}
+
+void
+paxos_binding_check_trigger(Oid function, const char *owner)
+{
+	raise_objection(paxos_binding_trigger_objection(function, owner));
 }
 
 void
@@ -167,9 +199,6 @@ paxos_binding_note(Oid class_id, Oid object_id, int sub_id)
 	MemoryContext caller;
 	ObjectAddress *object;
 
-	/* The function of a trigger can be local, and is checked in apply/trigger.c. */
-	if (class_id == TriggerRelationId)
-		return;
 	if (!registered)
 		RegisterXactCallback(forget, NULL);
 	registered = true;
@@ -190,6 +219,11 @@ check_reference(const FormData_pg_depend *d)
 	if (d->deptype != DEPENDENCY_NORMAL || d->refobjid < FirstNormalObjectId ||
 		d->refclassid == NamespaceRelationId || d->refclassid == LanguageRelationId ||
 		d->refclassid == ExtensionRelationId)
+		return;
+
+	/* The function of a trigger can be local, unlike those in its WHEN clause (apply/trigger.c). */
+	if (d->classid == TriggerRelationId && d->refclassid == ProcedureRelationId &&
+		d->refobjid == paxos_trigger_form(d->objid)->tgfoid)
 		return;
 	ObjectAddressSet(used, d->refclassid, d->refobjid);
 

@@ -16,6 +16,10 @@ extern char *paxos_binding_objection(const ObjectAddress *object, const char *ow
 /* Raises that reason as an error of this node: the command or snapshot is tried again until it is repaired. */
 extern void paxos_binding_check(const ObjectAddress *object, const char *owner);
 
+/* Both for the function of a trigger.  A superuser's will do only if 'owner' could use it on this node. */
+extern char *paxos_binding_trigger_objection(Oid function, const char *owner);
+extern void paxos_binding_check_trigger(Oid function, const char *owner);
+
 /* The same for an object that is about to be given to 'owner'.  A superuser's will do only for another superuser. */
 extern void paxos_binding_check_transfer(const ObjectAddress *object, const char *owner);
 

@@ -174,16 +174,15 @@ of_the_table(int sqlstate)
 static void
 check_function_owner(List *statements, Oid trigger)
 {
-	ObjectAddress function;
+	Oid function = paxos_trigger_form(trigger)->tgfoid;
 	ListCell *lc;
 
-	ObjectAddressSet(function, ProcedureRelationId, paxos_trigger_form(trigger)->tgfoid);
 	foreach (lc, statements)
 	{
 		Node *stmt = lfirst_node(RawStmt, lc)->stmt;
 
 		if (IsA(stmt, AlterOwnerStmt))
-			paxos_binding_check(&function, ((AlterOwnerStmt *) stmt)->newowner->rolename);
+			paxos_binding_check_trigger(function, ((AlterOwnerStmt *) stmt)->newowner->rolename);
 	}
 }
 

@@ -313,7 +313,8 @@ paxos_sql_check_function(PG_FUNCTION_ARGS)
 		if (get_func_rettype(object.objectId) != TRIGGEROID)
 			lack = psprintf("function %s of that node does not return type trigger", function);
 		else if (!PG_ARGISNULL(5))
-			lack = paxos_binding_objection(&object, text_to_cstring(PG_GETARG_TEXT_PP(5)));
+			lack = paxos_binding_trigger_objection(object.objectId,
+												   text_to_cstring(PG_GETARG_TEXT_PP(5)));
 		if (lack == NULL)
 			PG_RETURN_NULL();
 		PG_RETURN_TEXT_P(cstring_to_text(lack));
