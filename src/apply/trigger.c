@@ -23,6 +23,7 @@
 #include "utils/regproc.h"
 #include "utils/rel.h"
 
+#include "apply/acl.h"
 #include "apply/binding.h"
 #include "apply/statement.h"
 #include "apply/trigger.h"
@@ -213,7 +214,12 @@ paxos_ddl_apply_create_trigger(const PaxosDdlOp *op)
 	if (IsA(linitial_node(RawStmt, statements)->stmt, CreateFunctionStmt) &&
 		!OidIsValid(LookupFuncName(stmt->funcname, 0, NULL, true)))
 	{
-		for (int i = 0; i < list_length(statements) - 1; i++)
+		paxos_ddl_run_statement(linitial_node(RawStmt, statements)->stmt, op->sql);
+
+		/* It has got the default privileges of the superuser who has created it. */
+		paxos_acl_reset(&(ObjectAddress){ProcedureRelationId,
+										 LookupFuncName(stmt->funcname, 0, NULL, false), 0});
+		for (int i = 1; i < list_length(statements) - 1; i++)
 			paxos_ddl_run_statement(list_nth_node(RawStmt, statements, i)->stmt, op->sql);
 	}
 	AtEOXact_GUC(true, nest_level);
