@@ -15,7 +15,7 @@
  * checked that.  So the learner reads the dependencies of whatever it has created or altered, and a local object of
  * an ordinary role among them can only be an impostor.
  *
- * State: the objects that the learner's current statement has created or altered.
+ * State: the objects that the learner's current statement has created or altered, and the operators of its transaction.
  */
 #include "postgres.h"
 
@@ -54,6 +54,9 @@
 
 static List *noted = NIL; /* of ObjectAddress *, in TopTransactionContext */
 
+/* Creating or dropping an operator also updates the rows of its commutator and negator, which can be local. */
+static List *own_operators = NIL; /* OIDs, in TopTransactionContext */
+
 /* InvalidOid if it has no owner.  '*is_new' says that this transaction has created or altered it. */
 static Oid
 owner_of(const ObjectAddress *object, bool *is_new)
@@ -74,7 +77,9 @@ owner_of(const ObjectAddress *object, bool *is_new)
 	{
 		owner = DatumGetObjectId(heap_getattr(tuple, get_object_attnum_owner(object->classId),
 											  RelationGetDescr(catalog), &isnull));
-		*is_new = TransactionIdIsCurrentTransactionId(HeapTupleHeaderGetXmin(tuple->t_data));
+		*is_new = TransactionIdIsCurrentTransactionId(HeapTupleHeaderGetXmin(tuple->t_data)) &&
+				  (object->classId != OperatorRelationId ||
+				   list_member_oid(own_operators, object->objectId));
 	}
 	table_close(catalog, AccessShareLock);
 	return owner;
@@ -188,7 +193,7 @@ static void
 forget(XactEvent event, void *arg)
 {
 	if (event == XACT_EVENT_COMMIT || event == XACT_EVENT_ABORT)
-		noted = NIL;
+		noted = own_operators = NIL;
 }
 
 /* Entries that a subtransaction leaves behind are harmless: their dependencies are gone, or as they were. */
@@ -206,6 +211,8 @@ paxos_binding_note(Oid class_id, Oid object_id, int sub_id)
 	object = palloc(sizeof(ObjectAddress));
 	ObjectAddressSubSet(*object, class_id, object_id, sub_id);
 	noted = lappend(noted, object);
+	if (class_id == OperatorRelationId)
+		own_operators = lappend_oid(own_operators, object_id);
 	MemoryContextSwitchTo(caller);
 }
 
