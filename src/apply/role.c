@@ -564,6 +564,15 @@ paxos_roles_restore(const char *description, bool joining)
 	ListCell *lc;
 	ListCell *ln;
 
+	/* The source's roles are local now, and can have been changed there alone. */
+	if (description == NULL && paxos_replicated_roles(NULL) != NIL)
+		ereport(
+			WARNING,
+			(errmsg("the roles of this node may be outdated"),
+			 errdetail(
+				 "Roles ceased to be replicated while the node was behind, so it can have missed changes."),
+			 errhint("Compare them with those of another node.")));
+
 	/* All roles are found before any is renamed, because two can have swapped their names. */
 	foreach (lc, description != NULL ? paxos_replicated_roles(NULL) : NIL)
 	{
