@@ -1,6 +1,6 @@
 /*
  * placeholder.c
- *	  Local roles and schemas that a replicated definition names, and that this node lacks.
+ *	  Local roles, schemas and trigger functions that a replicated definition names, and that this node lacks.
  *
  * Any role can name any other in a policy or in its default privileges, and any schema in the latter.  The members
  * that are up are asked whether they have it.  One that was down, or that joins later, must not be held up by that.
@@ -9,18 +9,24 @@
  *
  * Owners get no placeholder.  Outside of a replicated database no role does, since all are the administrator's.
  *
+ * The definition of a trigger's local function comes along, but PostgreSQL may reject it here, for a SET clause in
+ * particular.  The origin has the function and does not notice.  The placeholder rejects what fires the trigger.
+ *
  * No state.
  */
 #include "postgres.h"
 
+#include "access/xact.h"
 #include "catalog/catalog.h"
 #include "catalog/namespace.h"
 #include "utils/acl.h"
 #include "utils/builtins.h"
+#include "utils/resowner.h"
 
 #include "apply/placeholder.h"
 #include "apply/role_catalog.h"
 #include "apply/statement.h"
+#include "base/error.h"
 #include "base/stand_aside.h"
 #include "replicated/database.h"
 #include "tables/object_name.h"
@@ -79,4 +85,72 @@ paxos_placeholders_for(const Node *stmt)
 		provide_roles(((const AlterPolicyStmt *) stmt)->roles);
 	else if (IsA(stmt, GrantStmt))
 		provide_roles(((const GrantStmt *) stmt)->grantees);
+}
+
+char *
+paxos_placeholder_function_sql(const char *name)
+{
+	char *body =
+		psprintf("BEGIN RAISE object_not_in_prerequisite_state USING MESSAGE = %s, HINT = %s; END",
+				 quote_literal_cstr(psprintf(PAXOS_NOT_COPIED, name)),
+				 quote_literal_cstr(PAXOS_NOT_COPIED_HINT));
+
+	return psprintf("CREATE OR REPLACE FUNCTION %s RETURNS trigger LANGUAGE plpgsql AS %s", name,
+					quote_literal_cstr(body));
+}
+
+/* A snapshot catches the same classes (learner/snapshot_functions.c).  Others are troubles of this node. */
+static bool
+is_of_definition(int sqlstate)
+{
+	int category = ERRCODE_TO_CATEGORY(sqlstate);
+
+	return category == ERRCODE_SYNTAX_ERROR_OR_ACCESS_RULE_VIOLATION ||
+		   category == ERRCODE_DATA_EXCEPTION || category == ERRCODE_INVALID_TRANSACTION_STATE ||
+		   category == ERRCODE_FEATURE_NOT_SUPPORTED;
+}
+
+/* Returns the error that the definition has raised, or NULL. */
+static ErrorData *
+try_definition(Node *stmt, const char *sql)
+{
+	MemoryContext context = CurrentMemoryContext;
+	ResourceOwner owner = CurrentResourceOwner;
+	ErrorData *volatile error = NULL;
+
+	BeginInternalSubTransaction(NULL);
+	PG_TRY();
+	{
+		paxos_ddl_run_statement(stmt, sql);
+		ReleaseCurrentSubTransaction();
+	}
+	PG_CATCH();
+	{
+		MemoryContextSwitchTo(context);
+		error = CopyErrorData();
+		FlushErrorState();
+		RollbackAndReleaseCurrentSubTransaction();
+	}
+	PG_END_TRY();
+	MemoryContextSwitchTo(context);
+	CurrentResourceOwner = owner;
+	return error;
+}
+
+void
+paxos_function_or_placeholder(CreateFunctionStmt *stmt, const char *sql)
+{
+	char *name = psprintf("%s()", quote_qualified_identifier(strVal(linitial(stmt->funcname)),
+															 strVal(llast(stmt->funcname))));
+	ErrorData *error = try_definition((Node *) stmt, sql);
+
+	if (error == NULL)
+		return;
+	if (!is_of_definition(error->sqlerrcode))
+		ReThrowError(error);
+	paxos_err_forget();
+	sql = paxos_placeholder_function_sql(name);
+	paxos_ddl_run_statement(paxos_ddl_parse_one(sql, T_CreateFunctionStmt), sql);
+	ereport(WARNING, (errmsg(PAXOS_NOT_COPIED, name), errdetail("%s.", error->message),
+					  errhint(PAXOS_NOT_COPIED_HINT)));
 }

@@ -25,6 +25,7 @@
 
 #include "apply/acl.h"
 #include "apply/binding.h"
+#include "apply/placeholder.h"
 #include "apply/statement.h"
 #include "apply/trigger.h"
 #include "base/error.h"
@@ -214,7 +215,8 @@ paxos_ddl_apply_create_trigger(const PaxosDdlOp *op)
 	if (IsA(linitial_node(RawStmt, statements)->stmt, CreateFunctionStmt) &&
 		!OidIsValid(LookupFuncName(stmt->funcname, 0, NULL, true)))
 	{
-		paxos_ddl_run_statement(linitial_node(RawStmt, statements)->stmt, op->sql);
+		paxos_function_or_placeholder(
+			(CreateFunctionStmt *) linitial_node(RawStmt, statements)->stmt, op->sql);
 
 		/* It has got the default privileges of the superuser who has created it. */
 		paxos_acl_reset(&(ObjectAddress){ProcedureRelationId,

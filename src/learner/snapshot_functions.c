@@ -27,6 +27,7 @@
 #include "utils/syscache.h"
 #include "utils/varlena.h"
 
+#include "apply/placeholder.h"
 #include "base/error.h"
 #include "deparse/query.h"
 #include "learner/snapshot_functions.h"
@@ -90,18 +91,10 @@ execute(const char *sql)
 static char *
 create_placeholder(const char *name)
 {
-	char *message =
-		quote_literal_cstr(psprintf("function %s could not be copied to this node", name));
-	char *report =
-		psprintf("USING MESSAGE = %s, HINT = 'Replace it with the function that the other "
-				 "nodes have.';",
-				 message);
-	char *body = psprintf("BEGIN RAISE object_not_in_prerequisite_state %s END", report);
-
-	return psprintf("%s RAISE WARNING %s",
-					execute(psprintf(CREATE "%s RETURNS trigger LANGUAGE plpgsql AS %s", name,
-									 quote_literal_cstr(body))),
-					report);
+	return psprintf("%s RAISE WARNING USING MESSAGE = %s, HINT = %s;",
+					execute(paxos_placeholder_function_sql(name)),
+					quote_literal_cstr(psprintf(PAXOS_NOT_COPIED, name)),
+					quote_literal_cstr(PAXOS_NOT_COPIED_HINT));
 }
 
 static bool
