@@ -42,6 +42,7 @@
 #include "admin/form_node.h"
 #include "apply/access_method.h"
 #include "apply/matview.h"
+#include "apply/owned_by.h"
 #include "base/hold_off.h"
 #include "base/own_objects.h"
 #include "base/settings.h"
@@ -119,6 +120,7 @@ drop_replicated(void)
 
 	paxos_matviews_to_tables();
 	paxos_objects_leave(true);
+	paxos_owned_by_release_all();
 	foreach (lc, lock_tables())
 	{
 		ObjectAddress table = {RelationRelationId, lfirst_oid(lc), 0};

@@ -66,6 +66,7 @@
 #include "tables/object.h"
 #include "tables/object_order.h"
 #include "tables/object_use.h"
+#include "tables/owned_sequence.h"
 #include "tables/table.h"
 
 PG_FUNCTION_INFO_V1(paxos_sql_check_conversion);
@@ -554,7 +555,7 @@ move_table_away(Oid relid)
 
 	for (int i = 0; i < list_length(parts); i += 2)
 		move_away(atooid(list_nth(parts, i)), atooid(list_nth(parts, i + 1)));
-	foreach (lc, lappend_oid(getOwnedSequences(relid), relid))
+	foreach (lc, lappend_oid(paxos_sequence_parts(relid), relid))
 		move_away(RelationRelationId, lfirst_oid(lc));
 	move_away(TypeRelationId, get_array_type(type));
 	move_away(TypeRelationId, type);

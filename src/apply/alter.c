@@ -75,6 +75,7 @@
 #include "tables/object.h"
 #include "tables/object_use.h"
 #include "tables/ordered_sequence.h"
+#include "tables/owned_sequence.h"
 #include "tables/sequence.h"
 #include "tables/table.h"
 
@@ -461,7 +462,7 @@ make_way(Oid table, Oid nsp)
 							   get_rel_namespace(table));
 	}
 
-	foreach (lc, getOwnedSequences(table))
+	foreach (lc, paxos_sequence_parts(table))
 	{
 		Oid sequence = lfirst_oid(lc);
 
@@ -952,7 +953,7 @@ changes_columns(const Node *stmt)
 static void
 apply_statement(const PaxosDdlOp *op, Node *stmt, Oid table, Oid made)
 {
-	List *sequences = getOwnedSequences(table);
+	List *sequences = paxos_sequence_parts(table);
 	ListCell *lc;
 
 	if (!paxos_sequence_apply(stmt, table))
@@ -960,7 +961,7 @@ apply_statement(const PaxosDdlOp *op, Node *stmt, Oid table, Oid made)
 		bind(op, stmt, table, made);
 		run_one(op, stmt, table);
 	}
-	foreach (lc, getOwnedSequences(table))
+	foreach (lc, paxos_sequence_parts(table))
 	{
 		if (!list_member_oid(sequences, lfirst_oid(lc)))
 			paxos_sequence_adopt_column(lfirst_oid(lc), false);

@@ -16,10 +16,12 @@
  */
 #include "postgres.h"
 
+#include "access/relation.h"
 #include "access/table.h"
 #include "access/xact.h"
 #include "catalog/dependency.h"
 #include "catalog/pg_am.h"
+#include "catalog/pg_attrdef.h"
 #include "catalog/pg_class.h"
 #include "utils/inval.h"
 #include "utils/lsyscache.h"
@@ -32,9 +34,12 @@
 #include "base/compat.h"
 #include "base/shmem.h"
 #include "core/px_table.h"
+#include "deparse/table.h"
 #include "replicated/database.h"
 #include "session/yield.h"
+#include "tables/inheritance.h"
 #include "tables/object.h"
+#include "tables/object_use.h"
 #include "tables/ordered_sequence.h"
 #include "tables/sequence.h"
 #include "tables/table.h"
@@ -42,12 +47,54 @@
 void (*paxos_conversion_load)(const PaxosConversion *conversion, px_slot slot,
 							  const PaxosReplicated *r, px_node origin) = NULL;
 
+/* Is the default of this column just nextval() of the sequence? */
+static bool
+is_serial(Oid table, AttrNumber attnum, Oid sequence)
+{
+	Relation rel = relation_open(table, AccessShareLock);
+	bool serial = attnum > 0 && paxos_default_sequence(rel, attnum) == sequence &&
+				  paxos_is_serial_like(TupleDescAttr(RelationGetDescr(rel), attnum - 1));
+
+	relation_close(rel, AccessShareLock);
+	return serial;
+}
+
+/* Is it the sequence of an identity or serial column, which no unrelated table uses? */
+static bool
+is_part_of_table(Oid sequence)
+{
+	ObjectAddress object = {RelationRelationId, sequence, 0};
+	Oid table;
+	int32 attnum;
+	ListCell *lc;
+
+	if (!sequenceIsOwned(sequence, DEPENDENCY_AUTO, &table, &attnum))
+		return sequenceIsOwned(sequence, DEPENDENCY_INTERNAL, &table, &attnum);
+	if (!is_serial(table, (AttrNumber) attnum, sequence))
+		return false;
+	foreach (lc, paxos_object_uses(list_make1(&object)))
+	{
+		const ObjectAddress *user = &((PaxosUse *) lfirst(lc))->user;
+		ObjectAddress column;
+
+		if (user->classId != AttrDefaultRelationId)
+			continue;
+		column = GetAttrDefaultColumnAddress(user->objectId);
+		if (paxos_is_temporary_relation(column.objectId))
+			continue;
+		if (paxos_nearest_sequence(column.objectId,
+								   get_attname(column.objectId, (AttrNumber) column.objectSubId,
+											   false)) != sequence ||
+			!is_serial(column.objectId, (AttrNumber) column.objectSubId, sequence))
+			return false;
+	}
+	return true;
+}
+
 PaxosConvertedKind
 paxos_converted_kind(const ObjectAddress *object)
 {
 	char relkind;
-	Oid table;
-	int32 column;
 
 	if (object->classId != RelationRelationId)
 		return paxos_object_type(object->classId) >= 0 ? PAXOS_CONVERTED_OBJECT
@@ -57,10 +104,8 @@ paxos_converted_kind(const ObjectAddress *object)
 		return PAXOS_CONVERTED_TABLE;
 	if (relkind != RELKIND_SEQUENCE)
 		return relkind == RELKIND_VIEW ? PAXOS_CONVERTED_OBJECT : PAXOS_CONVERTED_UNSUPPORTED;
-	return sequenceIsOwned(object->objectId, DEPENDENCY_AUTO, &table, &column) ||
-				   sequenceIsOwned(object->objectId, DEPENDENCY_INTERNAL, &table, &column)
-			   ? PAXOS_CONVERTED_COLUMN_SEQUENCE
-			   : PAXOS_CONVERTED_OBJECT;
+	return is_part_of_table(object->objectId) ? PAXOS_CONVERTED_COLUMN_SEQUENCE
+											  : PAXOS_CONVERTED_OBJECT;
 }
 
 /* ---- the text of the commands: a list of integers ---- */

@@ -56,6 +56,7 @@
 #include "apply/object.h"
 #include "apply/change_feed.h"
 #include "apply/ordered_sequence.h"
+#include "apply/owned_by.h"
 #include "apply/pending_index.h"
 #include "apply/role.h"
 #include "apply/sequence.h"
@@ -639,6 +640,7 @@ apply_definition(const PaxosDdlOp *op, px_slot at_slot, uint32 index, const Paxo
 	int nest_level = paxos_ddl_begin_apply();
 	List *partners;
 	List *statistics;
+	List *sequences;
 	List *code_users;
 
 	/* A session waits for locks as long as its user likes. */
@@ -680,9 +682,11 @@ apply_definition(const PaxosDdlOp *op, px_slot at_slot, uint32 index, const Paxo
 		case PAXOS_DDL_ALTER_KEYS:
 			check_altered(op, paxos_alter_lock_mode(op));
 			statistics = paxos_statistics_remember();
+			sequences = paxos_owned_by_remember(op);
 			partners = paxos_code_rebuild(op) ? NIL : paxos_alter_apply(op);
 			paxos_statistics_find_again(statistics);
 			paxos_objects_purge(); /* DROP COLUMN ... CASCADE */
+			paxos_owned_by_note_changes(sequences, PaxosTableId(at_slot, index));
 			note_all_altered(op, PaxosTableId(at_slot, index));
 			note_partners_altered(partners, PaxosTableId(at_slot, index));
 			break;

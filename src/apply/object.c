@@ -37,6 +37,7 @@
 #include "catalog/pg_proc.h"
 #include "catalog/pg_statistic_ext.h"
 #include "catalog/pg_type.h"
+#include "commands/tablecmds.h"
 #include "fmgr.h"
 #include "miscadmin.h"
 #include "nodes/makefuncs.h"
@@ -63,6 +64,7 @@
 #include "apply/object.h"
 #include "apply/ordered_sequence.h"
 #include "apply/origin_only.h"
+#include "apply/owned_by.h"
 #include "apply/placeholder.h"
 #include "apply/statement.h"
 #include "apply/temporary.h"
@@ -79,6 +81,7 @@
 #include "tables/object_order.h"
 #include "tables/object_use.h"
 #include "tables/own_triggers.h"
+#include "tables/owned_sequence.h"
 #include "tables/resolution.h"
 #include "tables/sequence.h"
 #include "tables/table.h"
@@ -686,6 +689,34 @@ check_loadable(const PaxosDdlOp *op, const PaxosChange *change)
 		retry();
 }
 
+/* The sequence of a serial column becomes an object, with the name that it has on the origin (ddl/serial.c). */
+static void
+adopt_serial(const PaxosDdlOp *op, const CreateSeqStmt *stmt, int64 number, bool checking)
+{
+	Oid table = paxos_table_relid(op->table_ids[0]);
+	const char *name = stmt->sequence->relname;
+	ObjectAddress sequence = {RelationRelationId, InvalidOid, 0};
+
+	if (!OidIsValid(table) || paxos_table_altered(op->table_ids[0]) != op->altered[0])
+		retry();
+	sequence.objectId =
+		paxos_sequence_of_column(table, strVal(linitial(paxos_owned_by(stmt->options))), false);
+	if (!OidIsValid(sequence.objectId))
+		ereport(ERROR, (errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+						errmsg("sequence \"%s\" is missing on this node", name)));
+	if (strcmp(paxos_relation_name(sequence.objectId), name) != 0)
+	{
+		check_relation_name(get_rel_namespace(table), name, checking);
+		if (!checking && paxos_lock_for_apply(sequence.objectId, AccessExclusiveLock))
+			RenameRelationInternal(sequence.objectId, name, true, false);
+	}
+	if (checking)
+		return;
+	paxos_object_record(number, &sequence, 0);
+	CacheInvalidateRelcacheByRelid(sequence.objectId);
+	note_table_changed(table, number);
+}
+
 static void
 create(const PaxosDdlOp *op, List *statements, int64 number, bool checking)
 {
@@ -695,9 +726,17 @@ create(const PaxosDdlOp *op, List *statements, int64 number, bool checking)
 	ObjectAddress object;
 	RangeVar *relation = paxos_object_created_on(stmt);
 	Oid nsp = op->schema[0] != '\0' ? paxos_ddl_schema_here(op->schema) : InvalidOid;
+	List *owned_by = paxos_owned_by_statement(llast_node(RawStmt, statements)->stmt);
 	bool is_here = false;
 	ListCell *lc;
 
+	if (IsA(stmt, CreateSeqStmt) && paxos_owned_by(((CreateSeqStmt *) stmt)->options) != NIL)
+	{
+		adopt_serial(op, (CreateSeqStmt *) stmt, number, checking);
+		return;
+	}
+	if (owned_by != NIL)
+		statements = list_delete_last(list_copy(statements));
 	if (!paxos_object_made_by(stmt, &type, &name))
 		elog(ERROR, "not a statement that makes an object: %s", op->sql);
 
@@ -790,6 +829,8 @@ create(const PaxosDdlOp *op, List *statements, int64 number, bool checking)
 			paxos_ddl_run_statement(revoke, op->sql);
 		}
 	}
+	if (owned_by != NIL)
+		paxos_owned_by_apply(op, owned_by, object.objectId, checking);
 	if (checking)
 		return;
 	check_loadable(op, paxos_loadable_change(op, &object));
@@ -874,6 +915,12 @@ change(const PaxosDdlOp *op, List *statements, int64 number, bool checking)
 		if ((!checking && paxos_ordered_apply(stmt, object.objectId)) ||
 			paxos_origin_only_validate_domain(stmt, object.objectId))
 			continue;
+
+		if (paxos_owned_by_statement(stmt) != NIL)
+		{
+			paxos_owned_by_apply(op, paxos_owned_by_statement(stmt), object.objectId, checking);
+			continue;
+		}
 
 		/* each node of its own, in numbers of its own */
 		if (IsA(stmt, CreateSeqStmt) || IsA(stmt, AlterSeqStmt))

@@ -1,13 +1,13 @@
 /*
  * temporary.c
- *	  Temporary views and functions that depend on a consensus table.
+ *	  Temporary views, functions and defaults that depend on a consensus table.
  *
  * Such a view exists on one node, and must not make DDL fail there that succeeds on the others.  It therefore gives
  * way, as its session's open transaction would.  DDL that is issued on the view's own node sees the view, and is
  * rejected beforehand, as in PostgreSQL.
  *
- * A view may depend on the table and its columns, and on nothing else of it (hooks/dependents.c).  A temporary function
- * gives way if it uses the row type and has parsed expressions.
+ * A view may depend on the table, its columns and the sequences that they own, and a default of a temporary table on these
+ * sequences (hooks/dependents.c).  A temporary function gives way if it uses the row type and has parsed expressions.
  *
  * No state.
  */
@@ -15,6 +15,7 @@
 
 #include "access/xact.h"
 #include "catalog/dependency.h"
+#include "catalog/pg_attrdef.h"
 #include "catalog/pg_class.h"
 #include "catalog/pg_inherits.h"
 #include "catalog/pg_rewrite.h"
@@ -29,6 +30,7 @@
 #include "tables/object.h"
 #include "tables/object_use.h"
 #include "tables/reparse.h"
+#include "tables/table.h"
 
 /* Its session can hold a lock on anything that depends on the view or function, for as long as it likes. */
 static void
@@ -53,6 +55,40 @@ drop_temporary(const ObjectAddress *temporary)
 	CommandCounterIncrement();
 }
 
+/* The temporary table of a default, or InvalidOid. */
+static Oid
+temporary_table_of(const ObjectAddress *object)
+{
+	Oid table = object->classId == AttrDefaultRelationId
+					? GetAttrDefaultColumnAddress(object->objectId).objectId
+					: InvalidOid;
+
+	return OidIsValid(table) && paxos_is_temporary_relation(table) ? table : InvalidOid;
+}
+
+bool
+paxos_temporary_gives_way(const ObjectAddress *user)
+{
+	ObjectAddress view = paxos_cascade_whole(user);
+
+	return user->classId == RewriteRelationId
+			   ? view.classId == RelationRelationId && paxos_is_temporary_view(view.objectId)
+			   : OidIsValid(temporary_table_of(user));
+}
+
+static void
+drop_default(const ObjectAddress *attrdef)
+{
+	Oid table = temporary_table_of(attrdef);
+
+	/* Its session may have dropped it by the time that the lock is granted. */
+	if (OidIsValid(table) && paxos_lock_for_apply(table, AccessExclusiveLock) &&
+		temporary_table_of(attrdef) == table)
+		performDeletion(attrdef, DROP_RESTRICT,
+						PERFORM_DELETION_QUIETLY | PERFORM_DELETION_INTERNAL);
+	CommandCounterIncrement();
+}
+
 /* InvalidAttrNumber stands for the whole relation. */
 static void
 drop_views_of(Oid relid, AttrNumber attnum)
@@ -66,6 +102,8 @@ drop_views_of(Oid relid, AttrNumber attnum)
 
 		if (user->classId == RelationRelationId && paxos_is_temporary_view(user->objectId))
 			drop_temporary(user);
+		else if (user->classId == AttrDefaultRelationId)
+			drop_default(user);
 	}
 }
 

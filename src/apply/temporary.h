@@ -5,9 +5,13 @@
 #ifndef PAXOS_APPLY_TEMPORARY_H
 #define PAXOS_APPLY_TEMPORARY_H
 
+#include "catalog/objectaddress.h"
 #include "nodes/parsenodes.h"
 
-/* Drop the temporary views that read this table or view.  The caller has locked it exclusively. */
+/* Is it the query of a temporary view, or a default of a temporary table? */
+extern bool paxos_temporary_gives_way(const ObjectAddress *user);
+
+/* Drop those that use this relation or its sequences.  The caller has locked it exclusively. */
 extern void paxos_drop_temporary_views(Oid relid);
 
 /* Only those in the way of the statement, also in the table's children; and such temporary functions. */

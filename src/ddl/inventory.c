@@ -89,10 +89,13 @@ is_listed(const ObjectAddress *object)
 	if (object->classId == RelationRelationId)
 	{
 		char relkind = get_rel_relkind(object->objectId);
+		Oid table;
+		int32 column;
 
 		if (relkind == '\0' || relkind == RELKIND_INDEX || relkind == RELKIND_PARTITIONED_INDEX ||
-			paxos_converted_kind(object) == PAXOS_CONVERTED_COLUMN_SEQUENCE)
-			return false;
+			(relkind == RELKIND_SEQUENCE &&
+			 sequenceIsOwned(object->objectId, DEPENDENCY_AUTO, &table, &column)))
+			return false; /* it comes with its table */
 	}
 	relation = paxos_object_relation(object);
 	if (OidIsValid(relation) &&

@@ -55,6 +55,7 @@
 #include "apply/loadable.h"
 #include "apply/object.h"
 #include "apply/origin_only.h"
+#include "apply/owned_by.h"
 #include "base/compat.h"
 #include "base/error.h"
 #include "base/trial.h"
@@ -79,6 +80,7 @@
 #include "deparse/catalog.h"
 #include "deparse/object.h"
 #include "deparse/query.h"
+#include "deparse/sequence.h"
 #include "deparse/suspect.h"
 #include "deparse/table_rules.h"
 #include "tables/cascade.h"
@@ -87,6 +89,7 @@
 #include "tables/object_name.h"
 #include "tables/object_use.h"
 #include "tables/origin_only.h"
+#include "tables/owned_sequence.h"
 #include "tables/resolution.h"
 #include "tables/table.h"
 
@@ -168,6 +171,23 @@ append_revoked_defaults(PaxosDdlOp *op, const ObjectAddress *object)
 		op->sql = psprintf("%s; %s", op->sql, revoke);
 }
 
+/* In the trial of OWNED BY.  The table must be the command's first (apply/owned_by.c). */
+static bool
+need_owning_table(PaxosDdlOp *op, const ObjectAddress *object)
+{
+	Oid table;
+	int32 column;
+
+	if (!paxos_object_is_sequence(object) ||
+		!sequenceIsOwned(object->objectId, DEPENDENCY_AUTO, &table, &column))
+		return false;
+	if (paxos_table_id(table) == 0 || column <= 0)
+		paxos_object_refuse(object, "OWNED BY a system column or a local table", NULL);
+	paxos_ddl_refuse_own(table, "OWNED BY");
+	paxos_object_need_table(op, paxos_table_id(table));
+	return true;
+}
+
 static void
 write_new(PaxosDdlOp *op, const ObjectAddress *object, Oid nsp)
 {
@@ -190,6 +210,8 @@ write_new(PaxosDdlOp *op, const ObjectAddress *object, Oid nsp)
 						   paxos_object_name(object), quote_identifier(op->owner));
 
 	append_revoked_defaults(op, object);
+	if (need_owning_table(op, object))
+		op->sql = psprintf("%s; %s", op->sql, paxos_deparse_owned_by(object->objectId));
 	if (OidIsValid(nsp))
 	{
 		ObjectAddress schema;
@@ -489,6 +511,8 @@ paxos_object_change(PaxosUtility *u, const ObjectAddress *object)
 			 !IsA(stmt, CommentStmt)) ||
 			!has_taken_effect(stmt, object))
 			paxos_subject_report_missed(before.name);
+		if (paxos_owned_by_statement(stmt) != NIL)
+			(void) need_owning_table(&op, object);
 		nest_level = paxos_deparse_begin();
 		paxos_deparse_object_change(&sql, stmt, object, &before);
 		AtEOXact_GUC(true, nest_level);
@@ -560,7 +584,6 @@ paxos_object_change(PaxosUtility *u, const ObjectAddress *object)
 	return true;
 }
 
-/* What is said of a sequence and is so already is left out; OWNED BY NONE is. */
 bool
 paxos_object_alter_sequence(PaxosUtility *u, const ObjectAddress *object)
 {
@@ -572,7 +595,8 @@ paxos_object_alter_sequence(PaxosUtility *u, const ObjectAddress *object)
 	stmt->options = paxos_sequence_others(object->objectId, stmt->options);
 	foreach (lc, stmt->options)
 	{
-		if (strcmp(lfirst_node(DefElem, lc)->defname, "owned_by") == 0)
+		if (list_length(paxos_owned_by(list_make1(lfirst(lc)))) == 1 &&
+			!OidIsValid(paxos_sequence_object_table(object->objectId)))
 			stmt->options = foreach_delete_current (stmt->options, lc);
 	}
 	if (stmt->options != NIL)

@@ -30,7 +30,7 @@ extern bool paxos_object_adopt(PaxosUtility *u, const ObjectAddress *object);
 /* ALTER, COMMENT, CREATE OR REPLACE of one that there is. */
 extern bool paxos_object_change(PaxosUtility *u, const ObjectAddress *object);
 
-/* What is said of a sequence and is so already is left out; OWNED BY NONE is. */
+/* Options that would change nothing are left out. */
 extern bool paxos_object_alter_sequence(PaxosUtility *u, const ObjectAddress *object);
 
 /* GRANT and REVOKE; all of the objects exist on every node. */

@@ -49,6 +49,8 @@
 #include "tables/object.h"
 #include "tables/object_name.h"
 #include "tables/object_use.h"
+#include "tables/ordered_sequence.h"
+#include "tables/owned_sequence.h"
 #include "tables/table.h"
 #include "writeset/capture.h"
 
@@ -140,20 +142,16 @@ shared_views(List *names, bool *others)
 	return result;
 }
 
-/* OWNED BY a column: that of a consensus table takes it (ddl/sequence.c). */
+/*
+ * Does the sequence remain an object with these options?  A column of a consensus table takes an interleaved one as a
+ * part, as in version 1.1 (ddl/sequence.c).
+ */
 static bool
-gives_to_column(const List *options)
+remains_object(const List *options, bool ordered)
 {
-	ListCell *lc;
+	List *owner = paxos_owned_by(options);
 
-	foreach (lc, options)
-	{
-		DefElem *e = lfirst_node(DefElem, lc);
-
-		if (strcmp(e->defname, "owned_by") == 0 && list_length(castNode(List, e->arg)) > 1)
-			return true;
-	}
-	return false;
+	return list_length(owner) < 2 || (ordered && paxos_table_id(paxos_owned_by_table(owner)) != 0);
 }
 
 /* The one object that the statement is about, if it is ours. */
@@ -174,8 +172,10 @@ find_subject(Node *stmt, ObjectAddress *object)
 		case T_AlterObjectSchemaStmt:
 			return find_view(((AlterObjectSchemaStmt *) stmt)->relation, object);
 		case T_AlterSeqStmt:
-			return !gives_to_column(((AlterSeqStmt *) stmt)->options) &&
-				   find_view(((AlterSeqStmt *) stmt)->sequence, object);
+			return find_view(((AlterSeqStmt *) stmt)->sequence, object) &&
+				   (OidIsValid(paxos_sequence_object_table(object->objectId)) ||
+					remains_object(((AlterSeqStmt *) stmt)->options,
+								   paxos_is_ordered(object->objectId)));
 		case T_AlterTableStmt:
 			if (find_view(((AlterTableStmt *) stmt)->relation, object))
 				return true;
@@ -299,22 +299,16 @@ view_is_shared(PaxosUtility *u, ViewStmt *stmt)
 static bool
 stands_by_itself(PaxosUtility *u, const CreateSeqStmt *stmt)
 {
-	ListCell *lc;
-
 	if (u->context == PROCESS_UTILITY_SUBCOMMAND ||
 		stmt->sequence->relpersistence == RELPERSISTENCE_TEMP ||
 		(stmt->if_not_exists && OidIsValid(RangeVarGetRelid(stmt->sequence, NoLock, true))))
 		return false;
 	if (paxos_sequences == PAXOS_SEQUENCES_ORDERED)
-		return !gives_to_column(stmt->options);
+		return remains_object(stmt->options, true);
 
 	/* Otherwise UNLOGGED and OWNED BY NONE make a local sequence, too. */
-	foreach (lc, stmt->options)
-	{
-		if (strcmp(lfirst_node(DefElem, lc)->defname, "owned_by") == 0)
-			return false;
-	}
-	return stmt->sequence->relpersistence == RELPERSISTENCE_PERMANENT;
+	return paxos_owned_by(stmt->options) == NIL &&
+		   stmt->sequence->relpersistence == RELPERSISTENCE_PERMANENT;
 }
 
 /* OR REPLACE, or what amounts to it. */
@@ -464,6 +458,21 @@ create_cast(PaxosUtility *u)
 							   false);
 }
 
+/* A dump has such a sequence for each serial column of an unlogged table. */
+static bool
+create_logged_sequence(PaxosUtility *u, Node *name)
+{
+	PaxosUtility logged = *u;
+	RangeVar *sequence = ((CreateSeqStmt *) paxos_utility_copy(&logged))->sequence;
+
+	sequence->relpersistence = RELPERSISTENCE_PERMANENT;
+	if (!paxos_object_create(&logged, OBJECT_SEQUENCE, name, InvalidOid, false))
+		return false;
+	ereport(NOTICE,
+			(errmsg("UNLOGGED is ignored for replicated sequence \"%s\"", sequence->relname)));
+	return true;
+}
+
 static bool
 creates(PaxosUtility *u, bool *done)
 {
@@ -539,10 +548,10 @@ creates(PaxosUtility *u, bool *done)
 	}
 	if (IsA(stmt, CreateSeqStmt) &&
 		((CreateSeqStmt *) stmt)->sequence->relpersistence == RELPERSISTENCE_UNLOGGED)
-		ereport(ERROR, (errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-						errmsg("unlogged sequences cannot be replicated"),
-						errhint("Omit UNLOGGED, or SET paxos.ddl = tables to create the sequence "
-								"on this node only.")));
+	{
+		*done = create_logged_sequence(u, name);
+		return true;
+	}
 	*done = paxos_object_create(u, type, name, relation, replace);
 	return true;
 }

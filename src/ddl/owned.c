@@ -48,6 +48,7 @@
 #include "ddl/owned.h"
 #include "deparse/catalog.h"
 #include "tables/object.h"
+#include "tables/owned_sequence.h"
 #include "tables/restriction.h"
 #include "tables/table.h"
 
@@ -60,6 +61,8 @@ is_replicated(const FormData_pg_shdepend *d)
 	/* The sequence of a column has its own privileges, but the owner of its table. */
 	if (d->classid == RelationRelationId && OidIsValid(paxos_consensus_owner(d->objid)))
 		return d->deptype != SHARED_DEPENDENCY_OWNER || paxos_consensus_owner(d->objid) == d->objid;
+	if (d->classid == RelationRelationId && OidIsValid(paxos_sequence_object_table(d->objid)))
+		return d->deptype != SHARED_DEPENDENCY_OWNER;
 	return paxos_object_id(d->classid, d->objid) != 0;
 }
 

@@ -82,6 +82,7 @@
 #include "tables/object.h"
 #include "tables/object_use.h"
 #include "tables/origin_only.h"
+#include "tables/owned_sequence.h"
 #include "tables/table.h"
 
 /* ------------------------------------------------------------------
@@ -310,6 +311,7 @@ default_from_partitioned(const ColumnDef *column, Oid *table)
 		int32 attnum;
 
 		if (OidIsValid(sequence) && get_rel_relkind(sequence) == RELKIND_SEQUENCE &&
+			!OidIsValid(paxos_sequence_object_table(sequence)) &&
 			sequenceIsOwned(sequence, DEPENDENCY_AUTO, table, &attnum) &&
 			get_rel_relkind(*table) == RELKIND_PARTITIONED_TABLE &&
 			attnum == get_attnum(*table, column->colname))
@@ -350,13 +352,13 @@ has_attached_objects(Relation rel)
 static void
 check_loses_nothing(Relation rel)
 {
-	if (has_attached_objects(rel))
+	if (has_attached_objects(rel) || paxos_sequence_objects(RelationGetRelid(rel)) != NIL)
 		ereport(ERROR,
 				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 				 errmsg("consensus table \"%s\" cannot get a local partition",
 						RelationGetRelationName(rel)),
-				 errdetail("It has triggers, foreign keys, rules or extended statistics, so it "
-						   "cannot become a local table."),
+				 errdetail("It has triggers, foreign keys, rules, extended statistics or a "
+						   "replicated sequence, so it cannot become a local table."),
 				 errhint("Create the partition with USING paxos.")));
 }
 

@@ -55,6 +55,7 @@
 #include "tables/object.h"
 #include "tables/object_use.h"
 #include "tables/ordered_sequence.h"
+#include "tables/owned_sequence.h"
 #include "tables/sequence.h"
 #include "tables/table.h"
 
@@ -509,30 +510,6 @@ own_sequence(PaxosUtility *u, AlterSeqStmt *stmt, Oid table, Oid sequence, const
 	return make_serial(&s, column, sequence, false, CMDTAG_ALTER_SEQUENCE);
 }
 
-/* The consensus table in OWNED BY, and the column's name. */
-static Oid
-owner_named(AlterSeqStmt *stmt, char **column)
-{
-	ListCell *lc;
-
-	foreach (lc, stmt->options)
-	{
-		DefElem *e = lfirst_node(DefElem, lc);
-		List *names = (List *) e->arg;
-		Oid table;
-
-		if (strcmp(e->defname, "owned_by") != 0 || list_length(names) < 2)
-			continue;
-		*column = strVal(llast(names));
-		table = RangeVarGetRelid(
-			makeRangeVarFromNameList(list_truncate(list_copy(names), list_length(names) - 1)),
-			NoLock, true);
-		if (OidIsValid(table) && paxos_is_consensus_table(table))
-			return table;
-	}
-	return InvalidOid;
-}
-
 static bool
 names_other_schema(const FuncCall *call)
 {
@@ -585,16 +562,16 @@ attempt(PaxosUtility *u, void *arg)
 {
 	AlterSeqStmt *stmt = castNode(AlterSeqStmt, u->pstmt->utilityStmt);
 	bool *ours = arg;
-	char *column = NULL;
-	Oid table = owner_named(stmt, &column);
+	List *owned_by = paxos_owned_by(stmt->options);
+	Oid table = paxos_owned_by_table(owned_by);
 	Oid sequence = RangeVarGetRelid(stmt->sequence, NoLock, true);
 	Oid owner = OidIsValid(sequence) ? paxos_consensus_owner(sequence) : InvalidOid;
 
 	*ours = true;
 	if (OidIsValid(owner) && get_rel_relkind(sequence) == RELKIND_SEQUENCE)
 		return alter_own_sequence(u, stmt, owner, sequence);
-	if (OidIsValid(table) && OidIsValid(sequence))
-		return own_sequence(u, stmt, table, sequence, column);
+	if (OidIsValid(table) && paxos_is_consensus_table(table) && OidIsValid(sequence))
+		return own_sequence(u, stmt, table, sequence, strVal(llast(owned_by)));
 	*ours = false;
 	return true;
 }

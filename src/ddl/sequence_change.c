@@ -16,6 +16,8 @@
 #include "base/compat.h"
 #include "ddl/sequence_change.h"
 #include "deparse/object.h"
+#include "deparse/sequence.h"
+#include "tables/owned_sequence.h"
 #include "tables/sequence.h"
 #include "tables/table.h"
 
@@ -26,9 +28,11 @@ static LocalTransactionId unlocked_in = InvalidLocalTransactionId;
 void
 paxos_deparse_sequence_change(StringInfo out, const AlterSeqStmt *stmt, const ObjectAddress *object)
 {
+	bool owned_by = paxos_owned_by(stmt->options) != NIL;
 	ListCell *lc;
 
-	appendStringInfoString(out, paxos_object_definition(object));
+	if (!owned_by || list_length(stmt->options) > 1)
+		appendStringInfoString(out, paxos_object_definition(object));
 	foreach (lc, stmt->options)
 	{
 		DefElem *e = lfirst_node(DefElem, lc);
@@ -39,6 +43,9 @@ paxos_deparse_sequence_change(StringInfo out, const AlterSeqStmt *stmt, const Ob
 							 e->arg != NULL ? defGetInt64(e)
 											: paxos_sequence_options(object->objectId).seqstart);
 	}
+	if (owned_by)
+		appendStringInfo(out, "%s%s", out->len > 0 ? "; " : "",
+						 paxos_deparse_owned_by(object->objectId));
 }
 
 static bool

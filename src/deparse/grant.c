@@ -71,7 +71,7 @@
 const char *const paxos_grants_query = GRANTS_QUERY(RELATION_ACLS, "false");
 
 const char *const paxos_table_grants_query =
-	GRANTS_QUERY(RELATION_ACLS " UNION ALL " SEQUENCE_ACLS, "true");
+	GRANTS_QUERY(RELATION_ACLS " UNION ALL " SEQUENCE_ACLS " AND c.oid <> ALL ($2)", "true");
 
 const char *const paxos_sequence_grants_query = GRANTS_QUERY(SEQUENCE_ACLS, "false");
 

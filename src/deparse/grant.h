@@ -14,7 +14,7 @@
 /* For relation $1 and its columns, without grantors. */
 extern const char *const paxos_grants_query;
 
-/* The same with grantors, and for the sequences of its columns, each named by its column. */
+/* The same with grantors, and for the sequences of its columns, each named by its column.  $2 lists those to leave out. */
 extern const char *const paxos_table_grants_query;
 
 /* For the sequences of its columns alone, without grantors. */

@@ -55,6 +55,7 @@
 #include "deparse/table_rules.h"
 #include "tables/object.h"
 #include "tables/object_use.h"
+#include "tables/owned_sequence.h"
 #include "tables/sequence.h"
 #include "tables/table.h"
 
@@ -464,6 +465,8 @@ paxos_object_rest(const ObjectAddress *object, bool grantors)
 			rest = deparse_view_defaults(rest, object);
 		if (paxos_is_ordered(object->objectId))
 			rest = lappend(rest, paxos_deparse_ordered(object->objectId));
+		if (OidIsValid(paxos_sequence_object_table(object->objectId)))
+			rest = lappend(rest, paxos_deparse_owned_by(object->objectId));
 	}
 	if (get_object_attnum_acl(object->classId) != InvalidAttrNumber)
 		rest = list_concat(rest, paxos_deparse_grants(object, grantors));

@@ -19,6 +19,7 @@
 #include "deparse/sequence.h"
 #include "deparse/table.h"
 #include "tables/ordered_sequence.h"
+#include "tables/owned_sequence.h"
 #include "tables/sequence.h"
 #include "tables/table.h"
 
@@ -78,6 +79,19 @@ paxos_sequence_definition(const ObjectAddress *object)
 					s.seqmin, s.seqmax, s.seqstart, s.seqcache);
 }
 
+char *
+paxos_deparse_owned_by(Oid sequence)
+{
+	Oid table;
+	int32 column;
+
+	if (!sequenceIsOwned(sequence, DEPENDENCY_AUTO, &table, &column))
+		return psprintf("ALTER SEQUENCE %s OWNED BY NONE", paxos_qualified_name(sequence));
+	return psprintf("ALTER SEQUENCE %s OWNED BY %s.%s", paxos_qualified_name(sequence),
+					paxos_qualified_name(table),
+					quote_identifier(get_attname(table, (AttrNumber) column, false)));
+}
+
 /* ALTER SEQUENCE sets START as it stands; ALTER TABLE rounds it up to a number of each node. */
 char *
 paxos_deparse_sequence_options(const char *table, const char *column, Oid sequence)
@@ -113,7 +127,7 @@ paxos_deparse_sequence_comments(Oid table)
 	List *statements = NIL;
 	ListCell *lc;
 
-	foreach (lc, getOwnedSequences(table))
+	foreach (lc, paxos_sequence_parts(table))
 	{
 		char *comment = GetComment(lfirst_oid(lc), RelationRelationId, 0);
 

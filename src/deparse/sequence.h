@@ -31,4 +31,7 @@ extern List *paxos_deparse_sequences(Oid table);
 /* Do the options of this ordered sequence leave each node numbers of its own? */
 extern bool paxos_sequence_can_interleave(Oid sequence);
 
+/* The ALTER SEQUENCE that gives a replicated object to the column that owns it now, or to none. */
+extern char *paxos_deparse_owned_by(Oid sequence);
+
 #endif /* PAXOS_DEPARSE_SEQUENCE_H */

@@ -73,6 +73,7 @@
 #include "tables/object.h"
 #include "tables/object_use.h"
 #include "tables/ordered_sequence.h"
+#include "tables/owned_sequence.h"
 #include "tables/table.h"
 
 /* ------------------------------------------------------------------
@@ -392,7 +393,7 @@ paxos_late_sequence(Relation rel, AttrNumber attnum)
 
 	if (get_rel_relkind(sequence) != RELKIND_SEQUENCE ||
 		!sequenceIsOwned(sequence, DEPENDENCY_AUTO, &table, &column) ||
-		!paxos_is_consensus_table(table) ||
+		!OidIsValid(paxos_consensus_owner(sequence)) ||
 		(table == RelationGetRelid(rel) && column == attnum &&
 		 paxos_is_serial_like(TupleDescAttr(RelationGetDescr(rel), attnum - 1))))
 		return InvalidOid;
@@ -437,7 +438,7 @@ paxos_serial_sequence(Relation rel, AttrNumber attnum)
 	Form_pg_attribute att = TupleDescAttr(RelationGetDescr(rel), attnum - 1);
 	ListCell *lc;
 
-	foreach (lc, getOwnedSequences(RelationGetRelid(rel)))
+	foreach (lc, paxos_sequence_parts(RelationGetRelid(rel)))
 	{
 		Oid sequence = lfirst_oid(lc);
 		Oid table;
@@ -471,7 +472,7 @@ paxos_ddl_sequence_above(Relation rel, AttrNumber attnum)
 		return InvalidOid;
 	foreach (lc, get_partition_ancestors(RelationGetRelid(rel)))
 	{
-		foreach (ls, getOwnedSequences(lfirst_oid(lc)))
+		foreach (ls, paxos_sequence_parts(lfirst_oid(lc)))
 		{
 			Oid sequence = lfirst_oid(ls);
 
@@ -535,7 +536,7 @@ identity_sequence(Relation rel, AttrNumber attnum)
 
 	if (TupleDescAttr(RelationGetDescr(rel), attnum - 1)->attidentity == '\0')
 		return InvalidOid;
-	foreach (lc, getOwnedSequences(RelationGetRelid(rel)))
+	foreach (lc, paxos_sequence_parts(RelationGetRelid(rel)))
 	{
 		Oid table;
 		int32 column;
@@ -905,7 +906,7 @@ paxos_ddl_names_taken(Oid relid)
 	List *names = list_make1(pstrdup(RelationGetRelationName(rel)));
 	ListCell *lc;
 
-	foreach (lc, RelationGetIndexList(rel))
+	foreach (lc, list_concat(RelationGetIndexList(rel), paxos_sequence_objects(relid)))
 		names = lappend(names, paxos_relation_name(lfirst_oid(lc)));
 	table_close(rel, NoLock);
 	return names;

@@ -42,6 +42,7 @@
 #include "apply/binding.h"
 #include "apply/definition.h"
 #include "apply/extension.h"
+#include "apply/temporary.h"
 #include "base/stand_aside.h"
 #include "base/utility.h"
 #include "ddl/conversion_lock.h"
@@ -55,6 +56,7 @@
 #include "tables/matview.h"
 #include "tables/object.h"
 #include "tables/object_use.h"
+#include "tables/owned_sequence.h"
 #include "tables/restriction.h"
 #include "tables/table.h"
 #include "writeset/beside.h"
@@ -88,7 +90,11 @@ static Oid
 consensus_behind(Oid class_id, Oid object_id)
 {
 	if (class_id == RelationRelationId)
-		return paxos_consensus_owner(object_id);
+	{
+		Oid table = paxos_consensus_owner(object_id);
+
+		return OidIsValid(table) ? table : paxos_sequence_object_table(object_id);
+	}
 	if (class_id == TypeRelationId)
 	{
 		Oid element = get_element_type(object_id);
@@ -201,12 +207,22 @@ static bool
 is_query_of_temporary_view(const FormData_pg_depend *d)
 {
 	ObjectAddress rule = {d->classid, d->objid, 0};
-	ObjectAddress view;
 
-	if (d->classid != RewriteRelationId)
-		return false;
-	view = paxos_cascade_whole(&rule);
-	return view.classId == RelationRelationId && paxos_is_temporary_view(view.objectId);
+	return d->classid == RewriteRelationId && paxos_temporary_gives_way(&rule);
+}
+
+/* So does this.  An identity is dropped in more ways than apply/temporary.c knows of. */
+static bool
+is_temporary_use_of_sequence(const FormData_pg_depend *d)
+{
+	ObjectAddress user = {d->classid, d->objid, 0};
+	Oid table;
+	int32 column;
+
+	return d->refclassid == RelationRelationId &&
+		   get_rel_relkind(d->refobjid) == RELKIND_SEQUENCE &&
+		   sequenceIsOwned(d->refobjid, DEPENDENCY_AUTO, &table, &column) &&
+		   paxos_temporary_gives_way(&user);
 }
 
 /*
@@ -224,7 +240,8 @@ table_held_by(const FormData_pg_depend *d)
 
 	if (paxos_is_temporary_function(d->refclassid, d->refobjid))
 		return table_used_by(d->refobjid);
-	if (is_query_of_temporary_view(d) && (d->refobjid == table || whole))
+	if ((is_query_of_temporary_view(d) && (d->refobjid == table || whole)) ||
+		is_temporary_use_of_sequence(d))
 		return InvalidOid;
 	if (!OidIsValid(table) || !whole)
 		return table;

@@ -63,6 +63,7 @@
 #include "ddl/restore.h"
 #include "ddl/object_split.h"
 #include "ddl/role.h"
+#include "ddl/serial.h"
 #include "hooks/dependents.h"
 #include "hooks/guard.h"
 #include "hooks/install.h"
@@ -379,6 +380,7 @@ route_statement(PaxosUtility *u)
 	paxos_utility_looks_at(u->query_string);
 	if (paxos_role_statement(u))
 		return;
+	paxos_serial_prepare(u);
 	if (paxos_object_statement(u) || paxos_policy_statement(u) || paxos_alter_statement(u))
 	{
 		show_to_others(u);

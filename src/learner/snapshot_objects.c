@@ -50,6 +50,7 @@
 #include "apply/object.h"
 #include "apply/ordered_sequence.h"
 #include "apply/origin_only.h"
+#include "apply/owned_by.h"
 #include "apply/placeholder.h"
 #include "apply/snapshot_table.h"
 #include "apply/statement.h"
@@ -168,6 +169,51 @@ goes(List *coming, int64 id, bool late)
 		   paxos_object_late(&object) == late;
 }
 
+/* Returns the statements of its definition. */
+static List *
+parse_definition(const PaxosObjectPart *part, ObjectType *type, Node **name)
+{
+	List *statements = raw_parser(part->definition, RAW_PARSE_DEFAULT);
+
+	if (!paxos_object_made_by(linitial_node(RawStmt, statements)->stmt, type, name))
+		ereport(ERROR, (errcode(ERRCODE_PROTOCOL_VIOLATION),
+						errmsg("an object of the snapshot is unknown here: %s", part->definition)));
+	return statements;
+}
+
+static bool
+is_other_replicated(Oid class_id, Oid object_id, int64 id)
+{
+	ObjectAddress object = {class_id, object_id, 0};
+	int64 holder;
+
+	return OidIsValid(object_id) && paxos_object_place(&object, &holder) != PAXOS_PLACE_LOCAL &&
+		   holder != id;
+}
+
+/* Has a relation or type that comes before the tables got the name of an old table, or of something else that goes? */
+static bool
+needs_name_of_other(const PaxosObjectPart *part)
+{
+	ObjectType type;
+	Node *names;
+	const char *name;
+	Oid nsp;
+
+	if (part->late || PaxosPartIsExtension(part))
+		return false;
+	(void) parse_definition(part, &type, &names);
+	if (type != OBJECT_SEQUENCE && type != OBJECT_VIEW && type != OBJECT_TYPE)
+		return false;
+	name = strVal(llast(castNode(List, names)));
+	nsp = get_namespace_oid(paxos_object_qualifier(type, names), true);
+	return is_other_replicated(RelationRelationId, get_relname_relid(name, nsp), part->id) ||
+		   is_other_replicated(TypeRelationId,
+							   GetSysCacheOid2(TYPENAMENSP, Anum_pg_type_oid, CStringGetDatum(name),
+											   ObjectIdGetDatum(nsp)),
+							   part->id);
+}
+
 bool
 paxos_objects_differ(List *coming)
 {
@@ -176,6 +222,11 @@ paxos_objects_differ(List *coming)
 	foreach (lc, paxos_object_ids())
 	{
 		if (goes(coming, *(int64 *) lfirst(lc), false))
+			return true;
+	}
+	foreach (lc, coming)
+	{
+		if (needs_name_of_other(lfirst(lc)))
 			return true;
 	}
 	return false;
@@ -254,6 +305,7 @@ paxos_objects_begin_load(void)
 	}
 	if (going != NIL)
 		delete_all(going);
+	paxos_owned_by_release_all();
 }
 
 void
@@ -298,6 +350,9 @@ static void
 run_rest(const char *sql)
 {
 	Node *stmt = linitial_node(RawStmt, raw_parser(sql, RAW_PARSE_DEFAULT))->stmt;
+
+	if (paxos_owned_by_statement(stmt) != NIL)
+		return; /* until the tables exist */
 
 	/* It goes on behind what the others have been told to. */
 	if (IsA(stmt, AlterSeqStmt))
@@ -389,18 +444,6 @@ refresh(const PaxosObjectPart *part, const ObjectAddress *object)
 	forget_rest(object);
 	give(part, object, false);
 	paxos_object_changed(part->id, part->altered);
-}
-
-/* Returns the statements of its definition. */
-static List *
-parse_definition(const PaxosObjectPart *part, ObjectType *type, Node **name)
-{
-	List *statements = raw_parser(part->definition, RAW_PARSE_DEFAULT);
-
-	if (!paxos_object_made_by(linitial_node(RawStmt, statements)->stmt, type, name))
-		ereport(ERROR, (errcode(ERRCODE_PROTOCOL_VIOLATION),
-						errmsg("an object of the snapshot is unknown here: %s", part->definition)));
-	return statements;
 }
 
 /* Within a stage, the order of the snapshot holds. */
@@ -630,6 +673,19 @@ paxos_objects_load(List *coming, bool late)
 void
 paxos_objects_end_load(List *coming)
 {
+	ListCell *lc;
+	ListCell *lr;
+
+	foreach (lc, coming)
+	{
+		foreach (lr, ((PaxosObjectPart *) lfirst(lc))->rest)
+		{
+			Node *stmt = linitial_node(RawStmt, raw_parser(lfirst(lr), RAW_PARSE_DEFAULT))->stmt;
+
+			if (paxos_owned_by_statement(stmt) != NIL)
+				paxos_owned_by_load((AlterSeqStmt *) stmt);
+		}
+	}
 	load_stages(coming, STAGE_DEFAULT_PRIVILEGES, STAGE_EVENT_TRIGGERS);
 }
 

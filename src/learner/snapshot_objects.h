@@ -13,7 +13,7 @@ extern List *paxos_deparse_all_objects(bool grantors);
 
 /*
  * In the learner: those of this node that are not the same there go, which must be before
- * the tables go that they refer to, and after those that use them.  True: some of them are used by tables.
+ * the tables go that they refer to, and after those that use them.  True: some of them are used by tables, or a new one needs the name of a table.
  */
 extern bool paxos_objects_differ(List *coming);
 extern void paxos_objects_drop(List *coming, bool late);

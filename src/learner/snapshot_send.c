@@ -404,22 +404,41 @@ paxos_snapshot_close(void)
  */
 
 /* A column of texts, read with the snapshot that is kept. */
-static List *
-texts_of_query(const char *sql, Oid relid)
+static Datum
+array_of_oids(const List *oids)
 {
-	Oid types[1] = {OIDOID};
-	Datum args[1] = {ObjectIdGetDatum(relid)};
+	Datum *elements = palloc_array(Datum, list_length(oids));
+	ListCell *lc;
+
+	foreach (lc, oids)
+		elements[foreach_current_index(lc)] = ObjectIdGetDatum(lfirst_oid(lc));
+	return PointerGetDatum(
+		construct_array(elements, list_length(oids), OIDOID, sizeof(Oid), true, TYPALIGN_INT));
+}
+
+/* $1 is the relation, and $2 the array. */
+static List *
+texts_of_query_with(const char *sql, Oid relid, Datum oids)
+{
+	Oid types[] = {OIDOID, OIDARRAYOID};
+	Datum args[] = {ObjectIdGetDatum(relid), oids};
 	List *texts = NIL;
 	int rc;
 
 	PushActiveSnapshot(kept);
-	rc = SPI_execute_with_args(sql, 1, types, args, NULL, true, 0);
+	rc = SPI_execute_with_args(sql, lengthof(args), types, args, NULL, true, 0);
 	PopActiveSnapshot();
 	if (rc != SPI_OK_SELECT)
 		elog(ERROR, "could not read for a snapshot: %s", SPI_result_code_string(rc));
 	for (uint64 i = 0; i < SPI_processed; i++)
 		texts = lappend(texts, text_at(i, 1));
 	return texts;
+}
+
+static List *
+texts_of_query(const char *sql, Oid relid)
+{
+	return texts_of_query_with(sql, relid, array_of_oids(NIL));
 }
 
 static Datum
@@ -439,7 +458,7 @@ array_of(const List *texts)
 
 /*
  * With the table at the top of a tree of partitions, all that puts these in their places;
- * and foreign keys (ddl/foreign_key.c).
+ * and foreign keys (ddl/foreign_key.c).  A default that uses one of the replicated objects in $2 is part of CREATE TABLE.
  */
 static const char *const keys_query =
 	"WITH RECURSIVE t(relid, level) AS (SELECT c.oid, 0 FROM pg_class c"
@@ -447,6 +466,9 @@ static const char *const keys_query =
 	"  UNION ALL SELECT h.inhrelid, level + 1 FROM t JOIN pg_inherits h ON h.inhparent = t.relid)"
 	"SELECT s.statement FROM (SELECT 0 AS part, row_number() OVER (ORDER BY p.pass, p.place, t.level,"
 	"  t.relid) AS oid, p.statement FROM t, paxos.table_place(t.relid::regclass) p"
+	"  WHERE p.pass <> 4 OR NOT EXISTS (SELECT FROM pg_attrdef a JOIN pg_depend d"
+	"   ON (d.classid, d.objid, d.refclassid) = (a.tableoid, a.oid, 'pg_class'::regclass)"
+	"   WHERE (a.adrelid, a.adnum) = (t.relid, p.place) AND d.refobjid = ANY ($2))"
 	/* Those of partitions come first, so that they keep their names when the parent's adopts them. */
 	" UNION ALL SELECT 1, row_number() OVER (ORDER BY t.level DESC, c.oid),"
 	"  format('ALTER TABLE %s ADD CONSTRAINT %I %s',"
@@ -537,9 +559,9 @@ owner_of_schema(Oid nsp)
 }
 
 static List *
-describe_keys_and_triggers(Oid relid)
+describe_keys_and_triggers(Oid relid, Datum objects)
 {
-	List *statements = texts_of_query(keys_query, relid);
+	List *statements = texts_of_query_with(keys_query, relid, objects);
 	ListCell *lc;
 
 	foreach (lc, texts_of_query(trigger_functions_query, relid))
@@ -563,10 +585,12 @@ Datum
 paxos_sql_snapshot_parts(PG_FUNCTION_ARGS)
 {
 	ReturnSetInfo *rsinfo = (ReturnSetInfo *) fcinfo->resultinfo;
+	Datum objects;
 	ListCell *lc;
 
 	require_open();
 	paxos_schemas_require_unchanged(kept);
+	objects = array_of_oids(paxos_objects_of_class(RelationRelationId));
 	InitMaterializedSRF(fcinfo, 0);
 	if (SPI_connect() != SPI_OK_CONNECT)
 		elog(ERROR, "SPI_connect failed");
@@ -589,7 +613,7 @@ paxos_sql_snapshot_parts(PG_FUNCTION_ARGS)
 		if (made)
 		{
 			List *rest = texts_of_query(paxos_rest_query, part->relid);
-			List *afterwards = describe_keys_and_triggers(part->relid);
+			List *afterwards = describe_keys_and_triggers(part->relid, objects);
 
 			paxos_snapshot_postpone(&rest, &afterwards);
 			if (to_1_2)
@@ -616,8 +640,8 @@ paxos_sql_snapshot_parts(PG_FUNCTION_ARGS)
 		else
 			nulls[7] = nulls[8] = nulls[10] = true;
 		if (part->table_id != 0)
-			values[9] = array_of(texts_of_query(
-				to_1_2 ? paxos_table_grants_query : paxos_grants_query, part->relid));
+			values[9] = array_of(texts_of_query_with(
+				to_1_2 ? paxos_table_grants_query : paxos_grants_query, part->relid, objects));
 		else if (part->relid == paxos_internal_relid(PAXOS_DATABASE_TABLE))
 			values[9] = array_of(list_make1(paxos_deparse_roles(kept)));
 		else

@@ -34,6 +34,7 @@
 #include "learner/snapshot_sequences.h"
 #include "session/yield.h"
 #include "tables/ordered_sequence.h"
+#include "tables/owned_sequence.h"
 #include "tables/sequence.h"
 #include "tables/table.h"
 
@@ -54,7 +55,7 @@ paxos_sequences_describe(Oid table)
 	List *statements = NIL;
 	ListCell *lc;
 
-	foreach (lc, getOwnedSequences(table))
+	foreach (lc, paxos_sequence_parts(table))
 	{
 		Oid sequence = lfirst_oid(lc);
 		int64 next = paxos_sequence_next(sequence);
@@ -81,7 +82,7 @@ paxos_sequences_describe_ordered(Oid table)
 	List *statements = NIL;
 	ListCell *lc;
 
-	foreach (lc, getOwnedSequences(table))
+	foreach (lc, paxos_sequence_parts(table))
 	{
 		if (paxos_is_ordered(lfirst_oid(lc)))
 			statements = lappend(statements, paxos_deparse_ordered(lfirst_oid(lc)));
@@ -125,7 +126,7 @@ paxos_sequences_remember(PaxosSnapshotSequences *all, int64 table_id, Oid table)
 {
 	ListCell *lc;
 
-	foreach (lc, getOwnedSequences(table))
+	foreach (lc, paxos_sequence_parts(table))
 	{
 		if (paxos_lock_for_apply(lfirst_oid(lc), AccessExclusiveLock))
 			(void) note_sequence(all, &all->before, table_id, lfirst_oid(lc));
@@ -189,7 +190,7 @@ paxos_sequences_load(PaxosSnapshotSequences *all, int64 table_id, Oid table, Lis
 		s->name = MemoryContextStrdup(all->cxt, stmt->sequence->relname);
 		s->ordered = is_described_as_ordered(stmt);
 	}
-	foreach (lc, getOwnedSequences(table))
+	foreach (lc, paxos_sequence_parts(table))
 	{
 		if (described == NIL)
 			(void) note_sequence(all, &all->loaded, table_id, lfirst_oid(lc));

@@ -48,6 +48,7 @@
 #include "tables/extension.h"
 #include "tables/object.h"
 #include "tables/object_use.h"
+#include "tables/owned_sequence.h"
 #include "tables/table.h"
 
 /* ------------------------------------------------------------------
@@ -453,6 +454,17 @@ check_use_by_type(const ObjectAddress *type, const ObjectAddress *used)
 						   "extension.")));
 }
 
+/* DROP TABLE ... CASCADE reaches the users of the table's sequence, so they count as users of the table. */
+static void
+need_table_of_sequence(PaxosDdlOp *op, const ObjectAddress *used)
+{
+	Oid table = used->classId == RelationRelationId ? paxos_sequence_object_table(used->objectId)
+													: InvalidOid;
+
+	if (OidIsValid(table))
+		paxos_object_need_table(op, paxos_table_id(table));
+}
+
 static void
 find_needs(PaxosDdlOp *op, const ObjectAddress *object, bool is_new)
 {
@@ -472,6 +484,10 @@ find_needs(PaxosDdlOp *op, const ObjectAddress *object, bool is_new)
 			ObjectAddress other;
 			int64 id;
 
+			/* A sequence exists before the column that owns it. */
+			if (d->deptype == DEPENDENCY_AUTO && paxos_object_is_sequence(object))
+				continue;
+
 			/* a language is asked for by its name, as schemas and roles are */
 			if (d->refobjid < FirstNormalObjectId || d->refclassid == AccessMethodRelationId ||
 				d->refclassid == LanguageRelationId || d->refclassid == ExtensionRelationId ||
@@ -487,6 +503,7 @@ find_needs(PaxosDdlOp *op, const ObjectAddress *object, bool is_new)
 					if (is_new && object->classId == TypeRelationId)
 						check_use_by_type(object, &other);
 					paxos_object_need_use(op, id);
+					need_table_of_sequence(op, &other);
 					break;
 				case PAXOS_PLACE_LOCAL:
 					if (d->refclassid != NamespaceRelationId &&
@@ -542,7 +559,9 @@ uses_by_others(Oid relid, List *going)
 
 			if (place == PAXOS_PLACE_TABLE
 					? !among(going, RelationRelationId, paxos_table_relid(id))
-					: place == PAXOS_PLACE_OBJECT && used.objectId == relid)
+					: place == PAXOS_PLACE_OBJECT &&
+						  (used.objectId == relid ||
+						   OidIsValid(paxos_sequence_object_table(used.objectId))))
 				found = lappend(found, lfirst(lc));
 		}
 	}

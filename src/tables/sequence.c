@@ -34,6 +34,7 @@
 #include "base/compat.h"
 #include "base/shmem.h"
 #include "tables/ordered_sequence.h"
+#include "tables/owned_sequence.h"
 #include "tables/sequence.h"
 #include "tables/table.h"
 
@@ -241,7 +242,7 @@ paxos_sequence_of_column(Oid table, const char *column, bool identity)
 {
 	ListCell *lc;
 
-	foreach (lc, getOwnedSequences(table))
+	foreach (lc, paxos_sequence_parts(table))
 	{
 		Oid owner;
 		int32 attnum;

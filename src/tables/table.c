@@ -47,6 +47,7 @@
 #include "base/settings.h"
 #include "base/stand_aside.h"
 #include "base/trial.h"
+#include "tables/owned_sequence.h"
 #include "tables/table.h"
 
 /* ------------------------------------------------------------------
@@ -88,8 +89,9 @@ paxos_consensus_owner(Oid relid)
 			table = IndexGetRelation(relid, true);
 			break;
 		case RELKIND_SEQUENCE:
-			if (!sequenceIsOwned(relid, DEPENDENCY_AUTO, &table, &column) &&
-				!sequenceIsOwned(relid, DEPENDENCY_INTERNAL, &table, &column))
+			if ((!sequenceIsOwned(relid, DEPENDENCY_AUTO, &table, &column) &&
+				 !sequenceIsOwned(relid, DEPENDENCY_INTERNAL, &table, &column)) ||
+				OidIsValid(paxos_sequence_object_table(relid)))
 				table = InvalidOid;
 			break;
 		default:
@@ -142,7 +144,7 @@ paxos_ddl_sequence_of(Oid table, AttrNumber attnum)
 {
 	ListCell *lc;
 
-	foreach (lc, getOwnedSequences(table))
+	foreach (lc, paxos_sequence_parts(table))
 	{
 		Oid owner;
 		int32 of;
