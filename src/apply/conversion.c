@@ -82,9 +82,9 @@ is_part_of_table(Oid sequence)
 		column = GetAttrDefaultColumnAddress(user->objectId);
 		if (paxos_is_temporary_relation(column.objectId))
 			continue;
-		if (paxos_nearest_sequence(column.objectId,
-								   get_attname(column.objectId, (AttrNumber) column.objectSubId,
-											   false)) != sequence ||
+		if (paxos_nearest_sequence(
+				column.objectId,
+				get_attname(column.objectId, (AttrNumber) column.objectSubId, false)) != sequence ||
 			!is_serial(column.objectId, (AttrNumber) column.objectSubId, sequence))
 			return false;
 	}

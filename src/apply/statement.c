@@ -14,6 +14,7 @@
 #include "catalog/index.h"
 #include "catalog/indexing.h"
 #include "catalog/namespace.h"
+#include "catalog/pg_authid.h"
 #include "catalog/pg_class.h"
 #include "catalog/pg_namespace.h"
 #include "catalog/pg_proc.h"
@@ -232,7 +233,8 @@ paxos_ddl_schema_here(const char *schema)
 Oid
 paxos_ddl_role_here(const char *role)
 {
-	Oid oid = get_role_oid(role, true);
+	Oid oid =
+		strcmp(role, PAXOS_DDL_SUPERUSER) == 0 ? BOOTSTRAP_SUPERUSERID : get_role_oid(role, true);
 
 	if (!OidIsValid(oid))
 		ereport(ERROR, (errcode(ERRCODE_UNDEFINED_OBJECT),

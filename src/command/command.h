@@ -216,13 +216,16 @@ typedef enum PaxosDdlKind
 #define PAXOS_DDL_BESIDE 0x80 /* sessions may go on using the first of its tables */
 #define PAXOS_DDL_ALL_FLAGS 0xff
 
+/* Stands for the bootstrap superuser, whose name can differ between nodes.  Version 1.1 does not know it. */
+#define PAXOS_DDL_SUPERUSER ""
+
 typedef struct PaxosDdlOp
 {
 	PaxosDdlKind kind;
 	uint8 flags;
 	char *sql;        /* one statement, or several, as they are run on every node */
 	char *schema;     /* of what it makes; or the name of the object it changes */
-	char *owner;      /* role it runs as */
+	char *owner;      /* role it runs as, or PAXOS_DDL_SUPERUSER */
 	int n_tables;     /* consensus tables it touches, by id */
 	int64 *table_ids; /* (none for CREATE TABLE) */
 	int64 *altered;   /* the definitions it was tried on: paxos_table_altered(); or NULL */

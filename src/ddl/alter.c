@@ -61,6 +61,7 @@
 #include "ddl/grant.h"
 #include "ddl/inheritance.h"
 #include "ddl/members.h"
+#include "ddl/owner_privileges.h"
 #include "ddl/partition.h"
 #include "ddl/partition_index.h"
 #include "ddl/partition_tree.h"
@@ -213,12 +214,11 @@ send_settings(PaxosAlter *s)
 	}
 }
 
-/* It is carried out as the owner, who may have less than a superuser who issues it. */
+/* It is executed as the owner, who may have fewer privileges than a member who issues it. */
 static void
-check_owner_may_create(const PaxosAlter *s)
+check_owner_may_create(PaxosAlter *s)
 {
-	if ((s->names != NIL || s->creates_sequence) &&
-		PaxosSchemaAclCheck(s->nsp, s->owner, ACL_CREATE) != ACLCHECK_OK)
+	if ((s->names != NIL || s->creates_sequence) && !paxos_ddl_role_may(&s->op, s->nsp, ACL_CREATE))
 		ereport(ERROR, (errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
 						errmsg("permission denied for schema %s", s->schema),
 						errdetail("The owner of the table, role \"%s\", may not create %s there.",
@@ -245,8 +245,6 @@ try_alter(PaxosAlter *s, AlterTableStmt *stmt)
 {
 	PaxosUtility trial_u = *s->u;
 	AlterTableStmt *changed;
-	Oid user;
-	int security;
 	char *schema = paxos_copy_schema(s->nsp);
 	bool keys = paxos_fkey_among(stmt);
 
@@ -273,18 +271,17 @@ try_alter(PaxosAlter *s, AlterTableStmt *stmt)
 		using = paxos_alter_prepare(s, copy, changed->cmds);
 		paxos_trial_show(schema);
 
-		/* With what its owner may do, and may use: so it will be carried out.  (Who may not
-		 * act as the owner is told so.) */
-		GetUserIdAndSecContext(&user, &security);
-		if (PaxosOwnsRelation(s->table, user))
-			SetUserIdAndSecContext(s->owner, security | SECURITY_LOCAL_USERID_CHANGE);
-		paxos_utility_next(&trial_u);
-		SetUserIdAndSecContext(user, security);
+		/* PostgreSQL rejects a user who may not act as the owner. */
+		if (PaxosOwnsRelation(s->table, GetUserId()))
+			paxos_ddl_try_as_owner(&s->op, &trial_u, s->owner);
+		else
+			paxos_utility_next(&trial_u);
 		CommandCounterIncrement();
 		if (keys)
 			foreign_keys = paxos_deparse_fkey_clauses(&s->op, s->table, copy, parents);
 		paxos_deparse_alter(s, stmt, copy, using, before, below, indexes);
 		paxos_ddl_check_dependencies(&s->op, paxos_copy_of(paxos_tree_top(s->table)), InvalidOid);
+		(void) paxos_ddl_role_suffices(&s->op);
 		if (s->sql.len > 0 && (s->op.flags & PAXOS_DDL_TREE) == 0)
 		{
 			s->op.sql = s->sql.data;
@@ -628,7 +625,7 @@ alter_table(PaxosUtility *u, AlterTableStmt *stmt, Oid table)
 		return paxos_alter_nothing(&s, CMDTAG_ALTER_TABLE);
 	check_owner_may_create(&s);
 	if (s.names != NIL)
-		paxos_ddl_ask_members(s.schema, s.op.owner, s.table_id, s.names);
+		paxos_alter_ask_members(&s, s.nsp, s.names);
 	paxos_partition_ask(&s.op, s.partition_names);
 	paxos_tree_check_owners(&s.op, s.owner);
 	dropped = dropped_with_cascade(table, stmt);

@@ -47,6 +47,7 @@
 #include "ddl/grant.h"
 #include "ddl/grant_option.h"
 #include "ddl/members.h"
+#include "ddl/owner_privileges.h"
 #include "ddl/retry.h"
 #include "ddl/statement.h"
 #include "tables/library.h"
@@ -250,8 +251,10 @@ grant(PaxosUtility *u, GrantStmt *stmt, List *relids)
 							errmsg("cannot change privileges on consensus tables of several owners "
 								   "in one statement"),
 							errhint("Name them one by one.")));
+		if (!OidIsValid(grantor))
+			op.owner = GetUserNameFromId(owner, false);
 		grantor = owner;
-		paxos_check_sees_schema(owner, RelationGetNamespace(rel));
+		paxos_ddl_require_usage(&op, RelationGetNamespace(rel));
 		if (paxos_object_id(NamespaceRelationId, RelationGetNamespace(rel)) != 0)
 			paxos_object_need(&op, paxos_object_id(NamespaceRelationId, RelationGetNamespace(rel)));
 		op.table_ids[foreach_current_index(lc)] = paxos_known_table_id(table);
@@ -269,9 +272,8 @@ grant(PaxosUtility *u, GrantStmt *stmt, List *relids)
 		paxos_deparse_grantees(&sql, stmt, &roles);
 		relation_close(rel, AccessShareLock);
 	}
-	op.owner = GetUserNameFromId(grantor, false);
 	op.sql = sql.data;
-	paxos_ddl_ask_roles(lappend(roles, op.owner));
+	paxos_ddl_ask_roles(lappend(roles, GetUserNameFromId(grantor, false)));
 	if (u->qc)
 		SetQueryCompletion(u->qc, stmt->is_grant ? CMDTAG_GRANT : CMDTAG_REVOKE, 0);
 	return paxos_ddl_submit(&op);

@@ -47,6 +47,7 @@
 #include "ddl/concurrently.h"
 #include "ddl/index.h"
 #include "ddl/members.h"
+#include "ddl/owner_privileges.h"
 #include "ddl/partition_index.h"
 #include "ddl/partition_tree.h"
 #include "ddl/retry.h"
@@ -195,16 +196,15 @@ create_index(PaxosUtility *u, void *arg)
 	if (get_rel_relkind(table) == RELKIND_PARTITIONED_TABLE)
 		return paxos_partition_create_index(u, stmt, table, index_name);
 
-	/* It is carried out as the owner, who may have less than a superuser who
-	 * issues it: refused on every node, it would hold all of them up. */
-	if (PaxosSchemaAclCheck(nsp, owner, ACL_CREATE) != ACLCHECK_OK)
+	/* It is executed as the owner, who may have fewer privileges than a member who issues it. */
+	op.kind = PAXOS_DDL_CREATE_INDEX;
+	if (!paxos_ddl_role_may(&op, nsp, ACL_CREATE))
 		ereport(ERROR,
 				(errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
 				 errmsg("permission denied for schema %s", schema),
 				 errdetail("The owner of the table, role \"%s\", may not create an index there.",
 						   op.owner)));
-	paxos_check_sees_schema(owner, nsp);
-	op.kind = PAXOS_DDL_CREATE_INDEX;
+	paxos_ddl_require_usage(&op, nsp);
 	op.schema = schema;
 	op.n_tables = 1;
 	op.table_ids = &table_id;
@@ -268,8 +268,13 @@ create_index(PaxosUtility *u, void *arg)
 		SetQueryCompletion(u->qc, CMDTAG_CREATE_INDEX, 0);
 	paxos_ddl_ask_members(op.schema, op.owner, table_id, list_make1(index_name));
 
-	/* The rules for parsed text and for users' code can be enforced only with an index that all nodes have. */
-	if (stmt->concurrent && !parses_text && !op.runs_code && paxos_concurrently_possible())
+	/*
+	 * The rules for parsed text and for users' code can be enforced only with an index that all nodes have.  A concurrent
+	 * build is always executed as the owner.
+	 */
+	(void) paxos_ddl_role_suffices(&op);
+	if (stmt->concurrent && !parses_text && !op.runs_code && paxos_concurrently_possible() &&
+		strcmp(op.owner, PAXOS_DDL_SUPERUSER) != 0)
 	{
 		create->build = paxos_concurrently_prepare(&op, index_name, create->context);
 		return true;

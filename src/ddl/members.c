@@ -187,7 +187,8 @@ lack_here(char *schema, char *owner, int64 table_id, char **names, int n_names)
 			return NULL;
 	}
 
-	role = get_role_oid(owner, true);
+	role =
+		strcmp(owner, PAXOS_DDL_SUPERUSER) == 0 ? BOOTSTRAP_SUPERUSERID : get_role_oid(owner, true);
 	if (!OidIsValid(role))
 		return psprintf("role \"%s\" does not exist", owner);
 	if (PaxosSchemaAclCheck(nsp, role, ACL_USAGE) != ACLCHECK_OK)

@@ -71,6 +71,7 @@
 #include "ddl/members.h"
 #include "ddl/object.h"
 #include "ddl/object_clauses.h"
+#include "ddl/owner_privileges.h"
 #include "ddl/retry.h"
 #include "ddl/sequence.h"
 #include "ddl/sequence_change.h"
@@ -658,6 +659,8 @@ paxos_object_grant(PaxosUtility *u, GrantStmt *stmt, List *objects)
 		paxos_deparse_grantees(&sql, stmt, &roles);
 	}
 	op.owner = GetUserNameFromId(grantor, false);
+	foreach (lc, objects)
+		(void) paxos_ddl_role_may(&op, paxos_object_schema(lfirst(lc)), ACL_USAGE);
 	op.sql = sql.data;
 	return paxos_object_send(u, &op);
 }

@@ -1,54 +1,142 @@
 /*
  * owner_privileges.c
- *	  Could a command need a privilege that its trial has not needed?
+ *	  The role that executes DDL on a table, and its privileges on schemas.
  *
  * DDL on tables is executed as their owner.  Its text qualifies all names, and can have some that the statement had
  * not, and the trial has had a schema of its own.  So the command could fail in all learners, which would have to vote
  * on it (learner/failure.c).  In case of doubt it becomes a transaction, which is executed on the origin first.
  *
+ * A superuser can alter a table whose owner has no privileges on the schema, and does so to restore a dump, which grants
+ * them last.  Such a command is executed by a superuser on all nodes.  That is the role that PostgreSQL uses.
+ *
  * No state.
  */
 #include "postgres.h"
 
+#include "access/xact.h"
 #include "catalog/namespace.h"
 #include "commands/extension.h"
+#include "miscadmin.h"
 #include "utils/acl.h"
 #include "utils/lsyscache.h"
+#include "utils/resowner.h"
 
+#include "apply/statement.h"
 #include "base/compat.h"
+#include "base/trial.h"
+#include "base/version.h"
 #include "ddl/owner_privileges.h"
 #include "tables/extension.h"
 #include "tables/object.h"
 #include "tables/table.h"
 
+/* The role of CREATE TABLE becomes the owner. */
 static bool
-may_use_schema(Oid nsp, Oid role, AclMode mode)
+may_use_superuser(const PaxosDdlOp *op)
 {
-	return !OidIsValid(nsp) || PaxosSchemaAclCheck(nsp, role, mode) == ACLCHECK_OK;
+	return superuser() && !paxos_has_powers() && op->kind != PAXOS_DDL_CREATE_TABLE &&
+		   paxos_version_reached(PAXOS_VERSION_1_2);
 }
 
 bool
-paxos_owner_may_lack_privilege(const PaxosDdlOp *op)
+paxos_ddl_role_may(PaxosDdlOp *op, Oid nsp, AclMode mode)
+{
+	if (!OidIsValid(nsp) ||
+		PaxosSchemaAclCheck(nsp, paxos_ddl_role_here(op->owner), mode) == ACLCHECK_OK)
+		return true;
+	if (!may_use_superuser(op))
+		return false;
+	op->owner = PAXOS_DDL_SUPERUSER;
+	return true;
+}
+
+static void
+execute_as(PaxosUtility *u, Oid role)
+{
+	Oid user;
+	int security;
+
+	GetUserIdAndSecContext(&user, &security);
+	SetUserIdAndSecContext(role, security | SECURITY_LOCAL_USERID_CHANGE);
+	paxos_utility_next(u);
+	SetUserIdAndSecContext(user, security);
+}
+
+/* Returns false if the role lacks a privilege. */
+static bool
+attempt_as(PaxosUtility u, Oid role)
+{
+	MemoryContext context = CurrentMemoryContext;
+	ResourceOwner resource_owner = CurrentResourceOwner;
+	ErrorData *volatile error = NULL;
+
+	(void) paxos_utility_copy(&u);
+	BeginInternalSubTransaction(NULL);
+	MemoryContextSwitchTo(context);
+	PG_TRY();
+	{
+		execute_as(&u, role);
+		ReleaseCurrentSubTransaction();
+	}
+	PG_CATCH();
+	{
+		MemoryContextSwitchTo(context);
+		error = CopyErrorData();
+		FlushErrorState();
+		RollbackAndReleaseCurrentSubTransaction();
+	}
+	PG_END_TRY();
+	MemoryContextSwitchTo(context);
+	CurrentResourceOwner = resource_owner;
+	if (error != NULL && error->sqlerrcode != ERRCODE_INSUFFICIENT_PRIVILEGE)
+		ReThrowError(error);
+	return error == NULL;
+}
+
+void
+paxos_ddl_try_as_owner(PaxosDdlOp *op, PaxosUtility *u, Oid owner)
+{
+	if (superuser_arg(owner) || !may_use_superuser(op))
+		execute_as(u, owner);
+	else if (!attempt_as(*u, owner))
+	{
+		op->owner = PAXOS_DDL_SUPERUSER;
+		paxos_utility_next(u);
+	}
+}
+
+void
+paxos_ddl_require_usage(PaxosDdlOp *op, Oid nsp)
+{
+	if (!paxos_ddl_role_may(op, nsp, ACL_USAGE))
+		ereport(ERROR, (errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
+						errmsg("permission denied for schema %s", get_namespace_name(nsp)),
+						errdetail("The statement is executed as role \"%s\", which has no USAGE "
+								  "privilege there.",
+								  op->owner)));
+}
+
+bool
+paxos_ddl_role_suffices(PaxosDdlOp *op)
 {
 	bool as_owner = op->kind == PAXOS_DDL_CREATE_INDEX ||
 					(op->kind == PAXOS_DDL_CREATE_TABLE && (op->flags & PAXOS_DDL_ROWS) == 0) ||
 					((op->kind == PAXOS_DDL_ALTER || op->kind == PAXOS_DDL_ALTER_KEYS) &&
 					 (op->flags & PAXOS_DDL_AS_OWNER) != 0);
-	Oid owner = as_owner ? get_role_oid(op->owner, true) : InvalidOid;
 	bool has_all = true;
 	ListCell *lc;
 
-	if (!OidIsValid(owner))
-		return false;
+	if (!as_owner || !OidIsValid(get_role_oid(op->owner, true)))
+		return true;
 	for (int i = 0; i < op->n_tables; i++)
 	{
 		Oid nsp = get_rel_namespace(paxos_table_relid(op->table_ids[i]));
 
-		has_all &= may_use_schema(nsp, owner, ACL_USAGE);
+		has_all &= paxos_ddl_role_may(op, nsp, ACL_USAGE);
 
 		/* Partitions get indexes that the statement does not mention. */
 		if ((op->flags & PAXOS_DDL_TREE) != 0)
-			has_all &= may_use_schema(nsp, owner, ACL_CREATE);
+			has_all &= paxos_ddl_role_may(op, nsp, ACL_CREATE);
 	}
 	for (int i = 0; i < op->n_objects; i++)
 	{
@@ -56,7 +144,7 @@ paxos_owner_may_lack_privilege(const PaxosDdlOp *op)
 		int64 altered;
 
 		if (paxos_object_of_id(op->object_ids[i], &object, &altered))
-			has_all &= may_use_schema(paxos_object_schema(&object), owner, ACL_USAGE);
+			has_all &= paxos_ddl_role_may(op, paxos_object_schema(&object), ACL_USAGE);
 	}
 	foreach (lc, op->extensions)
 	{
@@ -65,7 +153,7 @@ paxos_owner_may_lack_privilege(const PaxosDdlOp *op)
 		char *schema;
 
 		if (name != NULL && paxos_extension_look_up(name, &version, &schema) && schema != NULL)
-			has_all &= may_use_schema(get_namespace_oid(schema, true), owner, ACL_USAGE);
+			has_all &= paxos_ddl_role_may(op, get_namespace_oid(schema, true), ACL_USAGE);
 	}
-	return !has_all;
+	return has_all;
 }

@@ -353,13 +353,12 @@ static void
 check_loses_nothing(Relation rel)
 {
 	if (has_attached_objects(rel) || paxos_sequence_objects(RelationGetRelid(rel)) != NIL)
-		ereport(ERROR,
-				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-				 errmsg("consensus table \"%s\" cannot get a local partition",
-						RelationGetRelationName(rel)),
-				 errdetail("It has triggers, foreign keys, rules, extended statistics or a "
-						   "replicated sequence, so it cannot become a local table."),
-				 errhint("Create the partition with USING paxos.")));
+		ereport(ERROR, (errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+						errmsg("consensus table \"%s\" cannot get a local partition",
+							   RelationGetRelationName(rel)),
+						errdetail("It has triggers, foreign keys, rules, extended statistics or a "
+								  "replicated sequence, so it cannot become a local table."),
+						errhint("Create the partition with USING paxos.")));
 }
 
 /*

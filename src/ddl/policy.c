@@ -54,6 +54,7 @@
 #include "command/command.h"
 #include "ddl/copy.h"
 #include "ddl/members.h"
+#include "ddl/owner_privileges.h"
 #include "ddl/policy.h"
 #include "ddl/retry.h"
 #include "ddl/statement.h"
@@ -339,7 +340,7 @@ send_policy(PaxosUtility *u, const About *a, Oid table)
 	paxos_ddl_check_owner(table);
 
 	/* It is carried out as the owner, and privileges there change through the log, too. */
-	paxos_check_sees_schema(owner, nsp);
+	paxos_ddl_require_usage(&op, nsp);
 	schema = paxos_object_id(NamespaceRelationId, nsp);
 	if (schema != 0)
 		paxos_object_need(&op, schema);
@@ -368,7 +369,7 @@ send_policy(PaxosUtility *u, const About *a, Oid table)
 	else
 	{
 		op.sql = try_policy(u, &op, table, name, qualified);
-		ask_for_roles(a->roles, op.owner);
+		ask_for_roles(a->roles, GetUserNameFromId(owner, false));
 	}
 	UnlockRelationOid(table, AccessShareLock);
 	return paxos_ddl_submit(&op);

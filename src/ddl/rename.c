@@ -164,7 +164,7 @@ paxos_rename_part(PaxosUtility *u, RenameStmt *stmt, Oid table, Oid relid)
 			paxos_refuse(table, "this form of RENAME", NULL);
 	}
 	if (s.names != NIL)
-		paxos_ddl_ask_members(s.schema, s.op.owner, s.table_id, s.names);
+		paxos_alter_ask_members(&s, s.nsp, s.names);
 	return paxos_alter_send(&s, tag);
 }
 
@@ -191,7 +191,7 @@ paxos_rename_schema(PaxosUtility *u, AlterObjectSchemaStmt *stmt, Oid table)
 			ereport(ERROR, (errcode(ERRCODE_DUPLICATE_OBJECT),
 							errmsg("type \"%s\" already exists in schema \"%s\"", s.name,
 								   stmt->newschema)));
-		paxos_ddl_ask_members(stmt->newschema, s.op.owner, 0, paxos_ddl_names_taken(table));
+		paxos_alter_ask_members(&s, nsp, paxos_ddl_names_taken(table));
 	}
 	appendStringInfo(&s.sql, "ALTER TABLE %s SET SCHEMA %s", paxos_alter_qualified(&s),
 					 quote_identifier(stmt->newschema));

@@ -338,6 +338,7 @@ paxos_ddl_submit(PaxosDdlOp *op)
 	char *bytes;
 	PaxosCommand command = {0};
 	PaxosCommandResult result;
+	bool role_suffices = paxos_ddl_role_suffices(op);
 	bool locked;
 
 	/* Names and settings can come from a database with another encoding, or from the startup packet. */
@@ -352,8 +353,8 @@ paxos_ddl_submit(PaxosDdlOp *op)
 	if (!paxos_tree_send_schemas(op))
 		return false;
 	if (attempt.running && !paxos_ddl_in_transaction &&
-		(paxos_ddl_is_heavy(op) || may_call_users_function(op) ||
-		 paxos_owner_may_lack_privilege(op) || attempt.runs_code || paxos_code_in_statement(op)))
+		(paxos_ddl_is_heavy(op) || may_call_users_function(op) || !role_suffices ||
+		 attempt.runs_code || paxos_code_in_statement(op)))
 		paxos_ddl_continue_as_transaction();
 	if (!lock_tables(op, &locked))
 		return false;

@@ -690,7 +690,7 @@ paxos_sequence_rename(PaxosUtility *u, const RenameStmt *stmt, Oid table, Oid se
 	if (column_is_identity(table, get_attnum(table, column)) &&
 		paxos_sequence_of_column(table, column, true) != sequence)
 		paxos_refuse(table, "renaming a second sequence of an identity column", "Drop it instead.");
-	paxos_ddl_ask_members(s.schema, s.op.owner, s.table_id, list_make1(stmt->newname));
+	paxos_alter_ask_members(&s, s.nsp, list_make1(stmt->newname));
 	appendStringInfo(&s.sql, "ALTER SEQUENCE %s RENAME TO %s", quote_identifier(column),
 					 quote_identifier(stmt->newname));
 	return paxos_alter_send(&s, CreateCommandTag((Node *) stmt));

@@ -106,9 +106,8 @@ needed_by_clause(Oid table, const AlterTableCmd *cmd)
 		return needed_by_column(castNode(ColumnDef, cmd->def));
 	if (cmd->subtype == AT_ColumnDefault && !OidIsValid(paxos_sequence_made_default(table, cmd)))
 		(void) find_drawn(cmd->def, &sequences);
-	if (cmd->subtype == AT_DropNotNull ||
-		(cmd->subtype == AT_AlterColumnType &&
-		 !is_integer(castNode(ColumnDef, cmd->def)->typeName)))
+	if (cmd->subtype == AT_DropNotNull || (cmd->subtype == AT_AlterColumnType &&
+										   !is_integer(castNode(ColumnDef, cmd->def)->typeName)))
 		return list_make1_oid(paxos_nearest_sequence(table, cmd->name));
 	return sequences;
 }

@@ -26,6 +26,8 @@
 #include "base/utility.h"
 #include "base/version.h"
 #include "command/command.h"
+#include "ddl/members.h"
+#include "ddl/owner_privileges.h"
 #include "ddl/partition_tree.h"
 #include "ddl/retry.h"
 #include "ddl/statement.h"
@@ -94,21 +96,6 @@ paxos_alter_qualified(const PaxosAlter *s)
 	return quote_qualified_identifier(s->schema, s->name);
 }
 
-/*
- * What is carried out as this role at its slot would hold up every node if it may not look
- * into the schema; and to grant that, in one of all nodes, must wait for the slot.
- */
-void
-paxos_check_sees_schema(Oid role, Oid nsp)
-{
-	if (PaxosSchemaAclCheck(nsp, role, ACL_USAGE) != ACLCHECK_OK)
-		ereport(ERROR, (errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
-						errmsg("permission denied for schema %s", get_namespace_name(nsp)),
-						errdetail("The statement is executed as role \"%s\", which has no USAGE "
-								  "privilege there.",
-								  GetUserNameFromId(role, false))));
-}
-
 /* ALTER MATERIALIZED VIEW is sent as ALTER TABLE. */
 static CommandTag
 completion_tag(const PaxosAlter *s, CommandTag tag)
@@ -126,13 +113,22 @@ paxos_alter_send(PaxosAlter *s, CommandTag tag)
 		bytes = DatumGetInt64(DirectFunctionCall1(pg_table_size, ObjectIdGetDatum(s->table)));
 	UnlockRelationOid(s->table, AccessShareLock);
 	if ((s->op.flags & PAXOS_DDL_AS_OWNER) != 0)
-		paxos_check_sees_schema(s->owner, s->nsp);
+		paxos_ddl_require_usage(&s->op, s->nsp);
 	if (s->u->qc)
 		SetQueryCompletion(s->u->qc, completion_tag(s, tag), 0);
 	s->op.sql = s->sql.data;
 	if (bytes >= PAXOS_LARGE_BYTES)
 		paxos_ddl_notice_large(s->name, bytes);
 	return paxos_ddl_submit(&s->op);
+}
+
+void
+paxos_alter_ask_members(PaxosAlter *s, Oid nsp, List *names)
+{
+	(void) paxos_ddl_role_may(&s->op, nsp, ACL_USAGE);
+	(void) paxos_ddl_role_may(&s->op, nsp, ACL_CREATE);
+	paxos_ddl_ask_members(nsp == s->nsp ? s->schema : paxos_schema_name(nsp), s->op.owner,
+						  nsp == s->nsp ? s->table_id : 0, names);
 }
 
 bool

@@ -82,11 +82,8 @@ extern void paxos_ddl_check_owner(Oid table);
 /* 0A000 if it is the table of the key-value functions. */
 extern void paxos_ddl_refuse_own(Oid table, const char *what);
 
-/*
- * What is carried out as this role at its slot would hold up every node if it may not look
- * into the schema: an error (ddl/alter.c).
- */
-extern void paxos_check_sees_schema(Oid role, Oid nsp);
+/* The advance check for a statement that takes these names, in the schema of the table or in its new one. */
+extern void paxos_alter_ask_members(PaxosAlter *s, Oid nsp, List *names);
 
 /* What DROP names does not exist: says so, as a notice with IF EXISTS. */
 extern void paxos_ddl_report_missing(const DropStmt *stmt, const RangeVar *rv);

@@ -25,6 +25,7 @@
 #include "base/trial.h"
 #include "base/version.h"
 #include "command/ddl_option.h"
+#include "ddl/owner_privileges.h"
 #include "ddl/validate.h"
 #include "tables/table.h"
 #include "writeset/table_lock.h"
@@ -69,7 +70,7 @@ paxos_validate_here(PaxosAlter *s, const AlterTableStmt *stmt)
 {
 	if (!only_validates(s, stmt) || !paxos_version_reached(PAXOS_VERSION_1_2))
 		return;
-	paxos_check_sees_schema(s->owner, s->nsp);
+	paxos_ddl_require_usage(&s->op, s->nsp);
 	s->op.sql = s->sql.data;
 
 	/* Other DDL then waits for the scan, instead of canceling it. */
