@@ -82,6 +82,14 @@ is_full_lock_table(const ErrorData *edata)
 		   strcmp(edata->filename, "lock.c") == 0;
 }
 
+/* PostgreSQL reports a missing role with the SQLSTATE of a missing type.  'message_id' is not translated. */
+static bool
+is_missing_role(const ErrorData *edata)
+{
+	return edata->sqlerrcode == ERRCODE_UNDEFINED_OBJECT && edata->message_id != NULL &&
+		   strstr(edata->message_id, "role ") != NULL;
+}
+
 /* It may pass, or an operator can fix it, and the command is not to blame. */
 static bool
 is_of_machine(const PaxosAttempt *attempt, const ErrorData *edata)
@@ -89,14 +97,21 @@ is_of_machine(const PaxosAttempt *attempt, const ErrorData *edata)
 	if (is_full_lock_table(edata))
 		return false;
 
-	/* DDL is executed as its owner, who can revoke a privilege on all nodes meanwhile. */
-	if (edata->sqlerrcode == ERRCODE_INSUFFICIENT_PRIVILEGE)
+	if (is_missing_role(edata))
+		return true;
+
+	/*
+	 * A command can need a privilege or an object that no node has, and only the vote tells whether one does.  The origin
+	 * of a write set has had them, so a promise could only keep this node from retrying while the origin is away.
+	 */
+	if (edata->sqlerrcode == ERRCODE_INSUFFICIENT_PRIVILEGE ||
+		edata->sqlerrcode == ERRCODE_UNDEFINED_OBJECT ||
+		edata->sqlerrcode == ERRCODE_INVALID_SCHEMA_NAME)
 		return attempt->set_origin != 0;
 	switch (ERRCODE_TO_CATEGORY(edata->sqlerrcode))
 	{
 		case ERRCODE_CONNECTION_EXCEPTION:                /* class 08 */
 		case ERRCODE_INVALID_AUTHORIZATION_SPECIFICATION: /* 28 */
-		case ERRCODE_INVALID_SCHEMA_NAME:                 /* 3F */
 		case ERRCODE_TRANSACTION_ROLLBACK:                /* 40: deadlock */
 		case ERRCODE_INSUFFICIENT_RESOURCES:              /* 53: disk, memory */
 		case ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE:    /* 55: locks, versions, collations */
@@ -105,8 +120,7 @@ is_of_machine(const PaxosAttempt *attempt, const ErrorData *edata)
 		case ERRCODE_CONFIG_FILE_ERROR:                   /* F0 */
 			return true;
 		default:
-			return edata->sqlerrcode == ERRCODE_UNDEFINED_OBJECT || /* a role */
-				   edata->sqlerrcode == ERRCODE_DATA_CORRUPTED ||
+			return edata->sqlerrcode == ERRCODE_DATA_CORRUPTED ||
 				   edata->sqlerrcode == ERRCODE_INDEX_CORRUPTED || paxos_error_of_catalogs(edata);
 	}
 }
@@ -116,6 +130,7 @@ static bool
 snapshot_may_help(int sqlstate)
 {
 	return ERRCODE_TO_CATEGORY(sqlstate) != ERRCODE_SYNTAX_ERROR_OR_ACCESS_RULE_VIOLATION &&
+		   sqlstate != ERRCODE_INVALID_SCHEMA_NAME &&
 		   ERRCODE_TO_CATEGORY(sqlstate) != ERRCODE_DEPENDENT_PRIVILEGE_DESCRIPTORS_STILL_EXIST;
 }
 
