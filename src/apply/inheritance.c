@@ -40,7 +40,8 @@ paxos_links_parents(const Node *stmt)
 {
 	const DefElem *first;
 
-	if (!IsA(stmt, AlterTableStmt) ||
+	/* paxos_origin_only_validate() can have removed all its clauses. */
+	if (!IsA(stmt, AlterTableStmt) || ((AlterTableStmt *) stmt)->cmds == NIL ||
 		linitial_node(AlterTableCmd, ((AlterTableStmt *) stmt)->cmds)->subtype != AT_SetRelOptions)
 		return false;
 	first = linitial_node(DefElem, options_of(stmt));
