@@ -44,6 +44,7 @@
 #include "tables/cascade.h"
 #include "tables/composite.h"
 #include "tables/extension.h"
+#include "tables/function_rules.h"
 #include "tables/origin_only.h"
 #include "tables/reparse.h"
 
@@ -60,7 +61,8 @@ calls_users_code(Oid relid)
 		if ((d->refclassid == ProcedureRelationId || d->refclassid == OperatorRelationId ||
 			 d->refclassid == TSConfigRelationId || d->refclassid == TSDictionaryRelationId) &&
 			d->refobjid >= FirstNormalObjectId &&
-			!paxos_extension_trusted(d->refclassid, d->refobjid))
+			(!paxos_extension_trusted(d->refclassid, d->refobjid) ||
+			 OidIsValid(paxos_installed_code(d->refclassid, d->refobjid))))
 			return true;
 	}
 	return false;

@@ -13,9 +13,9 @@
 #include "catalog/pg_statistic_ext.h"
 #include "utils/lsyscache.h"
 
-#include "apply/execution.h"
 #include "apply/index_build.h"
 #include "apply/index_code.h"
+#include "apply/statement.h"
 #include "base/error.h"
 #include "base/stand_aside.h"
 #include "command/ddl_option.h"
@@ -23,11 +23,11 @@
 #include "tables/index_code.h"
 #include "tables/table.h"
 
+/* Version 1.1 accepts the functions of extensions in indexes, and applies any command that affects them. */
 static bool
 is_autocommit_command(void)
 {
-	return paxos_applying && paxos_execution.working != NULL &&
-		   paxos_execution.inside == PAXOS_COMMAND_DDL;
+	return paxos_applying && paxos_ddl_can_be_refused();
 }
 
 static void

@@ -30,10 +30,13 @@
 #include "utils/rel.h"
 #include "utils/syscache.h"
 
+#include "apply/execution.h"
 #include "apply/origin_only.h"
 #include "apply/statement.h"
 #include "base/compat.h"
+#include "base/stand_aside.h"
 #include "base/trial.h"
+#include "base/version.h"
 #include "tables/composite.h"
 #include "tables/origin_only.h"
 #include "tables/table.h"
@@ -45,6 +48,14 @@ struct PaxosSuspended
 	List *definitions;
 	List *columns; /* attribute numbers */
 };
+
+/* Its origin has left the constraints to every node, and a member of that version evaluates them. */
+static bool
+is_older_command(void)
+{
+	return paxos_applying && paxos_execution.working != NULL && paxos_execution.inside != 0 &&
+		   paxos_execution.version < PAXOS_VERSION_1_2;
+}
 
 static void
 set_validated(Oid constraint, bool validated)
@@ -105,7 +116,7 @@ paxos_origin_only_validate(AlterTableStmt *stmt, Oid table)
 	ListCell *lc;
 	ListCell *lt;
 
-	foreach (lc, stmt->cmds)
+	foreach (lc, is_older_command() ? NIL : stmt->cmds)
 	{
 		AlterTableCmd *cmd = lfirst_node(AlterTableCmd, lc);
 
@@ -187,7 +198,7 @@ paxos_origin_only_hide(const Node *node)
 	Oid table;
 	ListCell *lc;
 
-	if (!IsA(node, AlterTableStmt) || stmt->objtype != OBJECT_TABLE)
+	if (!IsA(node, AlterTableStmt) || stmt->objtype != OBJECT_TABLE || is_older_command())
 		return NIL;
 	table = RangeVarGetRelid(stmt->relation, NoLock, true);
 	foreach (lc, OidIsValid(table) ? stmt->cmds : NIL)
@@ -221,7 +232,7 @@ paxos_origin_only_show(const List *hidden)
  * the whole row, need not hold for the rows either: PostgreSQL does not check it when columns are added or dropped.
  */
 PaxosSuspended *
-paxos_origin_only_suspend(Oid relid)
+paxos_origin_only_suspend(Oid relid, bool from_1_2)
 {
 	PaxosSuspended *suspended = palloc0(sizeof(PaxosSuspended));
 	Relation rel = table_open(relid, NoLock);
@@ -237,7 +248,8 @@ paxos_origin_only_suspend(Oid relid)
 	}
 	for (int attnum = 1; attnum <= desc->natts; attnum++)
 	{
-		if (paxos_column_is_origin_only(desc, (AttrNumber) attnum))
+		if (TupleDescAttr(desc, attnum - 1)->attgenerated != '\0' &&
+			paxos_column_is_in_snapshot(desc, (AttrNumber) attnum, from_1_2))
 			suspended->columns = lappend_int(suspended->columns, attnum);
 	}
 	table_close(rel, NoLock);

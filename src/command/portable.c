@@ -15,7 +15,9 @@
  *	(command/expression_write.c)
  *	conditions of functions				settled where the function was called
  *	(keyed/known.c)
- *	what belongs to a table's rows		the same, or the definition is refused
+ *	constraints, generated columns		only the origin evaluates them
+ *	(tables/origin_only.c)
+ *	what else belongs to a table's rows	the same, or the definition is refused
  *	(deparse/suspect.c)
  *	ALTER COLUMN TYPE					the origin computes the rows, and sends them
  *	(ddl/alter_clauses.c)
@@ -29,9 +31,11 @@
 #include "access/htup_details.h"
 #include "access/sysattr.h"
 #include "access/transam.h"
+#include "catalog/dependency.h"
 #include "catalog/pg_class.h"
 #include "catalog/pg_collation.h"
 #include "catalog/pg_database.h"
+#include "catalog/pg_language.h"
 #include "catalog/pg_proc.h"
 #include "catalog/pg_type.h"
 #include "miscadmin.h"
@@ -591,6 +595,45 @@ static bool
 goes_by_zones(Oid function, void *args)
 {
 	return dependence_of(function) == ON_ZONE && !is_utc(args);
+}
+
+bool
+paxos_portable_is_interpreted(Oid function)
+{
+	HeapTuple tuple;
+	Oid language;
+
+	if (function < FirstNormalObjectId)
+		return false;
+	tuple = SearchSysCache1(PROCOID, ObjectIdGetDatum(function));
+	if (!HeapTupleIsValid(tuple))
+		return false;
+	language = ((Form_pg_proc) GETSTRUCT(tuple))->prolang;
+	ReleaseSysCache(tuple);
+	return language != ClanguageId && language != INTERNALlanguageId &&
+		   OidIsValid(getExtensionOfObject(ProcedureRelationId, function));
+}
+
+static bool
+may_vary(Oid function, void *args)
+{
+	return goes_by_zones(function, args) || dependence_of(function) == ON_LIBM ||
+		   paxos_portable_is_interpreted(function);
+}
+
+static bool
+find_varying(Node *node, void *context)
+{
+	return node != NULL &&
+		   (check_functions_in_node(node, may_vary,
+									IsA(node, FuncExpr) ? ((FuncExpr *) node)->args : NIL) ||
+			expression_tree_walker(node, find_varying, context));
+}
+
+bool
+paxos_portable_may_vary(Node *expr)
+{
+	return find_varying(expr, NULL);
 }
 
 bool

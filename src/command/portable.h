@@ -42,6 +42,12 @@ extern const char *paxos_portable_local_trouble(Node *expr);
 /* Does it call a function that can take long even for small arguments? */
 extern bool paxos_portable_takes_long(Node *expr);
 
+/* Does the function belong to an extension, and is it written in SQL or a procedural language? */
+extern bool paxos_portable_is_interpreted(Oid function);
+
+/* Does the expression call such a function, or one that depends on time zone rules or on the C library's arithmetic? */
+extern bool paxos_portable_may_vary(Node *expr);
+
 /* Does this node of an expression, itself, call a function that goes by time zone rules? */
 extern bool paxos_portable_goes_by_zones(Node *node);
 

@@ -8,7 +8,8 @@
  *
  * Values count as their text, in which they travel, so types need no equality operator.  Generated columns are left
  * out of a whole row: they add nothing, and a node that loads a snapshot computes them anew.  Neither holds for those
- * that call a user's function, which can have been replaced (tables/origin_only.c).
+ * that call a user's function, which can have been replaced, or whose values can vary between nodes
+ * (tables/origin_only.c).
  *
  * Every node must choose alike.  Indexes are therefore ranked by their columns, and not by their OIDs.  Pending
  * indexes do not count, not even after REINDEX has made one valid.
@@ -30,6 +31,7 @@
 
 #include "base/digest.h"
 #include "base/pending_index.h"
+#include "command/portable.h"
 #include "command/row_identity.h"
 #include "command/row_key.h"
 #include "command/value_text.h"
@@ -103,7 +105,9 @@ columns_of_row(Relation rel, bool generated)
 
 		if (!att->attisdropped &&
 			(generated || att->attgenerated == '\0' ||
-			 calls_users_function(build_column_default(rel, att->attnum), NULL)))
+			 calls_users_function(build_column_default(rel, att->attnum), NULL) ||
+			 (att->attgenerated == ATTRIBUTE_GENERATED_STORED &&
+			  paxos_portable_may_vary(build_column_default(rel, att->attnum)))))
 			columns->attnum[columns->n++] = att->attnum;
 	}
 	return columns;

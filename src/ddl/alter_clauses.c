@@ -196,7 +196,8 @@ static bool
 is_users_function(Oid function, void *context)
 {
 	return function >= FirstNormalObjectId &&
-		   !paxos_extension_trusted(ProcedureRelationId, function);
+		   (!paxos_extension_trusted(ProcedureRelationId, function) ||
+			paxos_portable_is_interpreted(function));
 }
 
 static bool

@@ -13,7 +13,8 @@
  *
  * Of time zone rules and the C library's floating point there is nothing to compare, and rows
  * that are there, or that a new member gets, are computed and judged by each node: a new
- * definition that depends on them is refused.
+ * definition that depends on them is refused, unless only the origin evaluates it
+ * (tables/origin_only.c).
  *
  * An index that is not unique is each node's own.  It only must not be able to fail on one node
  * alone while a keyed operation is carried out.  Nor may it depend on the local state of a server,

@@ -162,7 +162,7 @@ check_origin_only(Oid relid)
 	if (paxos_has_origin_only(rel))
 		paxos_version_require(
 			PAXOS_VERSION_1_2,
-			"user-defined and mutable functions in constraints and generated columns");
+			"user-defined, mutable and platform-dependent functions in constraints and generated columns");
 	table_close(rel, NoLock);
 	paxos_origin_only_check_domains(relid);
 }

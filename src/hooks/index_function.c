@@ -11,6 +11,8 @@
  * inline it.  That is allowed where its body means what it does with the fixed settings, as it always does in a learner
  * (tables/index_code.c).  Any other process calls it like the rest, and gets the same values.
  *
+ * The same holds for the functions of extensions that are not written in C.
+ *
  * While it runs, only functions that qualify (tables/function_rules.c) can be called, and no table can be read.  This
  * holds in sessions, too, so that the origin is the first to fail.
  *
@@ -24,6 +26,7 @@
 #include "access/xact.h"
 #include "catalog/pg_language.h"
 #include "catalog/pg_proc.h"
+#include "commands/extension.h"
 #include "executor/executor.h"
 #include "miscadmin.h"
 #include "tcop/utility.h"
@@ -50,7 +53,8 @@ typedef struct Facts
 {
 	Oid function; /* hash key */
 	bool is_replicated;
-	bool is_installed; /* with an extension */
+	bool is_compiled_member; /* of an extension */
+	bool is_installed;       /* any other member */
 	bool is_immutable;
 	bool is_trusted;
 	bool is_called; /* by an index */
@@ -67,6 +71,7 @@ typedef struct Facts
 typedef struct Call
 {
 	const FmgrInfo *info;
+	bool is_installed;
 	int nest_level; /* 0: the function manager has begun one */
 	bool has_snapshot;
 } Call;
@@ -142,14 +147,17 @@ look_up(Facts *facts)
 
 	facts->is_immutable = func_volatile(function) == PROVOLATILE_IMMUTABLE;
 	facts->is_replicated = paxos_object_id(ProcedureRelationId, function) != 0;
-	if (!facts->is_replicated)
+	facts->is_installed =
+		!facts->is_replicated && OidIsValid(paxos_installed_code(ProcedureRelationId, function));
+	if (!facts->is_replicated && !facts->is_installed)
 	{
-		facts->is_installed = paxos_extension_trusted(ProcedureRelationId, function);
+		facts->is_compiled_member = paxos_extension_trusted(ProcedureRelationId, function);
 		return;
 	}
 	facts->is_trusted = paxos_function_is_trusted(function);
 	facts->is_called =
-		(facts->is_immutable || needs_inlining(function)) && paxos_code_is_called(function);
+		(facts->is_immutable || (facts->is_replicated && needs_inlining(function))) &&
+		paxos_code_is_called(function);
 }
 
 static void
@@ -160,7 +168,7 @@ examine(Facts *facts)
 	facts->trouble = paxos_function_trouble(facts->function, &callees);
 
 	/* The body of a trusted function is not parsed just because another one calls it. */
-	if (facts->trouble == NULL && needs_inlining(facts->function) &&
+	if (facts->trouble == NULL && facts->is_replicated && needs_inlining(facts->function) &&
 		(facts->is_called || !facts->is_trusted))
 		(void) paxos_function_inlining_trouble(facts->function, &facts->meaning);
 	facts->search_path = paxos_function_search_path(facts->function);
@@ -228,7 +236,13 @@ paxos_index_function_needs_hook(Oid function)
 		return false;
 	facts = facts_of(function, false);
 	if (running != NIL)
-		return !facts.is_installed && get_func_rettype(function) != TABLE_AM_HANDLEROID;
+		return !facts.is_compiled_member && get_func_rettype(function) != TABLE_AM_HANDLEROID;
+	if (facts.is_installed && creating_extension)
+		return false;
+
+	/* A trial opens its copies with a search path of ours. */
+	if (facts.is_installed && facts.is_immutable && paxos_trying)
+		return true;
 	return facts.is_called ||
 		   (facts.is_immutable && facts.is_trusted && (paxos_applying || paxos_has_powers()));
 }
@@ -283,12 +297,21 @@ paxos_index_function_enter(const FmgrInfo *info)
 	if (!paxos_index_function_needs_hook(info->fn_oid))
 		return;
 	facts = facts_of(info->fn_oid, true);
+	call.is_installed = facts.is_installed;
+
+	/* A learner must not stop for an object that only could capture a name.  It stops if one has. */
+	if (facts.is_installed && paxos_applying)
+		facts.trouble = NULL;
+	if (!facts.is_trusted && running != NIL && ((Call *) llast(running))->is_installed)
+		facts.trouble = "It belongs to an ordinary role, and a function of an extension calls it.";
 	if (facts.trouble != NULL)
 		ereport(ERROR, (errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
 						errmsg("cannot execute function %s for an index of a consensus table",
 							   format_procedure_qualified(info->fn_oid)),
 						errdetail_internal("%s", facts.trouble),
-						errhint("Make it a replicated function that a superuser owns.")));
+						facts.is_installed
+							? errhint(PAXOS_CAPTURE_HINT)
+							: errhint("Make it a replicated function that a superuser owns.")));
 
 	/* PostgreSQL would leave such a schema out of the path, and could find another function of the same name. */
 	foreach (lc, facts.schemas)

@@ -343,7 +343,8 @@ open_for_op(PaxosKeyedOp *op, PaxosVerb verb, Oid relid, Relation *rel)
 	if (verb != PAXOS_VERB_EXISTS && verb != PAXOS_VERB_ABSENT && verb != PAXOS_VERB_GET)
 		paxos_refuse_kept_table(relid);
 	paxos_api_refuse_row_security(t);
-	if (paxos_only_by_writeset(*rel) && paxos_referred_columns(*rel) == NULL)
+	if (paxos_needs_origin(*rel) ||
+		(paxos_only_by_writeset(*rel) && paxos_referred_columns(*rel) == NULL))
 		paxos_refuse_triggers(*rel);
 	memset(op, 0, sizeof(*op));
 	op->table_id = t->table_id;

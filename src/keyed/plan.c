@@ -413,6 +413,8 @@ recognise(PaxosKeyedForm *form, Query *query, PlannedStmt *plan, Relation rel)
 	Relation pk;
 	bool good;
 
+	if (paxos_needs_origin(rel))
+		return false;
 	if (paxos_only_by_writeset(rel))
 	{
 		form->referred = paxos_referred_columns(rel);

@@ -209,7 +209,7 @@ load_table(PaxosSourcePart *part, PaxosSnapshotSequences *sequences)
 
 	part->relid = paxos_ddl_create_in(schema, part->definition);
 	old = MemoryContextSwitchTo(sequences->cxt);
-	part->suspended = paxos_origin_only_suspend(part->relid);
+	part->suspended = paxos_origin_only_suspend(part->relid, paxos_source_is_of_1_2());
 	MemoryContextSwitchTo(old);
 	paxos_source_copy_rows(part->relid, part, true);
 	paxos_origin_only_resume(part->suspended);

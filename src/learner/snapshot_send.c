@@ -236,8 +236,7 @@ add_part(int64 table_id, Oid relid, const char *condition)
 	{
 		Form_pg_attribute att = TupleDescAttr(desc, i);
 
-		if (att->attisdropped ||
-			(att->attgenerated && !paxos_column_is_origin_only(desc, att->attnum)))
+		if (att->attisdropped || !paxos_column_is_in_snapshot(desc, att->attnum, to_1_2))
 			continue;
 		appendStringInfo(&query, "%s%s", any ? ", " : "", quote_identifier(NameStr(att->attname)));
 		any = true;

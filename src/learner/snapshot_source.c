@@ -53,6 +53,7 @@
 
 static PaxosConn *conn = NULL; /* to the source */
 static uint64 attempts = 0;    /* the next one begins with another member */
+static int opened_version = 0;
 
 void
 paxos_source_close(void)
@@ -107,6 +108,7 @@ try_version(const char **params, int version, char **refusal)
 	if (res == NULL)
 		ereport(ERROR, (errcode(ERRCODE_CONNECTION_FAILURE),
 						errmsg("%s", error != NULL ? error : "connection was lost")));
+	opened_version = version;
 	if (PQresultStatus(res) == PGRES_TUPLES_OK)
 		return res;
 	*refusal = pchomp(PQresultErrorMessage(res));
@@ -163,6 +165,12 @@ paxos_source_open(const PaxosMember *member)
 	state->window_used = field(res, 0, 8);
 	PQclear(res);
 	return state;
+}
+
+bool
+paxos_source_is_of_1_2(void)
+{
+	return paxos_snapshot_log_is_read() || opened_version >= PAXOS_VERSION_1_2;
 }
 
 static List *

@@ -10,6 +10,9 @@
  *	verified	it is one expression in SQL, and every part of that is known to give the same result on every node.  It
  *				then does on the other nodes what it has done on the origin.
  *
+ * The functions of extensions are trusted.  One that is not written in C is called *installed code*.  It is no replicated
+ * object, but looks up names and depends on settings like one.
+ *
  * Either kind runs with fixed settings (hooks/index_function.c).  That makes some STABLE functions safe, which are
  * what applications usually wrap.
  *
@@ -26,8 +29,11 @@
 
 #include "access/htup_details.h"
 #include "access/transam.h"
+#include "catalog/dependency.h"
 #include "catalog/namespace.h"
 #include "catalog/pg_collation.h"
+#include "catalog/pg_depend.h"
+#include "catalog/pg_extension.h"
 #include "catalog/pg_language.h"
 #include "catalog/pg_namespace.h"
 #include "catalog/pg_operator.h"
@@ -57,6 +63,7 @@
 #include "base/worker_settings.h"
 #include "command/expression_rules.h"
 #include "command/portable.h"
+#include "tables/cascade.h"
 #include "tables/extension.h"
 #include "tables/function_rules.h"
 #include "tables/object.h"
@@ -100,6 +107,25 @@ paxos_function_is_trusted(Oid function)
 	return is_compiled(row) || superuser_arg(((Form_pg_proc) GETSTRUCT(row))->proowner);
 }
 
+Oid
+paxos_installed_code(Oid class_id, Oid object_id)
+{
+	Oid function = class_id == ProcedureRelationId  ? object_id
+				   : class_id == OperatorRelationId ? get_opcode(object_id)
+													: InvalidOid;
+
+	return paxos_portable_is_interpreted(function) &&
+				   paxos_extension_trusted(ProcedureRelationId, function)
+			   ? function
+			   : InvalidOid;
+}
+
+static bool
+is_installed(Oid function)
+{
+	return OidIsValid(paxos_installed_code(ProcedureRelationId, function));
+}
+
 /* ------------------------------------------------------------------
  * Settings
  * ------------------------------------------------------------------
@@ -139,7 +165,38 @@ paxos_function_settings(Oid function)
 	return read_settings(row_of(function), &path);
 }
 
-/* Its declared search path, or else its own schema and public.  Without what depends on the role or the session. */
+/* The names of the schemas that the script of the function's extension has seen, beginning with the function's own. */
+static List *
+schemas_of_extension(const FormData_pg_proc *form)
+{
+	List *extensions = list_make1_oid(getExtensionOfObject(ProcedureRelationId, form->oid));
+	List *schemas = list_make1_oid(form->pronamespace);
+	List *names = NIL;
+	ListCell *lc;
+
+	/* The list grows on the way. */
+	for (int i = 0; i < list_length(extensions); i++)
+	{
+		foreach (lc, paxos_dependencies_of(
+						 &(ObjectAddress){ExtensionRelationId, list_nth_oid(extensions, i), 0}))
+		{
+			const FormData_pg_depend *d = lfirst(lc);
+
+			if (d->refclassid == ExtensionRelationId)
+				extensions = list_append_unique_oid(extensions, d->refobjid);
+			else if (d->refclassid == NamespaceRelationId)
+				schemas = list_append_unique_oid(schemas, d->refobjid);
+		}
+	}
+	foreach (lc, schemas)
+		names = lappend(names, get_namespace_name(lfirst_oid(lc)));
+	return names;
+}
+
+/*
+ * Its declared search path.  Or else its own schema, and public or, for installed code, those of the extensions that
+ * it requires.  Without what depends on the role or the session.
+ */
 static List *
 schemas_of(HeapTuple row)
 {
@@ -148,7 +205,9 @@ schemas_of(HeapTuple row)
 	ListCell *lc;
 
 	(void) read_settings(row, &declared);
-	if (declared == NULL)
+	if (declared == NULL && is_installed(((Form_pg_proc) GETSTRUCT(row))->oid))
+		schemas = schemas_of_extension((Form_pg_proc) GETSTRUCT(row));
+	else if (declared == NULL)
 		schemas =
 			list_make2(get_namespace_name(((Form_pg_proc) GETSTRUCT(row))->pronamespace), "public");
 	else
@@ -327,6 +386,76 @@ paxos_function_schemas(Oid function)
 	return schemas;
 }
 
+/* The author of an extension knows no other types. */
+static bool
+takes_only_known_types(const ObjectAddress *object)
+{
+	Oid operands[2];
+	Oid *types = operands;
+	int n = lengthof(operands);
+
+	if (object->classId == OperatorRelationId)
+		op_input_types(object->objectId, &operands[0], &operands[1]);
+	else
+		(void) get_func_signature(object->objectId, &types, &n);
+	for (int i = 0; i < n; i++)
+	{
+		if (types[i] >= FirstNormalObjectId && !paxos_extension_trusted(TypeRelationId, types[i]))
+			return false;
+	}
+	return true;
+}
+
+static bool
+hides_type(const List *names, const ObjectAddress *type)
+{
+	HeapTuple row = SearchSysCacheCopy1(TYPEOID, ObjectIdGetDatum(type->objectId));
+	ListCell *lc;
+
+	if (!HeapTupleIsValid(row))
+		return false;
+	foreach (lc, add_named(NIL, TYPENAMENSP, TypeRelationId,
+						   NameStr(((Form_pg_type) GETSTRUCT(row))->typname)))
+	{
+		Oid other = ((ObjectAddress *) lfirst(lc))->objectId;
+
+		if (is_listed(names, TypeRelationId, other) &&
+			paxos_extension_trusted(TypeRelationId, other))
+			return true;
+	}
+	return false;
+}
+
+/*
+ * Extensions often share a schema with ordinary roles.  No search path keeps PostgreSQL from preferring their function
+ * or operator if its argument types fit better.
+ */
+static const char *
+installed_code_trouble(Oid function)
+{
+	List *names = paxos_function_names(function);
+	ListCell *lc;
+
+	foreach (lc, names)
+	{
+		const ObjectAddress *o = lfirst(lc);
+		bool may_capture = false;
+
+		if (o->classId == TypeRelationId)
+			may_capture = hides_type(names, o);
+		else if (o->classId == ProcedureRelationId)
+			may_capture = takes_only_known_types(o);
+		else if (o->classId == OperatorRelationId)
+			may_capture =
+				takes_only_known_types(o) && strstr(text_of(row_of(function), Anum_pg_proc_prosrc),
+													get_opname(o->objectId)) != NULL;
+		if (may_capture && !superuser_arg(paxos_object_owner(o)))
+			return psprintf("A name in its body could mean %s, which belongs to an ordinary role.",
+							getObjectDescription(o, false));
+	}
+	return NULL;
+}
+
 /* ------------------------------------------------------------------
  * Text search objects, whose OIDs differ between nodes
  * ------------------------------------------------------------------
@@ -442,7 +571,7 @@ is_unsafe_call(Oid function, void *context)
 	if (!paxos_portable_is_known(function))
 		return fail(v, psprintf("It calls %s, which older versions of PostgreSQL lack.",
 								format_procedure(function)));
-	if (paxos_object_id(ProcedureRelationId, function) == 0)
+	if (paxos_object_id(ProcedureRelationId, function) == 0 && !is_installed(function))
 		return false;
 	v->callees = list_append_unique_oid(v->callees, function);
 	return v->is_inlined &&
@@ -684,7 +813,8 @@ paxos_function_trouble(Oid function, List **callees)
 	Node *body;
 
 	if (paxos_object_id(ProcedureRelationId, function) == 0)
-		return "It is local to this node.";
+		return is_installed(function) ? installed_code_trouble(function)
+									  : "It is local to this node.";
 	if (paxos_function_is_trusted(function))
 		return NULL;
 	why = verify(function, &v, &body);

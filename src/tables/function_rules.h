@@ -8,8 +8,14 @@
 #include "catalog/objectaddress.h"
 #include "nodes/pg_list.h"
 
+/* For the trouble of installed code. */
+#define PAXOS_CAPTURE_HINT "Give that object another name or schema, or make a superuser its owner."
+
 /* Does a superuser answer for its code? */
 extern bool paxos_function_is_trusted(Oid function);
+
+/* If the object is installed code, or an operator that calls such code: that function.  Otherwise InvalidOid. */
+extern Oid paxos_installed_code(Oid class_id, Oid object_id);
 
 /*
  * Why not every node may execute this function, as a sentence; NULL if they may.  The replicated functions that an

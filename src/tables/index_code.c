@@ -7,6 +7,8 @@
  * range types, and statistics objects, whose expressions the planner simplifies.  The constraint of a domain is a user
  * that calls nothing: only origins evaluate it, but any process may simplify it.
  *
+ * Installed code (tables/function_rules.c) counts as such code, too, although it is not replicated.
+ *
  * Invariant: a user's code does on every node what it has done on the origin.  Its functions qualify
  * (tables/function_rules.c), the table's owner may execute them, and they exist before the tables of a snapshot do.
  * Three rules maintain that:
@@ -119,6 +121,7 @@ typedef enum Use
 } Use;
 
 static void reach(PaxosCodeUser *user, const ObjectAddress *object, Use use);
+static List *code_of(Oid class_id, Oid object_id, bool installed);
 
 static void
 reach_names(PaxosCodeUser *user, Oid function)
@@ -157,6 +160,33 @@ reach_casts(PaxosCodeUser *user, Oid type)
 	}
 }
 
+/* The installed code that the object is, and all that it or a function's parsed body calls. */
+static void
+reach_installed(PaxosCodeUser *user, const ObjectAddress *object, Use use)
+{
+	Oid function = paxos_installed_code(object->classId, object->objectId);
+	ListCell *lc;
+
+	if (OidIsValid(function))
+	{
+		if (use == USE_CALLED)
+			user->called = list_append_unique_oid(user->called, function);
+		if (list_member_oid(user->installed, function))
+			return;
+		user->installed = lappend_oid(user->installed, function);
+		reach_names(user, function);
+	}
+	else if (object->classId == ProcedureRelationId)
+		function = object->objectId;
+	foreach (lc, OidIsValid(function) ? code_of(ProcedureRelationId, function, true) : NIL)
+	{
+		const ObjectAddress *callee = lfirst(lc);
+
+		if (OidIsValid(paxos_installed_code(callee->classId, callee->objectId)))
+			reach_installed(user, callee, USE_INDIRECT);
+	}
+}
+
 static void
 reach(PaxosCodeUser *user, const ObjectAddress *object, Use use)
 {
@@ -165,6 +195,7 @@ reach(PaxosCodeUser *user, const ObjectAddress *object, Use use)
 	PaxosDdlOp next = {0};
 
 	check_stack_depth();
+	reach_installed(user, object, use);
 	if (id == 0)
 		return;
 	if (object->classId == ProcedureRelationId && use == USE_CALLED)
@@ -199,9 +230,16 @@ reach(PaxosCodeUser *user, const ObjectAddress *object, Use use)
 		reach_casts(user, object->objectId);
 }
 
-/* The replicated code on which the object as a whole depends, as ObjectAddress *. */
+static bool
+is_code(const FormData_pg_depend *d, bool installed)
+{
+	return paxos_object_id(d->refclassid, d->refobjid) != 0 ||
+		   (installed && OidIsValid(paxos_installed_code(d->refclassid, d->refobjid)));
+}
+
+/* The replicated code, and perhaps the installed code, on which the object as a whole depends, as ObjectAddress *. */
 static List *
-code_of(Oid class_id, Oid object_id)
+code_of(Oid class_id, Oid object_id, bool installed)
 {
 	List *code = NIL;
 	ListCell *lc;
@@ -215,8 +253,7 @@ code_of(Oid class_id, Oid object_id)
 		{
 			ObjectAddress *object;
 
-			if (d->refclassid != code_classes[i] ||
-				paxos_object_id(d->refclassid, d->refobjid) == 0)
+			if (d->refclassid != code_classes[i] || !is_code(d, installed))
 				continue;
 			object = palloc(sizeof(ObjectAddress));
 			ObjectAddressSet(*object, d->refclassid, d->refobjid);
@@ -258,7 +295,7 @@ static List *
 add_user(List *users, Oid class_id, Oid object_id, Oid table)
 {
 	ObjectAddress address = {class_id, object_id, 0};
-	List *code = code_of(class_id, object_id);
+	List *code = code_of(class_id, object_id, class_id == RelationRelationId);
 	PaxosCodeUser *user;
 	ListCell *lc;
 
@@ -379,7 +416,7 @@ paxos_code_users(void)
 				ranges = list_append_unique_oid(ranges, d->objid);
 			else if (is_domain_constraint(d))
 				constraints = list_append_unique_oid(constraints, d->objid);
-			else if (OidIsValid(table_of(d)) && paxos_object_id(d->refclassid, d->refobjid) != 0)
+			else if (OidIsValid(table_of(d)) && is_code(d, true))
 				tables = list_append_unique_oid(tables, table_of(d));
 		}
 	}
@@ -396,7 +433,7 @@ paxos_code_users(void)
 }
 
 bool
-paxos_rows_need_code(Oid relid)
+paxos_rows_need_code(Oid relid, bool installed)
 {
 	List *relations = get_rel_relispartition(relid) ? get_partition_ancestors(relid) : NIL;
 	ListCell *lc;
@@ -405,10 +442,26 @@ paxos_rows_need_code(Oid relid)
 		relations = lappend_oid(relations, ((Form_pg_index) lfirst(lc))->indexrelid);
 	foreach (lc, relations)
 	{
-		if (code_of(RelationRelationId, lfirst_oid(lc)) != NIL)
+		if (code_of(RelationRelationId, lfirst_oid(lc), installed) != NIL)
 			return true;
 	}
 	return false;
+}
+
+/*
+ * Every node checks the domains of extensions.  The type cache simplifies their constraints once, which can be before a
+ * consensus table uses them.
+ */
+static bool
+is_installed_constraint(const FormData_pg_depend *d)
+{
+	HeapTuple tuple = d->classid == ConstraintRelationId
+						  ? SearchSysCacheCopy1(CONSTROID, ObjectIdGetDatum(d->objid))
+						  : NULL;
+	Oid domain =
+		HeapTupleIsValid(tuple) ? ((Form_pg_constraint) GETSTRUCT(tuple))->contypid : InvalidOid;
+
+	return OidIsValid(domain) && paxos_extension_trusted(TypeRelationId, domain);
 }
 
 static bool
@@ -425,7 +478,7 @@ has_user(Oid class_id, Oid object_id, bool tables_only)
 			return true;
 		if (tables_only)
 			continue;
-		if (is_range(d) ||
+		if (is_range(d) || is_installed_constraint(d) ||
 			(d->classid == StatisticExtRelationId && paxos_object_id(d->classid, d->objid) != 0))
 			return true;
 
@@ -479,7 +532,7 @@ check_inlining(const PaxosCodeUser *user, Oid function)
 
 	if (user->address.classId != RelationRelationId ||
 		get_rel_relkind(user->address.objectId) != RELKIND_INDEX ||
-		get_rel_relispartition(user->table))
+		get_rel_relispartition(user->table) || list_member_oid(user->installed, function))
 		refuse_function(user, function, "It is not immutable.", "Declare it IMMUTABLE.");
 	why = paxos_function_inlining_trouble(function, &meaning);
 	if (why != NULL)
@@ -494,6 +547,15 @@ check_functions(const PaxosCodeUser *user)
 {
 	List *functions = list_concat_unique_oid(list_copy(user->called), user->support);
 	Oid inlined = InvalidOid;
+
+	for (int i = 0; i < list_length(user->installed); i++)
+	{
+		Oid function = list_nth_oid(user->installed, i);
+		const char *why = paxos_function_trouble(function, &functions);
+
+		if (why != NULL)
+			refuse_function(user, function, why, PAXOS_CAPTURE_HINT);
+	}
 
 	/* The list grows on the way. */
 	for (int i = 0; i < list_length(functions); i++)
@@ -563,22 +625,31 @@ require_privilege(const PaxosCodeUser *user, const ObjectAddress *object, AclMod
 }
 
 static void
+require_execution(const PaxosCodeUser *user, Oid function)
+{
+	ListCell *lc;
+
+	require_privilege(user, &(ObjectAddress){ProcedureRelationId, function, 0}, ACL_EXECUTE);
+	foreach (lc, paxos_function_schemas(function))
+		require_privilege(user, &(ObjectAddress){NamespaceRelationId, lfirst_oid(lc), 0},
+						  ACL_USAGE);
+}
+
+static void
 check_privileges(const PaxosCodeUser *user)
 {
 	ListCell *lc;
 
+	foreach (lc, user->installed)
+		require_execution(user, lfirst_oid(lc));
 	for (int i = 0; i < user->needs.n_objects; i++)
 	{
 		ObjectAddress object;
 		int64 altered;
 
-		if (!paxos_object_of_id(user->needs.object_ids[i], &object, &altered) ||
-			object.classId != ProcedureRelationId)
-			continue;
-		require_privilege(user, &object, ACL_EXECUTE);
-		foreach (lc, paxos_function_schemas(object.objectId))
-			require_privilege(user, &(ObjectAddress){NamespaceRelationId, lfirst_oid(lc), 0},
-							  ACL_USAGE);
+		if (paxos_object_of_id(user->needs.object_ids[i], &object, &altered) &&
+			object.classId == ProcedureRelationId)
+			require_execution(user, object.objectId);
 	}
 }
 

@@ -16,8 +16,9 @@ typedef struct PaxosCodeUser
 	Oid table; /* InvalidOid for a type */
 	int64 table_altered;
 	Oid owner;          /* of the table or range type; InvalidOid for a constraint */
-	List *called;       /* OIDs of the replicated functions that its expressions call */
+	List *called;       /* OIDs of the functions that its expressions call */
 	List *support;      /* and of those of its operator classes, or of the range type */
+	List *installed;    /* OIDs of all installed code on which its values can depend */
 	PaxosDdlOp needs;   /* all replicated objects on which its values can depend */
 	List *named;        /* those, and members of extensions, that bodies name in strings */
 	PaxosDdlOp schemas; /* the replicated schemas in which they look for these names */
@@ -28,13 +29,13 @@ typedef struct PaxosCodeUser
 extern List *paxos_code_users_of(Oid relid);
 extern List *paxos_code_users(void);
 
-/* Does storing a row in this table execute such code? */
-extern bool paxos_rows_need_code(Oid relid);
+/* Does storing a row in this table execute replicated code or, if that is to count, installed code? */
+extern bool paxos_rows_need_code(Oid relid, bool installed);
 
 /* While it is set, no function is inlined that an index calls (hooks/index_function.c). */
 extern bool paxos_code_keeps_calls;
 
-/* Does a user call this replicated function directly?  Unless it is immutable, only indexes count. */
+/* Does a user call this function directly?  Unless it is immutable, only indexes count. */
 extern bool paxos_code_is_called(Oid function);
 
 /* For messages. */

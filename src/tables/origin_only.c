@@ -10,7 +10,11 @@
  *	ALTER TABLE			the origin validates or rewrites the rows (ddl/rewrite.c)
  *	snapshots			the rows are loaded as they come (apply/origin_only.c)
  *
- * The constraints of a domain are treated likewise if they call any function that is not built in, or are not immutable.
+ * So are those that may *vary* between nodes, such as exp() (command/portable.c).  But older versions have accepted
+ * some of these, and evaluate them on every node.  Commands and snapshots of those versions keep that meaning, and so
+ * do keyed operations at their slot.  Sessions send none.
+ *
+ * The constraints of a domain are origin-only if they call any function that is not built in, or are not immutable.
  * A learner reads the value of such a column as one of the base type.  It could not do that within an array or a
  * composite value, so no table may have the domain there.
  *
@@ -46,6 +50,7 @@
 #include "utils/typcache.h"
 
 #include "base/compat.h"
+#include "command/portable.h"
 #include "tables/composite.h"
 #include "tables/object.h"
 #include "tables/origin_only.h"
@@ -249,23 +254,68 @@ paxos_origin_only_check_domains(Oid relid)
 
 /* ---- tables ---- */
 
-bool
-paxos_check_is_origin_only(const ConstrCheck *check)
+static bool
+check_is_origin_only(const ConstrCheck *check, bool varying)
 {
 	Node *expr = stringToNode(check->ccbin);
 
-	return contain_mutable_functions(expr) || calls_replicated(expr, NULL);
+	return (varying && paxos_portable_may_vary(expr)) || contain_mutable_functions(expr) ||
+		   calls_replicated(expr, NULL);
+}
+
+bool
+paxos_check_is_origin_only(const ConstrCheck *check)
+{
+	return check_is_origin_only(check, true);
+}
+
+static bool
+column_is_origin_only(TupleDesc desc, AttrNumber attnum, bool varying)
+{
+	char generated = TupleDescAttr(desc, attnum - 1)->attgenerated;
+
+	for (int i = 0; generated != '\0' && desc->constr != NULL && i < desc->constr->num_defval; i++)
+	{
+		Node *expr;
+
+		if (desc->constr->defval[i].adnum != attnum)
+			continue;
+		expr = stringToNode(desc->constr->defval[i].adbin);
+		return calls_replicated(expr, NULL) ||
+			   (varying && generated == ATTRIBUTE_GENERATED_STORED &&
+				paxos_portable_may_vary(expr));
+	}
+	return false;
 }
 
 bool
 paxos_column_is_origin_only(TupleDesc desc, AttrNumber attnum)
 {
-	if (TupleDescAttr(desc, attnum - 1)->attgenerated == '\0')
-		return false;
-	for (int i = 0; desc->constr != NULL && i < desc->constr->num_defval; i++)
+	return column_is_origin_only(desc, attnum, true);
+}
+
+bool
+paxos_column_is_in_snapshot(TupleDesc desc, AttrNumber attnum, bool of_1_2)
+{
+	return TupleDescAttr(desc, attnum - 1)->attgenerated == '\0' ||
+		   column_is_origin_only(desc, attnum, of_1_2);
+}
+
+static bool
+has_origin_only(Relation rel, bool varying)
+{
+	TupleDesc desc = RelationGetDescr(rel);
+
+	for (int i = 0; desc->constr != NULL && i < desc->constr->num_check; i++)
 	{
-		if (desc->constr->defval[i].adnum == attnum)
-			return calls_replicated(stringToNode(desc->constr->defval[i].adbin), NULL);
+		if (check_is_origin_only(&desc->constr->check[i], varying))
+			return true;
+	}
+	for (int i = 0; i < desc->natts; i++)
+	{
+		if (column_is_origin_only(desc, (AttrNumber) (i + 1), varying) ||
+			paxos_type_is_origin_only(TupleDescAttr(desc, i)->atttypid))
+			return true;
 	}
 	return false;
 }
@@ -273,20 +323,13 @@ paxos_column_is_origin_only(TupleDesc desc, AttrNumber attnum)
 bool
 paxos_has_origin_only(Relation rel)
 {
-	TupleDesc desc = RelationGetDescr(rel);
+	return has_origin_only(rel, true);
+}
 
-	for (int i = 0; desc->constr != NULL && i < desc->constr->num_check; i++)
-	{
-		if (paxos_check_is_origin_only(&desc->constr->check[i]))
-			return true;
-	}
-	for (int i = 0; i < desc->natts; i++)
-	{
-		if (paxos_column_is_origin_only(desc, (AttrNumber) (i + 1)) ||
-			paxos_type_is_origin_only(TupleDescAttr(desc, i)->atttypid))
-			return true;
-	}
-	return false;
+bool
+paxos_has_origin_only_code(Relation rel)
+{
+	return has_origin_only(rel, false);
 }
 
 static bool

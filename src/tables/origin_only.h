@@ -33,6 +33,12 @@ extern void paxos_origin_only_check_domains(Oid relid);
 /* Has the table such a constraint or column? */
 extern bool paxos_has_origin_only(Relation rel);
 
+/* The same, but not counting those that merely vary between nodes. */
+extern bool paxos_has_origin_only_code(Relation rel);
+
+/* Does a snapshot carry the values of the column?  'of_1_2': both of its ends run version 1.2 or later. */
+extern bool paxos_column_is_in_snapshot(TupleDesc desc, AttrNumber attnum, bool of_1_2);
+
 /* Is this such a constraint of the table?  Does one use this column? */
 extern bool paxos_origin_only_named(Oid relid, const char *constraint);
 extern bool paxos_origin_only_uses(Oid relid, const char *column);

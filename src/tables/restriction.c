@@ -76,7 +76,13 @@ has_exclusion(Relation rel)
 static bool
 has_users_code(Relation rel)
 {
-	return paxos_has_origin_only(rel) || paxos_rows_need_code(RelationGetRelid(rel));
+	return paxos_has_origin_only_code(rel) || paxos_rows_need_code(RelationGetRelid(rel), false);
+}
+
+bool
+paxos_needs_origin(Relation rel)
+{
+	return paxos_has_origin_only(rel) || paxos_rows_need_code(RelationGetRelid(rel), true);
 }
 
 /*
@@ -165,9 +171,9 @@ paxos_refuse_triggers(Relation rel)
 				 "table \"%s\" has a constraint or generated column that this function cannot evaluate",
 				 RelationGetRelationName(rel)),
 			 errdetail(
-				 "The function is executed by every node, but user-defined and mutable functions run on one node only."),
+				 "The function is executed by every node, but functions that are user-defined, are mutable or vary between servers run on one node only."),
 			 errhint("Use INSERT, UPDATE or DELETE.")));
-	if (paxos_rows_need_code(RelationGetRelid(rel)))
+	if (paxos_rows_need_code(RelationGetRelid(rel), true))
 		ereport(ERROR,
 				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 				 errmsg("table \"%s\" has an index or partition key that this function cannot "

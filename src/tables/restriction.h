@@ -22,6 +22,12 @@ extern bool paxos_only_by_writeset(Relation rel);
 extern void paxos_refuse_triggers(Relation rel) pg_attribute_noreturn();
 
 /*
+ * Must the session that writes a row evaluate expressions of the table?  Sessions then send no keyed operation.  This
+ * includes tables that version 1.1 has accepted, so it must not decide what an operation does at its slot.
+ */
+extern bool paxos_needs_origin(Relation rel);
+
+/*
  * Is it nothing but foreign keys of other tables that refer to this one?  Then a keyed operation may
  * do all that leaves every row there and these columns (attribute numbers) as they are.  Empty if not.
  */
