@@ -50,6 +50,7 @@
 #include "command/portable.h"
 #include "deparse/query.h"
 #include "deparse/suspect.h"
+#include "replicated/database.h"
 #include "tables/composite.h"
 #include "tables/origin_only.h"
 #include "tables/table.h"
@@ -174,9 +175,12 @@ of_columns(List *list, Relation rel)
 	TupleDesc desc = RelationGetDescr(rel);
 	const TupleConstr *constr = desc->constr;
 
+	/* In other databases the keyed functions evaluate these on every node. */
+	bool varying = paxos_database_replicated();
+
 	for (int i = 0; constr != NULL && i < constr->num_check; i++)
 	{
-		if (!paxos_check_is_origin_only(&constr->check[i]))
+		if (!paxos_check_needs_origin(&constr->check[i], varying))
 			list = add(list, "constraint", constr->check[i].ccname,
 					   stringToNode(constr->check[i].ccbin), PAXOS_ANY_SERVERS, true);
 	}
@@ -184,7 +188,7 @@ of_columns(List *list, Relation rel)
 	{
 		Form_pg_attribute att = TupleDescAttr(desc, constr->defval[i].adnum - 1);
 
-		if (att->attgenerated != '\0' && !paxos_column_is_origin_only(desc, att->attnum))
+		if (att->attgenerated != '\0' && !paxos_column_needs_origin(desc, att->attnum, varying))
 			list = add(list, "generated column", NameStr(att->attname),
 					   stringToNode(constr->defval[i].adbin), PAXOS_ANY_SERVERS, true);
 	}

@@ -65,6 +65,7 @@
 #include "keyed/json.h"
 #include "keyed/known.h"
 #include "keyed/submit.h"
+#include "replicated/database.h"
 #include "session/wait.h"
 #include "tables/readable.h"
 #include "tables/restriction.h"
@@ -343,7 +344,9 @@ open_for_op(PaxosKeyedOp *op, PaxosVerb verb, Oid relid, Relation *rel)
 	if (verb != PAXOS_VERB_EXISTS && verb != PAXOS_VERB_ABSENT && verb != PAXOS_VERB_GET)
 		paxos_refuse_kept_table(relid);
 	paxos_api_refuse_row_security(t);
-	if (paxos_needs_origin(*rel) ||
+
+	/* Version 1.1 accepts some of the tables that need their origin.  It has no replicated databases. */
+	if ((paxos_needs_origin(*rel) && paxos_database_replicated()) ||
 		(paxos_only_by_writeset(*rel) && paxos_referred_columns(*rel) == NULL))
 		paxos_refuse_triggers(*rel);
 	memset(op, 0, sizeof(*op));

@@ -12,7 +12,7 @@
  *
  * So are those that may *vary* between nodes, such as exp() (command/portable.c).  But older versions have accepted
  * some of these, and evaluate them on every node.  Commands and snapshots of those versions keep that meaning, and so
- * do keyed operations at their slot.  Sessions send none.
+ * do keyed operations.  Only a replicated database accepts new ones that vary, and rejects keyed operations on them.
  *
  * The constraints of a domain are origin-only if they call any function that is not built in, or are not immutable.
  * A learner reads the value of such a column as one of the base type.  It could not do that within an array or a
@@ -254,8 +254,8 @@ paxos_origin_only_check_domains(Oid relid)
 
 /* ---- tables ---- */
 
-static bool
-check_is_origin_only(const ConstrCheck *check, bool varying)
+bool
+paxos_check_needs_origin(const ConstrCheck *check, bool varying)
 {
 	Node *expr = stringToNode(check->ccbin);
 
@@ -266,11 +266,11 @@ check_is_origin_only(const ConstrCheck *check, bool varying)
 bool
 paxos_check_is_origin_only(const ConstrCheck *check)
 {
-	return check_is_origin_only(check, true);
+	return paxos_check_needs_origin(check, true);
 }
 
-static bool
-column_is_origin_only(TupleDesc desc, AttrNumber attnum, bool varying)
+bool
+paxos_column_needs_origin(TupleDesc desc, AttrNumber attnum, bool varying)
 {
 	char generated = TupleDescAttr(desc, attnum - 1)->attgenerated;
 
@@ -291,14 +291,14 @@ column_is_origin_only(TupleDesc desc, AttrNumber attnum, bool varying)
 bool
 paxos_column_is_origin_only(TupleDesc desc, AttrNumber attnum)
 {
-	return column_is_origin_only(desc, attnum, true);
+	return paxos_column_needs_origin(desc, attnum, true);
 }
 
 bool
 paxos_column_is_in_snapshot(TupleDesc desc, AttrNumber attnum, bool of_1_2)
 {
 	return TupleDescAttr(desc, attnum - 1)->attgenerated == '\0' ||
-		   column_is_origin_only(desc, attnum, of_1_2);
+		   paxos_column_needs_origin(desc, attnum, of_1_2);
 }
 
 static bool
@@ -308,12 +308,12 @@ has_origin_only(Relation rel, bool varying)
 
 	for (int i = 0; desc->constr != NULL && i < desc->constr->num_check; i++)
 	{
-		if (check_is_origin_only(&desc->constr->check[i], varying))
+		if (paxos_check_needs_origin(&desc->constr->check[i], varying))
 			return true;
 	}
 	for (int i = 0; i < desc->natts; i++)
 	{
-		if (column_is_origin_only(desc, (AttrNumber) (i + 1), varying) ||
+		if (paxos_column_needs_origin(desc, (AttrNumber) (i + 1), varying) ||
 			paxos_type_is_origin_only(TupleDescAttr(desc, i)->atttypid))
 			return true;
 	}

@@ -36,6 +36,10 @@ extern bool paxos_has_origin_only(Relation rel);
 /* The same, but not counting those that merely vary between nodes. */
 extern bool paxos_has_origin_only_code(Relation rel);
 
+/* For one constraint or column.  'varying' says whether those count. */
+extern bool paxos_check_needs_origin(const ConstrCheck *check, bool varying);
+extern bool paxos_column_needs_origin(TupleDesc desc, AttrNumber attnum, bool varying);
+
 /* Does a snapshot carry the values of the column?  'of_1_2': both of its ends run version 1.2 or later. */
 extern bool paxos_column_is_in_snapshot(TupleDesc desc, AttrNumber attnum, bool of_1_2);
 

@@ -22,7 +22,7 @@ extern bool paxos_only_by_writeset(Relation rel);
 extern void paxos_refuse_triggers(Relation rel) pg_attribute_noreturn();
 
 /*
- * Must the session that writes a row evaluate expressions of the table?  Sessions then send no keyed operation.  This
+ * Must the session that writes a row evaluate expressions of the table?  Statements then take no fast path.  This
  * includes tables that version 1.1 has accepted, so it must not decide what an operation does at its slot.
  */
 extern bool paxos_needs_origin(Relation rel);

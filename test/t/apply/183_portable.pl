@@ -50,8 +50,10 @@ unlike($n[1]->sql("EXPLAIN (COSTS OFF) INSERT INTO d (k) VALUES ('A')"), qr/Paxo
 $c->await_equal;
 
 for (
-	[ "CREATE TABLE bad (x float8) PARTITION BY RANGE (exp(x)) USING paxos", qr/partition key "bad"/, qr/Function exp\(double precision\) depends on the processor/ ],
-	[ "CREATE UNIQUE INDEX ON d (ln(f))", qr/index "d_ln_idx"/, qr/Function ln/ ],
+	[ "CREATE TABLE bad (id int PRIMARY KEY, x float8, y float8 GENERATED ALWAYS AS (exp(x)) STORED) USING paxos", qr/generated column "y"/, qr/Function exp\(double precision\) depends on the processor/ ],
+	[ "CREATE TABLE bad (id int PRIMARY KEY, t timestamptz CONSTRAINT late CHECK (t AT TIME ZONE 'Europe/Kyiv' > '2020-01-01')) USING paxos", qr/constraint "late"/, qr/depends on time zone rules/ ],
+	[ "ALTER TABLE d ADD COLUMN z timestamp GENERATED ALWAYS AS (timezone('Europe/Kyiv', at)) STORED", qr/generated column "z"/, qr/time zone rules/ ],
+	[ "ALTER TABLE d ADD CHECK (ln(f) > 0)", qr/constraint "d_f_check"/, qr/Function ln/ ],
 	[ "CREATE UNIQUE INDEX ON d (timezone('Europe/Kyiv', at))", qr/index "d_timezone_idx1?"/, qr/time zone rules/ ])
 {
 	my ($statement, $what, $why) = @$_;
@@ -116,21 +118,20 @@ if ($renewed)
 
 # Definitions that 1.0 has let in: sqrt() here becomes exp() behind everybody's back.
 $n[0]->sql($_)
-  for 'CREATE TABLE old (id int PRIMARY KEY, x float8, y float8 GENERATED ALWAYS AS (exp(x)) STORED) USING paxos',
-  'CREATE UNIQUE INDEX root ON old (sqrt(x))';
+  for 'CREATE TABLE old (id int PRIMARY KEY, x float8, y float8 GENERATED ALWAYS AS (sqrt(x)) STORED) USING paxos';
 $c->await_equal;
 for (@n)
 {
 	is($_->sql('SELECT count(*) FROM paxos.unportable_definitions'), 0, "nothing to be said on node $_->{number}");
 	$_->sql("SET allow_system_table_mods = on; CREATE CAST (text AS pg_node_tree) WITHOUT FUNCTION;
-		UPDATE pg_index SET indexprs = replace(indexprs::text, ':funcid ' || 'sqrt(float8)'::regprocedure::oid, ':funcid ' || 'exp(float8)'::regprocedure::oid)::pg_node_tree
-		WHERE indexrelid = 'root'::regclass; DROP CAST (text AS pg_node_tree)");
+		UPDATE pg_attrdef SET adbin = replace(adbin::text, ':funcid ' || 'sqrt(float8)'::regprocedure::oid, ':funcid ' || 'exp(float8)'::regprocedure::oid)::pg_node_tree
+		WHERE adrelid = 'old'::regclass; DROP CAST (text AS pg_node_tree)");
 	is($_->sql('SELECT relation, kind, name, expression, reason FROM paxos.unportable_definitions'),
-		'old|index|root|exp(x)|Function exp(double precision) depends on the processor and the C library, which differ in the last digit.', 'named');
+		'old|generated column|y|exp(x)|Function exp(double precision) depends on the processor and the C library, which differ in the last digit.', 'named');
 	$_->restart if $_ != $n[2];
 }
 $c->await_followers;
-$n[0]->poll_sql("SELECT alarm = 'definition not portable' AND detail ~ 'index \"root\" of table public.old: Function exp' FROM paxos.alarms WHERE alarm ~ 'definition'");
+$n[0]->poll_sql("SELECT alarm = 'definition not portable' AND detail ~ 'generated column \"y\" of table public.old: Function exp' FROM paxos.alarms WHERE alarm ~ 'definition'");
 SKIP:
 {
 	skip 'zone files cannot be exchanged', 6 if !$renewed;
@@ -147,8 +148,8 @@ SKIP:
 $n[0]->sql('INSERT INTO old VALUES (1, 19.233411980106663)');
 is($c->same_everywhere('SELECT y FROM old', 'it works on, and its values travel'), $n[0]->sql('SELECT y FROM t'), 'from here');
 $n[0]->sql('ALTER TABLE old ADD COLUMN z int');
-$n[0]->fails('CREATE UNIQUE INDEX w ON old (exp(x))', '0A000', qr/index "w"/, 'its table can be altered, but gets no second one');
-$n[1]->sql_after_barrier('DROP INDEX root');
+$n[0]->fails('ALTER TABLE old ADD COLUMN w float8 GENERATED ALWAYS AS (exp(x)) STORED', '0A000', qr/generated column "w"/, 'its table can be altered, but gets no second one');
+$n[1]->sql_after_barrier('ALTER TABLE old DROP COLUMN y');
 is($c->same_everywhere('SELECT count(*) FROM paxos.unportable_definitions', 'gone'), 0, 'and no more is said');
 $n[0]->poll_sql("SELECT count(*) = 0 FROM paxos.alarms WHERE alarm = 'definition not portable'");
 

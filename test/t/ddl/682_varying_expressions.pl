@@ -1,4 +1,5 @@
-# CHECK constraints and generated columns that depend on the C library or on time zone rules run on the origin only.
+# CHECK constraints and generated columns that depend on the C library or on time zone rules run on the origin only,
+# in a replicated database.
 use strict;
 use warnings;
 use PaxosCluster;
@@ -37,5 +38,10 @@ is($c->same_everywhere(q{SELECT concat_ws(' ', round(y::numeric, 3), day) FROM t
 $n[2]->sql('INSERT INTO old VALUES (1)');
 $n[2]->sql('DELETE FROM old WHERE y < 1');
 is($c->same_everywhere('SELECT count(*), min(y) > 2 FROM old', 'rows without a key'), '3|t', 'are told apart by these values');
+
+# Elsewhere the keyed functions accept such a table, as in version 1.1.
+$n[0]->sql('SELECT paxos_unreplicate_database()');
+ok($n[0]->try(q{SELECT paxos_upsert('t', '{"id": 9, "x": 5}')})->{ok}, 'keyed functions work outside a replicated database');
+isnt($n[0]->sql('SELECT count(*) FROM paxos.unportable_definitions'), 0, 'where the definitions are reported');
 
 done_testing();
