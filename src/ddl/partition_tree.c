@@ -6,6 +6,7 @@
  */
 #include "postgres.h"
 
+#include "access/htup_details.h"
 #include "catalog/partition.h"
 #include "catalog/pg_class.h"
 #include "catalog/pg_inherits.h"
@@ -15,6 +16,7 @@
 #include "utils/fmgrprotos.h"
 #include "utils/builtins.h"
 #include "utils/lsyscache.h"
+#include "utils/syscache.h"
 
 #include "base/compat.h"
 #include "base/version.h"
@@ -222,6 +224,23 @@ paxos_tree_add_cascade(PaxosDdlOp *op, const List *objects)
 		if (add_one(op, lfirst_oid(lc)))
 			op->flags |= PAXOS_DDL_TREE;
 	}
+}
+
+bool
+paxos_tree_has_owner(Oid relid, Oid role)
+{
+	ListCell *lc;
+
+	/* Locks would be in the learner's way, so a table can be gone. */
+	foreach (lc, find_all_inheritors(relid, NoLock, NULL))
+	{
+		HeapTuple tuple = SearchSysCacheCopy1(RELOID, ObjectIdGetDatum(lfirst_oid(lc)));
+
+		if (HeapTupleIsValid(tuple) &&
+			!has_privs_of_role(role, ((Form_pg_class) GETSTRUCT(tuple))->relowner))
+			return false;
+	}
+	return true;
 }
 
 /*

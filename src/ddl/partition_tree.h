@@ -39,6 +39,9 @@ extern bool paxos_tree_send_schemas(PaxosDdlOp *op);
 /* 0A000 if one of the statement's tables belongs to somebody else. */
 extern void paxos_tree_check_owners(const PaxosDdlOp *op, Oid owner);
 
+/* Does the role own the table and all below it?  If not, a superuser's ALTER TABLE is executed as a superuser. */
+extern bool paxos_tree_has_owner(Oid relid, Oid role);
+
 /* The tables of which it is a partition; the first of them, or InvalidOid. */
 extern List *paxos_tree_above(Oid relid);
 extern Oid paxos_tree_parent(Oid relid);
