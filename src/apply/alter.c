@@ -989,11 +989,34 @@ relation_of(Node *stmt)
 	}
 }
 
+/* A constraint that follows DETACH PARTITION repeats the bounds (ddl/partition.c), so no row needs to be read. */
+static void
+trust_bounds(List *statements)
+{
+	bool detached = false;
+	ListCell *lc;
+
+	foreach (lc, statements)
+	{
+		Node *stmt = lfirst_node(RawStmt, lc)->stmt;
+		AlterTableCmd *cmd;
+
+		if (!IsA(stmt, AlterTableStmt))
+			return;
+		cmd = linitial_node(AlterTableCmd, ((AlterTableStmt *) stmt)->cmds);
+		if (detached && cmd->subtype == AT_AddConstraint)
+			castNode(Constraint, cmd->def)->skip_validation = true;
+		detached = cmd->subtype == AT_DetachPartition;
+	}
+}
+
 List *
 paxos_alter_run(const PaxosDdlOp *op, List *statements, Oid made)
 {
 	List *partners = NIL;
 	ListCell *lc;
+
+	trust_bounds(statements);
 
 	/* What may be used meanwhile has its indexes opened, but not changed. */
 	for (int i = 0; i < op->n_tables; i++)

@@ -35,12 +35,15 @@
  * which only other such statements mind.  If there is a default partition this would
  * lock it and read it, so then it is tried on copies, too.  Likewise if foreign keys would lock other tables.
  *
- * Not supported, and refused: CONCURRENTLY; local tables as partitions, and of local ones.
+ * DETACH CONCURRENTLY is a plain DETACH, followed by the CHECK constraint that PostgreSQL would add.
+ *
+ * Not supported, and refused: local tables as partitions, and of local ones.
  *
  * No state.
  */
 #include "postgres.h"
 
+#include "access/sysattr.h"
 #include "access/table.h"
 #include "access/tableam.h"
 #include "access/xact.h"
@@ -48,14 +51,20 @@
 #include "catalog/namespace.h"
 #include "catalog/partition.h"
 #include "catalog/pg_class.h"
+#include "catalog/pg_constraint.h"
 #include "catalog/pg_inherits.h"
 #include "catalog/pg_policy.h"
+#include "commands/tablecmds.h"
 #include "miscadmin.h"
+#include "nodes/makefuncs.h"
+#include "optimizer/optimizer.h"
 #include "storage/lmgr.h"
 #include "utils/acl.h"
 #include "utils/builtins.h"
+#include "utils/fmgroids.h"
 #include "utils/guc.h"
 #include "utils/lsyscache.h"
+#include "utils/partcache.h"
 #include "utils/rel.h"
 
 #include "base/compat.h"
@@ -452,18 +461,77 @@ paxos_partition_release(PaxosUtility *u, CreateStmt *stmt)
 	paxos_ddl_until_done(u, release, stmt);
 }
 
-/* Where PostgreSQL would reject it, too, that is the error. */
-static void
-refuse_concurrently(const PaxosUtility *u, Oid table)
+/* The conditions of its bounds, except those of hash partitioning, which contain the OID of the parent. */
+static List *
+portable_bounds(Relation rel)
 {
-	if (paxos_ddl_in_transaction)
-		PreventInTransactionBlock(u->context == PROCESS_UTILITY_TOPLEVEL,
-								  "ALTER TABLE ... DETACH CONCURRENTLY");
+	List *bounds = RelationGetPartitionQual(rel);
+	ListCell *lc;
+
+	foreach (lc, bounds)
+	{
+		const FuncExpr *call = lfirst(lc);
+
+		if (IsA(call, FuncExpr) && call->funcid == F_SATISFIES_HASH_PARTITION)
+			bounds = foreach_delete_current (bounds, lc);
+	}
+	return (List *) eval_const_expressions(NULL, (Node *) bounds);
+}
+
+/* The clause that adds the constraint of DETACH CONCURRENTLY, under PostgreSQL's name; NULL if none is needed. */
+static char *
+deparse_bound_check(Relation parent, Relation rel)
+{
+	List *bounds = portable_bounds(rel);
+	Bitmapset *columns = NULL;
+	char *column = NULL;
+	char *clause;
+	int nest_level;
+	int only;
+
+	if (RelationGetPartitionKey(parent)->strategy == PARTITION_STRATEGY_HASH || bounds == NIL ||
+		PartConstraintImpliedByRelConstraint(rel, bounds))
+		return NULL;
+	pull_varattnos((Node *) bounds, 1, &columns);
+	if (bms_get_singleton_member(columns, &only))
+		column = get_attname(RelationGetRelid(rel),
+							 (AttrNumber) (only + FirstLowInvalidHeapAttributeNumber), false);
+	nest_level = paxos_deparse_begin();
+	clause =
+		psprintf("ADD CONSTRAINT %s CHECK (%s)",
+				 quote_identifier(ChooseConstraintName(RelationGetRelationName(rel), column,
+													   "check", RelationGetNamespace(rel), NIL)),
+				 paxos_deparse_expression(rel, (Node *) make_ands_explicit(bounds)));
+	AtEOXact_GUC(true, nest_level);
+	return clause;
+}
+
+/* What CONCURRENTLY adds, after the copy of the partition has been detached. */
+static void
+detach_concurrently(PaxosDdlOp *op, Oid table, Oid child)
+{
+	Relation parent = table_open(table, NoLock);
+	Relation rel = table_open(child, NoLock);
+	PaxosPowers before;
+	char *clause;
+
 	if (OidIsValid(get_default_partition_oid(table)))
 		ereport(ERROR,
 				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 				 errmsg("cannot detach partitions concurrently when a default partition exists")));
-	paxos_ddl_not_supported("DETACH PARTITION CONCURRENTLY", "Use DETACH PARTITION.");
+	clause = deparse_bound_check(parent, rel);
+	table_close(rel, NoLock);
+	table_close(parent, NoLock);
+	if (clause == NULL)
+		return;
+
+	/* NOT VALID, so that nothing is evaluated with these privileges. */
+	before = paxos_take_powers();
+	paxos_ddl_run_text(psprintf("ALTER TABLE %s %s NOT VALID",
+								paxos_qualified_name(paxos_copy_of(child)), clause));
+	paxos_give_back(before);
+	paxos_ddl_check_dependencies(op, paxos_copy_of(child), InvalidOid);
+	op->sql = psprintf("%s; ALTER TABLE %s %s", op->sql, paxos_qualified_name(child), clause);
 }
 
 /* Copies have no triggers.  Those of a table can keep it from becoming a partition, which must show on the origin. */
@@ -600,6 +668,9 @@ paxos_partition_alter(PaxosUtility *u, AlterTableStmt *stmt, Oid table)
 	int64 bytes = 0;
 	char *child_name = NULL;
 
+	if (p->concurrent && paxos_ddl_in_transaction)
+		PreventInTransactionBlock(u->context == PROCESS_UTILITY_TOPLEVEL,
+								  "ALTER TABLE ... DETACH CONCURRENTLY");
 	paxos_ddl_begin_statement(u, attach ? "ATTACH PARTITION" : "DETACH PARTITION");
 	if (attach && becomes_local(table, p->name))
 	{
@@ -608,8 +679,6 @@ paxos_partition_alter(PaxosUtility *u, AlterTableStmt *stmt, Oid table)
 		paxos_utility_next(u);
 		return true;
 	}
-	if (p->concurrent)
-		refuse_concurrently(u, table);
 	op.kind = PAXOS_DDL_ALTER;
 	op.flags = attach ? PAXOS_DDL_BESIDE : 0;
 	op.owner = GetUserNameFromId(GetUserId(), false);
@@ -619,6 +688,8 @@ paxos_partition_alter(PaxosUtility *u, AlterTableStmt *stmt, Oid table)
 	PAXOS_TRIAL();
 	{
 		Oid child = RangeVarGetRelid(p->name, AccessShareLock, false);
+		PartitionCmd *tried =
+			castNode(PartitionCmd, linitial_node(AlterTableCmd, changed->cmds)->def);
 		List *around;
 		List *relids;
 		List *below;
@@ -646,8 +717,8 @@ paxos_partition_alter(PaxosUtility *u, AlterTableStmt *stmt, Oid table)
 		before = paxos_partition_indexes(below);
 
 		changed->relation = paxos_copy_name(table);
-		castNode(PartitionCmd, linitial_node(AlterTableCmd, changed->cmds)->def)->name =
-			paxos_copy_name(child);
+		tried->name = paxos_copy_name(child);
+		tried->concurrent = false;
 		paxos_utility_next(&trial_u);
 		CommandCounterIncrement();
 
@@ -666,6 +737,8 @@ paxos_partition_alter(PaxosUtility *u, AlterTableStmt *stmt, Oid table)
 		AtEOXact_GUC(true, nest_level);
 		op.sql = out.data;
 		paxos_ddl_check_dependencies(&op, paxos_copy_of(paxos_tree_top(table)), InvalidOid);
+		if (p->concurrent)
+			detach_concurrently(&op, table, child);
 	}
 	PAXOS_END_TRIAL();
 

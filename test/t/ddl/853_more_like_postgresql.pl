@@ -60,7 +60,6 @@ CREATE TABLE countdown (n int) PARTITION BY RANGE (n backwards)
 CREATE TABLE countdown_1 PARTITION OF countdown FOR VALUES FROM (9) TO (0)
 INSERT INTO countdown VALUES (9), (1)
 SQL
-$n2->fails('ALTER TABLE seat DETACH PARTITION seat_1 CONCURRENTLY', '0A000', qr/CONCURRENTLY is not supported/, 'none is detached concurrently');
 is($n2->sql(q{SELECT count(*) FROM paxos.alarms WHERE alarm = 'command failed'}), 0, 'no error has held up the log');
 
 # The values of a row are shown only to a role that may read them.
