@@ -55,7 +55,6 @@ SELECT n FROM a WHERE id = 6;
 -- without a primary key, and with one later
 CREATE TABLE b (id int, v int) USING paxos;
 INSERT INTO b VALUES (1, 1), (1, 2), (NULL, 3);
-ALTER TABLE b ADD PRIMARY KEY (v) DEFERRABLE;
 ALTER TABLE b ADD PRIMARY KEY (id);
 ALTER TABLE b ADD CONSTRAINT by_v PRIMARY KEY (v);
 UPDATE b SET id = v WHERE v > 1;

@@ -123,7 +123,6 @@ DROP TABLE keyless;
 -- what a definition may not have
 CREATE TEMP TABLE bad (id int PRIMARY KEY) USING paxos;
 CREATE TABLE pg_temp.bad (id int PRIMARY KEY) USING paxos;
-CREATE TABLE bad (id int PRIMARY KEY DEFERRABLE) USING paxos;
 CREATE TABLE bad (id text PRIMARY KEY REFERENCES paxos.kv) USING paxos;
 CREATE TABLE bad (id int PRIMARY KEY, FOREIGN KEY (id) REFERENCES paxos.tables) USING paxos;
 CREATE TABLE alike (LIKE twins INCLUDING ALL) USING paxos;

@@ -77,7 +77,6 @@ CREATE TABLE bad (id posint PRIMARY KEY) USING paxos;
 CREATE TABLE bad (id int PRIMARY KEY, x regclass) USING paxos;
 CREATE TABLE bad (id int PRIMARY KEY, x regrole[]) USING paxos;
 CREATE TABLE bad (id int PRIMARY KEY, x aclitem) USING paxos;
-CREATE TABLE bad (id int PRIMARY KEY, x information_schema.cardinal_number) USING paxos;
 DROP TYPE mood, pair;
 DROP DOMAIN posint;
 

@@ -33,6 +33,7 @@
 #include "base/shmem.h"
 #include "base/trial.h"
 #include "command/result.h"
+#include "command/value_check.h"
 #include "core/px_table.h"
 #include "ddl/conversion_lock.h"
 #include "ddl/inventory.h"
@@ -351,6 +352,10 @@ convert(PaxosConversion *conversion)
 	PaxosDdlOp op;
 	MemoryContext old;
 	ListCell *lc;
+
+	/* Rows can have been written since the dry run. */
+	foreach (lc, paxos_tables_among(conversion->objects))
+		paxos_value_check_stored(lfirst_oid(lc));
 
 	/* The snapshot refers to the objects that are replicated already by their names. */
 	foreach (lc, paxos_object_ids())

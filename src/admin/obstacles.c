@@ -52,6 +52,7 @@
 #include "base/scratch_name.h"
 #include "base/stand_aside.h"
 #include "base/trial.h"
+#include "command/value_check.h"
 #include "core/px_table.h"
 #include "ddl/inventory.h"
 #include "ddl/members.h"
@@ -487,6 +488,12 @@ check_dependents(void *table)
 }
 
 static void
+check_values(void *table)
+{
+	paxos_value_check_stored(((Table *) table)->relid);
+}
+
+static void
 describe_table(Search *search, Table *table)
 {
 	Relation rel;
@@ -495,6 +502,7 @@ describe_table(Search *search, Table *table)
 	search->object = table->description;
 	(void) passes(search, check_logged, table);
 	(void) passes(search, check_dependents, table);
+	(void) passes(search, check_values, table);
 	paxos_snapshot_open_tables(list_make1_oid(table->relid), false);
 	table->has_obstacle = !passes(search, describe_statements, table);
 	paxos_snapshot_close();

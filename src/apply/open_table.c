@@ -13,17 +13,16 @@
 #include "access/table.h"
 #include "access/tableam.h"
 #include "catalog/pg_class.h"
-#include "catalog/pg_index.h"
 #include "executor/executor.h"
 #include "utils/inval.h"
 #include "utils/lsyscache.h"
 #include "utils/memutils.h"
 #include "utils/rel.h"
-#include "utils/syscache.h"
 
 #include "apply/new_rows.h"
 #include "apply/open_table.h"
 #include "apply/pending_index.h"
+#include "base/compat.h"
 #include "base/invalidation.h"
 #include "command/row_key.h"
 #include "session/yield.h"
@@ -100,31 +99,6 @@ paxos_apply_forget(void)
 	paxos_table_forget();
 	if (infos != NULL)
 		forget_infos();
-}
-
-/* The primary key index, whether deferrable or not; InvalidOid if none. */
-static Oid
-primary_key_index(Relation rel)
-{
-	List *indexes = RelationGetIndexList(rel);
-	Oid result = InvalidOid;
-	ListCell *lc;
-
-	foreach (lc, indexes)
-	{
-		HeapTuple tuple = SearchSysCache1(INDEXRELID, ObjectIdGetDatum(lfirst_oid(lc)));
-
-		if (HeapTupleIsValid(tuple))
-		{
-			Form_pg_index form = (Form_pg_index) GETSTRUCT(tuple);
-
-			if (form->indisprimary && form->indisvalid)
-				result = form->indexrelid;
-			ReleaseSysCache(tuple);
-		}
-	}
-	list_free(indexes);
-	return result;
 }
 
 void
@@ -207,7 +181,7 @@ rel_info(Relation rel)
 		fmgr_info_cxt(input, &column->base_input, info->cxt);
 	}
 
-	info->pk_index = primary_key_index(rel);
+	info->pk_index = PaxosPrimaryKeyIndex(rel);
 	pk = OidIsValid(info->pk_index) ? index_open(info->pk_index, RowExclusiveLock) : NULL;
 	info->n_key = pk != NULL ? IndexRelationGetNumberOfKeyAttributes(pk) : 0;
 	for (int i = 0; i < info->n_key; i++)

@@ -12,6 +12,8 @@
 #include "postgres.h"
 
 #include "access/detoast.h"
+#include "access/table.h"
+#include "access/tableam.h"
 #include "access/transam.h"
 #include "catalog/pg_type.h"
 #include "mb/pg_wchar.h"
@@ -21,6 +23,8 @@
 #include "utils/date.h"
 #include "utils/guc.h"
 #include "utils/lsyscache.h"
+#include "utils/rel.h"
+#include "utils/snapmgr.h"
 #include "utils/timestamp.h"
 
 #include "base/error.h"
@@ -133,12 +137,56 @@ read_back(Oid type, int32 typmod, const char *text, bool at_slot)
 			 at_slot ? 0 : errhint("See the server log for the reason.")));
 }
 
+/* Any other configuration can be missing on a node, or be dropped, which leaves a different OID on each. */
+static void
+check_configuration(Oid config)
+{
+	const char *name = paxos_built_in_configuration(config);
+
+	if (name == NULL)
+		ereport(ERROR,
+				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+				 errmsg("a consensus table can store only built-in text search configurations"),
+				 errhint("Store the name in a column of type text.")));
+	if (strcmp(name, "pg_catalog.estonian") == 0 && !paxos_all_run_postgres(18))
+		ereport(
+			ERROR,
+			(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+			 errmsg("text search configuration \"%s\" needs PostgreSQL 18 on all members", name)));
+}
+
+static void
+check_configurations(Relation rel, int attnum)
+{
+	Snapshot snapshot = RegisterSnapshot(GetLatestSnapshot());
+	TableScanDesc scan = table_beginscan(rel, snapshot, 0, NULL);
+	TupleTableSlot *row = table_slot_create(rel, NULL);
+	List *seen = NIL;
+
+	while (table_scan_getnextslot(scan, ForwardScanDirection, row))
+	{
+		bool isnull;
+		Oid config = DatumGetObjectId(slot_getattr(row, attnum, &isnull));
+
+		CHECK_FOR_INTERRUPTS();
+		if (isnull || list_member_oid(seen, config))
+			continue;
+		check_configuration(config);
+		seen = lappend_oid(seen, config);
+	}
+	ExecDropSingleTupleTableSlot(row);
+	table_endscan(scan);
+	UnregisterSnapshot(snapshot);
+}
+
 void
 paxos_value_check_sent(Oid type, int32 typmod, Datum value, const char *text)
 {
 	bool is_long;
 	int nest_level;
 
+	if (type == REGCONFIGOID)
+		check_configuration(DatumGetObjectId(value));
 	if (is_string(type) || is_json(type))
 		check_encoding(text, strlen(text));
 	if (is_plain_value(type, value))
@@ -189,4 +237,18 @@ paxos_value_check_computed(Oid type, int32 typmod, Datum value)
 	paxos_nesting_check_value(type, value);
 	if (!is_json(type))
 		read_back(type, typmod, paxos_fixed_text(type, value), true);
+}
+
+void
+paxos_value_check_stored(Oid relid)
+{
+	Relation rel = table_open(relid, AccessShareLock);
+
+	for (int i = 0; RELKIND_HAS_TABLE_AM(rel->rd_rel->relkind) && i < RelationGetDescr(rel)->natts;
+		 i++)
+	{
+		if (TupleDescAttr(RelationGetDescr(rel), i)->atttypid == REGCONFIGOID)
+			check_configurations(rel, i + 1);
+	}
+	table_close(rel, NoLock);
 }

@@ -20,4 +20,7 @@ extern void paxos_value_check_key(const FormData_pg_attribute *column, Datum val
 /* The same for a value that a command has computed.  The verdict is the same on every node. */
 extern void paxos_value_check_computed(Oid type, int32 typmod, Datum value);
 
+/* For a table that is converted with its rows in place.  It is read only if it has a column of type regconfig. */
+extern void paxos_value_check_stored(Oid relid);
+
 #endif /* PAXOS_COMMAND_VALUE_CHECK_H */

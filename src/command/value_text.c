@@ -10,7 +10,9 @@
  */
 #include "postgres.h"
 
+#include "access/htup_details.h"
 #include "access/transam.h"
+#include "catalog/pg_ts_config.h"
 #include "catalog/pg_type.h"
 #include "miscadmin.h"
 #include "pgtime.h"
@@ -21,6 +23,7 @@
 #include "utils/fmgroids.h"
 #include "utils/guc.h"
 #include "utils/lsyscache.h"
+#include "utils/syscache.h"
 #include "utils/typcache.h"
 #include "utils/xml.h"
 
@@ -107,6 +110,21 @@ use_monetary_locale(char *locale)
 	locale_monetary = locale;
 }
 
+char *
+paxos_built_in_configuration(Oid config)
+{
+	HeapTuple tuple = config < FirstNormalObjectId
+						  ? SearchSysCache1(TSCONFIGOID, ObjectIdGetDatum(config))
+						  : NULL;
+	char *name;
+
+	if (!HeapTupleIsValid(tuple))
+		return NULL;
+	name = psprintf("pg_catalog.%s", NameStr(((Form_pg_ts_config) GETSTRUCT(tuple))->cfgname));
+	ReleaseSysCache(tuple);
+	return name;
+}
+
 /* The variables are exchanged around the call, which reads them and cannot change them. */
 char *
 paxos_fixed_output(FmgrInfo *output, Datum value)
@@ -121,6 +139,10 @@ paxos_fixed_output(FmgrInfo *output, Datum value)
 	static pg_tz *gmt = NULL;
 	char *text;
 
+	/* Its output function depends on the search path. */
+	if (output->fn_oid == F_REGCONFIGOUT &&
+		(text = paxos_built_in_configuration(DatumGetObjectId(value))) != NULL)
+		return text;
 	if (gmt == NULL)
 		gmt = pg_tzset("GMT"); /* built in, needs no file */
 

@@ -25,4 +25,7 @@ extern FmgrInfo *paxos_outputs(TupleDesc desc);
 
 extern bool paxos_is_integer(Oid type);
 
+/* The qualified name of a text search configuration that initdb has created; NULL for any other OID. */
+extern char *paxos_built_in_configuration(Oid config);
+
 #endif /* PAXOS_COMMAND_VALUE_TEXT_H */

@@ -51,6 +51,7 @@
 #include "base/own_objects.h"
 #include "command/command.h"
 #include "command/portable.h"
+#include "command/value_check.h"
 #include "command/value_text.h"
 #include "ddl/alter_clauses.h"
 #include "ddl/copy.h"
@@ -322,7 +323,7 @@ deparse_using(PaxosAlter *s, Oid copy, const AlterTableCmd *cmd, const char *que
 	if (exprType(expr) == UNKNOWNOID)
 		expr = coerce_type(pstate, expr, UNKNOWNOID, type, -1, COERCION_ASSIGNMENT,
 						   COERCE_IMPLICIT_CAST, -1);
-	by_origin = (def->raw_default != NULL && calls_own(expr, NULL)) ||
+	by_origin = type == REGCONFIGOID || (def->raw_default != NULL && calls_own(expr, NULL)) ||
 				!is_same_everywhere(pstate, expr, type, typmod);
 	s->op.may_take_long |= !by_origin && paxos_portable_takes_long(expr);
 	if (by_origin)
@@ -362,7 +363,10 @@ value_now(Relation rel, AttrNumber attnum, Node *expr)
 
 	if (isnull)
 		return pstrdup("NULL");
-	text = pstrdup(quote_literal_cstr(paxos_fixed_text(att->atttypid, value)));
+	text = paxos_fixed_text(att->atttypid, value);
+	if (att->atttypid == REGCONFIGOID)
+		paxos_value_check_sent(att->atttypid, att->atttypmod, value, text);
+	text = quote_literal_cstr(text);
 	FreeExecutorState(estate);
 	return text;
 }

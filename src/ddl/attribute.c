@@ -134,7 +134,7 @@ needs_rebuild(const Change *change, const ObjectAddress *index)
 	return needs;
 }
 
-/* Hash partitioning by a user's type is not possible. */
+/* Hash partitioning by a composite type is not possible. */
 static void
 check_partition_key(const Change *change, Relation rel)
 {

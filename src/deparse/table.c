@@ -69,6 +69,7 @@
 #include "deparse/table_query.h"
 #include "deparse/table_rules.h"
 #include "tables/constraint.h"
+#include "tables/extension.h"
 #include "tables/matview.h"
 #include "tables/object.h"
 #include "tables/object_use.h"
@@ -175,12 +176,13 @@ PG_FUNCTION_INFO_V1(paxos_table_statement);
 
 /*
  * Types whose text does not mean the same everywhere: object ids differ between
- * nodes, and roles may.
+ * nodes, and roles may.  The values of a regconfig column are checked one by one (command/value_check.c), which is not
+ * done within other types.
  */
 void
 paxos_ddl_check_type(const char *column, Oid type)
 {
-	const char *why = paxos_object_type_trouble(type);
+	const char *why = type == REGCONFIGOID ? NULL : paxos_object_type_trouble(type);
 
 	if (why != NULL)
 		ereport(ERROR, (errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
@@ -192,10 +194,6 @@ paxos_ddl_check_type(const char *column, Oid type)
 static void
 check_constraint(Form_pg_constraint con)
 {
-	if (con->condeferrable && con->contype == CONSTRAINT_PRIMARY)
-		paxos_ddl_not_supported("a deferrable primary key",
-								"Replication identifies rows by their primary key, so it must "
-								"be unique at all times.");
 	if (PaxosWithoutOverlaps(con))
 		paxos_ddl_not_supported("WITHOUT OVERLAPS", "Use an EXCLUDE constraint.");
 }
@@ -760,6 +758,16 @@ paxos_deparse_bound(Oid relid)
 	return result;
 }
 
+/* The hash of an enum is that of an OID, and other types can contain one.  An extension's own functions are trusted. */
+static bool
+hashes_alike(Oid type)
+{
+	type = getBaseType(type);
+	return type < FirstUnpinnedObjectId ||
+		   (get_typtype(type) == TYPTYPE_BASE && !type_is_array(type) &&
+			paxos_extension_trusted(TypeRelationId, type));
+}
+
 static void
 check_partition_key(Relation rel)
 {
@@ -769,14 +777,15 @@ check_partition_key(Relation rel)
 	{
 		paxos_ddl_check_collation(RelationGetRelationName(rel), key->partcollation[i]);
 
-		/* An enum's hash is one of numbers that each node gives by itself. */
-		if (key->strategy == PARTITION_STRATEGY_HASH &&
-			getBaseType(key->parttypid[i]) >= FirstUnpinnedObjectId)
+		/* Even the OIDs of built-in configurations differ between major versions. */
+		if (key->parttypid[i] == REGCONFIGOID)
+			paxos_ddl_not_supported("a partition key of type regconfig", NULL);
+		if (key->strategy == PARTITION_STRATEGY_HASH && !hashes_alike(key->parttypid[i]))
 			ereport(ERROR, (errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 							errmsg("a consensus table cannot be partitioned by hash of type %s",
 								   format_type_be(key->parttypid[i])),
 							errdetail("Nodes may compute different hash values."),
-							errhint("Use a column of a built-in type.")));
+							errhint("Use a built-in type, or a base type of an extension.")));
 	}
 }
 

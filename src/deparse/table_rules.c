@@ -28,6 +28,7 @@
 #include "optimizer/optimizer.h"
 #include "utils/fmgroids.h"
 #include "utils/lsyscache.h"
+#include "utils/partcache.h"
 #include "utils/rel.h"
 #include "utils/syscache.h"
 
@@ -285,6 +286,60 @@ refuse_whole_row(const ObjectAddress *relation, const char *where)
 								"Pass the columns that the expression needs instead of the row.");
 }
 
+/* A table with such a key counts as one without a primary key, whose rows version 1.1 cannot change. */
+static void
+check_deferrable_key(Oid index)
+{
+	Relation rel = index_open(index, AccessShareLock);
+
+	if (rel->rd_index->indisprimary && !rel->rd_index->indimmediate)
+		paxos_version_require(PAXOS_VERSION_1_2, "deferrable primary keys");
+	index_close(rel, AccessShareLock);
+}
+
+/* A member of version 1.1 could not describe the table for a snapshot. */
+static void
+check_hash_key(Oid relid)
+{
+	Relation rel = table_open(relid, NoLock);
+	PartitionKey key = RelationGetPartitionKey(rel);
+
+	for (int i = 0; key->strategy == PARTITION_STRATEGY_HASH && i < key->partnatts; i++)
+	{
+		if (getBaseType(key->parttypid[i]) >= FirstUnpinnedObjectId)
+			paxos_version_require(PAXOS_VERSION_1_2,
+								  "hash partitioning by the type of an extension");
+	}
+	table_close(rel, NoLock);
+}
+
+static void
+check_column_types(Oid relid)
+{
+	Relation rel = table_open(relid, NoLock);
+	ListCell *lc;
+
+	/* A session of version 1.1 would send the values in its own locale. */
+	if (paxos_type_has_money(rel->rd_rel->reltype, -1))
+		paxos_version_require(PAXOS_VERSION_1_2, "columns of type money");
+	foreach (lc, paxos_types_within(rel->rd_rel->reltype))
+	{
+		if (lfirst_oid(lc) == REGCONFIGOID || paxos_is_standard_domain(lfirst_oid(lc)))
+			paxos_version_require(PAXOS_VERSION_1_2,
+								  "columns of type regconfig or a domain of information_schema");
+	}
+
+	/* Only values that a session sends are checked (command/value_check.c). */
+	for (int i = 0; i < RelationGetNumberOfAttributes(rel); i++)
+	{
+		Form_pg_attribute att = TupleDescAttr(RelationGetDescr(rel), i);
+
+		if (att->atttypid == REGCONFIGOID && att->attgenerated != '\0')
+			paxos_ddl_not_supported("a generated column of type regconfig", "Use a trigger.");
+	}
+	table_close(rel, NoLock);
+}
+
 void
 paxos_ddl_check_dependencies(PaxosDdlOp *op, Oid relid, Oid parent)
 {
@@ -414,17 +469,18 @@ paxos_ddl_check_dependencies(PaxosDdlOp *op, Oid relid, Oid parent)
 		{
 			refuse_whole_row(&parts.at[i], "an index");
 			paxos_check_key_types(parts.at[i].objectId);
+			check_deferrable_key(parts.at[i].objectId);
 		}
 		if (kind == RELKIND_PARTITIONED_TABLE)
+		{
 			refuse_whole_row(&parts.at[i], "a partition key");
+			check_hash_key(parts.at[i].objectId);
+		}
 		if (kind != RELKIND_RELATION && kind != RELKIND_PARTITIONED_TABLE)
 			continue;
 		paxos_ddl_check_column_names(parts.at[i].objectId);
 		check_origin_only(parts.at[i].objectId);
-
-		/* A session of version 1.1 would send the values in its own locale. */
-		if (paxos_type_has_money(get_rel_type_id(parts.at[i].objectId), -1))
-			paxos_version_require(PAXOS_VERSION_1_2, "columns of type money");
+		check_column_types(parts.at[i].objectId);
 		paxos_code_check_table(op, parts.at[i].objectId);
 		paxos_portable_check_table(parts.at[i].objectId);
 		op->may_take_long |= paxos_portable_table_takes_long(parts.at[i].objectId);

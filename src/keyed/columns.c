@@ -165,10 +165,7 @@ describe_column(PaxosApiColumn *c, Form_pg_attribute att, MemoryContext context)
 	c->can_subtract = has_own_operator("-", c->type);
 }
 
-/*
- * The primary key's columns, in its order.  Every consensus table has one;
- * ddl/table.c sees to it.
- */
+/* The primary key's columns, in its order. */
 static void
 describe_key(PaxosApiTable *t, Relation rel)
 {

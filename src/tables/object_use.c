@@ -694,6 +694,12 @@ paxos_object_collation_is_shared(Oid collation)
 		   paxos_object_id(CollationRelationId, collation) != 0;
 }
 
+bool
+paxos_is_standard_domain(Oid type)
+{
+	return type < FirstNormalObjectId && get_typtype(type) == TYPTYPE_DOMAIN;
+}
+
 const char *
 paxos_object_type_trouble(Oid type)
 {
@@ -705,8 +711,9 @@ paxos_object_type_trouble(Oid type)
 	check_stack_depth();
 	CHECK_FOR_INTERRUPTS();
 
-	/* Columns can have it, but the expressions of keyed operations cannot. */
-	if (type == MONEYOID || type == MONEYARRAYOID)
+	/* Columns can have these, but the expressions of keyed operations cannot. */
+	if (type == MONEYOID || type == MONEYARRAYOID ||
+		paxos_is_standard_domain(OidIsValid(element) ? element : type))
 		return NULL;
 	if (type < FirstNormalObjectId)
 		return paxos_expr_type_trouble(type);

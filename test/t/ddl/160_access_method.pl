@@ -71,7 +71,7 @@ $n1->sql($_)
   for "CREATE TABLE v_base (id int PRIMARY KEY)", "CREATE VIEW v_view AS SELECT * FROM v_base",
   "CREATE TABLE fk_parent (id int PRIMARY KEY)", "CREATE TABLE fk_child (id int REFERENCES fk_parent)",
   "CREATE TABLE here_and_there (id int)", "CREATE TABLE typed (id int PRIMARY KEY, o regclass)",
-  "CREATE TABLE d (id int PRIMARY KEY DEFERRABLE)",
+  "CREATE TABLE d (id int PRIMARY KEY)",
   "CREATE UNLOGGED TABLE ul (id int)", "CREATE TABLE parts (id int) PARTITION BY RANGE (id)", "CREATE TABLE kids () INHERITS (v_base)",
   "CREATE TABLE st (a int, b int)", "CREATE STATISTICS st_s ON a, b FROM st",
   "CREATE TABLE rls (a int)", "ALTER TABLE rls ENABLE ROW LEVEL SECURITY";
@@ -82,7 +82,6 @@ my @refused = (
 	[ fk_child => '0A000', qr/foreign key/ ],
 	[ here_and_there => '55000', qr/node "node2".*relation "here_and_there" already exists in schema "\w+" on that node/ ],
 	[ typed => '0A000', qr/column "o" of type regclass is not supported for a consensus table/ ],
-	[ d => '0A000', qr/deferrable/ ],
 	[ ul => '0A000', qr/UNLOGGED/ ],
 	[ parts => '0A000', qr/partition/ ],
 	[ st => '0A000', qr/extended statistics/ ],

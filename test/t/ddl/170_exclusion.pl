@@ -22,8 +22,6 @@ my $constraints = "SELECT string_agg(conrelid::regclass || ' ' || conname || ' '
 is($c->same_everywhere($constraints, 'constraints'),
 	'booking booking_during_excl EXCLUDE USING gist (during WITH &&); loose only_once UNIQUE (v) DEFERRABLE; '
 	  . 'place place_at_key UNIQUE (at) DEFERRABLE INITIALLY DEFERRED; place place_now_key UNIQUE (now) DEFERRABLE', 'are as they were written');
-$n[0]->fails("CREATE TABLE t (id int PRIMARY KEY DEFERRABLE) USING paxos", '0A000', qr/a deferrable primary key/, 'but no deferrable primary key');
-$n[0]->fails("ALTER TABLE loose ADD PRIMARY KEY (v) DEFERRABLE", '0A000', qr/a deferrable primary key/, 'nor later');
 
 # Where a statement runs.
 $n[0]->sql("INSERT INTO booking VALUES (1, '[1,5)'), (2, '[5,9)')");

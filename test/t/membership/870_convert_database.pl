@@ -76,7 +76,6 @@ CREATE VIEW bad.ambiguous AS SELECT bad.overloaded(1);
 CREATE FUNCTION bad.overloaded(a int, b int DEFAULT 0) RETURNS int LANGUAGE sql RETURN 2;
 CREATE TABLE bad.innocent (id int REFERENCES bad.columns);
 CREATE VIEW bad.innocent_view AS SELECT * FROM bad.columns;
-CREATE TABLE bad.deferred (id int PRIMARY KEY DEFERRABLE);
 CREATE UNLOGGED TABLE bad.cache (id int);
 CREATE TABLE bad.doubled (id serial);
 ALTER TABLE bad.doubled ALTER id SET DEFAULT nextval('bad.doubled_id_seq') * 2;
@@ -95,7 +94,7 @@ my @expected = (
 	qr/^table bad.noon: cannot use "other"/, qr/^table bad.noon: not every node could execute function bad.unverified/,
 	qr/^view bad.ambiguous: /, qr/^function bad.overloaded\(integer\): /, qr/^function bad.overloaded\(integer,integer\): /,
 	qr/^table bad.columns: column "a" of type regclass/, qr/^table bad.columns: column "b" of type regproc/,
-	qr/^table bad.deferred: a deferrable primary key/, qr/^table bad.doubled: default .* of column id/,
+	qr/^table bad.doubled: default .* of column id/,
 	qr/^access method bad: /, qr/^table bad.stored: .*access method bad/, qr/^type bad.shell: /);
 my @found = split /\n/, $n1->sql("SET TimeZone = 'UTC+2'; $obstacles");
 is(scalar @found, scalar @expected, 'the dry run lists all obstacles, and nothing that merely uses one') or diag(join "\n", @found);
