@@ -619,13 +619,9 @@ alter_table(PaxosUtility *u, AlterTableStmt *stmt, Oid table)
 		if (s.op.settings == NULL)
 			send_settings(&s);
 	}
-	if (superuser() && !paxos_tree_has_owner(table, s.owner))
-	{
+	s.op.flags |= PAXOS_DDL_AS_OWNER;
+	if (superuser() && !paxos_tree_has_owner(table, s.owner) && paxos_ddl_use_superuser(&s.op))
 		s.owner = GetUserId();
-		s.op.owner = GetUserNameFromId(s.owner, false);
-	}
-	else
-		s.op.flags |= PAXOS_DDL_AS_OWNER;
 	try_alter(&s, stmt);
 	if (s.sql.len == 0)
 		return paxos_alter_nothing(&s, CMDTAG_ALTER_TABLE);

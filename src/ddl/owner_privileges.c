@@ -39,15 +39,20 @@ may_use_superuser(const PaxosDdlOp *op)
 }
 
 bool
-paxos_ddl_role_may(PaxosDdlOp *op, Oid nsp, AclMode mode)
+paxos_ddl_use_superuser(PaxosDdlOp *op)
 {
-	if (!OidIsValid(nsp) ||
-		PaxosSchemaAclCheck(nsp, paxos_ddl_role_here(op->owner), mode) == ACLCHECK_OK)
-		return true;
 	if (!may_use_superuser(op))
 		return false;
 	op->owner = PAXOS_DDL_SUPERUSER;
 	return true;
+}
+
+bool
+paxos_ddl_role_may(PaxosDdlOp *op, Oid nsp, AclMode mode)
+{
+	return !OidIsValid(nsp) ||
+		   PaxosSchemaAclCheck(nsp, paxos_ddl_role_here(op->owner), mode) == ACLCHECK_OK ||
+		   paxos_ddl_use_superuser(op);
 }
 
 static void

@@ -10,10 +10,10 @@
 #include "base/utility.h"
 #include "command/command.h"
 
-/*
- * Does the role of the command have this privilege on the schema?  If not, and the statement is a superuser's, a
- * superuser becomes that role.
- */
+/* For a command that its table's owner could not execute.  If a superuser has issued it, a superuser becomes its role. */
+extern bool paxos_ddl_use_superuser(PaxosDdlOp *op);
+
+/* Does the role of the command have this privilege on the schema, or can it be replaced in that way? */
 extern bool paxos_ddl_role_may(PaxosDdlOp *op, Oid nsp, AclMode mode);
 
 /* The same for USAGE.  Raises 42501 instead of returning false. */

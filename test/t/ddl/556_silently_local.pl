@@ -11,8 +11,8 @@ $node->sql(q{SET paxos.ddl = 'database'; CREATE UNLOGGED SEQUENCE earlier});
 $node->sql('SELECT paxos_replicate_new_objects()');
 $node->sql('CREATE TABLE t (id int NOT NULL); CREATE TABLE audit (id int, tag text) USING heap');
 
-$node->fails('CREATE UNLOGGED SEQUENCE u', '0A000', qr/unlogged sequences cannot be replicated/, 'an unlogged sequence');
-is($node->sql(q{SET paxos.ddl = 'tables'; CREATE UNLOGGED SEQUENCE u; SELECT paxos_sequence_mode('u') IS NULL}), 't', 'can be asked for');
+is($node->sql(q{CREATE UNLOGGED SEQUENCE logged; SELECT paxos_sequence_mode('logged')}), 'ordered', 'an unlogged sequence is replicated');
+is($node->sql(q{SET paxos.ddl = 'tables'; CREATE UNLOGGED SEQUENCE u; SELECT paxos_sequence_mode('u') IS NULL}), 't', 'a local one can be asked for');
 like($node->try('CREATE UNLOGGED SEQUENCE IF NOT EXISTS u')->{err}, qr/NOTICE: .*already exists/, 'and IF NOT EXISTS finds it');
 is($node->sql(q{CREATE UNLOGGED TABLE l (id serial) USING heap; CREATE SEQUENCE ls OWNED BY audit.id; SELECT nextval('ls')}), 1,
 	'local tables have local sequences');

@@ -104,6 +104,7 @@ $alone->fails("BEGIN ISOLATION LEVEL SERIALIZABLE; $_ SET transaction_isolation 
 
 # The text of these would name the copy on which they are tried, and no node could apply it.
 $alone->sql(q{CREATE TABLE t (a serial, b int); CREATE INDEX i ON t (b); CREATE FUNCTION known(regclass) RETURNS bool RETURN true});
+$alone->sql(q{SELECT paxos_set_sequence_mode('t_a_seq', 'interleaved')});
 $alone->sql(q{SET paxos.ddl = tables; CREATE TABLE mine (a text DEFAULT 'mine'::regclass) USING heap});
 for my $sql (q{ALTER TABLE t ALTER b SET DEFAULT nextval('t_a_seq') * 2}, q{ALTER TABLE t ALTER b SET DEFAULT 'i'::regclass::int},
 	q{ALTER TABLE t ALTER b SET DEFAULT (ROW(1, 2)::t).a}, q{ALTER TABLE t ADD c text DEFAULT 't'::regclass},

@@ -21,6 +21,9 @@ ALTER TABLE closed.p OWNER TO app;
 SQL
 $n1->sql(q{CREATE FUNCTION own.nextval(regclass) RETURNS bigint STABLE RETURN 7; CREATE TABLE own.other (id serial PRIMARY KEY)}, user => 'app');
 
+# An ordered sequence would become an object that any default can use.
+$n1->sql(q{SELECT paxos_set_sequence_mode('own.other_id_seq', 'interleaved')});
+
 my %defaults = (a => q{nextval('pg_index'::regclass)}, b => q{own.nextval('pg_proc'::regclass)}, c => q{own.nextval('pg_am'::regclass)});
 for my $column (sort keys %defaults)
 {
