@@ -12,6 +12,7 @@
 #include "catalog/pg_class.h"
 #include "catalog/pg_type.h"
 #include "executor/executor.h"
+#include "hooks/unreplicated.h"
 #include "miscadmin.h"
 #include "parser/analyze.h"
 #include "parser/parsetree.h"
@@ -196,6 +197,7 @@ executor_start(QueryDesc *query, int flags)
 			if ((flags & EXEC_FLAG_EXPLAIN_ONLY) != 0)
 				continue;
 			paxos_own_check(rte->relid);
+			paxos_unreplicated_check_catalog(rte->relid);
 			if (paxos_is_consensus_table(rte->relid))
 			{
 				paxos_writeset_changes(rte->relid);

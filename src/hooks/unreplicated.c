@@ -13,12 +13,16 @@
 #include "postgres.h"
 
 #include "access/transam.h"
+#include "catalog/catalog.h"
 #include "catalog/dependency.h"
 #include "catalog/namespace.h"
 #include "catalog/pg_class.h"
 #include "catalog/pg_extension.h"
+#include "catalog/pg_statistic.h"
+#include "catalog/pg_statistic_ext_data.h"
 #include "commands/comment.h"
 #include "commands/extension.h"
+#include "miscadmin.h"
 #include "tcop/utility.h"
 #include "utils/lsyscache.h"
 
@@ -58,6 +62,23 @@ paxos_unreplicated_check_large_object(void)
 	if (paxos_replicates_all_ddl())
 		reject("creating a large object",
 			   "Large objects are not replicated.  Columns of type bytea are.");
+}
+
+/* Migrations edit pg_enum, for example.  Other nodes could then not apply the rows that use the new label. */
+void
+paxos_unreplicated_check_catalog(Oid relid)
+{
+	if (!IsCatalogRelationOid(relid) || get_rel_relkind(relid) != RELKIND_RELATION ||
+		relid == StatisticRelationId || relid == StatisticExtDataRelationId || !superuser() ||
+		!paxos_replicates_all_ddl())
+		return;
+
+	/* These also hold what is local by nature, such as reltuples and other databases. */
+	if (relid != RelationRelationId && !IsSharedRelation(relid))
+		reject(psprintf("changing system catalog %s directly", get_rel_name(relid)),
+			   "Only DDL statements are replicated.");
+	ereport(WARNING, (errmsg("system catalog %s is changed on this node only", get_rel_name(relid)),
+					  errhint("Use DDL statements to change all nodes.")));
 }
 
 /* InvalidOid also for this one, which the manual has updated on each node. */

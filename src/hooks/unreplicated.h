@@ -14,4 +14,7 @@ extern void paxos_unreplicated_warn(Node *stmt);
 /* Call this when a large object has been created. */
 extern void paxos_unreplicated_check_large_object(void);
 
+/* Call this for each relation that an INSERT, UPDATE or DELETE changes. */
+extern void paxos_unreplicated_check_catalog(Oid relid);
+
 #endif /* PAXOS_HOOKS_UNREPLICATED_H */

@@ -17,7 +17,7 @@ like($node->try('CREATE UNLOGGED SEQUENCE IF NOT EXISTS u')->{err}, qr/NOTICE: .
 is($node->sql(q{CREATE UNLOGGED TABLE l (id serial) USING heap; CREATE SEQUENCE ls OWNED BY audit.id; SELECT nextval('ls')}), 1,
 	'local tables have local sequences');
 is($node->sql(q{CREATE SEQUENCE s OWNED BY NONE; SELECT paxos_sequence_mode('s')}), 'ordered', 'OWNED BY NONE is replicated');
-$node->fails('CREATE SEQUENCE o OWNED BY t.id', '0A000', qr/consensus table/, 'OWNED BY a consensus table');
+is($node->sql(q{CREATE SEQUENCE o OWNED BY t.id; SELECT paxos_sequence_mode('o')}), 'ordered', 'OWNED BY a consensus table');
 $node->fails('ALTER SEQUENCE s SET UNLOGGED', '0A000', qr/./, 'SET UNLOGGED');
 
 $node->sql(<<'END');
@@ -32,5 +32,9 @@ is($node->sql('CREATE TABLE b () USING heap; SELECT tag FROM audit'), 'CREATE TA
 $node->sql('TRUNCATE audit; ALTER EVENT TRIGGER audit ENABLE ALWAYS');
 is($node->sql('CREATE TABLE a (id int); SELECT tag FROM audit'), 'CREATE TABLE', 'with ENABLE ALWAYS the row is written once');
 is($node->sql('TRUNCATE audit; BEGIN; CREATE TABLE c (id int); COMMIT; SELECT tag FROM audit'), 'CREATE TABLE', 'in a transaction, too');
+
+$node->sql(q{CREATE TYPE mood AS ENUM ('ok')});
+$node->fails(q{UPDATE pg_enum SET enumlabel = 'fine'}, '0A000', qr/system catalog pg_enum/, 'a direct change of a catalog');
+like($node->try(q{UPDATE pg_class SET reltuples = 5 WHERE relname = 't'})->{err}, qr/WARNING: .*on this node only/, 'pg_class has statistics, too');
 
 done_testing();

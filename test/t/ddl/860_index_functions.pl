@@ -221,7 +221,7 @@ SKIP:
 	like($other->query('COMMIT'), qr/40001/, 'values that a collation takes for equal conflict');
 
 	# As after an upgrade of the library.
-	$n[2]->sql(q{UPDATE pg_collation SET collversion = '1' WHERE collname = 'caseless'});
+	$n[2]->sql(q{SET paxos.ddl = tables; UPDATE pg_collation SET collversion = '1' WHERE collname = 'caseless'});
 	$n[2]->restart;
 	ok($n[2]->poll_sql(q{SELECT count(*) = 1 FROM paxos.alarms a WHERE a::text LIKE '%caseless%login%'}), 'its version is watched');
 	$n[2]->sql('CALL paxos_rebuild_text()');
