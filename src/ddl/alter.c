@@ -757,6 +757,28 @@ expected_type(const Node *parse)
 	}
 }
 
+/*
+ * A sequence or an index has the owner of its table, and is logged.  PostgreSQL accepts these clauses without changing
+ * anything, or rejects them.
+ */
+static bool
+changes_nothing(const Node *parse, Oid relid)
+{
+	ListCell *lc;
+
+	if (!IsA(parse, AlterTableStmt))
+		return false;
+	foreach (lc, ((const AlterTableStmt *) parse)->cmds)
+	{
+		AlterTableType type = lfirst_node(AlterTableCmd, lc)->subtype;
+
+		if (type != AT_ChangeOwner &&
+			(type != AT_SetLogged || get_rel_relkind(relid) != RELKIND_SEQUENCE))
+			return false;
+	}
+	return true;
+}
+
 /* '*ours': it is about a consensus table, or what belongs to one. */
 static bool
 alter(PaxosUtility *u, void *arg)
@@ -787,6 +809,19 @@ alter(PaxosUtility *u, void *arg)
 	{
 		*ours = true;
 		return paxos_sequence_rename(u, (RenameStmt *) parse, table, relid);
+	}
+	if (OidIsValid(table) && relid != table && changes_nothing(parse, relid))
+	{
+		*ours = true;
+		PAXOS_TRIAL();
+		{
+			PaxosUtility copy = *u;
+
+			(void) paxos_utility_copy(&copy);
+			paxos_utility_next(&copy);
+		}
+		PAXOS_END_TRIAL();
+		return true;
 	}
 	*ours = OidIsValid(table) && get_rel_relkind(relid) != RELKIND_SEQUENCE;
 	if (*ours && expected_type(parse) == OBJECT_MATVIEW && !paxos_is_matview(relid))

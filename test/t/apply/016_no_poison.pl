@@ -94,7 +94,7 @@ $n->sql("CREATE SCHEMA once");
 $n->sql("GRANT ALL ON SCHEMA once TO former");
 $n->sql("SET ROLE former; CREATE TABLE once.upon (id int PRIMARY KEY, t int) USING paxos");
 $n->sql("REVOKE CREATE ON SCHEMA once FROM former");
-$n->fails("CREATE INDEX ON once.upon (t)", '42501', qr/permission denied for schema once/, 'an index whose owner may not create in the schema');
+$n->fails("SET ROLE former; CREATE INDEX ON once.upon (t)", '42501', qr/permission denied for schema once/, 'an index whose owner may not create in the schema');
 goes_on('a missing privilege');
 
 done_testing;

@@ -61,11 +61,11 @@ $n[0]->fails("SET ROLE clerk; CREATE POLICY mine ON letter", '42501', qr/must be
 $n[0]->fails("ALTER TABLE letter DROP COLUMN secret", '2BP01', qr/policy open on table letter depends on column secret of table letter/, 'a column that one needs');
 $n[0]->fails("ALTER TABLE letter ALTER secret TYPE text", '0A000', qr/cannot alter type of a column used in a policy definition/, 'nor may it change');
 
-# It is carried out as the owner: who cannot look into the schema would hold up every learner.
+# An owner who cannot look into the schema would hold up every learner, so a superuser executes it.
 $_->sql("CREATE SCHEMA closed") for @n;
 $n[0]->sql("CREATE TABLE closed.t (id int PRIMARY KEY) USING paxos");
 $n[0]->sql("ALTER TABLE closed.t OWNER TO keeper");
-$n[0]->fails("CREATE POLICY b ON closed.t", '42501', qr/permission denied for schema closed/, 'an owner who has no USAGE of the schema');
+ok($n[0]->try("CREATE POLICY b ON closed.t")->{ok}, 'an owner who has no USAGE of the schema');
 $n[0]->sql("DROP TABLE closed.t");
 
 # What is this node's own.

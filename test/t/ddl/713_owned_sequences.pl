@@ -100,6 +100,12 @@ $c->await_equal;
 $c->misses_the_log($n3, sub { $n1->sql(q{DROP TABLE replaced; CREATE TYPE replaced AS ENUM ('x')}) });
 is($n3->sql(q{SELECT 'x'::replaced}), 'x', 'and a table with a type');
 
+# Scripts give away all tables, and then all sequences.
+$n1->sql('CREATE TABLE given (id serial PRIMARY KEY)');
+$n1->fails('ALTER SEQUENCE given_id_seq OWNER TO app', '0A000', qr/cannot change owner of sequence/, "PostgreSQL's error for another owner than the table's");
+is($n1->try('ALTER TABLE given OWNER TO app; ALTER SEQUENCE given_id_seq OWNER TO app; ALTER SEQUENCE given_id_seq SET LOGGED; ALTER INDEX given_pkey OWNER TO app')->{err},
+	'', 'the same owner is accepted');
+
 # The default of a temporary table gives way.
 $n1->sql('CREATE TABLE staged (id serial PRIMARY KEY, v serial)');
 my $loader = $n2->session;
