@@ -36,6 +36,7 @@
 #include "miscadmin.h"
 #include "parser/parse_oper.h"
 #include "utils/acl.h"
+#include "utils/builtins.h"
 #include "utils/fmgroids.h"
 #include "utils/guc.h"
 #include "utils/lsyscache.h"
@@ -144,6 +145,26 @@ void
 paxos_binding_check_trigger(Oid function, const char *owner)
 {
 	raise_objection(paxos_binding_trigger_objection(function, owner));
+}
+
+/* The owner of a schema can drop or replace whatever is in it. */
+void
+paxos_binding_check_schema(Oid nsp, const char *owner, const char *schema_owner)
+{
+	ObjectAddress schema = {NamespaceRelationId, nsp, 0};
+
+	if (paxos_binding_objection(&schema, owner) != NULL)
+		paxos_binding_check(&schema, schema_owner);
+}
+
+char *
+paxos_binding_schema_query(const char *schema, const char *owner, const char *schema_owner)
+{
+	return psprintf(
+		"(SELECT format('schema \"%%s\" of that node belongs to role \"%%s\"', nspname, rolname)"
+		" FROM pg_namespace JOIN pg_roles r ON r.oid = nspowner"
+		" WHERE nspname = %s AND NOT rolsuper AND rolname NOT IN (%s, %s))",
+		quote_literal_cstr(schema), quote_literal_cstr(owner), quote_literal_cstr(schema_owner));
 }
 
 void

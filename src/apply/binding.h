@@ -20,6 +20,14 @@ extern void paxos_binding_check(const ObjectAddress *object, const char *owner);
 extern char *paxos_binding_trigger_objection(Oid function, const char *owner);
 extern void paxos_binding_check_trigger(Oid function, const char *owner);
 
+/*
+ * The same for a schema that gets an object of role 'owner', and belongs to 'schema_owner' on the origin.  Either
+ * role will do.  The second form is an SQL expression for another node, which returns the reason or null.
+ */
+extern void paxos_binding_check_schema(Oid nsp, const char *owner, const char *schema_owner);
+extern char *paxos_binding_schema_query(const char *schema, const char *owner,
+										const char *schema_owner);
+
 /* The same for an object that is about to be given to 'owner'.  A superuser's will do only for another superuser. */
 extern void paxos_binding_check_transfer(const ObjectAddress *object, const char *owner);
 

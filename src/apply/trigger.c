@@ -17,6 +17,7 @@
 #include "commands/trigger.h"
 #include "parser/parse_func.h"
 #include "parser/parser.h"
+#include "utils/acl.h"
 #include "utils/guc.h"
 #include "utils/inval.h"
 #include "utils/lsyscache.h"
@@ -28,8 +29,10 @@
 #include "apply/placeholder.h"
 #include "apply/statement.h"
 #include "apply/trigger.h"
+#include "base/compat.h"
 #include "base/error.h"
 #include "command/command.h"
+#include "command/ddl_option.h"
 #include "tables/restriction.h"
 #include "tables/table.h"
 
@@ -189,6 +192,31 @@ check_function_owner(List *statements, Oid trigger)
 }
 
 /*
+ * A superuser creates the copy of a local function, in a schema that can be another role's here.  So its owner needs
+ * CREATE, unless a superuser has issued the statement: a restore grants privileges last.  Version 1.1 says neither.
+ */
+static void
+check_may_copy(const PaxosDdlOp *op, List *statements, Oid nsp)
+{
+	const char *schema_owner = paxos_ddl_option(op, PAXOS_OPTION_SCHEMA_OWNER);
+	const char *owner =
+		castNode(AlterOwnerStmt, lsecond_node(RawStmt, statements)->stmt)->newowner->rolename;
+
+	if (schema_owner == NULL)
+		return;
+	paxos_binding_check_schema(nsp, owner, schema_owner);
+	if (paxos_ddl_option(op, PAXOS_OPTION_BY_SUPERUSER) == NULL &&
+		PaxosSchemaAclCheck(nsp, paxos_ddl_role_here(owner), ACL_CREATE) != ACLCHECK_OK)
+		ereport(
+			ERROR,
+			(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+			 errmsg("role \"%s\" has no CREATE privilege on schema \"%s\" of this node", owner,
+					get_namespace_name(nsp)),
+			 errhint(
+				 "Grant it, or create the trigger's function as on the node where the statement was issued.")));
+}
+
+/*
  * Not as the table's owner: who may use the function was asked where the statement was
  * issued, and is each node's own; nothing of a user's is executed.
  */
@@ -198,12 +226,13 @@ paxos_ddl_apply_create_trigger(const PaxosDdlOp *op)
 	List *statements = raw_parser(op->sql, RAW_PARSE_DEFAULT);
 	CreateTrigStmt *stmt = castNode(CreateTrigStmt, llast_node(RawStmt, statements)->stmt);
 	Oid table = lock_table_of(op, ShareRowExclusiveLock, stmt->relation->relname);
+	Oid nsp = InvalidOid;
 	Oid function;
 	int nest_level;
 
 	/* The function is created under its name, and then given to its owner under that name. */
 	if (list_length(stmt->funcname) == 2)
-		(void) paxos_ddl_schema_here(strVal(linitial(stmt->funcname)));
+		nsp = paxos_ddl_schema_here(strVal(linitial(stmt->funcname)));
 
 	/*
 	 * What it refers to may be missing here: it is not called here.  Without a definition, ALTER FUNCTION only says
@@ -215,6 +244,7 @@ paxos_ddl_apply_create_trigger(const PaxosDdlOp *op)
 	if (IsA(linitial_node(RawStmt, statements)->stmt, CreateFunctionStmt) &&
 		!OidIsValid(LookupFuncName(stmt->funcname, 0, NULL, true)))
 	{
+		check_may_copy(op, statements, nsp);
 		paxos_function_or_placeholder(
 			(CreateFunctionStmt *) linitial_node(RawStmt, statements)->stmt, op->sql);
 

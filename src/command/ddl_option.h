@@ -22,6 +22,12 @@
 /* ALTER EXTENSION ... SET SCHEMA: the owner of the extension on the origin. */
 #define PAXOS_OPTION_EXTENSION_OWNER "extension owner"
 
+/* CREATE TRIGGER with the definition of a local function: the owner of that function's schema on the origin. */
+#define PAXOS_OPTION_SCHEMA_OWNER "schema owner"
+
+/* The same: a superuser has issued it.  The value is empty. */
+#define PAXOS_OPTION_BY_SUPERUSER "by superuser"
+
 extern void paxos_ddl_add_option(PaxosDdlOp *op, const char *name, const char *value);
 
 /* Its value; NULL if the command does not have it. */

@@ -600,11 +600,7 @@ ask_members(const char *sql, const char **params, int n_params, const char *hint
 	return first_lack == NULL;
 }
 
-/*
- * The owner of a schema can drop or replace whatever is in it.  So on the other node it must belong to the same role
- * as here, to the owner of the new object, or to a superuser.  This is an expression for that node to evaluate, which
- * takes the place of any other answer.
- */
+/* An expression for the other node to evaluate, which takes the place of any other answer. */
 char *
 paxos_ddl_schema_objection(const char *schema, const char *owner)
 {
@@ -614,12 +610,8 @@ paxos_ddl_schema_objection(const char *schema, const char *owner)
 					 schema == NULL ? InvalidOid : get_namespace_oid(schema, true));
 	if (!OidIsValid(here.objectId))
 		return "NULL";
-	return psprintf(
-		"(SELECT format('schema \"%%s\" of that node belongs to role \"%%s\"', nspname, rolname)"
-		" FROM pg_namespace JOIN pg_roles r ON r.oid = nspowner"
-		" WHERE nspname = %s AND NOT rolsuper AND rolname NOT IN (%s, %s))",
-		quote_literal_cstr(schema), quote_literal_cstr(owner),
-		quote_literal_cstr(GetUserNameFromId(paxos_object_owner(&here), false)));
+	return paxos_binding_schema_query(schema, owner,
+									  GetUserNameFromId(paxos_object_owner(&here), false));
 }
 
 /* The schema into which the statement puts its object, or NULL. */
@@ -706,6 +698,19 @@ paxos_ddl_all_answer_true(const char *function)
 		params, lengthof(params), NULL);
 }
 
+/* An expression for the other node: why it cannot create function $4 in schema $5 for role $6.  Both exist. */
+static char *
+copy_objection(const char *schema, const char *owner)
+{
+	return psprintf(
+		"(SELECT coalesce(%s, CASE WHEN %s AND NOT has_schema_privilege($6::name, n.oid, 'CREATE')"
+		"  THEN format('role \"%%s\" has no CREATE privilege on schema \"%%s\"', $6, $5) END)"
+		" FROM pg_namespace n WHERE nspname = $5::name AND NOT EXISTS (SELECT FROM pg_proc"
+		"  WHERE pronamespace = n.oid AND pronargs = 0"
+		"  AND proname = (parse_ident($4, false))[2]::name))",
+		paxos_ddl_schema_objection(schema, owner), superuser() ? "false" : "true");
+}
+
 void
 paxos_ddl_ask_for_function(const char *function, const char *schema, const char *owner)
 {
@@ -717,8 +722,10 @@ paxos_ddl_ask_for_function(const char *function, const char *schema, const char 
 	params[4] = schema;
 	params[5] = owner;
 	(void) ask_members(
-		"SELECT paxos.check_function($1::pg_catalog.uuid, $2::int, $3::int, $4, $5, $6)", params,
-		lengthof(params), "Create the function there, too, with the same body and owner.");
+		psprintf(
+			"SELECT coalesce(paxos.check_function($1::pg_catalog.uuid, $2::int, $3::int, $4, $5, $6), %s)",
+			schema != NULL ? copy_objection(schema, owner) : "NULL"),
+		params, lengthof(params), "Create the function there, too, with the same body and owner.");
 }
 
 void

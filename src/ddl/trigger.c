@@ -42,12 +42,14 @@
 #include "catalog/objectaddress.h"
 #include "catalog/pg_class.h"
 #include "catalog/pg_depend.h"
+#include "catalog/pg_namespace.h"
 #include "catalog/pg_proc.h"
 #include "catalog/pg_trigger.h"
 #include "catalog/pg_type.h"
 #include "commands/proclang.h"
 #include "commands/trigger.h"
 #include "miscadmin.h"
+#include "parser/parser.h"
 #include "storage/lmgr.h"
 #include "utils/acl.h"
 #include "utils/builtins.h"
@@ -65,6 +67,7 @@
 #include "base/utility.h"
 #include "base/version.h"
 #include "command/command.h"
+#include "command/ddl_option.h"
 #include "ddl/copy.h"
 #include "ddl/members.h"
 #include "ddl/partition_tree.h"
@@ -232,9 +235,32 @@ may_carry(Form_pg_proc form)
 		   (has_privs_of_role(GetUserId(), form->proowner) && !superuser_arg(form->proowner));
 }
 
+/* PostgreSQL writes some definitions that it cannot read again: COST 1e100 comes out as COST Infinity. */
+static bool
+can_be_parsed(const char *sql)
+{
+	MemoryContext caller = CurrentMemoryContext;
+	volatile bool parsed = true;
+
+	PG_TRY();
+	{
+		(void) raw_parser(sql, RAW_PARSE_DEFAULT);
+	}
+	PG_CATCH();
+	{
+		if (geterrcode() != ERRCODE_SYNTAX_ERROR)
+			PG_RE_THROW();
+		MemoryContextSwitchTo(caller);
+		FlushErrorState();
+		parsed = false;
+	}
+	PG_END_TRY();
+	return parsed;
+}
+
 /*
  * Statements that make a trigger function where there is none; NULL if its language is
- * not one that every server has, or it is not for this user to make.
+ * not one that every server has, it is not for this user to make, or its text cannot be parsed.
  */
 static char *
 deparse_function(Oid function, char **schema, char **owner)
@@ -262,10 +288,26 @@ deparse_function(Oid function, char **schema, char **owner)
 			TextDatumGetCString(OidFunctionCall1(F_PG_GET_FUNCTIONDEF, ObjectIdGetDatum(function))),
 			name, quote_identifier(*owner),
 			closed ? psprintf("REVOKE ALL ON FUNCTION %s() FROM PUBLIC; ", name) : "");
+		if (!can_be_parsed(out))
+			out = NULL;
 		AtEOXact_GUC(true, nest_level);
 	}
 	ReleaseSysCache(tuple);
 	return out;
+}
+
+/* What a node needs to decide whether its schema of that name may get the function (apply/trigger.c). */
+static void
+describe_schema(PaxosDdlOp *op, Oid function)
+{
+	ObjectAddress schema = {NamespaceRelationId, get_func_namespace(function), 0};
+
+	if (!paxos_version_reached(PAXOS_VERSION_1_2))
+		return;
+	paxos_ddl_add_option(op, PAXOS_OPTION_SCHEMA_OWNER,
+						 GetUserNameFromId(paxos_object_owner(&schema), false));
+	if (superuser())
+		paxos_ddl_add_option(op, PAXOS_OPTION_BY_SUPERUSER, "");
 }
 
 /*
@@ -391,7 +433,10 @@ create_trigger(PaxosUtility *u, void *arg)
 			}
 		}
 		if (made != NULL)
+		{
 			op.sql = psprintf("%s%s", made, op.sql);
+			describe_schema(&op, function_oid);
+		}
 		else if (function != NULL) /* only says whose it must be */
 			op.sql = psprintf("ALTER FUNCTION %s OWNER TO %s; %s", function,
 							  quote_identifier(owner), op.sql);

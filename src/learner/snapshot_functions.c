@@ -15,6 +15,7 @@
 #include "postgres.h"
 
 #include "access/htup_details.h"
+#include "catalog/pg_namespace.h"
 #include "catalog/pg_proc.h"
 #include "catalog/pg_type.h"
 #include "miscadmin.h"
@@ -27,10 +28,12 @@
 #include "utils/syscache.h"
 #include "utils/varlena.h"
 
+#include "apply/binding.h"
 #include "apply/placeholder.h"
 #include "base/error.h"
 #include "deparse/query.h"
 #include "learner/snapshot_functions.h"
+#include "tables/object.h"
 
 #define CREATE "CREATE OR REPLACE FUNCTION "
 
@@ -117,6 +120,21 @@ revoke_from_others(const char *name)
 					quote_literal_cstr(psprintf("REVOKE ALL ON FUNCTION %s FROM ", name)));
 }
 
+/* The receiver's schema of that name can be another role's.  The rule is that of tables. */
+static char *
+check_schema(Form_pg_proc form, const char *schema)
+{
+	ObjectAddress here = {NamespaceRelationId, form->pronamespace, 0};
+
+	return psprintf(
+		"DECLARE objection text := %s; BEGIN IF objection IS NOT NULL THEN"
+		" RAISE object_not_in_prerequisite_state USING MESSAGE = objection,"
+		" HINT = 'Drop or rename it, or give it the owner that it has on the other nodes.';"
+		" END IF; END;",
+		paxos_binding_schema_query(schema, GetUserNameFromId(form->proowner, false),
+								   GetUserNameFromId(paxos_object_owner(&here), false)));
+}
+
 /* Troubles of the receiver, such as a timeout, are not caught.  They end with another attempt. */
 char *
 paxos_trigger_function_describe(Oid function)
@@ -136,6 +154,7 @@ paxos_trigger_function_describe(Oid function)
 
 	initStringInfo(&body);
 	appendStringInfo(&body, "BEGIN IF to_regprocedure(%s) IS NULL THEN ", quote_literal_cstr(name));
+	appendStringInfoString(&body, check_schema(form, schema));
 	if (has_malformed_setting(row))
 		appendStringInfoString(&body, create_placeholder(name));
 	else

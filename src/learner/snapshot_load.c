@@ -149,12 +149,9 @@ require_role(const char *role)
 						errhint("Create it as on the other nodes.")));
 }
 
-/* The owner of a schema can drop or replace its tables. */
 static void
 provide_schema(const PaxosSourcePart *part)
 {
-	ObjectAddress schema;
-
 	if (!OidIsValid(get_namespace_oid(part->schema, true)))
 	{
 		require_role(part->schema_owner);
@@ -162,9 +159,8 @@ provide_schema(const PaxosSourcePart *part)
 					 quote_identifier(part->schema_owner)));
 	}
 	paxos_schema_hold(part->schema);
-	ObjectAddressSet(schema, NamespaceRelationId, get_namespace_oid(part->schema, false));
-	if (paxos_binding_objection(&schema, part->owner) != NULL)
-		paxos_binding_check(&schema, part->schema_owner);
+	paxos_binding_check_schema(get_namespace_oid(part->schema, false), part->owner,
+							   part->schema_owner);
 }
 
 /* One schema for loading per schema, so that names meet in it only as they do there. */

@@ -90,7 +90,7 @@ $n[0]->fails("CREATE TRIGGER t AFTER INSERT ON item FOR EACH ROW EXECUTE FUNCTIO
 $n[0]->sql("ALTER FUNCTION closed() OWNER TO CURRENT_USER; REVOKE ALL ON FUNCTION closed() FROM PUBLIC; CREATE TRIGGER t AFTER INSERT ON item FOR EACH ROW EXECUTE FUNCTION closed()");
 is($c->same_everywhere("SELECT proacl FROM pg_proc WHERE proname = 'closed'", 'who may call a function'), '{postgres=X/postgres}', 'goes along');
 $n[0]->sql("DROP TRIGGER t ON item");
-$_->sql("CREATE ROLE owner; CREATE ROLE friend; GRANT owner TO friend") for @n;
+$_->sql("CREATE ROLE owner; CREATE ROLE friend; GRANT owner TO friend; GRANT CREATE ON SCHEMA public TO owner") for @n;
 $n[0]->sql("GRANT SELECT, TRIGGER ON item TO friend");
 $n[0]->sql("CREATE FUNCTION powers() RETURNS trigger LANGUAGE plpgsql SECURITY DEFINER AS 'BEGIN RETURN NULL; END'");
 my $powers = "CREATE TRIGGER powers AFTER INSERT ON item FOR EACH ROW EXECUTE FUNCTION powers()";
