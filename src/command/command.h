@@ -235,6 +235,7 @@ typedef struct PaxosDdlOp
 	int64 *object_ids;
 	int64 *objects_altered;  /* what they were */
 	struct List *extensions; /* that it needs, by OID; asked for where it is issued, and not sent */
+	struct List *collations; /* the same for collations of the system */
 	uint64 parts_of;         /* PAXOS_DDL_ROWS: the number of the parts with its rows */
 	uint32 n_parts;
 

@@ -11,6 +11,7 @@
 #include "access/transam.h"
 #include "catalog/pg_collation.h"
 #include "catalog/pg_language.h"
+#include "catalog/pg_namespace.h"
 #include "catalog/pg_proc.h"
 #include "catalog/pg_type.h"
 #include "parser/parse_coerce.h"
@@ -75,6 +76,22 @@ paxos_expr_portable_collation(Oid collation)
 {
 	return !OidIsValid(collation) || collation == DEFAULT_COLLATION_OID ||
 		   collation == C_COLLATION_OID || collation == POSIX_COLLATION_OID;
+}
+
+bool
+paxos_is_system_collation(Oid collation)
+{
+	HeapTuple tuple;
+	bool is_system;
+
+	if (paxos_expr_portable_collation(collation))
+		return false;
+	tuple = SearchSysCache1(COLLOID, ObjectIdGetDatum(collation));
+	if (!HeapTupleIsValid(tuple))
+		return false;
+	is_system = ((Form_pg_collation) GETSTRUCT(tuple))->collnamespace == PG_CATALOG_NAMESPACE;
+	ReleaseSysCache(tuple);
+	return is_system;
 }
 
 /*

@@ -24,6 +24,12 @@ extern const char *paxos_expr_type_trouble(Oid type);
 /* Is text under this collation ordered alike on every node? */
 extern bool paxos_expr_portable_collation(Oid collation);
 
+/*
+ * Is it one of the others in pg_catalog, which initdb and pg_import_system_collations() create?  Nodes find it by its
+ * name.  Its OID differs between them, and so may its order.
+ */
+extern bool paxos_is_system_collation(Oid collation);
+
 /* Expressions within expressions. */
 #define PAXOS_EXPR_DEPTH 100
 

@@ -276,6 +276,7 @@ create_index(PaxosUtility *u, void *arg)
 	if (stmt->concurrent && !parses_text && !op.runs_code && paxos_concurrently_possible() &&
 		strcmp(op.owner, PAXOS_DDL_SUPERUSER) != 0)
 	{
+		paxos_ddl_ask_collations(op.collations);
 		create->build = paxos_concurrently_prepare(&op, index_name, create->context);
 		return true;
 	}

@@ -782,6 +782,27 @@ paxos_ddl_all_have_extensions(List *extensions)
 }
 
 void
+paxos_ddl_ask_collations(List *collations)
+{
+	List *names = NIL;
+	ListCell *lc;
+
+	foreach (lc, collations)
+	{
+		char *name = get_collation_name(lfirst_oid(lc));
+
+		if (name != NULL)
+			names = lappend(names, name);
+	}
+	if (names != NIL)
+		paxos_ddl_ask(
+			"SELECT min(format('collation \"%s\" does not exist', c)) FROM unnest($4::text[]) c"
+			" WHERE to_regcollation(format('pg_catalog.%I', c)) IS NULL",
+			names_as_text(names),
+			"Install the locale on that node, and call pg_import_system_collations('pg_catalog') there.");
+}
+
+void
 paxos_ddl_ask_roles(List *roles)
 {
 	const char *params[4];

@@ -37,6 +37,9 @@ extern void paxos_ddl_ask_extensions(List *extensions);
 /* The same without an error. */
 extern bool paxos_ddl_all_have_extensions(List *extensions);
 
+/* The same of collations in pg_catalog, by OID.  The list can be empty. */
+extern void paxos_ddl_ask_collations(List *collations);
+
 /* 55000 if a member that can be reached lacks one of these roles (ddl/members.c). */
 extern void paxos_ddl_ask_roles(List *roles);
 

@@ -59,6 +59,7 @@
 #include "ddl/retry.h"
 #include "ddl/statement.h"
 #include "deparse/policy.h"
+#include "deparse/table_rules.h"
 #include "tables/extension.h"
 #include "tables/library.h"
 #include "tables/object.h"
@@ -162,7 +163,7 @@ check_parts(PaxosDdlOp *op, Oid policy, Oid copy)
 		if (d->refclassid == RelationRelationId && d->refobjid == copy)
 			continue;
 		ObjectAddressSet(other, d->refclassid, d->refobjid);
-		if (everywhere(op, &other))
+		if (paxos_ddl_need_collation(op, d->refclassid, d->refobjid) || everywhere(op, &other))
 			continue;
 		ereport(ERROR, (errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 						errmsg("%s cannot be used by a policy of a consensus table",

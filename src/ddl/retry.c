@@ -348,6 +348,7 @@ paxos_ddl_submit(PaxosDdlOp *op)
 		paxos_version_require_oldest();
 	if (op->extensions != NIL)
 		paxos_ddl_ask_extensions(op->extensions);
+	paxos_ddl_ask_collations(op->collations);
 	paxos_sequence_mode_of_new(op);
 	paxos_need_casts(op);
 	if (!paxos_tree_send_schemas(op))

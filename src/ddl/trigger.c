@@ -184,7 +184,8 @@ check_trigger(PaxosDdlOp *op, Oid trigger, Oid table, Oid function)
 		if ((d->refclassid == RelationRelationId && d->refobjid == table) ||
 			(d->refclassid == ProcedureRelationId && d->refobjid == function &&
 			 !paxos_is_temporary_function(ProcedureRelationId, function)) ||
-			d->deptype == DEPENDENCY_INTERNAL)
+			d->deptype == DEPENDENCY_INTERNAL ||
+			paxos_ddl_need_collation(op, d->refclassid, d->refobjid))
 			continue;
 		ObjectAddressSubSet(other, d->refclassid, d->refobjid, d->refobjsubid);
 		if ((d->refclassid == TypeRelationId || d->refclassid == ProcedureRelationId) &&

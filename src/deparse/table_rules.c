@@ -31,9 +31,11 @@
 #include "utils/partcache.h"
 #include "utils/rel.h"
 #include "utils/syscache.h"
+#include "utils/typcache.h"
 
 #include "base/version.h"
 #include "command/command.h"
+#include "command/expression_rules.h"
 #include "command/position.h"
 #include "command/value_text.h"
 #include "deparse/suspect.h"
@@ -98,8 +100,43 @@ paxos_ddl_check_collation(const char *column, Oid collation)
 				 errmsg("collation \"%s\" of column \"%s\" is not supported for a consensus table",
 						get_collation_name(collation), column),
 				 errdetail("Other nodes may lack it."),
-				 errhint("Use the database's default collation, \"C\", or one that was made with "
+				 errhint("Use a collation of schema pg_catalog, or one that was made with "
 						 "CREATE COLLATION in a replicated database.")));
+}
+
+bool
+paxos_ddl_need_collation(PaxosDdlOp *op, Oid class_id, Oid object_id)
+{
+	if (class_id != CollationRelationId || !paxos_is_system_collation(object_id))
+		return false;
+	paxos_version_require(PAXOS_VERSION_1_2, "collations of the system in tables");
+	op->collations = list_append_unique_oid(op->collations, object_id);
+	return true;
+}
+
+/* The table has no dependency on a collation inside a column's type, nor on a pinned one such as "unicode". */
+static void
+need_collations_within(PaxosDdlOp *op, Oid row_type)
+{
+	ListCell *lc;
+
+	foreach (lc, paxos_types_within(row_type))
+	{
+		TupleDesc desc;
+
+		if (get_typtype(lfirst_oid(lc)) == TYPTYPE_RANGE)
+			(void) paxos_ddl_need_collation(op, CollationRelationId,
+											get_range_collation(lfirst_oid(lc)));
+		if (get_typtype(lfirst_oid(lc)) != TYPTYPE_COMPOSITE)
+			continue;
+		desc = lookup_rowtype_tupdesc_copy(lfirst_oid(lc), -1);
+		for (int i = 0; i < desc->natts; i++)
+		{
+			if (!TupleDescAttr(desc, i)->attisdropped)
+				(void) paxos_ddl_need_collation(op, CollationRelationId,
+												TupleDescAttr(desc, i)->attcollation);
+		}
+	}
 }
 
 /*
@@ -391,8 +428,9 @@ paxos_ddl_check_dependencies(PaxosDdlOp *op, Oid relid, Oid parent)
 			Oid extension;
 			int64 id;
 
-			/* what initdb makes is everywhere (text search in English), but for the system's collations */
-			if (d->refobjid < FirstNormalObjectId && d->refclassid != CollationRelationId)
+			/* what else initdb makes is everywhere (text search in English) */
+			if (paxos_ddl_need_collation(op, d->refclassid, d->refobjid) ||
+				d->refobjid < FirstNormalObjectId)
 				continue;
 			if (part_known(&parts, d->refclassid, d->refobjid))
 				check_own_reference(d);
@@ -479,6 +517,7 @@ paxos_ddl_check_dependencies(PaxosDdlOp *op, Oid relid, Oid parent)
 		if (kind != RELKIND_RELATION && kind != RELKIND_PARTITIONED_TABLE)
 			continue;
 		paxos_ddl_check_column_names(parts.at[i].objectId);
+		need_collations_within(op, get_rel_type_id(parts.at[i].objectId));
 		check_origin_only(parts.at[i].objectId);
 		check_column_types(parts.at[i].objectId);
 		paxos_code_check_table(op, parts.at[i].objectId);

@@ -15,6 +15,9 @@ extern void paxos_ddl_not_supported(const char *what, const char *hint) pg_attri
 /* 0A000 if other nodes may order by it otherwise. */
 extern void paxos_ddl_check_collation(const char *column, Oid collation);
 
+/* If the object is a collation of the system, notes that all members need it, and returns true. */
+extern bool paxos_ddl_need_collation(PaxosDdlOp *op, Oid class_id, Oid object_id);
+
 /* Raises an error if the name stands for a dropped column in a snapshot. */
 extern void paxos_ddl_check_column_name(const char *name);
 extern void paxos_ddl_check_column_names(Oid relid);

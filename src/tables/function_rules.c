@@ -635,7 +635,7 @@ is_unsafe_value(Node *node, Verification *v)
 	if (v->is_inlined && IsA(node, CoerceViaIO) &&
 		!has_fixed_output(exprType((Node *) ((CoerceViaIO *) node)->arg)))
 		return fail(v, "It has a cast that can depend on settings.");
-	if (collation < FirstNormalObjectId && !paxos_expr_portable_collation(collation))
+	if (paxos_is_system_collation(collation))
 		return fail(v, "It uses a collation of the operating system.");
 	return IsA(node, CollateExpr) && is_unsafe_object(v, CollationRelationId, collation);
 }

@@ -19,8 +19,8 @@
  * tried again (learner/state.c); what nodes with different libraries would compute differently, which
  * does not travel (command/expression_write.c).
  *
- * Consensus tables use the database's default collation, "C", "POSIX" and replicated collations
- * alone (paxos_ddl_check_collation), so the versions of these decide for them; the
+ * The versions of the database's default collation and of replicated collations decide for consensus
+ * tables, and those of the system's collations as far as their indexes use them.  The
  * rebuilding looks at every collation and every index of the database, because writing
  * down the new version silences PostgreSQL's warning for all of them.  It rebuilds what was
  * computed with other time zone rules along with them (tables/time_zones.c), which keeps nobody waiting.
@@ -341,6 +341,35 @@ table_changed(Versions *v, Oid relid)
 	return changed;
 }
 
+/* Like changed_collation().  The system has hundreds of collations, so only those of consensus tables' indexes count. */
+static char *
+changed_collation_of_index(char **recorded, char **actual)
+{
+	Versions v = {NIL, NIL, false};
+	Relation indexes = table_open(IndexRelationId, AccessShareLock);
+	SysScanDesc scan = systable_beginscan(indexes, InvalidOid, false, NULL, 0, NULL);
+	HeapTuple tuple;
+	Oid collation = InvalidOid;
+
+	while (!OidIsValid(collation) && HeapTupleIsValid(tuple = systable_getnext(scan)))
+	{
+		Form_pg_index index = (Form_pg_index) GETSTRUCT(tuple);
+
+		/* An index that does not depend on the order can leave an entry, too. */
+		v.changed = NIL;
+		if (paxos_table_id(index->indrelid) != 0 && index_changed(&v, index->indexrelid) &&
+			v.changed != NIL)
+			collation = llast_oid(v.changed);
+	}
+	systable_endscan(scan);
+	table_close(indexes, AccessShareLock);
+	if (!OidIsValid(collation))
+		return NULL;
+	*recorded = recorded_version(COLLOID, collation, Anum_pg_collation_collversion);
+	*actual = actual_version(F_PG_COLLATION_ACTUAL_VERSION, collation);
+	return psprintf("collation \"%s\"", get_collation_name(collation));
+}
+
 static void
 refuse(const char *table)
 {
@@ -408,6 +437,8 @@ paxos_library_look(bool begins)
 	StartTransactionCommand();
 	PushActiveSnapshot(GetTransactionSnapshot());
 	collation = changed_collation(&recorded, &actual);
+	if (collation == NULL)
+		collation = changed_collation_of_index(&recorded, &actual);
 	changed = collation != NULL;
 	if (changed && !listed)
 	{

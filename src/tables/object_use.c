@@ -491,6 +491,7 @@ find_needs(PaxosDdlOp *op, const ObjectAddress *object, bool is_new)
 			/* a language is asked for by its name, as schemas and roles are */
 			if (d->refobjid < FirstNormalObjectId || d->refclassid == AccessMethodRelationId ||
 				d->refclassid == LanguageRelationId || d->refclassid == ExtensionRelationId ||
+				(d->refclassid == CollationRelationId && paxos_is_system_collation(d->refobjid)) ||
 				among(parts, d->refclassid, d->refobjid))
 				continue;
 			ObjectAddressSubSet(other, d->refclassid, d->refobjid, d->refobjsubid);
@@ -690,7 +691,7 @@ paxos_objects_purge(void)
 bool
 paxos_object_collation_is_shared(Oid collation)
 {
-	return paxos_expr_portable_collation(collation) ||
+	return paxos_expr_portable_collation(collation) || paxos_is_system_collation(collation) ||
 		   paxos_object_id(CollationRelationId, collation) != 0;
 }
 

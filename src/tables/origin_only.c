@@ -50,6 +50,7 @@
 #include "utils/typcache.h"
 
 #include "base/compat.h"
+#include "command/expression_rules.h"
 #include "command/portable.h"
 #include "tables/composite.h"
 #include "tables/object.h"
@@ -78,7 +79,9 @@ uses_replicated_text_rules(const Node *node)
 		return is_replicated_object(c->consttype == REGCONFIGOID ? TSConfigRelationId
 																 : TSDictionaryRelationId,
 									DatumGetObjectId(c->constvalue));
-	return !IsA(node, List) && is_replicated_object(CollationRelationId, exprInputCollation(node));
+	return !IsA(node, List) &&
+		   (is_replicated_object(CollationRelationId, exprInputCollation(node)) ||
+			paxos_is_system_collation(exprInputCollation(node)));
 }
 
 static bool
