@@ -181,7 +181,7 @@ REVOKE ALL ON "B b" FROM regress_paxos_alter CASCADE;
 SELECT paxos_table_definition('"B b"');
 
 -- nothing that a copy does not have
-ALTER TABLE "B b" SET TABLESPACE pg_default;
+ALTER TABLE "B b" SET TABLESPACE pg_global;
 ALTER TABLE "B b" CLUSTER ON a_key;
 ALTER TABLE "B b" SET UNLOGGED;
 ALTER TABLE paxos.kv ADD COLUMN x int;

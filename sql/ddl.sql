@@ -83,7 +83,7 @@ DROP INDEX CONCURRENTLY later;
 ROLLBACK;
 DROP INDEX CONCURRENTLY later CASCADE;
 DROP INDEX CONCURRENTLY later;
-CREATE INDEX bad ON by_default (id) TABLESPACE pg_default;
+CREATE INDEX bad ON by_default (id) TABLESPACE pg_global;
 DROP INDEX by_default_pkey;
 DROP INDEX by_default_id_expr_idx, by_default_id_expr_idx1;
 DROP INDEX IF EXISTS by_default_id_expr_idx1;
@@ -128,7 +128,7 @@ CREATE TABLE bad (id int PRIMARY KEY, FOREIGN KEY (id) REFERENCES paxos.tables) 
 CREATE TABLE alike (LIKE twins INCLUDING ALL) USING paxos;
 DROP TABLE alike;
 CREATE TABLE bad (x int) INHERITS (paxos.kv) USING paxos;
-CREATE TABLE bad (id int PRIMARY KEY) USING paxos TABLESPACE pg_default;
+CREATE TABLE bad (id int PRIMARY KEY) USING paxos TABLESPACE pg_global;
 CREATE COLLATION own_c (provider = libc, locale = 'C');
 CREATE TABLE bad (id int PRIMARY KEY, t text COLLATE own_c) USING paxos;
 CREATE TABLE bad (id int PRIMARY KEY, t text, CHECK (t < 'a' COLLATE own_c)) USING paxos;

@@ -183,8 +183,6 @@ check_clause(const PaxosAlter *s, AlterTableCmd *cmd)
 		case AT_SetAccessMethod:
 			paxos_refuse(s->table, "SET ACCESS METHOD together with other clauses",
 						 "Use a separate statement.");
-		case AT_SetTableSpace:
-			paxos_refuse(s->table, "a tablespace", "Tablespaces are local to a node.");
 		case AT_DetachPartitionFinalize:
 			paxos_refuse(s->table, "DETACH PARTITION ... FINALIZE", NULL);
 		case AT_AddOf:
@@ -486,21 +484,25 @@ dropped_with_cascade(Oid table, const AlterTableStmt *stmt)
 	return dropped;
 }
 
-/* A copy of the statement.  A consensus table is always logged. */
+/* A copy of the statement.  A consensus table is always logged, and in the default tablespace like its indexes. */
 static AlterTableStmt *
-without_persistence(const PaxosAlter *s, const AlterTableStmt *stmt)
+without_storage(const PaxosAlter *s, const AlterTableStmt *stmt, Oid relid)
 {
 	AlterTableStmt *copy = (AlterTableStmt *) copyObjectImpl(stmt);
 	ListCell *lc;
 
 	foreach (lc, copy->cmds)
 	{
-		AlterTableType type = lfirst_node(AlterTableCmd, lc)->subtype;
+		AlterTableCmd *cmd = lfirst_node(AlterTableCmd, lc);
+		bool persistence = (cmd->subtype == AT_SetLogged || cmd->subtype == AT_SetUnLogged) &&
+						   relid == s->table && !paxos_is_matview(relid);
 
-		if ((type != AT_SetLogged && type != AT_SetUnLogged) || paxos_is_matview(s->table))
+		if (!persistence && cmd->subtype != AT_SetTableSpace)
 			continue;
-		paxos_ddl_check_owner(s->table);
-		if (type == AT_SetUnLogged)
+		paxos_ddl_check_owner(relid);
+		if (cmd->subtype == AT_SetTableSpace)
+			paxos_ddl_check_tablespace(cmd->name);
+		if (cmd->subtype == AT_SetUnLogged)
 			paxos_ddl_notice_logged(s->name);
 		copy->cmds = foreach_delete_current (copy->cmds, lc);
 	}
@@ -577,7 +579,7 @@ alter_table(PaxosUtility *u, AlterTableStmt *stmt, Oid table)
 		return paxos_inheritance_alter(u, stmt, table);
 	if (!paxos_alter_begin(&s, u, table, table, "ALTER TABLE on a consensus table"))
 		return false;
-	stmt = without_persistence(&s, stmt);
+	stmt = without_storage(&s, stmt, table);
 	if (stmt->cmds == NIL)
 		return paxos_alter_nothing(&s, CMDTAG_ALTER_TABLE);
 	drop_replaced_key(table, stmt);
@@ -683,6 +685,9 @@ alter_index(PaxosUtility *u, AlterTableStmt *stmt, Oid table, Oid index)
 		return paxos_partition_attach_index(u, stmt, index);
 	if (!paxos_alter_begin(&s, u, table, index, "ALTER INDEX on a consensus table"))
 		return false;
+	stmt = without_storage(&s, stmt, index);
+	if (stmt->cmds == NIL)
+		return paxos_alter_nothing(&s, CMDTAG_ALTER_INDEX);
 	if (get_rel_relkind(index) == RELKIND_PARTITIONED_INDEX)
 		paxos_refuse(table, "this form of ALTER INDEX on an index of a partitioned table", NULL);
 	if (!PaxosOwnsRelation(index, GetUserId()))

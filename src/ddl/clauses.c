@@ -8,6 +8,8 @@
 
 #include "catalog/namespace.h"
 #include "catalog/pg_class.h"
+#include "commands/tablespace.h"
+#include "miscadmin.h"
 #include "utils/lsyscache.h"
 
 #include "base/version.h"
@@ -15,6 +17,16 @@
 #include "ddl/foreign_key.h"
 #include "deparse/table_rules.h"
 #include "tables/table.h"
+
+/* The catalogs do not record the default tablespace, so its name is never sent. */
+void
+paxos_ddl_check_tablespace(const char *name)
+{
+	if (name != NULL && get_tablespace_oid(name, false) != MyDatabaseTableSpace)
+		paxos_ddl_not_supported(
+			"a tablespace",
+			"Tablespaces are local to a node.  Use the database's default tablespace.");
+}
 
 /* What can be seen in the statement before it is tried. */
 void
@@ -29,8 +41,7 @@ paxos_ddl_check_constraint_clauses(List *constraints)
 		if (c->contype == CONSTR_FOREIGN)
 			paxos_ddl_not_supported("a foreign key among other clauses",
 									"Use ALTER TABLE ... ADD FOREIGN KEY in a separate statement.");
-		if (c->indexspace != NULL)
-			paxos_ddl_not_supported("a tablespace", "Tablespaces are local to a node.");
+		paxos_ddl_check_tablespace(c->indexspace);
 	}
 }
 
@@ -53,8 +64,7 @@ check_on_commit(OnCommitAction action)
 void
 paxos_ddl_check_into(const IntoClause *into, Oid nsp)
 {
-	if (into->tableSpaceName != NULL)
-		paxos_ddl_not_supported("a tablespace", "Tablespaces are local to a node.");
+	paxos_ddl_check_tablespace(into->tableSpaceName);
 	if (isAnyTempNamespace(nsp))
 		paxos_ddl_not_supported("TEMPORARY", "Add USING heap to create a local temporary table.");
 	check_on_commit(into->onCommit);
@@ -89,8 +99,7 @@ paxos_ddl_check_create_clauses(CreateStmt *stmt, bool partition)
 						errhint("Add USING heap to create a local partition.")));
 	if (stmt->ofTypename != NULL)
 		paxos_version_require(PAXOS_VERSION_1_2, "typed consensus tables");
-	if (stmt->tablespacename != NULL)
-		paxos_ddl_not_supported("a tablespace", "Tablespaces are local to a node.");
+	paxos_ddl_check_tablespace(stmt->tablespacename);
 	check_on_commit(stmt->oncommit);
 
 	paxos_ddl_check_constraint_clauses(stmt->constraints);

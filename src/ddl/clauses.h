@@ -17,6 +17,9 @@
 extern void paxos_ddl_check_constraint_clauses(List *constraints);
 extern void paxos_ddl_check_create_clauses(CreateStmt *stmt, bool partition);
 
+/* The same for a tablespace other than the database's default.  'name' can be NULL. */
+extern void paxos_ddl_check_tablespace(const char *name);
+
 /* The same for CREATE TABLE AS, which creates its table in schema 'nsp'. */
 extern void paxos_ddl_check_into(const IntoClause *into, Oid nsp);
 

@@ -44,6 +44,7 @@
 #include "base/utility.h"
 #include "command/command.h"
 #include "ddl/await_lockers.h"
+#include "ddl/clauses.h"
 #include "ddl/concurrently.h"
 #include "ddl/index.h"
 #include "ddl/members.h"
@@ -162,8 +163,7 @@ create_index(PaxosUtility *u, void *arg)
 	int64 altered;
 	int64 bytes;
 
-	if (stmt->tableSpace != NULL)
-		paxos_ddl_not_supported("a tablespace", "Tablespaces are local to a node.");
+	paxos_ddl_check_tablespace(stmt->tableSpace);
 	paxos_ddl_begin_statement(u, "CREATE INDEX on a consensus table");
 
 	/* Locked while it is looked at: somebody else's DROP may be applied at any

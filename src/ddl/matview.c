@@ -31,6 +31,7 @@
 
 #include "base/error.h"
 #include "base/version.h"
+#include "ddl/clauses.h"
 #include "ddl/matview.h"
 #include "ddl/object.h"
 #include "ddl/retry.h"
@@ -177,8 +178,7 @@ create_empty(PaxosUtility *u, void *arg)
 
 	paxos_ddl_begin_statement(u, "CREATE MATERIALIZED VIEW");
 	paxos_version_require(PAXOS_VERSION_1_2, "replicated materialized views");
-	if (stmt->into->tableSpaceName != NULL)
-		paxos_ddl_not_supported("a tablespace", "Tablespaces are local to a node.");
+	paxos_ddl_check_tablespace(stmt->into->tableSpaceName);
 	if (isAnyTempNamespace(nsp))
 		paxos_ddl_not_supported("TEMPORARY", "Add USING heap to create a local one.");
 	if (stmt->if_not_exists && OidIsValid(get_relname_relid(name->relname, nsp)))
