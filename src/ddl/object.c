@@ -988,6 +988,8 @@ paxos_object_empty_schemas(PaxosUtility *u, DropStmt *stmt)
 	{
 		Oid nsp = get_namespace_oid(strVal(lfirst(lc)), true);
 
+		if (!OidIsValid(nsp) && stmt->missing_ok)
+			continue;
 		if (!OidIsValid(nsp) || !PaxosOwnsSchema(nsp, GetUserId()))
 			return true; /* which PostgreSQL says */
 		check_no_extension(nsp);

@@ -216,6 +216,9 @@ is_replicated(ObjectType type, Node *name)
 	ObjectAddress object;
 	Oid relid;
 
+	/* It becomes replicated with the first statement about it (ddl/object_statement.c). */
+	if (type == OBJECT_SCHEMA && strcmp(strVal(name), "public") == 0 && paxos_replicates_all_ddl())
+		return true;
 	if (type != OBJECT_TABLE && type != OBJECT_INDEX)
 		return paxos_object_find(type, name, &object) &&
 			   paxos_object_id(object.classId, object.objectId) != 0;
@@ -223,21 +226,31 @@ is_replicated(ObjectType type, Node *name)
 	return OidIsValid(relid) && OidIsValid(paxos_consensus_owner(relid));
 }
 
-/* The others go first, because they can depend on replicated objects, but not the other way round. */
+/*
+ * The others go first, because they can depend on replicated objects, but not the other way round.  Outside of a
+ * replicated database, only names that do not exist are split off, and commands for tables skip those by themselves.
+ */
 static bool
 split_drop(DropStmt *stmt, List **parts)
 {
 	DropStmt *replicated = copyObject(stmt);
 	DropStmt *others = copyObject(stmt);
+	bool all = paxos_replicates_all_ddl();
+	ObjectAddress object;
 	ListCell *lc;
 
-	if (stmt->concurrent || list_length(stmt->objects) == 1 || !paxos_replicates_all_ddl())
+	if (stmt->concurrent || list_length(stmt->objects) == 1)
+		return false;
+	if (!all &&
+		(stmt->removeType == OBJECT_MATVIEW || !OidIsValid(paxos_object_class(stmt->removeType))))
 		return false;
 	replicated->objects = others->objects = NIL;
 	foreach (lc, stmt->objects)
 	{
 		DropStmt *part = is_replicated(stmt->removeType, lfirst(lc)) ? replicated : others;
 
+		if (!all && part == others && paxos_object_find(stmt->removeType, lfirst(lc), &object))
+			return false;
 		part->objects = lappend(part->objects, lfirst(lc));
 	}
 	*parts = list_make2(others, replicated);

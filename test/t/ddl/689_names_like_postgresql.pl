@@ -7,7 +7,32 @@ use PaxosSchema;
 use Test::More;
 
 my $c = PaxosCluster->new(nodes => 3, database => 'app');
-my ($n1) = $c->nodes;
+my ($n1, $n2) = $c->nodes;
+
+# ---- DROP of what exists and what does not, before the database is replicated ----
+
+$_->sql('CREATE SCHEMA here') for $c->nodes;
+$n1->sql(<<'SQL');
+CREATE TABLE here.t (a int) USING paxos;
+CREATE VIEW mine AS SELECT 1;
+SET paxos.ddl = 'all';
+CREATE VIEW v AS SELECT 1;
+CREATE TYPE e AS ENUM ();
+CREATE FUNCTION f() RETURNS int RETURN 1;
+CREATE SCHEMA one;
+SQL
+$n1->fails('DROP VIEW v, nosuch', '42P01', qr/"nosuch" does not exist/, 'a name that does not exist');
+$n1->fails('DROP VIEW IF EXISTS nosuch, v, mine', '0A000', qr/replicated objects and local objects/, 'a local object');
+like($n1->try($_)->{err}, qr/\ANOTICE[^\n]*nosuch[^\n]*skipping\nLOCATION[^\n]*\s*\z/, $_)
+  for 'DROP VIEW IF EXISTS nosuch, v', 'DROP TYPE IF EXISTS e, nosuch', 'DROP FUNCTION IF EXISTS nosuch, f', 'DROP SCHEMA IF EXISTS nosuch, one';
+$n1->sql('DROP SCHEMA IF EXISTS nosuch, here CASCADE; DROP VIEW mine');
+is($n2->sql_after_barrier("SELECT to_regclass('v'), to_regtype('e'), to_regproc('f'), to_regnamespace('one'), to_regclass('here.t')"),
+	'||||', 'the rest is dropped on all nodes');
+$c->await_equal;
+$_->sql('DROP SCHEMA IF EXISTS here') for $c->nodes;
+
+# ---- in a replicated database ----
+
 $n1->sql('CREATE DATABASE plain');
 $n1->sql('SELECT paxos_replicate_database()');
 $n1->sql('CREATE ROLE ada');
@@ -49,6 +74,9 @@ SELECT count(*), max(reltablespace) FROM pg_class WHERE relnamespace = 'space'::
 SET ROLE ada;
 ALTER INDEX i SET TABLESPACE pg_default;
 SQL
+
+# Schema public is not replicated yet.  It holds the extension, but is no local object.
+$n1->fails('DROP SCHEMA IF EXISTS nosuch, public CASCADE', '2BP01', qr/extension paxos_ext is in it/, 'schema public and one that does not exist');
 
 PaxosSchema::same_after_snapshot($c);
 done_testing;
