@@ -623,7 +623,7 @@ truncate_tables(PaxosUtility *u, TruncateStmt *stmt)
 			paxos_own_check(relid);
 		if (OidIsValid(owner_of_name(lfirst(lc))))
 			PreventCommandIfReadOnly("TRUNCATE TABLE");
-		else if (!is_temporary(lfirst(lc)))
+		else if (OidIsValid(relid) && !is_temporary(lfirst(lc)))
 			paxos_writeset_local();
 	}
 	paxos_lock_for_truncate(stmt);

@@ -2,8 +2,8 @@
  * beside.c
  *	  Statements of this node alone beside changes of consensus tables.
  *
- * A transaction changes consensus tables or others, not both (writeset/capture.c).  What this node's
- * alone is shows at once with most statements.  With two kinds it does not:
+ * A transaction changes consensus tables or others, not both (writeset/capture.c).  A statement counts
+ * when it has succeeded, so that PostgreSQL's errors come first: what it names may not exist.  Two kinds need more:
  *
  *	- Migrations begin with CREATE EXTENSION IF NOT EXISTS, CREATE SCHEMA IF NOT EXISTS, DROP
  *	  FUNCTION IF EXISTS.  Where there is nothing to do, nothing is changed.  So these count when
@@ -67,6 +67,12 @@ may_do_nothing(Node *parse)
 			return ((CreateForeignServerStmt *) parse)->if_not_exists;
 		case T_AlterTableStmt:
 			return ((AlterTableStmt *) parse)->missing_ok;
+		case T_AlterSeqStmt:
+			return ((AlterSeqStmt *) parse)->missing_ok;
+		case T_AlterStatsStmt:
+			return ((AlterStatsStmt *) parse)->missing_ok;
+		case T_DropUserMappingStmt:
+			return ((DropUserMappingStmt *) parse)->missing_ok;
 		case T_RenameStmt:
 			return ((RenameStmt *) parse)->missing_ok;
 		case T_AlterObjectSchemaStmt:
@@ -163,24 +169,13 @@ paxos_beside_run(PaxosUtility *u)
 {
 	Node *parse = u->pstmt->utilityStmt;
 	uint64 before = n_changes;
+	bool waits = can_wait(parse);
 
-	if (can_wait(parse))
-	{
-		paxos_utility_next(u);
-		if (IsA(parse, CreateSeqStmt) && n_changes != before)
-			note_sequence(((CreateSeqStmt *) parse)->sequence);
-	}
-	else if (may_do_nothing(parse))
-	{
-		paxos_utility_next(u);
-		if (n_changes != before)
-			paxos_writeset_local_by(hint(parse));
-	}
-	else
-	{
+	paxos_utility_next(u);
+	if (waits && IsA(parse, CreateSeqStmt) && n_changes != before)
+		note_sequence(((CreateSeqStmt *) parse)->sequence);
+	else if (!waits && (n_changes != before || !may_do_nothing(parse)))
 		paxos_writeset_local_by(hint(parse));
-		paxos_utility_next(u);
-	}
 }
 
 void

@@ -78,5 +78,44 @@ SQL
 # Schema public is not replicated yet.  It holds the extension, but is no local object.
 $n1->fails('DROP SCHEMA IF EXISTS nosuch, public CASCADE', '2BP01', qr/extension paxos_ext is in it/, 'schema public and one that does not exist');
 
+same('DDL on what does not exist, in a transaction', qr/\A1\n.*relation "nosuch" does not exist\n/s, <<'SQL');
+\set ON_ERROR_ROLLBACK on
+BEGIN;
+ALTER TABLE nosuch ADD a int;
+CREATE TABLE made (a int);
+ALTER TABLE nosuch RENAME TO other;
+ALTER TABLE nosuch RENAME a TO b;
+ALTER TABLE nosuch ADD a int;
+ALTER TABLE nosuch SET SCHEMA space;
+ALTER TABLE IF EXISTS nosuch RENAME TO other;
+ALTER INDEX nosuch RENAME TO other;
+ALTER INDEX IF EXISTS nosuch SET (fillfactor = 50);
+ALTER SEQUENCE nosuch RESTART;
+ALTER SEQUENCE IF EXISTS nosuch RESTART;
+ALTER VIEW IF EXISTS nosuch OWNER TO ada;
+ALTER TYPE nosuch ADD VALUE 'a';
+ALTER DOMAIN nosuch DROP NOT NULL;
+ALTER FUNCTION nosuch() STABLE;
+ALTER SCHEMA nosuch OWNER TO ada;
+ALTER STATISTICS IF EXISTS nosuch SET STATISTICS 1;
+ALTER POLICY p ON nosuch USING (true);
+CREATE INDEX ON nosuch (a);
+CREATE POLICY p ON nosuch USING (true);
+CREATE TRIGGER g BEFORE UPDATE ON nosuch FOR EACH ROW EXECUTE FUNCTION suppress_redundant_updates_trigger();
+DROP TABLE nosuch;
+DROP TYPE nosuch;
+DROP FUNCTION nosuch;
+DROP TRIGGER g ON nosuch;
+DROP TRIGGER IF EXISTS g ON nosuch;
+DROP RULE IF EXISTS r ON made;
+DROP USER MAPPING IF EXISTS FOR ada SERVER nosuch;
+COMMENT ON TABLE nosuch IS '';
+GRANT SELECT ON nosuch TO ada;
+TRUNCATE nosuch;
+REFRESH MATERIALIZED VIEW nosuch;
+COMMIT;
+SELECT count(*) FROM pg_class WHERE relname = 'made';
+SQL
+
 PaxosSchema::same_after_snapshot($c);
 done_testing;
