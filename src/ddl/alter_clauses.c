@@ -60,48 +60,73 @@
 #include "ddl/subject.h"
 #include "deparse/query.h"
 #include "deparse/table.h"
+#include "tables/constraint.h"
 #include "tables/extension.h"
 #include "tables/object.h"
 #include "tables/object_use.h"
 #include "tables/origin_only.h"
 #include "tables/table.h"
 
+/* Like ChooseRelationName(), after the statement has dropped its constraints and added those in 'taken'. */
+static char *
+choose_key_name(const PaxosAlter *s, List *cmds, List *taken, const char *columns,
+				const char *label)
+{
+	for (int pass = 0;; pass++)
+	{
+		char *name =
+			makeObjectName(s->name, columns, pass == 0 ? label : psprintf("%s%d", label, pass));
+
+		if (list_member(taken, makeString(name)))
+			continue;
+		if (paxos_drops_constraint(cmds, name) && paxos_constraint_has_index(s->table, name))
+			return name;
+		if (!OidIsValid(get_relname_relid(name, s->nsp)) && !ConstraintNameExists(name, s->nsp))
+			return name;
+	}
+}
+
+static char *
+key_columns(const Constraint *c, const char *column)
+{
+	List *names = list_concat_copy(
+		column != NULL ? list_make1(makeString(pstrdup(column))) : c->keys, c->including);
+	List *elements = NIL;
+	ListCell *lc;
+
+	foreach (lc, c->exclusions)
+		elements = lappend(elements, linitial(lfirst_node(List, lc)));
+	foreach (lc, names)
+	{
+		IndexElem *element = makeNode(IndexElem);
+
+		element->name = strVal(lfirst(lc));
+		elements = lappend(elements, element);
+	}
+	return paxos_ddl_index_columns(elements);
+}
+
 /*
  * The names of keys' indexes are chosen where they will stand: in the copy's schema
- * another would be free.
+ * another would be free.  They are added to '*taken'.
  */
 static void
-name_keys(const PaxosAlter *s, List *cmds, List *constraints, const char *column)
+name_keys(const PaxosAlter *s, List *cmds, List *constraints, const char *column, List **taken)
 {
 	ListCell *lc;
 
 	foreach (lc, constraints)
 	{
 		Constraint *c = lfirst_node(Constraint, lc);
-		StringInfoData columns;
-		List *elements = NIL;
-		ListCell *lk;
 
-		if (!paxos_ddl_has_index(c) || c->conname != NULL || c->indexname != NULL)
+		if (!paxos_ddl_has_index(c) || c->indexname != NULL)
 			continue;
-		if (c->contype == CONSTR_EXCLUSION)
-		{
-			foreach (lk, c->exclusions)
-				elements = lappend(elements, linitial(lfirst_node(List, lk)));
-			c->conname = ChooseRelationName(s->name, paxos_ddl_index_columns(elements), "excl",
-											s->nsp, true);
-			continue;
-		}
-		initStringInfo(&columns);
-		if (column != NULL)
-			appendStringInfoString(&columns, column);
-		foreach (lk, c->keys)
-			appendStringInfo(&columns, "%s%s", columns.len > 0 ? "_" : "", strVal(lfirst(lk)));
-		c->conname = makeObjectName(s->name, NULL, "pkey");
-		if (c->contype == CONSTR_UNIQUE)
-			c->conname = ChooseRelationName(s->name, columns.data, "key", s->nsp, true);
-		else if (!paxos_drops_constraint(cmds, c->conname))
-			c->conname = ChooseRelationName(s->name, NULL, "pkey", s->nsp, true);
+		if (c->conname == NULL && c->contype == CONSTR_PRIMARY)
+			c->conname = choose_key_name(s, cmds, *taken, NULL, "pkey");
+		else if (c->conname == NULL)
+			c->conname = choose_key_name(s, cmds, *taken, key_columns(c, column),
+										 c->contype == CONSTR_UNIQUE ? "key" : "excl");
+		*taken = lappend(*taken, makeString(c->conname));
 	}
 }
 
@@ -489,6 +514,7 @@ char **
 paxos_alter_prepare(PaxosAlter *s, Oid copy, List *cmds)
 {
 	char **using = palloc0_array(char *, list_length(cmds));
+	List *taken = NIL;
 	ListCell *lc;
 
 	foreach (lc, cmds)
@@ -496,12 +522,12 @@ paxos_alter_prepare(PaxosAlter *s, Oid copy, List *cmds)
 		AlterTableCmd *cmd = lfirst_node(AlterTableCmd, lc);
 
 		if (cmd->subtype == AT_AddConstraint)
-			name_keys(s, cmds, list_make1(cmd->def), NULL);
+			name_keys(s, cmds, list_make1(cmd->def), NULL, &taken);
 		else if (cmd->subtype == AT_AddIdentity)
 			forget_sequence_name(cmd);
 		else if (cmd->subtype == AT_AddColumn)
 			name_keys(s, cmds, castNode(ColumnDef, cmd->def)->constraints,
-					  castNode(ColumnDef, cmd->def)->colname);
+					  castNode(ColumnDef, cmd->def)->colname, &taken);
 		else if (cmd->subtype == AT_AlterColumnType)
 			using[foreach_current_index(lc)] = deparse_using(s, copy, cmd, s->u->query_string);
 	}

@@ -117,5 +117,14 @@ COMMIT;
 SELECT count(*) FROM pg_class WHERE relname = 'made';
 SQL
 
+same('the names of new keys', qr/\Ak_a_b_key k_a_key k_b_a_key k_b_excl k_b_key k_b_key1 k_c_key k_pkey\s*\z/, <<'SQL');
+CREATE TABLE k (a int PRIMARY KEY, b int, UNIQUE (a, b), EXCLUDE (b WITH =));
+ALTER TABLE k DROP CONSTRAINT k_a_b_key, ADD UNIQUE (a, b) DEFERRABLE;
+ALTER TABLE k ADD EXCLUDE (b WITH =), DROP CONSTRAINT k_b_excl;
+ALTER TABLE k DROP CONSTRAINT k_pkey, ADD PRIMARY KEY (a, b);
+ALTER TABLE k ADD UNIQUE (b), ADD UNIQUE (b) DEFERRABLE, ADD UNIQUE (b) INCLUDE (a), ADD UNIQUE (a), ADD c int UNIQUE;
+SELECT string_agg(conname, ' ' ORDER BY conname) FROM pg_constraint WHERE conrelid = 'k'::regclass AND contype <> 'n';
+SQL
+
 PaxosSchema::same_after_snapshot($c);
 done_testing;
