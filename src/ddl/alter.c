@@ -784,6 +784,14 @@ changes_nothing(const Node *parse, Oid relid)
 	return true;
 }
 
+/* An index has no constraints, triggers or policies.  A snapshot would lose new names of its columns. */
+static bool
+names_part(ObjectType type)
+{
+	return type == OBJECT_COLUMN || type == OBJECT_TABCONSTRAINT || type == OBJECT_TRIGGER ||
+		   type == OBJECT_POLICY;
+}
+
 /* '*ours': it is about a consensus table, or what belongs to one. */
 static bool
 alter(PaxosUtility *u, void *arg)
@@ -838,6 +846,9 @@ alter(PaxosUtility *u, void *arg)
 	if (IsA(parse, AlterTableStmt))
 		return relid == table ? alter_table(u, (AlterTableStmt *) parse, table)
 							  : alter_index(u, (AlterTableStmt *) parse, table, relid);
+	if (relid != table && (IsA(parse, AlterObjectSchemaStmt) || names_part(expected_type(parse))))
+		ereport(ERROR, (errcode(ERRCODE_WRONG_OBJECT_TYPE),
+						errmsg("\"%s\" is not a table", get_rel_name(relid))));
 	if (IsA(parse, RenameStmt))
 		return paxos_rename_part(u, (RenameStmt *) parse, table, relid);
 	if (IsA(parse, AlterObjectSchemaStmt))

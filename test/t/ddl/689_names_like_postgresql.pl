@@ -126,5 +126,9 @@ ALTER TABLE k ADD UNIQUE (b), ADD UNIQUE (b) DEFERRABLE, ADD UNIQUE (b) INCLUDE 
 SELECT string_agg(conname, ' ' ORDER BY conname) FROM pg_constraint WHERE conrelid = 'k'::regclass AND contype <> 'n';
 SQL
 
+$n1->fails($_, '42809', qr/"k_pkey" is not a table/, "an index does not stand for its table: $_")
+  for 'ALTER TABLE k_pkey RENAME COLUMN a TO z', 'ALTER TABLE k_pkey RENAME CONSTRAINT k_a_key TO z',
+  'ALTER TABLE k_pkey SET SCHEMA space', "COMMENT ON COLUMN k_pkey.a IS 'z'";
+
 PaxosSchema::same_after_snapshot($c);
 done_testing;
