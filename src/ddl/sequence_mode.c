@@ -213,6 +213,13 @@ set_mode(Oid relid, bool ordered, int elevel)
 			return false;
 		}
 		op = command_for(relid, ordered);
+
+		/* From here on, a new owner makes the command fail. */
+		AcceptInvalidationMessages();
+		if (!is_replicated(relid))
+			return false;
+		if (!PaxosOwnsRelation(relid, GetUserId()))
+			aclcheck_error(ACLCHECK_NOT_OWNER, OBJECT_SEQUENCE, paxos_relation_name(relid));
 		if (paxos_ddl_submit(&op))
 			break;
 	}
