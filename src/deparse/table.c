@@ -326,12 +326,15 @@ paxos_ddl_default(Relation rel, AttrNumber attnum)
 	return NULL;
 }
 
+/* A context takes time quadratic in the number of columns, and defaults need none. */
 static char *
 deparse_for(Relation rel, Node *expr)
 {
-	return deparse_expression(
-		expr, deparse_context_for(RelationGetRelationName(rel), RelationGetRelid(rel)), false,
-		false);
+	List *context = contain_var_clause(expr)
+						? deparse_context_for(RelationGetRelationName(rel), RelationGetRelid(rel))
+						: NIL;
+
+	return deparse_expression(expr, context, false, false);
 }
 
 /* A trial's copy of the table, and its parts, are in a schema that no node will have. */
