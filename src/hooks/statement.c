@@ -85,7 +85,7 @@ owner_of_name(RangeVar *rv)
 static bool
 is_temporary(const RangeVar *rv)
 {
-	Oid relid = RangeVarGetRelid(rv, NoLock, true);
+	Oid relid = rv != NULL ? RangeVarGetRelid(rv, NoLock, true) : InvalidOid;
 
 	return OidIsValid(relid) && paxos_is_temporary_relation(relid);
 }
@@ -549,6 +549,12 @@ paxos_changes_nothing_local(Node *parse)
 			return is_temporary(((IndexStmt *) parse)->relation);
 		case T_AlterTableStmt:
 			return is_temporary(((AlterTableStmt *) parse)->relation);
+		case T_RenameStmt:
+			return is_temporary(((RenameStmt *) parse)->relation);
+		case T_AlterSeqStmt:
+			return is_temporary(((AlterSeqStmt *) parse)->sequence);
+		case T_CreateTrigStmt:
+			return is_temporary(((CreateTrigStmt *) parse)->relation);
 		case T_CreateStmt:
 			return ((CreateStmt *) parse)->relation->relpersistence == RELPERSISTENCE_TEMP;
 		case T_ViewStmt:

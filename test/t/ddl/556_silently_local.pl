@@ -33,8 +33,18 @@ $node->sql('TRUNCATE audit; ALTER EVENT TRIGGER audit ENABLE ALWAYS');
 is($node->sql('CREATE TABLE a (id int); SELECT tag FROM audit'), 'CREATE TABLE', 'with ENABLE ALWAYS the row is written once');
 is($node->sql('TRUNCATE audit; BEGIN; CREATE TABLE c (id int); COMMIT; SELECT tag FROM audit'), 'CREATE TABLE', 'in a transaction, too');
 
-$node->sql(q{CREATE TYPE mood AS ENUM ('ok')});
+$node->sql(q{DROP EVENT TRIGGER audit; CREATE TYPE mood AS ENUM ('ok')});
 $node->fails(q{UPDATE pg_enum SET enumlabel = 'fine'}, '0A000', qr/system catalog pg_enum/, 'a direct change of a catalog');
 like($node->try(q{UPDATE pg_class SET reltuples = 5 WHERE relname = 't'})->{err}, qr/WARNING: .*on this node only/, 'pg_class has statistics, too');
+
+is($node->try(<<'END')->{err}, '', 'DDL on temporary objects does not count as a local change');
+BEGIN;
+INSERT INTO t VALUES (1);
+CREATE TEMP TABLE stage (id serial);
+ALTER SEQUENCE stage_id_seq RESTART 5;
+CREATE TRIGGER quiet BEFORE UPDATE ON stage FOR EACH ROW EXECUTE FUNCTION suppress_redundant_updates_trigger();
+ALTER TABLE stage RENAME TO staged;
+COMMIT;
+END
 
 done_testing();
