@@ -472,28 +472,32 @@ notice_default_privileges(const GrantStmt *stmt)
 }
 
 static bool
-names_temporary_function(List *names)
+creates_temporary_object(Node *stmt)
 {
-	char *last;
+	ObjectType type;
+	Node *name;
 
-	return isAnyTempNamespace(QualifiedNameGetCreationNamespace(names, &last));
+	return paxos_object_made_by(stmt, &type, &name) &&
+		   (type == OBJECT_TYPE || IsA(stmt, CreateFunctionStmt)) &&
+		   isAnyTempNamespace(paxos_object_creation_schema(type, name));
 }
 
-/* Does it drop relations or functions of this session only? */
+/* Does it drop relations, types or functions of this session only? */
 static bool
 drops_temporary(const DropStmt *stmt)
 {
 	ListCell *lc;
 
 	if (stmt->removeType == OBJECT_FUNCTION || stmt->removeType == OBJECT_PROCEDURE ||
-		stmt->removeType == OBJECT_ROUTINE)
+		stmt->removeType == OBJECT_ROUTINE || stmt->removeType == OBJECT_TYPE ||
+		stmt->removeType == OBJECT_DOMAIN)
 	{
 		foreach (lc, stmt->objects)
 		{
 			ObjectAddress object;
 
 			if (paxos_object_find(stmt->removeType, lfirst(lc), &object) &&
-				!paxos_is_temporary_function(object.classId, object.objectId))
+				!isAnyTempNamespace(paxos_object_schema(&object)))
 				return false;
 		}
 		return true;
@@ -559,12 +563,10 @@ paxos_changes_nothing_local(Node *parse)
 			return ((CreateStmt *) parse)->relation->relpersistence == RELPERSISTENCE_TEMP;
 		case T_ViewStmt:
 			return ((ViewStmt *) parse)->view->relpersistence == RELPERSISTENCE_TEMP;
-		case T_CreateFunctionStmt:
-			return names_temporary_function(((CreateFunctionStmt *) parse)->funcname);
 		case T_CreateTableAsStmt:
 			return ((CreateTableAsStmt *) parse)->into->rel->relpersistence == RELPERSISTENCE_TEMP;
 		default:
-			return false;
+			return creates_temporary_object(parse);
 	}
 }
 

@@ -44,6 +44,8 @@ CREATE TEMP TABLE stage (id serial);
 ALTER SEQUENCE stage_id_seq RESTART 5;
 CREATE TRIGGER quiet BEFORE UPDATE ON stage FOR EACH ROW EXECUTE FUNCTION suppress_redundant_updates_trigger();
 ALTER TABLE stage RENAME TO staged;
+CREATE TYPE pg_temp.pair AS (a int, b int);
+DROP TYPE pair;
 COMMIT;
 END
 
