@@ -55,15 +55,18 @@ drop_temporary(const ObjectAddress *temporary)
 	CommandCounterIncrement();
 }
 
-/* The temporary table of a default, or InvalidOid. */
+/* The temporary table of a default, or InvalidOid.  The expression of a generated column cannot be dropped like one. */
 static Oid
 temporary_table_of(const ObjectAddress *object)
 {
-	Oid table = object->classId == AttrDefaultRelationId
-					? GetAttrDefaultColumnAddress(object->objectId).objectId
-					: InvalidOid;
+	ObjectAddress column = object->classId == AttrDefaultRelationId
+							   ? GetAttrDefaultColumnAddress(object->objectId)
+							   : InvalidObjectAddress;
 
-	return OidIsValid(table) && paxos_is_temporary_relation(table) ? table : InvalidOid;
+	return OidIsValid(column.objectId) && paxos_is_temporary_relation(column.objectId) &&
+				   paxos_cascade_whole(object).classId == AttrDefaultRelationId
+			   ? column.objectId
+			   : InvalidOid;
 }
 
 bool
@@ -111,6 +114,24 @@ void
 paxos_drop_temporary_views(Oid relid)
 {
 	drop_views_of(relid, InvalidAttrNumber);
+}
+
+/* A new type is no matter for what uses the column's sequence. */
+static void
+drop_readers_of(Oid relid, AttrNumber attnum)
+{
+	ObjectAddress table = {RelationRelationId, relid, 0};
+	ListCell *lc;
+
+	foreach (lc, paxos_object_uses(list_make1(&table)))
+	{
+		const PaxosUse *use = lfirst(lc);
+		ObjectAddress view = paxos_cascade_whole(&use->user);
+
+		if (use->used.objectSubId == attnum && view.classId == RelationRelationId &&
+			paxos_is_temporary_view(view.objectId))
+			drop_temporary(&view);
+	}
 }
 
 /* A new column needs values if it has a default or is generated, or if a domain has to be checked. */
@@ -177,8 +198,12 @@ paxos_drop_temporary_views_for(const AlterTableStmt *stmt, Oid table)
 		{
 			AttrNumber attnum = get_attnum(lfirst_oid(lt), cmd->name);
 
-			if (attnum != InvalidAttrNumber)
+			if (attnum == InvalidAttrNumber)
+				continue;
+			if (cmd->subtype == AT_DropColumn)
 				drop_views_of(lfirst_oid(lt), attnum);
+			else
+				drop_readers_of(lfirst_oid(lt), attnum);
 		}
 	}
 }
