@@ -14,26 +14,33 @@
  * The same holds for the functions of extensions that are not written in C.
  *
  * While it runs, only functions that qualify (tables/function_rules.c) can be called, and no table can be read.  This
- * holds in sessions, too, so that the origin is the first to fail.
+ * holds in sessions, too, so that the origin is the first to fail.  Nor can an ordinary role capture a name in its body
+ * with an operator or type, which would call a function of that role's choice, such as one in a domain's constraint.
  *
- * State: facts about functions, until the catalogs change; the calls that are running; whether a statement
- * is running that can create an index.
+ * State: facts about functions, until the catalogs change; what the names in their bodies could mean at the last call; the
+ * calls that are running; whether a statement is running that can create an index.
  */
 #include "postgres.h"
 
 #include "access/htup_details.h"
 #include "access/transam.h"
 #include "access/xact.h"
+#include "catalog/namespace.h"
 #include "catalog/pg_language.h"
+#include "catalog/pg_operator.h"
 #include "catalog/pg_proc.h"
+#include "catalog/pg_type.h"
 #include "commands/extension.h"
 #include "executor/executor.h"
 #include "miscadmin.h"
+#include "nodes/nodeFuncs.h"
+#include "parser/analyze.h"
 #include "tcop/utility.h"
 #include "utils/acl.h"
 #include "utils/guc.h"
 #include "utils/lsyscache.h"
 #include "utils/memutils.h"
+#include "utils/plancache.h"
 #include "utils/regproc.h"
 #include "utils/snapmgr.h"
 #include "utils/syscache.h"
@@ -66,7 +73,14 @@ typedef struct Facts
 	const char *search_path;
 	List *schemas;
 	List *settings;
+	List *hiding_types;
 } Facts;
+
+typedef struct Names
+{
+	Oid function;  /* hash key */
+	List *objects; /* OIDs, in TopMemoryContext */
+} Names;
 
 typedef struct Call
 {
@@ -76,6 +90,7 @@ typedef struct Call
 	bool has_snapshot;
 } Call;
 
+static post_parse_analyze_hook_type previous_analyze = NULL;
 static ExecutorStart_hook_type previous_start = NULL;
 static ProcessUtility_hook_type previous_utility = NULL;
 
@@ -83,6 +98,8 @@ static MemoryContext facts_context = NULL;
 static HTAB *known = NULL;
 static uint64 invalidations = 0;
 static uint64 known_at = 0;
+
+static HTAB *last_names = NULL;
 
 static List *running = NIL; /* of Call *, in TopMemoryContext */
 
@@ -160,11 +177,40 @@ look_up(Facts *facts)
 		paxos_code_is_called(function);
 }
 
+/* PostgreSQL keeps a cached plan when a new function or type would match a name better.  Other nodes may have none. */
+static void
+forget_outdated_plans(Oid function)
+{
+	HASHCTL ctl = {.keysize = sizeof(Oid), .entrysize = sizeof(Names)};
+	List *objects = NIL;
+	MemoryContext caller;
+	Names *last;
+	bool found;
+	ListCell *lc;
+
+	foreach (lc, paxos_function_names(function))
+		objects = lappend_oid(objects, ((ObjectAddress *) lfirst(lc))->objectId);
+	if (last_names == NULL)
+		last_names = hash_create("paxos names in functions", 16, &ctl, HASH_ELEM | HASH_BLOBS);
+	last = hash_search(last_names, &function, HASH_ENTER, &found);
+	if (!found)
+		last->objects = NIL;
+	if (equal(last->objects, objects))
+		return;
+	ResetPlanCache();
+	caller = MemoryContextSwitchTo(TopMemoryContext);
+	objects = list_copy(objects);
+	MemoryContextSwitchTo(caller);
+	list_free(last->objects);
+	last->objects = objects;
+}
+
 static void
 examine(Facts *facts)
 {
 	List *callees = NIL;
 
+	forget_outdated_plans(facts->function);
 	facts->trouble = paxos_function_trouble(facts->function, &callees);
 
 	/* The body of a trusted function is not parsed just because another one calls it. */
@@ -174,6 +220,7 @@ examine(Facts *facts)
 	facts->search_path = paxos_function_search_path(facts->function);
 	facts->schemas = paxos_function_schemas(facts->function);
 	facts->settings = paxos_function_settings(facts->function);
+	facts->hiding_types = paxos_function_hiding_types(facts->function);
 	facts->is_examined = true;
 }
 
@@ -190,6 +237,7 @@ remember(const Facts *facts)
 		copy.meaning = facts->meaning != NULL ? pstrdup(facts->meaning) : NULL;
 		copy.search_path = pstrdup(facts->search_path);
 		copy.schemas = list_copy(facts->schemas);
+		copy.hiding_types = list_copy(facts->hiding_types);
 		copy.settings = NIL;
 		foreach (lc, facts->settings)
 			copy.settings = lappend(copy.settings, pstrdup(lfirst(lc)));
@@ -219,6 +267,21 @@ facts_of(Oid function, bool examined)
 }
 
 /* ---- calls ---- */
+
+/* 'is_meant': the author can have had an object of an ordinary role in mind. */
+static void
+check_use(const Call *call, Oid class_id, Oid object_id, bool is_meant)
+{
+	ObjectAddress object = {class_id, object_id, 0};
+
+	if (!paxos_function_may_use(&object, is_meant && !call->is_installed))
+		ereport(ERROR, (errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
+						errmsg("function %s cannot use %s of an ordinary role",
+							   format_procedure_qualified(call->info->fn_oid),
+							   getObjectDescription(&object, false)),
+						errdetail("Every node executes the function for a consensus table."),
+						errhint(PAXOS_CAPTURE_HINT)));
+}
 
 /*
  * Until a new index exists, its functions are not known to be called.  But PostgreSQL already simplifies its
@@ -292,12 +355,14 @@ paxos_index_function_enter(const FmgrInfo *info)
 	Call call = {.info = info};
 	MemoryContext caller;
 	Facts facts;
+	List *hiding_types;
 	ListCell *lc;
 
 	if (!paxos_index_function_needs_hook(info->fn_oid))
 		return;
 	facts = facts_of(info->fn_oid, true);
 	call.is_installed = facts.is_installed;
+	hiding_types = list_copy(facts.hiding_types);
 
 	/* A learner must not stop for an object that only could capture a name.  It stops if one has. */
 	if (facts.is_installed && paxos_applying)
@@ -325,6 +390,13 @@ paxos_index_function_enter(const FmgrInfo *info)
 		call.nest_level = NewGUCNestLevel();
 	paxos_fix_settings_of_functions(facts.search_path, facts.settings);
 
+	/* The declaration of a variable is no query, so analyze() does not see it. */
+	foreach (lc, hiding_types)
+	{
+		if (TypeIsVisible(lfirst_oid(lc)))
+			check_use(&call, TypeRelationId, lfirst_oid(lc), false);
+	}
+
 	/* A learner stores rows without a snapshot. */
 	call.has_snapshot = !ActiveSnapshotSet();
 	if (call.has_snapshot)
@@ -351,6 +423,58 @@ paxos_index_function_leave(const FmgrInfo *info, bool succeeded)
 }
 
 /* ---- queries ---- */
+
+/* PostgreSQL takes f(x) for a cast to a type f, unless a function matches exactly.  Implicit casts have no name. */
+static void
+check_cast(const Call *call, const Node *cast, CoercionForm form)
+{
+	if (form != COERCE_IMPLICIT_CAST)
+		check_use(call, TypeRelationId, exprType(cast), form != COERCE_EXPLICIT_CALL);
+}
+
+static bool
+check_names(Node *node, void *call)
+{
+	ListCell *lc;
+
+	if (node == NULL)
+		return false;
+	switch (nodeTag(node))
+	{
+		case T_Query:
+			return query_tree_walker((Query *) node, check_names, call, 0);
+		case T_OpExpr:
+		case T_DistinctExpr:
+		case T_NullIfExpr:
+			check_use(call, OperatorRelationId, ((OpExpr *) node)->opno, true);
+			break;
+		case T_ScalarArrayOpExpr:
+			check_use(call, OperatorRelationId, ((ScalarArrayOpExpr *) node)->opno, true);
+			break;
+		case T_RowCompareExpr:
+			foreach (lc, ((RowCompareExpr *) node)->opnos)
+				check_use(call, OperatorRelationId, lfirst_oid(lc), true);
+			break;
+		case T_CoerceToDomain:
+			check_cast(call, node, ((CoerceToDomain *) node)->coercionformat);
+			break;
+		case T_CoerceViaIO:
+			check_cast(call, node, ((CoerceViaIO *) node)->coerceformat);
+			break;
+		default:
+			break;
+	}
+	return expression_tree_walker(node, check_names, call);
+}
+
+static void
+analyze(ParseState *pstate, Query *query, JumbleState *jstate)
+{
+	if (previous_analyze != NULL)
+		previous_analyze(pstate, query, jstate);
+	if (running != NIL)
+		(void) check_names((Node *) query, llast(running));
+}
 
 /* A table has other rows when the function is called on another node, and none while a snapshot is loaded. */
 static void
@@ -421,6 +545,8 @@ paxos_index_function_install_hook(void)
 {
 	previous_utility = ProcessUtility_hook ? ProcessUtility_hook : standard_ProcessUtility;
 	ProcessUtility_hook = utility;
+	previous_analyze = post_parse_analyze_hook;
+	post_parse_analyze_hook = analyze;
 	previous_start = ExecutorStart_hook ? ExecutorStart_hook : standard_ExecutorStart;
 	ExecutorStart_hook = executor_start;
 }

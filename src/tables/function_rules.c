@@ -406,8 +406,18 @@ takes_only_known_types(const ObjectAddress *object)
 	return true;
 }
 
+bool
+paxos_function_may_use(const ObjectAddress *object, bool may_be_users)
+{
+	int64 id;
+
+	return object->objectId < FirstNormalObjectId || superuser_arg(paxos_object_owner(object)) ||
+		   (may_be_users && paxos_object_place(object, &id) != PAXOS_PLACE_LOCAL);
+}
+
+/* Has another of the listed types its name, and may the body mean that one? */
 static bool
-hides_type(const List *names, const ObjectAddress *type)
+hides_type(const List *names, const ObjectAddress *type, bool by_installed)
 {
 	HeapTuple row = SearchSysCacheCopy1(TYPEOID, ObjectIdGetDatum(type->objectId));
 	ListCell *lc;
@@ -417,13 +427,34 @@ hides_type(const List *names, const ObjectAddress *type)
 	foreach (lc, add_named(NIL, TYPENAMENSP, TypeRelationId,
 						   NameStr(((Form_pg_type) GETSTRUCT(row))->typname)))
 	{
-		Oid other = ((ObjectAddress *) lfirst(lc))->objectId;
+		const ObjectAddress *other = lfirst(lc);
 
-		if (is_listed(names, TypeRelationId, other) &&
-			paxos_extension_trusted(TypeRelationId, other))
+		if (other->objectId != type->objectId &&
+			is_listed(names, TypeRelationId, other->objectId) &&
+			(by_installed ? paxos_extension_trusted(TypeRelationId, other->objectId)
+						  : paxos_function_may_use(other, true)))
 			return true;
 	}
 	return false;
+}
+
+List *
+paxos_function_hiding_types(Oid function)
+{
+	bool installed = is_installed(function);
+	List *names = paxos_function_is_trusted(function) ? paxos_function_names(function) : NIL;
+	List *types = NIL;
+	ListCell *lc;
+
+	foreach (lc, names)
+	{
+		const ObjectAddress *o = lfirst(lc);
+
+		if (o->classId == TypeRelationId && !paxos_function_may_use(o, false) &&
+			hides_type(names, o, installed))
+			types = list_append_unique_oid(types, o->objectId);
+	}
+	return types;
 }
 
 /*
@@ -442,7 +473,7 @@ installed_code_trouble(Oid function)
 		bool may_capture = false;
 
 		if (o->classId == TypeRelationId)
-			may_capture = hides_type(names, o);
+			may_capture = hides_type(names, o, true);
 		else if (o->classId == ProcedureRelationId)
 			may_capture = takes_only_known_types(o);
 		else if (o->classId == OperatorRelationId)

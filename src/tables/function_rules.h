@@ -50,6 +50,12 @@ extern Oid paxos_function_extension_of(const ObjectAddress *named);
 /* The OIDs of those schemas that a role must be able to look into, for the body to have its one meaning. */
 extern List *paxos_function_schemas(Oid function);
 
+/* May a name in a body mean this type or operator?  One of an ordinary role needs 'may_be_users', and must be replicated. */
+extern bool paxos_function_may_use(const ObjectAddress *object, bool may_be_users);
+
+/* The OIDs of ordinary roles' types that have the name of another type in the body of a trusted function. */
+extern List *paxos_function_hiding_types(Oid function);
+
 /* Could the value of the expression depend on the OID of a text search configuration or dictionary? */
 extern bool paxos_expression_exposes_oid(Node *expr);
 
