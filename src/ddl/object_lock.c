@@ -51,16 +51,19 @@ lock_object(int64 id, LOCKMODE mode)
 		   paxos_lock_at_arbiter((int64) paxos_text_digest(psprintf(INT64_FORMAT, id)), mode, what);
 }
 
+static bool
+lock_qualified_name(const char *qualified)
+{
+	char *what = psprintf("name %s", qualified);
+
+	return paxos_lock_at_arbiter((int64) paxos_text_digest(what), ExclusiveLock, what);
+}
+
 /* All kinds of objects in a schema share the lock of a name, and so do the overloads of a function. */
 static bool
 lock_name(const char *schema, const char *name)
 {
-	char *what;
-
-	if (name == NULL)
-		return false;
-	what = psprintf("name %s", quote_qualified_identifier(schema, name));
-	return paxos_lock_at_arbiter((int64) paxos_text_digest(what), ExclusiveLock, what);
+	return name != NULL && lock_qualified_name(quote_qualified_identifier(schema, name));
 }
 
 /* The name of an object, as statements have it.  A part that is not given is NULL. */
@@ -73,8 +76,11 @@ split_name(Node *name)
 		name = (Node *) ((ObjectWithArgs *) name)->objname;
 	if (name != NULL && IsA(name, List))
 	{
-		if (list_length((List *) name) == 2 && IsA(linitial((List *) name), String))
-			parts.schemaname = strVal(linitial((List *) name));
+		int length = list_length((List *) name);
+
+		/* The name of an operator class or family begins with its access method. */
+		if (length >= 2 && IsA(list_nth((List *) name, length - 2), String))
+			parts.schemaname = strVal(list_nth((List *) name, length - 2));
 		name = llast((List *) name);
 	}
 	if (name != NULL && IsA(name, String))
@@ -102,13 +108,27 @@ lock_index_names(const char *schema, List *elements)
 	return acquired;
 }
 
-/* The text of a command qualifies all names. */
+/* The name of a rule, trigger or policy is unique only within its relation. */
 static bool
-lock_new_names(Node *stmt)
+lock_name_of_created(Node *stmt)
 {
+	const RangeVar *on = paxos_object_created_on(stmt);
 	ObjectType type;
 	Node *name;
 
+	if (!paxos_object_made_by(stmt, &type, &name))
+		return false;
+	if (type != OBJECT_RULE && type != OBJECT_TRIGGER && type != OBJECT_POLICY)
+		return lock_name(split_name(name).schemaname, split_name(name).relname);
+	return lock_qualified_name(psprintf("%s.%s",
+										quote_qualified_identifier(on->schemaname, on->relname),
+										quote_identifier(split_name(name).relname)));
+}
+
+/* The text of a command qualifies all names, except that of a column that stands for its sequence. */
+static bool
+lock_new_names(const PaxosDdlOp *op, Node *stmt)
+{
 	switch (nodeTag(stmt))
 	{
 		case T_CreateStmt:
@@ -132,8 +152,9 @@ lock_new_names(Node *stmt)
 			if (s->subname != NULL && s->renameType != OBJECT_SCHEMA &&
 				s->renameType != OBJECT_TABCONSTRAINT)
 				return false;
-			return lock_name(s->relation != NULL ? s->relation->schemaname
-												 : split_name(s->object).schemaname,
+			if (s->relation == NULL)
+				return lock_name(split_name(s->object).schemaname, s->newname);
+			return lock_name(s->relation->schemaname != NULL ? s->relation->schemaname : op->schema,
 							 s->newname);
 		}
 		case T_AlterObjectSchemaStmt:
@@ -144,8 +165,7 @@ lock_new_names(Node *stmt)
 															   : split_name(s->object).relname);
 		}
 		default:
-			return paxos_object_made_by(stmt, &type, &name) &&
-				   lock_name(split_name(name).schemaname, split_name(name).relname);
+			return lock_name_of_created(stmt);
 	}
 }
 
@@ -207,7 +227,7 @@ paxos_lock_objects_of_ddl(const PaxosDdlOp *op, bool in_transaction)
 	foreach (lc, paxos_roles_mentioned(op))
 		acquired |= lock_role(NameStr(((PaxosReplicatedRole *) lfirst(lc))->name), AccessShareLock);
 	foreach (lc, may_have_new_names(op) ? paxos_parse_command_text(op->sql) : NIL)
-		acquired |= lock_new_names(lfirst_node(RawStmt, lc)->stmt);
+		acquired |= lock_new_names(op, lfirst_node(RawStmt, lc)->stmt);
 	return finish(acquired, in_transaction);
 }
 
