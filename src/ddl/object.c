@@ -72,6 +72,7 @@
 #include "ddl/object.h"
 #include "ddl/object_clauses.h"
 #include "ddl/owner_privileges.h"
+#include "ddl/restore.h"
 #include "ddl/retry.h"
 #include "ddl/sequence.h"
 #include "ddl/sequence_change.h"
@@ -183,7 +184,7 @@ need_owning_table(PaxosDdlOp *op, const ObjectAddress *object)
 		!sequenceIsOwned(object->objectId, DEPENDENCY_AUTO, &table, &column))
 		return false;
 	if (paxos_table_id(table) == 0 || column <= 0)
-		paxos_object_refuse(object, "OWNED BY a system column or a local table", NULL);
+		paxos_object_refuse(object, "OWNED BY a system column, a view or a local table", NULL);
 	paxos_ddl_refuse_own(table, "OWNED BY");
 	paxos_object_need_table(op, paxos_table_id(table));
 	return true;
@@ -585,19 +586,43 @@ paxos_object_change(PaxosUtility *u, const ObjectAddress *object)
 	return true;
 }
 
+/* A dump has OWNED BY for the serial columns of local tables, too, but creates their sequences like any other. */
+static bool
+skips_owned_by(const ObjectAddress *sequence, const List *names)
+{
+	Oid table = paxos_owned_by_table(names);
+
+	if (OidIsValid(paxos_sequence_object_table(sequence->objectId)))
+		return false;
+	if (!OidIsValid(table) || paxos_table_id(table) != 0 || !paxos_restoring())
+		return list_length(names) == 1; /* NONE */
+	ereport(WARNING, (errmsg("OWNED BY is ignored for replicated sequence \"%s\"",
+							 paxos_relation_name(sequence->objectId)),
+					  errdetail("\"%s\" is not a consensus table.", paxos_relation_name(table))));
+	return true;
+}
+
 bool
 paxos_object_alter_sequence(PaxosUtility *u, const ObjectAddress *object)
 {
 	PaxosUtility others = *u;
 	AlterSeqStmt *stmt = (AlterSeqStmt *) paxos_utility_copy(&others);
+	bool has_owned_by = false;
 	ListCell *lc;
 
 	check_may_drop(object);
 	stmt->options = paxos_sequence_others(object->objectId, stmt->options);
 	foreach (lc, stmt->options)
 	{
-		if (list_length(paxos_owned_by(list_make1(lfirst(lc)))) == 1 &&
-			!OidIsValid(paxos_sequence_object_table(object->objectId)))
+		const List *names = paxos_owned_by(list_make1(lfirst(lc)));
+
+		if (names == NIL)
+			continue;
+		if (has_owned_by)
+			ereport(ERROR,
+					(errcode(ERRCODE_SYNTAX_ERROR), errmsg("conflicting or redundant options")));
+		has_owned_by = true;
+		if (skips_owned_by(object, names))
 			stmt->options = foreach_delete_current (stmt->options, lc);
 	}
 	if (stmt->options != NIL)

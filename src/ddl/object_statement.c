@@ -142,16 +142,18 @@ shared_views(List *names, bool *others)
 	return result;
 }
 
-/*
- * Does the sequence remain an object with these options?  A column of a consensus table takes an interleaved one as a
- * part, as in version 1.1 (ddl/sequence.c).
- */
 static bool
-remains_object(const List *options, bool ordered)
+names_consensus_table(const List *options)
 {
-	List *owner = paxos_owned_by(options);
+	return paxos_table_id(paxos_owned_by_table(paxos_owned_by(options))) != 0;
+}
 
-	return list_length(owner) < 2 || (ordered && paxos_table_id(paxos_owned_by_table(owner)) != 0);
+/* A column of a consensus table takes an interleaved sequence as a part, as in version 1.1 (ddl/sequence.c). */
+static bool
+becomes_part(Oid sequence, const List *options)
+{
+	return names_consensus_table(options) && !paxos_is_ordered(sequence) &&
+		   !OidIsValid(paxos_sequence_object_table(sequence));
 }
 
 /* The one object that the statement is about, if it is ours. */
@@ -173,9 +175,7 @@ find_subject(Node *stmt, ObjectAddress *object)
 			return find_view(((AlterObjectSchemaStmt *) stmt)->relation, object);
 		case T_AlterSeqStmt:
 			return find_view(((AlterSeqStmt *) stmt)->sequence, object) &&
-				   (OidIsValid(paxos_sequence_object_table(object->objectId)) ||
-					remains_object(((AlterSeqStmt *) stmt)->options,
-								   paxos_is_ordered(object->objectId)));
+				   !becomes_part(object->objectId, ((AlterSeqStmt *) stmt)->options);
 		case T_AlterTableStmt:
 			if (find_view(((AlterTableStmt *) stmt)->relation, object))
 				return true;
@@ -304,7 +304,8 @@ stands_by_itself(PaxosUtility *u, const CreateSeqStmt *stmt)
 		(stmt->if_not_exists && OidIsValid(RangeVarGetRelid(stmt->sequence, NoLock, true))))
 		return false;
 	if (paxos_sequences == PAXOS_SEQUENCES_ORDERED)
-		return remains_object(stmt->options, true);
+		return list_length(paxos_owned_by(stmt->options)) < 2 ||
+			   names_consensus_table(stmt->options);
 
 	/* Otherwise UNLOGGED and OWNED BY NONE make a local sequence, too. */
 	return paxos_owned_by(stmt->options) == NIL &&

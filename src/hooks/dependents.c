@@ -494,7 +494,10 @@ object_access(ObjectAccessType access, Oid class_id, Oid object_id, int sub_id, 
 	if (paxos_local_statement || paxos_in_own_script())
 		return;
 
-	if (access == OAT_POST_ALTER && class_id != RelationRelationId)
+	/* A sequence gets the owner and the schema of its table, without being named. */
+	if (access == OAT_POST_ALTER &&
+		(class_id != RelationRelationId ||
+		 (!creating_extension && get_rel_relkind(object_id) == RELKIND_SEQUENCE)))
 		paxos_object_guard(class_id, object_id, false);
 	if (access == OAT_POST_ALTER && class_id == RelationRelationId)
 	{

@@ -42,7 +42,7 @@ like(redirected('t', 'ALTER TABLE plain INHERIT t'), qr/ERROR/, 'it gets no loca
 like(redirected('p', 'ALTER TABLE p DETACH PARTITION p1 CONCURRENTLY'), $refused, 'a statement that commits on its way');
 is($n->sql('SELECT count(*) FROM pg_inherits WHERE inhdetachpending'), 0, 'leaves nothing behind');
 like(redirected('v', $_), $refused, $_) for 'ALTER TABLE v SET (security_barrier)', 'ALTER TABLE v RENAME TO w';
-like(redirected('s', $_), $refused, $_) for 'ALTER SEQUENCE s INCREMENT 1';
+like(redirected('s', $_), qr/not supported for sequence s, which exists on every node/, $_) for 'ALTER SEQUENCE s INCREMENT 1';
 
 is( $app->query(
 		'BEGIN; CREATE TEMP TABLE t (); ALTER TABLE public.t ADD COLUMN a int; ALTER TABLE t ADD COLUMN b int; COMMIT'),
