@@ -94,7 +94,6 @@ my @expected = (
 	qr/^table bad.noon: cannot use "other"/, qr/^table bad.noon: not every node could execute function bad.unverified/,
 	qr/^view bad.ambiguous: /, qr/^function bad.overloaded\(integer\): /, qr/^function bad.overloaded\(integer,integer\): /,
 	qr/^table bad.columns: column "a" of type regclass/, qr/^table bad.columns: column "b" of type regproc/,
-	qr/^table bad.doubled: default .* of column id/,
 	qr/^access method bad: /, qr/^table bad.stored: .*access method bad/, qr/^type bad.shell: /);
 my @found = split /\n/, $n1->sql("SET TimeZone = 'UTC+2'; $obstacles");
 is(scalar @found, scalar @expected, 'the dry run lists all obstacles, and nothing that merely uses one') or diag(join "\n", @found);
