@@ -240,6 +240,21 @@ typedef struct Object
 	char *definition;
 } Object;
 
+/* Other nodes would not get the link. */
+static void
+check_owning_view(const ObjectAddress *object)
+{
+	Oid owner;
+	int32 column;
+
+	if (paxos_object_is_sequence(object) &&
+		sequenceIsOwned(object->objectId, DEPENDENCY_AUTO, &owner, &column) &&
+		get_rel_relkind(owner) == RELKIND_VIEW)
+		ereport(ERROR, (errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+						errmsg("a sequence that is owned by a view cannot be replicated"),
+						errhint("Use ALTER SEQUENCE ... OWNED BY NONE.")));
+}
+
 static void
 check_object(void *arg)
 {
@@ -251,6 +266,7 @@ check_object(void *arg)
 		ereport(ERROR, (errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 						errmsg("%s cannot be replicated", getObjectDescription(address, false)),
 						errdetail("Objects of this kind are always local."), errhint("Drop it.")));
+	check_owning_view(address);
 	object->definition = paxos_object_definition(address);
 	paxos_object_needs_new(&op, address);
 	paxos_loadable_check_new(address);

@@ -94,7 +94,8 @@ is_listed(const ObjectAddress *object)
 
 		if (relkind == '\0' || relkind == RELKIND_INDEX || relkind == RELKIND_PARTITIONED_INDEX ||
 			(relkind == RELKIND_SEQUENCE &&
-			 sequenceIsOwned(object->objectId, DEPENDENCY_AUTO, &table, &column)))
+			 sequenceIsOwned(object->objectId, DEPENDENCY_AUTO, &table, &column) &&
+			 get_rel_relkind(table) != RELKIND_VIEW))
 			return false; /* it comes with its table */
 	}
 	relation = paxos_object_relation(object);
