@@ -293,6 +293,8 @@ paxos_object_check_users(List *parts)
 		PaxosUse *use = lfirst(lc);
 		int64 id;
 
+		if (paxos_object_is_sequence(&use->used) && paxos_temporary_gives_way(&use->user))
+			continue;
 		if (paxos_object_place(&use->user, &id) == PAXOS_PLACE_LOCAL)
 			ereport(
 				ERROR,
@@ -999,6 +1001,8 @@ drop(const PaxosDdlOp *op, bool checking)
 		if (!checking)
 		{
 			lock(&object);
+			if (paxos_object_is_sequence(&object))
+				paxos_drop_temporary_views(object.objectId);
 			changes = lappend(changes, paxos_loadable_change(op, &object));
 		}
 		add_exact_object_address(&object, targets);

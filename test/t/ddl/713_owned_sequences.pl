@@ -114,6 +114,10 @@ $n2->fails('DROP TABLE staged', '2BP01', qr/other objects depend/, 'DDL on its o
 $n1->sql($_) for 'ALTER TABLE staged DROP v', 'DROP TABLE staged';
 is(is_there('staged'), 'f', 'DDL from another node is applied');
 is($loader->query(q{SELECT count(*), (SELECT count(*) FROM pg_attrdef WHERE adrelid = 'stage'::regclass) FROM stage}), '1|0', 'and drops the defaults');
+$n1->sql('CREATE SEQUENCE staged_no');
+$loader->query(q{ALTER TABLE stage ALTER id SET DEFAULT nextval('staged_no')});
+$n1->sql('ALTER SEQUENCE staged_no INCREMENT 2; DROP SEQUENCE staged_no');
+is(is_there('staged_no'), 'f', 'so is DROP SEQUENCE');
 $loader->end;
 
 like($n1->try('CREATE UNLOGGED SEQUENCE unlogged')->{err}, qr/NOTICE: .*UNLOGGED is ignored/, 'UNLOGGED is ignored');
