@@ -130,5 +130,9 @@ paxos_secure_search_path(void)
 
 	(void) set_config_option("search_path", PAXOS_SAFE_SEARCH_PATH, PGC_USERSET, PGC_S_SESSION,
 							 GUC_ACTION_SAVE, true, ERROR, false);
+
+	/* Queries on large catalogs get high estimates, and compiling one takes far longer than executing it. */
+	(void) set_config_option("jit", "off", PGC_USERSET, PGC_S_SESSION, GUC_ACTION_SAVE, true, ERROR,
+							 false);
 	return nest_level;
 }

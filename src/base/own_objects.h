@@ -11,7 +11,7 @@
  */
 #define PAXOS_SAFE_SEARCH_PATH "pg_catalog, pg_temp"
 
-/* Sets it until AtEOXact_GUC() is called with the nest level returned. */
+/* Sets it, and turns JIT compilation off, until AtEOXact_GUC() is called with the nest level returned. */
 extern int paxos_secure_search_path(void);
 
 /* The role that may call the functions for peers.  It is shared by all databases. */

@@ -32,6 +32,7 @@ paxos_deparse_begin(void)
 		{"standard_conforming_strings", "on"},
 		{"array_nulls", "on"},
 		{"xmloption", "content"},
+		{"jit", "off"}, /* see paxos_secure_search_path() */
 	};
 	int nest_level = NewGUCNestLevel();
 
