@@ -478,60 +478,90 @@ portable_bounds(Relation rel)
 	return (List *) eval_const_expressions(NULL, (Node *) bounds);
 }
 
-/* The clause that adds the constraint of DETACH CONCURRENTLY, under PostgreSQL's name; NULL if none is needed. */
+/* The name that PostgreSQL gives to the constraint of DETACH CONCURRENTLY. */
 static char *
-deparse_bound_check(Relation parent, Relation rel)
+bound_check_name(Relation rel, List *bounds)
 {
-	List *bounds = portable_bounds(rel);
 	Bitmapset *columns = NULL;
 	char *column = NULL;
-	char *clause;
-	int nest_level;
 	int only;
 
-	if (RelationGetPartitionKey(parent)->strategy == PARTITION_STRATEGY_HASH || bounds == NIL ||
-		PartConstraintImpliedByRelConstraint(rel, bounds))
-		return NULL;
 	pull_varattnos((Node *) bounds, 1, &columns);
 	if (bms_get_singleton_member(columns, &only))
 		column = get_attname(RelationGetRelid(rel),
 							 (AttrNumber) (only + FirstLowInvalidHeapAttributeNumber), false);
-	nest_level = paxos_deparse_begin();
-	clause =
-		psprintf("ADD CONSTRAINT %s CHECK (%s)",
-				 quote_identifier(ChooseConstraintName(RelationGetRelationName(rel), column,
-													   "check", RelationGetNamespace(rel), NIL)),
-				 paxos_deparse_expression(rel, (Node *) make_ands_explicit(bounds)));
-	AtEOXact_GUC(true, nest_level);
-	return clause;
+	return ChooseConstraintName(RelationGetRelationName(rel), column, "check",
+								RelationGetNamespace(rel), NIL);
+}
+
+/*
+ * No node checks the rows (apply/alter.c), so the constraint must follow from the bounds as it is parsed again.  Its text
+ * can lack the collation of the key, or lead to other operators through an implicit cast.
+ */
+static bool
+follows_from_bounds(Relation rel, List *bounds, const char *name)
+{
+	Relation copy = table_open(paxos_copy_of(RelationGetRelid(rel)), NoLock);
+	const TupleConstr *constr = RelationGetDescr(copy)->constr;
+	Node *check = NULL;
+
+	for (int i = 0; constr != NULL && i < constr->num_check; i++)
+	{
+		if (strcmp(constr->check[i].ccname, name) == 0)
+			check = stringToNode(constr->check[i].ccbin);
+	}
+	bounds = map_partition_varattnos(bounds, 1, copy, rel);
+	table_close(copy, NoLock);
+	return check != NULL &&
+		   predicate_implied_by(list_make1(eval_const_expressions(NULL, check)), bounds, true);
 }
 
 /* What CONCURRENTLY adds, after the copy of the partition has been detached. */
+static void
+add_bound_check(PaxosDdlOp *op, Relation rel, List *bounds)
+{
+	Oid copy = paxos_copy_of(RelationGetRelid(rel));
+	char *name = bound_check_name(rel, bounds);
+	int nest_level = paxos_deparse_begin();
+	char *clause = psprintf("ADD CONSTRAINT %s CHECK (%s)", quote_identifier(name),
+							paxos_deparse_expression(rel, (Node *) make_ands_explicit(bounds)));
+	PaxosPowers before;
+
+	AtEOXact_GUC(true, nest_level);
+
+	/* NOT VALID, so that nothing is evaluated with these privileges. */
+	before = paxos_take_powers();
+	paxos_ddl_run_text(psprintf("ALTER TABLE %s %s NOT VALID", paxos_qualified_name(copy), clause));
+	paxos_give_back(before);
+	if (!follows_from_bounds(rel, bounds, name))
+	{
+		ereport(NOTICE, (errmsg("table \"%s\" gets no check constraint for its partition bounds",
+								RelationGetRelationName(rel)),
+						 errdetail("Written as SQL, the bounds might have a different meaning.")));
+		return;
+	}
+	paxos_ddl_check_dependencies(op, copy, InvalidOid);
+	op->sql = psprintf("%s; ALTER TABLE %s %s", op->sql,
+					   paxos_qualified_name(RelationGetRelid(rel)), clause);
+}
+
 static void
 detach_concurrently(PaxosDdlOp *op, Oid table, Oid child)
 {
 	Relation parent = table_open(table, NoLock);
 	Relation rel = table_open(child, NoLock);
-	PaxosPowers before;
-	char *clause;
+	List *bounds;
 
 	if (OidIsValid(get_default_partition_oid(table)))
 		ereport(ERROR,
 				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 				 errmsg("cannot detach partitions concurrently when a default partition exists")));
-	clause = deparse_bound_check(parent, rel);
+	bounds = portable_bounds(rel);
+	if (RelationGetPartitionKey(parent)->strategy != PARTITION_STRATEGY_HASH && bounds != NIL &&
+		!PartConstraintImpliedByRelConstraint(rel, bounds))
+		add_bound_check(op, rel, bounds);
 	table_close(rel, NoLock);
 	table_close(parent, NoLock);
-	if (clause == NULL)
-		return;
-
-	/* NOT VALID, so that nothing is evaluated with these privileges. */
-	before = paxos_take_powers();
-	paxos_ddl_run_text(psprintf("ALTER TABLE %s %s NOT VALID",
-								paxos_qualified_name(paxos_copy_of(child)), clause));
-	paxos_give_back(before);
-	paxos_ddl_check_dependencies(op, paxos_copy_of(child), InvalidOid);
-	op->sql = psprintf("%s; ALTER TABLE %s %s", op->sql, paxos_qualified_name(child), clause);
 }
 
 /* Copies have no triggers.  Those of a table can keep it from becoming a partition, which must show on the origin. */
