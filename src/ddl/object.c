@@ -595,7 +595,7 @@ skips_owned_by(const ObjectAddress *sequence, const List *names)
 	if (OidIsValid(paxos_sequence_object_table(sequence->objectId)))
 		return false;
 	if (!OidIsValid(table) || paxos_table_id(table) != 0 || !paxos_restoring())
-		return list_length(names) == 1; /* NONE */
+		return equal(names, list_make1(makeString("none")));
 	ereport(WARNING, (errmsg("OWNED BY is ignored for replicated sequence \"%s\"",
 							 paxos_relation_name(sequence->objectId)),
 					  errdetail("\"%s\" is not a consensus table.", paxos_relation_name(table))));

@@ -38,6 +38,8 @@ is(owned('t', 'k') . $n3->sql(q{SELECT nextval('k')}), 'public.k10', 'together w
 $n3->sql('ALTER SEQUENCE k OWNED BY NONE', %app);
 is(owned('t', 'k') . $n1->sql(q{SELECT nextval('k')}), '11', 'NONE, which skips no number');
 $n3->sql('ALTER SEQUENCE k OWNED BY t.k', %app);
+$n1->sql('CREATE SEQUENCE unowned', %app);
+$n1->fails('ALTER SEQUENCE unowned OWNED BY nobody', '42601', qr/invalid OWNED BY/, 'a name other than NONE', %app);
 $n1->fails('ALTER SEQUENCE k OWNED BY invoice.no', '55000', qr/same owner/, "another role's table", %app);
 $n1->fails('ALTER SEQUENCE k OWNED BY NONE', '42501', qr/must be owner/, "another role's sequence", user => 'other');
 $n1->sql('CREATE TABLE here (id int) USING heap', %app);
