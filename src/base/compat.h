@@ -70,6 +70,13 @@ typedef struct Constraint PaxosAlterConstraint;
 #define PaxosAltersDeferrability(c) true
 #endif
 
+/* Of a PLpgSQL_function: the xmin of the catalog row from which it was compiled. */
+#if PG_VERSION_NUM >= 180000
+#define PaxosCompiledXmin(function) ((function)->cfunc.fn_xmin)
+#else
+#define PaxosCompiledXmin(function) ((function)->fn_xmin)
+#endif
+
 /* The process with this number: its latch. */
 #if PG_VERSION_NUM >= 170000
 #define PaxosProcLatch(number) (&GetPGProcByNumber(number)->procLatch)

@@ -50,6 +50,7 @@
 #include "base/stand_aside.h"
 #include "base/trial.h"
 #include "base/worker_settings.h"
+#include "hooks/compiled_function.h"
 #include "hooks/index_function.h"
 #include "tables/extension.h"
 #include "tables/function_rules.h"
@@ -151,6 +152,7 @@ forget_outdated(void)
 	if (known != NULL && known_at == invalidations)
 		return;
 	known = NULL;
+	paxos_compiled_forget();
 	MemoryContextReset(facts_context);
 	ctl.hcxt = facts_context;
 	known = hash_create("paxos index functions", 16, &ctl, HASH_ELEM | HASH_BLOBS | HASH_CONTEXT);
@@ -350,7 +352,7 @@ paxos_index_function_admits(const FmgrInfo *call)
 }
 
 void
-paxos_index_function_enter(const FmgrInfo *info)
+paxos_index_function_enter(FmgrInfo *info)
 {
 	Call call = {.info = info};
 	MemoryContext caller;
@@ -396,6 +398,8 @@ paxos_index_function_enter(const FmgrInfo *info)
 		if (TypeIsVisible(lfirst_oid(lc)))
 			check_use(&call, TypeRelationId, lfirst_oid(lc), false);
 	}
+
+	paxos_compiled_require_fresh(info);
 
 	/* A learner stores rows without a snapshot. */
 	call.has_snapshot = !ActiveSnapshotSet();
@@ -474,6 +478,8 @@ analyze(ParseState *pstate, Query *query, JumbleState *jstate)
 		previous_analyze(pstate, query, jstate);
 	if (running != NIL)
 		(void) check_names((Node *) query, llast(running));
+	else if (pstate->p_pre_columnref_hook != NULL)
+		paxos_compiled_forget(); /* PL/pgSQL is making a plan with the session's settings */
 }
 
 /* A table has other rows when the function is called on another node, and none while a snapshot is loaded. */

@@ -9,7 +9,7 @@
 
 /* For the hooks of the function manager (hooks/user_code.c). */
 extern bool paxos_index_function_needs_hook(Oid function);
-extern void paxos_index_function_enter(const FmgrInfo *call);
+extern void paxos_index_function_enter(FmgrInfo *call);
 extern void paxos_index_function_leave(const FmgrInfo *call, bool succeeded);
 
 /* May PostgreSQL inline it all the same? */
