@@ -70,6 +70,8 @@ typedef struct Facts
 	/* The rest is found out at the first call. */
 	bool is_examined;
 	const char *trouble;
+	const char *cast_trouble;
+	bool is_polymorphic;
 	char *meaning; /* of its body, if it has to be inlined and may be */
 	const char *search_path;
 	List *schemas;
@@ -126,6 +128,10 @@ static void
 invalidate(Datum arg, int cache, uint32 hash)
 {
 	invalidations++;
+
+	/* PostgreSQL keeps the plans that use a cast, and so the casts that PL/pgSQL has prepared. */
+	if (cache == CASTSOURCETARGET)
+		ResetPlanCache();
 }
 
 static void
@@ -148,6 +154,7 @@ forget_outdated(void)
 		for (int i = 0; i < lengthof(caches); i++)
 			CacheRegisterSyscacheCallback(caches[i], invalidate, (Datum) 0);
 		paxos_register_relcache_callback(invalidate_relation);
+		ResetPlanCache();
 	}
 	if (known != NULL && known_at == invalidations)
 		return;
@@ -207,6 +214,21 @@ forget_outdated_plans(Oid function)
 	last->objects = objects;
 }
 
+static bool
+is_polymorphic(Oid function)
+{
+	Oid *types;
+	int n;
+
+	(void) get_func_signature(function, &types, &n);
+	for (int i = 0; i < n; i++)
+	{
+		if (get_typtype(types[i]) == TYPTYPE_PSEUDO)
+			return true;
+	}
+	return false;
+}
+
 static void
 examine(Facts *facts)
 {
@@ -214,6 +236,8 @@ examine(Facts *facts)
 
 	forget_outdated_plans(facts->function);
 	facts->trouble = paxos_function_trouble(facts->function, &callees);
+	facts->cast_trouble = paxos_function_cast_trouble(facts->function, NIL);
+	facts->is_polymorphic = is_polymorphic(facts->function);
 
 	/* The body of a trusted function is not parsed just because another one calls it. */
 	if (facts->trouble == NULL && facts->is_replicated && needs_inlining(facts->function) &&
@@ -236,6 +260,7 @@ remember(const Facts *facts)
 	if (facts->is_examined)
 	{
 		copy.trouble = facts->trouble != NULL ? pstrdup(facts->trouble) : NULL;
+		copy.cast_trouble = facts->cast_trouble != NULL ? pstrdup(facts->cast_trouble) : NULL;
 		copy.meaning = facts->meaning != NULL ? pstrdup(facts->meaning) : NULL;
 		copy.search_path = pstrdup(facts->search_path);
 		copy.schemas = list_copy(facts->schemas);
@@ -285,6 +310,26 @@ check_use(const Call *call, Oid class_id, Oid object_id, bool is_meant)
 						errhint(PAXOS_CAPTURE_HINT)));
 }
 
+static void
+check_casts(FmgrInfo *info, const Facts *facts)
+{
+	const char *why = facts->cast_trouble;
+	List *arguments = NIL;
+
+	for (int i = 0; facts->is_polymorphic && OidIsValid(get_fn_expr_argtype(info, i)); i++)
+	{
+		if (get_fn_expr_argtype(info, i) >= FirstNormalObjectId)
+			arguments = lappend_oid(arguments, get_fn_expr_argtype(info, i));
+	}
+	if (arguments != NIL)
+		why = paxos_function_cast_trouble(info->fn_oid, arguments);
+	if (why != NULL)
+		ereport(ERROR, (errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
+						errmsg("cannot execute function %s for an index of a consensus table",
+							   format_procedure_qualified(info->fn_oid)),
+						errdetail_internal("%s", why), errhint(PAXOS_CAST_HINT)));
+}
+
 /*
  * Until a new index exists, its functions are not known to be called.  But PostgreSQL already simplifies its
  * expressions, and a trusted function then needs its search path.
@@ -324,7 +369,8 @@ paxos_index_function_may_inline(Oid function)
 	if (!facts.is_replicated || !(facts.is_called || defines_index))
 		return false;
 	facts = facts_of(function, true);
-	return facts.meaning != NULL && paxos_function_means(function, pstrdup(facts.meaning));
+	return facts.meaning != NULL && (facts.cast_trouble == NULL || paxos_applying) &&
+		   paxos_function_means(function, pstrdup(facts.meaning));
 }
 
 /* That is how PostgreSQL simplifies an expression, which need not belong to an index. */
@@ -391,6 +437,10 @@ paxos_index_function_enter(FmgrInfo *info)
 	if (facts.settings == NIL)
 		call.nest_level = NewGUCNestLevel();
 	paxos_fix_settings_of_functions(facts.search_path, facts.settings);
+
+	/* The origin of a learner's row has had no such cast. */
+	if (!paxos_applying)
+		check_casts(info, &facts);
 
 	/* The declaration of a variable is no query, so analyze() does not see it. */
 	foreach (lc, hiding_types)

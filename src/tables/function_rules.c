@@ -27,10 +27,13 @@
  */
 #include "postgres.h"
 
+#include "access/genam.h"
 #include "access/htup_details.h"
+#include "access/table.h"
 #include "access/transam.h"
 #include "catalog/dependency.h"
 #include "catalog/namespace.h"
+#include "catalog/pg_cast.h"
 #include "catalog/pg_collation.h"
 #include "catalog/pg_depend.h"
 #include "catalog/pg_extension.h"
@@ -64,6 +67,7 @@
 #include "command/expression_rules.h"
 #include "command/portable.h"
 #include "tables/cascade.h"
+#include "tables/composite.h"
 #include "tables/extension.h"
 #include "tables/function_rules.h"
 #include "tables/object.h"
@@ -483,6 +487,133 @@ installed_code_trouble(Oid function)
 		if (may_capture && !superuser_arg(paxos_object_owner(o)))
 			return psprintf("A name in its body could mean %s, which belongs to an ordinary role.",
 							getObjectDescription(o, false));
+	}
+	return NULL;
+}
+
+/* ------------------------------------------------------------------
+ * Local casts, which a body uses without naming them
+ * ------------------------------------------------------------------
+ */
+
+static bool
+is_shared(Oid class_id, Oid object_id)
+{
+	int64 id;
+
+	return object_id < FirstNormalObjectId || paxos_extension_trusted(class_id, object_id) ||
+		   paxos_object_place(&(ObjectAddress){class_id, object_id, 0}, &id) != PAXOS_PLACE_LOCAL;
+}
+
+static bool
+is_users_type(Oid type)
+{
+	return !paxos_function_may_use(&(ObjectAddress){TypeRelationId, type, 0}, false);
+}
+
+/* The owner of either type can create a cast. */
+bool
+paxos_is_users_local_cast(const FormData_pg_cast *cast)
+{
+	return cast->oid >= FirstNormalObjectId && paxos_object_id(CastRelationId, cast->oid) == 0 &&
+		   is_shared(TypeRelationId, cast->castsource) &&
+		   is_shared(TypeRelationId, cast->casttarget) &&
+		   (is_users_type(cast->castsource) || is_users_type(cast->casttarget));
+}
+
+/* Of Form_pg_cast. */
+static List *
+local_casts_of_users(void)
+{
+	Relation rel = table_open(CastRelationId, AccessShareLock);
+	List *casts = NIL;
+	ScanKeyData key;
+	SysScanDesc scan;
+	HeapTuple tuple;
+
+	ScanKeyInit(&key, Anum_pg_cast_oid, BTGreaterEqualStrategyNumber, F_OIDGE,
+				ObjectIdGetDatum(FirstNormalObjectId));
+	scan = systable_beginscan(rel, CastOidIndexId, true, NULL, 1, &key);
+	while (HeapTupleIsValid(tuple = systable_getnext(scan)))
+	{
+		if (paxos_is_users_local_cast((Form_pg_cast) GETSTRUCT(tuple)))
+			casts = lappend(casts, GETSTRUCT(heap_copytuple(tuple)));
+	}
+	systable_endscan(scan);
+	table_close(rel, AccessShareLock);
+	return casts;
+}
+
+/* The type itself, the row type of a relation, or the types in the signature of a function or operator. */
+static List *
+add_types_of(List *types, const ObjectAddress *object)
+{
+	ListCell *lc;
+
+	if (object->classId == TypeRelationId)
+		return list_append_unique_oid(types, object->objectId);
+	if (object->classId == RelationRelationId && OidIsValid(get_rel_type_id(object->objectId)))
+		return list_append_unique_oid(types, get_rel_type_id(object->objectId));
+	foreach (lc, paxos_dependencies_of(object))
+	{
+		const FormData_pg_depend *d = lfirst(lc);
+
+		if (d->refclassid == TypeRelationId)
+			types = list_append_unique_oid(types, d->refobjid);
+	}
+	return types;
+}
+
+/* The users' types that values in the body can have, and some others. */
+static List *
+types_in_reach(Oid function, const List *arguments)
+{
+	ObjectAddress self = {ProcedureRelationId, function, 0};
+	List *types = list_copy(arguments);
+	List *within = NIL;
+	ListCell *lc;
+
+	foreach (lc, paxos_dependencies_of(&self))
+	{
+		const FormData_pg_depend *d = lfirst(lc);
+
+		types = add_types_of(types, &(ObjectAddress){d->refclassid, d->refobjid, 0});
+	}
+	foreach (lc, paxos_function_names(function))
+	{
+		const ObjectAddress *named = lfirst(lc);
+
+		if (is_shared(named->classId, named->objectId))
+			types = add_types_of(types, named);
+	}
+	foreach (lc, types)
+		within = list_concat_unique_oid(within, paxos_types_within(lfirst_oid(lc)));
+	return within;
+}
+
+static bool
+is_users_type_among(Oid type, const List *types)
+{
+	return is_users_type(type) &&
+		   (list_member_oid(types, type) || list_member_oid(types, get_element_type(type)));
+}
+
+/* A parsed body would not show them all: results and variables are cast when the function runs. */
+const char *
+paxos_function_cast_trouble(Oid function, const List *arguments)
+{
+	List *casts = is_compiled(row_of(function)) ? NIL : local_casts_of_users();
+	List *types = casts != NIL ? types_in_reach(function, arguments) : NIL;
+	ListCell *lc;
+
+	foreach (lc, casts)
+	{
+		const FormData_pg_cast *cast = lfirst(lc);
+
+		if (is_users_type_among(cast->castsource, types) ||
+			is_users_type_among(cast->casttarget, types))
+			return psprintf("It could use the cast from %s to %s, which is local to this node.",
+							format_type_be(cast->castsource), format_type_be(cast->casttarget));
 	}
 	return NULL;
 }

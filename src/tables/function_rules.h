@@ -6,10 +6,13 @@
 #define PAXOS_TABLES_FUNCTION_RULES_H
 
 #include "catalog/objectaddress.h"
+#include "catalog/pg_cast.h"
 #include "nodes/pg_list.h"
 
 /* For the trouble of installed code. */
 #define PAXOS_CAPTURE_HINT "Give that object another name or schema, or make a superuser its owner."
+
+#define PAXOS_CAST_HINT "Drop the cast, or create it as a replicated object."
 
 /* Does a superuser answer for its code? */
 extern bool paxos_function_is_trusted(Oid function);
@@ -55,6 +58,15 @@ extern bool paxos_function_may_use(const ObjectAddress *object, bool may_be_user
 
 /* The OIDs of ordinary roles' types that have the name of another type in the body of a trusted function. */
 extern List *paxos_function_hiding_types(Oid function);
+
+/* Can an ordinary role have created it on this node alone, between types that all nodes have? */
+extern bool paxos_is_users_local_cast(const FormData_pg_cast *cast);
+
+/*
+ * If such a cast could give the body another meaning: a sentence
+ * about it.  Otherwise NULL.  'arguments' lists the actual types of a call, as far as they are known.
+ */
+extern const char *paxos_function_cast_trouble(Oid function, const List *arguments);
 
 /* Could the value of the expression depend on the OID of a text search configuration or dictionary? */
 extern bool paxos_expression_exposes_oid(Node *expr);

@@ -547,6 +547,7 @@ check_functions(const PaxosCodeUser *user)
 {
 	List *functions = list_concat_unique_oid(list_copy(user->called), user->support);
 	Oid inlined = InvalidOid;
+	ListCell *lc;
 
 	for (int i = 0; i < list_length(user->installed); i++)
 	{
@@ -580,6 +581,13 @@ check_functions(const PaxosCodeUser *user)
 			refuse_function(user, function, why,
 							"Write it in SQL as one immutable expression, or make a superuser its "
 							"owner.");
+	}
+	foreach (lc, list_concat_unique_oid(functions, user->installed))
+	{
+		const char *why = paxos_function_cast_trouble(lfirst_oid(lc), NIL);
+
+		if (why != NULL)
+			refuse_function(user, lfirst_oid(lc), why, PAXOS_CAST_HINT);
 	}
 	return inlined;
 }

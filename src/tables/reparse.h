@@ -24,7 +24,7 @@ extern List *paxos_stored_trees(const ObjectAddress *part);
 /* The OIDs of the casts that the parser would have to find. */
 extern List *paxos_reparse_casts(const ObjectAddress *part);
 
-/* For a new definition: 0A000 if a constant names objects on which PostgreSQL records no dependency. */
+/* For a new definition: 0A000 if a constant names objects, or it uses a local cast.  PostgreSQL records no dependency on these. */
 extern void paxos_reparse_check_names(Oid class_id, Oid object_id);
 
 extern bool paxos_is_generation_expression(const ObjectAddress *part);
