@@ -65,6 +65,7 @@
 #include "tables/object.h"
 #include "tables/object_use.h"
 #include "tables/origin_only.h"
+#include "tables/reparse.h"
 #include "tables/table.h"
 
 /* Like ChooseRelationName(), after the statement has dropped its constraints and added those in 'taken'. */
@@ -306,6 +307,7 @@ check_default_cast(ParseState *pstate, Relation rel, AttrNumber attnum, Oid type
 						errmsg("the conversion to type %s uses a cast that is local to this node",
 							   format_type_be(type)),
 						errhint("Drop the default of the column first.")));
+	paxos_reparse_check_casts(converted(pstate, expr, type, typmod));
 }
 
 /*
@@ -353,6 +355,8 @@ deparse_using(PaxosAlter *s, Oid copy, const AlterTableCmd *cmd, const char *que
 	s->op.may_take_long |= !by_origin && paxos_portable_takes_long(expr);
 	if (by_origin)
 		s->op.flags |= PAXOS_DDL_EMPTY;
+	else
+		paxos_reparse_check_casts(converted(pstate, expr, type, typmod));
 	if (by_origin || def->raw_default == NULL)
 	{
 		table_close(rel, NoLock);

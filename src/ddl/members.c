@@ -70,6 +70,7 @@
 #include "replicated/role.h"
 #include "session/wait.h"
 #include "tables/extension.h"
+#include "tables/function_rules.h"
 #include "tables/number.h"
 #include "tables/object.h"
 #include "tables/table.h"
@@ -800,6 +801,26 @@ paxos_ddl_ask_collations(List *collations)
 			" WHERE to_regcollation(format('pg_catalog.%I', c)) IS NULL",
 			names_as_text(names),
 			"Install the locale on that node, and call pg_import_system_collations('pg_catalog') there.");
+}
+
+/* Only a replicated database has another way to get a cast on all nodes than to create it on each. */
+void
+paxos_ddl_require_cast(const FormData_pg_cast *cast)
+{
+	if (paxos_database_replicated())
+		ereport(ERROR, (errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+						errmsg("%s cannot be part of a replicated definition",
+							   getObjectDescription(&(ObjectAddress){CastRelationId, cast->oid, 0},
+													false)),
+						errdetail("It is local to this node."), errhint(PAXOS_CAST_HINT)));
+	paxos_ddl_ask("SELECT format('the cast from %s to %s is missing or differs', c[1], c[2])"
+				  " FROM (SELECT $4::text[]) s(c) WHERE NOT EXISTS (SELECT FROM pg_cast"
+				  " WHERE (castsource, casttarget) = (to_regtype(c[1]), to_regtype(c[2]))"
+				  " AND concat(castmethod, castcontext) = c[3])",
+				  names_as_text(list_make3(format_type_be_qualified(cast->castsource),
+										   format_type_be_qualified(cast->casttarget),
+										   psprintf("%c%c", cast->castmethod, cast->castcontext))),
+				  "Create the cast on every node.");
 }
 
 void

@@ -6,6 +6,7 @@
 #ifndef PAXOS_DDL_MEMBERS_H
 #define PAXOS_DDL_MEMBERS_H
 
+#include "catalog/pg_cast.h"
 #include "nodes/pg_list.h"
 
 #include "command/command.h"
@@ -60,5 +61,8 @@ extern void paxos_ddl_ask(const char *query, const char *argument, const char *h
 
 /* False while DDL is executed that will never be sent (admin/obstacles.c). */
 extern bool paxos_ddl_asks_members;
+
+/* For a local cast that replicated DDL uses: an error unless all nodes can be expected to have it. */
+extern void paxos_ddl_require_cast(const FormData_pg_cast *cast);
 
 #endif /* PAXOS_DDL_MEMBERS_H */

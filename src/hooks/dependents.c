@@ -46,6 +46,7 @@
 #include "base/stand_aside.h"
 #include "base/utility.h"
 #include "ddl/conversion_lock.h"
+#include "ddl/members.h"
 #include "ddl/object.h"
 #include "hooks/dependents.h"
 #include "hooks/install.h"
@@ -57,6 +58,7 @@
 #include "tables/object.h"
 #include "tables/object_use.h"
 #include "tables/owned_sequence.h"
+#include "tables/reparse.h"
 #include "tables/restriction.h"
 #include "tables/table.h"
 #include "writeset/beside.h"
@@ -541,6 +543,7 @@ paxos_dependents_install_hook(void)
 	previous_object_access = object_access_hook;
 	object_access_hook = object_access;
 	paxos_check_local_dependents = check_table;
+	paxos_require_cast = paxos_ddl_require_cast;
 	paxos_lock_schema_with = paxos_lock_object_for_apply;
 	RegisterXactCallback(at_transaction_end, NULL);
 	RegisterSubXactCallback(forget_touched_inside, NULL);

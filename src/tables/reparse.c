@@ -561,31 +561,34 @@ refuse_names(Node *node, void *context)
 	return expression_tree_walker(node, refuse_names, context);
 }
 
-static void
-refuse_local_cast(Oid cast)
-{
-	Relation rel = table_open(CastRelationId, AccessShareLock);
-	HeapTuple row = get_catalog_object_by_oid(rel, Anum_pg_cast_oid, cast);
+void (*paxos_require_cast)(const FormData_pg_cast *cast) = NULL;
 
-	table_close(rel, AccessShareLock);
-	if (row == NULL)
-		paxos_object_is_gone();
-	if (paxos_is_users_local_cast((Form_pg_cast) GETSTRUCT(row)))
-		ereport(ERROR,
-				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-				 errmsg("%s cannot be part of a replicated definition",
-						getObjectDescription(&(ObjectAddress){CastRelationId, cast, 0}, false)),
-				 errdetail("It is local to this node."), errhint(PAXOS_CAST_HINT)));
+void
+paxos_reparse_check_casts(Node *expr)
+{
+	List *casts = NIL;
+	ListCell *lc;
+
+	(void) find_casts(expr, &casts);
+	foreach (lc, casts)
+	{
+		Relation rel = table_open(CastRelationId, AccessShareLock);
+		HeapTuple row = get_catalog_object_by_oid(rel, Anum_pg_cast_oid, lfirst_oid(lc));
+
+		table_close(rel, AccessShareLock);
+		if (row == NULL)
+			paxos_object_is_gone();
+		if (paxos_is_users_local_cast((Form_pg_cast) GETSTRUCT(row)))
+			paxos_require_cast((Form_pg_cast) GETSTRUCT(row));
+	}
 }
 
 void
 paxos_reparse_check_names(Oid class_id, Oid object_id)
 {
 	ObjectAddress part = {class_id, object_id, 0};
-	ListCell *lc;
 
-	foreach (lc, paxos_reparse_casts(&part))
-		refuse_local_cast(lfirst_oid(lc));
+	paxos_reparse_check_casts((Node *) paxos_stored_trees(&part));
 	(void) refuse_names((Node *) paxos_stored_trees(&part), NULL);
 }
 

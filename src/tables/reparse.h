@@ -6,6 +6,7 @@
 #define PAXOS_TABLES_REPARSE_H
 
 #include "catalog/objectaddress.h"
+#include "catalog/pg_cast.h"
 
 /* Is it an aggregate, or does it have an expression or query?  A view has one in its rule, a column in its default. */
 extern bool paxos_needs_parsing(const ObjectAddress *part);
@@ -24,7 +25,11 @@ extern List *paxos_stored_trees(const ObjectAddress *part);
 /* The OIDs of the casts that the parser would have to find. */
 extern List *paxos_reparse_casts(const ObjectAddress *part);
 
-/* For a new definition: 0A000 if a constant names objects, or it uses a local cast.  PostgreSQL records no dependency on these. */
+/* For an expression that every node will parse: calls the hook for each local cast that an ordinary role can have created. */
+extern void paxos_reparse_check_casts(Node *expr);
+extern void (*paxos_require_cast)(const FormData_pg_cast *cast);
+
+/* For a new definition: the same, and 0A000 if a constant names objects.  PostgreSQL records no dependency on these. */
 extern void paxos_reparse_check_names(Oid class_id, Oid object_id);
 
 extern bool paxos_is_generation_expression(const ObjectAddress *part);

@@ -15,6 +15,19 @@ $n1->sql($_, %guest)
   'CREATE TABLE converted (v kept CHECK (v::int > 0))', 'CREATE VIEW shown AS SELECT v::int FROM converted',
   q{CREATE FUNCTION number(kept) RETURNS int IMMUTABLE LANGUAGE sql AS 'SELECT $1::int'}, 'CREATE INDEX ON converted (number(v))',
   q{INSERT INTO converted VALUES ('1')};
+
+# Outside a replicated database, a cast can be created on each node.
+$n1->sql($_, %guest) for q{SET paxos.ddl = 'all'; CREATE TYPE level AS ENUM ('1')}, 'CREATE TABLE spread (v int, w int) USING paxos';
+$c->await_equal;
+my $cast = 'CAST (int AS level)';
+my @uses = (q{ALTER TABLE spread ADD CHECK (v::level IS NOT NULL)}, 'ALTER TABLE spread ALTER w TYPE level');
+$n1->sql("CREATE $cast WITH INOUT AS ASSIGNMENT", %guest);
+$n1->fails($_, '55000', qr/cast from integer to public.level is missing/, "on one node: $_", %guest) for @uses;
+$_->sql("CREATE $cast WITH INOUT AS ASSIGNMENT", %guest) for ($c->nodes)[ 1, 2 ];
+ok($n1->try($_, %guest)->{ok}, "on all nodes: $_") for @uses;
+$n1->sql('DROP TABLE spread');
+$_->sql_after_barrier("DROP $cast") for $c->nodes;
+
 $n1->sql('SELECT paxos_replicate_database()');
 $n1->sql(q{INSERT INTO converted VALUES ('1')}, %guest);
 is($c->same_everywhere('SELECT sum(number(v)) FROM converted', 'a replicated cast'), 2, 'can be used');
@@ -45,7 +58,7 @@ $n1->sql("$LOCAL; CREATE CAST (grade AS int) WITH INOUT", %guest);
 $n1->sql(q{CREATE FUNCTION verified(grade) RETURNS int IMMUTABLE LANGUAGE sql AS 'SELECT $1::int'}, %guest);
 $n1->fails('CREATE INDEX ON verified (verified(v))', '0A000', qr/cast from grade to integer, which is local/, 'no index is created with it', %guest);
 $n1->fails($_, '0A000', qr/cast from \S*grade to integer cannot be part/, $_, %guest)
-  for 'ALTER TABLE verified ADD CHECK (v::int > 0)', q{CREATE TABLE defaulted (n int DEFAULT '1'::grade::int)},
+  for 'ALTER TABLE verified ADD CHECK (v::int > 0)', 'ALTER TABLE verified ALTER v TYPE int USING v::int', q{CREATE TABLE defaulted (n int DEFAULT '1'::grade::int)},
   'CREATE POLICY p ON verified USING (v::int > 0)', 'CREATE VIEW w AS SELECT v::int FROM verified',
   'CREATE TRIGGER t BEFORE UPDATE ON verified FOR EACH ROW WHEN (old.v::int > 0) EXECUTE FUNCTION suppress_redundant_updates_trigger()';
 $c->await_equal;
