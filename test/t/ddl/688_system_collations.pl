@@ -79,7 +79,7 @@ for (
 sub restart_as_upgraded
 {
 	my ($collation) = @_;
-	$n2->sql("SET allow_system_table_mods = on; UPDATE pg_collation SET collversion = '1.0' WHERE collname = '$collation'");
+	$n2->sql("SET paxos.ddl = tables; UPDATE pg_collation SET collversion = '1.0' WHERE collname = '$collation'");
 	$n2->restart;
 	$n2->poll_sql('SELECT paxos_barrier() IS NOT NULL');
 	return $n2->sql("SELECT string_agg(detail, '') FROM paxos.alarms WHERE detail LIKE '%built with version%'");
