@@ -51,6 +51,7 @@
 #include "utils/varlena.h"
 
 #include "apply/alter.h"
+#include "apply/binding.h"
 #include "apply/ddl_locks.h"
 #include "apply/foreign_key.h"
 #include "apply/loadable.h"
@@ -351,7 +352,10 @@ bind_alter(const PaxosDdlOp *op, AlterTableStmt *stmt, Oid table, Oid made)
 			bind_identity(c, table);
 
 		if (cmd->subtype == AT_AlterColumnType)
+		{
 			paxos_object_check_column(table, cmd->name, true);
+			paxos_binding_check_conversion(table, cmd);
+		}
 		if (cmd->subtype == AT_AddInherit)
 			check_may_inherit(table);
 		if (cmd->subtype == AT_AddInherit || cmd->subtype == AT_DropInherit)
@@ -910,7 +914,8 @@ apply_settings(const PaxosDdlOp *op)
 	for (int i = 0; i < op->n_settings; i++)
 	{
 		if (strcmp(op->settings[2 * i], PAXOS_ORDERED_SEED_SETTING) != 0 &&
-			strcmp(op->settings[2 * i], PAXOS_OPTION_SCHEMAS) != 0)
+			strcmp(op->settings[2 * i], PAXOS_OPTION_SCHEMAS) != 0 &&
+			strcmp(op->settings[2 * i], PAXOS_OPTION_CASTS) != 0)
 			(void) set_config_option(op->settings[2 * i], op->settings[2 * i + 1], PGC_USERSET,
 									 PGC_S_SESSION, GUC_ACTION_SAVE, true, ERROR, false);
 	}

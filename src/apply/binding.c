@@ -4,7 +4,7 @@
  *
  * DDL travels as text, and every node looks its names up again.  A role that may create objects can have taken such
  * a name on one node, or can have added an overload that matches a call better.  Its code would then run as whoever
- * uses the table there.  Two rules prevent that.
+ * uses the table there.  Three rules prevent that.
  *
  * Where the origin means a local object (a trigger function, a schema), or a local object is about to become the
  * replicated one, it must have the same owner as on the origin, or belong to a superuser.  A snapshot gives a
@@ -15,7 +15,11 @@
  * checked that.  So the learner reads the dependencies of whatever it has created or altered, and a local object of
  * an ordinary role among them can only be an impostor.
  *
- * State: the objects that the learner's current statement has created or altered, and the operators of its transaction.
+ * Nothing depends on a cast, and the owner of a type can create one that calls a built-in or replicated function.  So a
+ * command lists the local casts of its origin, and its expressions may use no others.
+ *
+ * State: the objects that the learner's current statement has created or altered; the operators of its transaction; the
+ * casts that are expected.
  */
 #include "postgres.h"
 
@@ -34,7 +38,13 @@
 #include "catalog/pg_proc.h"
 #include "catalog/pg_trigger.h"
 #include "miscadmin.h"
+#include "nodes/makefuncs.h"
+#include "nodes/nodeFuncs.h"
+#include "parser/parse_coerce.h"
+#include "parser/parse_expr.h"
 #include "parser/parse_oper.h"
+#include "parser/parse_relation.h"
+#include "parser/parse_type.h"
 #include "utils/acl.h"
 #include "utils/builtins.h"
 #include "utils/fmgroids.h"
@@ -49,14 +59,21 @@
 #include "base/compat.h"
 #include "base/error.h"
 #include "base/own_objects.h"
+#include "base/text_digest.h"
 #include "base/version.h"
+#include "command/ddl_option.h"
+#include "deparse/query.h"
+#include "tables/function_rules.h"
 #include "tables/object_use.h"
+#include "tables/reparse.h"
 #include "tables/restriction.h"
 
 static List *noted = NIL; /* of ObjectAddress *, in TopTransactionContext */
 
 /* Creating or dropping an operator also updates the rows of its commutator and negator, which can be local. */
 static List *own_operators = NIL; /* OIDs, in TopTransactionContext */
+
+static const char *expected_casts = NULL; /* in TopTransactionContext */
 
 /* InvalidOid if it has no owner.  '*is_new' says that this transaction has created or altered it. */
 static Oid
@@ -208,26 +225,166 @@ paxos_binding_check_shell(ObjectWithArgs *name, const char *owner)
 			 errhint("Drop the shell.")));
 }
 
-/* ---- dependencies ---- */
-
 static void
 forget(XactEvent event, void *arg)
 {
-	if (event == XACT_EVENT_COMMIT || event == XACT_EVENT_ABORT)
-		noted = own_operators = NIL;
+	if (event != XACT_EVENT_COMMIT && event != XACT_EVENT_ABORT)
+		return;
+	noted = own_operators = NIL;
+	expected_casts = NULL;
 }
+
+static void
+watch_transaction(void)
+{
+	static bool registered = false;
+
+	if (!registered)
+		RegisterXactCallback(forget, NULL);
+	registered = true;
+}
+
+/* ---- casts ---- */
+
+static char *
+digest_of_cast(const FormData_pg_cast *cast)
+{
+	char *text =
+		psprintf("%s %s %c%c %s", format_type_be_qualified(cast->castsource),
+				 format_type_be_qualified(cast->casttarget), cast->castmethod, cast->castcontext,
+				 OidIsValid(cast->castfunc) ? format_procedure_qualified(cast->castfunc) : "");
+
+	return psprintf("(" UINT64_FORMAT ")", paxos_text_digest(text));
+}
+
+static bool
+can_have_expressions(const PaxosDdlOp *op)
+{
+	return op->kind == PAXOS_DDL_CREATE_TABLE || op->kind == PAXOS_DDL_CREATE_INDEX ||
+		   op->kind == PAXOS_DDL_ALTER || op->kind == PAXOS_DDL_ALTER_KEYS ||
+		   op->kind == PAXOS_DDL_CREATE_TRIGGER || op->kind == PAXOS_DDL_CREATE_OBJECT ||
+		   op->kind == PAXOS_DDL_ALTER_OBJECT;
+}
+
+/* All of them, because PostgreSQL also parses the definitions that depend on what a statement alters. */
+void
+paxos_binding_send_casts(PaxosDdlOp *op)
+{
+	StringInfoData digests;
+	int nest_level;
+	List *casts;
+	ListCell *lc;
+
+	if (!can_have_expressions(op) || !paxos_version_reached(PAXOS_VERSION_1_2) ||
+		paxos_ddl_option(op, PAXOS_OPTION_CASTS) != NULL)
+		return;
+	casts = paxos_users_local_casts();
+	if (casts == NIL)
+		return;
+	initStringInfo(&digests);
+	nest_level = paxos_deparse_begin();
+	foreach (lc, casts)
+		appendStringInfoString(&digests, digest_of_cast(lfirst(lc)));
+	AtEOXact_GUC(true, nest_level);
+	paxos_ddl_add_option(op, PAXOS_OPTION_CASTS, digests.data);
+}
+
+/* A conversion replicates all casts. */
+const char *
+paxos_binding_casts_of(const PaxosDdlOp *op)
+{
+	const char *casts = paxos_ddl_option(op, PAXOS_OPTION_CASTS);
+
+	if (casts == NULL && (can_have_expressions(op) || op->kind == PAXOS_DDL_CONVERT))
+		return "";
+	return casts;
+}
+
+void
+paxos_binding_expect_casts(const char *casts)
+{
+	watch_transaction();
+	expected_casts = casts != NULL ? MemoryContextStrdup(TopTransactionContext, casts) : NULL;
+}
+
+/* Their OIDs. */
+static List *
+unexpected_casts(void)
+{
+	List *casts = expected_casts != NULL ? paxos_users_local_casts() : NIL;
+	List *unexpected = NIL;
+	int nest_level;
+	ListCell *lc;
+
+	if (casts == NIL)
+		return NIL;
+	nest_level = paxos_deparse_begin();
+	foreach (lc, casts)
+	{
+		if (strstr(expected_casts, digest_of_cast(lfirst(lc))) == NULL)
+			unexpected = lappend_oid(unexpected, ((Form_pg_cast) lfirst(lc))->oid);
+	}
+	AtEOXact_GUC(true, nest_level);
+	return unexpected;
+}
+
+static void
+check_casts(Node *expr, const List *unexpected)
+{
+	ListCell *lc;
+
+	foreach (lc, paxos_expression_casts(expr))
+	{
+		ObjectAddress cast = {CastRelationId, lfirst_oid(lc), 0};
+
+		if (list_member_oid(unexpected, cast.objectId))
+			ereport(ERROR, (errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+							errmsg("%s is local to this node", getObjectDescription(&cast, false)),
+							errdetail("It would give a replicated definition another meaning."),
+							errhint("Drop it on this node.")));
+	}
+}
+
+void
+paxos_binding_check_conversion(Oid table, const AlterTableCmd *cmd)
+{
+	const ColumnDef *def = castNode(ColumnDef, cmd->def);
+	List *unexpected = unexpected_casts();
+	AttrNumber attnum = get_attnum(table, cmd->name);
+	ParseState *pstate;
+	Relation rel;
+	Node *expr;
+	Oid type;
+	int32 typmod;
+
+	if (unexpected == NIL || attnum <= 0)
+		return;
+	pstate = make_parsestate(NULL);
+	rel = table_open(table, NoLock);
+	addNSItemToQuery(pstate,
+					 addRangeTableEntryForRelation(pstate, rel, AccessShareLock, NULL, false, true),
+					 false, true, true);
+	expr =
+		def->raw_default != NULL
+			? transformExpr(pstate, copyObjectImpl(def->raw_default), EXPR_KIND_ALTER_COL_TRANSFORM)
+			: (Node *) makeNullConst(get_atttype(table, attnum), -1, InvalidOid);
+	typenameTypeIdAndMod(pstate, def->typeName, &type, &typmod);
+	check_casts(coerce_to_target_type(pstate, expr, exprType(expr), type, typmod,
+									  COERCION_ASSIGNMENT, COERCE_IMPLICIT_CAST, -1),
+				unexpected);
+	table_close(rel, NoLock);
+}
+
+/* ---- dependencies ---- */
 
 /* Entries that a subtransaction leaves behind are harmless: their dependencies are gone, or as they were. */
 void
 paxos_binding_note(Oid class_id, Oid object_id, int sub_id)
 {
-	static bool registered = false;
 	MemoryContext caller;
 	ObjectAddress *object;
 
-	if (!registered)
-		RegisterXactCallback(forget, NULL);
-	registered = true;
+	watch_transaction();
 	caller = MemoryContextSwitchTo(TopTransactionContext);
 	object = palloc(sizeof(ObjectAddress));
 	ObjectAddressSubSet(*object, class_id, object_id, sub_id);
@@ -271,12 +428,14 @@ void
 paxos_binding_check_noted(void)
 {
 	List *objects = noted;
+	List *unexpected;
 	Relation depend;
 	ListCell *lc;
 
 	if (objects == NIL)
 		return;
 	noted = NIL;
+	unexpected = unexpected_casts();
 	depend = table_open(DependRelationId, AccessShareLock);
 	foreach (lc, objects)
 	{
@@ -296,6 +455,9 @@ paxos_binding_check_noted(void)
 		while (HeapTupleIsValid(tuple = systable_getnext(scan)))
 			check_reference((Form_pg_depend) GETSTRUCT(tuple));
 		systable_endscan(scan);
+		if (unexpected != NIL)
+			check_casts((Node *) paxos_stored_trees(&(ObjectAddress){object->classId, id, 0}),
+						unexpected);
 	}
 	table_close(depend, AccessShareLock);
 	list_free_deep(objects);

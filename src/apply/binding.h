@@ -7,6 +7,8 @@
 
 #include "catalog/objectaddress.h"
 
+#include "command/command.h"
+
 /*
  * May this object of this node stand for one that belongs to role 'owner' on the origin?  That requires the same
  * owner or a superuser.  Returns NULL, or the reason why not.  'owner' can be NULL, and then only a superuser will do.
@@ -33,6 +35,18 @@ extern void paxos_binding_check_transfer(const ObjectAddress *object, const char
 
 /* The same for a shell that a new operator of this name would fill.  Here a superuser's will not do. */
 extern void paxos_binding_check_shell(ObjectWithArgs *name, const char *owner);
+
+/* On the origin: adds PAXOS_OPTION_CASTS to the command, if it needs that. */
+extern void paxos_binding_send_casts(PaxosDdlOp *op);
+
+/* The local casts that a command of version 1.2 may use.  NULL: it does not say. */
+extern const char *paxos_binding_casts_of(const PaxosDdlOp *op);
+
+/* Until the transaction ends, any other local cast of a user's type is an error of this node.  NULL: none is. */
+extern void paxos_binding_expect_casts(const char *casts);
+
+/* Before ALTER COLUMN TYPE, whose expression is not stored. */
+extern void paxos_binding_check_conversion(Oid table, const AlterTableCmd *cmd);
 
 /* The learner has created or altered this object.  For a default, it is the table and the column. */
 extern void paxos_binding_note(Oid class_id, Oid object_id, int sub_id);

@@ -44,6 +44,7 @@
 
 #include "apply/access_method.h"
 #include "apply/alter.h"
+#include "apply/binding.h"
 #include "apply/conversion.h"
 #include "apply/create_table.h"
 #include "apply/ddl_locks.h"
@@ -784,6 +785,8 @@ paxos_ddl_apply(const PaxosDdlOp *op, px_slot at_slot, uint32 index, const Paxos
 	paxos_ordered_seed = paxos_ordered_seed_of(op);
 	events = paxos_drop_events_begin(op);
 	current = op;
+	if (paxos_applying && paxos_version_of_statement() >= PAXOS_VERSION_1_2)
+		paxos_binding_expect_casts(paxos_binding_casts_of(op));
 	PG_TRY();
 	{
 		apply_definition(op, at_slot, index, r, origin, &events);
@@ -792,6 +795,7 @@ paxos_ddl_apply(const PaxosDdlOp *op, px_slot at_slot, uint32 index, const Paxos
 	{
 		paxos_drop_events_end(&events);
 		paxos_ordered_seed = 0;
+		paxos_binding_expect_casts(NULL);
 		current = NULL;
 	}
 	PG_END_TRY();

@@ -28,6 +28,9 @@
 /* The same: a superuser has issued it.  The value is empty. */
 #define PAXOS_OPTION_BY_SUPERUSER "by superuser"
 
+/* DDL that can have expressions: digests of the origin's local casts of users' types, if any (apply/binding.c). */
+#define PAXOS_OPTION_CASTS "casts"
+
 extern void paxos_ddl_add_option(PaxosDdlOp *op, const char *name, const char *value);
 
 /* Its value; NULL if the command does not have it. */

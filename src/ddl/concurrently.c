@@ -28,6 +28,7 @@
 #include "utils/lsyscache.h"
 #include "utils/snapmgr.h"
 
+#include "apply/binding.h"
 #include "base/compat.h"
 #include "base/error.h"
 #include "base/pending_index.h"
@@ -175,8 +176,10 @@ paxos_concurrently_prepare(const PaxosDdlOp *op, const char *name, MemoryContext
 	PaxosIndexBuild *build = palloc0(sizeof(PaxosIndexBuild));
 	PaxosCommand command = {.kind = PAXOS_COMMAND_DDL, .u.ddl = *op};
 	Size len;
-	char *bytes = paxos_command_encode(&command, &len);
+	char *bytes;
 
+	paxos_binding_send_casts(&command.u.ddl);
+	bytes = paxos_command_encode(&command, &len);
 	if (!paxos_command_decode(bytes, len, &command))
 		elog(ERROR, "a definition cannot be read again");
 	build->op = command.u.ddl;

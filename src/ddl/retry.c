@@ -49,6 +49,7 @@
 #include "utils/resowner.h"
 #include "utils/snapmgr.h"
 
+#include "apply/binding.h"
 #include "apply/ddl_locks.h"
 #include "apply/drop_events.h"
 #include "base/compat.h"
@@ -351,6 +352,7 @@ paxos_ddl_submit(PaxosDdlOp *op)
 	paxos_ddl_ask_collations(op->collations);
 	paxos_sequence_mode_of_new(op);
 	paxos_need_casts(op);
+	paxos_binding_send_casts(op);
 	if (!paxos_tree_send_schemas(op))
 		return false;
 	if (attempt.running && !paxos_ddl_in_transaction &&

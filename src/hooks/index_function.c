@@ -369,7 +369,7 @@ paxos_index_function_may_inline(Oid function)
 	if (!facts.is_replicated || !(facts.is_called || defines_index))
 		return false;
 	facts = facts_of(function, true);
-	return facts.meaning != NULL && (facts.cast_trouble == NULL || paxos_applying) &&
+	return facts.meaning != NULL && facts.cast_trouble == NULL &&
 		   paxos_function_means(function, pstrdup(facts.meaning));
 }
 
@@ -438,9 +438,8 @@ paxos_index_function_enter(FmgrInfo *info)
 		call.nest_level = NewGUCNestLevel();
 	paxos_fix_settings_of_functions(facts.search_path, facts.settings);
 
-	/* The origin of a learner's row has had no such cast. */
-	if (!paxos_applying)
-		check_casts(info, &facts);
+	/* In a learner, too: with other values in a unique index, its node would accept rows that stop all the others. */
+	check_casts(info, &facts);
 
 	/* The declaration of a variable is no query, so analyze() does not see it. */
 	foreach (lc, hiding_types)

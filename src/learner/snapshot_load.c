@@ -643,6 +643,9 @@ load(const PaxosMember *from, PaxosSourceState *state, MemoryContext cxt)
 	PushActiveSnapshot(GetTransactionSnapshot());
 	paxos_applying = true;
 	nest_level = begin_settings();
+
+	/* The definitions of a replicated database use no local cast. */
+	paxos_binding_expect_casts(roles_of(parts) != NULL ? "" : NULL);
 	paxos_objects_begin_load();
 	dropped_roles = paxos_roles_restore(roles_of(parts), paxos_node_applied() == 0);
 

@@ -521,9 +521,8 @@ paxos_is_users_local_cast(const FormData_pg_cast *cast)
 		   (is_users_type(cast->castsource) || is_users_type(cast->casttarget));
 }
 
-/* Of Form_pg_cast. */
-static List *
-local_casts_of_users(void)
+List *
+paxos_users_local_casts(void)
 {
 	Relation rel = table_open(CastRelationId, AccessShareLock);
 	List *casts = NIL;
@@ -602,7 +601,7 @@ is_users_type_among(Oid type, const List *types)
 const char *
 paxos_function_cast_trouble(Oid function, const List *arguments)
 {
-	List *casts = is_compiled(row_of(function)) ? NIL : local_casts_of_users();
+	List *casts = is_compiled(row_of(function)) ? NIL : paxos_users_local_casts();
 	List *types = casts != NIL ? types_in_reach(function, arguments) : NIL;
 	ListCell *lc;
 

@@ -62,6 +62,9 @@ extern List *paxos_function_hiding_types(Oid function);
 /* Can an ordinary role have created it on this node alone, between types that all nodes have? */
 extern bool paxos_is_users_local_cast(const FormData_pg_cast *cast);
 
+/* All such casts, as Form_pg_cast. */
+extern List *paxos_users_local_casts(void);
+
 /*
  * If such a cast could give the body another meaning: a sentence
  * about it.  Otherwise NULL.  'arguments' lists the actual types of a call, as far as they are known.

@@ -535,12 +535,18 @@ find_casts(Node *node, void *context)
 }
 
 List *
-paxos_reparse_casts(const ObjectAddress *part)
+paxos_expression_casts(Node *expr)
 {
 	List *casts = NIL;
 
-	(void) find_casts((Node *) paxos_stored_trees(part), &casts);
+	(void) find_casts(expr, &casts);
 	return casts;
+}
+
+List *
+paxos_reparse_casts(const ObjectAddress *part)
+{
+	return paxos_expression_casts((Node *) paxos_stored_trees(part));
 }
 
 static bool
@@ -566,11 +572,9 @@ void (*paxos_require_cast)(const FormData_pg_cast *cast) = NULL;
 void
 paxos_reparse_check_casts(Node *expr)
 {
-	List *casts = NIL;
 	ListCell *lc;
 
-	(void) find_casts(expr, &casts);
-	foreach (lc, casts)
+	foreach (lc, paxos_expression_casts(expr))
 	{
 		Relation rel = table_open(CastRelationId, AccessShareLock);
 		HeapTuple row = get_catalog_object_by_oid(rel, Anum_pg_cast_oid, lfirst_oid(lc));

@@ -23,6 +23,7 @@ extern char *paxos_reparse_problem(const ObjectAddress *part, bool is_new);
 extern List *paxos_stored_trees(const ObjectAddress *part);
 
 /* The OIDs of the casts that the parser would have to find. */
+extern List *paxos_expression_casts(Node *expr);
 extern List *paxos_reparse_casts(const ObjectAddress *part);
 
 /* For an expression that every node will parse: calls the hook for each local cast that an ordinary role can have created. */

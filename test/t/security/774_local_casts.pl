@@ -43,8 +43,8 @@ $n1->sql($_)
 
 $n1->sql("$LOCAL; CREATE CAST (grade AS int) WITH FUNCTION rank_of AS ASSIGNMENT", %guest);
 $n1->sql("INSERT INTO numbers VALUES (1)");
-$n2->sql("INSERT INTO $_ VALUES ('1')") for qw(words polymorphic);
-is($c->same_everywhere('SELECT count(*) FROM words, polymorphic, numbers', 'a local cast'), 1, 'does not stop its node');
+$n2->sql('INSERT INTO numbers VALUES (2)');
+is($c->same_everywhere('SELECT count(*) FROM numbers', 'a local cast of another type'), 2, 'does not stop its node');
 
 my $s = $n1->session(%guest);
 $s->query(q{SET paxos.statement_timeout = '10s'});
