@@ -8,6 +8,8 @@ use Test::More;
 my $c = PaxosCluster->new(nodes => 3);
 $c->await_leader;
 my @n = $c->nodes;
+plan skip_all => 'the bodies of this earthdistance are not strings'
+  if $n[0]->sql(q{SELECT default_version FROM pg_available_extensions WHERE name = 'earthdistance'}) ne '1.1';
 my $path = 'SET search_path = app, geo, public; SET client_min_messages = warning';
 
 sub works
@@ -26,7 +28,7 @@ CREATE SCHEMA app AUTHORIZATION app;
 CREATE SCHEMA geo;
 GRANT ALL ON SCHEMA geo, public TO app;
 CREATE EXTENSION cube;
-CREATE EXTENSION earthdistance SCHEMA geo VERSION '1.1';
+CREATE EXTENSION earthdistance SCHEMA geo;
 CREATE EXTENSION citext SCHEMA geo;
 CREATE EXTENSION lo SCHEMA geo;
 SET ROLE app; $path;

@@ -64,6 +64,9 @@ $n1->fails('CREATE TRIGGER l BEFORE INSERT ON t FOR EACH ROW EXECUTE FUNCTION ad
 
 # ---- snapshots ----
 
+# Any node can be the source, and describes the function that it has.
+$n3->sql('ALTER FUNCTION closed() OWNER TO app');
+
 my $new = $c->add_server;
 $new->start;
 $new->create_extension;
