@@ -688,6 +688,9 @@ paxos_code_check(const PaxosCodeUser *user)
 
 	/* What is constant in them is computed by each process that opens the table.  Try that as a learner. */
 	before = paxos_take_powers();
+	if (OidIsValid(user->table))
+		SetUserIdAndSecContext(user->owner, before.security | SECURITY_LOCAL_USERID_CHANGE |
+												SECURITY_RESTRICTED_OPERATION);
 	simplified = eval_const_expressions(NULL, (Node *) expressions);
 	paxos_give_back(before);
 
