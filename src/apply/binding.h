@@ -48,6 +48,21 @@ extern void paxos_binding_expect_casts(const char *casts);
 /* Before ALTER COLUMN TYPE, whose expression is not stored. */
 extern void paxos_binding_check_conversion(Oid table, const AlterTableCmd *cmd);
 
+/* Objections to local objects of ordinary roles that a call or operator in a statement could resolve to, or NULL. */
+typedef struct PaxosImpostors
+{
+	char *function;
+	char *other; /* an operator or type */
+	bool searched;
+	uint64 invalidations; /* SharedInvalidMessageCounter before the search */
+} PaxosImpostors;
+
+/* Before the learner executes a statement of a command. */
+extern PaxosImpostors paxos_binding_impostors(const char *sql);
+
+/* In PG_CATCH(): replaces the error with an objection if one of them can have caused it. */
+extern void paxos_binding_blame(const PaxosImpostors *impostors);
+
 /* The learner has created or altered this object.  For a default, it is the table and the column. */
 extern void paxos_binding_note(Oid class_id, Oid object_id, int sub_id);
 

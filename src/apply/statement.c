@@ -174,6 +174,7 @@ paxos_ddl_run_statement(Node *stmt, const char *sql)
 	bool pushed = false;
 	List *tables;
 	List *hidden;
+	PaxosImpostors impostors;
 	MemoryContext caller = CurrentMemoryContext;
 	MemoryContext own = AllocSetContextCreate(caller, "paxos statement", ALLOCSET_DEFAULT_SIZES);
 
@@ -193,16 +194,21 @@ paxos_ddl_run_statement(Node *stmt, const char *sql)
 	tables = paxos_ddl_can_be_refused() ? paxos_limits_before_ddl(stmt, sql) : NIL;
 	paxos_placeholders_for(stmt);
 	hidden = paxos_origin_only_hide(stmt);
+	impostors = paxos_binding_impostors(IsA(stmt, CreateFunctionStmt) ? "" : sql);
 	paxos_index_builds_begin();
 	PG_TRY();
 	{
 		execute(p, sql);
 	}
-	PG_FINALLY();
+	PG_CATCH();
 	{
 		paxos_index_builds_end();
+		MemoryContextSwitchTo(own);
+		paxos_binding_blame(&impostors);
+		PG_RE_THROW();
 	}
 	PG_END_TRY();
+	paxos_index_builds_end();
 	CommandCounterIncrement();
 	paxos_origin_only_show(hidden);
 	paxos_binding_check_noted();

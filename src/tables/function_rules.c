@@ -296,6 +296,15 @@ add_named(List *objects, int cache, Oid class_id, const char *name)
 	return objects;
 }
 
+List *
+paxos_callables_named(const char *name)
+{
+	List *objects = add_named(NIL, PROCNAMEARGSNSP, ProcedureRelationId, name);
+
+	objects = add_named(objects, OPERNAMENSP, OperatorRelationId, name);
+	return add_named(objects, TYPENAMENSP, TypeRelationId, name);
+}
+
 static List *
 add_word(List *objects, const char *word, char next)
 {

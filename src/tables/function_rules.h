@@ -59,6 +59,9 @@ extern bool paxos_function_may_use(const ObjectAddress *object, bool may_be_user
 /* The OIDs of ordinary roles' types that have the name of another type in the body of a trusted function. */
 extern List *paxos_function_hiding_types(Oid function);
 
+/* The functions, operators and types of that name in any schema, as ObjectAddress *.  Without built-in ones. */
+extern List *paxos_callables_named(const char *name);
+
 /* Can an ordinary role have created it on this node alone, between types that all nodes have? */
 extern bool paxos_is_users_local_cast(const FormData_pg_cast *cast);
 
