@@ -238,6 +238,14 @@ about(Node *stmt, About *a)
 	}
 }
 
+/* For a statement that about() has recognized. */
+static void
+about_policy(Node *stmt, About *a)
+{
+	if (!about(stmt, a))
+		elog(ERROR, "unexpected node type: %d", (int) nodeTag(stmt));
+}
+
 /* ALTER POLICY is sent as DROP and CREATE. */
 static char *
 with_comment(char *sql, Oid table, const char *policy, const char *qualified)
@@ -260,7 +268,7 @@ try_policy(PaxosUtility *u, PaxosDdlOp *op, Oid table, const char *table_name,
 	char *schema = paxos_scratch_name("trial");
 	char *sql = NULL;
 
-	(void) about(paxos_utility_copy(&trial_u), &a);
+	about_policy(paxos_utility_copy(&trial_u), &a);
 	*a.table = makeRangeVar(schema, pstrdup(table_name), -1);
 
 	PAXOS_TRIAL();
@@ -384,7 +392,7 @@ attempt(PaxosUtility *u, void *arg)
 	About a;
 	Oid table;
 
-	(void) about(u->pstmt->utilityStmt, &a);
+	about_policy(u->pstmt->utilityStmt, &a);
 	table = RangeVarGetRelid(*a.table, NoLock, true);
 	*ours = OidIsValid(table) && paxos_is_consensus_table(table);
 	return !*ours || send_policy(u, &a, table);
