@@ -531,7 +531,7 @@ paxos_is_users_local_cast(const FormData_pg_cast *cast)
 }
 
 List *
-paxos_users_local_casts(void)
+paxos_created_casts(bool (*matches)(const FormData_pg_cast *))
 {
 	Relation rel = table_open(CastRelationId, AccessShareLock);
 	List *casts = NIL;
@@ -544,12 +544,18 @@ paxos_users_local_casts(void)
 	scan = systable_beginscan(rel, CastOidIndexId, true, NULL, 1, &key);
 	while (HeapTupleIsValid(tuple = systable_getnext(scan)))
 	{
-		if (paxos_is_users_local_cast((Form_pg_cast) GETSTRUCT(tuple)))
+		if (matches((Form_pg_cast) GETSTRUCT(tuple)))
 			casts = lappend(casts, GETSTRUCT(heap_copytuple(tuple)));
 	}
 	systable_endscan(scan);
 	table_close(rel, AccessShareLock);
 	return casts;
+}
+
+List *
+paxos_users_local_casts(void)
+{
+	return paxos_created_casts(paxos_is_users_local_cast);
 }
 
 /* The type itself, the row type of a relation, or the types in the signature of a function or operator. */

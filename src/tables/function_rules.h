@@ -68,6 +68,9 @@ extern bool paxos_is_users_local_cast(const FormData_pg_cast *cast);
 /* All such casts, as Form_pg_cast. */
 extern List *paxos_users_local_casts(void);
 
+/* The matching casts that are not built in, as Form_pg_cast. */
+extern List *paxos_created_casts(bool (*matches)(const FormData_pg_cast *));
+
 /*
  * If such a cast could give the body another meaning: a sentence
  * about it.  Otherwise NULL.  'arguments' lists the actual types of a call, as far as they are known.

@@ -41,6 +41,7 @@
 #include "utils/varlena.h"
 
 #include "base/compat.h"
+#include "tables/function_rules.h"
 #include "tables/number.h"
 #include "tables/object.h"
 #include "tables/object_use.h"
@@ -157,26 +158,10 @@ overloads_mentioned(const char *sql)
 
 /* ---- casts ---- */
 
-static List *
-rows_of_users_casts(void)
+static bool
+is_replicated_cast(const FormData_pg_cast *cast)
 {
-	Relation rel = table_open(CastRelationId, AccessShareLock);
-	List *rows = NIL;
-	ScanKeyData key;
-	SysScanDesc scan;
-	HeapTuple tuple;
-
-	ScanKeyInit(&key, Anum_pg_cast_oid, BTGreaterEqualStrategyNumber, F_OIDGE,
-				ObjectIdGetDatum(FirstNormalObjectId));
-	scan = systable_beginscan(rel, CastOidIndexId, true, NULL, 1, &key);
-	while (HeapTupleIsValid(tuple = systable_getnext(scan)))
-	{
-		if (paxos_object_id(CastRelationId, ((Form_pg_cast) GETSTRUCT(tuple))->oid) != 0)
-			rows = lappend(rows, GETSTRUCT(heap_copytuple(tuple)));
-	}
-	systable_endscan(scan);
-	table_close(rel, AccessShareLock);
-	return rows;
+	return paxos_object_id(CastRelationId, cast->oid) != 0;
 }
 
 List *
@@ -185,7 +170,7 @@ paxos_replicated_casts(void)
 	List *casts = NIL;
 	ListCell *lc;
 
-	foreach (lc, rows_of_users_casts())
+	foreach (lc, paxos_created_casts(is_replicated_cast))
 		casts = paxos_append_address(casts, CastRelationId, ((Form_pg_cast) lfirst(lc))->oid);
 	return casts;
 }
@@ -270,7 +255,7 @@ may_use(const FormData_pg_cast *cast, ObjectAddresses *reachable)
 static List *
 casts_of(const PaxosDdlOp *op)
 {
-	List *rows = rows_of_users_casts();
+	List *rows = paxos_created_casts(is_replicated_cast);
 	ObjectAddresses *reachable = rows != NIL ? reachable_from(op) : NULL;
 	List *casts = NIL;
 	ListCell *lc;
