@@ -15,11 +15,13 @@
 #include "postgres.h"
 
 #include "access/xact.h"
+#include "catalog/pg_class.h"
 #include "funcapi.h"
 #include "miscadmin.h"
 #include "utils/builtins.h"
 #include "utils/guc.h"
 #include "utils/inval.h"
+#include "utils/lsyscache.h"
 #include "utils/memutils.h"
 #include "utils/snapmgr.h"
 
@@ -38,6 +40,7 @@
 #include "ddl/conversion_lock.h"
 #include "ddl/inventory.h"
 #include "ddl/propagate.h"
+#include "ddl/rewrite.h"
 #include "ddl/role.h"
 #include "ddl/sequence_mode.h"
 #include "ddl/transaction.h"
@@ -269,9 +272,8 @@ reject_obstacles(const List *obstacles)
  */
 
 static void
-send_snapshot(PaxosConversion *conversion)
+note_positions(PaxosConversion *conversion)
 {
-	PaxosCommand turn_on = paxos_database_command(true);
 	ListCell *lc;
 
 	foreach (lc, conversion->objects)
@@ -281,11 +283,19 @@ send_snapshot(PaxosConversion *conversion)
 		if (paxos_object_is_sequence(&object->address))
 			object->position = paxos_sequence_position(object->address.objectId);
 	}
+}
+
+static void
+send_snapshot(PaxosConversion *conversion)
+{
+	PaxosCommand turn_on = paxos_database_command(true);
+
 	PAXOS_TRIAL();
 	{
 		PaxosPowers before = paxos_take_powers();
 
 		paxos_database_apply(&turn_on.u.ddl, PX_OPEN_SLOT);
+		paxos_conversion_make_logged(conversion);
 		paxos_conversion_pretend(conversion);
 		paxos_snapshot_log_send(conversion, paxos_tables_among(conversion->objects), report_sent);
 		paxos_give_back(before);
@@ -344,9 +354,33 @@ propagate_at_commit(void)
 	AtEOXact_GUC(true, nest_level);
 }
 
+/* Returns the rows of the tables that the conversion will empty (apply/conversion.c). */
+static List *
+save_unlogged(const PaxosConversion *conversion)
+{
+	List *relids = paxos_conversion_unlogged(conversion->objects);
+	List *saved = NIL;
+	ListCell *lc;
+
+	foreach (lc, relids)
+	{
+		ObjectAddress relation = {RelationRelationId, lfirst_oid(lc), 0};
+
+		if (paxos_converted_kind(&relation) != PAXOS_CONVERTED_COLUMN_SEQUENCE)
+			ereport(NOTICE,
+					(errmsg("unlogged %s becomes logged", getObjectDescription(&relation, false))));
+		if (get_rel_relkind(relation.objectId) == RELKIND_RELATION)
+			saved = lappend(
+				saved, paxos_rewrite_save(relation.objectId,
+										  Max(maintenance_work_mem / list_length(relids), 64)));
+	}
+	return saved;
+}
+
 static void
 convert(PaxosConversion *conversion)
 {
+	List *unlogged = save_unlogged(conversion);
 	PaxosCommand turn_on = paxos_database_command(true);
 	PaxosDdlOp needs = {0};
 	PaxosDdlOp op;
@@ -360,6 +394,7 @@ convert(PaxosConversion *conversion)
 	/* The snapshot refers to the objects that are replicated already by their names. */
 	foreach (lc, paxos_object_ids())
 		paxos_object_need(&needs, *(int64 *) lfirst(lc));
+	note_positions(conversion);
 	if (list_length(paxos_node_members()) > 1)
 	{
 		enter_phase(PHASE_SENDING);
@@ -383,6 +418,8 @@ convert(PaxosConversion *conversion)
 		paxos_code_check(lfirst(lc));
 		paxos_code_note_checked(lfirst(lc));
 	}
+	foreach (lc, unlogged)
+		paxos_rewrite_restore(lfirst(lc));
 
 	propagate_at_commit();
 	old = MemoryContextSwitchTo(TopTransactionContext);

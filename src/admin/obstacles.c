@@ -469,17 +469,6 @@ describe_definition(void *arg)
 	table->definition = paxos_deparse_consensus_table(table->relid, false);
 }
 
-/* CREATE ignores UNLOGGED.  An existing table would have to be rewritten, during which nobody could read it. */
-static void
-check_logged(void *table)
-{
-	if (get_rel_persistence(((Table *) table)->relid) == RELPERSISTENCE_UNLOGGED)
-		ereport(ERROR, (errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-						errmsg("an unlogged table cannot be converted"),
-						errdetail("Consensus tables are logged."),
-						errhint("Use ALTER TABLE ... SET LOGGED, which rewrites the table.")));
-}
-
 typedef struct Column
 {
 	Oid relid;
@@ -516,7 +505,6 @@ describe_table(Search *search, Table *table)
 	int n_columns;
 
 	search->object = table->description;
-	(void) passes(search, check_logged, table);
 	(void) passes(search, check_dependents, table);
 	(void) passes(search, check_values, table);
 	paxos_snapshot_open_tables(list_make1_oid(table->relid), false);

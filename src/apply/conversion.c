@@ -7,6 +7,9 @@
  * PAXOS_DDL_CONVERT is a step of a write set.  The origin adopts its objects as they are: it changes catalogs, and
  * reads rows only for users' code in indexes and partition keys (apply/converted_code.c).  Every other member loads a snapshot of these objects from the parts of the set.
  *
+ * A crash empties an unlogged table, so the origin's learner could not adopt its rows.  The step therefore leaves such a
+ * table logged and empty on all nodes, and its rows follow as ordinary rows of the set.
+ *
  * PAXOS_DDL_FREEZE precedes that set if there are other members, and has an effect only on the origin.  It makes the
  * tables read-only and keeps DDL away, durably, until the set has been decided or given up (apply/access_method.c).
  * The session's locks are not enough: after a crash, rows could be written before the learner applies the set, and no
@@ -16,21 +19,26 @@
  */
 #include "postgres.h"
 
+#include "access/htup_details.h"
 #include "access/relation.h"
 #include "access/table.h"
 #include "access/xact.h"
 #include "catalog/dependency.h"
+#include "catalog/indexing.h"
 #include "catalog/pg_am.h"
 #include "catalog/pg_attrdef.h"
 #include "catalog/pg_class.h"
+#include "commands/sequence.h"
 #include "utils/inval.h"
 #include "utils/lsyscache.h"
 #include "utils/rel.h"
+#include "utils/syscache.h"
 
 #include "apply/access_method.h"
 #include "apply/conversion.h"
 #include "apply/converted_code.h"
 #include "apply/statement.h"
+#include "apply/write_set.h"
 #include "base/compat.h"
 #include "base/shmem.h"
 #include "core/px_table.h"
@@ -164,9 +172,12 @@ parse_command(const PaxosDdlOp *op)
 
 /* ---- the origin ---- */
 
-/* Unlike paxos_ordered_create(), this does not write the position, which a rollback would not restore. */
+/*
+ * Unlike paxos_ordered_create(), this does not write the position, which a rollback would not restore.  Without a freeze,
+ * the sequence can have advanced since a crash; an unlogged one has been reset by it.
+ */
 static void
-make_ordered(const PaxosConversion *conversion, const PaxosConverted *object)
+make_ordered(const PaxosConversion *conversion, const PaxosConverted *object, bool unlogged)
 {
 	Oid relid = object->address.objectId;
 	PaxosOrdered sequence = {
@@ -175,8 +186,73 @@ make_ordered(const PaxosConversion *conversion, const PaxosConverted *object)
 		.state = {.version = 1, .restarted = 1},
 	};
 
-	sequence.state.start = conversion->set != 0 ? object->position : paxos_sequence_position(relid);
+	sequence.state.start =
+		conversion->set != 0 || unlogged ? object->position : paxos_sequence_position(relid);
 	paxos_ordered_store(&sequence);
+}
+
+/* A partitioned table and its indexes have no files. */
+static void
+mark_logged(Oid relid)
+{
+	Relation classes = table_open(RelationRelationId, RowExclusiveLock);
+	HeapTuple tuple = SearchSysCacheCopy1(RELOID, ObjectIdGetDatum(relid));
+
+	if (!HeapTupleIsValid(tuple))
+		elog(ERROR, "cache lookup failed for relation %u", relid);
+	((Form_pg_class) GETSTRUCT(tuple))->relpersistence = RELPERSISTENCE_PERMANENT;
+	CatalogTupleUpdate(classes, &tuple->t_self, tuple);
+	table_close(classes, RowExclusiveLock);
+}
+
+static void
+make_logged(Oid relid)
+{
+	Relation rel;
+	List *parts;
+	ListCell *lc;
+
+	if (!paxos_lock_for_apply(relid, AccessExclusiveLock))
+		return;
+	rel = relation_open(relid, NoLock);
+	parts = lappend_oid(RelationGetIndexList(rel), relid);
+	relation_close(rel, NoLock);
+	if (get_rel_relkind(relid) == RELKIND_SEQUENCE)
+		SequenceChangePersistence(relid, RELPERSISTENCE_PERMANENT);
+	else if (get_rel_relkind(relid) == RELKIND_RELATION)
+		paxos_ddl_empty(relid);
+	else
+	{
+		foreach (lc, parts)
+			mark_logged(lfirst_oid(lc));
+	}
+	CommandCounterIncrement();
+}
+
+List *
+paxos_conversion_unlogged(const List *objects)
+{
+	List *relids = NIL;
+	ListCell *lc;
+
+	foreach (lc, objects)
+	{
+		const ObjectAddress *object = &((PaxosConverted *) lfirst(lc))->address;
+
+		if (object->classId == RelationRelationId && get_rel_name(object->objectId) != NULL &&
+			get_rel_persistence(object->objectId) == RELPERSISTENCE_UNLOGGED)
+			relids = lappend_oid(relids, object->objectId);
+	}
+	return relids;
+}
+
+void
+paxos_conversion_make_logged(const PaxosConversion *conversion)
+{
+	ListCell *lc;
+
+	foreach (lc, paxos_conversion_unlogged(conversion->objects))
+		make_logged(lfirst_oid(lc));
 }
 
 /* Any other access method is an obstacle, and its files must not be read as a heap meanwhile. */
@@ -210,9 +286,12 @@ adopt_table(Oid relid, int64 number, bool pretend)
 static void
 adopt(const PaxosConversion *conversion, px_slot slot, bool pretend)
 {
+	List *unlogged = pretend ? NIL : paxos_conversion_unlogged(conversion->objects);
 	List *tables = NIL;
 	ListCell *lc;
 
+	if (!pretend)
+		paxos_conversion_make_logged(conversion);
 	foreach (lc, conversion->objects)
 	{
 		const PaxosConverted *object = lfirst(lc);
@@ -227,7 +306,7 @@ adopt(const PaxosConversion *conversion, px_slot slot, bool pretend)
 			!paxos_lock_for_apply(address->objectId, ShareRowExclusiveLock))
 			continue;
 		if (paxos_object_is_sequence(address))
-			make_ordered(conversion, object);
+			make_ordered(conversion, object, list_member_oid(unlogged, address->objectId));
 		if (kind == PAXOS_CONVERTED_TABLE && !pretend)
 			tables = lappend_oid(tables, address->objectId);
 		if (kind == PAXOS_CONVERTED_TABLE)

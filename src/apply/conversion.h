@@ -26,7 +26,7 @@ typedef enum PaxosConvertedKind
 typedef struct PaxosConverted
 {
 	ObjectAddress address;
-	px_sequence_position position; /* of a sequence, as the other members get it */
+	px_sequence_position position; /* of a sequence, when it was locked */
 } PaxosConverted;
 
 typedef struct PaxosConversion
@@ -41,6 +41,12 @@ extern PaxosConvertedKind paxos_converted_kind(const ObjectAddress *object);
 
 /* PAXOS_DDL_FREEZE or PAXOS_DDL_CONVERT. */
 extern PaxosDdlOp paxos_conversion_command(const PaxosConversion *conversion, PaxosDdlKind kind);
+
+/* The OIDs of the unlogged tables and sequences among the objects. */
+extern List *paxos_conversion_unlogged(const List *objects);
+
+/* Locks them in ACCESS EXCLUSIVE mode.  The tables lose their rows. */
+extern void paxos_conversion_make_logged(const PaxosConversion *conversion);
 
 /*
  * Records the objects as replicated, with open numbers, and leaves out the triggers that only writers need.  The

@@ -649,7 +649,7 @@ empty(Oid relid)
 		PaxosNewFile(toastrel);
 		table_close(toastrel, NoLock);
 	}
-	PaxosReindexRelation(relid, REINDEX_REL_PROCESS_TOAST);
+	PaxosReindexRelation(relid, REINDEX_REL_PROCESS_TOAST | REINDEX_REL_FORCE_INDEXES_PERMANENT);
 	pgstat_count_truncate(rel);
 	table_close(rel, NoLock);
 }

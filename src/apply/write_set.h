@@ -25,7 +25,7 @@ extern void paxos_apply_set(PaxosApply *apply, const PaxosReplicated *r, px_node
 /* If not NULL, receives the number of each part whose rows are applied. */
 extern pg_atomic_uint32 *paxos_apply_progress;
 
-/* New empty files for a table and what goes with it, locked. */
+/* Locks a table and its parts, and gives them new empty files, which are logged. */
 extern void paxos_ddl_empty(Oid relid);
 
 #endif /* PAXOS_APPLY_WRITE_SET_H */

@@ -389,14 +389,14 @@ paxos_have_free_procs(int n)
 #endif
 
 /*
- * A new empty file for a relation, and its indexes anew.  (Users include
+ * A new empty, logged file for a relation, and its indexes anew.  (Users include
  * catalog/index.h.)
  */
 #if PG_VERSION_NUM >= 160000
-#define PaxosNewFile(rel) RelationSetNewRelfilenumber((rel), (rel)->rd_rel->relpersistence)
+#define PaxosNewFile(rel) RelationSetNewRelfilenumber((rel), RELPERSISTENCE_PERMANENT)
 #define PaxosNewFileSubid(rel) ((rel)->rd_newRelfilelocatorSubid)
 #else
-#define PaxosNewFile(rel) RelationSetNewRelfilenode((rel), (rel)->rd_rel->relpersistence)
+#define PaxosNewFile(rel) RelationSetNewRelfilenode((rel), RELPERSISTENCE_PERMANENT)
 #define PaxosNewFileSubid(rel) ((rel)->rd_newRelfilenodeSubid)
 #endif
 #if PG_VERSION_NUM >= 170000

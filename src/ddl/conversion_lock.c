@@ -3,7 +3,7 @@
  *	  The locks under which a database is converted.
  *
  * Tables and sequences are locked in EXCLUSIVE mode, so reads go on, except where an index has to be rebuilt
- * (apply/converted_code.c).  A query that writes takes its locks before it is
+ * (apply/converted_code.c) or a table is unlogged.  A query that writes takes its locks before it is
  * planned, and so finds the tables converted when it has waited.  A utility statement does not: the hooks have chosen
  * its path before PostgreSQL locks anything, and DDL on most objects takes no lock at all.  These statements therefore
  * share one more lock, the schema lock, as long as the database is not replicated.  DDL on a temporary object takes it
@@ -125,6 +125,8 @@ lock_all(Locking *locking)
 		else if (paxos_object_is_sequence(object))
 			acquire(locking, object->objectId, ExclusiveLock);
 	}
+	foreach (lc, paxos_conversion_unlogged(objects))
+		acquire(locking, lfirst_oid(lc), AccessExclusiveLock);
 	AtEOXact_GUC(true, nest_level);
 	return objects;
 }

@@ -62,14 +62,14 @@
 #include "writeset/capture.h"
 
 /* A table with rows: the one that the statement names, or one below it. */
-typedef struct Rewrite
+struct PaxosRewrite
 {
 	Oid relid;
 	TupleDesc desc; /* its old columns, with their new types */
 	Tuplestorestate *rows;
 	Bitmapset *converted; /* as pull_varattnos() has them */
 	List *checked;        /* the expressions of its valid CHECK constraints */
-} Rewrite;
+};
 
 /*
  * The user's functions cannot begin a new step while rows are computed or checked.  They could take a column from a table
@@ -196,7 +196,7 @@ conversion_of(const PaxosAlter *s, Relation rel, const AlterTableCmd *cmd, AttrN
 
 /* Returns the conversion of each column, or NULL for it. */
 static ExprState **
-prepare_conversions(Rewrite *r, const PaxosAlter *s, const AlterTableStmt *stmt, Relation rel,
+prepare_conversions(PaxosRewrite *r, const PaxosAlter *s, const AlterTableStmt *stmt, Relation rel,
 					EState *estate)
 {
 	ExprState **conversions = palloc0_array(ExprState *, r->desc->natts);
@@ -220,7 +220,7 @@ prepare_conversions(Rewrite *r, const PaxosAlter *s, const AlterTableStmt *stmt,
 }
 
 static void
-save_row(Rewrite *r, ExprState **conversions, ExprContext *econtext)
+save_row(PaxosRewrite *r, ExprState **conversions, ExprContext *econtext)
 {
 	Datum *values = palloc_array(Datum, r->desc->natts);
 	bool *nulls = palloc_array(bool, r->desc->natts);
@@ -243,10 +243,10 @@ save_row(Rewrite *r, ExprState **conversions, ExprContext *econtext)
 	tuplestore_putvalues(r->rows, r->desc, values, nulls);
 }
 
-static Rewrite *
+static PaxosRewrite *
 save_rows(const PaxosAlter *s, const AlterTableStmt *stmt, Oid relid, int memory_kb)
 {
-	Rewrite *r = palloc0(sizeof(Rewrite));
+	PaxosRewrite *r = palloc0(sizeof(PaxosRewrite));
 	Relation rel = table_open(relid, NoLock);
 	const TupleConstr *constr = RelationGetDescr(rel)->constr;
 	EState *estate = CreateExecutorState();
@@ -382,7 +382,7 @@ prepare_check(Relation rel, const ConstrCheck *constraint, EState *estate)
 
 /* As in PostgreSQL, a constraint is checked only if it is new or one of its columns was converted. */
 static List *
-prepare_checks(const Rewrite *r, Relation rel, EState *estate)
+prepare_checks(const PaxosRewrite *r, Relation rel, EState *estate)
 {
 	const TupleConstr *constr = RelationGetDescr(rel)->constr;
 	List *checks = NIL;
@@ -457,7 +457,7 @@ complete_row(TupleTableSlot *saved, ExprState **defaults, ExprContext *econtext)
 
 /* The heap is called directly, because the rows need no cluster-wide locks.  Building the indexes checks the keys. */
 static void
-restore_rows(Rewrite *r)
+restore_rows(PaxosRewrite *r)
 {
 	Relation rel = table_open(r->relid, NoLock);
 	TupleDesc desc = RelationGetDescr(rel);
@@ -502,6 +502,20 @@ restore_rows(Rewrite *r)
 	CommandCounterIncrement();
 	PaxosReindexRelation(r->relid, REINDEX_REL_CHECK_CONSTRAINTS);
 	CommandCounterIncrement();
+}
+
+/* ---- the same rows again ---- */
+
+PaxosRewrite *
+paxos_rewrite_save(Oid relid, int memory_kb)
+{
+	return save_rows(NULL, makeNode(AlterTableStmt), relid, memory_kb);
+}
+
+void
+paxos_rewrite_restore(PaxosRewrite *r)
+{
+	WITHOUT_DDL(restore_rows(r));
 }
 
 /* ---- without a rewrite ---- */
@@ -598,6 +612,6 @@ paxos_alter_rewrite(PaxosAlter *s, const AlterTableStmt *stmt)
 						errhint("The statement might succeed if retried.")));
 	}
 	foreach (lc, rewrites)
-		WITHOUT_DDL(restore_rows(lfirst(lc)));
+		paxos_rewrite_restore(lfirst(lc));
 	return true;
 }

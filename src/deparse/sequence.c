@@ -62,7 +62,7 @@ paxos_sequence_definition(const ObjectAddress *object)
 	int64 by = paxos_sequence_step(s.seqincrement);
 	bool permanent = get_rel_persistence(object->objectId) == RELPERSISTENCE_PERMANENT;
 
-	if (permanent && paxos_ordered_or_to_be(object->objectId))
+	if (permanent ? paxos_ordered_or_to_be(object->objectId) : paxos_is_ordered(object->objectId))
 		return psprintf("CREATE SEQUENCE %s %s", paxos_qualified_name(object->objectId),
 						ordered_options(&s));
 	if (!permanent || !has_room(&s, by))

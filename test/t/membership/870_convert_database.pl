@@ -76,7 +76,6 @@ CREATE VIEW bad.ambiguous AS SELECT bad.overloaded(1);
 CREATE FUNCTION bad.overloaded(a int, b int DEFAULT 0) RETURNS int LANGUAGE sql RETURN 2;
 CREATE TABLE bad.innocent (id int REFERENCES bad.columns);
 CREATE VIEW bad.innocent_view AS SELECT * FROM bad.columns;
-CREATE UNLOGGED TABLE bad.cache (id int);
 CREATE TABLE bad.doubled (id serial);
 ALTER TABLE bad.doubled ALTER id SET DEFAULT nextval('bad.doubled_id_seq') * 2;
 CREATE ACCESS METHOD bad TYPE TABLE HANDLER heap_tableam_handler;
@@ -89,7 +88,7 @@ $n2->sql('CREATE TABLE counter ()');
 my @expected = (
 	qr/^foreign-data wrapper bad: .*cannot be replicated/, qr/^large object 4711: /,
 	qr/^other members: .*table public.counter exists there/,
-	qr/^table bad.cache: an unlogged table/, qr/^materialized view bad.summary: column "c" of type regtype/,
+	qr/^materialized view bad.summary: column "c" of type regtype/,
 	qr/^table bad.code: the values of the partition key/, qr/^table bad.noon: the values of index "by_hour"/,
 	qr/^table bad.noon: cannot use "other"/, qr/^table bad.noon: not every node could execute function bad.unverified/,
 	qr/^view bad.ambiguous: /, qr/^function bad.overloaded\(integer\): /, qr/^function bad.overloaded\(integer,integer\): /,
@@ -98,7 +97,7 @@ my @expected = (
 my @found = split /\n/, $n1->sql("SET TimeZone = 'UTC+2'; $obstacles");
 is(scalar @found, scalar @expected, 'the dry run lists all obstacles, and nothing that merely uses one') or diag(join "\n", @found);
 for my $pattern (@expected) { is(scalar(grep { $_ =~ $pattern } @found), 1, "obstacle $pattern") }
-$n1->fails($convert, '0A000', qr/because of \d+ obstacles.*bad\.cache/s, 'the conversion names them');
+$n1->fails($convert, '0A000', qr/because of \d+ obstacles.*bad\.columns/s, 'the conversion names them');
 $n1->sql('DROP SCHEMA bad CASCADE; DROP ACCESS METHOD bad; DROP FOREIGN DATA WRAPPER bad; SELECT lo_unlink(4711)');
 $n2->sql('DROP TABLE counter');
 is_as_before('after obstacles');

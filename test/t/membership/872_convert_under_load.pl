@@ -80,6 +80,7 @@ pass('after the way back, sequences go on above their numbers');
 sub prime { return $n1->sql('BEGIN; CREATE TABLE primer () USING paxos; DROP TABLE primer; COMMIT') }
 
 # ---- one node, which crashes after the decision ----
+$n1->sql('CREATE UNLOGGED TABLE cache (id serial PRIMARY KEY); INSERT INTO cache VALUES (DEFAULT), (DEFAULT)');
 form_alone();
 prime();
 $session = $n1->session;
@@ -92,7 +93,9 @@ $n1->start;
 $n1->poll_sql('SELECT paxos_database_is_replicated()');
 is($n1->sql(q{INSERT INTO history (ticket) VALUES (nextval('ticket')) RETURNING tableoid IN (SELECT relid FROM paxos.tables)}),
 	't', 'the apply worker completes a conversion that was decided');
+is($n1->sql('INSERT INTO cache DEFAULT VALUES; SELECT count(*) FROM cache'), 3, 'with the rows of a table that the crash has emptied');
 detach();
+$n1->sql('ALTER TABLE cache SET UNLOGGED');
 
 # ---- two nodes, and a session that dies after the decision ----
 $c->form;
@@ -111,7 +114,7 @@ $n1->held_back(sub {
 });
 $n1->poll_sql('SELECT paxos_database_is_replicated()');
 $_->sql(q{INSERT INTO history (ticket) VALUES (nextval('ticket'))}) for $n1, $n2;
-$c->same_everywhere(q{SELECT md5(string_agg(h::text, '' ORDER BY id)), (SELECT sum(balance) FROM account) FROM history h}, 'then both nodes have the rows');
+$c->same_everywhere(q{SELECT md5(string_agg(h::text, '' ORDER BY id)), (SELECT sum(balance) FROM account), ARRAY(TABLE cache ORDER BY 1) FROM history h}, 'then both nodes have the rows');
 $c->same_everywhere(q{SELECT array_agg((table_id, relid) ORDER BY table_id), (SELECT array_agg(object_id ORDER BY object_id) FROM paxos.object) FROM paxos.tables},
 	'under the same numbers');
 
