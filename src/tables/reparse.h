@@ -30,7 +30,10 @@ extern List *paxos_reparse_casts(const ObjectAddress *part);
 extern void paxos_reparse_check_casts(Node *expr);
 extern void (*paxos_require_cast)(const FormData_pg_cast *cast);
 
-/* For a new definition: the same, and 0A000 if a constant names objects.  PostgreSQL records no dependency on these. */
+/*
+ * For a new definition: the same, and 0A000 if a constant names objects, on which PostgreSQL records no dependency,
+ * or if its text cannot name one of its operators.
+ */
 extern void paxos_reparse_check_names(Oid class_id, Oid object_id);
 
 extern bool paxos_is_generation_expression(const ObjectAddress *part);
