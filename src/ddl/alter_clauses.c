@@ -22,9 +22,14 @@
 
 #include "access/table.h"
 #include "access/transam.h"
+#include "access/xact.h"
+#include "catalog/dependency.h"
 #include "catalog/namespace.h"
+#include "catalog/pg_attrdef.h"
 #include "catalog/pg_class.h"
 #include "catalog/pg_constraint.h"
+#include "catalog/pg_depend.h"
+#include "catalog/pg_operator.h"
 #include "catalog/pg_proc.h"
 #include "catalog/pg_type.h"
 #include "commands/defrem.h"
@@ -48,7 +53,6 @@
 #include "utils/ruleutils.h"
 
 #include "apply/alter.h"
-#include "base/own_objects.h"
 #include "command/command.h"
 #include "command/portable.h"
 #include "command/value_check.h"
@@ -60,6 +64,8 @@
 #include "ddl/subject.h"
 #include "deparse/query.h"
 #include "deparse/table.h"
+#include "deparse/table_rules.h"
+#include "tables/cascade.h"
 #include "tables/constraint.h"
 #include "tables/extension.h"
 #include "tables/object.h"
@@ -214,9 +220,39 @@ calls_own(Node *node, void *context)
 	if (node == NULL)
 		return false;
 	if (check_functions_in_node(node, uses_own, context) ||
-		paxos_object_type_trouble(exprType(node)) != NULL)
+		(!IsA(node, List) && paxos_object_type_trouble(exprType(node)) != NULL))
 		return true;
 	return expression_tree_walker(node, calls_own, context);
+}
+
+/*
+ * Can every node find what the text of USING names?  If so, the command needs these objects.  No catalog keeps the
+ * expression, so its dependencies are recorded for a moment.  Its text cannot always name an operator.
+ */
+static bool
+need_named_objects(PaxosDdlOp *op, Oid copy, Node *expr)
+{
+	ObjectAddress nothing = {AttrDefaultRelationId, InvalidOid, 0};
+	List *dependencies;
+	ListCell *lc;
+
+	recordDependencyOnSingleRelExpr(&nothing, expr, copy, DEPENDENCY_NORMAL, DEPENDENCY_NORMAL,
+									false);
+	CommandCounterIncrement();
+	dependencies = paxos_dependencies_of(&nothing);
+	(void) deleteDependencyRecordsFor(nothing.classId, nothing.objectId, false);
+	CommandCounterIncrement();
+	foreach (lc, dependencies)
+	{
+		const FormData_pg_depend *d = lfirst(lc);
+		ObjectAddress used = {d->refclassid, d->refobjid, 0};
+
+		if (used.classId == RelationRelationId && used.objectId == copy)
+			continue;
+		if (used.classId == OperatorRelationId || !paxos_ddl_need_object(op, &used))
+			return false;
+	}
+	return true;
 }
 
 static bool
@@ -351,7 +387,8 @@ deparse_using(PaxosAlter *s, Oid copy, const AlterTableCmd *cmd, const char *que
 		expr = coerce_type(pstate, expr, UNKNOWNOID, type, -1, COERCION_ASSIGNMENT,
 						   COERCE_IMPLICIT_CAST, -1);
 	by_origin = type == REGCONFIGOID || (def->raw_default != NULL && calls_own(expr, NULL)) ||
-				!is_same_everywhere(pstate, expr, type, typmod);
+				!is_same_everywhere(pstate, expr, type, typmod) ||
+				!need_named_objects(&s->op, copy, expr);
 	s->op.may_take_long |= !by_origin && paxos_portable_takes_long(expr);
 	if (by_origin)
 		s->op.flags |= PAXOS_DDL_EMPTY;
@@ -363,16 +400,8 @@ deparse_using(PaxosAlter *s, Oid copy, const AlterTableCmd *cmd, const char *que
 		return by_origin ? "NULL" : NULL;
 	}
 
-	/* With the session's settings, under which it will be read. */
-	nest_level = NewGUCNestLevel();
-	(void) set_config_option("search_path", PAXOS_SAFE_SEARCH_PATH, PGC_USERSET, PGC_S_SESSION,
-							 GUC_ACTION_SAVE, true, ERROR, false);
-	(void) set_config_option("quote_all_identifiers", "off", PGC_USERSET, PGC_S_SESSION,
-							 GUC_ACTION_SAVE, true, ERROR, false);
-	(void) set_config_option("standard_conforming_strings", "on", PGC_USERSET, PGC_S_SESSION,
-							 GUC_ACTION_SAVE, true, ERROR, false);
-	(void) set_config_option("lc_monetary", "C", PGC_USERSET, PGC_S_SESSION, GUC_ACTION_SAVE, true,
-							 ERROR, false);
+	/* Constants in these formats can be read with any settings.  Those of the session could change them. */
+	nest_level = paxos_deparse_begin();
 	text = paxos_deparse_expression(rel, expr);
 	AtEOXact_GUC(true, nest_level);
 	table_close(rel, NoLock);

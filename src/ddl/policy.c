@@ -60,10 +60,8 @@
 #include "ddl/statement.h"
 #include "deparse/policy.h"
 #include "deparse/table_rules.h"
-#include "tables/extension.h"
 #include "tables/library.h"
 #include "tables/object.h"
-#include "tables/object_order.h"
 #include "tables/object_use.h"
 #include "tables/reparse.h"
 #include "tables/table.h"
@@ -120,27 +118,6 @@ check_expressions(Oid policy)
 	paxos_reparse_check_names(PolicyRelationId, policy);
 }
 
-/* An object of all nodes that a newcomer makes before the tables, or of an extension. */
-static bool
-everywhere(PaxosDdlOp *op, const ObjectAddress *other)
-{
-	Oid extension = paxos_extension_of(other->classId, other->objectId);
-	ObjectAddress object;
-	int64 altered;
-	int64 id;
-
-	if (paxos_extension_trusted(other->classId, other->objectId))
-	{
-		op->extensions = list_append_unique_oid(op->extensions, extension);
-		return true;
-	}
-	if (paxos_object_place(other, &id) != PAXOS_PLACE_OBJECT ||
-		(paxos_object_of_id(id, &object, &altered) && paxos_object_late(&object)))
-		return false;
-	paxos_object_need(op, id);
-	return true;
-}
-
 /* Beside the table itself it may refer to what every server has. */
 static void
 check_parts(PaxosDdlOp *op, Oid policy, Oid copy)
@@ -163,7 +140,7 @@ check_parts(PaxosDdlOp *op, Oid policy, Oid copy)
 		if (d->refclassid == RelationRelationId && d->refobjid == copy)
 			continue;
 		ObjectAddressSet(other, d->refclassid, d->refobjid);
-		if (paxos_ddl_need_collation(op, d->refclassid, d->refobjid) || everywhere(op, &other))
+		if (paxos_ddl_need_object(op, &other))
 			continue;
 		ereport(ERROR, (errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 						errmsg("%s cannot be used by a policy of a consensus table",

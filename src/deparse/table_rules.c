@@ -114,6 +114,28 @@ paxos_ddl_need_collation(PaxosDdlOp *op, Oid class_id, Oid object_id)
 	return true;
 }
 
+bool
+paxos_ddl_need_object(PaxosDdlOp *op, const ObjectAddress *other)
+{
+	Oid extension = paxos_extension_of(other->classId, other->objectId);
+	ObjectAddress object;
+	int64 altered;
+	int64 id;
+
+	if (paxos_ddl_need_collation(op, other->classId, other->objectId))
+		return true;
+	if (paxos_extension_trusted(other->classId, other->objectId))
+	{
+		op->extensions = list_append_unique_oid(op->extensions, extension);
+		return true;
+	}
+	if (paxos_object_place(other, &id) != PAXOS_PLACE_OBJECT ||
+		(paxos_object_of_id(id, &object, &altered) && paxos_object_late(&object)))
+		return false;
+	paxos_object_need(op, id);
+	return true;
+}
+
 /* The table has no dependency on a collation inside a column's type, nor on a pinned one such as "unicode". */
 static void
 need_collations_within(PaxosDdlOp *op, Oid row_type)

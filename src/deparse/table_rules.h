@@ -6,6 +6,8 @@
 #ifndef PAXOS_DEPARSE_TABLE_RULES_H
 #define PAXOS_DEPARSE_TABLE_RULES_H
 
+#include "catalog/objectaddress.h"
+
 #include "base/compat.h"
 #include "command/command.h"
 
@@ -17,6 +19,9 @@ extern void paxos_ddl_check_collation(const char *column, Oid collation);
 
 /* If the object is a collation of the system, notes that all members need it, and returns true. */
 extern bool paxos_ddl_need_collation(PaxosDdlOp *op, Oid class_id, Oid object_id);
+
+/* The same, also for an object of an extension, and for a replicated one that a snapshot creates before the tables. */
+extern bool paxos_ddl_need_object(PaxosDdlOp *op, const ObjectAddress *other);
 
 /* Raises an error if the name stands for a dropped column in a snapshot. */
 extern void paxos_ddl_check_column_name(const char *name);
