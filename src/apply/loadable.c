@@ -26,6 +26,7 @@
 #include "catalog/pg_type.h"
 #include "miscadmin.h"
 #include "utils/hsearch.h"
+#include "utils/inval.h"
 #include "utils/lsyscache.h"
 #include "utils/memutils.h"
 #include "utils/syscache.h"
@@ -34,6 +35,7 @@
 #include "apply/statement.h"
 #include "base/error.h"
 #include "base/scratch_name.h"
+#include "base/shmem.h"
 #include "base/stand_aside.h"
 #include "base/trial.h"
 #include "deparse/object.h"
@@ -413,15 +415,20 @@ remember(const PaxosChange *change, int64 unseen)
 bool
 paxos_loadable_applied(const PaxosDdlOp *op, const PaxosChange *change)
 {
+	int64 unseen;
 	int64 last;
 
 	if (change == NULL)
 		return true;
 	if (paxos_applying)
 		return op->unseen == 0 || last_change(change) < op->unseen;
+
+	/* Later steps can bring older definitions within reach, such as the views of a table that gets a column of the type. */
+	unseen = PaxosTableId(paxos_applied_here() + 1, 0);
+	AcceptInvalidationMessages();
 	last = last_change(change);
+	remember(change, Max(last + 1, unseen));
 	paxos_loadable_check(change);
-	remember(change, last + 1);
 	return true;
 }
 
