@@ -57,6 +57,7 @@
 #include "commands/tablecmds.h"
 #include "miscadmin.h"
 #include "nodes/makefuncs.h"
+#include "nodes/nodeFuncs.h"
 #include "optimizer/optimizer.h"
 #include "storage/lmgr.h"
 #include "utils/acl.h"
@@ -461,6 +462,46 @@ paxos_partition_release(PaxosUtility *u, CreateStmt *stmt)
 	paxos_ddl_until_done(u, release, stmt);
 }
 
+static Node *
+as_base_type(Node *value)
+{
+	return applyRelabelType(value, getBaseType(exprType(value)), -1, InvalidOid,
+							COERCE_EXPLICIT_CAST, -1, false);
+}
+
+/* Bounds compare a domain over an enum without a cast, but the parser finds no operator for that. */
+static void
+cast_domains_to_enums(List *conditions)
+{
+	ListCell *lc;
+	ListCell *le;
+
+	foreach (lc, conditions)
+	{
+		Node *node = lfirst(lc);
+		List *args = IsA(node, OpExpr)              ? ((OpExpr *) node)->args
+					 : IsA(node, ScalarArrayOpExpr) ? ((ScalarArrayOpExpr *) node)->args
+													: NIL;
+		ArrayExpr *array;
+
+		if (IsA(node, BoolExpr))
+			cast_domains_to_enums(((BoolExpr *) node)->args);
+		if (args == NIL || !type_is_enum(getBaseType(exprType(linitial(args)))))
+			continue;
+		linitial(args) = as_base_type(linitial(args));
+		if (!IsA(lsecond(args), ArrayExpr))
+		{
+			lsecond(args) = as_base_type(lsecond(args));
+			continue;
+		}
+		array = lsecond(args);
+		array->element_typeid = exprType(linitial(args));
+		array->array_typeid = get_array_type(array->element_typeid);
+		foreach (le, array->elements)
+			lfirst(le) = as_base_type(lfirst(le));
+	}
+}
+
 /* The conditions of its bounds, except those of hash partitioning, which contain the OID of the parent. */
 static List *
 portable_bounds(Relation rel)
@@ -475,6 +516,7 @@ portable_bounds(Relation rel)
 		if (IsA(call, FuncExpr) && call->funcid == F_SATISFIES_HASH_PARTITION)
 			bounds = foreach_delete_current (bounds, lc);
 	}
+	cast_domains_to_enums(bounds);
 	return (List *) eval_const_expressions(NULL, (Node *) bounds);
 }
 

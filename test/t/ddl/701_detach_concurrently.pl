@@ -54,6 +54,18 @@ SQL
 is($n2->sql(q{SELECT count(*) FROM paxos.alarms WHERE alarm = 'command failed'}), 0, 'no error has held up the log');
 
 PaxosPlain::same_contents($c, 'afterwards');
+
+# The text of PostgreSQL's own constraint cannot be parsed, so that of the cluster has casts.
+$n1->sql($_) for q{ALTER TYPE mood ADD VALUE 'mad'}, 'CREATE DOMAIN temper AS mood CHECK (VALUE IS NOT NULL)',
+  'CREATE TABLE listed (t temper) PARTITION BY LIST (t)', 'CREATE TABLE ranged (t temper, n int) PARTITION BY RANGE (t, n)';
+for ([ listed => q{IN ('sad')} ], [ listed => q{IN ('sad', 'glad')} ], [ ranged => q{FROM ('sad', 0) TO ('glad', 5)} ])
+{
+	my ($table, $bounds) = @$_;
+	my $part = 'part_' . length $bounds;
+	$n1->sql($_) for "CREATE TABLE $part PARTITION OF $table FOR VALUES $bounds", "ALTER TABLE $table DETACH PARTITION $part CONCURRENTLY";
+	$n2->fails("INSERT INTO $part VALUES ('mad')", '23514', qr/check constraint/, "a domain over an enum: $bounds");
+	$n2->sql("INSERT INTO $part VALUES ('sad'" . ($table eq 'ranged' ? ', 1)' : ')'));
+}
 PaxosSchema::same_after_snapshot($c);
 
 done_testing;
