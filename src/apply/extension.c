@@ -21,6 +21,7 @@
 
 #include "apply/binding.h"
 #include "apply/extension.h"
+#include "apply/object.h"
 #include "apply/statement.h"
 #include "base/error.h"
 #include "command/ddl_option.h"
@@ -33,9 +34,8 @@
 
 bool paxos_updating_extension = false;
 
-/* The extensions with their members, and with the parts of those, such as the indexes of a table. */
-static List *
-parts_of(const List *extensions)
+List *
+paxos_extension_parts(const List *extensions)
 {
 	List *parts = NIL;
 	ListCell *le;
@@ -60,7 +60,7 @@ parts_of(const List *extensions)
 List *
 paxos_extension_uses(const List *extensions)
 {
-	return paxos_object_uses(parts_of(extensions));
+	return paxos_object_uses(paxos_extension_parts(extensions));
 }
 
 /* PostgreSQL does not know what the body of a function uses. */
@@ -108,7 +108,7 @@ check_members_are_local(const List *extensions)
 {
 	ListCell *lc;
 
-	foreach (lc, parts_of(extensions))
+	foreach (lc, paxos_extension_parts(extensions))
 	{
 		int64 id;
 
@@ -121,7 +121,7 @@ check_members_are_local(const List *extensions)
 }
 
 static void
-drop(const PaxosDdlOp *op, DropStmt *stmt)
+drop(const PaxosDdlOp *op, DropStmt *stmt, bool checking)
 {
 	List *extensions = NIL;
 	ListCell *lc;
@@ -133,10 +133,15 @@ drop(const PaxosDdlOp *op, DropStmt *stmt)
 		if (!OidIsValid(extension))
 			continue;
 		check_issuer(op, extension);
-		paxos_extension_check_not_named(extension);
 		extensions = lappend_oid(extensions, extension);
 	}
 	check_members_are_local(extensions);
+
+	/* Replicated users are no answer, because earlier steps of the transaction can drop them. */
+	if (checking)
+		paxos_object_check_users(paxos_extension_parts(extensions));
+	foreach (lc, extensions)
+		paxos_extension_check_not_named(lfirst_oid(lc));
 	foreach (lc, paxos_extension_uses(extensions))
 	{
 		const PaxosUse *use = lfirst(lc);
@@ -152,8 +157,7 @@ drop(const PaxosDdlOp *op, DropStmt *stmt)
 										 "depend on them"),
 							errdetail("%s depends on %s", getObjectDescription(&use->user, false),
 									  getObjectDescription(&use->used, false)),
-							errhint("Drop the replicated objects first.  CASCADE does not drop "
-									"them."),
+							errhint("Use DROP ... CASCADE to drop the dependent objects too."),
 							paxos_err_decided()));
 	}
 	paxos_ddl_run_statement((Node *) stmt, op->sql);
@@ -187,13 +191,13 @@ alter(const PaxosDdlOp *op, Node *stmt)
 }
 
 void
-paxos_extension_apply(const PaxosDdlOp *op, Node *stmt)
+paxos_extension_apply(const PaxosDdlOp *op, Node *stmt, bool checking)
 {
 	Oid extension;
 
 	if (IsA(stmt, DropStmt))
 	{
-		drop(op, (DropStmt *) stmt);
+		drop(op, (DropStmt *) stmt, checking);
 		return;
 	}
 	extension = get_extension_oid(op->schema, true);

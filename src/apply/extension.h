@@ -13,7 +13,10 @@
 /* True while ALTER EXTENSION runs, whose script may execute DDL even in a trial (hooks/user_code.c). */
 extern bool paxos_updating_extension;
 
-extern void paxos_extension_apply(const PaxosDdlOp *op, Node *stmt);
+extern void paxos_extension_apply(const PaxosDdlOp *op, Node *stmt, bool checking);
+
+/* The extensions (OIDs) with their members, and with the parts of those, such as the indexes of a table. */
+extern List *paxos_extension_parts(const List *extensions);
 
 /* After that: DDL that was tried before this statement has to be tried again (tables/resolution.c). */
 extern void paxos_extension_note_change(int64 number);

@@ -1,8 +1,8 @@
 /*
  * cascade.c
- *	  DROP ... CASCADE of an object that parts of consensus tables use.
+ *	  DROP ... CASCADE of an object that parts of consensus tables or of other objects use.
  *
- * The command that drops a function or type changes no table that remains.  So each part that depends on the
+ * The command that drops a function or type changes no table or object that remains.  So each part that depends on the
  * object is dropped first, by the statement that its owner would use, and all of them take effect in one
  * transaction (ddl/transaction.c).
  *
@@ -20,6 +20,7 @@
 #include "catalog/pg_class.h"
 #include "catalog/pg_constraint.h"
 #include "catalog/pg_depend.h"
+#include "catalog/pg_type.h"
 #include "miscadmin.h"
 #include "utils/builtins.h"
 #include "utils/guc.h"
@@ -32,6 +33,7 @@
 #include "ddl/retry.h"
 #include "deparse/query.h"
 #include "tables/cascade.h"
+#include "tables/matview.h"
 #include "tables/object.h"
 #include "tables/object_use.h"
 #include "tables/table.h"
@@ -65,22 +67,25 @@ column_name(const ObjectAddress *column)
 }
 
 static char *
-drop_statement(const ObjectAddress *part, Oid table)
+drop_statement(const ObjectAddress *part, const ObjectAddress *holder)
 {
-	char *alter = psprintf("ALTER TABLE %s", paxos_qualified_name(table));
+	bool of_type = holder->classId == TypeRelationId;
+	char *alter = psprintf("ALTER %s %s", of_type ? paxos_object_kind(holder) : "TABLE",
+						   paxos_object_name(holder));
 
 	if (part->classId == AttrDefaultRelationId)
 	{
 		ObjectAddress column = GetAttrDefaultColumnAddress(part->objectId);
 
 		return psprintf("ALTER TABLE ONLY %s ALTER COLUMN %s DROP DEFAULT",
-						paxos_qualified_name(table), column_name(&column));
+						paxos_object_name(holder), column_name(&column));
 	}
 	if (part->classId == ConstraintRelationId)
 		return psprintf("%s DROP CONSTRAINT %s CASCADE", alter,
 						quote_identifier(get_constraint_name(part->objectId)));
 	if (part->objectSubId != 0)
-		return psprintf("%s DROP COLUMN %s CASCADE", alter, column_name(part));
+		return psprintf("%s DROP %s %s CASCADE", alter, of_type ? "ATTRIBUTE" : "COLUMN",
+						column_name(part));
 	return psprintf("DROP %s %s CASCADE", getObjectTypeDescription(part, false),
 					paxos_object_name(part));
 }
@@ -96,6 +101,13 @@ reserve_table(int64 table_id)
 	op.sql = "ALTER TABLE t DISABLE ROW LEVEL SECURITY"; /* for the lock mode */
 	paxos_object_need_table(&op, table_id);
 	return paxos_ddl_reserve(&op);
+}
+
+static bool
+reserve_object(const ObjectAddress *object)
+{
+	paxos_ddl_continue_as_transaction();
+	return paxos_ddl_lock_before_trial(object);
 }
 
 static bool
@@ -118,29 +130,35 @@ bool
 paxos_cascade_drop_part(const PaxosUse *use)
 {
 	ObjectAddress whole = paxos_cascade_whole(&use->user);
-	ObjectAddress table = {RelationRelationId, InvalidOid, 0};
-	int64 table_id;
+	ObjectAddress holder = {RelationRelationId, InvalidOid, 0};
+	int64 id;
+	PaxosPlace place = paxos_object_place(&whole, &id);
+	int64 altered;
 	int nest_level;
 
-	if (paxos_object_place(&whole, &table_id) != PAXOS_PLACE_TABLE)
+	if (place == PAXOS_PLACE_TABLE)
+		holder.objectId = paxos_table_relid(id);
+	else if (place == PAXOS_PLACE_LOCAL || !paxos_object_of_id(id, &holder, &altered))
 		paxos_object_is_gone();
+	if (whole.classId == RelationRelationId && paxos_is_matview(whole.objectId))
+		whole.objectSubId = 0;
 	if (is_inherited(&whole))
 		return false;
 
 	paxos_ddl_try_drop();
-	if (!reserve_table(table_id) || !still_exists(use))
+	if (!(place == PAXOS_PLACE_TABLE ? reserve_table(id) : reserve_object(&holder)) ||
+		!still_exists(use))
 	{
 		CHECK_FOR_INTERRUPTS();
 		AcceptInvalidationMessages();
 		return true;
 	}
-	table.objectId = paxos_table_relid(table_id);
-	paxos_schema_keep_name(get_rel_namespace(table.objectId));
+	paxos_schema_keep_name(paxos_object_schema(&holder));
 	nest_level = paxos_deparse_begin();
 	(void) set_config_option("client_min_messages", "warning", PGC_USERSET, PGC_S_SESSION,
 							 GUC_ACTION_SAVE, true, ERROR, false);
-	paxos_ddl_run_as(paxos_object_owner(&table), SECURITY_RESTRICTED_OPERATION,
-					 paxos_ddl_run_unseen, drop_statement(&whole, table.objectId));
+	paxos_ddl_run_as(paxos_object_owner(&holder), SECURITY_RESTRICTED_OPERATION,
+					 paxos_ddl_run_unseen, drop_statement(&whole, &holder));
 	AtEOXact_GUC(true, nest_level);
 	CommandCounterIncrement();
 	return true;

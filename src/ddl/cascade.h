@@ -1,6 +1,6 @@
 /*
  * cascade.h
- *	  DROP ... CASCADE of an object that parts of consensus tables use (ddl/cascade.c).
+ *	  DROP ... CASCADE of an object that parts of consensus tables or of other objects use (ddl/cascade.c).
  */
 #ifndef PAXOS_DDL_CASCADE_H
 #define PAXOS_DDL_CASCADE_H
@@ -8,10 +8,10 @@
 #include "tables/object.h"
 
 /*
- * Drop a column, default, constraint, index, trigger or policy, as a step of the current transaction.  The caller has
- * checked that the user may drop what it depends on.  Returns false, and does nothing, if the part can only be
- * dropped together with that of a parent table.  It also does nothing if the table has changed while its lock was waited
- * for, so the caller must look for the users again.
+ * Drop a column, attribute, default, constraint, index, trigger, policy or table, as a step of the current transaction.
+ * The caller has checked that the user may drop what it depends on.  Returns false, and does nothing, if the part can
+ * only be dropped together with that of a parent table.  It also does nothing if the table has changed while its lock was
+ * waited for, so the caller must look for the users again.
  */
 extern bool paxos_cascade_drop_part(const PaxosUse *use);
 

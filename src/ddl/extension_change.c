@@ -3,7 +3,8 @@
  *	  ALTER EXTENSION and DROP EXTENSION in a replicated database, where they are issued.
  *
  * The statement is tried, written down with nothing left to defaults, and sent (apply/extension.c).  ALTER is always a
- * transaction: a script that fails must do so on the origin.  Our own extension is updated on each node.
+ * transaction: a script that fails must do so on the origin.  So is a DROP that cascades to replicated objects or parts
+ * of consensus tables, which go first (ddl/object.c).  Our own extension is updated on each node.
  *
  * No state.
  */
@@ -25,13 +26,16 @@
 #include "ddl/object.h"
 #include "ddl/retry.h"
 #include "session/wait.h"
+#include "tables/cascade.h"
 #include "tables/extension.h"
 #include "tables/object_use.h"
+#include "tables/resolution.h"
 #include "writeset/referred.h"
 
 typedef struct Change
 {
 	List *extensions; /* OIDs */
+	bool is_used;     /* by something replicated, in this attempt or an earlier one */
 	bool is_local;
 } Change;
 
@@ -92,40 +96,118 @@ write_alter(PaxosUtility *u, PaxosDdlOp *op)
 	}
 }
 
-/*
- * CASCADE is replicated as far as it drops other extensions.  If replicated objects depend on one of them, the command
- * will say so.
- */
-static void
-write_drop(PaxosUtility *u, PaxosDdlOp *op, List *extensions)
+static Oid
+check_owner(Oid extension)
 {
-	bool cascades = ((DropStmt *) u->pstmt->utilityStmt)->behavior == DROP_CASCADE;
+	Oid owner = paxos_object_owner(&(ObjectAddress){ExtensionRelationId, extension, 0});
+
+	if (!has_privs_of_role(GetUserId(), owner))
+		aclcheck_error(ACLCHECK_NOT_OWNER, OBJECT_EXTENSION, get_extension_name(extension));
+	return owner;
+}
+
+/* Adds the extensions that CASCADE drops, too.  Returns whether anything replicated uses one of them. */
+static bool
+look_at_users(List **extensions, DropBehavior behavior)
+{
 	bool is_used = false;
-	StringInfoData sql;
 	ListCell *lc;
 
-	initStringInfo(&sql);
-	for (int i = 0; i < list_length(extensions); i++)
+	for (int i = 0; i < list_length(*extensions); i++)
 	{
-		Oid extension = list_nth_oid(extensions, i);
-
-		appendStringInfo(&sql, "%s%s", i == 0 ? "DROP EXTENSION IF EXISTS " : ", ",
-						 quote_identifier(get_extension_name(extension)));
-		foreach (lc, paxos_extension_uses(list_make1_oid(extension)))
+		foreach (lc, paxos_extension_uses(list_make1_oid(list_nth_oid(*extensions, i))))
 		{
 			const ObjectAddress *user = &((PaxosUse *) lfirst(lc))->user;
 			int64 id;
 
-			if (cascades && user->classId == ExtensionRelationId)
-				extensions = list_append_unique_oid(extensions, user->objectId);
+			if (behavior == DROP_CASCADE && user->classId == ExtensionRelationId)
+				*extensions = list_append_unique_oid(*extensions, user->objectId);
 			is_used |= paxos_object_place(user, &id) != PAXOS_PLACE_LOCAL;
 		}
 	}
-	op->sql = sql.data;
+	return is_used;
+}
 
-	/* The trial would lock the consensus tables that use it. */
-	if (!is_used)
+/* In place of the trial, which would lock the consensus tables that use the extensions.  Returns their addresses. */
+static List *
+check_drop(const DropStmt *stmt, const List *extensions)
+{
+	List *named = NIL;
+	ListCell *lc;
+
+	foreach (lc, stmt->objects)
+	{
+		if (!OidIsValid(get_extension_oid(strVal(lfirst(lc)), stmt->missing_ok)))
+			ereport(NOTICE,
+					(errmsg("extension \"%s\" does not exist, skipping", strVal(lfirst(lc)))));
+	}
+	foreach (lc, extensions)
+	{
+		(void) check_owner(lfirst_oid(lc));
+		named = paxos_append_address(named, ExtensionRelationId, lfirst_oid(lc));
+	}
+	if (stmt->behavior == DROP_RESTRICT)
+		paxos_cascade_restrict(named);
+	return named;
+}
+
+static char *
+drop_statement(const List *extensions)
+{
+	StringInfoData sql;
+	ListCell *lc;
+
+	initStringInfo(&sql);
+	foreach (lc, extensions)
+	{
+		char *name = get_extension_name(lfirst_oid(lc));
+
+		if (name == NULL)
+			paxos_object_is_gone();
+		appendStringInfo(&sql, "%s%s", sql.len == 0 ? "DROP EXTENSION IF EXISTS " : ", ",
+						 quote_identifier(name));
+	}
+	return sql.data;
+}
+
+static bool
+send_command(PaxosUtility *u, PaxosDdlOp *op, px_slot defined)
+{
+	if (!paxos_object_send(u, op))
+		return false;
+	paxos_define_depends_on_all(defined);
+	return true;
+}
+
+static bool
+drop(PaxosUtility *u, PaxosDdlOp *op, Change *change)
+{
+	const DropStmt *stmt = (DropStmt *) u->pstmt->utilityStmt;
+	px_slot defined = paxos_queue_defined();
+	List *going = list_copy(change->extensions);
+
+	change->is_used |= look_at_users(&going, stmt->behavior);
+	op->sql = drop_statement(going);
+	if (change->is_used)
+	{
+		List *cascade = paxos_cascade_from(check_drop(stmt, change->extensions));
+
+		/* The command itself looks for users that have come while these waited for their locks. */
+		if (!paxos_object_drop_users(u, paxos_extension_parts(going)) ||
+			!send_command(u, op, paxos_queue_defined()))
+			return false;
+		paxos_ddl_notice_cascade(cascade);
+		return true;
+	}
+	PAXOS_TRIAL();
+	{
 		try_as_typed(u);
+	}
+	PAXOS_END_TRIAL();
+
+	/* CASCADE that drops only local objects is a local statement, with a warning (hooks/unreplicated.c). */
+	change->is_local = stmt->behavior == DROP_CASCADE && paxos_object_try(op) != NULL;
+	return change->is_local || send_command(u, op, defined);
 }
 
 static bool
@@ -141,34 +223,17 @@ attempt(PaxosUtility *u, void *arg)
 	op.schema = get_extension_name(first);
 	if (op.schema == NULL)
 		paxos_object_is_gone();
-	op.owner = GetUserNameFromId(GetUserId(), false);
+	op.owner = GetUserNameFromId(superuser() ? GetUserId() : check_owner(first), false);
 	if (!superuser())
-	{
-		Oid owner = paxos_object_owner(&(ObjectAddress){ExtensionRelationId, first, 0});
-
-		if (!has_privs_of_role(GetUserId(), owner))
-			aclcheck_error(ACLCHECK_NOT_OWNER, OBJECT_EXTENSION, op.schema);
 		op.flags = PAXOS_DDL_AS_OWNER;
-		op.owner = GetUserNameFromId(owner, false);
-	}
+	if (IsA(stmt, DropStmt))
+		return drop(u, &op, change);
 	PAXOS_TRIAL();
 	{
-		if (IsA(stmt, DropStmt))
-			write_drop(u, &op, list_copy(change->extensions));
-		else
-			write_alter(u, &op);
+		write_alter(u, &op);
 	}
 	PAXOS_END_TRIAL();
-
-	/* CASCADE that drops local objects is a local statement, with a warning (hooks/unreplicated.c). */
-	change->is_local = IsA(stmt, DropStmt) && ((DropStmt *) stmt)->behavior == DROP_CASCADE &&
-					   paxos_object_try(&op) != NULL;
-	if (change->is_local)
-		return true;
-	if (!paxos_object_send(u, &op))
-		return false;
-	paxos_define_depends_on_all(defined);
-	return true;
+	return send_command(u, &op, defined);
 }
 
 bool

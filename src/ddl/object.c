@@ -12,7 +12,7 @@
  * looked up.
  *
  * DROP ... CASCADE takes along what goes through the log, and with a schema the consensus
- * tables in it.  Parts of other tables go first (ddl/cascade.c).  Local objects must be dropped before.  (A
+ * tables in it.  Parts of other tables and objects go first (ddl/cascade.c).  Local objects must be dropped before.  (A
  * schema of this node alone goes with what is in it, those tables among it.)
  *
  * Privileges are checked here, and not at the slot.  PostgreSQL checks them in the trial, but looks up the name again for
@@ -27,6 +27,7 @@
 #include "access/xact.h"
 #include "catalog/dependency.h"
 #include "catalog/namespace.h"
+#include "catalog/pg_attrdef.h"
 #include "catalog/pg_cast.h"
 #include "catalog/pg_class.h"
 #include "catalog/pg_constraint.h"
@@ -796,7 +797,8 @@ typedef struct Going
 {
 	List *objects; /* of ObjectAddress * */
 	List *tables;  /* of ObjectAddress * */
-	List *parts;   /* of PaxosUse *, by parts of other consensus tables */
+	List *others;  /* of ObjectAddress *, which a later command drops */
+	List *parts;   /* of PaxosUse *, by what ddl/cascade.c drops first */
 } Going;
 
 /* A table goes with its schema and with its parents, and a materialized view also with what its query uses. */
@@ -810,6 +812,14 @@ goes_as_a_whole(const PaxosUse *use, Oid table)
 	return use->user.classId == RewriteRelationId;
 }
 
+/* A domain outlives its constraints, a view its defaults, and a composite type its attributes. */
+static bool
+leaves_its_object(const ObjectAddress *user)
+{
+	return user->classId == ConstraintRelationId || user->classId == AttrDefaultRelationId ||
+		   (user->objectSubId != 0 && get_rel_relkind(user->objectId) == RELKIND_COMPOSITE_TYPE);
+}
+
 static void
 refuse_cascade(const Going *going, const PaxosUse *use, const char *why)
 {
@@ -817,7 +827,8 @@ refuse_cascade(const Going *going, const PaxosUse *use, const char *why)
 		ERROR,
 		(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 		 errmsg("cannot drop %s with CASCADE: %s uses %s",
-				getObjectDescription(linitial(going->objects), false),
+				getObjectDescription(
+					linitial(going->others != NIL ? going->others : going->objects), false),
 				getObjectDescription(&use->user, false), getObjectDescription(&use->used, false)),
 		 errdetail_internal("%s", why), errhint("Drop it first, in a separate statement.")));
 }
@@ -833,7 +844,9 @@ add_user(Going *going, PaxosUse *use)
 	place = paxos_object_place(&use->user, &id);
 	if (place == PAXOS_PLACE_OBJECT && paxos_object_of_id(id, user, &altered))
 	{
-		if (!paxos_object_listed(going->objects, user))
+		if (leaves_its_object(&use->user))
+			going->parts = lcons(use, going->parts); /* before the columns of typed tables */
+		else if (!paxos_object_listed(going->objects, user))
 			going->objects = lappend(going->objects, user);
 		return;
 	}
@@ -847,7 +860,7 @@ add_user(Going *going, PaxosUse *use)
 	ObjectAddressSet(*user, RelationRelationId, paxos_table_relid(id));
 	if (paxos_object_listed(going->tables, user))
 		return;
-	if (goes_as_a_whole(use, user->objectId))
+	if (going->objects != NIL && goes_as_a_whole(use, user->objectId))
 		going->tables = lappend(going->tables, user);
 	else
 		going->parts = lappend(going->parts, use);
@@ -860,7 +873,7 @@ add_users(Going *going)
 
 	do
 	{
-		List *parts = NIL;
+		List *parts = list_copy(going->others);
 		List *uses;
 		ListCell *lc;
 
@@ -887,11 +900,11 @@ add_users(Going *going)
 
 /* Dropping one part can take others along, so the users are looked up again each time. */
 static Going
-drop_parts_of_tables(List *objects, List *tables, DropBehavior behavior)
+drop_parts(List *objects, List *tables, List *others, DropBehavior behavior)
 {
 	for (;;)
 	{
-		Going going = {list_copy(objects), list_copy(tables)};
+		Going going = {list_copy(objects), list_copy(tables), others};
 		ListCell *lc;
 
 		add_users(&going);
@@ -909,6 +922,52 @@ drop_parts_of_tables(List *objects, List *tables, DropBehavior behavior)
 	}
 }
 
+/* False if one of the objects has been dropped meanwhile. */
+static bool
+write_drop(PaxosDdlOp *op, const Going *going)
+{
+	StringInfoData sql;
+	ListCell *lc;
+
+	initStringInfo(&sql);
+	op->schema = "";
+	op->owner = GetUserNameFromId(GetUserId(), false);
+	foreach (lc, going->objects)
+	{
+		ObjectAddress *object = lfirst(lc);
+		int64 id = paxos_object_id(object->classId, object->objectId);
+
+		if (id == 0)
+			return false;
+		paxos_object_need(op, id);
+		if (object->classId == DefaultAclRelationId)
+			paxos_deparse_difference(&sql, paxos_deparse_properties(object), NIL);
+		else
+			appendStringInfo(&sql, "%sDROP %s %s", sql.len > 0 ? "; " : "",
+							 paxos_object_kind(object), paxos_object_name(object));
+	}
+	foreach (lc, going->tables)
+	{
+		ObjectAddress *table = lfirst(lc);
+
+		paxos_object_need_table(op, paxos_table_id(table->objectId));
+		appendStringInfo(&sql, "; DROP TABLE %s", paxos_qualified_name(table->objectId));
+	}
+	op->sql = sql.data;
+	return true;
+}
+
+bool
+paxos_object_drop_users(PaxosUtility *u, List *parts)
+{
+	PaxosDdlOp op = {.kind = PAXOS_DDL_DROP_OBJECT};
+	Going going;
+
+	paxos_ddl_continue_as_transaction();
+	going = drop_parts(NIL, NIL, parts, DROP_CASCADE);
+	return going.objects == NIL || (write_drop(&op, &going) && paxos_object_send(u, &op));
+}
+
 /* tables: consensus tables that go, too (paxos_object_empty_schemas()). */
 bool
 paxos_object_drop(PaxosUtility *u, DropStmt *stmt, List *named, List *tables)
@@ -916,11 +975,9 @@ paxos_object_drop(PaxosUtility *u, DropStmt *stmt, List *named, List *tables)
 	PaxosDdlOp op = {.kind = PAXOS_DDL_DROP_OBJECT};
 	Going going;
 	List *cascade;
-	StringInfoData sql;
 	ListCell *lc;
 
 	begin(u);
-	initStringInfo(&sql);
 	foreach (lc, named)
 	{
 		ObjectAddress *object = lfirst(lc);
@@ -937,30 +994,9 @@ paxos_object_drop(PaxosUtility *u, DropStmt *stmt, List *named, List *tables)
 						  paxos_cascade_from(list_concat_copy(named, tables)));
 	if (stmt->behavior == DROP_RESTRICT)
 		paxos_cascade_restrict(named);
-	going = drop_parts_of_tables(named, tables, stmt->behavior);
-	op.schema = "";
-	op.owner = GetUserNameFromId(GetUserId(), false);
-	foreach (lc, going.objects)
-	{
-		ObjectAddress *object = lfirst(lc);
-		int64 id = paxos_object_id(object->classId, object->objectId);
-
-		if (id == 0)
-			return false;
-		paxos_object_need(&op, id);
-		if (object->classId == DefaultAclRelationId)
-			paxos_deparse_difference(&sql, paxos_deparse_properties(object), NIL);
-		else
-			appendStringInfo(&sql, "%sDROP %s %s", sql.len > 0 ? "; " : "",
-							 paxos_object_kind(object), paxos_object_name(object));
-	}
-	foreach (lc, going.tables)
-	{
-		ObjectAddress *table = lfirst(lc);
-
-		paxos_object_need_table(&op, paxos_table_id(table->objectId));
-		appendStringInfo(&sql, "; DROP TABLE %s", paxos_qualified_name(table->objectId));
-	}
+	going = drop_parts(named, tables, NIL, stmt->behavior);
+	if (!write_drop(&op, &going))
+		return false;
 
 	/* Dropping the parts can have taken any time.  From here on, a new owner or schema makes the command fail. */
 	AcceptInvalidationMessages();
@@ -968,7 +1004,6 @@ paxos_object_drop(PaxosUtility *u, DropStmt *stmt, List *named, List *tables)
 		check_may_drop(lfirst(lc));
 	foreach (lc, tables)
 		paxos_ddl_check_may_drop(((ObjectAddress *) lfirst(lc))->objectId, OBJECT_TABLE);
-	op.sql = sql.data;
 	if (!paxos_object_send(u, &op))
 		return false;
 	paxos_ddl_notice_cascade(cascade);

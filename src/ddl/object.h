@@ -39,6 +39,9 @@ extern bool paxos_object_grant(PaxosUtility *u, GrantStmt *stmt, List *objects);
 /* named: of ObjectAddress *; tables: consensus tables that go, too. */
 extern bool paxos_object_drop(PaxosUtility *u, DropStmt *stmt, List *named, List *tables);
 
+/* For CASCADE: drops what uses 'parts', as steps of a transaction.  The caller drops them, and has checked that it may. */
+extern bool paxos_object_drop_users(PaxosUtility *u, List *parts);
+
 /*
  * DROP SCHEMA ... CASCADE of a schema that is this node's own: what exists on every node in it
  * goes from all of them first, and PostgreSQL drops the rest, here.

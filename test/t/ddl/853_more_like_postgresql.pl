@@ -116,6 +116,55 @@ DROP TYPE pair
 SQL
 $n1->fails('DELETE FROM hollow', '0A000', qr/has no columns/, 'rows without values cannot be told apart');
 
+PaxosPlain::same_output($n2, 'CASCADE leaves a type or view whose part it drops', <<'SQL');
+CREATE FUNCTION small(int) RETURNS boolean LANGUAGE sql IMMUTABLE RETURN $1 < 9
+CREATE DOMAIN digit AS int CHECK (small(VALUE))
+CREATE TYPE side AS ENUM ('left')
+CREATE TYPE spot AS (n int, s side)
+CREATE TABLE spots OF spot
+CREATE TABLE digits (d digit, s spot, b boolean)
+CREATE VIEW flags AS SELECT b FROM digits
+ALTER VIEW flags ALTER b SET DEFAULT small(1)
+INSERT INTO digits VALUES (1, '(2,left)')
+DROP FUNCTION small CASCADE
+DROP TYPE side CASCADE
+TABLE digits
+SQL
+
+PaxosPlain::same_output($n2, 'DROP EXTENSION CASCADE', <<'SQL');
+CREATE EXTENSION citext
+CREATE EXTENSION pg_trgm
+CREATE EXTENSION cube
+CREATE EXTENSION earthdistance
+CREATE EXTENSION seg
+CREATE DOMAIN mail AS citext
+CREATE DOMAIN near AS text CHECK (similarity(VALUE, 'a') >= 0)
+CREATE TABLE person (name citext PRIMARY KEY, mail mail, note near, score real DEFAULT similarity('a', 'b'), at earth)
+CREATE TABLE pet (owner citext REFERENCES person, kind text) PARTITION BY LIST (kind)
+CREATE TABLE cat PARTITION OF pet FOR VALUES IN ('cat')
+CREATE INDEX ON person USING gin (note gin_trgm_ops)
+CREATE VIEW names AS SELECT name FROM person
+CREATE FUNCTION greet(citext) RETURNS text LANGUAGE sql RETURN 'hello'
+CREATE MATERIALIZED VIEW spans AS SELECT '1 .. 2'::seg
+ALTER TABLE person OWNER TO clerk
+INSERT INTO person VALUES ('Ada', 'a@b', 'first')
+INSERT INTO pet VALUES ('ADA', 'cat')
+DROP EXTENSION citext
+DROP EXTENSION citext, absent CASCADE
+SET ROLE clerk
+DROP EXTENSION citext CASCADE
+RESET ROLE
+BEGIN
+DROP EXTENSION citext, pg_trgm CASCADE
+ROLLBACK
+TABLE names
+DROP EXTENSION IF EXISTS absent, pg_trgm CASCADE
+DROP EXTENSION cube CASCADE
+DROP EXTENSION seg CASCADE
+DROP EXTENSION citext CASCADE
+TABLE person
+SQL
+
 PaxosPlain::same_contents($c, 'afterwards');
 PaxosSchema::join_anew($c, $n3);
 PaxosPlain::same_contents($c, 'after a snapshot', $n3);

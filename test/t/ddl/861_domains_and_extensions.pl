@@ -62,9 +62,13 @@ my $extensions = q{SELECT string_agg(format('%s %s %s', extname, extversion, ext
   . q{ FROM pg_extension WHERE extname NOT IN ('paxos_ext', 'plpgsql')};
 $root->query('SET client_min_messages = warning');
 works($root, 'CREATE SCHEMA kit', 'CREATE EXTENSION earthdistance CASCADE', 'CREATE EXTENSION seg');
-like($root->query("DROP EXTENSION citext $_"), qr/2BP01/, "an extension that is in use stays $_") for '', 'CASCADE';
+like($root->query('DROP EXTENSION citext'), qr/2BP01/, 'an extension that is in use stays');
 $n[1]->sql('SET paxos.ddl = tables; CREATE TABLE mine (s seg) USING heap');
-like($root->query('DROP EXTENSION seg'), qr/55000.*cannot drop/s, 'also if another node uses it');
+like($root->query('DROP EXTENSION seg'), qr/55000.*table public.mine/s, 'also if another node uses it');
+works($root, 'CREATE TABLE ours (id int, s seg)');
+like($root->query('DROP EXTENSION seg CASCADE'), qr/55000.*table public.mine/s, '... besides a consensus table');
+$n[1]->fails('DROP EXTENSION seg CASCADE', '0A000', qr/local to this node/, 'CASCADE does not drop both kinds of objects');
+works($root, 'ALTER TABLE ours DROP s');
 $n[1]->sql('DROP TABLE mine');
 like($app->query('DROP EXTENSION seg'), qr/42501/, 'only its owner drops it');
 works($root, 'BEGIN', 'DROP EXTENSION seg', 'ROLLBACK');
