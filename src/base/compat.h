@@ -371,6 +371,14 @@ paxos_have_free_procs(int n)
 #define PaxosLockHeldByMe(tag, mode) LockHeldByMe((tag), (mode))
 #endif
 
+#if PG_VERSION_NUM >= 180000
+#define PaxosLockAcquireLocal(tag, mode, local) \
+	LockAcquireExtended((tag), (mode), false, false, true, (local), false)
+#else
+#define PaxosLockAcquireLocal(tag, mode, local) \
+	LockAcquireExtended((tag), (mode), false, false, true, (local))
+#endif
+
 /* All settings, and their number in *n; needs utils/guc_tables.h. */
 #if PG_VERSION_NUM >= 160000
 #define PaxosAllSettings(n) get_guc_variables(n)

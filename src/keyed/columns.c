@@ -382,13 +382,16 @@ release_sequences(PaxosApiTable *t)
 	foreach (lc, t->sequences)
 	{
 		LOCKTAG tag;
+		LOCALLOCK *lock;
 
 		SET_LOCKTAG_RELATION(tag, MyDatabaseId, lfirst_oid(lc));
+		if (!PaxosLockHeldByMe(&tag, RowExclusiveLock))
+			continue;
+
+		/* Acquired only to find its entry.  A lock that a statement has taken has another owner, and stays. */
 		CurrentResourceOwner = TopTransactionResourceOwner;
-		/* A lock that a statement has taken on the sequence has another owner, and stays. */
-		while (PaxosLockHeldByMe(&tag, RowExclusiveLock) &&
-			   LockRelease(&tag, RowExclusiveLock, false))
-			;
+		(void) PaxosLockAcquireLocal(&tag, RowExclusiveLock, &lock);
+		LockReleaseCurrentOwner(&lock, 1);
 		CurrentResourceOwner = old;
 	}
 }

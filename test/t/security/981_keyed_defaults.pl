@@ -21,8 +21,7 @@ $session->close;
 
 # ---- a lock on the table's sequence that nextval() has not taken ----
 $n->sql('CREATE TABLE counted (id serial PRIMARY KEY) USING paxos', %app);
-$n->sql(<<'SQL', %app);
-SET client_min_messages = error;
+is($n->try(<<'SQL', %app)->{err}, '', 'no warning about a lock that a statement holds');
 SET statement_timeout = '20s';
 DO $$ BEGIN PREPARE p AS INSERT INTO counted_id_seq DEFAULT VALUES; PERFORM paxos_upsert('counted', '{}'); END $$
 SQL
