@@ -327,7 +327,10 @@ update_row(PaxosApply *apply, PaxosApplyTable *t, const PaxosKeyedOp *op, PaxosE
 			check_computed(apply, t, at);
 			continue;
 		}
-		value = paxos_column_value(column, set);
+		if (set->op == PAXOS_SET_ASSIGN || set->isnull)
+			value = paxos_column_value(column, set);
+		else
+			value = paxos_column_stored_value(column, set); /* an operand is of the base type */
 		if (set->op == PAXOS_SET_ASSIGN)
 		{
 			t->fresh->tts_values[at] = value;

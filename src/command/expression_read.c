@@ -308,16 +308,23 @@ get_node(Reader *r)
 		{
 			AttrNumber attnum = (AttrNumber) get_number(r, 1, MaxHeapAttributeNumber);
 			Form_pg_attribute att;
+			Var *var;
+			Oid base;
 
 			if (r->desc == NULL || attnum > r->desc->natts)
 				malformed("there is no such column");
 			att = TupleDescAttr(r->desc, attnum - 1);
-			if (att->attisdropped || !paxos_expr_portable_type(att->atttypid))
+			if (att->attisdropped || !paxos_expr_portable_type(getBaseType(att->atttypid)))
 				malformed("there is no such column");
 			if (tag == 'x' && !r->proposed)
 				malformed("no row is proposed");
-			return (Expr *) makeVar(tag == 'c' ? 1 : PAXOS_EXPR_PROPOSED, attnum, att->atttypid,
-									att->atttypmod, att->attcollation, 0);
+			var = makeVar(tag == 'c' ? 1 : PAXOS_EXPR_PROPOSED, attnum, att->atttypid,
+						  att->atttypmod, att->attcollation, 0);
+			base = getBaseType(att->atttypid);
+			if (base == att->atttypid)
+				return (Expr *) var;
+			return (Expr *) makeRelabelType((Expr *) var, base, -1, att->attcollation,
+											COERCE_IMPLICIT_CAST);
 		}
 		case 'p':
 			return get_position(r);

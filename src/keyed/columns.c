@@ -39,6 +39,7 @@
 
 #include "base/compat.h"
 #include "base/invalidation.h"
+#include "base/version.h"
 #include "command/command.h"
 #include "command/expression_write.h"
 #include "command/portable.h"
@@ -161,8 +162,8 @@ describe_column(PaxosApiColumn *c, Form_pg_attribute att, MemoryContext context)
 	c->comparable = OidIsValid(lookup_type_cache(c->type, TYPECACHE_CMP_PROC)->cmp_proc);
 	c->equal_alike = paxos_portable_comparison(c->type, c->collation, false);
 	c->ordered_alike = paxos_portable_comparison(c->type, c->collation, true);
-	c->can_add = has_own_operator("+", c->type);
-	c->can_subtract = has_own_operator("-", c->type);
+	c->can_add = has_own_operator("+", base);
+	c->can_subtract = has_own_operator("-", base);
 }
 
 /* The primary key's columns, in its order. */
@@ -297,6 +298,23 @@ paxos_api_column(PaxosApiTable *t, const char *name, int len)
 			return c;
 	}
 	return NULL;
+}
+
+PaxosApiColumn *
+paxos_api_without_domain(PaxosApiColumn *c)
+{
+	PaxosApiColumn *base;
+	Oid input;
+
+	if (get_typtype(c->type) != TYPTYPE_DOMAIN)
+		return c;
+	paxos_version_require(PAXOS_VERSION_1_2, "+= and -= on columns of a domain");
+	base = palloc_object(PaxosApiColumn);
+	*base = *c;
+	base->type = getBaseTypeAndTypmod(c->type, &base->typmod);
+	getTypeInputInfo(base->type, &input, &base->ioparam);
+	fmgr_info(input, &base->input);
+	return base;
 }
 
 void

@@ -46,7 +46,7 @@ typedef struct PaxosApiColumn
 	bool comparable;  /* the type has a default btree operator class */
 	bool equal_alike; /* "=" of it, and "<", are the same on every node (command/portable.h) */
 	bool ordered_alike;
-	bool can_add; /* pg_catalog has type + type = type */
+	bool can_add; /* pg_catalog has type + type = type, for the base type */
 	bool can_subtract;
 } PaxosApiColumn;
 
@@ -85,6 +85,9 @@ extern PaxosApiTable *paxos_api_open(Oid relid, Relation *rel);
 extern PaxosApiColumn *paxos_api_column(PaxosApiTable *t, const char *name, int len);
 extern void paxos_api_no_column(PaxosApiTable *t, const char *name, int len)
 	pg_attribute_noreturn();
+
+/* The column as += and -= see it: only their result has to satisfy the constraints of a domain. */
+extern PaxosApiColumn *paxos_api_without_domain(PaxosApiColumn *c);
 
 /* What a list says of a column; NULL: nothing. */
 extern PaxosColumn *paxos_api_find(const PaxosApiList *list, const PaxosApiColumn *c);

@@ -187,6 +187,8 @@ put_json(PaxosColumn *out, PaxosApiTable *t, PaxosApiColumn *c, JsonbValue *v, b
 		*op = put_default(out, t, c, v);
 		return;
 	}
+	if (sets && (*op == PAXOS_SET_ADD || *op == PAXOS_SET_SUBTRACT))
+		c = paxos_api_without_domain(c);
 	text = v->type == jbvNull ? NULL : input_text(c, v);
 	callback.callback = column_error_context;
 	callback.arg = &where;

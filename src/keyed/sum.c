@@ -153,7 +153,7 @@ void
 paxos_api_put_sum(PaxosColumn *out, PaxosApiColumn *c, bool subtract, const char *text, bool number)
 {
 	const char *name = subtract ? "-" : "+";
-	Oid type = getBaseType(c->type);
+	Oid type = c->type;
 	bool in_utc = type == TIMESTAMPTZOID;
 	Oid operand = InvalidOid;
 	Oid op;

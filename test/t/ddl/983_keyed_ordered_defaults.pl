@@ -1,4 +1,5 @@
 # The keyed functions draw the defaults of serial and identity columns from an ordered sequence, as INSERT does.
+# They add to a column of a domain as UPDATE does.
 use strict;
 use warnings;
 use PaxosCluster;
@@ -26,4 +27,14 @@ for my $table (qw(by_serial by_identity))
 	is($n2->sql(qq{SELECT current ->> 'other' FROM paxos_update_if('$table', '{"id": 1}', '{"other default": true}', '{}')}, %app),
 		7, '... also to set a column to its default');
 }
+
+$n1->sql($_) for 'CREATE DOMAIN stock AS smallint NOT NULL CHECK (VALUE > 5)', 'CREATE DOMAIN price AS numeric(5, 1)',
+  q{CREATE DOMAIN day AS date CHECK (VALUE < '2021-01-01')}, 'CREATE DOMAIN due AS day', 'CREATE DOMAIN moment AS timestamptz(0)',
+  'CREATE TABLE item (id int PRIMARY KEY, s stock, p price, d due, m moment)', q{INSERT INTO item VALUES (1, 10, 1, '2020-01-01', '2020-01-01 00:00+00')};
+my $update = q{SELECT paxos_update_if('item', '{"id": 1}', '{%s}', '{}')};
+$n2->sql(sprintf $update, '"s +=": -1, "p -=": 0.5, "d +=": 2, "m +=": "0.6 s"');
+$n2->fails(sprintf($update, $_), '23514', qr/domain/, "the result must satisfy the domain: $_") for '"s -=": 6', '"d +=": "1 year"';
+$n2->fails(sprintf($update, '"s +=": null'), '23502', qr/domain/, '... also if it is null');
+is($c->same_everywhere(q{SELECT concat_ws(' ', s, p, d, m AT TIME ZONE 'UTC') FROM item}, 'sums'),
+	'9 0.5 2020-01-03 2020-01-01 00:00:01', 'the operand need not');
 done_testing;
