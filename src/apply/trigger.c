@@ -268,6 +268,8 @@ paxos_ddl_apply_create_trigger(const PaxosDdlOp *op)
 
 	/* By the name it has here. */
 	stmt->relation = paxos_range_var(table);
+	if (stmt->constrrel != NULL)
+		stmt->constrrel = paxos_range_var(paxos_table_relid(op->table_ids[op->n_tables - 1]));
 	PG_TRY();
 	{
 		paxos_ddl_run_statement((Node *) stmt, op->sql);

@@ -356,7 +356,8 @@ becomes_local(Oid table, const RangeVar *name)
 static bool
 has_attached_objects(Relation rel)
 {
-	return rel->trigdesc != NULL || rel->rd_rules != NULL || RelationGetStatExtList(rel) != NIL;
+	return rel->trigdesc != NULL || rel->rd_rules != NULL || RelationGetStatExtList(rel) != NIL ||
+		   paxos_tables_with_triggers_from(RelationGetRelid(rel)) != NIL;
 }
 
 static void

@@ -79,6 +79,7 @@
 #include "tables/extension.h"
 #include "tables/inheritance.h"
 #include "tables/library.h"
+#include "tables/matview.h"
 #include "tables/object.h"
 #include "tables/object_use.h"
 #include "tables/own_triggers.h"
@@ -106,6 +107,27 @@ add_partitions(PaxosDdlOp *op, Relation rel)
 		return;
 	op->n_tables = 0;
 	paxos_tree_add(op, RelationGetRelid(rel), true);
+}
+
+/*
+ * The table in FROM of a constraint trigger becomes the command's last.  Each node would clone a trigger to a new
+ * partition as its owner, whose privilege on that table could be revoked meanwhile.
+ */
+static Oid
+add_referenced(PaxosDdlOp *op, Relation rel, const RangeVar *name)
+{
+	Oid from = RangeVarGetRelid(name, NoLock, false);
+
+	paxos_version_require(PAXOS_VERSION_1_2, "constraint triggers with FROM");
+	if (rel->rd_rel->relkind == RELKIND_PARTITIONED_TABLE)
+		paxos_ddl_not_supported("FROM in a constraint trigger on a partitioned table", NULL);
+	if (!paxos_is_consensus_table(from) || paxos_is_matview(from))
+		paxos_ddl_not_supported("FROM with a view or a local table", NULL);
+	paxos_ddl_refuse_own(from, "CREATE TRIGGER");
+	op->n_tables = 0;
+	paxos_object_need_table(op, paxos_known_table_id(RelationGetRelid(rel)));
+	paxos_object_need_table(op, paxos_known_table_id(from));
+	return from;
 }
 
 static void
@@ -158,11 +180,11 @@ paxos_ddl_check_trigger_name(const char *name)
 }
 
 /*
- * What the trigger refers to beside its table and its function must be built in, or be a replicated
+ * What the trigger refers to beside its tables and its function must be built in, or be a replicated
  * type or function.  The function must not be temporary.
  */
 static void
-check_trigger(PaxosDdlOp *op, Oid trigger, Oid table, Oid function)
+check_trigger(PaxosDdlOp *op, Oid trigger, Oid table, Oid from, Oid function)
 {
 	Relation depend = table_open(DependRelationId, AccessShareLock);
 	ScanKeyData key[2];
@@ -182,6 +204,8 @@ check_trigger(PaxosDdlOp *op, Oid trigger, Oid table, Oid function)
 		int64 id;
 
 		if ((d->refclassid == RelationRelationId && d->refobjid == table) ||
+			(d->refclassid == RelationRelationId && d->refobjid == from &&
+			 d->deptype == DEPENDENCY_AUTO) ||
 			(d->refclassid == ProcedureRelationId && d->refobjid == function &&
 			 !paxos_is_temporary_function(ProcedureRelationId, function)) ||
 			d->deptype == DEPENDENCY_INTERNAL ||
@@ -364,6 +388,7 @@ create_trigger(PaxosUtility *u, void *arg)
 	CreateTrigStmt *copy;
 	Relation rel;
 	Oid relid;
+	Oid from;
 	int64 table_id;
 	char *table;
 	char *function = NULL;
@@ -374,8 +399,6 @@ create_trigger(PaxosUtility *u, void *arg)
 
 	paxos_ddl_begin_statement(u, "CREATE TRIGGER on a consensus table");
 	paxos_ddl_check_trigger_name(stmt->trigname);
-	if (stmt->constrrel != NULL)
-		paxos_ddl_not_supported("FROM in a constraint trigger", NULL);
 
 	rel = open_named(stmt->relation, "CREATE TRIGGER");
 	relid = RelationGetRelid(rel);
@@ -387,6 +410,7 @@ create_trigger(PaxosUtility *u, void *arg)
 	op.n_tables = 1;
 	op.table_ids = &table_id;
 	add_partitions(&op, rel);
+	from = stmt->constrrel != NULL ? add_referenced(&op, rel, stmt->constrrel) : InvalidOid;
 	paxos_ddl_need_unaltered(&op);
 	table = quote_qualified_identifier(op.schema, RelationGetRelationName(rel));
 	if ((op.flags & PAXOS_DDL_TREE) != 0)
@@ -405,6 +429,8 @@ create_trigger(PaxosUtility *u, void *arg)
 		Oid trigger;
 		Oid function_oid;
 
+		if (OidIsValid(from))
+			copy->constrrel = paxos_range_var(from);
 		copy->relation = make_clone(relid);
 		paxos_utility_next(&trial_u);
 		CommandCounterIncrement();
@@ -415,7 +441,7 @@ create_trigger(PaxosUtility *u, void *arg)
 		/* All statements of the command must name the same function. */
 		LockDatabaseObject(ProcedureRelationId, function_oid, 0, AccessShareLock);
 		paxos_schema_keep_name(get_func_namespace(function_oid));
-		check_trigger(&op, trigger, clone, function_oid);
+		check_trigger(&op, trigger, clone, from, function_oid);
 		if ((op.flags & PAXOS_DDL_TREE) != 0)
 			check_function_of_clones(function_oid);
 		if (!superuser())

@@ -14,6 +14,7 @@
 #include "tables/constraint.h"
 #include "tables/foreign_key.h"
 #include "tables/inheritance.h"
+#include "tables/object_use.h"
 
 /* ------------------------------------------------------------------
  * Where a statement is issued
@@ -103,7 +104,7 @@ paxos_fkey_any(Oid relid)
 List *
 paxos_fkey_partners(Oid relid)
 {
-	List *partners = NIL;
+	List *partners = paxos_tables_with_triggers_from(relid);
 	ListCell *lc;
 
 	foreach (lc, list_concat(paxos_fkey_at(relid, true), paxos_fkey_at(relid, false)))

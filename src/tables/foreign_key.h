@@ -11,7 +11,7 @@
 /* Has the table foreign keys, or others to it? */
 extern bool paxos_fkey_any(Oid relid);
 
-/* The other tables that this one refers to or is referred to by. */
+/* The other tables that this one refers to or is referred to by, also in FROM of a constraint trigger. */
 extern List *paxos_fkey_partners(Oid relid);
 
 /*

@@ -45,6 +45,7 @@
 #include "command/command.h"
 #include "command/expression_rules.h"
 #include "base/own_objects.h"
+#include "tables/cascade.h"
 #include "tables/extension.h"
 #include "tables/object.h"
 #include "tables/object_use.h"
@@ -76,6 +77,52 @@ paxos_is_family_member(Oid class_id)
 		   class_id == AccessMethodProcedureRelationId;
 }
 
+/* A constraint trigger is dropped with the table in its FROM clause, but is no part of that. */
+static bool
+is_from_of_trigger(const FormData_pg_depend *d)
+{
+	return d->classid == TriggerRelationId && d->refclassid == RelationRelationId &&
+		   d->deptype == DEPENDENCY_AUTO &&
+		   d->refobjid != paxos_object_relation(&(ObjectAddress){d->classid, d->objid, 0});
+}
+
+/* The dependencies of triggers on the tables in their FROM clauses that lead to this table, or else from it. */
+static List *
+links_by_triggers(Oid table, bool to_it)
+{
+	List *links = NIL;
+	ListCell *lu;
+	ListCell *lc;
+
+	foreach (lu, paxos_object_uses(list_make1(&((ObjectAddress){RelationRelationId, table, 0}))))
+	{
+		const ObjectAddress *user = &((PaxosUse *) lfirst(lu))->user;
+
+		foreach (lc, user->classId == TriggerRelationId ? paxos_dependencies_of(user) : NIL)
+		{
+			if (is_from_of_trigger(lfirst(lc)) &&
+				(((Form_pg_depend) lfirst(lc))->refobjid == table) == to_it)
+				links = lappend(links, lfirst(lc));
+		}
+	}
+	return links;
+}
+
+List *
+paxos_tables_with_triggers_from(Oid table)
+{
+	List *tables = NIL;
+	ListCell *lc;
+
+	foreach (lc, links_by_triggers(table, true))
+	{
+		ObjectAddress trigger = {TriggerRelationId, ((Form_pg_depend) lfirst(lc))->objid, 0};
+
+		tables = list_append_unique_oid(tables, paxos_object_relation(&trigger));
+	}
+	return list_delete_oid(tables, InvalidOid);
+}
+
 /* A constraint of a table or domain, a default, a trigger, a rule, a policy, a member of an operator family: whose? */
 static bool
 whole_of(const ObjectAddress *part, ObjectAddress *whole)
@@ -92,6 +139,8 @@ whole_of(const ObjectAddress *part, ObjectAddress *whole)
 	{
 		Form_pg_depend d = (Form_pg_depend) GETSTRUCT(tuple);
 
+		if (is_from_of_trigger(d))
+			continue;
 		if (d->deptype == DEPENDENCY_INTERNAL ||
 			(attached && d->deptype == DEPENDENCY_AUTO &&
 			 (d->refclassid == RelationRelationId || d->refclassid == TypeRelationId)) ||
@@ -587,7 +636,10 @@ paxos_object_check_drop(const Oid *tables, int n, bool decided)
 		{
 			PaxosUse *use = lfirst(lc);
 
-			if (paxos_object_goes_with(&use->user, going))
+			if (paxos_object_goes_with(&use->user, going) ||
+				(use->user.classId == TriggerRelationId &&
+				 list_member_oid(paxos_tables_with_triggers_from(tables[i]),
+								 paxos_object_relation(&use->user))))
 				continue;
 			if (use->user.classId == RewriteRelationId &&
 				paxos_object_id(RewriteRelationId, use->user.objectId) == 0)
@@ -656,6 +708,12 @@ paxos_object_check_leave(Oid table, bool decided)
 {
 	List *uses = uses_by_others(table, add_address(NIL, RelationRelationId, table));
 
+	if (links_by_triggers(table, false) != NIL)
+		ereport(ERROR, (errcode(ERRCODE_DEPENDENT_OBJECTS_STILL_EXIST),
+						errmsg("table \"%s\" cannot become a local table because one of its "
+							   "triggers refers to a consensus table",
+							   get_rel_name(table)),
+						errhint("Drop the trigger first."), decided ? paxos_err_decided() : 0));
 	if (uses != NIL)
 	{
 		const PaxosUse *use = linitial(uses);

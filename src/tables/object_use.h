@@ -26,6 +26,9 @@ extern bool paxos_is_family_member(Oid class_id);
 /* The family of an operator class, or the replicated classes of a family: a statement about one can give members to the other. */
 extern List *paxos_object_relatives(const ObjectAddress *object);
 
+/* The other tables that lose a constraint trigger when this one is dropped, because it is in the FROM clause. */
+extern List *paxos_tables_with_triggers_from(Oid table);
+
 /* The numbers of the consensus tables that hold values of this type, in order. */
 extern List *paxos_object_tables(const ObjectAddress *type);
 

@@ -165,6 +165,41 @@ DROP EXTENSION citext CASCADE
 TABLE person
 SQL
 
+PaxosPlain::same_output($n1, 'FROM in a constraint trigger', <<'SQL');
+CREATE FUNCTION tell() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RAISE NOTICE $$%$$, TG_NAME; RETURN NULL; END'
+CREATE SCHEMA far CREATE TABLE watcher (a int) CREATE TABLE gone (a int)
+CREATE TABLE watcher (a int)
+CREATE TABLE kept (a int) PARTITION BY LIST (a)
+CREATE TABLE kept_1 PARTITION OF kept FOR VALUES IN (1)
+CREATE CONSTRAINT TRIGGER a AFTER INSERT ON watcher FROM far.watcher INITIALLY DEFERRED FOR EACH ROW EXECUTE FUNCTION tell()
+CREATE CONSTRAINT TRIGGER b AFTER INSERT ON watcher FROM far.gone FOR EACH ROW EXECUTE FUNCTION tell()
+CREATE CONSTRAINT TRIGGER c AFTER INSERT ON watcher FROM watcher FOR EACH ROW EXECUTE FUNCTION tell()
+CREATE CONSTRAINT TRIGGER d AFTER INSERT ON watcher FROM kept FOR EACH ROW EXECUTE FUNCTION tell()
+CREATE CONSTRAINT TRIGGER e AFTER INSERT ON watcher FROM kept_1 FOR EACH ROW EXECUTE FUNCTION tell()
+CREATE CONSTRAINT TRIGGER f AFTER INSERT ON watcher FROM absent FOR EACH ROW EXECUTE FUNCTION tell()
+BEGIN
+CREATE TABLE fresh (a int)
+CREATE CONSTRAINT TRIGGER g AFTER INSERT ON watcher FROM fresh FOR EACH ROW EXECUTE FUNCTION tell()
+COMMIT
+GRANT TRIGGER ON watcher TO clerk
+SET ROLE clerk
+CREATE CONSTRAINT TRIGGER h AFTER INSERT ON watcher FROM fresh FOR EACH ROW EXECUTE FUNCTION tell()
+RESET ROLE
+INSERT INTO watcher VALUES (1)
+ALTER TABLE fresh RENAME TO stale
+ALTER TABLE stale ALTER a TYPE text
+DROP TABLE far.gone
+DROP TABLE kept_1
+DROP SCHEMA far CASCADE
+INSERT INTO watcher VALUES (2)
+SQL
+$n1->fails("ALTER TABLE $_ SET ACCESS METHOD heap", '2BP01', qr/cannot become a local table/, "$_ stays with the other table") for qw(watcher stale);
+$n1->fails('CREATE CONSTRAINT TRIGGER i AFTER INSERT ON watcher FROM pg_class FOR EACH ROW EXECUTE FUNCTION tell()',
+	'0A000', qr/local table/, 'which must be a consensus table');
+$n1->sql('CREATE TABLE mine (a int) USING heap');
+$n1->fails('ALTER TABLE kept ATTACH PARTITION mine DEFAULT', '0A000', qr/cannot get a local partition/, '... and remain one');
+$n1->sql('DROP TABLE mine');
+
 PaxosPlain::same_contents($c, 'afterwards');
 PaxosSchema::join_anew($c, $n3);
 PaxosPlain::same_contents($c, 'after a snapshot', $n3);

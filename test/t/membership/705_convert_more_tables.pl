@@ -14,6 +14,8 @@ CREATE TEXT SEARCH CONFIGURATION mine (COPY = simple);
 CREATE TABLE page (id int PRIMARY KEY DEFERRABLE, config regconfig, body text);
 CREATE INDEX ON page USING gin (to_tsvector(config, body));
 INSERT INTO page VALUES (1, 'english', 'dogs'), (2, 'mine', 'cats');
+CREATE TABLE edit (id int);
+CREATE CONSTRAINT TRIGGER watch AFTER DELETE ON edit FROM page FOR EACH ROW EXECUTE FUNCTION suppress_redundant_updates_trigger();
 CREATE TABLE listed AS SELECT table_name FROM information_schema.tables WHERE table_name = 'page';
 SQL
 like($n1->sql('SELECT object, message FROM paxos_conversion_obstacles()'),
