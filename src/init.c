@@ -24,6 +24,7 @@
 #include "base/clusters.h"
 #include "base/settings.h"
 #include "base/shmem.h"
+#include "ddl/explicit_operators.h"
 #include "hooks/client_message.h"
 #include "hooks/connection_lock.h"
 #include "hooks/database_defaults.h"
@@ -524,6 +525,7 @@ _PG_init(void)
 	paxos_own_reads_install_hook();
 	paxos_owner_rows_install_hook();
 	paxos_own_access_install_hooks();
+	paxos_explicit_operators_install_hooks();
 	paxos_reserve_install_hook();
 	paxos_journal_drop_install_hook();
 	paxos_client_message_install();

@@ -72,6 +72,7 @@
 #include "tables/object_use.h"
 #include "tables/reparse.h"
 #include "tables/restriction.h"
+#include "tables/stored_tree.h"
 
 static List *noted = NIL; /* of ObjectAddress *, in TopTransactionContext */
 

@@ -46,7 +46,7 @@
 #include "tables/extension.h"
 #include "tables/function_rules.h"
 #include "tables/origin_only.h"
-#include "tables/reparse.h"
+#include "tables/stored_tree.h"
 
 /* For an index or a partitioned table, whether it is replicated yet or not. */
 static bool

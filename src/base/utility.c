@@ -18,6 +18,8 @@
 #include "base/trial.h"
 #include "base/utility.h"
 
+void (*paxos_utility_tried)(void) = NULL;
+
 static ProcessUtility_hook_type previous_utility = NULL;
 
 /* The text of the statement that is carried out here, and whether the next hook has seen it. */
@@ -84,6 +86,8 @@ paxos_utility_next(PaxosUtility *u)
 					 u->params, u->query_env, u->dest, u->qc);
 	if (own == NULL)
 		return;
+	if (!paxos_applying && u->context != PROCESS_UTILITY_SUBCOMMAND)
+		paxos_utility_tried();
 	MemoryContextSwitchTo(caller);
 	MemoryContextDelete(own);
 }

@@ -31,6 +31,9 @@ typedef struct PaxosUtility
 /* Carry it out as if this library were not there. */
 extern void paxos_utility_next(PaxosUtility *u);
 
+/* Called when that function has executed a whole statement of a trial. */
+extern void (*paxos_utility_tried)(void);
+
 /* Before a statement is sent: if it has had no trial, fires its event triggers in one, so that they can reject it. */
 extern void paxos_utility_try_events(const PaxosUtility *u);
 

@@ -36,6 +36,7 @@
 #include "access/htup_details.h"
 #include "access/relation.h"
 #include "access/table.h"
+#include "access/transam.h"
 #include "access/xact.h"
 #include "catalog/dependency.h"
 #include "catalog/namespace.h"
@@ -180,8 +181,8 @@ paxos_ddl_check_trigger_name(const char *name)
 }
 
 /*
- * What the trigger refers to beside its tables and its function must be built in, or be a replicated
- * type or function.  The function must not be temporary.
+ * What the trigger refers to beside its tables and its function must be built in, replicated, or part of an
+ * extension.  The function must not be temporary.
  */
 static void
 check_trigger(PaxosDdlOp *op, Oid trigger, Oid table, Oid from, Oid function)
@@ -209,13 +210,20 @@ check_trigger(PaxosDdlOp *op, Oid trigger, Oid table, Oid from, Oid function)
 			(d->refclassid == ProcedureRelationId && d->refobjid == function &&
 			 !paxos_is_temporary_function(ProcedureRelationId, function)) ||
 			d->deptype == DEPENDENCY_INTERNAL ||
-			paxos_ddl_need_collation(op, d->refclassid, d->refobjid))
+			paxos_ddl_need_collation(op, d->refclassid, d->refobjid) ||
+			d->refobjid < FirstNormalObjectId)
 			continue;
 		ObjectAddressSubSet(other, d->refclassid, d->refobjid, d->refobjsubid);
 		if ((d->refclassid == TypeRelationId || d->refclassid == ProcedureRelationId) &&
 			paxos_object_place(&other, &id) == PAXOS_PLACE_OBJECT)
 		{
 			paxos_object_need_use(op, id);
+			continue;
+		}
+		if (d->refclassid != RelationRelationId && paxos_ddl_need_object(op, &other))
+		{
+			paxos_version_require(PAXOS_VERSION_1_2,
+								  "operators and extensions in trigger conditions");
 			continue;
 		}
 		ereport(ERROR, (errcode(ERRCODE_FEATURE_NOT_SUPPORTED),

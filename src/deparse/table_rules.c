@@ -49,6 +49,7 @@
 #include "tables/object_use.h"
 #include "tables/origin_only.h"
 #include "tables/reparse.h"
+#include "tables/stored_tree.h"
 #include "tables/table.h"
 
 void

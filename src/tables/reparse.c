@@ -21,11 +21,8 @@
 #include "catalog/pg_cast.h"
 #include "catalog/pg_class.h"
 #include "catalog/pg_constraint.h"
-#include "catalog/pg_index.h"
 #include "catalog/pg_namespace.h"
 #include "catalog/pg_operator.h"
-#include "catalog/pg_partitioned_table.h"
-#include "catalog/pg_policy.h"
 #include "catalog/pg_proc.h"
 #include "catalog/pg_rewrite.h"
 #include "catalog/pg_statistic_ext.h"
@@ -54,91 +51,7 @@
 #include "tables/object.h"
 #include "tables/reparse.h"
 #include "tables/restriction.h"
-
-/* ---- where the trees are ---- */
-
-/* The OID of the object is the first column of each catalog. */
-static const struct
-{
-	Oid class_id;
-	Oid catalog;
-	Oid index;
-	AttrNumber trees[2];
-} stores[] = {
-	{RewriteRelationId,
-	 RewriteRelationId,
-	 RewriteOidIndexId,
-	 {Anum_pg_rewrite_ev_qual, Anum_pg_rewrite_ev_action}},
-	{ProcedureRelationId,
-	 ProcedureRelationId,
-	 ProcedureOidIndexId,
-	 {Anum_pg_proc_proargdefaults, Anum_pg_proc_prosqlbody}},
-	{TypeRelationId, TypeRelationId, TypeOidIndexId, {Anum_pg_type_typdefaultbin}},
-	{AttrDefaultRelationId, AttrDefaultRelationId, AttrDefaultOidIndexId, {Anum_pg_attrdef_adbin}},
-	{ConstraintRelationId, ConstraintRelationId, ConstraintOidIndexId, {Anum_pg_constraint_conbin}},
-	{PolicyRelationId,
-	 PolicyRelationId,
-	 PolicyOidIndexId,
-	 {Anum_pg_policy_polqual, Anum_pg_policy_polwithcheck}},
-	{TriggerRelationId, TriggerRelationId, TriggerOidIndexId, {Anum_pg_trigger_tgqual}},
-	{StatisticExtRelationId,
-	 StatisticExtRelationId,
-	 StatisticExtOidIndexId,
-	 {Anum_pg_statistic_ext_stxexprs}},
-	{RelationRelationId,
-	 IndexRelationId,
-	 IndexRelidIndexId,
-	 {Anum_pg_index_indexprs, Anum_pg_index_indpred}},
-	{RelationRelationId,
-	 PartitionedRelationId,
-	 PartitionedRelidIndexId,
-	 {Anum_pg_partitioned_table_partexprs}},
-};
-
-/* As strings. */
-static List *
-trees_of(const ObjectAddress *part)
-{
-	List *trees = NIL;
-
-	for (int i = 0; i < lengthof(stores); i++)
-	{
-		Relation catalog;
-		ScanKeyData key;
-		SysScanDesc scan;
-		HeapTuple tuple;
-
-		if (stores[i].class_id != part->classId)
-			continue;
-		catalog = table_open(stores[i].catalog, AccessShareLock);
-		ScanKeyInit(&key, 1, BTEqualStrategyNumber, F_OIDEQ, ObjectIdGetDatum(part->objectId));
-		scan = systable_beginscan(catalog, stores[i].index, true, NULL, 1, &key);
-		tuple = systable_getnext(scan);
-		for (int j = 0; tuple != NULL && j < 2 && stores[i].trees[j] != InvalidAttrNumber; j++)
-		{
-			bool isnull;
-			Datum tree =
-				heap_getattr(tuple, stores[i].trees[j], RelationGetDescr(catalog), &isnull);
-
-			if (!isnull)
-				trees = lappend(trees, TextDatumGetCString(tree));
-		}
-		systable_endscan(scan);
-		table_close(catalog, AccessShareLock);
-	}
-	return trees;
-}
-
-List *
-paxos_stored_trees(const ObjectAddress *part)
-{
-	List *trees = trees_of(part);
-	ListCell *lc;
-
-	foreach (lc, trees)
-		lfirst(lc) = stringToNode(lfirst(lc));
-	return trees;
-}
+#include "tables/stored_tree.h"
 
 static HeapTuple
 aggregate_row(const ObjectAddress *part)
@@ -152,7 +65,7 @@ bool
 paxos_needs_parsing(const ObjectAddress *part)
 {
 	return part->classId == StatisticExtRelationId || aggregate_row(part) != NULL ||
-		   trees_of(part) != NIL;
+		   paxos_has_stored_trees(part);
 }
 
 bool

@@ -19,9 +19,6 @@ extern bool paxos_needs_parsing(const ObjectAddress *part);
  */
 extern char *paxos_reparse_problem(const ObjectAddress *part, bool is_new);
 
-/* The expressions and queries that it has. */
-extern List *paxos_stored_trees(const ObjectAddress *part);
-
 /* The OIDs of the casts that the parser would have to find. */
 extern List *paxos_expression_casts(Node *expr);
 extern List *paxos_reparse_casts(const ObjectAddress *part);

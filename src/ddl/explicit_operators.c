@@ -1,0 +1,213 @@
+/*
+ * explicit_operators.c
+ *	  Spelling out comparisons whose text cannot name their operator.
+ *
+ * IS DISTINCT FROM, NULLIF and a simple CASE take "=" from the search path, and replicated DDL is parsed with only
+ * pg_catalog in it.  A comparison of citext values would become one of text.  So after each statement of a trial, the
+ * trees that it has stored get an equivalent CASE instead, whose text has the operator's schema.
+ *
+ * That evaluates an operand several times.  A construct is left alone if this could be noticed, and the definition is then
+ * rejected (tables/reparse.c).
+ *
+ * State: the objects that trials have created or altered since the last statement ended.
+ */
+#include "postgres.h"
+
+#include "access/xact.h"
+#include "catalog/objectaccess.h"
+#include "catalog/pg_attrdef.h"
+#include "catalog/pg_namespace.h"
+#include "catalog/pg_operator.h"
+#include "catalog/pg_type.h"
+#include "commands/extension.h"
+#include "nodes/makefuncs.h"
+#include "nodes/nodeFuncs.h"
+#include "optimizer/optimizer.h"
+#include "utils/lsyscache.h"
+#include "utils/memutils.h"
+
+#include "base/stand_aside.h"
+#include "base/utility.h"
+#include "ddl/explicit_operators.h"
+#include "tables/object.h"
+#include "tables/stored_tree.h"
+
+/* Nested constructs multiply their operands. */
+#define MAX_COPIED_BYTES ((Size) 1024 * 1024)
+
+static object_access_hook_type previous_access = NULL;
+static List *noted = NIL; /* of ObjectAddress *, in TopMemoryContext */
+
+static bool
+needs_schema(Oid opno)
+{
+	return paxos_object_schema(&(ObjectAddress){OperatorRelationId, opno, 0}) !=
+		   PG_CATALOG_NAMESPACE;
+}
+
+static bool
+can_repeat(Node *operands, int times)
+{
+	return !contain_volatile_functions(operands) && !expression_returns_set(operands) &&
+		   strlen(nodeToString(operands)) * times <= MAX_COPIED_BYTES;
+}
+
+static Node *
+make_case(Expr *condition, Expr *then, Expr *otherwise)
+{
+	CaseExpr *result = makeNode(CaseExpr);
+	CaseWhen *when = makeNode(CaseWhen);
+
+	when->expr = condition;
+	when->result = then;
+	result->casetype = exprType((Node *) otherwise);
+	result->casecollid = exprCollation((Node *) otherwise);
+	result->args = list_make1(when);
+	result->defresult = otherwise;
+	return (Node *) result;
+}
+
+static Expr *
+either_is(NullTestType type, const List *operands)
+{
+	List *tests = NIL;
+	ListCell *lc;
+
+	foreach (lc, operands)
+	{
+		NullTest *test = makeNode(NullTest);
+
+		test->arg = lfirst(lc);
+		test->nulltesttype = type;
+		tests = lappend(tests, test);
+	}
+	return make_orclause(tests);
+}
+
+/* DistinctExpr and NullIfExpr have the fields of an OpExpr. */
+static Expr *
+comparison_of(const OpExpr *op)
+{
+	return make_opclause(op->opno, BOOLOID, false, linitial(op->args), lsecond(op->args),
+						 InvalidOid, op->inputcollid);
+}
+
+static Node *
+spell_distinct(DistinctExpr *op)
+{
+	if (!needs_schema(op->opno) || !can_repeat((Node *) op->args, 3))
+		return (Node *) op;
+	return make_case(either_is(IS_NULL, op->args), either_is(IS_NOT_NULL, op->args),
+					 make_notclause(comparison_of(op)));
+}
+
+/* A null of a domain would be checked against its constraints. */
+static Node *
+spell_nullif(NullIfExpr *op)
+{
+	Node *value = linitial(op->args);
+
+	if (!needs_schema(op->opno) || !op_strict(op->opno) || !can_repeat(value, 2) ||
+		getBaseType(op->opresulttype) != op->opresulttype)
+		return (Node *) op;
+	return make_case(comparison_of(op),
+					 (Expr *) makeNullConst(op->opresulttype, exprTypmod(value), op->opcollid),
+					 (Expr *) value);
+}
+
+/* 'pair' has the old node and the new one. */
+static Node *
+replace(Node *node, List *pair)
+{
+	return node == linitial(pair) ? lsecond(pair) : expression_tree_mutator(node, replace, pair);
+}
+
+static Node *
+spell_case(CaseExpr *expr)
+{
+	bool needed = false;
+	ListCell *lc;
+
+	foreach (lc, expr->args)
+	{
+		OpExpr *op = (OpExpr *) lfirst_node(CaseWhen, lc)->expr;
+
+		if (!IsA(op, OpExpr) || !IsA(strip_implicit_coercions(linitial(op->args)), CaseTestExpr))
+			return (Node *) expr;
+		needed |= needs_schema(op->opno);
+	}
+	if (!needed || !can_repeat((Node *) expr->arg, list_length(expr->args)))
+		return (Node *) expr;
+	foreach (lc, expr->args)
+	{
+		List *operands = ((OpExpr *) lfirst_node(CaseWhen, lc)->expr)->args;
+
+		linitial(operands) =
+			replace(linitial(operands),
+					list_make2(strip_implicit_coercions(linitial(operands)), expr->arg));
+	}
+	expr->arg = NULL;
+	return (Node *) expr;
+}
+
+static Node *
+spell_out(Node *node, void *context)
+{
+	if (node == NULL)
+		return NULL;
+	if (IsA(node, Query))
+		return (Node *) query_tree_mutator((Query *) node, spell_out, context, 0);
+	node = expression_tree_mutator(node, spell_out, context);
+	if (IsA(node, DistinctExpr))
+		return spell_distinct((DistinctExpr *) node);
+	if (IsA(node, NullIfExpr))
+		return spell_nullif((NullIfExpr *) node);
+	if (IsA(node, CaseExpr) && ((CaseExpr *) node)->arg != NULL)
+		return spell_case((CaseExpr *) node);
+	return node;
+}
+
+static void
+object_access(ObjectAccessType access, Oid class_id, Oid object_id, int sub_id, void *arg)
+{
+	MemoryContext caller;
+	ObjectAddress *object;
+
+	if (previous_access != NULL)
+		previous_access(access, class_id, object_id, sub_id, arg);
+	if (!paxos_trying || paxos_applying || creating_extension ||
+		(access != OAT_POST_CREATE && access != OAT_POST_ALTER) || !paxos_class_has_trees(class_id))
+		return;
+	caller = MemoryContextSwitchTo(TopMemoryContext);
+	object = palloc(sizeof(ObjectAddress));
+	ObjectAddressSubSet(*object, class_id, object_id, sub_id);
+	noted = lappend(noted, object);
+	MemoryContextSwitchTo(caller);
+}
+
+/* What a failed statement has noted is skipped, because this transaction has not written its rows. */
+static void
+after_statement(void)
+{
+	if (noted != NIL)
+		CommandCounterIncrement();
+	while (noted != NIL)
+	{
+		ObjectAddress part = *(ObjectAddress *) llast(noted);
+
+		pfree(llast(noted));
+		noted = list_delete_last(noted);
+		if (part.classId == AttrDefaultRelationId)
+			part.objectId = GetAttrDefaultOid(part.objectId, (AttrNumber) part.objectSubId);
+		part.objectSubId = 0;
+		paxos_mutate_new_trees(&part, spell_out);
+	}
+}
+
+void
+paxos_explicit_operators_install_hooks(void)
+{
+	previous_access = object_access_hook;
+	object_access_hook = object_access;
+	paxos_utility_tried = after_statement;
+}
