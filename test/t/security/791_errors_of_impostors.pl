@@ -12,7 +12,7 @@ my $LOCAL = q{SET paxos.ddl = 'tables'; SET paxos.read_consistency = local};
 $n1->sql($_) for 'SELECT paxos_replicate_database()', 'CREATE ROLE guest LOGIN', 'GRANT CREATE ON SCHEMA public TO guest';
 $n1->sql(q{CREATE TYPE grade AS ENUM ('a', 'b')}, %guest);
 $n1->sql($_)
-  for 'CREATE TABLE t (id int PRIMARY KEY, v grade, w grade, x grade)', q{INSERT INTO t VALUES (1, 'a', 'a', 'a')},
+  for 'CREATE TABLE t (id int PRIMARY KEY, v grade, w grade, x grade, y grade, z grade)', q{INSERT INTO t VALUES (1, 'a', 'a', 'a', 'a', 'a')},
   q{CREATE FUNCTION "Is ""ok"""(anyelement) RETURNS bool IMMUTABLE LANGUAGE sql AS 'SELECT true'},
   q{CREATE FUNCTION ok(anyelement) RETURNS bool IMMUTABLE LANGUAGE sql AS 'SELECT true'},
   q{CREATE FUNCTION audit() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RETURN NEW; END'};
@@ -36,6 +36,8 @@ sub with_local
 my @null_cast = ('CAST (grade AS text)', 'WITH FUNCTION pg_column_compression("any")');
 with_local(@null_cast, q{ALTER TABLE t ALTER w TYPE text USING 'p' || w});
 is($n2->sql('SELECT w FROM t'), 'pa', 'the operator || converts the rows as on the origin');
+with_local(@null_cast, "ALTER TABLE t ALTER $_") for 'y TYPE text USING quote_literal(y)', 'z TYPE text USING quote_nullable(z)';
+is($n2->sql('SELECT y, z FROM t'), q{'a'|'a'}, 'so do quote_literal() and quote_nullable()');
 
 $n1->sql($_) for 'GRANT SELECT ON t TO guest', 'ALTER TABLE t ENABLE ROW LEVEL SECURITY', 'CREATE POLICY everybody ON t USING (true)';
 with_local('FUNCTION ok(int)', 'RETURNS int RETURN 1', 'CREATE POLICY nobody ON t AS RESTRICTIVE USING (NOT ok(id))');
