@@ -18,8 +18,7 @@
  * Nothing depends on a cast, and the owner of a type can create one that calls a built-in or replicated function.  So a
  * command lists the local casts of its origin, and its expressions may use no others.
  *
- * These rules look at what a statement has created.  But an overload can also make it fail, and the node would lack a
- * policy or trigger if it took that error for the result on all nodes.  So overloads are looked for beforehand.
+ * These rules look at what a statement has created.  For errors and concurrent changes, see apply/impostor.c.
  *
  * State: the objects that the learner's current statement has created or altered; the operators of its transaction; the
  * casts that are expected.
@@ -48,7 +47,6 @@
 #include "parser/parse_oper.h"
 #include "parser/parse_relation.h"
 #include "parser/parse_type.h"
-#include "storage/sinval.h"
 #include "utils/acl.h"
 #include "utils/builtins.h"
 #include "utils/fmgroids.h"
@@ -61,7 +59,6 @@
 #include "apply/binding.h"
 #include "apply/execution.h"
 #include "base/compat.h"
-#include "base/error.h"
 #include "base/own_objects.h"
 #include "base/stand_aside.h"
 #include "base/text_digest.h"
@@ -130,8 +127,8 @@ paxos_binding_objection(const ObjectAddress *object, const char *owner)
 	return objection;
 }
 
-static void
-raise_objection(const char *objection)
+void
+paxos_binding_raise(const char *objection)
 {
 	if (objection != NULL)
 		ereport(
@@ -144,7 +141,7 @@ raise_objection(const char *objection)
 void
 paxos_binding_check(const ObjectAddress *object, const char *owner)
 {
-	raise_objection(paxos_binding_objection(object, owner));
+	paxos_binding_raise(paxos_binding_objection(object, owner));
 }
 
 /* A snapshot has the same check in SQL (learner/snapshot_send.c). */
@@ -167,7 +164,7 @@ paxos_binding_trigger_objection(Oid function, const char *owner)
 void
 paxos_binding_check_trigger(Oid function, const char *owner)
 {
-	raise_objection(paxos_binding_trigger_objection(function, owner));
+	paxos_binding_raise(paxos_binding_trigger_objection(function, owner));
 }
 
 /* The owner of a schema can drop or replace whatever is in it. */
@@ -313,9 +310,8 @@ paxos_binding_expect_casts(const char *casts)
 	expected_casts = casts != NULL ? MemoryContextStrdup(TopTransactionContext, casts) : NULL;
 }
 
-/* Their OIDs. */
-static List *
-unexpected_casts(void)
+List *
+paxos_binding_unexpected_casts(void)
 {
 	List *casts = expected_casts != NULL ? paxos_users_local_casts() : NIL;
 	List *unexpected = NIL;
@@ -328,26 +324,33 @@ unexpected_casts(void)
 	foreach (lc, casts)
 	{
 		if (strstr(expected_casts, digest_of_cast(lfirst(lc))) == NULL)
-			unexpected = lappend_oid(unexpected, ((Form_pg_cast) lfirst(lc))->oid);
+			unexpected = lappend(unexpected, lfirst(lc));
 	}
 	AtEOXact_GUC(true, nest_level);
 	return unexpected;
 }
 
+void
+paxos_binding_refuse_cast(const char *description)
+{
+	ereport(ERROR, (errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+					errmsg("%s is local to this node", description),
+					errdetail("It would give a replicated definition another meaning."),
+					errhint("Drop it on this node.")));
+}
+
 static void
 check_casts(Node *expr, const List *unexpected)
 {
+	List *used = paxos_expression_casts(expr);
 	ListCell *lc;
 
-	foreach (lc, paxos_expression_casts(expr))
+	foreach (lc, unexpected)
 	{
-		ObjectAddress cast = {CastRelationId, lfirst_oid(lc), 0};
+		ObjectAddress cast = {CastRelationId, ((Form_pg_cast) lfirst(lc))->oid, 0};
 
-		if (list_member_oid(unexpected, cast.objectId))
-			ereport(ERROR, (errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-							errmsg("%s is local to this node", getObjectDescription(&cast, false)),
-							errdetail("It would give a replicated definition another meaning."),
-							errhint("Drop it on this node.")));
+		if (list_member_oid(used, cast.objectId))
+			paxos_binding_refuse_cast(getObjectDescription(&cast, false));
 	}
 }
 
@@ -355,7 +358,7 @@ void
 paxos_binding_check_conversion(Oid table, const AlterTableCmd *cmd)
 {
 	const ColumnDef *def = castNode(ColumnDef, cmd->def);
-	List *unexpected = unexpected_casts();
+	List *unexpected = paxos_binding_unexpected_casts();
 	AttrNumber attnum = get_attnum(table, cmd->name);
 	ParseState *pstate;
 	Relation rel;
@@ -379,116 +382,6 @@ paxos_binding_check_conversion(Oid table, const AlterTableCmd *cmd)
 									  COERCION_ASSIGNMENT, COERCE_IMPLICIT_CAST, -1),
 				unexpected);
 	table_close(rel, NoLock);
-}
-
-/* ---- overloads ---- */
-
-/* The identifier or operator that a deparsed text begins with. */
-static char *
-first_name(const char *p)
-{
-	char name[NAMEDATALEN];
-	int n = 0;
-
-	if (*p == '"')
-	{
-		for (p++; n < NAMEDATALEN - 1 && *p != '\0' && (*p != '"' || p[1] == '"'); p++)
-			name[n++] = *p == '"' ? *p++ : *p;
-		return pnstrdup(name, n);
-	}
-	n = (int) strspn(p, "abcdefghijklmnopqrstuvwxyz0123456789_");
-	if (n == 0)
-		n = (int) strspn(p, "+-*/<>=~!@#%^&|`?");
-	return pnstrdup(p, Min(n, NAMEDATALEN - 1));
-}
-
-static bool
-is_local(const ObjectAddress *object)
-{
-	int64 id;
-
-	return paxos_object_place(object, &id) == PAXOS_PLACE_LOCAL;
-}
-
-/* Is one of them a function or operator that all nodes have in that schema? */
-static bool
-has_shared_callable(const List *objects, Oid schema)
-{
-	ListCell *lc;
-
-	foreach (lc, objects)
-	{
-		const ObjectAddress *object = lfirst(lc);
-
-		if (object->classId != TypeRelationId && paxos_object_schema(object) == schema &&
-			!is_local(object))
-			return true;
-	}
-	return false;
-}
-
-/* Whatever is not built in has a qualified name in a command.  PostgreSQL can take a call for a cast to a type. */
-PaxosImpostors
-paxos_binding_impostors(const char *sql)
-{
-	PaxosImpostors found = {.searched = paxos_applying && paxos_execution.working != NULL,
-							.invalidations = SharedInvalidMessageCounter};
-
-	if (!found.searched)
-		return found;
-	for (const char *p = strchr(sql, '.'); p != NULL; p = strchr(p + 1, '.'))
-	{
-		List *namesakes = paxos_callables_named(first_name(p + 1));
-		ListCell *lc;
-
-		foreach (lc, list_length(namesakes) > 1 ? namesakes : NIL)
-		{
-			const ObjectAddress *object = lfirst(lc);
-			char **objection =
-				object->classId == ProcedureRelationId ? &found.function : &found.other;
-
-			if (*objection == NULL && is_local(object) &&
-				has_shared_callable(namesakes, paxos_object_schema(object)))
-				*objection = paxos_binding_objection(object, NULL);
-		}
-	}
-	return found;
-}
-
-/*
- * A local function is never executed (hooks/user_code.c), so it cannot cause the errors of rows.  One that has been
- * created after the search is found at the next attempt.
- */
-void
-paxos_binding_blame(const PaxosImpostors *impostors)
-{
-	int category = ERRCODE_TO_CATEGORY(geterrcode());
-	bool of_definition = category == ERRCODE_SYNTAX_ERROR_OR_ACCESS_RULE_VIOLATION ||
-						 category == ERRCODE_FEATURE_NOT_SUPPORTED;
-	const char *objection =
-		of_definition && impostors->function != NULL ? impostors->function : impostors->other;
-	const ErrorData *error;
-
-	if (!impostors->searched || paxos_err_was_decided() ||
-		geterrcode() == ERRCODE_INSUFFICIENT_PRIVILEGE ||
-		category == ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE ||
-		category == ERRCODE_OPERATOR_INTERVENTION)
-		return;
-	if (objection != NULL)
-	{
-		FlushErrorState();
-		raise_objection(objection);
-	}
-	if (!of_definition || impostors->invalidations == SharedInvalidMessageCounter)
-		return;
-	error = CopyErrorData();
-	if (error->filename == NULL || strncmp(error->filename, "parse_", strlen("parse_")) != 0)
-		return;
-	FlushErrorState();
-	ereport(ERROR,
-			(errcode(ERRCODE_OBJECT_IN_USE),
-			 errmsg("the catalogs of this node changed while a replicated definition was parsed"),
-			 errdetail("%s.", error->message)));
 }
 
 /* ---- dependencies ---- */
@@ -551,7 +444,7 @@ paxos_binding_check_noted(void)
 	if (objects == NIL)
 		return;
 	noted = NIL;
-	unexpected = unexpected_casts();
+	unexpected = paxos_binding_unexpected_casts();
 	depend = table_open(DependRelationId, AccessShareLock);
 	foreach (lc, objects)
 	{

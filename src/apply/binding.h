@@ -15,7 +15,8 @@
  */
 extern char *paxos_binding_objection(const ObjectAddress *object, const char *owner);
 
-/* Raises that reason as an error of this node: the command or snapshot is tried again until it is repaired. */
+/* Raise that reason, if any, as an error of this node: the command or snapshot is tried again until it is repaired. */
+extern void paxos_binding_raise(const char *objection);
 extern void paxos_binding_check(const ObjectAddress *object, const char *owner);
 
 /* Both for the function of a trigger.  A superuser's will do only if 'owner' could use it on this node. */
@@ -45,23 +46,12 @@ extern const char *paxos_binding_casts_of(const PaxosDdlOp *op);
 /* Until the transaction ends, any other local cast of a user's type is an error of this node.  NULL: none is. */
 extern void paxos_binding_expect_casts(const char *casts);
 
+/* Those others, a list of Form_pg_cast; and that error. */
+extern List *paxos_binding_unexpected_casts(void);
+extern void paxos_binding_refuse_cast(const char *description);
+
 /* Before ALTER COLUMN TYPE, whose expression is not stored. */
 extern void paxos_binding_check_conversion(Oid table, const AlterTableCmd *cmd);
-
-/* Objections to local objects of ordinary roles that a call or operator in a statement could resolve to, or NULL. */
-typedef struct PaxosImpostors
-{
-	char *function;
-	char *other; /* an operator or type */
-	bool searched;
-	uint64 invalidations; /* SharedInvalidMessageCounter before the search */
-} PaxosImpostors;
-
-/* Before the learner executes a statement of a command. */
-extern PaxosImpostors paxos_binding_impostors(const char *sql);
-
-/* In PG_CATCH(): replaces the error with an objection if one of them can have caused it. */
-extern void paxos_binding_blame(const PaxosImpostors *impostors);
 
 /* The learner has created or altered this object.  For a default, it is the table and the column. */
 extern void paxos_binding_note(Oid class_id, Oid object_id, int sub_id);

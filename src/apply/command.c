@@ -30,6 +30,7 @@
 #include "apply/execution.h"
 #include "apply/expression.h"
 #include "apply/failed.h"
+#include "apply/impostor.h"
 #include "apply/keyed_row.h"
 #include "apply/open_table.h"
 #include "apply/pending_index.h"
@@ -256,6 +257,7 @@ execute_in_subtransaction(PaxosCommand *command, px_slot slot, uint32 index, px_
 
 		if (!paxos_execute_error_is_result(edata))
 			ReThrowError(edata);
+		paxos_impostors_end();
 		result_of_error(edata,
 						command->kind == PAXOS_COMMAND_KEYED  ? command->u.keyed.table_id
 						: command->kind == PAXOS_COMMAND_LIST ? command->u.list.ops[0].table_id

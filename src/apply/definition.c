@@ -52,6 +52,7 @@
 #include "apply/drop_events.h"
 #include "apply/fill.h"
 #include "apply/foreign_key.h"
+#include "apply/impostor.h"
 #include "apply/index_code.h"
 #include "apply/names.h"
 #include "apply/object.h"
@@ -785,11 +786,14 @@ paxos_ddl_apply(const PaxosDdlOp *op, px_slot at_slot, uint32 index, const Paxos
 	paxos_ordered_seed = paxos_ordered_seed_of(op);
 	events = paxos_drop_events_begin(op);
 	current = op;
+	if (paxos_applying)
+		paxos_impostors_begin(op);
 	if (paxos_applying && paxos_version_of_statement() >= PAXOS_VERSION_1_2)
 		paxos_binding_expect_casts(paxos_binding_casts_of(op));
 	PG_TRY();
 	{
 		apply_definition(op, at_slot, index, r, origin, &events);
+		paxos_impostors_end();
 	}
 	PG_FINALLY();
 	{

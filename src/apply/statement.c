@@ -36,6 +36,7 @@
 
 #include "apply/binding.h"
 #include "apply/execution.h"
+#include "apply/impostor.h"
 #include "apply/index_build.h"
 #include "apply/inheritance.h"
 #include "apply/limits.h"
@@ -167,6 +168,27 @@ execute(PlannedStmt *p, const char *sql)
 		ProcessUtility(p, sql, true, PROCESS_UTILITY_QUERY, NULL, NULL, None_Receiver, NULL);
 }
 
+/* This parses the statement's expressions, too. */
+static List *
+check_limits(Node *stmt, const char *sql, const PaxosImpostors *impostors)
+{
+	MemoryContext caller = CurrentMemoryContext;
+	List *volatile tables = NIL;
+
+	PG_TRY();
+	{
+		tables = paxos_limits_before_ddl(stmt, sql);
+	}
+	PG_CATCH();
+	{
+		MemoryContextSwitchTo(caller);
+		paxos_impostors_blame(impostors);
+		PG_RE_THROW();
+	}
+	PG_END_TRY();
+	return tables;
+}
+
 void
 paxos_ddl_run_statement(Node *stmt, const char *sql)
 {
@@ -191,10 +213,10 @@ paxos_ddl_run_statement(Node *stmt, const char *sql)
 
 	/* in memory of its own, as paxos_utility_next() has it */
 	MemoryContextSwitchTo(own);
-	tables = paxos_ddl_can_be_refused() ? paxos_limits_before_ddl(stmt, sql) : NIL;
+	impostors = paxos_impostors_of(stmt, sql);
+	tables = paxos_ddl_can_be_refused() ? check_limits(stmt, sql, &impostors) : NIL;
 	paxos_placeholders_for(stmt);
 	hidden = paxos_origin_only_hide(stmt);
-	impostors = paxos_binding_impostors(IsA(stmt, CreateFunctionStmt) ? "" : sql);
 	paxos_index_builds_begin();
 	PG_TRY();
 	{
@@ -204,7 +226,7 @@ paxos_ddl_run_statement(Node *stmt, const char *sql)
 	{
 		paxos_index_builds_end();
 		MemoryContextSwitchTo(own);
-		paxos_binding_blame(&impostors);
+		paxos_impostors_blame(&impostors);
 		PG_RE_THROW();
 	}
 	PG_END_TRY();

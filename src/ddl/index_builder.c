@@ -32,6 +32,7 @@
 
 #include "acceptor/caller.h"
 #include "apply/binding.h"
+#include "apply/impostor.h"
 #include "apply/statement.h"
 #include "base/compat.h"
 #include "base/error.h"
@@ -68,6 +69,7 @@ object_access(ObjectAccessType access, Oid class_id, Oid object_id, int sub_id, 
 	CommandCounterIncrement();
 	paxos_binding_note(class_id, object_id, 0);
 	paxos_binding_check_noted();
+	paxos_impostors_end();
 }
 
 /* An abort restores the user of the transaction's start, who is the owner after the first commit. */
@@ -169,6 +171,7 @@ build(const PaxosDdlOp *op, Oid table, uint64 key, MemoryContext context)
 	before = paxos_take_powers();
 	SetUserIdAndSecContext(paxos_ddl_owner_of(table), SECURITY_RESTRICTED_OPERATION);
 
+	paxos_impostors_begin(NULL);
 	stmt = (IndexStmt *) paxos_ddl_parse_one(op->sql, T_IndexStmt);
 	stmt->relation = paxos_range_var(table);
 	stmt = transformIndexStmt(table, stmt, op->sql);

@@ -214,21 +214,6 @@ forget_outdated_plans(Oid function)
 	last->objects = objects;
 }
 
-static bool
-is_polymorphic(Oid function)
-{
-	Oid *types;
-	int n;
-
-	(void) get_func_signature(function, &types, &n);
-	for (int i = 0; i < n; i++)
-	{
-		if (get_typtype(types[i]) == TYPTYPE_PSEUDO)
-			return true;
-	}
-	return false;
-}
-
 static void
 examine(Facts *facts)
 {
@@ -237,7 +222,7 @@ examine(Facts *facts)
 	forget_outdated_plans(facts->function);
 	facts->trouble = paxos_function_trouble(facts->function, &callees);
 	facts->cast_trouble = paxos_function_cast_trouble(facts->function, NIL);
-	facts->is_polymorphic = is_polymorphic(facts->function);
+	facts->is_polymorphic = paxos_function_is_polymorphic(facts->function);
 
 	/* The body of a trusted function is not parsed just because another one calls it. */
 	if (facts->trouble == NULL && facts->is_replicated && needs_inlining(facts->function) &&

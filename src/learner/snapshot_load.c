@@ -62,6 +62,7 @@
 #include "acceptor/transition.h"
 #include "apply/access_method.h"
 #include "apply/binding.h"
+#include "apply/impostor.h"
 #include "apply/foreign_key.h"
 #include "apply/inheritance.h"
 #include "apply/matview.h"
@@ -645,7 +646,11 @@ load(const PaxosMember *from, PaxosSourceState *state, MemoryContext cxt)
 	nest_level = begin_settings();
 
 	/* The definitions of a replicated database use no local cast. */
-	paxos_binding_expect_casts(roles_of(parts) != NULL ? "" : NULL);
+	if (roles_of(parts) != NULL)
+	{
+		paxos_binding_expect_casts("");
+		paxos_impostors_begin(NULL);
+	}
 	paxos_objects_begin_load();
 	dropped_roles = paxos_roles_restore(roles_of(parts), paxos_node_applied() == 0);
 
@@ -730,6 +735,7 @@ load(const PaxosMember *from, PaxosSourceState *state, MemoryContext cxt)
 		grant_all(part);
 	}
 	finish_loading(parts, objects, objects, &sequences, schemas);
+	paxos_impostors_end();
 	paxos_roles_drop(dropped_roles);
 	run(psprintf("UPDATE paxos.replicated SET applied = " UINT64_FORMAT ", digest = %s,"
 				 " log_time_us = %s, origins = %s::bigint[], requests = %s, request_bytes = %s,"

@@ -305,6 +305,21 @@ paxos_callables_named(const char *name)
 	return add_named(objects, TYPENAMENSP, TypeRelationId, name);
 }
 
+bool
+paxos_function_is_polymorphic(Oid function)
+{
+	Oid *types;
+	int n;
+
+	(void) get_func_signature(function, &types, &n);
+	for (int i = 0; i < n; i++)
+	{
+		if (get_typtype(types[i]) == TYPTYPE_PSEUDO)
+			return true;
+	}
+	return false;
+}
+
 static List *
 add_word(List *objects, const char *word, char next)
 {

@@ -53,6 +53,9 @@ extern Oid paxos_function_extension_of(const ObjectAddress *named);
 /* The OIDs of those schemas that a role must be able to look into, for the body to have its one meaning. */
 extern List *paxos_function_schemas(Oid function);
 
+/* Has it an argument of a pseudo-type, such as anyelement or record? */
+extern bool paxos_function_is_polymorphic(Oid function);
+
 /* May a name in a body mean this type or operator?  One of an ordinary role needs 'may_be_users', and must be replicated. */
 extern bool paxos_function_may_use(const ObjectAddress *object, bool may_be_users);
 

@@ -270,6 +270,12 @@ casts_of(const PaxosDdlOp *op)
 
 /* ---- commands ---- */
 
+bool
+paxos_may_use_cast(const PaxosDdlOp *op, const FormData_pg_cast *cast)
+{
+	return has_expressions(op) && may_use(cast, reachable_from(op));
+}
+
 void
 paxos_need_casts(PaxosDdlOp *op)
 {

@@ -6,6 +6,7 @@
 #define PAXOS_TABLES_RESOLUTION_H
 
 #include "catalog/objectaddress.h"
+#include "catalog/pg_cast.h"
 
 #include "command/command.h"
 #include "tables/table.h"
@@ -27,6 +28,9 @@ extern List *paxos_replicated_casts(void);
 
 /* The functions or operators that have the schema and name of this one, itself included.  NIL if it has no other. */
 extern List *paxos_overloads_of(const ObjectAddress *object);
+
+/* Can the expressions of the command have values of one of its types? */
+extern bool paxos_may_use_cast(const PaxosDdlOp *op, const FormData_pg_cast *cast);
 
 /* Add the casts that the command may use to the objects that it needs. */
 extern void paxos_need_casts(PaxosDdlOp *op);

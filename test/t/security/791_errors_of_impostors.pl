@@ -1,4 +1,4 @@
-# An error that a local overload causes is not the result of replicated DDL (src/apply/binding.c), and the operator ||
+# An error that a local overload causes is not the result of replicated DDL (src/apply/impostor.c), and the operator ||
 # does not hide a local cast (src/tables/reparse.c).  The node waits until the object is dropped.
 use strict;
 use warnings;

@@ -1,0 +1,418 @@
+/*
+ * impostor.c
+ *	  Local objects that can change what replicated DDL does on one node, and leave no trace in its dependencies.
+ *
+ * apply/binding.c looks at what a statement has created.  But an ordinary role's overload or cast can also make the
+ * statement fail, and the node would lack a policy or constraint if it took that error for the result on all nodes.  So
+ * these objects are looked for beforehand, and the node waits if one can have caused an error.
+ *
+ * Nothing locks them, so they can come and go between any check and the parser.  A snapshot that is held from the start
+ * keeps their rows in the catalogs, even dead ones.  If another transaction has written such a row by the end, the command
+ * is tried again, whatever its outcome was.
+ *
+ * State: the command that is being applied, with that snapshot and the names that it has used.
+ */
+#include "postgres.h"
+
+#include "access/genam.h"
+#include "access/htup_details.h"
+#include "access/table.h"
+#include "access/transam.h"
+#include "access/xact.h"
+#include "catalog/namespace.h"
+#include "catalog/pg_cast.h"
+#include "catalog/pg_depend.h"
+#include "catalog/pg_inherits.h"
+#include "catalog/pg_operator.h"
+#include "catalog/pg_proc.h"
+#include "catalog/pg_type.h"
+#include "miscadmin.h"
+#include "utils/fmgroids.h"
+#include "utils/inval.h"
+#include "utils/lsyscache.h"
+#include "utils/memutils.h"
+#include "utils/rel.h"
+#include "utils/resowner.h"
+#include "utils/snapmgr.h"
+#include "utils/syscache.h"
+
+#include "apply/binding.h"
+#include "apply/impostor.h"
+#include "base/error.h"
+#include "tables/cascade.h"
+#include "tables/extension.h"
+#include "tables/function_rules.h"
+#include "tables/object.h"
+#include "tables/object_use.h"
+#include "tables/resolution.h"
+
+/* The name of a function or operator that all nodes have. */
+typedef struct UsedName
+{
+	Oid schema;
+	NameData name;
+} UsedName;
+
+static Snapshot at_start = NULL;
+static const PaxosDdlOp *command = NULL;
+static List *names = NIL; /* of UsedName *, in TopTransactionContext */
+
+/* ---- before a statement ---- */
+
+/* The identifier or operator that a deparsed text begins with. */
+static char *
+first_name(const char *p)
+{
+	char name[NAMEDATALEN];
+	int n = 0;
+
+	if (*p == '"')
+	{
+		for (p++; n < NAMEDATALEN - 1 && *p != '\0' && (*p != '"' || p[1] == '"'); p++)
+			name[n++] = *p == '"' ? *p++ : *p;
+		return pnstrdup(name, n);
+	}
+	n = (int) strspn(p, "abcdefghijklmnopqrstuvwxyz0123456789_");
+	if (n == 0)
+		n = (int) strspn(p, "+-*/<>=~!@#%^&|`?");
+	return pnstrdup(p, Min(n, NAMEDATALEN - 1));
+}
+
+static bool
+is_local(const ObjectAddress *object)
+{
+	int64 id;
+
+	return object->objectId >= FirstNormalObjectId &&
+		   paxos_object_place(object, &id) == PAXOS_PLACE_LOCAL &&
+		   !paxos_extension_trusted(object->classId, object->objectId);
+}
+
+static bool
+is_used(Oid schema, const char *name)
+{
+	ListCell *lc;
+
+	foreach (lc, names)
+	{
+		const UsedName *used = lfirst(lc);
+
+		if (used->schema == schema && strcmp(NameStr(used->name), name) == 0)
+			return true;
+	}
+	return false;
+}
+
+static void
+note_name(Oid schema, const char *name)
+{
+	MemoryContext caller = MemoryContextSwitchTo(TopTransactionContext);
+	UsedName *used = palloc0(sizeof(UsedName));
+
+	used->schema = schema;
+	strlcpy(NameStr(used->name), name, NAMEDATALEN);
+	names = lappend(names, used);
+	MemoryContextSwitchTo(caller);
+}
+
+/* The local function of an ordinary role never is (hooks/user_code.c).  No call is taken for a cast to a row type. */
+static bool
+can_be_executed(const ObjectAddress *object)
+{
+	ObjectAddress function = {ProcedureRelationId, object->objectId, 0};
+
+	if (object->classId == TypeRelationId)
+		return !OidIsValid(get_typ_typrelid(object->objectId));
+	if (object->classId == OperatorRelationId)
+		function.objectId = get_opcode(object->objectId);
+	return OidIsValid(function.objectId) &&
+		   (!is_local(&function) || paxos_binding_objection(&function, NULL) == NULL);
+}
+
+static bool
+is_polymorphic(const ObjectAddress *callable)
+{
+	Oid function = callable->classId == OperatorRelationId ? get_opcode(callable->objectId)
+														   : callable->objectId;
+
+	return OidIsValid(function) && paxos_function_is_polymorphic(function);
+}
+
+/*
+ * PostgreSQL can take a call for a cast to a type.  'is_exact': the text casts the arguments to the declared types, so
+ * only a polymorphic call can get another meaning.  That keeps an overload that all nodes have from stopping them all at
+ * an error of the rows.
+ */
+static void
+find_overloads(PaxosImpostors *found, const char *name, bool is_exact)
+{
+	List *namesakes = name != NULL ? paxos_callables_named(name) : NIL;
+	ListCell *lc;
+
+	foreach (lc, namesakes)
+	{
+		const ObjectAddress *object = lfirst(lc);
+
+		if (object->classId == TypeRelationId || object->objectId < FirstNormalObjectId ||
+			is_local(object))
+			continue;
+		if (!is_used(paxos_object_schema(object), name))
+			note_name(paxos_object_schema(object), name);
+		is_exact = is_exact && !is_polymorphic(object);
+	}
+	foreach (lc, list_length(namesakes) > 1 ? namesakes : NIL)
+	{
+		const ObjectAddress *object = lfirst(lc);
+		char *objection;
+
+		if (!is_used(paxos_object_schema(object), name) || !is_local(object))
+			continue;
+		objection = paxos_binding_objection(object, NULL);
+		if (objection == NULL)
+			continue;
+		found->of_definition = objection;
+		if (!is_exact && can_be_executed(object))
+			found->of_rows = objection;
+	}
+}
+
+/* The table of an ALTER COLUMN TYPE, which parses the column's constraints and indexes again.  Else InvalidOid. */
+static Oid
+converted_table(const Node *stmt)
+{
+	ListCell *lc;
+
+	foreach (lc, IsA(stmt, AlterTableStmt) ? ((const AlterTableStmt *) stmt)->cmds : NIL)
+	{
+		if (lfirst_node(AlterTableCmd, lc)->subtype == AT_AlterColumnType)
+			return RangeVarGetRelid(((const AlterTableStmt *) stmt)->relation, NoLock, true);
+	}
+	return InvalidOid;
+}
+
+static void
+find_overloads_in_table(PaxosImpostors *found, Oid table)
+{
+	ListCell *lp;
+	ListCell *ld;
+
+	foreach (lp, paxos_table_parts(table))
+	{
+		foreach (ld, paxos_dependencies_of(lfirst(lp)))
+		{
+			const FormData_pg_depend *d = lfirst(ld);
+
+			if (d->refclassid == ProcedureRelationId)
+				find_overloads(found, get_func_name(d->refobjid), false);
+			else if (d->refclassid == OperatorRelationId)
+				find_overloads(found, get_opname(d->refobjid), false);
+		}
+	}
+}
+
+/* An implicit cast can lead a call to another function.  Any other leaves the types of an expression as they are. */
+static char *
+find_cast(void)
+{
+	ListCell *lc;
+
+	foreach (lc, paxos_binding_unexpected_casts())
+	{
+		const FormData_pg_cast *cast = lfirst(lc);
+
+		if (cast->castcontext == COERCION_CODE_IMPLICIT && paxos_may_use_cast(command, cast))
+			return getObjectDescription(&(ObjectAddress){CastRelationId, cast->oid, 0}, false);
+	}
+	return NULL;
+}
+
+/* Whatever is not built in has a qualified name in a command. */
+PaxosImpostors
+paxos_impostors_of(const Node *stmt, const char *sql)
+{
+	PaxosImpostors found = {0};
+	Oid table;
+	ListCell *lc;
+
+	if (command == NULL || IsA(stmt, CreateFunctionStmt))
+		return found;
+	for (const char *p = strchr(sql, '.'); p != NULL; p = strchr(p + 1, '.'))
+		find_overloads(&found, first_name(p + 1), true);
+	table = converted_table(stmt);
+	foreach (lc, OidIsValid(table) ? find_all_inheritors(table, NoLock, NULL) : NIL)
+		find_overloads_in_table(&found, lfirst_oid(lc));
+	found.cast = find_cast();
+	return found;
+}
+
+/* ---- after an error ---- */
+
+/* Of the errors that are marked as decided, only those of limits depend on what an expression computes. */
+void
+paxos_impostors_blame(const PaxosImpostors *impostors)
+{
+	int category = ERRCODE_TO_CATEGORY(geterrcode());
+	bool of_definition = category == ERRCODE_SYNTAX_ERROR_OR_ACCESS_RULE_VIOLATION ||
+						 category == ERRCODE_FEATURE_NOT_SUPPORTED;
+	const char *objection = of_definition ? impostors->of_definition : impostors->of_rows;
+
+	if ((objection == NULL && impostors->cast == NULL) ||
+		(paxos_err_was_decided() && category != ERRCODE_PROGRAM_LIMIT_EXCEEDED) ||
+		geterrcode() == ERRCODE_INSUFFICIENT_PRIVILEGE ||
+		category == ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE ||
+		category == ERRCODE_OPERATOR_INTERVENTION)
+		return;
+	FlushErrorState();
+	paxos_err_forget();
+	if (objection != NULL)
+		paxos_binding_raise(objection);
+	paxos_binding_refuse_cast(impostors->cast);
+}
+
+/* ---- concurrent changes ---- */
+
+static bool
+committed_since_start(TransactionId xid)
+{
+	return TransactionIdIsNormal(xid) && XidInMVCCSnapshot(xid, at_start) &&
+		   !TransactionIdIsCurrentTransactionId(xid) && TransactionIdDidCommit(xid);
+}
+
+/* Copies of the row versions that other transactions have inserted or deleted since the start. */
+static List *
+changed_rows(Relation catalog, Oid index, ScanKey key)
+{
+	SysScanDesc scan = systable_beginscan(catalog, index, true, SnapshotAny, 1, key);
+	List *rows = NIL;
+	HeapTuple tuple;
+
+	while (HeapTupleIsValid(tuple = systable_getnext(scan)))
+	{
+		HeapTuple row = heap_copytuple(tuple);
+		uint16 mask = row->t_data->t_infomask;
+
+		if (committed_since_start(HeapTupleHeaderGetXmin(row->t_data)) ||
+			((mask & HEAP_XMAX_INVALID) == 0 && !HEAP_XMAX_IS_LOCKED_ONLY(mask) &&
+			 committed_since_start(HeapTupleHeaderGetUpdateXid(row->t_data))))
+			rows = lappend(rows, row);
+	}
+	systable_endscan(scan);
+	return rows;
+}
+
+static Oid
+oid_in(Relation catalog, HeapTuple row, AttrNumber attnum)
+{
+	bool isnull;
+
+	return DatumGetObjectId(heap_getattr(row, attnum, RelationGetDescr(catalog), &isnull));
+}
+
+/* 'index' begins with the name. */
+static bool
+has_changed_overload(Oid class_id, Oid index, const UsedName *name)
+{
+	Relation catalog = table_open(class_id, AccessShareLock);
+	bool changed = false;
+	ScanKeyData key;
+	ListCell *lc;
+
+	ScanKeyInit(&key, get_object_attnum_name(class_id), BTEqualStrategyNumber, F_NAMEEQ,
+				NameGetDatum(&name->name));
+	foreach (lc, changed_rows(catalog, index, &key))
+		changed |=
+			oid_in(catalog, lfirst(lc), get_object_attnum_namespace(class_id)) == name->schema &&
+			!superuser_arg(oid_in(catalog, lfirst(lc), get_object_attnum_owner(class_id)));
+	table_close(catalog, AccessShareLock);
+	return changed;
+}
+
+static bool
+type_exists(Oid type)
+{
+	return SearchSysCacheExists1(TYPEOID, ObjectIdGetDatum(type));
+}
+
+static bool
+has_changed_cast(void)
+{
+	Relation catalog = table_open(CastRelationId, AccessShareLock);
+	bool changed = false;
+	ScanKeyData key;
+	ListCell *lc;
+
+	ScanKeyInit(&key, Anum_pg_cast_oid, BTGreaterEqualStrategyNumber, F_OIDGE,
+				ObjectIdGetDatum(FirstNormalObjectId));
+	foreach (lc, changed_rows(catalog, CastOidIndexId, &key))
+	{
+		Form_pg_cast cast = (Form_pg_cast) GETSTRUCT((HeapTuple) lfirst(lc));
+
+		changed |= type_exists(cast->castsource) && type_exists(cast->casttarget) &&
+				   paxos_is_users_local_cast(cast);
+	}
+	table_close(catalog, AccessShareLock);
+	return changed;
+}
+
+/* A description of what has changed, or NULL. */
+static char *
+concurrent_change(void)
+{
+	ListCell *lc;
+
+	foreach (lc, names)
+	{
+		const UsedName *name = lfirst(lc);
+
+		if (has_changed_overload(ProcedureRelationId, ProcedureNameArgsNspIndexId, name) ||
+			has_changed_overload(OperatorRelationId, OperatorNameNspIndexId, name) ||
+			has_changed_overload(TypeRelationId, TypeNameNspIndexId, name))
+			return psprintf("a local object named \"%s\"", NameStr(name->name));
+	}
+	return has_changed_cast() ? pstrdup("a local cast") : NULL;
+}
+
+static void
+release(void)
+{
+	if (at_start != NULL)
+		UnregisterSnapshotFromOwner(at_start, TopTransactionResourceOwner);
+	at_start = NULL;
+	command = NULL;
+	names = NIL;
+}
+
+static void
+at_transaction_end(XactEvent event, void *arg)
+{
+	if (event == XACT_EVENT_PRE_COMMIT || event == XACT_EVENT_ABORT)
+		release();
+}
+
+void
+paxos_impostors_begin(const PaxosDdlOp *op)
+{
+	static bool registered = false;
+
+	if (!registered)
+		RegisterXactCallback(at_transaction_end, NULL);
+	registered = true;
+	release();
+	at_start = RegisterSnapshotOnOwner(GetLatestSnapshot(), TopTransactionResourceOwner);
+	command = op;
+	AcceptInvalidationMessages();
+}
+
+void
+paxos_impostors_end(void)
+{
+	char *change = at_start != NULL ? concurrent_change() : NULL;
+
+	release();
+	if (change != NULL)
+	{
+		paxos_err_forget();
+		ereport(ERROR, (errcode(ERRCODE_OBJECT_IN_USE),
+						errmsg("%s changed while a replicated definition was applied", change)));
+	}
+}
