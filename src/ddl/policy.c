@@ -14,8 +14,8 @@
  * altered policy is dropped and made anew.
  *
  * What a policy's expressions refer to must be there on every node, and must not be able to go
- * on one of them alone: the table's own columns, what is built in or of an extension, and types and
- * functions of all nodes; no other table.  Its roles are asked for on all members.
+ * on one of them alone: the table's own columns, what is built in or of an extension, and
+ * replicated objects; no other table.  Its roles are asked for on all members.
  *
  * A policy with a subquery depends on other relations, as a rule does.  In a replicated database it is
  * therefore a replicated object (ddl/object_statement.c), and does not come here.
@@ -51,6 +51,7 @@
 #include "base/scratch_name.h"
 #include "base/trial.h"
 #include "base/utility.h"
+#include "base/version.h"
 #include "command/command.h"
 #include "ddl/copy.h"
 #include "ddl/members.h"
@@ -62,6 +63,7 @@
 #include "deparse/table_rules.h"
 #include "tables/library.h"
 #include "tables/object.h"
+#include "tables/object_order.h"
 #include "tables/object_use.h"
 #include "tables/reparse.h"
 #include "tables/table.h"
@@ -140,6 +142,9 @@ check_parts(PaxosDdlOp *op, Oid policy, Oid copy)
 		if (d->refclassid == RelationRelationId && d->refobjid == copy)
 			continue;
 		ObjectAddressSet(other, d->refclassid, d->refobjid);
+		if (paxos_object_late(&other))
+			paxos_version_require(PAXOS_VERSION_1_2,
+								  "policies that use objects that depend on tables");
 		if (paxos_ddl_need_object(op, &other))
 			continue;
 		ereport(ERROR, (errcode(ERRCODE_FEATURE_NOT_SUPPORTED),

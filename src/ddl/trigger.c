@@ -202,30 +202,20 @@ check_trigger(PaxosDdlOp *op, Oid trigger, Oid table, Oid from, Oid function)
 	{
 		Form_pg_depend d = (Form_pg_depend) GETSTRUCT(tuple);
 		ObjectAddress other;
-		int64 id;
 
 		if ((d->refclassid == RelationRelationId && d->refobjid == table) ||
 			(d->refclassid == RelationRelationId && d->refobjid == from &&
 			 d->deptype == DEPENDENCY_AUTO) ||
 			(d->refclassid == ProcedureRelationId && d->refobjid == function &&
 			 !paxos_is_temporary_function(ProcedureRelationId, function)) ||
-			d->deptype == DEPENDENCY_INTERNAL ||
-			paxos_ddl_need_collation(op, d->refclassid, d->refobjid) ||
-			d->refobjid < FirstNormalObjectId)
+			d->deptype == DEPENDENCY_INTERNAL)
 			continue;
-		ObjectAddressSubSet(other, d->refclassid, d->refobjid, d->refobjsubid);
-		if ((d->refclassid == TypeRelationId || d->refclassid == ProcedureRelationId) &&
-			paxos_object_place(&other, &id) == PAXOS_PLACE_OBJECT)
-		{
-			paxos_object_need_use(op, id);
+		ObjectAddressSet(other, d->refclassid, d->refobjid);
+		if (paxos_object_is_sequence(&other))
+			paxos_ddl_not_supported("a sequence in the condition of a trigger",
+									"Use it in the trigger's function.");
+		if (paxos_ddl_need_object(op, &other))
 			continue;
-		}
-		if (d->refclassid != RelationRelationId && paxos_ddl_need_object(op, &other))
-		{
-			paxos_version_require(PAXOS_VERSION_1_2,
-								  "operators and extensions in trigger conditions");
-			continue;
-		}
 		ereport(ERROR, (errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 						errmsg("%s cannot be used by a trigger on a consensus table",
 							   getObjectDescription(&other, false)),

@@ -119,21 +119,19 @@ bool
 paxos_ddl_need_object(PaxosDdlOp *op, const ObjectAddress *other)
 {
 	Oid extension = paxos_extension_of(other->classId, other->objectId);
-	ObjectAddress object;
-	int64 altered;
 	int64 id;
 
-	if (paxos_ddl_need_collation(op, other->classId, other->objectId))
+	if (paxos_ddl_need_collation(op, other->classId, other->objectId) ||
+		other->objectId < FirstNormalObjectId)
 		return true;
 	if (paxos_extension_trusted(other->classId, other->objectId))
 	{
 		op->extensions = list_append_unique_oid(op->extensions, extension);
 		return true;
 	}
-	if (paxos_object_place(other, &id) != PAXOS_PLACE_OBJECT ||
-		(paxos_object_of_id(id, &object, &altered) && paxos_object_late(&object)))
+	if (paxos_object_place(other, &id) != PAXOS_PLACE_OBJECT)
 		return false;
-	paxos_object_need(op, id);
+	paxos_object_need_use(op, id);
 	return true;
 }
 

@@ -20,7 +20,7 @@ extern void paxos_ddl_check_collation(const char *column, Oid collation);
 /* If the object is a collation of the system, notes that all members need it, and returns true. */
 extern bool paxos_ddl_need_collation(PaxosDdlOp *op, Oid class_id, Oid object_id);
 
-/* The same, also for an object of an extension, and for a replicated one that a snapshot creates before the tables. */
+/* The same, also for an object of an extension, and for one that is built in or replicated. */
 extern bool paxos_ddl_need_object(PaxosDdlOp *op, const ObjectAddress *other);
 
 /* Raises an error if the name stands for a dropped column in a snapshot. */

@@ -30,6 +30,8 @@
 #include "catalog/pg_conversion.h"
 #include "catalog/pg_namespace.h"
 #include "catalog/pg_opclass.h"
+#include "catalog/pg_policy.h"
+#include "catalog/pg_trigger.h"
 #include "catalog/pg_type.h"
 #include "commands/defrem.h"
 #include "commands/tablecmds.h"
@@ -252,6 +254,16 @@ is_initial_public(const ObjectAddress *object)
 	return object->classId == NamespaceRelationId && object->objectId == PG_PUBLIC_NAMESPACE;
 }
 
+/* Triggers and policies are created after all objects, so they go before them.  Their table is dropped next. */
+static bool
+goes_before_objects(const ObjectAddress *user)
+{
+	int64 id;
+
+	return (user->classId == TriggerRelationId || user->classId == PolicyRelationId) &&
+		   paxos_object_place(user, &id) == PAXOS_PLACE_TABLE;
+}
+
 static void
 delete_all(List *ids)
 {
@@ -275,6 +287,14 @@ delete_all(List *ids)
 		parts = list_concat(parts, paxos_object_parts(&object));
 	}
 	paxos_object_check_users(parts);
+	foreach (lc, paxos_object_uses(parts))
+	{
+		const ObjectAddress *user = &((PaxosUse *) lfirst(lc))->user;
+
+		if (goes_before_objects(user) &&
+			paxos_lock_for_apply(paxos_object_relation(user), AccessExclusiveLock))
+			add_exact_object_address(user, targets);
+	}
 	performMultipleDeletions(targets, DROP_RESTRICT, PERFORM_DELETION_QUIETLY);
 	free_object_addresses(targets);
 	CommandCounterIncrement();
@@ -761,10 +781,11 @@ used_otherwise(const ObjectAddress *object, List *going)
 
 	foreach (lc, paxos_object_uses(paxos_object_parts(object)))
 	{
+		const ObjectAddress *user = &((PaxosUse *) lfirst(lc))->user;
 		int64 id;
 
-		if (paxos_object_place(&((PaxosUse *) lfirst(lc))->user, &id) != PAXOS_PLACE_OBJECT ||
-			!has_id(going, id))
+		if (!goes_before_objects(user) &&
+			(paxos_object_place(user, &id) != PAXOS_PLACE_OBJECT || !has_id(going, id)))
 			return true;
 	}
 	return false;
