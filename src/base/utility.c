@@ -110,22 +110,27 @@ fire_events(Node *stmt)
 	PG_END_TRY();
 }
 
-/* A DROP has a trial of its own (ddl/retry.c). */
 void
-paxos_utility_try_events(const PaxosUtility *u)
+paxos_utility_fire_events(Node *stmt)
 {
-	Node *stmt = u->pstmt->utilityStmt;
-
-	if ((shown && u->query_string == looked_at) || IsA(stmt, DropStmt) || paxos_trying ||
-		paxos_trial_runs(u->query_string) ||
-		(EventCacheLookup(EVT_DDLCommandStart) == NIL &&
-		 EventCacheLookup(EVT_DDLCommandEnd) == NIL))
+	if (EventCacheLookup(EVT_DDLCommandStart) == NIL && EventCacheLookup(EVT_DDLCommandEnd) == NIL)
 		return;
 	PAXOS_TRIAL();
 	{
 		fire_events(stmt);
 	}
 	PAXOS_END_TRIAL();
+}
+
+/* A DROP has a trial of its own (ddl/retry.c). */
+void
+paxos_utility_try_events(const PaxosUtility *u)
+{
+	Node *stmt = u->pstmt->utilityStmt;
+
+	if (!(shown && u->query_string == looked_at) && !IsA(stmt, DropStmt) && !paxos_trying &&
+		!paxos_trial_runs(u->query_string))
+		paxos_utility_fire_events(stmt);
 }
 
 Node *

@@ -37,6 +37,9 @@ extern void (*paxos_utility_tried)(void);
 /* Before a statement is sent: if it has had no trial, fires its event triggers in one, so that they can reject it. */
 extern void paxos_utility_try_events(const PaxosUtility *u);
 
+/* The same for a statement that is replaced by others. */
+extern void paxos_utility_fire_events(Node *stmt);
+
 /* Give it a statement of its own, a copy to be changed; returns that. */
 extern Node *paxos_utility_copy(PaxosUtility *u);
 

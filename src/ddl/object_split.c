@@ -10,6 +10,7 @@
  *	- DROP of replicated objects together with others: temporary ones or, with IF EXISTS, missing ones.
  *	- ALTER DEFAULT PRIVILEGES for several roles or schemas.
  *	- CREATE OPERATOR CLASS, which creates a family if it names none.
+ *	- DROP SCHEMA with extensions in it (ddl/extension_schema.c).
  *
  * Not its business: executing the parts.  Each is routed like any statement (hooks/guard.c).
  *
@@ -25,6 +26,7 @@
 #include "utils/lsyscache.h"
 
 #include "base/own_objects.h"
+#include "ddl/extension_schema.h"
 #include "ddl/object_statement.h"
 #include "ddl/object_split.h"
 #include "deparse/query.h"
@@ -339,7 +341,13 @@ paxos_split_statement(Node *stmt, List **parts)
 		case T_GrantStmt:
 			return split_grant((GrantStmt *) stmt, parts);
 		case T_DropStmt:
-			return split_drop((DropStmt *) stmt, parts);
+			if (((DropStmt *) stmt)->removeType == OBJECT_SCHEMA && paxos_replicates_all_ddl())
+				*parts = paxos_split_drop_schema((DropStmt *) stmt);
+			return *parts != NIL || split_drop((DropStmt *) stmt, parts);
+		case T_CreateSchemaStmt:
+			if (paxos_replicates_all_ddl())
+				*parts = paxos_split_recreate_schema((CreateSchemaStmt *) stmt);
+			return *parts != NIL;
 		case T_AlterDefaultPrivilegesStmt:
 			return split_default_privileges((AlterDefaultPrivilegesStmt *) stmt, parts);
 		case T_CreateOpClassStmt:

@@ -67,6 +67,10 @@ paxos_ddl_needs_own(const PaxosDdlOp *op)
 {
 	const PaxosCapture *set = paxos_capture_current();
 
+	/* An extension that it has dropped or moved still uses its schema, and other extensions, elsewhere. */
+	if ((op->kind == PAXOS_DDL_DROP_OBJECT || op->kind == PAXOS_DDL_EXTENSION) &&
+		paxos_number_is_open(paxos_table_altered(PAXOS_EXTENSIONS_CHANGED_IN)))
+		return true;
 	for (int i = 0; i < op->n_tables; i++)
 	{
 		if (paxos_number_is_open(op->table_ids[i]) ||

@@ -354,6 +354,7 @@ route_parts(const PaxosUtility *u, List *parts)
 
 		(void) paxos_utility_copy(&part);
 		part.pstmt->utilityStmt = lfirst(lc);
+		part.qc = NULL; /* the client gets the tag of its own statement */
 		if (list_length(parts) > 1)
 			part.context = PROCESS_UTILITY_QUERY;
 		route_statement(&part);

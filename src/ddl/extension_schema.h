@@ -1,0 +1,14 @@
+/*
+ * extension_schema.h
+ *	  DROP SCHEMA and CREATE SCHEMA for a schema with extensions in it (ddl/extension_schema.c).
+ */
+#ifndef PAXOS_DDL_EXTENSION_SCHEMA_H
+#define PAXOS_DDL_EXTENSION_SCHEMA_H
+
+#include "nodes/parsenodes.h"
+
+/* Each returns the statements that take its place, or NIL. */
+extern List *paxos_split_drop_schema(DropStmt *stmt);
+extern List *paxos_split_recreate_schema(CreateSchemaStmt *stmt);
+
+#endif /* PAXOS_DDL_EXTENSION_SCHEMA_H */
