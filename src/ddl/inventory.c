@@ -29,18 +29,15 @@
 static const char *const catalogs_query =
 	"SELECT oid::text FROM pg_class WHERE relnamespace = 'pg_catalog'::regnamespace"
 	" AND relkind = 'r' AND NOT relisshared AND relname NOT IN ('pg_amop', 'pg_amproc',"
-	" 'pg_constraint', 'pg_policy', 'pg_extension', 'pg_publication', 'pg_largeobject_metadata')";
+	" 'pg_constraint', 'pg_extension', 'pg_publication', 'pg_largeobject_metadata')";
 
 /*
- * One large object stands for all.  A publication counts where it depends on columns (hooks/statement.c).  A policy is
- * part of its table, unless it has a subquery (ddl/policy.c).
+ * One large object stands for all.  A publication counts where it depends on columns (hooks/statement.c).
  */
 static const char *const special_objects =
 	"(SELECT 'pg_largeobject'::regclass::oid, oid FROM pg_largeobject_metadata ORDER BY 2 LIMIT 1)"
 	" UNION ALL SELECT tableoid, oid FROM pg_publication_rel"
 	"  WHERE prattrs IS NOT NULL OR prqual IS NOT NULL"
-	" UNION ALL SELECT tableoid, oid FROM pg_policy"
-	"  WHERE strpos(concat(polqual, polwithcheck), '{SUBLINK ') > 0"
 	" UNION ALL SELECT tableoid, oid FROM pg_namespace"
 	"  WHERE oid = " CppAsString2(PG_PUBLIC_NAMESPACE);
 

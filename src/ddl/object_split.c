@@ -22,7 +22,9 @@
 #include "catalog/pg_class.h"
 #include "catalog/pg_proc.h"
 #include "commands/extension.h"
+#include "miscadmin.h"
 #include "nodes/makefuncs.h"
+#include "utils/acl.h"
 #include "utils/lsyscache.h"
 
 #include "base/own_objects.h"
@@ -330,6 +332,26 @@ split_operator_class(CreateOpClassStmt *stmt, List **parts)
 	return true;
 }
 
+/* A replicated sequence is always logged, so nothing is left of SET LOGGED and SET UNLOGGED. */
+static bool
+sets_persistence(const AlterTableStmt *stmt)
+{
+	AlterTableType clause = linitial_node(AlterTableCmd, stmt->cmds)->subtype;
+	Oid relid;
+
+	if (list_length(stmt->cmds) != 1 || (clause != AT_SetLogged && clause != AT_SetUnLogged))
+		return false;
+	relid = RangeVarGetRelid(stmt->relation, NoLock, true);
+	if (get_rel_relkind(relid) != RELKIND_SEQUENCE || !PaxosOwnsRelation(relid, GetUserId()) ||
+		(paxos_object_id(RelationRelationId, relid) == 0 &&
+		 !OidIsValid(paxos_consensus_owner(relid))))
+		return false;
+	if (clause == AT_SetUnLogged)
+		ereport(NOTICE, (errmsg("UNLOGGED is ignored for replicated sequence \"%s\"",
+								stmt->relation->relname)));
+	return true;
+}
+
 bool
 paxos_split_statement(Node *stmt, List **parts)
 {
@@ -350,6 +372,8 @@ paxos_split_statement(Node *stmt, List **parts)
 			return *parts != NIL;
 		case T_AlterDefaultPrivilegesStmt:
 			return split_default_privileges((AlterDefaultPrivilegesStmt *) stmt, parts);
+		case T_AlterTableStmt:
+			return sets_persistence((AlterTableStmt *) stmt);
 		case T_CreateOpClassStmt:
 			return split_operator_class((CreateOpClassStmt *) stmt, parts);
 		default:

@@ -40,7 +40,6 @@
 #include "ddl/object.h"
 #include "ddl/object_clauses.h"
 #include "ddl/object_statement.h"
-#include "ddl/policy.h"
 #include "ddl/restore.h"
 #include "ddl/retry.h"
 #include "ddl/split_table.h"
@@ -340,8 +339,7 @@ is_on_shared_relation(Node *stmt, Oid relid)
 	bool on_select = IsA(stmt, RuleStmt) && ((RuleStmt *) stmt)->event == CMD_SELECT;
 	ObjectAddress view;
 
-	if (!OidIsValid(relid) || (IsA(stmt, CreatePolicyStmt) &&
-							   (!paxos_policy_has_subquery(stmt) || paxos_table_id(relid) == 0)))
+	if (!OidIsValid(relid) || (IsA(stmt, CreatePolicyStmt) && paxos_table_id(relid) == 0))
 		return false;
 	if (is_shared_view(relid, &view))
 	{
@@ -646,8 +644,8 @@ names_public(ObjectType type, List *names)
 
 /*
  * Schema public is there from the start, and default privileges may have been set on each node.  They become
- * replicated with the first statement about them that the user may execute.  A policy becomes an object of
- * its own when it gets a subquery.
+ * replicated with the first statement about them that the user may execute.  An older policy becomes an object of
+ * its own when it is altered.
  */
 static bool
 find_adopted(Node *stmt, ObjectAddress *object)
@@ -660,7 +658,7 @@ find_adopted(Node *stmt, ObjectAddress *object)
 		return paxos_object_find(OBJECT_DEFACL, stmt, object) && !is_shared(object) &&
 			   has_privs_of_role(GetUserId(), paxos_object_owner(object));
 	if (IsA(stmt, AlterPolicyStmt))
-		return paxos_policy_has_subquery(stmt) && paxos_object_changed_by(stmt, &type, &name) &&
+		return paxos_object_changed_by(stmt, &type, &name) &&
 			   paxos_object_find(type, name, object) && !is_shared(object) &&
 			   paxos_table_id(paxos_object_relation(object)) != 0 &&
 			   has_privs_of_role(GetUserId(), paxos_object_owner(object));

@@ -17,8 +17,8 @@
  * on one of them alone: the table's own columns, what is built in or of an extension, and
  * replicated objects; no other table.  Its roles are asked for on all members.
  *
- * A policy with a subquery depends on other relations, as a rule does.  In a replicated database it is
- * therefore a replicated object (ddl/object_statement.c), and does not come here.
+ * In a replicated database a policy can also use tables and whole rows, as a rule can.  It is a replicated object there
+ * (ddl/object_statement.c), and does not come here.
  *
  * No state; at the slot: apply/alter.c.
  */
@@ -80,24 +80,6 @@ check_expression(HeapTuple tuple, Relation catalog, AttrNumber column)
 				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 				 errmsg("a policy of a consensus table cannot have a subquery"),
 				 errhint("Put the query into a function, or replicate the whole database.")));
-}
-
-static bool
-contains_subquery(Node *node, void *context)
-{
-	return node != NULL &&
-		   (IsA(node, SubLink) || raw_expression_tree_walker(node, contains_subquery, context));
-}
-
-bool
-paxos_policy_has_subquery(Node *stmt)
-{
-	if (IsA(stmt, CreatePolicyStmt))
-		return contains_subquery(((CreatePolicyStmt *) stmt)->qual, NULL) ||
-			   contains_subquery(((CreatePolicyStmt *) stmt)->with_check, NULL);
-	return IsA(stmt, AlterPolicyStmt) &&
-		   (contains_subquery(((AlterPolicyStmt *) stmt)->qual, NULL) ||
-			contains_subquery(((AlterPolicyStmt *) stmt)->with_check, NULL));
 }
 
 static void

@@ -12,7 +12,4 @@
 /* The same of CREATE, ALTER, DROP and RENAME of a policy (ddl/policy.c). */
 extern bool paxos_policy_statement(PaxosUtility *u);
 
-/* Is it a CREATE POLICY or ALTER POLICY with a subquery? */
-extern bool paxos_policy_has_subquery(Node *stmt);
-
 #endif /* PAXOS_DDL_POLICY_H */

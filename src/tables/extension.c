@@ -33,13 +33,31 @@
 #include "utils/syscache.h"
 
 #include "base/settings.h"
+#include "tables/cascade.h"
 #include "tables/extension.h"
+
+ObjectAddress
+paxos_extension_member(Oid class_id, Oid object_id)
+{
+	ObjectAddress object = {class_id, object_id, 0};
+
+	while (!OidIsValid(getExtensionOfObject(object.classId, object.objectId)))
+	{
+		ObjectAddress whole = paxos_cascade_whole(&object);
+
+		if (whole.objectSubId != 0 ||
+			(whole.classId == object.classId && whole.objectId == object.objectId))
+			break;
+		object = whole;
+	}
+	return object;
+}
 
 Oid
 paxos_extension_of(Oid class_id, Oid object_id)
 {
-	Oid element = class_id == TypeRelationId ? get_element_type(object_id) : InvalidOid;
-	Oid extension = getExtensionOfObject(class_id, OidIsValid(element) ? element : object_id);
+	ObjectAddress member = paxos_extension_member(class_id, object_id);
+	Oid extension = getExtensionOfObject(member.classId, member.objectId);
 
 	if (!OidIsValid(extension) || strcmp(get_extension_name(extension), "paxos_ext") == 0)
 		return InvalidOid;
@@ -54,8 +72,8 @@ paxos_extension_of(Oid class_id, Oid object_id)
 bool
 paxos_extension_trusted(Oid class_id, Oid object_id)
 {
-	Oid element = class_id == TypeRelationId ? get_element_type(object_id) : InvalidOid;
-	AttrNumber owner = get_object_attnum_owner(class_id);
+	ObjectAddress member = paxos_extension_member(class_id, object_id);
+	AttrNumber owner = get_object_attnum_owner(member.classId);
 	Relation catalog;
 	HeapTuple tuple;
 	bool isnull;
@@ -65,9 +83,9 @@ paxos_extension_trusted(Oid class_id, Oid object_id)
 		return false;
 	if (owner == InvalidAttrNumber)
 		return true;
-	catalog = table_open(class_id, AccessShareLock);
-	tuple = get_catalog_object_by_oid(catalog, get_object_attnum_oid(class_id),
-									  OidIsValid(element) ? element : object_id);
+	catalog = table_open(member.classId, AccessShareLock);
+	tuple =
+		get_catalog_object_by_oid(catalog, get_object_attnum_oid(member.classId), member.objectId);
 	if (HeapTupleIsValid(tuple))
 		trusted = superuser_arg(
 			DatumGetObjectId(heap_getattr(tuple, owner, RelationGetDescr(catalog), &isnull)));

@@ -5,12 +5,15 @@
 #ifndef PAXOS_TABLES_EXTENSION_H
 #define PAXOS_TABLES_EXTENSION_H
 
-#include "nodes/pg_list.h"
+#include "catalog/objectaddress.h"
 
 /*
- * The extension that an object belongs to, or, of an array type, that its elements
- * belong to; InvalidOid if none, or this one, whose objects no table may use.
+ * The object whose membership in an extension counts for this one.  That can be what it is an internal part of: array types
+ * and row types are no members before PostgreSQL 17, nor is the relation of a composite type.
  */
+extern ObjectAddress paxos_extension_member(Oid class_id, Oid object_id);
+
+/* The extension of that member; InvalidOid if none, or this one, whose objects no table may use. */
 extern Oid paxos_extension_of(Oid class_id, Oid object_id);
 
 /* The same, and is it what the extension has brought? */

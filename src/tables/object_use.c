@@ -485,9 +485,11 @@ paxos_object_need_table(PaxosDdlOp *op, int64 table_id)
 static bool
 comes_with_extension(const ObjectAddress *object, bool is_new)
 {
-	return OidIsValid(getExtensionOfObject(object->classId, object->objectId)) &&
-		   (!is_new || paxos_extension_trusted(object->classId, object->objectId) ||
-			paxos_is_own_object(object->classId, object->objectId));
+	ObjectAddress member = paxos_extension_member(object->classId, object->objectId);
+
+	return OidIsValid(getExtensionOfObject(member.classId, member.objectId)) &&
+		   (!is_new || paxos_extension_trusted(member.classId, member.objectId) ||
+			paxos_is_own_object(member.classId, member.objectId));
 }
 
 /* Learners read values of a type.  That must call no user's function, and succeed for every value that was stored. */

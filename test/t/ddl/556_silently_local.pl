@@ -18,7 +18,8 @@ is($node->sql(q{CREATE UNLOGGED TABLE l (id serial) USING heap; CREATE SEQUENCE 
 	'local tables have local sequences');
 is($node->sql(q{CREATE SEQUENCE s OWNED BY NONE; SELECT paxos_sequence_mode('s')}), 'ordered', 'OWNED BY NONE is replicated');
 is($node->sql(q{CREATE SEQUENCE o OWNED BY t.id; SELECT paxos_sequence_mode('o')}), 'ordered', 'OWNED BY a consensus table');
-$node->fails('ALTER SEQUENCE s SET UNLOGGED', '0A000', qr/./, 'SET UNLOGGED');
+like($node->try('ALTER SEQUENCE s SET LOGGED; ALTER SEQUENCE s SET UNLOGGED')->{err}, qr/\ANOTICE: .*UNLOGGED is ignored/, 'SET UNLOGGED is ignored');
+is($node->sql(q{SELECT relpersistence FROM pg_class WHERE relname = 's'}), 'p', 'and leaves the sequence logged');
 
 $node->sql(<<'END');
 SET paxos.ddl = 'tables';

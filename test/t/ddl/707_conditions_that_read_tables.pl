@@ -30,17 +30,19 @@ CREATE TRIGGER field BEFORE INSERT ON note FOR EACH ROW WHEN ((NEW.p).x > 0) EXE
 ALTER TABLE note ENABLE ROW LEVEL SECURITY;
 CREATE POLICY late ON note USING (is_member(team)) WITH CHECK (true);
 CREATE POLICY words ON note FOR SELECT USING (to_tsvector('english', (p).y) @@ 'dog');
+CREATE FUNCTION is_fifth(n note) RETURNS bool RETURN n.team = 5;
+CREATE POLICY whole ON note FOR SELECT USING (is_fifth(note) AND has_table_privilege('note'::regclass, 'insert'));
 SQL
 PaxosSchema::resync($c, $n2);
 PaxosSchema::same_after_snapshot($c);
-$n3->sql(q{INSERT INTO note VALUES (1, NULL), (2, (0, 'cats')), (3, (99, 'dogs')), (4, (0, 'dogs'))}, user => 'reader');
-is($n2->sql('SELECT team, seen FROM note ORDER BY 1', user => 'reader'), "1|t\n3|t\n4|", 'they work after a snapshot');
+$n3->sql(q{INSERT INTO note VALUES (1, NULL), (2, (0, 'cats')), (3, (99, 'dogs')), (4, (0, 'dogs')), (5, NULL), (6, NULL)}, user => 'reader');
+is($n2->sql('SELECT team, seen FROM note ORDER BY 1', user => 'reader'), "1|t\n3|t\n4|\n5|", 'they work after a snapshot');
 
 $n2->fails(q{CREATE TRIGGER t AFTER INSERT ON note WHEN (nextval('calls') > 0) EXECUTE FUNCTION see()},
 	'0A000', qr/sequence in the condition/, 'a sequence is rejected');
 $n2->fails('DROP TABLE member', '2BP01', qr/policy late on table note/, 'the table that they read cannot be dropped');
 $n2->sql('DROP TABLE member CASCADE; ALTER TYPE pair ADD ATTRIBUTE z int');
-is($c->same_everywhere(q{SELECT ARRAY(SELECT polname FROM pg_policy), ARRAY(SELECT tgname FROM pg_trigger WHERE tgrelid = 'note'::regclass)}, 'parts'),
-	'{words}|{field}', 'CASCADE drops them');
+is($c->same_everywhere(q{SELECT ARRAY(SELECT polname FROM pg_policy ORDER BY 1), ARRAY(SELECT tgname FROM pg_trigger WHERE tgrelid = 'note'::regclass)}, 'parts'),
+	'{whole,words}|{field}', 'CASCADE drops them');
 
 done_testing;

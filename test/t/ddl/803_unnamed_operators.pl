@@ -21,7 +21,8 @@ CREATE UNIQUE INDEX ON t (nullif(b, 'any')) WHERE a IS DISTINCT FROM 'x';
 CREATE FUNCTION mark() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN NEW.changed = true; RETURN NEW; END';
 CREATE TRIGGER mark BEFORE UPDATE ON t FOR EACH ROW WHEN ((OLD.b, OLD.h) IS DISTINCT FROM (NEW.b, NEW.h)) EXECUTE FUNCTION mark();
 CREATE FUNCTION differ(a citext, b citext) RETURNS bool RETURN a IS DISTINCT FROM b;
-CREATE VIEW v AS SELECT id, nullif(a, 'x') IS DISTINCT FROM nullif(b, 'y') AS nested, differ(a, b), nullif(a, b),
+CREATE FUNCTION both_of(a citext, b citext) RETURNS citext[] RETURN ARRAY[a, b];
+CREATE VIEW v AS SELECT id, both_of(a, b), nullif(a, 'x') IS DISTINCT FROM nullif(b, 'y') AS nested, differ(a, b), nullif(a, b),
     CASE a WHEN 'x' THEN 1 WHEN CASE b WHEN 'y' THEN 'z'::citext END THEN 2 END AS number,
     (SELECT count(*) FROM t u WHERE u.a IS NOT DISTINCT FROM t.a) FROM t;
 CREATE MATERIALIZED VIEW m AS SELECT nullif(a, 'x') IS NULL AS none, count(*) FROM t GROUP BY nullif(a, 'x');

@@ -196,7 +196,7 @@ is($n2->sql('INSERT INTO shop.complaint DEFAULT VALUES RETURNING ticket, item'),
 $n2->fails(q{INSERT INTO shop.item (name) VALUES ('SPOON')}, '23505', qr/item_name/, 'an index calls its function');
 $n2->fails(q{INSERT INTO shop.coupon VALUES ('much too long', 'sale')}, '23514', qr/domain/, 'and so does a domain');
 $n2->fails(q{INSERT INTO regular VALUES ('nobody')}, '23514', qr/domain/, 'also one that was replicated before');
-is($n2->sql(q{SELECT count(*) FROM paxos.object WHERE classid = 'pg_policy'::regclass}), 1, 'a policy with a subquery is an object');
+is($n2->sql(q{SELECT count(*) FROM paxos.object WHERE classid = 'pg_policy'::regclass}), 2, 'policies are objects');
 $n2->sql('ALTER TABLE shop.item ADD price shop.price; DROP TABLE shop.visit CASCADE');
 $n2->sql('ALTER TABLE shop.customer ADD vip boolean; DROP VIEW shop.revenue; ALTER TYPE shop.state ADD VALUE $$lost$$');
 $c->await_equal($n1, $n2);
