@@ -155,16 +155,20 @@ take_constraint_name(Oid copy, const FormData_pg_constraint *original)
 	CommandCounterIncrement();
 }
 
-/* The copy cannot have these defaults themselves, but what PostgreSQL allows depends on there being one. */
+/* Those that CREATE TABLE leaves out.  The copy cannot use another table's sequence, but what PostgreSQL allows depends on there being one. */
 static void
 imitate_late_defaults(Relation rel, const char *copy)
 {
 	for (AttrNumber attnum = 1; attnum <= RelationGetNumberOfAttributes(rel); attnum++)
 	{
-		if (OidIsValid(paxos_late_sequence(rel, attnum)))
-			paxos_ddl_run_text(
-				psprintf("ALTER TABLE %s ALTER COLUMN %s SET DEFAULT nextval(NULL)", copy,
-						 quote_identifier(get_attname(RelationGetRelid(rel), attnum, false))));
+		const char *expression = OidIsValid(paxos_late_sequence(rel, attnum))
+									 ? "nextval(NULL)"
+									 : paxos_late_default(rel, attnum);
+
+		if (expression != NULL)
+			paxos_ddl_run_text(psprintf(
+				"ALTER TABLE %s ALTER COLUMN %s SET DEFAULT %s", copy,
+				quote_identifier(get_attname(RelationGetRelid(rel), attnum, false)), expression));
 	}
 }
 

@@ -68,10 +68,12 @@
 #include "deparse/table.h"
 #include "deparse/table_query.h"
 #include "deparse/table_rules.h"
+#include "tables/cascade.h"
 #include "tables/constraint.h"
 #include "tables/extension.h"
 #include "tables/matview.h"
 #include "tables/object.h"
+#include "tables/object_order.h"
 #include "tables/object_use.h"
 #include "tables/ordered_sequence.h"
 #include "tables/owned_sequence.h"
@@ -401,6 +403,32 @@ paxos_late_sequence(Relation rel, AttrNumber attnum)
 	return sequence;
 }
 
+char *
+paxos_late_default(Relation rel, AttrNumber attnum)
+{
+	ObjectAddress part = {AttrDefaultRelationId, InvalidOid, 0};
+	ListCell *lc;
+
+	if (!TupleDescAttr(RelationGetDescr(rel), attnum - 1)->atthasdef)
+		return NULL;
+	part.objectId = GetAttrDefaultOid(RelationGetRelid(rel), attnum);
+	foreach (lc, paxos_dependencies_of(&part))
+	{
+		const FormData_pg_depend *d = lfirst(lc);
+
+		if (d->refclassid == ProcedureRelationId &&
+			paxos_object_late(&(ObjectAddress){d->refclassid, d->refobjid, 0}))
+		{
+			int nest_level = paxos_deparse_begin();
+			char *text = deparse_for(rel, paxos_ddl_default(rel, attnum));
+
+			AtEOXact_GUC(true, nest_level);
+			return text;
+		}
+	}
+	return NULL;
+}
+
 List *
 paxos_deparse_late_defaults(Relation rel)
 {
@@ -409,14 +437,21 @@ paxos_deparse_late_defaults(Relation rel)
 	for (AttrNumber attnum = 1; attnum <= RelationGetNumberOfAttributes(rel); attnum++)
 	{
 		Oid sequence = paxos_late_sequence(rel, attnum);
+		char *expression = paxos_late_default(rel, attnum);
 		char *head;
 		char *body;
 
-		if (!OidIsValid(sequence))
+		if (!OidIsValid(sequence) && expression == NULL)
 			continue;
-		head = psprintf("ALTER TABLE ONLY %s ALTER COLUMN %s SET DEFAULT nextval(",
+		head = psprintf("ALTER TABLE ONLY %s ALTER COLUMN %s SET DEFAULT %s",
 						paxos_qualified_name(RelationGetRelid(rel)),
-						quote_identifier(get_attname(RelationGetRelid(rel), attnum, false)));
+						quote_identifier(get_attname(RelationGetRelid(rel), attnum, false)),
+						expression != NULL ? expression : "nextval(");
+		if (expression != NULL)
+		{
+			statements = lappend(statements, head);
+			continue;
+		}
 		body = psprintf(
 			"BEGIN EXECUTE %s || quote_literal(pg_get_serial_sequence(%s, %s)) || ')'; END",
 			quote_literal_cstr(head),
@@ -579,7 +614,8 @@ deparse_column(StringInfo out, Relation rel, AttrNumber attnum, bool spread, con
 {
 	Form_pg_attribute att = TupleDescAttr(RelationGetDescr(rel), attnum - 1);
 	const char *name = NameStr(att->attname);
-	bool late = spread && OidIsValid(paxos_late_sequence(rel, attnum));
+	bool late = spread && (OidIsValid(paxos_late_sequence(rel, attnum)) ||
+						   paxos_late_default(rel, attnum) != NULL);
 	Oid serial = late ? InvalidOid : paxos_serial_sequence(rel, attnum);
 
 	paxos_ddl_check_type(name, att->atttypid);

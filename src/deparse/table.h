@@ -59,9 +59,13 @@ extern Oid paxos_default_sequence(Relation rel, AttrNumber attnum);
 
 /*
  * The same if the sequence belongs to a column, and CREATE TABLE cannot say so with "serial".  Each node has its own name for
- * it, so a snapshot sets these defaults afterwards, with the statements of the second function.
+ * it, so a snapshot sets these defaults afterwards, with the statements of paxos_deparse_late_defaults().
  */
 extern Oid paxos_late_sequence(Relation rel, AttrNumber attnum);
+
+/* The text of another default that has to wait for the tables, because a function that it calls does; or NULL. */
+extern char *paxos_late_default(Relation rel, AttrNumber attnum);
+
 extern List *paxos_deparse_late_defaults(Relation rel);
 
 /* A column's own default, or what it is generated from; NULL: it has none. */

@@ -466,9 +466,13 @@ paxos_ddl_check_dependencies(PaxosDdlOp *op, Oid relid, Oid parent)
 			{
 				ObjectAddress object;
 				int64 altered;
+				bool late = paxos_object_of_id(id, &object, &altered) && paxos_object_late(&object);
 
-				/* A newcomer makes it behind the tables. */
-				if (paxos_object_of_id(id, &object, &altered) && paxos_object_late(&object))
+				/* A snapshot creates it after the tables, and then sets the defaults that call it. */
+				if (late && d->refclassid == ProcedureRelationId && is_plain_default(d))
+					paxos_version_require(PAXOS_VERSION_1_2,
+										  "defaults that call functions that depend on tables");
+				else if (late)
 					ereport(ERROR, (errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 									errmsg("%s cannot be used by a consensus table",
 										   getObjectDescription(&other, false)),

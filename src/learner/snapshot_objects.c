@@ -26,6 +26,7 @@
 #include "catalog/dependency.h"
 #include "catalog/indexing.h"
 #include "catalog/namespace.h"
+#include "catalog/pg_attrdef.h"
 #include "catalog/pg_cast.h"
 #include "catalog/pg_conversion.h"
 #include "catalog/pg_namespace.h"
@@ -254,14 +255,13 @@ is_initial_public(const ObjectAddress *object)
 	return object->classId == NamespaceRelationId && object->objectId == PG_PUBLIC_NAMESPACE;
 }
 
-/* Triggers and policies are created after all objects, so they go before them.  Their table is dropped next. */
+/* Triggers, policies and defaults can be created after all objects, so they go before them.  Their table is dropped next. */
 static bool
-goes_before_objects(const ObjectAddress *user)
+goes_before_objects(const ObjectAddress *user, int64 *table_id)
 {
-	int64 id;
-
-	return (user->classId == TriggerRelationId || user->classId == PolicyRelationId) &&
-		   paxos_object_place(user, &id) == PAXOS_PLACE_TABLE;
+	return (user->classId == TriggerRelationId || user->classId == PolicyRelationId ||
+			user->classId == AttrDefaultRelationId) &&
+		   paxos_object_place(user, table_id) == PAXOS_PLACE_TABLE;
 }
 
 static void
@@ -290,9 +290,10 @@ delete_all(List *ids)
 	foreach (lc, paxos_object_uses(parts))
 	{
 		const ObjectAddress *user = &((PaxosUse *) lfirst(lc))->user;
+		int64 id;
 
-		if (goes_before_objects(user) &&
-			paxos_lock_for_apply(paxos_object_relation(user), AccessExclusiveLock))
+		if (goes_before_objects(user, &id) &&
+			paxos_lock_for_apply(paxos_table_relid(id), AccessExclusiveLock))
 			add_exact_object_address(user, targets);
 	}
 	performMultipleDeletions(targets, DROP_RESTRICT, PERFORM_DELETION_QUIETLY);
@@ -784,7 +785,7 @@ used_otherwise(const ObjectAddress *object, List *going)
 		const ObjectAddress *user = &((PaxosUse *) lfirst(lc))->user;
 		int64 id;
 
-		if (!goes_before_objects(user) &&
+		if (!goes_before_objects(user, &id) &&
 			(paxos_object_place(user, &id) != PAXOS_PLACE_OBJECT || !has_id(going, id)))
 			return true;
 	}

@@ -620,8 +620,8 @@ paxos_sql_snapshot_parts(PG_FUNCTION_ARGS)
 				rest = list_concat(rest, paxos_sequences_describe(part->relid));
 				afterwards = list_concat(afterwards, paxos_deparse_sequence_comments(part->relid));
 				afterwards = list_concat(afterwards, paxos_sequences_describe_ordered(part->relid));
-				afterwards = list_concat(afterwards, describe_links(rel));
 			}
+			afterwards = list_concat(afterwards, describe_links(rel));
 			if (rel->rd_rel->relkind == RELKIND_MATVIEW)
 				rest =
 					lcons(paxos_deparse_matview_state(part->relid, RelationIsPopulated(rel)), rest);

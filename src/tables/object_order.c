@@ -262,7 +262,7 @@ check_column_type(int64 id, const ObjectAddress *type, int64 late_id)
 	}
 }
 
-/* Does a default, generated column or CHECK constraint of a consensus table call it? */
+/* Does a generated column or CHECK constraint of a consensus table call it?  A snapshot can set a default later. */
 static bool
 is_called_by_table(const ObjectAddress *function, bool only_generated)
 {
@@ -271,18 +271,11 @@ is_called_by_table(const ObjectAddress *function, bool only_generated)
 	foreach (lc, paxos_object_uses(paxos_object_parts(function)))
 	{
 		const ObjectAddress *user = &((PaxosUse *) lfirst(lc))->user;
-		ObjectAddress column;
 		int64 id;
 
-		if ((user->classId != AttrDefaultRelationId && user->classId != ConstraintRelationId) ||
-			paxos_object_place(user, &id) != PAXOS_PLACE_TABLE)
-			continue;
-		if (!only_generated)
-			return true;
-		if (user->classId != AttrDefaultRelationId)
-			continue;
-		column = GetAttrDefaultColumnAddress(user->objectId);
-		if (get_attgenerated(column.objectId, (AttrNumber) column.objectSubId) != '\0')
+		if ((paxos_is_generation_expression(user) ||
+			 (user->classId == ConstraintRelationId && !only_generated)) &&
+			paxos_object_place(user, &id) == PAXOS_PLACE_TABLE)
 			return true;
 	}
 	return false;
@@ -301,7 +294,7 @@ check_called_function(int64 id, const ObjectAddress *function, int64 late_id)
 					(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 					 errmsg("%s would depend on a consensus table",
 							getObjectDescription(function, false)),
-					 errdetail("A default, generated column or constraint calls it, so a node that "
+					 errdetail("A generated column or constraint calls it, so a node that "
 							   "joins the cluster creates it before the tables."),
 					 errhint("Write the body of the function as a string."), paxos_err_decided()));
 	}

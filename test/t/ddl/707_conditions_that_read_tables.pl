@@ -1,4 +1,4 @@
-# Policies and the conditions of triggers can use any replicated object, also one that depends on a table itself.
+# Policies, defaults and the conditions of triggers can use a replicated function that depends on a table itself.
 use strict;
 use warnings;
 use PaxosCluster;
@@ -30,6 +30,13 @@ CREATE TRIGGER field BEFORE INSERT ON note FOR EACH ROW WHEN ((NEW.p).x > 0) EXE
 ALTER TABLE note ENABLE ROW LEVEL SECURITY;
 CREATE POLICY late ON note USING (is_member(team)) WITH CHECK (true);
 CREATE POLICY words ON note FOR SELECT USING (to_tsvector('english', (p).y) @@ 'dog');
+CREATE FUNCTION next_team() RETURNS int RETURN (SELECT max(team) + 1 FROM member);
+ALTER TABLE member ALTER team SET DEFAULT next_team(), ADD joined int DEFAULT next_team();
+CREATE TABLE guest (since int DEFAULT next_team()) INHERITS (member);
+CREATE FUNCTION first_team() RETURNS int RETURN 0;
+ALTER TABLE note ALTER team SET DEFAULT first_team();
+CREATE OR REPLACE FUNCTION first_team() RETURNS int RETURN (SELECT min(team) FROM member);
+ALTER TABLE member ALTER joined TYPE bigint;
 CREATE FUNCTION is_fifth(n note) RETURNS bool RETURN n.team = 5;
 CREATE POLICY whole ON note FOR SELECT USING (is_fifth(note) AND has_table_privilege('note'::regclass, 'insert'));
 SQL
@@ -38,6 +45,7 @@ PaxosSchema::same_after_snapshot($c);
 $n3->sql(q{INSERT INTO note VALUES (1, NULL), (2, (0, 'cats')), (3, (99, 'dogs')), (4, (0, 'dogs')), (5, NULL), (6, NULL)}, user => 'reader');
 is($n2->sql('SELECT team, seen FROM note ORDER BY 1', user => 'reader'), "1|t\n3|t\n4|\n5|", 'they work after a snapshot');
 
+is($n3->sql('INSERT INTO guest DEFAULT VALUES RETURNING team, joined, since'), '2|2|2', 'and so do defaults');
 $n2->fails(q{CREATE TRIGGER t AFTER INSERT ON note WHEN (nextval('calls') > 0) EXECUTE FUNCTION see()},
 	'0A000', qr/sequence in the condition/, 'a sequence is rejected');
 $n2->fails('DROP TABLE member', '2BP01', qr/policy late on table note/, 'the table that they read cannot be dropped');
