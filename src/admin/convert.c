@@ -29,6 +29,7 @@
 #include "admin/convert.h"
 #include "admin/obstacles.h"
 #include "apply/access_method.h"
+#include "apply/converted_code.h"
 #include "base/compat.h"
 #include "base/error.h"
 #include "base/require.h"
@@ -377,6 +378,16 @@ save_unlogged(const PaxosConversion *conversion)
 	return saved;
 }
 
+/* The step that checks the rows of the other tables has found these empty. */
+static void
+restore_unlogged(const List *saved)
+{
+	ListCell *lc;
+
+	foreach (lc, saved)
+		paxos_converted_check_rows(paxos_rewrite_restore(lfirst(lc)));
+}
+
 static void
 convert(PaxosConversion *conversion)
 {
@@ -418,8 +429,7 @@ convert(PaxosConversion *conversion)
 		paxos_code_check(lfirst(lc));
 		paxos_code_note_checked(lfirst(lc));
 	}
-	foreach (lc, unlogged)
-		paxos_rewrite_restore(lfirst(lc));
+	restore_unlogged(unlogged);
 
 	propagate_at_commit();
 	old = MemoryContextSwitchTo(TopTransactionContext);

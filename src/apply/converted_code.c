@@ -293,13 +293,22 @@ paxos_converted_check_values(Oid relid)
 }
 
 void
-paxos_converted_code_adopt(Oid relid)
+paxos_converted_check_rows(Oid relid)
 {
-	ListCell *lc;
+	PaxosPowers before = paxos_take_powers();
 
 	paxos_converted_check_values(relid);
 	if (may_be_misrouted(relid))
 		check_partition(relid);
+	paxos_give_back(before);
+}
+
+void
+paxos_converted_code_adopt(Oid relid)
+{
+	ListCell *lc;
+
+	paxos_converted_check_rows(relid);
 	foreach (lc, paxos_converted_code_indexes(relid))
 	{
 		if (paxos_lock_for_apply(lfirst_oid(lc), AccessExclusiveLock))

@@ -13,7 +13,11 @@ extern List *paxos_converted_code_indexes(Oid relid);
 /* Raises an error if ALTER TYPE has left values in this locked table that a node that joins would not get. */
 extern void paxos_converted_check_values(Oid relid);
 
-/* Call it when all objects have been recorded as replicated.  Raises an error if the rows do not fit the code. */
+/*
+ * Call these when all objects have been recorded as replicated.  The first raises an error if the rows do not fit the code.  The
+ * second also rebuilds indexes.
+ */
+extern void paxos_converted_check_rows(Oid relid);
 extern void paxos_converted_code_adopt(Oid relid);
 
 #endif /* PAXOS_APPLY_CONVERTED_CODE_H */

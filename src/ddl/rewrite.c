@@ -512,10 +512,11 @@ paxos_rewrite_save(Oid relid, int memory_kb)
 	return save_rows(NULL, makeNode(AlterTableStmt), relid, memory_kb);
 }
 
-void
+Oid
 paxos_rewrite_restore(PaxosRewrite *r)
 {
 	WITHOUT_DDL(restore_rows(r));
+	return r->relid;
 }
 
 /* ---- without a rewrite ---- */
@@ -612,6 +613,6 @@ paxos_alter_rewrite(PaxosAlter *s, const AlterTableStmt *stmt)
 						errhint("The statement might succeed if retried.")));
 	}
 	foreach (lc, rewrites)
-		paxos_rewrite_restore(lfirst(lc));
+		(void) paxos_rewrite_restore(lfirst(lc));
 	return true;
 }

@@ -18,12 +18,12 @@ extern bool paxos_alter_rewrite(PaxosAlter *s, const AlterTableStmt *stmt);
 
 /*
  * For another step that empties a table: the first function copies its rows, and the second inserts them again as part of the
- * write set.  The table must be locked in ACCESS EXCLUSIVE mode.
+ * write set, and returns its OID.  The table must be locked in ACCESS EXCLUSIVE mode.
  */
 typedef struct PaxosRewrite PaxosRewrite;
 
 extern PaxosRewrite *paxos_rewrite_save(Oid relid, int memory_kb);
-extern void paxos_rewrite_restore(PaxosRewrite *r);
+extern Oid paxos_rewrite_restore(PaxosRewrite *r);
 
 /*
  * For rows that were computed before their relation got its definition, and that are stored without the executor.  Raises
