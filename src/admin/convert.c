@@ -296,8 +296,8 @@ send_snapshot(PaxosConversion *conversion)
 		PaxosPowers before = paxos_take_powers();
 
 		paxos_database_apply(&turn_on.u.ddl, PX_OPEN_SLOT);
-		paxos_conversion_make_logged(conversion);
 		paxos_conversion_pretend(conversion);
+		paxos_conversion_make_logged(conversion);
 		paxos_snapshot_log_send(conversion, paxos_tables_among(conversion->objects), report_sent);
 		paxos_give_back(before);
 	}

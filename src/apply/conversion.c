@@ -290,8 +290,6 @@ adopt(const PaxosConversion *conversion, px_slot slot, bool pretend)
 	List *tables = NIL;
 	ListCell *lc;
 
-	if (!pretend)
-		paxos_conversion_make_logged(conversion);
 	foreach (lc, conversion->objects)
 	{
 		const PaxosConverted *object = lfirst(lc);
@@ -320,6 +318,10 @@ adopt(const PaxosConversion *conversion, px_slot slot, bool pretend)
 	/* Indexes and plans may have inlined functions that now have to be called (hooks/index_function.c). */
 	CacheInvalidateRelcacheAll();
 	CommandCounterIncrement();
+
+	/* This builds indexes, whose functions have their own search path only now. */
+	if (!pretend)
+		paxos_conversion_make_logged(conversion);
 	foreach (lc, tables)
 		paxos_converted_code_adopt(lfirst_oid(lc));
 }
