@@ -509,7 +509,7 @@ restore_rows(PaxosRewrite *r)
 PaxosRewrite *
 paxos_rewrite_save(Oid relid, int memory_kb)
 {
-	return save_rows(NULL, makeNode(AlterTableStmt), relid, memory_kb);
+	return save_rows(NULL, &(AlterTableStmt){.type = T_AlterTableStmt}, relid, memory_kb);
 }
 
 Oid
