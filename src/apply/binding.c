@@ -66,6 +66,7 @@
 #include "command/ddl_option.h"
 #include "deparse/query.h"
 #include "tables/function_rules.h"
+#include "tables/object.h"
 #include "tables/object_use.h"
 #include "tables/reparse.h"
 #include "tables/restriction.h"
@@ -226,6 +227,33 @@ paxos_binding_check_shell(ObjectWithArgs *name, const char *owner)
 			 errdetail(
 				 "A replicated operator would become the commutator or negator of a local one."),
 			 errhint("Drop the shell.")));
+}
+
+/* The owner of an impostor could drop it once it has been looked up, and leave nothing to object to. */
+static void
+require_existence(const ObjectAddress *used)
+{
+	if (getObjectIdentity(used, true) == NULL)
+		ereport(ERROR,
+				(errcode(ERRCODE_OBJECT_IN_USE),
+				 errmsg("an object was dropped while a replicated definition was bound to it")));
+}
+
+/* The planner substitutes them for the operator, although it has no dependency on them. */
+void
+paxos_binding_check_partners(const ObjectAddress *object, const char *owner)
+{
+	ListCell *lc;
+
+	foreach (lc, paxos_operator_partners(object))
+	{
+		ObjectAddress partner = {OperatorRelationId, lfirst_oid(lc), 0};
+
+		if (paxos_object_id(partner.classId, partner.objectId) != 0)
+			continue;
+		paxos_binding_check(&partner, owner);
+		require_existence(&partner);
+	}
 }
 
 static void

@@ -37,6 +37,9 @@ extern void paxos_binding_check_transfer(const ObjectAddress *object, const char
 /* The same for a shell that a new operator of this name would fill.  Here a superuser's will not do. */
 extern void paxos_binding_check_shell(ObjectWithArgs *name, const char *owner);
 
+/* The same for the commutator and negator of an operator that has just been created.  Other objects have none. */
+extern void paxos_binding_check_partners(const ObjectAddress *object, const char *owner);
+
 /* On the origin: adds PAXOS_OPTION_CASTS to the command, if it needs that. */
 extern void paxos_binding_send_casts(PaxosDdlOp *op);
 

@@ -821,6 +821,7 @@ create(const PaxosDdlOp *op, List *statements, int64 number, bool checking)
 		}
 		if (!paxos_object_find(type, name, &object))
 			elog(ERROR, "nothing was made by \"%s\"", op->sql);
+		paxos_binding_check_partners(&object, op->owner);
 		if (!replaces && paxos_version_of_statement() >= PAXOS_VERSION_1_2)
 			paxos_default_privileges_of_owner(&object);
 

@@ -612,6 +612,7 @@ load(const PaxosObjectPart *part)
 			run_definition(lfirst_node(RawStmt, lc)->stmt, part);
 		if (!paxos_object_find(type, name, &object))
 			elog(ERROR, "nothing was made by \"%s\"", part->definition);
+		paxos_binding_check_partners(&object, part->owner);
 		paxos_acl_reset(&object);
 	}
 	else if (is_initial_public(&object))

@@ -28,6 +28,7 @@
 #include "catalog/pg_language.h"
 #include "catalog/pg_namespace.h"
 #include "catalog/pg_opclass.h"
+#include "catalog/pg_operator.h"
 #include "catalog/pg_opfamily.h"
 #include "catalog/pg_policy.h"
 #include "catalog/pg_proc.h"
@@ -322,6 +323,17 @@ paxos_object_relatives(const ObjectAddress *object)
 	return classes;
 }
 
+List *
+paxos_operator_partners(const ObjectAddress *object)
+{
+	Oid self = object->objectId;
+	List *partners = object->classId == OperatorRelationId
+						 ? list_make2_oid(get_commutator(self), get_negator(self))
+						 : NIL;
+
+	return list_difference_oid(partners, list_make2_oid(InvalidOid, self));
+}
+
 static int
 compare_ids(const ListCell *a, const ListCell *b)
 {
@@ -586,7 +598,18 @@ paxos_object_needs(PaxosDdlOp *op, const ObjectAddress *object)
 void
 paxos_object_needs_new(PaxosDdlOp *op, const ObjectAddress *object)
 {
+	ListCell *lc;
+
 	find_needs(op, object, true);
+
+	/* Nothing depends on them, but their names must not pass to other operators before the slot. */
+	foreach (lc, paxos_operator_partners(object))
+	{
+		int64 id = paxos_object_id(OperatorRelationId, lfirst_oid(lc));
+
+		if (id != 0)
+			paxos_object_need_use(op, id);
+	}
 }
 
 /*

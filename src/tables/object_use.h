@@ -26,6 +26,9 @@ extern bool paxos_is_family_member(Oid class_id);
 /* The family of an operator class, or the replicated classes of a family: a statement about one can give members to the other. */
 extern List *paxos_object_relatives(const ObjectAddress *object);
 
+/* The OIDs of an operator's commutator and negator, unless that is the operator itself.  NIL for other objects. */
+extern List *paxos_operator_partners(const ObjectAddress *object);
+
 /* The other tables that lose a constraint trigger when this one is dropped, because it is in the FROM clause. */
 extern List *paxos_tables_with_triggers_from(Oid table);
 
