@@ -490,7 +490,15 @@ paxos_binding_check_noted(void)
 					ObjectIdGetDatum(id));
 		scan = systable_beginscan(depend, DependDependerIndexId, true, NULL, 2, key);
 		while (HeapTupleIsValid(tuple = systable_getnext(scan)))
-			check_reference((Form_pg_depend) GETSTRUCT(tuple));
+		{
+			Form_pg_depend d = (Form_pg_depend) GETSTRUCT(tuple);
+
+			check_reference(d);
+
+			/* PostgreSQL locks what a new dependency refers to only since its minor releases of 2026. */
+			if (TransactionIdIsCurrentTransactionId(HeapTupleHeaderGetXmin(tuple->t_data)))
+				require_existence(&(ObjectAddress){d->refclassid, d->refobjid, 0});
+		}
 		systable_endscan(scan);
 		if (unexpected != NIL)
 			check_casts((Node *) paxos_stored_trees(&(ObjectAddress){object->classId, id, 0}),
