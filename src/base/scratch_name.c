@@ -22,3 +22,9 @@ paxos_scratch_name(const char *purpose)
 		elog(ERROR, "could not generate a random name");
 	return psprintf("paxos_%s_%016" PRIx64, purpose, (uint64_t) number);
 }
+
+char *
+paxos_copy_schema(Oid nsp)
+{
+	return psprintf("%s_%u", paxos_scratch_name("trial"), nsp);
+}

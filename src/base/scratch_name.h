@@ -8,4 +8,7 @@
 /* "paxos_<purpose>_<16 hexadecimal digits>".  The digits are the same for the life of the process. */
 extern char *paxos_scratch_name(const char *purpose);
 
+/* The schema in which a trial has its copies of the tables of this one (ddl/copy.c). */
+extern char *paxos_copy_schema(Oid nsp);
+
 #endif /* PAXOS_BASE_SCRATCH_NAME_H */

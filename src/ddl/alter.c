@@ -49,6 +49,7 @@
 #include "apply/sequence.h"
 #include "apply/trigger.h"
 #include "base/compat.h"
+#include "base/scratch_name.h"
 #include "base/trial.h"
 #include "base/utility.h"
 #include "base/version.h"

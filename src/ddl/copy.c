@@ -87,12 +87,6 @@ paxos_copy_name(Oid relid)
 						-1);
 }
 
-char *
-paxos_copy_schema(Oid nsp)
-{
-	return psprintf("%s_%u", paxos_scratch_name("trial"), nsp);
-}
-
 Oid
 paxos_copy_of(Oid relid)
 {

@@ -31,7 +31,6 @@ extern Oid paxos_copy_for_key(Oid table, const char *schema, bool referenced);
 extern void paxos_copy_make(List *relids);
 extern Oid paxos_copy_of(Oid relid);
 extern RangeVar *paxos_copy_name(Oid relid);
-extern char *paxos_copy_schema(Oid nsp);
 extern void paxos_copy_make_schema(Oid nsp);
 
 #endif /* PAXOS_DDL_COPY_H */

@@ -69,6 +69,7 @@
 #include "utils/rel.h"
 
 #include "base/compat.h"
+#include "base/scratch_name.h"
 #include "base/trial.h"
 #include "base/utility.h"
 #include "base/version.h"

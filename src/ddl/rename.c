@@ -27,6 +27,7 @@
 #include "apply/alter.h"
 #include "apply/trigger.h"
 #include "base/compat.h"
+#include "base/scratch_name.h"
 #include "base/settings.h"
 #include "base/trial.h"
 #include "base/utility.h"

@@ -32,7 +32,10 @@
 #include "access/htup_details.h"
 #include "access/table.h"
 #include "access/transam.h"
+#include "catalog/namespace.h"
+#include "catalog/pg_authid.h"
 #include "catalog/pg_index.h"
+#include "catalog/pg_namespace.h"
 #include "catalog/pg_type.h"
 #include "funcapi.h"
 #include "nodes/nodeFuncs.h"
@@ -46,12 +49,14 @@
 #include "utils/typcache.h"
 
 #include "base/alarm.h"
+#include "base/scratch_name.h"
 #include "base/shmem.h"
 #include "command/portable.h"
 #include "deparse/query.h"
 #include "deparse/suspect.h"
 #include "replicated/database.h"
 #include "tables/composite.h"
+#include "tables/object.h"
 #include "tables/origin_only.h"
 #include "tables/table.h"
 
@@ -365,6 +370,19 @@ paxos_portable_suspects(void)
 	return all_suspects(NULL);
 }
 
+/* Is it that table, or the copy of it in a trial? */
+static bool
+stands_for(Oid relid, Oid table)
+{
+	ObjectAddress schema = {NamespaceRelationId, get_rel_namespace(relid), 0};
+
+	return relid == table ||
+		   (strcmp(get_rel_name(relid), get_rel_name(table)) == 0 &&
+			schema.objectId ==
+				get_namespace_oid(paxos_copy_schema(get_rel_namespace(table)), true) &&
+			paxos_object_owner(&schema) == BOOTSTRAP_SUPERUSERID);
+}
+
 static bool
 stands_already(const PaxosSuspect *new, List *old)
 {
@@ -375,8 +393,7 @@ stands_already(const PaxosSuspect *new, List *old)
 		const PaxosSuspect *s = lfirst(lc);
 
 		if (strcmp(s->kind, new->kind) == 0 && strcmp(s->name, new->name) == 0 &&
-			strcmp(s->expression, new->expression) == 0 &&
-			strcmp(get_rel_name(s->relid), get_rel_name(new->relid)) == 0)
+			strcmp(s->expression, new->expression) == 0 && stands_for(new->relid, s->relid))
 			return true;
 	}
 	return false;

@@ -16,7 +16,7 @@ extern const char *paxos_portable_row_trouble(Relation rel);
 
 /*
  * 0A000 if a table on trial has got a definition from which nodes would store different
- * values, or accept different rows; what a consensus table of its name has already may stay.
+ * values, or accept different rows; what the table that it is a copy of has already may stay.
  */
 extern void paxos_portable_check_table(Oid relid);
 
