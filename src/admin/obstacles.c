@@ -37,7 +37,6 @@
 #include "utils/guc.h"
 #include "utils/lsyscache.h"
 #include "utils/rel.h"
-#include "utils/resowner.h"
 #include "utils/snapmgr.h"
 
 #include "acceptor/caller.h"
@@ -51,6 +50,7 @@
 #include "base/compat.h"
 #include "base/scratch_name.h"
 #include "base/stand_aside.h"
+#include "base/subtransaction.h"
 #include "base/trial.h"
 #include "command/value_check.h"
 #include "core/px_table.h"
@@ -189,29 +189,11 @@ add_obstacle(Search *search, ErrorData *error)
 static ErrorData *
 error_of(void (*check)(void *arg), void *arg)
 {
-	MemoryContext caller = CurrentMemoryContext;
-	ResourceOwner owner = CurrentResourceOwner;
 	bool trying = paxos_trying;
-	ErrorData *volatile error = NULL;
+	ErrorData *error;
 
 	CHECK_FOR_INTERRUPTS();
-	BeginInternalSubTransaction(NULL);
-	MemoryContextSwitchTo(caller);
-	PG_TRY();
-	{
-		check(arg);
-		ReleaseCurrentSubTransaction();
-	}
-	PG_CATCH();
-	{
-		MemoryContextSwitchTo(caller);
-		error = CopyErrorData();
-		FlushErrorState();
-		RollbackAndReleaseCurrentSubTransaction();
-	}
-	PG_END_TRY();
-	MemoryContextSwitchTo(caller);
-	CurrentResourceOwner = owner;
+	error = paxos_catch_error(check, arg);
 	paxos_trying = trying;
 	if (error != NULL && !is_obstacle(error))
 		ReThrowError(error);

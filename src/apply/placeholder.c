@@ -21,13 +21,13 @@
 #include "catalog/namespace.h"
 #include "utils/acl.h"
 #include "utils/builtins.h"
-#include "utils/resowner.h"
 
 #include "apply/placeholder.h"
 #include "apply/role_catalog.h"
 #include "apply/statement.h"
 #include "base/error.h"
 #include "base/stand_aside.h"
+#include "base/subtransaction.h"
 #include "replicated/database.h"
 #include "tables/object_name.h"
 
@@ -110,31 +110,16 @@ is_of_definition(int sqlstate)
 		   category == ERRCODE_FEATURE_NOT_SUPPORTED;
 }
 
-/* Returns the error that the definition has raised, or NULL. */
-static ErrorData *
-try_definition(Node *stmt, const char *sql)
+typedef struct Definition
 {
-	MemoryContext context = CurrentMemoryContext;
-	ResourceOwner owner = CurrentResourceOwner;
-	ErrorData *volatile error = NULL;
+	Node *stmt;
+	const char *sql;
+} Definition;
 
-	BeginInternalSubTransaction(NULL);
-	PG_TRY();
-	{
-		paxos_ddl_run_statement(stmt, sql);
-		ReleaseCurrentSubTransaction();
-	}
-	PG_CATCH();
-	{
-		MemoryContextSwitchTo(context);
-		error = CopyErrorData();
-		FlushErrorState();
-		RollbackAndReleaseCurrentSubTransaction();
-	}
-	PG_END_TRY();
-	MemoryContextSwitchTo(context);
-	CurrentResourceOwner = owner;
-	return error;
+static void
+run_definition(void *definition)
+{
+	paxos_ddl_run_statement(((Definition *) definition)->stmt, ((Definition *) definition)->sql);
 }
 
 void
@@ -142,7 +127,7 @@ paxos_function_or_placeholder(CreateFunctionStmt *stmt, const char *sql)
 {
 	char *name = psprintf("%s()", quote_qualified_identifier(strVal(linitial(stmt->funcname)),
 															 strVal(llast(stmt->funcname))));
-	ErrorData *error = try_definition((Node *) stmt, sql);
+	ErrorData *error = paxos_catch_error(run_definition, &(Definition){(Node *) stmt, sql});
 
 	if (error == NULL)
 		return;

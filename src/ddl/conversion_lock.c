@@ -31,13 +31,13 @@
 #include "utils/guc.h"
 #include "utils/inval.h"
 #include "utils/rel.h"
-#include "utils/resowner.h"
 
 #include "apply/access_method.h"
 #include "apply/conversion.h"
 #include "apply/converted_code.h"
 #include "base/error.h"
 #include "base/shmem.h"
+#include "base/subtransaction.h"
 #include "ddl/conversion_lock.h"
 #include "ddl/inventory.h"
 #include "replicated/database.h"
@@ -61,6 +61,8 @@ typedef struct Locking
 	LOCKMODE first_mode;
 	Oid wanted; /* the last one that was requested */
 	LOCKMODE wanted_mode;
+	bool has_first;
+	List *objects; /* the result */
 } Locking;
 
 static LOCKTAG
@@ -131,51 +133,32 @@ lock_all(Locking *locking)
 	return objects;
 }
 
-/* False if it has released the locks again. */
-static bool
-try_to_lock(Locking *locking, List **objects)
+static void
+lock_first_and_all(void *arg)
 {
-	MemoryContext caller = CurrentMemoryContext;
-	ResourceOwner owner = CurrentResourceOwner;
-	ErrorData *volatile error = NULL;
-	volatile bool has_first = false;
+	Locking *locking = arg;
 
-	BeginInternalSubTransaction(NULL);
-	MemoryContextSwitchTo(caller);
-	PG_TRY();
-	{
-		acquire(locking, locking->first, locking->first_mode);
-		has_first = true;
-		*objects = lock_all(locking);
-		ReleaseCurrentSubTransaction();
-	}
-	PG_CATCH();
-	{
-		MemoryContextSwitchTo(caller);
-		error = CopyErrorData();
-		FlushErrorState();
-		RollbackAndReleaseCurrentSubTransaction();
-	}
-	PG_END_TRY();
-	MemoryContextSwitchTo(caller);
-	CurrentResourceOwner = owner;
-	if (error != NULL && !(has_first && error->sqlerrcode == ERRCODE_LOCK_NOT_AVAILABLE))
-		ReThrowError(error);
-	return error == NULL;
+	locking->has_first = false;
+	acquire(locking, locking->first, locking->first_mode);
+	locking->has_first = true;
+	locking->objects = lock_all(locking);
 }
 
 List *
 paxos_conversion_lock(bool dry_run)
 {
 	Locking locking = {.dry_run = dry_run, .first = SCHEMA_LOCK, .first_mode = ExclusiveLock};
-	List *objects = NIL;
+	ErrorData *error;
 
-	while (!try_to_lock(&locking, &objects))
+	/* An error releases the locks again. */
+	while ((error = paxos_catch_error(lock_first_and_all, &locking)) != NULL)
 	{
+		if (!locking.has_first || error->sqlerrcode != ERRCODE_LOCK_NOT_AVAILABLE)
+			ReThrowError(error);
 		locking.first = locking.wanted;
 		locking.first_mode = locking.wanted_mode;
 	}
-	return objects;
+	return locking.objects;
 }
 
 uint64

@@ -19,10 +19,10 @@
 #include "miscadmin.h"
 #include "utils/acl.h"
 #include "utils/lsyscache.h"
-#include "utils/resowner.h"
 
 #include "apply/statement.h"
 #include "base/compat.h"
+#include "base/subtransaction.h"
 #include "base/trial.h"
 #include "base/version.h"
 #include "ddl/owner_privileges.h"
@@ -67,32 +67,27 @@ execute_as(PaxosUtility *u, Oid role)
 	SetUserIdAndSecContext(user, security);
 }
 
+typedef struct Attempt
+{
+	PaxosUtility u;
+	Oid role;
+} Attempt;
+
+static void
+run_attempt(void *arg)
+{
+	Attempt *attempt = arg;
+
+	(void) paxos_utility_copy(&attempt->u);
+	execute_as(&attempt->u, attempt->role);
+}
+
 /* Returns false if the role lacks a privilege. */
 static bool
 attempt_as(PaxosUtility u, Oid role)
 {
-	MemoryContext context = CurrentMemoryContext;
-	ResourceOwner resource_owner = CurrentResourceOwner;
-	ErrorData *volatile error = NULL;
+	ErrorData *error = paxos_catch_error(run_attempt, &(Attempt){u, role});
 
-	(void) paxos_utility_copy(&u);
-	BeginInternalSubTransaction(NULL);
-	MemoryContextSwitchTo(context);
-	PG_TRY();
-	{
-		execute_as(&u, role);
-		ReleaseCurrentSubTransaction();
-	}
-	PG_CATCH();
-	{
-		MemoryContextSwitchTo(context);
-		error = CopyErrorData();
-		FlushErrorState();
-		RollbackAndReleaseCurrentSubTransaction();
-	}
-	PG_END_TRY();
-	MemoryContextSwitchTo(context);
-	CurrentResourceOwner = resource_owner;
 	if (error != NULL && error->sqlerrcode != ERRCODE_INSUFFICIENT_PRIVILEGE)
 		ReThrowError(error);
 	return error == NULL;

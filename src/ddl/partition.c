@@ -70,6 +70,7 @@
 
 #include "base/compat.h"
 #include "base/scratch_name.h"
+#include "base/subtransaction.h"
 #include "base/trial.h"
 #include "base/utility.h"
 #include "base/version.h"
@@ -560,6 +561,12 @@ follows_from_bounds(Relation rel, List *bounds, const char *name)
 		   predicate_implied_by(list_make1(eval_const_expressions(NULL, check)), bounds, true);
 }
 
+static void
+run_text(void *sql)
+{
+	paxos_ddl_run_text(sql);
+}
+
 /* What CONCURRENTLY adds, after the copy of the partition has been detached. */
 static void
 add_bound_check(PaxosDdlOp *op, Relation rel, List *bounds)
@@ -570,14 +577,20 @@ add_bound_check(PaxosDdlOp *op, Relation rel, List *bounds)
 	char *clause = psprintf("ADD CONSTRAINT %s CHECK (%s)", quote_identifier(name),
 							paxos_deparse_expression(rel, (Node *) make_ands_explicit(bounds)));
 	PaxosPowers before;
+	ErrorData *error;
 
 	AtEOXact_GUC(true, nest_level);
 
 	/* NOT VALID, so that nothing is evaluated with these privileges. */
 	before = paxos_take_powers();
-	paxos_ddl_run_text(psprintf("ALTER TABLE %s %s NOT VALID", paxos_qualified_name(copy), clause));
+	error = paxos_catch_error(
+		run_text, psprintf("ALTER TABLE %s %s NOT VALID", paxos_qualified_name(copy), clause));
 	paxos_give_back(before);
-	if (!follows_from_bounds(rel, bounds, name))
+
+	/* An implicit cast can also make an operator ambiguous. */
+	if (error != NULL && error->sqlerrcode != ERRCODE_AMBIGUOUS_FUNCTION)
+		ReThrowError(error);
+	if (error != NULL || !follows_from_bounds(rel, bounds, name))
 	{
 		ereport(NOTICE, (errmsg("table \"%s\" gets no check constraint for its partition bounds",
 								RelationGetRelationName(rel)),

@@ -76,7 +76,7 @@ ALTER INDEX i SET TABLESPACE pg_default;
 SQL
 
 # Schema public is not replicated yet.  It holds the extension, but is no local object.
-$n1->fails('DROP SCHEMA IF EXISTS nosuch, public CASCADE', '2BP01', qr/extension paxos_ext is in it/, 'schema public and one that does not exist');
+like($n1->try('BEGIN; DROP SCHEMA IF EXISTS nosuch, public CASCADE; SELECT 42; ROLLBACK')->{out}, qr/^42$/m, 'schema public and one that does not exist');
 
 same('DDL on what does not exist, in a transaction', qr/\A1\n.*relation "nosuch" does not exist\n/s, <<'SQL');
 \set ON_ERROR_ROLLBACK on

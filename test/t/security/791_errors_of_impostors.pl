@@ -18,13 +18,16 @@ $n1->sql($_)
   q{CREATE FUNCTION audit() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RETURN NEW; END'};
 $n2->sql_after_barrier('SELECT');
 
+# Other nodes try a policy in advance, unless its transaction has changed the table.
+sub unasked { my ($sql) = @_; return $sql =~ /^CREATE POLICY/ ? "BEGIN; ALTER TABLE t ALTER id SET STATISTICS 5; $sql; COMMIT" : $sql }
+
 # Node 2 has the object while node 1 executes the statement.
 sub with_local
 {
 	my ($object, $definition, $sql) = @_;
 	my $at = $n2->log_size;
 	$n2->sql("$LOCAL; CREATE $object $definition", %guest);
-	$n1->sql("SET paxos.table_locks = local; $sql");
+	$n1->sql("SET paxos.table_locks = local; " . unasked($sql));
 	my $applied = $n1->sql('SELECT applied FROM paxos.status');
 	my $objects = sub { $n2->log_since($at) =~ /is local to this node|belongs to role "guest"/ };
 	PaxosCluster::poll('node 2 to meet the command', sub { $objects->() || $n2->sql("SELECT applied >= $applied FROM paxos.status") eq 't' });

@@ -47,12 +47,11 @@ for (
 	'ALTER TABLE fixed.t ALTER id ADD GENERATED ALWAYS AS IDENTITY',
 	q{CREATE INDEX ON t (id) WHERE m = 'ok'},
 	'CREATE TABLE u (LIKE t)',
-	q{CREATE POLICY p ON t USING (m = 'ok')},
 	'ALTER TABLE child ALTER parent TYPE bigint')
 {
 	$n1->fails($_, '42501', qr/permission denied/, $_, %app);
 }
-$n1->sql($_, %app) for 'ALTER TABLE fixed.t ADD n int', 'CREATE INDEX ON t (m)', 'GRANT REFERENCES ON parent TO app',
+$n1->sql($_, %app) for 'ALTER TABLE fixed.t ADD n int', 'CREATE INDEX ON t (m)', q{CREATE POLICY p ON t USING (m = 'ok')}, 'GRANT REFERENCES ON parent TO app',
   'ALTER TABLE child ALTER parent TYPE bigint', 'INSERT INTO fixed.t VALUES (1, 2)';
 $away->start;
 $away->poll_sql('SELECT can_write FROM paxos_health()');
