@@ -10,7 +10,7 @@
  * keeps their rows in the catalogs, even dead ones.  If another transaction has written such a row by the end, the command
  * is tried again, whatever its outcome was.
  *
- * State: the command that is being applied, with that snapshot and the names that it has used.
+ * State: the command that is being applied, with that snapshot, the names that it has used and their overloads.
  */
 #include "postgres.h"
 
@@ -42,6 +42,7 @@
 #include "tables/cascade.h"
 #include "tables/extension.h"
 #include "tables/function_rules.h"
+#include "tables/mention.h"
 #include "tables/object.h"
 #include "tables/object_use.h"
 #include "tables/resolution.h"
@@ -55,7 +56,8 @@ typedef struct UsedName
 
 static Snapshot at_start = NULL;
 static const PaxosDdlOp *command = NULL;
-static List *names = NIL; /* of UsedName *, in TopTransactionContext */
+static List *names = NIL;                 /* of UsedName *, in TopTransactionContext */
+static PaxosImpostors *of_command = NULL; /* those that its text names, likewise */
 
 /* ---- before a statement ---- */
 
@@ -227,6 +229,44 @@ find_cast(void)
 }
 
 /* Whatever is not built in has a qualified name in a command. */
+static PaxosImpostors
+overloads_in_text(const char *sql)
+{
+	PaxosImpostors found = {0};
+	HTAB *mentions = paxos_mentions_create();
+
+	for (const char *p = strchr(sql, '.'); p != NULL; p = strchr(p + 1, '.'))
+	{
+		char *name = first_name(p + 1);
+
+		if (paxos_mention_is_first(mentions, name, 0))
+			find_overloads(&found, name, true);
+	}
+	hash_destroy(mentions);
+	return found;
+}
+
+static char *
+keep(const char *objection)
+{
+	return objection != NULL ? MemoryContextStrdup(TopTransactionContext, objection) : NULL;
+}
+
+/* A command can have thousands of statements, each of which comes with the whole text. */
+static PaxosImpostors
+overloads_in_command(void)
+{
+	if (of_command == NULL)
+	{
+		PaxosImpostors found = overloads_in_text(command->sql);
+
+		found = (PaxosImpostors){keep(found.of_definition), keep(found.of_rows)};
+		of_command = MemoryContextAlloc(TopTransactionContext, sizeof(found));
+		*of_command = found;
+	}
+	return *of_command;
+}
+
 PaxosImpostors
 paxos_impostors_of(const Node *stmt, const char *sql)
 {
@@ -236,8 +276,7 @@ paxos_impostors_of(const Node *stmt, const char *sql)
 
 	if (command == NULL || IsA(stmt, CreateFunctionStmt))
 		return found;
-	for (const char *p = strchr(sql, '.'); p != NULL; p = strchr(p + 1, '.'))
-		find_overloads(&found, first_name(p + 1), true);
+	found = sql == command->sql ? overloads_in_command() : overloads_in_text(sql);
 	table = converted_table(stmt);
 	foreach (lc, OidIsValid(table) ? find_all_inheritors(table, NoLock, NULL) : NIL)
 		find_overloads_in_table(&found, lfirst_oid(lc));
@@ -380,6 +419,7 @@ release(void)
 	at_start = NULL;
 	command = NULL;
 	names = NIL;
+	of_command = NULL;
 }
 
 static void

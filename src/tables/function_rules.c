@@ -70,6 +70,7 @@
 #include "tables/composite.h"
 #include "tables/extension.h"
 #include "tables/function_rules.h"
+#include "tables/mention.h"
 #include "tables/object.h"
 #include "tables/object_use.h"
 
@@ -281,8 +282,11 @@ add_schema(List *objects, const char *name)
 static List *
 add_named(List *objects, int cache, Oid class_id, const char *name)
 {
-	CatCList *rows = SearchSysCacheList1(cache, CStringGetDatum(name));
+	CatCList *rows;
 
+	if (!paxos_name_exists(class_id, name))
+		return objects;
+	rows = SearchSysCacheList1(cache, CStringGetDatum(name));
 	for (int i = 0; i < rows->n_members; i++)
 	{
 		bool isnull;
@@ -321,8 +325,10 @@ paxos_function_is_polymorphic(Oid function)
 }
 
 static List *
-add_word(List *objects, const char *word, char next)
+add_word(List *objects, HTAB *mentions, const char *word, char next)
 {
+	if (!paxos_mention_is_first(mentions, word, next == '.' || next == '(' ? next : 0))
+		return objects;
 	if (next == '.')
 		return add_schema(objects, word);
 	if (next == '(')
@@ -348,11 +354,13 @@ List *
 paxos_function_names(Oid function)
 {
 	HeapTuple row = row_of(function);
+	HTAB *mentions;
 	List *objects;
 	ListCell *lc;
 
 	if (is_compiled(row) || text_of(row, Anum_pg_proc_prosqlbody) != NULL)
 		return NIL;
+	mentions = paxos_mentions_create();
 	objects = add_named(NIL, OPERNAMENSP, OperatorRelationId, "="); /* of CASE, IN and NULLIF */
 	foreach (lc, schemas_of(row))
 		objects = add_schema(objects, lfirst(lc));
@@ -361,13 +369,16 @@ paxos_function_names(Oid function)
 		int n = word_length(p);
 
 		if (n > 0 && n < NAMEDATALEN)
-			objects = add_word(
-				objects, p[n] == '"' ? pnstrdup(p, n) : downcase_identifier(p, n, false, false),
-				p[n + strspn(p + n, "\" \t\r\n")]);
-		else if (n == 0 && (n = (int) strspn(p, OPERATOR_CHARACTERS)) > 0 && n < NAMEDATALEN)
+			objects =
+				add_word(objects, mentions,
+						 p[n] == '"' ? pnstrdup(p, n) : downcase_identifier(p, n, false, false),
+						 p[n + strspn(p + n, "\" \t\r\n")]);
+		else if (n == 0 && (n = (int) strspn(p, OPERATOR_CHARACTERS)) > 0 && n < NAMEDATALEN &&
+				 paxos_mention_is_first(mentions, pnstrdup(p, n), 0))
 			objects = add_named(objects, OPERNAMENSP, OperatorRelationId, pnstrdup(p, n));
 		p += Max(n, 1);
 	}
+	hash_destroy(mentions);
 	foreach (lc, objects)
 	{
 		const ObjectAddress *object = lfirst(lc);

@@ -43,6 +43,7 @@
 #include "base/compat.h"
 #include "tables/function_rules.h"
 #include "tables/number.h"
+#include "tables/mention.h"
 #include "tables/object.h"
 #include "tables/object_use.h"
 #include "tables/resolution.h"
@@ -92,10 +93,12 @@ static List *
 overloads_named(Oid class_id, Oid schema, const char *name)
 {
 	bool functions = class_id == ProcedureRelationId;
-	CatCList *named =
-		SearchSysCacheList1(functions ? PROCNAMEARGSNSP : OPERNAMENSP, CStringGetDatum(name));
+	CatCList *named;
 	List *found = NIL;
 
+	if (!paxos_name_exists(class_id, name))
+		return NIL;
+	named = SearchSysCacheList1(functions ? PROCNAMEARGSNSP : OPERNAMENSP, CStringGetDatum(name));
 	for (int i = 0; i < named->n_members; i++)
 	{
 		const void *row = GETSTRUCT(&named->members[i]->tuple);
@@ -130,6 +133,7 @@ overloads_mentioned(const char *sql)
 	core_yyscan_t scanner = scanner_init(sql, &extra, &ScanKeywords, ScanKeywordTokens);
 	core_YYSTYPE value;
 	YYLTYPE starts[4] = {0}; /* of the last tokens */
+	HTAB *mentions = paxos_mentions_create();
 	List *found = NIL;
 	int token;
 
@@ -147,12 +151,13 @@ overloads_mentioned(const char *sql)
 			list_length(names) != 2)
 			continue;
 		schema = get_namespace_oid(linitial(names), true);
-		if (!OidIsValid(schema))
+		if (!OidIsValid(schema) || !paxos_mention_is_first(mentions, lsecond(names), schema))
 			continue;
 		found = list_concat(found, overloads_named(ProcedureRelationId, schema, lsecond(names)));
 		found = list_concat(found, overloads_named(OperatorRelationId, schema, lsecond(names)));
 	} while (token != 0);
 	scanner_finish(scanner);
+	hash_destroy(mentions);
 	return found;
 }
 
