@@ -291,8 +291,8 @@ check_dependents(Oid relid)
 			Form_pg_depend d = (Form_pg_depend) GETSTRUCT(tuple);
 			ObjectAddress other;
 
-			/* what goes with it, in whichever way, is part of it; publications may list it */
-			if (d->deptype != DEPENDENCY_NORMAL ||
+			/* what else goes with it is part of it; publications may list it */
+			if ((d->deptype != DEPENDENCY_NORMAL && !paxos_is_from_of_trigger(d)) ||
 				(d->classid == RelationRelationId && d->objid == relid) ||
 				(d->classid == ConstraintRelationId && !is_type &&
 				 is_constraint_of(d->objid, relid)) ||

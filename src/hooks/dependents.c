@@ -270,7 +270,8 @@ may_hold_converted(const FormData_pg_depend *d)
 {
 	Oid relid;
 
-	if (d->deptype != DEPENDENCY_NORMAL || d->refobjid < FirstNormalObjectId)
+	if ((d->deptype != DEPENDENCY_NORMAL && !paxos_is_from_of_trigger(d)) ||
+		d->refobjid < FirstNormalObjectId)
 		return false;
 	if (d->refclassid != TypeRelationId && d->refclassid != RelationRelationId)
 		return d->refclassid == ConstraintRelationId ||

@@ -78,9 +78,8 @@ paxos_is_family_member(Oid class_id)
 		   class_id == AccessMethodProcedureRelationId;
 }
 
-/* A constraint trigger is dropped with the table in its FROM clause, but is no part of that. */
-static bool
-is_from_of_trigger(const FormData_pg_depend *d)
+bool
+paxos_is_from_of_trigger(const FormData_pg_depend *d)
 {
 	return d->classid == TriggerRelationId && d->refclassid == RelationRelationId &&
 		   d->deptype == DEPENDENCY_AUTO &&
@@ -101,7 +100,7 @@ links_by_triggers(Oid table, bool to_it)
 
 		foreach (lc, user->classId == TriggerRelationId ? paxos_dependencies_of(user) : NIL)
 		{
-			if (is_from_of_trigger(lfirst(lc)) &&
+			if (paxos_is_from_of_trigger(lfirst(lc)) &&
 				(((Form_pg_depend) lfirst(lc))->refobjid == table) == to_it)
 				links = lappend(links, lfirst(lc));
 		}
@@ -140,7 +139,7 @@ whole_of(const ObjectAddress *part, ObjectAddress *whole)
 	{
 		Form_pg_depend d = (Form_pg_depend) GETSTRUCT(tuple);
 
-		if (is_from_of_trigger(d))
+		if (paxos_is_from_of_trigger(d))
 			continue;
 		if (d->deptype == DEPENDENCY_INTERNAL ||
 			(attached && d->deptype == DEPENDENCY_AUTO &&

@@ -7,6 +7,7 @@
 #define PAXOS_TABLES_OBJECT_USE_H
 
 #include "catalog/objectaddress.h"
+#include "catalog/pg_depend.h"
 #include "nodes/pg_list.h"
 
 #include "command/command.h"
@@ -28,6 +29,9 @@ extern List *paxos_object_relatives(const ObjectAddress *object);
 
 /* The OIDs of an operator's commutator and negator, unless that is the operator itself.  NIL for other objects. */
 extern List *paxos_operator_partners(const ObjectAddress *object);
+
+/* A constraint trigger is dropped with the table in its FROM clause, but is no part of that. */
+extern bool paxos_is_from_of_trigger(const FormData_pg_depend *d);
 
 /* The other tables that lose a constraint trigger when this one is dropped, because it is in the FROM clause. */
 extern List *paxos_tables_with_triggers_from(Oid table);

@@ -16,10 +16,11 @@ for my $ddl (
 	'CREATE TEMP TABLE holder (r %s[])',
 	q{CREATE TEMP TABLE holder (i int DEFAULT nextval('%s_id_seq'))},
 	q{CREATE TEMP TABLE holder (r regclass DEFAULT '%s_pkey')},
+	'CREATE TABLE holder (i int); CREATE CONSTRAINT TRIGGER k AFTER INSERT ON holder FROM %s FOR EACH ROW EXECUTE FUNCTION suppress_redundant_updates_trigger()',
 	'CREATE TABLE holder (r %s)')
 {
 	my $table = 't' . ++$i;
-	$n->sql("CREATE TABLE $table (id serial PRIMARY KEY, v int)");
+	$n->sql("CREATE TABLE $table (id serial PRIMARY KEY, v int); GRANT TRIGGER ON $table TO guest");
 	is($guest->query('BEGIN; ' . sprintf($ddl, $table)), '', sprintf($ddl, $table));
 	my $conversion = $n->start_sql("ALTER TABLE $table SET ACCESS METHOD paxos");
 	PaxosCluster::poll('the conversion waits', sub { !$n->running_sql($conversion) || $n->sql('SELECT count(*) FROM pg_locks WHERE NOT granted') });
