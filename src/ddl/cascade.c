@@ -22,6 +22,7 @@
 #include "catalog/pg_depend.h"
 #include "catalog/pg_type.h"
 #include "miscadmin.h"
+#include "storage/lmgr.h"
 #include "utils/builtins.h"
 #include "utils/guc.h"
 #include "utils/inval.h"
@@ -103,11 +104,19 @@ reserve_table(int64 table_id)
 	return paxos_ddl_reserve(&op);
 }
 
+/* Nor a type or view.  Every command about it needs the local lock, whether or not there are cluster-wide ones. */
 static bool
-reserve_object(const ObjectAddress *object)
+reserve_object(const ObjectAddress *object, int64 id)
 {
+	PaxosDdlOp op = {.kind = PAXOS_DDL_ALTER_OBJECT, .schema = "", .sql = ""};
+
+	op.owner = GetUserNameFromId(GetUserId(), false);
+	paxos_object_need(&op, id);
 	paxos_ddl_continue_as_transaction();
-	return paxos_ddl_lock_before_trial(object);
+	if (!paxos_ddl_reserve(&op))
+		return false;
+	LockDatabaseObject(object->classId, object->objectId, 0, AccessExclusiveLock);
+	return true;
 }
 
 static bool
@@ -146,7 +155,7 @@ paxos_cascade_drop_part(const PaxosUse *use)
 		return false;
 
 	paxos_ddl_try_drop();
-	if (!(place == PAXOS_PLACE_TABLE ? reserve_table(id) : reserve_object(&holder)) ||
+	if (!(place == PAXOS_PLACE_TABLE ? reserve_table(id) : reserve_object(&holder, id)) ||
 		!still_exists(use))
 	{
 		CHECK_FOR_INTERRUPTS();
