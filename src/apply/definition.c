@@ -79,11 +79,13 @@
 #include "replicated/watermark.h"
 #include "session/queue.h"
 #include "session/yield.h"
+#include "tables/cascade.h"
 #include "tables/foreign_key.h"
 #include "tables/inheritance.h"
 #include "tables/object_use.h"
 #include "tables/ordered_sequence.h"
 #include "tables/own_triggers.h"
+#include "tables/resolution.h"
 #include "apply/sequence_follow.h"
 #include "tables/sequence.h"
 #include "tables/table.h"
@@ -554,6 +556,23 @@ apply_drop_table(const PaxosDdlOp *op, int64 altered)
 	note_partners_altered(partners, altered);
 }
 
+/* A definition can have come to name it since the statement was tried.  Version 1.1 drops that, too. */
+static void
+check_index_unused(Oid index)
+{
+	PG_TRY();
+	{
+		paxos_cascade_restrict(paxos_append_address(NIL, RelationRelationId, index));
+	}
+	PG_CATCH();
+	{
+		if (geterrcode() == ERRCODE_DEPENDENT_OBJECTS_STILL_EXIST)
+			(void) paxos_err_decided();
+		PG_RE_THROW();
+	}
+	PG_END_TRY();
+}
+
 static void
 apply_drop_index(const PaxosDdlOp *op)
 {
@@ -578,6 +597,8 @@ apply_drop_index(const PaxosDdlOp *op)
 						errmsg("index \"%s\" does not exist", rv->relname), paxos_err_decided()));
 	}
 	paxos_fkey_check_drop_index(table, index, true);
+	if (stmt->behavior == DROP_RESTRICT && paxos_version_of_statement() >= PAXOS_VERSION_1_2)
+		check_index_unused(index);
 	if (paxos_pending_retire(op, table, index))
 		return;
 	for (int i = 1; i < op->n_tables; i++)
@@ -678,6 +699,7 @@ apply_definition(const PaxosDdlOp *op, px_slot at_slot, uint32 index, const Paxo
 		case PAXOS_DDL_DROP_INDEX:
 			check_altered(op, AccessExclusiveLock);
 			apply_drop_index(op);
+			paxos_objects_purge(); /* CASCADE */
 			note_all_altered(op, PaxosTableId(at_slot, index));
 			break;
 		case PAXOS_DDL_ALTER:

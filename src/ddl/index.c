@@ -57,8 +57,11 @@
 #include "deparse/query.h"
 #include "deparse/table.h"
 #include "deparse/table_rules.h"
+#include "tables/cascade.h"
+#include "tables/inheritance.h"
 #include "tables/library.h"
 #include "tables/parsed_text.h"
+#include "tables/resolution.h"
 #include "tables/table.h"
 
 /* The name PostgreSQL would choose: table, columns, "idx". */
@@ -375,6 +378,27 @@ typedef struct DropIndex
 	bool has_waited; /* for the transactions that use the table */
 } DropIndex;
 
+/* The command does not list other tables, so it cannot drop a materialized view, or change their defaults. */
+static void
+check_users_of_index(Oid index, Oid table, DropBehavior behavior)
+{
+	List *named = paxos_append_address(NIL, RelationRelationId, index);
+	List *others;
+
+	if (behavior == DROP_RESTRICT)
+	{
+		paxos_cascade_restrict(named);
+		return;
+	}
+	others = list_difference_oid(paxos_cascade_tables(named), paxos_with_partitions(table));
+	if (others != NIL)
+		ereport(ERROR,
+				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+				 errmsg("cannot drop index %s with CASCADE: the definition of \"%s\" uses it",
+						paxos_relation_name(index), paxos_relation_name(linitial_oid(others))),
+				 errhint("Drop what uses it first, in a separate statement.")));
+}
+
 static bool
 drop_index(PaxosUtility *u, void *arg)
 {
@@ -403,6 +427,7 @@ drop_index(PaxosUtility *u, void *arg)
 	paxos_refuse_pending_index(index);
 	check_not_required(index);
 	paxos_fkey_check_drop_index(table, index, false);
+	check_users_of_index(index, table, stmt->behavior);
 
 	op.kind = PAXOS_DDL_DROP_INDEX;
 	op.schema = paxos_schema_of(index);
@@ -414,8 +439,9 @@ drop_index(PaxosUtility *u, void *arg)
 		op.n_tables = 1;
 		op.table_ids = &table_id;
 	}
-	op.sql = psprintf("DROP INDEX %s%s", stmt->missing_ok ? "IF EXISTS " : "",
-					  quote_qualified_identifier(op.schema, paxos_relation_name(index)));
+	op.sql = psprintf("DROP INDEX %s%s%s", stmt->missing_ok ? "IF EXISTS " : "",
+					  quote_qualified_identifier(op.schema, paxos_relation_name(index)),
+					  stmt->behavior == DROP_CASCADE ? " CASCADE" : "");
 
 	/* A reader's plan may rely on a unique index without scanning it, so readers have to finish first. */
 	if (stmt->concurrent && !is_unique(index) && paxos_concurrently_possible())

@@ -424,7 +424,6 @@ parts_of_drop(const DropStmt *stmt)
 			parts = list_concat(parts, drop_foreign_keys(index));
 		*part = *stmt;
 		part->objects = list_make1(lfirst(lc));
-		part->behavior = DROP_RESTRICT;
 		parts = lappend(parts, part);
 	}
 	return parts;

@@ -21,10 +21,13 @@
 #include "catalog/pg_attrdef.h"
 #include "catalog/pg_cast.h"
 #include "catalog/pg_class.h"
-#include "catalog/pg_constraint.h"
 #include "catalog/pg_depend.h"
 #include "catalog/pg_namespace.h"
+#include "catalog/pg_operator.h"
+#include "catalog/pg_policy.h"
 #include "catalog/pg_proc.h"
+#include "catalog/pg_rewrite.h"
+#include "catalog/pg_trigger.h"
 #include "catalog/pg_type.h"
 #include "miscadmin.h"
 #include "nodes/nodeFuncs.h"
@@ -262,42 +265,72 @@ check_column_type(int64 id, const ObjectAddress *type, int64 late_id)
 	}
 }
 
-/* Does a generated column or CHECK constraint of a consensus table call it?  A snapshot can set a default later. */
+/* Can a snapshot create this part of a table after the object that it uses, if that comes after the tables? */
 static bool
-is_called_by_table(const ObjectAddress *function, bool only_generated)
+can_wait(const PaxosUse *use)
 {
-	ListCell *lc;
-
-	foreach (lc, paxos_object_uses(paxos_object_parts(function)))
-	{
-		const ObjectAddress *user = &((PaxosUse *) lfirst(lc))->user;
-		int64 id;
-
-		if ((paxos_is_generation_expression(user) ||
-			 (user->classId == ConstraintRelationId && !only_generated)) &&
-			paxos_object_place(user, &id) == PAXOS_PLACE_TABLE)
-			return true;
-	}
-	return false;
+	if (use->user.classId == AttrDefaultRelationId)
+		return use->used.classId == ProcedureRelationId &&
+			   !paxos_is_generation_expression(&use->user);
+	return use->user.classId == TriggerRelationId || use->user.classId == PolicyRelationId ||
+		   use->user.classId == RewriteRelationId;
 }
 
-/* A table calls this function, so it must exist before the tables do. */
-static void
-check_called_function(int64 id, const ObjectAddress *function, int64 late_id)
+/* A part of a consensus table that needs the object before the tables exist; NULL if none. */
+static const ObjectAddress *
+early_user(const ObjectAddress *object)
 {
 	ListCell *lc;
 
-	foreach (lc, paxos_object_order(list_make1(&id)))
+	foreach (lc, paxos_object_uses(paxos_object_parts(object)))
+	{
+		const PaxosUse *use = lfirst(lc);
+		int64 id;
+
+		if (!can_wait(use) && paxos_object_place(&use->user, &id) == PAXOS_PLACE_TABLE)
+			return &use->user;
+	}
+	return NULL;
+}
+
+static void
+check_used_object(int64 id, const ObjectAddress *object, int64 late_id)
+{
+	const ObjectAddress *user = early_user(object);
+	ListCell *lc;
+
+	foreach (lc, user != NULL ? paxos_object_order(list_make1(&id)) : NIL)
 	{
 		if (((PaxosOrderedObject *) lfirst(lc))->id == late_id)
 			ereport(ERROR,
 					(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 					 errmsg("%s would depend on a consensus table",
-							getObjectDescription(function, false)),
-					 errdetail("A generated column or constraint calls it, so a node that "
-							   "joins the cluster creates it before the tables."),
-					 errhint("Write the body of the function as a string."), paxos_err_decided()));
+							getObjectDescription(object, false)),
+					 errdetail("A node that joins the cluster creates it before the tables, "
+							   "because %s uses it.",
+							   getObjectDescription(user, false)),
+					 errhint("Use a function whose body is a string."), paxos_err_decided()));
 	}
+}
+
+/* Does a generated column of a consensus table call this function or operator? */
+static bool
+is_called_by_generated_column(const ObjectAddress *object)
+{
+	ListCell *lc;
+
+	foreach (lc, paxos_object_uses(paxos_object_parts(object)))
+	{
+		const ObjectAddress *user = &((PaxosUse *) lfirst(lc))->user;
+		int64 id;
+
+		if (user->classId == OperatorRelationId
+				? object->classId == ProcedureRelationId && is_called_by_generated_column(user)
+				: paxos_is_generation_expression(user) &&
+					  paxos_object_place(user, &id) == PAXOS_PLACE_TABLE)
+			return true;
+	}
+	return false;
 }
 
 const PaxosOrderedObject *
@@ -332,12 +365,12 @@ paxos_object_check_order(int64 id)
 			continue;
 		if (object.classId == TypeRelationId && paxos_object_type_trouble(object.objectId) == NULL)
 			check_column_type(other, &object, id);
-		if (object.classId == ProcedureRelationId && is_called_by_table(&object, false))
-			check_called_function(other, &object, id);
+		if (object.classId != NamespaceRelationId)
+			check_used_object(other, &object, id);
 	}
 	if (changed->address.classId == ProcedureRelationId &&
 		func_volatile(changed->address.objectId) != PROVOLATILE_IMMUTABLE &&
-		is_called_by_table(&changed->address, true))
+		is_called_by_generated_column(&changed->address))
 		ereport(ERROR,
 				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 				 errmsg("%s must remain immutable", getObjectDescription(&changed->address, false)),
