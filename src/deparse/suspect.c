@@ -370,14 +370,15 @@ paxos_portable_suspects(void)
 	return all_suspects(NULL);
 }
 
-/* Is it that table, or the copy of it in a trial? */
+/* Is it that table, or the copy of it in a trial?  The table is not locked, and can have been dropped. */
 static bool
 stands_for(Oid relid, Oid table)
 {
 	ObjectAddress schema = {NamespaceRelationId, get_rel_namespace(relid), 0};
+	const char *name = get_rel_name(table);
 
 	return relid == table ||
-		   (strcmp(get_rel_name(relid), get_rel_name(table)) == 0 &&
+		   (name != NULL && strcmp(get_rel_name(relid), name) == 0 &&
 			schema.objectId ==
 				get_namespace_oid(paxos_copy_schema(get_rel_namespace(table)), true) &&
 			paxos_object_owner(&schema) == BOOTSTRAP_SUPERUSERID);
