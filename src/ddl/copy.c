@@ -9,8 +9,8 @@
  *
  * They are made as the extension's owner would, so that no privilege of the user's is in
  * the way, and no event trigger sees it; each belongs to the owner of its table, so what the user
- * may do to the one he may do to the other.  Policies are copied, too; foreign keys and triggers
- * are left out.
+ * may do to the one he may do to the other.  Policies are copied, too; foreign keys, triggers
+ * and replicated objects are left out.
  *
  * No state; the schemas are named by the process, and nobody else sees them.
  */

@@ -193,7 +193,8 @@ drop(PaxosUtility *u, PaxosDdlOp *op, Change *change)
 		List *cascade = paxos_cascade_from(check_drop(stmt, change->extensions));
 
 		/* The command itself looks for users that have come while these waited for their locks. */
-		if (!paxos_object_drop_users(u, paxos_extension_parts(going)) ||
+		if ((stmt->behavior == DROP_CASCADE &&
+			 !paxos_object_drop_users(u, paxos_extension_parts(going))) ||
 			!send_command(u, op, paxos_queue_defined()))
 			return false;
 		paxos_ddl_notice_cascade(cascade);

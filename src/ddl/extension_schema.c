@@ -46,16 +46,20 @@ static const char *const extensions_query =
 	" FROM pg_extension WHERE extnamespace = $1 AND extname <> '" PAXOS_EXTENSION "'"
 	" HAVING count(*) > 0";
 
-/* Tables go first, or they would lose their columns one by one. */
+/*
+ * Tables go first, or they would lose their columns one by one.  DROP AGGREGATE has its own syntax for arguments, and the
+ * statements for operator classes and families take a single name.
+ */
 static const char *const contents_query =
-	"SELECT format('DROP %s IF EXISTS %s CASCADE', replace(o.type, ' object', ''),"
+	"SELECT format('DROP %s IF EXISTS %s CASCADE', replace(replace(o.type, ' object', ''), 'aggregate', 'routine'),"
 	"  string_agg(o.identity, ', ' ORDER BY d.objid))"
 	" FROM pg_depend d, pg_identify_object(d.classid, d.objid, 0) o"
 	" WHERE (d.refclassid, d.refobjid, d.deptype) = ('pg_namespace'::regclass, $1, 'n')"
 	"  AND o.type <> 'extension' AND o.identity IS NOT NULL"
 	"  AND NOT EXISTS (SELECT FROM pg_depend p WHERE (p.classid, p.objid, p.objsubid) ="
 	"   (d.classid, d.objid, 0) AND p.deptype IN ('i', 'e'))"
-	" GROUP BY o.type ORDER BY o.type <> 'table', max(d.objid) DESC";
+	" GROUP BY o.type, CASE WHEN o.type LIKE 'operator %' THEN d.objid END"
+	" ORDER BY o.type <> 'table', max(d.objid) DESC";
 
 static const char *const privileges_query =
 	"SELECT format('ALTER DEFAULT PRIVILEGES FOR ROLE %s IN SCHEMA %s REVOKE ALL ON %s FROM %s',"
@@ -148,11 +152,14 @@ paxos_split_recreate_schema(CreateSchemaStmt *stmt)
 	const char *schema;
 	const char *owner;
 	List *dropped;
+	Oid nsp;
 
 	if (stmt->schemaname == NULL || stmt->schemaElts != NIL)
 		return NIL;
-	dropped = paxos_ddl_texts_of(own_query, owned_schema(stmt->schemaname));
-	if (dropped == NIL || strcmp(linitial(dropped), "true") != 0)
+	nsp = owned_schema(stmt->schemaname);
+	dropped = paxos_ddl_texts_of(own_query, nsp);
+	if (dropped == NIL || strcmp(linitial(dropped), "true") != 0 ||
+		paxos_ddl_texts_of(contents_query, nsp) != NIL)
 		return NIL;
 	schema = quote_identifier(stmt->schemaname);
 	owner = quote_identifier(GetUserNameFromId(

@@ -14,7 +14,7 @@
 
 /*
  * The statements that make the policies of a table, or the one of this name, for a table that
- * is written so; in the caller's memory.
+ * is written so; in the caller's memory.  Policies that are replicated objects are left out.
  */
 List *
 paxos_policies_of(Oid table, const char *written, const char *name)
@@ -29,6 +29,8 @@ paxos_policies_of(Oid table, const char *written, const char *name)
 		nulls[2] = ' ';
 	}
 	return paxos_ddl_texts(
-		"SELECT statement FROM paxos.policies_of($1, $2) WHERE name = $3 OR $3 IS NULL", 3, types,
-		args, nulls);
+		"SELECT statement FROM paxos.policies_of($1, $2) WHERE (name = $3 OR $3 IS NULL)"
+		" AND name NOT IN (SELECT polname FROM pg_policy p JOIN paxos.object o"
+		"  ON (o.classid, o.objid) = (p.tableoid, p.oid) WHERE polrelid = $1)",
+		3, types, args, nulls);
 }

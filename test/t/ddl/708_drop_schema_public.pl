@@ -24,6 +24,7 @@ CREATE TABLE part_1 PARTITION OF part DEFAULT;
 CREATE FUNCTION first(a "A b") RETURNS int RETURN (SELECT min(id) FROM part);
 CREATE PROCEDURE nothing() LANGUAGE sql AS '';
 CREATE AGGREGATE total(int) (sfunc = int4pl, stype = int);
+CREATE AGGREGATE tally(*) (sfunc = int8inc, stype = int8, initcond = 0);
 CREATE OPERATOR <+> (function = int4pl, leftarg = int, rightarg = int);
 CREATE VIEW v AS TABLE "A b";
 CREATE MATERIALIZED VIEW m AS TABLE v;
@@ -39,8 +40,11 @@ sub load { $n1->sql($_, user => 'app') for split /;\n/, $schema; return }
 
 load();
 $n1->sql('CREATE SCHEMA outside; CREATE TABLE outside.t (id int REFERENCES "A b", name citext); CREATE VIEW outside.v AS TABLE v');
+$n1->sql(qq{CREATE OPERATOR CLASS $_ FOR TYPE int USING hash AS OPERATOR 1 =, FUNCTION 1 hashint4(int)}) for qw(one two);
 my $full = $n1->sql($contents);
 $n2->fails('CREATE SCHEMA public', '42P06', qr/already exists/, 'the schema exists', user => 'app');
+$n2->fails('BEGIN; REVOKE ALL ON SCHEMA public FROM PUBLIC, other, pg_database_owner CASCADE; CREATE SCHEMA public; COMMIT',
+	'42P06', qr/already exists/, 'even without privileges');
 $n2->fails('DROP SCHEMA public', '2BP01', qr/other objects depend on it/, 'and is not empty', user => 'app');
 $n2->fails('DROP SCHEMA public CASCADE', '42501', qr/must be owner/, 'only its owner can drop it', user => 'other');
 $n1->sql(q{CREATE FUNCTION outside.veto() RETURNS event_trigger LANGUAGE plpgsql AS 'BEGIN RAISE EXCEPTION $$veto$$; END'});

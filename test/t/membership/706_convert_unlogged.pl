@@ -25,11 +25,11 @@ INSERT INTO client (queue, leader, notes) VALUES ('mail', 1, repeat('x', 100000)
 INSERT INTO hit VALUES (nextval('tick')), (5);
 CREATE FUNCTION same(n int) RETURNS int IMMUTABLE LANGUAGE sql AS 'SELECT n';
 CREATE FUNCTION unqualified(n int) RETURNS int IMMUTABLE LANGUAGE sql AS 'SELECT same(n)';
-CREATE INDEX ON client (unqualified(leader));
 ALTER TABLE client ADD CHECK (notes <> 'short') NOT VALID;
 CREATE FUNCTION refuse() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RAISE EXCEPTION $$fired$$; END';
 CREATE TRIGGER refuse BEFORE INSERT OR TRUNCATE ON leader EXECUTE FUNCTION refuse();
 SQL
+$n1->sql('CREATE INDEX ON client (unqualified(leader))') if $n1->sql('SHOW server_version_num') < 170_000;
 $n1->sql('CREATE UNLOGGED TABLE parts (n int PRIMARY KEY) PARTITION BY LIST (n)') if $n1->sql('SHOW server_version_num') < 180_000;
 my $rows = q{SELECT (SELECT array_agg((id, queue, twice, length(notes)) ORDER BY id) FROM client), ARRAY(TABLE hit), ARRAY(SELECT id FROM leader)};
 my $unlogged = q{SELECT count(*) FROM pg_class WHERE relpersistence = 'u' AND relname NOT LIKE 'notification%'
