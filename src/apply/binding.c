@@ -39,6 +39,7 @@
 #include "catalog/pg_operator.h"
 #include "catalog/pg_proc.h"
 #include "catalog/pg_trigger.h"
+#include "catalog/pg_type.h"
 #include "miscadmin.h"
 #include "nodes/makefuncs.h"
 #include "nodes/nodeFuncs.h"
@@ -65,6 +66,7 @@
 #include "base/version.h"
 #include "command/ddl_option.h"
 #include "deparse/query.h"
+#include "tables/cascade.h"
 #include "tables/function_rules.h"
 #include "tables/object.h"
 #include "tables/object_use.h"
@@ -79,10 +81,24 @@ static List *own_operators = NIL; /* OIDs, in TopTransactionContext */
 
 static const char *expected_casts = NULL; /* in TopTransactionContext */
 
+/* PostgreSQL gives the constructors of a range type to a superuser, although any role can create and name them. */
+static ObjectAddress
+standing_for(const ObjectAddress *object)
+{
+	ObjectAddress whole = *object;
+
+	if (whole.classId != ProcedureRelationId)
+		return whole;
+	whole = paxos_cascade_whole(&whole);
+	return whole.classId == TypeRelationId ? paxos_cascade_whole(&whole) : whole; /* multirange */
+}
+
 /* InvalidOid if it has no owner.  '*is_new' says that this transaction has created or altered it. */
 static Oid
-owner_of(const ObjectAddress *object, bool *is_new)
+owner_of(const ObjectAddress *part, bool *is_new)
 {
+	ObjectAddress whole = standing_for(part);
+	const ObjectAddress *object = &whole;
 	Relation catalog;
 	HeapTuple tuple;
 	Oid owner = InvalidOid;

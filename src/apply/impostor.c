@@ -117,7 +117,7 @@ note_name(Oid schema, const char *name)
 	MemoryContextSwitchTo(caller);
 }
 
-/* The local function of an ordinary role never is (hooks/user_code.c).  No call is taken for a cast to a row type. */
+/* A local function that is not trusted never is (hooks/user_code.c).  No call is taken for a cast to a row type. */
 static bool
 can_be_executed(const ObjectAddress *object)
 {
@@ -128,7 +128,7 @@ can_be_executed(const ObjectAddress *object)
 	if (object->classId == OperatorRelationId)
 		function.objectId = get_opcode(object->objectId);
 	return OidIsValid(function.objectId) &&
-		   (!is_local(&function) || paxos_binding_objection(&function, NULL) == NULL);
+		   (!is_local(&function) || paxos_function_is_trusted(function.objectId));
 }
 
 static bool
@@ -347,7 +347,7 @@ oid_in(Relation catalog, HeapTuple row, AttrNumber attnum)
 	return DatumGetObjectId(heap_getattr(row, attnum, RelationGetDescr(catalog), &isnull));
 }
 
-/* 'index' begins with the name. */
+/* 'index' begins with the name.  The owner does not tell who has made it: it can be the constructor of a range type. */
 static bool
 has_changed_overload(Oid class_id, Oid index, const UsedName *name)
 {
@@ -360,8 +360,7 @@ has_changed_overload(Oid class_id, Oid index, const UsedName *name)
 				NameGetDatum(&name->name));
 	foreach (lc, changed_rows(catalog, index, &key))
 		changed |=
-			oid_in(catalog, lfirst(lc), get_object_attnum_namespace(class_id)) == name->schema &&
-			!superuser_arg(oid_in(catalog, lfirst(lc), get_object_attnum_owner(class_id)));
+			oid_in(catalog, lfirst(lc), get_object_attnum_namespace(class_id)) == name->schema;
 	table_close(catalog, AccessShareLock);
 	return changed;
 }
