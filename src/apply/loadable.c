@@ -127,7 +127,8 @@ paxos_loadable_change(const PaxosDdlOp *op, const ObjectAddress *object)
 		change.roots = types_of_cast(object->objectId);
 		change.description = dropped ? getObjectDescription(object, false) : NULL;
 	}
-	else if ((change.roots = paxos_overloads_of(object)) != NIL)
+	else if ((change.roots = paxos_overloads_of(object)) != NIL &&
+			 (object->classId != TypeRelationId || (op->flags & PAXOS_DDL_VALUES) == 0))
 		change.reach = REACH_CALLERS;
 	else if (altered &&
 			 (object->classId == ProcedureRelationId || (op->flags & PAXOS_DDL_VALUES) != 0))
@@ -135,7 +136,7 @@ paxos_loadable_change(const PaxosDdlOp *op, const ObjectAddress *object)
 		change.reach = object->classId == ProcedureRelationId               ? REACH_GENERATED
 					   : get_typtype(object->objectId) == TYPTYPE_COMPOSITE ? REACH_ALL
 																			: REACH_VALUES;
-		change.roots = paxos_append_address(NIL, object->classId, object->objectId);
+		change.roots = paxos_append_address(change.roots, object->classId, object->objectId);
 	}
 	else
 		return NULL;

@@ -8,7 +8,9 @@
 #include "postgres.h"
 
 #include "access/genam.h"
+#include "access/htup_details.h"
 #include "access/table.h"
+#include "access/transam.h"
 #include "access/xact.h"
 #include "catalog/pg_class.h"
 #include "catalog/pg_namespace.h"
@@ -16,11 +18,14 @@
 #include "catalog/pg_type.h"
 #include "commands/defrem.h"
 #include "commands/tablecmds.h"
+#include "commands/typecmds.h"
 #include "miscadmin.h"
 #include "storage/procarray.h"
+#include "utils/builtins.h"
 #include "utils/fmgroids.h"
 #include "utils/lsyscache.h"
 #include "utils/snapmgr.h"
+#include "utils/syscache.h"
 
 #include "apply/access_method.h"
 #include "apply/names.h"
@@ -29,6 +34,8 @@
 #include "base/error.h"
 #include "base/stand_aside.h"
 #include "session/yield.h"
+#include "tables/function_rules.h"
+#include "tables/mention.h"
 #include "tables/table.h"
 
 /* A transaction that makes a relation of a name we need is let be for so long. */
@@ -165,4 +172,54 @@ paxos_ddl_holder_of_name(const char *name, Oid nsp)
 		existing = InvalidOid;
 	}
 	return existing;
+}
+
+static bool
+is_written_now(HeapTuple row)
+{
+	return TransactionIdIsCurrentTransactionId(HeapTupleHeaderGetXmin(row->t_data));
+}
+
+static void
+rename_array_type(Oid array, Oid nsp)
+{
+	char *name;
+	Oid n = array;
+
+	do
+		name = psprintf("_array_%u", n++);
+	while (paxos_name_exists(TypeRelationId, name) || paxos_name_exists(ProcedureRelationId, name));
+	RenameTypeInternal(array, name, nsp);
+	CommandCounterIncrement();
+}
+
+/* The generated names of array types begin with an underscore. */
+void
+paxos_array_types_leave_functions(void)
+{
+	Relation catalog = table_open(ProcedureRelationId, AccessShareLock);
+	ScanKeyData key[2];
+	SysScanDesc scan;
+	HeapTuple row;
+
+	ScanKeyInit(&key[0], Anum_pg_proc_proname, BTGreaterEqualStrategyNumber, F_NAMEGE,
+				DirectFunctionCall1(namein, CStringGetDatum("_")));
+	ScanKeyInit(&key[1], Anum_pg_proc_proname, BTLessStrategyNumber, F_NAMELT,
+				DirectFunctionCall1(namein, CStringGetDatum("`")));
+	scan = systable_beginscan(catalog, ProcedureNameArgsNspIndexId, true, NULL, 2, key);
+	while (HeapTupleIsValid(row = systable_getnext(scan)))
+	{
+		Form_pg_proc function = (Form_pg_proc) GETSTRUCT(row);
+		HeapTuple namesake = SearchSysCacheCopy2(TYPENAMENSP, NameGetDatum(&function->proname),
+												 ObjectIdGetDatum(function->pronamespace));
+		Form_pg_type type = namesake != NULL ? (Form_pg_type) GETSTRUCT(namesake) : NULL;
+
+		if (type != NULL && type->oid >= FirstNormalObjectId &&
+			get_array_type(type->typelem) == type->oid &&
+			(is_written_now(row) || is_written_now(namesake)) &&
+			paxos_function_is_polymorphic(function->oid))
+			rename_array_type(type->oid, type->typnamespace);
+	}
+	systable_endscan(scan);
+	table_close(catalog, AccessShareLock);
 }

@@ -23,4 +23,10 @@ extern void paxos_ddl_clear_name(Oid class_id, const char *name, Oid nsp);
 /* 42P07 and its kin: the name belongs to this relation. */
 extern void paxos_ddl_name_taken(const char *name, Oid existing) pg_attribute_noreturn();
 
+/*
+ * After DDL: PostgreSQL would take a call of a polymorphic function for a cast to an array type with its name.  If this
+ * transaction has brought the two together, the array type is renamed.
+ */
+extern void paxos_array_types_leave_functions(void);
+
 #endif /* PAXOS_APPLY_NAMES_H */

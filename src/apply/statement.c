@@ -40,6 +40,7 @@
 #include "apply/index_build.h"
 #include "apply/inheritance.h"
 #include "apply/limits.h"
+#include "apply/names.h"
 #include "apply/matview.h"
 #include "apply/origin_only.h"
 #include "apply/placeholder.h"
@@ -233,6 +234,7 @@ paxos_ddl_run_statement(Node *stmt, const char *sql)
 	paxos_index_builds_end();
 	CommandCounterIncrement();
 	paxos_origin_only_show(hidden);
+	paxos_array_types_leave_functions();
 	paxos_binding_check_noted();
 	paxos_limits_after_ddl(tables);
 	MemoryContextSwitchTo(caller);

@@ -66,6 +66,7 @@
 #include "apply/foreign_key.h"
 #include "apply/inheritance.h"
 #include "apply/matview.h"
+#include "apply/names.h"
 #include "apply/origin_only.h"
 #include "apply/placeholder.h"
 #include "apply/role.h"
@@ -455,6 +456,7 @@ take_place(PaxosSourcePart *part)
 	run(psprintf("ALTER TABLE %s SET SCHEMA %s", quote_qualified_identifier(loading, part->name),
 				 quote_identifier(part->schema)));
 	rename_type(array, makeArrayTypeName(part->name, nsp), nsp);
+	paxos_array_types_leave_functions();
 	paxos_ddl_adopt_table(part->table_id, part->relid, part->altered);
 }
 

@@ -30,6 +30,7 @@
 #include "catalog/pg_type.h"
 #include "funcapi.h"
 #include "miscadmin.h"
+#include "nodes/makefuncs.h"
 #include "nodes/nodeFuncs.h"
 #include "optimizer/optimizer.h"
 #include "parser/parse_agg.h"
@@ -50,6 +51,7 @@
 #include "tables/function_rules.h"
 #include "tables/object.h"
 #include "tables/reparse.h"
+#include "tables/resolution.h"
 #include "tables/restriction.h"
 #include "tables/stored_tree.h"
 
@@ -105,6 +107,28 @@ qualified(Oid class_id, Oid object_id, char *name)
 					  makeString(name));
 }
 
+/* The owner of a type can add a cast at any time, so it does not matter whether an ordinary role's type has one yet. */
+static bool
+could_be_cast(Oid function, Oid argument)
+{
+	List *name = qualified(ProcedureRelationId, function, get_func_name(function));
+	ObjectAddress type = {
+		TypeRelationId, paxos_type_for_call(get_func_namespace(function), strVal(llast(name))), 0};
+	Oid found;
+	Oid result_type;
+	Oid variadic_type;
+	Oid *declared;
+	bool returns_set;
+	int n_variadic;
+
+	if (!OidIsValid(type.objectId) || !paxos_function_is_polymorphic(function))
+		return false;
+	return !paxos_function_may_use(&type, false) ||
+		   func_get_detail(name, list_make1(makeNullConst(argument, -1, InvalidOid)), NIL, 1,
+						   &argument, true, true, false, &found, &result_type, &returns_set,
+						   &n_variadic, &variadic_type, &declared, NULL) == FUNCDETAIL_COERCION;
+}
+
 static char *
 call_problem(Oid function, int n, Oid *types, List *names, bool variadic, bool with_defaults)
 {
@@ -117,6 +141,10 @@ call_problem(Oid function, int n, Oid *types, List *names, bool variadic, bool w
 
 	if (all_built_in(function, n, types))
 		return NULL;
+	if (n == 1 && names == NIL && with_defaults && function >= FirstNormalObjectId &&
+		could_be_cast(function, types[0]))
+		return psprintf("Its call of %s could be taken for a cast to the type of that name.",
+						format_procedure(function));
 	(void) func_get_detail(qualified(ProcedureRelationId, function, get_func_name(function)), NIL,
 						   names, n, types, !variadic, with_defaults, false, &found, &result_type,
 						   &returns_set, &n_variadic, &variadic_type, &declared, NULL);

@@ -41,6 +41,7 @@
 #include "utils/varlena.h"
 
 #include "base/compat.h"
+#include "tables/cascade.h"
 #include "tables/function_rules.h"
 #include "tables/number.h"
 #include "tables/mention.h"
@@ -113,8 +114,65 @@ overloads_named(Oid class_id, Oid schema, const char *name)
 	return found;
 }
 
-List *
-paxos_overloads_of(const ObjectAddress *object)
+Oid
+paxos_type_for_call(Oid schema, const char *name)
+{
+	Oid type = GetSysCacheOid2(TYPENAMENSP, Anum_pg_type_oid, CStringGetDatum(name),
+							   ObjectIdGetDatum(schema));
+
+	return OidIsValid(get_typ_typrelid(type)) || (OidIsValid(get_element_type(type)) &&
+												  get_array_type(get_element_type(type)) == type)
+			   ? InvalidOid
+			   : type;
+}
+
+static List *
+add_type_for_call(List *objects, Oid schema, const char *name)
+{
+	Oid type = paxos_type_for_call(schema, name);
+
+	return OidIsValid(type) ? paxos_append_address(objects, TypeRelationId, type) : objects;
+}
+
+static char *
+name_in_calls(const ObjectAddress *part)
+{
+	HeapTuple row;
+	char *name;
+
+	if (part->classId != TypeRelationId)
+		return part->classId == ProcedureRelationId ? get_func_name(part->objectId) : NULL;
+	row = SearchSysCacheCopy1(TYPEOID, ObjectIdGetDatum(part->objectId));
+	name = row != NULL ? NameStr(((Form_pg_type) GETSTRUCT(row))->typname) : NULL;
+	return name != NULL && OidIsValid(paxos_type_for_call(paxos_object_schema(part), name)) ? name
+																							: NULL;
+}
+
+/* A range type has a multirange type and constructors, each with a name of its own. */
+static List *
+functions_named_like(const ObjectAddress *type)
+{
+	List *functions = NIL;
+	ListCell *lp;
+	ListCell *lc;
+
+	foreach (lp, paxos_object_parts(type))
+	{
+		char *name = name_in_calls(lfirst(lp));
+
+		foreach (lc, name != NULL ? overloads_named(ProcedureRelationId,
+													paxos_object_schema(lfirst(lp)), name)
+								  : NIL)
+		{
+			if (paxos_cascade_whole(lfirst(lc)).classId == ProcedureRelationId) /* no constructor */
+				functions = lappend(functions, lfirst(lc));
+		}
+	}
+	return functions;
+}
+
+static List *
+overloads_of_callable(const ObjectAddress *object)
 {
 	char *name = object->classId == ProcedureRelationId  ? get_func_name(object->objectId)
 				 : object->classId == OperatorRelationId ? get_opname(object->objectId)
@@ -122,7 +180,16 @@ paxos_overloads_of(const ObjectAddress *object)
 	List *all =
 		name != NULL ? overloads_named(object->classId, paxos_object_schema(object), name) : NIL;
 
+	if (all != NIL && object->classId == ProcedureRelationId)
+		all = add_type_for_call(all, paxos_object_schema(object), name);
 	return list_length(all) > 1 ? all : NIL;
+}
+
+List *
+paxos_overloads_of(const ObjectAddress *object)
+{
+	return object->classId == TypeRelationId ? functions_named_like(object)
+											 : overloads_of_callable(object);
 }
 
 /* The text of a command qualifies the names of users' functions and operators. */
@@ -155,6 +222,8 @@ overloads_mentioned(const char *sql)
 			continue;
 		found = list_concat(found, overloads_named(ProcedureRelationId, schema, lsecond(names)));
 		found = list_concat(found, overloads_named(OperatorRelationId, schema, lsecond(names)));
+		if (paxos_name_exists(ProcedureRelationId, lsecond(names)))
+			found = add_type_for_call(found, schema, lsecond(names));
 	} while (token != 0);
 	scanner_finish(scanner);
 	hash_destroy(mentions);

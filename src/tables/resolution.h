@@ -26,7 +26,16 @@ extern bool paxos_replicated_whole(const ObjectAddress *part, ObjectAddress *who
 /* The replicated casts, of ObjectAddress *. */
 extern List *paxos_replicated_casts(void);
 
-/* The functions or operators that have the schema and name of this one, itself included.  NIL if it has no other. */
+/*
+ * PostgreSQL takes a call with one argument for a cast to this type, unless a function matches exactly.  InvalidOid if there
+ * is none, or only an array type, which gives way (apply/names.c).
+ */
+extern Oid paxos_type_for_call(Oid schema, const char *name);
+
+/*
+ * The functions or operators that have the schema and name of this one, itself included, and such a type.  NIL if it has no
+ * other.  For a type, the functions whose calls it or its constructors could capture.
+ */
 extern List *paxos_overloads_of(const ObjectAddress *object);
 
 /* Can the expressions of the command have values of one of its types? */
