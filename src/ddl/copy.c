@@ -149,7 +149,10 @@ take_constraint_name(Oid copy, const FormData_pg_constraint *original)
 	CommandCounterIncrement();
 }
 
-/* Those that CREATE TABLE leaves out.  The copy cannot use another table's sequence, but what PostgreSQL allows depends on there being one. */
+/*
+ * Those that CREATE TABLE leaves out.  The copy cannot use another table's sequence, but what PostgreSQL allows depends on
+ * there being a default, so it gets a placeholder.
+ */
 static void
 imitate_late_defaults(Relation rel, const char *copy)
 {
@@ -221,8 +224,7 @@ copy_one(Relation rel, const char *schema)
 	if (OidIsValid(rel->rd_rel->reloftype))
 		paxos_ddl_run_text(psprintf("ALTER TABLE %s OF %s", qualified,
 									format_type_be_qualified(rel->rd_rel->reloftype)));
-	if (!partitioned) /* a new partition would get them */
-		imitate_late_defaults(rel, qualified);
+	imitate_late_defaults(rel, qualified);
 	paxos_ddl_run_text(psprintf("ALTER TABLE %s OWNER TO %s", qualified, owner_of(rel)));
 	if (rel->rd_rel->relkind == RELKIND_MATVIEW)
 		paxos_set_relkind(copy, RELKIND_MATVIEW);

@@ -50,6 +50,7 @@
 #include "catalog/dependency.h"
 #include "catalog/namespace.h"
 #include "catalog/partition.h"
+#include "catalog/pg_attrdef.h"
 #include "catalog/pg_class.h"
 #include "catalog/pg_constraint.h"
 #include "catalog/pg_inherits.h"
@@ -172,6 +173,32 @@ deparse_sequences(StringInfo out, Oid relid, const char *table)
 	table_close(rel, NoLock);
 }
 
+/* Drops the placeholders that it has inherited from the copy of its parent (ddl/copy.c), and sets the real defaults later. */
+static void
+replace_placeholders(StringInfo out, Oid relid, Oid parent, const char *table)
+{
+	Relation above = table_open(parent, NoLock);
+	Relation copy = table_open(paxos_copy_of(parent), NoLock);
+	Relation rel = table_open(relid, NoLock);
+
+	for (AttrNumber attnum = 1; attnum <= RelationGetNumberOfAttributes(above); attnum++)
+	{
+		Oid sequence = paxos_late_sequence(above, attnum);
+		char *column = get_attname(parent, attnum, false);
+
+		if (!OidIsValid(sequence) ||
+			!equal(paxos_ddl_default(rel, get_attnum(relid, column)),
+				   paxos_ddl_default(copy, get_attnum(RelationGetRelid(copy), column))))
+			continue;
+		RemoveAttrDefault(relid, get_attnum(relid, column), DROP_RESTRICT, true, true);
+		CommandCounterIncrement();
+		deparse_sequence(out, table, column, sequence);
+	}
+	table_close(rel, NoLock);
+	table_close(copy, NoLock);
+	table_close(above, NoLock);
+}
+
 /* Is it to be tried on copies?  Then they are made, and the statement is about them. */
 static bool
 on_copies(CreateStmt *copy, Oid parent, Oid nsp)
@@ -209,9 +236,13 @@ deparse_partition(PaxosDdlOp *op, Oid relid, Oid parent, Oid nsp, bool copies, b
 	char *table = quote_qualified_identifier(op->schema, paxos_relation_name(relid));
 	List *names = paxos_partition_note_name(NIL, nsp, InvalidOid, paxos_relation_name(relid));
 	Relation rel = table_open(relid, NoLock);
+	StringInfoData defaults;
 	StringInfoData out;
 	ListCell *lc;
 
+	initStringInfo(&defaults);
+	if (copies)
+		replace_placeholders(&defaults, relid, parent, table);
 	foreach (lc, RelationGetIndexList(rel))
 	{
 		if (copies)
@@ -232,6 +263,8 @@ deparse_partition(PaxosDdlOp *op, Oid relid, Oid parent, Oid nsp, bool copies, b
 										  paxos_qualified_name(parent), table,
 										  paxos_deparse_bound(relid)));
 	deparse_sequences(&out, relid, table);
+	if (defaults.len > 0)
+		paxos_partition_append(&out, defaults.data);
 	op->sql = out.data;
 	AtEOXact_GUC(true, nest_level);
 	note_schema(op, nsp);
@@ -391,6 +424,7 @@ make_local(Oid table)
 	PAXOS_TRIAL();
 	{
 		Relation rel = table_open(table, AccessShareLock);
+		List *defaults = paxos_deparse_late_defaults(rel);
 
 		check_loses_nothing(rel);
 		table_close(rel, NoLock);
@@ -399,6 +433,7 @@ make_local(Oid table)
 			" UNION ALL SELECT 1, r.m, r.statement FROM paxos.table_rest($1) WITH ORDINALITY AS r(statement, m)"
 			" UNION ALL SELECT p.pass + 1, p.place, p.statement FROM paxos.table_place($1) p) x ORDER BY n, m",
 			table);
+		statements = list_concat(statements, defaults);
 		statements = list_concat(statements, paxos_kept_privileges(table, false));
 	}
 	PAXOS_END_TRIAL();

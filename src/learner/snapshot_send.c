@@ -464,7 +464,10 @@ static const char *const keys_query =
 	"  WHERE c.oid = $1 AND c.relkind = 'p' AND NOT c.relispartition"
 	"  UNION ALL SELECT h.inhrelid, level + 1 FROM t JOIN pg_inherits h ON h.inhparent = t.relid)"
 	"SELECT s.statement FROM (SELECT 0 AS part, row_number() OVER (ORDER BY p.pass, p.place, t.level,"
-	"  t.relid) AS oid, p.statement FROM t, paxos.table_place(t.relid::regclass) p"
+	"  t.relid) AS oid,"
+	/* A default must not replace those of the partitions below. */
+	"  CASE p.pass WHEN 4 THEN regexp_replace(p.statement, 'ALTER TABLE', 'ALTER TABLE ONLY')"
+	"  ELSE p.statement END AS statement FROM t, paxos.table_place(t.relid::regclass) p"
 	"  WHERE p.pass <> 4 OR NOT EXISTS (SELECT FROM pg_attrdef a JOIN pg_depend d"
 	"   ON (d.classid, d.objid, d.refclassid) = (a.tableoid, a.oid, 'pg_class'::regclass)"
 	"   WHERE (a.adrelid, a.adnum) = (t.relid, p.place) AND d.refobjid = ANY ($2))"
