@@ -22,6 +22,7 @@
 #include "catalog/pg_opclass.h"
 #include "catalog/pg_proc.h"
 #include "catalog/pg_range.h"
+#include "catalog/pg_statistic_ext.h"
 #include "catalog/pg_type.h"
 #include "executor/executor.h"
 #include "miscadmin.h"
@@ -33,6 +34,7 @@
 #include "utils/syscache.h"
 
 #include "apply/index_code.h"
+#include "apply/loadable.h"
 #include "base/command_text.h"
 #include "base/error.h"
 #include "base/trial.h"
@@ -340,6 +342,16 @@ follow_new_values(const PaxosCodeUser *user)
 			 errhint("Convert the columns of that type first.")));
 }
 
+/* ALTER COLUMN ... TYPE creates it again from its text.  The copy in the trial has no statistics objects. */
+static void
+check_new_statistics(const ObjectAddress *statistics)
+{
+	PaxosDdlOp needs = {0};
+
+	paxos_object_needs_new(&needs, statistics);
+	paxos_loadable_check_new(statistics);
+}
+
 void
 paxos_code_after_step(const PaxosDdlOp *op, const PaxosCodeBefore *before)
 {
@@ -355,6 +367,8 @@ paxos_code_after_step(const PaxosDdlOp *op, const PaxosCodeBefore *before)
 
 		if (!paxos_code_differs(before->users, user))
 			continue;
+		if (old == NULL && user->address.classId == StatisticExtRelationId)
+			check_new_statistics(&user->address);
 		paxos_code_check(user);
 		check_new_functions(before->users, user);
 		paxos_code_note_checked(user);
