@@ -424,7 +424,6 @@ make_local(Oid table)
 	PAXOS_TRIAL();
 	{
 		Relation rel = table_open(table, AccessShareLock);
-		List *defaults = paxos_deparse_late_defaults(rel);
 
 		check_loses_nothing(rel);
 		table_close(rel, NoLock);
@@ -433,7 +432,6 @@ make_local(Oid table)
 			" UNION ALL SELECT 1, r.m, r.statement FROM paxos.table_rest($1) WITH ORDINALITY AS r(statement, m)"
 			" UNION ALL SELECT p.pass + 1, p.place, p.statement FROM paxos.table_place($1) p) x ORDER BY n, m",
 			table);
-		statements = list_concat(statements, defaults);
 		statements = list_concat(statements, paxos_kept_privileges(table, false));
 	}
 	PAXOS_END_TRIAL();

@@ -981,6 +981,8 @@ paxos_table_statement(PG_FUNCTION_ARGS)
 {
 	Oid relid = PG_GETARG_OID(0);
 	char *sql;
+	Relation rel;
+	ListCell *lc;
 
 	LockRelationOid(relid, AccessShareLock);
 	if (!paxos_is_consensus_table(relid) || paxos_table_id(relid) == 0)
@@ -992,6 +994,10 @@ paxos_table_statement(PG_FUNCTION_ARGS)
 	sql = paxos_is_matview(relid)
 			  ? paxos_object_definition(&(ObjectAddress){RelationRelationId, relid, 0})
 			  : paxos_deparse_consensus_table(relid, false);
+	rel = table_open(relid, NoLock);
+	foreach (lc, paxos_deparse_late_defaults(rel))
+		sql = psprintf("%s;\n%s", sql, (char *) lfirst(lc));
+	table_close(rel, NoLock);
 	PG_RETURN_TEXT_P(cstring_to_text(sql));
 }
 

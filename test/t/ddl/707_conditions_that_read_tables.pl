@@ -46,6 +46,7 @@ $n3->sql(q{INSERT INTO note VALUES (1, NULL), (2, (0, 'cats')), (3, (99, 'dogs')
 is($n2->sql('SELECT team, seen FROM note ORDER BY 1', user => 'reader'), "1|t\n3|t\n4|\n5|", 'they work after a snapshot');
 
 is($n3->sql('INSERT INTO guest DEFAULT VALUES RETURNING team, joined, since'), '2|2|2', 'and so do defaults');
+like($n3->sql(q{SELECT paxos_table_definition('guest')}), qr/since SET DEFAULT public\.next_team\(\);/, 'which are part of the definition');
 $n2->sql('ALTER TABLE note ADD extra int; CREATE INDEX ON note (extra); CREATE POLICY extra ON note USING (extra = 1)');
 $n2->fails('ALTER TABLE note ALTER extra TYPE bigint', '0A000', qr/used in a policy definition/, 'a policy keeps the type of its column');
 $n2->fails('ALTER TABLE note DROP extra', '2BP01', qr/policy extra on table note/, 'and the column');
