@@ -498,6 +498,13 @@ paxos_ddl_check_dependencies(PaxosDdlOp *op, Oid relid, Oid parent)
 					op->extensions, getExtensionOfObject(d->refclassid, d->refobjid));
 				continue;
 			}
+			if (!is_sequence(&other) && paxos_object_place(&other, &id) == PAXOS_PLACE_TABLE)
+				ereport(ERROR,
+						(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+						 errmsg("%s cannot be used by a consensus table",
+								getObjectDescription(&other, false)),
+						 errdetail("A node that joins the cluster creates each table by itself."),
+						 errhint("Use it in the body of a function instead.")));
 			extension = paxos_extension_of(d->refclassid, d->refobjid);
 			if (OidIsValid(extension) && paxos_extension_trusted(d->refclassid, d->refobjid))
 			{

@@ -110,7 +110,7 @@ $n[0]->fails("GRANT USAGE ON TYPE s.free TO only_here", '55000', qr/role "only_h
 # Functions over consensus tables, in any order.
 define($n[0], "CREATE FUNCTION s.rows() RETURNS SETOF t LANGUAGE sql AS 'SELECT * FROM t'", "CREATE FUNCTION s.first(t) RETURNS s.mood LANGUAGE sql AS 'SELECT (\$1).m'");
 is($n[2]->sql_after_barrier("SELECT string_agg(s.first(q)::text, ',' ORDER BY id) FROM s.rows() q"), 'sad,happy,cross', 'functions of rows');
-$n[0]->fails("CREATE TABLE u (id int PRIMARY KEY, m s.mood DEFAULT s.first(ROW(1, 'sad', NULL, NULL, NULL, NULL, NULL)::t)) USING paxos", '0A000', qr/function s\.first\(t\) cannot be used/, 'no default by one of those');
+$n[0]->fails("CREATE TABLE u (id int PRIMARY KEY, m s.mood DEFAULT s.first(ROW(1, 'sad', NULL, NULL, NULL, NULL, NULL)::t)) USING paxos", '0A000', qr/type t cannot be used.*each table by itself/s, 'a default cannot name the row type');
 is($n[0]->sql("SELECT count(*) FROM t"), 3, 'the table is as it was');
 
 # What a statement refers to is changed by another node while it is on its way: its node has not
