@@ -20,8 +20,8 @@
  *
  * These rules look at what a statement has created.  For errors and concurrent changes, see apply/impostor.c.
  *
- * State: the objects that the learner's current statement has created or altered; the operators of its transaction; the
- * casts that are expected.
+ * State: the objects that the learner's current statement has created or altered; those that its transaction has defined;
+ * the casts that are expected.
  */
 #include "postgres.h"
 
@@ -52,6 +52,7 @@
 #include "utils/builtins.h"
 #include "utils/fmgroids.h"
 #include "utils/guc.h"
+#include "utils/hsearch.h"
 #include "utils/lsyscache.h"
 #include "utils/memutils.h"
 #include "utils/regproc.h"
@@ -76,8 +77,11 @@
 
 static List *noted = NIL; /* of ObjectAddress *, in TopTransactionContext */
 
-/* Creating or dropping an operator also updates the rows of its commutator and negator, which can be local. */
-static List *own_operators = NIL; /* OIDs, in TopTransactionContext */
+/*
+ * Having written an object's row does not make it ours.  A statement also updates those of local objects, such as the negator
+ * of an operator, an array type that gives up its name, or what has been added to an extension that is moved.
+ */
+static HTAB *defined = NULL; /* of ObjectAddress, in TopTransactionContext */
 
 static const char *expected_casts = NULL; /* in TopTransactionContext */
 
@@ -93,7 +97,7 @@ standing_for(const ObjectAddress *object)
 	return whole.classId == TypeRelationId ? paxos_cascade_whole(&whole) : whole; /* multirange */
 }
 
-/* InvalidOid if it has no owner.  '*is_new' says that this transaction has created or altered it. */
+/* InvalidOid if it has no owner.  '*is_new' says that this transaction has defined it. */
 static Oid
 owner_of(const ObjectAddress *part, bool *is_new)
 {
@@ -116,8 +120,7 @@ owner_of(const ObjectAddress *part, bool *is_new)
 		owner = DatumGetObjectId(heap_getattr(tuple, get_object_attnum_owner(object->classId),
 											  RelationGetDescr(catalog), &isnull));
 		*is_new = TransactionIdIsCurrentTransactionId(HeapTupleHeaderGetXmin(tuple->t_data)) &&
-				  (object->classId != OperatorRelationId ||
-				   list_member_oid(own_operators, object->objectId));
+				  defined != NULL && hash_search(defined, object, HASH_FIND, NULL) != NULL;
 	}
 	table_close(catalog, AccessShareLock);
 	return owner;
@@ -277,7 +280,8 @@ forget(XactEvent event, void *arg)
 {
 	if (event != XACT_EVENT_COMMIT && event != XACT_EVENT_ABORT)
 		return;
-	noted = own_operators = NIL;
+	noted = NIL;
+	defined = NULL;
 	expected_casts = NULL;
 }
 
@@ -442,9 +446,21 @@ paxos_binding_note(Oid class_id, Oid object_id, int sub_id)
 	object = palloc(sizeof(ObjectAddress));
 	ObjectAddressSubSet(*object, class_id, object_id, sub_id);
 	noted = lappend(noted, object);
-	if (class_id == OperatorRelationId)
-		own_operators = lappend_oid(own_operators, object_id);
 	MemoryContextSwitchTo(caller);
+}
+
+void
+paxos_binding_note_defined(Oid class_id, Oid object_id)
+{
+	HASHCTL ctl = {.keysize = sizeof(ObjectAddress),
+				   .entrysize = sizeof(ObjectAddress),
+				   .hcxt = TopTransactionContext};
+
+	watch_transaction();
+	if (defined == NULL)
+		defined =
+			hash_create("paxos defined objects", 64, &ctl, HASH_ELEM | HASH_BLOBS | HASH_CONTEXT);
+	(void) hash_search(defined, &(ObjectAddress){class_id, object_id, 0}, HASH_ENTER, NULL);
 }
 
 static void

@@ -59,6 +59,9 @@ extern void paxos_binding_check_conversion(Oid table, const AlterTableCmd *cmd);
 /* The learner has created or altered this object.  For a default, it is the table and the column. */
 extern void paxos_binding_note(Oid class_id, Oid object_id, int sub_id);
 
+/* It has created this object, or is about to replace its definition.  Later definitions may refer to it. */
+extern void paxos_binding_note_defined(Oid class_id, Oid object_id);
+
 /* After a statement: checks what the noted objects refer to. */
 extern void paxos_binding_check_noted(void);
 

@@ -813,6 +813,8 @@ create(const PaxosDdlOp *op, List *statements, int64 number, bool checking)
 			statements = list_truncate(list_copy(statements), list_length(statements) - 1);
 		if (replaces)
 			lock_view(&object, checking);
+		if (replaces && paxos_applying)
+			paxos_binding_note_defined(object.classId, object.objectId);
 		foreach (lc, statements)
 		{
 			if (foreach_current_index(lc) > 0 && paxos_object_find(type, name, &object))

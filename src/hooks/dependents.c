@@ -452,7 +452,11 @@ object_access(ObjectAccessType access, Oid class_id, Oid object_id, int sub_id, 
 		paxos_user_code_check_function(object_id);
 	if (paxos_applying && MyBgworkerEntry != NULL &&
 		(access == OAT_POST_CREATE || access == OAT_POST_ALTER))
+	{
 		paxos_binding_note(class_id, object_id, sub_id);
+		if (access == OAT_POST_CREATE && sub_id == 0)
+			paxos_binding_note_defined(class_id, object_id);
+	}
 	if (access == OAT_DROP && class_id == RelationRelationId && sub_id == 0)
 		paxos_ddl_note_drop(object_id);
 	if (access == OAT_DROP && class_id == TriggerRelationId)
