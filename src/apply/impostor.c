@@ -27,6 +27,7 @@
 #include "catalog/pg_proc.h"
 #include "catalog/pg_type.h"
 #include "miscadmin.h"
+#include "utils/catcache.h"
 #include "utils/fmgroids.h"
 #include "utils/inval.h"
 #include "utils/lsyscache.h"
@@ -428,6 +429,18 @@ at_transaction_end(XactEvent event, void *arg)
 		release();
 }
 
+/* A commit becomes visible before it sends its invalidations, so the caches can be older than a new snapshot. */
+static void
+flush_caches(void)
+{
+	static const Oid catalogs[] = {ProcedureRelationId, OperatorRelationId, TypeRelationId,
+								   CastRelationId};
+
+	InvalidateCatalogSnapshot();
+	for (int i = 0; i < lengthof(catalogs); i++)
+		CatalogCacheFlushCatalog(catalogs[i]);
+}
+
 void
 paxos_impostors_begin(const PaxosDdlOp *op)
 {
@@ -440,6 +453,8 @@ paxos_impostors_begin(const PaxosDdlOp *op)
 	at_start = RegisterSnapshotOnOwner(GetLatestSnapshot(), TopTransactionResourceOwner);
 	command = op;
 	AcceptInvalidationMessages();
+	if (op == NULL || op->kind != PAXOS_DDL_RAISE) /* which is frequent, and has no expressions */
+		flush_caches();
 }
 
 void
