@@ -10,15 +10,24 @@
  * PostgreSQL accepts functions whose text it cannot write, or read again: one with COST Infinity, for example.  That
  * must not keep nodes from joining.  The receiver then creates a placeholder, which rejects what fires the trigger.
  *
+ * Its name can also be that of a replicated function whose arguments all have defaults, which makes calls of that one
+ * ambiguous.  So it has another name while the receiver creates the triggers and other late parts of tables.
+ *
  * No state.
  */
 #include "postgres.h"
 
 #include "access/htup_details.h"
+#include "access/table.h"
+#include "access/xact.h"
+#include "catalog/indexing.h"
+#include "catalog/namespace.h"
 #include "catalog/pg_namespace.h"
 #include "catalog/pg_proc.h"
 #include "catalog/pg_type.h"
+#include "commands/defrem.h"
 #include "miscadmin.h"
+#include "parser/parse_func.h"
 #include "utils/acl.h"
 #include "utils/array.h"
 #include "utils/builtins.h"
@@ -31,11 +40,13 @@
 #include "apply/binding.h"
 #include "apply/placeholder.h"
 #include "base/error.h"
+#include "base/scratch_name.h"
 #include "deparse/query.h"
 #include "learner/snapshot_functions.h"
 #include "tables/object.h"
 
 #define CREATE "CREATE OR REPLACE FUNCTION "
+#define COPY_IF_MISSING "BEGIN IF to_regprocedure("
 
 static void
 raise_changed(void)
@@ -153,7 +164,7 @@ paxos_trigger_function_describe(Oid function)
 	name = psprintf("%s()", quote_qualified_identifier(schema, NameStr(form->proname)));
 
 	initStringInfo(&body);
-	appendStringInfo(&body, "BEGIN IF to_regprocedure(%s) IS NULL THEN ", quote_literal_cstr(name));
+	appendStringInfo(&body, COPY_IF_MISSING "%s) IS NULL THEN ", quote_literal_cstr(name));
 	appendStringInfoString(&body, check_schema(form, schema));
 	if (has_malformed_setting(row))
 		appendStringInfoString(&body, create_placeholder(name));
@@ -173,4 +184,82 @@ paxos_trigger_function_describe(Oid function)
 	appendStringInfoString(&body, " END IF; END");
 	AtEOXact_GUC(true, nest_level);
 	return psprintf("DO %s", quote_literal_cstr(body.data));
+}
+
+/* ---- the receiver ---- */
+
+typedef struct Hidden
+{
+	Oid function;
+	List *name; /* with its schema */
+	char *scratch;
+} Hidden;
+
+bool
+paxos_copies_trigger_function(const Node *stmt)
+{
+	return IsA(stmt, DoStmt) &&
+		   strncmp(defGetString(linitial_node(DefElem, ((const DoStmt *) stmt)->args)),
+				   COPY_IF_MISSING, strlen(COPY_IF_MISSING)) == 0;
+}
+
+static void
+set_name(Oid function, const char *name)
+{
+	Relation catalog = table_open(ProcedureRelationId, RowExclusiveLock);
+	HeapTuple row = SearchSysCacheCopy1(PROCOID, ObjectIdGetDatum(function));
+
+	if (row == NULL)
+		paxos_object_is_gone();
+	namestrcpy(&((Form_pg_proc) GETSTRUCT(row))->proname, name);
+	CatalogTupleUpdate(catalog, &row->t_self, row);
+	table_close(catalog, RowExclusiveLock);
+	CommandCounterIncrement();
+}
+
+List *
+paxos_trigger_function_hide(List *hidden, const CreateTrigStmt *stmt)
+{
+	FuncCandidateList call = FuncnameGetCandidates(stmt->funcname, 0, NIL, true, true, false, true);
+	Oid function = LookupFuncName(stmt->funcname, 0, NULL, true);
+	Hidden *entry;
+
+	if (call == NULL || OidIsValid(call->oid) || !OidIsValid(function) ||
+		list_length(stmt->funcname) != 2)
+		return hidden;
+	entry = palloc(sizeof(Hidden));
+	*entry = (Hidden){function, stmt->funcname, paxos_scratch_name(psprintf("%u", function))};
+	set_name(function, entry->scratch);
+	return lappend(hidden, entry);
+}
+
+bool
+paxos_trigger_function_redirect(const List *hidden, CreateTrigStmt *stmt)
+{
+	ListCell *lc;
+
+	foreach (lc, hidden)
+	{
+		const Hidden *entry = lfirst(lc);
+
+		if (equal(entry->name, stmt->funcname))
+		{
+			llast(stmt->funcname) = makeString(entry->scratch);
+			return true;
+		}
+	}
+	return false;
+}
+
+void
+paxos_trigger_functions_show(const List *hidden)
+{
+	ListCell *lc;
+
+	foreach (lc, hidden)
+	{
+		const Hidden *entry = lfirst(lc);
+
+		set_name(entry->function, strVal(llast(entry->name)));
+	}
 }

@@ -80,6 +80,7 @@
 #include "base/shmem.h"
 #include "base/stand_aside.h"
 #include "core/px_table.h"
+#include "learner/snapshot_functions.h"
 #include "learner/snapshot_grant.h"
 #include "learner/snapshot_load.h"
 #include "learner/snapshot_objects.h"
@@ -402,8 +403,40 @@ provide_function_schemas(const PaxosSourcePart *part)
 	}
 }
 
+/* Returns those that are hidden.  A source of version 1.1 has its copies among the remaining statements. */
+static List *
+provide_trigger_functions(const List *parts)
+{
+	List *triggers = NIL;
+	List *hidden = NIL;
+	bool copied = false;
+	ListCell *lp;
+	ListCell *lc;
+
+	foreach (lp, parts)
+	{
+		PaxosSourcePart *part = lfirst(lp);
+
+		foreach (lc, part->afterwards)
+		{
+			Node *stmt = parse(lfirst(lc));
+
+			if (IsA(stmt, CreateTrigStmt))
+				triggers = lappend(triggers, stmt);
+			if (!paxos_copies_trigger_function(stmt))
+				continue;
+			run(lfirst(lc));
+			part->afterwards = foreach_delete_current (part->afterwards, lc);
+			copied = true;
+		}
+	}
+	foreach (lc, copied ? triggers : NIL)
+		hidden = paxos_trigger_function_hide(hidden, lfirst(lc));
+	return hidden;
+}
+
 static void
-run_afterwards(Oid relid, Node *stmt, const char *sql)
+run_afterwards(Oid relid, Node *stmt, const char *sql, const List *hidden)
 {
 	paxos_placeholders_for(stmt);
 	if (IsA(stmt, CreateTableAsStmt))
@@ -413,13 +446,16 @@ run_afterwards(Oid relid, Node *stmt, const char *sql)
 	}
 	else if (paxos_links_parents(stmt))
 		paxos_link_parents((AlterTableStmt *) stmt);
+	else if (IsA(stmt, CreateTrigStmt) &&
+			 paxos_trigger_function_redirect(hidden, (CreateTrigStmt *) stmt))
+		paxos_ddl_run_statement(stmt, sql);
 	else if (!paxos_sequence_apply(stmt, relid))
 		run(sql);
 }
 
 /* Either the comments, or all else. */
 static void
-run_remaining(const PaxosSourcePart *part, bool comments)
+run_remaining(const PaxosSourcePart *part, bool comments, const List *hidden)
 {
 	ListCell *lc;
 
@@ -428,7 +464,7 @@ run_remaining(const PaxosSourcePart *part, bool comments)
 		Node *stmt = parse(lfirst(lc));
 
 		if (IsA(stmt, CommentStmt) == comments)
-			run_afterwards(part->relid, stmt, lfirst(lc));
+			run_afterwards(part->relid, stmt, lfirst(lc), hidden);
 	}
 }
 
@@ -530,6 +566,7 @@ static void
 finish_loading(List *parts, List *objects, List *suspended, PaxosSnapshotSequences *sequences,
 			   int schemas)
 {
+	List *hidden;
 	ListCell *lc;
 
 	paxos_sequences_finish(sequences);
@@ -541,11 +578,13 @@ finish_loading(List *parts, List *objects, List *suspended, PaxosSnapshotSequenc
 	paxos_objects_load(objects, true);
 	foreach (lc, parts)
 		provide_function_schemas(lfirst(lc));
+	hidden = provide_trigger_functions(parts);
 	/* A comment can be on a constraint that a partition gets from a later table. */
 	foreach (lc, parts)
-		run_remaining(lfirst(lc), false);
+		run_remaining(lfirst(lc), false, hidden);
+	paxos_trigger_functions_show(hidden);
 	foreach (lc, parts)
-		run_remaining(lfirst(lc), true);
+		run_remaining(lfirst(lc), true, NIL);
 	/* A source of version 1.1 may not have moved its sequences past its rows. */
 	foreach (lc, parts)
 	{
