@@ -5,7 +5,6 @@ use warnings;
 use PaxosCluster;
 use Test::More;
 
-plan skip_all => 'gdb is not installed' if !grep { -x "$_/gdb" } split /:/, $ENV{PATH};
 my $c = PaxosCluster->new(nodes => 3);
 my ($n1, $n2) = $c->nodes;
 my $LOCAL = q{SET paxos.ddl = 'tables'; SET paxos.read_consistency = local;};
