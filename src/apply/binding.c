@@ -527,7 +527,7 @@ paxos_binding_check_noted(void)
 
 			check_reference(d);
 
-			/* PostgreSQL locks what a new dependency refers to only since its minor releases of 2026. */
+			/* Not every minor release of PostgreSQL locks what a new dependency refers to. */
 			if (TransactionIdIsCurrentTransactionId(HeapTupleHeaderGetXmin(tuple->t_data)))
 				require_existence(&(ObjectAddress){d->refclassid, d->refobjid, 0});
 		}

@@ -314,13 +314,13 @@ get_node(Reader *r)
 			if (r->desc == NULL || attnum > r->desc->natts)
 				malformed("there is no such column");
 			att = TupleDescAttr(r->desc, attnum - 1);
-			if (att->attisdropped || !paxos_expr_portable_type(getBaseType(att->atttypid)))
+			base = att->attisdropped ? InvalidOid : getBaseType(att->atttypid);
+			if (!OidIsValid(base) || !paxos_expr_portable_type(base))
 				malformed("there is no such column");
 			if (tag == 'x' && !r->proposed)
 				malformed("no row is proposed");
 			var = makeVar(tag == 'c' ? 1 : PAXOS_EXPR_PROPOSED, attnum, att->atttypid,
 						  att->atttypmod, att->attcollation, 0);
-			base = getBaseType(att->atttypid);
 			if (base == att->atttypid)
 				return (Expr *) var;
 			return (Expr *) makeRelabelType((Expr *) var, base, -1, att->attcollation,

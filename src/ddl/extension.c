@@ -36,6 +36,7 @@
 #include "base/require.h"
 #include "base/settings.h"
 #include "base/shmem.h"
+#include "base/subtransaction.h"
 #include "ddl/extension.h"
 #include "ddl/members.h"
 #include "net/connection.h"
@@ -98,35 +99,30 @@ create_as(Oid role, const char *sql, const char *path)
 	AtEOXact_GUC(false, nest_level);
 }
 
+typedef struct Creation
+{
+	Oid role;
+	const char *sql;
+	const char *path;
+} Creation;
+
+static void
+run_creation(void *arg)
+{
+	const Creation *creation = arg;
+
+	for_peer = true;
+	create_as(creation->role, creation->sql, creation->path);
+}
+
 /* What is wrong with it; NULL: it has been created. */
 static char *
 try_to_create(Oid role, const char *sql, const char *path)
 {
-	MemoryContext context = CurrentMemoryContext;
-	ResourceOwner owner = CurrentResourceOwner;
-	char *volatile lack = NULL;
+	ErrorData *error = paxos_catch_error(run_creation, &(Creation){role, sql, path});
 
-	BeginInternalSubTransaction(NULL);
-	MemoryContextSwitchTo(context);
-	for_peer = true;
-	PG_TRY();
-	{
-		create_as(role, sql, path);
-		for_peer = false;
-		ReleaseCurrentSubTransaction();
-	}
-	PG_CATCH();
-	{
-		for_peer = false;
-		MemoryContextSwitchTo(context);
-		lack = CopyErrorData()->message;
-		FlushErrorState();
-		RollbackAndReleaseCurrentSubTransaction();
-	}
-	PG_END_TRY();
-	MemoryContextSwitchTo(context);
-	CurrentResourceOwner = owner;
-	return lack;
+	for_peer = false;
+	return error != NULL ? error->message : NULL;
 }
 
 /* A DROP EXTENSION can still be on its way through the log. */
