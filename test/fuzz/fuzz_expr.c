@@ -277,6 +277,12 @@ get_element_type(Oid oid)
 	return type != NULL ? type->element : InvalidOid;
 }
 
+Oid
+getBaseType(Oid oid)
+{
+	return oid == A_DOMAIN ? TEXTOID : oid;
+}
+
 char
 get_typtype(Oid oid)
 {
@@ -404,7 +410,7 @@ get_func_signature(Oid oid, Oid **args, int *n)
 bool
 IsBinaryCoercible(Oid from, Oid to)
 {
-	return from == to || (from == VARCHAROID && to == TEXTOID) ||
+	return from == to || ((from == VARCHAROID || from == A_DOMAIN) && to == TEXTOID) ||
 		   (from == TEXTOID && to == VARCHAROID);
 }
 
@@ -621,6 +627,17 @@ look_at_args(Look *l, Oid function, List *args, Oid result)
 }
 
 static void
+look_at_column(const Look *l, const Var *var)
+{
+	Form_pg_attribute att;
+
+	FUZZ_CHECK(l->desc != NULL && var->varattno >= 1 && var->varattno <= l->desc->natts);
+	FUZZ_CHECK(var->varno == 1 || (var->varno == PAXOS_EXPR_PROPOSED && l->proposed));
+	att = TupleDescAttr(l->desc, var->varattno - 1);
+	FUZZ_CHECK(!att->attisdropped && att->atttypid == var->vartype);
+}
+
+static void
 look_at_case(Look *l, const CaseExpr *expr)
 {
 	Oid outer = l->test;
@@ -656,16 +673,8 @@ look_at(Look *l, const void *node)
 	switch (nodeTag(node))
 	{
 		case T_Var:
-		{
-			const Var *var = node;
-			Form_pg_attribute att;
-
-			FUZZ_CHECK(l->desc != NULL && var->varattno >= 1 && var->varattno <= l->desc->natts);
-			FUZZ_CHECK(var->varno == 1 || (var->varno == PAXOS_EXPR_PROPOSED && l->proposed));
-			att = TupleDescAttr(l->desc, var->varattno - 1);
-			FUZZ_CHECK(!att->attisdropped && att->atttypid == type);
+			look_at_column(l, node);
 			break;
-		}
 		case T_Const:
 		{
 			const Const *c = node;
@@ -712,10 +721,17 @@ look_at(Look *l, const void *node)
 			break;
 		}
 		case T_RelabelType:
-			look_at(l, ((const RelabelType *) node)->arg);
-			FUZZ_CHECK(
-				IsBinaryCoercible(exprType((Node *) ((const RelabelType *) node)->arg), type));
+		{
+			const Expr *arg = ((const RelabelType *) node)->arg;
+
+			/* A domain occurs only as a column that is read as its base type. */
+			if (IsA(arg, Var) && exprType((Node *) arg) == A_DOMAIN)
+				look_at_column(l, (const Var *) arg);
+			else
+				look_at(l, arg);
+			FUZZ_CHECK(IsBinaryCoercible(exprType((Node *) arg), type));
 			break;
+		}
 		case T_CoerceViaIO:
 			look_at(l, ((const CoerceViaIO *) node)->arg);
 			FUZZ_CHECK(known->io == PROVOLATILE_IMMUTABLE &&
