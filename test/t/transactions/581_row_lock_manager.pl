@@ -58,8 +58,10 @@ like($holder->query('COMMIT'), qr/40001|40003/, 'and its transaction fails');
 is($c->same_everywhere('SELECT n FROM item WHERE id = 1', 'afterwards'), 3, 'without changing the row');
 
 $_->stop for $leader, $paused;
-$other->fails(q{SET paxos.statement_timeout = '300ms'; BEGIN; UPDATE item SET n = 0 WHERE id = 1; COMMIT},
-	'57P03', qr/./, 'a node without a majority does not wait for ever');
+
+# If this node is the manager, it grants the lock, and the COMMIT waits instead.
+like($other->try(q{SET paxos.statement_timeout = '300ms'; BEGIN; UPDATE item SET n = 0 WHERE id = 1; COMMIT})->{sqlstate},
+	qr/^(?:57P03|40003)$/, 'a node without a majority does not wait for ever');
 $_->start for $leader, $paused;
 $c->await_equal;
 
