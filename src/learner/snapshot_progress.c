@@ -74,10 +74,14 @@ paxos_progress_is(PaxosSnapshotState state, const char *why)
 
 	LWLockAcquire(paxos_learner_lock, LW_EXCLUSIVE);
 	p->state = state;
+
+	/* The error of the previous attempt remains visible until this one has ended. */
 	if (state != PAXOS_SNAPSHOT_FINISHING)
+	{
 		p->ended = GetCurrentTimestamp();
-	strlcpy(p->last_error, why,
-			pg_mbcliplen(why, (int) strlen(why), sizeof(p->last_error) - 1) + 1);
+		strlcpy(p->last_error, why,
+				pg_mbcliplen(why, (int) strlen(why), sizeof(p->last_error) - 1) + 1);
+	}
 	LWLockRelease(paxos_learner_lock);
 }
 
