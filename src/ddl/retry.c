@@ -447,19 +447,11 @@ is_of_the_moment(const ErrorData *error)
 		   error->sqlerrcode == ERRCODE_INTERNAL_ERROR || paxos_error_of_catalogs(error);
 }
 
-static bool
-is_learners_cancellation(const ErrorData *error)
-{
-	return error->sqlerrcode == ERRCODE_QUERY_CANCELED && error->message_id != NULL &&
-		   strcmp(error->message_id, "canceling statement due to user request") == 0 &&
-		   paxos_doomed_canceled();
-}
-
 bool
 paxos_ddl_was_overtaken(const ErrorData *error)
 {
 	return error->sqlerrcode == ERRCODE_T_R_SERIALIZATION_FAILURE ||
-		   error->sqlerrcode == ERRCODE_DUPLICATE_TABLE || is_learners_cancellation(error);
+		   error->sqlerrcode == ERRCODE_DUPLICATE_TABLE || paxos_doomed_caused(error);
 }
 
 /* May another attempt come to another end? */
@@ -468,7 +460,7 @@ is_doubtful(const ErrorData *error, const ErrorData *before)
 {
 	if (attempt.done || error->elevel != ERROR)
 		return false;
-	if (is_learners_cancellation(error))
+	if (paxos_doomed_caused(error))
 		return true;
 
 	/* An attempt that was overtaken keeps its locks for the next, which would close the same cycle again. */

@@ -19,6 +19,7 @@
 #include "locks/transaction.h"
 #include "replicated/held.h"
 #include "session/command_lock.h"
+#include "session/doomed.h"
 #include "session/late_cancel.h"
 #include "session/send_parts.h"
 #include "session/wait.h"
@@ -78,6 +79,8 @@ paxos_submit_command(const PaxosCommand *command, PaxosCommandResult *result)
 		if (!paxos_result_decode(answer, result_len, result))
 			ereport(ERROR, (errcode(ERRCODE_DATA_CORRUPTED),
 							errmsg("the result of a command cannot be read")));
+		if (result->failed)
+			paxos_doomed_had_no_effect();
 		paxos_advisory_fence_check_result(result);
 		if (!result->failed || result->sqlstate != ERRCODE_LOCK_NOT_AVAILABLE)
 			break;

@@ -81,7 +81,8 @@ static px_usec registered_at = 0;
 static px_usec heard_at = 0;
 static const uint64 *changing = NULL;
 static int n_changing = 0;
-static TimestampTz committed_in = 0; /* the client's command in which something was last done */
+static TimestampTz committed_in = 0;     /* the client's command in which something was last done */
+static TimestampTz committed_before = 0; /* and its previous value */
 
 Size
 paxos_doomed_shmem_size(void)
@@ -198,6 +199,18 @@ paxos_doomed_canceled(void)
 		   committed_in != GetCurrentStatementStartTimestamp() && paxos_doomed_canceled_lately();
 }
 
+bool
+paxos_doomed_caused(const ErrorData *error)
+{
+	if (error->message_id == NULL)
+		return false;
+	if (error->sqlerrcode == ERRCODE_T_R_SERIALIZATION_FAILURE)
+		return strcmp(error->message_id, PAXOS_DOOMED_MESSAGE) == 0;
+	return error->sqlerrcode == ERRCODE_QUERY_CANCELED &&
+		   strcmp(error->message_id, "canceling statement due to user request") == 0 &&
+		   paxos_doomed_canceled();
+}
+
 void
 paxos_doomed_heard(bool again)
 {
@@ -235,14 +248,15 @@ paxos_doomed_canceled_in_vain(px_usec since)
 
 /* What the learner last saw of this process, if it was in its way with the running transaction. */
 static bool
-seen_in_the_way(Entry *seen)
+seen_in_the_way(Entry *seen, bool even_if_heard)
 {
 	if (doomed == NULL || MyProc == NULL || PaxosMyProcNumber() >= MaxBackends)
 		return false;
 	LWLockAcquire(paxos_queue_lock, LW_SHARED);
 	memcpy(seen, my_entry(), offsetof(Entry, keys));
 	LWLockRelease(paxos_queue_lock);
-	return seen->canceled_pid == MyProcPid && seen->canceled_in == PaxosMyTransaction();
+	return seen->canceled_in == PaxosMyTransaction() &&
+		   (seen->canceled_pid == MyProcPid || (even_if_heard && paxos_doomed_canceled_lately()));
 }
 
 static bool
@@ -263,7 +277,7 @@ paxos_doomed_in_the_way(px_usec since)
 {
 	Entry seen;
 
-	return seen_in_the_way(&seen) && seen.canceled_us >= since &&
+	return seen_in_the_way(&seen, false) && seen.canceled_us >= since &&
 		   (seen.canceled_mode == NoLock || seen.canceled_for.locktag_type == LOCKTAG_TRANSACTION ||
 			holds_lock(&seen));
 }
@@ -273,14 +287,21 @@ paxos_doomed_holds_lock(void)
 {
 	Entry seen;
 
-	return seen_in_the_way(&seen) && seen.canceled_for.locktag_type != LOCKTAG_TRANSACTION &&
+	return seen_in_the_way(&seen, true) && seen.canceled_for.locktag_type != LOCKTAG_TRANSACTION &&
 		   holds_lock(&seen);
 }
 
 void
 paxos_doomed_decided(void)
 {
+	committed_before = committed_in;
 	committed_in = GetCurrentStatementStartTimestamp();
+}
+
+void
+paxos_doomed_had_no_effect(void)
+{
+	committed_in = committed_before;
 }
 
 void

@@ -42,6 +42,9 @@ extern bool paxos_doomed_canceled_lately(void);
 /* The cancellation that has just come is the learner's; of any session. */
 extern bool paxos_doomed_canceled(void);
 
+/* Is the error such a cancellation?  It may have become 40001 already (writeset/cancel.c). */
+extern bool paxos_doomed_caused(const ErrorData *error);
+
 /*
  * It has been dealt with.  The next one is a user's, unless the learner looks again; or, if 'again',
  * comes at once.
@@ -62,6 +65,9 @@ extern bool paxos_doomed_holds_lock(void);
 
 /* A command of this session has been decided: what the client sent is not to be tried again. */
 extern void paxos_doomed_decided(void);
+
+/* That command has failed, so it is no reason against a retry after all. */
+extern void paxos_doomed_had_no_effect(void);
 
 /* 40001. */
 #define PAXOS_DOOMED_MESSAGE "could not serialize access due to a concurrent change on another node"

@@ -167,14 +167,6 @@ may_be_repeated(const QueryDesc *query)
  * ------------------------------------------------------------------
  */
 
-static bool
-is_learners_cancellation(const ErrorData *error)
-{
-	return error->sqlerrcode == ERRCODE_QUERY_CANCELED && error->message_id != NULL &&
-		   strcmp(error->message_id, "canceling statement due to user request") == 0 &&
-		   paxos_doomed_canceled();
-}
-
 /* Skips the hooks for the attempt only.  Starting its executor can run users' functions, whose queries need them. */
 static bool
 skip_permission_hooks(PAXOS_PERMISSIONS_ARGUMENTS)
@@ -408,7 +400,7 @@ attempt(QueryDesc *query, Repeated *r, MemoryContext cxt)
 		}
 
 		/* while we have its locks the learner stands still */
-		if (is_learners_cancellation(error) || paxos_is_doomed() != PAXOS_NOT_DOOMED)
+		if (paxos_doomed_caused(error) || paxos_is_doomed() != PAXOS_NOT_DOOMED)
 			base = paxos_turn_base();
 		r->slot = base + 1;
 		r->changes = paxos_writeset_active();
@@ -432,7 +424,7 @@ attempt(QueryDesc *query, Repeated *r, MemoryContext cxt)
 static bool
 was_overtaken(const ErrorData *error)
 {
-	return is_learners_cancellation(error) ||
+	return paxos_doomed_caused(error) ||
 		   (error->sqlerrcode == ERRCODE_T_R_SERIALIZATION_FAILURE && error->domain != NULL &&
 			strcmp(error->domain, PAXOS_ERROR_DOMAIN) == 0);
 }

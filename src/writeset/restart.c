@@ -28,6 +28,7 @@
 #include "tcop/tcopprot.h"
 #include "utils/builtins.h"
 #include "utils/fmgroids.h"
+#include "utils/lsyscache.h"
 #include "utils/memutils.h"
 #include "utils/rel.h"
 #include "utils/resowner.h"
@@ -233,6 +234,24 @@ locked_relations(const PlannedStmt *plan)
 	return relids;
 }
 
+/* nextval() gives its lock to the transaction, so the lock outlasts a run that is discarded. */
+static List *
+locked_sequences(void)
+{
+	const LockData *data = GetLockStatusData();
+	List *relids = NIL;
+
+	for (int i = 0; i < data->nelements; i++)
+	{
+		const LockInstanceData *lock = &data->locks[i];
+
+		if (lock->pid == MyProcPid && lock->locktag.locktag_type == LOCKTAG_RELATION &&
+			get_rel_relkind(lock->locktag.locktag_field2) == RELKIND_SEQUENCE)
+			relids = lappend_oid(relids, lock->locktag.locktag_field2);
+	}
+	return relids;
+}
+
 /* ---- planning again ---- */
 
 static void raise_definition_changed(void) pg_attribute_noreturn();
@@ -318,12 +337,14 @@ try_to_plan(const QueryDesc *query, int n_columns)
 		MemoryContextSwitchTo(caller);
 		error = CopyErrorData();
 		FlushErrorState();
-		by_learner = error->sqlerrcode == ERRCODE_QUERY_CANCELED && paxos_doomed_canceled() &&
+		by_learner = paxos_doomed_caused(error) && paxos_is_doomed() == PAXOS_NOT_DOOMED &&
 					 had_timeout == get_timeout_active(STATEMENT_TIMEOUT);
 		RollbackAndReleaseCurrentSubTransaction();
 		MemoryContextSwitchTo(caller);
 		CurrentResourceOwner = owner;
-		if (!by_learner)
+
+		/* Another try is useless if a lock from before it blocks the learner. */
+		if (!by_learner || paxos_doomed_holds_lock())
 			ReThrowError(error);
 		paxos_doomed_heard(true);
 		plan = NULL;
@@ -359,6 +380,7 @@ start_over(QueryDesc *query, px_usec deadline)
 	int flags = query->estate->es_top_eflags;
 	bool replans = request == NEW_PLAN;
 	PlannedStmt *plan = replans ? NULL : given_plan != NULL ? given_plan : query->plannedstmt;
+	List *sequences = NIL;
 	ListCell *lc;
 
 	/* The learner keeps canceling the statement until the locks are gone. */
@@ -368,7 +390,10 @@ start_over(QueryDesc *query, px_usec deadline)
 	query->totaltime = NULL; /* statistics count the last run only */
 	ExecutorEnd(query);
 	if (replans)
-		paxos_release_statement_locks(locked_relations(query->plannedstmt));
+	{
+		sequences = list_concat(locked_sequences(), to_relock);
+		paxos_release_statement_locks(list_concat(locked_relations(query->plannedstmt), sequences));
+	}
 	RESUME_INTERRUPTS();
 
 	while (plan == NULL)
@@ -379,7 +404,7 @@ start_over(QueryDesc *query, px_usec deadline)
 	}
 
 	/* No sooner: the learner may have needed them for the DDL that the statement has waited for. */
-	foreach (lc, replans ? to_relock : NIL)
+	foreach (lc, sequences)
 		LockRelationOid(lfirst_oid(lc), RowExclusiveLock);
 
 	UnregisterSnapshot(query->snapshot);

@@ -86,6 +86,38 @@ is($n2->sql("SELECT u::text FROM u"), '(2,3,4)', 'with the defaults of what is t
 is($n2->sql("SELECT outcome FROM paxos_outcome('00000000-0000-0000-0000-000000000002')"), 'applied', 'and that is remembered');
 $c->same_everywhere("SELECT u::text FROM u", 'the same everywhere');
 
+# A statement can block the next DDL while it is planned again.  Its first command had no effect, so it starts over.
+$_->sql('CREATE TABLE gate ()') for $c->nodes;
+$n1->sql(q{SET paxos.ddl = 'all';
+	CREATE FUNCTION pass_gate() RETURNS int IMMUTABLE LANGUAGE plpgsql AS 'BEGIN PERFORM FROM public.gate; RETURN 1; END'});
+$n1->sql('CREATE TABLE gated (id serial PRIMARY KEY, a int) USING paxos');
+$c->await_equal;
+my $gate = $n2->session;
+$gate->query('BEGIN; LOCK gate');
+$h = $n2->held_back(sub {
+	$n1->sql('ALTER TABLE gated ADD COLUMN b int, ALTER COLUMN a SET DEFAULT pass_gate()');
+	my $slot = $n1->sql('SELECT applied FROM paxos.status');
+	my $insert = $n2->start_sql('INSERT INTO gated VALUES (1)');
+	$n1->await_commands($slot);
+	return $insert;
+});
+$n2->poll_sql("SELECT count(*) = 1 FROM pg_locks WHERE relation = 'gate'::regclass AND NOT granted");
+$n1->sql('ALTER TABLE gated ADD COLUMN c int');
+$n2->sql('SELECT paxos_barrier()');
+$gate->query('COMMIT');
+is($n2->finish_sql($h)->{sqlstate}, '00000', 'a statement outlasts DDL while it is planned again');
+
+# The lock on a sequence outlasts the run that took it, and DDL on its column needs it.
+$gate->query('BEGIN; LOCK gate');
+$h = $n2->start_sql(q{INSERT INTO gated (id, a) SELECT 10 + nextval('gated_id_seq'), length(query_to_xml('TABLE gate', false, false, '')::text)});
+$n2->poll_sql("SELECT count(*) = 1 FROM pg_locks WHERE relation = 'gate'::regclass AND NOT granted");
+$n1->sql('ALTER TABLE gated ALTER COLUMN id TYPE bigint');
+$n2->sql('SELECT paxos_barrier()');
+$gate->query('COMMIT');
+is($n2->finish_sql($h)->{sqlstate}, '00000', 'and while it holds the lock on a sequence');
+$n1->sql($_) for 'DROP TABLE gated', 'DROP FUNCTION pass_gate()';
+$_->sql('DROP TABLE gate') for $c->nodes;
+
 # ---- from two nodes at once ----------------------------------------------------------------
 for my $case (
 	[ "ALTER TABLE u ADD COLUMN y int", "ALTER TABLE u ADD COLUMN y text", '42701', 'the same column' ],
