@@ -59,7 +59,6 @@
 #include "utils/lsyscache.h"
 #include "utils/memutils.h"
 #include "utils/rel.h"
-#include "utils/resowner.h"
 #include "utils/snapmgr.h"
 #include "utils/syscache.h"
 
@@ -74,6 +73,7 @@
 #include "base/settings.h"
 #include "base/shmem.h"
 #include "base/stand_aside.h"
+#include "base/subtransaction.h"
 #include "base/trial.h"
 #include "base/utility.h"
 #include "base/version.h"
@@ -635,41 +635,24 @@ mark(Becoming *b)
 
 /* One of the two transactions that follow; what its error leaves behind is given up. */
 static ErrorData *
-caught(Becoming *b, void (*step)(Becoming *b))
+caught(Becoming *b, void (*step)(void *becoming))
 {
-	ResourceOwner owner = CurrentResourceOwner;
-	ErrorData *volatile error = NULL;
-
-	BeginInternalSubTransaction(NULL);
 	MemoryContextSwitchTo(b->cxt);
-	PG_TRY();
-	{
-		step(b);
-		ReleaseCurrentSubTransaction();
-	}
-	PG_CATCH();
-	{
-		MemoryContextSwitchTo(b->cxt);
-		error = CopyErrorData();
-		FlushErrorState();
-		RollbackAndReleaseCurrentSubTransaction();
-	}
-	PG_END_TRY();
-	MemoryContextSwitchTo(b->cxt);
-	CurrentResourceOwner = owner;
-	return error;
+	return paxos_catch_error(step, b);
 }
 
 static void
-send_rows(Becoming *b)
+send_rows(void *becoming)
 {
-	ship_rows(b);
-	deparse_restarts(b);
+	ship_rows(becoming);
+	deparse_restarts(becoming);
 }
 
 static void
-send_definition(Becoming *b)
+send_definition(void *becoming)
 {
+	Becoming *b = becoming;
+
 	b->op.sql = b->sql.data;
 	b->op.parts_of = b->set;
 	b->op.n_parts = b->n_parts;

@@ -50,6 +50,9 @@ is("@$expected[1 .. 4]", '23514 23514 23514 23505', 'local constraints ignore th
 $n1->sql("$local DROP SCHEMA here CASCADE");
 $n1->sql($_) for split /;\n/, $schema;
 is_deeply(outcomes($n2, ''), $expected, 'replicated definitions have the same results');
+my $lookup = $n2->sql(q{SELECT format('SET enable_seqscan = off; EXPLAIN SELECT FROM t WHERE %s = %L AND %s',
+	pg_get_expr(indexprs, indrelid), 'y', pg_get_expr(indpred, indrelid)) FROM pg_index WHERE indrelid = 't'::regclass AND indpred IS NOT NULL});
+like($n2->sql($lookup), qr/Index Cond/, 'a query that repeats the stored expression uses the index');
 
 $n1->sql(qq{$local CREATE TABLE kept (c citext CHECK (c IS DISTINCT FROM 'a'))});
 my $deep = 'a';

@@ -44,7 +44,14 @@ $n2->sql('DROP TABLE client_pkey');
 $n1->poll_sql('SELECT NOT EXISTS (SELECT FROM paxos.becoming)');
 is(dump_of($n1), $original, 'and leaves them unlogged, with their rows');
 
-like($n1->try('SELECT paxos_replicate_database()')->{err}, qr/NOTICE: .*unlogged table client becomes logged/, 'the conversion says what it does');
+my $brake = pause_on($n2);
+my $conversion = $n1->start_sql('SELECT paxos_replicate_database()');
+$n2->poll_sql(q{SELECT count(*) = 1 FROM pg_stat_activity WHERE wait_event = 'PgSleep'});
+is($n1->sql('TABLE queue'), 'mail', 'a logged table can be read during the conversion');
+$n1->fails(q{SET lock_timeout = '10ms'; TABLE client}, '55P03', qr/lock timeout/, 'an unlogged one cannot');
+$brake->query('ROLLBACK');
+like($n1->finish_sql($conversion)->{err}, qr/NOTICE: .*unlogged table client becomes logged/, 'the conversion says what it does');
+$n2->sql('SET paxos.ddl = tables; DROP SCHEMA pause CASCADE');
 is($c->same_everywhere($unlogged, 'unlogged relations'), 0, 'none is left');
 $n1->kill9;
 $n1->start;
@@ -52,5 +59,7 @@ $c->await_leader;
 is($c->same_everywhere($rows, 'rows'), $expected, 'survive a crash');
 is($n2->sql(q{INSERT INTO client (notes) VALUES ('new') RETURNING id > 2, nextval('tick') > 5}), 't|t', 'the sequences continue');
 PaxosSchema::same_after_snapshot($c);
+$n1->sql('SELECT paxos_detach_database(force => true)');
+is($n1->sql($unlogged) . '|' . $n1->sql('SELECT count(*) FROM client'), '0|3', 'the way back leaves them logged');
 
 done_testing;
