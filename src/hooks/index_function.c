@@ -15,7 +15,8 @@
  *
  * While it runs, only functions that qualify (tables/function_rules.c) can be called, and no table can be read.  This
  * holds in sessions, too, so that the origin is the first to fail.  Nor can an ordinary role capture a name in its body
- * with an operator or type, which would call a function of that role's choice, such as one in a domain's constraint.
+ * with an aggregate, operator or type, which would call a function of that role's choice, such as one in a domain's
+ * constraint.  Each statement is checked when it has been parsed, because an object can change the result without any call.
  *
  * State: facts about functions, until the catalogs change; what the names in their bodies could mean at the last call; the
  * calls that are running; whether a statement is running that can create an index.
@@ -26,9 +27,12 @@
 #include "access/transam.h"
 #include "access/xact.h"
 #include "catalog/namespace.h"
+#include "catalog/pg_collation.h"
 #include "catalog/pg_language.h"
 #include "catalog/pg_operator.h"
 #include "catalog/pg_proc.h"
+#include "catalog/pg_ts_config.h"
+#include "catalog/pg_ts_dict.h"
 #include "catalog/pg_type.h"
 #include "commands/extension.h"
 #include "executor/executor.h"
@@ -89,6 +93,7 @@ typedef struct Call
 {
 	const FmgrInfo *info;
 	bool is_installed;
+	bool is_trusted;
 	int nest_level; /* 0: the function manager has begun one */
 	bool has_snapshot;
 } Call;
@@ -395,6 +400,7 @@ paxos_index_function_enter(FmgrInfo *info)
 		return;
 	facts = facts_of(info->fn_oid, true);
 	call.is_installed = facts.is_installed;
+	call.is_trusted = facts.is_trusted;
 	hiding_types = list_copy(facts.hiding_types);
 
 	/* A learner must not stop for an object that only could capture a name.  It stops if one has. */
@@ -470,6 +476,47 @@ check_cast(const Call *call, const Node *cast, CoercionForm form)
 		check_use(call, TypeRelationId, exprType(cast), form != COERCE_EXPLICIT_CALL);
 }
 
+/* A strict function is not called for a null.  The constructors of a range type belong to a superuser. */
+static void
+check_function(const Call *call, Oid function)
+{
+	check_use(call, ProcedureRelationId, function, true);
+	if (function >= FirstNormalObjectId)
+		check_use(call, TypeRelationId, get_func_rettype(function), true);
+}
+
+/* A trusted function is not examined at its call, and an ordinary role can make any of them that of an operator. */
+static void
+check_operator(const Call *call, Oid operator)
+{
+	Oid function = get_opcode(operator);
+
+	check_use(call, OperatorRelationId, operator, !call->is_trusted || func_volatile(function) ==
+														  PROVOLATILE_IMMUTABLE ||
+													  !paxos_function_is_trusted(function));
+}
+
+/* A cast of a literal leaves only a constant.  It can also have got its type from an argument. */
+static void
+check_constant(const Call *call, const Const *constant)
+{
+	Oid type = constant->consttype;
+	ListCell *lc;
+
+	if ((type == REGCONFIGOID || type == REGDICTIONARYOID) && !constant->constisnull)
+		check_use(call, type == REGCONFIGOID ? TSConfigRelationId : TSDictionaryRelationId,
+				  DatumGetObjectId(constant->constvalue), true);
+	if (paxos_function_may_use(&(ObjectAddress){TypeRelationId, type, 0}, true))
+		return;
+	foreach (lc, paxos_function_names(call->info->fn_oid))
+	{
+		const ObjectAddress *named = lfirst(lc);
+
+		if (named->classId == TypeRelationId && named->objectId == type)
+			check_use(call, TypeRelationId, type, true);
+	}
+}
+
 static bool
 check_names(Node *node, void *call)
 {
@@ -481,17 +528,32 @@ check_names(Node *node, void *call)
 	{
 		case T_Query:
 			return query_tree_walker((Query *) node, check_names, call, 0);
+		case T_Const:
+			check_constant(call, (Const *) node);
+			break;
+		case T_FuncExpr:
+			check_function(call, ((FuncExpr *) node)->funcid);
+			break;
+		case T_Aggref:
+			check_use(call, ProcedureRelationId, ((Aggref *) node)->aggfnoid, false);
+			break;
+		case T_WindowFunc:
+			check_use(call, ProcedureRelationId, ((WindowFunc *) node)->winfnoid, false);
+			break;
+		case T_CollateExpr:
+			check_use(call, CollationRelationId, ((CollateExpr *) node)->collOid, true);
+			break;
 		case T_OpExpr:
 		case T_DistinctExpr:
 		case T_NullIfExpr:
-			check_use(call, OperatorRelationId, ((OpExpr *) node)->opno, true);
+			check_operator(call, ((OpExpr *) node)->opno);
 			break;
 		case T_ScalarArrayOpExpr:
-			check_use(call, OperatorRelationId, ((ScalarArrayOpExpr *) node)->opno, true);
+			check_operator(call, ((ScalarArrayOpExpr *) node)->opno);
 			break;
 		case T_RowCompareExpr:
 			foreach (lc, ((RowCompareExpr *) node)->opnos)
-				check_use(call, OperatorRelationId, lfirst_oid(lc), true);
+				check_operator(call, lfirst_oid(lc));
 			break;
 		case T_CoerceToDomain:
 			check_cast(call, node, ((CoerceToDomain *) node)->coercionformat);

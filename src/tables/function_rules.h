@@ -56,7 +56,7 @@ extern List *paxos_function_schemas(Oid function);
 /* Has it an argument of a pseudo-type, such as anyelement or record? */
 extern bool paxos_function_is_polymorphic(Oid function);
 
-/* May a name in a body mean this type or operator?  One of an ordinary role needs 'may_be_users', and must be replicated. */
+/* May a name in a body mean this object?  One of an ordinary role needs 'may_be_users', and must be replicated. */
 extern bool paxos_function_may_use(const ObjectAddress *object, bool may_be_users);
 
 /* The OIDs of ordinary roles' types that have the name of another type in the body of a trusted function. */
