@@ -14,7 +14,6 @@
  */
 #include "postgres.h"
 
-#include "access/genam.h"
 #include "access/htup_details.h"
 #include "access/table.h"
 #include "access/transam.h"
@@ -35,12 +34,12 @@
 #include "utils/rel.h"
 #include "utils/resowner.h"
 #include "utils/snapmgr.h"
-#include "utils/syscache.h"
 
 #include "apply/binding.h"
 #include "apply/impostor.h"
 #include "base/error.h"
 #include "tables/cascade.h"
+#include "tables/changed_rows.h"
 #include "tables/extension.h"
 #include "tables/function_rules.h"
 #include "tables/mention.h"
@@ -311,35 +310,6 @@ paxos_impostors_blame(const PaxosImpostors *impostors)
 
 /* ---- concurrent changes ---- */
 
-static bool
-committed_since_start(TransactionId xid)
-{
-	return TransactionIdIsNormal(xid) && XidInMVCCSnapshot(xid, at_start) &&
-		   !TransactionIdIsCurrentTransactionId(xid) && TransactionIdDidCommit(xid);
-}
-
-/* Copies of the row versions that other transactions have inserted or deleted since the start. */
-static List *
-changed_rows(Relation catalog, Oid index, ScanKey key)
-{
-	SysScanDesc scan = systable_beginscan(catalog, index, true, SnapshotAny, 1, key);
-	List *rows = NIL;
-	HeapTuple tuple;
-
-	while (HeapTupleIsValid(tuple = systable_getnext(scan)))
-	{
-		HeapTuple row = heap_copytuple(tuple);
-		uint16 mask = row->t_data->t_infomask;
-
-		if (committed_since_start(HeapTupleHeaderGetXmin(row->t_data)) ||
-			((mask & HEAP_XMAX_INVALID) == 0 && !HEAP_XMAX_IS_LOCKED_ONLY(mask) &&
-			 committed_since_start(HeapTupleHeaderGetUpdateXid(row->t_data))))
-			rows = lappend(rows, row);
-	}
-	systable_endscan(scan);
-	return rows;
-}
-
 static Oid
 oid_in(Relation catalog, HeapTuple row, AttrNumber attnum)
 {
@@ -359,7 +329,7 @@ has_changed_overload(Oid class_id, Oid index, const UsedName *name)
 
 	ScanKeyInit(&key, get_object_attnum_name(class_id), BTEqualStrategyNumber, F_NAMEEQ,
 				NameGetDatum(&name->name));
-	foreach (lc, changed_rows(catalog, index, &key))
+	foreach (lc, paxos_changed_rows(catalog, index, &key, at_start))
 		changed |=
 			oid_in(catalog, lfirst(lc), get_object_attnum_namespace(class_id)) == name->schema;
 	table_close(catalog, AccessShareLock);
@@ -367,30 +337,16 @@ has_changed_overload(Oid class_id, Oid index, const UsedName *name)
 }
 
 static bool
-type_exists(Oid type)
-{
-	return SearchSysCacheExists1(TYPEOID, ObjectIdGetDatum(type));
-}
-
-static bool
 has_changed_cast(void)
 {
-	Relation catalog = table_open(CastRelationId, AccessShareLock);
-	bool changed = false;
-	ScanKeyData key;
 	ListCell *lc;
 
-	ScanKeyInit(&key, Anum_pg_cast_oid, BTGreaterEqualStrategyNumber, F_OIDGE,
-				ObjectIdGetDatum(FirstNormalObjectId));
-	foreach (lc, changed_rows(catalog, CastOidIndexId, &key))
+	foreach (lc, paxos_changed_casts(at_start))
 	{
-		Form_pg_cast cast = (Form_pg_cast) GETSTRUCT((HeapTuple) lfirst(lc));
-
-		changed |= type_exists(cast->castsource) && type_exists(cast->casttarget) &&
-				   paxos_is_users_local_cast(cast);
+		if (paxos_is_users_local_cast(lfirst(lc)))
+			return true;
 	}
-	table_close(catalog, AccessShareLock);
-	return changed;
+	return false;
 }
 
 /* A description of what has changed, or NULL. */

@@ -18,6 +18,9 @@
  * with an aggregate, operator or type, which would call a function of that role's choice, such as one in a domain's
  * constraint.  Each statement is checked when it has been parsed, because an object can change the result without any call.
  *
+ * A local cast has no name, and can come and go while the function runs.  If the body has values of an ordinary role's
+ * type, the result is therefore rejected unless the catalog shows that the type has had no such cast during the call.
+ *
  * State: facts about functions, until the catalogs change; what the names in their bodies could mean at the last call; the
  * calls that are running; whether a statement is running that can create an index.
  */
@@ -27,6 +30,7 @@
 #include "access/transam.h"
 #include "access/xact.h"
 #include "catalog/namespace.h"
+#include "catalog/pg_cast.h"
 #include "catalog/pg_collation.h"
 #include "catalog/pg_language.h"
 #include "catalog/pg_operator.h"
@@ -41,7 +45,9 @@
 #include "parser/analyze.h"
 #include "tcop/utility.h"
 #include "utils/acl.h"
+#include "utils/catcache.h"
 #include "utils/guc.h"
+#include "utils/inval.h"
 #include "utils/lsyscache.h"
 #include "utils/memutils.h"
 #include "utils/plancache.h"
@@ -75,6 +81,7 @@ typedef struct Facts
 	bool is_examined;
 	const char *trouble;
 	const char *cast_trouble;
+	List *users_types;
 	bool is_polymorphic;
 	char *meaning; /* of its body, if it has to be inlined and may be */
 	const char *search_path;
@@ -96,6 +103,8 @@ typedef struct Call
 	bool is_trusted;
 	int nest_level; /* 0: the function manager has begun one */
 	bool has_snapshot;
+	List *users_types; /* in the memory context of the caller */
+	Snapshot casts;    /* registered, if there are such types */
 } Call;
 
 static post_parse_analyze_hook_type previous_analyze = NULL;
@@ -106,6 +115,7 @@ static MemoryContext facts_context = NULL;
 static HTAB *known = NULL;
 static uint64 invalidations = 0;
 static uint64 known_at = 0;
+static bool flushes_casts = false;
 
 static HTAB *last_names = NULL;
 
@@ -132,7 +142,8 @@ needs_inlining(Oid function)
 static void
 invalidate(Datum arg, int cache, uint32 hash)
 {
-	invalidations++;
+	if (!flushes_casts)
+		invalidations++;
 
 	/* PostgreSQL keeps the plans that use a cast, and so the casts that PL/pgSQL has prepared. */
 	if (cache == CASTSOURCETARGET)
@@ -219,15 +230,35 @@ forget_outdated_plans(Oid function)
 	last->objects = objects;
 }
 
+/* No later lookup has an older one. */
+static Snapshot
+snapshot_of_casts(void)
+{
+	return RegisterSnapshot(GetCatalogSnapshot(CastRelationId));
+}
+
+/* A commit becomes visible before it sends its invalidations, so the caches can have a cast that no snapshot shows. */
+static void
+flush_casts(void)
+{
+	flushes_casts = true;
+	CatalogCacheFlushCatalog(CastRelationId);
+	flushes_casts = false;
+}
+
 static void
 examine(Facts *facts)
 {
+	Snapshot casts = snapshot_of_casts();
 	List *callees = NIL;
 
 	forget_outdated_plans(facts->function);
+	facts->users_types = paxos_function_users_types(facts->function);
+	if (facts->users_types != NIL)
+		flush_casts();
 	facts->trouble = paxos_function_trouble(facts->function, &callees);
-	facts->cast_trouble = paxos_function_cast_trouble(facts->function, NIL);
-	facts->is_polymorphic = paxos_function_is_polymorphic(facts->function);
+	facts->is_polymorphic = !paxos_function_is_compiled(facts->function) &&
+							paxos_function_is_polymorphic(facts->function);
 
 	/* The body of a trusted function is not parsed just because another one calls it. */
 	if (facts->trouble == NULL && facts->is_replicated && needs_inlining(facts->function) &&
@@ -237,6 +268,8 @@ examine(Facts *facts)
 	facts->schemas = paxos_function_schemas(facts->function);
 	facts->settings = paxos_function_settings(facts->function);
 	facts->hiding_types = paxos_function_hiding_types(facts->function);
+	facts->cast_trouble = paxos_cast_trouble(facts->users_types, casts);
+	UnregisterSnapshot(casts);
 	facts->is_examined = true;
 }
 
@@ -254,6 +287,7 @@ remember(const Facts *facts)
 		copy.meaning = facts->meaning != NULL ? pstrdup(facts->meaning) : NULL;
 		copy.search_path = pstrdup(facts->search_path);
 		copy.schemas = list_copy(facts->schemas);
+		copy.users_types = list_copy(facts->users_types);
 		copy.hiding_types = list_copy(facts->hiding_types);
 		copy.settings = NIL;
 		foreach (lc, facts->settings)
@@ -301,23 +335,48 @@ check_use(const Call *call, Oid class_id, Oid object_id, bool is_meant)
 }
 
 static void
-check_casts(FmgrInfo *info, const Facts *facts)
+refuse_cast(const Call *call, int code, const char *why)
 {
-	const char *why = facts->cast_trouble;
+	if (why != NULL)
+		ereport(ERROR, (errcode(code),
+						errmsg("cannot execute function %s for an index of a consensus table",
+							   format_procedure_qualified(call->info->fn_oid)),
+						errdetail_internal("%s", why), errhint(PAXOS_CAST_HINT)));
+}
+
+/* In a learner, too: with other values in a unique index, its node would accept rows that stop all the others. */
+static void
+check_casts(Call *call, FmgrInfo *info, const Facts *facts)
+{
 	List *arguments = NIL;
 
+	refuse_cast(call, ERRCODE_INSUFFICIENT_PRIVILEGE, facts->cast_trouble);
+	call->users_types = list_copy(facts->users_types);
 	for (int i = 0; facts->is_polymorphic && OidIsValid(get_fn_expr_argtype(info, i)); i++)
 	{
 		if (get_fn_expr_argtype(info, i) >= FirstNormalObjectId)
 			arguments = lappend_oid(arguments, get_fn_expr_argtype(info, i));
 	}
-	if (arguments != NIL)
-		why = paxos_function_cast_trouble(info->fn_oid, arguments);
-	if (why != NULL)
-		ereport(ERROR, (errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
-						errmsg("cannot execute function %s for an index of a consensus table",
-							   format_procedure_qualified(info->fn_oid)),
-						errdetail_internal("%s", why), errhint(PAXOS_CAST_HINT)));
+	arguments = paxos_users_types_within(arguments);
+	refuse_cast(call, ERRCODE_INSUFFICIENT_PRIVILEGE, paxos_cast_trouble(arguments, NULL));
+	call->users_types = list_concat(call->users_types, arguments);
+	if (call->users_types != NIL)
+		call->casts = snapshot_of_casts();
+}
+
+/* The memory context of the caller can last for a whole sort. */
+static void
+check_casts_again(const Call *call)
+{
+	MemoryContext scratch =
+		AllocSetContextCreate(CurrentMemoryContext, "paxos casts", ALLOCSET_DEFAULT_SIZES);
+	MemoryContext caller = MemoryContextSwitchTo(scratch);
+
+	refuse_cast(call, ERRCODE_OBJECT_IN_USE, paxos_cast_trouble(call->users_types, call->casts));
+	MemoryContextSwitchTo(caller);
+	MemoryContextDelete(scratch);
+	UnregisterSnapshot(call->casts);
+	list_free(call->users_types);
 }
 
 /*
@@ -399,6 +458,11 @@ paxos_index_function_enter(FmgrInfo *info)
 	if (!paxos_index_function_needs_hook(info->fn_oid))
 		return;
 	facts = facts_of(info->fn_oid, true);
+	if (facts.users_types != NIL)
+	{
+		AcceptInvalidationMessages();
+		facts = facts_of(info->fn_oid, true);
+	}
 	call.is_installed = facts.is_installed;
 	call.is_trusted = facts.is_trusted;
 	hiding_types = list_copy(facts.hiding_types);
@@ -429,8 +493,7 @@ paxos_index_function_enter(FmgrInfo *info)
 		call.nest_level = NewGUCNestLevel();
 	paxos_fix_settings_of_functions(facts.search_path, facts.settings);
 
-	/* In a learner, too: with other values in a unique index, its node would accept rows that stop all the others. */
-	check_casts(info, &facts);
+	check_casts(&call, info, &facts);
 
 	/* The declaration of a variable is no query, so analyze() does not see it. */
 	foreach (lc, hiding_types)
@@ -464,6 +527,8 @@ paxos_index_function_leave(const FmgrInfo *info, bool succeeded)
 		PopActiveSnapshot();
 	if (call.nest_level != 0)
 		AtEOXact_GUC(false, call.nest_level);
+	if (call.casts != NULL && succeeded)
+		check_casts_again(&call);
 }
 
 /* ---- queries ---- */

@@ -67,6 +67,7 @@
 #include "command/expression_rules.h"
 #include "command/portable.h"
 #include "tables/cascade.h"
+#include "tables/changed_rows.h"
 #include "tables/composite.h"
 #include "tables/extension.h"
 #include "tables/function_rules.h"
@@ -102,6 +103,12 @@ is_compiled(HeapTuple row)
 	Oid language = ((Form_pg_proc) GETSTRUCT(row))->prolang;
 
 	return language == ClanguageId || language == INTERNALlanguageId;
+}
+
+bool
+paxos_function_is_compiled(Oid function)
+{
+	return is_compiled(row_of(function));
 }
 
 bool
@@ -556,8 +563,9 @@ paxos_is_users_local_cast(const FormData_pg_cast *cast)
 		   (is_users_type(cast->castsource) || is_users_type(cast->casttarget));
 }
 
-List *
-paxos_created_casts(bool (*matches)(const FormData_pg_cast *))
+/* Without a snapshot: as they are now. */
+static List *
+created_casts(Snapshot snapshot)
 {
 	Relation rel = table_open(CastRelationId, AccessShareLock);
 	List *casts = NIL;
@@ -567,14 +575,25 @@ paxos_created_casts(bool (*matches)(const FormData_pg_cast *))
 
 	ScanKeyInit(&key, Anum_pg_cast_oid, BTGreaterEqualStrategyNumber, F_OIDGE,
 				ObjectIdGetDatum(FirstNormalObjectId));
-	scan = systable_beginscan(rel, CastOidIndexId, true, NULL, 1, &key);
+	scan = systable_beginscan(rel, CastOidIndexId, true, snapshot, 1, &key);
 	while (HeapTupleIsValid(tuple = systable_getnext(scan)))
-	{
-		if (matches((Form_pg_cast) GETSTRUCT(tuple)))
-			casts = lappend(casts, GETSTRUCT(heap_copytuple(tuple)));
-	}
+		casts = lappend(casts, GETSTRUCT(heap_copytuple(tuple)));
 	systable_endscan(scan);
 	table_close(rel, AccessShareLock);
+	return casts;
+}
+
+List *
+paxos_created_casts(bool (*matches)(const FormData_pg_cast *))
+{
+	List *casts = created_casts(NULL);
+	ListCell *lc;
+
+	foreach (lc, casts)
+	{
+		if (!matches(lfirst(lc)))
+			casts = foreach_delete_current (casts, lc);
+	}
 	return casts;
 }
 
@@ -604,15 +623,37 @@ add_types_of(List *types, const ObjectAddress *object)
 	return types;
 }
 
-/* The users' types that values in the body can have, and some others. */
-static List *
-types_in_reach(Oid function, const List *arguments)
+List *
+paxos_users_types_within(const List *types)
 {
-	ObjectAddress self = {ProcedureRelationId, function, 0};
-	List *types = list_copy(arguments);
 	List *within = NIL;
 	ListCell *lc;
+	ListCell *li;
 
+	foreach (lc, types)
+	{
+		foreach (li, paxos_types_within(lfirst_oid(lc)))
+		{
+			Oid array = get_array_type(lfirst_oid(li));
+
+			if (is_users_type(lfirst_oid(li)))
+				within = list_append_unique_oid(within, lfirst_oid(li));
+			if (OidIsValid(array) && is_users_type(array))
+				within = list_append_unique_oid(within, array);
+		}
+	}
+	return within;
+}
+
+List *
+paxos_function_users_types(Oid function)
+{
+	ObjectAddress self = {ProcedureRelationId, function, 0};
+	List *types = NIL;
+	ListCell *lc;
+
+	if (paxos_function_is_compiled(function))
+		return NIL;
 	foreach (lc, paxos_dependencies_of(&self))
 	{
 		const FormData_pg_depend *d = lfirst(lc);
@@ -626,32 +667,25 @@ types_in_reach(Oid function, const List *arguments)
 		if (is_shared(named->classId, named->objectId))
 			types = add_types_of(types, named);
 	}
-	foreach (lc, types)
-		within = list_concat_unique_oid(within, paxos_types_within(lfirst_oid(lc)));
-	return within;
-}
-
-static bool
-is_users_type_among(Oid type, const List *types)
-{
-	return is_users_type(type) &&
-		   (list_member_oid(types, type) || list_member_oid(types, get_element_type(type)));
+	return paxos_users_types_within(types);
 }
 
 /* A parsed body would not show them all: results and variables are cast when the function runs. */
 const char *
-paxos_function_cast_trouble(Oid function, const List *arguments)
+paxos_cast_trouble(const List *types, Snapshot since)
 {
-	List *casts = is_compiled(row_of(function)) ? NIL : paxos_users_local_casts();
-	List *types = casts != NIL ? types_in_reach(function, arguments) : NIL;
+	List *casts = types != NIL ? created_casts(since) : NIL;
 	ListCell *lc;
 
+	if (types != NIL && since != NULL)
+		casts = list_concat(casts, paxos_changed_casts(since));
 	foreach (lc, casts)
 	{
 		const FormData_pg_cast *cast = lfirst(lc);
 
-		if (is_users_type_among(cast->castsource, types) ||
-			is_users_type_among(cast->casttarget, types))
+		if ((list_member_oid(types, cast->castsource) ||
+			 list_member_oid(types, cast->casttarget)) &&
+			paxos_is_users_local_cast(cast))
 			return psprintf("It could use the cast from %s to %s, which is local to this node.",
 							format_type_be(cast->castsource), format_type_be(cast->casttarget));
 	}
@@ -1045,8 +1079,9 @@ paxos_function_inlining_trouble(Oid function, char **meaning)
 }
 
 /*
- * PostgreSQL is about to parse the string again.  It finds the same objects if it needs no catalog for that, as it
- * then takes no lock and accepts no invalidation.  So this is repeated until the caches have kept all its lookups.
+ * PostgreSQL is about to parse the string, and cast the result, again.  It finds the same objects if it needs no catalog
+ * for that, as it then takes no lock and accepts no invalidation.  So this is repeated until the caches have kept all its
+ * lookups.
  */
 bool
 paxos_function_means(Oid function, const char *meaning)
@@ -1057,13 +1092,14 @@ paxos_function_means(Oid function, const char *meaning)
 	do
 	{
 		HeapTuple row;
+		Query *query;
 
 		CHECK_FOR_INTERRUPTS();
 		invalidations = SharedInvalidMessageCounter;
 		row = row_of(function);
-		if (text_of(row, Anum_pg_proc_prosqlbody) != NULL)
-			return true;
-		body = only_expression(parse_string(row), get_func_rettype(function));
+		query = text_of(row, Anum_pg_proc_prosqlbody) != NULL ? parse_body(function, row)
+															  : parse_string(row);
+		body = only_expression(query, get_func_rettype(function));
 	} while (invalidations != SharedInvalidMessageCounter);
 	return strcmp(nodeToString(body), meaning) == 0;
 }

@@ -8,11 +8,15 @@
 #include "catalog/objectaddress.h"
 #include "catalog/pg_cast.h"
 #include "nodes/pg_list.h"
+#include "utils/snapshot.h"
 
 /* For the trouble of installed code. */
 #define PAXOS_CAPTURE_HINT "Give that object another name or schema, or make a superuser its owner."
 
 #define PAXOS_CAST_HINT "Drop the cast, or create it as a replicated object."
+
+/* Is it written in C? */
+extern bool paxos_function_is_compiled(Oid function);
 
 /* Does a superuser answer for its code? */
 extern bool paxos_function_is_trusted(Oid function);
@@ -74,11 +78,17 @@ extern List *paxos_users_local_casts(void);
 /* The matching casts that are not built in, as Form_pg_cast. */
 extern List *paxos_created_casts(bool (*matches)(const FormData_pg_cast *));
 
+/* The OIDs of the ordinary roles' types that are, or occur in, these types.  With their array types. */
+extern List *paxos_users_types_within(const List *types);
+
+/* The same for the types that values in the body can have, apart from those of polymorphic arguments. */
+extern List *paxos_function_users_types(Oid function);
+
 /*
- * If such a cast could give the body another meaning: a sentence
- * about it.  Otherwise NULL.  'arguments' lists the actual types of a call, as far as they are known.
+ * If one of these types has such a cast: a sentence about it.  Otherwise NULL.  With a registered snapshot, each cast
+ * counts that has existed at any time since.
  */
-extern const char *paxos_function_cast_trouble(Oid function, const List *arguments);
+extern const char *paxos_cast_trouble(const List *types, Snapshot since);
 
 /* Could the value of the expression depend on the OID of a text search configuration or dictionary? */
 extern bool paxos_expression_exposes_oid(Node *expr);

@@ -584,7 +584,7 @@ check_functions(const PaxosCodeUser *user)
 	}
 	foreach (lc, list_concat_unique_oid(functions, user->installed))
 	{
-		const char *why = paxos_function_cast_trouble(lfirst_oid(lc), NIL);
+		const char *why = paxos_cast_trouble(paxos_function_users_types(lfirst_oid(lc)), NULL);
 
 		if (why != NULL)
 			refuse_function(user, lfirst_oid(lc), why, PAXOS_CAST_HINT);
