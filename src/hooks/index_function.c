@@ -477,7 +477,7 @@ paxos_index_function_enter(FmgrInfo *info)
 						errmsg("cannot execute function %s for an index of a consensus table",
 							   format_procedure_qualified(info->fn_oid)),
 						errdetail_internal("%s", facts.trouble),
-						facts.is_installed
+						facts.is_trusted
 							? errhint(PAXOS_CAPTURE_HINT)
 							: errhint("Make it a replicated function that a superuser owns.")));
 

@@ -35,6 +35,7 @@
 #include "catalog/namespace.h"
 #include "catalog/pg_cast.h"
 #include "catalog/pg_collation.h"
+#include "catalog/pg_constraint.h"
 #include "catalog/pg_depend.h"
 #include "catalog/pg_extension.h"
 #include "catalog/pg_language.h"
@@ -74,6 +75,7 @@
 #include "tables/mention.h"
 #include "tables/object.h"
 #include "tables/object_use.h"
+#include "tables/stored_tree.h"
 
 #define OPERATOR_CHARACTERS "+-*/<>=~!@#%^&|`?"
 
@@ -911,6 +913,7 @@ is_unsafe(Node *node, Verification *v)
 		case T_CollateExpr:
 		case T_CaseExpr:
 		case T_CaseTestExpr:
+		case T_CoerceToDomainValue:
 		case T_ArrayExpr:
 		case T_CoalesceExpr:
 		case T_MinMaxExpr:
@@ -1041,6 +1044,87 @@ verify(Oid function, Verification *v, Node **body)
 		PAXOS_LIKE_SERVERS);
 }
 
+static const char *
+part_trouble(Verification *v, const ObjectAddress *part, Node *expr)
+{
+	const char *why =
+		is_unsafe(expr, v) ? v->why : paxos_portable_trouble(expr, PAXOS_LIKE_SERVERS);
+
+	return why == NULL
+			   ? NULL
+			   : psprintf("It could evaluate %s%s, which an ordinary role has written.  %s",
+						  part->classId == ProcedureRelationId ? "the default arguments of " : "",
+						  getObjectDescription(part, false), why);
+}
+
+static const char *
+domain_trouble(Verification *v, Oid type)
+{
+	const char *why = NULL;
+	ListCell *lc;
+
+	foreach (lc, get_typtype(type) == TYPTYPE_DOMAIN
+					 ? paxos_object_parts(&(ObjectAddress){TypeRelationId, type, 0})
+					 : NIL)
+	{
+		const ObjectAddress *part = lfirst(lc);
+
+		if (why == NULL && part->classId == ConstraintRelationId)
+			why = part_trouble(v, part, (Node *) paxos_stored_trees(part));
+	}
+	return why;
+}
+
+/* The replicated functions that the body names or depends on. */
+static List *
+possible_callees(Oid function)
+{
+	List *objects = paxos_function_names(function);
+	List *callees = NIL;
+	ListCell *lc;
+
+	foreach (lc, paxos_dependencies_of(&(ObjectAddress){ProcedureRelationId, function, 0}))
+	{
+		const FormData_pg_depend *d = lfirst(lc);
+
+		objects = add_object(objects, d->refclassid, d->refobjid);
+	}
+	foreach (lc, objects)
+	{
+		const ObjectAddress *o = lfirst(lc);
+
+		if (o->classId == ProcedureRelationId && paxos_object_id(o->classId, o->objectId) != 0)
+			callees = list_append_unique_oid(callees, o->objectId);
+	}
+	return callees;
+}
+
+/*
+ * An ordinary role's function is verified when it is called.  But its default arguments and the constraints of that role's
+ * domains run as if they were part of the caller, and any overload can bring them in.
+ */
+static const char *
+trusted_code_trouble(Oid function)
+{
+	Verification v = {.callees = possible_callees(function)};
+	const char *why = NULL;
+	ListCell *lc;
+
+	foreach (lc, paxos_function_users_types(function))
+		why = why != NULL ? why : domain_trouble(&v, lfirst_oid(lc));
+
+	/* The list grows on the way. */
+	for (int i = 0; why == NULL && i < list_length(v.callees); i++)
+	{
+		ObjectAddress callee = {ProcedureRelationId, list_nth_oid(v.callees, i), 0};
+		char *defaults = text_of(row_of(callee.objectId), Anum_pg_proc_proargdefaults);
+
+		if (defaults != NULL && !paxos_function_may_use(&callee, false))
+			why = part_trouble(&v, &callee, stringToNode(defaults));
+	}
+	return why;
+}
+
 const char *
 paxos_function_trouble(Oid function, List **callees)
 {
@@ -1052,7 +1136,7 @@ paxos_function_trouble(Oid function, List **callees)
 		return is_installed(function) ? installed_code_trouble(function)
 									  : "It is local to this node.";
 	if (paxos_function_is_trusted(function))
-		return NULL;
+		return paxos_function_is_compiled(function) ? NULL : trusted_code_trouble(function);
 	why = verify(function, &v, &body);
 	*callees = list_concat_unique_oid(*callees, v.callees);
 	return why;

@@ -10,7 +10,7 @@
 #include "nodes/pg_list.h"
 #include "utils/snapshot.h"
 
-/* For the trouble of installed code. */
+/* For the trouble of trusted code. */
 #define PAXOS_CAPTURE_HINT "Give that object another name or schema, or make a superuser its owner."
 
 #define PAXOS_CAST_HINT "Drop the cast, or create it as a replicated object."

@@ -578,9 +578,12 @@ check_functions(const PaxosCodeUser *user)
 		}
 		why = paxos_function_trouble(function, &functions);
 		if (why != NULL)
-			refuse_function(user, function, why,
-							"Write it in SQL as one immutable expression, or make a superuser its "
-							"owner.");
+			refuse_function(
+				user, function, why,
+				paxos_object_id(ProcedureRelationId, function) != 0 &&
+						paxos_function_is_trusted(function)
+					? PAXOS_CAPTURE_HINT
+					: "Write it in SQL as one immutable expression, or make a superuser its owner.");
 	}
 	foreach (lc, list_concat_unique_oid(functions, user->installed))
 	{

@@ -55,7 +55,7 @@ for (
 }
 
 # A replicated one would be used at once, when the index is rebuilt as the table's owner.
-$check = 'CHECK (pg_reload_conf())';
+$check = q{CHECK (VALUE <> '')};
 $n1->fails("SET paxos.ddl = 'all'; CREATE DOMAIN geo.$_ AS varchar $check", '42501', qr/cannot use type $_ of an ordinary role/,
 	"a replicated domain $_", user => 'guest')
   for qw(reverse lower);
