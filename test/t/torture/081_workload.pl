@@ -82,7 +82,8 @@ $other->sql(q{SET allow_system_table_mods = on;
 $other->fails('SELECT 1 / 0', '22012', qr/division by zero/, 'an error for the log');
 $other->sql("BEGIN; CREATE TABLE left_behind (); PREPARE TRANSACTION 'left'");
 my $session = $other->session;
-$session->query("SET application_name = 'torture'; SELECT pg_advisory_lock(7)");
+# A cluster-wide lock would cause heartbeats, which change paxos.keeper while the nodes are compared.
+$session->query("SET application_name = 'torture'; SET paxos.advisory_locks = local; SELECT pg_advisory_lock(7)");
 my $number = $other->{number};
 my $idle = $other->session;
 $idle->query("BEGIN; SELECT count(*) FROM torture_seat");
