@@ -16,6 +16,7 @@
 #include "access/sysattr.h"
 #include "access/table.h"
 #include "access/transam.h"
+#include "catalog/catalog.h"
 #include "catalog/pg_aggregate.h"
 #include "catalog/pg_attrdef.h"
 #include "catalog/pg_cast.h"
@@ -337,6 +338,28 @@ has_untracked_names(const Const *c)
 	return false;
 }
 
+/*
+ * The text of such a constant is an OID, or contains one.  On another node it can mean any object, which would then have a
+ * dependent on that node only.
+ */
+static bool
+is_written_with_oid(const Const *c)
+{
+	Oid output;
+	bool varlena;
+	char *text;
+
+	if (!paxos_expr_is_object_name(c->consttype) ||
+		DatumGetObjectId(c->constvalue) < FirstUnpinnedObjectId)
+		return false;
+	if (c->consttype == REGCLASSOID &&
+		IsToastNamespace(get_rel_namespace(DatumGetObjectId(c->constvalue))))
+		return true;
+	getTypeOutputInfo(c->consttype, &output, &varlena);
+	text = OidOutputFunctionCall(output, c->constvalue);
+	return strspn(text, "0123456789") == strlen(text);
+}
+
 static void
 read_value(Oid type, char *text)
 {
@@ -524,6 +547,12 @@ refuse_names(Node *node, void *context)
 					format_type_be(exprType(node))),
 			 errdetail("It names objects that a node that joins the cluster might lack."),
 			 errhint("Use ARRAY[] or ROW() with a constant for each name, or cast from text.")));
+	if (IsA(node, Const) && !((Const *) node)->constisnull && is_written_with_oid((Const *) node))
+		ereport(ERROR, (errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+						errmsg("this constant of type %s cannot be part of a replicated definition",
+							   format_type_be(exprType(node))),
+						errdetail("It is the OID of no object or of a TOAST table, and OIDs differ "
+								  "between nodes.")));
 	return expression_tree_walker(node, refuse_names, context);
 }
 
