@@ -322,7 +322,7 @@ apply_leave(const PaxosDdlOp *op)
 						errmsg("table \"%s\" has foreign keys to or from consensus tables",
 							   get_rel_name(relid)),
 						paxos_err_decided()));
-	paxos_object_check_leave(relid, true);
+	paxos_object_check_leave(relid, true, paxos_version_of_statement());
 	foreach (lc, getOwnedSequences(relid))
 	{
 		if (paxos_is_ordered(lfirst_oid(lc)))
@@ -493,7 +493,7 @@ apply_drop_tree(const PaxosDdlOp *op, int64 altered)
 	if (stmt->behavior == DROP_RESTRICT)
 	{
 		paxos_fkey_check_drop(relids, list_length(all), true);
-		paxos_object_check_drop(relids, list_length(all), true);
+		paxos_object_check_drop(relids, list_length(all), true, paxos_version_of_statement());
 	}
 	foreach (lc, named)
 	{
@@ -544,7 +544,7 @@ apply_drop_table(const PaxosDdlOp *op, int64 altered)
 	if (stmt->behavior == DROP_RESTRICT)
 	{
 		paxos_fkey_check_drop(relids, op->n_tables, true);
-		paxos_object_check_drop(relids, op->n_tables, true);
+		paxos_object_check_drop(relids, op->n_tables, true, paxos_version_of_statement());
 	}
 
 	for (int i = 0; i < op->n_tables; i++)

@@ -18,6 +18,7 @@
 #include "utils/lsyscache.h"
 
 #include "apply/names.h"
+#include "apply/object.h"
 #include "apply/ordered_sequence.h"
 #include "apply/sequence.h"
 #include "apply/statement.h"
@@ -85,7 +86,7 @@ drop_sequence(const DropStmt *stmt, Oid table)
 	if (!OidIsValid(sequence))
 		return;
 	if (stmt->behavior == DROP_RESTRICT)
-		paxos_object_check_drop(&sequence, 1, true);
+		paxos_object_check_drop(&sequence, 1, true, paxos_version_of_statement());
 	paxos_ddl_drop_relation(sequence);
 }
 

@@ -409,7 +409,7 @@ set_access_method(PaxosAlter *s, const char *method)
 				(errcode(ERRCODE_DEPENDENT_OBJECTS_STILL_EXIST),
 				 errmsg("table \"%s\" has foreign keys to or from consensus tables", s->name),
 				 errhint("Drop them first.")));
-	paxos_object_check_leave(s->table, false);
+	paxos_object_check_leave(s->table, false, PAXOS_VERSION_1_2);
 	s->op.kind = PAXOS_DDL_LEAVE;
 	appendStringInfo(&s->sql, "ALTER TABLE %s SET ACCESS METHOD heap", paxos_alter_qualified(s));
 	return paxos_alter_send(s, CMDTAG_ALTER_TABLE);

@@ -41,6 +41,7 @@
 #include "apply/scratch_storage.h"
 #include "base/trial.h"
 #include "base/utility.h"
+#include "base/version.h"
 #include "command/command.h"
 #include "ddl/clauses.h"
 #include "ddl/foreign_key.h"
@@ -316,7 +317,7 @@ drop_tables(PaxosUtility *u, void *arg)
 	{
 		paxos_cascade_restrict(named);
 		paxos_fkey_check_drop(relids, n_relids, false);
-		paxos_object_check_drop(relids, n_relids, false);
+		paxos_object_check_drop(relids, n_relids, false, PAXOS_VERSION_1_2);
 	}
 	else
 	{

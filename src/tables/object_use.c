@@ -15,6 +15,7 @@
 #include "access/table.h"
 #include "access/transam.h"
 #include "catalog/dependency.h"
+#include "catalog/index.h"
 #include "catalog/pg_am.h"
 #include "catalog/pg_amop.h"
 #include "catalog/pg_amproc.h"
@@ -43,6 +44,7 @@
 #include "utils/typcache.h"
 
 #include "base/error.h"
+#include "base/version.h"
 #include "command/command.h"
 #include "command/expression_rules.h"
 #include "base/own_objects.h"
@@ -611,30 +613,55 @@ paxos_object_needs_new(PaxosDdlOp *op, const ObjectAddress *object)
 	}
 }
 
+static List *
+indexes_of(Oid relid)
+{
+	List *indexes = NIL;
+	ListCell *lc;
+
+	foreach (lc, paxos_table_parts(relid))
+	{
+		const ObjectAddress *part = lfirst(lc);
+
+		if (part->classId == RelationRelationId &&
+			OidIsValid(IndexGetRelation(part->objectId, true)))
+			indexes = lappend_oid(indexes, part->objectId);
+	}
+	return indexes;
+}
+
 /*
  * What replicated objects and other consensus tables use of this relation: a materialized view reads it, a child inherits
- * from it, or a former child draws from its sequence.  Relations that are 'going' do not count.
+ * from it, a former child draws from its sequence, or a constant names its index.  Relations that are 'going' do not count.
+ * Version 1.1 overlooks such constants.
  */
 static List *
-uses_by_others(Oid relid, List *going)
+uses_by_others(Oid relid, List *going, int version)
 {
+	List *indexes = version >= PAXOS_VERSION_1_2 ? indexes_of(relid) : NIL;
 	List *found = NIL;
 	ListCell *lr;
 	ListCell *lc;
 
-	foreach (lr, lcons_oid(relid, getOwnedSequences(relid)))
+	foreach (lr, list_concat(lcons_oid(relid, getOwnedSequences(relid)), indexes))
 	{
 		ObjectAddress used = {RelationRelationId, lfirst_oid(lr), 0};
 
 		foreach (lc, paxos_object_uses(paxos_object_parts(&used)))
 		{
+			const ObjectAddress *user = &((PaxosUse *) lfirst(lc))->user;
 			int64 id;
-			PaxosPlace place = paxos_object_place(&((PaxosUse *) lfirst(lc))->user, &id);
+			PaxosPlace place = paxos_object_place(user, &id);
 
+			/* Foreign keys and the indexes of partitions have checks of their own. */
+			if (list_member_oid(indexes, used.objectId) &&
+				(user->classId == ConstraintRelationId || user->classId == RelationRelationId) &&
+				place == PAXOS_PLACE_TABLE)
+				continue;
 			if (place == PAXOS_PLACE_TABLE
 					? !among(going, RelationRelationId, paxos_table_relid(id))
 					: place == PAXOS_PLACE_OBJECT &&
-						  (used.objectId == relid ||
+						  (version >= PAXOS_VERSION_1_2 || used.objectId == relid ||
 						   OidIsValid(paxos_sequence_object_table(used.objectId))))
 				found = lappend(found, lfirst(lc));
 		}
@@ -643,7 +670,7 @@ uses_by_others(Oid relid, List *going)
 }
 
 void
-paxos_object_check_drop(const Oid *tables, int n, bool decided)
+paxos_object_check_drop(const Oid *tables, int n, bool decided, int version)
 {
 	List *going = NIL;
 
@@ -656,7 +683,7 @@ paxos_object_check_drop(const Oid *tables, int n, bool decided)
 
 		if (!OidIsValid(tables[i]))
 			continue;
-		foreach (lc, uses_by_others(tables[i], going))
+		foreach (lc, uses_by_others(tables[i], going, version))
 		{
 			PaxosUse *use = lfirst(lc);
 
@@ -727,10 +754,44 @@ paxos_object_check_column(Oid table, const char *column, bool decided)
 		check_column(lfirst_oid(lc), column, decided);
 }
 
-void
-paxos_object_check_leave(Oid table, bool decided)
+/* A local object must not depend on a consensus table (hooks/dependents.c), as a default does on a column's sequence. */
+static void
+check_uses_no_table(Oid table, bool decided)
 {
-	List *uses = uses_by_others(table, add_address(NIL, RelationRelationId, table));
+	ListCell *lp;
+	ListCell *ld;
+
+	foreach (lp, paxos_table_parts(table))
+	{
+		foreach (ld, paxos_dependencies_of(lfirst(lp)))
+		{
+			const FormData_pg_depend *d = lfirst(ld);
+			ObjectAddress used = {d->refclassid, d->refobjid, 0};
+			Oid other = InvalidOid;
+			int64 id;
+
+			if (paxos_object_place(&used, &id) == PAXOS_PLACE_TABLE)
+				other = paxos_table_relid(id);
+			else if (used.classId == RelationRelationId)
+				other = paxos_sequence_object_table(used.objectId);
+			if (OidIsValid(other) && other != table)
+				ereport(ERROR,
+						(errcode(ERRCODE_DEPENDENT_OBJECTS_STILL_EXIST),
+						 errmsg("table \"%s\" cannot become a local table because it depends on "
+								"consensus table \"%s\"",
+								get_rel_name(table), get_rel_name(other)),
+						 errdetail("%s depends on %s", getObjectDescription(lfirst(lp), false),
+								   getObjectDescription(&used, false)),
+						 errhint("Drop the part of it that has the dependency first."),
+						 decided ? paxos_err_decided() : 0));
+		}
+	}
+}
+
+void
+paxos_object_check_leave(Oid table, bool decided, int version)
+{
+	List *uses = uses_by_others(table, add_address(NIL, RelationRelationId, table), version);
 
 	if (links_by_triggers(table, false) != NIL)
 		ereport(ERROR, (errcode(ERRCODE_DEPENDENT_OBJECTS_STILL_EXIST),
@@ -752,6 +813,8 @@ paxos_object_check_leave(Oid table, bool decided)
 						   getObjectDescription(&use->used, false)),
 				 errhint("Drop them first.")));
 	}
+	if (version >= PAXOS_VERSION_1_2)
+		check_uses_no_table(table, decided);
 }
 
 void

@@ -67,13 +67,14 @@ extern bool paxos_is_standard_domain(Oid type);
 /*
  * DROP TABLE of these consensus tables without CASCADE: 2BP01 if one of ours uses them.  And
  * after anything that may have taken some along with CASCADE: forget those that are gone.
+ * 'version' is that of the command, at its slot; an origin applies the latest rules.
  */
-extern void paxos_object_check_drop(const Oid *tables, int n, bool decided);
+extern void paxos_object_check_drop(const Oid *tables, int n, bool decided, int version);
 
 /* The error if a view shows this column, whose type is to be changed; or if one of ours
  * refers to a table that is to be an ordinary one. */
 extern void paxos_object_check_column(Oid table, const char *column, bool decided);
-extern void paxos_object_check_leave(Oid table, bool decided);
+extern void paxos_object_check_leave(Oid table, bool decided, int version);
 extern void paxos_objects_purge(void);
 
 #endif /* PAXOS_TABLES_OBJECT_USE_H */
