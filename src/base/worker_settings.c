@@ -171,7 +171,7 @@ static const Setting settings[] = {
 	/* what could make a small statement slow or strange */
 	{"ignore_system_indexes", NODES, "off"},
 	{"jit", NODES, "off"},
-	{"constraint_exclusion", NODES,
+	{"constraint_exclusion", NODES | DATA,
 	 "off"}, /* the planner would call functions of CHECK constraints */
 	{"plan_cache_mode", ASKED, "force_generic_plan"}, /* they have no plan worth a thought */
 	{"force_parallel_mode", WORKERS, "off"},
