@@ -8,7 +8,9 @@
  *
  * Its name is paxos_build_<key>, and it is not valid.  But users can choose such a name, and REINDEX makes an index
  * valid.  So it is also marked by a dependency on the procedure paxos.build_index, which no statement can create.
- * The copy that REINDEX CONCURRENTLY makes has no mark, but has the name and is not valid.
+ *
+ * The copy that REINDEX CONCURRENTLY makes of any index is pending, too, and so is the index that it has replaced.  They have
+ * the mark (hooks/reindex.c), and the names that PostgreSQL gives them.
  *
  * State: in the catalogs.  After a crash nobody holds the locks of builders, so the learner drops all of them.
  */
@@ -43,6 +45,8 @@
 #define PREFIX "paxos_build_"
 #define COMPLETE_SUFFIX "_done"
 #define USABLE_SUFFIX "_old"
+#define COPY_SUFFIX "_ccnew"
+#define REPLACED_SUFFIX "_ccold"
 
 static Oid
 mark_procedure(void)
@@ -108,19 +112,25 @@ bool
 paxos_index_is_pending(Oid relid)
 {
 	HeapTuple tuple = SearchSysCache1(RELOID, ObjectIdGetDatum(relid));
-	bool pending;
+	const char *name;
+	bool is_index;
+	bool of_build;
+	bool of_reindex;
+	bool invalid;
 
 	if (!HeapTupleIsValid(tuple))
 		return false;
-	pending =
-		((Form_pg_class) GETSTRUCT(tuple))->relkind == RELKIND_INDEX &&
-		strncmp(NameStr(((Form_pg_class) GETSTRUCT(tuple))->relname), PREFIX, strlen(PREFIX)) == 0;
+	is_index = ((Form_pg_class) GETSTRUCT(tuple))->relkind == RELKIND_INDEX;
+	name = NameStr(((Form_pg_class) GETSTRUCT(tuple))->relname);
+	of_build = strncmp(name, PREFIX, strlen(PREFIX)) == 0;
+	of_reindex = strstr(name, COPY_SUFFIX) != NULL || strstr(name, REPLACED_SUFFIX) != NULL;
 	ReleaseSysCache(tuple);
-	if (!pending || !HeapTupleIsValid(tuple = SearchSysCache1(INDEXRELID, ObjectIdGetDatum(relid))))
+	if (!is_index || !(of_build || of_reindex) ||
+		!HeapTupleIsValid(tuple = SearchSysCache1(INDEXRELID, ObjectIdGetDatum(relid))))
 		return false;
-	pending = !((Form_pg_index) GETSTRUCT(tuple))->indisvalid;
+	invalid = !((Form_pg_index) GETSTRUCT(tuple))->indisvalid;
 	ReleaseSysCache(tuple);
-	return pending || list_member_oid(marked_indexes(), relid);
+	return (of_build && invalid) || list_member_oid(marked_indexes(), relid);
 }
 
 void
@@ -205,7 +215,8 @@ paxos_pending_unmark(Oid index)
 bool
 paxos_pending_was_usable(Oid index)
 {
-	return get_index_isvalid(index) || strstr(get_rel_name(index), USABLE_SUFFIX) != NULL;
+	return get_index_isvalid(index) || strstr(get_rel_name(index), USABLE_SUFFIX) != NULL ||
+		   strstr(get_rel_name(index), REPLACED_SUFFIX) != NULL;
 }
 
 void

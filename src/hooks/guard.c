@@ -70,6 +70,7 @@
 #include "hooks/local_alter.h"
 #include "hooks/own_tables.h"
 #include "hooks/query.h"
+#include "hooks/reindex.h"
 #include "hooks/statement.h"
 #include "hooks/unreplicated.h"
 #include "hooks/user_code.h"
@@ -324,7 +325,7 @@ run_remaining(PaxosUtility *u)
 		if (IsA(parse, VacuumStmt) && !RecoveryInProgress())
 			XLogFlush(GetLastImportantRecPtr() + 1);
 		paxos_local_statement = true;
-		paxos_local_alter_run(u, paxos_utility_next);
+		paxos_local_alter_run(u, IsA(parse, ReindexStmt) ? paxos_reindex_run : paxos_utility_next);
 		return;
 	}
 	if (paxos_handle_statement(u))

@@ -47,6 +47,7 @@
 #include "utils/syscache.h"
 #include "utils/typcache.h"
 
+#include "base/pending_index.h"
 #include "command/expression_rules.h"
 #include "tables/composite.h"
 #include "tables/function_rules.h"
@@ -553,6 +554,8 @@ refuse_names(Node *node, void *context)
 							   format_type_be(exprType(node))),
 						errdetail("It is the OID of no object or of a TOAST table, and OIDs differ "
 								  "between nodes.")));
+	if (IsA(node, Const) && !((Const *) node)->constisnull && exprType(node) == REGCLASSOID)
+		paxos_refuse_pending_index(DatumGetObjectId(((Const *) node)->constvalue));
 	return expression_tree_walker(node, refuse_names, context);
 }
 

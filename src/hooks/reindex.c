@@ -1,0 +1,146 @@
+/*
+ * reindex.c
+ *	  REINDEX CONCURRENTLY runs on one node, and must not affect the result of any command.
+ *
+ * It makes a copy of an index, which stays if it fails.  So the copy is marked as pending (base/pending_index.c).  When
+ * PostgreSQL swaps the two indexes it swaps their dependencies, and the mark passes to the old one.
+ *
+ * It also gives the index a new OID.  A regclass constant keeps the old one, while its dependency moves to the new
+ * one.  A node that loads a snapshot from here would get a number and no dependency, and would then drop an index that
+ * the others keep.
+ *
+ * The statement has many transactions, and a definition can arrive during any of them.  So each is checked before it
+ * commits.  If the first one fails, nothing is left behind.
+ *
+ * State: whether the statement is running, and the indexes that it has created last.
+ */
+#include "postgres.h"
+
+#include "access/xact.h"
+#include "catalog/index.h"
+#include "catalog/objectaccess.h"
+#include "catalog/pg_class.h"
+#include "catalog/pg_constraint.h"
+#include "utils/lsyscache.h"
+#include "utils/memutils.h"
+
+#include "base/pending_index.h"
+#include "hooks/reindex.h"
+#include "tables/cascade.h"
+#include "tables/object_use.h"
+#include "tables/table.h"
+
+static object_access_hook_type previous_access = NULL;
+
+static bool running = false;
+static List *unmarked = NIL; /* in TopTransactionContext */
+static Oid new_index = InvalidOid;
+
+static void
+object_access(ObjectAccessType access, Oid class_id, Oid object_id, int sub_id, void *arg)
+{
+	if (previous_access != NULL)
+		previous_access(access, class_id, object_id, sub_id, arg);
+	if (running && access == OAT_POST_CREATE && class_id == RelationRelationId && sub_id == 0)
+	{
+		MemoryContext caller = MemoryContextSwitchTo(TopTransactionContext);
+
+		unmarked = lappend_oid(unmarked, object_id);
+		new_index = object_id;
+		MemoryContextSwitchTo(caller);
+	}
+}
+
+/* The function of an index can have created other relations. */
+static void
+mark_copies(void)
+{
+	ListCell *lc;
+
+	foreach (lc, unmarked)
+	{
+		Oid table = IndexGetRelation(lfirst_oid(lc), true);
+
+		if (get_rel_relkind(lfirst_oid(lc)) == RELKIND_INDEX && paxos_is_consensus_table(table) &&
+			!get_index_isvalid(lfirst_oid(lc)) && paxos_pending_supported())
+			paxos_pending_mark(lfirst_oid(lc));
+	}
+	unmarked = NIL;
+}
+
+static void
+check_not_named(ObjectAddress *index, Oid table)
+{
+	ListCell *lc;
+
+	foreach (lc, paxos_object_uses(list_make1(index)))
+	{
+		const ObjectAddress *user = &((PaxosUse *) lfirst(lc))->user;
+		int64 id;
+		PaxosPlace place = paxos_object_place(user, &id);
+
+		/* A foreign key has no constant. */
+		if (place == PAXOS_PLACE_OBJECT ||
+			(place == PAXOS_PLACE_TABLE && user->classId != ConstraintRelationId &&
+			 user->classId != RelationRelationId))
+			ereport(
+				ERROR,
+				(errcode(ERRCODE_DEPENDENT_OBJECTS_STILL_EXIST),
+				 errmsg("cannot reindex consensus table \"%s\" concurrently", get_rel_name(table)),
+				 errdetail("%s depends on %s", getObjectDescription(user, false),
+						   getObjectDescription(index, false)),
+				 errhint("Omit CONCURRENTLY, or cast the name of the index from text.")));
+	}
+}
+
+static void
+before_commit(XactEvent event, void *arg)
+{
+	ObjectAddress indexed = {RelationRelationId, InvalidOid, 0}; /* it can be a TOAST table */
+	int64 id;
+	ListCell *lc;
+
+	if (event != XACT_EVENT_PRE_COMMIT || !OidIsValid(new_index))
+		return;
+	mark_copies();
+	indexed.objectId = IndexGetRelation(new_index, true);
+	if (!OidIsValid(indexed.objectId) || paxos_object_place(&indexed, &id) != PAXOS_PLACE_TABLE)
+		return;
+	foreach (lc, paxos_table_parts(paxos_table_relid(id)))
+	{
+		ObjectAddress *part = lfirst(lc);
+
+		if (part->classId == RelationRelationId && get_rel_relkind(part->objectId) == RELKIND_INDEX)
+			check_not_named(part, paxos_table_relid(id));
+	}
+}
+
+void
+paxos_reindex_run(PaxosUtility *u)
+{
+	static bool installed = false;
+	bool was_running = running; /* the function of an index can run REINDEX, too */
+
+	if (!installed)
+	{
+		previous_access = object_access_hook;
+		object_access_hook = object_access;
+		RegisterXactCallback(before_commit, NULL);
+		installed = true;
+	}
+	running = true;
+	PG_TRY();
+	{
+		paxos_utility_next(u);
+	}
+	PG_FINALLY();
+	{
+		running = was_running;
+		if (!running)
+		{
+			unmarked = NIL;
+			new_index = InvalidOid;
+		}
+	}
+	PG_END_TRY();
+}

@@ -1,0 +1,13 @@
+/*
+ * reindex.h
+ *	  REINDEX CONCURRENTLY runs on one node, and must not affect the result of any command.
+ */
+#ifndef PAXOS_HOOKS_REINDEX_H
+#define PAXOS_HOOKS_REINDEX_H
+
+#include "base/utility.h"
+
+/* Executes a REINDEX statement. */
+extern void paxos_reindex_run(PaxosUtility *u);
+
+#endif /* PAXOS_HOOKS_REINDEX_H */
