@@ -362,13 +362,8 @@ bind_alter(const PaxosDdlOp *op, AlterTableStmt *stmt, Oid table, Oid made)
 			cmd->def = (Node *) paxos_range_var(
 				paxos_alter_table_named(op, castNode(RangeVar, cmd->def), made));
 
-		/* CREATE and DROP TRIGGER do not count as changes of the definition. */
-		if (cmd->name != NULL && paxos_switches_trigger(cmd) &&
-			!OidIsValid(get_trigger_oid(table, cmd->name, true)))
-			ereport(ERROR, (errcode(ERRCODE_UNDEFINED_OBJECT),
-							errmsg("trigger \"%s\" for table \"%s\" does not exist", cmd->name,
-								   get_rel_name(table)),
-							paxos_err_decided()));
+		if (cmd->name != NULL && paxos_switches_trigger(cmd))
+			paxos_check_trigger_names(table, cmd->name, NULL);
 		if (own_sequence_named(cmd) != NULL && !draws_from_all(op, cmd))
 			cmd->def = bind_sequence(op, cmd, table, own_sequence_named(cmd));
 		if (cmd->subtype == AT_AttachPartition || cmd->subtype == AT_DetachPartition)
@@ -380,6 +375,8 @@ bind_alter(const PaxosDdlOp *op, AlterTableStmt *stmt, Oid table, Oid made)
 static void
 bind_rename(RenameStmt *stmt, Oid table)
 {
+	if (stmt->renameType == OBJECT_TRIGGER)
+		paxos_check_trigger_names(table, stmt->subname, stmt->newname);
 	switch (stmt->renameType)
 	{
 		case OBJECT_INDEX:
@@ -508,6 +505,8 @@ bind_comment(CommentStmt *stmt, Oid table)
 			stmt->object = (Node *) names_of(index_of(table, strVal(last)));
 			break;
 		default: /* a column, a constraint, a trigger, a policy */
+			if (stmt->objtype == OBJECT_TRIGGER)
+				paxos_check_trigger_names(table, strVal(last), NULL);
 			stmt->object = (Node *) lappend(names_of(table), last);
 			break;
 	}

@@ -285,6 +285,27 @@ paxos_ddl_apply_create_trigger(const PaxosDdlOp *op)
 	CacheInvalidateRelcacheByRelid(table);
 }
 
+static void
+report_no_trigger(Oid table, const char *name)
+{
+	ereport(ERROR,
+			(errcode(ERRCODE_UNDEFINED_OBJECT),
+			 errmsg("trigger \"%s\" for table \"%s\" does not exist", name, get_rel_name(table)),
+			 paxos_err_decided()));
+}
+
+void
+paxos_check_trigger_names(Oid table, const char *name, const char *new_name)
+{
+	if (!OidIsValid(get_trigger_oid(table, name, true)))
+		report_no_trigger(table, name);
+	if (new_name != NULL && OidIsValid(get_trigger_oid(table, new_name, true)))
+		ereport(ERROR, (errcode(ERRCODE_DUPLICATE_OBJECT),
+						errmsg("trigger \"%s\" for relation \"%s\" already exists", new_name,
+							   get_rel_name(table)),
+						paxos_err_decided()));
+}
+
 void
 paxos_ddl_apply_drop_trigger(const PaxosDdlOp *op)
 {
@@ -300,10 +321,7 @@ paxos_ddl_apply_drop_trigger(const PaxosDdlOp *op)
 	{
 		if (stmt->missing_ok)
 			return;
-		ereport(ERROR, (errcode(ERRCODE_UNDEFINED_OBJECT),
-						errmsg("trigger \"%s\" for table \"%s\" does not exist", name,
-							   get_rel_name(table)),
-						paxos_err_decided()));
+		report_no_trigger(table, name);
 	}
 	paxos_check_drop_trigger(trigger, true);
 	ObjectAddressSet(object, TriggerRelationId, trigger);

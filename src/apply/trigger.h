@@ -23,6 +23,12 @@ extern bool paxos_switches_all_triggers(const AlterTableCmd *cmd);
 /* The clauses of an ALTER TABLE, with those replaced by the ones that this node has to execute. */
 extern List *paxos_expand_all_triggers(List *cmds, Oid table);
 
+/*
+ * CREATE and DROP TRIGGER do not count as changes of the table's definition, so a command can find that its trigger is
+ * gone, or that the new name (or NULL) is taken.  Raises that as the result of the command.
+ */
+extern void paxos_check_trigger_names(Oid table, const char *name, const char *new_name);
+
 /* 2BP01 if the trigger is such a clone. */
 extern void paxos_check_drop_trigger(Oid trigger, bool at_slot);
 

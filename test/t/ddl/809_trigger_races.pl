@@ -1,0 +1,39 @@
+# A statement about a trigger can lose a race with CREATE or DROP TRIGGER.  Its error is the result of the command, so no
+# operator is needed even while a member is down (src/apply/trigger.c).
+use strict;
+use warnings;
+use PaxosCluster;
+use PaxosSchema;
+use Test::More;
+
+my $c = PaxosCluster->new(nodes => 3);
+$c->await_followers;
+my ($n1, $n2, $n3) = $c->nodes;
+sub create { my ($name) = @_; return "CREATE OR REPLACE TRIGGER $name BEFORE UPDATE ON t FOR EACH ROW EXECUTE FUNCTION suppress_redundant_updates_trigger()"; }
+
+$n1->sql('CREATE TABLE t (id int PRIMARY KEY) USING paxos');
+$c->await_equal;
+$n3->stop;
+$c->await_leader;
+for my $case (
+	[ 'DROP TRIGGER one ON t', q{COMMENT ON TRIGGER one ON t IS 'x'}, '42704' ],
+	[ 'DROP TRIGGER one ON t', 'ALTER TRIGGER one ON t RENAME TO two', '42704' ],
+	[ 'DROP TRIGGER one ON t', 'ALTER TABLE t DISABLE TRIGGER one', '42704' ],
+	[ create('two'), 'ALTER TRIGGER one ON t RENAME TO two', '42710' ])
+{
+	my ($first, $second, $state) = @$case;
+	$n1->sql(create('one'));
+	$n2->sql('SELECT paxos_barrier()');
+	my $loser = $n2->held_back(sub {
+		$n1->sql($first);
+		my $slot = $n1->sql('SELECT applied FROM paxos.status');
+		my $started = $n2->start_sql($second);
+		$n1->await_commands($slot);
+		return $started;
+	});
+	is($n2->finish_sql($loser)->{sqlstate}, $state, $second) or BAIL_OUT('the nodes are stuck');
+}
+$n3->start;
+PaxosSchema::same_after_snapshot($c);
+
+done_testing;
