@@ -647,29 +647,45 @@ paxos_users_types_within(const List *types)
 	return within;
 }
 
-List *
-paxos_function_users_types(Oid function)
+/* What the function depends on, and the objects that it names and that match. */
+static List *
+objects_of(Oid function, bool (*matches)(Oid class_id, Oid object_id))
 {
-	ObjectAddress self = {ProcedureRelationId, function, 0};
-	List *types = NIL;
+	List *objects = NIL;
 	ListCell *lc;
 
-	if (paxos_function_is_compiled(function))
-		return NIL;
-	foreach (lc, paxos_dependencies_of(&self))
+	foreach (lc, paxos_dependencies_of(&(ObjectAddress){ProcedureRelationId, function, 0}))
 	{
 		const FormData_pg_depend *d = lfirst(lc);
 
-		types = add_types_of(types, &(ObjectAddress){d->refclassid, d->refobjid, 0});
+		objects = add_object(objects, d->refclassid, d->refobjid);
 	}
 	foreach (lc, paxos_function_names(function))
 	{
-		const ObjectAddress *named = lfirst(lc);
+		ObjectAddress *named = lfirst(lc);
 
-		if (is_shared(named->classId, named->objectId))
-			types = add_types_of(types, named);
+		if (matches(named->classId, named->objectId))
+			objects = lappend(objects, named);
 	}
+	return objects;
+}
+
+static List *
+users_types_of(const List *objects)
+{
+	List *types = NIL;
+	ListCell *lc;
+
+	foreach (lc, objects)
+		types = add_types_of(types, lfirst(lc));
 	return paxos_users_types_within(types);
+}
+
+List *
+paxos_function_users_types(Oid function)
+{
+	return paxos_function_is_compiled(function) ? NIL
+												: users_types_of(objects_of(function, is_shared));
 }
 
 /* A parsed body would not show them all: results and variables are cast when the function runs. */
@@ -1075,42 +1091,35 @@ domain_trouble(Verification *v, Oid type)
 	return why;
 }
 
-/* The replicated functions that the body names or depends on. */
-static List *
-possible_callees(Oid function)
+static bool
+is_replicated(Oid class_id, Oid object_id)
 {
-	List *objects = paxos_function_names(function);
-	List *callees = NIL;
-	ListCell *lc;
-
-	foreach (lc, paxos_dependencies_of(&(ObjectAddress){ProcedureRelationId, function, 0}))
-	{
-		const FormData_pg_depend *d = lfirst(lc);
-
-		objects = add_object(objects, d->refclassid, d->refobjid);
-	}
-	foreach (lc, objects)
-	{
-		const ObjectAddress *o = lfirst(lc);
-
-		if (o->classId == ProcedureRelationId && paxos_object_id(o->classId, o->objectId) != 0)
-			callees = list_append_unique_oid(callees, o->objectId);
-	}
-	return callees;
+	return paxos_object_id(class_id, object_id) != 0;
 }
 
 /*
  * An ordinary role's function is verified when it is called.  But its default arguments and the constraints of that role's
  * domains run as if they were part of the caller, and any overload can bring them in.
+ *
+ * Only the objects that an index needs may count, and not, for one, the row type of a table.  Otherwise DDL that is not
+ * checked (tables/index_code.c) could make the function fail for a row that its origin has accepted.
  */
 static const char *
 trusted_code_trouble(Oid function)
 {
-	Verification v = {.callees = possible_callees(function)};
+	List *objects = objects_of(function, is_replicated);
+	Verification v = {0};
 	const char *why = NULL;
 	ListCell *lc;
 
-	foreach (lc, paxos_function_users_types(function))
+	foreach (lc, objects)
+	{
+		const ObjectAddress *o = lfirst(lc);
+
+		if (o->classId == ProcedureRelationId && is_replicated(o->classId, o->objectId))
+			v.callees = list_append_unique_oid(v.callees, o->objectId);
+	}
+	foreach (lc, users_types_of(objects))
 		why = why != NULL ? why : domain_trouble(&v, lfirst_oid(lc));
 
 	/* The list grows on the way. */
