@@ -555,11 +555,15 @@ is_users_type(Oid type)
 	return !paxos_function_may_use(&(ObjectAddress){TypeRelationId, type, 0}, false);
 }
 
-/* The owner of either type can create a cast. */
+/* The owner of either type can create a cast.  That from a range type to its multirange type is part of the range type. */
 bool
 paxos_is_users_local_cast(const FormData_pg_cast *cast)
 {
-	return cast->oid >= FirstNormalObjectId && paxos_object_id(CastRelationId, cast->oid) == 0 &&
+	int64 id;
+
+	return cast->oid >= FirstNormalObjectId &&
+		   paxos_object_place(&(ObjectAddress){CastRelationId, cast->oid, 0}, &id) ==
+			   PAXOS_PLACE_LOCAL &&
 		   is_shared(TypeRelationId, cast->castsource) &&
 		   is_shared(TypeRelationId, cast->casttarget) &&
 		   (is_users_type(cast->castsource) || is_users_type(cast->casttarget));
