@@ -44,6 +44,13 @@ paxos_code_may_change(const PaxosDdlOp *op)
 	return op->kind >= PAXOS_DDL_CREATE_OBJECT && op->kind <= PAXOS_DDL_DROP_OBJECT;
 }
 
+static bool
+may_change_row_type_name(const PaxosDdlOp *op)
+{
+	return op->kind == PAXOS_DDL_CREATE_TABLE || op->kind == PAXOS_DDL_DROP_TABLE ||
+		   op->kind == PAXOS_DDL_ALTER;
+}
+
 /* A new index makes the statement fail as outdated.  A new statistics object does not count as a change of its table. */
 static void
 check_no_statistics(const PaxosDdlOp *op)
@@ -68,7 +75,7 @@ paxos_code_before_command(const PaxosDdlOp *op)
 	if ((op->kind == PAXOS_DDL_ALTER || op->kind == PAXOS_DDL_ALTER_KEYS) &&
 		!paxos_ddl_leaves_writers_alone(op))
 		check_no_statistics(op);
-	return paxos_code_may_change(op) ? paxos_code_users() : NIL;
+	return paxos_code_may_change(op) || may_change_row_type_name(op) ? paxos_code_users() : NIL;
 }
 
 void
@@ -76,11 +83,12 @@ paxos_code_after_command(const PaxosDdlOp *op, const List *before)
 {
 	ListCell *lc;
 
-	if (!is_autocommit_command() || !paxos_code_may_change(op))
+	if (!is_autocommit_command() || (!paxos_code_may_change(op) && before == NIL))
 		return;
 	foreach (lc, paxos_code_users())
 	{
-		if (paxos_code_differs(before, lfirst(lc)))
+		if (paxos_code_may_change(op) ? paxos_code_differs(before, lfirst(lc))
+									  : paxos_code_namesakes_differ(before, lfirst(lc)))
 			require_transaction(lfirst(lc));
 	}
 }

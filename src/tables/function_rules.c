@@ -463,9 +463,10 @@ paxos_function_may_use(const ObjectAddress *object, bool may_be_users)
 		   (may_be_users && paxos_object_place(object, &id) != PAXOS_PLACE_LOCAL);
 }
 
-/* Has another of the listed types its name, and may the body mean that one? */
+/* Has another of the listed types its name, and does that one match? */
 static bool
-hides_type(const List *names, const ObjectAddress *type, bool by_installed)
+has_namesake(const List *names, const ObjectAddress *type,
+			 bool (*matches)(Oid class_id, Oid object_id))
 {
 	HeapTuple row = SearchSysCacheCopy1(TYPEOID, ObjectIdGetDatum(type->objectId));
 	ListCell *lc;
@@ -479,11 +480,31 @@ hides_type(const List *names, const ObjectAddress *type, bool by_installed)
 
 		if (other->objectId != type->objectId &&
 			is_listed(names, TypeRelationId, other->objectId) &&
-			(by_installed ? paxos_extension_trusted(TypeRelationId, other->objectId)
-						  : paxos_function_may_use(other, true)))
+			matches(TypeRelationId, other->objectId))
 			return true;
 	}
 	return false;
+}
+
+static bool
+may_be_meant(Oid class_id, Oid object_id)
+{
+	return paxos_function_may_use(&(ObjectAddress){class_id, object_id, 0}, true);
+}
+
+static bool
+is_shared(Oid class_id, Oid object_id)
+{
+	int64 id;
+
+	return object_id < FirstNormalObjectId || paxos_extension_trusted(class_id, object_id) ||
+		   paxos_object_place(&(ObjectAddress){class_id, object_id, 0}, &id) != PAXOS_PLACE_LOCAL;
+}
+
+bool
+paxos_type_has_namesake(const List *names, const ObjectAddress *type)
+{
+	return has_namesake(names, type, is_shared);
 }
 
 List *
@@ -499,7 +520,7 @@ paxos_function_hiding_types(Oid function)
 		const ObjectAddress *o = lfirst(lc);
 
 		if (o->classId == TypeRelationId && !paxos_function_may_use(o, false) &&
-			hides_type(names, o, installed))
+			has_namesake(names, o, installed ? paxos_extension_trusted : may_be_meant))
 			types = list_append_unique_oid(types, o->objectId);
 	}
 	return types;
@@ -521,7 +542,7 @@ installed_code_trouble(Oid function)
 		bool may_capture = false;
 
 		if (o->classId == TypeRelationId)
-			may_capture = hides_type(names, o, true);
+			may_capture = has_namesake(names, o, paxos_extension_trusted);
 		else if (o->classId == ProcedureRelationId)
 			may_capture = takes_only_known_types(o);
 		else if (o->classId == OperatorRelationId)
@@ -539,15 +560,6 @@ installed_code_trouble(Oid function)
  * Local casts, which a body uses without naming them
  * ------------------------------------------------------------------
  */
-
-static bool
-is_shared(Oid class_id, Oid object_id)
-{
-	int64 id;
-
-	return object_id < FirstNormalObjectId || paxos_extension_trusted(class_id, object_id) ||
-		   paxos_object_place(&(ObjectAddress){class_id, object_id, 0}, &id) != PAXOS_PLACE_LOCAL;
-}
 
 static bool
 is_users_type(Oid type)

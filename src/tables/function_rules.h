@@ -63,6 +63,9 @@ extern bool paxos_function_is_polymorphic(Oid function);
 /* May a name in a body mean this object?  One of an ordinary role needs 'may_be_users', and must be replicated. */
 extern bool paxos_function_may_use(const ObjectAddress *object, bool may_be_users);
 
+/* Is another type of its name among paxos_function_names(), and do all nodes have that one? */
+extern bool paxos_type_has_namesake(const List *names, const ObjectAddress *type);
+
 /* The OIDs of ordinary roles' types that have the name of another type in the body of a trusted function. */
 extern List *paxos_function_hiding_types(Oid function);
 

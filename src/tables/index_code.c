@@ -123,12 +123,44 @@ typedef enum Use
 static void reach(PaxosCodeUser *user, const ObjectAddress *object, Use use);
 static List *code_of(Oid class_id, Oid object_id, bool installed);
 
+/*
+ * A row type or multirange type comes with another object, which the user does not need.  The former can hide a type of the
+ * same name, and a verified body can use the latter.  The names of array types can differ between nodes.
+ */
+static void
+reach_namesake(PaxosCodeUser *user, const List *names, const ObjectAddress *type)
+{
+	ObjectAddress whole;
+	int64 *altered;
+	int64 id;
+
+	if (!type_is_multirange(type->objectId) &&
+		(type_is_array(type->objectId) || !paxos_type_has_namesake(names, type)))
+		return;
+	altered = palloc0(sizeof(int64));
+	switch (paxos_object_place(type, &id))
+	{
+		case PAXOS_PLACE_TABLE:
+			*altered = paxos_table_altered(id);
+			break;
+		case PAXOS_PLACE_OBJECT:
+			(void) paxos_object_of_id(id, &whole, altered);
+			break;
+		case PAXOS_PLACE_LOCAL:
+			return;
+	}
+	if (*altered == 0)
+		*altered = id;
+	user->namesakes = lappend(user->namesakes, altered);
+}
+
 static void
 reach_names(PaxosCodeUser *user, Oid function)
 {
+	List *names = paxos_function_names(function);
 	ListCell *lc;
 
-	foreach (lc, paxos_function_names(function))
+	foreach (lc, names)
 	{
 		ObjectAddress *object = lfirst(lc);
 		int64 id = paxos_object_id(object->classId, object->objectId);
@@ -143,6 +175,8 @@ reach_names(PaxosCodeUser *user, Oid function)
 			user->named = lappend(user->named, object);
 			reach(user, object, USE_INDIRECT);
 		}
+		else if (object->classId == TypeRelationId)
+			reach_namesake(user, names, object);
 	}
 }
 
@@ -740,12 +774,15 @@ static char *
 state_of(const PaxosCodeUser *user)
 {
 	StringInfoData state;
+	ListCell *lc;
 
 	initStringInfo(&state);
 	appendStringInfo(&state, "%u " INT64_FORMAT, user->address.objectId, user->table_altered);
 	for (int i = 0; i < user->needs.n_objects; i++)
 		appendStringInfo(&state, " " INT64_FORMAT ":" INT64_FORMAT, user->needs.object_ids[i],
 						 user->needs.objects_altered[i]);
+	foreach (lc, user->namesakes)
+		appendStringInfo(&state, " ~" INT64_FORMAT, *(int64 *) lfirst(lc));
 
 	/* That a schema has become replicated changes nothing. */
 	for (int i = 0; i < user->schemas.n_objects; i++)
@@ -780,6 +817,14 @@ paxos_code_differs(const List *before, const PaxosCodeUser *user)
 	return old == NULL || strcmp(state_of(old), state_of(user)) != 0;
 }
 
+bool
+paxos_code_namesakes_differ(const List *before, const PaxosCodeUser *user)
+{
+	const PaxosCodeUser *old = paxos_code_find(before, user);
+
+	return old != NULL && list_length(old->namesakes) != list_length(user->namesakes);
+}
+
 static List *
 checked_states(void)
 {
@@ -809,6 +854,19 @@ has_open_number(const PaxosDdlOp *objects)
 	return false;
 }
 
+static bool
+has_open_namesake(const PaxosCodeUser *user)
+{
+	ListCell *lc;
+
+	foreach (lc, user->namesakes)
+	{
+		if (paxos_number_is_open(*(int64 *) lfirst(lc)))
+			return true;
+	}
+	return false;
+}
+
 bool
 paxos_code_changed_concurrently(void)
 {
@@ -819,7 +877,7 @@ paxos_code_changed_concurrently(void)
 		const PaxosCodeUser *user = lfirst(lc);
 
 		if ((paxos_number_is_open(user->table_altered) || has_open_number(&user->needs) ||
-			 has_open_number(&user->schemas) ||
+			 has_open_number(&user->schemas) || has_open_namesake(user) ||
 			 paxos_number_is_open(paxos_object_id(user->address.classId, user->address.objectId)) ||
 			 (OidIsValid(user->table) && paxos_number_is_open(paxos_table_id(user->table)))) &&
 			!list_member(checked_states(), makeString(state_of(user))))

@@ -22,7 +22,9 @@ typedef struct PaxosCodeUser
 	PaxosDdlOp needs;   /* all replicated objects on which its values can depend */
 	List *named;        /* those, and members of extensions, that bodies name in strings */
 	PaxosDdlOp schemas; /* the replicated schemas in which they look for these names */
-	bool is_late;       /* one of the objects depends on a table */
+	List *
+		namesakes; /* of int64 *: when the named multirange types, and row types that rival a type, last changed */
+	bool is_late; /* one of the objects depends on a table */
 } PaxosCodeUser;
 
 /* The users among the parts of a table, which can be a copy in a trial; and those of the whole database. */
@@ -52,6 +54,9 @@ extern const PaxosCodeUser *paxos_code_find(const List *users, const PaxosCodeUs
 
 /* Was the user not in that list, or has DDL since changed its table or one of its objects? */
 extern bool paxos_code_differs(const List *before, const PaxosCodeUser *user);
+
+/* Was it in that list, and has one of its namesakes since come or gone? */
+extern bool paxos_code_namesakes_differ(const List *before, const PaxosCodeUser *user);
 
 /* This transaction has checked the user.  Has other DDL since affected a user that the transaction has changed? */
 extern void paxos_code_note_checked(const PaxosCodeUser *user);
