@@ -32,6 +32,13 @@
 #define PAXOS_NO_PROC_NUMBER InvalidBackendId
 #endif
 
+/* How many transactions have ended.  It needs access/transam.h, and ProcArrayLock. */
+#if PG_VERSION_NUM >= 170000
+#define PaxosCompletionCount() (TransamVariables->xactCompletionCount)
+#else
+#define PaxosCompletionCount() (ShmemVariableCache->xactCompletionCount)
+#endif
+
 /* The local number of a process's transaction, and of the one that holds a lock. */
 #if PG_VERSION_NUM >= 170000
 #define PaxosMyTransaction() (MyProc->vxid.lxid)

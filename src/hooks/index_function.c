@@ -22,7 +22,7 @@
  * type, the result is therefore rejected unless the catalog shows that the type has had no such cast during the call.
  *
  * State: facts about functions, until the catalogs change; what the names in their bodies could mean at the last call; the
- * calls that are running; whether a statement is running that can create an index.
+ * calls that are running; the types that have had no local cast since a transaction last ended; whether a statement is running that can create an index.
  */
 #include "postgres.h"
 
@@ -43,6 +43,7 @@
 #include "miscadmin.h"
 #include "nodes/nodeFuncs.h"
 #include "parser/analyze.h"
+#include "storage/lwlock.h"
 #include "tcop/utility.h"
 #include "utils/acl.h"
 #include "utils/catcache.h"
@@ -105,6 +106,8 @@ typedef struct Call
 	bool has_snapshot;
 	List *users_types; /* in the memory context of the caller */
 	Snapshot casts;    /* registered, if there are such types */
+	uint64 began_at;   /* completion_count() */
+	bool is_castless;  /* they were known to have no local cast then */
 } Call;
 
 static post_parse_analyze_hook_type previous_analyze = NULL;
@@ -122,6 +125,9 @@ static HTAB *last_names = NULL;
 static List *running = NIL; /* of Call *, in TopMemoryContext */
 
 static bool defines_index = false;
+
+static List *castless = NIL; /* OIDs of types, in TopMemoryContext */
+static uint64 castless_at = 0;
 
 /* ---- facts ---- */
 
@@ -344,6 +350,17 @@ refuse_cast(const Call *call, int code, const char *why)
 						errdetail_internal("%s", why), errhint(PAXOS_CAST_HINT)));
 }
 
+static uint64
+completion_count(void)
+{
+	uint64 count;
+
+	LWLockAcquire(ProcArrayLock, LW_SHARED);
+	count = PaxosCompletionCount();
+	LWLockRelease(ProcArrayLock);
+	return count;
+}
+
 /* In a learner, too: with other values in a unique index, its node would accept rows that stop all the others. */
 static void
 check_casts(Call *call, FmgrInfo *info, const Facts *facts)
@@ -360,21 +377,43 @@ check_casts(Call *call, FmgrInfo *info, const Facts *facts)
 	arguments = paxos_users_types_within(arguments);
 	refuse_cast(call, ERRCODE_INSUFFICIENT_PRIVILEGE, paxos_cast_trouble(arguments, NULL));
 	call->users_types = list_concat(call->users_types, arguments);
-	if (call->users_types != NIL)
-		call->casts = snapshot_of_casts();
+	if (call->users_types == NIL)
+		return;
+	call->began_at = completion_count();
+	call->is_castless =
+		call->began_at == castless_at && list_difference_oid(call->users_types, castless) == NIL;
+	call->casts = snapshot_of_casts();
 }
 
 /* The memory context of the caller can last for a whole sort. */
 static void
-check_casts_again(const Call *call)
+look_for_casts(const Call *call, uint64 now)
 {
 	MemoryContext scratch =
 		AllocSetContextCreate(CurrentMemoryContext, "paxos casts", ALLOCSET_DEFAULT_SIZES);
 	MemoryContext caller = MemoryContextSwitchTo(scratch);
 
 	refuse_cast(call, ERRCODE_OBJECT_IN_USE, paxos_cast_trouble(call->users_types, call->casts));
+	MemoryContextSwitchTo(TopMemoryContext);
+	if (castless_at != now)
+	{
+		list_free(castless);
+		castless = NIL;
+	}
+	castless = list_concat_unique_oid(castless, call->users_types);
+	castless_at = now;
 	MemoryContextSwitchTo(caller);
 	MemoryContextDelete(scratch);
+}
+
+/* No other transaction can have created a cast unless it has ended. */
+static void
+check_casts_again(const Call *call)
+{
+	uint64 now = completion_count();
+
+	if (!call->is_castless || now != call->began_at)
+		look_for_casts(call, now);
 	UnregisterSnapshot(call->casts);
 	list_free(call->users_types);
 }
