@@ -358,7 +358,77 @@ word_length(const char *p)
 	return n;
 }
 
+/* As in PostgreSQL's lexer, an operator of SQL does not include a sign that follows it. */
+static int
+operator_length(const char *p)
+{
+	int n = (int) strspn(p, OPERATOR_CHARACTERS);
+	bool is_of_sql = (int) strspn(p, "+-*/<>=") == n;
+
+	while (is_of_sql && n > 1 && n < NAMEDATALEN && (p[n - 1] == '+' || p[n - 1] == '-'))
+		n--;
+	return n;
+}
+
+static List *
+add_operator(List *objects, HTAB *mentions, const char *name)
+{
+	return paxos_mention_is_first(mentions, name, 0)
+			   ? add_named(objects, OPERNAMENSP, OperatorRelationId, name)
+			   : objects;
+}
+
+static List *
+add_implied_operators(List *objects, HTAB *mentions, const char *word)
+{
+	static const char *const implied[][2] = {
+		{"like", "~~"},   {"like", "!~~"},   {"ilike", "~~*"}, {"ilike", "!~~*"},
+		{"similar", "~"}, {"similar", "!~"}, {"between", "<"}, {"between", "<="},
+		{"between", ">"}, {"between", ">="}, {"in", "<>"},     {"!=", "<>"}};
+
+	for (int i = 0; i < lengthof(implied); i++)
+	{
+		if (strcmp(word, implied[i][0]) == 0)
+			objects = add_operator(objects, mentions, implied[i][1]);
+	}
+	return objects;
+}
+
 /* Literals and comments count, too: a literal can name a dictionary. */
+static List *
+read_words(HeapTuple row, HTAB *mentions)
+{
+	bool is_sql = ((Form_pg_proc) GETSTRUCT(row))->prolang == SQLlanguageId;
+	List *objects = add_operator(NIL, mentions, "="); /* of CASE, IN and NULLIF */
+	bool follows_dot = false;
+
+	for (const char *p = text_of(row, Anum_pg_proc_prosrc); *p != '\0';)
+	{
+		int n = word_length(p);
+
+		if (n > 0 && n < NAMEDATALEN)
+		{
+			char *word = p[n] == '"' ? pnstrdup(p, n) : downcase_identifier(p, n, false, false);
+
+			objects = add_word(objects, mentions, word, p[n + strspn(p + n, "\" \t\r\n")]);
+			objects = add_implied_operators(objects, mentions, word);
+
+			/* x.f can mean f(x). */
+			if (follows_dot && is_sql)
+				objects = add_word(objects, mentions, word, '(');
+		}
+		else if (n == 0 && (n = operator_length(p)) > 0 && n < NAMEDATALEN)
+		{
+			char *name = pnstrdup(p, n);
+
+			objects = add_implied_operators(add_operator(objects, mentions, name), mentions, name);
+		}
+		follows_dot = *p == '.' || (follows_dot && strchr("\" \t\r\n", *p) != NULL);
+		p += Max(n, 1);
+	}
+	return objects;
+}
+
 List *
 paxos_function_names(Oid function)
 {
@@ -370,24 +440,10 @@ paxos_function_names(Oid function)
 	if (is_compiled(row) || text_of(row, Anum_pg_proc_prosqlbody) != NULL)
 		return NIL;
 	mentions = paxos_mentions_create();
-	objects = add_named(NIL, OPERNAMENSP, OperatorRelationId, "="); /* of CASE, IN and NULLIF */
+	objects = read_words(row, mentions);
+	hash_destroy(mentions);
 	foreach (lc, schemas_of(row))
 		objects = add_schema(objects, lfirst(lc));
-	for (const char *p = text_of(row, Anum_pg_proc_prosrc); *p != '\0';)
-	{
-		int n = word_length(p);
-
-		if (n > 0 && n < NAMEDATALEN)
-			objects =
-				add_word(objects, mentions,
-						 p[n] == '"' ? pnstrdup(p, n) : downcase_identifier(p, n, false, false),
-						 p[n + strspn(p + n, "\" \t\r\n")]);
-		else if (n == 0 && (n = (int) strspn(p, OPERATOR_CHARACTERS)) > 0 && n < NAMEDATALEN &&
-				 paxos_mention_is_first(mentions, pnstrdup(p, n), 0))
-			objects = add_named(objects, OPERNAMENSP, OperatorRelationId, pnstrdup(p, n));
-		p += Max(n, 1);
-	}
-	hash_destroy(mentions);
 	foreach (lc, objects)
 	{
 		const ObjectAddress *object = lfirst(lc);
@@ -780,6 +836,7 @@ typedef struct Verification
 	bool is_string;
 	bool is_inlined;
 	List *names; /* paxos_function_names() */
+	HTAB *mentions;
 	List *callees;
 	const char *why;
 } Verification;
@@ -968,6 +1025,88 @@ is_unsafe(Node *node, Verification *v)
 		   is_unsafe((Node *) list_copy_tail(((FuncExpr *) node)->args, 1), v);
 }
 
+static bool
+is_unread_word(Verification *v, const Node *name, char next)
+{
+	return IsA(name, String) && paxos_mention_is_first(v->mentions, strVal(name), next) &&
+		   fail(v, psprintf("Its body is a string, and does not spell the name \"%s\" plainly.",
+							strVal(name)));
+}
+
+static bool
+is_unread_name(Verification *v, const List *name, char next)
+{
+	if (list_length(name) > 1 &&
+		strcmp(strVal(list_nth(name, list_length(name) - 2)), "pg_catalog") == 0)
+		return false;
+	return (list_length(name) > 1 &&
+			is_unread_word(v, list_nth(name, list_length(name) - 2), '.')) ||
+		   is_unread_word(v, llast(name), next);
+}
+
+/* The name of an array type is not stable, and does not tell that of its elements. */
+static bool
+is_unread_type(Verification *v, const TypeName *type)
+{
+	const char *name = strVal(llast(type->names));
+
+	if (list_length(type->names) == 1 &&
+		SearchSysCacheExists2(TYPENAMENSP, CStringGetDatum(name),
+							  ObjectIdGetDatum(PG_CATALOG_NAMESPACE)))
+		return false;
+	if (name[0] == '_')
+		return fail(
+			v,
+			psprintf("Its body is a string, and \"%s\" could be the name of an array type.", name));
+	return is_unread_name(v, type->names, type->typmods != NIL ? '(' : 0);
+}
+
+/* Does the raw statement look up a name that read_words() has missed?  DDL could change what that means unnoticed. */
+static bool
+has_unread_name(Node *node, Verification *v)
+{
+	List *fields = NIL;
+	ListCell *lc;
+
+	if (node == NULL)
+		return false;
+	if ((IsA(node, FuncCall) && is_unread_name(v, ((FuncCall *) node)->funcname, '(')) ||
+		(IsA(node, TypeName) && is_unread_type(v, (TypeName *) node)) ||
+		(IsA(node, A_Expr) && ((A_Expr *) node)->kind < AEXPR_BETWEEN &&
+		 is_unread_name(v, ((A_Expr *) node)->name, 0)))
+		return true;
+	if (IsA(node, ColumnRef))
+		fields = list_copy_tail(((ColumnRef *) node)->fields, 1);
+	else if (IsA(node, A_Indirection))
+		fields = ((A_Indirection *) node)->indirection;
+	foreach (lc, fields)
+	{
+		if (is_unread_word(v, lfirst(lc), '('))
+			return true;
+	}
+	return raw_expression_tree_walker(node, has_unread_name, v);
+}
+
+static bool
+misreads_words(HeapTuple row, Verification *v)
+{
+	int nest_level = NewGUCNestLevel();
+	List *statements;
+	bool misreads;
+	ListCell *lc;
+
+	paxos_fix_settings_of_functions("pg_catalog", NIL);
+	statements = raw_parser(text_of(row, Anum_pg_proc_prosrc), RAW_PARSE_DEFAULT);
+	AtEOXact_GUC(false, nest_level);
+	v->mentions = paxos_mentions_create();
+	(void) read_words(row, v->mentions);
+	foreach (lc, schemas_of(row))
+		(void) paxos_mention_is_first(v->mentions, lfirst(lc), '.');
+	misreads = has_unread_name(linitial_node(RawStmt, statements)->stmt, v);
+	hash_destroy(v->mentions);
+	return misreads;
+}
+
 static void
 set_up_parser(ParseState *pstate, void *info)
 {
@@ -1069,7 +1208,7 @@ verify(Oid function, Verification *v, Node **body)
 		return "Its body is more than one expression.";
 	v->is_string = text_of(row, Anum_pg_proc_prosqlbody) == NULL;
 	v->names = paxos_function_names(function);
-	if (is_unsafe(*body, v))
+	if (is_unsafe(*body, v) || (v->is_string && misreads_words(row, v)))
 		return v->why;
 	return paxos_portable_trouble(
 		defaults != NULL ? (Node *) list_make2(*body, stringToNode(defaults)) : *body,
