@@ -22,7 +22,8 @@
  * type, the result is therefore rejected unless the catalog shows that the type has had no such cast during the call.
  *
  * State: facts about functions, until the catalogs change; what the names in their bodies could mean at the last call; the
- * calls that are running; the types that have had no local cast since a transaction last ended; whether a statement is running that can create an index.
+ * calls that are running; the types that have had no local cast since a transaction last ended; whether a statement is
+ * running that can create an index.
  */
 #include "postgres.h"
 

@@ -22,9 +22,10 @@ typedef struct PaxosCodeUser
 	PaxosDdlOp needs;   /* all replicated objects on which its values can depend */
 	List *named;        /* those, and members of extensions, that bodies name in strings */
 	PaxosDdlOp schemas; /* the replicated schemas in which they look for these names */
-	List *
-		namesakes; /* of int64 *: when the named multirange types, and row types that rival a type, last changed */
-	bool is_late; /* one of the objects depends on a table */
+	bool is_late;       /* one of the objects depends on a table */
+
+	/* Of int64 *: when the multirange types that bodies name, and row types with the name of another type, last changed. */
+	List *namesakes;
 } PaxosCodeUser;
 
 /* The users among the parts of a table, which can be a copy in a trial; and those of the whole database. */
