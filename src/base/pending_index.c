@@ -178,6 +178,15 @@ paxos_pending_indexes(void)
 }
 
 bool
+paxos_pending_is_complete(Oid index)
+{
+	const char *name = get_rel_name(index);
+
+	return paxos_index_is_pending(index) && strncmp(name, PREFIX, strlen(PREFIX)) == 0 &&
+		   strstr(name, COMPLETE_SUFFIX) != NULL;
+}
+
+bool
 paxos_pending_has_builder(Oid index)
 {
 	char *name = get_rel_name(index);

@@ -9,6 +9,9 @@
  * one.  A node that loads a snapshot from here would get a number and no dependency, and would then drop an index that
  * the others keep.
  *
+ * Of equivalent indexes, a new foreign key or partitioned index takes the one with the lowest OID.  So they must keep
+ * their order, which they do only if they are rebuilt together.
+ *
  * The statement has many transactions, and a definition can arrive during any of them.  So each is checked before it
  * commits.  If the first one fails, nothing is left behind.
  *
@@ -16,6 +19,9 @@
  */
 #include "postgres.h"
 
+#include "access/genam.h"
+#include "access/htup_details.h"
+#include "access/table.h"
 #include "access/xact.h"
 #include "catalog/index.h"
 #include "catalog/objectaccess.h"
@@ -23,11 +29,13 @@
 #include "catalog/pg_constraint.h"
 #include "utils/lsyscache.h"
 #include "utils/memutils.h"
+#include "utils/rel.h"
 
 #include "base/pending_index.h"
 #include "hooks/reindex.h"
 #include "tables/cascade.h"
 #include "tables/object_use.h"
+#include "tables/stored_tree.h"
 #include "tables/table.h"
 
 static object_access_hook_type previous_access = NULL;
@@ -51,6 +59,84 @@ object_access(ObjectAccessType access, Oid class_id, Oid object_id, int sub_id, 
 	}
 }
 
+/* NULL unless the index is unique, and has neither expressions nor a predicate. */
+static Bitmapset *
+referable_columns(Relation index)
+{
+	Bitmapset *columns = NULL;
+
+	if (!index->rd_index->indisunique ||
+		!heap_attisnull(index->rd_indextuple, Anum_pg_index_indexprs, NULL) ||
+		!heap_attisnull(index->rd_indextuple, Anum_pg_index_indpred, NULL))
+		return NULL;
+	for (int i = 0; i < index->rd_index->indnkeyatts; i++)
+		columns = bms_add_member(columns, index->rd_index->indkey.values[i]);
+	return columns;
+}
+
+/* Like CompareIndexInfo(), which would need expressions that have been simplified by calling their functions. */
+static bool
+have_same_definition(Relation a, Relation b)
+{
+	Form_pg_index x = a->rd_index;
+	Form_pg_index y = b->rd_index;
+
+	return x->indisunique == y->indisunique && !x->indisexclusion && !y->indisexclusion &&
+		   x->indnatts == y->indnatts && x->indnkeyatts == y->indnkeyatts &&
+		   memcmp(x->indkey.values, y->indkey.values, sizeof(int16) * x->indnatts) == 0 &&
+		   memcmp(a->rd_opfamily, b->rd_opfamily, sizeof(Oid) * x->indnkeyatts) == 0 &&
+		   memcmp(a->rd_indcollation, b->rd_indcollation, sizeof(Oid) * x->indnkeyatts) == 0 &&
+		   equal(paxos_stored_trees(&(ObjectAddress){RelationRelationId, x->indexrelid, 0}),
+				 paxos_stored_trees(&(ObjectAddress){RelationRelationId, y->indexrelid, 0}));
+}
+
+static bool
+are_equivalent(Oid first, Oid second)
+{
+	Relation a = index_open(first, AccessShareLock);
+	Relation b = index_open(second, AccessShareLock);
+	Bitmapset *columns = referable_columns(a);
+	bool equivalent =
+		columns != NULL ? bms_equal(columns, referable_columns(b)) : have_same_definition(a, b);
+
+	index_close(b, AccessShareLock);
+	index_close(a, AccessShareLock);
+	return equivalent;
+}
+
+static void
+check_keeps_order(Oid copy, Oid table)
+{
+	Relation rel = table_open(table, NoLock);
+	List *originals = NIL;
+	int n_copies = 0;
+	ListCell *lc;
+
+	foreach (lc, RelationGetIndexList(rel))
+	{
+		Oid index = lfirst_oid(lc);
+
+		if (!are_equivalent(copy, index))
+			continue;
+		if (list_member_oid(unmarked, index))
+			n_copies++;
+		else if (paxos_pending_is_complete(index) ||
+				 (get_index_isvalid(index) && !paxos_index_is_pending(index)))
+			originals = lappend_oid(originals, index);
+	}
+	table_close(rel, NoLock);
+	if (list_length(originals) > n_copies)
+		ereport(
+			ERROR,
+			(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+			 errmsg(
+				 "cannot reindex only one of the equivalent indexes \"%s\" and \"%s\" concurrently",
+				 get_rel_name(linitial_oid(originals)), get_rel_name(llast_oid(originals))),
+			 errdetail(
+				 "Nodes could then choose different ones for a foreign key or a partitioned index."),
+			 errhint("Use REINDEX TABLE CONCURRENTLY, or drop one of them.")));
+}
+
 /* The function of an index can have created other relations. */
 static void
 mark_copies(void)
@@ -61,8 +147,11 @@ mark_copies(void)
 	{
 		Oid table = IndexGetRelation(lfirst_oid(lc), true);
 
-		if (get_rel_relkind(lfirst_oid(lc)) == RELKIND_INDEX && paxos_is_consensus_table(table) &&
-			!get_index_isvalid(lfirst_oid(lc)) && paxos_pending_supported())
+		if (get_rel_relkind(lfirst_oid(lc)) != RELKIND_INDEX || !paxos_is_consensus_table(table) ||
+			get_index_isvalid(lfirst_oid(lc)))
+			continue;
+		check_keeps_order(lfirst_oid(lc), table);
+		if (paxos_pending_supported())
 			paxos_pending_mark(lfirst_oid(lc));
 	}
 	unmarked = NIL;
