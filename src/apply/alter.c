@@ -489,12 +489,31 @@ bind_schema(AlterObjectSchemaStmt *stmt, Oid table)
 	make_way(table, nsp);
 }
 
+/* REINDEX CONCURRENTLY can give the name to a new index until the lock is held. */
+static Oid
+locked_index_of(Oid table, const char *name)
+{
+	Oid locked = InvalidOid;
+	Oid index;
+
+	while ((index = index_of(table, name)) != locked)
+	{
+		(void) paxos_lock_for_apply(index, ShareUpdateExclusiveLock);
+		locked = index;
+	}
+	return index;
+}
+
+/* The command has only ACCESS SHARE on the table.  PostgreSQL would wait for its own lock, as long as a VACUUM runs. */
 static void
 bind_comment(CommentStmt *stmt, Oid table)
 {
 	List *names = castNode(List, stmt->object);
 	Node *last = llast(names);
 
+	if (stmt->objtype == OBJECT_TABLE || stmt->objtype == OBJECT_MATVIEW ||
+		stmt->objtype == OBJECT_COLUMN)
+		(void) paxos_lock_for_apply(table, ShareUpdateExclusiveLock);
 	switch (stmt->objtype)
 	{
 		case OBJECT_TABLE:
@@ -502,7 +521,7 @@ bind_comment(CommentStmt *stmt, Oid table)
 			stmt->object = (Node *) names_of(table);
 			break;
 		case OBJECT_INDEX:
-			stmt->object = (Node *) names_of(index_of(table, strVal(last)));
+			stmt->object = (Node *) names_of(locked_index_of(table, strVal(last)));
 			break;
 		default: /* a column, a constraint, a trigger, a policy */
 			if (stmt->objtype == OBJECT_TRIGGER)
