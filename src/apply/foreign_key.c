@@ -6,7 +6,9 @@
  */
 #include "postgres.h"
 
+#include "access/genam.h"
 #include "access/htup_details.h"
+#include "access/table.h"
 #include "access/xact.h"
 #include "catalog/dependency.h"
 #include "catalog/pg_class.h"
@@ -14,11 +16,13 @@
 #include "utils/builtins.h"
 #include "utils/inval.h"
 #include "utils/lsyscache.h"
+#include "utils/rel.h"
 
 #include "apply/ddl_locks.h"
 #include "apply/foreign_key.h"
 #include "apply/statement.h"
 #include "base/error.h"
+#include "base/pending_index.h"
 #include "command/command.h"
 #include "session/yield.h"
 #include "tables/foreign_key.h"
@@ -35,6 +39,74 @@ of_the_tables(int sqlstate)
 		   sqlstate == ERRCODE_UNDEFINED_FUNCTION || sqlstate == ERRCODE_INVALID_TABLE_DEFINITION;
 }
 
+/* NULL if no foreign key can use the index. */
+static Bitmapset *
+usable_columns(Oid index)
+{
+	Relation rel;
+	Bitmapset *columns = NULL;
+
+	if (!paxos_lock_for_apply(index, AccessShareLock))
+		return NULL;
+	rel = index_open(index, NoLock);
+	if (rel->rd_index->indisvalid && rel->rd_index->indimmediate)
+		columns = paxos_referable_columns(rel);
+	index_close(rel, NoLock);
+	return columns;
+}
+
+/* The indexes that PostgreSQL would prefer on this node to the one that the text names. */
+static List *
+rivals_of_index(const Constraint *key, const char *sql)
+{
+	Relation parent;
+	List *indexes;
+	List *earlier = NIL;
+	List *rivals = NIL;
+	Bitmapset *columns;
+	ListCell *lc;
+
+	if (key->location < 0 || key->location >= strlen(sql))
+		return NIL;
+	parent = table_openrv(key->pktable, ShareRowExclusiveLock);
+	indexes = RelationGetIndexList(parent);
+	table_close(parent, NoLock);
+	foreach (lc, indexes)
+	{
+		const char *note = paxos_fkey_index_note(lfirst_oid(lc));
+
+		if (strncmp(sql + key->location, note, strlen(note)) == 0)
+			break;
+		earlier = lappend_oid(earlier, lfirst_oid(lc));
+	}
+	if (lc == NULL || earlier == NIL || (columns = usable_columns(lfirst_oid(lc))) == NULL)
+		return NIL;
+	foreach (lc, earlier)
+	{
+		if (bms_equal(columns, usable_columns(lfirst_oid(lc))))
+			rivals = lappend_oid(rivals, lfirst_oid(lc));
+	}
+	return rivals;
+}
+
+/*
+ * PostgreSQL takes the valid index with the lowest OID, but a snapshot does not keep the order of OIDs.  Dropping an index
+ * would then have different results on the nodes.  Other transactions never see the rivals invalid.
+ */
+static void
+add_with_named_index(AlterTableStmt *stmt, const char *sql)
+{
+	List *rivals = rivals_of_index(paxos_fkey_added(stmt), sql);
+	ListCell *lc;
+
+	foreach (lc, rivals)
+		paxos_index_set_valid(lfirst_oid(lc), false);
+	paxos_ddl_run_statement((Node *) stmt, sql);
+	CommandCounterIncrement();
+	foreach (lc, rivals)
+		paxos_index_set_valid(lfirst_oid(lc), true);
+}
+
 /* By the names that the tables have here. */
 static void
 add_at_slot(const PaxosDdlOp *op, AlterTableStmt *stmt, Oid table, Oid parent)
@@ -47,7 +119,7 @@ add_at_slot(const PaxosDdlOp *op, AlterTableStmt *stmt, Oid table, Oid parent)
 	paxos_fkey_added(stmt)->pktable = paxos_range_var(parent);
 	PG_TRY();
 	{
-		paxos_ddl_run_statement((Node *) stmt, op->sql);
+		add_with_named_index(stmt, op->sql);
 	}
 	PG_CATCH();
 	{
@@ -97,8 +169,7 @@ paxos_fkey_restore(Node *stmt, const char *sql)
 	if (!paxos_adds_foreign_key(stmt))
 		return false;
 	paxos_fkey_added((AlterTableStmt *) stmt)->skip_validation = true;
-	paxos_ddl_run_statement(stmt, sql);
-	CommandCounterIncrement();
+	add_with_named_index((AlterTableStmt *) stmt, sql);
 	return true;
 }
 

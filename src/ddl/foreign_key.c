@@ -431,8 +431,11 @@ deparse_key(Oid relid, Form_pg_constraint con, Oid parent)
 {
 	char *definition = TextDatumGetCString(
 		OidFunctionCall1(F_PG_GET_CONSTRAINTDEF_OID, ObjectIdGetDatum(con->oid)));
-	char *sql = psprintf("ALTER TABLE %s ADD CONSTRAINT %s %s", paxos_qualified_name(relid),
-						 quote_identifier(NameStr(con->conname)), definition);
+	char *sql =
+		psprintf("ALTER TABLE %s ADD %s %s %s", paxos_qualified_name(relid),
+				 paxos_version_in_use() >= PAXOS_VERSION_1_2 ? paxos_fkey_index_note(con->conindid)
+															 : "CONSTRAINT",
+				 quote_identifier(NameStr(con->conname)), definition);
 	RangeVar *at;
 	char *copy;
 

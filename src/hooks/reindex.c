@@ -20,7 +20,6 @@
 #include "postgres.h"
 
 #include "access/genam.h"
-#include "access/htup_details.h"
 #include "access/table.h"
 #include "access/xact.h"
 #include "catalog/index.h"
@@ -34,6 +33,7 @@
 #include "base/pending_index.h"
 #include "hooks/reindex.h"
 #include "tables/cascade.h"
+#include "tables/foreign_key.h"
 #include "tables/object_use.h"
 #include "tables/stored_tree.h"
 #include "tables/table.h"
@@ -59,21 +59,6 @@ object_access(ObjectAccessType access, Oid class_id, Oid object_id, int sub_id, 
 	}
 }
 
-/* NULL unless the index is unique, and has neither expressions nor a predicate. */
-static Bitmapset *
-referable_columns(Relation index)
-{
-	Bitmapset *columns = NULL;
-
-	if (!index->rd_index->indisunique ||
-		!heap_attisnull(index->rd_indextuple, Anum_pg_index_indexprs, NULL) ||
-		!heap_attisnull(index->rd_indextuple, Anum_pg_index_indpred, NULL))
-		return NULL;
-	for (int i = 0; i < index->rd_index->indnkeyatts; i++)
-		columns = bms_add_member(columns, index->rd_index->indkey.values[i]);
-	return columns;
-}
-
 /* Like CompareIndexInfo(), which would need expressions that have been simplified by calling their functions. */
 static bool
 have_same_definition(Relation a, Relation b)
@@ -95,9 +80,9 @@ are_equivalent(Oid first, Oid second)
 {
 	Relation a = index_open(first, AccessShareLock);
 	Relation b = index_open(second, AccessShareLock);
-	Bitmapset *columns = referable_columns(a);
-	bool equivalent =
-		columns != NULL ? bms_equal(columns, referable_columns(b)) : have_same_definition(a, b);
+	Bitmapset *columns = paxos_referable_columns(a);
+	bool equivalent = columns != NULL ? bms_equal(columns, paxos_referable_columns(b))
+									  : have_same_definition(a, b);
 
 	index_close(b, AccessShareLock);
 	index_close(a, AccessShareLock);

@@ -10,6 +10,9 @@
 #include "catalog/pg_authid.h"
 #include "catalog/pg_class.h"
 #include "catalog/pg_constraint.h"
+#include "utils/builtins.h"
+#include "utils/lsyscache.h"
+#include "utils/rel.h"
 
 #include "tables/constraint.h"
 #include "tables/foreign_key.h"
@@ -31,6 +34,31 @@ paxos_fkey_added(AlterTableStmt *stmt)
 		!IsA(cmd->def, Constraint) || ((Constraint *) cmd->def)->contype != CONSTR_FOREIGN)
 		elog(ERROR, "not a foreign key");
 	return (Constraint *) cmd->def;
+}
+
+Bitmapset *
+paxos_referable_columns(Relation index)
+{
+	Bitmapset *columns = NULL;
+
+	if (!index->rd_index->indisunique ||
+		!heap_attisnull(index->rd_indextuple, Anum_pg_index_indexprs, NULL) ||
+		!heap_attisnull(index->rd_indextuple, Anum_pg_index_indpred, NULL))
+		return NULL;
+	for (int i = 0; i < index->rd_index->indnkeyatts; i++)
+		columns = bms_add_member(columns, index->rd_index->indkey.values[i]);
+	return columns;
+}
+
+char *
+paxos_fkey_index_note(Oid index)
+{
+	const char *name = get_rel_name(index);
+	char hex[2 * NAMEDATALEN] = {0};
+
+	if (name != NULL)
+		(void) hex_encode(name, strlen(name), hex);
+	return psprintf(PAXOS_INDEX_NOTE, hex);
 }
 
 /* Foreign keys of a table, or to it, in the order in which they were made. */

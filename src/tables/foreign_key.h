@@ -7,6 +7,7 @@
 
 #include "nodes/parsenodes.h"
 #include "nodes/pg_list.h"
+#include "utils/relcache.h"
 
 /* Has the table foreign keys, or others to it? */
 extern bool paxos_fkey_any(Oid relid);
@@ -33,5 +34,15 @@ extern Constraint *paxos_fkey_added(AlterTableStmt *stmt);
  * 'or_inherited': or does the table have it as a partition?
  */
 extern bool paxos_fkey_is_derived(Oid table, const char *name, bool or_inherited);
+
+/* The key columns of an index.  NULL unless it is unique, and has neither expressions nor a predicate. */
+extern Bitmapset *paxos_referable_columns(Relation index);
+
+/*
+ * SQL cannot say which of several unique indexes a foreign key uses.  So the text that adds one has this in place of the
+ * key word CONSTRAINT, with the name of the index in hexadecimal.  Version 1.1 ignores it.
+ */
+#define PAXOS_INDEX_NOTE "CONSTRAINT /* index %s */"
+extern char *paxos_fkey_index_note(Oid index);
 
 #endif /* PAXOS_TABLES_FOREIGN_KEY_H */
