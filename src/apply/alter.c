@@ -355,6 +355,7 @@ bind_alter(const PaxosDdlOp *op, AlterTableStmt *stmt, Oid table, Oid made)
 		{
 			paxos_object_check_column(table, cmd->name, true);
 			paxos_binding_check_conversion(table, cmd);
+			paxos_sequence_prepare_type(table, cmd);
 		}
 		if (cmd->subtype == AT_AddInherit)
 			check_may_inherit(table);

@@ -9,11 +9,13 @@
 #include "access/xact.h"
 #include "catalog/dependency.h"
 #include "catalog/pg_class.h"
+#include "catalog/pg_inherits.h"
 #include "commands/comment.h"
 #include "commands/defrem.h"
 #include "commands/sequence.h"
 #include "commands/tablecmds.h"
 #include "nodes/makefuncs.h"
+#include "parser/parse_type.h"
 #include "parser/parser.h"
 #include "utils/lsyscache.h"
 
@@ -23,9 +25,11 @@
 #include "apply/sequence.h"
 #include "apply/statement.h"
 #include "base/shmem.h"
+#include "base/version.h"
 #include "command/command.h"
 #include "session/yield.h"
 #include "tables/object.h"
+#include "tables/object_name.h"
 #include "tables/object_use.h"
 #include "tables/ordered_sequence.h"
 #include "tables/sequence.h"
@@ -113,6 +117,34 @@ rename_sequence(const RenameStmt *stmt, Oid table)
 	CommandCounterIncrement();
 }
 
+/* A member of version 1.1 would not do this, and must come to the same result. */
+static void
+fit_type(Oid sequence, const TypeName *type)
+{
+	if (paxos_version_of_statement() >= PAXOS_VERSION_1_2)
+		paxos_sequence_fit_type(sequence, LookupTypeNameOid(NULL, type, true));
+}
+
+void
+paxos_sequence_prepare_type(Oid table, const AlterTableCmd *cmd)
+{
+	TypeName *type = castNode(ColumnDef, cmd->def)->typeName;
+	ListCell *lc;
+
+	foreach (lc, find_all_inheritors(table, NoLock, NULL))
+	{
+		Oid sequence = paxos_sequence_of_column(lfirst_oid(lc), cmd->name, true);
+
+		if (!OidIsValid(sequence))
+			continue;
+		fit_type(sequence, type);
+
+		/* The range that is being handed out has the old bounds. */
+		if (paxos_is_ordered(sequence))
+			paxos_ordered_alter(sequence, list_make1(makeDefElem("as", copyObjectImpl(type), -1)));
+	}
+}
+
 void
 paxos_sequence_bind_grant(GrantStmt *stmt, Oid table)
 {
@@ -167,6 +199,8 @@ paxos_sequence_apply(Node *node, Oid table)
 			paxos_ordered_alter(sequence, as->options);
 			return true;
 		}
+		if (paxos_option_of(as->options, "as") != NULL)
+			fit_type(sequence, castNode(TypeName, paxos_option_of(as->options, "as")));
 		as->sequence = paxos_range_var(sequence);
 		as->for_identity = sequenceIsOwned(sequence, DEPENDENCY_INTERNAL, &owner, &column);
 		AlterSequence(make_parsestate(NULL), as);

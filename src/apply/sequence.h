@@ -17,6 +17,9 @@ extern bool paxos_sequence_has_options(const List *options);
 /* Alters, renames, comments on or drops a column's sequence at the slot; false: the statement is another one. */
 extern bool paxos_sequence_apply(Node *stmt, Oid table);
 
+/* Before ALTER COLUMN ... TYPE, which gives the sequence of an identity the new type, too. */
+extern void paxos_sequence_prepare_type(Oid table, const AlterTableCmd *cmd);
+
 /* If it is GRANT ... ON SEQUENCE, put the sequence in the place of the column that names it. */
 extern void paxos_sequence_bind_grant(GrantStmt *stmt, Oid table);
 

@@ -76,13 +76,6 @@ option_text(const DefElem *e)
 	return NULL;
 }
 
-/* What a sequence of this type ends at if nothing is said. */
-static int64
-last_of_type(Oid type)
-{
-	return type == INT2OID ? PG_INT16_MAX : type == INT4OID ? PG_INT32_MAX : PG_INT64_MAX;
-}
-
 /*
  * Does the option say what is so already?  Tools compare the catalog with their model, and
  * write back what differs: INCREMENT 1, where each node counts in steps of its own.
@@ -101,7 +94,8 @@ is_so(const DefElem *e, const FormData_pg_sequence *s, bool ordered)
 	if (strcmp(e->defname, "minvalue") == 0)
 		return s->seqmin == (given ? defGetInt64((DefElem *) e) : 1);
 	if (strcmp(e->defname, "maxvalue") == 0)
-		return s->seqmax == (given ? defGetInt64((DefElem *) e) : last_of_type(s->seqtypid));
+		return s->seqmax ==
+			   (given ? defGetInt64((DefElem *) e) : paxos_sequence_last_of_type(s->seqtypid));
 	if (strcmp(e->defname, "cycle") == 0)
 		return given && boolVal(e->arg) == s->seqcycle;
 	if (strcmp(e->defname, "as") == 0)
@@ -178,7 +172,7 @@ deparse_change(Oid table, AttrNumber attnum, Oid sequence, const List *options)
 
 			/* as PostgreSQL says; and every node must have a value left */
 			if (strcmp(e->defname, "cache") != 0 &&
-				(value < min || value > max - PAXOS_SEQUENCE_STEP))
+				(value < min || !paxos_sequence_leaves_room(value, max)))
 				ereport(ERROR,
 						(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
 						 errmsg("%s value (" INT64_FORMAT ") is not between MINVALUE (" INT64_FORMAT
@@ -235,7 +229,7 @@ alter_type(PaxosAlter *s, AttrNumber attnum, Oid sequence, const DefElem *as, Co
 		elog(ERROR, "cache lookup failed for sequence %u", sequence);
 	max = ((Form_pg_sequence) GETSTRUCT(tuple))->seqmax;
 	ReleaseSysCache(tuple);
-	if (max > last_of_type(type))
+	if (max > paxos_sequence_last_of_type(type))
 		paxos_refuse(s->table, "a smaller type of a sequence", NULL);
 	appendStringInfo(&s->sql, "ALTER SEQUENCE %s.%s AS %s", paxos_alter_qualified(s),
 					 quote_identifier(get_attname(s->table, attnum, false)), format_type_be(type));

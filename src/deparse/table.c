@@ -77,6 +77,7 @@
 #include "tables/object_use.h"
 #include "tables/ordered_sequence.h"
 #include "tables/owned_sequence.h"
+#include "tables/sequence.h"
 #include "tables/table.h"
 
 /* ------------------------------------------------------------------
@@ -236,7 +237,7 @@ static bool
 can_spread(Form_pg_sequence s)
 {
 	return ((s->seqincrement == 1 || s->seqincrement == PAXOS_SEQUENCE_STEP) && !s->seqcycle &&
-			s->seqmax - PAXOS_SEQUENCE_STEP >= s->seqstart) ||
+			paxos_sequence_leaves_room(s->seqstart, s->seqmax)) ||
 		   paxos_ordered_or_to_be(s->seqrelid);
 }
 

@@ -19,6 +19,7 @@
 #include "access/xloginsert.h"
 #include "catalog/dependency.h"
 #include "catalog/pg_sequence.h"
+#include "catalog/pg_type.h"
 #include "commands/defrem.h"
 #include "commands/sequence.h"
 #include "common/int.h"
@@ -43,6 +44,18 @@ int64
 paxos_sequence_step(int64 increment)
 {
 	return increment % PAXOS_SEQUENCE_STEP == 0 ? increment / PAXOS_SEQUENCE_STEP : increment;
+}
+
+int64
+paxos_sequence_last_of_type(Oid type)
+{
+	return type == INT2OID ? PG_INT16_MAX : type == INT4OID ? PG_INT32_MAX : PG_INT64_MAX;
+}
+
+bool
+paxos_sequence_leaves_room(int64 value, int64 max)
+{
+	return value <= max && (uint64) max - (uint64) value >= PAXOS_SEQUENCE_STEP;
 }
 
 static DefElem *
@@ -180,6 +193,30 @@ paxos_sequence_alter_in_place(Oid sequence, List *options)
 
 	paxos_sequence_alter(sequence, lappend(list_copy(options), makeDefElem("restart", NULL, -1)));
 	paxos_sequence_set_position(sequence, position);
+}
+
+void
+paxos_sequence_fit_type(Oid sequence, Oid type)
+{
+	FormData_pg_sequence s = paxos_sequence_options(sequence);
+	px_sequence_position position = paxos_sequence_position(sequence);
+	int64 last = paxos_sequence_last_of_type(type);
+	int64 min = Max(s.seqmin, -last - 1);
+	int64 max = Min(s.seqmax, last);
+	int64 start = Min(Max(s.seqstart, min), max);
+	int64 value = Min(Max(position.value, min), max);
+
+	if (min > max || (start == s.seqstart && value == position.value))
+		return;
+
+	/* RESTART gives it a new file, so a rollback brings the old position back. */
+	paxos_sequence_alter(sequence, list_make2(number("start", start), number("restart", value)));
+	if (value == position.value)
+		paxos_sequence_set_position(sequence, position);
+	else if ((position.value > value) == (s.seqincrement > 0))
+		paxos_sequence_set_position(sequence, (px_sequence_position){value, true});
+	else
+		paxos_sequence_raise(sequence, value);
 }
 
 List *

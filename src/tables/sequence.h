@@ -48,6 +48,18 @@ extern void paxos_sequence_alter(Oid sequence, List *options);
 extern void paxos_sequence_alter_in_place(Oid sequence, List *options);
 extern List *paxos_sequence_option_list(const FormData_pg_sequence *s);
 
+/*
+ * Before the sequence gets another type.  PostgreSQL checks START and the position against the new bounds, but they
+ * differ between nodes.  So they are moved within the bounds, and a sequence that has passed its new end is exhausted.
+ */
+extern void paxos_sequence_fit_type(Oid sequence, Oid type);
+
+/* The default MAXVALUE of an ascending sequence of this type. */
+extern int64 paxos_sequence_last_of_type(Oid type);
+
+/* Does every node have a number of its own from 'value' to 'max'? */
+extern bool paxos_sequence_leaves_room(int64 value, int64 max);
+
 /* last_value and is_called of the local relation.  A change is not undone by a rollback. */
 extern px_sequence_position paxos_sequence_position(Oid sequence);
 extern void paxos_sequence_set_position(Oid sequence, px_sequence_position position);
