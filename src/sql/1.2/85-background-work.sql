@@ -35,12 +35,14 @@ COMMENT ON FUNCTION @extschema@.paxos_verify IS 'compares the contents of a cons
 
 -- As in 1.0, but also for materialized views, and without the indexes that only this node has.  The value of an option
 -- need not be a number in SQL, as in '0x10'.  A replica identity whose index has been dropped means NOTHING.
+-- An index does not come with a foreign key of the same table that rests on it.
 CREATE OR REPLACE FUNCTION paxos.table_rest(tbl regclass) RETURNS SETOF text
     LANGUAGE sql STABLE STRICT SET search_path = pg_catalog, pg_temp AS $$
 SELECT statement FROM (
     SELECT 1 AS pass, i.indexrelid::bigint AS place, pg_get_indexdef(i.indexrelid) AS statement
     FROM pg_index i JOIN pg_class p ON p.oid = i.indrelid
-    WHERE i.indrelid = $1 AND p.relkind <> 'p' AND NOT EXISTS (SELECT FROM pg_constraint c WHERE c.conindid = i.indexrelid AND c.conrelid = $1)
+    WHERE i.indrelid = $1 AND p.relkind <> 'p'
+      AND NOT EXISTS (SELECT FROM pg_constraint c WHERE c.conindid = i.indexrelid AND c.conrelid = $1 AND c.contype <> 'f')
       AND i.indisvalid AND NOT EXISTS (SELECT FROM pg_depend d WHERE (d.classid, d.objid) = ('pg_class'::regclass, i.indexrelid)
           AND (d.refclassid, d.refobjid) = ('pg_proc'::regclass, 'paxos.build_index'::regproc))
   UNION ALL
