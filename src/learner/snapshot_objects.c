@@ -566,6 +566,22 @@ create_default_conversion(const CreateConversionStmt *stmt, const char *sql)
 	CommandCounterIncrement();
 }
 
+/* A new domain copies the default of the domain below it, which the source can have dropped or never had. */
+static void
+create_domain(CreateDomainStmt *stmt, const char *sql)
+{
+	bool has_default = false;
+	ListCell *lc;
+
+	foreach (lc, stmt->constraints)
+		has_default |= lfirst_node(Constraint, lc)->contype == CONSTR_DEFAULT;
+	paxos_ddl_run_statement((Node *) stmt, sql);
+	CommandCounterIncrement();
+	if (!has_default)
+		run_rest(
+			psprintf("ALTER DOMAIN %s DROP DEFAULT", NameListToQuotedString(stmt->domainname)));
+}
+
 static void
 run_definition(Node *stmt, const PaxosObjectPart *part)
 {
@@ -579,6 +595,8 @@ run_definition(Node *stmt, const PaxosObjectPart *part)
 		create_default_conversion((CreateConversionStmt *) stmt, part->definition);
 	else if (IsA(stmt, CreateRangeStmt))
 		paxos_range_load((CreateRangeStmt *) stmt, part->definition, part->rest);
+	else if (IsA(stmt, CreateDomainStmt))
+		create_domain((CreateDomainStmt *) stmt, part->definition);
 	else
 		paxos_ddl_run_statement(stmt, part->definition);
 }
