@@ -841,6 +841,8 @@ paxos_partition_alter(PaxosUtility *u, AlterTableStmt *stmt, Oid table)
 		tried->concurrent = false;
 		paxos_utility_next(&trial_u);
 		CommandCounterIncrement();
+		if (attach)
+			paxos_partition_check_adopted(child);
 
 		nest_level = paxos_deparse_begin();
 		initStringInfo(&out);

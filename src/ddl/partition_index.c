@@ -41,6 +41,7 @@
 #include "ddl/statement.h"
 #include "deparse/query.h"
 #include "deparse/table_rules.h"
+#include "tables/foreign_key.h"
 #include "tables/library.h"
 #include "tables/table.h"
 
@@ -268,6 +269,57 @@ is_attached(Oid relid, const char *name)
 	Oid index = get_relname_relid(name, get_rel_namespace(relid));
 
 	return OidIsValid(index) && get_rel_relispartition(index);
+}
+
+static bool
+have_same_key(Oid first, Oid second)
+{
+	Relation a = index_open(first, AccessShareLock);
+	Relation b = index_open(second, AccessShareLock);
+	Bitmapset *columns = paxos_referable_columns(a);
+	bool same = a->rd_index->indrelid == b->rd_index->indrelid && columns != NULL &&
+				bms_equal(columns, paxos_referable_columns(b));
+
+	index_close(b, NoLock);
+	index_close(a, NoLock);
+	return same;
+}
+
+/* Could PostgreSQL have adopted 'other' instead?  A snapshot keeps the order of indexes only if neither is a constraint's. */
+static bool
+is_rival(Oid adopted, Oid other)
+{
+	bool has_constraint = OidIsValid(get_index_constraint(other));
+
+	if (OidIsValid(paxos_tree_parent(other)) || !have_same_key(adopted, other))
+		return false;
+	return has_constraint || (OidIsValid(get_index_constraint(adopted)) &&
+							  !OidIsValid(get_index_constraint(paxos_tree_parent(adopted))));
+}
+
+void
+paxos_partition_check_adopted(Oid child)
+{
+	List *indexes = paxos_partition_indexes(list_make1_oid(child));
+	ListCell *lc;
+	ListCell *lo;
+
+	foreach (lc, indexes)
+	{
+		foreach (lo, OidIsValid(paxos_tree_parent(lfirst_oid(lc))) ? indexes : NIL)
+		{
+			if (is_rival(lfirst_oid(lc), lfirst_oid(lo)))
+				ereport(
+					ERROR,
+					(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+					 errmsg(
+						 "cannot attach table \"%s\" with the equivalent indexes \"%s\" and \"%s\"",
+						 get_rel_name(child), get_rel_name(lfirst_oid(lc)),
+						 get_rel_name(lfirst_oid(lo))),
+					 errdetail("Nodes could attach different ones to the partitioned index."),
+					 errhint("Drop one of them first.")));
+		}
+	}
 }
 
 static void

@@ -45,6 +45,12 @@ extern char *paxos_deparse_partition_index(Oid index, const char *table);
 extern void paxos_deparse_partition_indexes(StringInfo out, Oid target, List *relids, List *before,
 											List **names);
 
+/*
+ * After the trial of ATTACH PARTITION: 0A000 if nodes could choose different indexes of the new partition.  PostgreSQL takes
+ * the one with the lowest OID.
+ */
+extern void paxos_partition_check_adopted(Oid child);
+
 /* One statement more. */
 extern void paxos_partition_append(StringInfo out, const char *statement);
 

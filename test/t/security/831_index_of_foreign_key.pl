@@ -36,4 +36,16 @@ is($n2->sql('SELECT count(*) FROM pg_index WHERE NOT indisvalid'), 0, 'all index
 $n1->sql("ALTER TABLE $_ DROP CONSTRAINT ${_}_pkey", %app) for qw(t p);
 is($c->same_everywhere(q{SELECT count(*) FROM pg_indexes WHERE tablename IN ('t', 'p')}, 'indexes'), 2, 'the other ones can be dropped');
 
+# ATTACH PARTITION chooses among them, too.
+$n1->sql($_, %app)
+  for 'CREATE TABLE part (a int NOT NULL)', 'CREATE UNIQUE INDEX part_old ON part (a)', 'ALTER TABLE part ADD PRIMARY KEY (a)',
+  'CREATE TABLE loose (a int NOT NULL) PARTITION BY LIST (a)', 'CREATE UNIQUE INDEX ON loose (a)',
+  'CREATE TABLE keyed (a int PRIMARY KEY) PARTITION BY LIST (a)';
+PaxosSchema::resync($c, $n2);
+$_->fails('ALTER TABLE loose ATTACH PARTITION part DEFAULT', '0A000', qr/equivalent indexes/, "node $_->{number} rejects a choice", %app)
+  for $n1, $n2;
+$n2->sql('ALTER TABLE keyed ATTACH PARTITION part DEFAULT', %app);
+is($c->same_everywhere(q{SELECT inhrelid::regclass FROM pg_inherits WHERE inhparent = 'keyed_pkey'::regclass}, 'a key'),
+	'part_pkey', 'has no choice');
+
 done_testing;
