@@ -897,18 +897,31 @@ deparse_owned_sequences(StringInfo out, Oid relid)
 	}
 }
 
+static bool
+has_invalid_constraint(Oid relid)
+{
+	ListCell *lc;
+
+	foreach (lc, paxos_ddl_constraints(relid))
+	{
+		if (!((PaxosConstraint *) lfirst(lc))->validated)
+			return true;
+	}
+	return false;
+}
+
 static void
 check_may_adopt(Relation rel)
 {
-	if (has_attached_objects(rel) ||
+	if (has_attached_objects(rel) || has_invalid_constraint(RelationGetRelid(rel)) ||
 		paxos_catalog_names(PolicyRelationId, PolicyPolrelidPolnameIndexId, Anum_pg_policy_polrelid,
 							RelationGetRelid(rel)))
 		ereport(ERROR,
 				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 				 errmsg("local table \"%s\" cannot get a consensus table as its partition",
 						RelationGetRelationName(rel)),
-				 errdetail("It has policies, triggers, foreign keys, "
-						   "rules or extended statistics, so it cannot become a consensus table."),
+				 errdetail("It has policies, triggers, foreign keys, rules, extended statistics "
+						   "or NOT VALID constraints, so it cannot become a consensus table."),
 				 errhint("Create the partitioned table with USING paxos.")));
 }
 

@@ -79,6 +79,7 @@ $n1->sql($_, %alice) for 'CREATE TABLE guarded (id int PRIMARY KEY) PARTITION BY
 my $attach = 'ALTER TABLE guarded ATTACH PARTITION guarded1 DEFAULT';
 for my $case (
 	[ 'CREATE POLICY nothing ON guarded USING (false)', 'DROP POLICY nothing ON guarded' ],
+	[ 'ALTER TABLE guarded ADD CONSTRAINT later CHECK (true) NOT VALID', 'ALTER TABLE guarded DROP CONSTRAINT later' ],
 	[ 'CREATE TRIGGER quiet BEFORE UPDATE ON guarded FOR EACH ROW EXECUTE FUNCTION suppress_redundant_updates_trigger()', 'DROP TRIGGER quiet ON guarded' ])
 {
 	$n1->sql($case->[0]);
