@@ -878,7 +878,7 @@ run_one(const PaxosDdlOp *op, Node *stmt, Oid table)
 																   SECURITY_RESTRICTED_OPERATION);
 	PG_TRY();
 	{
-		paxos_ddl_run_statement(stmt, op->sql);
+		paxos_fkey_run_alter(stmt, op->sql, table);
 	}
 	PG_CATCH();
 	{

@@ -13,6 +13,7 @@
 #include "catalog/dependency.h"
 #include "catalog/pg_class.h"
 #include "catalog/pg_constraint.h"
+#include "catalog/pg_inherits.h"
 #include "utils/builtins.h"
 #include "utils/inval.h"
 #include "utils/lsyscache.h"
@@ -20,9 +21,11 @@
 
 #include "apply/ddl_locks.h"
 #include "apply/foreign_key.h"
+#include "apply/object.h"
 #include "apply/statement.h"
 #include "base/error.h"
 #include "base/pending_index.h"
+#include "base/version.h"
 #include "command/command.h"
 #include "session/yield.h"
 #include "tables/foreign_key.h"
@@ -55,56 +58,100 @@ usable_columns(Oid index)
 	return columns;
 }
 
-/* The indexes that PostgreSQL would prefer on this node to the one that the text names. */
+/*
+ * PostgreSQL takes the valid index with the lowest OID, but a snapshot does not keep the order of OIDs.  Dropping an index
+ * would then have different results on the nodes.  So the equivalents of the right one are invalid while a key is created,
+ * which other transactions never see.  Returns them.
+ */
 static List *
-rivals_of_index(const Constraint *key, const char *sql)
+hide_rivals(Oid parent, Oid index)
 {
-	Relation parent;
-	List *indexes;
-	List *earlier = NIL;
+	Relation rel = table_open(parent, ShareRowExclusiveLock);
+	List *others = list_delete_oid(RelationGetIndexList(rel), index);
+	Bitmapset *columns = others != NIL ? usable_columns(index) : NULL;
 	List *rivals = NIL;
-	Bitmapset *columns;
 	ListCell *lc;
 
-	if (key->location < 0 || key->location >= strlen(sql))
-		return NIL;
-	parent = table_openrv(key->pktable, ShareRowExclusiveLock);
-	indexes = RelationGetIndexList(parent);
-	table_close(parent, NoLock);
-	foreach (lc, indexes)
-	{
-		const char *note = paxos_fkey_index_note(lfirst_oid(lc));
-
-		if (strncmp(sql + key->location, note, strlen(note)) == 0)
-			break;
-		earlier = lappend_oid(earlier, lfirst_oid(lc));
-	}
-	if (lc == NULL || earlier == NIL || (columns = usable_columns(lfirst_oid(lc))) == NULL)
-		return NIL;
-	foreach (lc, earlier)
+	table_close(rel, NoLock);
+	foreach (lc, columns != NULL ? others : NIL)
 	{
 		if (bms_equal(columns, usable_columns(lfirst_oid(lc))))
 			rivals = lappend_oid(rivals, lfirst_oid(lc));
 	}
+	foreach (lc, rivals)
+		paxos_index_set_valid(lfirst_oid(lc), false);
 	return rivals;
 }
 
-/*
- * PostgreSQL takes the valid index with the lowest OID, but a snapshot does not keep the order of OIDs.  Dropping an index
- * would then have different results on the nodes.  Other transactions never see the rivals invalid.
- */
+static void
+run_without(Node *stmt, const char *sql, const List *hidden)
+{
+	ListCell *lc;
+
+	paxos_ddl_run_statement(stmt, sql);
+	CommandCounterIncrement();
+	foreach (lc, hidden)
+		paxos_index_set_valid(lfirst_oid(lc), true);
+}
+
 static void
 add_with_named_index(AlterTableStmt *stmt, const char *sql)
 {
-	List *rivals = rivals_of_index(paxos_fkey_added(stmt), sql);
+	const Constraint *key = paxos_fkey_added(stmt);
+	Relation rel = table_openrv(key->pktable, ShareRowExclusiveLock);
+	Oid parent = RelationGetRelid(rel);
+	List *indexes = RelationGetIndexList(rel);
+	List *hidden = NIL;
 	ListCell *lc;
 
-	foreach (lc, rivals)
-		paxos_index_set_valid(lfirst_oid(lc), false);
-	paxos_ddl_run_statement((Node *) stmt, sql);
-	CommandCounterIncrement();
-	foreach (lc, rivals)
-		paxos_index_set_valid(lfirst_oid(lc), true);
+	table_close(rel, NoLock);
+	foreach (lc, key->location >= 0 && key->location < strlen(sql) ? indexes : NIL)
+	{
+		const char *note = paxos_fkey_index_note(lfirst_oid(lc));
+
+		if (strncmp(sql + key->location, note, strlen(note)) == 0)
+			hidden = hide_rivals(parent, lfirst_oid(lc));
+	}
+	run_without((Node *) stmt, sql, hidden);
+}
+
+static bool
+retypes(const Node *stmt)
+{
+	ListCell *lc;
+
+	foreach (lc, IsA(stmt, AlterTableStmt) ? ((const AlterTableStmt *) stmt)->cmds : NIL)
+	{
+		if (lfirst_node(AlterTableCmd, lc)->subtype == AT_AlterColumnType)
+			return true;
+	}
+	return false;
+}
+
+/* Of two keys that use equivalent indexes, the older one prevails. */
+void
+paxos_fkey_run_alter(Node *stmt, const char *sql, Oid table)
+{
+	List *tables = retypes(stmt) && paxos_alter_partner_mode(stmt, table) == AccessExclusiveLock &&
+						   paxos_version_of_statement() >= PAXOS_VERSION_1_2
+					   ? find_all_inheritors(table, NoLock, NULL)
+					   : NIL;
+	List *hidden = NIL;
+	ListCell *lt;
+	ListCell *lc;
+
+	foreach (lt, tables)
+	{
+		foreach (lc, paxos_fkey_at(lfirst_oid(lt), true))
+		{
+			Form_pg_constraint key = (Form_pg_constraint) GETSTRUCT((HeapTuple) lfirst(lc));
+
+			if (!OidIsValid(key->conparentid) && !list_member_oid(tables, key->confrelid) &&
+				paxos_lock_for_apply(key->confrelid, ShareRowExclusiveLock))
+				hidden = list_concat(hidden, hide_rivals(key->confrelid, key->conindid));
+		}
+	}
+	run_without(stmt, sql, hidden);
 }
 
 /* By the names that the tables have here. */

@@ -34,4 +34,7 @@ extern void paxos_fkey_check_drop_index(Oid table, Oid index, bool at_slot);
 /* Is it an ALTER TABLE that adds one, and does nothing else? */
 extern bool paxos_adds_foreign_key(Node *stmt);
 
+/* Executes a statement about the table.  Foreign keys that ALTER COLUMN ... TYPE creates again keep their indexes. */
+extern void paxos_fkey_run_alter(Node *stmt, const char *sql, Oid table);
+
 #endif /* PAXOS_APPLY_FOREIGN_KEY_H */

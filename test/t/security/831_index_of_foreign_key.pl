@@ -31,6 +31,8 @@ $n1->sql($_, %app)
   'ALTER TABLE later ADD FOREIGN KEY (b) REFERENCES t (a)', 'ALTER TABLE later ADD c int REFERENCES t (a)',
   'ALTER TABLE later ADD FOREIGN KEY (b) REFERENCES p (a)';
 is($c->same_everywhere($INDEXES, 'later keys'), $OLD, 'use the index that their origin has chosen');
+$n1->sql("ALTER TABLE $_ ALTER a TYPE bigint", %app) for qw(t_child p_child);
+is($c->same_everywhere($INDEXES, 'keys of converted columns'), $OLD, 'keep theirs');
 is($n2->sql('SELECT count(*) FROM pg_index WHERE NOT indisvalid'), 0, 'all indexes are valid');
 
 $n1->sql("ALTER TABLE $_ DROP CONSTRAINT ${_}_pkey", %app) for qw(t p);
