@@ -299,7 +299,8 @@ paxos_check_trigger_names(Oid table, const char *name, const char *new_name)
 {
 	if (!OidIsValid(get_trigger_oid(table, name, true)))
 		report_no_trigger(table, name);
-	if (new_name != NULL && OidIsValid(get_trigger_oid(table, new_name, true)))
+	if (new_name != NULL && strcmp(name, new_name) != 0 &&
+		OidIsValid(get_trigger_oid(table, new_name, true)))
 		ereport(ERROR, (errcode(ERRCODE_DUPLICATE_OBJECT),
 						errmsg("trigger \"%s\" for relation \"%s\" already exists", new_name,
 							   get_rel_name(table)),

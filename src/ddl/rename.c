@@ -153,7 +153,8 @@ paxos_rename_part(PaxosUtility *u, RenameStmt *stmt, Oid table, Oid relid)
 			if (paxos_has_cloned_triggers(table))
 				paxos_tree_add(&s.op, table, true);
 			paxos_ddl_check_trigger_name(stmt->newname);
-			if (OidIsValid(get_trigger_oid(table, stmt->newname, true)))
+			if (strcmp(stmt->subname, stmt->newname) != 0 &&
+				OidIsValid(get_trigger_oid(table, stmt->newname, true)))
 				ereport(ERROR, (errcode(ERRCODE_DUPLICATE_OBJECT),
 								errmsg("trigger \"%s\" for relation \"%s\" already exists",
 									   stmt->newname, s.name)));

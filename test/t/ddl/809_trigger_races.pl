@@ -33,6 +33,7 @@ for my $case (
 	});
 	is($n2->finish_sql($loser)->{sqlstate}, $state, $second) or BAIL_OUT('the nodes are stuck');
 }
+is($n2->try('ALTER TRIGGER one ON t RENAME TO one')->{err}, '', 'its own name is not taken');
 $n3->start;
 PaxosSchema::same_after_snapshot($c);
 
