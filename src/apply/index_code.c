@@ -88,7 +88,7 @@ paxos_code_after_command(const PaxosDdlOp *op, const List *before)
 	foreach (lc, paxos_code_users())
 	{
 		if (paxos_code_may_change(op) ? paxos_code_differs(before, lfirst(lc))
-									  : paxos_code_namesakes_differ(before, lfirst(lc)))
+									  : paxos_code_types_differ(before, lfirst(lc)))
 			require_transaction(lfirst(lc));
 	}
 }

@@ -372,7 +372,7 @@ paxos_code_after_step(const PaxosDdlOp *op, const PaxosCodeBefore *before)
 		paxos_code_check(user);
 		check_new_functions(before->users, user);
 		paxos_code_note_checked(user);
-		if (paxos_code_namesakes_differ(before->users, user) ||
+		if (paxos_code_types_differ(before->users, user) ||
 			(old != NULL && paxos_code_may_change(op) &&
 			 (!needs_the_same(old, user) || (redefined && needs(user, op->object_ids[0])))))
 			outdated = lappend(outdated, user);

@@ -742,22 +742,15 @@ objects_of(Oid function, bool (*matches)(Oid class_id, Oid object_id))
 	return objects;
 }
 
-static List *
-users_types_of(const List *objects)
+List *
+paxos_function_users_types(Oid function)
 {
 	List *types = NIL;
 	ListCell *lc;
 
-	foreach (lc, objects)
+	foreach (lc, paxos_function_is_compiled(function) ? NIL : objects_of(function, is_shared))
 		types = add_types_of(types, lfirst(lc));
 	return paxos_users_types_within(types);
-}
-
-List *
-paxos_function_users_types(Oid function)
-{
-	return paxos_function_is_compiled(function) ? NIL
-												: users_types_of(objects_of(function, is_shared));
 }
 
 /* A parsed body would not show them all: results and variables are cast when the function runs. */
@@ -1254,10 +1247,10 @@ is_replicated(Oid class_id, Oid object_id)
 
 /*
  * An ordinary role's function is verified when it is called.  But its default arguments and the constraints of that role's
- * domains run as if they were part of the caller, and any overload can bring them in.
+ * domains run as if they were part of the caller, and any overload or row type can bring them in.
  *
- * Only the objects that an index needs may count, and not, for one, the row type of a table.  Otherwise DDL that is not
- * checked (tables/index_code.c) could make the function fail for a row that its origin has accepted.
+ * An index must need whatever counts here (tables/index_code.c).  Otherwise DDL that is not checked could make the function
+ * fail for a row that its origin has accepted.
  */
 static const char *
 trusted_code_trouble(Oid function)
@@ -1274,7 +1267,7 @@ trusted_code_trouble(Oid function)
 		if (o->classId == ProcedureRelationId && is_replicated(o->classId, o->objectId))
 			v.callees = list_append_unique_oid(v.callees, o->objectId);
 	}
-	foreach (lc, users_types_of(objects))
+	foreach (lc, paxos_function_users_types(function))
 		why = why != NULL ? why : domain_trouble(&v, lfirst_oid(lc));
 
 	/* The list grows on the way. */

@@ -123,20 +123,14 @@ typedef enum Use
 static void reach(PaxosCodeUser *user, const ObjectAddress *object, Use use);
 static List *code_of(Oid class_id, Oid object_id, bool installed);
 
-/*
- * A row type or multirange type comes with another object, which the user does not need.  The former can hide a type of the
- * same name, and a verified body can use the latter.  The names of array types can differ between nodes.
- */
+/* Notes when the object that a type comes with has last changed. */
 static void
-reach_namesake(PaxosCodeUser *user, const List *names, const ObjectAddress *type)
+watch_type(PaxosCodeUser *user, const ObjectAddress *type)
 {
 	ObjectAddress whole;
 	int64 *altered;
 	int64 id;
 
-	if (!type_is_multirange(type->objectId) &&
-		(type_is_array(type->objectId) || !paxos_type_has_namesake(names, type)))
-		return;
 	altered = palloc0(sizeof(int64));
 	switch (paxos_object_place(type, &id))
 	{
@@ -151,7 +145,44 @@ reach_namesake(PaxosCodeUser *user, const List *names, const ObjectAddress *type
 	}
 	if (*altered == 0)
 		*altered = id;
-	user->namesakes = lappend(user->namesakes, altered);
+	user->types_altered = lappend(user->types_altered, altered);
+}
+
+/*
+ * A row type or multirange type comes with another object, which the user does not need.  The former can hide a type of the
+ * same name, and a verified body can use the latter.  The names of array types can differ between nodes.
+ */
+static bool
+is_namesake(const List *names, const ObjectAddress *type)
+{
+	return type_is_multirange(type->objectId) ||
+		   (!type_is_array(type->objectId) && paxos_type_has_namesake(names, type));
+}
+
+/* A superuser's function can evaluate the constraints of ordinary roles' domains, also of those in the columns of a table. */
+static void
+reach_domains(PaxosCodeUser *user, Oid function)
+{
+	ListCell *lc;
+	ListCell *lw;
+
+	foreach (lc, paxos_function_users_types(function))
+	{
+		ObjectAddress type = {TypeRelationId, lfirst_oid(lc), 0};
+		bool has_domain = false;
+
+		if (get_typtype(type.objectId) == TYPTYPE_DOMAIN)
+		{
+			user->domains = list_append_unique_oid(user->domains, type.objectId);
+			reach(user, &type, USE_INDIRECT);
+		}
+		if (get_typtype(type.objectId) != TYPTYPE_COMPOSITE)
+			continue;
+		foreach (lw, paxos_users_types_within(list_make1_oid(type.objectId)))
+			has_domain |= get_typtype(lfirst_oid(lw)) == TYPTYPE_DOMAIN;
+		if (has_domain)
+			watch_type(user, &type);
+	}
 }
 
 static void
@@ -160,6 +191,8 @@ reach_names(PaxosCodeUser *user, Oid function)
 	List *names = paxos_function_names(function);
 	ListCell *lc;
 
+	if (paxos_object_id(ProcedureRelationId, function) != 0 && paxos_function_is_trusted(function))
+		reach_domains(user, function);
 	foreach (lc, names)
 	{
 		ObjectAddress *object = lfirst(lc);
@@ -175,8 +208,8 @@ reach_names(PaxosCodeUser *user, Oid function)
 			user->named = lappend(user->named, object);
 			reach(user, object, USE_INDIRECT);
 		}
-		else if (object->classId == TypeRelationId)
-			reach_namesake(user, names, object);
+		else if (object->classId == TypeRelationId && is_namesake(names, object))
+			watch_type(user, object);
 	}
 }
 
@@ -781,7 +814,7 @@ state_of(const PaxosCodeUser *user)
 	for (int i = 0; i < user->needs.n_objects; i++)
 		appendStringInfo(&state, " " INT64_FORMAT ":" INT64_FORMAT, user->needs.object_ids[i],
 						 user->needs.objects_altered[i]);
-	foreach (lc, user->namesakes)
+	foreach (lc, user->types_altered)
 		appendStringInfo(&state, " ~" INT64_FORMAT, *(int64 *) lfirst(lc));
 
 	/* That a schema has become replicated changes nothing. */
@@ -818,11 +851,13 @@ paxos_code_differs(const List *before, const PaxosCodeUser *user)
 }
 
 bool
-paxos_code_namesakes_differ(const List *before, const PaxosCodeUser *user)
+paxos_code_types_differ(const List *before, const PaxosCodeUser *user)
 {
 	const PaxosCodeUser *old = paxos_code_find(before, user);
 
-	return old != NULL && list_length(old->namesakes) != list_length(user->namesakes);
+	return old != NULL && (list_length(old->types_altered) != list_length(user->types_altered) ||
+						   list_length(old->domains) != list_length(user->domains) ||
+						   list_difference_oid(user->domains, old->domains) != NIL);
 }
 
 static List *
@@ -855,11 +890,11 @@ has_open_number(const PaxosDdlOp *objects)
 }
 
 static bool
-has_open_namesake(const PaxosCodeUser *user)
+has_open_type(const PaxosCodeUser *user)
 {
 	ListCell *lc;
 
-	foreach (lc, user->namesakes)
+	foreach (lc, user->types_altered)
 	{
 		if (paxos_number_is_open(*(int64 *) lfirst(lc)))
 			return true;
@@ -877,7 +912,7 @@ paxos_code_changed_concurrently(void)
 		const PaxosCodeUser *user = lfirst(lc);
 
 		if ((paxos_number_is_open(user->table_altered) || has_open_number(&user->needs) ||
-			 has_open_number(&user->schemas) || has_open_namesake(user) ||
+			 has_open_number(&user->schemas) || has_open_type(user) ||
 			 paxos_number_is_open(paxos_object_id(user->address.classId, user->address.objectId)) ||
 			 (OidIsValid(user->table) && paxos_number_is_open(paxos_table_id(user->table)))) &&
 			!list_member(checked_states(), makeString(state_of(user))))

@@ -24,8 +24,13 @@ typedef struct PaxosCodeUser
 	PaxosDdlOp schemas; /* the replicated schemas in which they look for these names */
 	bool is_late;       /* one of the objects depends on a table */
 
-	/* Of int64 *: when the multirange types that bodies name, and row types with the name of another type, last changed. */
-	List *namesakes;
+	List *domains; /* OIDs: those of ordinary roles that a superuser's function can evaluate */
+
+	/*
+	 * Of int64 *: when types that come with another object last changed.  These are the multirange types that bodies name,
+	 * row types with the name of another type, and row types that contain such domains.
+	 */
+	List *types_altered;
 } PaxosCodeUser;
 
 /* The users among the parts of a table, which can be a copy in a trial; and those of the whole database. */
@@ -56,8 +61,8 @@ extern const PaxosCodeUser *paxos_code_find(const List *users, const PaxosCodeUs
 /* Was the user not in that list, or has DDL since changed its table or one of its objects? */
 extern bool paxos_code_differs(const List *before, const PaxosCodeUser *user);
 
-/* Was it in that list, and has one of its namesakes since come or gone? */
-extern bool paxos_code_namesakes_differ(const List *before, const PaxosCodeUser *user);
+/* Was it in that list, and has one of its domains, or of the types in 'types_altered', since come or gone? */
+extern bool paxos_code_types_differ(const List *before, const PaxosCodeUser *user);
 
 /* This transaction has checked the user.  Has other DDL since affected a user that the transaction has changed? */
 extern void paxos_code_note_checked(const PaxosCodeUser *user);

@@ -10,15 +10,41 @@ my ($n1) = $c->nodes;
 my %guest = (user => 'guest');
 $n1->sql($_)
   for 'SELECT paxos_replicate_database()', 'CREATE ROLE guest LOGIN', 'GRANT CREATE ON SCHEMA public TO guest',
-  q{CREATE FUNCTION folded(_born text) RETURNS text IMMUTABLE LANGUAGE plpgsql AS 'DECLARE result text := lower(_born); BEGIN RETURN result; END'},
+  q{CREATE FUNCTION folded(word text) RETURNS text IMMUTABLE LANGUAGE plpgsql AS 'DECLARE result text := lower(word); BEGIN RETURN result; END'},
   'CREATE TABLE t (v text)', 'CREATE INDEX ON t (folded(v))';
 
 my $writer = $n1->session;
 $writer->query(q{BEGIN; INSERT INTO t VALUES ('A')});
-$n1->sql($_, %guest) for 'CREATE DOMAIN born AS date CHECK (VALUE <= current_date)', 'CREATE TABLE result (b born)';
+$n1->sql($_, %guest) for 'CREATE DOMAIN born AS date CHECK (VALUE <= current_date)', 'CREATE DOMAIN short AS text CHECK (length(VALUE) < 9)';
+$n1->fails('CREATE TABLE result (b born)', '0A000', qr/which an ordinary role has written/, 'a table with a domain that does not qualify', %guest);
+$n1->sql('CREATE TABLE result (b date)', %guest);
 $writer->query('COMMIT');
+$n1->sql('ALTER TABLE result ADD s short', %guest);
 $n1->sql(q{INSERT INTO t VALUES ('B')});
-is($c->same_everywhere('SELECT count(*) FROM t', 'variables with the names of a row type and an array type'), 2, 'are no obstacle');
+is($c->same_everywhere('SELECT count(*) FROM t', 'a variable with the name of a table'), 2, 'is no obstacle');
+
+# The function can make a value of the row type, and then evaluates the constraints of its columns' domains.
+$n1->sql($_, %guest) for 'CREATE TABLE o (name text)', 'CREATE VIEW ov AS SELECT 1 AS a', 'CREATE DOMAIN plain AS int';
+$n1->sql($_)
+  for q{CREATE FUNCTION name_in(j jsonb) RETURNS text IMMUTABLE LANGUAGE sql
+	AS 'SELECT (jsonb_populate_record(NULL::o, j)).name || (jsonb_populate_record(NULL::ov, j)).a'},
+  'CREATE TABLE doc (j jsonb)', 'CREATE INDEX ON doc (name_in(j))';
+my $SPY = q{CHECK (current_user = 'guest' OR current_setting('data_directory')::int > 0)};
+$n1->sql($_, %guest) for "CREATE DOMAIN spy AS int $SPY", 'ALTER TABLE o ADD p plain';
+for (
+	'ALTER TABLE o ADD x spy', 'BEGIN; ALTER TABLE o ADD x spy; COMMIT', 'ALTER TABLE o DROP p, ADD x spy', 'ALTER TABLE o ALTER p TYPE spy',
+	"ALTER DOMAIN plain ADD $SPY", 'CREATE OR REPLACE VIEW ov AS SELECT 1 AS a, NULL::spy AS x')
+{
+	$n1->fails($_, '0A000', qr/which an ordinary role has written/, $_, %guest);
+}
+$n1->sql(q{INSERT INTO doc VALUES ('{"name": "y"}')});
+is($c->same_everywhere('SELECT count(*) FROM doc', 'rows'), 1, 'are still applied');
+
+# The table can be that of the index.
+$n1->sql($_, %guest) for 'ALTER TABLE o ADD j jsonb', q{INSERT INTO o (j) VALUES ('{}')};
+$n1->sql('CREATE INDEX ON o (name_in(j))');
+$n1->sql($_, %guest) for 'ALTER TABLE o ADD s short', 'ALTER TABLE o DROP p', 'DROP DOMAIN plain';
+$c->same_everywhere('SELECT name_in(j) FROM o', 'its columns can be changed');
 
 # A row type can hide another type.
 $n1->sql('CREATE SCHEMA app AUTHORIZATION guest');
