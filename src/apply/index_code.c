@@ -45,10 +45,10 @@ paxos_code_may_change(const PaxosDdlOp *op)
 }
 
 static bool
-may_change_row_type_name(const PaxosDdlOp *op)
+may_change_row_type(const PaxosDdlOp *op)
 {
 	return op->kind == PAXOS_DDL_CREATE_TABLE || op->kind == PAXOS_DDL_DROP_TABLE ||
-		   op->kind == PAXOS_DDL_ALTER;
+		   op->kind == PAXOS_DDL_ALTER || op->kind == PAXOS_DDL_ALTER_KEYS;
 }
 
 /* A new index makes the statement fail as outdated.  A new statistics object does not count as a change of its table. */
@@ -75,7 +75,7 @@ paxos_code_before_command(const PaxosDdlOp *op)
 	if ((op->kind == PAXOS_DDL_ALTER || op->kind == PAXOS_DDL_ALTER_KEYS) &&
 		!paxos_ddl_leaves_writers_alone(op))
 		check_no_statistics(op);
-	return paxos_code_may_change(op) || may_change_row_type_name(op) ? paxos_code_users() : NIL;
+	return paxos_code_may_change(op) || may_change_row_type(op) ? paxos_code_users() : NIL;
 }
 
 void

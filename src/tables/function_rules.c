@@ -939,6 +939,27 @@ joins_fixed_output(const Node *node)
 		   has_fixed_output(exprType(lsecond(op->args)));
 }
 
+/* A function in C can check the constraints of the domains within its result, as populate_record() does. */
+static bool
+may_check_domain(Node *node, Verification *v)
+{
+	Oid function = IsA(node, FuncExpr) ? ((FuncExpr *) node)->funcid
+				   : IsA(node, OpExpr) ? get_opcode(((OpExpr *) node)->opno)
+									   : InvalidOid;
+	ListCell *lc;
+
+	if (!OidIsValid(function) || exprType(node) < FirstNormalObjectId ||
+		!paxos_function_is_compiled(function))
+		return false;
+	foreach (lc, paxos_users_types_within(list_make1_oid(exprType(node))))
+	{
+		if (get_typtype(lfirst_oid(lc)) == TYPTYPE_DOMAIN)
+			return fail(v, psprintf("It calls %s, which could check the constraints of domain %s.",
+									get_func_name(function), format_type_be(lfirst_oid(lc))));
+	}
+	return false;
+}
+
 static bool
 is_unsafe_value(Node *node, Verification *v)
 {
@@ -949,6 +970,8 @@ is_unsafe_value(Node *node, Verification *v)
 
 	if (type != UNKNOWNOID && paxos_object_type_trouble(type) != NULL)
 		return fail(v, psprintf("It uses a value of type %s.", format_type_be(type)));
+	if (may_check_domain(node, v))
+		return true;
 	if (is_read && !has_fixed_input(type))
 		return fail(v, psprintf("It converts text to type %s whenever it is executed.",
 								format_type_be(type)));

@@ -159,29 +159,31 @@ is_namesake(const List *names, const ObjectAddress *type)
 		   (!type_is_array(type->objectId) && paxos_type_has_namesake(names, type));
 }
 
-/* A superuser's function can evaluate the constraints of ordinary roles' domains, also of those in the columns of a table. */
+/*
+ * A superuser's function can evaluate the constraints of ordinary roles' domains, also of those in the columns of a table.  DDL
+ * on that table concerns the user only if the function no longer qualifies afterwards.
+ */
 static void
 reach_domains(PaxosCodeUser *user, Oid function)
 {
+	List *types = paxos_function_users_types(function);
+	List *callees = NIL;
+	bool has_domain = false;
 	ListCell *lc;
-	ListCell *lw;
 
-	foreach (lc, paxos_function_users_types(function))
+	foreach (lc, types)
 	{
-		ObjectAddress type = {TypeRelationId, lfirst_oid(lc), 0};
-		bool has_domain = false;
-
-		if (get_typtype(type.objectId) == TYPTYPE_DOMAIN)
-		{
-			user->domains = list_append_unique_oid(user->domains, type.objectId);
-			reach(user, &type, USE_INDIRECT);
-		}
-		if (get_typtype(type.objectId) != TYPTYPE_COMPOSITE)
+		if (get_typtype(lfirst_oid(lc)) != TYPTYPE_DOMAIN)
 			continue;
-		foreach (lw, paxos_users_types_within(list_make1_oid(type.objectId)))
-			has_domain |= get_typtype(lfirst_oid(lw)) == TYPTYPE_DOMAIN;
-		if (has_domain)
-			watch_type(user, &type);
+		has_domain = true;
+		reach(user, &(ObjectAddress){TypeRelationId, lfirst_oid(lc), 0}, USE_INDIRECT);
+	}
+	if (!has_domain || paxos_function_trouble(function, &callees) == NULL)
+		return;
+	foreach (lc, types)
+	{
+		if (get_typtype(lfirst_oid(lc)) == TYPTYPE_COMPOSITE)
+			watch_type(user, &(ObjectAddress){TypeRelationId, lfirst_oid(lc), 0});
 	}
 }
 
@@ -855,9 +857,7 @@ paxos_code_types_differ(const List *before, const PaxosCodeUser *user)
 {
 	const PaxosCodeUser *old = paxos_code_find(before, user);
 
-	return old != NULL && (list_length(old->types_altered) != list_length(user->types_altered) ||
-						   list_length(old->domains) != list_length(user->domains) ||
-						   list_difference_oid(user->domains, old->domains) != NIL);
+	return old != NULL && list_length(old->types_altered) != list_length(user->types_altered);
 }
 
 static List *

@@ -24,11 +24,9 @@ typedef struct PaxosCodeUser
 	PaxosDdlOp schemas; /* the replicated schemas in which they look for these names */
 	bool is_late;       /* one of the objects depends on a table */
 
-	List *domains; /* OIDs: those of ordinary roles that a superuser's function can evaluate */
-
 	/*
 	 * Of int64 *: when types that come with another object last changed.  These are the multirange types that bodies name,
-	 * row types with the name of another type, and row types that contain such domains.
+	 * row types with the name of another type, and those of a function that a domain disqualifies.
 	 */
 	List *types_altered;
 } PaxosCodeUser;
@@ -61,7 +59,7 @@ extern const PaxosCodeUser *paxos_code_find(const List *users, const PaxosCodeUs
 /* Was the user not in that list, or has DDL since changed its table or one of its objects? */
 extern bool paxos_code_differs(const List *before, const PaxosCodeUser *user);
 
-/* Was it in that list, and has one of its domains, or of the types in 'types_altered', since come or gone? */
+/* Was it in that list, and has one of the types in 'types_altered' since come or gone? */
 extern bool paxos_code_types_differ(const List *before, const PaxosCodeUser *user);
 
 /* This transaction has checked the user.  Has other DDL since affected a user that the transaction has changed? */
