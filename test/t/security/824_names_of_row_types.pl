@@ -27,7 +27,7 @@ is($c->same_everywhere('SELECT count(*) FROM t', 'a variable with the name of a 
 $n1->sql($_, %guest) for 'CREATE TABLE o (name text)', 'CREATE VIEW ov AS SELECT 1 AS a', 'CREATE DOMAIN plain AS int';
 $n1->sql($_)
   for q{CREATE FUNCTION name_in(j jsonb) RETURNS text IMMUTABLE LANGUAGE sql
-	AS 'SELECT (jsonb_populate_record(NULL::o, j)).name || (jsonb_populate_record(NULL::ov, j)).a'},
+	AS 'SELECT (jsonb_populate_record(NULL::public.o, j)).name || (jsonb_populate_record(NULL::public.ov, j)).a'},
   'CREATE TABLE doc (j jsonb)', 'CREATE INDEX ON doc (name_in(j))';
 my $SPY = q{CHECK (current_user = 'guest' OR current_setting('data_directory')::int > 0)};
 $n1->sql($_, %guest) for "CREATE DOMAIN spy AS int $SPY", 'ALTER TABLE o ADD p plain',
