@@ -55,6 +55,13 @@ $n1->sql('CREATE INDEX ON o (name_in(j))');
 $n1->sql($_, %guest) for 'ALTER TABLE o ADD s short', 'ALTER TABLE o DROP p', 'DROP DOMAIN plain';
 $c->same_everywhere('SELECT name_in(j) FROM o', 'its columns can be changed');
 
+# The rest needs unqualified names in a body, which CREATE INDEX does not find in later versions.
+if ($n1->sql('SHOW server_version_num') >= 170_000)
+{
+	done_testing();
+	exit;
+}
+
 # A row type can hide another type.
 $n1->sql('CREATE SCHEMA app AUTHORIZATION guest');
 $n1->sql($_, %guest)
