@@ -68,7 +68,7 @@
 #include "command/ddl_option.h"
 #include "deparse/query.h"
 #include "tables/cascade.h"
-#include "tables/function_rules.h"
+#include "tables/function_objects.h"
 #include "tables/object.h"
 #include "tables/object_use.h"
 #include "tables/reparse.h"

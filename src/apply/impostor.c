@@ -41,6 +41,7 @@
 #include "tables/cascade.h"
 #include "tables/changed_rows.h"
 #include "tables/extension.h"
+#include "tables/function_objects.h"
 #include "tables/function_rules.h"
 #include "tables/mention.h"
 #include "tables/object.h"

@@ -70,7 +70,7 @@
 #include "replicated/role.h"
 #include "session/wait.h"
 #include "tables/extension.h"
-#include "tables/function_rules.h"
+#include "tables/function_objects.h"
 #include "tables/number.h"
 #include "tables/object.h"
 #include "tables/table.h"

@@ -9,7 +9,7 @@
  *
  * PL/pgSQL has no interface for that.  It compiles again if the xmin that it has noted is not that of the catalog row.
  *
- * State: the compiled functions that are fresh.
+ * State: the compiled functions that are fresh; who checks their variables.
  */
 #include "postgres.h"
 
@@ -29,6 +29,25 @@ static Compiler compile = NULL;
 
 static List *fresh = NIL; /* of PLpgSQL_function *, in TopMemoryContext */
 
+static PaxosVariableCheck check_variables = NULL;
+
+static List *
+types_of_variables(const PLpgSQL_function *function)
+{
+	List *types = NIL;
+
+	for (int i = 0; i < function->ndatums; i++)
+	{
+		const PLpgSQL_datum *datum = function->datums[i];
+
+		if (datum->dtype == PLPGSQL_DTYPE_VAR)
+			types = lappend_oid(types, ((const PLpgSQL_var *) datum)->datatype->typoid);
+		else if (datum->dtype == PLPGSQL_DTYPE_REC)
+			types = lappend_oid(types, ((const PLpgSQL_rec *) datum)->rectypeid);
+	}
+	return types;
+}
+
 /* A function has one compiled form for each collation and set of argument types, so only the call can find it. */
 static Datum
 call_fresh(PG_FUNCTION_ARGS)
@@ -41,6 +60,7 @@ call_fresh(PG_FUNCTION_ARGS)
 
 		PaxosCompiledXmin(function) = InvalidTransactionId;
 		function = compile(fcinfo, false);
+		check_variables(types_of_variables(function));
 		caller = MemoryContextSwitchTo(TopMemoryContext);
 		fresh = lappend(fresh, function);
 		MemoryContextSwitchTo(caller);
@@ -49,8 +69,9 @@ call_fresh(PG_FUNCTION_ARGS)
 }
 
 void
-paxos_compiled_require_fresh(FmgrInfo *info)
+paxos_compiled_require_fresh(FmgrInfo *info, PaxosVariableCheck check)
 {
+	check_variables = check;
 	if (info->fn_addr == fmgr_sql)
 		return;
 	if (handler == NULL)

@@ -14,9 +14,8 @@
  * The same holds for the functions of extensions that are not written in C.
  *
  * While it runs, only functions that qualify (tables/function_rules.c) can be called, and no table can be read.  This
- * holds in sessions, too, so that the origin is the first to fail.  Nor can an ordinary role capture a name in its body
- * with an aggregate, operator or type, which would call a function of that role's choice, such as one in a domain's
- * constraint.  Each statement is checked when it has been parsed, because an object can change the result without any call.
+ * holds in sessions, too, so that the origin is the first to fail.  The other objects that it uses are checked, too
+ * (hooks/function_uses.c).
  *
  * A local cast has no name, and can come and go while the function runs.  If the body has values of an ordinary role's
  * type, the result is therefore rejected unless the catalog shows that the type has had no such cast during the call.
@@ -32,17 +31,13 @@
 #include "access/xact.h"
 #include "catalog/namespace.h"
 #include "catalog/pg_cast.h"
-#include "catalog/pg_collation.h"
 #include "catalog/pg_language.h"
-#include "catalog/pg_operator.h"
 #include "catalog/pg_proc.h"
-#include "catalog/pg_ts_config.h"
-#include "catalog/pg_ts_dict.h"
 #include "catalog/pg_type.h"
 #include "commands/extension.h"
 #include "executor/executor.h"
+#include "hooks/function_uses.h"
 #include "miscadmin.h"
-#include "nodes/nodeFuncs.h"
 #include "parser/analyze.h"
 #include "storage/lwlock.h"
 #include "tcop/utility.h"
@@ -65,6 +60,7 @@
 #include "hooks/compiled_function.h"
 #include "hooks/index_function.h"
 #include "tables/extension.h"
+#include "tables/function_objects.h"
 #include "tables/function_rules.h"
 #include "tables/index_code.h"
 #include "tables/object.h"
@@ -73,8 +69,8 @@ typedef struct Facts
 {
 	Oid function; /* hash key */
 	bool is_replicated;
-	bool is_compiled_member; /* of an extension */
-	bool is_installed;       /* any other member */
+	bool is_compiled_member; /* of an extension, or the constructor of a range type */
+	bool is_installed;       /* any other member of an extension */
 	bool is_immutable;
 	bool is_trusted;
 	bool is_called; /* by an index */
@@ -100,9 +96,7 @@ typedef struct Names
 
 typedef struct Call
 {
-	const FmgrInfo *info;
-	bool is_installed;
-	bool is_trusted;
+	PaxosRunningFunction function;
 	int nest_level; /* 0: the function manager has begun one */
 	bool has_snapshot;
 	List *users_types; /* in the memory context of the caller */
@@ -200,7 +194,7 @@ look_up(Facts *facts)
 		!facts->is_replicated && OidIsValid(paxos_installed_code(ProcedureRelationId, function));
 	if (!facts->is_replicated && !facts->is_installed)
 	{
-		facts->is_compiled_member = paxos_extension_trusted(ProcedureRelationId, function);
+		facts->is_compiled_member = paxos_is_on_all_nodes(ProcedureRelationId, function);
 		return;
 	}
 	facts->is_trusted = paxos_function_is_trusted(function);
@@ -260,7 +254,7 @@ examine(Facts *facts)
 	List *callees = NIL;
 
 	forget_outdated_plans(facts->function);
-	facts->users_types = paxos_function_users_types(facts->function);
+	facts->users_types = paxos_users_types_among(paxos_function_objects(facts->function));
 	if (facts->users_types != NIL)
 		flush_casts();
 	facts->trouble = paxos_function_trouble(facts->function, &callees);
@@ -326,28 +320,13 @@ facts_of(Oid function, bool examined)
 
 /* ---- calls ---- */
 
-/* 'is_meant': the author can have had an object of an ordinary role in mind. */
-static void
-check_use(const Call *call, Oid class_id, Oid object_id, bool is_meant)
-{
-	ObjectAddress object = {class_id, object_id, 0};
-
-	if (!paxos_function_may_use(&object, is_meant && !call->is_installed))
-		ereport(ERROR, (errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
-						errmsg("function %s cannot use %s of an ordinary role",
-							   format_procedure_qualified(call->info->fn_oid),
-							   getObjectDescription(&object, false)),
-						errdetail("Every node executes the function for a consensus table."),
-						errhint(PAXOS_CAPTURE_HINT)));
-}
-
 static void
 refuse_cast(const Call *call, int code, const char *why)
 {
 	if (why != NULL)
 		ereport(ERROR, (errcode(code),
 						errmsg("cannot execute function %s for an index of a consensus table",
-							   format_procedure_qualified(call->info->fn_oid)),
+							   format_procedure_qualified(call->function.info->fn_oid)),
 						errdetail_internal("%s", why), errhint(PAXOS_CAST_HINT)));
 }
 
@@ -364,18 +343,14 @@ completion_count(void)
 
 /* In a learner, too: with other values in a unique index, its node would accept rows that stop all the others. */
 static void
-check_casts(Call *call, FmgrInfo *info, const Facts *facts)
+check_casts(Call *call, const Facts *facts)
 {
-	List *arguments = NIL;
+	List *arguments = facts->is_polymorphic
+						  ? paxos_users_types_among(paxos_objects_of_arguments(call->function.info))
+						  : NIL;
 
 	refuse_cast(call, ERRCODE_INSUFFICIENT_PRIVILEGE, facts->cast_trouble);
 	call->users_types = list_copy(facts->users_types);
-	for (int i = 0; facts->is_polymorphic && OidIsValid(get_fn_expr_argtype(info, i)); i++)
-	{
-		if (get_fn_expr_argtype(info, i) >= FirstNormalObjectId)
-			arguments = lappend_oid(arguments, get_fn_expr_argtype(info, i));
-	}
-	arguments = paxos_users_types_within(arguments);
 	refuse_cast(call, ERRCODE_INSUFFICIENT_PRIVILEGE, paxos_cast_trouble(arguments, NULL));
 	call->users_types = list_concat(call->users_types, arguments);
 	if (call->users_types == NIL)
@@ -486,10 +461,17 @@ paxos_index_function_admits(const FmgrInfo *call)
 		   paxos_index_function_needs_hook(call->fn_oid);
 }
 
+static void
+check_variables(const List *types)
+{
+	if (running != NIL)
+		paxos_uses_check_types(&((Call *) llast(running))->function, types);
+}
+
 void
 paxos_index_function_enter(FmgrInfo *info)
 {
-	Call call = {.info = info};
+	Call call = {.function.info = info};
 	MemoryContext caller;
 	Facts facts;
 	List *hiding_types;
@@ -503,14 +485,14 @@ paxos_index_function_enter(FmgrInfo *info)
 		AcceptInvalidationMessages();
 		facts = facts_of(info->fn_oid, true);
 	}
-	call.is_installed = facts.is_installed;
-	call.is_trusted = facts.is_trusted;
+	call.function.is_installed = facts.is_installed;
+	call.function.is_trusted = facts.is_trusted;
 	hiding_types = list_copy(facts.hiding_types);
 
 	/* A learner must not stop for an object that only could capture a name.  It stops if one has. */
 	if (facts.is_installed && paxos_applying)
 		facts.trouble = NULL;
-	if (!facts.is_trusted && running != NIL && ((Call *) llast(running))->is_installed)
+	if (!facts.is_trusted && running != NIL && ((Call *) llast(running))->function.is_installed)
 		facts.trouble = "It belongs to an ordinary role, and a function of an extension calls it.";
 	if (facts.trouble != NULL)
 		ereport(ERROR, (errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
@@ -518,7 +500,7 @@ paxos_index_function_enter(FmgrInfo *info)
 							   format_procedure_qualified(info->fn_oid)),
 						errdetail_internal("%s", facts.trouble),
 						facts.is_trusted
-							? errhint(PAXOS_CAPTURE_HINT)
+							? errhint("%s", paxos_trusted_function_hint(info->fn_oid))
 							: errhint("Make it a replicated function that a superuser owns.")));
 
 	/* PostgreSQL would leave such a schema out of the path, and could find another function of the same name. */
@@ -533,16 +515,16 @@ paxos_index_function_enter(FmgrInfo *info)
 		call.nest_level = NewGUCNestLevel();
 	paxos_fix_settings_of_functions(facts.search_path, facts.settings);
 
-	check_casts(&call, info, &facts);
+	check_casts(&call, &facts);
 
-	/* The declaration of a variable is no query, so analyze() does not see it. */
+	/* Nothing shows that a type has hidden the one that was meant. */
 	foreach (lc, hiding_types)
 	{
 		if (TypeIsVisible(lfirst_oid(lc)))
-			check_use(&call, TypeRelationId, lfirst_oid(lc), false);
+			paxos_uses_check_hiding_type(&call.function, lfirst_oid(lc));
 	}
 
-	paxos_compiled_require_fresh(info);
+	paxos_compiled_require_fresh(info, check_variables);
 
 	/* A learner stores rows without a snapshot. */
 	call.has_snapshot = !ActiveSnapshotSet();
@@ -558,7 +540,7 @@ paxos_index_function_leave(const FmgrInfo *info, bool succeeded)
 {
 	Call call;
 
-	if (running == NIL || ((Call *) llast(running))->info != info)
+	if (running == NIL || ((Call *) llast(running))->function.info != info)
 		return;
 	call = *(Call *) llast(running);
 	pfree(llast(running));
@@ -573,112 +555,13 @@ paxos_index_function_leave(const FmgrInfo *info, bool succeeded)
 
 /* ---- queries ---- */
 
-/* PostgreSQL takes f(x) for a cast to a type f, unless a function matches exactly.  Implicit casts have no name. */
-static void
-check_cast(const Call *call, const Node *cast, CoercionForm form)
-{
-	if (form != COERCE_IMPLICIT_CAST)
-		check_use(call, TypeRelationId, exprType(cast), form != COERCE_EXPLICIT_CALL);
-}
-
-/* A strict function is not called for a null.  The constructors of a range type belong to a superuser. */
-static void
-check_function(const Call *call, Oid function)
-{
-	check_use(call, ProcedureRelationId, function, true);
-	if (function >= FirstNormalObjectId)
-		check_use(call, TypeRelationId, get_func_rettype(function), true);
-}
-
-/* A trusted function is not examined at its call, and an ordinary role can make any of them that of an operator. */
-static void
-check_operator(const Call *call, Oid operator)
-{
-	Oid function = get_opcode(operator);
-
-	check_use(call, OperatorRelationId, operator, !call->is_trusted || func_volatile(function) ==
-														  PROVOLATILE_IMMUTABLE ||
-													  !paxos_function_is_trusted(function));
-}
-
-/* A cast of a literal leaves only a constant.  It can also have got its type from an argument. */
-static void
-check_constant(const Call *call, const Const *constant)
-{
-	Oid type = constant->consttype;
-	ListCell *lc;
-
-	if ((type == REGCONFIGOID || type == REGDICTIONARYOID) && !constant->constisnull)
-		check_use(call, type == REGCONFIGOID ? TSConfigRelationId : TSDictionaryRelationId,
-				  DatumGetObjectId(constant->constvalue), true);
-	if (paxos_function_may_use(&(ObjectAddress){TypeRelationId, type, 0}, true))
-		return;
-	foreach (lc, paxos_function_names(call->info->fn_oid))
-	{
-		const ObjectAddress *named = lfirst(lc);
-
-		if (named->classId == TypeRelationId && named->objectId == type)
-			check_use(call, TypeRelationId, type, true);
-	}
-}
-
-static bool
-check_names(Node *node, void *call)
-{
-	ListCell *lc;
-
-	if (node == NULL)
-		return false;
-	switch (nodeTag(node))
-	{
-		case T_Query:
-			return query_tree_walker((Query *) node, check_names, call, 0);
-		case T_Const:
-			check_constant(call, (Const *) node);
-			break;
-		case T_FuncExpr:
-			check_function(call, ((FuncExpr *) node)->funcid);
-			break;
-		case T_Aggref:
-			check_use(call, ProcedureRelationId, ((Aggref *) node)->aggfnoid, false);
-			break;
-		case T_WindowFunc:
-			check_use(call, ProcedureRelationId, ((WindowFunc *) node)->winfnoid, false);
-			break;
-		case T_CollateExpr:
-			check_use(call, CollationRelationId, ((CollateExpr *) node)->collOid, true);
-			break;
-		case T_OpExpr:
-		case T_DistinctExpr:
-		case T_NullIfExpr:
-			check_operator(call, ((OpExpr *) node)->opno);
-			break;
-		case T_ScalarArrayOpExpr:
-			check_operator(call, ((ScalarArrayOpExpr *) node)->opno);
-			break;
-		case T_RowCompareExpr:
-			foreach (lc, ((RowCompareExpr *) node)->opnos)
-				check_operator(call, lfirst_oid(lc));
-			break;
-		case T_CoerceToDomain:
-			check_cast(call, node, ((CoerceToDomain *) node)->coercionformat);
-			break;
-		case T_CoerceViaIO:
-			check_cast(call, node, ((CoerceViaIO *) node)->coerceformat);
-			break;
-		default:
-			break;
-	}
-	return expression_tree_walker(node, check_names, call);
-}
-
 static void
 analyze(ParseState *pstate, Query *query, JumbleState *jstate)
 {
 	if (previous_analyze != NULL)
 		previous_analyze(pstate, query, jstate);
 	if (running != NIL)
-		(void) check_names((Node *) query, llast(running));
+		paxos_uses_check_query(&((Call *) llast(running))->function, query);
 	else if (pstate->p_pre_columnref_hook != NULL)
 		paxos_compiled_forget(); /* PL/pgSQL is making a plan with the session's settings */
 }

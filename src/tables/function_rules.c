@@ -27,15 +27,11 @@
  */
 #include "postgres.h"
 
-#include "access/genam.h"
 #include "access/htup_details.h"
-#include "access/table.h"
 #include "access/transam.h"
 #include "catalog/dependency.h"
 #include "catalog/namespace.h"
-#include "catalog/pg_cast.h"
 #include "catalog/pg_collation.h"
-#include "catalog/pg_constraint.h"
 #include "catalog/pg_depend.h"
 #include "catalog/pg_extension.h"
 #include "catalog/pg_language.h"
@@ -52,6 +48,7 @@
 #include "parser/parse_coerce.h"
 #include "parser/parser.h"
 #include "parser/scansup.h"
+#include "regex/regex.h"
 #include "storage/sinval.h"
 #include "utils/array.h"
 #include "utils/builtins.h"
@@ -68,9 +65,9 @@
 #include "command/expression_rules.h"
 #include "command/portable.h"
 #include "tables/cascade.h"
-#include "tables/changed_rows.h"
 #include "tables/composite.h"
 #include "tables/extension.h"
+#include "tables/function_objects.h"
 #include "tables/function_rules.h"
 #include "tables/mention.h"
 #include "tables/object.h"
@@ -256,35 +253,11 @@ paxos_function_search_path(Oid function)
  */
 
 static List *
-add_object(List *objects, Oid class_id, Oid object_id)
-{
-	ObjectAddress *object = palloc(sizeof(ObjectAddress));
-
-	ObjectAddressSet(*object, class_id, object_id);
-	return lappend(objects, object);
-}
-
-static bool
-is_listed(const List *objects, Oid class_id, Oid object_id)
-{
-	ListCell *lc;
-
-	foreach (lc, objects)
-	{
-		const ObjectAddress *object = lfirst(lc);
-
-		if (object->classId == class_id && object->objectId == object_id)
-			return true;
-	}
-	return false;
-}
-
-static List *
 add_schema(List *objects, const char *name)
 {
 	Oid schema = get_namespace_oid(name, true);
 
-	return OidIsValid(schema) ? add_object(objects, NamespaceRelationId, schema) : objects;
+	return OidIsValid(schema) ? paxos_objects_add(objects, NamespaceRelationId, schema) : objects;
 }
 
 /* The first key of each cache is the name. */
@@ -303,7 +276,7 @@ add_named(List *objects, int cache, Oid class_id, const char *name)
 												  get_object_attnum_oid(class_id), &isnull));
 
 		if (id >= FirstNormalObjectId)
-			objects = add_object(objects, class_id, id);
+			objects = paxos_objects_add(objects, class_id, id);
 	}
 	ReleaseSysCacheList(rows);
 	return objects;
@@ -348,6 +321,16 @@ add_word(List *objects, HTAB *mentions, const char *word, char next)
 	return add_named(objects, TSDICTNAMENSP, TSDictionaryRelationId, word);
 }
 
+/* Anything can follow a comment. */
+static List *
+add_word_before(List *objects, HTAB *mentions, const char *word, const char *rest)
+{
+	rest += strspn(rest, " \t\r\n\f\v");
+	if (strncmp(rest, "/*", 2) == 0 || strncmp(rest, "--", 2) == 0)
+		return add_word(add_word(objects, mentions, word, '.'), mentions, word, '(');
+	return add_word(objects, mentions, word, *rest);
+}
+
 static int
 word_length(const char *p)
 {
@@ -356,6 +339,24 @@ word_length(const char *p)
 	while (IS_HIGHBIT_SET(p[n]) || isalnum((unsigned char) p[n]) || p[n] == '_')
 		n++;
 	return n;
+}
+
+/* The identifier whose opening quote is at 'p', or NULL.  '*length' is set to that of the text, with both quotes. */
+static char *
+quoted_word(const char *p, int *length)
+{
+	char word[NAMEDATALEN];
+	int n = 0;
+	int at = 1;
+
+	for (; p[at] != '"' || p[at + 1] == '"'; at += p[at] == '"' ? 2 : 1)
+	{
+		if (p[at] == '\0' || n == NAMEDATALEN - 1)
+			return NULL;
+		word[n++] = p[at];
+	}
+	*length = at + 1;
+	return pnstrdup(word, n);
 }
 
 /* As in PostgreSQL's lexer, an operator of SQL does not include a sign that follows it. */
@@ -410,12 +411,21 @@ read_words(HeapTuple row, HTAB *mentions)
 		{
 			char *word = p[n] == '"' ? pnstrdup(p, n) : downcase_identifier(p, n, false, false);
 
-			objects = add_word(objects, mentions, word, p[n + strspn(p + n, "\" \t\r\n")]);
+			objects = add_word_before(objects, mentions, word, p + n + (p[n] == '"' ? 1 : 0));
 			objects = add_implied_operators(objects, mentions, word);
 
 			/* x.f can mean f(x). */
 			if (follows_dot && is_sql)
 				objects = add_word(objects, mentions, word, '(');
+		}
+		else if (*p == '"')
+		{
+			/* It can also be a closing quote, or part of a literal, so the words after it are read, too. */
+			int length;
+			const char *word = quoted_word(p, &length);
+
+			if (word != NULL)
+				objects = add_word_before(objects, mentions, word, p + length);
 		}
 		else if (n == 0 && (n = operator_length(p)) > 0 && n < NAMEDATALEN)
 		{
@@ -449,7 +459,7 @@ paxos_function_names(Oid function)
 		const ObjectAddress *object = lfirst(lc);
 
 		if (object->classId != NamespaceRelationId &&
-			!is_listed(objects, NamespaceRelationId, paxos_object_schema(object)))
+			!paxos_objects_have(objects, NamespaceRelationId, paxos_object_schema(object)))
 			objects = foreach_delete_current (objects, lc);
 	}
 	return objects;
@@ -535,7 +545,7 @@ has_namesake(const List *names, const ObjectAddress *type,
 		const ObjectAddress *other = lfirst(lc);
 
 		if (other->objectId != type->objectId &&
-			is_listed(names, TypeRelationId, other->objectId) &&
+			paxos_objects_have(names, TypeRelationId, other->objectId) &&
 			matches(TypeRelationId, other->objectId))
 			return true;
 	}
@@ -548,19 +558,10 @@ may_be_meant(Oid class_id, Oid object_id)
 	return paxos_function_may_use(&(ObjectAddress){class_id, object_id, 0}, true);
 }
 
-static bool
-is_shared(Oid class_id, Oid object_id)
-{
-	int64 id;
-
-	return object_id < FirstNormalObjectId || paxos_extension_trusted(class_id, object_id) ||
-		   paxos_object_place(&(ObjectAddress){class_id, object_id, 0}, &id) != PAXOS_PLACE_LOCAL;
-}
-
 bool
 paxos_type_has_namesake(const List *names, const ObjectAddress *type)
 {
-	return has_namesake(names, type, is_shared);
+	return has_namesake(names, type, paxos_is_on_all_nodes);
 }
 
 List *
@@ -608,169 +609,6 @@ installed_code_trouble(Oid function)
 		if (may_capture && !superuser_arg(paxos_object_owner(o)))
 			return psprintf("A name in its body could mean %s, which belongs to an ordinary role.",
 							getObjectDescription(o, false));
-	}
-	return NULL;
-}
-
-/* ------------------------------------------------------------------
- * Local casts, which a body uses without naming them
- * ------------------------------------------------------------------
- */
-
-static bool
-is_users_type(Oid type)
-{
-	return !paxos_function_may_use(&(ObjectAddress){TypeRelationId, type, 0}, false);
-}
-
-/* The owner of either type can create a cast.  That from a range type to its multirange type is part of the range type. */
-bool
-paxos_is_users_local_cast(const FormData_pg_cast *cast)
-{
-	int64 id;
-
-	return cast->oid >= FirstNormalObjectId &&
-		   paxos_object_place(&(ObjectAddress){CastRelationId, cast->oid, 0}, &id) ==
-			   PAXOS_PLACE_LOCAL &&
-		   is_shared(TypeRelationId, cast->castsource) &&
-		   is_shared(TypeRelationId, cast->casttarget) &&
-		   (is_users_type(cast->castsource) || is_users_type(cast->casttarget));
-}
-
-/* Without a snapshot: as they are now. */
-static List *
-created_casts(Snapshot snapshot)
-{
-	Relation rel = table_open(CastRelationId, AccessShareLock);
-	List *casts = NIL;
-	ScanKeyData key;
-	SysScanDesc scan;
-	HeapTuple tuple;
-
-	ScanKeyInit(&key, Anum_pg_cast_oid, BTGreaterEqualStrategyNumber, F_OIDGE,
-				ObjectIdGetDatum(FirstNormalObjectId));
-	scan = systable_beginscan(rel, CastOidIndexId, true, snapshot, 1, &key);
-	while (HeapTupleIsValid(tuple = systable_getnext(scan)))
-		casts = lappend(casts, GETSTRUCT(heap_copytuple(tuple)));
-	systable_endscan(scan);
-	table_close(rel, AccessShareLock);
-	return casts;
-}
-
-List *
-paxos_created_casts(bool (*matches)(const FormData_pg_cast *))
-{
-	List *casts = created_casts(NULL);
-	ListCell *lc;
-
-	foreach (lc, casts)
-	{
-		if (!matches(lfirst(lc)))
-			casts = foreach_delete_current (casts, lc);
-	}
-	return casts;
-}
-
-List *
-paxos_users_local_casts(void)
-{
-	return paxos_created_casts(paxos_is_users_local_cast);
-}
-
-/* The type itself, the row type of a relation, or the types in the signature of a function or operator. */
-static List *
-add_types_of(List *types, const ObjectAddress *object)
-{
-	ListCell *lc;
-
-	if (object->classId == TypeRelationId)
-		return list_append_unique_oid(types, object->objectId);
-	if (object->classId == RelationRelationId && OidIsValid(get_rel_type_id(object->objectId)))
-		return list_append_unique_oid(types, get_rel_type_id(object->objectId));
-	foreach (lc, paxos_dependencies_of(object))
-	{
-		const FormData_pg_depend *d = lfirst(lc);
-
-		if (d->refclassid == TypeRelationId)
-			types = list_append_unique_oid(types, d->refobjid);
-	}
-	return types;
-}
-
-List *
-paxos_users_types_within(const List *types)
-{
-	List *within = NIL;
-	ListCell *lc;
-	ListCell *li;
-
-	foreach (lc, types)
-	{
-		foreach (li, paxos_types_within(lfirst_oid(lc)))
-		{
-			Oid array = get_array_type(lfirst_oid(li));
-
-			if (is_users_type(lfirst_oid(li)))
-				within = list_append_unique_oid(within, lfirst_oid(li));
-			if (OidIsValid(array) && is_users_type(array))
-				within = list_append_unique_oid(within, array);
-		}
-	}
-	return within;
-}
-
-/* What the function depends on, and the objects that it names and that match. */
-static List *
-objects_of(Oid function, bool (*matches)(Oid class_id, Oid object_id))
-{
-	List *objects = NIL;
-	ListCell *lc;
-
-	foreach (lc, paxos_dependencies_of(&(ObjectAddress){ProcedureRelationId, function, 0}))
-	{
-		const FormData_pg_depend *d = lfirst(lc);
-
-		objects = add_object(objects, d->refclassid, d->refobjid);
-	}
-	foreach (lc, paxos_function_names(function))
-	{
-		ObjectAddress *named = lfirst(lc);
-
-		if (matches(named->classId, named->objectId))
-			objects = lappend(objects, named);
-	}
-	return objects;
-}
-
-List *
-paxos_function_users_types(Oid function)
-{
-	List *types = NIL;
-	ListCell *lc;
-
-	foreach (lc, paxos_function_is_compiled(function) ? NIL : objects_of(function, is_shared))
-		types = add_types_of(types, lfirst(lc));
-	return paxos_users_types_within(types);
-}
-
-/* A parsed body would not show them all: results and variables are cast when the function runs. */
-const char *
-paxos_cast_trouble(const List *types, Snapshot since)
-{
-	List *casts = types != NIL ? created_casts(since) : NIL;
-	ListCell *lc;
-
-	if (types != NIL && since != NULL)
-		casts = list_concat(casts, paxos_changed_casts(since));
-	foreach (lc, casts)
-	{
-		const FormData_pg_cast *cast = lfirst(lc);
-
-		if ((list_member_oid(types, cast->castsource) ||
-			 list_member_oid(types, cast->casttarget)) &&
-			paxos_is_users_local_cast(cast))
-			return psprintf("It could use the cast from %s to %s, which is local to this node.",
-							format_type_be(cast->castsource), format_type_be(cast->casttarget));
 	}
 	return NULL;
 }
@@ -852,7 +690,7 @@ is_unsafe_object(Verification *v, Oid class_id, Oid object_id)
 	if (paxos_object_id(class_id, object_id) == 0)
 		return fail(v, psprintf("It uses %s, which is local to this node.",
 								getObjectDescription(&object, false)));
-	if (is_listed(v->names, class_id, object_id))
+	if (paxos_objects_have(v->names, class_id, object_id))
 		return false;
 	return v->is_string && fail(v, psprintf("Its body is a string, and uses %s without naming it.",
 											getObjectDescription(&object, false)));
@@ -951,7 +789,8 @@ may_check_domain(Node *node, Verification *v)
 	if (!OidIsValid(function) || exprType(node) < FirstNormalObjectId ||
 		!paxos_function_is_compiled(function))
 		return false;
-	foreach (lc, paxos_users_types_within(list_make1_oid(exprType(node))))
+	foreach (lc, paxos_users_types_among(paxos_objects_involved(
+					 paxos_objects_add(NIL, TypeRelationId, exprType(node)))))
 	{
 		if (get_typtype(lfirst_oid(lc)) == TYPTYPE_DOMAIN)
 			return fail(v, psprintf("It calls %s, which could check the constraints of domain %s.",
@@ -1123,25 +962,28 @@ misreads_words(HeapTuple row, Verification *v)
 	return misreads;
 }
 
-static void
-set_up_parser(ParseState *pstate, void *info)
-{
-	sql_fn_parser_setup(pstate, info);
-}
-
-/* With the current role and settings.  NULL unless it is one SELECT without FROM. */
+/*
+ * With the current role and settings.  NULL unless it is one SELECT without FROM.  As for inlining, no hook sees the query,
+ * which would be taken for one of the function that is running.
+ */
 static Query *
 parse_string(HeapTuple row)
 {
 	char *source = text_of(row, Anum_pg_proc_prosrc);
 	List *statements = raw_parser(source, RAW_PARSE_DEFAULT);
+	ParseState *pstate;
+	Query *query;
 
 	if (list_length(statements) != 1 ||
 		!IsA(linitial_node(RawStmt, statements)->stmt, SelectStmt) ||
 		((SelectStmt *) linitial_node(RawStmt, statements)->stmt)->fromClause != NIL)
 		return NULL;
-	return parse_analyze_withcb(linitial(statements), source, set_up_parser,
-								prepare_sql_fn_parse_info(row, NULL, InvalidOid), NULL);
+	pstate = make_parsestate(NULL);
+	pstate->p_sourcetext = source;
+	sql_fn_parser_setup(pstate, prepare_sql_fn_parse_info(row, NULL, InvalidOid));
+	query = transformTopLevelStmt(pstate, linitial(statements));
+	free_parsestate(pstate);
+	return query;
 }
 
 /*
@@ -1244,65 +1086,64 @@ part_trouble(Verification *v, const ObjectAddress *part, Node *expr)
 						  getObjectDescription(part, false), why);
 }
 
-static const char *
-domain_trouble(Verification *v, Oid type)
+/* Those of a superuser are trusted.  The functions that they call are examined when they are called. */
+const char *
+paxos_objects_trouble(const List *objects)
 {
+	Verification v = {0};
 	const char *why = NULL;
+	ListCell *lo;
 	ListCell *lc;
 
-	foreach (lc, get_typtype(type) == TYPTYPE_DOMAIN
-					 ? paxos_object_parts(&(ObjectAddress){TypeRelationId, type, 0})
-					 : NIL)
+	foreach (lo, objects)
 	{
-		const ObjectAddress *part = lfirst(lc);
+		const ObjectAddress *object = lfirst(lo);
+		char *defaults = NULL;
 
-		if (why == NULL && part->classId == ConstraintRelationId)
-			why = part_trouble(v, part, (Node *) paxos_stored_trees(part));
+		if (paxos_function_may_use(object, false))
+			continue;
+		foreach (lc, paxos_domain_constraints(object))
+		{
+			if (why == NULL)
+				why = part_trouble(&v, lfirst(lc), (Node *) paxos_stored_trees(lfirst(lc)));
+		}
+		if (object->classId == ProcedureRelationId)
+			defaults = text_of(row_of(object->objectId), Anum_pg_proc_proargdefaults);
+		if (why == NULL && defaults != NULL)
+			why = part_trouble(&v, object, stringToNode(defaults));
 	}
 	return why;
 }
 
+/* Only the column's type remains of it when the function is compiled. */
 static bool
-is_replicated(Oid class_id, Oid object_id)
+uses_column_type(Oid function)
 {
-	return paxos_object_id(class_id, object_id) != 0;
+	HeapTuple row = row_of(function);
+	char *source = text_of(row, Anum_pg_proc_prosrc);
+
+	return strcmp(get_language_name(((Form_pg_proc) GETSTRUCT(row))->prolang, false), "plpgsql") ==
+			   0 &&
+		   RE_compile_and_execute(
+			   cstring_to_text("\\.\\s*(?:\"[^\"]+\"|[^\\s\".%;]+)\\s*%\\s*type\\M"), source,
+			   (int) strlen(source), REG_ADVANCED | REG_ICASE | REG_NOSUB, C_COLLATION_OID, 0,
+			   NULL);
 }
 
-/*
- * An ordinary role's function is verified when it is called.  But its default arguments and the constraints of that role's
- * domains run as if they were part of the caller, and any overload or row type can bring them in.
- *
- * An index must need whatever counts here (tables/index_code.c).  Otherwise DDL that is not checked could make the function
- * fail for a row that its origin has accepted.
- */
 static const char *
 trusted_code_trouble(Oid function)
 {
-	List *objects = objects_of(function, is_replicated);
-	Verification v = {0};
-	const char *why = NULL;
-	ListCell *lc;
+	if (uses_column_type(function))
+		return "It declares a variable with the %TYPE of a column, and so depends on a table.";
+	return paxos_objects_trouble(paxos_function_objects(function));
+}
 
-	foreach (lc, objects)
-	{
-		const ObjectAddress *o = lfirst(lc);
-
-		if (o->classId == ProcedureRelationId && is_replicated(o->classId, o->objectId))
-			v.callees = list_append_unique_oid(v.callees, o->objectId);
-	}
-	foreach (lc, paxos_function_users_types(function))
-		why = why != NULL ? why : domain_trouble(&v, lfirst_oid(lc));
-
-	/* The list grows on the way. */
-	for (int i = 0; why == NULL && i < list_length(v.callees); i++)
-	{
-		ObjectAddress callee = {ProcedureRelationId, list_nth_oid(v.callees, i), 0};
-		char *defaults = text_of(row_of(callee.objectId), Anum_pg_proc_proargdefaults);
-
-		if (defaults != NULL && !paxos_function_may_use(&callee, false))
-			why = part_trouble(&v, &callee, stringToNode(defaults));
-	}
-	return why;
+const char *
+paxos_trusted_function_hint(Oid function)
+{
+	return !is_installed(function) && uses_column_type(function)
+			   ? "Write the name of the type instead."
+			   : PAXOS_CAPTURE_HINT;
 }
 
 const char *

@@ -6,14 +6,9 @@
 #define PAXOS_TABLES_FUNCTION_RULES_H
 
 #include "catalog/objectaddress.h"
-#include "catalog/pg_cast.h"
 #include "nodes/pg_list.h"
-#include "utils/snapshot.h"
 
-/* For the trouble of trusted code. */
 #define PAXOS_CAPTURE_HINT "Give that object another name or schema, or make a superuser its owner."
-
-#define PAXOS_CAST_HINT "Drop the cast, or create it as a replicated object."
 
 /* Is it written in C? */
 extern bool paxos_function_is_compiled(Oid function);
@@ -30,9 +25,15 @@ extern Oid paxos_installed_code(Oid class_id, Oid object_id);
  */
 extern const char *paxos_function_trouble(Oid function, List **callees);
 
+/* What to do about the trouble of a trusted function. */
+extern const char *paxos_trusted_function_hint(Oid function);
+
+/* Why not every node may evaluate the domain constraints and default arguments among these objects, or NULL. */
+extern const char *paxos_objects_trouble(const List *objects);
+
 /*
- * The same for a replicated function that is not declared IMMUTABLE, and that an index would have to inline.  If it
- * may, '*meaning' is set to a text that stands for its body.
+ * The same as paxos_function_trouble() for a replicated function that is not declared IMMUTABLE, and that an index would
+ * have to inline.  If it may, '*meaning' is set to a text that stands for its body.
  */
 extern const char *paxos_function_inlining_trouble(Oid function, char **meaning);
 
@@ -71,27 +72,6 @@ extern List *paxos_function_hiding_types(Oid function);
 
 /* The functions, operators and types of that name in any schema, as ObjectAddress *.  Without built-in ones. */
 extern List *paxos_callables_named(const char *name);
-
-/* Can an ordinary role have created it on this node alone, between types that all nodes have? */
-extern bool paxos_is_users_local_cast(const FormData_pg_cast *cast);
-
-/* All such casts, as Form_pg_cast. */
-extern List *paxos_users_local_casts(void);
-
-/* The matching casts that are not built in, as Form_pg_cast. */
-extern List *paxos_created_casts(bool (*matches)(const FormData_pg_cast *));
-
-/* The OIDs of the ordinary roles' types that are, or occur in, these types.  With their array types. */
-extern List *paxos_users_types_within(const List *types);
-
-/* The same for the types that values in the body can have, apart from those of polymorphic arguments. */
-extern List *paxos_function_users_types(Oid function);
-
-/*
- * If one of these types has such a cast: a sentence about it.  Otherwise NULL.  With a registered snapshot, each cast
- * counts that has existed at any time since.
- */
-extern const char *paxos_cast_trouble(const List *types, Snapshot since);
 
 /* Could the value of the expression depend on the OID of a text search configuration or dictionary? */
 extern bool paxos_expression_exposes_oid(Node *expr);

@@ -64,7 +64,9 @@
 #include "base/compat.h"
 #include "base/trial.h"
 #include "base/version.h"
+#include "tables/cascade.h"
 #include "tables/extension.h"
+#include "tables/function_objects.h"
 #include "tables/function_rules.h"
 #include "tables/index_code.h"
 #include "tables/number.h"
@@ -123,7 +125,7 @@ typedef enum Use
 static void reach(PaxosCodeUser *user, const ObjectAddress *object, Use use);
 static List *code_of(Oid class_id, Oid object_id, bool installed);
 
-/* Notes when the object that a type comes with has last changed. */
+/* The row type of a table or view can hide another type.  Notes when that relation has last changed. */
 static void
 watch_type(PaxosCodeUser *user, const ObjectAddress *type)
 {
@@ -148,69 +150,30 @@ watch_type(PaxosCodeUser *user, const ObjectAddress *type)
 	user->types_altered = lappend(user->types_altered, altered);
 }
 
-/*
- * A row type or multirange type comes with another object, which the user does not need.  The former can hide a type of the
- * same name, and a verified body can use the latter.  The names of array types can differ between nodes.
- */
-static bool
-is_namesake(const List *names, const ObjectAddress *type)
-{
-	return type_is_multirange(type->objectId) ||
-		   (!type_is_array(type->objectId) && paxos_type_has_namesake(names, type));
-}
-
-/*
- * A superuser's function can evaluate the constraints of ordinary roles' domains, also of those in the columns of a table.  DDL
- * on that table concerns the user only if the function no longer qualifies afterwards.
- */
-static void
-reach_domains(PaxosCodeUser *user, Oid function)
-{
-	List *types = paxos_function_users_types(function);
-	List *callees = NIL;
-	bool has_domain = false;
-	ListCell *lc;
-
-	foreach (lc, types)
-	{
-		if (get_typtype(lfirst_oid(lc)) != TYPTYPE_DOMAIN)
-			continue;
-		has_domain = true;
-		reach(user, &(ObjectAddress){TypeRelationId, lfirst_oid(lc), 0}, USE_INDIRECT);
-	}
-	if (!has_domain || paxos_function_trouble(function, &callees) == NULL)
-		return;
-	foreach (lc, types)
-	{
-		if (get_typtype(lfirst_oid(lc)) == TYPTYPE_COMPOSITE)
-			watch_type(user, &(ObjectAddress){TypeRelationId, lfirst_oid(lc), 0});
-	}
-}
-
 static void
 reach_names(PaxosCodeUser *user, Oid function)
 {
 	List *names = paxos_function_names(function);
 	ListCell *lc;
 
-	if (paxos_object_id(ProcedureRelationId, function) != 0 && paxos_function_is_trusted(function))
-		reach_domains(user, function);
 	foreach (lc, names)
 	{
 		ObjectAddress *object = lfirst(lc);
 		int64 id = paxos_object_id(object->classId, object->objectId);
+		const ObjectAddress *needed = paxos_object_needed_for(object);
 
 		if (object->classId == NamespaceRelationId)
 		{
 			if (id != 0)
 				paxos_object_need(&user->schemas, id);
 		}
-		else if (id != 0 || paxos_extension_trusted(object->classId, object->objectId))
+		else if (needed != NULL)
 		{
 			user->named = lappend(user->named, object);
-			reach(user, object, USE_INDIRECT);
+			reach(user, needed, USE_INDIRECT);
 		}
-		else if (object->classId == TypeRelationId && is_namesake(names, object))
+		else if (object->classId == TypeRelationId && !type_is_array(object->objectId) &&
+				 paxos_type_has_namesake(names, object))
 			watch_type(user, object);
 	}
 }
@@ -360,6 +323,68 @@ expressions_of(const ObjectAddress *user)
 		PARTRELID, id, Anum_pg_partitioned_table_partexprs);
 }
 
+/* Those in 'needs'. */
+static List *
+needed_objects(const PaxosCodeUser *user)
+{
+	List *objects = NIL;
+
+	for (int i = 0; i < user->needs.n_objects; i++)
+	{
+		ObjectAddress object;
+		int64 altered;
+
+		if (paxos_object_of_id(user->needs.object_ids[i], &object, &altered))
+			objects = paxos_objects_add(objects, object.classId, object.objectId);
+	}
+	return objects;
+}
+
+/* Can a value of any type reach a body that is not verified? */
+static bool
+passes_any_type(const PaxosCodeUser *user)
+{
+	List *functions = list_copy(user->installed);
+	ListCell *lc;
+
+	if (user->called == NIL)
+		return false;
+	foreach (lc, needed_objects(user))
+	{
+		const ObjectAddress *object = lfirst(lc);
+
+		if (object->classId == ProcedureRelationId)
+			functions = lappend_oid(functions, object->objectId);
+	}
+	foreach (lc, functions)
+	{
+		if (!paxos_function_is_compiled(lfirst_oid(lc)) &&
+			paxos_function_is_polymorphic(lfirst_oid(lc)))
+			return true;
+	}
+	return false;
+}
+
+/* Those of its columns, constants and casts.  All others follow from these, or from a function that it needs. */
+static void
+reach_types_in_expressions(PaxosCodeUser *user)
+{
+	List *types = NIL;
+	ListCell *lc;
+
+	foreach (lc, pull_var_clause((Node *) expressions_of(&user->address), 0))
+		types = paxos_objects_add(types, TypeRelationId, lfirst_node(Var, lc)->vartype);
+	foreach (lc, paxos_dependencies_of(&user->address))
+	{
+		const FormData_pg_depend *d = lfirst(lc);
+
+		if (d->refclassid == TypeRelationId)
+			types = paxos_objects_add(types, TypeRelationId, d->refobjid);
+	}
+	foreach (lc, paxos_objects_involved(types))
+		reach(user, lfirst(lc), USE_INDIRECT);
+}
+
 static List *
 add_user(List *users, Oid class_id, Oid object_id, Oid table)
 {
@@ -392,6 +417,8 @@ add_user(List *users, Oid class_id, Oid object_id, Oid table)
 			  class_id == ConstraintRelationId ? USE_INDIRECT
 			  : class_id == TypeRelationId     ? USE_SUPPORT
 											   : USE_CALLED);
+	if (passes_any_type(user))
+		reach_types_in_expressions(user);
 	return lappend(users, user);
 }
 
@@ -651,17 +678,34 @@ check_functions(const PaxosCodeUser *user)
 				user, function, why,
 				paxos_object_id(ProcedureRelationId, function) != 0 &&
 						paxos_function_is_trusted(function)
-					? PAXOS_CAPTURE_HINT
+					? paxos_trusted_function_hint(function)
 					: "Write it in SQL as one immutable expression, or make a superuser its owner.");
 	}
 	foreach (lc, list_concat_unique_oid(functions, user->installed))
 	{
-		const char *why = paxos_cast_trouble(paxos_function_users_types(lfirst_oid(lc)), NULL);
+		const char *why = paxos_cast_trouble(
+			paxos_users_types_among(paxos_function_objects(lfirst_oid(lc))), NULL);
 
 		if (why != NULL)
 			refuse_function(user, lfirst_oid(lc), why, PAXOS_CAST_HINT);
 	}
 	return inlined;
+}
+
+/* Such a body can declare a variable with the type of an argument, and so evaluates the constraints of its domains. */
+static void
+check_polymorphic_arguments(const PaxosCodeUser *user)
+{
+	const char *why = passes_any_type(user)
+						  ? paxos_objects_trouble(paxos_objects_involved(needed_objects(user)))
+						  : NULL;
+
+	if (why != NULL)
+		ereport(ERROR, (errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+						errmsg("not every node could execute the polymorphic functions of %s",
+							   paxos_code_describe(user)),
+						errdetail_internal("%s", why),
+						errhint("Make a superuser the owner of that object.")));
 }
 
 /* Memberships do not count, because they can be revoked without DDL on the object. */
@@ -722,14 +766,12 @@ check_privileges(const PaxosCodeUser *user)
 
 	foreach (lc, user->installed)
 		require_execution(user, lfirst_oid(lc));
-	for (int i = 0; i < user->needs.n_objects; i++)
+	foreach (lc, needed_objects(user))
 	{
-		ObjectAddress object;
-		int64 altered;
+		const ObjectAddress *object = lfirst(lc);
 
-		if (paxos_object_of_id(user->needs.object_ids[i], &object, &altered) &&
-			object.classId == ProcedureRelationId)
-			require_execution(user, object.objectId);
+		if (object->classId == ProcedureRelationId)
+			require_execution(user, object->objectId);
 	}
 }
 
@@ -757,6 +799,7 @@ paxos_code_check(const PaxosCodeUser *user)
 	if (OidIsValid(user->table))
 		check_privileges(user);
 	inlined = check_functions(user);
+	check_polymorphic_arguments(user);
 
 	/* What is constant in them is computed by each process that opens the table.  Try that as a learner. */
 	before = paxos_take_powers();

@@ -24,10 +24,7 @@ typedef struct PaxosCodeUser
 	PaxosDdlOp schemas; /* the replicated schemas in which they look for these names */
 	bool is_late;       /* one of the objects depends on a table */
 
-	/*
-	 * Of int64 *: when types that come with another object last changed.  These are the multirange types that bodies name,
-	 * row types with the name of another type, and those of a function that a domain disqualifies.
-	 */
+	/* Of int64 *: when the tables and views last changed whose row types have the name of another type in a body. */
 	List *types_altered;
 } PaxosCodeUser;
 

@@ -50,6 +50,7 @@
 #include "base/pending_index.h"
 #include "command/expression_rules.h"
 #include "tables/composite.h"
+#include "tables/function_objects.h"
 #include "tables/function_rules.h"
 #include "tables/object.h"
 #include "tables/reparse.h"

@@ -42,7 +42,7 @@
 
 #include "base/compat.h"
 #include "tables/cascade.h"
-#include "tables/function_rules.h"
+#include "tables/function_objects.h"
 #include "tables/number.h"
 #include "tables/mention.h"
 #include "tables/object.h"

@@ -16,44 +16,22 @@ $n1->sql($_)
 my $writer = $n1->session;
 $writer->query(q{BEGIN; INSERT INTO t VALUES ('A')});
 $n1->sql($_, %guest) for 'CREATE DOMAIN born AS date CHECK (VALUE <= current_date)', 'CREATE DOMAIN short AS text CHECK (length(VALUE) < 9)';
-$n1->fails('CREATE TABLE result (b born)', '0A000', qr/which an ordinary role has written/, 'a table with a domain that does not qualify', %guest);
+$n1->sql($_, %guest) for 'CREATE TABLE result (b born)', 'DROP TABLE result';
 $n1->sql('SET paxos.ddl = tables; CREATE TABLE result (s short) USING heap', %guest);
 $n1->sql('ALTER TABLE result SET ACCESS METHOD paxos', %guest);
 $writer->query('COMMIT');
 $n1->sql(q{INSERT INTO t VALUES ('B')});
 is($c->same_everywhere('SELECT count(*) FROM t', 'a variable with the name of a table'), 2, 'is no obstacle');
 
-# The function can make a value of the row type, and then evaluates the constraints of its columns' domains.
-$n1->sql($_, %guest) for 'CREATE TABLE o (name text)', 'CREATE VIEW ov AS SELECT 1 AS a', 'CREATE DOMAIN plain AS int';
-$n1->sql($_)
-  for q{CREATE FUNCTION name_in(j jsonb) RETURNS text IMMUTABLE LANGUAGE sql
-	AS 'SELECT (jsonb_populate_record(NULL::public.o, j)).name || (jsonb_populate_record(NULL::public.ov, j)).a'},
-  'CREATE TABLE doc (j jsonb)', 'CREATE INDEX ON doc (name_in(j))';
 my $SPY = q{CHECK (current_user = 'guest' OR current_setting('data_directory')::int > 0)};
-$n1->sql($_, %guest) for "CREATE DOMAIN spy AS int $SPY", 'ALTER TABLE o ADD p plain',
-  q{CREATE DOMAIN pairs AS text CHECK (ROW(VALUE, 1) < ROW('z', 2))}, 'CREATE TABLE parent (id int PRIMARY KEY)';
-for (
-	'ALTER TABLE o ADD x spy', 'BEGIN; ALTER TABLE o ADD x spy; COMMIT', 'ALTER TABLE o DROP p, ADD x spy', 'ALTER TABLE o ALTER p TYPE spy',
-	'ALTER TABLE o ADD x pairs[], ADD y int REFERENCES parent',
-	"ALTER DOMAIN plain ADD $SPY", 'CREATE OR REPLACE VIEW ov AS SELECT 1 AS a, NULL::spy AS x')
-{
-	$n1->fails($_, '0A000', qr/which an ordinary role has written/, $_, %guest);
-}
-$n1->sql(q{INSERT INTO doc VALUES ('{"name": "y"}')});
-is($c->same_everywhere('SELECT count(*) FROM doc', 'rows'), 1, 'are still applied');
+$n1->sql("CREATE DOMAIN spy AS int $SPY", %guest);
 
-# So can a function in C that a verified function calls.
+# A function in C that a verified function calls can evaluate the constraints of domains.
 $n1->sql('CREATE EXTENSION hstore');
 $n1->sql($_, %guest)
   for 'CREATE TYPE pair AS (n int)', 'CREATE TABLE h (v hstore)',
   'CREATE FUNCTION number_in(v hstore) RETURNS int IMMUTABLE RETURN (populate_record(NULL::pair, v)).n', 'CREATE INDEX ON h (number_in(v))';
 $n1->fails('ALTER TYPE pair ADD ATTRIBUTE x spy', '0A000', qr/could check the constraints of domain (?:public\.)?spy/, 'populate_record()', %guest);
-
-# The table can be that of the index.
-$n1->sql($_, %guest) for 'ALTER TABLE o ADD j jsonb', q{INSERT INTO o (j) VALUES ('{}')};
-$n1->sql('CREATE INDEX ON o (name_in(j))');
-$n1->sql($_, %guest) for 'ALTER TABLE o ADD s short', 'ALTER TABLE o DROP p', 'DROP DOMAIN plain';
-$c->same_everywhere('SELECT name_in(j) FROM o', 'its columns can be changed');
 
 # The rest needs unqualified names in a body, which CREATE INDEX does not find in later versions.
 if ($n1->sql('SHOW server_version_num') >= 170_000)

@@ -24,6 +24,7 @@ for (
 	[ 'v BETWEEN v AND v', $operator->('>=') ],
 	[ 'v NOT IN (v)', $operator->('<>') ],
 	[ 'v != v', $operator->('<>') ],
+	[ 'lower /* of */ (v) IS NULL', 'CREATE FUNCTION lower(varchar) RETURNS float8 VOLATILE RETURN random()' ],
 	[ '(v).lower IS NULL', 'CREATE FUNCTION lower(varchar) RETURNS float8 VOLATILE RETURN random()' ])
 {
 	my ($body, $ddl) = @$_;
@@ -35,10 +36,10 @@ for (
 }
 
 $n1->fails($define->($_), '0A000', qr/Its body is a string, and/, $_, %guest)
-  for 'lower /* of */ (v) IS NULL', q{U&"l\006fwer"(v) IS NULL}, 'v::"my mood" IS NULL', 'NULL::_mood IS NULL', 'v ||/**/ v IS NULL';
+  for q{U&"l\006fwer"(v) IS NULL}, 'NULL::_mood IS NULL', 'v ||/**/ v IS NULL';
 
 is($n1->try($define->($_), %guest)->{sqlstate}, '00000', "$_ is accepted")
   for 'length(v)<-1 OR length(v)*-+2=-2', q{v SIMILAR TO 'a' OR v NOT LIKE 'a' ESCAPE '!'}, 'ARRAY[v::public.mood]::mood[] IS NULL',
-  '"lower" (f.v COLLATE "C")::varchar(2) IS DISTINCT FROM trim(v) -- comment', 'NULL::_text IS NULL';
+  '"lower" (f.v COLLATE "C")::varchar(2) IS DISTINCT FROM trim(v) -- comment', 'NULL::_text IS NULL', 'v::"my mood" IS NULL';
 
 done_testing();

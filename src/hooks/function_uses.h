@@ -1,0 +1,28 @@
+/*
+ * function_uses.h
+ *	  Checking the objects that the function of an index uses (hooks/function_uses.c).
+ */
+#ifndef PAXOS_HOOKS_FUNCTION_USES_H
+#define PAXOS_HOOKS_FUNCTION_USES_H
+
+#include "fmgr.h"
+#include "nodes/parsenodes.h"
+
+typedef struct PaxosRunningFunction
+{
+	FmgrInfo *info;
+	bool is_installed;
+	bool is_trusted;
+} PaxosRunningFunction;
+
+/* paxos_objects_involved() for the types of the actual arguments. */
+extern List *paxos_objects_of_arguments(FmgrInfo *info);
+
+/* Each raises an error unless the function may use the query that it has parsed, or variables of these types. */
+extern void paxos_uses_check_query(const PaxosRunningFunction *function, Query *query);
+extern void paxos_uses_check_types(const PaxosRunningFunction *function, const List *types);
+
+/* For a visible type in paxos_function_hiding_types(). */
+extern void paxos_uses_check_hiding_type(const PaxosRunningFunction *function, Oid type);
+
+#endif /* PAXOS_HOOKS_FUNCTION_USES_H */
