@@ -50,6 +50,7 @@
 #include "catalog/pg_class.h"
 #include "catalog/pg_constraint.h"
 #include "catalog/pg_type.h"
+#include "commands/defrem.h"
 #include "commands/tablecmds.h"
 #include "miscadmin.h"
 #include "parser/parse_coerce.h"
@@ -60,6 +61,7 @@
 #include "utils/lsyscache.h"
 #include "utils/syscache.h"
 
+#include "apply/alter.h"
 #include "apply/scratch_storage.h"
 #include "apply/statement.h"
 #include "base/compat.h"
@@ -488,9 +490,9 @@ paxos_deparse_fkeys(PaxosDdlOp *op, Oid relid, List *parents)
 
 /* ---- ALTER TABLE ---- */
 
-/* The name PostgreSQL would choose. */
+/* The name PostgreSQL would choose, after it has executed the clauses DROP CONSTRAINT.  'others' are String nodes. */
 static char *
-choose_name(Oid table, const Constraint *c, List *others)
+choose_name(const AlterTableStmt *stmt, Oid table, const Constraint *c, const List *others)
 {
 	StringInfoData columns;
 	ListCell *lc;
@@ -502,8 +504,16 @@ choose_name(Oid table, const Constraint *c, List *others)
 			break;
 		appendStringInfo(&columns, "%s%s", columns.len > 0 ? "_" : "", strVal(lfirst(lc)));
 	}
-	return ChooseConstraintName(paxos_relation_name(table), columns.data, "fkey",
-								get_rel_namespace(table), others);
+	for (int pass = 0;; pass++)
+	{
+		char *name = makeObjectName(paxos_relation_name(table), columns.data,
+									pass == 0 ? "fkey" : psprintf("fkey%d", pass));
+
+		if (!list_member(others, makeString(name)) &&
+			(!ConstraintNameExists(name, get_rel_namespace(table)) ||
+			 paxos_drops_constraint(stmt->cmds, name)))
+			return name;
+	}
 }
 
 static void
@@ -561,7 +571,7 @@ add_key(PaxosUtility *u, AlterTableStmt *stmt, Oid table)
 	begin_key_command(&op, table, parent);
 
 	if (c->conname == NULL)
-		c->conname = choose_name(table, c, NIL);
+		c->conname = choose_name(stmt, table, c, NIL);
 	else if (ConstraintNameIsUsed(CONSTRAINT_RELATION, table, c->conname))
 		ereport(ERROR, (errcode(ERRCODE_DUPLICATE_OBJECT),
 						errmsg("constraint \"%s\" for relation \"%s\" already exists", c->conname,
@@ -634,7 +644,8 @@ paxos_fkey_among(AlterTableStmt *stmt)
 
 /* Its name is chosen beside the table, for the copy stands elsewhere. */
 static List *
-divert_clause(List *parents, Constraint *c, const char *column, Oid table, Oid copy, List **names)
+divert_clause(List *parents, const AlterTableStmt *stmt, Constraint *c, const char *column,
+			  Oid table, Oid copy, List **names)
 {
 	Parent *p;
 	ListCell *lc;
@@ -647,10 +658,10 @@ divert_clause(List *parents, Constraint *c, const char *column, Oid table, Oid c
 
 		if (column != NULL)
 			c->fk_attrs = list_make1(makeString(pstrdup(column)));
-		c->conname = choose_name(table, c, *names);
+		c->conname = choose_name(stmt, table, c, *names);
 		c->fk_attrs = attrs;
 	}
-	*names = lappend(*names, c->conname);
+	*names = lappend(*names, makeString(c->conname));
 	p = palloc0(sizeof(Parent));
 	p->relid = parent_of(c);
 	p->copy = p->relid == table ? copy : InvalidOid;
@@ -678,15 +689,15 @@ paxos_fkey_divert_clauses(AlterTableStmt *stmt, Oid table, Oid copy)
 		AlterTableCmd *cmd = lfirst_node(AlterTableCmd, lc);
 
 		if (cmd->subtype == AT_AddConstraint)
-			parents =
-				divert_clause(parents, castNode(Constraint, cmd->def), NULL, table, copy, &names);
+			parents = divert_clause(parents, stmt, castNode(Constraint, cmd->def), NULL, table,
+									copy, &names);
 		else if (cmd->subtype == AT_AddColumn)
 		{
 			ColumnDef *def = castNode(ColumnDef, cmd->def);
 
 			foreach (lk, def->constraints)
-				parents = divert_clause(parents, lfirst_node(Constraint, lk), def->colname, table,
-										copy, &names);
+				parents = divert_clause(parents, stmt, lfirst_node(Constraint, lk), def->colname,
+										table, copy, &names);
 		}
 	}
 	return parents;

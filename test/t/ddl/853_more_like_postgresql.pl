@@ -28,6 +28,14 @@ INSERT INTO desk.sealed VALUES (2)
 ALTER DEFAULT PRIVILEGES GRANT INSERT ON TABLES TO clerk
 SQL
 
+PaxosPlain::same_output($n1, 'a new constraint gets the name of one that the statement drops', <<'SQL');
+CREATE TABLE ledger (id int PRIMARY KEY, a int REFERENCES ledger, c int UNIQUE CHECK (c > 0))
+ALTER TABLE ledger DROP CONSTRAINT ledger_a_fkey, ADD FOREIGN KEY (a) REFERENCES ledger ON DELETE CASCADE, ADD FOREIGN KEY (a) REFERENCES ledger
+ALTER TABLE ledger ADD b int REFERENCES ledger, ADD FOREIGN KEY (a) REFERENCES ledger, DROP CONSTRAINT IF EXISTS ledger_b_fkey
+ALTER TABLE ledger ADD UNIQUE (c), ADD CHECK (c > 1), DROP CONSTRAINT ledger_c_key, DROP CONSTRAINT ledger_c_check
+SELECT conname, pg_get_constraintdef(oid) FROM pg_constraint WHERE conrelid = 'ledger'::regclass ORDER BY 1
+SQL
+
 PaxosPlain::same_output($n2, 'partitioned tables', <<'SQL');
 CREATE TABLE hall (id int PRIMARY KEY)
 CREATE TABLE seat (hall int, place text, other int) PARTITION BY LIST (hall)
