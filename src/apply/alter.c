@@ -866,6 +866,7 @@ run_one(const PaxosDdlOp *op, Node *stmt, Oid table)
 	bool may_lack_option = needs_grant_option(op, stmt, table);
 	bool clones = paxos_has_cloned_triggers(table);
 	const char *local_user = local_user_of_rows(stmt, table);
+	List *keys = paxos_fkey_remember_indexes(stmt, table);
 	Oid user;
 	int security;
 
@@ -878,7 +879,7 @@ run_one(const PaxosDdlOp *op, Node *stmt, Oid table)
 																   SECURITY_RESTRICTED_OPERATION);
 	PG_TRY();
 	{
-		paxos_fkey_run_alter(stmt, op->sql, table);
+		paxos_ddl_run_statement(stmt, op->sql);
 	}
 	PG_CATCH();
 	{
@@ -910,6 +911,7 @@ run_one(const PaxosDdlOp *op, Node *stmt, Oid table)
 	}
 	PG_END_TRY();
 	SetUserIdAndSecContext(user, security);
+	paxos_fkey_choose_indexes(keys);
 }
 
 /* What ends or remakes a foreign key needs the table at its other end. */

@@ -11,13 +11,19 @@
 #include "access/table.h"
 #include "access/xact.h"
 #include "catalog/dependency.h"
+#include "catalog/index.h"
+#include "catalog/indexing.h"
 #include "catalog/pg_class.h"
 #include "catalog/pg_constraint.h"
 #include "catalog/pg_inherits.h"
+#include "catalog/pg_trigger.h"
+#include "miscadmin.h"
 #include "utils/builtins.h"
+#include "utils/fmgroids.h"
 #include "utils/inval.h"
 #include "utils/lsyscache.h"
 #include "utils/rel.h"
+#include "utils/syscache.h"
 
 #include "apply/ddl_locks.h"
 #include "apply/foreign_key.h"
@@ -58,15 +64,11 @@ usable_columns(Oid index)
 	return columns;
 }
 
-/*
- * PostgreSQL takes the valid index with the lowest OID, but a snapshot does not keep the order of OIDs.  Dropping an index
- * would then have different results on the nodes.  So the equivalents of the right one are invalid while a key is created,
- * which other transactions never see.  Returns them.
- */
+/* The other indexes that a foreign key could use instead of this one. */
 static List *
-hide_rivals(Oid parent, Oid index)
+rivals_of(Oid parent, Oid index)
 {
-	Relation rel = table_open(parent, ShareRowExclusiveLock);
+	Relation rel = table_open(parent, NoLock);
 	List *others = list_delete_oid(RelationGetIndexList(rel), index);
 	Bitmapset *columns = others != NIL ? usable_columns(index) : NULL;
 	List *rivals = NIL;
@@ -78,22 +80,14 @@ hide_rivals(Oid parent, Oid index)
 		if (bms_equal(columns, usable_columns(lfirst_oid(lc))))
 			rivals = lappend_oid(rivals, lfirst_oid(lc));
 	}
-	foreach (lc, rivals)
-		paxos_index_set_valid(lfirst_oid(lc), false);
 	return rivals;
 }
 
-static void
-run_without(Node *stmt, const char *sql, const List *hidden)
-{
-	ListCell *lc;
-
-	paxos_ddl_run_statement(stmt, sql);
-	CommandCounterIncrement();
-	foreach (lc, hidden)
-		paxos_index_set_valid(lfirst_oid(lc), true);
-}
-
+/*
+ * PostgreSQL takes the valid index with the lowest OID, but a snapshot does not keep the order of OIDs.  Dropping an index
+ * would then have different results on the nodes.  So the equivalents of the right one are invalid while a key is created,
+ * which other transactions never see.
+ */
 static void
 add_with_named_index(AlterTableStmt *stmt, const char *sql)
 {
@@ -110,49 +104,206 @@ add_with_named_index(AlterTableStmt *stmt, const char *sql)
 		const char *note = paxos_fkey_index_note(lfirst_oid(lc));
 
 		if (strncmp(sql + key->location, note, strlen(note)) == 0)
-			hidden = hide_rivals(parent, lfirst_oid(lc));
+			hidden = rivals_of(parent, lfirst_oid(lc));
 	}
-	run_without((Node *) stmt, sql, hidden);
+	foreach (lc, hidden)
+		paxos_index_set_valid(lfirst_oid(lc), false);
+	paxos_ddl_run_statement((Node *) stmt, sql);
+	foreach (lc, hidden)
+		paxos_index_set_valid(lfirst_oid(lc), true);
 }
 
-static bool
-retypes(const Node *stmt)
+/* ---- ALTER COLUMN ... TYPE ---- */
+
+/* A key that the statement creates again, and that has a choice of indexes. */
+typedef struct Choice
 {
-	ListCell *lc;
+	Oid table;
+	char *key;
+	char *index; /* that it has used so far */
+	bool rebuilds_index;
+} Choice;
 
-	foreach (lc, IsA(stmt, AlterTableStmt) ? ((const AlterTableStmt *) stmt)->cmds : NIL)
-	{
-		if (lfirst_node(AlterTableCmd, lc)->subtype == AT_AlterColumnType)
-			return true;
-	}
-	return false;
-}
-
-/* Of two keys that use equivalent indexes, the older one prevails. */
-void
-paxos_fkey_run_alter(Node *stmt, const char *sql, Oid table)
+/* The operator classes of the key columns, in the order of the table's columns. */
+static List *
+classes_of(Oid index)
 {
-	List *tables = retypes(stmt) && paxos_alter_partner_mode(stmt, table) == AccessExclusiveLock &&
-						   paxos_version_of_statement() >= PAXOS_VERSION_1_2
-					   ? find_all_inheritors(table, NoLock, NULL)
-					   : NIL;
-	List *hidden = NIL;
-	ListCell *lt;
-	ListCell *lc;
+	Relation rel = index_open(index, NoLock);
+	Bitmapset *columns = paxos_referable_columns(rel);
+	List *classes = NIL;
 
-	foreach (lt, tables)
+	for (int column = -1; (column = bms_next_member(columns, column)) >= 0;)
 	{
-		foreach (lc, paxos_fkey_at(lfirst_oid(lt), true))
+		for (int i = 0; i < rel->rd_index->indnkeyatts; i++)
 		{
-			Form_pg_constraint key = (Form_pg_constraint) GETSTRUCT((HeapTuple) lfirst(lc));
-
-			if (!OidIsValid(key->conparentid) && !list_member_oid(tables, key->confrelid) &&
-				paxos_lock_for_apply(key->confrelid, ShareRowExclusiveLock))
-				hidden = list_concat(hidden, hide_rivals(key->confrelid, key->conindid));
+			if (rel->rd_index->indkey.values[i] == column)
+				classes = lappend_oid(classes, get_index_column_opclass(index, i + 1));
 		}
 	}
-	run_without(stmt, sql, hidden);
+	index_close(rel, NoLock);
+	return classes;
 }
+
+/* The index decides which operators the key uses, and so whether it can be created.  That must not differ between nodes. */
+static List *
+add_choice(List *choices, const FormData_pg_constraint *key, bool rebuilds_index)
+{
+	Choice choice = {key->conrelid, pstrdup(NameStr(key->conname)), get_rel_name(key->conindid),
+					 rebuilds_index};
+	List *rivals = paxos_lock_for_apply(key->confrelid, ShareRowExclusiveLock)
+					   ? rivals_of(key->confrelid, key->conindid)
+					   : NIL;
+	ListCell *lc;
+
+	foreach (lc, rivals)
+	{
+		if (!equal(classes_of(key->conindid), classes_of(lfirst_oid(lc))))
+			ereport(
+				ERROR,
+				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+				 errmsg("cannot alter type of a column used in foreign key \"%s\"", choice.key),
+				 errdetail(
+					 "The referenced columns have unique indexes with different operator classes."),
+				 errhint("Drop the key first, and add it afterwards."), paxos_err_decided()));
+	}
+	return rivals != NIL ? lappend(choices, memcpy(palloc(sizeof(choice)), &choice, sizeof(choice)))
+						 : choices;
+}
+
+static List *
+choices_of(const AlterTableStmt *stmt, Oid table, bool referenced)
+{
+	List *choices = NIL;
+	ListCell *lc;
+	ListCell *lt;
+	ListCell *lk;
+
+	foreach (lc, stmt->cmds)
+	{
+		const AlterTableCmd *cmd = lfirst_node(AlterTableCmd, lc);
+
+		foreach (lt, cmd->subtype == AT_AlterColumnType ? find_all_inheritors(table, NoLock, NULL)
+														: NIL)
+		{
+			Oid relid = lfirst_oid(lt);
+
+			foreach (lk, paxos_fkey_with_column(relid, get_attnum(relid, cmd->name), !referenced))
+			{
+				Form_pg_constraint key = (Form_pg_constraint) GETSTRUCT((HeapTuple) lfirst(lk));
+
+				if (!OidIsValid(key->conparentid))
+					choices = add_choice(choices, key, referenced);
+			}
+		}
+	}
+	return choices;
+}
+
+/* As in PostgreSQL, the indexes of constraints are rebuilt first.  Then comes the former index, then the order of names. */
+static char *
+rank_of(const Choice *choice, Oid index)
+{
+	char *name = get_rel_name(index);
+
+	return psprintf("%d%d%s", choice->rebuilds_index && !OidIsValid(get_index_constraint(index)),
+					strcmp(name, choice->index) != 0, name);
+}
+
+static void
+bind_triggers(Oid key, Oid index)
+{
+	Relation catalog = table_open(TriggerRelationId, RowExclusiveLock);
+	ScanKeyData scan_key;
+	SysScanDesc scan;
+	HeapTuple tuple;
+
+	ScanKeyInit(&scan_key, Anum_pg_trigger_tgconstraint, BTEqualStrategyNumber, F_OIDEQ,
+				ObjectIdGetDatum(key));
+	scan = systable_beginscan(catalog, TriggerConstraintIndexId, true, NULL, 1, &scan_key);
+	while (HeapTupleIsValid(tuple = systable_getnext(scan)))
+	{
+		tuple = heap_copytuple(tuple);
+		((Form_pg_trigger) GETSTRUCT(tuple))->tgconstrindid = index;
+		CatalogTupleUpdate(catalog, &tuple->t_self, tuple);
+	}
+	systable_endscan(scan);
+	table_close(catalog, RowExclusiveLock);
+}
+
+/* Makes the key use an equivalent index.  The keys that are derived from it for partitions follow. */
+static void
+bind_key(HeapTuple tuple, Oid index)
+{
+	Form_pg_constraint key = (Form_pg_constraint) GETSTRUCT(tuple);
+	Relation catalog = table_open(ConstraintRelationId, RowExclusiveLock);
+	ListCell *lt;
+	ListCell *lk;
+
+	check_stack_depth();
+	(void) changeDependencyFor(ConstraintRelationId, key->oid, RelationRelationId, key->conindid,
+							   index);
+	key->conindid = index;
+	CatalogTupleUpdate(catalog, &tuple->t_self, tuple);
+	table_close(catalog, RowExclusiveLock);
+	bind_triggers(key->oid, index);
+	foreach (lt, lcons_oid(index, find_inheritance_children(index, NoLock)))
+	{
+		foreach (lk, paxos_fkey_at(IndexGetRelation(lfirst_oid(lt), false), false))
+		{
+			if (((Form_pg_constraint) GETSTRUCT((HeapTuple) lfirst(lk)))->conparentid == key->oid)
+				bind_key(lfirst(lk), lfirst_oid(lt));
+		}
+	}
+}
+
+static void
+choose_index(const Choice *choice)
+{
+	Oid parent;
+	HeapTuple tuple = SearchSysCacheCopy1(
+		CONSTROID, ObjectIdGetDatum(paxos_fkey_named(choice->table, choice->key, &parent)));
+	Oid current;
+	Oid best;
+	ListCell *lc;
+
+	if (tuple == NULL) /* the statement has dropped it */
+		return;
+	best = current = ((Form_pg_constraint) GETSTRUCT(tuple))->conindid;
+	foreach (lc, rivals_of(parent, current))
+	{
+		if (strcmp(rank_of(choice, lfirst_oid(lc)), rank_of(choice, best)) < 0 &&
+			equal(classes_of(lfirst_oid(lc)), classes_of(current)))
+			best = lfirst_oid(lc);
+	}
+	if (best != current)
+		bind_key(tuple, best);
+	CommandCounterIncrement();
+}
+
+/* A key whose columns are converted at both ends is listed twice, and the later entry prevails. */
+List *
+paxos_fkey_remember_indexes(const Node *stmt, Oid table)
+{
+	if (!IsA(stmt, AlterTableStmt) || paxos_version_of_statement() < PAXOS_VERSION_1_2)
+		return NIL;
+	return list_concat(choices_of((const AlterTableStmt *) stmt, table, false),
+					   choices_of((const AlterTableStmt *) stmt, table, true));
+}
+
+/*
+ * PostgreSQL's choice is corrected afterwards.  The other indexes cannot be made invalid for the statement, because it may
+ * rebuild them, or mark them again for CLUSTER.
+ */
+void
+paxos_fkey_choose_indexes(const List *remembered)
+{
+	ListCell *lc;
+
+	foreach (lc, remembered)
+		choose_index(lfirst(lc));
+}
+
+/* ---- statements about keys ---- */
 
 /* By the names that the tables have here. */
 static void

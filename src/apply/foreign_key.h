@@ -34,7 +34,11 @@ extern void paxos_fkey_check_drop_index(Oid table, Oid index, bool at_slot);
 /* Is it an ALTER TABLE that adds one, and does nothing else? */
 extern bool paxos_adds_foreign_key(Node *stmt);
 
-/* Executes a statement about the table.  Foreign keys that ALTER COLUMN ... TYPE creates again keep their indexes. */
-extern void paxos_fkey_run_alter(Node *stmt, const char *sql, Oid table);
+/*
+ * Before and after a statement about the table, so that the foreign keys that ALTER COLUMN ... TYPE creates again get the same
+ * index on all nodes.  The former raises 0A000 if that is not possible.
+ */
+extern List *paxos_fkey_remember_indexes(const Node *stmt, Oid table);
+extern void paxos_fkey_choose_indexes(const List *remembered);
 
 #endif /* PAXOS_APPLY_FOREIGN_KEY_H */

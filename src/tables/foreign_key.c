@@ -70,9 +70,10 @@ paxos_fkey_at(Oid relid, bool from)
 	return from ? paxos_constraints_of(relid, types) : paxos_constraints_to(relid, types);
 }
 
-static bool
-is_in_foreign_key(Oid relid, AttrNumber attnum, bool referencing)
+List *
+paxos_fkey_with_column(Oid relid, AttrNumber attnum, bool referencing)
 {
+	List *keys = NIL;
 	ListCell *lc;
 
 	foreach (lc, paxos_fkey_at(relid, referencing))
@@ -85,16 +86,17 @@ is_in_foreign_key(Oid relid, AttrNumber attnum, bool referencing)
 		for (int i = 0; i < n; i++)
 		{
 			if ((referencing ? from[i] : to[i]) == attnum)
-				return true;
+				keys = list_append_unique_ptr(keys, lfirst(lc));
 		}
 	}
-	return false;
+	return keys;
 }
 
 bool
 paxos_fkey_has_column(Oid relid, AttrNumber attnum)
 {
-	return is_in_foreign_key(relid, attnum, true) || is_in_foreign_key(relid, attnum, false);
+	return paxos_fkey_with_column(relid, attnum, true) != NIL ||
+		   paxos_fkey_with_column(relid, attnum, false) != NIL;
 }
 
 /* ---- ALTER TABLE that does other things as well ---- */

@@ -20,6 +20,9 @@ extern List *paxos_fkey_partners(Oid relid);
  */
 extern List *paxos_fkey_at(Oid relid, bool from);
 
+/* Those of them that have the column at that end. */
+extern List *paxos_fkey_with_column(Oid relid, AttrNumber attnum, bool referencing);
+
 /* Is the column at either end of a foreign key? */
 extern bool paxos_fkey_has_column(Oid relid, AttrNumber attnum);
 

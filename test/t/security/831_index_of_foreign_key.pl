@@ -19,6 +19,18 @@ for my $case ([ t => '' ], [ p => 'PARTITION BY LIST (a)' ])
 	  qq{CREATE UNIQUE INDEX "$table */ old" ON $table (a)}, "CREATE TABLE ${table}_child (a int REFERENCES $table (a))",
 	  "ALTER TABLE $table ADD PRIMARY KEY (a)", "INSERT INTO $table VALUES (1)";
 }
+
+# Keys that a change of a column's type creates again.
+$n1->sql(<<'END', %app);
+CREATE TABLE tree (a int NOT NULL, b int); CREATE UNIQUE INDEX tree_old ON tree (a);
+ALTER TABLE tree ADD FOREIGN KEY (b) REFERENCES tree (a); ALTER TABLE tree ADD PRIMARY KEY (a);
+CREATE TABLE wood (a int NOT NULL, b int) PARTITION BY LIST (a); CREATE TABLE wood1 PARTITION OF wood DEFAULT;
+CREATE UNIQUE INDEX wood_old ON wood (a) INCLUDE (b);
+ALTER TABLE wood ADD FOREIGN KEY (b) REFERENCES wood (a); ALTER TABLE wood ADD PRIMARY KEY (a);
+CREATE TABLE twin (a int NOT NULL CONSTRAINT twin_old UNIQUE); CREATE TABLE twin_child (a int REFERENCES twin (a));
+ALTER TABLE twin ADD PRIMARY KEY (a);
+CREATE TABLE word (a text PRIMARY KEY, b text REFERENCES word, c int); CREATE UNIQUE INDEX ON word (a text_pattern_ops);
+END
 PaxosSchema::resync($c, $n2);
 
 my $INDEXES = q{SELECT string_agg(DISTINCT conindid::regclass::text, ', ') FROM pg_constraint
@@ -37,6 +49,20 @@ is($n2->sql('SELECT count(*) FROM pg_index WHERE NOT indisvalid'), 0, 'all index
 
 $n1->sql("ALTER TABLE $_ DROP CONSTRAINT ${_}_pkey", %app) for qw(t p);
 is($c->same_everywhere(q{SELECT count(*) FROM pg_indexes WHERE tablename IN ('t', 'p')}, 'indexes'), 2, 'the other ones can be dropped');
+
+# The keys, their triggers and their dependencies agree.
+my $BOUND = q{SELECT string_agg(DISTINCT i::regclass::text, ' ') FROM pg_constraint k,
+	LATERAL (SELECT conindid UNION SELECT tgconstrindid FROM pg_trigger WHERE tgconstraint = k.oid
+		UNION SELECT indexrelid FROM pg_depend JOIN pg_index ON refobjid = indexrelid WHERE objid = k.oid) x(i)
+	WHERE contype = 'f' AND confrelid::regclass::text ~ '^(tree|wood|twin)'};
+$n1->sql("ALTER TABLE $_ ALTER b TYPE bigint", %app) for qw(tree wood);
+is($c->same_everywhere($BOUND, 'keys within a table'), 'tree_old twin_old wood1_a_b_idx wood_old', 'keep their indexes');
+$n2->sql("ALTER TABLE $_ ALTER a TYPE bigint", %app) for qw(tree twin);
+is($c->same_everywhere($BOUND, 'keys to converted columns'), 'tree_pkey twin_old wood1_a_b_idx wood_old', 'prefer a constraint, as in PostgreSQL');
+$n2->fails("ALTER TABLE word ALTER $_ TYPE varchar", '0A000', qr/different operator classes/, "no choice between operators for $_", %app) for qw(a b);
+$n2->sql('ALTER TABLE word ALTER c TYPE bigint', %app);
+$c->await_equal;
+is(PaxosSchema::differences($n2, [$n1]), '', 'the schemas are equal');
 
 # ATTACH PARTITION chooses among them, too.
 $n1->sql($_, %app)
