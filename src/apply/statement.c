@@ -17,6 +17,7 @@
 #include "catalog/pg_authid.h"
 #include "catalog/pg_class.h"
 #include "catalog/pg_namespace.h"
+#include "catalog/pg_opclass.h"
 #include "catalog/pg_proc.h"
 #include "catalog/pg_sequence.h"
 #include "catalog/pg_type.h"
@@ -232,6 +233,10 @@ paxos_ddl_run_statement(Node *stmt, const char *sql)
 	}
 	PG_END_TRY();
 	paxos_index_builds_end();
+
+	/* Only this makes the type cache forget whether the types that contain a changed row type can be compared. */
+	if (IsA(stmt, AlterTableStmt) || IsA(stmt, ViewStmt))
+		CacheInvalidateCatalog(OperatorClassRelationId);
 	CommandCounterIncrement();
 	paxos_origin_only_show(hidden);
 	paxos_array_types_leave_functions();

@@ -11,6 +11,8 @@
  * overload that concerns it has such a number, or the last change of an extension does (apply/object.c,
  * writeset/referred.c).
  *
+ * The same goes for the row types that it can reach, whose attributes decide whether their values can be compared.
+ *
  * The opposite order, in which a definition is stored first, is the business of apply/loadable.c.
  *
  * No state.
@@ -261,11 +263,10 @@ reach(List *reached, ObjectAddresses *known, Oid class_id, Oid object_id)
 	return paxos_append_address(reached, class_id, object_id);
 }
 
-/* What the command refers to, with the types of columns, arguments, results and elements. */
-static ObjectAddresses *
-reachable_from(const PaxosDdlOp *op)
+/* What the command refers to, with the types of columns, arguments, results and elements.  Also adds them to 'known'. */
+static List *
+reachable_from(const PaxosDdlOp *op, ObjectAddresses *known)
 {
-	ObjectAddresses *known = new_object_addresses();
 	Relation depend = table_open(DependRelationId, AccessShareLock);
 	List *reached = NIL;
 
@@ -302,7 +303,7 @@ reachable_from(const PaxosDdlOp *op)
 		systable_endscan(scan);
 	}
 	table_close(depend, AccessShareLock);
-	return known;
+	return reached;
 }
 
 /* Any command can have values of a type that is built in or comes with an extension. */
@@ -330,10 +331,12 @@ static List *
 casts_of(const PaxosDdlOp *op)
 {
 	List *rows = paxos_created_casts(is_replicated_cast);
-	ObjectAddresses *reachable = rows != NIL ? reachable_from(op) : NULL;
+	ObjectAddresses *reachable = new_object_addresses();
 	List *casts = NIL;
 	ListCell *lc;
 
+	if (rows != NIL)
+		(void) reachable_from(op, reachable);
 	foreach (lc, rows)
 	{
 		if (may_use(lfirst(lc), reachable))
@@ -342,12 +345,35 @@ casts_of(const PaxosDdlOp *op)
 	return casts;
 }
 
+/* ---- row types ---- */
+
+static List *
+row_types_of(const PaxosDdlOp *op)
+{
+	List *types = NIL;
+	ListCell *lc;
+
+	foreach (lc, reachable_from(op, new_object_addresses()))
+	{
+		ObjectAddress *object = lfirst(lc);
+
+		if (object->classId == TypeRelationId && OidIsValid(get_typ_typrelid(object->objectId)))
+			types = lappend(types, object);
+	}
+	return types;
+}
+
 /* ---- commands ---- */
 
 bool
 paxos_may_use_cast(const PaxosDdlOp *op, const FormData_pg_cast *cast)
 {
-	return has_expressions(op) && may_use(cast, reachable_from(op));
+	ObjectAddresses *reachable = new_object_addresses();
+
+	if (!has_expressions(op))
+		return false;
+	(void) reachable_from(op, reachable);
+	return may_use(cast, reachable);
 }
 
 void
@@ -418,8 +444,11 @@ paxos_last_change_of(const List *objects)
 int64
 paxos_resolution_last_change(const PaxosDdlOp *op)
 {
+	List *objects;
+
 	if (!has_expressions(op))
 		return 0;
-	return later(paxos_last_change_of(list_concat(casts_of(op), overloads_mentioned(op->sql))),
+	objects = list_concat(casts_of(op), overloads_mentioned(op->sql));
+	return later(paxos_last_change_of(list_concat(objects, row_types_of(op))),
 				 paxos_table_altered(PAXOS_EXTENSIONS_CHANGED_IN));
 }

@@ -53,7 +53,7 @@ extern void paxos_need_subdictionary(PaxosDdlOp *op, const ObjectAddress *object
  */
 extern int64 paxos_last_change_of(const List *objects);
 
-/* The same for the casts, overloads and extensions that the command may use.  Compare it with PaxosDdlOp.unseen. */
+/* The same for the casts, overloads, row types and extensions that the command may use.  Compare it with PaxosDdlOp.unseen. */
 extern int64 paxos_resolution_last_change(const PaxosDdlOp *op);
 
 #endif /* PAXOS_TABLES_RESOLUTION_H */

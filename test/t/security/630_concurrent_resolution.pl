@@ -1,5 +1,5 @@
 # DDL whose text another node's DDL has made invalid meanwhile does not reach the learners (src/tables/resolution.c):
-# an extension has gone, or a trigger's condition has got an overload.
+# an extension has gone, a trigger's condition has got an overload, or a row type has got an attribute that cannot be sorted.
 use strict;
 use warnings;
 use PaxosCluster;
@@ -23,7 +23,13 @@ sub rivals
 {
 	my ($kind) = @_;
 	my $r = 'r' . ++$round;
-	$n1->sql("CREATE TABLE $r (a int); CREATE FUNCTION $r(int) RETURNS bool RETURN true", %app);
+	$n1->sql("CREATE TYPE ${r}_row AS (x int); CREATE TABLE $r (a int, c ${r}_row); CREATE FUNCTION $r(int) RETURNS bool RETURN true", %app);
+	return ("CREATE STATISTICS $r ON a, c FROM $r", "ALTER TYPE ${r}_row ADD ATTRIBUTE j json") if $kind eq 'statistics';
+	if ($kind eq 'view')
+	{
+		$n1->sql("CREATE TYPE ${r}_in AS (x int); CREATE TYPE ${r}_out AS (i ${r}_in)", %app);
+		return ("CREATE VIEW ${r}_view AS SELECT DISTINCT NULL::${r}_out[] AS o", "ALTER TYPE ${r}_in ADD ATTRIBUTE j json");
+	}
 	return ("CREATE TRIGGER $r BEFORE UPDATE ON $r FOR EACH ROW WHEN ($r(NEW.a)) EXECUTE FUNCTION suppress_redundant_updates_trigger()",
 		"CREATE FUNCTION $r(int, int = 1) RETURNS bool RETURN false")
 	  if $kind eq 'trigger';
@@ -32,15 +38,21 @@ sub rivals
 	return ("CREATE VIEW v AS SELECT unaccent('a')", 'DROP EXTENSION unaccent');
 }
 
-for my $kind ('trigger', 'extension')
+for my $kind ('trigger', 'extension', 'statistics', 'view')
 {
 	for my $reversed (0, 1)
 	{
-		my ($early, $late) = $reversed ? reverse(rivals($kind)) : rivals($kind);
-		$c->await_equal;
-		is($two->query("BEGIN; $late") . $one->query($early), '', "$early, while a transaction has run $late");
-		$c->await_equal;
-		like($two->end, qr/40001/, 'the transaction fails');
+		my ($early, $late);
+
+		# A transaction would hold the table of a statistics object, so that the other statement waits.
+		if ($kind ne 'statistics')
+		{
+			($early, $late) = $reversed ? reverse(rivals($kind)) : rivals($kind);
+			$c->await_equal;
+			is($two->query("BEGIN; $late") . $one->query($early), '', "$early, while a transaction has run $late");
+			$c->await_equal;
+			like($two->end, qr/40001/, 'the transaction fails');
+		}
 
 		# Node 2 tries its statement before it has applied the other.
 		($early, $late) = $reversed ? reverse(rivals($kind)) : rivals($kind);
@@ -56,6 +68,12 @@ for my $kind ('trigger', 'extension')
 		like($two->answer, qr/42725|42883|2BP01|0A000/, 'the other statement is retried, and fails');
 	}
 }
+
+# The type cache of a learner must notice that values can be sorted now.
+$n1->sql($_, %app)
+  for 'CREATE TYPE inner_row AS (a int, x xid); CREATE TYPE outer_row AS (i inner_row)', 'CREATE VIEW grouped AS SELECT DISTINCT NULL::outer_row AS o',
+  'ALTER TYPE inner_row DROP ATTRIBUTE x';
+ok($n1->try('CREATE VIEW sorted AS SELECT o FROM grouped ORDER BY o', %app)->{ok}, 'a type loses an attribute that cannot be sorted');
 $c->await_equal;
 unlike($n1->log_since(0) . $n2->log_since(0), qr/promised not to apply|alarm "stuck"/, 'no learner has met an error');
 PaxosSchema::resync($c, $n2);
