@@ -342,6 +342,9 @@ paxos_ddl_submit(PaxosDdlOp *op)
 	bool role_suffices = paxos_ddl_role_suffices(op);
 	bool locked;
 
+	/* A function that the statement calls sets a sequence.  That is no command of the statement, and can be repeated. */
+	bool aside = attempt.running && op->kind == PAXOS_DDL_RAISE;
+
 	/* Names and settings can come from a database with another encoding, or from the startup packet. */
 	if (op->sql != NULL)
 		(void) pg_verifymbstr(op->sql, (int) strlen(op->sql), false);
@@ -384,7 +387,7 @@ paxos_ddl_submit(PaxosDdlOp *op)
 		return false;
 	command.kind = PAXOS_COMMAND_DDL;
 	command.u.ddl = *op;
-	if (attempt.running && op->kind != PAXOS_DDL_RAISE)
+	if (attempt.running && !aside)
 	{
 		command.u.ddl.roles = paxos_roles_digest(op, attempt.roles);
 		command.u.ddl.unseen = PaxosTableId(Max(attempt.base, attempt.sent) + 1, 0);
@@ -407,7 +410,8 @@ paxos_ddl_submit(PaxosDdlOp *op)
 						errmsg("the result of a command cannot be read")));
 	paxos_advisory_fence_check_result(&result);
 	AcceptInvalidationMessages();
-	attempt.sent = decided_at;
+	if (!aside)
+		attempt.sent = decided_at;
 	if (result.failed && result.sqlstate == ERRCODE_T_R_SERIALIZATION_FAILURE)
 		return false;
 	if (result.failed && result.sqlstate == ERRCODE_NO_ACTIVE_SQL_TRANSACTION && attempt.running)
@@ -422,7 +426,7 @@ paxos_ddl_submit(PaxosDdlOp *op)
 	if (result.failed && result.sqlstate == ERRCODE_LOCK_NOT_AVAILABLE &&
 		paxos_held_wait(&command, &attempt.held_us))
 		return false;
-	if (!result.failed || !of_definitions(result.sqlstate))
+	if (!aside && (!result.failed || !of_definitions(result.sqlstate)))
 	{
 		/* From here on a cancellation does not mean that nothing was done. */
 		attempt.done = true;

@@ -38,4 +38,15 @@ for my $event (qw(ddl_command_start ddl_command_end))
 	$n->sql('DROP EVENT TRIGGER veto');
 }
 
+# paxos.setval() sends a command, which does not count as the statement's (src/ddl/retry.c).
+$n->sql(<<'END');
+CREATE SEQUENCE attempts;
+CREATE FUNCTION conflict() RETURNS event_trigger LANGUAGE plpgsql AS $$BEGIN
+	PERFORM paxos.setval('public.t_id_seq', 100, true);
+	IF nextval('public.attempts') = 1 THEN RAISE serialization_failure; END IF;
+END$$;
+CREATE EVENT TRIGGER conflict ON ddl_command_end EXECUTE FUNCTION conflict();
+END
+is($n->try('CREATE TABLE later (id int PRIMARY KEY) USING paxos')->{sqlstate}, '00000', 'a statement is retried after such a call in its trial');
+
 done_testing;
