@@ -28,6 +28,7 @@
 #include "catalog/pg_am.h"
 #include "catalog/pg_attrdef.h"
 #include "catalog/pg_class.h"
+#include "catalog/pg_type.h"
 #include "commands/sequence.h"
 #include "utils/inval.h"
 #include "utils/lsyscache.h"
@@ -311,6 +312,8 @@ adopt(const PaxosConversion *conversion, px_slot slot, bool pretend)
 			adopt_table(address->objectId, number, pretend);
 		else if (kind == PAXOS_CONVERTED_OBJECT)
 			paxos_object_record(number, address, 0);
+		if (kind == PAXOS_CONVERTED_OBJECT && address->classId == TypeRelationId && !pretend)
+			paxos_ddl_give_multirange(address->objectId);
 	}
 	if (!pretend)
 		paxos_becoming_done(paxos_database_table());

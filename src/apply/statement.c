@@ -22,7 +22,9 @@
 #include "catalog/pg_sequence.h"
 #include "catalog/pg_type.h"
 #include "commands/sequence.h"
+#include "commands/typecmds.h"
 #include "nodes/makefuncs.h"
+#include "parser/parse_type.h"
 #include "parser/parser.h"
 #include "tcop/utility.h"
 #include "utils/acl.h"
@@ -154,6 +156,17 @@ paxos_ddl_can_be_refused(void)
 		   paxos_execution.version >= PAXOS_VERSION_1_2;
 }
 
+void
+paxos_ddl_give_multirange(Oid type)
+{
+	ObjectAddress range = {TypeRelationId, type, 0};
+	ObjectAddress multirange = {TypeRelationId, get_range_multirange(type), 0};
+
+	if (OidIsValid(multirange.objectId) &&
+		paxos_object_owner(&multirange) != paxos_object_owner(&range))
+		AlterTypeOwner_oid(multirange.objectId, paxos_object_owner(&range), true);
+}
+
 /* Two statements mean something else in commands and snapshots than they do to PostgreSQL. */
 static void
 execute(PlannedStmt *p, const char *sql)
@@ -168,6 +181,13 @@ execute(PlannedStmt *p, const char *sql)
 		paxos_link_parents((AlterTableStmt *) stmt);
 	else
 		ProcessUtility(p, sql, true, PROCESS_UTILITY_QUERY, NULL, NULL, None_Receiver, NULL);
+	if (IsA(stmt, AlterOwnerStmt) && ((AlterOwnerStmt *) stmt)->objectType == OBJECT_TYPE)
+	{
+		List *name = castNode(List, ((AlterOwnerStmt *) stmt)->object);
+
+		CommandCounterIncrement();
+		paxos_ddl_give_multirange(typenameTypeId(NULL, makeTypeNameFromNameList(name)));
+	}
 }
 
 /* This parses the statement's expressions, too. */

@@ -20,6 +20,12 @@ extern int paxos_ddl_begin_apply(void);
 extern Node *paxos_ddl_parse_one(const char *sql, NodeTag tag);
 extern void paxos_ddl_run_statement(Node *stmt, const char *sql);
 
+/*
+ * If it is a range type, its multirange type gets the same owner, as it always has since PostgreSQL 17.  Otherwise that would
+ * remain the superuser who creates replicated types.
+ */
+extern void paxos_ddl_give_multirange(Oid type);
+
 /* What is missing on this node is trouble of this node.  The schema keeps its name until the transaction ends. */
 extern Oid paxos_ddl_schema_here(const char *schema);
 extern Oid paxos_ddl_role_here(const char *role);

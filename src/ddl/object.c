@@ -1094,9 +1094,13 @@ paxos_object_guard(Oid class_id, Oid object_id, bool dropped)
 {
 	ObjectAddress object;
 
+	ObjectAddressSet(object, class_id, object_id);
+
+	/* Commands name it, although it is no object of its own. */
+	if (class_id == TypeRelationId && !dropped && type_is_multirange(object_id))
+		object_id = get_multirange_range(object_id);
 	if (paxos_object_type(class_id) < 0 || paxos_object_id(class_id, object_id) == 0)
 		return;
-	ObjectAddressSet(object, class_id, object_id);
 	if (dropped)
 		ereport(ERROR, (errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 						errmsg("cannot drop %s this way: it exists on every node",
