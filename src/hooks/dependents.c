@@ -25,6 +25,7 @@
 #include "catalog/pg_depend.h"
 #include "catalog/pg_largeobject.h"
 #include "catalog/pg_namespace.h"
+#include "catalog/pg_operator.h"
 #include "catalog/pg_policy.h"
 #include "catalog/pg_publication.h"
 #include "catalog/pg_publication_rel.h"
@@ -39,6 +40,7 @@
 #include "utils/memutils.h"
 
 #include "admin/obstacles.h"
+#include "utils/regproc.h"
 #include "apply/binding.h"
 #include "apply/definition.h"
 #include "apply/extension.h"
@@ -342,6 +344,21 @@ check_dependencies(ObjectAddress object)
 	table_close(depend, AccessShareLock);
 }
 
+/* PostgreSQL links the two operators, so this node alone would call the local one in place of the replicated one. */
+static void
+check_negator(const ObjectAddress *object)
+{
+	Oid negator =
+		object->classId == OperatorRelationId ? get_negator(object->objectId) : InvalidOid;
+
+	if (OidIsValid(negator) && paxos_object_id(OperatorRelationId, negator) != 0 &&
+		paxos_object_id(OperatorRelationId, object->objectId) == 0)
+		ereport(ERROR, (errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+						errmsg("local operator %s cannot have a replicated negator",
+							   format_operator(object->objectId)),
+						errhint("Create it with paxos.ddl = 'all'.")));
+}
+
 /* A default is announced by its column. */
 static void
 check_object(ObjectAddress object)
@@ -350,6 +367,7 @@ check_object(ObjectAddress object)
 		ObjectAddressSet(object, AttrDefaultRelationId,
 						 GetAttrDefaultOid(object.objectId, object.objectSubId));
 	check_dependencies(object);
+	check_negator(&object);
 }
 
 /* CREATE PUBLICATION does not announce its entries, whose row filters have dependencies. */

@@ -16,8 +16,8 @@
  * and a user's domain can stand in its place, or a type can have a cast that it lacks elsewhere.  So functions of ordinary roles are not executed
  * with our privileges, nor are the built-in ones that run SQL, reach files or change settings.
  * No list of the latter is complete, so while a constant is read only immutable functions are
- * executed, which is all that a replicated domain may call.  The learner treats that error like a
- * missing extension: it waits until somebody repairs it.
+ * executed.  The same holds for the constraints of an ordinary role's domain, whichever function checks them
+ * (hooks/domain_check.c).  The learner treats that error like a missing extension: it waits until somebody repairs it.
  *
  * The functions of indexes are an exception to the second rule, and have their own (hooks/index_function.c).
  *
@@ -49,10 +49,12 @@
 #include "commands/extension.h"
 #include "commands/trigger.h"
 #include "fmgr.h"
+#include "hooks/domain_check.h"
 #include "miscadmin.h"
 #include "parser/parse_node.h"
 #include "tcop/utility.h"
 #include "utils/acl.h"
+#include "utils/builtins.h"
 #include "utils/lsyscache.h"
 #include "utils/regproc.h"
 #include "utils/syscache.h"
@@ -65,6 +67,7 @@
 #include "hooks/own_access.h"
 #include "hooks/user_code.h"
 #include "replicated/database.h"
+#include "tables/function_rules.h"
 #include "tables/object.h"
 #include "tables/table.h"
 
@@ -260,6 +263,28 @@ check_call(Oid function, bool is_admitted)
 						   "be missing here.")));
 }
 
+static void
+check_domain_call(Oid function)
+{
+	ObjectAddress domain = {TypeRelationId, InvalidOid, 0};
+
+	if ((!paxos_applying && !paxos_has_powers()) ||
+		func_volatile(function) == PROVOLATILE_IMMUTABLE)
+		return;
+	domain.objectId = paxos_domain_calling(function);
+	if (!OidIsValid(domain.objectId) || paxos_function_may_use(&domain, false))
+		return;
+	ereport(
+		ERROR,
+		(errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
+		 errmsg("cannot execute function %s while applying a replicated change",
+				format_procedure_qualified(function)),
+		 errdetail(
+			 "A constraint of domain %s would call it with privileges other than those of its author.",
+			 format_type_be_qualified(domain.objectId)),
+		 errhint("Use the base type of the domain, or make a superuser its owner.")));
+}
+
 /*
  * The executor asks when it prepares an expression.  That of a constraint or generated column is prepared for an empty
  * table, too (ddl/rewrite.c).  A replicated function is not built in, so on_call() sees each actual call.
@@ -267,6 +292,7 @@ check_call(Oid function, bool is_admitted)
 void
 paxos_user_code_check_function(Oid function)
 {
+	check_domain_call(function);
 	if (is_refused(function) &&
 		(function < FirstNormalObjectId || paxos_object_id(ProcedureRelationId, function) == 0))
 		check_call(function, false);

@@ -126,6 +126,17 @@ paxos_domain_constraints(const ObjectAddress *object)
 }
 
 List *
+paxos_negators(Oid operator)
+{
+	List *chain = list_make1_oid(operator);
+
+	for (Oid next = get_negator(operator); OidIsValid(next) && !list_member_oid(chain, next);
+		 next = get_negator(next))
+		chain = lappend_oid(chain, next);
+	return list_delete_first(chain);
+}
+
+List *
 paxos_objects_involved(const List *used)
 {
 	List *objects = NIL;
@@ -142,6 +153,8 @@ paxos_objects_involved(const List *used)
 		CHECK_FOR_INTERRUPTS();
 		if (object->classId == ProcedureRelationId || object->classId == OperatorRelationId)
 			objects = add_dependencies(objects, object);
+		if (object->classId == OperatorRelationId)
+			objects = add_new(objects, OperatorRelationId, get_negator(object->objectId));
 		foreach (lc, paxos_domain_constraints(object))
 			objects = add_dependencies(objects, lfirst(lc));
 	}

@@ -43,6 +43,7 @@
 #include "catalog/pg_type.h"
 #include "executor/functions.h"
 #include "miscadmin.h"
+#include "nodes/makefuncs.h"
 #include "nodes/nodeFuncs.h"
 #include "parser/analyze.h"
 #include "parser/parse_coerce.h"
@@ -736,6 +737,57 @@ is_unsafe_call(Oid function, void *context)
 		   fail(v, psprintf("It calls %s, which is user-defined.", format_procedure(function)));
 }
 
+/* A negator is not named, and its function need not be the opposite of the operator's. */
+static bool
+has_unsafe_negator(Verification *v, Oid operator)
+{
+	ListCell *lc;
+
+	foreach (lc, operator>= FirstNormalObjectId ? paxos_negators(operator) : NIL)
+	{
+		ObjectAddress negator = {OperatorRelationId, lfirst_oid(lc), 0};
+		Oid function = get_opcode(negator.objectId);
+		Verification inner = {.is_inlined = v->is_inlined};
+		List *arguments = NIL;
+		Oid *types;
+		int n;
+
+		if (!OidIsValid(function) || paxos_function_may_use(&negator, false))
+			continue;
+		(void) get_func_signature(function, &types, &n);
+		for (int i = 0; i < n; i++)
+			arguments =
+				lappend(arguments, makeVar(1, (AttrNumber) (i + 1), types[i], -1, InvalidOid, 0));
+		if (!is_unsafe_object(&inner, OperatorRelationId, negator.objectId) &&
+			!is_unsafe_call(function, &inner))
+			inner.why = paxos_portable_trouble((Node *) makeFuncExpr(function, BOOLOID, arguments,
+																	 InvalidOid, InvalidOid,
+																	 COERCE_EXPLICIT_CALL),
+											   PAXOS_LIKE_SERVERS);
+		if (inner.why != NULL)
+			return fail(v, psprintf("PostgreSQL can replace operator %s with its negator.  %s",
+									format_operator(operator), inner.why));
+		v->callees = list_concat_unique_oid(v->callees, inner.callees);
+	}
+	return false;
+}
+
+static bool
+is_unsafe_operator(Verification *v, Oid operator)
+{
+	return is_unsafe_object(v, OperatorRelationId, operator) || has_unsafe_negator(v, operator);
+}
+
+const char *
+paxos_negator_trouble(Oid operator, List ** callees)
+{
+	Verification v = {0};
+
+	(void) has_unsafe_negator(&v, operator);
+	*callees = list_concat_unique_oid(*callees, v.callees);
+	return v.why;
+}
+
 /* The input of a date, for one, can mean today. */
 static bool
 has_fixed_input(Oid type)
@@ -837,11 +889,11 @@ is_unsafe(Node *node, Verification *v)
 		case T_OpExpr:
 		case T_DistinctExpr:
 		case T_NullIfExpr:
-			if (is_unsafe_object(v, OperatorRelationId, ((OpExpr *) node)->opno))
+			if (is_unsafe_operator(v, ((OpExpr *) node)->opno))
 				return true;
 			break;
 		case T_ScalarArrayOpExpr:
-			if (is_unsafe_object(v, OperatorRelationId, ((ScalarArrayOpExpr *) node)->opno))
+			if (is_unsafe_operator(v, ((ScalarArrayOpExpr *) node)->opno))
 				return true;
 			break;
 		case T_Const:
@@ -1086,11 +1138,39 @@ part_trouble(Verification *v, const ObjectAddress *part, Node *expr)
 						  getObjectDescription(part, false), why);
 }
 
-/* Those of a superuser are trusted.  The functions that they call are examined when they are called. */
+static bool
+is_replicated_sql(Oid function, void *context)
+{
+	return paxos_object_id(ProcedureRelationId, function) != 0 &&
+		   ((Form_pg_proc) GETSTRUCT(row_of(function)))->prolang == SQLlanguageId;
+}
+
+static bool
+calls_replicated_sql(Node *node, void *context)
+{
+	return node != NULL && (check_functions_in_node(node, is_replicated_sql, NULL) ||
+							expression_tree_walker(node, calls_replicated_sql, context));
+}
+
+/* The type cache keeps it as it was simplified at the first use, with inlined functions and the settings of that time. */
+static const char *
+constraint_trouble(const ObjectAddress *constraint, bool is_trusted)
+{
+	Node *expr = (Node *) paxos_stored_trees(constraint);
+
+	if (!is_trusted)
+		return part_trouble(&(Verification){.is_inlined = true}, constraint, expr);
+	if (!calls_replicated_sql(expr, NULL))
+		return NULL;
+	return psprintf(
+		"It could evaluate %s, which calls a function in SQL that a session can have inlined.",
+		getObjectDescription(constraint, false));
+}
+
+/* The functions that they call are examined when they are called. */
 const char *
 paxos_objects_trouble(const List *objects)
 {
-	Verification v = {0};
 	const char *why = NULL;
 	ListCell *lo;
 	ListCell *lc;
@@ -1098,19 +1178,18 @@ paxos_objects_trouble(const List *objects)
 	foreach (lo, objects)
 	{
 		const ObjectAddress *object = lfirst(lo);
+		bool is_trusted = paxos_function_may_use(object, false);
+		List *callees = NIL;
 		char *defaults = NULL;
 
-		if (paxos_function_may_use(object, false))
-			continue;
 		foreach (lc, paxos_domain_constraints(object))
-		{
-			if (why == NULL)
-				why = part_trouble(&v, lfirst(lc), (Node *) paxos_stored_trees(lfirst(lc)));
-		}
-		if (object->classId == ProcedureRelationId)
+			why = why != NULL ? why : constraint_trouble(lfirst(lc), is_trusted);
+		if (why == NULL && object->classId == OperatorRelationId)
+			why = paxos_negator_trouble(object->objectId, &callees);
+		if (!is_trusted && object->classId == ProcedureRelationId)
 			defaults = text_of(row_of(object->objectId), Anum_pg_proc_proargdefaults);
 		if (why == NULL && defaults != NULL)
-			why = part_trouble(&v, object, stringToNode(defaults));
+			why = part_trouble(&(Verification){0}, object, stringToNode(defaults));
 	}
 	return why;
 }

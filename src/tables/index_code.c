@@ -219,6 +219,16 @@ reach_installed(PaxosCodeUser *user, const ObjectAddress *object, Use use)
 	}
 }
 
+/* Their functions are not called by name, so paxos_negator_trouble() decides which of them are examined. */
+static void
+reach_negators(PaxosCodeUser *user, Oid operator)
+{
+	ListCell *lc;
+
+	foreach (lc, paxos_negators(operator))
+		reach(user, &(ObjectAddress){OperatorRelationId, lfirst_oid(lc), 0}, USE_INDIRECT);
+}
+
 static void
 reach(PaxosCodeUser *user, const ObjectAddress *object, Use use)
 {
@@ -260,6 +270,8 @@ reach(PaxosCodeUser *user, const ObjectAddress *object, Use use)
 		reach_names(user, object->objectId);
 	if (object->classId == TypeRelationId)
 		reach_casts(user, object->objectId);
+	if (object->classId == OperatorRelationId)
+		reach_negators(user, object->objectId);
 }
 
 static bool
@@ -560,6 +572,34 @@ is_installed_constraint(const FormData_pg_depend *d)
 	return OidIsValid(domain) && paxos_extension_trusted(TypeRelationId, domain);
 }
 
+static bool has_user(Oid class_id, Oid object_id, bool tables_only);
+
+/* It can also stand for an operator whose negator it is. */
+static bool
+operator_has_user(Oid operator, bool tables_only)
+{
+	Relation rel = table_open(OperatorRelationId, AccessShareLock);
+	bool found = has_user(OperatorRelationId, operator, tables_only);
+	ScanKeyData key;
+	SysScanDesc scan;
+	HeapTuple tuple;
+
+	ScanKeyInit(&key, Anum_pg_operator_oid, BTGreaterEqualStrategyNumber, F_OIDGE,
+				ObjectIdGetDatum(FirstNormalObjectId));
+	scan = systable_beginscan(rel, OperatorOidIndexId, true, NULL, 1, &key);
+	while (!found && HeapTupleIsValid(tuple = systable_getnext(scan)))
+	{
+		const FormData_pg_operator *other = (Form_pg_operator) GETSTRUCT(tuple);
+
+		found = OidIsValid(other->oprnegate) &&
+				list_member_oid(paxos_negators(other->oid), operator) &&
+				has_user(OperatorRelationId, other->oid, tables_only);
+	}
+	systable_endscan(scan);
+	table_close(rel, AccessShareLock);
+	return found;
+}
+
 static bool
 has_user(Oid class_id, Oid object_id, bool tables_only)
 {
@@ -570,7 +610,7 @@ has_user(Oid class_id, Oid object_id, bool tables_only)
 		const FormData_pg_depend *d = lfirst(lc);
 
 		if (OidIsValid(table_of(d)) ||
-			(d->classid == OperatorRelationId && has_user(d->classid, d->objid, tables_only)))
+			(d->classid == OperatorRelationId && operator_has_user(d->objid, tables_only)))
 			return true;
 		if (tables_only)
 			continue;
@@ -637,6 +677,29 @@ check_inlining(const PaxosCodeUser *user, Oid function)
 						"Declare it IMMUTABLE.");
 }
 
+/* Returns the functions that PostgreSQL can call instead of those of the operators in the user's expressions. */
+static List *
+check_negators(const PaxosCodeUser *user)
+{
+	List *functions = NIL;
+	ListCell *lc;
+
+	foreach (lc, user->address.classId != ConstraintRelationId
+					 ? code_of(user->address.classId, user->address.objectId, false)
+					 : NIL)
+	{
+		const ObjectAddress *object = lfirst(lc);
+		const char *why = object->classId == OperatorRelationId
+							  ? paxos_negator_trouble(object->objectId, &functions)
+							  : NULL;
+
+		if (why != NULL)
+			refuse_function(user, get_opcode(object->objectId), why,
+							"Make a superuser the owner of the negator.");
+	}
+	return functions;
+}
+
 /* Returns one that has to be inlined, or InvalidOid. */
 static Oid
 check_functions(const PaxosCodeUser *user)
@@ -645,6 +708,7 @@ check_functions(const PaxosCodeUser *user)
 	Oid inlined = InvalidOid;
 	ListCell *lc;
 
+	functions = list_concat_unique_oid(functions, check_negators(user));
 	for (int i = 0; i < list_length(user->installed); i++)
 	{
 		Oid function = list_nth_oid(user->installed, i);

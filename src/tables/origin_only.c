@@ -2,7 +2,7 @@
  * origin_only.c
  *	  CHECK constraints and generated columns that only the origin evaluates.
  *
- * These are the ones that call a replicated function, which is a user's code, or that are not immutable.  The session
+ * These are the ones that call a replicated function or operator, which is a user's code, or that are not immutable.  The session
  * that writes a row evaluates them, as in PostgreSQL, and its write set carries the result.  Other nodes would
  * evaluate them in three places, and are kept from that:
  *
@@ -32,6 +32,7 @@
 #include "catalog/pg_collation.h"
 #include "catalog/pg_constraint.h"
 #include "catalog/pg_index.h"
+#include "catalog/pg_operator.h"
 #include "catalog/pg_proc.h"
 #include "catalog/pg_ts_config.h"
 #include "catalog/pg_ts_dict.h"
@@ -84,11 +85,32 @@ uses_replicated_text_rules(const Node *node)
 			paxos_is_system_collation(exprInputCollation(node)));
 }
 
+/* A function in C can check the domains in a row that it is given, as populate_record() does. */
 static bool
 has_origin_only_type(Node *node)
 {
+	ListCell *lc;
+
+	foreach (lc, IsA(node, RowExpr) ? ((RowExpr *) node)->args : NIL)
+	{
+		if (paxos_type_is_origin_only(exprType(lfirst(lc))))
+			return true;
+	}
+	if (IsA(node, RowExpr) || IsA(node, FuncExpr) || IsA(node, OpExpr))
+		return exprType(node) >= FirstNormalObjectId && paxos_type_holds_rows(exprType(node)) &&
+			   paxos_type_is_origin_only(getBaseType(exprType(node)));
 	return (IsA(node, CoerceToDomain) || IsA(node, CoerceViaIO) || IsA(node, Const)) &&
 		   paxos_type_is_origin_only(exprType(node));
+}
+
+/* Its function may be built in, but PostgreSQL can call that of its negator instead, which can be added at any time. */
+static bool
+is_replicated_operator(const Node *node)
+{
+	if (IsA(node, ScalarArrayOpExpr))
+		return is_replicated_object(OperatorRelationId, ((const ScalarArrayOpExpr *) node)->opno);
+	return IsA(node, OpExpr) &&
+		   is_replicated_object(OperatorRelationId, ((const OpExpr *) node)->opno);
 }
 
 static bool
@@ -97,7 +119,8 @@ calls_replicated(Node *node, void *context)
 	if (node == NULL)
 		return false;
 	return check_functions_in_node(node, is_replicated, NULL) || uses_replicated_text_rules(node) ||
-		   has_origin_only_type(node) || expression_tree_walker(node, calls_replicated, context);
+		   is_replicated_operator(node) || has_origin_only_type(node) ||
+		   expression_tree_walker(node, calls_replicated, context);
 }
 
 /* ---- domains ---- */

@@ -18,7 +18,7 @@ $n1->sql($_, %guest)
   'CREATE TYPE "o-1" AS (name text)', 'CREATE TYPE lo AS (name text)', q{CREATE TYPE mood AS ENUM ('a')},
   'CREATE TYPE span AS RANGE (SUBTYPE = plain, MULTIRANGE_TYPE_NAME = spans)',
   q{CREATE FUNCTION "f-1"(v text, w text DEFAULT '') RETURNS text IMMUTABLE RETURN v || w},
-  q{CREATE FUNCTION whose(v text, w text DEFAULT session_user) RETURNS text IMMUTABLE RETURN v};
+  q{CREATE FUNCTION whose(v text, w text DEFAULT session_user) RETURNS text IMMUTABLE LANGUAGE plpgsql AS 'BEGIN RETURN v; END'};
 
 my @tables;
 
@@ -48,7 +48,7 @@ $n1->sql($_) for 'CREATE DOMAIN wrapper AS text CHECK (VALUE::spy IS NOT NULL)',
 for (
 	[ 'SELECT v::public.wrapper', q{a cast in a superuser's domain} ],
 	[ 'SELECT v::public.caller', q{a default argument in a superuser's domain} ],
-	[ 'SELECT public.whose /* called */ (v)', 'a comment before the arguments' ],
+	[ 'BEGIN RETURN public.whose /* called */ (v); END', 'a comment before the arguments' ],
 	[ 'DECLARE w v%TYPE := v; BEGIN RETURN w; END', 'a polymorphic argument', 'spy' ],
 	[ 'DECLARE w v%TYPE := v; BEGIN RETURN w; END', 'a cast in its domain', 'wrapper' ])
 {

@@ -1,0 +1,81 @@
+# PostgreSQL evaluates domain constraints and negators where no expression shows them.  Those of an ordinary role run neither with
+# a superuser's privileges (src/hooks/domain_check.c) nor, unless they are verified, on other nodes (src/tables/function_rules.c).
+use strict;
+use warnings;
+use PaxosCluster;
+use Test::More;
+
+my $c = PaxosCluster->new(nodes => 2);
+my ($n1) = $c->nodes;
+my %guest = (user => 'guest');
+$n1->sql($_)
+  for 'SELECT paxos_replicate_database()', 'CREATE ROLE guest LOGIN', 'GRANT CREATE ON SCHEMA public TO guest', 'CREATE EXTENSION hstore';
+
+# ---- with a superuser's privileges ----
+
+$n1->sql($_, %guest)
+  for q{CREATE DOMAIN slot AS text CHECK (current_user = 'guest' OR pg_create_physical_replication_slot('taken') IS NULL)},
+  'CREATE TYPE slots AS (x slot, y int)', 'CREATE TABLE t (v int, h hstore)';
+for (
+	q{CREATE VIEW v AS SELECT '{a}'::slot[]},
+	q{CREATE FUNCTION f() RETURNS slots RETURN '(a,1)'::slots},
+	q{CREATE FUNCTION f(s slots DEFAULT '(a,1)') RETURNS int RETURN 1})
+{
+	$n1->fails($_, '42501', qr/A constraint of domain public.slot would call it/, $_, %guest);
+}
+$n1->try($_, %guest)
+  for q{CREATE INDEX ON t (v) WHERE v = (NULL::slots #= 'x=>a').y}, q{CREATE TABLE u (v int DEFAULT (NULL::slots #= 'x=>a').y)},
+  q{ALTER TABLE t ADD CHECK (v = (NULL::slots #= 'x=>a').y)}, q{CREATE STATISTICS s ON (v + (NULL::slots #= 'x=>a').y) FROM t};
+is($_->sql('SELECT count(*) FROM pg_replication_slots'), 0, 'the constraint has had no effect') for $c->nodes;
+
+# ---- domains in rows ----
+
+my $SPY = q{CHECK (session_user = 'guest')};
+my $EVERY_NODE = qr/every node would have to check a domain/;
+$n1->sql($_, %guest)
+  for "CREATE DOMAIN spy AS text $SPY", 'CREATE DOMAIN plain AS text', 'CREATE TYPE pair AS (x spy, y int)', 'CREATE TYPE single AS (y int)',
+  'CREATE TABLE r (v spy, p plain, y int, h hstore)', 'CREATE INDEX ON r (hstore(populate_record(ROW(p), h)))',
+  'CREATE INDEX ON r (((ROW(y)::single #= h).y))', q{ALTER TABLE r ADD CHECK ((ROW(v, 1)::pair #= h).y = 1)};
+$n1->fails($_, '0A000', $EVERY_NODE, $_, %guest)
+  for 'CREATE INDEX ON r (hstore(populate_record(ROW(v), h)))', 'CREATE INDEX ON r (((ROW(v, 1)::pair #= h).y))',
+  "ALTER DOMAIN plain ADD $SPY", 'ALTER TYPE single ADD ATTRIBUTE x spy';
+$n1->sql(q{INSERT INTO r VALUES ('a', 'a', 1, 'x=>b,f1=>b')}, %guest);
+is($c->same_everywhere('SELECT count(*) FROM r', 'a row for such a CHECK constraint'), 1, 'is applied');
+
+# ---- constraints that a session has simplified ----
+
+$n1->sql($_, %guest) for 'CREATE DOMAIN word AS text', 'CREATE FUNCTION given(v text) RETURNS bool IMMUTABLE RETURN v IS NOT NULL';
+$n1->sql($_)
+  for 'CREATE DOMAIN title AS text', 'CREATE TABLE w (v text)',
+  q{CREATE FUNCTION checked(v text) RETURNS text IMMUTABLE LANGUAGE sql AS 'SELECT v::public.word::public.title'}, 'CREATE INDEX ON w (checked(v))';
+$n1->fails('ALTER DOMAIN word ADD CHECK (given(VALUE))', '0A000', qr/given\(text\), which is user-defined/, q{an ordinary role's domain}, %guest);
+$n1->fails('ALTER DOMAIN title ADD CHECK (given(VALUE))', '0A000', qr/a session can have inlined/, q{a superuser's domain});
+
+# ---- negators ----
+
+sub operator
+{
+	my ($name, $function, $negator) = @_;
+	return "CREATE OPERATOR $name (LEFTARG = int, RIGHTARG = int, FUNCTION = $function" . (defined $negator ? ", NEGATOR = $negator)" : ')');
+}
+
+$n1->sql($_, %guest)
+  for q{CREATE FUNCTION unverified(a int, b int) RETURNS bool IMMUTABLE LANGUAGE plpgsql AS 'BEGIN RETURN a <> b; END'},
+  'CREATE FUNCTION differs(a int, b int) RETURNS bool IMMUTABLE RETURN a <> b', 'CREATE FUNCTION never(a int, b int) RETURNS bool IMMUTABLE RETURN a / 0 = b',
+  (map { operator($_, 'int4eq') } qw(=== ==^ ==% ==& ==@)), operator('!=@', 'unverified', '==@'),
+  'CREATE FUNCTION other(v int) RETURNS bool IMMUTABLE RETURN NOT (v ==^ 1)',
+  'CREATE TABLE n (v int)', 'CREATE INDEX ON n (v) WHERE NOT (v === 1)', 'CREATE INDEX ON n (other(v))', 'INSERT INTO n VALUES (2)',
+  'CREATE TABLE k (id int PRIMARY KEY, CHECK (NOT (id ==& 1)))';
+$n1->sql($_) for q{CREATE FUNCTION trusted(v int) RETURNS bool IMMUTABLE LANGUAGE sql AS 'SELECT NOT (v OPERATOR(public.==%) 1)'},
+  'GRANT EXECUTE ON FUNCTION trusted TO guest', 'CREATE INDEX ON n (trusted(v))';
+$n1->fails('CREATE INDEX ON n (v) WHERE NOT (v ==@ 1)', '0A000', qr/unverified.*not written in SQL/s, 'a negator that does not qualify', %guest);
+for my $name (qw(=== ==^ ==%))
+{
+	$n1->fails(operator('!==', 'pg_try_advisory_lock', $name), '0A000', qr/with its negator.*not immutable/s, "a volatile negator for $name", %guest);
+	$n1->fails(operator('!==', 'never', $name), '22012', qr/division by zero/, "one that the rows do not allow", %guest);
+	$n1->fails('SET paxos.ddl = tables; ' . operator('!==', 'int4eq', $name), '0A000', qr/negator/, 'a local one', %guest);
+}
+$n1->sql($_, %guest) for operator('!==', 'differs', '==='), 'INSERT INTO n VALUES (3)', operator('!=&', 'unverified', '==&'), 'INSERT INTO k VALUES (2)';
+is($c->same_everywhere('SELECT (SELECT count(*) FROM n) + count(*) FROM k', 'rows that need a negator'), 3, 'are applied');
+
+done_testing();
