@@ -1,78 +1,81 @@
 /*
  * domain_check.c
- *	  Recognizing that a function is about to check a value of a domain.
+ *	  Recognizing that a function is about to check the constraints of a domain.
  *
  * Any input function, and any function in C that builds a row, can evaluate the constraints of a domain.  No expression
  * shows that, and PostgreSQL has no hook for it.  But before it prepares the constraints, it registers a
  * DomainConstraintRef with the memory context that it prepares them in, and it announces each function that they call.
  *
- * The reference outlives the preparation.  A later call of the same function in the same context is therefore taken for
- * one of the domain, too, but has then been preceded by a real one.
+ * A cast to another domain within them registers a reference in the same context, before its functions are announced.
  *
- * No state.
+ * State: the function by which PostgreSQL releases a reference.
  */
 #include "postgres.h"
 
 #include "catalog/pg_type.h"
 #include "nodes/execnodes.h"
-#include "nodes/nodeFuncs.h"
+#include "optimizer/optimizer.h"
 #include "utils/memutils.h"
 #include "utils/typcache.h"
 
 #include "hooks/domain_check.h"
 
-static bool
-is_function(Oid called, void *function)
-{
-	return called == *(Oid *) function;
-}
+static MemoryContextCallbackFunction release = NULL;
 
+/*
+ * The list in the reference is not set until the constraints are prepared, and the type cache can have newer ones by now.
+ * The structure that 'dcc' points to is private, but begins with the list.
+ */
 static bool
-calls(Node *node, void *function)
+is_mutable(const DomainConstraintRef *ref)
 {
-	return node != NULL && (check_functions_in_node(node, is_function, function) ||
-							expression_tree_walker(node, calls, function));
-}
-
-/* Its list of constraints is not set until they are prepared, so they are read through another reference. */
-static bool
-may_call(const DomainConstraintRef *ref, Oid function, MemoryContext scratch)
-{
-	DomainConstraintRef *other = MemoryContextAlloc(scratch, sizeof(DomainConstraintRef));
 	ListCell *lc;
 
-	InitDomainConstraintRef(ref->tcache->type_id, other, scratch, false);
-	if (other->dcc != ref->dcc)
-		return true;
-	foreach (lc, other->constraints)
+	foreach (lc, ref->dcc != NULL ? *(List **) ref->dcc : NIL)
 	{
-		if (calls((Node *) lfirst_node(DomainConstraintState, lc)->check_expr, &function))
+		if (contain_mutable_functions((Node *) lfirst_node(DomainConstraintState, lc)->check_expr))
 			return true;
 	}
 	return false;
 }
 
-Oid
-paxos_domain_calling(Oid function)
+static List *
+references_in(MemoryContext context)
 {
-	Oid domain = InvalidOid;
-	MemoryContext scratch;
-	DomainConstraintRef *sample;
+	List *refs = NIL;
 
-	if (CurrentMemoryContext->reset_cbs == NULL)
-		return InvalidOid;
-	scratch = AllocSetContextCreate(CurrentMemoryContext, "paxos domains", ALLOCSET_SMALL_SIZES);
-	sample = MemoryContextAlloc(scratch, sizeof(DomainConstraintRef));
-	InitDomainConstraintRef(BOOLOID, sample, scratch, false);
-	for (const MemoryContextCallback *c = CurrentMemoryContext->reset_cbs;
-		 c != NULL && !OidIsValid(domain); c = c->next)
+	if (release == NULL && context->reset_cbs != NULL)
 	{
-		const DomainConstraintRef *ref = c->arg;
+		static DomainConstraintRef sample;
 
-		if (c->func == sample->callback.func && ref->need_exprstate &&
-			may_call(ref, function, scratch))
-			domain = ref->tcache->type_id;
+		InitDomainConstraintRef(BOOLOID, &sample, TopMemoryContext, false);
+		release = sample.callback.func;
 	}
-	MemoryContextDelete(scratch);
-	return domain;
+	for (const MemoryContextCallback *c = context->reset_cbs; c != NULL; c = c->next)
+	{
+		if (c->func == release)
+			refs = lappend(refs, c->arg);
+	}
+	return refs;
+}
+
+List *
+paxos_mutable_domains_in_check(void)
+{
+	List *refs = references_in(CurrentMemoryContext);
+	List *domains = NIL;
+	bool is_check = false;
+	ListCell *lc;
+
+	foreach (lc, refs)
+		is_check = is_check || ((DomainConstraintRef *) lfirst(lc))->need_exprstate;
+	foreach (lc, is_check ? refs : NIL)
+	{
+		const DomainConstraintRef *ref = lfirst(lc);
+
+		if (is_mutable(ref))
+			domains = lappend_oid(domains, ref->tcache->type_id);
+	}
+	list_free(refs);
+	return domains;
 }

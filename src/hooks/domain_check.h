@@ -1,14 +1,16 @@
 /*
  * domain_check.h
- *	  Recognizing that a function is about to check a value of a domain (hooks/domain_check.c).
+ *	  Recognizing that a function is about to check the constraints of a domain (hooks/domain_check.c).
  */
 #ifndef PAXOS_HOOKS_DOMAIN_CHECK_H
 #define PAXOS_HOOKS_DOMAIN_CHECK_H
 
+#include "nodes/pg_list.h"
+
 /*
- * For OAT_FUNCTION_EXECUTE.  The domain for whose constraints domain_in() or domain_check() is preparing a call of the
- * function, or InvalidOid.
+ * For OAT_FUNCTION_EXECUTE.  The OIDs of the domains with constraints that are not immutable, and that domain_in() or
+ * domain_check() has begun to prepare in the current memory context.
  */
-extern Oid paxos_domain_calling(Oid function);
+extern List *paxos_mutable_domains_in_check(void);
 
 #endif /* PAXOS_HOOKS_DOMAIN_CHECK_H */

@@ -264,25 +264,22 @@ check_call(Oid function, bool is_admitted)
 }
 
 static void
-check_domain_call(Oid function)
+check_domains(void)
 {
-	ObjectAddress domain = {TypeRelationId, InvalidOid, 0};
+	ListCell *lc;
 
-	if ((!paxos_applying && !paxos_has_powers()) ||
-		func_volatile(function) == PROVOLATILE_IMMUTABLE)
-		return;
-	domain.objectId = paxos_domain_calling(function);
-	if (!OidIsValid(domain.objectId) || paxos_function_may_use(&domain, false))
-		return;
-	ereport(
-		ERROR,
-		(errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
-		 errmsg("cannot execute function %s while applying a replicated change",
-				format_procedure_qualified(function)),
-		 errdetail(
-			 "A constraint of domain %s would call it with privileges other than those of its author.",
-			 format_type_be_qualified(domain.objectId)),
-		 errhint("Use the base type of the domain, or make a superuser its owner.")));
+	foreach (lc, paxos_applying || paxos_has_powers() ? paxos_mutable_domains_in_check() : NIL)
+	{
+		if (!paxos_function_may_use(&(ObjectAddress){TypeRelationId, lfirst_oid(lc), 0}, false))
+			ereport(
+				ERROR,
+				(errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
+				 errmsg("cannot check a value of domain %s while applying a replicated change",
+						format_type_be_qualified(lfirst_oid(lc))),
+				 errdetail("Its constraints are not immutable, and would run with privileges other "
+						   "than those of their author."),
+				 errhint("Use the base type of the domain.")));
+	}
 }
 
 /*
@@ -292,10 +289,10 @@ check_domain_call(Oid function)
 void
 paxos_user_code_check_function(Oid function)
 {
-	check_domain_call(function);
 	if (is_refused(function) &&
 		(function < FirstNormalObjectId || paxos_object_id(ProcedureRelationId, function) == 0))
 		check_call(function, false);
+	check_domains();
 	preparing = function;
 }
 

@@ -45,6 +45,7 @@
 #include "miscadmin.h"
 #include "nodes/makefuncs.h"
 #include "nodes/nodeFuncs.h"
+#include "optimizer/optimizer.h"
 #include "parser/analyze.h"
 #include "parser/parse_coerce.h"
 #include "parser/parser.h"
@@ -1157,9 +1158,15 @@ static const char *
 constraint_trouble(const ObjectAddress *constraint, bool is_trusted)
 {
 	Node *expr = (Node *) paxos_stored_trees(constraint);
+	const char *why =
+		is_trusted ? NULL : part_trouble(&(Verification){.is_inlined = true}, constraint, expr);
 
-	if (!is_trusted)
-		return part_trouble(&(Verification){.is_inlined = true}, constraint, expr);
+	if (why != NULL)
+		return why;
+	if (!is_trusted && contain_mutable_functions(expr))
+		return psprintf(
+			"It could evaluate %s, which an ordinary role has written.  It is not immutable.",
+			getObjectDescription(constraint, false));
 	if (!calls_replicated_sql(expr, NULL))
 		return NULL;
 	return psprintf(

@@ -65,6 +65,7 @@
 #include "base/trial.h"
 #include "base/version.h"
 #include "tables/cascade.h"
+#include "tables/composite.h"
 #include "tables/extension.h"
 #include "tables/function_objects.h"
 #include "tables/function_rules.h"
@@ -429,7 +430,10 @@ add_user(List *users, Oid class_id, Oid object_id, Oid table)
 			  class_id == ConstraintRelationId ? USE_INDIRECT
 			  : class_id == TypeRelationId     ? USE_SUPPORT
 											   : USE_CALLED);
-	if (passes_any_type(user))
+
+	/* The planner of any process simplifies the expressions of statistics, which can check the domains in a row. */
+	if (passes_any_type(user) || (class_id == StatisticExtRelationId &&
+								  paxos_expression_has_rows((Node *) expressions_of(&address))))
 		reach_types_in_expressions(user);
 	return lappend(users, user);
 }

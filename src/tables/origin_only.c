@@ -98,7 +98,7 @@ has_origin_only_type(Node *node)
 	}
 	if (IsA(node, RowExpr) || IsA(node, FuncExpr) || IsA(node, OpExpr))
 		return exprType(node) >= FirstNormalObjectId && paxos_type_holds_rows(exprType(node)) &&
-			   paxos_type_is_origin_only(getBaseType(exprType(node)));
+			   paxos_type_is_origin_only(exprType(node));
 	return (IsA(node, CoerceToDomain) || IsA(node, CoerceViaIO) || IsA(node, Const)) &&
 		   paxos_type_is_origin_only(exprType(node));
 }

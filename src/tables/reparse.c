@@ -362,14 +362,18 @@ is_written_with_oid(const Const *c)
 	return strspn(text, "0123456789") == strlen(text);
 }
 
+/* Within the callback of the parser, which limits the functions that domains can call (hooks/user_code.c). */
 static void
 read_value(Oid type, char *text)
 {
 	Oid input;
 	Oid parameter;
+	ParseCallbackState position;
 
 	getTypeInputInfo(type, &input, &parameter);
+	setup_parser_errposition_callback(&position, NULL, -1);
 	(void) OidInputFunctionCall(input, text, parameter, -1);
+	cancel_parser_errposition_callback(&position);
 }
 
 static void

@@ -15,16 +15,21 @@ $n1->sql($_)
 
 $n1->sql($_, %guest)
   for q{CREATE DOMAIN slot AS text CHECK (current_user = 'guest' OR pg_create_physical_replication_slot('taken') IS NULL)},
-  'CREATE TYPE slots AS (x slot, y int)', 'CREATE TABLE t (v int, h hstore)';
+  'CREATE DOMAIN wrap AS text CHECK (VALUE::text::slot IS NOT NULL)', 'CREATE DOMAIN soon AS text CHECK (current_date < $$2999-01-01$$)',
+  'CREATE FUNCTION step(s wrap[], v int) RETURNS wrap[] RETURN s', 'CREATE TYPE slots AS (x slot, y int)', 'CREATE TABLE t (v int, h hstore)';
 for (
 	q{CREATE VIEW v AS SELECT '{a}'::slot[]},
+	q{CREATE VIEW v AS SELECT '{a}'::wrap[]},
+	q{CREATE VIEW v AS SELECT '{a}'::soon[]},
+	q{CREATE AGGREGATE a(int) (SFUNC = step, STYPE = wrap[], INITCOND = '{a}')},
 	q{CREATE FUNCTION f() RETURNS slots RETURN '(a,1)'::slots},
 	q{CREATE FUNCTION f(s slots DEFAULT '(a,1)') RETURNS int RETURN 1})
 {
-	$n1->fails($_, '42501', qr/A constraint of domain public.slot would call it/, $_, %guest);
+	$n1->fails($_, '42501', qr/while applying a replicated change/, $_, %guest);
 }
 $n1->try($_, %guest)
-  for q{CREATE INDEX ON t (v) WHERE v = (NULL::slots #= 'x=>a').y}, q{CREATE TABLE u (v int DEFAULT (NULL::slots #= 'x=>a').y)},
+  for q{ALTER TABLE t ADD g int GENERATED ALWAYS AS ((ROW('a', v)::slots #= 'x=>a').y) STORED},
+  q{CREATE INDEX ON t (v) WHERE v = (NULL::slots #= 'x=>a').y}, q{CREATE TABLE u (v int DEFAULT (NULL::slots #= 'x=>a').y)},
   q{ALTER TABLE t ADD CHECK (v = (NULL::slots #= 'x=>a').y)}, q{CREATE STATISTICS s ON (v + (NULL::slots #= 'x=>a').y) FROM t};
 is($_->sql('SELECT count(*) FROM pg_replication_slots'), 0, 'the constraint has had no effect') for $c->nodes;
 
@@ -34,11 +39,15 @@ my $SPY = q{CHECK (session_user = 'guest')};
 my $EVERY_NODE = qr/every node would have to check a domain/;
 $n1->sql($_, %guest)
   for "CREATE DOMAIN spy AS text $SPY", 'CREATE DOMAIN plain AS text', 'CREATE TYPE pair AS (x spy, y int)', 'CREATE TYPE single AS (y int)',
-  'CREATE TABLE r (v spy, p plain, y int, h hstore)', 'CREATE INDEX ON r (hstore(populate_record(ROW(p), h)))',
+  'CREATE TYPE clean AS (y int)', "CREATE DOMAIN spy_row AS clean $SPY", 'CREATE DOMAIN folded AS text', 'CREATE TYPE holder AS (x folded, y int)',
+  'CREATE TABLE r (v spy, p plain, y int, h hstore, w spy_row)', q{CREATE STATISTICS held ON (y + (NULL::holder #= 'x=>a').y) FROM r},
+  'CREATE INDEX ON r (hstore(populate_record(ROW(p), h)))',
   'CREATE INDEX ON r (((ROW(y)::single #= h).y))', q{ALTER TABLE r ADD CHECK ((ROW(v, 1)::pair #= h).y = 1)};
 $n1->fails($_, '0A000', $EVERY_NODE, $_, %guest)
   for 'CREATE INDEX ON r (hstore(populate_record(ROW(v), h)))', 'CREATE INDEX ON r (((ROW(v, 1)::pair #= h).y))',
-  "ALTER DOMAIN plain ADD $SPY", 'ALTER TYPE single ADD ATTRIBUTE x spy';
+  'CREATE INDEX ON r (((w #= h).y))', "ALTER DOMAIN plain ADD $SPY", 'ALTER TYPE single ADD ATTRIBUTE x spy';
+$n1->fails($_, '42501', qr/cannot check a value of domain/, $_, %guest)
+  for q{CREATE STATISTICS spied ON (y + (NULL::pair #= 'x=>a').y) FROM r}, "ALTER DOMAIN folded ADD $SPY NOT VALID";
 $n1->sql(q{INSERT INTO r VALUES ('a', 'a', 1, 'x=>b,f1=>b')}, %guest);
 is($c->same_everywhere('SELECT count(*) FROM r', 'a row for such a CHECK constraint'), 1, 'is applied');
 
