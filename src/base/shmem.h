@@ -426,6 +426,9 @@ typedef struct PaxosShared
 	/* 0: nothing is in paxos.becoming for certain (apply/access_method.c). */
 	pg_atomic_uint32 becoming;
 
+	/* The learner, while it applies a slot that has failed before; else 0 (session/unblock.c). */
+	pg_atomic_uint32 retrying_pid;
+
 	PaxosConversionProgress conversion; /* under paxos_learner_lock */
 
 	/* Counts DDL statements while the database is not replicated (ddl/conversion_lock.c). */

@@ -47,7 +47,6 @@
 #include "ddl/heavy.h"
 #include "ddl/transaction.h"
 #include "replicated/watermark.h"
-#include "session/doomed.h"
 #include "session/wait.h"
 #include "tables/name_parts.h"
 #include "tables/number.h"
@@ -218,7 +217,6 @@ paxos_ddl_define(const PaxosDdlOp *op, px_usec *waited_us)
 	sessions = paxos_session_ddl_begin(op);
 	if (!lock_objects(op))
 		return false;
-	paxos_doomed_defines();
 	add_steps(set, op);
 	if (paxos_ddl_is_heavy(op))
 		paxos_writeset_is_heavy();

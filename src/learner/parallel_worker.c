@@ -195,8 +195,6 @@ run_transaction(void)
 	set = paxos_part_read_announcement(&replicated, job->origin, job->announced.set,
 									   job->announced.n_parts);
 	paxos_set_index_build(&replicated, job->origin, &set);
-	if (PaxosSetDefines(&set))
-		paxos_doomed_defines();
 	changed = paxos_window_keys_of_set(&set, &n_changed);
 	replicated.applied = PAXOS_OPEN_SLOT;
 	paxos_execute_begin(&replicated, palloc0(sizeof(PaxosOutcome)), CurrentMemoryContext);

@@ -663,7 +663,10 @@ paxos_learner_apply(px_slot chosen)
 		paxos_applying_ahead = goes_ahead;
 		LockTimeout =
 			paxos_learner.attempts == 0 ? APPLY_FIRST_LOCK_TIMEOUT_MS : APPLY_LOCK_TIMEOUT_MS;
+		if (paxos_learner.attempts > 0 && !goes_ahead)
+			pg_atomic_write_u32(&paxos_shared->retrying_pid, MyProcPid);
 		tried_turn = apply_transaction(first, last, careful, &own_set, outcome);
+		pg_atomic_write_u32(&paxos_shared->retrying_pid, 0);
 		if (!tried_turn)
 			commit_end = XactLastCommitEnd;
 		else if (run_turn(first, &own_set, outcome))
@@ -700,8 +703,6 @@ paxos_learner_apply(px_slot chosen)
 			/* The slot of the failure may lie above the first; the slots before
 			 * it are not to be held up. */
 			careful_slot = slot;
-			if (edata->sqlerrcode == ERRCODE_LOCK_NOT_AVAILABLE)
-				paxos_doomed_end_definers(paxos_learner.attempts == 0 ? SIGINT : SIGTERM);
 			if (slot == first || slot == 0)
 			{
 				PaxosAttempt attempt = paxos_execute_attempt();

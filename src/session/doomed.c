@@ -13,7 +13,7 @@
  * yet) and below the set's own slot (else its turn had come before), so the verdict
  * can only be "lost".  Otherwise the session is told that the outcome is unknown.
  *
- * Entries are one per process, by its number.  entry.pid, transaction, defines, row_locks, set and keys: paxos_queue_lock,
+ * Entries are one per process, by its number.  entry.pid, row_locks, set and keys: paxos_queue_lock,
  * written by the process itself; canceled_*: the same lock, written by the learner for any process; 'doom' is
  * written by the learner under the lock, and read by the
  * process without (it only ever rises while the process is registered).
@@ -21,8 +21,6 @@
  * A crash clears all of it, with the sessions.
  */
 #include "postgres.h"
-
-#include <signal.h>
 
 #include "access/xact.h"
 #include "miscadmin.h"
@@ -37,8 +35,6 @@
 #include "session/doomed.h"
 #include "session/row_handover.h"
 #include "session/late_cancel.h"
-#include "session/terminate.h"
-#include "session/wake.h"
 
 /* A set of more keys than this that has to make way is told "unknown". */
 #define ENTRY_KEYS 256
@@ -53,14 +49,12 @@
 typedef struct Entry
 {
 	int pid; /* 0: no transaction of ours */
-	LocalTransactionId transaction;
 	int canceled_pid;
 	px_usec canceled_us;            /* when the learner last saw that canceled_pid is in its way */
 	LocalTransactionId canceled_in; /* its transaction then */
 	LOCKTAG canceled_for;           /* and the lock that the learner needed */
 	LOCKMODE canceled_mode;
 	PaxosDoom doom;
-	bool defines;   /* it has changed definitions */
 	bool row_locks; /* it began with paxos.row_locks = cluster */
 	uint64 set;     /* of which it has sent parts, or 0 */
 	int n_keys;     /* -1: more than there is room for */
@@ -120,9 +114,7 @@ paxos_doomed_register(void)
 	registered_at = paxos_now_us();
 	LWLockAcquire(paxos_queue_lock, LW_EXCLUSIVE);
 	e->pid = MyProcPid;
-	e->transaction = PaxosMyTransaction();
 	e->doom = PAXOS_NOT_DOOMED;
-	e->defines = false;
 	e->row_locks = paxos_row_locks == PAXOS_LOCKS_CLUSTER;
 	e->set = 0;
 	e->n_keys = 0;
@@ -141,14 +133,6 @@ paxos_doomed_unregister(void)
 	my_entry()->pid = 0;
 	LWLockRelease(paxos_queue_lock);
 	pg_atomic_fetch_sub_u32(&doomed->n_registered, 1);
-}
-
-void
-paxos_doomed_defines(void)
-{
-	LWLockAcquire(paxos_queue_lock, LW_EXCLUSIVE);
-	my_entry()->defines = true;
-	LWLockRelease(paxos_queue_lock);
 }
 
 void
@@ -278,8 +262,7 @@ paxos_doomed_in_the_way(px_usec since)
 	Entry seen;
 
 	return seen_in_the_way(&seen, false) && seen.canceled_us >= since &&
-		   (seen.canceled_mode == NoLock || seen.canceled_for.locktag_type == LOCKTAG_TRANSACTION ||
-			holds_lock(&seen));
+		   (seen.canceled_for.locktag_type == LOCKTAG_TRANSACTION || holds_lock(&seen));
 }
 
 bool
@@ -336,6 +319,18 @@ bool
 paxos_doomed_anyone(void)
 {
 	return pg_atomic_read_u32(&doomed->n_registered) > (registered ? 1 : 0);
+}
+
+bool
+paxos_doomed_is_registered(const PGPROC *proc)
+{
+	bool result;
+
+	LWLockAcquire(paxos_queue_lock, LW_SHARED);
+	result = PaxosProcNumber(proc) < MaxBackends &&
+			 doomed->entries[PaxosProcNumber(proc)].pid == proc->pid;
+	LWLockRelease(paxos_queue_lock);
+	return result;
 }
 
 bool
@@ -420,29 +415,4 @@ paxos_doomed_has_sent(uint64 set)
 		found = doomed->entries[i].pid != 0 && doomed->entries[i].set == set;
 	LWLockRelease(paxos_queue_lock);
 	return found;
-}
-
-void
-paxos_doomed_end_definers(int signal_number)
-{
-	LOCKTAG no_lock = {0};
-	px_usec now = paxos_now_us();
-
-	for (int i = 0; i < MaxBackends; i++)
-	{
-		LocalTransactionId transaction;
-		int pid;
-
-		LWLockAcquire(paxos_queue_lock, LW_SHARED);
-		pid = doomed->entries[i].defines ? doomed->entries[i].pid : 0;
-		transaction = doomed->entries[i].transaction;
-		LWLockRelease(paxos_queue_lock);
-		if (pid == 0)
-			continue;
-		paxos_doom(i, pid, transaction, &no_lock, NoLock, now);
-		(void) kill(pid, signal_number);
-		if (signal_number == SIGTERM)
-			paxos_terminate_waits(pid);
-		paxos_idle_wake(pid); /* between two statements it does not hear the signal */
-	}
 }

@@ -31,9 +31,7 @@ extern px_usec paxos_doomed_registered_at(void);
 /* The learner has marked this session's transaction. */
 extern PaxosDoom paxos_is_doomed(void);
 
-/* This transaction changes definitions, and so holds rows of the catalogs; it has sent parts of the
- * set of this number. */
-extern void paxos_doomed_defines(void);
+/* This transaction has sent parts of the set of this number. */
 extern void paxos_doomed_sends(uint64 set);
 
 /* Has the learner recently found this process blocking it, and canceled it? */
@@ -87,6 +85,9 @@ extern void paxos_doomed_publish(const uint64 *keys, int n);
  * be in the way. */
 extern bool paxos_doomed_anyone(void);
 
+/* Is this process one of them? */
+extern bool paxos_doomed_is_registered(const PGPROC *proc);
+
 /* Has the transaction of this process called paxos_doomed_publish()? */
 extern bool paxos_doomed_has_published(const PGPROC *proc);
 
@@ -105,12 +106,6 @@ extern void paxos_doom(int number, int pid, LocalTransactionId transaction, cons
 
 /* Is there a transaction that has sent parts of this set? */
 extern bool paxos_doomed_has_sent(uint64 set);
-
-/*
- * Mark all transactions that change definitions, and send them this signal.  A row of the catalogs
- * has no lock that the learner could look for.
- */
-extern void paxos_doomed_end_definers(int signal_number);
 
 extern Size paxos_doomed_shmem_size(void);
 extern void paxos_doomed_shmem_init(void);

@@ -15,6 +15,10 @@
  * commit is PostgreSQL's, which may wait for a lock (ON COMMIT DELETE ROWS) or send messages to the client.
  * If a turn lasts too long, the holders of that lock are treated in the same way, and that client is disconnected.
  *
+ * Nor can the learner foresee the waits within PostgreSQL's DDL, above all for a catalog row, which any role can hold
+ * with a GRANT that grants nothing.  Its first such wait times out.  During the next, the holder is ended from here,
+ * whatever its role, unless the table is an internal one.  The learner stays in the queue meanwhile, so no other session gets the row first.
+ *
  * The NOTIFY lock is exempt, because the wait for it has a bound (writeset/notify.c).  Its holder is any committing
  * session of the server, and a cancel would end that session's wait for a synchronous standby.
  *
@@ -52,9 +56,11 @@
 #include "base/compat.h"
 #include "base/own_objects.h"
 #include "base/shmem.h"
+#include "session/doomed.h"
 #include "session/queue.h"
 #include "session/terminate.h"
 #include "session/unblock.h"
+#include "session/yield.h"
 #include "tables/table.h"
 
 /* A session that keeps blocking for this long is terminated.  One that has stopped for this long is forgotten. */
@@ -282,6 +288,46 @@ check_holders(const LockData *locks, const LockInstanceData *request, px_usec no
 	}
 }
 
+/* Who waits for a row has a lock on its tuple. */
+static bool
+waits_for_internal_table(const LockData *locks, const LockInstanceData *request)
+{
+	for (const LockInstanceData *lock = locks->locks; lock < locks->locks + locks->nelements;
+		 lock++)
+	{
+		LockTagType type = lock->locktag.locktag_type;
+
+		if (lock->pid == request->pid &&
+			(type == LOCKTAG_TUPLE || (type == LOCKTAG_RELATION && lock == request)) &&
+			get_rel_namespace(lock->locktag.locktag_field2) == paxos_own_schema())
+			return true;
+	}
+	return false;
+}
+
+/* A transaction with a write set may be waiting for the learner. */
+static bool
+may_block_internal_table(const PGPROC *proc)
+{
+	return !paxos_doomed_is_registered(proc) && is_trusted(proc->pid);
+}
+
+/* Other kinds of lock are held for a moment only. */
+static void
+clear_way_of_learner(const LockData *locks, const LockInstanceData *request, px_usec now)
+{
+	LockTagType type = request->locktag.locktag_type;
+	Blocker *wait;
+
+	if (type != LOCKTAG_TRANSACTION && type != LOCKTAG_TUPLE && type != LOCKTAG_OBJECT &&
+		type != LOCKTAG_RELATION)
+		return;
+	wait = remember(request->pid, InvalidLocalTransactionId, now);
+	wait->last_seen_us = now;
+	paxos_yield_spares = waits_for_internal_table(locks, request) ? may_block_internal_table : NULL;
+	paxos_signal_in_the_way_of(request, now > wait->first_seen_us + PATIENCE_US ? SIGTERM : SIGINT);
+}
+
 void
 paxos_unblock_internal_tables(bool was_blocked)
 {
@@ -289,6 +335,7 @@ paxos_unblock_internal_tables(bool was_blocked)
 	px_usec now = paxos_now_us();
 	LockData *locks;
 	int committer;
+	int learner;
 
 	if (now < due_us)
 		return;
@@ -298,7 +345,8 @@ paxos_unblock_internal_tables(bool was_blocked)
 	if (committer != 0 && paxos_stalled_client_drop(committer))
 		ereport(LOG, (errmsg("paxos: disconnecting the client of process %d, which blocks a commit",
 							 committer)));
-	if (!was_blocked && committer == 0 && !anyone_waits())
+	learner = (int) pg_atomic_read_u32(&paxos_shared->retrying_pid);
+	if (!was_blocked && committer == 0 && learner == 0 && !anyone_waits())
 		return;
 
 	StartTransactionCommand();
@@ -309,9 +357,12 @@ paxos_unblock_internal_tables(bool was_blocked)
 
 		if (keeps_writers_out(lock))
 			check_lock(lock, now);
-		if (committer != 0 && lock->pid == committer && lock->waitLockMode != NoLock &&
-			!is_notify_lock(&lock->locktag))
+		if (lock->waitLockMode == NoLock || is_notify_lock(&lock->locktag))
+			continue;
+		if (lock->pid == committer)
 			check_holders(locks, lock, now);
+		else if (lock->pid == learner)
+			clear_way_of_learner(locks, lock, now);
 	}
 	CommitTransactionCommand();
 }

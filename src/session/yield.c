@@ -18,7 +18,7 @@
  * be ended, a prepared transaction, makes an error of the surroundings: the slot
  * is tried again, with an alarm.
  *
- * Only the learner and parallel apply workers call this.  No state.
+ * The learner and parallel apply workers call this, and session/unblock.c on the learner's behalf.  No state.
  */
 #include "postgres.h"
 
@@ -107,10 +107,12 @@ paxos_yield_nap(PaxosPatience *p)
  * id of one that cannot be signalled (0 for a prepared transaction), or -1.
  */
 static int
-signal_in_the_way(const LOCKTAG *tag, LOCKMODE mode, TransactionId xid, int signal_number)
+signal_in_the_way(int waiter, const LOCKTAG *tag, LOCKMODE mode, TransactionId xid,
+				  int signal_number)
 {
 	px_usec now = paxos_now_us(); /* before the look: paxos_doomed_canceled_in_vain() */
-	bool bypass = tag->locktag_type == LOCKTAG_RELATION && paxos_bypass_request();
+	bool bypass =
+		waiter == MyProcPid && tag->locktag_type == LOCKTAG_RELATION && paxos_bypass_request();
 	LockData *data = GetLockStatusData();
 	int deaf = -1;
 
@@ -121,7 +123,8 @@ signal_in_the_way(const LOCKTAG *tag, LOCKMODE mode, TransactionId xid, int sign
 		PGPROC *proc;
 		int pid;
 
-		if (memcmp(&held->locktag, tag, sizeof(LOCKTAG)) != 0 || held->pid == MyProcPid)
+		if (memcmp(&held->locktag, tag, sizeof(LOCKTAG)) != 0 || held->pid == MyProcPid ||
+			held->pid == waiter)
 			continue;
 		if (bypass && (proc = BackendPidGetProc(held->pid)) != NULL)
 		{
@@ -169,6 +172,13 @@ signal_in_the_way(const LOCKTAG *tag, LOCKMODE mode, TransactionId xid, int sign
 	pfree(data->locks);
 	pfree(data);
 	return deaf;
+}
+
+void
+paxos_signal_in_the_way_of(const LockInstanceData *request, int signal_number)
+{
+	(void) signal_in_the_way(request->pid, &request->locktag, request->waitLockMode,
+							 InvalidTransactionId, signal_number);
 }
 
 /*
@@ -246,7 +256,7 @@ clear_the_way(LOCKTAG tag, LOCKMODE mode, TransactionId xid)
 
 		patient = !paxos_patience_over(&patience, (px_usec) wait_ms * 1000,
 									   (px_usec) paxos_yield_timeout_ms * 1000);
-		deaf = signal_in_the_way(&tag, mode, xid, patient ? SIGINT : SIGTERM);
+		deaf = signal_in_the_way(MyProcPid, &tag, mode, xid, patient ? SIGINT : SIGTERM);
 
 		if (!object)
 		{

@@ -35,7 +35,10 @@ extern void paxos_clear_row_locks(TupleTableSlot *row, LockTupleMode mode);
 /* Learner only: end the local transaction xid (the same way), and see it gone. */
 extern void paxos_end_transaction_in_the_way(TransactionId xid);
 
-/* In a parallel apply worker: is this process to be waited for, instead of ended? */
+/* In another process: signal those that keep the learner from getting the lock for which it waits. */
+extern void paxos_signal_in_the_way_of(const LockInstanceData *request, int signal_number);
+
+/* In a parallel apply worker, or in that process: is this process to be waited for, instead of ended? */
 extern bool (*paxos_yield_spares)(const PGPROC *proc);
 
 /* ---- learner ---- */

@@ -7,8 +7,8 @@
 #	  not
 #	a transaction with definitions depends on its tables' rows (checked_of_ddl) ("a row that the new
 #	  constraint forbids")
-#	a learner that waits in vain for a row of the catalogs ends who changes definitions
-#	  (paxos_doomed_end_definers) ("a GRANT beside an open one")
+#	a learner that waits in vain for a row of the catalogs has its holder ended
+#	  (clear_way_of_learner) ("a GRANT beside an open one")
 #	the number of a table that a savepoint took back is another's (forget_tables_made) ("only a
 #	  savepoint that is rolled back has definitions")
 #	what rows are known by is looked up again (paxos_capture_describe) ("rows of before a savepoint")
