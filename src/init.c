@@ -34,6 +34,7 @@
 #include "hooks/owner_rows.h"
 #include "hooks/read_consistency.h"
 #include "hooks/call_rewrite.h"
+#include "hooks/fixed_statement.h"
 #include "hooks/reserve.h"
 #include "hooks/row_version.h"
 #include "hooks/sequence_calls.h"
@@ -499,6 +500,7 @@ _PG_init(void)
 	/* first, so that its transaction callback is the last to run */
 	paxos_writeset_install_hooks();
 	paxos_index_entry_install_hooks();
+	paxos_fixed_statement_install_hooks();
 	paxos_sequence_install_hooks();
 	paxos_advisory_install();
 	paxos_commit_install();

@@ -466,4 +466,11 @@ paxos_have_free_procs(int n)
 #define PAXOS_ASSERT_ARGUMENTS const char *condition, const char *type, const char *file, int line
 #endif
 
+/* Of a ConstrCheck. */
+#if PG_VERSION_NUM >= 180000
+#define PaxosCheckIsEnforced(check) ((check)->ccenforced)
+#else
+#define PaxosCheckIsEnforced(check) true
+#endif
+
 #endif /* PAXOS_COMPAT_H */

@@ -37,6 +37,8 @@
 #include "locks/access_method.h"
 #include "locks/lock_key.h"
 #include "locks/transaction.h"
+#include "tables/fixed_rows.h"
+#include "tables/setting_use.h"
 
 PG_FUNCTION_INFO_V1(paxos_table_handler);
 
@@ -186,6 +188,7 @@ static void
 tuple_insert(Relation rel, TupleTableSlot *row, CommandId cid, int options, BulkInsertState bulk)
 {
 	lock_new_rows(rel, &row, 1);
+	paxos_fixed_rows_check(rel, &row, 1);
 	paxos_row_prepare(rel, row);
 	heap->tuple_insert(rel, row, cid, options, bulk);
 	report_change(rel, NULL, row);
@@ -196,6 +199,7 @@ multi_insert(Relation rel, TupleTableSlot **rows, int n, CommandId cid, int opti
 			 BulkInsertState bulk)
 {
 	lock_new_rows(rel, rows, n);
+	paxos_fixed_rows_check(rel, rows, n);
 	for (int i = 0; i < n; i++)
 		paxos_row_prepare(rel, rows[i]);
 	heap->multi_insert(rel, rows, n, cid, options, bulk);
@@ -212,6 +216,7 @@ tuple_insert_speculative(Relation rel, TupleTableSlot *row, CommandId cid, int o
 {
 	speculation_mark = paxos_row_locks_mark();
 	lock_new_rows(rel, &row, 1);
+	paxos_fixed_rows_check(rel, &row, 1);
 	paxos_row_prepare(rel, row);
 	heap->tuple_insert_speculative(rel, row, cid, options, bulk, token);
 }
@@ -281,6 +286,10 @@ index_fetch_tuple(IndexFetchTableData *scan, ItemPointer tid, Snapshot snapshot,
 	bool continues = *call_again;
 	bool found = heap->index_fetch_tuple(scan, tid, snapshot, row, call_again, all_dead);
 
+	/* The check of a deferred constraint begins so. */
+	if (snapshot == SnapshotSelf && scan->rel->trigdesc != NULL && !paxos_applying &&
+		INTERRUPTS_CAN_BE_PROCESSED())
+		paxos_fixed_rows_recheck(scan->rel);
 	if (!found || snapshot->snapshot_type != SNAPSHOT_DIRTY || continues ||
 		skips_duplicates != PaxosMyTransaction() || !INTERRUPTS_CAN_BE_PROCESSED())
 		return found;
@@ -324,6 +333,7 @@ tuple_update(Relation rel, ItemPointer tid, TupleTableSlot *row, CommandId cid, 
 	ItemPointerData before = *tid; /* 'tid' can point into 'row', which gets the new place */
 
 	(void) lock_stored_row(rel, tid, OPERATION_UPDATE, LockTupleNoKeyExclusive, row, LockWaitBlock);
+	paxos_fixed_rows_check(rel, &row, 1);
 	paxos_row_prepare(rel, row);
 	return finish_change(
 		heap->tuple_update(rel, tid, row, cid, snapshot, crosscheck, wait, failure, mode, indexes),
@@ -425,6 +435,7 @@ index_build_range_scan(Relation rel, Relation index, IndexInfo *info, bool allow
 {
 	PaxosIndexBuild build = {rel, callback, state};
 	bool hooked = paxos_index_build_hook != NULL;
+	int nest_level = paxos_fixed_rows_build(rel, index, info);
 	Relation outer = begin_heap_scan(rel);
 	volatile double n_rows = 0;
 
@@ -439,6 +450,7 @@ index_build_range_scan(Relation rel, Relation index, IndexInfo *info, bool allow
 		end_heap_scan(outer);
 	}
 	PG_END_TRY();
+	paxos_settings_restore(nest_level);
 	return n_rows;
 }
 
@@ -446,6 +458,7 @@ static void
 index_validate_scan(Relation rel, Relation index, IndexInfo *info, Snapshot snapshot,
 					struct ValidateIndexState *state)
 {
+	int nest_level = paxos_fixed_rows_build(rel, index, info);
 	Relation outer = begin_heap_scan(rel);
 
 	PG_TRY();
@@ -457,6 +470,7 @@ index_validate_scan(Relation rel, Relation index, IndexInfo *info, Snapshot snap
 		end_heap_scan(outer);
 	}
 	PG_END_TRY();
+	paxos_settings_restore(nest_level);
 }
 
 bool paxos_without_toast = false;

@@ -1,0 +1,296 @@
+/*
+ * setting_use.c
+ *	  The settings on which an immutable expression depends nevertheless.
+ *
+ * PostgreSQL declares quote_ident() and the output functions of bytea, floats and geometric types IMMUTABLE, and takes
+ * XML constructors to be so.  Extensions do the same with functions that print a row, such as hstore().  Functions that
+ * are not written in C have fixed settings of their own (hooks/index_function.c), unless they are inlined.
+ *
+ * No state.
+ */
+#include "postgres.h"
+
+#include "access/genam.h"
+#include "access/htup_details.h"
+#include "access/table.h"
+#include "access/transam.h"
+#include "catalog/pg_constraint.h"
+#include "catalog/pg_proc.h"
+#include "catalog/pg_type.h"
+#include "miscadmin.h"
+#include "nodes/nodeFuncs.h"
+#include "pgtime.h"
+#include "utils/builtins.h"
+#include "utils/bytea.h"
+#include "utils/float.h"
+#include "utils/fmgroids.h"
+#include "utils/guc.h"
+#include "utils/lsyscache.h"
+#include "utils/pg_locale.h"
+#include "utils/rel.h"
+#include "utils/syscache.h"
+#include "utils/xml.h"
+
+#include "tables/composite.h"
+#include "tables/function_rules.h"
+#include "tables/setting_use.h"
+
+/* ---- values ---- */
+
+/* In the order of the bits, with the values of base/worker_settings.c. */
+static const struct
+{
+	const char *name;
+	const char *value;
+} fixed[] = {{"extra_float_digits", "1"}, {"bytea_output", "hex"}, {"quote_all_identifiers", "off"},
+			 {"xmlbinary", "base64"},     {"DateStyle", "ISO"},    {"IntervalStyle", "postgres"},
+			 {"TimeZone", "UTC"},         {"lc_monetary", "C"}};
+
+static bool
+is_utc(void)
+{
+	long offset;
+
+	return pg_get_timezone_offset(session_timezone, &offset) && offset == 0;
+}
+
+int
+paxos_settings_differing(int settings)
+{
+	int differing = (extra_float_digits <= 0 ? PAXOS_USES_FLOAT_DIGITS : 0) |
+					(bytea_output != BYTEA_OUTPUT_HEX ? PAXOS_USES_BYTEA_OUTPUT : 0) |
+					(quote_all_identifiers ? PAXOS_USES_QUOTING : 0) |
+					(xmlbinary != XMLBINARY_BASE64 ? PAXOS_USES_XML_BINARY : 0);
+
+	if ((settings & ~PAXOS_USES_NOTATION) != 0)
+		differing |= (DateStyle != USE_ISO_DATES ? PAXOS_USES_DATE_STYLE : 0) |
+					 (IntervalStyle != INTSTYLE_POSTGRES ? PAXOS_USES_INTERVAL_STYLE : 0) |
+					 (!is_utc() ? PAXOS_USES_TIME_ZONE : 0) |
+					 (strcmp(locale_monetary, "C") != 0 ? PAXOS_USES_MONETARY : 0);
+	return settings & differing;
+}
+
+char *
+paxos_settings_advice(int differing)
+{
+	int i = 0;
+
+	while ((differing & (1 << i)) == 0)
+		i++;
+	return psprintf("SET %s = '%s'", fixed[i].name, fixed[i].value);
+}
+
+int
+paxos_settings_fix(int settings)
+{
+	int differing = paxos_settings_differing(settings);
+	int nest_level = differing != 0 ? NewGUCNestLevel() : 0;
+
+	for (int i = 0; differing >> i != 0; i++)
+	{
+		if ((differing & (1 << i)) != 0)
+			(void) set_config_option(fixed[i].name, fixed[i].value, PGC_USERSET, PGC_S_SESSION,
+									 GUC_ACTION_SAVE, true, ERROR, false);
+	}
+	return nest_level;
+}
+
+void
+paxos_settings_restore(int nest_level)
+{
+	if (nest_level != 0)
+		AtEOXact_GUC(true, nest_level);
+}
+
+/* ---- expressions ---- */
+
+static int
+of_base_type(Oid type)
+{
+	switch (type)
+	{
+		case BYTEAOID:
+			return PAXOS_USES_BYTEA_OUTPUT | PAXOS_USES_XML_BINARY;
+		case FLOAT4OID:
+		case FLOAT8OID:
+		case POINTOID:
+		case LSEGOID:
+		case LINEOID:
+		case BOXOID:
+		case PATHOID:
+		case POLYGONOID:
+		case CIRCLEOID:
+			return PAXOS_USES_FLOAT_DIGITS;
+		case DATEOID:
+		case TIMESTAMPOID:
+			return PAXOS_USES_DATE_STYLE;
+		case TIMESTAMPTZOID:
+			return PAXOS_USES_DATE_STYLE | PAXOS_USES_TIME_ZONE;
+		case INTERVALOID:
+			return PAXOS_USES_INTERVAL_STYLE;
+		case MONEYOID:
+			return PAXOS_USES_MONETARY;
+		case RECORDOID:
+		case RECORDARRAYOID:
+			return PAXOS_USES_ALL;
+		default:
+			/* The type of an extension, such as cube, can use the output functions of others. */
+			return type >= FirstNormalObjectId && get_typtype(type) == TYPTYPE_BASE &&
+						   !type_is_array(type)
+					   ? PAXOS_USES_FLOAT_DIGITS | PAXOS_USES_BYTEA_OUTPUT
+					   : 0;
+	}
+}
+
+/* Of converting the value of an expression to text. */
+static int
+of_output(Node *value)
+{
+	int settings = 0;
+	ListCell *lc;
+
+	check_stack_depth();
+	if (IsA(value, RowExpr) && ((RowExpr *) value)->row_typeid == RECORDOID)
+	{
+		foreach (lc, ((RowExpr *) value)->args)
+			settings |= of_output(lfirst(lc));
+		return settings;
+	}
+	foreach (lc, paxos_types_within(exprType(value)))
+		settings |= of_base_type(lfirst_oid(lc));
+	return settings;
+}
+
+static int
+of_call(Oid function, List *args)
+{
+	bool is_inlined = func_volatile(function) != PROVOLATILE_IMMUTABLE;
+	bool prints = get_func_rettype(function) == CSTRINGOID;
+	int settings = function == F_QUOTE_IDENT ? PAXOS_USES_QUOTING : 0;
+	bool prints_rows = false;
+	ListCell *lc;
+
+	if (function >= FirstNormalObjectId)
+	{
+		HeapTuple tuple = SearchSysCacheCopy1(PROCOID, ObjectIdGetDatum(function));
+		bool isnull;
+		Datum defaults = SysCacheGetAttr(PROCOID, tuple, Anum_pg_proc_proargdefaults, &isnull);
+
+		if (!isnull && list_length(args) < ((Form_pg_proc) GETSTRUCT(tuple))->pronargs)
+			settings |= paxos_settings_used(stringToNode(TextDatumGetCString(defaults)));
+
+		/* The rules for such a body allow no other dependence (tables/function_rules.c). */
+		if (is_inlined)
+			return settings | PAXOS_USES_QUOTING;
+		prints_rows = paxos_function_is_compiled(function);
+	}
+
+	/* PostgreSQL inlines quote_literal(), and || with an operand of any type, as a cast to text. */
+	foreach (lc, args)
+	{
+		if (is_inlined || prints || (prints_rows && type_is_rowtype(exprType(lfirst(lc)))))
+			settings |= of_output(lfirst(lc));
+	}
+	return settings;
+}
+
+typedef struct Search
+{
+	int settings;
+	bool in_domain; /* a constraint can convert to its own domain */
+} Search;
+
+static bool
+find_settings(Node *node, Search *search)
+{
+	int *settings = &search->settings;
+	ListCell *lc;
+
+	if (node == NULL)
+		return false;
+	if (IsA(node, FuncExpr))
+		*settings |= of_call(((FuncExpr *) node)->funcid, ((FuncExpr *) node)->args);
+	else if (IsA(node, OpExpr) || IsA(node, DistinctExpr) || IsA(node, NullIfExpr))
+		*settings |= of_call(get_opcode(((OpExpr *) node)->opno), ((OpExpr *) node)->args);
+	else if (IsA(node, CoerceViaIO))
+		*settings |= of_output((Node *) ((CoerceViaIO *) node)->arg);
+	else if (IsA(node, CoerceToDomain))
+		*settings |= search->in_domain ? PAXOS_USES_ALL : paxos_settings_of_domains(exprType(node));
+	else if (IsA(node, XmlExpr))
+	{
+		foreach (lc, list_concat_copy(((XmlExpr *) node)->named_args, ((XmlExpr *) node)->args))
+			*settings |= of_output(lfirst(lc));
+	}
+	return expression_tree_walker(node, find_settings, search);
+}
+
+static int
+of_tree(Node *expr, bool in_domain)
+{
+	Search search = {0, in_domain};
+
+	(void) find_settings(expr, &search);
+	return search.settings;
+}
+
+int
+paxos_settings_used(Node *expr)
+{
+	return of_tree(expr, false);
+}
+
+Node *
+paxos_index_tree(Relation index, AttrNumber column)
+{
+	bool isnull;
+	Datum tree = SysCacheGetAttr(INDEXRELID, index->rd_indextuple, column, &isnull);
+
+	return isnull ? NULL : stringToNode(TextDatumGetCString(tree));
+}
+
+int
+paxos_settings_of_index(Relation index)
+{
+	return paxos_settings_used(paxos_index_tree(index, Anum_pg_index_indexprs)) |
+		   paxos_settings_used(paxos_index_tree(index, Anum_pg_index_indpred));
+}
+
+static int
+of_domain(Oid domain)
+{
+	Relation catalog = table_open(ConstraintRelationId, AccessShareLock);
+	int settings = 0;
+	ScanKeyData key;
+	SysScanDesc scan;
+	HeapTuple tuple;
+
+	ScanKeyInit(&key, Anum_pg_constraint_contypid, BTEqualStrategyNumber, F_OIDEQ,
+				ObjectIdGetDatum(domain));
+	scan = systable_beginscan(catalog, ConstraintTypidIndexId, true, NULL, 1, &key);
+	while (HeapTupleIsValid(tuple = systable_getnext(scan)))
+	{
+		bool isnull;
+		Datum tree =
+			heap_getattr(tuple, Anum_pg_constraint_conbin, RelationGetDescr(catalog), &isnull);
+
+		if (!isnull)
+			settings |= of_tree(stringToNode(TextDatumGetCString(tree)), true);
+	}
+	systable_endscan(scan);
+	table_close(catalog, AccessShareLock);
+	return settings;
+}
+
+int
+paxos_settings_of_domains(Oid type)
+{
+	int settings = 0;
+	ListCell *lc;
+
+	foreach (lc, type >= FirstNormalObjectId ? paxos_types_within(type) : NIL)
+	{
+		if (get_typtype(lfirst_oid(lc)) == TYPTYPE_DOMAIN)
+			settings |= of_domain(lfirst_oid(lc));
+	}
+	return settings;
+}

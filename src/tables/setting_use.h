@@ -1,0 +1,44 @@
+/*
+ * setting_use.h
+ *	  The settings on which an immutable expression depends nevertheless (tables/setting_use.c).
+ */
+#ifndef PAXOS_TABLES_SETTING_USE_H
+#define PAXOS_TABLES_SETTING_USE_H
+
+#include "utils/relcache.h"
+
+/* Sets of settings.  These only choose between notations of the same value. */
+#define PAXOS_USES_FLOAT_DIGITS (1 << 0)
+#define PAXOS_USES_BYTEA_OUTPUT (1 << 1)
+#define PAXOS_USES_QUOTING (1 << 2)
+#define PAXOS_USES_XML_BINARY (1 << 3)
+#define PAXOS_USES_NOTATION ((1 << 4) - 1)
+
+/* And these also affect input, or arithmetic. */
+#define PAXOS_USES_DATE_STYLE (1 << 4)
+#define PAXOS_USES_INTERVAL_STYLE (1 << 5)
+#define PAXOS_USES_TIME_ZONE (1 << 6)
+#define PAXOS_USES_MONETARY (1 << 7)
+#define PAXOS_USES_ALL ((1 << 8) - 1)
+
+/* Of an expression as the catalogs have it.  It may use fewer. */
+extern int paxos_settings_used(Node *expr);
+
+/* Of the expressions and the predicate of an index, and of the constraints of all domains within a type. */
+extern int paxos_settings_of_index(Relation index);
+extern int paxos_settings_of_domains(Oid type);
+
+/* Those of a set that have another effect here than in a learner. */
+extern int paxos_settings_differing(int settings);
+
+/* A SET statement that corrects one of them. */
+extern char *paxos_settings_advice(int differing);
+
+/* Gives them the learner's values until paxos_settings_restore() is called with the result, or an error occurs. */
+extern int paxos_settings_fix(int settings);
+extern void paxos_settings_restore(int nest_level);
+
+/* A column of pg_index.  Unlike in the relation cache, it has not been simplified. */
+extern Node *paxos_index_tree(Relation index, AttrNumber column);
+
+#endif /* PAXOS_TABLES_SETTING_USE_H */
