@@ -256,7 +256,11 @@ paxos_ddl_run_statement(Node *stmt, const char *sql)
 
 	/* Only this makes the type cache forget whether the types that contain a changed row type can be compared. */
 	if (IsA(stmt, AlterTableStmt) || IsA(stmt, ViewStmt))
+	{
+		(void) GetCurrentCommandId(
+			true); /* or the message stays unprocessed if nothing has changed */
 		CacheInvalidateCatalog(OperatorClassRelationId);
+	}
 	CommandCounterIncrement();
 	paxos_origin_only_show(hidden);
 	paxos_array_types_leave_functions();
