@@ -126,14 +126,16 @@ paxos_domain_constraints(const ObjectAddress *object)
 }
 
 List *
-paxos_negators(Oid operator)
+paxos_operator_substitutes(Oid operator)
 {
-	List *chain = list_make1_oid(operator);
+	List *operators = list_make1_oid(operator);
 
-	for (Oid next = get_negator(operator); OidIsValid(next) && !list_member_oid(chain, next);
-		 next = get_negator(next))
-		chain = lappend_oid(chain, next);
-	return list_delete_first(chain);
+	/* The list grows on the way. */
+	for (int i = 0; i < list_length(operators); i++)
+		operators = list_concat_unique_oid(
+			operators, paxos_operator_partners(
+						   &(ObjectAddress){OperatorRelationId, list_nth_oid(operators, i), 0}));
+	return list_delete_first(operators);
 }
 
 List *
@@ -153,8 +155,8 @@ paxos_objects_involved(const List *used)
 		CHECK_FOR_INTERRUPTS();
 		if (object->classId == ProcedureRelationId || object->classId == OperatorRelationId)
 			objects = add_dependencies(objects, object);
-		if (object->classId == OperatorRelationId)
-			objects = add_new(objects, OperatorRelationId, get_negator(object->objectId));
+		foreach (lc, paxos_operator_partners(object))
+			objects = add_new(objects, OperatorRelationId, lfirst_oid(lc));
 		foreach (lc, paxos_domain_constraints(object))
 			objects = add_dependencies(objects, lfirst(lc));
 	}

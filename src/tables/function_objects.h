@@ -23,12 +23,12 @@ extern bool paxos_is_on_all_nodes(Oid class_id, Oid object_id);
 /* NIL unless the object is a domain. */
 extern List *paxos_domain_constraints(const ObjectAddress *object);
 
-/* The OIDs of the other operators that PostgreSQL can put in its place, to simplify NOT. */
-extern List *paxos_negators(Oid operator);
+/* The OIDs of the other operators that PostgreSQL can put in its place: commutators and negators, at any depth. */
+extern List *paxos_operator_substitutes(Oid operator);
 
 /*
  * These objects, the types within them, and the types, functions and operators in their signatures, default arguments and
- * constraints, at any depth, with their negators.  Without built-in objects, array types and multirange types.
+ * constraints, at any depth, with their commutators and negators.  Without built-in objects, array types and multirange types.
  */
 extern List *paxos_objects_involved(const List *used);
 

@@ -31,6 +31,7 @@
 #include "access/transam.h"
 #include "catalog/dependency.h"
 #include "catalog/namespace.h"
+#include "catalog/pg_cast.h"
 #include "catalog/pg_collation.h"
 #include "catalog/pg_depend.h"
 #include "catalog/pg_extension.h"
@@ -74,6 +75,7 @@
 #include "tables/mention.h"
 #include "tables/object.h"
 #include "tables/object_use.h"
+#include "tables/reparse.h"
 #include "tables/stored_tree.h"
 
 #define OPERATOR_CHARACTERS "+-*/<>=~!@#%^&|`?"
@@ -738,36 +740,38 @@ is_unsafe_call(Oid function, void *context)
 		   fail(v, psprintf("It calls %s, which is user-defined.", format_procedure(function)));
 }
 
-/* A negator is not named, and its function need not be the opposite of the operator's. */
+/* A commutator or negator is not named, and its function need have nothing to do with the operator's. */
 static bool
-has_unsafe_negator(Verification *v, Oid operator)
+has_unsafe_substitute(Verification *v, Oid operator)
 {
 	ListCell *lc;
 
-	foreach (lc, operator>= FirstNormalObjectId ? paxos_negators(operator) : NIL)
+	foreach (lc, operator>= FirstNormalObjectId ? paxos_operator_substitutes(operator) : NIL)
 	{
-		ObjectAddress negator = {OperatorRelationId, lfirst_oid(lc), 0};
-		Oid function = get_opcode(negator.objectId);
+		ObjectAddress substitute = {OperatorRelationId, lfirst_oid(lc), 0};
+		Oid function = get_opcode(substitute.objectId);
 		Verification inner = {.is_inlined = v->is_inlined};
 		List *arguments = NIL;
 		Oid *types;
 		int n;
 
-		if (!OidIsValid(function) || paxos_function_may_use(&negator, false))
+		if (!OidIsValid(function) || paxos_function_may_use(&substitute, false))
 			continue;
 		(void) get_func_signature(function, &types, &n);
 		for (int i = 0; i < n; i++)
 			arguments =
 				lappend(arguments, makeVar(1, (AttrNumber) (i + 1), types[i], -1, InvalidOid, 0));
-		if (!is_unsafe_object(&inner, OperatorRelationId, negator.objectId) &&
+		if (!is_unsafe_object(&inner, OperatorRelationId, substitute.objectId) &&
 			!is_unsafe_call(function, &inner))
-			inner.why = paxos_portable_trouble((Node *) makeFuncExpr(function, BOOLOID, arguments,
-																	 InvalidOid, InvalidOid,
-																	 COERCE_EXPLICIT_CALL),
-											   PAXOS_LIKE_SERVERS);
+			inner.why = paxos_portable_trouble(
+				(Node *) makeFuncExpr(function, get_func_rettype(function), arguments, InvalidOid,
+									  InvalidOid, COERCE_EXPLICIT_CALL),
+				PAXOS_LIKE_SERVERS);
 		if (inner.why != NULL)
-			return fail(v, psprintf("PostgreSQL can replace operator %s with its negator.  %s",
-									format_operator(operator), inner.why));
+			return fail(
+				v,
+				psprintf("PostgreSQL can replace operator %s with its commutator or negator.  %s",
+						 format_operator(operator), inner.why));
 		v->callees = list_concat_unique_oid(v->callees, inner.callees);
 	}
 	return false;
@@ -776,15 +780,15 @@ has_unsafe_negator(Verification *v, Oid operator)
 static bool
 is_unsafe_operator(Verification *v, Oid operator)
 {
-	return is_unsafe_object(v, OperatorRelationId, operator) || has_unsafe_negator(v, operator);
+	return is_unsafe_object(v, OperatorRelationId, operator) || has_unsafe_substitute(v, operator);
 }
 
 const char *
-paxos_negator_trouble(Oid operator, List ** callees)
+paxos_substitute_trouble(Oid operator, List ** callees)
 {
 	Verification v = {0};
 
-	(void) has_unsafe_negator(&v, operator);
+	(void) has_unsafe_substitute(&v, operator);
 	*callees = list_concat_unique_oid(*callees, v.callees);
 	return v.why;
 }
@@ -830,6 +834,24 @@ joins_fixed_output(const Node *node)
 		   has_fixed_output(exprType(lsecond(op->args)));
 }
 
+/* The operator || for text and another type casts its operand when it is executed. */
+static bool
+hides_cast(Node *node, Verification *v)
+{
+	Node *operand =
+		IsA(node, FuncExpr)
+			? paxos_argument_cast_to_text(((FuncExpr *) node)->funcid, ((FuncExpr *) node)->args)
+		: IsA(node, OpExpr)
+			? paxos_argument_cast_to_text(((OpExpr *) node)->opfuncid, ((OpExpr *) node)->args)
+			: NULL;
+	Oid cast =
+		operand != NULL ? get_cast_oid(getBaseType(exprType(operand)), TEXTOID, true) : InvalidOid;
+
+	return cast >= FirstNormalObjectId && !paxos_extension_trusted(CastRelationId, cast) &&
+		   fail(v, psprintf("It uses the cast from %s to text without spelling it out.",
+							format_type_be(exprType(operand))));
+}
+
 /* A function in C can check the constraints of the domains within its result, as populate_record() does. */
 static bool
 may_check_domain(Node *node, Verification *v)
@@ -862,7 +884,7 @@ is_unsafe_value(Node *node, Verification *v)
 
 	if (type != UNKNOWNOID && paxos_object_type_trouble(type) != NULL)
 		return fail(v, psprintf("It uses a value of type %s.", format_type_be(type)));
-	if (may_check_domain(node, v))
+	if (may_check_domain(node, v) || hides_cast(node, v))
 		return true;
 	if (is_read && !has_fixed_input(type))
 		return fail(v, psprintf("It converts text to type %s whenever it is executed.",
@@ -1192,7 +1214,7 @@ paxos_objects_trouble(const List *objects)
 		foreach (lc, paxos_domain_constraints(object))
 			why = why != NULL ? why : constraint_trouble(lfirst(lc), is_trusted);
 		if (why == NULL && object->classId == OperatorRelationId)
-			why = paxos_negator_trouble(object->objectId, &callees);
+			why = paxos_substitute_trouble(object->objectId, &callees);
 		if (!is_trusted && object->classId == ProcedureRelationId)
 			defaults = text_of(row_of(object->objectId), Anum_pg_proc_proargdefaults);
 		if (why == NULL && defaults != NULL)

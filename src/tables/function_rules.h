@@ -26,7 +26,7 @@ extern Oid paxos_installed_code(Oid class_id, Oid object_id);
 extern const char *paxos_function_trouble(Oid function, List **callees);
 
 /* The same for the operators that can take the place of this one. */
-extern const char *paxos_negator_trouble(Oid operator, List ** callees);
+extern const char *paxos_substitute_trouble(Oid operator, List ** callees);
 
 /* What to do about the trouble of a trusted function. */
 extern const char *paxos_trusted_function_hint(Oid function);

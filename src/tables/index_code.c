@@ -220,13 +220,13 @@ reach_installed(PaxosCodeUser *user, const ObjectAddress *object, Use use)
 	}
 }
 
-/* Their functions are not called by name, so paxos_negator_trouble() decides which of them are examined. */
+/* Their functions are not called by name, so paxos_substitute_trouble() decides which of them are examined. */
 static void
-reach_negators(PaxosCodeUser *user, Oid operator)
+reach_substitutes(PaxosCodeUser *user, Oid operator)
 {
 	ListCell *lc;
 
-	foreach (lc, paxos_negators(operator))
+	foreach (lc, paxos_operator_substitutes(operator))
 		reach(user, &(ObjectAddress){OperatorRelationId, lfirst_oid(lc), 0}, USE_INDIRECT);
 }
 
@@ -272,7 +272,7 @@ reach(PaxosCodeUser *user, const ObjectAddress *object, Use use)
 	if (object->classId == TypeRelationId)
 		reach_casts(user, object->objectId);
 	if (object->classId == OperatorRelationId)
-		reach_negators(user, object->objectId);
+		reach_substitutes(user, object->objectId);
 }
 
 static bool
@@ -578,7 +578,7 @@ is_installed_constraint(const FormData_pg_depend *d)
 
 static bool has_user(Oid class_id, Oid object_id, bool tables_only);
 
-/* It can also stand for an operator whose negator it is. */
+/* It can also stand for an operator whose commutator or negator it is. */
 static bool
 operator_has_user(Oid operator, bool tables_only)
 {
@@ -595,8 +595,8 @@ operator_has_user(Oid operator, bool tables_only)
 	{
 		const FormData_pg_operator *other = (Form_pg_operator) GETSTRUCT(tuple);
 
-		found = OidIsValid(other->oprnegate) &&
-				list_member_oid(paxos_negators(other->oid), operator) &&
+		found = (OidIsValid(other->oprnegate) || OidIsValid(other->oprcom)) &&
+				list_member_oid(paxos_operator_substitutes(other->oid), operator) &&
 				has_user(OperatorRelationId, other->oid, tables_only);
 	}
 	systable_endscan(scan);
@@ -683,7 +683,7 @@ check_inlining(const PaxosCodeUser *user, Oid function)
 
 /* Returns the functions that PostgreSQL can call instead of those of the operators in the user's expressions. */
 static List *
-check_negators(const PaxosCodeUser *user)
+check_substitutes(const PaxosCodeUser *user)
 {
 	List *functions = NIL;
 	ListCell *lc;
@@ -694,12 +694,12 @@ check_negators(const PaxosCodeUser *user)
 	{
 		const ObjectAddress *object = lfirst(lc);
 		const char *why = object->classId == OperatorRelationId
-							  ? paxos_negator_trouble(object->objectId, &functions)
+							  ? paxos_substitute_trouble(object->objectId, &functions)
 							  : NULL;
 
 		if (why != NULL)
 			refuse_function(user, get_opcode(object->objectId), why,
-							"Make a superuser the owner of the negator.");
+							"Make a superuser the owner of that operator.");
 	}
 	return functions;
 }
@@ -712,7 +712,7 @@ check_functions(const PaxosCodeUser *user)
 	Oid inlined = InvalidOid;
 	ListCell *lc;
 
-	functions = list_concat_unique_oid(functions, check_negators(user));
+	functions = list_concat_unique_oid(functions, check_substitutes(user));
 	for (int i = 0; i < list_length(user->installed); i++)
 	{
 		Oid function = list_nth_oid(user->installed, i);

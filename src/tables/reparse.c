@@ -483,9 +483,8 @@ append_cast(List *casts, Node *arg, Oid target, char method)
 	return casts;
 }
 
-/* These built-in functions are written in SQL, and cast an argument to text when they are executed.  NULL for others. */
-static Node *
-argument_cast_to_text(Oid function, const List *args)
+Node *
+paxos_argument_cast_to_text(Oid function, const List *args)
 {
 	if (function == F_TEXTANYCAT)
 		return lsecond(args);
@@ -515,9 +514,10 @@ find_casts(Node *node, void *context)
 		*casts = append_cast(*casts, (Node *) ((RelabelType *) node)->arg, exprType(node),
 							 COERCION_METHOD_BINARY);
 	else if (IsA(node, FuncExpr))
-		hidden = argument_cast_to_text(((FuncExpr *) node)->funcid, ((FuncExpr *) node)->args);
+		hidden =
+			paxos_argument_cast_to_text(((FuncExpr *) node)->funcid, ((FuncExpr *) node)->args);
 	else if (IsA(node, OpExpr))
-		hidden = argument_cast_to_text(((OpExpr *) node)->opfuncid, ((OpExpr *) node)->args);
+		hidden = paxos_argument_cast_to_text(((OpExpr *) node)->opfuncid, ((OpExpr *) node)->args);
 	if (hidden != NULL)
 		*casts = append_cast(*casts, hidden, TEXTOID, COERCION_METHOD_FUNCTION);
 	return expression_tree_walker(node, find_casts, context);

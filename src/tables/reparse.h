@@ -41,4 +41,7 @@ extern bool paxos_is_generation_expression(const ObjectAddress *part);
  */
 extern bool paxos_reparse_minds_columns(const ObjectAddress *part);
 
+/* Some built-in functions are written in SQL, and cast an argument to text when they are executed.  NULL for others. */
+extern Node *paxos_argument_cast_to_text(Oid function, const List *args);
+
 #endif /* PAXOS_TABLES_REPARSE_H */

@@ -8,6 +8,7 @@ use Test::More;
 my $c = PaxosCluster->new(nodes => 2);
 my ($n1) = $c->nodes;
 my %guest = (user => 'guest');
+$n1->sql('CREATE TYPE packed AS (x text); CREATE CAST (packed AS text) WITH FUNCTION pg_column_compression("any")');
 $n1->sql($_)
   for 'SELECT paxos_replicate_database()', 'CREATE ROLE guest LOGIN', 'GRANT CREATE ON SCHEMA public TO guest', 'CREATE EXTENSION hstore';
 
@@ -60,7 +61,10 @@ $n1->sql($_)
 $n1->fails('ALTER DOMAIN word ADD CHECK (given(VALUE))', '0A000', qr/given\(text\), which is user-defined/, q{an ordinary role's domain}, %guest);
 $n1->fails('ALTER DOMAIN title ADD CHECK (given(VALUE))', '0A000', qr/a session can have inlined/, q{a superuser's domain});
 
-# ---- negators ----
+# ---- operators ----
+
+$n1->sql($_, %guest) for 'CREATE TABLE z (v packed)', q{CREATE FUNCTION joined(v packed) RETURNS text IMMUTABLE RETURN ''::text || v};
+$n1->fails('CREATE INDEX ON z (joined(v))', '0A000', qr/cast from (?:public\.)?packed to text/, 'the cast within ||', %guest);
 
 sub operator
 {
@@ -80,10 +84,12 @@ $n1->sql($_) for q{CREATE FUNCTION trusted(v int) RETURNS bool IMMUTABLE LANGUAG
 $n1->fails('CREATE INDEX ON n (v) WHERE NOT (v ==@ 1)', '0A000', qr/unverified.*not written in SQL/s, 'a negator that does not qualify', %guest);
 for my $name (qw(=== ==^ ==%))
 {
-	$n1->fails(operator('!==', 'pg_try_advisory_lock', $name), '0A000', qr/with its negator.*not immutable/s, "a volatile negator for $name", %guest);
+	$n1->fails(operator('!==', 'pg_try_advisory_lock', $name), '0A000', qr/commutator or negator.*not immutable/s, "a volatile negator for $name", %guest);
 	$n1->fails(operator('!==', 'never', $name), '22012', qr/division by zero/, "one that the rows do not allow", %guest);
 	$n1->fails('SET paxos.ddl = tables; ' . operator('!==', 'int4eq', $name), '0A000', qr/negator/, 'a local one', %guest);
 }
+$n1->fails('CREATE OPERATOR %== (LEFTARG = int, RIGHTARG = int, FUNCTION = pg_try_advisory_lock, COMMUTATOR = ==%)',
+	'0A000', qr/commutator or negator.*not immutable/s, 'a volatile commutator', %guest);
 $n1->sql($_, %guest) for operator('!==', 'differs', '==='), 'INSERT INTO n VALUES (3)', operator('!=&', 'unverified', '==&'), 'INSERT INTO k VALUES (2)';
 is($c->same_everywhere('SELECT (SELECT count(*) FROM n) + count(*) FROM k', 'rows that need a negator'), 3, 'are applied');
 
