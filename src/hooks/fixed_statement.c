@@ -16,9 +16,11 @@
 #include "executor/executor.h"
 #include "tcop/utility.h"
 
+#include "base/stand_aside.h"
 #include "hooks/fixed_statement.h"
 #include "tables/fixed_rows.h"
 #include "tables/setting_use.h"
+#include "tables/table.h"
 
 typedef struct Running
 {
@@ -110,8 +112,11 @@ start(QueryDesc *query, int flags)
 static int
 fix_for_copy(const CopyStmt *stmt)
 {
-	Oid relid = RangeVarGetRelid(stmt->relation, NoLock, true);
-	Relation rel = OidIsValid(relid) ? try_table_open(relid, AccessShareLock) : NULL;
+	Oid relid =
+		paxos_extension_here() ? RangeVarGetRelid(stmt->relation, NoLock, true) : InvalidOid;
+	Relation rel = OidIsValid(relid) && paxos_table_id(relid) != 0
+					   ? try_table_open(relid, AccessShareLock)
+					   : NULL;
 	int settings;
 
 	if (rel == NULL)

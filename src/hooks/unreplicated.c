@@ -20,15 +20,19 @@
 #include "catalog/pg_extension.h"
 #include "catalog/pg_statistic.h"
 #include "catalog/pg_statistic_ext_data.h"
+#include "catalog/pg_type.h"
 #include "commands/comment.h"
 #include "commands/extension.h"
 #include "miscadmin.h"
+#include "nodes/makefuncs.h"
+#include "parser/parse_type.h"
 #include "tcop/utility.h"
 #include "utils/lsyscache.h"
 
 #include "base/settings.h"
 #include "ddl/object_statement.h"
 #include "hooks/unreplicated.h"
+#include "tables/object.h"
 #include "tables/object_name.h"
 #include "tables/table.h"
 
@@ -155,9 +159,30 @@ changes_lasting_privileges(const GrantStmt *stmt)
 	return false;
 }
 
+/* Its privileges are local, so this node alone would refuse the DDL that uses it.  PostgreSQL 17 gives it none of its own. */
+static void
+check_multiranges(const GrantStmt *stmt)
+{
+	ListCell *lc;
+
+	foreach (lc,
+			 stmt->objtype == OBJECT_TYPE && !stmt->is_grant && !superuser() ? stmt->objects : NIL)
+	{
+		Oid type = LookupTypeNameOid(NULL, makeTypeNameFromNameList(lfirst(lc)), true);
+
+		if (OidIsValid(type) && type_is_multirange(type) &&
+			paxos_object_id(TypeRelationId, get_multirange_range(type)) != 0)
+			ereport(ERROR, (errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+							errmsg("cannot set privileges of multirange types"),
+							errhint("Set the privileges of the range type instead.")));
+	}
+}
+
 bool
 paxos_unreplicated_check(Node *stmt)
 {
+	if (IsA(stmt, GrantStmt))
+		check_multiranges((GrantStmt *) stmt);
 	if (GetCommandLogLevel(stmt) != LOGSTMT_DDL || !paxos_replicates_all_ddl())
 		return false;
 	for (int i = 0; i < lengthof(rejected); i++)

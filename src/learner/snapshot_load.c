@@ -684,6 +684,7 @@ load(const PaxosMember *from, PaxosSourceState *state, MemoryContext cxt)
 
 	PushActiveSnapshot(GetTransactionSnapshot());
 	paxos_applying = true;
+	pg_atomic_write_u32(&paxos_shared->loading_pid, MyProcPid);
 	nest_level = begin_settings();
 
 	/* The definitions of a replicated database use no local cast. */
@@ -794,6 +795,7 @@ load(const PaxosMember *from, PaxosSourceState *state, MemoryContext cxt)
 	paxos_commit_locally();
 	CommitTransactionCommand();
 	paxos_applying = false;
+	pg_atomic_write_u32(&paxos_shared->loading_pid, 0);
 	MemoryContextSwitchTo(cxt);
 }
 

@@ -39,6 +39,7 @@ paxos_learner_clean_up(void)
 	paxos_applying = paxos_applying_ahead = false;
 	LockTimeout = 0;
 	pg_atomic_write_u32(&paxos_shared->retrying_pid, 0);
+	pg_atomic_write_u32(&paxos_shared->loading_pid, 0);
 	LWLockReleaseAll();
 	AbortCurrentTransaction();
 	paxos_execute_abort();

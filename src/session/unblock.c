@@ -17,7 +17,8 @@
  *
  * Nor can the learner foresee the waits within PostgreSQL's DDL, above all for a catalog row, which any role can hold
  * with a GRANT that grants nothing.  Its first such wait times out.  During the next, the holder is ended from here,
- * whatever its role, unless the table is an internal one.  The learner stays in the queue meanwhile, so no other session gets the row first.
+ * whatever its role, unless the table is an internal one.  The learner stays in the queue meanwhile, so no other session
+ * gets the row first.  While it loads a snapshot, only ordinary roles are ended.  Sessions of other databases never are.
  *
  * The NOTIFY lock is exempt, because the wait for it has a bound (writeset/notify.c).  Its holder is any committing
  * session of the server, and a cancel would end that session's wait for a synchronous standby.
@@ -305,16 +306,24 @@ waits_for_internal_table(const LockData *locks, const LockInstanceData *request)
 	return false;
 }
 
+static bool
+is_in_other_database(const PGPROC *proc)
+{
+	return proc->databaseId != MyDatabaseId;
+}
+
 /* A transaction with a write set may be waiting for the learner. */
 static bool
-may_block_internal_table(const PGPROC *proc)
+is_trusted_to_block(const PGPROC *proc)
 {
-	return !paxos_doomed_is_registered(proc) && is_trusted(proc->pid);
+	return is_in_other_database(proc) ||
+		   (!paxos_doomed_is_registered(proc) && is_trusted(proc->pid));
 }
 
 /* Other kinds of lock are held for a moment only. */
 static void
-clear_way_of_learner(const LockData *locks, const LockInstanceData *request, px_usec now)
+clear_way_of_learner(const LockData *locks, const LockInstanceData *request, bool loads,
+					 px_usec now)
 {
 	LockTagType type = request->locktag.locktag_type;
 	Blocker *wait;
@@ -324,7 +333,8 @@ clear_way_of_learner(const LockData *locks, const LockInstanceData *request, px_
 		return;
 	wait = remember(request->pid, InvalidLocalTransactionId, now);
 	wait->last_seen_us = now;
-	paxos_yield_spares = waits_for_internal_table(locks, request) ? may_block_internal_table : NULL;
+	paxos_yield_spares = loads || waits_for_internal_table(locks, request) ? is_trusted_to_block
+																		   : is_in_other_database;
 	paxos_signal_in_the_way_of(request, now > wait->first_seen_us + PATIENCE_US ? SIGTERM : SIGINT);
 }
 
@@ -336,6 +346,7 @@ paxos_unblock_internal_tables(bool was_blocked)
 	LockData *locks;
 	int committer;
 	int learner;
+	int loader;
 
 	if (now < due_us)
 		return;
@@ -345,7 +356,8 @@ paxos_unblock_internal_tables(bool was_blocked)
 	if (committer != 0 && paxos_stalled_client_drop(committer))
 		ereport(LOG, (errmsg("paxos: disconnecting the client of process %d, which blocks a commit",
 							 committer)));
-	learner = (int) pg_atomic_read_u32(&paxos_shared->retrying_pid);
+	loader = (int) pg_atomic_read_u32(&paxos_shared->loading_pid);
+	learner = loader != 0 ? loader : (int) pg_atomic_read_u32(&paxos_shared->retrying_pid);
 	if (!was_blocked && committer == 0 && learner == 0 && !anyone_waits())
 		return;
 
@@ -362,7 +374,7 @@ paxos_unblock_internal_tables(bool was_blocked)
 		if (lock->pid == committer)
 			check_holders(locks, lock, now);
 		else if (lock->pid == learner)
-			clear_way_of_learner(locks, lock, now);
+			clear_way_of_learner(locks, lock, loader != 0, now);
 	}
 	CommitTransactionCommand();
 }

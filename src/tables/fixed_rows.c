@@ -57,6 +57,7 @@ typedef struct Uses
 	int of_indexes;
 	int of_deferrable; /* the part of that which deferrable constraints use */
 	int of_conditions;
+	bool casts_to_domain; /* an index does, whose constraints depend on settings */
 	bool has_own_objects; /* types and functions can change without an invalidation of the table */
 	uint64 known_at;      /* values of 'invalidations' */
 	uint64 indexes_good_at;
@@ -163,7 +164,7 @@ find_conditions(Relation rel, List **conditions)
 	for (int i = 0; desc->constr != NULL && i < desc->constr->num_check; i++)
 	{
 		const ConstrCheck *check = &desc->constr->check[i];
-		Node *expr = stringToNode(check->ccbin);
+		Node *expr = PaxosExpandGenerated(stringToNode(check->ccbin), rel);
 
 		if ((used = paxos_settings_used(expr)) == 0 || !PaxosCheckIsEnforced(check) ||
 			paxos_check_is_origin_only(check))
@@ -222,6 +223,14 @@ uses_own_objects(Node *node, void *context)
 			expression_tree_walker(node, uses_own_objects, context));
 }
 
+static bool
+casts_to_domain_with_settings(Node *node, void *context)
+{
+	return node != NULL &&
+		   ((IsA(node, CoerceToDomain) && paxos_settings_of_domains(exprType(node)) != 0) ||
+			expression_tree_walker(node, casts_to_domain_with_settings, context));
+}
+
 static Uses
 examine(Relation rel)
 {
@@ -237,13 +246,14 @@ examine(Relation rel)
 	{
 		Relation index = index_open(lfirst_oid(lc), AccessShareLock);
 		int used = uses.is_examined ? paxos_settings_of_index(index) : 0;
+		Node *trees = (Node *) list_make2(paxos_index_tree(index, Anum_pg_index_indexprs),
+										  paxos_index_tree(index, Anum_pg_index_indpred));
 
 		paxos_guard_range_differences(rel, index);
 		uses.of_indexes |= used;
 		uses.of_deferrable |= index->rd_index->indimmediate ? 0 : used;
-		uses.has_own_objects |=
-			uses_own_objects(paxos_index_tree(index, Anum_pg_index_indexprs), NULL) ||
-			uses_own_objects(paxos_index_tree(index, Anum_pg_index_indpred), NULL);
+		uses.has_own_objects |= uses_own_objects(trees, NULL);
+		uses.casts_to_domain |= used != 0 && casts_to_domain_with_settings(trees, NULL);
 		index_close(index, AccessShareLock);
 	}
 	for (int i = 0; i < RelationGetDescr(rel)->natts; i++)
@@ -323,6 +333,7 @@ correct_cached_indexes(Relation rel, Uses *uses)
 {
 	uint64 before = invalidations;
 	bool good = true;
+	bool stays_cached = true;
 	int nest_level;
 	ListCell *lc;
 
@@ -339,10 +350,14 @@ correct_cached_indexes(Relation rel, Uses *uses)
 				index->rd_indexprs = index->rd_indpred = NIL;
 			good &= is_cached_well(index);
 		}
+
+		/* A predicate that is always true is cached as none, and so is simplified again at each use. */
+		if (index->rd_indpred == NIL && paxos_index_tree(index, Anum_pg_index_indpred) != NULL)
+			stays_cached = false;
 		index_close(index, AccessShareLock);
 	}
 	paxos_settings_restore(nest_level);
-	uses->indexes_good_at = good ? before : 0;
+	uses->indexes_good_at = good && stays_cached ? before : 0;
 	remember(uses, before);
 	return good;
 }
@@ -514,6 +529,14 @@ paxos_fixed_rows_check(Relation rel, TupleTableSlot **rows, int n)
 		check_conditions(rel, rows[i], uses.of_conditions);
 	if (uses.of_indexes == 0)
 		return;
+
+	/* The statement may already have copied the constraints from the type cache. */
+	if (uses.casts_to_domain)
+		ereport(ERROR, (errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+						errmsg("an index of consensus table \"%s\" depends on a setting",
+							   RelationGetRelationName(rel)),
+						errdetail("It casts to a domain whose constraints depend on one."),
+						errhint("Use the base type of the domain in the index.")));
 	if (n > 1)
 		check_trigger_conditions(rel);
 	require_settings(rel, &uses, uses.of_indexes);

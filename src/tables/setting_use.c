@@ -42,9 +42,10 @@ static const struct
 {
 	const char *name;
 	const char *value;
-} fixed[] = {{"extra_float_digits", "1"}, {"bytea_output", "hex"}, {"quote_all_identifiers", "off"},
-			 {"xmlbinary", "base64"},     {"DateStyle", "ISO"},    {"IntervalStyle", "postgres"},
-			 {"TimeZone", "UTC"},         {"lc_monetary", "C"}};
+} fixed[] = {
+	{"extra_float_digits", "1"}, {"bytea_output", "hex"}, {"quote_all_identifiers", "off"},
+	{"xmlbinary", "base64"},     {"DateStyle", "ISO"},    {"IntervalStyle", "postgres"},
+	{"TimeZone", "UTC"},         {"lc_monetary", "C"},    {"timezone_abbreviations", "Default"}};
 
 static bool
 is_utc(void)
@@ -67,6 +68,9 @@ paxos_settings_differing(int settings)
 					 (IntervalStyle != INTSTYLE_POSTGRES ? PAXOS_USES_INTERVAL_STYLE : 0) |
 					 (!is_utc() ? PAXOS_USES_TIME_ZONE : 0) |
 					 (strcmp(locale_monetary, "C") != 0 ? PAXOS_USES_MONETARY : 0);
+	if ((settings & PAXOS_USES_ABBREVIATIONS) != 0 &&
+		strcmp(GetConfigOption("timezone_abbreviations", false, false), "Default") != 0)
+		differing |= PAXOS_USES_ABBREVIATIONS;
 	return settings & differing;
 }
 
@@ -161,6 +165,20 @@ of_output(Node *value)
 	return settings;
 }
 
+/* Every set of abbreviations has UTC. */
+static bool
+looks_up_time_zone(Oid function, List *args)
+{
+	const Const *zone;
+
+	if (function != F_TIMEZONE_TEXT_TIMESTAMP && function != F_TIMEZONE_TEXT_TIMESTAMPTZ &&
+		function != F_DATE_TRUNC_TEXT_TIMESTAMPTZ_TEXT)
+		return false;
+	zone = function == F_DATE_TRUNC_TEXT_TIMESTAMPTZ_TEXT ? llast(args) : linitial(args);
+	return !IsA(zone, Const) ||
+		   (!zone->constisnull && pg_strcasecmp(TextDatumGetCString(zone->constvalue), "UTC") != 0);
+}
+
 static int
 of_call(Oid function, List *args)
 {
@@ -170,6 +188,8 @@ of_call(Oid function, List *args)
 	bool prints_rows = false;
 	ListCell *lc;
 
+	if (looks_up_time_zone(function, args))
+		return PAXOS_USES_ABBREVIATIONS;
 	if (function >= FirstNormalObjectId)
 	{
 		HeapTuple tuple = SearchSysCacheCopy1(PROCOID, ObjectIdGetDatum(function));
@@ -181,7 +201,7 @@ of_call(Oid function, List *args)
 
 		/* The rules for such a body allow no other dependence (tables/function_rules.c). */
 		if (is_inlined)
-			return settings | PAXOS_USES_QUOTING;
+			return settings | PAXOS_USES_QUOTING | PAXOS_USES_ABBREVIATIONS;
 		prints_rows = paxos_function_is_compiled(function);
 	}
 
@@ -221,6 +241,13 @@ find_settings(Node *node, Search *search)
 		foreach (lc, list_concat_copy(((XmlExpr *) node)->named_args, ((XmlExpr *) node)->args))
 			*settings |= of_output(lfirst(lc));
 	}
+#if PG_VERSION_NUM >= 160000
+	else if (IsA(node, JsonConstructorExpr))
+	{
+		foreach (lc, ((JsonConstructorExpr *) node)->args)
+			*settings |= of_output(lfirst(lc));
+	}
+#endif
 	return expression_tree_walker(node, find_settings, search);
 }
 

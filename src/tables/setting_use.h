@@ -19,7 +19,8 @@
 #define PAXOS_USES_INTERVAL_STYLE (1 << 5)
 #define PAXOS_USES_TIME_ZONE (1 << 6)
 #define PAXOS_USES_MONETARY (1 << 7)
-#define PAXOS_USES_ALL ((1 << 8) - 1)
+#define PAXOS_USES_ABBREVIATIONS (1 << 8)
+#define PAXOS_USES_ALL ((1 << 9) - 1)
 
 /* Of an expression as the catalogs have it.  It may use fewer. */
 extern int paxos_settings_used(Node *expr);

@@ -34,6 +34,12 @@ CREATE TABLE parted (b bytea) PARTITION BY LIST (length(b::text));
 CREATE TABLE one PARTITION OF parted FOR VALUES IN (1);
 CREATE TABLE four PARTITION OF parted FOR VALUES IN (4);
 CREATE TABLE deferred (b bytea, EXCLUDE ((b::text) WITH =) INITIALLY DEFERRED);
+CREATE TABLE converted (v int);
+CREATE INDEX ON converted ((v::small));
+CREATE TABLE partial (v int);
+CREATE INDEX ON partial ((1 / v)) WHERE length('\x41'::bytea::text) = 4;
+CREATE TABLE zoned (at timestamp, z text);
+CREATE INDEX ON zoned ((at AT TIME ZONE z));
 CREATE TABLE marked (at timestamptz);
 CREATE INDEX ON marked ((xmlelement(name a, at)::text));
 CREATE FUNCTION escapes() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN SET bytea_output = escape; RETURN NEW; END';
@@ -80,6 +86,11 @@ refused("$escape SELECT 2::small; RESET bytea_output; INSERT INTO checked (a) VA
 is($n1->sql("$escape INSERT INTO parted VALUES ('A') RETURNING tableoid::regclass", %app), 'four', 'a partition key');
 refused("$escape INSERT INTO deferred VALUES ('A'), ('A')", qr/0A000/, 'a deferred constraint');
 refused("SET TimeZone = 'Asia/Tokyo'; INSERT INTO marked VALUES (now())", qr/0A000.*SET TimeZone/s, 'a time zone is not replaced');
+refused("SET timezone_abbreviations = 'Australia'; INSERT INTO zoned VALUES ('2020-01-01', 'SAT')",
+	qr/0A000.*SET timezone_abbreviations/s, '... nor are its abbreviations');
+refused("$escape SELECT 2::small; RESET bytea_output; INSERT INTO converted VALUES (2)", qr/0A000/, 'a cast to such a domain');
+refused("INSERT INTO partial VALUES (1); $escape SELECT FROM partial; RESET bytea_output; INSERT INTO partial VALUES (0)",
+	qr/22012/, 'a predicate that is always true');
 for (
 	[ "INSERT INTO direct VALUES ('A')",      'direct',  qr/0A000.*SET bytea_output/s ],
 	[ "INSERT INTO checked (b) VALUES ('A')", 'checked', qr/23514.*settings of this session/ ],
@@ -108,6 +119,16 @@ $n1->sql('DROP TABLE direct', %app);
 is($n2->sql_after_barrier("SELECT to_regclass('direct')"), '', 'a local GRANT does not hold up DDL');
 like($holder->query('COMMIT'), qr/40001/, 'its transaction is aborted');
 $holder->close;
+
+$n1->sql('CREATE VIEW seen AS SELECT FROM zoned', %app);
+$n2->sql_after_barrier('SELECT');
+$holder = $n2->session(%app);
+$holder->query($_) for 'BEGIN', 'GRANT USAGE ON TYPE seen TO PUBLIC';
+$n2->sql('SELECT paxos_resync()');
+ok($n2->poll_sql(q{SELECT state = 'loaded' FROM paxos.snapshot_progress}), 'nor a snapshot');
+$holder->close;
+
+$n2->fails('REVOKE USAGE ON TYPE ratio_multirange FROM PUBLIC', '0A000', qr/multirange/, 'nor can a role take a privilege from one node', %app);
 
 PaxosSchema::same_after_snapshot($c);
 $c->await_equal;
