@@ -173,7 +173,9 @@ static const Setting settings[] = {
 	{"jit", NODES, "off"},
 	{"constraint_exclusion", NODES | DATA,
 	 "off"}, /* the planner would call functions of CHECK constraints */
-	{"plan_cache_mode", ASKED, "force_generic_plan"}, /* they have no plan worth a thought */
+
+	/* Peers have no plan worth a thought.  A custom plan simplifies a function's body in another way, and can fail in another. */
+	{"plan_cache_mode", ASKED | FUNCTIONS, "force_generic_plan"},
 	{"force_parallel_mode", WORKERS, "off"},
 	{"debug_parallel_query", WORKERS, "off"},
 	{"max_parallel_workers_per_gather", WORKERS, "0"},
