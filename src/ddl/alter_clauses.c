@@ -449,15 +449,20 @@ deparse_column(PaxosAlter *s, StringInfo out, Relation copy, const char *name, S
 	if (has_sequence || (expr != NULL && contain_volatile_functions(expr)) ||
 		paxos_column_is_origin_only(RelationGetDescr(copy), attnum) ||
 		paxos_type_is_origin_only(att->atttypid) || paxos_converts_to_origin_only(expr))
+	{
 		s->op.flags |= PAXOS_DDL_EMPTY;
+
+		/* PostgreSQL does not see the constraints of a domain, and would evaluate the default even without rows. */
+		if (!has_sequence && paxos_converts_to_origin_only(expr))
+			instead = "NULL";
+	}
 	else if (expr != NULL && (contain_mutable_functions(expr) || calls_own(expr, NULL) ||
 							  paxos_portable_trouble(expr, PAXOS_ANY_SERVERS) != NULL))
-	{
 		instead = value_now(copy, attnum, expr);
+	if (instead != NULL)
 		appendStringInfo(more, "; ALTER TABLE %s ALTER COLUMN %s %s%s", paxos_alter_qualified(s),
 						 quote_identifier(name), of_type ? "DROP DEFAULT" : "SET DEFAULT ",
 						 of_type ? "" : deparse_default(copy, expr));
-	}
 	paxos_deparse_column(out, copy, attnum, false, instead);
 	if (att->attstorage != get_typstorage(att->atttypid))
 		appendStringInfo(more, "; ALTER TABLE %s ALTER COLUMN %s SET STORAGE %s",

@@ -56,6 +56,7 @@
 #include "writeset/capture.h"
 #include "writeset/hold_tables.h"
 #include "writeset/propose.h"
+#include "writeset/referred.h"
 #include "writeset/session_row.h"
 
 bool paxos_ddl_in_transaction = false;
@@ -217,6 +218,7 @@ paxos_ddl_define(const PaxosDdlOp *op, px_usec *waited_us)
 	sessions = paxos_session_ddl_begin(op);
 	if (!lock_objects(op))
 		return false;
+	paxos_define_check_types(set);
 	add_steps(set, op);
 	if (paxos_ddl_is_heavy(op))
 		paxos_writeset_is_heavy();

@@ -12,6 +12,7 @@
  * writeset/referred.c).
  *
  * The same goes for the row types that it can reach, whose attributes decide whether their values can be compared.
+ * And for the domains, whose constraints decide where they may be used.
  *
  * The opposite order, in which a definition is stored first, is the business of apply/loadable.c.
  *
@@ -27,6 +28,7 @@
 #include "catalog/namespace.h"
 #include "catalog/pg_cast.h"
 #include "catalog/pg_class.h"
+#include "catalog/pg_constraint.h"
 #include "catalog/pg_depend.h"
 #include "catalog/pg_operator.h"
 #include "catalog/pg_policy.h"
@@ -286,9 +288,13 @@ reachable_from(const PaxosDdlOp *op, ObjectAddresses *known)
 		ScanKeyData key[2];
 		SysScanDesc scan;
 		HeapTuple tuple;
+		ListCell *lc;
 
 		if (object->classId == TypeRelationId)
 			reached = reach(reached, known, RelationRelationId, get_typ_typrelid(object->objectId));
+		foreach (lc, paxos_domain_constraints(object))
+			reached = reach(reached, known, ConstraintRelationId,
+							((ObjectAddress *) lfirst(lc))->objectId);
 		ScanKeyInit(&key[0], Anum_pg_depend_classid, BTEqualStrategyNumber, F_OIDEQ,
 					ObjectIdGetDatum(object->classId));
 		ScanKeyInit(&key[1], Anum_pg_depend_objid, BTEqualStrategyNumber, F_OIDEQ,
@@ -345,10 +351,10 @@ casts_of(const PaxosDdlOp *op)
 	return casts;
 }
 
-/* ---- row types ---- */
+/* ---- row types and domains ---- */
 
 static List *
-row_types_of(const PaxosDdlOp *op)
+changeable_types_of(const PaxosDdlOp *op)
 {
 	List *types = NIL;
 	ListCell *lc;
@@ -357,7 +363,8 @@ row_types_of(const PaxosDdlOp *op)
 	{
 		ObjectAddress *object = lfirst(lc);
 
-		if (object->classId == TypeRelationId && OidIsValid(get_typ_typrelid(object->objectId)))
+		if (object->classId == TypeRelationId && (OidIsValid(get_typ_typrelid(object->objectId)) ||
+												  get_typtype(object->objectId) == TYPTYPE_DOMAIN))
 			types = lappend(types, object);
 	}
 	return types;
@@ -449,6 +456,6 @@ paxos_resolution_last_change(const PaxosDdlOp *op)
 	if (!has_expressions(op))
 		return 0;
 	objects = list_concat(casts_of(op), overloads_mentioned(op->sql));
-	return later(paxos_last_change_of(list_concat(objects, row_types_of(op))),
+	return later(paxos_last_change_of(list_concat(objects, changeable_types_of(op))),
 				 paxos_table_altered(PAXOS_EXTENSIONS_CHANGED_IN));
 }

@@ -20,6 +20,7 @@
 #include "tables/index_code.h"
 #include "tables/number.h"
 #include "tables/object.h"
+#include "tables/object_use.h"
 #include "tables/resolution.h"
 #include "tables/table.h"
 #include "writeset/capture.h"
@@ -91,6 +92,56 @@ refer_to_all(Referred *all, int *n, const PaxosDdlOp *op)
 		refer(all, n, false, op->object_ids[i], op->objects_altered[i]);
 }
 
+/* A table that uses a type within another one has taken no lock on it.  Other nodes would find the step outdated. */
+static bool
+has_new_table(const PaxosDdlOp *op)
+{
+	ObjectAddress type;
+	int64 altered;
+	ListCell *lc;
+
+	if (op->kind != PAXOS_DDL_ALTER_OBJECT || (op->flags & PAXOS_DDL_VALUES) == 0 ||
+		!paxos_object_of_id(op->object_ids[0], &type, &altered))
+		return false;
+	foreach (lc, paxos_object_tables(&type))
+	{
+		int64 id = *(int64 *) lfirst(lc);
+		bool is_known = paxos_number_is_open(id) || paxos_number_is_open(paxos_table_altered(id));
+
+		for (int i = 0; i < op->n_tables; i++)
+			is_known = is_known || op->table_ids[i] == id;
+		if (!is_known)
+			return true;
+	}
+	return false;
+}
+
+static void
+report_conflict(void)
+{
+	ereport(ERROR,
+			(errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
+			 errmsg("could not serialize access due to a concurrent change on another "
+					"node"),
+			 errdetail("It has changed an object that the DDL of this transaction refers to."),
+			 errhint("The transaction might succeed if retried.")));
+}
+
+void
+paxos_define_check_types(const PaxosCapture *set)
+{
+	int64 defined = PaxosTableId(paxos_queue_defined(), 0);
+
+	for (int i = 0; i < set->n_steps; i++)
+	{
+		const PaxosCaptureStep *s = &set->steps[i];
+
+		if ((s->name_parts == NULL || defined >= s->name_parts->unseen) &&
+			has_new_table(&s->step.ddl))
+			report_conflict();
+	}
+}
+
 void
 paxos_define_check(const PaxosCapture *set)
 {
@@ -131,10 +182,6 @@ paxos_define_check(const PaxosCapture *set)
 				  paxos_resolution_last_change(&s->step.ddl) >= s->name_parts->unseen;
 	}
 	if (changed || !paxos_loadable_still() || paxos_code_changed_concurrently())
-		ereport(ERROR,
-				(errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
-				 errmsg("could not serialize access due to a concurrent change on another "
-						"node"),
-				 errdetail("It has changed an object that the DDL of this transaction refers to."),
-				 errhint("The transaction might succeed if retried.")));
+		report_conflict();
+	paxos_define_check_types(set);
 }

@@ -14,6 +14,9 @@
  */
 extern void paxos_define_check(const PaxosCapture *set);
 
+/* A part of that check, for the tables of altered types.  Also before each further step, which could hide such a table. */
+extern void paxos_define_check_types(const PaxosCapture *set);
+
 /* That check is also to fail if any DDL is applied after this slot.  Commands do not say which extensions they use. */
 extern void paxos_define_depends_on_all(px_slot defined);
 

@@ -6,16 +6,22 @@ use PaxosCluster;
 use Test::More;
 
 my $c = PaxosCluster->new(nodes => 2);
-my ($n1) = $c->nodes;
+my ($n1, $n2) = $c->nodes;
 my %guest = (user => 'guest');
 $n1->sql('CREATE TYPE packed AS (x text); CREATE CAST (packed AS text) WITH FUNCTION pg_column_compression("any")');
-$n1->sql($_)
-  for 'SELECT paxos_replicate_database()', 'CREATE ROLE guest LOGIN', 'GRANT CREATE ON SCHEMA public TO guest', 'CREATE EXTENSION hstore';
+$n1->sql($_) for 'CREATE ROLE guest LOGIN', 'GRANT CREATE ON SCHEMA public TO guest', 'CREATE EXTENSION hstore';
+my $SLOT = q{CHECK (current_user = 'guest' OR pg_create_physical_replication_slot('taken') IS NULL)};
+$n1->sql("CREATE DOMAIN bound AS int $SLOT; CREATE TABLE tree (id bound) PARTITION BY LIST (id); CREATE TABLE leaf PARTITION OF tree FOR VALUES IN (1)",
+	%guest);
+like($n1->sql('SELECT message FROM paxos_conversion_obstacles()'), qr/check a domain for the partition key/, 'a partition key is an obstacle');
+is($n1->sql('SELECT count(*) FROM pg_replication_slots'), 0, 'its bounds have not been checked as a superuser');
+$n1->sql('DROP TABLE tree', %guest);
+$n1->sql('SELECT paxos_replicate_database()');
 
 # ---- with a superuser's privileges ----
 
 $n1->sql($_, %guest)
-  for q{CREATE DOMAIN slot AS text CHECK (current_user = 'guest' OR pg_create_physical_replication_slot('taken') IS NULL)},
+  for "CREATE DOMAIN slot AS text $SLOT",
   'CREATE DOMAIN wrap AS text CHECK (VALUE::text::slot IS NOT NULL)', 'CREATE DOMAIN soon AS text CHECK (current_date < $$2999-01-01$$)',
   'CREATE FUNCTION step(s wrap[], v int) RETURNS wrap[] RETURN s', 'CREATE TYPE slots AS (x slot, y int)', 'CREATE TABLE t (v int, h hstore)';
 for (
@@ -51,6 +57,34 @@ $n1->fails($_, '42501', qr/cannot check a value of domain/, $_, %guest)
   for q{CREATE STATISTICS spied ON (y + (NULL::pair #= 'x=>a').y) FROM r}, "ALTER DOMAIN folded ADD $SPY NOT VALID";
 $n1->sql(q{INSERT INTO r VALUES ('a', 'a', 1, 'x=>b,f1=>b')}, %guest);
 is($c->same_everywhere('SELECT count(*) FROM r', 'a row for such a CHECK constraint'), 1, 'is applied');
+
+$n1->sql($_, %guest) for q{CREATE DOMAIN spied AS text DEFAULT 'b'::spy}, q{ALTER TABLE r ADD a text NOT NULL DEFAULT 'a'::spy, ADD b spied},
+  q{INSERT INTO r (v, p, y, h) VALUES ('a', 'a', 2, '')};
+is($c->same_everywhere(q{SELECT string_agg(a || b, ',') FROM r}, 'the default of a new column'), 'ab,ab', 'is computed by the origin');
+
+# ---- a domain within another becomes mutable while a table is created ----
+
+my $first = $n1->session(%guest);
+my $round = 0;
+for my $outer ('AS inner_N', 'AS int CHECK (VALUE::inner_N > 0)')
+{
+	for my $table_first (1, 0)
+	{
+		my @statements = ('CREATE DOMAIN inner_N AS int', "CREATE DOMAIN outer_N $outer",
+			'ALTER DOMAIN inner_N ADD CHECK (now() IS NOT NULL) NOT VALID', 'CREATE TABLE keyed_N (id outer_N) PARTITION BY LIST (id)');
+		$round++;
+		s/_N/_$round/g for @statements;
+		$n1->sql($_, %guest) for @statements[ 0, 1 ];
+		$first->query("BEGIN; $statements[2 + $table_first]");
+		$n2->sql($statements[ 3 - $table_first ], %guest);
+		like($first->query('COMMIT'), qr/40001/, "$statements[2 + $table_first] conflicts");
+	}
+}
+$n1->sql($_, %guest) for 'CREATE DOMAIN core AS int', 'CREATE DOMAIN shell AS core';
+$first->query('BEGIN; ALTER DOMAIN core ADD CHECK (VALUE > 0)');
+$n2->sql('CREATE TABLE brief (id shell)', %guest);
+like($first->query('DROP TABLE brief; COMMIT'), qr/40001/, 'also if the transaction drops that table');
+$first->close;
 
 # ---- constraints that a session has simplified ----
 
