@@ -269,6 +269,7 @@ calls_users_function(Node *node, void *context)
 	if (node == NULL)
 		return false;
 	return check_functions_in_node(node, is_users_function, NULL) ||
+		   paxos_is_replicated_operator(node) ||
 		   expression_tree_walker(node, calls_users_function, context);
 }
 
@@ -429,6 +430,13 @@ value_now(Relation rel, AttrNumber attnum, Node *expr)
 	return text;
 }
 
+/* PostgreSQL decides that after it has simplified the default, and does not look into the constraints of domains. */
+static bool
+is_volatile(Node *expr)
+{
+	return expr != NULL && contain_volatile_functions((Node *) expression_planner((Expr *) expr));
+}
+
 /* ADD COLUMN; what is to follow in a statement of its own goes to 'more'. */
 static void
 deparse_column(PaxosAlter *s, StringInfo out, Relation copy, const char *name, StringInfo more)
@@ -446,17 +454,19 @@ deparse_column(PaxosAlter *s, StringInfo out, Relation copy, const char *name, S
 		expr = build_column_default(copy, attnum);
 	appendStringInfoString(out, "ADD COLUMN ");
 	s->creates_sequence |= has_sequence;
-	if (has_sequence || (expr != NULL && contain_volatile_functions(expr)) ||
+	if (has_sequence || contain_volatile_functions(expr) || is_volatile(expr) ||
 		paxos_column_is_origin_only(RelationGetDescr(copy), attnum) ||
 		paxos_type_is_origin_only(att->atttypid) || paxos_converts_to_origin_only(expr))
 	{
 		s->op.flags |= PAXOS_DDL_EMPTY;
 
-		/* PostgreSQL does not see the constraints of a domain, and would evaluate the default even without rows. */
-		if (!has_sequence && paxos_converts_to_origin_only(expr))
+		/* Even without rows, each node would evaluate the default unless it finds it volatile. */
+		if (expr != NULL && !has_sequence &&
+			(calls_users_function(expr, NULL) || !is_volatile(expr)))
 			instead = "NULL";
 	}
 	else if (expr != NULL && (contain_mutable_functions(expr) || calls_own(expr, NULL) ||
+							  calls_users_function(expr, NULL) ||
 							  paxos_portable_trouble(expr, PAXOS_ANY_SERVERS) != NULL))
 		instead = value_now(copy, attnum, expr);
 	if (instead != NULL)

@@ -103,9 +103,8 @@ has_origin_only_type(Node *node)
 		   paxos_type_is_origin_only(exprType(node));
 }
 
-/* Its function may be built in, but PostgreSQL can call that of its negator instead, which can be added at any time. */
-static bool
-is_replicated_operator(const Node *node)
+bool
+paxos_is_replicated_operator(const Node *node)
 {
 	if (IsA(node, ScalarArrayOpExpr))
 		return is_replicated_object(OperatorRelationId, ((const ScalarArrayOpExpr *) node)->opno);
@@ -119,7 +118,7 @@ calls_replicated(Node *node, void *context)
 	if (node == NULL)
 		return false;
 	return check_functions_in_node(node, is_replicated, NULL) || uses_replicated_text_rules(node) ||
-		   is_replicated_operator(node) || has_origin_only_type(node) ||
+		   paxos_is_replicated_operator(node) || has_origin_only_type(node) ||
 		   expression_tree_walker(node, calls_replicated, context);
 }
 

@@ -47,4 +47,7 @@ extern bool paxos_column_is_in_snapshot(TupleDesc desc, AttrNumber attnum, bool 
 extern bool paxos_origin_only_named(Oid relid, const char *constraint);
 extern bool paxos_origin_only_uses(Oid relid, const char *column);
 
+/* Does the node apply one?  Its function may be built in, but PostgreSQL can call that of a negator, which can be added at any time. */
+extern bool paxos_is_replicated_operator(const Node *node);
+
 #endif /* PAXOS_TABLES_ORIGIN_ONLY_H */

@@ -124,6 +124,14 @@ for my $name (qw(=== ==^ ==%))
 }
 $n1->fails('CREATE OPERATOR %== (LEFTARG = int, RIGHTARG = int, FUNCTION = pg_try_advisory_lock, COMMUTATOR = ==%)',
 	'0A000', qr/commutator or negator.*not immutable/s, 'a volatile commutator', %guest);
+$n1->sql($_, %guest)
+  for 'CREATE DOMAIN positive AS int CHECK (VALUE > 0)', operator('==|', 'int4eq'), operator('!=|', 'pg_try_advisory_lock', '==|'),
+  'CREATE TABLE filled (v int)', 'INSERT INTO filled VALUES (1)',
+  'CREATE TABLE bare (v int)', 'ALTER TABLE bare ADD u text DEFAULT CASE WHEN false THEN random()::text ELSE session_user END';
+is($c->same_everywhere(q{SELECT count(*) FROM pg_attribute WHERE attrelid = 'bare'::regclass AND atthasmissing}, 'a default that is not volatile after all'),
+	0, 'is not evaluated by each node');
+$n1->fails('ALTER TABLE filled ADD l bool DEFAULT (NOT (7::positive ==| 7))', '0A000', qr/pg_try_advisory_lock/, 'the origin calls a negator', %guest);
+is($n2->sql(q{SELECT count(*) FROM pg_locks WHERE locktype = 'advisory' AND objid = 7}), 0, 'no other node does');
 $n1->sql($_, %guest) for operator('!==', 'differs', '==='), 'INSERT INTO n VALUES (3)', operator('!=&', 'unverified', '==&'), 'INSERT INTO k VALUES (2)';
 is($c->same_everywhere('SELECT (SELECT count(*) FROM n) + count(*) FROM k', 'rows that need a negator'), 3, 'are applied');
 
