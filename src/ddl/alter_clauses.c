@@ -280,6 +280,29 @@ converted(ParseState *pstate, Node *expr, Oid type, int32 typmod)
 								 COERCION_ASSIGNMENT, COERCE_IMPLICIT_CAST, -1);
 }
 
+/* Replaces the STABLE functions that stand for a cast to text, which is judged when they have been inlined. */
+static Node *
+without_hidden_casts(Node *node, void *context)
+{
+	List *args;
+	CoalesceExpr *instead;
+
+	if (node == NULL)
+		return NULL;
+	args = IsA(node, FuncExpr) ? ((FuncExpr *) node)->args
+		   : IsA(node, OpExpr) ? ((OpExpr *) node)->args
+							   : NIL;
+	if (args == NIL ||
+		paxos_argument_cast_to_text(IsA(node, FuncExpr) ? ((FuncExpr *) node)->funcid
+														: get_opcode(((OpExpr *) node)->opno),
+									args) == NULL)
+		return expression_tree_mutator(node, without_hidden_casts, context);
+	instead = makeNode(CoalesceExpr);
+	instead->coalescetype = TEXTOID;
+	instead->args = (List *) without_hidden_casts((Node *) args, context);
+	return (Node *) instead;
+}
+
 /*
  * Can every node convert its rows by itself?  By a function that is not immutable they would
  * come out otherwise here and there: 'now' as a timestamp, or a time of day with a zone
@@ -297,6 +320,12 @@ is_same_everywhere(ParseState *pstate, Node *expr, Oid type, int32 typmod)
 	if (calls_users_function(value, NULL) || paxos_converts_to_origin_only(value))
 		return false;
 	assign_expr_collations(pstate, value);
+
+	/* Other nodes get it as it was written, and need not find the same branches dead. */
+	if (contain_mutable_functions(without_hidden_casts(without_texts(value, NULL), NULL)) ||
+		paxos_portable_local_trouble(value) != NULL)
+		return false;
+
 	/* what SQL functions stand for, as || of a text and something else */
 	value = eval_const_expressions(NULL, value);
 	return !contain_mutable_functions(without_texts(value, NULL)) &&
@@ -437,6 +466,16 @@ is_volatile(Node *expr)
 	return expr != NULL && contain_volatile_functions((Node *) expression_planner((Expr *) expr));
 }
 
+/* Whichever way a node simplifies it, it is volatile, or null. */
+static bool
+is_volatile_call(Node *expr)
+{
+	const FuncExpr *call = (FuncExpr *) strip_implicit_coercions(expr);
+
+	return IsA(call, FuncExpr) && func_volatile(call->funcid) == PROVOLATILE_VOLATILE &&
+		   !calls_users_function(expr, NULL);
+}
+
 /* ADD COLUMN; what is to follow in a statement of its own goes to 'more'. */
 static void
 deparse_column(PaxosAlter *s, StringInfo out, Relation copy, const char *name, StringInfo more)
@@ -461,8 +500,7 @@ deparse_column(PaxosAlter *s, StringInfo out, Relation copy, const char *name, S
 		s->op.flags |= PAXOS_DDL_EMPTY;
 
 		/* Even without rows, each node would evaluate the default unless it finds it volatile. */
-		if (expr != NULL && !has_sequence &&
-			(calls_users_function(expr, NULL) || !is_volatile(expr)))
+		if (expr != NULL && !has_sequence && !is_volatile_call(expr))
 			instead = "NULL";
 	}
 	else if (expr != NULL && (contain_mutable_functions(expr) || calls_own(expr, NULL) ||

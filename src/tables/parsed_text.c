@@ -13,9 +13,13 @@
 
 #include "access/htup_details.h"
 #include "catalog/pg_index.h"
+#include "catalog/pg_proc.h"
 #include "executor/executor.h"
+#include "nodes/nodeFuncs.h"
+#include "optimizer/optimizer.h"
 #include "utils/builtins.h"
 #include "utils/inval.h"
+#include "utils/lsyscache.h"
 #include "utils/rel.h"
 #include "utils/syscache.h"
 
@@ -123,6 +127,22 @@ paxos_parsed_arguments(Relation rel, int by)
 					   (by & PAXOS_PARSED_BY_OTHERS) != 0 ? others : NIL);
 }
 
+static bool
+is_mutable_function(Oid function, void *context)
+{
+	return func_volatile(function) != PROVOLATILE_IMMUTABLE;
+}
+
+/* Conversions through text do not count, because ALTER COLUMN ... TYPE can have those of enums. */
+static bool
+calls_mutable(Node *node, void *context)
+{
+	return node != NULL &&
+		   (IsA(node, SQLValueFunction) ||
+			(!IsA(node, CoerceViaIO) && check_functions_in_node(node, is_mutable_function, NULL)) ||
+			expression_tree_walker(node, calls_mutable, context));
+}
+
 /*
  * Returns false if the value is null or cannot be computed.  An error that the values cause is
  * left for the enclosing expression to raise, in its turn among the checks of the row.
@@ -136,8 +156,12 @@ evaluate(Expr *expr, EState *estate, Datum *value)
 
 	PG_TRY();
 	{
-		*value =
-			ExecEvalExpr(ExecPrepareExpr(expr, estate), GetPerTupleExprContext(estate), &isnull);
+		Expr *simplified = expression_planner(expr);
+
+		/* PostgreSQL has accepted the enclosing expression, so it simplifies such a part away, and nothing has checked that. */
+		if (!calls_mutable((Node *) simplified, NULL))
+			*value = ExecEvalExpr(ExecInitExpr(simplified, NULL), GetPerTupleExprContext(estate),
+								  &isnull);
 	}
 	PG_CATCH();
 	{

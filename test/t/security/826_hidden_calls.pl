@@ -95,6 +95,22 @@ $n1->sql($_)
 $n1->fails('ALTER DOMAIN word ADD CHECK (given(VALUE))', '0A000', qr/given\(text\), which is user-defined/, q{an ordinary role's domain}, %guest);
 $n1->fails('ALTER DOMAIN title ADD CHECK (given(VALUE))', '0A000', qr/a session can have inlined/, q{a superuser's domain});
 
+# ---- parts that are simplified away, perhaps only on the origin ----
+
+my $LOCK = 'pg_try_advisory_lock(8, 8)';
+my $type = $n1->sql(q{SELECT 'plain'::regtype::oid});
+$n1->sql($_, %guest)
+  for 'CREATE TABLE dead (id int PRIMARY KEY, r text, j jsonb)', q{INSERT INTO dead VALUES (1, '')},
+  "CREATE INDEX ON dead (coalesce(j, (($LOCK)::text || r)::jsonb || NULL::jsonb))", q{INSERT INTO dead VALUES (2, '')},
+  'CREATE DOMAIN noted AS int CHECK (session_user IS NOT NULL)', 'CREATE TABLE bare_too (r text)', 'CREATE TABLE branch (r text)', q{INSERT INTO branch VALUES ('')},
+  "ALTER TABLE bare_too ADD c int DEFAULT CASE WHEN 'plain'::regtype::oid = $type THEN random()::int ELSE 2::noted END";
+is($_->sql_after_barrier(q{SELECT count(*) FROM pg_locks WHERE locktype = 'advisory' AND objid = 8}), 0, 'an index does not evaluate them') for $c->nodes;
+is($n2->sql(q{SELECT count(*) FROM pg_attribute WHERE attrelid = 'bare_too'::regclass AND atthasmissing}), 0, 'nor does a default');
+$n1->sql(q{CREATE TYPE label AS ENUM ('a')}, %guest);
+my $hash = $n1->sql(q{SELECT hashenum('a'::label)});
+$n1->sql("ALTER TABLE branch ALTER r TYPE text USING CASE WHEN hashenum('a'::label) = $hash THEN 'origin' ELSE session_user END", %guest);
+is($c->same_everywhere('TABLE branch', 'a conversion'), 'origin', 'is computed by the origin');
+
 # ---- operators ----
 
 $n1->sql($_, %guest) for 'CREATE TABLE z (v packed)', q{CREATE FUNCTION joined(v packed) RETURNS text IMMUTABLE RETURN ''::text || v};
