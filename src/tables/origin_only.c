@@ -54,8 +54,10 @@
 #include "command/expression_rules.h"
 #include "command/portable.h"
 #include "tables/composite.h"
+#include "tables/function_rules.h"
 #include "tables/object.h"
 #include "tables/origin_only.h"
+#include "tables/stored_tree.h"
 
 static bool
 is_replicated(Oid function, void *context)
@@ -225,14 +227,45 @@ paxos_converts_to_origin_only(Node *expr)
 	return converts_to_origin_only(expr, NULL);
 }
 
-static bool
-index_converts(Oid index, AttrNumber column)
+static Node *
+index_tree(Oid index, AttrNumber column)
 {
 	HeapTuple tuple = SearchSysCacheCopy1(INDEXRELID, ObjectIdGetDatum(index));
 	bool isnull = true;
 	Datum tree = HeapTupleIsValid(tuple) ? SysCacheGetAttr(INDEXRELID, tuple, column, &isnull) : 0;
 
-	return !isnull && converts_to_origin_only(stringToNode(TextDatumGetCString(tree)), NULL);
+	return isnull ? NULL : stringToNode(TextDatumGetCString(tree));
+}
+
+/* PostgreSQL inlines those that cast to text.  So it can users' functions, which have their own rules (tables/index_code.c). */
+static bool
+stays_mutable(Oid function, void *context)
+{
+	return func_volatile(function) != PROVOLATILE_IMMUTABLE && function != F_TEXTANYCAT &&
+		   function != F_ANYTEXTCAT && function != F_QUOTE_LITERAL_ANYELEMENT &&
+		   function != F_QUOTE_NULLABLE_ANYELEMENT &&
+		   (function < FirstNormalObjectId || paxos_function_is_compiled(function));
+}
+
+static bool
+has_mutable_part(Node *node, void *context)
+{
+	return node != NULL &&
+		   (IsA(node, SQLValueFunction) || check_functions_in_node(node, stays_mutable, NULL) ||
+			expression_tree_walker(node, has_mutable_part, context));
+}
+
+/* PostgreSQL accepts it if it is simplified away.  DDL on a domain or function can end that, and nothing checks it again. */
+static void
+check_no_mutable_part(Relation rel, Node *expr, const char *part)
+{
+	if (has_mutable_part(expr, NULL))
+		ereport(ERROR,
+				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+				 errmsg("%s of table \"%s\" contains an expression that is not immutable", part,
+						RelationGetRelationName(rel)),
+				 errdetail("It is not evaluated now, but every node could come to evaluate it."),
+				 errhint("Remove that expression.")));
 }
 
 static void
@@ -268,11 +301,19 @@ paxos_origin_only_check_domains(Oid relid)
 			converts_to_origin_only((Node *) key->partexprs, NULL))
 			refuse_domain(rel, "the partition key");
 	}
+	if (key != NULL)
+		check_no_mutable_part(
+			rel, (Node *) paxos_stored_trees(&(ObjectAddress){RelationRelationId, relid, 0}),
+			"the partition key");
 	foreach (lc, RelationGetIndexList(rel))
 	{
-		if (index_converts(lfirst_oid(lc), Anum_pg_index_indexprs) ||
-			index_converts(lfirst_oid(lc), Anum_pg_index_indpred))
-			refuse_domain(rel, psprintf("index \"%s\"", get_rel_name(lfirst_oid(lc))));
+		Node *trees = (Node *) list_make2(index_tree(lfirst_oid(lc), Anum_pg_index_indexprs),
+										  index_tree(lfirst_oid(lc), Anum_pg_index_indpred));
+		char *part = psprintf("index \"%s\"", get_rel_name(lfirst_oid(lc)));
+
+		if (converts_to_origin_only(trees, NULL))
+			refuse_domain(rel, part);
+		check_no_mutable_part(rel, trees, part);
 	}
 	table_close(rel, AccessShareLock);
 }

@@ -101,10 +101,14 @@ my $LOCK = 'pg_try_advisory_lock(8, 8)';
 my $type = $n1->sql(q{SELECT 'plain'::regtype::oid});
 $n1->sql($_, %guest)
   for 'CREATE TABLE dead (id int PRIMARY KEY, r text, j jsonb)', q{INSERT INTO dead VALUES (1, '')},
-  "CREATE INDEX ON dead (coalesce(j, (($LOCK)::text || r)::jsonb || NULL::jsonb))", q{INSERT INTO dead VALUES (2, '')},
+  "ALTER TABLE dead ADD g jsonb GENERATED ALWAYS AS (coalesce(j, (($LOCK)::text || r)::jsonb || NULL::jsonb)) STORED", q{INSERT INTO dead VALUES (2, '')},
   'CREATE DOMAIN noted AS int CHECK (session_user IS NOT NULL)', 'CREATE TABLE bare_too (r text)', 'CREATE TABLE branch (r text)', q{INSERT INTO branch VALUES ('')},
   "ALTER TABLE bare_too ADD c int DEFAULT CASE WHEN 'plain'::regtype::oid = $type THEN random()::int ELSE 2::noted END";
-is($_->sql_after_barrier(q{SELECT count(*) FROM pg_locks WHERE locktype = 'advisory' AND objid = 8}), 0, 'an index does not evaluate them') for $c->nodes;
+is($_->sql_after_barrier(q{SELECT count(*) FROM pg_locks WHERE locktype = 'advisory' AND objid = 8}), 0, 'a generated column does not evaluate them') for $c->nodes;
+$n1->sql('CREATE DOMAIN free AS int', %guest);
+$n1->fails($_, '0A000', qr/contains an expression that is not immutable/, $_, %guest)
+  for "CREATE INDEX ON dead (coalesce(NULL::free + ($LOCK)::int, id))", q{CREATE INDEX ON dead (id) WHERE id > 0 OR NULL::free = length(session_user)},
+  'CREATE TABLE revived (id int) PARTITION BY LIST (coalesce(NULL::free + length(session_user), id))';
 is($n2->sql(q{SELECT count(*) FROM pg_attribute WHERE attrelid = 'bare_too'::regclass AND atthasmissing}), 0, 'nor does a default');
 $n1->sql(q{CREATE TYPE label AS ENUM ('a')}, %guest);
 my $hash = $n1->sql(q{SELECT hashenum('a'::label)});
