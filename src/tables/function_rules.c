@@ -835,21 +835,31 @@ joins_fixed_output(const Node *node)
 }
 
 /* The operator || for text and another type casts its operand when it is executed. */
+Oid
+paxos_hidden_cast_source(const Node *node)
+{
+	Node *operand =
+		IsA(node, FuncExpr) ? paxos_argument_cast_to_text(((const FuncExpr *) node)->funcid,
+														  ((const FuncExpr *) node)->args)
+		: IsA(node, OpExpr) ? paxos_argument_cast_to_text(((const OpExpr *) node)->opfuncid,
+														  ((const OpExpr *) node)->args)
+							: NULL;
+	Oid source = operand != NULL ? getBaseType(exprType(operand)) : InvalidOid;
+	Oid cast = OidIsValid(source) ? get_cast_oid(source, TEXTOID, true) : InvalidOid;
+
+	return cast >= FirstNormalObjectId && !paxos_extension_trusted(CastRelationId, cast)
+			   ? source
+			   : InvalidOid;
+}
+
 static bool
 hides_cast(Node *node, Verification *v)
 {
-	Node *operand =
-		IsA(node, FuncExpr)
-			? paxos_argument_cast_to_text(((FuncExpr *) node)->funcid, ((FuncExpr *) node)->args)
-		: IsA(node, OpExpr)
-			? paxos_argument_cast_to_text(((OpExpr *) node)->opfuncid, ((OpExpr *) node)->args)
-			: NULL;
-	Oid cast =
-		operand != NULL ? get_cast_oid(getBaseType(exprType(operand)), TEXTOID, true) : InvalidOid;
+	Oid source = paxos_hidden_cast_source(node);
 
-	return cast >= FirstNormalObjectId && !paxos_extension_trusted(CastRelationId, cast) &&
+	return OidIsValid(source) &&
 		   fail(v, psprintf("It uses the cast from %s to text without spelling it out.",
-							format_type_be(exprType(operand))));
+							format_type_be(source)));
 }
 
 /* A function in C can check the constraints of the domains within its result, as populate_record() does. */

@@ -76,6 +76,9 @@ extern List *paxos_function_hiding_types(Oid function);
 /* The functions, operators and types of that name in any schema, as ObjectAddress *.  Without built-in ones. */
 extern List *paxos_callables_named(const char *name);
 
+/* If the node applies a user-defined cast to text that it does not show: the type of the operand.  Otherwise InvalidOid. */
+extern Oid paxos_hidden_cast_source(const Node *node);
+
 /* Could the value of the expression depend on the OID of a text search configuration or dictionary? */
 extern bool paxos_expression_exposes_oid(Node *expr);
 

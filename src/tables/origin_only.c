@@ -251,21 +251,22 @@ static bool
 has_mutable_part(Node *node, void *context)
 {
 	return node != NULL &&
-		   (IsA(node, SQLValueFunction) || check_functions_in_node(node, stays_mutable, NULL) ||
+		   (IsA(node, SQLValueFunction) || OidIsValid(paxos_hidden_cast_source(node)) ||
+			check_functions_in_node(node, stays_mutable, NULL) ||
 			expression_tree_walker(node, has_mutable_part, context));
 }
 
 /* PostgreSQL accepts it if it is simplified away.  DDL on a domain or function can end that, and nothing checks it again. */
 static void
-check_no_mutable_part(Relation rel, Node *expr, const char *part)
+check_no_mutable_part(Node *expr, const char *part)
 {
 	if (has_mutable_part(expr, NULL))
-		ereport(ERROR,
-				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-				 errmsg("%s of table \"%s\" contains an expression that is not immutable", part,
-						RelationGetRelationName(rel)),
-				 errdetail("It is not evaluated now, but every node could come to evaluate it."),
-				 errhint("Remove that expression.")));
+		ereport(
+			ERROR,
+			(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+			 errmsg("%s of a consensus table contains an expression that is not immutable", part),
+			 errdetail("Every node could come to evaluate it, even if it is simplified away now."),
+			 errhint("Remove that expression.  Write out a user-defined cast before ||.")));
 }
 
 static void
@@ -303,7 +304,7 @@ paxos_origin_only_check_domains(Oid relid)
 	}
 	if (key != NULL)
 		check_no_mutable_part(
-			rel, (Node *) paxos_stored_trees(&(ObjectAddress){RelationRelationId, relid, 0}),
+			(Node *) paxos_stored_trees(&(ObjectAddress){RelationRelationId, relid, 0}),
 			"the partition key");
 	foreach (lc, RelationGetIndexList(rel))
 	{
@@ -313,7 +314,7 @@ paxos_origin_only_check_domains(Oid relid)
 
 		if (converts_to_origin_only(trees, NULL))
 			refuse_domain(rel, part);
-		check_no_mutable_part(rel, trees, part);
+		check_no_mutable_part(trees, part);
 	}
 	table_close(rel, AccessShareLock);
 }
