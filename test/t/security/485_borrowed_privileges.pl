@@ -117,7 +117,7 @@ is($c->same_everywhere('SELECT count(*) FROM moods', 'and the table goes on'), 2
 $n1->sql('CREATE EXTENSION cube', %app);
 $n2->sql('CREATE TYPE cube AS (x planted)', %app);
 my $view = "${all}CREATE VIEW y AS SELECT '(1)'::cube FROM warm";
-$n1->fails($view, '55000', qr/cannot execute function pg_catalog.nextval/, 'a member calls only immutable functions for a constant', %app);
+$n1->fails($view, '55000', qr/cannot check a value of domain public.planted/, 'a member calls only immutable functions for a constant', %app);
 is($n2->sql('SELECT is_called FROM closed'), 'f', 'so the sequence is untouched');
 $n2->sql('DROP TYPE cube; CREATE EXTENSION cube', %app);
 $n1->sql($view, %app);
