@@ -33,6 +33,7 @@
 
 #include "apply/loadable.h"
 #include "apply/statement.h"
+#include "base/address_list.h"
 #include "base/error.h"
 #include "base/scratch_name.h"
 #include "base/shmem.h"

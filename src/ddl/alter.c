@@ -48,6 +48,7 @@
 #include "apply/alter.h"
 #include "apply/sequence.h"
 #include "apply/trigger.h"
+#include "base/address_list.h"
 #include "base/compat.h"
 #include "base/scratch_name.h"
 #include "base/trial.h"
@@ -470,13 +471,8 @@ dropped_with_cascade(Oid table, const AlterTableStmt *stmt)
 			objects = dropped_column(table, cmd->name, stmt->relation->inh);
 		else if (cmd->subtype == AT_DropConstraint &&
 				 OidIsValid(get_relation_constraint_oid(table, cmd->name, true)))
-		{
-			ObjectAddress *object = palloc(sizeof(ObjectAddress));
-
-			ObjectAddressSet(*object, ConstraintRelationId,
-							 get_relation_constraint_oid(table, cmd->name, true));
-			objects = list_make1(object);
-		}
+			objects = paxos_append_address(NIL, ConstraintRelationId,
+										   get_relation_constraint_oid(table, cmd->name, true));
 		if (cmd->behavior == DROP_CASCADE)
 			dropped = list_concat(dropped, objects);
 		else

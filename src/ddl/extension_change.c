@@ -19,6 +19,7 @@
 
 #include "apply/extension.h"
 #include "apply/object.h"
+#include "base/address_list.h"
 #include "base/settings.h"
 #include "base/trial.h"
 #include "command/ddl_option.h"

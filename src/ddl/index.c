@@ -37,6 +37,7 @@
 
 #include "apply/foreign_key.h"
 #include "apply/scratch_storage.h"
+#include "base/address_list.h"
 #include "base/compat.h"
 #include "base/pending_index.h"
 #include "base/scratch_name.h"

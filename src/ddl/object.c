@@ -57,6 +57,7 @@
 #include "apply/object.h"
 #include "apply/origin_only.h"
 #include "apply/owned_by.h"
+#include "base/address_list.h"
 #include "base/compat.h"
 #include "base/error.h"
 #include "base/trial.h"
@@ -696,21 +697,6 @@ paxos_object_grant(PaxosUtility *u, GrantStmt *stmt, List *objects)
  * ------------------------------------------------------------------
  */
 
-bool
-paxos_object_listed(List *objects, const ObjectAddress *object)
-{
-	ListCell *lc;
-
-	foreach (lc, objects)
-	{
-		ObjectAddress *a = lfirst(lc);
-
-		if (a->classId == object->classId && a->objectId == object->objectId)
-			return true;
-	}
-	return false;
-}
-
 /* In PostgreSQL's words. */
 static char *
 describe_for_owner(const ObjectAddress *object)
@@ -846,7 +832,7 @@ add_user(Going *going, PaxosUse *use)
 	{
 		if (leaves_its_object(&use->user))
 			going->parts = lcons(use, going->parts); /* before the columns of typed tables */
-		else if (!paxos_object_listed(going->objects, user))
+		else if (!paxos_has_address(going->objects, user->classId, user->objectId))
 			going->objects = lappend(going->objects, user);
 		return;
 	}
@@ -858,7 +844,7 @@ add_user(Going *going, PaxosUse *use)
 		refuse_cascade(going, use,
 					   "That is local to this node, but the statement runs on all nodes.");
 	ObjectAddressSet(*user, RelationRelationId, paxos_table_relid(id));
-	if (paxos_object_listed(going->tables, user))
+	if (paxos_has_address(going->tables, user->classId, user->objectId))
 		return;
 	if (going->objects != NIL && goes_as_a_whole(use, user->objectId))
 		going->tables = lappend(going->tables, user);
@@ -889,7 +875,7 @@ add_users(Going *going)
 			if (!paxos_object_goes_with(user, parts))
 				continue;
 			if (!paxos_is_family_member(user->classId) &&
-				!paxos_object_listed(going->objects, user))
+				!paxos_has_address(going->objects, user->classId, user->objectId))
 				going->objects = lappend(going->objects, user);
 			uses = foreach_delete_current (uses, lc);
 		}
@@ -1021,12 +1007,7 @@ tables_in(Oid nsp)
 									" pg_class c ON c.oid = t.relid WHERE c.relnamespace = $1::oid"
 									" ORDER BY t.table_id",
 									nsp))
-	{
-		ObjectAddress *table = palloc(sizeof(ObjectAddress));
-
-		ObjectAddressSet(*table, RelationRelationId, atooid(lfirst(lc)));
-		tables = lappend(tables, table);
-	}
+		tables = paxos_append_address(tables, RelationRelationId, atooid(lfirst(lc)));
 	return tables;
 }
 

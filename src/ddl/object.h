@@ -48,9 +48,6 @@ extern bool paxos_object_drop_users(PaxosUtility *u, List *parts);
  */
 extern bool paxos_object_empty_schemas(PaxosUtility *u, DropStmt *stmt);
 
-/* Is it in this list of ObjectAddress *? */
-extern bool paxos_object_listed(List *objects, const ObjectAddress *object);
-
 /* 0A000 if this is an object that is changed through the log, or part of one. */
 extern void paxos_object_guard(Oid class_id, Oid object_id, bool dropped);
 

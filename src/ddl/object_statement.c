@@ -32,6 +32,7 @@
 #include "utils/lsyscache.h"
 
 #include "apply/object.h"
+#include "base/address_list.h"
 #include "base/compat.h"
 #include "base/settings.h"
 #include "base/trial.h"
@@ -85,7 +86,7 @@ shared_of(ObjectType type, List *names, bool *others)
 
 		if (find_shared(type, lfirst(lc), object))
 		{
-			if (!paxos_object_listed(result, object))
+			if (!paxos_has_address(result, object->classId, object->objectId))
 				result = lappend(result, object);
 		}
 		else

@@ -58,6 +58,7 @@
 #include "tables/composite.h"
 #include "tables/object.h"
 #include "tables/origin_only.h"
+#include "tables/stored_tree.h"
 #include "tables/table.h"
 
 PG_FUNCTION_INFO_V1(paxos_unportable_definitions);
@@ -202,19 +203,7 @@ of_columns(List *list, Relation rel)
 	return list;
 }
 
-/*
- * As it was written: the relation cache would evaluate what is constant in it, calling the
- * owner's functions as whoever we are.
- */
-static Node *
-of_index(HeapTuple tuple, AttrNumber column)
-{
-	bool isnull;
-	Datum value = SysCacheGetAttr(INDEXRELID, tuple, column, &isnull);
-
-	return isnull ? NULL : stringToNode(TextDatumGetCString(value));
-}
-
+/* The relation cache would evaluate constant parts, and so call the owner's functions as the current user. */
 static List *
 of_indexes(List *list, Relation rel)
 {
@@ -236,8 +225,8 @@ of_indexes(List *list, Relation rel)
 		form = (Form_pg_index) GETSTRUCT(tuple);
 		unique = form->indisunique || form->indisexclusion;
 		between = unique ? PAXOS_ANY_SERVERS : PAXOS_LIKE_SERVERS;
-		expressions = of_index(tuple, Anum_pg_index_indexprs);
-		predicate = of_index(tuple, Anum_pg_index_indpred);
+		expressions = paxos_index_expressions(lfirst_oid(lc));
+		predicate = paxos_index_predicate(lfirst_oid(lc));
 		if (expressions != NULL)
 			list = add(list, "index", name, expressions, between, unique);
 		if (predicate != NULL)

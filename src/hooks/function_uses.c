@@ -28,6 +28,7 @@
 #include "utils/lsyscache.h"
 #include "utils/regproc.h"
 
+#include "base/address_list.h"
 #include "hooks/function_uses.h"
 #include "tables/extension.h"
 #include "tables/function_objects.h"
@@ -48,7 +49,7 @@ paxos_objects_of_arguments(FmgrInfo *info)
 	for (int i = 0; OidIsValid(get_fn_expr_argtype(info, i)); i++)
 	{
 		if (get_fn_expr_argtype(info, i) >= FirstNormalObjectId)
-			types = paxos_objects_add(types, TypeRelationId, get_fn_expr_argtype(info, i));
+			types = paxos_append_address(types, TypeRelationId, get_fn_expr_argtype(info, i));
 	}
 	return paxos_objects_involved(types);
 }
@@ -58,8 +59,8 @@ paxos_objects_of_arguments(FmgrInfo *info)
 static void
 note_use(Uses *uses, Oid class_id, Oid object_id)
 {
-	if (object_id >= FirstNormalObjectId && !paxos_objects_have(uses->objects, class_id, object_id))
-		uses->objects = paxos_objects_add(uses->objects, class_id, object_id);
+	if (object_id >= FirstNormalObjectId && !paxos_has_address(uses->objects, class_id, object_id))
+		uses->objects = paxos_append_address(uses->objects, class_id, object_id);
 }
 
 static void
@@ -144,7 +145,7 @@ require_known(const Uses *uses)
 		if (known == NIL)
 			known =
 				list_concat(paxos_function_objects(info->fn_oid), paxos_objects_of_arguments(info));
-		if (!paxos_objects_have(known, object->classId, object->objectId))
+		if (!paxos_has_address(known, object->classId, object->objectId))
 			refuse_unknown(uses->function, object);
 	}
 }

@@ -26,6 +26,7 @@
 #include "utils/fmgroids.h"
 #include "utils/lsyscache.h"
 
+#include "base/address_list.h"
 #include "tables/cascade.h"
 #include "tables/object.h"
 #include "tables/object_use.h"

@@ -48,6 +48,7 @@
 #include "tables/origin_only.h"
 #include "tables/range_difference.h"
 #include "tables/setting_use.h"
+#include "tables/stored_tree.h"
 #include "tables/table.h"
 
 typedef struct Uses
@@ -115,21 +116,11 @@ add_condition(List **conditions, Expr *expr, AttrNumber column, char *name)
 	*conditions = lappend(*conditions, condition);
 }
 
-static Node *
-catalog_tree(int cache, Oid key, AttrNumber column)
-{
-	HeapTuple tuple = SearchSysCacheCopy1(cache, ObjectIdGetDatum(key));
-	bool isnull = true;
-	Datum tree = HeapTupleIsValid(tuple) ? SysCacheGetAttr(cache, tuple, column, &isnull) : 0;
-
-	return isnull ? NULL : stringToNode(TextDatumGetCString(tree));
-}
-
 /* PostgreSQL makes the constraint of a partition from the cached key, so that is exchanged meanwhile. */
 static Expr *
 partition_constraint(Relation rel, Oid child, Oid parent_id, List *expressions)
 {
-	Node *bound = catalog_tree(RELOID, child, Anum_pg_class_relpartbound);
+	Node *bound = paxos_cached_tree(RELOID, child, Anum_pg_class_relpartbound);
 	Relation parent = table_open(parent_id, AccessShareLock);
 	PartitionKey key = RelationGetPartitionKey(parent);
 	List *cached = key->partexprs;
@@ -195,7 +186,8 @@ find_conditions(Relation rel, List **conditions)
 	}
 	foreach (lc, rel->rd_rel->relispartition ? get_partition_ancestors(child) : NIL)
 	{
-		Node *key = catalog_tree(PARTRELID, lfirst_oid(lc), Anum_pg_partitioned_table_partexprs);
+		Node *key =
+			paxos_cached_tree(PARTRELID, lfirst_oid(lc), Anum_pg_partitioned_table_partexprs);
 
 		if ((used = paxos_settings_used(key)) != 0)
 		{
@@ -246,8 +238,8 @@ examine(Relation rel)
 	{
 		Relation index = index_open(lfirst_oid(lc), AccessShareLock);
 		int used = uses.is_examined ? paxos_settings_of_index(index) : 0;
-		Node *trees = (Node *) list_make2(paxos_index_tree(index, Anum_pg_index_indexprs),
-										  paxos_index_tree(index, Anum_pg_index_indpred));
+		Node *trees = (Node *) list_make2(paxos_index_expressions(RelationGetRelid(index)),
+										  paxos_index_predicate(RelationGetRelid(index)));
 
 		paxos_guard_range_differences(rel, index);
 		uses.of_indexes |= used;
@@ -304,7 +296,7 @@ uses_of(Relation rel)
 static List *
 index_expressions(Relation index)
 {
-	Node *tree = eval_const_expressions(NULL, paxos_index_tree(index, Anum_pg_index_indexprs));
+	Node *tree = eval_const_expressions(NULL, paxos_index_expressions(RelationGetRelid(index)));
 
 	fix_opfuncids(tree);
 	return (List *) tree;
@@ -313,7 +305,7 @@ index_expressions(Relation index)
 static List *
 index_predicate(Relation index)
 {
-	Node *tree = eval_const_expressions(NULL, paxos_index_tree(index, Anum_pg_index_indpred));
+	Node *tree = eval_const_expressions(NULL, paxos_index_predicate(RelationGetRelid(index)));
 	List *quals = make_ands_implicit(canonicalize_qual((Expr *) tree, false));
 
 	fix_opfuncids((Node *) quals);
@@ -352,7 +344,7 @@ correct_cached_indexes(Relation rel, Uses *uses)
 		}
 
 		/* A predicate that is always true is cached as none, and so is simplified again at each use. */
-		if (index->rd_indpred == NIL && paxos_index_tree(index, Anum_pg_index_indpred) != NULL)
+		if (index->rd_indpred == NIL && paxos_index_predicate(RelationGetRelid(index)) != NULL)
 			stays_cached = false;
 		index_close(index, AccessShareLock);
 	}

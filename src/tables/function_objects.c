@@ -25,6 +25,7 @@
 #include "utils/fmgroids.h"
 #include "utils/lsyscache.h"
 
+#include "base/address_list.h"
 #include "tables/cascade.h"
 #include "tables/changed_rows.h"
 #include "tables/composite.h"
@@ -33,30 +34,6 @@
 #include "tables/function_rules.h"
 #include "tables/object.h"
 #include "tables/object_use.h"
-
-List *
-paxos_objects_add(List *objects, Oid class_id, Oid object_id)
-{
-	ObjectAddress *object = palloc(sizeof(ObjectAddress));
-
-	ObjectAddressSet(*object, class_id, object_id);
-	return lappend(objects, object);
-}
-
-bool
-paxos_objects_have(const List *objects, Oid class_id, Oid object_id)
-{
-	ListCell *lc;
-
-	foreach (lc, objects)
-	{
-		const ObjectAddress *object = lfirst(lc);
-
-		if (object->classId == class_id && object->objectId == object_id)
-			return true;
-	}
-	return false;
-}
 
 bool
 paxos_is_on_all_nodes(Oid class_id, Oid object_id)
@@ -70,9 +47,9 @@ paxos_is_on_all_nodes(Oid class_id, Oid object_id)
 static List *
 add_new(List *objects, Oid class_id, Oid object_id)
 {
-	return object_id < FirstNormalObjectId || paxos_objects_have(objects, class_id, object_id)
+	return object_id < FirstNormalObjectId || paxos_has_address(objects, class_id, object_id)
 			   ? objects
-			   : paxos_objects_add(objects, class_id, object_id);
+			   : paxos_append_address(objects, class_id, object_id);
 }
 
 /* An array or multirange type is represented by the type that it comes with. */
@@ -188,13 +165,13 @@ paxos_function_objects(Oid function)
 
 	if (paxos_function_is_compiled(function))
 		return NIL;
-	used = paxos_objects_add(NIL, ProcedureRelationId, function);
+	used = paxos_append_address(NIL, ProcedureRelationId, function);
 	foreach (lc, paxos_function_names(function))
 	{
 		const ObjectAddress *needed = paxos_object_needed_for(lfirst(lc));
 
 		if (needed != NULL)
-			used = paxos_objects_add(used, needed->classId, needed->objectId);
+			used = paxos_append_address(used, needed->classId, needed->objectId);
 	}
 	return paxos_objects_involved(used);
 }

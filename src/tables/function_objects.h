@@ -14,9 +14,6 @@
 
 #define PAXOS_CAST_HINT "Drop the cast, or create it as a replicated object."
 
-extern List *paxos_objects_add(List *objects, Oid class_id, Oid object_id);
-extern bool paxos_objects_have(const List *objects, Oid class_id, Oid object_id);
-
 /* Is it built in, replicated, or part of an extension? */
 extern bool paxos_is_on_all_nodes(Oid class_id, Oid object_id);
 

@@ -63,6 +63,7 @@
 #include "utils/syscache.h"
 #include "utils/varlena.h"
 
+#include "base/address_list.h"
 #include "base/trial.h"
 #include "base/worker_settings.h"
 #include "command/expression_rules.h"
@@ -261,7 +262,8 @@ add_schema(List *objects, const char *name)
 {
 	Oid schema = get_namespace_oid(name, true);
 
-	return OidIsValid(schema) ? paxos_objects_add(objects, NamespaceRelationId, schema) : objects;
+	return OidIsValid(schema) ? paxos_append_address(objects, NamespaceRelationId, schema)
+							  : objects;
 }
 
 /* The first key of each cache is the name. */
@@ -280,7 +282,7 @@ add_named(List *objects, int cache, Oid class_id, const char *name)
 												  get_object_attnum_oid(class_id), &isnull));
 
 		if (id >= FirstNormalObjectId)
-			objects = paxos_objects_add(objects, class_id, id);
+			objects = paxos_append_address(objects, class_id, id);
 	}
 	ReleaseSysCacheList(rows);
 	return objects;
@@ -463,7 +465,7 @@ paxos_function_names(Oid function)
 		const ObjectAddress *object = lfirst(lc);
 
 		if (object->classId != NamespaceRelationId &&
-			!paxos_objects_have(objects, NamespaceRelationId, paxos_object_schema(object)))
+			!paxos_has_address(objects, NamespaceRelationId, paxos_object_schema(object)))
 			objects = foreach_delete_current (objects, lc);
 	}
 	return objects;
@@ -549,7 +551,7 @@ has_namesake(const List *names, const ObjectAddress *type,
 		const ObjectAddress *other = lfirst(lc);
 
 		if (other->objectId != type->objectId &&
-			paxos_objects_have(names, TypeRelationId, other->objectId) &&
+			paxos_has_address(names, TypeRelationId, other->objectId) &&
 			matches(TypeRelationId, other->objectId))
 			return true;
 	}
@@ -694,7 +696,7 @@ is_unsafe_object(Verification *v, Oid class_id, Oid object_id)
 	if (paxos_object_id(class_id, object_id) == 0)
 		return fail(v, psprintf("It uses %s, which is local to this node.",
 								getObjectDescription(&object, false)));
-	if (paxos_objects_have(v->names, class_id, object_id))
+	if (paxos_has_address(v->names, class_id, object_id))
 		return false;
 	return v->is_string && fail(v, psprintf("Its body is a string, and uses %s without naming it.",
 											getObjectDescription(&object, false)));
@@ -875,7 +877,7 @@ may_check_domain(Node *node, Verification *v)
 		!paxos_function_is_compiled(function))
 		return false;
 	foreach (lc, paxos_users_types_among(paxos_objects_involved(
-					 paxos_objects_add(NIL, TypeRelationId, exprType(node)))))
+					 paxos_append_address(NIL, TypeRelationId, exprType(node)))))
 	{
 		if (get_typtype(lfirst_oid(lc)) == TYPTYPE_DOMAIN)
 			return fail(v, psprintf("It calls %s, which could check the constraints of domain %s.",

@@ -61,6 +61,7 @@
 #include "utils/rel.h"
 #include "utils/syscache.h"
 
+#include "base/address_list.h"
 #include "base/compat.h"
 #include "base/trial.h"
 #include "base/version.h"
@@ -72,6 +73,7 @@
 #include "tables/index_code.h"
 #include "tables/number.h"
 #include "tables/object_use.h"
+#include "tables/stored_tree.h"
 #include "tables/table.h"
 
 static const Oid code_classes[] = {ProcedureRelationId, OperatorRelationId, OperatorClassRelationId,
@@ -311,11 +313,9 @@ code_of(Oid class_id, Oid object_id, bool installed)
 static List *
 add_expression(List *expressions, int cache, Oid object_id, AttrNumber column)
 {
-	HeapTuple tuple = SearchSysCacheCopy1(cache, ObjectIdGetDatum(object_id));
-	bool isnull = true;
-	Datum tree = HeapTupleIsValid(tuple) ? SysCacheGetAttr(cache, tuple, column, &isnull) : 0;
+	Node *tree = paxos_cached_tree(cache, object_id, column);
 
-	return isnull ? expressions : lappend(expressions, stringToNode(TextDatumGetCString(tree)));
+	return tree == NULL ? expressions : lappend(expressions, tree);
 }
 
 /* As they were written.  The relation cache would simplify them. */
@@ -348,7 +348,7 @@ needed_objects(const PaxosCodeUser *user)
 		int64 altered;
 
 		if (paxos_object_of_id(user->needs.object_ids[i], &object, &altered))
-			objects = paxos_objects_add(objects, object.classId, object.objectId);
+			objects = paxos_append_address(objects, object.classId, object.objectId);
 	}
 	return objects;
 }
@@ -386,13 +386,13 @@ reach_types_in_expressions(PaxosCodeUser *user)
 	ListCell *lc;
 
 	foreach (lc, pull_var_clause((Node *) expressions_of(&user->address), 0))
-		types = paxos_objects_add(types, TypeRelationId, lfirst_node(Var, lc)->vartype);
+		types = paxos_append_address(types, TypeRelationId, lfirst_node(Var, lc)->vartype);
 	foreach (lc, paxos_dependencies_of(&user->address))
 	{
 		const FormData_pg_depend *d = lfirst(lc);
 
 		if (d->refclassid == TypeRelationId)
-			types = paxos_objects_add(types, TypeRelationId, d->refobjid);
+			types = paxos_append_address(types, TypeRelationId, d->refobjid);
 	}
 	foreach (lc, paxos_objects_involved(types))
 		reach(user, lfirst(lc), USE_INDIRECT);

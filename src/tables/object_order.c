@@ -36,6 +36,7 @@
 #include "utils/hsearch.h"
 #include "utils/lsyscache.h"
 
+#include "base/address_list.h"
 #include "base/error.h"
 #include "tables/object.h"
 #include "tables/object_order.h"
@@ -81,21 +82,6 @@ view_names_itself(Oid relid)
 	return found;
 }
 
-static bool
-is_part(const List *parts, Oid class_id, Oid object_id)
-{
-	ListCell *lc;
-
-	foreach (lc, parts)
-	{
-		const ObjectAddress *part = lfirst(lc);
-
-		if (part->classId == class_id && part->objectId == object_id)
-			return true;
-	}
-	return false;
-}
-
 /* paxos_object_needs() leaves this out, because the parts of some objects always refer to each other. */
 static bool
 needs_itself(const ObjectAddress *object)
@@ -130,7 +116,7 @@ needs_itself(const ObjectAddress *object)
 			Form_pg_depend d = (Form_pg_depend) GETSTRUCT(tuple);
 
 			found = d->deptype == DEPENDENCY_NORMAL && d->refclassid != RelationRelationId &&
-					is_part(parts, d->refclassid, d->refobjid);
+					paxos_has_address(parts, d->refclassid, d->refobjid);
 		}
 		systable_endscan(scan);
 	}

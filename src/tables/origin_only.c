@@ -24,14 +24,10 @@
  */
 #include "postgres.h"
 
-#include "access/genam.h"
-#include "access/htup_details.h"
 #include "access/sysattr.h"
 #include "access/table.h"
 #include "access/transam.h"
 #include "catalog/pg_collation.h"
-#include "catalog/pg_constraint.h"
-#include "catalog/pg_index.h"
 #include "catalog/pg_operator.h"
 #include "catalog/pg_proc.h"
 #include "catalog/pg_ts_config.h"
@@ -42,12 +38,10 @@
 #include "optimizer/optimizer.h"
 #include "storage/proc.h"
 #include "utils/builtins.h"
-#include "utils/fmgroids.h"
 #include "utils/lsyscache.h"
 #include "utils/memutils.h"
 #include "utils/partcache.h"
 #include "utils/rel.h"
-#include "utils/syscache.h"
 #include "utils/typcache.h"
 
 #include "base/compat.h"
@@ -57,6 +51,7 @@
 #include "tables/function_rules.h"
 #include "tables/object.h"
 #include "tables/origin_only.h"
+#include "tables/reparse.h"
 #include "tables/stored_tree.h"
 
 static bool
@@ -167,33 +162,20 @@ calls_not_built_in(Node *node, void *context)
 							expression_tree_walker(node, calls_not_built_in, context));
 }
 
-/* From the catalog, because the type cache would simplify them, and could call their functions for that. */
 List *
 paxos_domain_origin_only(Oid domain)
 {
-	Relation catalog = table_open(ConstraintRelationId, AccessShareLock);
 	List *names = NIL;
-	ScanKeyData key;
-	SysScanDesc scan;
-	HeapTuple tuple;
+	ListCell *lc;
 
-	ScanKeyInit(&key, Anum_pg_constraint_contypid, BTEqualStrategyNumber, F_OIDEQ,
-				ObjectIdGetDatum(domain));
-	scan = systable_beginscan(catalog, ConstraintTypidIndexId, true, NULL, 1, &key);
-	while (HeapTupleIsValid(tuple = systable_getnext(scan)))
+	foreach (lc, paxos_domain_checks(domain))
 	{
-		bool isnull;
-		Datum tree =
-			heap_getattr(tuple, Anum_pg_constraint_conbin, RelationGetDescr(catalog), &isnull);
-		Node *expr = isnull ? NULL : stringToNode(TextDatumGetCString(tree));
+		const PaxosDomainCheck *check = lfirst(lc);
 
-		if (contain_mutable_functions(expr) || calls_not_built_in(expr, NULL) ||
-			calls_replicated(expr, NULL))
-			names = lappend(names, makeString(pstrdup(
-									   NameStr(((Form_pg_constraint) GETSTRUCT(tuple))->conname))));
+		if (contain_mutable_functions(check->expr) || calls_not_built_in(check->expr, NULL) ||
+			calls_replicated(check->expr, NULL))
+			names = lappend(names, makeString(check->name));
 	}
-	systable_endscan(scan);
-	table_close(catalog, AccessShareLock);
 	return names;
 }
 
@@ -227,23 +209,12 @@ paxos_converts_to_origin_only(Node *expr)
 	return converts_to_origin_only(expr, NULL);
 }
 
-static Node *
-index_tree(Oid index, AttrNumber column)
-{
-	HeapTuple tuple = SearchSysCacheCopy1(INDEXRELID, ObjectIdGetDatum(index));
-	bool isnull = true;
-	Datum tree = HeapTupleIsValid(tuple) ? SysCacheGetAttr(INDEXRELID, tuple, column, &isnull) : 0;
-
-	return isnull ? NULL : stringToNode(TextDatumGetCString(tree));
-}
-
 /* PostgreSQL inlines those that cast to text.  So it can users' functions, which have their own rules (tables/index_code.c). */
 static bool
 stays_mutable(Oid function, void *context)
 {
-	return func_volatile(function) != PROVOLATILE_IMMUTABLE && function != F_TEXTANYCAT &&
-		   function != F_ANYTEXTCAT && function != F_QUOTE_LITERAL_ANYELEMENT &&
-		   function != F_QUOTE_NULLABLE_ANYELEMENT &&
+	return func_volatile(function) != PROVOLATILE_IMMUTABLE &&
+		   !paxos_casts_argument_to_text(function) &&
 		   (function < FirstNormalObjectId || paxos_function_is_compiled(function));
 }
 
@@ -308,8 +279,8 @@ paxos_origin_only_check_domains(Oid relid)
 			"the partition key");
 	foreach (lc, RelationGetIndexList(rel))
 	{
-		Node *trees = (Node *) list_make2(index_tree(lfirst_oid(lc), Anum_pg_index_indexprs),
-										  index_tree(lfirst_oid(lc), Anum_pg_index_indpred));
+		Node *trees = (Node *) list_make2(paxos_index_expressions(lfirst_oid(lc)),
+										  paxos_index_predicate(lfirst_oid(lc)));
 		char *part = psprintf("index \"%s\"", get_rel_name(lfirst_oid(lc)));
 
 		if (converts_to_origin_only(trees, NULL))

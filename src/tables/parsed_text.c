@@ -29,6 +29,7 @@
 #include "command/nesting.h"
 #include "tables/origin_only.h"
 #include "tables/parsed_text.h"
+#include "tables/stored_tree.h"
 
 /* Indexed by OID modulo its size; a collision costs another look at the catalogs. */
 static Oid parses_nothing[256];
@@ -66,15 +67,6 @@ of_generated_columns(TupleDesc desc)
 	return arguments;
 }
 
-static Node *
-tree_of(HeapTuple index, AttrNumber column)
-{
-	bool isnull;
-	Datum tree = SysCacheGetAttr(INDEXRELID, index, column, &isnull);
-
-	return isnull ? NULL : stringToNode(TextDatumGetCString(tree));
-}
-
 static List *
 of_constraints_and_indexes(Relation rel)
 {
@@ -89,15 +81,12 @@ of_constraints_and_indexes(Relation rel)
 	}
 	foreach (lc, RelationGetIndexList(rel))
 	{
-		HeapTuple index = SearchSysCache1(INDEXRELID, ObjectIdGetDatum(lfirst_oid(lc)));
+		Oid index = lfirst_oid(lc);
 
-		if (!HeapTupleIsValid(index))
-			continue;
-		if (!paxos_index_is_pending(lfirst_oid(lc)))
-			arguments = list_concat(
-				arguments, paxos_nesting_index_arguments(tree_of(index, Anum_pg_index_indexprs),
-														 tree_of(index, Anum_pg_index_indpred)));
-		ReleaseSysCache(index);
+		if (!paxos_index_is_pending(index))
+			arguments =
+				list_concat(arguments, paxos_nesting_index_arguments(paxos_index_expressions(index),
+																	 paxos_index_predicate(index)));
 	}
 	return arguments;
 }

@@ -25,6 +25,7 @@
 #include "tables/function_rules.h"
 #include "tables/range_difference.h"
 #include "tables/setting_use.h"
+#include "tables/stored_tree.h"
 
 /* The caller holds buffer locks, so there is no subtransaction, and the counters that an error resets are restored. */
 static Datum
@@ -91,6 +92,6 @@ paxos_guard_range_differences(Relation table, Relation index)
 		if (column > 0)
 			guard_type(TupleDescAttr(RelationGetDescr(table), column - 1)->atttypid);
 	}
-	foreach (lc, (List *) paxos_index_tree(index, Anum_pg_index_indexprs))
+	foreach (lc, (List *) paxos_index_expressions(RelationGetRelid(index)))
 		guard_type(exprType(lfirst(lc)));
 }

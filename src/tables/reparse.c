@@ -483,15 +483,19 @@ append_cast(List *casts, Node *arg, Oid target, char method)
 	return casts;
 }
 
+bool
+paxos_casts_argument_to_text(Oid function)
+{
+	return function == F_TEXTANYCAT || function == F_ANYTEXTCAT ||
+		   function == F_QUOTE_LITERAL_ANYELEMENT || function == F_QUOTE_NULLABLE_ANYELEMENT;
+}
+
 Node *
 paxos_argument_cast_to_text(Oid function, const List *args)
 {
-	if (function == F_TEXTANYCAT)
-		return lsecond(args);
-	return function == F_ANYTEXTCAT || function == F_QUOTE_LITERAL_ANYELEMENT ||
-				   function == F_QUOTE_NULLABLE_ANYELEMENT
-			   ? linitial(args)
-			   : NULL;
+	if (!paxos_casts_argument_to_text(function))
+		return NULL;
+	return function == F_TEXTANYCAT ? lsecond(args) : linitial(args);
 }
 
 static bool

@@ -41,7 +41,10 @@ extern bool paxos_is_generation_expression(const ObjectAddress *part);
  */
 extern bool paxos_reparse_minds_columns(const ObjectAddress *part);
 
-/* Some built-in functions are written in SQL, and cast an argument to text when they are executed.  NULL for others. */
+/* Some built-in functions are written in SQL, and cast an argument to text when they are executed. */
+extern bool paxos_casts_argument_to_text(Oid function);
+
+/* That argument; NULL for other functions. */
 extern Node *paxos_argument_cast_to_text(Oid function, const List *args);
 
 #endif /* PAXOS_TABLES_REPARSE_H */

@@ -44,25 +44,17 @@
 #include "utils/syscache.h"
 #include "utils/varlena.h"
 
+#include "base/address_list.h"
 #include "base/compat.h"
 #include "tables/cascade.h"
 #include "tables/function_objects.h"
-#include "tables/number.h"
 #include "tables/mention.h"
+#include "tables/number.h"
 #include "tables/object.h"
 #include "tables/object_use.h"
 #include "tables/resolution.h"
 #include "tables/restriction.h"
 #include "tables/table.h"
-
-List *
-paxos_append_address(List *objects, Oid class_id, Oid object_id)
-{
-	ObjectAddress *object = palloc(sizeof(ObjectAddress));
-
-	ObjectAddressSet(*object, class_id, object_id);
-	return lappend(objects, object);
-}
 
 bool
 paxos_replicated_whole(const ObjectAddress *part, ObjectAddress *whole)

@@ -17,9 +17,6 @@
  */
 #define PAXOS_EXTENSIONS_CHANGED_IN PAXOS_KV_VERSION_TABLE_ID
 
-/* Append to a list of ObjectAddress *. */
-extern List *paxos_append_address(List *objects, Oid class_id, Oid object_id);
-
 /* The consensus table or replicated object that 'part' is, or is a part of.  Returns false if there is none. */
 extern bool paxos_replicated_whole(const ObjectAddress *part, ObjectAddress *whole);
 

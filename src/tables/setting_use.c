@@ -10,11 +10,8 @@
  */
 #include "postgres.h"
 
-#include "access/genam.h"
 #include "access/htup_details.h"
-#include "access/table.h"
 #include "access/transam.h"
-#include "catalog/pg_constraint.h"
 #include "catalog/pg_proc.h"
 #include "catalog/pg_type.h"
 #include "miscadmin.h"
@@ -34,6 +31,7 @@
 #include "tables/composite.h"
 #include "tables/function_rules.h"
 #include "tables/setting_use.h"
+#include "tables/stored_tree.h"
 
 /* ---- values ---- */
 
@@ -266,45 +264,21 @@ paxos_settings_used(Node *expr)
 	return of_tree(expr, false);
 }
 
-Node *
-paxos_index_tree(Relation index, AttrNumber column)
-{
-	bool isnull;
-	Datum tree = SysCacheGetAttr(INDEXRELID, index->rd_indextuple, column, &isnull);
-
-	return isnull ? NULL : stringToNode(TextDatumGetCString(tree));
-}
-
 int
 paxos_settings_of_index(Relation index)
 {
-	return paxos_settings_used(paxos_index_tree(index, Anum_pg_index_indexprs)) |
-		   paxos_settings_used(paxos_index_tree(index, Anum_pg_index_indpred));
+	return paxos_settings_used(paxos_index_expressions(RelationGetRelid(index))) |
+		   paxos_settings_used(paxos_index_predicate(RelationGetRelid(index)));
 }
 
 static int
 of_domain(Oid domain)
 {
-	Relation catalog = table_open(ConstraintRelationId, AccessShareLock);
 	int settings = 0;
-	ScanKeyData key;
-	SysScanDesc scan;
-	HeapTuple tuple;
+	ListCell *lc;
 
-	ScanKeyInit(&key, Anum_pg_constraint_contypid, BTEqualStrategyNumber, F_OIDEQ,
-				ObjectIdGetDatum(domain));
-	scan = systable_beginscan(catalog, ConstraintTypidIndexId, true, NULL, 1, &key);
-	while (HeapTupleIsValid(tuple = systable_getnext(scan)))
-	{
-		bool isnull;
-		Datum tree =
-			heap_getattr(tuple, Anum_pg_constraint_conbin, RelationGetDescr(catalog), &isnull);
-
-		if (!isnull)
-			settings |= of_tree(stringToNode(TextDatumGetCString(tree)), true);
-	}
-	systable_endscan(scan);
-	table_close(catalog, AccessShareLock);
+	foreach (lc, paxos_domain_checks(domain))
+		settings |= of_tree(((PaxosDomainCheck *) lfirst(lc))->expr, true);
 	return settings;
 }
 

@@ -39,7 +39,4 @@ extern char *paxos_settings_advice(int differing);
 extern int paxos_settings_fix(int settings);
 extern void paxos_settings_restore(int nest_level);
 
-/* A column of pg_index.  Unlike in the relation cache, it has not been simplified. */
-extern Node *paxos_index_tree(Relation index, AttrNumber column);
-
 #endif /* PAXOS_TABLES_SETTING_USE_H */

@@ -27,6 +27,7 @@
 #include "utils/fmgroids.h"
 #include "utils/inval.h"
 #include "utils/rel.h"
+#include "utils/syscache.h"
 
 #include "tables/cascade.h"
 #include "tables/stored_tree.h"
@@ -196,4 +197,63 @@ paxos_stored_trees(const ObjectAddress *part)
 	foreach (lc, trees)
 		lfirst(lc) = stringToNode(lfirst(lc));
 	return trees;
+}
+
+Node *
+paxos_cached_tree(int cache, Oid key, AttrNumber column)
+{
+	HeapTuple tuple = SearchSysCache1(cache, ObjectIdGetDatum(key));
+	bool isnull;
+	Datum stored;
+	Node *tree;
+
+	if (!HeapTupleIsValid(tuple))
+		return NULL;
+	stored = SysCacheGetAttr(cache, tuple, column, &isnull);
+	tree = isnull ? NULL : stringToNode(TextDatumGetCString(stored));
+	ReleaseSysCache(tuple);
+	return tree;
+}
+
+Node *
+paxos_index_expressions(Oid index)
+{
+	return paxos_cached_tree(INDEXRELID, index, Anum_pg_index_indexprs);
+}
+
+Node *
+paxos_index_predicate(Oid index)
+{
+	return paxos_cached_tree(INDEXRELID, index, Anum_pg_index_indpred);
+}
+
+List *
+paxos_domain_checks(Oid domain)
+{
+	Relation catalog = table_open(ConstraintRelationId, AccessShareLock);
+	List *checks = NIL;
+	ScanKeyData key;
+	SysScanDesc scan;
+	HeapTuple tuple;
+
+	ScanKeyInit(&key, Anum_pg_constraint_contypid, BTEqualStrategyNumber, F_OIDEQ,
+				ObjectIdGetDatum(domain));
+	scan = systable_beginscan(catalog, ConstraintTypidIndexId, true, NULL, 1, &key);
+	while (HeapTupleIsValid(tuple = systable_getnext(scan)))
+	{
+		bool isnull;
+		Datum tree =
+			heap_getattr(tuple, Anum_pg_constraint_conbin, RelationGetDescr(catalog), &isnull);
+		PaxosDomainCheck *check;
+
+		if (isnull)
+			continue;
+		check = palloc(sizeof(PaxosDomainCheck));
+		check->name = pstrdup(NameStr(((Form_pg_constraint) GETSTRUCT(tuple))->conname));
+		check->expr = stringToNode(TextDatumGetCString(tree));
+		checks = lappend(checks, check);
+	}
+	systable_endscan(scan);
+	table_close(catalog, AccessShareLock);
+	return checks;
 }

@@ -12,6 +12,20 @@ extern List *paxos_stored_trees(const ObjectAddress *part);
 extern bool paxos_has_stored_trees(const ObjectAddress *part);
 extern bool paxos_class_has_trees(Oid class_id);
 
+/* One column of a row in a system cache; NULL if either is missing.  The relation cache would simplify the tree. */
+extern Node *paxos_cached_tree(int cache, Oid key, AttrNumber column);
+extern Node *paxos_index_expressions(Oid index);
+extern Node *paxos_index_predicate(Oid index);
+
+typedef struct PaxosDomainCheck
+{
+	char *name;
+	Node *expr;
+} PaxosDomainCheck;
+
+/* The CHECK constraints of this very domain.  The type cache would simplify them, and could call their functions for that. */
+extern List *paxos_domain_checks(Oid domain);
+
 /* In a trial: replaces the trees that this transaction has stored for the part.  Their dependencies must stay the same. */
 typedef Node *(*PaxosTreeMutator)(Node *tree, void *context);
 

@@ -1,0 +1,33 @@
+/*
+ * address_list.c
+ *	  Lists of ObjectAddress *.  PostgreSQL's ObjectAddresses cannot be iterated over.
+ *
+ * No state.
+ */
+#include "postgres.h"
+
+#include "base/address_list.h"
+
+List *
+paxos_append_address(List *objects, Oid class_id, Oid object_id)
+{
+	ObjectAddress *object = palloc(sizeof(ObjectAddress));
+
+	ObjectAddressSet(*object, class_id, object_id);
+	return lappend(objects, object);
+}
+
+bool
+paxos_has_address(const List *objects, Oid class_id, Oid object_id)
+{
+	ListCell *lc;
+
+	foreach (lc, objects)
+	{
+		const ObjectAddress *object = lfirst(lc);
+
+		if (object->classId == class_id && object->objectId == object_id)
+			return true;
+	}
+	return false;
+}
