@@ -575,6 +575,17 @@ is_users_ddl(const char *sql)
 		   IsA(stmt, RuleStmt) || IsA(stmt, CreateStatsStmt);
 }
 
+/* The creation of the partitioned index has been reported as an obstacle. */
+static bool
+attaches_to_missing_index(const char *sql)
+{
+	const AlterTableStmt *stmt = (AlterTableStmt *) parse(sql);
+
+	return IsA(stmt, AlterTableStmt) && stmt->objtype == OBJECT_INDEX &&
+		   linitial_node(AlterTableCmd, stmt->cmds)->subtype == AT_AttachPartition &&
+		   !OidIsValid(RangeVarGetRelid(stmt->relation, NoLock, true));
+}
+
 static void
 execute_all(Search *search, Table *table, const List *statements)
 {
@@ -583,7 +594,8 @@ execute_all(Search *search, Table *table, const List *statements)
 	search->object = table->description;
 	foreach (lc, statements)
 	{
-		if (is_users_ddl(lfirst(lc)) && !passes(search, execute_as_user_ddl, lfirst(lc)))
+		if (is_users_ddl(lfirst(lc)) && !attaches_to_missing_index(lfirst(lc)) &&
+			!passes(search, execute_as_user_ddl, lfirst(lc)))
 			table->has_obstacle = true;
 	}
 }

@@ -570,7 +570,7 @@ alter_table(PaxosUtility *u, AlterTableStmt *stmt, Oid table)
 
 	if (first->subtype == AT_AttachPartition || first->subtype == AT_DetachPartition)
 		return paxos_partition_alter(u, stmt, table);
-	if (switches_no_trigger(table, stmt) || paxos_split_alter_table(u, stmt))
+	if (switches_no_trigger(table, stmt) || paxos_split_alter_table(u, stmt, table))
 		return true;
 	if (first->subtype == AT_AddInherit || first->subtype == AT_DropInherit)
 		return paxos_inheritance_alter(u, stmt, table);

@@ -476,20 +476,83 @@ is_volatile_call(Node *expr)
 		   !calls_users_function(expr, NULL);
 }
 
+/* The statements that give a new column its storage mode and, after a substitute, its default. */
+static void
+complete_column(StringInfo more, const char *table, Relation copy, const char *name,
+				bool sets_default)
+{
+	AttrNumber attnum = paxos_alter_column(copy, name);
+	Form_pg_attribute att = TupleDescAttr(RelationGetDescr(copy), attnum - 1);
+	char *alter = psprintf("; ALTER TABLE %s ALTER COLUMN %s", table, quote_identifier(name));
+	Node *expr = sets_default ? paxos_ddl_default(copy, attnum) : NULL;
+
+	if (expr != NULL)
+		appendStringInfo(more, "%s SET DEFAULT %s", alter, deparse_default(copy, expr));
+	else if (sets_default)
+		appendStringInfo(more, "%s DROP DEFAULT", alter);
+	if (att->attstorage != get_typstorage(att->atttypid))
+		appendStringInfo(more, "%s SET STORAGE %s", alter,
+						 att->attstorage == TYPSTORAGE_PLAIN      ? "PLAIN"
+						 : att->attstorage == TYPSTORAGE_EXTERNAL ? "EXTERNAL"
+						 : att->attstorage == TYPSTORAGE_MAIN     ? "MAIN"
+																  : "EXTENDED");
+}
+
+static bool
+drops_column(List *cmds, const char *name)
+{
+	ListCell *lc;
+
+	foreach (lc, cmds)
+	{
+		const AlterTableCmd *cmd = lfirst_node(AlterTableCmd, lc);
+
+		if (cmd->subtype == AT_DropColumn && strcmp(cmd->name, name) == 0)
+			return true;
+	}
+	return false;
+}
+
+/* A child can have the column already, and then keeps its own default.  In that case the statements cannot recurse. */
+static void
+complete_columns(const PaxosAlter *s, StringInfo more, Relation copy, const char *name,
+				 bool sets_default, List *cmds, List *below)
+{
+	bool is_merged = false;
+	ListCell *lc;
+
+	foreach (lc, below)
+		is_merged |= lfirst_oid(lc) != s->table && !get_rel_relispartition(lfirst_oid(lc)) &&
+					 get_attnum(lfirst_oid(lc), name) != InvalidAttrNumber;
+	if (!is_merged)
+		complete_column(more, paxos_alter_qualified(s), copy, name, sets_default);
+	foreach (lc, is_merged ? below : NIL)
+	{
+		Oid table = lfirst_oid(lc);
+		Relation its_copy;
+
+		if (get_attnum(table, name) != InvalidAttrNumber && !drops_column(cmds, name))
+			continue;
+		its_copy = table_open(paxos_copy_of(table), AccessShareLock);
+		complete_column(more, psprintf("ONLY %s", paxos_qualified_name(table)), its_copy, name,
+						sets_default);
+		table_close(its_copy, NoLock);
+	}
+}
+
 /* ADD COLUMN; what is to follow in a statement of its own goes to 'more'. */
 static void
-deparse_column(PaxosAlter *s, StringInfo out, Relation copy, const char *name, StringInfo more)
+deparse_column(PaxosAlter *s, StringInfo out, Relation copy, const char *name, StringInfo more,
+			   List *cmds, List *below)
 {
 	AttrNumber attnum = paxos_alter_column(copy, name);
 	Form_pg_attribute att = TupleDescAttr(RelationGetDescr(copy), attnum - 1);
 	Node *expr = att->attgenerated ? NULL : paxos_ddl_default(copy, attnum);
-	bool of_type =
-		expr == NULL && !att->attgenerated && get_typtype(att->atttypid) == TYPTYPE_DOMAIN;
 	bool has_sequence = OidIsValid(paxos_ddl_sequence_of(RelationGetRelid(copy), attnum));
 	char *instead = NULL;
 
 	/* the rows that are there get a domain's default, too */
-	if (of_type)
+	if (expr == NULL && !att->attgenerated && get_typtype(att->atttypid) == TYPTYPE_DOMAIN)
 		expr = build_column_default(copy, attnum);
 	appendStringInfoString(out, "ADD COLUMN ");
 	s->creates_sequence |= has_sequence;
@@ -507,18 +570,8 @@ deparse_column(PaxosAlter *s, StringInfo out, Relation copy, const char *name, S
 							  calls_users_function(expr, NULL) ||
 							  paxos_portable_trouble(expr, PAXOS_ANY_SERVERS) != NULL))
 		instead = value_now(copy, attnum, expr);
-	if (instead != NULL)
-		appendStringInfo(more, "; ALTER TABLE %s ALTER COLUMN %s %s%s", paxos_alter_qualified(s),
-						 quote_identifier(name), of_type ? "DROP DEFAULT" : "SET DEFAULT ",
-						 of_type ? "" : deparse_default(copy, expr));
 	paxos_deparse_column(out, copy, attnum, false, instead);
-	if (att->attstorage != get_typstorage(att->atttypid))
-		appendStringInfo(more, "; ALTER TABLE %s ALTER COLUMN %s SET STORAGE %s",
-						 paxos_alter_qualified(s), quote_identifier(name),
-						 att->attstorage == TYPSTORAGE_PLAIN      ? "PLAIN"
-						 : att->attstorage == TYPSTORAGE_EXTERNAL ? "EXTERNAL"
-						 : att->attstorage == TYPSTORAGE_MAIN     ? "MAIN"
-																  : "EXTENDED");
+	complete_columns(s, more, copy, name, instead != NULL, cmds, below);
 }
 
 static void
@@ -668,16 +721,9 @@ static bool
 column_is_there(const PaxosAlter *s, List *cmds, const AlterTableCmd *cmd)
 {
 	const char *name = castNode(ColumnDef, cmd->def)->colname;
-	bool there = get_attnum(s->table, name) != InvalidAttrNumber;
+	bool there = get_attnum(s->table, name) != InvalidAttrNumber && !drops_column(cmds, name);
 	ListCell *lc;
 
-	foreach (lc, cmds)
-	{
-		AlterTableCmd *other = lfirst_node(AlterTableCmd, lc);
-
-		if (other->subtype == AT_DropColumn && strcmp(other->name, name) == 0)
-			there = false;
-	}
 	foreach (lc, cmds)
 	{
 		AlterTableCmd *other = lfirst_node(AlterTableCmd, lc);
@@ -701,7 +747,7 @@ paxos_alter_statistics_target(const AlterTableCmd *cmd)
 /* One clause, as the copy is now; nothing for what new_constraints() writes. */
 static void
 deparse_clause(PaxosAlter *s, StringInfo out, List *cmds, AlterTableCmd *cmd, Relation copy,
-			   const char *using, StringInfo more, List *before)
+			   const char *using, StringInfo more, List *before, List *below)
 {
 	const char *name = cmd->name != NULL ? quote_identifier(cmd->name) : "";
 	const char *if_exists = cmd->missing_ok ? "IF EXISTS " : "";
@@ -714,7 +760,7 @@ deparse_clause(PaxosAlter *s, StringInfo out, List *cmds, AlterTableCmd *cmd, Re
 			name = castNode(ColumnDef, cmd->def)->colname;
 			if (cmd->missing_ok && column_is_there(s, cmds, cmd))
 				return;
-			deparse_column(s, out, copy, name, more);
+			deparse_column(s, out, copy, name, more, cmds, below);
 			break;
 		case AT_DropColumn:
 			appendStringInfo(out, "DROP COLUMN %s%s%s", if_exists, name, cascade);
@@ -962,7 +1008,7 @@ paxos_deparse_alter(PaxosAlter *s, AlterTableStmt *stmt, Oid copy, char **using,
 			s->op.flags |= PAXOS_DDL_EMPTY;
 		resetStringInfo(&one);
 		deparse_clause(s, &one, stmt->cmds, cmd, rel, using[foreach_current_index(lc)], &more,
-					   before);
+					   before, below);
 		if (one.len > 0)
 			appendStringInfo(&clauses, "%s%s", clauses.len > 0 ? ", " : "", one.data);
 	}

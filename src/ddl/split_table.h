@@ -10,7 +10,7 @@
 #include "base/utility.h"
 
 /* These return false, and do nothing, if the statement needs no splitting.  The first two are called in an attempt. */
-extern bool paxos_split_alter_table(PaxosUtility *u, const AlterTableStmt *stmt);
+extern bool paxos_split_alter_table(PaxosUtility *u, const AlterTableStmt *stmt, Oid table);
 extern bool paxos_split_alter_type(PaxosUtility *u, ObjectAddress *type);
 extern bool paxos_split_create_partition(PaxosUtility *u, const CreateStmt *stmt);
 extern bool paxos_split_drop_index(PaxosUtility *u, DropStmt *stmt);

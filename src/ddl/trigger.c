@@ -61,6 +61,7 @@
 #include "utils/rel.h"
 #include "utils/syscache.h"
 
+#include "apply/loadable.h"
 #include "apply/statement.h"
 #include "apply/trigger.h"
 #include "base/compat.h"
@@ -84,8 +85,8 @@
 #include "tables/object.h"
 #include "tables/object_use.h"
 #include "tables/own_triggers.h"
-#include "tables/restriction.h"
 #include "tables/reparse.h"
+#include "tables/restriction.h"
 #include "tables/table.h"
 
 /* The table that the statement names, open; it must be one whose definition may change. */
@@ -440,6 +441,7 @@ create_trigger(PaxosUtility *u, void *arg)
 		LockDatabaseObject(ProcedureRelationId, function_oid, 0, AccessShareLock);
 		paxos_schema_keep_name(get_func_namespace(function_oid));
 		check_trigger(&op, trigger, clone, from, function_oid);
+		paxos_loadable_check_new(&(ObjectAddress){TriggerRelationId, trigger, 0});
 		if ((op.flags & PAXOS_DDL_TREE) != 0)
 			check_function_of_clones(function_oid);
 		if (!superuser())

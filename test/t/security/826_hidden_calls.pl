@@ -13,7 +13,10 @@ $n1->sql($_) for 'CREATE ROLE guest LOGIN', 'GRANT CREATE ON SCHEMA public TO gu
 my $SLOT = q{CHECK (current_user = 'guest' OR pg_create_physical_replication_slot('taken') IS NULL)};
 $n1->sql("CREATE DOMAIN bound AS int $SLOT; CREATE TABLE tree (id bound) PARTITION BY LIST (id); CREATE TABLE leaf PARTITION OF tree FOR VALUES IN (1)",
 	%guest);
-like($n1->sql('SELECT message FROM paxos_conversion_obstacles()'), qr/check a domain for the partition key/, 'a partition key is an obstacle');
+$n1->sql('CREATE INDEX ON tree (id)', %guest);
+my $obstacles = $n1->sql('SELECT message FROM paxos_conversion_obstacles()');
+like($obstacles, qr/check a domain for the partition key/, 'a partition key is an obstacle');
+unlike($obstacles, qr/tree_id_idx/, '... and the index that its copy lacks is none');
 is($n1->sql('SELECT count(*) FROM pg_replication_slots'), 0, 'its bounds have not been checked as a superuser');
 $n1->sql('DROP TABLE tree', %guest);
 $n1->sql('SELECT paxos_replicate_database()');
@@ -29,11 +32,13 @@ for (
 	q{CREATE VIEW v AS SELECT '{a}'::wrap[]},
 	q{CREATE VIEW v AS SELECT '{a}'::soon[]},
 	q{CREATE AGGREGATE a(int) (SFUNC = step, STYPE = wrap[], INITCOND = '{a}')},
+	q{CREATE TRIGGER g BEFORE UPDATE ON t FOR EACH ROW WHEN (NEW.v = cardinality('{a}'::slot[])) EXECUTE FUNCTION suppress_redundant_updates_trigger()},
 	q{CREATE FUNCTION f() RETURNS slots RETURN '(a,1)'::slots},
 	q{CREATE FUNCTION f(s slots DEFAULT '(a,1)') RETURNS int RETURN 1})
 {
 	$n1->fails($_, '42501', qr/while applying a replicated change/, $_, %guest);
 }
+is($n1->sql(q{SELECT count(*) FROM paxos.alarms WHERE alarm = 'command failed'}), 0, 'none of them has reached the log');
 $n1->try($_, %guest)
   for q{ALTER TABLE t ADD g int GENERATED ALWAYS AS ((ROW('a', v)::slots #= 'x=>a').y) STORED},
   q{CREATE INDEX ON t (v) WHERE v = (NULL::slots #= 'x=>a').y}, q{CREATE TABLE u (v int DEFAULT (NULL::slots #= 'x=>a').y)},
