@@ -324,14 +324,14 @@ paxos_have_free_procs(int n)
 #define PAXOS_RUN_ARGUMENTS QueryDesc *query, ScanDirection direction, uint64 count
 #define PAXOS_RUN_PASSED query, direction, count
 #define PaxosRunWithoutWorkers(query) ((query)->already_executed = true)
-#define PaxosRunAll(query) ExecutorRun((query), ForwardScanDirection, 0)
+#define PaxosRunAll(run, query) run((query), ForwardScanDirection, 0)
 #define PAXOS_EXPLAIN_HEADER "commands/explain_format.h"
 #define PaxosVarIsOfRow(var) ((var)->varreturningtype == VAR_RETURNING_DEFAULT)
 #else
 #define PAXOS_RUN_ARGUMENTS QueryDesc *query, ScanDirection direction, uint64 count, bool once
 #define PAXOS_RUN_PASSED query, direction, count, once
 #define PaxosRunWithoutWorkers(query) (once = false, (query)->already_executed = true)
-#define PaxosRunAll(query) ExecutorRun((query), ForwardScanDirection, 0, true)
+#define PaxosRunAll(run, query) run((query), ForwardScanDirection, 0, true)
 #define PAXOS_EXPLAIN_HEADER "commands/explain.h"
 #define PaxosVarIsOfRow(var) true
 #endif

@@ -64,7 +64,7 @@ run_query(List *relids, const char *sql, DestReceiver *receiver)
 	query =
 		CreateQueryDesc(plan, sql, GetActiveSnapshot(), InvalidSnapshot, receiver, NULL, NULL, 0);
 	ExecutorStart(query, 0);
-	PaxosRunAll(query);
+	PaxosRunAll(ExecutorRun, query);
 	ExecutorFinish(query);
 	return query;
 }

@@ -53,11 +53,11 @@
 #include "utils/syscache.h"
 
 #include "base/compat.h"
+#include "base/compiled_function.h"
 #include "base/invalidation.h"
 #include "base/stand_aside.h"
 #include "base/trial.h"
 #include "base/worker_settings.h"
-#include "hooks/compiled_function.h"
 #include "hooks/index_function.h"
 #include "tables/extension.h"
 #include "tables/function_objects.h"
@@ -118,6 +118,7 @@ static bool flushes_casts = false;
 static HTAB *last_names = NULL;
 
 static List *running = NIL; /* of Call *, in TopMemoryContext */
+static PaxosCompiled compiled;
 
 static bool defines_index = false;
 
@@ -176,7 +177,7 @@ forget_outdated(void)
 	if (known != NULL && known_at == invalidations)
 		return;
 	known = NULL;
-	paxos_compiled_forget();
+	paxos_compiled_forget(&compiled);
 	MemoryContextReset(facts_context);
 	ctl.hcxt = facts_context;
 	known = hash_create("paxos index functions", 16, &ctl, HASH_ELEM | HASH_BLOBS | HASH_CONTEXT);
@@ -524,7 +525,8 @@ paxos_index_function_enter(FmgrInfo *info)
 			paxos_uses_check_hiding_type(&call.function, lfirst_oid(lc));
 	}
 
-	paxos_compiled_require_fresh(info, check_variables);
+	compiled.check_variables = check_variables;
+	paxos_compiled_require_fresh(&compiled, info);
 
 	/* A learner stores rows without a snapshot. */
 	call.has_snapshot = !ActiveSnapshotSet();
@@ -563,7 +565,8 @@ analyze(ParseState *pstate, Query *query, JumbleState *jstate)
 	if (running != NIL)
 		paxos_uses_check_query(&((Call *) llast(running))->function, query);
 	else if (pstate->p_pre_columnref_hook != NULL)
-		paxos_compiled_forget(); /* PL/pgSQL is making a plan with the session's settings */
+		paxos_compiled_forget(
+			&compiled); /* PL/pgSQL is making a plan with the session's settings */
 }
 
 /* A table has other rows when the function is called on another node, and none while a snapshot is loaded. */

@@ -14,26 +14,122 @@
  * The owner's code also runs while an action is planned and started, and in the queries that its rules add.  These
  * are treated like the action itself.
  *
- * State: the user who will fire the innermost trigger queue.
+ * Meanwhile that owner is also the session user, whom policies and SECURITY DEFINER functions may trust.  And no owner uses
+ * what has been compiled, planned or simplified with another's settings: the caches are discarded when a function runs for
+ * another owner than the last one did.
+ *
+ * State: the user who will fire the innermost trigger queue; the one for whom a function has run last.
  */
 #include "postgres.h"
 
+#include "access/transam.h"
 #include "commands/trigger.h"
 #include "executor/executor.h"
 #include "miscadmin.h"
 #include "optimizer/planner.h"
 #include "utils/guc.h"
+#include "utils/inval.h"
 
 #include "base/compat.h"
+#include "base/compiled_function.h"
 #include "base/own_objects.h"
 #include "keeper/cascade.h"
+#include "tables/function_rules.h"
 
 static planner_hook_type previous_planner = NULL;
 static ExecutorStart_hook_type previous_start = NULL;
 static ExecutorRun_hook_type previous_run = NULL;
 static ExecutorFinish_hook_type previous_finish = NULL;
 
-static Oid firing_user = InvalidOid;
+static needs_fmgr_hook_type previous_needs = NULL;
+static fmgr_hook_type previous_fmgr = NULL;
+
+typedef struct Owner
+{
+	Oid role;
+	bool is_superuser;
+} Owner;
+
+static Owner acting;
+
+static Oid cached_for = InvalidOid;
+static PaxosCompiled compiled;
+
+/* ---- the owner ---- */
+
+static Owner
+current_owner(void)
+{
+	return (Owner){GetUserId(), superuser()};
+}
+
+/* Reads no catalog, so that it works after an error. */
+static void
+act_for(Owner owner)
+{
+	Oid user;
+	int security;
+
+	acting = owner;
+	GetUserIdAndSecContext(&user, &security);
+	SetUserIdAndSecContext(user, 0);
+	SetSessionAuthorization(owner.role, owner.is_superuser);
+	SetUserIdAndSecContext(user, security);
+}
+
+/* Executes 'step' for the current user.  The settings that it changes are restored. */
+static void
+as_current_owner(void (*step)(void *arg), void *arg)
+{
+	Owner outer = acting;
+	int nest_level = NewGUCNestLevel();
+
+	PG_TRY();
+	{
+		act_for(current_owner());
+		step(arg);
+	}
+	PG_FINALLY();
+	{
+		act_for(outer);
+	}
+	PG_END_TRY();
+	AtEOXact_GUC(false, nest_level);
+}
+
+/* ---- functions ---- */
+
+static bool
+is_users_code(Oid function)
+{
+	return function >= FirstNormalObjectId && !paxos_function_is_compiled(function);
+}
+
+/* This also keeps a function from being inlined into a cached expression. */
+static bool
+needs_hook(Oid function)
+{
+	return (previous_needs != NULL && previous_needs(function)) || is_users_code(function);
+}
+
+static void
+on_call(FmgrHookEventType event, FmgrInfo *function, Datum *arg)
+{
+	if (event == FHET_START)
+	{
+		if (OidIsValid(cached_for) && cached_for != acting.role)
+		{
+			paxos_compiled_forget(&compiled);
+			InvalidateSystemCaches();
+		}
+		cached_for = acting.role;
+		paxos_compiled_require_fresh(&compiled, function);
+	}
+	if (previous_fmgr != NULL)
+		previous_fmgr(event, function, arg);
+}
+
+/* ---- actions ---- */
 
 static bool
 changes_rows(const QueryDesc *query)
@@ -48,31 +144,58 @@ changes_rows(const QueryDesc *query)
 static bool
 changes_owner(const QueryDesc *query, int flags)
 {
-	return (flags & EXEC_FLAG_SKIP_TRIGGERS) != 0 && GetUserId() != firing_user &&
+	return (flags & EXEC_FLAG_SKIP_TRIGGERS) != 0 && GetUserId() != acting.role &&
 		   (changes_rows(query) || !query->plannedstmt->canSetTag);
 }
 
-/* The planner evaluates immutable functions, which can change settings all the same. */
+typedef struct Planning
+{
+	Query *query;
+	const char *text;
+	int options;
+	ParamListInfo params;
+	PlannedStmt *plan;
+} Planning;
+
+static void
+plan_action(void *arg)
+{
+	Planning *p = arg;
+
+	p->plan = previous_planner(p->query, p->text, p->options, p->params);
+}
+
+/* The planner evaluates immutable functions, which can do anything all the same. */
 static PlannedStmt *
 plan_query(Query *query, const char *text, int options, ParamListInfo params)
 {
-	int nest_level;
-	PlannedStmt *plan;
+	Planning planning = {query, text, options, params};
 
-	if (GetUserId() == firing_user)
-		return previous_planner(query, text, options, params);
-	nest_level = NewGUCNestLevel();
-	plan = previous_planner(query, text, options, params);
-	AtEOXact_GUC(false, nest_level);
-	return plan;
+	if (GetUserId() != acting.role && InNoForceRLSOperation())
+		as_current_owner(plan_action, &planning);
+	else
+		plan_action(&planning);
+	return planning.plan;
+}
+
+typedef struct Start
+{
+	QueryDesc *query;
+	int flags;
+} Start;
+
+static void
+start_action(void *arg)
+{
+	const Start *start = arg;
+
+	previous_start(start->query, start->flags);
 }
 
 /* Transition tables belong to the queue that is open when the executor starts. */
 static void
 executor_start(QueryDesc *query, int flags)
 {
-	int nest_level;
-
 	if (!changes_owner(query, flags))
 	{
 		previous_start(query, flags);
@@ -80,52 +203,60 @@ executor_start(QueryDesc *query, int flags)
 	}
 	if (changes_rows(query))
 		AfterTriggerBeginQuery();
-	nest_level = NewGUCNestLevel();
-	previous_start(query, flags);
-	AtEOXact_GUC(false, nest_level);
+	as_current_owner(start_action, &(Start){query, flags});
+}
+
+/* As in PostgreSQL, FORCE ROW LEVEL SECURITY applies to AFTER triggers, but not to the action that has queued them. */
+static void
+finish(QueryDesc *query, bool has_own_queue)
+{
+	Oid user;
+	int security;
+
+	GetUserIdAndSecContext(&user, &security);
+	SetUserIdAndSecContext(user, security & ~SECURITY_NOFORCE_RLS);
+
+	/* This also completes what a rule's WITH changes, which may queue triggers. */
+	previous_finish(query);
+	if (has_own_queue)
+		AfterTriggerEndQuery(query->estate);
+	SetUserIdAndSecContext(user, security);
+}
+
+static void
+run_action(void *arg)
+{
+	QueryDesc *query = arg;
+
+	(void) paxos_secure_search_path();
+	PaxosRunAll(previous_run, query);
+	finish(query, changes_rows(query));
 }
 
 static void
 executor_run(PAXOS_RUN_ARGUMENTS)
 {
-	Oid outer_user = firing_user;
-	int nest_level;
-
-	if (!changes_owner(query, query->estate->es_top_eflags))
-	{
+	if (changes_owner(query, query->estate->es_top_eflags))
+		as_current_owner(run_action, query);
+	else
 		previous_run(PAXOS_RUN_PASSED);
-		return;
-	}
-	nest_level = paxos_secure_search_path();
-	firing_user = GetUserId();
-	PG_TRY();
-	{
-		previous_run(PAXOS_RUN_PASSED);
-
-		/* This completes what a rule's WITH changes, which may queue triggers, too. */
-		previous_finish(query);
-		if (changes_rows(query))
-			AfterTriggerEndQuery(query->estate);
-	}
-	PG_FINALLY();
-	{
-		firing_user = outer_user;
-	}
-	PG_END_TRY();
-	AtEOXact_GUC(false, nest_level);
 }
 
 static void
 executor_finish(QueryDesc *query)
 {
 	if (!query->estate->es_finished)
-		previous_finish(query);
+		finish(query, false);
 }
 
 void
-paxos_cascade_install_hooks(Oid owner)
+paxos_cascade_install_hooks(void)
 {
-	firing_user = owner;
+	acting = current_owner();
+	previous_needs = needs_fmgr_hook;
+	needs_fmgr_hook = needs_hook;
+	previous_fmgr = fmgr_hook;
+	fmgr_hook = on_call;
 	previous_planner = planner_hook ? planner_hook : standard_planner;
 	planner_hook = plan_query;
 	previous_start = ExecutorStart_hook ? ExecutorStart_hook : standard_ExecutorStart;

@@ -5,7 +5,7 @@
 #ifndef PAXOS_KEEPER_CASCADE_H
 #define PAXOS_KEEPER_CASCADE_H
 
-/* For the rest of this process, whose statements run as 'owner'. */
-extern void paxos_cascade_install_hooks(Oid owner);
+/* For the rest of this process, whose statements run as the current user. */
+extern void paxos_cascade_install_hooks(void);
 
 #endif /* PAXOS_KEEPER_CASCADE_H */

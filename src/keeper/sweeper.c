@@ -120,11 +120,11 @@ become_owner(void)
 	apply_role_settings(job->owner);
 	for (int i = 0; i < lengthof(fixed); i++)
 		SetConfigOption(fixed[i][0], fixed[i][1], PGC_SUSET, PGC_S_OVERRIDE);
+	paxos_cascade_install_hooks();
 	CommitTransactionCommand();
 	if (GetSessionUserId() != job->owner || GetUserId() != job->owner)
 		elog(FATAL, "could not become role %u", job->owner);
 	MyProc->roleId = job->owner; /* counts as the role that has logged in */
-	paxos_cascade_install_hooks(job->owner);
 }
 
 /* ------------------------------------------------------------------

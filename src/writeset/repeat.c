@@ -258,7 +258,7 @@ execute(const QueryDesc *query, bool first)
 	q = CreateQueryDesc(plan, query->sourceText, GetActiveSnapshot(), InvalidSnapshot, query->dest,
 						query->params, query->queryEnv, query->instrument_options);
 	start(q);
-	PaxosRunAll(q);
+	PaxosRunAll(ExecutorRun, q);
 	processed = q->estate->es_processed;
 	ExecutorFinish(q);
 	if (query->instrument_options != 0)

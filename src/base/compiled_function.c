@@ -1,15 +1,15 @@
 /*
  * compiled_function.c
- *	  What PL/pgSQL has compiled for the functions of indexes.
+ *	  Making PL/pgSQL compile a function again.
  *
  * PL/pgSQL looks up the types of variables at the first call in a process, with the search path of that call, and keeps
  * them until the function is replaced.  Its plans keep the constants that the settings of some call have given them.
- * Another process can therefore get another result (hooks/index_function.c).  So a function is compiled again unless
- * that has been done for an index, and nothing that could matter has happened since.
+ * An earlier call can therefore change the result for an index (hooks/index_function.c), or make the function run another
+ * role's code (keeper/cascade.c).  So a function is compiled again unless it is in the caller's set of fresh ones.
  *
  * PL/pgSQL has no interface for that.  It compiles again if the xmin that it has noted is not that of the catalog row.
  *
- * State: the compiled functions that are fresh; who checks their variables.
+ * State: the set that counts for the next call.
  */
 #include "postgres.h"
 
@@ -18,7 +18,7 @@
 #include "utils/memutils.h"
 
 #include "base/compat.h"
-#include "hooks/compiled_function.h"
+#include "base/compiled_function.h"
 
 #define LIBRARY "$libdir/plpgsql"
 
@@ -27,9 +27,7 @@ typedef PLpgSQL_function *(*Compiler)(FunctionCallInfo fcinfo, bool for_validato
 static PGFunction handler = NULL;
 static Compiler compile = NULL;
 
-static List *fresh = NIL; /* of PLpgSQL_function *, in TopMemoryContext */
-
-static PaxosVariableCheck check_variables = NULL;
+static PaxosCompiled *current = NULL;
 
 static List *
 types_of_variables(const PLpgSQL_function *function)
@@ -52,26 +50,28 @@ types_of_variables(const PLpgSQL_function *function)
 static Datum
 call_fresh(PG_FUNCTION_ARGS)
 {
+	PaxosCompiled *set = current;
 	PLpgSQL_function *function = compile(fcinfo, false);
 
-	if (!list_member_ptr(fresh, function))
+	if (!list_member_ptr(set->fresh, function))
 	{
 		MemoryContext caller;
 
 		PaxosCompiledXmin(function) = InvalidTransactionId;
 		function = compile(fcinfo, false);
-		check_variables(types_of_variables(function));
+		if (set->check_variables != NULL)
+			set->check_variables(types_of_variables(function));
 		caller = MemoryContextSwitchTo(TopMemoryContext);
-		fresh = lappend(fresh, function);
+		set->fresh = lappend(set->fresh, function);
 		MemoryContextSwitchTo(caller);
 	}
 	return handler(fcinfo);
 }
 
 void
-paxos_compiled_require_fresh(FmgrInfo *info, PaxosVariableCheck check)
+paxos_compiled_require_fresh(PaxosCompiled *set, FmgrInfo *info)
 {
-	check_variables = check;
+	current = set;
 	if (info->fn_addr == fmgr_sql)
 		return;
 	if (handler == NULL)
@@ -84,8 +84,8 @@ paxos_compiled_require_fresh(FmgrInfo *info, PaxosVariableCheck check)
 }
 
 void
-paxos_compiled_forget(void)
+paxos_compiled_forget(PaxosCompiled *set)
 {
-	list_free(fresh);
-	fresh = NIL;
+	list_free(set->fresh);
+	set->fresh = NIL;
 }

@@ -1,0 +1,25 @@
+/*
+ * compiled_function.h
+ *	  Making PL/pgSQL compile a function again (base/compiled_function.c).
+ */
+#ifndef PAXOS_BASE_COMPILED_FUNCTION_H
+#define PAXOS_BASE_COMPILED_FUNCTION_H
+
+#include "fmgr.h"
+#include "nodes/pg_list.h"
+
+typedef struct PaxosCompiled
+{
+	/* Gets the OIDs of the types of a function's variables, before it runs.  Can be NULL. */
+	void (*check_variables)(const List *types);
+	List *fresh; /* of PLpgSQL_function *, in TopMemoryContext */
+} PaxosCompiled;
+
+/*
+ * For the function manager's hook, before each call.  If the function is written in PL/pgSQL, the call uses only what has
+ * been compiled for this set since paxos_compiled_forget().
+ */
+extern void paxos_compiled_require_fresh(PaxosCompiled *set, FmgrInfo *info);
+extern void paxos_compiled_forget(PaxosCompiled *set);
+
+#endif /* PAXOS_BASE_COMPILED_FUNCTION_H */

@@ -1,0 +1,72 @@
+# A cascade makes one sweeper run the code of two owners.  Neither gets the identity of the other, nor leaves anything in the caches
+# that the other would execute (src/keeper/cascade.c).
+use strict;
+use warnings;
+use PaxosCluster;
+use Test::More;
+
+my $c = PaxosCluster->new(nodes => 1);
+$c->await_leader;
+my ($n) = $c->nodes;
+$n->sql('SELECT paxos_replicate_database()');
+$n->sql(<<'SQL');
+CREATE ROLE alice LOGIN;
+CREATE ROLE bob LOGIN;
+CREATE SCHEMA b AUTHORIZATION bob;
+GRANT USAGE ON SCHEMA b TO PUBLIC;
+GRANT CREATE ON SCHEMA public TO alice;
+CREATE TABLE seen (id uuid PRIMARY KEY DEFAULT gen_random_uuid(), what text);
+GRANT INSERT ON seen TO PUBLIC;
+GRANT INSERT, REFERENCES ON paxos.session TO alice, bob;
+SQL
+$n->sql(<<'SQL', user => 'alice');
+CREATE FUNCTION note(what text) RETURNS bool LANGUAGE sql
+	AS $$INSERT INTO public.seen (what) VALUES (pg_catalog.format('%s/%s: %s', current_user, session_user, what)) RETURNING true$$;
+CREATE FUNCTION declares() RETURNS void LANGUAGE plpgsql AS $$DECLARE s text := 'x'; BEGIN END$$;
+CREATE FUNCTION is_short(v text) RETURNS bool LANGUAGE sql AS 'SELECT length(v) < 9';
+CREATE DOMAIN short AS text CHECK (is_short(VALUE));
+CREATE TABLE forced (id int PRIMARY KEY);
+INSERT INTO forced VALUES (1);
+ALTER TABLE forced ENABLE ROW LEVEL SECURITY, FORCE ROW LEVEL SECURITY;
+CREATE FUNCTION last() RETURNS trigger LANGUAGE plpgsql AS $$BEGIN
+	PERFORM public.declares(), 'x'::public.short, public.note(count(*) || ' rows') FROM public.forced;
+	RETURN NULL;
+END$$;
+CREATE TABLE parent (id int PRIMARY KEY, s bigint REFERENCES paxos.session ON DELETE CASCADE);
+CREATE TRIGGER last AFTER DELETE ON parent EXECUTE FUNCTION last();
+GRANT INSERT, REFERENCES ON parent TO bob;
+SQL
+$n->sql(<<'SQL', user => 'bob');
+CREATE DOMAIN b.text AS pg_catalog.text CHECK (public.note('domain'));
+CREATE FUNCTION b.length(v pg_catalog.text) RETURNS int LANGUAGE plpgsql AS $$BEGIN RETURN public.note('function')::int; END$$;
+CREATE TABLE b.forced (id int PRIMARY KEY);
+INSERT INTO b.forced VALUES (1);
+ALTER TABLE b.forced ENABLE ROW LEVEL SECURITY, FORCE ROW LEVEL SECURITY;
+CREATE FUNCTION b.first() RETURNS trigger LANGUAGE plpgsql SET search_path = b, pg_catalog AS $$BEGIN
+	PERFORM public.declares(), 'x'::public.short, public.note(count(*) || ' rows') FROM b.forced;
+	BEGIN
+		DELETE FROM b.other;
+	EXCEPTION WHEN raise_exception THEN
+		PERFORM public.note('after an error');
+	END;
+	RETURN NULL;
+END$$;
+CREATE TABLE b.child (id int PRIMARY KEY, p int REFERENCES parent ON DELETE CASCADE);
+CREATE TRIGGER first AFTER DELETE ON b.child EXECUTE FUNCTION b.first();
+CREATE TABLE b.other (id int PRIMARY KEY);
+INSERT INTO b.other VALUES (1);
+GRANT REFERENCES ON b.other TO alice;
+SQL
+$n->sql(<<'SQL', user => 'alice');
+CREATE FUNCTION veto() RETURNS trigger LANGUAGE plpgsql AS $$BEGIN RAISE 'no'; END$$;
+CREATE TABLE grandchild (id int REFERENCES b.other ON DELETE CASCADE);
+CREATE TRIGGER veto BEFORE DELETE ON grandchild EXECUTE FUNCTION veto();
+SQL
+
+$n->sql(q{SELECT paxos_session_open('1h', session => 1); INSERT INTO parent VALUES (1, 1); SELECT paxos_session_close(1)}, user => 'bob');
+$n->poll_sql('SELECT count(*) FROM paxos.session', 0);
+is($n->sql(q{SELECT what FROM seen WHERE what LIKE 'alice%'}), 'alice/alice: 0 rows', "none of bob's code runs as alice");
+is( $n->sql(q{SELECT what FROM seen WHERE what LIKE 'bob%' ORDER BY 1}),
+	join("\n", map { "bob/bob: $_" } '0 rows', 'after an error', 'domain', 'function'),
+	'bob is the session user of his own, and FORCE ROW LEVEL SECURITY applies to it');
+done_testing();
