@@ -116,7 +116,8 @@ paxos_error_is_ambiguous(const ErrorData *edata)
 
 /*
  * Two met in a unique index of the catalogs: somebody here is making a thing of the name
- * that DDL needs.  That is this node's own, and never what all nodes would answer.
+ * that DDL needs, or PostgreSQL leaves a check to that index.  Only the vote on a failed
+ * command can tell whether all nodes meet it (learner/failure.c).
  */
 bool
 paxos_error_of_catalogs(const ErrorData *edata)

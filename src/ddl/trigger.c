@@ -42,6 +42,7 @@
 #include "catalog/namespace.h"
 #include "catalog/objectaddress.h"
 #include "catalog/pg_class.h"
+#include "catalog/pg_constraint.h"
 #include "catalog/pg_depend.h"
 #include "catalog/pg_namespace.h"
 #include "catalog/pg_proc.h"
@@ -143,6 +144,21 @@ check_trigger_privilege(Oid table)
 
 		if (allowed != ACLCHECK_OK)
 			aclcheck_error(allowed, OBJECT_TABLE, get_rel_name(lfirst_oid(lc)));
+	}
+}
+
+/* PostgreSQL leaves this to a unique index of the catalogs, and the clone of the table has no constraints. */
+static void
+check_constraint_name(Oid table, const char *name)
+{
+	ListCell *lc;
+
+	foreach (lc, paxos_with_partitions(table))
+	{
+		if (ConstraintNameIsUsed(CONSTRAINT_RELATION, lfirst_oid(lc), name))
+			ereport(ERROR, (errcode(ERRCODE_UNIQUE_VIOLATION),
+							errmsg("constraint \"%s\" for relation \"%s\" already exists", name,
+								   get_rel_name(lfirst_oid(lc)))));
 	}
 }
 
@@ -418,6 +434,8 @@ create_trigger(PaxosUtility *u, void *arg)
 		ereport(ERROR, (errcode(ERRCODE_DUPLICATE_OBJECT),
 						errmsg("trigger \"%s\" for relation \"%s\" already exists", stmt->trigname,
 							   RelationGetRelationName(rel))));
+	if (stmt->isconstraint && !stmt->replace)
+		check_constraint_name(relid, stmt->trigname);
 	relation_close(rel, AccessShareLock);
 
 	copy = (CreateTrigStmt *) paxos_utility_copy(&trial_u);

@@ -34,6 +34,7 @@
 
 #include "access/xact.h"
 #include "access/xlog.h"
+#include "catalog/pg_namespace.h"
 #include "commands/dbcommands.h"
 #include "commands/defrem.h"
 #include "commands/trigger.h"
@@ -50,6 +51,7 @@
 #include "base/clusters.h"
 #include "base/compat.h"
 #include "base/hold_off.h"
+#include "base/scratch_name.h"
 #include "base/settings.h"
 #include "base/shmem.h"
 #include "base/stand_aside.h"
@@ -57,11 +59,12 @@
 #include "base/utility.h"
 #include "ddl/alter.h"
 #include "ddl/conversion_lock.h"
+#include "ddl/copy.h"
 #include "ddl/extension.h"
+#include "ddl/object_split.h"
 #include "ddl/object_statement.h"
 #include "ddl/policy.h"
 #include "ddl/restore.h"
-#include "ddl/object_split.h"
 #include "ddl/role.h"
 #include "ddl/serial.h"
 #include "hooks/dependents.h"
@@ -248,11 +251,14 @@ name_of_nothing(ObjectType type)
 static void
 show_comment(PaxosUtility *u, CommentStmt *stmt)
 {
+	char *schema = paxos_copy_schema(PG_CATALOG_NAMESPACE);
+
 	stmt->objtype = OBJECT_TABLE;
-	stmt->object = (Node *) list_make2(makeString("pg_temp"), makeString(NOTHING));
+	stmt->object = (Node *) list_make2(makeString(schema), makeString(NOTHING));
 	PAXOS_TRIAL();
 	{
-		paxos_ddl_run_unseen("CREATE TEMP TABLE \"" NOTHING "\" () USING heap");
+		paxos_copy_make_schema(PG_CATALOG_NAMESPACE);
+		paxos_ddl_run_unseen(psprintf("CREATE TABLE %s.\"" NOTHING "\" () USING heap", schema));
 		paxos_utility_next(u);
 	}
 	PAXOS_END_TRIAL();

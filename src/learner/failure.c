@@ -121,7 +121,7 @@ is_of_machine(const PaxosAttempt *attempt, const ErrorData *edata)
 			return true;
 		default:
 			return edata->sqlerrcode == ERRCODE_DATA_CORRUPTED ||
-				   edata->sqlerrcode == ERRCODE_INDEX_CORRUPTED || paxos_error_of_catalogs(edata);
+				   edata->sqlerrcode == ERRCODE_INDEX_CORRUPTED;
 	}
 }
 
