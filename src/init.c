@@ -10,7 +10,6 @@
 #include "postgres.h"
 
 #include "fmgr.h"
-#include "hooks/domain_check.h"
 #include "miscadmin.h"
 #include "postmaster/bgworker.h"
 #include "storage/ipc.h"
@@ -502,7 +501,6 @@ _PG_init(void)
 	paxos_writeset_install_hooks();
 	paxos_index_entry_install_hooks();
 	paxos_fixed_statement_install_hooks();
-	paxos_domain_check_install_hook();
 	paxos_sequence_install_hooks();
 	paxos_advisory_install();
 	paxos_commit_install();

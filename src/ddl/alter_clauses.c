@@ -289,14 +289,9 @@ without_hidden_casts(Node *node, void *context)
 
 	if (node == NULL)
 		return NULL;
-	args = IsA(node, FuncExpr) ? ((FuncExpr *) node)->args
-		   : IsA(node, OpExpr) ? ((OpExpr *) node)->args
-							   : NIL;
-	if (args == NIL ||
-		paxos_argument_cast_to_text(IsA(node, FuncExpr) ? ((FuncExpr *) node)->funcid
-														: get_opcode(((OpExpr *) node)->opno),
-									args) == NULL)
+	if (paxos_operand_cast_to_text(node) == NULL)
 		return expression_tree_mutator(node, without_hidden_casts, context);
+	args = IsA(node, FuncExpr) ? ((FuncExpr *) node)->args : ((OpExpr *) node)->args;
 	instead = makeNode(CoalesceExpr);
 	instead->coalescetype = TEXTOID;
 	instead->args = (List *) without_hidden_casts((Node *) args, context);

@@ -8,26 +8,23 @@
  *
  * A cast to another domain within them registers a reference in the same context, before its functions are announced.
  *
- * Casts in other expressions do not count, because DDL prepares many that it never evaluates.  The exception is a
- * statement with the bound of a partition, which PostgreSQL casts to the type of the key at once.
+ * A cast counts, too, if it is prepared in an executor state.  PostgreSQL creates one to evaluate a constant, such as the bound
+ * of a partition or an array whose elements are cast.  ALTER TABLE prepares the new values of columns without one, and these
+ * are exempt: it evaluates them only for existing rows, which the origin computes in that case (ddl/rewrite.c).
  *
- * State: the function by which PostgreSQL releases a reference; whether such a statement is running.
+ * State: the function by which PostgreSQL releases a reference.
  */
 #include "postgres.h"
 
 #include "catalog/pg_type.h"
 #include "nodes/execnodes.h"
 #include "optimizer/optimizer.h"
-#include "tcop/utility.h"
 #include "utils/memutils.h"
 #include "utils/typcache.h"
 
 #include "hooks/domain_check.h"
 
 static MemoryContextCallbackFunction release = NULL;
-
-static ProcessUtility_hook_type previous_utility = NULL;
-static bool casts_bound = false;
 
 /*
  * The list in the reference is not set until the constraints are prepared, and the type cache can have newer ones by now.
@@ -71,7 +68,7 @@ paxos_mutable_domains_in_check(void)
 {
 	List *refs = references_in(CurrentMemoryContext);
 	List *domains = NIL;
-	bool is_check = casts_bound;
+	bool is_check = strcmp(CurrentMemoryContext->name, "ExecutorState") == 0;
 	ListCell *lc;
 
 	foreach (lc, refs)
@@ -85,42 +82,4 @@ paxos_mutable_domains_in_check(void)
 	}
 	list_free(refs);
 	return domains;
-}
-
-static bool
-has_partition_bound(const Node *stmt)
-{
-	if (IsA(stmt, AlterTableStmt))
-		return list_length(((const AlterTableStmt *) stmt)->cmds) == 1 &&
-			   linitial_node(AlterTableCmd, ((const AlterTableStmt *) stmt)->cmds)->subtype ==
-				   AT_AttachPartition;
-	return IsA(stmt, CreateStmt) && ((const CreateStmt *) stmt)->partbound != NULL;
-}
-
-static void
-utility(PlannedStmt *stmt, const char *text, bool read_only_tree, ProcessUtilityContext context,
-		ParamListInfo params, QueryEnvironment *env, DestReceiver *dest, QueryCompletion *qc)
-{
-	if (casts_bound || !has_partition_bound(stmt->utilityStmt))
-	{
-		previous_utility(stmt, text, read_only_tree, context, params, env, dest, qc);
-		return;
-	}
-	casts_bound = true;
-	PG_TRY();
-	{
-		previous_utility(stmt, text, read_only_tree, context, params, env, dest, qc);
-	}
-	PG_FINALLY();
-	{
-		casts_bound = false;
-	}
-	PG_END_TRY();
-}
-
-void
-paxos_domain_check_install_hook(void)
-{
-	previous_utility = ProcessUtility_hook ? ProcessUtility_hook : standard_ProcessUtility;
-	ProcessUtility_hook = utility;
 }

@@ -60,6 +60,7 @@
 #include "utils/syscache.h"
 
 #include "apply/extension.h"
+#include "base/compat.h"
 #include "base/own_objects.h"
 #include "base/stand_aside.h"
 #include "base/trial.h"
@@ -226,11 +227,24 @@ is_for_scripts(Oid function)
 			is_of_this_transaction(function));
 }
 
+/* PostgreSQL checks the privilege of the current user before it simplifies a call.  An error can then quote the result. */
+static bool
+is_closed_to_issuer(Oid function)
+{
+	return function >= FirstNormalObjectId && paxos_has_powers() && !paxos_applying &&
+		   event_trigger == NULL && func_volatile(function) == PROVOLATILE_IMMUTABLE &&
+		   superuser() && is_tried_for_ordinary_role() &&
+		   PaxosFunctionAclCheck(function, paxos_trying_for) != ACLCHECK_OK &&
+		   !paxos_is_own_object(ProcedureRelationId, function);
+}
+
 static bool
 is_refused(Oid function)
 {
 	if (runs_script() && is_for_scripts(function))
 		return false;
+	if (is_closed_to_issuer(function))
+		return true;
 	return (paxos_applying || paxos_has_powers()) &&
 		   (event_trigger == NULL || is_issuers(function)) && !may_run(function);
 }
@@ -241,6 +255,8 @@ check_call(Oid function, bool is_admitted)
 	calls_issuer = calls_issuer || is_issuers(function);
 	if (!is_refused(function) || is_admitted)
 		return;
+	if (is_closed_to_issuer(function))
+		aclcheck_error(ACLCHECK_NO_PRIV, OBJECT_FUNCTION, get_func_name(function));
 	if (event_trigger == NULL && !is_reading_constant() &&
 		func_volatile(function) == PROVOLATILE_IMMUTABLE &&
 		paxos_object_id(ProcedureRelationId, function) != 0)

@@ -840,12 +840,7 @@ joins_fixed_output(const Node *node)
 Oid
 paxos_hidden_cast_source(const Node *node)
 {
-	Node *operand =
-		IsA(node, FuncExpr) ? paxos_argument_cast_to_text(((const FuncExpr *) node)->funcid,
-														  ((const FuncExpr *) node)->args)
-		: IsA(node, OpExpr) ? paxos_argument_cast_to_text(((const OpExpr *) node)->opfuncid,
-														  ((const OpExpr *) node)->args)
-							: NULL;
+	Node *operand = paxos_operand_cast_to_text(node);
 	Oid source = operand != NULL ? getBaseType(exprType(operand)) : InvalidOid;
 	Oid cast = OidIsValid(source) ? get_cast_oid(source, TEXTOID, true) : InvalidOid;
 

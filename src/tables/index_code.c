@@ -73,6 +73,7 @@
 #include "tables/index_code.h"
 #include "tables/number.h"
 #include "tables/object_use.h"
+#include "tables/resolution.h"
 #include "tables/stored_tree.h"
 #include "tables/table.h"
 
@@ -431,9 +432,8 @@ add_user(List *users, Oid class_id, Oid object_id, Oid table)
 			  : class_id == TypeRelationId     ? USE_SUPPORT
 											   : USE_CALLED);
 
-	/* The planner of any process simplifies the expressions of statistics, which can check the domains in a row. */
-	if (passes_any_type(user) || (class_id == StatisticExtRelationId &&
-								  paxos_expression_has_rows((Node *) expressions_of(&address))))
+	/* The planner of any process simplifies the expressions of statistics, which can check domains. */
+	if (passes_any_type(user) || class_id == StatisticExtRelationId)
 		reach_types_in_expressions(user);
 	return lappend(users, user);
 }
@@ -843,6 +843,19 @@ check_privileges(const PaxosCodeUser *user)
 	}
 }
 
+/* The role whose privileges count for its expressions. */
+static Oid
+author_of(const PaxosCodeUser *user)
+{
+	ObjectAddress domain;
+
+	if (user->address.classId != ConstraintRelationId)
+		return user->owner;
+	if (!paxos_replicated_whole(&user->address, &domain))
+		paxos_object_is_gone();
+	return paxos_object_owner(&domain);
+}
+
 void
 paxos_code_check(const PaxosCodeUser *user)
 {
@@ -871,8 +884,7 @@ paxos_code_check(const PaxosCodeUser *user)
 
 	/* What is constant in them is computed by each process that opens the table.  Try that as a learner. */
 	before = paxos_take_powers();
-	if (OidIsValid(user->table))
-		SetUserIdAndSecContext(user->owner, before.security | SECURITY_LOCAL_USERID_CHANGE |
+	SetUserIdAndSecContext(author_of(user), before.security | SECURITY_LOCAL_USERID_CHANGE |
 												SECURITY_RESTRICTED_OPERATION);
 	simplified = eval_const_expressions(NULL, (Node *) expressions);
 	paxos_give_back(before);

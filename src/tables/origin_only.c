@@ -34,8 +34,10 @@
 #include "catalog/pg_ts_dict.h"
 #include "catalog/pg_type.h"
 #include "miscadmin.h"
+#include "nodes/makefuncs.h"
 #include "nodes/nodeFuncs.h"
 #include "optimizer/optimizer.h"
+#include "parser/parse_coerce.h"
 #include "storage/proc.h"
 #include "utils/builtins.h"
 #include "utils/lsyscache.h"
@@ -218,11 +220,25 @@ stays_mutable(Oid function, void *context)
 		   (function < FirstNormalObjectId || paxos_function_is_compiled(function));
 }
 
+/* The conversion in the body of a function such as textanycat(), or NULL. */
+static Node *
+hidden_conversion(const Node *node)
+{
+	Node *operand = paxos_operand_cast_to_text(node);
+
+	if (operand == NULL)
+		return NULL;
+	return coerce_to_target_type(NULL, (Node *) makeNullConst(exprType(operand), -1, InvalidOid),
+								 exprType(operand), TEXTOID, -1, COERCION_EXPLICIT,
+								 COERCE_EXPLICIT_CAST, -1);
+}
+
 static bool
 has_mutable_part(Node *node, void *context)
 {
 	return node != NULL &&
 		   (IsA(node, SQLValueFunction) || OidIsValid(paxos_hidden_cast_source(node)) ||
+			has_mutable_part(hidden_conversion(node), context) ||
 			check_functions_in_node(node, stays_mutable, NULL) ||
 			expression_tree_walker(node, has_mutable_part, context));
 }

@@ -491,10 +491,16 @@ paxos_casts_argument_to_text(Oid function)
 }
 
 Node *
-paxos_argument_cast_to_text(Oid function, const List *args)
+paxos_operand_cast_to_text(const Node *call)
 {
+	Oid function = IsA(call, FuncExpr) ? ((const FuncExpr *) call)->funcid
+				   : IsA(call, OpExpr) ? get_opcode(((const OpExpr *) call)->opno)
+									   : InvalidOid;
+	const List *args;
+
 	if (!paxos_casts_argument_to_text(function))
 		return NULL;
+	args = IsA(call, FuncExpr) ? ((const FuncExpr *) call)->args : ((const OpExpr *) call)->args;
 	return function == F_TEXTANYCAT ? lsecond(args) : linitial(args);
 }
 
@@ -517,11 +523,8 @@ find_casts(Node *node, void *context)
 	else if (IsA(node, RelabelType))
 		*casts = append_cast(*casts, (Node *) ((RelabelType *) node)->arg, exprType(node),
 							 COERCION_METHOD_BINARY);
-	else if (IsA(node, FuncExpr))
-		hidden =
-			paxos_argument_cast_to_text(((FuncExpr *) node)->funcid, ((FuncExpr *) node)->args);
-	else if (IsA(node, OpExpr))
-		hidden = paxos_argument_cast_to_text(((OpExpr *) node)->opfuncid, ((OpExpr *) node)->args);
+	else
+		hidden = paxos_operand_cast_to_text(node);
 	if (hidden != NULL)
 		*casts = append_cast(*casts, hidden, TEXTOID, COERCION_METHOD_FUNCTION);
 	return expression_tree_walker(node, find_casts, context);

@@ -44,7 +44,7 @@ extern bool paxos_reparse_minds_columns(const ObjectAddress *part);
 /* Some built-in functions are written in SQL, and cast an argument to text when they are executed. */
 extern bool paxos_casts_argument_to_text(Oid function);
 
-/* That argument; NULL for other functions. */
-extern Node *paxos_argument_cast_to_text(Oid function, const List *args);
+/* That argument of a function or operator; NULL for other nodes. */
+extern Node *paxos_operand_cast_to_text(const Node *call);
 
 #endif /* PAXOS_TABLES_REPARSE_H */

@@ -38,6 +38,7 @@
 
 #include "base/compat.h"
 #include "base/error.h"
+#include "base/require.h"
 #include "base/stand_aside.h"
 #include "replicated/lock_queue.h"
 #include "session/doomed.h"
@@ -215,6 +216,8 @@ paxos_fence_take(void)
 
 	if (token == 0 || paxos_applying || !TransactionIdIsValid(GetTopTransactionIdIfAny()))
 		return;
+	if (!paxos_extension_here())
+		paxos_require_member();
 	if (paxos_is_serializable() && !paxos_writeset_active())
 		ereport(ERROR,
 				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),

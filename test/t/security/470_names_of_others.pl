@@ -59,6 +59,7 @@ sub workers_see_nothing
 }
 
 unaffected('other', 'another database');
+$n->fails('CREATE TABLE unfenced ()', '55000', qr/not in "other"/, 'a fence is not ignored there', database => 'other', options => '-c paxos.fence=1');
 $n->sql("CREATE ACCESS METHOD paxos TYPE TABLE HANDLER heap_tableam_handler", database => 'other');
 is($n->sql("CREATE TABLE t (v int) USING paxos; INSERT INTO t VALUES (1); TABLE t", database => 'other'),
 	'1', 'an access method "paxos" that is not ours makes ordinary tables');

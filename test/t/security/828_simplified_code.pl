@@ -1,0 +1,67 @@
+# PostgreSQL evaluates the constant parts of a definition whenever it simplifies it.  That gives an ordinary role neither a superuser's
+# privileges nor a way to keep a node from loading a snapshot (src/hooks/domain_check.c, src/hooks/user_code.c).
+use strict;
+use warnings;
+use PaxosCluster;
+use PaxosSchema;
+use Test::More;
+
+my $c = PaxosCluster->new(nodes => 2);
+my ($n1, $n2) = $c->nodes;
+my %guest = (user => 'guest');
+$n1->sql($_) for 'CREATE ROLE guest LOGIN', 'GRANT CREATE ON SCHEMA public TO guest';
+
+# ---- a cast of an array, whose elements are arrays of a domain ----
+
+my $TAKES_SLOT = q{CHECK (current_user = 'guest' OR pg_create_physical_replication_slot('taken') IS NULL)};
+my ($SLOTS, $PLAINS) = map { qq{cardinality('{"{a}"}'::texts[]::${_}[])} } qw(slots plains);
+$n1->sql($_, %guest)
+  for "CREATE DOMAIN slot AS text $TAKES_SLOT", 'CREATE DOMAIN plain AS text', (map { "CREATE DOMAIN ${_}s AS ${_}[]" } qw(slot plain text)),
+  "CREATE TABLE old (id int, g int GENERATED ALWAYS AS (id + $SLOTS) STORED)";
+like($n1->sql('SELECT message FROM paxos_conversion_obstacles()'), qr/cannot check a value of domain/, 'a generated column is an obstacle');
+$n1->sql('DROP TABLE old', %guest);
+$n1->sql('SELECT paxos_replicate_database()');
+$n1->sql($_, %guest)
+  for 'CREATE TABLE t (id int PRIMARY KEY)', 'INSERT INTO t VALUES (1)', "CREATE STATISTICS s ON (id + $PLAINS) FROM t",
+  q{CREATE FUNCTION own(v anyelement) RETURNS bool LANGUAGE plpgsql AS 'BEGIN RETURN true; END'}, "CREATE DOMAIN holder AS int CHECK (VALUE + $SLOTS > 0)";
+$n1->fails($_, '42501', qr/cannot check a value of domain/, $_, %guest)
+  for "CREATE TABLE a (id int, g int GENERATED ALWAYS AS (id + $SLOTS) STORED)", "ALTER TABLE t ADD g int GENERATED ALWAYS AS (id + $SLOTS) STORED",
+  "CREATE DOMAIN d AS int CHECK (own(VALUE + $SLOTS))", "CREATE STATISTICS other ON (id + $SLOTS) FROM t", 'ALTER TABLE t ADD h holder',
+  "ALTER DOMAIN plain ADD $TAKES_SLOT NOT VALID";
+$n1->fails('ALTER DOMAIN plain ADD CHECK (own(VALUE)) NOT VALID', '42501', qr/domain|function/, 'a constraint that statistics would evaluate', %guest);
+is($_->sql('SELECT count(*) FROM pg_replication_slots'), 0, 'the constraint has had no effect') for $c->nodes;
+
+# ---- casts that are prepared, but not evaluated ----
+
+$n1->sql($_, %guest)
+  for 'CREATE DOMAIN mine AS int CHECK (current_user = session_user)', 'ALTER TABLE t ADD m mine DEFAULT 1',
+  'ALTER TABLE t ADD v int CHECK (v::mine IS NULL)', 'ALTER TABLE t ALTER v TYPE bigint', 'ALTER TABLE t ADD w mine GENERATED ALWAYS AS (id) STORED';
+is($c->same_everywhere('TABLE t', 'columns and constraints with such a domain'), '1|1||1', '... can be added and converted');
+
+# ---- a function that the role may not execute ----
+
+$n1->sql($_)
+  for q{CREATE FUNCTION secret(k int) RETURNS text IMMUTABLE LANGUAGE plpgsql AS $$BEGIN RETURN 'hush'; END$$}, 'REVOKE ALL ON FUNCTION secret FROM PUBLIC',
+  q{CREATE FUNCTION setting(name text) RETURNS text IMMUTABLE LANGUAGE sql AS 'SELECT current_setting(name)'};
+$n1->fails('CREATE DOMAIN d AS int CHECK (secret(1)::int > VALUE)', '42501', qr/permission denied for function secret/, 'a domain constraint', %guest);
+$n1->fails(q{CREATE DOMAIN d AS int CHECK (setting('data_directory')::int > VALUE)}, '42501', qr/data_directory/, '... is simplified as its owner', %guest);
+$n1->sql($_, %guest)
+  for 'CREATE DOMAIN free AS int', 'CREATE DOMAIN later AS int CHECK (CASE WHEN NULL::free IS NULL THEN true ELSE secret(1)::int > VALUE END)';
+unlike($n1->try($_, %guest)->{err}, qr/hush/, "$_ reveals nothing")
+  for 'ALTER DOMAIN free ADD CHECK (VALUE > 0)', 'ALTER TABLE t ADD l later', q{CREATE VIEW v AS SELECT '{1}'::later[]}, q{SELECT '{1}'::later[]};
+
+# ---- dead parts that come back ----
+
+$n1->sql($_, %guest) for 'CREATE DOMAIN unused AS text', 'CREATE TABLE times (id int, at timestamptz, b bool)', q{CREATE INDEX ON times ((''::text || id || b))};
+$n1->fails($_, '0A000', qr/contains an expression that is not immutable/, $_, %guest)
+  for q{CREATE INDEX ON times (coalesce(NULL::unused || (''::text || at), id::text))},
+  'CREATE TABLE keyed (id int, d date) PARTITION BY LIST (coalesce(NULL::unused || quote_literal(d), id::text))';
+$n1->sql($_, %guest)
+  for 'CREATE DOMAIN trap AS int CHECK (CASE WHEN NULL::unused IS NULL THEN true ELSE 1 / 0 > VALUE END)',
+  'CREATE TABLE trapped (id int PRIMARY KEY, v trap, vs trap[])', q{INSERT INTO trapped VALUES (1, 1, '{1}')};
+$n1->try(q{ALTER DOMAIN unused ADD CHECK (VALUE <> '')}, %guest);
+
+PaxosSchema::resync($c, $n2);
+is($c->same_everywhere('TABLE trapped', 'a snapshot'), '1|1|{1}', '... is loaded');
+is($n1->sql('SELECT count(*) FROM paxos.alarms'), 0, 'no command has failed');
+done_testing();
