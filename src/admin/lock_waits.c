@@ -112,8 +112,11 @@ paxos_lock_waits(PG_FUNCTION_ARGS)
 
 	InitMaterializedSRF(fcinfo, 0);
 	foreach (lc, report.missing)
-		ereport(WARNING, (errmsg("lock waits on node %d are not shown", lfirst_int(lc)),
-						  errdetail("The node has not answered, or runs an older release.")));
+		ereport(
+			WARNING,
+			(errmsg("lock waits on node %d are not shown", lfirst_int(lc)),
+			 errdetail(
+				 "The node has not answered, runs an older release, or has more waits than it can report.")));
 	foreach (lc, paxos_wait_graph(&report))
 	{
 		const PaxosLockWait *wait = lfirst(lc);

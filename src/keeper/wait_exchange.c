@@ -33,10 +33,14 @@
 #define MESSAGE_REQUEST 'Q'
 #define MESSAGE_PART 'P'
 #define MESSAGE_LAST_PART 'L'
+#define MESSAGE_TRUNCATED 'T' /* the last part of an incomplete report */
 #define HEADER_BYTES ((int) (1 + sizeof(uint64)))
 
-/* For the reports of one round: about 10,000 waits. */
-#define ANSWERS_BYTES (1024 * 1024)
+/* For the reports of one round: about 10,000 waits, or 130,000 blockers.  The other members have equal shares. */
+#define REPORTS_BYTES (1024 * 1024)
+
+/* With the lengths of the parts. */
+#define ANSWERS_BYTES (REPORTS_BYTES + 1024)
 
 /* A set of nodes, each with a number. */
 typedef struct Nodes
@@ -317,7 +321,11 @@ paxos_wait_exchange_answer(void)
 {
 	PaxosWaitReport report = {0};
 	char *message = palloc(PAXOS_MAIL_MAX_BYTES);
+	Nodes members = {0};
+	Nodes reachable = {0};
 	Nodes askers;
+	bool is_complete;
+	char last;
 	List *parts;
 	ListCell *lc;
 
@@ -328,7 +336,10 @@ paxos_wait_exchange_answer(void)
 	LWLockRelease(exchange_lock);
 
 	paxos_wait_report_collect(&report, own_node());
-	parts = paxos_wait_report_encode(&report, PAXOS_MAIL_MAX_BYTES - HEADER_BYTES);
+	find_members(&members, &reachable);
+	parts = paxos_wait_report_encode(&report, PAXOS_MAIL_MAX_BYTES - HEADER_BYTES,
+									 REPORTS_BYTES / Max(members.n, 1), &is_complete);
+	last = is_complete ? MESSAGE_LAST_PART : MESSAGE_TRUNCATED;
 	foreach (lc, parts)
 	{
 		StringInfo part = lfirst(lc);
@@ -336,8 +347,7 @@ paxos_wait_exchange_answer(void)
 		memcpy(message + HEADER_BYTES, part->data, part->len);
 		for (int i = 0; i < askers.n; i++)
 		{
-			put_header(message, part == llast(parts) ? MESSAGE_LAST_PART : MESSAGE_PART,
-					   askers.rounds[i]);
+			put_header(message, part == llast(parts) ? last : MESSAGE_PART, askers.rounds[i]);
 			(void) paxos_mailbox_send(askers.nodes[i], PAXOS_MAIL_DEADLOCKS, message,
 									  HEADER_BYTES + part->len);
 		}
@@ -345,7 +355,7 @@ paxos_wait_exchange_answer(void)
 }
 
 static void
-store_part(px_node from, bool last, const char *part, uint32 len)
+store_part(px_node from, char type, const char *part, uint32 len)
 {
 	Answers *answers = &exchange->answers[exchange->begun % 2];
 
@@ -357,9 +367,9 @@ store_part(px_node from, bool last, const char *part, uint32 len)
 		memcpy(answers->parts + answers->used + sizeof(len), part, len);
 		answers->used += sizeof(len) + len;
 	}
-	if (last)
+	if (type != MESSAGE_PART)
 		remove_node(&exchange->awaited, from);
-	if (last && find_node(&answers->truncated, from) < 0)
+	if (type == MESSAGE_LAST_PART && find_node(&answers->truncated, from) < 0)
 		remove_node(&answers->missing, from);
 }
 
@@ -368,8 +378,8 @@ on_message(px_node from, const char *data, uint32 len)
 {
 	uint64 round;
 
-	if (len < HEADER_BYTES ||
-		(data[0] != MESSAGE_REQUEST && data[0] != MESSAGE_PART && data[0] != MESSAGE_LAST_PART))
+	if (len < HEADER_BYTES || (data[0] != MESSAGE_REQUEST && data[0] != MESSAGE_PART &&
+							   data[0] != MESSAGE_LAST_PART && data[0] != MESSAGE_TRUNCATED))
 		return;
 	memcpy(&round, data + 1, sizeof(round));
 	round = pg_ntoh64(round);
@@ -379,7 +389,7 @@ on_message(px_node from, const char *data, uint32 len)
 	if (data[0] == MESSAGE_REQUEST)
 		add_node(&exchange->askers, from, round);
 	else if (round == exchange->begun && round > exchange->ended)
-		store_part(from, data[0] == MESSAGE_LAST_PART, data + HEADER_BYTES, len - HEADER_BYTES);
+		store_part(from, data[0], data + HEADER_BYTES, len - HEADER_BYTES);
 	LWLockRelease(exchange_lock);
 
 	if (data[0] == MESSAGE_REQUEST)

@@ -6,12 +6,14 @@
  * node knows when it began to wait.  Every node has paxos.lock, but only the node of a connection knows which
  * process owns a lease.  So a report has three lists, which keeper/wait_graph.c joins.
  *
- * The encoding is a series of records, each a type byte and fields in network byte order.
+ * The encoding is a series of records, each a type byte and fields in network byte order.  Its size is limited, and
+ * the largest waits are left out first.  So a role cannot hide the deadlocks of others with many waits for many blockers.
  *
  * No state.
  */
 #include "postgres.h"
 
+#include "lib/qunique.h"
 #include "libpq/pqformat.h"
 #include "miscadmin.h"
 
@@ -67,6 +69,13 @@ add_lease_owner(PaxosWaitReport *report, PaxosLeaseOwner owner)
 	report->lease_owners = lappend(report->lease_owners, copy);
 }
 
+static int
+compare_parties(const void *a, const void *b)
+{
+	return (*(const PaxosParty *) a > *(const PaxosParty *) b) -
+		   (*(const PaxosParty *) a < *(const PaxosParty *) b);
+}
+
 static void
 add_row_waits(PaxosWaitReport *report)
 {
@@ -77,8 +86,9 @@ add_row_waits(PaxosWaitReport *report)
 	foreach (lc, paxos_row_lock_waits())
 	{
 		const PaxosRowWait *row = lfirst(lc);
-		PaxosLockWait *wait =
-			paxos_lock_wait_make(PAXOS_LOCK_KIND_ROW, paxos_process_party(row->node, row->pid), 1);
+		PaxosLockWait *wait = paxos_lock_wait_make(
+			PAXOS_LOCK_KIND_ROW, paxos_process_party(row->waiter.node, row->waiter.pid),
+			row->n_blockers);
 
 		if (row->table_id != table_id)
 			relation = paxos_wait_relation_name(paxos_table_relid(row->table_id));
@@ -86,8 +96,13 @@ add_row_waits(PaxosWaitReport *report)
 		wait->locktype = "row";
 		wait->mode = row->mode;
 		wait->relation = relation;
-		wait->blockers[wait->n_blockers++] =
-			paxos_process_party(row->blocker_node, row->blocker_pid);
+
+		/* A session can hold the row in several modes. */
+		for (int i = 0; i < row->n_blockers; i++)
+			wait->blockers[i] = paxos_process_party(row->blockers[i].node, row->blockers[i].pid);
+		qsort(wait->blockers, row->n_blockers, sizeof(PaxosParty), compare_parties);
+		wait->n_blockers =
+			(int) qunique(wait->blockers, row->n_blockers, sizeof(PaxosParty), compare_parties);
 		report->lock_waits = lappend(report->lock_waits, wait);
 	}
 }
@@ -126,17 +141,22 @@ paxos_wait_report_collect(PaxosWaitReport *report, px_node self)
 typedef struct Encoder
 {
 	List *parts;
-	int max_bytes;
+	int max_bytes; /* of a part */
+	int room;      /* negative if records have been left out */
 	StringInfoData record;
 } Encoder;
 
 static void
 end_record(Encoder *encoder)
 {
-	if (encoder->parts == NIL ||
-		((StringInfo) llast(encoder->parts))->len + encoder->record.len > encoder->max_bytes)
-		encoder->parts = lappend(encoder->parts, makeStringInfo());
-	appendBinaryStringInfo(llast(encoder->parts), encoder->record.data, encoder->record.len);
+	encoder->room -= encoder->record.len;
+	if (encoder->room >= 0)
+	{
+		if (encoder->parts == NIL ||
+			((StringInfo) llast(encoder->parts))->len + encoder->record.len > encoder->max_bytes)
+			encoder->parts = lappend(encoder->parts, makeStringInfo());
+		appendBinaryStringInfo(llast(encoder->parts), encoder->record.data, encoder->record.len);
+	}
 	resetStringInfo(&encoder->record);
 }
 
@@ -152,7 +172,7 @@ encode_lock_wait(Encoder *encoder, const PaxosLockWait *wait)
 {
 	StringInfo out = &encoder->record;
 
-	for (int done = 0; done < wait->n_blockers;)
+	for (int done = 0; done < wait->n_blockers && encoder->room >= 0;)
 	{
 		int n = Min(wait->n_blockers - done, BLOCKERS_PER_RECORD);
 
@@ -175,10 +195,25 @@ encode_lock_wait(Encoder *encoder, const PaxosLockWait *wait)
 	}
 }
 
-List *
-paxos_wait_report_encode(const PaxosWaitReport *report, int max_bytes)
+static int
+size_of(const PaxosLockWait *wait)
 {
-	Encoder encoder = {.max_bytes = max_bytes};
+	return (int) (strlen(wait->relation) + strlen(wait->object) +
+				  sizeof(PaxosParty) * wait->n_blockers);
+}
+
+static int
+compare_sizes(const ListCell *a, const ListCell *b)
+{
+	return size_of(lfirst(a)) - size_of(lfirst(b));
+}
+
+List *
+paxos_wait_report_encode(const PaxosWaitReport *report, int max_bytes, int max_total,
+						 bool *is_complete)
+{
+	Encoder encoder = {.max_bytes = max_bytes, .room = max_total};
+	List *lock_waits = list_copy(report->lock_waits);
 	StringInfo out = &encoder.record;
 	ListCell *lc;
 
@@ -206,8 +241,10 @@ paxos_wait_report_encode(const PaxosWaitReport *report, int max_bytes)
 		pq_sendint64(out, owner->process);
 		end_record(&encoder);
 	}
-	foreach (lc, report->lock_waits)
+	list_sort(lock_waits, compare_sizes);
+	foreach (lc, lock_waits)
 		encode_lock_wait(&encoder, lfirst(lc));
+	*is_complete = encoder.room >= 0;
 	return encoder.parts;
 }
 

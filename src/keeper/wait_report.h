@@ -94,8 +94,9 @@ extern bool paxos_lock_wait_is_named(const PaxosLockWait *wait);
 /* Adds this node's report.  Needs a transaction. */
 extern void paxos_wait_report_collect(PaxosWaitReport *report, px_node self);
 
-/* A list of StringInfo, each of at most 'max_bytes', which can be decoded one by one. */
-extern List *paxos_wait_report_encode(const PaxosWaitReport *report, int max_bytes);
+/* A list of StringInfo, each of at most 'max_bytes', which can be decoded one by one.  Together they have at most 'max_total'. */
+extern List *paxos_wait_report_encode(const PaxosWaitReport *report, int max_bytes, int max_total,
+									  bool *is_complete);
 
 /* Adds one such part, and points into it.  08P01 if it is malformed. */
 extern void paxos_wait_report_decode(PaxosWaitReport *report, char *data, int len);

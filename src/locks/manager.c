@@ -299,20 +299,23 @@ mode_name(const px_lock *lock)
 }
 
 static List *
-add_blockers(List *waits, px_lock_table *table, px_lock_ref waiter)
+add_wait(List *waits, px_lock_table *table, px_lock_ref waiter)
 {
 	const px_lock *request = px_lock_at(table, waiter);
+	PaxosRowWait *wait;
+	int n = 0;
 
 	for (px_lock_ref ref = 0; (ref = px_lock_next_blocker(table, waiter, ref)) != 0;)
-	{
-		const px_lock *blocker = px_lock_at(table, ref);
-		PaxosRowWait *wait = palloc(sizeof(PaxosRowWait));
-
-		*wait = (PaxosRowWait){request->node,        (int) request->owner, blocker->node,
-							   (int) blocker->owner, request->table,       mode_name(request)};
-		waits = lappend(waits, wait);
-	}
-	return waits;
+		n++;
+	if (n == 0)
+		return waits;
+	wait = palloc(offsetof(PaxosRowWait, blockers) + sizeof(PaxosRowLocker) * n);
+	*wait =
+		(PaxosRowWait){{request->node, (int) request->owner}, request->table, mode_name(request)};
+	for (px_lock_ref ref = 0; (ref = px_lock_next_blocker(table, waiter, ref)) != 0;)
+		wait->blockers[wait->n_blockers++] =
+			(PaxosRowLocker){px_lock_at(table, ref)->node, (int) px_lock_at(table, ref)->owner};
+	return lappend(waits, wait);
 }
 
 List *
@@ -328,7 +331,7 @@ paxos_row_lock_waits(void)
 		for (px_lock_ref ref = 0; (ref = px_lock_next(table, ref)) != 0;)
 		{
 			if (px_lock_at(table, ref)->state == PX_LOCK_WAITING)
-				waits = add_blockers(waits, table, ref);
+				waits = add_wait(waits, table, ref);
 		}
 	}
 	LWLockRelease(manager_lock);

@@ -9,14 +9,19 @@
 
 #include "core/px_base.h"
 
-typedef struct PaxosRowWait
+typedef struct PaxosRowLocker
 {
 	px_node node;
 	int pid;
-	px_node blocker_node;
-	int blocker_pid;
+} PaxosRowLocker;
+
+typedef struct PaxosRowWait
+{
+	PaxosRowLocker waiter;
 	int64 table_id;
 	const char *mode;
+	int n_blockers;
+	PaxosRowLocker blockers[FLEXIBLE_ARRAY_MEMBER];
 } PaxosRowWait;
 
 /* All waits of the cluster if this node is the lock manager, and NIL otherwise. */
