@@ -241,13 +241,15 @@ is_constraint_of(Oid constraint, Oid relid)
 	return name != NULL && get_relation_constraint_oid(relid, name, true) == constraint;
 }
 
-/* The table, its indexes and its sequences. */
+/* The table, its indexes and its sequences, and the same for its TOAST table. */
 static List *
 relations_of(Oid relid)
 {
 	Relation rel = table_open(relid, AccessShareLock);
 	List *relations = list_concat(RelationGetIndexList(rel), getOwnedSequences(relid));
 
+	if (OidIsValid(rel->rd_rel->reltoastrelid))
+		relations = list_concat(relations, relations_of(rel->rd_rel->reltoastrelid));
 	table_close(rel, AccessShareLock);
 	return lcons_oid(relid, relations);
 }

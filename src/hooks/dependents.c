@@ -17,6 +17,7 @@
 #include "access/transam.h"
 #include "access/xact.h"
 #include "catalog/dependency.h"
+#include "catalog/index.h"
 #include "catalog/objectaccess.h"
 #include "catalog/objectaddress.h"
 #include "catalog/pg_attrdef.h"
@@ -40,11 +41,11 @@
 #include "utils/memutils.h"
 
 #include "admin/obstacles.h"
-#include "utils/regproc.h"
 #include "apply/binding.h"
 #include "apply/definition.h"
 #include "apply/extension.h"
 #include "apply/temporary.h"
+#include "base/own_objects.h"
 #include "base/stand_aside.h"
 #include "base/utility.h"
 #include "ddl/conversion_lock.h"
@@ -63,6 +64,7 @@
 #include "tables/reparse.h"
 #include "tables/restriction.h"
 #include "tables/table.h"
+#include "utils/regproc.h"
 #include "writeset/beside.h"
 
 static object_access_hook_type previous_object_access = NULL;
@@ -89,14 +91,28 @@ bool paxos_local_statement = false;
  * ------------------------------------------------------------------
  */
 
-/* The consensus table behind an object that something refers to. */
+/* The table that a TOAST table or its index belongs to, or InvalidOid.  A regclass constant can refer to these. */
+static Oid
+table_of_toast(Oid relid)
+{
+	if (get_rel_relkind(relid) == RELKIND_INDEX)
+		relid = IndexGetRelation(relid, true);
+	if (get_rel_relkind(relid) != RELKIND_TOASTVALUE)
+		return InvalidOid;
+	return paxos_cascade_whole(&(ObjectAddress){RelationRelationId, relid, 0}).objectId;
+}
+
+/* The consensus table behind an object that something refers to.  A snapshot also replaces the TOAST tables of internal ones. */
 static Oid
 consensus_behind(Oid class_id, Oid object_id)
 {
 	if (class_id == RelationRelationId)
 	{
-		Oid table = paxos_consensus_owner(object_id);
+		Oid toasted = table_of_toast(object_id);
+		Oid table = paxos_consensus_owner(OidIsValid(toasted) ? toasted : object_id);
 
+		if (OidIsValid(toasted) && paxos_is_own_object(RelationRelationId, toasted))
+			return toasted;
 		return OidIsValid(table) ? table : paxos_sequence_object_table(object_id);
 	}
 	if (class_id == TypeRelationId)
@@ -290,6 +306,7 @@ may_hold_converted(const FormData_pg_depend *d)
 		case RELKIND_INDEX:
 		case RELKIND_PARTITIONED_INDEX:
 		case RELKIND_SEQUENCE:
+		case RELKIND_TOASTVALUE:
 			return true;
 		default:
 			return false;
