@@ -18,7 +18,8 @@
  * what has been compiled, planned or simplified with another's settings: the caches are discarded when a function runs for
  * another owner than the last one did.
  *
- * State: the user who will fire the innermost trigger queue; the one for whom a function has run last.
+ * State: the owner of the innermost action; the users of the running actions and functions; the owner for whom a function has
+ * run last.
  */
 #include "postgres.h"
 
@@ -29,6 +30,9 @@
 #include "optimizer/planner.h"
 #include "utils/guc.h"
 #include "utils/inval.h"
+#include "utils/memutils.h"
+#include "utils/plancache.h"
+#include "utils/syscache.h"
 
 #include "base/compat.h"
 #include "base/compiled_function.h"
@@ -51,6 +55,8 @@ typedef struct Owner
 } Owner;
 
 static Owner acting;
+static List *users = NIL; /* OIDs, in TopMemoryContext */
+static int n_running = 0; /* functions */
 
 static Oid cached_for = InvalidOid;
 static PaxosCompiled compiled;
@@ -61,6 +67,22 @@ static Owner
 current_owner(void)
 {
 	return (Owner){GetUserId(), superuser()};
+}
+
+static void
+push_user(void)
+{
+	MemoryContext caller = MemoryContextSwitchTo(TopMemoryContext);
+
+	users = lappend_oid(users, GetUserId());
+	MemoryContextSwitchTo(caller);
+}
+
+/* Has the user changed since the innermost action or function began?  That is who would fire the triggers. */
+static bool
+has_changed_user(void)
+{
+	return GetUserId() != llast_oid(users);
 }
 
 /* Reads no catalog, so that it works after an error. */
@@ -77,20 +99,30 @@ act_for(Owner owner)
 	SetUserIdAndSecContext(user, security);
 }
 
-/* Executes 'step' for the current user.  The settings that it changes are restored. */
+/* Executes 'step' for the current user, with a safe search_path.  The settings that it changes are restored. */
 static void
 as_current_owner(void (*step)(void *arg), void *arg)
 {
 	Owner outer = acting;
-	int nest_level = NewGUCNestLevel();
+	int depth = list_length(users);
+	int nest_level = paxos_secure_search_path();
 
 	PG_TRY();
 	{
+		push_user();
 		act_for(current_owner());
 		step(arg);
 	}
 	PG_FINALLY();
 	{
+		users = list_truncate(users, depth);
+
+		/* A function that resumes does not pass on_call(), and PL/pgSQL shares its casts between functions. */
+		if (n_running > 0 && cached_for != outer.role)
+		{
+			ResetPlanCache();
+			CallSyscacheCallbacks(CONSTROID, 0);
+		}
 		act_for(outer);
 	}
 	PG_END_TRY();
@@ -125,8 +157,20 @@ on_call(FmgrHookEventType event, FmgrInfo *function, Datum *arg)
 		cached_for = acting.role;
 		paxos_compiled_require_fresh(&compiled, function);
 	}
+	else
+	{
+		users = list_delete_last(users);
+		n_running--;
+	}
 	if (previous_fmgr != NULL)
 		previous_fmgr(event, function, arg);
+
+	/* Last, because no other event follows an error in this one. */
+	if (event == FHET_START)
+	{
+		push_user();
+		n_running++;
+	}
 }
 
 /* ---- actions ---- */
@@ -144,7 +188,7 @@ changes_rows(const QueryDesc *query)
 static bool
 changes_owner(const QueryDesc *query, int flags)
 {
-	return (flags & EXEC_FLAG_SKIP_TRIGGERS) != 0 && GetUserId() != acting.role &&
+	return (flags & EXEC_FLAG_SKIP_TRIGGERS) != 0 && has_changed_user() &&
 		   (changes_rows(query) || !query->plannedstmt->canSetTag);
 }
 
@@ -171,7 +215,7 @@ plan_query(Query *query, const char *text, int options, ParamListInfo params)
 {
 	Planning planning = {query, text, options, params};
 
-	if (GetUserId() != acting.role && InNoForceRLSOperation())
+	if (has_changed_user())
 		as_current_owner(plan_action, &planning);
 	else
 		plan_action(&planning);
@@ -228,7 +272,6 @@ run_action(void *arg)
 {
 	QueryDesc *query = arg;
 
-	(void) paxos_secure_search_path();
 	PaxosRunAll(previous_run, query);
 	finish(query, changes_rows(query));
 }
@@ -253,6 +296,7 @@ void
 paxos_cascade_install_hooks(void)
 {
 	acting = current_owner();
+	push_user();
 	previous_needs = needs_fmgr_hook;
 	needs_fmgr_hook = needs_hook;
 	previous_fmgr = fmgr_hook;

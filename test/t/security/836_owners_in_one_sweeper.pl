@@ -69,4 +69,47 @@ is($n->sql(q{SELECT what FROM seen WHERE what LIKE 'alice%'}), 'alice/alice: 0 r
 is( $n->sql(q{SELECT what FROM seen WHERE what LIKE 'bob%' ORDER BY 1}),
 	join("\n", map { "bob/bob: $_" } '0 rows', 'after an error', 'domain', 'function'),
 	'bob is the session user of his own, and FORCE ROW LEVEL SECURITY applies to it');
+
+# ---- a function that resumes, a default that the planner evaluates, and a cascade out of a SECURITY DEFINER function ----
+
+$n->sql(<<'SQL');
+DELETE FROM seen;
+CREATE TABLE item (id int PRIMARY KEY);
+INSERT INTO item VALUES (1);
+GRANT REFERENCES ON item TO bob;
+CREATE FUNCTION purge() RETURNS void SECURITY DEFINER SET search_path = '' LANGUAGE sql AS 'DELETE FROM public.item';
+SQL
+$n->sql(<<'SQL', user => 'alice');
+DROP TABLE grandchild;
+CREATE FUNCTION one() RETURNS int IMMUTABLE LANGUAGE sql AS $$SELECT length('x'::pg_catalog.text)$$;
+CREATE TABLE grandchild (id int DEFAULT one() REFERENCES b.other ON DELETE SET DEFAULT);
+CREATE TABLE part (id int PRIMARY KEY);
+GRANT REFERENCES ON part TO bob;
+CREATE OR REPLACE FUNCTION last() RETURNS trigger LANGUAGE plpgsql AS $$DECLARE s public.short; t text := 'x'; BEGIN
+	INSERT INTO public.part VALUES (1);
+	DELETE FROM public.part;
+	SELECT t INTO s;
+	RETURN NULL;
+END$$;
+SQL
+$n->sql(<<'SQL', user => 'bob');
+DROP TABLE b.child;
+CREATE TABLE b.piece (id int REFERENCES part ON DELETE CASCADE);
+CREATE FUNCTION b.second() RETURNS trigger LANGUAGE plpgsql SET search_path = b, pg_catalog AS $$DECLARE s public.short; t pg_catalog.text := 'x'; BEGIN
+	INSERT INTO b.other VALUES (2);
+	DELETE FROM b.other WHERE id = 2;
+	PERFORM public.purge();
+	SELECT t INTO s;
+	RETURN NULL;
+END$$;
+CREATE TRIGGER second AFTER DELETE ON b.piece EXECUTE FUNCTION b.second();
+CREATE TABLE b.user_of_item (id int REFERENCES item ON DELETE CASCADE);
+CREATE FUNCTION b.third() RETURNS trigger LANGUAGE plpgsql AS $$BEGIN PERFORM public.note('trigger'); RETURN NULL; END$$;
+CREATE TRIGGER third AFTER DELETE ON b.user_of_item EXECUTE FUNCTION b.third();
+SELECT paxos_session_open('1h', session => 2);
+INSERT INTO parent VALUES (2, 2);
+SELECT paxos_session_close(2);
+SQL
+$n->poll_sql('SELECT count(*) FROM paxos.session', 0);
+is($n->sql('SELECT DISTINCT what FROM seen ORDER BY 1'), "bob/bob: function\nbob/bob: trigger", "bob's code runs only as bob");
 done_testing();
