@@ -45,8 +45,8 @@ paxos_err_was_decided(void)
  * source file tells these apart from internal errors of the node, such as a damaged index: the
  * files below implement data types, and work on nothing but their arguments.
  */
-static bool
-is_raised_by_data_type(const ErrorData *edata)
+bool
+paxos_error_of_data_type(const ErrorData *edata)
 {
 	static const char *const prefixes[] = {
 		"acl.c",      "array",       "ascii.c",      "cash.c",     "date",
@@ -87,9 +87,9 @@ paxos_error_of_values(const ErrorData *edata)
 		case ERRCODE_INDETERMINATE_COLLATION:
 			return true;
 		case ERRCODE_INTERNAL_ERROR:
-			return is_raised_by_data_type(edata);
+			return paxos_error_of_data_type(edata);
 		case ERRCODE_UNDEFINED_OBJECT: /* an encoding or a JSON path variable, but not a role */
-			return is_raised_by_data_type(edata) && strcmp(edata->filename, "acl.c") != 0;
+			return paxos_error_of_data_type(edata) && strcmp(edata->filename, "acl.c") != 0;
 		case ERRCODE_FEATURE_NOT_SUPPORTED:
 			return edata->message_id == NULL ||
 				   strcmp(edata->message_id, "unsupported XML feature") != 0;

@@ -43,4 +43,7 @@ extern bool paxos_error_is_ambiguous(const ErrorData *edata);
 /* Or one that is never an answer: two met in a unique index of this node's catalogs. */
 extern bool paxos_error_of_catalogs(const ErrorData *edata);
 
+/* Has a built-in function raised it that works on nothing but its arguments? */
+extern bool paxos_error_of_data_type(const ErrorData *edata);
+
 #endif /* PAXOS_BASE_ERROR_H */

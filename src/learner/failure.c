@@ -94,7 +94,9 @@ is_missing_role(const ErrorData *edata)
 static bool
 is_of_machine(const PaxosAttempt *attempt, const ErrorData *edata)
 {
-	if (is_full_lock_table(edata))
+	/* lower() reports a lack of memory for any argument of 512 MB. */
+	if (is_full_lock_table(edata) ||
+		(edata->sqlerrcode == ERRCODE_OUT_OF_MEMORY && paxos_error_of_data_type(edata)))
 		return false;
 
 	if (is_missing_role(edata))
