@@ -459,7 +459,48 @@ typedef struct LocalSearch
 {
 	Node *parent;
 	const char *why;
+	bool only_constant; /* look at the parts that PostgreSQL can evaluate without a row */
 } LocalSearch;
+
+static bool
+is_mutable(Oid function, void *context)
+{
+	return func_volatile(function) != PROVOLATILE_IMMUTABLE;
+}
+
+/* An index can make even a learner inline such a function (tables/index_code.c). */
+static bool
+may_be_inlined(Oid function, void *context)
+{
+	HeapTuple row = function >= FirstNormalObjectId
+						? SearchSysCacheCopy1(PROCOID, ObjectIdGetDatum(function))
+						: NULL;
+
+	return row != NULL && ((Form_pg_proc) GETSTRUCT(row))->prolang == SQLlanguageId &&
+		   is_mutable(function, NULL);
+}
+
+/* Is it certain that simplifying it gives no constant, other than null? */
+static bool
+is_variable(Node *node, void *context)
+{
+	if (check_functions_in_node(node, may_be_inlined, NULL))
+		return false;
+	if (IsA(node, Var) || IsA(node, CoerceToDomainValue) ||
+		check_functions_in_node(node, is_mutable, NULL))
+		return true;
+	return (IsA(node, FuncExpr) || IsA(node, OpExpr) || IsA(node, ScalarArrayOpExpr) ||
+			IsA(node, RelabelType) || IsA(node, CoerceViaIO)) &&
+		   expression_tree_walker(node, is_variable, context);
+}
+
+static bool
+is_literal(Node *node)
+{
+	while (IsA(node, RelabelType))
+		node = (Node *) ((RelabelType *) node)->arg;
+	return IsA(node, Const);
+}
 
 static bool
 is_object_name(Node *node)
@@ -520,23 +561,28 @@ static bool
 find_local(Node *node, LocalSearch *s)
 {
 	Node *parent = s->parent;
+	bool counts;
 	bool found;
 
 	if (node == NULL)
 		return false;
 	if (IsA(node, List))
 		return expression_tree_walker(node, find_local, s);
+	if (s->only_constant && parent != NULL && is_literal(node) && is_variable(parent, NULL))
+		return false;
+	counts = !s->only_constant || !is_variable(node, NULL);
 	if (is_hash_partition_bound(node))
 		return find_local((Node *) list_copy_tail(((FuncExpr *) node)->args, 1), s);
-	if ((IsA(node, Var) && ((Var *) node)->varattno == TableOidAttributeNumber) ||
-		(is_object_name(node) &&
-		 (is_made_of_number(node) || (parent != NULL && !passes_name_on(parent, exprType(node))))))
+	if (counts &&
+		((IsA(node, Var) && ((Var *) node)->varattno == TableOidAttributeNumber) ||
+		 (is_object_name(node) && (is_made_of_number(node) ||
+								   (parent != NULL && !passes_name_on(parent, exprType(node)))))))
 	{
 		s->why = "It depends on an OID, and each node has its own.";
 		return true;
 	}
 	s->parent = node;
-	found = check_functions_in_node(node, reads_local_state, s) ||
+	found = (counts && check_functions_in_node(node, reads_local_state, s)) ||
 			expression_tree_walker(node, find_local, s);
 	s->parent = parent;
 	return found;
@@ -546,6 +592,15 @@ const char *
 paxos_portable_local_trouble(Node *expr)
 {
 	LocalSearch s = {NULL};
+
+	(void) find_local(expr, &s);
+	return s.why;
+}
+
+const char *
+paxos_portable_constant_trouble(Node *expr)
+{
+	LocalSearch s = {.only_constant = true};
 
 	(void) find_local(expr, &s);
 	return s.why;

@@ -39,6 +39,9 @@ extern const char *paxos_portable_trouble(Node *expr, PaxosLikeness between);
 /* The part of that which holds even between servers that are alike in all software and hardware. */
 extern const char *paxos_portable_local_trouble(Node *expr);
 
+/* The same for its constant parts.  Any node can evaluate those when it simplifies a definition, even an origin-only one. */
+extern const char *paxos_portable_constant_trouble(Node *expr);
+
 /* Does it call a function that can take long even for small arguments? */
 extern bool paxos_portable_takes_long(Node *expr);
 

@@ -402,6 +402,29 @@ refuse(const char *kind, const char *name, const char *why)
 					 "replicated.")));
 }
 
+static void
+check_origin_only_columns(Oid relid)
+{
+	Relation rel = try_table_open(relid, NoLock);
+	TupleDesc desc;
+
+	if (rel == NULL)
+		return;
+	desc = RelationGetDescr(rel);
+	for (int i = 0; desc->constr != NULL && i < desc->constr->num_defval; i++)
+	{
+		const AttrDefault *def = &desc->constr->defval[i];
+		const char *why = paxos_column_needs_origin(desc, def->adnum, paxos_database_replicated())
+							  ? paxos_portable_constant_trouble(stringToNode(def->adbin))
+							  : NULL;
+
+		if (why != NULL)
+			refuse("generated column", NameStr(TupleDescAttr(desc, def->adnum - 1)->attname),
+				   psprintf("Every node evaluates its constant parts.  %s", why));
+	}
+	table_close(rel, NoLock);
+}
+
 void
 paxos_portable_check_table(Oid relid)
 {
@@ -416,6 +439,7 @@ paxos_portable_check_table(Oid relid)
 		if (!stands_already(s, old))
 			refuse(s->kind, s->name, s->why);
 	}
+	check_origin_only_columns(relid);
 }
 
 void

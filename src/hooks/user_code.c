@@ -227,13 +227,21 @@ is_for_scripts(Oid function)
 			is_of_this_transaction(function));
 }
 
+static bool
+can_be_simplified(Oid function)
+{
+	FormData_pg_proc form = definition_of(function);
+
+	return form.provolatile == PROVOLATILE_IMMUTABLE || form.prolang == SQLlanguageId;
+}
+
 /* PostgreSQL checks the privilege of the current user before it simplifies a call.  An error can then quote the result. */
 static bool
 is_closed_to_issuer(Oid function)
 {
 	return function >= FirstNormalObjectId && paxos_has_powers() && !paxos_applying &&
-		   event_trigger == NULL && func_volatile(function) == PROVOLATILE_IMMUTABLE &&
-		   superuser() && is_tried_for_ordinary_role() &&
+		   event_trigger == NULL && can_be_simplified(function) && superuser() &&
+		   is_tried_for_ordinary_role() &&
 		   PaxosFunctionAclCheck(function, paxos_trying_for) != ACLCHECK_OK &&
 		   !paxos_is_own_object(ProcedureRelationId, function);
 }

@@ -110,8 +110,6 @@ describe_index(KeyIndex *k, Relation rel, Relation index)
 	k->deferrable = !index->rd_index->indimmediate;
 	if (estate == NULL && (info->ii_Expressions != NIL || info->ii_Predicate != NIL))
 		estate = CreateExecutorState();
-	if (info->ii_Predicate != NIL)
-		k->predicate = ExecPrepareQual(info->ii_Predicate, estate);
 	for (int i = 0; i < info->ii_NumIndexKeyAttrs; i++)
 	{
 		AttrNumber attnum = info->ii_IndexAttrNumbers[i];
@@ -238,6 +236,9 @@ paxos_lock_keys_slot(PaxosLockKeys *keys)
 static bool
 index_values(KeyIndex *k, TupleTableSlot *row, Datum *values, bool *isnull)
 {
+	/* Not earlier, because it needs privileges that a role which only locks the row can lack. */
+	if (k->info->ii_Predicate != NIL && k->predicate == NULL)
+		k->predicate = ExecPrepareQual(k->info->ii_Predicate, estate);
 	if (k->info->ii_Expressions != NIL || k->predicate != NULL)
 	{
 		MemoryContext old = MemoryContextSwitchTo(context);

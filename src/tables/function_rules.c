@@ -1095,17 +1095,33 @@ parse_body(Oid function, HeapTuple row)
 	return query;
 }
 
+static bool
+is_clause(Node *node, void *context)
+{
+	return node != NULL &&
+		   (!IsA(node, FromExpr) || expression_tree_walker(node, is_clause, context));
+}
+
+/* Has it more than a target list?  The planner even looks at a WINDOW clause that nothing uses. */
+static bool
+has_clauses(const Query *query)
+{
+	Query rest = *query;
+
+	rest.targetList = NIL;
+	return query->rtable != NIL ||
+		   query_tree_walker(&rest, is_clause, NULL, QTW_EXAMINE_SORTGROUP) ||
+		   query->groupingSets != NIL;
+}
+
 /* Including the cast to the result type.  NULL if the query is more than that. */
 static Node *
 only_expression(const Query *query, Oid type)
 {
 	Node *expr;
 
-	if (query == NULL || query->commandType != CMD_SELECT || query->rtable != NIL ||
-		query->cteList != NIL || query->hasTargetSRFs || query->jointree->quals != NULL ||
-		query->havingQual != NULL || query->groupingSets != NIL || query->groupClause != NIL ||
-		query->sortClause != NIL || query->distinctClause != NIL || query->limitCount != NULL ||
-		query->limitOffset != NULL || list_length(query->targetList) != 1)
+	if (query == NULL || query->commandType != CMD_SELECT || query->hasTargetSRFs ||
+		list_length(query->targetList) != 1 || has_clauses(query))
 		return NULL;
 	expr = (Node *) linitial_node(TargetEntry, query->targetList)->expr;
 	return coerce_to_target_type(NULL, expr, exprType(expr), type, -1, COERCION_ASSIGNMENT,

@@ -233,6 +233,21 @@ reach_substitutes(PaxosCodeUser *user, Oid operator)
 		reach(user, &(ObjectAddress){OperatorRelationId, lfirst_oid(lc), 0}, USE_INDIRECT);
 }
 
+/* A thesaurus finds it by name, without a dependency. */
+static void
+reach_subdictionary(PaxosCodeUser *user, const ObjectAddress *object)
+{
+	ObjectAddress sub = {TSDictionaryRelationId, paxos_subdictionary(object), 0};
+	int64 schema;
+
+	if (!OidIsValid(sub.objectId))
+		return;
+	schema = paxos_object_id(NamespaceRelationId, paxos_object_schema(&sub));
+	if (schema != 0)
+		paxos_object_need(&user->schemas, schema);
+	reach(user, &sub, USE_INDIRECT);
+}
+
 static void
 reach(PaxosCodeUser *user, const ObjectAddress *object, Use use)
 {
@@ -276,6 +291,8 @@ reach(PaxosCodeUser *user, const ObjectAddress *object, Use use)
 		reach_casts(user, object->objectId);
 	if (object->classId == OperatorRelationId)
 		reach_substitutes(user, object->objectId);
+	if (object->classId == TSDictionaryRelationId)
+		reach_subdictionary(user, object);
 }
 
 static bool
@@ -827,6 +844,24 @@ require_execution(const PaxosCodeUser *user, Oid function)
 						  ACL_USAGE);
 }
 
+/* Each process looks it up with its own search path and privileges. */
+static void
+require_subdictionary(const PaxosCodeUser *user, const ObjectAddress *thesaurus)
+{
+	ObjectAddress sub = {TSDictionaryRelationId, paxos_subdictionary(thesaurus), 0};
+
+	if (!OidIsValid(sub.objectId) || !paxos_is_on_all_nodes(sub.classId, sub.objectId))
+		ereport(
+			ERROR,
+			(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+			 errmsg("not every node would find the subdictionary of %s for %s",
+					getObjectDescription(thesaurus, false), paxos_code_describe(user)),
+			 errhint(
+				 "Set the option \"dictionary\" to the schema-qualified name of a built-in or replicated dictionary.")));
+	require_privilege(user, &(ObjectAddress){NamespaceRelationId, paxos_object_schema(&sub), 0},
+					  ACL_USAGE);
+}
+
 static void
 check_privileges(const PaxosCodeUser *user)
 {
@@ -840,6 +875,8 @@ check_privileges(const PaxosCodeUser *user)
 
 		if (object->classId == ProcedureRelationId)
 			require_execution(user, object->objectId);
+		if (user->address.classId == RelationRelationId && paxos_subdictionary_name(object) != NIL)
+			require_subdictionary(user, object);
 	}
 }
 

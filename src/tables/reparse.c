@@ -49,6 +49,7 @@
 
 #include "base/pending_index.h"
 #include "command/expression_rules.h"
+#include "command/portable.h"
 #include "tables/composite.h"
 #include "tables/function_objects.h"
 #include "tables/function_rules.h"
@@ -923,6 +924,25 @@ state_problem(HeapTuple row, Oid transition, Oid type, AttrNumber column, bool i
 	return call_problem(transition, n + 1, types, NIL, true, false);
 }
 
+static bool
+is_of_domain(Oid constraint)
+{
+	HeapTuple row = SearchSysCacheCopy1(CONSTROID, ObjectIdGetDatum(constraint));
+
+	return row != NULL && OidIsValid(((Form_pg_constraint) GETSTRUCT(row))->contypid);
+}
+
+/* Any process can simplify these, even if only origins evaluate them. */
+static char *
+constants_problem(const ObjectAddress *part, Node *tree)
+{
+	bool is_simplified = part->classId == StatisticExtRelationId ||
+						 (part->classId == ConstraintRelationId && is_of_domain(part->objectId));
+	const char *why = is_simplified ? paxos_portable_constant_trouble(tree) : NULL;
+
+	return why != NULL ? psprintf("Every node evaluates its constant parts.  %s", why) : NULL;
+}
+
 char *
 paxos_reparse_problem(const ObjectAddress *part, bool is_new)
 {
@@ -937,6 +957,8 @@ paxos_reparse_problem(const ObjectAddress *part, bool is_new)
 
 		if (search.problem != NULL || find_problem(tree, &search))
 			return search.problem;
+		if (is_new && (problem = constants_problem(part, tree)) != NULL)
+			return problem;
 		if (paxos_is_generation_expression(part) &&
 			contain_mutable_functions_after_planning((Expr *) tree))
 			return pstrdup("The functions of a generated column must remain immutable.");

@@ -385,8 +385,8 @@ paxos_need_casts(PaxosDdlOp *op)
 			op, paxos_object_id(CastRelationId, ((ObjectAddress *) lfirst(lc))->objectId));
 }
 
-void
-paxos_need_subdictionary(PaxosDdlOp *op, const ObjectAddress *object)
+List *
+paxos_subdictionary_name(const ObjectAddress *object)
 {
 	HeapTuple tuple = object->classId == TSDictionaryRelationId
 						  ? SearchSysCacheCopy1(TSDICTOID, ObjectIdGetDatum(object->objectId))
@@ -399,16 +399,33 @@ paxos_need_subdictionary(PaxosDdlOp *op, const ObjectAddress *object)
 		options = SysCacheGetAttr(TSDICTOID, tuple, Anum_pg_ts_dict_dictinitoption, &isnull);
 	foreach (lc, isnull ? NIL : deserialize_deflist(options))
 	{
-		DefElem *option = lfirst(lc);
-		int64 id;
-
-		if (strcmp(option->defname, "dictionary") != 0)
-			continue;
-		id = paxos_object_id(TSDictionaryRelationId,
-							 get_ts_dict_oid(PaxosQualifiedNameList(defGetString(option)), true));
-		if (id != 0)
-			paxos_object_need_use(op, id);
+		if (strcmp(lfirst_node(DefElem, lc)->defname, "dictionary") == 0)
+			return PaxosQualifiedNameList(defGetString(lfirst(lc)));
 	}
+	return NIL;
+}
+
+Oid
+paxos_subdictionary(const ObjectAddress *object)
+{
+	List *name = paxos_subdictionary_name(object);
+
+	if (list_length(name) != 2)
+		return InvalidOid;
+	return GetSysCacheOid2(TSDICTNAMENSP, Anum_pg_ts_dict_oid,
+						   PointerGetDatum(strVal(lsecond(name))),
+						   ObjectIdGetDatum(get_namespace_oid(strVal(linitial(name)), true)));
+}
+
+void
+paxos_need_subdictionary(PaxosDdlOp *op, const ObjectAddress *object)
+{
+	List *name = paxos_subdictionary_name(object);
+	int64 id =
+		name != NIL ? paxos_object_id(TSDictionaryRelationId, get_ts_dict_oid(name, true)) : 0;
+
+	if (id != 0)
+		paxos_object_need_use(op, id);
 }
 
 static int64

@@ -41,7 +41,13 @@ extern bool paxos_may_use_cast(const PaxosDdlOp *op, const FormData_pg_cast *cas
 /* Add the casts that the command may use to the objects that it needs. */
 extern void paxos_need_casts(PaxosDdlOp *op);
 
-/* The same for the dictionary that a thesaurus names in its options.  Does nothing for other objects. */
+/* The name of the dictionary that a thesaurus has in its options.  NIL for other objects. */
+extern List *paxos_subdictionary_name(const ObjectAddress *object);
+
+/* That dictionary, whoever asks.  InvalidOid if it does not exist, or its name has no schema. */
+extern Oid paxos_subdictionary(const ObjectAddress *object);
+
+/* Add that dictionary, as this session finds it, to the objects that the command needs. */
 extern void paxos_need_subdictionary(PaxosDdlOp *op, const ObjectAddress *object);
 
 /*

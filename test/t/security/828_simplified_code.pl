@@ -50,6 +50,32 @@ $n1->sql($_, %guest)
 unlike($n1->try($_, %guest)->{err}, qr/hush/, "$_ reveals nothing")
   for 'ALTER DOMAIN free ADD CHECK (VALUE > 0)', 'ALTER TABLE t ADD l later', q{CREATE VIEW v AS SELECT '{1}'::later[]}, q{SELECT '{1}'::later[]};
 
+$n1->sql($_) for q{CREATE FUNCTION inlined() RETURNS text STABLE RETURN 'hush'}, 'REVOKE ALL ON FUNCTION inlined FROM PUBLIC';
+$n1->sql('CREATE DOMAIN inlining AS int CHECK (inlined()::int > VALUE)', %guest);
+$n1->fails('CREATE TABLE excluded (id int, EXCLUDE ((id::inlining) WITH =))', '0A000', qr/check a domain/, 'no error quotes what inlining it gives', %guest);
+
+$n1->sql('CREATE TABLE partial (id int PRIMARY KEY); CREATE UNIQUE INDEX ON partial (id) WHERE secret(id) IS NULL; INSERT INTO partial VALUES (1)');
+$n1->sql('GRANT SELECT, UPDATE ON partial TO guest');
+is($n1->sql('TABLE partial FOR UPDATE', %guest), 1, 'a row lock needs no privilege on the condition of an index');
+
+# ---- a clause that only the planner looks at ----
+
+$n1->sql('CREATE FUNCTION framed(v int) RETURNS int IMMUTABLE BEGIN ATOMIC SELECT v WINDOW w AS (ROWS (SELECT length(current_user)) PRECEDING); END', %guest);
+$n1->fails('CREATE INDEX ON t (framed(id))', '0A000', qr/more than one expression/, 'a WINDOW clause in the function of an index', %guest);
+
+# ---- constants that differ between nodes, in what only the origin evaluates ----
+
+$n1->sql($_, %guest) for q{CREATE TYPE label AS ENUM ('a')}, 'CREATE FUNCTION same(v int) RETURNS int IMMUTABLE RETURN v';
+for my $part (q{hashenum('a'::label)}, q{hashenum(coalesce('a', NULL::label))}, q{1 / 'label'::regtype::oid::int}, q{CASE 'label'::regtype WHEN 1 THEN 0 ELSE 1 END})
+{
+	$n1->fails($_, '0A000', qr/constant parts|OID/, $_, %guest)
+	  for "CREATE TABLE b (id int, g int GENERATED ALWAYS AS (same(id) + $part) STORED)", "ALTER TABLE t ADD g int GENERATED ALWAYS AS (same(id) + $part) STORED",
+	  "CREATE DOMAIN d AS int CHECK (same(VALUE) > $part)", "ALTER DOMAIN mine ADD CHECK (same(VALUE) > $part) NOT VALID", "CREATE STATISTICS other ON (id + $part) FROM t";
+}
+ok($n1->try($_, %guest)->{ok}, $_)
+  for q{CREATE DOMAIN relation AS text CHECK (VALUE IS NULL OR to_regclass(VALUE)::oid > 0)}, q{CREATE DOMAIN kind AS text CHECK (VALUE::regtype <> 'label'::regtype)},
+  'CREATE TABLE hashed (l label, g int GENERATED ALWAYS AS (same(hashenum(l))) STORED)';
+
 # ---- dead parts that come back ----
 
 $n1->sql($_, %guest) for 'CREATE DOMAIN unused AS text', 'CREATE TABLE times (id int, at timestamptz, b bool)', q{CREATE INDEX ON times ((''::text || id || b))};
