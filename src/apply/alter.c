@@ -15,7 +15,7 @@
  * nodes must answer alike follows from the statement.
  *
  * Expressions of the owner's (a new column's default, a CHECK, USING) run as the owner,
- * in a security-restricted operation.
+ * in a security-restricted operation.  Policies do not apply to the check of a foreign key, even if they are forced.
  *
  * No state; what a crash interrupts is rolled back with the slot's transaction.
  */
@@ -874,9 +874,9 @@ run_one(const PaxosDdlOp *op, Node *stmt, Oid table)
 		return;
 	GetUserIdAndSecContext(&user, &security);
 	if ((op->flags & PAXOS_DDL_AS_OWNER) != 0)
-		SetUserIdAndSecContext(paxos_ddl_role_here(op->owner), security |
-																   SECURITY_LOCAL_USERID_CHANGE |
-																   SECURITY_RESTRICTED_OPERATION);
+		SetUserIdAndSecContext(paxos_ddl_role_here(op->owner),
+							   security | SECURITY_LOCAL_USERID_CHANGE |
+								   SECURITY_RESTRICTED_OPERATION | SECURITY_NOFORCE_RLS);
 	PG_TRY();
 	{
 		paxos_ddl_run_statement(stmt, op->sql);

@@ -92,7 +92,7 @@ static const Setting settings[] = {
 	{"default_transaction_deferrable", NODES, "off"},
 	{"synchronous_commit", NODES, "local"},
 	{"search_path", NODES, "pg_catalog, pg_temp"},
-	{"row_security", NODES, "off"},
+	{"row_security", NODES | DATA, "off"},
 	{"restrict_nonsystem_relation_kind", OF_SUPERUSER, ""},
 	{"temp_file_limit", OF_SUPERUSER, "-1"},
 	{"temp_tablespaces", NODES, ""},
