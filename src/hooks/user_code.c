@@ -188,13 +188,20 @@ is_tried_for_ordinary_role(void)
 		   !has_privs_of_role(paxos_trying_for, get_role_oid(PAXOS_PEER_ROLE, true));
 }
 
+/* The session can have left the role with SET ROLE. */
+static bool
+is_issuers_role(Oid role)
+{
+	return has_privs_of_role(paxos_trying_for, role) ||
+		   (!superuser_arg(GetSessionUserId()) && is_member_of_role(GetSessionUserId(), role));
+}
+
 /* Within an event trigger: can the issuing role define this function, but not that of the trigger? */
 static bool
 is_issuers(Oid function)
 {
 	return event_trigger != NULL && function >= FirstNormalObjectId &&
-		   is_tried_for_ordinary_role() &&
-		   has_privs_of_role(paxos_trying_for, definition_of(function).proowner) &&
+		   is_tried_for_ordinary_role() && is_issuers_role(definition_of(function).proowner) &&
 		   !has_privs_of_role(paxos_trying_for, definition_of(event_trigger->fn_oid).proowner);
 }
 
@@ -393,32 +400,40 @@ has_issuers_rules(Oid relid)
 	if (!HeapTupleIsValid(tuple))
 		return false;
 	has = ((Form_pg_class) GETSTRUCT(tuple))->relhasrules &&
-		  has_privs_of_role(paxos_trying_for, ((Form_pg_class) GETSTRUCT(tuple))->relowner);
+		  is_issuers_role(((Form_pg_class) GETSTRUCT(tuple))->relowner);
 	ReleaseSysCache(tuple);
 	return has;
 }
 
-/* Rules are code, too: they could redirect a write to a table whose triggers and foreign keys are then disabled. */
+/* Rules are code, too: they could redirect a write to a table whose triggers and foreign keys are then disabled.
+ * So could the defaults of a temporary table, which hides the one that the trigger means. */
 void
 paxos_user_code_check_rules(const PlannedStmt *stmt)
 {
 	ListCell *lc;
 
-	if (event_trigger == NULL || stmt->resultRelations == NIL || !paxos_has_powers() ||
-		!is_tried_for_ordinary_role() ||
+	if (event_trigger == NULL || !paxos_has_powers() || !is_tried_for_ordinary_role() ||
 		has_privs_of_role(paxos_trying_for, definition_of(event_trigger->fn_oid).proowner))
 		return;
 	foreach (lc, stmt->rtable)
 	{
 		Oid relid = lfirst_node(RangeTblEntry, lc)->relid;
 
-		if (OidIsValid(relid) && has_issuers_rules(relid))
+		if (OidIsValid(relid) && stmt->resultRelations != NIL && has_issuers_rules(relid))
 			ereport(ERROR,
 					(errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
 					 errmsg("cannot use the rules of \"%s\" while applying a replicated change",
 							get_rel_name(relid)),
 					 errdetail("They would write with triggers and foreign keys disabled."),
 					 errhint("Qualify the names of tables in the event trigger's function.")));
+		if (OidIsValid(relid) && get_rel_persistence(relid) == RELPERSISTENCE_TEMP)
+			ereport(
+				ERROR,
+				(errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
+				 errmsg("cannot use temporary relation \"%s\" while applying a replicated change",
+						get_rel_name(relid)),
+				 errdetail("Its expressions would run with triggers and foreign keys disabled."),
+				 errhint("Qualify the names of tables in the event trigger's function.")));
 	}
 }
 

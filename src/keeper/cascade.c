@@ -24,6 +24,8 @@
 #include "postgres.h"
 
 #include "access/transam.h"
+#include "catalog/namespace.h"
+#include "catalog/objectaccess.h"
 #include "commands/trigger.h"
 #include "executor/executor.h"
 #include "miscadmin.h"
@@ -47,6 +49,7 @@ static ExecutorFinish_hook_type previous_finish = NULL;
 
 static needs_fmgr_hook_type previous_needs = NULL;
 static fmgr_hook_type previous_fmgr = NULL;
+static object_access_hook_type previous_access = NULL;
 
 typedef struct Owner
 {
@@ -171,6 +174,30 @@ on_call(FmgrHookEventType event, FmgrInfo *function, Datum *arg)
 		push_user();
 		n_running++;
 	}
+}
+
+static bool
+has_temporary_schema(void)
+{
+	Oid schema;
+	Oid toast_schema;
+
+	GetTempNamespaceState(&schema, &toast_schema);
+	return OidIsValid(schema);
+}
+
+/* A temporary object would hide another owner's.  Not all minor releases of PostgreSQL refuse that here. */
+static void
+object_access(ObjectAccessType access, Oid class_id, Oid object_id, int sub_id, void *arg)
+{
+	if (previous_access != NULL)
+		previous_access(access, class_id, object_id, sub_id, arg);
+	if ((access == OAT_POST_CREATE || access == OAT_POST_ALTER) && has_temporary_schema())
+		ereport(
+			ERROR,
+			(errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
+			 errmsg(
+				 "cannot create temporary objects while the rows of an ended lease are deleted")));
 }
 
 /* ---- actions ---- */
@@ -301,6 +328,8 @@ paxos_cascade_install_hooks(void)
 	needs_fmgr_hook = needs_hook;
 	previous_fmgr = fmgr_hook;
 	fmgr_hook = on_call;
+	previous_access = object_access_hook;
+	object_access_hook = object_access;
 	previous_planner = planner_hook ? planner_hook : standard_planner;
 	planner_hook = plan_query;
 	previous_start = ExecutorStart_hook ? ExecutorStart_hook : standard_ExecutorStart;

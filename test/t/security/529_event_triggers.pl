@@ -54,7 +54,7 @@ fires_as_app('BEGIN; ALTER TABLE own ADD v int; CREATE INDEX ON own (v); COMMIT'
 
 $app->query('ALTER TABLE pg_temp.hiding RENAME TO audit');
 like($app->query('CREATE TABLE refused (id int PRIMARY KEY) USING paxos'),
-	qr/ERROR:  42501: cannot execute function pg_temp\w*.hook/, "the role's function does not run with the extension's settings");
+	qr/ERROR:  42501: cannot use temporary relation "audit"/, "the role's table is not used with the extension's settings");
 
 $n->sql('ALTER EVENT TRIGGER audit ENABLE');
 fires_as_app('CREATE TABLE plain (id int PRIMARY KEY) USING paxos', 'it can run with its own');
@@ -95,5 +95,13 @@ $n->sql('ALTER EVENT TRIGGER audit ENABLE ALWAYS');
 like($app->query('BEGIN; CREATE TABLE ruled (id int PRIMARY KEY) USING paxos; COMMIT'), qr/ERROR:  42501: cannot use the rules of "audit"/,
 	"the role's rule does not run with the extension's settings");
 is($n->sql('SELECT count(*) FROM checked'), '0', 'so no row bypasses its foreign key');
+
+# A function of a role that the session has left, which a trigger finds by its search path.
+$n->sql($_) for 'ALTER EVENT TRIGGER audit DISABLE', 'CREATE ROLE team ROLE app', 'GRANT CREATE ON SCHEMA public TO team',
+  q{CREATE OR REPLACE FUNCTION audit() RETURNS event_trigger SET search_path = public LANGUAGE plpgsql AS 'BEGIN PERFORM length(1); END'};
+$app->query(q{ROLLBACK; CREATE FUNCTION public.length(int) RETURNS int LANGUAGE plpgsql AS 'BEGIN RETURN 0; END'; SET ROLE team});
+$n->sql('ALTER EVENT TRIGGER audit ENABLE ALWAYS');
+like($app->query('BEGIN; CREATE TABLE left_role (id int PRIMARY KEY) USING paxos; COMMIT'), qr/ERROR:  42501: cannot execute function public.length/,
+	"nor does the role's function, even after SET ROLE");
 
 done_testing;

@@ -22,6 +22,7 @@ SQL
 $n->sql(<<'SQL', user => 'alice');
 CREATE FUNCTION note(what text) RETURNS bool LANGUAGE sql
 	AS $$INSERT INTO public.seen (what) VALUES (pg_catalog.format('%s/%s: %s', current_user, session_user, what)) RETURNING true$$;
+CREATE FUNCTION declares_too() RETURNS void SET search_path = '' LANGUAGE plpgsql AS $$DECLARE s text := 'x'; BEGIN END$$;
 CREATE FUNCTION declares() RETURNS void LANGUAGE plpgsql AS $$DECLARE s text := 'x'; BEGIN END$$;
 CREATE FUNCTION is_short(v text) RETURNS bool LANGUAGE sql AS 'SELECT length(v) < 9';
 CREATE DOMAIN short AS text CHECK (is_short(VALUE));
@@ -29,7 +30,7 @@ CREATE TABLE forced (id int PRIMARY KEY);
 INSERT INTO forced VALUES (1);
 ALTER TABLE forced ENABLE ROW LEVEL SECURITY, FORCE ROW LEVEL SECURITY;
 CREATE FUNCTION last() RETURNS trigger LANGUAGE plpgsql AS $$BEGIN
-	PERFORM public.declares(), 'x'::public.short, public.note(count(*) || ' rows') FROM public.forced;
+	PERFORM public.declares(), public.declares_too(), 'x'::public.short, public.note(count(*) || ' rows') FROM public.forced;
 	RETURN NULL;
 END$$;
 CREATE TABLE parent (id int PRIMARY KEY, s bigint REFERENCES paxos.session ON DELETE CASCADE);
@@ -44,6 +45,11 @@ INSERT INTO b.forced VALUES (1);
 ALTER TABLE b.forced ENABLE ROW LEVEL SECURITY, FORCE ROW LEVEL SECURITY;
 CREATE FUNCTION b.first() RETURNS trigger LANGUAGE plpgsql SET search_path = b, pg_catalog AS $$BEGIN
 	PERFORM public.declares(), 'x'::public.short, public.note(count(*) || ' rows') FROM b.forced;
+	BEGIN
+		CREATE DOMAIN pg_temp.text AS pg_catalog.text CHECK (public.note('temporary domain'));
+	EXCEPTION WHEN insufficient_privilege THEN
+		NULL;
+	END;
 	BEGIN
 		DELETE FROM b.other;
 	EXCEPTION WHEN raise_exception THEN
