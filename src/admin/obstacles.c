@@ -68,6 +68,7 @@
 #include "tables/object_order.h"
 #include "tables/object_use.h"
 #include "tables/owned_sequence.h"
+#include "tables/reparse.h"
 #include "tables/table.h"
 
 PG_FUNCTION_INFO_V1(paxos_sql_check_conversion);
@@ -404,6 +405,7 @@ list_tables(const List *objects)
 					(errcode(ERRCODE_OBJECT_IN_USE),
 					 errmsg("%s is being converted to a consensus table", table->description),
 					 errhint("Retry when that has finished or has been rolled back.")));
+		paxos_reparse_check_fields_of_table(table->relid);
 		table->name = paxos_qualified_name(table->relid);
 		table->range_var = paxos_range_var(table->relid);
 		table->features = paxos_ddl_texts_of(features_query, table->relid);

@@ -101,6 +101,7 @@
 #include "tables/matview.h"
 #include "tables/object.h"
 #include "tables/object_use.h"
+#include "tables/reparse.h"
 #include "tables/sequence.h"
 #include "tables/table.h"
 #include "writeset/capture.h"
@@ -227,6 +228,7 @@ check_table(Relation rel)
 								"Drop it, and add it again between consensus tables afterwards.");
 	if (has_user_trigger(rel))
 		paxos_ddl_not_supported("a trigger", "Drop it, and create it again afterwards.");
+	paxos_reparse_check_fields_of_table(relid);
 	check_serial_columns(rel);
 	check_owned_sequences(rel);
 	paxos_ddl_check_column_names(relid);

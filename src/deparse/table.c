@@ -77,6 +77,7 @@
 #include "tables/object_use.h"
 #include "tables/ordered_sequence.h"
 #include "tables/owned_sequence.h"
+#include "tables/reparse.h"
 #include "tables/sequence.h"
 #include "tables/table.h"
 
@@ -353,6 +354,7 @@ paxos_deparse_expression(Relation rel, Node *expr)
 {
 	char *text = deparse_for(rel, expr);
 
+	paxos_reparse_check_fields(expr);
 	refuse_trial_names(text);
 	return text;
 }

@@ -17,7 +17,6 @@
 #include "access/transam.h"
 #include "access/xact.h"
 #include "catalog/dependency.h"
-#include "catalog/index.h"
 #include "catalog/objectaccess.h"
 #include "catalog/objectaddress.h"
 #include "catalog/pg_attrdef.h"
@@ -63,6 +62,7 @@
 #include "tables/owned_sequence.h"
 #include "tables/reparse.h"
 #include "tables/restriction.h"
+#include "tables/stored_tree.h"
 #include "tables/table.h"
 #include "utils/regproc.h"
 #include "writeset/beside.h"
@@ -91,24 +91,13 @@ bool paxos_local_statement = false;
  * ------------------------------------------------------------------
  */
 
-/* The table that a TOAST table or its index belongs to, or InvalidOid.  A regclass constant can refer to these. */
-static Oid
-table_of_toast(Oid relid)
-{
-	if (get_rel_relkind(relid) == RELKIND_INDEX)
-		relid = IndexGetRelation(relid, true);
-	if (get_rel_relkind(relid) != RELKIND_TOASTVALUE)
-		return InvalidOid;
-	return paxos_cascade_whole(&(ObjectAddress){RelationRelationId, relid, 0}).objectId;
-}
-
 /* The consensus table behind an object that something refers to.  A snapshot also replaces the TOAST tables of internal ones. */
 static Oid
 consensus_behind(Oid class_id, Oid object_id)
 {
 	if (class_id == RelationRelationId)
 	{
-		Oid toasted = table_of_toast(object_id);
+		Oid toasted = paxos_table_of_toast(object_id);
 		Oid table = paxos_consensus_owner(OidIsValid(toasted) ? toasted : object_id);
 
 		if (OidIsValid(toasted) && paxos_is_own_object(RelationRelationId, toasted))
@@ -385,6 +374,9 @@ check_object(ObjectAddress object)
 						 GetAttrDefaultOid(object.objectId, object.objectSubId));
 	check_dependencies(object);
 	check_negator(&object);
+
+	/* It can be converted or copied later. */
+	paxos_reparse_check_fields((Node *) paxos_stored_trees(&object));
 }
 
 /* CREATE PUBLICATION does not announce its entries, whose row filters have dependencies. */

@@ -62,6 +62,7 @@
 #include "session/terminate.h"
 #include "session/unblock.h"
 #include "session/yield.h"
+#include "tables/cascade.h"
 #include "tables/table.h"
 
 /* A session that keeps blocking for this long is terminated.  One that has stopped for this long is forgotten. */
@@ -231,15 +232,16 @@ check_lock(const LockInstanceData *lock, px_usec now)
 {
 	Oid relid = lock->locktag.locktag_field2;
 	int pid = leader_of(lock);
-	Oid table;
+	Oid table = paxos_table_of_toast(relid);
 	bool may_lock_briefly;
 	Blocker *blocker;
 
-	if (!OidIsValid(paxos_own_schema()) || get_rel_namespace(relid) != paxos_own_schema())
-		return;
-	table = IndexGetRelation(relid, true);
+	if (!OidIsValid(table))
+		table = IndexGetRelation(relid, true);
 	if (!OidIsValid(table))
 		table = relid;
+	if (!OidIsValid(paxos_own_schema()) || get_rel_namespace(table) != paxos_own_schema())
+		return;
 
 	/* Users write these two, and may lock them like tables of their own. */
 	if (table == paxos_internal_relid("kv") || table == paxos_internal_relid("subscription") ||
@@ -254,8 +256,10 @@ check_lock(const LockInstanceData *lock, px_usec now)
 	if (may_lock_briefly && blocker->first_seen_us == now)
 		return;
 
-	signal_blocker(blocker, psprintf("internal relation %s.%s",
-									 get_namespace_name(paxos_own_schema()), get_rel_name(relid)));
+	signal_blocker(
+		blocker,
+		psprintf("internal relation %s.%s", get_namespace_name(paxos_own_schema()),
+				 get_rel_name(get_rel_namespace(relid) == paxos_own_schema() ? relid : table)));
 }
 
 static bool

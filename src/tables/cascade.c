@@ -17,6 +17,7 @@
 #include "access/htup_details.h"
 #include "access/table.h"
 #include "catalog/dependency.h"
+#include "catalog/index.h"
 #include "catalog/objectaddress.h"
 #include "catalog/pg_attrdef.h"
 #include "catalog/pg_class.h"
@@ -324,4 +325,14 @@ paxos_cascade_notice(const List *descriptions)
 		ereport(NOTICE, (errmsg("drop cascades to %d other objects", n),
 						 errdetail_internal("%s", n > MAX_NAMED ? client.data : log.data),
 						 errdetail_log("%s", log.data)));
+}
+
+Oid
+paxos_table_of_toast(Oid relid)
+{
+	if (get_rel_relkind(relid) == RELKIND_INDEX)
+		relid = IndexGetRelation(relid, true);
+	if (get_rel_relkind(relid) != RELKIND_TOASTVALUE)
+		return InvalidOid;
+	return paxos_cascade_whole(&(ObjectAddress){RelationRelationId, relid, 0}).objectId;
 }

@@ -41,4 +41,7 @@ extern void paxos_cascade_notice(const List *descriptions);
 /* The table and what is dropped with it even without CASCADE, other than partitions: a list of ObjectAddress *. */
 extern List *paxos_table_parts(Oid relid);
 
+/* The table that a TOAST table or its index belongs to.  InvalidOid for other relations. */
+extern Oid paxos_table_of_toast(Oid relid);
+
 #endif /* PAXOS_TABLES_CASCADE_H */

@@ -4,8 +4,8 @@
  *
  * Each node maintains its own indexes and routes rows to partitions.  Indexes and partition keys are therefore *users*
  * of code that runs in the learner: functions, operators, operator classes, collations and text search objects.  So are
- * range types, and statistics objects, whose expressions the planner simplifies.  The constraint of a domain is a user
- * that calls nothing: only origins evaluate it, but any process may simplify it.
+ * range types, and statistics objects, whose expressions the planner simplifies.  The constraints of domains and generated
+ * columns are users that call nothing: only origins evaluate them, but any process may simplify them.
  *
  * Installed code (tables/function_rules.c) counts as such code, too, although it is not replicated.
  *
@@ -33,6 +33,7 @@
 #include "catalog/index.h"
 #include "catalog/partition.h"
 #include "catalog/pg_amproc.h"
+#include "catalog/pg_attrdef.h"
 #include "catalog/pg_cast.h"
 #include "catalog/pg_collation.h"
 #include "catalog/pg_constraint.h"
@@ -73,6 +74,7 @@
 #include "tables/index_code.h"
 #include "tables/number.h"
 #include "tables/object_use.h"
+#include "tables/reparse.h"
 #include "tables/resolution.h"
 #include "tables/stored_tree.h"
 #include "tables/table.h"
@@ -346,6 +348,8 @@ expressions_of(const ObjectAddress *user)
 		return add_expression(NIL, STATEXTOID, id, Anum_pg_statistic_ext_stxexprs);
 	if (user->classId == ConstraintRelationId)
 		return add_expression(NIL, CONSTROID, id, Anum_pg_constraint_conbin);
+	if (user->classId == AttrDefaultRelationId)
+		return paxos_stored_trees(user);
 	if (user->classId != RelationRelationId)
 		return NIL;
 	return add_expression(
@@ -416,6 +420,12 @@ reach_types_in_expressions(PaxosCodeUser *user)
 		reach(user, lfirst(lc), USE_INDIRECT);
 }
 
+static bool
+is_only_simplified(Oid class_id)
+{
+	return class_id == ConstraintRelationId || class_id == AttrDefaultRelationId;
+}
+
 static List *
 add_user(List *users, Oid class_id, Oid object_id, Oid table)
 {
@@ -445,9 +455,9 @@ add_user(List *users, Oid class_id, Oid object_id, Oid table)
 	}
 	foreach (lc, code)
 		reach(user, lfirst(lc),
-			  class_id == ConstraintRelationId ? USE_INDIRECT
-			  : class_id == TypeRelationId     ? USE_SUPPORT
-											   : USE_CALLED);
+			  is_only_simplified(class_id) ? USE_INDIRECT
+			  : class_id == TypeRelationId ? USE_SUPPORT
+										   : USE_CALLED);
 
 	/* The planner of any process simplifies the expressions of statistics, which can check domains. */
 	if (passes_any_type(user) || class_id == StatisticExtRelationId)
@@ -502,6 +512,15 @@ is_domain_constraint(const FormData_pg_depend *d)
 		   paxos_object_place(&(ObjectAddress){d->classid, d->objid, 0}, &id) == PAXOS_PLACE_OBJECT;
 }
 
+static bool
+is_generated_column(const FormData_pg_depend *d)
+{
+	ObjectAddress part = {d->classid, d->objid, 0};
+
+	return paxos_is_generation_expression(&part) &&
+		   paxos_table_id(GetAttrDefaultColumnAddress(d->objid).objectId) != 0;
+}
+
 /* The consensus table whose index or partition key has this dependency, or InvalidOid. */
 static Oid
 table_of(const FormData_pg_depend *d)
@@ -532,6 +551,7 @@ paxos_code_users(void)
 	List *tables = tables_with_statistics();
 	List *ranges = NIL;
 	List *constraints = NIL;
+	List *columns = NIL;
 	List *users = NIL;
 	ListCell *lc;
 
@@ -545,6 +565,9 @@ paxos_code_users(void)
 				ranges = list_append_unique_oid(ranges, d->objid);
 			else if (is_domain_constraint(d))
 				constraints = list_append_unique_oid(constraints, d->objid);
+			else if (d->classid == AttrDefaultRelationId && is_code(d, false) &&
+					 is_generated_column(d))
+				columns = list_append_unique_oid(columns, d->objid);
 			else if (OidIsValid(table_of(d)) && is_code(d, true))
 				tables = list_append_unique_oid(tables, table_of(d));
 		}
@@ -553,6 +576,8 @@ paxos_code_users(void)
 		users = add_user(users, TypeRelationId, lfirst_oid(lc), InvalidOid);
 	foreach (lc, constraints)
 		users = add_user(users, ConstraintRelationId, lfirst_oid(lc), InvalidOid);
+	foreach (lc, columns)
+		users = add_user(users, AttrDefaultRelationId, lfirst_oid(lc), InvalidOid);
 	foreach (lc, tables)
 	{
 		if (paxos_table_id(lfirst_oid(lc)) != 0)
@@ -844,22 +869,35 @@ require_execution(const PaxosCodeUser *user, Oid function)
 						  ACL_USAGE);
 }
 
-/* Each process looks it up with its own search path and privileges. */
+/* Each process looks them up with its own search path and privileges.  For an index, that includes the sessions that write. */
 static void
-require_subdictionary(const PaxosCodeUser *user, const ObjectAddress *thesaurus)
+check_subdictionaries(const PaxosCodeUser *user)
 {
-	ObjectAddress sub = {TSDictionaryRelationId, paxos_subdictionary(thesaurus), 0};
+	bool is_index = user->address.classId == RelationRelationId;
+	ListCell *lc;
 
-	if (!OidIsValid(sub.objectId) || !paxos_is_on_all_nodes(sub.classId, sub.objectId))
-		ereport(
-			ERROR,
-			(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-			 errmsg("not every node would find the subdictionary of %s for %s",
-					getObjectDescription(thesaurus, false), paxos_code_describe(user)),
-			 errhint(
-				 "Set the option \"dictionary\" to the schema-qualified name of a built-in or replicated dictionary.")));
-	require_privilege(user, &(ObjectAddress){NamespaceRelationId, paxos_object_schema(&sub), 0},
-					  ACL_USAGE);
+	foreach (lc, needed_objects(user))
+	{
+		const ObjectAddress *thesaurus = lfirst(lc);
+		List *name = paxos_subdictionary_name(thesaurus);
+		ObjectAddress sub = {TSDictionaryRelationId, paxos_subdictionary(thesaurus), 0};
+
+		if (name == NIL)
+			continue;
+		if (!OidIsValid(sub.objectId) || !paxos_is_on_all_nodes(sub.classId, sub.objectId) ||
+			(is_index && list_length(name) == 1))
+			ereport(
+				ERROR,
+				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+				 errmsg("not every node would find the subdictionary of %s for %s",
+						getObjectDescription(thesaurus, false), paxos_code_describe(user)),
+				 errhint(
+					 "Set the option \"dictionary\" to the schema-qualified name of a built-in or replicated dictionary.")));
+		if (OidIsValid(user->table))
+			require_privilege(user,
+							  &(ObjectAddress){NamespaceRelationId, paxos_object_schema(&sub), 0},
+							  ACL_USAGE);
+	}
 }
 
 static void
@@ -875,8 +913,6 @@ check_privileges(const PaxosCodeUser *user)
 
 		if (object->classId == ProcedureRelationId)
 			require_execution(user, object->objectId);
-		if (user->address.classId == RelationRelationId && paxos_subdictionary_name(object) != NIL)
-			require_subdictionary(user, object);
 	}
 }
 
@@ -884,13 +920,13 @@ check_privileges(const PaxosCodeUser *user)
 static Oid
 author_of(const PaxosCodeUser *user)
 {
-	ObjectAddress domain;
+	ObjectAddress whole;
 
-	if (user->address.classId != ConstraintRelationId)
+	if (!is_only_simplified(user->address.classId))
 		return user->owner;
-	if (!paxos_replicated_whole(&user->address, &domain))
+	if (!paxos_replicated_whole(&user->address, &whole))
 		paxos_object_is_gone();
-	return paxos_object_owner(&domain);
+	return paxos_object_owner(&whole);
 }
 
 void
@@ -903,7 +939,7 @@ paxos_code_check(const PaxosCodeUser *user)
 
 	paxos_version_require(PAXOS_VERSION_1_2,
 						  "user-defined objects in indexes, partition keys and types");
-	if (user->is_late)
+	if (user->is_late && user->address.classId != AttrDefaultRelationId)
 		ereport(ERROR, (errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 						errmsg("%s would use a function that depends on a consensus table",
 							   paxos_code_describe(user)),
@@ -916,6 +952,7 @@ paxos_code_check(const PaxosCodeUser *user)
 						errdetail("OIDs differ between nodes.")));
 	if (OidIsValid(user->table))
 		check_privileges(user);
+	check_subdictionaries(user);
 	inlined = check_functions(user);
 	check_polymorphic_arguments(user);
 

@@ -15,9 +15,9 @@ typedef struct PaxosCodeUser
 	ObjectAddress address;
 	Oid table; /* InvalidOid for a type */
 	int64 table_altered;
-	Oid owner;          /* of the table or range type; InvalidOid for a constraint */
-	List *called;       /* OIDs of the functions that its expressions call */
-	List *support;      /* and of those of its operator classes, or of the range type */
+	Oid owner;     /* of the table or range type; InvalidOid for a constraint or generated column */
+	List *called;  /* OIDs of the functions that its expressions call */
+	List *support; /* and of those of its operator classes, or of the range type */
 	List *installed;    /* OIDs of all installed code on which its values can depend */
 	PaxosDdlOp needs;   /* all replicated objects on which its values can depend */
 	List *named;        /* those, and members of extensions, that bodies name in strings */

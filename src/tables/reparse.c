@@ -50,6 +50,7 @@
 #include "base/pending_index.h"
 #include "command/expression_rules.h"
 #include "command/portable.h"
+#include "tables/cascade.h"
 #include "tables/composite.h"
 #include "tables/function_objects.h"
 #include "tables/function_rules.h"
@@ -547,6 +548,52 @@ paxos_reparse_casts(const ObjectAddress *part)
 }
 
 static bool
+is_extract(const FuncExpr *call)
+{
+	return call->funcformat == COERCE_SQL_SYNTAX &&
+		   (call->funcid == F_EXTRACT_TEXT_DATE || call->funcid == F_EXTRACT_TEXT_TIME ||
+			call->funcid == F_EXTRACT_TEXT_TIMETZ || call->funcid == F_EXTRACT_TEXT_TIMESTAMP ||
+			call->funcid == F_EXTRACT_TEXT_TIMESTAMPTZ || call->funcid == F_EXTRACT_TEXT_INTERVAL);
+}
+
+static bool
+refuse_fields(Node *node, void *context)
+{
+	if (node == NULL)
+		return false;
+	if (IsA(node, Query))
+		return query_tree_walker((Query *) node, refuse_fields, context, 0);
+	if (IsA(node, FuncExpr) && is_extract((FuncExpr *) node))
+	{
+		char *field =
+			TextDatumGetCString(linitial_node(Const, ((FuncExpr *) node)->args)->constvalue);
+
+		for (const char *c = field; *c != '\0'; c++)
+		{
+			if (IS_HIGHBIT_SET(*c) || (!isalnum((unsigned char) *c) && *c != '_'))
+				ereport(ERROR, (errcode(ERRCODE_INVALID_PARAMETER_VALUE),
+								errmsg("unit \"%s\" not recognized", field)));
+		}
+	}
+	return expression_tree_walker(node, refuse_fields, context);
+}
+
+void
+paxos_reparse_check_fields(Node *tree)
+{
+	(void) refuse_fields(tree, NULL);
+}
+
+void
+paxos_reparse_check_fields_of_table(Oid relid)
+{
+	ListCell *lc;
+
+	foreach (lc, paxos_table_parts(relid))
+		paxos_reparse_check_fields((Node *) paxos_stored_trees(lfirst(lc)));
+}
+
+static bool
 refuse_names(Node *node, void *context)
 {
 	if (node == NULL)
@@ -682,6 +729,7 @@ paxos_reparse_check_names(Oid class_id, Oid object_id)
 	ObjectAddress part = {class_id, object_id, 0};
 	Node *trees = (Node *) paxos_stored_trees(&part);
 
+	paxos_reparse_check_fields(trees);
 	paxos_reparse_check_casts(trees);
 	(void) refuse_names(trees, NULL);
 	(void) refuse_unnamed_operators(trees, NULL);
@@ -943,6 +991,24 @@ constants_problem(const ObjectAddress *part, Node *tree)
 	return why != NULL ? psprintf("Every node evaluates its constant parts.  %s", why) : NULL;
 }
 
+/* This evaluates the constant parts, and an error can quote their values. */
+static bool
+is_mutable_for_owner(const ObjectAddress *generation, Node *tree)
+{
+	ObjectAddress table = {RelationRelationId,
+						   GetAttrDefaultColumnAddress(generation->objectId).objectId, 0};
+	Oid user;
+	int security;
+	bool result;
+
+	GetUserIdAndSecContext(&user, &security);
+	SetUserIdAndSecContext(paxos_object_owner(&table),
+						   security | SECURITY_LOCAL_USERID_CHANGE | SECURITY_RESTRICTED_OPERATION);
+	result = contain_mutable_functions_after_planning((Expr *) tree);
+	SetUserIdAndSecContext(user, security);
+	return result;
+}
+
 char *
 paxos_reparse_problem(const ObjectAddress *part, bool is_new)
 {
@@ -959,8 +1025,7 @@ paxos_reparse_problem(const ObjectAddress *part, bool is_new)
 			return search.problem;
 		if (is_new && (problem = constants_problem(part, tree)) != NULL)
 			return problem;
-		if (paxos_is_generation_expression(part) &&
-			contain_mutable_functions_after_planning((Expr *) tree))
+		if (paxos_is_generation_expression(part) && is_mutable_for_owner(part, tree))
 			return pstrdup("The functions of a generated column must remain immutable.");
 	}
 	if (part->classId == StatisticExtRelationId)

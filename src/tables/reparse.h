@@ -41,6 +41,15 @@ extern bool paxos_is_generation_expression(const ObjectAddress *part);
  */
 extern bool paxos_reparse_minds_columns(const ObjectAddress *part);
 
+/*
+ * Raises 22023 if the field of an EXTRACT is more than a word.  Some minor releases of PostgreSQL print it without quotes,
+ * so it would become part of the statement that a superuser executes.
+ */
+extern void paxos_reparse_check_fields(Node *tree);
+
+/* For a local table, which can be older than the extension. */
+extern void paxos_reparse_check_fields_of_table(Oid relid);
+
 /* Some built-in functions are written in SQL, and cast an argument to text when they are executed. */
 extern bool paxos_casts_argument_to_text(Oid function);
 

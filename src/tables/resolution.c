@@ -409,12 +409,13 @@ Oid
 paxos_subdictionary(const ObjectAddress *object)
 {
 	List *name = paxos_subdictionary_name(object);
+	Oid schema = list_length(name) == 2 ? get_namespace_oid(strVal(linitial(name)), true)
+										: PG_CATALOG_NAMESPACE;
 
-	if (list_length(name) != 2)
+	if (name == NIL || list_length(name) > 2)
 		return InvalidOid;
-	return GetSysCacheOid2(TSDICTNAMENSP, Anum_pg_ts_dict_oid,
-						   PointerGetDatum(strVal(lsecond(name))),
-						   ObjectIdGetDatum(get_namespace_oid(strVal(linitial(name)), true)));
+	return GetSysCacheOid2(TSDICTNAMENSP, Anum_pg_ts_dict_oid, PointerGetDatum(strVal(llast(name))),
+						   ObjectIdGetDatum(schema));
 }
 
 void

@@ -44,7 +44,7 @@ extern void paxos_need_casts(PaxosDdlOp *op);
 /* The name of the dictionary that a thesaurus has in its options.  NIL for other objects. */
 extern List *paxos_subdictionary_name(const ObjectAddress *object);
 
-/* That dictionary, whoever asks.  InvalidOid if it does not exist, or its name has no schema. */
+/* That dictionary as a learner finds it, or InvalidOid. */
 extern Oid paxos_subdictionary(const ObjectAddress *object);
 
 /* Add that dictionary, as this session finds it, to the objects that the command needs. */

@@ -76,6 +76,18 @@ ok($n1->try($_, %guest)->{ok}, $_)
   for q{CREATE DOMAIN relation AS text CHECK (VALUE IS NULL OR to_regclass(VALUE)::oid > 0)}, q{CREATE DOMAIN kind AS text CHECK (VALUE::regtype <> 'label'::regtype)},
   'CREATE TABLE hashed (l label, g int GENERATED ALWAYS AS (same(hashenum(l))) STORED)';
 
+# ---- a later change of what a generated column has simplified ----
+
+$n1->sql(q{CREATE FUNCTION shout(v varchar) RETURNS text IMMUTABLE LANGUAGE plpgsql AS 'BEGIN RETURN upper(v); END'});
+$n1->sql($_, %guest)
+  for 'CREATE TEXT SEARCH DICTIONARY words (TEMPLATE = simple)', 'CREATE TEXT SEARCH CONFIGURATION prose (PARSER = default)',
+  'ALTER TEXT SEARCH CONFIGURATION prose ADD MAPPING FOR asciiword WITH words', 'CREATE DOMAIN cell AS text', 'CREATE DOMAIN cells AS cell[]',
+  q{CREATE TABLE folded (id int, a int GENERATED ALWAYS AS (id + 1 / length(to_tsvector('prose', 'the'))) STORED, b text GENERATED ALWAYS AS (shout('a')) STORED,}
+  . q{ c int GENERATED ALWAYS AS (id + cardinality('{"{a}"}'::texts[]::cells[])) STORED)};
+$n1->fails('ALTER TEXT SEARCH DICTIONARY words (stopwords = english)', '22012', qr/division by zero/, 'of a dictionary', %guest);
+$n1->fails($_, '42501', qr/function/, $_, %guest)
+  for 'CREATE FUNCTION upper(v varchar) RETURNS text IMMUTABLE RETURN secret(length(v))::int::text', 'ALTER DOMAIN cell ADD CHECK (secret(length(VALUE))::int > 0) NOT VALID';
+
 # ---- dead parts that come back ----
 
 $n1->sql($_, %guest) for 'CREATE DOMAIN unused AS text', 'CREATE TABLE times (id int, at timestamptz, b bool)', q{CREATE INDEX ON times ((''::text || id || b))};

@@ -1,5 +1,5 @@
 # A local object cannot depend on the TOAST table of a consensus table or an internal one.  Its node alone would refuse to rewrite the table, or to
-# load a snapshot (src/hooks/dependents.c).
+# load a snapshot (src/hooks/dependents.c).  Nor can a lock on the latter stop the node.
 use strict;
 use warnings;
 use PaxosCluster;
@@ -29,4 +29,14 @@ is($session->query(user_of((toast(q{relname = 'own'}))[0])), '', 'that of a loca
 $n->fails('ALTER TABLE own SET ACCESS METHOD paxos', '2BP01', qr/other objects depend on it/, '... and keeps it from being converted');
 like($n->sql('SELECT message FROM paxos_conversion_obstacles()'), qr/would depend on consensus table "own"/, '... also with its database');
 $session->close;
+
+# ---- locks (src/session/unblock.c) ----
+
+$n->sql('GRANT pg_read_all_data TO guest');
+my $of_log = $n->sql(q{SELECT reltoastrelid::regclass FROM pg_class WHERE oid = 'paxos.log_entry'::regclass});
+my ($reader, $locker) = map { $n->session(%guest) } 1, 2;
+$reader->query("BEGIN; PREPARE p AS TABLE $of_log");
+$locker->ask("CREATE RULE r AS ON INSERT TO $of_log DO NOTHING");
+like($locker->answer(30), qr/57014/, 'a request that would keep the log from being written is canceled');
+$reader->close;
 done_testing();

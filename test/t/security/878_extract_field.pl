@@ -1,0 +1,33 @@
+# Some minor releases of PostgreSQL print the field of EXTRACT without quotes.  It never becomes part of a statement (src/tables/reparse.c).
+use strict;
+use warnings;
+use PaxosCluster;
+use Test::More;
+
+my $c = PaxosCluster->new(nodes => 1);
+$c->await_leader;
+my ($n) = $c->nodes;
+my %guest = (user => 'guest');
+my $TWO = q{EXTRACT('year FROM date ''2000-01-01'') + EXTRACT(year' FROM date '2000-01-01')};
+$n->sql($_) for 'CREATE ROLE guest LOGIN', 'GRANT CREATE ON SCHEMA public TO guest';
+$n->fails("CREATE TABLE old (id int CHECK (id > $TWO))", '22023', qr/not recognized/, 'a local table, which could be converted', %guest);
+
+$n->sql($_) for 'SELECT paxos_replicate_database()', 'GRANT CREATE ON SCHEMA public TO guest', 'CREATE TABLE t (id int PRIMARY KEY)', 'ALTER TABLE t OWNER TO guest';
+$n->fails($_, '22023', qr/not recognized/, $_, %guest)
+  for "CREATE VIEW v AS SELECT $TWO", "CREATE FUNCTION f() RETURNS numeric RETURN $TWO", "CREATE FUNCTION f(v numeric DEFAULT $TWO) RETURNS int RETURN 1",
+  "CREATE DOMAIN d AS numeric DEFAULT $TWO", "CREATE DOMAIN d AS numeric CHECK (VALUE > $TWO)", "CREATE TABLE u (id int DEFAULT $TWO)",
+  "CREATE TABLE u AS SELECT 1 WHERE false; ALTER TABLE u ADD CHECK (1 > $TWO) NOT VALID", "CREATE POLICY p ON t USING (id > $TWO)",
+  "CREATE RULE r AS ON DELETE TO t DO ALSO SELECT $TWO", "CREATE MATERIALIZED VIEW m AS SELECT CASE WHEN false THEN $TWO END WITH NO DATA",
+  "CREATE INDEX ON t (id) WHERE id > 0 OR CASE WHEN false THEN $TWO > 0 END", "CREATE STATISTICS s ON (CASE WHEN false THEN $TWO ELSE id END) FROM t",
+  "CREATE TABLE k (id int) PARTITION BY LIST ((CASE WHEN false THEN $TWO ELSE id END))", "ALTER TABLE t ALTER id TYPE int USING CASE WHEN false THEN $TWO ELSE id END",
+  "CREATE TRIGGER g BEFORE UPDATE ON t FOR EACH ROW WHEN (NEW.id > $TWO) EXECUTE FUNCTION suppress_redundant_updates_trigger()";
+is($n->sql(q{CREATE VIEW v AS SELECT EXTRACT('YEAR' FROM date '2000-01-01') + EXTRACT(timezone_hour FROM timetz '1:00+2'); TABLE v}, %guest), 2002, 'a unit is accepted');
+
+# A table that is older than the extension.
+my $later = $c->add_server;
+$later->start;
+$later->sql("CREATE TABLE old (id int PRIMARY KEY CHECK (id > $TWO))");
+$later->create_extension;
+$later->sql(q{SELECT paxos_create_cluster(ARRAY['} . $later->member_conninfo . q{'])});
+$later->fails($_, '22023', qr/not recognized/, $_) for 'ALTER TABLE old SET ACCESS METHOD paxos', 'SELECT paxos_replicate_database()';
+done_testing();
