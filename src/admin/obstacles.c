@@ -244,6 +244,7 @@ check_object(void *arg)
 	Object *object = arg;
 	const ObjectAddress *address = object->address;
 	PaxosDdlOp op = {.kind = PAXOS_DDL_CREATE_OBJECT};
+	ListCell *lc;
 
 	if (paxos_converted_kind(address) == PAXOS_CONVERTED_UNSUPPORTED)
 		ereport(ERROR, (errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
@@ -253,6 +254,10 @@ check_object(void *arg)
 	object->definition = paxos_object_definition(address);
 	paxos_object_needs_new(&op, address);
 	paxos_loadable_check_new(address);
+
+	/* PostgreSQL prints some definitions that it cannot read, such as COST 1e100. */
+	foreach (lc, lcons(object->definition, paxos_object_rest(address, false)))
+		(void) paxos_parse_command_text(lfirst(lc));
 	paxos_loadable_check(paxos_loadable_change(&op, address));
 	if (paxos_converted_kind(address) == PAXOS_CONVERTED_OBJECT)
 		(void) paxos_object_check_cycle(paxos_object_id(address->classId, address->objectId));

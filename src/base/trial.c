@@ -360,3 +360,11 @@ paxos_ddl_run_as(Oid role, int security_flags, void (*run)(const char *sql), con
 	PG_END_TRY();
 	SetUserIdAndSecContext(user, security);
 }
+
+Oid
+paxos_simplifying_role(Oid owner)
+{
+	Oid issuer = paxos_trying || OidIsValid(paxos_acting_for) ? paxos_trying_for : GetUserId();
+
+	return superuser_arg(issuer) ? issuer : owner;
+}

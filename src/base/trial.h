@@ -117,4 +117,10 @@ extern bool paxos_has_powers(void);
 	}                                 \
 	while (0)
 
+/*
+ * The role as which a generated column or domain constraint is simplified, to see that a node that joins could do so.  That is its
+ * owner, because an error can quote a result.  But a privilege that the owner lacks must not block a superuser's statement.
+ */
+extern Oid paxos_simplifying_role(Oid owner);
+
 #endif /* PAXOS_BASE_TRIAL_H */

@@ -63,6 +63,8 @@
 #include "tables/object.h"
 #include "tables/object_name.h"
 #include "tables/object_use.h"
+#include "tables/reparse.h"
+#include "tables/stored_tree.h"
 #include "tables/table.h"
 
 /* Most new tables have no such parts, and the query for them takes longer than creating the table. */
@@ -106,6 +108,7 @@ postpone_statistics(Oid relid)
 		ObjectAddress object = {StatisticExtRelationId, lfirst_oid(lc), 0};
 		char *comment = GetComment(object.objectId, object.classId, 0);
 
+		paxos_reparse_check_fields((Node *) paxos_stored_trees(&object));
 		statements = lappend(statements, pg_get_statisticsobjdef_string(object.objectId));
 		if (comment != NULL)
 			statements = lappend(statements,

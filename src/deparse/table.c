@@ -842,6 +842,7 @@ paxos_deparse_table(Oid relid, const char *schema, bool if_not_exists, bool spre
 	bool any = false;
 	int columns = 0;
 
+	paxos_reparse_check_fields_of_table(relid);
 	if (schema == NULL)
 		schema = paxos_schema_name(RelationGetNamespace(rel));
 	initStringInfo(&out);

@@ -686,8 +686,12 @@ paxos_code_is_called(Oid function)
 char *
 paxos_code_describe(const PaxosCodeUser *user)
 {
+	ObjectAddress object = user->address.classId == AttrDefaultRelationId
+							   ? GetAttrDefaultColumnAddress(user->address.objectId)
+							   : user->address;
+
 	if (user->address.classId != RelationRelationId)
-		return getObjectDescription(&user->address, false);
+		return getObjectDescription(&object, false);
 	return psprintf(user->address.objectId == user->table ? "the partition key of table \"%s\""
 														  : "index \"%s\"",
 					get_rel_name(user->address.objectId));
@@ -916,36 +920,50 @@ check_privileges(const PaxosCodeUser *user)
 	}
 }
 
-/* The role whose privileges count for its expressions. */
-static Oid
-author_of(const PaxosCodeUser *user)
+/* What is constant in them is computed by each process that opens the table.  Try that as a learner. */
+static Node *
+simplify(const PaxosCodeUser *user)
 {
-	ObjectAddress whole;
+	ObjectAddress whole = user->address;
+	Oid role = user->owner;
+	PaxosPowers before;
+	Node *simplified;
 
-	if (!is_only_simplified(user->address.classId))
-		return user->owner;
-	if (!paxos_replicated_whole(&user->address, &whole))
-		paxos_object_is_gone();
-	return paxos_object_owner(&whole);
+	if (is_only_simplified(user->address.classId))
+	{
+		if (!paxos_replicated_whole(&user->address, &whole))
+			paxos_object_is_gone();
+		role = paxos_simplifying_role(paxos_object_owner(&whole));
+	}
+	before = paxos_take_powers();
+	SetUserIdAndSecContext(role, before.security | SECURITY_LOCAL_USERID_CHANGE |
+									 SECURITY_RESTRICTED_OPERATION);
+	simplified = eval_const_expressions(NULL, (Node *) expressions_of(&user->address));
+	paxos_give_back(before);
+	return simplified;
 }
 
 void
 paxos_code_check(const PaxosCodeUser *user)
 {
-	List *expressions = expressions_of(&user->address);
-	PaxosPowers before;
 	Node *simplified;
 	Oid inlined;
 
+	if (user->address.classId == AttrDefaultRelationId)
+	{
+		check_subdictionaries(user);
+		(void) simplify(user);
+		return;
+	}
 	paxos_version_require(PAXOS_VERSION_1_2,
 						  "user-defined objects in indexes, partition keys and types");
-	if (user->is_late && user->address.classId != AttrDefaultRelationId)
+	if (user->is_late)
 		ereport(ERROR, (errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 						errmsg("%s would use a function that depends on a consensus table",
 							   paxos_code_describe(user)),
 						errdetail("A node that joins the cluster creates such a function after the "
 								  "tables.")));
-	if (paxos_expression_exposes_oid((Node *) expressions))
+	if (paxos_expression_exposes_oid((Node *) expressions_of(&user->address)))
 		ereport(ERROR, (errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 						errmsg("%s would depend on the OID of a text search object",
 							   paxos_code_describe(user)),
@@ -955,13 +973,7 @@ paxos_code_check(const PaxosCodeUser *user)
 	check_subdictionaries(user);
 	inlined = check_functions(user);
 	check_polymorphic_arguments(user);
-
-	/* What is constant in them is computed by each process that opens the table.  Try that as a learner. */
-	before = paxos_take_powers();
-	SetUserIdAndSecContext(author_of(user), before.security | SECURITY_LOCAL_USERID_CHANGE |
-												SECURITY_RESTRICTED_OPERATION);
-	simplified = eval_const_expressions(NULL, (Node *) expressions);
-	paxos_give_back(before);
+	simplified = simplify(user);
 
 	/* A node that joins could not create the index. */
 	if (OidIsValid(inlined) && contain_mutable_functions(simplified))
@@ -970,12 +982,32 @@ paxos_code_check(const PaxosCodeUser *user)
 						"Declare it IMMUTABLE.");
 }
 
+static List *
+generated_columns_of(Oid relid)
+{
+	List *users = NIL;
+	ListCell *lc;
+
+	foreach (lc, rows_of(AttrDefaultRelationId, AttrDefaultIndexId, Anum_pg_attrdef_adrelid, relid,
+						 InvalidOid))
+	{
+		const FormData_pg_attrdef *def = lfirst(lc);
+
+		if (get_attgenerated(relid, def->adnum) != '\0')
+			users = add_user(users, AttrDefaultRelationId, def->oid, InvalidOid);
+	}
+	return users;
+}
+
 void
 paxos_code_check_table(PaxosDdlOp *op, Oid relid)
 {
 	ListCell *lu;
 	ListCell *lc;
 
+	/* The trial has simplified these. */
+	foreach (lu, generated_columns_of(relid))
+		check_subdictionaries(lfirst(lu));
 	foreach (lu, paxos_code_users_of(relid))
 	{
 		const PaxosCodeUser *user = lfirst(lu);

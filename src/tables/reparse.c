@@ -48,6 +48,7 @@
 #include "utils/typcache.h"
 
 #include "base/pending_index.h"
+#include "base/trial.h"
 #include "command/expression_rules.h"
 #include "command/portable.h"
 #include "tables/cascade.h"
@@ -547,6 +548,8 @@ paxos_reparse_casts(const ObjectAddress *part)
 	return paxos_expression_casts((Node *) paxos_stored_trees(part));
 }
 
+#define WORD_CHARACTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_"
+
 static bool
 is_extract(const FuncExpr *call)
 {
@@ -556,6 +559,7 @@ is_extract(const FuncExpr *call)
 			call->funcid == F_EXTRACT_TEXT_TIMESTAMPTZ || call->funcid == F_EXTRACT_TEXT_INTERVAL);
 }
 
+/* 'context' is the address of the object, or NULL. */
 static bool
 refuse_fields(Node *node, void *context)
 {
@@ -568,12 +572,12 @@ refuse_fields(Node *node, void *context)
 		char *field =
 			TextDatumGetCString(linitial_node(Const, ((FuncExpr *) node)->args)->constvalue);
 
-		for (const char *c = field; *c != '\0'; c++)
-		{
-			if (IS_HIGHBIT_SET(*c) || (!isalnum((unsigned char) *c) && *c != '_'))
-				ereport(ERROR, (errcode(ERRCODE_INVALID_PARAMETER_VALUE),
-								errmsg("unit \"%s\" not recognized", field)));
-		}
+		if (*field == '\0' || field[strspn(field, WORD_CHARACTERS)] != '\0')
+			ereport(ERROR, (errcode(ERRCODE_INVALID_PARAMETER_VALUE),
+							errmsg("unit \"%s\" not recognized", field),
+							context != NULL ? errdetail("It is used by %s.",
+														getObjectDescription(context, false))
+											: 0));
 	}
 	return expression_tree_walker(node, refuse_fields, context);
 }
@@ -590,7 +594,7 @@ paxos_reparse_check_fields_of_table(Oid relid)
 	ListCell *lc;
 
 	foreach (lc, paxos_table_parts(relid))
-		paxos_reparse_check_fields((Node *) paxos_stored_trees(lfirst(lc)));
+		(void) refuse_fields((Node *) paxos_stored_trees(lfirst(lc)), lfirst(lc));
 }
 
 static bool
@@ -1002,7 +1006,7 @@ is_mutable_for_owner(const ObjectAddress *generation, Node *tree)
 	bool result;
 
 	GetUserIdAndSecContext(&user, &security);
-	SetUserIdAndSecContext(paxos_object_owner(&table),
+	SetUserIdAndSecContext(paxos_simplifying_role(paxos_object_owner(&table)),
 						   security | SECURITY_LOCAL_USERID_CHANGE | SECURITY_RESTRICTED_OPERATION);
 	result = contain_mutable_functions_after_planning((Expr *) tree);
 	SetUserIdAndSecContext(user, security);

@@ -47,7 +47,7 @@ extern bool paxos_reparse_minds_columns(const ObjectAddress *part);
  */
 extern void paxos_reparse_check_fields(Node *tree);
 
-/* For a local table, which can be older than the extension. */
+/* For all parts of a table. */
 extern void paxos_reparse_check_fields_of_table(Oid relid);
 
 /* Some built-in functions are written in SQL, and cast an argument to text when they are executed. */

@@ -88,6 +88,13 @@ $n1->fails('ALTER TEXT SEARCH DICTIONARY words (stopwords = english)', '22012', 
 $n1->fails($_, '42501', qr/function/, $_, %guest)
   for 'CREATE FUNCTION upper(v varchar) RETURNS text IMMUTABLE RETURN secret(length(v))::int::text', 'ALTER DOMAIN cell ADD CHECK (secret(length(VALUE))::int > 0) NOT VALID';
 
+$n1->sql($_, %guest)
+  for q{CREATE DOMAIN loud AS text CHECK (VALUE <> shout('a'))}, q{CREATE FUNCTION differs(a int, b int) RETURNS bool IMMUTABLE LANGUAGE plpgsql AS 'BEGIN RETURN a <> b; END'},
+  'CREATE OPERATOR === (LEFTARG = int, RIGHTARG = int, FUNCTION = int4eq)', 'CREATE OPERATOR !== (LEFTARG = int, RIGHTARG = int, FUNCTION = differs, NEGATOR = ===)';
+is($n1->try('BEGIN; CREATE TABLE negated (id int, g bool GENERATED ALWAYS AS (same(id) === 1) STORED); COMMIT', %guest)->{err}, '',
+	'the rules for indexes do not apply to it');
+is($n1->try($_)->{err}, '', "nor does it keep a superuser from $_") for 'REVOKE ALL ON FUNCTION shout FROM PUBLIC', 'ALTER FUNCTION shout COST 5';
+
 # ---- dead parts that come back ----
 
 $n1->sql($_, %guest) for 'CREATE DOMAIN unused AS text', 'CREATE TABLE times (id int, at timestamptz, b bool)', q{CREATE INDEX ON times ((''::text || id || b))};
