@@ -14,6 +14,7 @@
 #include "base/own_objects.h"
 #include "base/settings.h"
 #include "base/stand_aside.h"
+#include "base/trial.h"
 
 bool paxos_trying = false;
 Oid paxos_trying_for = InvalidOid;
@@ -30,8 +31,7 @@ paxos_begin_trying(void)
 {
 	bool outer = paxos_trying;
 
-	if (!outer && !OidIsValid(paxos_acting_for))
-		paxos_trying_for = GetUserId();
+	paxos_note_issuer();
 	paxos_trying = true;
 	ResetPlanCache();
 	return outer;

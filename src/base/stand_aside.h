@@ -10,7 +10,7 @@
  * the guard stands aside. */
 extern bool paxos_trying;
 
-/* Meanwhile: the role that has issued the statement. */
+/* The role that has issued the statement, while paxos_is_for_issuer() (base/trial.h). */
 extern Oid paxos_trying_for;
 
 /* The issuing role while a part of its statement is executed as another role (base/trial.c), else InvalidOid. */

@@ -31,6 +31,7 @@
 #include "base/error.h"
 #include "base/own_objects.h"
 #include "base/stand_aside.h"
+#include "base/subtransaction.h"
 #include "base/trial.h"
 #include "base/worker_settings.h"
 
@@ -70,6 +71,19 @@ paxos_has_powers(void)
 	return powers_taken_in != InvalidSubTransactionId;
 }
 
+bool
+paxos_is_for_issuer(void)
+{
+	return paxos_trying || OidIsValid(paxos_acting_for) || (paxos_has_powers() && !paxos_applying);
+}
+
+void
+paxos_note_issuer(void)
+{
+	if (!paxos_is_for_issuer())
+		paxos_trying_for = GetUserId();
+}
+
 PaxosPowers
 paxos_take_powers(void)
 {
@@ -82,6 +96,7 @@ paxos_take_powers(void)
 		RegisterXactCallback(at_transaction_end, NULL);
 		registered = true;
 	}
+	paxos_note_issuer();
 	before.taken_in = powers_taken_in;
 	if (!paxos_has_powers())
 		powers_taken_in = GetCurrentSubTransactionId();
@@ -346,8 +361,8 @@ paxos_ddl_run_as(Oid role, int security_flags, void (*run)(const char *sql), con
 	int security;
 
 	GetUserIdAndSecContext(&user, &security);
-	if (!OidIsValid(outer))
-		paxos_acting_for = paxos_trying_for = user;
+	paxos_note_issuer();
+	paxos_acting_for = paxos_trying_for;
 	SetUserIdAndSecContext(role, security | SECURITY_LOCAL_USERID_CHANGE | security_flags);
 	PG_TRY();
 	{
@@ -361,10 +376,18 @@ paxos_ddl_run_as(Oid role, int security_flags, void (*run)(const char *sql), con
 	SetUserIdAndSecContext(user, security);
 }
 
-Oid
-paxos_simplifying_role(Oid owner)
+void
+paxos_simplify_as(Oid owner, void (*simplify)(void *arg), void *arg)
 {
-	Oid issuer = paxos_trying || OidIsValid(paxos_acting_for) ? paxos_trying_for : GetUserId();
+	PaxosPowers before = paxos_take_powers();
+	ErrorData *error;
 
-	return superuser_arg(issuer) ? issuer : owner;
+	SetUserIdAndSecContext(owner, before.security | SECURITY_LOCAL_USERID_CHANGE |
+									  SECURITY_RESTRICTED_OPERATION);
+	error = paxos_catch_error(simplify, arg);
+	paxos_give_back(before);
+	if (error != NULL &&
+		(error->sqlerrcode != ERRCODE_INSUFFICIENT_PRIVILEGE || error->filename == NULL ||
+		 strcmp(error->filename, "aclchk.c") != 0 || !superuser_arg(paxos_trying_for)))
+		ReThrowError(error);
 }

@@ -117,10 +117,16 @@ extern bool paxos_has_powers(void);
 	}                                 \
 	while (0)
 
+/* Can the current user be another than the role that has issued the statement?  That role is then paxos_trying_for. */
+extern bool paxos_is_for_issuer(void);
+
+/* Before that becomes true. */
+extern void paxos_note_issuer(void);
+
 /*
- * The role as which a generated column or domain constraint is simplified, to see that a node that joins could do so.  That is its
- * owner, because an error can quote a result.  But a privilege that the owner lacks must not block a superuser's statement.
+ * Simplifies a generated column or domain constraint, to see that a node that joins could do so.  That is done as its owner,
+ * because an error can quote a result.  A privilege that the owner lacks ends it, but does not block a superuser's statement.
  */
-extern Oid paxos_simplifying_role(Oid owner);
+extern void paxos_simplify_as(Oid owner, void (*simplify)(void *arg), void *arg);
 
 #endif /* PAXOS_BASE_TRIAL_H */

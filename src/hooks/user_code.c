@@ -173,18 +173,11 @@ definition_of(Oid function)
 	return form;
 }
 
-/* Can the current user be another than the role that has issued the DDL? */
-static bool
-is_for_issuer(void)
-{
-	return paxos_trying || OidIsValid(paxos_acting_for);
-}
-
 /* Other nodes try statements here as the learner would execute them. */
 static bool
 is_tried_for_ordinary_role(void)
 {
-	return is_for_issuer() &&
+	return paxos_is_for_issuer() &&
 		   !has_privs_of_role(paxos_trying_for, get_role_oid(PAXOS_PEER_ROLE, true));
 }
 
@@ -440,7 +433,8 @@ paxos_user_code_check_rules(const PlannedStmt *stmt)
 static bool
 is_event_trigger(Oid function)
 {
-	return (is_for_issuer() || paxos_applying) && get_func_rettype(function) == EVENT_TRIGGEROID;
+	return (paxos_is_for_issuer() || paxos_applying) &&
+		   get_func_rettype(function) == EVENT_TRIGGEROID;
 }
 
 /*

@@ -920,25 +920,35 @@ check_privileges(const PaxosCodeUser *user)
 	}
 }
 
-/* What is constant in them is computed by each process that opens the table.  Try that as a learner. */
+static void
+simplify_expressions(void *address)
+{
+	(void) eval_const_expressions(NULL, (Node *) expressions_of(address));
+}
+
+/*
+ * What is constant in them is computed by each process that opens the table.  Try that as a learner.  Returns NULL for a user
+ * that calls nothing.
+ */
 static Node *
 simplify(const PaxosCodeUser *user)
 {
-	ObjectAddress whole = user->address;
-	Oid role = user->owner;
+	ObjectAddress address = user->address;
+	ObjectAddress whole;
 	PaxosPowers before;
 	Node *simplified;
 
-	if (is_only_simplified(user->address.classId))
+	if (is_only_simplified(address.classId))
 	{
-		if (!paxos_replicated_whole(&user->address, &whole))
+		if (!paxos_replicated_whole(&address, &whole))
 			paxos_object_is_gone();
-		role = paxos_simplifying_role(paxos_object_owner(&whole));
+		paxos_simplify_as(paxos_object_owner(&whole), simplify_expressions, &address);
+		return NULL;
 	}
 	before = paxos_take_powers();
-	SetUserIdAndSecContext(role, before.security | SECURITY_LOCAL_USERID_CHANGE |
-									 SECURITY_RESTRICTED_OPERATION);
-	simplified = eval_const_expressions(NULL, (Node *) expressions_of(&user->address));
+	SetUserIdAndSecContext(user->owner, before.security | SECURITY_LOCAL_USERID_CHANGE |
+											SECURITY_RESTRICTED_OPERATION);
+	simplified = eval_const_expressions(NULL, (Node *) expressions_of(&address));
 	paxos_give_back(before);
 	return simplified;
 }

@@ -995,22 +995,29 @@ constants_problem(const ObjectAddress *part, Node *tree)
 	return why != NULL ? psprintf("Every node evaluates its constant parts.  %s", why) : NULL;
 }
 
-/* This evaluates the constant parts, and an error can quote their values. */
-static bool
-is_mutable_for_owner(const ObjectAddress *generation, Node *tree)
+typedef struct Generation
 {
-	ObjectAddress table = {RelationRelationId,
-						   GetAttrDefaultColumnAddress(generation->objectId).objectId, 0};
-	Oid user;
-	int security;
-	bool result;
+	Node *tree;
+	bool is_mutable;
+} Generation;
 
-	GetUserIdAndSecContext(&user, &security);
-	SetUserIdAndSecContext(paxos_simplifying_role(paxos_object_owner(&table)),
-						   security | SECURITY_LOCAL_USERID_CHANGE | SECURITY_RESTRICTED_OPERATION);
-	result = contain_mutable_functions_after_planning((Expr *) tree);
-	SetUserIdAndSecContext(user, security);
-	return result;
+static void
+plan_generation(void *arg)
+{
+	Generation *generation = arg;
+
+	generation->is_mutable = contain_mutable_functions_after_planning((Expr *) generation->tree);
+}
+
+static bool
+is_mutable_for_owner(const ObjectAddress *part, Node *tree)
+{
+	ObjectAddress table = {RelationRelationId, GetAttrDefaultColumnAddress(part->objectId).objectId,
+						   0};
+	Generation generation = {tree};
+
+	paxos_simplify_as(paxos_object_owner(&table), plan_generation, &generation);
+	return generation.is_mutable;
 }
 
 char *

@@ -95,6 +95,22 @@ is($n1->try('BEGIN; CREATE TABLE negated (id int, g bool GENERATED ALWAYS AS (sa
 	'the rules for indexes do not apply to it');
 is($n1->try($_)->{err}, '', "nor does it keep a superuser from $_") for 'REVOKE ALL ON FUNCTION shout FROM PUBLIC', 'ALTER FUNCTION shout COST 5';
 
+$n1->sql($_)
+  for 'CREATE FUNCTION flag() RETURNS bool IMMUTABLE RETURN false', 'REVOKE ALL ON FUNCTION flag FROM PUBLIC', 'GRANT ALL ON FUNCTION flag TO guest',
+  q{CREATE FUNCTION telling() RETURNS int IMMUTABLE LANGUAGE plpgsql AS $$BEGIN RAISE 'ran as %', current_user; END$$}, 'REVOKE ALL ON FUNCTION telling FROM PUBLIC';
+$n1->sql('CREATE DOMAIN waiting AS int CHECK (VALUE > CASE WHEN flag() THEN telling() END)', %guest);
+is($n1->try('CREATE OR REPLACE FUNCTION flag() RETURNS bool IMMUTABLE RETURN true')->{err}, '', "a superuser's statement lends the owner no privilege");
+
+# The sign of NaN is not printed, so the copy on which the conversion is tried takes another branch than the table.
+$n1->sql($_, %guest)
+  for 'CREATE TEXT SEARCH DICTIONARY terms (TEMPLATE = simple)', 'CREATE TEXT SEARCH CONFIGURATION verse (PARSER = default)',
+  'ALTER TEXT SEARCH CONFIGURATION verse ADD MAPPING FOR asciiword WITH terms',
+  q{SET paxos.ddl = tables; CREATE TABLE own (id int PRIMARY KEY, g int GENERATED ALWAYS AS (id + CASE WHEN length(to_tsvector('verse', 'the')) = 1 THEN 0}
+  . q{ WHEN get_byte(float8send('-NaN'::float8), 0) > 127 THEN secret(1)::int ELSE 0 END) STORED) USING heap},
+  'ALTER TEXT SEARCH DICTIONARY terms (stopwords = english)';
+$n1->fails('ALTER TABLE own SET ACCESS METHOD paxos', '42501', qr/permission denied for function secret/, 'nor does the conversion of a table', %guest);
+$n1->sql('DROP TABLE own', %guest);
+
 # ---- dead parts that come back ----
 
 $n1->sql($_, %guest) for 'CREATE DOMAIN unused AS text', 'CREATE TABLE times (id int, at timestamptz, b bool)', q{CREATE INDEX ON times ((''::text || id || b))};
