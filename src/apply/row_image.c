@@ -114,16 +114,18 @@ belongs_to_superuser(Oid class_id, Oid object_id)
 	return superuser_arg(paxos_object_owner(&object));
 }
 
-/* Only the owner of a type can give it a cast to json. */
-static bool
-has_trusted_cast(Oid type)
+/* Its function, or InvalidOid.  Only the owner of a type can give it a cast to json. */
+static Oid
+trusted_cast(Oid type)
 {
 	Oid function;
 
 	return find_coercion_pathway(JSONOID, type, COERCION_EXPLICIT, &function) ==
-			   COERCION_PATH_FUNC &&
-		   belongs_to_superuser(TypeRelationId, type) &&
-		   belongs_to_superuser(ProcedureRelationId, function);
+					   COERCION_PATH_FUNC &&
+				   belongs_to_superuser(TypeRelationId, type) &&
+				   belongs_to_superuser(ProcedureRelationId, function)
+			   ? function
+			   : InvalidOid;
 }
 
 static void
@@ -134,8 +136,7 @@ append_other(StringInfo out, Oid type, Datum value)
 
 	check_stack_depth();
 	type = getBaseType(type);
-	if (type < FirstNormalObjectId ||
-		(!type_is_array(type) && !type_is_rowtype(type) && has_trusted_cast(type)))
+	if (type < FirstNormalObjectId)
 		append_by_postgres(out, type, value);
 	else if (type_is_array(type))
 	{
@@ -145,6 +146,11 @@ append_other(StringInfo out, Oid type, Datum value)
 	}
 	else if (type_is_rowtype(type))
 		append_composite(out, DatumGetHeapTupleHeader(value));
+	else if (OidIsValid(output = trusted_cast(type)))
+	{
+		/* to_json() can check EXECUTE, and the privileges on an extension's functions are local. */
+		appendStringInfoString(out, TextDatumGetCString(OidFunctionCall1(output, value)));
+	}
 	else
 	{
 		getTypeOutputInfo(type, &output, &is_varlena);

@@ -376,18 +376,40 @@ paxos_ddl_run_as(Oid role, int security_flags, void (*run)(const char *sql), con
 	SetUserIdAndSecContext(user, security);
 }
 
-void
-paxos_simplify_as(Oid owner, void (*simplify)(void *arg), void *arg)
+static ErrorData *
+error_as(Oid role, void (*simplify)(void *arg), void *arg)
 {
 	PaxosPowers before = paxos_take_powers();
 	ErrorData *error;
 
-	SetUserIdAndSecContext(owner, before.security | SECURITY_LOCAL_USERID_CHANGE |
-									  SECURITY_RESTRICTED_OPERATION);
+	SetUserIdAndSecContext(role, before.security | SECURITY_LOCAL_USERID_CHANGE |
+									 SECURITY_RESTRICTED_OPERATION);
 	error = paxos_catch_error(simplify, arg);
 	paxos_give_back(before);
-	if (error != NULL &&
-		(error->sqlerrcode != ERRCODE_INSUFFICIENT_PRIVILEGE || error->filename == NULL ||
-		 strcmp(error->filename, "aclchk.c") != 0 || !superuser_arg(paxos_trying_for)))
+	return error;
+}
+
+void
+paxos_simplify_as(Oid owner, const char *description, void (*simplify)(void *arg), void *arg)
+{
+	ErrorData *error = error_as(owner, simplify, arg);
+
+	if (error == NULL)
+		return;
+	if (error->sqlerrcode != ERRCODE_INSUFFICIENT_PRIVILEGE || error->filename == NULL ||
+		strcmp(error->filename, "aclchk.c") != 0 || !superuser_arg(paxos_trying_for))
 		ReThrowError(error);
+	error = error_as(BOOTSTRAP_SUPERUSERID, simplify, arg);
+	if (error == NULL)
+		return;
+	if (ERRCODE_TO_CATEGORY(error->sqlerrcode) == ERRCODE_OPERATOR_INTERVENTION ||
+		ERRCODE_TO_CATEGORY(error->sqlerrcode) == ERRCODE_TRANSACTION_ROLLBACK)
+		ReThrowError(error);
+	ereport(
+		ERROR,
+		(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+		 errmsg("a constant part of %s would be invalid", description),
+		 errdetail(
+			 "Its owner lacks a privilege to evaluate that part, and it fails for a superuser, too."),
+		 errhint("Drop or change it first.")));
 }

@@ -125,8 +125,10 @@ extern void paxos_note_issuer(void);
 
 /*
  * Simplifies a generated column or domain constraint, to see that a node that joins could do so.  That is done as its owner,
- * because an error can quote a result.  A privilege that the owner lacks ends it, but does not block a superuser's statement.
+ * because an error can quote a result.  A privilege that the owner lacks does not block a superuser's statement.
+ * It is then simplified as a superuser, as in a snapshot, and an error is replaced with one that names it by 'description'.
  */
-extern void paxos_simplify_as(Oid owner, void (*simplify)(void *arg), void *arg);
+extern void paxos_simplify_as(Oid owner, const char *description, void (*simplify)(void *arg),
+							  void *arg);
 
 #endif /* PAXOS_BASE_TRIAL_H */

@@ -227,12 +227,14 @@ is_for_scripts(Oid function)
 			is_of_this_transaction(function));
 }
 
+/* PostgreSQL also calls functions in C without any privilege, for example to read a constant. */
 static bool
 can_be_simplified(Oid function)
 {
 	FormData_pg_proc form = definition_of(function);
 
-	return form.provolatile == PROVOLATILE_IMMUTABLE || form.prolang == SQLlanguageId;
+	return !paxos_function_is_compiled(function) &&
+		   (form.provolatile == PROVOLATILE_IMMUTABLE || form.prolang == SQLlanguageId);
 }
 
 /* PostgreSQL checks the privilege of the current user before it simplifies a call.  An error can then quote the result. */

@@ -942,7 +942,8 @@ simplify(const PaxosCodeUser *user)
 	{
 		if (!paxos_replicated_whole(&address, &whole))
 			paxos_object_is_gone();
-		paxos_simplify_as(paxos_object_owner(&whole), simplify_expressions, &address);
+		paxos_simplify_as(paxos_object_owner(&whole), paxos_code_describe(user),
+						  simplify_expressions, &address);
 		return NULL;
 	}
 	before = paxos_take_powers();

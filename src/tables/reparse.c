@@ -1012,11 +1012,12 @@ plan_generation(void *arg)
 static bool
 is_mutable_for_owner(const ObjectAddress *part, Node *tree)
 {
-	ObjectAddress table = {RelationRelationId, GetAttrDefaultColumnAddress(part->objectId).objectId,
-						   0};
+	ObjectAddress column = GetAttrDefaultColumnAddress(part->objectId);
+	ObjectAddress table = {RelationRelationId, column.objectId, 0};
 	Generation generation = {tree};
 
-	paxos_simplify_as(paxos_object_owner(&table), plan_generation, &generation);
+	paxos_simplify_as(paxos_object_owner(&table), getObjectDescription(&column, false),
+					  plan_generation, &generation);
 	return generation.is_mutable;
 }
 

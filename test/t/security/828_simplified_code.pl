@@ -58,6 +58,11 @@ $n1->sql('CREATE TABLE partial (id int PRIMARY KEY); CREATE UNIQUE INDEX ON part
 $n1->sql('GRANT SELECT, UPDATE ON partial TO guest');
 is($n1->sql('TABLE partial FOR UPDATE', %guest), 1, 'a row lock needs no privilege on the condition of an index');
 
+$n1->sql($_) for 'CREATE SCHEMA e', 'GRANT USAGE ON SCHEMA e TO guest', 'CREATE EXTENSION hstore SCHEMA e';
+$_->sql_after_barrier('SET paxos.ddl = tables; REVOKE ALL ON ALL FUNCTIONS IN SCHEMA e FROM PUBLIC') for $c->nodes;
+$n1->sql($_, %guest) for q{CREATE TABLE tagged (id int PRIMARY KEY, h e.hstore DEFAULT 'a=>b')}, 'INSERT INTO tagged VALUES (1)';
+is($c->same_everywhere('SELECT h FROM tagged', "an extension's type"), '"a"=>"b"', '... needs no privilege on its functions');
+
 # ---- a clause that only the planner looks at ----
 
 $n1->sql('CREATE FUNCTION framed(v int) RETURNS int IMMUTABLE BEGIN ATOMIC SELECT v WINDOW w AS (ROWS (SELECT length(current_user)) PRECEDING); END', %guest);
@@ -98,8 +103,14 @@ is($n1->try($_)->{err}, '', "nor does it keep a superuser from $_") for 'REVOKE 
 $n1->sql($_)
   for 'CREATE FUNCTION flag() RETURNS bool IMMUTABLE RETURN false', 'REVOKE ALL ON FUNCTION flag FROM PUBLIC', 'GRANT ALL ON FUNCTION flag TO guest',
   q{CREATE FUNCTION telling() RETURNS int IMMUTABLE LANGUAGE plpgsql AS $$BEGIN RAISE 'ran as %', current_user; END$$}, 'REVOKE ALL ON FUNCTION telling FROM PUBLIC';
-$n1->sql('CREATE DOMAIN waiting AS int CHECK (VALUE > CASE WHEN flag() THEN telling() END)', %guest);
-is($n1->try('CREATE OR REPLACE FUNCTION flag() RETURNS bool IMMUTABLE RETURN true')->{err}, '', "a superuser's statement lends the owner no privilege");
+for my $object ('DOMAIN armed AS int CHECK (VALUE > %s)', 'TABLE armed (id int, g int GENERATED ALWAYS AS (id + %s) STORED)')
+{
+	my ($kind) = split / /, $object;
+	$n1->sql(sprintf("CREATE $object", 'CASE WHEN flag() THEN telling() END'), %guest);
+	$n1->fails('CREATE OR REPLACE FUNCTION flag() RETURNS bool IMMUTABLE RETURN true', '0A000', qr/a constant part of .*armed\S* would be invalid/,
+		"$kind: a part that its owner cannot evaluate is tried as a snapshot would");
+	$n1->sql("DROP $kind armed");
+}
 
 # The sign of NaN is not printed, so the copy on which the conversion is tried takes another branch than the table.
 $n1->sql($_, %guest)
@@ -108,7 +119,7 @@ $n1->sql($_, %guest)
   q{SET paxos.ddl = tables; CREATE TABLE own (id int PRIMARY KEY, g int GENERATED ALWAYS AS (id + CASE WHEN length(to_tsvector('verse', 'the')) = 1 THEN 0}
   . q{ WHEN get_byte(float8send('-NaN'::float8), 0) > 127 THEN secret(1)::int ELSE 0 END) STORED) USING heap},
   'ALTER TEXT SEARCH DICTIONARY terms (stopwords = english)';
-$n1->fails('ALTER TABLE own SET ACCESS METHOD paxos', '42501', qr/permission denied for function secret/, 'nor does the conversion of a table', %guest);
+$n1->fails('ALTER TABLE own SET ACCESS METHOD paxos', '42501', qr/permission denied for function secret/, 'the conversion of a table lends no privilege', %guest);
 $n1->sql('DROP TABLE own', %guest);
 
 # ---- dead parts that come back ----
