@@ -49,6 +49,7 @@
 #include "utils/typcache.h"
 
 #include "base/compat.h"
+#include "command/contrib.h"
 #include "command/expression_rules.h"
 #include "command/portable.h"
 #include "command/portable_list.h"
@@ -581,6 +582,11 @@ find_local(Node *node, LocalSearch *s)
 		s->why = "It depends on an OID, and each node has its own.";
 		return true;
 	}
+	if (counts && paxos_contrib_depends_on_session(node))
+	{
+		s->why = "It calls a function of an extension that depends on the session.";
+		return true;
+	}
 	s->parent = node;
 	found = (counts && check_functions_in_node(node, reads_local_state, s)) ||
 			expression_tree_walker(node, find_local, s);
@@ -680,7 +686,8 @@ static bool
 find_varying(Node *node, void *context)
 {
 	return node != NULL &&
-		   (check_functions_in_node(node, may_vary,
+		   (paxos_contrib_depends_on_session(node) ||
+			check_functions_in_node(node, may_vary,
 									IsA(node, FuncExpr) ? ((FuncExpr *) node)->args : NIL) ||
 			expression_tree_walker(node, find_varying, context));
 }

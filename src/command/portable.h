@@ -48,7 +48,7 @@ extern bool paxos_portable_takes_long(Node *expr);
 /* Does the function belong to an extension, and is it written in SQL or a procedural language? */
 extern bool paxos_portable_is_interpreted(Oid function);
 
-/* Does the expression call such a function, or one that depends on time zone rules or on the C library's arithmetic? */
+/* Does the expression call such a function, or one that depends on the session, on time zone rules or on the C library's arithmetic? */
 extern bool paxos_portable_may_vary(Node *expr);
 
 /* Does this node of an expression, itself, call a function that goes by time zone rules? */

@@ -24,6 +24,7 @@
  */
 #include "postgres.h"
 
+#include "access/genam.h"
 #include "access/sysattr.h"
 #include "access/table.h"
 #include "access/transam.h"
@@ -43,10 +44,12 @@
 #include "utils/lsyscache.h"
 #include "utils/memutils.h"
 #include "utils/partcache.h"
+#include "utils/regproc.h"
 #include "utils/rel.h"
 #include "utils/typcache.h"
 
 #include "base/compat.h"
+#include "command/contrib.h"
 #include "command/expression_rules.h"
 #include "command/portable.h"
 #include "tables/composite.h"
@@ -236,11 +239,11 @@ hidden_conversion(const Node *node)
 static bool
 has_mutable_part(Node *node, void *context)
 {
-	return node != NULL &&
-		   (IsA(node, SQLValueFunction) || OidIsValid(paxos_hidden_cast_source(node)) ||
-			has_mutable_part(hidden_conversion(node), context) ||
-			check_functions_in_node(node, stays_mutable, NULL) ||
-			expression_tree_walker(node, has_mutable_part, context));
+	return node != NULL && (IsA(node, SQLValueFunction) || paxos_contrib_depends_on_session(node) ||
+							OidIsValid(paxos_hidden_cast_source(node)) ||
+							has_mutable_part(hidden_conversion(node), context) ||
+							check_functions_in_node(node, stays_mutable, NULL) ||
+							expression_tree_walker(node, has_mutable_part, context));
 }
 
 /* PostgreSQL accepts it if it is simplified away.  DDL on a domain or function can end that, and nothing checks it again. */
@@ -266,6 +269,33 @@ refuse_domain(Relation rel, const char *part)
 			 errdetail("A constraint of the domain is not immutable, or calls a function that is "
 					   "not built in.  Such a domain can only be the type of a column."),
 			 errhint("Use the base type of the domain, and a CHECK constraint on the table.")));
+}
+
+/* PostgreSQL accepts any, such as pg_trgm's %, which depends on a setting. */
+static void
+check_exclusion_operators(Oid index_id, const char *part)
+{
+	Relation index = index_open(index_id, AccessShareLock);
+	Oid *operators = NULL;
+	Oid *functions = NULL;
+	uint16 *strategies;
+
+	if (index->rd_index->indisexclusion)
+		RelationGetExclusionInfo(index, &operators, &functions, &strategies);
+	for (int i = 0; functions != NULL && i < IndexRelationGetNumberOfKeyAttributes(index); i++)
+	{
+		if (paxos_function_is_compiled(functions[i]) &&
+			func_volatile(functions[i]) != PROVOLATILE_IMMUTABLE)
+			ereport(
+				ERROR,
+				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+				 errmsg("operator %s in %s of a consensus table is not immutable",
+						format_operator(operators[i]), part),
+				 errdetail(
+					 "Other nodes could find a conflict between rows that this session accepts."),
+				 errhint("Use a trigger, which runs on one node.")));
+	}
+	index_close(index, AccessShareLock);
 }
 
 void
@@ -302,6 +332,7 @@ paxos_origin_only_check_domains(Oid relid)
 		if (converts_to_origin_only(trees, NULL))
 			refuse_domain(rel, part);
 		check_no_mutable_part(trees, part);
+		check_exclusion_operators(lfirst_oid(lc), part);
 	}
 	table_close(rel, AccessShareLock);
 }

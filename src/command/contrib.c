@@ -1,0 +1,104 @@
+/*
+ * contrib.c
+ *	  Functions of PostgreSQL's own extensions that are declared IMMUTABLE, but are not.
+ *
+ * They are known by their symbols, because an extension's owner can rename them.
+ *
+ * No state.
+ */
+#include "postgres.h"
+
+#include "access/htup_details.h"
+#include "access/transam.h"
+#include "catalog/pg_language.h"
+#include "catalog/pg_proc.h"
+#include "funcapi.h"
+#include "nodes/nodeFuncs.h"
+#include "utils/builtins.h"
+#include "utils/lsyscache.h"
+#include "utils/syscache.h"
+
+#include "command/contrib.h"
+
+/* isn_weak() makes the whole process accept wrong check digits. */
+static const char *const isn_symbols[] = {
+	"accept_weak_input", "weak_input_status", "ean13_in", "isbn_in",
+	"ismn_in",           "issn_in",           "upc_in"};
+
+/* NULL unless it is written in C. */
+static char *
+symbol_of(Oid function)
+{
+	HeapTuple row = function >= FirstNormalObjectId
+						? SearchSysCacheCopy1(PROCOID, ObjectIdGetDatum(function))
+						: NULL;
+	bool isnull;
+
+	if (row == NULL || ((Form_pg_proc) GETSTRUCT(row))->prolang != ClanguageId)
+		return NULL;
+	return TextDatumGetCString(SysCacheGetAttr(PROCOID, row, Anum_pg_proc_prosrc, &isnull));
+}
+
+static bool
+is_of_isn(Oid function, void *context)
+{
+	const char *symbol = symbol_of(function);
+
+	for (int i = 0; symbol != NULL && i < lengthof(isn_symbols); i++)
+	{
+		if (strcmp(symbol, isn_symbols[i]) == 0)
+			return true;
+	}
+	return false;
+}
+
+static bool
+is_populate_record(Oid function, void *context)
+{
+	const char *symbol = symbol_of(function);
+
+	return symbol != NULL && strcmp(symbol, "hstore_populate_record") == 0;
+}
+
+/* populate_record() gives each field of this row to its input function. */
+static bool
+has_mutable_input(Node *row)
+{
+	TupleDesc desc = get_expr_result_tupdesc(row, true);
+
+	if (desc == NULL)
+		return true;
+	for (int i = 0; i < desc->natts; i++)
+	{
+		Oid input;
+		Oid parameter;
+
+		if (TupleDescAttr(desc, i)->attisdropped)
+			continue;
+		getTypeInputInfo(getBaseType(TupleDescAttr(desc, i)->atttypid), &input, &parameter);
+		if (func_volatile(input) != PROVOLATILE_IMMUTABLE || is_of_isn(input, NULL))
+			return true;
+	}
+	return false;
+}
+
+bool
+paxos_contrib_depends_on_session(Node *node)
+{
+	if (IsA(node, CoerceViaIO))
+	{
+		Oid type = exprType(node);
+		Oid input;
+		Oid parameter;
+
+		getTypeInputInfo(
+			getBaseType(OidIsValid(get_element_type(type)) ? get_element_type(type) : type), &input,
+			&parameter);
+		return is_of_isn(input, NULL);
+	}
+	if (check_functions_in_node(node, is_populate_record, NULL))
+		return !(IsA(node, FuncExpr) || IsA(node, OpExpr)) ||
+			   has_mutable_input(linitial(IsA(node, FuncExpr) ? ((FuncExpr *) node)->args
+															  : ((OpExpr *) node)->args));
+	return check_functions_in_node(node, is_of_isn, NULL);
+}

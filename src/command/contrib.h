@@ -1,0 +1,13 @@
+/*
+ * contrib.h
+ *	  Functions of PostgreSQL's own extensions that are declared IMMUTABLE, but are not (command/contrib.c).
+ */
+#ifndef PAXOS_COMMAND_CONTRIB_H
+#define PAXOS_COMMAND_CONTRIB_H
+
+#include "nodes/nodes.h"
+
+/* Does this node of an expression, itself, call one whose result depends on the session, or that changes its state? */
+extern bool paxos_contrib_depends_on_session(Node *node);
+
+#endif /* PAXOS_COMMAND_CONTRIB_H */
