@@ -18,13 +18,22 @@
 
 #include "catalog/pg_type.h"
 #include "nodes/execnodes.h"
+#include "nodes/nodeFuncs.h"
 #include "optimizer/optimizer.h"
 #include "utils/memutils.h"
 #include "utils/typcache.h"
 
+#include "command/contrib.h"
 #include "hooks/domain_check.h"
 
 static MemoryContextCallbackFunction release = NULL;
+
+static bool
+depends_on_session(Node *node, void *context)
+{
+	return node != NULL && (paxos_contrib_depends_on_session(node) ||
+							expression_tree_walker(node, depends_on_session, context));
+}
 
 /*
  * The list in the reference is not set until the constraints are prepared, and the type cache can have newer ones by now.
@@ -37,7 +46,9 @@ is_mutable(const DomainConstraintRef *ref)
 
 	foreach (lc, ref->dcc != NULL ? *(List **) ref->dcc : NIL)
 	{
-		if (contain_mutable_functions((Node *) lfirst_node(DomainConstraintState, lc)->check_expr))
+		Node *check = (Node *) lfirst_node(DomainConstraintState, lc)->check_expr;
+
+		if (contain_mutable_functions(check) || depends_on_session(check, NULL))
 			return true;
 	}
 	return false;

@@ -219,7 +219,7 @@ static bool
 casts_to_domain_with_settings(Node *node, void *context)
 {
 	return node != NULL &&
-		   ((IsA(node, CoerceToDomain) && paxos_settings_of_domains(exprType(node)) != 0) ||
+		   ((paxos_may_check_domains(node) && paxos_settings_of_domains(exprType(node)) != 0) ||
 			expression_tree_walker(node, casts_to_domain_with_settings, context));
 }
 

@@ -212,6 +212,14 @@ of_call(Oid function, List *args)
 	return settings;
 }
 
+bool
+paxos_may_check_domains(const Node *node)
+{
+	return IsA(node, CoerceToDomain) ||
+		   ((IsA(node, FuncExpr) || IsA(node, OpExpr)) && exprType(node) >= FirstNormalObjectId &&
+			paxos_type_holds_rows(exprType(node)));
+}
+
 typedef struct Search
 {
 	int settings;
@@ -226,14 +234,14 @@ find_settings(Node *node, Search *search)
 
 	if (node == NULL)
 		return false;
+	if (paxos_may_check_domains(node))
+		*settings |= search->in_domain ? PAXOS_USES_ALL : paxos_settings_of_domains(exprType(node));
 	if (IsA(node, FuncExpr))
 		*settings |= of_call(((FuncExpr *) node)->funcid, ((FuncExpr *) node)->args);
 	else if (IsA(node, OpExpr) || IsA(node, DistinctExpr) || IsA(node, NullIfExpr))
 		*settings |= of_call(get_opcode(((OpExpr *) node)->opno), ((OpExpr *) node)->args);
 	else if (IsA(node, CoerceViaIO))
 		*settings |= of_output((Node *) ((CoerceViaIO *) node)->arg);
-	else if (IsA(node, CoerceToDomain))
-		*settings |= search->in_domain ? PAXOS_USES_ALL : paxos_settings_of_domains(exprType(node));
 	else if (IsA(node, XmlExpr))
 	{
 		foreach (lc, list_concat_copy(((XmlExpr *) node)->named_args, ((XmlExpr *) node)->args))

@@ -39,4 +39,7 @@ extern char *paxos_settings_advice(int differing);
 extern int paxos_settings_fix(int settings);
 extern void paxos_settings_restore(int nest_level);
 
+/* Can this node of an expression check the domains in its type?  A call can, as populate_record() does. */
+extern bool paxos_may_check_domains(const Node *node);
+
 #endif /* PAXOS_TABLES_SETTING_USE_H */

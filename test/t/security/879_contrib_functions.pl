@@ -20,6 +20,12 @@ $n1->fails($_, '0A000', qr/not immutable|depends on the session/, $_, %guest)
   'CREATE TABLE k (v text) PARTITION BY LIST ((v::isbn))';
 
 $n1->sql($_, %guest)
+  for 'CREATE DOMAIN lax AS int CHECK (isn_weak(VALUE > 0))', 'CREATE DOMAIN quoted AS text CHECK (quote_ident(VALUE) <> VALUE)', 'CREATE TYPE named AS (name quoted)',
+  'CREATE TABLE w (h hstore)', 'CREATE INDEX ON w (((NULL::named #= h).name))';
+$n1->fails(q{CREATE VIEW v AS SELECT '{1}'::lax[]}, '42501', qr/cannot check a value of domain/, 'a constant of a domain that calls one', %guest);
+$n1->fails(q{SET quote_all_identifiers = on; INSERT INTO w VALUES ('name=>a')}, '0A000', qr/depends on a setting/, 'a field whose domain depends on a setting', %guest);
+
+$n1->sql($_, %guest)
   for 'ALTER TABLE t ADD CHECK (v::ean13 IS NOT NULL), ADD day date GENERATED ALWAYS AS ((NULL::dated #= h).day) STORED',
   q{SET DateStyle = 'ISO, DMY'; SELECT isn_weak(true); INSERT INTO t (id, v, h) VALUES (1, '9780393040020', 'day=>13/01/2020')};
 PaxosSchema::resync($c, $n2);
