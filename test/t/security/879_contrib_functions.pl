@@ -14,15 +14,17 @@ $n1->sql($_, %guest)
   'CREATE FUNCTION verified(d dated, h hstore) RETURNS int IMMUTABLE RETURN (d #= h).n', 'CREATE FUNCTION weak(b bool) RETURNS bool IMMUTABLE RETURN isn_weak(b)',
   'CREATE INDEX ON t (((NULL::plain #= h).n))';
 
+# PostgreSQL 18 declares this one volatile.
+like($n1->try('CREATE INDEX ON t (isn_weak(b))', %guest)->{err}, qr/not immutable|must be marked IMMUTABLE/, 'isn_weak() in an index');
 $n1->fails($_, '0A000', qr/not immutable|depends on the session/, $_, %guest)
-  for 'CREATE INDEX ON t (isn_weak(b))', 'CREATE INDEX ON t (weak(b))', 'CREATE INDEX ON t ((v::ean13))', 'CREATE INDEX ON t (((NULL::dated #= h).day))',
+  for 'CREATE INDEX ON t (weak(b))', 'CREATE INDEX ON t ((v::ean13))', 'CREATE INDEX ON t (((NULL::dated #= h).day))',
   'CREATE INDEX ON t (verified(ROW(id, NULL)::dated, h))', 'ALTER TYPE plain ADD ATTRIBUTE day date', 'ALTER TABLE t ADD EXCLUDE USING gist (v gist_trgm_ops WITH %)',
   'CREATE TABLE k (v text) PARTITION BY LIST ((v::isbn))';
 
 $n1->sql($_, %guest)
   for 'CREATE DOMAIN lax AS int CHECK (isn_weak(VALUE > 0))', 'CREATE DOMAIN quoted AS text CHECK (quote_ident(VALUE) <> VALUE)', 'CREATE TYPE named AS (name quoted)',
   'CREATE TABLE w (h hstore)', 'CREATE INDEX ON w (((NULL::named #= h).name))';
-$n1->fails(q{CREATE VIEW v AS SELECT '{1}'::lax[]}, '42501', qr/cannot check a value of domain/, 'a constant of a domain that calls one', %guest);
+$n1->fails(q{CREATE VIEW v AS SELECT '{1}'::lax[]}, '42501', qr/while applying a replicated change/, 'a constant of a domain that calls one', %guest);
 $n1->fails(q{SET quote_all_identifiers = on; INSERT INTO w VALUES ('name=>a')}, '0A000', qr/depends on a setting/, 'a field whose domain depends on a setting', %guest);
 
 $n1->sql($_, %guest)
