@@ -210,6 +210,8 @@ paxos_wait_event(uint32 *cache, const char *name)
 #define PaxosOwnsDatabase(oid, role) object_ownercheck(DatabaseRelationId, (oid), (role))
 #define PaxosSchemaAclCheck(oid, role, mode) \
 	object_aclcheck(NamespaceRelationId, (oid), (role), (mode))
+#define PaxosDatabaseAclCheck(oid, role, mode) \
+	object_aclcheck(DatabaseRelationId, (oid), (role), (mode))
 #define PaxosFunctionAclCheck(oid, role) \
 	object_aclcheck(ProcedureRelationId, (oid), (role), ACL_EXECUTE)
 #else
@@ -217,6 +219,7 @@ paxos_wait_event(uint32 *cache, const char *name)
 #define PaxosOwnsSchema(oid, role) pg_namespace_ownercheck((oid), (role))
 #define PaxosOwnsDatabase(oid, role) pg_database_ownercheck((oid), (role))
 #define PaxosSchemaAclCheck(oid, role, mode) pg_namespace_aclcheck((oid), (role), (mode))
+#define PaxosDatabaseAclCheck(oid, role, mode) pg_database_aclcheck((oid), (role), (mode))
 #define PaxosFunctionAclCheck(oid, role) pg_proc_aclcheck((oid), (role), ACL_EXECUTE)
 #endif
 
@@ -381,9 +384,12 @@ paxos_have_free_procs(int n)
 #if PG_VERSION_NUM >= 180000
 #define PaxosLockAcquireLocal(tag, mode, local) \
 	LockAcquireExtended((tag), (mode), false, false, true, (local), false)
+#define PaxosLockIfRoom(tag, mode) \
+	LockAcquireExtended((tag), (mode), true, true, false, NULL, false)
 #else
 #define PaxosLockAcquireLocal(tag, mode, local) \
 	LockAcquireExtended((tag), (mode), false, false, true, (local))
+#define PaxosLockIfRoom(tag, mode) LockAcquireExtended((tag), (mode), true, true, false, NULL)
 #endif
 
 /* All settings, and their number in *n; needs utils/guc_tables.h. */

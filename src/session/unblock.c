@@ -58,6 +58,7 @@
 #include "base/own_objects.h"
 #include "base/shmem.h"
 #include "session/doomed.h"
+#include "session/lock_space.h"
 #include "session/queue.h"
 #include "session/terminate.h"
 #include "session/unblock.h"
@@ -355,6 +356,7 @@ paxos_unblock_internal_tables(bool was_blocked)
 	if (now < due_us)
 		return;
 	due_us = now + (px_usec) PAXOS_UNBLOCK_INTERVAL_MS * 1000;
+	paxos_lock_space_watch(now);
 	forget_old(now);
 	committer = overdue_committer(now);
 	if (committer != 0 && paxos_stalled_client_drop(committer))
