@@ -78,8 +78,9 @@ static const char *const changed_privileges_query =
 	" coalesce(i.initprivs, o.built_in) initial"
 	" WHERE NOT (o.acl @> initial AND o.acl <@ initial)"
 	" AND o.schema IS DISTINCT FROM to_regnamespace('information_schema')"
-	" AND (o.id < $1 OR EXISTS (SELECT FROM pg_depend d JOIN pg_extension e ON e.oid = d.refobjid"
-	"  WHERE (d.classid, d.objid, d.deptype) = (o.class, o.id, 'e') AND e.extname <> 'paxos_ext'))"
+	" AND NOT EXISTS (SELECT FROM paxos.tables t WHERE (o.class, o.id) = ('pg_class'::regclass, t.relid))"
+	" AND (o.id < $1 OR EXISTS (SELECT FROM pg_depend d"
+	"  WHERE (d.classid, d.objid, d.deptype) = (o.class, o.id, 'e')))"
 	" ORDER BY 1";
 
 #define OBJECTS_SHOWN 10

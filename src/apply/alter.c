@@ -936,6 +936,8 @@ apply_settings(const PaxosDdlOp *op)
 	{
 		if (strcmp(op->settings[2 * i], PAXOS_ORDERED_SEED_SETTING) != 0 &&
 			strcmp(op->settings[2 * i], PAXOS_OPTION_SCHEMAS) != 0 &&
+			strcmp(op->settings[2 * i], PAXOS_OPTION_TARGET_SCHEMAS) != 0 &&
+			strcmp(op->settings[2 * i], PAXOS_OPTION_EXTENSIONS) != 0 &&
 			strcmp(op->settings[2 * i], PAXOS_OPTION_CASTS) != 0)
 			(void) set_config_option(op->settings[2 * i], op->settings[2 * i + 1], PGC_USERSET,
 									 PGC_S_SESSION, GUC_ACTION_SAVE, true, ERROR, false);

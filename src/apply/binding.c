@@ -16,7 +16,8 @@
  * an ordinary role among them can only be an impostor.
  *
  * Nothing depends on a cast, and the owner of a type can create one that calls a built-in or replicated function.  So a
- * command lists the local casts of its origin, and its expressions may use no others.
+ * command lists the local casts of its origin, and its expressions may use no others.  It lists the origin's extensions,
+ * too (apply/local_extension.c).
  *
  * These rules look at what a statement has created.  For errors and concurrent changes, see apply/impostor.c.
  *
@@ -60,6 +61,7 @@
 
 #include "apply/binding.h"
 #include "apply/execution.h"
+#include "apply/local_extension.h"
 #include "base/compat.h"
 #include "base/own_objects.h"
 #include "base/stand_aside.h"
@@ -319,7 +321,7 @@ can_have_expressions(const PaxosDdlOp *op)
 
 /* All of them, because PostgreSQL also parses the definitions that depend on what a statement alters. */
 void
-paxos_binding_send_casts(PaxosDdlOp *op)
+paxos_binding_send(PaxosDdlOp *op)
 {
 	StringInfoData digests;
 	int nest_level;
@@ -327,8 +329,9 @@ paxos_binding_send_casts(PaxosDdlOp *op)
 	ListCell *lc;
 
 	if (!can_have_expressions(op) || !paxos_version_reached(PAXOS_VERSION_1_2) ||
-		paxos_ddl_option(op, PAXOS_OPTION_CASTS) != NULL)
+		paxos_ddl_option(op, PAXOS_OPTION_EXTENSIONS) != NULL)
 		return;
+	paxos_ddl_add_option(op, PAXOS_OPTION_EXTENSIONS, paxos_extension_digests());
 	casts = paxos_users_local_casts();
 	if (casts == NIL)
 		return;
@@ -341,8 +344,8 @@ paxos_binding_send_casts(PaxosDdlOp *op)
 }
 
 /* A conversion replicates all casts. */
-const char *
-paxos_binding_casts_of(const PaxosDdlOp *op)
+static const char *
+casts_of(const PaxosDdlOp *op)
 {
 	const char *casts = paxos_ddl_option(op, PAXOS_OPTION_CASTS);
 
@@ -356,6 +359,13 @@ paxos_binding_expect_casts(const char *casts)
 {
 	watch_transaction();
 	expected_casts = casts != NULL ? MemoryContextStrdup(TopTransactionContext, casts) : NULL;
+}
+
+void
+paxos_binding_expect(const PaxosDdlOp *op)
+{
+	paxos_binding_expect_casts(op != NULL ? casts_of(op) : NULL);
+	paxos_extensions_expect(op != NULL ? paxos_ddl_option(op, PAXOS_OPTION_EXTENSIONS) : NULL);
 }
 
 List *
@@ -414,7 +424,7 @@ paxos_binding_check_conversion(Oid table, const AlterTableCmd *cmd)
 	Oid type;
 	int32 typmod;
 
-	if (unexpected == NIL || attnum <= 0)
+	if ((unexpected == NIL && !paxos_has_local_extension()) || attnum <= 0)
 		return;
 	pstate = make_parsestate(NULL);
 	rel = table_open(table, NoLock);
@@ -425,6 +435,7 @@ paxos_binding_check_conversion(Oid table, const AlterTableCmd *cmd)
 		def->raw_default != NULL
 			? transformExpr(pstate, copyObjectImpl(def->raw_default), EXPR_KIND_ALTER_COL_TRANSFORM)
 			: (Node *) makeNullConst(get_atttype(table, attnum), -1, InvalidOid);
+	paxos_binding_raise(paxos_local_extension_in_expression(expr));
 	typenameTypeIdAndMod(pstate, def->typeName, &type, &typmod);
 	check_casts(coerce_to_target_type(pstate, expr, exprType(expr), type, typmod,
 									  COERCION_ASSIGNMENT, COERCE_IMPLICIT_CAST, -1),
@@ -493,6 +504,14 @@ check_reference(const FormData_pg_depend *d)
 	paxos_binding_check(&used, NULL);
 }
 
+static void
+check_extension(const FormData_pg_depend *d)
+{
+	if (d->deptype == DEPENDENCY_NORMAL)
+		paxos_binding_raise(
+			paxos_local_extension_objection(&(ObjectAddress){d->refclassid, d->refobjid, 0}));
+}
+
 void
 paxos_binding_check_noted(void)
 {
@@ -526,6 +545,7 @@ paxos_binding_check_noted(void)
 			Form_pg_depend d = (Form_pg_depend) GETSTRUCT(tuple);
 
 			check_reference(d);
+			check_extension(d);
 
 			/* Not every minor release of PostgreSQL locks what a new dependency refers to. */
 			if (TransactionIdIsCurrentTransactionId(HeapTupleHeaderGetXmin(tuple->t_data)))

@@ -40,13 +40,13 @@ extern void paxos_binding_check_shell(ObjectWithArgs *name, const char *owner);
 /* The same for the commutator and negator of an operator that has just been created.  Other objects have none. */
 extern void paxos_binding_check_partners(const ObjectAddress *object, const char *owner);
 
-/* On the origin: adds PAXOS_OPTION_CASTS to the command, if it needs that. */
-extern void paxos_binding_send_casts(PaxosDdlOp *op);
+/* On the origin: adds its local casts and its extensions to the command, if that needs them. */
+extern void paxos_binding_send(PaxosDdlOp *op);
 
-/* The local casts that a command of version 1.2 may use.  NULL: it does not say. */
-extern const char *paxos_binding_casts_of(const PaxosDdlOp *op);
+/* Until the transaction ends, or the next call, these are expected.  NULL: any are. */
+extern void paxos_binding_expect(const PaxosDdlOp *op);
 
-/* Until the transaction ends, any other local cast of a user's type is an error of this node.  NULL: none is. */
+/* The same for casts alone: any other local cast of a user's type is an error of this node.  NULL: none is. */
 extern void paxos_binding_expect_casts(const char *casts);
 
 /* Those others, a list of Form_pg_cast; and that error. */

@@ -64,6 +64,7 @@
 #include "apply/sequence.h"
 #include "apply/sequence_follow.h"
 #include "apply/statement.h"
+#include "apply/target_schema.h"
 #include "apply/trigger.h"
 #include "apply/write_set.h"
 #include "base/address_list.h"
@@ -812,17 +813,19 @@ paxos_ddl_apply(const PaxosDdlOp *op, px_slot at_slot, uint32 index, const Paxos
 	if (paxos_applying)
 		paxos_impostors_begin(op);
 	if (paxos_applying && paxos_version_of_statement() >= PAXOS_VERSION_1_2)
-		paxos_binding_expect_casts(paxos_binding_casts_of(op));
+		paxos_binding_expect(op);
 	PG_TRY();
 	{
 		apply_definition(op, at_slot, index, r, origin, &events);
+		if (paxos_applying)
+			paxos_target_schemas_check(op);
 		paxos_impostors_end();
 	}
 	PG_FINALLY();
 	{
 		paxos_drop_events_end(&events);
 		paxos_ordered_seed = 0;
-		paxos_binding_expect_casts(NULL);
+		paxos_binding_expect(NULL);
 		current = NULL;
 	}
 	PG_END_TRY();

@@ -37,6 +37,7 @@
 
 #include "apply/binding.h"
 #include "apply/impostor.h"
+#include "apply/local_extension.h"
 #include "base/error.h"
 #include "tables/cascade.h"
 #include "tables/changed_rows.h"
@@ -272,6 +273,7 @@ PaxosImpostors
 paxos_impostors_of(const Node *stmt, const char *sql)
 {
 	PaxosImpostors found = {0};
+	char *extension;
 	Oid table;
 	ListCell *lc;
 
@@ -282,6 +284,9 @@ paxos_impostors_of(const Node *stmt, const char *sql)
 	foreach (lc, OidIsValid(table) ? find_all_inheritors(table, NoLock, NULL) : NIL)
 		find_overloads_in_table(&found, lfirst_oid(lc));
 	found.cast = find_cast();
+	extension = paxos_local_extension_in_text(OidIsValid(table) ? NULL : sql);
+	if (extension != NULL)
+		found.of_definition = found.of_rows = extension;
 	return found;
 }
 
@@ -365,6 +370,8 @@ concurrent_change(void)
 			has_changed_overload(TypeRelationId, TypeNameNspIndexId, name))
 			return psprintf("a local object named \"%s\"", NameStr(name->name));
 	}
+	if (paxos_local_extension_changed(at_start))
+		return pstrdup("a local extension");
 	return has_changed_cast() ? pstrdup("a local cast") : NULL;
 }
 

@@ -16,11 +16,14 @@
  */
 #include "postgres.h"
 
+#include "access/genam.h"
 #include "access/htup_details.h"
 #include "access/table.h"
+#include "access/transam.h"
 #include "access/xact.h"
 #include "catalog/pg_cast.h"
 #include "catalog/pg_class.h"
+#include "catalog/pg_extension.h"
 #include "catalog/pg_inherits.h"
 #include "catalog/pg_proc.h"
 #include "catalog/pg_type.h"
@@ -31,11 +34,13 @@
 #include "utils/memutils.h"
 #include "utils/syscache.h"
 
+#include "apply/extension.h"
 #include "apply/loadable.h"
 #include "apply/statement.h"
 #include "base/address_list.h"
 #include "base/error.h"
 #include "base/scratch_name.h"
+#include "base/settings.h"
 #include "base/shmem.h"
 #include "base/stand_aside.h"
 #include "base/trial.h"
@@ -306,6 +311,58 @@ paxos_loadable_check(const PaxosChange *change)
 		check_signature(&change->object);
 	foreach (lc, change != NULL ? affected_by(change) : NIL)
 		check_part(change, lfirst(lc));
+}
+
+/* Nothing depends on a built-in function or operator, so an overload of one can affect any definition. */
+static void
+check_extension(Oid extension)
+{
+	PaxosChange change = {.object = {ExtensionRelationId, extension, 0}, .reach = REACH_CALLERS};
+	ListCell *lm;
+	ListCell *lc;
+
+	foreach (lm, paxos_extension_parts(list_make1_oid(extension)))
+	{
+		foreach (lc, paxos_overloads_of(lfirst(lm)))
+		{
+			const ObjectAddress *other = lfirst(lc);
+
+			if (other->objectId < FirstNormalObjectId)
+				change.reach = REACH_ALL;
+			else if (!paxos_has_address(change.roots, other->classId, other->objectId))
+				change.roots = paxos_append_address(change.roots, other->classId, other->objectId);
+		}
+	}
+	if (change.reach == REACH_ALL)
+		change.roots = NIL;
+	else if (change.roots == NIL)
+		return;
+	paxos_loadable_check(&change);
+}
+
+void
+paxos_loadable_check_extensions(void)
+{
+	Relation catalog = table_open(ExtensionRelationId, AccessShareLock);
+	List *changed = NIL;
+	SysScanDesc scan;
+	HeapTuple row;
+	ListCell *lc;
+
+	CommandCounterIncrement();
+	scan = systable_beginscan(catalog, InvalidOid, false, NULL, 0, NULL);
+	while (HeapTupleIsValid(row = systable_getnext(scan)))
+	{
+		const FormData_pg_extension *form = (Form_pg_extension) GETSTRUCT(row);
+
+		if (TransactionIdIsCurrentTransactionId(HeapTupleHeaderGetXmin(row->t_data)) &&
+			strcmp(NameStr(form->extname), PAXOS_EXTENSION) != 0)
+			changed = lappend_oid(changed, form->oid);
+	}
+	systable_endscan(scan);
+	table_close(catalog, AccessShareLock);
+	foreach (lc, changed)
+		check_extension(lfirst_oid(lc));
 }
 
 /*

@@ -21,6 +21,9 @@ extern void paxos_loadable_check(const PaxosChange *change);
 /* The same for the definitions of an object or table that is new, or is about to become replicated. */
 extern void paxos_loadable_check_new(const ObjectAddress *object);
 
+/* The same for the overloads of the extensions that this transaction has created, updated or moved. */
+extern void paxos_loadable_check_extensions(void);
+
 /* The same after a command has changed the columns of a table or view. */
 extern void paxos_loadable_check_columns(Oid relid);
 

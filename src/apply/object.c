@@ -497,8 +497,8 @@ same_here(const PaxosDdlOp *op, const ObjectAddress *here)
 /*
  * Who issued the statement was no superuser.  What he makes must not become a superuser's
  * (a function SECURITY DEFINER, say) where his namesake is one, nor take the place of another's.
- * That he may make things in the schema of this node is asked beforehand only: privileges that
- * go through the log must not hold up a slot.
+ * Privileges that go through the log must not hold up a slot, so CREATE on the schema is checked here only
+ * beforehand.  For a local schema, see apply/target_schema.c.
  */
 static void
 check_issuer(const char *name, Oid nsp, const ObjectAddress *replaces, bool checking)

@@ -12,6 +12,7 @@
 #include "access/transam.h"
 #include "catalog/pg_language.h"
 #include "catalog/pg_proc.h"
+#include "catalog/pg_type.h"
 #include "funcapi.h"
 #include "nodes/nodeFuncs.h"
 #include "utils/builtins.h"
@@ -60,7 +61,22 @@ is_populate_record(Oid function, void *context)
 	return symbol != NULL && strcmp(symbol, "hstore_populate_record") == 0;
 }
 
-/* populate_record() gives each field of this row to its input function. */
+bool
+paxos_contrib_input_varies(Oid type)
+{
+	Oid input;
+	Oid parameter;
+
+	getTypeInputInfo(
+		getBaseType(OidIsValid(get_element_type(type)) ? get_element_type(type) : type), &input,
+		&parameter);
+	return is_of_isn(input, NULL);
+}
+
+/*
+ * populate_record() gives each field of this row to its input function.  That of a domain is not immutable, because it checks
+ * the constraints.
+ */
 static bool
 has_mutable_input(Node *row)
 {
@@ -75,27 +91,18 @@ has_mutable_input(Node *row)
 
 		if (TupleDescAttr(desc, i)->attisdropped)
 			continue;
-		getTypeInputInfo(getBaseType(TupleDescAttr(desc, i)->atttypid), &input, &parameter);
+		getTypeInputInfo(TupleDescAttr(desc, i)->atttypid, &input, &parameter);
 		if (func_volatile(input) != PROVOLATILE_IMMUTABLE || is_of_isn(input, NULL))
 			return true;
 	}
-	return false;
+	return get_typtype(exprType(row)) == TYPTYPE_DOMAIN;
 }
 
 bool
 paxos_contrib_depends_on_session(Node *node)
 {
 	if (IsA(node, CoerceViaIO))
-	{
-		Oid type = exprType(node);
-		Oid input;
-		Oid parameter;
-
-		getTypeInputInfo(
-			getBaseType(OidIsValid(get_element_type(type)) ? get_element_type(type) : type), &input,
-			&parameter);
-		return is_of_isn(input, NULL);
-	}
+		return paxos_contrib_input_varies(exprType(node));
 	if (check_functions_in_node(node, is_populate_record, NULL))
 		return !(IsA(node, FuncExpr) || IsA(node, OpExpr)) ||
 			   has_mutable_input(linitial(IsA(node, FuncExpr) ? ((FuncExpr *) node)->args

@@ -10,4 +10,7 @@
 /* Does this node of an expression, itself, call one whose result depends on the session, or that changes its state? */
 extern bool paxos_contrib_depends_on_session(Node *node);
 
+/* Does the input of this type, or of its elements, depend on the session although it is declared immutable? */
+extern bool paxos_contrib_input_varies(Oid type);
+
 #endif /* PAXOS_COMMAND_CONTRIB_H */

@@ -31,6 +31,15 @@
 /* DDL that can have expressions: digests of the origin's local casts of users' types, if any (apply/binding.c). */
 #define PAXOS_OPTION_CASTS "casts"
 
+/* The same: digests of all extensions of the origin (apply/local_extension.c). */
+#define PAXOS_OPTION_EXTENSIONS "extensions"
+
+/* The local schemas that get an object, each followed by its owner on the origin (apply/target_schema.c). */
+#define PAXOS_OPTION_TARGET_SCHEMAS "target schemas"
+
+/* With it: the ordinary role that has issued the statement. */
+#define PAXOS_OPTION_ISSUER "issuer"
+
 extern void paxos_ddl_add_option(PaxosDdlOp *op, const char *name, const char *value);
 
 /* Its value; NULL if the command does not have it. */

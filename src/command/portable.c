@@ -558,6 +558,38 @@ reads_local_state(Oid function, void *context)
 	return s->why != NULL;
 }
 
+/* Its text has the names of roles, and its value their OIDs. */
+static bool
+is_privilege(Node *node)
+{
+	Oid type = getBaseType(exprType(node));
+
+	return type == ACLITEMOID || type == ACLITEMARRAYOID;
+}
+
+static bool find_local(Node *node, LocalSearch *s);
+
+/* Simplifying a call adds the arguments that it omits, and evaluates their constant parts. */
+static bool
+find_in_defaults(Node *node, LocalSearch *s)
+{
+	const FuncExpr *call = (const FuncExpr *) node;
+	HeapTuple row = IsA(node, FuncExpr) && call->funcid >= FirstNormalObjectId
+						? SearchSysCacheCopy1(PROCOID, ObjectIdGetDatum(call->funcid))
+						: NULL;
+	LocalSearch within = {.parent = node, .only_constant = true};
+	bool isnull = true;
+	Datum defaults = 0;
+
+	CHECK_FOR_INTERRUPTS();
+	if (row != NULL && list_length(call->args) < ((Form_pg_proc) GETSTRUCT(row))->pronargs)
+		defaults = SysCacheGetAttr(PROCOID, row, Anum_pg_proc_proargdefaults, &isnull);
+	if (isnull || !find_local(stringToNode(TextDatumGetCString(defaults)), &within))
+		return false;
+	s->why = within.why;
+	return true;
+}
+
 static bool
 find_local(Node *node, LocalSearch *s)
 {
@@ -576,6 +608,7 @@ find_local(Node *node, LocalSearch *s)
 		return find_local((Node *) list_copy_tail(((FuncExpr *) node)->args, 1), s);
 	if (counts &&
 		((IsA(node, Var) && ((Var *) node)->varattno == TableOidAttributeNumber) ||
+		 is_privilege(node) ||
 		 (is_object_name(node) && (is_made_of_number(node) ||
 								   (parent != NULL && !passes_name_on(parent, exprType(node)))))))
 	{
@@ -589,7 +622,7 @@ find_local(Node *node, LocalSearch *s)
 	}
 	s->parent = node;
 	found = (counts && check_functions_in_node(node, reads_local_state, s)) ||
-			expression_tree_walker(node, find_local, s);
+			find_in_defaults(node, s) || expression_tree_walker(node, find_local, s);
 	s->parent = parent;
 	return found;
 }

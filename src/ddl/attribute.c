@@ -1,12 +1,15 @@
 /*
  * attribute.c
- *	  ALTER TYPE ... ADD or DROP ATTRIBUTE, and ALTER DOMAIN, of a type that consensus tables use.
+ *	  ALTER TYPE and ALTER DOMAIN of a type that consensus tables use.
  *
  * ALTER TYPE changes every stored value of the type, and PostgreSQL checks nothing again.  Other nodes do, when they
  * apply a change of the row or load a snapshot, and would stop at a row that has become invalid.  So an index that
  * uses such a value as a whole is rebuilt, and any other rule about the rows that does so makes the statement fail.
  * Selecting a field is safe, and so is a partition key or a range if attributes are only added: these are null in all
  * values, which therefore keep their order.  They do grow, so they may no longer fit into an index.
+ *
+ * Renaming an attribute or an enum label changes only the text of a value.  An expression that is immutable for PostgreSQL
+ * can use that text nevertheless, as xmlelement() and hstore() do.  The same rules then apply to it.
  *
  * Nor is a new constraint of a domain checked for the expressions that convert to the domain.  In an index, such an
  * expression could then fail on other nodes alone, because the origin does not evaluate it for a HOT update.  So that
@@ -18,6 +21,8 @@
 
 #include "access/htup_details.h"
 #include "access/table.h"
+#include "access/transam.h"
+#include "catalog/pg_attrdef.h"
 #include "catalog/pg_class.h"
 #include "catalog/pg_constraint.h"
 #include "catalog/pg_type.h"
@@ -35,9 +40,11 @@
 #include "deparse/table.h"
 #include "tables/cascade.h"
 #include "tables/composite.h"
+#include "tables/function_rules.h"
 #include "tables/object_use.h"
 #include "tables/origin_only.h"
 #include "tables/reparse.h"
+#include "tables/setting_use.h"
 #include "tables/stored_tree.h"
 
 typedef struct Change
@@ -238,6 +245,145 @@ paxos_attributes_check_users(Oid type, const AlterTableStmt *stmt)
 								errhint("Drop that object first.")));
 		}
 	}
+}
+
+/* ---- names of attributes and enum labels ---- */
+
+static bool
+is_loaded_code(Oid function, void *context)
+{
+	return function >= FirstNormalObjectId && paxos_function_is_compiled(function);
+}
+
+/* Functions in other languages are left to tables/index_code.c. */
+static bool
+may_use_text(Node *node)
+{
+#if PG_VERSION_NUM >= 160000
+	if (IsA(node, JsonConstructorExpr) || IsA(node, JsonValueExpr))
+		return true;
+#endif
+	return IsA(node, XmlExpr) || check_functions_in_node(node, is_loaded_code, NULL);
+}
+
+static bool
+has_changed_type(Node *node, void *change)
+{
+	if (node == NULL)
+		return false;
+	if (IsA(node, List))
+		return expression_tree_walker(node, has_changed_type, change);
+	if (exprType(node) == RECORDOID || exprType(node) == RECORDARRAYOID)
+		return uses_whole_value(node, change);
+	return is_changed(change, exprType(node));
+}
+
+static bool
+uses_names(Node *node, void *change)
+{
+	if (node == NULL)
+		return false;
+	if (may_use_text(node) &&
+		(has_changed_type(node, change) || expression_tree_walker(node, has_changed_type, change)))
+		return true;
+	return expression_tree_walker(node, uses_names, change);
+}
+
+static bool
+part_uses_names(const Change *change, const ObjectAddress *part)
+{
+	return uses_names((Node *) paxos_stored_trees(part), (Change *) change);
+}
+
+static void
+refuse_rename(const Change *change, const ObjectAddress *part)
+{
+	ereport(ERROR, (errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+					errmsg("cannot alter type %s because %s can use the text of its values",
+						   format_type_be(change->type), getObjectDescription(part, false)),
+					errdetail("A node that joins the cluster would compute other results."),
+					errhint("Drop that object first, and create it again afterwards.")));
+}
+
+/* Adds those that an expression can check. */
+static bool
+add_types(Node *node, List **types)
+{
+	if (node == NULL)
+		return false;
+	if (paxos_may_check_domains(node))
+		*types = list_concat_unique_oid(*types, paxos_types_within(exprType(node)));
+	return expression_tree_walker(node, add_types, types);
+}
+
+/* The list grows on the way. */
+static void
+check_domains_for_names(const Change *change, List *types)
+{
+	ListCell *lc;
+
+	for (int i = 0; i < list_length(types); i++)
+	{
+		ObjectAddress type = {TypeRelationId, list_nth_oid(types, i), 0};
+
+		if (get_typtype(type.objectId) != TYPTYPE_DOMAIN)
+			continue;
+		foreach (lc, paxos_domain_checks(type.objectId))
+		{
+			const PaxosDomainCheck *check = lfirst(lc);
+
+			if (list_member(paxos_domain_origin_only(type.objectId), makeString(check->name)))
+				continue;
+			if (uses_names(check->expr, (Change *) change))
+				refuse_rename(change, &type);
+			(void) add_types(check->expr, &types);
+		}
+	}
+}
+
+/* Does every node evaluate this part of a table, other than an index? */
+static bool
+is_evaluated_everywhere(Relation rel, const ObjectAddress *part)
+{
+	if (paxos_is_generation_expression(part))
+		return !paxos_column_is_origin_only(
+			RelationGetDescr(rel),
+			(AttrNumber) GetAttrDefaultColumnAddress(part->objectId).objectSubId);
+	if (part->classId == ConstraintRelationId)
+		return !paxos_origin_only_named(RelationGetRelid(rel), get_constraint_name(part->objectId));
+	return part->classId == RelationRelationId && part->objectId == RelationGetRelid(rel);
+}
+
+List *
+paxos_names_check_table(Oid relid, Oid type)
+{
+	Change change = {type, false};
+	Relation rel = table_open(relid, AccessShareLock);
+	List *types = paxos_types_within(rel->rd_rel->reltype);
+	List *outdated = NIL;
+	ListCell *lc;
+
+	foreach (lc, paxos_table_parts(relid))
+	{
+		const ObjectAddress *part = lfirst(lc);
+		bool is_index = part->classId == RelationRelationId &&
+						get_rel_relkind(part->objectId) == RELKIND_INDEX &&
+						!paxos_index_is_pending(part->objectId);
+
+		if (!is_index && !is_evaluated_everywhere(rel, part))
+			continue;
+		(void) add_types((Node *) paxos_stored_trees(part), &types);
+		if (!part_uses_names(&change, part))
+			continue;
+		if (!is_index)
+			refuse_rename(&change, part);
+		outdated = lappend_oid(outdated, part->objectId);
+	}
+	check_domains_for_names(&change, types);
+	table_close(rel, NoLock);
+	if (outdated != NIL)
+		paxos_version_require(PAXOS_VERSION_1_2, "changes of names that affect an index");
+	return outdated;
 }
 
 /* ---- domains ---- */

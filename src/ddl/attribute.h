@@ -1,6 +1,6 @@
 /*
  * attribute.h
- *	  ALTER TYPE ... ADD or DROP ATTRIBUTE, and ALTER DOMAIN, of a type that consensus tables use (ddl/attribute.c).
+ *	  ALTER TYPE and ALTER DOMAIN of a type that consensus tables use (ddl/attribute.c).
  */
 #ifndef PAXOS_DDL_ATTRIBUTE_H
 #define PAXOS_DDL_ATTRIBUTE_H
@@ -15,6 +15,9 @@ extern void paxos_attributes_check_users(Oid type, const AlterTableStmt *stmt);
  * the indexes that have to be rebuilt.
  */
 extern List *paxos_attributes_check_table(Oid relid, Oid type, const AlterTableStmt *stmt);
+
+/* The same after an attribute or an enum label has been renamed. */
+extern List *paxos_names_check_table(Oid relid, Oid type);
 
 /* The OIDs of the table's indexes that have to be rebuilt if the domain gets a new constraint. */
 extern List *paxos_domain_outdated_indexes(Oid relid, Oid domain);

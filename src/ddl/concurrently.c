@@ -178,7 +178,7 @@ paxos_concurrently_prepare(const PaxosDdlOp *op, const char *name, MemoryContext
 	Size len;
 	char *bytes;
 
-	paxos_binding_send_casts(&command.u.ddl);
+	paxos_binding_send(&command.u.ddl);
 	bytes = paxos_command_encode(&command, &len);
 	if (!paxos_command_decode(bytes, len, &command))
 		elog(ERROR, "a definition cannot be read again");

@@ -18,6 +18,7 @@
 #include "utils/builtins.h"
 
 #include "apply/extension.h"
+#include "apply/loadable.h"
 #include "apply/object.h"
 #include "base/address_list.h"
 #include "base/settings.h"
@@ -80,6 +81,7 @@ write_alter(PaxosUtility *u, PaxosDdlOp *op)
 	char *schema;
 
 	try_as_typed(u);
+	paxos_loadable_check_extensions();
 	if (!paxos_extension_look_up(op->schema, &version, &schema))
 		paxos_object_is_gone();
 	op->runs_code = true;

@@ -183,7 +183,7 @@ build(const PaxosDdlOp *op, Oid table, uint64 key, MemoryContext context)
 	SetUserIdAndSecContext(paxos_ddl_owner_of(table), 0);
 	LockRelationIdForSession(&table_lock, ShareUpdateExclusiveLock);
 	marks_next_relation = true;
-	paxos_binding_expect_casts(paxos_binding_casts_of(op));
+	paxos_binding_expect(op);
 	index = PaxosDefineIndex(table, stmt).objectId;
 
 	/* Its last transaction, which makes the index valid, is still open. */

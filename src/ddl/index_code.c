@@ -44,6 +44,7 @@
 #include "deparse/object.h"
 #include "tables/index_code.h"
 #include "tables/object.h"
+#include "tables/object_name.h"
 #include "tables/object_use.h"
 #include "tables/readable.h"
 #include "tables/table.h"
@@ -232,7 +233,8 @@ changed_definition(const PaxosDdlOp *op)
 		return NULL;
 	statements = paxos_parse_command_text(op->sql);
 	stmt = statements != NIL ? linitial_node(RawStmt, statements)->stmt : NULL;
-	if (stmt == NULL || IsA(stmt, RenameStmt) || IsA(stmt, AlterObjectSchemaStmt) ||
+	if (stmt == NULL || IsA(stmt, AlterObjectSchemaStmt) ||
+		(IsA(stmt, RenameStmt) && !PaxosRenamesColumn(stmt)) ||
 		(IsA(stmt, AlterEnumStmt) && ((AlterEnumStmt *) stmt)->oldVal == NULL))
 		return NULL;
 	return paxos_object_definition(&object);

@@ -55,7 +55,7 @@
 #include "acceptor/caller.h"
 #include "acceptor/configuration.h"
 #include "apply/binding.h"
-#include "base/command_text.h"
+#include "apply/target_schema.h"
 #include "base/compat.h"
 #include "base/confidential.h"
 #include "base/settings.h"
@@ -615,21 +615,6 @@ paxos_ddl_schema_objection(const char *schema, const char *owner)
 									  GetUserNameFromId(paxos_object_owner(&here), false));
 }
 
-/* The schema into which the statement puts its object, or NULL. */
-static const char *
-target_schema(const PaxosDdlOp *op)
-{
-	Node *stmt;
-
-	if (op->kind == PAXOS_DDL_CREATE_OBJECT)
-		return op->schema;
-	if ((op->kind != PAXOS_DDL_ALTER_OBJECT && op->kind != PAXOS_DDL_EXTENSION) ||
-		op->sql[0] == '\0')
-		return NULL;
-	stmt = linitial_node(RawStmt, paxos_parse_command_text(op->sql))->stmt;
-	return IsA(stmt, AlterObjectSchemaStmt) ? ((AlterObjectSchemaStmt *) stmt)->newschema : NULL;
-}
-
 /* The name by which other nodes know a replicated schema that this transaction may have renamed to 'name'. */
 static const char *
 committed_name(Oid nsp, const char *name)
@@ -729,17 +714,31 @@ paxos_ddl_ask_for_function(const char *function, const char *schema, const char 
 		params, lengthof(params), "Create the function there, too, with the same body and owner.");
 }
 
+/* Other nodes cannot try a statement that needs what this transaction has done.  Its schemas are checked nevertheless. */
 void
 paxos_ddl_ask_to_try(const PaxosDdlOp *op)
 {
+	static const char *const hint =
+		"Roles, privileges, languages, extensions and local objects must exist on every node.  "
+		"Create the missing object on that node, or drop the conflicting one.";
 	PaxosCommand command = {0};
 	const char *params[4];
+	char *objection;
 	Size len;
 	char *bytes;
 	char *hex;
 
-	if (paxos_ddl_needs_own(op) || paxos_needs_uncommitted_role(op->sql, op->owner))
+	if (paxos_needs_uncommitted_role(op->sql, op->owner))
 		return;
+	objection = paxos_target_schemas_query(op);
+	if (paxos_ddl_needs_own(op))
+	{
+		if (objection != NULL)
+			(void) ask_members(
+				psprintf("SELECT %s FROM (SELECT $1::uuid, $2::int, $3::int) AS sender", objection),
+				params, 3, hint);
+		return;
+	}
 	command.kind = PAXOS_COMMAND_DDL;
 	command.u.ddl = *op;
 	bytes = paxos_command_encode(&command, &len);
@@ -751,10 +750,8 @@ paxos_ddl_ask_to_try(const PaxosDdlOp *op)
 	(void) ask_members(
 		psprintf(
 			"SELECT coalesce(%s, paxos.try_statement($1::pg_catalog.uuid, $2::int, $3::int, $4::bytea))",
-			paxos_ddl_schema_objection(target_schema(op), op->owner)),
-		params, lengthof(params),
-		"Roles, privileges, languages, extensions and local objects must exist on every node.  "
-		"Create the missing object on that node, or drop the conflicting one.");
+			objection != NULL ? objection : "NULL"),
+		params, lengthof(params), hint);
 }
 
 static bool

@@ -343,14 +343,20 @@ paxos_object_create(PaxosUtility *u, ObjectType type, Node *name, Oid relation, 
 
 static void check_may_drop(const ObjectAddress *object);
 
+static bool
+renames_within_type(const Node *stmt)
+{
+	return (IsA(stmt, AlterEnumStmt) && ((const AlterEnumStmt *) stmt)->oldVal != NULL) ||
+		   PaxosRenamesColumn(stmt);
+}
+
 /* Does it take the meaning from text that is on its way in write sets? */
 static bool
 changes_values(Node *stmt, const ObjectAddress *object)
 {
 	if (object->classId != TypeRelationId)
 		return false;
-	return (IsA(stmt, AlterEnumStmt) && ((AlterEnumStmt *) stmt)->oldVal != NULL) ||
-		   IsA(stmt, AlterTableStmt) ||
+	return renames_within_type(stmt) || IsA(stmt, AlterTableStmt) ||
 		   (IsA(stmt, AlterDomainStmt) && strchr("COV", ((AlterDomainStmt *) stmt)->subtype));
 }
 
@@ -547,6 +553,8 @@ paxos_object_change(PaxosUtility *u, const ObjectAddress *object)
 				outdated =
 					list_concat(outdated, paxos_attributes_check_table(table, object->objectId,
 																	   (AlterTableStmt *) stmt));
+			else if (renames_within_type(stmt))
+				outdated = list_concat(outdated, paxos_names_check_table(table, object->objectId));
 			else if (IsA(stmt, AlterDomainStmt) && ((AlterDomainStmt *) stmt)->subtype != 'V')
 				outdated =
 					list_concat(outdated, paxos_domain_outdated_indexes(table, object->objectId));

@@ -29,6 +29,7 @@
 #include "deparse/catalog.h"
 #include "deparse/object.h"
 #include "tables/object.h"
+#include "tables/object_name.h"
 #include "tables/object_use.h"
 #include "tables/origin_only.h"
 
@@ -245,10 +246,10 @@ deparse_rename(StringInfo out, RenameStmt *stmt, const char *kind, const char *n
 	if (stmt->renameType == OBJECT_DOMCONSTRAINT)
 		appendStringInfo(out, "ALTER DOMAIN %s RENAME CONSTRAINT %s TO %s", name,
 						 quote_identifier(stmt->subname), quote_identifier(stmt->newname));
-	else if (stmt->renameType == OBJECT_COLUMN)
+	else if (stmt->renameType == OBJECT_COLUMN && strcmp(kind, "TYPE") != 0)
 		appendStringInfo(out, "ALTER %s %s RENAME COLUMN %s TO %s", kind, name,
 						 quote_identifier(stmt->subname), quote_identifier(stmt->newname));
-	else if (stmt->renameType == OBJECT_ATTRIBUTE)
+	else if (PaxosRenamesColumn(stmt))
 		appendStringInfo(out, "ALTER TYPE %s RENAME ATTRIBUTE %s TO %s%s", name,
 						 quote_identifier(stmt->subname), quote_identifier(stmt->newname),
 						 stmt->behavior == DROP_CASCADE ? " CASCADE" : "");

@@ -169,7 +169,7 @@ find_subject(Node *stmt, ObjectAddress *object)
 	{
 		case T_RenameStmt:
 			return find_view(((RenameStmt *) stmt)->relation, object) ||
-				   (((RenameStmt *) stmt)->renameType == OBJECT_ATTRIBUTE &&
+				   (PaxosRenamesColumn(stmt) &&
 					find_composite(((RenameStmt *) stmt)->relation, object));
 		case T_AlterObjectSchemaStmt:
 			return find_view(((AlterObjectSchemaStmt *) stmt)->relation, object);

@@ -52,6 +52,7 @@
 #include "apply/binding.h"
 #include "apply/ddl_locks.h"
 #include "apply/drop_events.h"
+#include "apply/target_schema.h"
 #include "base/compat.h"
 #include "base/error.h"
 #include "base/require.h"
@@ -87,8 +88,8 @@
 #include "tables/table.h"
 #include "writeset/advisory_fence.h"
 #include "writeset/fence.h"
-#include "writeset/propose.h"
 #include "writeset/hold_tables.h"
+#include "writeset/propose.h"
 #include "writeset/table_lock.h"
 
 /* For an answer of the cluster about what this node lacks, when the statement has failed. */
@@ -355,7 +356,8 @@ paxos_ddl_submit(PaxosDdlOp *op)
 	paxos_ddl_ask_collations(op->collations);
 	paxos_sequence_mode_of_new(op);
 	paxos_need_casts(op);
-	paxos_binding_send_casts(op);
+	paxos_binding_send(op);
+	paxos_target_schemas_send(op);
 	if (!paxos_tree_send_schemas(op))
 		return false;
 	if (attempt.running && !paxos_ddl_in_transaction &&

@@ -23,7 +23,9 @@
 #include "utils/memutils.h"
 #include "utils/typcache.h"
 
+#include "base/stand_aside.h"
 #include "command/contrib.h"
+#include "command/portable.h"
 #include "hooks/domain_check.h"
 
 static MemoryContextCallbackFunction release = NULL;
@@ -48,7 +50,9 @@ is_mutable(const DomainConstraintRef *ref)
 	{
 		Node *check = (Node *) lfirst_node(DomainConstraintState, lc)->check_expr;
 
-		if (contain_mutable_functions(check) || depends_on_session(check, NULL))
+		/* A learner still checks the columns that version 1.0 has accepted. */
+		if (contain_mutable_functions(check) || depends_on_session(check, NULL) ||
+			(!paxos_applying && paxos_portable_local_trouble(check) != NULL))
 			return true;
 	}
 	return false;

@@ -37,6 +37,7 @@
 #include "catalog/pg_namespace.h"
 #include "commands/dbcommands.h"
 #include "commands/defrem.h"
+#include "commands/extension.h"
 #include "commands/trigger.h"
 #include "fmgr.h"
 #include "miscadmin.h"
@@ -48,6 +49,7 @@
 #include "utils/lsyscache.h"
 #include "utils/rel.h"
 
+#include "apply/loadable.h"
 #include "base/clusters.h"
 #include "base/compat.h"
 #include "base/hold_off.h"
@@ -368,6 +370,17 @@ route_parts(const PaxosUtility *u, List *parts)
 	}
 }
 
+/* After a local statement.  A snapshot copies a local extension, too. */
+static void
+check_extensions(const Node *parse)
+{
+	if ((IsA(parse, CreateExtensionStmt) || IsA(parse, AlterExtensionStmt) ||
+		 (IsA(parse, AlterObjectSchemaStmt) &&
+		  ((const AlterObjectSchemaStmt *) parse)->objectType == OBJECT_EXTENSION)) &&
+		!creating_extension && paxos_extension_here())
+		paxos_loadable_check_extensions();
+}
+
 /* Send the statement through the log, refuse it, or execute it on this node. */
 static void
 route_statement(PaxosUtility *u)
@@ -396,6 +409,7 @@ route_statement(PaxosUtility *u)
 	}
 	warns = paxos_unreplicated_check(parse);
 	run_remaining(u);
+	check_extensions(parse);
 	if (warns)
 		paxos_unreplicated_warn(parse);
 }
@@ -475,6 +489,7 @@ process_utility(PlannedStmt *pstmt, const char *query_string, bool read_only_tre
 		else if (paxos_extension_here() && paxos_extension_create((CreateExtensionStmt *) parse))
 			return;
 		paxos_utility_next(&u);
+		check_extensions(parse);
 		return;
 	}
 

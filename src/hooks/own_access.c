@@ -31,6 +31,7 @@
 #include "parser/analyze.h"
 #include "parser/parsetree.h"
 #include "rewrite/rewriteHandler.h"
+#include "storage/lmgr.h"
 #include "utils/builtins.h"
 #include "utils/fmgroids.h"
 #include "utils/lsyscache.h"
@@ -77,46 +78,56 @@ refuse(const char *action, Oid relid, const char *hint)
  * ------------------------------------------------------------------
  */
 
-static bool check_locked_query(Node *node, List **views);
+typedef struct LockCheck
+{
+	List *views; /* that have been checked: many ways can lead to one */
+	bool nowait;
+} LockCheck;
 
-/* LOCK TABLE of a view locks all that it reads.  'views' have been checked: many ways can lead to one. */
+static bool check_locked_query(Node *node, LockCheck *check);
+
+/* LOCK TABLE of a view locks all that it reads. */
 static void
-check_locked_relation(Oid relid, List **views)
+check_locked_relation(Oid relid, LockCheck *check)
 {
 	Relation view;
 
 	if (is_internal(relid))
 		refuse("lock", relid, "Use paxos_lock() or pg_advisory_lock() for mutual exclusion.");
-	if (get_rel_relkind(relid) != RELKIND_VIEW || list_member_oid(*views, relid))
+	if (get_rel_relkind(relid) != RELKIND_VIEW || list_member_oid(check->views, relid))
 		return;
-	*views = lappend_oid(*views, relid);
+	check->views = lappend_oid(check->views, relid);
 	check_stack_depth();
+	if (check->nowait && !ConditionalLockRelationOid(relid, AccessShareLock))
+		ereport(ERROR,
+				(errcode(ERRCODE_LOCK_NOT_AVAILABLE),
+				 errmsg("could not obtain lock on relation \"%s\"", paxos_relation_name(relid))));
 	view = try_relation_open(relid, AccessShareLock);
 	if (view == NULL)
 		return;
-	(void) check_locked_query((Node *) get_view_query(view), views);
+	(void) check_locked_query((Node *) get_view_query(view), check);
 	relation_close(view, NoLock);
 }
 
 static bool
-check_locked_query(Node *node, List **views)
+check_locked_query(Node *node, LockCheck *check)
 {
 	if (node == NULL)
 		return false;
 	if (IsA(node, Query))
-		return query_tree_walker((Query *) node, check_locked_query, views,
+		return query_tree_walker((Query *) node, check_locked_query, check,
 								 QTW_EXAMINE_RTES_BEFORE);
 	if (!IsA(node, RangeTblEntry))
-		return expression_tree_walker(node, check_locked_query, views);
+		return expression_tree_walker(node, check_locked_query, check);
 	if (((RangeTblEntry *) node)->rtekind == RTE_RELATION)
-		check_locked_relation(((RangeTblEntry *) node)->relid, views);
+		check_locked_relation(((RangeTblEntry *) node)->relid, check);
 	return false;
 }
 
 void
 paxos_own_check_lock(const LockStmt *stmt)
 {
-	List *views = NIL;
+	LockCheck check = {.nowait = stmt->nowait};
 	ListCell *lc;
 
 	if (stmt->mode <= RowExclusiveLock || superuser())
@@ -126,7 +137,7 @@ paxos_own_check_lock(const LockStmt *stmt)
 		Oid relid = RangeVarGetRelid(lfirst_node(RangeVar, lc), NoLock, true);
 
 		if (OidIsValid(relid))
-			check_locked_relation(relid, &views);
+			check_locked_relation(relid, &check);
 	}
 }
 

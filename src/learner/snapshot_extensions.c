@@ -1,11 +1,13 @@
 /*
  * snapshot_extensions.c
- *	  The extensions of a replicated database, in a snapshot.
+ *	  The extensions of the source, in a snapshot.
  *
  * CREATE EXTENSION reaches the members of the moment, and is not in the log (ddl/extension.c).  A node that loads a
  * snapshot therefore creates the extensions that its source has.  It may lack their files.  That does not keep it
  * from loading the snapshot, unless something in there needs the extension.  Those that it has are
  * updated and moved likewise.  None is dropped, because it may be a local one.
+ *
+ * Any other database only lists its extensions, and marks them as late.
  *
  * No state; all is part of the transaction that loads the snapshot.
  */
@@ -14,16 +16,22 @@
 #include "access/tableam.h"
 #include "access/xact.h"
 #include "catalog/namespace.h"
+#include "catalog/pg_database.h"
 #include "catalog/pg_extension.h"
+#include "commands/dbcommands.h"
 #include "commands/extension.h"
 #include "miscadmin.h"
 #include "parser/parser.h"
+#include "utils/acl.h"
 #include "utils/builtins.h"
 #include "utils/guc.h"
+#include "utils/lsyscache.h"
 #include "utils/resowner.h"
 
 #include "apply/binding.h"
+#include "apply/local_extension.h"
 #include "apply/statement.h"
+#include "base/compat.h"
 #include "base/settings.h"
 #include "deparse/query.h"
 #include "learner/snapshot_extensions.h"
@@ -40,22 +48,45 @@
 	" WHERE extname <> '" PAXOS_EXTENSION "' ORDER BY e.oid"
 
 List *
-paxos_deparse_extensions(void)
+paxos_deparse_extensions(bool to_1_2)
 {
-	List *texts =
-		paxos_database_replicated() ? paxos_ddl_texts(EXTENSIONS, 0, NULL, NULL, NULL) : NIL;
+	bool is_replicated = paxos_database_replicated();
+	List *texts = is_replicated || to_1_2 ? paxos_ddl_texts(EXTENSIONS, 0, NULL, NULL, NULL) : NIL;
 	List *parts = NIL;
 
 	for (int i = 0; i < list_length(texts); i += 3)
 	{
 		PaxosObjectPart *part = palloc0(sizeof(PaxosObjectPart));
 
+		part->late = !is_replicated;
 		part->owner = list_nth(texts, i);
 		part->definition = list_nth(texts, i + 1);
 		part->rest = list_make1(list_nth(texts, i + 2));
 		parts = lappend(parts, part);
 	}
 	return parts;
+}
+
+/* A source of version 1.1 lists none.  Any other has at least PL/pgSQL, which paxos_ext needs. */
+void
+paxos_extensions_expect_parts(const List *parts)
+{
+	StringInfoData digests;
+	ListCell *lc;
+
+	initStringInfo(&digests);
+	foreach (lc, parts)
+	{
+		const PaxosObjectPart *part = lfirst(lc);
+		const CreateExtensionStmt *stmt =
+			(CreateExtensionStmt *) paxos_ddl_parse_one(part->definition, T_CreateExtensionStmt);
+
+		appendStringInfoString(
+			&digests,
+			paxos_extension_digest(stmt->extname, strVal(paxos_option_of(stmt->options, "schema")),
+								   strVal(paxos_option_of(stmt->options, "new_version"))));
+	}
+	paxos_extensions_expect(parts != NIL ? digests.data : NULL);
 }
 
 /* The statements that are missing on this node, which may have the extension in another version or schema. */
@@ -80,12 +111,24 @@ missing_statements(const PaxosObjectPart *part, const CreateExtensionStmt *stmt)
 	return statements;
 }
 
-/* As its owner, so that no role gets an extension that it could not have created here. */
+static void
+allow_creation(const char *role, bool allow)
+{
+	char *sql = psprintf("%s CREATE ON DATABASE %s %s %s", allow ? "GRANT" : "REVOKE",
+						 quote_identifier(get_database_name(MyDatabaseId)), allow ? "TO" : "FROM",
+						 quote_identifier(role));
+
+	paxos_ddl_run_statement(paxos_ddl_parse_one(sql, T_GrantStmt), sql);
+}
+
+/* As its owner, so that no role gets an extension that is not trusted here.  It can have lost CREATE on the database since. */
 static void
 create(const PaxosObjectPart *part, const CreateExtensionStmt *stmt, List *statements)
 {
 	const char *create_schema = linitial(part->rest);
 	int nest_level = NewGUCNestLevel();
+	Oid owner = paxos_ddl_role_here(part->owner);
+	bool lacks_privilege = PaxosDatabaseAclCheck(MyDatabaseId, owner, ACL_CREATE) != ACLCHECK_OK;
 	Oid user;
 	int security;
 	ListCell *lc;
@@ -95,9 +138,10 @@ create(const PaxosObjectPart *part, const CreateExtensionStmt *stmt, List *state
 								create_schema);
 	(void) set_config_option("default_table_access_method", DEFAULT_TABLE_ACCESS_METHOD,
 							 PGC_USERSET, PGC_S_SESSION, GUC_ACTION_SAVE, true, ERROR, false);
+	if (lacks_privilege)
+		allow_creation(part->owner, true);
 	GetUserIdAndSecContext(&user, &security);
-	SetUserIdAndSecContext(paxos_ddl_role_here(part->owner),
-						   security | SECURITY_LOCAL_USERID_CHANGE);
+	SetUserIdAndSecContext(owner, security | SECURITY_LOCAL_USERID_CHANGE);
 	foreach (lc, statements)
 	{
 		Node *parse = linitial_node(RawStmt, raw_parser(lfirst(lc), RAW_PARSE_DEFAULT))->stmt;
@@ -110,6 +154,8 @@ create(const PaxosObjectPart *part, const CreateExtensionStmt *stmt, List *state
 		paxos_ddl_run_statement(parse, lfirst(lc));
 	}
 	SetUserIdAndSecContext(user, security);
+	if (lacks_privilege)
+		allow_creation(part->owner, false);
 	AtEOXact_GUC(true, nest_level);
 }
 
@@ -120,7 +166,7 @@ paxos_extension_load(const PaxosObjectPart *part)
 		(CreateExtensionStmt *) paxos_ddl_parse_one(part->definition, T_CreateExtensionStmt);
 	MemoryContext context = CurrentMemoryContext;
 	ResourceOwner owner = CurrentResourceOwner;
-	List *statements = missing_statements(part, stmt);
+	List *statements = part->late ? NIL : missing_statements(part, stmt);
 
 	if (statements == NIL)
 		return;

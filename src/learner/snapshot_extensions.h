@@ -1,6 +1,6 @@
 /*
  * snapshot_extensions.h
- *	  The extensions of a replicated database, in a snapshot.
+ *	  The extensions of the source, in a snapshot.
  */
 #ifndef PAXOS_LEARNER_SNAPSHOT_EXTENSIONS_H
 #define PAXOS_LEARNER_SNAPSHOT_EXTENSIONS_H
@@ -9,11 +9,11 @@
 
 #include "tables/object.h"
 
-/* They are sent like objects, but have no number. */
-#define PaxosPartIsExtension(part) ((part)->id == 0)
+/* Those of this node, as a list of PaxosObjectPart * without numbers. */
+extern List *paxos_deparse_extensions(bool to_1_2);
 
-/* Those of this node, as a list of PaxosObjectPart *; NIL unless the database is replicated. */
-extern List *paxos_deparse_extensions(void);
+/* In the learner, before the definitions: tells apply/local_extension.c that the source has these. */
+extern void paxos_extensions_expect_parts(const List *parts);
 
 /* In the learner: create it unless it is here.  A failure is a warning. */
 extern void paxos_extension_load(const PaxosObjectPart *part);

@@ -203,7 +203,7 @@ needs_name_of_other(const PaxosObjectPart *part)
 	const char *name;
 	Oid nsp;
 
-	if (part->late || PaxosPartIsExtension(part))
+	if (part->late || part->id == 0)
 		return false;
 	(void) parse_definition(part, &type, &names);
 	if (type != OBJECT_SEQUENCE && type != OBJECT_VIEW && type != OBJECT_TYPE)
@@ -472,6 +472,7 @@ typedef enum Stage
 {
 	STAGE_SCHEMAS,
 	STAGE_EXTENSIONS,
+	STAGE_LOCAL_SCHEMAS,
 	STAGE_EARLY,
 	STAGE_LATE,
 	STAGE_DEFAULT_PRIVILEGES,
@@ -484,8 +485,11 @@ stage_of(const PaxosObjectPart *part)
 	ObjectType type;
 	Node *name;
 
-	if (PaxosPartIsExtension(part))
-		return STAGE_EXTENSIONS;
+	if (part->id == 0)
+		return IsA(linitial_node(RawStmt, raw_parser(part->definition, RAW_PARSE_DEFAULT))->stmt,
+				   CreateSchemaStmt)
+				   ? STAGE_LOCAL_SCHEMAS
+				   : STAGE_EXTENSIONS;
 	(void) parse_definition(part, &type, &name);
 	if (acts_on_ddl(type))
 		return type == OBJECT_DEFACL ? STAGE_DEFAULT_PRIVILEGES : STAGE_EVENT_TRIGGERS;
@@ -653,13 +657,15 @@ load(const PaxosObjectPart *part)
 }
 
 static void
-load_or_refresh(const PaxosObjectPart *part)
+load_or_refresh(const PaxosObjectPart *part, Stage stage)
 {
 	ObjectAddress object;
 	int64 altered;
 
-	if (PaxosPartIsExtension(part))
+	if (stage == STAGE_EXTENSIONS)
 		paxos_extension_load(part);
+	else if (stage == STAGE_LOCAL_SCHEMAS)
+		paxos_local_schema_load(part);
 	else if (!paxos_object_of_id(part->id, &object, &altered))
 		load(part);
 	else if (altered != part->altered)
@@ -693,7 +699,9 @@ load_stages(List *coming, Stage first, Stage last)
 	for (Stage stage = first; stage <= last; stage++)
 	{
 		foreach (lc, stages[stage])
-			load_or_refresh(lfirst(lc));
+			load_or_refresh(lfirst(lc), stage);
+		if (stage == STAGE_EXTENSIONS)
+			paxos_extensions_expect_parts(stages[stage]);
 	}
 	AtEOXact_GUC(true, nest_level);
 }
@@ -707,7 +715,7 @@ paxos_objects_load_schemas(List *coming)
 void
 paxos_objects_load(List *coming, bool late)
 {
-	load_stages(coming, late ? STAGE_LATE : STAGE_EARLY, late ? STAGE_LATE : STAGE_EARLY);
+	load_stages(coming, late ? STAGE_LATE : STAGE_LOCAL_SCHEMAS, late ? STAGE_LATE : STAGE_EARLY);
 }
 
 void

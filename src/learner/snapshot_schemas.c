@@ -13,6 +13,8 @@
  * A snapshot brings the roles as they were at its slot, but owners, privileges and policies are written with the present
  * names.  Only the names of roles are compared, because any role can change its own row, by setting a password.
  *
+ * The owner of a local schema can drop what is in it, so the source names that owner (apply/binding.c).
+ *
  * No state.
  */
 #include "postgres.h"
@@ -24,15 +26,21 @@
 #include "catalog/namespace.h"
 #include "catalog/pg_authid.h"
 #include "catalog/pg_namespace.h"
+#include "catalog/pg_type.h"
 #include "miscadmin.h"
+#include "utils/builtins.h"
 #include "utils/inval.h"
+#include "utils/lsyscache.h"
 #include "utils/snapmgr.h"
 #include "utils/syscache.h"
 
+#include "apply/binding.h"
 #include "apply/placeholder.h"
 #include "apply/role_catalog.h"
+#include "apply/statement.h"
 #include "base/error.h"
 #include "learner/snapshot_schemas.h"
+#include "tables/table.h"
 
 /* Of all schemas for InvalidOid. */
 static PaxosCatalogKey
@@ -128,4 +136,63 @@ paxos_schema_provide(const char *name)
 {
 	paxos_placeholder_schema(name);
 	paxos_schema_hold(name);
+}
+
+static List *
+add_local_schema(List *parts, Oid nsp, char *owner)
+{
+	PaxosObjectPart *part;
+	char *definition;
+	ListCell *lc;
+
+	if (!OidIsValid(nsp) || paxos_object_id(NamespaceRelationId, nsp) != 0)
+		return parts;
+	definition =
+		psprintf("CREATE SCHEMA %s AUTHORIZATION %s", quote_identifier(paxos_schema_name(nsp)),
+				 quote_identifier(GetUserNameFromId(
+					 paxos_object_owner(&(ObjectAddress){NamespaceRelationId, nsp, 0}), false)));
+	foreach (lc, parts)
+	{
+		part = lfirst(lc);
+		if (strcmp(part->definition, definition) == 0 && strcmp(part->owner, owner) == 0)
+			return parts;
+	}
+	part = palloc(sizeof(PaxosObjectPart));
+	*part = (PaxosObjectPart){.late = true, .owner = owner, .definition = definition};
+	return lappend(parts, part);
+}
+
+List *
+paxos_deparse_local_schemas(const List *objects)
+{
+	List *parts = NIL;
+	ListCell *lc;
+
+	foreach (lc, objects)
+	{
+		const PaxosObjectPart *part = lfirst(lc);
+		ObjectAddress object;
+		int64 altered;
+
+		if (!paxos_object_of_id(part->id, &object, &altered))
+			paxos_object_is_gone();
+		parts = add_local_schema(parts, paxos_object_schema(&object), part->owner);
+		if (object.classId == TypeRelationId && type_is_range(object.objectId))
+		{
+			object.objectId = get_range_multirange(object.objectId);
+			parts = add_local_schema(parts, paxos_object_schema(&object), part->owner);
+		}
+	}
+	return parts;
+}
+
+void
+paxos_local_schema_load(const PaxosObjectPart *part)
+{
+	const CreateSchemaStmt *stmt =
+		(CreateSchemaStmt *) paxos_ddl_parse_one(part->definition, T_CreateSchemaStmt);
+
+	paxos_schema_provide(stmt->schemaname);
+	paxos_binding_check_schema(get_namespace_oid(stmt->schemaname, false), part->owner,
+							   stmt->authrole->rolename);
 }

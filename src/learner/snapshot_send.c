@@ -721,7 +721,9 @@ paxos_sql_snapshot_objects(PG_FUNCTION_ARGS)
 		elog(ERROR, "SPI_connect failed");
 	check_objects(again);
 	SPI_finish();
-	objects = list_concat(objects, paxos_deparse_extensions());
+	if (to_1_2)
+		objects = list_concat(objects, paxos_deparse_local_schemas(again));
+	objects = list_concat(objects, paxos_deparse_extensions(to_1_2));
 	paxos_schemas_require_unchanged(kept);
 	foreach (lc, objects)
 	{

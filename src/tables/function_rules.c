@@ -66,6 +66,7 @@
 #include "base/address_list.h"
 #include "base/trial.h"
 #include "base/worker_settings.h"
+#include "command/contrib.h"
 #include "command/expression_rules.h"
 #include "command/portable.h"
 #include "tables/cascade.h"
@@ -806,8 +807,8 @@ has_fixed_input(Oid type)
 	if (OidIsValid(element))
 		type = element;
 	getTypeInputInfo(type, &input, &parameter);
-	return func_volatile(input) == PROVOLATILE_IMMUTABLE || type == INTERVALOID ||
-		   type_is_enum(type);
+	return (func_volatile(input) == PROVOLATILE_IMMUTABLE && !paxos_contrib_input_varies(type)) ||
+		   type == INTERVALOID || type_is_enum(type);
 }
 
 /* That of bytea and float8, for two, is declared immutable and depends on settings. */

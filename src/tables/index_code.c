@@ -66,6 +66,7 @@
 #include "base/compat.h"
 #include "base/trial.h"
 #include "base/version.h"
+#include "command/portable.h"
 #include "tables/cascade.h"
 #include "tables/composite.h"
 #include "tables/extension.h"
@@ -920,6 +921,19 @@ check_privileges(const PaxosCodeUser *user)
 	}
 }
 
+/* A new default argument can add one. */
+static void
+check_constant_parts(const PaxosCodeUser *user)
+{
+	const char *why = paxos_portable_constant_trouble((Node *) expressions_of(&user->address));
+
+	if (why != NULL)
+		ereport(ERROR, (errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+						errmsg("a constant part of %s may give different values on other nodes",
+							   paxos_code_describe(user)),
+						errdetail_internal("%s", why)));
+}
+
 static void
 simplify_expressions(void *address)
 {
@@ -963,6 +977,7 @@ paxos_code_check(const PaxosCodeUser *user)
 	if (user->address.classId == AttrDefaultRelationId)
 	{
 		check_subdictionaries(user);
+		check_constant_parts(user);
 		(void) simplify(user);
 		return;
 	}
@@ -984,6 +999,7 @@ paxos_code_check(const PaxosCodeUser *user)
 	check_subdictionaries(user);
 	inlined = check_functions(user);
 	check_polymorphic_arguments(user);
+	check_constant_parts(user);
 	simplified = simplify(user);
 
 	/* A node that joins could not create the index. */

@@ -74,7 +74,7 @@ typedef struct PaxosUse
 
 typedef struct PaxosObjectPart
 {
-	int64 id;
+	int64 id; /* 0 for an extension or a local schema */
 	int64 altered;
 	bool late; /* behind the tables */
 	char *owner;

@@ -11,6 +11,11 @@
 #include "catalog/objectaddress.h"
 #include "nodes/parsenodes.h"
 
+/* PostgreSQL accepts both spellings for tables, views and composite types alike. */
+#define PaxosRenamesColumn(stmt)                                                             \
+	(IsA(stmt, RenameStmt) && (((const RenameStmt *) (stmt))->renameType == OBJECT_COLUMN || \
+							   ((const RenameStmt *) (stmt))->renameType == OBJECT_ATTRIBUTE))
+
 /* False: the statement creates nothing of a kind that can be replicated. */
 extern bool paxos_object_made_by(Node *stmt, ObjectType *type, Node **name);
 

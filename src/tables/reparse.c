@@ -40,6 +40,7 @@
 #include "parser/parse_oper.h"
 #include "utils/array.h"
 #include "utils/builtins.h"
+#include "utils/catcache.h"
 #include "utils/fmgroids.h"
 #include "utils/lsyscache.h"
 #include "utils/regproc.h"
@@ -49,6 +50,7 @@
 
 #include "base/pending_index.h"
 #include "base/trial.h"
+#include "command/contrib.h"
 #include "command/expression_rules.h"
 #include "command/portable.h"
 #include "tables/cascade.h"
@@ -90,16 +92,38 @@ paxos_is_generation_expression(const ObjectAddress *part)
 
 /* ---- functions, operators and casts ---- */
 
+/* An extension can have been installed in pg_catalog. */
+static bool
+has_overload_in_catalog(Oid class_id, Oid object)
+{
+	bool is_function = class_id == ProcedureRelationId;
+	CatCList *rows = SearchSysCacheList1(
+		is_function ? PROCNAMEARGSNSP : OPERNAMENSP,
+		CStringGetDatum(is_function ? get_func_name(object) : get_opname(object)));
+	bool found = false;
+
+	for (int i = 0; i < rows->n_members && !found; i++)
+	{
+		const FormData_pg_proc *function = (Form_pg_proc) GETSTRUCT(&rows->members[i]->tuple);
+		const FormData_pg_operator *op = (Form_pg_operator) GETSTRUCT(&rows->members[i]->tuple);
+
+		found = (is_function ? function->oid : op->oid) >= FirstNormalObjectId &&
+				(is_function ? function->pronamespace : op->oprnamespace) == PG_CATALOG_NAMESPACE;
+	}
+	ReleaseSysCacheList(rows);
+	return found;
+}
+
 /* What only concerns built-in objects cannot change. */
 static bool
-all_built_in(Oid object, int n, const Oid *types)
+all_built_in(Oid class_id, Oid object, int n, const Oid *types)
 {
 	for (int i = 0; i < n; i++)
 	{
 		if (types[i] >= FirstNormalObjectId)
 			return false;
 	}
-	return object < FirstNormalObjectId;
+	return object < FirstNormalObjectId && !has_overload_in_catalog(class_id, object);
 }
 
 static List *
@@ -145,7 +169,7 @@ call_problem(Oid function, int n, Oid *types, List *names, bool variadic, bool w
 	bool returns_set;
 	int n_variadic;
 
-	if (all_built_in(function, n, types))
+	if (all_built_in(ProcedureRelationId, function, n, types))
 		return NULL;
 	if (n == 1 && names == NIL && with_defaults && function >= FirstNormalObjectId &&
 		could_be_cast(function, types[0]))
@@ -190,7 +214,7 @@ operator_problem(Oid opno, const List *args, bool on_elements)
 
 	if (on_elements)
 		types[1] = get_base_element_type(types[1]);
-	if (all_built_in(opno, lengthof(types), types))
+	if (all_built_in(OperatorRelationId, opno, lengthof(types), types))
 		return NULL;
 	name = qualified(OperatorRelationId, opno, get_opname(opno));
 	tuple = OidIsValid(types[0]) ? oper(NULL, name, types[0], types[1], true, -1)
@@ -943,6 +967,19 @@ depends_on_type(Oid aggregate, Oid transition, Oid type)
 	return depends;
 }
 
+static bool
+has_varying_input(Oid type)
+{
+	ListCell *lc;
+
+	foreach (lc, paxos_types_within(type))
+	{
+		if (paxos_contrib_input_varies(lfirst_oid(lc)))
+			return true;
+	}
+	return false;
+}
+
 /* The initial state is stored as text. */
 static char *
 state_problem(HeapTuple row, Oid transition, Oid type, AttrNumber column, bool is_new)
@@ -963,7 +1000,7 @@ state_problem(HeapTuple row, Oid transition, Oid type, AttrNumber column, bool i
 	if (!isnull && get_typtype(type) != TYPTYPE_PSEUDO)
 	{
 		relid = get_typ_typrelid(element_or_self(getBaseType(type)));
-		if (is_new && (can_contain_names(type) ||
+		if (is_new && (can_contain_names(type) || has_varying_input(type) ||
 					   (OidIsValid(relid) && get_rel_relkind(relid) != RELKIND_COMPOSITE_TYPE)))
 			return psprintf("Nothing keeps an initial state of type %s valid.",
 							format_type_be(type));

@@ -105,14 +105,19 @@ may_act_for(int64 owner)
 	return OidIsValid(role) && has_privs_of_role(GetUserId(), role);
 }
 
+/* The name is a value of the table.  At a slot it is not known who will see the error, so it is no part of the message. */
 static void
 refuse_not_owner(const char *name, bool at_slot)
 {
-	ereport(ERROR, (errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
-					errmsg("must be owner of subscription \"%s\"", name),
-					errhint("A subscription belongs to the role that inserted it into "
-							"paxos.subscription."),
-					at_slot ? paxos_err_decided() : 0));
+	bool may_read = at_slot || paxos_role_reads_table(
+								   paxos_table_relid(PAXOS_SUBSCRIPTION_TABLE_ID), GetUserId());
+
+	ereport(ERROR,
+			(errcode(ERRCODE_INSUFFICIENT_PRIVILEGE), errmsg("must be owner of subscription"),
+			 may_read ? errdetail("Its name is \"%s\".", name) : 0,
+			 errhint("A subscription belongs to the role that inserted it into "
+					 "paxos.subscription."),
+			 at_slot ? paxos_err_decided() : 0));
 }
 
 /* ------------------------------------------------------------------

@@ -6,7 +6,7 @@ CREATE FUNCTION paxos.subscription_owner(name text) RETURNS text
 GRANT EXECUTE ON FUNCTION paxos.subscription_owner(text) TO PUBLIC;
 COMMENT ON FUNCTION paxos.subscription_owner(text) IS 'behind the view paxos.subscriptions';
 
--- Without the barrier, the planner would show statistics of the names to any operator of the caller.
+-- The barrier keeps the caller's operators away from the rows.
 CREATE OR REPLACE VIEW paxos.subscriptions WITH (security_barrier) AS
     SELECT s.name, s.position, CASE WHEN paxos.own_position(s.position) IS NOT NULL THEN greatest(clock_timestamp() - (
                SELECT min(unread.log_time) FROM paxos.recorded r, LATERAL (

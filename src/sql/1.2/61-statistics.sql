@@ -12,6 +12,9 @@ ALTER TABLE paxos.set_part ALTER COLUMN command SET STATISTICS 0;
 ALTER TABLE paxos.verification ALTER COLUMN digest SET STATISTICS 0, ALTER COLUMN error SET STATISTICS 0;
 ALTER TABLE paxos.window ALTER COLUMN keys SET STATISTICS 0;
 
+-- Every role may plan a query on the view paxos.subscriptions, and the estimates would show these.
+ALTER TABLE paxos.subscription ALTER COLUMN name SET STATISTICS 0, ALTER COLUMN position SET STATISTICS 0;
+
 DELETE FROM pg_catalog.pg_statistic s
 USING pg_catalog.pg_attribute a JOIN pg_catalog.pg_class c ON c.oid = a.attrelid
 WHERE s.starelid = a.attrelid AND s.staattnum = a.attnum AND a.attstattarget = 0

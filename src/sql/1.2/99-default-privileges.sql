@@ -4,7 +4,8 @@
 --    A default such as "EXECUTE on the functions of schema public for the application" would so let
 --    the application add members.  Such grants are revoked from whatever a script has closed to PUBLIC, except
 --    from the replicated tables, which are there to be granted.  Grants made after an object was
---    created are not in pg_init_privs, and stay.  This part must be the last of its script.
+--    created are not in pg_init_privs, and stay.  A default for PUBLIC would let every role write through a
+--    view, or put a trigger on it.  This part must be the last of its script.
 
 DO $$
 DECLARE
@@ -21,7 +22,7 @@ BEGIN
             FROM pg_class WHERE oid NOT IN (SELECT relid::oid FROM paxos.tables)
         )
         SELECT DISTINCT o.kind, (pg_identify_object(o.tableoid, o.oid, 0)).identity, a.privilege_type,
-               a.grantee::regrole::text AS grantee
+               CASE a.grantee WHEN 0 THEN 'PUBLIC' ELSE a.grantee::regrole::text END AS grantee
         FROM object o
         JOIN pg_depend m ON (m.classid, m.objid, m.deptype) = (o.tableoid, o.oid, 'e')
         JOIN pg_extension e ON e.oid = m.refobjid AND e.extname = 'paxos_ext'
@@ -31,8 +32,10 @@ BEGIN
         LATERAL (SELECT grantee, privilege_type FROM aclexplode(d.defaclacl)
                  INTERSECT SELECT grantee, privilege_type FROM aclexplode(i.initprivs)
                  INTERSECT SELECT grantee, privilege_type FROM aclexplode(o.acl)) a
-        WHERE a.grantee NOT IN (0, o.owner, 'paxos_peer'::regrole::oid)
-          AND NOT EXISTS (SELECT FROM aclexplode(i.initprivs) p WHERE (p.grantee, p.privilege_type) = (0, a.privilege_type))
+        WHERE a.grantee NOT IN (o.owner, 'paxos_peer'::regrole::oid)
+          AND NOT (EXISTS (SELECT FROM aclexplode(i.initprivs) p WHERE (p.grantee, p.privilege_type) = (0, a.privilege_type))
+                   AND (a.privilege_type IN ('SELECT', 'EXECUTE')
+                        OR a.privilege_type IN ('INSERT', 'UPDATE', 'DELETE') AND o.oid = 'paxos.kv_versions'::regclass))
     LOOP
         EXECUTE format('REVOKE %s ON %s %s FROM %s CASCADE', g.privilege_type, g.kind, g.identity, g.grantee);
         IF g.grantee <> ALL (roles) THEN

@@ -22,10 +22,15 @@ $n1->fails($_, '0A000', qr/not immutable|depends on the session/, $_, %guest)
   'CREATE TABLE k (v text) PARTITION BY LIST ((v::isbn))';
 
 $n1->sql($_, %guest)
-  for 'CREATE DOMAIN lax AS int CHECK (isn_weak(VALUE > 0))', 'CREATE DOMAIN quoted AS text CHECK (quote_ident(VALUE) <> VALUE)', 'CREATE TYPE named AS (name quoted)',
-  'CREATE TABLE w (h hstore)', 'CREATE INDEX ON w (((NULL::named #= h).name))';
+  for 'CREATE DOMAIN lax AS int CHECK (isn_weak(VALUE > 0))', 'CREATE DOMAIN quoted AS text CHECK (quote_ident(VALUE) <> VALUE)', 'CREATE TYPE named AS (name quoted)';
 $n1->fails(q{CREATE VIEW v AS SELECT '{1}'::lax[]}, '42501', qr/while applying a replicated change/, 'a constant of a domain that calls one', %guest);
-$n1->fails(q{SET quote_all_identifiers = on; INSERT INTO w VALUES ('name=>a')}, '0A000', qr/depends on a setting/, 'a field whose domain depends on a setting', %guest);
+$n1->fails("CREATE INDEX ON t (($_))", '0A000', qr/not immutable|depends on the session/, "a field of a domain in $_", %guest)
+  for '(NULL::named #= h).name', 'populate_record(ROW((NULL::named).name), h) IS NULL';
+
+$n1->sql(q{CREATE FUNCTION literal(v int) RETURNS bool IMMUTABLE LANGUAGE sql AS $$SELECT v > 0 AND public.is_valid('9780393040029'::public.ean13)$$}, %guest);
+$n1->fails('CREATE INDEX ON t (literal(id))', '0A000', qr/converts text to type/, 'a literal in a body that is a string', %guest);
+$n1->fails(q{BEGIN; CREATE FUNCTION step(s ean13, v int) RETURNS ean13 RETURN s; CREATE AGGREGATE a(int) (SFUNC = step, STYPE = ean13, INITCOND = '9780393040029')},
+	'0A000', qr/initial state/, 'the initial state of an aggregate', %guest);
 
 $n1->sql($_, %guest)
   for 'ALTER TABLE t ADD CHECK (v::ean13 IS NOT NULL), ADD day date GENERATED ALWAYS AS ((NULL::dated #= h).day) STORED',

@@ -1,0 +1,19 @@
+/*
+ * target_schema.h
+ *	  Replicated DDL that puts an object into a local schema (apply/target_schema.c).
+ */
+#ifndef PAXOS_APPLY_TARGET_SCHEMA_H
+#define PAXOS_APPLY_TARGET_SCHEMA_H
+
+#include "command/command.h"
+
+/* On the origin: adds to the command what other nodes need for their check. */
+extern void paxos_target_schemas_send(PaxosDdlOp *op);
+
+/* On the origin: that check as an SQL expression for another node, which returns an objection or null.  NULL if there is nothing to check. */
+extern char *paxos_target_schemas_query(const PaxosDdlOp *op);
+
+/* In the learner, after the command has been executed: raises an error of this node. */
+extern void paxos_target_schemas_check(const PaxosDdlOp *op);
+
+#endif /* PAXOS_APPLY_TARGET_SCHEMA_H */

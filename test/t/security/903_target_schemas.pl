@@ -1,0 +1,58 @@
+# A role cannot put an object into a local schema of another node that is closed to it (src/apply/target_schema.c).
+use strict;
+use warnings;
+use PaxosCluster;
+use Test::More;
+
+my $c = PaxosCluster->new(nodes => 3, conf => "paxos.ddl = all\n");
+my ($n1, $n2, $n3) = $c->nodes;
+my %guest = (user => 'guest');
+my $LOCAL = 'SET paxos.ddl = tables';
+$_->sql("$LOCAL; CREATE ROLE guest LOGIN; CREATE ROLE victim; CREATE SCHEMA mine AUTHORIZATION guest") for $c->nodes;
+$_->sql("$LOCAL; CREATE SCHEMA admin AUTHORIZATION guest; CREATE SCHEMA victim AUTHORIZATION guest") for $n1, $n2;
+$n3->sql("$LOCAL; CREATE SCHEMA admin; CREATE SCHEMA AUTHORIZATION victim; GRANT ALL ON SCHEMA victim TO guest");
+$n1->sql('CREATE FUNCTION mine.f() RETURNS int RETURN 1; CREATE VIEW mine.v AS SELECT 1', %guest);
+
+for my $case ([ 'admin', qr/permission denied for schema admin/ ], [ 'victim', qr/belongs to role "victim"/ ])
+{
+	my ($schema, $objection) = @{$case};
+	$n1->fails($_, '55000', $objection, $_, %guest)
+	  for "BEGIN; CREATE DOMAIN mine.d AS text; CREATE FUNCTION $schema.upper(v varchar) RETURNS text RETURN v::mine.d",
+	  "ALTER FUNCTION mine.f SET SCHEMA $schema", "ALTER VIEW mine.v SET SCHEMA $schema",
+	  "BEGIN; CREATE VIEW mine.w AS SELECT 1; ALTER VIEW mine.w SET SCHEMA $schema",
+	  "CREATE TYPE mine.r AS RANGE (subtype = int, multirange_type_name = $schema.m)";
+}
+$n3->sql("$LOCAL; GRANT CREATE ON SCHEMA admin TO guest");
+$n1->sql('CREATE FUNCTION admin.f(v varchar) RETURNS text RETURN v', %guest);
+$n3->sql_after_barrier("$LOCAL; REVOKE CREATE ON SCHEMA admin FROM guest");
+$n1->fails($_, '55000', qr/permission denied for schema admin/, $_, %guest)
+  for 'ALTER FUNCTION admin.f RENAME TO upper', q{CREATE OR REPLACE FUNCTION admin.f(v varchar DEFAULT '') RETURNS text RETURN v};
+
+# Node 3 is not asked.  It waits until it is repaired.
+sub missed
+{
+	my ($sql, $objection, $name, $repair) = @_;
+	my $applied = $n3->sql_after_barrier('SELECT applied FROM paxos.status');
+	$n3->stop;
+	$c->await_leader;
+	$n1->sql($sql, %guest);
+	if ($name =~ /snapshot/)
+	{
+		$n1->sql(q{SELECT paxos_kv_put('k' || i, '1') FROM generate_series(1, 100) i});
+		$c->cut_logs($applied + 5, $n1, $n2);
+	}
+	my $offset = $n3->log_size;
+	$n3->start;
+	ok(PaxosCluster::poll($name, sub { $n3->log_since($offset) =~ $objection }), "a node that was down objects to $name");
+	$n3->sql("$LOCAL; $repair");
+	is($n3->sql_after_barrier('SELECT 1'), 1, '... until it is repaired');
+	return;
+}
+missed('ALTER FUNCTION mine.f SET SCHEMA admin', qr/has no CREATE privilege on schema "admin"/, 'a missing privilege', 'GRANT CREATE ON SCHEMA admin TO guest');
+missed('CREATE TABLE victim.t (id int PRIMARY KEY) USING paxos', qr/schema victim of this node belongs to role "victim"/, 'the schema of a table',
+	'ALTER SCHEMA victim OWNER TO guest');
+$n1->sql('DROP TABLE victim.t', %guest);
+$n3->sql_after_barrier("$LOCAL; ALTER SCHEMA victim OWNER TO victim");
+missed('CREATE FUNCTION victim.f() RETURNS int RETURN 1', qr/schema victim of this node belongs to role "victim"/, 'a snapshot', 'ALTER SCHEMA victim OWNER TO guest');
+is($n3->sql('SELECT victim.f() + admin.f()'), 2, 'it has the objects then');
+done_testing();

@@ -1,0 +1,64 @@
+# A trusted extension that an ordinary role installs does not change what replicated definitions mean (src/apply/local_extension.c).
+use strict;
+use warnings;
+use PaxosCluster;
+use Test::More;
+
+my $c = PaxosCluster->new(nodes => 3);
+my ($n1, $n2, $n3) = $c->nodes;
+my %guest = (user => 'guest');
+my $LOCAL = 'SET paxos.ddl = tables';
+$n1->sql($_) for 'SELECT paxos_replicate_database()', 'CREATE ROLE guest LOGIN', 'GRANT CREATE ON DATABASE postgres TO guest';
+$n1->sql($_)
+  for 'CREATE TABLE t (id int PRIMARY KEY, v int[], w int[], s smallint[], x text)', q{INSERT INTO t VALUES (1, '{1,NULL}', '{1,NULL}', '{1}', 'x')},
+  q{CREATE FUNCTION digest(v anyelement, salt text) RETURNS bytea IMMUTABLE LANGUAGE sql AS 'SELECT ''mine''::bytea'};
+
+my $INTARRAY = 'intarray SCHEMA pg_catalog';
+for my $case (
+	[ $INTARRAY, q{ALTER TABLE t ADD g bool GENERATED ALWAYS AS (v @> '{1}'::int[]) STORED}, 'ALTER TABLE t DROP g' ],
+	[ $INTARRAY, q{ALTER TABLE t ALTER w TYPE bool USING w @> '{1}'::int[]}, 'ALTER TABLE t DROP w' ],
+	[ $INTARRAY, q{ALTER TABLE t ADD CONSTRAINT k CHECK (s @> '{1}'::smallint[])}, 'ALTER TABLE t DROP CONSTRAINT k' ],
+	[ 'pgcrypto', q{CREATE POLICY p ON t USING (digest(x, 'md5') <> 'mine')}, 'DROP POLICY p ON t' ])
+{
+	my ($extension, $sql, $undo) = @{$case};
+	my ($name) = split ' ', $extension;
+	$n3->sql_after_barrier('SELECT 1');
+	$n3->sql("$LOCAL; CREATE EXTENSION $extension", %guest);
+	my $offset = $n3->log_size;
+	$n1->sql($sql);
+	ok(PaxosCluster::poll($sql, sub { $n3->log_since($offset) =~ /extension "$name" of this node overloads/ }), "a node with $name objects to $sql");
+	$n3->sql("$LOCAL; DROP EXTENSION $name", %guest);
+	$c->same_everywhere('TABLE t', '... until that is dropped');
+	$n1->sql($undo);
+}
+
+$n3->sql_after_barrier('SELECT 1');
+$n3->sql("$LOCAL; CREATE EXTENSION $INTARRAY", %guest);
+$n1->sql('CREATE VIEW harmless AS SELECT id + 1 AS n FROM t');
+is($n3->sql_after_barrier('TABLE harmless'), 2, 'other DDL is applied');
+my $applied = $n3->sql('SELECT applied FROM paxos.status');
+$n3->stop;
+$c->await_leader;
+$n1->sql(q{CREATE VIEW tagged AS SELECT id FROM t WHERE v @> '{1}'::int[]});
+$n1->sql(q{SELECT paxos_kv_put('k' || i, '1') FROM generate_series(1, 100) i});
+$c->cut_logs($applied + 5, $n1, $n2);
+my $offset = $n3->log_size;
+$n3->start;
+ok(PaxosCluster::poll('the snapshot', sub { $n3->log_since($offset) =~ /extension "intarray" of this node overloads/ }), 'it objects to a snapshot');
+$n3->sql("$LOCAL; DROP EXTENSION intarray");
+is($n3->sql_after_barrier('TABLE tagged'), 1, '... until the extension is dropped');
+
+$n1->sql($_)
+  for q{CREATE VIEW hashed AS SELECT digest(x, 'md5') FROM t}, q{CREATE FUNCTION strict_word_similarity(a text, b text, c int DEFAULT 1) RETURNS int RETURN 1},
+  q{CREATE VIEW similar_words AS SELECT strict_word_similarity(x, x) FROM t};
+$n1->sql($_, %guest) for q{CREATE EXTENSION pg_trgm VERSION '1.3'}, 'CREATE SCHEMA aside', 'CREATE EXTENSION pgcrypto SCHEMA aside';
+$n1->fails($_, '0A000', qr/extension \w+ would invalidate/, $_, %guest)
+  for map { ($_, "$LOCAL; $_") } "CREATE EXTENSION $INTARRAY", 'ALTER EXTENSION pg_trgm UPDATE';
+$n1->fails('ALTER EXTENSION pgcrypto SET SCHEMA public', '0A000', qr/extension pgcrypto would invalidate/, 'SET SCHEMA by a superuser');
+
+$n1->sql('CREATE EXTENSION hstore; CREATE TABLE aside.h (h hstore)', %guest);
+$n1->sql('REVOKE CREATE ON DATABASE postgres FROM guest');
+my $n4 = $c->add_newcomer('n4', cut => 0);
+is( $n4->sql_after_barrier(q{SELECT extowner::regrole, has_database_privilege(extowner, 'postgres', 'CREATE'), to_regclass('aside.h') FROM pg_extension WHERE extname = 'hstore'}),
+	'guest|f|aside.h', 'a node joins after the owner of an extension has lost CREATE');
+done_testing();
