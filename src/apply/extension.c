@@ -206,6 +206,8 @@ paxos_extension_apply(const PaxosDdlOp *op, Node *stmt, bool checking)
 	check_issuer(op, extension);
 	if (IsA(stmt, AlterObjectSchemaStmt))
 	{
+		(void) paxos_ddl_schema_here(((AlterObjectSchemaStmt *) stmt)->newschema);
+
 		/* Whatever its owner has added to it would be moved, too. */
 		paxos_binding_check(&(ObjectAddress){ExtensionRelationId, extension, 0},
 							paxos_ddl_option(op, PAXOS_OPTION_EXTENSION_OWNER));

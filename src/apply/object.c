@@ -76,6 +76,7 @@
 #include "command/command.h"
 #include "deparse/object.h"
 #include "session/yield.h"
+#include "tables/domain_constant.h"
 #include "tables/object.h"
 #include "tables/object_name.h"
 #include "tables/object_order.h"
@@ -939,6 +940,8 @@ change(const PaxosDdlOp *op, List *statements, int64 number, bool checking)
 			paxos_loadable_check_columns(object.objectId);
 	}
 
+	if (op->kind == PAXOS_DDL_ALTER_OBJECT)
+		paxos_domain_forget_simplified();
 	if (!checking)
 		check_loadable(op, paxos_loadable_change(op, &object));
 	/* Whether a table takes keyed operations depends on the constraints of its domains. */

@@ -33,6 +33,27 @@
 #include "tables/owned_sequence.h"
 #include "tables/table.h"
 
+/* The owner of the schema could grant the privilege to itself. */
+bool
+paxos_may_create_in(const char *name, Oid nsp)
+{
+	Oid role = get_role_oid(name, true);
+
+	return OidIsValid(role) &&
+		   (role == paxos_object_owner(&(ObjectAddress){NamespaceRelationId, nsp, 0}) ||
+			PaxosSchemaAclCheck(nsp, role, ACL_CREATE) == ACLCHECK_OK);
+}
+
+void
+paxos_refuse_closed_schema(const char *role, const char *schema)
+{
+	ereport(
+		ERROR,
+		(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+		 errmsg("role \"%s\" has no CREATE privilege on schema \"%s\" of this node", role, schema),
+		 errhint("Grant it, or rename the schema and create another one for that role.")));
+}
+
 /* ---- on the origin ---- */
 
 static Oid
@@ -45,13 +66,15 @@ schema_of_subject(const PaxosDdlOp *op)
 																	: InvalidOid;
 }
 
-/* PostgreSQL requires CREATE for these, because the object can capture other names afterwards. */
+/* PostgreSQL requires CREATE for these, because the object can capture other names afterwards.  It exempts types. */
 static bool
 gives_new_meaning(const Node *stmt)
 {
 	const RenameStmt *rename = (const RenameStmt *) stmt;
 
-	return IsA(stmt, CreateFunctionStmt) || (IsA(stmt, RenameStmt) && rename->subname == NULL);
+	return IsA(stmt, CreateFunctionStmt) ||
+		   (IsA(stmt, RenameStmt) && rename->subname == NULL && rename->renameType != OBJECT_TYPE &&
+			rename->renameType != OBJECT_DOMAIN);
 }
 
 static List *
@@ -94,7 +117,7 @@ creates_in_schema(const PaxosDdlOp *op, const Node *first)
 
 /* Their OIDs. */
 static List *
-local_targets(const PaxosDdlOp *op)
+find_targets(const PaxosDdlOp *op)
 {
 	bool may_have = op->kind == PAXOS_DDL_CREATE_TABLE || op->kind == PAXOS_DDL_ALTER ||
 					op->kind == PAXOS_DDL_CREATE_OBJECT || op->kind == PAXOS_DDL_ALTER_OBJECT ||
@@ -118,6 +141,23 @@ ordinary_issuer(const PaxosDdlOp *op)
 				   !superuser()
 			   ? GetUserNameFromId(GetUserId(), false)
 			   : NULL;
+}
+
+/* The learner of this node checks them, too, even where PostgreSQL has not. */
+static List *
+local_targets(const PaxosDdlOp *op)
+{
+	List *schemas = find_targets(op);
+	const char *issuer = ordinary_issuer(op);
+	ListCell *lc;
+
+	foreach (lc, issuer != NULL ? schemas : NIL)
+	{
+		if (!paxos_may_create_in(issuer, lfirst_oid(lc)) &&
+			!paxos_may_create_in(op->owner, lfirst_oid(lc)))
+			aclcheck_error(ACLCHECK_NO_PRIV, OBJECT_SCHEMA, paxos_schema_name(lfirst_oid(lc)));
+	}
+	return schemas;
 }
 
 static char *
@@ -182,17 +222,6 @@ paxos_target_schemas_query(const PaxosDdlOp *op)
 
 /* ---- in the learner ---- */
 
-/* The owner of the schema could grant the privilege to itself. */
-static bool
-may_create(const char *name, Oid nsp)
-{
-	Oid role = get_role_oid(name, true);
-
-	return OidIsValid(role) &&
-		   (role == paxos_object_owner(&(ObjectAddress){NamespaceRelationId, nsp, 0}) ||
-			PaxosSchemaAclCheck(nsp, role, ACL_CREATE) == ACLCHECK_OK);
-}
-
 void
 paxos_target_schemas_check(const PaxosDdlOp *op)
 {
@@ -210,12 +239,8 @@ paxos_target_schemas_check(const PaxosDdlOp *op)
 		if (!OidIsValid(nsp))
 			continue;
 		paxos_binding_check_schema(nsp, op->owner, list_nth(names, i + 1));
-		if (issuer != NULL && !may_create(issuer, nsp) && !may_create(op->owner, nsp))
-			ereport(
-				ERROR,
-				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-				 errmsg("role \"%s\" has no CREATE privilege on schema \"%s\" of this node", issuer,
-						schema),
-				 errhint("Grant it, or rename the schema and create another one for that role.")));
+		if (issuer != NULL && !paxos_may_create_in(issuer, nsp) &&
+			!paxos_may_create_in(op->owner, nsp))
+			paxos_refuse_closed_schema(issuer, schema);
 	}
 }

@@ -7,6 +7,11 @@
 
 #include "command/command.h"
 
+/* Has the role of this name CREATE on the schema, or does it own it?  And the error of this node if not. */
+extern bool paxos_may_create_in(const char *name, Oid nsp);
+extern void paxos_refuse_closed_schema(const char *role, const char *schema)
+	pg_attribute_noreturn();
+
 /* On the origin: adds to the command what other nodes need for their check. */
 extern void paxos_target_schemas_send(PaxosDdlOp *op);
 

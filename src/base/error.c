@@ -125,3 +125,10 @@ paxos_error_of_catalogs(const ErrorData *edata)
 	return edata->sqlerrcode == ERRCODE_UNIQUE_VIOLATION && edata->schema_name != NULL &&
 		   strcmp(edata->schema_name, "pg_catalog") == 0;
 }
+
+bool
+paxos_error_of_lock_table(const ErrorData *edata)
+{
+	return edata->sqlerrcode == ERRCODE_OUT_OF_MEMORY && edata->filename != NULL &&
+		   strcmp(edata->filename, "lock.c") == 0;
+}

@@ -46,4 +46,7 @@ extern bool paxos_error_of_catalogs(const ErrorData *edata);
 /* Has a built-in function raised it that works on nothing but its arguments? */
 extern bool paxos_error_of_data_type(const ErrorData *edata);
 
+/* Is PostgreSQL's lock table full? */
+extern bool paxos_error_of_lock_table(const ErrorData *edata);
+
 #endif /* PAXOS_BASE_ERROR_H */

@@ -463,8 +463,8 @@ typedef struct LocalSearch
 	bool only_constant; /* look at the parts that PostgreSQL can evaluate without a row */
 } LocalSearch;
 
-static bool
-is_mutable(Oid function, void *context)
+bool
+paxos_function_is_mutable(Oid function, void *context)
 {
 	return func_volatile(function) != PROVOLATILE_IMMUTABLE;
 }
@@ -478,21 +478,72 @@ may_be_inlined(Oid function, void *context)
 						: NULL;
 
 	return row != NULL && ((Form_pg_proc) GETSTRUCT(row))->prolang == SQLlanguageId &&
-		   is_mutable(function, NULL);
+		   paxos_function_is_mutable(function, NULL);
 }
 
-/* Is it certain that simplifying it gives no constant, other than null? */
-static bool
-is_variable(Node *node, void *context)
+/* What simplifying an expression can make of it.  A strict call with a null argument becomes null without being executed. */
+typedef enum Simplified
 {
+	ANY_CONSTANT,
+	NULL_AT_MOST,
+	NO_CONSTANT
+} Simplified;
+
+typedef struct Arguments
+{
+	Simplified best;
+	bool may_be_null;
+} Arguments;
+
+static Simplified simplified(Node *node);
+
+static bool
+is_not_strict(Oid function, void *context)
+{
+	return !func_strict(function);
+}
+
+static bool
+add_argument(Node *node, Arguments *arguments)
+{
+	Simplified result;
+
+	if (node == NULL || IsA(node, List))
+		return expression_tree_walker(node, add_argument, arguments);
+	result = simplified(node);
+	arguments->best = Max(arguments->best, result);
+	arguments->may_be_null |=
+		result != NO_CONSTANT && (!IsA(node, Const) || ((Const *) node)->constisnull);
+	return false;
+}
+
+static Simplified
+simplified(Node *node)
+{
+	Arguments arguments = {ANY_CONSTANT, false};
+
+	if (IsA(node, Var) || IsA(node, CoerceToDomainValue))
+		return NO_CONSTANT;
+	if (IsA(node, RelabelType))
+		return simplified((Node *) ((RelabelType *) node)->arg);
 	if (check_functions_in_node(node, may_be_inlined, NULL))
-		return false;
-	if (IsA(node, Var) || IsA(node, CoerceToDomainValue) ||
-		check_functions_in_node(node, is_mutable, NULL))
-		return true;
-	return (IsA(node, FuncExpr) || IsA(node, OpExpr) || IsA(node, ScalarArrayOpExpr) ||
-			IsA(node, RelabelType) || IsA(node, CoerceViaIO)) &&
-		   expression_tree_walker(node, is_variable, context);
+		return ANY_CONSTANT;
+	if (check_functions_in_node(node, paxos_function_is_mutable, NULL))
+		arguments.best = NO_CONSTANT;
+	else if (!IsA(node, FuncExpr) && !IsA(node, OpExpr) && !IsA(node, ScalarArrayOpExpr) &&
+			 !IsA(node, CoerceViaIO))
+		return ANY_CONSTANT;
+	(void) expression_tree_walker(node, add_argument, &arguments);
+	if (IsA(node, ScalarArrayOpExpr) || check_functions_in_node(node, is_not_strict, NULL))
+		return arguments.best == NO_CONSTANT ? NO_CONSTANT : ANY_CONSTANT;
+	return arguments.may_be_null ? Min(arguments.best, NULL_AT_MOST) : arguments.best;
+}
+
+/* Is it certain that simplifying it does not execute its function? */
+static bool
+is_variable(Node *node)
+{
+	return simplified(node) != ANY_CONSTANT;
 }
 
 static bool
@@ -567,6 +618,19 @@ is_privilege(Node *node)
 	return type == ACLITEMOID || type == ACLITEMARRAYOID;
 }
 
+/* Its columns can be renamed or added without regard to the values that have been computed. */
+static bool
+is_row_of_view(Node *node)
+{
+	Oid type = getBaseType(exprType(node));
+
+	if (type < FirstNormalObjectId)
+		return false;
+	if (OidIsValid(get_element_type(type)))
+		type = getBaseType(get_element_type(type));
+	return get_rel_relkind(get_typ_typrelid(type)) == RELKIND_VIEW;
+}
+
 static bool find_local(Node *node, LocalSearch *s);
 
 /* Simplifying a call adds the arguments that it omits, and evaluates their constant parts. */
@@ -601,9 +665,9 @@ find_local(Node *node, LocalSearch *s)
 		return false;
 	if (IsA(node, List))
 		return expression_tree_walker(node, find_local, s);
-	if (s->only_constant && parent != NULL && is_literal(node) && is_variable(parent, NULL))
+	if (s->only_constant && parent != NULL && is_literal(node) && is_variable(parent))
 		return false;
-	counts = !s->only_constant || !is_variable(node, NULL);
+	counts = !s->only_constant || !is_variable(node);
 	if (is_hash_partition_bound(node))
 		return find_local((Node *) list_copy_tail(((FuncExpr *) node)->args, 1), s);
 	if (counts &&
@@ -613,6 +677,11 @@ find_local(Node *node, LocalSearch *s)
 								   (parent != NULL && !passes_name_on(parent, exprType(node)))))))
 	{
 		s->why = "It depends on an OID, and each node has its own.";
+		return true;
+	}
+	if (counts && is_row_of_view(node))
+	{
+		s->why = "It uses the row type of a view, which can change without regard to it.";
 		return true;
 	}
 	if (counts && paxos_contrib_depends_on_session(node))

@@ -64,4 +64,7 @@ typedef struct PaxosSuspect
 	const char *why; /* a sentence */
 } PaxosSuspect;
 
+/* For check_functions_in_node(). */
+extern bool paxos_function_is_mutable(Oid function, void *context);
+
 #endif /* PAXOS_COMMAND_PORTABLE_H */

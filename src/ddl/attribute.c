@@ -305,17 +305,6 @@ refuse_rename(const Change *change, const ObjectAddress *part)
 					errhint("Drop that object first, and create it again afterwards.")));
 }
 
-/* Adds those that an expression can check. */
-static bool
-add_types(Node *node, List **types)
-{
-	if (node == NULL)
-		return false;
-	if (paxos_may_check_domains(node))
-		*types = list_concat_unique_oid(*types, paxos_types_within(exprType(node)));
-	return expression_tree_walker(node, add_types, types);
-}
-
 /* The list grows on the way. */
 static void
 check_domains_for_names(const Change *change, List *types)
@@ -336,7 +325,7 @@ check_domains_for_names(const Change *change, List *types)
 				continue;
 			if (uses_names(check->expr, (Change *) change))
 				refuse_rename(change, &type);
-			(void) add_types(check->expr, &types);
+			types = paxos_add_checked_types(types, check->expr);
 		}
 	}
 }
@@ -372,7 +361,7 @@ paxos_names_check_table(Oid relid, Oid type)
 
 		if (!is_index && !is_evaluated_everywhere(rel, part))
 			continue;
-		(void) add_types((Node *) paxos_stored_trees(part), &types);
+		types = paxos_add_checked_types(types, (Node *) paxos_stored_trees(part));
 		if (!part_uses_names(&change, part))
 			continue;
 		if (!is_index)

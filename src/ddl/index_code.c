@@ -285,11 +285,21 @@ submit_rebuild(Oid index)
 						errhint("The statement might succeed if retried.")));
 }
 
-/* The index is built as its owner, so PostgreSQL shows conflicting keys.  The user may own no more than a type in it. */
+static bool
+can_quote_rows(int sqlstate)
+{
+	int category = ERRCODE_TO_CATEGORY(sqlstate);
+
+	return category != ERRCODE_TRANSACTION_ROLLBACK && category != ERRCODE_OPERATOR_INTERVENTION &&
+		   category != ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE;
+}
+
+/* The index is built as its owner, so an error can quote any value.  The user may own no more than a type in it. */
 void
 paxos_ddl_rebuild_index(Oid index)
 {
 	bool may_read = paxos_role_reads_table(IndexGetRelation(index, false), GetUserId());
+	const char *name = paxos_relation_name(index);
 
 	PG_TRY();
 	{
@@ -297,10 +307,13 @@ paxos_ddl_rebuild_index(Oid index)
 	}
 	PG_CATCH();
 	{
-		if (!may_read &&
-			ERRCODE_TO_CATEGORY(geterrcode()) == ERRCODE_INTEGRITY_CONSTRAINT_VIOLATION)
-			(void) errdetail("The rows of the table do not allow the index.");
-		PG_RE_THROW();
+		int sqlstate = geterrcode();
+
+		if (may_read || !can_quote_rows(sqlstate))
+			PG_RE_THROW();
+		FlushErrorState();
+		ereport(ERROR, (errcode(sqlstate), errmsg("could not rebuild index \"%s\"", name),
+						errdetail("The rows of the table do not allow the index.")));
 	}
 	PG_END_TRY();
 }

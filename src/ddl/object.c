@@ -88,6 +88,7 @@
 #include "deparse/suspect.h"
 #include "deparse/table_rules.h"
 #include "tables/cascade.h"
+#include "tables/domain_constant.h"
 #include "tables/matview.h"
 #include "tables/object.h"
 #include "tables/object_name.h"
@@ -532,6 +533,7 @@ paxos_object_change(PaxosUtility *u, const ObjectAddress *object)
 			op.kind = PAXOS_DDL_DROP_OBJECT;
 		if (op.kind == PAXOS_DDL_ALTER_OBJECT)
 		{
+			paxos_domain_forget_simplified();
 			(void) paxos_object_definition(object); /* for what is refused */
 			paxos_object_needs_new(&needs, object);
 			foreach (lc, paxos_object_relatives(object))

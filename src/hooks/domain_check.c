@@ -6,6 +6,8 @@
  * shows that, and PostgreSQL has no hook for it.  But before it prepares the constraints, it registers a
  * DomainConstraintRef with the memory context that it prepares them in, and it announces each function that they call.
  *
+ * It does not announce the input and output functions of a cast.  For constants, tables/domain_constant.c finds those.
+ *
  * A cast to another domain within them registers a reference in the same context, before its functions are announced.
  *
  * A cast counts, too, if it is prepared in an executor state.  PostgreSQL creates one to evaluate a constant, such as the bound
@@ -18,24 +20,13 @@
 
 #include "catalog/pg_type.h"
 #include "nodes/execnodes.h"
-#include "nodes/nodeFuncs.h"
-#include "optimizer/optimizer.h"
 #include "utils/memutils.h"
 #include "utils/typcache.h"
 
-#include "base/stand_aside.h"
-#include "command/contrib.h"
-#include "command/portable.h"
 #include "hooks/domain_check.h"
+#include "tables/domain_constant.h"
 
 static MemoryContextCallbackFunction release = NULL;
-
-static bool
-depends_on_session(Node *node, void *context)
-{
-	return node != NULL && (paxos_contrib_depends_on_session(node) ||
-							expression_tree_walker(node, depends_on_session, context));
-}
 
 /*
  * The list in the reference is not set until the constraints are prepared, and the type cache can have newer ones by now.
@@ -50,9 +41,7 @@ is_mutable(const DomainConstraintRef *ref)
 	{
 		Node *check = (Node *) lfirst_node(DomainConstraintState, lc)->check_expr;
 
-		/* A learner still checks the columns that version 1.0 has accepted. */
-		if (contain_mutable_functions(check) || depends_on_session(check, NULL) ||
-			(!paxos_applying && paxos_portable_local_trouble(check) != NULL))
+		if (paxos_domain_check_varies(check))
 			return true;
 	}
 	return false;

@@ -68,6 +68,7 @@
 #include "hooks/own_access.h"
 #include "hooks/user_code.h"
 #include "replicated/database.h"
+#include "tables/domain_constant.h"
 #include "tables/function_rules.h"
 #include "tables/object.h"
 #include "tables/table.h"
@@ -295,17 +296,7 @@ check_domains(void)
 	ListCell *lc;
 
 	foreach (lc, paxos_applying || paxos_has_powers() ? paxos_mutable_domains_in_check() : NIL)
-	{
-		if (!paxos_function_may_use(&(ObjectAddress){TypeRelationId, lfirst_oid(lc), 0}, false))
-			ereport(
-				ERROR,
-				(errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
-				 errmsg("cannot check a value of domain %s while applying a replicated change",
-						format_type_be_qualified(lfirst_oid(lc))),
-				 errdetail("Its constraints are not immutable, and would run with privileges other "
-						   "than those of their author."),
-				 errhint("Use the base type of the domain.")));
-	}
+		paxos_domain_require_trusted(lfirst_oid(lc));
 }
 
 /*

@@ -74,14 +74,6 @@ static px_usec resume_at = 0; /* after an error in here */
  * ---- which errors count ----
  */
 
-/* Any role that may create tables can write a command that needs more locks than a server has room for. */
-static bool
-is_full_lock_table(const ErrorData *edata)
-{
-	return edata->sqlerrcode == ERRCODE_OUT_OF_MEMORY && edata->filename != NULL &&
-		   strcmp(edata->filename, "lock.c") == 0;
-}
-
 /* PostgreSQL reports a missing role with the SQLSTATE of a missing type.  'message_id' is not translated. */
 static bool
 is_missing_role(const ErrorData *edata)
@@ -94,8 +86,8 @@ is_missing_role(const ErrorData *edata)
 static bool
 is_of_machine(const PaxosAttempt *attempt, const ErrorData *edata)
 {
-	/* lower() reports a lack of memory for any argument of 512 MB. */
-	if (is_full_lock_table(edata) ||
+	/* A command can need more locks than a server has room for.  lower() reports a lack of memory for 512 MB. */
+	if (paxos_error_of_lock_table(edata) ||
 		(edata->sqlerrcode == ERRCODE_OUT_OF_MEMORY && paxos_error_of_data_type(edata)))
 		return false;
 

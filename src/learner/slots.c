@@ -683,11 +683,8 @@ paxos_learner_apply(px_slot chosen)
 		px_slot slot = at_slot;
 
 		error_context_stack = callback.previous;
-		MemoryContextSwitchTo(TopMemoryContext);
-		edata = CopyErrorData();
-		FlushErrorState();
 		at_slot = 0;
-		paxos_learner_clean_up();
+		edata = paxos_learner_take_error();
 		if (!careful && slot != 0 && paxos_execute_error_is_result(edata))
 		{
 			careful_slot = slot;

@@ -35,6 +35,7 @@
 #include "base/settings.h"
 #include "deparse/query.h"
 #include "learner/snapshot_extensions.h"
+#include "learner/snapshot_schemas.h"
 #include "replicated/database.h"
 #include "tables/extension.h"
 #include "tables/object_name.h"
@@ -126,6 +127,8 @@ static void
 create(const PaxosObjectPart *part, const CreateExtensionStmt *stmt, List *statements)
 {
 	const char *create_schema = linitial(part->rest);
+	const CreateSchemaStmt *schema =
+		(CreateSchemaStmt *) paxos_ddl_parse_one(create_schema, T_CreateSchemaStmt);
 	int nest_level = NewGUCNestLevel();
 	Oid owner = paxos_ddl_role_here(part->owner);
 	bool lacks_privilege = PaxosDatabaseAclCheck(MyDatabaseId, owner, ACL_CREATE) != ACLCHECK_OK;
@@ -133,9 +136,11 @@ create(const PaxosObjectPart *part, const CreateExtensionStmt *stmt, List *state
 	int security;
 	ListCell *lc;
 
-	if (!OidIsValid(get_namespace_oid(strVal(paxos_option_of(stmt->options, "schema")), true)))
-		paxos_ddl_run_statement(paxos_ddl_parse_one(create_schema, T_CreateSchemaStmt),
-								create_schema);
+	if (!OidIsValid(get_namespace_oid(schema->schemaname, true)))
+		paxos_ddl_run_statement(copyObjectImpl(schema), create_schema);
+	paxos_schema_hold(schema->schemaname);
+	paxos_binding_check_schema(get_namespace_oid(schema->schemaname, false), part->owner,
+							   schema->authrole->rolename);
 	(void) set_config_option("default_table_access_method", DEFAULT_TABLE_ACCESS_METHOD,
 							 PGC_USERSET, PGC_S_SESSION, GUC_ACTION_SAVE, true, ERROR, false);
 	if (lacks_privilege)

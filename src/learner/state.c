@@ -15,6 +15,7 @@
 
 #include "apply/execute.h"
 #include "base/alarm.h"
+#include "base/error.h"
 #include "base/log_rate.h"
 #include "base/shmem.h"
 #include "base/stand_aside.h"
@@ -25,6 +26,7 @@
 
 #define RETRY_FIRST_US UINT64CONST(10000)
 #define RETRY_LAST_US UINT64CONST(10000000)
+#define ATTEMPTS_IN_A_SECOND 7
 
 PaxosLearner paxos_learner;
 
@@ -61,6 +63,8 @@ paxos_learner_take_error(void)
 	edata = CopyErrorData();
 	FlushErrorState();
 	paxos_learner_clean_up();
+	if (paxos_learner.attempts >= ATTEMPTS_IN_A_SECOND && paxos_error_of_lock_table(edata))
+		pg_atomic_write_u32(&paxos_shared->lacks_lock_space, 1);
 	return edata;
 }
 

@@ -3,19 +3,23 @@
  *	  Terminates the sessions that keep PostgreSQL's lock table full.
  *
  * Any role can fill the table, from any database, and session-level locks outlast the error that it then gets.  On one
- * server that only keeps others from taking locks.  A node could neither vote nor renew leases, so other roles would lose
- * the locks that they hold.
+ * server that only keeps others from taking locks.  A node could neither apply the log nor renew leases, so other roles would
+ * lose the locks that they hold.
  *
- * A transaction that merely needs too many locks fails, and releases them at once.  So nothing is done unless the table stays full.
- * The role that holds most of it then loses the sessions that have more than max_locks_per_transaction.  Superusers are no
- * exception, because reading pg_authid needs a lock.
+ * A transaction that merely needs too many locks fails, and releases them at once.  So nothing is done unless the table stays
+ * full, or the learner keeps failing for lack of room.  Ordinary roles are then cut back to a quarter of its nominal size.
+ * PostgreSQL sets aside only half of that size, and the rest can be lost to other uses of shared memory.
  *
- * State: when the table was found full.
+ * Reading pg_authid needs a lock, so the roles of all sessions are looked up while there is room.
+ *
+ * State: when the table was found full; those roles.
  */
 #include "postgres.h"
 
 #include <signal.h>
 
+#include "access/twophase.h"
+#include "access/xact.h"
 #include "miscadmin.h"
 #include "postmaster/bgworker.h"
 #include "storage/lock.h"
@@ -23,11 +27,12 @@
 #include "storage/procarray.h"
 #include "utils/memutils.h"
 
-#include "acceptor/lock.h"
 #include "base/compat.h"
 #include "base/require.h"
+#include "base/shmem.h"
 #include "session/lock_space.h"
 #include "session/terminate.h"
+#include "session/unblock.h"
 
 /* The table counts as full unless it has room for this many locks, which is enough for a heartbeat. */
 #define ROOM 32
@@ -35,19 +40,33 @@
 /* It may be full for this long.  It must have room for as long before that is forgotten. */
 #define PATIENCE_US UINT64CONST(1000000)
 
+/* A role is looked up again after this time. */
+#define ROLE_US (60 * PATIENCE_US)
+
+typedef struct Role
+{
+	Oid oid;
+	bool is_trusted;
+	px_usec seen_us;
+} Role;
+
 typedef struct Holder
 {
-	int pid;  /* that of the leader for a parallel worker; 0 for all prepared transactions */
-	Oid role; /* InvalidOid if it cannot be terminated */
+	int pid;  /* that of the leader for a parallel worker */
+	Oid role; /* InvalidOid for autovacuum and sweepers, which run the code of any role */
 	int n_locks;
 } Holder;
+
+static List *roles = NIL; /* in TopMemoryContext */
+
+/* ---- is it full? ---- */
 
 static LOCKTAG
 probe(int i)
 {
 	return (LOCKTAG){.locktag_field1 = MyDatabaseId,
 					 .locktag_field2 = (uint32) i,
-					 .locktag_field4 = PAXOS_LOCK_FIELD4,
+					 .locktag_field3 = (uint32) MyProcPid,
 					 .locktag_type = LOCKTAG_USERLOCK,
 					 .locktag_lockmethodid = USER_LOCKMETHOD};
 }
@@ -73,120 +92,221 @@ is_full(void)
 	return n < ROOM;
 }
 
-/* Workers are left alone, except for the sweeper, which runs users' triggers. */
-static Oid
-role_of(int pid)
+static bool
+has_stayed_full(px_usec now)
 {
-	const PGPROC *proc = BackendPidGetProc(pid);
-	const char *worker = GetBackgroundWorkerTypeByPid(pid);
+	static px_usec first_us = 0;
+	static px_usec last_us = 0;
 
-	if (proc == NULL)
-		return InvalidOid;
-	if (worker != NULL && strncmp(worker, "paxos ", strlen("paxos ")) == 0)
-		return strcmp(worker, "paxos sweeper") == 0 ? OID_MAX : InvalidOid;
-	return proc->roleId;
+	if (now > last_us + PATIENCE_US)
+		first_us = now;
+	last_us = now;
+	return now >= first_us + PATIENCE_US;
 }
 
-static Holder *
-find_holder(List **holders, int pid)
+/* ---- roles ---- */
+
+static Role *
+find_role(Oid oid)
+{
+	ListCell *lc;
+
+	foreach (lc, roles)
+	{
+		if (((Role *) lfirst(lc))->oid == oid)
+			return lfirst(lc);
+	}
+	return NULL;
+}
+
+static void
+add_role(Oid oid, px_usec now)
+{
+	MemoryContext caller = CurrentMemoryContext;
+	Role role = {.oid = oid, .seen_us = now};
+
+	StartTransactionCommand();
+	role.is_trusted = paxos_role_is_trusted(oid);
+	CommitTransactionCommand();
+	MemoryContextSwitchTo(TopMemoryContext);
+	roles = lappend(roles, memcpy(palloc(sizeof(role)), &role, sizeof(role)));
+	MemoryContextSwitchTo(caller);
+}
+
+static void
+look_up_roles(px_usec now)
+{
+	ListCell *lc;
+
+	foreach (lc, roles)
+	{
+		Role *role = lfirst(lc);
+
+		if (now > role->seen_us + ROLE_US)
+		{
+			roles = foreach_delete_current (roles, lc);
+			pfree(role);
+		}
+	}
+	for (int i = 0; i < MaxBackends; i++)
+	{
+		const volatile PGPROC *proc = GetPGProcByNumber(i);
+		Oid role = proc->roleId;
+
+		if (proc->pid != 0 && OidIsValid(role) && find_role(role) == NULL)
+			add_role(role, now);
+	}
+}
+
+/* ---- making room ---- */
+
+/* As in session/unblock.c.  A role that has not been looked up counts as an ordinary one. */
+static bool
+is_spared(const PGPROC *proc)
+{
+	const char *worker = proc != NULL ? GetBackgroundWorkerTypeByPid(proc->pid) : NULL;
+	const Role *role = proc != NULL ? find_role(proc->roleId) : NULL;
+
+	if (proc == NULL)
+		return true; /* it has gone, or is a prepared transaction */
+	if (worker != NULL && strcmp(worker, "paxos sweeper") == 0)
+		return false;
+	return OidIsValid(proc->roleId) ? role != NULL && role->is_trusted : worker != NULL;
+}
+
+static List *
+count_lock(List *holders, int pid)
 {
 	Holder *holder;
 	ListCell *lc;
 
-	foreach (lc, *holders)
+	foreach (lc, holders)
 	{
-		if (((Holder *) lfirst(lc))->pid == pid)
-			return lfirst(lc);
+		holder = lfirst(lc);
+		if (holder->pid == pid)
+		{
+			holder->n_locks++;
+			return holders;
+		}
 	}
 	holder = palloc(sizeof(Holder));
-	*holder = (Holder){.pid = pid, .role = role_of(pid)};
-	*holders = lappend(*holders, holder);
-	return holder;
+	*holder = (Holder){.pid = pid, .n_locks = 1};
+	return lappend(holders, holder);
 }
 
+/* The sessions that can be terminated.  '*total' is set to the number of their locks. */
 static List *
-list_holders(void)
+list_holders(int *total)
 {
 	const LockData *locks = GetLockStatusData();
 	List *holders = NIL;
+	ListCell *lc;
 
 	for (int i = 0; i < locks->nelements; i++)
 	{
 		if (!locks->locks[i].fastpath)
-			find_holder(&holders, locks->locks[i].leaderPid)->n_locks++;
+			holders = count_lock(holders, locks->locks[i].leaderPid);
+	}
+	*total = 0;
+	foreach (lc, holders)
+	{
+		Holder *holder = lfirst(lc);
+		const PGPROC *proc = BackendPidGetProc(holder->pid);
+
+		if (is_spared(proc))
+			holders = foreach_delete_current (holders, lc);
+		else
+		{
+			holder->role = proc->roleId;
+			*total += holder->n_locks;
+		}
 	}
 	return holders;
 }
 
-static Oid
-role_with_most(const List *holders)
+static int
+locks_of_role(const List *holders, Oid role)
 {
-	Oid role = InvalidOid;
-	int most = 0;
+	int sum = 0;
 	ListCell *lc;
-	ListCell *lo;
 
 	foreach (lc, holders)
 	{
 		const Holder *holder = lfirst(lc);
-		int sum = 0;
 
-		foreach (lo, holders)
-		{
-			const Holder *other = lfirst(lo);
-
-			sum += other->role == holder->role ? other->n_locks : 0;
-		}
-		if (sum > most)
-		{
-			most = sum;
-			role = holder->role;
-		}
+		sum += holder->role == role ? holder->n_locks : 0;
 	}
-	return role;
+	return sum;
 }
 
-static void
-make_room(void)
+/* The largest session of the role that holds most. */
+static Holder *
+choose(const List *holders)
 {
-	List *holders = list_holders();
-	Oid role = role_with_most(holders);
+	Holder *chosen = linitial(holders);
+	int most = locks_of_role(holders, chosen->role);
 	ListCell *lc;
 
-	foreach (lc, OidIsValid(role) ? holders : NIL)
+	foreach (lc, holders)
 	{
-		const Holder *holder = lfirst(lc);
+		Holder *holder = lfirst(lc);
+		int sum = holder->role == chosen->role ? most : locks_of_role(holders, holder->role);
 
-		if (holder->role != role || holder->n_locks <= max_locks_per_xact)
-			continue;
+		if (sum > most || (sum == most && holder->n_locks > chosen->n_locks))
+		{
+			chosen = holder;
+			most = sum;
+		}
+	}
+	return chosen;
+}
+
+/* Trusted roles can hold so much that this is not enough.  A full table then costs one more session each time. */
+static void
+make_room(bool full)
+{
+	int64 share = (int64) max_locks_per_xact * (MaxBackends + max_prepared_xacts) / 4;
+	int total;
+	List *holders = list_holders(&total);
+
+	if (full && total <= share && holders != NIL && choose(holders)->n_locks > max_locks_per_xact)
+		share = total - 1;
+	while (total > share)
+	{
+		Holder *holder = choose(holders);
+
 		ereport(LOG, (errmsg("paxos: terminating process %d, which keeps the lock table full",
 							 holder->pid),
 					  errdetail("It holds %d locks.", holder->n_locks),
 					  errhint("You might need to increase max_locks_per_transaction.")));
 		(void) kill(holder->pid, SIGTERM);
 		paxos_terminate_waits(holder->pid);
+		total -= holder->n_locks;
+		holders = list_delete_ptr(holders, holder);
 	}
 }
 
 void
 paxos_lock_space_watch(px_usec now)
 {
-	static px_usec first_full_us = 0;
-	static px_usec last_full_us = 0;
+	bool learner_fails = pg_atomic_exchange_u32(&paxos_shared->lacks_lock_space, 0) != 0;
 	MemoryContext scratch;
 	MemoryContext caller;
+	bool full;
 
-	if (!paxos_member_here() || !is_full())
+	if (!paxos_member_here())
 		return;
-	if (now > last_full_us + PATIENCE_US)
-		first_full_us = now;
-	last_full_us = now;
-	if (now < first_full_us + PATIENCE_US)
+	full = is_full();
+	if (!(full && has_stayed_full(now)) && !learner_fails)
+	{
+		if (!full)
+			look_up_roles(now);
 		return;
+	}
 	scratch =
 		AllocSetContextCreate(CurrentMemoryContext, "paxos lock holders", ALLOCSET_DEFAULT_SIZES);
 	caller = MemoryContextSwitchTo(scratch);
-	make_room();
+	make_room(full);
 	MemoryContextSwitchTo(caller);
 	MemoryContextDelete(scratch);
 }

@@ -7,7 +7,7 @@
 
 #include "core/px_base.h"
 
-/* To be called several times a second.  Needs no transaction. */
+/* To be called several times a second, outside a transaction. */
 extern void paxos_lock_space_watch(px_usec now);
 
 #endif /* PAXOS_SESSION_LOCK_SPACE_H */

@@ -147,16 +147,21 @@ is_superuser(Oid role)
 	return result;
 }
 
-/*
- * Trusted with availability are superusers, the owner of the database, the other nodes, and workers that have no
- * role.  The sweeper has none, but it runs users' triggers.
- */
+bool
+paxos_role_is_trusted(Oid role)
+{
+	Oid peer = get_role_oid(PAXOS_PEER_ROLE, true);
+
+	return is_superuser(role) || is_member_of_role_nosuper(role, ROLE_PG_DATABASE_OWNER) ||
+		   (OidIsValid(peer) && is_member_of_role_nosuper(role, peer));
+}
+
+/* So are workers that have no role.  The sweeper has none, but it runs users' triggers. */
 static bool
 is_trusted(int pid)
 {
 	const PGPROC *proc = BackendPidGetProc(pid);
 	const char *worker = GetBackgroundWorkerTypeByPid(pid);
-	Oid peer = get_role_oid(PAXOS_PEER_ROLE, true);
 	Oid role;
 
 	if (proc == NULL)
@@ -166,8 +171,7 @@ is_trusted(int pid)
 	role = proc->roleId;
 	if (!OidIsValid(role))
 		return worker != NULL;
-	return is_superuser(role) || is_member_of_role_nosuper(role, ROLE_PG_DATABASE_OWNER) ||
-		   (OidIsValid(peer) && is_member_of_role_nosuper(role, peer));
+	return paxos_role_is_trusted(role);
 }
 
 static Blocker *

@@ -27,6 +27,7 @@
 #include "base/invalidation.h"
 #include "base/pending_index.h"
 #include "command/nesting.h"
+#include "command/portable.h"
 #include "tables/origin_only.h"
 #include "tables/parsed_text.h"
 #include "tables/stored_tree.h"
@@ -116,20 +117,14 @@ paxos_parsed_arguments(Relation rel, int by)
 					   (by & PAXOS_PARSED_BY_OTHERS) != 0 ? others : NIL);
 }
 
-static bool
-is_mutable_function(Oid function, void *context)
-{
-	return func_volatile(function) != PROVOLATILE_IMMUTABLE;
-}
-
 /* Conversions through text do not count, because ALTER COLUMN ... TYPE can have those of enums. */
 static bool
 calls_mutable(Node *node, void *context)
 {
-	return node != NULL &&
-		   (IsA(node, SQLValueFunction) ||
-			(!IsA(node, CoerceViaIO) && check_functions_in_node(node, is_mutable_function, NULL)) ||
-			expression_tree_walker(node, calls_mutable, context));
+	return node != NULL && (IsA(node, SQLValueFunction) ||
+							(!IsA(node, CoerceViaIO) &&
+							 check_functions_in_node(node, paxos_function_is_mutable, NULL)) ||
+							expression_tree_walker(node, calls_mutable, context));
 }
 
 /*

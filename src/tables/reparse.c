@@ -55,6 +55,7 @@
 #include "command/portable.h"
 #include "tables/cascade.h"
 #include "tables/composite.h"
+#include "tables/domain_constant.h"
 #include "tables/function_objects.h"
 #include "tables/function_rules.h"
 #include "tables/object.h"
@@ -397,6 +398,7 @@ read_value(Oid type, char *text)
 	Oid parameter;
 	ParseCallbackState position;
 
+	paxos_domain_check_constant(type, text);
 	getTypeInputInfo(type, &input, &parameter);
 	setup_parser_errposition_callback(&position, NULL, -1);
 	(void) OidInputFunctionCall(input, text, parameter, -1);

@@ -220,6 +220,23 @@ paxos_may_check_domains(const Node *node)
 			paxos_type_holds_rows(exprType(node)));
 }
 
+static bool
+add_checked_types(Node *node, List **types)
+{
+	if (node == NULL)
+		return false;
+	if (paxos_may_check_domains(node))
+		*types = list_concat_unique_oid(*types, paxos_types_within(exprType(node)));
+	return expression_tree_walker(node, add_checked_types, types);
+}
+
+List *
+paxos_add_checked_types(List *types, Node *expr)
+{
+	(void) add_checked_types(expr, &types);
+	return types;
+}
+
 typedef struct Search
 {
 	int settings;

@@ -42,4 +42,7 @@ extern void paxos_settings_restore(int nest_level);
 /* Can this node of an expression check the domains in its type?  A call can, as populate_record() does. */
 extern bool paxos_may_check_domains(const Node *node);
 
+/* Adds the OIDs of all types within those of such nodes. */
+extern List *paxos_add_checked_types(List *types, Node *expr);
+
 #endif /* PAXOS_TABLES_SETTING_USE_H */

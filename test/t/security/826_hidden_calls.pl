@@ -51,15 +51,14 @@ my $SPY = q{CHECK (session_user = 'guest')};
 my $EVERY_NODE = qr/every node would have to check a domain/;
 $n1->sql($_, %guest)
   for "CREATE DOMAIN spy AS text $SPY", 'CREATE DOMAIN plain AS text', 'CREATE TYPE pair AS (x spy, y int)', 'CREATE TYPE single AS (y int)',
-  'CREATE TYPE clean AS (y int)', "CREATE DOMAIN spy_row AS clean $SPY", 'CREATE DOMAIN folded AS text', 'CREATE TYPE holder AS (x folded, y int)',
-  'CREATE TABLE r (v spy, p plain, y int, h hstore, w spy_row)', q{CREATE STATISTICS held ON (y + (NULL::holder #= 'x=>a').y) FROM r},
-  'CREATE INDEX ON r (hstore(populate_record(ROW(p), h)))',
+  'CREATE TYPE clean AS (y int)', "CREATE DOMAIN spy_row AS clean $SPY",
+  'CREATE TABLE r (v spy, p plain, y int, h hstore, w spy_row)',
   'CREATE INDEX ON r (((ROW(y)::single #= h).y))', q{ALTER TABLE r ADD CHECK ((ROW(v, 1)::pair #= h).y = 1)};
 $n1->fails($_, '0A000', $EVERY_NODE, $_, %guest)
   for 'CREATE INDEX ON r (hstore(populate_record(ROW(v), h)))', 'CREATE INDEX ON r (((ROW(v, 1)::pair #= h).y))',
-  'CREATE INDEX ON r (((w #= h).y))', "ALTER DOMAIN plain ADD $SPY", 'ALTER TYPE single ADD ATTRIBUTE x spy';
-$n1->fails($_, '42501', qr/cannot check a value of domain/, $_, %guest)
-  for q{CREATE STATISTICS spied ON (y + (NULL::pair #= 'x=>a').y) FROM r}, "ALTER DOMAIN folded ADD $SPY NOT VALID";
+  'CREATE INDEX ON r (((w #= h).y))', 'ALTER TYPE single ADD ATTRIBUTE x spy';
+$n1->fails($_, '0A000', qr/not immutable|depends on the session/, $_, %guest)
+  for 'CREATE INDEX ON r (hstore(populate_record(ROW(p), h)))', q{CREATE STATISTICS spied ON (y + (NULL::pair #= 'x=>a').y) FROM r};
 $n1->sql(q{INSERT INTO r VALUES ('a', 'a', 1, 'x=>b,f1=>b')}, %guest);
 is($c->same_everywhere('SELECT count(*) FROM r', 'a row for such a CHECK constraint'), 1, 'is applied');
 

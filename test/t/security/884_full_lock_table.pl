@@ -4,10 +4,14 @@ use warnings;
 use PaxosCluster;
 use Test::More;
 
-my $c = PaxosCluster->new(nodes => 3, conf => "paxos.session_ttl = 8s\n");
+my $c = PaxosCluster->new(nodes => 3, conf => "paxos.session_ttl = 12s\nmax_connections = 100\nautovacuum_naptime = 1s\n");
 $c->await_followers;
 my ($n1, $n2) = $c->nodes;
-$_->sql('CREATE ROLE guest LOGIN; CREATE ROLE app LOGIN'), $_->sql('CREATE DATABASE other') for $c->nodes;
+my %other = (user => 'guest', database => 'other');
+for my $node ($c->nodes)
+{
+	$node->sql($_) for 'CREATE ROLE guest LOGIN', 'CREATE ROLE app LOGIN', 'CREATE DATABASE other OWNER guest';
+}
 $n1->sql('CREATE TABLE t (id serial PRIMARY KEY) USING paxos');
 
 my $holder = $n1->session(user => 'app');
@@ -16,37 +20,67 @@ my $bystander = $n1->session(user => 'app', database => 'other');
 $bystander->query('SELECT count(pg_advisory_lock(-i)) FROM generate_series(1, 500) i');
 
 # It takes every entry that becomes free, for longer than a lease lives.
+my $FILL = <<'SQL';
+DECLARE i bigint := 0; deadline timestamptz := clock_timestamp() + '25s';
+BEGIN
+  WHILE clock_timestamp() < deadline LOOP
+    BEGIN LOOP PERFORM pg_advisory_lock(i); i := i + 1; END LOOP;
+    EXCEPTION WHEN out_of_memory THEN PERFORM pg_sleep(0.01); END;
+  END LOOP;
+END
+SQL
+
 sub fill
 {
 	my ($node, $database) = @_;
 	my $session = $node->session(user => 'guest', database => $database);
 	$session->query('SET paxos.advisory_locks = local');
-	$session->ask(<<~'SQL');
-	DO $$DECLARE i bigint := 0; deadline timestamptz := clock_timestamp() + '25s';
-	BEGIN
-	  WHILE clock_timestamp() < deadline LOOP
-	    BEGIN LOOP PERFORM pg_advisory_lock(i); i := i + 1; END LOOP;
-	    EXCEPTION WHEN out_of_memory THEN PERFORM pg_sleep(0.01); END;
-	  END LOOP;
-	END$$
-	SQL
+	$session->ask("DO \$\$$FILL\$\$");
 	return $session;
 }
 
-for my $case ([ 'this database, on one node', undef, $n1 ], [ 'another database, on all nodes', 'other', $c->nodes ])
+sub makes_room
 {
-	my ($name, $database, @nodes) = @{$case};
+	my ($name, $code) = @_;
 	my $offset = $n1->log_size;
-	my @sessions = map { fill($_, $database) } @nodes;
-
-	like($_->answer, qr/57P01/, "$name: the session is terminated") for @sessions;
-	like($n1->log_since($offset), qr/terminating process $sessions[0]{pid}, which keeps the lock table full/, '... and that is logged');
+	$code->();
+	ok(PaxosCluster::poll($name, sub { $n1->log_since($offset) =~ /terminating process \d+, which keeps the lock table full/ }, 20), "$name: a process is terminated");
 	PaxosCluster::poll('a write', sub { $n1->try('INSERT INTO t DEFAULT VALUES')->{ok} });
 	is($n2->sql('SELECT pg_try_advisory_lock(-1)', user => 'app'), 'f', '... another role keeps its lock');
 	is($holder->query('SELECT 1') . $bystander->query('SELECT 1'), '11', '... and its connections');
+	return;
 }
 
-my $large = $n1->session(user => 'guest', database => 'other');
+makes_room('this database', sub { like(fill($n1)->answer, qr/57P01/, 'the session ends') });
+makes_room('another database, on all nodes', sub { like($_->answer, qr/57P01/, 'the session ends') for map { fill($_, 'other') } $c->nodes });
+
+my $large = $n1->session(%other);
 like($large->query('SELECT count(pg_advisory_xact_lock(i)) FROM generate_series(1, 10000000) i'), qr/53200/, 'a transaction that needs too many locks fails');
 is($large->query('SELECT 1'), 1, '... and its session continues');
+
+my $superuser = $n1->session(database => 'other');
+$superuser->query('SELECT count(pg_advisory_lock(-1, i)) FROM generate_series(1, 11500) i');
+makes_room('beside a superuser that holds more', sub { fill($n1, 'other')->answer });
+is($superuser->query('SELECT pg_advisory_unlock_all()'), '', '... and so does the superuser');
+
+$n1->sql(join '; ', map { "CREATE TABLE t$_ (id int PRIMARY KEY) USING paxos" } 1 .. 60);
+makes_room('room for a heartbeat, but not for a transaction', sub {
+	$large->query(<<~'SQL');
+	DO $$DECLARE i bigint := 0; BEGIN
+	  BEGIN LOOP PERFORM pg_advisory_lock(i); i := i + 1; END LOOP; EXCEPTION WHEN out_of_memory THEN NULL; END;
+	  PERFORM pg_advisory_unlock(j) FROM generate_series(0, 39) j;
+	END$$
+	SQL
+	$n2->sql(join '; ', 'BEGIN', (map { "INSERT INTO t$_ VALUES (1)" } 1 .. 60), 'COMMIT');
+});
+
+makes_room('autovacuum', sub {
+	$n1->sql(<<~"SQL", %other);
+	CREATE FUNCTION fill() RETURNS void LANGUAGE plpgsql AS \$\$$FILL\$\$;
+	CREATE SEQUENCE calls;
+	CREATE FUNCTION f(i int) RETURNS int IMMUTABLE LANGUAGE plpgsql
+	  AS \$\$BEGIN IF session_user <> 'guest' AND nextval('public.calls') = 1 THEN PERFORM public.fill(); END IF; RETURN i; END\$\$;
+	CREATE TABLE t (i int); CREATE INDEX ON t (f(i)); INSERT INTO t SELECT generate_series(1, 200);
+	SQL
+});
 done_testing();

@@ -50,6 +50,12 @@ if ($has_xml)
 }
 $n1->sql(q{CREATE TYPE counts AS (a int, b int); CREATE TABLE h (h hstore); INSERT INTO h VALUES ('c=>word'); CREATE INDEX ON h (((NULL::counts #= h).a))}, %guest);
 $n1->fails('ALTER TYPE counts RENAME ATTRIBUTE b TO c', '22P02', qr/"word"/, 'an index that looks up attributes is rebuilt', %guest);
+$n1->sql('ALTER TABLE h OWNER TO postgres');
+for my $sql ('ALTER TYPE counts RENAME ATTRIBUTE b TO c', 'ALTER TYPE counts ADD ATTRIBUTE c int')
+{
+	my $error = $n1->try($sql, %guest)->{err};
+	ok($error =~ /could not rebuild index/ && $error !~ /word/, "$sql does not quote the rows of another role") or diag $error;
+}
 $n1->sql('ALTER TABLE counts RENAME b TO d', %guest);
 is($c->same_everywhere('SELECT to_json(NULL::counts #= $$d=>1$$::hstore)', 'ALTER TABLE renames an attribute'), '{"a":null,"d":1}', '... like ALTER TYPE');
 

@@ -2,7 +2,6 @@
 use strict;
 use warnings;
 use PaxosCluster;
-use PaxosSchema;
 use Test::More;
 
 my $c = PaxosCluster->new(nodes => 2);
@@ -28,9 +27,30 @@ $n1->sql('CREATE DOMAIN by_hash AS label CHECK (hashenum(VALUE::label) IS NOT NU
 $n1->fails("BEGIN; $_", '42501', qr/cannot check a value of domain/, $_, %guest)
   for q{CREATE VIEW v AS SELECT '{a}'::by_hash[]}, q{CREATE TABLE k (n int DEFAULT cardinality('{a}'::by_hash[]))};
 
+$n1->fails("CREATE TABLE g (id int, m label, g int GENERATED ALWAYS AS (plain(id) + $_) STORED)", '0A000', qr/local state/, "a null makes a constant of $_", %guest)
+  for q{hash_array(array_append('{a}'::label[], enum_larger(m, NULL)))}, q{hash_array(array_fill('a'::label, array_append('{}'::int[], num_nulls(id + NULL))))};
+$n1->sql('CREATE TABLE varies (m label, n label, g int GENERATED ALWAYS AS (plain(1 + hashenum(enum_larger(m, n)))) STORED)', %guest);
+
+$n1->sql('CREATE DOMAIN type_name AS text CHECK (VALUE::regtype IS NOT NULL); CREATE DOMAIN nested AS text CHECK (VALUE::type_name IS NOT NULL)', %guest);
+$n1->fails("BEGIN; CREATE VIEW v AS SELECT '{label}'::${_}[]", '42501', qr/cannot check a value of domain/, "a constant of $_, which only casts", %guest)
+  for qw(type_name nested);
+$n1->sql(q{CREATE VIEW empty AS SELECT '{}'::type_name[]}, %guest);
+
+$n1->sql('CREATE EXTENSION hstore');
+$n1->sql(q{CREATE TYPE mood AS ENUM ('a'); CREATE DOMAIN printed AS text CHECK (VALUE = hstore(ROW('a'::mood)) -> 'f1'); CREATE VIEW moods AS SELECT '{a}'::printed[]}, %guest);
+my $RENAME = q{ALTER TYPE mood RENAME VALUE 'a' TO 'b'};
+$n1->fails("SELECT 'a'::printed; $RENAME", '23514', qr/printed/, 'a session that has simplified a constraint does so again after a rename', %guest);
+$n1->sql("DROP VIEW moods; $RENAME; CREATE VIEW moods AS SELECT '{b}'::printed[]", %guest);
+is($n2->sql_after_barrier('TABLE moods'), '{b}', '... and so do the apply workers');
+
 $n1->fails(q{CREATE INDEX ON t ((makeaclitem(id::oid, id::oid, 'SELECT', false) IS NULL))}, '0A000', qr/depends on an OID/, 'a privilege in an index', %guest);
 
+$n1->sql('CREATE VIEW shape AS SELECT 1 AS x', %guest);
+$n1->fails($_, '0A000', qr/row type of a view/, $_, %guest)
+  for 'CREATE INDEX ON t (hstore(ROW(id)::shape))', 'ALTER TABLE t ADD h hstore GENERATED ALWAYS AS (hstore(ROW(id)::shape)) STORED', 'BEGIN; CREATE DOMAIN shaped AS int CHECK (ROW(VALUE)::shape IS NOT NULL); ALTER TABLE t ADD s shaped';
+
 $n1->sql('INSERT INTO t VALUES (1)', %guest);
-PaxosSchema::resync($c, $n2);
-is($n2->sql('TABLE t'), '1|3', 'the other definitions are loaded from a snapshot');
+$n1->sql(q{SELECT paxos_kv_put('k' || i, '1') FROM generate_series(1, 100) i});
+$c->cut_logs(0, $c->nodes);
+is($c->add_newcomer('n3', cut => 0)->sql_after_barrier('TABLE t'), '1|3', 'the other definitions are loaded from a snapshot');
 done_testing();

@@ -28,6 +28,9 @@ $n3->sql_after_barrier("$LOCAL; REVOKE CREATE ON SCHEMA admin FROM guest");
 $n1->fails($_, '55000', qr/permission denied for schema admin/, $_, %guest)
   for 'ALTER FUNCTION admin.f RENAME TO upper', q{CREATE OR REPLACE FUNCTION admin.f(v varchar DEFAULT '') RETURNS text RETURN v};
 
+$n1->sql(q{CREATE TYPE public.e AS ENUM ('a'); ALTER TYPE public.e OWNER TO guest});
+ok($n1->try('ALTER TYPE public.e RENAME TO e2', %guest)->{ok}, 'as in PostgreSQL, renaming a type needs no CREATE');
+
 # Node 3 is not asked.  It waits until it is repaired.
 sub missed
 {
@@ -54,5 +57,8 @@ missed('CREATE TABLE victim.t (id int PRIMARY KEY) USING paxos', qr/schema victi
 $n1->sql('DROP TABLE victim.t', %guest);
 $n3->sql_after_barrier("$LOCAL; ALTER SCHEMA victim OWNER TO victim");
 missed('CREATE FUNCTION victim.f() RETURNS int RETURN 1', qr/schema victim of this node belongs to role "victim"/, 'a snapshot', 'ALTER SCHEMA victim OWNER TO guest');
+$n3->sql("$LOCAL; REVOKE CREATE ON SCHEMA admin FROM guest");
+missed('CREATE FUNCTION admin.g() RETURNS int RETURN 1', qr/has no CREATE privilege on schema "admin"/, 'a missing privilege in a snapshot',
+	'GRANT CREATE ON SCHEMA admin TO guest');
 is($n3->sql('SELECT victim.f() + admin.f()'), 2, 'it has the objects then');
 done_testing();

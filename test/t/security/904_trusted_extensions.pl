@@ -2,6 +2,7 @@
 use strict;
 use warnings;
 use PaxosCluster;
+use PaxosSchema;
 use Test::More;
 
 my $c = PaxosCluster->new(nodes => 3);
@@ -55,6 +56,12 @@ $n1->sql($_, %guest) for q{CREATE EXTENSION pg_trgm VERSION '1.3'}, 'CREATE SCHE
 $n1->fails($_, '0A000', qr/extension \w+ would invalidate/, $_, %guest)
   for map { ($_, "$LOCAL; $_") } "CREATE EXTENSION $INTARRAY", 'ALTER EXTENSION pg_trgm UPDATE';
 $n1->fails('ALTER EXTENSION pgcrypto SET SCHEMA public', '0A000', qr/extension pgcrypto would invalidate/, 'SET SCHEMA by a superuser');
+
+$_->sql("$LOCAL; CREATE SCHEMA ext") for $n1, $n2;
+$n3->sql("$LOCAL; CREATE SCHEMA ext AUTHORIZATION guest");
+$n1->sql('CREATE EXTENSION ltree SCHEMA ext');
+PaxosSchema::resync($c, $n3);
+is($n3->sql(q{SELECT count(*) FROM pg_extension WHERE extname = 'ltree'}), 0, 'a snapshot puts no extension into the schema of a third role');
 
 $n1->sql('CREATE EXTENSION hstore; CREATE TABLE aside.h (h hstore)', %guest);
 $n1->sql('REVOKE CREATE ON DATABASE postgres FROM guest');

@@ -1,0 +1,102 @@
+/*
+ * domain_constant.c
+ *	  Domains whose constraints every node checks when it reads a constant.
+ *
+ * The text of a definition can have a constant such as '{1}'::some_domain[].  Its input function checks the constraints, with a
+ * superuser's privileges, on each node that applies the DDL or loads a snapshot.  They must give the same result there.
+ *
+ * No state.
+ */
+#include "postgres.h"
+
+#include "access/transam.h"
+#include "access/xact.h"
+#include "catalog/pg_constraint.h"
+#include "catalog/pg_type.h"
+#include "nodes/nodeFuncs.h"
+#include "optimizer/optimizer.h"
+#include "utils/builtins.h"
+#include "utils/inval.h"
+#include "utils/lsyscache.h"
+
+#include "base/stand_aside.h"
+#include "command/contrib.h"
+#include "command/portable.h"
+#include "tables/composite.h"
+#include "tables/domain_constant.h"
+#include "tables/function_objects.h"
+#include "tables/function_rules.h"
+#include "tables/setting_use.h"
+#include "tables/stored_tree.h"
+
+static bool
+depends_on_session(Node *node, void *context)
+{
+	return node != NULL && (paxos_contrib_depends_on_session(node) ||
+							expression_tree_walker(node, depends_on_session, context));
+}
+
+/* A learner still checks the columns that version 1.0 has accepted, which can depend on OIDs. */
+bool
+paxos_domain_check_varies(Node *check)
+{
+	return contain_mutable_functions(check) || depends_on_session(check, NULL) ||
+		   (!paxos_applying && paxos_portable_local_trouble(check) != NULL);
+}
+
+void
+paxos_domain_require_trusted(Oid domain)
+{
+	if (!paxos_function_may_use(&(ObjectAddress){TypeRelationId, domain, 0}, false))
+		ereport(ERROR,
+				(errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
+				 errmsg("cannot check a value of domain %s while applying a replicated change",
+						format_type_be_qualified(domain)),
+				 errdetail("Its constraints are not immutable, and would run with privileges other "
+						   "than those of their author."),
+				 errhint("Use the base type of the domain.")));
+}
+
+/* PostgreSQL inlines some that are only stable, such as || with an integer, so calls are left to hooks/domain_check.c. */
+static bool
+has_varying_cast(Node *node, void *context)
+{
+	if (node == NULL)
+		return false;
+	return (IsA(node, CoerceViaIO) &&
+			(check_functions_in_node(node, paxos_function_is_mutable, NULL) ||
+			 paxos_contrib_depends_on_session(node))) ||
+		   IsA(node, SQLValueFunction) || expression_tree_walker(node, has_varying_cast, context);
+}
+
+/* The list grows on the way. */
+void
+paxos_domain_check_constant(Oid type, const char *text)
+{
+	bool is_empty = type_is_array(type) && strcmp(text, "{}") == 0;
+	List *types = type >= FirstNormalObjectId && !is_empty ? paxos_types_within(type) : NIL;
+	ListCell *lc;
+
+	for (int i = 0; i < list_length(types); i++)
+	{
+		Oid inner = list_nth_oid(types, i);
+
+		foreach (lc, get_typtype(inner) == TYPTYPE_DOMAIN ? paxos_domain_checks(inner) : NIL)
+		{
+			Node *check = ((PaxosDomainCheck *) lfirst(lc))->expr;
+
+			if (has_varying_cast(check, NULL) || paxos_portable_local_trouble(check) != NULL)
+				paxos_domain_require_trusted(inner);
+			types = paxos_add_checked_types(types, check);
+		}
+	}
+}
+
+/* The type cache keeps the results of their constant parts, even if the label or the function in one has changed. */
+void
+paxos_domain_forget_simplified(void)
+{
+	(void) GetCurrentCommandId(true); /* or the message stays unprocessed if nothing has changed */
+	CacheInvalidateCatalog(ConstraintRelationId);
+	CommandCounterIncrement();
+}
