@@ -469,81 +469,62 @@ paxos_function_is_mutable(Oid function, void *context)
 	return func_volatile(function) != PROVOLATILE_IMMUTABLE;
 }
 
-/* An index can make even a learner inline such a function (tables/index_code.c). */
 static bool
-may_be_inlined(Oid function, void *context)
+is_in_sql(Oid function, void *context)
 {
-	HeapTuple row = function >= FirstNormalObjectId
-						? SearchSysCacheCopy1(PROCOID, ObjectIdGetDatum(function))
-						: NULL;
+	HeapTuple row = SearchSysCacheCopy1(PROCOID, ObjectIdGetDatum(function));
 
-	return row != NULL && ((Form_pg_proc) GETSTRUCT(row))->prolang == SQLlanguageId &&
-		   paxos_function_is_mutable(function, NULL);
+	return row == NULL || ((Form_pg_proc) GETSTRUCT(row))->prolang == SQLlanguageId;
 }
 
-/* What simplifying an expression can make of it.  A strict call with a null argument becomes null without being executed. */
-typedef enum Simplified
+/* NIL for any node but a call with all its arguments. */
+static List *
+arguments_of_call(Node *node)
 {
-	ANY_CONSTANT,
-	NULL_AT_MOST,
-	NO_CONSTANT
-} Simplified;
-
-typedef struct Arguments
-{
-	Simplified best;
-	bool may_be_null;
-} Arguments;
-
-static Simplified simplified(Node *node);
-
-static bool
-is_not_strict(Oid function, void *context)
-{
-	return !func_strict(function);
+	if (IsA(node, FuncExpr) &&
+		list_length(((FuncExpr *) node)->args) == get_func_nargs(((FuncExpr *) node)->funcid))
+		return ((FuncExpr *) node)->args;
+	if (IsA(node, CoerceViaIO))
+		return list_make1(((CoerceViaIO *) node)->arg);
+	return IsA(node, OpExpr) ? ((OpExpr *) node)->args : NIL;
 }
 
+/* An expression can become a constant in many ways, as by a null or by inlining.  These few forms cannot. */
 static bool
-add_argument(Node *node, Arguments *arguments)
+never_constant(Node *node, void *context)
 {
-	Simplified result;
+	bool found = false;
+	ListCell *lc;
 
-	if (node == NULL || IsA(node, List))
-		return expression_tree_walker(node, add_argument, arguments);
-	result = simplified(node);
-	arguments->best = Max(arguments->best, result);
-	arguments->may_be_null |=
-		result != NO_CONSTANT && (!IsA(node, Const) || ((Const *) node)->constisnull);
-	return false;
-}
-
-static Simplified
-simplified(Node *node)
-{
-	Arguments arguments = {ANY_CONSTANT, false};
-
+	check_stack_depth();
+	if (node == NULL)
+		return false;
+	if (IsA(node, List) || IsA(node, RelabelType))
+		return expression_tree_walker(node, never_constant, context);
 	if (IsA(node, Var) || IsA(node, CoerceToDomainValue))
-		return NO_CONSTANT;
-	if (IsA(node, RelabelType))
-		return simplified((Node *) ((RelabelType *) node)->arg);
-	if (check_functions_in_node(node, may_be_inlined, NULL))
-		return ANY_CONSTANT;
-	if (check_functions_in_node(node, paxos_function_is_mutable, NULL))
-		arguments.best = NO_CONSTANT;
-	else if (!IsA(node, FuncExpr) && !IsA(node, OpExpr) && !IsA(node, ScalarArrayOpExpr) &&
-			 !IsA(node, CoerceViaIO))
-		return ANY_CONSTANT;
-	(void) expression_tree_walker(node, add_argument, &arguments);
-	if (IsA(node, ScalarArrayOpExpr) || check_functions_in_node(node, is_not_strict, NULL))
-		return arguments.best == NO_CONSTANT ? NO_CONSTANT : ANY_CONSTANT;
-	return arguments.may_be_null ? Min(arguments.best, NULL_AT_MOST) : arguments.best;
+		return true;
+	foreach (lc, check_functions_in_node(node, is_in_sql, NULL) ? NIL : arguments_of_call(node))
+	{
+		if (never_constant(lfirst(lc), context))
+			found = true;
+		else if (!IsA(lfirst(lc), Const) || lfirst_node(Const, lc)->constisnull)
+			return false;
+	}
+	return found;
 }
 
-/* Is it certain that simplifying it does not execute its function? */
+/* Is it certain that simplifying it does not execute its function?  Even a learner can inline a mutable one in SQL. */
 static bool
 is_variable(Node *node)
 {
-	return simplified(node) != ANY_CONSTANT;
+	if (IsA(node, RelabelType))
+		return is_variable((Node *) ((RelabelType *) node)->arg);
+	if (!IsA(node, FuncExpr) && !IsA(node, OpExpr) && !IsA(node, ScalarArrayOpExpr) &&
+		!IsA(node, CoerceViaIO))
+		return never_constant(node, NULL);
+	if (check_functions_in_node(node, paxos_function_is_mutable, NULL))
+		return !check_functions_in_node(node, is_in_sql, NULL);
+	return expression_tree_walker(node, never_constant, NULL);
 }
 
 static bool
@@ -618,17 +599,18 @@ is_privilege(Node *node)
 	return type == ACLITEMOID || type == ACLITEMARRAYOID;
 }
 
-/* Its columns can be renamed or added without regard to the values that have been computed. */
+/* Its columns can be renamed or added without regard to the expression.  The table's own row has rules of its own. */
 static bool
-is_row_of_view(Node *node)
+is_row_of_relation(Node *node)
 {
 	Oid type = getBaseType(exprType(node));
 
-	if (type < FirstNormalObjectId)
+	if (type < FirstNormalObjectId || IsA(node, Var) || IsA(node, ConvertRowtypeExpr))
 		return false;
 	if (OidIsValid(get_element_type(type)))
 		type = getBaseType(get_element_type(type));
-	return get_rel_relkind(get_typ_typrelid(type)) == RELKIND_VIEW;
+	return OidIsValid(get_typ_typrelid(type)) &&
+		   get_rel_relkind(get_typ_typrelid(type)) != RELKIND_COMPOSITE_TYPE;
 }
 
 static bool find_local(Node *node, LocalSearch *s);
@@ -679,9 +661,9 @@ find_local(Node *node, LocalSearch *s)
 		s->why = "It depends on an OID, and each node has its own.";
 		return true;
 	}
-	if (counts && is_row_of_view(node))
+	if (counts && is_row_of_relation(node))
 	{
-		s->why = "It uses the row type of a view, which can change without regard to it.";
+		s->why = "It uses the row type of a table or view, which can change without regard to it.";
 		return true;
 	}
 	if (counts && paxos_contrib_depends_on_session(node))

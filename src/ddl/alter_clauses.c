@@ -63,6 +63,7 @@
 #include "ddl/statement.h"
 #include "ddl/subject.h"
 #include "deparse/query.h"
+#include "deparse/suspect.h"
 #include "deparse/table.h"
 #include "deparse/table_rules.h"
 #include "tables/cascade.h"
@@ -318,7 +319,7 @@ is_same_everywhere(ParseState *pstate, Node *expr, Oid type, int32 typmod)
 
 	/* Other nodes get it as it was written, and need not find the same branches dead. */
 	if (contain_mutable_functions(without_hidden_casts(without_texts(value, NULL), NULL)) ||
-		paxos_portable_local_trouble(value) != NULL)
+		paxos_portable_local_trouble(value) != NULL || !paxos_portable_domains_in(value))
 		return false;
 
 	/* what SQL functions stand for, as || of a text and something else */

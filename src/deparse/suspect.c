@@ -458,6 +458,21 @@ paxos_portable_check_domain(Oid domain)
 }
 
 bool
+paxos_portable_domains_in(Node *expr)
+{
+	List *checks = NIL;
+	ListCell *lc;
+
+	(void) add_casts_to_domains(expr, &checks);
+	foreach (lc, with_casts_to_domains(checks))
+	{
+		if (paxos_portable_trouble(((Definition *) lfirst(lc))->expr, PAXOS_LIKE_SERVERS) != NULL)
+			return false;
+	}
+	return true;
+}
+
+bool
 paxos_portable_alarm(void)
 {
 	bool missed = false;

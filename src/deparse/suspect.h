@@ -23,6 +23,9 @@ extern void paxos_portable_check_table(Oid relid);
 /* The same for the constraints of a domain that tables use. */
 extern void paxos_portable_check_domain(Oid domain);
 
+/* Do the constraints of the domains that this expression converts to give the same result on every node? */
+extern bool paxos_portable_domains_in(Node *expr);
+
 /* All of them: PaxosSuspect *.  Needs a transaction. */
 extern List *paxos_portable_suspects(void);
 

@@ -695,6 +695,7 @@ load(const PaxosMember *from, PaxosSourceState *state, MemoryContext cxt)
 	}
 	paxos_objects_begin_load();
 	dropped_roles = paxos_roles_restore(roles_of(parts), paxos_node_applied() == 0);
+	paxos_objects_check_schemas(objects);
 
 	/* A type is another there, or needs the name of a table: the tables go first, and cannot be read meanwhile. */
 	early = paxos_objects_differ(objects);

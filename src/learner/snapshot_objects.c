@@ -64,6 +64,7 @@
 #include "learner/snapshot_dictionary.h"
 #include "learner/snapshot_extensions.h"
 #include "learner/snapshot_grant.h"
+#include "learner/snapshot_local_schemas.h"
 #include "learner/snapshot_objects.h"
 #include "learner/snapshot_range.h"
 #include "learner/snapshot_schemas.h"
@@ -704,6 +705,19 @@ load_stages(List *coming, Stage first, Stage last)
 			paxos_extensions_expect_parts(stages[stage]);
 	}
 	AtEOXact_GUC(true, nest_level);
+}
+
+void
+paxos_objects_check_schemas(List *coming)
+{
+	ListCell *lc;
+
+	foreach (lc, coming)
+	{
+		if (((PaxosObjectPart *) lfirst(lc))->id == 0 &&
+			stage_of(lfirst(lc)) == STAGE_LOCAL_SCHEMAS)
+			paxos_local_schema_check(lfirst(lc));
+	}
 }
 
 void

@@ -18,6 +18,9 @@ extern List *paxos_deparse_all_objects(bool grantors);
 extern bool paxos_objects_differ(List *coming);
 extern void paxos_objects_drop(List *coming, bool late);
 
+/* Before anything is dropped or created: may their owners put them into the local schemas of this node? */
+extern void paxos_objects_check_schemas(List *coming);
+
 /* Make those that are not here: schemas and extensions, then the early ones or the late. */
 extern void paxos_objects_load_schemas(List *coming);
 extern void paxos_objects_load(List *coming, bool late);

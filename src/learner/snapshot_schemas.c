@@ -13,8 +13,6 @@
  * A snapshot brings the roles as they were at its slot, but owners, privileges and policies are written with the present
  * names.  Only the names of roles are compared, because any role can change its own row, by setting a password.
  *
- * The owner of a local schema can drop what is in it, so the source names that owner (apply/binding.c).
- *
  * No state.
  */
 #include "postgres.h"
@@ -26,23 +24,15 @@
 #include "catalog/namespace.h"
 #include "catalog/pg_authid.h"
 #include "catalog/pg_namespace.h"
-#include "catalog/pg_type.h"
 #include "miscadmin.h"
-#include "utils/builtins.h"
 #include "utils/inval.h"
-#include "utils/lsyscache.h"
 #include "utils/snapmgr.h"
 #include "utils/syscache.h"
 
-#include "apply/binding.h"
 #include "apply/placeholder.h"
 #include "apply/role_catalog.h"
-#include "apply/statement.h"
-#include "apply/target_schema.h"
 #include "base/error.h"
-#include "base/shmem.h"
 #include "learner/snapshot_schemas.h"
-#include "tables/table.h"
 
 /* Of all schemas for InvalidOid. */
 static PaxosCatalogKey
@@ -138,77 +128,4 @@ paxos_schema_provide(const char *name)
 {
 	paxos_placeholder_schema(name);
 	paxos_schema_hold(name);
-}
-
-/* The part's 'altered' is the last change of these objects, or 0 if their owner lacks CREATE even on the source. */
-static List *
-add_local_schema(List *parts, Oid nsp, const PaxosObjectPart *object)
-{
-	PaxosObjectPart *part;
-	char *definition;
-	int64 altered;
-	ListCell *lc;
-
-	if (!OidIsValid(nsp) || paxos_object_id(NamespaceRelationId, nsp) != 0)
-		return parts;
-	altered = paxos_may_create_in(object->owner, nsp) ? Max(object->id, object->altered) : 0;
-	definition =
-		psprintf("CREATE SCHEMA %s AUTHORIZATION %s", quote_identifier(paxos_schema_name(nsp)),
-				 quote_identifier(GetUserNameFromId(
-					 paxos_object_owner(&(ObjectAddress){NamespaceRelationId, nsp, 0}), false)));
-	foreach (lc, parts)
-	{
-		part = lfirst(lc);
-		if (strcmp(part->definition, definition) == 0 && strcmp(part->owner, object->owner) == 0)
-		{
-			part->altered = Max(part->altered, altered);
-			return parts;
-		}
-	}
-	part = palloc(sizeof(PaxosObjectPart));
-	*part = (PaxosObjectPart){
-		.altered = altered, .late = true, .owner = object->owner, .definition = definition};
-	return lappend(parts, part);
-}
-
-List *
-paxos_deparse_local_schemas(const List *objects)
-{
-	List *parts = NIL;
-	ListCell *lc;
-
-	foreach (lc, objects)
-	{
-		const PaxosObjectPart *part = lfirst(lc);
-		ObjectAddress object;
-		int64 altered;
-
-		if (!paxos_object_of_id(part->id, &object, &altered))
-			paxos_object_is_gone();
-		parts = add_local_schema(parts, paxos_object_schema(&object), part);
-		if (object.classId == TypeRelationId && type_is_range(object.objectId))
-		{
-			object.objectId = get_range_multirange(object.objectId);
-			parts = add_local_schema(parts, paxos_object_schema(&object), part);
-		}
-	}
-	return parts;
-}
-
-/* A member checks CREATE for the commands that it has missed, as it would have in the log (apply/target_schema.c). */
-void
-paxos_local_schema_load(const PaxosObjectPart *part)
-{
-	const CreateSchemaStmt *stmt =
-		(CreateSchemaStmt *) paxos_ddl_parse_one(part->definition, T_CreateSchemaStmt);
-	bool was_here = OidIsValid(get_namespace_oid(stmt->schemaname, true));
-	px_slot applied = paxos_applied_here();
-	Oid nsp;
-
-	paxos_schema_provide(stmt->schemaname);
-	nsp = get_namespace_oid(stmt->schemaname, false);
-	paxos_binding_check_schema(nsp, part->owner, stmt->authrole->rolename);
-	if (was_here && applied > 0 && part->altered >= PaxosTableId(applied + 1, 0) &&
-		!paxos_may_create_in(part->owner, nsp))
-		paxos_refuse_closed_schema(part->owner, stmt->schemaname);
 }

@@ -7,8 +7,6 @@
 
 #include "utils/snapshot.h"
 
-#include "tables/object.h"
-
 /* On the source, before and after the description: 40001 if a schema, or the name of a role, is not as it was in 'snapshot'. */
 extern void paxos_schemas_require_unchanged(Snapshot snapshot);
 
@@ -17,11 +15,5 @@ extern void paxos_schema_hold(const char *name);
 
 /* The same, after creating a placeholder if it is missing. */
 extern void paxos_schema_provide(const char *name);
-
-/* On the source: a PaxosObjectPart without a number for each local schema of these objects, and each of their owners. */
-extern List *paxos_deparse_local_schemas(const List *objects);
-
-/* On the receiver: provides that schema, which must not belong to a third role. */
-extern void paxos_local_schema_load(const PaxosObjectPart *part);
 
 #endif /* PAXOS_LEARNER_SNAPSHOT_SCHEMAS_H */

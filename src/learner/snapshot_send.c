@@ -84,6 +84,7 @@
 #include "deparse/table.h"
 #include "learner/snapshot_extensions.h"
 #include "learner/snapshot_functions.h"
+#include "learner/snapshot_local_schemas.h"
 #include "learner/snapshot_objects.h"
 #include "learner/snapshot_schemas.h"
 #include "learner/snapshot_send.h"

@@ -186,6 +186,14 @@ paxos_bypass_proxy(px_node origin, uint64 request, bool busy)
 	set_active(e, busy);
 }
 
+bool
+paxos_bypass_is_proxy(const PGPROC *proc)
+{
+	const Entry *e = entry_of(proc);
+
+	return e != NULL && e->origin != 0;
+}
+
 void
 paxos_bypass_acquiring(Oid relid, LOCKMODE mode, bool at_arbiter)
 {

@@ -7,12 +7,12 @@
  * lose the locks that they hold.
  *
  * A transaction that merely needs too many locks fails, and releases them at once.  So nothing is done unless the table stays
- * full, or the learner keeps failing for lack of room.  Ordinary roles are then cut back to a quarter of its nominal size.
- * PostgreSQL sets aside only half of that size, and the rest can be lost to other uses of shared memory.
+ * full, or the learner keeps failing for lack of room.  Nothing shows who has come last.  The ordinary role that holds most
+ * loses about half of its locks, and that is repeated while necessary.
  *
  * Reading pg_authid needs a lock, so the roles of all sessions are looked up while there is room.
  *
- * State: when the table was found full; those roles.
+ * State: when the table was found full; those roles; the sessions that have been terminated.
  */
 #include "postgres.h"
 
@@ -30,6 +30,7 @@
 #include "base/compat.h"
 #include "base/require.h"
 #include "base/shmem.h"
+#include "session/lock_bypass.h"
 #include "session/lock_space.h"
 #include "session/terminate.h"
 #include "session/unblock.h"
@@ -47,17 +48,21 @@ typedef struct Role
 {
 	Oid oid;
 	bool is_trusted;
-	px_usec seen_us;
+	px_usec due_us;
 } Role;
 
 typedef struct Holder
 {
 	int pid;  /* that of the leader for a parallel worker */
-	Oid role; /* InvalidOid for autovacuum and sweepers, which run the code of any role */
+	Oid role; /* InvalidOid for autovacuum and sweepers */
 	int n_locks;
 } Holder;
 
-static List *roles = NIL; /* in TopMemoryContext */
+/* In TopMemoryContext. */
+static List *roles = NIL;
+static List *terminated = NIL; /* process IDs */
+
+static px_usec terminated_us = 0;
 
 /* ---- is it full? ---- */
 
@@ -119,17 +124,23 @@ find_role(Oid oid)
 	return NULL;
 }
 
+/* If the lookup fails, the role keeps its last state for now. */
 static void
-add_role(Oid oid, px_usec now)
+look_up_role(Oid oid, px_usec now)
 {
-	MemoryContext caller = CurrentMemoryContext;
-	Role role = {.oid = oid, .seen_us = now};
+	MemoryContext caller = MemoryContextSwitchTo(TopMemoryContext);
+	Role *role = find_role(oid);
 
+	if (role == NULL)
+	{
+		role = palloc(sizeof(Role));
+		*role = (Role){.oid = oid};
+		roles = lappend(roles, role);
+	}
+	role->due_us = now + ROLE_US;
 	StartTransactionCommand();
-	role.is_trusted = paxos_role_is_trusted(oid);
+	role->is_trusted = paxos_role_is_trusted(oid);
 	CommitTransactionCommand();
-	MemoryContextSwitchTo(TopMemoryContext);
-	roles = lappend(roles, memcpy(palloc(sizeof(role)), &role, sizeof(role)));
 	MemoryContextSwitchTo(caller);
 }
 
@@ -138,29 +149,29 @@ look_up_roles(px_usec now)
 {
 	ListCell *lc;
 
+	for (int i = 0; i < MaxBackends; i++)
+	{
+		const volatile PGPROC *proc = GetPGProcByNumber(i);
+		Oid oid = proc->pid != 0 ? proc->roleId : InvalidOid;
+
+		if (OidIsValid(oid) && (find_role(oid) == NULL || now > find_role(oid)->due_us))
+			look_up_role(oid, now);
+	}
 	foreach (lc, roles)
 	{
 		Role *role = lfirst(lc);
 
-		if (now > role->seen_us + ROLE_US)
+		if (now > role->due_us) /* it has no session */
 		{
 			roles = foreach_delete_current (roles, lc);
 			pfree(role);
 		}
 	}
-	for (int i = 0; i < MaxBackends; i++)
-	{
-		const volatile PGPROC *proc = GetPGProcByNumber(i);
-		Oid role = proc->roleId;
-
-		if (proc->pid != 0 && OidIsValid(role) && find_role(role) == NULL)
-			add_role(role, now);
-	}
 }
 
 /* ---- making room ---- */
 
-/* As in session/unblock.c.  A role that has not been looked up counts as an ordinary one. */
+/* A role that has not been looked up counts as an ordinary one.  Sweepers and lock proxies work for any role. */
 static bool
 is_spared(const PGPROC *proc)
 {
@@ -169,7 +180,7 @@ is_spared(const PGPROC *proc)
 
 	if (proc == NULL)
 		return true; /* it has gone, or is a prepared transaction */
-	if (worker != NULL && strcmp(worker, "paxos sweeper") == 0)
+	if ((worker != NULL && strcmp(worker, "paxos sweeper") == 0) || paxos_bypass_is_proxy(proc))
 		return false;
 	return OidIsValid(proc->roleId) ? role != NULL && role->is_trusted : worker != NULL;
 }
@@ -194,9 +205,9 @@ count_lock(List *holders, int pid)
 	return lappend(holders, holder);
 }
 
-/* The sessions that can be terminated.  '*total' is set to the number of their locks. */
+/* The sessions that can be terminated. */
 static List *
-list_holders(int *total)
+list_holders(void)
 {
 	const LockData *locks = GetLockStatusData();
 	List *holders = NIL;
@@ -207,19 +218,15 @@ list_holders(int *total)
 		if (!locks->locks[i].fastpath)
 			holders = count_lock(holders, locks->locks[i].leaderPid);
 	}
-	*total = 0;
 	foreach (lc, holders)
 	{
 		Holder *holder = lfirst(lc);
 		const PGPROC *proc = BackendPidGetProc(holder->pid);
 
-		if (is_spared(proc))
+		if (is_spared(proc) || list_member_int(terminated, holder->pid))
 			holders = foreach_delete_current (holders, lc);
 		else
-		{
 			holder->role = proc->roleId;
-			*total += holder->n_locks;
-		}
 	}
 	return holders;
 }
@@ -239,50 +246,91 @@ locks_of_role(const List *holders, Oid role)
 	return sum;
 }
 
-/* The largest session of the role that holds most. */
-static Holder *
-choose(const List *holders)
+static Oid
+role_with_most(const List *holders)
 {
-	Holder *chosen = linitial(holders);
-	int most = locks_of_role(holders, chosen->role);
+	Oid role = InvalidOid;
+	int most = 0;
 	ListCell *lc;
 
 	foreach (lc, holders)
 	{
-		Holder *holder = lfirst(lc);
-		int sum = holder->role == chosen->role ? most : locks_of_role(holders, holder->role);
+		const Holder *holder = lfirst(lc);
+		int sum = locks_of_role(holders, holder->role);
 
-		if (sum > most || (sum == most && holder->n_locks > chosen->n_locks))
+		if (sum > most)
 		{
-			chosen = holder;
+			role = holder->role;
 			most = sum;
 		}
 	}
-	return chosen;
+	return role;
 }
 
-/* Trusted roles can hold so much that this is not enough.  A full table then costs one more session each time. */
-static void
-make_room(bool full)
+static int
+largest_first(const ListCell *a, const ListCell *b)
 {
-	int64 share = (int64) max_locks_per_xact * (MaxBackends + max_prepared_xacts) / 4;
-	int total;
-	List *holders = list_holders(&total);
+	return ((const Holder *) lfirst(b))->n_locks - ((const Holder *) lfirst(a))->n_locks;
+}
 
-	if (full && total <= share && holders != NIL && choose(holders)->n_locks > max_locks_per_xact)
-		share = total - 1;
-	while (total > share)
+static void
+terminate(const Holder *holder, px_usec now)
+{
+	MemoryContext caller = MemoryContextSwitchTo(TopMemoryContext);
+
+	terminated = lappend_int(terminated, holder->pid);
+	terminated_us = now;
+	MemoryContextSwitchTo(caller);
+	ereport(LOG,
+			(errmsg("paxos: terminating process %d, which keeps the lock table full", holder->pid),
+			 errdetail("It holds %d locks.", holder->n_locks),
+			 errhint("You might need to increase max_locks_per_transaction.")));
+	(void) kill(holder->pid, SIGTERM);
+}
+
+/* Returns whether it is worth waiting for one of them. */
+static bool
+terminated_are_leaving(px_usec now)
+{
+	ListCell *lc;
+
+	foreach (lc, terminated)
 	{
-		Holder *holder = choose(holders);
+		if (BackendPidGetProc(lfirst_int(lc)) == NULL)
+			terminated = foreach_delete_current (terminated, lc);
+		else
+			paxos_terminate_waits(lfirst_int(lc));
+	}
+	return terminated != NIL && now < terminated_us + PATIENCE_US;
+}
 
-		ereport(LOG, (errmsg("paxos: terminating process %d, which keeps the lock table full",
-							 holder->pid),
-					  errdetail("It holds %d locks.", holder->n_locks),
-					  errhint("You might need to increase max_locks_per_transaction.")));
-		(void) kill(holder->pid, SIGTERM);
-		paxos_terminate_waits(holder->pid);
-		total -= holder->n_locks;
-		holders = list_delete_ptr(holders, holder);
+/* A command can be too large for any lock table, so the learner's errors alone cost only a role with an eighth of it. */
+static void
+make_room(bool full, px_usec now)
+{
+	int64 harmless =
+		full ? ROOM : (int64) max_locks_per_xact * (MaxBackends + max_prepared_xacts) / 8;
+	List *holders;
+	Oid role;
+	int held;
+	int freed = 0;
+	ListCell *lc;
+
+	if (terminated_are_leaving(now))
+		return;
+	holders = list_holders();
+	role = role_with_most(holders);
+	held = locks_of_role(holders, role);
+	list_sort(holders, largest_first);
+	foreach (lc, held > harmless ? holders : NIL)
+	{
+		const Holder *holder = lfirst(lc);
+
+		if (holder->role == role && freed < held / 2)
+		{
+			terminate(holder, now);
+			freed += holder->n_locks;
+		}
 	}
 }
 
@@ -306,7 +354,7 @@ paxos_lock_space_watch(px_usec now)
 	scratch =
 		AllocSetContextCreate(CurrentMemoryContext, "paxos lock holders", ALLOCSET_DEFAULT_SIZES);
 	caller = MemoryContextSwitchTo(scratch);
-	make_room(full);
+	make_room(full, now);
 	MemoryContextSwitchTo(caller);
 	MemoryContextDelete(scratch);
 }

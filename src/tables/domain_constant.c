@@ -44,37 +44,45 @@ paxos_domain_check_varies(Node *check)
 		   (!paxos_applying && paxos_portable_local_trouble(check) != NULL);
 }
 
+static void
+refuse_domain(Oid domain, const char *why)
+{
+	ereport(ERROR,
+			(errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
+			 errmsg("cannot check a value of domain %s while applying a replicated change",
+					format_type_be_qualified(domain)),
+			 errdetail("%s, and would run with privileges other than those of their author.", why),
+			 errhint("Use the base type of the domain.")));
+}
+
 void
 paxos_domain_require_trusted(Oid domain)
 {
 	if (!paxos_function_may_use(&(ObjectAddress){TypeRelationId, domain, 0}, false))
-		ereport(ERROR,
-				(errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
-				 errmsg("cannot check a value of domain %s while applying a replicated change",
-						format_type_be_qualified(domain)),
-				 errdetail("Its constraints are not immutable, and would run with privileges other "
-						   "than those of their author."),
-				 errhint("Use the base type of the domain.")));
+		refuse_domain(domain, "Its constraints are not immutable");
 }
 
-/* PostgreSQL inlines some that are only stable, such as || with an integer, so calls are left to hooks/domain_check.c. */
 static bool
-has_varying_cast(Node *node, void *context)
+is_refused(Oid function, void *context)
 {
-	if (node == NULL)
-		return false;
-	return (IsA(node, CoerceViaIO) &&
-			(check_functions_in_node(node, paxos_function_is_mutable, NULL) ||
-			 paxos_contrib_depends_on_session(node))) ||
-		   IsA(node, SQLValueFunction) || expression_tree_walker(node, has_varying_cast, context);
+	return paxos_function_is_mutable(function, NULL) ||
+		   (function >= FirstNormalObjectId && !paxos_function_is_trusted(function));
+}
+
+/* hooks/user_code.c refuses these in a learner.  A session can have inlined them earlier, and then makes no call. */
+static bool
+has_refused_call(Node *node, void *context)
+{
+	return node != NULL &&
+		   ((!IsA(node, CoerceViaIO) && check_functions_in_node(node, is_refused, NULL)) ||
+			expression_tree_walker(node, has_refused_call, context));
 }
 
 /* The list grows on the way. */
 void
-paxos_domain_check_constant(Oid type, const char *text)
+paxos_domain_check_constant(Oid type)
 {
-	bool is_empty = type_is_array(type) && strcmp(text, "{}") == 0;
-	List *types = type >= FirstNormalObjectId && !is_empty ? paxos_types_within(type) : NIL;
+	List *types = type >= FirstNormalObjectId ? paxos_types_within(type) : NIL;
 	ListCell *lc;
 
 	for (int i = 0; i < list_length(types); i++)
@@ -85,8 +93,12 @@ paxos_domain_check_constant(Oid type, const char *text)
 		{
 			Node *check = ((PaxosDomainCheck *) lfirst(lc))->expr;
 
-			if (has_varying_cast(check, NULL) || paxos_portable_local_trouble(check) != NULL)
+			if (paxos_domain_check_varies(check))
 				paxos_domain_require_trusted(inner);
+			if (has_refused_call(check, NULL))
+				refuse_domain(
+					inner,
+					"Its constraints call a function that is mutable or belongs to an ordinary role");
 			types = paxos_add_checked_types(types, check);
 		}
 	}

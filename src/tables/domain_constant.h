@@ -13,8 +13,8 @@ extern bool paxos_domain_check_varies(Node *check);
 /* For a domain that has such a constraint: raises 42501 if it belongs to an ordinary role. */
 extern void paxos_domain_require_trusted(Oid domain);
 
-/* The same for all domains that reading this text as a value of the type can check. */
-extern void paxos_domain_check_constant(Oid type, const char *text);
+/* The same for all domains that reading a value of this type can check. */
+extern void paxos_domain_check_constant(Oid type);
 
 /* After DDL on an object: makes all processes simplify the constraints of domains again. */
 extern void paxos_domain_forget_simplified(void);

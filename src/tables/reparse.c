@@ -398,7 +398,8 @@ read_value(Oid type, char *text)
 	Oid parameter;
 	ParseCallbackState position;
 
-	paxos_domain_check_constant(type, text);
+	if (!type_is_array(type) || strcmp(text, "{}") != 0)
+		paxos_domain_check_constant(type);
 	getTypeInputInfo(type, &input, &parameter);
 	setup_parser_errposition_callback(&position, NULL, -1);
 	(void) OidInputFunctionCall(input, text, parameter, -1);
@@ -624,6 +625,12 @@ paxos_reparse_check_fields_of_table(Oid relid)
 }
 
 static bool
+is_empty_array(const Const *c)
+{
+	return type_is_array(c->consttype) && ARR_NDIM(DatumGetArrayTypeP(c->constvalue)) == 0;
+}
+
+static bool
 refuse_names(Node *node, void *context)
 {
 	if (node == NULL)
@@ -644,6 +651,8 @@ refuse_names(Node *node, void *context)
 							   format_type_be(exprType(node))),
 						errdetail("It is the OID of no object or of a TOAST table, and OIDs differ "
 								  "between nodes.")));
+	if (IsA(node, Const) && !((Const *) node)->constisnull && !is_empty_array((Const *) node))
+		paxos_domain_check_constant(exprType(node));
 	if (IsA(node, Const) && !((Const *) node)->constisnull && exprType(node) == REGCLASSOID)
 		paxos_refuse_pending_index(DatumGetObjectId(((Const *) node)->constvalue));
 	return expression_tree_walker(node, refuse_names, context);

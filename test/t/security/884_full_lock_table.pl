@@ -74,6 +74,16 @@ makes_room('room for a heartbeat, but not for a transaction', sub {
 	$n2->sql(join '; ', 'BEGIN', (map { "INSERT INTO t$_ VALUES (1)" } 1 .. 60), 'COMMIT');
 });
 
+# The arbiter holds more entries for a table lock than the session's own node.  A superuser takes the rest.
+$n1->sql('GRANT UPDATE ON ' . join(', ', map { "t$_" } 1 .. 60) . ' TO guest');
+my @lockers = map { $n2->session(user => 'guest') } 1 .. 10;
+$_->query('SELECT paxos_barrier(); SET paxos.table_locks = cluster; BEGIN; LOCK ' . join(', ', map { "t$_" } 1 .. 60) . ' IN SHARE MODE') for @lockers;
+makes_room('table locks of another node', sub {
+	$superuser->query('DO $$DECLARE i bigint := 0; BEGIN LOOP PERFORM pg_advisory_lock(i); i := i + 1; END LOOP; EXCEPTION WHEN out_of_memory THEN NULL; END$$');
+});
+$superuser->query('SELECT pg_advisory_unlock_all()');
+$_->close for @lockers;
+
 makes_room('autovacuum', sub {
 	$n1->sql(<<~"SQL", %other);
 	CREATE FUNCTION fill() RETURNS void LANGUAGE plpgsql AS \$\$$FILL\$\$;

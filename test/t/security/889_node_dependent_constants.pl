@@ -8,11 +8,13 @@ my $c = PaxosCluster->new(nodes => 2);
 my ($n1, $n2) = $c->nodes;
 my %guest = (user => 'guest');
 $n1->sql($_) for 'SELECT paxos_replicate_database()', 'CREATE ROLE guest LOGIN', 'GRANT CREATE ON SCHEMA public TO guest';
+$n2->sql('CREATE TEMP TABLE takes_oids (a text)');
 $n1->sql(q{CREATE TYPE label AS ENUM ('a'); CREATE TABLE t (id int PRIMARY KEY)}, %guest);
 
 sub function { my ($name, $default) = @_; return "CREATE OR REPLACE FUNCTION $name(v int, w int DEFAULT $default) RETURNS int IMMUTABLE RETURN v" }
 my $HASH = q{hashenum('a'::label)};
-$n1->sql($_, %guest) for function('hashed', $HASH), function('plain', 1), function('for_domain', 1), function('for_column', 1), function('nested', 'hashed(1)');
+$n1->sql($_, %guest) for function('hashed', $HASH), function('plain', 1), function('for_domain', 1), function('for_column', 1), function('nested', 'hashed(1)'),
+  'CREATE FUNCTION omits_null(v label, w int DEFAULT NULL) RETURNS label IMMUTABLE STRICT RETURN v';
 
 for my $f (qw(hashed nested))
 {
@@ -28,12 +30,16 @@ $n1->fails("BEGIN; $_", '42501', qr/cannot check a value of domain/, $_, %guest)
   for q{CREATE VIEW v AS SELECT '{a}'::by_hash[]}, q{CREATE TABLE k (n int DEFAULT cardinality('{a}'::by_hash[]))};
 
 $n1->fails("CREATE TABLE g (id int, m label, g int GENERATED ALWAYS AS (plain(id) + $_) STORED)", '0A000', qr/local state/, "a null makes a constant of $_", %guest)
-  for q{hash_array(array_append('{a}'::label[], enum_larger(m, NULL)))}, q{hash_array(array_fill('a'::label, array_append('{}'::int[], num_nulls(id + NULL))))};
-$n1->sql('CREATE TABLE varies (m label, n label, g int GENERATED ALWAYS AS (plain(1 + hashenum(enum_larger(m, n)))) STORED)', %guest);
+  for q{hash_array(array_append('{a}'::label[], enum_larger(m, NULL)))}, q{hash_array(array_append('{a}'::label[], omits_null(m)))},
+  q{hash_array_extended('{a}'::label[], length('' || 1))}, q{hash_array_extended('{a}'::label[], ('2020-01-01'::date IS DISTINCT FROM NULL::timestamptz)::int)},
+  q{hash_array(array_fill('a'::label, array_append('{}'::int[], num_nulls(id + NULL))))};
+$n1->sql('CREATE TABLE varies (m label, g int GENERATED ALWAYS AS (plain(1 + hashenum(m))) STORED)', %guest);
 
 $n1->sql('CREATE DOMAIN type_name AS text CHECK (VALUE::regtype IS NOT NULL); CREATE DOMAIN nested AS text CHECK (VALUE::type_name IS NOT NULL)', %guest);
 $n1->fails("BEGIN; CREATE VIEW v AS SELECT '{label}'::${_}[]", '42501', qr/cannot check a value of domain/, "a constant of $_, which only casts", %guest)
   for qw(type_name nested);
+$n1->fails($_, '42501', qr/cannot check a value of domain/, $_, %guest)
+  for map { s/N/cardinality('{int}'::type_name[])/r } 'create table k (n int default N)', 'alter table t add check (id > N)', 'alter table t alter id set default N';
 $n1->sql(q{CREATE VIEW empty AS SELECT '{}'::type_name[]}, %guest);
 
 $n1->sql('CREATE EXTENSION hstore');
@@ -46,8 +52,23 @@ is($n2->sql_after_barrier('TABLE moods'), '{b}', '... and so do the apply worker
 $n1->fails(q{CREATE INDEX ON t ((makeaclitem(id::oid, id::oid, 'SELECT', false) IS NULL))}, '0A000', qr/depends on an OID/, 'a privilege in an index', %guest);
 
 $n1->sql('CREATE VIEW shape AS SELECT 1 AS x', %guest);
-$n1->fails($_, '0A000', qr/row type of a view/, $_, %guest)
+$n1->fails($_, '0A000', qr/row type of a table or view/, $_, %guest)
   for 'CREATE INDEX ON t (hstore(ROW(id)::shape))', 'ALTER TABLE t ADD h hstore GENERATED ALWAYS AS (hstore(ROW(id)::shape)) STORED', 'BEGIN; CREATE DOMAIN shaped AS int CHECK (ROW(VALUE)::shape IS NOT NULL); ALTER TABLE t ADD s shaped';
+
+$n1->fails('CREATE STATISTICS s ON (id + length(hstore(ROW(NULL, 1)::varies)::text)) FROM t', '0A000', qr/row type of a table/, 'statistics', %guest);
+
+$n1->sql($_, %guest)
+  for 'CREATE FUNCTION given(v text) RETURNS bool IMMUTABLE RETURN v IS NOT NULL', 'CREATE DOMAIN inlined AS text CHECK (given(VALUE))',
+  q{CREATE DOMAIN joined AS text CHECK (VALUE || 1 <> '')};
+$n1->fails("BEGIN; SELECT 'a'::$_; CREATE TABLE k (n int DEFAULT cardinality('{a}'::${_}[]))", '42501', qr/cannot check a value of domain/,
+	"a constant of $_, which the session has simplified", %guest)
+  for qw(inlined joined);
+
+my $here = $n1->sql("SELECT $HASH");
+$n1->sql($_, %guest)
+  for "CREATE DOMAIN only_here AS label CHECK (hashenum(VALUE::label) = $here)", q{CREATE TABLE u (l label); INSERT INTO u VALUES ('a')},
+  'ALTER TABLE u ALTER l TYPE bool USING l::only_here IS NULL';
+is($c->same_everywhere('TABLE u', 'a conversion that checks such a domain'), 'f', '... is computed by the origin');
 
 $n1->sql('INSERT INTO t VALUES (1)', %guest);
 $n1->sql(q{SELECT paxos_kv_put('k' || i, '1') FROM generate_series(1, 100) i});

@@ -57,8 +57,22 @@ missed('CREATE TABLE victim.t (id int PRIMARY KEY) USING paxos', qr/schema victi
 $n1->sql('DROP TABLE victim.t', %guest);
 $n3->sql_after_barrier("$LOCAL; ALTER SCHEMA victim OWNER TO victim");
 missed('CREATE FUNCTION victim.f() RETURNS int RETURN 1', qr/schema victim of this node belongs to role "victim"/, 'a snapshot', 'ALTER SCHEMA victim OWNER TO guest');
-$n3->sql("$LOCAL; REVOKE CREATE ON SCHEMA admin FROM guest");
-missed('CREATE FUNCTION admin.g() RETURNS int RETURN 1', qr/has no CREATE privilege on schema "admin"/, 'a missing privilege in a snapshot',
-	'GRANT CREATE ON SCHEMA admin TO guest');
+for my $case (
+	[ 'closed1', 'CREATE FUNCTION closed1.f() RETURNS int RETURN 1' ],
+	[ 'closed2', 'CREATE TABLE closed2.t (id int PRIMARY KEY) USING paxos' ],
+	[ 'closed3', 'CREATE TYPE closed3.concat AS RANGE (subtype = int, multirange_type_name = mine.m); ALTER TYPE closed3.concat SET SCHEMA mine' ])
+{
+	my ($schema, $sql) = @{$case};
+	$_->sql("$LOCAL; CREATE SCHEMA $schema AUTHORIZATION guest") for $n1, $n2;
+	$n3->sql("$LOCAL; CREATE SCHEMA $schema");
+	missed($sql, qr/has no CREATE privilege on schema "$schema"/, "a snapshot with $sql", "GRANT CREATE ON SCHEMA $schema TO guest");
+}
+$n3->sql("$LOCAL; REVOKE CREATE ON SCHEMA closed1 FROM guest");
+$_->sql("$LOCAL; CREATE SCHEMA shared; GRANT ALL ON SCHEMA shared TO guest") for $n1, $n2;
+$c->misses_the_log($n3, sub {
+	$c->await_leader;
+	$n1->sql(q{COMMENT ON FUNCTION closed1.f IS 'x'; CREATE FUNCTION shared.f() RETURNS int RETURN 1; CREATE TABLE shared.t (id int PRIMARY KEY) USING paxos}, %guest);
+});
+is($n3->sql_after_barrier('SELECT shared.f()'), 1, 'objects that it has, and schemas that it lacks, need no privilege');
 is($n3->sql('SELECT victim.f() + admin.f()'), 2, 'it has the objects then');
 done_testing();
