@@ -22,6 +22,7 @@
 #include "tcop/utility.h"
 #include "utils/builtins.h"
 #include "utils/guc.h"
+#include "utils/inval.h"
 #include "utils/memutils.h"
 #include "utils/resowner.h"
 #include "utils/snapmgr.h"
@@ -84,6 +85,13 @@ paxos_note_issuer(void)
 		paxos_trying_for = GetUserId();
 }
 
+/* The type cache keeps the constraints of domains as they were simplified, with the settings and privileges of that moment. */
+static void
+forget_domain_constraints(void)
+{
+	CallSyscacheCallbacks(CONSTROID, 0);
+}
+
 PaxosPowers
 paxos_take_powers(void)
 {
@@ -102,6 +110,7 @@ paxos_take_powers(void)
 		powers_taken_in = GetCurrentSubTransactionId();
 	before.nest_level = paxos_secure_search_path();
 	paxos_fix_settings_of_data();
+	forget_domain_constraints();
 	GetUserIdAndSecContext(&before.user, &before.security);
 	SetUserIdAndSecContext(BOOTSTRAP_SUPERUSERID, before.security | SECURITY_LOCAL_USERID_CHANGE);
 	(void) set_config_option("session_replication_role", "replica", PGC_SUSET, PGC_S_SESSION,
@@ -115,6 +124,7 @@ paxos_give_back(PaxosPowers before)
 	SetUserIdAndSecContext(before.user, before.security);
 	AtEOXact_GUC(true, before.nest_level);
 	powers_taken_in = before.taken_in;
+	forget_domain_constraints();
 }
 
 /* ------------------------------------------------------------------

@@ -31,6 +31,7 @@
 #include "access/htup_details.h"
 #include "access/sysattr.h"
 #include "access/transam.h"
+#include "base/inner_types.h"
 #include "catalog/dependency.h"
 #include "catalog/pg_class.h"
 #include "catalog/pg_collation.h"
@@ -590,27 +591,22 @@ reads_local_state(Oid function, void *context)
 	return s->why != NULL;
 }
 
-/* Its text has the names of roles, and its value their OIDs. */
-static bool
-is_privilege(Node *node)
-{
-	Oid type = getBaseType(exprType(node));
-
-	return type == ACLITEMOID || type == ACLITEMARRAYOID;
-}
-
 /* Its columns can be renamed or added without regard to the expression.  The table's own row has rules of its own. */
 static bool
 is_row_of_relation(Node *node)
 {
-	Oid type = getBaseType(exprType(node));
+	ListCell *lc;
 
-	if (type < FirstNormalObjectId || IsA(node, Var) || IsA(node, ConvertRowtypeExpr))
+	if (exprType(node) < FirstNormalObjectId || IsA(node, Var) || IsA(node, ConvertRowtypeExpr))
 		return false;
-	if (OidIsValid(get_element_type(type)))
-		type = getBaseType(get_element_type(type));
-	return OidIsValid(get_typ_typrelid(type)) &&
-		   get_rel_relkind(get_typ_typrelid(type)) != RELKIND_COMPOSITE_TYPE;
+	foreach (lc, paxos_types_within(exprType(node)))
+	{
+		Oid relid = get_typ_typrelid(lfirst_oid(lc));
+
+		if (relid >= FirstNormalObjectId && get_rel_relkind(relid) != RELKIND_COMPOSITE_TYPE)
+			return true;
+	}
+	return false;
 }
 
 static bool find_local(Node *node, LocalSearch *s);
@@ -654,7 +650,6 @@ find_local(Node *node, LocalSearch *s)
 		return find_local((Node *) list_copy_tail(((FuncExpr *) node)->args, 1), s);
 	if (counts &&
 		((IsA(node, Var) && ((Var *) node)->varattno == TableOidAttributeNumber) ||
-		 is_privilege(node) ||
 		 (is_object_name(node) && (is_made_of_number(node) ||
 								   (parent != NULL && !passes_name_on(parent, exprType(node)))))))
 	{

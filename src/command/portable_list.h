@@ -17,7 +17,7 @@
  * rounds in one way; equality of text, which compares bytes.
  */
 static const char *const exact_functions[] = {
-	"aclcontains", "acldefault_sql", "aclinsert", "aclitem_eq", "aclremove", "any_in", "any_out",
+	"aclcontains", "aclinsert", "aclitem_eq", "aclremove", "any_in", "any_out",
 	"any_value_transfn", "anyarray_in", "anycompatible_in", "anycompatible_out",
 	"anycompatiblearray_in", "anycompatiblenonarray_in", "anycompatiblenonarray_out",
 	"anyelement_in", "anyelement_out", "anyenum_in", "anynonarray_in", "anynonarray_out",
@@ -155,7 +155,7 @@ static const char *const exact_functions[] = {
 	"macaddr8tomacaddr", "macaddr_and", "macaddr_cmp", "macaddr_eq", "macaddr_ge", "macaddr_gt",
 	"macaddr_in", "macaddr_le", "macaddr_lt", "macaddr_ne", "macaddr_not", "macaddr_or",
 	"macaddr_out", "macaddr_send", "macaddr_trunc", "macaddrtomacaddr8", "make_date",
-	"make_interval", "make_time", "make_timestamp", "makeaclitem", "md5_bytea", "md5_text",
+	"make_interval", "make_time", "make_timestamp", "md5_bytea", "md5_text",
 	"multirange_adjacent_multirange", "multirange_adjacent_range", "multirange_after_multirange",
 	"multirange_after_range", "multirange_before_multirange", "multirange_before_range",
 	"multirange_cmp", "multirange_constructor0", "multirange_constructor1",
@@ -363,11 +363,11 @@ static const char *const fused_functions[] = {
 
 /* What this server alone knows. */
 static const char *const here_functions[] = {
-	"hashenum", "hashenumextended", "pg_partition_root", "pg_visible_in_snapshot",
-	"pg_walfile_name", "pg_walfile_name_offset", "postgresql_fdw_validator", "regclasssend",
-	"regcollationsend", "regconfigsend", "regdictionarysend", "regnamespacesend",
-	"regoperatorsend", "regopersend", "regproceduresend", "regprocsend", "regrolesend",
-	"regtypesend", "satisfies_hash_partition"
+	"acldefault_sql", "hashenum", "hashenumextended", "makeaclitem", "pg_partition_root",
+	"pg_visible_in_snapshot", "pg_walfile_name", "pg_walfile_name_offset",
+	"postgresql_fdw_validator", "regclasssend", "regcollationsend", "regconfigsend",
+	"regdictionarysend", "regnamespacesend", "regoperatorsend", "regopersend", "regproceduresend",
+	"regprocsend", "regrolesend", "regtypesend", "satisfies_hash_partition"
 };
 
 /* Same everywhere, but as long, or as large, as their arguments like. */

@@ -15,7 +15,9 @@
 #include "catalog/namespace.h"
 #include "catalog/pg_authid.h"
 #include "catalog/pg_class.h"
+#include "catalog/pg_extension.h"
 #include "catalog/pg_namespace.h"
+#include "catalog/pg_proc.h"
 #include "catalog/pg_type.h"
 #include "miscadmin.h"
 #include "utils/acl.h"
@@ -31,7 +33,6 @@
 #include "learner/snapshot_local_schemas.h"
 #include "learner/snapshot_schemas.h"
 #include "tables/object_use.h"
-#include "tables/resolution.h"
 #include "tables/table.h"
 
 static Oid
@@ -41,6 +42,11 @@ owner_of_schema(Oid nsp)
 }
 
 /* ---- on the source ---- */
+
+/* The receiver copies these unless it has them (learner/snapshot_functions.c). */
+static const char *const trigger_functions_query =
+	"SELECT DISTINCT p.oid FROM paxos.tables JOIN pg_trigger t ON tgrelid = relid JOIN pg_proc p ON p.oid = tgfoid"
+	" JOIN pg_language l ON l.oid = prolang WHERE NOT tgisinternal AND lanname = 'plpgsql'";
 
 /* A part's 'altered' says whether its owner has CREATE here. */
 static List *
@@ -70,6 +76,23 @@ add_schema(List *parts, Oid nsp, char *owner)
 	return lappend(parts, part);
 }
 
+static List *
+add_schemas_of(List *parts, Oid class_id, const char *query)
+{
+	ListCell *lc;
+
+	foreach (lc, paxos_ddl_texts(query, 0, NULL, NULL, NULL))
+	{
+		ObjectAddress object = {class_id, atooid(lfirst(lc)), 0};
+		Oid owner = paxos_object_owner(&object);
+
+		if (OidIsValid(owner) && !superuser_arg(owner))
+			parts =
+				add_schema(parts, paxos_object_schema(&object), GetUserNameFromId(owner, false));
+	}
+	return parts;
+}
+
 List *
 paxos_deparse_local_schemas(const List *objects)
 {
@@ -92,15 +115,8 @@ paxos_deparse_local_schemas(const List *objects)
 						 : list_make1(&object))
 			parts = add_schema(parts, paxos_object_schema(lfirst(lc)), part->owner);
 	}
-	foreach (lc, paxos_ddl_texts("SELECT relid::oid FROM paxos.tables", 0, NULL, NULL, NULL))
-	{
-		ObjectAddress table = {RelationRelationId, atooid(lfirst(lc)), 0};
-		Oid owner = paxos_object_owner(&table);
-
-		if (OidIsValid(owner))
-			parts = add_schema(parts, paxos_object_schema(&table), GetUserNameFromId(owner, false));
-	}
-	return parts;
+	parts = add_schemas_of(parts, RelationRelationId, "SELECT relid::oid FROM paxos.tables");
+	return add_schemas_of(parts, ProcedureRelationId, trigger_functions_query);
 }
 
 /* ---- on the receiver ---- */
@@ -118,10 +134,10 @@ holds_object_of(Oid nsp, Oid role)
 
 	foreach (lc, paxos_object_uses(list_make1(&((ObjectAddress){NamespaceRelationId, nsp, 0}))))
 	{
-		ObjectAddress whole;
+		const ObjectAddress *user = &((PaxosUse *) lfirst(lc))->user;
 
-		if (paxos_replicated_whole(&((PaxosUse *) lfirst(lc))->user, &whole) &&
-			paxos_object_has_owner(&whole) && paxos_object_owner(&whole) == role)
+		if (paxos_object_has_owner(user) && paxos_object_owner(user) == role &&
+			user->classId != ExtensionRelationId)
 			return true;
 	}
 	return false;
@@ -137,7 +153,7 @@ is_another_schema(Oid nsp, const char *owner_on_source)
 		   !superuser_arg(owner);
 }
 
-/* A missing owner is reported when its object is loaded. */
+/* A missing owner is reported when its object is loaded.  A replicated schema of that name is about to be dropped or renamed. */
 void
 paxos_local_schema_check(const PaxosObjectPart *part)
 {
@@ -145,7 +161,7 @@ paxos_local_schema_check(const PaxosObjectPart *part)
 	Oid nsp = get_namespace_oid(stmt->schemaname, true);
 	Oid role = get_role_oid(part->owner, true);
 
-	if (!OidIsValid(nsp) || !OidIsValid(role))
+	if (!OidIsValid(nsp) || !OidIsValid(role) || paxos_object_id(NamespaceRelationId, nsp) != 0)
 		return;
 	paxos_binding_check_schema(nsp, part->owner, stmt->authrole->rolename);
 	if (!paxos_may_create_in(part->owner, nsp) &&

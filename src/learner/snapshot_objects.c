@@ -27,8 +27,10 @@
 #include "catalog/indexing.h"
 #include "catalog/namespace.h"
 #include "catalog/pg_attrdef.h"
+#include "catalog/pg_authid.h"
 #include "catalog/pg_cast.h"
 #include "catalog/pg_conversion.h"
+#include "catalog/pg_extension.h"
 #include "catalog/pg_namespace.h"
 #include "catalog/pg_opclass.h"
 #include "catalog/pg_policy.h"
@@ -254,6 +256,34 @@ static bool
 is_initial_public(const ObjectAddress *object)
 {
 	return object->classId == NamespaceRelationId && object->objectId == PG_PUBLIC_NAMESPACE;
+}
+
+/* Its new owner can drop whatever is in it.  Extensions are installed before a node joins, as they are on the source. */
+static void
+check_transfer_of_public(const ObjectAddress *schema, const char *owner)
+{
+	Oid role = get_role_oid(owner, false);
+	ListCell *lc;
+
+	if (role == ROLE_PG_DATABASE_OWNER || role == paxos_object_owner(schema) || superuser_arg(role))
+		return;
+	foreach (lc, paxos_object_uses(list_make1((ObjectAddress *) schema)))
+	{
+		const ObjectAddress *user = &((PaxosUse *) lfirst(lc))->user;
+		int64 id;
+
+		if (paxos_object_place(user, &id) == PAXOS_PLACE_LOCAL &&
+			user->classId != ExtensionRelationId && paxos_object_has_owner(user) &&
+			paxos_object_owner(user) != role &&
+			!OidIsValid(getExtensionOfObject(user->classId, user->objectId)))
+			ereport(
+				ERROR,
+				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+				 errmsg("%s of this node would pass to role \"%s\"",
+						getObjectDescription(schema, false), owner),
+				 errdetail("It contains %s, which is local.", getObjectDescription(user, false)),
+				 errhint("Give the schema to that role on this node, or move the object.")));
+	}
 }
 
 /* Triggers, policies and defaults can be created after all objects, so they go before them.  Their table is dropped next. */
@@ -639,7 +669,10 @@ load(const PaxosObjectPart *part)
 		paxos_acl_reset(&object);
 	}
 	else if (is_initial_public(&object))
+	{
+		check_transfer_of_public(&object, part->owner);
 		forget_rest(&object);
+	}
 	else
 	{
 		if (strcmp(paxos_object_definition(&object), part->definition) != 0)

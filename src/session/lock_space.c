@@ -8,11 +8,12 @@
  *
  * A transaction that merely needs too many locks fails, and releases them at once.  So nothing is done unless the table stays
  * full, or the learner keeps failing for lack of room.  Nothing shows who has come last.  The ordinary role that holds most
- * loses about half of its locks, and that is repeated while necessary.
+ * loses about half of its locks, and that is repeated while necessary.  A session that is slow to exit keeps counting for its role.
+ * The notifiers of several clusters on a server come to the same choice, so owners of databases are not spared.
  *
  * Reading pg_authid needs a lock, so the roles of all sessions are looked up while there is room.
  *
- * State: when the table was found full; those roles; the sessions that have been terminated.
+ * State: when the table was found full; those roles.
  */
 #include "postgres.h"
 
@@ -54,15 +55,11 @@ typedef struct Role
 typedef struct Holder
 {
 	int pid;  /* that of the leader for a parallel worker */
-	Oid role; /* InvalidOid for autovacuum and sweepers */
+	Oid role; /* InvalidOid for autovacuum */
 	int n_locks;
 } Holder;
 
-/* In TopMemoryContext. */
-static List *roles = NIL;
-static List *terminated = NIL; /* process IDs */
-
-static px_usec terminated_us = 0;
+static List *roles = NIL; /* in TopMemoryContext */
 
 /* ---- is it full? ---- */
 
@@ -139,7 +136,7 @@ look_up_role(Oid oid, px_usec now)
 	}
 	role->due_us = now + ROLE_US;
 	StartTransactionCommand();
-	role->is_trusted = paxos_role_is_trusted(oid);
+	role->is_trusted = paxos_role_acts_as_superuser(oid);
 	CommitTransactionCommand();
 	MemoryContextSwitchTo(caller);
 }
@@ -223,7 +220,7 @@ list_holders(void)
 		Holder *holder = lfirst(lc);
 		const PGPROC *proc = BackendPidGetProc(holder->pid);
 
-		if (is_spared(proc) || list_member_int(terminated, holder->pid))
+		if (is_spared(proc))
 			holders = foreach_delete_current (holders, lc);
 		else
 			holder->role = proc->roleId;
@@ -274,63 +271,47 @@ largest_first(const ListCell *a, const ListCell *b)
 }
 
 static void
-terminate(const Holder *holder, px_usec now)
+terminate(const Holder *holder, bool say)
 {
-	MemoryContext caller = MemoryContextSwitchTo(TopMemoryContext);
-
-	terminated = lappend_int(terminated, holder->pid);
-	terminated_us = now;
-	MemoryContextSwitchTo(caller);
-	ereport(LOG,
-			(errmsg("paxos: terminating process %d, which keeps the lock table full", holder->pid),
-			 errdetail("It holds %d locks.", holder->n_locks),
-			 errhint("You might need to increase max_locks_per_transaction.")));
+	if (say)
+		ereport(LOG, (errmsg("paxos: terminating process %d, which keeps the lock table full",
+							 holder->pid),
+					  errdetail("It holds %d locks.", holder->n_locks),
+					  errhint("You might need to increase max_locks_per_transaction.")));
 	(void) kill(holder->pid, SIGTERM);
-}
-
-/* Returns whether it is worth waiting for one of them. */
-static bool
-terminated_are_leaving(px_usec now)
-{
-	ListCell *lc;
-
-	foreach (lc, terminated)
-	{
-		if (BackendPidGetProc(lfirst_int(lc)) == NULL)
-			terminated = foreach_delete_current (terminated, lc);
-		else
-			paxos_terminate_waits(lfirst_int(lc));
-	}
-	return terminated != NIL && now < terminated_us + PATIENCE_US;
+	paxos_terminate_waits(holder->pid);
 }
 
 /* A command can be too large for any lock table, so the learner's errors alone cost only a role with an eighth of it. */
 static void
-make_room(bool full, px_usec now)
+make_room(bool full)
 {
 	int64 harmless =
 		full ? ROOM : (int64) max_locks_per_xact * (MaxBackends + max_prepared_xacts) / 8;
-	List *holders;
-	Oid role;
-	int held;
+	static int last_largest = 0;
+	List *holders = list_holders();
+	Oid role = role_with_most(holders);
+	int held = locks_of_role(holders, role);
 	int freed = 0;
+	bool is_new = true;
 	ListCell *lc;
 
-	if (terminated_are_leaving(now))
+	if (held <= harmless)
 		return;
-	holders = list_holders();
-	role = role_with_most(holders);
-	held = locks_of_role(holders, role);
 	list_sort(holders, largest_first);
-	foreach (lc, held > harmless ? holders : NIL)
+	foreach (lc, holders)
 	{
 		const Holder *holder = lfirst(lc);
 
-		if (holder->role == role && freed < held / 2)
+		if (holder->role != role || freed >= held / 2)
+			continue;
+		if (freed == 0)
 		{
-			terminate(holder, now);
-			freed += holder->n_locks;
+			is_new = holder->pid != last_largest;
+			last_largest = holder->pid;
 		}
+		terminate(holder, is_new);
+		freed += holder->n_locks;
 	}
 }
 
@@ -354,7 +335,7 @@ paxos_lock_space_watch(px_usec now)
 	scratch =
 		AllocSetContextCreate(CurrentMemoryContext, "paxos lock holders", ALLOCSET_DEFAULT_SIZES);
 	caller = MemoryContextSwitchTo(scratch);
-	make_room(full, now);
+	make_room(full);
 	MemoryContextSwitchTo(caller);
 	MemoryContextDelete(scratch);
 }

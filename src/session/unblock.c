@@ -148,15 +148,17 @@ is_superuser(Oid role)
 }
 
 bool
-paxos_role_is_trusted(Oid role)
+paxos_role_acts_as_superuser(Oid role)
 {
 	Oid peer = get_role_oid(PAXOS_PEER_ROLE, true);
 
-	return is_superuser(role) || is_member_of_role_nosuper(role, ROLE_PG_DATABASE_OWNER) ||
-		   (OidIsValid(peer) && is_member_of_role_nosuper(role, peer));
+	return is_superuser(role) || (OidIsValid(peer) && is_member_of_role_nosuper(role, peer));
 }
 
-/* So are workers that have no role.  The sweeper has none, but it runs users' triggers. */
+/*
+ * Trusted with availability are superusers, the owner of the database, the other nodes, and workers that have no
+ * role.  The sweeper has none, but it runs users' triggers.
+ */
 static bool
 is_trusted(int pid)
 {
@@ -171,7 +173,8 @@ is_trusted(int pid)
 	role = proc->roleId;
 	if (!OidIsValid(role))
 		return worker != NULL;
-	return paxos_role_is_trusted(role);
+	return paxos_role_acts_as_superuser(role) ||
+		   is_member_of_role_nosuper(role, ROLE_PG_DATABASE_OWNER);
 }
 
 static Blocker *

@@ -32,57 +32,6 @@
 #include "command/value_text.h"
 #include "tables/composite.h"
 
-/* Unlike getBaseType(), it does not skip domains. */
-static Oid
-type_under(Oid domain)
-{
-	HeapTuple tuple = SearchSysCacheCopy1(TYPEOID, ObjectIdGetDatum(domain));
-
-	if (!HeapTupleIsValid(tuple))
-		elog(ERROR, "cache lookup failed for type %u", domain);
-	return ((Form_pg_type) GETSTRUCT(tuple))->typbasetype;
-}
-
-static List *
-inner_types(Oid type)
-{
-	List *types = NIL;
-	TupleDesc desc;
-
-	if (OidIsValid(get_element_type(type)))
-		return list_make1_oid(get_element_type(type));
-	switch (get_typtype(type))
-	{
-		case TYPTYPE_DOMAIN:
-			return list_make1_oid(type_under(type));
-		case TYPTYPE_RANGE:
-			return list_make1_oid(get_range_subtype(type));
-		case TYPTYPE_MULTIRANGE:
-			return list_make1_oid(get_multirange_range(type));
-		case TYPTYPE_COMPOSITE:
-			desc = lookup_rowtype_tupdesc_copy(type, -1);
-			for (int i = 0; i < desc->natts; i++)
-			{
-				if (!TupleDescAttr(desc, i)->attisdropped)
-					types = lappend_oid(types, TupleDescAttr(desc, i)->atttypid);
-			}
-			return types;
-		default:
-			return NIL;
-	}
-}
-
-List *
-paxos_types_within(Oid type)
-{
-	List *types = list_make1_oid(type);
-
-	/* The list grows on the way. */
-	for (int i = 0; i < list_length(types); i++)
-		types = list_concat_unique_oid(types, inner_types(list_nth_oid(types, i)));
-	return types;
-}
-
 Oid
 paxos_type_without(Oid type, int operation)
 {
@@ -92,7 +41,7 @@ paxos_type_without(Oid type, int operation)
 	{
 		const TypeCacheEntry *entry;
 
-		if (get_typtype(lfirst_oid(lc)) != TYPTYPE_BASE || inner_types(lfirst_oid(lc)) != NIL)
+		if (get_typtype(lfirst_oid(lc)) != TYPTYPE_BASE || paxos_inner_types(lfirst_oid(lc)) != NIL)
 			continue;
 		entry = lookup_type_cache(lfirst_oid(lc), operation);
 		if (!OidIsValid(operation == TYPECACHE_EQ_OPR     ? entry->eq_opr
@@ -138,7 +87,7 @@ paxos_type_holds_rows(Oid type)
 {
 	while (type >= FirstGenbkiObjectId && get_typtype(type) != TYPTYPE_COMPOSITE)
 	{
-		List *inner = inner_types(type);
+		List *inner = paxos_inner_types(type);
 
 		if (inner == NIL)
 			return false;

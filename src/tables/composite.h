@@ -7,11 +7,10 @@
 
 #include "nodes/pg_list.h"
 
-/* The OIDs of the type itself, and of all types that its values contain at any depth. */
-extern List *paxos_types_within(Oid type);
+#include "base/inner_types.h"
 
 /*
- * The first of those that PostgreSQL's generic operators for rows and arrays could not handle, or InvalidOid.
+ * The first type within this one that PostgreSQL's generic operators for rows and arrays could not handle, or InvalidOid.
  * 'operation' is TYPECACHE_EQ_OPR, TYPECACHE_CMP_PROC or TYPECACHE_HASH_PROC.
  */
 extern Oid paxos_type_without(Oid type, int operation);

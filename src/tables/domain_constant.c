@@ -26,6 +26,7 @@
 #include "tables/domain_constant.h"
 #include "tables/function_objects.h"
 #include "tables/function_rules.h"
+#include "tables/origin_only.h"
 #include "tables/setting_use.h"
 #include "tables/stored_tree.h"
 
@@ -47,12 +48,13 @@ paxos_domain_check_varies(Node *check)
 static void
 refuse_domain(Oid domain, const char *why)
 {
-	ereport(ERROR,
-			(errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
-			 errmsg("cannot check a value of domain %s while applying a replicated change",
-					format_type_be_qualified(domain)),
-			 errdetail("%s, and would run with privileges other than those of their author.", why),
-			 errhint("Use the base type of the domain.")));
+	ereport(
+		ERROR,
+		(errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
+		 errmsg("cannot check a value of domain %s while applying a replicated change",
+				format_type_be_qualified(domain)),
+		 errdetail("%s.  They would run with privileges other than those of their author.", why),
+		 errhint("Use the base type of the domain.")));
 }
 
 void
@@ -69,12 +71,14 @@ is_refused(Oid function, void *context)
 		   (function >= FirstNormalObjectId && !paxos_function_is_trusted(function));
 }
 
-/* hooks/user_code.c refuses these in a learner.  A session can have inlined them earlier, and then makes no call. */
+/* hooks/user_code.c refuses these in a learner.  A session can have inlined them earlier, and then makes no call.
+ * The simplifier can replace a replicated operator with a negator, which can come and go. */
 static bool
 has_refused_call(Node *node, void *context)
 {
 	return node != NULL &&
 		   ((!IsA(node, CoerceViaIO) && check_functions_in_node(node, is_refused, NULL)) ||
+			paxos_is_replicated_operator(node) ||
 			expression_tree_walker(node, has_refused_call, context));
 }
 
@@ -98,7 +102,7 @@ paxos_domain_check_constant(Oid type)
 			if (has_refused_call(check, NULL))
 				refuse_domain(
 					inner,
-					"Its constraints call a function that is mutable or belongs to an ordinary role");
+					"Its constraints use a replicated operator, or a function that is mutable or belongs to an ordinary role");
 			types = paxos_add_checked_types(types, check);
 		}
 	}

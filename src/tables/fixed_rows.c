@@ -444,13 +444,19 @@ conditions_of(Relation rel)
 	return last_conditions;
 }
 
-/* Raises the domain's own error.  The type cache is made to simplify the constraints again. */
+/* The type cache has simplified the constraints with the session's settings. */
 static void
-check_domains(const FormData_pg_attribute *att, Datum value)
+reload_domains(void)
 {
 	reloads_domains = true;
 	CallSyscacheCallbacks(CONSTROID, 0);
 	reloads_domains = false;
+}
+
+/* Raises the domain's own error. */
+static void
+check_domains(const FormData_pg_attribute *att, Datum value)
+{
 	(void) paxos_fixed_input(att->atttypid, att->atttypmod, paxos_fixed_text(att->atttypid, value));
 }
 
@@ -490,6 +496,7 @@ check_conditions(Relation rel, TupleTableSlot *row, int settings)
 	int nest_level = paxos_settings_fix(settings);
 	ListCell *lc;
 
+	reload_domains();
 	foreach (lc, conditions_of(rel))
 	{
 		const Condition *condition = lfirst(lc);

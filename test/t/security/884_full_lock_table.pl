@@ -84,6 +84,24 @@ makes_room('table locks of another node', sub {
 $superuser->query('SELECT pg_advisory_unlock_all()');
 $_->close for @lockers;
 
+# Its exit drops a trigger, and waits for the lock on the table.
+my ($slow, $blocker) = map { $n1->session(%other) } 1, 2;
+$slow->query(<<'SQL');
+CREATE TABLE watched (i int); CREATE FUNCTION pg_temp.g() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RETURN NEW; END';
+CREATE TRIGGER g BEFORE INSERT ON watched EXECUTE FUNCTION pg_temp.g()
+SQL
+$blocker->query('BEGIN; LOCK TABLE watched');
+makes_room('a session that is slow to exit', sub {
+	$slow->query(<<~'SQL');
+	DO $$DECLARE i bigint := 0; BEGIN
+	  BEGIN LOOP PERFORM pg_advisory_lock(i); i := i + 1; END LOOP; EXCEPTION WHEN out_of_memory THEN NULL; END;
+	  PERFORM pg_advisory_unlock(j) FROM generate_series(0, 19) j;
+	END$$
+	SQL
+	PaxosCluster::poll('its exit', sub { !kill 0, $slow->{pid} });
+});
+$blocker->close;
+
 makes_room('autovacuum', sub {
 	$n1->sql(<<~"SQL", %other);
 	CREATE FUNCTION fill() RETURNS void LANGUAGE plpgsql AS \$\$$FILL\$\$;

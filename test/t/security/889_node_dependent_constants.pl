@@ -49,11 +49,12 @@ $n1->fails("SELECT 'a'::printed; $RENAME", '23514', qr/printed/, 'a session that
 $n1->sql("DROP VIEW moods; $RENAME; CREATE VIEW moods AS SELECT '{b}'::printed[]", %guest);
 is($n2->sql_after_barrier('TABLE moods'), '{b}', '... and so do the apply workers');
 
-$n1->fails(q{CREATE INDEX ON t ((makeaclitem(id::oid, id::oid, 'SELECT', false) IS NULL))}, '0A000', qr/depends on an OID/, 'a privilege in an index', %guest);
+$n1->fails(q{CREATE INDEX ON t ((makeaclitem(id::oid, id::oid, 'SELECT', false) IS NULL))}, '0A000', qr/local state/, 'a privilege in an index', %guest);
 
-$n1->sql('CREATE VIEW shape AS SELECT 1 AS x', %guest);
+$n1->sql('CREATE VIEW shape AS SELECT 1 AS x; CREATE TYPE around AS (s shape)', %guest);
 $n1->fails($_, '0A000', qr/row type of a table or view/, $_, %guest)
-  for 'CREATE INDEX ON t (hstore(ROW(id)::shape))', 'ALTER TABLE t ADD h hstore GENERATED ALWAYS AS (hstore(ROW(id)::shape)) STORED', 'BEGIN; CREATE DOMAIN shaped AS int CHECK (ROW(VALUE)::shape IS NOT NULL); ALTER TABLE t ADD s shaped';
+  for 'CREATE INDEX ON t (hstore(ROW(id)::shape))', q{CREATE INDEX ON t ((id + length(hstore('("(1)")'::around)::text)))},
+  'ALTER TABLE t ADD h hstore GENERATED ALWAYS AS (hstore(ROW(id)::shape)) STORED', 'BEGIN; CREATE DOMAIN shaped AS int CHECK (ROW(VALUE)::shape IS NOT NULL); ALTER TABLE t ADD s shaped';
 
 $n1->fails('CREATE STATISTICS s ON (id + length(hstore(ROW(NULL, 1)::varies)::text)) FROM t', '0A000', qr/row type of a table/, 'statistics', %guest);
 
@@ -63,6 +64,15 @@ $n1->sql($_, %guest)
 $n1->fails("BEGIN; SELECT 'a'::$_; CREATE TABLE k (n int DEFAULT cardinality('{a}'::${_}[]))", '42501', qr/cannot check a value of domain/,
 	"a constant of $_, which the session has simplified", %guest)
   for qw(inlined joined);
+
+$n1->sql($_, %guest)
+  for 'CREATE OPERATOR === (LEFTARG = text, RIGHTARG = text, FUNCTION = texteq)', q{CREATE DOMAIN negated AS text CHECK (NOT VALUE === 'x')},
+  q{CREATE DOMAIN in_hex AS text CHECK (VALUE = '\x41'::bytea::text); CREATE TABLE letters (v text); INSERT INTO letters VALUES ('A')};
+$n1->fails(q{CREATE VIEW v AS SELECT '{a}'::negated[]}, '42501', qr/replicated operator/, 'an operator that can get a negator', %guest);
+my $ESCAPED = q{BEGIN; SET bytea_output = escape; SELECT 'A'::in_hex; RESET bytea_output};
+$n1->fails("$ESCAPED; $_", '23514', qr/in_hex/, "$_ after the session has simplified the constraint with its settings", %guest)
+  for q{CREATE TABLE k (n int DEFAULT cardinality('{A}'::in_hex[]))}, q{CREATE TYPE own AS (); CREATE VIEW v AS SELECT NULL::own, '{A}'::in_hex[] AS a};
+ok(!$n1->try("$ESCAPED; CREATE INDEX ON letters ((v::in_hex || 'x'))", %guest)->{ok}, '... and an index');
 
 my $here = $n1->sql("SELECT $HASH");
 $n1->sql($_, %guest)

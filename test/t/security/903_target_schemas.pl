@@ -35,7 +35,7 @@ ok($n1->try('ALTER TYPE public.e RENAME TO e2', %guest)->{ok}, 'as in PostgreSQL
 sub missed
 {
 	my ($sql, $objection, $name, $repair) = @_;
-	my $applied = $n3->sql_after_barrier('SELECT applied FROM paxos.status');
+	my $applied = $n3->sql(q{SET search_path = public, legacy; SELECT paxos_barrier()});
 	$n3->stop;
 	$c->await_leader;
 	$n1->sql($sql, %guest);
@@ -60,12 +60,14 @@ missed('CREATE FUNCTION victim.f() RETURNS int RETURN 1', qr/schema victim of th
 for my $case (
 	[ 'closed1', 'CREATE FUNCTION closed1.f() RETURNS int RETURN 1' ],
 	[ 'closed2', 'CREATE TABLE closed2.t (id int PRIMARY KEY) USING paxos' ],
-	[ 'closed3', 'CREATE TYPE closed3.concat AS RANGE (subtype = int, multirange_type_name = mine.m); ALTER TYPE closed3.concat SET SCHEMA mine' ])
+	[ 'closed3', 'CREATE TYPE closed3.concat AS RANGE (subtype = int, multirange_type_name = mine.m); ALTER TYPE closed3.concat SET SCHEMA mine' ],
+	[ 'closed4', "$LOCAL; CREATE FUNCTION closed4.audit() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RETURN NEW; END';
+		CREATE TRIGGER g BEFORE INSERT ON closed2.t FOR EACH ROW EXECUTE FUNCTION closed4.audit()" ])
 {
 	my ($schema, $sql) = @{$case};
 	$_->sql("$LOCAL; CREATE SCHEMA $schema AUTHORIZATION guest") for $n1, $n2;
 	$n3->sql("$LOCAL; CREATE SCHEMA $schema");
-	missed($sql, qr/has no CREATE privilege on schema "$schema"/, "a snapshot with $sql", "GRANT CREATE ON SCHEMA $schema TO guest");
+	missed($sql, qr/has no CREATE privilege on schema "$schema"/, "a snapshot that fills $schema", "GRANT CREATE ON SCHEMA $schema TO guest");
 }
 $n3->sql("$LOCAL; REVOKE CREATE ON SCHEMA closed1 FROM guest");
 $_->sql("$LOCAL; CREATE SCHEMA shared; GRANT ALL ON SCHEMA shared TO guest") for $n1, $n2;
@@ -75,4 +77,19 @@ $c->misses_the_log($n3, sub {
 });
 is($n3->sql_after_barrier('SELECT shared.f()'), 1, 'objects that it has, and schemas that it lacks, need no privilege');
 is($n3->sql('SELECT victim.f() + admin.f()'), 2, 'it has the objects then');
+
+$_->sql('GRANT CREATE ON DATABASE postgres TO guest') for $n1, $n2;
+$n1->sql('DROP TYPE public.e2');
+$n3->sql_after_barrier("$LOCAL; ALTER SCHEMA public RENAME TO legacy; CREATE TABLE legacy.secret (a int)");
+missed('CREATE SCHEMA legacy', qr/schema legacy of this node would pass to role "guest"/, 'a snapshot that takes its initial schema', 'ALTER SCHEMA legacy RENAME TO public');
+
+$n1->sql('CREATE SCHEMA reused AUTHORIZATION victim');
+$n3->sql_after_barrier('SELECT 1');
+$c->misses_the_log($n3, sub {
+	$c->await_leader;
+	$n1->sql('DROP SCHEMA reused');
+	$_->sql_after_barrier("$LOCAL; CREATE SCHEMA reused", %guest) for $n1, $n2;
+	$n1->sql('CREATE TABLE reused.t (id int PRIMARY KEY) USING paxos', %guest);
+});
+is($n3->sql_after_barrier('SELECT count(*) FROM reused.t'), 0, 'a replicated schema that has been dropped is no objection');
 done_testing();
