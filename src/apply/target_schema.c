@@ -15,6 +15,8 @@
 #include "postgres.h"
 
 #include "catalog/namespace.h"
+#include "catalog/pg_authid.h"
+#include "catalog/pg_database.h"
 #include "catalog/pg_namespace.h"
 #include "miscadmin.h"
 #include "utils/acl.h"
@@ -42,6 +44,14 @@ paxos_may_create_in(const char *name, Oid nsp)
 	return OidIsValid(role) &&
 		   (role == paxos_object_owner(&(ObjectAddress){NamespaceRelationId, nsp, 0}) ||
 			PaxosSchemaAclCheck(nsp, role, ACL_CREATE) == ACLCHECK_OK);
+}
+
+bool
+paxos_owner_is_superuser(Oid role)
+{
+	if (role == ROLE_PG_DATABASE_OWNER)
+		role = paxos_object_owner(&(ObjectAddress){DatabaseRelationId, MyDatabaseId, 0});
+	return superuser_arg(role);
 }
 
 void

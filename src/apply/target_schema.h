@@ -12,6 +12,9 @@ extern bool paxos_may_create_in(const char *name, Oid nsp);
 extern void paxos_refuse_closed_schema(const char *role, const char *schema)
 	pg_attribute_noreturn();
 
+/* For the owner of a schema.  pg_database_owner stands for the owner of the database. */
+extern bool paxos_owner_is_superuser(Oid role);
+
 /* On the origin: adds to the command what other nodes need for their check. */
 extern void paxos_target_schemas_send(PaxosDdlOp *op);
 

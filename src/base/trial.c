@@ -52,18 +52,32 @@ static List *schema_names = NIL; /* in TopMemoryContext */
 /* How many of them belong to the statements around the current one; -1 if none is running. */
 static int outer_names = -1;
 
+/* The type cache keeps the constraints of domains as they were simplified, with the settings and privileges of that moment. */
+static void
+forget_domain_constraints(void)
+{
+	CallSyscacheCallbacks(CONSTROID, 0);
+}
+
+static void
+lose_powers(void)
+{
+	powers_taken_in = InvalidSubTransactionId;
+	forget_domain_constraints();
+}
+
 static void
 at_subtransaction_end(SubXactEvent event, SubTransactionId id, SubTransactionId parent, void *arg)
 {
 	if (event == SUBXACT_EVENT_ABORT_SUB && id <= powers_taken_in)
-		powers_taken_in = InvalidSubTransactionId;
+		lose_powers();
 }
 
 static void
 at_transaction_end(XactEvent event, void *arg)
 {
-	if (event == XACT_EVENT_ABORT)
-		powers_taken_in = InvalidSubTransactionId;
+	if (event == XACT_EVENT_ABORT && paxos_has_powers())
+		lose_powers();
 }
 
 bool
@@ -83,13 +97,6 @@ paxos_note_issuer(void)
 {
 	if (!paxos_is_for_issuer())
 		paxos_trying_for = GetUserId();
-}
-
-/* The type cache keeps the constraints of domains as they were simplified, with the settings and privileges of that moment. */
-static void
-forget_domain_constraints(void)
-{
-	CallSyscacheCallbacks(CONSTROID, 0);
 }
 
 PaxosPowers

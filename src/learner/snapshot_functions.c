@@ -39,6 +39,7 @@
 
 #include "apply/binding.h"
 #include "apply/placeholder.h"
+#include "apply/target_schema.h"
 #include "base/error.h"
 #include "base/scratch_name.h"
 #include "deparse/query.h"
@@ -131,19 +132,34 @@ revoke_from_others(const char *name)
 					quote_literal_cstr(psprintf("REVOKE ALL ON FUNCTION %s FROM ", name)));
 }
 
-/* The receiver's schema of that name can be another role's.  The rule is that of tables. */
+/* An expression for the receiver.  A schema that its own transaction has created is a placeholder. */
+static char *
+closed_schema_query(const char *schema, const char *owner, const char *schema_owner)
+{
+	return psprintf(
+		"(SELECT format('role \"%%s\" has no CREATE privilege on schema \"%%s\" of this node', rolname, nspname)"
+		" FROM pg_namespace n, pg_roles r WHERE nspname = %s AND rolname = %s AND pg_get_userbyid(nspowner) <> %s"
+		" AND age(n.xmin) > 0 AND r.oid <> nspowner AND NOT has_schema_privilege(r.oid, n.oid, 'CREATE')"
+		" AND NOT EXISTS (SELECT FROM pg_proc WHERE pronamespace = n.oid AND proowner = r.oid)"
+		" AND NOT EXISTS (SELECT FROM pg_type WHERE typnamespace = n.oid AND typowner = r.oid))",
+		quote_literal_cstr(schema), quote_literal_cstr(owner), quote_literal_cstr(schema_owner));
+}
+
+/* The receiver's schema of that name can be another role's.  The rules are those of tables (learner/snapshot_local_schemas.c). */
 static char *
 check_schema(Form_pg_proc form, const char *schema)
 {
-	ObjectAddress here = {NamespaceRelationId, form->pronamespace, 0};
+	Oid role = paxos_object_owner(&(ObjectAddress){NamespaceRelationId, form->pronamespace, 0});
+	const char *owner = GetUserNameFromId(form->proowner, false);
+	const char *schema_owner = GetUserNameFromId(role, false);
 
 	return psprintf(
-		"DECLARE objection text := %s; BEGIN IF objection IS NOT NULL THEN"
+		"DECLARE objection text := coalesce(%s, %s); BEGIN IF objection IS NOT NULL THEN"
 		" RAISE object_not_in_prerequisite_state USING MESSAGE = objection,"
 		" HINT = 'Drop or rename it, or give it the owner that it has on the other nodes.';"
 		" END IF; END;",
-		paxos_binding_schema_query(schema, GetUserNameFromId(form->proowner, false),
-								   GetUserNameFromId(paxos_object_owner(&here), false)));
+		paxos_binding_schema_query(schema, owner, schema_owner),
+		paxos_owner_is_superuser(role) ? "NULL" : closed_schema_query(schema, owner, schema_owner));
 }
 
 /* Troubles of the receiver, such as a timeout, are not caught.  They end with another attempt. */

@@ -8,16 +8,15 @@
  * There are two exceptions, unless an ordinary role owns the schema on the source alone.  A
  * joining node need not repeat the grants before it joins, and a superuser can have created the object for a role that lacks CREATE.
  *
+ * The copy of a trigger's function has the same check in SQL (learner/snapshot_functions.c).
+ *
  * No state.
  */
 #include "postgres.h"
 
 #include "catalog/namespace.h"
-#include "catalog/pg_authid.h"
 #include "catalog/pg_class.h"
-#include "catalog/pg_extension.h"
 #include "catalog/pg_namespace.h"
-#include "catalog/pg_proc.h"
 #include "catalog/pg_type.h"
 #include "miscadmin.h"
 #include "utils/acl.h"
@@ -42,11 +41,6 @@ owner_of_schema(Oid nsp)
 }
 
 /* ---- on the source ---- */
-
-/* The receiver copies these unless it has them (learner/snapshot_functions.c). */
-static const char *const trigger_functions_query =
-	"SELECT DISTINCT p.oid FROM paxos.tables JOIN pg_trigger t ON tgrelid = relid JOIN pg_proc p ON p.oid = tgfoid"
-	" JOIN pg_language l ON l.oid = prolang WHERE NOT tgisinternal AND lanname = 'plpgsql'";
 
 /* A part's 'altered' says whether its owner has CREATE here. */
 static List *
@@ -76,23 +70,6 @@ add_schema(List *parts, Oid nsp, char *owner)
 	return lappend(parts, part);
 }
 
-static List *
-add_schemas_of(List *parts, Oid class_id, const char *query)
-{
-	ListCell *lc;
-
-	foreach (lc, paxos_ddl_texts(query, 0, NULL, NULL, NULL))
-	{
-		ObjectAddress object = {class_id, atooid(lfirst(lc)), 0};
-		Oid owner = paxos_object_owner(&object);
-
-		if (OidIsValid(owner) && !superuser_arg(owner))
-			parts =
-				add_schema(parts, paxos_object_schema(&object), GetUserNameFromId(owner, false));
-	}
-	return parts;
-}
-
 List *
 paxos_deparse_local_schemas(const List *objects)
 {
@@ -115,8 +92,15 @@ paxos_deparse_local_schemas(const List *objects)
 						 : list_make1(&object))
 			parts = add_schema(parts, paxos_object_schema(lfirst(lc)), part->owner);
 	}
-	parts = add_schemas_of(parts, RelationRelationId, "SELECT relid::oid FROM paxos.tables");
-	return add_schemas_of(parts, ProcedureRelationId, trigger_functions_query);
+	foreach (lc, paxos_ddl_texts("SELECT relid::oid FROM paxos.tables", 0, NULL, NULL, NULL))
+	{
+		ObjectAddress table = {RelationRelationId, atooid(lfirst(lc)), 0};
+		Oid owner = paxos_object_owner(&table);
+
+		if (OidIsValid(owner))
+			parts = add_schema(parts, paxos_object_schema(&table), GetUserNameFromId(owner, false));
+	}
+	return parts;
 }
 
 /* ---- on the receiver ---- */
@@ -132,12 +116,9 @@ holds_object_of(Oid nsp, Oid role)
 {
 	ListCell *lc;
 
-	foreach (lc, paxos_object_uses(list_make1(&((ObjectAddress){NamespaceRelationId, nsp, 0}))))
+	foreach (lc, paxos_objects_in_schema(nsp))
 	{
-		const ObjectAddress *user = &((PaxosUse *) lfirst(lc))->user;
-
-		if (paxos_object_has_owner(user) && paxos_object_owner(user) == role &&
-			user->classId != ExtensionRelationId)
+		if (paxos_object_owner(lfirst(lc)) == role)
 			return true;
 	}
 	return false;
@@ -149,8 +130,7 @@ is_another_schema(Oid nsp, const char *owner_on_source)
 {
 	Oid owner = get_role_oid(owner_on_source, true);
 
-	return owner != owner_of_schema(nsp) && owner != ROLE_PG_DATABASE_OWNER &&
-		   !superuser_arg(owner);
+	return owner != owner_of_schema(nsp) && !paxos_owner_is_superuser(owner);
 }
 
 /* A missing owner is reported when its object is loaded.  A replicated schema of that name is about to be dropped or renamed. */

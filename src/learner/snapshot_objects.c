@@ -27,10 +27,8 @@
 #include "catalog/indexing.h"
 #include "catalog/namespace.h"
 #include "catalog/pg_attrdef.h"
-#include "catalog/pg_authid.h"
 #include "catalog/pg_cast.h"
 #include "catalog/pg_conversion.h"
-#include "catalog/pg_extension.h"
 #include "catalog/pg_namespace.h"
 #include "catalog/pg_opclass.h"
 #include "catalog/pg_policy.h"
@@ -59,6 +57,7 @@
 #include "apply/placeholder.h"
 #include "apply/snapshot_table.h"
 #include "apply/statement.h"
+#include "apply/target_schema.h"
 #include "apply/temporary.h"
 #include "base/scratch_name.h"
 #include "command/command.h"
@@ -265,15 +264,14 @@ check_transfer_of_public(const ObjectAddress *schema, const char *owner)
 	Oid role = get_role_oid(owner, false);
 	ListCell *lc;
 
-	if (role == ROLE_PG_DATABASE_OWNER || role == paxos_object_owner(schema) || superuser_arg(role))
+	if (role == paxos_object_owner(schema) || paxos_owner_is_superuser(role))
 		return;
-	foreach (lc, paxos_object_uses(list_make1((ObjectAddress *) schema)))
+	foreach (lc, paxos_objects_in_schema(schema->objectId))
 	{
-		const ObjectAddress *user = &((PaxosUse *) lfirst(lc))->user;
+		const ObjectAddress *user = lfirst(lc);
 		int64 id;
 
 		if (paxos_object_place(user, &id) == PAXOS_PLACE_LOCAL &&
-			user->classId != ExtensionRelationId && paxos_object_has_owner(user) &&
 			paxos_object_owner(user) != role &&
 			!OidIsValid(getExtensionOfObject(user->classId, user->objectId)))
 			ereport(

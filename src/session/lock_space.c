@@ -270,16 +270,20 @@ largest_first(const ListCell *a, const ListCell *b)
 	return ((const Holder *) lfirst(b))->n_locks - ((const Holder *) lfirst(a))->n_locks;
 }
 
-static void
-terminate(const Holder *holder, bool say)
+/* Returns the number of locks that are about to be released. */
+static int
+terminate(const Holder *holder)
 {
-	if (say)
+	PaxosTermination state;
+
+	(void) kill(holder->pid, SIGTERM);
+	state = paxos_terminate_waits(holder->pid);
+	if (state == PAXOS_TERMINATION_NEW)
 		ereport(LOG, (errmsg("paxos: terminating process %d, which keeps the lock table full",
 							 holder->pid),
 					  errdetail("It holds %d locks.", holder->n_locks),
 					  errhint("You might need to increase max_locks_per_transaction.")));
-	(void) kill(holder->pid, SIGTERM);
-	paxos_terminate_waits(holder->pid);
+	return state == PAXOS_TERMINATION_OVERDUE ? 0 : holder->n_locks;
 }
 
 /* A command can be too large for any lock table, so the learner's errors alone cost only a role with an eighth of it. */
@@ -288,12 +292,10 @@ make_room(bool full)
 {
 	int64 harmless =
 		full ? ROOM : (int64) max_locks_per_xact * (MaxBackends + max_prepared_xacts) / 8;
-	static int last_largest = 0;
 	List *holders = list_holders();
 	Oid role = role_with_most(holders);
 	int held = locks_of_role(holders, role);
 	int freed = 0;
-	bool is_new = true;
 	ListCell *lc;
 
 	if (held <= harmless)
@@ -303,15 +305,8 @@ make_room(bool full)
 	{
 		const Holder *holder = lfirst(lc);
 
-		if (holder->role != role || freed >= held / 2)
-			continue;
-		if (freed == 0)
-		{
-			is_new = holder->pid != last_largest;
-			last_largest = holder->pid;
-		}
-		terminate(holder, is_new);
-		freed += holder->n_locks;
+		if (holder->role == role && freed < held / 2)
+			freed += terminate(holder);
 	}
 }
 

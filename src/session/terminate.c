@@ -10,9 +10,9 @@
  * session completes its abort or commit, and exits.
  *
  * Interrupts are also held while an exiting session drops its temporary objects, for which it takes locks.  That wait
- * is ended as a deadlock would end it.  The objects remain, as after a crash.
+ * is ended as a deadlock would end it.  The objects remain, as after a crash.  Many short waits count as one long one.
  *
- * No state.
+ * State: when this process has begun to terminate each session.
  */
 #include "postgres.h"
 
@@ -24,6 +24,7 @@
 #include "storage/lock.h"
 #include "storage/proc.h"
 #include "storage/procarray.h"
+#include "utils/memutils.h"
 #include "utils/timestamp.h"
 #include "utils/wait_event.h"
 
@@ -32,7 +33,19 @@
 /* keeper/deadline.c uses SIGRTMIN. */
 #define DROP_SIGNAL (SIGRTMIN + 1)
 
-#define LOCK_PATIENCE_MS 1000
+#define PATIENCE_MS 1000
+
+/* Longer than the learner pauses between two attempts. */
+#define FORGET_MS 30000
+
+typedef struct Terminated
+{
+	int pid;
+	TimestampTz first;
+	TimestampTz last;
+} Terminated;
+
+static List *terminated = NIL; /* in TopMemoryContext */
 
 static bool
 waits_to_send(const volatile PGPROC *proc)
@@ -82,13 +95,48 @@ end_lock_wait(PGPROC *proc, int pid)
 		LWLockRelease(LockHashPartitionLockByIndex(i));
 }
 
-void
+static PaxosTermination
+note_termination(int pid)
+{
+	TimestampTz now = GetCurrentTimestamp();
+	MemoryContext caller;
+	Terminated *entry;
+	ListCell *lc;
+
+	foreach (lc, terminated)
+	{
+		entry = lfirst(lc);
+		if (TimestampDifferenceExceeds(entry->last, now, FORGET_MS))
+		{
+			terminated = foreach_delete_current (terminated, lc);
+			pfree(entry);
+		}
+		else if (entry->pid == pid)
+		{
+			entry->last = now;
+			return TimestampDifferenceExceeds(entry->first, now, PATIENCE_MS)
+					   ? PAXOS_TERMINATION_OVERDUE
+					   : PAXOS_TERMINATION_PENDING;
+		}
+	}
+	caller = MemoryContextSwitchTo(TopMemoryContext);
+	entry = palloc(sizeof(Terminated));
+	*entry = (Terminated){pid, now, now};
+	terminated = lappend(terminated, entry);
+	MemoryContextSwitchTo(caller);
+	return PAXOS_TERMINATION_NEW;
+}
+
+PaxosTermination
 paxos_terminate_waits(int pid)
 {
+	PaxosTermination state = note_termination(pid);
 	PGPROC *proc = BackendPidGetProc(pid);
 	TimestampTz since = proc != NULL ? (TimestampTz) pg_atomic_read_u64(&proc->waitStart) : 0;
 
 	if (!paxos_stalled_client_drop(pid) && since != 0 &&
-		TimestampDifferenceExceeds(since, GetCurrentTimestamp(), LOCK_PATIENCE_MS))
+		(state == PAXOS_TERMINATION_OVERDUE ||
+		 TimestampDifferenceExceeds(since, GetCurrentTimestamp(), PATIENCE_MS)))
 		end_lock_wait(proc, pid);
+	return state;
 }

@@ -231,7 +231,7 @@ signal_blocker(const Blocker *blocker, const char *blocked)
 						 terminate ? "terminating" : "canceling", blocker->pid, blocked)));
 	(void) kill(blocker->pid, terminate ? SIGTERM : SIGINT);
 	if (terminate)
-		paxos_terminate_waits(blocker->pid);
+		(void) paxos_terminate_waits(blocker->pid);
 }
 
 /* Names and numbers come from the system catalogs alone, because paxos.tables may be the one that is blocked. */

@@ -161,7 +161,7 @@ signal_in_the_way(int waiter, const LOCKTAG *tag, LOCKMODE mode, TransactionId x
 #endif
 			deaf = pid;
 		if (signal_number == SIGTERM)
-			paxos_terminate_waits(pid);
+			(void) paxos_terminate_waits(pid);
 
 		/*
 		 * An idle session ignores the signal, and hears this.  In the other order its client

@@ -457,6 +457,7 @@ reload_domains(void)
 static void
 check_domains(const FormData_pg_attribute *att, Datum value)
 {
+	reload_domains();
 	(void) paxos_fixed_input(att->atttypid, att->atttypmod, paxos_fixed_text(att->atttypid, value));
 }
 
@@ -470,6 +471,8 @@ holds(const Condition *condition, TupleTableSlot *row, EState *estate)
 	Datum value;
 	Datum result;
 
+	if (casts_to_domain_with_settings((Node *) condition->expr, NULL))
+		reload_domains();
 	econtext->ecxt_scantuple = row;
 	if (condition->column == 0)
 		return ExecCheck(ExecPrepareCheck(list_make1(condition->expr), estate), econtext);
@@ -496,7 +499,6 @@ check_conditions(Relation rel, TupleTableSlot *row, int settings)
 	int nest_level = paxos_settings_fix(settings);
 	ListCell *lc;
 
-	reload_domains();
 	foreach (lc, conditions_of(rel))
 	{
 		const Condition *condition = lfirst(lc);

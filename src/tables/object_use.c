@@ -277,6 +277,25 @@ paxos_object_uses(List *parts)
 	return uses;
 }
 
+/* A definition can also depend on a schema that it merely names. */
+List *
+paxos_objects_in_schema(Oid nsp)
+{
+	ObjectAddress schema = {NamespaceRelationId, nsp, 0};
+	List *objects = NIL;
+	ListCell *lc;
+
+	foreach (lc, paxos_object_uses(list_make1(&schema)))
+	{
+		ObjectAddress *user = &((PaxosUse *) lfirst(lc))->user;
+
+		if (is_objectclass_supported(user->classId) && user->classId != ExtensionRelationId &&
+			paxos_object_has_owner(user) && paxos_object_schema(user) == nsp)
+			objects = lappend(objects, user);
+	}
+	return objects;
+}
+
 bool
 paxos_object_goes_with(const ObjectAddress *user, List *parts)
 {

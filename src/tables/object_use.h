@@ -77,4 +77,7 @@ extern void paxos_object_check_column(Oid table, const char *column, bool decide
 extern void paxos_object_check_leave(Oid table, bool decided, int version);
 extern void paxos_objects_purge(void);
 
+/* The addresses of those that have an owner, except for extensions. */
+extern List *paxos_objects_in_schema(Oid nsp);
+
 #endif /* PAXOS_TABLES_OBJECT_USE_H */

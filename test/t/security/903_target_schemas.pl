@@ -67,6 +67,7 @@ for my $case (
 	my ($schema, $sql) = @{$case};
 	$_->sql("$LOCAL; CREATE SCHEMA $schema AUTHORIZATION guest") for $n1, $n2;
 	$n3->sql("$LOCAL; CREATE SCHEMA $schema");
+	$n3->sql("$LOCAL; CREATE TABLE mine.names_$schema (a oid DEFAULT '$schema'::regnamespace); CREATE FUNCTION mine.$schema() RETURNS oid RETURN '$schema'::regnamespace", %guest);
 	missed($sql, qr/has no CREATE privilege on schema "$schema"/, "a snapshot that fills $schema", "GRANT CREATE ON SCHEMA $schema TO guest");
 }
 $n3->sql("$LOCAL; REVOKE CREATE ON SCHEMA closed1 FROM guest");
@@ -77,6 +78,12 @@ $c->misses_the_log($n3, sub {
 });
 is($n3->sql_after_barrier('SELECT shared.f()'), 1, 'objects that it has, and schemas that it lacks, need no privilege');
 is($n3->sql('SELECT victim.f() + admin.f()'), 2, 'it has the objects then');
+
+$_->sql("ALTER DATABASE postgres OWNER TO victim; $LOCAL; CREATE SCHEMA owners AUTHORIZATION pg_database_owner; GRANT ALL ON SCHEMA owners TO guest") for $n1, $n2;
+$n3->sql("ALTER DATABASE postgres OWNER TO victim; $LOCAL; CREATE SCHEMA owners");
+missed("$LOCAL; CREATE FUNCTION owners.hook() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RETURN NEW; END';
+	CREATE TRIGGER h BEFORE INSERT ON closed2.t EXECUTE FUNCTION owners.hook()",
+	qr/no CREATE privilege on schema "owners"/, 'a snapshot with a schema of an ordinary pg_database_owner', 'GRANT CREATE ON SCHEMA owners TO guest');
 
 $_->sql('GRANT CREATE ON DATABASE postgres TO guest') for $n1, $n2;
 $n1->sql('DROP TYPE public.e2');
