@@ -26,6 +26,10 @@ static const char *const isn_symbols[] = {
 	"accept_weak_input", "weak_input_status", "ean13_in", "isbn_in",
 	"ismn_in",           "issn_in",           "upc_in"};
 
+/* These convert text to the client's encoding. */
+static const char *const send_symbols[] = {"hstore_send", "lquery_send", "ltree_send",
+										   "ltxtq_send"};
+
 /* NULL unless it is written in C. */
 static char *
 symbol_of(Oid function)
@@ -41,16 +45,28 @@ symbol_of(Oid function)
 }
 
 static bool
-is_of_isn(Oid function, void *context)
+is_among(Oid function, const char *const *symbols, int n)
 {
 	const char *symbol = symbol_of(function);
 
-	for (int i = 0; symbol != NULL && i < lengthof(isn_symbols); i++)
+	for (int i = 0; symbol != NULL && i < n; i++)
 	{
-		if (strcmp(symbol, isn_symbols[i]) == 0)
+		if (strcmp(symbol, symbols[i]) == 0)
 			return true;
 	}
 	return false;
+}
+
+static bool
+is_of_isn(Oid function, void *context)
+{
+	return is_among(function, isn_symbols, lengthof(isn_symbols));
+}
+
+static bool
+sends_text(Oid function, void *context)
+{
+	return is_among(function, send_symbols, lengthof(send_symbols));
 }
 
 static bool
@@ -107,5 +123,6 @@ paxos_contrib_depends_on_session(Node *node)
 		return !(IsA(node, FuncExpr) || IsA(node, OpExpr)) ||
 			   has_mutable_input(linitial(IsA(node, FuncExpr) ? ((FuncExpr *) node)->args
 															  : ((OpExpr *) node)->args));
-	return check_functions_in_node(node, is_of_isn, NULL);
+	return check_functions_in_node(node, is_of_isn, NULL) ||
+		   check_functions_in_node(node, sends_text, NULL);
 }

@@ -136,7 +136,7 @@ static const char *const exact_functions[] = {
 	"interval_smaller", "interval_time", "interval_trunc", "interval_um", "intervaltypmodin",
 	"intervaltypmodout", "json_array_element", "json_array_element_text", "json_array_length",
 	"json_extract_path", "json_extract_path_text", "json_in", "json_object", "json_object_field",
-	"json_object_field_text", "json_object_two_arg", "json_out", "json_send", "json_strip_nulls",
+	"json_object_field_text", "json_object_two_arg", "json_out", "json_strip_nulls",
 	"json_typeof", "jsonb_array_element", "jsonb_array_element_text", "jsonb_array_length",
 	"jsonb_bool", "jsonb_concat", "jsonb_contained", "jsonb_contains", "jsonb_delete",
 	"jsonb_delete_array", "jsonb_delete_idx", "jsonb_delete_path", "jsonb_eq", "jsonb_exists",
@@ -144,8 +144,8 @@ static const char *const exact_functions[] = {
 	"jsonb_float4", "jsonb_float8", "jsonb_hash", "jsonb_hash_extended", "jsonb_in",
 	"jsonb_insert", "jsonb_int2", "jsonb_int4", "jsonb_int8", "jsonb_ne", "jsonb_numeric",
 	"jsonb_object", "jsonb_object_field", "jsonb_object_field_text", "jsonb_object_two_arg",
-	"jsonb_out", "jsonb_pretty", "jsonb_send", "jsonb_set", "jsonb_set_lax", "jsonb_strip_nulls",
-	"jsonb_typeof", "jsonpath_in", "jsonpath_out", "jsonpath_send", "language_handler_in",
+	"jsonb_out", "jsonb_pretty", "jsonb_set", "jsonb_set_lax", "jsonb_strip_nulls",
+	"jsonb_typeof", "jsonpath_in", "jsonpath_out", "language_handler_in",
 	"language_handler_out", "like_escape", "like_escape_bytea", "line_horizontal", "line_in",
 	"line_out", "line_send", "line_vertical", "log", "log10", "lseg_center", "lseg_construct",
 	"lseg_eq", "lseg_horizontal", "lseg_in", "lseg_ne", "lseg_out", "lseg_send", "lseg_vertical",
@@ -249,14 +249,14 @@ static const char *const exact_functions[] = {
 	"ts_match_qv", "ts_match_vq", "tsm_handler_in", "tsm_handler_out", "tsq_mcontained",
 	"tsq_mcontains", "tsquery_and", "tsquery_cmp", "tsquery_eq", "tsquery_ge", "tsquery_gt",
 	"tsquery_le", "tsquery_lt", "tsquery_ne", "tsquery_not", "tsquery_numnode", "tsquery_or",
-	"tsquery_phrase", "tsquery_phrase_distance", "tsquery_rewrite", "tsqueryout", "tsquerysend",
+	"tsquery_phrase", "tsquery_phrase_distance", "tsquery_rewrite", "tsqueryout",
 	"tsquerytree", "tsrange_subdiff", "tstzrange_subdiff", "tsvector_cmp", "tsvector_concat",
 	"tsvector_delete_arr", "tsvector_delete_str", "tsvector_eq", "tsvector_filter",
 	"tsvector_ge", "tsvector_gt", "tsvector_le", "tsvector_length", "tsvector_lt", "tsvector_ne",
 	"tsvector_setweight", "tsvector_setweight_by_filter", "tsvector_strip", "tsvector_to_array",
-	"tsvectorout", "tsvectorsend", "unicode_assigned", "unicode_is_normalized",
+	"tsvectorout", "unicode_assigned", "unicode_is_normalized",
 	"unicode_normalize_func", "unicode_version", "unistr", "unknownin", "unknownout",
-	"unknownsend", "uuid_cmp", "uuid_eq", "uuid_extract_timestamp", "uuid_extract_version",
+	"uuid_cmp", "uuid_eq", "uuid_extract_timestamp", "uuid_extract_version",
 	"uuid_ge", "uuid_gt", "uuid_hash", "uuid_hash_extended", "uuid_in", "uuid_le", "uuid_lt",
 	"uuid_ne", "uuid_out", "uuid_send", "varbit", "varbit_in", "varbit_out", "varbit_send",
 	"varbittypmodin", "varbittypmodout", "varchar", "varcharin", "varcharout", "varchartypmodin",
@@ -363,11 +363,12 @@ static const char *const fused_functions[] = {
 
 /* What this server alone knows. */
 static const char *const here_functions[] = {
-	"acldefault_sql", "hashenum", "hashenumextended", "makeaclitem", "pg_partition_root",
-	"pg_visible_in_snapshot", "pg_walfile_name", "pg_walfile_name_offset",
-	"postgresql_fdw_validator", "regclasssend", "regcollationsend", "regconfigsend",
-	"regdictionarysend", "regnamespacesend", "regoperatorsend", "regopersend", "regproceduresend",
-	"regprocsend", "regrolesend", "regtypesend", "satisfies_hash_partition"
+	"acldefault_sql", "hashenum", "hashenumextended", "json_send", "jsonb_send", "jsonpath_send",
+	"makeaclitem", "pg_partition_root", "pg_visible_in_snapshot", "pg_walfile_name",
+	"pg_walfile_name_offset", "postgresql_fdw_validator", "regclasssend", "regcollationsend",
+	"regconfigsend", "regdictionarysend", "regnamespacesend", "regoperatorsend", "regopersend",
+	"regproceduresend", "regprocsend", "regrolesend", "regtypesend", "satisfies_hash_partition",
+	"tsquerysend", "tsvectorsend", "unknownsend"
 };
 
 /* Same everywhere, but as long, or as large, as their arguments like. */

@@ -78,6 +78,7 @@
 #include "tables/object.h"
 #include "tables/object_use.h"
 #include "tables/reparse.h"
+#include "tables/setting_use.h"
 #include "tables/stored_tree.h"
 
 #define OPERATOR_CHARACTERS "+-*/<>=~!@#%^&|`?"
@@ -900,6 +901,8 @@ is_unsafe_value(Node *node, Verification *v)
 	if (v->is_inlined && IsA(node, CoerceViaIO) &&
 		!has_fixed_output(exprType((Node *) ((CoerceViaIO *) node)->arg)))
 		return fail(v, "It has a cast that can depend on settings.");
+	if (v->is_inlined && (paxos_settings_used(node) & PAXOS_USES_TIME_NAMES) != 0)
+		return fail(v, "It can depend on lc_time.");
 	if (paxos_is_system_collation(collation))
 		return fail(v, "It uses a collation of the operating system.");
 	return IsA(node, CollateExpr) && is_unsafe_object(v, CollationRelationId, collation);

@@ -431,7 +431,7 @@ static List *
 add_user(List *users, Oid class_id, Oid object_id, Oid table)
 {
 	ObjectAddress address = {class_id, object_id, 0};
-	List *code = code_of(class_id, object_id, class_id == RelationRelationId);
+	List *code = code_of(class_id, object_id, class_id != TypeRelationId);
 	PaxosCodeUser *user;
 	ListCell *lc;
 
@@ -566,7 +566,7 @@ paxos_code_users(void)
 				ranges = list_append_unique_oid(ranges, d->objid);
 			else if (is_domain_constraint(d))
 				constraints = list_append_unique_oid(constraints, d->objid);
-			else if (d->classid == AttrDefaultRelationId && is_code(d, false) &&
+			else if (d->classid == AttrDefaultRelationId && is_code(d, true) &&
 					 is_generated_column(d))
 				columns = list_append_unique_oid(columns, d->objid);
 			else if (OidIsValid(table_of(d)) && is_code(d, true))

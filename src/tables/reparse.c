@@ -651,7 +651,8 @@ refuse_names(Node *node, void *context)
 							   format_type_be(exprType(node))),
 						errdetail("It is the OID of no object or of a TOAST table, and OIDs differ "
 								  "between nodes.")));
-	if (IsA(node, Const) && !((Const *) node)->constisnull && !is_empty_array((Const *) node))
+	if (IsA(node, Const) && !((Const *) node)->constisnull && !is_empty_array((Const *) node) &&
+		paxos_is_on_all_nodes(TypeRelationId, exprType(node)))
 		paxos_domain_check_constant(exprType(node));
 	if (IsA(node, Const) && !((Const *) node)->constisnull && exprType(node) == REGCLASSOID)
 		paxos_refuse_pending_index(DatumGetObjectId(((Const *) node)->constvalue));
@@ -1032,6 +1033,19 @@ is_of_domain(Oid constraint)
 	return row != NULL && OidIsValid(((Form_pg_constraint) GETSTRUCT(row))->contypid);
 }
 
+/* It keeps its arguments after ADD ATTRIBUTE, and IS NULL looks at these.  Its text has nulls for the new ones. */
+static bool
+has_short_row(Node *node, void *context)
+{
+	const RowExpr *row = (const RowExpr *) node;
+
+	if (node == NULL)
+		return false;
+	return (IsA(node, RowExpr) && row->row_typeid != RECORDOID &&
+			list_length(row->args) < lookup_rowtype_tupdesc_copy(row->row_typeid, -1)->natts) ||
+		   expression_tree_walker(node, has_short_row, context);
+}
+
 /* Any process can simplify these, even if only origins evaluate them. */
 static char *
 constants_problem(const ObjectAddress *part, Node *tree)
@@ -1085,6 +1099,9 @@ paxos_reparse_problem(const ObjectAddress *part, bool is_new)
 			return search.problem;
 		if (is_new && (problem = constants_problem(part, tree)) != NULL)
 			return problem;
+		if (part->classId == ConstraintRelationId && is_of_domain(part->objectId) &&
+			has_short_row(tree, NULL))
+			return pstrdup("It constructs a row that lacks the new attribute.");
 		if (paxos_is_generation_expression(part) && is_mutable_for_owner(part, tree))
 			return pstrdup("The functions of a generated column must remain immutable.");
 	}

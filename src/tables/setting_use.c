@@ -28,6 +28,7 @@
 #include "utils/syscache.h"
 #include "utils/xml.h"
 
+#include "command/portable.h"
 #include "tables/composite.h"
 #include "tables/function_rules.h"
 #include "tables/setting_use.h"
@@ -40,10 +41,16 @@ static const struct
 {
 	const char *name;
 	const char *value;
-} fixed[] = {
-	{"extra_float_digits", "1"}, {"bytea_output", "hex"}, {"quote_all_identifiers", "off"},
-	{"xmlbinary", "base64"},     {"DateStyle", "ISO"},    {"IntervalStyle", "postgres"},
-	{"TimeZone", "UTC"},         {"lc_monetary", "C"},    {"timezone_abbreviations", "Default"}};
+} fixed[] = {{"extra_float_digits", "1"},
+			 {"bytea_output", "hex"},
+			 {"quote_all_identifiers", "off"},
+			 {"xmlbinary", "base64"},
+			 {"DateStyle", "ISO"},
+			 {"IntervalStyle", "postgres"},
+			 {"TimeZone", "UTC"},
+			 {"lc_monetary", "C"},
+			 {"timezone_abbreviations", "Default"},
+			 {"lc_time", "C"}};
 
 static bool
 is_utc(void)
@@ -65,7 +72,8 @@ paxos_settings_differing(int settings)
 		differing |= (DateStyle != USE_ISO_DATES ? PAXOS_USES_DATE_STYLE : 0) |
 					 (IntervalStyle != INTSTYLE_POSTGRES ? PAXOS_USES_INTERVAL_STYLE : 0) |
 					 (!is_utc() ? PAXOS_USES_TIME_ZONE : 0) |
-					 (strcmp(locale_monetary, "C") != 0 ? PAXOS_USES_MONETARY : 0);
+					 (strcmp(locale_monetary, "C") != 0 ? PAXOS_USES_MONETARY : 0) |
+					 (strcmp(locale_time, "C") != 0 ? PAXOS_USES_TIME_NAMES : 0);
 	if ((settings & PAXOS_USES_ABBREVIATIONS) != 0 &&
 		strcmp(GetConfigOption("timezone_abbreviations", false, false), "Default") != 0)
 		differing |= PAXOS_USES_ABBREVIATIONS;
@@ -177,6 +185,21 @@ looks_up_time_zone(Oid function, List *args)
 		   (!zone->constisnull && pg_strcasecmp(TextDatumGetCString(zone->constvalue), "UTC") != 0);
 }
 
+/* The format of datetime() in a JSON path can ask for translated names of months and days, with the prefix TM. */
+static bool
+may_read_time_names(List *args)
+{
+	const Const *path =
+		list_length(args) >= 2 && exprType(lsecond(args)) == JSONPATHOID ? lsecond(args) : NULL;
+	char *text;
+
+	if (path == NULL || !IsA(path, Const) || path->constisnull)
+		return path != NULL && !IsA(path, Const);
+	text = OidOutputFunctionCall(F_JSONPATH_OUT, path->constvalue);
+	return strstr(text, ".datetime(\"") != NULL &&
+		   (strstr(text, "TM") != NULL || strstr(text, "tm") != NULL);
+}
+
 static int
 of_call(Oid function, List *args)
 {
@@ -188,6 +211,8 @@ of_call(Oid function, List *args)
 
 	if (looks_up_time_zone(function, args))
 		return PAXOS_USES_ABBREVIATIONS;
+	if (may_read_time_names(args))
+		settings |= PAXOS_USES_TIME_NAMES;
 	if (function >= FirstNormalObjectId)
 	{
 		HeapTuple tuple = SearchSysCacheCopy1(PROCOID, ObjectIdGetDatum(function));
@@ -241,6 +266,7 @@ typedef struct Search
 {
 	int settings;
 	bool in_domain; /* a constraint can convert to its own domain */
+	bool only_constant;
 } Search;
 
 static bool
@@ -251,6 +277,8 @@ find_settings(Node *node, Search *search)
 
 	if (node == NULL)
 		return false;
+	if (search->only_constant && !IsA(node, List) && paxos_portable_is_variable(node))
+		return expression_tree_walker(node, find_settings, search);
 	if (paxos_may_check_domains(node))
 		*settings |= search->in_domain ? PAXOS_USES_ALL : paxos_settings_of_domains(exprType(node));
 	if (IsA(node, FuncExpr))
@@ -287,6 +315,15 @@ int
 paxos_settings_used(Node *expr)
 {
 	return of_tree(expr, false);
+}
+
+int
+paxos_settings_of_constant_parts(Node *expr)
+{
+	Search search = {.only_constant = true};
+
+	(void) find_settings(expr, &search);
+	return search.settings;
 }
 
 int

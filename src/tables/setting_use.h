@@ -20,10 +20,14 @@
 #define PAXOS_USES_TIME_ZONE (1 << 6)
 #define PAXOS_USES_MONETARY (1 << 7)
 #define PAXOS_USES_ABBREVIATIONS (1 << 8)
-#define PAXOS_USES_ALL ((1 << 9) - 1)
+#define PAXOS_USES_TIME_NAMES (1 << 9)
+#define PAXOS_USES_ALL ((1 << 10) - 1)
 
 /* Of an expression as the catalogs have it.  It may use fewer. */
 extern int paxos_settings_used(Node *expr);
+
+/* Of those parts of it that PostgreSQL may evaluate when it simplifies it. */
+extern int paxos_settings_of_constant_parts(Node *expr);
 
 /* Of the expressions and the predicate of an index, and of the constraints of all domains within a type. */
 extern int paxos_settings_of_index(Relation index);

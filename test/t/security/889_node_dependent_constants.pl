@@ -74,6 +74,22 @@ $n1->fails("$ESCAPED; $_", '23514', qr/in_hex/, "$_ after the session has simpli
   for q{CREATE TABLE k (n int DEFAULT cardinality('{A}'::in_hex[]))}, q{CREATE TYPE own AS (); CREATE VIEW v AS SELECT NULL::own, '{A}'::in_hex[] AS a};
 ok(!$n1->try("$ESCAPED; CREATE INDEX ON letters ((v::in_hex || 'x'))", %guest)->{ok}, '... and an index');
 
+$n1->sql('CREATE TABLE docs (j jsonb, h hstore)', %guest);
+$n1->fails("CREATE INDEX ON docs ($_)", '0A000', qr/local state|not immutable/, "$_ depends on the client's encoding", %guest) for 'jsonb_send(j)', 'hstore_send(h)';
+$n1->sql(q{CREATE INDEX ON docs (jsonb_path_query_first(j, '$.a'))}, %guest);
+my $LOCALIZED = q{SET lc_time = 'POSIX'; INSERT INTO docs VALUES ('[]')};
+ok($n1->try($LOCALIZED, %guest)->{ok}, 'a JSON path does not depend on lc_time');
+$n1->sql(q{CREATE INDEX ON docs (jsonb_path_exists(j, '$[*].datetime("DD TMMonth YYYY")'))}, %guest);
+$n1->fails($LOCALIZED, '0A000', qr/SET lc_time/, '... unless it reads translated names', %guest);
+$n1->fails(q{CREATE TABLE q (v text) PARTITION BY LIST ((v || '\x41'::bytea::text))}, '0A000', qr/depends on a setting/, 'a constant part of a partition key', %guest);
+
+$n1->sql('CREATE TYPE single AS (a int); CREATE DOMAIN whole AS int CHECK (ROW(VALUE)::single IS NOT NULL)', %guest);
+$n1->fails('ALTER TYPE single ADD ATTRIBUTE b int', '0A000', qr/constructs a row/, 'a row in a domain that no table uses', %guest);
+
+$n1->sql('CREATE EXTENSION earthdistance CASCADE');
+$n1->sql('CREATE TABLE far (id int, g float8 GENERATED ALWAYS AS (id + sec_to_gc(1)) STORED); CREATE FUNCTION less(float8, int) RETURNS bool IMMUTABLE RETURN true', %guest);
+$n1->fails('CREATE OPERATOR < (LEFTARG = float8, RIGHTARG = int, FUNCTION = less)', '42501', qr/sec_to_gc/, 'an overload that a constant part of a generated column would meet', %guest);
+
 my $here = $n1->sql("SELECT $HASH");
 $n1->sql($_, %guest)
   for "CREATE DOMAIN only_here AS label CHECK (hashenum(VALUE::label) = $here)", q{CREATE TABLE u (l label); INSERT INTO u VALUES ('a')},
