@@ -291,7 +291,8 @@ can_quote_rows(int sqlstate)
 	int category = ERRCODE_TO_CATEGORY(sqlstate);
 
 	return category != ERRCODE_TRANSACTION_ROLLBACK && category != ERRCODE_OPERATOR_INTERVENTION &&
-		   category != ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE;
+		   category != ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE &&
+		   sqlstate != ERRCODE_INSUFFICIENT_PRIVILEGE;
 }
 
 /* The index is built as its owner, so an error can quote any value.  The user may own no more than a type in it. */
