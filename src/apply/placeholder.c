@@ -19,6 +19,8 @@
 #include "access/xact.h"
 #include "catalog/catalog.h"
 #include "catalog/namespace.h"
+#include "catalog/pg_namespace.h"
+#include "storage/lmgr.h"
 #include "utils/acl.h"
 #include "utils/builtins.h"
 
@@ -39,6 +41,7 @@ paxos_placeholder_schema(const char *name)
 	if (OidIsValid(get_namespace_oid(name, true)))
 		return;
 	paxos_ddl_run_statement(paxos_ddl_parse_one(sql, T_CreateSchemaStmt), sql);
+	LockDatabaseObject(NamespaceRelationId, get_namespace_oid(name, false), 0, AccessExclusiveLock);
 	ereport(WARNING,
 			(errmsg("schema \"%s\" was created, because a replicated definition names it", name),
 			 errhint("Give it the owner and privileges that it has on the other nodes.")));

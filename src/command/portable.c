@@ -514,12 +514,12 @@ never_constant(Node *node, void *context)
 	return found;
 }
 
-/* Even a learner can inline a mutable one in SQL. */
-bool
-paxos_portable_is_variable(Node *node)
+/* Is it certain that simplifying it does not execute its function?  Even a learner can inline a mutable one in SQL. */
+static bool
+is_variable(Node *node)
 {
 	if (IsA(node, RelabelType))
-		return paxos_portable_is_variable((Node *) ((RelabelType *) node)->arg);
+		return is_variable((Node *) ((RelabelType *) node)->arg);
 	if (!IsA(node, FuncExpr) && !IsA(node, OpExpr) && !IsA(node, ScalarArrayOpExpr) &&
 		!IsA(node, CoerceViaIO))
 		return never_constant(node, NULL);
@@ -643,10 +643,9 @@ find_local(Node *node, LocalSearch *s)
 		return false;
 	if (IsA(node, List))
 		return expression_tree_walker(node, find_local, s);
-	if (s->only_constant && parent != NULL && is_literal(node) &&
-		paxos_portable_is_variable(parent))
+	if (s->only_constant && parent != NULL && is_literal(node) && is_variable(parent))
 		return false;
-	counts = !s->only_constant || !paxos_portable_is_variable(node);
+	counts = !s->only_constant || !is_variable(node);
 	if (is_hash_partition_bound(node))
 		return find_local((Node *) list_copy_tail(((FuncExpr *) node)->args, 1), s);
 	if (counts &&

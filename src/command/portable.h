@@ -64,9 +64,6 @@ typedef struct PaxosSuspect
 	const char *why; /* a sentence */
 } PaxosSuspect;
 
-/* Is it certain that simplifying this node of an expression does not execute its function? */
-extern bool paxos_portable_is_variable(Node *node);
-
 /* For check_functions_in_node(). */
 extern bool paxos_function_is_mutable(Oid function, void *context);
 

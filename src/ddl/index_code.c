@@ -285,11 +285,15 @@ submit_rebuild(Oid index)
 						errhint("The statement might succeed if retried.")));
 }
 
+/* A procedural language has its own message domain, and can raise any SQLSTATE. */
 static bool
-can_quote_rows(int sqlstate)
+can_quote_rows(const ErrorData *error)
 {
+	int sqlstate = error->sqlerrcode;
 	int category = ERRCODE_TO_CATEGORY(sqlstate);
 
+	if (error->domain != NULL && strcmp(error->domain, PG_TEXTDOMAIN("postgres")) != 0)
+		return true;
 	return category != ERRCODE_TRANSACTION_ROLLBACK && category != ERRCODE_OPERATOR_INTERVENTION &&
 		   category != ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE &&
 		   sqlstate != ERRCODE_INSUFFICIENT_PRIVILEGE;
@@ -301,6 +305,7 @@ paxos_ddl_rebuild_index(Oid index)
 {
 	bool may_read = paxos_role_reads_table(IndexGetRelation(index, false), GetUserId());
 	const char *name = paxos_relation_name(index);
+	MemoryContext caller = CurrentMemoryContext;
 
 	PG_TRY();
 	{
@@ -308,12 +313,14 @@ paxos_ddl_rebuild_index(Oid index)
 	}
 	PG_CATCH();
 	{
-		int sqlstate = geterrcode();
+		const ErrorData *error;
 
-		if (may_read || !can_quote_rows(sqlstate))
+		MemoryContextSwitchTo(caller);
+		error = CopyErrorData();
+		if (may_read || !can_quote_rows(error))
 			PG_RE_THROW();
 		FlushErrorState();
-		ereport(ERROR, (errcode(sqlstate), errmsg("could not rebuild index \"%s\"", name),
+		ereport(ERROR, (errcode(error->sqlerrcode), errmsg("could not rebuild index \"%s\"", name),
 						errdetail("The rows of the table do not allow the index.")));
 	}
 	PG_END_TRY();

@@ -48,6 +48,7 @@
 #include "ddl/transaction.h"
 #include "replicated/watermark.h"
 #include "session/wait.h"
+#include "tables/fixed_rows.h"
 #include "tables/name_parts.h"
 #include "tables/number.h"
 #include "tables/object.h"
@@ -168,6 +169,8 @@ carry_out(const PaxosDdlOp *op, int place)
 
 		(void) set_config_option("client_min_messages", "error", PGC_USERSET, PGC_S_SESSION,
 								 GUC_ACTION_SAVE, true, ERROR, false);
+		for (int i = 0; i < op->n_tables; i++)
+			paxos_fixed_rows_forget_keys(paxos_table_relid(op->table_ids[i]));
 		paxos_ddl_apply(op, PAXOS_OPEN_SLOT, (uint32) place, &none, paxos_shared->node_id);
 		paxos_give_back(before);
 	}

@@ -132,16 +132,17 @@ revoke_from_others(const char *name)
 					quote_literal_cstr(psprintf("REVOKE ALL ON FUNCTION %s FROM ", name)));
 }
 
-/* An expression for the receiver.  A schema that its own transaction has created is a placeholder. */
+/* An expression for the receiver.  It has locked the placeholders that it has just created (apply/placeholder.c). */
 static char *
 closed_schema_query(const char *schema, const char *owner, const char *schema_owner)
 {
 	return psprintf(
 		"(SELECT format('role \"%%s\" has no CREATE privilege on schema \"%%s\" of this node', rolname, nspname)"
 		" FROM pg_namespace n, pg_roles r WHERE nspname = %s AND rolname = %s AND pg_get_userbyid(nspowner) <> %s"
-		" AND age(n.xmin) > 0 AND r.oid <> nspowner AND NOT has_schema_privilege(r.oid, n.oid, 'CREATE')"
+		" AND r.oid <> nspowner AND NOT has_schema_privilege(r.oid, n.oid, 'CREATE')"
 		" AND NOT EXISTS (SELECT FROM pg_proc WHERE pronamespace = n.oid AND proowner = r.oid)"
-		" AND NOT EXISTS (SELECT FROM pg_type WHERE typnamespace = n.oid AND typowner = r.oid))",
+		" AND NOT EXISTS (SELECT FROM pg_type WHERE typnamespace = n.oid AND typowner = r.oid)"
+		" AND NOT EXISTS (SELECT FROM pg_locks WHERE (classid, objid, pid, mode) = (n.tableoid, n.oid, pg_backend_pid(), 'AccessExclusiveLock')))",
 		quote_literal_cstr(schema), quote_literal_cstr(owner), quote_literal_cstr(schema_owner));
 }
 

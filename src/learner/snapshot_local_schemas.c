@@ -34,6 +34,10 @@
 #include "tables/object_use.h"
 #include "tables/table.h"
 
+/* In a part's 'altered'.  Both describe the source. */
+#define OWNER_MAY_CREATE 0x01
+#define SCHEMA_OF_ORDINARY_ROLE 0x02
+
 static Oid
 owner_of_schema(Oid nsp)
 {
@@ -42,7 +46,6 @@ owner_of_schema(Oid nsp)
 
 /* ---- on the source ---- */
 
-/* A part's 'altered' says whether its owner has CREATE here. */
 static List *
 add_schema(List *parts, Oid nsp, char *owner)
 {
@@ -63,10 +66,12 @@ add_schema(List *parts, Oid nsp, char *owner)
 			return parts;
 	}
 	part = palloc(sizeof(PaxosObjectPart));
-	*part = (PaxosObjectPart){.altered = paxos_may_create_in(owner, nsp),
-							  .late = true,
-							  .owner = owner,
-							  .definition = definition};
+	*part = (PaxosObjectPart){
+		.altered = (paxos_may_create_in(owner, nsp) ? OWNER_MAY_CREATE : 0) |
+				   (paxos_owner_is_superuser(owner_of_schema(nsp)) ? 0 : SCHEMA_OF_ORDINARY_ROLE),
+		.late = true,
+		.owner = owner,
+		.definition = definition};
 	return lappend(parts, part);
 }
 
@@ -126,11 +131,10 @@ holds_object_of(Oid nsp, Oid role)
 
 /* Does an ordinary role own it on the source, but not here? */
 static bool
-is_another_schema(Oid nsp, const char *owner_on_source)
+is_another_schema(Oid nsp, const PaxosObjectPart *part)
 {
-	Oid owner = get_role_oid(owner_on_source, true);
-
-	return owner != owner_of_schema(nsp) && !paxos_owner_is_superuser(owner);
+	return (part->altered & SCHEMA_OF_ORDINARY_ROLE) != 0 &&
+		   get_role_oid(schema_in(part)->authrole->rolename, true) != owner_of_schema(nsp);
 }
 
 /* A missing owner is reported when its object is loaded.  A replicated schema of that name is about to be dropped or renamed. */
@@ -145,8 +149,8 @@ paxos_local_schema_check(const PaxosObjectPart *part)
 		return;
 	paxos_binding_check_schema(nsp, part->owner, stmt->authrole->rolename);
 	if (!paxos_may_create_in(part->owner, nsp) &&
-		(is_another_schema(nsp, stmt->authrole->rolename) ||
-		 (part->altered != 0 && paxos_node_applied() > 0)) &&
+		(is_another_schema(nsp, part) ||
+		 ((part->altered & OWNER_MAY_CREATE) != 0 && paxos_node_applied() > 0)) &&
 		!holds_object_of(nsp, role))
 		paxos_refuse_closed_schema(part->owner, stmt->schemaname);
 }

@@ -270,8 +270,8 @@ largest_first(const ListCell *a, const ListCell *b)
 	return ((const Holder *) lfirst(b))->n_locks - ((const Holder *) lfirst(a))->n_locks;
 }
 
-/* Returns the number of locks that are about to be released. */
-static int
+/* Returns false if it has been terminated before, and is slow to exit. */
+static bool
 terminate(const Holder *holder)
 {
 	PaxosTermination state;
@@ -283,7 +283,7 @@ terminate(const Holder *holder)
 							 holder->pid),
 					  errdetail("It holds %d locks.", holder->n_locks),
 					  errhint("You might need to increase max_locks_per_transaction.")));
-	return state == PAXOS_TERMINATION_OVERDUE ? 0 : holder->n_locks;
+	return state != PAXOS_TERMINATION_OVERDUE;
 }
 
 /* A command can be too large for any lock table, so the learner's errors alone cost only a role with an eighth of it. */
@@ -298,15 +298,17 @@ make_room(bool full)
 	int freed = 0;
 	ListCell *lc;
 
-	if (held <= harmless)
-		return;
 	list_sort(holders, largest_first);
 	foreach (lc, holders)
 	{
 		const Holder *holder = lfirst(lc);
 
-		if (holder->role == role && freed < held / 2)
-			freed += terminate(holder);
+		if (holder->role != role || held <= harmless || freed >= held / 2)
+			continue;
+		if (terminate(holder))
+			freed += holder->n_locks;
+		else
+			held -= holder->n_locks;
 	}
 }
 

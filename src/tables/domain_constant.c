@@ -68,10 +68,10 @@ static bool
 is_refused(Oid function, void *context)
 {
 	return paxos_function_is_mutable(function, NULL) ||
-		   (function >= FirstNormalObjectId && !paxos_function_is_compiled(function));
+		   (function >= FirstNormalObjectId && !paxos_function_is_trusted(function));
 }
 
-/* A learner can refuse these (hooks/user_code.c), even a superuser's if a name in its body gets another meaning.
+/* hooks/user_code.c refuses these in a learner.  A session can have inlined them earlier, and then makes no call.
  * The simplifier can replace a replicated operator with a negator, which can come and go. */
 static bool
 has_refused_call(Node *node, void *context)
@@ -102,7 +102,7 @@ paxos_domain_check_constant(Oid type)
 			if (has_refused_call(check, NULL))
 				refuse_domain(
 					inner,
-					"Its constraints use a replicated operator, or a function that is mutable or not written in C");
+					"Its constraints use a replicated operator, or a function that is mutable or belongs to an ordinary role");
 			types = paxos_add_checked_types(types, check);
 		}
 	}

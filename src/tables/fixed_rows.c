@@ -34,6 +34,7 @@
 #include "utils/builtins.h"
 #include "utils/datum.h"
 #include "utils/fmgroids.h"
+#include "utils/lsyscache.h"
 #include "utils/memutils.h"
 #include "utils/partcache.h"
 #include "utils/rel.h"
@@ -577,4 +578,39 @@ paxos_fixed_rows_begin(Relation rel)
 		table_close(partition, AccessShareLock);
 	}
 	return settings;
+}
+
+/* An invalidation is not enough, because PostgreSQL keeps the key of a table that is open or new.  Others can still point to it. */
+static void
+forget_partition_key(Oid relid)
+{
+	Relation rel = table_open(relid, AccessShareLock);
+
+	if (rel->rd_partkeycxt != NULL)
+		MemoryContextSetParent(rel->rd_partkeycxt, TopTransactionContext);
+	rel->rd_partkeycxt = NULL;
+	rel->rd_partkey = NULL;
+	table_close(rel, NoLock);
+}
+
+void
+paxos_fixed_rows_forget_keys(Oid relid)
+{
+	List *tables =
+		lcons_oid(relid, get_rel_relispartition(relid) ? get_partition_ancestors(relid) : NIL);
+	bool found = false;
+	ListCell *lc;
+
+	foreach (lc, tables)
+	{
+		if (paxos_settings_used(paxos_cached_tree(PARTRELID, lfirst_oid(lc),
+												  Anum_pg_partitioned_table_partexprs)) == 0)
+			continue;
+		forget_partition_key(lfirst_oid(lc));
+		found = true;
+	}
+
+	/* The constraints of partitions are made from the keys. */
+	foreach (lc, found ? tables : NIL)
+		RelationCacheInvalidateEntry(lfirst_oid(lc));
 }

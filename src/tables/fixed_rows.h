@@ -20,4 +20,7 @@ extern void paxos_fixed_rows_recheck(Relation rel);
 /* For building an index: gives 'info' the learner's expressions.  Pass the result to paxos_settings_restore(). */
 extern int paxos_fixed_rows_build(Relation rel, Relation index, IndexInfo *info);
 
+/* Before DDL checks rows against new bounds: the keys of the table and its ancestors are to be simplified with the current settings. */
+extern void paxos_fixed_rows_forget_keys(Oid relid);
+
 #endif /* PAXOS_TABLES_FIXED_ROWS_H */

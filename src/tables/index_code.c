@@ -431,7 +431,8 @@ static List *
 add_user(List *users, Oid class_id, Oid object_id, Oid table)
 {
 	ObjectAddress address = {class_id, object_id, 0};
-	List *code = code_of(class_id, object_id, class_id != TypeRelationId);
+	List *code = code_of(class_id, object_id,
+						 class_id == RelationRelationId || class_id == AttrDefaultRelationId);
 	PaxosCodeUser *user;
 	ListCell *lc;
 

@@ -57,7 +57,6 @@
 #include "tables/object.h"
 #include "tables/origin_only.h"
 #include "tables/reparse.h"
-#include "tables/setting_use.h"
 #include "tables/stored_tree.h"
 
 static bool
@@ -260,20 +259,6 @@ check_no_mutable_part(Node *expr, const char *part)
 			 errhint("Remove that expression.  Write out a user-defined cast before ||.")));
 }
 
-/* A session keeps the key as it has simplified it, and checks the rows for a new partition with that. */
-static void
-check_partition_key(Node *expressions)
-{
-	check_no_mutable_part(expressions, "the partition key");
-	if (paxos_settings_of_constant_parts(expressions) != 0)
-		ereport(
-			ERROR,
-			(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-			 errmsg(
-				 "a constant part of the partition key of a consensus table depends on a setting"),
-			 errhint("Replace that part with its result.")));
-}
-
 static void
 refuse_domain(Relation rel, const char *part)
 {
@@ -335,8 +320,9 @@ paxos_origin_only_check_domains(Oid relid)
 			refuse_domain(rel, "the partition key");
 	}
 	if (key != NULL)
-		check_partition_key(
-			(Node *) paxos_stored_trees(&(ObjectAddress){RelationRelationId, relid, 0}));
+		check_no_mutable_part(
+			(Node *) paxos_stored_trees(&(ObjectAddress){RelationRelationId, relid, 0}),
+			"the partition key");
 	foreach (lc, RelationGetIndexList(rel))
 	{
 		Node *trees = (Node *) list_make2(paxos_index_expressions(lfirst_oid(lc)),

@@ -28,7 +28,6 @@
 #include "utils/syscache.h"
 #include "utils/xml.h"
 
-#include "command/portable.h"
 #include "tables/composite.h"
 #include "tables/function_rules.h"
 #include "tables/setting_use.h"
@@ -185,19 +184,42 @@ looks_up_time_zone(Oid function, List *args)
 		   (!zone->constisnull && pg_strcasecmp(TextDatumGetCString(zone->constvalue), "UTC") != 0);
 }
 
+#define DATETIME ".datetime(\""
+
 /* The format of datetime() in a JSON path can ask for translated names of months and days, with the prefix TM. */
+static bool
+has_translated_format(const char *path)
+{
+	while ((path = strstr(path, DATETIME)) != NULL)
+	{
+		for (path += strlen(DATETIME); *path != '\0' && *path != '"'; path += *path == '\\' ? 2 : 1)
+		{
+			if (pg_strncasecmp(path, "TM", 2) == 0)
+				return true;
+		}
+	}
+	return false;
+}
+
 static bool
 may_read_time_names(List *args)
 {
-	const Const *path =
-		list_length(args) >= 2 && exprType(lsecond(args)) == JSONPATHOID ? lsecond(args) : NULL;
-	char *text;
+	ListCell *lc;
 
-	if (path == NULL || !IsA(path, Const) || path->constisnull)
-		return path != NULL && !IsA(path, Const);
-	text = OidOutputFunctionCall(F_JSONPATH_OUT, path->constvalue);
-	return strstr(text, ".datetime(\"") != NULL &&
-		   (strstr(text, "TM") != NULL || strstr(text, "tm") != NULL);
+	foreach (lc, args)
+	{
+		Node *arg = IsA(lfirst(lc), NamedArgExpr) ? (Node *) lfirst_node(NamedArgExpr, lc)->arg
+												  : lfirst(lc);
+		const Const *path = (const Const *) arg;
+
+		if (exprType(arg) != JSONPATHOID && exprType(arg) != JSONPATHARRAYOID)
+			continue;
+		if (!IsA(arg, Const) || exprType(arg) == JSONPATHARRAYOID ||
+			(!path->constisnull &&
+			 has_translated_format(OidOutputFunctionCall(F_JSONPATH_OUT, path->constvalue))))
+			return true;
+	}
+	return false;
 }
 
 static int
@@ -266,7 +288,6 @@ typedef struct Search
 {
 	int settings;
 	bool in_domain; /* a constraint can convert to its own domain */
-	bool only_constant;
 } Search;
 
 static bool
@@ -277,14 +298,15 @@ find_settings(Node *node, Search *search)
 
 	if (node == NULL)
 		return false;
-	if (search->only_constant && !IsA(node, List) && paxos_portable_is_variable(node))
-		return expression_tree_walker(node, find_settings, search);
 	if (paxos_may_check_domains(node))
 		*settings |= search->in_domain ? PAXOS_USES_ALL : paxos_settings_of_domains(exprType(node));
 	if (IsA(node, FuncExpr))
 		*settings |= of_call(((FuncExpr *) node)->funcid, ((FuncExpr *) node)->args);
 	else if (IsA(node, OpExpr) || IsA(node, DistinctExpr) || IsA(node, NullIfExpr))
 		*settings |= of_call(get_opcode(((OpExpr *) node)->opno), ((OpExpr *) node)->args);
+	else if (IsA(node, ScalarArrayOpExpr))
+		*settings |=
+			may_read_time_names(((ScalarArrayOpExpr *) node)->args) ? PAXOS_USES_TIME_NAMES : 0;
 	else if (IsA(node, CoerceViaIO))
 		*settings |= of_output((Node *) ((CoerceViaIO *) node)->arg);
 	else if (IsA(node, XmlExpr))
@@ -315,15 +337,6 @@ int
 paxos_settings_used(Node *expr)
 {
 	return of_tree(expr, false);
-}
-
-int
-paxos_settings_of_constant_parts(Node *expr)
-{
-	Search search = {.only_constant = true};
-
-	(void) find_settings(expr, &search);
-	return search.settings;
 }
 
 int

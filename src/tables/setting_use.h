@@ -26,9 +26,6 @@
 /* Of an expression as the catalogs have it.  It may use fewer. */
 extern int paxos_settings_used(Node *expr);
 
-/* Of those parts of it that PostgreSQL may evaluate when it simplifies it. */
-extern int paxos_settings_of_constant_parts(Node *expr);
-
 /* Of the expressions and the predicate of an index, and of the constraints of all domains within a type. */
 extern int paxos_settings_of_index(Relation index);
 extern int paxos_settings_of_domains(Oid type);

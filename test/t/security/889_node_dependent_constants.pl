@@ -76,12 +76,22 @@ ok(!$n1->try("$ESCAPED; CREATE INDEX ON letters ((v::in_hex || 'x'))", %guest)->
 
 $n1->sql('CREATE TABLE docs (j jsonb, h hstore)', %guest);
 $n1->fails("CREATE INDEX ON docs ($_)", '0A000', qr/local state|not immutable/, "$_ depends on the client's encoding", %guest) for 'jsonb_send(j)', 'hstore_send(h)';
-$n1->sql(q{CREATE INDEX ON docs (jsonb_path_query_first(j, '$.a'))}, %guest);
+$n1->sql(q{CREATE INDEX ON docs (jsonb_path_query_first(j, '$.appointment.datetime("YYYY-MM-DD")'))}, %guest);
 my $LOCALIZED = q{SET lc_time = 'POSIX'; INSERT INTO docs VALUES ('[]')};
 ok($n1->try($LOCALIZED, %guest)->{ok}, 'a JSON path does not depend on lc_time');
-$n1->sql(q{CREATE INDEX ON docs (jsonb_path_exists(j, '$[*].datetime("DD TMMonth YYYY")'))}, %guest);
-$n1->fails($LOCALIZED, '0A000', qr/SET lc_time/, '... unless it reads translated names', %guest);
-$n1->fails(q{CREATE TABLE q (v text) PARTITION BY LIST ((v || '\x41'::bytea::text))}, '0A000', qr/depends on a setting/, 'a constant part of a partition key', %guest);
+my $PATH = q{'$[*].datetime("DD TMMonth YYYY")'::jsonpath};
+for my $call ("jsonb_path_exists(j, $PATH)", "jsonb_path_exists(path => $PATH, target => j)", "j \@? ANY (ARRAY[$PATH])")
+{
+	$n1->sql("CREATE INDEX translated ON docs (($call))", %guest);
+	$n1->fails($LOCALIZED, '0A000', qr/SET lc_time/, "... but $call does", %guest);
+	$n1->sql('DROP INDEX translated', %guest);
+}
+
+$n1->sql($_, %guest)
+  for q{CREATE TABLE q (v text) PARTITION BY LIST ((v || '\x41'::bytea::text))}, q{CREATE TABLE q0 PARTITION OF q FOR VALUES IN ('0')}, 'CREATE TABLE rest PARTITION OF q DEFAULT',
+  q{INSERT INTO q VALUES ('a')}, q{CREATE TABLE loose (v text); INSERT INTO loose VALUES ('b')};
+$n1->fails("BEGIN; SET bytea_output = escape; SELECT FROM q WHERE v = 'x'; RESET bytea_output; $_", '23514', qr/violated by some row/, "$_ uses the key as all nodes do", %guest)
+  for q{CREATE TABLE q1 PARTITION OF q FOR VALUES IN ('a\x41')}, q{ALTER TABLE q ATTACH PARTITION loose FOR VALUES IN ('bA')};
 
 $n1->sql('CREATE TYPE single AS (a int); CREATE DOMAIN whole AS int CHECK (ROW(VALUE)::single IS NOT NULL)', %guest);
 $n1->fails('ALTER TYPE single ADD ATTRIBUTE b int', '0A000', qr/constructs a row/, 'a row in a domain that no table uses', %guest);

@@ -75,6 +75,9 @@ $_->sql("$LOCAL; CREATE SCHEMA shared; GRANT ALL ON SCHEMA shared TO guest") for
 $c->misses_the_log($n3, sub {
 	$c->await_leader;
 	$n1->sql(q{COMMENT ON FUNCTION closed1.f IS 'x'; CREATE FUNCTION shared.f() RETURNS int RETURN 1; CREATE TABLE shared.t (id int PRIMARY KEY) USING paxos}, %guest);
+	$_->sql("$LOCAL; CREATE SCHEMA hooks AUTHORIZATION guest") for $n1, $n2;
+	$n1->sql("$LOCAL; CREATE FUNCTION hooks.f() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RETURN NEW; END';
+		CREATE TRIGGER g BEFORE INSERT ON shared.t EXECUTE FUNCTION hooks.f()", %guest);
 });
 is($n3->sql_after_barrier('SELECT shared.f()'), 1, 'objects that it has, and schemas that it lacks, need no privilege');
 is($n3->sql('SELECT victim.f() + admin.f()'), 2, 'it has the objects then');

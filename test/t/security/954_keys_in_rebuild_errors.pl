@@ -14,7 +14,7 @@ $n1->sql(q{CREATE TABLE t (v c UNIQUE); INSERT INTO t VALUES ('(secret,1)'), ('(
 
 sub error_of_drop { return $n1->try('ALTER TYPE c DROP ATTRIBUTE b', user => 'app')->{err}; }
 
-like(error_of_drop(), qr/23505: could not create unique index/, 'the statement fails');
+like(error_of_drop(), qr/23505: could not rebuild index/, 'the statement fails');
 unlike(error_of_drop(), qr/secret/, 'without showing the key');
 $n1->sql('GRANT SELECT ON t TO app', user => 'other');
 like(error_of_drop(), qr/secret.* is duplicated/, 'which a role with SELECT does see');
