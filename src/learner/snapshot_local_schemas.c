@@ -5,8 +5,8 @@
  * A snapshot replaces commands that the receiver would have checked (apply/target_schema.c).  It no longer shows who has issued
  * them, so the rule is coarser: a role needs CREATE for its first table or object in a schema that the receiver has.
  *
- * There are two exceptions, unless an ordinary role owns the schema on the source alone.  A
- * joining node need not repeat the grants before it joins, and a superuser can have created the object for a role that lacks CREATE.
+ * There are two exceptions, unless an ordinary role owns the schema on the source alone.  A node need not repeat the grants
+ * before it joins, and a superuser can have created the object for a role that lacks CREATE.
  *
  * The copy of a trigger's function has the same check in SQL (learner/snapshot_functions.c).
  *
