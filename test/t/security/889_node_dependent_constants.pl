@@ -96,7 +96,7 @@ $n1->fails("BEGIN; SET bytea_output = escape; SELECT FROM q WHERE v = 'x'; RESET
 $n1->sql('CREATE TYPE single AS (a int); CREATE DOMAIN whole AS int CHECK (ROW(VALUE)::single IS NOT NULL)', %guest);
 $n1->fails('ALTER TYPE single ADD ATTRIBUTE b int', '0A000', qr/constructs a row/, 'a row in a domain that no table uses', %guest);
 
-$n1->sql('CREATE EXTENSION earthdistance CASCADE');
+$n1->sql(q{CREATE EXTENSION earthdistance VERSION '1.1' CASCADE});    # whose bodies are strings
 $n1->sql('CREATE TABLE far (id int, g float8 GENERATED ALWAYS AS (id + sec_to_gc(1)) STORED); CREATE FUNCTION less(float8, int) RETURNS bool IMMUTABLE RETURN true', %guest);
 $n1->fails('CREATE OPERATOR < (LEFTARG = float8, RIGHTARG = int, FUNCTION = less)', '42501', qr/sec_to_gc/, 'an overload that a constant part of a generated column would meet', %guest);
 
