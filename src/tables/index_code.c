@@ -578,13 +578,15 @@ paxos_code_users(void)
 		users = add_user(users, TypeRelationId, lfirst_oid(lc), InvalidOid);
 	foreach (lc, constraints)
 		users = add_user(users, ConstraintRelationId, lfirst_oid(lc), InvalidOid);
-	foreach (lc, columns)
-		users = add_user(users, AttrDefaultRelationId, lfirst_oid(lc), InvalidOid);
 	foreach (lc, tables)
 	{
 		if (paxos_table_id(lfirst_oid(lc)) != 0)
 			users = list_concat(users, paxos_code_users_of(lfirst_oid(lc)));
 	}
+
+	/* Last, because the check of an index explains better what is wrong with a function that both call. */
+	foreach (lc, columns)
+		users = add_user(users, AttrDefaultRelationId, lfirst_oid(lc), InvalidOid);
 	return users;
 }
 
