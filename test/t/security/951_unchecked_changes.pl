@@ -40,7 +40,7 @@ $n1->sql($_, %app) for 'CREATE INDEX ON u ((n::d + 1))', 'ALTER DOMAIN d ADD CHE
 
 # ---- ROW() ----
 my @whole = ('0A000', qr/uses its values as a whole/);
-$n1->fails('ALTER TYPE c ADD ATTRIBUTE b int', @whole, 'a domain of an index constructs a row', %app);
+$n1->fails('ALTER TYPE c ADD ATTRIBUTE b int', '0A000', qr/constructs a row/, 'a domain of an index constructs a row', %app);
 $n1->sql('CREATE TYPE o AS (a int); CREATE UNIQUE INDEX ON u ((1)) WHERE NOT ROW(v)::o IS NOT NULL', %app);
 $n1->fails('ALTER TYPE o ADD ATTRIBUTE b int', @whole, 'an index does', %app);
 
