@@ -41,6 +41,8 @@ paxos_placeholder_schema(const char *name)
 	if (OidIsValid(get_namespace_oid(name, true)))
 		return;
 	paxos_ddl_run_statement(paxos_ddl_parse_one(sql, T_CreateSchemaStmt), sql);
+
+	/* By this lock, learner/snapshot_functions.c tells it from a schema that was here before. */
 	LockDatabaseObject(NamespaceRelationId, get_namespace_oid(name, false), 0, AccessExclusiveLock);
 	ereport(WARNING,
 			(errmsg("schema \"%s\" was created, because a replicated definition names it", name),

@@ -428,10 +428,10 @@ typedef struct PaxosShared
 
 	/* The learner, while it applies a slot that has failed before; else 0 (session/unblock.c). */
 	pg_atomic_uint32 retrying_pid;
+	pg_atomic_uint32 loading_pid; /* the same while it loads a snapshot */
 
 	/* The learner keeps failing because the lock table is full.  Cleared by session/lock_space.c. */
 	pg_atomic_uint32 lacks_lock_space;
-	pg_atomic_uint32 loading_pid; /* the same while it loads a snapshot */
 
 	PaxosConversionProgress conversion; /* under paxos_learner_lock */
 

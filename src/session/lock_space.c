@@ -121,7 +121,7 @@ find_role(Oid oid)
 	return NULL;
 }
 
-/* If the lookup fails, the role keeps its last state for now. */
+/* If the lookup fails, the role keeps its last state until it is due again. */
 static void
 look_up_role(Oid oid, px_usec now)
 {
