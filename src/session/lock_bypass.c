@@ -367,12 +367,18 @@ paxos_bypass_like_learner(void)
 	my_entry()->applies = true;
 }
 
-/* The timer runs until the transaction ends, because PostgreSQL locks the table again in other modes. */
 bool
+paxos_bypass_in_use(void)
+{
+	return pg_atomic_read_u32(&bypass->n_active) != 0;
+}
+
+/* The timer runs until the transaction ends, because PostgreSQL locks the table again in other modes. */
+void
 paxos_bypass_request(void)
 {
-	if (pg_atomic_read_u32(&bypass->n_active) == 0)
-		return false;
+	if (!paxos_bypass_in_use())
+		return;
 	if (learner_timer == MAX_TIMEOUTS)
 	{
 		learner_timer = RegisterTimeout(USER_TIMEOUT, wake_proposer_if_waiting);
@@ -380,7 +386,6 @@ paxos_bypass_request(void)
 	}
 	if (!get_timeout_active(learner_timer))
 		start_timer(learner_timer, LEARNER_TICK_MS);
-	return true;
 }
 
 LOCKMASK
@@ -499,7 +504,7 @@ paxos_bypass_serve(px_usec now)
 	static px_usec sweep_at = 0;
 	int learner;
 
-	if (pg_atomic_read_u32(&bypass->n_active) == 0)
+	if (!paxos_bypass_in_use())
 		return;
 	learner = *(volatile int *) &paxos_shared->learner_procno;
 	if (learner >= 0)

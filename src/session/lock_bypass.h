@@ -53,11 +53,11 @@ extern px_usec paxos_bypass_silence_us(void);
 
 /* ---- learner ---- */
 
-/*
- * Call before waiting for a table lock.  Returns true if the learner is going to get ahead of all
- * waiters, which then need not be canceled.
- */
-extern bool paxos_bypass_request(void);
+/* Is there a lock to share?  The learner then gets ahead of all waiters, which need not be canceled. */
+extern bool paxos_bypass_in_use(void);
+
+/* Call before waiting for a table lock. */
+extern void paxos_bypass_request(void);
 
 /* For a parallel apply worker: its requests are granted like those of the learner. */
 extern void paxos_bypass_like_learner(void);

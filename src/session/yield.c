@@ -111,8 +111,7 @@ signal_in_the_way(int waiter, const LOCKTAG *tag, LOCKMODE mode, TransactionId x
 				  int signal_number)
 {
 	px_usec now = paxos_now_us(); /* before the look: paxos_doomed_canceled_in_vain() */
-	bool bypass =
-		waiter == MyProcPid && tag->locktag_type == LOCKTAG_RELATION && paxos_bypass_request();
+	bool bypass = tag->locktag_type == LOCKTAG_RELATION && paxos_bypass_in_use();
 	LockData *data = GetLockStatusData();
 	int deaf = -1;
 
@@ -250,7 +249,7 @@ clear_the_way(LOCKTAG tag, LOCKMODE mode, TransactionId xid)
 		int deaf;
 
 		if (tag.locktag_type == LOCKTAG_RELATION)
-			(void) paxos_bypass_request();
+			paxos_bypass_request();
 		if (object && lock_in_time(&tag, mode, (int) wait_ms))
 			break;
 

@@ -22,7 +22,9 @@ $n1->sql($_, %guest)
 $n1->fails($_, '23505', qr/already exists/, $_, %guest) for trigger('plain_pkey', 'plain'), trigger('renamed', 'plain'), trigger('own', 'tree');
 is($n1->sql('SELECT count(*) FROM paxos.alarms'), 0, 'these are not sent');
 
-$n1->fails('ALTER TABLE tree ATTACH PARTITION loose FOR VALUES IN (2)', '23505', qr/duplicate key/, 'a clone fails on all nodes', %guest);
+# While the apply worker retries, it shares the session's table locks.  The notifier must not cancel the session if it sees that (session/yield.c).
+my %sqlstates = map { $n1->try('ALTER TABLE tree ATTACH PARTITION loose FOR VALUES IN (2)', %guest)->{sqlstate} => 1 } 1 .. 25;
+is(join(' ', sort keys %sqlstates), '23505', 'a clone fails on all nodes');
 $n2->sql('INSERT INTO tree VALUES (1)');
 is($c->same_everywhere('SELECT count(*) FROM tree', 'the next write'), 1, '... is applied');
 
