@@ -260,6 +260,24 @@ require_existence(const ObjectAddress *used)
 				 errmsg("an object was dropped while a replicated definition was bound to it")));
 }
 
+/* The new operator becomes the partner of its partner, too.  So PostgreSQL requires the privileges of that one's owner. */
+static void
+check_partner_owner(const ObjectAddress *partner, const char *owner)
+{
+	bool is_new;
+	Oid role = owner_of(partner, &is_new);
+	int64 id;
+
+	if (!is_new && OidIsValid(get_opcode(partner->objectId)) &&
+		partner->objectId >= FirstNormalObjectId &&
+		paxos_object_place(partner, &id) == PAXOS_PLACE_LOCAL &&
+		!OidIsValid(getExtensionOfObject(partner->classId, partner->objectId)) &&
+		!has_privs_of_role(get_role_oid(owner, false), role))
+		paxos_binding_raise(psprintf("%s of this node belongs to role \"%s\"",
+									 getObjectDescription(partner, false),
+									 GetUserNameFromId(role, false)));
+}
+
 /* The planner substitutes them for the operator, although it has no dependency on them. */
 void
 paxos_binding_check_partners(const ObjectAddress *object, const char *owner)
@@ -274,6 +292,7 @@ paxos_binding_check_partners(const ObjectAddress *object, const char *owner)
 			continue;
 		paxos_binding_check(&partner, owner);
 		require_existence(&partner);
+		check_partner_owner(&partner, owner);
 	}
 }
 
@@ -310,15 +329,6 @@ digest_of_cast(const FormData_pg_cast *cast)
 	return psprintf("(" UINT64_FORMAT ")", paxos_text_digest(text));
 }
 
-static bool
-can_have_expressions(const PaxosDdlOp *op)
-{
-	return op->kind == PAXOS_DDL_CREATE_TABLE || op->kind == PAXOS_DDL_CREATE_INDEX ||
-		   op->kind == PAXOS_DDL_ALTER || op->kind == PAXOS_DDL_ALTER_KEYS ||
-		   op->kind == PAXOS_DDL_CREATE_TRIGGER || op->kind == PAXOS_DDL_CREATE_OBJECT ||
-		   op->kind == PAXOS_DDL_ALTER_OBJECT;
-}
-
 /* All of them, because PostgreSQL also parses the definitions that depend on what a statement alters. */
 void
 paxos_binding_send(PaxosDdlOp *op)
@@ -328,7 +338,7 @@ paxos_binding_send(PaxosDdlOp *op)
 	List *casts;
 	ListCell *lc;
 
-	if (!can_have_expressions(op) || !paxos_version_reached(PAXOS_VERSION_1_2) ||
+	if (!paxos_ddl_can_have_expressions(op) || !paxos_version_reached(PAXOS_VERSION_1_2) ||
 		paxos_ddl_option(op, PAXOS_OPTION_EXTENSIONS) != NULL)
 		return;
 	paxos_ddl_add_option(op, PAXOS_OPTION_EXTENSIONS, paxos_extension_digests());
@@ -349,7 +359,7 @@ casts_of(const PaxosDdlOp *op)
 {
 	const char *casts = paxos_ddl_option(op, PAXOS_OPTION_CASTS);
 
-	if (casts == NULL && (can_have_expressions(op) || op->kind == PAXOS_DDL_CONVERT))
+	if (casts == NULL && (paxos_ddl_can_have_expressions(op) || op->kind == PAXOS_DDL_CONVERT))
 		return "";
 	return casts;
 }

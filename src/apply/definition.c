@@ -674,6 +674,9 @@ apply_definition(const PaxosDdlOp *op, px_slot at_slot, uint32 index, const Paxo
 								 GUC_ACTION_SAVE, true, ERROR, false);
 	paxos_objects_check(op);
 	paxos_roles_check(op);
+	paxos_target_schemas_lock(op);
+	if (paxos_applying)
+		paxos_ddl_check_schema_names(op);
 	code_users = paxos_code_before_command(op);
 	paxos_drop_events_before(events);
 	switch (op->kind)

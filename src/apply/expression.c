@@ -28,6 +28,7 @@
 #include "utils/memutils.h"
 #include "utils/rel.h"
 
+#include "apply/cost_limit.h"
 #include "apply/expression.h"
 #include "command/expression_read.h"
 #include "command/expression_rules.h"
@@ -89,6 +90,7 @@ make(PaxosApply *apply, PaxosApplyTable *t, const char *text, PaxosExpressionRow
 	e->type = exprType((Node *) expr);
 	e->is_varlena = get_typlen(e->type) == -1;
 	e->state = ExecInitExpr(expr, NULL);
+	paxos_cost_count_calls(e->state);
 	foreach (lc, pull_var_clause((Node *) expr, 0))
 	{
 		if (get_typlen(lfirst_node(Var, lc)->vartype) == -1)
@@ -175,6 +177,8 @@ check_input_size(PaxosApplyTable *t, const PaxosExpression *e)
 			total += toast_raw_datum_size(value);
 		if (total > MAX_COMPUTED_BYTES)
 			refuse_size();
+		if (!isnull)
+			paxos_cost_count_value(var->vartype, value);
 	}
 }
 

@@ -46,6 +46,7 @@
 #include "utils/snapmgr.h"
 
 #include "apply/column.h"
+#include "apply/cost_limit.h"
 #include "apply/keyed_row.h"
 #include "apply/limits.h"
 #include "apply/open_table.h"
@@ -61,6 +62,7 @@
 #include "replicated/change.h"
 #include "replicated/kv_version.h"
 #include "replicated/lock_queue.h"
+#include "tables/normalize.h"
 #include "tables/parsed_text.h"
 #include "tables/subscription.h"
 #include "tables/table.h"
@@ -76,6 +78,13 @@ static bool
 has_limits(const PaxosApply *apply)
 {
 	return apply->version >= PAXOS_VERSION_1_2;
+}
+
+static void
+begin_command(const PaxosApply *apply)
+{
+	paxos_apply_forget_changed();
+	paxos_cost_begin(has_limits(apply));
 }
 
 /* Computes the generated columns of a row whose values are in place, and checks its constraints. */
@@ -96,7 +105,10 @@ complete_row(PaxosApply *apply, PaxosApplyTable *t, TupleTableSlot *row)
 		ExecComputeStoredGenerated(t->result, estate, row, CMD_INSERT);
 		row->tts_tableOid = RelationGetRelid(t->rel);
 		if (has_limits(apply))
+		{
 			paxos_limits_check_generated(row);
+			(void) paxos_normalize_values(row, true);
+		}
 	}
 	if (has_limits(apply))
 	{
@@ -287,9 +299,12 @@ check_computed(PaxosApply *apply, PaxosApplyTable *t, int at)
 {
 	const PaxosColumnInfo *column = &t->info->columns[at];
 
-	if (has_limits(apply) && !t->fresh->tts_isnull[at])
-		paxos_value_check_computed(column->base_type, column->base_typmod,
-								   t->fresh->tts_values[at]);
+	if (!has_limits(apply) || t->fresh->tts_isnull[at])
+		return;
+	(void) paxos_value_check_computed(column->base_type, column->base_typmod,
+									  t->fresh->tts_values[at]);
+	(void) paxos_normalize_value(TupleDescAttr(RelationGetDescr(t->rel), at),
+								 &t->fresh->tts_values[at]);
 }
 
 static void
@@ -443,7 +458,7 @@ paxos_apply_keyed(PaxosApply *apply, const PaxosKeyedOp *op, bool want_previous,
 	result->table_id = op->table_id;
 	paxos_expressions_begin();
 	if (!apply->in_list)
-		paxos_apply_forget_changed();
+		begin_command(apply);
 
 	t = paxos_apply_open(apply, op->table_id, RowExclusiveLock);
 	if (t == NULL)
@@ -654,7 +669,7 @@ paxos_apply_list(PaxosApply *apply, const PaxosKeyedList *list, bool want_previo
 {
 	memset(result, 0, sizeof(*result));
 	result->table_id = list->ops[0].table_id;
-	paxos_apply_forget_changed();
+	begin_command(apply);
 	if (!tables_exist(apply, list, result))
 		return;
 
@@ -677,7 +692,7 @@ paxos_apply_txn(PaxosApply *apply, const PaxosTxn *txn, bool want_previous,
 	bool held = true;
 
 	memset(result, 0, sizeof(*result));
-	paxos_apply_forget_changed();
+	begin_command(apply);
 	if (!tables_exist(apply, &txn->guards, result) ||
 		!tables_exist(apply, &txn->then_ops, result) ||
 		!tables_exist(apply, &txn->else_ops, result))

@@ -46,7 +46,7 @@ check_values(TupleTableSlot *row, bool only_generated)
 
 		if (!att->attisdropped && !row->tts_isnull[i] &&
 			(att->attgenerated != '\0' || !only_generated))
-			paxos_value_check_computed(att->atttypid, att->atttypmod, row->tts_values[i]);
+			(void) paxos_value_check_computed(att->atttypid, att->atttypmod, row->tts_values[i]);
 	}
 }
 
@@ -280,7 +280,7 @@ check_new_defaults(TupleDesc desc, int old_natts)
 
 		if (isnull)
 			continue;
-		paxos_value_check_computed(att->atttypid, att->atttypmod, value);
+		(void) paxos_value_check_computed(att->atttypid, att->atttypmod, value);
 		bytes += paxos_value_bytes(att->atttypid, value);
 		any = true;
 	}

@@ -26,6 +26,7 @@
 #include "nodes/makefuncs.h"
 #include "parser/parse_type.h"
 #include "parser/parser.h"
+#include "storage/lmgr.h"
 #include "tcop/utility.h"
 #include "utils/acl.h"
 #include "utils/guc.h"
@@ -43,8 +44,8 @@
 #include "apply/index_build.h"
 #include "apply/inheritance.h"
 #include "apply/limits.h"
-#include "apply/names.h"
 #include "apply/matview.h"
+#include "apply/names.h"
 #include "apply/origin_only.h"
 #include "apply/placeholder.h"
 #include "apply/statement.h"
@@ -60,6 +61,7 @@
 #include "session/yield.h"
 #include "tables/object.h"
 #include "tables/object_use.h"
+#include "tables/schema_names.h"
 #include "tables/table.h"
 
 /* ------------------------------------------------------------------
@@ -78,6 +80,33 @@ paxos_ddl_name_differs(const char *kind, const char *name)
 			 "Give the schemas the names that they have on the node where the statement was issued.")));
 }
 
+void
+paxos_ddl_note_schema_name(void)
+{
+	LockDatabaseObject(NamespaceRelationId, InvalidOid, 0, RowExclusiveLock);
+}
+
+/*
+ * A table's schema may have another name here, provided that no schema has or gets the origin's.  The statement then
+ * finds the table by its number, or fails.
+ */
+void
+paxos_ddl_check_schema_names(const PaxosDdlOp *op)
+{
+	ListCell *lc;
+
+	foreach (lc, paxos_schema_names_of(op))
+	{
+		Oid nsp = get_rel_namespace(paxos_table_relid(op->table_ids[foreach_current_index(lc)]));
+
+		if (!OidIsValid(nsp) || strcmp(paxos_schema_name(nsp), lfirst(lc)) == 0)
+			continue;
+		paxos_lock_object_for_apply(NamespaceRelationId, InvalidOid, ShareLock);
+		if (OidIsValid(get_namespace_oid(lfirst(lc), true)))
+			paxos_ddl_name_differs("schema", lfirst(lc));
+	}
+}
+
 /*
  * The table that has that name, or an index of that name, in a schema of that name: the origin's, if the command has
  * it.  Failing that, in any schema, for one may be called otherwise here.  There is no choice among several: the others
@@ -86,11 +115,8 @@ paxos_ddl_name_differs(const char *kind, const char *name)
 Oid
 paxos_alter_table_named(const PaxosDdlOp *op, const RangeVar *rv, Oid made)
 {
-	const char *option = paxos_ddl_option(op, PAXOS_OPTION_SCHEMAS);
-	List *schemas = NIL;
+	List *schemas = paxos_schema_names_of(op);
 
-	if (option != NULL && !SplitIdentifierString(pstrdup(option), ',', &schemas))
-		elog(ERROR, "not a list of schemas: %s", option);
 	for (int pass = 0; pass < 4; pass++)
 	{
 		Oid table = InvalidOid;

@@ -25,6 +25,7 @@
 #include "utils/varlena.h"
 
 #include "apply/binding.h"
+#include "apply/statement.h"
 #include "apply/target_schema.h"
 #include "base/command_text.h"
 #include "base/compat.h"
@@ -232,15 +233,36 @@ paxos_target_schemas_query(const PaxosDdlOp *op)
 
 /* ---- in the learner ---- */
 
-void
-paxos_target_schemas_check(const PaxosDdlOp *op)
+/* Each is followed by its owner. */
+static List *
+names_in(const PaxosDdlOp *op)
 {
 	const char *option = paxos_ddl_option(op, PAXOS_OPTION_TARGET_SCHEMAS);
-	const char *issuer = paxos_ddl_option(op, PAXOS_OPTION_ISSUER);
 	List *names = NIL;
 
 	if (option != NULL && !SplitIdentifierString(pstrdup(option), ',', &names))
 		elog(ERROR, "not a list of schemas and owners: %s", option);
+	return names;
+}
+
+void
+paxos_target_schemas_lock(const PaxosDdlOp *op)
+{
+	List *names = names_in(op);
+
+	for (int i = 0; i < list_length(names); i += 2)
+	{
+		if (OidIsValid(get_namespace_oid(list_nth(names, i), true)))
+			(void) paxos_ddl_schema_here(list_nth(names, i));
+	}
+}
+
+void
+paxos_target_schemas_check(const PaxosDdlOp *op)
+{
+	const char *issuer = paxos_ddl_option(op, PAXOS_OPTION_ISSUER);
+	List *names = names_in(op);
+
 	for (int i = 0; i + 1 < list_length(names); i += 2)
 	{
 		const char *schema = list_nth(names, i);

@@ -21,6 +21,9 @@ extern void paxos_target_schemas_send(PaxosDdlOp *op);
 /* On the origin: that check as an SQL expression for another node, which returns an objection or null.  NULL if there is nothing to check. */
 extern char *paxos_target_schemas_query(const PaxosDdlOp *op);
 
+/* Before the command is executed: keeps their names until the transaction ends. */
+extern void paxos_target_schemas_lock(const PaxosDdlOp *op);
+
 /* In the learner, after the command has been executed: raises an error of this node. */
 extern void paxos_target_schemas_check(const PaxosDdlOp *op);
 

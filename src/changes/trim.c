@@ -74,6 +74,7 @@ typedef struct Held
 	int64 from;    /* with a limit: the window begins after this position */
 	int64 counted; /* up to here */
 	uint64 bytes;
+	int64 keep_us; /* without a limit: that of the table when they were counted */
 	int64 slowest; /* without a limit: position of the slowest subscription that holds them */
 	bool used;     /* in this round */
 } Held;
@@ -392,9 +393,16 @@ move_on(Trim *t, int64 table_id, PaxosRecorded *recorded)
 	List *claims = claims_on(t, table_id, recorded);
 	uint64 limit = megabytes(paxos_change_hold_mb);
 	Held *h = held_of(table_id, 0);
-	int64 since = pass_over(t, h, recorded->keep_us, recorded->since, free_up_to(claims, 0), false);
+	int64 since;
 	ListCell *lc;
 
+	if (recorded->keep_us > h->keep_us)
+	{
+		h->counted = 0;
+		h->bytes = 0;
+	}
+	h->keep_us = recorded->keep_us;
+	since = pass_over(t, h, recorded->keep_us, recorded->since, free_up_to(claims, 0), false);
 	h->used = true;
 	h->slowest = free_up_to(claims, 0);
 	if (claims != NIL && (t->slowest == NULL || h->slowest < t->slowest->position))

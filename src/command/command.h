@@ -248,7 +248,7 @@ typedef struct PaxosDdlOp
 	/* known where it is issued, and not sent */
 	bool runs_code;       /* see tables/index_code.c */
 	bool may_take_long;   /* for each row (ddl/heavy.c) */
-	struct List *schemas; /* of its tables, as 'sql' names them (ddl/partition_tree.c) */
+	struct List *schemas; /* of its tables, as 'sql' names them (tables/schema_names.c) */
 } PaxosDdlOp;
 
 typedef enum PaxosVerifyStep

@@ -16,7 +16,7 @@
 /* ALTER: the name of an index of its table that is to be rebuilt (ddl/index_code.c). */
 #define PAXOS_OPTION_REBUILD "rebuild"
 
-/* Statements that find their tables by name: the origin's name of each table's schema, as a list of identifiers. */
+/* The origin's name of each table's schema, as a list of identifiers (tables/schema_names.c). */
 #define PAXOS_OPTION_SCHEMAS "schemas"
 
 /* ALTER EXTENSION ... SET SCHEMA: the owner of the extension on the origin. */
@@ -47,5 +47,7 @@ extern const char *paxos_ddl_option(const PaxosDdlOp *op, const char *name);
 
 /* Is it one of the two commands that cannot make the rows of a concurrent transaction invalid? */
 extern bool paxos_ddl_leaves_writers_alone(const PaxosDdlOp *op);
+
+extern bool paxos_ddl_can_have_expressions(const PaxosDdlOp *op);
 
 #endif /* PAXOS_COMMAND_DDL_OPTION_H */

@@ -283,6 +283,8 @@ check_call_travels(Writer *w, Oid function, Oid collation, List *args)
 {
 	const char *why = paxos_portable_call(function, collation, args, PAXOS_ANY_SERVERS);
 
+	if (why == NULL && OidIsValid(function) && paxos_portable_function_takes_long(function, NULL))
+		return cannot_function(w, function);
 	if (why == NULL && !paxos_portable_is_known(function))
 		why = psprintf("Function %s does not exist in PostgreSQL 15, which a member may run.",
 					   format_procedure(function));
@@ -413,7 +415,7 @@ put_constant(Writer *w, Node *node)
 	if (isnull)
 		return true;
 	text = paxos_fixed_text(type, value);
-	paxos_value_check_sent(type, -1, value, text);
+	(void) paxos_value_check_sent(type, -1, value, text);
 	put_number(w, strlen(text));
 	appendStringInfoString(w->out, text);
 	return true;

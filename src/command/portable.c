@@ -699,8 +699,8 @@ paxos_portable_trouble(Node *expr, PaxosLikeness between)
 	return find(expr, &s) ? s.why : paxos_portable_local_trouble(expr);
 }
 
-static bool
-takes_long(Oid function, void *context)
+bool
+paxos_portable_function_takes_long(Oid function, void *context)
 {
 	Dependence on = dependence_of(function);
 
@@ -712,6 +712,13 @@ takes_long(Oid function, void *context)
 		case F_EXP_NUMERIC:
 		case F_LN_NUMERIC:
 		case F_LOG_NUMERIC_NUMERIC:
+		case F_SQRT_NUMERIC:
+		case F_GCD_NUMERIC_NUMERIC:
+		case F_LCM_NUMERIC_NUMERIC:
+		case F_NUMERIC_EXP:
+		case F_NUMERIC_LN:
+		case F_NUMERIC_LOG:
+		case F_NUMERIC_SQRT:
 			return true;
 		default:
 			return on == ON_PATIENCE || on == ON_REGEX || function >= FirstNormalObjectId;
@@ -721,8 +728,9 @@ takes_long(Oid function, void *context)
 static bool
 find_long(Node *node, void *context)
 {
-	return node != NULL && (check_functions_in_node(node, takes_long, context) ||
-							expression_tree_walker(node, find_long, context));
+	return node != NULL &&
+		   (check_functions_in_node(node, paxos_portable_function_takes_long, context) ||
+			expression_tree_walker(node, find_long, context));
 }
 
 bool

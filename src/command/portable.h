@@ -44,6 +44,7 @@ extern const char *paxos_portable_constant_trouble(Node *expr);
 
 /* Does it call a function that can take long even for small arguments? */
 extern bool paxos_portable_takes_long(Node *expr);
+extern bool paxos_portable_function_takes_long(Oid function, void *context);
 
 /* Does the function belong to an extension, and is it written in SQL or a procedural language? */
 extern bool paxos_portable_is_interpreted(Oid function);

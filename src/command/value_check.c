@@ -97,19 +97,20 @@ check_encoding(const char *text, Size len)
  * The reason can quote the value, and a write set also has the columns that its user may not read.  The DETAIL of an
  * error at a slot is shown only to a role that may read the row, so there it has the reason.
  */
-static void
-read_back(Oid type, int32 typmod, const char *text, bool at_slot)
+static Datum
+read_back(Oid type, int32 typmod, Datum value, const char *text, bool at_slot)
 {
 	MemoryContext caller = CurrentMemoryContext;
+	volatile Datum read = value;
 	ErrorData *volatile error = NULL;
 
 	/* Reading an empty tsquery would raise a notice. */
 	if (type == TSQUERYOID && text[0] == '\0')
-		return;
+		return value;
 	check_encoding(text, strlen(text));
 	PG_TRY();
 	{
-		(void) paxos_fixed_input(type, typmod, text);
+		read = paxos_fixed_input(type, typmod, text);
 	}
 	PG_CATCH();
 	{
@@ -120,7 +121,7 @@ read_back(Oid type, int32 typmod, const char *text, bool at_slot)
 	PG_END_TRY();
 
 	if (error == NULL)
-		return;
+		return read;
 	if (paxos_error_is_ambiguous(error) ||
 		(ERRCODE_TO_CATEGORY(error->sqlerrcode) != ERRCODE_DATA_EXCEPTION &&
 		 !paxos_error_of_values(error)))
@@ -179,7 +180,7 @@ check_configurations(Relation rel, int attnum)
 	UnregisterSnapshot(snapshot);
 }
 
-void
+Datum
 paxos_value_check_sent(Oid type, int32 typmod, Datum value, const char *text)
 {
 	bool is_long;
@@ -190,24 +191,22 @@ paxos_value_check_sent(Oid type, int32 typmod, Datum value, const char *text)
 	if (is_string(type) || is_json(type))
 		check_encoding(text, strlen(text));
 	if (is_plain_value(type, value))
-		return;
+		return value;
 	is_long = strnlen(text, PAXOS_MAX_NESTING + 1) > PAXOS_MAX_NESTING;
 	if (is_long)
 		paxos_nesting_check_value(type, value);
 
 	/* Parsing a very large document can exceed an allocation limit. */
 	if (is_json(type) && (!is_long || strnlen(text, PX_MAX_COMMAND_BYTES) < PX_MAX_COMMAND_BYTES))
-		return;
+		return value;
 	if (!is_long || type < FirstGenbkiObjectId)
-	{
-		read_back(type, typmod, text, false);
-		return;
-	}
+		return read_back(type, typmod, value, text, false);
 	nest_level = NewGUCNestLevel();
 	(void) set_config_option("max_stack_depth", SENDER_STACK, PGC_SUSET, PGC_S_SESSION,
 							 GUC_ACTION_SAVE, true, ERROR, false);
-	read_back(type, typmod, text, false);
+	value = read_back(type, typmod, value, text, false);
 	AtEOXact_GUC(true, nest_level);
+	return value;
 }
 
 /* Members before version 1.2 check the constraints of a domain when they read a key. */
@@ -219,12 +218,15 @@ paxos_value_check_key(const FormData_pg_attribute *column, Datum value, const ch
 
 	if (type >= FirstGenbkiObjectId && paxos_version_in_use() >= PAXOS_VERSION_1_2)
 		type = getBaseTypeAndTypmod(type, &typmod);
-	paxos_value_check_sent(type, typmod, value, text);
+	(void) paxos_value_check_sent(type, typmod, value, text);
 }
 
-void
+/* The command has checked the constraints of a domain, unless only a session may evaluate them. */
+Datum
 paxos_value_check_computed(Oid type, int32 typmod, Datum value)
 {
+	if (type >= FirstGenbkiObjectId)
+		type = getBaseTypeAndTypmod(type, &typmod);
 	if (is_string(type))
 	{
 		const text *string = DatumGetTextPP(value);
@@ -233,10 +235,10 @@ paxos_value_check_computed(Oid type, int32 typmod, Datum value)
 	}
 	if (is_plain_value(type, value) ||
 		(is_json(type) && toast_raw_datum_size(value) <= PAXOS_MAX_NESTING))
-		return;
+		return value;
 	paxos_nesting_check_value(type, value);
-	if (!is_json(type))
-		read_back(type, typmod, paxos_fixed_text(type, value), true);
+	return is_json(type) ? value
+						 : read_back(type, typmod, value, paxos_fixed_text(type, value), true);
 }
 
 void

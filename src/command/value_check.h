@@ -9,16 +9,17 @@
 
 /*
  * For a value that this session sends.  'text' is its text form (command/value_text.h).  Raises
- * 54001 if it is nested too deeply, and 22000 if its type does not accept that text.
+ * 54001 if it is nested too deeply, and 22000 if its type does not accept that text.  Returns the value that
+ * it has read from the text, or the given one if there was no need to.
  */
-extern void paxos_value_check_sent(Oid type, int32 typmod, Datum value, const char *text);
+extern Datum paxos_value_check_sent(Oid type, int32 typmod, Datum value, const char *text);
 
 /* The same for a key column of a row that a write set changes, deletes or locks. */
 extern void paxos_value_check_key(const FormData_pg_attribute *column, Datum value,
 								  const char *text);
 
 /* The same for a value that a command has computed.  The verdict is the same on every node. */
-extern void paxos_value_check_computed(Oid type, int32 typmod, Datum value);
+extern Datum paxos_value_check_computed(Oid type, int32 typmod, Datum value);
 
 /* For a table that is converted with its rows in place.  It is read only if it has a column of type regconfig. */
 extern void paxos_value_check_stored(Oid relid);

@@ -449,7 +449,7 @@ value_now(Relation rel, AttrNumber attnum, Node *expr)
 		return pstrdup("NULL");
 	text = paxos_fixed_text(att->atttypid, value);
 	if (att->atttypid == REGCONFIGOID)
-		paxos_value_check_sent(att->atttypid, att->atttypmod, value, text);
+		(void) paxos_value_check_sent(att->atttypid, att->atttypmod, value, text);
 	text = quote_literal_cstr(text);
 	FreeExecutorState(estate);
 	return text;

@@ -26,6 +26,7 @@
 #include "parser/analyze.h"
 #include "parser/parse_coerce.h"
 #include "parser/parse_type.h"
+#include "storage/lmgr.h"
 #include "tcop/utility.h"
 #include "utils/acl.h"
 #include "utils/builtins.h"
@@ -197,22 +198,38 @@ find_subject(Node *stmt, ObjectAddress *object)
 	}
 }
 
+/* This waits for the transactions that are putting objects into it. */
+static Oid
+lock_schema_for_rename(const char *name)
+{
+	Oid nsp;
+
+	do
+	{
+		nsp = get_namespace_oid(name, false);
+		if (!PaxosOwnsSchema(nsp, GetUserId()))
+			aclcheck_error(ACLCHECK_NOT_OWNER, OBJECT_SCHEMA, name);
+		LockDatabaseObject(NamespaceRelationId, nsp, 0, AccessExclusiveLock);
+	} while (get_namespace_oid(name, true) != nsp);
+	return nsp;
+}
+
 /* A schema of this node alone: what goes through the log in it is known by its name. */
 static void
 refuse_rename_of_schema(RenameStmt *stmt)
 {
-	Oid nsp = get_namespace_oid(stmt->subname, true);
+	Oid nsp = lock_schema_for_rename(stmt->subname);
 	ListCell *lc;
 
-	if (!OidIsValid(nsp))
-		return;
 	foreach (lc, paxos_object_ids())
 	{
 		ObjectAddress object;
 		int64 altered;
 
 		if (paxos_object_of_id(*(int64 *) lfirst(lc), &object, &altered) &&
-			object.classId != NamespaceRelationId && paxos_object_schema(&object) == nsp)
+			(object.classId == NamespaceRelationId
+				 ? object.objectId == nsp
+				 : list_member_oid(paxos_object_schemas(&object), nsp)))
 			ereport(ERROR, (errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 							errmsg("cannot rename schema \"%s\" on this node alone: %s exists on "
 								   "every node",

@@ -19,14 +19,13 @@
 #include "utils/syscache.h"
 
 #include "base/compat.h"
-#include "base/version.h"
 #include "command/command.h"
-#include "command/ddl_option.h"
 #include "ddl/partition_tree.h"
 #include "tables/cascade.h"
 #include "tables/inheritance.h"
 #include "tables/library.h"
 #include "tables/object_use.h"
+#include "tables/schema_names.h"
 #include "tables/table.h"
 
 bool
@@ -106,84 +105,6 @@ paxos_tree_below(List *around, Oid relid)
 	return list_copy_tail(around, n);
 }
 
-typedef struct NamedSchema
-{
-	Oid nsp;
-	char *name;
-} NamedSchema;
-
-char *
-paxos_tree_note_schema(PaxosDdlOp *op, Oid nsp)
-{
-	NamedSchema *schema;
-	ListCell *lc;
-
-	if (!OidIsValid(nsp))
-		return pstrdup(""); /* the table has been dropped */
-	foreach (lc, op->schemas)
-	{
-		schema = lfirst(lc);
-		if (schema->nsp == nsp)
-			return schema->name;
-	}
-	schema = palloc(sizeof(NamedSchema));
-	schema->nsp = nsp;
-	schema->name = paxos_schema_name(nsp);
-	op->schemas = lappend(op->schemas, schema);
-	return schema->name;
-}
-
-/* Nothing keeps the names while they are compared, so two schemas could be seen with the same one. */
-static bool
-names_are_current(const List *schemas)
-{
-	ListCell *lc;
-	ListCell *other;
-
-	foreach (lc, schemas)
-	{
-		const NamedSchema *schema = lfirst(lc);
-
-		if (strcmp(paxos_schema_name(schema->nsp), schema->name) != 0)
-			return false;
-		for_each_from(other, schemas, foreach_current_index(lc) + 1)
-		{
-			if (strcmp(((NamedSchema *) lfirst(other))->name, schema->name) == 0)
-				return false;
-		}
-	}
-	return true;
-}
-
-/*
- * Another node cannot tell tables of the same name apart by its own names of their schemas, whose owner can have
- * exchanged them there.  The issuer need not own all of the command's tables.
- */
-bool
-paxos_tree_send_schemas(PaxosDdlOp *op)
-{
-	StringInfoData names;
-
-	if (((op->flags & PAXOS_DDL_TREE) == 0 && op->kind != PAXOS_DDL_ALTER_KEYS) ||
-		!paxos_version_reached(PAXOS_VERSION_1_2) ||
-		paxos_ddl_option(op, PAXOS_OPTION_SCHEMAS) != NULL)
-		return true;
-	initStringInfo(&names);
-	for (int i = 0; i < op->n_tables; i++)
-	{
-		Oid nsp = get_rel_namespace(paxos_table_relid(op->table_ids[i]));
-
-		appendStringInfo(&names, "%s%s", i > 0 ? "," : "",
-						 quote_identifier(paxos_tree_note_schema(op, nsp)));
-	}
-	if (list_length(op->schemas) < 2)
-		return true;
-	if (!names_are_current(op->schemas))
-		return false;
-	paxos_ddl_add_option(op, PAXOS_OPTION_SCHEMAS, names.data);
-	return true;
-}
-
 /* Returns whether the table is new to the command. */
 static bool
 add_one(PaxosDdlOp *op, Oid relid)
@@ -191,7 +112,7 @@ add_one(PaxosDdlOp *op, Oid relid)
 	int n = op->n_tables;
 
 	paxos_object_need_table(op, paxos_known_table_id(relid));
-	(void) paxos_tree_note_schema(op, get_rel_namespace(relid));
+	(void) paxos_schema_names_note(op, get_rel_namespace(relid));
 	return op->n_tables > n;
 }
 

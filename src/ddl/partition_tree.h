@@ -30,12 +30,6 @@ extern void paxos_tree_add(PaxosDdlOp *op, Oid relid, bool below);
 /* And about the other tables that DROP ... CASCADE of these objects (ObjectAddress *) reaches. */
 extern void paxos_tree_add_cascade(PaxosDdlOp *op, const List *objects);
 
-/* The name of this schema in the statement: the one that it had at the first call, or in paxos_tree_add(). */
-extern char *paxos_tree_note_schema(PaxosDdlOp *op, Oid nsp);
-
-/* Adds PAXOS_OPTION_SCHEMAS if it is needed.  Returns false if a schema has been renamed since it was noted. */
-extern bool paxos_tree_send_schemas(PaxosDdlOp *op);
-
 /* 0A000 if one of the statement's tables belongs to somebody else. */
 extern void paxos_tree_check_owners(const PaxosDdlOp *op, Oid owner);
 

@@ -69,7 +69,6 @@
 #include "ddl/members.h"
 #include "ddl/object_lock.h"
 #include "ddl/owner_privileges.h"
-#include "ddl/partition_tree.h"
 #include "ddl/propagate.h"
 #include "ddl/retry.h"
 #include "ddl/sequence_mode.h"
@@ -85,6 +84,7 @@
 #include "tables/object.h"
 #include "tables/origin_only.h"
 #include "tables/resolution.h"
+#include "tables/schema_names.h"
 #include "tables/table.h"
 #include "writeset/advisory_fence.h"
 #include "writeset/fence.h"
@@ -358,7 +358,7 @@ paxos_ddl_submit(PaxosDdlOp *op)
 	paxos_need_casts(op);
 	paxos_binding_send(op);
 	paxos_target_schemas_send(op);
-	if (!paxos_tree_send_schemas(op))
+	if (!paxos_schema_names_send(op))
 		return false;
 	if (attempt.running && !paxos_ddl_in_transaction &&
 		(paxos_ddl_is_heavy(op) || may_call_users_function(op) || !role_suffices ||

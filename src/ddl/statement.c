@@ -34,6 +34,7 @@
 #include "tables/library.h"
 #include "tables/object.h"
 #include "tables/object_use.h"
+#include "tables/schema_names.h"
 #include "tables/table.h"
 
 /* ------------------------------------------------------------------
@@ -69,7 +70,7 @@ paxos_alter_begin(PaxosAlter *s, PaxosUtility *u, Oid table, Oid relid, const ch
 		return false;
 	}
 	s->nsp = RelationGetNamespace(rel);
-	s->schema = paxos_tree_note_schema(&s->op, s->nsp);
+	s->schema = paxos_schema_names_note(&s->op, s->nsp);
 	s->name = pstrdup(RelationGetRelationName(rel));
 	s->owner = rel->rd_rel->relowner;
 	relation_close(rel, NoLock);

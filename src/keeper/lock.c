@@ -79,7 +79,7 @@ paxos_lock(PG_FUNCTION_ARGS)
 		Jsonb *value = PG_GETARG_JSONB_P(5);
 
 		call.value = JsonbToCString(NULL, &value->root, VARSIZE(value));
-		paxos_value_check_sent(JSONBOID, -1, JsonbPGetDatum(value), call.value);
+		(void) paxos_value_check_sent(JSONBOID, -1, JsonbPGetDatum(value), call.value);
 	}
 	call.stay = !PG_ARGISNULL(6) && PG_GETARG_BOOL(6);
 	if (!PG_ARGISNULL(7))

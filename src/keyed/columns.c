@@ -431,7 +431,7 @@ void
 paxos_api_put_value(PaxosColumn *out, PaxosApiColumn *c, Datum value)
 {
 	paxos_api_put_text(out, c, paxos_fixed_output(&c->output, value));
-	paxos_value_check_sent(c->type, c->typmod, value, out->text);
+	(void) paxos_value_check_sent(c->type, c->typmod, value, out->text);
 }
 
 static Datum

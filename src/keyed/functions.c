@@ -644,7 +644,7 @@ kv_value(KvOp *kv, Jsonb *json, uint8 op)
 	if (out.column[0] == NULL)
 		paxos_api_no_column(kv->table, "value", 5);
 	paxos_api_put_text(out.at, out.column[0], JsonbToCString(NULL, &json->root, VARSIZE(json)));
-	paxos_value_check_sent(JSONBOID, -1, JsonbPGetDatum(json), out.at[0].text);
+	(void) paxos_value_check_sent(JSONBOID, -1, JsonbPGetDatum(json), out.at[0].text);
 	out.at[0].op = op;
 	return out;
 }

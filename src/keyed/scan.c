@@ -183,7 +183,7 @@ put_value(PaxosColumn *out, AttrNumber attnum, Oid type, Datum value, bool isnul
 	out->isnull = isnull;
 	out->text = isnull ? "" : paxos_fixed_text(type, value);
 	if (!isnull)
-		paxos_value_check_sent(type, -1, value, out->text);
+		(void) paxos_value_check_sent(type, -1, value, out->text);
 }
 
 /* False: no row can have such a key. */

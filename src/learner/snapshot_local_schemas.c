@@ -17,7 +17,6 @@
 #include "catalog/namespace.h"
 #include "catalog/pg_class.h"
 #include "catalog/pg_namespace.h"
-#include "catalog/pg_type.h"
 #include "miscadmin.h"
 #include "utils/acl.h"
 #include "utils/builtins.h"
@@ -90,12 +89,8 @@ paxos_deparse_local_schemas(const List *objects)
 
 		if (!paxos_object_of_id(part->id, &object, &altered))
 			paxos_object_is_gone();
-
-		/* The multirange type and the constructors of a range type can be in other schemas. */
-		foreach (lc, object.classId == TypeRelationId && type_is_range(object.objectId)
-						 ? paxos_object_parts(&object)
-						 : list_make1(&object))
-			parts = add_schema(parts, paxos_object_schema(lfirst(lc)), part->owner);
+		foreach (lc, paxos_object_schemas(&object))
+			parts = add_schema(parts, lfirst_oid(lc), part->owner);
 	}
 	foreach (lc, paxos_ddl_texts("SELECT relid::oid FROM paxos.tables", 0, NULL, NULL, NULL))
 	{

@@ -38,6 +38,7 @@
 #include "locks/lock_key.h"
 #include "locks/transaction.h"
 #include "tables/fixed_rows.h"
+#include "tables/normalize.h"
 #include "tables/setting_use.h"
 
 PG_FUNCTION_INFO_V1(paxos_table_handler);
@@ -187,6 +188,7 @@ lock_new_rows(Relation rel, TupleTableSlot **rows, int n)
 static void
 tuple_insert(Relation rel, TupleTableSlot *row, CommandId cid, int options, BulkInsertState bulk)
 {
+	paxos_normalize_row(rel, row);
 	lock_new_rows(rel, &row, 1);
 	paxos_fixed_rows_check(rel, &row, 1);
 	paxos_row_prepare(rel, row);
@@ -198,6 +200,8 @@ static void
 multi_insert(Relation rel, TupleTableSlot **rows, int n, CommandId cid, int options,
 			 BulkInsertState bulk)
 {
+	for (int i = 0; i < n; i++)
+		paxos_normalize_row(rel, rows[i]);
 	lock_new_rows(rel, rows, n);
 	paxos_fixed_rows_check(rel, rows, n);
 	for (int i = 0; i < n; i++)
@@ -215,6 +219,7 @@ tuple_insert_speculative(Relation rel, TupleTableSlot *row, CommandId cid, int o
 						 BulkInsertState bulk, uint32 token)
 {
 	speculation_mark = paxos_row_locks_mark();
+	paxos_normalize_row(rel, row);
 	lock_new_rows(rel, &row, 1);
 	paxos_fixed_rows_check(rel, &row, 1);
 	paxos_row_prepare(rel, row);
@@ -332,6 +337,7 @@ tuple_update(Relation rel, ItemPointer tid, TupleTableSlot *row, CommandId cid, 
 	int mark = paxos_row_locks_mark();
 	ItemPointerData before = *tid; /* 'tid' can point into 'row', which gets the new place */
 
+	paxos_normalize_row(rel, row);
 	(void) lock_stored_row(rel, tid, OPERATION_UPDATE, LockTupleNoKeyExclusive, row, LockWaitBlock);
 	paxos_fixed_rows_check(rel, &row, 1);
 	paxos_row_prepare(rel, row);

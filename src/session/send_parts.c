@@ -108,7 +108,7 @@ check_value(const FormData_pg_attribute *att, Datum value, const char *text)
 
 	if (type >= FirstNormalObjectId && is_origin_only(type))
 		type = getBaseTypeAndTypmod(type, &typmod);
-	paxos_value_check_sent(type, typmod, value, text);
+	(void) paxos_value_check_sent(type, typmod, value, text);
 }
 
 Size

@@ -12,6 +12,7 @@
 #include "access/transam.h"
 #include "access/xact.h"
 #include "catalog/pg_constraint.h"
+#include "catalog/pg_proc.h"
 #include "catalog/pg_type.h"
 #include "nodes/nodeFuncs.h"
 #include "optimizer/optimizer.h"
@@ -71,14 +72,28 @@ is_refused(Oid function, void *context)
 		   (function >= FirstNormalObjectId && !paxos_function_is_trusted(function));
 }
 
+/* A learner fixes the settings for output.  Input can still depend on the time, and both on the catalogs. */
+static bool
+is_refused_conversion(const CoerceViaIO *conversion)
+{
+	Oid input;
+	Oid parameter;
+
+	getTypeInputInfo(conversion->resulttype, &input, &parameter);
+	return (func_volatile(input) != PROVOLATILE_IMMUTABLE &&
+			!type_is_enum(conversion->resulttype)) ||
+		   paxos_portable_local_trouble((Node *) conversion) != NULL;
+}
+
 /* hooks/user_code.c refuses these in a learner.  A session can have inlined them earlier, and then makes no call.
  * The simplifier can replace a replicated operator with a negator, which can come and go. */
 static bool
 has_refused_call(Node *node, void *context)
 {
 	return node != NULL &&
-		   ((!IsA(node, CoerceViaIO) && check_functions_in_node(node, is_refused, NULL)) ||
-			paxos_is_replicated_operator(node) ||
+		   ((IsA(node, CoerceViaIO) ? is_refused_conversion((CoerceViaIO *) node)
+									: check_functions_in_node(node, is_refused, NULL)) ||
+			IsA(node, SQLValueFunction) || paxos_is_replicated_operator(node) ||
 			expression_tree_walker(node, has_refused_call, context));
 }
 

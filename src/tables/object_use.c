@@ -44,15 +44,17 @@
 #include "utils/typcache.h"
 
 #include "base/error.h"
+#include "base/own_objects.h"
+#include "base/stand_aside.h"
 #include "base/version.h"
 #include "command/command.h"
 #include "command/expression_rules.h"
-#include "base/own_objects.h"
 #include "tables/cascade.h"
 #include "tables/extension.h"
 #include "tables/object.h"
 #include "tables/object_use.h"
 #include "tables/owned_sequence.h"
+#include "tables/schema_names.h"
 #include "tables/table.h"
 
 /* ------------------------------------------------------------------
@@ -275,6 +277,23 @@ paxos_object_uses(List *parts)
 	}
 	table_close(depend, AccessShareLock);
 	return uses;
+}
+
+/* The multirange type and the constructors of a range type can be in other schemas than that type. */
+List *
+paxos_object_schemas(const ObjectAddress *object)
+{
+	List *schemas = NIL;
+	ListCell *lc;
+
+	foreach (lc, object->classId == TypeRelationId && type_is_range(object->objectId)
+					 ? paxos_object_parts(object)
+					 : list_make1((void *) object))
+	{
+		if (OidIsValid(paxos_object_schema(lfirst(lc))))
+			schemas = list_append_unique_oid(schemas, paxos_object_schema(lfirst(lc)));
+	}
+	return schemas;
 }
 
 /* A definition can also depend on a schema that it merely names. */
@@ -511,6 +530,8 @@ paxos_object_need_table(PaxosDdlOp *op, int64 table_id)
 									: repalloc(op->altered, sizeof(int64) * (op->n_tables + 1));
 	op->table_ids[op->n_tables] = table_id;
 	op->altered[op->n_tables++] = paxos_table_altered(table_id);
+	if (paxos_trying)
+		(void) paxos_schema_names_note(op, get_rel_namespace(paxos_table_relid(table_id)));
 }
 
 /* Version 1.1 has accepted any member of an extension, and snapshots must carry what it has stored. */

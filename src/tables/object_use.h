@@ -80,4 +80,7 @@ extern void paxos_objects_purge(void);
 /* The addresses of those that have an owner, except for extensions. */
 extern List *paxos_objects_in_schema(Oid nsp);
 
+/* The OIDs of the schemas that hold the object or a part of it. */
+extern List *paxos_object_schemas(const ObjectAddress *object);
+
 #endif /* PAXOS_TABLES_OBJECT_USE_H */

@@ -186,15 +186,22 @@ looks_up_time_zone(Oid function, List *args)
 
 #define DATETIME ".datetime(\""
 
-/* The format of datetime() in a JSON path can ask for translated names of months and days, with the prefix TM. */
+/*
+ * The format of datetime() in a JSON path can ask for translated names of months and days, with the prefix TM.  Keys and
+ * other strings are in quotes, too.
+ */
 static bool
 has_translated_format(const char *path)
 {
-	while ((path = strstr(path, DATETIME)) != NULL)
+	for (; *path != '\0'; path++)
 	{
-		for (path += strlen(DATETIME); *path != '\0' && *path != '"'; path += *path == '\\' ? 2 : 1)
+		bool is_format = strncmp(path, DATETIME, strlen(DATETIME)) == 0;
+
+		if (!is_format && *path != '"')
+			continue;
+		for (path = strchr(path, '"') + 1; *path != '"'; path += *path == '\\' ? 2 : 1)
 		{
-			if (pg_strncasecmp(path, "TM", 2) == 0)
+			if (*path == '\0' || (is_format && pg_strncasecmp(path, "TM", 2) == 0))
 				return true;
 		}
 	}
@@ -233,6 +240,8 @@ of_call(Oid function, List *args)
 
 	if (looks_up_time_zone(function, args))
 		return PAXOS_USES_ABBREVIATIONS;
+	if (function == F_AGE_TIMESTAMPTZ_TIMESTAMPTZ)
+		return PAXOS_USES_TIME_ZONE;
 	if (may_read_time_names(args))
 		settings |= PAXOS_USES_TIME_NAMES;
 	if (function >= FirstNormalObjectId)

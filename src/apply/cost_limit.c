@@ -1,0 +1,188 @@
+/*
+ * cost_limit.c
+ *	  A limit on the work of a keyed command's conditions and expressions.
+ *
+ * All other writes wait while a command is applied, and nothing can cancel it.  A short command can read a large row
+ * thousands of times, or call a function whose time is the product of the lengths of its arguments.  A timeout would
+ * differ between nodes, so the work is estimated from the sizes of the values, which do not.  An SQL statement that exceeds
+ * the limit is restarted as a transaction, which its own session evaluates (keyed/scan.c).
+ *
+ * The size of an intermediate result cannot be known in advance, and PostgreSQL has no hook for calls of built-in functions.
+ * So their addresses are replaced in the compiled expression.  Functions that can take long with small arguments are
+ * not sent at all (command/expression_write.c).
+ *
+ * State: the cost of the current command.
+ */
+#include "postgres.h"
+
+#include "access/detoast.h"
+#include "access/transam.h"
+#include "catalog/pg_type.h"
+#include "executor/execExpr.h"
+#include "utils/array.h"
+#include "utils/fmgroids.h"
+#include "utils/lsyscache.h"
+
+#include "apply/cost_limit.h"
+#include "command/row_size.h"
+
+/* In bytes that are read or written once. */
+#define MAX_COST (UINT64CONST(128) * 1024 * 1024)
+
+static bool is_limited = false;
+static uint64 cost = 0;
+
+void
+paxos_cost_begin(bool limited)
+{
+	is_limited = limited;
+	cost = 0;
+}
+
+static void
+count(uint64 bytes)
+{
+	cost += bytes;
+	if (cost > MAX_COST)
+		ereport(ERROR, (errcode(ERRCODE_PROGRAM_LIMIT_EXCEEDED),
+						errmsg("conditions and expressions of the command are too expensive"),
+						errdetail("They may process %d MB.", (int) (MAX_COST >> 20)),
+						errhint("Divide it among several commands, or use a transaction block.")));
+}
+
+/* A number can have far more digits than bytes.  Only some nodes may have a null bitmap, or compressed fields. */
+static uint64
+size_of(Oid type, Datum value)
+{
+	int16 length = get_typlen(type);
+
+	if (length != -1)
+		return length == -2 ? strlen(DatumGetCString(value)) : 0;
+	if (type == NUMERICOID || type >= FirstGenbkiObjectId)
+		return paxos_value_bytes(type, value);
+	if (type_is_array(type))
+	{
+		ArrayType *array = DatumGetArrayTypeP(value);
+
+		return ARR_SIZE(array) - ARR_DATA_OFFSET(array) +
+			   ArrayGetNItems(ARR_NDIM(array), ARR_DIMS(array));
+	}
+	return toast_raw_datum_size(value) - VARHDRSZ;
+}
+
+void
+paxos_cost_count_value(Oid type, Datum value)
+{
+	if (is_limited)
+		count(size_of(type, value));
+}
+
+/* The functions that commonly get two large arguments, and pass over each of them once. */
+static bool
+is_linear(Oid function)
+{
+	switch (function)
+	{
+		case F_ARRAY_APPEND:
+		case F_ARRAY_CAT:
+		case F_ARRAY_EQ:
+		case F_ARRAY_NE:
+		case F_ARRAY_PREPEND:
+		case F_BYTEACAT:
+		case F_BYTEAEQ:
+		case F_BYTEANE:
+		case F_JSONB_CONCAT:
+		case F_JSONB_EQ:
+		case F_JSONB_INSERT:
+		case F_JSONB_NE:
+		case F_JSONB_SET:
+		case F_TEXTCAT:
+		case F_TEXTEQ:
+		case F_TEXTNE:
+			return true;
+		default:
+			return false;
+	}
+}
+
+static Datum
+call_original(FunctionCallInfo fcinfo)
+{
+	FmgrInfo original;
+
+	fmgr_info(fcinfo->flinfo->fn_oid, &original);
+	return original.fn_addr(fcinfo);
+}
+
+static Datum
+counted_call(PG_FUNCTION_ARGS)
+{
+	uint64 largest = 0;
+	uint64 others = 0;
+	Datum result;
+
+	for (int i = 0; is_limited && i < PG_NARGS(); i++)
+	{
+		uint64 size = PG_ARGISNULL(i)
+						  ? 0
+						  : size_of(get_fn_expr_argtype(fcinfo->flinfo, i), PG_GETARG_DATUM(i));
+
+		others += Min(largest, size);
+		largest = Max(largest, size);
+	}
+	count(is_linear(fcinfo->flinfo->fn_oid) ? largest + others : largest * Max(others, 1));
+	result = call_original(fcinfo);
+	if (!fcinfo->isnull)
+		paxos_cost_count_value(get_fn_expr_rettype(fcinfo->flinfo), result);
+	return result;
+}
+
+static Datum
+counted_output(PG_FUNCTION_ARGS)
+{
+	Datum text = call_original(fcinfo);
+
+	paxos_cost_count_value(CSTRINGOID, text);
+	return text;
+}
+
+static bool
+has_variable_length(FmgrInfo *function)
+{
+	bool any = get_typlen(get_fn_expr_rettype(function)) < 0;
+
+	for (int i = 0; i < function->fn_nargs && !any; i++)
+		any = get_typlen(get_fn_expr_argtype(function, i)) < 0;
+	return any;
+}
+
+void
+paxos_cost_count_calls(ExprState *state)
+{
+	for (ExprEvalStep *step = state->steps; step < state->steps + state->steps_len; step++)
+	{
+		switch (ExecEvalStepOp(state, step))
+		{
+			case EEOP_FUNCEXPR:
+			case EEOP_FUNCEXPR_STRICT:
+#if PG_VERSION_NUM >= 180000
+			case EEOP_FUNCEXPR_STRICT_1:
+			case EEOP_FUNCEXPR_STRICT_2:
+#endif
+			case EEOP_DISTINCT:
+			case EEOP_NULLIF:
+				if (has_variable_length(step->d.func.finfo))
+					step->d.func.fn_addr = counted_call;
+				break;
+			case EEOP_SCALARARRAYOP:
+				if (has_variable_length(step->d.scalararrayop.finfo))
+					step->d.scalararrayop.fn_addr = counted_call;
+				break;
+			case EEOP_IOCOERCE:
+				step->d.iocoerce.finfo_out->fn_addr = counted_output;
+				break;
+			default:
+				break;
+		}
+	}
+}

@@ -1,0 +1,109 @@
+/*
+ * schema_names.c
+ *	  The names that the schemas of a DDL command's tables have on its origin.
+ *
+ * The owner of a local schema can rename it on one node, even if it holds consensus tables.  A name in the command's text
+ * could then lead to another table there, and the issuer need not own either.  So the learner compares the names
+ * (apply/statement.c).  A local schema that holds a replicated object cannot be renamed (ddl/object_statement.c).
+ *
+ * No state.
+ */
+#include "postgres.h"
+
+#include "catalog/pg_namespace.h"
+#include "utils/builtins.h"
+#include "utils/lsyscache.h"
+#include "utils/varlena.h"
+
+#include "base/version.h"
+#include "command/ddl_option.h"
+#include "tables/object.h"
+#include "tables/schema_names.h"
+#include "tables/table.h"
+
+typedef struct NamedSchema
+{
+	Oid nsp;
+	char *name;
+} NamedSchema;
+
+char *
+paxos_schema_names_note(PaxosDdlOp *op, Oid nsp)
+{
+	NamedSchema *schema;
+	ListCell *lc;
+
+	if (!OidIsValid(nsp))
+		return pstrdup(""); /* the table has been dropped */
+	foreach (lc, op->schemas)
+	{
+		schema = lfirst(lc);
+		if (schema->nsp == nsp)
+			return schema->name;
+	}
+	schema = palloc(sizeof(NamedSchema));
+	schema->nsp = nsp;
+	schema->name = paxos_schema_name(nsp);
+	op->schemas = lappend(op->schemas, schema);
+	return schema->name;
+}
+
+/* Nothing keeps the names while they are compared, so two schemas could be seen with the same one. */
+static bool
+names_are_current(const List *schemas)
+{
+	ListCell *lc;
+	ListCell *other;
+
+	foreach (lc, schemas)
+	{
+		const NamedSchema *schema = lfirst(lc);
+
+		if (strcmp(paxos_schema_name(schema->nsp), schema->name) != 0)
+			return false;
+		for_each_from(other, schemas, foreach_current_index(lc) + 1)
+		{
+			if (strcmp(((NamedSchema *) lfirst(other))->name, schema->name) == 0)
+				return false;
+		}
+	}
+	return true;
+}
+
+bool
+paxos_schema_names_send(PaxosDdlOp *op)
+{
+	StringInfoData names;
+	bool any_local = false;
+
+	if (((op->flags & PAXOS_DDL_TREE) == 0 && !paxos_ddl_can_have_expressions(op)) ||
+		!paxos_version_reached(PAXOS_VERSION_1_2) ||
+		paxos_ddl_option(op, PAXOS_OPTION_SCHEMAS) != NULL)
+		return true;
+	initStringInfo(&names);
+	for (int i = 0; i < op->n_tables; i++)
+	{
+		Oid nsp = get_rel_namespace(paxos_table_relid(op->table_ids[i]));
+
+		any_local |= paxos_object_id(NamespaceRelationId, nsp) == 0;
+		appendStringInfo(&names, "%s%s", i > 0 ? "," : "",
+						 quote_identifier(paxos_schema_names_note(op, nsp)));
+	}
+	if (!any_local)
+		return true;
+	if (!names_are_current(op->schemas))
+		return false;
+	paxos_ddl_add_option(op, PAXOS_OPTION_SCHEMAS, names.data);
+	return true;
+}
+
+List *
+paxos_schema_names_of(const PaxosDdlOp *op)
+{
+	const char *option = paxos_ddl_option(op, PAXOS_OPTION_SCHEMAS);
+	List *names = NIL;
+
+	if (option != NULL && !SplitIdentifierString(pstrdup(option), ',', &names))
+		elog(ERROR, "not a list of schemas: %s", option);
+	return names;
+}
