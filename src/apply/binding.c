@@ -260,24 +260,6 @@ require_existence(const ObjectAddress *used)
 				 errmsg("an object was dropped while a replicated definition was bound to it")));
 }
 
-/* The new operator becomes the partner of its partner, too.  So PostgreSQL requires the privileges of that one's owner. */
-static void
-check_partner_owner(const ObjectAddress *partner, const char *owner)
-{
-	bool is_new;
-	Oid role = owner_of(partner, &is_new);
-	int64 id;
-
-	if (!is_new && OidIsValid(get_opcode(partner->objectId)) &&
-		partner->objectId >= FirstNormalObjectId &&
-		paxos_object_place(partner, &id) == PAXOS_PLACE_LOCAL &&
-		!OidIsValid(getExtensionOfObject(partner->classId, partner->objectId)) &&
-		!has_privs_of_role(get_role_oid(owner, false), role))
-		paxos_binding_raise(psprintf("%s of this node belongs to role \"%s\"",
-									 getObjectDescription(partner, false),
-									 GetUserNameFromId(role, false)));
-}
-
 /* The planner substitutes them for the operator, although it has no dependency on them. */
 void
 paxos_binding_check_partners(const ObjectAddress *object, const char *owner)
@@ -292,7 +274,6 @@ paxos_binding_check_partners(const ObjectAddress *object, const char *owner)
 			continue;
 		paxos_binding_check(&partner, owner);
 		require_existence(&partner);
-		check_partner_owner(&partner, owner);
 	}
 }
 

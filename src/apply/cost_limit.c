@@ -156,6 +156,7 @@ has_variable_length(FmgrInfo *function)
 	return any;
 }
 
+/* Which copy of the address is used depends on the minor release. */
 void
 paxos_cost_count_calls(ExprState *state)
 {
@@ -172,11 +173,12 @@ paxos_cost_count_calls(ExprState *state)
 			case EEOP_DISTINCT:
 			case EEOP_NULLIF:
 				if (has_variable_length(step->d.func.finfo))
-					step->d.func.fn_addr = counted_call;
+					step->d.func.fn_addr = step->d.func.finfo->fn_addr = counted_call;
 				break;
 			case EEOP_SCALARARRAYOP:
 				if (has_variable_length(step->d.scalararrayop.finfo))
-					step->d.scalararrayop.fn_addr = counted_call;
+					step->d.scalararrayop.fn_addr = step->d.scalararrayop.finfo->fn_addr =
+						counted_call;
 				break;
 			case EEOP_IOCOERCE:
 				step->d.iocoerce.finfo_out->fn_addr = counted_output;

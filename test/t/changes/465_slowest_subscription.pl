@@ -42,4 +42,14 @@ insert('first', 6);
 await('a subscription loses', sub { grep { $_ eq '72000' } read_from('first', $quick), read_from('second', $slow) });
 is(read_from('second', $slow), '72000', 'the slowest subscription loses its changes');
 is(read_from('first', $quick), '00000', 'the other one keeps them');
+
+# Changes that their table keeps anyway are not held.
+my $ALARMS = q{SELECT count(*) FROM paxos.alarms WHERE alarm = 'changes held'};
+$node->sql($_) for 'DELETE FROM paxos.subscription', 'CREATE TABLE third (id int PRIMARY KEY, what text) USING paxos';
+await('the alarm ends', sub { !$node->sql($ALARMS) });
+subscribe('lagging', 'third');
+insert('third', 13);
+await('the alarm', sub { $node->sql($ALARMS) });
+$node->sql(q{SELECT paxos_record_changes('third', '1 day')});
+ok(await('the alarm ends', sub { !$node->sql($ALARMS) }), 'they count no longer when the table keeps them longer');
 done_testing;

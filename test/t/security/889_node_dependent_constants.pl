@@ -80,11 +80,22 @@ $n1->sql(q{CREATE INDEX ON docs (jsonb_path_query_first(j, '$.appointment.dateti
 my $LOCALIZED = q{SET lc_time = 'POSIX'; INSERT INTO docs VALUES ('[]')};
 ok($n1->try($LOCALIZED, %guest)->{ok}, 'a JSON path does not depend on lc_time');
 my $PATH = q{'$[*].datetime("DD TMMonth YYYY")'::jsonpath};
-for my $call ("jsonb_path_exists(j, $PATH)", "jsonb_path_exists(path => $PATH, target => j)", "j \@? ANY (ARRAY[$PATH])")
+for my $call ("jsonb_path_exists(j, $PATH)", "jsonb_path_exists(path => $PATH, target => j)", "j \@? ANY (ARRAY[$PATH])",
+	q{j @? '$."x.datetime(".datetime("TMMonth")'})
 {
 	$n1->sql("CREATE INDEX translated ON docs (($call))", %guest);
 	$n1->fails($LOCALIZED, '0A000', qr/SET lc_time/, "... but $call does", %guest);
 	$n1->sql('DROP INDEX translated', %guest);
+}
+
+$n1->sql('CREATE TABLE spans (a timestamptz, b timestamptz); CREATE INDEX ON spans (age(a, b))', %guest);
+$n1->fails(q{SET TimeZone = 'America/New_York'; INSERT INTO spans VALUES (now(), now())}, '0A000', qr/SET TimeZone/, 'age() depends on the time zone', %guest);
+
+for my $check ('VALUE::timestamp(0) > localtimestamp', q{VALUE > 'epoch'::text::timestamp})
+{
+	$n1->sql("CREATE DOMAIN future AS timestamp CHECK ($check)");
+	$n1->fails(q{CREATE VIEW v AS SELECT '{infinity}'::future[]}, '42501', qr/cannot check a value of domain/, "no constant needs $check", %guest);
+	$n1->sql('DROP DOMAIN future');
 }
 
 $n1->sql($_, %guest)

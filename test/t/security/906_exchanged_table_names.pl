@@ -1,7 +1,7 @@
 # A command's tables can have the same name in different schemas.  The owner of these schemas does not get another role's
 # table attached, or attached to, by exchanging their names on one node.
 #
-# Fails without PAXOS_OPTION_SCHEMAS, and if paxos_alter_table_named() prefers a table elsewhere to the named index.
+# Fails without paxos_ddl_check_schema_names() or lock_schema_for_rename(), and if paxos_alter_table_named() prefers a table elsewhere to the named index.
 use strict;
 use warnings;
 use PaxosCluster;
@@ -45,6 +45,23 @@ $n1->sql($_, %tenant) for 'CREATE TABLE a.q (id int PRIMARY KEY) PARTITION BY LI
   'ALTER TABLE a.q ADD FOREIGN KEY (id) REFERENCES "B, b".q';
 with_exchanged_names('CREATE TABLE part PARTITION OF a.q DEFAULT');
 is($n2->sql(q{SELECT inhparent::regclass FROM pg_inherits WHERE inhrelid = 'part'::regclass}), 'a.q', 'a new partition gets its own parent');
+
+with_exchanged_names(q{SET paxos.ddl = 'all'; CREATE VIEW report AS TABLE a.t});
+is($n2->sql(q{SELECT pg_get_viewdef('report') ~ 'FROM a.t'}), 't', 'a view reads the same table as on the origin');
+
+# ---- a schema that holds a replicated object keeps its name ----
+
+$_->sql('CREATE SCHEMA left_behind; CREATE SCHEMA filling', %tenant) for $n1, $n2;
+$n1->sql($_, %tenant)
+  for q{SET paxos.ddl = 'all'; CREATE TYPE left_behind.span AS RANGE (subtype = int)}, 'ALTER TYPE left_behind.span SET SCHEMA public';
+$n1->fails('ALTER SCHEMA left_behind RENAME TO other', '0A000', qr/exists on every node/, 'the constructor of a range type counts', %tenant);
+
+my $creator = $n1->session(%tenant);
+$creator->query(q{SET paxos.ddl = 'all'; BEGIN; CREATE FUNCTION filling.f() RETURNS int RETURN 1});
+my $rename = $n1->start_sql('ALTER SCHEMA filling RENAME TO other', %tenant);
+$n1->poll_sql(q{SELECT count(*) = 1 FROM pg_stat_activity WHERE query LIKE 'ALTER SCHEMA%' AND wait_event = 'object'});
+$creator->query('COMMIT');
+is($n1->finish_sql($rename)->{sqlstate}, '0A000', 'so does an object that is committed while the rename waits');
 
 # ---- an index has the name of a table in another schema ----
 

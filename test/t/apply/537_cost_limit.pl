@@ -1,0 +1,38 @@
+# A short command cannot keep the apply worker busy (src/apply/cost_limit.c).
+use strict;
+use warnings;
+use PaxosCluster;
+use Test::More;
+
+my $c = PaxosCluster->new(nodes => 1);
+my ($node) = $c->nodes;
+$node->sql($_) for 'CREATE TABLE t (id int PRIMARY KEY, s text, n numeric, j jsonb, v int) USING paxos',
+  q{INSERT INTO t VALUES (1, 'a', 1e131000, '{}', 0)}, q{INSERT INTO t VALUES (2, repeat('abcdefgh', 1000000))};
+
+sub guards
+{
+	my ($n) = @_;
+	return qq{SELECT paxos_txn((SELECT jsonb_agg('{"table": "t", "key": {"id": 2}, "where": {"s <>": "x"}}'::jsonb) FROM generate_series(1, $n)), '[]')};
+}
+ok($node->try(guards(16))->{ok}, 'guards may read 128 MB');
+$node->fails(guards(17), '54000', qr/too expensive/, '... and no more');
+
+# Only a statement on the fast path has a position, so this one fails if it is restarted.
+sub update { my ($condition) = @_; return "UPDATE t SET v = paxos_position() % 2 WHERE id = 1 AND ($condition) IS NOT NULL" }
+my $LONG = q{repeat('a', 20000)};
+ok($node->try(update($_))->{ok}, "the fast path evaluates $_")
+  for "s || $LONG = $LONG || s", "s || $LONG LIKE '%word%'", "j || jsonb_build_object('a', $LONG) = jsonb_build_object('a', $LONG)", 'n * 1.05 > 0';
+
+my %expensive = (
+	'a product of lengths' => "s || $LONG LIKE '%' || $LONG || 'b'",
+	'an operator over an array' => "s || $LONG < ANY (ARRAY[$LONG])",
+	'numbers that are stored in few bytes' => 'n / (n - 1) > 0',
+	'results that grow' => (join '', ('encode((') x 25, 's', (q{)::bytea, 'hex')}) x 25),
+	'conversions to text' => join(' OR ', map { '(' . join(' AND ', ('(j || \'[1e131000, 1e131000]\')::text IS NOT NULL') x 300) . ' AND v < 0)' } 1, 2));
+$node->fails(update($expensive{$_}), '0A000', qr/paxos_position/, "... but not $_") for sort keys %expensive;
+is($node->sql("UPDATE t SET v = 7 WHERE id = 1 AND s || $LONG LIKE $LONG || '%' RETURNING v"), 7, 'without a position, the statement is restarted');
+
+unlike($node->sql("EXPLAIN UPDATE t SET v = 1 WHERE id = 1 AND $_"), qr/PaxosKeyed/, "$_ is not sent")
+  for 'sqrt(n) > 0', 'power(n, 2) > 0', q{substring(s FROM '(a*)*b') = ''}, q{j @? '$.**.**'};
+
+done_testing;

@@ -1,0 +1,57 @@
+# The text of some values omits what a function can see.  The origin stores them as the other nodes do (src/tables/normalize.c).
+use strict;
+use warnings;
+use PaxosCluster;
+use Test::More;
+
+my $c = PaxosCluster->new(nodes => 2);
+my ($n1, $n2) = $c->nodes;
+$n1->sql($_) for 'SELECT paxos_replicate_database()', 'CREATE EXTENSION seg', 'CREATE TYPE pair AS (a int, b float8)';
+
+# The type, a value, and an expression that tells it from what its text gives.
+my @cases = (
+	[ 'float8', q{'-NaN'}, 'float8send(x)' ],
+	[ 'float4[]', q{ARRAY[1, '-NaN'::float4]}, 'float4send(x[2])' ],
+	[ 'pair', q{ROW(1, '-NaN'::float8)}, 'float8send((x).b)' ],
+	[ 'tsquery', q{'a & (b & c)'}, q{x = '(a & b) & c'} ],
+	[ 'xml', qq{'<?xml version="1.0"?>\n\n<a/>'}, 'length(x::text)' ],
+	[ 'seg', q{'1.2345678'}, 'seg_lower(x)' ],
+	[ 'int8[]', q{('{1,NULL}'::int8[])[1:1]}, q{record_image_eq(ROW(x), ROW('{1}'::int8[]))} ]);
+for my $case (@cases)
+{
+	my ($type, $value, $probe) = @$case;
+	$n1->sql(<<"END");
+CREATE TABLE t (id int PRIMARY KEY, x $type);
+BEGIN; INSERT INTO t VALUES (1, $value), (2, NULL); UPDATE t SET x = $value WHERE id = 2; INSERT INTO t VALUES (3, $value) ON CONFLICT DO NOTHING; COMMIT;
+CREATE TABLE made AS SELECT ($value)::$type AS x;
+END
+	my $stored = $c->same_everywhere("SELECT DISTINCT $probe FROM (SELECT x FROM t UNION ALL TABLE made) s", "$type is equal on all nodes");
+	isnt($stored, $n1->sql("SELECT $probe FROM (VALUES (($value)::$type)) v(x)"), '... and has been normalized');
+	$n1->sql('DROP TABLE t, made');
+}
+
+$n1->sql('CREATE TABLE q (x tsquery UNIQUE)');
+$n1->fails("COPY q FROM STDIN;\na & (b & c)\n(a & b) & c\n\\.\n", '23505', qr/duplicate key/, 'an index sees the normalized value');
+
+my $SIGN = 'get_byte(float8send(x), 0)';
+$n1->sql("CREATE TABLE f (id int PRIMARY KEY, x float8, sign int GENERATED ALWAYS AS ($SIGN) STORED, y float8 GENERATED ALWAYS AS (-x) STORED)");
+$n1->sql($_) for q{BEGIN; INSERT INTO f VALUES (1, '-NaN'), (2, 'NaN'); COMMIT}, 'UPDATE f SET x = -x WHERE id = 2';
+is($c->same_everywhere("SELECT DISTINCT $SIGN, sign, get_byte(float8send(y), 0) FROM f", 'generated columns'), '127|127|127', '... follow it, on both paths');
+$n1->sql('ALTER TABLE f DROP sign, DROP y');
+for my $block ('%s', 'BEGIN; %s; COMMIT')
+{
+	$n1->sql(sprintf $block, 'ALTER TABLE f ALTER x TYPE float8 USING -x');
+	is($c->same_everywhere("SELECT DISTINCT $SIGN FROM f", 'a rewrite'), 127, '... normalizes, too');
+}
+
+$n1->sql($_) for "CREATE TABLE checked (x float8 CHECK ($SIGN = 255))", "CREATE TABLE tree (x float8) PARTITION BY LIST (($SIGN))",
+  'CREATE TABLE negative PARTITION OF tree FOR VALUES IN (255)', 'CREATE TABLE documents (x xml)';
+$n1->fails("INSERT INTO $_ VALUES ('-NaN')", '23514', qr/violates/, "the constraint of $_ sees it") for qw(checked tree);
+$n1->fails(q{INSERT INTO documents VALUES ((repeat(E'\n', 200) || '<a/>')::xml)}, '22000', qr/changes each time/, 'a value that keeps changing is rejected');
+
+# Reading a value back must not evaluate a constraint that only sessions may.
+$n1->sql($_) for q{CREATE DOMAIN in_session AS tsquery CHECK (current_setting('application_name') = 'psql')},
+  'CREATE TABLE d (id int PRIMARY KEY, x in_session, v int)', q{INSERT INTO d VALUES (1, 'a', 1)};
+is($n1->try('ALTER TABLE d ALTER v TYPE bigint')->{err}, '', 'a rewrite leaves the constraints of other columns alone');
+
+done_testing;
