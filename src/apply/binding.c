@@ -310,6 +310,15 @@ digest_of_cast(const FormData_pg_cast *cast)
 	return psprintf("(" UINT64_FORMAT ")", paxos_text_digest(text));
 }
 
+static bool
+can_have_expressions(const PaxosDdlOp *op)
+{
+	return op->kind == PAXOS_DDL_CREATE_TABLE || op->kind == PAXOS_DDL_CREATE_INDEX ||
+		   op->kind == PAXOS_DDL_ALTER || op->kind == PAXOS_DDL_ALTER_KEYS ||
+		   op->kind == PAXOS_DDL_CREATE_TRIGGER || op->kind == PAXOS_DDL_CREATE_OBJECT ||
+		   op->kind == PAXOS_DDL_ALTER_OBJECT;
+}
+
 /* All of them, because PostgreSQL also parses the definitions that depend on what a statement alters. */
 void
 paxos_binding_send(PaxosDdlOp *op)
@@ -319,7 +328,7 @@ paxos_binding_send(PaxosDdlOp *op)
 	List *casts;
 	ListCell *lc;
 
-	if (!paxos_ddl_can_have_expressions(op) || !paxos_version_reached(PAXOS_VERSION_1_2) ||
+	if (!can_have_expressions(op) || !paxos_version_reached(PAXOS_VERSION_1_2) ||
 		paxos_ddl_option(op, PAXOS_OPTION_EXTENSIONS) != NULL)
 		return;
 	paxos_ddl_add_option(op, PAXOS_OPTION_EXTENSIONS, paxos_extension_digests());
@@ -340,7 +349,7 @@ casts_of(const PaxosDdlOp *op)
 {
 	const char *casts = paxos_ddl_option(op, PAXOS_OPTION_CASTS);
 
-	if (casts == NULL && (paxos_ddl_can_have_expressions(op) || op->kind == PAXOS_DDL_CONVERT))
+	if (casts == NULL && (can_have_expressions(op) || op->kind == PAXOS_DDL_CONVERT))
 		return "";
 	return casts;
 }

@@ -217,7 +217,7 @@ paxos_condition_holds(PaxosApplyTable *t, const PaxosColumn *condition)
 				(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
 				 errmsg("values of type %s cannot be compared", format_type_be(column->type)),
 				 errdetail("The type has no default operator class for access method \"btree\".")));
-	paxos_cost_count_value(column->base_type, have);
+	(void) paxos_cost_count_value(column->base_type, have);
 	want = paxos_column_value(column, condition);
 	return paxos_known_meets(condition->op,
 							 DatumGetInt32(FunctionCall2Coll(&column->order->cmp_proc_finfo,
@@ -242,7 +242,7 @@ paxos_known_holds(PaxosApplyTable *t, const PaxosKeyedOp *op, int *i, MemoryCont
 	MemoryContext old;
 
 	if (!isnull)
-		paxos_cost_count_value(CSTRINGOID, CStringGetDatum(text));
+		(void) paxos_cost_count_value(CSTRINGOID, CStringGetDatum(text));
 	for (; !op->conditions[*i].isnull; (*i)++)
 	{
 		if (known == NULL && !isnull && strcmp(op->conditions[*i].text, digest) == 0)

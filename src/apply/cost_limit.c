@@ -16,15 +16,13 @@
 #include "postgres.h"
 
 #include "access/detoast.h"
-#include "access/transam.h"
 #include "catalog/pg_type.h"
 #include "executor/execExpr.h"
-#include "utils/array.h"
 #include "utils/fmgroids.h"
 #include "utils/lsyscache.h"
 
 #include "apply/cost_limit.h"
-#include "command/row_size.h"
+#include "command/value_text.h"
 
 /* In bytes that are read or written once. */
 #define MAX_COST (UINT64CONST(128) * 1024 * 1024)
@@ -50,31 +48,36 @@ count(uint64 bytes)
 						errhint("Divide it among several commands, or use a transaction block.")));
 }
 
-/* A number can have far more digits than bytes.  Only some nodes may have a null bitmap, or compressed fields. */
-static uint64
-size_of(Oid type, Datum value)
+/*
+ * The stored size of most types is of no use.  A number can have far more digits than bytes, and only some nodes may have a null
+ * bitmap or compressed fields.
+ */
+Size
+paxos_cost_size_of(Oid type, Datum value)
 {
 	int16 length = get_typlen(type);
+	char *text;
+	Size size;
 
 	if (length != -1)
 		return length == -2 ? strlen(DatumGetCString(value)) : 0;
-	if (type == NUMERICOID || type >= FirstGenbkiObjectId)
-		return paxos_value_bytes(type, value);
-	if (type_is_array(type))
-	{
-		ArrayType *array = DatumGetArrayTypeP(value);
-
-		return ARR_SIZE(array) - ARR_DATA_OFFSET(array) +
-			   ArrayGetNItems(ARR_NDIM(array), ARR_DIMS(array));
-	}
-	return toast_raw_datum_size(value) - VARHDRSZ;
+	if (!is_limited || type == TEXTOID || type == VARCHAROID || type == BPCHAROID ||
+		type == BYTEAOID || type == JSONOID || type == JSONBOID)
+		return toast_raw_datum_size(value);
+	text = paxos_fixed_text(type, value);
+	size = strlen(text);
+	pfree(text);
+	return size;
 }
 
-void
+Size
 paxos_cost_count_value(Oid type, Datum value)
 {
+	Size size = paxos_cost_size_of(type, value);
+
 	if (is_limited)
-		count(size_of(type, value));
+		count(size);
+	return size;
 }
 
 /* The functions that commonly get two large arguments, and pass over each of them once. */
@@ -123,9 +126,9 @@ counted_call(PG_FUNCTION_ARGS)
 
 	for (int i = 0; is_limited && i < PG_NARGS(); i++)
 	{
-		uint64 size = PG_ARGISNULL(i)
-						  ? 0
-						  : size_of(get_fn_expr_argtype(fcinfo->flinfo, i), PG_GETARG_DATUM(i));
+		uint64 size = PG_ARGISNULL(i) ? 0
+									  : paxos_cost_size_of(get_fn_expr_argtype(fcinfo->flinfo, i),
+														   PG_GETARG_DATUM(i));
 
 		others += Min(largest, size);
 		largest = Max(largest, size);
@@ -133,7 +136,7 @@ counted_call(PG_FUNCTION_ARGS)
 	count(is_linear(fcinfo->flinfo->fn_oid) ? largest + others : largest * Max(others, 1));
 	result = call_original(fcinfo);
 	if (!fcinfo->isnull)
-		paxos_cost_count_value(get_fn_expr_rettype(fcinfo->flinfo), result);
+		(void) paxos_cost_count_value(get_fn_expr_rettype(fcinfo->flinfo), result);
 	return result;
 }
 
@@ -142,7 +145,7 @@ counted_output(PG_FUNCTION_ARGS)
 {
 	Datum text = call_original(fcinfo);
 
-	paxos_cost_count_value(CSTRINGOID, text);
+	(void) paxos_cost_count_value(CSTRINGOID, text);
 	return text;
 }
 

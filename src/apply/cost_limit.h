@@ -10,8 +10,11 @@
 /* For each command.  Those of version 1.1 are not 'limited'. */
 extern void paxos_cost_begin(bool limited);
 
-/* Counts a value that is read.  Raises 54000 if the command exceeds the limit. */
-extern void paxos_cost_count_value(Oid type, Datum value);
+/* The size of a value of variable length, or 0. */
+extern Size paxos_cost_size_of(Oid type, Datum value);
+
+/* Counts a value that is read, and returns that size.  Raises 54000 if the command exceeds the limit. */
+extern Size paxos_cost_count_value(Oid type, Datum value);
 
 /* Makes the expression count its function calls.  It must not have been evaluated yet. */
 extern void paxos_cost_count_calls(ExprState *state);

@@ -675,8 +675,6 @@ apply_definition(const PaxosDdlOp *op, px_slot at_slot, uint32 index, const Paxo
 	paxos_objects_check(op);
 	paxos_roles_check(op);
 	paxos_target_schemas_lock(op);
-	if (paxos_applying)
-		paxos_ddl_check_schema_names(op);
 	code_users = paxos_code_before_command(op);
 	paxos_drop_events_before(events);
 	switch (op->kind)
@@ -742,6 +740,8 @@ apply_definition(const PaxosDdlOp *op, px_slot at_slot, uint32 index, const Paxo
 		case PAXOS_DDL_EXTENSION:
 			check_altered(op, (op->flags & PAXOS_DDL_VALUES) != 0 ? AccessExclusiveLock
 																  : AccessShareLock);
+			if (paxos_applying)
+				paxos_ddl_check_schema_names(op);
 			paxos_object_apply(op, PaxosTableId(at_slot, index), false);
 			break;
 		case PAXOS_DDL_DROP_OBJECT:

@@ -19,7 +19,6 @@
  */
 #include "postgres.h"
 
-#include "access/detoast.h"
 #include "common/hashfn.h"
 #include "executor/executor.h"
 #include "nodes/nodeFuncs.h"
@@ -174,18 +173,16 @@ check_input_size(PaxosApplyTable *t, const PaxosExpression *e)
 								   var->varattno, &isnull);
 
 		if (!isnull)
-			total += toast_raw_datum_size(value);
+			total += paxos_cost_count_value(var->vartype, value);
 		if (total > MAX_COMPUTED_BYTES)
 			refuse_size();
-		if (!isnull)
-			paxos_cost_count_value(var->vartype, value);
 	}
 }
 
 void
 paxos_expression_check_size(const PaxosExpression *e, Datum value)
 {
-	if (e->is_varlena && toast_raw_datum_size(value) > MAX_COMPUTED_BYTES)
+	if (e->is_varlena && paxos_cost_size_of(e->type, value) > MAX_COMPUTED_BYTES)
 		refuse_size();
 }
 

@@ -56,6 +56,7 @@
 #include "base/error.h"
 #include "base/version.h"
 #include "command/command.h"
+#include "command/normal_value.h"
 #include "command/result.h"
 #include "command/row_size.h"
 #include "command/value_check.h"
@@ -190,6 +191,15 @@ image_of(PaxosApply *apply, PaxosApplyTable *t, const PaxosKeyedOp *op, TupleTab
 	return image;
 }
 
+/* A value that has been read from text can lose more in the next conversion. */
+static void
+normalize_sent(const PaxosApply *apply, const PaxosApplyTable *t, TupleTableSlot *row, int at)
+{
+	if (t->info->columns[at].text_loses_content && has_limits(apply) && !row->tts_isnull[at])
+		(void) paxos_normalize_value(TupleDescAttr(RelationGetDescr(t->rel), at),
+									 &row->tts_values[at]);
+}
+
 static void
 propose_row(PaxosApply *apply, PaxosApplyTable *t, const PaxosKeyedOp *op)
 {
@@ -207,6 +217,7 @@ propose_row(PaxosApply *apply, PaxosApplyTable *t, const PaxosKeyedOp *op)
 
 		t->proposed->tts_values[op->row[i].attnum - 1] = paxos_column_value(column, &op->row[i]);
 		t->proposed->tts_isnull[op->row[i].attnum - 1] = op->row[i].isnull;
+		normalize_sent(apply, t, t->proposed, op->row[i].attnum - 1);
 	}
 
 	/* A domain may refuse NULL for a column the command does not name. */
@@ -303,8 +314,9 @@ check_computed(PaxosApply *apply, PaxosApplyTable *t, int at)
 		return;
 	(void) paxos_value_check_computed(column->base_type, column->base_typmod,
 									  t->fresh->tts_values[at]);
-	(void) paxos_normalize_value(TupleDescAttr(RelationGetDescr(t->rel), at),
-								 &t->fresh->tts_values[at]);
+	if (!paxos_text_preserves(column->base_type))
+		(void) paxos_normalize_value(TupleDescAttr(RelationGetDescr(t->rel), at),
+									 &t->fresh->tts_values[at]);
 }
 
 static void
@@ -350,6 +362,7 @@ update_row(PaxosApply *apply, PaxosApplyTable *t, const PaxosKeyedOp *op, PaxosE
 		{
 			t->fresh->tts_values[at] = value;
 			t->fresh->tts_isnull[at] = set->isnull;
+			normalize_sent(apply, t, t->fresh, at);
 		}
 		else if (set->isnull || t->found->tts_isnull[at])
 		{

@@ -24,10 +24,11 @@
 #include "apply/pending_index.h"
 #include "base/compat.h"
 #include "base/invalidation.h"
+#include "command/normal_value.h"
 #include "command/row_key.h"
 #include "session/yield.h"
-#include "tables/definition.h"
 #include "tables/change_feed.h"
+#include "tables/definition.h"
 #include "tables/restriction.h"
 #include "tables/table.h"
 
@@ -173,6 +174,7 @@ rel_info(Relation rel)
 		column->base_typmod = att->atttypmod;
 		column->base_type = getBaseTypeAndTypmod(att->atttypid, &column->base_typmod);
 		column->is_domain = column->base_type != column->type;
+		column->text_loses_content = paxos_text_loss(column->type) == PAXOS_LOSES_CONTENT;
 		if (column->is_domain && column->settable)
 			info->has_domain = true;
 		getTypeInputInfo(att->atttypid, &input, &column->ioparam);

@@ -61,6 +61,7 @@ typedef struct PaxosColumnInfo
 {
 	bool settable; /* neither dropped nor generated */
 	bool is_domain;
+	bool text_loses_content;
 	Oid type;
 	Oid base_type;
 	int32 typmod;

@@ -21,6 +21,7 @@
 #include "catalog/pg_type.h"
 #include "commands/typecmds.h"
 #include "nodes/makefuncs.h"
+#include "optimizer/optimizer.h"
 #include "parser/parse_type.h"
 #include "utils/builtins.h"
 #include "utils/fmgroids.h"
@@ -37,6 +38,7 @@
 #include "base/stand_aside.h"
 #include "base/trial.h"
 #include "base/version.h"
+#include "command/normal_value.h"
 #include "tables/composite.h"
 #include "tables/origin_only.h"
 #include "tables/table.h"
@@ -227,9 +229,23 @@ paxos_origin_only_show(const List *hidden)
 	}
 }
 
+static bool
+uses_changing_value(Node *check)
+{
+	ListCell *lc;
+
+	foreach (lc, pull_var_clause(check, 0))
+	{
+		if (paxos_text_loss(lfirst_node(Var, lc)->vartype) != PAXOS_LOSES_NOTHING)
+			return true;
+	}
+	return false;
+}
+
 /*
  * The table has only valid constraints so far; the others follow its rows anyway.  One that uses a composite value, or
  * the whole row, need not hold for the rows either: PostgreSQL does not check it when columns are added or dropped.
+ * The same goes for a value that was stored before it became replicated, and that its text does not preserve.
  */
 PaxosSuspended *
 paxos_origin_only_suspend(Oid relid, bool from_1_2)
@@ -242,8 +258,10 @@ paxos_origin_only_suspend(Oid relid, bool from_1_2)
 	suspended->relid = relid;
 	for (int i = 0; desc->constr != NULL && i < desc->constr->num_check; i++)
 	{
+		Node *check = stringToNode(desc->constr->check[i].ccbin);
+
 		if (paxos_check_is_origin_only(&desc->constr->check[i]) ||
-			paxos_expression_has_rows(stringToNode(desc->constr->check[i].ccbin)))
+			paxos_expression_has_rows(check) || uses_changing_value(check))
 			suspended->names = lappend(suspended->names, pstrdup(desc->constr->check[i].ccname));
 	}
 	for (int attnum = 1; attnum <= desc->natts; attnum++)

@@ -26,7 +26,6 @@
 #include "nodes/makefuncs.h"
 #include "parser/parse_type.h"
 #include "parser/parser.h"
-#include "storage/lmgr.h"
 #include "tcop/utility.h"
 #include "utils/acl.h"
 #include "utils/guc.h"
@@ -80,16 +79,7 @@ paxos_ddl_name_differs(const char *kind, const char *name)
 			 "Give the schemas the names that they have on the node where the statement was issued.")));
 }
 
-void
-paxos_ddl_note_schema_name(void)
-{
-	LockDatabaseObject(NamespaceRelationId, InvalidOid, 0, RowExclusiveLock);
-}
-
-/*
- * A table's schema may have another name here, provided that no schema has or gets the origin's.  The statement then
- * finds the table by its number, or fails.
- */
+/* The definition of an object finds its tables by name.  If no schema has the origin's name, it fails by itself. */
 void
 paxos_ddl_check_schema_names(const PaxosDdlOp *op)
 {
@@ -99,10 +89,8 @@ paxos_ddl_check_schema_names(const PaxosDdlOp *op)
 	{
 		Oid nsp = get_rel_namespace(paxos_table_relid(op->table_ids[foreach_current_index(lc)]));
 
-		if (!OidIsValid(nsp) || strcmp(paxos_schema_name(nsp), lfirst(lc)) == 0)
-			continue;
-		paxos_lock_object_for_apply(NamespaceRelationId, InvalidOid, ShareLock);
-		if (OidIsValid(get_namespace_oid(lfirst(lc), true)))
+		if (OidIsValid(nsp) && strcmp(paxos_schema_name(nsp), lfirst(lc)) != 0 &&
+			OidIsValid(get_namespace_oid(lfirst(lc), true)))
 			paxos_ddl_name_differs("schema", lfirst(lc));
 	}
 }

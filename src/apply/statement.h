@@ -19,9 +19,6 @@ extern int paxos_ddl_begin_apply(void);
 /* In the learner: raises an error of this node if a name in the command could lead to another table. */
 extern void paxos_ddl_check_schema_names(const PaxosDdlOp *op);
 
-/* To be called when a schema gets a name.  It takes the lock that the former needs. */
-extern void paxos_ddl_note_schema_name(void);
-
 /* One statement, of this kind. */
 extern Node *paxos_ddl_parse_one(const char *sql, NodeTag tag);
 extern void paxos_ddl_run_statement(Node *stmt, const char *sql);

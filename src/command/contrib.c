@@ -126,3 +126,14 @@ paxos_contrib_depends_on_session(Node *node)
 	return check_functions_in_node(node, is_of_isn, NULL) ||
 		   check_functions_in_node(node, sends_text, NULL);
 }
+
+bool
+paxos_contrib_type_is_rounded(Oid type)
+{
+	static const char *const symbols[] = {"seg_out"};
+	Oid output;
+	bool is_varlena;
+
+	getTypeOutputInfo(type, &output, &is_varlena);
+	return is_among(output, symbols, lengthof(symbols));
+}

@@ -13,4 +13,7 @@ extern bool paxos_contrib_depends_on_session(Node *node);
 /* Does the input of this type, or of its elements, depend on the session although it is declared immutable? */
 extern bool paxos_contrib_input_varies(Oid type);
 
+/* Does the text of this base type have fewer digits than its values? */
+extern bool paxos_contrib_type_is_rounded(Oid type);
+
 #endif /* PAXOS_COMMAND_CONTRIB_H */

@@ -41,12 +41,3 @@ paxos_ddl_leaves_writers_alone(const PaxosDdlOp *op)
 	return (op->kind == PAXOS_DDL_DROP_INDEX && (op->flags & PAXOS_DDL_BESIDE) != 0) ||
 		   paxos_ddl_option(op, PAXOS_OPTION_VALIDATED) != NULL;
 }
-
-bool
-paxos_ddl_can_have_expressions(const PaxosDdlOp *op)
-{
-	return op->kind == PAXOS_DDL_CREATE_TABLE || op->kind == PAXOS_DDL_CREATE_INDEX ||
-		   op->kind == PAXOS_DDL_ALTER || op->kind == PAXOS_DDL_ALTER_KEYS ||
-		   op->kind == PAXOS_DDL_CREATE_TRIGGER || op->kind == PAXOS_DDL_CREATE_OBJECT ||
-		   op->kind == PAXOS_DDL_ALTER_OBJECT;
-}

@@ -48,6 +48,4 @@ extern const char *paxos_ddl_option(const PaxosDdlOp *op, const char *name);
 /* Is it one of the two commands that cannot make the rows of a concurrent transaction invalid? */
 extern bool paxos_ddl_leaves_writers_alone(const PaxosDdlOp *op);
 
-extern bool paxos_ddl_can_have_expressions(const PaxosDdlOp *op);
-
 #endif /* PAXOS_COMMAND_DDL_OPTION_H */

@@ -28,6 +28,7 @@
 #include "command/expression_rules.h"
 #include "command/expression_write.h"
 #include "command/nesting.h"
+#include "command/normal_value.h"
 #include "command/portable.h"
 #include "command/position.h"
 #include "command/value_check.h"
@@ -657,6 +658,8 @@ put_expr(Writer *w, Node *node)
 	here = !needs_row(node, &in_when);
 	if (here && !(w->optional && not_harmless(node, NULL)))
 		return put_constant(w, node);
+	if (w->out == NULL && paxos_text_loss(exprType(node)) == PAXOS_LOSES_CONTENT)
+		return cannot_type(w, exprType(node));
 	if (w->out == NULL && paxos_nesting_node_parses(node))
 		return cannot(w, "An expression parses text that may be nested too deeply for some node.");
 	if (w->out == NULL && list_length(operands_of(node)) > PAXOS_EXPR_OPERANDS)

@@ -719,6 +719,8 @@ paxos_portable_function_takes_long(Oid function, void *context)
 		case F_NUMERIC_LN:
 		case F_NUMERIC_LOG:
 		case F_NUMERIC_SQRT:
+		case F_NORMALIZE:
+		case F_IS_NORMALIZED:
 			return true;
 		default:
 			return on == ON_PATIENCE || on == ON_REGEX || function >= FirstNormalObjectId;

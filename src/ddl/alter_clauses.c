@@ -54,6 +54,7 @@
 
 #include "apply/alter.h"
 #include "command/command.h"
+#include "command/normal_value.h"
 #include "command/portable.h"
 #include "command/value_check.h"
 #include "command/value_text.h"
@@ -412,7 +413,8 @@ deparse_using(PaxosAlter *s, Oid copy, const AlterTableCmd *cmd, const char *que
 	if (exprType(expr) == UNKNOWNOID)
 		expr = coerce_type(pstate, expr, UNKNOWNOID, type, -1, COERCION_ASSIGNMENT,
 						   COERCE_IMPLICIT_CAST, -1);
-	by_origin = type == REGCONFIGOID || (def->raw_default != NULL && calls_own(expr, NULL)) ||
+	by_origin = type == REGCONFIGOID || paxos_text_loss(type) == PAXOS_LOSES_CONTENT ||
+				(def->raw_default != NULL && calls_own(expr, NULL)) ||
 				!is_same_everywhere(pstate, expr, type, typmod) ||
 				!need_named_objects(&s->op, copy, expr);
 	s->op.may_take_long |= !by_origin && paxos_portable_takes_long(expr);
@@ -447,6 +449,7 @@ value_now(Relation rel, AttrNumber attnum, Node *expr)
 
 	if (isnull)
 		return pstrdup("NULL");
+	(void) paxos_normalize_value(att, &value);
 	text = paxos_fixed_text(att->atttypid, value);
 	if (att->atttypid == REGCONFIGOID)
 		(void) paxos_value_check_sent(att->atttypid, att->atttypmod, value, text);
@@ -545,6 +548,7 @@ deparse_column(PaxosAlter *s, StringInfo out, Relation copy, const char *name, S
 	Form_pg_attribute att = TupleDescAttr(RelationGetDescr(copy), attnum - 1);
 	Node *expr = att->attgenerated ? NULL : paxos_ddl_default(copy, attnum);
 	bool has_sequence = OidIsValid(paxos_ddl_sequence_of(RelationGetRelid(copy), attnum));
+	bool is_lossy = paxos_text_loss(att->atttypid) == PAXOS_LOSES_CONTENT;
 	char *instead = NULL;
 
 	/* the rows that are there get a domain's default, too */
@@ -553,6 +557,7 @@ deparse_column(PaxosAlter *s, StringInfo out, Relation copy, const char *name, S
 	appendStringInfoString(out, "ADD COLUMN ");
 	s->creates_sequence |= has_sequence;
 	if (has_sequence || contain_volatile_functions(expr) || is_volatile(expr) ||
+		(is_lossy && att->attgenerated != '\0') ||
 		paxos_column_is_origin_only(RelationGetDescr(copy), attnum) ||
 		paxos_type_is_origin_only(att->atttypid) || paxos_converts_to_origin_only(expr))
 	{
@@ -562,8 +567,8 @@ deparse_column(PaxosAlter *s, StringInfo out, Relation copy, const char *name, S
 		if (expr != NULL && !has_sequence && !is_volatile_call(expr))
 			instead = "NULL";
 	}
-	else if (expr != NULL && (contain_mutable_functions(expr) || calls_own(expr, NULL) ||
-							  calls_users_function(expr, NULL) ||
+	else if (expr != NULL && (is_lossy || contain_mutable_functions(expr) ||
+							  calls_own(expr, NULL) || calls_users_function(expr, NULL) ||
 							  paxos_portable_trouble(expr, PAXOS_ANY_SERVERS) != NULL))
 		instead = value_now(copy, attnum, expr);
 	paxos_deparse_column(out, copy, attnum, false, instead);

@@ -207,8 +207,6 @@ write_new(PaxosDdlOp *op, const ObjectAddress *object, Oid nsp)
 									  : GetUserId(),
 								  false);
 	op->schema = OidIsValid(nsp) ? paxos_schema_name(nsp) : "";
-	paxos_object_needs_new(op,
-						   object); /* first, because it locks the names of the tables' schemas */
 	op->sql = paxos_object_definition(object);
 	if (!superuser())
 		op->flags |= PAXOS_DDL_AS_OWNER;
@@ -229,6 +227,7 @@ write_new(PaxosDdlOp *op, const ObjectAddress *object, Oid nsp)
 		if (id != 0)
 			paxos_object_need(op, id);
 	}
+	paxos_object_needs_new(op, object);
 	check_loadable(op, object);
 	check_domain_version(object);
 	if (object->classId == RelationRelationId && paxos_is_matview(object->objectId))
@@ -525,6 +524,9 @@ paxos_object_change(PaxosUtility *u, const ObjectAddress *object)
 			paxos_subject_report_missed(before.name);
 		if (paxos_owned_by_statement(stmt) != NIL)
 			(void) need_owning_table(&op, object);
+		nest_level = paxos_deparse_begin();
+		paxos_deparse_object_change(&sql, stmt, object, &before);
+		AtEOXact_GUC(true, nest_level);
 
 		/* Default privileges that are the built-in ones again have no row. */
 		if (getObjectIdentity(object, true) == NULL)
@@ -542,12 +544,8 @@ paxos_object_change(PaxosUtility *u, const ObjectAddress *object)
 			/* types that have tables for fields are nobody's column (tables/object.c) */
 			for (int i = 0; i < needs.n_tables && (op.flags & PAXOS_DDL_VALUES) == 0; i++)
 				paxos_object_need_table(&op, needs.table_ids[i]);
-		}
-		nest_level = paxos_deparse_begin();
-		paxos_deparse_object_change(&sql, stmt, object, &before);
-		AtEOXact_GUC(true, nest_level);
-		if (op.kind == PAXOS_DDL_ALTER_OBJECT)
 			check_loadable(&op, object);
+		}
 		for (int i = 0; (op.flags & PAXOS_DDL_VALUES) != 0 && i < op.n_tables; i++)
 		{
 			Oid table = paxos_table_relid(op.table_ids[i]);

@@ -214,6 +214,28 @@ lock_schema_for_rename(const char *name)
 	return nsp;
 }
 
+/* The owner of a schema need not own its tables, and could make a name in replicated DDL lead to another one. */
+static void
+refuse_rename_of_tables(Oid nsp, const char *name)
+{
+	ListCell *lc;
+
+	foreach (lc, superuser() ? NIL : paxos_objects_in_schema(nsp))
+	{
+		const ObjectAddress *object = lfirst(lc);
+
+		if (object->classId == RelationRelationId && paxos_table_id(object->objectId) != 0)
+			ereport(
+				ERROR,
+				(errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
+				 errmsg("permission denied to rename schema \"%s\" on this node alone", name),
+				 errdetail(
+					 "Only superusers can rename a local schema that contains consensus tables."),
+				 errhint(
+					 "Replicate the schema first: run CREATE SCHEMA IF NOT EXISTS with paxos.ddl = 'all'.")));
+	}
+}
+
 /* A schema of this node alone: what goes through the log in it is known by its name. */
 static void
 refuse_rename_of_schema(RenameStmt *stmt)
@@ -235,6 +257,7 @@ refuse_rename_of_schema(RenameStmt *stmt)
 								   "every node",
 								   stmt->subname, getObjectDescription(&object, false))));
 	}
+	refuse_rename_of_tables(nsp, stmt->subname);
 }
 
 typedef struct Relations

@@ -58,6 +58,7 @@
 #include "ddl/rewrite.h"
 #include "ddl/transaction.h"
 #include "tables/foreign_key.h"
+#include "tables/normalize.h"
 #include "tables/table.h"
 #include "writeset/capture.h"
 
@@ -452,6 +453,7 @@ complete_row(TupleTableSlot *saved, ExprState **defaults, ExprContext *econtext)
 			if (defaults[i] != NULL && (TupleDescAttr(desc, i)->attgenerated != '\0') == generated)
 				row->tts_values[i] = ExecEvalExpr(defaults[i], econtext, &row->tts_isnull[i]);
 		}
+		(void) paxos_normalize_values(row, generated);
 	}
 }
 

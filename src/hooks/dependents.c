@@ -43,7 +43,6 @@
 #include "apply/binding.h"
 #include "apply/definition.h"
 #include "apply/extension.h"
-#include "apply/statement.h"
 #include "apply/temporary.h"
 #include "base/own_objects.h"
 #include "base/stand_aside.h"
@@ -493,9 +492,6 @@ object_access(ObjectAccessType access, Oid class_id, Oid object_id, int sub_id, 
 	/* paxos_schema_keep_name() needs this lock, which PostgreSQL does not always take. */
 	if (access == OAT_POST_ALTER && class_id == NamespaceRelationId && paxos_extension_here())
 		paxos_lock_object_for_apply(class_id, object_id, AccessExclusiveLock);
-	if ((access == OAT_POST_CREATE || access == OAT_POST_ALTER) &&
-		class_id == NamespaceRelationId && paxos_extension_here())
-		paxos_ddl_note_schema_name();
 	if (paxos_applying || IsBinaryUpgrade || !IsNormalProcessingMode() ||
 		(access != OAT_POST_CREATE && access != OAT_POST_ALTER && access != OAT_DROP) ||
 		!paxos_extension_here())

@@ -1,194 +1,38 @@
 /*
  * normalize.c
- *	  A row is stored as other nodes will read it from its text.
+ *	  A row is stored as other nodes will read it from its text (command/normal_value.c).
  *
- * The text of a value can omit something that functions see: the grouping of a tsquery, the declaration of an XML
- * document, the last digits of a seg, the sign of a NaN, an unused null bitmap.  If the origin kept that, it could accept a
- * row for which the indexes of other nodes raise an error.
+ * Only the access method sees every row, and by then the executor has checked it.  So if a value changes, the generated
+ * columns and constraints are evaluated again.  Policies cannot be, because only the executor knows which ones apply.
  *
  * No state.
  */
 #include "postgres.h"
 
-#include <math.h>
-
 #include "access/htup_details.h"
-#include "access/transam.h"
-#include "catalog/pg_type.h"
+#include "access/table.h"
 #include "executor/executor.h"
 #include "executor/nodeModifyTable.h"
-#include "miscadmin.h"
-#include "utils/array.h"
-#include "utils/datum.h"
+#include "optimizer/optimizer.h"
+#include "rewrite/rowsecurity.h"
 #include "utils/lsyscache.h"
 #include "utils/memutils.h"
 #include "utils/rel.h"
 
 #include "base/stand_aside.h"
-#include "base/version.h"
-#include "command/value_check.h"
-#include "command/value_text.h"
+#include "command/normal_value.h"
+#include "tables/inheritance.h"
 #include "tables/normalize.h"
-
-/* Each conversion of an XML value removes one newline from its beginning. */
-#define MAX_CONVERSIONS 100
-
-/* The text of these types is known to preserve every value. */
-static bool
-is_preserved(Oid type)
-{
-	switch (type)
-	{
-		case BITOID:
-		case BOOLOID:
-		case BPCHAROID:
-		case BYTEAOID:
-		case CIDROID:
-		case DATEOID:
-		case INETOID:
-		case INT2OID:
-		case INT4OID:
-		case INT8OID:
-		case INTERVALOID:
-		case JSONBOID:
-		case JSONOID:
-		case MACADDROID:
-		case MONEYOID:
-		case NUMERICOID:
-		case OIDOID:
-		case TEXTOID:
-		case TIMEOID:
-		case TIMESTAMPOID:
-		case TIMESTAMPTZOID:
-		case TIMETZOID:
-		case UUIDOID:
-		case VARBITOID:
-		case VARCHAROID:
-			return true;
-		case FLOAT4OID:
-		case FLOAT8OID:
-			return false;
-		default:
-			break;
-	}
-	switch (get_typtype(type))
-	{
-		case TYPTYPE_ENUM:
-			return true;
-		case TYPTYPE_DOMAIN:
-			return is_preserved(getBaseType(type));
-		case TYPTYPE_RANGE:
-			return is_preserved(get_range_subtype(type));
-		default:
-			return false;
-	}
-}
-
-static bool
-is_float(Oid type)
-{
-	return type == FLOAT4OID || type == FLOAT8OID;
-}
-
-static bool
-is_nan(Oid type, Datum value)
-{
-	return type == FLOAT4OID ? isnan(DatumGetFloat4(value)) : isnan(DatumGetFloat8(value));
-}
-
-static bool
-array_may_change(Oid element_type, Datum value)
-{
-	ArrayType *array;
-	bool may_change;
-
-	if (!is_float(element_type) && !is_preserved(element_type))
-		return true;
-	array = DatumGetArrayTypeP(value);
-	may_change = ARR_HASNULL(array);
-	if (!may_change && is_float(element_type))
-	{
-		ArrayIterator iterator = array_create_iterator(array, 0, NULL);
-		Datum element;
-		bool isnull;
-
-		while (!may_change && array_iterate(iterator, &element, &isnull))
-			may_change = is_nan(element_type, element);
-		array_free_iterator(iterator);
-	}
-	if ((Pointer) array != DatumGetPointer(value))
-		pfree(array);
-	return may_change;
-}
-
-static bool
-may_change(Oid type, Datum value)
-{
-	if (is_float(type))
-		return is_nan(type, value);
-	return !type_is_array(type) || array_may_change(get_element_type(type), value);
-}
-
-static Datum
-read_back(Oid type, int32 typmod, Datum value, const char *text)
-{
-	if (is_float(type))
-		return paxos_fixed_input(type, typmod, text);
-	return paxos_applying ? paxos_value_check_computed(type, typmod, value)
-						  : paxos_value_check_sent(type, typmod, value, text);
-}
-
-/*
- * The constraints of a domain can be those that only the writing session may evaluate.  A value can have padding that is not
- * initialized, so the last conversion is recognized by its text.
- */
-bool
-paxos_normalize_value(const FormData_pg_attribute *att, Datum *value)
-{
-	int32 typmod = att->atttypmod;
-	Oid type;
-	char *text;
-	Datum read;
-
-	if (is_preserved(att->atttypid))
-		return false;
-	type = getBaseTypeAndTypmod(att->atttypid, &typmod);
-	if (!may_change(type, *value))
-		return false;
-	text = paxos_fixed_text(type, *value);
-	read = read_back(type, typmod, *value, text);
-	if (datum_image_eq(*value, read, att->attbyval, att->attlen))
-		return false;
-	for (int i = 0; i < MAX_CONVERSIONS; i++)
-	{
-		char *next = paxos_fixed_text(type, read);
-
-		if (strcmp(next, text) == 0)
-		{
-			*value = read;
-			return true;
-		}
-		text = next;
-		read = read_back(type, typmod, read, text);
-	}
-	ereport(ERROR,
-			(errcode(ERRCODE_DATA_EXCEPTION),
-			 errmsg("value of column \"%s\" cannot be stored in a consensus table",
-					NameStr(att->attname)),
-			 errdetail("Values are replicated as text, and this one changes each time that it is "
-					   "converted.")));
-}
 
 static void
 replace_value(TupleTableSlot *row, int attnum, Datum value)
 {
 	ItemPointerData place = row->tts_tid;
 	bool isnull = false;
+	HeapTuple tuple = heap_modify_tuple_by_cols(
+		ExecCopySlotHeapTuple(row), row->tts_tupleDescriptor, 1, &attnum, &value, &isnull);
 
-	ExecForceStoreHeapTuple(heap_modify_tuple_by_cols(ExecCopySlotHeapTuple(row),
-													  row->tts_tupleDescriptor, 1, &attnum, &value,
-													  &isnull),
-							row, false);
+	ExecForceStoreHeapTuple(tuple, row, false);
 	ExecMaterializeSlot(row);
 	row->tts_tid = place;
 }
@@ -214,40 +58,91 @@ normalize_column(TupleTableSlot *row, int attnum)
 	return changes;
 }
 
-bool
-paxos_normalize_values(TupleTableSlot *row, bool only_generated)
+List *
+paxos_normalize_values(TupleTableSlot *row, bool generated)
 {
 	TupleDesc desc = row->tts_tupleDescriptor;
-	bool changed = false;
+	List *changed = NIL;
 
 	for (int i = 0; i < desc->natts; i++)
 	{
 		const FormData_pg_attribute *att = TupleDescAttr(desc, i);
 
-		if (!att->attisdropped && (att->attgenerated != '\0' || !only_generated) &&
-			!is_preserved(att->atttypid))
-			changed |= normalize_column(row, i + 1);
+		if (!att->attisdropped && (att->attgenerated != '\0') == generated &&
+			!paxos_text_preserves(att->atttypid) && normalize_column(row, i + 1))
+			changed = lappend_int(changed, i + 1);
 	}
 	return changed;
 }
 
-static void
-evaluate_again(Relation rel, TupleTableSlot *row)
+/* The whole row and generated columns can depend on it, too. */
+static bool
+policies_use_column(Oid relid, const char *column)
 {
-	const TupleConstr *constr = RelationGetDescr(rel)->constr;
+	Relation rel = table_open(relid, AccessShareLock);
+	AttrNumber attnum = get_attnum(relid, column);
+	bool uses = false;
+	ListCell *lp;
+	ListCell *lv;
+
+	foreach (lp, rel->rd_rsdesc != NULL ? rel->rd_rsdesc->policies : NIL)
+	{
+		const RowSecurityPolicy *policy = lfirst(lp);
+
+		foreach (lv,
+				 pull_vars_of_level((Node *) list_make2(policy->qual, policy->with_check_qual), 0))
+		{
+			AttrNumber used = lfirst_node(Var, lv)->varattno;
+
+			uses |=
+				used == attnum || used == 0 ||
+				(used > 0 && TupleDescAttr(RelationGetDescr(rel), used - 1)->attgenerated != '\0');
+		}
+	}
+	table_close(rel, AccessShareLock);
+	return uses;
+}
+
+static void
+check_policies(Relation rel, const FormData_pg_attribute *att)
+{
+	ListCell *lc;
+
+	if (paxos_text_loss(att->atttypid) <= PAXOS_LOSES_LAYOUT)
+		return;
+	foreach (lc, lcons_oid(RelationGetRelid(rel), paxos_ancestors(RelationGetRelid(rel))))
+	{
+		if (policies_use_column(lfirst_oid(lc), NameStr(att->attname)))
+			ereport(ERROR,
+					(errcode(ERRCODE_DATA_EXCEPTION),
+					 errmsg("value of column \"%s\" cannot be stored in a consensus table",
+							NameStr(att->attname)),
+					 errdetail("Values are replicated as text, which changes this one, and a "
+							   "row-level security policy depends on it."),
+					 errhint("Write the value as it is displayed.")));
+	}
+}
+
+static void
+evaluate_again(Relation rel, TupleTableSlot *row, List *changed)
+{
+	TupleDesc desc = RelationGetDescr(rel);
 	EState *estate = CreateExecutorState();
 	MemoryContext caller = MemoryContextSwitchTo(estate->es_query_cxt);
 	ResultRelInfo *result = makeNode(ResultRelInfo);
 	ItemPointerData place = row->tts_tid;
+	ListCell *lc;
 
 	InitResultRelInfo(result, rel, 0, NULL, 0);
-	if (constr != NULL && constr->has_generated_stored)
+	if (desc->constr != NULL && desc->constr->has_generated_stored)
 	{
 		ExecComputeStoredGenerated(result, estate, row, CMD_INSERT);
 		(void) paxos_normalize_values(row, true);
 		row->tts_tid = place;
 	}
-	if (constr != NULL)
+	foreach (lc, changed)
+		check_policies(rel, TupleDescAttr(desc, lfirst_int(lc) - 1));
+	if (desc->constr != NULL)
 		ExecConstraints(result, row, estate);
 	if (rel->rd_rel->relispartition)
 		(void) ExecPartitionCheck(result, row, estate, true);
@@ -255,15 +150,20 @@ evaluate_again(Relation rel, TupleTableSlot *row)
 	FreeExecutorState(estate);
 }
 
-/* A learner has read its rows from text, except those that it computes when it rewrites a table. */
+/* A learner has read its rows from text.  Each node computes the same rows when it rewrites a table, but only one refreshes a view. */
 void
 paxos_normalize_row(Relation rel, TupleTableSlot *row)
 {
-	if (OidIsValid(rel->rd_rel->relrewrite))
-	{
-		if (paxos_version_in_use() >= PAXOS_VERSION_1_2)
-			(void) paxos_normalize_values(row, false);
-	}
-	else if (!paxos_applying && paxos_normalize_values(row, false))
-		evaluate_again(rel, row);
+	const TupleConstr *constr = RelationGetDescr(rel)->constr;
+	List *changed;
+
+	if (paxos_applying || (OidIsValid(rel->rd_rel->relrewrite) &&
+						   get_rel_relkind(rel->rd_rel->relrewrite) != RELKIND_MATVIEW))
+		return;
+	changed = paxos_normalize_values(row, false);
+	if (constr != NULL && constr->has_generated_stored)
+		changed = list_concat(changed, paxos_normalize_values(row, true));
+	if (changed != NIL)
+		evaluate_again(rel, row, changed);
+	list_free(changed);
 }

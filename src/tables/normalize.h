@@ -8,11 +8,10 @@
 #include "executor/tuptable.h"
 #include "utils/relcache.h"
 
-/* These replace a value that would change, and return whether they have. */
-extern bool paxos_normalize_value(const FormData_pg_attribute *att, Datum *value);
-extern bool paxos_normalize_values(TupleTableSlot *row, bool only_generated);
+/* Replaces the values that would change, in either the generated columns or the others.  Returns their numbers. */
+extern List *paxos_normalize_values(TupleTableSlot *row, bool generated);
 
-/* For the access method.  If the row changes, its generated columns and constraints are evaluated again. */
+/* For a row that the executor has checked already. */
 extern void paxos_normalize_row(Relation rel, TupleTableSlot *row);
 
 #endif /* PAXOS_TABLES_NORMALIZE_H */

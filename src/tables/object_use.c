@@ -44,17 +44,15 @@
 #include "utils/typcache.h"
 
 #include "base/error.h"
-#include "base/own_objects.h"
-#include "base/stand_aside.h"
 #include "base/version.h"
 #include "command/command.h"
 #include "command/expression_rules.h"
+#include "base/own_objects.h"
 #include "tables/cascade.h"
 #include "tables/extension.h"
 #include "tables/object.h"
 #include "tables/object_use.h"
 #include "tables/owned_sequence.h"
-#include "tables/schema_names.h"
 #include "tables/table.h"
 
 /* ------------------------------------------------------------------
@@ -530,8 +528,6 @@ paxos_object_need_table(PaxosDdlOp *op, int64 table_id)
 									: repalloc(op->altered, sizeof(int64) * (op->n_tables + 1));
 	op->table_ids[op->n_tables] = table_id;
 	op->altered[op->n_tables++] = paxos_table_altered(table_id);
-	if (paxos_trying)
-		(void) paxos_schema_names_note(op, get_rel_namespace(paxos_table_relid(table_id)));
 }
 
 /* Version 1.1 has accepted any member of an extension, and snapshots must carry what it has stored. */

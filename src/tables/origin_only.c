@@ -51,6 +51,7 @@
 #include "base/compat.h"
 #include "command/contrib.h"
 #include "command/expression_rules.h"
+#include "command/normal_value.h"
 #include "command/portable.h"
 #include "tables/composite.h"
 #include "tables/function_rules.h"
@@ -379,10 +380,15 @@ paxos_column_is_origin_only(TupleDesc desc, AttrNumber attnum)
 	return paxos_column_needs_origin(desc, attnum, true);
 }
 
+/* The receiver would not normalize a value that it computes. */
 bool
 paxos_column_is_in_snapshot(TupleDesc desc, AttrNumber attnum, bool of_1_2)
 {
-	return TupleDescAttr(desc, attnum - 1)->attgenerated == '\0' ||
+	const FormData_pg_attribute *att = TupleDescAttr(desc, attnum - 1);
+
+	return att->attgenerated == '\0' ||
+		   (of_1_2 && att->attgenerated == ATTRIBUTE_GENERATED_STORED && !att->attisdropped &&
+			paxos_text_loss(att->atttypid) != PAXOS_LOSES_NOTHING) ||
 		   paxos_column_needs_origin(desc, attnum, of_1_2);
 }
 

@@ -2,22 +2,20 @@
  * schema_names.c
  *	  The names that the schemas of a DDL command's tables have on its origin.
  *
- * The owner of a local schema can rename it on one node, even if it holds consensus tables.  A name in the command's text
- * could then lead to another table there, and the issuer need not own either.  So the learner compares the names
- * (apply/statement.c).  A local schema that holds a replicated object cannot be renamed (ddl/object_statement.c).
+ * A superuser can rename a local schema with consensus tables on one node (ddl/object_statement.c).  A name in the command's
+ * text could then lead to another table there.  So the learner finds the tables by these names, or compares them
+ * (apply/statement.c).
  *
  * No state.
  */
 #include "postgres.h"
 
-#include "catalog/pg_namespace.h"
 #include "utils/builtins.h"
 #include "utils/lsyscache.h"
 #include "utils/varlena.h"
 
 #include "base/version.h"
 #include "command/ddl_option.h"
-#include "tables/object.h"
 #include "tables/schema_names.h"
 #include "tables/table.h"
 
@@ -74,9 +72,9 @@ bool
 paxos_schema_names_send(PaxosDdlOp *op)
 {
 	StringInfoData names;
-	bool any_local = false;
+	bool of_object = op->kind == PAXOS_DDL_CREATE_OBJECT || op->kind == PAXOS_DDL_ALTER_OBJECT;
 
-	if (((op->flags & PAXOS_DDL_TREE) == 0 && !paxos_ddl_can_have_expressions(op)) ||
+	if (((op->flags & PAXOS_DDL_TREE) == 0 && op->kind != PAXOS_DDL_ALTER_KEYS && !of_object) ||
 		!paxos_version_reached(PAXOS_VERSION_1_2) ||
 		paxos_ddl_option(op, PAXOS_OPTION_SCHEMAS) != NULL)
 		return true;
@@ -85,11 +83,10 @@ paxos_schema_names_send(PaxosDdlOp *op)
 	{
 		Oid nsp = get_rel_namespace(paxos_table_relid(op->table_ids[i]));
 
-		any_local |= paxos_object_id(NamespaceRelationId, nsp) == 0;
 		appendStringInfo(&names, "%s%s", i > 0 ? "," : "",
 						 quote_identifier(paxos_schema_names_note(op, nsp)));
 	}
-	if (!any_local)
+	if (op->n_tables == 0 || (!of_object && list_length(op->schemas) < 2))
 		return true;
 	if (!names_are_current(op->schemas))
 		return false;

@@ -6,8 +6,8 @@ use Test::More;
 
 my $c = PaxosCluster->new(nodes => 1);
 my ($node) = $c->nodes;
-$node->sql($_) for 'CREATE TABLE t (id int PRIMARY KEY, s text, n numeric, j jsonb, v int) USING paxos',
-  q{INSERT INTO t VALUES (1, 'a', 1e131000, '{}', 0)}, q{INSERT INTO t VALUES (2, repeat('abcdefgh', 1000000))};
+$node->sql($_) for 'CREATE TABLE t (id int PRIMARY KEY, s text, n numeric, j jsonb, v int, a numeric[], x xml) USING paxos',
+  q{INSERT INTO t VALUES (1, 'a', 1e131000, '{}', 0, '{1e131000}')}, q{INSERT INTO t VALUES (2, repeat('abcdefgh', 1000000))};
 
 sub guards
 {
@@ -27,12 +27,13 @@ my %expensive = (
 	'a product of lengths' => "s || $LONG LIKE '%' || $LONG || 'b'",
 	'an operator over an array' => "s || $LONG < ANY (ARRAY[$LONG])",
 	'numbers that are stored in few bytes' => 'n / (n - 1) > 0',
+	'such numbers in an array' => join(' AND ', ('cardinality(a) = 1') x 200),
 	'results that grow' => (join '', ('encode((') x 25, 's', (q{)::bytea, 'hex')}) x 25),
 	'conversions to text' => join(' OR ', map { '(' . join(' AND ', ('(j || \'[1e131000, 1e131000]\')::text IS NOT NULL') x 300) . ' AND v < 0)' } 1, 2));
 $node->fails(update($expensive{$_}), '0A000', qr/paxos_position/, "... but not $_") for sort keys %expensive;
 is($node->sql("UPDATE t SET v = 7 WHERE id = 1 AND s || $LONG LIKE $LONG || '%' RETURNING v"), 7, 'without a position, the statement is restarted');
 
 unlike($node->sql("EXPLAIN UPDATE t SET v = 1 WHERE id = 1 AND $_"), qr/PaxosKeyed/, "$_ is not sent")
-  for 'sqrt(n) > 0', 'power(n, 2) > 0', q{substring(s FROM '(a*)*b') = ''}, q{j @? '$.**.**'};
+  for 'sqrt(n) > 0', 'power(n, 2) > 0', q{substring(s FROM '(a*)*b') = ''}, q{j @? '$.**.**'}, 'normalize(s) = s', q{x::text = ''};
 
 done_testing;

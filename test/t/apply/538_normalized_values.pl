@@ -2,6 +2,7 @@
 use strict;
 use warnings;
 use PaxosCluster;
+use PaxosSchema;
 use Test::More;
 
 my $c = PaxosCluster->new(nodes => 2);
@@ -24,10 +25,13 @@ for my $case (@cases)
 CREATE TABLE t (id int PRIMARY KEY, x $type);
 BEGIN; INSERT INTO t VALUES (1, $value), (2, NULL); UPDATE t SET x = $value WHERE id = 2; INSERT INTO t VALUES (3, $value) ON CONFLICT DO NOTHING; COMMIT;
 CREATE TABLE made AS SELECT ($value)::$type AS x;
+CREATE MATERIALIZED VIEW created AS SELECT ($value)::$type AS x;
+CREATE MATERIALIZED VIEW refreshed AS SELECT ($value)::$type AS x WITH NO DATA;
+REFRESH MATERIALIZED VIEW refreshed;
 END
-	my $stored = $c->same_everywhere("SELECT DISTINCT $probe FROM (SELECT x FROM t UNION ALL TABLE made) s", "$type is equal on all nodes");
+	my $stored = $c->same_everywhere("SELECT DISTINCT $probe FROM (SELECT x FROM t UNION ALL TABLE made UNION ALL TABLE created UNION ALL TABLE refreshed) s", "$type is equal on all nodes");
 	isnt($stored, $n1->sql("SELECT $probe FROM (VALUES (($value)::$type)) v(x)"), '... and has been normalized');
-	$n1->sql('DROP TABLE t, made');
+	$n1->sql('DROP TABLE t, made; DROP MATERIALIZED VIEW created, refreshed');
 }
 
 $n1->sql('CREATE TABLE q (x tsquery UNIQUE)');
@@ -37,17 +41,27 @@ my $SIGN = 'get_byte(float8send(x), 0)';
 $n1->sql("CREATE TABLE f (id int PRIMARY KEY, x float8, sign int GENERATED ALWAYS AS ($SIGN) STORED, y float8 GENERATED ALWAYS AS (-x) STORED)");
 $n1->sql($_) for q{BEGIN; INSERT INTO f VALUES (1, '-NaN'), (2, 'NaN'); COMMIT}, 'UPDATE f SET x = -x WHERE id = 2';
 is($c->same_everywhere("SELECT DISTINCT $SIGN, sign, get_byte(float8send(y), 0) FROM f", 'generated columns'), '127|127|127', '... follow it, on both paths');
-$n1->sql('ALTER TABLE f DROP sign, DROP y');
-for my $block ('%s', 'BEGIN; %s; COMMIT')
-{
-	$n1->sql(sprintf $block, 'ALTER TABLE f ALTER x TYPE float8 USING -x');
-	is($c->same_everywhere("SELECT DISTINCT $SIGN FROM f", 'a rewrite'), 127, '... normalizes, too');
-}
+
+# Each of these gives a value that a snapshot could not preserve.
+my $GROUPED = q{('a'::tsquery && 'b & c')};
+$n1->sql($_)
+  for 'CREATE TABLE r (id int PRIMARY KEY, q text, x xml)', qq{INSERT INTO r VALUES (1, 'a & (b & c)', '\n\n\n<a/>')},
+  'ALTER TABLE r ALTER q TYPE tsquery USING q::tsquery', "ALTER TABLE r ADD d tsquery DEFAULT $GROUPED", 'ALTER TABLE r ADD g tsquery GENERATED ALWAYS AS (q && q) STORED',
+  "CREATE TABLE converted (q tsquery CHECK (q = $GROUPED)) USING heap; INSERT INTO converted VALUES ($GROUPED)", 'ALTER TABLE converted SET ACCESS METHOD paxos';
+PaxosSchema::resync($c, $n2);
+is($c->same_everywhere('SELECT q = q::text::tsquery, d = d::text::tsquery, g = g::text::tsquery, x::text FROM r', 'DDL and the fast path'), 't|t|t|<a/>', '... normalize, too');
 
 $n1->sql($_) for "CREATE TABLE checked (x float8 CHECK ($SIGN = 255))", "CREATE TABLE tree (x float8) PARTITION BY LIST (($SIGN))",
   'CREATE TABLE negative PARTITION OF tree FOR VALUES IN (255)', 'CREATE TABLE documents (x xml)';
 $n1->fails("INSERT INTO $_ VALUES ('-NaN')", '23514', qr/violates/, "the constraint of $_ sees it") for qw(checked tree);
 $n1->fails(q{INSERT INTO documents VALUES ((repeat(E'\n', 200) || '<a/>')::xml)}, '22000', qr/changes each time/, 'a value that keeps changing is rejected');
+
+$n1->sql($_) for 'CREATE ROLE guest LOGIN', q{CREATE DOMAIN low AS seg CHECK (seg_upper(VALUE) < 100 AND now() > 'epoch')},
+  'CREATE TABLE guarded (id int, s seg, l low, free seg) PARTITION BY LIST (id)', 'CREATE TABLE leaf PARTITION OF guarded DEFAULT', 'GRANT ALL ON guarded TO guest',
+  'ALTER TABLE guarded ENABLE ROW LEVEL SECURITY', 'CREATE POLICY p ON guarded USING (s IS NULL OR seg_upper(s) < 100)';
+$n1->fails(q{INSERT INTO guarded (s) VALUES ('99.99999')}, '22000', qr/policy depends on it/, 'a value that a policy has seen must not change', user => 'guest');
+$n1->fails(q{INSERT INTO guarded (l) VALUES ('99.99999')}, '23514', qr/domain low/, 'a domain sees the normalized value', user => 'guest');
+is($n1->sql(q{INSERT INTO guarded (s, free) VALUES ('99', '99.99999') RETURNING seg_upper(free)}, user => 'guest'), 100, 'other columns are normalized');
 
 # Reading a value back must not evaluate a constraint that only sessions may.
 $n1->sql($_) for q{CREATE DOMAIN in_session AS tsquery CHECK (current_setting('application_name') = 'psql')},

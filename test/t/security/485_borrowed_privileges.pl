@@ -60,7 +60,7 @@ COMMIT
 END
 like($restore->answer, qr/40001/, 'setval() in a restore notices that a schema was renamed');
 is(join(', ', $n1->log_since(0) =~ /LOG: +(trapped.*)/g), '', 'and does not read the view');
-$n1->sql('DROP SCHEMA mine CASCADE; ALTER SCHEMA aside RENAME TO mine', %app);
+$n1->sql('DROP SCHEMA mine CASCADE; ALTER SCHEMA aside RENAME TO mine');
 
 # ---- settings of the database ----
 

@@ -22,13 +22,13 @@ my $open = $n2->sql(q{SELECT format('SELECT applied FROM paxos.snapshot_open(%L,
 my $peer = $n1->session;
 
 $peer->query("BEGIN; $open");
-$n1->sql($SWAP, %app);
+$n1->sql($SWAP);
 like($peer->query('SELECT schema, owner, grants FROM paxos.snapshot_parts() WHERE name = $$t$$'), qr/40001: schema "." was changed concurrently/,
 	'the grants of one table are not sent with the name of another');
 $peer->query('ROLLBACK');
 
 $peer->query("BEGIN; $open; SELECT count(*) FROM paxos.snapshot_parts()");
-$n1->sql("$SWAP; $SWAP; $SWAP", %app);
+$n1->sql("$SWAP; $SWAP; $SWAP");
 like($peer->query('SELECT count(*) FROM paxos.snapshot_objects()'), qr/40001/, 'nor are objects described after a rename');
 $peer->close;
 $c->stop_all;

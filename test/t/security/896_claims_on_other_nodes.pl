@@ -37,12 +37,12 @@ END
 $c->await_equal;
 
 my $swap = "$LOCAL ALTER SCHEMA mine RENAME TO aside; ALTER SCHEMA yours RENAME TO mine; ALTER SCHEMA aside RENAME TO yours";
-$n2->sql($swap, %app);
+$n2->sql($swap);
 is(state_of($_), '55000', "refused: $_")
   for 'CREATE POLICY p ON mine.t USING ((SELECT true))', 'CREATE POLICY q ON mine.t FOR INSERT WITH CHECK (EXISTS (SELECT FROM yours.t))',
   'CREATE CAST (mine.t AS int) WITH FUNCTION spy(anyelement)', 'CREATE RULE r AS ON DELETE TO mine.t DO INSTEAD NOTHING',
   'CREATE STATISTICS s ON (id + 1) FROM mine.t';
-$n2->sql($swap, %app);
+$n2->sql($swap);
 is($n2->sql('SELECT count(*) FROM yours.t', %app), 0, "no policy opens the superuser's table");
 unlike($n2->try('SELECT t::int FROM yours.t')->{err}, qr/ran as/, 'the superuser calls no function of app');
 

@@ -1,5 +1,5 @@
-# A command's tables can have the same name in different schemas.  The owner of these schemas does not get another role's
-# table attached, or attached to, by exchanging their names on one node.
+# A command's tables can have the same name in different schemas.  No other role's table is attached,
+# attached to or read if these have exchanged their names on one node.  Only a superuser can do that.
 #
 # Fails without paxos_ddl_check_schema_names() or lock_schema_for_rename(), and if paxos_alter_table_named() prefers a table elsewhere to the named index.
 use strict;
@@ -17,11 +17,11 @@ sub with_exchanged_names
 	my ($sql) = @_;
 
 	$c->await_equal;
-	$n2->sql($SWAP, %tenant);
+	$n2->sql($SWAP);
 	$n1->sql($sql, %tenant);
 	my $applied = $n1->sql('SELECT paxos_barrier()');
 	$n2->poll_sql("SELECT stuck OR applied >= $applied FROM paxos.status");
-	$n2->sql($SWAP, %tenant);
+	$n2->sql($SWAP);
 	$n2->poll_sql("SELECT applied >= $applied FROM paxos.status");
 	return;
 }
@@ -36,6 +36,8 @@ $n1->sql($_, %tenant) for 'CREATE TABLE p (id int PRIMARY KEY, up int, v text) P
   'CREATE TABLE a.t (id int PRIMARY KEY, up int, v text) USING paxos';
 $n1->sql($_) for 'CREATE TABLE "B, b".t (id int PRIMARY KEY, up int REFERENCES p, v text) USING paxos',
   q{INSERT INTO "B, b".t VALUES (1, NULL, 'secret')};
+$n2->poll_sql(q{SELECT to_regclass('a.t') IS NOT NULL});
+$n2->fails($SWAP, '42501', qr/Only superusers/, 'the owner cannot rename a local schema with consensus tables', %tenant);
 with_exchanged_names('ALTER TABLE p ATTACH PARTITION a.t FOR VALUES IN (1)');
 is($n2->sql('SET paxos.read_consistency = local; SELECT count(v) FROM p', %tenant), 0, "the tenant cannot read the other role's row");
 is($n2->sql(q{SELECT inhrelid::regclass FROM pg_inherits WHERE inhparent = 'p'::regclass}), 'a.t', 'its own table is attached');
@@ -67,5 +69,9 @@ is($n1->finish_sql($rename)->{sqlstate}, '0A000', 'so does an object that is com
 
 $n1->sql($_) for 'CREATE TABLE r (id int PRIMARY KEY, v int) PARTITION BY LIST (id) USING paxos', 'CREATE TABLE a.x PARTITION OF r DEFAULT';
 is($n1->try('SET statement_timeout = 10000; CREATE INDEX x ON r (v)')->{err}, '', 'the index is created');
+
+$n1->sql(q{SET paxos.ddl = 'all'; CREATE SCHEMA IF NOT EXISTS a}, %tenant);
+$n1->sql('ALTER SCHEMA a RENAME TO replicated', %tenant);
+is($n2->sql_after_barrier(q{SELECT to_regclass('replicated.t')}), 'replicated.t', 'the owner can replicate its schema, and then rename it');
 
 done_testing;

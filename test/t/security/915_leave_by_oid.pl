@@ -11,12 +11,12 @@ $n->sql('CREATE SCHEMA a; CREATE SCHEMA b', user => 'tenant');
 $n->sql($_) for 'CREATE TABLE early (id int PRIMARY KEY) USING paxos', 'GRANT SELECT ON early TO tenant',
   'CREATE TABLE a.t (id int PRIMARY KEY) USING paxos', q{CREATE TABLE b.t AS SELECT 'local' AS v};
 
-my $tenant = $n->session(user => 'tenant');
-$tenant->query('BEGIN; SELECT FROM early');
+my $renamer = $n->session;
+$renamer->query('BEGIN; SELECT FROM early');
 my $leave = $n->start_sql('SELECT paxos_leave_cluster(force => true)');
 $n->poll_sql(q{SELECT count(*) FROM pg_locks WHERE relation = 'early'::regclass AND NOT granted}, 1);
-is($tenant->query('ALTER SCHEMA a RENAME TO aside; ALTER SCHEMA b RENAME TO a; ALTER SCHEMA aside RENAME TO b; COMMIT'),
-	'', 'the owner of two schemas exchanges their names meanwhile');
+is($renamer->query('ALTER SCHEMA a RENAME TO aside; ALTER SCHEMA b RENAME TO a; ALTER SCHEMA aside RENAME TO b; COMMIT'),
+	'', 'two schemas exchange their names meanwhile');
 is($n->finish_sql($leave)->{err}, '', 'the node leaves');
 is($n->sql(q{SELECT amname FROM pg_class c JOIN pg_am a ON a.oid = relam WHERE relname IN ('t', 'early')}),
 	'heap', 'only the local table is left');

@@ -1,0 +1,31 @@
+/*
+ * normal_value.h
+ *	  Values that their text does not preserve (command/normal_value.c).
+ */
+#ifndef PAXOS_COMMAND_NORMAL_VALUE_H
+#define PAXOS_COMMAND_NORMAL_VALUE_H
+
+#include "catalog/pg_attribute.h"
+
+/* What the text of a type can omit, in ascending order. */
+typedef enum PaxosTextLoss
+{
+	PAXOS_LOSES_NOTHING,
+	PAXOS_LOSES_LAYOUT, /* what only the binary form shows, such as the sign of a NaN or an unused null bitmap */
+	PAXOS_LOSES_UNKNOWN, /* the type of an extension */
+	PAXOS_LOSES_CONTENT
+} PaxosTextLoss;
+
+/* A quick test for the common types that lose nothing. */
+extern bool paxos_text_preserves(Oid type);
+
+/* The most for the type and those within it. */
+extern PaxosTextLoss paxos_text_loss(Oid type);
+
+/*
+ * Replaces a value that is not null with what is read from its text, and returns whether that is another one.  If so, the
+ * constraints of its domain are checked again.
+ */
+extern bool paxos_normalize_value(const FormData_pg_attribute *att, Datum *value);
+
+#endif /* PAXOS_COMMAND_NORMAL_VALUE_H */
