@@ -929,16 +929,13 @@ lock_partners(Node *stmt, Oid table)
 	return partners;
 }
 
+/* The list also has the options of the command (command/ddl_option.h). */
 static void
 apply_settings(const PaxosDdlOp *op)
 {
 	for (int i = 0; i < op->n_settings; i++)
 	{
-		if (strcmp(op->settings[2 * i], PAXOS_ORDERED_SEED_SETTING) != 0 &&
-			strcmp(op->settings[2 * i], PAXOS_OPTION_SCHEMAS) != 0 &&
-			strcmp(op->settings[2 * i], PAXOS_OPTION_TARGET_SCHEMAS) != 0 &&
-			strcmp(op->settings[2 * i], PAXOS_OPTION_EXTENSIONS) != 0 &&
-			strcmp(op->settings[2 * i], PAXOS_OPTION_CASTS) != 0)
+		if (GetConfigOption(op->settings[2 * i], true, false) != NULL)
 			(void) set_config_option(op->settings[2 * i], op->settings[2 * i + 1], PGC_USERSET,
 									 PGC_S_SESSION, GUC_ACTION_SAVE, true, ERROR, false);
 	}

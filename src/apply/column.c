@@ -189,7 +189,7 @@ any_column(PaxosApplyTable *t, AttrNumber attnum)
 }
 
 bool
-paxos_condition_holds(PaxosApplyTable *t, const PaxosColumn *condition)
+paxos_condition_holds(PaxosApplyTable *t, const PaxosColumn *condition, bool of_base_type)
 {
 	PaxosColumnInfo *column = any_column(t, condition->attnum);
 	Datum have;
@@ -218,7 +218,8 @@ paxos_condition_holds(PaxosApplyTable *t, const PaxosColumn *condition)
 				 errmsg("values of type %s cannot be compared", format_type_be(column->type)),
 				 errdetail("The type has no default operator class for access method \"btree\".")));
 	(void) paxos_cost_count_value(column->base_type, have);
-	want = paxos_column_value(column, condition);
+	want = of_base_type ? paxos_column_stored_value(column, condition)
+						: paxos_column_value(column, condition);
 	return paxos_known_meets(condition->op,
 							 DatumGetInt32(FunctionCall2Coll(&column->order->cmp_proc_finfo,
 															 column->collation, have, want)));

@@ -42,7 +42,9 @@ extern const PaxosKeyedOp *paxos_settle(PaxosApply *apply, PaxosApplyTable *t,
 										const PaxosKeyedOp *op, PaxosKeyedOp *settled);
 
 /* Does the row that was found meet it? */
-extern bool paxos_condition_holds(PaxosApplyTable *t, const PaxosColumn *condition);
+/* With 'of_base_type', the constraints of a domain are not evaluated for the operand. */
+extern bool paxos_condition_holds(PaxosApplyTable *t, const PaxosColumn *condition,
+								  bool of_base_type);
 
 /*
  * A group of conditions, of which '*i' is the first and becomes the last: what is known of the

@@ -62,7 +62,8 @@ paxos_cost_size_of(Oid type, Datum value)
 	if (length != -1)
 		return length == -2 ? strlen(DatumGetCString(value)) : 0;
 	if (!is_limited || type == TEXTOID || type == VARCHAROID || type == BPCHAROID ||
-		type == BYTEAOID || type == JSONOID || type == JSONBOID)
+		type == BYTEAOID || type == JSONOID || type == JSONBOID || type == INT2VECTOROID ||
+		type == OIDVECTOROID)
 		return toast_raw_datum_size(value);
 	text = paxos_fixed_text(type, value);
 	size = strlen(text);
@@ -135,7 +136,9 @@ counted_call(PG_FUNCTION_ARGS)
 	}
 	count(is_linear(fcinfo->flinfo->fn_oid) ? largest + others : largest * Max(others, 1));
 	result = call_original(fcinfo);
-	if (!fcinfo->isnull)
+
+	/* The type of another node, such as NULLIF, need not be that of its function. */
+	if (!fcinfo->isnull && IsA(fcinfo->flinfo->fn_expr, FuncExpr))
 		(void) paxos_cost_count_value(get_fn_expr_rettype(fcinfo->flinfo), result);
 	return result;
 }

@@ -108,7 +108,7 @@ complete_row(PaxosApply *apply, PaxosApplyTable *t, TupleTableSlot *row)
 		if (has_limits(apply))
 		{
 			paxos_limits_check_generated(row);
-			(void) paxos_normalize_values(row, true);
+			paxos_normalize_generated(t->rel, row);
 		}
 	}
 	if (has_limits(apply))
@@ -406,7 +406,7 @@ conditions_hold(PaxosApply *apply, PaxosApplyTable *t, const PaxosKeyedOp *op,
 			if (!paxos_known_holds(t, op, &i, where, result))
 				return false;
 		}
-		else if (!paxos_condition_holds(t, &op->conditions[i]))
+		else if (!paxos_condition_holds(t, &op->conditions[i], has_limits(apply)))
 			return false;
 	}
 	return true;
@@ -509,7 +509,8 @@ paxos_apply_keyed(PaxosApply *apply, const PaxosKeyedOp *op, bool want_previous,
 		propose_row(apply, t, op);
 
 	/* INSERT_NEW does not look: the index finds the row, and says so as always. */
-	found = op->verb != PAXOS_VERB_INSERT_NEW && paxos_apply_find(t, op->n_key, op->key, false);
+	found = op->verb != PAXOS_VERB_INSERT_NEW &&
+			paxos_apply_find(t, op->n_key, op->key, has_limits(apply));
 	result->existed = found;
 	if (found)
 	{

@@ -134,7 +134,7 @@ find_targets(const PaxosDdlOp *op)
 					op->kind == PAXOS_DDL_CREATE_OBJECT || op->kind == PAXOS_DDL_ALTER_OBJECT ||
 					op->kind == PAXOS_DDL_EXTENSION;
 	List *statements = may_have && op->sql != NULL ? paxos_parse_command_text(op->sql) : NIL;
-	List *schemas = NIL;
+	List *schemas = add_if_local(NIL, op->names_in);
 	ListCell *lc;
 
 	if (statements != NIL && creates_in_schema(op, linitial_node(RawStmt, statements)->stmt))
@@ -144,11 +144,12 @@ find_targets(const PaxosDdlOp *op)
 	return schemas;
 }
 
-/* NULL if CREATE needs no check.  DDL on a table or extension is executed by its owner, so PostgreSQL does that. */
+/* NULL if CREATE needs no check.  A new table or extension is created by its owner, so PostgreSQL does that. */
 static char *
 ordinary_issuer(const PaxosDdlOp *op)
 {
-	return (op->kind == PAXOS_DDL_CREATE_OBJECT || op->kind == PAXOS_DDL_ALTER_OBJECT) &&
+	return (op->kind == PAXOS_DDL_CREATE_OBJECT || op->kind == PAXOS_DDL_ALTER_OBJECT ||
+			op->kind == PAXOS_DDL_ALTER) &&
 				   !superuser()
 			   ? GetUserNameFromId(GetUserId(), false)
 			   : NULL;

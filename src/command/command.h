@@ -246,8 +246,9 @@ typedef struct PaxosDdlOp
 	int64 unseen;
 
 	/* known where it is issued, and not sent */
-	bool runs_code;       /* see tables/index_code.c */
-	bool may_take_long;   /* for each row (ddl/heavy.c) */
+	bool runs_code;     /* see tables/index_code.c */
+	bool may_take_long; /* for each row (ddl/heavy.c) */
+	Oid names_in; /* ALTER: the schema in which it creates or renames a relation as a superuser */
 	struct List *schemas; /* of its tables, as 'sql' names them (tables/schema_names.c) */
 } PaxosDdlOp;
 

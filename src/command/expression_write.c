@@ -353,9 +353,9 @@ put_list(Writer *w, List *list)
 	return true;
 }
 
-/* The reader derives every type, which it cannot do for an argument of type "any". */
+/* The reader wants the declared types.  An argument of type "any" has another, and so can that of a cast's function. */
 static bool
-takes_any(Oid function)
+takes_other_type(Oid function, List *args)
 {
 	Oid *types;
 	int n;
@@ -363,7 +363,7 @@ takes_any(Oid function)
 	(void) get_func_signature(function, &types, &n);
 	for (int i = 0; i < n; i++)
 	{
-		if (types[i] == ANYOID)
+		if (!IsPolymorphicType(types[i]) && types[i] != exprType(list_nth(args, i)))
 			return true;
 	}
 	return false;
@@ -377,7 +377,7 @@ put_call(Writer *w, char tag, Oid function, Oid collation, List *args)
 	if (w->out == NULL)
 	{
 		if (!paxos_expr_readable_function(function, &proc) || list_length(args) != proc.pronargs ||
-			takes_any(function))
+			takes_other_type(function, args))
 			return cannot_function(w, function);
 		if (!check_collation(w, collation) || !check_call_travels(w, function, collation, args))
 			return false;

@@ -62,7 +62,6 @@ paxos_text_preserves(Oid type)
 		case TIMESTAMPOID:
 		case TIMESTAMPTZOID:
 		case TIMETZOID:
-		case TSVECTOROID:
 		case UUIDOID:
 		case VARBITOID:
 		case VARCHAROID:
@@ -137,14 +136,15 @@ array_may_change(Oid element_type, Datum value)
 	return may_change;
 }
 
-/* This spares the conversion in the common cases. */
+/* This spares the conversion in the common cases.  The text of the two vector types has no lower bound. */
 static bool
 may_change(Oid type, Datum value)
 {
 	if (is_float(type))
 		return is_nan(type, value);
-	return type_is_array(type) ? array_may_change(get_element_type(type), value)
-							   : paxos_text_loss(type) != PAXOS_LOSES_NOTHING;
+	if (type_is_array(type) && type != INT2VECTOROID && type != OIDVECTOROID)
+		return array_may_change(get_element_type(type), value);
+	return paxos_text_loss(type) != PAXOS_LOSES_NOTHING;
 }
 
 static Datum
@@ -192,7 +192,5 @@ paxos_normalize_value(const FormData_pg_attribute *att, Datum *value)
 	if (datum_image_eq(*value, read, att->attbyval, att->attlen))
 		return false;
 	*value = convert_until_stable(NameStr(att->attname), type, typmod, read, text);
-	if (type != att->atttypid)
-		(void) paxos_fixed_input(att->atttypid, att->atttypmod, paxos_fixed_text(type, *value));
 	return true;
 }

@@ -11,7 +11,7 @@
 typedef enum PaxosTextLoss
 {
 	PAXOS_LOSES_NOTHING,
-	PAXOS_LOSES_LAYOUT, /* what only the binary form shows, such as the sign of a NaN or an unused null bitmap */
+	PAXOS_LOSES_LAYOUT,  /* such as the sign of a NaN, or an unused null bitmap */
 	PAXOS_LOSES_UNKNOWN, /* the type of an extension */
 	PAXOS_LOSES_CONTENT
 } PaxosTextLoss;
@@ -23,8 +23,8 @@ extern bool paxos_text_preserves(Oid type);
 extern PaxosTextLoss paxos_text_loss(Oid type);
 
 /*
- * Replaces a value that is not null with what is read from its text, and returns whether that is another one.  If so, the
- * constraints of its domain are checked again.
+ * Replaces a value that is not null with what is read from its text, and returns whether that is another one.  It runs no
+ * constraint of the column's domain.
  */
 extern bool paxos_normalize_value(const FormData_pg_attribute *att, Datum *value);
 

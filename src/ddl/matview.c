@@ -42,6 +42,7 @@
 #include "deparse/table_query.h"
 #include "deparse/table_rules.h"
 #include "tables/matview.h"
+#include "tables/normalize.h"
 #include "tables/object_name.h"
 #include "tables/table.h"
 #include "writeset/capture.h"
@@ -254,8 +255,8 @@ copy_rows(Oid source, Oid relid)
 	while (table_scan_getnextslot(scan, ForwardScanDirection, row))
 	{
 		CHECK_FOR_INTERRUPTS();
-		GetHeapamTableAmRoutine()->tuple_insert(to, ExecCopySlot(copy, row),
-												GetCurrentCommandId(true), 0, NULL);
+		paxos_normalize_row(to, ExecCopySlot(copy, row), NULL);
+		GetHeapamTableAmRoutine()->tuple_insert(to, copy, GetCurrentCommandId(true), 0, NULL);
 	}
 	table_endscan(scan);
 	UnregisterSnapshot(snapshot);

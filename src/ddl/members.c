@@ -714,13 +714,26 @@ paxos_ddl_ask_for_function(const char *function, const char *schema, const char 
 		params, lengthof(params), "Create the function there, too, with the same body and owner.");
 }
 
+static const char *const local_object_hint =
+	"Roles, privileges, languages, extensions and local objects must exist on every node.  "
+	"Create the missing object on that node, or drop the conflicting one.";
+
+void
+paxos_ddl_ask_target_schemas(const PaxosDdlOp *op)
+{
+	char *objection = paxos_target_schemas_query(op);
+	const char *params[3];
+
+	if (objection != NULL)
+		(void) ask_members(
+			psprintf("SELECT %s FROM (SELECT $1::uuid, $2::int, $3::int) AS sender", objection),
+			params, lengthof(params), local_object_hint);
+}
+
 /* Other nodes cannot try a statement that needs what this transaction has done.  Its schemas are checked nevertheless. */
 void
 paxos_ddl_ask_to_try(const PaxosDdlOp *op)
 {
-	static const char *const hint =
-		"Roles, privileges, languages, extensions and local objects must exist on every node.  "
-		"Create the missing object on that node, or drop the conflicting one.";
 	PaxosCommand command = {0};
 	const char *params[4];
 	char *objection;
@@ -730,15 +743,12 @@ paxos_ddl_ask_to_try(const PaxosDdlOp *op)
 
 	if (paxos_needs_uncommitted_role(op->sql, op->owner))
 		return;
-	objection = paxos_target_schemas_query(op);
 	if (paxos_ddl_needs_own(op))
 	{
-		if (objection != NULL)
-			(void) ask_members(
-				psprintf("SELECT %s FROM (SELECT $1::uuid, $2::int, $3::int) AS sender", objection),
-				params, 3, hint);
+		paxos_ddl_ask_target_schemas(op);
 		return;
 	}
+	objection = paxos_target_schemas_query(op);
 	command.kind = PAXOS_COMMAND_DDL;
 	command.u.ddl = *op;
 	bytes = paxos_command_encode(&command, &len);
@@ -751,7 +761,7 @@ paxos_ddl_ask_to_try(const PaxosDdlOp *op)
 		psprintf(
 			"SELECT coalesce(%s, paxos.try_statement($1::pg_catalog.uuid, $2::int, $3::int, $4::bytea))",
 			objection != NULL ? objection : "NULL"),
-		params, lengthof(params), hint);
+		params, lengthof(params), local_object_hint);
 }
 
 static bool

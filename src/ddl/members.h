@@ -26,6 +26,9 @@ extern void paxos_ddl_ask_members(const char *schema, const char *owner, int64 t
 extern void paxos_ddl_ask_for_function(const char *function, const char *schema, const char *owner);
 extern void paxos_ddl_ask_to_try(const struct PaxosDdlOp *op);
 
+/* Only the part of that which concerns the local schemas that get an object (apply/target_schema.c). */
+extern void paxos_ddl_ask_target_schemas(const struct PaxosDdlOp *op);
+
 /* An expression that says why a member's schema of this name must not get an object of that owner, or is null. */
 extern char *paxos_ddl_schema_objection(const char *schema, const char *owner);
 

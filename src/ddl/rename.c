@@ -108,6 +108,7 @@ paxos_rename_part(PaxosUtility *u, RenameStmt *stmt, Oid table, Oid relid)
 				ereport(ERROR, (errcode(ERRCODE_DUPLICATE_OBJECT),
 								errmsg("type \"%s\" already exists", stmt->newname)));
 			s.names = list_make1(stmt->newname);
+			s.op.names_in = s.nsp;
 			appendStringInfo(&s.sql, "ALTER %s %s RENAME TO %s", index ? "INDEX" : "TABLE",
 							 quote_qualified_identifier(s.schema, paxos_relation_name(relid)), to);
 			if (stmt->renameType == OBJECT_INDEX)

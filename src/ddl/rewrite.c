@@ -54,11 +54,11 @@
 #include "apply/write_set.h"
 #include "base/compat.h"
 #include "base/error.h"
+#include "command/normal_value.h"
 #include "ddl/retry.h"
 #include "ddl/rewrite.h"
 #include "ddl/transaction.h"
 #include "tables/foreign_key.h"
-#include "tables/normalize.h"
 #include "tables/table.h"
 #include "writeset/capture.h"
 
@@ -433,7 +433,8 @@ check_row(Relation rel, List *checks, ExprContext *econtext)
 
 /* Generated columns come last, because they can use the other new ones. */
 static void
-complete_row(TupleTableSlot *saved, ExprState **defaults, ExprContext *econtext)
+complete_row(const PaxosRewrite *r, TupleTableSlot *saved, ExprState **defaults,
+			 ExprContext *econtext)
 {
 	TupleTableSlot *row = ExecClearTuple(econtext->ecxt_scantuple);
 	TupleDesc desc = row->tts_tupleDescriptor;
@@ -450,10 +451,17 @@ complete_row(TupleTableSlot *saved, ExprState **defaults, ExprContext *econtext)
 	{
 		for (int i = 0; i < desc->natts; i++)
 		{
-			if (defaults[i] != NULL && (TupleDescAttr(desc, i)->attgenerated != '\0') == generated)
+			const FormData_pg_attribute *att = TupleDescAttr(desc, i);
+
+			if ((att->attgenerated != '\0') != generated)
+				continue;
+			if (defaults[i] != NULL)
 				row->tts_values[i] = ExecEvalExpr(defaults[i], econtext, &row->tts_isnull[i]);
+			if (!row->tts_isnull[i] &&
+				(defaults[i] != NULL ||
+				 bms_is_member(att->attnum - FirstLowInvalidHeapAttributeNumber, r->converted)))
+				(void) paxos_normalize_value(att, &row->tts_values[i]);
 		}
-		(void) paxos_normalize_values(row, generated);
 	}
 }
 
@@ -487,7 +495,7 @@ restore_rows(PaxosRewrite *r)
 		MemoryContext old = MemoryContextSwitchTo(econtext->ecxt_per_tuple_memory);
 
 		CHECK_FOR_INTERRUPTS();
-		complete_row(saved, defaults, econtext);
+		complete_row(r, saved, defaults, econtext);
 		check_row(rel, checks, econtext);
 		GetHeapamTableAmRoutine()->tuple_insert(rel, row, GetCurrentCommandId(true), 0, bulk);
 		paxos_writeset_inserted(r->relid, row);

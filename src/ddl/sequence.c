@@ -484,7 +484,11 @@ make_serial(PaxosAlter *s, const char *column, Oid sequence, bool recurse, Comma
 		s->op.flags |= PAXOS_DDL_REPLACE;
 	}
 	else if (!OidIsValid(paxos_consensus_owner(sequence)))
+	{
 		append_options(s, column, sequence);
+		s->op.names_in = s->nsp;
+		paxos_ddl_ask_target_schemas(&s->op);
+	}
 	if (tag == CMDTAG_ALTER_SEQUENCE && default_comes_later(s, att))
 		appendStringInfo(&s->sql, "; %s DROP DEFAULT", alter);
 	return paxos_alter_send(s, tag);
@@ -685,6 +689,7 @@ paxos_sequence_rename(PaxosUtility *u, const RenameStmt *stmt, Oid table, Oid se
 		paxos_sequence_of_column(table, column, true) != sequence)
 		paxos_refuse(table, "renaming a second sequence of an identity column", "Drop it instead.");
 	paxos_alter_ask_members(&s, s.nsp, list_make1(stmt->newname));
+	s.op.names_in = s.nsp;
 	appendStringInfo(&s.sql, "ALTER SEQUENCE %s RENAME TO %s", quote_identifier(column),
 					 quote_identifier(stmt->newname));
 	return paxos_alter_send(&s, CreateCommandTag((Node *) stmt));

@@ -469,11 +469,10 @@ refresh_sequence(const CreateSeqStmt *there, const ObjectAddress *object)
 	const char *name = quote_identifier(there->sequence->relname);
 	const char *schema = there->sequence->schemaname;
 
-	if (strcmp(paxos_relation_name(object->objectId), there->sequence->relname) != 0)
-		run_rest(psprintf("ALTER SEQUENCE %s RENAME TO %s", paxos_object_name(object), name));
 	if (strcmp(paxos_schema_of(object->objectId), schema) != 0)
 		run_rest(psprintf("ALTER SEQUENCE %s SET SCHEMA %s", paxos_object_name(object),
 						  quote_identifier(schema)));
+	run_rest(psprintf("ALTER SEQUENCE %s RENAME TO %s", paxos_object_name(object), name));
 	paxos_sequence_become(object->objectId, there);
 }
 
@@ -751,9 +750,33 @@ paxos_objects_check_schemas(List *coming)
 	}
 }
 
+/* Schemas and sequences stay even if they have been renamed, and other objects can have got their names. */
+static void
+free_old_name(const PaxosObjectPart *part)
+{
+	ObjectAddress object;
+	int64 altered;
+	ObjectType type;
+	Node *name;
+
+	if (part->id == 0 || !paxos_object_of_id(part->id, &object, &altered) ||
+		altered == part->altered)
+		return;
+	(void) parse_definition(part, &type, &name);
+	if (type == OBJECT_SEQUENCE ||
+		(type == OBJECT_SCHEMA && get_namespace_oid(strVal(name), true) != object.objectId))
+		run_rest(psprintf("ALTER %s %s RENAME TO %s", paxos_object_kind(&object),
+						  paxos_object_name(&object),
+						  paxos_scratch_name(psprintf("%u", object.objectId))));
+}
+
 void
 paxos_objects_load_schemas(List *coming)
 {
+	ListCell *lc;
+
+	foreach (lc, coming)
+		free_old_name(lfirst(lc));
 	load_stages(coming, STAGE_SCHEMAS, STAGE_EXTENSIONS);
 }
 

@@ -188,7 +188,7 @@ lock_new_rows(Relation rel, TupleTableSlot **rows, int n)
 static void
 tuple_insert(Relation rel, TupleTableSlot *row, CommandId cid, int options, BulkInsertState bulk)
 {
-	paxos_normalize_row(rel, row);
+	paxos_normalize_row(rel, row, NULL);
 	lock_new_rows(rel, &row, 1);
 	paxos_fixed_rows_check(rel, &row, 1);
 	paxos_row_prepare(rel, row);
@@ -201,7 +201,7 @@ multi_insert(Relation rel, TupleTableSlot **rows, int n, CommandId cid, int opti
 			 BulkInsertState bulk)
 {
 	for (int i = 0; i < n; i++)
-		paxos_normalize_row(rel, rows[i]);
+		paxos_normalize_row(rel, rows[i], NULL);
 	lock_new_rows(rel, rows, n);
 	paxos_fixed_rows_check(rel, rows, n);
 	for (int i = 0; i < n; i++)
@@ -219,7 +219,7 @@ tuple_insert_speculative(Relation rel, TupleTableSlot *row, CommandId cid, int o
 						 BulkInsertState bulk, uint32 token)
 {
 	speculation_mark = paxos_row_locks_mark();
-	paxos_normalize_row(rel, row);
+	paxos_normalize_row(rel, row, NULL);
 	lock_new_rows(rel, &row, 1);
 	paxos_fixed_rows_check(rel, &row, 1);
 	paxos_row_prepare(rel, row);
@@ -337,7 +337,7 @@ tuple_update(Relation rel, ItemPointer tid, TupleTableSlot *row, CommandId cid, 
 	int mark = paxos_row_locks_mark();
 	ItemPointerData before = *tid; /* 'tid' can point into 'row', which gets the new place */
 
-	paxos_normalize_row(rel, row);
+	paxos_normalize_row(rel, row, &before);
 	(void) lock_stored_row(rel, tid, OPERATION_UPDATE, LockTupleNoKeyExclusive, row, LockWaitBlock);
 	paxos_fixed_rows_check(rel, &row, 1);
 	paxos_row_prepare(rel, row);

@@ -3,7 +3,10 @@
  *	  A row is stored as other nodes will read it from its text (command/normal_value.c).
  *
  * Only the access method sees every row, and by then the executor has checked it.  So if a value changes, the generated
- * columns and constraints are evaluated again.  Policies cannot be, because only the executor knows which ones apply.
+ * columns and the table's constraints are evaluated again.  Only the executor knows which policies and domain constraints it
+ * has evaluated, and others must not run as the current role.  So a value that one of them can depend on must not change.
+ *
+ * The slot of a new row can be that of the table from which it was read, so its descriptor says nothing about the columns.
  *
  * No state.
  */
@@ -11,24 +14,28 @@
 
 #include "access/htup_details.h"
 #include "access/table.h"
+#include "access/tableam.h"
 #include "executor/executor.h"
 #include "executor/nodeModifyTable.h"
 #include "optimizer/optimizer.h"
 #include "rewrite/rowsecurity.h"
+#include "utils/datum.h"
 #include "utils/lsyscache.h"
 #include "utils/memutils.h"
 #include "utils/rel.h"
+#include "utils/snapmgr.h"
 
 #include "base/stand_aside.h"
 #include "command/normal_value.h"
 #include "tables/inheritance.h"
 #include "tables/normalize.h"
+#include "tables/origin_only.h"
 
 static void
 replace_value(TupleTableSlot *row, int attnum, Datum value)
 {
-	ItemPointerData place = row->tts_tid;
 	bool isnull = false;
+	ItemPointerData place = row->tts_tid;
 	HeapTuple tuple = heap_modify_tuple_by_cols(
 		ExecCopySlotHeapTuple(row), row->tts_tupleDescriptor, 1, &attnum, &value, &isnull);
 
@@ -37,42 +44,51 @@ replace_value(TupleTableSlot *row, int attnum, Datum value)
 	row->tts_tid = place;
 }
 
+/* A value that an update keeps can have been stored before it was replicated. */
 static bool
-normalize_column(TupleTableSlot *row, int attnum)
+is_kept(Relation rel, ItemPointer old, const FormData_pg_attribute *att, Datum value)
 {
-	bool isnull;
-	Datum value = slot_getattr(row, attnum, &isnull);
+	TupleTableSlot *row = table_slot_create(rel, NULL);
+	bool kept = table_tuple_fetch_row_version(rel, old, SnapshotAny, row) &&
+				!slot_attisnull(row, att->attnum) &&
+				datum_image_eq(row->tts_values[att->attnum - 1], value, att->attbyval, att->attlen);
+
+	ExecDropSingleTupleTableSlot(row);
+	return kept;
+}
+
+static bool
+normalize_column(Relation rel, TupleTableSlot *row, const FormData_pg_attribute *att,
+				 ItemPointer old)
+{
 	MemoryContext caller = CurrentMemoryContext;
 	MemoryContext scratch;
+	Datum value;
 	bool changes;
 
-	if (isnull)
+	if (att->attisdropped || paxos_text_preserves(att->atttypid) ||
+		slot_attisnull(row, att->attnum))
 		return false;
 	scratch = AllocSetContextCreate(caller, "paxos normalization", ALLOCSET_DEFAULT_SIZES);
 	MemoryContextSwitchTo(scratch);
-	changes = paxos_normalize_value(TupleDescAttr(row->tts_tupleDescriptor, attnum - 1), &value);
+	value = row->tts_values[att->attnum - 1];
+	changes = paxos_normalize_value(att, &value) &&
+			  (old == NULL || !is_kept(rel, old, att, row->tts_values[att->attnum - 1]));
 	if (changes)
-		replace_value(row, attnum, value);
+		replace_value(row, att->attnum, value);
 	MemoryContextSwitchTo(caller);
 	MemoryContextDelete(scratch);
 	return changes;
 }
 
-List *
-paxos_normalize_values(TupleTableSlot *row, bool generated)
+void
+paxos_normalize_generated(Relation rel, TupleTableSlot *row)
 {
-	TupleDesc desc = row->tts_tupleDescriptor;
-	List *changed = NIL;
-
-	for (int i = 0; i < desc->natts; i++)
+	for (int i = 0; i < RelationGetNumberOfAttributes(rel); i++)
 	{
-		const FormData_pg_attribute *att = TupleDescAttr(desc, i);
-
-		if (!att->attisdropped && (att->attgenerated != '\0') == generated &&
-			!paxos_text_preserves(att->atttypid) && normalize_column(row, i + 1))
-			changed = lappend_int(changed, i + 1);
+		if (TupleDescAttr(RelationGetDescr(rel), i)->attgenerated != '\0')
+			(void) normalize_column(rel, row, TupleDescAttr(RelationGetDescr(rel), i), NULL);
 	}
-	return changed;
 }
 
 /* The whole row and generated columns can depend on it, too. */
@@ -104,45 +120,49 @@ policies_use_column(Oid relid, const char *column)
 }
 
 static void
-check_policies(Relation rel, const FormData_pg_attribute *att)
+refuse_change(const FormData_pg_attribute *att, const char *detail)
+{
+	ereport(ERROR, (errcode(ERRCODE_DATA_EXCEPTION),
+					errmsg("value of column \"%s\" cannot be stored in a consensus table",
+						   NameStr(att->attname)),
+					errdetail("Values are replicated as text, which changes this one.  %s", detail),
+					errhint("Write the value as it is displayed.")));
+}
+
+/* Other domains are checked when the value is sent. */
+static void
+check_may_change(Relation rel, const FormData_pg_attribute *att)
 {
 	ListCell *lc;
 
 	if (paxos_text_loss(att->atttypid) <= PAXOS_LOSES_LAYOUT)
 		return;
+	if (paxos_type_is_origin_only(att->atttypid))
+		refuse_change(att, "A constraint of its domain depends on it.");
 	foreach (lc, lcons_oid(RelationGetRelid(rel), paxos_ancestors(RelationGetRelid(rel))))
 	{
 		if (policies_use_column(lfirst_oid(lc), NameStr(att->attname)))
-			ereport(ERROR,
-					(errcode(ERRCODE_DATA_EXCEPTION),
-					 errmsg("value of column \"%s\" cannot be stored in a consensus table",
-							NameStr(att->attname)),
-					 errdetail("Values are replicated as text, which changes this one, and a "
-							   "row-level security policy depends on it."),
-					 errhint("Write the value as it is displayed.")));
+			refuse_change(att, "A row-level security policy depends on it.");
 	}
 }
 
 static void
-evaluate_again(Relation rel, TupleTableSlot *row, List *changed)
+evaluate_again(Relation rel, TupleTableSlot *row)
 {
-	TupleDesc desc = RelationGetDescr(rel);
+	const TupleConstr *constr = RelationGetDescr(rel)->constr;
 	EState *estate = CreateExecutorState();
 	MemoryContext caller = MemoryContextSwitchTo(estate->es_query_cxt);
 	ResultRelInfo *result = makeNode(ResultRelInfo);
 	ItemPointerData place = row->tts_tid;
-	ListCell *lc;
 
 	InitResultRelInfo(result, rel, 0, NULL, 0);
-	if (desc->constr != NULL && desc->constr->has_generated_stored)
+	if (constr != NULL && constr->has_generated_stored)
 	{
 		ExecComputeStoredGenerated(result, estate, row, CMD_INSERT);
-		(void) paxos_normalize_values(row, true);
+		paxos_normalize_generated(rel, row);
 		row->tts_tid = place;
 	}
-	foreach (lc, changed)
-		check_policies(rel, TupleDescAttr(desc, lfirst_int(lc) - 1));
-	if (desc->constr != NULL)
+	if (constr != NULL)
 		ExecConstraints(result, row, estate);
 	if (rel->rd_rel->relispartition)
 		(void) ExecPartitionCheck(result, row, estate, true);
@@ -152,18 +172,22 @@ evaluate_again(Relation rel, TupleTableSlot *row, List *changed)
 
 /* A learner has read its rows from text.  Each node computes the same rows when it rewrites a table, but only one refreshes a view. */
 void
-paxos_normalize_row(Relation rel, TupleTableSlot *row)
+paxos_normalize_row(Relation rel, TupleTableSlot *row, ItemPointer old)
 {
-	const TupleConstr *constr = RelationGetDescr(rel)->constr;
-	List *changed;
+	Oid rewritten = rel->rd_rel->relrewrite;
+	bool changed = false;
 
-	if (paxos_applying || (OidIsValid(rel->rd_rel->relrewrite) &&
-						   get_rel_relkind(rel->rd_rel->relrewrite) != RELKIND_MATVIEW))
+	if (paxos_applying || (OidIsValid(rewritten) && get_rel_relkind(rewritten) != RELKIND_MATVIEW))
 		return;
-	changed = paxos_normalize_values(row, false);
-	if (constr != NULL && constr->has_generated_stored)
-		changed = list_concat(changed, paxos_normalize_values(row, true));
-	if (changed != NIL)
-		evaluate_again(rel, row, changed);
-	list_free(changed);
+	for (int i = 0; i < RelationGetNumberOfAttributes(rel); i++)
+	{
+		const FormData_pg_attribute *att = TupleDescAttr(RelationGetDescr(rel), i);
+
+		if (!normalize_column(rel, row, att, old))
+			continue;
+		check_may_change(rel, att);
+		changed = true;
+	}
+	if (changed)
+		evaluate_again(rel, row);
 }

@@ -8,10 +8,10 @@
 #include "executor/tuptable.h"
 #include "utils/relcache.h"
 
-/* Replaces the values that would change, in either the generated columns or the others.  Returns their numbers. */
-extern List *paxos_normalize_values(TupleTableSlot *row, bool generated);
+/* For a row that the executor has checked already.  'old' is the row that it replaces, or NULL. */
+extern void paxos_normalize_row(Relation rel, TupleTableSlot *row, ItemPointer old);
 
-/* For a row that the executor has checked already. */
-extern void paxos_normalize_row(Relation rel, TupleTableSlot *row);
+/* For a row whose generated columns have just been computed. */
+extern void paxos_normalize_generated(Relation rel, TupleTableSlot *row);
 
 #endif /* PAXOS_TABLES_NORMALIZE_H */

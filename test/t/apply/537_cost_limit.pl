@@ -21,7 +21,8 @@ $node->fails(guards(17), '54000', qr/too expensive/, '... and no more');
 sub update { my ($condition) = @_; return "UPDATE t SET v = paxos_position() % 2 WHERE id = 1 AND ($condition) IS NOT NULL" }
 my $LONG = q{repeat('a', 20000)};
 ok($node->try(update($_))->{ok}, "the fast path evaluates $_")
-  for "s || $LONG = $LONG || s", "s || $LONG LIKE '%word%'", "j || jsonb_build_object('a', $LONG) = jsonb_build_object('a', $LONG)", 'n * 1.05 > 0';
+  for "s || $LONG = $LONG || s", "s || $LONG LIKE '%word%'", "j || jsonb_build_object('a', $LONG) = jsonb_build_object('a', $LONG)", 'n * 1.05 > 0',
+  map { ("NULLIF($_, $_)", "$_ IS DISTINCT FROM $_", "GREATEST($_, $_)", "CASE $_ WHEN $_ THEN $_ END", "COALESCE($_, $_)") } qw(s v::numeric j a);
 
 my %expensive = (
 	'a product of lengths' => "s || $LONG LIKE '%' || $LONG || 'b'",
@@ -35,5 +36,8 @@ is($node->sql("UPDATE t SET v = 7 WHERE id = 1 AND s || $LONG LIKE $LONG || '%' 
 
 unlike($node->sql("EXPLAIN UPDATE t SET v = 1 WHERE id = 1 AND $_"), qr/PaxosKeyed/, "$_ is not sent")
   for 'sqrt(n) > 0', 'power(n, 2) > 0', q{substring(s FROM '(a*)*b') = ''}, q{j @? '$.**.**'}, 'normalize(s) = s', q{x::text = ''};
+
+$node->sql(q{INSERT INTO t (id, s) VALUES (3, '10.1')});
+is($node->sql('UPDATE t SET s = s::cidr::text WHERE id = 3 RETURNING s'), '10.1.0.0/16', 'a cast whose function takes another type');
 
 done_testing;

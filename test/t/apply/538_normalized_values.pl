@@ -28,14 +28,20 @@ CREATE TABLE made AS SELECT ($value)::$type AS x;
 CREATE MATERIALIZED VIEW created AS SELECT ($value)::$type AS x;
 CREATE MATERIALIZED VIEW refreshed AS SELECT ($value)::$type AS x WITH NO DATA;
 REFRESH MATERIALIZED VIEW refreshed;
+EXPLAIN ANALYZE CREATE MATERIALIZED VIEW explained AS SELECT ($value)::$type AS x;
 END
-	my $stored = $c->same_everywhere("SELECT DISTINCT $probe FROM (SELECT x FROM t UNION ALL TABLE made UNION ALL TABLE created UNION ALL TABLE refreshed) s", "$type is equal on all nodes");
+	my $stored = $c->same_everywhere("SELECT DISTINCT $probe FROM (SELECT x FROM t UNION ALL TABLE made UNION ALL TABLE created UNION ALL TABLE refreshed UNION ALL TABLE explained) s", "$type is equal on all nodes");
 	isnt($stored, $n1->sql("SELECT $probe FROM (VALUES (($value)::$type)) v(x)"), '... and has been normalized');
-	$n1->sql('DROP TABLE t, made; DROP MATERIALIZED VIEW created, refreshed');
+	$n1->sql('DROP TABLE t, made; DROP MATERIALIZED VIEW created, refreshed, explained');
 }
+
+$n1->sql('CREATE TABLE v (x int2vector); INSERT INTO v VALUES (ARRAY[1, 2]::int2vector)');
+$c->same_everywhere('SELECT x[1] FROM v', 'so is the lower bound of a vector');
 
 $n1->sql('CREATE TABLE q (x tsquery UNIQUE)');
 $n1->fails("COPY q FROM STDIN;\na & (b & c)\n(a & b) & c\n\\.\n", '23505', qr/duplicate key/, 'an index sees the normalized value');
+$n1->sql(q{CREATE TABLE source (x tsquery GENERATED ALWAYS AS ('a & (b & c)') STORED) USING heap; INSERT INTO source DEFAULT VALUES});
+$n1->fails(q{INSERT INTO q VALUES ('a & b & c'); INSERT INTO q TABLE source}, '23505', qr/duplicate key/, '... also that of a generated column of another table');
 
 my $SIGN = 'get_byte(float8send(x), 0)';
 $n1->sql("CREATE TABLE f (id int PRIMARY KEY, x float8, sign int GENERATED ALWAYS AS ($SIGN) STORED, y float8 GENERATED ALWAYS AS (-x) STORED)");
@@ -60,12 +66,23 @@ $n1->sql($_) for 'CREATE ROLE guest LOGIN', q{CREATE DOMAIN low AS seg CHECK (se
   'CREATE TABLE guarded (id int, s seg, l low, free seg) PARTITION BY LIST (id)', 'CREATE TABLE leaf PARTITION OF guarded DEFAULT', 'GRANT ALL ON guarded TO guest',
   'ALTER TABLE guarded ENABLE ROW LEVEL SECURITY', 'CREATE POLICY p ON guarded USING (s IS NULL OR seg_upper(s) < 100)';
 $n1->fails(q{INSERT INTO guarded (s) VALUES ('99.99999')}, '22000', qr/policy depends on it/, 'a value that a policy has seen must not change', user => 'guest');
-$n1->fails(q{INSERT INTO guarded (l) VALUES ('99.99999')}, '23514', qr/domain low/, 'a domain sees the normalized value', user => 'guest');
+$n1->fails(q{INSERT INTO guarded (l) VALUES ('99.99999')}, '22000', qr/its domain depends on it/, '... nor one that only the origin checks', user => 'guest');
 is($n1->sql(q{INSERT INTO guarded (s, free) VALUES ('99', '99.99999') RETURNING seg_upper(free)}, user => 'guest'), 100, 'other columns are normalized');
 
 # Reading a value back must not evaluate a constraint that only sessions may.
 $n1->sql($_) for q{CREATE DOMAIN in_session AS tsquery CHECK (current_setting('application_name') = 'psql')},
   'CREATE TABLE d (id int PRIMARY KEY, x in_session, v int)', q{INSERT INTO d VALUES (1, 'a', 1)};
 is($n1->try('ALTER TABLE d ALTER v TYPE bigint')->{err}, '', 'a rewrite leaves the constraints of other columns alone');
+
+# PostgreSQL checks no domain for these statements.
+$n1->sql('GRANT CREATE ON SCHEMA public TO guest');
+$n1->sql(<<'END', user => 'guest');
+CREATE FUNCTION by_guest(float8) RETURNS bool IMMUTABLE LANGUAGE plpgsql AS 'BEGIN ASSERT current_user = ''guest''; RETURN true; END';
+CREATE DOMAIN watched AS float8 CHECK (by_guest(VALUE));
+CREATE TABLE w (x watched, v int);
+CREATE TABLE local_rows USING heap AS SELECT '-NaN'::watched AS x;
+INSERT INTO w VALUES (1, 1)
+END
+is($n1->try($_)->{err}, '', "no function of another role runs: $_") for 'UPDATE w SET x = l.x FROM local_rows l', 'CREATE TABLE copied AS TABLE local_rows';
 
 done_testing;

@@ -52,6 +52,15 @@ sub missed
 	return;
 }
 missed('ALTER FUNCTION mine.f SET SCHEMA admin', qr/has no CREATE privilege on schema "admin"/, 'a missing privilege', 'GRANT CREATE ON SCHEMA admin TO guest');
+$n1->sql('CREATE TABLE mine.t (id int PRIMARY KEY) USING paxos', %guest);
+for my $ddl ('ALTER TABLE mine.t SET SCHEMA admin', 'ALTER TABLE admin.t RENAME TO u')
+{
+	$n3->sql_after_barrier("$LOCAL; REVOKE CREATE ON SCHEMA admin FROM guest");
+	missed($ddl, qr/has no CREATE privilege on schema "admin"/, $ddl, 'GRANT CREATE ON SCHEMA admin TO guest');
+}
+$n3->sql("$LOCAL; REVOKE CREATE ON SCHEMA admin FROM guest");
+$n1->fails("$LOCAL; CREATE SEQUENCE admin.s; ALTER SEQUENCE admin.s OWNED BY admin.u.id", '55000', qr/permission denied for schema admin/,
+	'OWNED BY would create its sequence there', %guest);
 missed('CREATE TABLE victim.t (id int PRIMARY KEY) USING paxos', qr/schema victim of this node belongs to role "victim"/, 'the schema of a table',
 	'ALTER SCHEMA victim OWNER TO guest');
 $n1->sql('DROP TABLE victim.t', %guest);

@@ -1,0 +1,34 @@
+# Schemas and sequences stay when a snapshot is loaded, even if other objects have got their names meanwhile.
+#
+# Fails without free_old_name() in src/learner/snapshot_objects.c.
+use strict;
+use warnings;
+use PaxosCluster;
+use PaxosSchema;
+use Test::More;
+
+my $c = PaxosCluster->new(nodes => 3);
+my ($n1, undef, $n3) = $c->nodes;
+$n1->sql($_) for 'SELECT paxos_replicate_database()', <<'END';
+CREATE SCHEMA a; CREATE SCHEMA b; CREATE TABLE a.t AS SELECT 'of a' AS v; CREATE TABLE b.t AS SELECT 'of b' AS v;
+CREATE SEQUENCE first START 1000; CREATE SEQUENCE second;
+CREATE SCHEMA c; CREATE SCHEMA d; CREATE SEQUENCE c.moved; CREATE SEQUENCE c.taken;
+CREATE VIEW v AS SELECT 1 AS one; CREATE SEQUENCE s;
+CREATE DOMAIN numbered AS bigint; CREATE SEQUENCE replaced
+END
+$c->await_equal;
+$c->misses_the_log($n3, sub {
+	$c->await_leader;
+	$n1->sql(<<'END');
+ALTER SCHEMA a RENAME TO aside; ALTER SCHEMA b RENAME TO a; ALTER SCHEMA aside RENAME TO b;
+ALTER SEQUENCE second RENAME TO third; ALTER SEQUENCE first RENAME TO second;
+ALTER SEQUENCE c.moved SET SCHEMA d; ALTER SEQUENCE d.moved RENAME TO taken;
+ALTER SEQUENCE s RENAME TO s2; ALTER VIEW v RENAME TO s;
+ALTER SEQUENCE replaced RENAME TO former; CREATE SEQUENCE replaced; ALTER DOMAIN numbered SET DEFAULT nextval('replaced')
+END
+});
+$c->await_equal;
+is(PaxosSchema::differences($n3, [$n1]), '', 'the node has the same schema');
+is($n3->sql(q{SELECT v, nextval('second') >= 1000 FROM a.t}), 'of b|t', 'rows and positions have stayed with their objects');
+
+done_testing;
