@@ -22,10 +22,12 @@
 #include "utils/lsyscache.h"
 
 #include "apply/cost_limit.h"
+#include "command/nesting.h"
 #include "command/value_text.h"
 
 /* In bytes that are read or written once. */
 #define MAX_COST (UINT64CONST(128) * 1024 * 1024)
+#define ROW_COST 512
 
 static bool is_limited = false;
 static uint64 cost = 0;
@@ -81,32 +83,125 @@ paxos_cost_count_value(Oid type, Datum value)
 	return size;
 }
 
-/* The functions that commonly get two large arguments, and pass over each of them once. */
-static bool
-is_linear(Oid function)
+void
+paxos_cost_count_rows(uint64 n)
+{
+	if (is_limited)
+		count(n * ROW_COST);
+}
+
+typedef enum Growth
+{
+	LINEAR,
+	PRODUCT, /* of the largest argument and the others */
+	PADDING, /* the second argument is the length of the result */
+	UNKNOWN_GROWTH
+} Growth;
+
+/* The functions that commonly get large arguments.  Others are taken to be quadratic, as some are. */
+static Growth
+growth_of(Oid function)
 {
 	switch (function)
 	{
 		case F_ARRAY_APPEND:
 		case F_ARRAY_CAT:
 		case F_ARRAY_EQ:
+		case F_ARRAY_LENGTH:
 		case F_ARRAY_NE:
 		case F_ARRAY_PREPEND:
+		case F_BTRIM_TEXT:
 		case F_BYTEACAT:
 		case F_BYTEAEQ:
 		case F_BYTEANE:
+		case F_CARDINALITY:
+		case F_JSONB_ARRAY_ELEMENT:
+		case F_JSONB_ARRAY_ELEMENT_TEXT:
+		case F_JSONB_ARRAY_LENGTH:
 		case F_JSONB_CONCAT:
 		case F_JSONB_EQ:
 		case F_JSONB_INSERT:
 		case F_JSONB_NE:
 		case F_JSONB_SET:
+		case F_JSONB_TYPEOF:
+		case F_LEFT:
+		case F_LENGTH_BYTEA:
+		case F_LENGTH_TEXT:
+		case F_LOWER_TEXT:
+		case F_MD5_BYTEA:
+		case F_MD5_TEXT:
+		case F_OCTET_LENGTH_BYTEA:
+		case F_OCTET_LENGTH_TEXT:
+		case F_RIGHT:
+		case F_SHA256:
+		case F_SUBSTR_TEXT_INT4:
+		case F_SUBSTR_TEXT_INT4_INT4:
 		case F_TEXTCAT:
 		case F_TEXTEQ:
 		case F_TEXTNE:
-			return true;
+		case F_UPPER_TEXT:
+		case F_VARCHAR_VARCHAR_INT4_BOOL:
+			return LINEAR;
+		case F_ARRAYCONTAINS:
+		case F_ARRAY_REMOVE:
+		case F_JSONB_CONTAINS:
+		case F_JSONB_DELETE_JSONB_TEXT:
+		case F_JSONB_EXISTS:
+		case F_JSONB_OBJECT_FIELD:
+		case F_JSONB_OBJECT_FIELD_TEXT:
+		case F_NUMERIC_ADD:
+		case F_NUMERIC_MUL:
+		case F_NUMERIC_SUB:
+		case F_STRPOS:
+		case F_TEXTICLIKE:
+		case F_TEXTLIKE:
+		case F_TEXTNLIKE:
+			return PRODUCT;
+		case F_BIT_BIT_INT4_BOOL:
+		case F_BIT_INT4_INT4:
+		case F_BIT_INT8_INT4:
+		case F_BPCHAR_BPCHAR_INT4_BOOL:
+			return PADDING;
 		default:
-			return false;
+			return UNKNOWN_GROWTH;
 	}
+}
+
+static uint64
+cost_of_call(FunctionCallInfo fcinfo)
+{
+	uint64 largest = 0;
+	uint64 others = 0;
+
+	for (int i = 0; i < PG_NARGS(); i++)
+	{
+		uint64 size = PG_ARGISNULL(i) ? 0
+									  : paxos_cost_size_of(get_fn_expr_argtype(fcinfo->flinfo, i),
+														   PG_GETARG_DATUM(i));
+
+		others += Min(largest, size);
+		largest = Max(largest, size);
+	}
+	switch (growth_of(fcinfo->flinfo->fn_oid))
+	{
+		case LINEAR:
+			return largest + others;
+		case PRODUCT:
+			return largest * Max(others, 1);
+		case PADDING:
+			return largest + Max(PG_GETARG_INT32(1), 0);
+		case UNKNOWN_GROWTH:
+			break;
+	}
+	return (largest + others) * (largest + others);
+}
+
+/* Each call can add the depths of its arguments. */
+static void
+check_result(Oid type, Datum value)
+{
+	if (paxos_cost_count_value(type, value) > PAXOS_MAX_NESTING)
+		paxos_nesting_check_value(type, value);
 }
 
 static Datum
@@ -121,25 +216,15 @@ call_original(FunctionCallInfo fcinfo)
 static Datum
 counted_call(PG_FUNCTION_ARGS)
 {
-	uint64 largest = 0;
-	uint64 others = 0;
 	Datum result;
 
-	for (int i = 0; is_limited && i < PG_NARGS(); i++)
-	{
-		uint64 size = PG_ARGISNULL(i) ? 0
-									  : paxos_cost_size_of(get_fn_expr_argtype(fcinfo->flinfo, i),
-														   PG_GETARG_DATUM(i));
-
-		others += Min(largest, size);
-		largest = Max(largest, size);
-	}
-	count(is_linear(fcinfo->flinfo->fn_oid) ? largest + others : largest * Max(others, 1));
+	if (is_limited)
+		count(cost_of_call(fcinfo));
 	result = call_original(fcinfo);
 
 	/* The type of another node, such as NULLIF, need not be that of its function. */
-	if (!fcinfo->isnull && IsA(fcinfo->flinfo->fn_expr, FuncExpr))
-		(void) paxos_cost_count_value(get_fn_expr_rettype(fcinfo->flinfo), result);
+	if (is_limited && !fcinfo->isnull && IsA(fcinfo->flinfo->fn_expr, FuncExpr))
+		check_result(get_fn_expr_rettype(fcinfo->flinfo), result);
 	return result;
 }
 

@@ -16,6 +16,9 @@ extern Size paxos_cost_size_of(Oid type, Datum value);
 /* Counts a value that is read, and returns that size.  Raises 54000 if the command exceeds the limit. */
 extern Size paxos_cost_count_value(Oid type, Datum value);
 
+/* The same for rows that are scanned. */
+extern void paxos_cost_count_rows(uint64 n);
+
 /* Makes the expression count its function calls.  It must not have been evaluated yet. */
 extern void paxos_cost_count_calls(ExprState *state);
 

@@ -216,6 +216,8 @@ apply_create_table(const PaxosDdlOp *op, int64 table_id, const PaxosReplicated *
 	if (filled && origin == paxos_shared->node_id)
 		mine = paxos_becoming_of(op->parts_of);
 	nsp = paxos_ddl_schema_here(op->schema);
+	if (OidIsValid(mine) && get_rel_namespace(mine) != nsp)
+		paxos_ddl_name_differs("schema", op->schema);
 	owner = paxos_ddl_role_here(op->owner);
 	if (stmt->if_not_exists && !OidIsValid(mine))
 	{

@@ -443,11 +443,17 @@ definition_stands(PaxosApplyTable *t, const PaxosKeyedOp *op, PaxosCommandResult
 
 /* Among the rows as they are at this place of the slot. */
 static void
-apply_holds(const PaxosKeyedOp *op, PaxosCommandResult *result)
+apply_holds(PaxosApply *apply, const PaxosKeyedOp *op, PaxosCommandResult *result)
 {
 	int64 token = strtoi64(op->key[0].text, NULL, 10);
+	uint64 before = paxos_places_read;
+	MemoryContext caller;
 
+	MemoryContextReset(apply->command_cxt);
+	caller = MemoryContextSwitchTo(apply->command_cxt);
 	result->applied = result->existed = paxos_token_holds(token, SnapshotSelf);
+	MemoryContextSwitchTo(caller);
+	paxos_cost_count_rows(paxos_places_read - before);
 }
 
 void
@@ -484,7 +490,7 @@ paxos_apply_keyed(PaxosApply *apply, const PaxosKeyedOp *op, bool want_previous,
 
 	if (op->verb == PAXOS_VERB_HOLDS)
 	{
-		apply_holds(op, result);
+		apply_holds(apply, op, result);
 		return;
 	}
 	if (needs_transaction(apply, t, op->verb))

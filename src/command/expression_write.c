@@ -655,6 +655,9 @@ put_expr(Writer *w, Node *node)
 		return cannot(w, "An expression is nested too deeply.");
 	if (w->out == NULL && !paxos_expr_portable_type(exprType(node)))
 		return cannot_type(w, exprType(node));
+	if (w->out == NULL && (exprType(node) == JSONPATHOID || exprType(node) == JSONPATHARRAYOID))
+		return cannot(
+			w, "Reading a JSON path can take long, because it compiles regular expressions.");
 	here = !needs_row(node, &in_when);
 	if (here && !(w->optional && not_harmless(node, NULL)))
 		return put_constant(w, node);

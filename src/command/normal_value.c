@@ -192,5 +192,23 @@ paxos_normalize_value(const FormData_pg_attribute *att, Datum *value)
 	if (datum_image_eq(*value, read, att->attbyval, att->attlen))
 		return false;
 	*value = convert_until_stable(NameStr(att->attname), type, typmod, read, text);
+	if (paxos_applying && type != att->atttypid)
+		(void) paxos_fixed_input(att->atttypid, att->atttypmod, paxos_fixed_text(type, *value));
 	return true;
+}
+
+/* The types of other extensions can have padding, so their values are not compared. */
+bool
+paxos_constant_changes(const Const *constant)
+{
+	Oid type = getBaseType(constant->consttype);
+
+	if (constant->constisnull || !(is_float(type) || is_float(get_element_type(type)) ||
+								   paxos_text_loss(type) == PAXOS_LOSES_CONTENT))
+		return false;
+	return may_change(type, constant->constvalue) &&
+		   !datum_image_eq(constant->constvalue,
+						   read_back(type, -1, constant->constvalue,
+									 paxos_fixed_text(type, constant->constvalue)),
+						   constant->constbyval, constant->constlen);
 }

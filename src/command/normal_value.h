@@ -6,6 +6,7 @@
 #define PAXOS_COMMAND_NORMAL_VALUE_H
 
 #include "catalog/pg_attribute.h"
+#include "nodes/primnodes.h"
 
 /* What the text of a type can omit, in ascending order. */
 typedef enum PaxosTextLoss
@@ -23,9 +24,12 @@ extern bool paxos_text_preserves(Oid type);
 extern PaxosTextLoss paxos_text_loss(Oid type);
 
 /*
- * Replaces a value that is not null with what is read from its text, and returns whether that is another one.  It runs no
- * constraint of the column's domain.
+ * Replaces a value that is not null with what is read from its text, and returns whether that is another one.  Only a learner
+ * checks the column's domain again; a session does that when it sends the value.
  */
 extern bool paxos_normalize_value(const FormData_pg_attribute *att, Datum *value);
+
+/* Would the text of a definition give another value for it? */
+extern bool paxos_constant_changes(const Const *constant);
 
 #endif /* PAXOS_COMMAND_NORMAL_VALUE_H */

@@ -224,7 +224,7 @@ refuse_rename_of_tables(Oid nsp, const char *name)
 	{
 		const ObjectAddress *object = lfirst(lc);
 
-		if (object->classId == RelationRelationId && paxos_table_id(object->objectId) != 0)
+		if (object->classId == RelationRelationId && paxos_is_consensus_table(object->objectId))
 			ereport(
 				ERROR,
 				(errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),

@@ -16,7 +16,7 @@
  * What of this node alone uses an object that has to go is named in the error, and the
  * snapshot is tried again until somebody has taken it away.
  *
- * State: none; all is part of the transaction that loads.
+ * State: whether the current snapshot renames a schema or sequence.  All else is part of the transaction that loads.
  */
 #include "postgres.h"
 
@@ -143,6 +143,9 @@ paxos_deparse_all_objects(bool grantors)
  * ------------------------------------------------------------------
  */
 
+/* The snapshot that is being loaded has another name for a schema or sequence, so equal text can mean other objects. */
+static bool names_change = false;
+
 static bool
 stays(List *coming, int64 id, const ObjectAddress *object, int64 altered)
 {
@@ -157,7 +160,8 @@ stays(List *coming, int64 id, const ObjectAddress *object, int64 altered)
 		return !part->late &&
 			   (part->altered == altered || object->classId == NamespaceRelationId ||
 				paxos_object_is_sequence(object) || /* it knows what it has given */
-				(strcmp(paxos_object_kind(object), "DOMAIN") != 0 && /* CHECK ... NOT VALID */
+				(!names_change &&
+				 strcmp(paxos_object_kind(object), "DOMAIN") != 0 && /* CHECK ... NOT VALID */
 				 strcmp(paxos_object_definition(object), part->definition) == 0));
 	}
 	return false;
@@ -196,10 +200,36 @@ is_other_replicated(Oid class_id, Oid object_id, int64 id)
 		   holder != id;
 }
 
-/* Has a relation or type that comes before the tables got the name of an old table, or of something else that goes? */
 static bool
-needs_name_of_other(const PaxosObjectPart *part)
+has_name_of(const ObjectAddress *object, const PaxosObjectPart *part)
 {
+	ObjectType type;
+	Node *name;
+	ObjectAddress named;
+
+	(void) parse_definition(part, &type, &name);
+	return paxos_object_find(type, name, &named) && named.objectId == object->objectId;
+}
+
+/* Schemas and sequences stay even then. */
+static bool
+is_renamed(const PaxosObjectPart *part)
+{
+	ObjectAddress object;
+	int64 altered;
+
+	return part->id != 0 && paxos_object_of_id(part->id, &object, &altered) &&
+		   altered != part->altered &&
+		   (object.classId == NamespaceRelationId || paxos_object_is_sequence(&object)) &&
+		   !has_name_of(&object, part);
+}
+
+/* Does an object that comes before the tables replace an old table, or something else that would go with them? */
+static bool
+replaces_other(const PaxosObjectPart *part)
+{
+	ObjectAddress object;
+	int64 altered;
 	ObjectType type;
 	Node *names;
 	const char *name;
@@ -207,9 +237,12 @@ needs_name_of_other(const PaxosObjectPart *part)
 
 	if (part->late || part->id == 0)
 		return false;
+	if (paxos_object_of_id(part->id, &object, &altered) && paxos_object_late(&object))
+		return true;
 	(void) parse_definition(part, &type, &names);
 	if (type != OBJECT_SEQUENCE && type != OBJECT_VIEW && type != OBJECT_TYPE)
-		return false;
+		return paxos_object_find(type, names, &object) &&
+			   is_other_replicated(object.classId, object.objectId, part->id);
 	name = strVal(llast(castNode(List, names)));
 	nsp = get_namespace_oid(paxos_object_qualifier(type, names), true);
 	return is_other_replicated(RelationRelationId, get_relname_relid(name, nsp), part->id) ||
@@ -231,10 +264,10 @@ paxos_objects_differ(List *coming)
 	}
 	foreach (lc, coming)
 	{
-		if (needs_name_of_other(lfirst(lc)))
+		if (replaces_other(lfirst(lc)))
 			return true;
 	}
-	return false;
+	return names_change;
 }
 
 static bool
@@ -339,11 +372,14 @@ acts_on_ddl(int type)
 }
 
 void
-paxos_objects_begin_load(void)
+paxos_objects_begin_load(List *coming)
 {
 	List *going = NIL;
 	ListCell *lc;
 
+	names_change = false;
+	foreach (lc, coming)
+		names_change |= is_renamed(lfirst(lc));
 	foreach (lc, paxos_object_ids())
 	{
 		ObjectAddress object;
@@ -490,6 +526,8 @@ refresh(const PaxosObjectPart *part, const ObjectAddress *object)
 						  quote_identifier(castNode(CreateSchemaStmt, stmt)->schemaname)));
 	if (paxos_object_is_sequence(object))
 		refresh_sequence(castNode(CreateSeqStmt, stmt), object);
+	if (!has_name_of(object, part)) /* the rest is applied by name */
+		paxos_ddl_name_differs(getObjectTypeDescription(object, false), paxos_object_name(object));
 	forget_rest(object);
 	give(part, object, false);
 	paxos_object_changed(part->id, part->altered);
@@ -750,21 +788,15 @@ paxos_objects_check_schemas(List *coming)
 	}
 }
 
-/* Schemas and sequences stay even if they have been renamed, and other objects can have got their names. */
+/* Another object can have got it.  A sequence can also have moved to a schema that has got the name of its former one. */
 static void
 free_old_name(const PaxosObjectPart *part)
 {
 	ObjectAddress object;
 	int64 altered;
-	ObjectType type;
-	Node *name;
 
-	if (part->id == 0 || !paxos_object_of_id(part->id, &object, &altered) ||
-		altered == part->altered)
-		return;
-	(void) parse_definition(part, &type, &name);
-	if (type == OBJECT_SEQUENCE ||
-		(type == OBJECT_SCHEMA && get_namespace_oid(strVal(name), true) != object.objectId))
+	if (part->id != 0 && paxos_object_of_id(part->id, &object, &altered) &&
+		altered != part->altered && (paxos_object_is_sequence(&object) || is_renamed(part)))
 		run_rest(psprintf("ALTER %s %s RENAME TO %s", paxos_object_kind(&object),
 						  paxos_object_name(&object),
 						  paxos_scratch_name(psprintf("%u", object.objectId))));

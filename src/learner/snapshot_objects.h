@@ -13,7 +13,7 @@ extern List *paxos_deparse_all_objects(bool grantors);
 
 /*
  * In the learner: those of this node that are not the same there go, which must be before
- * the tables go that they refer to, and after those that use them.  True: some of them are used by tables, or a new one needs the name of a table.
+ * the tables go that they refer to, and after those that use them.  True: some of them are used by tables, or a new one replaces what goes with them.
  */
 extern bool paxos_objects_differ(List *coming);
 extern void paxos_objects_drop(List *coming, bool late);
@@ -26,7 +26,7 @@ extern void paxos_objects_load_schemas(List *coming);
 extern void paxos_objects_load(List *coming, bool late);
 
 /* Before and after all other DDL of the load: drop event triggers and default privileges, and create them. */
-extern void paxos_objects_begin_load(void);
+extern void paxos_objects_begin_load(List *coming);
 extern void paxos_objects_end_load(List *coming);
 
 /* Rows can violate constraints of domains that are NOT VALID: drop those, and add them again. */

@@ -20,7 +20,7 @@
  * Owns: this rule.  Not its business: taking a place and giving it up (keeper/lock.c), making a
  * transaction depend on one (writeset/fence.c).  The view paxos.locks says the same in SQL.
  *
- * No state.
+ * State: a count of the rows that have been read.
  */
 #include "postgres.h"
 
@@ -64,12 +64,15 @@ paxos_lock_upgraded(const char *name)
 	return is_upgrade(name) ? pnstrdup(name, strlen(name) - strlen(PAXOS_UPGRADE_SUFFIX)) : name;
 }
 
+uint64 paxos_places_read = 0;
+
 static void
 read_place(HeapTuple tuple, TupleDesc desc, PaxosPlace *place)
 {
 	Datum values[PAXOS_LOCK_COLUMNS];
 	bool nulls[PAXOS_LOCK_COLUMNS];
 
+	paxos_places_read++;
 	heap_deform_tuple(tuple, desc, values, nulls);
 	place->name = TextDatumGetCString(values[PAXOS_LOCK_NAME - 1]);
 	place->session = DatumGetInt64(values[PAXOS_LOCK_SESSION - 1]);

@@ -90,6 +90,9 @@ extern bool paxos_place_counts(const PaxosPlace *place, Snapshot snapshot, Paxos
  */
 extern bool paxos_place_holds(const PaxosPlace *place, Snapshot snapshot);
 
+/* How many rows this process has read, as a measure of its work. */
+extern uint64 paxos_places_read;
+
 /* All of it: is there such a place, does its session live, and does it hold its lock? */
 extern bool paxos_token_holds(int64 token, Snapshot snapshot);
 

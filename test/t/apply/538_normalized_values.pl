@@ -69,6 +69,12 @@ $n1->fails(q{INSERT INTO guarded (s) VALUES ('99.99999')}, '22000', qr/policy de
 $n1->fails(q{INSERT INTO guarded (l) VALUES ('99.99999')}, '22000', qr/its domain depends on it/, '... nor one that only the origin checks', user => 'guest');
 is($n1->sql(q{INSERT INTO guarded (s, free) VALUES ('99', '99.99999') RETURNING seg_upper(free)}, user => 'guest'), 100, 'other columns are normalized');
 
+$n1->sql($_) for q{CREATE DOMAIN not_bare AS xml CHECK (VALUE::text <> '<a/>')}, 'CREATE TABLE keyed (id int PRIMARY KEY, x not_bare)';
+$n1->fails(qq{INSERT INTO keyed VALUES (1, '\n\n\n\n<a/>')}, '23514', qr/not_bare/, 'the fast path checks a domain again');
+$n1->fails($_, '0A000', qr/constant that its text does not preserve/, 'a constant of an index must not change')
+  for qq{CREATE INDEX ON keyed ((id + length('\n\n<a/>'::xml::text)))},
+  q{CREATE TABLE c (q tsquery) USING heap; CREATE INDEX ON c ((q = 'a & (b & c)')); ALTER TABLE c SET ACCESS METHOD paxos};
+
 # Reading a value back must not evaluate a constraint that only sessions may.
 $n1->sql($_) for q{CREATE DOMAIN in_session AS tsquery CHECK (current_setting('application_name') = 'psql')},
   'CREATE TABLE d (id int PRIMARY KEY, x in_session, v int)', q{INSERT INTO d VALUES (1, 'a', 1)};

@@ -1,6 +1,6 @@
-# Schemas and sequences stay when a snapshot is loaded, even if other objects have got their names meanwhile.
+# A member loads a snapshot in which names have passed to other objects, or objects have ceased to depend on tables.
 #
-# Fails without free_old_name() in src/learner/snapshot_objects.c.
+# Fails without free_old_name(), names_change or replaces_other() in src/learner/snapshot_objects.c.
 use strict;
 use warnings;
 use PaxosCluster;
@@ -14,6 +14,7 @@ CREATE SCHEMA a; CREATE SCHEMA b; CREATE TABLE a.t AS SELECT 'of a' AS v; CREATE
 CREATE SEQUENCE first START 1000; CREATE SEQUENCE second;
 CREATE SCHEMA c; CREATE SCHEMA d; CREATE SEQUENCE c.moved; CREATE SEQUENCE c.taken;
 CREATE VIEW v AS SELECT 1 AS one; CREATE SEQUENCE s;
+CREATE SCHEMA e; CREATE TYPE e.kept AS ENUM ('a');
 CREATE DOMAIN numbered AS bigint; CREATE SEQUENCE replaced
 END
 $c->await_equal;
@@ -24,11 +25,22 @@ ALTER SCHEMA a RENAME TO aside; ALTER SCHEMA b RENAME TO a; ALTER SCHEMA aside R
 ALTER SEQUENCE second RENAME TO third; ALTER SEQUENCE first RENAME TO second;
 ALTER SEQUENCE c.moved SET SCHEMA d; ALTER SEQUENCE d.moved RENAME TO taken;
 ALTER SEQUENCE s RENAME TO s2; ALTER VIEW v RENAME TO s;
+ALTER SCHEMA e RENAME TO old; CREATE SCHEMA e; ALTER TYPE old.kept SET SCHEMA e;
 ALTER SEQUENCE replaced RENAME TO former; CREATE SEQUENCE replaced; ALTER DOMAIN numbered SET DEFAULT nextval('replaced')
 END
 });
 $c->await_equal;
 is(PaxosSchema::differences($n3, [$n1]), '', 'the node has the same schema');
 is($n3->sql(q{SELECT v, nextval('second') >= 1000 FROM a.t}), 'of b|t', 'rows and positions have stayed with their objects');
+
+for my $case ([ 'CREATE VIEW shown AS SELECT v FROM a.t', q{CREATE OR REPLACE VIEW shown AS SELECT 'nothing' AS v; GRANT SELECT ON shown TO PUBLIC} ],
+	[ 'CREATE FUNCTION f() RETURNS text RETURN (SELECT v FROM a.t)', q{DROP FUNCTION f; CREATE FUNCTION f() RETURNS text RETURN ''} ])
+{
+	$n1->sql($case->[0]);
+	$c->await_equal;
+	$c->misses_the_log($n3, sub { $c->await_leader; $n1->sql($case->[1]) });
+	$c->await_equal;
+	is(PaxosSchema::differences($n3, [$n1]), '', $case->[1]);
+}
 
 done_testing;
