@@ -485,7 +485,6 @@ static void
 check_values(void *table)
 {
 	paxos_value_check_stored(((Table *) table)->relid);
-	paxos_reparse_check_constants(((Table *) table)->relid);
 }
 
 static void

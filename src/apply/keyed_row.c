@@ -74,6 +74,9 @@
 /* A number has fewer than 150,000 digits, and is stored in more than five bytes. */
 #define MOST_DIGITS_PER_BYTE 30000
 
+/* A guard on a lock also passes dead rows, which differ between nodes.  It counts as reading this many more. */
+#define UNSEEN_PLACES 256
+
 /* Nodes of version 1.1 do not know the limits, so they hold from the next format on. */
 static bool
 has_limits(const PaxosApply *apply)
@@ -453,7 +456,7 @@ apply_holds(PaxosApply *apply, const PaxosKeyedOp *op, PaxosCommandResult *resul
 	caller = MemoryContextSwitchTo(apply->command_cxt);
 	result->applied = result->existed = paxos_token_holds(token, SnapshotSelf);
 	MemoryContextSwitchTo(caller);
-	paxos_cost_count_rows(paxos_places_read - before);
+	paxos_cost_count_rows(paxos_places_read - before + UNSEEN_PLACES);
 }
 
 void

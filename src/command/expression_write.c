@@ -588,6 +588,9 @@ put_node(Writer *w, Node *node)
 		{
 			MinMaxExpr *m = (MinMaxExpr *) node;
 
+			/* apply/cost_limit.c does not count these comparisons. */
+			if (w->out == NULL && get_typlen(m->minmaxtype) < 0 && m->minmaxtype != NUMERICOID)
+				return cannot(w, "GREATEST or LEAST compares values that can be long.");
 			if (!check_collation(w, m->minmaxcollid) || !check_collation(w, m->inputcollid) ||
 				!check_call_travels(w,
 									lookup_type_cache(m->minmaxtype, TYPECACHE_CMP_PROC)->cmp_proc,

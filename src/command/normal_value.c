@@ -34,6 +34,13 @@ is_float(Oid type)
 	return type == FLOAT4OID || type == FLOAT8OID;
 }
 
+/* Its text has no lower bound. */
+static bool
+is_vector(Oid type)
+{
+	return type == INT2VECTOROID || type == OIDVECTOROID;
+}
+
 bool
 paxos_text_preserves(Oid type)
 {
@@ -79,7 +86,8 @@ own_loss(Oid type)
 
 	if (paxos_text_preserves(type) || (kind != TYPTYPE_BASE && kind != TYPTYPE_COMPOSITE))
 		return PAXOS_LOSES_NOTHING;
-	if (type == XMLOID || type == TSQUERYOID || paxos_contrib_type_is_rounded(type))
+	if (type == XMLOID || type == TSQUERYOID || is_vector(type) ||
+		paxos_contrib_type_is_rounded(type))
 		return PAXOS_LOSES_CONTENT;
 	return type < FirstNormalObjectId || kind == TYPTYPE_COMPOSITE || type_is_array(type)
 			   ? PAXOS_LOSES_LAYOUT
@@ -136,13 +144,13 @@ array_may_change(Oid element_type, Datum value)
 	return may_change;
 }
 
-/* This spares the conversion in the common cases.  The text of the two vector types has no lower bound. */
+/* This spares the conversion in the common cases. */
 static bool
 may_change(Oid type, Datum value)
 {
 	if (is_float(type))
 		return is_nan(type, value);
-	if (type_is_array(type) && type != INT2VECTOROID && type != OIDVECTOROID)
+	if (type_is_array(type) && !is_vector(type))
 		return array_may_change(get_element_type(type), value);
 	return paxos_text_loss(type) != PAXOS_LOSES_NOTHING;
 }
@@ -195,20 +203,4 @@ paxos_normalize_value(const FormData_pg_attribute *att, Datum *value)
 	if (paxos_applying && type != att->atttypid)
 		(void) paxos_fixed_input(att->atttypid, att->atttypmod, paxos_fixed_text(type, *value));
 	return true;
-}
-
-/* The types of other extensions can have padding, so their values are not compared. */
-bool
-paxos_constant_changes(const Const *constant)
-{
-	Oid type = getBaseType(constant->consttype);
-
-	if (constant->constisnull || !(is_float(type) || is_float(get_element_type(type)) ||
-								   paxos_text_loss(type) == PAXOS_LOSES_CONTENT))
-		return false;
-	return may_change(type, constant->constvalue) &&
-		   !datum_image_eq(constant->constvalue,
-						   read_back(type, -1, constant->constvalue,
-									 paxos_fixed_text(type, constant->constvalue)),
-						   constant->constbyval, constant->constlen);
 }

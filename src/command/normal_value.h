@@ -6,7 +6,6 @@
 #define PAXOS_COMMAND_NORMAL_VALUE_H
 
 #include "catalog/pg_attribute.h"
-#include "nodes/primnodes.h"
 
 /* What the text of a type can omit, in ascending order. */
 typedef enum PaxosTextLoss
@@ -28,8 +27,5 @@ extern PaxosTextLoss paxos_text_loss(Oid type);
  * checks the column's domain again; a session does that when it sends the value.
  */
 extern bool paxos_normalize_value(const FormData_pg_attribute *att, Datum *value);
-
-/* Would the text of a definition give another value for it? */
-extern bool paxos_constant_changes(const Const *constant);
 
 #endif /* PAXOS_COMMAND_NORMAL_VALUE_H */

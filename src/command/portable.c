@@ -52,7 +52,6 @@
 #include "base/compat.h"
 #include "command/contrib.h"
 #include "command/expression_rules.h"
-#include "command/normal_value.h"
 #include "command/portable.h"
 #include "command/portable_list.h"
 
@@ -644,12 +643,6 @@ find_local(Node *node, LocalSearch *s)
 		return false;
 	if (IsA(node, List))
 		return expression_tree_walker(node, find_local, s);
-	if (IsA(node, Const) && paxos_constant_changes((Const *) node))
-	{
-		s->why =
-			"It has a constant that its text does not preserve.  Write that as it is displayed.";
-		return true;
-	}
 	if (s->only_constant && parent != NULL && is_literal(node) && is_variable(parent))
 		return false;
 	counts = !s->only_constant || !is_variable(node);

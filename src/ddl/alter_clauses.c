@@ -70,6 +70,7 @@
 #include "tables/cascade.h"
 #include "tables/constraint.h"
 #include "tables/extension.h"
+#include "tables/normalize.h"
 #include "tables/object.h"
 #include "tables/object_use.h"
 #include "tables/origin_only.h"
@@ -449,7 +450,7 @@ value_now(Relation rel, AttrNumber attnum, Node *expr)
 
 	if (isnull)
 		return pstrdup("NULL");
-	(void) paxos_normalize_value(att, &value);
+	paxos_normalize_computed(att, &value);
 	text = paxos_fixed_text(att->atttypid, value);
 	if (att->atttypid == REGCONFIGOID)
 		(void) paxos_value_check_sent(att->atttypid, att->atttypmod, value, text);

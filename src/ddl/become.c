@@ -229,7 +229,6 @@ check_table(Relation rel)
 	if (has_user_trigger(rel))
 		paxos_ddl_not_supported("a trigger", "Drop it, and create it again afterwards.");
 	paxos_reparse_check_fields_of_table(relid);
-	paxos_reparse_check_constants(relid);
 	check_serial_columns(rel);
 	check_owned_sequences(rel);
 	paxos_ddl_check_column_names(relid);

@@ -54,11 +54,11 @@
 #include "apply/write_set.h"
 #include "base/compat.h"
 #include "base/error.h"
-#include "command/normal_value.h"
 #include "ddl/retry.h"
 #include "ddl/rewrite.h"
 #include "ddl/transaction.h"
 #include "tables/foreign_key.h"
+#include "tables/normalize.h"
 #include "tables/table.h"
 #include "writeset/capture.h"
 
@@ -460,7 +460,7 @@ complete_row(const PaxosRewrite *r, TupleTableSlot *saved, ExprState **defaults,
 			if (!row->tts_isnull[i] &&
 				(defaults[i] != NULL ||
 				 bms_is_member(att->attnum - FirstLowInvalidHeapAttributeNumber, r->converted)))
-				(void) paxos_normalize_value(att, &row->tts_values[i]);
+				paxos_normalize_computed(att, &row->tts_values[i]);
 		}
 	}
 }

@@ -90,6 +90,18 @@ paxos_extensions_expect_parts(const List *parts)
 	paxos_extensions_expect(parts != NIL ? digests.data : NULL);
 }
 
+bool
+paxos_extension_moves(const PaxosObjectPart *part)
+{
+	const CreateExtensionStmt *stmt =
+		(CreateExtensionStmt *) paxos_ddl_parse_one(part->definition, T_CreateExtensionStmt);
+	char *version;
+	char *schema;
+
+	return paxos_extension_look_up(stmt->extname, &version, &schema) &&
+		   strcmp(schema, strVal(paxos_option_of(stmt->options, "schema"))) != 0;
+}
+
 /* The statements that are missing on this node, which may have the extension in another version or schema. */
 static List *
 missing_statements(const PaxosObjectPart *part, const CreateExtensionStmt *stmt)

@@ -18,4 +18,7 @@ extern void paxos_extensions_expect_parts(const List *parts);
 /* In the learner: create it unless it is here.  A failure is a warning. */
 extern void paxos_extension_load(const PaxosObjectPart *part);
 
+/* Has this node the extension in another schema? */
+extern bool paxos_extension_moves(const PaxosObjectPart *part);
+
 #endif /* PAXOS_LEARNER_SNAPSHOT_EXTENSIONS_H */

@@ -693,7 +693,7 @@ load(const PaxosMember *from, PaxosSourceState *state, MemoryContext cxt)
 		paxos_binding_expect_casts("");
 		paxos_impostors_begin(NULL);
 	}
-	paxos_objects_begin_load(objects);
+	paxos_objects_begin_load(objects, roles_of(parts) != NULL);
 	dropped_roles = paxos_roles_restore(roles_of(parts), paxos_node_applied() == 0);
 	paxos_objects_check_schemas(objects);
 

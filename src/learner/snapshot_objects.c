@@ -16,7 +16,7 @@
  * What of this node alone uses an object that has to go is named in the error, and the
  * snapshot is tried again until somebody has taken it away.
  *
- * State: whether the current snapshot renames a schema or sequence.  All else is part of the transaction that loads.
+ * State: two facts about the current snapshot.  All else is part of the transaction that loads.
  */
 #include "postgres.h"
 
@@ -59,6 +59,7 @@
 #include "apply/statement.h"
 #include "apply/target_schema.h"
 #include "apply/temporary.h"
+#include "base/settings.h"
 #include "base/scratch_name.h"
 #include "command/command.h"
 #include "deparse/object.h"
@@ -69,6 +70,7 @@
 #include "learner/snapshot_objects.h"
 #include "learner/snapshot_range.h"
 #include "learner/snapshot_schemas.h"
+#include "replicated/database.h"
 #include "session/yield.h"
 #include "tables/object.h"
 #include "tables/object_name.h"
@@ -143,8 +145,20 @@ paxos_deparse_all_objects(bool grantors)
  * ------------------------------------------------------------------
  */
 
-/* The snapshot that is being loaded has another name for a schema or sequence, so equal text can mean other objects. */
+/* The snapshot that is being loaded moves names that definitions use, so equal text can mean other objects. */
 static bool names_change = false;
+
+/* It brings replicated roles for the first time.  These can have been renamed since they were local ones. */
+static bool roles_are_new = false;
+
+/* The text of a domain lacks its NOT VALID constraints, and the users of a composite type know its fields by number. */
+static bool
+has_same_definition(const ObjectAddress *object, const PaxosObjectPart *part)
+{
+	return !names_change && strcmp(paxos_object_kind(object), "DOMAIN") != 0 &&
+		   !(object->classId == TypeRelationId && type_is_rowtype(object->objectId)) &&
+		   strcmp(paxos_object_definition(object), part->definition) == 0;
+}
 
 static bool
 stays(List *coming, int64 id, const ObjectAddress *object, int64 altered)
@@ -157,12 +171,10 @@ stays(List *coming, int64 id, const ObjectAddress *object, int64 altered)
 
 		if (part->id != id)
 			continue;
-		return !part->late &&
-			   (part->altered == altered || object->classId == NamespaceRelationId ||
-				paxos_object_is_sequence(object) || /* it knows what it has given */
-				(!names_change &&
-				 strcmp(paxos_object_kind(object), "DOMAIN") != 0 && /* CHECK ... NOT VALID */
-				 strcmp(paxos_object_definition(object), part->definition) == 0));
+		return !part->late && (object->classId == NamespaceRelationId ||
+							   paxos_object_is_sequence(object) || /* it knows what it has given */
+							   (!paxos_object_late(object) &&
+								(part->altered == altered || has_same_definition(object, part))));
 	}
 	return false;
 }
@@ -371,15 +383,77 @@ acts_on_ddl(int type)
 	return type == OBJECT_EVENT_TRIGGER || type == OBJECT_DEFACL;
 }
 
+/* Within a stage, the order of the snapshot holds. */
+typedef enum Stage
+{
+	STAGE_SCHEMAS,
+	STAGE_EXTENSIONS,
+	STAGE_LOCAL_SCHEMAS,
+	STAGE_EARLY,
+	STAGE_LATE,
+	STAGE_DEFAULT_PRIVILEGES,
+	STAGE_EVENT_TRIGGERS /* which do not fire for statements about event triggers */
+} Stage;
+
+static Stage
+stage_of(const PaxosObjectPart *part)
+{
+	ObjectType type;
+	Node *name;
+
+	if (part->id == 0)
+		return IsA(linitial_node(RawStmt, raw_parser(part->definition, RAW_PARSE_DEFAULT))->stmt,
+				   CreateSchemaStmt)
+				   ? STAGE_LOCAL_SCHEMAS
+				   : STAGE_EXTENSIONS;
+	(void) parse_definition(part, &type, &name);
+	if (acts_on_ddl(type))
+		return type == OBJECT_DEFACL ? STAGE_DEFAULT_PRIVILEGES : STAGE_EVENT_TRIGGERS;
+	if (type == OBJECT_SCHEMA)
+		return STAGE_SCHEMAS;
+	return part->late ? STAGE_LATE : STAGE_EARLY;
+}
+
+/* A local schema can have become replicated and been renamed, which does not count as a change of its objects. */
+static bool
+has_left_local_schema(const PaxosObjectPart *part)
+{
+	ObjectAddress object;
+	int64 altered;
+	ObjectType type;
+	Node *name;
+	Oid nsp;
+
+	if (!paxos_object_of_id(part->id, &object, &altered))
+		return false;
+	(void) parse_definition(part, &type, &name);
+	nsp = paxos_object_qualifier(type, name) != NULL ? paxos_object_schema(&object) : InvalidOid;
+	return OidIsValid(nsp) && paxos_object_id(NamespaceRelationId, nsp) == 0 &&
+		   strcmp(paxos_schema_name(nsp), paxos_object_qualifier(type, name)) != 0;
+}
+
+static bool
+changes_names(const PaxosObjectPart *part)
+{
+	if (part->id == 0)
+		return stage_of(part) == STAGE_EXTENSIONS && paxos_extension_moves(part);
+	if (!has_left_local_schema(part))
+		return is_renamed(part);
+	paxos_object_changed(part->id, part->altered - 1);
+	return true;
+}
+
 void
-paxos_objects_begin_load(List *coming)
+paxos_objects_begin_load(List *coming, bool with_roles)
 {
 	List *going = NIL;
 	ListCell *lc;
 
+	roles_are_new = with_roles && !paxos_database_replicated();
 	names_change = false;
 	foreach (lc, coming)
-		names_change |= is_renamed(lfirst(lc));
+		names_change |= changes_names(lfirst(lc));
+	CommandCounterIncrement();
 	foreach (lc, paxos_object_ids())
 	{
 		ObjectAddress object;
@@ -392,6 +466,36 @@ paxos_objects_begin_load(List *coming)
 	if (going != NIL)
 		delete_all(going);
 	paxos_owned_by_release_all();
+}
+
+static void run_rest(const char *sql);
+
+static void
+give_scratch_name(const ObjectAddress *object)
+{
+	char *name = paxos_scratch_name(psprintf("%u", object->objectId));
+
+	if (object->classId == NamespaceRelationId ||
+		strcmp(paxos_relation_name(object->objectId), name) != 0)
+		run_rest(psprintf("ALTER %s %s RENAME TO %s", paxos_object_kind(object),
+						  paxos_object_name(object), name));
+}
+
+/* A sequence that has left a dropped schema must keep its position. */
+static bool
+rescues_sequence(List *coming, int64 id)
+{
+	ObjectAddress object;
+	int64 altered;
+
+	if (!paxos_object_of_id(id, &object, &altered) || !paxos_object_is_sequence(&object) ||
+		!stays(coming, id, &object, altered))
+		return false;
+	give_scratch_name(&object);
+	run_rest(psprintf("ALTER SEQUENCE %s SET SCHEMA " PAXOS_SCHEMA, paxos_object_name(&object)));
+	paxos_object_changed(id, altered - 1);
+	CommandCounterIncrement();
+	return true;
 }
 
 void
@@ -419,7 +523,8 @@ paxos_objects_drop(List *coming, bool late)
 			int64 *id = palloc(sizeof(int64));
 
 			if (paxos_object_place(&((PaxosUse *) lfirst(lc))->user, id) == PAXOS_PLACE_OBJECT &&
-				!has_id(going, *id))
+				!has_id(going, *id) &&
+				!(object.classId == NamespaceRelationId && rescues_sequence(coming, *id)))
 				going = lappend(going, id);
 		}
 	}
@@ -508,7 +613,8 @@ refresh_sequence(const CreateSeqStmt *there, const ObjectAddress *object)
 	if (strcmp(paxos_schema_of(object->objectId), schema) != 0)
 		run_rest(psprintf("ALTER SEQUENCE %s SET SCHEMA %s", paxos_object_name(object),
 						  quote_identifier(schema)));
-	run_rest(psprintf("ALTER SEQUENCE %s RENAME TO %s", paxos_object_name(object), name));
+	if (strcmp(paxos_relation_name(object->objectId), there->sequence->relname) != 0)
+		run_rest(psprintf("ALTER SEQUENCE %s RENAME TO %s", paxos_object_name(object), name));
 	paxos_sequence_become(object->objectId, there);
 }
 
@@ -531,37 +637,6 @@ refresh(const PaxosObjectPart *part, const ObjectAddress *object)
 	forget_rest(object);
 	give(part, object, false);
 	paxos_object_changed(part->id, part->altered);
-}
-
-/* Within a stage, the order of the snapshot holds. */
-typedef enum Stage
-{
-	STAGE_SCHEMAS,
-	STAGE_EXTENSIONS,
-	STAGE_LOCAL_SCHEMAS,
-	STAGE_EARLY,
-	STAGE_LATE,
-	STAGE_DEFAULT_PRIVILEGES,
-	STAGE_EVENT_TRIGGERS /* which do not fire for statements about event triggers */
-} Stage;
-
-static Stage
-stage_of(const PaxosObjectPart *part)
-{
-	ObjectType type;
-	Node *name;
-
-	if (part->id == 0)
-		return IsA(linitial_node(RawStmt, raw_parser(part->definition, RAW_PARSE_DEFAULT))->stmt,
-				   CreateSchemaStmt)
-				   ? STAGE_LOCAL_SCHEMAS
-				   : STAGE_EXTENSIONS;
-	(void) parse_definition(part, &type, &name);
-	if (acts_on_ddl(type))
-		return type == OBJECT_DEFACL ? STAGE_DEFAULT_PRIVILEGES : STAGE_EVENT_TRIGGERS;
-	if (type == OBJECT_SCHEMA)
-		return STAGE_SCHEMAS;
-	return part->late ? STAGE_LATE : STAGE_EARLY;
 }
 
 /* Its schema can be a local one of the source. */
@@ -737,7 +812,7 @@ load_or_refresh(const PaxosObjectPart *part, Stage stage)
 		paxos_local_schema_load(part);
 	else if (!paxos_object_of_id(part->id, &object, &altered))
 		load(part);
-	else if (altered != part->altered)
+	else if (altered != part->altered || roles_are_new)
 	{
 		ObjectType type;
 		Node *name;
@@ -797,9 +872,7 @@ free_old_name(const PaxosObjectPart *part)
 
 	if (part->id != 0 && paxos_object_of_id(part->id, &object, &altered) &&
 		altered != part->altered && (paxos_object_is_sequence(&object) || is_renamed(part)))
-		run_rest(psprintf("ALTER %s %s RENAME TO %s", paxos_object_kind(&object),
-						  paxos_object_name(&object),
-						  paxos_scratch_name(psprintf("%u", object.objectId))));
+		give_scratch_name(&object);
 }
 
 void

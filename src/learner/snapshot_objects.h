@@ -26,7 +26,7 @@ extern void paxos_objects_load_schemas(List *coming);
 extern void paxos_objects_load(List *coming, bool late);
 
 /* Before and after all other DDL of the load: drop event triggers and default privileges, and create them. */
-extern void paxos_objects_begin_load(List *coming);
+extern void paxos_objects_begin_load(List *coming, bool with_roles);
 extern void paxos_objects_end_load(List *coming);
 
 /* Rows can violate constraints of domains that are NOT VALID: drop those, and add them again. */

@@ -131,14 +131,28 @@ refuse_change(const FormData_pg_attribute *att, const char *detail)
 
 /* Other domains are checked when the value is sent. */
 static void
+check_domain(const FormData_pg_attribute *att)
+{
+	if (paxos_text_loss(att->atttypid) > PAXOS_LOSES_LAYOUT &&
+		paxos_type_is_origin_only(att->atttypid))
+		refuse_change(att, "A constraint of its domain depends on it.");
+}
+
+void
+paxos_normalize_computed(const FormData_pg_attribute *att, Datum *value)
+{
+	if (paxos_normalize_value(att, value))
+		check_domain(att);
+}
+
+static void
 check_may_change(Relation rel, const FormData_pg_attribute *att)
 {
 	ListCell *lc;
 
 	if (paxos_text_loss(att->atttypid) <= PAXOS_LOSES_LAYOUT)
 		return;
-	if (paxos_type_is_origin_only(att->atttypid))
-		refuse_change(att, "A constraint of its domain depends on it.");
+	check_domain(att);
 	foreach (lc, lcons_oid(RelationGetRelid(rel), paxos_ancestors(RelationGetRelid(rel))))
 	{
 		if (policies_use_column(lfirst_oid(lc), NameStr(att->attname)))

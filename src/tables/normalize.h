@@ -14,4 +14,7 @@ extern void paxos_normalize_row(Relation rel, TupleTableSlot *row, ItemPointer o
 /* For a row whose generated columns have just been computed. */
 extern void paxos_normalize_generated(Relation rel, TupleTableSlot *row);
 
+/* For a value that ALTER TABLE has computed in this session, and that is not null. */
+extern void paxos_normalize_computed(const FormData_pg_attribute *att, Datum *value);
+
 #endif /* PAXOS_TABLES_NORMALIZE_H */

@@ -52,7 +52,6 @@
 #include "base/trial.h"
 #include "command/contrib.h"
 #include "command/expression_rules.h"
-#include "command/normal_value.h"
 #include "command/portable.h"
 #include "tables/cascade.h"
 #include "tables/composite.h"
@@ -623,35 +622,6 @@ paxos_reparse_check_fields_of_table(Oid relid)
 
 	foreach (lc, paxos_table_parts(relid))
 		(void) refuse_fields((Node *) paxos_stored_trees(lfirst(lc)), lfirst(lc));
-}
-
-static bool
-has_changing_constant(Node *node, void *context)
-{
-	return node != NULL &&
-		   (IsA(node, Const) ? paxos_constant_changes((Const *) node)
-							 : expression_tree_walker(node, has_changing_constant, context));
-}
-
-/* The other parts are not evaluated for rows that another node has written. */
-void
-paxos_reparse_check_constants(Oid relid)
-{
-	ListCell *lc;
-
-	foreach (lc, paxos_table_parts(relid))
-	{
-		const ObjectAddress *part = lfirst(lc);
-
-		if ((part->classId == RelationRelationId || part->classId == ConstraintRelationId ||
-			 paxos_is_generation_expression(part)) &&
-			has_changing_constant((Node *) paxos_stored_trees(part), NULL))
-			ereport(ERROR, (errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-							errmsg("%s has a constant that its text does not preserve",
-								   getObjectDescription(part, false)),
-							errdetail("Other nodes would get another definition."),
-							errhint("Write the constant as it is displayed.")));
-	}
 }
 
 static bool

@@ -50,9 +50,6 @@ extern void paxos_reparse_check_fields(Node *tree);
 /* For all parts of a table. */
 extern void paxos_reparse_check_fields_of_table(Oid relid);
 
-/* For a local table that keeps its definitions when it becomes replicated. */
-extern void paxos_reparse_check_constants(Oid relid);
-
 /* Some built-in functions are written in SQL, and cast an argument to text when they are executed. */
 extern bool paxos_casts_argument_to_text(Oid function);
 

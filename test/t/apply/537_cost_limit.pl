@@ -21,8 +21,8 @@ $node->fails(guards(17), '54000', qr/too expensive/, '... and no more');
 sub update { my ($condition) = @_; return "UPDATE t SET v = paxos_position() % 2 WHERE id = 1 AND ($condition) IS NOT NULL" }
 my $LONG = q{repeat('a', 20000)};
 ok($node->try(update($_))->{ok}, "the fast path evaluates $_")
-  for "s || $LONG = $LONG || s", "s || $LONG LIKE '%word%'", "j || jsonb_build_object('a', $LONG) = jsonb_build_object('a', $LONG)", 'n * 1.05',
-  map { ("NULLIF($_, $_)", "$_ IS DISTINCT FROM $_", "GREATEST($_, $_)", "CASE $_ WHEN $_ THEN $_ END", "COALESCE($_, $_)") } qw(s v::numeric j a);
+  for "s || $LONG = $LONG || s", "s || $LONG LIKE '%word%'", "j || jsonb_build_object('a', $LONG) = jsonb_build_object('a', $LONG)", 'n * 1.05', 'GREATEST(n, 0)',
+  map { ("NULLIF($_, $_)", "$_ IS DISTINCT FROM $_", "CASE $_ WHEN $_ THEN $_ END", "COALESCE($_, $_)") } qw(s v::numeric j a);
 
 my %expensive = (
 	'a product of lengths' => "s || $LONG LIKE '%' || $LONG || 'b'",
@@ -37,7 +37,7 @@ $node->fails(update($expensive{$_}), '0A000', qr/paxos_position/, "... but not $
 is($node->sql("UPDATE t SET v = 7 WHERE id = 1 AND s || $LONG LIKE $LONG || '%' RETURNING v"), 7, 'without a position, the statement is restarted');
 
 unlike($node->sql("EXPLAIN UPDATE t SET v = 1 WHERE id = 1 AND $_"), qr/PaxosKeyed/, "$_ is not sent")
-  for 'sqrt(n) > 0', 'power(n, 2) > 0', q{substring(s FROM '(a*)*b') = ''}, q{j @? '$.**.**'}, 'normalize(s) = s', q{(CASE WHEN v > 0 THEN '$'::jsonpath END) IS NULL}, q{x::text = ''};
+  for 'sqrt(n) > 0', 'power(n, 2) > 0', q{substring(s FROM '(a*)*b') = ''}, q{j @? '$.**.**'}, 'normalize(s) = s', q{GREATEST(s, 'a') = s}, q{(CASE WHEN v > 0 THEN '$'::jsonpath END) IS NULL}, q{x::text = ''};
 
 $node->sql(q{INSERT INTO t (id, s) VALUES (3, '10.1')});
 is($node->sql('UPDATE t SET s = s::cidr::text WHERE id = 3 RETURNING s'), '10.1.0.0/16', 'a cast whose function takes another type');
@@ -50,6 +50,6 @@ my $token;
 $token = $sharers->query(q{SELECT paxos_lock('shared', session => paxos_session_open('1h'), shared => true)}) for 1 .. 60;
 sub holds { my ($n) = @_; return qq{SELECT paxos_txn((SELECT jsonb_agg('{"lock": $token}'::jsonb) FROM generate_series(1, $n)), '[]')} }
 ok($node->try(holds(100))->{ok}, 'a guard reads the queue of its lock');
-$node->fails(holds(5000), '54000', qr/too expensive/, '... which counts');
+$node->fails(holds(1000), '54000', qr/too expensive/, '... which counts');
 
 done_testing;

@@ -67,13 +67,12 @@ $n1->sql($_) for 'CREATE ROLE guest LOGIN', q{CREATE DOMAIN low AS seg CHECK (se
   'ALTER TABLE guarded ENABLE ROW LEVEL SECURITY', 'CREATE POLICY p ON guarded USING (s IS NULL OR seg_upper(s) < 100)';
 $n1->fails(q{INSERT INTO guarded (s) VALUES ('99.99999')}, '22000', qr/policy depends on it/, 'a value that a policy has seen must not change', user => 'guest');
 $n1->fails(q{INSERT INTO guarded (l) VALUES ('99.99999')}, '22000', qr/its domain depends on it/, '... nor one that only the origin checks', user => 'guest');
+$n1->fails($_, '22000', qr/its domain depends on it/, $_)
+  for q{ALTER TABLE r ALTER x TYPE low USING '99.99999'::seg}, q{ALTER TABLE r ADD l low DEFAULT '99.99999'::text::seg};
 is($n1->sql(q{INSERT INTO guarded (s, free) VALUES ('99', '99.99999') RETURNING seg_upper(free)}, user => 'guest'), 100, 'other columns are normalized');
 
 $n1->sql($_) for q{CREATE DOMAIN not_bare AS xml CHECK (VALUE::text <> '<a/>')}, 'CREATE TABLE keyed (id int PRIMARY KEY, x not_bare)';
 $n1->fails(qq{INSERT INTO keyed VALUES (1, '\n\n\n\n<a/>')}, '23514', qr/not_bare/, 'the fast path checks a domain again');
-$n1->fails($_, '0A000', qr/constant that its text does not preserve/, 'a constant of an index must not change')
-  for qq{CREATE INDEX ON keyed ((id + length('\n\n<a/>'::xml::text)))},
-  q{CREATE TABLE c (q tsquery) USING heap; CREATE INDEX ON c ((q = 'a & (b & c)')); ALTER TABLE c SET ACCESS METHOD paxos};
 
 # Reading a value back must not evaluate a constraint that only sessions may.
 $n1->sql($_) for q{CREATE DOMAIN in_session AS tsquery CHECK (current_setting('application_name') = 'psql')},

@@ -15,9 +15,13 @@ CREATE SEQUENCE first START 1000; CREATE SEQUENCE second;
 CREATE SCHEMA c; CREATE SCHEMA d; CREATE SEQUENCE c.moved; CREATE SEQUENCE c.taken;
 CREATE VIEW v AS SELECT 1 AS one; CREATE SEQUENCE s;
 CREATE SCHEMA e; CREATE TYPE e.kept AS ENUM ('a');
+CREATE SCHEMA dropped; SET paxos.sequences = interleaved; CREATE SEQUENCE dropped.drawn; RESET paxos.sequences;
 CREATE DOMAIN numbered AS bigint; CREATE SEQUENCE replaced
 END
+$_->sql('SET paxos.ddl = tables; CREATE SCHEMA x; CREATE SCHEMA y') for $c->nodes;
+$n1->sql(q{CREATE FUNCTION x.f() RETURNS text RETURN 'of x'; CREATE FUNCTION y.f() RETURNS text RETURN 'of y'; CREATE TABLE uses (v text DEFAULT x.f())});
 $c->await_equal;
+my $drawn = $n3->sql(q{SELECT nextval('dropped.drawn')});
 $c->misses_the_log($n3, sub {
 	$c->await_leader;
 	$n1->sql(<<'END');
@@ -26,15 +30,22 @@ ALTER SEQUENCE second RENAME TO third; ALTER SEQUENCE first RENAME TO second;
 ALTER SEQUENCE c.moved SET SCHEMA d; ALTER SEQUENCE d.moved RENAME TO taken;
 ALTER SEQUENCE s RENAME TO s2; ALTER VIEW v RENAME TO s;
 ALTER SCHEMA e RENAME TO old; CREATE SCHEMA e; ALTER TYPE old.kept SET SCHEMA e;
+ALTER SEQUENCE dropped.drawn SET SCHEMA public; DROP SCHEMA dropped;
+CREATE SCHEMA IF NOT EXISTS x; CREATE SCHEMA IF NOT EXISTS y; ALTER SCHEMA x RENAME TO aside; ALTER SCHEMA y RENAME TO x; ALTER SCHEMA aside RENAME TO y;
 ALTER SEQUENCE replaced RENAME TO former; CREATE SEQUENCE replaced; ALTER DOMAIN numbered SET DEFAULT nextval('replaced')
 END
 });
 $c->await_equal;
 is(PaxosSchema::differences($n3, [$n1]), '', 'the node has the same schema');
 is($n3->sql(q{SELECT v, nextval('second') >= 1000 FROM a.t}), 'of b|t', 'rows and positions have stayed with their objects');
+is($n3->sql('INSERT INTO uses DEFAULT VALUES RETURNING v'), 'of x', 'a default calls the same function');
+cmp_ok($n3->sql(q{SELECT nextval('drawn')}), '>', $drawn, 'a sequence that has left a dropped schema continues');
 
 for my $case ([ 'CREATE VIEW shown AS SELECT v FROM a.t', q{CREATE OR REPLACE VIEW shown AS SELECT 'nothing' AS v; GRANT SELECT ON shown TO PUBLIC} ],
-	[ 'CREATE FUNCTION f() RETURNS text RETURN (SELECT v FROM a.t)', q{DROP FUNCTION f; CREATE FUNCTION f() RETURNS text RETURN ''} ])
+	[ 'CREATE FUNCTION f() RETURNS text RETURN (SELECT v FROM a.t)', q{DROP FUNCTION f; CREATE FUNCTION f() RETURNS text RETURN ''} ],
+	[ 'CREATE TABLE gives_way (x int); CREATE VIEW reader AS TABLE gives_way; CREATE TYPE p AS (x int, y int); CREATE FUNCTION g(v p) RETURNS int RETURN (v).y',
+		'ALTER TABLE gives_way RENAME TO other; CREATE VIEW gives_way AS SELECT 1 AS x; CREATE OR REPLACE VIEW reader AS TABLE gives_way;'
+		  . ' ALTER TYPE p DROP ATTRIBUTE x; ALTER TYPE p RENAME ATTRIBUTE y TO x; ALTER TYPE p ADD ATTRIBUTE y int' ])
 {
 	$n1->sql($case->[0]);
 	$c->await_equal;
