@@ -252,9 +252,12 @@ replaces_other(const PaxosObjectPart *part)
 	if (paxos_object_of_id(part->id, &object, &altered) && paxos_object_late(&object))
 		return true;
 	(void) parse_definition(part, &type, &names);
-	if (type != OBJECT_SEQUENCE && type != OBJECT_VIEW && type != OBJECT_TYPE)
+	if (paxos_object_class(type) == ProcedureRelationId || type == OBJECT_OPERATOR ||
+		type == OBJECT_CAST)
 		return paxos_object_find(type, names, &object) &&
 			   is_other_replicated(object.classId, object.objectId, part->id);
+	if (type != OBJECT_SEQUENCE && type != OBJECT_VIEW && type != OBJECT_TYPE)
+		return false;
 	name = strVal(llast(castNode(List, names)));
 	nsp = get_namespace_oid(paxos_object_qualifier(type, names), true);
 	return is_other_replicated(RelationRelationId, get_relname_relid(name, nsp), part->id) ||

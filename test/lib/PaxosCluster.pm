@@ -696,6 +696,7 @@ sub make_datadir
 	if (!-d $made)
 	{
 		$self->run('initdb', @initdb, '-D', "$self->{dir}/made");
+		unlink glob "$self->{dir}/made/pg_wal/0*";    # pg_resetwal replaces it
 		rename "$self->{dir}/made", $made or -d $made or die "$made: $!\n";    # or another test was quicker
 	}
 	system('cp', '-a', $made, $self->datadir) == 0 or die "cannot copy $made\n";
