@@ -28,6 +28,7 @@
 #include "catalog/pg_am.h"
 #include "catalog/pg_attrdef.h"
 #include "catalog/pg_class.h"
+#include "catalog/pg_operator.h"
 #include "catalog/pg_type.h"
 #include "commands/sequence.h"
 #include "utils/inval.h"
@@ -105,6 +106,9 @@ paxos_converted_kind(const ObjectAddress *object)
 {
 	char relkind;
 
+	/* No statement creates a shell by itself. */
+	if (object->classId == OperatorRelationId && !OidIsValid(get_opcode(object->objectId)))
+		return PAXOS_CONVERTED_UNSUPPORTED;
 	if (object->classId != RelationRelationId)
 		return paxos_object_type(object->classId) >= 0 ? PAXOS_CONVERTED_OBJECT
 													   : PAXOS_CONVERTED_UNSUPPORTED;

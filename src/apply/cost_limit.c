@@ -18,7 +18,10 @@
 #include "access/detoast.h"
 #include "catalog/pg_type.h"
 #include "executor/execExpr.h"
+#include "libpq/pqformat.h"
 #include "utils/fmgroids.h"
+#include "utils/fmgrprotos.h"
+#include "utils/jsonb.h"
 #include "utils/lsyscache.h"
 
 #include "apply/cost_limit.h"
@@ -50,6 +53,42 @@ count(uint64 bytes)
 						errhint("Divide it among several commands, or use a transaction block.")));
 }
 
+/* Only the binary form shows the weight, in groups of four digits, and the scale. */
+static Size
+digits_of(Numeric number)
+{
+	bytea *sent = DatumGetByteaP(DirectFunctionCall1(numeric_send, NumericGetDatum(number)));
+	StringInfoData fields = {.data = VARDATA(sent), .len = (int) (VARSIZE(sent) - VARHDRSZ)};
+	int16 weight;
+	Size scale;
+
+	(void) pq_getmsgint(&fields, sizeof(int16));
+	weight = (int16) pq_getmsgint(&fields, sizeof(int16));
+	(void) pq_getmsgint(&fields, sizeof(int16));
+	scale = pq_getmsgint(&fields, sizeof(int16));
+	pfree(sent);
+	return (Size) Max(weight, 0) * 4 + scale;
+}
+
+static Size
+size_of_jsonb(Datum value)
+{
+	Jsonb *json = DatumGetJsonbP(value);
+	JsonbIterator *iterator = JsonbIteratorInit(&json->root);
+	Size size = VARSIZE(json);
+	JsonbIteratorToken token;
+	JsonbValue item;
+
+	while ((token = JsonbIteratorNext(&iterator, &item, false)) != WJB_DONE)
+	{
+		if ((token == WJB_VALUE || token == WJB_ELEM) && item.type == jbvNumeric)
+			size += digits_of(item.val.numeric);
+	}
+	if ((Pointer) json != DatumGetPointer(value))
+		pfree(json);
+	return size;
+}
+
 /*
  * The stored size of most types is of no use.  A number can have far more digits than bytes, and only some nodes may have a null
  * bitmap or compressed fields.
@@ -64,9 +103,10 @@ paxos_cost_size_of(Oid type, Datum value)
 	if (length != -1)
 		return length == -2 ? strlen(DatumGetCString(value)) : 0;
 	if (!is_limited || type == TEXTOID || type == VARCHAROID || type == BPCHAROID ||
-		type == BYTEAOID || type == JSONOID || type == JSONBOID || type == INT2VECTOROID ||
-		type == OIDVECTOROID)
+		type == BYTEAOID || type == JSONOID || type == INT2VECTOROID || type == OIDVECTOROID)
 		return toast_raw_datum_size(value);
+	if (type == JSONBOID)
+		return size_of_jsonb(value);
 	text = paxos_fixed_text(type, value);
 	size = strlen(text);
 	pfree(text);

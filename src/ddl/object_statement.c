@@ -16,6 +16,7 @@
 #include "catalog/dependency.h"
 #include "catalog/namespace.h"
 #include "catalog/pg_class.h"
+#include "catalog/pg_default_acl.h"
 #include "catalog/pg_namespace.h"
 #include "catalog/pg_proc.h"
 #include "catalog/pg_type.h"
@@ -236,11 +237,31 @@ refuse_rename_of_tables(Oid nsp, const char *name)
 	}
 }
 
+/* Default privileges are in no schema, but depend on theirs. */
+static bool
+is_named_with(const ObjectAddress *object, Oid nsp, const List *uses)
+{
+	ListCell *lc;
+
+	if (object->classId == NamespaceRelationId)
+		return object->objectId == nsp;
+	foreach (lc, object->classId == DefaultAclRelationId ? uses : NIL)
+	{
+		const ObjectAddress *user = &((const PaxosUse *) lfirst(lc))->user;
+
+		if (user->classId == object->classId && user->objectId == object->objectId)
+			return true;
+	}
+	return list_member_oid(paxos_object_schemas(object), nsp);
+}
+
 /* A schema of this node alone: what goes through the log in it is known by its name. */
 static void
 refuse_rename_of_schema(RenameStmt *stmt)
 {
 	Oid nsp = lock_schema_for_rename(stmt->subname);
+	ObjectAddress schema = {NamespaceRelationId, nsp, 0};
+	List *uses = paxos_object_uses(list_make1(&schema));
 	ListCell *lc;
 
 	foreach (lc, paxos_object_ids())
@@ -249,9 +270,7 @@ refuse_rename_of_schema(RenameStmt *stmt)
 		int64 altered;
 
 		if (paxos_object_of_id(*(int64 *) lfirst(lc), &object, &altered) &&
-			(object.classId == NamespaceRelationId
-				 ? object.objectId == nsp
-				 : list_member_oid(paxos_object_schemas(&object), nsp)))
+			is_named_with(&object, nsp, uses))
 			ereport(ERROR, (errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 							errmsg("cannot rename schema \"%s\" on this node alone: %s exists on "
 								   "every node",

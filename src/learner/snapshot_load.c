@@ -62,8 +62,8 @@
 #include "acceptor/transition.h"
 #include "apply/access_method.h"
 #include "apply/binding.h"
-#include "apply/impostor.h"
 #include "apply/foreign_key.h"
+#include "apply/impostor.h"
 #include "apply/inheritance.h"
 #include "apply/matview.h"
 #include "apply/names.h"
@@ -71,6 +71,7 @@
 #include "apply/placeholder.h"
 #include "apply/role.h"
 #include "apply/sequence.h"
+#include "apply/sequence_follow.h"
 #include "apply/snapshot_table.h"
 #include "apply/statement.h"
 #include "base/own_objects.h"
@@ -90,9 +91,9 @@
 #include "learner/snapshot_source.h"
 #include "replicated/database.h"
 #include "replicated/own_table.h"
+#include "replicated/role.h"
 #include "replicated/watermark.h"
 #include "session/yield.h"
-#include "apply/sequence_follow.h"
 #include "tables/object.h"
 #include "tables/table.h"
 
@@ -652,6 +653,7 @@ load(const PaxosMember *from, PaxosSourceState *state, MemoryContext cxt)
 	uint64 bytes_expected;
 	List *parts;
 	List *objects;
+	List *old_roles;
 	List *dropped_roles;
 	PaxosSnapshotSequences sequences = {cxt};
 	bool early;
@@ -693,8 +695,10 @@ load(const PaxosMember *from, PaxosSourceState *state, MemoryContext cxt)
 		paxos_binding_expect_casts("");
 		paxos_impostors_begin(NULL);
 	}
-	paxos_objects_begin_load(objects, roles_of(parts) != NULL);
+	paxos_objects_begin_load(objects);
+	old_roles = paxos_replicated_roles(NULL);
 	dropped_roles = paxos_roles_restore(roles_of(parts), paxos_node_applied() == 0);
+	paxos_objects_note_roles(old_roles);
 	paxos_objects_check_schemas(objects);
 
 	/* A type is another there, or needs the name of a table: the tables go first, and cannot be read meanwhile. */

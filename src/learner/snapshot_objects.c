@@ -59,8 +59,8 @@
 #include "apply/statement.h"
 #include "apply/target_schema.h"
 #include "apply/temporary.h"
-#include "base/settings.h"
 #include "base/scratch_name.h"
+#include "base/settings.h"
 #include "command/command.h"
 #include "deparse/object.h"
 #include "learner/snapshot_dictionary.h"
@@ -70,7 +70,7 @@
 #include "learner/snapshot_objects.h"
 #include "learner/snapshot_range.h"
 #include "learner/snapshot_schemas.h"
-#include "replicated/database.h"
+#include "replicated/role.h"
 #include "session/yield.h"
 #include "tables/object.h"
 #include "tables/object_name.h"
@@ -148,7 +148,7 @@ paxos_deparse_all_objects(bool grantors)
 /* The snapshot that is being loaded moves names that definitions use, so equal text can mean other objects. */
 static bool names_change = false;
 
-/* It brings replicated roles for the first time.  These can have been renamed since they were local ones. */
+/* It brings a role that was not replicated here.  That can have been a local one with another name. */
 static bool roles_are_new = false;
 
 /* The text of a domain lacks its NOT VALID constraints, and the users of a composite type know its fields by number. */
@@ -240,6 +240,8 @@ is_renamed(const PaxosObjectPart *part)
 static bool
 replaces_other(const PaxosObjectPart *part)
 {
+	bool is_here;
+	List *statements;
 	ObjectAddress object;
 	int64 altered;
 	ObjectType type;
@@ -249,9 +251,13 @@ replaces_other(const PaxosObjectPart *part)
 
 	if (part->late || part->id == 0)
 		return false;
-	if (paxos_object_of_id(part->id, &object, &altered) && paxos_object_late(&object))
+	is_here = paxos_object_of_id(part->id, &object, &altered);
+	statements = parse_definition(part, &type, &names);
+
+	/* A range type also needs names for its multirange type and its constructors. */
+	if ((is_here && paxos_object_late(&object)) ||
+		(!is_here && IsA(linitial_node(RawStmt, statements)->stmt, CreateRangeStmt)))
 		return true;
-	(void) parse_definition(part, &type, &names);
 	if (paxos_object_class(type) == ProcedureRelationId || type == OBJECT_OPERATOR ||
 		type == OBJECT_CAST)
 		return paxos_object_find(type, names, &object) &&
@@ -447,12 +453,12 @@ changes_names(const PaxosObjectPart *part)
 }
 
 void
-paxos_objects_begin_load(List *coming, bool with_roles)
+paxos_objects_begin_load(List *coming)
 {
 	List *going = NIL;
 	ListCell *lc;
 
-	roles_are_new = with_roles && !paxos_database_replicated();
+	roles_are_new = false;
 	names_change = false;
 	foreach (lc, coming)
 		names_change |= changes_names(lfirst(lc));
@@ -469,6 +475,23 @@ paxos_objects_begin_load(List *coming, bool with_roles)
 	if (going != NIL)
 		delete_all(going);
 	paxos_owned_by_release_all();
+}
+
+void
+paxos_objects_note_roles(const List *before)
+{
+	ListCell *lc;
+	ListCell *lb;
+
+	foreach (lc, paxos_replicated_roles(NULL))
+	{
+		bool is_known = false;
+
+		foreach (lb, before)
+			is_known |= ((PaxosReplicatedRole *) lfirst(lb))->id ==
+						((PaxosReplicatedRole *) lfirst(lc))->id;
+		roles_are_new |= !is_known;
+	}
 }
 
 static void run_rest(const char *sql);
@@ -627,7 +650,8 @@ refresh(const PaxosObjectPart *part, const ObjectAddress *object)
 {
 	Node *stmt = linitial_node(RawStmt, raw_parser(part->definition, RAW_PARSE_DEFAULT))->stmt;
 
-	(void) paxos_ddl_role_here(part->owner);
+	if (paxos_object_has_owner(object))
+		(void) paxos_ddl_role_here(part->owner);
 	if (object->classId == NamespaceRelationId &&
 		strcmp(get_namespace_name(object->objectId),
 			   castNode(CreateSchemaStmt, stmt)->schemaname) != 0)

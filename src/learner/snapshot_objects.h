@@ -26,7 +26,7 @@ extern void paxos_objects_load_schemas(List *coming);
 extern void paxos_objects_load(List *coming, bool late);
 
 /* Before and after all other DDL of the load: drop event triggers and default privileges, and create them. */
-extern void paxos_objects_begin_load(List *coming, bool with_roles);
+extern void paxos_objects_begin_load(List *coming);
 extern void paxos_objects_end_load(List *coming);
 
 /* Rows can violate constraints of domains that are NOT VALID: drop those, and add them again. */
@@ -36,5 +36,8 @@ extern void paxos_objects_resume_checks(List *coming);
 /* In a node that leaves its cluster: they go, but for those that something local uses,
  * which stay and are local from now on. */
 extern void paxos_objects_leave(bool late);
+
+/* After the roles have been restored.  'before' is what paxos_replicated_roles() has returned until then. */
+extern void paxos_objects_note_roles(const List *before);
 
 #endif /* PAXOS_LEARNER_SNAPSHOT_OBJECTS_H */

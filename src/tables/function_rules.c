@@ -903,6 +903,8 @@ is_unsafe_value(Node *node, Verification *v)
 		return fail(v, "It has a cast that can depend on settings.");
 	if (v->is_inlined && (paxos_settings_used(node) & PAXOS_USES_TIME_NAMES) != 0)
 		return fail(v, "It can depend on lc_time.");
+	if (v->is_inlined && (paxos_settings_used(node) & ~PAXOS_USES_WHEN_INLINED) != 0)
+		return fail(v, "It can depend on the time zone, or on the format of dates or money.");
 	if (paxos_is_system_collation(collation))
 		return fail(v, "It uses a collation of the operating system.");
 	return IsA(node, CollateExpr) && is_unsafe_object(v, CollationRelationId, collation);

@@ -242,6 +242,8 @@ of_call(Oid function, List *args)
 		return PAXOS_USES_ABBREVIATIONS;
 	if (function == F_AGE_TIMESTAMPTZ_TIMESTAMPTZ)
 		return PAXOS_USES_TIME_ZONE;
+	if (function == F_XPATH_TEXT_XML || function == F_XPATH_TEXT_XML__TEXT)
+		return PAXOS_USES_FLOAT_DIGITS;
 	if (may_read_time_names(args))
 		settings |= PAXOS_USES_TIME_NAMES;
 	if (function >= FirstNormalObjectId)
@@ -255,7 +257,7 @@ of_call(Oid function, List *args)
 
 		/* The rules for such a body allow no other dependence (tables/function_rules.c). */
 		if (is_inlined)
-			return settings | PAXOS_USES_QUOTING | PAXOS_USES_ABBREVIATIONS;
+			return settings | PAXOS_USES_WHEN_INLINED;
 		prints_rows = paxos_function_is_compiled(function);
 	}
 

@@ -23,6 +23,9 @@
 #define PAXOS_USES_TIME_NAMES (1 << 9)
 #define PAXOS_USES_ALL ((1 << 10) - 1)
 
+/* The most that the body of a function may use if it is inlined. */
+#define PAXOS_USES_WHEN_INLINED (PAXOS_USES_NOTATION | PAXOS_USES_ABBREVIATIONS)
+
 /* Of an expression as the catalogs have it.  It may use fewer. */
 extern int paxos_settings_used(Node *expr);
 

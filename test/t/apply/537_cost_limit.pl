@@ -31,6 +31,7 @@ my %expensive = (
 	'such numbers in an array' => join(' AND ', ('cardinality(a) = 1') x 200),
 	'a function that is not known to be linear' => qq{parse_ident(s || $LONG, true)},
 	'a result of a given length' => '"bit"(v, 200000000)',
+	'such numbers in JSON' => join(' AND ', (q{(j || '[1e131000]') <> '1'}) x 500),
 	'results that grow' => (join '', ('encode((') x 25, 's', (q{)::bytea, 'hex')}) x 25),
 	'conversions to text' => join(' OR ', map { '(' . join(' AND ', ('(j || \'[1e131000, 1e131000]\')::text IS NOT NULL') x 300) . ' AND v < 0)' } 1, 2));
 $node->fails(update($expensive{$_}), '0A000', qr/paxos_position/, "... but not $_") for sort keys %expensive;

@@ -41,8 +41,11 @@ is($n3->sql(q{SELECT v, nextval('second') >= 1000 FROM a.t}), 'of b|t', 'rows an
 is($n3->sql('INSERT INTO uses DEFAULT VALUES RETURNING v'), 'of x', 'a default calls the same function');
 cmp_ok($n3->sql(q{SELECT nextval('drawn')}), '>', $drawn, 'a sequence that has left a dropped schema continues');
 
+$_->sql('SET paxos.ddl = tables; CREATE ROLE alice') for $c->nodes;
 for my $case ([ 'CREATE VIEW shown AS SELECT v FROM a.t', q{CREATE OR REPLACE VIEW shown AS SELECT 'nothing' AS v; GRANT SELECT ON shown TO PUBLIC} ],
 	[ 'CREATE FUNCTION f() RETURNS text RETURN (SELECT v FROM a.t)', q{DROP FUNCTION f; CREATE FUNCTION f() RETURNS text RETURN ''} ],
+	[ 'CREATE TABLE spans (x int)', 'DROP TABLE spans; CREATE TYPE span AS RANGE (subtype = int, multirange_type_name = spans)' ],
+	[ 'GRANT USAGE ON TYPE e.kept TO alice', 'ALTER ROLE alice NOLOGIN; ALTER ROLE alice RENAME TO bob' ],
 	[ 'CREATE TABLE gives_way (x int); CREATE VIEW reader AS TABLE gives_way; CREATE TYPE p AS (x int, y int); CREATE FUNCTION g(v p) RETURNS int RETURN (v).y',
 		'ALTER TABLE gives_way RENAME TO other; CREATE VIEW gives_way AS SELECT 1 AS x; CREATE OR REPLACE VIEW reader AS TABLE gives_way;'
 		  . ' ALTER TYPE p DROP ATTRIBUTE x; ALTER TYPE p RENAME ATTRIBUTE y TO x; ALTER TYPE p ADD ATTRIBUTE y int' ])

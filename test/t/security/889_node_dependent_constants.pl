@@ -91,6 +91,11 @@ for my $call ("jsonb_path_exists(j, $PATH)", "jsonb_path_exists(path => $PATH, t
 $n1->sql('CREATE TABLE spans (a timestamptz, b timestamptz); CREATE INDEX ON spans (age(a, b))', %guest);
 $n1->fails(q{SET TimeZone = 'America/New_York'; INSERT INTO spans VALUES (now(), now())}, '0A000', qr/SET TimeZone/, 'age() depends on the time zone', %guest);
 
+$n1->sql(q{CREATE TABLE paths (d xml); CREATE UNIQUE INDEX ON paths (((xpath('number(/a)', d))[1]::text)); INSERT INTO paths VALUES ('<a>1.26</a>')}, %guest);
+$n1->fails(q{SET extra_float_digits = -15; INSERT INTO paths VALUES ('<a>1.26</a>')}, '23505', qr/duplicate key/, 'xpath() prints numbers as a learner does', %guest);
+$n1->sql(q{CREATE TYPE moment AS (at timestamptz); CREATE FUNCTION printed(x moment) RETURNS text RETURN hstore(x) -> 'at'; CREATE TABLE moments (x moment)}, %guest);
+$n1->fails('CREATE INDEX ON moments (printed(x))', '0A000', qr/time zone/, 'an inlined function must not print a time', %guest);
+
 for my $check ('VALUE::timestamp(0) > localtimestamp', q{VALUE > 'epoch'::text::timestamp})
 {
 	$n1->sql("CREATE DOMAIN future AS timestamp CHECK ($check)");

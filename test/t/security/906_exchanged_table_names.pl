@@ -74,4 +74,9 @@ $n1->sql(q{SET paxos.ddl = 'all'; CREATE SCHEMA IF NOT EXISTS a}, %tenant);
 $n1->sql('ALTER SCHEMA a RENAME TO replicated', %tenant);
 is($n2->sql_after_barrier(q{SELECT to_regclass('replicated.t')}), 'replicated.t', 'the owner can replicate its schema, and then rename it');
 
+$n1->sql('SELECT paxos_replicate_database()');
+$_->sql_after_barrier('SET paxos.ddl = tables; CREATE SCHEMA granting', %tenant) for $n1, $n2;
+$n1->sql('ALTER DEFAULT PRIVILEGES IN SCHEMA granting GRANT SELECT ON TABLES TO PUBLIC', %tenant);
+$n1->fails('ALTER SCHEMA granting RENAME TO other', '0A000', qr/default privileges/, 'replicated default privileges keep the name of their schema', %tenant);
+
 done_testing;
