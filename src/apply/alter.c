@@ -67,7 +67,6 @@
 #include "base/error.h"
 #include "base/stand_aside.h"
 #include "command/command.h"
-#include "command/ddl_option.h"
 #include "deparse/table.h"
 #include "session/yield.h"
 #include "tables/constraint.h"

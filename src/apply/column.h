@@ -41,8 +41,7 @@ extern PaxosExpression **paxos_expressions(PaxosApply *apply, PaxosApplyTable *t
 extern const PaxosKeyedOp *paxos_settle(PaxosApply *apply, PaxosApplyTable *t,
 										const PaxosKeyedOp *op, PaxosKeyedOp *settled);
 
-/* Does the row that was found meet it? */
-/* With 'of_base_type', the constraints of a domain are not evaluated for the operand. */
+/* Does the row that was found meet it?  With 'of_base_type', the constraints of a domain are not evaluated for the operand. */
 extern bool paxos_condition_holds(PaxosApplyTable *t, const PaxosColumn *condition,
 								  bool of_base_type);
 

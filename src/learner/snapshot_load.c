@@ -81,6 +81,7 @@
 #include "base/shmem.h"
 #include "base/stand_aside.h"
 #include "core/px_table.h"
+#include "learner/snapshot_compare.h"
 #include "learner/snapshot_functions.h"
 #include "learner/snapshot_grant.h"
 #include "learner/snapshot_load.h"
@@ -695,10 +696,11 @@ load(const PaxosMember *from, PaxosSourceState *state, MemoryContext cxt)
 		paxos_binding_expect_casts("");
 		paxos_impostors_begin(NULL);
 	}
-	paxos_objects_begin_load(objects);
+	paxos_compare_names(objects);
+	paxos_objects_begin_load();
 	old_roles = paxos_replicated_roles(NULL);
 	dropped_roles = paxos_roles_restore(roles_of(parts), paxos_node_applied() == 0);
-	paxos_objects_note_roles(old_roles);
+	paxos_compare_roles(old_roles);
 	paxos_objects_check_schemas(objects);
 
 	/* A type is another there, or needs the name of a table: the tables go first, and cannot be read meanwhile. */

@@ -8,15 +8,15 @@
  * anew.  (One that had been changed already would meet that change in the log once more,
  * which no node gets over.)
  *
- * An object that is here already with the number and last change that it has there is the same,
- * and stays; one whose definition is the same gets owner, privileges and comments anew.  Others go, and come anew: types and what else tables use before the tables, in
+ * An object that stays (learner/snapshot_compare.c) gets owner, privileges and comments anew if it has been changed.
+ * Others go, and come anew: types and what else tables use before the tables, in
  * the order in which they need each other; functions that refer to tables behind them.  Event triggers and
  * default privileges would act on the DDL that loads the snapshot, so they go first and come last.
  *
  * What of this node alone uses an object that has to go is named in the error, and the
  * snapshot is tried again until somebody has taken it away.
  *
- * State: two facts about the current snapshot.  All else is part of the transaction that loads.
+ * State: none; all is part of the transaction that loads.
  */
 #include "postgres.h"
 
@@ -38,6 +38,7 @@
 #include "commands/tablecmds.h"
 #include "executor/spi.h"
 #include "funcapi.h"
+#include "learner/snapshot_compare.h"
 #include "miscadmin.h"
 #include "nodes/makefuncs.h"
 #include "parser/parser.h"
@@ -70,7 +71,6 @@
 #include "learner/snapshot_objects.h"
 #include "learner/snapshot_range.h"
 #include "learner/snapshot_schemas.h"
-#include "replicated/role.h"
 #include "session/yield.h"
 #include "tables/object.h"
 #include "tables/object_name.h"
@@ -144,152 +144,6 @@ paxos_deparse_all_objects(bool grantors)
  * Taking away
  * ------------------------------------------------------------------
  */
-
-/* The snapshot that is being loaded moves names that definitions use, so equal text can mean other objects. */
-static bool names_change = false;
-
-/* It brings a role that was not replicated here.  That can have been a local one with another name. */
-static bool roles_are_new = false;
-
-/* The text of a domain lacks its NOT VALID constraints, and the users of a composite type know its fields by number. */
-static bool
-has_same_definition(const ObjectAddress *object, const PaxosObjectPart *part)
-{
-	return !names_change && strcmp(paxos_object_kind(object), "DOMAIN") != 0 &&
-		   !(object->classId == TypeRelationId && type_is_rowtype(object->objectId)) &&
-		   strcmp(paxos_object_definition(object), part->definition) == 0;
-}
-
-static bool
-stays(List *coming, int64 id, const ObjectAddress *object, int64 altered)
-{
-	ListCell *lc;
-
-	foreach (lc, coming)
-	{
-		PaxosObjectPart *part = lfirst(lc);
-
-		if (part->id != id)
-			continue;
-		return !part->late && (object->classId == NamespaceRelationId ||
-							   paxos_object_is_sequence(object) || /* it knows what it has given */
-							   (!paxos_object_late(object) &&
-								(part->altered == altered || has_same_definition(object, part))));
-	}
-	return false;
-}
-
-/* Of those that use tables (late), or of the others: is it gone, or another, in what comes? */
-static bool
-goes(List *coming, int64 id, bool late)
-{
-	ObjectAddress object;
-	int64 altered;
-
-	return paxos_object_of_id(id, &object, &altered) && !stays(coming, id, &object, altered) &&
-		   paxos_object_late(&object) == late;
-}
-
-/* Returns the statements of its definition. */
-static List *
-parse_definition(const PaxosObjectPart *part, ObjectType *type, Node **name)
-{
-	List *statements = raw_parser(part->definition, RAW_PARSE_DEFAULT);
-
-	if (!paxos_object_made_by(linitial_node(RawStmt, statements)->stmt, type, name))
-		ereport(ERROR, (errcode(ERRCODE_PROTOCOL_VIOLATION),
-						errmsg("an object of the snapshot is unknown here: %s", part->definition)));
-	return statements;
-}
-
-static bool
-is_other_replicated(Oid class_id, Oid object_id, int64 id)
-{
-	ObjectAddress object = {class_id, object_id, 0};
-	int64 holder;
-
-	return OidIsValid(object_id) && paxos_object_place(&object, &holder) != PAXOS_PLACE_LOCAL &&
-		   holder != id;
-}
-
-static bool
-has_name_of(const ObjectAddress *object, const PaxosObjectPart *part)
-{
-	ObjectType type;
-	Node *name;
-	ObjectAddress named;
-
-	(void) parse_definition(part, &type, &name);
-	return paxos_object_find(type, name, &named) && named.objectId == object->objectId;
-}
-
-/* Schemas and sequences stay even then. */
-static bool
-is_renamed(const PaxosObjectPart *part)
-{
-	ObjectAddress object;
-	int64 altered;
-
-	return part->id != 0 && paxos_object_of_id(part->id, &object, &altered) &&
-		   altered != part->altered &&
-		   (object.classId == NamespaceRelationId || paxos_object_is_sequence(&object)) &&
-		   !has_name_of(&object, part);
-}
-
-/* Does an object that comes before the tables replace an old table, or something else that would go with them? */
-static bool
-replaces_other(const PaxosObjectPart *part)
-{
-	bool is_here;
-	List *statements;
-	ObjectAddress object;
-	int64 altered;
-	ObjectType type;
-	Node *names;
-	const char *name;
-	Oid nsp;
-
-	if (part->late || part->id == 0)
-		return false;
-	is_here = paxos_object_of_id(part->id, &object, &altered);
-	statements = parse_definition(part, &type, &names);
-
-	/* A range type also needs names for its multirange type and its constructors. */
-	if ((is_here && paxos_object_late(&object)) ||
-		(!is_here && IsA(linitial_node(RawStmt, statements)->stmt, CreateRangeStmt)))
-		return true;
-	if (paxos_object_class(type) == ProcedureRelationId || type == OBJECT_OPERATOR ||
-		type == OBJECT_CAST)
-		return paxos_object_find(type, names, &object) &&
-			   is_other_replicated(object.classId, object.objectId, part->id);
-	if (type != OBJECT_SEQUENCE && type != OBJECT_VIEW && type != OBJECT_TYPE)
-		return false;
-	name = strVal(llast(castNode(List, names)));
-	nsp = get_namespace_oid(paxos_object_qualifier(type, names), true);
-	return is_other_replicated(RelationRelationId, get_relname_relid(name, nsp), part->id) ||
-		   is_other_replicated(TypeRelationId,
-							   GetSysCacheOid2(TYPENAMENSP, Anum_pg_type_oid, CStringGetDatum(name),
-											   ObjectIdGetDatum(nsp)),
-							   part->id);
-}
-
-bool
-paxos_objects_differ(List *coming)
-{
-	ListCell *lc;
-
-	foreach (lc, paxos_object_ids())
-	{
-		if (goes(coming, *(int64 *) lfirst(lc), false))
-			return true;
-	}
-	foreach (lc, coming)
-	{
-		if (replaces_other(lfirst(lc)))
-			return true;
-	}
-	return names_change;
-}
 
 static bool
 has_id(List *ids, int64 id)
@@ -392,77 +246,12 @@ acts_on_ddl(int type)
 	return type == OBJECT_EVENT_TRIGGER || type == OBJECT_DEFACL;
 }
 
-/* Within a stage, the order of the snapshot holds. */
-typedef enum Stage
-{
-	STAGE_SCHEMAS,
-	STAGE_EXTENSIONS,
-	STAGE_LOCAL_SCHEMAS,
-	STAGE_EARLY,
-	STAGE_LATE,
-	STAGE_DEFAULT_PRIVILEGES,
-	STAGE_EVENT_TRIGGERS /* which do not fire for statements about event triggers */
-} Stage;
-
-static Stage
-stage_of(const PaxosObjectPart *part)
-{
-	ObjectType type;
-	Node *name;
-
-	if (part->id == 0)
-		return IsA(linitial_node(RawStmt, raw_parser(part->definition, RAW_PARSE_DEFAULT))->stmt,
-				   CreateSchemaStmt)
-				   ? STAGE_LOCAL_SCHEMAS
-				   : STAGE_EXTENSIONS;
-	(void) parse_definition(part, &type, &name);
-	if (acts_on_ddl(type))
-		return type == OBJECT_DEFACL ? STAGE_DEFAULT_PRIVILEGES : STAGE_EVENT_TRIGGERS;
-	if (type == OBJECT_SCHEMA)
-		return STAGE_SCHEMAS;
-	return part->late ? STAGE_LATE : STAGE_EARLY;
-}
-
-/* A local schema can have become replicated and been renamed, which does not count as a change of its objects. */
-static bool
-has_left_local_schema(const PaxosObjectPart *part)
-{
-	ObjectAddress object;
-	int64 altered;
-	ObjectType type;
-	Node *name;
-	Oid nsp;
-
-	if (!paxos_object_of_id(part->id, &object, &altered))
-		return false;
-	(void) parse_definition(part, &type, &name);
-	nsp = paxos_object_qualifier(type, name) != NULL ? paxos_object_schema(&object) : InvalidOid;
-	return OidIsValid(nsp) && paxos_object_id(NamespaceRelationId, nsp) == 0 &&
-		   strcmp(paxos_schema_name(nsp), paxos_object_qualifier(type, name)) != 0;
-}
-
-static bool
-changes_names(const PaxosObjectPart *part)
-{
-	if (part->id == 0)
-		return stage_of(part) == STAGE_EXTENSIONS && paxos_extension_moves(part);
-	if (!has_left_local_schema(part))
-		return is_renamed(part);
-	paxos_object_changed(part->id, part->altered - 1);
-	return true;
-}
-
 void
-paxos_objects_begin_load(List *coming)
+paxos_objects_begin_load(void)
 {
 	List *going = NIL;
 	ListCell *lc;
 
-	roles_are_new = false;
-	names_change = false;
-	foreach (lc, coming)
-		names_change |= changes_names(lfirst(lc));
-	CommandCounterIncrement();
 	foreach (lc, paxos_object_ids())
 	{
 		ObjectAddress object;
@@ -475,23 +264,6 @@ paxos_objects_begin_load(List *coming)
 	if (going != NIL)
 		delete_all(going);
 	paxos_owned_by_release_all();
-}
-
-void
-paxos_objects_note_roles(const List *before)
-{
-	ListCell *lc;
-	ListCell *lb;
-
-	foreach (lc, paxos_replicated_roles(NULL))
-	{
-		bool is_known = false;
-
-		foreach (lb, before)
-			is_known |= ((PaxosReplicatedRole *) lfirst(lb))->id ==
-						((PaxosReplicatedRole *) lfirst(lc))->id;
-		roles_are_new |= !is_known;
-	}
 }
 
 static void run_rest(const char *sql);
@@ -515,7 +287,7 @@ rescues_sequence(List *coming, int64 id)
 	int64 altered;
 
 	if (!paxos_object_of_id(id, &object, &altered) || !paxos_object_is_sequence(&object) ||
-		!stays(coming, id, &object, altered))
+		!paxos_compare_stays(coming, id, &object, altered))
 		return false;
 	give_scratch_name(&object);
 	run_rest(psprintf("ALTER SEQUENCE %s SET SCHEMA " PAXOS_SCHEMA, paxos_object_name(&object)));
@@ -532,7 +304,7 @@ paxos_objects_drop(List *coming, bool late)
 
 	foreach (lc, paxos_object_ids())
 	{
-		if (goes(coming, *(int64 *) lfirst(lc), late))
+		if (paxos_compare_goes(coming, *(int64 *) lfirst(lc), late))
 			going = lappend(going, lfirst(lc));
 	}
 
@@ -659,11 +431,42 @@ refresh(const PaxosObjectPart *part, const ObjectAddress *object)
 						  quote_identifier(castNode(CreateSchemaStmt, stmt)->schemaname)));
 	if (paxos_object_is_sequence(object))
 		refresh_sequence(castNode(CreateSeqStmt, stmt), object);
-	if (!has_name_of(object, part)) /* the rest is applied by name */
+	if (!paxos_compare_has_name(object, part)) /* the rest is applied by name */
 		paxos_ddl_name_differs(getObjectTypeDescription(object, false), paxos_object_name(object));
 	forget_rest(object);
 	give(part, object, false);
 	paxos_object_changed(part->id, part->altered);
+}
+
+/* Within a stage, the order of the snapshot holds. */
+typedef enum Stage
+{
+	STAGE_SCHEMAS,
+	STAGE_EXTENSIONS,
+	STAGE_LOCAL_SCHEMAS,
+	STAGE_EARLY,
+	STAGE_LATE,
+	STAGE_DEFAULT_PRIVILEGES,
+	STAGE_EVENT_TRIGGERS /* which do not fire for statements about event triggers */
+} Stage;
+
+static Stage
+stage_of(const PaxosObjectPart *part)
+{
+	ObjectType type;
+	Node *name;
+
+	if (part->id == 0)
+		return IsA(linitial_node(RawStmt, raw_parser(part->definition, RAW_PARSE_DEFAULT))->stmt,
+				   CreateSchemaStmt)
+				   ? STAGE_LOCAL_SCHEMAS
+				   : STAGE_EXTENSIONS;
+	(void) paxos_parse_object_part(part, &type, &name);
+	if (acts_on_ddl(type))
+		return type == OBJECT_DEFACL ? STAGE_DEFAULT_PRIVILEGES : STAGE_EVENT_TRIGGERS;
+	if (type == OBJECT_SCHEMA)
+		return STAGE_SCHEMAS;
+	return part->late ? STAGE_LATE : STAGE_EARLY;
 }
 
 /* Its schema can be a local one of the source. */
@@ -778,7 +581,7 @@ load(const PaxosObjectPart *part)
 {
 	ObjectType type;
 	Node *name;
-	List *statements = parse_definition(part, &type, &name);
+	List *statements = paxos_parse_object_part(part, &type, &name);
 	ObjectAddress object;
 	ListCell *lc;
 
@@ -839,12 +642,12 @@ load_or_refresh(const PaxosObjectPart *part, Stage stage)
 		paxos_local_schema_load(part);
 	else if (!paxos_object_of_id(part->id, &object, &altered))
 		load(part);
-	else if (altered != part->altered || roles_are_new)
+	else if (altered != part->altered || paxos_compare_has_new_roles())
 	{
 		ObjectType type;
 		Node *name;
 
-		(void) parse_definition(part, &type, &name);
+		(void) paxos_parse_object_part(part, &type, &name);
 		provide_schema(type, name);
 		refresh(part, &object);
 	}
@@ -898,7 +701,8 @@ free_old_name(const PaxosObjectPart *part)
 	int64 altered;
 
 	if (part->id != 0 && paxos_object_of_id(part->id, &object, &altered) &&
-		altered != part->altered && (paxos_object_is_sequence(&object) || is_renamed(part)))
+		altered != part->altered &&
+		(paxos_object_is_sequence(&object) || paxos_compare_is_renamed(part)))
 		give_scratch_name(&object);
 }
 

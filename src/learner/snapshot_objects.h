@@ -13,9 +13,8 @@ extern List *paxos_deparse_all_objects(bool grantors);
 
 /*
  * In the learner: those of this node that are not the same there go, which must be before
- * the tables go that they refer to, and after those that use them.  True: some of them are used by tables, or a new one replaces what goes with them.
+ * the tables go that they refer to, and after those that use them.
  */
-extern bool paxos_objects_differ(List *coming);
 extern void paxos_objects_drop(List *coming, bool late);
 
 /* Before anything is dropped or created: may their owners put them into the local schemas of this node? */
@@ -26,7 +25,7 @@ extern void paxos_objects_load_schemas(List *coming);
 extern void paxos_objects_load(List *coming, bool late);
 
 /* Before and after all other DDL of the load: drop event triggers and default privileges, and create them. */
-extern void paxos_objects_begin_load(List *coming);
+extern void paxos_objects_begin_load(void);
 extern void paxos_objects_end_load(List *coming);
 
 /* Rows can violate constraints of domains that are NOT VALID: drop those, and add them again. */
@@ -36,8 +35,5 @@ extern void paxos_objects_resume_checks(List *coming);
 /* In a node that leaves its cluster: they go, but for those that something local uses,
  * which stay and are local from now on. */
 extern void paxos_objects_leave(bool late);
-
-/* After the roles have been restored.  'before' is what paxos_replicated_roles() has returned until then. */
-extern void paxos_objects_note_roles(const List *before);
 
 #endif /* PAXOS_LEARNER_SNAPSHOT_OBJECTS_H */

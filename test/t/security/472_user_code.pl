@@ -187,14 +187,14 @@ $n1->sql('CREATE TABLE mine.t (id int PRIMARY KEY) USING paxos', %app);
 my $peer = $n1->session(user => 'node');
 $peer->query('BEGIN; SELECT FROM paxos.status, paxos.snapshot_open(cluster_id, protocol_version, 2)');
 my $part = $peer->query("SELECT part FROM paxos.snapshot_parts() WHERE schema = 'mine'");
+$n1->sql('ALTER SCHEMA mine RENAME TO aside');
 $n1->sql(<<'END', %app);
-ALTER SCHEMA mine RENAME TO aside;
 CREATE SCHEMA mine;
 CREATE VIEW mine.t AS SELECT trap(i) AS id FROM generate_series(1, 1) i;
 END
 like($peer->query("SELECT paxos.snapshot_read($part)"), qr/^ERROR:  (40001|42501)/, 'a snapshot does not read a view that has taken the name of a table');
 $peer->query('ROLLBACK');
-$n1->sql('DROP SCHEMA mine CASCADE; ALTER SCHEMA aside RENAME TO mine', %app);
+$n1->sql('DROP SCHEMA mine CASCADE; ALTER SCHEMA aside RENAME TO mine');
 only_as_author('nor call its functions');
 
 # ---- a user's domain in the place of an extension's type ----

@@ -50,7 +50,7 @@ CREATE TABLE b3.t (s bigint);
 CREATE FUNCTION note() RETURNS trigger LANGUAGE plpgsql AS $$BEGIN RAISE LOG 'ran as %', current_user; RETURN NULL; END$$;
 CREATE TRIGGER note BEFORE DELETE ON b3.t EXECUTE FUNCTION note();
 END
-my ($holder, $owner) = ($n1->session, $n1->session(%app));
+my ($holder, $owner) = ($n1->session, $n1->session);    # the schema holds a consensus table
 my $lease = $n1->sql(q{SELECT paxos_session_open('1h')});
 $n1->sql("INSERT INTO a3.t VALUES (1, $lease)");
 $holder->query('BEGIN; LOCK a3.t IN SHARE MODE');

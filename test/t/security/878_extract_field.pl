@@ -38,4 +38,6 @@ $later->sql('SELECT paxos_replicate_new_objects()');
 $later->fails('CREATE TABLE copied (LIKE counted INCLUDING ALL)', '22023', qr/not recognized/, 'LIKE with statistics');
 $later->sql('SET paxos.ddl = tables; DROP TABLE counted');
 like($later->sql('SELECT object FROM paxos_conversion_obstacles()'), qr/costly/, 'a definition that cannot be parsed is an obstacle');
+$later->sql('SET paxos.ddl = tables; CREATE OPERATOR === (LEFTARG = int, RIGHTARG = int, FUNCTION = int4eq, NEGATOR = !==)');
+like($later->sql('SELECT object FROM paxos_conversion_obstacles()'), qr/operator public.!==/, '... and so is a shell operator');
 done_testing();

@@ -1,5 +1,5 @@
-# The name of a function includes those of its argument types.  The owner of their schemas gains nothing by exchanging
-# these while the apply worker creates or replaces the function as a superuser.
+# The name of a function includes those of its argument types.  Nobody gains a privilege if their schemas exchange
+# names while the apply worker creates or replaces the function as a superuser.
 #
 # Fails without keep_names() in src/apply/object.c.
 use strict;
@@ -28,7 +28,7 @@ sub swap_when_worker_waits
 	my ($event, $x, $y) = @_;
 	$n2->poll_sql("SELECT count(*) FROM pg_stat_activity WHERE backend_type = 'paxos learner' AND wait_event = '$event'", 1);
 	$n2->try("BEGIN; SET LOCAL lock_timeout = 100; ALTER SCHEMA $x RENAME TO aside; ALTER SCHEMA $y RENAME TO $x;"
-		  . " ALTER SCHEMA aside RENAME TO $y; COMMIT", %app);
+		  . " ALTER SCHEMA aside RENAME TO $y; COMMIT");
 	return;
 }
 

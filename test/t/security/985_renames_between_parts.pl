@@ -21,7 +21,7 @@ sub await_blocked_by
 sub try_rename
 {
 	my (@pairs) = @_;
-	return $n1->try(join(';', 'SET lock_timeout = 100', map {"ALTER SCHEMA $_->[0] RENAME TO $_->[1]"} @pairs), %app);
+	return $n1->try(join(';', 'SET lock_timeout = 100', map {"ALTER SCHEMA $_->[0] RENAME TO $_->[1]"} @pairs));
 }
 
 # The statement waits for the table 'gate', which one of its earlier parts alters.

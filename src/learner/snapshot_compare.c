@@ -1,0 +1,240 @@
+/*
+ * snapshot_compare.c
+ *	  Which of a node's replicated objects can stay when it loads a snapshot.
+ *
+ * To drop one, the node must drop its tables before it has the new ones, and no local object may use it.  So an object stays
+ * if it has the number and last change that it has on the source, or the same definition.  The latter is only text, which
+ * proves nothing once names have passed to other objects.  Schemas and sequences always stay, and are renamed.
+ *
+ * State: two facts about the current snapshot.
+ */
+#include "postgres.h"
+
+#include "access/xact.h"
+#include "catalog/namespace.h"
+#include "catalog/pg_class.h"
+#include "catalog/pg_namespace.h"
+#include "catalog/pg_proc.h"
+#include "catalog/pg_type.h"
+#include "parser/parser.h"
+#include "utils/lsyscache.h"
+#include "utils/syscache.h"
+
+#include "deparse/object.h"
+#include "learner/snapshot_compare.h"
+#include "learner/snapshot_extensions.h"
+#include "replicated/role.h"
+#include "tables/object.h"
+#include "tables/object_name.h"
+#include "tables/object_order.h"
+#include "tables/object_use.h"
+#include "tables/table.h"
+
+/* The snapshot that is being loaded moves names that definitions use, so equal text can mean other objects. */
+static bool names_change = false;
+
+/* It brings a role that was not replicated here.  That can have been a local one with another name. */
+static bool roles_are_new = false;
+
+/* The text of a domain lacks its NOT VALID constraints, and the users of a composite type know its fields by number. */
+static bool
+has_same_definition(const ObjectAddress *object, const PaxosObjectPart *part)
+{
+	return !names_change && strcmp(paxos_object_kind(object), "DOMAIN") != 0 &&
+		   !(object->classId == TypeRelationId && type_is_rowtype(object->objectId)) &&
+		   strcmp(paxos_object_definition(object), part->definition) == 0;
+}
+
+bool
+paxos_compare_stays(List *coming, int64 id, const ObjectAddress *object, int64 altered)
+{
+	ListCell *lc;
+
+	foreach (lc, coming)
+	{
+		PaxosObjectPart *part = lfirst(lc);
+
+		if (part->id != id)
+			continue;
+		return !part->late && (object->classId == NamespaceRelationId ||
+							   paxos_object_is_sequence(object) || /* it knows what it has given */
+							   (!paxos_object_late(object) &&
+								(part->altered == altered || has_same_definition(object, part))));
+	}
+	return false;
+}
+
+bool
+paxos_compare_goes(List *coming, int64 id, bool late)
+{
+	ObjectAddress object;
+	int64 altered;
+
+	return paxos_object_of_id(id, &object, &altered) &&
+		   !paxos_compare_stays(coming, id, &object, altered) && paxos_object_late(&object) == late;
+}
+
+List *
+paxos_parse_object_part(const PaxosObjectPart *part, ObjectType *type, Node **name)
+{
+	List *statements = raw_parser(part->definition, RAW_PARSE_DEFAULT);
+
+	if (!paxos_object_made_by(linitial_node(RawStmt, statements)->stmt, type, name))
+		ereport(ERROR, (errcode(ERRCODE_PROTOCOL_VIOLATION),
+						errmsg("an object of the snapshot is unknown here: %s", part->definition)));
+	return statements;
+}
+
+static bool
+is_other_replicated(Oid class_id, Oid object_id, int64 id)
+{
+	ObjectAddress object = {class_id, object_id, 0};
+	int64 holder;
+
+	return OidIsValid(object_id) && paxos_object_place(&object, &holder) != PAXOS_PLACE_LOCAL &&
+		   holder != id;
+}
+
+bool
+paxos_compare_has_name(const ObjectAddress *object, const PaxosObjectPart *part)
+{
+	ObjectType type;
+	Node *name;
+	ObjectAddress named;
+
+	(void) paxos_parse_object_part(part, &type, &name);
+	return paxos_object_find(type, name, &named) && named.objectId == object->objectId;
+}
+
+bool
+paxos_compare_is_renamed(const PaxosObjectPart *part)
+{
+	ObjectAddress object;
+	int64 altered;
+
+	return part->id != 0 && paxos_object_of_id(part->id, &object, &altered) &&
+		   altered != part->altered &&
+		   (object.classId == NamespaceRelationId || paxos_object_is_sequence(&object)) &&
+		   !paxos_compare_has_name(&object, part);
+}
+
+/* Does an object that comes before the tables replace an old table, or something else that would go with them? */
+static bool
+replaces_other(const PaxosObjectPart *part)
+{
+	bool is_here;
+	List *statements;
+	ObjectAddress object;
+	int64 altered;
+	ObjectType type;
+	Node *names;
+	const char *name;
+	Oid nsp;
+
+	if (part->late || part->id == 0)
+		return false;
+	is_here = paxos_object_of_id(part->id, &object, &altered);
+	statements = paxos_parse_object_part(part, &type, &names);
+
+	/* A range type also needs names for its multirange type and its constructors. */
+	if ((is_here && paxos_object_late(&object)) ||
+		(!is_here && IsA(linitial_node(RawStmt, statements)->stmt, CreateRangeStmt)))
+		return true;
+	if (paxos_object_class(type) == ProcedureRelationId || type == OBJECT_OPERATOR ||
+		type == OBJECT_CAST)
+		return paxos_object_find(type, names, &object) &&
+			   is_other_replicated(object.classId, object.objectId, part->id);
+	if (type != OBJECT_SEQUENCE && type != OBJECT_VIEW && type != OBJECT_TYPE)
+		return false;
+	name = strVal(llast(castNode(List, names)));
+	nsp = get_namespace_oid(paxos_object_qualifier(type, names), true);
+	return is_other_replicated(RelationRelationId, get_relname_relid(name, nsp), part->id) ||
+		   is_other_replicated(TypeRelationId,
+							   GetSysCacheOid2(TYPENAMENSP, Anum_pg_type_oid, CStringGetDatum(name),
+											   ObjectIdGetDatum(nsp)),
+							   part->id);
+}
+
+bool
+paxos_objects_differ(List *coming)
+{
+	ListCell *lc;
+
+	foreach (lc, paxos_object_ids())
+	{
+		if (paxos_compare_goes(coming, *(int64 *) lfirst(lc), false))
+			return true;
+	}
+	foreach (lc, coming)
+	{
+		if (replaces_other(lfirst(lc)))
+			return true;
+	}
+	return names_change;
+}
+
+/* A local schema can have become replicated and been renamed, which does not count as a change of its objects. */
+static bool
+has_left_local_schema(const PaxosObjectPart *part)
+{
+	ObjectAddress object;
+	int64 altered;
+	ObjectType type;
+	Node *name;
+	Oid nsp;
+
+	if (!paxos_object_of_id(part->id, &object, &altered))
+		return false;
+	(void) paxos_parse_object_part(part, &type, &name);
+	nsp = paxos_object_qualifier(type, name) != NULL ? paxos_object_schema(&object) : InvalidOid;
+	return OidIsValid(nsp) && paxos_object_id(NamespaceRelationId, nsp) == 0 &&
+		   strcmp(paxos_schema_name(nsp), paxos_object_qualifier(type, name)) != 0;
+}
+
+static bool
+changes_names(const PaxosObjectPart *part)
+{
+	if (part->id == 0)
+		return IsA(linitial_node(RawStmt, raw_parser(part->definition, RAW_PARSE_DEFAULT))->stmt,
+				   CreateExtensionStmt) &&
+			   paxos_extension_moves(part);
+	if (!has_left_local_schema(part))
+		return paxos_compare_is_renamed(part);
+	paxos_object_changed(part->id, part->altered - 1);
+	return true;
+}
+
+void
+paxos_compare_names(List *coming)
+{
+	ListCell *lc;
+
+	roles_are_new = false;
+	names_change = false;
+	foreach (lc, coming)
+		names_change |= changes_names(lfirst(lc));
+	CommandCounterIncrement();
+}
+
+void
+paxos_compare_roles(const List *before)
+{
+	ListCell *lc;
+	ListCell *lb;
+
+	foreach (lc, paxos_replicated_roles(NULL))
+	{
+		bool is_known = false;
+
+		foreach (lb, before)
+			is_known |= ((PaxosReplicatedRole *) lfirst(lb))->id ==
+						((PaxosReplicatedRole *) lfirst(lc))->id;
+		roles_are_new |= !is_known;
+	}
+}
+
+bool
+paxos_compare_has_new_roles(void)
+{
+	return roles_are_new;
+}
