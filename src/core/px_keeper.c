@@ -23,12 +23,30 @@ px_served_at(const px_served *s, px_usec now)
 }
 
 /* Two intervals: a beat may be late, and an outage counts as that much. */
+static px_usec
+allowance(px_usec interval_us)
+{
+	return 2 * interval_us;
+}
+
 void
 px_served_beat(px_served *s, px_usec now, px_usec interval_us)
 {
 	s->base_us = px_served_at(s, now);
 	s->at_us = now;
-	s->most_us = 2 * interval_us;
+	s->most_us = allowance(interval_us);
+}
+
+void
+px_served_limit(px_served *s, px_usec served_us, px_usec ttl_us)
+{
+	s->most_us = px_min64(s->most_us, served_us - s->base_us + allowance(px_beat_interval(ttl_us)));
+}
+
+px_usec
+px_served_due(const px_served *s)
+{
+	return s->at_us + s->most_us / 2;
 }
 
 px_usec
@@ -84,19 +102,23 @@ px_kept_strike(px_kept *s, px_usec served_us)
 
 void
 px_pulses_carry(px_pulse *found, size_t n, const px_pulse *before, size_t n_before, px_usec now,
-				px_usec served_us)
+				px_usec served_us, px_usec most_us)
 {
 	size_t b = 0;
 
 	for (size_t i = 0; i < n; i++)
 	{
+		found[i].most_us = most_us;
 		while (b < n_before && before[b].node < found[i].node)
 			b++;
 		/* who kept nothing until now had no reason to beat */
 		if (b < n_before && before[b].node == found[i].node && before[b].beat == found[i].beat &&
 			(before[b].shortest_ttl_us != 0 || found[i].shortest_ttl_us == 0))
 		{
-			found[i].served_us = before[b].served_us;
+			bool counts = px_max64(before[b].most_us, most_us) <=
+						  allowance(px_beat_interval(found[i].shortest_ttl_us));
+
+			found[i].served_us = counts ? before[b].served_us : served_us;
 			found[i].seen_us = before[b].seen_us;
 		}
 		else
@@ -127,7 +149,8 @@ px_judged_carry(px_judged *found, size_t n, const px_judged *before, size_t n_be
 bool
 px_pulse_suspect(const px_pulse *p, px_usec now)
 {
-	return p->shortest_ttl_us != 0 && now >= p->seen_us + 2 * px_beat_interval(p->shortest_ttl_us);
+	return p->shortest_ttl_us != 0 &&
+		   now >= p->seen_us + allowance(px_beat_interval(p->shortest_ttl_us));
 }
 
 /*

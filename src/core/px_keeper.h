@@ -43,6 +43,15 @@ extern px_usec px_served_at(const px_served *s, px_usec now);
 /* A beat of this node has been decided, and the next is due in 'interval_us'. */
 extern void px_served_beat(px_served *s, px_usec now, px_usec interval_us);
 
+/*
+ * The node keeps a session with this time to live, as of that reading.  If the last beat was sent for longer
+ * ones, the clock must not count on for as long as they allow.
+ */
+extern void px_served_limit(px_served *s, px_usec served_us, px_usec ttl_us);
+
+/* When the next beat is due for the clock to keep counting, even if the sessions that it was set for have ended. */
+extern px_usec px_served_due(const px_served *s);
+
 /* How often a node beats whose shortest time to live is this. */
 extern px_usec px_beat_interval(px_usec shortest_ttl_us);
 
@@ -91,6 +100,7 @@ typedef struct px_pulse
 	int64_t beat;            /* applied here */
 	px_usec served_us;       /* first seen then, on the served clock ... */
 	px_usec seen_us;         /* ... and on the node's own */
+	px_usec most_us;         /* of the served clock, at the last look */
 	px_usec shortest_ttl_us; /* of the sessions it keeps; 0: it keeps none */
 } px_pulse;
 
@@ -107,9 +117,12 @@ typedef struct px_judged
 /*
  * The judge has looked at the tables again, and found these, ascending by node or id.  What it knew
  * before about the same gives them their times; the others are seen now for the first time.
+ *
+ * 'most_us' is that of the served clock.  While the judge beats only for sessions that are longer than a node's,
+ * the clock can count on through an outage that they would not survive, so that node's silence does not count yet.
  */
 extern void px_pulses_carry(px_pulse *found, size_t n, const px_pulse *before, size_t n_before,
-							px_usec now, px_usec served_us);
+							px_usec now, px_usec served_us, px_usec most_us);
 extern void px_judged_carry(px_judged *found, size_t n, const px_judged *before, size_t n_before,
 							px_usec served_us);
 

@@ -207,7 +207,7 @@ read_sessions(Snapshot snapshot, px_usec now, px_usec served)
 }
 
 static void
-read_pulses(Snapshot snapshot, px_usec now, px_usec served)
+read_pulses(Snapshot snapshot, px_usec now, px_usec served, px_usec most_us)
 {
 	MemoryContext cxt = new_context();
 	int n;
@@ -220,7 +220,7 @@ read_pulses(Snapshot snapshot, px_usec now, px_usec served)
 		if (p != NULL)
 			p->shortest_ttl_us = shorter(p->shortest_ttl_us, judged[i].ttl_us);
 	}
-	px_pulses_carry(found, n, pulses, n_pulses, now, served);
+	px_pulses_carry(found, n, pulses, n_pulses, now, served, most_us);
 	replace_context(&pulses_cxt, cxt);
 	pulses = found;
 	n_pulses = n;
@@ -236,6 +236,7 @@ look(px_usec sent_us)
 {
 	px_usec now;
 	px_usec served;
+	px_served clock;
 	bool fresh = sent_us != 0;
 	Snapshot snapshot;
 
@@ -249,13 +250,13 @@ look(px_usec sent_us)
 	snapshot = RegisterSnapshot(GetLatestSnapshot());
 
 	/* After the snapshot, or a pause in between would count as silence after a heartbeat that it shows. */
-	served = paxos_kept_served();
+	served = paxos_kept_served(&clock);
 	if (changed && (sent_us != 0 || now >= next_reading()))
 	{
 		read_sessions(snapshot, now, served);
 		fresh = true;
 	}
-	read_pulses(snapshot, now, served);
+	read_pulses(snapshot, now, served, clock.most_us);
 	UnregisterSnapshot(snapshot);
 
 	if (fresh)
@@ -384,7 +385,7 @@ rank_for(px_node silent)
 static bool
 end_of_node(const px_pulse *p)
 {
-	px_usec served = paxos_kept_served();
+	px_usec served = paxos_kept_served(NULL);
 	unsigned rank = rank_for(p->node);
 	PaxosTxn txn = {0};
 	PaxosCommandResult result;
@@ -610,7 +611,12 @@ guarded(Step step)
 static px_usec
 next_beat(void)
 {
-	return tried_at + (unproved ? Min(beat_interval, AGAIN_US) : beat_interval);
+	px_served clock;
+
+	if (unproved)
+		return tried_at + Min(beat_interval, AGAIN_US);
+	(void) paxos_kept_served(&clock);
+	return Min(tried_at + beat_interval, px_served_due(&clock));
 }
 
 /* Returns false if a step has failed. */

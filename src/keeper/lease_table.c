@@ -310,6 +310,7 @@ static void
 prove(PaxosKept *kept, int32 times_moved, px_usec sent_us, px_usec served)
 {
 	px_kept_proved(&kept->s, times_moved, sent_us, served);
+	px_served_limit(&shared->served, served, kept->s.ttl_us);
 	paxos_deadline_set(&kept->deadline, kept->s.proof_us + kept->s.ttl_us / 5 * 4);
 }
 
@@ -700,12 +701,14 @@ paxos_kept_over(int64 id)
 }
 
 px_usec
-paxos_kept_served(void)
+paxos_kept_served(px_served *copy)
 {
 	px_usec served;
 
 	LWLockAcquire(paxos_keeper_lock, LW_SHARED);
 	served = served_now();
+	if (copy != NULL)
+		*copy = shared->served;
 	LWLockRelease(paxos_keeper_lock);
 	return served;
 }

@@ -106,8 +106,8 @@ extern int paxos_kept_strike(PaxosKept *found, int most);
 /* Forgets a session that was struck out.  Its end has been applied, or it has moved. */
 extern void paxos_kept_over(int64 id);
 
-/* The served clock (px_keeper.h), and that this node has beaten. */
-extern px_usec paxos_kept_served(void);
+/* What the served clock (px_keeper.h) shows, with a copy of it unless that is NULL.  And: this node has beaten. */
+extern px_usec paxos_kept_served(px_served *copy);
 extern void paxos_kept_beat(px_usec interval_us);
 
 /* When the keeper will look again by itself; who needs it before wakes it. */

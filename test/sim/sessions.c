@@ -16,7 +16,8 @@
  *	- a session whose client calls all the time, on whichever node answers, is never ended;
  *	- a node whose learner or keeper is merely busy goes on vouching for its sessions;
  *	- when everything is whole again, but for a node that is lost, the sessions of clients that have gone
- *	  end within three times their time to live.
+ *	  end within three times their time to live;
+ *	- all of that holds beside sessions with a much longer time to live, whose clients' silence counts, too.
  *
  * usage: sessions [--verbose] [--stop] FIRST [LAST]	the seeds; --stop: until one fails.  Ends with
  * "N passed, N failed".
@@ -119,7 +120,7 @@ typedef struct Node
 	int freeing; /* the command; -1: none */
 	Phase phase;
 	int command, last; /* the commands it waits for */
-	px_usec sent, due;
+	px_usec sent, due, interval;
 	/* while its learner or keeper is busy (keeper/renew_ahead.c) */
 	px_usec busy_from, busy_until;
 	bool keeper_is_busy; /* and not the learner */
@@ -173,8 +174,9 @@ typedef struct World
 {
 	uint64_t random;
 	px_usec now, ttl, delay, no_majority_until;
-	bool whole;     /* no more faults */
-	bool gets_busy; /* learners or keepers do, instead of a hang; learners also after a cut */
+	bool whole;       /* no more faults */
+	bool gets_busy;   /* learners or keepers do, instead of a hang; learners also after a cut */
+	px_usec long_ttl; /* of a further session that each node keeps, and nobody ends; 0: none */
 	int nodes, n_ids;
 	Node node[NODES + 1];
 	Client client[CLIENTS];
@@ -379,6 +381,10 @@ decide(World *w)
 				c->ripe = w->now + below(w, !w->whole && one_in(w, 20) ? w->ttl / 4 : 50000);
 			}
 		}
+		/* nodes find the next leader at different times */
+		if (w->long_ttl != 0 && c->left && w->now < w->no_majority_until &&
+			c->ripe < w->no_majority_until)
+			c->ripe = w->no_majority_until + below(w, w->ttl / 10);
 		if (c->left && nothing_before[c->node] && w->now >= c->ripe &&
 			w->now >= w->no_majority_until)
 		{
@@ -488,9 +494,10 @@ look(World *w, int n, px_usec sent)
 				(px_kept){.id = s, .kept = row->kept, .ttl_us = w->ttl, .heard_us = served};
 		}
 		px_kept_proved(&node->kept[s], row->kept, sent, served);
+		px_served_limit(&node->served, served, w->ttl);
 		work = true;
 	}
-	px_pulses_carry(pulse, n_pulse, node->pulse, node->n_pulse, now, served);
+	px_pulses_carry(pulse, n_pulse, node->pulse, node->n_pulse, now, served, node->served.most_us);
 	px_judged_carry(judged, n_judged, node->judged, node->n_judged, served);
 	memcpy(node->pulse, pulse, sizeof(pulse));
 	memcpy(node->judged, judged, sizeof(judged));
@@ -498,7 +505,7 @@ look(World *w, int n, px_usec sent)
 	node->n_judged = n_judged;
 	for (size_t i = 0; i < n_pulse; i++)
 		work = work || px_pulse_suspect(&pulse[i], now);
-	return work ? px_beat_interval(w->ttl) : 0;
+	return px_beat_interval(work ? w->ttl : w->long_ttl);
 }
 
 static void
@@ -634,7 +641,6 @@ keeper(World *w, int n)
 {
 	Node *node = &w->node[n];
 	px_usec now = node_clock(w, n);
-	px_usec interval;
 
 	if (node->keeper_is_busy && is_busy(w, n))
 		return;
@@ -645,11 +651,16 @@ keeper(World *w, int n)
 		case IDLE:
 			if (now < node->due && !one_in(w, 8))
 				return;
-			interval = look(w, n, 0);
-			if (interval == 0 || now < node->due)
+			node->interval = look(w, n, 0);
+			if (node->interval == 0)
+				return;
+			node->due = px_min64(
+				node->sent + node->interval,
+				px_max64(px_served_due(&node->served), node->sent + px_beat_interval(w->ttl)));
+			if (now < node->due)
 				return;
 			node->sent = now;
-			node->due = now + interval;
+			node->due = now + node->interval;
 			node->command = send(w, n, BEAT, 0);
 			node->phase = BEATING;
 			return;
@@ -659,7 +670,7 @@ keeper(World *w, int n)
 				case 0:
 					return;
 				case 1:
-					px_served_beat(&node->served, now, px_beat_interval(w->ttl));
+					px_served_beat(&node->served, now, node->interval);
 					(void) look(w, n, node->sent);
 					node->last = -1;
 					end_sessions(w, n);
@@ -752,6 +763,7 @@ serve_keep(World *w, Call *call, px_usec *left)
 						   ? node->seen.session[call->session].kept
 						   : s->kept,
 					   call->sent, served);
+		px_served_limit(&node->served, served, w->ttl);
 		call->command = -1;
 	}
 	if (node->keeps[call->session] && !s->struck)
@@ -1035,6 +1047,25 @@ step(World *w)
 	w->now += STEP_US;
 }
 
+/* When the short sessions have gone, the silence of a long one's client must still count. */
+static void
+check_clocks_run(World *w)
+{
+	px_usec end = w->now + 3 * w->ttl;
+	px_usec before[NODES + 1] = {0};
+
+	for (int n = 1; n <= w->nodes; n++)
+		before[n] = px_served_at(&w->node[n].served, node_clock(w, n));
+	while (w->now < end && w->wrong == NULL)
+		step(w);
+	for (int n = 1; n <= w->nodes; n++)
+	{
+		if (w->node[n].up &&
+			px_served_at(&w->node[n].served, node_clock(w, n)) < before[n] + w->ttl)
+			wrong(w, "a served clock stands still although there is a majority");
+	}
+}
+
 static const char *
 run(World *w, uint64_t seed)
 {
@@ -1048,6 +1079,7 @@ run(World *w, uint64_t seed)
 	w->delay = seed % 2 == 0 ? 0 : w->ttl / 2 * (seed / 2 % 4 + 1);
 	w->truth.delays = w->delay > 0;
 	w->gets_busy = seed % 3 == 0;
+	w->long_ttl = seed % 5 == 0 ? 1000 * w->ttl : 0;
 	for (int n = 1; n <= w->nodes; n++)
 	{
 		w->node[n].up = true;
@@ -1075,6 +1107,8 @@ run(World *w, uint64_t seed)
 			w->node[n].busy_until = w->node[n].down_until = 0;
 	w->no_majority_until = 0;
 	w->whole = true;
+	for (int i = w->first; i < w->n_commands && w->long_ttl != 0; i++)
+		w->command[i].ripe = px_min64(w->command[i].ripe, w->now);
 	/* But one node may be lost for good: others end its sessions. */
 	if (one_in(w, 2))
 	{
@@ -1100,6 +1134,8 @@ run(World *w, uint64_t seed)
 		step(w);
 	if (w->truth.n_queue > 0)
 		wrong(w, "a lock is kept from others for ever");
+	if (w->long_ttl != 0)
+		check_clocks_run(w);
 	return w->wrong;
 }
 

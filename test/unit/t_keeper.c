@@ -25,6 +25,21 @@ test_served(void)
 	is(px_served_at(&s, 899000), 4000, "a look at the clock from before the beat");
 }
 
+static void
+test_shorter_session(void)
+{
+	px_served s = {0};
+
+	px_served_beat(&s, 5000, 2000000);
+	is(px_served_due(&s), 2005000, "the next beat is due after one interval");
+	px_served_limit(&s, px_served_at(&s, 55000), T);
+	is(px_served_at(&s, 55000), 50000, "a shorter session takes nothing back");
+	is(px_served_at(&s, 900000), 54000, "but an outage counts as two of its intervals");
+	ok(px_served_due(&s) <= 57000, "a beat is due within one, even if it ends before");
+	px_served_limit(&s, px_served_at(&s, 900000), 1000 * T);
+	is(px_served_at(&s, 900000), 54000, "a longer session does not make up for the outage");
+}
+
 static px_kept
 kept_session(void)
 {
@@ -87,12 +102,21 @@ test_carry(void)
 						{.id = 5, .kept = 0, .served_us = 10}};
 	px_judged are[] = {{.id = 3, .kept = 1}, {.id = 4}, {.id = 5}};
 
-	px_pulses_carry(found, 3, before, 3, 99, 77);
+	px_pulses_carry(found, 3, before, 3, 99, 77, 4000);
 	ok(found[0].served_us == 10 && found[0].seen_us == 20, "the same beat: silent since then");
 	ok(found[1].served_us == 77 && found[1].seen_us == 99, "a node that was not known");
 	ok(found[2].served_us == 77 && found[2].seen_us == 99, "one that had nothing to beat for");
+	px_pulses_carry(found, 1, before, 3, 99, 77, 4001);
+	ok(found[0].served_us == 77 && found[0].seen_us == 20,
+	   "silence does not count while the judge beats too seldom");
+	before[1].most_us = found[0].most_us;
+	px_pulses_carry(found, 1, before, 3, 99, 77, 4000);
+	is(found[0].served_us, 77, "nor up to its first beat for this node");
+	before[1].most_us = found[0].most_us;
+	px_pulses_carry(found, 1, before, 3, 99, 77, 4000);
+	is(found[0].served_us, 10, "but from then on");
 	found[0].beat = 5;
-	px_pulses_carry(found, 1, before, 3, 99, 77);
+	px_pulses_carry(found, 1, before, 3, 99, 77, 4000);
 	ok(found[0].served_us == 77 && found[0].seen_us == 99, "it has beaten");
 	px_judged_carry(are, 3, were, 2, 77);
 	is(are[0].served_us, 77, "a session that has got another keeper");
@@ -125,6 +149,7 @@ void
 run_tests(void)
 {
 	test_served();
+	test_shorter_session();
 	test_kept();
 	test_connection();
 	test_carry();
