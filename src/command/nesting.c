@@ -19,19 +19,16 @@
  */
 #include "postgres.h"
 
-#include "access/htup_details.h"
 #include "catalog/pg_type.h"
-#include "funcapi.h"
 #include "miscadmin.h"
 #include "nodes/makefuncs.h"
 #include "nodes/nodeFuncs.h"
-#include "utils/array.h"
 #include "utils/fmgroids.h"
 #include "utils/lsyscache.h"
-#include "utils/typcache.h"
 
 #include "base/error.h"
 #include "command/nesting.h"
+#include "command/value_parts.h"
 #include "command/value_text.h"
 
 static int
@@ -142,61 +139,17 @@ syntax_of_type(Oid type)
 /* ---- values ---- */
 
 static bool
-may_nest(Oid type)
+check_part(Oid type, int32 typmod, Datum value, void *context)
 {
-	Oid base = getBaseType(type);
-
-	return syntax_of_type(base) != PAXOS_SYNTAX_FLAT || type_is_array(base) ||
-		   type_is_rowtype(base);
-}
-
-static void
-check_elements(ArrayType *array)
-{
-	ArrayIterator iterator;
-	Datum element;
-	bool isnull;
-
-	if (!may_nest(ARR_ELEMTYPE(array)))
-		return;
-	iterator = array_create_iterator(array, 0, NULL);
-	while (array_iterate(iterator, &element, &isnull))
-	{
-		if (!isnull)
-			paxos_nesting_check_value(ARR_ELEMTYPE(array), element);
-	}
-	array_free_iterator(iterator);
-}
-
-static void
-check_fields(HeapTupleHeader header)
-{
-	TupleDesc desc =
-		lookup_rowtype_tupdesc(HeapTupleHeaderGetTypeId(header), HeapTupleHeaderGetTypMod(header));
-	HeapTupleData tuple = {.t_len = HeapTupleHeaderGetDatumLength(header), .t_data = header};
-
-	for (int i = 0; i < desc->natts; i++)
-	{
-		bool isnull;
-		Datum field = heap_getattr(&tuple, i + 1, desc, &isnull);
-
-		if (!isnull && !TupleDescAttr(desc, i)->attisdropped)
-			paxos_nesting_check_value(TupleDescAttr(desc, i)->atttypid, field);
-	}
-	ReleaseTupleDesc(desc);
+	if (syntax_of_type(type) != PAXOS_SYNTAX_FLAT)
+		check(syntax_of_type(type), type, value);
+	return true;
 }
 
 void
 paxos_nesting_check_value(Oid type, Datum value)
 {
-	check_stack_depth();
-	type = getBaseType(type);
-	if (syntax_of_type(type) != PAXOS_SYNTAX_FLAT)
-		check(syntax_of_type(type), type, value);
-	else if (type_is_array(type))
-		check_elements(DatumGetArrayTypeP(value));
-	else if (type_is_rowtype(type))
-		check_fields(DatumGetHeapTupleHeader(value));
+	paxos_value_visit(type, -1, value, check_part, NULL);
 }
 
 /* ---- expressions ---- */

@@ -23,6 +23,7 @@
 #include "command/contrib.h"
 #include "command/normal_value.h"
 #include "command/value_check.h"
+#include "command/value_parts.h"
 #include "command/value_text.h"
 
 /* Each conversion of an XML value removes one newline from its beginning. */
@@ -122,6 +123,32 @@ is_nan(Oid type, Datum value)
 	return type == FLOAT4OID ? isnan(DatumGetFloat4(value)) : isnan(DatumGetFloat8(value));
 }
 
+/* A cast from an empty int2vector or oidvector gives one.  It is not equal to the array without dimensions. */
+static bool
+is_empty_with_dimensions(const ArrayType *array)
+{
+	return ARR_NDIM(array) > 0 && ArrayGetNItems(ARR_NDIM(array), ARR_DIMS(array)) == 0;
+}
+
+static bool
+find_empty_array(Oid type, int32 typmod, Datum value, void *found)
+{
+	if (type_is_array(type) && is_empty_with_dimensions(DatumGetArrayTypeP(value)))
+		*(bool *) found = true;
+	return !*(bool *) found;
+}
+
+bool
+paxos_text_can_change_content(Oid type, Datum value)
+{
+	bool found = false;
+
+	if (paxos_text_loss(type) > PAXOS_LOSES_LAYOUT)
+		return true;
+	paxos_value_visit(type, -1, value, find_empty_array, &found);
+	return found;
+}
+
 static bool
 array_may_change(Oid element_type, Datum value)
 {
@@ -131,7 +158,7 @@ array_may_change(Oid element_type, Datum value)
 	if (!is_float(element_type) && paxos_text_loss(element_type) != PAXOS_LOSES_NOTHING)
 		return true;
 	array = DatumGetArrayTypeP(value);
-	may_change = ARR_HASNULL(array);
+	may_change = ARR_HASNULL(array) || is_empty_with_dimensions(array);
 	if (!may_change && is_float(element_type))
 	{
 		ArrayIterator iterator = array_create_iterator(array, 0, NULL);

@@ -22,6 +22,9 @@ extern bool paxos_text_preserves(Oid type);
 /* The most for the type and those within it. */
 extern PaxosTextLoss paxos_text_loss(Oid type);
 
+/* Can the text of this value, which is not null, omit more than its layout? */
+extern bool paxos_text_can_change_content(Oid type, Datum value);
+
 /*
  * Replaces a value that is not null with what is read from its text, and returns whether that is another one.  Only a learner
  * checks the column's domain again; a session does that when it sends the value.

@@ -8,6 +8,9 @@
  * origin, and no other node could ever apply it.  So the text is read back before the value is
  * accepted, except for the common types, whose text is known to be readable.  Strings must also be
  * valid in the database encoding: a cast from "char", for one, can produce a stray byte.
+ *
+ * The text must not be that of another value, either, or an INSERT could replace another row on the other nodes.  A string is
+ * cut off at a zero byte.  A value is rounded to its type modifier, which a column definition list can claim without cause.
  */
 #include "postgres.h"
 
@@ -21,7 +24,9 @@
 #include "utils/array.h"
 #include "utils/builtins.h"
 #include "utils/date.h"
+#include "utils/datum.h"
 #include "utils/guc.h"
+#include "utils/jsonb.h"
 #include "utils/lsyscache.h"
 #include "utils/rel.h"
 #include "utils/snapmgr.h"
@@ -31,6 +36,7 @@
 #include "base/version.h"
 #include "command/nesting.h"
 #include "command/value_check.h"
+#include "command/value_parts.h"
 #include "command/value_text.h"
 #include "core/px_base.h"
 
@@ -91,6 +97,81 @@ static void
 check_encoding(const char *text, Size len)
 {
 	(void) pg_verifymbstr(text, (int) len, false);
+}
+
+static void
+check_json_strings(Jsonb *json)
+{
+	JsonbIterator *iterator = JsonbIteratorInit(&json->root);
+	JsonbIteratorToken token;
+	JsonbValue item;
+
+	while ((token = JsonbIteratorNext(&iterator, &item, false)) != WJB_DONE)
+	{
+		if ((token == WJB_KEY || token == WJB_VALUE || token == WJB_ELEM) && item.type == jbvString)
+			check_encoding(item.val.string.val, item.val.string.len);
+	}
+}
+
+static void
+refuse_value(Oid type, int32 typmod, const char *detail)
+{
+	ereport(ERROR, (errcode(ERRCODE_DATA_EXCEPTION),
+					errmsg("value of type %s cannot be stored in a consensus table",
+						   format_type_with_typemod(type, typmod)),
+					errdetail_internal("%s", detail)));
+}
+
+/* The types of extensions are left to command/normal_value.c. */
+static void
+check_typmod(Oid type, int32 typmod, Datum value)
+{
+	static const struct
+	{
+		PGFunction cast;
+		Oid type;
+		int16 length;
+		bool by_value;
+	} types[] = {{varchar, VARCHAROID, -1, false},
+				 {bpchar, BPCHAROID, -1, false},
+				 {numeric, NUMERICOID, -1, false},
+				 {timestamp_scale, TIMESTAMPOID, sizeof(Timestamp), FLOAT8PASSBYVAL},
+				 {timestamptz_scale, TIMESTAMPTZOID, sizeof(TimestampTz), FLOAT8PASSBYVAL},
+				 {time_scale, TIMEOID, sizeof(TimeADT), FLOAT8PASSBYVAL},
+				 {timetz_scale, TIMETZOID, sizeof(TimeADT) + sizeof(int32), false},
+				 {interval_scale, INTERVALOID, sizeof(Interval), false},
+				 {bit, BITOID, -1, false},
+				 {varbit, VARBITOID, -1, false}};
+
+	for (int i = 0; i < lengthof(types); i++)
+	{
+		Datum fitted;
+
+		if (types[i].type != type)
+			continue;
+		fitted =
+			DirectFunctionCall3(types[i].cast, value, Int32GetDatum(typmod), BoolGetDatum(true));
+		if (fitted != value && !datum_image_eq(value, fitted, types[i].by_value, types[i].length))
+			refuse_value(type, typmod,
+						 "It does not have the length or precision that its type declares.");
+		return;
+	}
+}
+
+static bool
+check_part(Oid type, int32 typmod, Datum value, void *context)
+{
+	if (is_string(type))
+	{
+		const text *string = DatumGetTextPP(value);
+
+		check_encoding(VARDATA_ANY(string), VARSIZE_ANY_EXHDR(string));
+	}
+	else if (type == JSONBOID)
+		check_json_strings(DatumGetJsonbP(value));
+	if (typmod >= 0)
+		check_typmod(type, typmod, value);
+	return !is_plain_type(type);
 }
 
 /*
@@ -188,8 +269,13 @@ paxos_value_check_sent(Oid type, int32 typmod, Datum value, const char *text)
 
 	if (type == REGCONFIGOID)
 		check_configuration(DatumGetObjectId(value));
-	if (is_string(type) || is_json(type))
+
+	/* A long string need not be fetched again. */
+	if (type == JSONOID ||
+		(is_string(type) && typmod < 0 && toast_raw_datum_size(value) == VARHDRSZ + strlen(text)))
 		check_encoding(text, strlen(text));
+	else
+		paxos_value_visit(type, typmod, value, check_part, NULL);
 	if (is_plain_value(type, value))
 		return value;
 	is_long = strnlen(text, PAXOS_MAX_NESTING + 1) > PAXOS_MAX_NESTING;
@@ -227,12 +313,7 @@ paxos_value_check_computed(Oid type, int32 typmod, Datum value)
 {
 	if (type >= FirstGenbkiObjectId)
 		type = getBaseTypeAndTypmod(type, &typmod);
-	if (is_string(type))
-	{
-		const text *string = DatumGetTextPP(value);
-
-		check_encoding(VARDATA_ANY(string), VARSIZE_ANY_EXHDR(string));
-	}
+	paxos_value_visit(type, typmod, value, check_part, NULL);
 	if (is_plain_value(type, value) ||
 		(is_json(type) && toast_raw_datum_size(value) <= PAXOS_MAX_NESTING))
 		return value;

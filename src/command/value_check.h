@@ -9,7 +9,8 @@
 
 /*
  * For a value that this session sends.  'text' is its text form (command/value_text.h).  Raises
- * 54001 if it is nested too deeply, and 22000 if its type does not accept that text.  Returns the value that
+ * 54001 if it is nested too deeply, and an error of class 22 if its type does not accept that text, or would
+ * cut the value off or round it.  Returns the value that
  * it has read from the text, or the given one if there was no need to.
  */
 extern Datum paxos_value_check_sent(Oid type, int32 typmod, Datum value, const char *text);

@@ -57,28 +57,37 @@ is_kept(Relation rel, ItemPointer old, const FormData_pg_attribute *att, Datum v
 	return kept;
 }
 
-static bool
+typedef enum Change
+{
+	UNCHANGED,
+	OF_LAYOUT,
+	OF_CONTENT
+} Change;
+
+static Change
 normalize_column(Relation rel, TupleTableSlot *row, const FormData_pg_attribute *att,
 				 ItemPointer old)
 {
 	MemoryContext caller = CurrentMemoryContext;
 	MemoryContext scratch;
+	Change change = UNCHANGED;
+	Datum given;
 	Datum value;
-	bool changes;
 
 	if (att->attisdropped || paxos_text_preserves(att->atttypid) ||
 		slot_attisnull(row, att->attnum))
-		return false;
+		return UNCHANGED;
 	scratch = AllocSetContextCreate(caller, "paxos normalization", ALLOCSET_DEFAULT_SIZES);
 	MemoryContextSwitchTo(scratch);
-	value = row->tts_values[att->attnum - 1];
-	changes = paxos_normalize_value(att, &value) &&
-			  (old == NULL || !is_kept(rel, old, att, row->tts_values[att->attnum - 1]));
-	if (changes)
+	value = given = row->tts_values[att->attnum - 1];
+	if (paxos_normalize_value(att, &value) && (old == NULL || !is_kept(rel, old, att, given)))
+	{
+		change = paxos_text_can_change_content(att->atttypid, given) ? OF_CONTENT : OF_LAYOUT;
 		replace_value(row, att->attnum, value);
+	}
 	MemoryContextSwitchTo(caller);
 	MemoryContextDelete(scratch);
-	return changes;
+	return change;
 }
 
 void
@@ -133,15 +142,16 @@ refuse_change(const FormData_pg_attribute *att, const char *detail)
 static void
 check_domain(const FormData_pg_attribute *att)
 {
-	if (paxos_text_loss(att->atttypid) > PAXOS_LOSES_LAYOUT &&
-		paxos_type_is_origin_only(att->atttypid))
+	if (paxos_type_is_origin_only(att->atttypid))
 		refuse_change(att, "A constraint of its domain depends on it.");
 }
 
 void
 paxos_normalize_computed(const FormData_pg_attribute *att, Datum *value)
 {
-	if (paxos_normalize_value(att, value))
+	Datum given = *value;
+
+	if (paxos_normalize_value(att, value) && paxos_text_can_change_content(att->atttypid, given))
 		check_domain(att);
 }
 
@@ -150,8 +160,6 @@ check_may_change(Relation rel, const FormData_pg_attribute *att)
 {
 	ListCell *lc;
 
-	if (paxos_text_loss(att->atttypid) <= PAXOS_LOSES_LAYOUT)
-		return;
 	check_domain(att);
 	foreach (lc, lcons_oid(RelationGetRelid(rel), paxos_ancestors(RelationGetRelid(rel))))
 	{
@@ -196,11 +204,11 @@ paxos_normalize_row(Relation rel, TupleTableSlot *row, ItemPointer old)
 	for (int i = 0; i < RelationGetNumberOfAttributes(rel); i++)
 	{
 		const FormData_pg_attribute *att = TupleDescAttr(RelationGetDescr(rel), i);
+		Change change = normalize_column(rel, row, att, old);
 
-		if (!normalize_column(rel, row, att, old))
-			continue;
-		check_may_change(rel, att);
-		changed = true;
+		if (change == OF_CONTENT)
+			check_may_change(rel, att);
+		changed |= change != UNCHANGED;
 	}
 	if (changed)
 		evaluate_again(rel, row);

@@ -71,6 +71,38 @@ $n1->fails($_, '22000', qr/its domain depends on it/, $_)
   for q{ALTER TABLE r ALTER x TYPE low USING '99.99999'::seg}, q{ALTER TABLE r ADD l low DEFAULT '99.99999'::text::seg};
 is($n1->sql(q{INSERT INTO guarded (s, free) VALUES ('99', '99.99999') RETURNING seg_upper(free)}, user => 'guest'), 100, 'other columns are normalized');
 
+# The text of these values is that of others.
+my $ZERO = q{bpchar(0::"char")::text};
+sub claimed { my ($value, $type) = @_; return "(SELECT x FROM unnest(ARRAY[ROW($value)]) u(x $type))" }
+$n1->sql($_) for 'CREATE TYPE fields AS (s text, n numeric(3, 0))', 'CREATE TYPE words AS RANGE (subtype = text, multirange_type_name = many_words)';
+for (
+	[ text => "'admin' || $ZERO", '22021' ],
+	[ 'varchar(9)' => "'admin' || $ZERO", '22021' ],
+	[ 'text[]' => "ARRAY['admin' || $ZERO]", '22021' ],
+	[ fields => "ROW('admin' || $ZERO, 1)::fields", '22021' ],
+	[ many_words => "many_words(words('a', 'b' || $ZERO))", '22021' ],
+	[ jsonb => "jsonb_set('{}', ARRAY['admin' || $ZERO], '1')", '22021' ],
+	[ 'varchar(3)' => claimed(q{'abcdef'::varchar}, 'varchar(3)'), '22000' ],
+	[ 'char(4)' => claimed(q{'a'::bpchar}, 'char(4)'), '22000' ],
+	[ 'numeric(9, 0)' => claimed('1.1', 'numeric(9, 0)'), '22000' ],
+	[ 'numeric(9, 0)[]' => claimed('ARRAY[1.1]', 'numeric(9, 0)[]'), '22000' ],
+	[ 'timestamp(0)' => claimed(q{timestamp '2000-01-01 00:00:00.1'}, 'timestamp(0)'), '22000' ],
+	[ 'interval year' => claimed(q{interval '13 months'}, 'interval year'), '22000' ],
+	[ fields => q{ROW('a', } . claimed('1.1', 'numeric(3, 0)') . ')::fields', '22000' ])
+{
+	my ($type, $value, $sqlstate) = @$_;
+	$n1->sql("CREATE TABLE cut (id int PRIMARY KEY, x $type)");
+	is($n1->try($_)->{sqlstate}, $sqlstate, "$type: $_") for "INSERT INTO cut VALUES (1, $value)", "BEGIN; INSERT INTO cut VALUES (1, $value); COMMIT";
+	$n1->sql('DROP TABLE cut');
+}
+
+my $EMPTY = q{''::int2vector::int2[]};
+$n1->sql($_) for 'CREATE TABLE arrays (x int2[] UNIQUE)', "INSERT INTO arrays VALUES ($EMPTY)";
+is($c->same_everywhere(q{SELECT x = '{}' FROM arrays}, 'an empty array'), 't', '... has no dimensions');
+$n1->sql($_) for 'ALTER TABLE arrays ENABLE ROW LEVEL SECURITY', q{CREATE POLICY p ON arrays USING (x <> '{}')}, 'GRANT ALL ON arrays TO guest';
+$n1->fails("INSERT INTO arrays VALUES ($EMPTY)", '22000', qr/policy depends on it/, '... which a policy can see', user => 'guest');
+is($n1->try(q{INSERT INTO arrays VALUES ('{1, NULL}'); UPDATE arrays SET x[2] = 2}, user => 'guest')->{err}, '', '... unlike an unused null bitmap');
+
 $n1->sql($_) for q{CREATE DOMAIN not_bare AS xml CHECK (VALUE::text <> '<a/>')}, 'CREATE TABLE keyed (id int PRIMARY KEY, x not_bare)';
 $n1->fails(qq{INSERT INTO keyed VALUES (1, '\n\n\n\n<a/>')}, '23514', qr/not_bare/, 'the fast path checks a domain again');
 
