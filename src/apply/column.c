@@ -11,6 +11,7 @@
 #include "postgres.h"
 
 #include "catalog/namespace.h"
+#include "catalog/pg_type.h"
 #include "executor/executor.h"
 #include "nodes/execnodes.h"
 #include "nodes/value.h"
@@ -22,6 +23,7 @@
 
 #include "apply/column.h"
 #include "apply/cost_limit.h"
+#include "apply/equality.h"
 #include "apply/known.h"
 #include "apply/open_table.h"
 #include "command/command.h"
@@ -188,6 +190,17 @@ any_column(PaxosApplyTable *t, AttrNumber attnum)
 	return &t->info->columns[attnum - 1];
 }
 
+/* Sorting can take much longer.  A condition on the order of values is sent only if it needs no locale. */
+static bool
+are_equal(PaxosColumnInfo *column, Datum have, Datum want)
+{
+	paxos_cost_count_equality(column->base_type, have, want);
+	if (column->base_type == JSONBOID)
+		return paxos_jsonb_equal(have, want);
+	return DatumGetBool(
+		FunctionCall2Coll(&column->order->eq_opr_finfo, column->collation, have, want));
+}
+
 bool
 paxos_condition_holds(PaxosApplyTable *t, const PaxosColumn *condition, bool of_base_type)
 {
@@ -211,15 +224,18 @@ paxos_condition_holds(PaxosApplyTable *t, const PaxosColumn *condition, bool of_
 	}
 
 	if (column->order == NULL)
-		column->order = lookup_type_cache(column->base_type, TYPECACHE_CMP_PROC_FINFO);
+		column->order =
+			lookup_type_cache(column->base_type, TYPECACHE_CMP_PROC_FINFO | TYPECACHE_EQ_OPR_FINFO);
 	if (!OidIsValid(column->order->cmp_proc_finfo.fn_oid))
 		ereport(ERROR,
 				(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
 				 errmsg("values of type %s cannot be compared", format_type_be(column->type)),
 				 errdetail("The type has no default operator class for access method \"btree\".")));
-	(void) paxos_cost_count_value(column->base_type, have);
 	want = of_base_type ? paxos_column_stored_value(column, condition)
 						: paxos_column_value(column, condition);
+	if (condition->op == PAXOS_COND_EQ || condition->op == PAXOS_COND_NE)
+		return are_equal(column, have, want) == (condition->op == PAXOS_COND_EQ);
+	(void) paxos_cost_count_value(column->base_type, have);
 	return paxos_known_meets(condition->op,
 							 DatumGetInt32(FunctionCall2Coll(&column->order->cmp_proc_finfo,
 															 column->collation, have, want)));

@@ -19,18 +19,23 @@
 #include "catalog/pg_type.h"
 #include "executor/execExpr.h"
 #include "libpq/pqformat.h"
+#include "nodes/nodeFuncs.h"
+#include "utils/array.h"
 #include "utils/fmgroids.h"
 #include "utils/fmgrprotos.h"
 #include "utils/jsonb.h"
 #include "utils/lsyscache.h"
 
 #include "apply/cost_limit.h"
+#include "apply/equality.h"
 #include "command/nesting.h"
+#include "command/value_parts.h"
 #include "command/value_text.h"
 
 /* In bytes that are read or written once. */
 #define MAX_COST (UINT64CONST(128) * 1024 * 1024)
 #define ROW_COST 512
+#define COMPOSITE_COST 64
 
 static bool is_limited = false;
 static uint64 cost = 0;
@@ -89,28 +94,69 @@ size_of_jsonb(Datum value)
 	return size;
 }
 
-/*
- * The stored size of most types is of no use.  A number can have far more digits than bytes, and only some nodes may have a null
- * bitmap or compressed fields.
- */
-Size
-paxos_cost_size_of(Oid type, Datum value)
+static bool
+has_stored_size(Oid type)
+{
+	return type == TEXTOID || type == VARCHAROID || type == BPCHAROID || type == BYTEAOID ||
+		   type == JSONOID || type == INT2VECTOROID || type == OIDVECTOROID;
+}
+
+static Size
+size_of_scalar(Oid type, Datum value)
 {
 	int16 length = get_typlen(type);
 	char *text;
 	Size size;
 
-	if (length != -1)
-		return length == -2 ? strlen(DatumGetCString(value)) : 0;
-	if (!is_limited || type == TEXTOID || type == VARCHAROID || type == BPCHAROID ||
-		type == BYTEAOID || type == JSONOID || type == INT2VECTOROID || type == OIDVECTOROID)
-		return toast_raw_datum_size(value);
+	if (length > 0)
+		return length;
+	if (type == NUMERICOID)
+		return sizeof(int32) + digits_of(DatumGetNumeric(value));
 	if (type == JSONBOID)
 		return size_of_jsonb(value);
 	text = paxos_fixed_text(type, value);
 	size = strlen(text);
 	pfree(text);
 	return size;
+}
+
+static bool
+add_size_of_part(Oid type, int32 typmod, Datum value, void *context)
+{
+	uint64 *size = context;
+
+	if (*size > MAX_COST)
+		return false;
+	if (has_stored_size(type))
+		*size += toast_raw_datum_size(value);
+	else if (!paxos_type_has_parts(type))
+		*size += size_of_scalar(type, value);
+	else
+	{
+		const ArrayType *array = type_is_array(type) ? DatumGetArrayTypeP(value) : NULL;
+
+		*size += array != NULL ? ArrayGetNItems(ARR_NDIM(array), ARR_DIMS(array)) : COMPOSITE_COST;
+		return true;
+	}
+	return false;
+}
+
+/*
+ * The stored size of most types is of no use.  A number can have far more digits than bytes, and only some nodes may have a null
+ * bitmap or compressed fields.  The result is small enough for sums of such sizes to be multiplied.
+ */
+Size
+paxos_cost_size_of(Oid type, Datum value)
+{
+	int16 length = get_typlen(type);
+	uint64 size = 0;
+
+	if (length != -1)
+		return length == -2 ? strlen(DatumGetCString(value)) : 0;
+	if (!is_limited)
+		return toast_raw_datum_size(value);
+	paxos_value_visit(type, -1, value, add_size_of_part, &size);
+	return Min(size, MAX_COST + 1);
 }
 
 Size
@@ -121,6 +167,19 @@ paxos_cost_count_value(Oid type, Datum value)
 	if (is_limited)
 		count(size);
 	return size;
+}
+
+void
+paxos_cost_count_equality(Oid type, Datum a, Datum b)
+{
+	uint64 size = is_limited ? paxos_cost_size_of(type, a) : 0;
+
+	if (size > 0 && paxos_equality_collates(type))
+	{
+		size += paxos_cost_size_of(type, b);
+		size *= size;
+	}
+	count(size);
 }
 
 void
@@ -207,11 +266,19 @@ growth_of(Oid function)
 	}
 }
 
+static bool
+compares_elements(Oid function)
+{
+	return function == F_ARRAY_EQ || function == F_ARRAY_NE || function == F_ARRAYCONTAINS ||
+		   function == F_ARRAY_REMOVE;
+}
+
 static uint64
 cost_of_call(FunctionCallInfo fcinfo)
 {
 	uint64 largest = 0;
 	uint64 others = 0;
+	Oid function = fcinfo->flinfo->fn_oid;
 
 	for (int i = 0; i < PG_NARGS(); i++)
 	{
@@ -222,7 +289,12 @@ cost_of_call(FunctionCallInfo fcinfo)
 		others += Min(largest, size);
 		largest = Max(largest, size);
 	}
-	switch (growth_of(fcinfo->flinfo->fn_oid))
+	if (largest + others > MAX_COST)
+		return largest + others;
+	switch (compares_elements(function) &&
+					paxos_equality_collates(get_fn_expr_argtype(fcinfo->flinfo, 0))
+				? UNKNOWN_GROWTH
+				: growth_of(function))
 	{
 		case LINEAR:
 			return largest + others;
@@ -247,9 +319,13 @@ check_result(Oid type, Datum value)
 static Datum
 call_original(FunctionCallInfo fcinfo)
 {
+	Oid function = fcinfo->flinfo->fn_oid;
 	FmgrInfo original;
 
-	fmgr_info(fcinfo->flinfo->fn_oid, &original);
+	if (function == F_JSONB_EQ || function == F_JSONB_NE)
+		PG_RETURN_BOOL(paxos_jsonb_equal(PG_GETARG_DATUM(0), PG_GETARG_DATUM(1)) ==
+					   (function == F_JSONB_EQ));
+	fmgr_info(function, &original);
 	return original.fn_addr(fcinfo);
 }
 
@@ -271,10 +347,24 @@ counted_call(PG_FUNCTION_ARGS)
 static Datum
 counted_output(PG_FUNCTION_ARGS)
 {
-	Datum text = call_original(fcinfo);
+	const CoerceViaIO *cast = castNode(CoerceViaIO, fcinfo->flinfo->fn_expr);
 
-	(void) paxos_cost_count_value(CSTRINGOID, text);
-	return text;
+	(void) paxos_cost_count_value(exprType((Node *) cast->arg), PG_GETARG_DATUM(0));
+	return call_original(fcinfo);
+}
+
+/* The text is counted here, because quoting can make it much longer than the value. */
+static Datum
+counted_input(PG_FUNCTION_ARGS)
+{
+	Datum result;
+
+	if (!PG_ARGISNULL(0))
+		(void) paxos_cost_count_value(CSTRINGOID, PG_GETARG_DATUM(0));
+	result = call_original(fcinfo);
+	if (is_limited && !fcinfo->isnull && !PG_ARGISNULL(0))
+		(void) paxos_cost_count_value(exprType(fcinfo->flinfo->fn_expr), result);
+	return result;
 }
 
 static bool
@@ -313,6 +403,7 @@ paxos_cost_count_calls(ExprState *state)
 				break;
 			case EEOP_IOCOERCE:
 				step->d.iocoerce.finfo_out->fn_addr = counted_output;
+				step->d.iocoerce.finfo_in->fn_addr = counted_input;
 				break;
 			default:
 				break;

@@ -16,6 +16,9 @@ extern Size paxos_cost_size_of(Oid type, Datum value);
 /* Counts a value that is read, and returns that size.  Raises 54000 if the command exceeds the limit. */
 extern Size paxos_cost_count_value(Oid type, Datum value);
 
+/* The same for testing whether a stored value is equal to an operand. */
+extern void paxos_cost_count_equality(Oid type, Datum a, Datum b);
+
 /* The same for rows that are scanned. */
 extern void paxos_cost_count_rows(uint64 n);
 

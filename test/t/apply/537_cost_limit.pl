@@ -33,6 +33,10 @@ my %expensive = (
 	'a result of a given length' => '"bit"(v, 200000000)',
 	'such numbers in JSON' => join(' AND ', (q{(j || '[1e131000]') <> '1'}) x 500),
 	'results that grow' => (join '', ('encode((') x 25, 's', (q{)::bytea, 'hex')}) x 25),
+	'sizes whose product overflows' =>
+	  q{('[' || repeat('7,', 50000) || '7]')::jsonb <@ (CASE WHEN v >= 0 THEN ('[' || repeat('1e131068,', 32760) || '7,"' || repeat('x', 55412) || '"]')::json END)::jsonb},
+	'elements that are larger than their text' => (join '', ('array_append(') x 30, q{CASE WHEN v >= 0 THEN array_fill('a'::name, ARRAY[100000]) END}, (q{, 'a')}) x 30),
+	'strings that are sorted to compare arrays' => "ARRAY[j || to_jsonb($LONG)] = ARRAY[j]",
 	'conversions to text' => join(' OR ', map { '(' . join(' AND ', ('(j || \'[1e131000, 1e131000]\')::text IS NOT NULL') x 300) . ' AND v < 0)' } 1, 2));
 $node->fails(update($expensive{$_}), '0A000', qr/paxos_position/, "... but not $_") for sort keys %expensive;
 is($node->sql("UPDATE t SET v = 7 WHERE id = 1 AND s || $LONG LIKE $LONG || '%' RETURNING v"), 7, 'without a position, the statement is restarted');
@@ -45,6 +49,13 @@ is($node->sql('UPDATE t SET s = s::cidr::text WHERE id = 3 RETURNING s'), '10.1.
 
 $node->sql(q{UPDATE t SET j = (repeat('[', 600) || repeat(']', 600))::jsonb WHERE id = 3});
 $node->fails(q{UPDATE t SET v = 1 WHERE id = 3 AND jsonb_insert(j, array_fill('0'::text, ARRAY[600]), j) IS NOT NULL}, '54001', qr/nest/, 'a result that is not stored has the limit on nesting, too');
+
+# Equality does not sort, but must give what PostgreSQL's operator gives.
+my @documents = map { "'$_'" } 'null', '[]', '{}', '1', '1.0', '[1]', '[1.00]', '[[1]]', '"1"', '"a"', '"ab"', 'true', 'false', '{"a": 1}', '{"a": 1, "b": []}', '{"b": 1}', '["a", 1]';
+$node->sql($_) for 'CREATE TABLE documents (id serial PRIMARY KEY, j jsonb) USING paxos', 'INSERT INTO documents (j) VALUES (' . join('), (', @documents) . ')';
+my $guard = q{jsonb_build_array(jsonb_build_object('table', 'documents', 'key', jsonb_build_object('id', a.id), 'where', jsonb_build_object('j', b.j)))};
+my @pairs = split /\n/, $node->sql("SELECT format('SELECT (paxos_txn(%L, ''[]'') ->> ''succeeded'')::bool = %L;', $guard, a.j = b.j) FROM documents a, documents b WHERE b.j <> 'null'");
+is($node->sql(join "\n", @pairs), join("\n", ('t') x (@documents * $#documents)), 'a condition compares jsonb as PostgreSQL does');
 
 my $sharers = $node->session;
 my $token;
