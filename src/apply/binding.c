@@ -62,6 +62,7 @@
 #include "apply/binding.h"
 #include "apply/execution.h"
 #include "apply/local_extension.h"
+#include "apply/needed_extension.h"
 #include "base/compat.h"
 #include "base/own_objects.h"
 #include "base/stand_aside.h"
@@ -332,6 +333,7 @@ paxos_binding_send(PaxosDdlOp *op)
 		paxos_ddl_option(op, PAXOS_OPTION_EXTENSIONS) != NULL)
 		return;
 	paxos_ddl_add_option(op, PAXOS_OPTION_EXTENSIONS, paxos_extension_digests());
+	paxos_needed_extensions_send(op);
 	casts = paxos_users_local_casts();
 	if (casts == NIL)
 		return;

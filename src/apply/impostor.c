@@ -38,6 +38,7 @@
 #include "apply/binding.h"
 #include "apply/impostor.h"
 #include "apply/local_extension.h"
+#include "apply/needed_extension.h"
 #include "base/error.h"
 #include "tables/cascade.h"
 #include "tables/changed_rows.h"
@@ -277,6 +278,8 @@ paxos_impostors_of(const Node *stmt, const char *sql)
 	Oid table;
 	ListCell *lc;
 
+	if (command != NULL)
+		paxos_needed_extensions_check(command);
 	if (command == NULL || IsA(stmt, CreateFunctionStmt))
 		return found;
 	found = sql == command->sql ? overloads_in_command() : overloads_in_text(sql);

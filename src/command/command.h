@@ -236,7 +236,8 @@ typedef struct PaxosDdlOp
 	int64 *objects_altered;  /* what they were */
 	struct List *extensions; /* that it needs, by OID; asked for where it is issued, and not sent */
 	struct List *collations; /* the same for collations of the system */
-	uint64 parts_of;         /* PAXOS_DDL_ROWS: the number of the parts with its rows */
+	struct List *object_extensions; /* that its objects use; members can have other versions */
+	uint64 parts_of;                /* PAXOS_DDL_ROWS: the number of the parts with its rows */
 	uint32 n_parts;
 
 	/* from version 4 on, a digest of the roles that it was tried on (replicated/role.c); or 0 */

@@ -33,6 +33,7 @@
 #include "acceptor/caller.h"
 #include "apply/binding.h"
 #include "apply/impostor.h"
+#include "apply/needed_extension.h"
 #include "apply/statement.h"
 #include "base/compat.h"
 #include "base/error.h"
@@ -184,6 +185,7 @@ build(const PaxosDdlOp *op, Oid table, uint64 key, MemoryContext context)
 	LockRelationIdForSession(&table_lock, ShareUpdateExclusiveLock);
 	marks_next_relation = true;
 	paxos_binding_expect(op);
+	paxos_needed_extensions_check(op);
 	index = PaxosDefineIndex(table, stmt).objectId;
 
 	/* Its last transaction, which makes the index valid, is still open. */

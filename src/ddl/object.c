@@ -54,6 +54,7 @@
 #include "utils/rel.h"
 
 #include "apply/loadable.h"
+#include "apply/needed_extension.h"
 #include "apply/object.h"
 #include "apply/origin_only.h"
 #include "apply/owned_by.h"
@@ -121,6 +122,7 @@ paxos_object_send(PaxosUtility *u, PaxosDdlOp *op)
 						errmsg("the statement could not be executed: %s", lack),
 						errdetail("It failed in a trial run of what every node would execute.  "
 								  "Nothing has been sent.")));
+	paxos_needed_extensions_send(op);
 	paxos_ddl_ask_to_try(op);
 	if (u->qc)
 		SetQueryCompletion(u->qc, CreateCommandTag(u->pstmt->utilityStmt), 0);
@@ -540,6 +542,7 @@ paxos_object_change(PaxosUtility *u, const ObjectAddress *object)
 				paxos_object_needs_new(&needs, lfirst(lc));
 			for (int i = 0; i < needs.n_objects; i++)
 				paxos_object_need(&op, needs.object_ids[i]);
+			op.object_extensions = needs.object_extensions;
 
 			/* types that have tables for fields are nobody's column (tables/object.c) */
 			for (int i = 0; i < needs.n_tables && (op.flags & PAXOS_DDL_VALUES) == 0; i++)
@@ -1093,9 +1096,14 @@ paxos_object_guard(Oid class_id, Oid object_id, bool dropped)
 	if (paxos_object_type(class_id) < 0 || paxos_object_id(class_id, object_id) == 0)
 		return;
 	if (dropped)
-		ereport(ERROR, (errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-						errmsg("cannot drop %s this way: it exists on every node",
-							   getObjectDescription(&object, false)),
-						errhint("Drop it in a separate statement.")));
+		ereport(
+			ERROR,
+			(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+			 errmsg("cannot drop %s this way: it exists on every node",
+					getObjectDescription(&object, false)),
+			 class_id == DefaultAclRelationId
+				 ? errhint(
+					   "Revoke them, or replicate their schema first: run CREATE SCHEMA IF NOT EXISTS with paxos.ddl = 'all'.")
+				 : errhint("Drop it in a separate statement.")));
 	paxos_object_refuse(&object, "a change on this node alone", NULL);
 }

@@ -271,10 +271,14 @@ refuse_rename_of_schema(RenameStmt *stmt)
 
 		if (paxos_object_of_id(*(int64 *) lfirst(lc), &object, &altered) &&
 			is_named_with(&object, nsp, uses))
-			ereport(ERROR, (errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-							errmsg("cannot rename schema \"%s\" on this node alone: %s exists on "
-								   "every node",
-								   stmt->subname, getObjectDescription(&object, false))));
+			ereport(
+				ERROR,
+				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+				 errmsg("cannot rename schema \"%s\" on this node alone: %s exists on "
+						"every node",
+						stmt->subname, getObjectDescription(&object, false)),
+				 errhint(
+					 "Replicate the schema first: run CREATE SCHEMA IF NOT EXISTS with paxos.ddl = 'all'.")));
 	}
 	refuse_rename_of_tables(nsp, stmt->subname);
 }

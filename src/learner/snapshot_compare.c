@@ -14,7 +14,6 @@
 #include "catalog/namespace.h"
 #include "catalog/pg_class.h"
 #include "catalog/pg_namespace.h"
-#include "catalog/pg_proc.h"
 #include "catalog/pg_type.h"
 #include "parser/parser.h"
 #include "utils/lsyscache.h"
@@ -118,9 +117,20 @@ paxos_compare_is_renamed(const PaxosObjectPart *part)
 		   !paxos_compare_has_name(&object, part);
 }
 
-/* Does an object that comes before the tables replace an old table, or something else that would go with them? */
 static bool
-replaces_other(const PaxosObjectPart *part)
+is_extension(const PaxosObjectPart *part)
+{
+	return part->id == 0 &&
+		   IsA(linitial_node(RawStmt, raw_parser(part->definition, RAW_PARSE_DEFAULT))->stmt,
+			   CreateExtensionStmt);
+}
+
+/*
+ * Can what comes before the tables collide with an old table, or with the objects that use one, or be bound to them?
+ * Only the names of schemas, sequences, views and types are known in advance.
+ */
+static bool
+can_meet_old_tables(const PaxosObjectPart *part, bool has_late_objects)
 {
 	bool is_here;
 	List *statements;
@@ -132,7 +142,7 @@ replaces_other(const PaxosObjectPart *part)
 	Oid nsp;
 
 	if (part->late || part->id == 0)
-		return false;
+		return is_extension(part) && paxos_extension_changes(part);
 	is_here = paxos_object_of_id(part->id, &object, &altered);
 	statements = paxos_parse_object_part(part, &type, &names);
 
@@ -140,12 +150,9 @@ replaces_other(const PaxosObjectPart *part)
 	if ((is_here && paxos_object_late(&object)) ||
 		(!is_here && IsA(linitial_node(RawStmt, statements)->stmt, CreateRangeStmt)))
 		return true;
-	if (paxos_object_class(type) == ProcedureRelationId || type == OBJECT_OPERATOR ||
-		type == OBJECT_CAST)
-		return paxos_object_find(type, names, &object) &&
-			   is_other_replicated(object.classId, object.objectId, part->id);
 	if (type != OBJECT_SEQUENCE && type != OBJECT_VIEW && type != OBJECT_TYPE)
-		return false;
+		return !is_here && has_late_objects && type != OBJECT_SCHEMA && type != OBJECT_DEFACL &&
+			   type != OBJECT_EVENT_TRIGGER;
 	name = strVal(llast(castNode(List, names)));
 	nsp = get_namespace_oid(paxos_object_qualifier(type, names), true);
 	return is_other_replicated(RelationRelationId, get_relname_relid(name, nsp), part->id) ||
@@ -158,19 +165,29 @@ replaces_other(const PaxosObjectPart *part)
 bool
 paxos_objects_differ(List *coming)
 {
+	bool has_late_objects = false;
 	ListCell *lc;
 
 	foreach (lc, paxos_object_ids())
 	{
 		if (paxos_compare_goes(coming, *(int64 *) lfirst(lc), false))
 			return true;
+		has_late_objects =
+			has_late_objects || paxos_compare_goes(coming, *(int64 *) lfirst(lc), true);
 	}
 	foreach (lc, coming)
 	{
-		if (replaces_other(lfirst(lc)))
+		if (can_meet_old_tables(lfirst(lc), has_late_objects))
 			return true;
 	}
 	return names_change;
+}
+
+static bool
+is_other_local_schema(Oid nsp, const char *name)
+{
+	return OidIsValid(nsp) && paxos_object_id(NamespaceRelationId, nsp) == 0 &&
+		   strcmp(paxos_schema_name(nsp), name) != 0;
 }
 
 /* A local schema can have become replicated and been renamed, which does not count as a change of its objects. */
@@ -181,23 +198,29 @@ has_left_local_schema(const PaxosObjectPart *part)
 	int64 altered;
 	ObjectType type;
 	Node *name;
-	Oid nsp;
+	const Node *stmt;
+	const TypeName *multirange = NULL;
 
 	if (!paxos_object_of_id(part->id, &object, &altered))
 		return false;
-	(void) paxos_parse_object_part(part, &type, &name);
-	nsp = paxos_object_qualifier(type, name) != NULL ? paxos_object_schema(&object) : InvalidOid;
-	return OidIsValid(nsp) && paxos_object_id(NamespaceRelationId, nsp) == 0 &&
-		   strcmp(paxos_schema_name(nsp), paxos_object_qualifier(type, name)) != 0;
+	stmt = linitial_node(RawStmt, paxos_parse_object_part(part, &type, &name))->stmt;
+	if (IsA(stmt, CreateRangeStmt))
+		multirange = (TypeName *) paxos_option_of(((const CreateRangeStmt *) stmt)->params,
+												  "multirange_type_name");
+	if (multirange != NULL && type_is_range(object.objectId) &&
+		is_other_local_schema(paxos_object_schema(&(ObjectAddress){
+								  TypeRelationId, get_range_multirange(object.objectId), 0}),
+							  strVal(linitial(multirange->names))))
+		return true;
+	return paxos_object_qualifier(type, name) != NULL &&
+		   is_other_local_schema(paxos_object_schema(&object), paxos_object_qualifier(type, name));
 }
 
 static bool
 changes_names(const PaxosObjectPart *part)
 {
 	if (part->id == 0)
-		return IsA(linitial_node(RawStmt, raw_parser(part->definition, RAW_PARSE_DEFAULT))->stmt,
-				   CreateExtensionStmt) &&
-			   paxos_extension_moves(part);
+		return is_extension(part) && paxos_extension_moves(part);
 	if (!has_left_local_schema(part))
 		return paxos_compare_is_renamed(part);
 	paxos_object_changed(part->id, part->altered - 1);

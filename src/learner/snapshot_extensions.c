@@ -5,19 +5,24 @@
  * CREATE EXTENSION reaches the members of the moment, and is not in the log (ddl/extension.c).  A node that loads a
  * snapshot therefore creates the extensions that its source has.  It may lack their files.  That does not keep it
  * from loading the snapshot, unless something in there needs the extension.  Those that it has are
- * updated and moved likewise.  None is dropped, because it may be a local one.
+ * updated and moved likewise.  None is dropped, because it may be a local one, except with its schema.
  *
- * Any other database only lists its extensions, and marks them as late.
+ * Any other database only lists its extensions, and marks them as late.  In both kinds, 'altered' says whether the
+ * extension is needed (apply/needed_extension.c).
  *
  * No state; all is part of the transaction that loads the snapshot.
  */
 #include "postgres.h"
 
+#include "access/htup_details.h"
+#include "access/table.h"
 #include "access/tableam.h"
 #include "access/xact.h"
+#include "catalog/dependency.h"
 #include "catalog/namespace.h"
 #include "catalog/pg_database.h"
 #include "catalog/pg_extension.h"
+#include "catalog/pg_namespace.h"
 #include "commands/dbcommands.h"
 #include "commands/extension.h"
 #include "miscadmin.h"
@@ -29,7 +34,10 @@
 #include "utils/resowner.h"
 
 #include "apply/binding.h"
+#include "apply/extension.h"
 #include "apply/local_extension.h"
+#include "apply/needed_extension.h"
+#include "apply/object.h"
 #include "apply/statement.h"
 #include "base/compat.h"
 #include "base/settings.h"
@@ -39,6 +47,7 @@
 #include "replicated/database.h"
 #include "tables/extension.h"
 #include "tables/object_name.h"
+#include "tables/object_use.h"
 
 /* In the order of their creation, so that each follows those that it requires. */
 #define EXTENSIONS                                                                        \
@@ -47,6 +56,18 @@
 	"  format('CREATE SCHEMA %I AUTHORIZATION %I', nspname, pg_get_userbyid(nspowner))])" \
 	" FROM pg_extension e JOIN pg_namespace n ON n.oid = extnamespace"                    \
 	" WHERE extname <> '" PAXOS_EXTENSION "' ORDER BY e.oid"
+
+static CreateExtensionStmt *
+statement_of(const PaxosObjectPart *part)
+{
+	return (CreateExtensionStmt *) paxos_ddl_parse_one(part->definition, T_CreateExtensionStmt);
+}
+
+static char *
+schema_of(const CreateExtensionStmt *stmt)
+{
+	return strVal(paxos_option_of(stmt->options, "schema"));
+}
 
 List *
 paxos_deparse_extensions(bool to_1_2)
@@ -63,6 +84,8 @@ paxos_deparse_extensions(bool to_1_2)
 		part->owner = list_nth(texts, i);
 		part->definition = list_nth(texts, i + 1);
 		part->rest = list_make1(list_nth(texts, i + 2));
+		part->altered = to_1_2 && paxos_extension_is_needed(
+									  get_extension_oid(statement_of(part)->extname, true));
 		parts = lappend(parts, part);
 	}
 	return parts;
@@ -79,12 +102,13 @@ paxos_extensions_expect_parts(const List *parts)
 	foreach (lc, parts)
 	{
 		const PaxosObjectPart *part = lfirst(lc);
-		const CreateExtensionStmt *stmt =
-			(CreateExtensionStmt *) paxos_ddl_parse_one(part->definition, T_CreateExtensionStmt);
+		const CreateExtensionStmt *stmt = statement_of(part);
 
+		if (part->altered != 0)
+			paxos_extension_require(stmt->extname, schema_of(stmt), 0);
 		appendStringInfoString(
 			&digests,
-			paxos_extension_digest(stmt->extname, strVal(paxos_option_of(stmt->options, "schema")),
+			paxos_extension_digest(stmt->extname, schema_of(stmt),
 								   strVal(paxos_option_of(stmt->options, "new_version"))));
 	}
 	paxos_extensions_expect(parts != NIL ? digests.data : NULL);
@@ -93,13 +117,12 @@ paxos_extensions_expect_parts(const List *parts)
 bool
 paxos_extension_moves(const PaxosObjectPart *part)
 {
-	const CreateExtensionStmt *stmt =
-		(CreateExtensionStmt *) paxos_ddl_parse_one(part->definition, T_CreateExtensionStmt);
+	const CreateExtensionStmt *stmt = statement_of(part);
 	char *version;
 	char *schema;
 
 	return paxos_extension_look_up(stmt->extname, &version, &schema) &&
-		   strcmp(schema, strVal(paxos_option_of(stmt->options, "schema"))) != 0;
+		   strcmp(schema, schema_of(stmt)) != 0;
 }
 
 /* The statements that are missing on this node, which may have the extension in another version or schema. */
@@ -108,7 +131,7 @@ missing_statements(const PaxosObjectPart *part, const CreateExtensionStmt *stmt)
 {
 	const char *name = quote_identifier(stmt->extname);
 	const char *new_version = strVal(paxos_option_of(stmt->options, "new_version"));
-	const char *new_schema = strVal(paxos_option_of(stmt->options, "schema"));
+	const char *new_schema = schema_of(stmt);
 	List *statements = NIL;
 	char *version;
 	char *schema;
@@ -122,6 +145,12 @@ missing_statements(const PaxosObjectPart *part, const CreateExtensionStmt *stmt)
 		statements = lappend(statements, psprintf("ALTER EXTENSION %s SET SCHEMA %s", name,
 												  quote_identifier(new_schema)));
 	return statements;
+}
+
+bool
+paxos_extension_changes(const PaxosObjectPart *part)
+{
+	return !part->late && missing_statements(part, statement_of(part)) != NIL;
 }
 
 static void
@@ -158,19 +187,22 @@ create(const PaxosObjectPart *part, const CreateExtensionStmt *stmt, List *state
 	if (lacks_privilege)
 		allow_creation(part->owner, true);
 	GetUserIdAndSecContext(&user, &security);
-	SetUserIdAndSecContext(owner, security | SECURITY_LOCAL_USERID_CHANGE);
 	foreach (lc, statements)
 	{
 		Node *parse = linitial_node(RawStmt, raw_parser(lfirst(lc), RAW_PARSE_DEFAULT))->stmt;
+		ObjectAddress extension = {ExtensionRelationId, get_extension_oid(stmt->extname, true), 0};
+		bool moves = IsA(parse, AlterObjectSchemaStmt);
 
 		/* Whatever its owner has added to it would be moved, too. */
-		if (IsA(parse, AlterObjectSchemaStmt))
-			paxos_binding_check(
-				&(ObjectAddress){ExtensionRelationId, get_extension_oid(stmt->extname, false), 0},
-				part->owner);
+		if (moves)
+			paxos_binding_check(&extension, part->owner);
+
+		/* The members of a trusted extension belong to a superuser, but its owner could create it again elsewhere. */
+		if (!moves || paxos_object_owner(&extension) != owner)
+			SetUserIdAndSecContext(owner, security | SECURITY_LOCAL_USERID_CHANGE);
 		paxos_ddl_run_statement(parse, lfirst(lc));
+		SetUserIdAndSecContext(user, security);
 	}
-	SetUserIdAndSecContext(user, security);
 	if (lacks_privilege)
 		allow_creation(part->owner, false);
 	AtEOXact_GUC(true, nest_level);
@@ -179,8 +211,7 @@ create(const PaxosObjectPart *part, const CreateExtensionStmt *stmt, List *state
 void
 paxos_extension_load(const PaxosObjectPart *part)
 {
-	CreateExtensionStmt *stmt =
-		(CreateExtensionStmt *) paxos_ddl_parse_one(part->definition, T_CreateExtensionStmt);
+	CreateExtensionStmt *stmt = statement_of(part);
 	MemoryContext context = CurrentMemoryContext;
 	ResourceOwner owner = CurrentResourceOwner;
 	List *statements = part->late ? NIL : missing_statements(part, stmt);
@@ -213,4 +244,71 @@ paxos_extension_load(const PaxosObjectPart *part)
 	PG_END_TRY();
 	MemoryContextSwitchTo(context);
 	CurrentResourceOwner = owner;
+}
+
+/* ---- in a schema that the source has dropped ---- */
+
+List *
+paxos_extensions_in_schema(Oid nsp)
+{
+	List *extensions = NIL;
+	ListCell *lc;
+
+	foreach (lc, paxos_object_uses(list_make1(&((ObjectAddress){NamespaceRelationId, nsp, 0}))))
+	{
+		const ObjectAddress *user = &((const PaxosUse *) lfirst(lc))->user;
+
+		if (user->classId == ExtensionRelationId &&
+			strcmp(get_extension_name(user->objectId), PAXOS_EXTENSION) != 0)
+			extensions = lappend_oid(extensions, user->objectId);
+	}
+	return extensions;
+}
+
+static bool
+is_relocatable(Oid extension)
+{
+	Relation catalog = table_open(ExtensionRelationId, AccessShareLock);
+	HeapTuple row = get_catalog_object_by_oid(catalog, Anum_pg_extension_oid, extension);
+
+	table_close(catalog, AccessShareLock);
+	return HeapTupleIsValid(row) && ((Form_pg_extension) GETSTRUCT(row))->extrelocatable;
+}
+
+static bool
+will_move(Oid extension, const List *parts)
+{
+	ListCell *lc;
+
+	foreach (lc, parts)
+	{
+		if (strcmp(statement_of(lfirst(lc))->extname, get_extension_name(extension)) == 0)
+			return is_relocatable(extension);
+	}
+	return false;
+}
+
+void
+paxos_extensions_drop_from(const List *schemas, const List *parts)
+{
+	ObjectAddresses *targets = new_object_addresses();
+	List *going = NIL;
+	ListCell *ls;
+	ListCell *lc;
+
+	foreach (ls, schemas)
+	{
+		foreach (lc, paxos_extensions_in_schema(lfirst_oid(ls)))
+		{
+			if (will_move(lfirst_oid(lc), parts))
+				continue;
+			going = lappend_oid(going, lfirst_oid(lc));
+			add_exact_object_address(&(ObjectAddress){ExtensionRelationId, lfirst_oid(lc), 0},
+									 targets);
+		}
+	}
+	paxos_object_check_users(paxos_extension_parts(going));
+	performMultipleDeletions(targets, DROP_RESTRICT, PERFORM_DELETION_QUIETLY);
+	free_object_addresses(targets);
+	CommandCounterIncrement();
 }

@@ -623,7 +623,7 @@ paxos_snapshot_add(px_slot slot)
 
 		object->id = px_number_at(object->id, slot);
 	}
-	paxos_objects_load_schemas(objects);
+	paxos_objects_load_schemas(objects, NIL);
 	make_loading_schemas(parts);
 	paxos_objects_load(objects, false);
 	paxos_objects_suspend_checks(all_objects);
@@ -656,6 +656,7 @@ load(const PaxosMember *from, PaxosSourceState *state, MemoryContext cxt)
 	List *objects;
 	List *old_roles;
 	List *dropped_roles;
+	List *schemas_aside = NIL;
 	PaxosSnapshotSequences sequences = {cxt};
 	bool early;
 	ListCell *lc;
@@ -708,11 +709,11 @@ load(const PaxosMember *from, PaxosSourceState *state, MemoryContext cxt)
 	if (early)
 	{
 		paxos_matviews_to_tables();
-		paxos_objects_drop(objects, true);
+		(void) paxos_objects_drop(objects, true);
 		drop_old_tables(&sequences);
-		paxos_objects_drop(objects, false);
+		schemas_aside = paxos_objects_drop(objects, false);
 	}
-	paxos_objects_load_schemas(objects);
+	paxos_objects_load_schemas(objects, schemas_aside);
 	make_loading_schemas(parts);
 	paxos_objects_load(objects, false);
 	paxos_objects_suspend_checks(objects);
@@ -766,7 +767,7 @@ load(const PaxosMember *from, PaxosSourceState *state, MemoryContext cxt)
 	if (!early)
 	{
 		paxos_matviews_to_tables();
-		paxos_objects_drop(objects, true);
+		(void) paxos_objects_drop(objects, true);
 		drop_old_tables(&sequences);
 	}
 	foreach (lc, parts)

@@ -38,7 +38,6 @@
 #include "commands/tablecmds.h"
 #include "executor/spi.h"
 #include "funcapi.h"
-#include "learner/snapshot_compare.h"
 #include "miscadmin.h"
 #include "nodes/makefuncs.h"
 #include "parser/parser.h"
@@ -64,6 +63,7 @@
 #include "base/settings.h"
 #include "command/command.h"
 #include "deparse/object.h"
+#include "learner/snapshot_compare.h"
 #include "learner/snapshot_dictionary.h"
 #include "learner/snapshot_extensions.h"
 #include "learner/snapshot_grant.h"
@@ -296,10 +296,26 @@ rescues_sequence(List *coming, int64 id)
 	return true;
 }
 
-void
+/* It is dropped when the extensions have left, which can be for a schema that does not exist yet. */
+static Oid
+set_schema_aside(int64 id)
+{
+	ObjectAddress schema;
+	int64 altered;
+
+	if (!paxos_object_of_id(id, &schema, &altered) || schema.classId != NamespaceRelationId ||
+		is_initial_public(&schema) || paxos_extensions_in_schema(schema.objectId) == NIL)
+		return InvalidOid;
+	give_scratch_name(&schema);
+	paxos_object_forget(id);
+	return schema.objectId;
+}
+
+List *
 paxos_objects_drop(List *coming, bool late)
 {
 	List *going = NIL;
+	List *aside = NIL;
 	ListCell *lc;
 
 	foreach (lc, paxos_object_ids())
@@ -326,8 +342,18 @@ paxos_objects_drop(List *coming, bool late)
 				going = lappend(going, id);
 		}
 	}
+	foreach (lc, going)
+	{
+		Oid schema = set_schema_aside(*(int64 *) lfirst(lc));
+
+		if (!OidIsValid(schema))
+			continue;
+		aside = lappend_oid(aside, schema);
+		going = foreach_delete_current (going, lc);
+	}
 	if (going != NIL)
 		delete_all(going);
+	return aside;
 }
 
 /* ------------------------------------------------------------------
@@ -707,13 +733,28 @@ free_old_name(const PaxosObjectPart *part)
 }
 
 void
-paxos_objects_load_schemas(List *coming)
+paxos_objects_load_schemas(List *coming, const List *aside)
 {
+	List *extensions = NIL;
 	ListCell *lc;
 
 	foreach (lc, coming)
+	{
 		free_old_name(lfirst(lc));
+		if (aside != NIL && stage_of(lfirst(lc)) == STAGE_EXTENSIONS)
+			extensions = lappend(extensions, lfirst(lc));
+	}
+	if (aside != NIL)
+		paxos_extensions_drop_from(aside, extensions);
 	load_stages(coming, STAGE_SCHEMAS, STAGE_EXTENSIONS);
+	foreach (lc, aside)
+	{
+		ObjectAddress schema = {NamespaceRelationId, lfirst_oid(lc), 0};
+
+		paxos_object_check_users(paxos_object_parts(&schema));
+		performDeletion(&schema, DROP_RESTRICT, PERFORM_DELETION_QUIETLY);
+		CommandCounterIncrement();
+	}
 }
 
 void

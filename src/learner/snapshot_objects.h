@@ -13,15 +13,16 @@ extern List *paxos_deparse_all_objects(bool grantors);
 
 /*
  * In the learner: those of this node that are not the same there go, which must be before
- * the tables go that they refer to, and after those that use them.
+ * the tables go that they refer to, and after those that use them.  Returns the OIDs of the schemas that
+ * have only been set aside, because they hold extensions.  paxos_objects_load_schemas() drops those.
  */
-extern void paxos_objects_drop(List *coming, bool late);
+extern List *paxos_objects_drop(List *coming, bool late);
 
 /* Before anything is dropped or created: may their owners put them into the local schemas of this node? */
 extern void paxos_objects_check_schemas(List *coming);
 
 /* Make those that are not here: schemas and extensions, then the early ones or the late. */
-extern void paxos_objects_load_schemas(List *coming);
+extern void paxos_objects_load_schemas(List *coming, const List *aside);
 extern void paxos_objects_load(List *coming, bool late);
 
 /* Before and after all other DDL of the load: drop event triggers and default privileges, and create them. */

@@ -566,6 +566,17 @@ need_table_of_sequence(PaxosDdlOp *op, const ObjectAddress *used)
 }
 
 static void
+need_extension(PaxosDdlOp *op, const ObjectAddress *used)
+{
+	Oid extension = used->classId != NamespaceRelationId
+						? paxos_extension_of(used->classId, used->objectId)
+						: InvalidOid;
+
+	if (OidIsValid(extension))
+		op->object_extensions = list_append_unique_oid(op->object_extensions, extension);
+}
+
+static void
 find_needs(PaxosDdlOp *op, const ObjectAddress *object, bool is_new)
 {
 	List *parts = paxos_object_parts(object);
@@ -618,6 +629,7 @@ find_needs(PaxosDdlOp *op, const ObjectAddress *object, bool is_new)
 								 errhint("Create that object with paxos.ddl = 'all', too.  Or "
 										 "create this object with paxos.ddl = 'tables', on this "
 										 "node only.")));
+					need_extension(op, &other);
 					break;
 			}
 		}

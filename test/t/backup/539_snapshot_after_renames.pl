@@ -1,6 +1,6 @@
 # A member loads a snapshot in which names have passed to other objects, or objects have ceased to depend on tables.
 #
-# Fails without free_old_name() in src/learner/snapshot_objects.c, or names_change or replaces_other() in snapshot_compare.c.
+# Fails without free_old_name() in src/learner/snapshot_objects.c, or names_change or can_meet_old_tables() in snapshot_compare.c.
 use strict;
 use warnings;
 use PaxosCluster;
@@ -41,10 +41,18 @@ is($n3->sql(q{SELECT v, nextval('second') >= 1000 FROM a.t}), 'of b|t', 'rows an
 is($n3->sql('INSERT INTO uses DEFAULT VALUES RETURNING v'), 'of x', 'a default calls the same function');
 cmp_ok($n3->sql(q{SELECT nextval('drawn')}), '>', $drawn, 'a sequence that has left a dropped schema continues');
 
-$_->sql('SET paxos.ddl = tables; CREATE ROLE alice') for $c->nodes;
+$_->sql('SET paxos.ddl = tables; CREATE ROLE alice; CREATE SCHEMA z') for $c->nodes;
+$n1->sql('CREATE ROLE guest; GRANT CREATE ON DATABASE ' . $n1->sql('SELECT current_database()') . ' TO guest');
 for my $case ([ 'CREATE VIEW shown AS SELECT v FROM a.t', q{CREATE OR REPLACE VIEW shown AS SELECT 'nothing' AS v; GRANT SELECT ON shown TO PUBLIC} ],
 	[ 'CREATE FUNCTION f() RETURNS text RETURN (SELECT v FROM a.t)', q{DROP FUNCTION f; CREATE FUNCTION f() RETURNS text RETURN ''} ],
 	[ 'CREATE TABLE spans (x int)', 'DROP TABLE spans; CREATE TYPE span AS RANGE (subtype = int, multirange_type_name = spans)' ],
+	[ 'CREATE VIEW ruled AS SELECT 1 AS x; CREATE RULE r AS ON INSERT TO ruled DO INSTEAD DELETE FROM a.t', 'DROP RULE r ON ruled; CREATE RULE r AS ON INSERT TO ruled DO INSTEAD NOTHING' ],
+	[ 'CREATE FUNCTION h(x int, y int DEFAULT 0) RETURNS int RETURN (SELECT count(*) FROM a.t)', 'DROP FUNCTION h; CREATE FUNCTION h(x int) RETURNS int RETURN x; CREATE TABLE calls (x int DEFAULT h(1))' ],
+	[ 'CREATE TYPE ints AS RANGE (subtype = int, multirange_type_name = z.many)', 'CREATE SCHEMA IF NOT EXISTS z; ALTER SCHEMA z RENAME TO zz; CREATE TABLE sets (s zz.many)' ],
+	[ 'CREATE TABLE cube (x int)', 'DROP TABLE cube; CREATE EXTENSION cube; CREATE TABLE cubes (c cube)' ],
+	[ 'SET ROLE guest; CREATE SCHEMA left_behind; CREATE EXTENSION hstore SCHEMA left_behind',
+		'CREATE SCHEMA target; ALTER EXTENSION hstore SET SCHEMA target; DROP SCHEMA left_behind; CREATE TABLE maps (m target.hstore)' ],
+	[ 'CREATE SCHEMA gone; CREATE EXTENSION citext SCHEMA gone; CREATE DOMAIN gone.d AS gone.citext', 'DROP SCHEMA gone CASCADE; CREATE SCHEMA gone' ],
 	[ 'GRANT USAGE ON TYPE e.kept TO alice', 'ALTER ROLE alice NOLOGIN; ALTER ROLE alice RENAME TO bob' ],
 	[ 'CREATE TABLE gives_way (x int); CREATE VIEW reader AS TABLE gives_way; CREATE TYPE p AS (x int, y int); CREATE FUNCTION g(v p) RETURNS int RETURN (v).y',
 		'ALTER TABLE gives_way RENAME TO other; CREATE VIEW gives_way AS SELECT 1 AS x; CREATE OR REPLACE VIEW reader AS TABLE gives_way;'
