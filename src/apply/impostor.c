@@ -279,7 +279,7 @@ paxos_impostors_of(const Node *stmt, const char *sql)
 	ListCell *lc;
 
 	if (command != NULL)
-		paxos_needed_extensions_check(command);
+		paxos_needed_extensions_check(command, false);
 	if (command == NULL || IsA(stmt, CreateFunctionStmt))
 		return found;
 	found = sql == command->sql ? overloads_in_command() : overloads_in_text(sql);

@@ -1166,7 +1166,7 @@ try_once(const PaxosDdlOp *op)
 		(void) paxos_ddl_begin_apply();
 		(void) set_config_option("client_min_messages", "error", PGC_USERSET, PGC_S_SESSION,
 								 GUC_ACTION_SAVE, true, ERROR, false);
-		paxos_needed_extensions_check(op);
+		paxos_needed_extensions_check(op, true);
 		paxos_object_apply(op, 0, true);
 		SetUserIdAndSecContext(user, security);
 		paxos_trial_end(&trial);

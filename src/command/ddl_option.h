@@ -34,7 +34,7 @@
 /* The same: digests of all extensions of the origin (apply/local_extension.c). */
 #define PAXOS_OPTION_EXTENSIONS "extensions"
 
-/* The same: name, schema and number of the schema of each that it uses, if any (apply/needed_extension.c). */
+/* The same: name, version, schema and number of the schema of each that it uses, if any (apply/needed_extension.c). */
 #define PAXOS_OPTION_NEEDED_EXTENSIONS "needed extensions"
 
 /* The local schemas that get an object, each followed by its owner on the origin (apply/target_schema.c). */

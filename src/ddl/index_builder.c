@@ -185,7 +185,7 @@ build(const PaxosDdlOp *op, Oid table, uint64 key, MemoryContext context)
 	LockRelationIdForSession(&table_lock, ShareUpdateExclusiveLock);
 	marks_next_relation = true;
 	paxos_binding_expect(op);
-	paxos_needed_extensions_check(op);
+	paxos_needed_extensions_check(op, false);
 	index = PaxosDefineIndex(table, stmt).objectId;
 
 	/* Its last transaction, which makes the index valid, is still open. */

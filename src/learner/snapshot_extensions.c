@@ -105,7 +105,9 @@ paxos_extensions_expect_parts(const List *parts)
 		const CreateExtensionStmt *stmt = statement_of(part);
 
 		if (part->altered != 0)
-			paxos_extension_require(stmt->extname, schema_of(stmt), 0);
+			paxos_extension_require(stmt->extname,
+									strVal(paxos_option_of(stmt->options, "new_version")),
+									schema_of(stmt), 0);
 		appendStringInfoString(
 			&digests,
 			paxos_extension_digest(stmt->extname, schema_of(stmt),
@@ -163,6 +165,29 @@ allow_creation(const char *role, bool allow)
 	paxos_ddl_run_statement(paxos_ddl_parse_one(sql, T_GrantStmt), sql);
 }
 
+/*
+ * The members of a trusted extension belong to a superuser, so its owner cannot move them.  But it could create them again
+ * in any schema, unlike the objects that it has added.
+ */
+static bool
+may_move_for_owner(Oid extension, const char *owner)
+{
+	ListCell *lc;
+
+	if (paxos_object_owner(&(ObjectAddress){ExtensionRelationId, extension, 0}) !=
+		get_role_oid(owner, true))
+		return false;
+	foreach (lc, paxos_extension_parts(list_make1_oid(extension)))
+	{
+		const ObjectAddress *part = lfirst(lc);
+
+		if (part->classId != ExtensionRelationId &&
+			!paxos_extension_trusted(part->classId, part->objectId))
+			return false;
+	}
+	return true;
+}
+
 /* As its owner, so that no role gets an extension that is not trusted here.  It can have lost CREATE on the database since. */
 static void
 create(const PaxosObjectPart *part, const CreateExtensionStmt *stmt, List *statements)
@@ -196,9 +221,7 @@ create(const PaxosObjectPart *part, const CreateExtensionStmt *stmt, List *state
 		/* Whatever its owner has added to it would be moved, too. */
 		if (moves)
 			paxos_binding_check(&extension, part->owner);
-
-		/* The members of a trusted extension belong to a superuser, but its owner could create it again elsewhere. */
-		if (!moves || paxos_object_owner(&extension) != owner)
+		if (!moves || !may_move_for_owner(extension.objectId, part->owner))
 			SetUserIdAndSecContext(owner, security | SECURITY_LOCAL_USERID_CHANGE);
 		paxos_ddl_run_statement(parse, lfirst(lc));
 		SetUserIdAndSecContext(user, security);
@@ -282,8 +305,10 @@ will_move(Oid extension, const List *parts)
 
 	foreach (lc, parts)
 	{
-		if (strcmp(statement_of(lfirst(lc))->extname, get_extension_name(extension)) == 0)
-			return is_relocatable(extension);
+		const PaxosObjectPart *part = lfirst(lc);
+
+		if (strcmp(statement_of(part)->extname, get_extension_name(extension)) == 0)
+			return is_relocatable(extension) && may_move_for_owner(extension, part->owner);
 	}
 	return false;
 }

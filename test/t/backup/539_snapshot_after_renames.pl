@@ -53,6 +53,7 @@ for my $case ([ 'CREATE VIEW shown AS SELECT v FROM a.t', q{CREATE OR REPLACE VI
 	[ 'SET ROLE guest; CREATE SCHEMA left_behind; CREATE EXTENSION hstore SCHEMA left_behind',
 		'CREATE SCHEMA target; ALTER EXTENSION hstore SET SCHEMA target; DROP SCHEMA left_behind; CREATE TABLE maps (m target.hstore)' ],
 	[ 'CREATE SCHEMA gone; CREATE EXTENSION citext SCHEMA gone; CREATE DOMAIN gone.d AS gone.citext', 'DROP SCHEMA gone CASCADE; CREATE SCHEMA gone' ],
+	[ 'SET ROLE guest; CREATE SCHEMA of_guest; CREATE EXTENSION ltree SCHEMA of_guest', 'DROP SCHEMA of_guest CASCADE; CREATE EXTENSION ltree' ],
 	[ 'GRANT USAGE ON TYPE e.kept TO alice', 'ALTER ROLE alice NOLOGIN; ALTER ROLE alice RENAME TO bob' ],
 	[ 'CREATE TABLE gives_way (x int); CREATE VIEW reader AS TABLE gives_way; CREATE TYPE p AS (x int, y int); CREATE FUNCTION g(v p) RETURNS int RETURN (v).y',
 		'ALTER TABLE gives_way RENAME TO other; CREATE VIEW gives_way AS SELECT 1 AS x; CREATE OR REPLACE VIEW reader AS TABLE gives_way;'

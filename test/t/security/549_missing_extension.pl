@@ -3,6 +3,7 @@
 use strict;
 use warnings;
 use PaxosCluster;
+use PaxosSchema;
 use Test::More;
 
 my $c = PaxosCluster->new(nodes => 3);
@@ -14,7 +15,7 @@ $c->await_equal;
 sub await_complaint
 {
 	my ($extension, $since) = @_;
-	PaxosCluster::poll("the node waits for $extension", sub { $n3->log_since($since) =~ /extension "$extension" does not exist in schema "public" on this node/ });
+	PaxosCluster::poll("the node waits for $extension", sub { $n3->log_since($since) =~ /extension "$extension" (does not exist|has version \S+) on this node/ });
 	return;
 }
 
@@ -47,5 +48,26 @@ is($n3->sql('TABLE plain'), 'a', 'so does a snapshot');
 $n1->sql('SET paxos.ddl = tables; CREATE EXTENSION fuzzystrmatch');
 $n1->sql(q{CREATE FUNCTION soundex(varchar) RETURNS text RETURN 'guest'}, user => 'guest');
 $n1->fails(q{CREATE VIEW sound AS SELECT public.soundex('a'::text)}, '55000', qr/extension "fuzzystrmatch" does not exist/, 'a member that is up objects in advance');
+
+$n1->sql('GRANT CREATE ON DATABASE ' . $n1->sql('SELECT current_database()') . ' TO guest');
+$n1->sql(q{CREATE FUNCTION strict_word_similarity(varchar, varchar) RETURNS real RETURN -1}, user => 'guest');
+$c->await_equal;
+$n3->sql(q{SET paxos.ddl = tables; CREATE EXTENSION pg_trgm VERSION '1.3'}, user => 'guest');
+$since = $n3->log_size;
+$n1->sql($_) for 'CREATE EXTENSION pg_trgm', q{CREATE VIEW alike AS SELECT public.strict_word_similarity('a'::text, 'a'::text)};
+await_complaint('pg_trgm', $since);
+$n3->sql('SET paxos.ddl = tables; ALTER EXTENSION pg_trgm UPDATE', user => 'guest');
+$c->await_equal;
+is($n3->sql('TABLE alike'), 1, q{a node waits for an update of an ordinary role's older version});
+
+$n1->sql($_) for 'CREATE EXTENSION citext', 'CREATE DOMAIN word AS citext', 'CREATE SCHEMA moved';
+is($n1->try('BEGIN; ALTER EXTENSION citext SET SCHEMA moved; ALTER DOMAIN word SET NOT NULL; COMMIT')->{err}, '', 'a transaction can move an extension that it uses');
+
+$c->await_equal;
+$n3->sql(q{SET paxos.ddl = tables; CREATE EXTENSION hstore; CREATE FUNCTION lower(varchar) RETURNS text RETURN 'guest'; ALTER EXTENSION hstore ADD FUNCTION public.lower(varchar)}, user => 'guest');
+$n1->sql('SET paxos.ddl = tables; DROP EXTENSION fuzzystrmatch');
+$_->sql('SET paxos.ddl = tables; CREATE EXTENSION hstore SCHEMA pg_catalog', user => 'guest') for $n1, $n2;
+PaxosSchema::resync($c, $n3);
+is($n3->sql(q{SELECT pg_catalog.lower('A'::varchar)}), 'a', 'a snapshot does not move what an ordinary role has added to an extension');
 
 done_testing;
