@@ -25,6 +25,7 @@
 #include "utils/fmgrprotos.h"
 #include "utils/jsonb.h"
 #include "utils/lsyscache.h"
+#include "utils/typcache.h"
 
 #include "apply/cost_limit.h"
 #include "apply/equality.h"
@@ -35,7 +36,7 @@
 /* In bytes that are read or written once. */
 #define MAX_COST (UINT64CONST(128) * 1024 * 1024)
 #define ROW_COST 512
-#define COMPOSITE_COST 64
+#define PART_COST 32 /* for visiting an element or field */
 
 static bool is_limited = false;
 static uint64 cost = 0;
@@ -120,6 +121,32 @@ size_of_scalar(Oid type, Datum value)
 	return size;
 }
 
+/* Returns whether the elements remain to be visited. */
+static bool
+add_size_of_array(const ArrayType *array, uint64 *size)
+{
+	int16 length = get_typlen(ARR_ELEMTYPE(array));
+
+	*size += (uint64) ArrayGetNItems(ARR_NDIM(array), ARR_DIMS(array)) *
+			 (length > 0 ? length : PART_COST);
+	return length < 0;
+}
+
+/* A node that has loaded a snapshot has no dropped fields. */
+static Size
+count_fields(Oid type)
+{
+	TupleDesc desc = lookup_rowtype_tupdesc_noerror(type, -1, true);
+	Size n = 0;
+
+	if (desc == NULL)
+		return 0;
+	for (int i = 0; i < desc->natts; i++)
+		n += !TupleDescAttr(desc, i)->attisdropped;
+	ReleaseTupleDesc(desc);
+	return n;
+}
+
 static bool
 add_size_of_part(Oid type, int32 typmod, Datum value, void *context)
 {
@@ -131,11 +158,11 @@ add_size_of_part(Oid type, int32 typmod, Datum value, void *context)
 		*size += toast_raw_datum_size(value);
 	else if (!paxos_type_has_parts(type))
 		*size += size_of_scalar(type, value);
+	else if (type_is_array(type))
+		return add_size_of_array(DatumGetArrayTypeP(value), size);
 	else
 	{
-		const ArrayType *array = type_is_array(type) ? DatumGetArrayTypeP(value) : NULL;
-
-		*size += array != NULL ? ArrayGetNItems(ARR_NDIM(array), ARR_DIMS(array)) : COMPOSITE_COST;
+		*size += PART_COST + count_fields(type) * sizeof(Datum);
 		return true;
 	}
 	return false;

@@ -116,9 +116,20 @@ lock_relation(Locking *locking, Oid relid, bool with_children)
 	return true;
 }
 
-/* While the statement waits, a name can pass to another table. */
 static bool
-lock_named(Locking *locking, List *names)
+is_of_kind(Oid relid, char other_kind)
+{
+	char kind = get_rel_relkind(relid);
+
+	return kind == RELKIND_RELATION || kind == RELKIND_PARTITIONED_TABLE || kind == other_kind;
+}
+
+/*
+ * PostgreSQL accepts tables, and one other kind of relation, which depends on the statement.  While the statement waits, a name
+ * can pass to another table.
+ */
+static bool
+lock_named(Locking *locking, List *names, char other_kind)
 {
 	ListCell *lc;
 
@@ -130,7 +141,7 @@ lock_named(Locking *locking, List *names)
 
 		while ((relid = RangeVarGetRelid(name, NoLock, true)) != locked)
 		{
-			if (!OidIsValid(relid) || get_rel_relkind(relid) == RELKIND_SEQUENCE ||
+			if (!OidIsValid(relid) || !is_of_kind(relid, other_kind) ||
 				!lock_relation(locking, relid, name->inh))
 				return false;
 			locked = relid;
@@ -149,7 +160,7 @@ paxos_lock_for_lock_table(const LockStmt *stmt, bool top_level)
 	if (stmt->mode < ShareUpdateExclusiveLock || !paxos_locks_tables_everywhere())
 		return;
 	RequireTransactionBlock(top_level, "LOCK TABLE");
-	(void) lock_named(&locking, stmt->relations);
+	(void) lock_named(&locking, stmt->relations, RELKIND_VIEW);
 }
 
 static void
@@ -175,7 +186,8 @@ paxos_lock_for_truncate(const TruncateStmt *stmt)
 	Locking locking = {AccessExclusiveLock, false, ACL_TRUNCATE, GetUserId(), false};
 	bool more;
 
-	if (!paxos_locks_tables_everywhere() || !lock_named(&locking, stmt->relations))
+	if (!paxos_locks_tables_everywhere() ||
+		!lock_named(&locking, stmt->relations, RELKIND_FOREIGN_TABLE))
 		return;
 	more = stmt->behavior == DROP_CASCADE;
 	while (more)

@@ -681,7 +681,7 @@ turn(void)
 			return 1;
 		looked = guarded(LOOK_BEHIND_BEAT);
 		unproved = looked == OVERTAKEN || looked == FAILED;
-		while (guarded(END_OF_NODES) == DONE)
+		while (!unproved && guarded(END_OF_NODES) == DONE)
 		{
 			if (paxos_now_us() >= tried_at + beat_interval)
 				return 1;
