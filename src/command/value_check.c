@@ -158,9 +158,18 @@ check_typmod(Oid type, int32 typmod, Datum value)
 	}
 }
 
+/* C code such as moddatetime() stores times without rounding them, so a column's are rounded instead (tables/normalize.c). */
+static bool
+is_time(Oid type)
+{
+	return type == TIMESTAMPOID || type == TIMESTAMPTZOID;
+}
+
 static bool
 check_part(Oid type, int32 typmod, Datum value, void *context)
 {
+	bool *is_inner = context;
+
 	if (is_string(type))
 	{
 		const text *string = DatumGetTextPP(value);
@@ -169,8 +178,9 @@ check_part(Oid type, int32 typmod, Datum value, void *context)
 	}
 	else if (type == JSONBOID)
 		check_json_strings(DatumGetJsonbP(value));
-	if (typmod >= 0)
+	if (typmod >= 0 && (*is_inner || !is_time(type)))
 		check_typmod(type, typmod, value);
+	*is_inner = true;
 	return !is_plain_type(type);
 }
 
@@ -261,6 +271,22 @@ check_configurations(Relation rel, int attnum)
 	UnregisterSnapshot(snapshot);
 }
 
+bool
+paxos_value_round_time(const FormData_pg_attribute *column, Datum *value)
+{
+	int32 typmod = column->atttypmod;
+	Oid type = column->atttypid < FirstGenbkiObjectId
+				   ? column->atttypid
+				   : getBaseTypeAndTypmod(column->atttypid, &typmod);
+	Timestamp given;
+
+	if (typmod < 0 || !is_time(type))
+		return false;
+	given = DatumGetTimestamp(*value);
+	*value = DirectFunctionCall2(timestamp_scale, *value, Int32GetDatum(typmod));
+	return DatumGetTimestamp(*value) != given;
+}
+
 Datum
 paxos_value_check_sent(Oid type, int32 typmod, Datum value, const char *text)
 {
@@ -275,7 +301,7 @@ paxos_value_check_sent(Oid type, int32 typmod, Datum value, const char *text)
 		(is_string(type) && typmod < 0 && toast_raw_datum_size(value) == VARHDRSZ + strlen(text)))
 		check_encoding(text, strlen(text));
 	else
-		paxos_value_visit(type, typmod, value, check_part, NULL);
+		paxos_value_visit(type, typmod, value, check_part, &(bool){false});
 	if (is_plain_value(type, value))
 		return value;
 	is_long = strnlen(text, PAXOS_MAX_NESTING + 1) > PAXOS_MAX_NESTING;
@@ -313,7 +339,7 @@ paxos_value_check_computed(Oid type, int32 typmod, Datum value)
 {
 	if (type >= FirstGenbkiObjectId)
 		type = getBaseTypeAndTypmod(type, &typmod);
-	paxos_value_visit(type, typmod, value, check_part, NULL);
+	paxos_value_visit(type, typmod, value, check_part, &(bool){false});
 	if (is_plain_value(type, value) ||
 		(is_json(type) && toast_raw_datum_size(value) <= PAXOS_MAX_NESTING))
 		return value;

@@ -27,6 +27,7 @@
 
 #include "base/stand_aside.h"
 #include "command/normal_value.h"
+#include "command/value_check.h"
 #include "tables/inheritance.h"
 #include "tables/normalize.h"
 #include "tables/origin_only.h"
@@ -70,16 +71,24 @@ normalize_column(Relation rel, TupleTableSlot *row, const FormData_pg_attribute 
 {
 	MemoryContext caller = CurrentMemoryContext;
 	MemoryContext scratch;
+	bool is_preserved = paxos_text_preserves(att->atttypid);
 	Change change = UNCHANGED;
 	Datum given;
 	Datum value;
 
-	if (att->attisdropped || paxos_text_preserves(att->atttypid) ||
+	if (att->attisdropped || (is_preserved && att->atttypmod < 0) ||
 		slot_attisnull(row, att->attnum))
+		return UNCHANGED;
+	value = given = row->tts_values[att->attnum - 1];
+	if (paxos_value_round_time(att, &value) && (old == NULL || !is_kept(rel, old, att, given)))
+	{
+		replace_value(row, att->attnum, value);
+		return OF_CONTENT;
+	}
+	if (is_preserved)
 		return UNCHANGED;
 	scratch = AllocSetContextCreate(caller, "paxos normalization", ALLOCSET_DEFAULT_SIZES);
 	MemoryContextSwitchTo(scratch);
-	value = given = row->tts_values[att->attnum - 1];
 	if (paxos_normalize_value(att, &value) && (old == NULL || !is_kept(rel, old, att, given)))
 	{
 		change = paxos_text_can_change_content(att->atttypid, given) ? OF_CONTENT : OF_LAYOUT;
@@ -151,7 +160,8 @@ paxos_normalize_computed(const FormData_pg_attribute *att, Datum *value)
 {
 	Datum given = *value;
 
-	if (paxos_normalize_value(att, value) && paxos_text_can_change_content(att->atttypid, given))
+	if (paxos_value_round_time(att, value) ||
+		(paxos_normalize_value(att, value) && paxos_text_can_change_content(att->atttypid, given)))
 		check_domain(att);
 }
 

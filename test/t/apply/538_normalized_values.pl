@@ -86,7 +86,7 @@ for (
 	[ 'char(4)' => claimed(q{'a'::bpchar}, 'char(4)'), '22000' ],
 	[ 'numeric(9, 0)' => claimed('1.1', 'numeric(9, 0)'), '22000' ],
 	[ 'numeric(9, 0)[]' => claimed('ARRAY[1.1]', 'numeric(9, 0)[]'), '22000' ],
-	[ 'timestamp(0)' => claimed(q{timestamp '2000-01-01 00:00:00.1'}, 'timestamp(0)'), '22000' ],
+	[ 'timestamp(0)[]' => claimed(q{ARRAY[timestamp '2000-01-01 00:00:00.1']}, 'timestamp(0)[]'), '22000' ],
 	[ 'interval year' => claimed(q{interval '13 months'}, 'interval year'), '22000' ],
 	[ fields => q{ROW('a', } . claimed('1.1', 'numeric(3, 0)') . ')::fields', '22000' ])
 {
@@ -95,6 +95,12 @@ for (
 	is($n1->try($_)->{sqlstate}, $sqlstate, "$type: $_") for "INSERT INTO cut VALUES (1, $value)", "BEGIN; INSERT INTO cut VALUES (1, $value); COMMIT";
 	$n1->sql('DROP TABLE cut');
 }
+
+my $UNROUNDED = claimed(q{timestamptz '2000-01-01 00:00:00.1'}, 'timestamptz(0)');
+$n1->sql($_) for 'CREATE EXTENSION moddatetime', 'CREATE TABLE touched (id int PRIMARY KEY, at timestamptz(0)) USING heap',
+  "INSERT INTO touched VALUES (1, $UNROUNDED)", 'ALTER TABLE touched SET ACCESS METHOD paxos',
+  'CREATE TRIGGER touch BEFORE UPDATE ON touched FOR EACH ROW EXECUTE FUNCTION moddatetime(at)', 'UPDATE touched SET id = 2', "INSERT INTO touched VALUES (3, $UNROUNDED)";
+is($c->same_everywhere(q{SELECT bool_and(at = date_trunc('second', at)) FROM touched}, 'a time that a trigger has not rounded'), 't', '... is rounded');
 
 my $EMPTY = q{''::int2vector::int2[]};
 $n1->sql($_) for 'CREATE TABLE arrays (x int2[] UNIQUE)', "INSERT INTO arrays VALUES ($EMPTY)";
