@@ -62,6 +62,7 @@
 #include "tables/reparse.h"
 #include "tables/resolution.h"
 #include "tables/restriction.h"
+#include "tables/row_overload.h"
 #include "tables/stored_tree.h"
 
 static HeapTuple
@@ -771,6 +772,7 @@ paxos_reparse_check_names(Oid class_id, Oid object_id)
 
 	paxos_reparse_check_fields(trees);
 	paxos_reparse_check_casts(trees);
+	paxos_row_overloads_check(trees);
 	(void) refuse_names(trees, NULL);
 	(void) refuse_unnamed_operators(trees, NULL);
 }

@@ -1,0 +1,13 @@
+/*
+ * row_overload.h
+ *	  Calls with the whole row of a table's copy (tables/row_overload.c).
+ */
+#ifndef PAXOS_TABLES_ROW_OVERLOAD_H
+#define PAXOS_TABLES_ROW_OVERLOAD_H
+
+#include "nodes/nodes.h"
+
+/* Raises 0A000 if a call in these expressions could mean a function or operator that takes the original's row type. */
+extern void paxos_row_overloads_check(Node *trees);
+
+#endif /* PAXOS_TABLES_ROW_OVERLOAD_H */

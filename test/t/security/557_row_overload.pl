@@ -1,0 +1,29 @@
+# DDL is tried on a copy of the table.  That must not bind a call with the whole row to another role's function
+# (src/tables/row_overload.c).
+use strict;
+use warnings;
+use PaxosCluster;
+use Test::More;
+
+my $c = PaxosCluster->new(nodes => 2);
+my ($n1) = $c->nodes;
+$n1->sql($_) for 'SELECT paxos_replicate_database()', 'CREATE ROLE guest LOGIN', 'GRANT CREATE ON SCHEMA public TO guest', <<'END';
+CREATE SCHEMA app;
+CREATE TABLE t (id int PRIMARY KEY);
+CREATE FUNCTION app.ok(t) RETURNS bool IMMUTABLE RETURN true;
+CREATE FUNCTION app.both_ok(t, t) RETURNS bool IMMUTABLE RETURN true;
+CREATE OPERATOR app.=== (function = app.both_ok, leftarg = t, rightarg = t);
+CREATE FUNCTION nothing() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RETURN NEW; END'
+END
+$n1->sql(<<'END', user => 'guest');
+CREATE FUNCTION ok(anyelement) RETURNS bool IMMUTABLE LANGUAGE sql AS 'SELECT false';
+CREATE FUNCTION any_two(anyelement, anyelement) RETURNS bool IMMUTABLE LANGUAGE sql AS 'SELECT false';
+CREATE OPERATOR === (function = any_two, leftarg = anyelement, rightarg = anyelement)
+END
+
+sub trigger { my ($when) = @_; return "CREATE TRIGGER g AFTER UPDATE ON t FOR EACH ROW WHEN ($when) EXECUTE FUNCTION nothing()" }
+$n1->fails("SET search_path = app, public; $_", '0A000', qr/takes the row type of the table/, $_)
+  for trigger('ok(NEW)'), trigger('NEW.ok'), trigger('NEW === OLD'), 'ALTER TABLE t ADD CHECK (ok(t))', 'ALTER TABLE t ADD v int CHECK (ok(t))';
+is($n1->try(trigger('NEW IS DISTINCT FROM OLD AND any_two(NEW, OLD)'))->{err}, '', 'other calls with whole rows are allowed');
+
+done_testing;
