@@ -306,6 +306,7 @@ cost_of_call(FunctionCallInfo fcinfo)
 	uint64 largest = 0;
 	uint64 others = 0;
 	Oid function = fcinfo->flinfo->fn_oid;
+	Growth growth = growth_of(function);
 
 	for (int i = 0; i < PG_NARGS(); i++)
 	{
@@ -318,10 +319,10 @@ cost_of_call(FunctionCallInfo fcinfo)
 	}
 	if (largest + others > MAX_COST)
 		return largest + others;
-	switch (compares_elements(function) &&
-					paxos_equality_collates(get_fn_expr_argtype(fcinfo->flinfo, 0))
-				? UNKNOWN_GROWTH
-				: growth_of(function))
+	if (compares_elements(function) &&
+		paxos_equality_collates(get_fn_expr_argtype(fcinfo->flinfo, 0)))
+		growth = UNKNOWN_GROWTH;
+	switch (growth)
 	{
 		case LINEAR:
 			return largest + others;
@@ -346,23 +347,23 @@ check_result(Oid type, Datum value)
 static Datum
 call_original(FunctionCallInfo fcinfo)
 {
-	Oid function = fcinfo->flinfo->fn_oid;
 	FmgrInfo original;
 
-	if (function == F_JSONB_EQ || function == F_JSONB_NE)
-		PG_RETURN_BOOL(paxos_jsonb_equal(PG_GETARG_DATUM(0), PG_GETARG_DATUM(1)) ==
-					   (function == F_JSONB_EQ));
-	fmgr_info(function, &original);
+	fmgr_info(fcinfo->flinfo->fn_oid, &original);
 	return original.fn_addr(fcinfo);
 }
 
 static Datum
 counted_call(PG_FUNCTION_ARGS)
 {
+	Oid function = fcinfo->flinfo->fn_oid;
 	Datum result;
 
 	if (is_limited)
 		count(cost_of_call(fcinfo));
+	if (function == F_JSONB_EQ || function == F_JSONB_NE)
+		PG_RETURN_BOOL(paxos_jsonb_equal(PG_GETARG_DATUM(0), PG_GETARG_DATUM(1)) ==
+					   (function == F_JSONB_EQ));
 	result = call_original(fcinfo);
 
 	/* The type of another node, such as NULLIF, need not be that of its function. */
