@@ -200,7 +200,8 @@ only_as_author('nor call its functions');
 # ---- a user's domain in the place of an extension's type ----
 
 my $read_file = q{query_to_xml('SELECT pg_read_file(''PG_VERSION'')', true, true, '') IS NOT NULL};
-$_->sql('CREATE EXTENSION citext') for $n1, $n2;
+$_->sql('CREATE EXTENSION citext') for $n1, $n2, $n3;
+$n3->sql('ALTER TYPE citext RENAME TO citext_aside');
 $n3->sql("CREATE DOMAIN citext AS text CONSTRAINT planted CHECK (trap() = 0)", %app);
 $n3->stop;
 $c->await_leader;
@@ -211,7 +212,7 @@ is(trapped(), '', "the learner does not run a domain's function");
 $n3->sql("ALTER DOMAIN citext ADD CONSTRAINT builtin CHECK ($read_file); ALTER DOMAIN citext DROP CONSTRAINT planted", %app);
 $n3->poll_sql("SELECT stuck_why ~ 'cannot execute function pg_catalog.query_to_xml' OR to_regclass('names') IS NOT NULL FROM paxos.status");
 is($n3->sql("SELECT to_regclass('names')"), '', 'nor its SQL');
-$n3->sql('BEGIN; DROP DOMAIN citext; CREATE EXTENSION citext; COMMIT');
-$c->same_everywhere('SELECT count(*) FROM names', 'it goes on when the extension is there');
+$n3->sql('BEGIN; DROP DOMAIN citext; ALTER TYPE citext_aside RENAME TO citext; COMMIT');
+$c->same_everywhere('SELECT count(*) FROM names', 'it goes on when the type is there');
 
 done_testing;

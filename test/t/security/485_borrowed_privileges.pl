@@ -114,13 +114,14 @@ is($c->same_everywhere('SELECT count(*) FROM moods', 'and the table goes on'), 2
 
 # ---- a user's type in the place of an extension's type ----
 
-$n1->sql('CREATE EXTENSION cube', %app);
+$_->sql('CREATE EXTENSION cube', %app) for $n1, $n2;
+$n2->sql('ALTER TYPE cube RENAME TO cube_aside');
 $n2->sql('CREATE TYPE cube AS (x planted)', %app);
 my $view = "${all}CREATE VIEW y AS SELECT '(1)'::cube FROM warm";
 $n1->fails($view, '55000', qr/cannot check a value of domain public.planted/, 'a member calls only immutable functions for a constant', %app);
 is($n2->sql('SELECT is_called FROM closed'), 'f', 'so the sequence is untouched');
-$n2->sql('DROP TYPE cube; CREATE EXTENSION cube', %app);
+$n2->sql('DROP TYPE cube; ALTER TYPE cube_aside RENAME TO cube');
 $n1->sql($view, %app);
-$c->same_everywhere('SELECT count(*) FROM y', 'the view is created when the extension is there');
+$c->same_everywhere('SELECT count(*) FROM y', 'the view is created when the type is there');
 
 done_testing;
