@@ -18,13 +18,13 @@
 #include "access/xact.h"
 #include "commands/trigger.h"
 #include "executor/executor.h"
+#include "executor/spi.h"
 #include "libpq/libpq.h"
 #include "miscadmin.h"
 #include "optimizer/planner.h"
 #include "rewrite/rewriteHandler.h"
 #include "storage/proc.h"
 #include "tcop/pquery.h"
-#include "tcop/tcopprot.h"
 #include "tcop/utility.h"
 #include "utils/portal.h"
 #include "utils/resowner.h"
@@ -50,7 +50,7 @@ static ResourceOwner utility_owner = NULL;
 static bool utility_extended = false; /* it came by the extended protocol */
 
 /*
- * It can also call functions outside of any plan, as for the arguments of EXECUTE.  SPI and SQL functions
+ * It can also call functions outside of any plan, as for the arguments of EXECUTE.  SQL functions
  * push an error context for their queries, which tells those from the utility statement's own plan.
  */
 static const ErrorContextCallback *utility_context = NULL;
@@ -240,18 +240,14 @@ is_plan_of_portal(const PlannedStmt *plan)
 }
 
 /*
- * A function that runs outside of any plan, as a deferred trigger does, can open a cursor.  Its portal
- * looks like one of the extended protocol, and the client can send the same text.  But a cursor returns rows, and
- * only Bind sets formats for them.  Portals of the simple protocol are invisible.
+ * A function that runs outside of any plan, as a deferred trigger or the domain of a parameter does, can fetch from any
+ * portal, even from one that the client has bound.  Apart from FETCH, the only way to do so is SPI.  This is the one
+ * documented call that tells whether SPI is connected and changes nothing: no relation has an empty name.
  */
 static bool
-is_portal_of_client(void)
+spi_is_connected(void)
 {
-	if (!ActivePortal->visible)
-		return true;
-	if (ActivePortal->tupDesc != NULL && ActivePortal->formats == NULL)
-		return false;
-	return debug_query_string != NULL && strcmp(ActivePortal->sourceText, debug_query_string) == 0;
+	return SPI_unregister_relation("") != SPI_ERROR_UNCONNECTED;
 }
 
 /*
@@ -265,11 +261,12 @@ paxos_stands_alone(PlannedStmt *plan, int depth)
 	bool extended;
 
 	if (IsTransactionBlock() || IsSubTransaction() || planner_depth > 0 ||
-		executor_depth != depth || ActivePortal == NULL)
+		executor_depth != depth || ActivePortal == NULL || spi_is_connected())
 		return false;
 	if (utility_depth == 0)
 	{
-		if ((plan != adopted && !is_plan_of_portal(plan)) || !is_portal_of_client())
+		if ((plan != adopted && !is_plan_of_portal(plan)) ||
+			(ActivePortal->cursorOptions & CURSOR_OPT_HOLD) != 0)
 			return false;
 		extended = ActivePortal->visible;
 	}

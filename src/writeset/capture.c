@@ -251,6 +251,14 @@ make_set(void)
 	set->known_keys = hash_create("paxos keys", 64, &ctl, HASH_ELEM | HASH_BLOBS | HASH_CONTEXT);
 }
 
+/* What came later would be committed on this node only. */
+static void
+require_uncertified(void)
+{
+	if (paxos_commit_is_ready())
+		elog(ERROR, "cannot add to a write set that has been certified");
+}
+
 /*
  * The transaction is one that will be proposed.  Locks alone go together with local changes: the
  * log has nothing then that would stand without them.  But not if it is serializable: before it
@@ -259,8 +267,7 @@ make_set(void)
 static void
 begin(bool changes)
 {
-	if (paxos_commit_is_ready())
-		elog(ERROR, "cannot add to a write set that has been certified");
+	require_uncertified();
 	if (IsParallelWorker() || IsInParallelMode())
 		ereport(ERROR, (errcode(ERRCODE_INVALID_TRANSACTION_STATE),
 						errmsg("cannot change consensus tables during a parallel operation")));
@@ -562,6 +569,7 @@ mark(void)
 {
 	SubTransactionId subid = GetCurrentSubTransactionId();
 
+	require_uncertified();
 	if (set->n_marks > 0 && set->marks[set->n_marks - 1].subid == subid)
 		return;
 	MAKE_ROOM(set->n_marks, set->marks_room, set->marks);

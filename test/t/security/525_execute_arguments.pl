@@ -56,5 +56,30 @@ $wire->say(PaxosWire::message('Q', "UPDATE account SET credit = credit + 1 WHERE
 	PaxosWire::sync_point());
 like(join(', ', $wire->until_ready), qr/ERROR P0001/, 'a statement with the text of the cursor fails');
 is($n->sql_after_barrier('SELECT credit FROM account'), 0, 'and the update of the cursor is rolled back');
+$wire->until_ready;    # of the Sync
+
+# cursor_to_xml() fetches without an error context.
+$n->sql('CREATE TABLE t (id int PRIMARY KEY) USING paxos; GRANT SELECT, INSERT ON t TO app');
+$wire->simple(<<'END');
+CREATE FUNCTION pg_temp.opened(query text) RETURNS refcursor LANGUAGE plpgsql AS 'DECLARE c refcursor; BEGIN OPEN c FOR EXECUTE query; RETURN c; END';
+CREATE FUNCTION pg_temp.fail(xml) RETURNS bool LANGUAGE plpgsql AS $$BEGIN RAISE 'declined'; END$$;
+CREATE DOMAIN pg_temp.fetched AS refcursor CHECK (value IS NULL OR pg_temp.fail(cursor_to_xml(value, 1, true, true, '')));
+PREPARE fetching(pg_temp.fetched) AS SELECT 1
+END
+for my $rows ('VALUES (1)', 'SELECT generate_series(2, 3)')
+{
+	is_deeply([ $wire->simple("EXECUTE fetching(pg_temp.opened('INSERT INTO t $rows RETURNING id'))") ],
+		[ 'ERROR P0001', 'I' ], 'an argument fails after it has fetched from a cursor');
+	is($n->sql_after_barrier('SELECT count(*) FROM t'), 0, 'and its rows are rolled back');
+}
+
+# The domain of a parameter can fetch from a portal that the client has bound to the same statement.
+$wire->say(
+	PaxosWire::parse('INSERT INTO t SELECT 4 WHERE $1::pg_temp.fetched IS NULL RETURNING id'),
+	PaxosWire::message('B', "first\0\0" . pack('nnl>n', 0, 1, -1, 0)),
+	PaxosWire::message('B', "second\0\0" . pack('nnN/a*n', 0, 1, 'first', 0)),
+	PaxosWire::sync_point());
+is_deeply([ $wire->until_ready ], [ 'ERROR P0001', 'I' ], 'a parameter fails after it has fetched from a portal');
+is($n->sql_after_barrier('SELECT count(*) FROM t WHERE id = 4'), 0, 'and its row is rolled back');
 
 done_testing;
