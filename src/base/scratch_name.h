@@ -11,4 +11,7 @@ extern char *paxos_scratch_name(const char *purpose);
 /* The schema in which a trial has its copies of the tables of this one (ddl/copy.c). */
 extern char *paxos_copy_schema(Oid nsp);
 
+/* The reverse; InvalidOid for any other schema. */
+extern Oid paxos_copied_schema(const char *copy_schema);
+
 #endif /* PAXOS_BASE_SCRATCH_NAME_H */

@@ -46,6 +46,7 @@
 #include "utils/acl.h"
 #include "utils/builtins.h"
 #include "utils/fmgroids.h"
+#include "utils/lsyscache.h"
 #include "utils/rel.h"
 
 #include "base/scratch_name.h"
@@ -229,7 +230,7 @@ try_policy(PaxosUtility *u, PaxosDdlOp *op, Oid table, const char *table_name,
 {
 	PaxosUtility trial_u = *u;
 	About a;
-	char *schema = paxos_scratch_name("trial");
+	char *schema = paxos_copy_schema(get_rel_namespace(table));
 	char *sql = NULL;
 
 	about_policy(paxos_utility_copy(&trial_u), &a);

@@ -2,7 +2,7 @@
  * row_overload.c
  *	  Calls with the whole row of a table's copy.
  *
- * DDL is tried on a copy (ddl/copy.c), which has the name of its table but another row type.  A function that takes the table's
+ * DDL is tried on a copy (ddl/copy.c), which has the name of its table but another row type.  A function that accepts the table's
  * row type cannot match there, so the call would be bound to a polymorphic one, which can be another role's.
  *
  * No state.
@@ -10,53 +10,91 @@
 #include "postgres.h"
 
 #include "access/htup_details.h"
+#include "catalog/namespace.h"
 #include "catalog/pg_operator.h"
 #include "catalog/pg_proc.h"
 #include "catalog/pg_type.h"
 #include "nodes/nodeFuncs.h"
+#include "parser/parse_coerce.h"
 #include "utils/catcache.h"
 #include "utils/lsyscache.h"
 #include "utils/syscache.h"
 
+#include "base/scratch_name.h"
+#include "tables/inheritance.h"
 #include "tables/object.h"
 #include "tables/object_use.h"
 #include "tables/row_overload.h"
 
-/* Only copies are local here, because replicated definitions cannot use other local relations. */
-static bool
-find_copy(Node *node, Oid *relid)
+typedef struct WholeRow
 {
-	int64 id;
+	Oid copy_type;
+	List *table_types; /* of the tables that the copy and its ancestors stand for */
+} WholeRow;
 
+static bool
+find_whole_row(Node *node, Oid *type)
+{
 	if (node == NULL || IsA(node, Query))
 		return false;
 	if (!IsA(node, Var))
-		return expression_tree_walker(node, find_copy, relid);
-	*relid = ((Var *) node)->varattno == InvalidAttrNumber
-				 ? get_typ_typrelid(((Var *) node)->vartype)
-				 : InvalidOid;
-	return OidIsValid(*relid) && paxos_object_place(&(ObjectAddress){RelationRelationId, *relid, 0},
-													&id) == PAXOS_PLACE_LOCAL;
+		return expression_tree_walker(node, find_whole_row, type);
+	*type = ((Var *) node)->vartype;
+	return ((Var *) node)->varattno == InvalidAttrNumber;
 }
 
-static void
-check_argument(Oid class_id, Oid overload, Oid type, Oid copy)
+static List *
+table_types_of(Oid copy)
 {
-	Oid element = get_element_type(type);
-	Oid relid = get_typ_typrelid(OidIsValid(element) ? element : type);
-	const char *name = OidIsValid(relid) && relid != copy ? get_rel_name(relid) : NULL;
+	Oid nsp = paxos_copied_schema(get_namespace_name(get_rel_namespace(copy)));
+	Oid table = OidIsValid(nsp) ? get_relname_relid(get_rel_name(copy), nsp) : InvalidOid;
+	List *types = OidIsValid(table) ? list_make1_oid(get_rel_type_id(table)) : NIL;
+	ListCell *lc;
 
-	if (name != NULL && strcmp(name, get_rel_name(copy)) == 0)
-		ereport(ERROR,
-				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-				 errmsg("%s cannot be used here by a consensus table",
-						getObjectDescription(&(ObjectAddress){class_id, overload, 0}, false)),
-				 errdetail("It takes the row type of the table, and the expression can mean it."),
-				 errhint("Pass the columns that the expression needs instead of the row.")));
+	foreach (lc, paxos_parents(copy))
+		types = list_concat(types, table_types_of(lfirst_oid(lc)));
+	return types;
 }
 
 static bool
-check_function(Oid function, void *copy)
+accepts(Oid argument, Oid row_type)
+{
+	Oid element = get_base_element_type(argument);
+
+	return can_coerce_type(1, &row_type, OidIsValid(element) ? &element : &argument,
+						   COERCION_IMPLICIT);
+}
+
+static void
+check_argument(const ObjectAddress *overload, Oid type, const WholeRow *row)
+{
+	ListCell *lc;
+
+	if (!OidIsValid(type) || accepts(type, row->copy_type))
+		return;
+	foreach (lc, row->table_types)
+	{
+		if (accepts(type, lfirst_oid(lc)))
+			ereport(
+				ERROR,
+				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+				 errmsg("%s cannot be used here by a consensus table",
+						getObjectDescription(overload, false)),
+				 errdetail("It takes the row type of the table, and the expression can mean it."),
+				 errhint("Pass the columns that the expression needs instead of the row.")));
+	}
+}
+
+/* A call has named either the schema of what it is bound to, or none.  The latter never finds a temporary function. */
+static bool
+was_searched(Oid nsp, Oid bound_in)
+{
+	return nsp == bound_in ||
+		   (!isAnyTempNamespace(nsp) && list_member_oid(fetch_search_path(true), nsp));
+}
+
+static bool
+check_function(Oid function, void *row)
 {
 	CatCList *overloads =
 		SearchSysCacheList1(PROCNAMEARGSNSP, CStringGetDatum(get_func_name(function)));
@@ -65,56 +103,65 @@ check_function(Oid function, void *copy)
 	{
 		const FormData_pg_proc *form = (Form_pg_proc) GETSTRUCT(&overloads->members[i]->tuple);
 
+		if (!was_searched(form->pronamespace, get_func_namespace(function)))
+			continue;
 		for (int arg = 0; arg < form->pronargs; arg++)
-			check_argument(ProcedureRelationId, form->oid, form->proargtypes.values[arg],
-						   *(Oid *) copy);
+			check_argument(&(ObjectAddress){ProcedureRelationId, form->oid, 0},
+						   form->proargtypes.values[arg], row);
 	}
 	ReleaseSysCacheList(overloads);
 	return false;
 }
 
 static void
-check_operator(Oid opno, Oid copy)
+check_operator(Oid opno, const WholeRow *row)
 {
+	Oid bound_in = paxos_object_schema(&(ObjectAddress){OperatorRelationId, opno, 0});
 	CatCList *overloads = SearchSysCacheList1(OPERNAMENSP, CStringGetDatum(get_opname(opno)));
 
 	for (int i = 0; i < overloads->n_members; i++)
 	{
 		const FormData_pg_operator *form =
 			(Form_pg_operator) GETSTRUCT(&overloads->members[i]->tuple);
+		ObjectAddress overload = {OperatorRelationId, form->oid, 0};
 
-		check_argument(OperatorRelationId, form->oid, form->oprleft, copy);
-		check_argument(OperatorRelationId, form->oid, form->oprright, copy);
+		if (!was_searched(form->oprnamespace, bound_in))
+			continue;
+		check_argument(&overload, form->oprleft, row);
+		check_argument(&overload, form->oprright, row);
 	}
 	ReleaseSysCacheList(overloads);
 }
 
 static bool
-check_calls(Node *node, Oid *copy)
+check_calls(Node *node, WholeRow *row)
 {
 	if (node == NULL || IsA(node, Query))
 		return false;
 	if (IsA(node, OpExpr) || IsA(node, DistinctExpr) || IsA(node, NullIfExpr))
-		check_operator(((OpExpr *) node)->opno, *copy);
+		check_operator(((OpExpr *) node)->opno, row);
 	else if (IsA(node, ScalarArrayOpExpr))
-		check_operator(((ScalarArrayOpExpr *) node)->opno, *copy);
+		check_operator(((ScalarArrayOpExpr *) node)->opno, row);
 	else if (IsA(node, RowCompareExpr))
 	{
 		ListCell *lc;
 
 		foreach (lc, ((RowCompareExpr *) node)->opnos)
-			check_operator(lfirst_oid(lc), *copy);
+			check_operator(lfirst_oid(lc), row);
 	}
 	else
-		(void) check_functions_in_node(node, check_function, copy);
-	return expression_tree_walker(node, check_calls, copy);
+		(void) check_functions_in_node(node, check_function, row);
+	return expression_tree_walker(node, check_calls, row);
 }
 
 void
 paxos_row_overloads_check(Node *trees)
 {
-	Oid copy = InvalidOid;
+	WholeRow row;
 
-	if (find_copy(trees, &copy))
-		(void) check_calls(trees, &copy);
+	if (!find_whole_row(trees, &row.copy_type) || !OidIsValid(get_typ_typrelid(row.copy_type)))
+		return;
+	row.table_types = table_types_of(get_typ_typrelid(row.copy_type));
+	if (row.table_types != NIL)
+		(void) check_calls(trees, &row);
 }

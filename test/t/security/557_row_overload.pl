@@ -26,4 +26,26 @@ $n1->fails("SET search_path = app, public; $_", '0A000', qr/takes the row type o
   for trigger('ok(NEW)'), trigger('NEW.ok'), trigger('NEW === OLD'), 'ALTER TABLE t ADD CHECK (ok(t))', 'ALTER TABLE t ADD v int CHECK (ok(t))';
 is($n1->try(trigger('NEW IS DISTINCT FROM OLD AND any_two(NEW, OLD)'))->{err}, '', 'other calls with whole rows are allowed');
 
+$n1->sql($_) for <<'END', 'CREATE DOMAIN app.row_of_u AS u; CREATE FUNCTION app.ok(app.row_of_u) RETURNS bool IMMUTABLE RETURN true';
+CREATE TABLE p (id int PRIMARY KEY) PARTITION BY LIST (id);
+CREATE TABLE p1 PARTITION OF p FOR VALUES IN (1);
+CREATE TABLE u (id int PRIMARY KEY);
+CREATE FUNCTION app.ok(p) RETURNS bool IMMUTABLE RETURN true
+END
+$n1->fails("SET search_path = app, public; $_", '0A000', qr/takes the row type of the table/, $_)
+  for trigger('ok(NEW)') =~ s/ON t/ON p1/r, 'ALTER TABLE p1 ADD CHECK (ok(p1))', 'ALTER TABLE u ADD CHECK (ok(u))';
+
+my $guest = $n1->session(user => 'guest');
+is($guest->query(<<'END'), '', 'a role has overloads that no call of another can mean');
+CREATE TEMP TABLE u ();
+CREATE FUNCTION pg_temp.row_to_json(pg_temp.u) RETURNS int LANGUAGE sql AS 'SELECT 1';
+CREATE FUNCTION pg_temp.row_to_json(public.u) RETURNS int LANGUAGE sql AS 'SELECT 1'
+END
+$n1->sql('CREATE FUNCTION app.row_to_json(u) RETURNS int RETURN 1');
+is($n1->try('ALTER TABLE u ADD CHECK (row_to_json(u) IS NOT NULL)')->{err}, '', 'they do not count');
+$guest->close;
+
+$n1->sql('SELECT paxos_unreplicate_database()');
+$n1->fails('SET search_path = app, public; CREATE POLICY mine ON t USING (ok(t))', '0A000', qr/takes the row type of the table/, 'a policy');
+
 done_testing;
