@@ -102,9 +102,8 @@ check_issuer(const PaxosDdlOp *op, Oid extension)
 							   get_extension_name(extension), op->owner)));
 }
 
-/* ALTER EXTENSION ... ADD is local, and can have preceded the command that made the object replicated. */
-static void
-check_members_are_local(const List *extensions)
+void
+paxos_extension_check_local(const List *extensions)
 {
 	ListCell *lc;
 
@@ -135,7 +134,7 @@ drop(const PaxosDdlOp *op, DropStmt *stmt, bool checking)
 		check_issuer(op, extension);
 		extensions = lappend_oid(extensions, extension);
 	}
-	check_members_are_local(extensions);
+	paxos_extension_check_local(extensions);
 
 	/* Replicated users are no answer, because earlier steps of the transaction can drop them. */
 	if (checking)
@@ -211,7 +210,7 @@ paxos_extension_apply(const PaxosDdlOp *op, Node *stmt, bool checking)
 		/* Whatever its owner has added to it would be moved, too. */
 		paxos_binding_check(&(ObjectAddress){ExtensionRelationId, extension, 0},
 							paxos_ddl_option(op, PAXOS_OPTION_EXTENSION_OWNER));
-		check_members_are_local(list_make1_oid(extension));
+		paxos_extension_check_local(list_make1_oid(extension));
 		paxos_extension_check_not_named(extension);
 	}
 	alter(op, stmt);

@@ -18,6 +18,12 @@ extern void paxos_extension_apply(const PaxosDdlOp *op, Node *stmt, bool checkin
 /* The extensions (OIDs) with their members, and with the parts of those, such as the indexes of a table. */
 extern List *paxos_extension_parts(const List *extensions);
 
+/*
+ * Raises 55000 if one of them has a replicated member.  ALTER EXTENSION ... ADD is local, and can have preceded the
+ * command that made the object replicated.
+ */
+extern void paxos_extension_check_local(const List *extensions);
+
 /* After that: DDL that was tried before this statement has to be tried again (tables/resolution.c). */
 extern void paxos_extension_note_change(int64 number);
 

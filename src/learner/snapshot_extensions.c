@@ -181,7 +181,7 @@ may_move_for_owner(Oid extension, const char *owner)
 	{
 		const ObjectAddress *part = lfirst(lc);
 
-		if (part->classId != ExtensionRelationId &&
+		if (getExtensionOfObject(part->classId, part->objectId) == extension &&
 			!paxos_extension_trusted(part->classId, part->objectId))
 			return false;
 	}
@@ -220,7 +220,10 @@ create(const PaxosObjectPart *part, const CreateExtensionStmt *stmt, List *state
 
 		/* Whatever its owner has added to it would be moved, too. */
 		if (moves)
+		{
 			paxos_binding_check(&extension, part->owner);
+			paxos_extension_check_local(list_make1_oid(extension.objectId));
+		}
 		if (!moves || !may_move_for_owner(extension.objectId, part->owner))
 			SetUserIdAndSecContext(owner, security | SECURITY_LOCAL_USERID_CHANGE);
 		paxos_ddl_run_statement(parse, lfirst(lc));
@@ -332,6 +335,7 @@ paxos_extensions_drop_from(const List *schemas, const List *parts)
 									 targets);
 		}
 	}
+	paxos_extension_check_local(going);
 	paxos_object_check_users(paxos_extension_parts(going));
 	performMultipleDeletions(targets, DROP_RESTRICT, PERFORM_DELETION_QUIETLY);
 	free_object_addresses(targets);

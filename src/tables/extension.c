@@ -22,6 +22,7 @@
 #include "access/table.h"
 #include "catalog/dependency.h"
 #include "catalog/objectaddress.h"
+#include "catalog/pg_cast.h"
 #include "catalog/pg_extension.h"
 #include "catalog/pg_type.h"
 #include "commands/extension.h"
@@ -64,6 +65,33 @@ paxos_extension_of(Oid class_id, Oid object_id)
 	return extension;
 }
 
+/* A cast has no owner.  The owner of either of its types can create it. */
+static bool
+belongs_to_superuser(Oid class_id, Oid object_id)
+{
+	AttrNumber owner = get_object_attnum_owner(class_id);
+	Relation catalog;
+	HeapTuple tuple;
+	bool isnull;
+	bool belongs;
+
+	if (owner == InvalidAttrNumber && class_id != CastRelationId)
+		return true;
+	catalog = table_open(class_id, AccessShareLock);
+	tuple = get_catalog_object_by_oid(catalog, get_object_attnum_oid(class_id), object_id);
+	if (!HeapTupleIsValid(tuple))
+		belongs = false;
+	else if (class_id == CastRelationId)
+		belongs =
+			belongs_to_superuser(TypeRelationId, ((Form_pg_cast) GETSTRUCT(tuple))->castsource) &&
+			belongs_to_superuser(TypeRelationId, ((Form_pg_cast) GETSTRUCT(tuple))->casttarget);
+	else
+		belongs = superuser_arg(
+			DatumGetObjectId(heap_getattr(tuple, owner, RelationGetDescr(catalog), &isnull)));
+	table_close(catalog, AccessShareLock);
+	return belongs;
+}
+
 /*
  * Who may create a trusted extension owns it, and can add (ALTER EXTENSION ... ADD) a function of
  * his own: another one on each node, and with the learner waiting for it.  What an extension
@@ -73,24 +101,18 @@ bool
 paxos_extension_trusted(Oid class_id, Oid object_id)
 {
 	ObjectAddress member = paxos_extension_member(class_id, object_id);
-	AttrNumber owner = get_object_attnum_owner(member.classId);
-	Relation catalog;
-	HeapTuple tuple;
-	bool isnull;
-	bool trusted = false;
 
-	if (!OidIsValid(paxos_extension_of(class_id, object_id)))
-		return false;
-	if (owner == InvalidAttrNumber)
-		return true;
-	catalog = table_open(member.classId, AccessShareLock);
-	tuple =
-		get_catalog_object_by_oid(catalog, get_object_attnum_oid(member.classId), member.objectId);
-	if (HeapTupleIsValid(tuple))
-		trusted = superuser_arg(
-			DatumGetObjectId(heap_getattr(tuple, owner, RelationGetDescr(catalog), &isnull)));
-	table_close(catalog, AccessShareLock);
-	return trusted;
+	return OidIsValid(paxos_extension_of(class_id, object_id)) &&
+		   belongs_to_superuser(member.classId, member.objectId);
+}
+
+void
+paxos_extension_release(const ObjectAddress *object)
+{
+	if (OidIsValid(getExtensionOfObject(object->classId, object->objectId)) &&
+		!belongs_to_superuser(object->classId, object->objectId))
+		(void) deleteDependencyRecordsForClass(object->classId, object->objectId,
+											   ExtensionRelationId, DEPENDENCY_EXTENSION);
 }
 
 static char *

@@ -52,6 +52,7 @@ for my $case ([ 'CREATE VIEW shown AS SELECT v FROM a.t', q{CREATE OR REPLACE VI
 	[ 'CREATE TABLE cube (x int)', 'DROP TABLE cube; CREATE EXTENSION cube; CREATE TABLE cubes (c cube)' ],
 	[ 'SET ROLE guest; CREATE SCHEMA left_behind; CREATE EXTENSION hstore SCHEMA left_behind',
 		'CREATE SCHEMA target; ALTER EXTENSION hstore SET SCHEMA target; DROP SCHEMA left_behind; CREATE TABLE maps (m target.hstore)' ],
+	[ 'SET ROLE guest; CREATE EXTENSION pg_trgm SCHEMA public', 'ALTER EXTENSION pg_trgm SET SCHEMA target; CREATE INDEX ON a.t USING gin (v target.gin_trgm_ops)' ],
 	[ 'CREATE SCHEMA gone; CREATE EXTENSION citext SCHEMA gone; CREATE DOMAIN gone.d AS gone.citext', 'DROP SCHEMA gone CASCADE; CREATE SCHEMA gone' ],
 	[ 'SET ROLE guest; CREATE SCHEMA of_guest; CREATE EXTENSION ltree SCHEMA of_guest', 'DROP SCHEMA of_guest CASCADE; CREATE EXTENSION ltree' ],
 	[ 'GRANT USAGE ON TYPE e.kept TO alice', 'ALTER ROLE alice NOLOGIN; ALTER ROLE alice RENAME TO bob' ],

@@ -86,7 +86,7 @@ $n2->fails("BEGIN; ALTER EXTENSION citext ADD $_; ROLLBACK", '0A000', qr/ALTER E
 my $twin = 'CREATE FUNCTION twin() RETURNS int RETURN 1';
 $n2->sql("$local $twin; ALTER EXTENSION citext ADD FUNCTION twin", %app);
 $n1->sql($twin, %app);
-$n1->fails('DROP EXTENSION citext', '55000', qr/twin\(\) belongs to an extension/, 'one that was a member before is not dropped on one node', %app);
+is($n2->sql_after_barrier(q{SELECT count(*) FROM pg_depend WHERE objid = 'twin'::regproc AND deptype = 'e'}), 0, 'one that was a member before ceases to be one');
 
 # ---- statements that would invalidate a definition ----
 

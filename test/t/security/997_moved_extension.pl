@@ -50,4 +50,8 @@ for my $node ($n1, $n2)
 		qr/replicated function .*shared\(\) belongs to an extension/, 'a replicated object is not moved on one node only');
 }
 
+$_->sql('ALTER EXTENSION hstore SET SCHEMA public', %locally) for $n1, $c->node(3);
+PaxosSchema::resync($c, $n2);
+is($n2->sql(q{SELECT pronamespace::regnamespace FROM pg_proc WHERE proname = 'shared'}), 'admin', 'nor by a snapshot');
+
 done_testing;
