@@ -39,6 +39,7 @@
 #include "apply/row.h"
 #include "apply/row_notes.h"
 #include "base/compat.h"
+#include "base/secret_hash.h"
 #include "command/row_identity.h"
 #include "command/value_text.h"
 
@@ -116,16 +117,22 @@ make_finder(PaxosApply *apply, PaxosApplyTable *t)
 		AllocSetContextCreate(apply->cxt, "paxos find rows", ALLOCSET_DEFAULT_SIZES);
 	MemoryContext old = MemoryContextSwitchTo(cxt);
 	PaxosFinder *f = palloc0(sizeof(PaxosFinder));
-	HASHCTL wanted = {.keysize = sizeof(PaxosRowDigest), .entrysize = sizeof(Wanted), .hcxt = cxt};
-	HASHCTL keys = {.keysize = sizeof(uint64), .entrysize = sizeof(uint64), .hcxt = cxt};
+	HASHCTL wanted = {.keysize = sizeof(PaxosRowDigest),
+					  .entrysize = sizeof(Wanted),
+					  .hash = paxos_secret_hash,
+					  .hcxt = cxt};
+	HASHCTL keys = {.keysize = sizeof(uint64),
+					.entrysize = sizeof(uint64),
+					.hash = paxos_secret_hash,
+					.hcxt = cxt};
 
 	f->cxt = cxt;
 	f->per_row = AllocSetContextCreate(cxt, "paxos compared row", ALLOCSET_DEFAULT_SIZES);
 	f->identity = paxos_identity_of(t->rel, t->table_id);
 	f->output = paxos_outputs(RelationGetDescr(t->rel));
 	f->wanted =
-		hash_create("paxos wanted rows", 16, &wanted, HASH_ELEM | HASH_BLOBS | HASH_CONTEXT);
-	f->keys = hash_create("paxos wanted keys", 16, &keys, HASH_ELEM | HASH_BLOBS | HASH_CONTEXT);
+		hash_create("paxos wanted rows", 16, &wanted, HASH_ELEM | HASH_FUNCTION | HASH_CONTEXT);
+	f->keys = hash_create("paxos wanted keys", 16, &keys, HASH_ELEM | HASH_FUNCTION | HASH_CONTEXT);
 	f->misses_left = MIN_MISSES + (int64) RelationGetNumberOfBlocks(t->rel) * MISSES_PER_PAGE;
 	MemoryContextSwitchTo(old);
 	return f;

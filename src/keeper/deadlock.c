@@ -24,6 +24,7 @@
 #include "utils/memutils.h"
 #include "utils/timestamp.h"
 
+#include "base/secret_hash.h"
 #include "base/shmem.h"
 #include "core/px_deadlock.h"
 #include "keeper/deadlock.h"
@@ -142,8 +143,10 @@ remove_idle_blockers(List *waits)
 {
 	HASHCTL ctl = {.keysize = sizeof(PaxosParty),
 				   .entrysize = sizeof(PaxosParty),
+				   .hash = paxos_secret_hash,
 				   .hcxt = CurrentMemoryContext};
-	HTAB *waiters = hash_create("paxos waiters", 64, &ctl, HASH_ELEM | HASH_BLOBS | HASH_CONTEXT);
+	HTAB *waiters =
+		hash_create("paxos waiters", 64, &ctl, HASH_ELEM | HASH_FUNCTION | HASH_CONTEXT);
 	ListCell *lc;
 
 	foreach (lc, waits)

@@ -29,6 +29,7 @@
 #include "utils/hsearch.h"
 
 #include "base/clusters.h"
+#include "base/secret_hash.h"
 #include "base/settings.h"
 #include "base/shmem.h"
 #include "keeper/lease_table.h"
@@ -107,8 +108,9 @@ paxos_kept_shmem_init(void)
 		*shared = (Shared){.keepers_limit = paxos_max_sessions_per_role};
 	ctl.keysize = sizeof(int64);
 	ctl.entrysize = sizeof(PaxosKept);
+	ctl.hash = paxos_secret_hash;
 	table = ShmemInitHash(paxos_shmem_name("paxos sessions"), entries, entries, &ctl,
-						  HASH_ELEM | HASH_BLOBS | HASH_FIXED_SIZE);
+						  HASH_ELEM | HASH_FUNCTION | HASH_FIXED_SIZE);
 	ctl.keysize = sizeof(Oid);
 	ctl.entrysize = sizeof(RoleCount);
 	roles = ShmemInitHash(paxos_shmem_name("paxos sessions by role"), paxos_max_sessions,

@@ -41,6 +41,7 @@
 #include "base/compat.h"
 #include "base/log_rate.h"
 #include "base/require.h"
+#include "base/secret_hash.h"
 #include "base/shmem.h"
 #include "base/version.h"
 #include "command/compress.h"
@@ -163,10 +164,10 @@ forget_log(void)
 static void
 begin_reading(const px_origins *as_applied)
 {
-	HASHCTL ctl = {.keysize = sizeof(int64), .entrysize = sizeof(Named)};
+	HASHCTL ctl = {.keysize = sizeof(int64), .entrysize = sizeof(Named), .hash = paxos_secret_hash};
 
 	forget_log();
-	named = hash_create("paxos sessions in the log", 64, &ctl, HASH_ELEM | HASH_BLOBS);
+	named = hash_create("paxos sessions in the log", 64, &ctl, HASH_ELEM | HASH_FUNCTION);
 	read_to = applied;
 	origins = *as_applied;
 }

@@ -28,6 +28,7 @@
 #include "utils/memutils.h"
 
 #include "base/log_rate.h"
+#include "base/secret_hash.h"
 #include "base/shmem.h"
 #include "keeper/lock_delay.h"
 #include "keeper/removal.h"
@@ -107,11 +108,12 @@ paxos_sweep_note(const PaxosSessionRow *rows, int n, px_node self)
 
 	if (ended == NULL)
 	{
-		HASHCTL ctl = {.keysize = sizeof(int64), .entrysize = sizeof(Ended)};
+		HASHCTL ctl = {
+			.keysize = sizeof(int64), .entrysize = sizeof(Ended), .hash = paxos_secret_hash};
 		HASHCTL turn_ctl = {.keysize = sizeof(Oid), .entrysize = sizeof(Turn)};
 
 		turns = hash_create("paxos sweepers' turns", 16, &turn_ctl, HASH_ELEM | HASH_BLOBS);
-		ended = hash_create("paxos ended sessions", 64, &ctl, HASH_ELEM | HASH_BLOBS);
+		ended = hash_create("paxos ended sessions", 64, &ctl, HASH_ELEM | HASH_FUNCTION);
 	}
 	this_node = self;
 	reading++;

@@ -23,6 +23,7 @@
 #include "utils/snapmgr.h"
 #include "utils/timestamp.h"
 
+#include "base/secret_hash.h"
 #include "keeper/wait_graph.h"
 #include "replicated/lock_queue.h"
 #include "tables/table.h"
@@ -179,8 +180,10 @@ add_reported_wait(Graph *graph, PaxosLockWait *wait)
 List *
 paxos_wait_graph(const PaxosWaitReport *report)
 {
-	HASHCTL ctl = {
-		.keysize = sizeof(int64), .entrysize = sizeof(int64), .hcxt = CurrentMemoryContext};
+	HASHCTL ctl = {.keysize = sizeof(int64),
+				   .entrysize = sizeof(int64),
+				   .hash = paxos_secret_hash,
+				   .hcxt = CurrentMemoryContext};
 	Graph graph = {.report = report};
 	ListCell *lc;
 
@@ -190,7 +193,7 @@ paxos_wait_graph(const PaxosWaitReport *report)
 		return graph.waits;
 
 	graph.listed =
-		hash_create("paxos blocking leases", 64, &ctl, HASH_ELEM | HASH_BLOBS | HASH_CONTEXT);
+		hash_create("paxos blocking leases", 64, &ctl, HASH_ELEM | HASH_FUNCTION | HASH_CONTEXT);
 	graph.scratch =
 		AllocSetContextCreate(CurrentMemoryContext, "paxos lock queue", ALLOCSET_DEFAULT_SIZES);
 	graph.snapshot = RegisterSnapshot(GetLatestSnapshot());

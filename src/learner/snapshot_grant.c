@@ -13,7 +13,6 @@
 #include "catalog/dependency.h"
 #include "catalog/namespace.h"
 #include "catalog/pg_class.h"
-#include "common/hashfn.h"
 #include "nodes/makefuncs.h"
 #include "nodes/parsenodes.h"
 #include "utils/acl.h"
@@ -24,6 +23,7 @@
 #include "apply/acl.h"
 #include "apply/sequence.h"
 #include "apply/statement.h"
+#include "base/text_digest.h"
 #include "learner/snapshot_grant.h"
 #include "tables/object.h"
 
@@ -59,7 +59,7 @@ key_of_option(const GrantStmt *stmt, const RoleSpec *role, bool on_column)
 						  quote_identifier(role->rolename),
 						  nodeToString(on_column ? privilege->cols : NIL), target_of(stmt));
 
-	return hash_bytes_extended((const unsigned char *) text, (int) strlen(text), 0);
+	return paxos_text_digest(text);
 }
 
 static bool

@@ -17,11 +17,11 @@
  * - 'called' is set after the change can be seen, and taken back before looking.
  *
  * State: in shared memory, one entry for each process, under line_lock.  A crash clears it, with those who
- * wait.  Two locks whose names have one hash are one line, whose members wake up late.
+ * wait.  Two locks whose names have one digest would be one line, whose members wake up late, so users must not be
+ * able to compute such a name.
  */
 #include "postgres.h"
 
-#include "common/hashfn.h"
 #include "miscadmin.h"
 #include "port/atomics.h"
 #include "storage/latch.h"
@@ -31,6 +31,7 @@
 #include "base/clusters.h"
 #include "base/compat.h"
 #include "base/shmem.h"
+#include "base/text_digest.h"
 #include "session/lock_wait.h"
 
 typedef struct Waiter
@@ -72,7 +73,7 @@ paxos_lock_wait_shmem_init(void)
 static uint64
 hash_of(const char *lock)
 {
-	return hash_bytes_extended((const unsigned char *) lock, (int) strlen(lock), 0) | 1;
+	return paxos_text_digest(lock) | 1;
 }
 
 static int

@@ -22,6 +22,7 @@
 #include "utils/memutils.h"
 #include "utils/snapmgr.h"
 
+#include "base/secret_hash.h"
 #include "replicated/change.h"
 #include "tables/change_feed.h"
 #include "tables/table.h"
@@ -64,7 +65,8 @@ PaxosRecording *
 paxos_recording_begin(const PaxosWriteSet *set)
 {
 	PaxosRecording *recording;
-	HASHCTL ctl = {.keysize = sizeof(PlaceKey), .entrysize = sizeof(Place)};
+	HASHCTL ctl = {
+		.keysize = sizeof(PlaceKey), .entrysize = sizeof(Place), .hash = paxos_secret_hash};
 
 	if (PaxosSetDefines(set) || !any_recorded(set))
 		return NULL;
@@ -74,7 +76,7 @@ paxos_recording_begin(const PaxosWriteSet *set)
 	recording->before->curcid = FirstCommandId; /* a copy of our own */
 	ctl.hcxt = CurrentMemoryContext;
 	recording->places =
-		hash_create("paxos recorded rows", 64, &ctl, HASH_ELEM | HASH_BLOBS | HASH_CONTEXT);
+		hash_create("paxos recorded rows", 64, &ctl, HASH_ELEM | HASH_FUNCTION | HASH_CONTEXT);
 	return recording;
 }
 
