@@ -482,7 +482,7 @@ paxos_apply_keyed(PaxosApply *apply, const PaxosKeyedOp *op, bool want_previous,
 	if (!apply->in_list)
 		begin_command(apply);
 
-	t = paxos_apply_open(apply, op->table_id, RowExclusiveLock);
+	t = paxos_apply_open(apply, op->table_id, PaxosVerbLockMode(op->verb));
 	if (t == NULL)
 	{
 		result_of_missing_table(op->table_id, result);
@@ -610,7 +610,8 @@ tables_exist(PaxosApply *apply, const PaxosKeyedList *list, PaxosCommandResult *
 {
 	for (int i = 0; i < list->n; i++)
 	{
-		PaxosApplyTable *t = paxos_apply_open(apply, list->ops[i].table_id, RowExclusiveLock);
+		PaxosApplyTable *t =
+			paxos_apply_open(apply, list->ops[i].table_id, PaxosVerbLockMode(list->ops[i].verb));
 
 		if (t == NULL)
 		{

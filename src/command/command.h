@@ -71,6 +71,11 @@ typedef enum PaxosVerb
 	PAXOS_VERB_HOLDS
 } PaxosVerb;
 
+#define PaxosVerbWrites(verb) ((verb) < PAXOS_VERB_EXISTS)
+
+/* The table lock of the equivalent SQL statement. */
+#define PaxosVerbLockMode(verb) (PaxosVerbWrites(verb) ? RowExclusiveLock : AccessShareLock)
+
 /* EQ and NE treat NULL as a value (IS [NOT] DISTINCT FROM); the others are false
  * when either side is NULL.  Comparison by the default btree operator class of
  * the column's type under the column's collation.  EXPRESSION is an expression over
@@ -149,6 +154,7 @@ typedef struct PaxosKeyedOp
 	PaxosColumn *known;
 	int64 role;     /* from version 4 on, who writes a subscription (tables/subscription.c); or 0 */
 	int64 acts_for; /* and the owner whose privileges that role has */
+	uint64 privileges; /* not sent: paxos_privileges_digest() when they were checked; or 0 */
 } PaxosKeyedOp;
 
 /* In this order, and all of them or none. */

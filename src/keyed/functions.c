@@ -67,6 +67,7 @@
 #include "keyed/submit.h"
 #include "replicated/database.h"
 #include "session/wait.h"
+#include "tables/privileges.h"
 #include "tables/readable.h"
 #include "tables/restriction.h"
 #include "tables/table.h"
@@ -352,6 +353,7 @@ open_for_op(PaxosKeyedOp *op, PaxosVerb verb, Oid relid, Relation *rel)
 	memset(op, 0, sizeof(*op));
 	op->table_id = t->table_id;
 	op->definition = t->definition;
+	op->privileges = paxos_privileges_digest(relid);
 	op->verb = verb;
 	return t;
 }
@@ -629,6 +631,7 @@ kv_begin(FunctionCallInfo fcinfo, const char *function, KvOp *kv)
 	paxos_api_put_text(kv->key.at, kv->table->key[0], text_to_cstring(PG_GETARG_TEXT_PP(0)));
 	kv->op.table_id = kv->table->table_id;
 	kv->op.definition = kv->table->definition;
+	kv->op.privileges = paxos_privileges_digest(kv->table->relid);
 	op_key(&kv->op, &kv->key);
 }
 

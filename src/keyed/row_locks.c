@@ -27,12 +27,6 @@
 #include "tables/table.h"
 
 static bool
-is_write(const PaxosKeyedOp *op)
-{
-	return op->verb < PAXOS_VERB_EXISTS;
-}
-
-static bool
 sets_unique_column(const PaxosLockKeys *keys, Relation rel, const PaxosKeyedOp *op)
 {
 	TupleDesc desc = RelationGetDescr(rel);
@@ -113,11 +107,11 @@ add_rows(List *rows, const PaxosKeyedOp *ops, int n)
 	wanted.table_name = pstrdup(RelationGetRelationName(rel));
 	for (int i = 0; keys != NULL && paxos_lock_keys_have_primary(keys) && i < n; i++)
 	{
-		uint64 key = is_write(&ops[i]) ? primary_key(keys, rel, &ops[i]) : 0;
+		uint64 key = PaxosVerbWrites(ops[i].verb) ? primary_key(keys, rel, &ops[i]) : 0;
 
 		if (key != 0)
 			paxos_row_locks_add(&wanted, key, modes_of(keys, rel, &ops[i]));
-		if (is_write(&ops[i]) && changes_other_unique_values(keys, rel, &ops[i]))
+		if (PaxosVerbWrites(ops[i].verb) && changes_other_unique_values(keys, rel, &ops[i]))
 			wanted.table_modes = PX_LOCK_UNIQUE;
 	}
 	relation_close(rel, AccessShareLock);

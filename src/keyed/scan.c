@@ -67,6 +67,7 @@
 #include "tables/definition.h"
 #include "tables/library.h"
 #include "tables/parsed_text.h"
+#include "tables/privileges.h"
 #include "tables/table.h"
 #include "writeset/alone.h"
 #include "writeset/restart.h"
@@ -484,6 +485,8 @@ make_command(PaxosCommand *command, PaxosKeyedForm *form, Relation rel, PlanStat
 		}
 	}
 	index_close(pk, NoLock);
+	(command->kind == PAXOS_COMMAND_LIST ? command->u.list.ops : &command->u.keyed)->privileges =
+		paxos_privileges_digest(form->relid);
 	return !possible ? MADE_NOTHING : too_large ? NEEDS_WRITE_SET : MADE_COMMAND;
 }
 

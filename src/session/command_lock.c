@@ -76,8 +76,11 @@ lock_list(List *locks, const PaxosKeyedList *list)
 {
 	for (int i = 0; i < list->n; i++)
 	{
-		if (i == 0 || list->ops[i].table_id != list->ops[i - 1].table_id)
-			locks = lock_table(locks, list->ops[i].table_id, RowExclusiveLock);
+		const PaxosKeyedOp *op = &list->ops[i];
+
+		if (i == 0 || op->table_id != op[-1].table_id ||
+			PaxosVerbWrites(op->verb) != PaxosVerbWrites(op[-1].verb))
+			locks = lock_table(locks, op->table_id, PaxosVerbLockMode(op->verb));
 	}
 	return locks;
 }
@@ -90,7 +93,8 @@ paxos_command_lock(const PaxosCommand *command)
 	switch (command->kind)
 	{
 		case PAXOS_COMMAND_KEYED:
-			return lock_table(NIL, command->u.keyed.table_id, RowExclusiveLock);
+			return lock_table(NIL, command->u.keyed.table_id,
+							  PaxosVerbLockMode(command->u.keyed.verb));
 		case PAXOS_COMMAND_VERIFY:
 			return lock_table(NIL, command->u.verify.table_id, AccessShareLock);
 		case PAXOS_COMMAND_LIST:

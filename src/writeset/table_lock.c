@@ -45,6 +45,7 @@
 #include "session/wait.h"
 #include "tables/name_parts.h"
 #include "tables/object.h"
+#include "tables/privileges.h"
 #include "tables/table.h"
 #include "writeset/proxy_link.h"
 #include "writeset/table_lock.h"
@@ -418,6 +419,16 @@ mode_of_reference(const PaxosDdlOp *op, bool in_transaction)
 	return NoLock;
 }
 
+/* A definition can name a table on which the user has no privilege.  That must not block the table's DDL. */
+static void
+lock_reference(int64 table_id, LOCKMODE arbiter_mode)
+{
+	Oid relid = paxos_table_relid(table_id);
+
+	if (paxos_has_any_privilege(relid))
+		lock_table(relid, AccessShareLock, arbiter_mode, false);
+}
+
 bool
 paxos_lock_tables_of_ddl(const PaxosDdlOp *op, bool in_transaction, bool *acquired)
 {
@@ -436,14 +447,14 @@ paxos_lock_tables_of_ddl(const PaxosDdlOp *op, bool in_transaction, bool *acquir
 				   lock->mode == ShareLock ? ShareRowExclusiveLock : lock->mode, false);
 	}
 	for (int i = 0; reference != NoLock && i < op->n_tables; i++)
-		lock_table(paxos_table_relid(op->table_ids[i]), AccessShareLock, reference, false);
+		lock_reference(op->table_ids[i], reference);
 	if (in_transaction && op->kind == PAXOS_DDL_NOTE_OBJECT && paxos_locks_tables_everywhere())
 	{
 		/* The name of a function can include the row type of a table. */
 		const PaxosDdlOp *parts = paxos_name_parts(op);
 
 		for (int i = 0; i < parts->n_tables; i++)
-			lock_table(paxos_table_relid(parts->table_ids[i]), AccessShareLock, ShareLock, false);
+			lock_reference(parts->table_ids[i], ShareLock);
 	}
 	*acquired = list_length(table_locks) > before;
 	return locks != NIL;

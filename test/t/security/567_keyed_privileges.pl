@@ -1,0 +1,68 @@
+# Keyed operations and references take no stronger table lock than their privileges allow, and notice a REVOKE
+# that they have waited for (src/keyed/submit.c, src/session/command_lock.c, src/writeset/table_lock.c).
+use strict;
+use warnings;
+use PaxosCluster;
+use Test::More;
+
+my $c = PaxosCluster->new(nodes => 2);
+my ($n1, $n2) = $c->nodes;
+$_->sql('CREATE ROLE app LOGIN') for $c->nodes;
+$n1->sql($_) for 'CREATE TABLE t (id int PRIMARY KEY, v text, n int) USING paxos', q{INSERT INTO t VALUES (1, 'public', 0)};
+my $owner = $n1->session;
+my $app = $n2->session(user => 'app');
+
+for my $case ([ 'ALL', 'UPDATE t SET n = n + 1 WHERE id = 1 RETURNING v' ],
+	[ 'SELECT (id, n, v), UPDATE (n)', q{SELECT applied FROM paxos_update_if('t', '{"id": 1}', '{"n": 1}', '{"v": "secret"}')} ])
+{
+	my ($privileges, $statement) = @$case;
+	$n1->sql("GRANT $privileges ON t TO app");
+	$c->await_equal;
+	$owner->query(q{BEGIN; ALTER TABLE t ALTER n SET DEFAULT 0; REVOKE ALL ON t FROM app; UPDATE t SET v = 'secret'});
+	$app->ask($statement);
+	$n2->poll_sql(qq{SELECT wait_event_type = 'Extension' FROM pg_stat_activity WHERE pid = $app->{pid}});
+	$owner->query('COMMIT');
+	like($app->answer, qr/42501/, "$statement fails after it has waited for a REVOKE");
+	is($n1->sql_after_barrier('SELECT n FROM t'), 0, 'and has no effect');
+}
+
+my $GUARD = q{SELECT paxos_txn('[{"table": "t", "key": {"id": 1}}]', '[]', '[]') -> 'succeeded'};
+
+sub guard_passes
+{
+	my ($name) = @_;
+	$owner->query('BEGIN; LOCK t IN EXCLUSIVE MODE');
+	is($app->query("SET lock_timeout = '5s';\n$GUARD"), 'true', "a guard does not wait for EXCLUSIVE, $name");
+	$n1->sql_after_barrier('SELECT 1');
+	is($owner->query('COMMIT'), '', 'nor does it cancel the holder');
+	return;
+}
+
+$n1->sql('GRANT SELECT (id) ON t TO app');
+$c->await_equal;
+guard_passes('on one node');
+$n1->sql($_) for 'SELECT paxos_replicate_database()', 'GRANT CREATE ON SCHEMA public TO app', 'CREATE TABLE closed (id int PRIMARY KEY)';
+$c->await_equal;
+$_->close for $owner, $app;
+($owner, $app) = ($n1->session, $n2->session(user => 'app'));
+guard_passes('on all nodes');
+
+$app->query('CREATE TABLE pause (id int PRIMARY KEY, x text DEFAULT pg_advisory_xact_lock_shared(5)::text)');
+$n1->sql('GRANT ALL ON t TO app');
+$c->await_equal;
+my $gate = $n2->session;
+$_->query('SET paxos.advisory_locks = local') for $gate, $app;
+$gate->query('SELECT pg_advisory_lock(5)');
+$app->ask(q{SELECT paxos_txn('[]', '[{"op": "update", "table": "t", "key": {"id": 1}, "set": {"n": 7}},}
+	  . q{ {"op": "insert", "table": "pause", "row": {"id": 1}}]', '[]')});
+$n2->poll_sql(q{SELECT count(*) FROM pg_locks WHERE locktype = 'advisory' AND NOT granted}, 1);
+$n1->sql('BEGIN; LOCK t; REVOKE ALL ON t FROM app; COMMIT');
+$c->await_equal;
+$gate->close;
+like($app->answer, qr/42501/, 'a call cannot keep a privilege by pausing after the check');
+
+is($app->query('BEGIN; CREATE VIEW peek AS TABLE closed'), '', 'a role names a table on which it has no privilege');
+is($n1->try(q{SET lock_timeout = '5s'; CREATE INDEX ON closed (id)})->{err}, '', 'that locks nothing on other nodes');
+$app->close;
+
+done_testing;
