@@ -51,6 +51,7 @@
 #include "apply/ddl_locks.h"
 #include "apply/definition.h"
 #include "apply/drop_events.h"
+#include "apply/extension_dependency.h"
 #include "apply/fill.h"
 #include "apply/foreign_key.h"
 #include "apply/impostor.h"
@@ -774,6 +775,8 @@ apply_definition(const PaxosDdlOp *op, px_slot at_slot, uint32 index, const Paxo
 			paxos_conversion_apply(op, at_slot, r, origin);
 			break;
 	}
+	if (op->kind != PAXOS_DDL_RAISE)
+		paxos_extension_dependencies_remove();
 	paxos_code_after_command(op, code_users);
 	paxos_drop_events_after(events);
 

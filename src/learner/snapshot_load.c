@@ -62,6 +62,7 @@
 #include "acceptor/transition.h"
 #include "apply/access_method.h"
 #include "apply/binding.h"
+#include "apply/extension_dependency.h"
 #include "apply/foreign_key.h"
 #include "apply/impostor.h"
 #include "apply/inheritance.h"
@@ -600,6 +601,7 @@ finish_loading(List *parts, List *objects, List *suspended, PaxosSnapshotSequenc
 	for (int i = 0; i < schemas; i++)
 		run(psprintf("DROP SCHEMA %s", loading_schema(i)));
 	paxos_objects_end_load(objects);
+	paxos_extension_dependencies_remove();
 }
 
 void

@@ -66,8 +66,8 @@ paxos_extension_of(Oid class_id, Oid object_id)
 }
 
 /* A cast has no owner.  The owner of either of its types can create it. */
-static bool
-belongs_to_superuser(Oid class_id, Oid object_id)
+bool
+paxos_belongs_to_superuser(Oid class_id, Oid object_id)
 {
 	AttrNumber owner = get_object_attnum_owner(class_id);
 	Relation catalog;
@@ -82,9 +82,10 @@ belongs_to_superuser(Oid class_id, Oid object_id)
 	if (!HeapTupleIsValid(tuple))
 		belongs = false;
 	else if (class_id == CastRelationId)
-		belongs =
-			belongs_to_superuser(TypeRelationId, ((Form_pg_cast) GETSTRUCT(tuple))->castsource) &&
-			belongs_to_superuser(TypeRelationId, ((Form_pg_cast) GETSTRUCT(tuple))->casttarget);
+		belongs = paxos_belongs_to_superuser(TypeRelationId,
+											 ((Form_pg_cast) GETSTRUCT(tuple))->castsource) &&
+				  paxos_belongs_to_superuser(TypeRelationId,
+											 ((Form_pg_cast) GETSTRUCT(tuple))->casttarget);
 	else
 		belongs = superuser_arg(
 			DatumGetObjectId(heap_getattr(tuple, owner, RelationGetDescr(catalog), &isnull)));
@@ -103,16 +104,7 @@ paxos_extension_trusted(Oid class_id, Oid object_id)
 	ObjectAddress member = paxos_extension_member(class_id, object_id);
 
 	return OidIsValid(paxos_extension_of(class_id, object_id)) &&
-		   belongs_to_superuser(member.classId, member.objectId);
-}
-
-void
-paxos_extension_release(const ObjectAddress *object)
-{
-	if (OidIsValid(getExtensionOfObject(object->classId, object->objectId)) &&
-		!belongs_to_superuser(object->classId, object->objectId))
-		(void) deleteDependencyRecordsForClass(object->classId, object->objectId,
-											   ExtensionRelationId, DEPENDENCY_EXTENSION);
+		   paxos_belongs_to_superuser(member.classId, member.objectId);
 }
 
 static char *

@@ -19,8 +19,8 @@ extern Oid paxos_extension_of(Oid class_id, Oid object_id);
 /* The same, and is it what the extension has brought? */
 extern bool paxos_extension_trusted(Oid class_id, Oid object_id);
 
-/* The object becomes replicated.  If it is an ordinary role's, it leaves the extension that it was added to on this node. */
-extern void paxos_extension_release(const ObjectAddress *object);
+/* True also for a kind of object that has no owner, except for a cast. */
+extern bool paxos_belongs_to_superuser(Oid class_id, Oid object_id);
 
 /* The name of a type that is not built in and no object of all nodes, alike on every node. */
 extern char *paxos_extension_type_name(Oid type);

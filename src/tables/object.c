@@ -71,7 +71,6 @@
 
 #include "base/error.h"
 #include "base/settings.h"
-#include "tables/extension.h"
 #include "tables/matview.h"
 #include "tables/object.h"
 #include "tables/sequence.h"
@@ -217,7 +216,6 @@ paxos_object_record(int64 id, const ObjectAddress *object, int64 altered)
 	rel = table_open(catalog, RowExclusiveLock);
 	CatalogTupleInsert(rel, heap_form_tuple(RelationGetDescr(rel), values, nulls));
 	table_close(rel, RowExclusiveLock);
-	paxos_extension_release(object);
 	CommandCounterIncrement();
 	if (paxos_object_is_sequence(object))
 		paxos_sequence_spread(object->objectId);

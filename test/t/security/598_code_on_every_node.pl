@@ -87,6 +87,14 @@ my $twin = 'CREATE FUNCTION twin() RETURNS int RETURN 1';
 $n2->sql("$local $twin; ALTER EXTENSION citext ADD FUNCTION twin", %app);
 $n1->sql($twin, %app);
 is($n2->sql_after_barrier(q{SELECT count(*) FROM pg_depend WHERE objid = 'twin'::regproc AND deptype = 'e'}), 0, 'one that was a member before ceases to be one');
+for my $case ([ 'CREATE FUNCTION tied() RETURNS int RETURN 1', 'ALTER FUNCTION tied DEPENDS ON EXTENSION citext', q{'tied'::regproc} ],
+	[ 'CREATE VIEW twin AS SELECT 1', 'ALTER EXTENSION citext ADD TYPE twin', q{'twin'::regtype} ])
+{
+	my ($create, $tie, $oid) = @$case;
+	$n2->sql("$local $create; $tie", %app);
+	$n1->sql($create, %app);
+	is($n2->sql_after_barrier("SELECT count(*) FROM pg_depend WHERE objid = $oid AND refclassid = 'pg_extension'::regclass"), 0, "$tie is undone");
+}
 
 # ---- statements that would invalidate a definition ----
 
