@@ -93,24 +93,42 @@ was_searched(Oid nsp, Oid bound_in)
 		   (!isAnyTempNamespace(nsp) && list_member_oid(fetch_search_path(true), nsp));
 }
 
-static bool
-check_function(Oid function, void *row)
+static void
+check_functions_named(const char *name, Oid bound_in, const WholeRow *row)
 {
-	CatCList *overloads =
-		SearchSysCacheList1(PROCNAMEARGSNSP, CStringGetDatum(get_func_name(function)));
+	CatCList *overloads = SearchSysCacheList1(PROCNAMEARGSNSP, CStringGetDatum(name));
 
 	for (int i = 0; i < overloads->n_members; i++)
 	{
 		const FormData_pg_proc *form = (Form_pg_proc) GETSTRUCT(&overloads->members[i]->tuple);
 
-		if (!was_searched(form->pronamespace, get_func_namespace(function)))
+		if (!was_searched(form->pronamespace, bound_in))
 			continue;
 		for (int arg = 0; arg < form->pronargs; arg++)
 			check_argument(&(ObjectAddress){ProcedureRelationId, form->oid, 0},
 						   form->proargtypes.values[arg], row);
 	}
 	ReleaseSysCacheList(overloads);
+}
+
+static bool
+check_function(Oid function, void *row)
+{
+	check_functions_named(get_func_name(function), get_func_namespace(function), row);
 	return false;
+}
+
+/* A call that matches no function exactly is taken for a cast, if a type has that name. */
+static void
+check_cast(CoercionForm format, Oid type, const WholeRow *row)
+{
+	HeapTuple tuple = format == COERCE_EXPLICIT_CALL
+						  ? SearchSysCacheCopy1(TYPEOID, ObjectIdGetDatum(type))
+						  : NULL;
+
+	if (HeapTupleIsValid(tuple))
+		check_functions_named(NameStr(((Form_pg_type) GETSTRUCT(tuple))->typname),
+							  ((Form_pg_type) GETSTRUCT(tuple))->typnamespace, row);
 }
 
 static void
@@ -149,6 +167,10 @@ check_calls(Node *node, WholeRow *row)
 		foreach (lc, ((RowCompareExpr *) node)->opnos)
 			check_operator(lfirst_oid(lc), row);
 	}
+	else if (IsA(node, CoerceToDomain))
+		check_cast(((CoerceToDomain *) node)->coercionformat, exprType(node), row);
+	else if (IsA(node, CoerceViaIO))
+		check_cast(((CoerceViaIO *) node)->coerceformat, exprType(node), row);
 	else
 		(void) check_functions_in_node(node, check_function, row);
 	return expression_tree_walker(node, check_calls, row);

@@ -35,6 +35,11 @@ END
 $n1->fails("SET search_path = app, public; $_", '0A000', qr/takes the row type of the table/, $_)
   for trigger('ok(NEW)') =~ s/ON t/ON p1/r, 'ALTER TABLE p1 ADD CHECK (ok(p1))', 'ALTER TABLE u ADD CHECK (ok(u))';
 
+$n1->sql(q{CREATE FUNCTION app.digest(u[]) RETURNS text IMMUTABLE RETURN 'app'});
+$n1->sql('CREATE DOMAIN digest AS text', user => 'guest');
+$n1->fails(q{SET search_path = app, public; ALTER TABLE u ADD CHECK (digest(ARRAY[u]) <> '')},
+	'0A000', qr/takes the row type of the table/, 'nor does a call become a cast');
+
 my $guest = $n1->session(user => 'guest');
 is($guest->query(<<'END'), '', 'a role has overloads that no call of another can mean');
 CREATE TEMP TABLE u ();
