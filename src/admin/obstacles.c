@@ -35,6 +35,7 @@
 #include "utils/builtins.h"
 #include "utils/fmgroids.h"
 #include "utils/guc.h"
+#include "utils/inval.h"
 #include "utils/lsyscache.h"
 #include "utils/rel.h"
 #include "utils/snapmgr.h"
@@ -368,21 +369,42 @@ reject_values(void *code)
 					 "rows were written.")));
 }
 
-/* After the pretense.  A function that needs the application's search path can fail now, which proves nothing. */
+static void
+compute_with_session_settings(void *code)
+{
+	paxos_code_keeps_settings = true;
+	PG_TRY();
+	{
+		compute_values(code);
+	}
+	PG_FINALLY();
+	{
+		paxos_code_keeps_settings = false;
+	}
+	PG_END_TRY();
+}
+
+/*
+ * During the pretense, so that only functions that qualify can run.  With the session's search path a name can mean another
+ * one, or none.  Such a failure proves nothing.  Neither run may use the plans of the other.
+ */
 static void
 compare_values(Search *search)
 {
 	ListCell *lc;
 
+	InvalidateSystemCaches();
 	foreach (lc, search->evaluated)
 	{
 		const Code *replicated = lfirst(lc);
 		Code local = *replicated;
 
 		search->object = local.object;
-		if (error_of(compute_values, &local) == NULL && local.digest != replicated->digest)
+		if (error_of(compute_with_session_settings, &local) == NULL &&
+			local.digest != replicated->digest)
 			(void) passes(search, reject_values, &local);
 	}
+	InvalidateSystemCaches();
 }
 
 /* ------------------------------------------------------------------
@@ -828,6 +850,12 @@ search_here(Search *search, const PaxosConversion *conversion, void (*report)(vo
 	search->n_of_columns = list_length(search->obstacles);
 	check_objects(search, conversion->objects, tables, report);
 	check_code(search);
+	paxos_give_back(before);
+
+	compare_values(search);
+
+	before = paxos_take_powers();
+	set_replicated_defaults();
 	check_tables(search, tables, report);
 	paxos_give_back(before);
 }
@@ -862,7 +890,6 @@ paxos_find_obstacles(const PaxosConversion *conversion, void (*report)(void))
 		paxos_ddl_asks_members = true;
 	}
 	PG_END_TRY();
-	compare_values(search);
 	UnregisterSnapshot(search->rows);
 	search->object = "other members";
 	(void) passes(search, ask_about_names, search->definitions);

@@ -514,7 +514,8 @@ paxos_index_function_enter(FmgrInfo *info)
 	/* The function manager ends its own nest level before it calls us again. */
 	if (facts.settings == NIL)
 		call.nest_level = NewGUCNestLevel();
-	paxos_fix_settings_of_functions(facts.search_path, facts.settings);
+	if (!paxos_code_keeps_settings)
+		paxos_fix_settings_of_functions(facts.search_path, facts.settings);
 
 	check_casts(&call, &facts);
 

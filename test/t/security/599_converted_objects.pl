@@ -83,6 +83,17 @@ $n1->sql('DELETE FROM keyed WHERE id = 2', %app);
 $n1->fails($convert, '23514', qr/"routed_1" is violated/, 'a row in the wrong partition');
 $n1->sql('CREATE OR REPLACE FUNCTION part_of(int) RETURNS int IMMUTABLE RETURN $1', %app);
 
+# The values of an index are also computed with the session's settings, where "$user" comes first in the search path.
+$n1->sql(<<'END', %app);
+CREATE FUNCTION helper(int) RETURNS int IMMUTABLE RETURN $1;
+CREATE FUNCTION helped(int) RETURNS int IMMUTABLE LANGUAGE sql AS 'SELECT helper($1)';
+CREATE INDEX ON timed (helped(id));
+CREATE SCHEMA app;
+CREATE FUNCTION app.helper(int) RETURNS int LANGUAGE plpgsql AS $$BEGIN RAISE WARNING 'unverified'; RETURN $1; END$$
+END
+unlike($n1->try('SELECT * FROM paxos_conversion_obstacles()')->{err}, qr/unverified/, 'no unverified function runs');
+$n1->sql('DROP FUNCTION app.helper; DROP SCHEMA app', %app);
+
 my $file = q{SELECT pg_relation_filenode('timed_pkey')};
 my $before = $n1->sql($file);
 $n1->sql($convert);
