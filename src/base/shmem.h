@@ -256,7 +256,7 @@ typedef struct PaxosShared
 	 * are equal in everything durable.  Never changes. */
 	uint64 instance;
 
-	/* Random, and unlike 'instance' never sent or shown to anybody.  Never changes. */
+	/* Random, and unlike 'instance' never sent or shown to anybody.  The same for all clusters.  Never changes. */
 	uint64 secret[2];
 
 	/* Forming a cluster (admin/form.c): the attempt that holds this server's

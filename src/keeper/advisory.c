@@ -44,7 +44,6 @@
 #include "access/xlog.h"
 #include "catalog/pg_type.h"
 #include "commands/dbcommands.h"
-#include "common/hashfn.h"
 #include "fmgr.h"
 #include "miscadmin.h"
 #include "nodes/makefuncs.h"
@@ -59,6 +58,7 @@
 #include "base/builtin_call.h"
 #include "base/compat.h"
 #include "base/require.h"
+#include "base/secret_hash.h"
 #include "base/settings.h"
 #include "base/shmem.h"
 #include "base/stand_aside.h"
@@ -649,7 +649,7 @@ paxos_advisory_has_named(const char *name)
 void
 paxos_advisory_take_named(const char *name)
 {
-	uint64 key = hash_bytes_extended((const unsigned char *) name, (int) strlen(name), 0);
+	uint64 key = paxos_secret_digest(name);
 
 	if (named != NULL && PaxosLockHeldByMe(&named_tag, ExclusiveLock))
 	{

@@ -42,8 +42,7 @@
 
 #include "acceptor/lock.h"
 #include "base/compat.h"
-#include "base/shmem.h"
-#include "base/text_digest.h"
+#include "base/secret_hash.h"
 #include "command/row_key.h"
 #include "session/hot_rows.h"
 #include "tables/table.h"
@@ -153,11 +152,10 @@ forget_held(XactEvent event, void *arg)
 static uint64
 lock_number(Oid relid, uint64 key)
 {
-	char text[80];
+	char text[40];
 
-	snprintf(text, sizeof(text), UINT64_FORMAT " " UINT64_FORMAT " %u " UINT64_FORMAT,
-			 paxos_shared->secret[0], paxos_shared->secret[1], relid, key);
-	return paxos_text_digest(text);
+	snprintf(text, sizeof(text), "%u " UINT64_FORMAT, relid, key);
+	return paxos_secret_digest(text);
 }
 
 /* In the name of the subtransaction, not of the statement's portal: only a lock's owner can give it back. */

@@ -15,6 +15,8 @@ my ($holder, $waiter) = map { $_->session(user => 'guest') } $n2, $n1;
 $holder->query($_) for "SET paxos.connection_lock = '$NAMESAKE'", 'SELECT 1';
 $waiter->ask("SET paxos.connection_lock = '$NAMESAKE';\nSELECT 1");
 $n1->poll_sql('SELECT count(*) FROM paxos.lock', 2);
+is($n1->sql(qq{SELECT count(*), count(*) FILTER (WHERE (classid::bigint << 32 | objid::bigint) = hashtextextended('$NAMESAKE', 0)) FROM pg_locks WHERE objsubid = 3}),
+	'1|0', 'pg_locks does not confirm a guessed name');
 
 my ($leader, $successor) = map { $n1->session } 1, 2;
 my $token = $leader->query(q{SELECT paxos_lock('leader')});
