@@ -53,6 +53,7 @@
 #include "base/stand_aside.h"
 #include "base/subtransaction.h"
 #include "base/trial.h"
+#include "base/worker_settings.h"
 #include "command/value_check.h"
 #include "core/px_table.h"
 #include "ddl/inventory.h"
@@ -318,7 +319,8 @@ typedef struct Code
 	const PaxosCodeUser *user;
 	char *object; /* its table, if it has one */
 	Snapshot rows;
-	uint64 digest; /* of its values */
+	uint64 digest;        /* of its values */
+	const List *settings; /* in place of the fixed ones */
 } Code;
 
 static void
@@ -332,7 +334,16 @@ compute_values(void *arg)
 {
 	Code *code = arg;
 
-	code->digest = paxos_index_values_digest(code->user, code->rows);
+	paxos_settings_instead = code->settings;
+	PG_TRY();
+	{
+		code->digest = paxos_index_values_digest(code->user, code->rows);
+	}
+	PG_FINALLY();
+	{
+		paxos_settings_instead = NIL;
+	}
+	PG_END_TRY();
 }
 
 /* The copies of tables do not suffice for this, because they have no rows, and a superuser owns them. */
@@ -369,27 +380,12 @@ reject_values(void *code)
 					 "rows were written.")));
 }
 
-static void
-compute_with_session_settings(void *code)
-{
-	paxos_code_keeps_settings = true;
-	PG_TRY();
-	{
-		compute_values(code);
-	}
-	PG_FINALLY();
-	{
-		paxos_code_keeps_settings = false;
-	}
-	PG_END_TRY();
-}
-
 /*
- * During the pretense, so that only functions that qualify can run.  With the session's search path a name can mean another
- * one, or none.  Such a failure proves nothing.  Neither run may use the plans of the other.
+ * All rules for the functions hold as before, and so does their search path.  A failure proves nothing.  Neither run may
+ * use the plans of the other.
  */
 static void
-compare_values(Search *search)
+compare_values(Search *search, const List *session_settings)
 {
 	ListCell *lc;
 
@@ -400,8 +396,8 @@ compare_values(Search *search)
 		Code local = *replicated;
 
 		search->object = local.object;
-		if (error_of(compute_with_session_settings, &local) == NULL &&
-			local.digest != replicated->digest)
+		local.settings = session_settings;
+		if (error_of(compute_values, &local) == NULL && local.digest != replicated->digest)
 			(void) passes(search, reject_values, &local);
 	}
 	InvalidateSystemCaches();
@@ -836,6 +832,7 @@ set_replicated_defaults(void)
 static void
 search_here(Search *search, const PaxosConversion *conversion, void (*report)(void))
 {
+	List *session_settings = paxos_settings_of_values();
 	PaxosPowers before = paxos_take_powers();
 	PaxosCommand turn_on = paxos_database_command(true);
 	List *tables;
@@ -850,12 +847,7 @@ search_here(Search *search, const PaxosConversion *conversion, void (*report)(vo
 	search->n_of_columns = list_length(search->obstacles);
 	check_objects(search, conversion->objects, tables, report);
 	check_code(search);
-	paxos_give_back(before);
-
-	compare_values(search);
-
-	before = paxos_take_powers();
-	set_replicated_defaults();
+	compare_values(search, session_settings);
 	check_tables(search, tables, report);
 	paxos_give_back(before);
 }

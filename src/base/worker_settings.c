@@ -56,6 +56,9 @@ PG_FUNCTION_INFO_V1(paxos_setting_decided);
 /* Fixed while a function of an index runs, in any process. */
 #define FUNCTIONS (1 << 5)
 
+/* One of those that changes a function's values, but not how its body is parsed. */
+#define VALUES (FUNCTIONS | 1 << 6)
+
 #define NODES (WORKERS | ASKED)
 #define OF_SUPERUSER (WORKERS | GIVEN)
 #define LOGGED (WORKERS | GIVEN | UNLESS_ROLE)
@@ -136,19 +139,19 @@ static const Setting settings[] = {
 
 	/* what shapes data */
 	{"client_encoding", WORKERS, database_encoding}, /* rows of a snapshot are read by it */
-	{"DateStyle", NODES | DATA | FUNCTIONS, "ISO, MDY"},
-	{"IntervalStyle", NODES | DATA | FUNCTIONS, "postgres"},
-	{"TimeZone", NODES | DATA | FUNCTIONS, "UTC"},
-	{"timezone_abbreviations", WORKERS | DATA | FUNCTIONS, "Default"},
-	{"extra_float_digits", NODES | DATA | FUNCTIONS, "1"},
-	{"bytea_output", NODES | DATA | FUNCTIONS, "hex"},
-	{"xmlbinary", WORKERS | DATA | FUNCTIONS, "base64"},
+	{"DateStyle", NODES | DATA | VALUES, "ISO, MDY"},
+	{"IntervalStyle", NODES | DATA | VALUES, "postgres"},
+	{"TimeZone", NODES | DATA | VALUES, "UTC"},
+	{"timezone_abbreviations", WORKERS | DATA | VALUES, "Default"},
+	{"extra_float_digits", NODES | DATA | VALUES, "1"},
+	{"bytea_output", NODES | DATA | VALUES, "hex"},
+	{"xmlbinary", WORKERS | DATA | VALUES, "base64"},
 	{"xmloption", WORKERS | DATA | FUNCTIONS, "content"},
 	{"lc_messages", WORKERS | DATA, "C"},
-	{"lc_monetary", WORKERS | DATA | FUNCTIONS, "C"},
-	{"lc_numeric", WORKERS | DATA | FUNCTIONS, "C"},
-	{"lc_time", WORKERS | DATA | FUNCTIONS, "C"},
-	{"default_text_search_config", WORKERS | DATA | FUNCTIONS, "pg_catalog.simple"},
+	{"lc_monetary", WORKERS | DATA | VALUES, "C"},
+	{"lc_numeric", WORKERS | DATA | VALUES, "C"},
+	{"lc_time", WORKERS | DATA | VALUES, "C"},
+	{"default_text_search_config", WORKERS | DATA | VALUES, "pg_catalog.simple"},
 	{"default_toast_compression", WORKERS | DATA, "pglz"},
 	{"default_table_access_method", WORKERS | DATA, "heap"},
 	{"default_tablespace", WORKERS | DATA, ""},
@@ -622,6 +625,27 @@ is_listed(const List *names, const char *name)
 	return false;
 }
 
+const List *paxos_settings_instead = NIL;
+
+List *
+paxos_settings_of_values(void)
+{
+	List *values = NIL;
+
+	for (int i = 0; i < lengthof(settings); i++)
+	{
+		if ((settings[i].where & VALUES) == VALUES)
+		{
+			Setting *s = palloc(sizeof(Setting));
+
+			*s = settings[i];
+			s->value = pstrdup(GetConfigOption(s->name, false, false));
+			values = lappend(values, s);
+		}
+	}
+	return values;
+}
+
 /* This is called for every row, and most settings have their value already. */
 void
 paxos_fix_settings_of_functions(const char *search_path, const List *except)
@@ -634,6 +658,13 @@ paxos_fix_settings_of_functions(const char *search_path, const List *except)
 		const char *value = s->where & FUNCTIONS ? GetConfigOption(s->name, true, false) : NULL;
 
 		if (value != NULL && strcmp(value, s->value) != 0 && !is_listed(except, s->name))
+			fix(s, PGC_S_SESSION, GUC_ACTION_SAVE);
+	}
+	for (int i = 0; i < list_length(paxos_settings_instead); i++)
+	{
+		const Setting *s = list_nth(paxos_settings_instead, i);
+
+		if (!is_listed(except, s->name))
 			fix(s, PGC_S_SESSION, GUC_ACTION_SAVE);
 	}
 }

@@ -17,6 +17,13 @@ extern void paxos_fix_settings_of_data(void);
 /* The same for those on which the result of a function can depend, but for the names in 'except'. */
 extern void paxos_fix_settings_of_functions(const char *search_path, const List *except);
 
+/*
+ * The session's values of those among them that do not affect parsing, such as TimeZone.  While paxos_settings_instead is
+ * such a list, functions get these values.
+ */
+extern List *paxos_settings_of_values(void);
+extern const List *paxos_settings_instead;
+
 /* In a backend that serves a peer: what a peer's role may not set itself.  Quick
  * when it has been done. */
 extern void paxos_fix_peer_settings(void);

@@ -514,8 +514,7 @@ paxos_index_function_enter(FmgrInfo *info)
 	/* The function manager ends its own nest level before it calls us again. */
 	if (facts.settings == NIL)
 		call.nest_level = NewGUCNestLevel();
-	if (!paxos_code_keeps_settings)
-		paxos_fix_settings_of_functions(facts.search_path, facts.settings);
+	paxos_fix_settings_of_functions(facts.search_path, facts.settings);
 
 	check_casts(&call, &facts);
 

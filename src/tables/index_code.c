@@ -84,7 +84,6 @@ static const Oid code_classes[] = {ProcedureRelationId, OperatorRelationId, Oper
 								   CollationRelationId, TSConfigRelationId, TSDictionaryRelationId};
 
 bool paxos_code_keeps_calls = false;
-bool paxos_code_keeps_settings = false;
 
 static List *checked = NIL; /* their states, in TopTransactionContext */
 static LocalTransactionId checked_in = InvalidLocalTransactionId;

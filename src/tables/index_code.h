@@ -38,9 +38,6 @@ extern bool paxos_rows_need_code(Oid relid, bool installed);
 /* While it is set, no function is inlined that an index calls (hooks/index_function.c). */
 extern bool paxos_code_keeps_calls;
 
-/* While true, the functions of indexes run with the session's settings.  All other rules for them hold. */
-extern bool paxos_code_keeps_settings;
-
 /* Does a user call this function directly?  Unless it is immutable, only indexes count. */
 extern bool paxos_code_is_called(Oid function);
 

@@ -83,16 +83,26 @@ $n1->sql('DELETE FROM keyed WHERE id = 2', %app);
 $n1->fails($convert, '23514', qr/"routed_1" is violated/, 'a row in the wrong partition');
 $n1->sql('CREATE OR REPLACE FUNCTION part_of(int) RETURNS int IMMUTABLE RETURN $1', %app);
 
-# The values of an index are also computed with the session's settings, where "$user" comes first in the search path.
+# The values of an index are also computed with the session's settings, but not with its search path, which begins with "$user".
 $n1->sql(<<'END', %app);
 CREATE FUNCTION helper(int) RETURNS int IMMUTABLE RETURN $1;
 CREATE FUNCTION helped(int) RETURNS int IMMUTABLE LANGUAGE sql AS 'SELECT helper($1)';
 CREATE INDEX ON timed (helped(id));
 CREATE SCHEMA app;
-CREATE FUNCTION app.helper(int) RETURNS int LANGUAGE plpgsql AS $$BEGIN RAISE WARNING 'unverified'; RETURN $1; END$$
+CREATE FUNCTION app.helper(int) RETURNS int LANGUAGE plpgsql AS $$BEGIN RAISE WARNING 'unverified'; RETURN $1; END$$;
+CREATE SCHEMA postgres
 END
-unlike($n1->try('SELECT * FROM paxos_conversion_obstacles()')->{err}, qr/unverified/, 'no unverified function runs');
-$n1->sql('DROP FUNCTION app.helper; DROP SCHEMA app', %app);
+$n1->sql(<<'END');
+CREATE DOMAIN public.tag AS text;
+CREATE FUNCTION public.tagged(v text) RETURNS bool IMMUTABLE LANGUAGE plpgsql AS $$BEGIN RETURN v = ANY ('{a}'::tag[]); END$$;
+CREATE TABLE public.tags AS SELECT 'a' AS v;
+CREATE INDEX ON public.tags (public.tagged(v))
+END
+$n1->sql('CREATE DOMAIN postgres.tag AS text CHECK (pg_try_advisory_lock(4711))', %app);
+my $dry_run = $n1->try(q{SELECT count(*) >= 0 FROM paxos_conversion_obstacles(); SELECT count(*) FROM pg_locks WHERE locktype = 'advisory'});
+unlike($dry_run->{err}, qr/unverified/, 'no unverified function runs');
+like($dry_run->{out}, qr/^t\n0$/, "nor the constraint of another role's domain");
+$n1->sql('DROP TABLE tags; DROP SCHEMA app, postgres CASCADE');
 
 my $file = q{SELECT pg_relation_filenode('timed_pkey')};
 my $before = $n1->sql($file);
