@@ -10,6 +10,7 @@
 #include "postgres.h"
 
 #include "common/hashfn.h"
+#include "miscadmin.h"
 
 #include "base/secret_hash.h"
 #include "base/shmem.h"
@@ -23,15 +24,15 @@ paxos_secret_hash(const void *key, Size size)
 
 /* A server that has not preloaded the library has no secret, and no cluster either. */
 uint64
-paxos_secret_digest(const char *text)
+paxos_secret_digest(const char *purpose, const char *text)
 {
 	char *keyed;
 	uint64 digest;
 
 	if (paxos_shared == NULL)
 		return paxos_text_digest(text);
-	keyed = psprintf(UINT64_FORMAT " " UINT64_FORMAT " %s", paxos_shared->secret[0],
-					 paxos_shared->secret[1], text);
+	keyed = psprintf(UINT64_FORMAT " " UINT64_FORMAT " %u %s: %s", paxos_shared->secret[0],
+					 paxos_shared->secret[1], MyDatabaseId, purpose, text);
 	digest = paxos_text_digest(keyed);
 	pfree(keyed);
 	return digest;

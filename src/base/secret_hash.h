@@ -8,7 +8,7 @@
 /* For HASH_FUNCTION, with keys that are short or are digests. */
 extern uint32 paxos_secret_hash(const void *key, Size size);
 
-/* For a number that every role can see. */
-extern uint64 paxos_secret_digest(const char *text);
+/* For a number that every role can see.  Those of one purpose and database reveal nothing about those of another. */
+extern uint64 paxos_secret_digest(const char *purpose, const char *text);
 
 #endif /* PAXOS_BASE_SECRET_HASH_H */

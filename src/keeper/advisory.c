@@ -649,7 +649,7 @@ paxos_advisory_has_named(const char *name)
 void
 paxos_advisory_take_named(const char *name)
 {
-	uint64 key = paxos_secret_digest(name);
+	uint64 key = paxos_secret_digest("connection lock", name);
 
 	if (named != NULL && PaxosLockHeldByMe(&named_tag, ExclusiveLock))
 	{

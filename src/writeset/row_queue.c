@@ -155,7 +155,7 @@ lock_number(Oid relid, uint64 key)
 	char text[40];
 
 	snprintf(text, sizeof(text), "%u " UINT64_FORMAT, relid, key);
-	return paxos_secret_digest(text);
+	return paxos_secret_digest("row", text);
 }
 
 /* In the name of the subtransaction, not of the statement's portal: only a lock's owner can give it back. */

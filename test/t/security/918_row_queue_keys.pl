@@ -44,6 +44,10 @@ my $seen = $n->sql("SELECT classid::bigint << 32 | objid::bigint $queue", user =
 like($seen, qr/^-?\d+$/, 'a role without privileges on the table sees the lock');
 isnt($seen, $digest, 'but not the digest of the key');
 
+my $guess = $n->session(user => 'app');
+$guess->query(sprintf q{SET paxos.connection_lock = '%s %u'}, $n->sql(q{SELECT 'closed'::regclass::oid}), $digest);
+isnt($guess->query('SELECT classid::bigint << 32 | objid::bigint FROM pg_locks WHERE objsubid = 3'), $seen, 'nor can it get that number for a guess');
+
 my $end_of_app = contend('open', user => 'app');
 is($n->sql("SELECT count(*) $queue AND granted"), 2, 'rows of different tables have different queues');
 $_->() for $end, $end_of_app;
