@@ -26,6 +26,7 @@
 #include "base/error.h"
 #include "command/ddl_option.h"
 #include "session/yield.h"
+#include "tables/extension.h"
 #include "tables/function_rules.h"
 #include "tables/index_code.h"
 #include "tables/object_use.h"
@@ -119,6 +120,32 @@ paxos_extension_check_local(const List *extensions)
 	}
 }
 
+/*
+ * A replicated object can use a local schema or trigger function, and that can have been added to the extension on this node
+ * only.  The error is then no result of the command, because other nodes do not raise it.
+ */
+static void
+check_added_members(const List *extensions)
+{
+	ListCell *lc;
+
+	foreach (lc, paxos_extension_uses(extensions))
+	{
+		const PaxosUse *use = lfirst(lc);
+		int64 id;
+
+		if (use->used.classId != ExtensionRelationId &&
+			!paxos_extension_trusted(use->used.classId, use->used.objectId) &&
+			paxos_object_place(&use->user, &id) != PAXOS_PLACE_LOCAL)
+			ereport(ERROR,
+					(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+					 errmsg("%s belongs to an extension on this node, and replicated %s uses it",
+							getObjectDescription(&use->used, false),
+							getObjectDescription(&use->user, false)),
+					 errhint("Use ALTER EXTENSION ... DROP there.")));
+	}
+}
+
 static void
 drop(const PaxosDdlOp *op, DropStmt *stmt, bool checking)
 {
@@ -135,6 +162,7 @@ drop(const PaxosDdlOp *op, DropStmt *stmt, bool checking)
 		extensions = lappend_oid(extensions, extension);
 	}
 	paxos_extension_check_local(extensions);
+	check_added_members(extensions);
 
 	/* Replicated users are no answer, because earlier steps of the transaction can drop them. */
 	if (checking)

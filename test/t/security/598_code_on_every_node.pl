@@ -96,6 +96,12 @@ for my $case ([ 'CREATE FUNCTION tied() RETURNS int RETURN 1', 'ALTER FUNCTION t
 	is($n2->sql_after_barrier("SELECT count(*) FROM pg_depend WHERE objid = $oid AND refclassid = 'pg_extension'::regclass"), 0, "$tie is undone");
 }
 
+$n1->sql($_, %app) for 'CREATE EXTENSION seg', "$local CREATE FUNCTION fired() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RETURN NEW; END'",
+  'CREATE TRIGGER fired AFTER DELETE ON t EXECUTE FUNCTION fired()';
+$c->await_equal;
+$n2->sql('ALTER EXTENSION seg ADD FUNCTION fired', %app);
+$n1->fails('DROP EXTENSION seg', '55000', qr/fired\(\) belongs to an extension on this node/, 'a member of one node does not decide a DROP there', %app);
+
 # ---- statements that would invalidate a definition ----
 
 $n1->sql(<<'END', %app);
