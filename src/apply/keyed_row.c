@@ -624,14 +624,21 @@ tables_exist(PaxosApply *apply, const PaxosKeyedList *list, PaxosCommandResult *
 	return true;
 }
 
+/* The caller need not be allowed to read the row, and could find its exact length by approaching the limit. */
+static Size
+counted_bytes(const char *image)
+{
+	return TYPEALIGN_DOWN(1024, strlen(image));
+}
+
 /* Every node builds the answer of a command, and applies nothing else meanwhile. */
 static void
 count_answer(Size *bytes, const PaxosCommandResult *one)
 {
 	if (one->previous != NULL)
-		*bytes += strlen(one->previous);
+		*bytes += counted_bytes(one->previous);
 	if (one->current != NULL && one->current != one->previous)
-		*bytes += strlen(one->current);
+		*bytes += counted_bytes(one->current);
 	if (*bytes > PAXOS_MAX_ANSWER_BYTES)
 		ereport(ERROR, (errcode(ERRCODE_PROGRAM_LIMIT_EXCEEDED),
 						errmsg("result of the command is too large"),

@@ -129,6 +129,13 @@ typedef struct PaxosColumn
 	char *text; /* NUL-terminated; "" when isnull */
 } PaxosColumn;
 
+/* Whose privileges were checked for an operation, and what they were just before (keyed/recheck.c). */
+typedef struct PaxosChecked
+{
+	Oid role; /* InvalidOid: nobody's */
+	uint64 digest;
+} PaxosChecked;
+
 /*
  * definition: what the table's columns and key were when the operation was written
  * (paxos_definition_of()); 0: it does not say.
@@ -154,7 +161,7 @@ typedef struct PaxosKeyedOp
 	PaxosColumn *known;
 	int64 role;     /* from version 4 on, who writes a subscription (tables/subscription.c); or 0 */
 	int64 acts_for; /* and the owner whose privileges that role has */
-	uint64 privileges; /* not sent: paxos_privileges_digest() when they were checked; or 0 */
+	PaxosChecked checked; /* not sent */
 } PaxosKeyedOp;
 
 /* In this order, and all of them or none. */

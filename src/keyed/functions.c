@@ -64,10 +64,10 @@
 #include "keyed/functions.h"
 #include "keyed/json.h"
 #include "keyed/known.h"
+#include "keyed/recheck.h"
 #include "keyed/submit.h"
 #include "replicated/database.h"
 #include "session/wait.h"
-#include "tables/privileges.h"
 #include "tables/readable.h"
 #include "tables/restriction.h"
 #include "tables/table.h"
@@ -340,6 +340,7 @@ static PaxosApiTable *
 open_for_op(PaxosKeyedOp *op, PaxosVerb verb, Oid relid, Relation *rel)
 {
 	PaxosApiTable *t = paxos_api_open(relid, rel);
+	PaxosChecked checked = paxos_recheck_begin(relid);
 
 	paxos_require_schema_usage(relid);
 	if (verb != PAXOS_VERB_EXISTS && verb != PAXOS_VERB_ABSENT && verb != PAXOS_VERB_GET)
@@ -353,7 +354,7 @@ open_for_op(PaxosKeyedOp *op, PaxosVerb verb, Oid relid, Relation *rel)
 	memset(op, 0, sizeof(*op));
 	op->table_id = t->table_id;
 	op->definition = t->definition;
-	op->privileges = paxos_privileges_digest(relid);
+	op->checked = checked;
 	op->verb = verb;
 	return t;
 }
@@ -631,7 +632,7 @@ kv_begin(FunctionCallInfo fcinfo, const char *function, KvOp *kv)
 	paxos_api_put_text(kv->key.at, kv->table->key[0], text_to_cstring(PG_GETARG_TEXT_PP(0)));
 	kv->op.table_id = kv->table->table_id;
 	kv->op.definition = kv->table->definition;
-	kv->op.privileges = paxos_privileges_digest(kv->table->relid);
+	kv->op.checked = paxos_recheck_begin(kv->table->relid);
 	op_key(&kv->op, &kv->key);
 }
 

@@ -55,6 +55,7 @@
 #include "command/value_text.h"
 #include "deparse/suspect.h"
 #include "keyed/plan.h"
+#include "keyed/recheck.h"
 #include "keyed/scan.h"
 #include "tables/restriction.h"
 #include "tables/table.h"
@@ -710,14 +711,24 @@ choose_plan(QueryDesc *query, int flags)
 {
 	PlannedStmt *plan = query->plannedstmt;
 
-	if (plan->planTree != NULL && IsA(plan->planTree, CustomScan) &&
-		((CustomScan *) plan->planTree)->methods == &paxos_keyed_scan &&
-		(paxos_restarting() || paxos_writeset_pending() ||
-		 (MyXactFlags & XACT_FLAGS_PIPELINING) != 0 || !paxos_stands_alone(plan, 0) ||
-		 paxos_fence_is_set() || paxos_advisory_fence_needs_set()))
+	if (plan->planTree == NULL || !IsA(plan->planTree, CustomScan) ||
+		((CustomScan *) plan->planTree)->methods != &paxos_keyed_scan)
+		previous_start(query, flags);
+	else if (paxos_restarting() || paxos_writeset_pending() ||
+			 (MyXactFlags & XACT_FLAGS_PIPELINING) != 0 || !paxos_stands_alone(plan, 0) ||
+			 paxos_fence_is_set() || paxos_advisory_fence_needs_set())
+	{
 		query->plannedstmt =
 			llast_node(PlannedStmt, ((CustomScan *) plan->planTree)->custom_private);
-	previous_start(query, flags);
+		previous_start(query, flags);
+	}
+	else
+	{
+		PaxosChecked checked = paxos_recheck_begin(rt_fetch(1, plan->rtable)->relid);
+
+		previous_start(query, flags);
+		paxos_keyed_scan_note_checked(query->planstate, checked);
+	}
 }
 
 /* ------------------------------------------------------------------

@@ -19,6 +19,7 @@
 
 #include "base/compat.h"
 #include "command/value_text.h"
+#include "keyed/recheck.h"
 #include "keyed/row_locks.h"
 #include "locks/access_method.h"
 #include "locks/lock_key.h"
@@ -154,7 +155,8 @@ paxos_keyed_lock(const PaxosCommand *command)
 	List *command_locks = paxos_command_lock(command);
 	ListCell *lc;
 
-	foreach (lc, rows)
+	/* A command whose privileges have changed will not be sent, so it must not make others wait. */
+	foreach (lc, rows != NIL && paxos_recheck(command) == NULL ? rows : NIL)
 		(void) paxos_row_locks_acquire(lfirst(lc), LockWaitBlock);
 	list_free_deep(rows);
 	return command_locks;

@@ -56,6 +56,7 @@
 #include "command/value_text.h"
 #include "keyed/functions.h"
 #include "keyed/plan.h"
+#include "keyed/recheck.h"
 #include "keyed/row_locks.h"
 #include "keyed/scan.h"
 #include "keyed/submit.h"
@@ -67,7 +68,7 @@
 #include "tables/definition.h"
 #include "tables/library.h"
 #include "tables/parsed_text.h"
-#include "tables/privileges.h"
+#include "tables/readable.h"
 #include "tables/table.h"
 #include "writeset/alone.h"
 #include "writeset/restart.h"
@@ -76,6 +77,7 @@ typedef struct KeyedState
 {
 	CustomScanState css;
 	PaxosKeyedForm form;
+	PaxosChecked checked;
 	bool sent;
 	bool deaf;      /* interrupts are held */
 	TupleDesc desc; /* of the images */
@@ -485,8 +487,6 @@ make_command(PaxosCommand *command, PaxosKeyedForm *form, Relation rel, PlanStat
 		}
 	}
 	index_close(pk, NoLock);
-	(command->kind == PAXOS_COMMAND_LIST ? command->u.list.ops : &command->u.keyed)->privileges =
-		paxos_privileges_digest(form->relid);
 	return !possible ? MADE_NOTHING : too_large ? NEEDS_WRITE_SET : MADE_COMMAND;
 }
 
@@ -658,6 +658,29 @@ fill_tuple(TupleTableSlot *tuple, TupleDesc desc, const char *image)
 	ExecStoreVirtualTuple(tuple);
 }
 
+/* A node that lags learns of a REVOKE only now, and the row can have values that were written after it. */
+static void
+require_still_readable(const PaxosCommand *command)
+{
+	const PaxosKeyedOp *op =
+		command->kind == PAXOS_COMMAND_LIST ? command->u.list.ops : &command->u.keyed;
+	char *table = paxos_recheck(command);
+
+	if (table != NULL && !paxos_role_reads_table(paxos_table_relid(op->table_id), op->checked.role))
+		ereport(
+			ERROR,
+			(errcode(ERRCODE_T_R_STATEMENT_COMPLETION_UNKNOWN),
+			 errmsg("privileges on table \"%s\" changed while the statement waited for its command",
+					table),
+			 errdetail("The command is not undone.  Its result is withheld.")));
+}
+
+void
+paxos_keyed_scan_note_checked(PlanState *node, PaxosChecked checked)
+{
+	((KeyedState *) node)->checked = checked;
+}
+
 static void
 execute(KeyedState *state)
 {
@@ -701,9 +724,13 @@ execute(KeyedState *state)
 	if (made != MADE_COMMAND)
 		return;
 
+	(command.kind == PAXOS_COMMAND_LIST ? command.u.list.ops : &command.u.keyed)->checked =
+		state->checked;
 	paxos_release_statement_locks(locked);
 	if (!submit(&command, form, sequences, &result))
 		return;
+	if (form->returning)
+		require_still_readable(&command);
 
 	/* A cancel would be told as one that came before the answer: not done. */
 	HOLD_INTERRUPTS();

@@ -9,13 +9,12 @@
 
 #include "access/xact.h"
 #include "miscadmin.h"
-#include "utils/inval.h"
-#include "utils/lsyscache.h"
 
 #include "base/require.h"
 #include "base/shmem.h"
 #include "command/command.h"
 #include "command/result.h"
+#include "keyed/recheck.h"
 #include "keyed/row_locks.h"
 #include "keyed/submit.h"
 #include "locks/transaction.h"
@@ -25,9 +24,7 @@
 #include "session/late_cancel.h"
 #include "session/send_parts.h"
 #include "session/wait.h"
-#include "tables/privileges.h"
 #include "tables/subscription.h"
-#include "tables/table.h"
 #include "writeset/advisory_fence.h"
 
 /*
@@ -56,47 +53,12 @@ paxos_begin_write(const char *function)
 	MyXactFlags |= XACT_FLAGS_NEEDIMMEDIATECOMMIT;
 }
 
-/* Returns the name of a table on which the privileges have changed, or NULL.  If one is gone, the slot will say so. */
-static char *
-changed_in(const PaxosKeyedOp *ops, int n)
-{
-	for (int i = 0; i < n; i++)
-	{
-		Oid relid;
-		uint64 now;
-
-		if (ops[i].privileges == 0)
-			continue;
-		relid = paxos_table_relid(ops[i].table_id);
-		now = paxos_privileges_digest(relid);
-		if (now != 0 && now != ops[i].privileges)
-			return get_rel_name(relid);
-	}
-	return NULL;
-}
-
-/*
- * PostgreSQL checks privileges once it has the table's lock.  Here they were checked under a lock that has been released
- * since, so a transaction that locks the table can have revoked them.  The caller then makes the command again.
- */
+/* If not, the result makes the caller build the command again. */
 static bool
 privileges_stand(const PaxosCommand *command, PaxosCommandResult *result)
 {
-	const PaxosTxn *txn = &command->u.txn;
-	char *table = NULL;
+	char *table = paxos_recheck(command);
 
-	AcceptInvalidationMessages();
-	if (command->kind == PAXOS_COMMAND_KEYED)
-		table = changed_in(&command->u.keyed, 1);
-	else if (command->kind == PAXOS_COMMAND_LIST)
-		table = changed_in(command->u.list.ops, command->u.list.n);
-	else if (command->kind == PAXOS_COMMAND_TXN)
-	{
-		const PaxosKeyedList *lists[] = {&txn->guards, &txn->then_ops, &txn->else_ops};
-
-		for (int i = 0; i < lengthof(lists) && table == NULL; i++)
-			table = changed_in(lists[i]->ops, lists[i]->n);
-	}
 	if (table == NULL)
 		return true;
 	*result = (PaxosCommandResult){
@@ -122,6 +84,8 @@ paxos_submit_command(const PaxosCommand *command, PaxosCommandResult *result)
 	List *locks;
 
 	paxos_cancel_resume();
+	if (!privileges_stand(command, result))
+		return 0;
 	locks = paxos_keyed_lock(command);
 	fenced.lease = paxos_advisory_lease;
 	bytes = paxos_command_encode(&fenced, &len);

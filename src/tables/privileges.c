@@ -1,6 +1,6 @@
 /*
  * privileges.c
- *	  What the current user may do with the rows of a table, taken as a whole.
+ *	  What a role may do with the rows of a table, taken as a whole.
  *
  * The table need not be locked, and can have been dropped.
  *
@@ -10,10 +10,12 @@
 
 #include "access/htup_details.h"
 #include "catalog/pg_class.h"
+#include "catalog/pg_namespace.h"
 #include "miscadmin.h"
 #include "utils/acl.h"
 #include "utils/syscache.h"
 
+#include "base/compat.h"
 #include "base/digest.h"
 #include "tables/privileges.h"
 
@@ -33,7 +35,7 @@ look_up(Oid relid, FormData_pg_class *table)
 }
 
 uint64
-paxos_privileges_digest(Oid relid)
+paxos_privileges_digest(Oid relid, Oid role)
 {
 	FormData_pg_class table;
 	bool missing = false;
@@ -45,10 +47,12 @@ paxos_privileges_digest(Oid relid)
 		return 0;
 	for (AclMode one = ACL_INSERT; one <= ACL_DELETE; one <<= 1)
 	{
-		if (pg_class_aclcheck_ext(relid, GetUserId(), one, &missing) == ACLCHECK_OK)
+		if (pg_class_aclcheck_ext(relid, role, one, &missing) == ACLCHECK_OK)
 			held |= one;
 	}
 	lacking = ON_COLUMNS & ~held;
+	if (PaxosSchemaAclCheck(table.relnamespace, role, ACL_USAGE) == ACLCHECK_OK)
+		held |= ACL_USAGE;
 	digest = paxos_digest_fold(table.relnamespace, held);
 	for (AttrNumber attnum = 1; lacking != 0 && attnum <= table.relnatts; attnum++)
 	{
@@ -57,7 +61,7 @@ paxos_privileges_digest(Oid relid)
 		for (AclMode one = 1; one <= lacking; one <<= 1)
 		{
 			if ((lacking & one) != 0 &&
-				pg_attribute_aclcheck_ext(relid, attnum, GetUserId(), one, &missing) == ACLCHECK_OK)
+				pg_attribute_aclcheck_ext(relid, attnum, role, one, &missing) == ACLCHECK_OK)
 				on_column |= one;
 		}
 		if (on_column != 0)

@@ -1,14 +1,14 @@
 /*
  * privileges.h
- *	  What the current user may do with the rows of a table, taken as a whole (tables/privileges.c).
+ *	  What a role may do with the rows of a table, taken as a whole (tables/privileges.c).
  */
 #ifndef PAXOS_TABLES_PRIVILEGES_H
 #define PAXOS_TABLES_PRIVILEGES_H
 
-/* A number that changes with these privileges, and with the table's schema.  0 only if the table does not exist. */
-extern uint64 paxos_privileges_digest(Oid relid);
+/* A number that changes with these privileges, with the table's schema, and with USAGE on that.  0 only if the table does not exist. */
+extern uint64 paxos_privileges_digest(Oid relid, Oid role);
 
-/* Does the user own the table, or have any privilege on it or on a column? */
+/* Does the current user own the table, or have any privilege on it or on a column? */
 extern bool paxos_has_any_privilege(Oid relid);
 
 #endif /* PAXOS_TABLES_PRIVILEGES_H */

@@ -61,6 +61,31 @@ $c->await_equal;
 $gate->close;
 like($app->answer, qr/42501/, 'a call cannot keep a privilege by pausing after the check');
 
+# The same in a statement, whose function also switches to a role without privileges.
+$n1->sql('CREATE ROLE nobody; GRANT nobody TO app; GRANT ALL ON t TO app');
+$c->await_equal;
+$gate = $n2->session;
+$gate->query($_) for 'SET paxos.advisory_locks = local', 'SELECT pg_advisory_lock(5)';
+$app->query(q{CREATE FUNCTION pg_temp.paused() RETURNS int STABLE LANGUAGE plpgsql AS $$}
+	  . q{BEGIN PERFORM pg_advisory_xact_lock_shared(5), set_config('role', 'nobody', true), count(*) FROM pg_am; RETURN 7; END$$});
+$app->ask('UPDATE t SET n = pg_temp.paused() WHERE id = 1 RETURNING v');
+$n2->poll_sql(q{SELECT count(*) FROM pg_locks WHERE locktype = 'advisory' AND NOT granted}, 1);
+$n1->sql('REVOKE ALL ON t FROM app');
+$c->await_equal;
+$gate->close;
+like($app->answer, qr/42501/, 'nor can a statement');
+
+$n1->sql('GRANT ALL ON t TO app');
+$c->await_equal;
+$app->query('SET paxos.transparent_reads = off');
+$n2->held_back(
+	sub {
+		$n1->sql($_) for 'REVOKE ALL ON t FROM app', q{UPDATE t SET v = 'later' WHERE id = 1};
+		$app->ask('UPDATE t SET n = 8 WHERE id = 1 RETURNING v');
+		$n1->poll_sql('SELECT n FROM t', 8);
+	});
+like($app->answer, qr/40003.*withheld/s, 'a node that lags does not return what was written after a REVOKE');
+
 is($app->query('BEGIN; CREATE VIEW peek AS TABLE closed'), '', 'a role names a table on which it has no privilege');
 is($n1->try(q{SET lock_timeout = '5s'; CREATE INDEX ON closed (id)})->{err}, '', 'that locks nothing on other nodes');
 $app->close;
