@@ -8,6 +8,7 @@
 
 #include "access/xact.h"
 #include "catalog/dependency.h"
+#include "catalog/namespace.h"
 #include "catalog/pg_class.h"
 #include "catalog/pg_inherits.h"
 #include "commands/comment.h"
@@ -69,15 +70,16 @@ spread_value(const char *name, int64 value)
 }
 
 /*
- * The statements below name a sequence by its column.  A node can lack that of a column which has
+ * The statements below name a sequence by its column (paxos_ddl_sequence_name()).  A node can lack that of a column which has
  * no default any more, since snapshots of version 1.1 leave it out; they do nothing there.
  */
 static Oid
-sequence_named(Oid table, const char *column)
+sequence_named(Oid table, const RangeVar *name)
 {
-	Oid identity = paxos_sequence_of_column(table, column, true);
+	Oid identity = name->schemaname == NULL ? paxos_sequence_of_column(table, name->relname, true)
+											: InvalidOid;
 
-	return OidIsValid(identity) ? identity : paxos_sequence_of_column(table, column, false);
+	return OidIsValid(identity) ? identity : paxos_sequence_of_column(table, name->relname, false);
 }
 
 /* The defaults are as they were when it was tried, but a view may have come to use it since. */
@@ -97,7 +99,7 @@ drop_sequence(const DropStmt *stmt, Oid table)
 static void
 comment_on_sequence(const CommentStmt *stmt, Oid table)
 {
-	Oid sequence = sequence_named(table, strVal(linitial(castNode(List, stmt->object))));
+	Oid sequence = sequence_named(table, makeRangeVarFromNameList(castNode(List, stmt->object)));
 
 	if (OidIsValid(sequence) && paxos_lock_for_apply(sequence, ShareUpdateExclusiveLock))
 		CreateComments(sequence, RelationRelationId, 0, stmt->comment);
@@ -108,7 +110,7 @@ comment_on_sequence(const CommentStmt *stmt, Oid table)
 static void
 rename_sequence(const RenameStmt *stmt, Oid table)
 {
-	Oid sequence = sequence_named(table, stmt->relation->relname);
+	Oid sequence = sequence_named(table, stmt->relation);
 	Oid nsp = get_rel_namespace(table);
 
 	paxos_ddl_clear_name(RelationRelationId, stmt->newname, nsp);
@@ -152,7 +154,7 @@ paxos_sequence_bind_grant(GrantStmt *stmt, Oid table)
 
 	if (stmt->objtype != OBJECT_SEQUENCE)
 		return;
-	sequence = sequence_named(table, linitial_node(RangeVar, stmt->objects)->relname);
+	sequence = sequence_named(table, linitial_node(RangeVar, stmt->objects));
 	stmt->objects = list_make1(paxos_range_var(sequence));
 }
 
@@ -175,7 +177,7 @@ paxos_sequence_apply(Node *node, Oid table)
 	}
 	if (IsA(node, GrantStmt) && ((GrantStmt *) node)->objtype == OBJECT_SEQUENCE)
 		return !OidIsValid(
-			sequence_named(table, linitial_node(RangeVar, ((GrantStmt *) node)->objects)->relname));
+			sequence_named(table, linitial_node(RangeVar, ((GrantStmt *) node)->objects)));
 	if (IsA(node, CommentStmt) && ((CommentStmt *) node)->objtype == OBJECT_SEQUENCE)
 	{
 		comment_on_sequence((CommentStmt *) node, table);

@@ -153,19 +153,6 @@ paxos_ddl_try_grant(PaxosUtility *u)
 	}
 }
 
-/* The name of the column whose sequence it is. */
-static char *
-column_of_sequence(Oid sequence)
-{
-	Oid table;
-	int32 column;
-
-	if (!sequenceIsOwned(sequence, DEPENDENCY_AUTO, &table, &column) &&
-		!sequenceIsOwned(sequence, DEPENDENCY_INTERNAL, &table, &column))
-		elog(ERROR, "sequence %u is not owned", sequence);
-	return get_attname(table, (AttrNumber) column, false);
-}
-
 /* GRANT ... ON TABLE ignores the privileges that a sequence lacks, but ON SEQUENCE rejects them.  NULL if none is left. */
 static const GrantStmt *
 as_sent_for(const GrantStmt *stmt, Oid relid)
@@ -265,7 +252,7 @@ grant(PaxosUtility *u, GrantStmt *stmt, List *relids)
 		appendStringInfoString(&sql, sql.len > 0 ? "; " : "");
 		paxos_deparse_privileges(&sql, as_sent_for(stmt, relid));
 		if (sequence)
-			appendStringInfo(&sql, " ON SEQUENCE %s", quote_identifier(column_of_sequence(relid)));
+			appendStringInfo(&sql, " ON SEQUENCE %s", paxos_ddl_sequence_name(relid));
 		else
 			appendStringInfo(&sql, " ON TABLE %s",
 							 quote_qualified_identifier(schema, RelationGetRelationName(rel)));

@@ -147,7 +147,7 @@ paxos_kept_privileges(Oid table, bool as_command)
 	foreach (lc, getOwnedSequences(table))
 	{
 		Oid sequence = lfirst_oid(lc);
-		const char *column = quote_identifier(paxos_ddl_column_of_sequence(sequence));
+		const char *column = paxos_ddl_sequence_name(sequence);
 
 		statements = list_concat(
 			statements, as_command ? revoke_defaults(sequence, psprintf("SEQUENCE %s", column))

@@ -288,6 +288,9 @@ alter_sequence(PaxosAlter *s, AttrNumber attnum, Oid sequence, const List *optio
 	options = paxos_sequence_others(sequence, options);
 	if (options == NIL)
 		return paxos_alter_nothing(s, tag);
+	if (paxos_is_former_serial(sequence))
+		paxos_refuse(s->table, "altering a second sequence of an identity column",
+					 "Drop it instead.");
 	if (paxos_is_ordered(sequence))
 		return alter_ordered(s, attnum, options, tag);
 	if (list_length(options) == 1 && strcmp(linitial_node(DefElem, options)->defname, "as") == 0)
@@ -685,8 +688,7 @@ paxos_sequence_rename(PaxosUtility *u, const RenameStmt *stmt, Oid table, Oid se
 						errmsg("relation \"%s\" already exists", stmt->newname)));
 	/* The command names the column, which stands for its identity if it has both. */
 	column = paxos_ddl_column_of_sequence(sequence);
-	if (column_is_identity(table, get_attnum(table, column)) &&
-		paxos_sequence_of_column(table, column, true) != sequence)
+	if (paxos_is_former_serial(sequence))
 		paxos_refuse(table, "renaming a second sequence of an identity column", "Drop it instead.");
 	paxos_alter_ask_members(&s, s.nsp, list_make1(stmt->newname));
 	s.op.names_in = s.nsp;

@@ -63,7 +63,7 @@ write_command(PaxosDdlOp *op, Oid sequence, int64 least)
 		OidIsValid(table) ? paxos_table_id(table) : paxos_object_id(RelationRelationId, sequence);
 
 	memset(op, 0, sizeof(*op));
-	if (id == 0)
+	if (id == 0 || paxos_is_former_serial(sequence))
 		return false;
 	op->kind = PAXOS_DDL_RAISE;
 	op->schema = paxos_schema_of(sequence);

@@ -52,11 +52,12 @@
 	"  SELECT b.attname, b.attacl FROM pg_attribute b"                                  \
 	"  WHERE b.attrelid = c.oid AND NOT b.attisdropped) a WHERE c.oid = $1"
 
-#define SEQUENCE_ACLS                                                                          \
-	"SELECT format('SEQUENCE %I', a.attname), NULL::name, c.relacl, c.relowner, 's'::\"char\"" \
-	" FROM pg_depend d JOIN pg_class c ON c.oid = d.objid AND c.relkind = 'S'"                 \
-	" JOIN pg_attribute a ON a.attrelid = d.refobjid AND a.attnum = d.refobjsubid"             \
-	" WHERE d.classid = 'pg_class'::regclass AND d.refclassid = 'pg_class'::regclass"          \
+#define SEQUENCE_ACLS                                                                                      \
+	"SELECT format('SEQUENCE %s%I', CASE WHEN d.deptype = 'a' AND a.attidentity <> '' THEN 'serial.' END," \
+	"  a.attname), NULL::name, c.relacl, c.relowner, 's'::\"char\""                                        \
+	" FROM pg_depend d JOIN pg_class c ON c.oid = d.objid AND c.relkind = 'S'"                             \
+	" JOIN pg_attribute a ON a.attrelid = d.refobjid AND a.attnum = d.refobjsubid"                         \
+	" WHERE d.classid = 'pg_class'::regclass AND d.refclassid = 'pg_class'::regclass"                      \
 	"  AND d.refobjid = $1"
 
 /* Of a schema, type or function: $1 is its OID, $2 its catalog, $3 its name in GRANT. */

@@ -116,8 +116,7 @@ paxos_deparse_sequence_options(const char *table, const char *column, Oid sequen
 char *
 paxos_deparse_sequence_comment(Oid sequence, const char *comment)
 {
-	return psprintf("COMMENT ON SEQUENCE %s IS %s",
-					quote_identifier(paxos_ddl_column_of_sequence(sequence)),
+	return psprintf("COMMENT ON SEQUENCE %s IS %s", paxos_ddl_sequence_name(sequence),
 					comment != NULL ? quote_literal_cstr(comment) : "NULL");
 }
 

@@ -113,6 +113,24 @@ paxos_ddl_column_of_sequence(Oid sequence)
 }
 
 bool
+paxos_is_former_serial(Oid sequence)
+{
+	Oid table;
+	int32 column;
+
+	return sequenceIsOwned(sequence, DEPENDENCY_AUTO, &table, &column) &&
+		   sequenceIsOwned(paxos_ddl_sequence_of(table, (AttrNumber) column), DEPENDENCY_INTERNAL,
+						   &table, &column);
+}
+
+char *
+paxos_ddl_sequence_name(Oid sequence)
+{
+	return quote_qualified_identifier(paxos_is_former_serial(sequence) ? "serial" : NULL,
+									  paxos_ddl_column_of_sequence(sequence));
+}
+
+bool
 paxos_ddl_is_known(Oid relid)
 {
 	Oid table = paxos_consensus_owner(relid);
@@ -142,6 +160,7 @@ paxos_ddl_owner_of(Oid relid)
 Oid
 paxos_ddl_sequence_of(Oid table, AttrNumber attnum)
 {
+	Oid serial = InvalidOid;
 	ListCell *lc;
 
 	foreach (lc, paxos_sequence_parts(table))
@@ -149,12 +168,13 @@ paxos_ddl_sequence_of(Oid table, AttrNumber attnum)
 		Oid owner;
 		int32 of;
 
-		if ((sequenceIsOwned(lfirst_oid(lc), DEPENDENCY_AUTO, &owner, &of) ||
-			 sequenceIsOwned(lfirst_oid(lc), DEPENDENCY_INTERNAL, &owner, &of)) &&
-			of == attnum)
+		if (sequenceIsOwned(lfirst_oid(lc), DEPENDENCY_INTERNAL, &owner, &of) && of == attnum)
 			return lfirst_oid(lc);
+		if (!OidIsValid(serial) && sequenceIsOwned(lfirst_oid(lc), DEPENDENCY_AUTO, &owner, &of) &&
+			of == attnum)
+			serial = lfirst_oid(lc);
 	}
-	return InvalidOid;
+	return serial;
 }
 
 void

@@ -103,11 +103,17 @@ extern void paxos_ddl_forget_table(int64 table_id, Oid relid);
 
 extern Oid paxos_ddl_owner_of(Oid relid);
 
-/* The sequence of a serial or identity column on this node; InvalidOid: none. */
+/* The sequence of a serial or identity column on this node, that of the identity if it has both; InvalidOid: none. */
 extern Oid paxos_ddl_sequence_of(Oid table, AttrNumber attnum);
 
 /* The other way round: the column that owns it. */
 extern char *paxos_ddl_column_of_sequence(Oid sequence);
+
+/* Does its column have an identity by now, with a sequence of its own? */
+extern bool paxos_is_former_serial(Oid sequence);
+
+/* Its name in a GRANT or COMMENT that other nodes execute: the column, or serial.column for such a one.  Quoted. */
+extern char *paxos_ddl_sequence_name(Oid sequence);
 
 /* Is it, or does it belong to, a table that the cluster knows? */
 extern bool paxos_ddl_is_known(Oid relid);

@@ -1,0 +1,28 @@
+# A column that was serial before it got an identity owns two sequences.  Statements reach the one that they name
+# (src/apply/sequence.c).
+use strict;
+use warnings;
+use PaxosCluster;
+use PaxosSchema;
+use Test::More;
+
+my $c = PaxosCluster->new(nodes => 2);
+my ($n1, $n2) = $c->nodes;
+$n1->sql($_) for 'SELECT paxos_replicate_database()', 'CREATE ROLE app', 'CREATE TABLE t (id bigserial PRIMARY KEY)',
+  'ALTER TABLE t ALTER id DROP DEFAULT', 'ALTER TABLE t ALTER id ADD GENERATED ALWAYS AS IDENTITY',
+  'GRANT UPDATE ON SEQUENCE t_id_seq TO app', 'GRANT SELECT ON SEQUENCE t_id_seq1 TO app', q{COMMENT ON SEQUENCE t_id_seq IS 'old'};
+my $FACTS = <<'END';
+SELECT string_agg(format('%s %s %s', has_sequence_privilege('app', oid, 'UPDATE'), has_sequence_privilege('app', oid, 'SELECT'),
+  obj_description(oid)), ', ' ORDER BY relname) FROM pg_class WHERE relname IN ('t_id_seq', 't_id_seq1')
+END
+is($_->sql_after_barrier($FACTS), 't f old, f t ', 'privileges and comments') for $n1, $n2;
+PaxosSchema::resync($c, $n2);
+is($n2->sql($FACTS), 't f old, f t ', 'also after a snapshot');
+
+$n1->sql('ALTER TABLE t ALTER id RESTART WITH 700');
+is($n2->sql('INSERT INTO t DEFAULT VALUES RETURNING id'), 700, 'RESTART is for the identity');
+$n1->fails('ALTER SEQUENCE t_id_seq RESTART', '0A000', qr/second sequence/, 'the other cannot be altered');
+$n1->sql('DROP SEQUENCE t_id_seq');
+is($n2->sql_after_barrier($FACTS), 'f t ', 'but it can be dropped');
+
+done_testing;
