@@ -375,7 +375,8 @@ put_back(Entry *e)
 	if (there)
 	{
 		ObjectAddressSet(table, RelationRelationId, e->relid);
-		performDeletion(&table, DROP_CASCADE, PERFORM_DELETION_QUIETLY);
+		performDeletion(&table, DROP_CASCADE,
+						PERFORM_DELETION_QUIETLY | PERFORM_DELETION_SKIP_EXTENSIONS);
 		CommandCounterIncrement();
 	}
 	return false;

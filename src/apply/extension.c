@@ -21,6 +21,7 @@
 
 #include "apply/binding.h"
 #include "apply/extension.h"
+#include "apply/extension_dependency.h"
 #include "apply/object.h"
 #include "apply/statement.h"
 #include "base/error.h"
@@ -150,6 +151,7 @@ static void
 drop(const PaxosDdlOp *op, DropStmt *stmt, bool checking)
 {
 	List *extensions = NIL;
+	List *uses;
 	ListCell *lc;
 
 	foreach (lc, stmt->objects)
@@ -161,6 +163,8 @@ drop(const PaxosDdlOp *op, DropStmt *stmt, bool checking)
 		check_issuer(op, extension);
 		extensions = lappend_oid(extensions, extension);
 	}
+	if (!checking)
+		paxos_extension_dependencies_remove();
 	paxos_extension_check_local(extensions);
 	check_added_members(extensions);
 
@@ -169,7 +173,8 @@ drop(const PaxosDdlOp *op, DropStmt *stmt, bool checking)
 		paxos_object_check_users(paxos_extension_parts(extensions));
 	foreach (lc, extensions)
 		paxos_extension_check_not_named(lfirst_oid(lc));
-	foreach (lc, paxos_extension_uses(extensions))
+	uses = paxos_extension_uses(extensions);
+	foreach (lc, uses)
 	{
 		const PaxosUse *use = lfirst(lc);
 		int64 id;
@@ -185,7 +190,7 @@ drop(const PaxosDdlOp *op, DropStmt *stmt, bool checking)
 							errdetail("%s depends on %s", getObjectDescription(&use->user, false),
 									  getObjectDescription(&use->used, false)),
 							errhint("Use DROP ... CASCADE to drop the dependent objects too."),
-							paxos_err_decided()));
+							checking || !paxos_uses_may_be_local(uses) ? paxos_err_decided() : 0));
 	}
 	paxos_ddl_run_statement((Node *) stmt, op->sql);
 }

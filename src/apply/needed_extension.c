@@ -16,8 +16,6 @@
 #include "catalog/namespace.h"
 #include "catalog/pg_extension.h"
 #include "catalog/pg_namespace.h"
-#include "catalog/pg_proc.h"
-#include "catalog/pg_trigger.h"
 #include "commands/extension.h"
 #include "miscadmin.h"
 #include "utils/builtins.h"
@@ -31,7 +29,6 @@
 #include "tables/extension.h"
 #include "tables/object.h"
 #include "tables/object_use.h"
-#include "tables/restriction.h"
 
 static int64
 id_of_schema(const char *name)
@@ -153,8 +150,7 @@ paxos_extension_is_needed(Oid extension)
 		int64 id;
 
 		if (paxos_object_place(&use->user, &id) != PAXOS_PLACE_LOCAL &&
-			!(use->user.classId == TriggerRelationId && use->used.classId == ProcedureRelationId &&
-			  paxos_trigger_form(use->user.objectId)->tgfoid == use->used.objectId))
+			!paxos_use_is_of_trigger_function(use))
 			return true;
 	}
 	return false;

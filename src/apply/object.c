@@ -59,6 +59,7 @@
 #include "apply/default_privileges.h"
 #include "apply/execution.h"
 #include "apply/extension.h"
+#include "apply/extension_dependency.h"
 #include "apply/loadable.h"
 #include "apply/names.h"
 #include "apply/needed_extension.h"
@@ -993,6 +994,7 @@ drop(const PaxosDdlOp *op, bool checking)
 	ObjectAddresses *targets = new_object_addresses();
 	List *parts = NIL;
 	List *changes = NIL;
+	bool decides;
 	ListCell *lc;
 
 	for (int i = 0; i < op->n_objects; i++)
@@ -1029,13 +1031,18 @@ drop(const PaxosDdlOp *op, bool checking)
 		add_temporary_functions(&table, targets);
 		add_exact_object_address(&table, targets);
 	}
+
+	/* A transaction that added one of them to an extension can have committed after the object became replicated. */
+	if (!checking)
+		paxos_extension_dependencies_remove();
+	decides = checking || !paxos_uses_may_be_local(paxos_object_uses(parts));
 	PG_TRY();
 	{
 		performMultipleDeletions(targets, DROP_RESTRICT, PERFORM_DELETION_QUIETLY);
 	}
 	PG_CATCH();
 	{
-		if (geterrcode() == ERRCODE_DEPENDENT_OBJECTS_STILL_EXIST)
+		if (decides && geterrcode() == ERRCODE_DEPENDENT_OBJECTS_STILL_EXIST)
 			(void) paxos_err_decided();
 		PG_RE_THROW();
 	}

@@ -398,7 +398,8 @@ paxos_ddl_drop_relation(Oid relid)
 			paxos_lock_object_for_apply(ProcedureRelationId, use->user.objectId,
 										AccessExclusiveLock);
 	}
-	performDeletion(&object, DROP_CASCADE, PERFORM_DELETION_QUIETLY);
+	performDeletion(&object, DROP_CASCADE,
+					PERFORM_DELETION_QUIETLY | PERFORM_DELETION_SKIP_EXTENSIONS);
 	CommandCounterIncrement();
 }
 

@@ -23,6 +23,7 @@
 #include "catalog/pg_class.h"
 #include "catalog/pg_constraint.h"
 #include "catalog/pg_depend.h"
+#include "catalog/pg_extension.h"
 #include "catalog/pg_largeobject.h"
 #include "catalog/pg_namespace.h"
 #include "catalog/pg_operator.h"
@@ -507,11 +508,19 @@ object_access(ObjectAccessType access, Oid class_id, Oid object_id, int sub_id, 
 	if (access == OAT_DROP)
 	{
 		ObjectAccessDrop *drop = arg;
+		bool is_internal = drop && (drop->dropflags & PERFORM_DELETION_INTERNAL) != 0;
 		Oid table;
 
+		/* Through a member of it, the cascade of ON COMMIT DROP would reach whatever uses an extension. */
+		if (is_internal && class_id == ExtensionRelationId)
+			ereport(ERROR, (errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+							errmsg("cannot drop extension \"%s\" with a temporary table",
+								   get_extension_name(object_id)),
+							errdetail("A member of the extension depends on the table."),
+							errhint("Use ALTER EXTENSION ... DROP for that member.")));
+
 		/* Internal: the old copy after a rewrite (VACUUM FULL), a temporary table. */
-		if (paxos_dropping_extension ||
-			(drop && (drop->dropflags & PERFORM_DELETION_INTERNAL) != 0))
+		if (paxos_dropping_extension || is_internal)
 			return;
 		paxos_object_guard(class_id, object_id, true);
 		check_extension_member(class_id, object_id);

@@ -770,7 +770,7 @@ paxos_handle_statement(PaxosUtility *u)
 				 stmt->objtype == OBJECT_INDEX))
 				refuse_name(makeRangeVarFromNameList(castNode(List, stmt->object)),
 							"ALTER EXTENSION ADD", NULL);
-			else if (stmt->action > 0)
+			if (stmt->action > 0)
 				refuse_replicated_member(stmt);
 			return false;
 		}

@@ -44,15 +44,16 @@
 #include "utils/typcache.h"
 
 #include "base/error.h"
+#include "base/own_objects.h"
 #include "base/version.h"
 #include "command/command.h"
 #include "command/expression_rules.h"
-#include "base/own_objects.h"
 #include "tables/cascade.h"
 #include "tables/extension.h"
 #include "tables/object.h"
 #include "tables/object_use.h"
 #include "tables/owned_sequence.h"
+#include "tables/restriction.h"
 #include "tables/table.h"
 
 /* ------------------------------------------------------------------
@@ -952,4 +953,30 @@ paxos_object_type_trouble(Oid type)
 		default:
 			return NULL;
 	}
+}
+
+bool
+paxos_use_is_of_trigger_function(const PaxosUse *use)
+{
+	return use->user.classId == TriggerRelationId && use->used.classId == ProcedureRelationId &&
+		   paxos_trigger_form(use->user.objectId)->tgfoid == use->used.objectId;
+}
+
+bool
+paxos_uses_may_be_local(const List *uses)
+{
+	bool any = false;
+	ListCell *lc;
+
+	foreach (lc, uses)
+	{
+		const PaxosUse *use = lfirst(lc);
+		int64 id;
+
+		if (paxos_use_is_of_trigger_function(use))
+			any = true;
+		else if (paxos_object_place(&use->user, &id) != PAXOS_PLACE_LOCAL)
+			return false;
+	}
+	return any;
 }

@@ -83,4 +83,12 @@ extern List *paxos_objects_in_schema(Oid nsp);
 /* The OIDs of the schemas that hold the object or a part of it. */
 extern List *paxos_object_schemas(const ObjectAddress *object);
 
+extern bool paxos_use_is_of_trigger_function(const PaxosUse *use);
+
+/*
+ * Are triggers the only replicated users?  A trigger that was created with a local function can have another one on each
+ * node, so an error about these uses need not be that of all nodes.
+ */
+extern bool paxos_uses_may_be_local(const List *uses);
+
 #endif /* PAXOS_TABLES_OBJECT_USE_H */

@@ -1,0 +1,46 @@
+# What an ordinary role changes on one node does not make a DROP have another result there, nor reach an extension
+# (src/apply/object.c, src/apply/statement.c, src/hooks/dependents.c).
+use strict;
+use warnings;
+use PaxosCluster;
+use Test::More;
+
+my $c = PaxosCluster->new(nodes => 3);
+my ($n1, $n2) = $c->nodes;
+my %app = (user => 'app');
+my $LOCAL = 'SET paxos.ddl = tables;';
+$n1->sql($_) for 'SELECT paxos_replicate_database()',
+  'CREATE ROLE app LOGIN; GRANT CREATE ON DATABASE postgres TO app; GRANT CREATE ON SCHEMA public TO app';
+$n1->sql($_, %app) for 'CREATE EXTENSION hstore', 'CREATE TABLE own (id int PRIMARY KEY)', 'CREATE SEQUENCE numbers';
+$n1->sql('CREATE TABLE other (id int PRIMARY KEY, h hstore)');
+$c->await_equal;
+my $COLUMN = q{SELECT count(*) FROM pg_attribute WHERE attrelid = 'other'::regclass AND attname = 'h'};
+
+sub member_of { my ($type) = @_; return "CREATE FUNCTION pg_temp.f($type) RETURNS int LANGUAGE sql AS 'SELECT 1'; ALTER EXTENSION hstore ADD FUNCTION pg_temp.f($type)" }
+$n2->fails('BEGIN; CREATE TEMP TABLE brief () ON COMMIT DROP; ' . member_of('brief') . '; COMMIT',
+	'0A000', qr/cannot drop extension/, 'ON COMMIT DROP does not cascade to an extension', %app);
+
+my $session = $n2->session(%app);
+unlike($session->query(member_of('own')), qr/ERROR/, 'a member depends on a consensus table');
+$n1->sql('DROP TABLE own', %app);
+is($n2->sql_after_barrier($COLUMN), 1, 'dropping that leaves the extension alone');
+$n2->fails('ALTER EXTENSION hstore ADD SEQUENCE numbers', '0A000', qr/ALTER EXTENSION ADD/, 'a replicated sequence cannot be added', %app);
+
+$session->query("$LOCAL CREATE FUNCTION late() RETURNS int RETURN 1; BEGIN; ALTER EXTENSION hstore ADD FUNCTION late()");
+$n1->sql('CREATE FUNCTION late() RETURNS int RETURN 1', %app);
+$c->await_equal;
+$session->query('COMMIT');
+$n1->sql('DROP FUNCTION late', %app);
+is($n2->sql_after_barrier(q{SELECT to_regproc('late')}), '', 'a member that was added concurrently is dropped everywhere');
+
+my $TRIGGER = q{RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RETURN NEW; END'};
+$n1->sql($_, %app) for 'CREATE TABLE own (id int PRIMARY KEY)', "$LOCAL CREATE FUNCTION fired() $TRIGGER",
+  'CREATE TRIGGER g AFTER DELETE ON own EXECUTE FUNCTION fired()';
+$c->await_equal;
+$n2->sql("$LOCAL ALTER FUNCTION fired RENAME TO renamed", %app);
+my $since = $n2->log_size;
+$n1->sql($_, %app) for "CREATE OR REPLACE FUNCTION renamed() $TRIGGER", 'DROP FUNCTION renamed';
+PaxosCluster::poll('the node waits', sub { $n2->log_since($since) =~ /cannot drop function .*renamed/ });
+pass('a node whose trigger has another function stops instead of keeping that');
+
+done_testing;
