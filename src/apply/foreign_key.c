@@ -33,6 +33,7 @@
 #include "base/pending_index.h"
 #include "base/version.h"
 #include "command/command.h"
+#include "command/ddl_option.h"
 #include "session/yield.h"
 #include "tables/foreign_key.h"
 #include "tables/inheritance.h"
@@ -372,11 +373,35 @@ paxos_fkey_restore(Node *stmt, const char *sql)
 }
 
 void
+paxos_fkey_append_referenced(StringInfo numbers, AlterTableStmt *stmt, Oid parent)
+{
+	ListCell *lc;
+
+	foreach (lc, paxos_fkey_added(stmt)->pk_attrs)
+		appendStringInfo(numbers, "%d,", get_attnum(parent, strVal(lfirst(lc))));
+}
+
+/* After renames the names could mean columns on which the issuer lacks REFERENCES.  'numbers' has those of the keys so far. */
+static void
+check_referenced_columns(const PaxosDdlOp *op, StringInfo numbers, AlterTableStmt *stmt, Oid parent)
+{
+	const char *checked = paxos_ddl_option(op, PAXOS_OPTION_REFERENCED_COLUMNS);
+
+	paxos_fkey_append_referenced(numbers, stmt, parent);
+	if (checked != NULL && strncmp(checked, numbers->data, numbers->len) != 0)
+		ereport(ERROR, (errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
+						errmsg("the table was altered concurrently"),
+						errhint("The statement might succeed if retried."), paxos_err_decided()));
+}
+
+void
 paxos_fkey_apply(const PaxosDdlOp *op, List *statements, Oid relid)
 {
+	StringInfoData referenced;
 	ListCell *lc;
 	int n = 0;
 
+	initStringInfo(&referenced);
 	foreach (lc, statements)
 	{
 		AlterTableStmt *stmt = castNode(AlterTableStmt, lfirst_node(RawStmt, lc)->stmt);
@@ -392,6 +417,8 @@ paxos_fkey_apply(const PaxosDdlOp *op, List *statements, Oid relid)
 							errmsg("relation \"%s\" does not exist",
 								   paxos_fkey_added(stmt)->pktable->relname),
 							paxos_err_decided()));
+		if (parent != relid)
+			check_referenced_columns(op, &referenced, stmt, parent);
 		add_at_slot(op, stmt, relid, parent);
 	}
 }

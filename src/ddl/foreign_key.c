@@ -62,6 +62,7 @@
 #include "utils/syscache.h"
 
 #include "apply/alter.h"
+#include "apply/foreign_key.h"
 #include "apply/scratch_storage.h"
 #include "apply/statement.h"
 #include "base/compat.h"
@@ -70,6 +71,7 @@
 #include "base/utility.h"
 #include "base/version.h"
 #include "command/command.h"
+#include "command/ddl_option.h"
 #include "ddl/copy.h"
 #include "ddl/foreign_key.h"
 #include "ddl/partition_tree.h"
@@ -458,14 +460,17 @@ paxos_deparse_fkeys(PaxosDdlOp *op, Oid relid, List *parents)
 	ListCell *lc;
 	ListCell *lp;
 	StringInfoData out;
+	StringInfoData referenced;
 
 	initStringInfo(&out);
+	initStringInfo(&referenced);
 	appendStringInfoString(&out, op->sql);
 	op->table_ids = palloc(sizeof(int64) * Max(list_length(keys), 1));
 	foreach (lc, keys)
 	{
 		Form_pg_constraint con = (Form_pg_constraint) GETSTRUCT((HeapTuple) lfirst(lc));
 		Oid parent = con->confrelid;
+		char *sql;
 
 		foreach (lp, parents)
 		{
@@ -473,10 +478,16 @@ paxos_deparse_fkeys(PaxosDdlOp *op, Oid relid, List *parents)
 				parent = ((Parent *) lfirst(lp))->relid;
 		}
 		check_tried_key(lfirst(lc), parent);
-		appendStringInfo(&out, "; %s", deparse_key(relid, con, parent));
+		sql = deparse_key(relid, con, parent);
+		appendStringInfo(&out, "; %s", sql);
+		if (parent != relid)
+			paxos_fkey_append_referenced(
+				&referenced, (AlterTableStmt *) paxos_ddl_parse_one(sql, T_AlterTableStmt), parent);
 		op->table_ids[op->n_tables++] = parent == relid ? 0 : paxos_known_table_id(parent);
 	}
 	op->sql = out.data;
+	if (referenced.len > 0 && paxos_version_in_use() >= PAXOS_VERSION_1_2)
+		paxos_ddl_add_option(op, PAXOS_OPTION_REFERENCED_COLUMNS, referenced.data);
 
 	/* What is left of the trial is looked through for what is this node's own. */
 	foreach (lp, parents)
