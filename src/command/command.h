@@ -132,8 +132,9 @@ typedef struct PaxosColumn
 /* Whose privileges were checked for an operation, and what they were just before (keyed/recheck.c). */
 typedef struct PaxosChecked
 {
-	Oid role; /* InvalidOid: nobody's */
-	uint64 digest;
+	Oid role;       /* InvalidOid: nobody's */
+	uint64 to_read; /* digests */
+	uint64 to_write;
 } PaxosChecked;
 
 /*

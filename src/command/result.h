@@ -45,6 +45,7 @@ typedef struct PaxosCommandResult
 	char *column_name;
 	char *datatype_name;
 	char *constraint_name;
+	bool unreadable; /* not sent: the session may no longer read the rows (keyed/recheck.c) */
 } PaxosCommandResult;
 
 extern char *paxos_result_encode(const PaxosCommandResult *result, Size *len);

@@ -13,4 +13,7 @@ extern PaxosChecked paxos_recheck_begin(Oid relid);
 /* Returns the name of a table of the command on which they have changed, or NULL. */
 extern char *paxos_recheck(const PaxosCommand *command);
 
+/* After the slot: can the role have lost SELECT on one of the tables?  That includes a table that is gone. */
+extern bool paxos_recheck_hides_result(const PaxosCommand *command);
+
 #endif /* PAXOS_KEYED_RECHECK_H */

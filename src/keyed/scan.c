@@ -68,7 +68,6 @@
 #include "tables/definition.h"
 #include "tables/library.h"
 #include "tables/parsed_text.h"
-#include "tables/readable.h"
 #include "tables/table.h"
 #include "writeset/alone.h"
 #include "writeset/restart.h"
@@ -658,23 +657,6 @@ fill_tuple(TupleTableSlot *tuple, TupleDesc desc, const char *image)
 	ExecStoreVirtualTuple(tuple);
 }
 
-/* A node that lags learns of a REVOKE only now, and the row can have values that were written after it. */
-static void
-require_still_readable(const PaxosCommand *command)
-{
-	const PaxosKeyedOp *op =
-		command->kind == PAXOS_COMMAND_LIST ? command->u.list.ops : &command->u.keyed;
-	char *table = paxos_recheck(command);
-
-	if (table != NULL && !paxos_role_reads_table(paxos_table_relid(op->table_id), op->checked.role))
-		ereport(
-			ERROR,
-			(errcode(ERRCODE_T_R_STATEMENT_COMPLETION_UNKNOWN),
-			 errmsg("privileges on table \"%s\" changed while the statement waited for its command",
-					table),
-			 errdetail("The command is not undone.  Its result is withheld.")));
-}
-
 void
 paxos_keyed_scan_note_checked(PlanState *node, PaxosChecked checked)
 {
@@ -729,8 +711,11 @@ execute(KeyedState *state)
 	paxos_release_statement_locks(locked);
 	if (!submit(&command, form, sequences, &result))
 		return;
-	if (form->returning)
-		require_still_readable(&command);
+	if (form->returning && result.unreadable)
+		ereport(ERROR,
+				(errcode(ERRCODE_T_R_STATEMENT_COMPLETION_UNKNOWN),
+				 errmsg("the table could no longer be read when the command had been committed"),
+				 errdetail("The command is not undone.  Its result is withheld.")));
 
 	/* A cancel would be told as one that came before the answer: not done. */
 	HOLD_INTERRUPTS();

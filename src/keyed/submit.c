@@ -24,6 +24,7 @@
 #include "session/late_cancel.h"
 #include "session/send_parts.h"
 #include "session/wait.h"
+#include "tables/readable.h"
 #include "tables/subscription.h"
 #include "writeset/advisory_fence.h"
 
@@ -109,6 +110,11 @@ paxos_submit_command(const PaxosCommand *command, PaxosCommandResult *result)
 		if (!paxos_held_wait(command, &waited_us))
 			break;
 	}
+
+	/* Before the locks are released, for which a DROP TABLE can be waiting. */
+	result->unreadable = paxos_recheck_hides_result(command);
+	if (result->unreadable && result->failed)
+		paxos_result_hide_values(result);
 
 	/* The caller may open the table again, and then wait for a lock whose holder wants the row. */
 	paxos_row_locks_release_applied(mark);

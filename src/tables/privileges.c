@@ -35,7 +35,7 @@ look_up(Oid relid, FormData_pg_class *table)
 }
 
 uint64
-paxos_privileges_digest(Oid relid, Oid role)
+paxos_privileges_digest(Oid relid, Oid role, AclMode modes)
 {
 	FormData_pg_class table;
 	bool missing = false;
@@ -47,10 +47,10 @@ paxos_privileges_digest(Oid relid, Oid role)
 		return 0;
 	for (AclMode one = ACL_INSERT; one <= ACL_DELETE; one <<= 1)
 	{
-		if (pg_class_aclcheck_ext(relid, role, one, &missing) == ACLCHECK_OK)
+		if ((modes & one) != 0 && pg_class_aclcheck_ext(relid, role, one, &missing) == ACLCHECK_OK)
 			held |= one;
 	}
-	lacking = ON_COLUMNS & ~held;
+	lacking = modes & ON_COLUMNS & ~held;
 	if (PaxosSchemaAclCheck(table.relnamespace, role, ACL_USAGE) == ACLCHECK_OK)
 		held |= ACL_USAGE;
 	digest = paxos_digest_fold(table.relnamespace, held);

@@ -5,8 +5,10 @@
 #ifndef PAXOS_TABLES_PRIVILEGES_H
 #define PAXOS_TABLES_PRIVILEGES_H
 
+#include "nodes/parsenodes.h"
+
 /* A number that changes with these privileges, with the table's schema, and with USAGE on that.  0 only if the table does not exist. */
-extern uint64 paxos_privileges_digest(Oid relid, Oid role);
+extern uint64 paxos_privileges_digest(Oid relid, Oid role, AclMode modes);
 
 /* Does the current user own the table, or have any privilege on it or on a column? */
 extern bool paxos_has_any_privilege(Oid relid);

@@ -261,6 +261,18 @@ message_has_no_values(int sqlstate)
 		   sqlstate == ERRCODE_UNDEFINED_TABLE || sqlstate == ERRCODE_INSUFFICIENT_PRIVILEGE;
 }
 
+void
+paxos_result_hide_values(PaxosCommandResult *result)
+{
+	result->detail = NULL;
+	if (!message_has_no_values(result->sqlstate))
+	{
+		result->message =
+			pstrdup("the command failed; its message requires permission to read the table");
+		result->hint = NULL;
+	}
+}
+
 static void
 restrict_error(PaxosCommandResult *result)
 {
@@ -275,13 +287,7 @@ restrict_error(PaxosCommandResult *result)
 		if (filter == NULL || !is_altered_since(filter, result->decided_at))
 			return;
 	}
-	result->detail = NULL;
-	if (!message_has_no_values(result->sqlstate))
-	{
-		result->message =
-			pstrdup("the command failed; its message requires permission to read the table");
-		result->hint = NULL;
-	}
+	paxos_result_hide_values(result);
 }
 
 static void

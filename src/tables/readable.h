@@ -49,4 +49,7 @@ extern char *paxos_image_filter_apply(const PaxosImageFilter *filter, char *json
  */
 extern void paxos_result_restrict(PaxosCommandResult *result, bool own);
 
+/* Removes from the error of a command whatever can quote a value. */
+extern void paxos_result_hide_values(PaxosCommandResult *result);
+
 #endif /* PAXOS_TABLES_READABLE_H */

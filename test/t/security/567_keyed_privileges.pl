@@ -26,6 +26,19 @@ for my $case ([ 'ALL', 'UPDATE t SET n = n + 1 WHERE id = 1 RETURNING v' ],
 	is($n1->sql_after_barrier('SELECT n FROM t'), 0, 'and has no effect');
 }
 
+$n1->sql($_) for 'CREATE TABLE parent (id int PRIMARY KEY, open int UNIQUE, secret int UNIQUE) USING paxos', 'GRANT REFERENCES (open) ON parent TO app';
+$_->sql('CREATE SCHEMA app AUTHORIZATION app') for $c->nodes;
+$c->await_equal;
+$n2->held_back(
+	sub {
+		$n1->sql('BEGIN; ALTER TABLE parent RENAME open TO other; ALTER TABLE parent RENAME secret TO open; COMMIT');
+		$app->ask('CREATE TABLE app.child (id int PRIMARY KEY REFERENCES parent (open)) USING paxos');
+		$n2->poll_sql(qq{SELECT wait_event_type = 'Extension' FROM pg_stat_activity WHERE pid = $app->{pid}});
+	});
+like($app->answer, qr/42501/, 'a foreign key does not get to a column that has taken the name of a permitted one');
+$n1->sql_after_barrier('DROP TABLE parent CASCADE');
+$_->sql_after_barrier('DROP SCHEMA app CASCADE') for $c->nodes;
+
 my $GUARD = q{SELECT paxos_txn('[{"table": "t", "key": {"id": 1}}]', '[]', '[]') -> 'succeeded'};
 
 sub guard_passes
@@ -85,6 +98,17 @@ $n2->held_back(
 		$n1->poll_sql('SELECT n FROM t', 8);
 	});
 like($app->answer, qr/40003.*withheld/s, 'a node that lags does not return what was written after a REVOKE');
+
+$n1->sql('GRANT ALL ON t TO app');
+$c->await_equal;
+$n2->held_back(
+	sub {
+		$n1->sql('REVOKE ALL ON t FROM app');
+		my $chosen = $n1->sql('SELECT applied FROM paxos.status');
+		$app->ask('UPDATE t SET n = v::int WHERE id = 1');
+		$n1->poll_sql("SELECT applied > $chosen FROM paxos.status");
+	});
+like($app->answer, qr/22P02.*requires permission/, 'nor does it quote that in an error');
 
 is($app->query('BEGIN; CREATE VIEW peek AS TABLE closed'), '', 'a role names a table on which it has no privilege');
 is($n1->try(q{SET lock_timeout = '5s'; CREATE INDEX ON closed (id)})->{err}, '', 'that locks nothing on other nodes');
