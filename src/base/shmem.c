@@ -121,8 +121,8 @@ paxos_shmem_startup(void)
 			!pg_strong_random(s->secret, sizeof(s->secret)))
 			ereport(FATAL,
 					(errcode(ERRCODE_INTERNAL_ERROR), errmsg("could not generate random values")));
-		if (paxos_cluster > 0)
-			memcpy(s->secret, shared_of[0]->secret, sizeof(s->secret));
+		if (paxos_cluster + 1 < paxos_n_clusters) /* they are initialized from the last one down */
+			memcpy(s->secret, shared_of[paxos_cluster + 1]->secret, sizeof(s->secret));
 		s->instance = s->instance >> 2 | 1; /* travels as a bigint, and 0 is none */
 		pg_atomic_init_u64(&s->accept_busy_since_us, 0);
 		pg_atomic_init_u64(&s->lock_holder_pid, 0);
