@@ -37,6 +37,7 @@
 #include "session/yield.h"
 #include "tables/foreign_key.h"
 #include "tables/inheritance.h"
+#include "tables/number.h"
 #include "tables/table.h"
 
 /* Errors that the definitions of consensus tables make, and so on every node. */
@@ -372,23 +373,34 @@ paxos_fkey_restore(Node *stmt, const char *sql)
 	return true;
 }
 
-void
-paxos_fkey_append_referenced(StringInfo numbers, AlterTableStmt *stmt, Oid parent)
+char *
+paxos_fkey_parents_altered(const PaxosDdlOp *op)
 {
-	ListCell *lc;
+	StringInfoData numbers;
 
-	foreach (lc, paxos_fkey_added(stmt)->pk_attrs)
-		appendStringInfo(numbers, "%d,", get_attnum(parent, strVal(lfirst(lc))));
+	initStringInfo(&numbers);
+	for (int i = 0; i < op->n_tables; i++)
+	{
+		int64 altered = op->table_ids[i] != 0 ? paxos_table_altered(op->table_ids[i]) : 0;
+
+		if (paxos_number_is_open(op->table_ids[i]) || paxos_number_is_open(altered))
+			return NULL;
+		appendStringInfo(&numbers, INT64_FORMAT ",", altered);
+	}
+	return numbers.data;
 }
 
-/* After renames the names could mean columns on which the issuer lacks REFERENCES.  'numbers' has those of the keys so far. */
+/*
+ * The origin has checked the privileges on the referenced columns, and their types.  PaxosDdlOp.altered would do the same,
+ * but would also lock the parents exclusively, and count as a change of them.
+ */
 static void
-check_referenced_columns(const PaxosDdlOp *op, StringInfo numbers, AlterTableStmt *stmt, Oid parent)
+check_parents_unaltered(const PaxosDdlOp *op)
 {
-	const char *checked = paxos_ddl_option(op, PAXOS_OPTION_REFERENCED_COLUMNS);
+	const char *checked = paxos_ddl_option(op, PAXOS_OPTION_PARENTS_ALTERED);
+	const char *now = checked != NULL ? paxos_fkey_parents_altered(op) : NULL;
 
-	paxos_fkey_append_referenced(numbers, stmt, parent);
-	if (checked != NULL && strncmp(checked, numbers->data, numbers->len) != 0)
+	if (now != NULL && strcmp(checked, now) != 0)
 		ereport(ERROR, (errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
 						errmsg("the table was altered concurrently"),
 						errhint("The statement might succeed if retried."), paxos_err_decided()));
@@ -397,11 +409,9 @@ check_referenced_columns(const PaxosDdlOp *op, StringInfo numbers, AlterTableStm
 void
 paxos_fkey_apply(const PaxosDdlOp *op, List *statements, Oid relid)
 {
-	StringInfoData referenced;
 	ListCell *lc;
 	int n = 0;
 
-	initStringInfo(&referenced);
 	foreach (lc, statements)
 	{
 		AlterTableStmt *stmt = castNode(AlterTableStmt, lfirst_node(RawStmt, lc)->stmt);
@@ -417,8 +427,11 @@ paxos_fkey_apply(const PaxosDdlOp *op, List *statements, Oid relid)
 							errmsg("relation \"%s\" does not exist",
 								   paxos_fkey_added(stmt)->pktable->relname),
 							paxos_err_decided()));
-		if (parent != relid)
-			check_referenced_columns(op, &referenced, stmt, parent);
+		if (foreach_current_index(lc) == 0)
+			check_parents_unaltered(op);
+
+		/* The table is empty.  The query that validates it would look up its operators again, with this node's casts. */
+		paxos_fkey_added(stmt)->skip_validation = true;
 		add_at_slot(op, stmt, relid, parent);
 	}
 }

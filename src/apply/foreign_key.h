@@ -16,8 +16,8 @@ extern void paxos_fkey_apply_alter(const PaxosDdlOp *op);
 /* Carries out one of these statements at the slot; false: it is something else. */
 extern bool paxos_fkey_apply_clause(const PaxosDdlOp *op, Node *stmt);
 
-/* Appends the part of PAXOS_OPTION_REFERENCED_COLUMNS for a statement that adds a foreign key. */
-extern void paxos_fkey_append_referenced(StringInfo numbers, AlterTableStmt *stmt, Oid parent);
+/* The last DDL on each table that a CREATE TABLE refers to, as text.  NULL if the current transaction has run some. */
+extern char *paxos_fkey_parents_altered(const PaxosDdlOp *op);
 
 /* At the slot: carry these statements (of RawStmt) out on the table just made. */
 extern void paxos_fkey_apply(const PaxosDdlOp *op, List *statements, Oid relid);

@@ -37,8 +37,8 @@
 /* The same: name, version, schema and number of the schema of each that it uses, if any (apply/needed_extension.c). */
 #define PAXOS_OPTION_NEEDED_EXTENSIONS "needed extensions"
 
-/* CREATE TABLE: the numbers of the columns of other tables that its foreign keys refer to (apply/foreign_key.c). */
-#define PAXOS_OPTION_REFERENCED_COLUMNS "referenced columns"
+/* CREATE TABLE: paxos_fkey_parents_altered() on the origin, if it has foreign keys to other tables. */
+#define PAXOS_OPTION_PARENTS_ALTERED "parents altered"
 
 /* The local schemas that get an object, each followed by its owner on the origin (apply/target_schema.c). */
 #define PAXOS_OPTION_TARGET_SCHEMAS "target schemas"

@@ -460,17 +460,15 @@ paxos_deparse_fkeys(PaxosDdlOp *op, Oid relid, List *parents)
 	ListCell *lc;
 	ListCell *lp;
 	StringInfoData out;
-	StringInfoData referenced;
+	char *altered;
 
 	initStringInfo(&out);
-	initStringInfo(&referenced);
 	appendStringInfoString(&out, op->sql);
 	op->table_ids = palloc(sizeof(int64) * Max(list_length(keys), 1));
 	foreach (lc, keys)
 	{
 		Form_pg_constraint con = (Form_pg_constraint) GETSTRUCT((HeapTuple) lfirst(lc));
 		Oid parent = con->confrelid;
-		char *sql;
 
 		foreach (lp, parents)
 		{
@@ -478,16 +476,15 @@ paxos_deparse_fkeys(PaxosDdlOp *op, Oid relid, List *parents)
 				parent = ((Parent *) lfirst(lp))->relid;
 		}
 		check_tried_key(lfirst(lc), parent);
-		sql = deparse_key(relid, con, parent);
-		appendStringInfo(&out, "; %s", sql);
-		if (parent != relid)
-			paxos_fkey_append_referenced(
-				&referenced, (AlterTableStmt *) paxos_ddl_parse_one(sql, T_AlterTableStmt), parent);
+		appendStringInfo(&out, "; %s", deparse_key(relid, con, parent));
 		op->table_ids[op->n_tables++] = parent == relid ? 0 : paxos_known_table_id(parent);
 	}
 	op->sql = out.data;
-	if (referenced.len > 0 && paxos_version_in_use() >= PAXOS_VERSION_1_2)
-		paxos_ddl_add_option(op, PAXOS_OPTION_REFERENCED_COLUMNS, referenced.data);
+	altered = parents != NIL && paxos_version_in_use() >= PAXOS_VERSION_1_2
+				  ? paxos_fkey_parents_altered(op)
+				  : NULL;
+	if (altered != NULL)
+		paxos_ddl_add_option(op, PAXOS_OPTION_PARENTS_ALTERED, altered);
 
 	/* What is left of the trial is looked through for what is this node's own. */
 	foreach (lp, parents)
