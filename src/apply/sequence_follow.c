@@ -194,6 +194,9 @@ owned_sequence(Relation rel, Form_pg_attribute att)
 	foreach (lc, ancestors)
 	{
 		if (!OidIsValid(sequence))
+			sequence = paxos_sequence_of_column(lfirst_oid(lc), NameStr(att->attname),
+												att->attidentity != '\0');
+		if (!OidIsValid(sequence))
 			sequence = paxos_ddl_sequence_of(lfirst_oid(lc),
 											 get_attnum(lfirst_oid(lc), NameStr(att->attname)));
 	}

@@ -455,11 +455,18 @@ paxos_deparse_late_defaults(Relation rel)
 			statements = lappend(statements, head);
 			continue;
 		}
+
+		/* pg_get_serial_sequence() would return either sequence of a column that has two. */
 		body = psprintf(
-			"BEGIN EXECUTE %s || quote_literal(pg_get_serial_sequence(%s, %s)) || ')'; END",
+			"BEGIN EXECUTE %s || (SELECT quote_literal(s.oid::regclass) FROM pg_depend d"
+			" JOIN pg_class s ON s.oid = d.objid AND s.relkind = 'S'"
+			" JOIN pg_attribute a ON a.attrelid = d.refobjid AND a.attnum = d.refobjsubid"
+			" WHERE d.classid = 'pg_class'::regclass AND d.refclassid = 'pg_class'::regclass"
+			" AND d.refobjid = %s::regclass AND a.attname = %s AND d.deptype = '%c') || ')'; END",
 			quote_literal_cstr(head),
 			quote_literal_cstr(paxos_qualified_name(paxos_consensus_owner(sequence))),
-			quote_literal_cstr(paxos_ddl_column_of_sequence(sequence)));
+			quote_literal_cstr(paxos_ddl_column_of_sequence(sequence)),
+			paxos_is_identity_sequence(sequence) ? DEPENDENCY_INTERNAL : DEPENDENCY_AUTO);
 		statements = lappend(statements, psprintf("DO %s", quote_literal_cstr(body)));
 	}
 	return statements;

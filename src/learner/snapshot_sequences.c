@@ -42,6 +42,7 @@ typedef struct Sequence
 {
 	int64 table_id;
 	char *column;
+	bool is_identity; /* a column can also have a former serial sequence */
 	Oid relid;
 	char *name;
 	int64 start;
@@ -61,7 +62,6 @@ paxos_sequences_describe(Oid table)
 		int64 next = paxos_sequence_next(sequence);
 		FormData_pg_sequence s = paxos_sequence_options(sequence);
 		char *column = paxos_ddl_column_of_sequence(sequence);
-		bool identity = sequence == paxos_sequence_of_column(table, column, true);
 
 		statements = lappend(
 			statements,
@@ -71,7 +71,8 @@ paxos_sequences_describe(Oid table)
 					 quote_identifier(paxos_relation_name(sequence)), format_type_be(s.seqtypid),
 					 s.seqmin, s.seqmax, s.seqstart, s.seqcache, Max(Min(next, s.seqmax), s.seqmin),
 					 paxos_is_ordered(sequence) ? " NO CYCLE" : "",
-					 identity ? "identity" : "serial", quote_identifier(column)));
+					 paxos_is_identity_sequence(sequence) ? "identity" : "serial",
+					 quote_identifier(column)));
 	}
 	return statements;
 }
@@ -112,6 +113,7 @@ note_sequence(PaxosSnapshotSequences *all, List **list, int64 table_id, Oid sequ
 
 	s->table_id = table_id;
 	s->column = paxos_ddl_column_of_sequence(sequence);
+	s->is_identity = paxos_is_identity_sequence(sequence);
 	s->relid = sequence;
 	s->name = paxos_relation_name(sequence);
 	s->start = paxos_sequence_options(sequence).seqstart;
@@ -208,7 +210,8 @@ find_replaced(const PaxosSnapshotSequences *all, const Sequence *loaded)
 	{
 		const Sequence *s = lfirst(lc);
 
-		if (s->table_id == loaded->table_id && strcmp(s->column, loaded->column) == 0)
+		if (s->table_id == loaded->table_id && strcmp(s->column, loaded->column) == 0 &&
+			s->is_identity == loaded->is_identity)
 			return s;
 	}
 	return NULL;

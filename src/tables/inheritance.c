@@ -19,6 +19,7 @@
 
 #include "tables/constraint.h"
 #include "tables/inheritance.h"
+#include "tables/sequence.h"
 #include "tables/table.h"
 
 /* CONSTRAINT_NOTNULL: tables have such rows from PostgreSQL 18 on. */
@@ -69,8 +70,11 @@ paxos_nearest_sequence(Oid relid, const char *column)
 
 	foreach (lc, lcons_oid(relid, paxos_ancestors(relid)))
 	{
-		Oid sequence = paxos_ddl_sequence_of(lfirst_oid(lc), get_attnum(lfirst_oid(lc), column));
+		Oid sequence = paxos_sequence_of_column(lfirst_oid(lc), column, false);
 
+		/* Children keep drawing from a serial sequence when their parent gets an identity. */
+		if (!OidIsValid(sequence))
+			sequence = paxos_sequence_of_column(lfirst_oid(lc), column, true);
 		if (OidIsValid(sequence))
 			return sequence;
 	}

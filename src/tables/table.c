@@ -113,14 +113,22 @@ paxos_ddl_column_of_sequence(Oid sequence)
 }
 
 bool
+paxos_is_identity_sequence(Oid sequence)
+{
+	Oid table;
+	int32 column;
+
+	return sequenceIsOwned(sequence, DEPENDENCY_INTERNAL, &table, &column);
+}
+
+bool
 paxos_is_former_serial(Oid sequence)
 {
 	Oid table;
 	int32 column;
 
 	return sequenceIsOwned(sequence, DEPENDENCY_AUTO, &table, &column) &&
-		   sequenceIsOwned(paxos_ddl_sequence_of(table, (AttrNumber) column), DEPENDENCY_INTERNAL,
-						   &table, &column);
+		   paxos_is_identity_sequence(paxos_ddl_sequence_of(table, (AttrNumber) column));
 }
 
 char *

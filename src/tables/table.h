@@ -109,6 +109,8 @@ extern Oid paxos_ddl_sequence_of(Oid table, AttrNumber attnum);
 /* The other way round: the column that owns it. */
 extern char *paxos_ddl_column_of_sequence(Oid sequence);
 
+extern bool paxos_is_identity_sequence(Oid sequence);
+
 /* Does its column have an identity by now, with a sequence of its own? */
 extern bool paxos_is_former_serial(Oid sequence);
 
