@@ -59,7 +59,6 @@
 #include "apply/default_privileges.h"
 #include "apply/execution.h"
 #include "apply/extension.h"
-#include "apply/extension_dependency.h"
 #include "apply/loadable.h"
 #include "apply/names.h"
 #include "apply/needed_extension.h"
@@ -1032,13 +1031,12 @@ drop(const PaxosDdlOp *op, bool checking)
 		add_exact_object_address(&table, targets);
 	}
 
-	/* A transaction that added one of them to an extension can have committed after the object became replicated. */
-	if (!checking)
-		paxos_extension_dependencies_remove();
 	decides = checking || !paxos_uses_may_be_local(paxos_object_uses(parts));
 	PG_TRY();
 	{
-		performMultipleDeletions(targets, DROP_RESTRICT, PERFORM_DELETION_QUIETLY);
+		/* Any of them can have been added to an extension on this node only. */
+		performMultipleDeletions(targets, DROP_RESTRICT,
+								 PERFORM_DELETION_QUIETLY | PERFORM_DELETION_SKIP_EXTENSIONS);
 	}
 	PG_CATCH();
 	{

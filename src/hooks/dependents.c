@@ -512,7 +512,8 @@ object_access(ObjectAccessType access, Oid class_id, Oid object_id, int sub_id, 
 		Oid table;
 
 		/* Through a member of it, the cascade of ON COMMIT DROP would reach whatever uses an extension. */
-		if (is_internal && class_id == ExtensionRelationId)
+		if (is_internal && class_id == ExtensionRelationId &&
+			(drop->dropflags & PERFORM_DELETION_SKIP_EXTENSIONS) == 0)
 			ereport(ERROR, (errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 							errmsg("cannot drop extension \"%s\" with a temporary table",
 								   get_extension_name(object_id)),

@@ -24,6 +24,10 @@ my $session = $n2->session(%app);
 unlike($session->query(member_of('own')), qr/ERROR/, 'a member depends on a consensus table');
 $n1->sql('DROP TABLE own', %app);
 is($n2->sql_after_barrier($COLUMN), 1, 'dropping that leaves the extension alone');
+$n1->sql('CREATE SCHEMA whole; CREATE TABLE whole.t (id int PRIMARY KEY); GRANT USAGE ON SCHEMA whole TO app');
+unlike($session->query(member_of('whole.t')), qr/ERROR/, "a member depends on another role's table");
+$n1->sql('DROP SCHEMA whole CASCADE');
+is($n2->sql_after_barrier(q{SELECT to_regnamespace('whole')}), '', 'that does not keep its schema on one node');
 $n2->fails('ALTER EXTENSION hstore ADD SEQUENCE numbers', '0A000', qr/ALTER EXTENSION ADD/, 'a replicated sequence cannot be added', %app);
 
 $session->query("$LOCAL CREATE FUNCTION late() RETURNS int RETURN 1; BEGIN; ALTER EXTENSION hstore ADD FUNCTION late()");
@@ -32,6 +36,11 @@ $c->await_equal;
 $session->query('COMMIT');
 $n1->sql('DROP FUNCTION late', %app);
 is($n2->sql_after_barrier(q{SELECT to_regproc('late')}), '', 'a member that was added concurrently is dropped everywhere');
+
+$n1->sql(q{CREATE TYPE mood AS ENUM ('glad'); CREATE TABLE moods (m mood PRIMARY KEY)}, %app);
+$n2->sql_after_barrier('SELECT 1');
+$n2->sql("$LOCAL CREATE CAST (mood AS text) WITH INOUT AS IMPLICIT", %app);
+is($n2->try('CREATE TABLE refers (m mood PRIMARY KEY REFERENCES moods)', %app)->{err}, '', 'a local cast does not stop its node at a foreign key');
 
 my $TRIGGER = q{RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RETURN NEW; END'};
 $n1->sql($_, %app) for 'CREATE TABLE own (id int PRIMARY KEY)', "$LOCAL CREATE FUNCTION fired() $TRIGGER",
