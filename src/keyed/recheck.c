@@ -30,8 +30,6 @@ paxos_recheck_begin(Oid relid)
 {
 	Oid role = GetUserId();
 
-	if (superuser())
-		return (PaxosChecked){InvalidOid};
 	return (PaxosChecked){role, paxos_privileges_digest(relid, role, ACL_SELECT),
 						  paxos_privileges_digest(relid, role, TO_WRITE)};
 }
@@ -97,7 +95,7 @@ static bool
 has_become_unreadable(const PaxosChecked *checked, Oid relid)
 {
 	return paxos_privileges_digest(relid, checked->role, ACL_SELECT) != checked->to_read &&
-		   !paxos_role_reads_table(relid, checked->role);
+		   !superuser_arg(checked->role) && !paxos_role_reads_table(relid, checked->role);
 }
 
 bool

@@ -110,6 +110,16 @@ $n2->held_back(
 	});
 like($app->answer, qr/22P02.*requires permission/, 'nor does it quote that in an error');
 
+$n1->sql('ALTER ROLE app SUPERUSER');
+$c->await_equal;
+$n2->held_back(
+	sub {
+		$n1->sql('ALTER ROLE app NOSUPERUSER');
+		$app->ask('UPDATE t SET n = 9 WHERE id = 1 RETURNING v');
+		$n1->poll_sql('SELECT n FROM t', 9);
+	});
+like($app->answer, qr/40003.*withheld/s, 'the same holds for a former superuser');
+
 is($app->query('BEGIN; CREATE VIEW peek AS TABLE closed'), '', 'a role names a table on which it has no privilege');
 is($n1->try(q{SET lock_timeout = '5s'; CREATE INDEX ON closed (id)})->{err}, '', 'that locks nothing on other nodes');
 $app->close;
