@@ -23,6 +23,7 @@
 #include "utils/snapmgr.h"
 
 #include "apply/command.h"
+#include "apply/command_tables.h"
 #include "apply/definition.h"
 #include "apply/digest.h"
 #include "apply/execute.h"
@@ -30,12 +31,12 @@
 #include "apply/execution.h"
 #include "apply/expression.h"
 #include "apply/failed.h"
+#include "apply/foreign_key.h"
 #include "apply/impostor.h"
 #include "apply/keyed_row.h"
 #include "apply/open_table.h"
 #include "apply/pending_index.h"
 #include "apply/store.h"
-#include "apply/command_tables.h"
 #include "apply/verify.h"
 #include "base/error.h"
 #include "base/version.h"
@@ -198,6 +199,11 @@ execute(PaxosCommand *command, px_slot slot, uint32 index, px_node origin, px_by
 
 				paxos_doomed_changing(keys, n);
 			}
+			if (!paxos_fkey_parents_unaltered(&command->u.ddl))
+				ereport(ERROR,
+						(errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
+						 errmsg("the table was altered concurrently"),
+						 errhint("The statement might succeed if retried."), paxos_err_decided()));
 			paxos_ddl_apply(&command->u.ddl, slot, index, paxos_execution.working, origin);
 			paxos_change_defines(&command->u.ddl);
 			result->applied = true;

@@ -37,7 +37,6 @@
 #include "session/yield.h"
 #include "tables/foreign_key.h"
 #include "tables/inheritance.h"
-#include "tables/number.h"
 #include "tables/table.h"
 
 /* Errors that the definitions of consensus tables make, and so on every node. */
@@ -373,6 +372,7 @@ paxos_fkey_restore(Node *stmt, const char *sql)
 	return true;
 }
 
+/* Nobody can change the columns of our own tables. */
 char *
 paxos_fkey_parents_altered(const PaxosDdlOp *op)
 {
@@ -381,29 +381,21 @@ paxos_fkey_parents_altered(const PaxosDdlOp *op)
 	initStringInfo(&numbers);
 	for (int i = 0; i < op->n_tables; i++)
 	{
-		int64 altered = op->table_ids[i] != 0 ? paxos_table_altered(op->table_ids[i]) : 0;
+		int64 id = op->table_ids[i];
+		int64 altered = id == 0 || PaxosTableIsOwn(id) ? 0 : paxos_table_altered(id);
 
-		if (paxos_number_is_open(op->table_ids[i]) || paxos_number_is_open(altered))
-			return NULL;
 		appendStringInfo(&numbers, INT64_FORMAT ",", altered);
 	}
 	return numbers.data;
 }
 
-/*
- * The origin has checked the privileges on the referenced columns, and their types.  PaxosDdlOp.altered would do the same,
- * but would also lock the parents exclusively, and count as a change of them.
- */
-static void
-check_parents_unaltered(const PaxosDdlOp *op)
+/* PaxosDdlOp.altered would do the same, but would also lock the parents exclusively, and count as a change of them. */
+bool
+paxos_fkey_parents_unaltered(const PaxosDdlOp *op)
 {
 	const char *checked = paxos_ddl_option(op, PAXOS_OPTION_PARENTS_ALTERED);
-	const char *now = checked != NULL ? paxos_fkey_parents_altered(op) : NULL;
 
-	if (now != NULL && strcmp(checked, now) != 0)
-		ereport(ERROR, (errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
-						errmsg("the table was altered concurrently"),
-						errhint("The statement might succeed if retried."), paxos_err_decided()));
+	return checked == NULL || strcmp(checked, paxos_fkey_parents_altered(op)) == 0;
 }
 
 void
@@ -427,8 +419,6 @@ paxos_fkey_apply(const PaxosDdlOp *op, List *statements, Oid relid)
 							errmsg("relation \"%s\" does not exist",
 								   paxos_fkey_added(stmt)->pktable->relname),
 							paxos_err_decided()));
-		if (foreach_current_index(lc) == 0)
-			check_parents_unaltered(op);
 
 		/* The table is empty.  The query that validates it would look up its operators again, with this node's casts. */
 		paxos_fkey_added(stmt)->skip_validation = true;

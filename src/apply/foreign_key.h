@@ -16,8 +16,14 @@ extern void paxos_fkey_apply_alter(const PaxosDdlOp *op);
 /* Carries out one of these statements at the slot; false: it is something else. */
 extern bool paxos_fkey_apply_clause(const PaxosDdlOp *op, Node *stmt);
 
-/* The last DDL on each table that a CREATE TABLE refers to, as text.  NULL if the current transaction has run some. */
+/* The last DDL on each table that a CREATE TABLE refers to, as text. */
 extern char *paxos_fkey_parents_altered(const PaxosDdlOp *op);
+
+/*
+ * Are they still those whose columns and privileges the origin has checked?  For a step of a transaction only the origin
+ * asks, once it holds the tables.
+ */
+extern bool paxos_fkey_parents_unaltered(const PaxosDdlOp *op);
 
 /* At the slot: carry these statements (of RawStmt) out on the table just made. */
 extern void paxos_fkey_apply(const PaxosDdlOp *op, List *statements, Oid relid);

@@ -460,7 +460,6 @@ paxos_deparse_fkeys(PaxosDdlOp *op, Oid relid, List *parents)
 	ListCell *lc;
 	ListCell *lp;
 	StringInfoData out;
-	char *altered;
 
 	initStringInfo(&out);
 	appendStringInfoString(&out, op->sql);
@@ -480,11 +479,8 @@ paxos_deparse_fkeys(PaxosDdlOp *op, Oid relid, List *parents)
 		op->table_ids[op->n_tables++] = parent == relid ? 0 : paxos_known_table_id(parent);
 	}
 	op->sql = out.data;
-	altered = parents != NIL && paxos_version_in_use() >= PAXOS_VERSION_1_2
-				  ? paxos_fkey_parents_altered(op)
-				  : NULL;
-	if (altered != NULL)
-		paxos_ddl_add_option(op, PAXOS_OPTION_PARENTS_ALTERED, altered);
+	if (parents != NIL && paxos_version_in_use() >= PAXOS_VERSION_1_2)
+		paxos_ddl_add_option(op, PAXOS_OPTION_PARENTS_ALTERED, paxos_fkey_parents_altered(op));
 
 	/* What is left of the trial is looked through for what is this node's own. */
 	foreach (lp, parents)

@@ -40,6 +40,7 @@
 
 #include "apply/ddl_locks.h"
 #include "apply/definition.h"
+#include "apply/foreign_key.h"
 #include "base/shmem.h"
 #include "base/stand_aside.h"
 #include "base/trial.h"
@@ -113,7 +114,7 @@ lock_objects(const PaxosDdlOp *op)
 			paxos_table_altered(op->table_ids[i]) != op->altered[i])
 			return false;
 	}
-	return true;
+	return paxos_fkey_parents_unaltered(op);
 }
 
 /* A copy in the current memory context. */

@@ -36,7 +36,25 @@ $n2->held_back(
 		$n2->poll_sql(qq{SELECT wait_event_type = 'Extension' FROM pg_stat_activity WHERE pid = $app->{pid}});
 	});
 like($app->answer, qr/42501/, 'a foreign key does not get to a column that has taken the name of a permitted one');
-$n1->sql_after_barrier('DROP TABLE parent CASCADE');
+
+$n1->sql('REVOKE ALL ON parent FROM app; GRANT REFERENCES (open) ON parent TO app; GRANT REFERENCES ON paxos.session TO app');
+$c->await_equal;
+$app->query('BEGIN; CREATE TABLE app.own (id int PRIMARY KEY) USING paxos');
+$n2->held_back(
+	sub {
+		$n1->sql('BEGIN; ALTER TABLE parent RENAME open TO secret; ALTER TABLE parent RENAME other TO open; COMMIT');
+		$app->ask('CREATE TABLE app.child (id int PRIMARY KEY REFERENCES parent (open), o int REFERENCES app.own) USING paxos');
+		$n2->poll_sql(qq{SELECT wait_event_type = 'Extension' FROM pg_stat_activity WHERE pid = $app->{pid}});
+	});
+like($app->answer, qr/42501/, 'nor in a transaction');
+$app->query('ROLLBACK');
+
+$n1->sql('CREATE TABLE leased (s bigint PRIMARY KEY) USING paxos');
+$app->query('BEGIN; CREATE TABLE app.child (s bigint PRIMARY KEY REFERENCES paxos.session ON DELETE CASCADE) USING paxos');
+$n1->sql('ALTER TABLE leased ADD FOREIGN KEY (s) REFERENCES paxos.session ON DELETE CASCADE');
+is($app->query('COMMIT'), '', 'concurrent foreign keys to the leases');
+is($n1->sql_after_barrier('SELECT count(*) FROM app.child'), 0, 'stop no node');
+$n1->sql('DROP TABLE parent, app.child');
 $_->sql_after_barrier('DROP SCHEMA app CASCADE') for $c->nodes;
 
 my $GUARD = q{SELECT paxos_txn('[{"table": "t", "key": {"id": 1}}]', '[]', '[]') -> 'succeeded'};
