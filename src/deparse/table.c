@@ -456,13 +456,17 @@ paxos_deparse_late_defaults(Relation rel)
 			continue;
 		}
 
-		/* pg_get_serial_sequence() would return either sequence of a column that has two. */
+		/*
+		 * pg_get_serial_sequence() would return either sequence of a column that has two.  Users run this, too, so every
+		 * call and operator matches one of pg_catalog exactly.
+		 */
 		body = psprintf(
-			"BEGIN EXECUTE %s || (SELECT quote_literal(s.oid::regclass) FROM pg_depend d"
+			"BEGIN EXECUTE %s || (SELECT quote_literal(s.oid::regclass::text) FROM pg_depend d"
 			" JOIN pg_class s ON s.oid = d.objid AND s.relkind = 'S'"
 			" JOIN pg_attribute a ON a.attrelid = d.refobjid AND a.attnum = d.refobjsubid"
-			" WHERE d.classid = 'pg_class'::regclass AND d.refclassid = 'pg_class'::regclass"
-			" AND d.refobjid = %s::regclass AND a.attname = %s AND d.deptype = '%c') || ')'; END",
+			" WHERE d.classid = s.tableoid AND d.refclassid = s.tableoid"
+			" AND d.refobjid = %s::regclass::oid AND a.attname = %s AND d.deptype = '%c'"
+			" ORDER BY s.oid LIMIT 1) || ')'; END",
 			quote_literal_cstr(head),
 			quote_literal_cstr(paxos_qualified_name(paxos_consensus_owner(sequence))),
 			quote_literal_cstr(paxos_ddl_column_of_sequence(sequence)),
