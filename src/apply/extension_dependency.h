@@ -5,7 +5,7 @@
 #ifndef PAXOS_APPLY_EXTENSION_DEPENDENCY_H
 #define PAXOS_APPLY_EXTENSION_DEPENDENCY_H
 
-/* Removes them.  Called after DDL, and after a snapshot is loaded. */
+/* Removes them.  Called after DDL, and before and after a snapshot is loaded. */
 extern void paxos_extension_dependencies_remove(void);
 
 #endif /* PAXOS_APPLY_EXTENSION_DEPENDENCY_H */

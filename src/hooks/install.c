@@ -22,6 +22,7 @@
 #include "access/genam.h"
 #include "access/htup_details.h"
 #include "access/table.h"
+#include "catalog/namespace.h"
 #include "catalog/objectaddress.h"
 #include "catalog/pg_auth_members.h"
 #include "catalog/pg_extension.h"
@@ -141,6 +142,11 @@ paxos_install_check_schema(Oid class_id, Oid object_id)
 {
 	Oid owner = InvalidOid;
 
+	/* The end of the session would drop whatever uses it.  Later minor releases of PostgreSQL reject this, too. */
+	if (class_id == ExtensionRelationId &&
+		isAnyTempNamespace(schema_of_changed(class_id, object_id, &owner)))
+		ereport(ERROR, (errcode(ERRCODE_RESERVED_NAME),
+						errmsg("cannot create an extension in a temporary schema")));
 	if (schema_column(class_id) == InvalidAttrNumber || superuser() ||
 		schema_of_changed(class_id, object_id, &owner) != paxos_own_schema() ||
 		!OidIsValid(owner) || PaxosOwnsSchema(paxos_own_schema(), owner))

@@ -700,6 +700,7 @@ load(const PaxosMember *from, PaxosSourceState *state, MemoryContext cxt)
 		paxos_impostors_begin(NULL);
 	}
 	paxos_compare_names(objects);
+	paxos_extension_dependencies_remove();
 	paxos_objects_begin_load();
 	old_roles = paxos_replicated_roles(NULL);
 	dropped_roles = paxos_roles_restore(roles_of(parts), paxos_node_applied() == 0);

@@ -30,12 +30,22 @@ $n1->sql('DROP SCHEMA whole CASCADE');
 is($n2->sql_after_barrier(q{SELECT to_regnamespace('whole')}), '', 'that does not keep its schema on one node');
 $n2->fails('ALTER EXTENSION hstore ADD SEQUENCE numbers', '0A000', qr/ALTER EXTENSION ADD/, 'a replicated sequence cannot be added', %app);
 
-$session->query("$LOCAL CREATE FUNCTION late() RETURNS int RETURN 1; BEGIN; ALTER EXTENSION hstore ADD FUNCTION late()");
+my $ADD_LATE = "$LOCAL CREATE FUNCTION late() RETURNS int RETURN 1; BEGIN; ALTER EXTENSION hstore ADD FUNCTION late()";
+$session->query($ADD_LATE);
 $n1->sql('CREATE FUNCTION late() RETURNS int RETURN 1', %app);
 $c->await_equal;
 $session->query('COMMIT');
 $n1->sql('DROP FUNCTION late', %app);
 is($n2->sql_after_barrier(q{SELECT to_regproc('late')}), '', 'a member that was added concurrently is dropped everywhere');
+
+$session->query($ADD_LATE);
+$n1->sql('CREATE FUNCTION late() RETURNS int RETURN 1', %app);
+$c->await_equal;
+$session->query('COMMIT');
+like($session->query('CREATE EXTENSION tcn SCHEMA ' . $session->query('SELECT pg_my_temp_schema()::regnamespace')), qr/42939/, 'no extension is temporary');
+$session->close;
+$c->misses_the_log($n2, sub { $c->await_leader; $n1->sql('DROP FUNCTION late', %app) });
+is($n2->sql_after_barrier(q{SELECT to_regproc('late')}), '', 'a snapshot drops such a member, too');
 
 $n1->sql(q{CREATE TYPE mood AS ENUM ('glad'); CREATE TABLE moods (m mood PRIMARY KEY)}, %app);
 $n2->sql_after_barrier('SELECT 1');
