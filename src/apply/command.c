@@ -199,11 +199,7 @@ execute(PaxosCommand *command, px_slot slot, uint32 index, px_node origin, px_by
 
 				paxos_doomed_changing(keys, n);
 			}
-			if (!paxos_fkey_parents_unaltered(&command->u.ddl))
-				ereport(ERROR,
-						(errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
-						 errmsg("the table was altered concurrently"),
-						 errhint("The statement might succeed if retried."), paxos_err_decided()));
+			paxos_fkey_require_parents_unaltered(&command->u.ddl);
 			paxos_ddl_apply(&command->u.ddl, slot, index, paxos_execution.working, origin);
 			paxos_change_defines(&command->u.ddl);
 			result->applied = true;

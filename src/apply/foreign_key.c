@@ -31,6 +31,7 @@
 #include "apply/statement.h"
 #include "base/error.h"
 #include "base/pending_index.h"
+#include "base/stand_aside.h"
 #include "base/version.h"
 #include "command/command.h"
 #include "command/ddl_option.h"
@@ -399,6 +400,15 @@ paxos_fkey_parents_unaltered(const PaxosDdlOp *op)
 }
 
 void
+paxos_fkey_require_parents_unaltered(const PaxosDdlOp *op)
+{
+	if (!paxos_fkey_parents_unaltered(op))
+		ereport(ERROR, (errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
+						errmsg("the table was altered concurrently"),
+						errhint("The statement might succeed if retried."), paxos_err_decided()));
+}
+
+void
 paxos_fkey_apply(const PaxosDdlOp *op, List *statements, Oid relid)
 {
 	ListCell *lc;
@@ -419,6 +429,10 @@ paxos_fkey_apply(const PaxosDdlOp *op, List *statements, Oid relid)
 							errmsg("relation \"%s\" does not exist",
 								   paxos_fkey_added(stmt)->pktable->relname),
 							paxos_err_decided()));
+
+		/* A step of a transaction can have waited for that lock since the origin last looked. */
+		if (!paxos_applying)
+			paxos_fkey_require_parents_unaltered(op);
 
 		/* The table is empty.  The query that validates it would look up its operators again, with this node's casts. */
 		paxos_fkey_added(stmt)->skip_validation = true;

@@ -21,9 +21,12 @@ extern char *paxos_fkey_parents_altered(const PaxosDdlOp *op);
 
 /*
  * Are they still those whose columns and privileges the origin has checked?  For a step of a transaction only the origin
- * asks, once it holds the tables.
+ * asks, before and after it has locked the tables.
  */
 extern bool paxos_fkey_parents_unaltered(const PaxosDdlOp *op);
+
+/* Raises 40001 if not. */
+extern void paxos_fkey_require_parents_unaltered(const PaxosDdlOp *op);
 
 /* At the slot: carry these statements (of RawStmt) out on the table just made. */
 extern void paxos_fkey_apply(const PaxosDdlOp *op, List *statements, Oid relid);

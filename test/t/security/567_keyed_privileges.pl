@@ -49,6 +49,16 @@ $n2->held_back(
 like($app->answer, qr/42501/, 'nor in a transaction');
 $app->query('ROLLBACK');
 
+$n1->sql('REVOKE ALL ON parent FROM app; GRANT REFERENCES (open) ON parent TO app');
+my $near = $n1->session(user => 'app');
+$owner->query('BEGIN; SET LOCAL paxos.table_locks = cluster; INSERT INTO parent VALUES (1)');
+$near->query('BEGIN');
+$near->ask('CREATE TABLE app.child (id int PRIMARY KEY REFERENCES parent (open)) USING paxos');
+$n1->poll_sql(qq{SELECT wait_event = 'relation' FROM pg_stat_activity WHERE pid = $near->{pid}});
+$owner->query('ALTER TABLE parent RENAME open TO other; ALTER TABLE parent RENAME secret TO open; COMMIT');
+like($near->answer, qr/42501|40001/, 'nor after a wait for the lock');
+$near->close;
+
 $n1->sql('CREATE TABLE leased (s bigint PRIMARY KEY) USING paxos');
 $app->query('BEGIN; CREATE TABLE app.child (s bigint PRIMARY KEY REFERENCES paxos.session ON DELETE CASCADE) USING paxos');
 $n1->sql('ALTER TABLE leased ADD FOREIGN KEY (s) REFERENCES paxos.session ON DELETE CASCADE');
