@@ -580,9 +580,13 @@ creates(PaxosUtility *u, bool *done)
 		return false;
 	if (IsA(stmt, ViewStmt))
 	{
-		bool known = find_shared(type, name, &object);
+		bool known = replace && ((ViewStmt *) stmt)->view->relpersistence != RELPERSISTENCE_TEMP &&
+					 find_shared(type,
+								 paxos_object_rename(
+									 type, name, paxos_object_creation_schema(type, name), NULL),
+								 &object);
 
-		if ((!known || !replace) && !view_is_shared(u, (ViewStmt *) stmt))
+		if (!known && !view_is_shared(u, (ViewStmt *) stmt))
 			return false;
 		*done = paxos_object_create(u, type, name, InvalidOid, replace);
 		return true;
@@ -591,7 +595,9 @@ creates(PaxosUtility *u, bool *done)
 	nsp = paxos_object_creation_schema(type, name);
 	if (isAnyTempNamespace(nsp))
 		return false;
-	if (IsA(stmt, DefineStmt) || IsA(stmt, CreateStatsStmt))
+
+	/* The search path could find another object than the one in that schema. */
+	if (replace || IsA(stmt, DefineStmt) || IsA(stmt, CreateStatsStmt))
 		name = paxos_object_rename(type, name, nsp, NULL);
 	if (replace && find_shared(type, name, &object))
 	{

@@ -28,6 +28,7 @@
 #include "catalog/pg_namespace.h"
 #include "catalog/pg_operator.h"
 #include "catalog/pg_policy.h"
+#include "catalog/pg_proc.h"
 #include "catalog/pg_publication.h"
 #include "catalog/pg_publication_rel.h"
 #include "catalog/pg_rewrite.h"
@@ -542,6 +543,12 @@ object_access(ObjectAccessType access, Oid class_id, Oid object_id, int sub_id, 
 	if (access == OAT_POST_ALTER &&
 		(class_id != RelationRelationId ||
 		 (!creating_extension && get_rel_relkind(object_id) == RELKIND_SEQUENCE)))
+		paxos_object_guard(class_id, object_id, false);
+
+	/* This is how CREATE OR REPLACE shows. */
+	if (access == OAT_POST_CREATE
+			? class_id == ProcedureRelationId
+			: class_id == RelationRelationId && get_rel_relkind(object_id) == RELKIND_VIEW)
 		paxos_object_guard(class_id, object_id, false);
 	if (access == OAT_POST_ALTER && class_id == RelationRelationId)
 	{
