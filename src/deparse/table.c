@@ -466,7 +466,7 @@ paxos_deparse_late_defaults(Relation rel)
 			" JOIN pg_attribute a ON a.attrelid = d.refobjid AND a.attnum = d.refobjsubid"
 			" WHERE d.classid = s.tableoid AND d.refclassid = s.tableoid"
 			" AND d.refobjid = %s::regclass::oid AND a.attname = %s AND d.deptype = '%c'"
-			" ORDER BY s.oid LIMIT 1) || ')'; END",
+			" ORDER BY s.oid LIMIT 1) || '::regclass)'; END",
 			quote_literal_cstr(head),
 			quote_literal_cstr(paxos_qualified_name(paxos_consensus_owner(sequence))),
 			quote_literal_cstr(paxos_ddl_column_of_sequence(sequence)),

@@ -19,14 +19,19 @@ is($_->sql_after_barrier($FACTS), 't f old, f t ', 'privileges and comments') fo
 PaxosSchema::resync($c, $n2);
 is($n2->sql($FACTS), 't f old, f t ', 'also after a snapshot');
 
-$n1->sql($_) for 'CREATE TABLE p (id bigserial PRIMARY KEY) PARTITION BY RANGE (id)', 'CREATE TABLE p1 PARTITION OF p DEFAULT',
+$n1->sql($_) for 'CREATE TABLE p (id bigserial PRIMARY KEY)', 'CREATE TABLE p1 () INHERITS (p)',
   'ALTER TABLE ONLY p ALTER id DROP DEFAULT', 'ALTER TABLE p ALTER id ADD GENERATED ALWAYS AS IDENTITY';
 $n1->sql($_) for q{SET paxos.sequences = interleaved; CREATE TABLE spread (id bigserial PRIMARY KEY)},
   'ALTER TABLE spread ALTER id DROP DEFAULT', 'SET paxos.sequences = interleaved; ALTER TABLE spread ALTER id ADD GENERATED ALWAYS AS IDENTITY';
 $n2->sql(q{SELECT setval('spread_id_seq', 1000000)});
 PaxosSchema::resync($c, $n2);
-is(PaxosSchema::differences($n2, [$n1]), '', "a snapshot keeps a partition's default");
+is(PaxosSchema::differences($n2, [$n1]), '', "a snapshot keeps a child's default");
 cmp_ok($n2->sql('INSERT INTO spread DEFAULT VALUES RETURNING id'), '<', 1000000, 'and the position of each sequence');
+
+my $definition = $n1->sql(q{SELECT paxos_table_definition('p1')});
+$n1->sql($_) for 'DROP TABLE p1', 'CREATE FUNCTION nextval(text) RETURNS bigint RETURN -1',
+  q{CREATE FUNCTION quote_literal(regclass) RETURNS text RETURN 'NULL'}, $definition;
+cmp_ok($n1->sql('INSERT INTO p1 DEFAULT VALUES RETURNING id'), '>', 0, 'its definition calls no overload');
 
 $n1->sql('ALTER TABLE t ALTER id RESTART WITH 700');
 is($n2->sql('INSERT INTO t DEFAULT VALUES RETURNING id'), 700, 'RESTART is for the identity');
