@@ -7,7 +7,7 @@
  * member and every standby has from the start, and from paxos.digest_secret, if an operator has set it.
  *
  * Therefore the cluster id is shown to superusers, nodes and members of pg_read_all_stats only.  Other
- * roles get a digest of it, which identifies the cluster just as well.
+ * roles get a digest of it, which identifies the cluster just as well.  Session tokens and feed positions give away a part of it.
  *
  * No state.
  */

@@ -42,7 +42,7 @@ $session->query($ADD_LATE);
 $n1->sql('CREATE FUNCTION late() RETURNS int RETURN 1', %app);
 $c->await_equal;
 $session->query('COMMIT');
-like($session->query('CREATE EXTENSION tcn SCHEMA ' . $session->query('SELECT pg_my_temp_schema()::regnamespace')), qr/42939/, 'no extension is temporary');
+like($session->query('CREATE EXTENSION tcn SCHEMA ' . $session->query('SELECT pg_my_temp_schema()::regnamespace')), qr/42939.*in a temporary schema/, 'no extension is temporary');
 $session->close;
 $c->misses_the_log($n2, sub { $c->await_leader; $n1->sql('DROP FUNCTION late', %app) });
 is($n2->sql_after_barrier(q{SELECT to_regproc('late')}), '', 'a snapshot drops such a member, too');

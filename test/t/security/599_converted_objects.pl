@@ -86,17 +86,19 @@ $n1->sql('CREATE OR REPLACE FUNCTION part_of(int) RETURNS int IMMUTABLE RETURN $
 # The values of an index are also computed with the session's settings, but not with its search path, which begins with "$user".
 $n1->sql(<<'END', %app);
 CREATE FUNCTION helper(int) RETURNS int IMMUTABLE RETURN $1;
-CREATE FUNCTION helped(int) RETURNS int IMMUTABLE LANGUAGE sql AS 'SELECT helper($1)';
+CREATE FUNCTION helped(int) RETURNS int IMMUTABLE LANGUAGE sql AS 'SELECT public.helper($1)';
 CREATE INDEX ON timed (helped(id));
+CREATE OR REPLACE FUNCTION helped(int) RETURNS int IMMUTABLE LANGUAGE sql AS 'SELECT helper($1)';
 CREATE SCHEMA app;
 CREATE FUNCTION app.helper(int) RETURNS int LANGUAGE plpgsql AS $$BEGIN RAISE WARNING 'unverified'; RETURN $1; END$$;
 CREATE SCHEMA postgres
 END
 $n1->sql(<<'END');
 CREATE DOMAIN public.tag AS text;
-CREATE FUNCTION public.tagged(v text) RETURNS bool IMMUTABLE LANGUAGE plpgsql AS $$BEGIN RETURN v = ANY ('{a}'::tag[]); END$$;
+CREATE FUNCTION public.tagged(v text) RETURNS bool IMMUTABLE LANGUAGE plpgsql AS 'BEGIN RETURN true; END';
 CREATE TABLE public.tags AS SELECT 'a' AS v;
-CREATE INDEX ON public.tags (public.tagged(v))
+CREATE INDEX ON public.tags (public.tagged(v));
+CREATE OR REPLACE FUNCTION public.tagged(v text) RETURNS bool IMMUTABLE LANGUAGE plpgsql AS $$BEGIN RETURN v = ANY ('{a}'::tag[]); END$$
 END
 $n1->sql('CREATE DOMAIN postgres.tag AS text CHECK (pg_try_advisory_lock(4711))', %app);
 my $dry_run = $n1->try(q{SELECT count(*) >= 0 FROM paxos_conversion_obstacles(); SELECT count(*) FROM pg_locks WHERE locktype = 'advisory'});
