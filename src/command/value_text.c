@@ -68,12 +68,12 @@ check_read_by_all(Oid output, Datum value, const char *text)
 	{
 		if (strcmp(since_17[i][0], type) == 0 && strstr(text, since_17[i][1]) != NULL &&
 			!paxos_all_run_postgres(17))
-			ereport(
-				ERROR,
-				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-				 errmsg("value \"%s\" of type %s needs PostgreSQL 17 on all members", text, type),
-				 errhint("Upgrade the members that run an older version.  Unreachable members "
-						 "count as older.")));
+			ereport(ERROR,
+					(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+					 errmsg("value of type %s needs PostgreSQL 17 on all members", type),
+					 errdetail_log("The value is \"%s\".", text),
+					 errhint("Upgrade the members that run an older version.  Unreachable members "
+							 "count as older.")));
 	}
 }
 

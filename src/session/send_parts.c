@@ -111,6 +111,20 @@ check_value(const FormData_pg_attribute *att, Datum value, const char *text)
 	(void) paxos_value_check_sent(type, typmod, value, text);
 }
 
+/* As on the other nodes, because the role that sends a row need not be the one that has written it. */
+static void
+check_parsed_text(Relation rel, TupleTableSlot *row)
+{
+	Oid user;
+	int security;
+
+	GetUserIdAndSecContext(&user, &security);
+	SetUserIdAndSecContext(rel->rd_rel->relowner,
+						   security | SECURITY_LOCAL_USERID_CHANGE | SECURITY_RESTRICTED_OPERATION);
+	paxos_parsed_check_row(paxos_parsed_arguments(rel, PAXOS_PARSED_BY_ANY), row);
+	SetUserIdAndSecContext(user, security);
+}
+
 Size
 paxos_part_put_row(PaxosSetRow *out, Relation rel, TupleTableSlot *row, FmgrInfo *outputs)
 {
@@ -142,7 +156,7 @@ paxos_part_put_row(PaxosSetRow *out, Relation rel, TupleTableSlot *row, FmgrInfo
 		out->n_row++;
 	}
 	paxos_row_check_plain(rel, row);
-	paxos_parsed_check_row(paxos_parsed_arguments(rel, PAXOS_PARSED_BY_ANY), row);
+	check_parsed_text(rel, row);
 	return bytes;
 }
 

@@ -35,4 +35,14 @@ is(callers(q{BEGIN; SELECT write_twice('cascaded'); DROP TYPE doomed CASCADE; CO
 is(callers('REFRESH MATERIALIZED VIEW mv'), 'app', "a superuser refreshes a user's materialized view");
 is($n->sql('SELECT (SELECT sum(v) FROM cascaded), (SELECT sum(v) FROM refreshed)'), '3|3', 'the rows are there');
 
+$n->sql(<<'END', %app);
+CREATE FUNCTION mine(text) RETURNS text IMMUTABLE RETURN $1;
+REVOKE EXECUTE ON FUNCTION mine FROM PUBLIC;
+CREATE TABLE parsed (v text);
+CREATE INDEX ON parsed ((mine(v)::jsonb));
+CREATE FUNCTION put() RETURNS void SECURITY DEFINER BEGIN ATOMIC INSERT INTO parsed VALUES ('1'); END;
+END
+$n->sql('CREATE ROLE other LOGIN');
+is($n->try('SELECT put()', user => 'other')->{err}, '', 'nor does the function of an index run as the sender');
+
 done_testing;
