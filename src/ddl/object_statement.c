@@ -326,9 +326,10 @@ look_at_relations(Node *node, void *context)
  * both is refused (hooks/guard.c).
  */
 static bool
-view_is_shared(PaxosUtility *u, ViewStmt *stmt)
+view_is_shared(PaxosUtility *u, ViewStmt *stmt, Node *name)
 {
 	Relations r = {false};
+	ObjectAddress existing;
 	RawStmt *raw = makeNode(RawStmt);
 
 	if (stmt->view->relpersistence == RELPERSISTENCE_TEMP ||
@@ -343,7 +344,12 @@ view_is_shared(PaxosUtility *u, ViewStmt *stmt)
 			(Node *) parse_analyze_fixedparams(raw, u->query_string, NULL, 0, NULL), &r);
 	}
 	PAXOS_END_TRIAL();
-	if (r.temporary || (r.everywhere && r.local))
+	if (r.temporary)
+		return false;
+	name = paxos_object_rename(OBJECT_VIEW, name, RangeVarGetCreationNamespace(stmt->view), NULL);
+	if (stmt->replace && find_shared(OBJECT_VIEW, name, &existing))
+		return true;
+	if (r.everywhere && r.local)
 		return false;
 
 	/*
@@ -580,13 +586,7 @@ creates(PaxosUtility *u, bool *done)
 		return false;
 	if (IsA(stmt, ViewStmt))
 	{
-		bool known = replace && ((ViewStmt *) stmt)->view->relpersistence != RELPERSISTENCE_TEMP &&
-					 find_shared(type,
-								 paxos_object_rename(
-									 type, name, paxos_object_creation_schema(type, name), NULL),
-								 &object);
-
-		if (!known && !view_is_shared(u, (ViewStmt *) stmt))
+		if (!view_is_shared(u, (ViewStmt *) stmt, name))
 			return false;
 		*done = paxos_object_create(u, type, name, InvalidOid, replace);
 		return true;

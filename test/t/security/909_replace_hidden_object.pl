@@ -18,6 +18,8 @@ my $session = $n1->session(%app);
 $session->query($_) for 'SET paxos.ddl = tables', 'CREATE OR REPLACE TEMP VIEW v AS SELECT 3 AS a', 'CREATE OR REPLACE VIEW v AS SELECT 2 AS a';
 is($n2->sql_after_barrier('TABLE v'), 2, 'so is a view that a temporary one hides');
 is($session->query('TABLE v'), 3, 'which stays');
+$session->query($_) for 'DROP VIEW pg_temp.v', 'CREATE TEMP TABLE brief AS SELECT 4 AS a', 'CREATE OR REPLACE VIEW v AS TABLE brief';
+is($session->query('SELECT * FROM v, public.v AS replicated'), '4|2', 'a view of a temporary table is temporary, and replaces nothing');
 
 $n1->sql('CREATE SCHEMA app AUTHORIZATION app');
 $n1->sql(q{SET statement_timeout = '20s'; CREATE OR REPLACE FUNCTION f() RETURNS int RETURN 2}, %app);
