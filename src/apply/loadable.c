@@ -33,6 +33,7 @@
 #include "utils/lsyscache.h"
 #include "utils/memutils.h"
 #include "utils/syscache.h"
+#include "utils/varlena.h"
 
 #include "apply/extension.h"
 #include "apply/loadable.h"
@@ -392,19 +393,39 @@ paxos_loadable_check_columns(Oid relid)
 	}
 }
 
-/* PostgreSQL accepts this SET clause only in a transaction that has the same level. */
 static void
-check_isolation_clause(const ObjectAddress *function)
+refuse_clause(const ObjectAddress *function, const char *why, const char *hint)
 {
-	if (paxos_ddl_texts_of("SELECT setting FROM pg_proc, unnest(proconfig) setting"
-						   " WHERE oid = $1 AND starts_with(setting, 'transaction_isolation=')",
-						   function->objectId) != NIL)
-		ereport(ERROR,
-				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-				 errmsg("%s cannot be replicated", getObjectDescription(function, false)),
-				 errdetail("A node that joins the cluster might be unable to create it.  "
-						   "It sets transaction_isolation."),
-				 errhint("Remove the SET clause.  A function cannot change the isolation level.")));
+	ereport(ERROR,
+			(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+			 errmsg("%s cannot be replicated", getObjectDescription(function, false)),
+			 errdetail("A node that joins the cluster might be unable to create it.  %s", why),
+			 errhint("%s", hint)));
+}
+
+/* PostgreSQL accepts these only in a transaction that has the same level, or in a database of the same name. */
+static void
+check_set_clauses(const ObjectAddress *function)
+{
+	static const char isolation[] = "transaction_isolation=";
+	static const char configuration[] = "default_text_search_config=";
+	ListCell *lc;
+
+	foreach (lc, paxos_ddl_texts_of("SELECT unnest(proconfig) FROM pg_proc WHERE oid = $1",
+									function->objectId))
+	{
+		char *clause = lfirst(lc);
+		List *names;
+
+		if (strncmp(clause, isolation, strlen(isolation)) == 0)
+			refuse_clause(function, "It sets transaction_isolation.",
+						  "Remove the SET clause.  A function cannot change the isolation level.");
+		if (strncmp(clause, configuration, strlen(configuration)) == 0 &&
+			SplitIdentifierString(clause + strlen(configuration), '.', &names) &&
+			list_length(names) > 2)
+			refuse_clause(function, "Its value of default_text_search_config names a database.",
+						  "Leave out the name of the database.");
+	}
 }
 
 void
@@ -413,7 +434,7 @@ paxos_loadable_check_new(const ObjectAddress *object)
 	ListCell *lc;
 
 	if (object->classId == ProcedureRelationId)
-		check_isolation_clause(object);
+		check_set_clauses(object);
 	foreach (lc, object->classId == RelationRelationId ? paxos_table_parts(object->objectId)
 													   : paxos_object_parts(object))
 	{
