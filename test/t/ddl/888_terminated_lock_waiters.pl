@@ -18,7 +18,9 @@ for (1 .. $ROUNDS)
 {
 	my @waiters = map { $n->start_sql("TRUNCATE t$_") } 1 .. $WAITERS;
 	$n->poll_sql("SELECT count(*) $waiting", $WAITERS);
-	$n->sql("SELECT pg_terminate_backend(pid) $waiting");
+
+	# A process shows no wait event while that timer wakes it.
+	$n->sql(q{SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE query LIKE 'TRUNCATE%'});
 	$n->finish_sql($_) for @waiters;
 	last if $n->log_since(0) =~ /terminated by signal/;
 }
