@@ -545,11 +545,12 @@ object_access(ObjectAccessType access, Oid class_id, Oid object_id, int sub_id, 
 		 (!creating_extension && get_rel_relkind(object_id) == RELKIND_SEQUENCE)))
 		paxos_object_guard(class_id, object_id, false);
 
-	/* This is how CREATE OR REPLACE shows. */
-	if (access == OAT_POST_CREATE
-			? class_id == ProcedureRelationId
-			: class_id == RelationRelationId && get_rel_relkind(object_id) == RELKIND_VIEW)
+	/* CREATE OR REPLACE reports a function, or the rule of a view, as created.  One that is really new is not visible yet. */
+	if (access == OAT_POST_CREATE && class_id == ProcedureRelationId)
 		paxos_object_guard(class_id, object_id, false);
+	if (access == OAT_POST_CREATE && class_id == RewriteRelationId)
+		paxos_object_guard(RelationRelationId,
+						   paxos_object_relation(&(ObjectAddress){class_id, object_id, 0}), false);
 	if (access == OAT_POST_ALTER && class_id == RelationRelationId)
 	{
 		ObjectAccessPostAlter *alter = arg;
