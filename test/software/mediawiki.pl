@@ -84,6 +84,10 @@ sub append
 PaxosCluster::poll('an instance answers', sub { api($_, action => 'query') }) for $c->nodes;
 create($first, 'Common', 'start');
 
+# MediaWiki inserts a category that it has not found, so its first two pages can collide on one server, too.
+create($first, 'First', '[[Category:All]]');
+$first->poll_sql(q{SELECT count(*) FROM mediawiki.category WHERE cat_title = 'All'}, 1);
+
 my @appended;
 in_three_rounds($c, sub { $c->await_leader }, sub {
 	my ($round, @nodes) = @_;
@@ -115,7 +119,7 @@ in_three_rounds($c, sub { $c->await_leader }, sub {
 	local $ENV{MW_CONFIG_FILE} = "$c->{dir}/settings2.php";
 	succeeds('the remaining jobs run', start($first, 'php', "$wiki/maintenance/runJobs.php"));
 }
-is(page($_, titles => 'Category:All', prop => 'categoryinfo')->{categoryinfo}{pages}, scalar @appended, "instance $_->{number}: the category has counted every page")
+is(page($_, titles => 'Category:All', prop => 'categoryinfo')->{categoryinfo}{pages}, @appended + 1, "instance $_->{number}: the category has counted every page")
   for $c->nodes;
 is($c->same_everywhere('SELECT (SELECT sum(ss_total_edits) FROM mediawiki.site_stats) - (SELECT count(*) FROM mediawiki.revision)', 'the nodes are equal'),
 	0, 'the statistics have counted every edit');
