@@ -88,12 +88,14 @@
 #include "deparse/sequence.h"
 #include "deparse/suspect.h"
 #include "deparse/table_rules.h"
+#include "session/wait.h"
 #include "tables/cascade.h"
 #include "tables/domain_constant.h"
 #include "tables/matview.h"
 #include "tables/object.h"
 #include "tables/object_name.h"
 #include "tables/object_use.h"
+#include "tables/ordered_sequence.h"
 #include "tables/origin_only.h"
 #include "tables/owned_sequence.h"
 #include "tables/resolution.h"
@@ -640,11 +642,20 @@ paxos_object_alter_sequence(PaxosUtility *u, const ObjectAddress *object)
 		if (skips_owned_by(object, names))
 			stmt->options = foreach_delete_current (stmt->options, lc);
 	}
-	if (stmt->options != NIL)
-		return paxos_object_change(&others, object);
-	if (u->qc)
-		SetQueryCompletion(u->qc, CMDTAG_ALTER_SEQUENCE, 0);
-	return true;
+	if (stmt->options == NIL)
+	{
+		if (u->qc)
+			SetQueryCompletion(u->qc, CMDTAG_ALTER_SEQUENCE, 0);
+		return true;
+	}
+
+	/* Only the trial compares the position with the new bounds, so it needs the current range. */
+	if (paxos_is_ordered(object->objectId))
+	{
+		(void) paxos_wait_read_index();
+		AcceptInvalidationMessages();
+	}
+	return paxos_object_change(&others, object);
 }
 
 /* ------------------------------------------------------------------

@@ -2,6 +2,7 @@
 # database without the extension; the output must be the same.
 use strict;
 use warnings;
+use List::Util qw(first);
 use PaxosCluster;
 use Test::More;
 
@@ -70,6 +71,22 @@ $node->fails(q{ALTER TABLE local ADD b bigint DEFAULT nextval('s')},
 	'0A000', qr/ordered sequence "s" cannot be used in this context/, 'a call that cannot be replaced is refused');
 $node->sql(q{ALTER TABLE local ADD b serial});
 is($node->sql('SELECT b FROM local'), 1, 'but not if its sequence is local');
+
+# The node has not applied the claim of the first numbers when the statement begins.
+my $follower = first { $_->id != $cluster->await_leader->id && $_->id != $node->id } $cluster->nodes;
+for my $case ([ 10, qr/RESTART value \(15\) cannot be greater than MAXVALUE/ ], [ 20, qr/^\z/ ])
+{
+	my ($max, $answer) = @$case;
+	my $session = $follower->session;
+	$sessions[0]->query("CREATE SEQUENCE up_to_$max");
+	$follower->sql('SELECT paxos_barrier()');
+	$follower->held_back(sub {
+		$sessions[0]->query("SELECT nextval('up_to_$max') FROM generate_series(1, 15)");
+		$session->ask("ALTER SEQUENCE up_to_$max MAXVALUE $max");
+		$follower->poll_sql("SELECT wait_event_type FROM pg_stat_activity WHERE pid = $session->{pid}", 'Extension');
+	});
+	like($session->answer, $answer, "a node that lags compares MAXVALUE $max with the current position");
+}
 
 done_testing();
 
