@@ -80,7 +80,7 @@ paxos_ddl_needs_own(const PaxosDdlOp *op)
 			return true;
 		for (int j = 0; set != NULL && j < set->n_held; j++)
 		{
-			if (set->held[j] == op->table_ids[i])
+			if (set->held[j].table_id == op->table_ids[i])
 				return true;
 		}
 	}

@@ -78,6 +78,7 @@
 #include "tables/library.h"
 #include "tables/number.h"
 #include "tables/own_triggers.h"
+#include "tables/privileges.h"
 #include "tables/subscription.h"
 #include "tables/table.h"
 #include "writeset/capture.h"
@@ -366,7 +367,7 @@ give_back(SubTransactionId subid)
 }
 
 static void
-require_capture(Oid relid)
+require_writable(Oid relid)
 {
 	Relation rel = table_open(relid, NoLock);
 
@@ -375,6 +376,7 @@ require_capture(Oid relid)
 		ereport(ERROR, (errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 						errmsg("changes of table \"%s\" cannot be captured", get_rel_name(relid)),
 						errdetail("Its internal triggers are missing or disabled.")));
+	paxos_require_owner_may_index(rel);
 	table_close(rel, NoLock);
 }
 
@@ -499,7 +501,7 @@ announce(Oid relid)
 	{
 		/* its rows may have been locked before: that kept no CREATE INDEX away */
 		describe(t);
-		require_capture(relid);
+		require_writable(relid);
 	}
 	t->changes = true;
 }
@@ -1128,12 +1130,26 @@ paxos_capture_add_step(const PaxosSetStep *step, Size bytes)
 		GetCurrentCommandId(false)};
 }
 
-/* A savepoint that is rolled back does not free it. */
 void
-paxos_capture_holds(int64 table_id)
+paxos_capture_holds(int64 table_id, bool by_lock)
 {
 	MAKE_ROOM(set->n_held, set->held_room, set->held);
-	set->held[set->n_held++] = table_id;
+	set->held[set->n_held++] = (PaxosCaptureHeld){table_id, by_lock ? GetCurrentSubTransactionId()
+																	: InvalidSubTransactionId};
+}
+
+/* A savepoint that is rolled back releases its table locks, but not what it holds through the log. */
+static void
+forget_held(SubTransactionId subid)
+{
+	int n = 0;
+
+	for (int i = 0; i < set->n_held; i++)
+	{
+		if (set->held[i].subid < subid)
+			set->held[n++] = set->held[i];
+	}
+	set->n_held = n;
 }
 
 void
@@ -1193,6 +1209,7 @@ cut_off(SubTransactionId subid)
 		set->n_truncations--;
 	while (set->n_steps > 0 && set->steps[set->n_steps - 1].subid >= subid)
 		set->n_steps--;
+	forget_held(subid);
 	forget_tables_made();
 	while (set->n_changes > n_changes)
 		(void) hash_search(set->known_changes, &set->changes[--set->n_changes], HASH_REMOVE, NULL);

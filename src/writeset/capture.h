@@ -170,6 +170,12 @@ typedef struct PaxosCaptureStep
 	const PaxosDdlOp *name_parts; /* of DDL (tables/name_parts.c), else NULL */
 } PaxosCaptureStep;
 
+typedef struct PaxosCaptureHeld
+{
+	int64 table_id;
+	SubTransactionId subid; /* whose rollback releases it, if any */
+} PaxosCaptureHeld;
+
 struct PaxosCaptureMark;
 
 typedef struct PaxosCapture
@@ -204,7 +210,7 @@ typedef struct PaxosCapture
 	PaxosCaptureStep *steps;
 	int n_held;
 	int held_room;
-	int64 *held; /* tables that others do not change until it ends (replicated/held.c) */
+	PaxosCaptureHeld *held; /* tables that others do not change until it ends (replicated/held.c) */
 } PaxosCapture;
 
 /* Of the running transaction; NULL: nothing has been captured. */
@@ -234,7 +240,7 @@ extern int paxos_capture_truncations(int table);
  */
 extern PaxosCapture *paxos_capture_defines(void);
 extern void paxos_capture_add_step(const PaxosSetStep *step, Size bytes);
-extern void paxos_capture_holds(int64 table_id);
+extern void paxos_capture_holds(int64 table_id, bool by_lock);
 extern void paxos_capture_defined(int64 table_id);
 
 /* The last step, behind which the changes are in none; zeros if there is none. */

@@ -39,7 +39,7 @@ tables_to_hold(const PaxosCapture *set, const PaxosDdlOp *op)
 			continue;
 
 		for (int j = 0; j < set->n_held && !known; j++)
-			known = set->held[j] == id;
+			known = set->held[j].table_id == id;
 		for (int j = 0; j < body.n_tables && !known; j++)
 			known = body.tables[j].table_id == id;
 		if (!known)
@@ -54,16 +54,17 @@ paxos_hold_tables(const PaxosDdlOp *op, px_usec *waited_us)
 	PaxosCapture *set = paxos_capture_defines();
 	PaxosWriteSet body = tables_to_hold(set, op);
 	PaxosCommand command = {PAXOS_COMMAND_DDL};
+	bool by_lock;
 
 	if (body.n_tables == 0)
 		return true;
 
 	/* Locks on all nodes keep the others away already, and make them wait instead of fail. */
-	if ((paxos_locks_tables_everywhere() && !paxos_link_refused()) ||
-		paxos_writeset_send_held(&body))
+	by_lock = paxos_locks_tables_everywhere() && !paxos_link_refused();
+	if (by_lock || paxos_writeset_send_held(&body))
 	{
 		for (int i = 0; i < body.n_tables; i++)
-			paxos_capture_holds(body.tables[i].table_id);
+			paxos_capture_holds(body.tables[i].table_id, by_lock);
 		return true;
 	}
 	command.u.ddl = *op;

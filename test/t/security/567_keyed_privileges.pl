@@ -59,6 +59,12 @@ $owner->query('ALTER TABLE parent RENAME open TO other; ALTER TABLE parent RENAM
 like($near->answer, qr/42501|40001/, 'nor after a wait for the lock');
 $near->close;
 
+$owner->query(
+	'BEGIN; SAVEPOINT s; SET LOCAL paxos.table_locks = cluster; ALTER TABLE parent ADD a int; ROLLBACK TO s; ALTER TABLE parent ADD b int');
+like($n2->try(q{SET lock_timeout = '100ms'; INSERT INTO parent VALUES (2)})->{err},
+	qr/55P03/, 'DDL keeps other nodes away, although a savepoint has released an earlier lock');
+is($owner->query('COMMIT'), '', 'so it commits');
+
 $n1->sql('CREATE TABLE leased (s bigint PRIMARY KEY) USING paxos');
 $app->query('BEGIN; CREATE TABLE app.child (s bigint PRIMARY KEY REFERENCES paxos.session ON DELETE CASCADE) USING paxos');
 $n1->sql('ALTER TABLE leased ADD FOREIGN KEY (s) REFERENCES paxos.session ON DELETE CASCADE');
