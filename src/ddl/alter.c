@@ -759,6 +759,30 @@ expected_type(const Node *parse)
 	}
 }
 
+/* As in PostgreSQL, ALTER TABLE and ALTER INDEX ... RENAME take any relation. */
+static void
+check_type(const Node *parse, Oid relid)
+{
+	ObjectType named = expected_type(parse);
+	const char *what = NULL;
+
+	if (named == get_relkind_objtype(get_rel_relkind(relid)))
+		return;
+	if (named == OBJECT_INDEX && !IsA(parse, RenameStmt))
+		what = "an index";
+	else if (named == OBJECT_SEQUENCE)
+		what = "a sequence";
+	else if (named == OBJECT_VIEW)
+		what = "a view";
+	else if (named == OBJECT_MATVIEW)
+		what = "a materialized view";
+	else if (named == OBJECT_FOREIGN_TABLE)
+		what = "a foreign table";
+	if (what != NULL)
+		ereport(ERROR, (errcode(ERRCODE_WRONG_OBJECT_TYPE),
+						errmsg("\"%s\" is not %s", get_rel_name(relid), what)));
+}
+
 /*
  * A sequence or an index has the owner of its table, and is logged.  PostgreSQL accepts these clauses without changing
  * anything, or rejects them.
@@ -815,6 +839,8 @@ alter(PaxosUtility *u, void *arg)
 			break;
 	}
 	table = OidIsValid(relid) ? paxos_consensus_owner(relid) : InvalidOid;
+	if (OidIsValid(table))
+		check_type(parse, relid);
 	if (OidIsValid(table) && get_rel_relkind(relid) == RELKIND_SEQUENCE && renames_relation(parse))
 	{
 		*ours = true;
@@ -834,9 +860,6 @@ alter(PaxosUtility *u, void *arg)
 		return true;
 	}
 	*ours = OidIsValid(table) && get_rel_relkind(relid) != RELKIND_SEQUENCE;
-	if (*ours && expected_type(parse) == OBJECT_MATVIEW && !paxos_is_matview(relid))
-		ereport(ERROR, (errcode(ERRCODE_WRONG_OBJECT_TYPE),
-						errmsg("\"%s\" is not a materialized view", get_rel_name(relid))));
 	if (!*ours || (relid == table && IsA(parse, AlterTableStmt) &&
 				   paxos_fkey_alter(u, (AlterTableStmt *) parse, table, &done)))
 		return done;

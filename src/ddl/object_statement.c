@@ -97,6 +97,26 @@ shared_of(ObjectType type, List *names, bool *others)
 	return result;
 }
 
+/* The two checks that PostgreSQL makes only after it has found the object. */
+static void
+check_drop_type(ObjectType type, const List *objects)
+{
+	ListCell *lc;
+
+	foreach (lc, objects)
+	{
+		Oid oid = ((const ObjectAddress *) lfirst(lc))->objectId;
+
+		if (type == OBJECT_DOMAIN && get_typtype(oid) != TYPTYPE_DOMAIN)
+			ereport(ERROR, (errcode(ERRCODE_WRONG_OBJECT_TYPE),
+							errmsg("\"%s\" is not a domain", format_type_be(oid))));
+		if (type == OBJECT_FUNCTION && get_func_prokind(oid) == PROKIND_AGGREGATE)
+			ereport(ERROR, (errcode(ERRCODE_WRONG_OBJECT_TYPE),
+							errmsg("\"%s\" is an aggregate function", get_func_name(oid)),
+							errhint("Use DROP AGGREGATE to drop aggregate functions.")));
+	}
+}
+
 /* A view or a sequence. */
 static bool
 is_shared_view(Oid relid, ObjectAddress *object)
@@ -655,6 +675,7 @@ statement(PaxosUtility *u, bool *done)
 					(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 					 errmsg("cannot drop replicated objects and local objects in one statement"),
 					 errhint("Drop them one by one.")));
+			check_drop_type(s->removeType, objects);
 			*done = paxos_object_drop(u, s, objects, NIL);
 			return true;
 		}
