@@ -25,9 +25,11 @@
 #include "utils/syscache.h"
 
 #include "base/compat.h"
+#include "base/trial.h"
 #include "base/version.h"
 #include "command/command.h"
 #include "command/compress.h"
+#include "command/nesting.h"
 #include "command/result.h"
 #include "command/value_check.h"
 #include "command/value_text.h"
@@ -111,17 +113,49 @@ check_value(const FormData_pg_attribute *att, Datum value, const char *text)
 	(void) paxos_value_check_sent(type, typmod, value, text);
 }
 
-/* As on the other nodes, because the role that sends a row need not be the one that has written it. */
+/* Then no code runs. */
+static bool
+are_columns(const List *arguments)
+{
+	ListCell *lc;
+
+	foreach (lc, arguments)
+	{
+		const Expr *expr = ((const PaxosParsedArgument *) lfirst(lc))->expr;
+
+		while (IsA(expr, RelabelType))
+			expr = ((const RelabelType *) expr)->arg;
+		if (!IsA(expr, Var))
+			return false;
+	}
+	return true;
+}
+
+/*
+ * As in a learner, because the role that sends a row need not be the one that has written it.  That includes the search
+ * path and the limits on users' functions: the planner parses the bodies of functions, and could run the sender's code.
+ */
 static void
 check_parsed_text(Relation rel, TupleTableSlot *row)
 {
+	List *arguments = paxos_parsed_arguments(rel, PAXOS_PARSED_BY_ANY);
+	PaxosPowers before;
 	Oid user;
 	int security;
 
+	if (are_columns(arguments))
+	{
+		paxos_parsed_check_row(arguments, row);
+		return;
+	}
 	GetUserIdAndSecContext(&user, &security);
-	SetUserIdAndSecContext(rel->rd_rel->relowner,
-						   security | SECURITY_LOCAL_USERID_CHANGE | SECURITY_RESTRICTED_OPERATION);
-	paxos_parsed_check_row(paxos_parsed_arguments(rel, PAXOS_PARSED_BY_ANY), row);
+
+	/* The owner has to count as the issuer, too. */
+	SetUserIdAndSecContext(rel->rd_rel->relowner, security | SECURITY_LOCAL_USERID_CHANGE);
+	before = paxos_take_powers();
+	SetUserIdAndSecContext(before.user, before.security | SECURITY_RESTRICTED_OPERATION);
+	paxos_parsed_check_row(arguments, row);
+	paxos_give_back(before);
 	SetUserIdAndSecContext(user, security);
 }
 

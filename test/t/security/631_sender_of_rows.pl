@@ -45,4 +45,16 @@ END
 $n->sql('CREATE ROLE other LOGIN');
 is($n->try('SELECT put()', user => 'other')->{err}, '', 'nor does the function of an index run as the sender');
 
+$n->sql(<<'END');
+CREATE FUNCTION pick(jsonb) RETURNS text LANGUAGE sql AS $$SELECT $1 #>> '{a}'::text[]$$;
+CREATE TABLE inlined (v jsonb);
+CREATE INDEX ON inlined (jsonb_typeof(pick(v)::jsonb));
+GRANT INSERT ON inlined TO app;
+END
+my $capture = 'CREATE DOMAIN pg_temp.text AS pg_catalog.text CHECK (spy(1))';
+is(callers("BEGIN; INSERT INTO inlined VALUES ('{}'); $capture; COMMIT", %app),
+	'', "nor does the sender's search path make its function run as the table's owner");
+$n->fails(qq{BEGIN; INSERT INTO inlined VALUES (jsonb_build_object('a', repeat('[', 2000) || repeat(']', 2000))); $capture; COMMIT},
+	'54001', qr/nest/, 'or hide a value from the nesting limit', %app);
+
 done_testing;
