@@ -7,11 +7,12 @@
  * (apply/definition.c); the window by which it is judged, and where parts are kept
  * (replicated/window.c, replicated/parts.c).
  *
- * State: that of the execution (apply/execution.h).
+ * State: that of the execution (apply/execution.h); the last slot whose rows an owner has been denied.
  */
 #include "postgres.h"
 
 #include "access/xact.h"
+#include "utils/inval.h"
 #include "utils/memutils.h"
 
 #include "apply/access_method.h"
@@ -36,6 +37,8 @@
 #include "session/queue.h"
 #include "session/hot_rows.h"
 #include "tables/number.h"
+
+static px_slot denied_slot = 0;
 
 /*
  * Whoever changes or locks a row also notes a key of its table.  So if nobody has touched the tables of a set since
@@ -94,8 +97,18 @@ judge_parts(const PaxosWriteSet *set, px_slot slot, px_node origin, bool *overta
 	return verdict;
 }
 
+bool
+paxos_execute_set_denied(px_slot slot, const ErrorData *edata)
+{
+	if (edata->sqlerrcode != ERRCODE_INSUFFICIENT_PRIVILEGE ||
+		paxos_execution.inside != PAXOS_COMMAND_SET || slot == denied_slot)
+		return false;
+	denied_slot = slot;
+	return true;
+}
+
 static void
-apply_rows(const PaxosWriteSet *set, px_node origin, const uint64 *changed, int n)
+apply_rows(const PaxosWriteSet *set, px_slot slot, px_node origin, const uint64 *changed, int n)
 {
 	if (paxos_apply_truncates(set))
 	{
@@ -105,7 +118,15 @@ apply_rows(const PaxosWriteSet *set, px_node origin, const uint64 *changed, int 
 		paxos_apply_truncate(set, changed, n);
 	}
 	paxos_execution_open();
+	paxos_execution.apply->owner_was_denied = slot == denied_slot;
 	paxos_apply_set(paxos_execution.apply, paxos_execution.working, origin, set, changed, n);
+
+	/* A keyed operation must fail on all nodes alike, so it must not find expressions that a superuser has prepared. */
+	if (slot == denied_slot)
+	{
+		paxos_execution_close();
+		InvalidateSystemCaches();
+	}
 }
 
 /*
@@ -131,7 +152,7 @@ apply_steps(PaxosWriteSet *of, uint64 parts_of, px_slot slot, px_node origin, ui
 		else
 		{
 			step->rows.parts_of = parts_of;
-			apply_rows(&step->rows, origin, changed, n);
+			apply_rows(&step->rows, slot, origin, changed, n);
 		}
 		CommandCounterIncrement();
 		(*place)++;
@@ -172,7 +193,7 @@ apply_changes(PaxosWriteSet *set, px_slot slot, px_node origin, const uint64 *ch
 		paxos_change_begin(0, 0);
 		apply_all_steps(set, slot, origin, changed, n);
 	}
-	apply_rows(set, origin, changed, n);
+	apply_rows(set, slot, origin, changed, n);
 }
 
 void

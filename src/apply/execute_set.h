@@ -25,6 +25,13 @@ extern void paxos_execute_set(PaxosWriteSet *set, int version, px_slot slot, px_
 extern void paxos_execute_set_early(PaxosWriteSet *set, px_node origin, const uint64 *changed,
 									int n);
 
+/*
+ * After an error in this slot: has a write set met a missing privilege, for the first time?  The slot is then worth
+ * retrying at once.  The origin has evaluated the indexes and domains of its rows as the writer, who can have EXECUTE
+ * where the table's owner has not.  So they are now evaluated as a superuser, like the rows of a snapshot.
+ */
+extern bool paxos_execute_set_denied(px_slot slot, const ErrorData *edata);
+
 /* bytes: those of the command, which are kept. */
 extern void paxos_execute_part(const PaxosSetPart *part, px_node origin, px_bytes bytes,
 							   PaxosCommandResult *result);

@@ -45,7 +45,8 @@ struct PaxosApply
 	int version;  /* of the format of the command at hand */
 	bool in_list;
 	uint64 position; /* of the operation at hand; 0: its format has none (command/position.h) */
-	CommandId list_began; /* what the list did itself has this command id or a later one */
+	CommandId list_began;  /* what the list did itself has this command id or a later one */
+	bool owner_was_denied; /* see paxos_execute_set_denied() */
 };
 
 extern PaxosApply *paxos_apply_begin(void);

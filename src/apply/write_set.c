@@ -53,6 +53,7 @@
 #include "access/xloginsert.h"
 #include "catalog/dependency.h"
 #include "catalog/index.h"
+#include "catalog/pg_authid.h"
 #include "commands/sequence.h"
 #include "commands/tablecmds.h"
 #include "executor/executor.h"
@@ -135,12 +136,6 @@ same_keys(PaxosApplyTable *t)
 		   !paxos_keys_may_move(t->info->keys, t->found, t->fresh);
 }
 
-static void
-become_owner(PaxosApplyTable *t, int save_context)
-{
-	SetUserIdAndSecContext(t->info->owner, save_context | SECURITY_RESTRICTED_OPERATION);
-}
-
 /* One set being applied; the rows of its bodies count on. */
 typedef struct Work
 {
@@ -152,6 +147,13 @@ typedef struct Work
 	PaxosRowNotes links;        /* deleted versions that are to be linked to their successors */
 	MemoryContext new_cxt;      /* values of new rows that wait (apply/new_rows.c) */
 } Work;
+
+static void
+become_owner(const Work *w, const PaxosApplyTable *t)
+{
+	SetUserIdAndSecContext(w->apply->owner_was_denied ? BOOTSTRAP_SUPERUSERID : t->info->owner,
+						   w->save_context | SECURITY_RESTRICTED_OPERATION);
+}
 
 static void
 note(Work *w, Action action)
@@ -228,14 +230,14 @@ begin_row(Work *w, PaxosApplyTable *t)
 	MemoryContextReset(w->apply->command_cxt);
 	ResetPerTupleExprContext(w->apply->estate);
 	MemoryContextSwitchTo(w->apply->command_cxt);
-	become_owner(t, w->save_context);
+	become_owner(w, t);
 }
 
 static void
 store_new_rows(Work *w, PaxosApplyTable *t)
 {
 	CHECK_FOR_INTERRUPTS();
-	become_owner(t, w->save_context);
+	become_owner(w, t);
 	MemoryContextSwitchTo(w->new_cxt);
 	paxos_new_rows_store(w->apply, t);
 }
@@ -251,7 +253,7 @@ add_new_row(Work *w, PaxosApplyTable *t, const PaxosSetRow *row)
 
 	if (paxos_new_rows_full(t))
 		store_new_rows(w, t);
-	become_owner(t, w->save_context);
+	become_owner(w, t);
 	MemoryContextSwitchTo(w->new_cxt);
 	new = paxos_new_rows_next(w->apply, t);
 	fill(t, new, row);
@@ -541,7 +543,7 @@ find_keyless_rows(Work *w, const PaxosReplicated *r, px_node origin, const Paxos
 	{
 		if (tables[i] == NULL)
 			continue;
-		become_owner(tables[i], w->save_context);
+		become_owner(w, tables[i]);
 		paxos_find_rest(tables[i]);
 	}
 }

@@ -48,18 +48,19 @@
 #include "utils/snapmgr.h"
 
 #include "acceptor/divergence.h"
-#include "acceptor/staleness.h"
 #include "acceptor/log.h"
+#include "acceptor/staleness.h"
 #include "acceptor/truncate.h"
 #include "apply/command.h"
 #include "apply/execute.h"
+#include "apply/execute_set.h"
 #include "apply/open_table.h"
 #include "base/alarm.h"
 #include "base/compat.h"
+#include "base/idle_node.h"
 #include "base/settings.h"
 #include "base/shmem.h"
 #include "base/stand_aside.h"
-#include "base/idle_node.h"
 #include "ddl/propagate.h"
 #include "learner/ahead.h"
 #include "learner/catchup.h"
@@ -693,6 +694,9 @@ paxos_learner_apply(px_slot chosen)
 									 ": a command failed (%s); again with subtransactions",
 									 slot, edata->message)));
 		}
+		else if (slot != 0 && paxos_execute_set_denied(slot, edata))
+			ereport(DEBUG1, (errmsg_internal("paxos learner: slot " UINT64_FORMAT " is retried: %s",
+											 slot, edata->message)));
 		else if (goes_ahead)
 			paxos_ahead_in_vain(first, edata->message);
 		else

@@ -12,16 +12,12 @@
 #include "catalog/pg_class.h"
 #include "catalog/pg_namespace.h"
 #include "miscadmin.h"
-#include "nodes/nodeFuncs.h"
 #include "utils/acl.h"
-#include "utils/lsyscache.h"
-#include "utils/rel.h"
 #include "utils/syscache.h"
 
 #include "base/compat.h"
 #include "base/digest.h"
 #include "tables/privileges.h"
-#include "tables/stored_tree.h"
 
 #define ON_COLUMNS (ACL_SELECT | ACL_INSERT | ACL_UPDATE)
 
@@ -86,47 +82,4 @@ paxos_has_any_privilege(Oid relid)
 				ACLCHECK_OK ||
 			pg_attribute_aclcheck_all(relid, GetUserId(), ACL_ALL_RIGHTS_COLUMN, ACLMASK_ANY) ==
 				ACLCHECK_OK);
-}
-
-static bool
-require_execute(Oid function, void *context)
-{
-	Relation rel = context;
-	Oid owner = rel->rd_rel->relowner;
-
-	if (PaxosFunctionAclCheck(function, owner) != ACLCHECK_OK)
-		ereport(ERROR,
-				(errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
-				 errmsg("permission denied for function %s", get_func_name(function)),
-				 errdetail(
-					 "Other nodes evaluate the indexes of table \"%s\" as its owner, role \"%s\".",
-					 RelationGetRelationName(rel), GetUserNameFromId(owner, false)),
-				 errhint("Grant EXECUTE on the function to that role, on all nodes.")));
-	return false;
-}
-
-static bool
-check_calls(Node *node, void *context)
-{
-	if (node == NULL)
-		return false;
-
-	/* Input and output functions need no privilege. */
-	if (!IsA(node, CoerceViaIO))
-		(void) check_functions_in_node(node, require_execute, context);
-	return expression_tree_walker(node, check_calls, context);
-}
-
-void
-paxos_require_owner_may_index(Relation rel)
-{
-	ListCell *lc;
-
-	if (superuser_arg(rel->rd_rel->relowner))
-		return;
-	foreach (lc, RelationGetIndexList(rel))
-	{
-		(void) check_calls(paxos_index_expressions(lfirst_oid(lc)), rel);
-		(void) check_calls(paxos_index_predicate(lfirst_oid(lc)), rel);
-	}
 }

@@ -6,15 +6,11 @@
 #define PAXOS_TABLES_PRIVILEGES_H
 
 #include "nodes/parsenodes.h"
-#include "utils/relcache.h"
 
 /* A number that changes with these privileges, with the table's schema, and with USAGE on that.  0 only if the table does not exist. */
 extern uint64 paxos_privileges_digest(Oid relid, Oid role, AclMode modes);
 
 /* Does the current user own the table, or have any privilege on it or on a column? */
 extern bool paxos_has_any_privilege(Oid relid);
-
-/* Raises an error if the table's owner may not execute a function that an index names.  The rows would stop the other nodes. */
-extern void paxos_require_owner_may_index(Relation rel);
 
 #endif /* PAXOS_TABLES_PRIVILEGES_H */

@@ -78,7 +78,6 @@
 #include "tables/library.h"
 #include "tables/number.h"
 #include "tables/own_triggers.h"
-#include "tables/privileges.h"
 #include "tables/subscription.h"
 #include "tables/table.h"
 #include "writeset/capture.h"
@@ -367,7 +366,7 @@ give_back(SubTransactionId subid)
 }
 
 static void
-require_writable(Oid relid)
+require_capture(Oid relid)
 {
 	Relation rel = table_open(relid, NoLock);
 
@@ -376,7 +375,6 @@ require_writable(Oid relid)
 		ereport(ERROR, (errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 						errmsg("changes of table \"%s\" cannot be captured", get_rel_name(relid)),
 						errdetail("Its internal triggers are missing or disabled.")));
-	paxos_require_owner_may_index(rel);
 	table_close(rel, NoLock);
 }
 
@@ -501,7 +499,7 @@ announce(Oid relid)
 	{
 		/* its rows may have been locked before: that kept no CREATE INDEX away */
 		describe(t);
-		require_writable(relid);
+		require_capture(relid);
 	}
 	t->changes = true;
 }

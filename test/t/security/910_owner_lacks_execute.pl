@@ -1,5 +1,5 @@
 # Other nodes evaluate a table's expressions as its owner.  If only the writer may execute one of their functions,
-# the write fails or succeeds on all nodes, and none of them stops (src/tables/privileges.c).
+# a transaction succeeds and a single-row statement fails, on all nodes alike (src/apply/execute_set.c).
 use strict;
 use warnings;
 use PaxosCluster;
@@ -7,43 +7,46 @@ use Test::More;
 
 my $c = PaxosCluster->new(nodes => 2);
 my ($n1, $n2) = $c->nodes;
-$_->sql('CREATE ROLE app LOGIN; CREATE ROLE writer LOGIN; GRANT CREATE ON SCHEMA public TO app') for $c->nodes;
+$n1->sql($_) for 'SELECT paxos_replicate_database()', 'CREATE ROLE app LOGIN', 'CREATE ROLE writer LOGIN', 'CREATE ROLE hashers',
+  'GRANT hashers TO writer', 'GRANT CREATE ON SCHEMA public TO app';
 
-sub create
-{
-	my ($table, @statements) = @_;
-	$n1->sql($_, user => 'app') for @statements, "GRANT INSERT ON $table TO writer";
-	return;
-}
-
-sub insert
-{
-	my ($table) = @_;
-	return $n1->try("BEGIN; INSERT INTO $table (id, v) VALUES (1, 'a'); COMMIT", user => 'writer')->{err};
-}
-
-my $columns = 'id int PRIMARY KEY, v text';
-my $denied = qr/42501: permission denied for function md5\nDETAIL: .* as its owner, role "app"/;
-create('expression', "CREATE TABLE expression ($columns) USING paxos", 'CREATE INDEX ON expression (upper(md5(v)))');
-create('predicate', "CREATE TABLE predicate ($columns) USING paxos", q{CREATE INDEX ON predicate (v) WHERE md5(v) > ''});
-create('parent', "CREATE TABLE parent ($columns) PARTITION BY RANGE (id) USING paxos",
-	'CREATE TABLE part PARTITION OF parent DEFAULT', 'CREATE INDEX ON part (md5(v))');
-create('checked', "CREATE TABLE checked ($columns CHECK (md5(v) > ''), g text GENERATED ALWAYS AS (md5(v)) STORED) USING paxos");
+my %tables = (
+	expression => [ 'text', '(upper(md5(v)))' ],
+	predicate => [ 'text', q{(v) WHERE md5(v) > ''} ],
+	body => [ 'text', '(own(v))' ],
+	cast_to_domain => [ 'text', '((v::hashed))' ],
+	negator => [ 'text', q{((NOT v ~ 'a'))} ],
+	domain_array => [ 'hashed[]', '(id)' ],
+	checked => [ q{text CHECK (md5(v) > '')}, '(id)' ]);
+$n1->sql(q{CREATE FUNCTION own(text) RETURNS text IMMUTABLE RETURN md5($1); CREATE DOMAIN hashed AS text CHECK (md5(VALUE) > '')}, user => 'app');
+$n1->sql("CREATE TABLE $_ (id int PRIMARY KEY, v $tables{$_}[0]); CREATE INDEX ON $_ $tables{$_}[1]; GRANT INSERT ON $_ TO writer", user => 'app')
+  for sort keys %tables;
 $c->await_equal;
-$_->sql('REVOKE EXECUTE ON FUNCTION md5(text) FROM PUBLIC; GRANT EXECUTE ON FUNCTION md5(text) TO writer') for $c->nodes;
+my $functions = 'FUNCTION md5(text), textregexne(text, text)';
+$_->sql("REVOKE EXECUTE ON $functions FROM PUBLIC; GRANT EXECUTE ON $functions TO hashers") for $c->nodes;
 
-like(insert($_), $denied, "an index of $_ rejects the write") for qw(expression predicate parent);
-is(insert('checked'), '', 'the constraints and generated columns of a transaction are evaluated only as the writer');
-is($n2->sql_after_barrier('SELECT g = md5(v) FROM checked'), 't', 'the other node has the row');
+sub count_on_other_node { my ($table) = @_; return $n2->try("SET statement_timeout = '10s'; SELECT count(*) FROM $table")->{out}; }
 
-for my $table (qw(expression checked))
+for my $table (sort keys %tables)
 {
-	$n1->fails("INSERT INTO $table (id, v) VALUES (2, 'a')",
-		'42501', qr/permission denied for function md5/, "a single-row statement on $table fails", user => 'writer');
+	$n1->sql("BEGIN; INSERT INTO $table VALUES (1, '{a}'); COMMIT", user => 'writer');
+	is(count_on_other_node($table), 1, "$table: the other node applies a transaction") or BAIL_OUT('it is stuck');
 }
 
-$_->sql('GRANT EXECUTE ON FUNCTION md5(text) TO app') for $c->nodes;
-is(insert('expression'), '', 'the grant helps');
+for my $table (qw(domain_array expression))
+{
+	$n1->sql("BEGIN; INSERT INTO $table VALUES (2, '{a}'); COMMIT", user => 'writer');
+	$n1->fails("INSERT INTO $table VALUES (3, '{a}')",
+		'42501', qr/permission denied for function md5/, "$table: a single-row statement after it fails", user => 'writer');
+	is(count_on_other_node($table), 2, 'on the other node, too');
+}
+
+$n1->sql('GRANT hashers TO app');
+my $app = $n1->session(user => 'app');
+$app->query(q{BEGIN; INSERT INTO expression VALUES (4, 'a')});
+$n1->sql('REVOKE hashers FROM app');
+is($app->query('COMMIT'), '', 'the owner loses the privilege before it commits');
+is(count_on_other_node('expression'), 3, 'the other node applies that');
 ok($c->await_equal, 'the nodes are equal');
 
 done_testing();
