@@ -29,7 +29,6 @@
 #include "base/version.h"
 #include "command/command.h"
 #include "command/compress.h"
-#include "command/nesting.h"
 #include "command/result.h"
 #include "command/value_check.h"
 #include "command/value_text.h"
@@ -113,24 +112,6 @@ check_value(const FormData_pg_attribute *att, Datum value, const char *text)
 	(void) paxos_value_check_sent(type, typmod, value, text);
 }
 
-/* Then no code runs. */
-static bool
-are_columns(const List *arguments)
-{
-	ListCell *lc;
-
-	foreach (lc, arguments)
-	{
-		const Expr *expr = ((const PaxosParsedArgument *) lfirst(lc))->expr;
-
-		while (IsA(expr, RelabelType))
-			expr = ((const RelabelType *) expr)->arg;
-		if (!IsA(expr, Var))
-			return false;
-	}
-	return true;
-}
-
 /*
  * As in a learner, because the role that sends a row need not be the one that has written it.  That includes the search
  * path and the limits on users' functions: the planner parses the bodies of functions, and could run the sender's code.
@@ -143,7 +124,7 @@ check_parsed_text(Relation rel, TupleTableSlot *row)
 	Oid user;
 	int security;
 
-	if (are_columns(arguments))
+	if (paxos_parsed_are_columns(arguments))
 	{
 		paxos_parsed_check_row(arguments, row);
 		return;

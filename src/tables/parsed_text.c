@@ -18,14 +18,17 @@
 #include "nodes/nodeFuncs.h"
 #include "optimizer/optimizer.h"
 #include "utils/builtins.h"
+#include "utils/datum.h"
 #include "utils/inval.h"
 #include "utils/lsyscache.h"
+#include "utils/memutils.h"
 #include "utils/rel.h"
 #include "utils/syscache.h"
 
 #include "base/error.h"
 #include "base/invalidation.h"
 #include "base/pending_index.h"
+#include "base/subtransaction.h"
 #include "command/nesting.h"
 #include "command/portable.h"
 #include "tables/origin_only.h"
@@ -127,62 +130,98 @@ calls_mutable(Node *node, void *context)
 							expression_tree_walker(node, calls_mutable, context));
 }
 
+/* The column that the expression is, or 0. */
+static AttrNumber
+column_of(const Expr *expr)
+{
+	while (IsA(expr, RelabelType))
+		expr = ((const RelabelType *) expr)->arg;
+	return IsA(expr, Var) ? Max(((const Var *) expr)->varattno, 0) : 0;
+}
+
+bool
+paxos_parsed_are_columns(const List *arguments)
+{
+	ListCell *lc;
+
+	foreach (lc, arguments)
+	{
+		if (column_of(((const PaxosParsedArgument *) lfirst(lc))->expr) == 0)
+			return false;
+	}
+	return true;
+}
+
+typedef struct Evaluation
+{
+	Expr *expr;
+	TupleTableSlot *row;
+	Datum value;
+	bool isnull;
+} Evaluation;
+
+static void
+compute(void *arg)
+{
+	Evaluation *e = arg;
+	Expr *simplified = expression_planner(e->expr);
+	ExprContext *econtext;
+	int16 length;
+	bool by_value;
+
+	/* PostgreSQL has accepted the enclosing expression, so it simplifies such a part away, and nothing has checked that. */
+	if (calls_mutable((Node *) simplified, NULL))
+		return;
+	econtext = CreateStandaloneExprContext();
+	econtext->ecxt_scantuple = e->row;
+	e->value = ExecEvalExpr(ExecInitExpr(simplified, NULL), econtext, &e->isnull);
+	get_typlenbyval(exprType((Node *) simplified), &length, &by_value);
+	if (!e->isnull)
+		e->value = datumCopy(e->value, by_value, length);
+	FreeExprContext(econtext, true);
+}
+
 /*
- * Returns false if the value is null or cannot be computed.  An error that the values cause is
- * left for the enclosing expression to raise, in its turn among the checks of the row.
+ * Returns false if the value is null or cannot be computed.  An error that the values cause is left for the enclosing
+ * expression to raise, in its turn among the checks of the row.  It may never do so, and only a subtransaction then undoes
+ * what a failed function has left, such as its SET clause.
  */
 static bool
-evaluate(Expr *expr, EState *estate, Datum *value)
+evaluate(Expr *expr, TupleTableSlot *row, Datum *value)
 {
-	MemoryContext caller = CurrentMemoryContext;
-	bool isnull = true;
-	volatile bool failed = false;
+	Evaluation e = {expr, row, .isnull = true};
+	ErrorData *error = NULL;
 
-	PG_TRY();
-	{
-		Expr *simplified = expression_planner(expr);
-
-		/* PostgreSQL has accepted the enclosing expression, so it simplifies such a part away, and nothing has checked that. */
-		if (!calls_mutable((Node *) simplified, NULL))
-			*value = ExecEvalExpr(ExecInitExpr(simplified, NULL), GetPerTupleExprContext(estate),
-								  &isnull);
-	}
-	PG_CATCH();
-	{
-		ErrorData *error;
-
-		MemoryContextSwitchTo(caller);
-		error = CopyErrorData();
-		if (ERRCODE_TO_CATEGORY(error->sqlerrcode) != ERRCODE_DATA_EXCEPTION &&
-			!paxos_error_of_values(error))
-			PG_RE_THROW();
-		FlushErrorState();
-		failed = true;
-	}
-	PG_END_TRY();
-	return !failed && !isnull;
+	if (column_of(expr) != 0)
+		e.value = slot_getattr(row, column_of(expr), &e.isnull);
+	else
+		error = paxos_catch_error(compute, &e);
+	if (error != NULL && ERRCODE_TO_CATEGORY(error->sqlerrcode) != ERRCODE_DATA_EXCEPTION &&
+		!paxos_error_of_values(error))
+		ReThrowError(error);
+	*value = e.value;
+	return error == NULL && !e.isnull;
 }
 
 void
 paxos_parsed_check_row(List *arguments, TupleTableSlot *row)
 {
-	EState *estate;
+	MemoryContext cxt;
 	MemoryContext caller;
 	ListCell *lc;
 
 	if (arguments == NIL)
 		return;
-	estate = CreateExecutorState();
-	caller = MemoryContextSwitchTo(estate->es_query_cxt);
-	GetPerTupleExprContext(estate)->ecxt_scantuple = row;
+	cxt = AllocSetContextCreate(CurrentMemoryContext, "paxos parsed text", ALLOCSET_DEFAULT_SIZES);
+	caller = MemoryContextSwitchTo(cxt);
 	foreach (lc, arguments)
 	{
 		const PaxosParsedArgument *argument = lfirst(lc);
 		Datum value;
 
-		if (evaluate(argument->expr, estate, &value))
+		if (evaluate(argument->expr, row, &value))
 			paxos_nesting_check_argument(argument, value);
 	}
 	MemoryContextSwitchTo(caller);
-	FreeExecutorState(estate);
+	MemoryContextDelete(cxt);
 }

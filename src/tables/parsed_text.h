@@ -20,4 +20,7 @@ extern List *paxos_parsed_arguments(Relation rel, int by);
 /* Raises 54001 if one of the arguments, evaluated over the row, is nested too deeply. */
 extern void paxos_parsed_check_row(List *arguments, TupleTableSlot *row);
 
+/* Are they all plain columns, so that the check runs no function? */
+extern bool paxos_parsed_are_columns(const List *arguments);
+
 #endif /* PAXOS_TABLES_PARSED_TEXT_H */
