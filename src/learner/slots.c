@@ -695,8 +695,8 @@ paxos_learner_apply(px_slot chosen)
 									 slot, edata->message)));
 		}
 		else if (slot != 0 && paxos_execute_set_denied(slot, edata))
-			ereport(DEBUG1, (errmsg_internal("paxos learner: slot " UINT64_FORMAT " is retried: %s",
-											 slot, edata->message)));
+			careful_slot =
+				slot; /* only one such slot is remembered, so it is committed by itself */
 		else if (goes_ahead)
 			paxos_ahead_in_vain(first, edata->message);
 		else

@@ -41,6 +41,9 @@ for my $table (qw(domain_array expression))
 	is(count_on_other_node($table), 2, 'on the other node, too');
 }
 
+$n2->held_back(sub { $n1->sql("BEGIN; INSERT INTO predicate VALUES ($_, 'a'); COMMIT", user => 'writer') for 2 .. 4 });
+is(count_on_other_node('predicate'), 4, 'a node that lags applies several such transactions') or BAIL_OUT('it is stuck');
+
 $n1->sql('GRANT hashers TO app');
 my $app = $n1->session(user => 'app');
 $app->query(q{BEGIN; INSERT INTO expression VALUES (4, 'a')});
