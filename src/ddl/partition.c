@@ -86,6 +86,7 @@
 #include "ddl/retry.h"
 #include "ddl/statement.h"
 #include "ddl/transaction.h"
+#include "ddl/trigger.h"
 #include "deparse/grant.h"
 #include "deparse/query.h"
 #include "deparse/table.h"
@@ -325,6 +326,8 @@ create_partition(PaxosUtility *u, void *arg)
 								  copies ? get_namespace_oid(paxos_copy_schema(nsp), false) : nsp);
 		if (!OidIsValid(relid))
 			elog(ERROR, "table \"%s\" was not created", stmt->relation->relname);
+		if (copies)
+			paxos_ddl_check_trigger_clones(parent, relid);
 		names = deparse_partition(&op, relid, parent, nsp, copies, stmt->if_not_exists);
 	}
 	PAXOS_END_TRIAL();
@@ -713,7 +716,9 @@ deparse_new_default(StringInfo out, Relation rel, Form_pg_attribute att, List *a
 	Oid sequence = InvalidOid;
 	ListCell *lc;
 
-	foreach (lc, att->atthasdef ? NIL : above)
+	if (att->atthasdef || !PaxosOwnsRelation(RelationGetRelid(rel), GetUserId()))
+		return;
+	foreach (lc, above)
 	{
 		Relation parent = table_open(lfirst_oid(lc), NoLock);
 		AttrNumber attnum = get_attnum(lfirst_oid(lc), NameStr(att->attname));
@@ -842,7 +847,10 @@ paxos_partition_alter(PaxosUtility *u, AlterTableStmt *stmt, Oid table)
 		paxos_utility_next(&trial_u);
 		CommandCounterIncrement();
 		if (attach)
+		{
+			paxos_ddl_check_trigger_clones(table, child);
 			paxos_partition_check_adopted(child);
+		}
 
 		nest_level = paxos_deparse_begin();
 		initStringInfo(&out);

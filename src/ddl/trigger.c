@@ -162,6 +162,29 @@ check_constraint_name(Oid table, const char *name)
 	}
 }
 
+void
+paxos_ddl_check_trigger_clones(Oid parent, Oid partition)
+{
+	Relation rel = table_open(parent, NoLock);
+
+	for (int i = 0; rel->trigdesc != NULL && i < rel->trigdesc->numtriggers; i++)
+	{
+		const Trigger *trigger = &rel->trigdesc->triggers[i];
+
+		if (trigger->tgisinternal || !TRIGGER_FOR_ROW(trigger->tgtype))
+			continue;
+		check_trigger_privilege(partition);
+		if (PaxosFunctionAclCheck(trigger->tgfoid, GetUserId()) != ACLCHECK_OK)
+			aclcheck_error(ACLCHECK_NO_PRIV, OBJECT_FUNCTION, get_func_name(trigger->tgfoid));
+
+		/* A trigger of the same name is left to PostgreSQL, which reports that first. */
+		if (OidIsValid(trigger->tgconstraint) &&
+			!OidIsValid(get_trigger_oid(partition, trigger->tgname, true)))
+			check_constraint_name(partition, trigger->tgname);
+	}
+	table_close(rel, NoLock);
+}
+
 /* Each node clones the trigger to a new partition, as its owner, who needs EXECUTE on the function there. */
 static void
 check_function_of_clones(Oid function)
