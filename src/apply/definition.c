@@ -651,15 +651,6 @@ note_all_altered(const PaxosDdlOp *op, int64 altered)
 	}
 }
 
-/* A trigger has no number by which concurrent DDL would notice its WHEN clause (apply/loadable.c). */
-static bool
-has_condition(const PaxosDdlOp *create_trigger)
-{
-	List *statements = raw_parser(create_trigger->sql, RAW_PARSE_DEFAULT);
-
-	return castNode(CreateTrigStmt, llast_node(RawStmt, statements)->stmt)->whenClause != NULL;
-}
-
 static void
 apply_definition(const PaxosDdlOp *op, px_slot at_slot, uint32 index, const PaxosReplicated *r,
 				 px_node origin, const PaxosDropEvents *events)
@@ -726,7 +717,9 @@ apply_definition(const PaxosDdlOp *op, px_slot at_slot, uint32 index, const Paxo
 			break;
 		case PAXOS_DDL_CREATE_TRIGGER:
 			paxos_ddl_apply_create_trigger(op);
-			if (has_condition(op) && paxos_version_of_statement() >= PAXOS_VERSION_1_2)
+
+			/* Concurrent DDL has not seen its WHEN clause, nor checked the privileges to clone it. */
+			if (paxos_version_of_statement() >= PAXOS_VERSION_1_2)
 				note_all_altered(op, PaxosTableId(at_slot, index));
 			break;
 		case PAXOS_DDL_DROP_TRIGGER:

@@ -24,6 +24,18 @@ is($n1->try($attach, %app)->{err}, '', 'and succeeds with it');
 is($n2->sql(q{SELECT string_agg(adrelid::regclass::text, ',' ORDER BY adrelid::regclass::text) FROM pg_attrdef WHERE adrelid IN ('middle'::regclass, 'leaf'::regclass)}),
 	'middle', "another role's partition does not get the serial default");
 
+$n1->sql($_, %app) for 'ALTER TABLE top DETACH PARTITION middle', 'DROP TRIGGER t ON top';
+$n1->sql('REVOKE TRIGGER ON leaf FROM app');
+my $lagging = $n2->session(%app);
+$lagging->query('SELECT paxos_barrier(); SET paxos.read_consistency = local; SET paxos.table_locks = local');
+$n2->held_back(
+	sub {
+		$n1->sql('SET paxos.table_locks = local; CREATE TRIGGER t BEFORE INSERT ON top FOR EACH ROW EXECUTE FUNCTION own()', %app);
+		$lagging->ask($attach);
+		$n2->poll_sql(qq{SELECT wait_event_type = 'Extension' FROM pg_stat_activity WHERE pid = $lagging->{pid}});
+	});
+like($lagging->answer, qr/42501/, 'a node that lags does not miss a new trigger');
+
 $n1->sql($_, %app) for "CREATE TABLE parent $columns $by_id", 'CREATE TABLE rest PARTITION OF parent DEFAULT',
   'CREATE TABLE loose (id int, v int NOT NULL CONSTRAINT t CHECK (v > 0))';
 for my $case (
