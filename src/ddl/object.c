@@ -627,7 +627,8 @@ paxos_object_alter_sequence(PaxosUtility *u, const ObjectAddress *object)
 	bool has_owned_by = false;
 	ListCell *lc;
 
-	check_may_drop(object);
+	if (!PaxosOwnsRelation(object->objectId, GetUserId()))
+		aclcheck_error(ACLCHECK_NOT_OWNER, OBJECT_SEQUENCE, paxos_relation_name(object->objectId));
 	stmt->options = paxos_sequence_others(object->objectId, stmt->options);
 	foreach (lc, stmt->options)
 	{

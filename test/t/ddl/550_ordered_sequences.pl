@@ -218,3 +218,5 @@ __DATA__
 1 GRANT USAGE ON t_id_seq TO clerk
 3 SET ROLE clerk; INSERT INTO t (v) VALUES ('yes') RETURNING *; SELECT setval('t_id_seq', 1); RESET ROLE
 3 REVOKE EXECUTE ON FUNCTION pg_catalog.nextval FROM PUBLIC; SET ROLE clerk; SELECT nextval('t_id_seq'); INSERT INTO o (v) VALUES (1) RETURNING id; RESET ROLE
+1 CREATE SCHEMA of_clerk AUTHORIZATION clerk; CREATE SEQUENCE of_clerk.foreign_to_it
+1 SET ROLE clerk; ALTER SEQUENCE of_clerk.foreign_to_it INCREMENT 1; RESET ROLE
