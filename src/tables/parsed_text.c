@@ -158,6 +158,7 @@ typedef struct Evaluation
 	TupleTableSlot *row;
 	Datum value;
 	bool isnull;
+	ErrorData *error;
 } Evaluation;
 
 static void
@@ -181,6 +182,13 @@ compute(void *arg)
 	FreeExprContext(econtext, true);
 }
 
+/* During COMMIT, PostgreSQL's assertions allow only a nested subtransaction to be rolled back. */
+static void
+try_to_compute(void *arg)
+{
+	((Evaluation *) arg)->error = paxos_catch_error(compute, arg);
+}
+
 /*
  * Returns false if the value is null or cannot be computed.  An error that the values cause is left for the enclosing
  * expression to raise, in its turn among the checks of the row.  It may never do so, and only a subtransaction then undoes
@@ -195,7 +203,9 @@ evaluate(Expr *expr, TupleTableSlot *row, Datum *value)
 	if (column_of(expr) != 0)
 		e.value = slot_getattr(row, column_of(expr), &e.isnull);
 	else
-		error = paxos_catch_error(compute, &e);
+		error = paxos_catch_error(try_to_compute, &e);
+	if (error == NULL)
+		error = e.error;
 	if (error != NULL && ERRCODE_TO_CATEGORY(error->sqlerrcode) != ERRCODE_DATA_EXCEPTION &&
 		!paxos_error_of_values(error))
 		ReThrowError(error);
