@@ -8,8 +8,12 @@
  *
  * The values of an entry that might be too large are therefore given their smallest form, whatever the column's
  * settings are.  That form depends on the value alone, so a composite value is first put into the form that other
- * nodes have (tables/composite.c).  This covers the columns that an index stores as they are: all plain columns of a
- * B-tree, and those of INCLUDE.
+ * nodes have (tables/composite.c).  This covers the columns that an index stores as they are: the plain columns of a
+ * B-tree, those of a GiST or BRIN index that keeps their type, and those of INCLUDE.
+ *
+ * PostgreSQL compresses the result of an expression with the default method, which is pglz for consensus tables
+ * (replicated/stored_form.c), unless it is compressed already.  So a column that an expression can return is decompressed.
+ * So are the plain columns of such an index, if they fit.
  *
  * No state.
  */
@@ -23,6 +27,8 @@
 #include "access/toast_internals.h"
 #include "catalog/pg_am.h"
 #include "catalog/pg_type.h"
+#include "nodes/nodeFuncs.h"
+#include "parser/parse_coerce.h"
 #include "utils/lsyscache.h"
 #include "utils/rel.h"
 #include "utils/syscache.h"
@@ -34,6 +40,8 @@
 #include "base/version.h"
 #include "locks/access_method.h"
 #include "tables/composite.h"
+#include "tables/function_rules.h"
+#include "tables/stored_tree.h"
 
 /* Values of this total size fit into a B-tree uncompressed, with the entry's header and their alignment. */
 #define FITTING_BYTES (BLCKSZ / 3 - 128)
@@ -114,11 +122,95 @@ smallest_form(const FormData_pg_attribute *att, Datum value)
 	return smallest;
 }
 
+/* Of a type with a variable length.  The fields of a composite value can be compressed, too. */
+static bool
+is_raw(Oid type, Datum value)
+{
+	return toast_get_compression_id((struct varlena *) DatumGetPointer(value)) ==
+			   TOAST_INVALID_COMPRESSION_ID &&
+		   !paxos_type_holds_rows(type);
+}
+
+/* Other access methods decompress a key, or store something else. */
+static bool
+can_store_keys(Oid access_method)
+{
+	return access_method == BTREE_AM_OID || access_method == GIST_AM_OID ||
+		   access_method == BRIN_AM_OID;
+}
+
 static bool
 stores_column(const FormData_pg_index *index, Oid access_method, int i)
 {
-	return index->indkey.values[i] > 0 &&
-		   (access_method == BTREE_AM_OID || i >= index->indnkeyatts);
+	AttrNumber column = index->indkey.values[i];
+
+	if (column <= 0)
+		return false;
+	return access_method == BTREE_AM_OID || i >= index->indnkeyatts ||
+		   (can_store_keys(access_method) &&
+			IsBinaryCoercible(get_atttype(index->indrelid, column),
+							  get_atttype(index->indexrelid, (AttrNumber) (i + 1))));
+}
+
+static bool
+has_expressions(const FormData_pg_index *index, Oid access_method)
+{
+	for (int i = 0; i < index->indnkeyatts; i++)
+	{
+		if (index->indkey.values[i] == 0)
+			return can_store_keys(access_method);
+	}
+	return false;
+}
+
+typedef struct Returned
+{
+	Oid type;           /* of the whole expression */
+	Bitmapset *columns; /* counted from 0 */
+} Returned;
+
+/* Of the functions in C, only some for arrays and rows return an argument without decompressing it. */
+static bool
+makes_new_value(Node *node)
+{
+	Oid function = IsA(node, FuncExpr) ? ((FuncExpr *) node)->funcid
+				   : IsA(node, OpExpr) ? get_opcode(((OpExpr *) node)->opno)
+									   : InvalidOid;
+
+	return IsA(node, CoerceViaIO) ||
+		   (OidIsValid(function) && !type_is_array(exprType(node)) &&
+			!type_is_rowtype(exprType(node)) && paxos_function_is_compiled(function));
+}
+
+static bool
+find_returned(Node *node, void *context)
+{
+	Returned *returned = context;
+	const Var *var = (const Var *) node;
+
+	if (node == NULL || makes_new_value(node))
+		return false;
+	if (IsA(node, Var) && var->varattno > 0 &&
+		(IsBinaryCoercible(var->vartype, returned->type) || paxos_type_holds_rows(var->vartype) ||
+		 paxos_type_holds_rows(returned->type)))
+		returned->columns = bms_add_member(returned->columns, var->varattno - 1);
+	return expression_tree_walker(node, find_returned, context);
+}
+
+/* Those whose stored form can be all or part of an expression's result. */
+static Bitmapset *
+returned_columns(Oid index)
+{
+	Returned returned = {0};
+	ListCell *lc;
+
+	foreach (lc, (List *) paxos_index_expressions(index))
+	{
+		returned.type = getBaseType(exprType(lfirst(lc)));
+		if (get_typlen(returned.type) == -1)
+			(void) find_returned(lfirst(lc), &returned);
+	}
+	return returned.columns;
 }
 
 /* ---- rows that are stored ---- */
@@ -136,9 +228,15 @@ access_method_of(Oid index)
 	return access_method;
 }
 
-/* The columns that the index stores, counted from 0, if the row's entry might be too large. */
-static Bitmapset *
-columns_of_large_entry(Oid index, const TupleTableSlot *row)
+/* Which columns of a row need which form, counted from 0.  The two sets are disjoint. */
+typedef struct Forms
+{
+	Bitmapset *smallest;
+	Bitmapset *raw;
+} Forms;
+
+static void
+add_forms(Forms *forms, Oid index, const TupleTableSlot *row)
 {
 	HeapTuple tuple = SearchSysCache1(INDEXRELID, ObjectIdGetDatum(index));
 	Oid access_method = access_method_of(index);
@@ -159,13 +257,17 @@ columns_of_large_entry(Oid index, const TupleTableSlot *row)
 						   row->tts_isnull[column]);
 		columns = bms_add_member(columns, column);
 	}
+	if (bytes > FITTING_BYTES && all_nodes_recompress())
+		forms->smallest = bms_add_members(forms->smallest, columns);
+	if (has_expressions(form, access_method))
+		forms->raw = bms_join(
+			forms->raw, bms_join(returned_columns(index), bytes > FITTING_BYTES ? NULL : columns));
 	ReleaseSysCache(tuple);
-	return bytes > FITTING_BYTES ? columns : NULL;
 }
 
 /* Composite values are expensive to measure, so that is left until they are known to be in an index. */
 static bool
-may_be_large(TupleTableSlot *row)
+may_need_other_form(TupleTableSlot *row)
 {
 	TupleDesc desc = row->tts_tupleDescriptor;
 	Size bytes = 0;
@@ -173,67 +275,87 @@ may_be_large(TupleTableSlot *row)
 	slot_getallattrs(row);
 	for (int i = 0; i < desc->natts; i++)
 	{
-		if (!row->tts_isnull[i] && holds_rows(TupleDescAttr(desc, i)))
+		const FormData_pg_attribute *att = TupleDescAttr(desc, i);
+
+		if (!row->tts_isnull[i] && att->attlen == -1 && !att->attisdropped &&
+			!is_raw(att->atttypid, row->tts_values[i]))
 			return true;
-		bytes += raw_bytes(TupleDescAttr(desc, i), row->tts_values[i], row->tts_isnull[i]);
+		bytes += raw_bytes(att, row->tts_values[i], row->tts_isnull[i]);
 	}
 	return bytes > FITTING_BYTES;
 }
 
-static HeapTuple
-recompressed(const TupleTableSlot *row, const Bitmapset *columns)
+static Forms
+forms_of(Relation rel, const TupleTableSlot *row)
 {
-	TupleDesc desc = row->tts_tupleDescriptor;
-	Datum *values = palloc_array(Datum, desc->natts);
-
-	for (int i = 0; i < desc->natts; i++)
-		values[i] = bms_is_member(i, columns) && !row->tts_isnull[i]
-						? smallest_form(TupleDescAttr(desc, i), row->tts_values[i])
-						: row->tts_values[i];
-	return heap_form_tuple(desc, values, row->tts_isnull);
-}
-
-static Bitmapset *
-columns_to_recompress(Relation rel, const TupleTableSlot *row)
-{
-	Bitmapset *columns = NULL;
+	Forms forms = {0};
 	List *indexes = RelationGetIndexList(rel);
 	ListCell *lc;
 
 	foreach (lc, indexes)
-		columns = bms_join(columns, columns_of_large_entry(lfirst_oid(lc), row));
+		add_forms(&forms, lfirst_oid(lc), row);
 	list_free(indexes);
-	return columns != NULL && all_nodes_recompress() ? columns : NULL;
+	forms.smallest = bms_del_members(forms.smallest, forms.raw);
+	return forms;
+}
+
+/* NULL if no value changes. */
+static HeapTuple
+in_forms(const TupleTableSlot *row, Forms forms)
+{
+	TupleDesc desc = row->tts_tupleDescriptor;
+	Datum *values = palloc_array(Datum, desc->natts);
+	bool changed = false;
+
+	for (int i = 0; i < desc->natts; i++)
+	{
+		const FormData_pg_attribute *att = TupleDescAttr(desc, i);
+
+		values[i] = row->tts_values[i];
+		if (row->tts_isnull[i] || att->attlen != -1)
+			continue;
+		if (bms_is_member(i, forms.smallest))
+			values[i] = smallest_form(att, values[i]);
+		else if (bms_is_member(i, forms.raw) && !is_raw(att->atttypid, values[i]))
+			values[i] = paxos_value_as_read(att->atttypid, values[i]);
+		changed = changed || values[i] != row->tts_values[i];
+	}
+	return changed ? heap_form_tuple(desc, values, row->tts_isnull) : NULL;
 }
 
 bool
 paxos_index_entry_may_compress(Relation rel, TupleTableSlot *row, int column)
 {
 	const FormData_pg_attribute *att = TupleDescAttr(RelationGetDescr(rel), column);
+	Forms forms;
 
-	return (is_compressible(att, row->tts_values[column]) || holds_rows(att)) &&
-		   may_be_large(row) && bms_is_member(column, columns_to_recompress(rel, row));
+	if (!(is_compressible(att, row->tts_values[column]) || holds_rows(att)) ||
+		!may_need_other_form(row))
+		return false;
+	forms = forms_of(rel, row);
+	return bms_is_member(column, forms.smallest) ||
+		   (holds_rows(att) && bms_is_member(column, forms.raw));
 }
 
 /* The executor takes the values of the index entries from the slot, after the row has been stored. */
 static void
 prepare_row(Relation rel, TupleTableSlot *row)
 {
-	Bitmapset *columns;
+	HeapTuple tuple;
 	MemoryContext scratch;
 	MemoryContext caller;
 
-	if (!may_be_large(row))
+	if (!may_need_other_form(row))
 		return;
 	scratch =
 		AllocSetContextCreate(CurrentMemoryContext, "paxos index entry", ALLOCSET_SMALL_SIZES);
 	caller = MemoryContextSwitchTo(scratch);
-	columns = columns_to_recompress(rel, row);
-	if (columns != NULL)
+	tuple = in_forms(row, forms_of(rel, row));
+	if (tuple != NULL)
 	{
 		ItemPointerData place = row->tts_tid;
 
-		ExecForceStoreHeapTuple(recompressed(row, columns), row, false);
+		ExecForceStoreHeapTuple(tuple, row, false);
 		ExecMaterializeSlot(row);
 		row->tts_tid = place;
 	}
@@ -243,13 +365,38 @@ prepare_row(Relation rel, TupleTableSlot *row)
 
 /* ---- index builds ---- */
 
+/* Sets the types of the values that have to be decompressed, and InvalidOid for the others.  Returns whether there are any. */
+static bool
+find_compressed(const PaxosIndexBuild *build, Relation index, const FormData_pg_attribute **stored,
+				const Datum *values, const bool *isnull, Oid *types)
+{
+	int n_expressions = 0;
+	bool any = false;
+
+	for (int i = 0; i < index->rd_index->indnatts; i++)
+	{
+		Oid type = stored[i] != NULL ? stored[i]->atttypid : InvalidOid;
+
+		if (index->rd_index->indkey.values[i] == 0)
+			type = exprType(list_nth(build->expressions, n_expressions++));
+		if (isnull[i] || !OidIsValid(type) || get_typlen(type) != -1 || is_raw(type, values[i]))
+			continue;
+		types[i] = type;
+		any = true;
+	}
+	return any;
+}
+
 static void
 build_entry(Relation index, ItemPointer tid, Datum *values, bool *isnull, bool alive, void *arg)
 {
 	const PaxosIndexBuild *build = arg;
 	const FormData_pg_attribute *stored[INDEX_MAX_KEYS];
 	int n = index->rd_index->indnatts;
-	Datum smallest[INDEX_MAX_KEYS];
+	Oid compressed[INDEX_MAX_KEYS] = {0};
+	Datum formed[INDEX_MAX_KEYS];
+	bool recompresses;
+	bool decompresses;
 	MemoryContext scratch;
 	MemoryContext caller;
 	Size bytes = 0;
@@ -263,7 +410,10 @@ build_entry(Relation index, ItemPointer tid, Datum *values, bool *isnull, bool a
 			TupleDescAttr(RelationGetDescr(build->table), index->rd_index->indkey.values[i] - 1);
 		bytes += raw_bytes(stored[i], values[i], false);
 	}
-	if (bytes <= FITTING_BYTES || !all_nodes_recompress())
+	recompresses = bytes > FITTING_BYTES && all_nodes_recompress();
+	decompresses = has_expressions(index->rd_index, index->rd_rel->relam) &&
+				   find_compressed(build, index, stored, values, isnull, compressed);
+	if (!recompresses && !decompresses)
 	{
 		build->callback(index, tid, values, isnull, alive, build->state);
 		return;
@@ -272,9 +422,15 @@ build_entry(Relation index, ItemPointer tid, Datum *values, bool *isnull, bool a
 		AllocSetContextCreate(CurrentMemoryContext, "paxos index entry", ALLOCSET_SMALL_SIZES);
 	caller = MemoryContextSwitchTo(scratch);
 	for (int i = 0; i < n; i++)
-		smallest[i] = stored[i] != NULL ? smallest_form(stored[i], values[i]) : values[i];
+	{
+		if (stored[i] != NULL && bytes > FITTING_BYTES)
+			formed[i] = recompresses ? smallest_form(stored[i], values[i]) : values[i];
+		else
+			formed[i] = OidIsValid(compressed[i]) ? paxos_value_as_read(compressed[i], values[i])
+												  : values[i];
+	}
 	MemoryContextSwitchTo(caller);
-	build->callback(index, tid, smallest, isnull, alive, build->state);
+	build->callback(index, tid, formed, isnull, alive, build->state);
 	MemoryContextDelete(scratch);
 }
 

@@ -439,7 +439,7 @@ index_build_range_scan(Relation rel, Relation index, IndexInfo *info, bool allow
 					   bool any_visible, bool progress, BlockNumber start, BlockNumber n_blocks,
 					   IndexBuildCallback callback, void *state, TableScanDesc scan)
 {
-	PaxosIndexBuild build = {rel, callback, state};
+	PaxosIndexBuild build = {rel, callback, state, info->ii_Expressions};
 	bool hooked = paxos_index_build_hook != NULL;
 	int nest_level = paxos_fixed_rows_build(rel, index, info);
 	Relation outer = begin_heap_scan(rel);

@@ -24,6 +24,7 @@ typedef struct PaxosIndexBuild
 	Relation table;
 	IndexBuildCallback callback;
 	void *state;
+	const List *expressions; /* of the index */
 } PaxosIndexBuild;
 
 /* False before the extension's script is updated to 1.2, when consensus tables have the heap's handler. */

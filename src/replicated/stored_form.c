@@ -10,13 +10,26 @@
  */
 #include "postgres.h"
 
+#include "access/toast_compression.h"
+#include "utils/guc.h"
+
 #include "replicated/stored_form.h"
 
 void (*paxos_row_store_hook)(Relation rel, TupleTableSlot *row) = NULL;
 
 void
+paxos_fix_compression(void)
+{
+	if (default_toast_compression != TOAST_PGLZ_COMPRESSION)
+		(void) set_config_option("default_toast_compression", "pglz", PGC_USERSET, PGC_S_SESSION,
+								 GUC_ACTION_LOCAL, true, ERROR, false);
+}
+
+void
 paxos_row_prepare(Relation rel, TupleTableSlot *row)
 {
+	/* The statement can have changed the setting since it began. */
+	paxos_fix_compression();
 	if (paxos_row_store_hook != NULL)
 		paxos_row_store_hook(rel, row);
 }

@@ -10,6 +10,9 @@
 
 extern void (*paxos_row_store_hook)(Relation rel, TupleTableSlot *row);
 
+/* For the rest of the transaction, compresses as other nodes do.  An index entry that fits only here would stop them. */
+extern void paxos_fix_compression(void);
+
 /* Call this before a row is stored.  It may give the slot's values another stored form. */
 extern void paxos_row_prepare(Relation rel, TupleTableSlot *row);
 

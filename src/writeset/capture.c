@@ -51,7 +51,6 @@
 #include "access/parallel.h"
 #include "access/table.h"
 #include "access/tableam.h"
-#include "access/toast_compression.h"
 #include "access/xact.h"
 #include "catalog/partition.h"
 #include "catalog/pg_class.h"
@@ -74,6 +73,7 @@
 #include "command/command.h"
 #include "command/row_key.h"
 #include "locks/access_method.h"
+#include "replicated/stored_form.h"
 #include "session/doomed.h"
 #include "tables/library.h"
 #include "tables/number.h"
@@ -510,12 +510,7 @@ paxos_writeset_changes(Oid relid)
 	begin(true);
 	if (!announce_tree(relid))
 		announce(relid);
-
-	/* Other nodes store what they get by this: what fits in an index here, but not
-	 * there, would stop them. */
-	if (default_toast_compression != TOAST_PGLZ_COMPRESSION)
-		(void) set_config_option("default_toast_compression", "pglz", PGC_USERSET, PGC_S_SESSION,
-								 GUC_ACTION_LOCAL, true, ERROR, false);
+	paxos_fix_compression();
 }
 
 void

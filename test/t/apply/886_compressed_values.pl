@@ -8,7 +8,7 @@ use Test::More;
 my $c = PaxosCluster->new(nodes => 2);
 my ($n1, $n2) = $c->nodes;
 $c->await_leader;
-my $LZ4_ONLY = q{repeat('x', 400000)};    # fits into a B-tree with lz4, but not with pglz
+my $LZ4_ONLY = q{repeat('x', 450000)};    # fits into a B-tree, and twice into a BRIN entry, with lz4, but not with pglz
 my $COMPRESSIBLE = q{repeat('x', 20000)};
 
 $n1->sql("CREATE TABLE source (a text COMPRESSION lz4, b text); INSERT INTO source VALUES ($LZ4_ONLY, $COMPRESSIBLE)");
@@ -18,6 +18,7 @@ my %case = (
 	upserted => [ 'ALTER TABLE upserted ADD UNIQUE (v)', 'INSERT INTO upserted SELECT 1, 0, a FROM source ON CONFLICT DO NOTHING' ],
 	included => [ 'CREATE INDEX ON included (n) INCLUDE (v)', 'INSERT INTO included SELECT 1, 0, a FROM source' ],
 	indexed_later => [ 'INSERT INTO indexed_later SELECT 1, 0, a FROM source', 'CREATE INDEX ON indexed_later (v)' ],
+	summarized => [ 'CREATE INDEX ON summarized USING brin (v)', 'INSERT INTO summarized SELECT 1, 0, a FROM source' ],
 	other_method => [
 		'ALTER TABLE other_method ALTER v SET COMPRESSION lz4', 'CREATE INDEX ON other_method (v)',
 		"INSERT INTO other_method VALUES (1, 0, $LZ4_ONLY)", 'ALTER TABLE other_method ALTER v SET COMPRESSION pglz'
@@ -36,6 +37,21 @@ for my $table (@tables)
 is($n2->sql("SET enable_seqscan = off; SELECT id FROM copied WHERE v = $LZ4_ONLY"), 1, 'the index finds it');
 $n1->fails(q{INSERT INTO copied SELECT 2, 0, string_agg(md5(i::text), '') FROM generate_series(1, 500) i},
 	'54000', qr/index row/, 'a value that no method makes fit is rejected');
+
+# The result of an expression is compressed with pglz, whatever the column's form and the session's setting.
+my $with_lz4 = q{WHERE set_config('default_toast_compression', 'lz4', true) IS NOT NULL};
+for my $case (
+	[ 'passed_on', q{CREATE INDEX ON passed_on (coalesce(v, ''))}, 'INSERT INTO passed_on SELECT 1, a FROM source' ],
+	[ 'built', 'INSERT INTO built SELECT 1, a FROM source', q{CREATE INDEX ON built (coalesce(v, ''))} ],
+	[ 'computed', 'CREATE INDEX ON computed (lower(v))', "INSERT INTO computed SELECT 1, $LZ4_ONLY $with_lz4" ],
+	[ 'inverted', 'CREATE INDEX ON inverted USING gin ((ARRAY[v]))', "INSERT INTO inverted SELECT 1, $LZ4_ONLY $with_lz4" ])
+{
+	my ($table, $first, $second) = @$case;
+	$n1->sql($_) for "CREATE TABLE $table (id int PRIMARY KEY, v text) USING paxos", $first;
+	like($n1->try($second)->{err}, qr/index row size \d+ exceeds/, "$table: an entry that fits only with lz4 is rejected") or BAIL_OUT('the nodes differ');
+	$n1->sql("INSERT INTO $table SELECT 2, b FROM source");
+	push @tables, $table;
+}
 
 # Other nodes would store it uncompressed.
 $n1->sql($_) for 'CREATE TABLE plain (id int PRIMARY KEY, v text, n int) USING paxos', "INSERT INTO plain VALUES (1, $COMPRESSIBLE)",
