@@ -23,12 +23,19 @@
 #include "access/heaptoast.h"
 #include "access/htup_details.h"
 #include "access/parallel.h"
+#include "access/table.h"
 #include "access/toast_compression.h"
 #include "access/toast_internals.h"
+#include "access/xact.h"
+#include "catalog/indexing.h"
+#include "catalog/namespace.h"
 #include "catalog/pg_am.h"
+#include "catalog/pg_cast.h"
+#include "catalog/pg_inherits.h"
 #include "catalog/pg_type.h"
 #include "nodes/nodeFuncs.h"
 #include "parser/parse_coerce.h"
+#include "utils/catcache.h"
 #include "utils/lsyscache.h"
 #include "utils/rel.h"
 #include "utils/syscache.h"
@@ -182,6 +189,27 @@ makes_new_value(Node *node)
 			!type_is_rowtype(exprType(node)) && paxos_function_is_compiled(function));
 }
 
+/* Through several casts, such as from xml to text to citext, a value can get any type that these lead to. */
+static bool
+has_binary_cast(Oid type)
+{
+	CatCList *casts = SearchSysCacheList1(CASTSOURCETARGET, ObjectIdGetDatum(type));
+	bool found = false;
+
+	for (int i = 0; i < casts->n_members && !found; i++)
+		found = ((Form_pg_cast) GETSTRUCT(&casts->members[i]->tuple))->castmethod ==
+				COERCION_METHOD_BINARY;
+	ReleaseSysCacheList(casts);
+	return found;
+}
+
+static bool
+can_become(Oid from, Oid to)
+{
+	return from == to || has_binary_cast(from) || paxos_type_holds_rows(from) ||
+		   paxos_type_holds_rows(to);
+}
+
 static bool
 find_returned(Node *node, void *context)
 {
@@ -191,8 +219,7 @@ find_returned(Node *node, void *context)
 	if (node == NULL || makes_new_value(node))
 		return false;
 	if (IsA(node, Var) && var->varattno > 0 &&
-		(IsBinaryCoercible(var->vartype, returned->type) || paxos_type_holds_rows(var->vartype) ||
-		 paxos_type_holds_rows(returned->type)))
+		can_become(getBaseType(var->vartype), returned->type))
 		returned->columns = bms_add_member(returned->columns, var->varattno - 1);
 	return expression_tree_walker(node, find_returned, context);
 }
@@ -432,6 +459,74 @@ build_entry(Relation index, ItemPointer tid, Datum *values, bool *isnull, bool a
 	MemoryContextSwitchTo(caller);
 	build->callback(index, tid, formed, isnull, alive, build->state);
 	MemoryContextDelete(scratch);
+}
+
+/* ---- the settings of index columns ---- */
+
+static void
+reset_keys(Relation attributes, Oid table, Oid index)
+{
+	HeapTuple definition = SearchSysCacheCopy1(INDEXRELID, ObjectIdGetDatum(index));
+	Form_pg_index form;
+
+	if (!HeapTupleIsValid(definition))
+		elog(ERROR, "cache lookup failed for index %u", index);
+	form = (Form_pg_index) GETSTRUCT(definition);
+	for (int i = 0; i < form->indnkeyatts; i++)
+	{
+		HeapTuple tuple = SearchSysCacheCopyAttNum(index, (AttrNumber) (i + 1));
+		Form_pg_attribute key = (Form_pg_attribute) GETSTRUCT(tuple);
+
+		if (form->indkey.values[i] <= 0 ||
+			key->atttypid == get_atttype(table, form->indkey.values[i]))
+			continue;
+		key->attstorage = get_typstorage(key->atttypid);
+		key->attcompression = InvalidCompressionMethod;
+		CatalogTupleUpdate(attributes, &tuple->t_self, tuple);
+	}
+}
+
+static bool
+changes_compression(const AlterTableStmt *stmt)
+{
+	ListCell *lc;
+
+	foreach (lc, stmt->cmds)
+	{
+		AlterTableType type = lfirst_node(AlterTableCmd, lc)->subtype;
+
+		if (type == AT_SetStorage || type == AT_SetCompression)
+			return true;
+	}
+	return false;
+}
+
+void
+paxos_index_entry_after_alter(const AlterTableStmt *stmt)
+{
+	Oid relid;
+	Relation attributes;
+	ListCell *lt;
+	ListCell *li;
+
+	if (!changes_compression(stmt) || !all_nodes_recompress())
+		return;
+	CommandCounterIncrement();
+	relid = RangeVarGetRelid(stmt->relation, NoLock, stmt->missing_ok);
+	if (!OidIsValid(relid))
+		return;
+	attributes = table_open(AttributeRelationId, RowExclusiveLock);
+	foreach (lt,
+			 stmt->relation->inh ? find_all_inheritors(relid, NoLock, NULL) : list_make1_oid(relid))
+	{
+		Relation table = table_open(lfirst_oid(lt), AccessShareLock);
+
+		foreach (li, RelationGetIndexList(table))
+			reset_keys(attributes, lfirst_oid(lt), lfirst_oid(li));
+		table_close(table, AccessShareLock);
+	}
+	table_close(attributes, RowExclusiveLock);
+	CommandCounterIncrement();
 }
 
 void

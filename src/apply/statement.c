@@ -41,6 +41,7 @@
 #include "apply/execution.h"
 #include "apply/impostor.h"
 #include "apply/index_build.h"
+#include "apply/index_entry.h"
 #include "apply/inheritance.h"
 #include "apply/limits.h"
 #include "apply/matview.h"
@@ -267,6 +268,8 @@ paxos_ddl_run_statement(Node *stmt, const char *sql)
 	}
 	PG_END_TRY();
 	paxos_index_builds_end();
+	if (IsA(stmt, AlterTableStmt))
+		paxos_index_entry_after_alter((AlterTableStmt *) stmt);
 
 	/* Only this makes the type cache forget whether the types that contain a changed row type can be compared. */
 	if (IsA(stmt, AlterTableStmt) || IsA(stmt, ViewStmt))

@@ -39,9 +39,11 @@ $n1->fails(q{INSERT INTO copied SELECT 2, 0, string_agg(md5(i::text), '') FROM g
 	'54000', qr/index row/, 'a value that no method makes fit is rejected');
 
 # The result of an expression is compressed with pglz, whatever the column's form and the session's setting.
+$_->sql('CREATE EXTENSION citext') for $n1, $n2;
 my $with_lz4 = q{WHERE set_config('default_toast_compression', 'lz4', true) IS NOT NULL};
 for my $case (
 	[ 'passed_on', q{CREATE INDEX ON passed_on (coalesce(v, ''))}, 'INSERT INTO passed_on SELECT 1, a FROM source' ],
+	[ 'relabeled', 'CREATE INDEX ON relabeled ((v::citext))', 'INSERT INTO relabeled SELECT 1, a FROM source' ],
 	[ 'built', 'INSERT INTO built SELECT 1, a FROM source', q{CREATE INDEX ON built (coalesce(v, ''))} ],
 	[ 'computed', 'CREATE INDEX ON computed (lower(v))', "INSERT INTO computed SELECT 1, $LZ4_ONLY $with_lz4" ],
 	[ 'inverted', 'CREATE INDEX ON inverted USING gin ((ARRAY[v]))', "INSERT INTO inverted SELECT 1, $LZ4_ONLY $with_lz4" ])
@@ -52,6 +54,9 @@ for my $case (
 	$n1->sql("INSERT INTO $table SELECT 2, b FROM source");
 	push @tables, $table;
 }
+
+$n1->sql($_) for 'CREATE TABLE elements (id int PRIMARY KEY, v text[]) USING paxos', 'CREATE INDEX ON elements USING gin (v)',
+  'ALTER TABLE elements ALTER v SET COMPRESSION lz4, ALTER v SET STORAGE EXTERNAL';
 
 # Other nodes would store it uncompressed.
 $n1->sql($_) for 'CREATE TABLE plain (id int PRIMARY KEY, v text, n int) USING paxos', "INSERT INTO plain VALUES (1, $COMPRESSIBLE)",
@@ -64,8 +69,11 @@ push @tables, 'plain';
 my $n3 = $c->add_server;
 $n3->start;
 $n3->create_extension;
+$n3->sql('CREATE EXTENSION citext');
 $n1->sql("SELECT paxos_add_member('" . $n3->member_conninfo . "', 'three')");
 PaxosSchema::await_snapshot($n3, 0);
 $c->await_equal;
 $c->same_everywhere("SELECT id, md5(v) FROM $_ ORDER BY id", "$_: a node that joins has the rows") for @tables;
+$c->same_everywhere(q{SELECT attstorage, attcompression FROM pg_attribute WHERE attrelid = 'elements_v_idx'::regclass},
+	'and compresses the keys of a GIN index in the same way');
 done_testing;
