@@ -27,6 +27,7 @@
 #include "catalog/dependency.h"
 #include "catalog/index.h"
 #include "catalog/namespace.h"
+#include "catalog/pg_authid.h"
 #include "catalog/pg_class.h"
 #include "catalog/pg_inherits.h"
 #include "catalog/pg_sequence.h"
@@ -76,6 +77,7 @@
 #include "base/stand_aside.h"
 #include "base/version.h"
 #include "command/command.h"
+#include "command/ddl_option.h"
 #include "deparse/table.h"
 #include "replicated/database.h"
 #include "replicated/parts.h"
@@ -397,7 +399,10 @@ apply_create_index(const PaxosDdlOp *op)
 
 	/* By the name it has here: another node may call the schema otherwise. */
 	stmt->relation = makeRangeVar(paxos_schema_name(nsp), paxos_relation_name(table), -1);
-	owner = paxos_ddl_role_here(op->owner);
+
+	/* The nodes that have built it concurrently accept it now, even if its owner has lost a privilege or its name since. */
+	owner = paxos_ddl_option(op, PAXOS_OPTION_BUILT_AS) != NULL ? BOOTSTRAP_SUPERUSERID
+																: paxos_ddl_role_here(op->owner);
 	GetUserIdAndSecContext(&user, &security);
 	SetUserIdAndSecContext(owner,
 						   security | SECURITY_LOCAL_USERID_CHANGE | SECURITY_RESTRICTED_OPERATION);

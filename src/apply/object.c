@@ -423,7 +423,7 @@ paxos_objects_check(const PaxosDdlOp *op)
 {
 	if (paxos_applying)
 		lock_referred(op);
-	if (!unchanged(op) || (op->unseen != 0 && paxos_resolution_last_change(op) >= op->unseen))
+	if (!unchanged(op) || paxos_resolution_has_changed(op))
 		retry();
 }
 

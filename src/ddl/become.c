@@ -94,6 +94,7 @@
 #include "deparse/table.h"
 #include "deparse/table_query.h"
 #include "deparse/table_rules.h"
+#include "replicated/role.h"
 #include "session/send_parts.h"
 #include "session/wait.h"
 #include "tables/foreign_key.h"
@@ -114,6 +115,7 @@ typedef struct Becoming
 	MemoryContext cxt; /* outlives the transactions */
 	Oid relid;
 	Oid owner;
+	List *roles; /* the replicated ones, before the definition got their names */
 	char *schema;
 	char *name;
 	bool made;
@@ -618,6 +620,8 @@ mark(Becoming *b)
 	MemoryContext old = MemoryContextSwitchTo(b->cxt);
 	bool nested;
 
+	b->roles = paxos_replicated_roles(NULL);
+	AcceptInvalidationMessages();
 	write_down(b);
 	op->kind = PAXOS_DDL_CREATE_TABLE;
 	op->flags = PAXOS_DDL_ROWS;
@@ -660,6 +664,7 @@ send_definition(void *becoming)
 	b->op.sql = b->sql.data;
 	b->op.parts_of = b->set;
 	b->op.n_parts = b->n_parts;
+	b->op.roles = paxos_roles_digest(&b->op, b->roles);
 	if (!paxos_ddl_submit(&b->op))
 		ereport(ERROR,
 				(errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),

@@ -42,6 +42,7 @@
 #include "session/lock_bypass.h"
 #include "session/wait.h"
 #include "tables/object.h"
+#include "tables/resolution.h"
 #include "tables/table.h"
 #include "writeset/table_lock.h"
 
@@ -178,6 +179,7 @@ paxos_concurrently_prepare(const PaxosDdlOp *op, const char *name, MemoryContext
 	Size len;
 	char *bytes;
 
+	command.u.ddl.unseen = paxos_ddl_unseen();
 	paxos_binding_send(&command.u.ddl);
 	bytes = paxos_command_encode(&command, &len);
 	if (!paxos_command_decode(bytes, len, &command))
@@ -269,7 +271,8 @@ is_overtaken(const PaxosIndexBuild *build)
 			return true;
 	}
 	return !OidIsValid(table) || paxos_table_altered(op->table_ids[0]) != op->altered[0] ||
-		   OidIsValid(get_relname_relid(build->name, get_rel_namespace(table)));
+		   OidIsValid(get_relname_relid(build->name, get_rel_namespace(table))) ||
+		   paxos_resolution_has_changed(op);
 }
 
 typedef enum Round

@@ -45,6 +45,7 @@
 #include "ddl/member_calls.h"
 #include "session/deadlock.h"
 #include "session/wait.h"
+#include "tables/resolution.h"
 #include "tables/table.h"
 
 PG_FUNCTION_INFO_V1(paxos_sql_build_index);
@@ -176,6 +177,10 @@ build(const PaxosDdlOp *op, Oid table, uint64 key, MemoryContext context)
 	stmt = (IndexStmt *) paxos_ddl_parse_one(op->sql, T_IndexStmt);
 	stmt->relation = paxos_range_var(table);
 	stmt = transformIndexStmt(table, stmt, op->sql);
+	if (paxos_resolution_has_changed(op))
+		ereport(ERROR, (errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
+						errmsg("an object that the index could use was changed concurrently"),
+						errhint("The statement might succeed if retried.")));
 	stmt->idxname = paxos_pending_name(key, false);
 	stmt->if_not_exists = false;
 	stmt->concurrent = true;

@@ -331,6 +331,12 @@ paxos_ddl_notice_cascade(const List *descriptions)
 		paxos_cascade_notice(descriptions);
 }
 
+int64
+paxos_ddl_unseen(void)
+{
+	return PaxosTableId(Max(attempt.base, attempt.sent) + 1, 0);
+}
+
 bool
 paxos_ddl_submit(PaxosDdlOp *op)
 {
@@ -392,7 +398,7 @@ paxos_ddl_submit(PaxosDdlOp *op)
 	if (attempt.running && !aside)
 	{
 		command.u.ddl.roles = paxos_roles_digest(op, attempt.roles);
-		command.u.ddl.unseen = PaxosTableId(Max(attempt.base, attempt.sent) + 1, 0);
+		command.u.ddl.unseen = op->unseen != 0 ? op->unseen : paxos_ddl_unseen();
 	}
 	command.lease = paxos_advisory_lease;
 

@@ -35,6 +35,9 @@ extern void paxos_ddl_begin_statement(PaxosUtility *u, const char *what);
  */
 pg_nodiscard extern bool paxos_ddl_lock_before_trial(const ObjectAddress *object);
 
+/* In an attempt: PaxosDdlOp.unseen, for a command that a later attempt will send. */
+extern int64 paxos_ddl_unseen(void);
+
 /*
  * In an attempt, which returns the answer: send it, wait, raise what it failed with.  False: what
  * it was tried on was changed meanwhile, and nothing was done.  In a transaction it is carried out

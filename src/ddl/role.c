@@ -288,6 +288,13 @@ describe_option(Statement *s, Oid role, const DefElem *option)
 		describe_membership(s, in_role ? role : lfirst_oid(lc), in_role ? lfirst_oid(lc) : role);
 }
 
+/* Only a superuser can change the members of a superuser, so the group must not become one meanwhile. */
+static LOCKMODE
+mode_for_group(const Statement *s)
+{
+	return s->by_superuser ? AccessShareLock : ShareLock;
+}
+
 /* Locks those roles, and returns whether the option names any. */
 static bool
 lock_option(Statement *s, const DefElem *option)
@@ -295,7 +302,7 @@ lock_option(Statement *s, const DefElem *option)
 	if (option->arg == NULL || !IsA(option->arg, List))
 		return false;
 	lock_roles(s, roles_of((List *) option->arg),
-			   strcmp(option->defname, "addroleto") == 0 ? AccessShareLock
+			   strcmp(option->defname, "addroleto") == 0 ? mode_for_group(s)
 														 : ShareUpdateExclusiveLock);
 	return true;
 }
@@ -316,7 +323,7 @@ grant_roles(Statement *s, const GrantRoleStmt *stmt)
 		const char *name = lfirst_node(AccessPriv, lc)->priv_name;
 		Oid group = name != NULL ? get_role_oid(name, true) : InvalidOid;
 
-		lock_role(s, group, AccessShareLock);
+		lock_role(s, group, mode_for_group(s));
 		if (OidIsValid(group) && !stmt->is_grant && stmt->behavior == DROP_CASCADE)
 			grants = list_concat(grants,
 								 paxos_catalog_rows(paxos_key_of_grants(InvalidOid, group), NULL));

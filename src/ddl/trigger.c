@@ -450,6 +450,7 @@ create_trigger(PaxosUtility *u, void *arg)
 	add_partitions(&op, rel);
 	from = stmt->constrrel != NULL ? add_referenced(&op, rel, stmt->constrrel) : InvalidOid;
 	paxos_ddl_need_unaltered(&op);
+	check_trigger_privilege(relid); /* a partition can have been attached meanwhile */
 	table = quote_qualified_identifier(op.schema, RelationGetRelationName(rel));
 	if ((op.flags & PAXOS_DDL_TREE) != 0)
 		paxos_tree_check_owners(&op, rel->rd_rel->relowner);

@@ -469,3 +469,9 @@ paxos_resolution_last_change(const PaxosDdlOp *op)
 	return later(paxos_last_change_of(list_concat(objects, changeable_types_of(op))),
 				 paxos_table_altered(PAXOS_EXTENSIONS_CHANGED_IN));
 }
+
+bool
+paxos_resolution_has_changed(const PaxosDdlOp *op)
+{
+	return op->unseen != 0 && paxos_resolution_last_change(op) >= op->unseen;
+}

@@ -58,5 +58,6 @@ extern int64 paxos_last_change_of(const List *objects);
 
 /* The same for the casts, overloads, row types and extensions that the command may use.  Compare it with PaxosDdlOp.unseen. */
 extern int64 paxos_resolution_last_change(const PaxosDdlOp *op);
+extern bool paxos_resolution_has_changed(const PaxosDdlOp *op);
 
 #endif /* PAXOS_TABLES_RESOLUTION_H */
