@@ -5,12 +5,11 @@
 #ifndef PAXOS_APPLY_INDEX_ENTRY_H
 #define PAXOS_APPLY_INDEX_ENTRY_H
 
-#include "executor/tuptable.h"
 #include "nodes/parsenodes.h"
 #include "utils/relcache.h"
 
-/* Can this value of the row get another form when the row is stored?  It is not null, and 'column' counts from 0. */
-extern bool paxos_index_entry_may_compress(Relation rel, TupleTableSlot *row, int column);
+/* Call this for an open index of a consensus table.  It is enough to have it open when a row is stored. */
+extern void paxos_index_entry_prepare(Relation index);
 
 /*
  * SET STORAGE and SET COMPRESSION also change an index whose keys have another type than the column, such as the elements of

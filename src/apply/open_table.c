@@ -19,6 +19,7 @@
 #include "utils/memutils.h"
 #include "utils/rel.h"
 
+#include "apply/index_entry.h"
 #include "apply/new_rows.h"
 #include "apply/open_table.h"
 #include "apply/pending_index.h"
@@ -265,6 +266,8 @@ paxos_apply_open_indexes(PaxosApply *apply, PaxosApplyTable *t)
 		return;
 	old = MemoryContextSwitchTo(apply->cxt);
 	ExecOpenIndices(t->result, false);
+	for (int i = 0; i < t->result->ri_NumIndices; i++)
+		paxos_index_entry_prepare(t->result->ri_IndexRelationDescs[i]);
 	paxos_pending_set_apart(t);
 	t->with_indexes = true;
 	MemoryContextSwitchTo(old);

@@ -33,7 +33,6 @@
 #include "utils/rel.h"
 #include "utils/snapmgr.h"
 
-#include "apply/index_entry.h"
 #include "apply/open_table.h"
 #include "apply/row.h"
 #include "base/compat.h"
@@ -218,8 +217,7 @@ lock_of_update(PaxosApplyTable *t)
 		if (att->attlen == -1 && VARATT_IS_EXTENDED(DatumGetPointer(before)) &&
 			!VARATT_IS_SHORT(DatumGetPointer(before)))
 			return LockTupleExclusive;
-		if (!datum_image_eq(before, t->fresh->tts_values[at], att->attbyval, att->attlen) ||
-			paxos_index_entry_may_compress(t->rel, t->fresh, at))
+		if (!datum_image_eq(before, t->fresh->tts_values[at], att->attbyval, att->attlen))
 			return LockTupleExclusive;
 	}
 	return LockTupleNoKeyExclusive;

@@ -191,7 +191,7 @@ tuple_insert(Relation rel, TupleTableSlot *row, CommandId cid, int options, Bulk
 	paxos_normalize_row(rel, row, NULL);
 	lock_new_rows(rel, &row, 1);
 	paxos_fixed_rows_check(rel, &row, 1);
-	paxos_row_prepare(rel, row);
+	paxos_row_prepare(rel);
 	heap->tuple_insert(rel, row, cid, options, bulk);
 	report_change(rel, NULL, row);
 }
@@ -204,8 +204,7 @@ multi_insert(Relation rel, TupleTableSlot **rows, int n, CommandId cid, int opti
 		paxos_normalize_row(rel, rows[i], NULL);
 	lock_new_rows(rel, rows, n);
 	paxos_fixed_rows_check(rel, rows, n);
-	for (int i = 0; i < n; i++)
-		paxos_row_prepare(rel, rows[i]);
+	paxos_row_prepare(rel);
 	heap->multi_insert(rel, rows, n, cid, options, bulk);
 	for (int i = 0; i < n; i++)
 		report_change(rel, NULL, rows[i]);
@@ -222,7 +221,7 @@ tuple_insert_speculative(Relation rel, TupleTableSlot *row, CommandId cid, int o
 	paxos_normalize_row(rel, row, NULL);
 	lock_new_rows(rel, &row, 1);
 	paxos_fixed_rows_check(rel, &row, 1);
-	paxos_row_prepare(rel, row);
+	paxos_row_prepare(rel);
 	heap->tuple_insert_speculative(rel, row, cid, options, bulk, token);
 }
 
@@ -340,7 +339,7 @@ tuple_update(Relation rel, ItemPointer tid, TupleTableSlot *row, CommandId cid, 
 	paxos_normalize_row(rel, row, &before);
 	(void) lock_stored_row(rel, tid, OPERATION_UPDATE, LockTupleNoKeyExclusive, row, LockWaitBlock);
 	paxos_fixed_rows_check(rel, &row, 1);
-	paxos_row_prepare(rel, row);
+	paxos_row_prepare(rel);
 	return finish_change(
 		heap->tuple_update(rel, tid, row, cid, snapshot, crosscheck, wait, failure, mode, indexes),
 		mark, rel, &before, row);

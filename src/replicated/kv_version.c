@@ -53,7 +53,6 @@ typedef struct Keeping
 	Relation rel;
 	Oid index;
 	CatalogIndexState indexes;
-	TupleTableSlot *row;
 	int64 position;
 } Keeping;
 
@@ -64,7 +63,6 @@ open_versions(int64 position)
 
 	k.rel = paxos_own_table("kv_version", "kv_version_pkey", &k.index);
 	k.indexes = CatalogOpenIndexes(k.rel);
-	k.row = MakeSingleTupleTableSlot(RelationGetDescr(k.rel), &TTSOpsHeapTuple);
 	return k;
 }
 
@@ -72,7 +70,6 @@ open_versions(int64 position)
 static void
 close_versions(const Keeping *k)
 {
-	ExecDropSingleTupleTableSlot(k->row);
 	CatalogCloseIndexes(k->indexes);
 	table_close(k->rel, NoLock);
 	CommandCounterIncrement();
@@ -90,14 +87,13 @@ put(const Keeping *k, HeapTuple old, Datum key, int64 created, int64 version)
 	values[PAXOS_KV_VERSION_CREATED - 1] = Int64GetDatum(created);
 	values[PAXOS_KV_VERSION_CHANGED - 1] = Int64GetDatum(k->position);
 	values[PAXOS_KV_VERSION_VERSION - 1] = Int64GetDatum(version);
-	ExecStoreHeapTuple(heap_form_tuple(RelationGetDescr(k->rel), values, nulls), k->row, true);
-	paxos_row_prepare(k->rel, k->row);
-	new = ExecFetchSlotHeapTuple(k->row, false, NULL);
+	new = heap_form_tuple(RelationGetDescr(k->rel), values, nulls);
+	paxos_row_prepare(k->rel);
 	if (old == NULL)
 		CatalogTupleInsertWithInfo(k->rel, new, k->indexes);
 	else
 		CatalogTupleUpdateWithInfo(k->rel, &old->t_self, new, k->indexes);
-	ExecClearTuple(k->row);
+	heap_freetuple(new);
 }
 
 static int64

@@ -15,7 +15,7 @@
 
 #include "replicated/stored_form.h"
 
-void (*paxos_row_store_hook)(Relation rel, TupleTableSlot *row) = NULL;
+void (*paxos_row_store_hook)(Relation rel) = NULL;
 
 void
 paxos_fix_compression(void)
@@ -26,10 +26,10 @@ paxos_fix_compression(void)
 }
 
 void
-paxos_row_prepare(Relation rel, TupleTableSlot *row)
+paxos_row_prepare(Relation rel)
 {
 	/* The statement can have changed the setting since it began. */
 	paxos_fix_compression();
 	if (paxos_row_store_hook != NULL)
-		paxos_row_store_hook(rel, row);
+		paxos_row_store_hook(rel);
 }

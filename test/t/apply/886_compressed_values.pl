@@ -9,6 +9,7 @@ my $c = PaxosCluster->new(nodes => 2);
 my ($n1, $n2) = $c->nodes;
 $c->await_leader;
 my $LZ4_ONLY = q{repeat('x', 450000)};    # fits into a B-tree, and twice into a BRIN entry, with lz4, but not with pglz
+my $SMALL = q{repeat('x', 1000) || (SELECT string_agg(md5(i::text), '') FROM generate_series(1, 32) i)};    # fits once uncompressed
 my $COMPRESSIBLE = q{repeat('x', 20000)};
 
 $n1->sql("CREATE TABLE source (a text COMPRESSION lz4, b text); INSERT INTO source VALUES ($LZ4_ONLY, $COMPRESSIBLE)");
@@ -19,6 +20,13 @@ my %case = (
 	included => [ 'CREATE INDEX ON included (n) INCLUDE (v)', 'INSERT INTO included SELECT 1, 0, a FROM source' ],
 	indexed_later => [ 'INSERT INTO indexed_later SELECT 1, 0, a FROM source', 'CREATE INDEX ON indexed_later (v)' ],
 	summarized => [ 'CREATE INDEX ON summarized USING brin (v)', 'INSERT INTO summarized SELECT 1, 0, a FROM source' ],
+	passed_on => [ q{CREATE INDEX ON passed_on (coalesce(v, ''))}, 'INSERT INTO passed_on SELECT 1, 0, a FROM source' ],
+	built => [ 'INSERT INTO built SELECT 1, 0, a FROM source', q{CREATE INDEX ON built (coalesce(v, ''))} ],
+	computed => [ 'CREATE INDEX ON computed (n, lower(v))', "INSERT INTO computed VALUES (1, 0, $LZ4_ONLY)" ],
+	beside_expression => [
+		"CREATE INDEX ON beside_expression (n, lower(v), v)", "INSERT INTO beside_expression VALUES (1, 0, $SMALL)",
+		'ALTER TABLE beside_expression ALTER v SET STORAGE EXTERNAL'
+	],
 	other_method => [
 		'ALTER TABLE other_method ALTER v SET COMPRESSION lz4', 'CREATE INDEX ON other_method (v)',
 		"INSERT INTO other_method VALUES (1, 0, $LZ4_ONLY)", 'ALTER TABLE other_method ALTER v SET COMPRESSION pglz'
@@ -32,29 +40,15 @@ for my $table (@tables)
 {
 	$n1->sql($_) for "CREATE TABLE $table (id int PRIMARY KEY, n int, v text) USING paxos", @{ $case{$table} };
 	$n1->sql("BEGIN; UPDATE $table SET n = 1; COMMIT");
-	is($n2->sql_after_barrier("SELECT n, v IN ($LZ4_ONLY, $COMPRESSIBLE) FROM $table"), '1|t', "$table: the other node has the row");
+	is($n2->sql_after_barrier("SELECT n, v IN ($LZ4_ONLY, $COMPRESSIBLE, $SMALL) FROM $table"), '1|t', "$table: the other node has the row");
 }
 is($n2->sql("SET enable_seqscan = off; SELECT id FROM copied WHERE v = $LZ4_ONLY"), 1, 'the index finds it');
 $n1->fails(q{INSERT INTO copied SELECT 2, 0, string_agg(md5(i::text), '') FROM generate_series(1, 500) i},
 	'54000', qr/index row/, 'a value that no method makes fit is rejected');
 
-# The result of an expression is compressed with pglz, whatever the column's form and the session's setting.
-$_->sql('CREATE EXTENSION citext') for $n1, $n2;
 my $with_lz4 = q{WHERE set_config('default_toast_compression', 'lz4', true) IS NOT NULL};
-for my $case (
-	[ 'passed_on', q{CREATE INDEX ON passed_on (coalesce(v, ''))}, 'INSERT INTO passed_on SELECT 1, a FROM source' ],
-	[ 'relabeled', 'CREATE INDEX ON relabeled ((v::citext))', 'INSERT INTO relabeled SELECT 1, a FROM source' ],
-	[ 'built', 'INSERT INTO built SELECT 1, a FROM source', q{CREATE INDEX ON built (coalesce(v, ''))} ],
-	[ 'computed', 'CREATE INDEX ON computed (lower(v))', "INSERT INTO computed SELECT 1, $LZ4_ONLY $with_lz4" ],
-	[ 'inverted', 'CREATE INDEX ON inverted USING gin ((ARRAY[v]))', "INSERT INTO inverted SELECT 1, $LZ4_ONLY $with_lz4" ])
-{
-	my ($table, $first, $second) = @$case;
-	$n1->sql($_) for "CREATE TABLE $table (id int PRIMARY KEY, v text) USING paxos", $first;
-	like($n1->try($second)->{err}, qr/index row size \d+ exceeds/, "$table: an entry that fits only with lz4 is rejected") or BAIL_OUT('the nodes differ');
-	$n1->sql("INSERT INTO $table SELECT 2, b FROM source");
-	push @tables, $table;
-}
-
+$n1->sql($_) for 'CREATE TABLE inverted (id int PRIMARY KEY, v text[]) USING paxos', 'CREATE INDEX ON inverted USING gin (v)';
+$n1->fails("INSERT INTO inverted SELECT 1, ARRAY[$LZ4_ONLY] $with_lz4", '54000', qr/index row/, 'a key of GIN must fit with pglz, whatever the statement sets');
 $n1->sql($_) for 'CREATE TABLE elements (id int PRIMARY KEY, v text[]) USING paxos', 'CREATE INDEX ON elements USING gin (v)',
   'ALTER TABLE elements ALTER v SET COMPRESSION lz4, ALTER v SET STORAGE EXTERNAL';
 
@@ -69,7 +63,6 @@ push @tables, 'plain';
 my $n3 = $c->add_server;
 $n3->start;
 $n3->create_extension;
-$n3->sql('CREATE EXTENSION citext');
 $n1->sql("SELECT paxos_add_member('" . $n3->member_conninfo . "', 'three')");
 PaxosSchema::await_snapshot($n3, 0);
 $c->await_equal;

@@ -32,5 +32,6 @@ replicates('a transaction that changes the method before its commit',
 replicates('another transaction', "BEGIN; INSERT INTO paxos.kv VALUES ('b$key', '1'); COMMIT", '{1,1}');
 replicates('a keyed function', "SELECT paxos_upsert('paxos.kv', jsonb_build_object('key', 'c$key', 'value', 1))", '{1,1,1}');
 replicates('an update', q{UPDATE paxos.kv SET value = '2'}, '{2,2,2}');
+is($n1->try("REINDEX TABLE paxos.kv_version; VACUUM FULL paxos.kv_version, paxos.kv")->{err}, q{}, "the indexes can be rebuilt");
 PaxosSchema::resync($c, $n2);
 done_testing;
