@@ -47,6 +47,7 @@
 #include "apply/extension.h"
 #include "apply/temporary.h"
 #include "base/own_objects.h"
+#include "base/shmem.h"
 #include "base/stand_aside.h"
 #include "base/utility.h"
 #include "ddl/conversion_lock.h"
@@ -493,7 +494,11 @@ object_access(ObjectAccessType access, Oid class_id, Oid object_id, int sub_id, 
 
 	/* paxos_schema_keep_name() needs this lock, which PostgreSQL does not always take. */
 	if (access == OAT_POST_ALTER && class_id == NamespaceRelationId && paxos_extension_here())
+	{
 		paxos_lock_object_for_apply(class_id, object_id, AccessExclusiveLock);
+		if (paxos_shared != NULL)
+			pg_atomic_write_u32(&paxos_shared->schema_altered_by, GetTopTransactionId());
+	}
 	if (paxos_applying || IsBinaryUpgrade || !IsNormalProcessingMode() ||
 		(access != OAT_POST_CREATE && access != OAT_POST_ALTER && access != OAT_DROP) ||
 		!paxos_extension_here())

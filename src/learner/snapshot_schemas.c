@@ -7,8 +7,9 @@
  * their names between two statements, a GRANT would reach another role's table, or ALTER ... OWNER would miss a
  * SECURITY DEFINER function and leave it to the superuser.
  *
- * The source only reads, so it compares the versions of the rows of pg_namespace, and gives up if one has changed.
- * Names would not do, because they can be swapped back.  The receiver locks the rows.
+ * The source only reads, so it compares the rows of pg_namespace, and gives up if one has changed.  Names can be swapped
+ * back, so a new version of a row counts even if it is equal, provided that any schema has been altered.  Without that
+ * condition, any role could delay snapshots by a GRANT that has no effect.  The receiver locks the rows.
  *
  * A snapshot brings the roles as they were at its slot, but owners, privileges and policies are written with the present
  * names.  Only the names of roles are compared, because any role can change its own row, by setting a password.
@@ -32,6 +33,7 @@
 #include "apply/placeholder.h"
 #include "apply/role_catalog.h"
 #include "base/error.h"
+#include "base/shmem.h"
 #include "learner/snapshot_schemas.h"
 
 /* Of all schemas for InvalidOid. */
@@ -52,12 +54,31 @@ raise_changed(const char *kind, const char *name)
 					errhint("The snapshot can be requested again.")));
 }
 
+/* The second of two renames of a schema waits for the first to commit.  So a snapshot that has missed both does not see the last. */
+static bool
+has_missed_alter(Snapshot snapshot)
+{
+	TransactionId last = pg_atomic_read_u32(&paxos_shared->schema_altered_by);
+
+	return TransactionIdIsValid(last) && XidInMVCCSnapshot(last, snapshot);
+}
+
+static bool
+has_same_content(HeapTuple row, HeapTuple other)
+{
+	Size length = row->t_len - row->t_data->t_hoff;
+
+	return length == other->t_len - other->t_data->t_hoff &&
+		   memcmp(GETSTRUCT(row), GETSTRUCT(other), length) == 0;
+}
+
 /* A schema that has been dropped had nothing of the snapshot in it. */
 static bool
-is_other_version(HeapTuple row, HeapTuple other)
+is_other_version(HeapTuple row, HeapTuple other, Snapshot snapshot)
 {
 	return other != NULL &&
-		   HeapTupleHeaderGetRawXmin(row->t_data) != HeapTupleHeaderGetRawXmin(other->t_data);
+		   HeapTupleHeaderGetRawXmin(row->t_data) != HeapTupleHeaderGetRawXmin(other->t_data) &&
+		   (!has_same_content(row, other) || has_missed_alter(snapshot));
 }
 
 /* The privileges of a role that has been dropped are left out, and have been revoked after the slot. */
@@ -89,8 +110,9 @@ paxos_schemas_require_unchanged(Snapshot snapshot)
 		HeapTuple row = lfirst(lc);
 		Form_pg_namespace form = (Form_pg_namespace) GETSTRUCT(row);
 
-		if (is_other_version(row, SearchSysCacheCopy1(NAMESPACEOID, ObjectIdGetDatum(form->oid))) ||
-			is_other_version(row, paxos_catalog_row(key_of_schema(form->oid), NULL)))
+		if (is_other_version(row, SearchSysCacheCopy1(NAMESPACEOID, ObjectIdGetDatum(form->oid)),
+							 snapshot) ||
+			is_other_version(row, paxos_catalog_row(key_of_schema(form->oid), NULL), snapshot))
 			raise_changed("schema", NameStr(form->nspname));
 	}
 	require_same_role_names(snapshot);

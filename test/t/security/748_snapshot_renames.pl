@@ -30,6 +30,16 @@ $peer->query('ROLLBACK');
 $peer->query("BEGIN; $open; SELECT count(*) FROM paxos.snapshot_parts()");
 $n1->sql("$SWAP; $SWAP; $SWAP");
 like($peer->query('SELECT count(*) FROM paxos.snapshot_objects()'), qr/40001/, 'nor are objects described after a rename');
+$peer->query('ROLLBACK');
+
+$peer->query("BEGIN; $open; SELECT count(*) FROM paxos.snapshot_parts()");
+$n1->sql("$SWAP; $SWAP");
+like($peer->query('SELECT count(*) FROM paxos.snapshot_objects()'), qr/40001/, 'even if it has been undone');
+$peer->query('ROLLBACK');
+
+$peer->query("BEGIN; $open; SELECT count(*) FROM paxos.snapshot_parts()");
+$n1->sql('GRANT USAGE ON SCHEMA information_schema TO app', %app);
+like($peer->query('SELECT count(*) FROM paxos.snapshot_objects()'), qr/^\d+$/, 'a GRANT without effect does not disturb it');
 $peer->close;
 $c->stop_all;
 
