@@ -808,13 +808,16 @@ create(const PaxosDdlOp *op, List *statements, int64 number, bool checking)
 						checking);
 	if (!is_here)
 	{
-		bool replaces = OidIsValid(object.objectId);
+		Oid replaced = object.objectId;
+		bool replaces = OidIsValid(replaced);
 		Node *revoke = llast_node(RawStmt, statements)->stmt;
 
 		if (IsA(revoke, GrantStmt))
 			statements = list_truncate(list_copy(statements), list_length(statements) - 1);
 		if (replaces)
 			lock_view(&object, checking);
+		else
+			paxos_ddl_only_create(stmt);
 		if (replaces && paxos_applying)
 			paxos_binding_note_defined(object.classId, object.objectId);
 		foreach (lc, statements)
@@ -825,6 +828,8 @@ create(const PaxosDdlOp *op, List *statements, int64 number, bool checking)
 		}
 		if (!paxos_object_find(type, name, &object))
 			elog(ERROR, "nothing was made by \"%s\"", op->sql);
+		if (replaces && object.objectId != replaced)
+			paxos_object_is_gone();
 		paxos_binding_check_partners(&object, op->owner);
 		if (!replaces && paxos_version_of_statement() >= PAXOS_VERSION_1_2)
 			paxos_default_privileges_of_owner(&object);

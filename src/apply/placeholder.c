@@ -100,7 +100,7 @@ paxos_placeholder_function_sql(const char *name)
 				 quote_literal_cstr(psprintf(PAXOS_NOT_COPIED, name)),
 				 quote_literal_cstr(PAXOS_NOT_COPIED_HINT));
 
-	return psprintf("CREATE OR REPLACE FUNCTION %s RETURNS trigger LANGUAGE plpgsql AS %s", name,
+	return psprintf("CREATE FUNCTION %s RETURNS trigger LANGUAGE plpgsql AS %s", name,
 					quote_literal_cstr(body));
 }
 
@@ -110,6 +110,8 @@ is_of_definition(int sqlstate)
 {
 	int category = ERRCODE_TO_CATEGORY(sqlstate);
 
+	if (sqlstate == ERRCODE_DUPLICATE_FUNCTION)
+		return false;
 	return category == ERRCODE_SYNTAX_ERROR_OR_ACCESS_RULE_VIOLATION ||
 		   category == ERRCODE_DATA_EXCEPTION || category == ERRCODE_INVALID_TRANSACTION_STATE ||
 		   category == ERRCODE_FEATURE_NOT_SUPPORTED;
@@ -132,8 +134,10 @@ paxos_function_or_placeholder(CreateFunctionStmt *stmt, const char *sql)
 {
 	char *name = psprintf("%s()", quote_qualified_identifier(strVal(linitial(stmt->funcname)),
 															 strVal(llast(stmt->funcname))));
-	ErrorData *error = paxos_catch_error(run_definition, &(Definition){(Node *) stmt, sql});
+	ErrorData *error;
 
+	paxos_ddl_only_create((Node *) stmt);
+	error = paxos_catch_error(run_definition, &(Definition){(Node *) stmt, sql});
 	if (error == NULL)
 		return;
 	if (!is_of_definition(error->sqlerrcode))

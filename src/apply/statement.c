@@ -205,6 +205,21 @@ execute(PlannedStmt *p, const char *sql)
 	}
 }
 
+void
+paxos_ddl_only_create(Node *stmt)
+{
+	if (IsA(stmt, CreateFunctionStmt))
+		((CreateFunctionStmt *) stmt)->replace = false;
+	else if (IsA(stmt, ViewStmt))
+		((ViewStmt *) stmt)->replace = false;
+	else if (IsA(stmt, DefineStmt))
+		((DefineStmt *) stmt)->replace = false;
+	else if (IsA(stmt, RuleStmt))
+		((RuleStmt *) stmt)->replace = false;
+	else if (IsA(stmt, CreateTrigStmt))
+		((CreateTrigStmt *) stmt)->replace = false;
+}
+
 /* This parses the statement's expressions, too. */
 static List *
 check_limits(Node *stmt, const char *sql, const PaxosImpostors *impostors)

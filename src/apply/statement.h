@@ -24,6 +24,12 @@ extern Node *paxos_ddl_parse_one(const char *sql, NodeTag tag);
 extern void paxos_ddl_run_statement(Node *stmt, const char *sql);
 
 /*
+ * Removes OR REPLACE from the statement of an object that was found missing.  Another role can create one of that name
+ * at any moment, and its triggers or rules would then use the new definition.
+ */
+extern void paxos_ddl_only_create(Node *stmt);
+
+/*
  * If it is a range type, its multirange type gets the same owner, as it always has since PostgreSQL 17.  Otherwise that would
  * remain the superuser who creates replicated types.
  */

@@ -94,7 +94,9 @@ definition_of(Oid function, const char *name)
 
 	if (strncmp(definition, head, strlen(head)) != 0)
 		raise_changed();
-	return definition;
+
+	/* See paxos_ddl_only_create(). */
+	return psprintf("CREATE FUNCTION %s", definition + strlen(CREATE));
 }
 
 static char *
@@ -186,11 +188,12 @@ paxos_trigger_function_describe(Oid function)
 	if (has_malformed_setting(row))
 		appendStringInfoString(&body, create_placeholder(name));
 	else
-		appendStringInfo(&body,
-						 "BEGIN %s EXCEPTION WHEN syntax_error_or_access_rule_violation"
-						 " OR data_exception OR invalid_transaction_state OR feature_not_supported"
-						 " THEN %s END;",
-						 execute(definition_of(function, name)), create_placeholder(name));
+		appendStringInfo(
+			&body,
+			"BEGIN %s EXCEPTION WHEN duplicate_function THEN RAISE; WHEN syntax_error_or_access_rule_violation"
+			" OR data_exception OR invalid_transaction_state OR feature_not_supported"
+			" THEN %s END;",
+			execute(definition_of(function, name)), create_placeholder(name));
 	appendStringInfoString(
 		&body, execute(psprintf("ALTER FUNCTION %s OWNER TO %s", name,
 								quote_identifier(GetUserNameFromId(form->proowner, false)))));

@@ -627,6 +627,7 @@ load(const PaxosObjectPart *part)
 	}
 	if (!paxos_object_find(type, name, &object))
 	{
+		paxos_ddl_only_create(linitial_node(RawStmt, statements)->stmt);
 		foreach (lc, statements)
 			run_definition(lfirst_node(RawStmt, lc)->stmt, part);
 		if (!paxos_object_find(type, name, &object))
