@@ -51,7 +51,7 @@
 #include "replicated/stored_form.h"
 #include "tables/composite.h"
 
-/* Values of this total size fit into a B-tree uncompressed, with the entry's header and their alignment. */
+/* Values of this total size fit into a B-tree uncompressed, with the entry's header. */
 #define FITTING_BYTES (BLCKSZ / 3 - 128)
 
 static const char methods[] = {
@@ -70,30 +70,12 @@ all_nodes_recompress(void)
 	return IsParallelWorker() || paxos_version_reached(PAXOS_VERSION_1_2);
 }
 
-/* The larger of its two forms. */
-static Size
-composite_bytes(Oid type, Datum value)
-{
-	MemoryContext scratch =
-		AllocSetContextCreate(CurrentMemoryContext, "paxos index entry", ALLOCSET_SMALL_SIZES);
-	MemoryContext caller = MemoryContextSwitchTo(scratch);
-	Size bytes = toast_raw_datum_size(paxos_value_as_read(type, value));
-
-	MemoryContextSwitchTo(caller);
-	MemoryContextDelete(scratch);
-	return Max(bytes, toast_raw_datum_size(value));
-}
-
 /* Like PostgreSQL, we leave small values alone, and those of a type that cannot be compressed. */
 static Datum
-smallest_form(Oid type, Datum value)
+smallest_form(Oid type, Datum raw)
 {
-	Datum raw;
-	Datum smallest;
+	Datum smallest = raw;
 
-	if (get_typlen(type) != -1)
-		return value;
-	smallest = raw = paxos_value_as_read(type, value);
 	if (toast_raw_datum_size(raw) <= TOAST_INDEX_TARGET || get_typstorage(type) == TYPSTORAGE_PLAIN)
 		return raw;
 	for (int i = 0; i < lengthof(methods); i++)
@@ -109,19 +91,12 @@ smallest_form(Oid type, Datum value)
 
 /* Other access methods decompress a key, or store something else. */
 static bool
-can_store_keys(Relation index)
+stores_value(Relation index, int i, Oid type)
 {
 	Oid method = index->rd_rel->relam;
 
-	return method == BTREE_AM_OID || method == GIST_AM_OID || method == BRIN_AM_OID;
-}
-
-static bool
-stores_value(Relation index, int i, Oid type)
-{
-	return index->rd_rel->relam == BTREE_AM_OID ||
-		   i >= IndexRelationGetNumberOfKeyAttributes(index) ||
-		   (can_store_keys(index) &&
+	return method == BTREE_AM_OID || i >= IndexRelationGetNumberOfKeyAttributes(index) ||
+		   ((method == GIST_AM_OID || method == BRIN_AM_OID) &&
 			IsBinaryCoercible(type, TupleDescAttr(RelationGetDescr(index), i)->atttypid));
 }
 
@@ -137,11 +112,15 @@ typedef struct Entry
 	MemoryContext cxt; /* of those, or NULL */
 } Entry;
 
-/* Sets the types of the values that the index stores, and InvalidOid for the others.  Returns their size. */
-static Size
-measure(const Entry *e, Oid *types)
+/*
+ * Sets the types of the values that can need another form, and InvalidOid for the others.  Returns whether any does.  An
+ * index that does not store a value as it is can still store the compressed fields of a composite one.
+ */
+static bool
+needs_other_form(const Entry *e, Oid *types)
 {
 	int n_expressions = 0;
+	bool has_rows = false;
 	Size bytes = 0;
 
 	for (int i = 0; i < IndexRelationGetNumberOfAttributes(e->index); i++)
@@ -152,17 +131,18 @@ measure(const Entry *e, Oid *types)
 		Oid type =
 			att != NULL ? att->atttypid : exprType(list_nth(e->expressions, n_expressions++));
 		int length = att != NULL ? att->attlen : get_typlen(type);
+		bool holds_rows = length == -1 && paxos_type_holds_rows(type);
 
-		types[i] = !e->isnull[i] && stores_value(e->index, i, type) ? type : InvalidOid;
-		if (!OidIsValid(types[i]))
+		types[i] = InvalidOid;
+		if (e->isnull[i] || !(holds_rows || stores_value(e->index, i, type)))
 			continue;
-		if (length != -1)
-			bytes += Max(length, 0);
-		else
-			bytes += paxos_type_holds_rows(type) ? composite_bytes(type, e->values[i])
-												 : toast_raw_datum_size(e->values[i]);
+		if (length == -1)
+			types[i] = type;
+		has_rows = has_rows || holds_rows;
+		bytes = MAXALIGN(bytes) +
+				(length == -1 ? toast_raw_datum_size(e->values[i]) : (Size) Max(length, 0));
 	}
-	return bytes;
+	return has_rows || bytes > FITTING_BYTES;
 }
 
 /* Returns the values to be inserted, which last until end_entry(). */
@@ -170,14 +150,21 @@ static Datum *
 begin_entry(Entry *e)
 {
 	Oid types[INDEX_MAX_KEYS];
+	int n = IndexRelationGetNumberOfAttributes(e->index);
 	MemoryContext caller;
 
-	if (measure(e, types) <= FITTING_BYTES || !all_nodes_recompress())
+	if (!needs_other_form(e, types) || !all_nodes_recompress())
 		return e->values;
 	e->cxt = AllocSetContextCreate(CurrentMemoryContext, "paxos index entry", ALLOCSET_SMALL_SIZES);
 	caller = MemoryContextSwitchTo(e->cxt);
-	for (int i = 0; i < IndexRelationGetNumberOfAttributes(e->index); i++)
-		e->formed[i] = OidIsValid(types[i]) ? smallest_form(types[i], e->values[i]) : e->values[i];
+	for (int i = 0; i < n; i++)
+	{
+		e->formed[i] = e->values[i];
+		if (OidIsValid(types[i]))
+			e->formed[i] = paxos_value_as_read(types[i], e->formed[i]);
+		if (OidIsValid(types[i]) && stores_value(e->index, i, types[i]))
+			e->formed[i] = smallest_form(types[i], e->formed[i]);
+	}
 	MemoryContextSwitchTo(caller);
 	return e->formed;
 }
@@ -237,7 +224,7 @@ paxos_index_entry_prepare(Relation index)
 {
 	IndexAmRoutine *routine = index->rd_indam;
 
-	if (routine->aminsert == insert_entry || !(can_store_keys(index) || routine->amcaninclude))
+	if (routine->aminsert == insert_entry)
 		return;
 	if (replaced_of(index) == NULL)
 	{

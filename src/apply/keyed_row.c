@@ -116,7 +116,7 @@ complete_row(PaxosApply *apply, PaxosApplyTable *t, TupleTableSlot *row)
 	}
 	if (has_limits(apply))
 	{
-		paxos_row_check_plain(t->rel, row);
+		paxos_row_check_fits(t->rel, row);
 		paxos_parsed_check_row(paxos_parsed_arguments(t->rel, PAXOS_PARSED_BY_OTHERS), row);
 	}
 	if (constr != NULL)

@@ -174,13 +174,6 @@ parsed_arguments(Relation rel, List *expressions, List *changed_columns, const c
 	return arguments;
 }
 
-/* Stored rows lack the columns that were added with a constant default.  On a node that joins they have them. */
-static bool
-has_missing_values(TupleDesc desc)
-{
-	return desc->constr != NULL && desc->constr->missing != NULL;
-}
-
 /* Checks the arguments over every row, and with 'whole' also the values and size of the row. */
 static void
 check_rows(Relation rel, List *arguments, bool whole)
@@ -201,8 +194,7 @@ check_rows(Relation rel, List *arguments, bool whole)
 		{
 			check_values(row, false);
 			paxos_row_check_size(rel, row);
-			if (has_missing_values(RelationGetDescr(rel)))
-				paxos_row_check_fits(rel, row);
+			paxos_row_check_fits(rel, row);
 		}
 		MemoryContextSwitchTo(caller);
 		MemoryContextReset(per_row);
@@ -265,12 +257,15 @@ paxos_limits_before_ddl(Node *stmt, const char *sql)
 	return tables;
 }
 
-/* Checks the defaults that the existing rows have been given.  Returns whether they can make a row too large. */
+/*
+ * Checks the defaults that the existing rows have been given.  Returns whether the new columns can make a row too large.
+ * Stored rows lack them, but have them on a node that joins.
+ */
 static bool
 check_new_defaults(TupleDesc desc, int old_natts)
 {
 	Size bytes = 0;
-	bool any = false;
+	bool any = paxos_row_header_grows(old_natts, desc->natts);
 
 	for (int i = old_natts; i < desc->natts; i++)
 	{

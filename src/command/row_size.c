@@ -15,6 +15,8 @@
 #include "access/detoast.h"
 #include "access/heaptoast.h"
 #include "access/htup_details.h"
+#include "access/toast_compression.h"
+#include "access/toast_internals.h"
 #include "access/sysattr.h"
 #include "access/transam.h"
 #include "catalog/pg_type.h"
@@ -172,15 +174,15 @@ is_always_inline(const FormData_pg_attribute *att)
 #define MAX_TOASTED_BYTES MAXALIGN(TOAST_POINTER_SIZE)
 
 static Size
-header_bytes(TupleDesc desc)
+header_bytes(int natts)
 {
-	return MAXALIGN(SizeofHeapTupleHeader + BITMAPLEN(desc->natts));
+	return MAXALIGN(SizeofHeapTupleHeader + BITMAPLEN(natts));
 }
 
 bool
 paxos_row_always_fits(TupleDesc desc)
 {
-	Size bytes = header_bytes(desc);
+	Size bytes = header_bytes(desc->natts);
 
 	for (int i = 0; i < desc->natts; i++)
 	{
@@ -195,29 +197,40 @@ paxos_row_always_fits(TupleDesc desc)
 	return bytes <= MaxHeapTupleSize;
 }
 
-void
-paxos_row_check_plain(Relation rel, TupleTableSlot *row)
-{
-	TupleDesc desc = RelationGetDescr(rel);
+/* No larger value can be compressed to MAX_TOASTED_BYTES. */
+#define MAX_SHRINKING_BYTES 8192
 
-	for (int i = 0; i < desc->natts; i++)
+/* Where the value ends at most, whatever the column's settings are.  It becomes a pointer unless it is compressed well enough. */
+static Size
+end_of_toasted(Size start, const FormData_pg_attribute *att, Datum value)
+{
+	static const char methods[] = {
+		TOAST_PGLZ_COMPRESSION,
+#ifdef USE_LZ4
+		TOAST_LZ4_COMPRESSION,
+#endif
+	};
+	Size end = start + TOAST_POINTER_SIZE;
+
+	if (toast_raw_datum_size(value) > MAX_SHRINKING_BYTES)
+		return end;
+	value = PointerGetDatum(PG_DETOAST_DATUM(value));
+	for (int i = 0; i < lengthof(methods); i++)
 	{
-		if (is_always_inline(TupleDescAttr(desc, i)))
-		{
-			paxos_row_check_fits(rel, row);
-			return;
-		}
+		const char *compressed = DatumGetPointer(toast_compress_datum(value, methods[i]));
+
+		if (compressed != NULL && VARSIZE(compressed) <= MAX_TOASTED_BYTES)
+			end = Max(end, att_align_nominal(start, att->attalign) + VARSIZE(compressed));
 	}
+	return end;
 }
 
-void
-paxos_row_check_fits(Relation rel, TupleTableSlot *row)
+/* An upper bound of the row's size on any node, which is lower with 'compress'. */
+static Size
+stored_bytes(TupleDesc desc, const TupleTableSlot *row, bool compress, bool *any_plain)
 {
-	TupleDesc desc = RelationGetDescr(rel);
-	Size bytes = header_bytes(desc);
-	bool any_plain = false;
+	Size bytes = header_bytes(desc->natts);
 
-	slot_getallattrs(row);
 	for (int i = 0; i < desc->natts; i++)
 	{
 		Form_pg_attribute att = TupleDescAttr(desc, i);
@@ -226,14 +239,38 @@ paxos_row_check_fits(Relation rel, TupleTableSlot *row)
 		if (att->attisdropped || row->tts_isnull[i])
 			continue;
 		size = att->attlen == -1 ? toast_raw_datum_size(row->tts_values[i]) : (Size) att->attlen;
-		any_plain |= is_always_inline(att);
+		*any_plain |= is_always_inline(att);
 		if (att->attlen != -1 || is_always_inline(att))
 			bytes = att_align_nominal(bytes, att->attalign) + size;
 		else if (size <= MAX_TOASTED_BYTES)
 			bytes += size - VARHDRSZ + VARHDRSZ_SHORT;
+		else if (compress && size - VARHDRSZ + VARHDRSZ_SHORT > MAX_TOASTED_BYTES)
+			bytes = end_of_toasted(bytes, att, row->tts_values[i]);
 		else
 			bytes = att_align_nominal(bytes, att->attalign) + MAX_TOASTED_BYTES;
 	}
+	return bytes;
+}
+
+bool
+paxos_row_header_grows(int natts, int new_natts)
+{
+	return header_bytes(new_natts) > header_bytes(natts);
+}
+
+void
+paxos_row_check_fits(Relation rel, TupleTableSlot *row)
+{
+	TupleDesc desc = RelationGetDescr(rel);
+	bool any_plain = false;
+	Size bytes;
+
+	if (paxos_row_always_fits(desc))
+		return;
+	slot_getallattrs(row);
+	bytes = stored_bytes(desc, row, false, &any_plain);
+	if (bytes > MaxHeapTupleSize)
+		bytes = stored_bytes(desc, row, true, &any_plain);
 	if (bytes > MaxHeapTupleSize)
 		ereport(
 			ERROR,

@@ -40,13 +40,13 @@ extern void paxos_row_check_bytes(Relation rel, Size bytes);
 extern void paxos_row_check_size(Relation rel, TupleTableSlot *row);
 
 /*
- * Raises 54000 if the row would not fit into a page with its PLAIN columns uncompressed, as other nodes store them.
- * This node can have them compressed or out of line, from another table or an earlier storage mode.
+ * Raises 54000 unless the row fits into a page however another node stores it.  This node can have values compressed or
+ * out of line, from another table or an earlier storage mode, that the others have not.
  */
-extern void paxos_row_check_plain(Relation rel, TupleTableSlot *row);
-
-/* The same, also if the table has no such column.  And whether no row could fail that check. */
 extern void paxos_row_check_fits(Relation rel, TupleTableSlot *row);
+
+/* Could no row fail that check?  Does a row's null bitmap take more room with so many columns? */
 extern bool paxos_row_always_fits(TupleDesc desc);
+extern bool paxos_row_header_grows(int natts, int new_natts);
 
 #endif /* PAXOS_COMMAND_ROW_SIZE_H */

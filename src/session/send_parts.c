@@ -170,7 +170,7 @@ paxos_part_put_row(PaxosSetRow *out, Relation rel, TupleTableSlot *row, FmgrInfo
 			check_value(att, value, column->text);
 		out->n_row++;
 	}
-	paxos_row_check_plain(rel, row);
+	paxos_row_check_fits(rel, row);
 	check_parsed_text(rel, row);
 	return bytes;
 }

@@ -60,6 +60,33 @@ $n1->fails('UPDATE plain SET n = 1 WHERE id = 1', '54000', qr/row is too big/, '
 $n1->sql(q{INSERT INTO plain SELECT 2, repeat('x', 8000) FROM source});
 push @tables, 'plain';
 
+$n1->sql($_) for q{SET paxos.ddl = 'all'; CREATE TYPE single AS (v text)}, 'CREATE TABLE fields (id int PRIMARY KEY, v text) USING paxos',
+  'CREATE INDEX ON fields USING gin ((ARRAY[ROW(v)::single]))', 'CREATE TABLE inline (a text COMPRESSION lz4)', "INSERT INTO inline VALUES ($LZ4_ONLY)";
+$n1->fails('INSERT INTO fields SELECT 1, a FROM inline', '54000', qr/index row/, 'a compressed field of a key counts like any other');
+
+my @padded = map { ("b$_", "i$_") } 1 .. 15;
+$n1->sql($_)
+  for 'CREATE TABLE padded (id int PRIMARY KEY, ' . join('', map { /^b/ ? "$_ bool DEFAULT true, " : "$_ int8 DEFAULT 1, " } @padded) . 'v bytea) USING paxos',
+  'CREATE INDEX ON padded (' . join(', ', @padded) . ', b1, v)', 'CREATE TABLE bytes (v bytea COMPRESSION lz4)',
+  q{INSERT INTO bytes SELECT substr(string_agg(sha256(i::text::bytea), ''), 1, 1800) || repeat('x', 660)::bytea FROM generate_series(1, 100) i},
+  'INSERT INTO padded (id, v) SELECT 1, v FROM bytes';
+is($n2->try(q{SET statement_timeout = '10s'; SELECT paxos_barrier() > 0})->{out}, 't', 'the padding of an entry counts') or BAIL_OUT('it is stuck');
+
+# The origin keeps a value of 13 bytes as it is, and the others make it a pointer of 18.
+my @wide = map { "c$_" } 1 .. 480;
+$n1->sql("CREATE TABLE $_->[0] (id int PRIMARY KEY, " . join(', ', map { "$_ text" } @wide) . ") USING $_->[1]") for [qw(wide paxos)], [qw(local heap)];
+$n1->sql($_) for 'ALTER TABLE wide ' . join(', ', map { "ALTER $_ SET STORAGE EXTERNAL" } @wide),
+  'INSERT INTO local SELECT 1, ' . join(', ', (q{repeat('x', 100)}) x @wide);
+$n1->fails('INSERT INTO wide TABLE local', '54000', qr/row is too big/, 'a wide row that fits only as it was compressed is rejected');
+$n1->sql('INSERT INTO wide SELECT 2, ' . join(', ', (q{md5('')}) x 400));
+is($n2->sql_after_barrier('SELECT id FROM wide'), 2, 'one that fits when its values move out of line is not');
+
+$n1->sql($_) for 'CREATE TABLE full_page (' . join(', ', map { "c$_ int8 DEFAULT 1" } 1 .. 1001) . ', ' . join(', ', map { "n$_ int" } 1 .. 31) . ') USING paxos',
+  'INSERT INTO full_page SELECT 1';
+$n1->fails('ALTER TABLE full_page ADD x int', '23502', qr/row is too big/, 'a longer null bitmap counts, too');
+
+$n1->sql('DROP TABLE full_page');
+
 my $n3 = $c->add_server;
 $n3->start;
 $n3->create_extension;
