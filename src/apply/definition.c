@@ -241,6 +241,7 @@ apply_create_table(const PaxosDdlOp *op, int64 table_id, const PaxosReplicated *
 	}
 	else
 	{
+		paxos_ddl_only_create((Node *) stmt);
 		run_as((Node *) stmt, op->sql, owner);
 		relid = get_relname_relid(stmt->relation->relname, nsp);
 		paxos_ddl_drop_holes(paxos_schema_name(nsp), relid);
@@ -396,6 +397,7 @@ apply_create_index(const PaxosDdlOp *op)
 	if (paxos_pending_adopt(op, table, stmt->idxname))
 		return;
 	stmt->concurrent = false;
+	paxos_ddl_only_create((Node *) stmt);
 
 	/* By the name it has here: another node may call the schema otherwise. */
 	stmt->relation = makeRangeVar(paxos_schema_name(nsp), paxos_relation_name(table), -1);

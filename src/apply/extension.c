@@ -147,6 +147,20 @@ check_added_members(const List *extensions)
 	}
 }
 
+Oid
+paxos_extension_lock(const char *name)
+{
+	Oid locked = InvalidOid;
+	Oid extension;
+
+	while ((extension = get_extension_oid(name, true)) != locked && OidIsValid(extension))
+	{
+		paxos_lock_object_for_apply(ExtensionRelationId, extension, AccessExclusiveLock);
+		locked = extension;
+	}
+	return extension;
+}
+
 static void
 drop(const PaxosDdlOp *op, DropStmt *stmt, bool checking)
 {
@@ -156,10 +170,15 @@ drop(const PaxosDdlOp *op, DropStmt *stmt, bool checking)
 
 	foreach (lc, stmt->objects)
 	{
-		Oid extension = get_extension_oid(strVal(lfirst(lc)), true);
+		const char *name = strVal(lfirst(lc));
+		Oid extension = checking ? get_extension_oid(name, true) : paxos_extension_lock(name);
 
+		/* Another role can create it at any moment. */
 		if (!OidIsValid(extension))
+		{
+			stmt->objects = foreach_delete_current (stmt->objects, lc);
 			continue;
+		}
 		check_issuer(op, extension);
 		extensions = lappend_oid(extensions, extension);
 	}

@@ -33,4 +33,7 @@ extern void paxos_extension_check_not_named(Oid extension);
 /* What depends on these extensions, given by OID, or on their members: a list of PaxosUse *. */
 extern List *paxos_extension_uses(const List *extensions);
 
+/* Keeps it from being dropped or getting members.  InvalidOid if there is none. */
+extern Oid paxos_extension_lock(const char *name);
+
 #endif /* PAXOS_APPLY_EXTENSION_H */

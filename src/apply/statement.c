@@ -213,7 +213,11 @@ paxos_ddl_only_create(Node *stmt)
 	else if (IsA(stmt, ViewStmt))
 		((ViewStmt *) stmt)->replace = false;
 	else if (IsA(stmt, DefineStmt))
-		((DefineStmt *) stmt)->replace = false;
+		((DefineStmt *) stmt)->replace = ((DefineStmt *) stmt)->if_not_exists = false;
+	else if (IsA(stmt, CreateStmt))
+		((CreateStmt *) stmt)->if_not_exists = false;
+	else if (IsA(stmt, IndexStmt))
+		((IndexStmt *) stmt)->if_not_exists = false;
 	else if (IsA(stmt, RuleStmt))
 		((RuleStmt *) stmt)->replace = false;
 	else if (IsA(stmt, CreateTrigStmt))

@@ -24,8 +24,8 @@ extern Node *paxos_ddl_parse_one(const char *sql, NodeTag tag);
 extern void paxos_ddl_run_statement(Node *stmt, const char *sql);
 
 /*
- * Removes OR REPLACE from the statement of an object that was found missing.  Another role can create one of that name
- * at any moment, and its triggers or rules would then use the new definition.
+ * Removes OR REPLACE and IF NOT EXISTS from the statement of an object that was found missing.  Another role can create one
+ * of that name at any moment, which would take its place, with that role's triggers and rules.
  */
 extern void paxos_ddl_only_create(Node *stmt);
 

@@ -33,6 +33,8 @@
 #include "base/error.h"
 #include "command/command.h"
 #include "command/ddl_option.h"
+#include "session/yield.h"
+#include "tables/object.h"
 #include "tables/restriction.h"
 #include "tables/table.h"
 
@@ -259,6 +261,9 @@ paxos_ddl_apply_create_trigger(const PaxosDdlOp *op)
 	/* One that this node alone has by that name: PostgreSQL's error would pass for the
 	 * table's, and the trigger would be missing here only. */
 	function = LookupFuncName(stmt->funcname, 0, NULL, false);
+	paxos_lock_object_for_apply(ProcedureRelationId, function, AccessShareLock);
+	if (LookupFuncName(stmt->funcname, 0, NULL, true) != function)
+		paxos_object_is_gone();
 	if (get_func_rettype(function) != TRIGGEROID)
 		ereport(ERROR,
 				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),

@@ -492,8 +492,9 @@ object_access(ObjectAccessType access, Oid class_id, Oid object_id, int sub_id, 
 	if (access == OAT_DROP && class_id == TriggerRelationId)
 		paxos_matview_release_trigger(object_id);
 
-	/* paxos_schema_keep_name() needs this lock, which PostgreSQL does not always take. */
-	if (access == OAT_POST_ALTER && class_id == NamespaceRelationId && paxos_extension_here())
+	/* paxos_schema_keep_name() needs this lock, which PostgreSQL does not always take.  It lets any role "give" a schema to its owner. */
+	if (access == OAT_POST_ALTER && class_id == NamespaceRelationId && paxos_extension_here() &&
+		PaxosOwnsSchema(object_id, GetUserId()))
 	{
 		paxos_lock_object_for_apply(class_id, object_id, AccessExclusiveLock);
 		if (paxos_shared != NULL)

@@ -215,8 +215,9 @@ create(const PaxosObjectPart *part, const CreateExtensionStmt *stmt, List *state
 	foreach (lc, statements)
 	{
 		Node *parse = linitial_node(RawStmt, raw_parser(lfirst(lc), RAW_PARSE_DEFAULT))->stmt;
-		ObjectAddress extension = {ExtensionRelationId, get_extension_oid(stmt->extname, true), 0};
 		bool moves = IsA(parse, AlterObjectSchemaStmt);
+		ObjectAddress extension = {ExtensionRelationId,
+								   moves ? paxos_extension_lock(stmt->extname) : InvalidOid, 0};
 
 		/* Whatever its owner has added to it would be moved, too. */
 		if (moves)

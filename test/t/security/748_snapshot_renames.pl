@@ -38,8 +38,8 @@ like($peer->query('SELECT count(*) FROM paxos.snapshot_objects()'), qr/40001/, '
 $peer->query('ROLLBACK');
 
 $peer->query("BEGIN; $open; SELECT count(*) FROM paxos.snapshot_parts()");
-$n1->sql('GRANT USAGE ON SCHEMA information_schema TO app', %app);
-like($peer->query('SELECT count(*) FROM paxos.snapshot_objects()'), qr/^\d+$/, 'a GRANT without effect does not disturb it');
+$n1->sql($_, %app) for 'GRANT USAGE ON SCHEMA information_schema TO app', 'ALTER SCHEMA information_schema OWNER TO postgres';
+like($peer->query('SELECT count(*) FROM paxos.snapshot_objects()'), qr/^\d+$/, 'a GRANT or ALTER without effect does not disturb it');
 $peer->close;
 $c->stop_all;
 

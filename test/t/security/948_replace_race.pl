@@ -1,5 +1,5 @@
-# The apply worker finds a name free, and then executes CREATE OR REPLACE as a superuser.  What another role creates
-# in between is not replaced, because its triggers and rules would then use the new definition (src/apply/statement.c).
+# The apply worker finds a name free, and then executes CREATE OR REPLACE, or IF NOT EXISTS, as a superuser.  What another role creates
+# in between does not take the new object's place, with that role's triggers and rules (src/apply/statement.c).
 use strict;
 use warnings;
 use PaxosCluster;
@@ -24,7 +24,7 @@ BEGIN
 		PERFORM pg_sleep(0.01);
 	END LOOP;
 END$$;
-CREATE EVENT TRIGGER pause ON ddl_command_start WHEN TAG IN ('CREATE FUNCTION', 'CREATE VIEW') EXECUTE FUNCTION pause();
+CREATE EVENT TRIGGER pause ON ddl_command_start WHEN TAG IN ('CREATE FUNCTION', 'CREATE VIEW', 'CREATE TABLE', 'CREATE INDEX') EXECUTE FUNCTION pause();
 ALTER EVENT TRIGGER pause ENABLE ALWAYS;
 END
 	return;
@@ -38,8 +38,9 @@ sub race
 	$node->poll_sql(q{SELECT wait_event = 'PgSleep' FROM pg_stat_activity WHERE backend_type = 'paxos learner'});
 	$node->sql($create, user => 'other');
 	$node->sql('DELETE FROM gate');
-	$node->poll_sql("SELECT stuck OR ($owner) = 'postgres' FROM paxos.status");
-	is($node->sql($owner), 'other', "$title: the other role's object is not replaced") or return;
+	my $chosen = $n1->sql('SELECT paxos_barrier()');
+	$node->poll_sql("SELECT stuck OR applied >= $chosen FROM paxos.status");
+	is($node->sql("SELECT stuck, ($owner) FROM paxos.status"), 't|other', "$title: the node waits until the other role's object is dropped") or return;
 	$node->sql($drop, user => 'other');
 	$node->poll_sql($owner, 'postgres');
 	return;
@@ -59,6 +60,9 @@ race_function("a trigger's local function", $n2, 'copied',
 	sub { $n1->sql($_) for "CREATE FUNCTION copied() $PRIVATE", 'CREATE TRIGGER g BEFORE INSERT ON t FOR EACH ROW EXECUTE FUNCTION copied()' });
 race('a view', $n2, sub { $n1->sql('CREATE VIEW v AS TABLE t') },
 	'CREATE VIEW v AS SELECT 1 AS id', 'DROP VIEW v', q{SELECT relowner::regrole::text FROM pg_class WHERE relname = 'v'});
+race($_->[0], $n2, sub { $n1->sql($_->[1]) },
+	"CREATE TABLE $_->[2] (id int) USING heap", "DROP TABLE $_->[2]", "SELECT relowner::regrole::text FROM pg_class WHERE relname = '$_->[2]'")
+  for [ 'a table', 'CREATE TABLE IF NOT EXISTS u (id int) USING paxos', 'u' ], [ 'an index', 'CREATE UNIQUE INDEX IF NOT EXISTS i ON t (id)', 'i' ];
 
 sub race_in_snapshot
 {
@@ -72,7 +76,7 @@ sub race_in_snapshot
 }
 
 race_in_snapshot('a function in a snapshot', 'shared');
-$n1->sql($_) for 'DROP FUNCTION shared', 'DROP VIEW v';
+$n1->sql($_) for 'DROP FUNCTION shared', 'DROP VIEW v', 'DROP TABLE u';
 race_in_snapshot("a trigger's function in a snapshot", 'copied');
 
 done_testing();
