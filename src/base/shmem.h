@@ -428,10 +428,10 @@ typedef struct PaxosShared
 
 	/* The learner, while it applies a slot that has failed before; else 0 (session/unblock.c). */
 	pg_atomic_uint32 retrying_pid;
+	pg_atomic_uint32 loading_pid; /* the same while it loads a snapshot */
 
 	/* The last transaction that has renamed a schema or changed its owner (learner/snapshot_schemas.c). */
 	pg_atomic_uint32 schema_altered_by;
-	pg_atomic_uint32 loading_pid; /* the same while it loads a snapshot */
 
 	/* The learner keeps failing because the lock table is full.  Cleared by session/lock_space.c. */
 	pg_atomic_uint32 lacks_lock_space;

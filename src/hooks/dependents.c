@@ -40,11 +40,14 @@
 #include "utils/fmgroids.h"
 #include "utils/lsyscache.h"
 #include "utils/memutils.h"
+#include "utils/snapmgr.h"
+#include "utils/syscache.h"
 
 #include "admin/obstacles.h"
 #include "apply/binding.h"
 #include "apply/definition.h"
 #include "apply/extension.h"
+#include "apply/role_catalog.h"
 #include "apply/temporary.h"
 #include "base/own_objects.h"
 #include "base/shmem.h"
@@ -469,6 +472,22 @@ check_extension_member(Oid class_id, Oid object_id)
 		paxos_extension_check_not_named(extension);
 }
 
+/* PostgreSQL lets any role "give" a schema to its owner.  The caches do not see the current command's change yet. */
+static bool
+schema_has_changed(Oid schema)
+{
+	PaxosCatalogKey key = {NamespaceRelationId,
+						   NamespaceOidIndexId,
+						   {Anum_pg_namespace_oid},
+						   {ObjectIdGetDatum(schema)}};
+	HeapTuple before = SearchSysCacheCopy1(NAMESPACEOID, ObjectIdGetDatum(schema));
+	HeapTuple after = paxos_catalog_row(key, SnapshotSelf);
+
+	return before == NULL || after == NULL ||
+		   memcmp(GETSTRUCT(before), GETSTRUCT(after),
+				  offsetof(FormData_pg_namespace, nspowner) + sizeof(Oid)) != 0;
+}
+
 static void
 object_access(ObjectAccessType access, Oid class_id, Oid object_id, int sub_id, void *arg)
 {
@@ -492,9 +511,9 @@ object_access(ObjectAccessType access, Oid class_id, Oid object_id, int sub_id, 
 	if (access == OAT_DROP && class_id == TriggerRelationId)
 		paxos_matview_release_trigger(object_id);
 
-	/* paxos_schema_keep_name() needs this lock, which PostgreSQL does not always take.  It lets any role "give" a schema to its owner. */
+	/* paxos_schema_keep_name() needs this lock, which PostgreSQL does not always take. */
 	if (access == OAT_POST_ALTER && class_id == NamespaceRelationId && paxos_extension_here() &&
-		PaxosOwnsSchema(object_id, GetUserId()))
+		schema_has_changed(object_id))
 	{
 		paxos_lock_object_for_apply(class_id, object_id, AccessExclusiveLock);
 		if (paxos_shared != NULL)
