@@ -47,19 +47,13 @@
 #include "base/compat.h"
 #include "base/stand_aside.h"
 #include "base/version.h"
+#include "command/row_size.h"
 #include "locks/access_method.h"
 #include "replicated/stored_form.h"
 #include "tables/composite.h"
 
 /* Values of this total size fit into a B-tree uncompressed, with the entry's header. */
 #define FITTING_BYTES (BLCKSZ / 3 - 128)
-
-static const char methods[] = {
-	TOAST_PGLZ_COMPRESSION,
-#ifdef USE_LZ4
-	TOAST_LZ4_COMPRESSION,
-#endif
-};
 
 /* Version 1.1 compresses as PostgreSQL does, and must reach the same result. */
 static bool
@@ -78,9 +72,9 @@ smallest_form(Oid type, Datum raw)
 
 	if (toast_raw_datum_size(raw) <= TOAST_INDEX_TARGET || get_typstorage(type) == TYPSTORAGE_PLAIN)
 		return raw;
-	for (int i = 0; i < lengthof(methods); i++)
+	for (const char *method = paxos_compression_methods; *method != '\0'; method++)
 	{
-		Datum compressed = toast_compress_datum(raw, methods[i]);
+		Datum compressed = toast_compress_datum(raw, *method);
 
 		if (DatumGetPointer(compressed) != NULL &&
 			VARSIZE(DatumGetPointer(compressed)) < VARSIZE(DatumGetPointer(smallest)))

@@ -15,9 +15,9 @@
 #include "access/detoast.h"
 #include "access/heaptoast.h"
 #include "access/htup_details.h"
+#include "access/sysattr.h"
 #include "access/toast_compression.h"
 #include "access/toast_internals.h"
-#include "access/sysattr.h"
 #include "access/transam.h"
 #include "catalog/pg_type.h"
 #include "utils/lsyscache.h"
@@ -197,6 +197,12 @@ paxos_row_always_fits(TupleDesc desc)
 	return bytes <= MaxHeapTupleSize;
 }
 
+const char paxos_compression_methods[] = {TOAST_PGLZ_COMPRESSION,
+#ifdef USE_LZ4
+										  TOAST_LZ4_COMPRESSION,
+#endif
+										  InvalidCompressionMethod};
+
 /* No larger value can be compressed to MAX_TOASTED_BYTES. */
 #define MAX_SHRINKING_BYTES 8192
 
@@ -204,20 +210,14 @@ paxos_row_always_fits(TupleDesc desc)
 static Size
 end_of_toasted(Size start, const FormData_pg_attribute *att, Datum value)
 {
-	static const char methods[] = {
-		TOAST_PGLZ_COMPRESSION,
-#ifdef USE_LZ4
-		TOAST_LZ4_COMPRESSION,
-#endif
-	};
 	Size end = start + TOAST_POINTER_SIZE;
 
 	if (toast_raw_datum_size(value) > MAX_SHRINKING_BYTES)
 		return end;
 	value = PointerGetDatum(PG_DETOAST_DATUM(value));
-	for (int i = 0; i < lengthof(methods); i++)
+	for (const char *method = paxos_compression_methods; *method != '\0'; method++)
 	{
-		const char *compressed = DatumGetPointer(toast_compress_datum(value, methods[i]));
+		const char *compressed = DatumGetPointer(toast_compress_datum(value, *method));
 
 		if (compressed != NULL && VARSIZE(compressed) <= MAX_TOASTED_BYTES)
 			end = Max(end, att_align_nominal(start, att->attalign) + VARSIZE(compressed));

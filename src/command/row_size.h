@@ -45,6 +45,9 @@ extern void paxos_row_check_size(Relation rel, TupleTableSlot *row);
  */
 extern void paxos_row_check_fits(Relation rel, TupleTableSlot *row);
 
+/* Those of TOAST that this build has, up to a zero byte. */
+extern const char paxos_compression_methods[];
+
 /* Could no row fail that check?  Does a row's null bitmap take more room with so many columns? */
 extern bool paxos_row_always_fits(TupleDesc desc);
 extern bool paxos_row_header_grows(int natts, int new_natts);
