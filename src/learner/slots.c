@@ -695,8 +695,10 @@ paxos_learner_apply(px_slot chosen)
 									 slot, edata->message)));
 		}
 		else if (slot != 0 && paxos_execute_set_denied(slot, edata))
-			careful_slot =
-				slot; /* only one such slot is remembered, so it is committed by itself */
+		{
+			/* Only one such slot is remembered, so it is committed by itself. */
+			careful_slot = slot;
+		}
 		else if (goes_ahead)
 			paxos_ahead_in_vain(first, edata->message);
 		else
