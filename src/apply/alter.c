@@ -201,7 +201,9 @@ take_sequence(const PaxosDdlOp *op, Oid table, AttrNumber attnum, const char *na
 
 	if (OidIsValid(existing) &&
 		paxos_ddl_may_take_sequence(existing, rel->rd_rel->relowner, InvalidOid) &&
-		paxos_lock_for_apply(existing, AccessExclusiveLock))
+		paxos_lock_for_apply(existing, AccessExclusiveLock) &&
+		get_relname_relid(name, nsp) == existing && /* it can have changed until it was locked */
+		paxos_ddl_may_take_sequence(existing, rel->rd_rel->relowner, InvalidOid))
 	{
 		AlterSeqStmt *alter = makeNode(AlterSeqStmt);
 

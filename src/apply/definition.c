@@ -124,7 +124,11 @@ give_way(const char *name, Oid nsp, Oid owner)
 
 	if (!OidIsValid(relid) || get_rel_relkind(relid) != RELKIND_PARTITIONED_TABLE ||
 		paxos_is_consensus_table(relid) || !PaxosOwnsRelation(relid, owner) ||
-		!paxos_lock_for_apply(relid, AccessExclusiveLock) ||
+		!paxos_lock_for_apply(relid, AccessExclusiveLock))
+		return;
+
+	/* It can have changed until it was locked. */
+	if (get_relname_relid(name, nsp) != relid || !PaxosOwnsRelation(relid, owner) ||
 		find_inheritance_children(relid, NoLock) != NIL)
 		return;
 	foreach (lc, getOwnedSequences(relid))

@@ -55,6 +55,7 @@
 #include "utils/varlena.h"
 
 #include "acceptor/caller.h"
+#include "apply/adoption.h"
 #include "apply/binding.h"
 #include "apply/default_privileges.h"
 #include "apply/execution.h"
@@ -138,12 +139,12 @@ is_generated_array(Oid type)
 
 /* The object that has the name of a new one.  PostgreSQL renames an array type, which version 1.1 did not allow. */
 static bool
-find_existing(ObjectType type, Node *name, ObjectAddress *object)
+find_existing(ObjectType type, Node *name, ObjectAddress *object, bool checking)
 {
 	if (paxos_object_find(type, name, object) && object->classId == TypeRelationId &&
 		is_generated_array(object->objectId) && paxos_version_of_statement() >= PAXOS_VERSION_1_2)
 		object->objectId = InvalidOid;
-	return OidIsValid(object->objectId);
+	return OidIsValid(object->objectId) && (checking || paxos_adoption_find(type, name, object));
 }
 
 /*
@@ -762,7 +763,7 @@ create(const PaxosDdlOp *op, List *statements, int64 number, bool checking)
 		if (!checking)
 			lock_relation(relid, paxos_object_class(type));
 	}
-	if (find_existing(type, name, &object))
+	if (find_existing(type, name, &object, checking))
 	{
 		int64 id;
 		PaxosPlace place = paxos_object_place(&object, &id);

@@ -52,7 +52,9 @@
 #include "utils/inval.h"
 #include "utils/lsyscache.h"
 #include "utils/rel.h"
+#include "utils/snapmgr.h"
 
+#include "apply/adoption.h"
 #include "apply/loadable.h"
 #include "apply/needed_extension.h"
 #include "apply/object.h"
@@ -95,6 +97,7 @@
 #include "tables/object.h"
 #include "tables/object_name.h"
 #include "tables/object_use.h"
+#include "tables/role_catalog.h"
 #include "tables/ordered_sequence.h"
 #include "tables/origin_only.h"
 #include "tables/owned_sequence.h"
@@ -1095,17 +1098,37 @@ paxos_object_empty_schemas(PaxosUtility *u, DropStmt *stmt)
  * ------------------------------------------------------------------
  */
 
+/* InvalidOid if it belongs to a table.  The caches do not see a constraint that the current command has created. */
+static Oid
+domain_of_constraint(Oid constraint)
+{
+	HeapTuple row =
+		paxos_catalog_row(paxos_key_of_object(ConstraintRelationId, constraint), SnapshotSelf);
+
+	return row != NULL ? ((Form_pg_constraint) GETSTRUCT(row))->contypid : InvalidOid;
+}
+
 void
 paxos_object_guard(Oid class_id, Oid object_id, bool dropped)
 {
-	ObjectAddress object;
+	ObjectAddress object = {class_id, object_id, 0};
+	ObjectAddress whole;
 
-	ObjectAddressSet(object, class_id, object_id);
+	if (class_id == ConstraintRelationId)
+	{
+		ObjectAddressSet(object, TypeRelationId, domain_of_constraint(object_id));
+		dropped = false;
+	}
+	if (paxos_object_type(object.classId) < 0 || !OidIsValid(object.objectId))
+		return;
 
-	/* Commands name it, although it is no object of its own. */
+	/* Commands name a multirange type, although it is no object of its own. */
+	whole = object;
 	if (class_id == TypeRelationId && !dropped && type_is_multirange(object_id))
-		object_id = get_multirange_range(object_id);
-	if (paxos_object_type(class_id) < 0 || paxos_object_id(class_id, object_id) == 0)
+		whole.objectId = get_multirange_range(object_id);
+	if (!dropped)
+		paxos_adoption_exclude(&whole);
+	if (paxos_object_id(whole.classId, whole.objectId) == 0)
 		return;
 	if (dropped)
 		ereport(

@@ -476,12 +476,9 @@ check_extension_member(Oid class_id, Oid object_id)
 static bool
 schema_has_changed(Oid schema)
 {
-	PaxosCatalogKey key = {NamespaceRelationId,
-						   NamespaceOidIndexId,
-						   {Anum_pg_namespace_oid},
-						   {ObjectIdGetDatum(schema)}};
 	HeapTuple before = SearchSysCacheCopy1(NAMESPACEOID, ObjectIdGetDatum(schema));
-	HeapTuple after = paxos_catalog_row(key, SnapshotSelf);
+	HeapTuple after =
+		paxos_catalog_row(paxos_key_of_object(NamespaceRelationId, schema), SnapshotSelf);
 
 	return before == NULL || after == NULL ||
 		   memcmp(GETSTRUCT(before), GETSTRUCT(after),
@@ -571,7 +568,10 @@ object_access(ObjectAccessType access, Oid class_id, Oid object_id, int sub_id, 
 		paxos_object_guard(class_id, object_id, false);
 
 	/* CREATE OR REPLACE reports a function, or the rule of a view, as created.  One that is really new is not visible yet. */
-	if (access == OAT_POST_CREATE && class_id == ProcedureRelationId)
+	if (access == OAT_POST_CREATE && class_id == ProcedureRelationId &&
+		SearchSysCacheExists1(PROCOID, ObjectIdGetDatum(object_id)))
+		paxos_object_guard(class_id, object_id, false);
+	if (access == OAT_POST_CREATE && class_id == ConstraintRelationId)
 		paxos_object_guard(class_id, object_id, false);
 	if (access == OAT_POST_CREATE && class_id == RewriteRelationId)
 		paxos_object_guard(RelationRelationId,

@@ -151,7 +151,9 @@ static bool
 is_replicated(Oid relid)
 {
 	return OidIsValid(paxos_consensus_owner(relid)) ||
-		   paxos_object_id(RelationRelationId, relid) != 0;
+		   paxos_object_id(RelationRelationId, relid) != 0 ||
+		   (get_rel_relkind(relid) == RELKIND_COMPOSITE_TYPE &&
+			paxos_object_id(TypeRelationId, get_rel_type_id(relid)) != 0);
 }
 
 /* ---- GRANT and REVOKE ---- */

@@ -696,6 +696,12 @@ paxos_learner_apply(px_slot chosen)
 		}
 		else if (slot != 0 && paxos_execute_set_denied(slot, edata))
 		{
+			ereport(LOG, (errmsg("paxos learner: slot " UINT64_FORMAT
+								 ": retrying the write set as a superuser",
+								 slot),
+						  errdetail("As the owner of its tables, it failed: %s.", edata->message),
+						  errhint("Grant the owner the privileges that the indexes need.")));
+
 			/* Only one such slot is remembered, so it is committed by itself. */
 			careful_slot = slot;
 		}

@@ -49,6 +49,7 @@
 #include "utils/syscache.h"
 
 #include "apply/acl.h"
+#include "apply/adoption.h"
 #include "apply/binding.h"
 #include "apply/object.h"
 #include "apply/ordered_sequence.h"
@@ -625,7 +626,7 @@ load(const PaxosObjectPart *part)
 		performDeletion(&object, DROP_RESTRICT, PERFORM_DELETION_QUIETLY);
 		CommandCounterIncrement();
 	}
-	if (!paxos_object_find(type, name, &object))
+	if (!paxos_adoption_find(type, name, &object))
 	{
 		paxos_ddl_only_create(linitial_node(RawStmt, statements)->stmt);
 		foreach (lc, statements)

@@ -37,15 +37,6 @@
 #include "learner/snapshot_schemas.h"
 
 /* Of all schemas for InvalidOid. */
-static PaxosCatalogKey
-key_of_schema(Oid schema)
-{
-	return (PaxosCatalogKey){NamespaceRelationId,
-							 NamespaceOidIndexId,
-							 {OidIsValid(schema) ? Anum_pg_namespace_oid : InvalidAttrNumber},
-							 {ObjectIdGetDatum(schema)}};
-}
-
 static void
 raise_changed(const char *kind, const char *name)
 {
@@ -105,14 +96,16 @@ paxos_schemas_require_unchanged(Snapshot snapshot)
 	ListCell *lc;
 
 	AcceptInvalidationMessages();
-	foreach (lc, paxos_catalog_rows(key_of_schema(InvalidOid), snapshot))
+	foreach (lc, paxos_catalog_rows(paxos_key_of_object(NamespaceRelationId, InvalidOid), snapshot))
 	{
 		HeapTuple row = lfirst(lc);
 		Form_pg_namespace form = (Form_pg_namespace) GETSTRUCT(row);
 
 		if (is_other_version(row, SearchSysCacheCopy1(NAMESPACEOID, ObjectIdGetDatum(form->oid)),
 							 snapshot) ||
-			is_other_version(row, paxos_catalog_row(key_of_schema(form->oid), NULL), snapshot))
+			is_other_version(
+				row, paxos_catalog_row(paxos_key_of_object(NamespaceRelationId, form->oid), NULL),
+				snapshot))
 			raise_changed("schema", NameStr(form->nspname));
 	}
 	require_same_role_names(snapshot);
@@ -137,7 +130,8 @@ lock_row(HeapTuple row)
 void
 paxos_schema_hold(const char *name)
 {
-	List *rows = paxos_catalog_rows_to_change(key_of_schema(get_namespace_oid(name, false)));
+	List *rows = paxos_catalog_rows_to_change(
+		paxos_key_of_object(NamespaceRelationId, get_namespace_oid(name, false)));
 	HeapTuple row = rows != NIL ? linitial(rows) : NULL;
 
 	if (row == NULL || strcmp(NameStr(((Form_pg_namespace) GETSTRUCT(row))->nspname), name) != 0 ||

@@ -12,6 +12,7 @@
 #include "access/genam.h"
 #include "access/htup_details.h"
 #include "access/table.h"
+#include "catalog/objectaddress.h"
 #include "catalog/pg_auth_members.h"
 #include "catalog/pg_authid.h"
 #include "catalog/pg_database.h"
@@ -28,6 +29,17 @@
 #include "tables/role_catalog.h"
 
 /* ---- keys ---- */
+
+PaxosCatalogKey
+paxos_key_of_object(Oid catalog, Oid object)
+{
+	PaxosCatalogKey key = {catalog, get_object_oid_index(catalog)};
+
+	if (OidIsValid(object))
+		key.columns[0] = get_object_attnum_oid(catalog);
+	key.values[0] = ObjectIdGetDatum(object);
+	return key;
+}
 
 PaxosCatalogKey
 paxos_key_of_role(Oid role)

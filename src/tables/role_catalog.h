@@ -11,7 +11,7 @@
 #include "utils/acl.h"
 #include "utils/snapshot.h"
 
-/* Rows of a shared catalog, by the first columns of one of its indexes. */
+/* Rows of a catalog, by the first columns of one of its indexes. */
 typedef struct PaxosCatalogKey
 {
 	Oid catalog;
@@ -20,6 +20,7 @@ typedef struct PaxosCatalogKey
 	Datum values[2];
 } PaxosCatalogKey;
 
+extern PaxosCatalogKey paxos_key_of_object(Oid catalog, Oid object); /* InvalidOid: all */
 extern PaxosCatalogKey paxos_key_of_role(Oid role);
 extern PaxosCatalogKey paxos_key_of_role_name(const char *name);
 extern PaxosCatalogKey paxos_key_of_role_comment(Oid role);

@@ -33,6 +33,8 @@ for my $table (sort keys %tables)
 	is(count_on_other_node($table), 1, "$table: the other node applies a transaction") or BAIL_OUT('it is stuck');
 }
 
+like($n2->log_since(0), qr/retrying the write set as a superuser/, 'and logs that it did so as a superuser');
+
 for my $table (qw(domain_array expression))
 {
 	$n1->sql("BEGIN; INSERT INTO $table VALUES (2, '{a}'); COMMIT", user => 'writer');

@@ -1,0 +1,65 @@
+/*
+ * adoption.c
+ *	  A local object does not change while it becomes replicated.
+ *
+ * Replicated DDL and snapshots adopt a local object that has the name, definition and owner of a new one.  Until that
+ * commits, sessions still take the object for local, so its owner could alter or drop it after it has been compared.
+ *
+ * PostgreSQL locks a relation for such a change, and any object for DROP and COMMENT, but not a type or function that is
+ * altered or replaced.  A local statement therefore locks those in ROW EXCLUSIVE mode, before it checks that they are
+ * still local.  That mode conflicts with adoption, and not with the use of the object.
+ *
+ * No state.
+ */
+#include "postgres.h"
+
+#include "catalog/pg_class.h"
+#include "catalog/pg_type.h"
+#include "commands/extension.h"
+#include "storage/lmgr.h"
+#include "utils/lsyscache.h"
+
+#include "apply/adoption.h"
+#include "session/yield.h"
+#include "tables/object.h"
+#include "tables/object_name.h"
+#include "tables/object_use.h"
+
+static void
+lock(const ObjectAddress *object)
+{
+	Oid relid = InvalidOid;
+
+	if (object->classId == RelationRelationId)
+		relid = object->objectId;
+	else
+		paxos_lock_object_for_apply(object->classId, object->objectId, ShareLock);
+	if (object->classId == TypeRelationId)
+		relid = get_typ_typrelid(object->objectId);
+	if (OidIsValid(relid))
+		(void) paxos_lock_for_apply(relid, ShareUpdateExclusiveLock);
+}
+
+bool
+paxos_adoption_find(ObjectType type, Node *name, ObjectAddress *object)
+{
+	Oid locked = InvalidOid;
+	int64 id;
+
+	while (paxos_object_find(type, name, object))
+	{
+		if (object->objectId == locked || paxos_object_place(object, &id) != PAXOS_PLACE_LOCAL)
+			return true;
+		lock(object);
+		locked = object->objectId;
+	}
+	return false;
+}
+
+/* The script of an extension is trusted, and can replace more functions than the lock table has room for. */
+void
+paxos_adoption_exclude(const ObjectAddress *object)
+{
+	if (object->classId != RelationRelationId && !creating_extension)
+		LockDatabaseObject(object->classId, object->objectId, 0, RowExclusiveLock);
+}

@@ -1,0 +1,17 @@
+/*
+ * adoption.h
+ *	  A local object does not change while it becomes replicated (apply/adoption.c).
+ */
+#ifndef PAXOS_APPLY_ADOPTION_H
+#define PAXOS_APPLY_ADOPTION_H
+
+#include "catalog/objectaddress.h"
+#include "nodes/parsenodes.h"
+
+/* Like paxos_object_find(), but a local object keeps its name, owner and definition until this transaction ends. */
+extern bool paxos_adoption_find(ObjectType type, Node *name, ObjectAddress *object);
+
+/* A local statement has changed the object.  Waits for a transaction that is making it replicated, and keeps others from doing so. */
+extern void paxos_adoption_exclude(const ObjectAddress *object);
+
+#endif /* PAXOS_APPLY_ADOPTION_H */

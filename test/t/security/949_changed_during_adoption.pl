@@ -1,0 +1,84 @@
+# Replicated DDL and snapshots adopt a local object that has the definition of a new one.  Its owner cannot change it on
+# that node while this happens (src/apply/adoption.c).
+use strict;
+use warnings;
+use PaxosCluster;
+use Test::More;
+
+my $c = PaxosCluster->new(nodes => 2);
+my ($n1, $n2) = $c->nodes;
+my %app = (user => 'app');
+my $ROLE = 'CREATE ROLE app LOGIN; GRANT CREATE ON SCHEMA public TO app';
+$_->sql($ROLE) for $c->nodes;
+$n2->sql(<<'END');
+CREATE TABLE gate (closed bool) USING heap;
+GRANT SELECT ON gate TO PUBLIC;
+CREATE FUNCTION pause() RETURNS event_trigger SECURITY DEFINER LANGUAGE plpgsql AS $$
+BEGIN
+	WHILE pg_backend_pid() IN (SELECT pid FROM pg_stat_activity WHERE backend_type = 'paxos learner') AND EXISTS (SELECT FROM public.gate) LOOP
+		PERFORM pg_sleep(0.01);
+	END LOOP;
+END$$;
+CREATE EVENT TRIGGER pause ON ddl_command_start WHEN TAG IN ('CREATE TABLE') EXECUTE FUNCTION pause();
+ALTER EVENT TRIGGER pause ENABLE ALWAYS;
+END
+
+my $ENUM = q{CREATE TYPE %s AS ENUM ('a')};
+my $DOMAIN = 'CREATE DOMAIN %s AS int CONSTRAINT positive CHECK (VALUE > 0)';
+my $COMPOSITE = 'CREATE TYPE %s AS (a int)';
+my $FUNCTION = 'CREATE OR REPLACE FUNCTION %s() RETURNS int RETURN';
+my @cases = (
+	[ $ENUM, q{ALTER TYPE %s ADD VALUE 'b'} ],
+	[ $ENUM, 'ALTER TYPE %s RENAME TO %s_renamed' ],
+	[ $ENUM, 'DROP TYPE %s' ],
+	[ $DOMAIN, 'ALTER DOMAIN %s ADD CHECK (VALUE < 9)' ],
+	[ $DOMAIN, 'ALTER DOMAIN %s DROP CONSTRAINT positive' ],
+	[ $DOMAIN, 'ALTER DOMAIN %s SET DEFAULT 5' ],
+	[ $COMPOSITE, 'ALTER TYPE %s ADD ATTRIBUTE b int' ],
+	[ $COMPOSITE, 'ALTER TYPE %s RENAME ATTRIBUTE a TO b' ],
+	[ "$FUNCTION 1", "$FUNCTION 2" ],
+	[ "$FUNCTION 1", 'ALTER FUNCTION %s() SECURITY DEFINER' ],
+	[ 'CREATE VIEW %s AS SELECT 1 AS a', 'ALTER VIEW %s SET (security_barrier)' ]);
+
+sub named { my ($case, $name) = @_; return map { s/%s/$name/gr } @$case; }
+
+for my $i (0 .. $#cases)
+{
+	my ($create, $change) = named($cases[$i], "early$i");
+	my $session = $n2->session(%app);
+	$session->query($create);
+	$session->query("BEGIN; $change");
+	$n1->sql("SET paxos.ddl = 'all'; $create", %app);
+	$n2->sql('SELECT paxos_barrier()');
+	isnt($session->query('COMMIT'), '', "an earlier transaction fails: $change");
+}
+
+for my $i (0 .. $#cases)
+{
+	my ($create, $change) = named($cases[$i], "late$i");
+	my $session = $n2->session(%app);
+	$session->query($create);
+	$n2->sql('INSERT INTO gate VALUES (true)');
+	$n1->sql("SET paxos.ddl = 'all'; BEGIN; $create; CREATE TABLE behind$i (a int) USING paxos; COMMIT", %app);
+	$n2->poll_sql(q{SELECT wait_event = 'PgSleep' FROM pg_stat_activity WHERE backend_type = 'paxos learner'});
+	$session->ask($change);
+	$n2->poll_sql("SELECT wait_event_type = 'Lock' OR (state = 'idle' AND query LIKE \$\$$change%\$\$) FROM pg_stat_activity WHERE pid = $session->{pid}");
+	$n2->sql('DELETE FROM gate');
+	like($session->answer, qr/0A000|40001/, "a later statement fails: $change");
+}
+
+$n1->sql("SET paxos.ddl = 'all'; " . (named($cases[0], 'loaded'))[0], %app);
+my $n3 = $c->add_server;
+$n3->start;
+$n3->create_extension;
+$n3->sql($ROLE);
+my ($create, $change) = named($cases[0], 'loaded');
+my $session = $n3->session(%app);
+$session->query($create);
+$session->query("BEGIN; $change");
+$n1->sql("SELECT paxos_add_member('" . $n3->member_conninfo . "', 'third')");
+$n3->poll_sql(q{SELECT count(*) = 1 FROM pg_class WHERE relname = 'behind0'});
+isnt($session->query('COMMIT'), '', 'a snapshot ends such a transaction, too');
+is($n3->sql('SELECT enum_range(NULL::loaded)'), '{a}', 'the type is as on the other nodes');
+
+done_testing();
