@@ -329,6 +329,7 @@ paxos_have_free_procs(int n)
 #define PaxosRunWithoutWorkers(query) ((query)->already_executed = true)
 #define PaxosRunAll(run, query) run((query), ForwardScanDirection, 0)
 #define PAXOS_EXPLAIN_HEADER "commands/explain_format.h"
+#define PAXOS_EXPLAIN_STATE_HEADER "commands/explain_state.h"
 #define PaxosVarIsOfRow(var) ((var)->varreturningtype == VAR_RETURNING_DEFAULT)
 #else
 #define PAXOS_RUN_ARGUMENTS QueryDesc *query, ScanDirection direction, uint64 count, bool once
@@ -336,6 +337,7 @@ paxos_have_free_procs(int n)
 #define PaxosRunWithoutWorkers(query) (once = false, (query)->already_executed = true)
 #define PaxosRunAll(run, query) run((query), ForwardScanDirection, 0, true)
 #define PAXOS_EXPLAIN_HEADER "commands/explain.h"
+#define PAXOS_EXPLAIN_STATE_HEADER "commands/explain.h"
 #define PaxosVarIsOfRow(var) true
 #endif
 

@@ -5,6 +5,7 @@
 #ifndef PAXOS_WRITESET_ALONE_H
 #define PAXOS_WRITESET_ALONE_H
 
+#include "executor/execdesc.h"
 #include "nodes/plannodes.h"
 #include "utils/resowner.h"
 
@@ -18,7 +19,7 @@ extern bool paxos_stands_alone(PlannedStmt *plan, int depth);
  * In ExecutorRun: is it the plan of the statement that the client has sent, with nothing before or
  * behind it in the transaction?
  */
-extern bool paxos_runs_alone(PlannedStmt *plan);
+extern bool paxos_runs_alone(QueryDesc *query);
 
 /* Fire deferred triggers until none is left for the commit. */
 extern void paxos_alone_fire_triggers(void);

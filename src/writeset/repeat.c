@@ -29,7 +29,7 @@
  *	- its rows go to a receiver that cannot start over, such as that of CREATE TABLE AS;
  *	- a function has written before it began, as in an argument of EXECUTE: that would not be rolled
  *	  back with an attempt, but be forgotten with its write set;
- *	- a user's code would run after it (writeset/alone.c).
+ *	- a user's code would run after it, or a slow EXPLAIN (writeset/alone.c).
  *
  * What an attempt does outside of its transaction happens at each of them: numbers of sequences,
  * dblink.  Advisory locks of the session are restored (keeper/advisory_undo.c).
@@ -152,14 +152,14 @@ can_be_taken_back(const QueryDesc *query)
 
 /* With a snapshot for the whole transaction a second attempt would see what the first has seen. */
 static bool
-may_be_repeated(const QueryDesc *query)
+may_be_repeated(QueryDesc *query)
 {
 	PlannedStmt *plan = query->plannedstmt;
 
 	return !paxos_attempting && !paxos_applying && ActivePortal != NULL &&
 		   !IsA(plan->planTree, CustomScan) && !IsolationUsesXactSnapshot() &&
 		   may_make_write_set(plan) && can_be_taken_back(query) && paxos_member_here() &&
-		   !paxos_writeset_pending() && paxos_runs_alone(plan);
+		   !paxos_writeset_pending() && paxos_runs_alone(query);
 }
 
 /* ------------------------------------------------------------------
