@@ -102,6 +102,7 @@
 #include "tables/matview.h"
 #include "tables/object.h"
 #include "tables/object_use.h"
+#include "tables/parsed_text.h"
 #include "tables/reparse.h"
 #include "tables/sequence.h"
 #include "tables/table.h"
@@ -483,6 +484,7 @@ typedef struct Shipping
 	Relation rel;
 	TupleTableSlot *row;
 	FmgrInfo *output;
+	List *parsed;
 	PaxosSetTable table;
 	PaxosPartRows rows; /* not sent yet */
 } Shipping;
@@ -500,7 +502,7 @@ describe_row(Shipping *s, PaxosSetRow *out)
 {
 	memset(out, 0, sizeof(*out));
 	out->what = PAXOS_ROW_PRESENT;
-	return PAXOS_PART_ROW_BYTES + paxos_part_put_row(out, s->rel, s->row, s->output);
+	return PAXOS_PART_ROW_BYTES + paxos_part_put_row(out, s->rel, s->row, s->output, s->parsed);
 }
 
 static void
@@ -530,6 +532,7 @@ ship_rows(Becoming *b)
 	paxos_part_begin_rows(&s.rows, CurrentMemoryContext);
 	s.row = table_slot_create(s.rel, NULL);
 	s.output = paxos_outputs(RelationGetDescr(s.rel));
+	s.parsed = paxos_parsed_arguments(s.rel, PAXOS_PARSED_BY_ANY);
 	s.table.hold = PAXOS_TABLE_CHANGED; /* its number is not known yet */
 	s.rows.body.n_tables = 1;
 	s.rows.body.tables = &s.table;

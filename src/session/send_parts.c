@@ -117,9 +117,8 @@ check_value(const FormData_pg_attribute *att, Datum value, const char *text)
  * path and the limits on users' functions: the planner parses the bodies of functions, and could run the sender's code.
  */
 static void
-check_parsed_text(Relation rel, TupleTableSlot *row)
+check_parsed_text(Relation rel, TupleTableSlot *row, List *arguments)
 {
-	List *arguments = paxos_parsed_arguments(rel, PAXOS_PARSED_BY_ANY);
 	PaxosPowers before;
 	Oid user;
 	int security;
@@ -141,7 +140,8 @@ check_parsed_text(Relation rel, TupleTableSlot *row)
 }
 
 Size
-paxos_part_put_row(PaxosSetRow *out, Relation rel, TupleTableSlot *row, FmgrInfo *outputs)
+paxos_part_put_row(PaxosSetRow *out, Relation rel, TupleTableSlot *row, FmgrInfo *outputs,
+				   List *parsed)
 {
 	TupleDesc desc = row->tts_tupleDescriptor;
 	Size bytes = 0;
@@ -171,7 +171,7 @@ paxos_part_put_row(PaxosSetRow *out, Relation rel, TupleTableSlot *row, FmgrInfo
 		out->n_row++;
 	}
 	paxos_row_check_fits(rel, row);
-	check_parsed_text(rel, row);
+	check_parsed_text(rel, row, parsed);
 	return bytes;
 }
 

@@ -37,12 +37,12 @@ extern uint64 paxos_part_new_set(void);
 /*
  * A column, or all columns of a row, as they travel, in the current context, by
  * paxos_outputs() of the table; return what they take.  A row that another node might be unable
- * to read or to index raises an error.
+ * to read or to index raises an error.  'parsed' is paxos_parsed_arguments() of the table.
  */
 extern Size paxos_part_put_column(PaxosColumn *out, AttrNumber attnum, FmgrInfo *outputs,
 								  Datum value, bool isnull);
 extern Size paxos_part_put_row(PaxosSetRow *out, Relation rel, TupleTableSlot *row,
-							   FmgrInfo *outputs);
+							   FmgrInfo *outputs, List *parsed);
 
 /* Raises an error if a row that takes so many bytes, with its key, cannot be sent. */
 extern void paxos_part_check_row(Relation rel, TupleTableSlot *row, Size bytes);

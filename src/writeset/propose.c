@@ -93,6 +93,7 @@
 #include "session/wait.h"
 #include "tables/change_feed.h"
 #include "apply/sequence_follow.h"
+#include "tables/parsed_text.h"
 #include "tables/table.h"
 #include "writeset/advisory_fence.h"
 #include "writeset/beside.h"
@@ -141,6 +142,7 @@ typedef struct OpenTable
 	TupleTableSlot *row;
 	TupleTableSlot *old; /* as the transaction found it; NULL: changes are not recorded */
 	FmgrInfo *output;    /* by column */
+	List *parsed;        /* tables/parsed_text.c */
 	ScanKeyData scankey[INDEX_MAX_KEYS];
 	PaxosNextRow next;
 	PaxosFollower *follower; /* NULL: no column draws from a sequence */
@@ -170,6 +172,7 @@ open_table(OpenTable *o, const PaxosCapture *set, const PaxosCaptureTable *t, bo
 	o->follower = paxos_follow_begin(o->rel);
 	o->old = records && paxos_is_recorded(t->relid) ? table_slot_create(o->rel, NULL) : NULL;
 	o->output = paxos_outputs(RelationGetDescr(o->rel));
+	o->parsed = paxos_parsed_arguments(o->rel, PAXOS_PARSED_BY_ANY);
 	o->pk = OidIsValid(t->pk) ? index_open(t->pk, AccessShareLock) : NULL;
 	if (o->pk != NULL && paxos_moved_rows_possible(t))
 		o->before = paxos_moved_rows_snapshot(set);
@@ -306,7 +309,7 @@ describe_row(PaxosSetRow *out, OpenTable *o, const PaxosCaptureTable *t,
 	if (find_row(out, o, t, c, &bytes))
 	{
 		if (c->what < PAXOS_ROW_LOCKED)
-			bytes += paxos_part_put_row(out, o->rel, o->row, o->output);
+			bytes += paxos_part_put_row(out, o->rel, o->row, o->output, o->parsed);
 	}
 	else if (c->what < PAXOS_ROW_LOCKED)
 		out->what = PAXOS_ROW_GONE;
