@@ -16,9 +16,11 @@
  *
  * Only paxos.replicated_role, which is changed in all of these cases, is the same on all nodes.
  *
- * Whoever changes a role, its settings or its memberships in other roles holds SHARE UPDATE EXCLUSIVE on
- * it.  For the database's settings and privileges that lock is on the database.  So the learner ends a
- * transaction that has an undecided change of the same thing, and all nodes apply changes in one order.
+ * Whoever changes a role's attributes, its settings or its memberships in other roles holds SHARE UPDATE EXCLUSIVE on
+ * that part of it.  For the database's settings and privileges that lock is on the database.  So the learner ends a
+ * transaction that has an undecided change of the same thing, and all nodes apply changes in one order.  Attributes other
+ * than the password lock the memberships, too.  The parts are separate because any role can change its own password and
+ * settings, and must not delay a REVOKE with that.
  *
  * The session that issues a change comes here, too.  PostgreSQL has changed its catalogs already.
  *
@@ -68,13 +70,19 @@ typedef struct Applying
 static void
 lock_role(Oid role, LOCKMODE mode)
 {
-	paxos_lock_shared_for_apply(AuthIdRelationId, role, mode);
+	paxos_lock_shared_for_apply(AuthIdRelationId, role, 0, mode);
+}
+
+static void
+lock_part(Oid role, PaxosRolePart part)
+{
+	paxos_lock_shared_for_apply(AuthIdRelationId, role, part, ShareUpdateExclusiveLock);
 }
 
 static void
 lock_database(void)
 {
-	paxos_lock_shared_for_apply(DatabaseRelationId, MyDatabaseId, ShareUpdateExclusiveLock);
+	paxos_lock_shared_for_apply(DatabaseRelationId, MyDatabaseId, 0, ShareUpdateExclusiveLock);
 }
 
 /* The role of a shared name, locked; or InvalidOid. */
@@ -317,10 +325,13 @@ drop(const Applying *a, const PaxosRoleChange *c)
 static void
 set_attribute(const Applying *a, const PaxosRoleChange *c)
 {
-	Oid role = find_target(a, c->role, ShareUpdateExclusiveLock);
+	Oid role = find_target(
+		a, c->role, strcmp(c->name, "password") == 0 ? AccessShareLock : ShareUpdateExclusiveLock);
 
-	if (OidIsValid(role) && !PaxosRoleIsBuiltIn(role))
-		paxos_role_set_attribute(role, c->name, c->value);
+	if (!OidIsValid(role) || PaxosRoleIsBuiltIn(role))
+		return;
+	lock_part(role, PAXOS_LOCK_OF_ATTRIBUTES);
+	paxos_role_set_attribute(role, c->name, c->value);
 }
 
 /* ---- memberships and settings ---- */
@@ -367,11 +378,13 @@ set_membership(const Applying *a, const PaxosRoleChange *c)
 static void
 set_setting(const Applying *a, const PaxosRoleChange *c)
 {
-	Oid role = c->role != NULL ? find_target(a, c->role, ShareUpdateExclusiveLock) : InvalidOid;
+	Oid role = c->role != NULL ? find_target(a, c->role, AccessShareLock) : InvalidOid;
 
 	if (c->role == NULL)
 		lock_database();
-	else if (!OidIsValid(role))
+	else if (OidIsValid(role))
+		lock_part(role, PAXOS_LOCK_OF_SETTINGS);
+	else
 		return;
 	if (c->kind != PAXOS_ROLE_DATABASE_SETTING)
 		paxos_role_set_setting(InvalidOid, role, c->name, c->value);
@@ -379,6 +392,7 @@ set_setting(const Applying *a, const PaxosRoleChange *c)
 		paxos_role_set_setting(MyDatabaseId, role, c->name, c->value);
 	if (c->kind == PAXOS_ROLE_RESET && OidIsValid(role))
 	{
+		lock_part(role, PAXOS_LOCK_OF_MEMBERSHIPS);
 		revoke_shared(role, InvalidOid);
 		revoke_shared(InvalidOid, role);
 	}

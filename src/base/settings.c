@@ -7,7 +7,9 @@
 #include "postgres.h"
 
 #include "storage/lwlock.h"
+#include "utils/guc_tables.h"
 
+#include "base/compat.h"
 #include "base/settings.h"
 #include "core/px_base.h"
 
@@ -68,3 +70,17 @@ px_assert_failed(const char *fact, const char *file, int line)
 }
 
 int paxos_ddl_scope = PAXOS_DDL_TABLES;
+
+struct config_generic *
+paxos_setting_record(const char *name)
+{
+	int n;
+	struct config_generic **settings = PaxosAllSettings(&n);
+
+	for (int i = 0; i < n; i++)
+	{
+		if (strcmp(settings[i]->name, name) == 0)
+			return settings[i];
+	}
+	elog(ERROR, "setting \"%s\" does not exist", name);
+}

@@ -127,4 +127,7 @@ typedef enum PaxosSessionLoss
 	PAXOS_LOSS_KEEP
 } PaxosSessionLoss;
 
+/* PostgreSQL's record of a setting that exists, with the source of its value. */
+extern struct config_generic *paxos_setting_record(const char *name);
+
 #endif /* PAXOS_BASE_SETTINGS_H */

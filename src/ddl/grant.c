@@ -302,7 +302,7 @@ paxos_grant_check_drop_owned(const DropOwnedStmt *stmt)
 							"which exists on every node",
 							GetUserNameFromId(role, false), getObjectDescription(&object, false)),
 					 errdetail("They would be revoked on this node only."),
-					 errhint("Use REVOKE first.")));
+					 errhint("Use REVOKE first, as each role that has granted them.")));
 			}
 			if (d->dbid == MyDatabaseId && d->classid == RelationRelationId &&
 				d->deptype == SHARED_DEPENDENCY_ACL && OidIsValid(paxos_consensus_owner(d->objid)))
@@ -311,7 +311,7 @@ paxos_grant_check_drop_owned(const DropOwnedStmt *stmt)
 									   "consensus table \"%s\"",
 									   GetUserNameFromId(role, false), get_rel_name(d->objid)),
 								errdetail("They would be revoked on this node only."),
-								errhint("Use REVOKE first.")));
+								errhint("Use REVOKE first, as each role that has granted them.")));
 			if (d->dbid == MyDatabaseId && d->classid == PolicyRelationId &&
 				OidIsValid(paxos_policy_table(d->objid)))
 				ereport(ERROR,

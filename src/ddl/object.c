@@ -759,7 +759,8 @@ check_may_drop(const ObjectAddress *object)
 	Oid nsp = paxos_object_schema(object);
 	Oid owner = paxos_object_owner(object);
 
-	if (!has_privs_of_role(GetUserId(), owner) &&
+	/* No statement names default privileges.  They go with a schema, whose owner has been checked. */
+	if (object->classId != DefaultAclRelationId && !has_privs_of_role(GetUserId(), owner) &&
 		!(OidIsValid(nsp) && PaxosOwnsSchema(nsp, GetUserId())))
 		ereport(ERROR, (errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
 						errmsg("must be owner of %s", describe_for_owner(object))));
@@ -1040,7 +1041,7 @@ tables_in(Oid nsp)
 }
 
 /*
- * DROP SCHEMA ... CASCADE of a schema that is this node's own: what exists on every node in it
+ * DROP SCHEMA of a schema that is this node's own: what exists on every node in it
  * goes from all of them first, and PostgreSQL drops the rest, here.  False as everywhere.
  */
 bool
@@ -1061,6 +1062,16 @@ paxos_object_empty_schemas(PaxosUtility *u, DropStmt *stmt)
 			continue;
 		if (!OidIsValid(nsp) || !PaxosOwnsSchema(nsp, GetUserId()))
 			return true; /* which PostgreSQL says */
+		foreach (lo, paxos_object_uses(list_make1(&((ObjectAddress){NamespaceRelationId, nsp, 0}))))
+		{
+			ObjectAddress *user = &((PaxosUse *) lfirst(lo))->user;
+
+			/* Default privileges are in no schema, and need no CASCADE. */
+			if (user->classId == DefaultAclRelationId)
+				objects = lappend(objects, user);
+			else if (stmt->behavior != DROP_CASCADE)
+				return true;
+		}
 		check_no_extension(nsp);
 		tables = list_concat(tables, tables_in(nsp));
 		foreach (lo, paxos_object_ids())

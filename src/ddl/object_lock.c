@@ -8,7 +8,7 @@
  * (writeset/table_lock.c).  A statement locks
  *
  *	- the objects that it changes, and the names that it introduces, in EXCLUSIVE mode;
- *	- the objects that it refers to in SHARE mode.
+ *	- the objects that it refers to in SHARE mode, unless its user lacks all privileges on them.
  *
  * Roles are locked by name, in PostgreSQL's modes (ddl/role.c).
  *
@@ -34,6 +34,7 @@
 #include "tables/number.h"
 #include "tables/object.h"
 #include "tables/object_name.h"
+#include "tables/privileges.h"
 #include "writeset/table_lock.h"
 
 /* An object that this transaction has created is not known to anybody else. */
@@ -44,7 +45,8 @@ lock_object(int64 id, LOCKMODE mode)
 	int64 altered;
 	char *what;
 
-	if (paxos_number_is_open(id) || !paxos_object_of_id(id, &object, &altered))
+	if (paxos_number_is_open(id) || !paxos_object_of_id(id, &object, &altered) ||
+		(mode == ShareLock && !paxos_has_any_privilege_on(&object)))
 		return false;
 	what = getObjectDescription(&object, true);
 	return what != NULL &&
@@ -178,9 +180,13 @@ may_have_new_names(const PaxosDdlOp *op)
 }
 
 static bool
-lock_role(const char *name, LOCKMODE mode)
+lock_role(const char *name, PaxosRolePart part, LOCKMODE mode)
 {
-	char *what = name != NULL ? psprintf("role %s", quote_identifier(name)) : "this database";
+	static const char *const parts[] = {[PAXOS_LOCK_OF_MEMBERSHIPS] = "",
+										[PAXOS_LOCK_OF_ATTRIBUTES] = "attributes of ",
+										[PAXOS_LOCK_OF_SETTINGS] = "settings of "};
+	char *what =
+		name != NULL ? psprintf("%srole %s", parts[part], quote_identifier(name)) : "this database";
 
 	return paxos_lock_at_arbiter((int64) paxos_text_digest(what), mode, what);
 }
@@ -225,7 +231,8 @@ paxos_lock_objects_of_ddl(const PaxosDdlOp *op, bool in_transaction)
 			acquired |= lock_object(parts->object_ids[i], ShareLock);
 	}
 	foreach (lc, paxos_roles_mentioned(op))
-		acquired |= lock_role(NameStr(((PaxosReplicatedRole *) lfirst(lc))->name), AccessShareLock);
+		acquired |=
+			lock_role(NameStr(((PaxosReplicatedRole *) lfirst(lc))->name), 0, AccessShareLock);
 	foreach (lc, may_have_new_names(op) ? paxos_parse_command_text(op->sql) : NIL)
 		acquired |= lock_new_names(op, lfirst_node(RawStmt, lc)->stmt);
 	return finish(acquired, in_transaction);
@@ -246,8 +253,8 @@ paxos_lock_own_object(const ObjectAddress *object, bool in_transaction)
 }
 
 void
-paxos_lock_role_name(const char *name, LOCKMODE mode)
+paxos_lock_role_name(const char *name, PaxosRolePart part, LOCKMODE mode)
 {
 	if (paxos_locks_tables_everywhere())
-		(void) finish(lock_role(name, mode), true);
+		(void) finish(lock_role(name, part, mode), true);
 }

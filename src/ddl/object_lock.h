@@ -9,6 +9,7 @@
 #include "storage/lockdefs.h"
 
 #include "command/command.h"
+#include "replicated/role.h"
 
 /*
  * The next two do nothing unless paxos.table_locks is cluster, and return whether they have taken a lock that the
@@ -23,6 +24,6 @@ extern bool paxos_lock_objects_of_ddl(const PaxosDdlOp *op, bool in_transaction)
 extern bool paxos_lock_own_object(const ObjectAddress *object, bool in_transaction);
 
 /* Locks a role, or with NULL the database's settings and privileges, and waits for what former holders have committed. */
-extern void paxos_lock_role_name(const char *name, LOCKMODE mode);
+extern void paxos_lock_role_name(const char *name, PaxosRolePart part, LOCKMODE mode);
 
 #endif /* PAXOS_DDL_OBJECT_LOCK_H */

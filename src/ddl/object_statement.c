@@ -665,7 +665,7 @@ statement(PaxosUtility *u, bool *done)
 			objects = shared_of(s->removeType, s->objects, &others);
 			if (objects == NIL)
 			{
-				if (s->removeType == OBJECT_SCHEMA && s->behavior == DROP_CASCADE)
+				if (s->removeType == OBJECT_SCHEMA)
 					*done = paxos_object_empty_schemas(u, s);
 				return false;
 			}

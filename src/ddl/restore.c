@@ -18,6 +18,7 @@
 
 #include "base/compat.h"
 #include "base/require.h"
+#include "base/settings.h"
 #include "base/trial.h"
 #include "ddl/restore.h"
 #include "tables/table.h"
@@ -25,15 +26,7 @@
 static bool
 is_set_by_session(const char *name)
 {
-	int n;
-	struct config_generic **settings = PaxosAllSettings(&n);
-
-	for (int i = 0; i < n; i++)
-	{
-		if (strcmp(settings[i]->name, name) == 0)
-			return settings[i]->source == PGC_S_SESSION;
-	}
-	return false;
+	return paxos_setting_record(name)->source == PGC_S_SESSION;
 }
 
 /*

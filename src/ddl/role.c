@@ -34,6 +34,7 @@
 #include "storage/lmgr.h"
 #include "utils/acl.h"
 #include "utils/builtins.h"
+#include "utils/guc_tables.h"
 #include "utils/snapmgr.h"
 
 #include "base/compat.h"
@@ -58,6 +59,7 @@
 typedef struct RoleLock
 {
 	Oid role;
+	PaxosRolePart part;
 	LOCKMODE mode;
 } RoleLock;
 
@@ -65,7 +67,7 @@ typedef struct Statement
 {
 	PaxosUtility *u;
 	bool by_superuser; /* before the statement, which can change that */
-	bool entitled;     /* to lock roles other than the user's own */
+	bool entitled;     /* to lock more than the user's own attributes and settings */
 	List *postponed;   /* of RoleLock *, which it was not entitled to */
 	PaxosRoleDescription d;
 	List *local; /* OIDs of the roles for which a notice has been given */
@@ -96,23 +98,52 @@ roles_of(const List *specs)
 
 /* The cluster-wide lock comes first: the learner may need the local one to apply its former holder. */
 static void
-lock_role(Statement *s, Oid role, LOCKMODE mode)
+lock_part(Statement *s, Oid role, PaxosRolePart part, LOCKMODE mode)
 {
 	char *name = OidIsValid(role) ? GetUserNameFromId(role, true) : NULL;
 
 	if (name == NULL)
 		return;
-	if (!s->entitled && role != GetUserId())
+	if (!s->entitled &&
+		(role != GetUserId() || (part == PAXOS_LOCK_OF_MEMBERSHIPS && mode != AccessShareLock)))
 	{
 		RoleLock *lock = palloc(sizeof(RoleLock));
 
-		*lock = (RoleLock){role, mode};
+		*lock = (RoleLock){role, part, mode};
 		s->postponed = lappend(s->postponed, lock);
 		return;
 	}
 	if (!paxos_role_is_reserved(role))
-		paxos_lock_role_name(name, mode);
-	LockSharedObject(AuthIdRelationId, role, 0, mode);
+		paxos_lock_role_name(name, part, mode);
+	LockSharedObject(AuthIdRelationId, role, part, mode);
+}
+
+static void
+lock_role(Statement *s, Oid role, LOCKMODE mode)
+{
+	lock_part(s, role, PAXOS_LOCK_OF_MEMBERSHIPS, mode);
+}
+
+/* A part that the role itself can change.  Whoever waits for that holds nothing else yet. */
+static void
+lock_own_part(Statement *s, Oid role, PaxosRolePart part)
+{
+	lock_part(s, role, part, ShareUpdateExclusiveLock);
+	lock_role(s, role, AccessShareLock);
+}
+
+static void
+lock_attributes(Statement *s, Oid role)
+{
+	lock_own_part(s, role, PAXOS_LOCK_OF_ATTRIBUTES);
+	lock_role(s, role, ShareUpdateExclusiveLock);
+}
+
+static void
+lock_whole_role(Statement *s, Oid role)
+{
+	lock_own_part(s, role, PAXOS_LOCK_OF_SETTINGS);
+	lock_attributes(s, role);
 }
 
 /*
@@ -123,7 +154,7 @@ static void
 lock_out_users(const char *name)
 {
 	if (has_createrole_privilege(GetUserId()))
-		paxos_lock_role_name(name, AccessExclusiveLock);
+		paxos_lock_role_name(name, 0, AccessExclusiveLock);
 }
 
 static void
@@ -138,7 +169,7 @@ lock_roles(Statement *s, const List *roles, LOCKMODE mode)
 static void
 lock_database(void)
 {
-	paxos_lock_role_name(NULL, ShareUpdateExclusiveLock);
+	paxos_lock_role_name(NULL, 0, ShareUpdateExclusiveLock);
 	LockSharedObject(DatabaseRelationId, MyDatabaseId, 0, ShareUpdateExclusiveLock);
 }
 
@@ -193,7 +224,7 @@ replicate(Statement *s, Oid role)
 	}
 	if (!is_replicated(s, role))
 	{
-		lock_role(s, role, ShareUpdateExclusiveLock);
+		lock_whole_role(s, role);
 		s->d.joining = lappend_oid(s->d.joining, role);
 	}
 	return true;
@@ -207,7 +238,11 @@ note_accepted(Statement *s)
 	CommandCounterIncrement();
 	s->entitled = true;
 	foreach (lc, s->postponed)
-		lock_role(s, ((RoleLock *) lfirst(lc))->role, ((RoleLock *) lfirst(lc))->mode);
+	{
+		const RoleLock *lock = lfirst(lc);
+
+		lock_part(s, lock->role, lock->part, lock->mode);
+	}
 }
 
 static void
@@ -377,6 +412,15 @@ create_role(Statement *s, const CreateRoleStmt *stmt)
 		describe_option(s, role, lfirst(lc));
 }
 
+/* Any role may do that to itself.  PostgreSQL also accepts a statement without options from it. */
+static bool
+sets_only_password(const AlterRoleStmt *stmt)
+{
+	return stmt->options == NIL ||
+		   (list_length(stmt->options) == 1 &&
+			strcmp(linitial_node(DefElem, stmt->options)->defname, "password") == 0);
+}
+
 static void
 alter_role(Statement *s, const AlterRoleStmt *stmt)
 {
@@ -385,7 +429,10 @@ alter_role(Statement *s, const AlterRoleStmt *stmt)
 	ListCell *lc;
 
 	entitle_admin_of(s, role_of(stmt->role));
-	lock_role(s, role_of(stmt->role), ShareUpdateExclusiveLock);
+	if (sets_only_password(stmt))
+		lock_own_part(s, role_of(stmt->role), PAXOS_LOCK_OF_ATTRIBUTES);
+	else
+		lock_attributes(s, role_of(stmt->role));
 	foreach (lc, stmt->options)
 	{
 		if (lock_option(s, lfirst(lc)))
@@ -409,7 +456,7 @@ alter_role(Statement *s, const AlterRoleStmt *stmt)
 static void
 comment_on_role(Statement *s, const char *name)
 {
-	lock_role(s, get_role_oid(name, true), ShareUpdateExclusiveLock);
+	lock_attributes(s, get_role_oid(name, true));
 	run(s);
 	if (replicate(s, get_role_oid(name, false)))
 		paxos_describe_attribute(&s->d, get_role_oid(name, false), PAXOS_ROLE_COMMENT);
@@ -422,7 +469,7 @@ rename_role(Statement *s, const RenameStmt *stmt)
 
 	lock_out_users(stmt->subname);
 	lock_out_users(stmt->newname);
-	lock_role(s, get_role_oid(stmt->subname, true), ShareUpdateExclusiveLock);
+	lock_whole_role(s, get_role_oid(stmt->subname, true));
 	run(s);
 	role = get_role_oid(stmt->newname, false);
 	if (paxos_role_is_reserved(role) || paxos_replicated_role(stmt->subname, NULL) == NULL)
@@ -451,7 +498,8 @@ drop_roles(Statement *s, const DropRoleStmt *stmt)
 		if (is_replicated(s, lfirst_oid(lc)))
 			lock_out_users(GetUserNameFromId(lfirst_oid(lc), false));
 	}
-	lock_roles(s, roles_of(stmt->roles), ShareUpdateExclusiveLock);
+	foreach (lc, roles_of(stmt->roles))
+		lock_whole_role(s, lfirst_oid(lc));
 	foreach (lc, roles_of(stmt->roles))
 	{
 		char *name = GetUserNameFromId(lfirst_oid(lc), false);
@@ -509,7 +557,7 @@ alter_settings(Statement *s, const RoleSpec *spec, Oid database, const VariableS
 
 	if (spec == NULL && PaxosOwnsDatabase(MyDatabaseId, GetUserId()))
 		lock_database();
-	lock_role(s, role, ShareUpdateExclusiveLock);
+	lock_own_part(s, role, PAXOS_LOCK_OF_SETTINGS);
 	before = settings_of(database, role);
 	run(s);
 	if (spec == NULL)
@@ -761,6 +809,14 @@ execute(Statement *s, Node *parse)
 	}
 }
 
+/* The owner of the database can set its defaults, and must not keep an administrator's REVOKE from the other nodes. */
+static bool
+is_meant_for_this_node(void)
+{
+	return paxos_ddl_scope == PAXOS_DDL_TABLES &&
+		   paxos_setting_record("paxos.ddl")->source != PGC_S_DATABASE;
+}
+
 /* Each node runs the script of an extension itself. */
 bool
 paxos_role_statement(PaxosUtility *u)
@@ -771,8 +827,8 @@ paxos_role_statement(PaxosUtility *u)
 	px_usec waited_us = 0;
 	ListCell *lc;
 
-	if (paxos_ddl_scope == PAXOS_DDL_TABLES || creating_extension || XactReadOnly ||
-		!is_role_statement(parse) || !paxos_replicated_roles_lock())
+	if (creating_extension || XactReadOnly || !is_role_statement(parse) ||
+		is_meant_for_this_node() || !paxos_replicated_roles_lock())
 		return false;
 	s.by_superuser = superuser();
 	s.entitled = has_createrole_privilege(GetUserId());

@@ -39,16 +39,7 @@ source_in_session(void)
 	static const struct config_generic *setting = NULL;
 
 	if (setting == NULL)
-	{
-		int n;
-		struct config_generic **all = PaxosAllSettings(&n);
-
-		for (int i = 0; i < n; i++)
-		{
-			if (strcmp(all[i]->name, SETTING) == 0)
-				setting = all[i];
-		}
-	}
+		setting = paxos_setting_record(SETTING);
 	return setting != NULL ? setting->source : PGC_S_DEFAULT;
 }
 

@@ -245,6 +245,6 @@ paxos_roles_check(const PaxosDdlOp *op)
 		Oid role = get_role_oid(NameStr(((PaxosReplicatedRole *) lfirst(lc))->name), true);
 
 		if (OidIsValid(role))
-			paxos_lock_shared_for_apply(AuthIdRelationId, role, AccessShareLock);
+			paxos_lock_shared_for_apply(AuthIdRelationId, role, 0, AccessShareLock);
 	}
 }

@@ -16,6 +16,14 @@ typedef struct PaxosReplicatedRole
 	bool by_superuser;
 } PaxosReplicatedRole;
 
+/* What is locked of a role, as the objsubid of the lock (apply/role.c). */
+typedef enum PaxosRolePart
+{
+	PAXOS_LOCK_OF_MEMBERSHIPS = 0, /* the role itself, as PostgreSQL locks it */
+	PAXOS_LOCK_OF_ATTRIBUTES,
+	PAXOS_LOCK_OF_SETTINGS
+} PaxosRolePart;
+
 /* All of them, by name, as PaxosReplicatedRole *.  A snapshot of NULL shows the latest state. */
 extern List *paxos_replicated_roles(Snapshot snapshot);
 

@@ -359,11 +359,11 @@ paxos_lock_object_for_apply(Oid class_id, Oid object_id, LOCKMODE mode)
 }
 
 void
-paxos_lock_shared_for_apply(Oid class_id, Oid object_id, LOCKMODE mode)
+paxos_lock_shared_for_apply(Oid class_id, Oid object_id, uint16 sub_id, LOCKMODE mode)
 {
 	LOCKTAG tag;
 
-	SET_LOCKTAG_OBJECT(tag, InvalidOid, class_id, object_id, 0);
+	SET_LOCKTAG_OBJECT(tag, InvalidOid, class_id, object_id, sub_id);
 	if (LockAcquire(&tag, mode, false, paxos_applying) == LOCKACQUIRE_NOT_AVAIL)
 		clear_the_way(tag, mode, InvalidTransactionId);
 	AcceptInvalidationMessages();

@@ -24,7 +24,7 @@ extern bool paxos_lock_for_apply(Oid relid, LOCKMODE mode);
 extern void paxos_lock_object_for_apply(Oid class_id, Oid object_id, LOCKMODE mode);
 
 /* And of a role or a database. */
-extern void paxos_lock_shared_for_apply(Oid class_id, Oid object_id, LOCKMODE mode);
+extern void paxos_lock_shared_for_apply(Oid class_id, Oid object_id, uint16 sub_id, LOCKMODE mode);
 
 /*
  * Learner only: see that no transaction holds a lock on this row that conflicts with

@@ -23,6 +23,7 @@
 #include "catalog/pg_class.h"
 #include "catalog/pg_collation.h"
 #include "catalog/pg_constraint.h"
+#include "catalog/pg_default_acl.h"
 #include "catalog/pg_depend.h"
 #include "catalog/pg_extension.h"
 #include "catalog/pg_inherits.h"
@@ -265,7 +266,9 @@ paxos_object_uses(List *parts)
 			Form_pg_depend d = (Form_pg_depend) GETSTRUCT(tuple);
 			PaxosUse *use;
 
-			if (among(parts, d->classid, d->objid))
+			/* Local default privileges go with their schema.  Any role can set them, without a privilege there. */
+			if (among(parts, d->classid, d->objid) ||
+				(d->classid == DefaultAclRelationId && paxos_object_id(d->classid, d->objid) == 0))
 				continue;
 			use = palloc(sizeof(PaxosUse));
 			ObjectAddressSubSet(use->user, d->classid, d->objid, d->objsubid);

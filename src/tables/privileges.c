@@ -11,6 +11,9 @@
 #include "access/htup_details.h"
 #include "catalog/pg_class.h"
 #include "catalog/pg_namespace.h"
+#include "catalog/pg_proc.h"
+#include "catalog/pg_type.h"
+#include "catalog/pg_namespace.h"
 #include "miscadmin.h"
 #include "utils/acl.h"
 #include "utils/syscache.h"
@@ -82,4 +85,34 @@ paxos_has_any_privilege(Oid relid)
 				ACLCHECK_OK ||
 			pg_attribute_aclcheck_all(relid, GetUserId(), ACL_ALL_RIGHTS_COLUMN, ACLMASK_ANY) ==
 				ACLCHECK_OK);
+}
+
+bool
+paxos_has_any_privilege_on(const ObjectAddress *object)
+{
+	Oid class_id = object->classId;
+	HeapTuple tuple;
+	int cache;
+	bool isnull;
+	Oid owner;
+	Datum acl;
+
+	if (class_id == RelationRelationId)
+		return paxos_has_any_privilege(object->objectId);
+	if (class_id != NamespaceRelationId && class_id != ProcedureRelationId &&
+		class_id != TypeRelationId)
+		return true;
+	cache = get_object_catcache_oid(class_id);
+	tuple = SearchSysCacheCopy1(cache, ObjectIdGetDatum(object->objectId));
+	if (!HeapTupleIsValid(tuple))
+		return false;
+	owner =
+		DatumGetObjectId(SysCacheGetAttr(cache, tuple, get_object_attnum_owner(class_id), &isnull));
+	if (has_privs_of_role(GetUserId(), owner))
+		return true;
+	acl = SysCacheGetAttr(cache, tuple, get_object_attnum_acl(class_id), &isnull);
+	if (isnull)
+		return class_id != NamespaceRelationId; /* PUBLIC has EXECUTE or USAGE by default */
+	return aclmask(DatumGetAclP(acl), GetUserId(), owner, ACL_USAGE | ACL_CREATE | ACL_EXECUTE,
+				   ACLMASK_ANY) != 0;
 }

@@ -1,0 +1,89 @@
+# A role without privileges can neither delay an administrator's REVOKE or DROP, nor keep it from the other nodes
+# (src/ddl/role.c, src/ddl/object_lock.c, src/ddl/object.c).
+use strict;
+use warnings;
+use PaxosCluster;
+use PaxosDeadlock;
+use Test::More;
+
+my $c = PaxosCluster->new(nodes => 3);
+my ($n1, $n2) = $c->nodes;
+my %guest = (user => 'guest');
+my %locally = (options => '-c paxos.ddl=tables');
+$n1->sql($_) for 'SELECT paxos_replicate_database()', <<'END';
+CREATE ROLE guest LOGIN; CREATE ROLE victim LOGIN; CREATE ROLE team;
+CREATE SCHEMA closed; CREATE SCHEMA mine AUTHORIZATION guest;
+CREATE FUNCTION f() RETURNS int RETURN 1; REVOKE ALL ON FUNCTION f() FROM PUBLIC
+END
+$c->await_equal;
+
+# ---- open transactions ----
+
+my $DEFAULTS = 'ALTER DEFAULT PRIVILEGES IN SCHEMA %s GRANT SELECT ON TABLES TO PUBLIC';
+for my $node ($n1, $n2)
+{
+	for (
+		[ 'ALTER ROLE guest SET jit = off', 'GRANT team TO guest; REVOKE team FROM guest; ALTER ROLE guest NOCREATEDB' ],
+		[ q{ALTER ROLE guest PASSWORD 'x'}, 'GRANT team TO guest; REVOKE team FROM guest' ],
+		[ 'ALTER ROLE guest', 'GRANT team TO guest; REVOKE team FROM guest' ],
+		[ 'ALTER ROLE victim', 'GRANT team TO victim; REVOKE team FROM victim' ],
+		[ sprintf($DEFAULTS, 'closed'), 'REVOKE USAGE ON SCHEMA closed FROM victim' ],
+		[ 'CREATE VIEW mine.v AS SELECT f()', 'REVOKE EXECUTE ON FUNCTION f() FROM victim' ])
+	{
+		my ($held, $statement) = @$_;
+		my $holder = $node->session(%guest);
+		$holder->query("BEGIN; $held");
+		is($n1->try("SET lock_timeout = '20s'; $statement")->{err}, '', "on node $node->{number}, $held does not block $statement");
+		$holder->close;
+	}
+}
+
+my ($first, $other) = map { session_on($_) } $n2, $n1;
+for ([ 'ALTER ROLE guest SET jit = off', 'ALTER ROLE guest SET jit = on' ], [ q{ALTER ROLE guest PASSWORD 'x'}, 'ALTER ROLE guest CREATEDB' ])
+{
+	$first->query("BEGIN; $_->[0]");
+	blocks($other, $_->[1]);
+	is($first->end . $other->answer, '', "changes of the same part of a role wait for each other: $_->[1]");
+}
+$first->query('BEGIN; GRANT team TO guest');
+$n1->sql(q{ALTER ROLE guest PASSWORD 'y'; ALTER ROLE guest SET jit = off}, %guest);
+$n2->sql('SELECT paxos_barrier()');
+is($first->end, '', "a role's change of itself does not end an administrator's transaction");
+
+# ---- default privileges in another role's schema ----
+
+sub schemas { my ($node) = @_; return $node->sql_after_barrier(q{SELECT string_agg(nspname, ',') FROM pg_namespace WHERE nspname LIKE 'going%'}); }
+
+$n1->sql("CREATE SCHEMA going$_") for 1 .. 4;
+$n1->sql('CREATE TABLE going2.t (id int PRIMARY KEY)');
+$c->await_equal;
+$n2->sql(sprintf($DEFAULTS, "going$_"), %guest, %locally) for 1 .. 4;
+$n1->sql($_) for 'DROP SCHEMA going1', 'DROP SCHEMA going2 CASCADE';
+$n2->sql('DROP SCHEMA going3 CASCADE');
+is(schemas($n2), 'going4', 'local default privileges do not keep a replicated schema');
+$c->misses_the_log($n2, sub { $n1->sql('DROP SCHEMA going4') });
+is(schemas($n2), '', 'nor do they keep a snapshot from dropping it');
+
+for my $behavior ('RESTRICT', 'CASCADE')
+{
+	$_->sql('CREATE SCHEMA IF NOT EXISTS here AUTHORIZATION victim', %locally) for $c->nodes;
+	$n1->sql('CREATE TABLE here.t (a int)', %locally);
+	$n1->sql(sprintf($DEFAULTS, 'here'), %guest);
+	my $count = q{SELECT count(*) FROM pg_default_acl WHERE defaclnamespace = to_regnamespace('here')};
+	$n1->fails('DROP SCHEMA here', '2BP01', qr/other objects depend on it/, 'a local schema with a table needs CASCADE');
+	is($n2->sql_after_barrier($count), 1, 'and keeps its replicated default privileges');
+	$n1->sql('DROP TABLE here.t') if $behavior eq 'RESTRICT';
+	is($n1->try("DROP SCHEMA here, here $behavior", user => 'victim')->{sqlstate}, '00000', "they do not keep it from DROP SCHEMA $behavior");
+	is($n2->sql_after_barrier($count), 0, 'and go on all nodes');
+}
+
+# ---- the defaults of the database ----
+
+$n1->sql('ALTER DATABASE postgres OWNER TO guest');
+$n1->sql(q{ALTER DATABASE postgres SET paxos.ddl = 'tables'}, %guest);
+$n1->sql('REVOKE team FROM guest');
+is($n2->sql_after_barrier(q{SELECT pg_has_role('guest', 'team', 'MEMBER')}), 'f', "the database's owner cannot make a REVOKE local");
+$n1->sql('SET paxos.ddl = tables; GRANT team TO guest');
+is($n2->sql_after_barrier(q{SELECT pg_has_role('guest', 'team', 'MEMBER')}), 'f', 'the session that issues a statement can');
+
+done_testing();
