@@ -7,19 +7,22 @@
  *
  * PostgreSQL locks a relation for such a change, and any object for DROP and COMMENT, but not a type or function that is
  * altered or replaced.  A local statement therefore locks those in ROW EXCLUSIVE mode, before it checks that they are
- * still local.  That mode conflicts with adoption, and not with the use of the object.
+ * still local.  That mode conflicts with adoption, and not with the use of the object.  A transaction that changes many, as
+ * REASSIGN OWNED can, locks the rest together, under the OID 0.
  *
- * No state.
+ * State: how many objects the transaction has locked.
  */
 #include "postgres.h"
 
 #include "catalog/pg_class.h"
+#include "catalog/pg_namespace.h"
 #include "catalog/pg_type.h"
-#include "commands/extension.h"
 #include "storage/lmgr.h"
+#include "storage/proc.h"
 #include "utils/lsyscache.h"
 
 #include "apply/adoption.h"
+#include "base/compat.h"
 #include "session/yield.h"
 #include "tables/object.h"
 #include "tables/object_name.h"
@@ -33,7 +36,10 @@ lock(const ObjectAddress *object)
 	if (object->classId == RelationRelationId)
 		relid = object->objectId;
 	else
+	{
+		paxos_lock_object_for_apply(object->classId, InvalidOid, ShareLock);
 		paxos_lock_object_for_apply(object->classId, object->objectId, ShareLock);
+	}
 	if (object->classId == TypeRelationId)
 		relid = get_typ_typrelid(object->objectId);
 	if (OidIsValid(relid))
@@ -56,10 +62,20 @@ paxos_adoption_find(ObjectType type, Node *name, ObjectAddress *object)
 	return false;
 }
 
-/* The script of an extension is trusted, and can replace more functions than the lock table has room for. */
+/* A schema is locked if it really changes (hooks/dependents.c).  Any role may "give" one to its owner. */
 void
 paxos_adoption_exclude(const ObjectAddress *object)
 {
-	if (object->classId != RelationRelationId && !creating_extension)
-		LockDatabaseObject(object->classId, object->objectId, 0, RowExclusiveLock);
+	static LocalTransactionId counted_in = InvalidLocalTransactionId;
+	static int n_locked = 0;
+
+	if (object->classId == RelationRelationId || object->classId == NamespaceRelationId)
+		return;
+	if (counted_in != PaxosMyTransaction())
+		n_locked = 0;
+	counted_in = PaxosMyTransaction();
+	LockDatabaseObject(object->classId,
+					   n_locked < max_locks_per_xact ? object->objectId : InvalidOid, 0,
+					   RowExclusiveLock);
+	n_locked = Min(n_locked + 1, max_locks_per_xact);
 }

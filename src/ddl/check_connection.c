@@ -84,7 +84,7 @@ paxos_check_connection_serve(void)
 {
 	static bool hooked = false;
 
-	if (strcmp(application_name, PAXOS_CHECK_APPLICATION) != 0)
+	if (strcmp(paxos_client_application(), PAXOS_CHECK_APPLICATION) != 0)
 		return;
 	(void) set_config_option("idle_session_timeout", CppAsString2(IDLE_TIMEOUT_MS), PGC_USERSET,
 							 PGC_S_SESSION, GUC_ACTION_SET, true, DEBUG1, false);

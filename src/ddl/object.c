@@ -667,6 +667,24 @@ paxos_object_alter_sequence(PaxosUtility *u, const ObjectAddress *object)
  * ------------------------------------------------------------------
  */
 
+/* The grantor looks up the name on each node, with the types of a function's arguments. */
+static void
+require_usage_for_name(PaxosDdlOp *op, const ObjectAddress *object)
+{
+	Oid *types = NULL;
+	int n_types = 0;
+
+	(void) paxos_ddl_role_may(op, paxos_object_schema(object), ACL_USAGE);
+	if (object->classId == ProcedureRelationId)
+		(void) get_func_signature(object->objectId, &types, &n_types);
+	for (int i = 0; i < n_types; i++)
+	{
+		ObjectAddress type = {TypeRelationId, types[i], 0};
+
+		(void) paxos_ddl_role_may(op, paxos_object_schema(&type), ACL_USAGE);
+	}
+}
+
 /* All of them are ours. */
 bool
 paxos_object_grant(PaxosUtility *u, GrantStmt *stmt, List *objects)
@@ -715,7 +733,7 @@ paxos_object_grant(PaxosUtility *u, GrantStmt *stmt, List *objects)
 	}
 	op.owner = GetUserNameFromId(grantor, false);
 	foreach (lc, objects)
-		(void) paxos_ddl_role_may(&op, paxos_object_schema(lfirst(lc)), ACL_USAGE);
+		require_usage_for_name(&op, lfirst(lc));
 	op.sql = sql.data;
 	return paxos_object_send(u, &op);
 }

@@ -47,6 +47,7 @@
 #include "ddl/transaction.h"
 #include "deparse/role.h"
 #include "replicated/role.h"
+#include "tables/object_name.h"
 #include "tables/role_catalog.h"
 #include "writeset/capture.h"
 
@@ -431,6 +432,8 @@ alter_role(Statement *s, const AlterRoleStmt *stmt)
 	entitle_admin_of(s, role_of(stmt->role));
 	if (sets_only_password(stmt))
 		lock_own_part(s, role_of(stmt->role), PAXOS_LOCK_OF_ATTRIBUTES);
+	else if (paxos_option_of(stmt->options, "superuser") != NULL)
+		lock_whole_role(s, role_of(stmt->role)); /* it decides who may change the settings */
 	else
 		lock_attributes(s, role_of(stmt->role));
 	foreach (lc, stmt->options)

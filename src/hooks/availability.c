@@ -46,7 +46,7 @@ bool
 paxos_serves_client(void)
 {
 	return MyBackendType == B_BACKEND && !IsBinaryUpgrade && !RecoveryInProgress() &&
-		   in_cluster_database() && !paxos_is_node_application(application_name);
+		   in_cluster_database() && !paxos_client_is_node();
 }
 
 static PaxosMembership

@@ -57,7 +57,7 @@ static bool
 must_change_lock(void)
 {
 	return !IsTransactionOrTransactionBlock() && !paxos_advisory_has_named(paxos_connection_lock) &&
-		   !paxos_is_node_application(application_name);
+		   !paxos_client_is_node();
 }
 
 bool

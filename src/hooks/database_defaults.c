@@ -73,7 +73,7 @@ runs_user_statements(void)
 	if (MyBackendType == B_BG_WORKER)
 		return !IsParallelWorker() &&
 			   strcmp(MyBgworkerEntry->bgw_library_name, PAXOS_EXTENSION) != 0;
-	return MyBackendType == B_BACKEND && !paxos_is_node_application(application_name);
+	return MyBackendType == B_BACKEND && !paxos_client_is_node();
 }
 
 static void

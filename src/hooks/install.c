@@ -162,8 +162,7 @@ paxos_install_check_search(Oid schema)
 {
 	const char *name;
 
-	if (MyProcPort == NULL || MyProcPort->application_name == NULL ||
-		!paxos_is_node_application(MyProcPort->application_name) || schema == paxos_own_schema())
+	if (!paxos_client_is_node() || schema == paxos_own_schema())
 		return;
 	name = get_namespace_name(schema);
 	if (name != NULL && strcmp(name, PAXOS_SCHEMA) == 0)

@@ -623,7 +623,8 @@ void
 paxos_refuse_on_witness(Oid table)
 {
 	if (!paxos_witness || paxos_applying || MyBackendType == B_BG_WORKER || paxos_in_own_script() ||
-		strncmp(application_name, PAXOS_NODE_APPLICATION, strlen(PAXOS_NODE_APPLICATION)) == 0)
+		strncmp(paxos_client_application(), PAXOS_NODE_APPLICATION,
+				strlen(PAXOS_NODE_APPLICATION)) == 0)
 		return;
 	if (paxos_is_consensus_table(table) && paxos_member_here())
 		paxos_require_tables();

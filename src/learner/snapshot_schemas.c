@@ -36,7 +36,6 @@
 #include "base/shmem.h"
 #include "learner/snapshot_schemas.h"
 
-/* Of all schemas for InvalidOid. */
 static void
 raise_changed(const char *kind, const char *name)
 {

@@ -18,6 +18,7 @@
 #include "postgres.h"
 
 #include "access/xact.h"
+#include "libpq/libpq-be.h"
 #include "miscadmin.h"
 #include "storage/fd.h"
 #include "utils/wait_event.h"
@@ -349,9 +350,18 @@ paxos_conn_exec(PaxosConn *c, const char *sql, int n_params, const char *const *
 	return NULL;
 }
 
-bool
-paxos_is_node_application(const char *name)
+const char *
+paxos_client_application(void)
 {
+	return MyProcPort != NULL && MyProcPort->application_name != NULL ? MyProcPort->application_name
+																	  : "";
+}
+
+bool
+paxos_client_is_node(void)
+{
+	const char *name = paxos_client_application();
+
 	return strncmp(name, PAXOS_NODE_APPLICATION, strlen(PAXOS_NODE_APPLICATION)) == 0 ||
 		   strncmp(name, PAXOS_STATEMENT_APPLICATION, strlen(PAXOS_STATEMENT_APPLICATION)) == 0;
 }

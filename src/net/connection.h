@@ -23,8 +23,11 @@
 /* The only connection that is accepted by a database without the extension.  Its user must check for that. */
 #define PAXOS_SURVEY_APPLICATION PAXOS_NODE_APPLICATION "survey"
 
+/* The name in the startup packet, or "".  Unlike the setting, the owner of the database cannot give it a default. */
+extern const char *paxos_client_application(void);
+
 /* Does it begin with one of them?  Any client can claim that, so it must grant nothing. */
-extern bool paxos_is_node_application(const char *name);
+extern bool paxos_client_is_node(void);
 
 typedef struct PaxosConn PaxosConn;
 

@@ -67,6 +67,14 @@ for my $i (0 .. $#cases)
 	like($session->answer, qr/0A000|40001/, "a later statement fails: $change");
 }
 
+my $bulk = $n2->session;
+$n2->sql(join(';', map { "CREATE FUNCTION many$_() RETURNS int RETURN 1" } 1 .. 300), %app);
+$bulk->query('BEGIN; ' . join(';', map { "CREATE OR REPLACE FUNCTION many$_() RETURNS int RETURN 2" } 1 .. 300));
+cmp_ok($n2->sql("SELECT count(*) FROM pg_locks WHERE pid = $bulk->{pid} AND mode = 'RowExclusiveLock'"), '<', 100, 'a transaction that changes many objects does not lock each');
+$n1->sql(q{SET paxos.ddl = 'all'; CREATE FUNCTION many300() RETURNS int RETURN 1}, %app);
+$n2->sql('SELECT paxos_barrier()');
+isnt($bulk->query('COMMIT'), '', 'and fails if one of them becomes replicated');
+
 $n1->sql("SET paxos.ddl = 'all'; " . (named($cases[0], 'loaded'))[0], %app);
 my $n3 = $c->add_server;
 $n3->start;

@@ -31,15 +31,16 @@ for my $node ($n1, $n2)
 		[ 'CREATE VIEW mine.v AS SELECT f()', 'REVOKE EXECUTE ON FUNCTION f() FROM victim' ])
 	{
 		my ($held, $statement) = @$_;
-		my $holder = $node->session(%guest);
-		$holder->query("BEGIN; $held");
+		my $open = $node->session(%guest);
+		$open->query("BEGIN; $held");
 		is($n1->try("SET lock_timeout = '20s'; $statement")->{err}, '', "on node $node->{number}, $held does not block $statement");
-		$holder->close;
+		$open->close;
 	}
 }
 
 my ($first, $other) = map { session_on($_) } $n2, $n1;
-for ([ 'ALTER ROLE guest SET jit = off', 'ALTER ROLE guest SET jit = on' ], [ q{ALTER ROLE guest PASSWORD 'x'}, 'ALTER ROLE guest CREATEDB' ])
+for ([ 'ALTER ROLE guest SET jit = off', 'ALTER ROLE guest SET jit = on' ], [ q{ALTER ROLE guest PASSWORD 'x'}, 'ALTER ROLE guest CREATEDB' ],
+	[ 'ALTER ROLE team SET jit = off', 'ALTER ROLE team NOSUPERUSER' ])
 {
 	$first->query("BEGIN; $_->[0]");
 	blocks($other, $_->[1]);
@@ -49,6 +50,19 @@ $first->query('BEGIN; GRANT team TO guest');
 $n1->sql(q{ALTER ROLE guest PASSWORD 'y'; ALTER ROLE guest SET jit = off}, %guest);
 $n2->sql('SELECT paxos_barrier()');
 is($first->end, '', "a role's change of itself does not end an administrator's transaction");
+
+$n1->sql('CREATE SCHEMA mine_alone', %locally);
+my $holder = $n1->session(%guest);
+$holder->query('BEGIN; ALTER SCHEMA mine_alone OWNER TO postgres');
+is($n1->try(q{SET lock_timeout = '20s'; DROP SCHEMA mine_alone})->{err}, '', 'an ALTER SCHEMA without effect locks nothing');
+$holder->close;
+
+# ---- an owner that cannot look up its own function ----
+
+$n1->sql(q{CREATE TYPE mine.e AS ENUM ('a')}, %guest);
+$n1->sql('CREATE FUNCTION g(mine.e[]) RETURNS int RETURN 1; ALTER FUNCTION g OWNER TO victim');
+is($n1->try('REVOKE ALL ON ALL FUNCTIONS IN SCHEMA public FROM PUBLIC')->{sqlstate}, '00000', "REVOKE does not need the owner's USAGE on an argument's schema");
+is($n2->sql_after_barrier(q{SELECT has_function_privilege('guest', 'g(mine.e[])', 'EXECUTE')}), 'f', 'and reaches other nodes');
 
 # ---- default privileges in another role's schema ----
 
@@ -85,5 +99,10 @@ $n1->sql('REVOKE team FROM guest');
 is($n2->sql_after_barrier(q{SELECT pg_has_role('guest', 'team', 'MEMBER')}), 'f', "the database's owner cannot make a REVOKE local");
 $n1->sql('SET paxos.ddl = tables; GRANT team TO guest');
 is($n2->sql_after_barrier(q{SELECT pg_has_role('guest', 'team', 'MEMBER')}), 'f', 'the session that issues a statement can');
+
+$n1->sql(q{ALTER DATABASE postgres RESET ALL; ALTER DATABASE postgres SET application_name = 'paxos node'}, %guest);
+local $ENV{PGAPPNAME} = '';
+is($n1->sql(q{SELECT current_setting('application_name'), current_setting('paxos.ddl')}),
+	'paxos node|database', 'nor can it make clients count as nodes');
 
 done_testing();
