@@ -22,6 +22,7 @@
 #include "access/xact.h"
 #include "catalog/dependency.h"
 #include "catalog/pg_class.h"
+#include "catalog/pg_constraint.h"
 #include "commands/defrem.h"
 #include "executor/spi.h"
 #include "miscadmin.h"
@@ -134,6 +135,28 @@ drop_replicated(void)
 	paxos_objects_leave(false);
 }
 
+/* The extension's tables are about to be emptied, and stay consensus tables. */
+static void
+drop_keys_to_own_tables(void)
+{
+	ListCell *lc;
+
+	foreach (
+		lc, paxos_ddl_texts(
+				"SELECT c.oid::text FROM pg_constraint c JOIN paxos.tables t ON t.relid = confrelid"
+				" WHERE table_id <= " OWN_TABLES " AND conparentid = 0"
+				" AND conrelid NOT IN (SELECT relid FROM paxos.tables) ORDER BY 1",
+				0, NULL, NULL, NULL))
+	{
+		ObjectAddress key = {ConstraintRelationId, atooid(lfirst(lc)), 0};
+
+		ereport(NOTICE, (errmsg("dropping %s", getObjectDescription(&key, false)),
+						 errdetail("It refers to a table of paxos_ext.")));
+		performDeletion(&key, DROP_RESTRICT, 0);
+		CommandCounterIncrement();
+	}
+}
+
 /* Only catalogs are changed. */
 static void
 make_replicated_local(void)
@@ -151,6 +174,7 @@ make_replicated_local(void)
 	}
 	foreach (lc, paxos_object_ids())
 		paxos_object_forget(*(int64 *) lfirst(lc));
+	drop_keys_to_own_tables();
 
 	/* Queries inline the functions of indexes again, and would not match the cached expressions. */
 	CacheInvalidateRelcacheAll();

@@ -269,6 +269,7 @@ try_alter(PaxosAlter *s, AlterTableStmt *stmt)
 		before = paxos_ddl_constraints(copy);
 		AtEOXact_GUC(true, nest_level);
 		using = paxos_alter_prepare(s, copy, changed->cmds);
+		nest_level = NewGUCNestLevel();
 		paxos_trial_show(schema);
 
 		/* PostgreSQL rejects a user who may not act as the owner. */
@@ -277,6 +278,11 @@ try_alter(PaxosAlter *s, AlterTableStmt *stmt)
 		else
 			paxos_utility_next(&trial_u);
 		CommandCounterIncrement();
+
+		/* Defaults get the session's search path, whatever their functions have set in the trial. */
+		AtEOXact_GUC(false, nest_level);
+		paxos_alter_compute_defaults(s, stmt->cmds, copy);
+		paxos_trial_show(schema);
 		if (keys)
 			foreign_keys = paxos_deparse_fkey_clauses(&s->op, s->table, copy, parents);
 		paxos_deparse_alter(s, stmt, copy, using, before, below, indexes);

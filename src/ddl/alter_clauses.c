@@ -446,15 +446,18 @@ value_now(Relation rel, AttrNumber attnum, Node *expr)
 	ExprState *state = ExecPrepareExpr((Expr *) expr, estate);
 	bool isnull;
 	Datum value = ExecEvalExprSwitchContext(state, GetPerTupleExprContext(estate), &isnull);
+	int nest_level;
 	char *text;
 
 	if (isnull)
 		return pstrdup("NULL");
 	paxos_normalize_computed(att, &value);
+	nest_level = paxos_deparse_begin();
 	text = paxos_fixed_text(att->atttypid, value);
 	if (att->atttypid == REGCONFIGOID)
 		(void) paxos_value_check_sent(att->atttypid, att->atttypmod, value, text);
 	text = quote_literal_cstr(text);
+	AtEOXact_GUC(true, nest_level);
 	FreeExecutorState(estate);
 	return text;
 }
@@ -540,12 +543,10 @@ complete_columns(const PaxosAlter *s, StringInfo more, Relation copy, const char
 	}
 }
 
-/* ADD COLUMN; what is to follow in a statement of its own goes to 'more'. */
-static void
-deparse_column(PaxosAlter *s, StringInfo out, Relation copy, const char *name, StringInfo more,
-			   List *cmds, List *below)
+/* What other nodes are to give the existing rows instead of a new column's default, or NULL.  Runs users' functions. */
+static char *
+substitute_for_default(PaxosAlter *s, Relation copy, AttrNumber attnum)
 {
-	AttrNumber attnum = paxos_alter_column(copy, name);
 	Form_pg_attribute att = TupleDescAttr(RelationGetDescr(copy), attnum - 1);
 	Node *expr = att->attgenerated ? NULL : paxos_ddl_default(copy, attnum);
 	bool has_sequence = OidIsValid(paxos_ddl_sequence_of(RelationGetRelid(copy), attnum));
@@ -555,7 +556,6 @@ deparse_column(PaxosAlter *s, StringInfo out, Relation copy, const char *name, S
 	/* the rows that are there get a domain's default, too */
 	if (expr == NULL && !att->attgenerated && get_typtype(att->atttypid) == TYPTYPE_DOMAIN)
 		expr = build_column_default(copy, attnum);
-	appendStringInfoString(out, "ADD COLUMN ");
 	s->creates_sequence |= has_sequence;
 	if (has_sequence || contain_volatile_functions(expr) || is_volatile(expr) ||
 		(is_lossy && att->attgenerated != '\0') ||
@@ -572,6 +572,18 @@ deparse_column(PaxosAlter *s, StringInfo out, Relation copy, const char *name, S
 							  calls_own(expr, NULL) || calls_users_function(expr, NULL) ||
 							  paxos_portable_trouble(expr, PAXOS_ANY_SERVERS) != NULL))
 		instead = value_now(copy, attnum, expr);
+	return instead;
+}
+
+/* ADD COLUMN; what is to follow in a statement of its own goes to 'more'. */
+static void
+deparse_column(PaxosAlter *s, StringInfo out, Relation copy, const char *name, StringInfo more,
+			   List *cmds, List *below)
+{
+	AttrNumber attnum = paxos_alter_column(copy, name);
+	char *instead = s->substitutes[attnum];
+
+	appendStringInfoString(out, "ADD COLUMN ");
 	paxos_deparse_column(out, copy, attnum, false, instead);
 	complete_columns(s, more, copy, name, instead != NULL, cmds, below);
 }
@@ -985,6 +997,26 @@ redefined_constraints(List *cmds)
 		}
 	}
 	return names;
+}
+
+void
+paxos_alter_compute_defaults(PaxosAlter *s, List *cmds, Oid copy)
+{
+	Relation rel = table_open(copy, AccessShareLock);
+	ListCell *lc;
+
+	s->substitutes = palloc0_array(char *, RelationGetNumberOfAttributes(rel) + 1);
+	foreach (lc, cmds)
+	{
+		AlterTableCmd *cmd = lfirst_node(AlterTableCmd, lc);
+		AttrNumber attnum;
+
+		if (cmd->subtype != AT_AddColumn || (cmd->missing_ok && column_is_there(s, cmds, cmd)))
+			continue;
+		attnum = paxos_alter_column(rel, castNode(ColumnDef, cmd->def)->colname);
+		s->substitutes[attnum] = substitute_for_default(s, rel, attnum);
+	}
+	table_close(rel, NoLock);
 }
 
 void

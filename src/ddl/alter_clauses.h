@@ -20,6 +20,12 @@
 extern char **paxos_alter_prepare(PaxosAlter *s, Oid copy, List *cmds);
 
 /*
+ * After the trial, and with the session's settings: computes the defaults of new columns for the existing rows.  That
+ * runs users' functions, so it is kept apart from writing the clauses down.
+ */
+extern void paxos_alter_compute_defaults(PaxosAlter *s, List *cmds, Oid copy);
+
+/*
  * All clauses, from what the trial made of the copy, to s->sql; nothing, if there is nothing
  * to do.  before: the constraints that it had; below: the table and all its partitions;
  * indexes: what paxos_partition_indexes() found of those.

@@ -225,7 +225,9 @@ empty_copy(Oid relid, bool referenced)
 {
 	static uint32 n_copies = 0;
 	char *schema = psprintf("%s_%u", paxos_scratch_name("referred"), n_copies++);
-	char *who = (char *) quote_identifier(GetUserNameFromId(GetUserId(), false));
+	/* A member's trial runs as the owner of its table.  A superuser's must show what that owner lacks. */
+	const char *who =
+		superuser() ? quote_identifier(GetUserNameFromId(GetUserId(), false)) : "PUBLIC";
 	Oid copy = paxos_copy_for_key(relid, schema, referenced);
 	Oid user;
 	int security;

@@ -410,6 +410,23 @@ check_loses_nothing(Relation rel)
 						errhint("Create the partition with USING paxos.")));
 }
 
+/* It is read as it was written, whatever a function in an earlier statement has set. */
+static void
+run_locally(const char *sql, Oid owner)
+{
+	int nest_level = paxos_deparse_begin();
+
+	(void) set_config_option("default_table_access_method", DEFAULT_TABLE_ACCESS_METHOD,
+							 PGC_USERSET, PGC_S_SESSION, GUC_ACTION_SAVE, true, ERROR, false);
+	(void) set_config_option("paxos.ddl", "tables", PGC_SUSET, PGC_S_SESSION, GUC_ACTION_SAVE, true,
+							 ERROR, false);
+	if (owner == GetUserId())
+		paxos_ddl_run_text(sql);
+	else
+		paxos_ddl_run_as(owner, SECURITY_RESTRICTED_OPERATION, paxos_ddl_run_text, sql);
+	AtEOXact_GUC(false, nest_level);
+}
+
 /*
  * The table is dropped on all nodes, and created again here, in one transaction.  Its owner does that: the definition
  * can call that role's functions.
@@ -420,7 +437,6 @@ make_local(Oid table)
 	Oid owner = paxos_ddl_owner_of(table);
 	PaxosDdlOp op = {0};
 	List *volatile statements = NIL;
-	int nest_level;
 	ListCell *lc;
 
 	/* The locks that are taken meanwhile would be in the learner's way. */
@@ -458,19 +474,8 @@ make_local(Oid table)
 	if (!paxos_ddl_submit(&op))
 		return false;
 
-	nest_level = paxos_deparse_begin(); /* they are read as they were written */
-	(void) set_config_option("default_table_access_method", DEFAULT_TABLE_ACCESS_METHOD,
-							 PGC_USERSET, PGC_S_SESSION, GUC_ACTION_SAVE, true, ERROR, false);
-	(void) set_config_option("paxos.ddl", "tables", PGC_SUSET, PGC_S_SESSION, GUC_ACTION_SAVE, true,
-							 ERROR, false);
 	foreach (lc, statements)
-	{
-		if (owner == GetUserId())
-			paxos_ddl_run_text(lfirst(lc));
-		else
-			paxos_ddl_run_as(owner, SECURITY_RESTRICTED_OPERATION, paxos_ddl_run_text, lfirst(lc));
-	}
-	AtEOXact_GUC(false, nest_level); /* undo SET done by an owner's function */
+		run_locally(lfirst(lc), owner);
 	CommandCounterIncrement();
 	return true;
 }

@@ -32,6 +32,7 @@ typedef struct PaxosAlter
 	List *names;           /* that it takes in the table's schema */
 	List *partition_names; /* and in those of its partitions */
 	Oid *new_types; /* by column number of the copy: the type whose conversion has been examined */
+	char **substitutes; /* likewise: what is sent in place of the default of a new column */
 	bool reads_rows;
 	bool creates_sequence;
 	List *validated; /* names of constraints that the origin has to validate (ddl/rewrite.c) */

@@ -371,6 +371,15 @@ check_negator(const ObjectAddress *object)
 						errhint("Create it with paxos.ddl = 'all'.")));
 }
 
+/* The name in a local CREATE TRIGGER or RULE can have come to mean a replicated view. */
+static void
+check_relation_of(const ObjectAddress *object)
+{
+	if ((object->classId == TriggerRelationId || object->classId == RewriteRelationId) &&
+		!creating_extension && getObjectIdentity(object, true) != NULL)
+		paxos_object_guard(RelationRelationId, paxos_object_relation(object), false);
+}
+
 /* A default is announced by its column. */
 static void
 check_object(ObjectAddress object)
@@ -380,6 +389,7 @@ check_object(ObjectAddress object)
 						 GetAttrDefaultOid(object.objectId, object.objectSubId));
 	check_dependencies(object);
 	check_negator(&object);
+	check_relation_of(&object);
 
 	/* It can be converted or copied later. */
 	paxos_reparse_check_fields((Node *) paxos_stored_trees(&object));
@@ -567,15 +577,12 @@ object_access(ObjectAccessType access, Oid class_id, Oid object_id, int sub_id, 
 		 (!creating_extension && get_rel_relkind(object_id) == RELKIND_SEQUENCE)))
 		paxos_object_guard(class_id, object_id, false);
 
-	/* CREATE OR REPLACE reports a function, or the rule of a view, as created.  One that is really new is not visible yet. */
+	/* CREATE OR REPLACE reports a function as created.  One that is really new is not visible yet. */
 	if (access == OAT_POST_CREATE && class_id == ProcedureRelationId &&
 		SearchSysCacheExists1(PROCOID, ObjectIdGetDatum(object_id)))
 		paxos_object_guard(class_id, object_id, false);
 	if (access == OAT_POST_CREATE && class_id == ConstraintRelationId)
 		paxos_object_guard(class_id, object_id, false);
-	if (access == OAT_POST_CREATE && class_id == RewriteRelationId)
-		paxos_object_guard(RelationRelationId,
-						   paxos_object_relation(&(ObjectAddress){class_id, object_id, 0}), false);
 	if (access == OAT_POST_ALTER && class_id == RelationRelationId)
 	{
 		ObjectAccessPostAlter *alter = arg;

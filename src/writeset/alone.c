@@ -46,7 +46,7 @@ static int utility_depth = 0;
 
 /* The outermost utility statement may run a plan of its own: EXECUTE, EXPLAIN. */
 static bool utility_runs_plan = false;
-static const ExplainStmt *utility_explain = NULL;
+static const Node *utility_stmt = NULL;
 static bool utility_may_run_several = false;
 static ResourceOwner utility_owner = NULL;
 static bool utility_extended = false; /* it came by the extended protocol */
@@ -181,8 +181,9 @@ count_utility(PlannedStmt *pstmt, const char *query_string, bool read_only_tree,
 
 		utility_runs_plan = context == PROCESS_UTILITY_TOPLEVEL &&
 							(IsA(parse, ExecuteStmt) || IsA(parse, ExplainStmt));
-		utility_explain = IsA(parse, ExplainStmt) ? (ExplainStmt *) parse : NULL;
-		utility_may_run_several = utility_explain != NULL && may_explain_several(utility_explain);
+		utility_stmt = parse;
+		utility_may_run_several =
+			IsA(parse, ExplainStmt) && may_explain_several((ExplainStmt *) parse);
 		utility_owner = CurrentResourceOwner;
 		utility_context = error_context_stack;
 		utility_extended = ActivePortal != NULL && ActivePortal->visible;
@@ -282,14 +283,28 @@ paxos_stands_alone(PlannedStmt *plan, int depth)
 }
 
 bool
-paxos_runs_alone(QueryDesc *query)
+paxos_runs_alone(PlannedStmt *plan)
 {
-	const ExplainStmt *explain = utility_depth > 0 ? utility_explain : NULL;
-
 	return (MyXactFlags & XACT_FLAGS_PIPELINING) == 0 && ActivePortal != NULL &&
-		   list_length(ActivePortal->stmts) == 1 && (explain == NULL || !utility_may_run_several) &&
-		   paxos_stands_alone(query->plannedstmt, 1) &&
-		   (explain == NULL || !paxos_explain_is_slow(explain, query));
+		   list_length(ActivePortal->stmts) == 1 &&
+		   (utility_depth == 0 || !utility_may_run_several) && paxos_stands_alone(plan, 1);
+}
+
+bool
+paxos_alone_explains_slowly(QueryDesc *query)
+{
+	return utility_depth > 0 && IsA(utility_stmt, ExplainStmt) &&
+		   paxos_explain_is_slow((const ExplainStmt *) utility_stmt, query);
+}
+
+const char *
+paxos_alone_prepared_name(void)
+{
+	const Node *stmt = utility_depth > 0 ? utility_stmt : NULL;
+
+	if (stmt != NULL && IsA(stmt, ExplainStmt))
+		stmt = castNode(Query, ((const ExplainStmt *) stmt)->query)->utilityStmt;
+	return stmt != NULL && IsA(stmt, ExecuteStmt) ? ((const ExecuteStmt *) stmt)->name : NULL;
 }
 
 /* One of them can defer others again. */

@@ -19,7 +19,13 @@ extern bool paxos_stands_alone(PlannedStmt *plan, int depth);
  * In ExecutorRun: is it the plan of the statement that the client has sent, with nothing before or
  * behind it in the transaction?
  */
-extern bool paxos_runs_alone(QueryDesc *query);
+extern bool paxos_runs_alone(PlannedStmt *plan);
+
+/* Does such a statement run under an EXPLAIN that the apply worker must not wait for? */
+extern bool paxos_alone_explains_slowly(QueryDesc *query);
+
+/* The name of the prepared statement, if the client has sent EXECUTE; else NULL. */
+extern const char *paxos_alone_prepared_name(void);
 
 /* Fire deferred triggers until none is left for the commit. */
 extern void paxos_alone_fire_triggers(void);

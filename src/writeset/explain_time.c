@@ -4,7 +4,8 @@
  *
  * EXPLAIN ANALYZE describes the plan after it has run.  By then an autocommit statement has been certified, and the apply
  * worker waits for its commit (writeset/repeat.c).  The size of a plan does not bound that time: making column names
- * unique is cubic, and expanding references to subqueries is exponential.  So the plan is described once in advance.
+ * unique is cubic, and expanding references to subqueries is exponential.  So the plan is described once before certification.
+ * That is after the statement has run, because its functions can change the catalogs.
  *
  * No state.
  */

@@ -8,7 +8,7 @@
 #include "executor/execdesc.h"
 #include "nodes/parsenodes.h"
 
-/* Is it too long for the apply worker to wait?  The query has been started, and has not run. */
+/* Is it too long for the apply worker to wait? */
 extern bool paxos_explain_is_slow(const ExplainStmt *stmt, QueryDesc *query);
 
 #endif /* PAXOS_WRITESET_EXPLAIN_TIME_H */

@@ -1039,6 +1039,7 @@ paxos_writeset_certify(void)
 	set = paxos_capture_current();
 	if (!to_be_proposed(set))
 		return false;
+	paxos_beside_commit();
 	propose(set, true);
 	return true;
 }

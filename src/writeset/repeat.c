@@ -78,6 +78,7 @@
 #include "writeset/propose.h"
 #include "writeset/repeat.h"
 #include "writeset/restart.h"
+#include "writeset/result_types.h"
 
 /* For what made an attempt give way, and for the cluster's word on how far this node is. */
 #define GIVE_WAY_US UINT64CONST(100000)
@@ -152,14 +153,14 @@ can_be_taken_back(const QueryDesc *query)
 
 /* With a snapshot for the whole transaction a second attempt would see what the first has seen. */
 static bool
-may_be_repeated(QueryDesc *query)
+may_be_repeated(const QueryDesc *query)
 {
 	PlannedStmt *plan = query->plannedstmt;
 
 	return !paxos_attempting && !paxos_applying && ActivePortal != NULL &&
 		   !IsA(plan->planTree, CustomScan) && !IsolationUsesXactSnapshot() &&
 		   may_make_write_set(plan) && can_be_taken_back(query) && paxos_member_here() &&
-		   !paxos_writeset_pending() && paxos_runs_alone(query);
+		   !paxos_writeset_pending() && paxos_runs_alone(plan);
 }
 
 /* ------------------------------------------------------------------
@@ -280,19 +281,34 @@ is_short(void)
 			MemoryContextMemAllocated(ActivePortal->holdContext, true) <= 2 * PAXOS_ANSWER_BYTES);
 }
 
-/*
- * Rows of RETURNING are sent behind the verdict.  A character that the client's encoding lacks is
- * found before it, for then the statement has failed.
- */
+/* A character that the client's encoding lacks makes the statement fail. */
 static void
-try_encoding(void)
+try_encoding(TupleTableSlot *row, FmgrInfo *output)
+{
+	slot_getallattrs(row);
+	for (int i = 0; i < row->tts_tupleDescriptor->natts; i++)
+	{
+		char *text;
+
+		if (row->tts_isnull[i])
+			continue;
+		text = OutputFunctionCall(&output[i], row->tts_values[i]);
+		(void) pg_server_to_client(text, (int) strlen(text));
+	}
+}
+
+/* Rows of RETURNING are sent after certification, when the statement can neither fail nor wait for a lock. */
+static void
+prepare_result(void)
 {
 	Portal portal = ActivePortal;
+	bool converts = pg_get_client_encoding() != GetDatabaseEncoding();
 	TupleTableSlot *row;
 	FmgrInfo *output;
+	List *types = NIL;
 	int pointer;
 
-	if (portal->holdStore == NULL || pg_get_client_encoding() == GetDatabaseEncoding())
+	if (portal->holdStore == NULL || (!converts && !paxos_result_may_hold_rows(portal->tupDesc)))
 		return;
 	row = MakeSingleTupleTableSlot(portal->tupDesc, &TTSOpsMinimalTuple);
 	output = paxos_outputs(portal->tupDesc);
@@ -300,16 +316,9 @@ try_encoding(void)
 	tuplestore_select_read_pointer(portal->holdStore, pointer);
 	while (tuplestore_gettupleslot(portal->holdStore, true, false, row))
 	{
-		slot_getallattrs(row);
-		for (int i = 0; i < portal->tupDesc->natts; i++)
-		{
-			char *text;
-
-			if (row->tts_isnull[i])
-				continue;
-			text = OutputFunctionCall(&output[i], row->tts_values[i]);
-			(void) pg_server_to_client(text, (int) strlen(text));
-		}
+		types = paxos_result_lock_types(row, types);
+		if (converts)
+			try_encoding(row, output);
 	}
 	tuplestore_select_read_pointer(portal->holdStore, 0);
 	ExecDropSingleTupleTableSlot(row);
@@ -376,9 +385,9 @@ attempt(QueryDesc *query, Repeated *r, MemoryContext cxt)
 			(void) paxos_applied_in_time(r->slot, paxos_now_us() + GIVE_WAY_US);
 		base = paxos_turn_base();
 		PaxosSetProcessed(query->estate, execute(query, fresh));
-		if (is_short() && !paxos_alone_holds_cursor())
+		if (is_short() && !paxos_alone_holds_cursor() && !paxos_alone_explains_slowly(query))
 		{
-			try_encoding();
+			prepare_result();
 			if (paxos_writeset_certify())
 				MyXactFlags |= XACT_FLAGS_NEEDIMMEDIATECOMMIT; /* behind Execute, not with Sync */
 		}

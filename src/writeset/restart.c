@@ -20,6 +20,7 @@
 
 #include "access/relation.h"
 #include "access/xact.h"
+#include "commands/prepare.h"
 #include "executor/executor.h"
 #include "miscadmin.h"
 #include "parser/parser.h"
@@ -264,24 +265,27 @@ raise_definition_changed(void)
 					errhint("The statement might succeed if retried.")));
 }
 
-/* The text may hold several statements, and the one in question may be inside PREPARE or EXPLAIN. */
+/*
+ * The text of a prepared statement is the whole string that contained the PREPARE.  The plan does not tell which statement
+ * in it is meant, because the action of a rule has a location of its own.
+ */
 static RawStmt *
 parse_statement(const QueryDesc *query)
 {
-	RawStmt *raw = NULL;
-	ListCell *lc;
+	const char *executed = paxos_alone_prepared_name();
+	const char *name = executed != NULL ? executed : ActivePortal->prepStmtName;
+	const PreparedStatement *prepared = name != NULL ? FetchPreparedStatement(name, false) : NULL;
+	List *statements = NIL;
+	RawStmt *raw;
 
-	foreach (lc, raw_parser(query->sourceText, RAW_PARSE_DEFAULT))
-	{
-		if (raw == NULL ||
-			lfirst_node(RawStmt, lc)->stmt_location <= query->plannedstmt->stmt_location)
-			raw = lfirst(lc);
-	}
-	if (raw == NULL)
+	if (prepared != NULL && strcmp(prepared->plansource->query_string, query->sourceText) == 0)
+		statements = list_make1(copyObject(prepared->plansource->raw_parse_tree));
+	else if (name == NULL)
+		statements = raw_parser(query->sourceText, RAW_PARSE_DEFAULT);
+	if (list_length(statements) != 1)
 		raise_definition_changed();
-	if (IsA(raw->stmt, PrepareStmt))
-		raw->stmt = ((PrepareStmt *) raw->stmt)->query;
-	else if (IsA(raw->stmt, ExplainStmt))
+	raw = linitial(statements);
+	if (IsA(raw->stmt, ExplainStmt))
 		raw->stmt = ((ExplainStmt *) raw->stmt)->query;
 	return raw;
 }

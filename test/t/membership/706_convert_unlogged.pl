@@ -59,7 +59,9 @@ $c->await_leader;
 is($c->same_everywhere($rows, 'rows'), $expected, 'survive a crash');
 is($n2->sql(q{INSERT INTO client (notes) VALUES ('new') RETURNING id > 2, nextval('tick') > 5}), 't|t', 'the sequences continue');
 PaxosSchema::same_after_snapshot($c);
-$n1->sql('SELECT paxos_detach_database(force => true)');
+$n1->sql($_) for 'CREATE TABLE leased (s bigint PRIMARY KEY REFERENCES paxos.session ON DELETE CASCADE)', q{INSERT INTO leased VALUES (paxos_session_open('1h'))};
+like($n1->try('SELECT paxos_detach_database(force => true)')->{err}, qr/dropping constraint leased_s_fkey/, 'the way back drops a foreign key to leases');
+is($n1->sql('SELECT count(*) FROM leased; DROP TABLE leased'), 1, 'and keeps the rows, in a table that can be dropped');
 is($n1->sql($unlogged) . '|' . $n1->sql('SELECT count(*) FROM client'), '0|3', 'the way back leaves them logged');
 
 done_testing;

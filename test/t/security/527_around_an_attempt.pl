@@ -65,18 +65,6 @@ for (@ways)
 	unlike($app->answer, qr/ERROR/, "$name: and then it commits");
 }
 
-# EXPLAIN makes column names unique after the plan has run.  Only a statement that is certified early runs in a subtransaction.
-$app->query('CREATE TEMP TABLE mark (id int, top xid)');
-for ([ 90, 2, 't', 'a quick EXPLAIN ANALYZE is certified early' ], [ 91, 800, 'f', 'a slow one is not' ])
-{
-	my ($key, $width, $early, $name) = @$_;
-	my $columns = join ',', ('1 a') x $width;
-	$app->query("EXPLAIN ANALYZE WITH c AS MATERIALIZED (SELECT $columns), m AS (INSERT INTO mark VALUES ($key, pg_current_xact_id()::xid))"
-		  . " INSERT INTO t SELECT $key FROM c");
-	is($app->query("SELECT NOT xmin = top FROM mark WHERE id = $key"), $early, $name);
-}
-rows_everywhere(90, 91, 'EXPLAIN ANALYZE');
-
 like($app->query(q{INSERT INTO t SELECT 50 + pg_temp.defer('SET CONSTRAINTS ALL DEFERRED; INSERT INTO child VALUES (1)')}),
 	qr/ERROR:  23503/, 'a foreign key that is deferred again is checked in time');
 is($n->sql_after_barrier('SELECT count(*) FROM child'), 0, 'and no row violates it');

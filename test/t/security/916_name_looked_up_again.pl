@@ -42,6 +42,9 @@ like(redirected('t', 'ALTER TABLE plain INHERIT t'), qr/ERROR/, 'it gets no loca
 like(redirected('p', 'ALTER TABLE p DETACH PARTITION p1 CONCURRENTLY'), $refused, 'a statement that commits on its way');
 is($n->sql('SELECT count(*) FROM pg_inherits WHERE inhdetachpending'), 0, 'leaves nothing behind');
 like(redirected('v', $_), $refused, $_) for 'ALTER TABLE v SET (security_barrier)', 'ALTER TABLE v RENAME TO w';
+$n->sql(q{CREATE FUNCTION nothing() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RETURN NULL; END'}, %app);
+like(redirected('v', $_), qr/view v, which exists on every node/, $_)
+  for 'CREATE TRIGGER g BEFORE INSERT ON v EXECUTE FUNCTION nothing()', 'CREATE RULE r AS ON DELETE TO v DO INSTEAD NOTHING';
 like(redirected('s', $_), qr/not supported for sequence s, which exists on every node/, $_) for 'ALTER SEQUENCE s INCREMENT 1';
 
 is( $app->query(

@@ -44,4 +44,20 @@ is($admin->end, '', 'a superuser is waited for');
 is($writer->answer, '', 'and then the commit succeeds');
 is($n2->sql_after_barrier('SELECT count(*) FROM t'), 3, 'the other node has all rows');
 
+# Formatting a row locks the table of its type, unless the session has cached that.  The loop resets its caches.
+$n1->sql('CREATE TABLE theirs (i int); ALTER TABLE theirs OWNER TO nobody');
+$writer->query('CREATE TEMP TABLE stash (v theirs, a theirs[]); INSERT INTO stash VALUES (ROW(1), ARRAY[ROW(1)::theirs])');
+my $id = 10;
+for my $result ('v', 'a', 'ROW(1, a)', 'ARRAY[ROW(a)]')
+{
+	my $owner = $n1->session(user => 'nobody');
+	$writer->query(q{DO $$BEGIN FOR i IN 1..400 LOOP CREATE TEMP TABLE x (i int); DROP TABLE x; END LOOP; END$$});
+	$owner->query('BEGIN; LOCK theirs');
+	$writer->ask('INSERT INTO t SELECT ' . ++$id . " FROM stash RETURNING (SELECT $result FROM stash)");
+	$n1->poll_sql("SELECT wait_event_type FROM pg_stat_activity WHERE pid = $writer->{pid}", 'Lock');
+	$n1->sql('INSERT INTO t VALUES (' . ++$id . ')');
+	is($owner->end, '', "RETURNING $result does not end the holder of a lock on its type");
+	unlike($writer->answer, qr/ERROR/, 'it waits, and then succeeds');
+}
+
 done_testing();

@@ -90,4 +90,23 @@ $other->sql('CREATE TABLE item (id serial PRIMARY KEY) USING paxos');
 is(overtaken('ALTER TABLE item ADD state int NOT NULL DEFAULT 5', 'INSERT INTO item DEFAULT VALUES; SELECT state FROM item'),
 	5, 'a new row gets the default of the new column');
 
+# The apply worker would wait while EXPLAIN makes these column names unique, so the statement is certified at its commit.
+my $wide = join ',', ('1 a') x 800;
+is(overtaken('ALTER TABLE item ADD late int', "EXPLAIN ANALYZE WITH c AS MATERIALIZED (SELECT $wide) INSERT INTO item SELECT 100 FROM c"),
+	'40001', 'a slow EXPLAIN ANALYZE is not retried');
+
+$n->sql(q{CREATE FUNCTION with_sequence() RETURNS int LANGUAGE plpgsql AS 'BEGIN CREATE SEQUENCE here; INSERT INTO item (id) VALUES (200); RETURN 0; END'});
+$n->fails('SELECT with_sequence()', '0A000', qr/consensus tables and local/, 'a statement cannot commit a local sequence with its rows');
+
+$n->sql('SELECT paxos_replicate_database()');
+$n->sql('CREATE TABLE aside (id int PRIMARY KEY); CREATE VIEW front AS SELECT id FROM item');
+$n->sql('CREATE RULE r AS ON INSERT TO front DO INSTEAD INSERT INTO item (id) VALUES (new.id)');
+my $LOCAL = 'SET paxos.table_locks = local; SET paxos.read_consistency = local; SET paxos.transparent_reads = off; SET paxos.row_locks = local';
+is( overtaken(
+		"$LOCAL; ALTER TABLE item ADD later int",
+		"$LOCAL; PREPARE a AS INSERT INTO aside VALUES (1)\\; PREPARE b AS INSERT INTO front SELECT 300 FROM generate_series(1, 1); EXECUTE b;"
+		  . ' SELECT (SELECT count(*) FROM aside), (SELECT count(*) FROM item WHERE id = 300)'),
+	'0|1',
+	'EXECUTE of a statement that a rule has replaced does not run another one of the same string');
+
 done_testing();
