@@ -21,6 +21,7 @@
 
 #include "access/xact.h"
 #include "catalog/dependency.h"
+#include "catalog/pg_authid.h"
 #include "catalog/pg_class.h"
 #include "catalog/pg_constraint.h"
 #include "commands/defrem.h"
@@ -185,8 +186,13 @@ static void
 clear_tables(Purpose purpose)
 {
 	int nest_level = paxos_secure_search_path();
+	Oid user;
+	int security;
 	ListCell *lc;
 
+	/* The caller needs only EXECUTE. */
+	GetUserIdAndSecContext(&user, &security);
+	SetUserIdAndSecContext(BOOTSTRAP_SUPERUSERID, security | SECURITY_LOCAL_USERID_CHANGE);
 	SPI_connect();
 	if (purpose == DETACH)
 		make_replicated_local();
@@ -224,6 +230,7 @@ clear_tables(Purpose purpose)
 	run("UPDATE paxos.acceptor SET promised = 0, truncated = 0, longest_lease_us = 0",
 		SPI_OK_UPDATE);
 	SPI_finish();
+	SetUserIdAndSecContext(user, security);
 	AtEOXact_GUC(true, nest_level);
 }
 

@@ -8,12 +8,13 @@
  * PostgreSQL locks a relation for such a change, and any object for DROP and COMMENT, but not a type or function that is
  * altered or replaced.  A local statement therefore locks those in ROW EXCLUSIVE mode, before it checks that they are
  * still local.  That mode conflicts with adoption, and not with the use of the object.  A transaction that changes many, as
- * REASSIGN OWNED can, locks the rest together, under the OID 0.
+ * REASSIGN OWNED can, locks the rest together, by their owners.
  *
  * State: how many objects the transaction has locked.
  */
 #include "postgres.h"
 
+#include "catalog/pg_authid.h"
 #include "catalog/pg_class.h"
 #include "catalog/pg_namespace.h"
 #include "catalog/pg_type.h"
@@ -37,7 +38,7 @@ lock(const ObjectAddress *object)
 		relid = object->objectId;
 	else
 	{
-		paxos_lock_object_for_apply(object->classId, InvalidOid, ShareLock);
+		paxos_lock_object_for_apply(AuthIdRelationId, paxos_object_owner(object), ShareLock);
 		paxos_lock_object_for_apply(object->classId, object->objectId, ShareLock);
 	}
 	if (object->classId == TypeRelationId)
@@ -74,8 +75,9 @@ paxos_adoption_exclude(const ObjectAddress *object)
 	if (counted_in != PaxosMyTransaction())
 		n_locked = 0;
 	counted_in = PaxosMyTransaction();
-	LockDatabaseObject(object->classId,
-					   n_locked < max_locks_per_xact ? object->objectId : InvalidOid, 0,
-					   RowExclusiveLock);
+	if (n_locked == max_locks_per_xact && getObjectIdentity(object, true) != NULL)
+		LockDatabaseObject(AuthIdRelationId, paxos_object_owner(object), 0, RowExclusiveLock);
+	else
+		LockDatabaseObject(object->classId, object->objectId, 0, RowExclusiveLock);
 	n_locked = Min(n_locked + 1, max_locks_per_xact);
 }

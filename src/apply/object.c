@@ -79,6 +79,7 @@
 #include "deparse/object.h"
 #include "session/yield.h"
 #include "tables/domain_constant.h"
+#include "tables/named_sequences.h"
 #include "tables/object.h"
 #include "tables/object_name.h"
 #include "tables/object_order.h"
@@ -1069,6 +1070,7 @@ paxos_object_apply(const PaxosDdlOp *op, int64 number, bool checking)
 	/* Bodies of functions may name what this node has not yet; nothing calls them here. */
 	(void) set_config_option("check_function_bodies", "off", PGC_USERSET, PGC_S_SESSION,
 							 GUC_ACTION_SAVE, true, ERROR, false);
+	paxos_named_sequences_check(op);
 	switch (op->kind)
 	{
 		case PAXOS_DDL_CREATE_OBJECT:

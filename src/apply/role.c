@@ -331,7 +331,8 @@ set_attribute(const Applying *a, const PaxosRoleChange *c)
 	if (!OidIsValid(role) || PaxosRoleIsBuiltIn(role))
 		return;
 	lock_part(role, PAXOS_LOCK_OF_ATTRIBUTES);
-	if (strcmp(c->name, "superuser") == 0)
+	if (strcmp(c->name, "superuser") == 0 &&
+		(c->value != NULL && c->value[0] == 't') != superuser_arg(role))
 		lock_part(role, PAXOS_LOCK_OF_SETTINGS); /* find_target() depends on it */
 	paxos_role_set_attribute(role, c->name, c->value);
 }

@@ -247,8 +247,10 @@ paxos_wait_event(uint32 *cache, const char *name)
 /* 42501 unless the current user may become this role. */
 #if PG_VERSION_NUM >= 160000
 #define PaxosCheckCanBecome(role) check_can_set_role(GetUserId(), (role))
+#define PaxosCanBecome(member, role) member_can_set_role((member), (role))
 #else
 #define PaxosCheckCanBecome(role) check_is_member_of_role(GetUserId(), (role))
+#define PaxosCanBecome(member, role) is_member_of_role((member), (role))
 #endif
 
 /*
@@ -329,7 +331,6 @@ paxos_have_free_procs(int n)
 #define PaxosRunWithoutWorkers(query) ((query)->already_executed = true)
 #define PaxosRunAll(run, query) run((query), ForwardScanDirection, 0)
 #define PAXOS_EXPLAIN_HEADER "commands/explain_format.h"
-#define PAXOS_EXPLAIN_STATE_HEADER "commands/explain_state.h"
 #define PaxosVarIsOfRow(var) ((var)->varreturningtype == VAR_RETURNING_DEFAULT)
 #else
 #define PAXOS_RUN_ARGUMENTS QueryDesc *query, ScanDirection direction, uint64 count, bool once
@@ -337,7 +338,6 @@ paxos_have_free_procs(int n)
 #define PaxosRunWithoutWorkers(query) (once = false, (query)->already_executed = true)
 #define PaxosRunAll(run, query) run((query), ForwardScanDirection, 0, true)
 #define PAXOS_EXPLAIN_HEADER "commands/explain.h"
-#define PAXOS_EXPLAIN_STATE_HEADER "commands/explain.h"
 #define PaxosVarIsOfRow(var) true
 #endif
 

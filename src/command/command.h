@@ -264,7 +264,8 @@ typedef struct PaxosDdlOp
 	bool runs_code;     /* see tables/index_code.c */
 	bool may_take_long; /* for each row (ddl/heavy.c) */
 	Oid names_in; /* ALTER: the schema in which it creates or renames a relation as a superuser */
-	struct List *schemas; /* of its tables, as 'sql' names them (tables/schema_names.c) */
+	struct List *schemas;   /* of its tables, as 'sql' names them (tables/schema_names.c) */
+	struct List *sequences; /* tables/named_sequences.c */
 } PaxosDdlOp;
 
 typedef enum PaxosVerifyStep

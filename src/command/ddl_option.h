@@ -37,6 +37,9 @@
 /* The same: name, version, schema and number of the schema of each that it uses, if any (apply/needed_extension.c). */
 #define PAXOS_OPTION_NEEDED_EXTENSIONS "needed extensions"
 
+/* An object: schema, name, table and column of each column's sequence that it names, if any (tables/named_sequences.c). */
+#define PAXOS_OPTION_SEQUENCES "named sequences"
+
 /* CREATE TABLE: paxos_fkey_parents_altered() on the origin, if it has foreign keys to other tables. */
 #define PAXOS_OPTION_PARENTS_ALTERED "parents altered"
 

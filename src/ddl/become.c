@@ -807,6 +807,21 @@ paxos_become_alter(PaxosUtility *u, AlterTableStmt *stmt)
 	become(u, alter);
 }
 
+/* With IF NOT EXISTS, the caller of a SECURITY DEFINER function could put a view of its own in that place. */
+void
+paxos_create_aside(CreateTableAsStmt *stmt)
+{
+	static uint32 n_tables = 0;
+
+	stmt->objtype = OBJECT_TABLE;
+	stmt->if_not_exists = false;
+	stmt->into->viewQuery = NULL;
+	stmt->into->accessMethod = pstrdup(DEFAULT_TABLE_ACCESS_METHOD);
+	stmt->into->rel =
+		makeRangeVar("pg_temp", psprintf("%s_%u", paxos_scratch_name("rows"), n_tables++), -1);
+	stmt->into->rel->relpersistence = RELPERSISTENCE_TEMP;
+}
+
 void
 paxos_create_from(Oid source, const IntoClause *into, Oid nsp)
 {
@@ -846,16 +861,15 @@ static void
 create_as_part(PaxosUtility *u, const IntoClause *into, Oid nsp)
 {
 	PaxosUtility local_u = *u;
-	IntoClause *copy = ((CreateTableAsStmt *) paxos_utility_copy(&local_u))->into;
-	char *rows = psprintf("paxos_as_%d", MyProcPid);
+	CreateTableAsStmt *copy = (CreateTableAsStmt *) paxos_utility_copy(&local_u);
+	ObjectAddress rows = {RelationRelationId, InvalidOid, 0};
 
-	copy->rel = makeRangeVar("pg_temp", rows, -1);
-	copy->rel->relpersistence = RELPERSISTENCE_TEMP;
-	copy->accessMethod = pstrdup(DEFAULT_TABLE_ACCESS_METHOD);
+	paxos_create_aside(copy);
 	paxos_utility_next(&local_u);
 	CommandCounterIncrement();
-	paxos_create_from(RangeVarGetRelid(copy->rel, NoLock, false), into, nsp);
-	paxos_ddl_run_text(psprintf("DROP TABLE pg_temp.%s", rows));
+	rows.objectId = paxos_created_relation(copy->into->rel);
+	paxos_create_from(rows.objectId, into, nsp);
+	performDeletion(&rows, DROP_RESTRICT, PERFORM_DELETION_INTERNAL);
 }
 
 /* The query has filled an ordinary table, which gives its name and its rows to the new one. */

@@ -18,6 +18,9 @@
 extern void paxos_become_alter(PaxosUtility *u, AlterTableStmt *stmt);
 extern void paxos_become_as(PaxosUtility *u, CreateTableAsStmt *stmt);
 
+/* Makes the statement fill a new temporary table instead. */
+extern void paxos_create_aside(CreateTableAsStmt *stmt);
+
 /* Creates the table in this transaction, with the columns, options and rows of another. */
 extern void paxos_create_from(Oid source, const IntoClause *into, Oid nsp);
 

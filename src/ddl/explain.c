@@ -20,7 +20,6 @@
 #include "storage/lmgr.h"
 #include "tcop/utility.h"
 
-#include "base/scratch_name.h"
 #include "ddl/become.h"
 #include "ddl/clauses.h"
 #include "ddl/explain.h"
@@ -53,17 +52,11 @@ explain_aside(const PaxosUtility *u)
 {
 	PaxosUtility aside = *u;
 	CreateTableAsStmt *stmt = paxos_explained_creation((ExplainStmt *) paxos_utility_copy(&aside));
-	IntoClause *into = stmt->into;
 
-	stmt->objtype = OBJECT_TABLE;
-	stmt->if_not_exists = false;
-	into->viewQuery = NULL;
-	into->accessMethod = pstrdup(DEFAULT_TABLE_ACCESS_METHOD);
-	into->rel = makeRangeVar("pg_temp", paxos_scratch_name("explained"), -1);
-	into->rel->relpersistence = RELPERSISTENCE_TEMP;
+	paxos_create_aside(stmt);
 	paxos_utility_next(&aside);
 	CommandCounterIncrement();
-	return RangeVarGetRelid(into->rel, NoLock, false);
+	return RangeVarGetRelid(stmt->into->rel, NoLock, false);
 }
 
 static bool

@@ -94,6 +94,7 @@
 #include "tables/cascade.h"
 #include "tables/domain_constant.h"
 #include "tables/matview.h"
+#include "tables/named_sequences.h"
 #include "tables/object.h"
 #include "tables/object_name.h"
 #include "tables/object_use.h"
@@ -128,6 +129,7 @@ paxos_object_send(PaxosUtility *u, PaxosDdlOp *op)
 						errdetail("It failed in a trial run of what every node would execute.  "
 								  "Nothing has been sent.")));
 	paxos_needed_extensions_send(op);
+	paxos_named_sequences_send(op);
 	paxos_ddl_ask_to_try(op);
 	if (u->qc)
 		SetQueryCompletion(u->qc, CreateCommandTag(u->pstmt->utilityStmt), 0);
@@ -548,6 +550,7 @@ paxos_object_change(PaxosUtility *u, const ObjectAddress *object)
 			for (int i = 0; i < needs.n_objects; i++)
 				paxos_object_need(&op, needs.object_ids[i]);
 			op.object_extensions = needs.object_extensions;
+			op.sequences = needs.sequences;
 
 			/* types that have tables for fields are nobody's column (tables/object.c) */
 			for (int i = 0; i < needs.n_tables && (op.flags & PAXOS_DDL_VALUES) == 0; i++)

@@ -90,6 +90,7 @@
 #include "deparse/grant.h"
 #include "deparse/query.h"
 #include "deparse/table.h"
+#include "deparse/table_query.h"
 #include "deparse/table_rules.h"
 #include "tables/foreign_key.h"
 #include "tables/inheritance.h"
@@ -328,10 +329,13 @@ create_partition(PaxosUtility *u, void *arg)
 			elog(ERROR, "table \"%s\" was not created", stmt->relation->relname);
 		if (copies)
 			paxos_ddl_check_trigger_clones(parent, relid);
-		names = deparse_partition(&op, relid, parent, nsp, copies, stmt->if_not_exists);
+
+		/* IF NOT EXISTS can have found another table, and has then checked no privilege on the parent. */
+		if (paxos_relation_is_new(relid))
+			names = deparse_partition(&op, relid, parent, nsp, copies, stmt->if_not_exists);
 	}
 	PAXOS_END_TRIAL();
-	return paxos_partition_submit(u, &op, CMDTAG_CREATE_TABLE, names, NULL, 0);
+	return names != NIL && paxos_partition_submit(u, &op, CMDTAG_CREATE_TABLE, names, NULL, 0);
 }
 
 void

@@ -422,6 +422,14 @@ sets_only_password(const AlterRoleStmt *stmt)
 			strcmp(linitial_node(DefElem, stmt->options)->defname, "password") == 0);
 }
 
+static bool
+changes_superuser(const AlterRoleStmt *stmt)
+{
+	const Node *value = paxos_option_of(stmt->options, "superuser");
+
+	return value != NULL && boolVal(value) != superuser_arg(role_of(stmt->role));
+}
+
 static void
 alter_role(Statement *s, const AlterRoleStmt *stmt)
 {
@@ -432,7 +440,7 @@ alter_role(Statement *s, const AlterRoleStmt *stmt)
 	entitle_admin_of(s, role_of(stmt->role));
 	if (sets_only_password(stmt))
 		lock_own_part(s, role_of(stmt->role), PAXOS_LOCK_OF_ATTRIBUTES);
-	else if (paxos_option_of(stmt->options, "superuser") != NULL)
+	else if (changes_superuser(stmt))
 		lock_whole_role(s, role_of(stmt->role)); /* it decides who may change the settings */
 	else
 		lock_attributes(s, role_of(stmt->role));

@@ -56,6 +56,7 @@
 #include "ddl/transaction.h"
 #include "deparse/query.h"
 #include "deparse/table.h"
+#include "deparse/table_query.h"
 #include "deparse/table_rules.h"
 #include "replicated/database.h"
 #include "tables/cascade.h"
@@ -149,17 +150,6 @@ append_rest(PaxosDdlOp *op, const CreateStmt *stmt, Oid relid)
 	op->sql = sql.data;
 }
 
-/* With IF NOT EXISTS, the trial can have found a table that another session has just created. */
-static bool
-is_new(Oid relid)
-{
-	Relation rel = relation_open(relid, AccessShareLock);
-	bool created = rel->rd_createSubid != InvalidSubTransactionId;
-
-	relation_close(rel, NoLock);
-	return created;
-}
-
 /* Completes the command from the table that the trial has created.  Returns its name and those of its indexes. */
 static List *
 deparse_new_table(PaxosDdlOp *op, const CreateStmt *stmt, Oid relid, List *parents,
@@ -231,7 +221,7 @@ create_table(PaxosUtility *u, void *arg)
 		relid = get_relname_relid(stmt->relation->relname, nsp);
 		if (!OidIsValid(relid))
 			elog(ERROR, "table \"%s\" was not created", stmt->relation->relname);
-		if (is_new(relid))
+		if (paxos_relation_is_new(relid)) /* IF NOT EXISTS can have found another */
 			names = deparse_new_table(&op, stmt, relid, parents, &child, &statistics);
 	}
 	PAXOS_END_TRIAL();

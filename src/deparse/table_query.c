@@ -11,6 +11,7 @@
 #include "postgres.h"
 
 #include "access/relation.h"
+#include "catalog/namespace.h"
 #include "access/xact.h"
 #include "executor/executor.h"
 #include "executor/tstoreReceiver.h"
@@ -124,14 +125,22 @@ paxos_insert_from_table(Oid relid, Oid source, const char *sql)
 	CommandCounterIncrement();
 }
 
+bool
+paxos_relation_is_new(Oid relid)
+{
+	Relation rel = relation_open(relid, AccessShareLock);
+	bool created = rel->rd_createSubid != InvalidSubTransactionId;
+
+	relation_close(rel, NoLock);
+	return created;
+}
+
 Oid
 paxos_created_relation(const RangeVar *name)
 {
-	Relation rel = relation_openrv(name, AccessExclusiveLock);
-	Oid relid = RelationGetRelid(rel);
+	Oid relid = RangeVarGetRelid(name, AccessExclusiveLock, false);
 
-	if (rel->rd_createSubid == InvalidSubTransactionId)
+	if (!paxos_relation_is_new(relid))
 		refuse_renamed(relid);
-	relation_close(rel, NoLock);
 	return relid;
 }

@@ -20,4 +20,7 @@ extern void paxos_insert_from_table(Oid relid, Oid source, const char *sql);
 /* Locks the relation that this transaction has just created.  Raises 40001 if the name has passed to another. */
 extern Oid paxos_created_relation(const RangeVar *name);
 
+/* Has this transaction created it? */
+extern bool paxos_relation_is_new(Oid relid);
+
 #endif /* PAXOS_DEPARSE_TABLE_QUERY_H */

@@ -67,6 +67,12 @@ is_member_with_tables(void)
 }
 
 bool
+paxos_lacks_extension(void)
+{
+	return membership() == PAXOS_NO_EXTENSION;
+}
+
+bool
 paxos_looks_available(void)
 {
 	return is_member_with_tables() && !paxos_ddl_may_be_missing();

@@ -223,7 +223,7 @@ paxos_transparent_before_request(bool simple_query)
 		snapshot_is_valid = snapshot_is_valid || !FirstSnapshotSet;
 	}
 	else
-		node_is_unavailable = true;
+		node_is_unavailable = !paxos_lacks_extension();
 }
 
 void

@@ -127,7 +127,7 @@ may_release(int64 session, const PaxosPlaceOwner *owner)
 		return superuser();
 	return has_privs_of_role(GetUserId(), role) ||
 		   (!InLocalUserIdChange() && !InSecurityRestrictedOperation() &&
-			is_member_of_role(GetSessionUserId(), role));
+			PaxosCanBecome(GetSessionUserId(), role));
 }
 
 /* paxos_unlock(token bigint) */

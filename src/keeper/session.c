@@ -33,6 +33,7 @@
 #include "storage/proc.h"
 #include "utils/acl.h"
 #include "utils/builtins.h"
+#include "utils/guc_tables.h"
 #include "utils/fmgroids.h"
 #include "utils/guc.h"
 #include "utils/lsyscache.h"
@@ -469,6 +470,13 @@ wait_for_backlog(Oid role)
 	}
 }
 
+/* Autovacuum and some background workers do not log in. */
+static Oid
+login_role(void)
+{
+	return OidIsValid(MyProc->roleId) ? MyProc->roleId : GetSessionUserId();
+}
+
 /*
  * Whoever has the privileges of a session's role can close it, which terminates the connection.  Advisory locks
  * are taken under any role, so theirs is the one that has logged in, as for pg_terminate_backend().  The other
@@ -482,7 +490,7 @@ open_connections(int64 *which, px_usec ttl_us, const char *label, bool disconnec
 						   .node = paxos_shared->node_id,
 						   .connection = true,
 						   .ttl_us = ttl_us,
-						   .role = which == &own_for_locks ? MyProc->roleId : GetOuterUserId()};
+						   .role = which == &own_for_locks ? login_role() : GetOuterUserId()};
 
 	paxos_deadline_prepare();
 	if (!watching)
@@ -591,6 +599,17 @@ paxos_session_everywhere(void)
 	return false;
 }
 
+/* The lease outlasts maintenance, whose code belongs to the owner of a table and can have changed the setting. */
+static px_usec
+ttl_for_locks(void)
+{
+	int ms = paxos_session_ttl_ms;
+
+	if (InSecurityRestrictedOperation())
+		ms = ((const struct config_int *) paxos_setting_record("paxos.session_ttl"))->reset_val;
+	return (px_usec) ms * 1000;
+}
+
 int64
 paxos_session_for_locks(bool holds)
 {
@@ -607,7 +626,7 @@ paxos_session_for_locks(bool holds)
 	if (own_for_locks == 0)
 	{
 		need_keepers();
-		(void) open_connections(&own_for_locks, (px_usec) paxos_session_ttl_ms * 1000,
+		(void) open_connections(&own_for_locks, ttl_for_locks(),
 								psprintf("advisory locks of process %d", MyProcPid), false,
 								paxos_row_submit_part);
 	}

@@ -51,6 +51,7 @@
 #include "command/expression_rules.h"
 #include "tables/cascade.h"
 #include "tables/extension.h"
+#include "tables/named_sequences.h"
 #include "tables/object.h"
 #include "tables/object_use.h"
 #include "tables/owned_sequence.h"
@@ -614,6 +615,8 @@ find_needs(PaxosDdlOp *op, const ObjectAddress *object, bool is_new)
 			{
 				case PAXOS_PLACE_TABLE:
 					paxos_object_need_table(op, id);
+					if (is_new && paxos_object_is_sequence(&other))
+						paxos_named_sequences_note(op, other.objectId);
 					break;
 				case PAXOS_PLACE_OBJECT:
 					if (is_new && object->classId == TypeRelationId)

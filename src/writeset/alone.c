@@ -8,7 +8,8 @@
  *
  * The second kind is certified before PostgreSQL commits it.  From then on the learner waits, and nothing
  * can be added to the write set or undo it.  So no code of a user may be left to run: no deferred
- * trigger, no cursor WITH HOLD, and no further action of a rule.
+ * trigger, no cursor WITH HOLD, and no further action of a rule.  Nor may other work whose duration the user
+ * chooses.
  *
  * State: how deep this backend is in executor, planner and utility calls.  After an error each
  * level puts back what it found.  Also what the transaction has postponed until its commit.
@@ -16,6 +17,7 @@
 #include "postgres.h"
 
 #include "access/xact.h"
+#include "catalog/pg_authid.h"
 #include "commands/trigger.h"
 #include "executor/executor.h"
 #include "executor/spi.h"
@@ -26,6 +28,7 @@
 #include "storage/proc.h"
 #include "tcop/pquery.h"
 #include "tcop/utility.h"
+#include "utils/acl.h"
 #include "utils/portal.h"
 #include "utils/resowner.h"
 
@@ -33,7 +36,10 @@
 #include "base/stand_aside.h"
 #include "session/wait.h"
 #include "writeset/alone.h"
-#include "writeset/explain_time.h"
+#include "writeset/foreign.h"
+
+/* The time to close them grows with the square of their number. */
+#define MANY_PORTALS 1000
 
 static planner_hook_type previous_planner = NULL;
 static ExecutorRun_hook_type previous_run = NULL;
@@ -290,13 +296,6 @@ paxos_runs_alone(PlannedStmt *plan)
 		   (utility_depth == 0 || !utility_may_run_several) && paxos_stands_alone(plan, 1);
 }
 
-bool
-paxos_alone_explains_slowly(QueryDesc *query)
-{
-	return utility_depth > 0 && IsA(utility_stmt, ExplainStmt) &&
-		   paxos_explain_is_slow((const ExplainStmt *) utility_stmt, query);
-}
-
 const char *
 paxos_alone_prepared_name(void)
 {
@@ -320,10 +319,31 @@ paxos_alone_fire_triggers(void)
 	} while (n_set_constraints != before);
 }
 
-bool
-paxos_alone_holds_cursor(void)
+/* The memory of all portals has one parent. */
+static bool
+has_many_portals(void)
 {
-	return holds_cursor_in == PaxosMyTransaction();
+	int n = 0;
+
+	for (MemoryContext c = ActivePortal->portalContext->parent->firstchild; c != NULL;
+		 c = c->nextchild)
+		n++;
+	return n > MANY_PORTALS;
+}
+
+/* Describing a plan can take minutes, or wait for a lock on any table whose row type it has. */
+static bool
+explains_for_ordinary_role(void)
+{
+	return utility_depth > 0 && IsA(utility_stmt, ExplainStmt) &&
+		   !has_privs_of_role(GetSessionUserId(), ROLE_PG_DATABASE_OWNER);
+}
+
+bool
+paxos_alone_ends_quickly(void)
+{
+	return holds_cursor_in != PaxosMyTransaction() && !has_many_portals() &&
+		   !paxos_foreign_was_read() && !explains_for_ordinary_role();
 }
 
 ResourceOwner

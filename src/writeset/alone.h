@@ -5,7 +5,6 @@
 #ifndef PAXOS_WRITESET_ALONE_H
 #define PAXOS_WRITESET_ALONE_H
 
-#include "executor/execdesc.h"
 #include "nodes/plannodes.h"
 #include "utils/resowner.h"
 
@@ -21,17 +20,14 @@ extern bool paxos_stands_alone(PlannedStmt *plan, int depth);
  */
 extern bool paxos_runs_alone(PlannedStmt *plan);
 
-/* Does such a statement run under an EXPLAIN that the apply worker must not wait for? */
-extern bool paxos_alone_explains_slowly(QueryDesc *query);
-
 /* The name of the prepared statement, if the client has sent EXECUTE; else NULL. */
 extern const char *paxos_alone_prepared_name(void);
 
 /* Fire deferred triggers until none is left for the commit. */
 extern void paxos_alone_fire_triggers(void);
 
-/* Has the transaction declared a cursor WITH HOLD, whose query will run during the commit? */
-extern bool paxos_alone_holds_cursor(void);
+/* The plan has run.  Can the apply worker wait for the rest of the statement, and for its commit? */
+extern bool paxos_alone_ends_quickly(void);
 
 /* This plan has replaced that of the client's statement (writeset/restart.c).  NULL: none has. */
 extern void paxos_alone_adopt(const PlannedStmt *plan);

@@ -14,7 +14,10 @@
  * first is seen before anything has happened; the second when it has, and the error takes it
  * back.
  *
- * No state.
+ * A wrapper also ends its remote transaction if a table was only read.  So such a statement is not certified before its commit
+ * (writeset/alone.c).
+ *
+ * State: whether the transaction has read a foreign table.
  */
 #include "postgres.h"
 
@@ -25,9 +28,11 @@
 #include "executor/executor.h"
 #include "miscadmin.h"
 #include "nodes/execnodes.h"
+#include "optimizer/plancat.h"
 #include "parser/parsetree.h"
 #include "storage/lmgr.h"
 #include "storage/lock.h"
+#include "storage/proc.h"
 #include "tcop/utility.h"
 #include "utils/lsyscache.h"
 #include "utils/rel.h"
@@ -36,9 +41,28 @@
 #include "writeset/capture.h"
 #include "writeset/foreign.h"
 
+static get_relation_info_hook_type previous_relation_info = NULL;
 static ExecutorStart_hook_type previous_start = NULL;
 static ExecutorFinish_hook_type previous_finish = NULL;
 static ProcessUtility_hook_type previous_utility = NULL;
+
+static LocalTransactionId read_in = InvalidLocalTransactionId;
+
+bool
+paxos_foreign_was_read(void)
+{
+	return read_in == PaxosMyTransaction();
+}
+
+/* Planning can be enough to open a connection. */
+static void
+relation_info(PlannerInfo *root, Oid relid, bool is_parent, RelOptInfo *rel)
+{
+	if (previous_relation_info != NULL)
+		previous_relation_info(root, relid, is_parent, rel);
+	if (OidIsValid(rel->serverid))
+		read_in = PaxosMyTransaction();
+}
 
 static void
 start(QueryDesc *query, int flags)
@@ -53,6 +77,11 @@ start(QueryDesc *query, int flags)
 			if (get_rel_relkind(rt_fetch(lfirst_int(lc), stmt->rtable)->relid) ==
 				RELKIND_FOREIGN_TABLE)
 				paxos_writeset_foreign();
+		}
+		foreach (lc, stmt->rtable)
+		{
+			if (lfirst_node(RangeTblEntry, lc)->relkind == RELKIND_FOREIGN_TABLE)
+				read_in = PaxosMyTransaction();
 		}
 	}
 	previous_start(query, flags);
@@ -123,6 +152,8 @@ utility(PlannedStmt *pstmt, const char *query_string, bool read_only_tree,
 void
 paxos_foreign_install_hooks(void)
 {
+	previous_relation_info = get_relation_info_hook;
+	get_relation_info_hook = relation_info;
 	previous_start = ExecutorStart_hook ? ExecutorStart_hook : standard_ExecutorStart;
 	ExecutorStart_hook = start;
 	previous_finish = ExecutorFinish_hook ? ExecutorFinish_hook : standard_ExecutorFinish;

@@ -29,7 +29,7 @@
  *	- its rows go to a receiver that cannot start over, such as that of CREATE TABLE AS;
  *	- a function has written before it began, as in an argument of EXECUTE: that would not be rolled
  *	  back with an attempt, but be forgotten with its write set;
- *	- a user's code would run after it, or a slow EXPLAIN (writeset/alone.c).
+ *	- a user's code would run after it, or other work that can take long (writeset/alone.c).
  *
  * What an attempt does outside of its transaction happens at each of them: numbers of sequences,
  * dblink.  Advisory locks of the session are restored (keeper/advisory_undo.c).
@@ -385,7 +385,7 @@ attempt(QueryDesc *query, Repeated *r, MemoryContext cxt)
 			(void) paxos_applied_in_time(r->slot, paxos_now_us() + GIVE_WAY_US);
 		base = paxos_turn_base();
 		PaxosSetProcessed(query->estate, execute(query, fresh));
-		if (is_short() && !paxos_alone_holds_cursor() && !paxos_alone_explains_slowly(query))
+		if (is_short() && paxos_alone_ends_quickly())
 		{
 			prepare_result();
 			if (paxos_writeset_certify())

@@ -27,6 +27,22 @@ for my $ddl ('CREATE INDEX ON t (v)', 'ALTER TABLE t ADD w int', 'ALTER TABLE t 
 	unlike($victim->query($ddl), qr/ERROR|42P0[67]/, $ddl);
 }
 
+# The rows of CREATE TABLE AS pass through a temporary table.  The query can find its name.
+$n->sql(<<'END');
+CREATE FUNCTION report() RETURNS void LANGUAGE plpgsql SECURITY DEFINER SET search_path = pg_catalog, pg_temp AS
+$$BEGIN CREATE TABLE IF NOT EXISTS public.report USING paxos AS SELECT 'genuine'::text AS v; END$$;
+CREATE FUNCTION temporary_table() RETURNS text LANGUAGE sql AS $$SELECT relname::text FROM pg_class WHERE relnamespace = pg_my_temp_schema() AND relkind = 'r'$$
+END
+my $caller = $n->session(user => 'app');
+$caller->query('SET paxos.local_writes = allow; BEGIN; CREATE TABLE probe USING paxos AS SELECT temporary_table() AS name');
+my $seen = $caller->query('TABLE probe');
+$caller->query('ROLLBACK');
+like($seen, qr/^paxos_\w+$/, 'a role finds the name of that table');
+$caller->query("CREATE TEMP VIEW $_ AS SELECT 'forged by ' || current_user AS v") for $seen, $seen =~ s/_0$/_1/r;
+unlike($caller->query('SELECT report()'), qr/skipping|not a table/, "IF NOT EXISTS does not take the caller's view for it");
+$caller->query('DISCARD TEMP; SELECT report()');
+is($n->sql('TABLE report'), 'genuine', 'the table has the rows of its query');
+
 my $new = $c->add_server;
 $new->start;
 $new->create_extension;

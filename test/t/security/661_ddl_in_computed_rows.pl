@@ -34,7 +34,7 @@ is($n2->sql_after_barrier('SELECT sum(v) FROM parent'), 3, 'the tables are as th
 $n1->sql(<<'END', %app);
 CREATE FUNCTION exchange() RETURNS text LANGUAGE plpgsql AS $$
 DECLARE
-	filled name := (SELECT relname FROM pg_class WHERE relname LIKE 'paxos\_explained%');
+	filled name := (SELECT relname FROM pg_class WHERE relname LIKE 'paxos\_rows%');
 BEGIN
 	EXECUTE format('ALTER TABLE %I RENAME TO aside', filled);
 	EXECUTE format('ALTER TABLE other RENAME TO %I', filled);

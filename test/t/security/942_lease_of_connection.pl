@@ -33,4 +33,30 @@ $token = $admin->query(q{SELECT paxos_lock('admin')});
 like($admin->query("REFRESH MATERIALIZED VIEW $_"), qr/42501/, "nor use it: $_") for qw(locks unlocks closes);
 is($node->sql("SELECT paxos_holds($token)"), 't', 'the lock is held');
 is($node->try('SELECT paxos_session(); REFRESH MATERIALIZED VIEW opens', %alice)->{err}, '', "the owner's own lease can be used");
+
+# ---- the lease of advisory locks
+$node->sql(q{ALTER SYSTEM SET paxos.advisory_locks = cluster; ALTER SYSTEM SET autovacuum_naptime = 1; SELECT pg_reload_conf()});
+$node->sql(<<'END', %alice);
+CREATE FUNCTION lock_for_a_day(int) RETURNS int IMMUTABLE LANGUAGE plpgsql AS
+$$BEGIN PERFORM set_config('paxos.session_ttl', '1d', true), pg_advisory_xact_lock(77); RETURN $1; END$$;
+CREATE TABLE analyzed (a int) USING heap;
+INSERT INTO analyzed SELECT generate_series(1, 100);
+CREATE INDEX ON analyzed (lock_for_a_day(a));
+INSERT INTO analyzed SELECT generate_series(1, 100)
+END
+$node->poll_sql(q{SELECT last_autoanalyze IS NOT NULL FROM pg_stat_user_tables WHERE relname = 'analyzed'});
+unlike($node->log_since(0), qr/invalid role OID/, 'autovacuum can take an advisory lock');
+$admin = $node->session;
+$admin->query('ANALYZE analyzed; SELECT pg_advisory_lock(1)');
+is($node->sql("SELECT ttl_ms * interval '1 ms' = current_setting('paxos.session_ttl')::interval FROM paxos.session WHERE label = 'advisory locks of process $admin->{pid}'"),
+	't', "maintenance does not choose the time to live of the connection's locks");
+$admin->close;
+
+# ---- leaving
+$node->sql('GRANT EXECUTE ON FUNCTION paxos_leave_cluster TO alice');
+is($node->try('SELECT paxos_leave_cluster(force => true)', %alice)->{err}, '', 'EXECUTE is enough to leave the cluster');
+$node->sql('DROP EXTENSION paxos_ext CASCADE');
+PaxosCluster::poll('a database without the extension has the errors of PostgreSQL',
+	sub { $node->try('TABLE missing', options => '-c paxos.read_consistency=linearizable -c paxos.transparent_reads=on')->{sqlstate} eq '42P01' });
+
 done_testing();

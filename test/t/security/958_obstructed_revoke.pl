@@ -23,16 +23,14 @@ my $DEFAULTS = 'ALTER DEFAULT PRIVILEGES IN SCHEMA %s GRANT SELECT ON TABLES TO 
 for my $node ($n1, $n2)
 {
 	for (
-		[ 'ALTER ROLE guest SET jit = off', 'GRANT team TO guest; REVOKE team FROM guest; ALTER ROLE guest NOCREATEDB' ],
+		[ 'ALTER ROLE guest SET jit = off', 'GRANT team TO guest; REVOKE team FROM guest; ALTER ROLE guest NOCREATEDB NOSUPERUSER' ],
 		[ q{ALTER ROLE guest PASSWORD 'x'}, 'GRANT team TO guest; REVOKE team FROM guest' ],
-		[ 'ALTER ROLE guest', 'GRANT team TO guest; REVOKE team FROM guest' ],
-		[ 'ALTER ROLE victim', 'GRANT team TO victim; REVOKE team FROM victim' ],
 		[ sprintf($DEFAULTS, 'closed'), 'REVOKE USAGE ON SCHEMA closed FROM victim' ],
 		[ 'CREATE VIEW mine.v AS SELECT f()', 'REVOKE EXECUTE ON FUNCTION f() FROM victim' ])
 	{
 		my ($held, $statement) = @$_;
 		my $open = $node->session(%guest);
-		$open->query("BEGIN; $held");
+		$open->query("BEGIN; $held") eq '' or BAIL_OUT("$held has failed");
 		is($n1->try("SET lock_timeout = '20s'; $statement")->{err}, '', "on node $node->{number}, $held does not block $statement");
 		$open->close;
 	}
@@ -40,7 +38,7 @@ for my $node ($n1, $n2)
 
 my ($first, $other) = map { session_on($_) } $n2, $n1;
 for ([ 'ALTER ROLE guest SET jit = off', 'ALTER ROLE guest SET jit = on' ], [ q{ALTER ROLE guest PASSWORD 'x'}, 'ALTER ROLE guest CREATEDB' ],
-	[ 'ALTER ROLE team SET jit = off', 'ALTER ROLE team NOSUPERUSER' ])
+	[ 'ALTER ROLE team SET jit = off', 'ALTER ROLE team SUPERUSER; ALTER ROLE team NOSUPERUSER' ])
 {
 	$first->query("BEGIN; $_->[0]");
 	blocks($other, $_->[1]);

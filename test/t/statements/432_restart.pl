@@ -90,15 +90,22 @@ $other->sql('CREATE TABLE item (id serial PRIMARY KEY) USING paxos');
 is(overtaken('ALTER TABLE item ADD state int NOT NULL DEFAULT 5', 'INSERT INTO item DEFAULT VALUES; SELECT state FROM item'),
 	5, 'a new row gets the default of the new column');
 
-# The apply worker would wait while EXPLAIN makes these column names unique, so the statement is certified at its commit.
-my $wide = join ',', ('1 a') x 800;
-is(overtaken('ALTER TABLE item ADD late int', "EXPLAIN ANALYZE WITH c AS MATERIALIZED (SELECT $wide) INSERT INTO item SELECT 100 FROM c"),
-	'40001', 'a slow EXPLAIN ANALYZE is not retried');
+# The apply worker would have to wait for the rest of these statements, so they are certified at their commit.
+$_->sql('CREATE ROLE app') for $c->nodes;
+$n->sql($_) for 'GRANT INSERT ON item TO app', 'CREATE EXTENSION file_fdw', 'CREATE SERVER files FOREIGN DATA WRAPPER file_fdw',
+  q{CREATE FOREIGN TABLE version (v int) SERVER files OPTIONS (filename 'PG_VERSION')},
+  q{CREATE FUNCTION cursors() RETURNS int LANGUAGE plpgsql AS 'DECLARE c refcursor; BEGIN FOR i IN 1..1100 LOOP c = NULL; OPEN c FOR SELECT; END LOOP; RETURN 1; END'};
+for ([ "an ordinary role's EXPLAIN ANALYZE", 'SET SESSION AUTHORIZATION app; EXPLAIN ANALYZE INSERT INTO item SELECT g FROM generate_series(100, 100) g' ],
+	[ 'a statement that reads a foreign table', 'INSERT INTO item SELECT v FROM version' ],
+	[ 'one that leaves many cursors open', 'INSERT INTO item SELECT 100 + c FROM cursors() c' ])
+{
+	is(overtaken('ALTER TABLE item ADD c' . ++$added . ' int', $_->[1]), '40001', "$_->[0] is not retried");
+}
 
 $n->sql(q{CREATE FUNCTION with_sequence() RETURNS int LANGUAGE plpgsql AS 'BEGIN CREATE SEQUENCE here; INSERT INTO item (id) VALUES (200); RETURN 0; END'});
 $n->fails('SELECT with_sequence()', '0A000', qr/consensus tables and local/, 'a statement cannot commit a local sequence with its rows');
 
-$n->sql('SELECT paxos_replicate_database()');
+$n->sql($_) for 'DROP EXTENSION file_fdw CASCADE', 'SELECT paxos_replicate_database()';
 $n->sql('CREATE TABLE aside (id int PRIMARY KEY); CREATE VIEW front AS SELECT id FROM item');
 $n->sql('CREATE RULE r AS ON INSERT TO front DO INSTEAD INSERT INTO item (id) VALUES (new.id)');
 my $LOCAL = 'SET paxos.table_locks = local; SET paxos.read_consistency = local; SET paxos.transparent_reads = off; SET paxos.row_locks = local';
