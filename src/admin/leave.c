@@ -45,6 +45,7 @@
 #include "apply/access_method.h"
 #include "apply/matview.h"
 #include "apply/owned_by.h"
+#include "apply/temporary.h"
 #include "base/hold_off.h"
 #include "base/own_objects.h"
 #include "base/settings.h"
@@ -120,6 +121,8 @@ drop_replicated(void)
 	ObjectAddresses *tables = new_object_addresses();
 	ListCell *lc;
 
+	foreach (lc, lock_tables())
+		paxos_drop_temporary_views(lfirst_oid(lc));
 	paxos_matviews_to_tables();
 	paxos_objects_leave(true);
 	paxos_owned_by_release_all();
@@ -194,6 +197,7 @@ clear_tables(Purpose purpose)
 	GetUserIdAndSecContext(&user, &security);
 	SetUserIdAndSecContext(BOOTSTRAP_SUPERUSERID, security | SECURITY_LOCAL_USERID_CHANGE);
 	SPI_connect();
+	paxos_becoming_give_up_all();
 	if (purpose == DETACH)
 		make_replicated_local();
 	else

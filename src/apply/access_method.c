@@ -401,6 +401,22 @@ paxos_becoming_given_up(uint64 set)
 	}
 }
 
+void
+paxos_becoming_give_up_all(void)
+{
+	List *list;
+
+	while ((list = entries()) != NIL)
+	{
+		Entry *e = linitial(list);
+
+		if (e->relid == whole_database())
+			forget(e);
+		else
+			(void) put_back(e);
+	}
+}
+
 static void
 rename_aside(Oid relid)
 {

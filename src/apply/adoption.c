@@ -18,12 +18,14 @@
 #include "catalog/pg_class.h"
 #include "catalog/pg_namespace.h"
 #include "catalog/pg_type.h"
+#include "parser/parser.h"
 #include "storage/lmgr.h"
 #include "storage/proc.h"
 #include "utils/lsyscache.h"
 
 #include "apply/adoption.h"
 #include "base/compat.h"
+#include "deparse/object.h"
 #include "session/yield.h"
 #include "tables/object.h"
 #include "tables/object_name.h"
@@ -61,6 +63,23 @@ paxos_adoption_find(ObjectType type, Node *name, ObjectAddress *object)
 		locked = object->objectId;
 	}
 	return false;
+}
+
+List *
+paxos_adoption_extras(const ObjectAddress *object)
+{
+	List *extras = NIL;
+	ListCell *lc;
+
+	foreach (lc, paxos_object_rest(object, false))
+	{
+		const Node *stmt = linitial_node(RawStmt, raw_parser(lfirst(lc), RAW_PARSE_DEFAULT))->stmt;
+
+		if (IsA(stmt, AlterDomainStmt) ||
+			(IsA(stmt, AlterTableStmt) && ((const AlterTableStmt *) stmt)->objtype == OBJECT_VIEW))
+			extras = lappend(extras, lfirst(lc));
+	}
+	return extras;
 }
 
 /* A schema is locked if it really changes (hooks/dependents.c).  Any role may "give" one to its owner. */

@@ -11,6 +11,9 @@
 /* Like paxos_object_find(), but a local object keeps its name, owner and definition until this transaction ends. */
 extern bool paxos_adoption_find(ObjectType type, Node *name, ObjectAddress *object);
 
+/* The statements for what an object has beyond its definition and must be equal on all nodes, such as NOT VALID constraints. */
+extern List *paxos_adoption_extras(const ObjectAddress *object);
+
 /* A local statement has changed the object.  Waits for a transaction that is making it replicated, and keeps others from doing so. */
 extern void paxos_adoption_exclude(const ObjectAddress *object);
 

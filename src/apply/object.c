@@ -489,6 +489,8 @@ same_here(const PaxosDdlOp *op, const ObjectAddress *here)
 		psprintf("; ALTER %s %s OWNER TO ", paxos_object_kind(here), paxos_object_name(here));
 	Size len = strlen(definition);
 
+	if (paxos_adoption_extras(here) != NIL)
+		return false;
 	if (!paxos_object_has_owner(here))
 		return strcmp(op->sql, definition) == 0;
 

@@ -37,6 +37,7 @@
 #include "mb/pg_wchar.h"
 #include "miscadmin.h"
 #include "utils/array.h"
+#include "utils/memutils.h"
 
 #include "apply/role.h"
 #include "apply/role_catalog.h"
@@ -500,9 +501,13 @@ set_privileges(const Applying *a, const List *changes, int position)
 
 /* ---- commands and snapshots ---- */
 
+/* Each change of a setting copies all settings of its role, which can have megabytes. */
 static void
 apply_changes(const Applying *a, const List *changes)
 {
+	MemoryContext cxt =
+		AllocSetContextCreate(CurrentMemoryContext, "paxos role change", ALLOCSET_DEFAULT_SIZES);
+	MemoryContext caller = MemoryContextSwitchTo(cxt);
 	ListCell *lc;
 
 	foreach (lc, changes)
@@ -542,7 +547,10 @@ apply_changes(const Applying *a, const List *changes)
 			case PAXOS_ROLE_PRIVILEGES:
 				break;
 		}
+		MemoryContextReset(cxt);
 	}
+	MemoryContextSwitchTo(caller);
+	MemoryContextDelete(cxt);
 }
 
 /* A command of paxos_replicate_database() can come after a concurrent paxos_unreplicate_database(). */

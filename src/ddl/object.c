@@ -1093,6 +1093,8 @@ paxos_object_empty_schemas(PaxosUtility *u, DropStmt *stmt)
 			else if (stmt->behavior != DROP_CASCADE)
 				return true;
 		}
+		if (stmt->behavior != DROP_CASCADE)
+			continue;
 		check_no_extension(nsp);
 		tables = list_concat(tables, tables_in(nsp));
 		foreach (lo, paxos_object_ids())

@@ -18,7 +18,10 @@
 #include "commands/extension.h"
 #include "miscadmin.h"
 #include "utils/acl.h"
+#include "utils/builtins.h"
+#include "utils/guc.h"
 #include "utils/lsyscache.h"
+#include "utils/varlena.h"
 
 #include "apply/statement.h"
 #include "base/compat.h"
@@ -26,6 +29,7 @@
 #include "base/trial.h"
 #include "base/version.h"
 #include "ddl/owner_privileges.h"
+#include "ddl/retry.h"
 #include "tables/extension.h"
 #include "tables/object.h"
 #include "tables/table.h"
@@ -93,9 +97,54 @@ attempt_as(PaxosUtility u, Oid role)
 	return error == NULL;
 }
 
+/*
+ * The current user's search path, in a form that has the same meaning for the role; NULL if there is none.  "$user" would
+ * mean another schema, and PostgreSQL skips those on which a role lacks USAGE.
+ */
+static char *
+search_path_for(Oid role)
+{
+	StringInfoData path;
+	List *names;
+	ListCell *lc;
+
+	if (!SplitIdentifierString(pstrdup(namespace_search_path), ',', &names))
+		elog(ERROR, "invalid list syntax");
+	initStringInfo(&path);
+	foreach (lc, names)
+	{
+		char *name =
+			strcmp(lfirst(lc), "$user") == 0 ? GetUserNameFromId(GetUserId(), false) : lfirst(lc);
+		Oid nsp = get_namespace_oid(name, true);
+
+		if (OidIsValid(nsp) && PaxosSchemaAclCheck(nsp, role, ACL_USAGE) != ACLCHECK_OK &&
+			PaxosSchemaAclCheck(nsp, GetUserId(), ACL_USAGE) == ACLCHECK_OK)
+			return NULL;
+		if (OidIsValid(nsp) ? PaxosSchemaAclCheck(nsp, GetUserId(), ACL_USAGE) == ACLCHECK_OK
+							: strcmp(name, "pg_temp") == 0)
+			appendStringInfo(&path, "%s%s", path.len > 0 ? ", " : "", quote_identifier(name));
+	}
+	return path.data;
+}
+
+/* What the trial binds a name to can run as the current user later, so the owner must find the same objects. */
 void
 paxos_ddl_try_as_owner(PaxosDdlOp *op, PaxosUtility *u, Oid owner)
 {
+	char *path = search_path_for(owner);
+	int nest_level;
+
+	if (path == NULL)
+	{
+		/* In a transaction, the command itself shows what the owner lacks. */
+		if (!paxos_ddl_use_superuser(op))
+			paxos_ddl_continue_as_transaction();
+		paxos_utility_next(u);
+		return;
+	}
+	nest_level = NewGUCNestLevel();
+	(void) set_config_option("search_path", path, PGC_USERSET, PGC_S_SESSION, GUC_ACTION_SAVE, true,
+							 ERROR, false);
 	if (superuser_arg(owner) || !may_use_superuser(op))
 		execute_as(u, owner);
 	else if (!attempt_as(*u, owner))
@@ -103,6 +152,7 @@ paxos_ddl_try_as_owner(PaxosDdlOp *op, PaxosUtility *u, Oid owner)
 		op->owner = PAXOS_DDL_SUPERUSER;
 		paxos_utility_next(u);
 	}
+	AtEOXact_GUC(true, nest_level);
 }
 
 void

@@ -604,6 +604,34 @@ run_definition(Node *stmt, const PaxosObjectPart *part)
 }
 
 static void
+drop_constraint_of(const AlterDomainStmt *add)
+{
+	run_rest(psprintf("ALTER DOMAIN %s DROP CONSTRAINT IF EXISTS %s",
+					  NameListToQuotedString(add->typeName),
+					  quote_identifier(castNode(Constraint, add->def)->conname)));
+}
+
+/* The NOT VALID constraints of a local domain, which the snapshot adds again.  Returns false if it lacks one. */
+static bool
+drop_same_constraints(const ObjectAddress *domain, const PaxosObjectPart *part)
+{
+	ListCell *lc;
+	ListCell *lr;
+
+	foreach (lc, paxos_adoption_extras(domain))
+	{
+		bool same = false;
+
+		foreach (lr, part->rest)
+			same |= strcmp(lfirst(lc), lfirst(lr)) == 0;
+		if (!same)
+			return false;
+		drop_constraint_of((AlterDomainStmt *) paxos_ddl_parse_one(lfirst(lc), T_AlterDomainStmt));
+	}
+	return true;
+}
+
+static void
 load(const PaxosObjectPart *part)
 {
 	ObjectType type;
@@ -643,7 +671,8 @@ load(const PaxosObjectPart *part)
 	}
 	else
 	{
-		if (strcmp(paxos_object_definition(&object), part->definition) != 0)
+		if (strcmp(paxos_object_definition(&object), part->definition) != 0 ||
+			(type == OBJECT_TYPE && !drop_same_constraints(&object, part)))
 			ereport(ERROR,
 					(errcode(ERRCODE_DUPLICATE_OBJECT),
 					 errmsg("local %s blocks replication", getObjectDescription(&object, false)),
@@ -809,12 +838,9 @@ paxos_objects_suspend_checks(List *coming)
 		foreach (lr, part->late ? NIL : part->rest)
 		{
 			Node *stmt = linitial_node(RawStmt, raw_parser(lfirst(lr), RAW_PARSE_DEFAULT))->stmt;
-			AlterDomainStmt *add = (AlterDomainStmt *) stmt;
 
 			if (IsA(stmt, AlterDomainStmt))
-				run_rest(psprintf("ALTER DOMAIN %s DROP CONSTRAINT IF EXISTS %s",
-								  NameListToQuotedString(add->typeName),
-								  quote_identifier(castNode(Constraint, add->def)->conname)));
+				drop_constraint_of((AlterDomainStmt *) stmt);
 		}
 	}
 }

@@ -12,7 +12,7 @@
  * are left alone: only the learner conflicts with those, and it clears its own way (session/yield.c).
  *
  * The learner cannot do that while it waits for a session's turn, and nothing interrupts that session.  The end of its
- * commit is PostgreSQL's, which may wait for a lock (ON COMMIT DELETE ROWS) or send messages to the client.
+ * commit is PostgreSQL's, which may wait for a lock or send messages to the client.
  * If a turn lasts too long, the holders of that lock are treated in the same way, and that client is disconnected.
  *
  * Nor can the learner foresee the waits within PostgreSQL's DDL, above all for a catalog row, which any role can hold

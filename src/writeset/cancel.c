@@ -100,7 +100,7 @@ is_error(int code)
 		   category != ERRCODE_NO_DATA;
 }
 
-/* The set is certified, and takes effect whatever fails now, such as ON COMMIT actions. */
+/* The set is certified, and takes effect whatever fails now, such as NOTIFY. */
 static void
 rename_late_error(void)
 {

@@ -135,6 +135,8 @@ utility(PlannedStmt *pstmt, const char *query_string, bool read_only_tree,
 	RangeVar *filled = NULL;
 	ListCell *lc;
 
+	if (IsA(parse, VacuumStmt) || IsA(parse, ImportForeignSchemaStmt))
+		read_in = PaxosMyTransaction();
 	if (IsA(parse, CopyStmt) && ((CopyStmt *) parse)->is_from)
 		filled = ((CopyStmt *) parse)->relation;
 	if (IsA(parse, TruncateStmt))

@@ -41,7 +41,7 @@
  *
  * Nothing may fail between the turn and the commit.  Our callback is the last of the
  * PRE_COMMIT callbacks of libraries loaded after ours; PostgreSQL's own work
- * behind it (ON COMMIT actions, a full NOTIFY queue) can fail: then the session is told
+ * behind it (a full NOTIFY queue, for example) can fail: then the session is told
  * 40003 (writeset/cancel.c), and the set is applied nevertheless.
  *
  * A statement that stands alone is proposed before its commit, by writeset/repeat.c.
@@ -104,6 +104,7 @@
 #include "writeset/moved_rows.h"
 #include "writeset/notifications.h"
 #include "writeset/notify.h"
+#include "writeset/on_commit.h"
 #include "writeset/parallel_apply.h"
 #include "writeset/propose.h"
 #include "writeset/change_feed.h"
@@ -1068,28 +1069,46 @@ propose_notifications(void)
 }
 
 static void
+propose_at_commit(void)
+{
+	PaxosCapture *set;
+
+	paxos_fence_take();
+	set = paxos_capture_current();
+	if (to_be_proposed(set))
+	{
+		paxos_beside_commit();
+		propose(set, false);
+		return;
+	}
+	if (set != NULL)
+		paxos_capture_close_files(set);
+	propose_notifications();
+}
+
+/* If the set is certified already, writeset/repeat.c has done all this. */
+static void
+before_commit(void)
+{
+	bool has_actions = paxos_on_commit_possible();
+
+	if (!paxos_commit_begun())
+	{
+		if (has_actions)
+			paxos_on_commit_run();
+		propose_at_commit();
+	}
+	if (has_actions)
+		paxos_on_commit_done();
+}
+
+static void
 at_transaction_end(XactEvent event, void *arg)
 {
-	PaxosCapture *set = paxos_capture_current();
-
 	switch (event)
 	{
 		case XACT_EVENT_PRE_COMMIT:
-			if (paxos_commit_begun())
-				break; /* certified already */
-			paxos_fence_take();
-			set = paxos_capture_current();
-			if (to_be_proposed(set))
-			{
-				paxos_beside_commit();
-				propose(set, false);
-			}
-			else
-			{
-				if (set != NULL)
-					paxos_capture_close_files(set);
-				propose_notifications();
-			}
+			before_commit();
 			break;
 		case XACT_EVENT_COMMIT:
 			give_up_parts(); /* of definitions that are no more */

@@ -38,6 +38,7 @@
  */
 #include "postgres.h"
 
+#include "access/htup_details.h"
 #include "access/xact.h"
 #include "commands/trigger.h"
 #include "executor/executor.h"
@@ -47,6 +48,7 @@
 #include "parser/parsetree.h"
 #include "storage/proc.h"
 #include "tcop/pquery.h"
+#include "utils/lsyscache.h"
 #include "utils/memutils.h"
 #include "utils/portal.h"
 #include "utils/rel.h"
@@ -75,6 +77,7 @@
 #include "writeset/calls.h"
 #include "writeset/capture.h"
 #include "writeset/commit.h"
+#include "writeset/on_commit.h"
 #include "writeset/propose.h"
 #include "writeset/repeat.h"
 #include "writeset/restart.h"
@@ -297,31 +300,63 @@ try_encoding(TupleTableSlot *row, FmgrInfo *output)
 	}
 }
 
-/* Rows of RETURNING are sent after certification, when the statement can neither fail nor wait for a lock. */
-static void
-prepare_result(void)
+/*
+ * Rows of RETURNING are sent after certification, when the statement can neither fail nor wait for a lock.  Returns false
+ * if they can need a temporary table that its ON COMMIT action would have emptied or dropped by then.
+ */
+static bool
+prepare_result(bool has_actions)
 {
 	Portal portal = ActivePortal;
 	bool converts = pg_get_client_encoding() != GetDatabaseEncoding();
+	bool independent = true;
 	TupleTableSlot *row;
 	FmgrInfo *output;
 	List *types = NIL;
 	int pointer;
+	ListCell *lc;
 
-	if (portal->holdStore == NULL || (!converts && !paxos_result_may_hold_rows(portal->tupDesc)))
-		return;
+	if (portal->holdStore == NULL ||
+		(!converts && !has_actions && !paxos_result_may_hold_rows(portal->tupDesc)))
+		return true;
 	row = MakeSingleTupleTableSlot(portal->tupDesc, &TTSOpsMinimalTuple);
 	output = paxos_outputs(portal->tupDesc);
 	pointer = tuplestore_alloc_read_pointer(portal->holdStore, 0);
 	tuplestore_select_read_pointer(portal->holdStore, pointer);
 	while (tuplestore_gettupleslot(portal->holdStore, true, false, row))
 	{
+		bool should_free;
+
+		independent &=
+			(ExecFetchSlotMinimalTuple(row, &should_free)->t_infomask & HEAP_HASEXTERNAL) == 0;
 		types = paxos_result_lock_types(row, types);
 		if (converts)
 			try_encoding(row, output);
 	}
 	tuplestore_select_read_pointer(portal->holdStore, 0);
 	ExecDropSingleTupleTableSlot(row);
+	foreach (lc, types)
+		independent &= !paxos_is_temporary_relation(get_typ_typrelid(lfirst_oid(lc)));
+	return independent || !has_actions;
+}
+
+/* Does in advance what the apply worker must not wait for.  Returns false if certification is left to the commit. */
+static bool
+prepare_commit(void)
+{
+	bool has_actions = paxos_on_commit_possible();
+
+	if (!is_short() || !paxos_alone_ends_quickly() || !prepare_result(has_actions))
+		return false;
+	if (!has_actions)
+		return true;
+	if (paxos_has_open_cursor())
+		return false;
+	paxos_on_commit_run();
+
+	/* That can have run users' functions. */
+	paxos_alone_fire_triggers();
+	return paxos_alone_ends_quickly();
 }
 
 /*
@@ -385,12 +420,8 @@ attempt(QueryDesc *query, Repeated *r, MemoryContext cxt)
 			(void) paxos_applied_in_time(r->slot, paxos_now_us() + GIVE_WAY_US);
 		base = paxos_turn_base();
 		PaxosSetProcessed(query->estate, execute(query, fresh));
-		if (is_short() && paxos_alone_ends_quickly())
-		{
-			prepare_result();
-			if (paxos_writeset_certify())
-				MyXactFlags |= XACT_FLAGS_NEEDIMMEDIATECOMMIT; /* behind Execute, not with Sync */
-		}
+		if (prepare_commit() && paxos_writeset_certify())
+			MyXactFlags |= XACT_FLAGS_NEEDIMMEDIATECOMMIT; /* behind Execute, not with Sync */
 		ReleaseCurrentSubTransaction();
 	}
 	PG_CATCH();

@@ -124,8 +124,8 @@ list_portals(TupleDesc *desc)
  * A function of the statement can have opened a cursor, and a client can have bound another portal.  These rely on the
  * locks of the transaction.  A cursor WITH HOLD of an earlier transaction has its rows already.
  */
-static bool
-has_open_cursor(void)
+bool
+paxos_has_open_cursor(void)
 {
 	Tuplestorestate *portals;
 	TupleTableSlot *row;
@@ -156,7 +156,7 @@ bool
 paxos_restart_can_replan(void)
 {
 	return !IsolationUsesXactSnapshot() && ActivePortal->strategy != PORTAL_ONE_SELECT &&
-		   !has_open_cursor();
+		   !paxos_has_open_cursor();
 }
 
 bool
@@ -190,7 +190,7 @@ paxos_release_statement_locks(List *relids)
 	ListCell *lc;
 
 	/* Rows that a function of the statement has written may need the same locks, and so may a cursor. */
-	if (paxos_writeset_pending() || has_open_cursor())
+	if (paxos_writeset_pending() || paxos_has_open_cursor())
 		return;
 	if (saved != TopTransactionResourceOwner)
 		LockReassignCurrentOwner(NULL, 0);

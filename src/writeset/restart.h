@@ -37,4 +37,7 @@ extern void paxos_release_statement_locks(List *relids);
 /* Must come after paxos_alone_install_hooks(), so that a new run is not taken for a nested one. */
 extern void paxos_restart_install_hooks(void);
 
+/* Does the transaction have a portal beside that of the running statement? */
+extern bool paxos_has_open_cursor(void);
+
 #endif /* PAXOS_WRITESET_RESTART_H */

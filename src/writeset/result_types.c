@@ -23,11 +23,19 @@
 
 static void lock_for_value(Oid type, Datum value, List **seen);
 
-/* Only the value tells what it contains. */
+/* Only the value tells what it contains.  The row types of some catalogs have columns of type anyarray. */
 static bool
-is_anonymous(Oid type)
+is_open_row(Oid type)
 {
-	return type == RECORDOID || type == RECORDARRAYOID || type == ANYARRAYOID;
+	return type < FirstNormalObjectId && type_is_rowtype(type);
+}
+
+static bool
+is_open_array(Oid type)
+{
+	return type == ANYARRAYOID ||
+		   (type < FirstNormalObjectId && OidIsValid(get_element_type(type)) &&
+			is_open_row(get_element_type(type)));
 }
 
 static void
@@ -57,12 +65,13 @@ lock_for_record(HeapTupleHeader header, List **seen)
 	HeapTupleData tuple = {.t_len = HeapTupleHeaderGetDatumLength(header), .t_data = header};
 	TupleDesc desc;
 
-	if (HeapTupleHeaderGetTypeId(header) != RECORDOID)
+	if (!is_open_row(HeapTupleHeaderGetTypeId(header)))
 	{
 		lock_for_type(HeapTupleHeaderGetTypeId(header), seen);
 		return;
 	}
-	desc = lookup_rowtype_tupdesc(RECORDOID, HeapTupleHeaderGetTypMod(header));
+	desc =
+		lookup_rowtype_tupdesc(HeapTupleHeaderGetTypeId(header), HeapTupleHeaderGetTypMod(header));
 	for (int i = 0; i < desc->natts; i++)
 	{
 		bool isnull;
@@ -93,9 +102,9 @@ static void
 lock_for_value(Oid type, Datum value, List **seen)
 {
 	check_stack_depth();
-	if (type == RECORDOID)
+	if (is_open_row(type))
 		lock_for_record(DatumGetHeapTupleHeader(value), seen);
-	else if (is_anonymous(type))
+	else if (is_open_array(type))
 		lock_for_array(DatumGetArrayTypeP(value), seen);
 	else
 		lock_for_type(type, seen);
@@ -108,7 +117,8 @@ paxos_result_may_hold_rows(TupleDesc desc)
 	{
 		Oid type = TupleDescAttr(desc, i)->atttypid;
 
-		if (type >= FirstNormalObjectId || is_anonymous(type))
+		if (!TupleDescAttr(desc, i)->attbyval &&
+			(type >= FirstNormalObjectId || is_open_row(type) || is_open_array(type)))
 			return true;
 	}
 	return false;

@@ -49,16 +49,17 @@ gets_past('the apply worker gets a table', 'BEGIN; SELECT FROM mine; SELECT 1::l
 # The constant is checked after the table has been locked, and before the privileges are.
 gets_past('an internal table becomes free', "CREATE RULE r AS ON INSERT TO paxos.window DO SELECT '{1}'::loud[]");
 
-# All that this sends are the messages of ON COMMIT DROP.
-gets_past('a commit ends', <<'END');
-DO $$ BEGIN LOOP
+# The first message of this is the trace of NOTIFY during the commit, with the long CALL as its context.
+$n1->sql(<<'END', %app);
+CREATE PROCEDURE commits(padding text) LANGUAGE plpgsql AS $$ BEGIN
 	UPDATE mine SET v = v + 1;
-	EXECUTE format('CREATE TEMP TABLE x (%s) ON COMMIT DROP',
-		(SELECT string_agg(format('%s%s int DEFAULT 1', repeat('c', 50), i), ',') FROM generate_series(1, 1000) i));
-	SET LOCAL client_min_messages = debug2;
+	NOTIFY x;
+	SET LOCAL trace_notify = on;
+	SET LOCAL client_min_messages = debug1;
 	COMMIT;
-END LOOP; END $$
+END $$
 END
+gets_past('a commit ends', q{DO $$ BEGIN CALL commits('} . 'x' x 30_000_000 . q{'); END $$});
 like(join('', $n1->log_since(0)), qr/disconnecting the client of process \d+, which blocks a commit/, 'at the cost of its client');
 is($n1->sql('SELECT v FROM mine'), $n2->sql('SELECT v FROM mine'), 'and takes effect on both nodes');
 

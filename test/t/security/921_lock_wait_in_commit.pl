@@ -32,26 +32,58 @@ sub commit_behind
 my $holder = $n1->session(user => 'nobody');
 commit_behind($holder, 1);
 is($n1->try('INSERT INTO t VALUES (2)')->{err}, '', 'the node goes on');
-$holder->close;
-is($writer->answer, '', 'the commit succeeds');
-like(join('', $n1->log_since(0)), qr/terminating process $holder->{pid}, which blocks the commit of process $writer->{pid}/,
-	'the log says why the holder of the lock has gone');
+is($holder->end, '', 'and so does the holder of the lock');
+is($writer->answer, '', 'then the commit succeeds');
+is($writer->query('SELECT count(*) FROM scratch'), 0, 'and has emptied the table');
 
-my $admin = $n1->session;
-commit_behind($admin, 3);
-$admin->query('SELECT pg_sleep(3)');
-is($admin->end, '', 'a superuser is waited for');
-is($writer->answer, '', 'and then the commit succeeds');
-is($n2->sql_after_barrier('SELECT count(*) FROM t'), 3, 'the other node has all rows');
+# ---- users' functions in ON COMMIT actions ----
 
-# Formatting a row locks the table of its type, unless the session has cached that.  The loop resets its caches.
+# Rebuilding this index inlines g(), which checks a constant against the domain.
+my $coder = $n1->session(user => 'app');
+$coder->query(<<'END');
+SET check_function_bodies = off;
+CREATE TEMP TABLE s (i int) ON COMMIT DELETE ROWS;
+CREATE FUNCTION pg_temp.run() RETURNS bool LANGUAGE plpgsql AS $$BEGIN EXECUTE coalesce(current_setting('my.code', true), 'SELECT'); RETURN true; END$$;
+CREATE FUNCTION pg_temp.checks() RETURNS bool LANGUAGE sql AS 'SELECT 1; SELECT pg_temp.run()';
+CREATE DOMAIN pg_temp.d AS int CHECK (pg_temp.checks());
+CREATE FUNCTION pg_temp.g() RETURNS int LANGUAGE sql IMMUTABLE AS 'SELECT 1';
+BEGIN; CREATE INDEX si ON s USING spgist (int4range(i, pg_temp.g()));
+CREATE OR REPLACE FUNCTION pg_temp.g() RETURNS int LANGUAGE sql VOLATILE AS $$SELECT ('{1}'::pg_temp.d[])[1]$$; COMMIT;
+CREATE FUNCTION pg_temp.both(id int) RETURNS void LANGUAGE sql AS 'ALTER INDEX si SET (fillfactor = 50); INSERT INTO t VALUES (id)'
+END
+my $key = 100;
+for my $form ('BEGIN; SELECT pg_temp.both(%d); COMMIT', 'SELECT pg_temp.both(%d)')
+{
+	$holder->query('SELECT pg_advisory_lock(1)');
+	$coder->query(q{SET my.code = 'SELECT pg_advisory_xact_lock(1)'});
+	$coder->ask(sprintf $form, ++$key);
+	$n1->poll_sql("SELECT wait_event FROM pg_stat_activity WHERE pid = $coder->{pid}", 'advisory');
+	$n1->sql('INSERT INTO t VALUES (' . ++$key . ')');
+	is($holder->query('SELECT pg_advisory_unlock(1)'), 't', "the node does not wait for such a function: $form");
+	is($coder->answer, '', 'the transaction commits');
+}
+$coder->query(q{SET my.code = 'INSERT INTO t VALUES (99)'});
+like($coder->query('BEGIN; ALTER INDEX si SET (fillfactor = 60); COMMIT'), qr/25006/, 'it cannot write');
+is($n1->sql('SELECT count(*) FROM t WHERE id = 99'), 0, 'not even on this node alone');
+
+$writer->query(<<'END');
+CREATE TEMP TABLE stored (v text) ON COMMIT DELETE ROWS;
+CREATE FUNCTION pg_temp.large() RETURNS text LANGUAGE sql AS $$INSERT INTO stored SELECT string_agg(md5(g::text), '') FROM generate_series(1, 1000) g; TABLE stored$$
+END
+is(length $writer->query('INSERT INTO t SELECT generate_series(3, 3) RETURNING pg_temp.large()'), 32_000, 'RETURNING can have a value of such a table');
+
+# ---- row types ----
+
+# Formatting a row locks the table of its type, unless the session has cached that.
 $n1->sql('CREATE TABLE theirs (i int); ALTER TABLE theirs OWNER TO nobody');
 $writer->query('CREATE TEMP TABLE stash (v theirs, a theirs[]); INSERT INTO stash VALUES (ROW(1), ARRAY[ROW(1)::theirs])');
+$writer->query('CREATE TEMP TABLE sampled AS SELECT v FROM stash, generate_series(1, 3); ANALYZE sampled');
+my $RESET_CACHES = q{DO $$BEGIN FOR i IN 1..400 LOOP CREATE TEMP TABLE x (i int); DROP TABLE x; END LOOP; END$$};
 my $id = 10;
-for my $result ('v', 'a', 'ROW(1, a)', 'ARRAY[ROW(a)]')
+for my $result ('v', 'a', 'ROW(1, a)', 'ARRAY[ROW(a)]', q{(SELECT s FROM pg_stats s WHERE tablename = 'sampled')})
 {
 	my $owner = $n1->session(user => 'nobody');
-	$writer->query(q{DO $$BEGIN FOR i IN 1..400 LOOP CREATE TEMP TABLE x (i int); DROP TABLE x; END LOOP; END$$});
+	$writer->query($RESET_CACHES);
 	$owner->query('BEGIN; LOCK theirs');
 	$writer->ask('INSERT INTO t SELECT ' . ++$id . " FROM stash RETURNING (SELECT $result FROM stash)");
 	$n1->poll_sql("SELECT wait_event_type FROM pg_stat_activity WHERE pid = $writer->{pid}", 'Lock');
@@ -59,5 +91,16 @@ for my $result ('v', 'a', 'ROW(1, a)', 'ARRAY[ROW(a)]')
 	is($owner->end, '', "RETURNING $result does not end the holder of a lock on its type");
 	unlike($writer->answer, qr/ERROR/, 'it waits, and then succeeds');
 }
+
+# auto_explain describes a plan after certification, and formats its constants.
+$n1->sql("ALTER ROLE app SET $_") for 'session_preload_libraries = auto_explain', 'auto_explain.log_min_duration = 0';
+my $explained = $n1->session(user => 'app');
+$holder->query('SELECT pg_advisory_lock(1)');
+$explained->ask(q{INSERT INTO t SELECT g FROM pg_advisory_xact_lock(1) l, generate_series(4, 4) g WHERE num_nonnulls(l, g, '(1)'::theirs) > 0});
+$n1->poll_sql("SELECT wait_event FROM pg_stat_activity WHERE pid = $explained->{pid}", 'advisory');
+$writer->query($RESET_CACHES);
+$holder->query('BEGIN; LOCK theirs; SELECT pg_advisory_unlock(1)');
+is($explained->answer, '', 'a commit that waits for a lock nevertheless succeeds');
+like($n1->log_since(0), qr/terminating process $holder->{pid}, which blocks the commit of process $explained->{pid}/, 'because the holder is ended');
 
 done_testing();

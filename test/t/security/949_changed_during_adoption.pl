@@ -67,6 +67,12 @@ for my $i (0 .. $#cases)
 	like($session->answer, qr/0A000|40001/, "a later statement fails: $change");
 }
 
+my $STRICT = 'CREATE DOMAIN %1$s AS int; ALTER DOMAIN %1$s ADD CONSTRAINT small CHECK (VALUE < 5) NOT VALID';
+$n2->sql(sprintf($STRICT, 'stricter') . '; CREATE VIEW defaulted AS SELECT 1 AS a; ALTER VIEW defaulted ALTER a SET DEFAULT 2', %app);
+$n1->fails("SET paxos.ddl = 'all'; $_", '55000', qr/blocks replication/, "a local object that has more is not adopted: $_", %app)
+  for 'CREATE DOMAIN stricter AS int', 'CREATE VIEW defaulted AS SELECT 1 AS a';
+$n1->sql("SET paxos.ddl = 'all'; CREATE DOMAIN lenient AS int; " . sprintf($STRICT, 'alike'), %app);
+
 my $bulk = $n2->session;
 $n2->sql(join(';', map { "CREATE FUNCTION many$_() RETURNS int RETURN 1" } 1 .. 300), %app);
 $bulk->query('BEGIN; ' . join(';', map { "CREATE OR REPLACE FUNCTION many$_() RETURNS int RETURN 2" } 1 .. 300));
@@ -88,7 +94,10 @@ my ($create, $change) = named($cases[0], 'loaded');
 my $session = $n3->session(%app);
 $session->query($create);
 $session->query("BEGIN; $change");
+$n3->sql(sprintf($STRICT, $_), %app) for 'lenient', 'alike';
 $n1->sql("SELECT paxos_add_member('" . $n3->member_conninfo . "', 'third')");
+$n3->poll_sql(q{SELECT last_error LIKE '%lenient blocks replication%' FROM paxos.snapshot_progress});
+$n3->sql('ALTER DOMAIN lenient DROP CONSTRAINT small', %app);
 $n3->poll_sql(q{SELECT count(*) = 1 FROM pg_class WHERE relname = 'behind0'});
 isnt($session->query('COMMIT'), '', 'a snapshot ends such a transaction, too');
 is($n3->sql('SELECT enum_range(NULL::loaded)'), '{a}', 'the type is as on the other nodes');

@@ -89,6 +89,10 @@ for my $behavior ('RESTRICT', 'CASCADE')
 	is($n2->sql_after_barrier($count), 0, 'and go on all nodes');
 }
 
+$n1->sql('CREATE FUNCTION pg_catalog.pinned() RETURNS int RETURN 1');
+$n1->fails('DROP SCHEMA pg_catalog', '2BP01', qr/required by the database system/, 'without CASCADE');
+is($n2->sql_after_barrier('SELECT pinned()'), 1, 'nothing else is dropped, even if it does not show among the dependencies');
+
 # ---- the defaults of the database ----
 
 $n1->sql('ALTER DATABASE postgres OWNER TO guest');

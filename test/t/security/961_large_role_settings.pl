@@ -26,6 +26,12 @@ is($n1->try('SELECT paxos_replicate_database()')->{sqlstate}, '00000', 'the sett
 $c->await_equal;
 is($n2->sql($LENGTHS), 'app 900000, app 800000, later 200000', 'all of them arrive');
 
+sub peak_kb { return PaxosCluster::Node::slurp('/proc/' . $n2->worker_pid('learner') . '/status') =~ /VmHWM:\s+(\d+)/ ? $1 : die 'no VmHWM'; }
+my $before = peak_kb();
+$n1->sql('BEGIN; ' . join('', map { "ALTER ROLE app SET work_mem = '${_}MB';" } 1 .. 50) . 'ALTER ROLE app RESET work_mem; COMMIT', user => 'app');
+$c->await_equal;
+cmp_ok(peak_kb() - $before, '<', 100_000, 'other nodes do not keep a copy of them for each change in a transaction');
+
 set_path('later', '', 1024 * 1024 - 10);
 like($n1->try('SELECT paxos_replicate_database()')->{err}, qr/\AWARNING: .*"search_path" of role "later" is too large(?!.*ERROR)/s,
 	'a value that leaves no room for the rest of its command is left out');

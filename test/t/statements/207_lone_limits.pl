@@ -113,10 +113,10 @@ $half->say(parse("UPDATE item SET n = 77 WHERE k IN ('k6', 'k7') RETURNING 1"), 
 is(join(' ', $half->until_ready), 'row 1 suspended ERROR 40003 closed', 'half a message in its turn: the connection is ended');
 is($n[0]->sql_after_barrier("SELECT count(*) FROM item WHERE n = 77"), 2, 'and what the cluster has decided is done');
 
-# What fails behind the verdict does not undo it, and says so.
+# ON COMMIT actions come before the verdict.
 $w->simple($_) for "SET paxos.local_writes = allow", "BEGIN", "CREATE TEMP TABLE parent (id int PRIMARY KEY) ON COMMIT DELETE ROWS", "CREATE TEMP TABLE child (id int REFERENCES parent)", "UPDATE item SET n = 88 WHERE k = 'k9'";
-hears("COMMIT", 'ERROR 40003 I', 'an error behind the verdict');
-is($n[0]->sql_after_barrier("SELECT n FROM item WHERE k = 'k9'"), 88, 'the change takes effect');
+hears("COMMIT", 'ERROR 0A000 I', 'one that fails');
+is($n[0]->sql_after_barrier("SELECT count(*) FROM item WHERE n = 88"), 0, 'rolls the transaction back');
 
 # Statistics have the statement, not its attempts.
 $n[0]->sql($_) for "CREATE EXTENSION pg_stat_statements", "SELECT pg_stat_statements_reset()";
