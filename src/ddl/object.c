@@ -43,6 +43,7 @@
 #include "commands/defrem.h"
 #include "commands/extension.h"
 #include "miscadmin.h"
+#include "storage/lmgr.h"
 #include "tcop/cmdtag.h"
 #include "tcop/utility.h"
 #include "utils/acl.h"
@@ -1061,6 +1062,15 @@ tables_in(Oid nsp)
 	return tables;
 }
 
+/* Waits for the transactions that are putting objects into it.  The lock would be in the learner's way if it were kept. */
+static List *
+uses_of_schema(Oid nsp)
+{
+	LockDatabaseObject(NamespaceRelationId, nsp, 0, AccessExclusiveLock);
+	UnlockDatabaseObject(NamespaceRelationId, nsp, 0, AccessExclusiveLock);
+	return paxos_object_uses(list_make1(&((ObjectAddress){NamespaceRelationId, nsp, 0})));
+}
+
 /*
  * DROP SCHEMA of a schema that is this node's own: what exists on every node in it
  * goes from all of them first, and PostgreSQL drops the rest, here.  False as everywhere.
@@ -1083,7 +1093,7 @@ paxos_object_empty_schemas(PaxosUtility *u, DropStmt *stmt)
 			continue;
 		if (!OidIsValid(nsp) || !PaxosOwnsSchema(nsp, GetUserId()))
 			return true; /* which PostgreSQL says */
-		foreach (lo, paxos_object_uses(list_make1(&((ObjectAddress){NamespaceRelationId, nsp, 0}))))
+		foreach (lo, uses_of_schema(nsp))
 		{
 			ObjectAddress *user = &((PaxosUse *) lfirst(lo))->user;
 

@@ -24,7 +24,7 @@ paxos_on_commit_possible(void)
 		   paxos_extension_here();
 }
 
-/* It is too late to check deferred constraints, so those functions cannot write.  An abort restores the mode. */
+/* It is too late to check deferred constraints, so a write by those functions is an error.  An abort restores the mode. */
 void
 paxos_on_commit_run(void)
 {

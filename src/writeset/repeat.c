@@ -340,9 +340,12 @@ prepare_result(bool has_actions)
 	return independent || !has_actions;
 }
 
-/* Does in advance what the apply worker must not wait for.  Returns false if certification is left to the commit. */
+/*
+ * Does in advance what the apply worker must not wait for.  Returns false if certification is left to the commit.  A rollback
+ * would not bring back the rows that a temporary table had before the attempt.
+ */
 static bool
-prepare_commit(void)
+prepare_commit(bool wrote_before)
 {
 	bool has_actions = paxos_on_commit_possible();
 
@@ -350,7 +353,7 @@ prepare_commit(void)
 		return false;
 	if (!has_actions)
 		return true;
-	if (paxos_has_open_cursor())
+	if (wrote_before || paxos_has_open_cursor())
 		return false;
 	paxos_on_commit_run();
 
@@ -390,10 +393,11 @@ catch_up_after_start(const PlannedStmt *plan, px_usec deadline)
  */
 typedef struct Repeated
 {
-	px_usec deadline; /* 0: none */
-	px_slot slot;     /* wait for it; 0: this is the first attempt */
-	bool in_the_way;  /* still, with all rolled back */
-	bool changes;     /* it had to do with consensus tables */
+	px_usec deadline;  /* 0: none */
+	px_slot slot;      /* wait for it; 0: this is the first attempt */
+	bool in_the_way;   /* still, with all rolled back */
+	bool changes;      /* it had to do with consensus tables */
+	bool wrote_before; /* the transaction has, before the first attempt */
 } Repeated;
 
 /*
@@ -420,7 +424,7 @@ attempt(QueryDesc *query, Repeated *r, MemoryContext cxt)
 			(void) paxos_applied_in_time(r->slot, paxos_now_us() + GIVE_WAY_US);
 		base = paxos_turn_base();
 		PaxosSetProcessed(query->estate, execute(query, fresh));
-		if (prepare_commit() && paxos_writeset_certify())
+		if (prepare_commit(r->wrote_before) && paxos_writeset_certify())
 			MyXactFlags |= XACT_FLAGS_NEEDIMMEDIATECOMMIT; /* behind Execute, not with Sync */
 		ReleaseCurrentSubTransaction();
 	}
@@ -576,7 +580,7 @@ static bool
 run_until_certified(QueryDesc *query)
 {
 	bool had_timeout = get_timeout_active(STATEMENT_TIMEOUT);
-	Repeated r = {0};
+	Repeated r = {.wrote_before = TransactionIdIsValid(GetTopTransactionIdIfAny())};
 	ErrorData *before = NULL;
 	px_usec held_since = 0;
 

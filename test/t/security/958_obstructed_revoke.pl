@@ -84,7 +84,15 @@ for my $behavior ('RESTRICT', 'CASCADE')
 	my $count = q{SELECT count(*) FROM pg_default_acl WHERE defaclnamespace = to_regnamespace('here')};
 	$n1->fails('DROP SCHEMA here', '2BP01', qr/other objects depend on it/, 'a local schema with a table needs CASCADE');
 	is($n2->sql_after_barrier($count), 1, 'and keeps its replicated default privileges');
-	$n1->sql('DROP TABLE here.t') if $behavior eq 'RESTRICT';
+	if ($behavior eq 'RESTRICT')
+	{
+		my $creator = $n1->session;
+		$n1->sql('DROP TABLE here.t');
+		$creator->query('SET paxos.ddl = tables; BEGIN; CREATE TABLE here.t (a int)');
+		$n1->fails(q{SET lock_timeout = '100ms'; DROP SCHEMA here}, '55P03', qr/lock timeout/, 'it waits for a table that is being created');
+		is($n2->sql_after_barrier($count), 1, 'before it drops anything');
+		$creator->query('ROLLBACK');
+	}
 	is($n1->try("DROP SCHEMA here, here $behavior", user => 'victim')->{sqlstate}, '00000', "they do not keep it from DROP SCHEMA $behavior");
 	is($n2->sql_after_barrier($count), 0, 'and go on all nodes');
 }

@@ -102,6 +102,15 @@ for ([ "an ordinary role's EXPLAIN ANALYZE", 'SET SESSION AUTHORIZATION app; EXP
 	is(overtaken('ALTER TABLE item ADD c' . ++$added . ' int', $_->[1]), '40001', "$_->[0] is not retried");
 }
 
+# ON COMMIT DELETE ROWS cannot be rolled back, so a second attempt would miss what an argument of EXECUTE has inserted.
+$other->sql('UPDATE counter SET n = 0');
+is( overtaken('UPDATE counter SET n = 1', <<'END'), '40001', 'a statement that began with rows in such a table is not retried');
+CREATE TEMP TABLE given (i int) ON COMMIT DELETE ROWS;
+CREATE FUNCTION pg_temp.give() RETURNS int LANGUAGE sql AS 'INSERT INTO given VALUES (30) RETURNING 1';
+PREPARE p(int) AS UPDATE counter SET n = (SELECT coalesce(sum(i), 0) FROM given) WHERE id + 0 = $1 RETURNING n;
+EXECUTE p(pg_temp.give())
+END
+
 $n->sql(q{CREATE FUNCTION with_sequence() RETURNS int LANGUAGE plpgsql AS 'BEGIN CREATE SEQUENCE here; INSERT INTO item (id) VALUES (200); RETURN 0; END'});
 $n->fails('SELECT with_sequence()', '0A000', qr/consensus tables and local/, 'a statement cannot commit a local sequence with its rows');
 
