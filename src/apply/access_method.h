@@ -26,9 +26,6 @@ extern Oid paxos_becoming_of(uint64 set);
 /* It is a consensus table now; at this slot nobody ships it any more; another needs its name. */
 extern void paxos_becoming_done(Oid relid);
 extern void paxos_becoming_given_up(uint64 set);
-
-/* The same for all conversions, when this node leaves its cluster. */
-extern void paxos_becoming_give_up_all(void);
 extern void paxos_becoming_give_way(Oid relid);
 
 /* The same of all names that this table will need in that schema (a snapshot's). */
@@ -50,5 +47,8 @@ extern void paxos_becoming_claim(Oid relid);
 
 /* Has this node frozen its database for a conversion, and not yet applied the outcome? */
 extern bool paxos_becoming_database(void);
+
+/* Undoes all undecided conversions, when this node leaves its cluster. */
+extern void paxos_becoming_give_up_all(void);
 
 #endif /* PAXOS_APPLY_ACCESS_METHOD_H */

@@ -99,10 +99,10 @@
 #include "tables/object.h"
 #include "tables/object_name.h"
 #include "tables/object_use.h"
-#include "tables/role_catalog.h"
 #include "tables/ordered_sequence.h"
 #include "tables/origin_only.h"
 #include "tables/owned_sequence.h"
+#include "tables/role_catalog.h"
 #include "tables/resolution.h"
 #include "tables/table.h"
 

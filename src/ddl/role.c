@@ -413,7 +413,7 @@ create_role(Statement *s, const CreateRoleStmt *stmt)
 		describe_option(s, role, lfirst(lc));
 }
 
-/* Any role may do that to itself.  PostgreSQL also accepts a statement without options from it. */
+/* Any role may do that to itself. */
 static bool
 sets_only_password(const AlterRoleStmt *stmt)
 {

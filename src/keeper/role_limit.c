@@ -40,7 +40,7 @@ source_in_session(void)
 
 	if (setting == NULL)
 		setting = paxos_setting_record(SETTING);
-	return setting != NULL ? setting->source : PGC_S_DEFAULT;
+	return setting->source;
 }
 
 static bool

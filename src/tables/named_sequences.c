@@ -17,9 +17,9 @@
 #include "utils/lsyscache.h"
 #include "utils/varlena.h"
 
-#include "tables/named_sequences.h"
 #include "base/version.h"
 #include "command/ddl_option.h"
+#include "tables/named_sequences.h"
 #include "tables/table.h"
 
 /* Schema, sequence, and its column with the table. */
