@@ -62,7 +62,7 @@ for my $form ('BEGIN; SELECT pg_temp.both(%d); COMMIT', 'SELECT pg_temp.both(%d)
 	is($holder->query('SELECT pg_advisory_unlock(1)'), 't', "the node does not wait for such a function: $form");
 	is($coder->answer, '', 'the transaction commits');
 }
-$coder->query(q{SET my.code = 'INSERT INTO t VALUES (99)'});
+$coder->query(q{SET my.code = 'INSERT INTO public.t VALUES (99)'});
 like($coder->query('BEGIN; ALTER INDEX si SET (fillfactor = 60); COMMIT'), qr/25006/, 'it cannot write');
 is($n1->sql('SELECT count(*) FROM t WHERE id = 99'), 0, 'not even on this node alone');
 
