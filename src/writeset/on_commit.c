@@ -24,7 +24,10 @@ paxos_on_commit_possible(void)
 		   paxos_extension_here();
 }
 
-/* It is too late to check deferred constraints, so a write by those functions is an error.  An abort restores the mode. */
+/*
+ * Those functions run read-only, because deferred constraints have been checked.  One that resets the mode still has its
+ * writes in the set.  An abort restores the mode.
+ */
 void
 paxos_on_commit_run(void)
 {
