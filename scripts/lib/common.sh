@@ -62,6 +62,7 @@ build_test_programs() {
 	build_one "$1/locks" torture/locks.c "$TOP/test/torture/talk.c" -L"$("$PG_CONFIG" --libdir)" -lpq -lpthread
 	build_one "$1/advisory" torture/advisory.c "$TOP/test/torture/talk.c" -L"$("$PG_CONFIG" --libdir)" -lpq -lpthread
 	build_one "$1/slow_disk.so" torture/slow_disk.c -shared -fPIC -ldl
+	build_one "$1/fork_server.so" lib/fork_server.c -shared -fPIC
 	build_one "$1/delay" torture/delay.c
 	build_one "$1/onlooker.so" lib/onlooker.c -shared -fPIC -Wno-unused-parameter -I"$("$PG_CONFIG" --includedir-server)"
 	build_one "$1/failing.so" lib/failing.c -shared -fPIC -Wno-unused-parameter -I"$("$PG_CONFIG" --includedir-server)"

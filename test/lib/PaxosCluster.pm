@@ -12,7 +12,8 @@ Nothing here sleeps in place of a condition: everything waits by polling what
 the servers say, with a bound, and dies with the last thing seen.
 
 Environment: PAXOS_BINDIR (programs of the stage, see scripts/stage),
-PAXOS_WORK (directory for data), PAXOS_LOAD (test/lib/load.c, compiled).
+PAXOS_WORK (directory for data), PAXOS_LOAD (test/lib/load.c, compiled, in
+the directory of the other test programs).
 
 =cut
 
@@ -635,6 +636,7 @@ use strict;
 use warnings;
 
 use Carp;
+use PaxosForkServer;
 use POSIX qw(:sys_wait_h);
 use Time::HiRes qw(usleep);
 use Test::More;
@@ -1023,25 +1025,50 @@ sql(...): the same, returns out, dies on an error.
 
 =cut
 
+my $PSQL_SECONDS = 300;
+my $FORK_SERVER = $PaxosCluster::LOAD && $PaxosCluster::LOAD =~ s{[^/]*$}{fork_server.so}r;
+
 sub try
 {
 	my ($self, $sql, %opt) = @_;
-	my $h = $self->start_sql($sql, %opt);
-	return $self->finish_sql($h);
+	return $self->finish_sql($self->start_sql($sql, %opt)) if $self->{ground} || !$FORK_SERVER;
+
+	my $base = $self->write_script($sql);
+	local $ENV{PGOPTIONS} = $opt{options} if $opt{options};
+	local $ENV{PGAPPNAME} = $opt{name} if $opt{name};
+	my $server = PaxosForkServer->of($FORK_SERVER, $self->psql_command(%opt));
+	my $status = $server->run("$base.in", "$base.out", "$base.err", $PSQL_SECONDS)
+	  // croak "node $self->{number}: no answer to: $sql";
+	return $self->finish_sql({ base => $base, status => $status });
+}
+
+# Writes the input of a psql.  Returns the name of its files without their suffixes.
+sub write_script
+{
+	my ($self, $sql) = @_;
+	my $base = sprintf("%s/psql%d", $self->{dir}, ++$self->{psqls});
+	open my $f, '>', "$base.in" or die "$base.in: $!";
+	print $f $sql;
+	print $f ';' unless $sql =~ /[;\n]\s*$/;
+	print $f "\n";
+	close $f;
+	return $base;
+}
+
+sub psql_command
+{
+	my ($self, %opt) = @_;
+	my $db = $opt{database} // $self->{cluster}{database};
+	my $user = $opt{user} // 'postgres';
+	return $self->command("$PaxosCluster::BINDIR/psql", '-XAtq', '-v', 'ON_ERROR_STOP=1', '-v', 'VERBOSITY=verbose',
+		'-d', "host=127.0.0.1 port=$self->{port} dbname=$db user=$user connect_timeout=60");
 }
 
 # The two halves of try(), for statements that run beside others.
 sub start_sql
 {
 	my ($self, $sql, %opt) = @_;
-	my $base = sprintf("%s/psql%d", $self->{dir}, ++$self->{psqls});
-	my $db = $opt{database} // $self->{cluster}{database};
-	my $user = $opt{user} // 'postgres';
-	open my $f, '>', "$base.in" or die "$base.in: $!";
-	print $f $sql;
-	print $f ';' unless $sql =~ /[;\n]\s*$/;
-	print $f "\n";
-	close $f;
+	my $base = $self->write_script($sql);
 	my $pid = fork() // die "fork: $!\n";
 	if ($pid == 0)
 	{
@@ -1050,9 +1077,7 @@ sub start_sql
 		open STDERR, '>', "$base.err";
 		$ENV{PGOPTIONS} = $opt{options} if $opt{options};
 		$ENV{PGAPPNAME} = $opt{name} if $opt{name};
-		exec $self->command("$PaxosCluster::BINDIR/psql", '-XAtq', '-v', 'ON_ERROR_STOP=1', '-v', 'VERBOSITY=verbose',
-			'-d', "host=127.0.0.1 port=$self->{port} dbname=$db user=$user connect_timeout=60")
-		  or POSIX::_exit(127);
+		exec $self->psql_command(%opt) or POSIX::_exit(127);
 	}
 	return { pid => $pid, base => $base, sql => $sql };
 }
@@ -1071,7 +1096,7 @@ sub reap
 sub finish_sql
 {
 	my ($self, $h, $seconds) = @_;
-	my $end = PaxosCluster::now() + ($seconds // 300);
+	my $end = PaxosCluster::now() + ($seconds // $PSQL_SECONDS);
 	until (defined $h->{status} || reap($h))
 	{
 		if (PaxosCluster::now() > $end)
