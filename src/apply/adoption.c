@@ -32,7 +32,7 @@
 #include "tables/object_use.h"
 
 static void
-lock(const ObjectAddress *object)
+lock(const ObjectAddress *object, Oid owner)
 {
 	Oid relid = InvalidOid;
 
@@ -40,7 +40,7 @@ lock(const ObjectAddress *object)
 		relid = object->objectId;
 	else
 	{
-		paxos_lock_object_for_apply(AuthIdRelationId, paxos_object_owner(object), ShareLock);
+		paxos_lock_object_for_apply(AuthIdRelationId, owner, ShareLock);
 		paxos_lock_object_for_apply(object->classId, object->objectId, ShareLock);
 	}
 	if (object->classId == TypeRelationId)
@@ -53,14 +53,17 @@ bool
 paxos_adoption_find(ObjectType type, Node *name, ObjectAddress *object)
 {
 	Oid locked = InvalidOid;
+	Oid owner = InvalidOid;
 	int64 id;
 
 	while (paxos_object_find(type, name, object))
 	{
-		if (object->objectId == locked || paxos_object_place(object, &id) != PAXOS_PLACE_LOCAL)
+		if (paxos_object_place(object, &id) != PAXOS_PLACE_LOCAL ||
+			(object->objectId == locked && paxos_object_owner(object) == owner))
 			return true;
-		lock(object);
 		locked = object->objectId;
+		owner = paxos_object_owner(object);
+		lock(object, owner);
 	}
 	return false;
 }

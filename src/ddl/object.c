@@ -1062,13 +1062,25 @@ tables_in(Oid nsp)
 	return tables;
 }
 
-/* Waits for the transactions that are putting objects into it.  The lock would be in the learner's way if it were kept. */
-static List *
-uses_of_schema(Oid nsp)
+/*
+ * The schema of that name, if the user owns it.  Waits for the transactions that are changing it or putting objects into it.
+ * The lock that remains preserves its name and owner, and is not in the learner's way.
+ */
+static Oid
+lock_own_schema(const char *name)
 {
-	LockDatabaseObject(NamespaceRelationId, nsp, 0, AccessExclusiveLock);
-	UnlockDatabaseObject(NamespaceRelationId, nsp, 0, AccessExclusiveLock);
-	return paxos_object_uses(list_make1(&((ObjectAddress){NamespaceRelationId, nsp, 0})));
+	for (;;)
+	{
+		Oid nsp = get_namespace_oid(name, true);
+
+		if (!OidIsValid(nsp) || !PaxosOwnsSchema(nsp, GetUserId()))
+			return InvalidOid;
+		LockDatabaseObject(NamespaceRelationId, nsp, 0, AccessExclusiveLock);
+		paxos_schema_keep_name(nsp);
+		UnlockDatabaseObject(NamespaceRelationId, nsp, 0, AccessExclusiveLock);
+		if (get_namespace_oid(name, true) == nsp && PaxosOwnsSchema(nsp, GetUserId()))
+			return nsp;
+	}
 }
 
 /*
@@ -1087,13 +1099,15 @@ paxos_object_empty_schemas(PaxosUtility *u, DropStmt *stmt)
 
 	foreach (lc, stmt->objects)
 	{
-		Oid nsp = get_namespace_oid(strVal(lfirst(lc)), true);
+		Oid nsp = lock_own_schema(strVal(lfirst(lc)));
+		ObjectAddress schema = {NamespaceRelationId, nsp, 0};
 
-		if (!OidIsValid(nsp) && stmt->missing_ok)
+		if (!OidIsValid(nsp) && stmt->missing_ok &&
+			!OidIsValid(get_namespace_oid(strVal(lfirst(lc)), true)))
 			continue;
-		if (!OidIsValid(nsp) || !PaxosOwnsSchema(nsp, GetUserId()))
-			return true; /* which PostgreSQL says */
-		foreach (lo, uses_of_schema(nsp))
+		if (!OidIsValid(nsp))
+			return true; /* PostgreSQL raises the error */
+		foreach (lo, paxos_object_uses(list_make1(&schema)))
 		{
 			ObjectAddress *user = &((PaxosUse *) lfirst(lo))->user;
 
