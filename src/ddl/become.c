@@ -49,6 +49,7 @@
 #include "commands/tablecmds.h"
 #include "miscadmin.h"
 #include "nodes/makefuncs.h"
+#include "parser/parser.h"
 #include "storage/lmgr.h"
 #include "utils/acl.h"
 #include "utils/builtins.h"
@@ -822,6 +823,19 @@ paxos_create_aside(CreateTableAsStmt *stmt)
 	stmt->into->rel->relpersistence = RELPERSISTENCE_TEMP;
 }
 
+/* Default privileges can withhold SELECT from the owner.  The hooks would count the GRANT as a local change. */
+static void
+make_readable(Oid relid, const char *name)
+{
+	List *parsed;
+
+	if (pg_class_aclcheck(relid, GetUserId(), ACL_SELECT) == ACLCHECK_OK)
+		return;
+	parsed = raw_parser(psprintf("GRANT SELECT ON %s TO CURRENT_USER", name), RAW_PARSE_DEFAULT);
+	ExecuteGrantStmt(castNode(GrantStmt, linitial_node(RawStmt, parsed)->stmt));
+	CommandCounterIncrement();
+}
+
 void
 paxos_create_from(Oid source, const IntoClause *into, Oid nsp)
 {
@@ -834,6 +848,7 @@ paxos_create_from(Oid source, const IntoClause *into, Oid nsp)
 	bool withheld;
 	Oid relid;
 
+	make_readable(source, rows);
 	initStringInfo(&create);
 	appendStringInfo(&create, "CREATE TABLE %s (LIKE %s) USING paxos", name, rows);
 	paxos_deparse_reloptions(&create, "", source, &any);
