@@ -68,6 +68,7 @@
 #include "writeset/notifications.h"
 #include "writeset/parallel_apply.h"
 #include "writeset/propose.h"
+#include "writeset/on_commit.h"
 #include "writeset/repeat.h"
 
 PG_MODULE_MAGIC;
@@ -506,6 +507,7 @@ _PG_init(void)
 	paxos_commit_install();
 	paxos_foreign_install_hooks();
 	paxos_repeat_install_hooks();
+	paxos_on_commit_install_hooks();
 	paxos_cancel_install_hooks();
 	paxos_idle_install_hooks();
 	paxos_bypass_install();

@@ -14,4 +14,6 @@ extern void paxos_on_commit_run(void);
 /* After that, in XACT_EVENT_PRE_COMMIT: keeps PostgreSQL from repeating them. */
 extern void paxos_on_commit_done(void);
 
+extern void paxos_on_commit_install_hooks(void);
+
 #endif /* PAXOS_WRITESET_ON_COMMIT_H */

@@ -60,6 +60,7 @@
 #include "catalog/pg_proc.h"
 #include "executor/executor.h"
 #include "fmgr.h"
+#include "libpq/be-fsstubs.h"
 #include "miscadmin.h"
 #include "storage/predicate.h"
 #include "utils/lsyscache.h"
@@ -952,6 +953,9 @@ propose(PaxosCapture *set, bool repeatable)
 		paxos_set_index_build_own(w);
 	if (is_heavy() && paxos_parallel_possible())
 		announced = announce(&command);
+
+	/* PostgreSQL would close them during the turn, in a time that grows with the square of their number. */
+	AtEOXact_LargeObject(true);
 	for (int attempt = 1;; attempt++)
 	{
 		PaxosCommandResult result;

@@ -38,7 +38,6 @@
  */
 #include "postgres.h"
 
-#include "access/htup_details.h"
 #include "access/xact.h"
 #include "commands/trigger.h"
 #include "executor/executor.h"
@@ -81,7 +80,7 @@
 #include "writeset/propose.h"
 #include "writeset/repeat.h"
 #include "writeset/restart.h"
-#include "writeset/result_types.h"
+#include "writeset/result_locks.h"
 
 /* For what made an attempt give way, and for the cluster's word on how far this node is. */
 #define GIVE_WAY_US UINT64CONST(100000)
@@ -302,42 +301,38 @@ try_encoding(TupleTableSlot *row, FmgrInfo *output)
 
 /*
  * Rows of RETURNING are sent after certification, when the statement can neither fail nor wait for a lock.  Returns false
- * if they can need a temporary table that its ON COMMIT action would have emptied or dropped by then.
+ * if they can need an unknown lock, or a temporary table that its ON COMMIT action would have emptied or dropped by then.
  */
 static bool
 prepare_result(bool has_actions)
 {
 	Portal portal = ActivePortal;
 	bool converts = pg_get_client_encoding() != GetDatabaseEncoding();
-	bool independent = true;
+	bool uses_temporary;
 	TupleTableSlot *row;
 	FmgrInfo *output;
-	List *types = NIL;
+	PaxosResultLocks locks = {0};
 	int pointer;
 	ListCell *lc;
 
-	if (portal->holdStore == NULL ||
-		(!converts && !has_actions && !paxos_result_may_hold_rows(portal->tupDesc)))
+	if (portal->holdStore == NULL || (!converts && !paxos_result_may_need_locks(portal->tupDesc)))
 		return true;
 	row = MakeSingleTupleTableSlot(portal->tupDesc, &TTSOpsMinimalTuple);
-	output = paxos_outputs(portal->tupDesc);
+	output = converts ? paxos_outputs(portal->tupDesc) : NULL;
 	pointer = tuplestore_alloc_read_pointer(portal->holdStore, 0);
 	tuplestore_select_read_pointer(portal->holdStore, pointer);
 	while (tuplestore_gettupleslot(portal->holdStore, true, false, row))
 	{
-		bool should_free;
-
-		independent &=
-			(ExecFetchSlotMinimalTuple(row, &should_free)->t_infomask & HEAP_HASEXTERNAL) == 0;
-		types = paxos_result_lock_types(row, types);
+		paxos_result_lock(row, &locks);
 		if (converts)
 			try_encoding(row, output);
 	}
 	tuplestore_select_read_pointer(portal->holdStore, 0);
 	ExecDropSingleTupleTableSlot(row);
-	foreach (lc, types)
-		independent &= !paxos_is_temporary_relation(get_typ_typrelid(lfirst_oid(lc)));
-	return independent || !has_actions;
+	uses_temporary = locks.external;
+	foreach (lc, locks.types)
+		uses_temporary |= paxos_is_temporary_relation(get_typ_typrelid(lfirst_oid(lc)));
+	return !locks.incomplete && !(has_actions && uses_temporary);
 }
 
 /*

@@ -1,27 +1,31 @@
 /*
- * result_types.c
- *	  Locks on the row types in a statement's result.
+ * result_locks.c
+ *	  The locks that formatting a statement's result needs.
  *
  * The rows of RETURNING are formatted after an autocommit statement has been certified, while the apply worker waits.  The
- * output function of a composite value can lock the relation that defines its type, which can be any role's table.
- * Waiting for that lock then would stop the node, or have its holder terminated (session/unblock.c).  So it is taken before.
+ * output function of a composite value can lock the relation that defines its type, which can be any role's table.  A
+ * value that is stored out of line is read from its TOAST table.
+ * Waiting for such a lock then would stop the node, or have its holder terminated (session/unblock.c).  So it is taken before.
  *
  * No state.
  */
 #include "postgres.h"
 
+#include "access/detoast.h"
 #include "access/htup_details.h"
+#include "access/table.h"
 #include "access/transam.h"
 #include "catalog/pg_type.h"
 #include "miscadmin.h"
 #include "storage/lmgr.h"
 #include "utils/array.h"
 #include "utils/lsyscache.h"
+#include "utils/rel.h"
 #include "utils/typcache.h"
 
-#include "writeset/result_types.h"
+#include "writeset/result_locks.h"
 
-static void lock_for_value(Oid type, Datum value, List **seen);
+static void lock_for_value(Oid type, Datum value, PaxosResultLocks *locks);
 
 /* Only the value tells what it contains.  The row types of some catalogs have columns of type anyarray. */
 static bool
@@ -39,35 +43,38 @@ is_open_array(Oid type)
 }
 
 static void
-lock_for_type(Oid type, List **seen)
+lock_for_type(Oid type, PaxosResultLocks *locks)
 {
 	TupleDesc desc;
 
-	if (type < FirstNormalObjectId || list_member_oid(*seen, type))
+	/* Here it is a part of a user's type, whose values are not taken apart. */
+	if (OidIsValid(type) && (is_open_row(type) || is_open_array(type)))
+		locks->incomplete = true;
+	if (type < FirstNormalObjectId || list_member_oid(locks->types, type))
 		return;
 	check_stack_depth();
-	*seen = lappend_oid(*seen, type);
-	lock_for_type(getBaseType(type), seen);
-	lock_for_type(get_element_type(type), seen);
-	lock_for_type(get_multirange_range(type), seen);
-	lock_for_type(get_range_subtype(type), seen);
+	locks->types = lappend_oid(locks->types, type);
+	lock_for_type(getBaseType(type), locks);
+	lock_for_type(get_element_type(type), locks);
+	lock_for_type(get_multirange_range(type), locks);
+	lock_for_type(get_range_subtype(type), locks);
 	if (!OidIsValid(get_typ_typrelid(type)))
 		return;
 	LockRelationOid(get_typ_typrelid(type), AccessShareLock);
 	desc = lookup_rowtype_tupdesc_copy(type, -1);
 	for (int i = 0; i < desc->natts; i++)
-		lock_for_type(TupleDescAttr(desc, i)->atttypid, seen);
+		lock_for_type(TupleDescAttr(desc, i)->atttypid, locks);
 }
 
 static void
-lock_for_record(HeapTupleHeader header, List **seen)
+lock_for_record(HeapTupleHeader header, PaxosResultLocks *locks)
 {
 	HeapTupleData tuple = {.t_len = HeapTupleHeaderGetDatumLength(header), .t_data = header};
 	TupleDesc desc;
 
 	if (!is_open_row(HeapTupleHeaderGetTypeId(header)))
 	{
-		lock_for_type(HeapTupleHeaderGetTypeId(header), seen);
+		lock_for_type(HeapTupleHeaderGetTypeId(header), locks);
 		return;
 	}
 	desc =
@@ -78,13 +85,13 @@ lock_for_record(HeapTupleHeader header, List **seen)
 		Datum field = heap_getattr(&tuple, i + 1, desc, &isnull);
 
 		if (!isnull)
-			lock_for_value(TupleDescAttr(desc, i)->atttypid, field, seen);
+			lock_for_value(TupleDescAttr(desc, i)->atttypid, field, locks);
 	}
 	ReleaseTupleDesc(desc);
 }
 
 static void
-lock_for_array(ArrayType *array, List **seen)
+lock_for_array(ArrayType *array, PaxosResultLocks *locks)
 {
 	ArrayIterator iterator = array_create_iterator(array, 0, NULL);
 	Datum element;
@@ -93,46 +100,64 @@ lock_for_array(ArrayType *array, List **seen)
 	while (array_iterate(iterator, &element, &isnull))
 	{
 		if (!isnull)
-			lock_for_value(ARR_ELEMTYPE(array), element, seen);
+			lock_for_value(ARR_ELEMTYPE(array), element, locks);
 	}
 	array_free_iterator(iterator);
 }
 
 static void
-lock_for_value(Oid type, Datum value, List **seen)
+lock_for_value(Oid type, Datum value, PaxosResultLocks *locks)
 {
 	check_stack_depth();
 	if (is_open_row(type))
-		lock_for_record(DatumGetHeapTupleHeader(value), seen);
+		lock_for_record(DatumGetHeapTupleHeader(value), locks);
 	else if (is_open_array(type))
-		lock_for_array(DatumGetArrayTypeP(value), seen);
-	else
-		lock_for_type(type, seen);
+		lock_for_array(DatumGetArrayTypeP(value), locks);
+	else if (type >= FirstNormalObjectId)
+		lock_for_type(type, locks);
+}
+
+static void
+lock_for_external(const struct varlena *value)
+{
+	struct varatt_external pointer;
+	Relation toast;
+	ListCell *lc;
+
+	VARATT_EXTERNAL_GET_POINTER(pointer, value);
+	toast = table_open(pointer.va_toastrelid, AccessShareLock);
+	foreach (lc, RelationGetIndexList(toast))
+		LockRelationOid(lfirst_oid(lc), AccessShareLock);
+	table_close(toast, NoLock);
 }
 
 bool
-paxos_result_may_hold_rows(TupleDesc desc)
+paxos_result_may_need_locks(TupleDesc desc)
 {
 	for (int i = 0; i < desc->natts; i++)
 	{
-		Oid type = TupleDescAttr(desc, i)->atttypid;
-
-		if (!TupleDescAttr(desc, i)->attbyval &&
-			(type >= FirstNormalObjectId || is_open_row(type) || is_open_array(type)))
+		if (TupleDescAttr(desc, i)->attlen == -1)
 			return true;
 	}
 	return false;
 }
 
-List *
-paxos_result_lock_types(TupleTableSlot *row, List *seen)
+/* A composite value or an array contains no TOAST pointers. */
+void
+paxos_result_lock(TupleTableSlot *row, PaxosResultLocks *locks)
 {
 	slot_getallattrs(row);
 	for (int i = 0; i < row->tts_tupleDescriptor->natts; i++)
 	{
-		if (!row->tts_isnull[i])
-			lock_for_value(TupleDescAttr(row->tts_tupleDescriptor, i)->atttypid, row->tts_values[i],
-						   &seen);
+		Form_pg_attribute column = TupleDescAttr(row->tts_tupleDescriptor, i);
+		const struct varlena *value;
+
+		if (row->tts_isnull[i] || column->attlen != -1)
+			continue;
+		value = (const struct varlena *) DatumGetPointer(row->tts_values[i]);
+		locks->external |= VARATT_IS_EXTERNAL(value);
+		if (VARATT_IS_EXTERNAL_ONDISK(value))
+			lock_for_external(value);
+		lock_for_value(column->atttypid, row->tts_values[i], locks);
 	}
-	return seen;
 }

@@ -1,16 +1,24 @@
 /*
- * result_types.h
- *	  Locks on the row types in a statement's result (writeset/result_types.c).
+ * result_locks.h
+ *	  The locks that formatting a statement's result needs (writeset/result_locks.c).
  */
-#ifndef PAXOS_WRITESET_RESULT_TYPES_H
-#define PAXOS_WRITESET_RESULT_TYPES_H
+#ifndef PAXOS_WRITESET_RESULT_LOCKS_H
+#define PAXOS_WRITESET_RESULT_LOCKS_H
 
 #include "executor/tuptable.h"
 
-/* Can a value of one of these columns be or contain a row of a table or composite type? */
-extern bool paxos_result_may_hold_rows(TupleDesc desc);
+/* For all rows of one result.  Begins as zeros. */
+typedef struct PaxosResultLocks
+{
+	List *types;     /* whose relations are locked */
+	bool external;   /* a value is stored out of line */
+	bool incomplete; /* a value can need further locks */
+} PaxosResultLocks;
 
-/* Takes the locks that formatting the row can need.  'seen' is what the call for the previous row has returned, or NIL. */
-extern List *paxos_result_lock_types(TupleTableSlot *row, List *seen);
+/* Can a value of one of these columns need any? */
+extern bool paxos_result_may_need_locks(TupleDesc desc);
 
-#endif /* PAXOS_WRITESET_RESULT_TYPES_H */
+/* Takes those of one row. */
+extern void paxos_result_lock(TupleTableSlot *row, PaxosResultLocks *locks);
+
+#endif /* PAXOS_WRITESET_RESULT_LOCKS_H */
