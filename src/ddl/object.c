@@ -1011,6 +1011,7 @@ paxos_object_drop(PaxosUtility *u, DropStmt *stmt, List *named, List *tables)
 {
 	PaxosDdlOp op = {.kind = PAXOS_DDL_DROP_OBJECT};
 	Going going;
+	List *contents = list_copy(tables); /* of a local schema */
 	List *cascade;
 	ListCell *lc;
 
@@ -1026,8 +1027,10 @@ paxos_object_drop(PaxosUtility *u, DropStmt *stmt, List *named, List *tables)
 			check_cast_unused(&op, object);
 		if (object->classId == NamespaceRelationId)
 			check_no_extension(object->objectId);
+		else if (stmt->removeType == OBJECT_SCHEMA && object->classId != DefaultAclRelationId)
+			contents = lappend(contents, object);
 	}
-	cascade = list_concat(paxos_cascade_describe(tables),
+	cascade = list_concat(paxos_cascade_describe(contents),
 						  paxos_cascade_from(list_concat_copy(named, tables)));
 	if (stmt->behavior == DROP_RESTRICT)
 		paxos_cascade_restrict(named);

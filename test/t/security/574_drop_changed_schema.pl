@@ -53,6 +53,7 @@ is(table_exists('replaced') . $n1->sql(q{SELECT to_regnamespace('replaced')}), '
 
 create_schema('first', 'bob');
 create_schema('second', 'bob');
+$n1->sql('SET paxos.ddl = "all"; CREATE VIEW first.v AS SELECT 1');
 my $renamer = $n1->session;
 $other->query('BEGIN; CREATE TABLE second.local (id int)');
 $dropper->ask('DROP SCHEMA first, second CASCADE');
@@ -60,7 +61,7 @@ await_waiting($dropper);
 like($renamer->query(q{SET lock_timeout = '100ms'; ALTER SCHEMA first RENAME TO third}),
 	qr/55P03/, 'a schema keeps its name while the statement waits for the next one');
 $other->query('COMMIT');
-unlike($dropper->answer, qr/ERROR/, 'the statement succeeds');
+like($dropper->answer, qr/\A(?!.*ERROR).*drop cascades to view first\.v/s, 'the statement succeeds, and lists the replicated objects');
 is(table_exists('first') . table_exists('second'), 'ff', 'and drops both tables');
 
 done_testing();
