@@ -5,7 +5,7 @@
  * Who may call setval(), pg_notify() or an advisory lock function depends on the privileges of that
  * function alone (base/builtin_call.c).  But the executor also checks the replacement, and cannot be
  * told not to.  REVOKE ... ON ALL FUNCTIONS IN SCHEMA paxos would therefore disable functions of
- * pg_catalog, so its effect on the replacements is reverted.
+ * pg_catalog, so its effect on the replacements is reverted.  The same holds for the replacement of xmin.
  */
 #include "postgres.h"
 
@@ -38,7 +38,8 @@ static const struct
 					{"advisory_lock", 2, {INT8OID, OIDOID}},
 					{"advisory_try", 2, {INT8OID, OIDOID}},
 					{"advisory_lock_pair", 3, {INT4OID, INT4OID, OIDOID}},
-					{"advisory_try_pair", 3, {INT4OID, INT4OID, OIDOID}}};
+					{"advisory_try_pair", 3, {INT4OID, INT4OID, OIDOID}},
+					{"row_version", 1, {RECORDOID}}};
 
 static bool
 is_owner(Oid function)
@@ -61,10 +62,13 @@ grant_to_public(Oid function)
 		raw_parser(psprintf("GRANT EXECUTE ON FUNCTION %s TO PUBLIC", name), RAW_PARSE_DEFAULT);
 
 	ExecuteGrantStmt(castNode(GrantStmt, linitial_node(RawStmt, parsed)->stmt));
-	ereport(NOTICE, (errmsg("function %s remains executable by PUBLIC", name),
-					 errdetail("It runs in place of a built-in function, and checks the privileges "
-							   "of that function."),
-					 errhint("Revoke EXECUTE on the function in schema pg_catalog instead.")));
+	ereport(
+		NOTICE,
+		(errmsg("function %s remains executable by PUBLIC", name),
+		 errdetail(
+			 "It runs in place of a built-in function or a system column, and checks the privileges on that."),
+		 errhint(
+			 "Revoke EXECUTE on the function in schema pg_catalog, or SELECT on the table, instead.")));
 }
 
 bool

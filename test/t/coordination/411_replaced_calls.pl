@@ -89,6 +89,8 @@ sub refused
 like($n2->try('REVOKE EXECUTE ON ALL FUNCTIONS IN SCHEMA paxos FROM PUBLIC')->{err},
 	qr/NOTICE.*remains executable by PUBLIC/, 'closing schema paxos spares the replacements');
 is(refused(), '', 'the built-in functions still work');
+$n2->sql('CREATE TABLE versioned (id int PRIMARY KEY) USING paxos; INSERT INTO versioned VALUES (1); GRANT SELECT ON versioned TO PUBLIC');
+like($n2->try('SELECT xmin FROM versioned', user => 'app')->{out}, qr/^\d+$/, 'and so does xmin');
 for my $function (sort keys %calls)
 {
 	$n2->sql("REVOKE EXECUTE ON FUNCTION pg_catalog.$function FROM PUBLIC");
