@@ -21,6 +21,8 @@
 #include "optimizer/planner.h"
 #include "tcop/pquery.h"
 #include "tcop/utility.h"
+#include "utils/timeout.h"
+#include "utils/timestamp.h"
 
 #include "base/stand_aside.h"
 #include "writeset/on_commit.h"
@@ -42,8 +44,8 @@ paxos_on_commit_possible(void)
  * Those functions run read-only, because deferred constraints have been checked.  One that resets the mode still has its
  * writes in the set.  An abort restores the mode.
  */
-void
-paxos_on_commit_run(void)
+static void
+perform(void)
 {
 	bool read_only = XactReadOnly;
 
@@ -62,6 +64,31 @@ paxos_on_commit_run(void)
 	}
 	PG_END_TRY();
 	XactReadOnly = read_only;
+}
+
+/* As in PostgreSQL, the time does not count toward statement_timeout. */
+void
+paxos_on_commit_run(void)
+{
+	long remaining_ms;
+
+	if (!get_timeout_active(STATEMENT_TIMEOUT))
+	{
+		perform();
+		return;
+	}
+	remaining_ms = TimestampDifferenceMilliseconds(GetCurrentTimestamp(),
+												   get_timeout_finish_time(STATEMENT_TIMEOUT));
+	disable_timeout(STATEMENT_TIMEOUT, true);
+	PG_TRY();
+	{
+		perform();
+	}
+	PG_FINALLY();
+	{
+		enable_timeout_after(STATEMENT_TIMEOUT, (int) remaining_ms);
+	}
+	PG_END_TRY();
 }
 
 /* PostgreSQL skips DELETE ROWS without this flag, and DROP for the tables that have gone. */
@@ -105,7 +132,8 @@ static void
 utility(PlannedStmt *stmt, const char *text, bool read_only_tree, ProcessUtilityContext context,
 		ParamListInfo params, QueryEnvironment *env, DestReceiver *dest, QueryCompletion *qc)
 {
-	if (interrupted && PlannedStmtRequiresSnapshot(stmt))
+	/* DROP reads no index, and must be the first to write in its transaction if it is concurrent. */
+	if (interrupted && PlannedStmtRequiresSnapshot(stmt) && !IsA(stmt->utilityStmt, DropStmt))
 		repeat_actions();
 	previous_utility(stmt, text, read_only_tree, context, params, env, dest, qc);
 }

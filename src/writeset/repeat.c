@@ -29,7 +29,7 @@
  *	- its rows go to a receiver that cannot start over, such as that of CREATE TABLE AS;
  *	- a function has written before it began, as in an argument of EXECUTE: that would not be rolled
  *	  back with an attempt, but be forgotten with its write set;
- *	- a user's code would run after it, or other work that can take long (writeset/alone.c).
+ *	- a user's code would run after it, or other work that can take long (writeset/alone.c, writeset/result_locks.c).
  *
  * What an attempt does outside of its transaction happens at each of them: numbers of sequences,
  * dblink.  Advisory locks of the session are restored (keeper/advisory_undo.c).

@@ -48,6 +48,17 @@ for (
 	is($writer->query($sql), 1, "then the table is usable by $what");
 }
 
+$n1->sql('CREATE TABLE here (i int); CREATE INDEX here_i ON here (i)');
+with_conflict('BEGIN; SELECT pg_temp.f(); COMMIT');
+is($writer->query('DROP INDEX CONCURRENTLY here_i'), '', 'DROP INDEX CONCURRENTLY can be the next statement');
+
+$holder->query('BEGIN; SAVEPOINT s; SELECT nextval(' . $writer->query(q{SELECT 's_pkey'::regclass::oid}) . '); ROLLBACK TO s');
+$writer->ask(q{SET statement_timeout = '2s'; SELECT pg_temp.f(); RESET statement_timeout});
+$n1->poll_sql("SELECT wait_event_type FROM pg_stat_activity WHERE pid = $writer->{pid}", 'Lock');
+$n1->poll_sql("SELECT state = 'idle' OR now() > query_start + '2.5s' FROM pg_stat_activity WHERE pid = $writer->{pid}");
+$holder->end;
+is($writer->answer, '', 'statement_timeout does not limit ON COMMIT actions');
+
 # ---- large objects ----
 
 # PostgreSQL closes their descriptors at the same point, which takes seconds for this many.
