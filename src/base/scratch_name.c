@@ -13,14 +13,28 @@
 
 #include "base/scratch_name.h"
 
+static char *
+name_from(const char *purpose, uint64 *number)
+{
+	if (*number == 0 && !pg_strong_random(number, sizeof(*number)))
+		elog(ERROR, "could not generate a random name");
+	return psprintf("paxos_%s_%016" PRIx64, purpose, (uint64_t) *number);
+}
+
 char *
 paxos_scratch_name(const char *purpose)
 {
 	static uint64 number = 0;
 
-	if (number == 0 && !pg_strong_random(&number, sizeof(number)))
-		elog(ERROR, "could not generate a random name");
-	return psprintf("paxos_%s_%016" PRIx64, purpose, (uint64_t) number);
+	return name_from(purpose, &number);
+}
+
+char *
+paxos_unused_name(void)
+{
+	uint64 number = 0;
+
+	return name_from("nothing", &number);
 }
 
 char *

@@ -62,7 +62,7 @@ paxos_utility_looks_at(const char *query_string)
 bool
 paxos_utility_was_shown(void)
 {
-	return shown || previous_utility == standard_ProcessUtility;
+	return shown;
 }
 
 /*

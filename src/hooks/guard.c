@@ -205,13 +205,10 @@ needs_database_alone(Node *parse)
 	}
 }
 
-/* A name that nothing has. */
-#define NOTHING "paxos_ext: nothing"
-
 static Node *
-name_of_nothing(ObjectType type)
+name_of_nothing(ObjectType type, char *nothing)
 {
-	List *name = list_make1(makeString(NOTHING));
+	List *name = list_make1(makeString(nothing));
 	ObjectWithArgs *function = makeNode(ObjectWithArgs);
 
 	switch (type)
@@ -219,7 +216,7 @@ name_of_nothing(ObjectType type)
 		case OBJECT_SCHEMA:
 		case OBJECT_EVENT_TRIGGER:
 		case OBJECT_EXTENSION:
-			return (Node *) makeString(NOTHING);
+			return (Node *) makeString(nothing);
 		case OBJECT_TYPE:
 		case OBJECT_DOMAIN:
 			return (Node *) makeTypeNameFromNameList(name);
@@ -243,7 +240,7 @@ name_of_nothing(ObjectType type)
 		case OBJECT_RULE:
 		case OBJECT_TRIGGER:
 		case OBJECT_POLICY:
-			return (Node *) lappend(name, makeString(NOTHING));
+			return (Node *) lappend(name, makeString(nothing));
 		default:
 			return (Node *) name;
 	}
@@ -251,16 +248,16 @@ name_of_nothing(ObjectType type)
 
 /* COMMENT is not content with nothing: its tag and text are shown with a table that does not stay. */
 static void
-show_comment(PaxosUtility *u, CommentStmt *stmt)
+show_comment(PaxosUtility *u, CommentStmt *stmt, char *nothing)
 {
 	char *schema = paxos_copy_schema(PG_CATALOG_NAMESPACE);
 
 	stmt->objtype = OBJECT_TABLE;
-	stmt->object = (Node *) list_make2(makeString(schema), makeString(NOTHING));
+	stmt->object = (Node *) list_make2(makeString(schema), makeString(nothing));
 	PAXOS_TRIAL();
 	{
 		paxos_copy_make_schema(PG_CATALOG_NAMESPACE);
-		paxos_ddl_run_unseen(psprintf("CREATE TABLE %s.\"" NOTHING "\" () USING heap", schema));
+		paxos_ddl_run_unseen(psprintf("CREATE TABLE %s.%s () USING heap", schema, nothing));
 		paxos_utility_next(u);
 	}
 	PAXOS_END_TRIAL();
@@ -269,33 +266,34 @@ show_comment(PaxosUtility *u, CommentStmt *stmt)
 /*
  * What has gone through the log without a trial has not been seen by those who were preloaded
  * before us, an audit among them.  They are shown the statement as it was typed, about something
- * that does not exist.
+ * that does not exist.  PostgreSQL executes that statement, so no role must be able to take the name.
  */
 static void
 show_to_others(const PaxosUtility *done)
 {
 	PaxosUtility u = *done;
-	RangeVar *nothing = makeRangeVar(NULL, NOTHING, -1);
+	char *nothing;
 	Node *parse;
 	int nest_level;
 
 	if (paxos_utility_was_shown())
 		return;
+	nothing = paxos_unused_name();
 	parse = paxos_utility_copy(&u);
 	switch (nodeTag(parse))
 	{
 		case T_DropStmt:
 			((DropStmt *) parse)->objects =
-				list_make1(name_of_nothing(((DropStmt *) parse)->removeType));
+				list_make1(name_of_nothing(((DropStmt *) parse)->removeType, nothing));
 			((DropStmt *) parse)->missing_ok = true;
 			((DropStmt *) parse)->concurrent = false;
 			break;
 		case T_AlterTableStmt:
-			((AlterTableStmt *) parse)->relation = nothing;
+			((AlterTableStmt *) parse)->relation = makeRangeVar(NULL, nothing, -1);
 			((AlterTableStmt *) parse)->missing_ok = true;
 			break;
 		case T_AlterSeqStmt:
-			((AlterSeqStmt *) parse)->sequence = nothing;
+			((AlterSeqStmt *) parse)->sequence = makeRangeVar(NULL, nothing, -1);
 			((AlterSeqStmt *) parse)->missing_ok = true;
 			break;
 		case T_CommentStmt:
@@ -308,7 +306,7 @@ show_to_others(const PaxosUtility *done)
 	(void) set_config_option("client_min_messages", "error", PGC_USERSET, PGC_S_SESSION,
 							 GUC_ACTION_SAVE, true, ERROR, false);
 	if (IsA(parse, CommentStmt))
-		show_comment(&u, (CommentStmt *) parse);
+		show_comment(&u, (CommentStmt *) parse, nothing);
 	else
 		paxos_utility_next(&u);
 	AtEOXact_GUC(true, nest_level);

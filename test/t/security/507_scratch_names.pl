@@ -43,6 +43,24 @@ unlike($caller->query('SELECT report()'), qr/skipping|not a table/, "IF NOT EXIS
 $caller->query('DISCARD TEMP; SELECT report()');
 is($n->sql('TABLE report'), 'genuine', 'the table has the rows of its query');
 
+# For the hooks of other libraries, DDL is executed again on a name that no object may have.
+my $NOTHING = '"paxos_ext: nothing"';
+$n->sql(<<'END');
+CREATE TABLE secret AS SELECT 'hidden'::text AS v;
+CREATE TABLE archived (id int PRIMARY KEY) USING paxos;
+ALTER TABLE archived OWNER TO app;
+CREATE FUNCTION archive() RETURNS void LANGUAGE plpgsql SECURITY DEFINER SET search_path = pg_catalog, pg_temp AS
+$$BEGIN ALTER TABLE public.archived OWNER TO postgres; END$$
+END
+$caller->query("CREATE TEMP VIEW $NOTHING AS TABLE secret; GRANT SELECT ON $NOTHING TO PUBLIC; SELECT archive()");
+like($caller->query("TABLE $NOTHING"), qr/42501/, "a superuser's ALTER TABLE ... OWNER leaves the caller's view alone");
+$caller->query('DISCARD TEMP');
+
+my $offset = $n->log_size;
+$n->sql('SET log_min_messages = notice; ALTER TABLE archived OWNER TO app; ALTER TABLE archived OWNER TO postgres');
+my @names = $n->log_since($offset) =~ /relation "(.*nothing.*)" does not exist, skipping/g;
+ok(@names == 2 && $names[0] ne $names[1], 'that name is never used twice') or diag("@names");
+
 my $new = $c->add_server;
 $new->start;
 $new->create_extension;
