@@ -6,8 +6,8 @@
  * A statement is tried as it stands, and what it did taken back: PostgreSQL says what is
  * wrong with it.  Then it is written anew, one statement for each relation, because names
  * mean what they mean here: roles as they are called, a sequence by the column it belongs
- * to.  It is carried out at its slot as the owner, or as the one who granted by his grant
- * option (apply/alter.c); so who that is must be the same for all its tables, and
+ * to.  It is carried out at its slot as its grantor (ddl/grantor.c,
+ * apply/alter.c); so who that is must be the same for all its tables, and
  * every node must have the roles (asked before it is sent).
  *
  * Like every statement about a table it carries the number of the last change of the
@@ -46,6 +46,7 @@
 #include "command/command.h"
 #include "ddl/grant.h"
 #include "ddl/grant_option.h"
+#include "ddl/grantor.h"
 #include "ddl/members.h"
 #include "ddl/owner_privileges.h"
 #include "ddl/retry.h"
@@ -216,7 +217,7 @@ grant(PaxosUtility *u, GrantStmt *stmt, List *relids)
 		Oid table = paxos_consensus_owner(relid);
 		Relation rel = OidIsValid(table) ? try_relation_open(table, AccessShareLock) : NULL;
 		bool sequence;
-		Oid owner;
+		Oid role;
 		char *schema;
 
 		/* While the lock was waited for, a column may have gone with its sequence: what the
@@ -231,16 +232,11 @@ grant(PaxosUtility *u, GrantStmt *stmt, List *relids)
 		sequence = get_rel_relkind(relid) == RELKIND_SEQUENCE;
 		schema = paxos_schema_name(RelationGetNamespace(rel));
 
-		/* Who may act as the owner grants as the owner; another by his grant option. */
-		owner = PaxosOwnsRelation(table, GetUserId()) ? rel->rd_rel->relowner : GetUserId();
-		if (OidIsValid(grantor) && owner != grantor)
-			ereport(ERROR, (errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-							errmsg("cannot change privileges on consensus tables of several owners "
-								   "in one statement"),
-							errhint("Name them one by one.")));
+		role = paxos_grantor(stmt, &(ObjectAddress){RelationRelationId, relid, 0});
+		paxos_grantor_check_same(grantor, role);
 		if (!OidIsValid(grantor))
-			op.owner = GetUserNameFromId(owner, false);
-		grantor = owner;
+			op.owner = GetUserNameFromId(role, false);
+		grantor = role;
 		paxos_ddl_require_usage(&op, RelationGetNamespace(rel));
 		if (paxos_object_id(NamespaceRelationId, RelationGetNamespace(rel)) != 0)
 			paxos_object_need(&op, paxos_object_id(NamespaceRelationId, RelationGetNamespace(rel)));

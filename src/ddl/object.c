@@ -72,6 +72,7 @@
 #include "ddl/cascade.h"
 #include "ddl/grant.h"
 #include "ddl/grant_option.h"
+#include "ddl/grantor.h"
 #include "ddl/index_code.h"
 #include "ddl/kept_privileges.h"
 #include "ddl/members.h"
@@ -709,21 +710,14 @@ paxos_object_grant(PaxosUtility *u, GrantStmt *stmt, List *objects)
 	foreach (lc, objects)
 	{
 		ObjectAddress *object = lfirst(lc);
-		Oid owner = paxos_object_owner(object);
 		int64 id = paxos_object_id(object->classId, object->objectId);
+		Oid role;
 
 		if (id == 0)
 			return false;
-
-		/* Who may act as the owner grants as the owner; another by his grant option. */
-		if (!has_privs_of_role(GetUserId(), owner))
-			owner = GetUserId();
-		if (OidIsValid(grantor) && owner != grantor)
-			ereport(ERROR, (errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-							errmsg("cannot change privileges on replicated objects of several "
-								   "owners in one statement"),
-							errhint("Name them one by one.")));
-		grantor = owner;
+		role = paxos_grantor(stmt, object);
+		paxos_grantor_check_same(grantor, role);
+		grantor = role;
 		if (op.schema == NULL)
 			op.schema = paxos_object_name(object);
 		paxos_object_need(&op, id);

@@ -6,7 +6,7 @@
  *
  *	- GRANT and REVOKE ON ALL ... IN SCHEMA.  Which objects those are is decided here, because each node has
  *	  local ones, too.
- *	- GRANT and REVOKE on objects of several owners, or on tables together with views.
+ *	- GRANT and REVOKE on objects with several grantors, such as their owners, or on tables together with views.
  *	- DROP of replicated objects together with others: temporary ones or, with IF EXISTS, missing ones.
  *	- ALTER DEFAULT PRIVILEGES for several roles or schemas.
  *	- CREATE OPERATOR CLASS, which creates a family if it names none.
@@ -29,6 +29,7 @@
 
 #include "base/own_objects.h"
 #include "ddl/extension_schema.h"
+#include "ddl/grantor.h"
 #include "ddl/object_statement.h"
 #include "ddl/object_split.h"
 #include "deparse/query.h"
@@ -45,7 +46,7 @@
 typedef struct GrantGroup
 {
 	PaxosPlace place;
-	Oid owner; /* invalid for local objects */
+	Oid grantor; /* invalid for local objects */
 	GrantStmt *stmt;
 } GrantGroup;
 
@@ -98,7 +99,7 @@ static GrantGroup *
 group_for(List **groups, const GrantStmt *stmt, const ObjectAddress *object)
 {
 	PaxosPlace place = PAXOS_PLACE_LOCAL;
-	Oid owner = InvalidOid;
+	Oid grantor = InvalidOid;
 	GrantGroup *group;
 	ListCell *lc;
 
@@ -108,15 +109,15 @@ group_for(List **groups, const GrantStmt *stmt, const ObjectAddress *object)
 	else if (paxos_object_id(object->classId, object->objectId) != 0)
 		place = PAXOS_PLACE_OBJECT;
 	if (place != PAXOS_PLACE_LOCAL)
-		owner = paxos_object_owner(object);
+		grantor = paxos_grantor(stmt, object);
 	foreach (lc, *groups)
 	{
 		group = lfirst(lc);
-		if (group->place == place && group->owner == owner)
+		if (group->place == place && group->grantor == grantor)
 			return group;
 	}
 	group = palloc(sizeof(GrantGroup));
-	*group = (GrantGroup){place, owner, copyObject(unconstify(GrantStmt *, stmt))};
+	*group = (GrantGroup){place, grantor, copyObject(unconstify(GrantStmt *, stmt))};
 	group->stmt->targtype = ACL_TARGET_OBJECT;
 	group->stmt->objects = NIL;
 	*groups = lappend(*groups, group);
@@ -188,7 +189,7 @@ split_grant(const GrantStmt *stmt, List **parts)
 	bool left_out = false;
 	ListCell *lc;
 
-	if (!all && (list_length(stmt->objects) == 1 || !paxos_replicates_all_ddl()))
+	if (!all && list_length(stmt->objects) == 1)
 		return false;
 	foreach (lc, all ? group_all(stmt, &left_out) : group_named(stmt))
 	{
@@ -199,7 +200,7 @@ split_grant(const GrantStmt *stmt, List **parts)
 		else
 			*parts = lappend(*parts, group->stmt);
 	}
-	if (*parts == NIL && !paxos_replicates_all_ddl())
+	if ((*parts == NIL || (!all && local != NULL)) && !paxos_replicates_all_ddl())
 		return false;
 	if (left_out)
 		ereport(NOTICE, (errmsg("privileges on the functions of paxos_ext are not changed"),

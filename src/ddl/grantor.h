@@ -1,0 +1,17 @@
+/*
+ * grantor.h
+ *	  The role that executes a GRANT or REVOKE on all nodes (ddl/grantor.c).
+ */
+#ifndef PAXOS_DDL_GRANTOR_H
+#define PAXOS_DDL_GRANTOR_H
+
+#include "catalog/objectaddress.h"
+#include "nodes/parsenodes.h"
+
+/* For the current user's statement, and one of its objects.  Raises 0A000 if no single role has the same effect. */
+extern Oid paxos_grantor(const GrantStmt *stmt, const ObjectAddress *object);
+
+/* Raises 0A000 unless 'so_far', the grantor for the preceding objects of a command, is the same or invalid. */
+extern void paxos_grantor_check_same(Oid so_far, Oid grantor);
+
+#endif /* PAXOS_DDL_GRANTOR_H */
