@@ -188,11 +188,13 @@ sub new
 	die "$self->{dir}: $!\n" if !-d $self->{dir};
 	push @living, $self;
 
-	$self->add_server for 1 .. ($opt{nodes} // 3);
+	my $extension = $opt{extension} // 1;
+	my $installed = $extension && !grep { $opt{$_} } qw(database prepare builds ground initdb);
+	$self->add_server(installed => $installed) for 1 .. ($opt{nodes} // 3);
 	$self->start_relay if $opt{relay};
 	$_->start for $self->nodes;
-	return $self if defined $opt{extension} && !$opt{extension};
-	for my $n ($self->nodes)
+	return $self if !$extension;
+	for my $n ($installed ? () : $self->nodes)
 	{
 		$n->sql("CREATE DATABASE $self->{database}", database => 'postgres')
 		  if $self->{database} ne 'postgres';
@@ -655,6 +657,7 @@ sub new
 	$self->{ground} = $o{ground};
 	$self->{ground}->directory($self) if $self->{ground};
 	$self->run_build($o{builds}[ $number - 1 ]) if $o{builds};
+	$self->{installed} = $o{installed};
 	$self->make_datadir(@{ $o{initdb} // [] });
 	my $listen = join ',', keys %{ { map { $_ => 1 } '127.0.0.1', $self->host } };
 	# Dynamic shared memory in files of the data directory: what a server that is killed leaves goes
@@ -687,17 +690,32 @@ END
 	return $self;
 }
 
-# What initdb makes is made once for each set of options, and copied; but no two servers may
+my @CREATE_EXTENSION = ('CREATE EXTENSION paxos_ext', 'CREATE ROLE node LOGIN IN ROLE paxos_peer');
+
+sub install_offline
+{
+	my ($self, $datadir) = @_;
+	my $log = "$self->{dir}/single.log";
+	open my $server, '|-', 'sh', '-c', 'exec "$@" >"$0" 2>&1', $log, $self->bindir . '/postgres', '--single', '-F',
+	  '-D', $datadir, '-c', 'shared_preload_libraries=paxos_ext', '-c', 'exit_on_error=on', 'postgres'
+	  or die "cannot start postgres: $!\n";
+	print $server "$_\n" for @CREATE_EXTENSION;
+	close $server or croak "cannot create the extension:\n" . tail($log);
+	return;
+}
+
+# What initdb makes is made once for each set of options, with and without the extension, and copied; but no two servers may
 # have the same system identifier, which stands at the head of pg_control.
 sub make_datadir
 {
 	my ($self, @options) = @_;
 	my @initdb = ('initdb', '-N', '-A', 'trust', '-U', 'postgres', '--no-instructions', '--encoding=UTF8', '--locale=C', @options);
 	return $self->run('initdb', @initdb, '-D', $self->datadir) if $self->{ground} || $self->{bindir};
-	my $made = join '', "$work/initdb", @options;
+	my $made = join '', "$work/initdb", @options, $self->{installed} ? '-installed' : ();
 	if (!-d $made)
 	{
 		$self->run('initdb', @initdb, '-D', "$self->{dir}/made");
+		$self->install_offline("$self->{dir}/made") if $self->{installed};
 		unlink glob "$self->{dir}/made/pg_wal/0*";    # pg_resetwal replaces it
 		rename "$self->{dir}/made", $made or -d $made or die "$made: $!\n";    # or another test was quicker
 	}
@@ -1013,8 +1031,7 @@ sub bloat
 sub create_extension
 {
 	my ($self) = @_;
-	$self->sql("CREATE EXTENSION paxos_ext");
-	$self->sql("CREATE ROLE node LOGIN IN ROLE paxos_peer");
+	$self->sql($_) for @CREATE_EXTENSION;
 }
 
 =pod
