@@ -124,6 +124,21 @@ group_for(List **groups, const GrantStmt *stmt, const ObjectAddress *object)
 	return group;
 }
 
+/* The parts look up their objects by name, so the schema must keep its own. */
+static Oid
+lock_schema(const char *name)
+{
+	Oid locked = InvalidOid;
+	Oid nsp;
+
+	while ((nsp = LookupExplicitNamespace(name, false)) != locked)
+	{
+		paxos_schema_keep_name(nsp);
+		locked = nsp;
+	}
+	return nsp;
+}
+
 /*
  * The extension's own functions are left out.  They are usually in the application's schema, and whoever may execute
  * paxos_add_member() can become a superuser.
@@ -139,7 +154,7 @@ group_all(const GrantStmt *stmt, bool *left_out)
 	foreach (ls, stmt->objects)
 	{
 		char *schema = strVal(lfirst(ls));
-		Oid nsp = LookupExplicitNamespace(schema, false);
+		Oid nsp = lock_schema(schema);
 
 		foreach (lc, paxos_ddl_texts_of(query_for_all(stmt->objtype), nsp))
 		{

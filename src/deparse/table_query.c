@@ -19,6 +19,7 @@
 #include "nodes/nodeFuncs.h"
 #include "parser/analyze.h"
 #include "parser/parser.h"
+#include "tcop/pquery.h"
 #include "tcop/tcopprot.h"
 #include "utils/lsyscache.h"
 #include "utils/rel.h"
@@ -50,20 +51,26 @@ uses_another(Node *node, List *relids)
 	return expression_tree_walker(node, uses_another, relids);
 }
 
+/* The check comes first, because planning a view evaluates some of its expressions. */
+static PlannedStmt *
+plan_query(List *relids, const char *sql)
+{
+	RawStmt *raw = linitial_node(RawStmt, raw_parser(sql, RAW_PARSE_DEFAULT));
+	Query *parsed = parse_analyze_fixedparams(raw, sql, NULL, 0, NULL);
+
+	if (uses_another((Node *) parsed, relids))
+		refuse_renamed(linitial_oid(relids));
+	return pg_plan_query(linitial_node(Query, pg_rewrite_query(parsed)), sql, 0, NULL);
+}
+
 /* It runs under the active snapshot.  The caller ends it. */
 static QueryDesc *
 run_query(List *relids, const char *sql, DestReceiver *receiver)
 {
-	RawStmt *raw = linitial_node(RawStmt, raw_parser(sql, RAW_PARSE_DEFAULT));
-	Query *parsed = parse_analyze_fixedparams(raw, sql, NULL, 0, NULL);
-	PlannedStmt *plan;
-	QueryDesc *query;
-
-	if (uses_another((Node *) parsed, relids))
-		refuse_renamed(linitial_oid(relids));
-	plan = pg_plan_query(linitial_node(Query, pg_rewrite_query(parsed)), sql, 0, NULL);
-	query =
+	PlannedStmt *plan = plan_query(relids, sql);
+	QueryDesc *query =
 		CreateQueryDesc(plan, sql, GetActiveSnapshot(), InvalidSnapshot, receiver, NULL, NULL, 0);
+
 	ExecutorStart(query, 0);
 	PaxosRunAll(ExecutorRun, query);
 	ExecutorFinish(query);
@@ -109,6 +116,27 @@ paxos_query_table(Oid relid, const char *sql)
 	tuplestore_end(rows);
 	paxos_give_back(before);
 	return text;
+}
+
+Portal
+paxos_open_table_cursor(Oid relid, const char *sql, Snapshot snapshot)
+{
+	PaxosPowers before = paxos_take_powers();
+	PlannedStmt *plan;
+	Portal portal;
+	MemoryContext old;
+
+	PushActiveSnapshot(snapshot);
+	plan = plan_query(list_make1_oid(relid), sql);
+	portal = CreateNewPortal();
+	old = MemoryContextSwitchTo(portal->portalContext);
+	PortalDefineQuery(portal, NULL, pstrdup(sql), CMDTAG_SELECT, list_make1(copyObject(plan)),
+					  NULL);
+	MemoryContextSwitchTo(old);
+	PortalStart(portal, NULL, 0, snapshot);
+	PopActiveSnapshot();
+	paxos_give_back(before);
+	return portal;
 }
 
 void

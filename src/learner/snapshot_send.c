@@ -74,7 +74,6 @@
 #include "base/settings.h"
 #include "base/shmem.h"
 #include "base/stand_aside.h"
-#include "base/trial.h"
 #include "base/version.h"
 #include "deparse/grant.h"
 #include "deparse/inheritance.h"
@@ -82,6 +81,7 @@
 #include "deparse/role.h"
 #include "deparse/sequence.h"
 #include "deparse/table.h"
+#include "deparse/table_query.h"
 #include "learner/snapshot_extensions.h"
 #include "learner/snapshot_functions.h"
 #include "learner/snapshot_local_schemas.h"
@@ -112,7 +112,8 @@ typedef struct Part
 	int64 table_id; /* 0: one of ours */
 	Oid relid;
 	int64 altered;
-	char *query;  /* what is read of it */
+	char *columns; /* what is read of it, in SQL */
+	char *condition;
 	char *portal; /* name of its cursor; NULL: not begun */
 	bool done;
 	bool as_text;
@@ -223,7 +224,7 @@ add_part(int64 table_id, Oid relid, const char *condition)
 	Part *part = palloc0(sizeof(Part));
 	Relation rel = table_open(relid, NoLock);
 	TupleDesc desc = RelationGetDescr(rel);
-	StringInfoData query;
+	StringInfoData columns;
 	bool any = false;
 
 	part->table_id = table_id;
@@ -232,22 +233,19 @@ add_part(int64 table_id, Oid relid, const char *condition)
 	part->send = palloc0_array(FmgrInfo, desc->natts);
 
 	/* what COPY of the whole table takes there (apply/origin_only.c) */
-	initStringInfo(&query);
-	appendStringInfoString(&query, "SELECT ");
+	initStringInfo(&columns);
 	for (int i = 0; i < desc->natts; i++)
 	{
 		Form_pg_attribute att = TupleDescAttr(desc, i);
 
 		if (att->attisdropped || !paxos_column_is_in_snapshot(desc, att->attnum, to_1_2))
 			continue;
-		appendStringInfo(&query, "%s%s", any ? ", " : "", quote_identifier(NameStr(att->attname)));
+		appendStringInfo(&columns, "%s%s", any ? ", " : "",
+						 quote_identifier(NameStr(att->attname)));
 		any = true;
 	}
-	appendStringInfo(&query, " FROM ONLY %s%s",
-					 quote_qualified_identifier(get_namespace_name(RelationGetNamespace(rel)),
-												RelationGetRelationName(rel)),
-					 condition);
-	part->query = query.data;
+	part->columns = columns.data;
+	part->condition = pstrdup(condition);
 	table_close(rel, NoLock);
 	parts = lappend(parts, part);
 	MemoryContextSwitchTo(old);
@@ -750,30 +748,16 @@ paxos_sql_snapshot_objects(PG_FUNCTION_ARGS)
 static Portal
 cursor_of(Part *part)
 {
-	PaxosPowers before;
-	SPIPlanPtr plan;
+	char *sql;
 	Portal portal;
 
 	if (part->portal != NULL)
 		return SPI_cursor_find(part->portal);
 
-	/*
-	 * The lock on the table does not keep the owner of its schema from giving the name to a view.
-	 * So the planner must call no function of a user's, and nothing is read from another relation.
-	 */
-	before = paxos_take_powers();
-	plan = SPI_prepare(part->query, 0, NULL);
-	if (plan == NULL)
-		elog(ERROR, "could not prepare \"%s\": %s", part->query,
-			 SPI_result_code_string(SPI_result));
-	PushActiveSnapshot(kept);
-	portal = SPI_cursor_open(NULL, plan, NULL, NULL, true);
-	PopActiveSnapshot();
-	paxos_give_back(before);
-	if (!equal(PortalGetPrimaryStmt(portal)->relationOids, list_make1_oid(part->relid)))
-		ereport(ERROR, (errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
-						errmsg("a schema was renamed while the snapshot was being sent"),
-						errhint("The snapshot can be requested again.")));
+	AcceptInvalidationMessages(); /* the schema can have been renamed */
+	sql = psprintf("SELECT %s FROM ONLY %s%s", part->columns, paxos_qualified_name(part->relid),
+				   part->condition);
+	portal = paxos_open_table_cursor(part->relid, sql, kept);
 	part->portal = MemoryContextStrdup(TopTransactionContext, portal->name);
 	part->as_text = to_1_2 && part->table_id > PAXOS_LAST_OWN_TABLE_ID &&
 					paxos_snapshot_needs_text(portal->tupDesc);

@@ -588,6 +588,7 @@ paxos_rebuild_text(PG_FUNCTION_ARGS)
 
 		if (!index_changed(&v, index) || !lock_for_rebuild(index))
 			continue;
+		paxos_schema_keep_name(get_rel_namespace(index));
 		run(psprintf("REINDEX INDEX %s", paxos_qualified_name(index)));
 		SPI_commit();
 		n++;

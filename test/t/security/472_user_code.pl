@@ -183,7 +183,7 @@ $c->misses_the_log($n3, sub { $n1->sql("INSERT INTO tplain (id, v) VALUES (2, 'b
 only_as_author('nor a snapshot');
 
 $_->sql('CREATE SCHEMA mine', %app) for $c->nodes;
-$n1->sql('CREATE TABLE mine.t (id int PRIMARY KEY) USING paxos', %app);
+$n1->sql('CREATE TABLE mine.t (id int PRIMARY KEY) USING paxos; INSERT INTO mine.t VALUES (1), (2)', %app);
 my $peer = $n1->session(user => 'node');
 $peer->query('BEGIN; SELECT FROM paxos.status, paxos.snapshot_open(cluster_id, protocol_version, 2)');
 my $part = $peer->query("SELECT part FROM paxos.snapshot_parts() WHERE schema = 'mine'");
@@ -192,7 +192,7 @@ $n1->sql(<<'END', %app);
 CREATE SCHEMA mine;
 CREATE VIEW mine.t AS SELECT trap(i) AS id FROM generate_series(1, 1) i;
 END
-like($peer->query("SELECT paxos.snapshot_read($part)"), qr/^ERROR:  (40001|42501)/, 'a snapshot does not read a view that has taken the name of a table');
+like($peer->query("SELECT paxos.snapshot_read($part)"), qr/^\(2,/, 'a snapshot reads the table, not a view that has taken its name');
 $peer->query('ROLLBACK');
 $n1->sql('DROP SCHEMA mine CASCADE; ALTER SCHEMA aside RENAME TO mine');
 only_as_author('nor call its functions');
