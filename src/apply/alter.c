@@ -28,6 +28,7 @@
 #include "catalog/index.h"
 #include "catalog/namespace.h"
 #include "catalog/partition.h"
+#include "catalog/pg_attribute.h"
 #include "catalog/pg_class.h"
 #include "catalog/pg_constraint.h"
 #include "catalog/pg_type.h"
@@ -873,6 +874,10 @@ run_one(const PaxosDdlOp *op, Node *stmt, Oid table)
 
 	if (!skip_origin_only(stmt, table))
 		return;
+
+	/* The order of these matters even if they update different catalog rows, as for a table and its column. */
+	if (IsA(stmt, GrantStmt))
+		paxos_lock_object_for_apply(AttributeRelationId, table, ExclusiveLock);
 	GetUserIdAndSecContext(&user, &security);
 	if ((op->flags & PAXOS_DDL_AS_OWNER) != 0)
 		SetUserIdAndSecContext(paxos_ddl_role_here(op->owner),

@@ -51,11 +51,14 @@
 #include "ddl/owner_privileges.h"
 #include "ddl/retry.h"
 #include "ddl/statement.h"
+#include "ddl/transaction.h"
+#include "session/wait.h"
 #include "tables/library.h"
 #include "tables/object.h"
 #include "tables/object_use.h"
 #include "tables/restriction.h"
 #include "tables/table.h"
+#include "writeset/referred.h"
 #include "writeset/table_lock.h"
 
 void
@@ -192,6 +195,8 @@ grant(PaxosUtility *u, GrantStmt *stmt, List *relids)
 	List *roles = NIL;
 	ListCell *lc;
 	Oid grantor = InvalidOid;
+	px_slot defined = paxos_queue_defined();
+	bool on_members = false;
 
 	paxos_ddl_begin_statement(u, stmt->is_grant ? "GRANT on a consensus table"
 												: "REVOKE on a consensus table");
@@ -214,6 +219,7 @@ grant(PaxosUtility *u, GrantStmt *stmt, List *relids)
 	foreach (lc, relids)
 	{
 		Oid relid = lfirst_oid(lc);
+		ObjectAddress object = {RelationRelationId, relid, 0};
 		Oid table = paxos_consensus_owner(relid);
 		Relation rel = OidIsValid(table) ? try_relation_open(table, AccessShareLock) : NULL;
 		bool sequence;
@@ -232,7 +238,8 @@ grant(PaxosUtility *u, GrantStmt *stmt, List *relids)
 		sequence = get_rel_relkind(relid) == RELKIND_SEQUENCE;
 		schema = paxos_schema_name(RelationGetNamespace(rel));
 
-		role = paxos_grantor(stmt, &(ObjectAddress){RelationRelationId, relid, 0});
+		on_members |= paxos_grant_depends_on_members(&object);
+		role = paxos_grantor(stmt, &object);
 		paxos_grantor_check_same(grantor, role);
 		if (!OidIsValid(grantor))
 			op.owner = GetUserNameFromId(role, false);
@@ -259,7 +266,11 @@ grant(PaxosUtility *u, GrantStmt *stmt, List *relids)
 	paxos_ddl_ask_roles(lappend(roles, GetUserNameFromId(grantor, false)));
 	if (u->qc)
 		SetQueryCompletion(u->qc, stmt->is_grant ? CMDTAG_GRANT : CMDTAG_REVOKE, 0);
-	return paxos_ddl_submit(&op);
+	if (!paxos_ddl_submit(&op))
+		return false;
+	if (on_members && paxos_ddl_in_transaction)
+		paxos_define_depends_on_all(defined);
+	return true;
 }
 
 /* DROP OWNED takes back what the roles have been granted, on this node only. */
@@ -344,7 +355,7 @@ granted_relations(GrantStmt *stmt, bool *others)
 			Oid relid = RangeVarGetRelid(lfirst_node(RangeVar, lc), NoLock, true);
 
 			if (OidIsValid(relid) && OidIsValid(paxos_consensus_owner(relid)))
-				result = lappend_oid(result, relid);
+				result = list_append_unique_oid(result, relid);
 			else
 				*others = true;
 		}

@@ -14,4 +14,10 @@ extern Oid paxos_grantor(const GrantStmt *stmt, const ObjectAddress *object);
 /* Raises 0A000 unless 'so_far', the grantor for the preceding objects of a command, is the same or invalid. */
 extern void paxos_grantor_check_same(Oid so_far, Oid grantor);
 
+/*
+ * With grant options, the grantor and the reach of a REVOKE depend on the memberships of any role that has one.  A
+ * transaction with such a statement must not commit after other DDL.
+ */
+extern bool paxos_grant_depends_on_members(const ObjectAddress *object);
+
 #endif /* PAXOS_DDL_GRANTOR_H */

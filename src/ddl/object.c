@@ -86,6 +86,7 @@
 #include "ddl/statement.h"
 #include "ddl/subject.h"
 #include "ddl/table.h"
+#include "ddl/transaction.h"
 #include "deparse/catalog.h"
 #include "deparse/object.h"
 #include "deparse/query.h"
@@ -106,6 +107,7 @@
 #include "tables/role_catalog.h"
 #include "tables/resolution.h"
 #include "tables/table.h"
+#include "writeset/referred.h"
 
 static void
 begin(PaxosUtility *u)
@@ -698,6 +700,8 @@ paxos_object_grant(PaxosUtility *u, GrantStmt *stmt, List *objects)
 	StringInfoData sql;
 	List *roles = NIL;
 	Oid grantor = InvalidOid;
+	px_slot defined = paxos_queue_defined();
+	bool on_members = false;
 	ListCell *lc;
 
 	begin(u);
@@ -715,6 +719,7 @@ paxos_object_grant(PaxosUtility *u, GrantStmt *stmt, List *objects)
 
 		if (id == 0)
 			return false;
+		on_members |= paxos_grant_depends_on_members(object);
 		role = paxos_grantor(stmt, object);
 		paxos_grantor_check_same(grantor, role);
 		grantor = role;
@@ -733,7 +738,11 @@ paxos_object_grant(PaxosUtility *u, GrantStmt *stmt, List *objects)
 	foreach (lc, objects)
 		require_usage_for_name(&op, lfirst(lc));
 	op.sql = sql.data;
-	return paxos_object_send(u, &op);
+	if (!paxos_object_send(u, &op))
+		return false;
+	if (on_members && paxos_ddl_in_transaction)
+		paxos_define_depends_on_all(defined);
+	return true;
 }
 
 /* ------------------------------------------------------------------

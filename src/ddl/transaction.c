@@ -60,6 +60,7 @@
 #include "writeset/propose.h"
 #include "writeset/referred.h"
 #include "writeset/session_row.h"
+#include "writeset/step_role.h"
 
 bool paxos_ddl_in_transaction = false;
 bool paxos_ddl_computes_rows = false;
@@ -137,6 +138,7 @@ add_steps(PaxosCapture *set, const PaxosDdlOp *op)
 {
 	PaxosSetStep step = {0};
 	PaxosDdlOp *name_parts;
+	PaxosStepRole *role;
 	MemoryContext old;
 	Size bytes;
 
@@ -147,11 +149,13 @@ add_steps(PaxosCapture *set, const PaxosDdlOp *op)
 	old = MemoryContextSwitchTo(set->cxt);
 	step.ddl = copy_of(op, &bytes);
 	name_parts = paxos_name_parts(op);
+	role = paxos_step_role(op);
 	MemoryContextSwitchTo(old);
 	name_parts->unseen =
 		Max(paxos_resolution_last_change(op) + 1, PaxosTableId(paxos_applied_here() + 1, 0));
 	paxos_capture_add_step(&step, bytes);
 	set->steps[set->n_steps - 1].name_parts = name_parts;
+	set->steps[set->n_steps - 1].role = role;
 
 	/* The names must be looked up in catalogs that are no older than what has just been noted. */
 	AcceptInvalidationMessages();

@@ -166,8 +166,9 @@ typedef struct PaxosCaptureStep
 	PaxosSpillMark more_changes;
 	Size bytes; /* what it takes in a command */
 	PaxosSetStep step;
-	CommandId command;            /* the first one whose changes are not in it */
-	const PaxosDdlOp *name_parts; /* of DDL (tables/name_parts.c), else NULL */
+	CommandId command;                /* the first one whose changes are not in it */
+	const PaxosDdlOp *name_parts;     /* of DDL (tables/name_parts.c), else NULL */
+	const struct PaxosStepRole *role; /* of DDL (writeset/step_role.c), or NULL */
 } PaxosCaptureStep;
 
 typedef struct PaxosCaptureHeld

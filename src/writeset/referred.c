@@ -25,6 +25,7 @@
 #include "tables/table.h"
 #include "writeset/capture.h"
 #include "writeset/referred.h"
+#include "writeset/step_role.h"
 
 /* The last DDL that this node had applied when that transaction came to depend on all definitions. */
 static px_slot all_as_of = 0;
@@ -178,8 +179,9 @@ paxos_define_check(const PaxosCapture *set)
 	{
 		const PaxosCaptureStep *s = &set->steps[i];
 
-		changed = s->name_parts != NULL &&
-				  paxos_resolution_last_change(&s->step.ddl) >= s->name_parts->unseen;
+		changed = paxos_step_role_has_lost(s->role) ||
+				  (s->name_parts != NULL &&
+				   paxos_resolution_last_change(&s->step.ddl) >= s->name_parts->unseen);
 	}
 	if (changed || !paxos_loadable_still() || paxos_code_changed_concurrently())
 		report_conflict();

@@ -29,7 +29,7 @@ sub like_postgresql
 		$n1->sql($create =~ s/@/$prefix/gr, user => 'owner');
 		$states{$kind} = join ' ', map { $n1->try($_->[1] =~ s/@/$prefix/gr, user => $_->[0])->{sqlstate} } @steps;
 		$acls{$kind} = "SELECT relacl FROM pg_class WHERE relname LIKE '${prefix}_' ORDER BY relname;
-			SELECT attacl FROM pg_attribute WHERE attrelid = '${prefix}t'::regclass AND attnum > 0 ORDER BY attnum;
+			SELECT attacl FROM pg_attribute WHERE attrelid = '${prefix}t'::regclass AND attnum > 0 AND NOT attisdropped ORDER BY attnum;
 			SELECT proacl FROM pg_proc WHERE proname = '${prefix}f'";
 	}
 	is($states{replicated}, $states{local}, "$name: the same errors");
@@ -56,6 +56,22 @@ like_postgresql('one grantor for each table', @both,
 	[ owner => 'GRANT SELECT ON @u TO second WITH GRANT OPTION' ],
 	[ member => 'GRANT SELECT ON @t, @u TO guest' ]);
 
+like_postgresql('a table is named twice',
+	[ owner => 'GRANT SELECT ON @t TO first WITH GRANT OPTION' ],
+	[ member => 'GRANT SELECT ON @t, @t TO second WITH GRANT OPTION' ]);
+like_postgresql('columns that the statement does not change',
+	[ owner => 'GRANT SELECT (b) ON @t TO first WITH GRANT OPTION; ALTER TABLE @t DROP b; GRANT UPDATE (a) ON @t TO reader' ],
+	[ owner => 'GRANT SELECT ON @t TO first WITH GRANT OPTION; GRANT SELECT, DELETE ON @t TO second WITH GRANT OPTION' ],
+	[ member => 'GRANT SELECT, DELETE ON @t TO guest, reader' ],
+	[ member => 'REVOKE SELECT, DELETE ON @t FROM guest' ]);
+like_postgresql('the grantor has no privilege on the columns',
+	[ owner => 'GRANT DELETE, TRUNCATE ON @t TO first WITH GRANT OPTION; GRANT SELECT ON @t TO second WITH GRANT OPTION' ],
+	[ member => 'GRANT DELETE ON @t TO guest' ],
+	[ member => 'REVOKE ALL ON @t FROM guest' ]);
+like_postgresql('one grantor for each column',
+	[ owner => 'GRANT SELECT (a) ON @t TO first WITH GRANT OPTION; GRANT SELECT (b) ON @t TO second WITH GRANT OPTION' ],
+	[ member => 'GRANT SELECT (a, b) ON @t TO guest' ]);
+
 $_->sql('GRANT owner TO reader') for $c->nodes;
 like_postgresql('a member of the owner prefers its own option',
 	[ owner => 'GRANT SELECT ON @t TO reader WITH GRANT OPTION' ],
@@ -65,8 +81,8 @@ like_postgresql('a member of the owner prefers its own option',
 
 $n1->sql(<<'END', user => 'owner');
 CREATE TABLE t (a int, b int) USING paxos;
-GRANT SELECT (a) ON t TO first WITH GRANT OPTION; GRANT SELECT (b) ON t TO second WITH GRANT OPTION
+GRANT SELECT (a) ON t TO first, second WITH GRANT OPTION; GRANT SELECT (b) ON t TO second WITH GRANT OPTION
 END
-$n1->fails('GRANT SELECT (a, b) ON t TO guest', '0A000', qr/several grantors/, 'columns with different grantors are rejected', user => 'member');
+$n1->fails('GRANT SELECT (a, b) ON t TO guest', '0A000', qr/several grantors/, 'different grantors are rejected if the OIDs would decide', user => 'member');
 
 done_testing();
