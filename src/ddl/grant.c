@@ -52,7 +52,6 @@
 #include "ddl/retry.h"
 #include "ddl/statement.h"
 #include "ddl/transaction.h"
-#include "session/wait.h"
 #include "tables/library.h"
 #include "tables/object.h"
 #include "tables/object_use.h"
@@ -195,7 +194,7 @@ grant(PaxosUtility *u, GrantStmt *stmt, List *relids)
 	List *roles = NIL;
 	ListCell *lc;
 	Oid grantor = InvalidOid;
-	px_slot defined = paxos_queue_defined();
+	px_slot defined = paxos_define_last_visible();
 	bool on_members = false;
 
 	paxos_ddl_begin_statement(u, stmt->is_grant ? "GRANT on a consensus table"
@@ -238,8 +237,8 @@ grant(PaxosUtility *u, GrantStmt *stmt, List *relids)
 		sequence = get_rel_relkind(relid) == RELKIND_SEQUENCE;
 		schema = paxos_schema_name(RelationGetNamespace(rel));
 
-		on_members |= paxos_grant_depends_on_members(&object);
 		role = paxos_grantor(stmt, &object);
+		on_members |= paxos_grant_depends_on_members(stmt, &object, role);
 		paxos_grantor_check_same(grantor, role);
 		if (!OidIsValid(grantor))
 			op.owner = GetUserNameFromId(role, false);

@@ -101,8 +101,9 @@ add_target(List *targets, AclMode privileges, const Acl *acl)
 	return lappend(targets, target);
 }
 
+/* Does the ACL give one of the statement's grantees any of these privileges or options? */
 static bool
-names_grantee_in(const GrantStmt *stmt, const Acl *acl)
+grantee_has(const GrantStmt *stmt, const Acl *acl, AclMode mode)
 {
 	ListCell *lc;
 
@@ -114,7 +115,7 @@ names_grantee_in(const GrantStmt *stmt, const Acl *acl)
 
 		for (int i = 0; i < ACL_NUM(acl); i++)
 		{
-			if (ACL_DAT(acl)[i].ai_grantee == role)
+			if (ACL_DAT(acl)[i].ai_grantee == role && (ACL_DAT(acl)[i].ai_privs & mode) != 0)
 				return true;
 		}
 	}
@@ -174,7 +175,7 @@ targets_of(const GrantStmt *stmt, const ObjectAddress *object)
 		AclMode privileges = named_privileges(stmt, column->name);
 
 		/* Revoking a privilege on a table revokes it on the columns, too. */
-		if (!stmt->is_grant && names_grantee_in(stmt, column->acl))
+		if (!stmt->is_grant && grantee_has(stmt, column->acl, whole))
 			privileges |= whole & ACL_ALL_RIGHTS_COLUMN;
 		targets = add_target(targets, privileges, aclconcat(acl, column->acl));
 	}
@@ -285,26 +286,19 @@ paxos_grantor(const GrantStmt *stmt, const ObjectAddress *object)
 	return GetUserId();
 }
 
-/* Does a role other than the owner hold a grant option? */
-static bool
-has_options(const Acl *acl, Oid owner)
-{
-	for (int i = 0; i < ACL_NUM(acl); i++)
-	{
-		if (ACL_DAT(acl)[i].ai_grantee != owner && ACLITEM_GET_GOPTIONS(ACL_DAT(acl)[i]) != 0)
-			return true;
-	}
-	return false;
-}
-
 bool
-paxos_grant_depends_on_members(const ObjectAddress *object)
+paxos_grant_depends_on_members(const GrantStmt *stmt, const ObjectAddress *object, Oid grantor)
 {
-	Oid owner = paxos_object_owner(object);
-	bool any = has_options(paxos_acl_of(object), owner);
+	bool revokes_option;
 	ListCell *lc;
 
+	if (grantor != paxos_object_owner(object))
+		return true;
+	if (stmt->is_grant)
+		return false;
+	revokes_option = grantee_has(stmt, paxos_acl_of(object), ACLITEM_ALL_GOPTION_BITS);
 	foreach (lc, columns_of(object))
-		any |= has_options(((const Column *) lfirst(lc))->acl, owner);
-	return any;
+		revokes_option |=
+			grantee_has(stmt, ((const Column *) lfirst(lc))->acl, ACLITEM_ALL_GOPTION_BITS);
+	return revokes_option;
 }

@@ -15,9 +15,10 @@ extern Oid paxos_grantor(const GrantStmt *stmt, const ObjectAddress *object);
 extern void paxos_grantor_check_same(Oid so_far, Oid grantor);
 
 /*
- * With grant options, the grantor and the reach of a REVOKE depend on the memberships of any role that has one.  A
+ * Whether the statement uses or revokes a grant option.  Its effect then depends on the memberships of any role that has one.  A
  * transaction with such a statement must not commit after other DDL.
  */
-extern bool paxos_grant_depends_on_members(const ObjectAddress *object);
+extern bool paxos_grant_depends_on_members(const GrantStmt *stmt, const ObjectAddress *object,
+										   Oid grantor);
 
 #endif /* PAXOS_DDL_GRANTOR_H */

@@ -700,7 +700,7 @@ paxos_object_grant(PaxosUtility *u, GrantStmt *stmt, List *objects)
 	StringInfoData sql;
 	List *roles = NIL;
 	Oid grantor = InvalidOid;
-	px_slot defined = paxos_queue_defined();
+	px_slot defined = paxos_define_last_visible();
 	bool on_members = false;
 	ListCell *lc;
 
@@ -719,8 +719,8 @@ paxos_object_grant(PaxosUtility *u, GrantStmt *stmt, List *objects)
 
 		if (id == 0)
 			return false;
-		on_members |= paxos_grant_depends_on_members(object);
 		role = paxos_grantor(stmt, object);
+		on_members |= paxos_grant_depends_on_members(stmt, object, role);
 		paxos_grantor_check_same(grantor, role);
 		grantor = role;
 		if (op.schema == NULL)

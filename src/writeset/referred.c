@@ -11,11 +11,13 @@
 #include "postgres.h"
 
 #include "storage/proc.h"
+#include "utils/inval.h"
 
 #include "apply/loadable.h"
 #include "base/compat.h"
 #include "base/error.h"
 #include "command/command.h"
+#include "replicated/turn.h"
 #include "session/wait.h"
 #include "tables/index_code.h"
 #include "tables/number.h"
@@ -30,6 +32,17 @@
 /* The last DDL that this node had applied when that transaction came to depend on all definitions. */
 static px_slot all_as_of = 0;
 static LocalTransactionId all_in = InvalidLocalTransactionId;
+
+/* DDL is announced before it commits. */
+px_slot
+paxos_define_last_visible(void)
+{
+	px_slot defined = paxos_queue_defined();
+	px_slot applied = paxos_turn_base();
+
+	AcceptInvalidationMessages();
+	return Min(defined, applied);
+}
 
 void
 paxos_define_depends_on_all(px_slot defined)
@@ -149,12 +162,14 @@ paxos_define_check(const PaxosCapture *set)
 	Referred *all;
 	int room = 0;
 	int n = 0;
+	bool changes_roles = paxos_capture_local();
 	bool changed = all_in == PaxosMyTransaction() && paxos_queue_defined() != all_as_of;
 
 	for (int i = 0; i < set->n_steps; i++)
 	{
 		const PaxosCaptureStep *s = &set->steps[i];
 
+		changes_roles |= s->step.defines && s->step.ddl.kind == PAXOS_DDL_ROLE;
 		room += s->step.ddl.n_tables + s->step.ddl.n_objects;
 		if (s->name_parts != NULL)
 			room += s->name_parts->n_tables + s->name_parts->n_objects;
@@ -179,7 +194,7 @@ paxos_define_check(const PaxosCapture *set)
 	{
 		const PaxosCaptureStep *s = &set->steps[i];
 
-		changed = paxos_step_role_has_lost(s->role) ||
+		changed = paxos_step_role_has_lost(s->role, changes_roles) ||
 				  (s->name_parts != NULL &&
 				   paxos_resolution_last_change(&s->step.ddl) >= s->name_parts->unseen);
 	}

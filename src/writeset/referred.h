@@ -17,6 +17,9 @@ extern void paxos_define_check(const PaxosCapture *set);
 /* A part of that check, for the tables of altered types.  Also before each further step, which could hide such a table. */
 extern void paxos_define_check_types(const PaxosCapture *set);
 
+/* The catalogs show all DDL up to this slot. */
+extern px_slot paxos_define_last_visible(void);
+
 /* That check is also to fail if any DDL is applied after this slot.  For what commands do not list, such as the extensions that they use. */
 extern void paxos_define_depends_on_all(px_slot defined);
 

@@ -20,6 +20,7 @@
 #include "utils/syscache.h"
 
 #include "session/wait.h"
+#include "writeset/referred.h"
 #include "writeset/step_role.h"
 
 struct PaxosStepRole
@@ -65,20 +66,20 @@ paxos_step_role(const PaxosDdlOp *op)
 		return NULL;
 	result = palloc(sizeof(PaxosStepRole));
 	result->role = role;
-	result->defined = paxos_queue_defined();
+	result->defined = paxos_define_last_visible();
 	result->superuser = superuser_arg(role);
 	result->inherited = result->superuser ? NIL : inherited_by(role);
 	return result;
 }
 
-/* The transaction itself can revoke a membership.  That looks the same only if there has been other DDL, too. */
+/* If the transaction changes roles and there has been no other DDL, a loss is taken for its own work. */
 bool
-paxos_step_role_has_lost(const PaxosStepRole *role)
+paxos_step_role_has_lost(const PaxosStepRole *role, bool changes_roles)
 {
 	bool lost;
 	ListCell *lc;
 
-	if (role == NULL || paxos_queue_defined() == role->defined)
+	if (role == NULL || (changes_roles && paxos_queue_defined() == role->defined))
 		return false;
 	AcceptInvalidationMessages();
 	lost = role->superuser && !superuser_arg(role->role);

@@ -13,6 +13,6 @@ typedef struct PaxosStepRole PaxosStepRole;
 extern PaxosStepRole *paxos_step_role(const PaxosDdlOp *op);
 
 /* Can another transaction have taken one of those privileges away since? */
-extern bool paxos_step_role_has_lost(const PaxosStepRole *role);
+extern bool paxos_step_role_has_lost(const PaxosStepRole *role, bool changes_roles);
 
 #endif /* PAXOS_WRITESET_STEP_ROLE_H */

@@ -31,7 +31,13 @@ $n1->sql('CREATE TABLE t (a int) USING paxos; GRANT SELECT ON t TO member WITH G
 like(overtaken('member', 'GRANT SELECT (a) ON t TO guest', $n2, 'REVOKE SELECT ON t FROM member CASCADE'), qr/40001/, 'the grant option is revoked');
 like(overtaken('owner', 'REVOKE SELECT ON u FROM guest', $n2, 'GRANT SELECT (a) ON u TO guest'), qr/40001/, 'the grantee gets a privilege on a column');
 is(overtaken('owner', 'GRANT SELECT ON u TO team', $n2, 'GRANT SELECT ON t TO team'), '', 'a GRANT on another table is no conflict');
+$n1->sql('GRANT SELECT ON u TO member WITH GRANT OPTION');
+is(overtaken('owner', 'GRANT INSERT ON u TO guest; REVOKE SELECT ON u FROM team', $n2, 'GRANT INSERT ON t TO team'), '', "nor is another role's grant option");
 privileges_are_equal();
+
+$_->sql('GRANT team TO member; GRANT CREATE ON SCHEMA public TO team') for $c->nodes;
+like(overtaken('member', 'CREATE TABLE v (a int) USING paxos', $n1, 'REVOKE team FROM member'), qr/40001/, 'a local membership is revoked');
+$n2->sql('REVOKE team FROM member');
 
 $n1->sql($_) for 'SELECT paxos_replicate_database()', 'CREATE SCHEMA s; GRANT ALL ON SCHEMA s TO team; GRANT team TO owner';
 $n1->sql('CREATE TABLE s.t (a int)', user => 'owner');
