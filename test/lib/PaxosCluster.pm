@@ -692,15 +692,15 @@ END
 
 my @CREATE_EXTENSION = ('CREATE EXTENSION paxos_ext', 'CREATE ROLE node LOGIN IN ROLE paxos_peer');
 
-sub install_offline
+# Creates the extension in a data directory that is to be copied.
+sub install_in
 {
 	my ($self, $datadir) = @_;
-	my $log = "$self->{dir}/single.log";
-	open my $server, '|-', 'sh', '-c', 'exec "$@" >"$0" 2>&1', $log, $self->bindir . '/postgres', '--single', '-F',
-	  '-D', $datadir, '-c', 'shared_preload_libraries=paxos_ext', '-c', 'exit_on_error=on', 'postgres'
-	  or die "cannot start postgres: $!\n";
-	print $server "$_\n" for @CREATE_EXTENSION;
-	close $server or croak "cannot create the extension:\n" . tail($log);
+	my $settings = "-F -p $self->{port} -h 127.0.0.1 -c unix_socket_directories= -c shared_preload_libraries=paxos_ext";
+	$self->run('start', 'pg_ctl', '-D', $datadir, '-l', "$self->{dir}/install.log", '-o', $settings, '-w', 'start');
+	my $r = $self->try(join ";\n", @CREATE_EXTENSION);
+	$self->run('stop', 'pg_ctl', '-D', $datadir, '-w', 'stop');
+	croak "cannot create the extension: $r->{err}" if !$r->{ok};
 	return;
 }
 
@@ -715,7 +715,7 @@ sub make_datadir
 	if (!-d $made)
 	{
 		$self->run('initdb', @initdb, '-D', "$self->{dir}/made");
-		$self->install_offline("$self->{dir}/made") if $self->{installed};
+		$self->install_in("$self->{dir}/made") if $self->{installed};
 		unlink glob "$self->{dir}/made/pg_wal/0*";    # pg_resetwal replaces it
 		rename "$self->{dir}/made", $made or -d $made or die "$made: $!\n";    # or another test was quicker
 	}

@@ -57,7 +57,10 @@ is(schema($n2), schema($plain), 'these have the same result');
 
 $n1->sql('GRANT ALL ON SCHEMA closed TO member');
 $n1->fails($_, '42501', qr/permission denied for schema closed/, "no superuser acts for a member: $_", user => 'member')
-  for 'CREATE INDEX ON closed.t (state)', 'ALTER TABLE closed.t ADD x int', 'GRANT INSERT ON closed.t TO PUBLIC';
+  for 'CREATE INDEX ON closed.t (state)', 'ALTER TABLE closed.t ADD x int';
+$n1->sql('GRANT INSERT ON closed.t TO PUBLIC', user => 'member');
+is($n2->sql_after_barrier(q{SELECT grantor = relowner FROM pg_class, aclexplode(relacl)
+	WHERE oid = 'closed.t'::regclass AND grantee = 0 AND privilege_type = 'INSERT'}), 't', 'a member can grant for the owner');
 
 PaxosSchema::same_after_snapshot($c);
 done_testing;
