@@ -5,19 +5,21 @@
 #	a command that fills the lock table on all nodes fails (is_full_lock_table) ("can write")
 use strict;
 use warnings;
+use List::Util qw(max);
 use PaxosCluster;
 use PaxosLocks;
 use Test::More;
 
-my $c = PaxosCluster->new(nodes => 2, conf => "max_locks_per_transaction = 10\nmax_connections = 20\nautovacuum = off\n");
-$c->await_leader;
+my $c = PaxosCluster->new(nodes => 2, extension => 0, conf => "max_locks_per_transaction = 10\nmax_connections = 20\nautovacuum = off\n");
+$_->create_extension for $c->nodes;
+$c->form;
 my ($n) = $c->nodes;
 $_->sql('CREATE ROLE alice LOGIN; CREATE ROLE bob LOGIN; GRANT CREATE ON SCHEMA public TO alice, bob') for $c->nodes;
 $n->sql('GRANT INSERT, REFERENCES ON paxos.session TO alice, bob');
 my $key = 's bigint REFERENCES paxos.session ON DELETE CASCADE';
 $n->sql("CREATE TABLE alice (id int PRIMARY KEY, $key) USING paxos", user => 'alice');
 
-my $room = room_for_locks($n);
+my $room = max(map { room_for_locks($_) } $c->nodes);
 my $bob = $n->session(user => 'bob');
 $bob->query("CREATE TABLE t (id int PRIMARY KEY, $key) USING paxos");
 $bob->query('CREATE INDEX ON t (id)') for 1 .. $room + 60;
