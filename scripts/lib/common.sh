@@ -42,9 +42,9 @@ make_work_dir() {		# name
 }
 
 # Build the extension in the tree, unless it is up to date.  Without the bitcode for
-# PostgreSQL's JIT compiler, which takes as long again and which no stage has.
+# PostgreSQL's JIT compiler, which takes as long again and which no stage has.  Concurrent callers take turns.
 build_extension() {
-	make -s -C "$TOP" -j"$JOBS" PG_CONFIG="$PG_CONFIG" with_llvm=no all
+	flock "$TOP/Makefile" make -s -C "$TOP" -j"$JOBS" PG_CONFIG="$PG_CONFIG" with_llvm=no all
 }
 
 # build_test_programs DIR: the helpers of the tests that are written in C.
@@ -63,9 +63,11 @@ build_test_programs() {
 	build_one "$1/advisory" torture/advisory.c "$TOP/test/torture/talk.c" -L"$("$PG_CONFIG" --libdir)" -lpq -lpthread
 	build_one "$1/slow_disk.so" torture/slow_disk.c -shared -fPIC -ldl
 	build_one "$1/fork_server.so" lib/fork_server.c -shared -fPIC
+	build_one "$1/quick_exit.so" lib/quick_exit.c -shared -fPIC
 	build_one "$1/delay" torture/delay.c
 	build_one "$1/onlooker.so" lib/onlooker.c -shared -fPIC -Wno-unused-parameter -I"$("$PG_CONFIG" --includedir-server)"
 	build_one "$1/failing.so" lib/failing.c -shared -fPIC -Wno-unused-parameter -I"$("$PG_CONFIG" --includedir-server)"
+	build_one "$1/pause.so" lib/pause.c -shared -fPIC -Wno-unused-parameter -I"$("$PG_CONFIG" --includedir-server)"
 	make -s -C "$TOP/test/history"
 	cp "$TOP/test/history/build/hist" "$TOP/test/history/build/cycle" "$1/"
 }

@@ -82,13 +82,19 @@ excuse() {
 	unsteady+=("$1")
 }
 
+# A few lines from the first test that has failed, or from where a TAP file has died.
+first_failure() {		# name
+	grep -sE -m1 -B3 -A5 '^not ok| at .* line [0-9]+\.$' "$WORK/$1.log" | sed -E "/^ok /d; s/^(.{0,200}).*/failed in $1: \1/" || true
+}
+
 # The last lines; false if something failed.
 sum() {
-	local failed
+	local failed name
 	touch "$WORK/results"
 	failed=$(failures | paste -sd' ')
 	say
 	awk '{ p[$1] += $3; f[$1] += $4 } END { for (s in p) printf "suite %-22s%5d passed %3d failed\n", s, p[s], f[s] }' "$WORK/results" | sort
+	for name in "${unsteady[@]}" $failed; do first_failure "$name"; done
 	if [ ${#unsteady[@]} -gt 0 ]; then say "UNSTEADY, to be fixed first: ${unsteady[*]} (failed once, see above, and then no more)"; fi
 	if [ -n "$failed" ]; then say "failed: $failed"; fi
 	say "$SECONDS s"

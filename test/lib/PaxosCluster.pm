@@ -25,6 +25,7 @@ use warnings;
 use Carp;
 use Fcntl;
 use IO::Socket::INET;
+use List::Util qw(max min);
 use POSIX qw(:sys_wait_h);
 use Time::HiRes qw(clock_gettime CLOCK_MONOTONIC usleep);
 use Test::More;
@@ -50,14 +51,16 @@ sub now { return clock_gettime(CLOCK_MONOTONIC); }
 =pod
 
 poll(what, code [, seconds]): calls code until it returns true; returns that.
-The first look costs nothing, later ones are 10 to 50 ms apart.
+The first look costs nothing, later ones are 10 to 50 ms apart.  Each can cost a
+connection, so after half a second the gap is a tenth of the wait, up to 250 ms.
 
 =cut
 
 sub poll
 {
 	my ($what, $code, $seconds) = @_;
-	my $end = now() + ($seconds // $PATIENCE);
+	my $began = now();
+	my $end = $began + ($seconds // $PATIENCE);
 	my $gap = 10_000;
 	my $last = '';
 	while (1)
@@ -67,7 +70,7 @@ sub poll
 		$last = $@ if $@;
 		croak "waited in vain: $what" . ($last ? " (last error: $last)" : '') if now() > $end;
 		usleep($gap);
-		$gap = 50_000 if ($gap *= 1.5) > 50_000;
+		$gap = min($gap * 1.5, max(50_000, (now() - $began) * 100_000), 250_000);
 	}
 }
 
@@ -806,6 +809,10 @@ sub member_conninfo
 	return 'host=' . $self->host . " port=$port dbname=$self->{cluster}{database} user=node";
 }
 
+# The environment in which a backend starts and exits fastest.  The postmaster resolves all symbols for it.
+my %CHEAP_BACKENDS =
+  $PaxosCluster::LOAD ? (LD_BIND_NOW => 1, LD_PRELOAD => $PaxosCluster::LOAD =~ s{[^/]*$}{quick_exit.so}r) : ();
+
 # Run a program of the stage, quietly; its output is shown when it fails.
 sub run
 {
@@ -817,6 +824,7 @@ sub run
 		open STDIN, '<', '/dev/null';
 		open STDOUT, '>>', $log;
 		open STDERR, '>&', \*STDOUT;
+		local %ENV = (%CHEAP_BACKENDS, %ENV) if $program eq 'pg_ctl' && !$self->{ground};
 		exec $self->command($self->bindir . "/$program", @args) or POSIX::_exit(127);
 	}
 	waitpid($pid, 0);
@@ -1227,6 +1235,28 @@ sub await_log_table
 {
 	my ($self) = @_;
 	return $self->poll_sql('SELECT NOT EXISTS (SELECT FROM paxos.log_entries((SELECT max(slot) + 1 FROM paxos.log_entry)))');
+}
+
+# Holds the SET ACCESS METHOD paxos that $begin starts, after it has sent its rows, when it reads this sequence of its table.
+# It goes on when the transaction of the returned session ends.
+#
+# The conversion's first transaction locks the sequence, too.  So a statement queues behind that one, keeps the lock while it
+# waits for the returned session, and then fails.
+sub hold_conversion
+{
+	my ($self, $sequence, $begin) = @_;
+	my $waits = sub { $self->poll_sql("SELECT count(*) FROM pg_locks WHERE NOT granted AND relation = '$sequence'::regclass AND mode = '$_[0]'", 1) };
+	$self->sql('CREATE TABLE IF NOT EXISTS conversion_gate () USING heap');
+	my $blocker = $self->session;
+	$blocker->query("BEGIN; LOCK conversion_gate; SAVEPOINT queue; ALTER SEQUENCE $sequence CACHE 1");
+	$begin->();
+	$waits->('ShareUpdateExclusiveLock');
+	$blocker->{queued} = $self->session;
+	$blocker->{queued}->ask("ALTER SEQUENCE $sequence OWNED BY conversion_gate.missing");
+	$waits->('ShareRowExclusiveLock');
+	$blocker->query('ROLLBACK TO queue');
+	$waits->('RowExclusiveLock');
+	return $blocker;
 }
 
 # A linearizable snapshot of a query: everything acknowledged before is in it.

@@ -17,6 +17,7 @@ sub failing_cluster
 	my $c = PaxosCluster->new(%opt, conf => "shared_preload_libraries = 'paxos_ext, $module'\n" . ($opt{conf} // ''));
 	$c->node(1)->sql('CREATE TABLE t (id int PRIMARY KEY, v text) USING paxos');
 	$c->node(1)->sql("INSERT INTO t VALUES (1, 'a'), (2, 'b'), (3, 'c')");
+	$c->await_equal;
 	return $c;
 }
 

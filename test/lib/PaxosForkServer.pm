@@ -42,7 +42,7 @@ sub start
 	{
 		POSIX::dup2(fileno $its_input, 0);
 		POSIX::dup2(fileno $its_output, 1);
-		local $ENV{LD_PRELOAD} = $library;
+		local @ENV{qw(LD_PRELOAD LD_BIND_NOW)} = ($library, 1);
 		exec @command or POSIX::_exit(127);
 	}
 	$requests->autoflush(1);
