@@ -98,7 +98,8 @@ prepared = $(shell '$(bindir)/psql' -XAt -d postgres -c "SELECT current_setting(
 	AND current_setting('paxos.database', true) = '$(CONTRIB_TESTDB)' \
 	AND current_setting('max_prepared_transactions') <> '0' AND current_setting('wal_level') = 'logical'")
 
-PG_CPPFLAGS = -I$(srcdir)/src -I$(libpq_srcdir) -I$(shell $(PG_CONFIG) --includedir)
+# srcdir can be "./", and ccache misreads a path that begins with ".//".
+PG_CPPFLAGS = -I$(srcdir:%/=%)/src -I$(libpq_srcdir) -I$(shell $(PG_CONFIG) --includedir)
 PG_CFLAGS = -Wall -Wextra -Wno-unused-parameter -Wno-sign-compare -Wno-missing-field-initializers -Wno-clobbered
 # Warnings are errors only on request (.ci/run does): a newer compiler must not fail a user's build.
 PG_CFLAGS += $(if $(WERROR),-Werror)
@@ -175,7 +176,8 @@ src/built_for: FORCE
 # A script is its parts, in the order of their names: src/sql has those of 1.0,
 # src/sql/VERSION those of the update to VERSION.  Put together every time and
 # replaced when it differs: a part that went away, or came with an old date, is no
-# reason make would see.
+# reason make would see.  Each begins by taking the target schema, where other roles
+# can create objects, out of the search path.
 paxos_ext--1.0.sql: FORCE
 	$(call join_parts,CREATE EXTENSION paxos_ext,src/sql)
 paxos_ext--1.0--1.1.sql: FORCE
@@ -184,7 +186,8 @@ paxos_ext--1.1--1.2.sql: FORCE
 	$(call join_parts,ALTER EXTENSION paxos_ext UPDATE,src/sql/1.2)
 define join_parts
 	@test -n "$(wildcard $(srcdir)/$(2)/*.sql)" || { echo "no parts in $(srcdir)/$(2)" >&2; exit 1; }
-	@{ printf '%s\n' '\echo Use "$(1)" to load this file. \quit'; cat $(sort $(wildcard $(srcdir)/$(2)/*.sql)); } > $@.new
+	@{ printf '%s\n' '\echo Use "$(1)" to load this file. \quit' 'SET LOCAL search_path = pg_catalog, pg_temp;'; \
+		cat $(sort $(wildcard $(srcdir)/$(2)/*.sql)); } > $@.new
 	@if cmp -s $@.new $@; then rm $@.new; else mv $@.new $@; fi
 endef
 .PHONY: FORCE

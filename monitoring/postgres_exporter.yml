@@ -1,5 +1,6 @@
 # Queries for postgres_exporter: prometheus-postgres-exporter --extend.query-path=postgres_exporter.yml
 # It connects to the database of the cluster (paxos.database), as a member of pg_monitor.
+# Set its search path to the schema of the extension.
 # sql_exporter.collector.yml has the same metrics for sql_exporter.
 
 # What a node is at, and what it has counted since its server started.

@@ -1,5 +1,6 @@
 # A collector for sql_exporter (github.com/burningalchemist/sql_exporter): name this file under
 # collector_files, and paxos_ext under the target's collectors.
+# Set the search path of its connection to the schema of the extension.
 # postgres_exporter.yml has the same metrics for postgres_exporter.
 collector_name: paxos_ext
 

@@ -22,6 +22,7 @@
 #include "apply/index_entry.h"
 #include "base/database_settings.h"
 #include "base/clusters.h"
+#include "base/hold_off.h"
 #include "base/settings.h"
 #include "base/shmem.h"
 #include "ddl/explicit_operators.h"
@@ -29,9 +30,11 @@
 #include "hooks/connection_lock.h"
 #include "hooks/database_defaults.h"
 #include "hooks/guard.h"
+#include "hooks/inlining.h"
 #include "hooks/own_access.h"
 #include "hooks/own_reads.h"
 #include "hooks/owner_rows.h"
+#include "hooks/procedure.h"
 #include "hooks/read_consistency.h"
 #include "hooks/call_rewrite.h"
 #include "hooks/fixed_statement.h"
@@ -45,6 +48,7 @@
 #include "keyed/plan.h"
 #include "learner/snapshot_log.h"
 #include "locks/manager.h"
+#include "proposer/member_version.h"
 #include "replicated/parallel_apply.h"
 #include "replicated/turn.h"
 #include "replicated/watermark.h"
@@ -55,6 +59,7 @@
 #include "session/row_handover.h"
 #include "session/lock_wait.h"
 #include "session/mailbox.h"
+#include "session/owner_code.h"
 #include "session/queue.h"
 #include "session/hot_rows.h"
 #include "session/sequence_counter.h"
@@ -134,6 +139,8 @@ shmem_request(void)
 		previous_shmem_request();
 	paxos_shmem_request();
 	RequestAddinShmemSpace(paxos_deadlock_shmem_size());
+	RequestAddinShmemSpace(paxos_owner_code_shmem_size());
+	RequestAddinShmemSpace(paxos_hold_off_shmem_size());
 	for (int i = 0; i < paxos_n_clusters; i++)
 	{
 		RequestAddinShmemSpace(paxos_queue_shmem_size());
@@ -180,6 +187,8 @@ attach(void)
 	paxos_lock_manager_shmem_init();
 	paxos_kept_shmem_init();
 	paxos_deadlock_shmem_init();
+	paxos_owner_code_shmem_init();
+	paxos_hold_off_shmem_init();
 	paxos_wait_exchange_shmem_init();
 	paxos_counter_shmem_init();
 	paxos_journal_shmem_init();
@@ -208,7 +217,7 @@ define_settings(void)
 	paxos_clusters_read();
 	DefineCustomIntVariable(
 		"paxos.queue_memory", "Shared memory for commands and results of waiting sessions.",
-		"A command that finds it full is rejected.", &paxos_queue_memory_kb, 64 * 1024, 8 * 1024,
+		"A command that finds it full waits for room.", &paxos_queue_memory_kb, 64 * 1024, 8 * 1024,
 		4 * 1024 * 1024, PGC_POSTMASTER, GUC_UNIT_KB, NULL, NULL, NULL);
 
 	DefineCustomIntVariable(
@@ -501,8 +510,8 @@ _PG_init(void)
 	/* first, so that its transaction callback is the last to run */
 	paxos_writeset_install_hooks();
 	paxos_index_entry_install_hooks();
-	paxos_fixed_statement_install_hooks();
 	paxos_sequence_install_hooks();
+	paxos_fixed_statement_install_hooks(); /* around that one, which can execute a COPY itself */
 	paxos_advisory_install();
 	paxos_commit_install();
 	paxos_foreign_install_hooks();
@@ -516,6 +525,7 @@ _PG_init(void)
 	paxos_notified_install();
 	paxos_lock_manager_install();
 	paxos_vote_install();
+	paxos_member_versions_install();
 	paxos_deadlock_install();
 	paxos_wait_exchange_install();
 	paxos_stalled_client_install();
@@ -525,15 +535,17 @@ _PG_init(void)
 	paxos_guard_install_hooks();
 	paxos_keyed_install_hooks();
 	paxos_replaced_install_hooks();
-	paxos_row_version_install_hook();
+	paxos_inlining_install_hook();
 	paxos_own_reads_install_hook();
 	paxos_owner_rows_install_hook();
 	paxos_own_access_install_hooks();
 	paxos_explicit_operators_install_hooks();
+	paxos_owner_code_install_hooks();
 	paxos_reserve_install_hook();
 	paxos_journal_drop_install_hook();
 	paxos_client_message_install();
 	paxos_database_defaults_install();
+	paxos_procedure_install_hook();
 
 	paxos_clusters_begin(attach);
 

@@ -23,6 +23,7 @@
 #include "acceptor/memory.h"
 #include "acceptor/node.h"
 #include "base/clusters.h"
+#include "base/error.h"
 #include "base/settings.h"
 #include "base/shmem.h"
 #include "base/version.h"
@@ -196,7 +197,8 @@ paxos_check_sender(const pg_uuid_t *cluster, int32 version, int32 sender, bool *
 	 */
 	relid = paxos_internal_relid("log_entry");
 	LWLockAcquire(paxos_acceptor_lock, LW_SHARED);
-	known = paxos_shared->acceptor_loaded && paxos_shared->acceptor_relid == relid;
+	known = paxos_shared->acceptor_loaded && paxos_shared->acceptor_relid == relid &&
+			paxos_shared->database_oid == MyDatabaseId;
 	LWLockRelease(paxos_acceptor_lock);
 	if (!known)
 		(void) paxos_node_load();
@@ -239,6 +241,17 @@ paxos_check_sender(const pg_uuid_t *cluster, int32 version, int32 sender, bool *
 		*may_vote = membership != PAXOS_FENCED &&
 					((enableFsync && fullPageWrites) || paxos_allow_unsafe_fsync);
 	return (px_node) sender;
+}
+
+pg_uuid_t
+paxos_own_cluster_id(void)
+{
+	pg_uuid_t cluster;
+
+	LWLockAcquire(paxos_identity_lock, LW_SHARED);
+	cluster = paxos_shared->cluster_id;
+	LWLockRelease(paxos_identity_lock);
+	return cluster;
 }
 
 px_node

@@ -34,6 +34,7 @@ extern px_node paxos_check_sender(const pg_uuid_t *cluster, int32 version, int32
 
 /* Those three arguments as this node sends them.  Returns its own number. */
 extern px_node paxos_caller_arguments(char **cluster, char **version, char **sender);
+extern pg_uuid_t paxos_own_cluster_id(void);
 
 /* Argument n as an unsigned number; NULL and negative ones are errors. */
 extern uint64 paxos_arg_u64(FunctionCallInfo fcinfo, int n, const char *name);

@@ -22,6 +22,7 @@
 #include "access/genam.h"
 #include "access/htup_details.h"
 #include "access/table.h"
+#include "access/xact.h"
 #include "catalog/indexing.h"
 #include "utils/fmgroids.h"
 #include "utils/rel.h"
@@ -181,6 +182,21 @@ find_row(Relation rel, px_slot position, SysScanDesc *scan)
 	return systable_getnext(*scan);
 }
 
+bool
+paxos_configuration_has_founder(px_node node)
+{
+	Relation rel = paxos_open_internal("configuration", AccessShareLock);
+	SysScanDesc scan;
+	HeapTuple tuple = find_row(rel, 0, &scan);
+	PaxosConfiguration first = {0};
+
+	if (HeapTupleIsValid(tuple))
+		row_of_tuple(tuple, RelationGetDescr(rel), &first);
+	systable_endscan(scan);
+	table_close(rel, NoLock);
+	return px_config_find(&first.config, node) >= 0;
+}
+
 void
 paxos_configuration_write(px_slot position, px_ballot ballot, px_bytes value, bool recorded)
 {
@@ -226,6 +242,10 @@ paxos_configuration_forget(px_slot from)
 		CatalogTupleDelete(rel, &tuple->t_self);
 	systable_endscan(scan);
 	table_close(rel, NoLock);
+
+	/* The caller can go on to write one of these slots. */
+	CommandCounterIncrement();
+	UpdateActiveSnapshotCommandId();
 }
 
 void

@@ -53,6 +53,9 @@ extern void paxos_configuration_write(px_slot position, px_ballot ballot, px_byt
 /* Forget all from that slot on.  Needs the acceptor lock. */
 extern void paxos_configuration_forget(px_slot from);
 
+/* Is the node a member of the configuration of slot 0? */
+extern bool paxos_configuration_has_founder(px_node node);
+
 /*
  * An entry is put into the log: if it is a configuration, or replaces one, the
  * table follows, in the same transaction.  Needs the acceptor lock.

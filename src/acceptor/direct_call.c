@@ -49,6 +49,7 @@
 
 #include "acceptor/direct_call.h"
 #include "base/compat.h"
+#include "base/error.h"
 #include "base/settings.h"
 #include "base/shmem.h"
 #include "net/client_input.h"

@@ -34,6 +34,7 @@
 #include "acceptor/memory.h"
 #include "acceptor/node_row.h"
 #include "base/alarm.h"
+#include "base/error.h"
 #include "base/shmem.h"
 #include "base/version.h"
 

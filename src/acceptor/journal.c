@@ -69,6 +69,7 @@ typedef struct Kept
 typedef struct Journal
 {
 	PaxosJournalOwner owner;
+	Oid database;
 	Oid log_relid; /* InvalidOid: not loaded */
 
 	PaxosJournalState state;
@@ -168,7 +169,7 @@ paxos_journal_load(const PaxosJournalOwner *owner, Oid log_relid, px_slot end, p
 	MemoryContext context;
 	int n;
 
-	if (journal->log_relid == log_relid &&
+	if (journal->database == MyDatabaseId && journal->log_relid == log_relid &&
 		memcmp(&journal->owner, owner, sizeof(PaxosJournalOwner)) == 0)
 		return;
 	context = MemoryContextSwitchTo(
@@ -184,6 +185,7 @@ paxos_journal_load(const PaxosJournalOwner *owner, Oid log_relid, px_slot end, p
 	LWLockAcquire(paxos_journal_lock, LW_EXCLUSIVE);
 	empty();
 	journal->owner = *owner;
+	journal->database = MyDatabaseId;
 	journal->log_relid = log_relid;
 	journal->place = (PaxosJournalPlace){.salt = row.salt, .records = row.moved};
 	journal->state = found->problem != NULL ? PAXOS_JOURNAL_LOST : PAXOS_JOURNAL_CLOSED;

@@ -23,7 +23,6 @@
 #include "utils/inval.h"
 #include "utils/memutils.h"
 #include "utils/resowner.h"
-#include "utils/timeout.h"
 
 #include "acceptor/caller.h"
 #include "acceptor/lock_proxy.h"
@@ -38,8 +37,6 @@
 
 /* A proxy without locks stays so long for the next statement of a migration. */
 #define IDLE_TIMEOUT "3s"
-
-#define CONNECTION_CHECK_MS 100
 
 /* How long to wait for the learner: usually, and if that was not enough the last time. */
 #define CATCH_UP_US UINT64CONST(10000000)
@@ -187,15 +184,6 @@ lock_object(int64 key, LOCKMODE mode, bool nowait)
 	return acquire(&tag, mode, nowait) ? PAXOS_LOCK_GRANTED : PAXOS_LOCK_BUSY;
 }
 
-/* PostgreSQL starts this timer with a statement, which is too late for the first one. */
-static void
-watch_connection(void)
-{
-	set_option("client_connection_check_interval", CppAsString2(CONNECTION_CHECK_MS));
-	if (!get_timeout_active(CLIENT_CONNECTION_CHECK_TIMEOUT))
-		enable_timeout_after(CLIENT_CONNECTION_CHECK_TIMEOUT, CONNECTION_CHECK_MS);
-}
-
 /*
  * paxos.lock_table(cluster, version, sender, pid, request, relation, applied, mode, target, nowait,
  *					sequence_of)
@@ -232,7 +220,6 @@ paxos_sql_lock_table(PG_FUNCTION_ARGS)
 		PG_RETURN_INT32(PAXOS_LOCK_NO_TABLE);
 	paxos_bypass_proxy(origin, last_request, true);
 	paxos_deadlock_act_for(origin, PG_GETARG_INT32(3));
-	watch_connection();
 
 	BeginInternalSubTransaction(NULL);
 	PG_TRY();

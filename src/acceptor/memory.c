@@ -34,6 +34,7 @@
 #include "utils/snapmgr.h"
 
 #include "acceptor/memory.h"
+#include "base/error.h"
 #include "base/shmem.h"
 #include "base/stand_aside.h"
 #include "tables/table.h"
@@ -56,35 +57,38 @@ static uint64 greeted_incarnation = 0;
 
 /* ---- in shared memory ---- */
 
-/* Needs the lock; NULL only when the list is full of others. */
+/* Nodes come and go in the life of a cluster.  A full list gives up the lowest number that is no member's. */
+static PaxosMemory *
+add_memory(PaxosMemory *memories, int *n, const px_config *config, px_node node)
+{
+	PaxosMemory *m = *n < PX_MAX_MEMBERS ? &memories[(*n)++] : NULL;
+	bool is_full = m == NULL;
+
+	for (int i = 0; is_full && i < PX_MAX_MEMBERS; i++)
+	{
+		if (px_config_find(config, memories[i].node) < 0 &&
+			(m == NULL || memories[i].node < m->node))
+			m = &memories[i];
+	}
+	if (m == NULL)
+		m = &memories[0];
+	memset(m, 0, sizeof(*m));
+	m->node = node;
+	return m;
+}
+
+/* Needs the lock.  The configuration is read without its own, because it only guides that choice. */
 PaxosMemory *
 paxos_peer_memory_find(px_node node, bool create)
 {
-	PaxosMemory *m;
-
 	for (int i = 0; i < paxos_shared->n_memories; i++)
 	{
 		if (paxos_shared->memories[i].node == node)
 			return &paxos_shared->memories[i];
 	}
-	if (!create)
-		return NULL;
-	if (paxos_shared->n_memories == PX_MAX_MEMBERS)
-	{
-		/* Nodes come and go in the life of a cluster: the lowest number is the
-		 * one least likely to be a member still. */
-		m = &paxos_shared->memories[0];
-		for (int i = 1; i < PX_MAX_MEMBERS; i++)
-		{
-			if (paxos_shared->memories[i].node < m->node)
-				m = &paxos_shared->memories[i];
-		}
-	}
-	else
-		m = &paxos_shared->memories[paxos_shared->n_memories++];
-	memset(m, 0, sizeof(*m));
-	m->node = node;
-	return m;
+	return create ? add_memory(paxos_shared->memories, &paxos_shared->n_memories,
+							   &paxos_shared->config, node)
+				  : NULL;
 }
 
 void
@@ -101,6 +105,18 @@ paxos_peer_memory_note_version(px_node node, int version)
 {
 	LWLockAcquire(paxos_integrity_lock, LW_EXCLUSIVE);
 	paxos_peer_memory_find(node, true)->version = version;
+	LWLockRelease(paxos_integrity_lock);
+}
+
+void
+paxos_peer_memory_init_version(px_node node, int version)
+{
+	PaxosMemory *m;
+
+	LWLockAcquire(paxos_integrity_lock, LW_EXCLUSIVE);
+	m = paxos_peer_memory_find(node, true);
+	if (m->version == 0)
+		m->version = version;
 	LWLockRelease(paxos_integrity_lock);
 }
 
@@ -175,7 +191,7 @@ paxos_peer_memory_claims(PaxosMemory *claims)
 /* ---- the table ---- */
 
 int
-paxos_peer_memory_read(PaxosMemory *memories)
+paxos_peer_memory_read(PaxosMemory *memories, const px_config *config)
 {
 	Oid relid = paxos_internal_relid("member_memory");
 	Relation rel;
@@ -187,14 +203,14 @@ paxos_peer_memory_read(PaxosMemory *memories)
 		return 0;
 	rel = table_open(relid, AccessShareLock);
 	scan = systable_beginscan(rel, InvalidOid, false, GetActiveSnapshot(), 0, NULL);
-	while (n < PX_MAX_MEMBERS && HeapTupleIsValid(tuple = systable_getnext(scan)))
+	while (HeapTupleIsValid(tuple = systable_getnext(scan)))
 	{
 		Datum values[MEMORY_COLUMNS];
 		bool nulls[MEMORY_COLUMNS];
-		PaxosMemory *m = &memories[n++];
+		PaxosMemory *m;
 
 		heap_deform_tuple(tuple, RelationGetDescr(rel), values, nulls);
-		m->node = (px_node) DatumGetInt32(values[MEMORY_NODE - 1]);
+		m = add_memory(memories, &n, config, (px_node) DatumGetInt32(values[MEMORY_NODE - 1]));
 		m->incarnation = (uint64) DatumGetInt64(values[MEMORY_INCARNATION - 1]);
 		m->instance = (uint64) DatumGetInt64(values[MEMORY_INSTANCE - 1]);
 		m->promised = (px_ballot) DatumGetInt64(values[MEMORY_PROMISED - 1]);

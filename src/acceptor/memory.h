@@ -14,6 +14,9 @@ extern void paxos_peer_memory_note(px_node node, px_ballot promised, px_slot acc
 /* It has said that this is the highest version it speaks, now. */
 extern void paxos_peer_memory_note_version(px_node node, int version);
 
+/* It is known to speak this version.  Ignored if it has greeted this node. */
+extern void paxos_peer_memory_init_version(px_node node, int version);
+
 /* What this node remembers of a member; all zero if nothing. */
 extern void paxos_peer_memory_get(px_node node, PaxosMemory *memory);
 
@@ -24,7 +27,7 @@ extern void paxos_peer_memory_claims(PaxosMemory *claims);
 extern void paxos_peer_memory_check_sender(px_node sender);
 
 /* The table, under the active snapshot; how many rows. */
-extern int paxos_peer_memory_read(PaxosMemory *memories);
+extern int paxos_peer_memory_read(PaxosMemory *memories, const px_config *config);
 
 /* The learner, outside a transaction: write down what has become worth it.  Returns
  * true if it wrote. */

@@ -50,6 +50,7 @@
 #include "acceptor/node.h"
 #include "acceptor/node_row.h"
 #include "base/alarm.h"
+#include "base/error.h"
 #include "base/settings.h"
 #include "base/shmem.h"
 #include "replicated/watermark.h"
@@ -117,6 +118,8 @@ paxos_node_load(void)
 	int n_memories = 0;
 	char why[PAXOS_ERROR_TEXT] = "";
 	PaxosAlarmKind kind = PAXOS_ALARM_AMNESIA;
+	bool other_database;
+	bool other_node;
 	bool changed;
 	bool loaded_now = false;
 
@@ -126,6 +129,14 @@ paxos_node_load(void)
 	memset(&held, 0, sizeof(held));
 
 	paxos_acceptor_lock_acquire();
+
+	/* A copy that has taken the name of the database has the same OIDs and cluster ID.  It is judged as after a restart. */
+	LWLockAcquire(paxos_identity_lock, LW_EXCLUSIVE);
+	other_database =
+		OidIsValid(paxos_shared->database_oid) && paxos_shared->database_oid != MyDatabaseId;
+	if (other_database)
+		paxos_shared->identity_judged = false;
+	LWLockRelease(paxos_identity_lock);
 	if (OidIsValid(relid))
 	{
 		/* Taken after the lock, as in every reader of what it guards. */
@@ -141,7 +152,7 @@ paxos_node_load(void)
 			applied = paxos_node_applied();
 			acceptor = paxos_acceptor_row_read();
 			last = load_log(&row, relid, acceptor.truncated, applied);
-			n_memories = paxos_peer_memory_read(memories);
+			n_memories = paxos_peer_memory_read(memories, &config);
 			if (!row.begun)
 				standing = PAXOS_FORMING;
 			else if (!paxos_identity_judge(&row, &kind, why, sizeof(why)))
@@ -160,8 +171,9 @@ paxos_node_load(void)
 
 	LWLockAcquire(paxos_identity_lock, LW_EXCLUSIVE);
 	previous = paxos_shared->membership;
-	changed = previous != standing ||
-			  memcmp(&paxos_shared->cluster_id, &row.cluster_id, sizeof(pg_uuid_t)) != 0 ||
+	other_node = other_database ||
+				 memcmp(&paxos_shared->cluster_id, &row.cluster_id, sizeof(pg_uuid_t)) != 0;
+	changed = previous != standing || other_node ||
 			  memcmp(&paxos_shared->config, &config, sizeof(config)) != 0 ||
 			  paxos_shared->acceptor_relid != relid;
 
@@ -170,7 +182,7 @@ paxos_node_load(void)
 	 * A proposer that begins a life in the new one before the learner has
 	 * looked would take the old one's origin batches for its own.
 	 */
-	if (memcmp(&paxos_shared->cluster_id, &row.cluster_id, sizeof(pg_uuid_t)) != 0)
+	if (other_node)
 	{
 		LWLockAcquire(paxos_learner_lock, LW_EXCLUSIVE);
 		paxos_shared->applied = 0;
@@ -200,8 +212,7 @@ paxos_node_load(void)
 	paxos_shared->log_end = last;
 	if (standing < PAXOS_JOINING)
 		paxos_shared->acceptor_loaded = false;
-	else if (!paxos_shared->acceptor_loaded || paxos_shared->acceptor_relid != relid ||
-			 memcmp(&paxos_shared->cluster_id, &row.cluster_id, sizeof(pg_uuid_t)) != 0)
+	else if (!paxos_shared->acceptor_loaded || paxos_shared->acceptor_relid != relid || other_node)
 	{
 		px_acceptor_init(&paxos_shared->acceptor, acceptor.promised, acceptor.truncated,
 						 acceptor.longest_lease_us, applied, paxos_now_us());

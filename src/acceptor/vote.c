@@ -12,6 +12,7 @@
 
 #include "port/pg_bswap.h"
 
+#include "acceptor/caller.h"
 #include "acceptor/log.h"
 #include "acceptor/transition.h"
 #include "acceptor/vote.h"
@@ -28,17 +29,6 @@ typedef struct VoteMessage
 
 StaticAssertDecl(sizeof(VoteMessage) == UUID_LEN + 2 * sizeof(uint64), "a vote has no padding");
 
-static pg_uuid_t
-own_cluster(void)
-{
-	pg_uuid_t cluster;
-
-	LWLockAcquire(paxos_identity_lock, LW_SHARED);
-	cluster = paxos_shared->cluster_id;
-	LWLockRelease(paxos_identity_lock);
-	return cluster;
-}
-
 void
 paxos_vote_send(const px_accept *m, const px_accepted *reply)
 {
@@ -54,7 +44,8 @@ paxos_vote_send(const px_accept *m, const px_accepted *reply)
 	n = px_acceptor_vote_for(&a, m, reply, &vote, to);
 	if (n == 0)
 		return;
-	message = (VoteMessage){own_cluster(), pg_hton64(vote.ballot), pg_hton64(vote.accepted)};
+	message =
+		(VoteMessage){paxos_own_cluster_id(), pg_hton64(vote.ballot), pg_hton64(vote.accepted)};
 	for (int i = 0; i < n; i++)
 		(void) paxos_mailbox_send(to[i], PAXOS_MAIL_VOTES, &message, sizeof(message));
 }
@@ -62,7 +53,7 @@ paxos_vote_send(const px_accept *m, const px_accepted *reply)
 static void
 receive(px_node from, const char *data, uint32 len)
 {
-	pg_uuid_t cluster = own_cluster();
+	pg_uuid_t cluster = paxos_own_cluster_id();
 	VoteMessage message;
 	px_vote vote;
 

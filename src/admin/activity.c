@@ -28,6 +28,7 @@
 #include "acceptor/log.h"
 #include "base/compat.h"
 #include "base/confidential.h"
+#include "base/require.h"
 #include "base/shmem.h"
 #include "session/cells.h"
 #include "session/wait.h"
@@ -121,15 +122,15 @@ Datum
 paxos_activity(PG_FUNCTION_ARGS)
 {
 	static const char *const kinds[] = {
-		[PAXOS_WAIT_NONE] = NULL,          [PAXOS_WAIT_CELL] = NULL,
-		[PAXOS_WAIT_LOCK] = "lock",        [PAXOS_WAIT_CHANGE] = "change",
-		[PAXOS_WAIT_HELD] = "held table",  [PAXOS_WAIT_MEMBERS] = "members",
-		[PAXOS_WAIT_ROW_LOCK] = "row lock"};
+		[PAXOS_WAIT_NONE] = NULL,           [PAXOS_WAIT_CELL] = NULL,
+		[PAXOS_WAIT_LOCK] = "lock",         [PAXOS_WAIT_CHANGE] = "change",
+		[PAXOS_WAIT_HELD] = "held table",   [PAXOS_WAIT_MEMBERS] = "members",
+		[PAXOS_WAIT_ROW_LOCK] = "row lock", [PAXOS_WAIT_MEMORY] = "queue"};
 	ReturnSetInfo *rsinfo = (ReturnSetInfo *) fcinfo->resultinfo;
 	bool sees_all = has_privs_of_role(GetUserId(), ROLE_PG_READ_ALL_STATS);
 	Outlook node;
 
-	paxos_require_preload();
+	paxos_require_database();
 	InitMaterializedSRF(fcinfo, 0);
 	node = look_at_node();
 

@@ -28,6 +28,7 @@
 #include "acceptor/configuration.h"
 #include "acceptor/identity.h"
 #include "acceptor/lock.h"
+#include "acceptor/memory.h"
 #include "acceptor/node_row.h"
 #include "admin/form.h"
 #include "admin/form_node.h"
@@ -35,6 +36,7 @@
 #include "base/error.h"
 #include "base/node_connections.h"
 #include "base/shmem.h"
+#include "base/version.h"
 #include "net/connection.h"
 #include "tables/table.h"
 
@@ -146,7 +148,8 @@ introduce(const PaxosMemberList *members, const PaxosMember *newcomer)
 	paxos_form_lock_all(nodes, n, &attempt, "paxos_add_member()");
 	paxos_form_reach_all(nodes, n, &attempt);
 
-	if (!paxos_configuration_now(&c) || c.slot != members->slot)
+	/* Its id must still be free.  Other changes are noticed when this one is proposed. */
+	if (!paxos_configuration_now(&c) || px_config_highest(&c.config) != members->highest_node)
 		ereport(ERROR, (errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
 						errmsg("the configuration was changed concurrently"),
 						errhint("Check paxos.members, and repeat the call.")));
@@ -237,7 +240,10 @@ add(const char *conninfo, const char *name, bool voter, px_node replaces, bool f
 				reachable.m[reachable.n++] = members.m[i];
 		introduce(&reachable, m);
 	}
-	(void) paxos_members_propose(&wanted, force);
+	(void) paxos_members_propose(&members, &wanted, force);
+
+	/* introduce() has checked that.  The newcomer may fail before it greets anybody. */
+	paxos_peer_memory_init_version(m->node, paxos_protocol_max);
 	return m->node;
 }
 

@@ -72,10 +72,12 @@ paxos_cluster_key(const char *purpose, PaxosClusterKey *key)
 	config = paxos_shared->config;
 	self = paxos_shared->node_id;
 	LWLockRelease(paxos_identity_lock);
-	if (has_older_member(&config, self))
+	if (paxos_cluster_is_elsewhere())
+		cluster_id = none;
+	else if (has_older_member(&config, self))
 		return false;
 
-	/* A standby has no workers that would have read it. */
+	/* A standby, or a copy of the database, has no workers that would have read it. */
 	if (memcmp(&cluster_id, &none, sizeof(none)) == 0 && paxos_node_row_read(&row))
 		cluster_id = row.cluster_id;
 	text = psprintf("%s\n%s", purpose, paxos_digest_secret);

@@ -27,6 +27,7 @@
 #include "acceptor/configuration.h"
 #include "admin/form_node.h"
 #include "base/own_objects.h"
+#include "base/require.h"
 #include "base/settings.h"
 #include "base/shmem.h"
 #include "net/connection.h"
@@ -262,7 +263,7 @@ paxos_member_reports(PG_FUNCTION_ARGS)
 	Report *reports;
 	int n;
 
-	paxos_require_preload();
+	paxos_require_database();
 	InitMaterializedSRF(fcinfo, 0);
 	if (rsinfo->setDesc->natts != N_COLUMNS)
 		elog(ERROR, "incorrect number of output arguments");

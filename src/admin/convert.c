@@ -145,7 +145,7 @@ paxos_conversion_status(PG_FUNCTION_ARGS)
 	ReturnSetInfo *rsinfo = (ReturnSetInfo *) fcinfo->resultinfo;
 	PaxosConversionProgress p;
 
-	paxos_require_preload();
+	paxos_require_database();
 	InitMaterializedSRF(fcinfo, 0);
 	LWLockAcquire(paxos_learner_lock, LW_SHARED);
 	p = paxos_shared->conversion;
@@ -444,7 +444,7 @@ paxos_convert_database(void)
 	uint64 version;
 
 	AcceptInvalidationMessages();
-	if (paxos_database_replicated() || !paxos_has_user_objects(paxos_local_objects()))
+	if (paxos_database_replicated())
 		return false;
 	conversion = begin_conversion(false);
 	version = paxos_schema_version();

@@ -9,7 +9,7 @@
 
 /*
  * Makes the running transaction convert the local objects, and turn replication on, when it commits.  Returns false,
- * and does nothing, if the database is replicated already or has no such objects.
+ * and does nothing, if the database is replicated already.
  */
 extern bool paxos_convert_database(void);
 

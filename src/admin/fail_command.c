@@ -16,6 +16,7 @@
 #include "storage/latch.h"
 #include "utils/wait_event.h"
 
+#include "base/error.h"
 #include "base/require.h"
 #include "base/settings.h"
 #include "base/shmem.h"

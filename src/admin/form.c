@@ -58,6 +58,7 @@
 #include "admin/form.h"
 #include "admin/form_node.h"
 #include "base/compat.h"
+#include "base/error.h"
 #include "base/shmem.h"
 #include "base/version.h"
 #include "net/connection.h"

@@ -28,6 +28,7 @@
 #include "admin/form_node.h"
 #include "base/clusters.h"
 #include "base/compat.h"
+#include "base/error.h"
 #include "base/node_connections.h"
 #include "base/settings.h"
 #include "base/shmem.h"

@@ -46,6 +46,7 @@
 #include "apply/matview.h"
 #include "apply/owned_by.h"
 #include "apply/temporary.h"
+#include "base/error.h"
 #include "base/hold_off.h"
 #include "base/own_objects.h"
 #include "base/settings.h"
@@ -122,7 +123,7 @@ drop_replicated(void)
 	ListCell *lc;
 
 	foreach (lc, lock_tables())
-		paxos_drop_temporary_views(lfirst_oid(lc));
+		paxos_drop_temporary_users(lfirst_oid(lc));
 	paxos_matviews_to_tables();
 	paxos_objects_leave(true);
 	paxos_owned_by_release_all();
@@ -184,6 +185,15 @@ make_replicated_local(void)
 	CacheInvalidateRelcacheAll();
 }
 
+static const PaxosOwnColumn nothing_applied[] = {{"applied", "0"},       {"digest", "0"},
+												 {"log_time_us", "0"},   {"origins", "{}"},
+												 {"requests", "0"},      {"request_bytes", "0"},
+												 {"configuration", "0"}, {"window_from", "0"},
+												 {"window_used", "0"},   {0}};
+static const PaxosOwnColumn no_journal[] = {{"salt", "0"}, {"moved", "0"}, {0}};
+static const PaxosOwnColumn nothing_promised[] = {
+	{"promised", "0"}, {"truncated", "0"}, {"longest_lease_us", "0"}, {0}};
+
 /* All tables of this node. */
 static void
 clear_tables(Purpose purpose)
@@ -220,19 +230,15 @@ clear_tables(Purpose purpose)
 	run("TRUNCATE paxos.set_part", SPI_OK_UTILITY);
 	if (OidIsValid(paxos_internal_relid("recorded"))) /* or an older script */
 		run("TRUNCATE paxos.recorded, paxos.change", SPI_OK_UTILITY);
-	run("UPDATE paxos.replicated SET applied = 0, digest = 0, log_time_us = 0, origins = '{}',"
-		" requests = 0, request_bytes = 0, configuration = 0, window_from = 0,"
-		" window_used = 0",
-		SPI_OK_UPDATE);
+	paxos_own_row_update("replicated", nothing_applied);
 	run("TRUNCATE paxos.log_entry", SPI_OK_UTILITY);
 	if (paxos_journal_row_exists())
-		run("UPDATE paxos.journal_file SET salt = 0, moved = 0", SPI_OK_UPDATE);
+		paxos_own_row_update("journal_file", no_journal);
 	run("DELETE FROM paxos.configuration", SPI_OK_DELETE);
 	run("DELETE FROM paxos.member_memory", SPI_OK_DELETE);
 	run("DELETE FROM paxos.verification", SPI_OK_DELETE);
-	run("DELETE FROM paxos.node", SPI_OK_DELETE);
-	run("UPDATE paxos.acceptor SET promised = 0, truncated = 0, longest_lease_us = 0",
-		SPI_OK_UPDATE);
+	paxos_own_row_delete("node");
+	paxos_own_row_update("acceptor", nothing_promised);
 	SPI_finish();
 	SetUserIdAndSecContext(user, security);
 	AtEOXact_GUC(true, nest_level);

@@ -17,6 +17,7 @@
 #include "admin/form.h"
 #include "admin/form_node.h"
 #include "admin/member_change.h"
+#include "base/error.h"
 #include "base/settings.h"
 #include "base/shmem.h"
 #include "net/connection.h"
@@ -46,31 +47,35 @@ force_argument(FunctionCallInfo fcinfo, int n)
 Datum
 paxos_remove_member(PG_FUNCTION_ARGS)
 {
+	PaxosMemberList before;
 	PaxosMemberList members;
 	PaxosMember *m;
 
 	paxos_members_begin_change("paxos_remove_member()");
-	paxos_members_now(&members);
+	paxos_members_now(&before);
+	members = before;
 	m = paxos_members_find(&members, who_argument(fcinfo));
 	memmove(m, m + 1, (&members.m[members.n] - (m + 1)) * sizeof(*m));
 	members.n--;
-	PG_RETURN_INT64((int64) paxos_members_propose(&members, force_argument(fcinfo, 1)));
+	PG_RETURN_INT64((int64) paxos_members_propose(&before, &members, force_argument(fcinfo, 1)));
 }
 
 static Datum
 set_voter(FunctionCallInfo fcinfo, const char *function, bool voter)
 {
+	PaxosMemberList before;
 	PaxosMemberList members;
 	PaxosMember *m;
 
 	paxos_members_begin_change(function);
-	paxos_members_now(&members);
+	paxos_members_now(&before);
+	members = before;
 	m = paxos_members_find(&members, who_argument(fcinfo));
 	if (m->voter == voter && !m->joining)
 		PG_RETURN_INT64((int64) members.slot);
 	m->voter = voter;
 	m->joining = false;
-	PG_RETURN_INT64((int64) paxos_members_propose(&members, force_argument(fcinfo, 1)));
+	PG_RETURN_INT64((int64) paxos_members_propose(&before, &members, force_argument(fcinfo, 1)));
 }
 
 /* paxos_promote_member(member text, force boolean DEFAULT false) */
@@ -117,6 +122,7 @@ check_leads_to(const PaxosMember *m, const char *conninfo)
 Datum
 paxos_alter_member(PG_FUNCTION_ARGS)
 {
+	PaxosMemberList before;
 	PaxosMemberList members;
 	PaxosMember *m;
 	char *conninfo = NULL;
@@ -127,7 +133,8 @@ paxos_alter_member(PG_FUNCTION_ARGS)
 		conninfo = text_to_cstring(PG_GETARG_TEXT_PP(1));
 	if (!PG_ARGISNULL(2))
 		name = text_to_cstring(PG_GETARG_TEXT_PP(2));
-	paxos_members_now(&members);
+	paxos_members_now(&before);
+	members = before;
 	m = paxos_members_find(&members, who_argument(fcinfo));
 	if (conninfo != NULL)
 	{
@@ -150,7 +157,7 @@ paxos_alter_member(PG_FUNCTION_ARGS)
 		memset(m->name, 0, sizeof(m->name));
 		strlcpy(m->name, name, sizeof(m->name));
 	}
-	PG_RETURN_INT64((int64) paxos_members_propose(&members, false));
+	PG_RETURN_INT64((int64) paxos_members_propose(&before, &members, false));
 }
 
 /* paxos_transfer_leadership(member text DEFAULT NULL) RETURNS int */

@@ -16,6 +16,9 @@
  * (then it was carried out, by this call or by one that wanted the same), the
  * base still (then it was not, and is asked for again), or something else.
  *
+ * The leader promotes new members at moments that no caller can foresee.  A change that has been
+ * refused only because of that is built again on the new configuration.
+ *
  * No state.
  */
 #include "postgres.h"
@@ -74,10 +77,33 @@ members_of_value(px_bytes value, PaxosMemberList *members)
 	}
 }
 
-static bool
-same_members(const PaxosMemberList *a, const PaxosMemberList *b)
+/* Promotes the joining members that vote in 'newest'. */
+static void
+adopt_promotions(PaxosMemberList *members, const PaxosMemberList *newest)
 {
-	return a->n == b->n && memcmp(a->m, b->m, a->n * sizeof(a->m[0])) == 0;
+	for (int i = 0; i < members->n; i++)
+	{
+		PaxosMember *m = &members->m[i];
+
+		for (int j = 0; j < newest->n; j++)
+		{
+			if (m->joining && newest->m[j].node == m->node && newest->m[j].voter)
+			{
+				m->joining = false;
+				m->voter = true;
+			}
+		}
+	}
+}
+
+static bool
+same_but_for_promotions(const PaxosMemberList *members, const PaxosMemberList *newest)
+{
+	PaxosMemberList promoted = *members;
+
+	adopt_promotions(&promoted, newest);
+	return promoted.n == newest->n &&
+		   memcmp(promoted.m, newest->m, newest->n * sizeof(newest->m[0])) == 0;
 }
 
 /* What governs, as far as this node knows. */
@@ -228,17 +254,20 @@ wait_until_governed(px_slot position, px_usec deadline)
 	}
 }
 
-/*
- * Have the wanted members chosen; wanted->slot is the base.  Returns the slot, when
- * a majority of them has recorded it.
- */
+static char *
+configuration_text(const PaxosMemberList *members)
+{
+	return paxos_bytea_text(
+		paxos_configuration_encode(members->m, members->n, members->highest_node));
+}
+
 px_slot
-paxos_members_propose(const PaxosMemberList *wanted, bool force)
+paxos_members_propose(const PaxosMemberList *before, PaxosMemberList *wanted, bool force)
 {
 	px_usec deadline = paxos_now_us() + paxos_change_patience();
-	char *value =
-		paxos_bytea_text(paxos_configuration_encode(wanted->m, wanted->n, wanted->highest_node));
+	px_usec refuse_at = 0;
 	px_slot base = wanted->slot;
+	bool may_be_done = false;
 	char *cluster;
 	char *version;
 	char *self;
@@ -249,6 +278,7 @@ paxos_members_propose(const PaxosMemberList *wanted, bool force)
 	{
 		px_usec now = paxos_now_us();
 		int left_ms = now >= deadline ? 0 : (int) Min((deadline - now) / 1000, INT_MAX / 2);
+		const char *value = base == wanted->slot ? configuration_text(wanted) : "";
 		px_node leader;
 		PaxosConn *conn;
 		PGresult *answer;
@@ -274,7 +304,7 @@ paxos_members_propose(const PaxosMemberList *wanted, bool force)
 									version,
 									self,
 									psprintf(UINT64_FORMAT, base),
-									base == wanted->slot ? value : "",
+									value,
 									force ? "true" : "false",
 									psprintf("%d", left_ms)};
 
@@ -301,6 +331,12 @@ paxos_members_propose(const PaxosMemberList *wanted, bool force)
 				wait_until_governed(at, deadline);
 				return at;
 			case PX_CHANGE_NO_MAJORITY:
+				/* A new leader may not have heard all voters yet. */
+				if (refuse_at == 0)
+					refuse_at =
+						now + (px_usec) Min(paxos_election_timeout_ms, PATIENCE_MS / 2) * 1000;
+				if (now < refuse_at)
+					break;
 				ereport(ERROR,
 						(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 						 errmsg("the change would leave the cluster without a live majority: %s",
@@ -314,10 +350,12 @@ paxos_members_propose(const PaxosMemberList *wanted, bool force)
 									   px_change_result_name(result)),
 								errhint("See the server log of the leader.")));
 				break;
+			case PX_CHANGE_UNKNOWN:
+				may_be_done = true;
+				break;
 			case PX_CHANGE_NOT_LEADER:
 			case PX_CHANGE_BUSY:
 			case PX_CHANGE_BASE:
-			case PX_CHANGE_UNKNOWN:
 			case PX_CHANGE_BEHIND:
 				break;
 		}
@@ -335,9 +373,11 @@ paxos_members_propose(const PaxosMemberList *wanted, bool force)
 			PaxosMemberList newest;
 
 			paxos_members_now(&newest);
-			if (newest.slot != wanted->slot)
+			if (newest.slot != wanted->slot && !same_but_for_promotions(wanted, &newest))
 			{
-				if (!same_members(&newest, wanted))
+				/* After an unknown outcome, another call may have undone this one. */
+				if (may_be_done || newest.highest_node != before->highest_node ||
+					!same_but_for_promotions(before, &newest))
 					ereport(
 						ERROR,
 						(errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
@@ -346,11 +386,13 @@ paxos_members_propose(const PaxosMemberList *wanted, bool force)
 							 "Slot " UINT64_FORMAT
 							 " held the configuration when this call began, and now slot " UINT64_FORMAT
 							 " does.",
-							 wanted->slot, newest.slot),
+							 before->slot, newest.slot),
 						 errhint("Check paxos.members, and retry if the change is still "
 								 "needed.")));
-				base = newest.slot;
+				adopt_promotions(wanted, &newest);
+				wanted->slot = newest.slot;
 			}
+			base = newest.slot;
 			paxos_change_await();
 		}
 	}

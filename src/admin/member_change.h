@@ -31,10 +31,11 @@ extern void paxos_members_check_name(const PaxosMemberList *members, const Paxos
 									 const char *name);
 
 /*
- * Have the wanted members chosen; wanted->slot is the base.  Returns the slot, when
+ * Have the wanted members chosen, which are a changed copy of 'before'.  Returns the slot, when
  * a majority of them has recorded it.
  */
-extern px_slot paxos_members_propose(const PaxosMemberList *wanted, bool force);
+extern px_slot paxos_members_propose(const PaxosMemberList *before, PaxosMemberList *wanted,
+									 bool force);
 
 /* How long a call goes on trying. */
 extern px_usec paxos_change_patience(void);

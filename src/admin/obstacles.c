@@ -31,6 +31,7 @@
 #include "catalog/pg_type.h"
 #include "miscadmin.h"
 #include "nodes/makefuncs.h"
+#include "utils/acl.h"
 #include "utils/array.h"
 #include "utils/builtins.h"
 #include "utils/fmgroids.h"
@@ -44,11 +45,13 @@
 #include "admin/index_values.h"
 #include "admin/obstacles.h"
 #include "apply/access_method.h"
+#include "apply/binding.h"
 #include "apply/foreign_key.h"
 #include "apply/loadable.h"
 #include "apply/statement.h"
 #include "base/command_text.h"
 #include "base/compat.h"
+#include "base/error.h"
 #include "base/scratch_name.h"
 #include "base/stand_aside.h"
 #include "base/subtransaction.h"
@@ -82,10 +85,21 @@ typedef struct Search
 	List *obstacles;
 	int n_of_columns; /* so many are from describing tables, and recur where a copy refers to one */
 	char *object;     /* the one that is being checked */
-	List *definitions; /* for the other members: descriptions and definitions in turn */
+	List *definitions; /* for the other members: the fields of one Coming after another */
 	Snapshot rows;     /* those for which users' functions are evaluated */
 	List *evaluated;   /* of Code * */
 } Search;
+
+/* An object that is about to be converted, as the other members are told of it. */
+typedef struct Coming
+{
+	char *description;
+	char *definition; /* empty for a table */
+	char *owner;
+	bool owner_is_superuser; /* other members can lack the role until the conversion */
+} Coming;
+
+#define COMING_FIELDS 4
 
 typedef struct Table
 {
@@ -282,6 +296,16 @@ add_to_table(List *tables, const Object *object)
 }
 
 static void
+add_coming(Search *search, const ObjectAddress *object, char *definition)
+{
+	Oid owner = paxos_object_owner(object);
+
+	search->definitions = list_concat(
+		search->definitions, list_make4(search->object, definition, GetUserNameFromId(owner, false),
+										pstrdup(superuser_arg(owner) ? "t" : "f")));
+}
+
+static void
 check_objects(Search *search, const List *objects, List *tables, void (*report)(void))
 {
 	ListCell *lc;
@@ -302,8 +326,7 @@ check_objects(Search *search, const List *objects, List *tables, void (*report)(
 			passes(search, check_object, &object))
 		{
 			add_to_table(tables, &object);
-			search->definitions =
-				lappend(lappend(search->definitions, search->object), object.definition);
+			add_coming(search, object.address, object.definition);
 		}
 		report();
 	}
@@ -517,7 +540,7 @@ describe_table(Search *search, Table *table)
 	paxos_snapshot_open_tables(list_make1_oid(table->relid), false);
 	table->has_obstacle = !passes(search, describe_statements, table);
 	paxos_snapshot_close();
-	search->definitions = lappend(lappend(search->definitions, table->description), "");
+	add_coming(search, &(ObjectAddress){RelationRelationId, table->relid, 0}, "");
 	if (passes(search, describe_definition, table))
 		return;
 
@@ -762,23 +785,70 @@ ask_about_extensions(void *arg)
 				  array_literal(extensions), "Install the extension's files on that node.");
 }
 
-/* The loader takes over an object with the same definition, but no table (learner/snapshot_objects.c). */
+/* The rule of paxos_binding_check_transfer(), for a new owner that has the attributes which the conversion gives it. */
 static bool
-is_in_the_way(const ObjectAddress *object, const char *definition)
+may_transfer(const ObjectAddress *object, const Coming *coming)
+{
+	if (coming->owner_is_superuser)
+		return paxos_binding_objection(object, coming->owner) == NULL;
+	return !paxos_object_has_owner(object) ||
+		   paxos_object_owner(object) == get_role_oid(coming->owner, true);
+}
+
+/*
+ * Why a local object is in the way of one with its name, or NULL.  The loader takes over an object with the same
+ * definition and a suitable owner, but no table (learner/snapshot_objects.c).
+ */
+static char *
+conflict_with(const ObjectAddress *object, const Coming *coming)
 {
 	if (object->classId == DefaultAclRelationId ||
 		(object->classId == NamespaceRelationId && object->objectId == PG_PUBLIC_NAMESPACE))
-		return false;
-	return paxos_converted_kind(object) != PAXOS_CONVERTED_OBJECT ||
-		   strcmp(paxos_object_definition(object), definition) != 0;
+		return NULL;
+	if (paxos_converted_kind(object) != PAXOS_CONVERTED_OBJECT ||
+		strcmp(paxos_object_definition(object), coming->definition) != 0)
+		return psprintf("%s exists there", coming->description);
+	if (may_transfer(object, coming))
+		return NULL;
+	return psprintf("%s exists there, and belongs to role \"%s\" instead of \"%s\"",
+					coming->description, GetUserNameFromId(paxos_object_owner(object), false),
+					coming->owner);
 }
 
-/* paxos.check_conversion(cluster, version, sender, objects): 'objects' has descriptions and definitions in turn. */
+static int
+compare_descriptions(const void *a, const void *b)
+{
+	return strcmp(((const Coming *) a)->description, ((const Coming *) b)->description);
+}
+
+/* The result is sorted by description. */
+static Coming *
+read_coming(ArrayType *array, int *n)
+{
+	Datum *texts;
+	Coming *coming;
+
+	deconstruct_array(array, TEXTOID, -1, false, TYPALIGN_INT, &texts, NULL, n);
+	*n /= COMING_FIELDS;
+	coming = palloc(*n * sizeof(Coming));
+	for (int i = 0; i < *n; i++, texts += COMING_FIELDS)
+	{
+		CHECK_FOR_INTERRUPTS();
+		coming[i].description = TextDatumGetCString(texts[0]);
+		coming[i].definition = TextDatumGetCString(texts[1]);
+		coming[i].owner = TextDatumGetCString(texts[2]);
+		coming[i].owner_is_superuser = strcmp(TextDatumGetCString(texts[3]), "t") == 0;
+	}
+	qsort(coming, *n, sizeof(Coming), compare_descriptions);
+	return coming;
+}
+
+/* paxos.check_conversion(cluster, version, sender, objects): 'objects' has the fields of one Coming after another. */
 Datum
 paxos_sql_check_conversion(PG_FUNCTION_ARGS)
 {
 	StringInfoData answer;
-	Datum *texts;
+	Coming *coming;
 	int n;
 	int nest_level;
 	ListCell *lc;
@@ -787,21 +857,21 @@ paxos_sql_check_conversion(PG_FUNCTION_ARGS)
 	if (PG_ARGISNULL(3))
 		ereport(ERROR,
 				(errcode(ERRCODE_NULL_VALUE_NOT_ALLOWED), errmsg("objects must not be null")));
-	deconstruct_array(PG_GETARG_ARRAYTYPE_P(3), TEXTOID, -1, false, TYPALIGN_INT, &texts, NULL, &n);
+	coming = read_coming(PG_GETARG_ARRAYTYPE_P(3), &n);
 	initStringInfo(&answer);
 	nest_level = paxos_deparse_begin();
 	foreach (lc, paxos_local_objects())
 	{
 		const ObjectAddress *object = &((PaxosConverted *) lfirst(lc))->address;
-		char *description = getObjectDescription(object, true);
+		Coming key = {.description = getObjectDescription(object, true)};
+		const Coming *namesake = NULL;
+		char *conflict;
 
-		for (int i = 0; description != NULL && i + 1 < n; i += 2)
-		{
-			if (strcmp(description, TextDatumGetCString(texts[i])) == 0 &&
-				is_in_the_way(object, TextDatumGetCString(texts[i + 1])))
-				appendStringInfo(&answer, "%s%s exists there", answer.len > 0 ? "; " : "",
-								 description);
-		}
+		CHECK_FOR_INTERRUPTS();
+		if (key.description != NULL)
+			namesake = bsearch(&key, coming, n, sizeof(Coming), compare_descriptions);
+		if (namesake != NULL && (conflict = conflict_with(object, namesake)) != NULL)
+			appendStringInfo(&answer, "%s%s", answer.len > 0 ? "; " : "", conflict);
 	}
 	AtEOXact_GUC(true, nest_level);
 	if (answer.len == 0)

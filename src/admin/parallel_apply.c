@@ -43,7 +43,7 @@ paxos_parallel_apply_status(PG_FUNCTION_ARGS)
 {
 	PaxosJob jobs[PAXOS_PARALLEL_JOBS];
 
-	paxos_require_preload();
+	paxos_require_database();
 	InitMaterializedSRF(fcinfo, 0);
 	LWLockAcquire(paxos_learner_lock, LW_SHARED);
 	memcpy(jobs, paxos_jobs, sizeof(jobs));

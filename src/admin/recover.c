@@ -31,7 +31,6 @@
 #include "funcapi.h"
 #include "miscadmin.h"
 #include "utils/builtins.h"
-#include "utils/guc.h"
 #include "utils/inval.h"
 #include "utils/snapmgr.h"
 
@@ -42,10 +41,12 @@
 #include "acceptor/node.h"
 #include "acceptor/node_row.h"
 #include "admin/form_node.h"
+#include "base/error.h"
 #include "base/hold_off.h"
 #include "base/own_objects.h"
 #include "base/settings.h"
 #include "base/stand_aside.h"
+#include "base/trial.h"
 #include "tables/change_feed.h"
 #include "tables/table.h"
 
@@ -54,22 +55,18 @@ PG_FUNCTION_INFO_V1(paxos_recover_from_majority_loss);
 /* Entries looked at in one go. */
 #define LOOK_ENTRIES 64
 
-/* Delete the log from a slot on. */
+/* Changes an internal table.  The caller needs only EXECUTE. */
 static void
-cut_log(px_slot from)
+run(const char *sql)
 {
-	Oid types[1] = {INT8OID};
-	Datum values[1] = {Int64GetDatum((int64) from)};
-	int nest_level = paxos_secure_search_path();
+	PaxosPowers before = paxos_take_powers();
 
-	paxos_log_absorb();
 	SPI_connect();
 	paxos_applying = true;
 	PG_TRY();
 	{
-		if (SPI_execute_with_args("DELETE FROM paxos.log_entry WHERE slot >= $1", 1, types, values,
-								  NULL, false, 0) != SPI_OK_DELETE)
-			elog(ERROR, "could not cut the log");
+		if (SPI_execute(sql, false, 0) < 0)
+			elog(ERROR, "could not execute \"%s\"", sql);
 	}
 	PG_FINALLY();
 	{
@@ -77,7 +74,15 @@ cut_log(px_slot from)
 	}
 	PG_END_TRY();
 	SPI_finish();
-	AtEOXact_GUC(true, nest_level);
+	paxos_give_back(before);
+}
+
+/* Delete the log from a slot on. */
+static void
+cut_log(px_slot from)
+{
+	paxos_log_absorb();
+	run(psprintf("DELETE FROM paxos.log_entry WHERE slot >= " UINT64_FORMAT, from));
 	paxos_configuration_forget(from);
 }
 
@@ -93,23 +98,10 @@ leap(void)
 
 	if (!OidIsValid(recorded))
 		return; /* an older script */
-	(void) paxos_recorded_read(0, SnapshotSelf, &of_all);
+	(void) paxos_recorded_read(0, NULL, &of_all);
 	of_all.since += PAXOS_LEAP;
 	paxos_recorded_write(0, &of_all);
-	SPI_connect();
-	paxos_applying = true;
-	PG_TRY();
-	{
-		if (SPI_execute(psprintf("UPDATE paxos.recorded SET since = " INT64_FORMAT, of_all.since),
-						false, 0) != SPI_OK_UPDATE)
-			elog(ERROR, "could not write %s.recorded", PAXOS_SCHEMA);
-	}
-	PG_FINALLY();
-	{
-		paxos_applying = false;
-	}
-	PG_END_TRY();
-	SPI_finish();
+	run(psprintf("UPDATE paxos.recorded SET since = " INT64_FORMAT, of_all.since));
 	CacheInvalidateRelcacheByRelid(recorded);
 }
 

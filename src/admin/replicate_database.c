@@ -26,6 +26,7 @@
 #include "base/shmem.h"
 #include "base/version.h"
 #include "command/result.h"
+#include "ddl/conversion_lock.h"
 #include "ddl/members.h"
 #include "ddl/propagate.h"
 #include "ddl/role.h"
@@ -154,17 +155,23 @@ set_replicated(bool replicated)
 }
 
 static void
-replicate_new_objects(void)
+await_open_transactions(void)
 {
-	int64 local_tables = count_local_tables();
-
-	set_replicated(true);
 	if (!paxos_await_open_transactions())
 		ereport(WARNING,
 				(errmsg("transactions that began before this call are still open"),
 				 errdetail("They take no locks on other nodes.  Until they end, they and the "
 						   "transactions that conflict with them can fail with SQLSTATE 40001."),
 				 errhint("To wait for them again, repeat the call.")));
+}
+
+static void
+replicate_new_objects(void)
+{
+	int64 local_tables = count_local_tables();
+
+	set_replicated(true);
+	await_open_transactions();
 	if (local_tables > 0)
 		ereport(NOTICE,
 				(errmsg_plural("%lld existing table stays local to this node",
@@ -183,7 +190,13 @@ paxos_replicate_database(PG_FUNCTION_ARGS)
 	paxos_ddl_ask_for_own_table(PAXOS_DATABASE_TABLE);
 	if (!paxos_database_replicated())
 		warn_of_local_privileges();
-	if (!paxos_convert_database())
+	if (!paxos_database_replicated() && paxos_conversion_lock_empty())
+	{
+		set_replicated(true);
+		paxos_conversion_unlock_empty(); /* open transactions may be waiting for it */
+		await_open_transactions();
+	}
+	else if (!paxos_convert_database())
 		replicate_new_objects();
 	PG_RETURN_VOID();
 }

@@ -40,6 +40,7 @@
 #include "admin/cluster_key.h"
 #include "base/database_settings.h"
 #include "base/confidential.h"
+#include "base/require.h"
 #include "base/settings.h"
 #include "base/shmem.h"
 #include "base/version.h"
@@ -187,7 +188,7 @@ paxos_status(PG_FUNCTION_ARGS)
 	bool stuck;
 	bool known;
 
-	paxos_require_preload();
+	paxos_require_database();
 
 	LWLockAcquire(paxos_identity_lock, LW_SHARED);
 	membership = paxos_shared->membership;
@@ -333,7 +334,7 @@ paxos_members(PG_FUNCTION_ARGS)
 	bool proposing;
 	ListCell *lc;
 
-	paxos_require_preload();
+	paxos_require_database();
 	InitMaterializedSRF(fcinfo, 0);
 
 	LWLockAcquire(paxos_identity_lock, LW_SHARED);
@@ -441,7 +442,7 @@ paxos_member_kind(PG_FUNCTION_ARGS)
 	PaxosLook look = {0};
 	Row r = {0};
 
-	paxos_require_preload();
+	paxos_require_database();
 	LWLockAcquire(paxos_proposer_lock, LW_SHARED);
 	for (int i = 0; i < paxos_shared->n_peers; i++)
 	{
@@ -566,6 +567,18 @@ describe_list(StringInfo out, Oid reader, const PaxosKeyedList *list)
 		appendStringInfo(out, " and %d more", list->n - 1);
 }
 
+/* DDL is as public as the catalogs, except for the positions of sequences. */
+static void
+describe_ddl(StringInfo out, Oid reader, const char *sql)
+{
+	const char *restart = strstr(sql, " RESTART WITH ");
+
+	if (restart != NULL &&
+		!(OidIsValid(reader) && has_privs_of_role(reader, ROLE_PG_READ_ALL_DATA)))
+		sql = psprintf("%.*s RESTART WITH hidden", (int) (restart - sql), sql);
+	append_short(out, sql);
+}
+
 static void
 describe_set(StringInfo out, const PaxosWriteSet *set)
 {
@@ -604,7 +617,7 @@ describe_command(StringInfo out, Oid reader, px_bytes bytes)
 			describe_list(out, reader, &c.u.txn.else_ops);
 			break;
 		case PAXOS_COMMAND_DDL:
-			append_short(out, c.u.ddl.sql);
+			describe_ddl(out, reader, c.u.ddl.sql);
 			break;
 		case PAXOS_COMMAND_SET:
 			describe_set(out, &c.u.set);
@@ -692,7 +705,7 @@ paxos_log_entries(PG_FUNCTION_ARGS)
 	px_slot w, last, highest;
 	Oid reader = caller_of(fcinfo);
 
-	paxos_require_preload();
+	paxos_require_database();
 	InitMaterializedSRF(fcinfo, 0);
 
 	acceptor = paxos_acceptor_look();
@@ -815,7 +828,7 @@ paxos_stats(PG_FUNCTION_ARGS)
 	uint64 started, won, resent, gaps, cells, bytes;
 	PaxosShared *s = paxos_shared;
 
-	paxos_require_preload();
+	paxos_require_database();
 
 	LWLockAcquire(paxos_proposer_lock, LW_SHARED);
 	started = s->elections_started;
@@ -859,7 +872,7 @@ paxos_more_stats(PG_FUNCTION_ARGS)
 	Row r = {0};
 	PaxosShared *s = paxos_shared;
 
-	paxos_require_preload();
+	paxos_require_database();
 	put_int64(&r, counter(&s->n_not_sent));
 	put_int64(&r, counter(&s->n_conflicts));
 	put_int64(&r, counter(&s->n_repeated));
@@ -887,7 +900,7 @@ paxos_latencies(PG_FUNCTION_ARGS)
 				 {"flush", &paxos_shared->flush_us},
 				 {"apply", &paxos_shared->apply_us}};
 
-	paxos_require_preload();
+	paxos_require_database();
 	InitMaterializedSRF(fcinfo, 0);
 	for (int i = 0; i < lengthof(steps); i++)
 	{

@@ -23,7 +23,8 @@
  *				was sent at all: the ordinary table it was, or gone if the statement had
  *				made it (CREATE TABLE AS)
  *	gives way	a slot, or a snapshot, brings another consensus table that needs its name:
- *				an ordinary table again, under another name
+ *				an ordinary table again, under another name.  For a role that does not own it,
+ *				it keeps its name, and blocks replication like any local table
  *
  * Who says "forget": the session itself when it fails; else, whatever became of session,
  * worker or server, the learner, which looks every second whether the session still holds
@@ -51,6 +52,7 @@
 #include "miscadmin.h"
 #include "storage/lmgr.h"
 #include "storage/lock.h"
+#include "utils/acl.h"
 #include "utils/fmgroids.h"
 #include "utils/inval.h"
 #include "utils/lsyscache.h"
@@ -61,7 +63,9 @@
 #include "acceptor/lock.h"
 #include "apply/access_method.h"
 #include "apply/statement.h"
+#include "base/compat.h"
 #include "base/shmem.h"
+#include "base/stand_aside.h"
 #include "deparse/table.h"
 #include "replicated/database.h"
 #include "session/send_parts.h"
@@ -340,6 +344,17 @@ paxos_becoming_shipped(Oid relid)
 
 /* ---- learner ---- */
 
+/* The table that has last kept its name from a command or snapshot, and the next slot to apply at that time. */
+static Oid in_the_way = InvalidOid;
+static px_slot in_the_way_at = 0;
+
+/* A command that has asked for the name can still fail on all nodes, and then does not need it. */
+static bool
+blocks_replication(Oid relid)
+{
+	return relid == in_the_way && paxos_shared->stuck && paxos_shared->stuck_slot == in_the_way_at;
+}
+
 Oid
 paxos_becoming_of(uint64 set)
 {
@@ -417,11 +432,25 @@ paxos_becoming_give_up_all(void)
 	}
 }
 
+/* The row type of a table, and the constraint of an index, are renamed with it. */
+static char *
+free_name(const char *name, Oid nsp)
+{
+	for (int i = 0;; i++)
+	{
+		char *other =
+			ChooseRelationName(name, NULL, i == 0 ? "local" : psprintf("local%d", i), nsp, true);
+
+		if (!SearchSysCacheExists2(TYPENAMENSP, CStringGetDatum(other), ObjectIdGetDatum(nsp)))
+			return other;
+	}
+}
+
 static void
 rename_aside(Oid relid)
 {
 	char *name = get_rel_name(relid);
-	char *other = ChooseRelationName(name, NULL, "local", get_rel_namespace(relid), false);
+	char *other = free_name(name, get_rel_namespace(relid));
 
 	RenameRelationInternal(relid, other, false, get_rel_relkind(relid) == RELKIND_INDEX);
 	CommandCounterIncrement();
@@ -433,13 +462,20 @@ rename_aside(Oid relid)
 
 /* With its indexes, whose names will be wanted too. */
 void
-paxos_becoming_give_way(Oid relid)
+paxos_becoming_give_way(Oid relid, const char *to)
 {
 	Entry *e = find(0, relid);
 	Relation rel;
 	List *indexes;
 	ListCell *lc;
 
+	/* The users of the table would find another role's under its name, and run that role's triggers. */
+	if (e != NULL && !e->made && (to == NULL || !PaxosOwnsRelation(relid, paxos_ddl_role_here(to))))
+	{
+		in_the_way = relid;
+		in_the_way_at = paxos_shared->applied + 1;
+		return;
+	}
 	if (e == NULL || !put_back(e))
 		return;
 	rel = table_open(relid, NoLock);
@@ -451,7 +487,7 @@ paxos_becoming_give_way(Oid relid)
 }
 
 void
-paxos_becoming_clear_names(Oid relid, Oid nsp)
+paxos_becoming_clear_names(Oid relid, Oid nsp, const char *owner)
 {
 	ListCell *lc;
 
@@ -463,7 +499,7 @@ paxos_becoming_clear_names(Oid relid, Oid nsp)
 		Oid table = OidIsValid(existing) ? paxos_consensus_owner(existing) : InvalidOid;
 
 		if (OidIsValid(table) && paxos_table_id(table) == 0)
-			paxos_becoming_give_way(table);
+			paxos_becoming_give_way(table, owner);
 	}
 }
 
@@ -473,6 +509,7 @@ paxos_becoming_look(void)
 	static px_usec looked_at = 0;
 	MemoryContext old = CurrentMemoryContext;
 	uint64 abandoned = 0;
+	uint64 ended = 0;
 	List *list;
 	ListCell *lc;
 
@@ -496,6 +533,15 @@ paxos_becoming_look(void)
 
 		if (LockAcquire(&tag, ShareLock, false, true) != LOCKACQUIRE_NOT_AVAIL)
 			abandoned = e->set;
+
+		/* An operator can rename it only as an ordinary table. */
+		if (blocks_replication(e->relid))
+		{
+			ended = e->set;
+			paxos_applying = true; /* after an error the learner clears it */
+			(void) put_back(e);
+			paxos_applying = false;
+		}
 	}
 	PopActiveSnapshot();
 	CommitTransactionCommand();
@@ -503,7 +549,9 @@ paxos_becoming_look(void)
 	if (list == NIL)
 		return false;
 	pg_atomic_write_u32(&paxos_shared->becoming, 1);
-	if (abandoned != 0)
+	if (ended != 0)
+		paxos_part_give_up(ended);
+	if (abandoned != 0 && abandoned != ended)
 		paxos_part_give_up(abandoned);
 	return true;
 }

@@ -23,13 +23,13 @@ extern void paxos_becoming_shipped(Oid relid);
 /* The relation of this node whose rows are in the parts of this set; InvalidOid: none. */
 extern Oid paxos_becoming_of(uint64 set);
 
-/* It is a consensus table now; at this slot nobody ships it any more; another needs its name. */
+/* It is a consensus table now; at this slot nobody ships it any more; a command of role 'to' needs its name. */
 extern void paxos_becoming_done(Oid relid);
 extern void paxos_becoming_given_up(uint64 set);
-extern void paxos_becoming_give_way(Oid relid);
+extern void paxos_becoming_give_way(Oid relid, const char *to);
 
 /* The same of all names that this table will need in that schema (a snapshot's). */
-extern void paxos_becoming_clear_names(Oid relid, Oid nsp);
+extern void paxos_becoming_clear_names(Oid relid, Oid nsp, const char *owner);
 
 /* Now and then: what nobody ships any more is given up.  False: there is none. */
 extern bool paxos_becoming_look(void);

@@ -14,14 +14,18 @@
  */
 #include "postgres.h"
 
+#include "access/relation.h"
 #include "catalog/pg_authid.h"
 #include "catalog/pg_class.h"
 #include "catalog/pg_namespace.h"
+#include "catalog/pg_rewrite.h"
+#include "catalog/pg_trigger.h"
 #include "catalog/pg_type.h"
 #include "parser/parser.h"
 #include "storage/lmgr.h"
 #include "storage/proc.h"
 #include "utils/lsyscache.h"
+#include "utils/rel.h"
 
 #include "apply/adoption.h"
 #include "base/compat.h"
@@ -83,6 +87,38 @@ paxos_adoption_extras(const ObjectAddress *object)
 			extras = lappend(extras, lfirst(lc));
 	}
 	return extras;
+}
+
+static void
+check_replicated(Oid view, Oid class_id, Oid object_id)
+{
+	ObjectAddress part = {class_id, object_id, 0};
+
+	if (paxos_object_id(class_id, object_id) == 0)
+		ereport(ERROR,
+				(errcode(ERRCODE_DUPLICATE_OBJECT),
+				 errmsg("local %s blocks replication", getObjectDescription(&part, false)),
+				 errdetail("View \"%s\" would have it on one node only.", get_rel_name(view)),
+				 errhint("Drop it on that node first.")));
+}
+
+void
+paxos_adoption_check_view(const ObjectAddress *object)
+{
+	Oid view = object->objectId;
+	Relation rel;
+
+	if (object->classId != RelationRelationId || get_rel_relkind(view) != RELKIND_VIEW)
+		return;
+	rel = relation_open(view, AccessShareLock);
+	for (int i = 0; rel->trigdesc != NULL && i < rel->trigdesc->numtriggers; i++)
+		check_replicated(view, TriggerRelationId, rel->trigdesc->triggers[i].tgoid);
+	for (int i = 0; rel->rd_rules != NULL && i < rel->rd_rules->numLocks; i++)
+	{
+		if (rel->rd_rules->rules[i]->event != CMD_SELECT)
+			check_replicated(view, RewriteRelationId, rel->rd_rules->rules[i]->ruleId);
+	}
+	relation_close(rel, AccessShareLock);
 }
 
 /* A schema is locked if it really changes (hooks/dependents.c).  Any role may "give" one to its owner. */

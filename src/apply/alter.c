@@ -155,6 +155,12 @@ paxos_drops_constraint(List *cmds, const char *constraint)
 	return false;
 }
 
+bool
+paxos_drops_index_named(List *cmds, Oid table, const char *name)
+{
+	return paxos_drops_constraint(cmds, name) && paxos_constraint_has_index(table, name);
+}
+
 /* Does the column get its own sequence for its default (ddl/sequence.c, make_serial())? */
 static char *
 own_sequence_named(AlterTableCmd *cmd)
@@ -347,8 +353,10 @@ bind_alter(const PaxosDdlOp *op, AlterTableStmt *stmt, Oid table, Oid made)
 		Constraint *c = (Constraint *) cmd->def;
 
 		/* The index of a new key has a name that something else may have taken. */
-		if (cmd->subtype == AT_AddConstraint && c->indexname == NULL && paxos_ddl_has_index(c) &&
-			!paxos_drops_constraint(stmt->cmds, c->conname))
+		if (cmd->subtype == AT_AddConstraint && paxos_ddl_has_index(c) &&
+			(c->indexname == NULL ||
+			 (c->conname != NULL && strcmp(c->conname, c->indexname) != 0)) &&
+			!paxos_drops_index_named(stmt->cmds, table, c->conname))
 			name_must_be_free(c->conname, get_rel_namespace(table));
 		if (cmd->subtype == AT_AddIdentity)
 			bind_identity(c, table);
@@ -964,27 +972,33 @@ paxos_alter_run_on(const PaxosDdlOp *op, Oid copy)
 	}
 }
 
-static bool
-changes_columns(const Node *stmt)
+/* The table whose parents or OF type the statement changes, or InvalidOid. */
+static Oid
+relinked_table(const Node *stmt, Oid table)
 {
 	ListCell *lc;
 
-	if (IsA(stmt, RenameStmt))
-		return ((const RenameStmt *) stmt)->renameType != OBJECT_INDEX;
 	foreach (lc, IsA(stmt, AlterTableStmt) ? ((const AlterTableStmt *) stmt)->cmds : NIL)
 	{
-		AlterTableType type = lfirst_node(AlterTableCmd, lc)->subtype;
+		const AlterTableCmd *cmd = lfirst(lc);
 
-		if (type == AT_AddColumn || type == AT_DropColumn || type == AT_AlterColumnType)
-			return true;
+		if (cmd->subtype == AT_AddInherit || cmd->subtype == AT_DropInherit ||
+			cmd->subtype == AT_AddOf || cmd->subtype == AT_DropOf)
+			return table;
+		if ((cmd->subtype == AT_AttachPartition || cmd->subtype == AT_DetachPartition) &&
+			((const AlterTableStmt *) stmt)->objtype == OBJECT_TABLE)
+			return RangeVarGetRelid(castNode(PartitionCmd, cmd->def)->name, NoLock, true);
 	}
-	return false;
+	return InvalidOid;
 }
 
 static void
 apply_statement(const PaxosDdlOp *op, Node *stmt, Oid table, Oid made)
 {
 	List *sequences = paxos_sequence_parts(table);
+	ObjectAddress object = {RelationRelationId, table, 0};
+	List *faulty = paxos_changes_columns(stmt) ? paxos_loadable_faulty(&object) : NIL;
+	Oid relinked;
 	ListCell *lc;
 
 	if (!paxos_sequence_apply(stmt, table))
@@ -999,8 +1013,11 @@ apply_statement(const PaxosDdlOp *op, Node *stmt, Oid table, Oid made)
 	}
 	CacheInvalidateRelcacheByRelid(table);
 	CommandCounterIncrement();
-	if (changes_columns(stmt))
-		paxos_loadable_check_columns(table);
+	if (paxos_changes_columns(stmt))
+		paxos_loadable_check_columns(op, &object, faulty);
+	relinked = relinked_table(stmt, table);
+	if (OidIsValid(relinked))
+		paxos_loadable_check_parents(relinked);
 }
 
 static const RangeVar *

@@ -32,4 +32,7 @@ extern void paxos_alter_run_on(const PaxosDdlOp *op, Oid copy);
 /* Do these clauses of ALTER TABLE drop the constraint? */
 extern bool paxos_drops_constraint(List *cmds, const char *constraint);
 
+/* And does that free its name among relations? */
+extern bool paxos_drops_index_named(List *cmds, Oid table, const char *name);
+
 #endif /* PAXOS_APPLY_ALTER_H */

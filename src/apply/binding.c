@@ -13,7 +13,8 @@
  *
  * Everything else that a definition refers to is built in, replicated, or part of an extension; the origin has
  * checked that.  So the learner reads the dependencies of whatever it has created or altered, and a local object of
- * an ordinary role among them can only be an impostor.
+ * an ordinary role among them can only be an impostor.  The exception is a member of an extension whose owner has ceased to
+ * be a superuser.  A replicated object keeps its dependencies on that, but gets no new one.
  *
  * Nothing depends on a cast, and the owner of a type can create one that calls a built-in or replicated function.  So a
  * command lists the local casts of its origin, and its expressions may use no others.  It lists the origin's extensions,
@@ -22,7 +23,8 @@
  * These rules look at what a statement has created.  For errors and concurrent changes, see apply/impostor.c.
  *
  * State: the objects that the learner's current statement has created or altered; those that its transaction has defined;
- * the casts that are expected.
+ * the casts that are expected.  A session has the first two while it executes a step of a transaction, and the owners of the
+ * members that the step refers to.
  */
 #include "postgres.h"
 
@@ -64,6 +66,7 @@
 #include "apply/local_extension.h"
 #include "apply/needed_extension.h"
 #include "base/compat.h"
+#include "base/error.h"
 #include "base/own_objects.h"
 #include "base/stand_aside.h"
 #include "base/text_digest.h"
@@ -71,12 +74,15 @@
 #include "command/ddl_option.h"
 #include "deparse/query.h"
 #include "tables/cascade.h"
+#include "tables/extension.h"
 #include "tables/function_objects.h"
 #include "tables/object.h"
 #include "tables/object_use.h"
 #include "tables/reparse.h"
 #include "tables/restriction.h"
 #include "tables/stored_tree.h"
+
+bool paxos_binding_in_step = false;
 
 static List *noted = NIL; /* of ObjectAddress *, in TopTransactionContext */
 
@@ -87,6 +93,8 @@ static List *noted = NIL; /* of ObjectAddress *, in TopTransactionContext */
 static HTAB *defined = NULL; /* of ObjectAddress, in TopTransactionContext */
 
 static const char *expected_casts = NULL; /* in TopTransactionContext */
+
+static List *member_owners = NIL; /* OIDs, in TopTransactionContext */
 
 /* PostgreSQL gives the constructors of a range type to a superuser, although any role can create and name them. */
 static ObjectAddress
@@ -286,6 +294,7 @@ forget(XactEvent event, void *arg)
 	noted = NIL;
 	defined = NULL;
 	expected_casts = NULL;
+	member_owners = NIL;
 }
 
 static void
@@ -476,8 +485,63 @@ paxos_binding_note_defined(Oid class_id, Oid object_id)
 	(void) hash_search(defined, &(ObjectAddress){class_id, object_id, 0}, HASH_ENTER, NULL);
 }
 
+void
+paxos_binding_step(bool begins)
+{
+	paxos_binding_in_step = begins;
+	noted = NIL;
+}
+
+List *
+paxos_binding_take_member_owners(void)
+{
+	List *owners = member_owners;
+
+	member_owners = NIL;
+	return owners;
+}
+
 static void
-check_reference(const FormData_pg_depend *d)
+note_member_owner(const ObjectAddress *member)
+{
+	bool is_new;
+	Oid owner = owner_of(member, &is_new);
+	MemoryContext caller = MemoryContextSwitchTo(TopTransactionContext);
+
+	if (OidIsValid(owner))
+		member_owners = list_append_unique_oid(member_owners, owner);
+	MemoryContextSwitchTo(caller);
+}
+
+/* All nodes can have this objection.  With this SQLSTATE, they then agree that the command fails (learner/failure.c). */
+static void
+check_member(const FormData_pg_depend *d, bool is_recorded_now)
+{
+	ObjectAddress member = {d->refclassid, d->refobjid, 0};
+	char *objection = paxos_binding_objection(&member, NULL);
+	int64 id;
+
+	if (objection == NULL && paxos_binding_in_step)
+		note_member_owner(&member);
+	if (objection == NULL ||
+		(!is_recorded_now &&
+		 paxos_object_place(&(ObjectAddress){d->classid, d->objid, 0}, &id) != PAXOS_PLACE_LOCAL))
+		return;
+	ereport(
+		ERROR,
+		(errcode(ERRCODE_INSUFFICIENT_PRIVILEGE), errmsg("%s", objection),
+		 errdetail("A replicated definition can use a member of an extension only if a "
+				   "superuser owns it."),
+		 paxos_applying && paxos_execution.working == NULL
+			 ? errhint(
+				   "If that role created the extension as a superuser, and you trust it, make it "
+				   "one again until this node has loaded the snapshot.  Then use REASSIGN OWNED "
+				   "on every node to give its objects to a superuser.")
+			 : paxos_extension_errhint_owner()));
+}
+
+static void
+check_reference(const FormData_pg_depend *d, bool is_recorded_now)
 {
 	ObjectAddress used;
 	int64 id;
@@ -503,7 +567,10 @@ check_reference(const FormData_pg_depend *d)
 	if (paxos_execution.working != NULL && paxos_execution.version < PAXOS_VERSION_1_2 &&
 		OidIsValid(getExtensionOfObject(used.classId, used.objectId)))
 		return;
-	paxos_binding_check(&used, NULL);
+	if (OidIsValid(paxos_extension_of(used.classId, used.objectId)))
+		check_member(d, is_recorded_now);
+	else if (!paxos_binding_in_step)
+		paxos_binding_check(&used, NULL);
 }
 
 static void
@@ -545,12 +612,14 @@ paxos_binding_check_noted(void)
 		while (HeapTupleIsValid(tuple = systable_getnext(scan)))
 		{
 			Form_pg_depend d = (Form_pg_depend) GETSTRUCT(tuple);
+			bool is_recorded_now =
+				TransactionIdIsCurrentTransactionId(HeapTupleHeaderGetXmin(tuple->t_data));
 
-			check_reference(d);
+			check_reference(d, is_recorded_now);
 			check_extension(d);
 
 			/* Not every minor release of PostgreSQL locks what a new dependency refers to. */
-			if (TransactionIdIsCurrentTransactionId(HeapTupleHeaderGetXmin(tuple->t_data)))
+			if (is_recorded_now)
 				require_existence(&(ObjectAddress){d->refclassid, d->refobjid, 0});
 		}
 		systable_endscan(scan);

@@ -62,6 +62,16 @@ extern void paxos_binding_note(Oid class_id, Oid object_id, int sub_id);
 /* It has created this object, or is about to replace its definition.  Later definitions may refer to it. */
 extern void paxos_binding_note_defined(Oid class_id, Oid object_id);
 
+/*
+ * A session begins or ends a step of a transaction.  Once it has committed that, no node can refuse it.  So it notes objects
+ * as the learner does, and checks the members of extensions that they refer to.
+ */
+extern bool paxos_binding_in_step;
+extern void paxos_binding_step(bool begins);
+
+/* The owners of those members, since the last call.  They were superusers, and must be at the slot. */
+extern List *paxos_binding_take_member_owners(void);
+
 /* After a statement: checks what the noted objects refer to. */
 extern void paxos_binding_check_noted(void);
 

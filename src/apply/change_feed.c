@@ -38,7 +38,7 @@ paxos_record_apply(const PaxosDdlOp *op)
 
 	/* "paxos keeper" changes rows of it, too */
 	(void) paxos_lock_for_apply(paxos_internal_relid("recorded"), ShareRowExclusiveLock);
-	before = paxos_recorded_read(op->table_ids[0], SnapshotSelf, &recorded);
+	before = paxos_recorded_read(op->table_ids[0], NULL, &recorded);
 	recorded.keep_us = keep_us;
 	paxos_recorded_write(op->table_ids[0], keep_us > 0 ? &recorded : NULL);
 	CacheInvalidateRelcacheByRelid(relid);

@@ -231,6 +231,7 @@ execute_in_subtransaction(PaxosCommand *command, px_slot slot, uint32 index, px_
 	 */
 	paxos_execution_close();
 
+	paxos_pending_begin_command();
 	BeginInternalSubTransaction(NULL);
 	MemoryContextSwitchTo(old);
 	PG_TRY();
@@ -259,6 +260,14 @@ execute_in_subtransaction(PaxosCommand *command, px_slot slot, uint32 index, px_
 
 		if (!paxos_execute_error_is_result(edata))
 			ReThrowError(edata);
+		if (command->kind == PAXOS_COMMAND_DDL && paxos_pending_came_meanwhile(&command->u.ddl))
+		{
+			paxos_err_forget();
+			ereport(ERROR,
+					(errcode(ERRCODE_OBJECT_IN_USE),
+					 errmsg("an index was created on this node while the command was applied")));
+		}
+		paxos_impostors_check_users();
 		paxos_impostors_end();
 		result_of_error(edata,
 						command->kind == PAXOS_COMMAND_KEYED  ? command->u.keyed.table_id

@@ -38,6 +38,7 @@
 #include "apply/converted_code.h"
 #include "apply/index_build.h"
 #include "base/compat.h"
+#include "base/error.h"
 #include "base/trial.h"
 #include "command/value_text.h"
 #include "session/yield.h"

@@ -13,11 +13,13 @@
 
 #include "access/xact.h"
 #include "catalog/namespace.h"
+#include "catalog/pg_attrdef.h"
 #include "catalog/pg_type.h"
 #include "commands/defrem.h"
 #include "commands/sequence.h"
 #include "nodes/makefuncs.h"
 #include "parser/parse_node.h"
+#include "parser/parse_type.h"
 #include "utils/builtins.h"
 #include "utils/lsyscache.h"
 #include "utils/syscache.h"
@@ -174,4 +176,56 @@ paxos_create_table(CreateStmt *stmt, const char *sql)
 	foreach (lc, late)
 		add_sequence(stmt->relation, lfirst(lc));
 	return relid;
+}
+
+/* The type in DEFAULT NULL::type, or NULL. */
+static TypeName *
+null_default_type(const ColumnDef *column)
+{
+	ListCell *lc;
+
+	foreach (lc, column->constraints)
+	{
+		const Constraint *c = lfirst_node(Constraint, lc);
+		const TypeCast *cast = (TypeCast *) c->raw_expr;
+
+		if (c->contype == CONSTR_DEFAULT && IsA(cast, TypeCast) && IsA(cast->arg, A_Const) &&
+			((A_Const *) cast->arg)->isnull)
+			return cast->typeName;
+	}
+	return NULL;
+}
+
+/*
+ * CREATE TABLE discards a default that is a null constant, but ALTER TYPE can leave one behind.  What PostgreSQL allows
+ * depends on there being a default.
+ */
+void
+paxos_add_null_defaults(const CreateStmt *stmt, Oid relid, const char *sql)
+{
+	AlterTableStmt *alter = makeNode(AlterTableStmt);
+	ListCell *lc;
+
+	alter->objtype = OBJECT_TABLE;
+	alter->relation = stmt->relation;
+	foreach (lc, stmt->tableElts)
+	{
+		const ColumnDef *column = lfirst(lc);
+		TypeName *name = IsA(column, ColumnDef) ? null_default_type(column) : NULL;
+		AlterTableCmd *cmd;
+		Oid type;
+		int32 typmod;
+
+		if (name == NULL ||
+			OidIsValid(GetAttrDefaultOid(relid, get_attnum(relid, column->colname))))
+			continue;
+		typenameTypeIdAndMod(NULL, name, &type, &typmod);
+		cmd = makeNode(AlterTableCmd);
+		cmd->subtype = AT_CookedColumnDefault;
+		cmd->num = get_attnum(relid, column->colname);
+		cmd->def = (Node *) makeNullConst(type, typmod, get_typcollation(type));
+		alter->cmds = lappend(alter->cmds, cmd);
+	}
+	if (alter->cmds != NIL)
+		paxos_ddl_run_statement((Node *) alter, sql);
 }

@@ -10,4 +10,7 @@
 /* Executes it as the current user, and returns the table.  The name must be qualified.  It can change the statement. */
 extern Oid paxos_create_table(CreateStmt *stmt, const char *sql);
 
+/* Follows it where the new table must equal one that exists elsewhere. */
+extern void paxos_add_null_defaults(const CreateStmt *stmt, Oid relid, const char *sql);
+
 #endif /* PAXOS_APPLY_CREATE_TABLE_H */

@@ -86,6 +86,7 @@
 #include "session/queue.h"
 #include "session/yield.h"
 #include "tables/cascade.h"
+#include "tables/extension.h"
 #include "tables/foreign_key.h"
 #include "tables/inheritance.h"
 #include "tables/object_use.h"
@@ -111,6 +112,14 @@ note_altered(int64 table_id, Oid relid, int64 altered)
 	CommandCounterIncrement();
 }
 
+/* A superuser has the privileges of every role, but does not mean an ordinary role's table. */
+static bool
+is_table_of(Oid relid, Oid owner)
+{
+	return superuser_arg(owner) ? paxos_belongs_to_superuser(RelationRelationId, relid)
+								: PaxosOwnsRelation(relid, owner);
+}
+
 /*
  * An empty partitioned table of this node's own, as it stands where the statement was
  * issued, makes room for the consensus table (ddl/partition.c).
@@ -123,12 +132,12 @@ give_way(const char *name, Oid nsp, Oid owner)
 	ListCell *lc;
 
 	if (!OidIsValid(relid) || get_rel_relkind(relid) != RELKIND_PARTITIONED_TABLE ||
-		paxos_is_consensus_table(relid) || !PaxosOwnsRelation(relid, owner) ||
+		paxos_is_consensus_table(relid) || !is_table_of(relid, owner) ||
 		!paxos_lock_for_apply(relid, AccessExclusiveLock))
 		return;
 
 	/* It can have changed until it was locked. */
-	if (get_relname_relid(name, nsp) != relid || !PaxosOwnsRelation(relid, owner) ||
+	if (get_relname_relid(name, nsp) != relid || !is_table_of(relid, owner) ||
 		find_inheritance_children(relid, NoLock) != NIL)
 		return;
 	foreach (lc, getOwnedSequences(relid))
@@ -230,7 +239,15 @@ apply_create_table(const PaxosDdlOp *op, int64 table_id, const PaxosReplicated *
 	{
 		existing = paxos_ddl_holder_of_name(stmt->relation->relname, nsp);
 		if (OidIsValid(existing) && paxos_table_id(existing) != 0)
+		{
+			/* The further steps of a transaction would be about that table, which can be another role's. */
+			if (!paxos_applying)
+				ereport(ERROR,
+						(errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
+						 errmsg("table \"%s\" was created concurrently", stmt->relation->relname),
+						 errhint("The transaction might succeed if retried.")));
 			return;
+		}
 	}
 	if ((op->flags & PAXOS_DDL_TREE) != 0 && op->n_tables == 0)
 		give_way(stmt->relation->relname, nsp, owner);
@@ -248,6 +265,8 @@ apply_create_table(const PaxosDdlOp *op, int64 table_id, const PaxosReplicated *
 		paxos_ddl_only_create((Node *) stmt);
 		run_as((Node *) stmt, op->sql, owner);
 		relid = get_relname_relid(stmt->relation->relname, nsp);
+		if (filled)
+			paxos_add_null_defaults(stmt, relid, op->sql);
 		paxos_ddl_drop_holes(paxos_schema_name(nsp), relid);
 		if (stmt->partspec == NULL)
 			paxos_backstop_create(relid);
@@ -789,6 +808,12 @@ apply_definition(const PaxosDdlOp *op, px_slot at_slot, uint32 index, const Paxo
 		paxos_queue_defines(at_slot);
 }
 
+const char *
+paxos_ddl_current_role(void)
+{
+	return current != NULL ? current->owner : NULL;
+}
+
 /*
  * Only the tables that a command lists are locked on all nodes, and conflict with write sets.  CASCADE can reach another
  * one that has been created since the statement was tried.
@@ -826,6 +851,8 @@ paxos_ddl_apply(const PaxosDdlOp *op, px_slot at_slot, uint32 index, const Paxos
 		paxos_impostors_begin(op);
 	if (paxos_applying && paxos_version_of_statement() >= PAXOS_VERSION_1_2)
 		paxos_binding_expect(op);
+	if (!paxos_applying)
+		paxos_binding_step(paxos_version_reached(PAXOS_VERSION_1_2));
 	PG_TRY();
 	{
 		apply_definition(op, at_slot, index, r, origin, &events);
@@ -838,6 +865,8 @@ paxos_ddl_apply(const PaxosDdlOp *op, px_slot at_slot, uint32 index, const Paxos
 		paxos_drop_events_end(&events);
 		paxos_ordered_seed = 0;
 		paxos_binding_expect(NULL);
+		if (paxos_binding_in_step)
+			paxos_binding_step(false);
 		current = NULL;
 	}
 	PG_END_TRY();

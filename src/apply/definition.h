@@ -16,6 +16,9 @@
 extern void paxos_ddl_apply(const PaxosDdlOp *op, px_slot at_slot, uint32 index,
 							const PaxosReplicated *r, px_node origin);
 
+/* Meanwhile, the role of that command; otherwise NULL. */
+extern const char *paxos_ddl_current_role(void);
+
 /* PostgreSQL is about to drop this relation.  If a command does so to a consensus table, its number is forgotten. */
 extern void paxos_ddl_note_drop(Oid relid);
 

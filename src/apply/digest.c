@@ -9,6 +9,7 @@
 
 #include "apply/digest.h"
 #include "base/digest.h"
+#include "base/version.h"
 #include "command/command.h"
 #include "command/result.h"
 
@@ -38,7 +39,7 @@ fold_set(uint64 digest, const PaxosWriteSet *set)
 }
 
 /*
- * What a command did and answered.  Of a failure only its SQLSTATE: texts differ
+ * What a command did and answered.  Of a failure at most its SQLSTATE: texts differ
  * between versions.  The row before is folded where it vanishes; elsewhere the
  * row after has every column that was kept.  NULL: a command that cannot be read, which fails.
  */
@@ -54,10 +55,13 @@ paxos_digest_command(uint64 digest, const PaxosCommand *command, const PaxosComm
 			   : command->kind == PAXOS_COMMAND_PART  ? 0x41
 													  : 0x20;
 
+	/* Rows can fail in several indexes, whose order differs between nodes. */
+	int sqlstate = command != NULL && command->version >= PAXOS_VERSION_1_2 ? 0 : r->sqlstate;
+
 	digest = paxos_digest_fold(digest, (uint64) kind | (uint64) r->failed << 8 |
 										   (uint64) r->applied << 9 | (uint64) r->existed << 10 |
 										   (uint64) r->replayed << 11 |
-										   (uint64) (uint32) r->sqlstate << 32);
+										   (uint64) (uint32) sqlstate << 32);
 	digest = paxos_digest_fold(digest, (uint64) r->table_id);
 	digest = paxos_digest_fold(digest, r->decided_at);
 	if (r->failed || command == NULL)

@@ -2,7 +2,7 @@
  * find_rows.c
  *	  Finding the rows that a write set changes or locks in a table without a primary key (protocol.md § 6).
  *
- * The set names each row by the text of some columns (command/row_identity.c), and equal rows as often as it changes
+ * The set names each row by the text of some columns (tables/row_identity.c), and equal rows as often as it changes
  * them.  All rows are found before the first is changed, so a new version is never mistaken for an old row.
  *
  * Any B-tree index on such columns will do, and each node chooses for itself.  If there is none, or it returns too many
@@ -40,8 +40,8 @@
 #include "apply/row_notes.h"
 #include "base/compat.h"
 #include "base/secret_hash.h"
-#include "command/row_identity.h"
 #include "command/value_text.h"
+#include "tables/row_identity.h"
 
 /* Index scans may pass over this many rows for each page of the table, before a sequential scan is cheaper. */
 #define MISSES_PER_PAGE 16

@@ -26,6 +26,7 @@
 #include "catalog/pg_proc.h"
 #include "catalog/pg_type.h"
 #include "miscadmin.h"
+#include "utils/builtins.h"
 #include "utils/catcache.h"
 #include "utils/fmgroids.h"
 #include "utils/inval.h"
@@ -49,6 +50,7 @@
 #include "tables/object.h"
 #include "tables/object_use.h"
 #include "tables/resolution.h"
+#include "tables/table.h"
 
 /* The name of a function or operator that all nodes have. */
 typedef struct UsedName
@@ -338,7 +340,7 @@ has_changed_overload(Oid class_id, Oid index, const UsedName *name)
 
 	ScanKeyInit(&key, get_object_attnum_name(class_id), BTEqualStrategyNumber, F_NAMEEQ,
 				NameGetDatum(&name->name));
-	foreach (lc, paxos_changed_rows(catalog, index, &key, at_start))
+	foreach (lc, paxos_changed_rows(catalog, index, 1, &key, at_start))
 		changed |=
 			oid_in(catalog, lfirst(lc), get_object_attnum_namespace(class_id)) == name->schema;
 	table_close(catalog, AccessShareLock);
@@ -422,6 +424,74 @@ paxos_impostors_begin(const PaxosDdlOp *op)
 	AcceptInvalidationMessages();
 	if (op == NULL || op->kind != PAXOS_DDL_RAISE) /* which is frequent, and has no expressions */
 		flush_caches();
+}
+
+/* The types that the command alters: a replicated one, or the row types of its tables. */
+static List *
+altered_types(const PaxosDdlOp *op)
+{
+	List *types = NIL;
+	ObjectAddress object;
+	int64 altered;
+
+	if (op->kind == PAXOS_DDL_ALTER_OBJECT)
+		return paxos_object_of_id(op->object_ids[0], &object, &altered) &&
+					   object.classId == TypeRelationId
+				   ? list_make1_oid(object.objectId)
+				   : NIL;
+	for (int i = 0; i < op->n_tables; i++)
+	{
+		Oid type = get_rel_type_id(paxos_table_relid(op->table_ids[i]));
+
+		if (OidIsValid(type))
+			types = lappend_oid(types, type);
+	}
+	return types;
+}
+
+static bool
+has_changed_user(Oid type)
+{
+	Relation depend = table_open(DependRelationId, AccessShareLock);
+	bool changed = false;
+	ListCell *lc;
+
+	foreach (lc, paxos_object_containers(type))
+	{
+		const ObjectAddress *part = lfirst(lc);
+		ScanKeyData keys[2];
+
+		if (part->classId != TypeRelationId)
+			continue;
+		ScanKeyInit(&keys[0], Anum_pg_depend_refclassid, BTEqualStrategyNumber, F_OIDEQ,
+					ObjectIdGetDatum(TypeRelationId));
+		ScanKeyInit(&keys[1], Anum_pg_depend_refobjid, BTEqualStrategyNumber, F_OIDEQ,
+					ObjectIdGetDatum(part->objectId));
+		changed |= paxos_changed_rows(depend, DependReferenceIndexId, 2, keys, at_start) != NIL;
+	}
+	table_close(depend, AccessShareLock);
+	return changed;
+}
+
+/* PostgreSQL looks at whatever uses a type when it gets there, and the check for local users has locked nothing. */
+void
+paxos_impostors_check_users(void)
+{
+	ListCell *lc;
+
+	foreach (lc, command != NULL ? altered_types(command) : NIL)
+	{
+		if (!has_changed_user(lfirst_oid(lc)))
+			continue;
+		release();
+		paxos_err_forget();
+		ereport(
+			ERROR,
+			(errcode(ERRCODE_OBJECT_IN_USE),
+			 errmsg(
+				 "a local object that uses type %s changed while a replicated definition was applied",
+				 format_type_be(lfirst_oid(lc)))));
+	}
 }
 
 void

@@ -18,6 +18,9 @@ extern void paxos_impostors_begin(const PaxosDdlOp *op);
  */
 extern void paxos_impostors_end(void);
 
+/* Before that, after such an error: the same if a local user of an altered type has. */
+extern void paxos_impostors_check_users(void);
+
 /* What can make a statement fail on this node alone, or NULL. */
 typedef struct PaxosImpostors
 {

@@ -11,6 +11,9 @@
  * index is then marked like one that has met broken HOT chains (pg_index.indcheckxmin), which keeps
  * older snapshots from using it.
  *
+ * The snapshot of a REPEATABLE READ transaction can lack live rows, so that builds as usual.  It is the origin, where an
+ * error keeps the command from being sent.
+ *
  * Before version 17, PostgreSQL syncs the file of every new B-tree, and the whole log would wait for that.  So a plain
  * B-tree on an empty table gets its metapage through the buffer pool and WAL instead.  Any other index is built as
  * usual, because the build can raise an error.
@@ -110,7 +113,7 @@ build_from_live_rows(Relation table, Relation index, IndexInfo *info)
 	index->rd_indam->ambuild = build;
 	if (is_plain_btree(index, info) && RelationGetNumberOfBlocks(table) == 0)
 		return build_empty_btree(index);
-	if (!has_recently_dead_rows(table))
+	if (IsolationUsesXactSnapshot() || !has_recently_dead_rows(table))
 		return build(table, index, info);
 	info->ii_Concurrent = true;
 	result = build(table, index, info);

@@ -23,6 +23,7 @@
 
 #include "access/amapi.h"
 #include "access/detoast.h"
+#include "access/gist_private.h"
 #include "access/heaptoast.h"
 #include "access/htup_details.h"
 #include "access/parallel.h"
@@ -45,6 +46,7 @@
 #include "apply/execution.h"
 #include "apply/index_entry.h"
 #include "base/compat.h"
+#include "base/error.h"
 #include "base/stand_aside.h"
 #include "base/version.h"
 #include "command/row_size.h"
@@ -170,14 +172,49 @@ end_entry(const Entry *e)
 		MemoryContextDelete(e->cxt);
 }
 
+/* A key's neighbors differ between nodes, and their union can be too large or overflow. */
+static bool
+combines_keys(Relation index)
+{
+	Oid method = index->rd_rel->relam;
+
+	return paxos_applying && method != BTREE_AM_OID && method != HASH_AM_OID &&
+		   method != GIN_AM_OID;
+}
+
+/* What is wrong with the key itself is the result of a keyed operation, and needs no vote of all members. */
+static void
+check_gist_key(Relation index, Datum *values, bool *isnull)
+{
+	GISTSTATE *state = initGISTstate(index);
+	MemoryContext caller = MemoryContextSwitchTo(state->scanCxt);
+
+	(void) gistFormTuple(state, index, values, isnull, true);
+	MemoryContextSwitchTo(caller);
+	freeGISTstate(state);
+}
+
 static void
 build_entry(Relation index, ItemPointer tid, Datum *values, bool *isnull, bool alive, void *arg)
 {
 	const PaxosIndexBuild *build = arg;
 	Entry e = {build->table, index, build->expressions, values, isnull};
 
-	build->callback(index, tid, begin_entry(&e), isnull, alive, build->state);
+	values = begin_entry(&e);
+	paxos_among_neighbors = combines_keys(index);
+	build->callback(index, tid, values, isnull, alive, build->state);
+	paxos_among_neighbors = false;
 	end_entry(&e);
+}
+
+/*
+ * GiST splits its sorted pages after the last key, and BRIN writes its last summary.  No hook sees the end of a build, so
+ * the note on errors stays until the next one, or the end of the statement (apply/statement.c).
+ */
+static void
+note_scan(Relation index, bool finished)
+{
+	paxos_among_neighbors = finished && combines_keys(index);
 }
 
 /* ---- rows that are stored ---- */
@@ -206,9 +243,16 @@ insert_entry(Relation index, Datum *values, bool *isnull, ItemPointer tid, Relat
 			 IndexUniqueCheck check, bool unchanged, IndexInfo *info)
 {
 	Entry e = {table, index, info->ii_Expressions, values, isnull};
-	bool is_unique = replaced_of(index)->insert(index, begin_entry(&e), isnull, tid, table, check,
-												unchanged, info);
+	bool is_unique;
 
+	values = begin_entry(&e);
+	if (paxos_applying && paxos_kind_is_keyed(paxos_execution.inside) &&
+		index->rd_rel->relam == GIST_AM_OID)
+		check_gist_key(index, values, isnull);
+	paxos_among_neighbors = combines_keys(index);
+	is_unique =
+		replaced_of(index)->insert(index, values, isnull, tid, table, check, unchanged, info);
+	paxos_among_neighbors = false;
 	end_entry(&e);
 	return is_unique;
 }
@@ -322,4 +366,5 @@ paxos_index_entry_install_hooks(void)
 {
 	paxos_row_store_hook = prepare_indexes;
 	paxos_index_build_hook = build_entry;
+	paxos_index_build_scan_hook = note_scan;
 }

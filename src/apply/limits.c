@@ -74,6 +74,7 @@ typedef struct Evaluated
 {
 	List *conversions;     /* USING clauses, over the columns as they are */
 	List *expressions;     /* over the columns as they will be */
+	List *inherited;       /* those of them that inheritance children get, too */
 	List *changed_columns; /* names of columns that are added or get another type */
 	bool validates;        /* constraints that exist already */
 } Evaluated;
@@ -105,6 +106,8 @@ add_constraint(Evaluated *e, const Constraint *constraint)
 	if (constraint->skip_validation)
 		return;
 	e->expressions = lappend(e->expressions, constraint->raw_expr);
+	if (!constraint->is_no_inherit)
+		e->inherited = lappend(e->inherited, constraint->raw_expr);
 	e->expressions = lappend(e->expressions, constraint->where_clause);
 	foreach (lc, constraint->exclusions)
 		add_index_element(e, linitial(lfirst(lc)), constraint->where_clause);
@@ -253,6 +256,10 @@ paxos_limits_before_ddl(Node *stmt, const char *sql)
 	{
 		if (RELKIND_HAS_TABLE_AM(get_rel_relkind(lfirst_oid(lc))))
 			tables = lappend(tables, check_before(lfirst_oid(lc), &e, sql));
+
+		/* The table itself is the first. */
+		if (get_rel_relkind(relid) != RELKIND_PARTITIONED_TABLE)
+			e.expressions = e.inherited;
 	}
 	return tables;
 }

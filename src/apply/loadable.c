@@ -6,7 +6,7 @@
  * overload that makes a call ambiguous, the loss of a cast, the new name of a label in an aggregate's INITCOND.  One
  * such definition would keep all nodes from joining.  Worse, a joining node could bind somebody's view to the new
  * overload.  So the origin finds the definitions that a change can affect, and rejects it if one of them would not be
- * parsed as it is stored (tables/reparse.c).
+ * parsed as it is stored (tables/reparse.c, deparse/round_trip.c).
  *
  * Other nodes do not repeat that check, because their local objects could change the answer.  They only make sure
  * that none of these definitions is newer than what the origin has seen.  For a transaction the origin does that
@@ -21,11 +21,15 @@
 #include "access/table.h"
 #include "access/transam.h"
 #include "access/xact.h"
+#include "catalog/namespace.h"
 #include "catalog/pg_cast.h"
 #include "catalog/pg_class.h"
 #include "catalog/pg_extension.h"
 #include "catalog/pg_inherits.h"
+#include "catalog/pg_operator.h"
+#include "catalog/pg_policy.h"
 #include "catalog/pg_proc.h"
+#include "catalog/pg_rewrite.h"
 #include "catalog/pg_type.h"
 #include "miscadmin.h"
 #include "utils/hsearch.h"
@@ -39,6 +43,7 @@
 #include "apply/loadable.h"
 #include "apply/statement.h"
 #include "base/address_list.h"
+#include "base/command_text.h"
 #include "base/error.h"
 #include "base/scratch_name.h"
 #include "base/settings.h"
@@ -47,17 +52,20 @@
 #include "base/trial.h"
 #include "deparse/object.h"
 #include "deparse/query.h"
+#include "deparse/round_trip.h"
+#include "tables/call.h"
 #include "tables/cascade.h"
 #include "tables/object.h"
 #include "tables/object_use.h"
 #include "tables/reparse.h"
 #include "tables/resolution.h"
+#include "tables/stored_call.h"
 #include "tables/table.h"
 
 /* Which definitions are affected, among those that depend on the roots directly or indirectly. */
 typedef enum Reach
 {
-	REACH_GENERATED, /* aggregates; generated columns, also through default arguments of functions */
+	REACH_GENERATED, /* aggregates; generated columns, also through operators and default arguments */
 	REACH_CALLERS,   /* those, and all that use a root directly */
 	REACH_VALUES,    /* all, except through tables and views */
 	REACH_ROWS, /* all, except through tables, whose columns cannot have row types of relations */
@@ -100,16 +108,11 @@ everything_replicated(void)
 static List *
 types_of_cast(Oid cast)
 {
-	Relation rel = table_open(CastRelationId, AccessShareLock);
-	HeapTuple tuple = get_catalog_object_by_oid(rel, Anum_pg_cast_oid, cast);
+	Form_pg_cast form = paxos_cast_form(cast);
 	List *types = NIL;
 
-	table_close(rel, AccessShareLock);
-	if (tuple == NULL)
-		paxos_object_is_gone();
 	for (int i = 0; i < 2; i++)
 	{
-		Form_pg_cast form = (Form_pg_cast) GETSTRUCT(tuple);
 		ObjectAddress type = {TypeRelationId, i == 0 ? form->castsource : form->casttarget, 0};
 		ObjectAddress whole;
 
@@ -117,6 +120,35 @@ types_of_cast(Oid cast)
 			types = paxos_append_address(types, whole.classId, whole.objectId);
 	}
 	return types;
+}
+
+/*
+ * A slot counts the callers of an altered function even if it has no overload, because another node can have a local one.
+ * A function that has become VARIADIC no longer accepts the array that they pass.
+ */
+static List *
+overloads_to_check(const PaxosDdlOp *op, const ObjectAddress *object)
+{
+	List *overloads = paxos_overloads_of(object);
+	bool is_variadic = object->classId == ProcedureRelationId &&
+					   OidIsValid(get_func_variadictype(object->objectId));
+
+	if (overloads == NIL && (paxos_applying || is_variadic) && op->kind == PAXOS_DDL_ALTER_OBJECT &&
+		(object->classId == ProcedureRelationId || object->classId == OperatorRelationId))
+		return paxos_append_address(NIL, object->classId, object->objectId);
+	return overloads;
+}
+
+/* PostgreSQL puts an operator in the place of its negator under NOT, and then asks whether the expression is immutable. */
+static List *
+negator_of(const ObjectAddress *object)
+{
+	Oid negator =
+		object->classId == OperatorRelationId ? get_negator(object->objectId) : InvalidOid;
+
+	return paxos_object_id(OperatorRelationId, negator) != 0
+			   ? paxos_append_address(NIL, OperatorRelationId, negator)
+			   : NIL;
 }
 
 PaxosChange *
@@ -134,7 +166,7 @@ paxos_loadable_change(const PaxosDdlOp *op, const ObjectAddress *object)
 		change.roots = types_of_cast(object->objectId);
 		change.description = dropped ? getObjectDescription(object, false) : NULL;
 	}
-	else if ((change.roots = paxos_overloads_of(object)) != NIL &&
+	else if ((change.roots = overloads_to_check(op, object)) != NIL &&
 			 (object->classId != TypeRelationId || (op->flags & PAXOS_DDL_VALUES) == 0))
 		change.reach = REACH_CALLERS;
 	else if (altered &&
@@ -145,8 +177,9 @@ paxos_loadable_change(const PaxosDdlOp *op, const ObjectAddress *object)
 																			: REACH_VALUES;
 		change.roots = paxos_append_address(change.roots, object->classId, object->objectId);
 	}
-	else
+	else if (negator_of(object) == NIL)
 		return NULL;
+	change.roots = list_concat(change.roots, negator_of(object));
 	return memcpy(palloc(sizeof(change)), &change, sizeof(change));
 }
 
@@ -164,7 +197,7 @@ static bool
 leads_on(Reach reach, const ObjectAddress *whole)
 {
 	if (reach == REACH_GENERATED || reach == REACH_CALLERS)
-		return whole->classId == ProcedureRelationId;
+		return whole->classId == ProcedureRelationId || whole->classId == OperatorRelationId;
 	if (reach == REACH_ROWS && whole->classId == RelationRelationId)
 		return get_rel_relkind(whole->objectId) == RELKIND_VIEW;
 	return reach == REACH_ALL || whole->classId != RelationRelationId;
@@ -175,6 +208,28 @@ is_aggregate(const ObjectAddress *part)
 {
 	return part->classId == ProcedureRelationId &&
 		   SearchSysCacheExists1(AGGFNOID, ObjectIdGetDatum(part->objectId));
+}
+
+static List *affected_by(const PaxosChange *change);
+
+/* The operator || can call the function of a cast to text, without a dependency on it. */
+static List *
+hidden_callers(const ObjectAddress *user)
+{
+	List *columns = NIL;
+	PaxosChange cast = {.object = *user, .reach = REACH_ALL};
+	ListCell *lc;
+
+	if (user->classId != CastRelationId || paxos_object_id(user->classId, user->objectId) == 0 ||
+		paxos_cast_form(user->objectId)->casttarget != TEXTOID)
+		return NIL;
+	cast.roots = types_of_cast(user->objectId);
+	foreach (lc, affected_by(&cast))
+	{
+		if (paxos_is_generation_expression(lfirst(lc)))
+			columns = lappend(columns, lfirst(lc));
+	}
+	return columns;
 }
 
 /* The parts of replicated tables and objects that the change can affect. */
@@ -198,7 +253,15 @@ affected_by(const PaxosChange *change)
 
 		CHECK_FOR_INTERRUPTS();
 		foreach (lc, paxos_object_uses(parts))
-			candidates = lappend(candidates, &((PaxosUse *) lfirst(lc))->user);
+		{
+			PaxosUse *use = lfirst(lc);
+
+			candidates = lappend(candidates, &use->user);
+			if (use->used.classId == ProcedureRelationId && change->reach != REACH_ALL)
+				candidates = list_concat(candidates, hidden_callers(&use->user));
+		}
+		candidates = list_concat(candidates, paxos_exclusions_with(list_nth(queue, i)));
+		candidates = list_concat(candidates, negator_of(list_nth(queue, i)));
 		foreach (lc, candidates)
 		{
 			ObjectAddress *part = lfirst(lc);
@@ -263,8 +326,13 @@ static void
 check_part(const PaxosChange *change, const ObjectAddress *part)
 {
 	char *user = getObjectDescription(part, true);
-	char *problem = user != NULL ? problem_of(part, user, false) : NULL;
+	const char *problem = user != NULL ? problem_of(part, user, false) : NULL;
+	bool is_new_cast = change->object.classId == CastRelationId && change->description == NULL;
 
+	/* It would get other dependencies on a node that joins, so a later DROP could have another result there. */
+	if (user != NULL && is_new_cast &&
+		paxos_stored_conversion_differs(part, paxos_cast_form(change->object.objectId)))
+		problem = "It converts between these types without the cast.";
 	if (problem == NULL)
 		return;
 	ereport(
@@ -366,33 +434,6 @@ paxos_loadable_check_extensions(void)
 		check_extension(lfirst_oid(lc));
 }
 
-/*
- * The copy on which ALTER TABLE is tried has nothing that depends on it.  So the slot finds out whether there is
- * something to check, and has the statement retried as a transaction (ddl/retry.c).
- */
-void
-paxos_loadable_check_columns(Oid relid)
-{
-	PaxosChange change = {.object = {RelationRelationId, relid, 0}, .reach = REACH_ROWS};
-	ListCell *lc;
-
-	if (!paxos_ddl_can_be_refused())
-		return;
-	foreach (lc, find_all_inheritors(relid, NoLock, NULL))
-		change.roots = paxos_append_address(change.roots, RelationRelationId, lfirst_oid(lc));
-	foreach (lc, affected_by(&change))
-	{
-		if (!paxos_reparse_minds_columns(lfirst(lc)))
-			continue;
-		if (paxos_applying)
-			ereport(ERROR,
-					(errcode(ERRCODE_NO_ACTIVE_SQL_TRANSACTION),
-					 errmsg("the statement affects %s", getObjectDescription(lfirst(lc), false)),
-					 errhint("Execute it in a transaction block."), paxos_err_decided()));
-		check_part(&change, lfirst(lc));
-	}
-}
-
 static void
 refuse_clause(const ObjectAddress *function, const char *why, const char *hint)
 {
@@ -403,12 +444,17 @@ refuse_clause(const ObjectAddress *function, const char *why, const char *hint)
 			 errhint("%s", hint)));
 }
 
-/* PostgreSQL accepts these only in a transaction that has the same level, or in a database of the same name. */
+/*
+ * PostgreSQL accepts these only in a transaction that has the same level, in a database of the same name, or outside of
+ * security-restricted operations.
+ */
 static void
 check_set_clauses(const ObjectAddress *function)
 {
 	static const char isolation[] = "transaction_isolation=";
 	static const char configuration[] = "default_text_search_config=";
+	static const char role[] = "role=";
+	static const char authorization[] = "session_authorization=";
 	ListCell *lc;
 
 	foreach (lc, paxos_ddl_texts_of("SELECT unnest(proconfig) FROM pg_proc WHERE oid = $1",
@@ -420,6 +466,11 @@ check_set_clauses(const ObjectAddress *function)
 		if (strncmp(clause, isolation, strlen(isolation)) == 0)
 			refuse_clause(function, "It sets transaction_isolation.",
 						  "Remove the SET clause.  A function cannot change the isolation level.");
+		if (strncmp(clause, role, strlen(role)) == 0 ||
+			strncmp(clause, authorization, strlen(authorization)) == 0)
+			refuse_clause(
+				function, "It sets role or session_authorization.",
+				"Remove the SET clause, and use SECURITY DEFINER with that role as the owner.");
 		if (strncmp(clause, configuration, strlen(configuration)) == 0 &&
 			SplitIdentifierString(clause + strlen(configuration), '.', &names) &&
 			list_length(names) > 2)
@@ -428,15 +479,21 @@ check_set_clauses(const ObjectAddress *function)
 	}
 }
 
+static List *
+parts_of(const ObjectAddress *object)
+{
+	return object->classId == RelationRelationId ? paxos_table_parts(object->objectId)
+												 : paxos_object_parts(object);
+}
+
 void
-paxos_loadable_check_new(const ObjectAddress *object)
+paxos_loadable_check_altered(const ObjectAddress *object)
 {
 	ListCell *lc;
 
 	if (object->classId == ProcedureRelationId)
 		check_set_clauses(object);
-	foreach (lc, object->classId == RelationRelationId ? paxos_table_parts(object->objectId)
-													   : paxos_object_parts(object))
+	foreach (lc, parts_of(object))
 	{
 		const ObjectAddress *part = lfirst(lc);
 		char *description;
@@ -456,14 +513,47 @@ paxos_loadable_check_new(const ObjectAddress *object)
 	}
 }
 
+void
+paxos_loadable_check_new(const ObjectAddress *object)
+{
+	ListCell *lc;
+
+	paxos_loadable_check_altered(object);
+	foreach (lc, parts_of(object))
+	{
+		char *problem = paxos_round_trip_problem(lfirst(lc));
+
+		if (problem != NULL)
+			ereport(
+				ERROR,
+				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+				 errmsg("%s cannot be replicated", getObjectDescription(object, false)),
+				 errdetail("A node that joins the cluster could not create it.  %s", problem),
+				 errhint(
+					 "Give its relations and columns distinct aliases, name all its parameters, or use JOIN ... ON instead of USING.")));
+	}
+}
+
 /* ---- concurrent DDL ---- */
 
-/* A function that has been renamed can meet a new overload. */
+static bool
+can_rebind_calls(const PaxosChange *change)
+{
+	return change->reach == REACH_CALLERS || change->reach == REACH_ROWS ||
+		   change->object.classId == CastRelationId;
+}
+
+/* A function that has been renamed can meet a new overload, and a new overload a new conversion. */
 static int64
 last_change(const PaxosChange *change)
 {
-	return paxos_last_change_of(
-		list_concat(affected_by(change), paxos_overloads_of(&change->object)));
+	List *affected = affected_by(change);
+	List *objects = list_concat_copy(affected, paxos_overloads_of(&change->object));
+	ListCell *lc;
+
+	foreach (lc, can_rebind_calls(change) ? affected : NIL)
+		objects = list_concat(objects, paxos_stored_calls_context(lfirst(lc)));
+	return paxos_last_change_of(objects);
 }
 
 static void
@@ -474,17 +564,26 @@ forget_changes(XactEvent event, void *arg)
 }
 
 static void
-remember(const PaxosChange *change, int64 unseen)
+remember(const PaxosChange *change)
 {
 	static bool registered = false;
-	MemoryContext caller = MemoryContextSwitchTo(TopTransactionContext);
-	PaxosChange *copy = palloc(sizeof(PaxosChange));
+
+	/* Later steps can bring older definitions within reach, such as the views of a table that gets a column of the type. */
+	int64 unseen = PaxosTableId(paxos_applied_here() + 1, 0);
+	int64 last;
+	MemoryContext caller;
+	PaxosChange *copy;
 	ListCell *lc;
 
+	AcceptInvalidationMessages();
+	last = last_change(change);
 	if (!registered)
 		RegisterXactCallback(forget_changes, NULL);
 	registered = true;
-	*copy = (PaxosChange){.object = change->object, .reach = change->reach, .unseen = unseen};
+	caller = MemoryContextSwitchTo(TopTransactionContext);
+	copy = palloc(sizeof(PaxosChange));
+	*copy = (PaxosChange){
+		.object = change->object, .reach = change->reach, .unseen = Max(last + 1, unseen)};
 	foreach (lc, change->roots)
 		copy->roots = paxos_append_address(copy->roots, ((ObjectAddress *) lfirst(lc))->classId,
 										   ((ObjectAddress *) lfirst(lc))->objectId);
@@ -495,19 +594,11 @@ remember(const PaxosChange *change, int64 unseen)
 bool
 paxos_loadable_applied(const PaxosDdlOp *op, const PaxosChange *change)
 {
-	int64 unseen;
-	int64 last;
-
 	if (change == NULL)
 		return true;
 	if (paxos_applying)
 		return op->unseen == 0 || last_change(change) < op->unseen;
-
-	/* Later steps can bring older definitions within reach, such as the views of a table that gets a column of the type. */
-	unseen = PaxosTableId(paxos_applied_here() + 1, 0);
-	AcceptInvalidationMessages();
-	last = last_change(change);
-	remember(change, Max(last + 1, unseen));
+	remember(change);
 	paxos_loadable_check(change);
 	return true;
 }
@@ -525,4 +616,209 @@ paxos_loadable_still(void)
 			return false;
 	}
 	return true;
+}
+
+/* ---- the row type of a relation ---- */
+
+static PaxosChange
+change_of_rows(Oid relid)
+{
+	PaxosChange change = {.object = {RelationRelationId, relid, 0}, .reach = REACH_ROWS};
+	ListCell *lc;
+
+	foreach (lc, find_all_inheritors(relid, NoLock, NULL))
+		change.roots = paxos_append_address(change.roots, RelationRelationId, lfirst_oid(lc));
+	return change;
+}
+
+/*
+ * The copy on which ALTER TABLE is tried has nothing that depends on it.  So the slot finds out whether there is
+ * something to check, and has the statement retried as a transaction (ddl/retry.c).
+ */
+static void
+require_transaction(const ObjectAddress *part)
+{
+	if (paxos_applying)
+		ereport(ERROR, (errcode(ERRCODE_NO_ACTIVE_SQL_TRANSACTION),
+						errmsg("the statement affects %s", getObjectDescription(part, false)),
+						errhint("Execute it in a transaction block."), paxos_err_decided()));
+}
+
+static void
+check_rows(const PaxosChange *change, const List *affected,
+		   bool (*minds)(const ObjectAddress *part))
+{
+	ListCell *lc;
+
+	foreach (lc, affected)
+	{
+		if (!minds(lfirst(lc)))
+			continue;
+		require_transaction(lfirst(lc));
+		check_part(change, lfirst(lc));
+	}
+}
+
+static void
+check_query(const ObjectAddress *changed, const ObjectAddress *part)
+{
+	char *problem = paxos_round_trip_problem(part);
+
+	if (problem != NULL)
+		ereport(ERROR, (errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+						errmsg("%s would invalidate %s", getObjectDescription(changed, false),
+							   getObjectDescription(part, false)),
+						errdetail("A node that joins the cluster could not create that object.  %s",
+								  problem),
+						errhint("Drop it first, and create it again afterwards.")));
+}
+
+static PaxosChange
+change_of_columns(const ObjectAddress *object)
+{
+	if (object->classId == RelationRelationId)
+		return change_of_rows(object->objectId);
+	return (PaxosChange){*object, REACH_ALL,
+						 paxos_append_address(NIL, object->classId, object->objectId)};
+}
+
+bool
+paxos_changes_columns(const Node *stmt)
+{
+	ListCell *lc;
+
+	if (IsA(stmt, RenameStmt))
+		return ((const RenameStmt *) stmt)->renameType != OBJECT_INDEX;
+	foreach (lc, IsA(stmt, AlterTableStmt) ? ((const AlterTableStmt *) stmt)->cmds : NIL)
+	{
+		AlterTableType type = lfirst_node(AlterTableCmd, lc)->subtype;
+
+		if (type == AT_AddColumn || type == AT_DropColumn || type == AT_AlterColumnType)
+			return true;
+	}
+	return false;
+}
+
+/* The relation or type whose name or columns the statement can change; InvalidOid if there is none. */
+static ObjectAddress
+subject_of(const PaxosDdlOp *op, const Node *stmt)
+{
+	ObjectAddress object = {RelationRelationId, InvalidOid, 0};
+	int64 altered;
+
+	if (!IsA(stmt, ViewStmt) && !paxos_changes_columns(stmt))
+		return InvalidObjectAddress;
+	if (IsA(stmt, ViewStmt))
+		object.objectId = RangeVarGetRelid(((const ViewStmt *) stmt)->view, NoLock, true);
+	else if (op->kind == PAXOS_DDL_ALTER || op->kind == PAXOS_DDL_ALTER_KEYS)
+		object.objectId = paxos_table_relid(op->table_ids[0]);
+	else if (op->kind != PAXOS_DDL_ALTER_OBJECT ||
+			 !paxos_object_of_id(op->object_ids[0], &object, &altered) ||
+			 (object.classId != RelationRelationId && object.classId != TypeRelationId))
+		return InvalidObjectAddress;
+	return object;
+}
+
+static bool
+affects_fragile_query(const PaxosDdlOp *op, const Node *stmt)
+{
+	ObjectAddress object = subject_of(op, stmt);
+	PaxosChange change;
+	ListCell *lc;
+
+	if (!OidIsValid(object.objectId))
+		return false;
+	change = change_of_columns(&object);
+	foreach (lc, affected_by(&change))
+	{
+		if (paxos_round_trip_is_fragile(lfirst(lc)) ||
+			(IsA(stmt, RenameStmt) &&
+			 paxos_round_trip_reserves_name(lfirst(lc), ((const RenameStmt *) stmt)->newname)))
+			return true;
+	}
+	return false;
+}
+
+bool
+paxos_loadable_needs_transaction(const PaxosDdlOp *op)
+{
+	ListCell *lc;
+
+	if (op->kind != PAXOS_DDL_ALTER && op->kind != PAXOS_DDL_ALTER_KEYS &&
+		op->kind != PAXOS_DDL_ALTER_OBJECT && op->kind != PAXOS_DDL_CREATE_OBJECT)
+		return false;
+	foreach (lc, paxos_parse_command_text(op->sql))
+	{
+		if (affects_fragile_query(op, lfirst_node(RawStmt, lc)->stmt))
+			return true;
+	}
+	return false;
+}
+
+/* Was a query created or changed after the origin had looked? */
+static bool
+is_unseen_query(const PaxosDdlOp *op, ObjectAddress *part)
+{
+	return op->unseen != 0 &&
+		   (part->classId == RewriteRelationId || part->classId == PolicyRelationId ||
+			part->classId == ProcedureRelationId) &&
+		   paxos_last_change_of(list_make1(part)) >= op->unseen;
+}
+
+List *
+paxos_loadable_faulty(const ObjectAddress *object)
+{
+	PaxosChange change;
+	List *faulty = NIL;
+	ListCell *lc;
+
+	if (paxos_applying)
+		return NIL;
+	change = change_of_columns(object);
+	foreach (lc, affected_by(&change))
+	{
+		if (paxos_round_trip_is_fragile(lfirst(lc)) && paxos_round_trip_problem(lfirst(lc)) != NULL)
+			faulty = lappend(faulty, lfirst(lc));
+	}
+	return faulty;
+}
+
+void
+paxos_loadable_check_columns(const PaxosDdlOp *op, const ObjectAddress *object, const List *faulty)
+{
+	PaxosChange change;
+	List *affected;
+	ListCell *lc;
+
+	if (!paxos_ddl_can_be_refused())
+		return;
+	change = change_of_columns(object);
+	affected = affected_by(&change);
+
+	/* For a type, the trial has done this. */
+	if (object->classId == RelationRelationId)
+		check_rows(&change, affected, paxos_reparse_minds_columns);
+	foreach (lc, affected)
+	{
+		ObjectAddress *part = lfirst(lc);
+
+		if (paxos_applying && is_unseen_query(op, part))
+			require_transaction(part);
+		if (!paxos_applying && paxos_round_trip_is_fragile(part) &&
+			!paxos_has_address(faulty, part->classId, part->objectId))
+			check_query(object, part);
+	}
+}
+
+void
+paxos_loadable_check_parents(Oid relid)
+{
+	PaxosChange change;
+
+	if (!paxos_ddl_can_be_refused())
+		return;
+	change = change_of_rows(relid);
+	if (!paxos_applying)
+		remember(&change);
+	check_rows(&change, affected_by(&change), paxos_stored_calls_pass_rows);
 }

@@ -21,11 +21,27 @@ extern void paxos_loadable_check(const PaxosChange *change);
 /* The same for the definitions of an object or table that is new, or is about to become replicated. */
 extern void paxos_loadable_check_new(const ObjectAddress *object);
 
+/* The same without parsing its queries, for a change that cannot affect their names. */
+extern void paxos_loadable_check_altered(const ObjectAddress *object);
+
 /* The same for the overloads of the extensions that this transaction has created, updated or moved. */
 extern void paxos_loadable_check_extensions(void);
 
-/* The same after a command has changed the columns of a table or view. */
-extern void paxos_loadable_check_columns(Oid relid);
+/* Can the statement change the name or the columns of a relation or composite type? */
+extern bool paxos_changes_columns(const Node *stmt);
+
+/* Can the command thereby change what the text of a query means?  Only the origin can check that, in a transaction. */
+extern bool paxos_loadable_needs_transaction(const PaxosDdlOp *op);
+
+/* Before the name or the columns of a relation or composite type change: the queries whose text is wrong already. */
+extern List *paxos_loadable_faulty(const ObjectAddress *object);
+
+/* Afterwards: raise an error if that has invalidated another definition. */
+extern void paxos_loadable_check_columns(const PaxosDdlOp *op, const ObjectAddress *object,
+										 const List *faulty);
+
+/* The same after a command has changed the parents or the OF type of a table. */
+extern void paxos_loadable_check_parents(Oid relid);
 
 /*
  * After the command has been executed.  Returns false if it has to be retried, because it may affect a definition

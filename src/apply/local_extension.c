@@ -36,6 +36,7 @@
 #include "apply/local_extension.h"
 #include "base/compat.h"
 #include "base/text_digest.h"
+#include "tables/call.h"
 #include "tables/changed_rows.h"
 #include "tables/extension.h"
 #include "tables/object.h"
@@ -157,8 +158,8 @@ paxos_local_extension_changed(Snapshot since)
 	catalog = table_open(ExtensionRelationId, AccessShareLock);
 	ScanKeyInit(&key, Anum_pg_extension_oid, BTGreaterEqualStrategyNumber, F_OIDGE,
 				ObjectIdGetDatum(FirstNormalObjectId));
-	changed =
-		local_among(catalog, paxos_changed_rows(catalog, ExtensionOidIndexId, &key, since)) != NIL;
+	changed = local_among(catalog,
+						  paxos_changed_rows(catalog, ExtensionOidIndexId, 1, &key, since)) != NIL;
 	table_close(catalog, AccessShareLock);
 	return changed;
 }
@@ -252,16 +253,17 @@ objects_to_function(Oid function, void *objection)
 static bool
 find_objection(Node *node, char **objection)
 {
-	Oid opno = InvalidOid;
+	ListCell *lc;
 
 	if (node == NULL)
 		return false;
-	if (IsA(node, OpExpr) || IsA(node, DistinctExpr) || IsA(node, NullIfExpr))
-		opno = ((OpExpr *) node)->opno;
-	else if (IsA(node, ScalarArrayOpExpr))
-		opno = ((ScalarArrayOpExpr *) node)->opno;
-	*objection = paxos_local_extension_objection(&(ObjectAddress){OperatorRelationId, opno, 0});
-	return *objection != NULL || check_functions_in_node(node, objects_to_function, objection) ||
+	foreach (lc, paxos_operator_calls(node))
+	{
+		*objection = paxos_local_extension_objection(&((PaxosCall *) lfirst(lc))->callee);
+		if (*objection != NULL)
+			return true;
+	}
+	return check_functions_in_node(node, objects_to_function, objection) ||
 		   expression_tree_walker(node, find_objection, objection);
 }
 

@@ -12,6 +12,7 @@
 #include "access/table.h"
 #include "access/transam.h"
 #include "access/xact.h"
+#include "catalog/indexing.h"
 #include "catalog/pg_class.h"
 #include "catalog/pg_namespace.h"
 #include "catalog/pg_proc.h"
@@ -20,6 +21,7 @@
 #include "commands/tablecmds.h"
 #include "commands/typecmds.h"
 #include "miscadmin.h"
+#include "parser/scansup.h"
 #include "storage/procarray.h"
 #include "utils/builtins.h"
 #include "utils/fmgroids.h"
@@ -28,10 +30,12 @@
 #include "utils/syscache.h"
 
 #include "apply/access_method.h"
+#include "apply/definition.h"
 #include "apply/names.h"
 #include "apply/pending_index.h"
 #include "base/compat.h"
 #include "base/error.h"
+#include "base/scratch_name.h"
 #include "base/stand_aside.h"
 #include "session/yield.h"
 #include "tables/function_rules.h"
@@ -159,15 +163,22 @@ paxos_ddl_holder_of_name(const char *name, Oid nsp)
 	table = OidIsValid(existing) ? paxos_consensus_owner(existing) : InvalidOid;
 	if (OidIsValid(table) && paxos_table_id(table) == 0)
 	{
-		paxos_becoming_give_way(table);
+		paxos_becoming_give_way(table, paxos_ddl_current_role());
 		existing = get_relname_relid(name, nsp);
 	}
 	if (OidIsValid(existing) && get_rel_relkind(existing) == RELKIND_SEQUENCE &&
 		OidIsValid(paxos_consensus_owner(existing)))
 	{
+		char *other;
+
 		(void) paxos_lock_for_apply(existing, AccessExclusiveLock);
-		RenameRelationInternal(existing, ChooseRelationName(name, NULL, "seq", nsp, false), false,
-							   false);
+		other = ChooseRelationName(name, NULL, "seq", nsp, false);
+		ereport(
+			LOG,
+			(errmsg(
+				"paxos: renaming sequence \"%s\" to \"%s\", because a replicated object needs its name",
+				name, other)));
+		RenameRelationInternal(existing, other, false, false);
 		CommandCounterIncrement();
 		existing = InvalidOid;
 	}
@@ -191,6 +202,98 @@ rename_array_type(Oid array, Oid nsp)
 	while (paxos_name_exists(TypeRelationId, name) || paxos_name_exists(ProcedureRelationId, name));
 	RenameTypeInternal(array, name, nsp);
 	CommandCounterIncrement();
+}
+
+static Oid
+type_named(const char *name, Oid nsp)
+{
+	return GetSysCacheOid2(TYPENAMENSP, Anum_pg_type_oid, CStringGetDatum(name),
+						   ObjectIdGetDatum(nsp));
+}
+
+/*
+ * PostgreSQL 15 names an array type by prepending underscores.  Returns the last such name if all are taken, or NULL.
+ * Later versions append a number, and always find a name.
+ */
+static char *
+last_array_name(const char *element, Oid nsp)
+{
+	char *name = NULL;
+
+	if (PG_VERSION_NUM >= 160000)
+		return NULL;
+	for (int i = 1; i < NAMEDATALEN - 1; i++)
+	{
+		name = psprintf("_%s", name != NULL ? name : element);
+		truncate_identifier(name, strlen(name), false);
+		if (!OidIsValid(type_named(name, nsp)))
+			return NULL;
+	}
+	return name;
+}
+
+void
+paxos_array_type_rename(Oid array, const char *element, Oid nsp)
+{
+	if (last_array_name(element, nsp) != NULL)
+		rename_array_type(array, nsp);
+	else
+	{
+		RenameTypeInternal(array, makeArrayTypeName(element, nsp), nsp);
+		CommandCounterIncrement();
+	}
+}
+
+void
+paxos_array_type_give_way(const char *name, Oid nsp)
+{
+	Oid existing = type_named(name, nsp);
+
+	if (OidIsValid(existing) && get_array_type(get_element_type(existing)) == existing)
+		paxos_array_type_rename(existing, name, nsp);
+}
+
+/* RenameTypeInternal() would need a name for its array type, too. */
+static void
+set_type_name(Oid type, const char *name)
+{
+	Relation catalog = table_open(TypeRelationId, RowExclusiveLock);
+	HeapTuple tuple = SearchSysCacheCopy1(TYPEOID, ObjectIdGetDatum(type));
+
+	if (!HeapTupleIsValid(tuple))
+		elog(ERROR, "cache lookup failed for type %u", type);
+	namestrcpy(&((Form_pg_type) GETSTRUCT(tuple))->typname, name);
+	CatalogTupleUpdate(catalog, &tuple->t_self, tuple);
+	table_close(catalog, RowExclusiveLock);
+	CommandCounterIncrement();
+}
+
+PaxosArrayName
+paxos_array_name_borrow(const char *element, Oid nsp)
+{
+	PaxosArrayName borrowed = {.nsp = nsp};
+
+	paxos_array_type_give_way(element, nsp);
+	borrowed.name = last_array_name(element, nsp);
+	if (borrowed.name != NULL)
+	{
+		borrowed.lender = type_named(borrowed.name, nsp);
+		set_type_name(borrowed.lender, paxos_unused_name());
+	}
+	return borrowed;
+}
+
+void
+paxos_array_name_return(const PaxosArrayName *borrowed)
+{
+	Oid array;
+
+	if (borrowed->name == NULL)
+		return;
+	array = type_named(borrowed->name, borrowed->nsp);
+	if (OidIsValid(array))
+		rename_array_type(array, borrowed->nsp);
+	set_type_name(borrowed->lender, borrowed->name);
 }
 
 /* The generated names of array types begin with an underscore. */

@@ -23,6 +23,7 @@
 
 #include "apply/extension.h"
 #include "apply/needed_extension.h"
+#include "base/error.h"
 #include "base/settings.h"
 #include "base/version.h"
 #include "command/ddl_option.h"

@@ -105,9 +105,13 @@ name_taken(const ObjectAddress *object, bool decided)
 	if (decided)
 		ereport(ERROR, (errcode(ERRCODE_DUPLICATE_OBJECT), errmsg("%s already exists", what),
 						paxos_err_decided()));
-	ereport(ERROR, (errcode(ERRCODE_DUPLICATE_OBJECT), errmsg("local %s blocks replication", what),
-					errhint("Rename or drop it, or give it the same definition and owner on every "
-							"node.")));
+	ereport(ERROR,
+			(errcode(ERRCODE_DUPLICATE_OBJECT), errmsg("local %s blocks replication", what),
+			 object->classId == TypeRelationId && type_is_rowtype(object->objectId)
+				 ? errdetail("The definition of a composite type includes its dropped attributes.")
+				 : 0,
+			 errhint("Rename or drop it, or give it the same definition and owner on every "
+					 "node.")));
 }
 
 /* What has the name is not what is to be made: is that so everywhere? */
@@ -155,12 +159,13 @@ find_existing(ObjectType type, Node *name, ObjectAddress *object, bool checking)
 static void
 check_type_name(Oid nsp, const char *name, bool relation, bool checking)
 {
-	Oid type = GetSysCacheOid2(TYPENAMENSP, Anum_pg_type_oid, CStringGetDatum(name),
-							   ObjectIdGetDatum(nsp));
 	ObjectAddress object;
+	Oid type;
 
 	if (relation)
-		check_relation_name(nsp, name, checking);
+		check_relation_name(nsp, name, checking); /* a table can give way, with its row type */
+	type = GetSysCacheOid2(TYPENAMENSP, Anum_pg_type_oid, CStringGetDatum(name),
+						   ObjectIdGetDatum(nsp));
 	if (OidIsValid(type) && !is_generated_array(type))
 	{
 		ObjectAddressSet(object, TypeRelationId, type);
@@ -312,21 +317,60 @@ paxos_object_check_users(List *parts)
 
 /* A superuser executes the statement here, and the origin has checked privileges only on its own local tables. */
 static void
-check_owners_of_typed_table(const ObjectAddress *type, Oid table)
+check_owner_of_typed_table(const ObjectAddress *type, Oid relid)
 {
+	ObjectAddress table = {RelationRelationId, relid, 0};
+
+	if (!has_privs_of_role(paxos_object_owner(type), paxos_object_owner(&table)))
+		ereport(ERROR, (errcode(ERRCODE_DEPENDENT_OBJECTS_STILL_EXIST),
+						errmsg("%s of this node uses %s", getObjectDescription(&table, false),
+							   getObjectDescription(type, false)),
+						errdetail("The table belongs to another role than the type."),
+						errhint("Use ALTER TABLE ... NOT OF on that node first.")));
+}
+
+static List *
+typed_tables(const ObjectAddress *type)
+{
+	List *tables = NIL;
 	ListCell *lc;
 
-	foreach (lc, find_all_inheritors(table, NoLock, NULL))
+	foreach (lc, paxos_object_uses(list_make1((ObjectAddress *) type)))
 	{
-		ObjectAddress member = {RelationRelationId, lfirst_oid(lc), 0};
+		const ObjectAddress *user = &((PaxosUse *) lfirst(lc))->user;
 
-		if (!has_privs_of_role(paxos_object_owner(type), paxos_object_owner(&member)))
-			ereport(ERROR, (errcode(ERRCODE_DEPENDENT_OBJECTS_STILL_EXIST),
-							errmsg("%s of this node uses %s", getObjectDescription(&member, false),
-								   getObjectDescription(type, false)),
-							errdetail("The table belongs to another role than the type."),
-							errhint("Use ALTER TABLE ... NOT OF on that node first.")));
+		if (user->classId == RelationRelationId && user->objectSubId == 0)
+			tables = lappend_oid(tables, user->objectId);
 	}
+	return tables;
+}
+
+/* The lock keeps a table's owner and children as they are.  The check before it spares the users of another role's table. */
+static void
+lock_typed_tables(const ObjectAddress *type)
+{
+	List *tables = typed_tables(type);
+
+	for (int i = 0; i < list_length(tables); i++)
+	{
+		Oid table = list_nth_oid(tables, i);
+
+		if (!SearchSysCacheExists1(RELOID, ObjectIdGetDatum(table)))
+			continue;
+		check_owner_of_typed_table(type, table);
+		if (!paxos_lock_for_apply(table, AccessExclusiveLock))
+			continue;
+		check_owner_of_typed_table(type, table);
+		tables = list_concat_unique_oid(tables, find_inheritance_children(table, NoLock));
+	}
+}
+
+static bool
+changes_attributes(const ObjectAddress *type, const Node *stmt)
+{
+	return type->classId == TypeRelationId &&
+		   (IsA(stmt, AlterTableStmt) ||
+			(IsA(stmt, RenameStmt) && ((const RenameStmt *) stmt)->renameType == OBJECT_ATTRIBUTE));
 }
 
 /* PostgreSQL would alter them along with the type, which no command about the type accounts for. */
@@ -335,24 +379,16 @@ check_no_typed_tables(const ObjectAddress *type, const Node *stmt)
 {
 	ListCell *lc;
 
-	if (type->classId != TypeRelationId ||
-		(!IsA(stmt, AlterTableStmt) &&
-		 !(IsA(stmt, RenameStmt) && ((const RenameStmt *) stmt)->renameType == OBJECT_ATTRIBUTE)))
+	if (!changes_attributes(type, stmt))
 		return;
-	foreach (lc, paxos_object_uses(list_make1((ObjectAddress *) type)))
+	foreach (lc, typed_tables(type))
 	{
-		const ObjectAddress *user = &((PaxosUse *) lfirst(lc))->user;
-
-		if (user->classId != RelationRelationId || user->objectSubId != 0)
-			continue;
-		if (paxos_is_consensus_table(user->objectId))
+		if (paxos_is_consensus_table(lfirst_oid(lc)))
 			ereport(ERROR, (errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 							errmsg("cannot alter the attributes of the type of a consensus table"),
 							errhint("Use ALTER TABLE ... NOT OF, alter the type and the table, and "
 									"then use ALTER TABLE ... OF."),
 							paxos_err_decided()));
-		if (IsA(stmt, RenameStmt) && ((const RenameStmt *) stmt)->behavior == DROP_CASCADE)
-			check_owners_of_typed_table(type, user->objectId);
 	}
 }
 
@@ -484,7 +520,9 @@ run(const PaxosDdlOp *op, Node *stmt)
 static bool
 same_here(const PaxosDdlOp *op, const ObjectAddress *here)
 {
-	const char *definition = paxos_object_definition(here);
+	const char *definition = paxos_version_of_statement() >= PAXOS_VERSION_1_2
+								 ? paxos_object_exact_definition(here)
+								 : paxos_object_definition(here);
 	const char *to_owner =
 		psprintf("; ALTER %s %s OWNER TO ", paxos_object_kind(here), paxos_object_name(here));
 	Size len = strlen(definition);
@@ -697,6 +735,21 @@ check_loadable(const PaxosDdlOp *op, const PaxosChange *change)
 		retry();
 }
 
+/* A change of columns, or of the name of a view, can affect the definitions that use them. */
+static void
+run_change(const PaxosDdlOp *op, Node *stmt, const ObjectAddress *object, bool checking)
+{
+	bool affects_users =
+		!checking && (object->classId == RelationRelationId
+						  ? IsA(stmt, RenameStmt) || IsA(stmt, ViewStmt)
+						  : changes_attributes(object, stmt) || PaxosRenamesColumn(stmt));
+	List *faulty = affects_users ? paxos_loadable_faulty(object) : NIL;
+
+	run(op, stmt);
+	if (affects_users)
+		paxos_loadable_check_columns(op, object, faulty);
+}
+
 /* The sequence of a serial column becomes an object, with the name that it has on the origin (ddl/serial.c). */
 static void
 adopt_serial(const PaxosDdlOp *op, const CreateSeqStmt *stmt, int64 number, bool checking)
@@ -784,12 +837,9 @@ create(const PaxosDdlOp *op, List *statements, int64 number, bool checking)
 			{
 				lock_view(&object, checking);
 				foreach (lc, statements)
-					run(op, lfirst_node(RawStmt, lc)->stmt);
+					run_change(op, lfirst_node(RawStmt, lc)->stmt, &object, checking);
 				if (!checking)
-				{
-					paxos_loadable_check_columns(object.objectId);
 					paxos_object_changed(id, number);
-				}
 				check_order(id, checking);
 				return;
 			}
@@ -801,7 +851,8 @@ create(const PaxosDdlOp *op, List *statements, int64 number, bool checking)
 		if (!is_here && (op->flags & PAXOS_DDL_AS_OWNER) != 0)
 			check_issuer(op->owner, InvalidOid, &object, checking);
 		if (!is_here)
-			paxos_binding_check(&object, op->owner); /* its privileges and rules would remain */
+			paxos_binding_check(&object, op->owner); /* its privileges would remain */
+		paxos_adoption_check_view(&object);
 	}
 	else if (type == OBJECT_SEQUENCE)
 		check_relation_name(nsp, strVal(llast(castNode(List, name))), checking);
@@ -877,6 +928,16 @@ lock(const ObjectAddress *object)
 }
 
 static void
+check_users(const ObjectAddress *object, Node *stmt)
+{
+	check_no_typed_tables(object, stmt);
+	if (looks_at_users(stmt))
+		paxos_object_check_users(object->classId == TypeRelationId
+									 ? paxos_object_containers(object->objectId)
+									 : paxos_object_parts(object));
+}
+
+static void
 change(const PaxosDdlOp *op, List *statements, int64 number, bool checking)
 {
 	ObjectAddress object;
@@ -909,17 +970,11 @@ change(const PaxosDdlOp *op, List *statements, int64 number, bool checking)
 		/* A GRANT can be about several objects, and is executed as its grantor. */
 		if (!IsA(stmt, GrantStmt))
 			check_subject(&object, stmt);
-		check_no_typed_tables(&object, stmt);
-		if (looks_at_users(stmt))
-		{
-			paxos_object_check_users(object.classId == TypeRelationId
-										 ? paxos_object_containers(object.objectId)
-										 : paxos_object_parts(&object));
+		check_users(&object, stmt);
 
-			/* rows are read at the slot alone */
-			if (checking && op->n_tables > 0)
-				continue;
-		}
+		/* rows are read at the slot alone */
+		if (checking && op->n_tables > 0 && looks_at_users(stmt))
+			continue;
 		if (IsA(stmt, CreateFunctionStmt) && (op->flags & PAXOS_DDL_AS_OWNER) != 0)
 			check_issuer(op->owner, InvalidOid, NULL, checking);
 		check_new_name(&object, stmt, checking);
@@ -928,6 +983,18 @@ change(const PaxosDdlOp *op, List *statements, int64 number, bool checking)
 		if (!checking && (IsA(stmt, AlterTableStmt) || (object.classId == NamespaceRelationId &&
 														op->kind == PAXOS_DDL_ALTER_OBJECT)))
 			lock(&object);
+
+		/*
+		 * A superuser executes the statement.  It would evaluate defaults and constraints in a typed table whose creation
+		 * commits while it waits for this lock.
+		 */
+		if (changes_attributes(&object, stmt))
+		{
+			(void) paxos_lock_for_apply(get_typ_typrelid(object.objectId), AccessExclusiveLock);
+			check_users(&object, stmt);
+			if (IsA(stmt, RenameStmt) && ((RenameStmt *) stmt)->behavior == DROP_CASCADE)
+				lock_typed_tables(&object);
+		}
 		if ((!checking && paxos_ordered_apply(stmt, object.objectId)) ||
 			paxos_origin_only_validate_domain(stmt, object.objectId))
 			continue;
@@ -945,9 +1012,7 @@ change(const PaxosDdlOp *op, List *statements, int64 number, bool checking)
 				paxos_sequence_change(&object, stmt);
 			continue;
 		}
-		run(op, stmt);
-		if (!checking && IsA(stmt, RenameStmt) && object.classId == RelationRelationId)
-			paxos_loadable_check_columns(object.objectId);
+		run_change(op, stmt, &object, checking);
 	}
 
 	if (op->kind == PAXOS_DDL_ALTER_OBJECT)
@@ -972,24 +1037,6 @@ change(const PaxosDdlOp *op, List *statements, int64 number, bool checking)
 		note_relatives_changed(&object, number);
 	if (op->kind == PAXOS_DDL_ALTER_OBJECT)
 		check_order(op->object_ids[0], checking);
-}
-
-/* They go with the table, as they do for DROP TABLE.  Their sessions may be dropping them. */
-static void
-add_temporary_functions(const ObjectAddress *table, ObjectAddresses *targets)
-{
-	ListCell *lc;
-
-	foreach (lc, paxos_object_uses(paxos_object_parts(table)))
-	{
-		const ObjectAddress *user = &((PaxosUse *) lfirst(lc))->user;
-
-		if (!paxos_is_temporary_function(user->classId, user->objectId))
-			continue;
-		paxos_lock_object_for_apply(user->classId, user->objectId, AccessExclusiveLock);
-		if (SearchSysCacheExists1(PROCOID, ObjectIdGetDatum(user->objectId)))
-			add_exact_object_address(user, targets);
-	}
 }
 
 /*
@@ -1035,8 +1082,7 @@ drop(const PaxosDdlOp *op, bool checking)
 		ObjectAddress table;
 
 		ObjectAddressSet(table, RelationRelationId, paxos_table_relid(op->table_ids[i]));
-		paxos_drop_temporary_views(table.objectId);
-		add_temporary_functions(&table, targets);
+		paxos_drop_temporary_users(table.objectId);
 		add_exact_object_address(&table, targets);
 	}
 

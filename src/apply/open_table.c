@@ -19,12 +19,15 @@
 #include "utils/memutils.h"
 #include "utils/rel.h"
 
+#include "apply/execution.h"
 #include "apply/index_entry.h"
 #include "apply/new_rows.h"
 #include "apply/open_table.h"
 #include "apply/pending_index.h"
 #include "base/compat.h"
+#include "base/error.h"
 #include "base/invalidation.h"
+#include "base/version.h"
 #include "command/normal_value.h"
 #include "command/row_key.h"
 #include "session/yield.h"
@@ -257,6 +260,50 @@ paxos_apply_end(PaxosApply *apply)
 	MemoryContextDelete(apply->cxt);
 }
 
+/* Those of rank 0 can only raise errors that are results, and keep PostgreSQL's order. */
+static int
+rank_of(const IndexInfo *info)
+{
+	if (!info->ii_Unique && info->ii_ExclusionOps == NULL)
+		return 2;
+	return info->ii_Unique && info->ii_Expressions == NIL && info->ii_Predicate == NIL ? 0 : 1;
+}
+
+static bool
+precedes(Relation a, const IndexInfo *a_info, Relation b, const IndexInfo *b_info)
+{
+	if (rank_of(a_info) != rank_of(b_info))
+		return rank_of(a_info) < rank_of(b_info);
+	return rank_of(a_info) != 0 &&
+		   strcmp(RelationGetRelationName(a), RelationGetRelationName(b)) < 0;
+}
+
+/*
+ * A row can fail in several indexes, with an error that is a result in one and with another in the next.  All nodes must
+ * meet the same one, but their OIDs have different orders after a snapshot or REINDEX CONCURRENTLY.
+ */
+static void
+sort_indexes(ResultRelInfo *table)
+{
+	Relation *indexes = table->ri_IndexRelationDescs;
+	IndexInfo **infos = table->ri_IndexRelationInfo;
+
+	for (int i = 1; i < table->ri_NumIndices; i++)
+	{
+		Relation index = indexes[i];
+		IndexInfo *info = infos[i];
+		int at = i;
+
+		for (; at > 0 && precedes(index, info, indexes[at - 1], infos[at - 1]); at--)
+		{
+			indexes[at] = indexes[at - 1];
+			infos[at] = infos[at - 1];
+		}
+		indexes[at] = index;
+		infos[at] = info;
+	}
+}
+
 void
 paxos_apply_open_indexes(PaxosApply *apply, PaxosApplyTable *t)
 {
@@ -269,6 +316,8 @@ paxos_apply_open_indexes(PaxosApply *apply, PaxosApplyTable *t)
 	for (int i = 0; i < t->result->ri_NumIndices; i++)
 		paxos_index_entry_prepare(t->result->ri_IndexRelationDescs[i]);
 	paxos_pending_set_apart(t);
+	if (paxos_execution.version >= PAXOS_VERSION_1_2)
+		sort_indexes(t->result);
 	t->with_indexes = true;
 	MemoryContextSwitchTo(old);
 }

@@ -74,9 +74,10 @@ set_validated(Oid constraint, bool validated)
 }
 
 /* Do children inherit it? */
-static bool
-is_inherited(Oid constraint)
+bool
+paxos_constraint_is_inherited(Oid table, const char *name)
 {
+	Oid constraint = get_relation_constraint_oid(table, name, false);
 	HeapTuple tuple = SearchSysCacheCopy1(CONSTROID, ObjectIdGetDatum(constraint));
 
 	if (!HeapTupleIsValid(tuple))
@@ -124,7 +125,7 @@ paxos_origin_only_validate(AlterTableStmt *stmt, Oid table)
 
 		if (cmd->subtype != AT_ValidateConstraint || !paxos_origin_only_named(table, cmd->name))
 			continue;
-		foreach (lt, is_inherited(get_relation_constraint_oid(table, cmd->name, false))
+		foreach (lt, paxos_constraint_is_inherited(table, cmd->name)
 						 ? find_all_inheritors(table, NoLock, NULL)
 						 : list_make1_oid(table))
 			mark_valid(lfirst_oid(lt), cmd->name, true);

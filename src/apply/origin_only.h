@@ -7,6 +7,9 @@
 
 #include "nodes/parsenodes.h"
 
+/* If not, a child's constraint with that name is another one, and can be another role's code. */
+extern bool paxos_constraint_is_inherited(Oid table, const char *name);
+
 /* Executes the statement's VALIDATE CONSTRAINT clauses for such constraints, and removes them from it. */
 extern void paxos_origin_only_validate(AlterTableStmt *stmt, Oid table);
 

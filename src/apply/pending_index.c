@@ -11,7 +11,7 @@
  * then dead, and is then deleted.  Between two steps all transactions that had the table locked must have ended.  The
  * learner does not wait for them, but looks again later.
  *
- * State: the index that has failed, and whom each step waits for.  After a crash the waits begin again.
+ * State: the index that has failed, those that a command has considered, and whom each step waits for.  After a crash the waits begin again.
  */
 #include "postgres.h"
 
@@ -19,18 +19,25 @@
 #include "access/htup_details.h"
 #include "access/sysattr.h"
 #include "access/table.h"
+#include "access/transam.h"
 #include "access/xact.h"
 #include "catalog/dependency.h"
 #include "catalog/index.h"
 #include "catalog/pg_class.h"
+#include "catalog/pg_default_acl.h"
 #include "catalog/pg_depend.h"
+#include "catalog/pg_namespace.h"
+#include "catalog/pg_policy.h"
+#include "catalog/pg_rewrite.h"
+#include "catalog/pg_statistic_ext.h"
+#include "catalog/pg_trigger.h"
+#include "commands/cluster.h"
 #include "commands/comment.h"
 #include "commands/tablecmds.h"
 #include "executor/executor.h"
 #include "miscadmin.h"
 #include "storage/lmgr.h"
 #include "storage/proc.h"
-#include "utils/fmgroids.h"
 #include "utils/lsyscache.h"
 #include "utils/memutils.h"
 #include "utils/rel.h"
@@ -45,6 +52,9 @@
 #include "base/stand_aside.h"
 #include "command/ddl_option.h"
 #include "session/yield.h"
+#include "tables/cascade.h"
+#include "tables/extension.h"
+#include "tables/object.h"
 #include "tables/table.h"
 
 #define LOOK_US UINT64CONST(100000)
@@ -66,6 +76,10 @@ typedef struct Wait
 
 /* The index into which a row is being inserted.  An error leaves it set. */
 static Oid inserting_into = InvalidOid;
+
+/* The pending indexes at the moment when the current command made way. */
+static bool has_made_way = false;
+static List *considered = NIL;
 
 static MemoryContext waits_cxt = NULL;
 static List *waits = NIL;
@@ -206,26 +220,64 @@ paxos_key_columns_without_pending(Relation rel)
  * ------------------------------------------------------------------
  */
 
-/* Does it use a type, function or the like that is not built in? */
-static bool
-uses_objects(Oid index)
+/* Which of the objects that indexes use a command can change.  Each includes those before it. */
+typedef enum Reach
 {
-	Relation depend = table_open(DependRelationId, AccessShareLock);
-	ScanKeyData key[2];
-	SysScanDesc scan;
-	HeapTuple tuple;
-	bool uses = false;
+	REACH_NONE,
+	REACH_REPLICATED,
+	REACH_EXTENSIONS
+} Reach;
 
-	ScanKeyInit(&key[0], Anum_pg_depend_classid, BTEqualStrategyNumber, F_OIDEQ,
-				ObjectIdGetDatum(RelationRelationId));
-	ScanKeyInit(&key[1], Anum_pg_depend_objid, BTEqualStrategyNumber, F_OIDEQ,
-				ObjectIdGetDatum(index));
-	scan = systable_beginscan(depend, DependDependerIndexId, true, NULL, 2, key);
-	while (!uses && HeapTupleIsValid(tuple = systable_getnext(scan)))
-		uses = ((Form_pg_depend) GETSTRUCT(tuple))->deptype == DEPENDENCY_NORMAL;
-	systable_endscan(scan);
-	table_close(depend, AccessShareLock);
-	return uses;
+static bool
+no_index_uses(Oid class_id)
+{
+	return class_id == DefaultAclRelationId || class_id == PolicyRelationId ||
+		   class_id == TriggerRelationId || class_id == RewriteRelationId ||
+		   class_id == StatisticExtRelationId;
+}
+
+/* pg_depend does not show all that a function or type uses, so only the kinds of objects are compared. */
+static Reach
+reach_of(const PaxosDdlOp *op)
+{
+	bool alters = op->kind == PAXOS_DDL_ALTER_OBJECT;
+	Reach reach = !alters && op->n_tables > 0 ? REACH_REPLICATED : REACH_NONE;
+
+	if (op->kind == PAXOS_DDL_EXTENSION)
+		return REACH_EXTENSIONS;
+	if (!alters && op->kind != PAXOS_DDL_DROP_OBJECT && op->kind != PAXOS_DDL_DROP_TABLE)
+		return REACH_NONE;
+	for (int i = 0; i < (alters ? Min(op->n_objects, 1) : op->n_objects); i++)
+	{
+		ObjectAddress object;
+		int64 altered;
+
+		if (!paxos_object_of_id(op->object_ids[i], &object, &altered) ||
+			no_index_uses(object.classId))
+			continue;
+		if (!alters && object.classId == NamespaceRelationId)
+			return REACH_EXTENSIONS;
+		reach = REACH_REPLICATED;
+	}
+	return reach;
+}
+
+static bool
+is_within(Reach reach, Oid index)
+{
+	ListCell *lc;
+
+	if (reach == REACH_NONE)
+		return false;
+	foreach (lc, paxos_dependencies_of(&(ObjectAddress){RelationRelationId, index, 0}))
+	{
+		const FormData_pg_depend *d = lfirst(lc);
+
+		if (d->deptype == DEPENDENCY_NORMAL && d->refobjid >= FirstNormalObjectId &&
+			(reach == REACH_EXTENSIONS || !paxos_extension_trusted(d->refclassid, d->refobjid)))
+			return true;
+	}
+	return false;
 }
 
 /*
@@ -237,9 +289,7 @@ is_in_the_way(const PaxosDdlOp *op, Oid index)
 {
 	int64 table_id = paxos_table_id(IndexGetRelation(index, true));
 
-	if ((op->kind == PAXOS_DDL_DROP_OBJECT || op->kind == PAXOS_DDL_DROP_TABLE ||
-		 op->kind == PAXOS_DDL_ALTER_OBJECT) &&
-		uses_objects(index))
+	if (is_within(reach_of(op), index))
 		return true;
 	for (int i = 0; table_id != 0 && i < op->n_tables; i++)
 	{
@@ -256,13 +306,39 @@ is_in_the_way(const PaxosDdlOp *op, Oid index)
 void
 paxos_pending_make_way(const PaxosDdlOp *op)
 {
+	List *indexes = paxos_pending_indexes();
+	MemoryContext caller = MemoryContextSwitchTo(TopMemoryContext);
 	ListCell *lc;
 
-	foreach (lc, paxos_pending_indexes())
+	list_free(considered);
+	considered = NIL; /* in case of an error */
+	considered = list_copy(indexes);
+	MemoryContextSwitchTo(caller);
+	has_made_way = true;
+	foreach (lc, indexes)
 	{
 		if (is_in_the_way(op, lfirst_oid(lc)) && lock_pending(lfirst_oid(lc), AccessExclusiveLock))
 			delete_index(lfirst_oid(lc), 0);
 	}
+}
+
+void
+paxos_pending_begin_command(void)
+{
+	has_made_way = false;
+}
+
+bool
+paxos_pending_came_meanwhile(const PaxosDdlOp *op)
+{
+	ListCell *lc;
+
+	foreach (lc, has_made_way ? paxos_pending_indexes() : NIL)
+	{
+		if (!list_member_oid(considered, lfirst_oid(lc)) && is_in_the_way(op, lfirst_oid(lc)))
+			return true;
+	}
+	return false;
 }
 
 void
@@ -310,6 +386,14 @@ paxos_pending_retire(const PaxosDdlOp *op, Oid table, Oid index)
 	}
 	(void) paxos_lock_for_apply(index, ShareUpdateExclusiveLock);
 	DeleteComments(index, RelationRelationId, 0);
+	if (get_index_isclustered(index))
+	{
+		Relation rel = table_open(table, NoLock);
+
+		mark_index_clustered(rel, InvalidOid, true);
+		table_close(rel, NoLock);
+		CommandCounterIncrement();
+	}
 	paxos_pending_mark(index);
 	paxos_pending_abandon(index);
 	paxos_index_set_valid(index, false);
@@ -386,7 +470,9 @@ wait_is_over(Wait *wait)
 		return false;
 	if (wait->slot == 0)
 		wait->slot = paxos_acceptor_look().chosen;
-	if (paxos_shared->applied < wait->slot)
+
+	/* Only a complete one can be adopted.  The slot can be one that this index holds up. */
+	if (paxos_shared->applied < wait->slot && paxos_pending_is_complete(wait->index))
 		return false;
 	while (wait->n_lockers > 0 && VirtualXactLock(wait->lockers[wait->n_lockers - 1], false))
 		wait->n_lockers--;

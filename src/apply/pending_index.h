@@ -32,6 +32,13 @@ extern Bitmapset *paxos_key_columns_without_pending(Relation rel);
 /* Drops the pending indexes that could change the outcome of this command, which has locked its tables. */
 extern void paxos_pending_make_way(const PaxosDdlOp *op);
 
+/*
+ * Before a command, and after it has failed and been rolled back.  If a builder has created an index in its way
+ * meanwhile, the error may be this node's alone, and the slot must be retried.
+ */
+extern void paxos_pending_begin_command(void);
+extern bool paxos_pending_came_meanwhile(const PaxosDdlOp *op);
+
 /* Renames the pending index that has this name, if there is one. */
 extern void paxos_pending_free_name(const char *name, Oid nsp);
 

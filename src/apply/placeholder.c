@@ -7,7 +7,8 @@
  * It cannot skip the definition either, because later commands refer to it.  So it creates a role that cannot log in
  * and has no members, or a schema that only superusers can use.
  *
- * Owners get no placeholder.  Outside of a replicated database no role does, since all are the administrator's.
+ * Owners get no placeholder.  Outside of a replicated database only the invitations of paxosctl do, since
+ * all other roles are the administrator's.
  *
  * The definition of a trigger's local function comes along, but PostgreSQL may reject it here, for a SET clause in
  * particular.  The origin has the function and does not notice.  The placeholder rejects what fires the trigger.
@@ -24,10 +25,12 @@
 #include "utils/acl.h"
 #include "utils/builtins.h"
 
+#include "apply/acl.h"
 #include "apply/placeholder.h"
 #include "apply/role_catalog.h"
 #include "apply/statement.h"
 #include "base/error.h"
+#include "base/own_objects.h"
 #include "base/stand_aside.h"
 #include "base/subtransaction.h"
 #include "replicated/database.h"
@@ -37,16 +40,27 @@ void
 paxos_placeholder_schema(const char *name)
 {
 	char *sql = psprintf("CREATE SCHEMA %s", quote_identifier(name));
+	ObjectAddress schema;
 
 	if (OidIsValid(get_namespace_oid(name, true)))
 		return;
 	paxos_ddl_run_statement(paxos_ddl_parse_one(sql, T_CreateSchemaStmt), sql);
+	ObjectAddressSet(schema, NamespaceRelationId, get_namespace_oid(name, false));
+	paxos_acl_reset(&schema); /* default privileges */
 
 	/* By this lock, learner/snapshot_functions.c tells it from a schema that was here before. */
-	LockDatabaseObject(NamespaceRelationId, get_namespace_oid(name, false), 0, AccessExclusiveLock);
+	LockDatabaseObject(NamespaceRelationId, schema.objectId, 0, AccessExclusiveLock);
 	ereport(WARNING,
 			(errmsg("schema \"%s\" was created, because a replicated definition names it", name),
 			 errhint("Give it the owner and privileges that it has on the other nodes.")));
+}
+
+static bool
+may_provide(const char *role)
+{
+	return paxos_database_replicated()
+			   ? !IsReservedName(role)
+			   : strncmp(role, PAXOS_INVITATION_PREFIX, strlen(PAXOS_INVITATION_PREFIX)) == 0;
 }
 
 static void
@@ -54,11 +68,11 @@ provide_roles(const List *specs)
 {
 	ListCell *lc;
 
-	foreach (lc, paxos_database_replicated() ? specs : NIL)
+	foreach (lc, specs)
 	{
 		const RoleSpec *spec = lfirst_node(RoleSpec, lc);
 
-		if (spec->roletype != ROLESPEC_CSTRING || IsReservedName(spec->rolename) ||
+		if (spec->roletype != ROLESPEC_CSTRING || !may_provide(spec->rolename) ||
 			OidIsValid(paxos_role_holding_name(spec->rolename)))
 			continue;
 		(void) paxos_role_create(spec->rolename);

@@ -41,6 +41,7 @@
 
 #include "apply/role.h"
 #include "apply/role_catalog.h"
+#include "base/error.h"
 #include "base/own_objects.h"
 #include "base/settings.h"
 #include "base/stand_aside.h"

@@ -25,6 +25,7 @@
 #include "apply/ordered_sequence.h"
 #include "apply/sequence.h"
 #include "apply/statement.h"
+#include "base/error.h"
 #include "base/shmem.h"
 #include "base/version.h"
 #include "command/command.h"

@@ -594,6 +594,23 @@ paxos_follow_table(Oid relid)
 		follow_column(relid, &entry.columns[i]);
 }
 
+/* Does a query on one of the tables return this column of 'relid'? */
+static bool
+is_column_of_any(List *tables, Oid relid, AttrNumber column)
+{
+	ListCell *lc;
+
+	if (list_member_oid(tables, relid))
+		return true;
+	foreach (lc, tables)
+	{
+		if (get_attnum(lfirst_oid(lc), get_attname(relid, column, false)) != InvalidAttrNumber &&
+			list_member_oid(find_all_inheritors(lfirst_oid(lc), NoLock, NULL), relid))
+			return true;
+	}
+	return false;
+}
+
 void
 paxos_follow_sequence(Oid sequence)
 {
@@ -603,6 +620,7 @@ paxos_follow_sequence(Oid sequence)
 		" UNION SELECT a.adrelid FROM pg_depend d JOIN pg_attrdef a ON a.oid = d.objid"
 		"  WHERE d.classid = 'pg_attrdef'::regclass AND d.refclassid = 'pg_class'::regclass"
 		"  AND d.refobjid = $1";
+	List *readable = NIL;
 	List *tables = NIL;
 	List *users = NIL; /* of each of 'columns', its table */
 	List *columns = NIL;
@@ -616,15 +634,18 @@ paxos_follow_sequence(Oid sequence)
 
 		/* The caller chooses the position, and could probe for numbers in a table closed to it. */
 		if (paxos_is_consensus_table(relid) && paxos_role_reads_table(relid, GetUserId()))
-			tables = list_concat_unique_oid(tables, find_all_inheritors(relid, NoLock, NULL));
+			readable = lappend_oid(readable, relid);
 	}
+	foreach (lc, readable)
+		tables = list_concat_unique_oid(tables, find_all_inheritors(lfirst_oid(lc), NoLock, NULL));
 	foreach (lc, tables)
 	{
 		CacheEntry entry = columns_of_table(lfirst_oid(lc));
 
 		for (int i = 0; i < entry.n_columns; i++)
 		{
-			if (entry.columns[i].sequence != sequence)
+			if (entry.columns[i].sequence != sequence ||
+				!is_column_of_any(readable, lfirst_oid(lc), entry.columns[i].attnum))
 				continue;
 			users = lappend_oid(users, lfirst_oid(lc));
 			columns = lappend(columns, &entry.columns[i]);

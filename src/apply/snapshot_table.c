@@ -10,17 +10,17 @@
 #include "catalog/namespace.h"
 #include "catalog/pg_class.h"
 #include "catalog/pg_constraint.h"
-#include "catalog/pg_type.h"
 #include "commands/defrem.h"
 #include "commands/tablecmds.h"
 #include "parser/parser.h"
 #include "storage/lmgr.h"
 #include "utils/lsyscache.h"
-#include "utils/syscache.h"
 
 #include "apply/create_table.h"
+#include "apply/names.h"
 #include "apply/snapshot_table.h"
 #include "apply/statement.h"
+#include "base/error.h"
 #include "base/shmem.h"
 #include "deparse/table.h"
 #include "session/queue.h"
@@ -43,16 +43,6 @@ sequence_gives_way(const char *name, const char *schema)
 	RenameRelationInternal(existing, ChooseRelationName(name, NULL, "seq", nsp, false), false,
 						   false);
 	CommandCounterIncrement();
-}
-
-void
-paxos_array_type_give_way(const char *name, Oid nsp)
-{
-	Oid existing = GetSysCacheOid2(TYPENAMENSP, Anum_pg_type_oid, CStringGetDatum(name),
-								   ObjectIdGetDatum(nsp));
-
-	if (OidIsValid(existing))
-		(void) moveArrayTypeName(existing, name, nsp);
 }
 
 /* Of constraints that need equal indexes, CREATE TABLE has made only one. */
@@ -98,6 +88,7 @@ paxos_ddl_create_in(const char *schema, const char *definition)
 {
 	CreateStmt *stmt = (CreateStmt *) paxos_ddl_parse_one(definition, T_CreateStmt);
 	ListCell *lc;
+	PaxosArrayName borrowed;
 	Oid relid;
 
 	sequence_gives_way(stmt->relation->relname, schema);
@@ -107,8 +98,11 @@ paxos_ddl_create_in(const char *schema, const char *definition)
 			sequence_gives_way(lfirst_node(Constraint, lc)->conname, schema);
 	}
 	stmt->relation->schemaname = pstrdup(schema);
+	borrowed = paxos_array_name_borrow(stmt->relation->relname, get_namespace_oid(schema, false));
 	relid = paxos_create_table(stmt, definition);
+	paxos_array_name_return(&borrowed);
 	add_merged_constraints(stmt, relid, definition);
+	paxos_add_null_defaults(stmt, relid, definition);
 	paxos_ddl_drop_holes(schema, relid);
 	return relid;
 }

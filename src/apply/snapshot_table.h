@@ -11,9 +11,6 @@ extern Oid paxos_ddl_create_in(const char *schema, const char *definition);
 /* Makes what belongs to it, there. */
 extern void paxos_ddl_run_in(const char *schema, const char *statement);
 
-/* Renames the array type that has this generated name, if there is one. */
-extern void paxos_array_type_give_way(const char *name, Oid nsp);
-
 /* Takes down the relation (locked) that table_id has been here. */
 extern void paxos_ddl_replace_table(int64 table_id, Oid relid);
 

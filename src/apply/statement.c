@@ -26,7 +26,6 @@
 #include "nodes/makefuncs.h"
 #include "parser/parse_type.h"
 #include "parser/parser.h"
-#include "tcop/utility.h"
 #include "utils/acl.h"
 #include "utils/guc.h"
 #include "utils/inval.h"
@@ -38,6 +37,7 @@
 #include "utils/varlena.h"
 
 #include "apply/binding.h"
+#include "apply/derived_key.h"
 #include "apply/execution.h"
 #include "apply/impostor.h"
 #include "apply/index_build.h"
@@ -195,7 +195,8 @@ execute(PlannedStmt *p, const char *sql)
 	else if (paxos_links_parents(stmt))
 		paxos_link_parents((AlterTableStmt *) stmt);
 	else
-		ProcessUtility(p, sql, true, PROCESS_UTILITY_QUERY, NULL, NULL, None_Receiver, NULL);
+		paxos_utility_past_derived_keys(p, sql);
+	paxos_among_neighbors = false;
 	if (IsA(stmt, AlterOwnerStmt) && ((AlterOwnerStmt *) stmt)->objectType == OBJECT_TYPE)
 	{
 		List *name = castNode(List, ((AlterOwnerStmt *) stmt)->object);

@@ -38,12 +38,14 @@
 #include "utils/wait_event.h"
 
 #include "apply/column.h"
+#include "apply/execution.h"
 #include "apply/open_table.h"
 #include "apply/pending_index.h"
 #include "apply/row.h"
 #include "apply/row_hint.h"
 #include "apply/store.h"
 #include "base/compat.h"
+#include "base/version.h"
 #include "command/command.h"
 #include "command/row_key.h"
 #include "session/doomed.h"
@@ -224,7 +226,9 @@ clear_keys(PaxosApply *apply, PaxosApplyTable *t, TupleTableSlot *row, bool pati
 	PaxosPatience patience;
 	bool spared = false;
 
-	if (!paxos_doomed_anyone())
+	/* An expression can fail here.  So a command that is retried after an error comes here on every node. */
+	if (!paxos_doomed_anyone() &&
+		!(IsSubTransaction() && paxos_execution.version >= PAXOS_VERSION_1_2))
 		return false;
 	if (patient)
 		patience = paxos_patience_begin();

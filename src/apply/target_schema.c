@@ -29,6 +29,7 @@
 #include "apply/target_schema.h"
 #include "base/command_text.h"
 #include "base/compat.h"
+#include "base/error.h"
 #include "base/version.h"
 #include "command/ddl_option.h"
 #include "tables/object.h"

@@ -116,6 +116,22 @@ paxos_drop_temporary_views(Oid relid)
 	drop_views_of(relid, InvalidAttrNumber);
 }
 
+void
+paxos_drop_temporary_users(Oid table)
+{
+	ObjectAddress used = {RelationRelationId, table, 0};
+	ListCell *lc;
+
+	paxos_drop_temporary_views(table);
+	foreach (lc, paxos_object_uses(paxos_object_parts(&used)))
+	{
+		const ObjectAddress *user = &((PaxosUse *) lfirst(lc))->user;
+
+		if (paxos_is_temporary_function(user->classId, user->objectId))
+			drop_temporary(user);
+	}
+}
+
 /* A new type is no matter for what uses the column's sequence. */
 static void
 drop_readers_of(Oid relid, AttrNumber attnum)

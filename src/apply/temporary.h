@@ -14,6 +14,9 @@ extern bool paxos_temporary_gives_way(const ObjectAddress *user);
 /* Drop those that use this relation or its sequences.  The caller has locked it exclusively. */
 extern void paxos_drop_temporary_views(Oid relid);
 
+/* The same for a table that is about to be dropped, and the temporary functions that use its row type. */
+extern void paxos_drop_temporary_users(Oid table);
+
 /* Only those in the way of the statement, also in the table's children; and such temporary functions. */
 extern void paxos_drop_temporary_views_for(const AlterTableStmt *stmt, Oid table);
 

@@ -122,20 +122,6 @@ fill(PaxosApplyTable *t, TupleTableSlot *into, const PaxosSetRow *row)
 	into->tts_tableOid = RelationGetRelid(t->rel);
 }
 
-/* Are all unique keys but those that both have in common the same? */
-static bool
-same_keys(PaxosApplyTable *t)
-{
-	int max = paxos_keys_max(t->info->keys);
-	uint64 *before = palloc(sizeof(uint64) * (2 * max + 1));
-	uint64 *after = before + max;
-	int n = paxos_keys_of_row(t->info->keys, t->found, before);
-	int m = paxos_keys_of_row(t->info->keys, t->fresh, after);
-
-	return n == m && memcmp(before, after, sizeof(uint64) * n) == 0 &&
-		   !paxos_keys_may_move(t->info->keys, t->found, t->fresh);
-}
-
 /* One set being applied; the rows of its bodies count on. */
 typedef struct Work
 {
@@ -369,8 +355,7 @@ begin_change(Work *w, PaxosApplyTable *t, const PaxosSetRow *row, bool found)
 	}
 	if (t->pk == NULL)
 		paxos_find_replaces(t);
-	else if ((t->info->plain_keys && same_keys(t)) ||
-			 paxos_keys_unchanged(t->info->keys, t->found, t->fresh))
+	else if (paxos_keys_unchanged(t->info->keys, t->found, t->fresh))
 		return UPDATE_ROW;
 	if (t->follower != NULL)
 		paxos_follow_row(t->follower, t->found, t->fresh);

@@ -28,6 +28,7 @@
 
 #include "base/alarm.h"
 #include "base/confidential.h"
+#include "base/require.h"
 #include "base/shmem.h"
 
 PG_FUNCTION_INFO_V1(paxos_alarms);
@@ -244,7 +245,7 @@ paxos_alarms(PG_FUNCTION_ARGS)
 	PaxosAlarm alarms[PAXOS_MAX_ALARMS];
 	int n;
 
-	paxos_require_preload();
+	paxos_require_database();
 	InitMaterializedSRF(fcinfo, 0);
 
 	LWLockAcquire(paxos_integrity_lock, LW_SHARED);

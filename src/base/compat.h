@@ -91,6 +91,13 @@ typedef struct Constraint PaxosAlterConstraint;
 #define PaxosProcLatch(number) (&ProcGlobal->allProcs[number].procLatch)
 #endif
 
+/* A range from its bounds, which are checked and made canonical. */
+#if PG_VERSION_NUM >= 160000
+#define PaxosMakeRange(type, lower, upper, empty) make_range(type, lower, upper, empty, NULL)
+#else
+#define PaxosMakeRange(type, lower, upper, empty) make_range(type, lower, upper, empty)
+#endif
+
 /* Memory for what the check hook of a setting hands on. */
 #if PG_VERSION_NUM >= 160000
 #define PaxosGucAlloc(size) guc_malloc(LOG, (size))
@@ -194,13 +201,6 @@ paxos_wait_event(uint32 *cache, const char *name)
 #else
 #define PaxosDefineIndex(table, stmt) \
 	DefineIndex(table, stmt, InvalidOid, InvalidOid, InvalidOid, false, true, true, false, true)
-#endif
-
-/* The i-th of pgstat_fetch_stat_numbackends() backends. */
-#if PG_VERSION_NUM >= 160000
-#define PaxosBackendEntry(i) pgstat_get_local_beentry_by_index(i)
-#else
-#define PaxosBackendEntry(i) pgstat_fetch_stat_local_beentry(i)
 #endif
 
 /* Is this role, or one it is a member of, the owner? */

@@ -18,12 +18,23 @@
 #include "base/confidential.h"
 #include "base/own_objects.h"
 
+static const char *
+text_for(Oid role, const char *text)
+{
+	if (IsTransactionState() && (has_privs_of_role(role, ROLE_PG_READ_ALL_STATS) ||
+								 has_privs_of_role(role, get_role_oid(PAXOS_PEER_ROLE, true))))
+		return text;
+	return "the reason is shown to members of pg_read_all_stats only";
+}
+
 const char *
 paxos_confidential(const char *text)
 {
-	if (IsTransactionState() &&
-		(has_privs_of_role(GetUserId(), ROLE_PG_READ_ALL_STATS) ||
-		 has_privs_of_role(GetUserId(), get_role_oid(PAXOS_PEER_ROLE, true))))
-		return text;
-	return "the reason is shown to members of pg_read_all_stats only";
+	return text_for(GetUserId(), text);
+}
+
+const char *
+paxos_confidential_message(const char *text)
+{
+	return text_for(GetOuterUserId(), paxos_confidential(text));
 }

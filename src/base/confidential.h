@@ -8,4 +8,7 @@
 /* The text if the current user may see it, or else a phrase that says who may.  Reads the catalogs. */
 extern const char *paxos_confidential(const char *text);
 
+/* The same for a message, which reaches the caller of a SECURITY DEFINER function. */
+extern const char *paxos_confidential_message(const char *text);
+
 #endif /* PAXOS_BASE_CONFIDENTIAL_H */

@@ -12,6 +12,8 @@
 
 #include "base/error.h"
 
+bool paxos_among_neighbors = false;
+
 /* ---- the command at hand ---- */
 
 /* What decides whether its error is its result. */
@@ -27,6 +29,7 @@ paxos_err_decided(void)
 void
 paxos_err_forget(void)
 {
+	paxos_among_neighbors = false;
 	decided = false;
 }
 
@@ -106,6 +109,9 @@ paxos_error_of_values(const ErrorData *edata)
 bool
 paxos_error_is_ambiguous(const ErrorData *edata)
 {
+	if (paxos_among_neighbors &&
+		ERRCODE_TO_CATEGORY(edata->sqlerrcode) != ERRCODE_INTEGRITY_CONSTRAINT_VIOLATION)
+		return true;
 	if (edata->sqlerrcode == ERRCODE_INTERNAL_ERROR && edata->message_id != NULL)
 		return strstr(edata->message_id, "invalid memory alloc request size") != NULL;
 	if (edata->sqlerrcode == ERRCODE_INVALID_REGULAR_EXPRESSION && edata->message != NULL)
@@ -124,6 +130,12 @@ paxos_error_of_catalogs(const ErrorData *edata)
 {
 	return edata->sqlerrcode == ERRCODE_UNIQUE_VIOLATION && edata->schema_name != NULL &&
 		   strcmp(edata->schema_name, "pg_catalog") == 0;
+}
+
+bool
+paxos_error_is_own(const ErrorData *edata)
+{
+	return edata->domain != NULL && strcmp(edata->domain, PAXOS_ERROR_DOMAIN) == 0;
 }
 
 bool

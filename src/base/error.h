@@ -8,7 +8,8 @@
 /*
  * Whose errors these are (ErrorData.domain).  Every file that raises 40001 includes this: a statement
  * that stands alone is repeated after ours, not after one that a function means for its client
- * (writeset/repeat.c).
+ * (writeset/repeat.c).  So does a file that raises 08P01 or an error of class 55: the
+ * learner waits for the cause of ours to be fixed (learner/failure.c).
  */
 #define PAXOS_ERROR_DOMAIN "paxos_ext"
 #undef TEXTDOMAIN
@@ -40,11 +41,20 @@ extern bool paxos_error_of_values(const ErrorData *edata);
  */
 extern bool paxos_error_is_ambiguous(const ErrorData *edata);
 
+/*
+ * Set while an index combines a key with others (apply/index_entry.c).  Any error but that of a constraint is then
+ * ambiguous.  paxos_err_forget() clears it.
+ */
+extern bool paxos_among_neighbors;
+
 /* Or one that is never an answer: two met in a unique index of this node's catalogs. */
 extern bool paxos_error_of_catalogs(const ErrorData *edata);
 
 /* Has a built-in function raised it that works on nothing but its arguments? */
 extern bool paxos_error_of_data_type(const ErrorData *edata);
+
+/* Has this extension raised it?  Only for 40001, 08P01 and class 55. */
+extern bool paxos_error_is_own(const ErrorData *edata);
 
 /* Is PostgreSQL's lock table full? */
 extern bool paxos_error_of_lock_table(const ErrorData *edata);

@@ -5,7 +5,7 @@
  *
  * The session is usually in another database, so everything here names the cluster it means.
  *
- * State: whose workers this backend holds off; in shared memory, that somebody does.  A session that ends
+ * State: whose workers this backend holds off; in shared memory, that somebody does, and which backends serve peers.  A session that ends
  * gives back what it holds, whatever has ended it.
  */
 #include "postgres.h"
@@ -18,10 +18,12 @@
 #include "storage/ipc.h"
 #include "storage/latch.h"
 #include "storage/proc.h"
-#include "utils/backend_status.h"
+#include "storage/procarray.h"
+#include "storage/shmem.h"
 
 #include "base/clusters.h"
 #include "base/compat.h"
+#include "base/error.h"
 #include "base/hold_off.h"
 #include "base/shmem.h"
 
@@ -30,6 +32,34 @@ static uint32 held_off_event = 0;
 
 /* Of which cluster this backend keeps the workers away; -1: of none. */
 static int held_off = -1;
+
+/*
+ * In shared memory, by process number.  pg_stat_activity would not do, because any session can take their name.
+ * An entry outlives its process.
+ */
+static int *peer_pids = NULL;
+
+Size
+paxos_hold_off_shmem_size(void)
+{
+	return MAXALIGN(mul_size(sizeof(int), MaxBackends));
+}
+
+void
+paxos_hold_off_shmem_init(void)
+{
+	bool found;
+
+	peer_pids = ShmemInitStruct("paxos peer connections", paxos_hold_off_shmem_size(), &found);
+	if (!found)
+		memset(peer_pids, 0, paxos_hold_off_shmem_size());
+}
+
+void
+paxos_hold_off_note_client(bool is_peer)
+{
+	peer_pids[PaxosMyProcNumber()] = is_peer ? MyProcPid : 0;
+}
 
 static void
 release_hold_off(int code, Datum arg)
@@ -66,26 +96,21 @@ end_worker(LWLock *lock, int *procno)
  * database from being dropped as long as their nodes live.  True if there
  * are any.
  */
-#define PEER_PREFIX "paxos "
-
 static bool
 end_peers(int cluster)
 {
 	Oid database = get_database_oid(paxos_cluster_database(cluster), true);
 	bool any = false;
-	int n;
 
-	pgstat_clear_backend_activity_snapshot();
-	n = pgstat_fetch_stat_numbackends();
-	for (int i = 1; i <= n; i++)
+	for (int i = 0; i < MaxBackends; i++)
 	{
-		PgBackendStatus *b = &PaxosBackendEntry(i)->backendStatus;
+		const PGPROC *proc = GetPGProcByNumber(i);
+		int pid = peer_pids[i];
 
-		if (b->st_backendType == B_BACKEND && b->st_procpid != MyProcPid &&
-			b->st_databaseid == database && b->st_appname != NULL &&
-			strncmp(b->st_appname, PEER_PREFIX, strlen(PEER_PREFIX)) == 0)
+		if (pid != 0 && pid != MyProcPid && BackendPidGetProc(pid) == proc &&
+			proc->databaseId == database)
 		{
-			kill(b->st_procpid, SIGTERM);
+			kill(pid, SIGTERM);
 			any = true;
 		}
 	}

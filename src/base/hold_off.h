@@ -6,6 +6,12 @@
 #ifndef PAXOS_BASE_HOLD_OFF_H
 #define PAXOS_BASE_HOLD_OFF_H
 
+extern Size paxos_hold_off_shmem_size(void);
+extern void paxos_hold_off_shmem_init(void);
+
+/* During authentication: is this one of the connections that are ended? */
+extern void paxos_hold_off_note_client(bool is_peer);
+
 /*
  * DROP DATABASE of a cluster's database: true makes its workers and the connections
  * of other nodes end and keeps them from connecting again, and returns when

@@ -16,6 +16,8 @@ extern int paxos_secure_search_path(void);
 
 /* The role that may call the functions for peers.  It is shared by all databases. */
 #define PAXOS_PEER_ROLE "paxos_peer"
+#define PAXOS_INVITATION_PREFIX \
+	"paxos_invitation_" /* of the roles that "paxosctl invite" creates */
 
 /*
  * The extension's schema "paxos" and its table access method.  InvalidOid in a database without

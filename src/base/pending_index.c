@@ -39,6 +39,7 @@
 #include "utils/rel.h"
 #include "utils/syscache.h"
 
+#include "base/error.h"
 #include "base/own_objects.h"
 #include "base/pending_index.h"
 

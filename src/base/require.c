@@ -14,6 +14,7 @@
 
 #include "base/alarm.h"
 #include "base/clusters.h"
+#include "base/error.h"
 #include "base/require.h"
 #include "base/settings.h"
 #include "base/shmem.h"
@@ -77,6 +78,34 @@ paxos_member_here(void)
 	return member;
 }
 
+static void
+refuse_other_database(void)
+{
+	ereport(
+		ERROR,
+		(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+		 errmsg("paxos_ext works in %s of this server, not in \"%s\"", paxos_databases_text(),
+				get_database_name(MyDatabaseId)),
+		 errhint("Connect to that database, or change paxos.database and restart the server.")));
+}
+
+bool
+paxos_cluster_is_elsewhere(void)
+{
+	Oid database = *(volatile Oid *) &paxos_shared->database_oid;
+
+	return OidIsValid(database) && database != MyDatabaseId &&
+		   get_database_oid(paxos_database, true) == database;
+}
+
+void
+paxos_require_database(void)
+{
+	paxos_require_preload();
+	if (paxos_cluster_is_elsewhere())
+		refuse_other_database();
+}
+
 void
 paxos_require_member(void)
 {
@@ -99,13 +128,7 @@ paxos_require_member(void)
 	LWLockRelease(paxos_identity_lock);
 
 	if (database_oid != MyDatabaseId && get_database_oid(paxos_database, true) != MyDatabaseId)
-		ereport(
-			ERROR,
-			(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-			 errmsg("paxos_ext works in %s of this server, not in \"%s\"", paxos_databases_text(),
-					get_database_name(MyDatabaseId)),
-			 errhint(
-				 "Connect to that database, or change paxos.database and restart the server.")));
+		refuse_other_database();
 
 	switch (membership)
 	{

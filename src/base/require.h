@@ -15,6 +15,12 @@ extern void paxos_require_started(void);
 /* Is this the database of a member?  Waits as the former does. */
 extern bool paxos_member_here(void);
 
+/* Does shared memory describe another database?  It does in a copy, made with TEMPLATE, of one that has the extension. */
+extern bool paxos_cluster_is_elsewhere(void);
+
+/* Error 55000 in that case, or if the library is not preloaded.  For SQL functions that use shared memory. */
+extern void paxos_require_database(void);
+
 /* Error 55000 saying what is missing, unless this node is a member. */
 extern void paxos_require_member(void);
 

@@ -19,7 +19,9 @@
 bool paxos_trying = false;
 Oid paxos_trying_for = InvalidOid;
 Oid paxos_acting_for = InvalidOid;
+Oid paxos_installing_for = InvalidOid;
 
+bool paxos_serving = false;
 bool paxos_applying = false;
 bool paxos_applying_ahead = false;
 

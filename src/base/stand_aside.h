@@ -16,6 +16,9 @@ extern Oid paxos_trying_for;
 /* The issuing role while a part of its statement is executed as another role (base/trial.c), else InvalidOid. */
 extern Oid paxos_acting_for;
 
+/* The ordinary role for which a node's connection is creating an extension, or InvalidOid. */
+extern Oid paxos_installing_for;
+
 /* Set the flag, and restore what the first call has returned.  A user's function can nest them, with setval(). */
 extern bool paxos_begin_trying(void);
 extern void paxos_end_trying(bool outer);
@@ -25,6 +28,9 @@ extern bool paxos_in_own_script(void);
 
 /* Is the extension in this database? */
 extern bool paxos_extension_here(void);
+
+/* True in our workers, and while a snapshot is sent or an index's function is parsed.  No more of users' code runs than in applying. */
+extern bool paxos_serving;
 
 /* True in the learner process while it applies (hooks stand aside). */
 extern bool paxos_applying;

@@ -40,6 +40,7 @@
 static SubTransactionId powers_taken_in = InvalidSubTransactionId;
 
 static const char *running_text = NULL;
+static bool runs_unseen = false;
 
 typedef struct SchemaName
 {
@@ -87,16 +88,33 @@ paxos_has_powers(void)
 }
 
 bool
+paxos_limits_user_code(void)
+{
+	return paxos_serving || paxos_applying || paxos_has_powers();
+}
+
+bool
+paxos_runs_replicated_ddl(void)
+{
+	return paxos_applying || (paxos_trying && paxos_has_powers());
+}
+
+bool
 paxos_is_for_issuer(void)
 {
 	return paxos_trying || OidIsValid(paxos_acting_for) || (paxos_has_powers() && !paxos_applying);
 }
 
+Oid
+paxos_issuer(void)
+{
+	return paxos_is_for_issuer() ? paxos_trying_for : GetUserId();
+}
+
 void
 paxos_note_issuer(void)
 {
-	if (!paxos_is_for_issuer())
-		paxos_trying_for = GetUserId();
+	paxos_trying_for = paxos_issuer();
 }
 
 PaxosPowers
@@ -122,6 +140,24 @@ paxos_take_powers(void)
 	SetUserIdAndSecContext(BOOTSTRAP_SUPERUSERID, before.security | SECURITY_LOCAL_USERID_CHANGE);
 	(void) set_config_option("session_replication_role", "replica", PGC_SUSET, PGC_S_SESSION,
 							 GUC_ACTION_SAVE, true, ERROR, false);
+	return before;
+}
+
+PaxosPowers
+paxos_restrict_to_owner(Oid owner)
+{
+	PaxosPowers before;
+	Oid user;
+	int security;
+
+	GetUserIdAndSecContext(&user, &security);
+
+	/* The owner has to count as the issuer, too. */
+	SetUserIdAndSecContext(owner, security | SECURITY_LOCAL_USERID_CHANGE);
+	before = paxos_take_powers();
+	SetUserIdAndSecContext(owner, before.security | SECURITY_RESTRICTED_OPERATION);
+	before.user = user;
+	before.security = security;
 	return before;
 }
 
@@ -362,12 +398,28 @@ paxos_trial_runs(const char *sql)
 void
 paxos_ddl_run_unseen(const char *sql)
 {
+	bool outer = runs_unseen;
 	int nest_level = NewGUCNestLevel();
 
 	(void) set_config_option("session_replication_role", "replica", PGC_SUSET, PGC_S_SESSION,
 							 GUC_ACTION_SAVE, true, ERROR, false);
-	paxos_ddl_run_text(sql);
+	runs_unseen = true;
+	PG_TRY();
+	{
+		paxos_ddl_run_text(sql);
+	}
+	PG_FINALLY();
+	{
+		runs_unseen = outer;
+	}
+	PG_END_TRY();
 	AtEOXact_GUC(true, nest_level);
+}
+
+bool
+paxos_has_disabled_triggers(void)
+{
+	return runs_unseen || paxos_has_powers();
 }
 
 void

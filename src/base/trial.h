@@ -85,8 +85,23 @@ typedef struct PaxosPowers
 extern PaxosPowers paxos_take_powers(void);
 extern void paxos_give_back(PaxosPowers before);
 
-/* True between the two, also while acting as the owner of a table. */
+/* The same settings and limits on users' functions, in a security-restricted operation of this role. */
+extern PaxosPowers paxos_restrict_to_owner(Oid owner);
+
+/* True until paxos_give_back(), also while acting as the owner of a table. */
 extern bool paxos_has_powers(void);
+
+/* Have we set session_replication_role in this session? */
+extern bool paxos_has_disabled_triggers(void);
+
+/* Are the functions of ordinary roles refused (hooks/user_code.c)? */
+extern bool paxos_limits_user_code(void);
+
+/*
+ * True in the learner, and where a session does the same.  False in the rest of a trial, where users' functions run: their
+ * reads and locks must work as in any other statement.
+ */
+extern bool paxos_runs_replicated_ddl(void);
 
 /*
  * A trial of the statements between the two, which are a block of their own:
@@ -122,6 +137,9 @@ extern bool paxos_is_for_issuer(void);
 
 /* Before that becomes true. */
 extern void paxos_note_issuer(void);
+
+/* That role in either case.  It receives the errors. */
+extern Oid paxos_issuer(void);
 
 /*
  * Simplifies a generated column or domain constraint, to see that a node that joins could do so.  That is done as its owner,

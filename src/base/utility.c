@@ -92,6 +92,16 @@ paxos_utility_next(PaxosUtility *u)
 	MemoryContextDelete(own);
 }
 
+void
+paxos_utility_try(PaxosUtility *u)
+{
+	PAXOS_TRIAL();
+	{
+		paxos_utility_next(u);
+	}
+	PAXOS_END_TRIAL();
+}
+
 static void
 fire_events(Node *stmt)
 {
@@ -131,6 +141,17 @@ paxos_utility_try_events(const PaxosUtility *u)
 	if (!(shown && u->query_string == looked_at) && !IsA(stmt, DropStmt) && !paxos_trying &&
 		!paxos_trial_runs(u->query_string))
 		paxos_utility_fire_events(stmt);
+}
+
+/* GetCommandLogLevel() follows EXECUTE without end if prepared statements name each other. */
+bool
+paxos_utility_is_ddl(Node *stmt)
+{
+	const Node *inner = IsA(stmt, ExplainStmt) ? ((ExplainStmt *) stmt)->query : stmt;
+
+	if (IsA(inner, Query) && ((const Query *) inner)->utilityStmt != NULL)
+		inner = ((const Query *) inner)->utilityStmt;
+	return !IsA(inner, ExecuteStmt) && GetCommandLogLevel(stmt) == LOGSTMT_DDL;
 }
 
 Node *

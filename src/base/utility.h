@@ -31,6 +31,12 @@ typedef struct PaxosUtility
 /* Carry it out as if this library were not there. */
 extern void paxos_utility_next(PaxosUtility *u);
 
+/* As log_statement sees it, but never EXECUTE.  A prepared utility statement passes the hook by itself. */
+extern bool paxos_utility_is_ddl(Node *stmt);
+
+/* paxos_utility_next() in a trial of its own, for PostgreSQL's errors and notices.  Nothing is changed, wherever its names lead. */
+extern void paxos_utility_try(PaxosUtility *u);
+
 /* Called when that function has executed a whole statement of a trial. */
 extern void (*paxos_utility_tried)(void);
 

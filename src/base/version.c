@@ -20,6 +20,10 @@
  * taken only if its build is the caller's (admin/add_member.c), so it cannot meet such
  * a value.
  *
+ * The older version lacks guarantees on privileges, so a node asks the others about a member that it cannot reach
+ * (proposer/member_version.c).  Nothing can be inferred from the other members' versions: they may have been upgraded
+ * since the unheard one joined.
+ *
  * Stateless: computed from the configuration that governs and from what is
  * remembered of members (acceptor/memory.c).  A crash changes nothing.
  *
@@ -37,6 +41,7 @@
 #include "storage/latch.h"
 
 #include "base/compat.h"
+#include "base/error.h"
 #include "base/require.h"
 #include "base/shmem.h"
 #include "base/version.h"

@@ -28,6 +28,7 @@
 #include "base/compat.h"
 #include "base/hold_off.h"
 #include "base/settings.h"
+#include "base/stand_aside.h"
 #include "base/worker.h"
 #include "base/worker_settings.h"
 
@@ -70,6 +71,14 @@ become_superuser(void)
 }
 
 void
+paxos_worker_secure(void)
+{
+	paxos_fix_worker_settings();
+	become_superuser();
+	paxos_serving = true;
+}
+
+void
 paxos_worker_begin(pqsigfunc on_reload, pqsigfunc on_end, LWLock *lock, int *procno)
 {
 	static ErrorContextCallback whose = {.callback = name_database};
@@ -92,8 +101,7 @@ paxos_worker_begin(pqsigfunc on_reload, pqsigfunc on_end, LWLock *lock, int *pro
 	LWLockRelease(lock);
 
 	BackgroundWorkerInitializeConnection(paxos_database, NULL, 0);
-	paxos_fix_worker_settings();
-	become_superuser();
+	paxos_worker_secure();
 	pgstat_report_activity(STATE_IDLE, NULL);
 }
 

@@ -14,6 +14,9 @@
  */
 extern void paxos_worker_begin(pqsigfunc on_reload, pqsigfunc on_end, LWLock *lock, int *procno);
 
+/* A part of that: fixes the settings and the user of a connected worker, and keeps users' code out of it. */
+extern void paxos_worker_secure(void);
+
 /* On every turn: whoever wants it to end is obeyed, and settings are read that are new. */
 extern void paxos_worker_heed(void);
 

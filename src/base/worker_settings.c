@@ -89,7 +89,7 @@ static const Setting settings[] = {
 	{"idle_in_transaction_session_timeout", NODES, "0"},
 	{"idle_session_timeout", NODES, "0"},
 	{"transaction_timeout", OF_SUPERUSER, "0"},
-	{"exit_on_error", NODES, "off"},
+	{"exit_on_error", NODES | DATA, "off"},
 	{"default_transaction_isolation", NODES, "read committed"},
 	{"default_transaction_read_only", NODES, "off"},
 	{"default_transaction_deferrable", NODES, "off"},
@@ -126,7 +126,7 @@ static const Setting settings[] = {
 	{"paxos.notify", AS_IT_IS, "for users' triggers"},
 	{"paxos.notify_always", AS_IT_IS, "for users' triggers"},
 	{"paxos.session_loss", AS_IT_IS, "for users' triggers"},
-	{"paxos.session_ttl", AS_IT_IS, "for users' triggers"},
+	{"paxos.session_ttl", AS_IT_IS, "the keeper's patience; for users' triggers"},
 
 	/* what could keep a connection from coming about, or from ending */
 	{"local_preload_libraries", ASKED, ""},
@@ -166,7 +166,7 @@ static const Setting settings[] = {
 	{"composite_type_mismatch", OF_SUPERUSER | DATA, "error"},
 	{"icu_validation_level", WORKERS | DATA, "warning"},
 	{"allow_system_table_mods", WORKERS, "off"},
-	{"gin_fuzzy_search_limit", WORKERS, "0"}, /* leaves out rows */
+	{"gin_fuzzy_search_limit", WORKERS | DATA, "0"}, /* leaves out rows */
 	{"plpgsql.extra_errors", WORKERS, "none"},
 	{"plpgsql.variable_conflict", WORKERS | FUNCTIONS, "error"},
 	{"plpgsql.check_asserts", WORKERS | FUNCTIONS, "on"},
@@ -181,7 +181,10 @@ static const Setting settings[] = {
 	{"plan_cache_mode", ASKED | FUNCTIONS, "force_generic_plan"},
 	{"force_parallel_mode", WORKERS, "off"},
 	{"debug_parallel_query", WORKERS, "off"},
-	{"max_parallel_workers_per_gather", WORKERS, "0"},
+
+	/* Parallel workers would not inherit the limits on users' functions (hooks/user_code.c). */
+	{"max_parallel_workers_per_gather", WORKERS | DATA, "0"},
+	{"max_parallel_maintenance_workers", WORKERS | DATA, "0"},
 
 	/* What would write the values of all nodes' rows to this server's log, of each message
 	 * one or more. */
@@ -546,7 +549,6 @@ static const Setting settings[] = {
 	{"wal_writer_delay", AS_IT_IS, "WAL"},
 	{"wal_writer_flush_after", AS_IT_IS, "WAL"},
 
-	{"max_parallel_maintenance_workers", AS_IT_IS, "workers"},
 	{"max_parallel_workers", AS_IT_IS, "workers"},
 	{"max_worker_processes", AS_IT_IS, "workers"},
 };

@@ -22,6 +22,7 @@
 #include "utils/timestamp.h"
 
 #include "base/compat.h"
+#include "base/error.h"
 #include "base/settings.h"
 #include "command/command.h"
 #include "ddl/members.h"

@@ -42,6 +42,7 @@
 #include "utils/timestamp.h"
 
 #include "base/compat.h"
+#include "base/error.h"
 #include "base/require.h"
 #include "base/shmem.h"
 #include "command/row_json.h"

@@ -23,6 +23,7 @@
 #include "utils/rel.h"
 #include "utils/snapmgr.h"
 
+#include "base/own_scan.h"
 #include "changes/retention.h"
 #include "tables/feed_position.h"
 #include "tables/subscription.h"
@@ -133,7 +134,7 @@ paxos_claims_read(List **claims)
 	List *limits = read_role_limits();
 	Relation rel = paxos_open_internal("subscription", AccessShareLock);
 	TupleDesc desc = RelationGetDescr(rel);
-	SysScanDesc scan = systable_beginscan(rel, InvalidOid, false, SnapshotSelf, 0, NULL);
+	SysScanDesc scan = paxos_own_scan(rel, InvalidOid, 0, NULL);
 	Size cost = 0;
 	HeapTuple row;
 

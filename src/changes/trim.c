@@ -74,9 +74,10 @@ typedef struct Held
 	int64 from;    /* with a limit: the window begins after this position */
 	int64 counted; /* up to here */
 	uint64 bytes;
-	int64 keep_us; /* without a limit: that of the table when they were counted */
-	int64 slowest; /* without a limit: position of the slowest subscription that holds them */
-	bool used;     /* in this round */
+	int64 keep_us;  /* without a limit: that of the table when they were counted */
+	int64 slowest;  /* without a limit: position of the slowest subscription that holds them */
+	bool releasing; /* without a limit: more can go than one round passes, so 'bytes' is too high */
+	bool used;      /* in this round */
 } Held;
 
 static List *held = NIL; /* in TopMemoryContext */
@@ -207,7 +208,7 @@ all_held(void)
 		const Held *h = lfirst(lc);
 
 		CHECK_FOR_INTERRUPTS();
-		bytes += h->limit_mb == 0 ? h->bytes : 0;
+		bytes += h->limit_mb == 0 && !h->releasing ? h->bytes : 0;
 	}
 	return bytes;
 }
@@ -290,6 +291,7 @@ pass_over(Trim *t, Held *h, int64 keep_us, int64 from, int64 upto, bool holds)
 		if (next != position && n++ >= PASSED_AT_ONCE)
 		{
 			t->more = true;
+			h->releasing |= !holds;
 			break;
 		}
 		position = next;
@@ -396,12 +398,13 @@ move_on(Trim *t, int64 table_id, PaxosRecorded *recorded)
 	int64 since;
 	ListCell *lc;
 
-	if (recorded->keep_us > h->keep_us)
+	if (recorded->keep_us > h->keep_us || h->counted <= recorded->since)
 	{
 		h->counted = 0;
 		h->bytes = 0;
 	}
 	h->keep_us = recorded->keep_us;
+	h->releasing = false;
 	since = pass_over(t, h, recorded->keep_us, recorded->since, free_up_to(claims, 0), false);
 	h->used = true;
 	h->slowest = free_up_to(claims, 0);
@@ -508,8 +511,7 @@ trim_table(Trim *t, int64 table_id)
 	PaxosRecorded recorded;
 
 	CHECK_FOR_INTERRUPTS();
-	if (OidIsValid(paxos_table_relid(table_id)) &&
-		paxos_recorded_read(table_id, SnapshotSelf, &recorded))
+	if (OidIsValid(paxos_table_relid(table_id)) && paxos_recorded_read(table_id, NULL, &recorded))
 	{
 		move_on(t, table_id, &recorded);
 		delete_changes(t, table_id, recorded.since);

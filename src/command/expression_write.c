@@ -244,6 +244,7 @@ typedef struct Writer
 	bool optional;   /* in what CASE or COALESCE may leave out */
 	int tests;       /* in so many WHENs of CASE arg */
 	const char *why; /* it cannot be written */
+	List **at_slot;
 } Writer;
 
 static bool put_expr(Writer *w, Node *node);
@@ -670,6 +671,8 @@ put_expr(Writer *w, Node *node)
 		return cannot(w, "An expression parses text that may be nested too deeply for some node.");
 	if (w->out == NULL && list_length(operands_of(node)) > PAXOS_EXPR_OPERANDS)
 		return cannot(w, "An expression has too many operands.");
+	if (w->at_slot != NULL)
+		*w->at_slot = lappend(*w->at_slot, node);
 	w->depth++;
 	good = put_node(w, node);
 	w->depth--;
@@ -680,9 +683,9 @@ put_expr(Writer *w, Node *node)
 }
 
 bool
-paxos_expr_expressible(Node *expr, const char **why)
+paxos_expr_expressible(Node *expr, const char **why, List **at_slot)
 {
-	Writer w = {0};
+	Writer w = {.at_slot = at_slot};
 	bool good = put_expr(&w, expr);
 
 	if (!good)

@@ -9,8 +9,11 @@
 #include "nodes/nodes.h"
 #include "nodes/primnodes.h"
 
-/* May the expression be executed at a slot?  If not, *why says why: a DETAIL. */
-extern bool paxos_expr_expressible(Node *expr, const char **why);
+/*
+ * May the expression be executed at a slot?  If not, *why says why: a DETAIL.  Its nodes that do not become constants
+ * here are appended to *at_slot, unless that is NULL.
+ */
+extern bool paxos_expr_expressible(Node *expr, const char **why, List **at_slot);
 
 /* May it be evaluated once, here, in a statement that may yet have no effect? */
 extern bool paxos_expr_evaluable(Node *expr, const char **why);

@@ -259,8 +259,9 @@ compares_alike(Oid function, Oid collation, bool order)
 	return paxos_portable_call(function, collation, NIL, PAXOS_ANY_SERVERS) == NULL;
 }
 
-bool
-paxos_portable_comparison(Oid type, Oid collation, bool order)
+/* Many attributes can lead to the same composite type, so '*seen' lists those that have been looked at. */
+static bool
+type_compares_alike(Oid type, Oid collation, bool order, List **seen)
 {
 	Oid element;
 
@@ -268,30 +269,34 @@ paxos_portable_comparison(Oid type, Oid collation, bool order)
 	type = getBaseType(type);
 	element = get_element_type(type);
 	if (OidIsValid(element))
-		return paxos_portable_comparison(element, collation, order);
+		return type_compares_alike(element, collation, order, seen);
 	switch (get_typtype(type))
 	{
 		case TYPTYPE_MULTIRANGE:
-			return paxos_portable_comparison(get_multirange_range(type), InvalidOid, order);
+			return type_compares_alike(get_multirange_range(type), InvalidOid, order, seen);
 		case TYPTYPE_RANGE:
 		{
 			TypeCacheEntry *range = lookup_type_cache(type, TYPECACHE_RANGE_INFO);
 
 			return compares_alike(range->rng_cmp_proc_finfo.fn_oid, range->rng_collation, order) &&
-				   paxos_portable_comparison(range->rngelemtype->type_id, range->rng_collation,
-											 order);
+				   type_compares_alike(range->rngelemtype->type_id, range->rng_collation, order,
+									   seen);
 		}
 		case TYPTYPE_COMPOSITE:
 		{
-			TupleDesc desc = lookup_rowtype_tupdesc(type, -1);
+			TupleDesc desc;
 			bool alike = true;
 
+			if (list_member_oid(*seen, type))
+				return true;
+			*seen = lappend_oid(*seen, type);
+			desc = lookup_rowtype_tupdesc(type, -1);
 			for (int i = 0; i < desc->natts && alike; i++)
 			{
 				Form_pg_attribute att = TupleDescAttr(desc, i);
 
 				alike = att->attisdropped ||
-						paxos_portable_comparison(att->atttypid, att->attcollation, order);
+						type_compares_alike(att->atttypid, att->attcollation, order, seen);
 			}
 			ReleaseTupleDesc(desc);
 			return alike;
@@ -300,6 +305,14 @@ paxos_portable_comparison(Oid type, Oid collation, bool order)
 			return compares_alike(lookup_type_cache(type, TYPECACHE_CMP_PROC)->cmp_proc, collation,
 								  order);
 	}
+}
+
+bool
+paxos_portable_comparison(Oid type, Oid collation, bool order)
+{
+	List *seen = NIL;
+
+	return type_compares_alike(type, collation, order, &seen);
 }
 
 /* paxos.function_depends_on(regprocedure): NULL if it is not listed */
@@ -462,6 +475,8 @@ typedef struct LocalSearch
 	Node *parent;
 	const char *why;
 	bool only_constant; /* look at the parts that PostgreSQL can evaluate without a row */
+	List *expanded
+		[2]; /* the functions whose default arguments have been seen, by is_variable() of the call */
 } LocalSearch;
 
 bool
@@ -619,17 +634,25 @@ find_in_defaults(Node *node, LocalSearch *s)
 	HeapTuple row = IsA(node, FuncExpr) && call->funcid >= FirstNormalObjectId
 						? SearchSysCacheCopy1(PROCOID, ObjectIdGetDatum(call->funcid))
 						: NULL;
-	LocalSearch within = {.parent = node, .only_constant = true};
+	bool only_constant = s->only_constant;
 	bool isnull = true;
 	Datum defaults = 0;
+	List **expanded;
+	bool found;
 
 	CHECK_FOR_INTERRUPTS();
 	if (row != NULL && list_length(call->args) < ((Form_pg_proc) GETSTRUCT(row))->pronargs)
 		defaults = SysCacheGetAttr(PROCOID, row, Anum_pg_proc_proargdefaults, &isnull);
-	if (isnull || !find_local(stringToNode(TextDatumGetCString(defaults)), &within))
+	if (isnull)
 		return false;
-	s->why = within.why;
-	return true;
+	expanded = &s->expanded[is_variable(node)];
+	if (list_member_oid(*expanded, call->funcid))
+		return false;
+	*expanded = lappend_oid(*expanded, call->funcid);
+	s->only_constant = true;
+	found = find_local(stringToNode(TextDatumGetCString(defaults)), s);
+	s->only_constant = only_constant;
+	return found;
 }
 
 static bool

@@ -192,7 +192,7 @@ static const char *const exact_functions[] = {
 	"path_n_ge", "path_n_gt", "path_n_le", "path_n_lt", "path_npoints", "path_open", "path_out",
 	"path_poly", "path_send", "path_sub_pt", "pg_ddl_command_in", "pg_ddl_command_out",
 	"pg_ddl_command_send", "pg_dependencies_in", "pg_dependencies_out",
-	"pg_encoding_max_length_sql", "pg_indexam_progress_phasename", "pg_lsn_cmp", "pg_lsn_eq",
+	"pg_encoding_max_length_sql", "pg_lsn_cmp", "pg_lsn_eq",
 	"pg_lsn_ge", "pg_lsn_gt", "pg_lsn_hash", "pg_lsn_hash_extended", "pg_lsn_in",
 	"pg_lsn_larger", "pg_lsn_le", "pg_lsn_lt", "pg_lsn_mi", "pg_lsn_mii", "pg_lsn_ne",
 	"pg_lsn_out", "pg_lsn_pli", "pg_lsn_send", "pg_lsn_smaller", "pg_mcv_list_in",
@@ -364,7 +364,8 @@ static const char *const fused_functions[] = {
 /* What this server alone knows. */
 static const char *const here_functions[] = {
 	"acldefault_sql", "hashenum", "hashenumextended", "json_send", "jsonb_send", "jsonpath_send",
-	"makeaclitem", "pg_partition_root", "pg_visible_in_snapshot", "pg_walfile_name",
+	"makeaclitem", "pg_indexam_progress_phasename", "pg_partition_root",
+	"pg_visible_in_snapshot", "pg_walfile_name",
 	"pg_walfile_name_offset", "postgresql_fdw_validator", "regclasssend", "regcollationsend",
 	"regconfigsend", "regdictionarysend", "regnamespacesend", "regoperatorsend", "regopersend",
 	"regproceduresend", "regprocsend", "regrolesend", "regtypesend", "satisfies_hash_partition",

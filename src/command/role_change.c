@@ -17,6 +17,7 @@
 #include "mb/pg_wchar.h"
 #include "utils/builtins.h"
 
+#include "base/error.h"
 #include "command/role_change.h"
 
 #define CHANGES "changes"

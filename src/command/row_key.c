@@ -60,9 +60,8 @@ struct PaxosKeys
 	int64 table_id;
 	int n;
 	KeyIndex *at;
-	int primary;          /* in 'at'; -1: none */
-	Bitmapset *condition; /* columns of those of partial indexes, as pull_varattnos() has them */
-	Bitmapset *columns;   /* all that any of the indexes uses */
+	int primary;        /* in 'at'; -1: none */
+	Bitmapset *columns; /* all that any of the indexes uses, as pull_varattnos() has them */
 };
 
 /* 0 is no key. */
@@ -126,7 +125,6 @@ paxos_keys_of(Relation rel, int64 table_id)
 			!paxos_index_is_pending(lfirst_oid(lc)))
 		{
 			describe(&keys->at[keys->n++], rel, index);
-			pull_varattnos((Node *) RelationGetIndexPredicate(index), 1, &keys->condition);
 			keys->columns = paxos_key_columns(keys->columns, index);
 		}
 		index_close(index, AccessShareLock);
@@ -177,12 +175,6 @@ paxos_key_columns(Bitmapset *columns, Relation index)
 	pull_varattnos((Node *) RelationGetIndexExpressions(index), 1, &columns);
 	pull_varattnos((Node *) RelationGetIndexPredicate(index), 1, &columns);
 	return columns;
-}
-
-bool
-paxos_keys_may_move(const PaxosKeys *keys, TupleTableSlot *before, TupleTableSlot *after)
-{
-	return paxos_key_columns_differ(keys->condition, before, after);
 }
 
 bool

@@ -20,14 +20,7 @@ extern bool paxos_keys_are_plain(const PaxosKeys *keys);
 /* Is one of them checked by a trigger? */
 extern bool paxos_keys_are_deferrable(const PaxosKeys *keys);
 
-/*
- * Is there another value in a column that the condition of a partial unique index looks
- * at?  Then the row may enter the index, or leave it, with the keys it had.
- */
-extern bool paxos_keys_may_move(const PaxosKeys *keys, TupleTableSlot *before,
-								TupleTableSlot *after);
-
-/* Are all columns that the indexes use the same, byte by byte? */
+/* Are all columns that the indexes use the same, byte by byte?  Equal keys do not show that. */
 extern bool paxos_keys_unchanged(const PaxosKeys *keys, TupleTableSlot *before,
 								 TupleTableSlot *after);
 

@@ -33,6 +33,7 @@
 #include "utils/timestamp.h"
 
 #include "base/error.h"
+#include "base/subtransaction.h"
 #include "base/version.h"
 #include "command/nesting.h"
 #include "command/value_check.h"
@@ -184,6 +185,22 @@ check_part(Oid type, int32 typmod, Datum value, void *context)
 	return !is_plain_type(type);
 }
 
+typedef struct Reading
+{
+	Oid type;
+	int32 typmod;
+	const char *text;
+	Datum value;
+} Reading;
+
+static void
+read_text(void *arg)
+{
+	Reading *r = arg;
+
+	r->value = paxos_fixed_input(r->type, r->typmod, r->text);
+}
+
 /*
  * The reason can quote the value, and a write set also has the columns that its user may not read.  The DETAIL of an
  * error at a slot is shown only to a role that may read the row, so there it has the reason.
@@ -191,28 +208,16 @@ check_part(Oid type, int32 typmod, Datum value, void *context)
 static Datum
 read_back(Oid type, int32 typmod, Datum value, const char *text, bool at_slot)
 {
-	MemoryContext caller = CurrentMemoryContext;
-	volatile Datum read = value;
-	ErrorData *volatile error = NULL;
+	Reading reading = {type, typmod, text};
+	ErrorData *error;
 
 	/* Reading an empty tsquery would raise a notice. */
 	if (type == TSQUERYOID && text[0] == '\0')
 		return value;
 	check_encoding(text, strlen(text));
-	PG_TRY();
-	{
-		read = paxos_fixed_input(type, typmod, text);
-	}
-	PG_CATCH();
-	{
-		MemoryContextSwitchTo(caller);
-		error = CopyErrorData();
-		FlushErrorState();
-	}
-	PG_END_TRY();
-
+	error = paxos_intercept_error(read_text, &reading);
 	if (error == NULL)
-		return read;
+		return reading.value;
 	if (paxos_error_is_ambiguous(error) ||
 		(ERRCODE_TO_CATEGORY(error->sqlerrcode) != ERRCODE_DATA_EXCEPTION &&
 		 !paxos_error_of_values(error)))
@@ -319,18 +324,6 @@ paxos_value_check_sent(Oid type, int32 typmod, Datum value, const char *text)
 	value = read_back(type, typmod, value, text, false);
 	AtEOXact_GUC(true, nest_level);
 	return value;
-}
-
-/* Members before version 1.2 check the constraints of a domain when they read a key. */
-void
-paxos_value_check_key(const FormData_pg_attribute *column, Datum value, const char *text)
-{
-	Oid type = column->atttypid;
-	int32 typmod = column->atttypmod;
-
-	if (type >= FirstGenbkiObjectId && paxos_version_in_use() >= PAXOS_VERSION_1_2)
-		type = getBaseTypeAndTypmod(type, &typmod);
-	(void) paxos_value_check_sent(type, typmod, value, text);
 }
 
 /* The command has checked the constraints of a domain, unless only a session may evaluate them. */

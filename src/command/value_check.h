@@ -18,10 +18,6 @@ extern Datum paxos_value_check_sent(Oid type, int32 typmod, Datum value, const c
 /* Rounds a timestamp to the precision of its column, which the check above leaves out.  Returns whether that changes it. */
 extern bool paxos_value_round_time(const FormData_pg_attribute *column, Datum *value);
 
-/* As paxos_value_check_sent(), for a key column of a row that a write set changes, deletes or locks. */
-extern void paxos_value_check_key(const FormData_pg_attribute *column, Datum value,
-								  const char *text);
-
 /* The same for a value that a command has computed.  The verdict is the same on every node. */
 extern Datum paxos_value_check_computed(Oid type, int32 typmod, Datum value);
 

@@ -27,6 +27,7 @@
 #include "utils/typcache.h"
 #include "utils/xml.h"
 
+#include "base/inner_types.h"
 #include "base/version.h"
 #include "command/value_text.h"
 
@@ -85,16 +86,8 @@ paxos_type_has_money(Oid type, int32 typmod)
 
 	if (type < FirstGenbkiObjectId && type != RECORDOID)
 		return type == MONEYOID || type == MONEYARRAYOID;
-	check_stack_depth();
-	type = getBaseType(type);
-	if (OidIsValid(get_element_type(type)))
-		return paxos_type_has_money(get_element_type(type), -1);
-	if (type_is_multirange(type))
-		type = get_multirange_range(type);
-	if (type_is_range(type))
-		return paxos_type_has_money(get_range_subtype(type), -1);
-	if (!type_is_rowtype(type))
-		return type == MONEYOID;
+	if (type != RECORDOID)
+		return list_member_oid(paxos_types_within(type), MONEYOID);
 	desc = lookup_rowtype_tupdesc(type, typmod);
 	for (int i = 0; i < desc->natts && !has; i++)
 		has = paxos_type_has_money(TupleDescAttr(desc, i)->atttypid, -1);

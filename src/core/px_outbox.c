@@ -38,6 +38,16 @@ px_proposer_batch_room(const px_proposer *p)
 	return p->sequence - p->applied_sequence < p->params.outbox_depth;
 }
 
+uint64_t
+px_proposer_outbox_bytes(const px_proposer *p)
+{
+	uint64_t bytes = 0;
+
+	for (uint64_t sequence = p->applied_sequence + 1; sequence <= p->sequence; sequence++)
+		bytes += p->outbox_len[sequence % p->params.outbox_depth];
+	return bytes;
+}
+
 px_batch_writer *
 px_proposer_batch(px_proposer *p, uint64_t *sequence)
 {

@@ -450,6 +450,9 @@ extern void px_proposer_step(px_proposer *p, const px_event *ev, px_update *up);
  */
 extern bool px_proposer_batch_room(const px_proposer *p);
 
+/* The size of this node's batches that are not applied yet. */
+extern uint64_t px_proposer_outbox_bytes(const px_proposer *p);
+
 /*
  * Has the log something of this node that neither this life nor one before it can have
  * put there?  Then the node has forgotten lives of its own, or another server runs as

@@ -50,6 +50,7 @@
 #include "apply/trigger.h"
 #include "base/address_list.h"
 #include "base/compat.h"
+#include "base/error.h"
 #include "base/scratch_name.h"
 #include "base/trial.h"
 #include "base/utility.h"
@@ -124,7 +125,7 @@ check_triggers_use(Oid table, const AlterTableCmd *cmd)
 	table_close(depend, AccessShareLock);
 }
 
-/* The copy has no foreign keys: one that PostgreSQL refuses to validate is found here. */
+/* The copy has no foreign keys or constraint triggers: one that PostgreSQL refuses to validate is found here. */
 static void
 check_validation(Oid table, const char *name)
 {
@@ -133,10 +134,36 @@ check_validation(Oid table, const char *name)
 
 	if (!HeapTupleIsValid(tuple))
 		return;
+	if (((Form_pg_constraint) GETSTRUCT(tuple))->contype == CONSTRAINT_TRIGGER)
+		ereport(
+			ERROR,
+			(errcode(ERRCODE_WRONG_OBJECT_TYPE),
+			 errmsg("constraint \"%s\" of relation \"%s\" is not a foreign key or check constraint",
+					name, get_rel_name(table))));
 	if (!PaxosEnforced((Form_pg_constraint) GETSTRUCT(tuple)))
 		ereport(ERROR, (errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 						errmsg("cannot validate NOT ENFORCED constraint")));
 	ReleaseSysCache(tuple);
+}
+
+/* PostgreSQL does that only if there is a TOAST table.  A node has one for a dropped column, unless it has joined since. */
+static void
+check_toast_options(List *options)
+{
+	static const char *const namespaces[] = HEAP_RELOPT_NAMESPACES;
+	List *of_toast = NIL;
+	ListCell *lc;
+
+	foreach (lc, options)
+	{
+		DefElem *option = lfirst(lc);
+
+		if (option->defnamespace != NULL && strcmp(option->defnamespace, "toast") == 0)
+			of_toast = lappend(of_toast, option);
+	}
+	(void) heap_reloptions(
+		RELKIND_TOASTVALUE,
+		transformRelOptions((Datum) 0, of_toast, "toast", (void *) namespaces, false, false), true);
 }
 
 /* Refuse what is not for us, before anything is tried. */
@@ -164,7 +191,6 @@ check_clause(const PaxosAlter *s, AlterTableCmd *cmd)
 		case AT_DropColumn:
 		case AT_DropConstraint:
 		case AT_AlterColumnType:
-		case AT_SetRelOptions:
 		case AT_ResetRelOptions:
 		case AT_AddIdentity:
 		case AT_SetIdentity:
@@ -178,6 +204,9 @@ check_clause(const PaxosAlter *s, AlterTableCmd *cmd)
 		case AT_DisableRowSecurity:
 		case AT_ForceRowSecurity:
 		case AT_NoForceRowSecurity:
+			break;
+		case AT_SetRelOptions:
+			check_toast_options((List *) cmd->def);
 			break;
 		case AT_ValidateConstraint:
 			check_validation(s->table, cmd->name);
@@ -218,11 +247,12 @@ send_settings(PaxosAlter *s)
 static void
 check_owner_may_create(PaxosAlter *s)
 {
-	if ((s->names != NIL || s->creates_sequence) && !paxos_ddl_role_may(&s->op, s->nsp, ACL_CREATE))
+	if ((s->creates_index || s->creates_sequence) &&
+		!paxos_ddl_role_may(&s->op, s->nsp, ACL_CREATE))
 		ereport(ERROR, (errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
 						errmsg("permission denied for schema %s", s->schema),
 						errdetail("The owner of the table, role \"%s\", may not create %s there.",
-								  s->op.owner, s->names != NIL ? "an index" : "a sequence")));
+								  s->op.owner, s->creates_index ? "an index" : "a sequence")));
 }
 
 /* The copy has none: they are tried when all else has been written down. */
@@ -311,7 +341,7 @@ alter_owner(PaxosAlter *s, AlterTableStmt *stmt)
 	Oid role = get_rolespec_oid(cmd->newowner, false);
 
 	paxos_ddl_check_owner(s->table);
-	if (!superuser())
+	if (!superuser() && role != s->owner)
 	{
 		PaxosCheckCanBecome(role);
 		if (PaxosSchemaAclCheck(s->nsp, role, ACL_CREATE) != ACLCHECK_OK)
@@ -357,7 +387,10 @@ switch_triggers(PaxosAlter *s, const AlterTableStmt *stmt)
 
 	paxos_ddl_check_owner(s->table);
 	if (get_rel_relkind(s->table) == RELKIND_MATVIEW)
-		paxos_utility_next(s->u); /* says what is wrong */
+	{
+		paxos_utility_try(s->u); /* says what is wrong */
+		paxos_object_is_gone();
+	}
 	rel = table_open(s->table, AccessShareLock);
 	if (paxos_has_cloned_triggers(s->table))
 		paxos_tree_add(&s->op, s->table, true);
@@ -631,7 +664,7 @@ alter_table(PaxosUtility *u, AlterTableStmt *stmt, Oid table)
 	if (s.sql.len == 0)
 		return paxos_alter_nothing(&s, CMDTAG_ALTER_TABLE);
 	check_owner_may_create(&s);
-	if (s.names != NIL)
+	if (s.creates_index || s.creates_sequence)
 		paxos_alter_ask_members(&s, s.nsp, s.names);
 	paxos_partition_ask(&s.op, s.partition_names);
 	paxos_tree_check_owners(&s.op, s.owner);
@@ -855,15 +888,14 @@ alter(PaxosUtility *u, void *arg)
 	if (OidIsValid(table) && relid != table && changes_nothing(parse, relid))
 	{
 		*ours = true;
-		PAXOS_TRIAL();
-		{
-			PaxosUtility copy = *u;
-
-			(void) paxos_utility_copy(&copy);
-			paxos_utility_next(&copy);
-		}
-		PAXOS_END_TRIAL();
+		paxos_utility_try(u);
 		return true;
+	}
+	if (OidIsValid(table) && relid == table && IsA(parse, AlterTableStmt) &&
+		paxos_partition_needs_local((AlterTableStmt *) parse, table))
+	{
+		*ours = false;
+		return paxos_partition_make_local(u, table);
 	}
 	*ours = OidIsValid(table) && get_rel_relkind(relid) != RELKIND_SEQUENCE;
 	if (!*ours || (relid == table && IsA(parse, AlterTableStmt) &&

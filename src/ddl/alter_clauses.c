@@ -53,6 +53,7 @@
 #include "utils/ruleutils.h"
 
 #include "apply/alter.h"
+#include "base/error.h"
 #include "command/command.h"
 #include "command/normal_value.h"
 #include "command/portable.h"
@@ -61,6 +62,7 @@
 #include "ddl/alter_clauses.h"
 #include "ddl/copy.h"
 #include "ddl/partition_index.h"
+#include "ddl/sequence_name.h"
 #include "ddl/statement.h"
 #include "ddl/subject.h"
 #include "deparse/query.h"
@@ -89,7 +91,7 @@ choose_key_name(const PaxosAlter *s, List *cmds, List *taken, const char *column
 
 		if (list_member(taken, makeString(name)))
 			continue;
-		if (paxos_drops_constraint(cmds, name) && paxos_constraint_has_index(s->table, name))
+		if (paxos_drops_index_named(cmds, s->table, name))
 			return name;
 		if (!OidIsValid(get_relname_relid(name, s->nsp)) && !ConstraintNameExists(name, s->nsp))
 			return name;
@@ -339,11 +341,11 @@ deparse_default(Relation copy, Node *expr)
 {
 	char *text = paxos_deparse_expression(copy, expr);
 	FuncExpr *call = (FuncExpr *) strip_implicit_coercions(expr);
+	const char *function = IsA(call, FuncExpr) ? get_func_name(call->funcid) : NULL;
 	Const *name;
 	Oid relid;
 
-	if (!IsA(call, FuncExpr) || list_length(call->args) != 1 ||
-		strcmp(get_func_name(call->funcid), "nextval") != 0)
+	if (function == NULL || list_length(call->args) != 1 || strcmp(function, "nextval") != 0)
 		return text;
 	name = linitial(call->args);
 	relid = IsA(name, Const) && name->consttype == REGCLASSOID && !name->constisnull
@@ -603,7 +605,8 @@ deparse_constraint(PaxosAlter *s, StringInfo out, StringInfo more, List *cmds, O
 						 quote_identifier(c->name));
 		s->validated = lappend(s->validated, c->name);
 	}
-	if (c->type == CONSTRAINT_CHECK || paxos_drops_constraint(cmds, c->name))
+	s->creates_index |= c->type != CONSTRAINT_CHECK;
+	if (c->type == CONSTRAINT_CHECK || paxos_drops_index_named(cmds, s->table, c->name))
 		return;
 	paxos_ddl_check_name_free(c->name, s->nsp);
 	s->names = lappend(s->names, c->name);
@@ -630,37 +633,15 @@ drops_sequence(Oid table, List *cmds, Oid sequence)
 static char *
 sequence_name(const PaxosAlter *s, List *cmds, AlterTableCmd *cmd)
 {
-	ListCell *lc;
+	char *name = paxos_sequence_name_take(copyObject(castNode(Constraint, cmd->def)), s->nsp);
+	Oid holder;
 
-	foreach (lc, castNode(Constraint, cmd->def)->options)
-	{
-		DefElem *e = lfirst_node(DefElem, lc);
-		char *name;
-		Oid holder;
-
-		if (strcmp(e->defname, "sequence_name") != 0)
-			continue;
-		name = makeRangeVarFromNameList(castNode(List, e->arg))->relname;
-		holder = get_relname_relid(name, s->nsp);
-		if (OidIsValid(holder) && !drops_sequence(s->table, cmds, holder))
-			paxos_ddl_check_name_free(name, s->nsp);
-		return quote_qualified_identifier(s->schema, name);
-	}
-	return NULL;
-}
-
-/* The copy stands in another schema, and takes any name. */
-static void
-forget_sequence_name(AlterTableCmd *cmd)
-{
-	Constraint *c = castNode(Constraint, cmd->def);
-	ListCell *lc;
-
-	foreach (lc, c->options)
-	{
-		if (strcmp(lfirst_node(DefElem, lc)->defname, "sequence_name") == 0)
-			c->options = foreach_delete_current (c->options, lc);
-	}
+	if (name == NULL)
+		return NULL;
+	holder = get_relname_relid(name, s->nsp);
+	if (OidIsValid(holder) && !drops_sequence(s->table, cmds, holder))
+		paxos_ddl_check_name_free(name, s->nsp);
+	return quote_qualified_identifier(s->schema, name);
 }
 
 char **
@@ -676,8 +657,8 @@ paxos_alter_prepare(PaxosAlter *s, Oid copy, List *cmds)
 
 		if (cmd->subtype == AT_AddConstraint)
 			name_keys(s, cmds, list_make1(cmd->def), NULL, &taken);
-		else if (cmd->subtype == AT_AddIdentity)
-			forget_sequence_name(cmd);
+		else if (cmd->subtype == AT_AddIdentity) /* the copy is in another schema */
+			(void) paxos_sequence_name_take(castNode(Constraint, cmd->def), s->nsp);
 		else if (cmd->subtype == AT_AddColumn)
 			name_keys(s, cmds, castNode(ColumnDef, cmd->def)->constraints,
 					  castNode(ColumnDef, cmd->def)->colname, &taken);
@@ -843,7 +824,7 @@ deparse_clause(PaxosAlter *s, StringInfo out, List *cmds, AlterTableCmd *cmd, Re
 			if (c->indexname == NULL)
 				return;
 			if (c->conname != NULL && strcmp(c->conname, c->indexname) != 0 &&
-				!paxos_drops_constraint(cmds, c->conname))
+				!paxos_drops_index_named(cmds, s->table, c->conname))
 				paxos_ddl_check_name_free(c->conname, s->nsp);
 			appendStringInfo(out, "ADD CONSTRAINT %s %s USING INDEX %s",
 							 quote_identifier(c->conname ? c->conname : c->indexname),

@@ -120,17 +120,6 @@ check_expressions(const Change *change, const ObjectAddress *part)
 		refuse(change, part);
 }
 
-/* A stored ROW() keeps its old arguments, and IS NULL looks at these.  A node that joins would parse it with the new ones. */
-static bool
-constructs_row(Node *node, void *change)
-{
-	if (node == NULL)
-		return false;
-	return (IsA(node, RowExpr) && exprType(node) == ((Change *) change)->type) ||
-		   constructs_row(checks_of_conversion(node), change) ||
-		   expression_tree_walker(node, constructs_row, change);
-}
-
 static bool
 needs_rebuild(const Change *change, const ObjectAddress *index)
 {
@@ -200,8 +189,6 @@ paxos_attributes_check_table(Oid relid, Oid type, const AlterTableStmt *stmt)
 		{
 			if (paxos_index_is_pending(part->objectId) || !needs_rebuild(&change, part))
 				continue;
-			if (constructs_row((Node *) paxos_stored_trees(part), &change))
-				refuse(&change, part);
 			paxos_check_key_types(part->objectId);
 			if (kind == RELKIND_INDEX)
 				outdated = lappend_oid(outdated, part->objectId);

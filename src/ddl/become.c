@@ -260,14 +260,23 @@ relations_of(Oid relid)
 	return lcons_oid(relid, relations);
 }
 
-/* Waits for the transactions that have made something depend on it, and keeps others from doing so. */
+/*
+ * Waits for the transactions that have altered its indexes or sequences, changed privileges, or made something depend
+ * on it, and keeps others from doing so.  The lock on the table keeps it from getting further indexes or sequences.
+ *
+ * The mode conflicts with all DDL, but not with nextval(), whose transaction may go on to wait for the table.
+ */
 static void
-lock_dependents(Oid relid)
+lock_definition(Oid relid)
 {
+	List *relations = relations_of(relid);
 	ListCell *lc;
 
-	foreach (lc, relations_of(relid))
+	foreach (lc, relations)
+		LockRelationOid(lfirst_oid(lc), ShareUpdateExclusiveLock);
+	foreach (lc, relations)
 		paxos_conversion_lock_dependents(lfirst_oid(lc), ExclusiveLock);
+	paxos_conversion_await_grants(relations);
 }
 
 /*
@@ -530,6 +539,9 @@ ship_rows(Becoming *b)
 	Shipping s = {b, table_open(b->relid, AccessShareLock)};
 	TableScanDesc scan;
 
+	/* Values are read back, and no lock has kept their types from getting a constraint that calls a user's function. */
+	PaxosPowers before = paxos_restrict_to_owner(s.rel->rd_rel->relowner);
+
 	paxos_part_begin_rows(&s.rows, CurrentMemoryContext);
 	s.row = table_slot_create(s.rel, NULL);
 	s.output = paxos_outputs(RelationGetDescr(s.rel));
@@ -544,6 +556,7 @@ ship_rows(Becoming *b)
 		add_row(&s);
 	}
 	table_endscan(scan);
+	paxos_give_back(before);
 
 	/* One there is always: by it the statement is known to be alive. */
 	if (s.rows.body.n_rows > 0 || b->n_parts == 0)
@@ -759,6 +772,7 @@ alter(PaxosUtility *u, void *arg)
 		paxos_ddl_not_supported("SET ACCESS METHOD together with other clauses",
 								"Use a separate statement.");
 	b = begin(u, "ALTER TABLE ... SET ACCESS METHOD paxos");
+	paxos_utility_try_events(u);
 	relid = RangeVarGetRelid(stmt->relation, AccessShareLock, stmt->missing_ok);
 	if (!OidIsValid(relid))
 	{
@@ -787,7 +801,7 @@ alter(PaxosUtility *u, void *arg)
 		(void) paxos_known_table_id(relid);
 		return true;
 	}
-	lock_dependents(relid);
+	lock_definition(relid);
 	look(b, relid);
 	mark(b);
 	*to_ship = b;
@@ -802,7 +816,9 @@ paxos_become_alter(PaxosUtility *u, AlterTableStmt *stmt)
 								"Drop it, and create it again with USING paxos.");
 	if (stmt->objtype != OBJECT_TABLE)
 	{
-		paxos_utility_next(u); /* says what is wrong */
+		paxos_utility_try(u); /* says what is wrong */
+		if (!stmt->missing_ok)
+			paxos_object_is_gone();
 		return;
 	}
 	become(u, alter);

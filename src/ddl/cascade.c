@@ -31,6 +31,7 @@
 
 #include "base/trial.h"
 #include "ddl/cascade.h"
+#include "ddl/partition_tree.h"
 #include "ddl/retry.h"
 #include "deparse/query.h"
 #include "tables/cascade.h"
@@ -143,6 +144,7 @@ paxos_cascade_drop_part(const PaxosUse *use)
 	int64 id;
 	PaxosPlace place = paxos_object_place(&whole, &id);
 	int64 altered;
+	Oid role;
 	int nest_level;
 
 	if (place == PAXOS_PLACE_TABLE)
@@ -166,8 +168,11 @@ paxos_cascade_drop_part(const PaxosUse *use)
 	nest_level = paxos_deparse_begin();
 	(void) set_config_option("client_min_messages", "warning", PGC_USERSET, PGC_S_SESSION,
 							 GUC_ACTION_SAVE, true, ERROR, false);
-	paxos_ddl_run_as(paxos_object_owner(&holder), SECURITY_RESTRICTED_OPERATION,
-					 paxos_ddl_run_unseen, drop_statement(&whole, &holder));
+	role = paxos_object_owner(&holder);
+	if (place == PAXOS_PLACE_TABLE && superuser() && !paxos_tree_has_owner(holder.objectId, role))
+		role = GetUserId();
+	paxos_ddl_run_as(role, SECURITY_RESTRICTED_OPERATION, paxos_ddl_run_unseen,
+					 drop_statement(&whole, &holder));
 	AtEOXact_GUC(true, nest_level);
 	CommandCounterIncrement();
 	return true;

@@ -11,6 +11,8 @@
  *
  * SET ACCESS METHOD converts one table (ddl/become.c).  Its lock on that table does not stop DDL that makes an object
  * depend on the table's sequences, indexes or row type.  So both take a lock on the dependents of each relation.
+ * GRANT and REVOKE can change any number of relations, so they keep no lock.  They test that one after they have
+ * updated the catalogs, and the conversion waits for uncommitted updates after it has acquired it.
  *
  * Applications lock tables in any order, and must not be the victims of a deadlock.  So the conversion waits
  * indefinitely only for its first lock.  If it cannot get another one soon, it releases all and begins with that one.
@@ -24,12 +26,14 @@
 
 #include "access/table.h"
 #include "access/xact.h"
+#include "catalog/pg_attribute.h"
 #include "catalog/pg_class.h"
 #include "miscadmin.h"
 #include "storage/lmgr.h"
 #include "storage/proc.h"
 #include "utils/guc.h"
 #include "utils/inval.h"
+#include "utils/lsyscache.h"
 #include "utils/rel.h"
 
 #include "apply/access_method.h"
@@ -43,6 +47,7 @@
 #include "replicated/database.h"
 #include "session/wait.h"
 #include "tables/object.h"
+#include "tables/role_catalog.h"
 #include "tables/table.h"
 
 /* In place of a relation's OID. */
@@ -161,6 +166,29 @@ paxos_conversion_lock(bool dry_run)
 	return locking.objects;
 }
 
+bool
+paxos_conversion_lock_empty(void)
+{
+	LOCKTAG tag = schema_lock();
+
+	if (paxos_has_user_objects(paxos_local_objects()))
+		return false;
+	(void) LockAcquire(&tag, ExclusiveLock, false, false);
+	AcceptInvalidationMessages();
+	if (!paxos_has_user_objects(paxos_local_objects()))
+		return true;
+	paxos_conversion_unlock_empty();
+	return false;
+}
+
+void
+paxos_conversion_unlock_empty(void)
+{
+	LOCKTAG tag = schema_lock();
+
+	(void) LockRelease(&tag, ExclusiveLock, false);
+}
+
 uint64
 paxos_schema_version(void)
 {
@@ -207,4 +235,46 @@ void
 paxos_conversion_lock_dependents(Oid relid, LOCKMODE mode)
 {
 	LockDatabaseObject(RelationRelationId, relid, DEPENDENTS_LOCK, mode);
+}
+
+/* Does not wait, because the conversion may be waiting for this transaction. */
+void
+paxos_conversion_check_grant(Oid relid)
+{
+	LOCKTAG tag;
+
+	SET_LOCKTAG_OBJECT(tag, MyDatabaseId, RelationRelationId, relid, DEPENDENTS_LOCK);
+	if (LockAcquire(&tag, RowExclusiveLock, false, true) == LOCKACQUIRE_NOT_AVAIL)
+		ereport(ERROR, (errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
+						errmsg("could not serialize access due to concurrent DDL"),
+						errdetail("Relation \"%s\" is being converted.", get_rel_name(relid)),
+						errhint("The statement might succeed if retried.")));
+	(void) LockRelease(&tag, RowExclusiveLock, false);
+	AcceptInvalidationMessages();
+}
+
+static void
+await_updates(Oid catalog, Oid index, AttrNumber column, Oid relid)
+{
+	PaxosCatalogKey key = {catalog, index, {column}, {ObjectIdGetDatum(relid)}};
+	TransactionId xid;
+
+	while ((xid = paxos_catalog_writer(key)) != InvalidTransactionId)
+		XactLockTableWait(xid, NULL, NULL, XLTW_None);
+}
+
+void
+paxos_conversion_await_grants(const List *relids)
+{
+	ListCell *lc;
+
+	foreach (lc, relids)
+	{
+		await_updates(RelationRelationId, ClassOidIndexId, Anum_pg_class_oid, lfirst_oid(lc));
+		await_updates(AttributeRelationId, AttributeRelidNumIndexId, Anum_pg_attribute_attrelid,
+					  lfirst_oid(lc));
+	}
+
+	/* A transaction is seen as committed before it has sent its invalidation messages. */
+	InvalidateSystemCaches();
 }

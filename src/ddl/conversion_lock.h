@@ -15,6 +15,13 @@
  */
 extern List *paxos_conversion_lock(bool dry_run);
 
+/*
+ * Has the database no objects to convert?  The answer is true only after open DDL has ended, and further DDL then waits
+ * until paxos_conversion_unlock_empty().
+ */
+extern bool paxos_conversion_lock_empty(void);
+extern void paxos_conversion_unlock_empty(void);
+
 /* A number that rises with all DDL on this node.  Waits for the transactions that have run local DDL. */
 extern uint64 paxos_schema_version(void);
 
@@ -23,5 +30,11 @@ extern void paxos_conversion_await(bool is_ddl);
 
 /* Until the transaction ends: RowExclusiveLock to add a local dependent, ExclusiveLock to know them all. */
 extern void paxos_conversion_lock_dependents(Oid relid, LOCKMODE mode);
+
+/* After a local GRANT or REVOKE has updated the relation's catalog rows.  40001 if it is being converted. */
+extern void paxos_conversion_check_grant(Oid relid);
+
+/* Waits for uncommitted changes of privileges.  The caller holds ExclusiveLock on the relations' dependents. */
+extern void paxos_conversion_await_grants(const List *relids);
 
 #endif /* PAXOS_DDL_CONVERSION_LOCK_H */

@@ -83,6 +83,8 @@ paxos_alter_make_copy(PaxosAlter *s)
 RangeVar *
 paxos_copy_name(Oid relid)
 {
+	/* It has no copy, so a statement with IF EXISTS would pass its trial. */
+	paxos_refuse_pending_index(relid);
 	return makeRangeVar(paxos_copy_schema(get_rel_namespace(relid)), paxos_relation_name(relid),
 						-1);
 }
@@ -204,7 +206,12 @@ copy_one(Relation rel, const char *schema)
 
 	/* Their names are taken: said at the slot only, that would hold up every learner. */
 	foreach (lc, paxos_constraints_of(table, not_copied))
-		take_constraint_name(copy, (Form_pg_constraint) GETSTRUCT((HeapTuple) lfirst(lc)));
+	{
+		Form_pg_constraint con = (Form_pg_constraint) GETSTRUCT((HeapTuple) lfirst(lc));
+
+		if (!paxos_constraint_is_derived(con))
+			take_constraint_name(copy, con);
+	}
 	if (paxos_catalog_names(PolicyRelationId, PolicyPolrelidPolnameIndexId, Anum_pg_policy_polrelid,
 							table))
 	{

@@ -15,6 +15,7 @@
 #include "catalog/namespace.h"
 #include "catalog/pg_class.h"
 #include "commands/defrem.h"
+#include "commands/prepare.h"
 #include "miscadmin.h"
 #include "nodes/makefuncs.h"
 #include "storage/lmgr.h"
@@ -28,22 +29,64 @@
 #include "ddl/transaction.h"
 #include "tables/table.h"
 
-CreateTableAsStmt *
-paxos_explained_creation(const ExplainStmt *stmt)
+/* The utility statement of this type that EXPLAIN executes, or NULL. */
+static Node *
+executed_by(const ExplainStmt *stmt, NodeTag type)
 {
 	Query *query = (Query *) stmt->query;
 	bool analyze = false;
 	ListCell *lc;
 
 	if (!IsA(query, Query) || query->commandType != CMD_UTILITY ||
-		!IsA(query->utilityStmt, CreateTableAsStmt))
+		nodeTag(query->utilityStmt) != type)
 		return NULL;
 	foreach (lc, stmt->options)
 	{
 		if (strcmp(lfirst_node(DefElem, lc)->defname, "analyze") == 0)
 			analyze = defGetBoolean(lfirst(lc));
 	}
-	return analyze ? (CreateTableAsStmt *) query->utilityStmt : NULL;
+	return analyze ? query->utilityStmt : NULL;
+}
+
+CreateTableAsStmt *
+paxos_explained_creation(const ExplainStmt *stmt)
+{
+	return (CreateTableAsStmt *) executed_by(stmt, T_CreateTableAsStmt);
+}
+
+/* The protocol can prepare any statement.  What a further EXECUTE names can change until it is reached. */
+static IntoClause *
+prepared_into(const ExecuteStmt *execute)
+{
+	PreparedStatement *prepared =
+		execute != NULL ? FetchPreparedStatement(execute->name, false) : NULL;
+	const RawStmt *raw = prepared != NULL ? prepared->plansource->raw_parse_tree : NULL;
+	const CreateTableAsStmt *creation =
+		raw != NULL && IsA(raw->stmt, CreateTableAsStmt) ? (CreateTableAsStmt *) raw->stmt : NULL;
+	const SelectStmt *select;
+
+	if (raw != NULL && IsA(creation != NULL ? creation->query : raw->stmt, ExecuteStmt))
+		ereport(ERROR,
+				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+				 errmsg("cannot use EXPLAIN ANALYZE on a prepared statement that executes another"),
+				 errhint("Explain the other prepared statement.")));
+	if (creation != NULL)
+		return creation->into;
+	if (raw == NULL || !IsA(raw->stmt, SelectStmt))
+		return NULL;
+	for (select = (SelectStmt *) raw->stmt; select->op != SETOP_NONE;)
+		select = select->larg;
+	return select->intoClause;
+}
+
+IntoClause *
+paxos_explained_prepared_into(const ExplainStmt *stmt)
+{
+	const CreateTableAsStmt *creation = paxos_explained_creation(stmt);
+	Node *source = creation != NULL ? castNode(Query, creation->query)->utilityStmt
+									: executed_by(stmt, T_ExecuteStmt);
+
+	return prepared_into(castNode(ExecuteStmt, source));
 }
 
 /* Returns the temporary table. */

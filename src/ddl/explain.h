@@ -13,4 +13,7 @@ extern CreateTableAsStmt *paxos_explained_creation(const ExplainStmt *stmt);
 /* Executes such an EXPLAIN. */
 extern void paxos_explain_creation(PaxosUtility *u);
 
+/* The target of a prepared statement that creates a table, if the statement executes one; or NULL. */
+extern IntoClause *paxos_explained_prepared_into(const ExplainStmt *stmt);
+
 #endif /* PAXOS_DDL_EXPLAIN_H */

@@ -108,6 +108,7 @@ spell_nullif(NullIfExpr *op)
 	Node *value = linitial(op->args);
 
 	if (!needs_schema(op->opno) || !op_strict(op->opno) || !can_repeat(value, 2) ||
+		expression_returns_set(lsecond(op->args)) ||
 		getBaseType(op->opresulttype) != op->opresulttype)
 		return (Node *) op;
 	return make_case(comparison_of(op),
@@ -150,14 +151,47 @@ spell_case(CaseExpr *expr)
 	return (Node *) expr;
 }
 
+/* Could it be equal to an expression that the functions above make? */
+static bool
+looks_spelled(Node *node, void *context)
+{
+	if (node == NULL)
+		return false;
+	if (IsA(node, List) || IsA(node, BoolExpr))
+		return expression_tree_walker(node, looks_spelled, context);
+	if (IsA(node, CaseExpr) && ((CaseExpr *) node)->arg == NULL)
+		return looks_spelled((Node *) linitial_node(CaseWhen, ((CaseExpr *) node)->args)->expr,
+							 context);
+	if (IsA(node, OpExpr))
+		return needs_schema(((OpExpr *) node)->opno) &&
+			   strcmp(get_opname(((OpExpr *) node)->opno), "=") == 0;
+	return IsA(node, NullTest);
+}
+
+/*
+ * A subexpression that equals a grouping expression is null in the grouping sets that lack it.  Since PostgreSQL 18,
+ * grouping expressions are in the range table.
+ */
+static bool
+groups_by_comparison(Query *query)
+{
+	return query->groupingSets != NIL &&
+		   (looks_spelled((Node *) get_sortgrouplist_exprs(query->groupClause, query->targetList),
+						  NULL) ||
+			range_table_walker(query->rtable, looks_spelled, NULL, QTW_IGNORE_JOINALIASES));
+}
+
+/* 'query' is the one that the node belongs to, or NULL. */
 static Node *
-spell_out(Node *node, void *context)
+spell_out(Node *node, void *query)
 {
 	if (node == NULL)
 		return NULL;
 	if (IsA(node, Query))
-		return (Node *) query_tree_mutator((Query *) node, spell_out, context, 0);
-	node = expression_tree_mutator(node, spell_out, context);
+		return (Node *) query_tree_mutator((Query *) node, spell_out, node, 0);
+	node = expression_tree_mutator(node, spell_out, query);
+	if (query != NULL && groups_by_comparison(query))
+		return node;
 	if (IsA(node, DistinctExpr))
 		return spell_distinct((DistinctExpr *) node);
 	if (IsA(node, NullIfExpr))

@@ -20,6 +20,8 @@
 
 #include "access/xact.h"
 #include "catalog/namespace.h"
+#include "catalog/pg_depend.h"
+#include "catalog/pg_extension.h"
 #include "commands/defrem.h"
 #include "commands/extension.h"
 #include "executor/spi.h"
@@ -36,12 +38,14 @@
 #include "base/require.h"
 #include "base/settings.h"
 #include "base/shmem.h"
+#include "base/stand_aside.h"
 #include "base/subtransaction.h"
 #include "ddl/extension.h"
 #include "ddl/members.h"
 #include "net/connection.h"
 #include "replicated/database.h"
 #include "session/wait.h"
+#include "tables/cascade.h"
 #include "tables/extension.h"
 
 /* The scripts of some take long. */
@@ -74,7 +78,7 @@ static bool for_peer = false; /* this session creates one because it was asked *
  */
 
 /*
- * An event trigger can reach code of that role.  It must leave nothing behind, such as a deferred trigger, that would
+ * An event trigger can reach tables of that role.  It must leave nothing behind, such as a deferred trigger, that would
  * later run as the user of this session.
  */
 static void
@@ -112,6 +116,7 @@ run_creation(void *arg)
 	const Creation *creation = arg;
 
 	for_peer = true;
+	paxos_installing_for = superuser_arg(creation->role) ? InvalidOid : creation->role;
 	create_as(creation->role, creation->sql, creation->path);
 }
 
@@ -122,6 +127,7 @@ try_to_create(Oid role, const char *sql, const char *path)
 	ErrorData *error = paxos_catch_error(run_creation, &(Creation){role, sql, path});
 
 	for_peer = false;
+	paxos_installing_for = InvalidOid;
 	return error != NULL ? error->message : NULL;
 }
 
@@ -238,6 +244,44 @@ ask_others(px_node self, const char *name, const char *schema, const char *targe
 	}
 }
 
+/* An extension goes where it is here.  Unlike a SCHEMA clause, the path lets its files create their schema. */
+static void
+copy_to_others(px_node self, const char *name, const char *const *of_statement)
+{
+	const char *params[ARGUMENTS];
+	char *version;
+	char *schema;
+
+	if (!paxos_extension_look_up(name, &version, &schema))
+		return;
+	memcpy(params, of_statement, sizeof(params));
+	params[3] = name;
+	params[4] = version;
+	params[5] = NULL;
+	params[6] = quote_identifier(schema);
+	params[8] = "f";
+	ask_others(self, name, schema, schema, params);
+}
+
+/* CASCADE would put those that a member lacks into the schema of the extension that needs them. */
+static void
+copy_prerequisites(px_node self, Oid extension, const char *const *params)
+{
+	ListCell *lc;
+
+	check_stack_depth();
+	foreach (lc, paxos_dependencies_of(&(ObjectAddress){ExtensionRelationId, extension, 0}))
+	{
+		const FormData_pg_depend *d = lfirst(lc);
+		char *name = d->refclassid == ExtensionRelationId ? get_extension_name(d->refobjid) : NULL;
+
+		if (name == NULL)
+			continue;
+		copy_prerequisites(self, d->refobjid, params);
+		copy_to_others(self, name, params);
+	}
+}
+
 static const PaxosMember *
 member_of(px_node node)
 {
@@ -267,7 +311,7 @@ option(const CreateExtensionStmt *stmt, const char *name)
 }
 
 bool
-paxos_extension_create(const CreateExtensionStmt *stmt)
+paxos_extension_create(const CreateExtensionStmt *stmt, char **failure)
 {
 	const char *params[ARGUMENTS];
 	bool exists = OidIsValid(get_extension_oid(stmt->extname, true));
@@ -277,7 +321,6 @@ paxos_extension_create(const CreateExtensionStmt *stmt)
 	char *arguments[3];
 	char *version;
 	char *schema;
-	char *lack;
 	px_node self;
 
 	if (paxos_ddl_scope == PAXOS_DDL_TABLES || creating_extension || for_peer ||
@@ -297,14 +340,22 @@ paxos_extension_create(const CreateExtensionStmt *stmt)
 	if (!exists)
 	{
 		here = member_of(self);
-		if (here == NULL || !ask(here, REQUEST, params, &lack) || lack != NULL)
+		if (here == NULL || !ask(here, REQUEST, params, failure))
+			*failure = pstrdup("the connection of this node to itself has failed");
+		if (*failure != NULL)
 			return false;
 		AcceptInvalidationMessages();
+	}
+	if (exists)
+	{
+		copy_prerequisites(self, get_extension_oid(stmt->extname, true), params);
+		copy_to_others(self, stmt->extname, params);
+		return false;
 	}
 	if (!paxos_extension_look_up(stmt->extname, &version, &schema))
 		return false;
 	params[4] = version;
 	params[8] = "t"; /* what it needs is here, and so belongs there */
 	ask_others(self, stmt->extname, schema, params[5] != NULL ? params[5] : first, params);
-	return !exists;
+	return true;
 }

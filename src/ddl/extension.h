@@ -10,7 +10,8 @@
 /*
  * True: every member that can be reached has the extension now, and there is nothing left to do.  False:
  * it is for this server alone, or PostgreSQL is to say what is wrong with it, or that it was there.
+ * '*failure' is set to the error of this node's own connection, if that has had one.
  */
-extern bool paxos_extension_create(const CreateExtensionStmt *stmt);
+extern bool paxos_extension_create(const CreateExtensionStmt *stmt, char **failure);
 
 #endif /* PAXOS_DDL_EXTENSION_H */

@@ -16,6 +16,7 @@
 
 #include "catalog/catalog.h"
 #include "catalog/namespace.h"
+#include "commands/dbcommands.h"
 #include "miscadmin.h"
 #include "nodes/value.h"
 #include "parser/parser.h"
@@ -153,6 +154,7 @@ paxos_split_recreate_schema(CreateSchemaStmt *stmt)
 	const char *owner;
 	List *dropped;
 	Oid nsp;
+	Oid role;
 
 	if (stmt->schemaname == NULL || stmt->schemaElts != NIL)
 		return NIL;
@@ -161,9 +163,14 @@ paxos_split_recreate_schema(CreateSchemaStmt *stmt)
 	if (dropped == NIL || strcmp(linitial(dropped), "true") != 0 ||
 		paxos_ddl_texts_of(contents_query, nsp) != NIL)
 		return NIL;
+
+	/* ALTER SCHEMA checks nothing if the owner stays the same. */
+	role = stmt->authrole != NULL ? get_rolespec_oid(stmt->authrole, false) : GetUserId();
+	if (PaxosDatabaseAclCheck(MyDatabaseId, GetUserId(), ACL_CREATE) != ACLCHECK_OK)
+		aclcheck_error(ACLCHECK_NO_PRIV, OBJECT_DATABASE, get_database_name(MyDatabaseId));
+	PaxosCheckCanBecome(role);
 	schema = quote_identifier(stmt->schemaname);
-	owner = quote_identifier(GetUserNameFromId(
-		stmt->authrole != NULL ? get_rolespec_oid(stmt->authrole, false) : GetUserId(), false));
+	owner = quote_identifier(GetUserNameFromId(role, false));
 	paxos_utility_fire_events((Node *) stmt);
 	return parse_all(list_make2(psprintf("ALTER SCHEMA %s OWNER TO %s", schema, owner),
 								psprintf("GRANT ALL ON SCHEMA %s TO %s", schema, owner)));

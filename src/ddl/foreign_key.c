@@ -66,6 +66,7 @@
 #include "apply/scratch_storage.h"
 #include "apply/statement.h"
 #include "base/compat.h"
+#include "base/error.h"
 #include "base/scratch_name.h"
 #include "base/trial.h"
 #include "base/utility.h"
@@ -80,6 +81,7 @@
 #include "ddl/transaction.h"
 #include "deparse/query.h"
 #include "deparse/table_rules.h"
+#include "tables/constraint.h"
 #include "tables/extension.h"
 #include "tables/foreign_key.h"
 #include "tables/inheritance.h"
@@ -578,7 +580,7 @@ add_key(PaxosUtility *u, AlterTableStmt *stmt, Oid table)
 
 	if (c->conname == NULL)
 		c->conname = choose_name(stmt, table, c, NIL);
-	else if (ConstraintNameIsUsed(CONSTRAINT_RELATION, table, c->conname))
+	else if (paxos_constraint_name_is_taken(table, c->conname))
 		ereport(ERROR, (errcode(ERRCODE_DUPLICATE_OBJECT),
 						errmsg("constraint \"%s\" for relation \"%s\" already exists", c->conname,
 							   get_rel_name(table))));
@@ -780,6 +782,14 @@ check_not_in_use(Oid table)
 	}
 }
 
+static void
+refuse_inherited(Oid table, const char *name)
+{
+	ereport(ERROR, (errcode(ERRCODE_INVALID_TABLE_DEFINITION),
+					errmsg("cannot drop inherited constraint \"%s\" of relation \"%s\"", name,
+						   get_rel_name(table))));
+}
+
 static bool
 drop_key(PaxosUtility *u, const AlterTableCmd *cmd, Oid table, bool *done)
 {
@@ -787,10 +797,8 @@ drop_key(PaxosUtility *u, const AlterTableCmd *cmd, Oid table, bool *done)
 
 	if (!OidIsValid(paxos_fkey_named(table, cmd->name, &parent)))
 		return false;
-	if (paxos_fkey_is_derived(table, cmd->name, true))
-		ereport(ERROR, (errcode(ERRCODE_INVALID_TABLE_DEFINITION),
-						errmsg("cannot drop inherited constraint \"%s\" of relation \"%s\"",
-							   cmd->name, get_rel_name(table))));
+	if (paxos_fkey_is_inherited(table, cmd->name))
+		refuse_inherited(table, cmd->name);
 	check_not_in_use(table);
 	check_not_in_use(parent);
 	*done = change_key(u, table, parent,
@@ -814,7 +822,7 @@ check_not_derived(Oid table, const char *name)
 		top = (Form_pg_constraint) GETSTRUCT(tuple);
 		key = top->conparentid;
 	} while (OidIsValid(key));
-	if (paxos_fkey_is_derived(table, name, true))
+	if (paxos_fkey_is_inherited(table, name))
 		ereport(
 			ERROR,
 			(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
@@ -852,11 +860,31 @@ alter_key(PaxosUtility *u, const PaxosAlterConstraint *c, Oid table, bool *done)
 	return true;
 }
 
+void
+paxos_fkey_refuse_derived(Oid table, const char *name)
+{
+	if (paxos_constraint_name_is_derived(table, name))
+		paxos_refuse(table, "naming the foreign key to a single partition",
+					 "Name the constraint that it derives from.");
+}
+
 bool
 paxos_fkey_alter(PaxosUtility *u, AlterTableStmt *stmt, Oid table, bool *done)
 {
 	AlterTableCmd *cmd = linitial_node(AlterTableCmd, stmt->cmds);
+	ListCell *lc;
 
+	/* The copy of the table has no constraint in the place of a derived key. */
+	foreach (lc, stmt->cmds)
+	{
+		const AlterTableCmd *clause = lfirst_node(AlterTableCmd, lc);
+
+		if (clause->subtype == AT_ValidateConstraint)
+			paxos_fkey_refuse_derived(table, clause->name);
+		else if (clause->subtype == AT_DropConstraint &&
+				 paxos_constraint_name_is_derived(table, clause->name))
+			refuse_inherited(table, clause->name);
+	}
 	if (list_length(stmt->cmds) != 1 || stmt->objtype != OBJECT_TABLE)
 		return false;
 	if (cmd->subtype == AT_DropConstraint)

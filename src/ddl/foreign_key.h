@@ -45,4 +45,7 @@ extern char *paxos_deparse_fkey_clauses(PaxosDdlOp *op, Oid table, Oid copy, Lis
  */
 extern void paxos_fkey_try(Oid table, Oid copy, List *cmds);
 
+/* 0A000 if the name is that of a key to a single partition, which has another name on other nodes. */
+extern void paxos_fkey_refuse_derived(Oid table, const char *name);
+
 #endif /* PAXOS_DDL_FOREIGN_KEY_H */

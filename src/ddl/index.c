@@ -61,6 +61,7 @@
 #include "tables/cascade.h"
 #include "tables/inheritance.h"
 #include "tables/library.h"
+#include "tables/index_code.h"
 #include "tables/parsed_text.h"
 #include "tables/resolution.h"
 #include "tables/table.h"
@@ -354,6 +355,15 @@ is_unique(Oid index)
 	return unique;
 }
 
+/* Such an index decides which commands a node accepts, so all nodes must lose it at the same slot. */
+static bool
+runs_code(Oid table, Oid index)
+{
+	PaxosCodeUser user = {.address = {RelationRelationId, index, 0}};
+
+	return paxos_code_find(paxos_code_users_of(table), &user) != NULL;
+}
+
 /* The index of a constraint, or a part of a partitioned index, goes only with that. */
 static void
 check_not_required(Oid index)
@@ -445,7 +455,8 @@ drop_index(PaxosUtility *u, void *arg)
 					  stmt->behavior == DROP_CASCADE ? " CASCADE" : "");
 
 	/* A reader's plan may rely on a unique index without scanning it, so readers have to finish first. */
-	if (stmt->concurrent && !is_unique(index) && paxos_concurrently_possible())
+	if (stmt->concurrent && !is_unique(index) && !runs_code(table, index) &&
+		paxos_concurrently_possible())
 	{
 		op.flags = PAXOS_DDL_BESIDE;
 		op.n_tables = 1;

@@ -37,6 +37,8 @@
 #include "apply/loadable.h"
 #include "base/command_text.h"
 #include "base/error.h"
+#include "base/pending_index.h"
+#include "base/subtransaction.h"
 #include "base/trial.h"
 #include "command/ddl_option.h"
 #include "ddl/index_code.h"
@@ -146,7 +148,7 @@ check_new_functions(const List *before, const PaxosCodeUser *user)
 		if (!paxos_object_of_id(user->needs.object_ids[i], &function, &altered) ||
 			function.classId != ProcedureRelationId ||
 			is_of_operator_class(user, function.objectId) ||
-			may_execute_by_name(GetUserId(), &function) ||
+			may_execute_by_name(paxos_issuer(), &function) ||
 			may_execute_by_name(user->owner, &function) ||
 			was_needed(before, user, user->needs.object_ids[i]))
 			continue;
@@ -265,8 +267,9 @@ needs_the_same(const PaxosCodeUser *old, const PaxosCodeUser *new)
 }
 
 static void
-submit_rebuild(Oid index)
+submit_rebuild(void *arg)
 {
+	Oid index = *(Oid *) arg;
 	PaxosDdlOp op = {.kind = PAXOS_DDL_ALTER, .may_take_long = true};
 
 	op.schema = paxos_schema_of(index);
@@ -303,27 +306,16 @@ can_quote_rows(const ErrorData *error)
 void
 paxos_ddl_rebuild_index(Oid index)
 {
-	bool may_read = paxos_role_reads_table(IndexGetRelation(index, false), GetUserId());
+	bool may_read = paxos_role_reads_table(IndexGetRelation(index, false), paxos_issuer());
 	const char *name = paxos_relation_name(index);
-	MemoryContext caller = CurrentMemoryContext;
+	ErrorData *error = paxos_intercept_error(submit_rebuild, &index);
 
-	PG_TRY();
-	{
-		submit_rebuild(index);
-	}
-	PG_CATCH();
-	{
-		const ErrorData *error;
-
-		MemoryContextSwitchTo(caller);
-		error = CopyErrorData();
-		if (may_read || !can_quote_rows(error))
-			PG_RE_THROW();
-		FlushErrorState();
-		ereport(ERROR, (errcode(error->sqlerrcode), errmsg("could not rebuild index \"%s\"", name),
-						errdetail("The rows of the table do not allow the index.")));
-	}
-	PG_END_TRY();
+	if (error == NULL)
+		return;
+	if (may_read || !can_quote_rows(error))
+		ReThrowError(error);
+	ereport(ERROR, (errcode(error->sqlerrcode), errmsg("could not rebuild index \"%s\"", name),
+					errdetail("The rows of the table do not allow the index.")));
 }
 
 /* Is it a range type whose bounds are compared by a replicated operator class? */
@@ -346,7 +338,8 @@ follow_new_values(const PaxosCodeUser *user)
 					? get_rel_relkind(user->address.objectId)
 					: '\0';
 
-	if (kind == RELKIND_INDEX)
+	/* The rebuild of its original drops a pending copy. */
+	if (kind == RELKIND_INDEX && !paxos_index_is_pending(user->address.objectId))
 		paxos_ddl_rebuild_index(user->address.objectId);
 	else if (kind == RELKIND_PARTITIONED_TABLE &&
 			 find_inheritance_children(user->table, NoLock) != NIL)

@@ -139,17 +139,25 @@ paxos_local_objects(void)
 bool
 paxos_has_user_objects(const List *objects)
 {
-	List *own = paxos_ddl_texts("SELECT extnamespace::text FROM pg_extension"
-								" WHERE extname = '" PAXOS_EXTENSION "'",
-								0, NULL, NULL, NULL);
+	List *initial = NIL;
 	ListCell *lc;
 
+	/* A node that joins has these schemas, but with the initial owners and privileges. */
+	foreach (
+		lc,
+		paxos_ddl_texts_of(
+			"SELECT n.oid::text FROM pg_namespace n"
+			" JOIN pg_extension ON extname = '" PAXOS_EXTENSION "' AND n.oid IN ($1, extnamespace)"
+			" LEFT JOIN pg_init_privs ON (classoid, objoid) = (n.tableoid, n.oid)"
+			" WHERE nspacl IS NOT DISTINCT FROM initprivs AND (n.oid = $1) = (nspname = 'public')"
+			" AND (n.oid = $1 OR nspowner IN (SELECT oid FROM pg_roles WHERE rolsuper))",
+			PG_PUBLIC_NAMESPACE))
+		initial = lappend_oid(initial, atooid(lfirst(lc)));
 	foreach (lc, objects)
 	{
 		const ObjectAddress *object = &((PaxosConverted *) lfirst(lc))->address;
 
-		if (object->classId != NamespaceRelationId ||
-			(object->objectId != PG_PUBLIC_NAMESPACE && object->objectId != atooid(linitial(own))))
+		if (object->classId != NamespaceRelationId || !list_member_oid(initial, object->objectId))
 			return true;
 	}
 	return false;

@@ -173,11 +173,12 @@ paxos_kept_sequence_privileges(Oid sequence, const char *column)
 	roles = lappend(all_grantees(sequence), GetUserNameFromId(paxos_ddl_owner_of(sequence), false));
 	return lcons(
 		revoke_all(target, roles),
-		paxos_ddl_texts("SELECT format('GRANT %s ON %s TO %s%s', a.privilege_type, $2,"
-						" CASE WHEN a.grantee = 0 THEN 'PUBLIC' ELSE a.grantee::regrole::text END,"
-						" CASE WHEN a.is_grantable THEN ' WITH GRANT OPTION' END)"
-						" FROM pg_class c, aclexplode(c.relacl) a WHERE c.oid = $1",
-						lengthof(args), types, args, NULL));
+		paxos_ddl_texts(
+			"SELECT format('GRANT %s ON %s TO %s%s', a.privilege_type, $2,"
+			" CASE WHEN a.grantee = 0 THEN 'PUBLIC' ELSE a.grantee::regrole::text END,"
+			" CASE WHEN a.is_grantable THEN ' WITH GRANT OPTION' END)"
+			" FROM pg_class c, aclexplode(coalesce(c.relacl, acldefault('s', c.relowner))) a WHERE c.oid = $1",
+			lengthof(args), types, args, NULL));
 }
 
 /* The privileges and grant options that the ACL lists for this grantee itself. */
@@ -229,7 +230,9 @@ paxos_revoked_defaults(const ObjectAddress *object)
 	}
 	return roles.len == 0 ? NULL
 						  : psprintf("REVOKE ALL ON %s %s FROM %s",
-									 type == OBJECT_FUNCTION ? "ROUTINE" : "TABLE",
+									 type == OBJECT_FUNCTION ? "ROUTINE"
+									 : type == OBJECT_SCHEMA ? "SCHEMA"
+															 : "TABLE",
 									 paxos_object_name(object), roles.data + strlen(", "));
 }
 

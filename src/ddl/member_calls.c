@@ -14,13 +14,12 @@
 
 #include "miscadmin.h"
 #include "tcop/tcopprot.h"
-#include "utils/guc.h"
 #include "utils/snapmgr.h"
-#include "utils/timeout.h"
 
 #include "acceptor/caller.h"
 #include "base/compat.h"
 #include "base/confidential.h"
+#include "base/error.h"
 #include "base/settings.h"
 #include "base/shmem.h"
 #include "base/worker_settings.h"
@@ -28,7 +27,6 @@
 #include "session/lock_bypass.h"
 
 #define LOOK_US UINT64CONST(200000)
-#define CONNECTION_CHECK_MS 100
 
 /* ------------------------------------------------------------------
  * The calling session
@@ -82,7 +80,7 @@ paxos_calls_key(void)
 static void
 fail(PaxosMemberCall *call, const char *why)
 {
-	call->message = pstrdup(why != NULL ? paxos_confidential(why) : "could not connect");
+	call->message = pstrdup(why != NULL ? paxos_confidential_message(why) : "could not connect");
 	disconnect(call);
 }
 
@@ -215,11 +213,5 @@ paxos_called_begin(FunctionCallInfo fcinfo, int n_arguments)
 
 	/* It computes what the learner would. */
 	paxos_fix_worker_settings();
-
-	/* PostgreSQL starts this timer with a statement, which is too late for the first one. */
-	SetConfigOption("client_connection_check_interval", CppAsString2(CONNECTION_CHECK_MS),
-					PGC_SUSET, PGC_S_OVERRIDE);
-	if (!get_timeout_active(CLIENT_CONNECTION_CHECK_TIMEOUT))
-		enable_timeout_after(CLIENT_CONNECTION_CHECK_TIMEOUT, CONNECTION_CHECK_MS);
 	return sender;
 }

@@ -58,6 +58,7 @@
 #include "apply/target_schema.h"
 #include "base/compat.h"
 #include "base/confidential.h"
+#include "base/error.h"
 #include "base/settings.h"
 #include "base/shmem.h"
 #include "command/command.h"
@@ -247,6 +248,7 @@ paxos_sql_caught_up(PG_FUNCTION_ARGS)
 Datum
 paxos_sql_check_statement(PG_FUNCTION_ARGS)
 {
+	int64 table_id = PG_ARGISNULL(5) ? 0 : PG_GETARG_INT64(5);
 	ArrayType *array;
 	Datum *values;
 	bool *nulls;
@@ -259,7 +261,10 @@ paxos_sql_check_statement(PG_FUNCTION_ARGS)
 		ereport(ERROR, (errcode(ERRCODE_NULL_VALUE_NOT_ALLOWED),
 						errmsg("schema, owner and names must not be null")));
 	array = PG_GETARG_ARRAYTYPE_P(6);
-	if (ARR_NDIM(array) != 1 || array_contains_nulls(array))
+
+	/* A statement on an existing table may need the privileges without taking a name. */
+	if (ARR_NDIM(array) > 1 || (ARR_NDIM(array) == 0 && table_id == 0) ||
+		array_contains_nulls(array))
 		ereport(ERROR, (errcode(ERRCODE_ARRAY_SUBSCRIPT_ERROR),
 						errmsg("names must be a one-dimensional array without nulls")));
 	deconstruct_array(array, TEXTOID, -1, false, TYPALIGN_INT, &values, &nulls, &n_names);
@@ -268,7 +273,7 @@ paxos_sql_check_statement(PG_FUNCTION_ARGS)
 		names[i] = TextDatumGetCString(values[i]);
 
 	lack = lack_here(text_to_cstring(PG_GETARG_TEXT_PP(3)), text_to_cstring(PG_GETARG_TEXT_PP(4)),
-					 PG_ARGISNULL(5) ? 0 : PG_GETARG_INT64(5), names, n_names);
+					 table_id, names, n_names);
 	if (lack == NULL)
 		PG_RETURN_NULL();
 	PG_RETURN_TEXT_P(cstring_to_text(lack));
@@ -415,9 +420,9 @@ value_from(PaxosConn *conn, const PaxosMember *m)
 			value = pstrdup(PQgetvalue(result, 0, 0));
 	}
 	else
-		ereport(DEBUG1, (errmsg_internal(
-							"member \"%s\" did not answer: %s", m->name,
-							paxos_confidential(result ? PQresultErrorMessage(result) : error))));
+		ereport(DEBUG1, (errmsg_internal("member \"%s\" did not answer: %s", m->name,
+										 paxos_confidential_message(
+											 result ? PQresultErrorMessage(result) : error))));
 	PQclear(result);
 	return value;
 }
@@ -463,7 +468,7 @@ connect_to(Asked *asked)
 
 	if (conn == NULL)
 		ereport(DEBUG1, (errmsg_internal("member \"%s\" was not asked: %s", asked->member->name,
-										 paxos_confidential(error))));
+										 paxos_confidential_message(error))));
 	asked->step = CONNECTING;
 	asked->reused = false;
 	return conn;
@@ -495,7 +500,7 @@ go_on(Asked *asked, PaxosConn *conn, const Question *q)
 		case CONNECTING:
 			if (!paxos_conn_connected(conn, &error))
 				ereport(DEBUG1, (errmsg_internal("member \"%s\" was not asked: %s", m->name,
-												 paxos_confidential(error))));
+												 paxos_confidential_message(error))));
 			else if (send_question(conn, q))
 				return conn;
 			break;
@@ -810,24 +815,49 @@ paxos_ddl_ask_collations(List *collations)
 			"Install the locale on that node, and call pg_import_system_collations('pg_catalog') there.");
 }
 
+/*
+ * An expression for the type's OID on another node.  to_regtype() would need USAGE on the schema, which the nodes' role
+ * can lack.  The name of an array type can differ between nodes.
+ */
+static char *
+type_query(Oid type)
+{
+	Oid element = get_element_type(type);
+	bool is_array = OidIsValid(element) && get_array_type(element) == type;
+	HeapTuple row = SearchSysCacheCopy1(TYPEOID, ObjectIdGetDatum(is_array ? element : type));
+	Form_pg_type form;
+
+	if (!HeapTupleIsValid(row))
+		elog(ERROR, "cache lookup failed for type %u", type);
+	form = (Form_pg_type) GETSTRUCT(row);
+	return psprintf("(SELECT t.%s FROM pg_type t JOIN pg_namespace n ON n.oid = typnamespace"
+					" WHERE nspname = %s AND typname = %s)",
+					is_array ? "typarray" : "oid",
+					quote_literal_cstr(paxos_schema_name(form->typnamespace)),
+					quote_literal_cstr(NameStr(form->typname)));
+}
+
 /* Only a replicated database has another way to get a cast on all nodes than to create it on each. */
 void
 paxos_ddl_require_cast(const FormData_pg_cast *cast)
 {
-	if (paxos_database_replicated())
+	if (paxos_database_replicated() && paxos_is_users_local_cast(cast))
 		ereport(ERROR, (errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 						errmsg("%s cannot be part of a replicated definition",
 							   getObjectDescription(&(ObjectAddress){CastRelationId, cast->oid, 0},
 													false)),
 						errdetail("It is local to this node."), errhint(PAXOS_CAST_HINT)));
-	paxos_ddl_ask("SELECT format('the cast from %s to %s is missing or differs', c[1], c[2])"
-				  " FROM (SELECT $4::text[]) s(c) WHERE NOT EXISTS (SELECT FROM pg_cast"
-				  " WHERE (castsource, casttarget) = (to_regtype(c[1]), to_regtype(c[2]))"
-				  " AND concat(castmethod, castcontext) = c[3])",
-				  names_as_text(list_make3(format_type_be_qualified(cast->castsource),
-										   format_type_be_qualified(cast->casttarget),
-										   psprintf("%c%c", cast->castmethod, cast->castcontext))),
-				  "Create the cast on every node.");
+	if (paxos_extension_trusted(CastRelationId, cast->oid))
+		paxos_ddl_ask_extensions(list_make1_oid(paxos_extension_of(CastRelationId, cast->oid)));
+	paxos_ddl_ask(
+		psprintf("SELECT $4::text WHERE NOT EXISTS (SELECT FROM pg_cast"
+				 " WHERE (castsource, casttarget, castmethod, castcontext) = (%s, %s, '%c', '%c'))",
+				 type_query(cast->castsource), type_query(cast->casttarget), cast->castmethod,
+				 cast->castcontext),
+		psprintf("the cast from %s to %s is missing or differs",
+				 format_type_be_qualified(cast->castsource),
+				 format_type_be_qualified(cast->casttarget)),
+		"Create the cast on every node.");
 }
 
 void

@@ -36,6 +36,7 @@
 
 #include "base/builtin_call.h"
 #include "base/compat.h"
+#include "base/error.h"
 #include "base/invalidation.h"
 #include "base/require.h"
 #include "base/settings.h"
@@ -219,7 +220,7 @@ submit(uint64 id, const px_range_command *range_command)
 								 .schema = "",
 								 .owner = ""};
 	bytes = paxos_command_encode(&command, &len);
-	bytes = paxos_submit_part(bytes, len, &len);
+	bytes = paxos_submit_part(bytes, len, false, &len);
 	paxos_command_decided = decided;
 	if (paxos_result_decode(bytes, len, &result) && result.failed)
 		paxos_result_raise(&result);
@@ -254,7 +255,8 @@ static void
 check_deadline(const Entry *entry, px_usec began)
 {
 	/* Giving up on a silent holder takes two election timeouts. */
-	int limit_ms = paxos_statement_timeout_ms + 2 * paxos_election_timeout_ms;
+	int limit_ms =
+		(int) Min(paxos_statement_timeout_ms + (int64) 2 * paxos_election_timeout_ms, PG_INT32_MAX);
 
 	if (paxos_statement_timeout_ms != 0 && paxos_now_us() - began > (px_usec) limit_ms * 1000)
 		ereport(ERROR,

@@ -90,6 +90,7 @@
 #include "deparse/catalog.h"
 #include "deparse/object.h"
 #include "deparse/query.h"
+#include "deparse/round_trip.h"
 #include "deparse/sequence.h"
 #include "deparse/suspect.h"
 #include "deparse/table_rules.h"
@@ -106,6 +107,7 @@
 #include "tables/owned_sequence.h"
 #include "tables/role_catalog.h"
 #include "tables/resolution.h"
+#include "tables/simplified.h"
 #include "tables/table.h"
 #include "writeset/referred.h"
 
@@ -147,10 +149,13 @@ paxos_object_send(PaxosUtility *u, PaxosDdlOp *op)
 
 /* In the trial of a statement that has created or altered the object. */
 static void
-check_loadable(PaxosDdlOp *op, const ObjectAddress *object)
+check_loadable(PaxosDdlOp *op, const ObjectAddress *object, bool has_new_text)
 {
 	paxos_need_subdictionary(op, object);
-	paxos_loadable_check_new(object);
+	if (has_new_text)
+		paxos_loadable_check_new(object);
+	else
+		paxos_loadable_check_altered(object);
 	paxos_loadable_check(paxos_loadable_change(op, object));
 }
 
@@ -172,16 +177,18 @@ check_matview(Oid relid)
 	paxos_portable_check_table(relid);
 }
 
-/* CREATE OR REPLACE of a local function or view keeps its privileges.  It must not be more open elsewhere. */
+/* A local function, view or schema that becomes replicated keeps its privileges.  It must not be more open elsewhere. */
 static void
 append_revoked_defaults(PaxosDdlOp *op, const ObjectAddress *object)
 {
 	bool is_local_view = object->classId == RelationRelationId &&
 						 get_rel_relkind(object->objectId) == RELKIND_VIEW &&
 						 paxos_object_id(object->classId, object->objectId) == 0;
+	bool is_new_schema = object->classId == NamespaceRelationId &&
+						 strcmp(paxos_schema_name(object->objectId), "public") != 0;
 	char *revoke;
 
-	if ((object->classId != ProcedureRelationId && !is_local_view) ||
+	if ((object->classId != ProcedureRelationId && !is_new_schema && !is_local_view) ||
 		paxos_version_in_use() < PAXOS_VERSION_1_2)
 		return;
 	revoke = paxos_revoked_defaults(object);
@@ -220,7 +227,7 @@ write_new(PaxosDdlOp *op, const ObjectAddress *object, Oid nsp)
 									  : GetUserId(),
 								  false);
 	op->schema = OidIsValid(nsp) ? paxos_schema_name(nsp) : "";
-	op->sql = paxos_object_definition(object);
+	op->sql = paxos_object_exact_definition(object);
 	if (!superuser())
 		op->flags |= PAXOS_DDL_AS_OWNER;
 	if (has_owner && object->classId != NamespaceRelationId) /* which says whose it is */
@@ -241,7 +248,7 @@ write_new(PaxosDdlOp *op, const ObjectAddress *object, Oid nsp)
 			paxos_object_need(op, id);
 	}
 	paxos_object_needs_new(op, object);
-	check_loadable(op, object);
+	check_loadable(op, object, true);
 	check_domain_version(object);
 	if (object->classId == RelationRelationId && paxos_is_matview(object->objectId))
 		check_matview(object->objectId);
@@ -298,7 +305,8 @@ static bool
 is_other_than_meant(const ObjectAddress *object, Oid nsp, Oid relation, const List *changes)
 {
 	return paxos_object_relation(object) != relation ||
-		   (OidIsValid(nsp) && paxos_object_has_owner(object) && !is_owned(object) &&
+		   ((OidIsValid(nsp) || object->classId == NamespaceRelationId) &&
+			paxos_object_has_owner(object) && !is_owned(object) &&
 			!paxos_subject_created(changes, object));
 }
 
@@ -378,6 +386,18 @@ static bool
 changes_definition(Node *stmt)
 {
 	return !IsA(stmt, CommentStmt);
+}
+
+/* The body of a routine has its name before each parameter.  One whose text is wrong already can be renamed. */
+static bool
+rewrites_query(const Node *stmt, const ObjectAddress *object)
+{
+	if (IsA(stmt, RenameStmt))
+		return object->classId == ProcedureRelationId && paxos_round_trip_problem(object) == NULL;
+	if (IsA(stmt, AlterPolicyStmt))
+		return ((const AlterPolicyStmt *) stmt)->qual != NULL ||
+			   ((const AlterPolicyStmt *) stmt)->with_check != NULL;
+	return IsA(stmt, CreateFunctionStmt) || IsA(stmt, RuleStmt) || IsA(stmt, ViewStmt);
 }
 
 /* The two exceptions are written down from the catalogs, so they send nothing that the trial has not done. */
@@ -482,6 +502,17 @@ try_without_privilege(PaxosUtility *u, const ObjectAddress *object)
 		   has_taken_effect(stmt, object);
 }
 
+/* REASSIGN OWNED reaches replicated objects before the members of extensions that they use. */
+static bool
+changes_only_owner(const Node *stmt)
+{
+	const List *cmds = IsA(stmt, AlterTableStmt) ? ((const AlterTableStmt *) stmt)->cmds : NIL;
+
+	return IsA(stmt, AlterOwnerStmt) ||
+		   (list_length(cmds) == 1 &&
+			linitial_node(AlterTableCmd, cmds)->subtype == AT_ChangeOwner);
+}
+
 bool
 paxos_object_change(PaxosUtility *u, const ObjectAddress *object)
 {
@@ -528,6 +559,7 @@ paxos_object_change(PaxosUtility *u, const ObjectAddress *object)
 	{
 		int nest_level;
 		PaxosDdlOp needs = {0};
+		bool has_new_text = rewrites_query(stmt, object);
 
 		if (IsA(stmt, AlterTableStmt) && (op.flags & PAXOS_DDL_VALUES) != 0)
 			paxos_attributes_check_users(object->objectId, (AlterTableStmt *) stmt);
@@ -548,9 +580,13 @@ paxos_object_change(PaxosUtility *u, const ObjectAddress *object)
 		{
 			paxos_domain_forget_simplified();
 			(void) paxos_object_definition(object); /* for what is refused */
-			paxos_object_needs_new(&needs, object);
-			foreach (lc, paxos_object_relatives(object))
-				paxos_object_needs_new(&needs, lfirst(lc));
+			foreach (lc, lcons((void *) object, list_copy(paxos_object_relatives(object))))
+			{
+				if (changes_only_owner(stmt))
+					paxos_object_needs(&needs, lfirst(lc));
+				else
+					paxos_object_needs_new(&needs, lfirst(lc));
+			}
 			for (int i = 0; i < needs.n_objects; i++)
 				paxos_object_need(&op, needs.object_ids[i]);
 			op.object_extensions = needs.object_extensions;
@@ -559,7 +595,7 @@ paxos_object_change(PaxosUtility *u, const ObjectAddress *object)
 			/* types that have tables for fields are nobody's column (tables/object.c) */
 			for (int i = 0; i < needs.n_tables && (op.flags & PAXOS_DDL_VALUES) == 0; i++)
 				paxos_object_need_table(&op, needs.table_ids[i]);
-			check_loadable(&op, object);
+			check_loadable(&op, object, has_new_text);
 		}
 		for (int i = 0; (op.flags & PAXOS_DDL_VALUES) != 0 && i < op.n_tables; i++)
 		{
@@ -579,6 +615,8 @@ paxos_object_change(PaxosUtility *u, const ObjectAddress *object)
 		if (IsA(stmt, AlterDomainStmt))
 		{
 			check_domain_version(object);
+			if (strchr("CXON", ((AlterDomainStmt *) stmt)->subtype))
+				paxos_simplified_check_domain(object);
 			if (((AlterDomainStmt *) stmt)->subtype == 'C' && paxos_object_tables(object) != NIL)
 				paxos_portable_check_domain(object->objectId);
 			validated = paxos_domain_validated_by_origin((AlterDomainStmt *) stmt, object);
@@ -1038,6 +1076,13 @@ paxos_object_drop(PaxosUtility *u, DropStmt *stmt, List *named, List *tables)
 	if (stmt->behavior == DROP_RESTRICT)
 		paxos_cascade_restrict(named);
 	going = drop_parts(named, tables, NIL, stmt->behavior);
+
+	/* The remaining users of a cast that goes along are found only when it is gone (apply/loadable.c). */
+	foreach (lc, stmt->removeType != OBJECT_CAST ? going.objects : NIL)
+	{
+		if (((ObjectAddress *) lfirst(lc))->classId == CastRelationId)
+			paxos_ddl_continue_as_transaction();
+	}
 	if (!write_drop(&op, &going))
 		return false;
 
@@ -1098,6 +1143,7 @@ paxos_object_empty_schemas(PaxosUtility *u, DropStmt *stmt)
 {
 	List *tables = NIL;
 	List *objects = NIL;
+	List *seen = NIL;
 	DropStmt *instead = makeNode(DropStmt);
 	PaxosUtility part = *u;
 	ListCell *lc;
@@ -1113,6 +1159,9 @@ paxos_object_empty_schemas(PaxosUtility *u, DropStmt *stmt)
 			continue;
 		if (!OidIsValid(nsp))
 			return true; /* PostgreSQL raises the error */
+		if (list_member_oid(seen, nsp))
+			continue;
+		seen = lappend_oid(seen, nsp);
 		foreach (lo, paxos_object_uses(list_make1(&schema)))
 		{
 			ObjectAddress *user = &((PaxosUse *) lfirst(lo))->user;

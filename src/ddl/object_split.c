@@ -27,12 +27,15 @@
 #include "utils/acl.h"
 #include "utils/lsyscache.h"
 
+#include "apply/acl.h"
 #include "base/own_objects.h"
+#include "base/restricted.h"
 #include "ddl/extension_schema.h"
 #include "ddl/grantor.h"
 #include "ddl/object_statement.h"
 #include "ddl/object_split.h"
 #include "deparse/query.h"
+#include "replicated/database.h"
 #include "tables/object.h"
 #include "tables/object_name.h"
 #include "tables/table.h"
@@ -139,10 +142,41 @@ lock_schema(const char *name)
 	return nsp;
 }
 
+static bool
+has_grantee_of(const Acl *acl, const GrantStmt *stmt)
+{
+	ListCell *lc;
+
+	foreach (lc, stmt->grantees)
+	{
+		const RoleSpec *grantee = lfirst(lc);
+		Oid role =
+			grantee->roletype == ROLESPEC_PUBLIC ? ACL_ID_PUBLIC : get_rolespec_oid(grantee, false);
+
+		for (int i = 0; i < ACL_NUM(acl); i++)
+		{
+			if (ACL_DAT(acl)[i].ai_grantee == role)
+				return true;
+		}
+	}
+	return false;
+}
+
 /*
- * The extension's own functions are left out.  They are usually in the application's schema, and whoever may execute
- * paxos_add_member() can become a superuser.
+ * Whoever may execute an administrative function can become a superuser, so these are revoked, but not granted.  The extension's
+ * other functions are not meant if they are in the application's schema.
  */
+static bool
+is_left_out(const GrantStmt *stmt, const ObjectAddress *object, Oid nsp)
+{
+	if (!paxos_is_own_object(object->classId, object->objectId))
+		return false;
+	if (object->classId != ProcedureRelationId || !paxos_function_is_restricted(object->objectId))
+		return nsp != paxos_own_schema();
+	return stmt->is_grant || (nsp != paxos_own_schema() &&
+							  !(superuser() && has_grantee_of(paxos_acl_of(object), stmt)));
+}
+
 static List *
 group_all(const GrantStmt *stmt, bool *left_out)
 {
@@ -162,7 +196,7 @@ group_all(const GrantStmt *stmt, bool *left_out)
 									atooid(lfirst(lc)), 0};
 			GrantStmt *part;
 
-			if (nsp != paxos_own_schema() && paxos_is_own_object(object.classId, object.objectId))
+			if (is_left_out(stmt, &object, nsp))
 			{
 				*left_out = true;
 				continue;
@@ -215,11 +249,23 @@ split_grant(const GrantStmt *stmt, List **parts)
 		else
 			*parts = lappend(*parts, group->stmt);
 	}
-	if ((*parts == NIL || (!all && local != NULL)) && !paxos_replicates_all_ddl())
+
+	/* The owner of the database can change paxos.ddl for a superuser. */
+	if ((*parts == NIL || (!all && local != NULL)) && !paxos_replicates_all_ddl() &&
+		!(left_out && stmt->is_grant && paxos_database_replicated()))
+	{
+		if (left_out && stmt->is_grant && superuser())
+			ereport(
+				WARNING,
+				(errmsg("the grant includes the administrative functions of paxos_ext"),
+				 errdetail("A role that may execute them can become a superuser."),
+				 errhint(
+					 "Unless that is intended, revoke it, and name the functions that the role needs.")));
 		return false;
+	}
 	if (left_out)
-		ereport(NOTICE, (errmsg("privileges on the functions of paxos_ext are not changed"),
-						 errhint("Name these functions to change them.")));
+		ereport(NOTICE, (errmsg("some functions of paxos_ext are left out"),
+						 errhint("Name these functions to change their privileges.")));
 	if (local != NULL)
 		*parts = lappend(*parts, local);
 	return all || list_length(*parts) > 1;

@@ -390,7 +390,9 @@ stands_by_itself(PaxosUtility *u, const CreateSeqStmt *stmt)
 {
 	if (u->context == PROCESS_UTILITY_SUBCOMMAND ||
 		stmt->sequence->relpersistence == RELPERSISTENCE_TEMP ||
-		(stmt->if_not_exists && OidIsValid(RangeVarGetRelid(stmt->sequence, NoLock, true))))
+		(stmt->if_not_exists &&
+		 OidIsValid(get_relname_relid(stmt->sequence->relname,
+									  RangeVarGetCreationNamespace(stmt->sequence)))))
 		return false;
 	if (paxos_sequences == PAXOS_SEQUENCES_ORDERED)
 		return list_length(paxos_owned_by(stmt->options)) < 2 ||
@@ -498,11 +500,7 @@ skips(PaxosUtility *u, ObjectType type, Node *name)
 		return false;
 	if (!paxos_object_find(type, name, &object))
 		return false;
-	PAXOS_TRIAL();
-	{
-		paxos_utility_next(u);
-	}
-	PAXOS_END_TRIAL();
+	paxos_utility_try(u);
 	return true;
 }
 
@@ -524,9 +522,19 @@ check_cast_replaces_nothing(Oid source, Oid target)
 				 errmsg("must be superuser to replace the conversion from %s to %s in a replicated "
 						"database",
 						format_type_be(source), format_type_be(target)),
-				 errdetail("On a node that joins the cluster, existing definitions would call the "
-						   "function of the cast."),
-				 errhint("Call the function by its name, or have a superuser create the cast.")));
+				 errdetail(
+					 "On a node that joins the cluster, existing definitions would use the cast."),
+				 errhint("Call a function instead, or have a superuser create the cast.")));
+}
+
+static bool
+converts_through_text(Oid source, Oid target)
+{
+	Oid function;
+
+	return find_coercion_pathway(target, source, COERCION_EXPLICIT, &function) ==
+			   COERCION_PATH_COERCEVIAIO &&
+		   !OidIsValid(get_cast_oid(source, target, true));
 }
 
 /* The types are looked up once, so that the trial and the command have those that were checked. */
@@ -538,7 +546,8 @@ create_cast(PaxosUtility *u)
 	Oid source = typenameTypeId(NULL, stmt->sourcetype);
 	Oid target = typenameTypeId(NULL, stmt->targettype);
 
-	if (stmt->func != NULL && !superuser())
+	if (!superuser() &&
+		(stmt->func != NULL || (stmt->inout && !converts_through_text(source, target))))
 		check_cast_replaces_nothing(source, target);
 	stmt->sourcetype = makeTypeNameFromOid(source, -1);
 	stmt->targettype = makeTypeNameFromOid(target, -1);

@@ -45,6 +45,7 @@
 #include "base/own_objects.h"
 #include "base/trial.h"
 #include "ddl/grant.h"
+#include "ddl/local_alter.h"
 #include "ddl/owned.h"
 #include "deparse/catalog.h"
 #include "tables/object.h"
@@ -372,11 +373,7 @@ paxos_owned_execute(PaxosUtility *u, const List *roles)
 	int nest_level;
 	ListCell *lc;
 
-	PAXOS_TRIAL();
-	{
-		paxos_utility_next(u);
-	}
-	PAXOS_END_TRIAL();
+	paxos_utility_try(u);
 
 	nest_level = NewGUCNestLevel();
 	(void) set_config_option("client_min_messages", "error", PGC_USERSET, PGC_S_SESSION,
@@ -391,6 +388,6 @@ paxos_owned_execute(PaxosUtility *u, const List *roles)
 	}
 	if (IsA(parse, DropOwnedStmt))
 		paxos_grant_check_drop_owned((DropOwnedStmt *) parse);
-	paxos_utility_next(u);
+	paxos_local_alter_run(u, paxos_utility_next);
 	AtEOXact_GUC(true, nest_level);
 }

@@ -178,6 +178,14 @@ paxos_ddl_role_suffices(PaxosDdlOp *op)
 
 	if (!as_owner || !OidIsValid(get_role_oid(op->owner, true)))
 		return true;
+
+	/* The other members are asked for these, but the origin is not. */
+	if (op->kind == PAXOS_DDL_CREATE_TABLE && op->schema != NULL)
+	{
+		Oid nsp = get_namespace_oid(op->schema, true);
+
+		has_all = paxos_ddl_role_may(op, nsp, ACL_USAGE) && paxos_ddl_role_may(op, nsp, ACL_CREATE);
+	}
 	for (int i = 0; i < op->n_tables; i++)
 	{
 		Oid nsp = get_rel_namespace(paxos_table_relid(op->table_ids[i]));

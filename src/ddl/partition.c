@@ -70,6 +70,7 @@
 #include "utils/rel.h"
 
 #include "base/compat.h"
+#include "base/error.h"
 #include "base/scratch_name.h"
 #include "base/subtransaction.h"
 #include "base/trial.h"
@@ -83,6 +84,7 @@
 #include "ddl/partition_index.h"
 #include "ddl/partition_tree.h"
 #include "ddl/rehearse.h"
+#include "ddl/restore.h"
 #include "ddl/retry.h"
 #include "ddl/statement.h"
 #include "ddl/transaction.h"
@@ -158,6 +160,15 @@ deparse_sequence(StringInfo out, const char *table, const char *column, Oid sequ
 										 quote_literal_cstr(paxos_qualified_name(sequence))));
 }
 
+/* Each node finds the sequence by the name of the column, and would create one otherwise (apply/alter.c). */
+static void
+check_sequence_above(Oid relid, const char *column, Oid sequence)
+{
+	if (sequence != paxos_nearest_sequence(relid, column))
+		paxos_ddl_not_supported("a partition's default that uses the sequence of another column",
+								"Give the partition another default for that column.");
+}
+
 /* What it draws from its parent's sequences, which every node has named by itself. */
 static void
 deparse_sequences(StringInfo out, Oid relid, const char *table)
@@ -169,8 +180,10 @@ deparse_sequences(StringInfo out, Oid relid, const char *table)
 		Form_pg_attribute att = TupleDescAttr(RelationGetDescr(rel), i);
 		Oid sequence = att->attisdropped ? InvalidOid : paxos_ddl_sequence_above(rel, att->attnum);
 
-		if (OidIsValid(sequence))
-			deparse_sequence(out, table, NameStr(att->attname), sequence);
+		if (!OidIsValid(sequence))
+			continue;
+		check_sequence_above(relid, NameStr(att->attname), sequence);
+		deparse_sequence(out, table, NameStr(att->attname), sequence);
 	}
 	table_close(rel, NoLock);
 }
@@ -192,6 +205,7 @@ replace_placeholders(StringInfo out, Oid relid, Oid parent, const char *table)
 			!equal(paxos_ddl_default(rel, get_attnum(relid, column)),
 				   paxos_ddl_default(copy, get_attnum(RelationGetRelid(copy), column))))
 			continue;
+		check_sequence_above(parent, column, sequence);
 		RemoveAttrDefault(relid, get_attnum(relid, column), DROP_RESTRICT, true, true);
 		CommandCounterIncrement();
 		deparse_sequence(out, table, column, sequence);
@@ -384,10 +398,13 @@ is_empty(Oid table)
 		   find_inheritance_children(table, NoLock) == NIL && PaxosOwnsRelation(table, GetUserId());
 }
 
-static bool
-becomes_local(Oid table, const RangeVar *name)
+bool
+paxos_partition_needs_local(const AlterTableStmt *stmt, Oid table)
 {
-	Oid child = RangeVarGetRelid(name, NoLock, true);
+	const AlterTableCmd *cmd = linitial_node(AlterTableCmd, stmt->cmds);
+	Oid child = cmd->subtype == AT_AttachPartition
+					? RangeVarGetRelid(castNode(PartitionCmd, cmd->def)->name, NoLock, true)
+					: InvalidOid;
 
 	return OidIsValid(child) && !paxos_is_consensus_table(child) && is_empty(table) &&
 		   get_rel_persistence(child) != RELPERSISTENCE_TEMP &&
@@ -470,7 +487,9 @@ make_local(Oid table)
 	op.sql = psprintf("DROP TABLE %s", paxos_qualified_name(table));
 	paxos_tree_add(&op, table, true);
 	paxos_ddl_need_unaltered(&op);
-	if (paxos_ddl_owner_of(table) != owner)
+
+	/* DROP would take along a partition that has come during the wait for the lock. */
+	if (paxos_ddl_owner_of(table) != owner || !is_empty(table))
 		return false;
 	ereport(NOTICE,
 			(errmsg("partitioned table \"%s\" becomes local to this node, as its partition is",
@@ -482,6 +501,13 @@ make_local(Oid table)
 		run_locally(lfirst(lc), owner);
 	CommandCounterIncrement();
 	return true;
+}
+
+bool
+paxos_partition_make_local(PaxosUtility *u, Oid table)
+{
+	paxos_ddl_begin_statement(u, "ATTACH PARTITION");
+	return make_local(table);
 }
 
 static bool
@@ -507,7 +533,9 @@ release(PaxosUtility *u, void *arg)
 void
 paxos_partition_release(PaxosUtility *u, CreateStmt *stmt)
 {
-	paxos_ddl_until_done(u, release, stmt);
+	/* Only in a dump does such a default show that the table is going to be a partition. */
+	if (paxos_restoring() && stmt->relation->relpersistence != RELPERSISTENCE_TEMP)
+		paxos_ddl_until_done(u, release, stmt);
 }
 
 static Node *
@@ -725,7 +753,8 @@ deparse_new_default(StringInfo out, Relation rel, Form_pg_attribute att, List *a
 	Oid sequence = InvalidOid;
 	ListCell *lc;
 
-	if (att->atthasdef || !PaxosOwnsRelation(RelationGetRelid(rel), GetUserId()))
+	if (att->atthasdef || att->attidentity != '\0' ||
+		!PaxosOwnsRelation(RelationGetRelid(rel), GetUserId()))
 		return;
 	foreach (lc, above)
 	{
@@ -736,7 +765,10 @@ deparse_new_default(StringInfo out, Relation rel, Form_pg_attribute att, List *a
 			sequence = paxos_serial_sequence(parent, attnum);
 		table_close(parent, NoLock);
 	}
-	if (OidIsValid(sequence))
+
+	/* Each node takes the nearest one, which can be that of an identity. */
+	if (OidIsValid(sequence) &&
+		sequence == paxos_nearest_sequence(linitial_oid(above), NameStr(att->attname)))
 		deparse_sequence(out, paxos_qualified_name(RelationGetRelid(rel)), NameStr(att->attname),
 						 sequence);
 }
@@ -806,13 +838,6 @@ paxos_partition_alter(PaxosUtility *u, AlterTableStmt *stmt, Oid table)
 		PreventInTransactionBlock(u->context == PROCESS_UTILITY_TOPLEVEL,
 								  "ALTER TABLE ... DETACH CONCURRENTLY");
 	paxos_ddl_begin_statement(u, attach ? "ATTACH PARTITION" : "DETACH PARTITION");
-	if (attach && becomes_local(table, p->name))
-	{
-		if (!make_local(table))
-			return false;
-		paxos_utility_next(u);
-		return true;
-	}
 	op.kind = PAXOS_DDL_ALTER;
 	op.flags = attach ? PAXOS_DDL_BESIDE : 0;
 	op.owner = GetUserNameFromId(GetUserId(), false);
@@ -965,6 +990,13 @@ deparse_security(StringInfo out, Relation rel)
 }
 
 static bool
+is_empty_and_local(Oid table)
+{
+	return is_empty(table) && get_rel_persistence(table) == RELPERSISTENCE_PERMANENT &&
+		   !paxos_is_consensus_table(table);
+}
+
+static bool
 adopt(PaxosUtility *u, void *arg)
 {
 	bool *adopted = arg;
@@ -977,14 +1009,12 @@ adopt(PaxosUtility *u, void *arg)
 
 	relid = RangeVarGetRelid(stmt->relation, NoLock, true);
 	child = RangeVarGetRelid(castNode(PartitionCmd, cmd->def)->name, NoLock, true);
-	if (!OidIsValid(relid) || !OidIsValid(child) ||
-		get_rel_relkind(relid) != RELKIND_PARTITIONED_TABLE || get_rel_relispartition(relid) ||
-		get_rel_persistence(relid) != RELPERSISTENCE_PERMANENT || paxos_is_consensus_table(relid) ||
-		!paxos_is_consensus_table(child) || find_inheritance_children(relid, NoLock) != NIL ||
-		!PaxosOwnsRelation(relid, GetUserId()))
+	if (!OidIsValid(relid) || !OidIsValid(child) || !is_empty_and_local(relid) ||
+		!paxos_is_consensus_table(child))
 		return true;
 
 	paxos_ddl_begin_statement(u, "ATTACH PARTITION");
+	paxos_utility_try_events(u);
 	op.kind = PAXOS_DDL_CREATE_TABLE;
 	op.flags = PAXOS_DDL_TREE; /* and no tables */
 	PAXOS_TRIAL();
@@ -996,6 +1026,11 @@ adopt(PaxosUtility *u, void *arg)
 		ListCell *lc;
 
 		paxos_ddl_check_owner(relid); /* again, under the lock */
+		if (!is_empty_and_local(relid))
+			ereport(ERROR,
+					(errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
+					 errmsg("table \"%s\" was altered concurrently", RelationGetRelationName(rel)),
+					 errhint("The statement might succeed if retried.")));
 		check_may_adopt(rel);
 		op.schema = paxos_schema_name(RelationGetNamespace(rel));
 		op.owner = GetUserNameFromId(rel->rd_rel->relowner, false);

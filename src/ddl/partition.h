@@ -26,6 +26,13 @@ extern void paxos_partition_release(PaxosUtility *u, CreateStmt *stmt);
  */
 extern bool paxos_partition_adopt(PaxosUtility *u, AlterTableStmt *stmt);
 
+/*
+ * An empty partitioned table becomes local when it gets a local partition.  The caller then routes the statement as a
+ * local one, because its names can have come to mean other tables.  The second returns false if it was overtaken.
+ */
+extern bool paxos_partition_needs_local(const AlterTableStmt *stmt, Oid table);
+pg_nodiscard extern bool paxos_partition_make_local(PaxosUtility *u, Oid table);
+
 /* A statement of its own. */
 extern bool paxos_partition_alter(PaxosUtility *u, AlterTableStmt *stmt, Oid table);
 

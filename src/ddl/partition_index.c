@@ -479,6 +479,7 @@ paxos_partition_attach_index(PaxosUtility *u, AlterTableStmt *stmt, Oid index)
 		op.schema = paxos_schema_of(index);
 		paxos_copy_make(
 			list_concat_unique_oid(paxos_tree_around(tables[0]), paxos_tree_around(tables[1])));
+		changed->missing_ok = false;
 		changed->relation = paxos_copy_name(index);
 		castNode(PartitionCmd, linitial_node(AlterTableCmd, changed->cmds)->def)->name =
 			paxos_copy_name(child);

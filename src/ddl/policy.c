@@ -61,6 +61,7 @@
 #include "ddl/retry.h"
 #include "ddl/statement.h"
 #include "deparse/policy.h"
+#include "deparse/table.h"
 #include "deparse/table_rules.h"
 #include "tables/library.h"
 #include "tables/object.h"
@@ -346,6 +347,7 @@ send_policy(PaxosUtility *u, const About *a, Oid table)
 		ask_for_roles(a->roles, GetUserNameFromId(owner, false));
 	}
 	UnlockRelationOid(table, AccessShareLock);
+	paxos_refuse_trial_names(op.sql);
 	return paxos_ddl_submit(&op);
 }
 

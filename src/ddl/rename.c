@@ -12,6 +12,7 @@
  */
 #include "postgres.h"
 
+#include "catalog/dependency.h"
 #include "catalog/namespace.h"
 #include "catalog/objectaddress.h"
 #include "catalog/pg_class.h"
@@ -33,6 +34,7 @@
 #include "base/utility.h"
 #include "command/command.h"
 #include "ddl/copy.h"
+#include "ddl/foreign_key.h"
 #include "ddl/members.h"
 #include "ddl/partition_tree.h"
 #include "ddl/rename.h"
@@ -41,7 +43,6 @@
 #include "deparse/table.h"
 #include "deparse/table_rules.h"
 #include "tables/constraint.h"
-#include "tables/foreign_key.h"
 #include "tables/restriction.h"
 #include "tables/table.h"
 
@@ -54,11 +55,12 @@ is_index(Oid relid)
 }
 
 static void
-check_constraint_name(Oid table, const char *name)
+check_constraint_name_free(const PaxosAlter *s, const char *name)
 {
-	if (paxos_fkey_is_derived(table, name, false))
-		paxos_refuse(table, "naming the foreign key to a single partition",
-					 "Name the constraint that it derives from.");
+	if (paxos_constraint_name_is_taken(s->table, name))
+		ereport(ERROR,
+				(errcode(ERRCODE_DUPLICATE_OBJECT),
+				 errmsg("constraint \"%s\" for relation \"%s\" already exists", name, s->name)));
 }
 
 /* Columns and constraints: tried on a copy, which says all that PostgreSQL says. */
@@ -104,6 +106,10 @@ paxos_rename_part(PaxosUtility *u, RenameStmt *stmt, Oid table, Oid relid)
 			if (PaxosSchemaAclCheck(s.nsp, GetUserId(), ACL_CREATE) != ACLCHECK_OK)
 				aclcheck_error(ACLCHECK_NO_PRIV, OBJECT_SCHEMA, s.schema);
 			paxos_ddl_check_name_free(stmt->newname, s.nsp);
+
+			/* A constraint is renamed with its index. */
+			if (index && OidIsValid(get_index_constraint(relid)))
+				check_constraint_name_free(&s, stmt->newname);
 			if (!index && paxos_ddl_type_in_the_way(stmt->newname, s.nsp))
 				ereport(ERROR, (errcode(ERRCODE_DUPLICATE_OBJECT),
 								errmsg("type \"%s\" already exists", stmt->newname)));
@@ -121,13 +127,11 @@ paxos_rename_part(PaxosUtility *u, RenameStmt *stmt, Oid table, Oid relid)
 							 paxos_alter_qualified(&s), quote_identifier(stmt->subname), to);
 			break;
 		case OBJECT_TABCONSTRAINT:
-			check_constraint_name(table, stmt->subname);
+			paxos_fkey_refuse_derived(table, stmt->subname);
 			if (!paxos_is_foreign_key(table, stmt->subname))
 				try_rename(&s, stmt);
-			else if (ConstraintNameIsUsed(CONSTRAINT_RELATION, table, stmt->newname))
-				ereport(ERROR, (errcode(ERRCODE_DUPLICATE_OBJECT),
-								errmsg("constraint \"%s\" for relation \"%s\" already exists",
-									   stmt->newname, s.name)));
+			else
+				check_constraint_name_free(&s, stmt->newname);
 			paxos_ddl_check_owner(table);
 			if (paxos_constraint_has_index(table, stmt->subname))
 			{
@@ -248,7 +252,7 @@ paxos_rename_comment(PaxosUtility *u, CommentStmt *stmt, Oid table, Oid relid)
 			break;
 		case OBJECT_TABCONSTRAINT:
 			(void) get_relation_constraint_oid(table, part, false);
-			check_constraint_name(table, part);
+			paxos_fkey_refuse_derived(table, part);
 			appendStringInfo(&s.sql, "CONSTRAINT %s ON %s", quote_identifier(part),
 							 paxos_alter_qualified(&s));
 			break;

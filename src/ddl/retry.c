@@ -52,6 +52,7 @@
 #include "apply/binding.h"
 #include "apply/ddl_locks.h"
 #include "apply/drop_events.h"
+#include "apply/loadable.h"
 #include "apply/target_schema.h"
 #include "base/compat.h"
 #include "base/error.h"
@@ -315,11 +316,7 @@ paxos_ddl_try_drop(void)
 		return;
 	u = *untried_drop;
 	u.qc = NULL;
-	PAXOS_TRIAL();
-	{
-		paxos_utility_next(&u);
-	}
-	PAXOS_END_TRIAL();
+	paxos_utility_try(&u);
 	untried_drop = NULL;
 	drop_was_tried = true;
 }
@@ -368,7 +365,7 @@ paxos_ddl_submit(PaxosDdlOp *op)
 		return false;
 	if (attempt.running && !paxos_ddl_in_transaction &&
 		(paxos_ddl_is_heavy(op) || may_call_users_function(op) || !role_suffices ||
-		 attempt.runs_code || paxos_code_in_statement(op)))
+		 attempt.runs_code || paxos_code_in_statement(op) || paxos_loadable_needs_transaction(op)))
 		paxos_ddl_continue_as_transaction();
 	if (!lock_tables(op, &locked))
 		return false;
@@ -466,6 +463,13 @@ paxos_ddl_was_overtaken(const ErrorData *error)
 		   error->sqlerrcode == ERRCODE_DUPLICATE_TABLE || paxos_doomed_caused(error);
 }
 
+static bool
+repeats(const ErrorData *error, const ErrorData *before)
+{
+	return before != NULL && before->sqlerrcode == error->sqlerrcode &&
+		   strcmp(before->message, error->message) == 0;
+}
+
 /* May another attempt come to another end? */
 static bool
 is_doubtful(const ErrorData *error, const ErrorData *before)
@@ -484,14 +488,17 @@ is_doubtful(const ErrorData *error, const ErrorData *before)
 		error->sqlerrcode == ERRCODE_T_R_STATEMENT_COMPLETION_UNKNOWN)
 		return false;
 	if (error->sqlerrcode == ERRCODE_T_R_SERIALIZATION_FAILURE ||
-		error->sqlerrcode == ERRCODE_T_R_DEADLOCK_DETECTED || paxos_error_of_catalogs(error))
+		error->sqlerrcode == ERRCODE_T_R_DEADLOCK_DETECTED)
+		return true;
+
+	/* If it repeats without concurrent DDL, PostgreSQL leaves a check of the statement to that index. */
+	if (paxos_error_of_catalogs(error) && !repeats(error, before))
 		return true;
 
 	/* Another session of this node makes a table of that name: it was met at the row type. */
 	if (before == NULL && error->sqlerrcode == ERRCODE_DUPLICATE_OBJECT)
 		return true;
-	if (before != NULL && !is_of_the_moment(error) && before->sqlerrcode == error->sqlerrcode &&
-		strcmp(before->message, error->message) == 0)
+	if (!is_of_the_moment(error) && repeats(error, before))
 		return false;
 
 	/* A member that has been asked may be ahead of this node. */

@@ -18,7 +18,7 @@
  * A constraint that only the origin evaluates (tables/origin_only.c) is validated in such a transaction, too.  The rows
  * then stay where they are.
  *
- * State: the tuplestores, which go with the transaction.
+ * State: the tuplestores, which go with the transaction, and the tables of step 3.
  */
 #include "postgres.h"
 
@@ -51,6 +51,7 @@
 #include "utils/tuplestore.h"
 
 #include "apply/alter.h"
+#include "apply/origin_only.h"
 #include "apply/write_set.h"
 #include "base/compat.h"
 #include "base/error.h"
@@ -71,6 +72,9 @@ struct PaxosRewrite
 	Bitmapset *converted; /* as pull_varattnos() has them */
 	List *checked;        /* the expressions of its valid CHECK constraints */
 };
+
+/* They lack rows and index entries, so a query, or the check of a foreign key, would give a wrong result. */
+static List *incomplete_tables = NIL;
 
 /*
  * The user's functions cannot begin a new step while rows are computed or checked.  They could take a column from a table
@@ -514,6 +518,46 @@ restore_rows(PaxosRewrite *r)
 	CommandCounterIncrement();
 }
 
+static void
+restore_tables(Oid table, List *rewrites)
+{
+	List *outer = incomplete_tables;
+
+	incomplete_tables = find_all_inheritors(table, NoLock, NULL);
+	PG_TRY();
+	{
+		ListCell *lc;
+
+		foreach (lc, rewrites)
+			(void) paxos_rewrite_restore(lfirst(lc));
+	}
+	PG_FINALLY();
+	{
+		incomplete_tables = outer;
+	}
+	PG_END_TRY();
+}
+
+void
+paxos_rewrite_check_query(const PlannedStmt *stmt)
+{
+	ListCell *lc;
+
+	foreach (lc, stmt->rtable)
+	{
+		Oid relid = lfirst_node(RangeTblEntry, lc)->relid;
+
+		if (list_member_oid(incomplete_tables, relid))
+			ereport(ERROR,
+					(errcode(ERRCODE_OBJECT_IN_USE),
+					 errmsg("cannot access table \"%s\" while ALTER TABLE is rewriting it",
+							get_rel_name(relid)),
+					 errdetail("The function of a default or constraint would not see all rows."),
+					 errhint("Add the column without a default, and fill it with UPDATE.  Drop the "
+							 "constraint first, and add it afterwards.")));
+	}
+}
+
 /* ---- the same rows again ---- */
 
 PaxosRewrite *
@@ -569,12 +613,19 @@ validate_rows(Oid relid, List *names)
 static bool
 send_and_validate(PaxosAlter *s)
 {
+	List *inherited = NIL;
 	ListCell *lc;
 
 	if (!take_tables(s) || !paxos_alter_send(s, CMDTAG_ALTER_TABLE))
 		return false;
+	foreach (lc, s->validated)
+	{
+		if (paxos_constraint_is_inherited(s->table, lfirst(lc)))
+			inherited = lappend(inherited, lfirst(lc));
+	}
 	foreach (lc, tables_with_rows(s->table))
-		WITHOUT_DDL(validate_rows(lfirst_oid(lc), s->validated));
+		WITHOUT_DDL(
+			validate_rows(lfirst_oid(lc), lfirst_oid(lc) == s->table ? s->validated : inherited));
 	return true;
 }
 
@@ -622,7 +673,6 @@ paxos_alter_rewrite(PaxosAlter *s, const AlterTableStmt *stmt)
 						errmsg("an object that the statement uses was changed concurrently"),
 						errhint("The statement might succeed if retried.")));
 	}
-	foreach (lc, rewrites)
-		(void) paxos_rewrite_restore(lfirst(lc));
+	restore_tables(s->table, rewrites);
 	return true;
 }

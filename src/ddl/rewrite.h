@@ -16,6 +16,9 @@
 extern bool paxos_alter_needs_origin(const PaxosAlter *s);
 extern bool paxos_alter_rewrite(PaxosAlter *s, const AlterTableStmt *stmt);
 
+/* Raises 55006 for a query on a table whose rows that function is storing. */
+extern void paxos_rewrite_check_query(const PlannedStmt *stmt);
+
 /*
  * For another step that empties a table: the first function copies its rows, and the second inserts them again as part of the
  * write set, and returns its OID.  The table must be locked in ACCESS EXCLUSIVE mode.

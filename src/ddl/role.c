@@ -438,6 +438,13 @@ alter_role(Statement *s, const AlterRoleStmt *stmt)
 	ListCell *lc;
 
 	entitle_admin_of(s, role_of(stmt->role));
+
+	/* Since PostgreSQL 16 this needs no privilege.  It changes nothing. */
+	if (stmt->options == NIL && !s->entitled)
+	{
+		paxos_utility_try(s->u);
+		return;
+	}
 	if (sets_only_password(stmt))
 		lock_own_part(s, role_of(stmt->role), PAXOS_LOCK_OF_ATTRIBUTES);
 	else if (changes_superuser(stmt))

@@ -36,6 +36,7 @@
 #include "utils/syscache.h"
 
 #include "base/compat.h"
+#include "base/error.h"
 #include "base/trial.h"
 #include "base/utility.h"
 #include "base/version.h"

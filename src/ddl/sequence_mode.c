@@ -34,6 +34,7 @@
 #include "acceptor/node.h"
 #include "apply/ordered_sequence.h"
 #include "base/compat.h"
+#include "base/error.h"
 #include "base/require.h"
 #include "base/settings.h"
 #include "base/shmem.h"

@@ -33,6 +33,7 @@
 #include "base/version.h"
 #include "ddl/foreign_key.h"
 #include "ddl/retry.h"
+#include "ddl/sequence_name.h"
 #include "ddl/split_table.h"
 #include "ddl/statement.h"
 #include "ddl/transaction.h"
@@ -77,6 +78,43 @@ kept_name(Oid table)
 	name = paxos_range_var(table);
 	UnlockRelationOid(table, AccessShareLock);
 	return name;
+}
+
+/* ---- SEQUENCE NAME ---- */
+
+/* Version 1.1 cannot rename a sequence, and ignores the option. */
+bool
+paxos_split_create_table(PaxosUtility *u, const CreateStmt *stmt, Oid nsp)
+{
+	CreateStmt *create = (CreateStmt *) copyObjectImpl(stmt);
+	List *names = paxos_sequence_names_take(create->tableElts, nsp, InvalidOid);
+	Oid table;
+
+	if (names == NIL || !paxos_version_reached(PAXOS_VERSION_1_2))
+		return false;
+	create->if_not_exists = false;
+	paxos_schema_keep_name(nsp);
+	create->relation->schemaname = paxos_schema_name(nsp);
+	run_parts(u, list_make1(create));
+	table = get_relname_relid(create->relation->relname, nsp);
+	run_parts(u, paxos_sequence_name_statements(names, table));
+	return true;
+}
+
+static bool
+split_sequence_names(PaxosUtility *u, const AlterTableStmt *stmt, Oid table)
+{
+	AlterTableStmt *alter = (AlterTableStmt *) copyObjectImpl(stmt);
+	List *names = paxos_sequence_names_take(alter->cmds, get_rel_namespace(table), table);
+
+	if (names == NIL || !paxos_version_reached(PAXOS_VERSION_1_2))
+		return false;
+	alter->relation->schemaname = kept_name(table)->schemaname;
+	alter->missing_ok = false;
+	run_parts(u, list_make1(alter));
+	table = RangeVarGetRelid(alter->relation, NoLock, false);
+	run_parts(u, paxos_sequence_name_statements(names, table));
+	return true;
 }
 
 /* ---- ALTER TABLE ---- */
@@ -253,7 +291,7 @@ paxos_split_alter_table(PaxosUtility *u, const AlterTableStmt *stmt, Oid table)
 		parts = lappend(parts, with_clauses(stmt, triggers));
 	parts = list_concat(parts, owners);
 	if (list_length(parts) < 2)
-		return false;
+		return split_sequence_names(u, stmt, table);
 	run_parts(u, parts);
 	return true;
 }

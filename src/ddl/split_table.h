@@ -9,7 +9,8 @@
 
 #include "base/utility.h"
 
-/* These return false, and do nothing, if the statement needs no splitting.  The first two are called in an attempt. */
+/* These return false, and do nothing, if the statement needs no splitting.  The first three are called in an attempt. */
+extern bool paxos_split_create_table(PaxosUtility *u, const CreateStmt *stmt, Oid nsp);
 extern bool paxos_split_alter_table(PaxosUtility *u, const AlterTableStmt *stmt, Oid table);
 extern bool paxos_split_alter_type(PaxosUtility *u, ObjectAddress *type);
 extern bool paxos_split_create_partition(PaxosUtility *u, const CreateStmt *stmt);

@@ -34,6 +34,7 @@ typedef struct PaxosAlter
 	Oid *new_types; /* by column number of the copy: the type whose conversion has been examined */
 	char **substitutes; /* likewise: what is sent in place of the default of a new column */
 	bool reads_rows;
+	bool creates_index; /* possibly under a name that the statement frees */
 	bool creates_sequence;
 	List *validated; /* names of constraints that the origin has to validate (ddl/rewrite.c) */
 } PaxosAlter;

@@ -21,6 +21,7 @@
 #include "catalog/pg_constraint.h"
 #include "catalog/pg_default_acl.h"
 #include "catalog/pg_type.h"
+#include "storage/ipc.h"
 #include "utils/lsyscache.h"
 #include "utils/syscache.h"
 
@@ -50,7 +51,7 @@ object_access(ObjectAccessType access, Oid class_id, Oid object_id, int sub_id, 
 
 	if (previous_access != NULL)
 		previous_access(access, class_id, object_id, sub_id, arg);
-	if (recording == NULL ||
+	if (recording == NULL || proc_exit_inprogress ||
 		(access != OAT_POST_CREATE && access != OAT_POST_ALTER && access != OAT_DROP))
 		return;
 	caller = MemoryContextSwitchTo(recording->context);
@@ -63,6 +64,24 @@ object_access(ObjectAccessType access, Oid class_id, Oid object_id, int sub_id, 
 	ObjectAddressSet(change->object, class_id, object_id);
 	recording->changes = lappend(recording->changes, change);
 	MemoryContextSwitchTo(caller);
+}
+
+/* The subject has been found.  A trial that skipped it would check nothing. */
+static void
+remove_if_exists(Node *stmt)
+{
+	if (IsA(stmt, AlterTableStmt))
+		((AlterTableStmt *) stmt)->missing_ok = false;
+	else if (IsA(stmt, AlterSeqStmt))
+		((AlterSeqStmt *) stmt)->missing_ok = false;
+	else if (IsA(stmt, AlterStatsStmt))
+		((AlterStatsStmt *) stmt)->missing_ok = false;
+	else if (IsA(stmt, RenameStmt))
+		((RenameStmt *) stmt)->missing_ok = false;
+	else if (IsA(stmt, AlterObjectSchemaStmt))
+		((AlterObjectSchemaStmt *) stmt)->missing_ok = false;
+	else if (IsA(stmt, DropStmt))
+		((DropStmt *) stmt)->missing_ok = false;
 }
 
 List *
@@ -78,6 +97,7 @@ paxos_subject_try(PaxosUtility *u)
 		object_access_hook = object_access;
 		installed = true;
 	}
+	remove_if_exists(u->pstmt->utilityStmt);
 	recording = &own;
 	PG_TRY();
 	{

@@ -10,7 +10,7 @@
 
 #include "base/utility.h"
 
-/* In a trial: executes the statement, and returns what it has changed, for the next two. */
+/* In a trial: executes the statement, and returns what it has changed, for the next two.  It must be a copy, because it loses IF EXISTS. */
 extern List *paxos_subject_try(PaxosUtility *u);
 
 /* In the same trial: has it left the object alone, and changed another one of its catalog? */

@@ -39,6 +39,7 @@
 
 #include "apply/foreign_key.h"
 #include "apply/scratch_storage.h"
+#include "apply/statement.h"
 #include "base/trial.h"
 #include "base/utility.h"
 #include "base/version.h"
@@ -51,6 +52,7 @@
 #include "ddl/partition_tree.h"
 #include "ddl/rehearse.h"
 #include "ddl/retry.h"
+#include "ddl/split_table.h"
 #include "ddl/statement.h"
 #include "ddl/table.h"
 #include "ddl/transaction.h"
@@ -94,41 +96,76 @@ may_have_rest(const CreateStmt *stmt, Oid relid)
 	return may;
 }
 
-/* LIKE can have copied statistics objects.  They are dropped again; returns the statements that create them. */
+typedef struct Statistics
+{
+	char *sql;
+	Node *stmt;
+	char *comment; /* a statement, or NULL */
+} Statistics;
+
+/*
+ * As in PostgreSQL, the statement has the stored expressions.  To parse their text could call the functions of domains, and so
+ * run the code of the source table's owner.
+ */
+static Statistics *
+describe_statistics(const ObjectAddress *object)
+{
+	Statistics *statistics = palloc0(sizeof(Statistics));
+	char *comment = GetComment(object->objectId, object->classId, 0);
+	List *trees = paxos_stored_trees(object);
+	int n = 0;
+	ListCell *lc;
+
+	paxos_reparse_check_fields((Node *) trees);
+	statistics->sql = pg_get_statisticsobjdef_string(object->objectId);
+	statistics->stmt = paxos_ddl_parse_one(statistics->sql, T_CreateStatsStmt);
+	((CreateStatsStmt *) statistics->stmt)->transformed = true;
+	foreach (lc, ((CreateStatsStmt *) statistics->stmt)->exprs)
+	{
+		if (lfirst_node(StatsElem, lc)->expr != NULL)
+			lfirst_node(StatsElem, lc)->expr = list_nth(linitial(trees), n++);
+	}
+	if (comment != NULL)
+		statistics->comment = psprintf("COMMENT ON STATISTICS %s IS %s", paxos_object_name(object),
+									   quote_literal_cstr(comment));
+	return statistics;
+}
+
+/* LIKE can have copied statistics objects.  They are dropped again; returns their descriptions. */
 static List *
 postpone_statistics(Oid relid)
 {
 	Relation rel = table_open(relid, NoLock);
 	List *statistics = RelationGetStatExtList(rel);
-	List *statements = NIL;
+	List *postponed = NIL;
 	ListCell *lc;
 
 	table_close(rel, NoLock);
 	foreach (lc, paxos_database_replicated() ? statistics : NIL)
 	{
 		ObjectAddress object = {StatisticExtRelationId, lfirst_oid(lc), 0};
-		char *comment = GetComment(object.objectId, object.classId, 0);
 
-		paxos_reparse_check_fields((Node *) paxos_stored_trees(&object));
-		statements = lappend(statements, pg_get_statisticsobjdef_string(object.objectId));
-		if (comment != NULL)
-			statements = lappend(statements,
-								 psprintf("COMMENT ON STATISTICS %s IS %s",
-										  paxos_object_name(&object), quote_literal_cstr(comment)));
+		postponed = lappend(postponed, describe_statistics(&object));
 		performDeletion(&object, DROP_RESTRICT, PERFORM_DELETION_INTERNAL);
 		CommandCounterIncrement();
 	}
-	return statements;
+	return postponed;
 }
 
 static void
-create_statistics(List *statements)
+create_statistics(List *postponed)
 {
 	int nest_level = paxos_deparse_begin(); /* they are read as they were written */
 	ListCell *lc;
 
-	foreach (lc, statements)
-		paxos_ddl_run_text(lfirst(lc));
+	foreach (lc, postponed)
+	{
+		const Statistics *statistics = lfirst(lc);
+
+		paxos_ddl_run_parsed(statistics->sql, statistics->stmt);
+		if (statistics->comment != NULL)
+			paxos_ddl_run_text(statistics->comment);
+	}
 	AtEOXact_GUC(true, nest_level);
 }
 
@@ -194,6 +231,8 @@ create_table(PaxosUtility *u, void *arg)
 		paxos_ddl_notice_exists(stmt->relation->relname);
 		return true;
 	}
+	if (paxos_split_create_table(u, stmt, nsp))
+		return true;
 
 	op.kind = PAXOS_DDL_CREATE_TABLE;
 	op.schema = paxos_schema_name(nsp);

@@ -38,9 +38,11 @@
 #include "utils/guc.h"
 #include "utils/inval.h"
 
+#include "apply/binding.h"
 #include "apply/ddl_locks.h"
 #include "apply/definition.h"
 #include "apply/foreign_key.h"
+#include "base/error.h"
 #include "base/shmem.h"
 #include "base/stand_aside.h"
 #include "base/trial.h"
@@ -187,6 +189,16 @@ carry_out(const PaxosDdlOp *op, int place)
 	CommandCounterIncrement();
 }
 
+static void
+note_superusers(PaxosCapture *set)
+{
+	MemoryContext old = MemoryContextSwitchTo(set->cxt);
+
+	paxos_step_role_add_superusers(set->steps[set->n_steps - 1].role,
+								   paxos_binding_take_member_owners());
+	MemoryContextSwitchTo(old);
+}
+
 /* Heavy DDL also holds the partners that it locks.  Otherwise their writers on other nodes would abort every attempt. */
 static bool
 hold_tables(const PaxosDdlOp *op, px_usec *waited_us)
@@ -232,6 +244,7 @@ paxos_ddl_define(const PaxosDdlOp *op, px_usec *waited_us)
 		paxos_writeset_is_heavy();
 	began = paxos_now_us();
 	carry_out(op, set->n_steps - 1);
+	note_superusers(set);
 	if (paxos_ddl_was_heavy(op, paxos_now_us() - began))
 		paxos_writeset_is_heavy();
 	for (int i = 0; i < op->n_tables; i++)

@@ -78,7 +78,9 @@
 #include "ddl/statement.h"
 #include "ddl/trigger.h"
 #include "deparse/query.h"
+#include "deparse/table.h"
 #include "deparse/table_rules.h"
+#include "tables/constraint.h"
 #include "tables/extension.h"
 #include "tables/inheritance.h"
 #include "tables/library.h"
@@ -155,7 +157,7 @@ check_constraint_name(Oid table, const char *name)
 
 	foreach (lc, paxos_with_partitions(table))
 	{
-		if (ConstraintNameIsUsed(CONSTRAINT_RELATION, lfirst_oid(lc), name))
+		if (paxos_constraint_name_is_taken(lfirst_oid(lc), name))
 			ereport(ERROR, (errcode(ERRCODE_UNIQUE_VIOLATION),
 							errmsg("constraint \"%s\" for relation \"%s\" already exists", name,
 								   get_rel_name(lfirst_oid(lc)))));
@@ -417,6 +419,24 @@ make_clone(Oid table)
 	return clone;
 }
 
+/* PostgreSQL would leave the row triggers of the partitions, which no statement could create on a node that joins. */
+static void
+check_replacement(const CreateTrigStmt *stmt, Relation rel)
+{
+	Oid old = get_trigger_oid(RelationGetRelid(rel), stmt->trigname, true);
+
+	if (!stmt->row && rel->rd_rel->relkind == RELKIND_PARTITIONED_TABLE && OidIsValid(old) &&
+		TRIGGER_FOR_ROW(paxos_trigger_form(old)->tgtype))
+		ereport(
+			ERROR,
+			(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+			 errmsg(
+				 "cannot replace row trigger \"%s\" of a partitioned consensus table with a statement trigger",
+				 stmt->trigname),
+			 errdetail("The partitions would keep the row trigger."),
+			 errhint("Drop the trigger first.")));
+}
+
 static bool
 create_trigger(PaxosUtility *u, void *arg)
 {
@@ -460,6 +480,7 @@ create_trigger(PaxosUtility *u, void *arg)
 							   RelationGetRelationName(rel))));
 	if (stmt->isconstraint && !stmt->replace)
 		check_constraint_name(relid, stmt->trigname);
+	check_replacement(stmt, rel);
 	relation_close(rel, AccessShareLock);
 
 	copy = (CreateTrigStmt *) paxos_utility_copy(&trial_u);
@@ -489,6 +510,7 @@ create_trigger(PaxosUtility *u, void *arg)
 		if (!superuser())
 			roles = runs_as(function_oid, get_role_oid(op.owner, false));
 		op.sql = deparse_trigger(trigger, table, stmt->replace);
+		paxos_refuse_trial_names(op.sql);
 		if (function_oid >= FirstNormalObjectId)
 		{
 			int64 id = paxos_object_id(ProcedureRelationId, function_oid);

@@ -105,8 +105,9 @@ deparse_enum(StringInfo out, Oid type)
 	appendStringInfoChar(out, ')');
 }
 
+/* Unless 'dropped' is NULL, a dropped attribute is written as an integer, and its quoted name is added to that list. */
 static void
-deparse_composite(StringInfo out, Oid type)
+deparse_composite(StringInfo out, Oid type, List **dropped)
 {
 	TupleDesc desc = lookup_rowtype_tupdesc(type, -1);
 	int n = 0;
@@ -116,6 +117,11 @@ deparse_composite(StringInfo out, Oid type)
 	{
 		Form_pg_attribute att = TupleDescAttr(desc, i);
 
+		if (att->attisdropped && dropped != NULL)
+		{
+			*dropped = lappend(*dropped, pstrdup(quote_identifier(NameStr(att->attname))));
+			appendStringInfo(out, "%s%s integer", n++ > 0 ? ", " : "", (char *) llast(*dropped));
+		}
 		if (att->attisdropped)
 			continue;
 		appendStringInfo(out, "%s%s %s", n++ > 0 ? ", " : "",
@@ -230,8 +236,11 @@ deparse_domain(StringInfo out, const ObjectAddress *domain, List **more)
 }
 
 static void
-deparse_type(StringInfo out, const ObjectAddress *type)
+deparse_type(StringInfo out, const ObjectAddress *type, bool exact)
 {
+	List *dropped = NIL;
+	ListCell *lc;
+
 	appendStringInfo(out, "CREATE %s %s", paxos_object_kind(type),
 					 qualified_name(TypeRelationId, type->objectId));
 	switch (get_typtype(type->objectId))
@@ -240,7 +249,13 @@ deparse_type(StringInfo out, const ObjectAddress *type)
 			deparse_enum(out, type->objectId);
 			break;
 		case TYPTYPE_COMPOSITE:
-			deparse_composite(out, type->objectId);
+			deparse_composite(out, type->objectId, exact ? &dropped : NULL);
+			if (dropped != NIL)
+				appendStringInfo(out, "; ALTER TYPE %s",
+								 qualified_name(TypeRelationId, type->objectId));
+			foreach (lc, dropped)
+				appendStringInfo(out, "%s DROP ATTRIBUTE %s",
+								 foreach_current_index(lc) > 0 ? "," : "", (char *) lfirst(lc));
 			break;
 		case TYPTYPE_RANGE:
 			deparse_range(out, type);
@@ -339,8 +354,8 @@ deparse_view_defaults(List *rest, const ObjectAddress *view)
  * ------------------------------------------------------------------
  */
 
-char *
-paxos_object_definition(const ObjectAddress *object)
+static char *
+definition_of(const ObjectAddress *object, bool exact)
 {
 	int nest_level = paxos_deparse_begin();
 	StringInfoData out;
@@ -356,7 +371,7 @@ paxos_object_definition(const ObjectAddress *object)
 				quote_identifier(GetUserNameFromId(paxos_object_owner(object), false)));
 			break;
 		case TypeRelationId:
-			deparse_type(&out, object);
+			deparse_type(&out, object, exact);
 			break;
 		case RelationRelationId:
 			if (paxos_object_is_sequence(object))
@@ -377,6 +392,18 @@ paxos_object_definition(const ObjectAddress *object)
 	}
 	AtEOXact_GUC(true, nest_level);
 	return out.data;
+}
+
+char *
+paxos_object_definition(const ObjectAddress *object)
+{
+	return definition_of(object, false);
+}
+
+char *
+paxos_object_exact_definition(const ObjectAddress *object)
+{
+	return definition_of(object, true);
 }
 
 /* paxos.object_definition(classid, objid); null: there is none */

@@ -12,6 +12,12 @@
 /* The statements that make it, every name qualified; 0A000 for what cannot be shared. */
 extern char *paxos_object_definition(const ObjectAddress *object);
 
+/*
+ * The same for another node, with the dropped attributes of a composite type.  They count toward the limit on attributes, and
+ * make ROW(...)::type IS NOT NULL false.  Version 1.1 cannot load this from a snapshot.
+ */
+extern char *paxos_object_exact_definition(const ObjectAddress *object);
+
 /* What CREATE does not say: privileges, comments; of char *.  grantors: see deparse/grant.h. */
 extern List *paxos_object_rest(const ObjectAddress *object, bool grantors);
 

@@ -33,9 +33,8 @@
 #include "replicated/role.h"
 #include "tables/role_catalog.h"
 
-/* Invitations of paxosctl are its members, and have such names. */
+/* Invitations of paxosctl are its members. */
 #define INVITED_ROLE "paxos_invited"
-#define INVITATION_PREFIX "paxos_invitation_"
 
 /* ---- which roles ---- */
 
@@ -56,9 +55,10 @@ is_invitation(Oid role)
 {
 	const char *name = GetUserNameFromId(role, true);
 
-	return name != NULL && (strcmp(name, INVITED_ROLE) == 0 ||
-							(strncmp(name, INVITATION_PREFIX, strlen(INVITATION_PREFIX)) == 0 &&
-							 belongs_to(role, INVITED_ROLE)));
+	return name != NULL &&
+		   (strcmp(name, INVITED_ROLE) == 0 ||
+			(strncmp(name, PAXOS_INVITATION_PREFIX, strlen(PAXOS_INVITATION_PREFIX)) == 0 &&
+			 belongs_to(role, INVITED_ROLE)));
 }
 
 static bool

@@ -38,10 +38,12 @@
 #include "catalog/pg_namespace.h"
 #include "catalog/pg_type.h"
 #include "funcapi.h"
+#include "miscadmin.h"
 #include "nodes/nodeFuncs.h"
 #include "storage/lmgr.h"
 #include "utils/builtins.h"
 #include "utils/lsyscache.h"
+#include "utils/memutils.h"
 #include "utils/partcache.h"
 #include "utils/rel.h"
 #include "utils/ruleutils.h"
@@ -131,46 +133,45 @@ with_unlisted(List *list, List *more)
 	return list;
 }
 
-/* The domains that a node checks when it reads a value of this type. */
-static List *
-of_type(List *list, Oid type)
-{
-	List *found = NIL;
-	ListCell *lc;
-
-	if (type < FirstNormalObjectId)
-		return list;
-	foreach (lc, paxos_types_within(type))
-	{
-		Oid inner = lfirst_oid(lc);
-
-		if (inner >= FirstNormalObjectId && get_typtype(inner) == TYPTYPE_DOMAIN &&
-			!paxos_type_is_origin_only(inner))
-			found = with_unlisted(found, of_domain(NIL, inner));
-	}
-	return list_concat(list, found);
-}
-
 static bool
-add_casts_to_domains(Node *node, List **list)
+add_cast_types(Node *node, List **types)
 {
 	if (node == NULL)
 		return false;
 	if (IsA(node, CoerceToDomain) || IsA(node, CoerceViaIO))
-		*list = of_type(*list, exprType(node));
-	return expression_tree_walker(node, add_casts_to_domains, list);
+		*types = list_append_unique_oid(*types, exprType(node));
+	return expression_tree_walker(node, add_cast_types, types);
 }
 
-/* The list grows on the way.  A constraint can cast to its own domain. */
+/*
+ * Adds the constraints that a node checks when it reads values of these types, or evaluates the definitions.  Each type is
+ * visited once; their list grows on the way.
+ */
 static List *
-with_casts_to_domains(List *list)
+with_domains(List *list, List *types)
 {
-	for (int i = 0; i < list_length(list); i++)
-	{
-		List *more = NIL;
+	List *covered = NIL; /* by the constraints of a domain over them */
+	ListCell *lc;
 
-		(void) add_casts_to_domains(((Definition *) list_nth(list, i))->expr, &more);
-		list = with_unlisted(list, more);
+	foreach (lc, list)
+		(void) add_cast_types(((Definition *) lfirst(lc))->expr, &types);
+	for (int i = 0; i < list_length(types); i++)
+	{
+		Oid type = list_nth_oid(types, i);
+		bool is_covered = list_member_oid(covered, type);
+		int n_before = list_length(list);
+
+		CHECK_FOR_INTERRUPTS();
+		if (type < FirstNormalObjectId)
+			continue;
+		types = list_concat_unique_oid(types, paxos_inner_types(type));
+		if (get_typtype(type) != TYPTYPE_DOMAIN || (!is_covered && paxos_type_is_origin_only(type)))
+			continue;
+		covered = list_concat(covered, paxos_inner_types(type));
+		if (!is_covered)
+			list = with_unlisted(list, of_domain(NIL, type));
+		for_each_from(lc, list, n_before)(void)
+			add_cast_types(((Definition *) lfirst(lc))->expr, &types);
 	}
 	return list;
 }
@@ -198,8 +199,6 @@ of_columns(List *list, Relation rel)
 			list = add(list, "generated column", NameStr(att->attname),
 					   stringToNode(constr->defval[i].adbin), PAXOS_ANY_SERVERS, true);
 	}
-	for (int i = 0; i < desc->natts; i++)
-		list = of_type(list, TupleDescAttr(desc, i)->atttypid);
 	return list;
 }
 
@@ -237,18 +236,22 @@ of_indexes(List *list, Relation rel)
 	return list;
 }
 
+/* The bounds include the keys of the ancestors, whose constant parts are evaluated as the current user. */
 static List *
-definitions_of(Relation rel)
+definitions_of(Relation rel, bool with_bounds)
 {
 	List *list = of_indexes(of_columns(NIL, rel), rel);
+	List *types = NIL;
 
-	if (rel->rd_rel->relispartition)
+	for (int i = 0; i < RelationGetNumberOfAttributes(rel); i++)
+		types = list_append_unique_oid(types, TupleDescAttr(RelationGetDescr(rel), i)->atttypid);
+	if (with_bounds && rel->rd_rel->relispartition)
 		list = add(list, "partition", RelationGetRelationName(rel), RelationGetPartitionQual(rel),
 				   PAXOS_ANY_SERVERS, false);
 	if (rel->rd_rel->relkind == RELKIND_PARTITIONED_TABLE)
 		list = add(list, "partition key", RelationGetRelationName(rel),
-				   RelationGetPartitionKey(rel)->partexprs, PAXOS_ANY_SERVERS, true);
-	return with_casts_to_domains(list);
+				   paxos_partition_expressions(RelationGetRelid(rel)), PAXOS_ANY_SERVERS, true);
+	return with_domains(list, types);
 }
 
 const char *
@@ -256,7 +259,7 @@ paxos_portable_row_trouble(Relation rel)
 {
 	ListCell *lc;
 
-	foreach (lc, definitions_of(rel))
+	foreach (lc, definitions_of(rel, true))
 	{
 		Definition *d = lfirst(lc);
 		const char *why = paxos_portable_trouble(d->expr, d->between);
@@ -274,7 +277,7 @@ paxos_portable_table_takes_long(Oid relid)
 	bool found = false;
 	ListCell *lc;
 
-	foreach (lc, definitions_of(rel))
+	foreach (lc, definitions_of(rel, true))
 		found |= paxos_portable_takes_long(((Definition *) lfirst(lc))->expr);
 	table_close(rel, NoLock);
 	return found;
@@ -306,7 +309,7 @@ suspects_of(Oid relid)
 
 	if (rel == NULL)
 		return NIL;
-	foreach (lc, definitions_of(rel))
+	foreach (lc, definitions_of(rel, false))
 	{
 		Definition *d = lfirst(lc);
 		const char *why = d->kept ? paxos_portable_trouble(d->expr, PAXOS_LIKE_SERVERS)
@@ -331,6 +334,7 @@ suspects_of(Oid relid)
 static List *
 all_suspects(bool *missed)
 {
+	MemoryContext caller = CurrentMemoryContext;
 	List *tables = paxos_ddl_texts("SELECT relid::oid::text FROM paxos.tables ORDER BY table_id", 0,
 								   NULL, NULL, NULL);
 	List *list = NIL;
@@ -339,6 +343,8 @@ all_suspects(bool *missed)
 	foreach (lc, tables)
 	{
 		Oid relid = atooid(lfirst(lc));
+		MemoryContext per_table;
+		List *found;
 
 		if (missed == NULL)
 			LockRelationOid(relid, AccessShareLock);
@@ -347,7 +353,13 @@ all_suspects(bool *missed)
 			*missed = true;
 			continue;
 		}
-		list = list_concat(list, suspects_of(relid));
+		per_table = AllocSetContextCreate(caller, "paxos definitions", ALLOCSET_DEFAULT_SIZES);
+		MemoryContextSwitchTo(per_table);
+		found = suspects_of(relid);
+		MemoryContextSwitchTo(caller);
+		if (found == NIL)
+			MemoryContextDelete(per_table);
+		list = list_concat(list, found);
 		UnlockRelationOid(relid, AccessShareLock);
 	}
 	return list;
@@ -447,7 +459,7 @@ paxos_portable_check_domain(Oid domain)
 {
 	ListCell *lc;
 
-	foreach (lc, with_casts_to_domains(of_type(NIL, domain)))
+	foreach (lc, with_domains(NIL, list_make1_oid(domain)))
 	{
 		const Definition *d = lfirst(lc);
 		const char *why = paxos_portable_trouble(d->expr, PAXOS_LIKE_SERVERS);
@@ -460,11 +472,11 @@ paxos_portable_check_domain(Oid domain)
 bool
 paxos_portable_domains_in(Node *expr)
 {
-	List *checks = NIL;
+	List *types = NIL;
 	ListCell *lc;
 
-	(void) add_casts_to_domains(expr, &checks);
-	foreach (lc, with_casts_to_domains(checks))
+	(void) add_cast_types(expr, &types);
+	foreach (lc, with_domains(NIL, types))
 	{
 		if (paxos_portable_trouble(((Definition *) lfirst(lc))->expr, PAXOS_LIKE_SERVERS) != NULL)
 			return false;

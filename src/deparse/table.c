@@ -341,9 +341,8 @@ deparse_for(Relation rel, Node *expr)
 	return deparse_expression(expr, context, false, false);
 }
 
-/* A trial's copy of the table, and its parts, are in a schema that no node will have. */
-static void
-refuse_trial_names(const char *text)
+void
+paxos_refuse_trial_names(const char *text)
 {
 	if (strstr(text, paxos_scratch_name("trial")) != NULL)
 		paxos_ddl_not_supported("an expression that names its own table, or a part of it,", NULL);
@@ -355,7 +354,7 @@ paxos_deparse_expression(Relation rel, Node *expr)
 	char *text = deparse_for(rel, expr);
 
 	paxos_reparse_check_fields(expr);
-	refuse_trial_names(text);
+	paxos_refuse_trial_names(text);
 	return text;
 }
 
@@ -398,9 +397,9 @@ paxos_late_sequence(Relation rel, AttrNumber attnum)
 	int32 column;
 
 	if (get_rel_relkind(sequence) != RELKIND_SEQUENCE ||
-		!sequenceIsOwned(sequence, DEPENDENCY_AUTO, &table, &column) ||
 		!OidIsValid(paxos_consensus_owner(sequence)) ||
-		(table == RelationGetRelid(rel) && column == attnum &&
+		(sequenceIsOwned(sequence, DEPENDENCY_AUTO, &table, &column) &&
+		 table == RelationGetRelid(rel) && column == attnum &&
 		 paxos_is_serial_like(TupleDescAttr(RelationGetDescr(rel), attnum - 1))))
 		return InvalidOid;
 	return sequence;
@@ -515,20 +514,16 @@ paxos_serial_sequence(Relation rel, AttrNumber attnum)
 Oid
 paxos_ddl_sequence_above(Relation rel, AttrNumber attnum)
 {
+	Oid sequence;
 	ListCell *lc;
-	ListCell *ls;
 
 	if (!rel->rd_rel->relispartition)
 		return InvalidOid;
+	sequence = paxos_default_sequence(rel, attnum);
 	foreach (lc, get_partition_ancestors(RelationGetRelid(rel)))
 	{
-		foreach (ls, paxos_sequence_parts(lfirst_oid(lc)))
-		{
-			Oid sequence = lfirst_oid(ls);
-
-			if (names_sequence(paxos_ddl_default(rel, attnum), &sequence))
-				return sequence;
-		}
+		if (list_member_oid(paxos_sequence_parts(lfirst_oid(lc)), sequence))
+			return sequence;
 	}
 	return InvalidOid;
 }
@@ -681,7 +676,7 @@ paxos_deparse_column(StringInfo out, Relation rel, AttrNumber attnum, bool sprea
 	int start = out->len;
 
 	deparse_column(out, rel, attnum, spread, instead);
-	refuse_trial_names(out->data + start);
+	paxos_refuse_trial_names(out->data + start);
 }
 
 /* CREATE TABLE makes them in this order, whatever was said: so a copy has it too. */
@@ -928,7 +923,11 @@ const char *const paxos_rest_query =
 	"  FROM t JOIN pg_constraint c ON c.conrelid = t.oid AND c.contype IN ('p', 'u', 'x')),"
 	" repeated AS (SELECT * FROM k WHERE EXISTS (SELECT FROM k e"
 	"  WHERE (e.contype = 'p' OR e.oid < k.oid)"
-	"  AND regexp_replace(e.def, '^PRIMARY KEY', 'UNIQUE') = k.def))"
+	"  AND regexp_replace(e.def, '^PRIMARY KEY', 'UNIQUE') = k.def)),"
+	/* not the pending ones (base/pending_index.c) */
+	" shared AS (SELECT i.* FROM t JOIN pg_index i ON i.indrelid = t.oid AND i.indisvalid"
+	"  WHERE NOT EXISTS (SELECT FROM pg_depend d WHERE (d.classid, d.objid, d.refclassid, d.refobjid) ="
+	"   ('pg_class'::regclass, i.indexrelid, 'pg_proc'::regclass, to_regproc('paxos.build_index'))))"
 	"SELECT statement FROM ("
 	" SELECT 1 AS pass, oid::bigint AS n,"
 	"  format('ALTER TABLE %s ADD CONSTRAINT %I %s', $1::regclass, conname, def) AS statement"
@@ -946,13 +945,11 @@ const char *const paxos_rest_query =
 	"  WHERE k.contype <> 'x' AND i.reloptions IS NOT NULL"
 	" UNION ALL SELECT 4, i.indexrelid::bigint, format('ALTER INDEX %s ALTER COLUMN %s"
 	" SET STATISTICS %s', i.indexrelid::regclass, a.attnum, a.attstattarget)"
-	"  FROM t JOIN pg_index i ON i.indrelid = t.oid AND i.indisvalid"
-	"  JOIN pg_attribute a ON a.attrelid = i.indexrelid WHERE a.attstattarget >= 0"
+	"  FROM shared i JOIN pg_attribute a ON a.attrelid = i.indexrelid WHERE a.attstattarget >= 0"
 	" UNION ALL SELECT 5, 0, format('ALTER TABLE %s OF %s', $1::regclass, reloftype::regtype)"
 	"  FROM pg_class WHERE oid = $1 AND reloftype <> 0"
 	" UNION ALL SELECT 6, 0, format('ALTER TABLE %s CLUSTER ON %I', $1::regclass, c.relname)"
-	"  FROM t JOIN pg_index i ON i.indrelid = t.oid AND i.indisclustered"
-	"  JOIN pg_class c ON c.oid = i.indexrelid"
+	"  FROM shared i JOIN pg_class c ON c.oid = i.indexrelid WHERE i.indisclustered"
 	") x ORDER BY pass, n, statement";
 
 List *

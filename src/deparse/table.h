@@ -80,7 +80,7 @@ extern Oid paxos_serial_sequence(Relation rel, AttrNumber attnum);
 /* The sequence in nextval('...'), as it was parsed (ddl/sequence.c). */
 extern Oid paxos_ddl_sequence_drawn_from(Node *raw);
 
-/* The sequence of a table above that a partition's column draws its default from. */
+/* The sequence of a table above, if the default of a partition's column is nothing but nextval() of that. */
 extern Oid paxos_ddl_sequence_above(Relation rel, AttrNumber attnum);
 
 /* FOR VALUES ..., or DEFAULT, of a partition; an expression over a row of the table. */
@@ -117,5 +117,8 @@ extern char *paxos_ddl_next_value(Oid relid, AttrNumber attnum, Oid sequence);
 
 /* The names that a table takes in its schema; not of sequences, which give way. */
 extern List *paxos_ddl_names_taken(Oid relid);
+
+/* Raises 0A000 if the text names a trial's copy of a table, or a part of that.  No node will have them. */
+extern void paxos_refuse_trial_names(const char *text);
 
 #endif /* PAXOS_DEPARSE_TABLE_H */

@@ -25,7 +25,9 @@
 #include "catalog/pg_proc.h"
 #include "catalog/pg_trigger.h"
 #include "catalog/pg_type.h"
+#include "nodes/nodeFuncs.h"
 #include "optimizer/optimizer.h"
+#include "utils/acl.h"
 #include "utils/fmgroids.h"
 #include "utils/lsyscache.h"
 #include "utils/partcache.h"
@@ -33,6 +35,7 @@
 #include "utils/syscache.h"
 #include "utils/typcache.h"
 
+#include "base/compat.h"
 #include "base/version.h"
 #include "command/command.h"
 #include "command/expression_rules.h"
@@ -313,11 +316,11 @@ may_name_sequence(Oid attrdef, Oid sequence)
 }
 
 /*
- * Of a dependency between parts of the table.  An expression cannot name the table, its row type or an index: a
- * snapshot creates the table in another schema, and the indexes later.
+ * Of a dependency on a part of the table, or of a partitioned table above it.  An expression cannot name the table, its row
+ * type or an index: a snapshot creates the table in another schema, and the indexes later.
  */
 static void
-check_own_reference(const FormData_pg_depend *d)
+check_reference(const FormData_pg_depend *d, const char *table)
 {
 	ObjectAddress used = {d->refclassid, d->refobjid, 0};
 	bool in_default = d->classid == AttrDefaultRelationId;
@@ -329,7 +332,8 @@ check_own_reference(const FormData_pg_depend *d)
 		(d->refclassid != RelationRelationId || !(in_default || in_check)))
 		return;
 	if (!in_default || !is_sequence(&used) || !may_name_sequence(d->objid, d->refobjid))
-		paxos_ddl_not_supported("an expression that names its own table, or a part of it,", NULL);
+		paxos_ddl_not_supported(psprintf("an expression that names %s, or a part of it,", table),
+								NULL);
 }
 
 /* In an index or a partition key.  A change of the columns would change its value, and nothing is rebuilt for that. */
@@ -342,6 +346,28 @@ refuse_whole_row(const ObjectAddress *relation, const char *where)
 	if (bms_is_member(InvalidAttrNumber - FirstLowInvalidHeapAttributeNumber, columns))
 		paxos_ddl_not_supported(psprintf("a whole-row reference in %s", where),
 								"Pass the columns that the expression needs instead of the row.");
+}
+
+static bool
+is_closed_to(Oid function, void *role)
+{
+	return PaxosFunctionAclCheck(function, *(Oid *) role) != ACLCHECK_OK;
+}
+
+static bool
+calls_closed_function(Node *node, Oid *role)
+{
+	return node != NULL && (check_functions_in_node(node, is_closed_to, role) ||
+							expression_tree_walker(node, calls_closed_function, role));
+}
+
+/* PostgreSQL checks EXECUTE at the first row, and the trial has none.  So the origin has to build such an index first. */
+static bool
+owner_lacks_execute(const ObjectAddress *index)
+{
+	Oid owner = paxos_object_owner(index);
+
+	return calls_closed_function((Node *) paxos_stored_trees(index), &owner);
 }
 
 /* A table with such a key counts as one without a primary key, whose rows version 1.1 cannot change. */
@@ -454,7 +480,9 @@ paxos_ddl_check_dependencies(PaxosDdlOp *op, Oid relid, Oid parent)
 				d->refobjid < FirstNormalObjectId)
 				continue;
 			if (part_known(&parts, d->refclassid, d->refobjid))
-				check_own_reference(d);
+				check_reference(d, "its own table");
+			else if (belongs_to(d, parent))
+				check_reference(d, "the partitioned table");
 			if (d->refclassid == AccessMethodRelationId ||
 				part_known(&parts, d->refclassid, d->refobjid) || belongs_to(d, parent) ||
 				is_inheritance(d))
@@ -521,6 +549,8 @@ paxos_ddl_check_dependencies(PaxosDdlOp *op, Oid relid, Oid parent)
 					 ? errhint("Make the column serial or an identity, create the sequence with "
 							   "paxos.ddl = 'all', or attach it to the column with ALTER "
 							   "SEQUENCE ... OWNED BY.")
+				 : OidIsValid(extension)
+					 ? paxos_extension_errhint_owner()
 					 : errhint("Use objects that are built in, replicated, or part of an "
 							   "extension.  Types and functions are replicated with paxos.ddl = "
 							   "'all', and other objects in a replicated database.")));
@@ -540,6 +570,7 @@ paxos_ddl_check_dependencies(PaxosDdlOp *op, Oid relid, Oid parent)
 			refuse_whole_row(&parts.at[i], "an index");
 			paxos_check_key_types(parts.at[i].objectId);
 			check_deferrable_key(parts.at[i].objectId);
+			op->runs_code |= owner_lacks_execute(&parts.at[i]);
 		}
 		if (kind == RELKIND_PARTITIONED_TABLE)
 		{

@@ -12,7 +12,7 @@
  * VERBOSE sees the other name; what is stored, of views and functions, keeps the one that was written.
  *
  * A function in SQL whose body is one such call is inlined by the planner, behind our look at the
- * query.  So it is said to have a hook of its own, and is executed instead: then its body is a query
+ * query.  So it is executed instead (hooks/inlining.c): then its body is a query
  * that is planned.  Expressions that are never planned are the business of hooks/unplanned_calls.c.
  *
  * No state beside the hooks that were there before.
@@ -34,6 +34,7 @@
 #include "utils/syscache.h"
 
 #include "base/stand_aside.h"
+#include "base/trial.h"
 #include "ddl/setval.h"
 #include "hooks/call_rewrite.h"
 #include "hooks/row_version.h"
@@ -45,7 +46,6 @@
 #include "writeset/notifications.h"
 
 static planner_hook_type previous_planner = NULL;
-static needs_fmgr_hook_type previous_needs = NULL;
 
 typedef struct Looking
 {
@@ -216,14 +216,14 @@ extension_is_usable(void)
 bool
 paxos_calls_are_replaced(void)
 {
-	return !paxos_applying && !paxos_trying && extension_is_usable();
+	return !paxos_runs_replicated_ddl() && extension_is_usable();
 }
 
-/* Users' functions also run while DDL is tried or applied, and nextval() is never rolled back. */
+/* Functions also run while DDL is applied, and nextval() is never rolled back. */
 static Node *
 replace_in(Node *node)
 {
-	Looking l = {.only_sequences = paxos_applying || paxos_trying};
+	Looking l = {.only_sequences = paxos_runs_replicated_ddl()};
 
 	if (!extension_is_usable() || (l.only_sequences && !paxos_ordered_any()))
 		return node;
@@ -239,22 +239,20 @@ plan(Query *query, const char *text, int options, ParamListInfo params)
 	return previous_planner((Query *) replace_in((Node *) query), text, options, params);
 }
 
-static bool
-must_not_be_inlined(Oid function)
+bool
+paxos_function_names_replaced(Oid function)
 {
 	HeapTuple tuple;
-	bool must_not;
+	bool names;
 
-	if (previous_needs != NULL && previous_needs(function))
-		return true;
 	if (!IsTransactionState() || !paxos_extension_here())
 		return false;
 	tuple = SearchSysCache1(PROCOID, ObjectIdGetDatum(function));
 	if (!HeapTupleIsValid(tuple))
 		return false;
-	must_not = ((Form_pg_proc) GETSTRUCT(tuple))->prolang == SQLlanguageId && names_replaced(tuple);
+	names = ((Form_pg_proc) GETSTRUCT(tuple))->prolang == SQLlanguageId && names_replaced(tuple);
 	ReleaseSysCache(tuple);
-	return must_not;
+	return names;
 }
 
 void
@@ -262,8 +260,6 @@ paxos_replaced_install_hooks(void)
 {
 	previous_planner = planner_hook ? planner_hook : standard_planner;
 	planner_hook = plan;
-	previous_needs = needs_fmgr_hook;
-	needs_fmgr_hook = must_not_be_inlined;
 	paxos_api_replace_calls = replace_in;
 	paxos_unplanned_calls_install_hooks();
 }

@@ -18,6 +18,9 @@ extern void paxos_replace_calls(Node *expression);
 extern bool paxos_text_names_replaced(const char *text);
 extern bool paxos_text_has_word(const char *text, const char *word);
 
+/* Is it a function in SQL whose body might? */
+extern bool paxos_function_names_replaced(Oid function);
+
 /* Behind the planner hooks that look at what a statement compares. */
 extern void paxos_replaced_install_hooks(void);
 

@@ -101,6 +101,7 @@ is_valid_condition(Node *condition, Relation rel)
 	int first;
 
 	pull_varattnos(condition, 1, &columns);
+	columns = bms_del_member(columns, TableOidAttributeNumber - FirstLowInvalidHeapAttributeNumber);
 	whole_row = bms_is_member(-FirstLowInvalidHeapAttributeNumber, columns);
 	first = bms_next_member(columns, -1);
 	if (first >= 0 && first + FirstLowInvalidHeapAttributeNumber < 0)
@@ -167,6 +168,14 @@ copy_from(const CopyStmt *stmt, ParseState *pstate, Relation rel, const List *su
 	if (stmt->whereClause != NULL)
 		condition = plan_condition(pstate, item, stmt->whereClause, rel);
 	PaxosCheckPermissions(pstate);
+
+	/* Simplifying the condition can have changed the role, or made the transaction read-only. */
+	if (check_enable_rls(RelationGetRelid(rel), InvalidOid, false) == RLS_ENABLED)
+		ereport(ERROR, (errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+						errmsg("COPY FROM not supported with row-level security"),
+						errhint("Use INSERT statements instead.")));
+	if (!rel->rd_islocaltemp)
+		PreventCommandIfReadOnly("COPY FROM");
 
 	/* The calls that this prepares will not run. */
 	outer = paxos_builtin_begin_replacing();

@@ -50,6 +50,7 @@
 #include "apply/role_catalog.h"
 #include "apply/temporary.h"
 #include "base/own_objects.h"
+#include "base/require.h"
 #include "base/shmem.h"
 #include "base/stand_aside.h"
 #include "base/utility.h"
@@ -506,7 +507,7 @@ object_access(ObjectAccessType access, Oid class_id, Oid object_id, int sub_id, 
 		paxos_install_check_search(object_id);
 	if (access == OAT_FUNCTION_EXECUTE)
 		paxos_user_code_check_function(object_id);
-	if (paxos_applying && MyBgworkerEntry != NULL &&
+	if (((paxos_applying && MyBgworkerEntry != NULL) || paxos_binding_in_step) &&
 		(access == OAT_POST_CREATE || access == OAT_POST_ALTER))
 	{
 		paxos_binding_note(class_id, object_id, sub_id);
@@ -523,7 +524,7 @@ object_access(ObjectAccessType access, Oid class_id, Oid object_id, int sub_id, 
 		schema_has_changed(object_id))
 	{
 		paxos_lock_object_for_apply(class_id, object_id, AccessExclusiveLock);
-		if (paxos_shared != NULL)
+		if (paxos_shared != NULL && !paxos_cluster_is_elsewhere())
 			pg_atomic_write_u32(&paxos_shared->schema_altered_by, GetTopTransactionId());
 	}
 	if (paxos_applying || IsBinaryUpgrade || !IsNormalProcessingMode() ||

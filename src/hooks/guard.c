@@ -34,6 +34,7 @@
 
 #include "access/xact.h"
 #include "access/xlog.h"
+#include "catalog/pg_authid.h"
 #include "catalog/pg_namespace.h"
 #include "commands/dbcommands.h"
 #include "commands/defrem.h"
@@ -47,11 +48,13 @@
 #include "utils/acl.h"
 #include "utils/guc.h"
 #include "utils/lsyscache.h"
+#include "utils/syscache.h"
 #include "utils/rel.h"
 
 #include "apply/loadable.h"
 #include "base/clusters.h"
 #include "base/compat.h"
+#include "base/error.h"
 #include "base/hold_off.h"
 #include "base/scratch_name.h"
 #include "base/settings.h"
@@ -63,6 +66,7 @@
 #include "ddl/conversion_lock.h"
 #include "ddl/copy.h"
 #include "ddl/extension.h"
+#include "ddl/local_alter.h"
 #include "ddl/object_split.h"
 #include "ddl/object_statement.h"
 #include "ddl/policy.h"
@@ -72,7 +76,6 @@
 #include "hooks/dependents.h"
 #include "hooks/guard.h"
 #include "hooks/install.h"
-#include "hooks/local_alter.h"
 #include "hooks/own_tables.h"
 #include "hooks/query.h"
 #include "hooks/reindex.h"
@@ -156,16 +159,29 @@ is_local_statement(Node *parse)
 	}
 }
 
+static bool
+may_create_databases(void)
+{
+	HeapTuple role = SearchSysCacheCopy1(AUTHOID, ObjectIdGetDatum(GetUserId()));
+
+	return superuser() ||
+		   (HeapTupleIsValid(role) && ((Form_pg_authid) GETSTRUCT(role))->rolcreatedb);
+}
+
 /*
  * Could it be carried out at all?  Somebody who may not drop the database must
  * not be able to end its workers by trying.
  */
 static bool
-may_need_database(int cluster)
+may_need_database(const PaxosUtility *u, int cluster)
 {
+	const Node *parse = u->pstmt->utilityStmt;
 	Oid database = get_database_oid(paxos_cluster_database(cluster), true);
 
-	if (!OidIsValid(database))
+	if (!OidIsValid(database) || IsTransactionBlock() ||
+		(database == MyDatabaseId && !IsA(parse, CreatedbStmt)) ||
+		(u->context != PROCESS_UTILITY_TOPLEVEL && !IsA(parse, RenameStmt)) ||
+		((IsA(parse, CreatedbStmt) || IsA(parse, RenameStmt)) && !may_create_databases()))
 		return false;
 	return PaxosOwnsDatabase(database, GetUserId());
 }
@@ -389,7 +405,8 @@ route_statement(PaxosUtility *u)
 
 	if (IsA(parse, TruncateStmt) || (IsA(parse, CopyStmt) && ((CopyStmt *) parse)->is_from))
 		paxos_conversion_await(false);
-	else if (GetCommandLogLevel(parse) == LOGSTMT_DDL && !paxos_changes_nothing_local(parse))
+	else if ((IsA(parse, ExplainStmt) || paxos_utility_is_ddl(parse)) &&
+			 !paxos_changes_nothing_local(parse))
 		paxos_conversion_await(true);
 	if (paxos_split_statement(parse, &parts))
 	{
@@ -462,7 +479,7 @@ process_utility(PlannedStmt *pstmt, const char *query_string, bool read_only_tre
 	}
 
 	cluster = needs_database_alone(parse);
-	if (cluster >= 0 && !IsTransactionBlock() && may_need_database(cluster))
+	if (cluster >= 0 && may_need_database(&u, cluster))
 	{
 		paxos_workers_hold_off(cluster, true);
 		PG_TRY();
@@ -479,15 +496,22 @@ process_utility(PlannedStmt *pstmt, const char *query_string, bool read_only_tre
 
 	if (IsA(parse, CreateExtensionStmt))
 	{
+		char *failure = NULL;
+
 		if (strcmp(((CreateExtensionStmt *) parse)->extname, PAXOS_EXTENSION) == 0)
 		{
 			paxos_install_check_role();
 			wake_at_commit = true;
 		}
-		else if (paxos_extension_here() && paxos_extension_create((CreateExtensionStmt *) parse))
+		else if (paxos_extension_here() &&
+				 paxos_extension_create((CreateExtensionStmt *) parse, &failure))
 			return;
 		paxos_utility_next(&u);
 		check_extensions(parse);
+		if (failure != NULL)
+			ereport(WARNING, (errmsg("extension \"%s\" was not created on the other nodes: %s",
+									 ((CreateExtensionStmt *) parse)->extname, failure),
+							  errhint("Create it there before a consensus table uses it.")));
 		return;
 	}
 
@@ -597,7 +621,7 @@ paxos_backstop(PG_FUNCTION_ARGS)
 	}
 	if (TRIGGER_FIRED_BY_TRUNCATE(data->tg_event) && paxos_truncating > 0)
 	{
-		paxos_writeset_truncates(RelationGetRelid(data->tg_relation));
+		paxos_writeset_will_truncate(RelationGetRelid(data->tg_relation), paxos_truncating);
 		return PointerGetDatum(NULL);
 	}
 	paxos_refuse(RelationGetRelid(data->tg_relation),

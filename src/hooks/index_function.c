@@ -36,6 +36,7 @@
 #include "catalog/pg_type.h"
 #include "commands/extension.h"
 #include "executor/executor.h"
+#include "base/error.h"
 #include "hooks/function_uses.h"
 #include "miscadmin.h"
 #include "parser/analyze.h"
@@ -141,6 +142,14 @@ needs_inlining(Oid function)
 	return needs;
 }
 
+/* PostgreSQL does not require the functions of an operator class to be declared immutable. */
+static bool
+can_be_support(Oid function)
+{
+	return get_func_nargs(function) > 0 && !paxos_function_is_compiled(function) &&
+		   paxos_function_is_trusted(function);
+}
+
 static void
 invalidate(Datum arg, int cache, uint32 hash)
 {
@@ -202,6 +211,8 @@ look_up(Facts *facts)
 	facts->is_called =
 		(facts->is_immutable || (facts->is_replicated && needs_inlining(function))) &&
 		paxos_code_is_called(function);
+	if (can_be_support(function) && paxos_code_is_support(function))
+		facts->is_called = true;
 }
 
 /* PostgreSQL keeps a cached plan when a new function or type would match a name better.  Other nodes may have none. */
@@ -404,10 +415,14 @@ paxos_index_function_needs_hook(Oid function)
 {
 	Facts facts;
 
-	if (function < FirstNormalObjectId ||
-		(running == NIL &&
-		 ((func_volatile(function) != PROVOLATILE_IMMUTABLE && !needs_inlining(function)) ||
-		  !paxos_extension_here())))
+	if (function < FirstNormalObjectId)
+		return false;
+
+	/* An open cursor can go on calling a function that has been dropped. */
+	if (running == NIL &&
+		(!paxos_extension_here() || !SearchSysCacheExists1(PROCOID, ObjectIdGetDatum(function)) ||
+		 (func_volatile(function) != PROVOLATILE_IMMUTABLE && !needs_inlining(function) &&
+		  !can_be_support(function))))
 		return false;
 	facts = facts_of(function, false);
 	if (running != NIL)
@@ -418,8 +433,7 @@ paxos_index_function_needs_hook(Oid function)
 	/* A trial opens its copies with a search path of ours. */
 	if (facts.is_installed && facts.is_immutable && paxos_trying)
 		return true;
-	return facts.is_called ||
-		   (facts.is_immutable && facts.is_trusted && (paxos_applying || paxos_has_powers()));
+	return facts.is_called || (facts.is_immutable && facts.is_trusted && paxos_limits_user_code());
 }
 
 bool
@@ -458,8 +472,8 @@ has_constant_arguments(const FmgrInfo *call)
 bool
 paxos_index_function_admits(const FmgrInfo *call)
 {
-	return (running != NIL || !has_constant_arguments(call) || needs_inlining(call->fn_oid)) &&
-		   paxos_index_function_needs_hook(call->fn_oid);
+	return paxos_index_function_needs_hook(call->fn_oid) &&
+		   (running != NIL || !has_constant_arguments(call) || needs_inlining(call->fn_oid));
 }
 
 static void

@@ -7,7 +7,7 @@
 
 #include "fmgr.h"
 
-/* For the hooks of the function manager (hooks/user_code.c). */
+/* For the hooks of the function manager (hooks/inlining.c, hooks/user_code.c). */
 extern bool paxos_index_function_needs_hook(Oid function);
 extern void paxos_index_function_enter(FmgrInfo *call);
 extern void paxos_index_function_leave(const FmgrInfo *call, bool succeeded);

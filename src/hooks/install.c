@@ -22,10 +22,13 @@
 #include "access/genam.h"
 #include "access/htup_details.h"
 #include "access/table.h"
+#include "catalog/dependency.h"
 #include "catalog/namespace.h"
 #include "catalog/objectaddress.h"
 #include "catalog/pg_auth_members.h"
+#include "catalog/pg_authid.h"
 #include "catalog/pg_extension.h"
+#include "catalog/pg_shdepend.h"
 #include "commands/extension.h"
 #include "lib/stringinfo.h"
 #include "libpq/libpq-be.h"
@@ -40,10 +43,30 @@
 #include "utils/syscache.h"
 
 #include "base/compat.h"
+#include "base/error.h"
 #include "base/own_objects.h"
 #include "base/settings.h"
 #include "hooks/install.h"
 #include "net/connection.h"
+
+static bool
+owns_objects(Oid role)
+{
+	Relation catalog = table_open(SharedDependRelationId, AccessShareLock);
+	ScanKeyData key[2];
+	SysScanDesc scan;
+	bool found;
+
+	ScanKeyInit(&key[0], Anum_pg_shdepend_refobjid, BTEqualStrategyNumber, F_OIDEQ,
+				ObjectIdGetDatum(role));
+	ScanKeyInit(&key[1], Anum_pg_shdepend_deptype, BTEqualStrategyNumber, F_CHAREQ,
+				CharGetDatum(SHARED_DEPENDENCY_OWNER));
+	scan = systable_beginscan(catalog, InvalidOid, false, NULL, lengthof(key), key);
+	found = HeapTupleIsValid(systable_getnext(scan));
+	systable_endscan(scan);
+	table_close(catalog, AccessShareLock);
+	return found;
+}
 
 /*
  * Members are normal: the role outlives DROP EXTENSION, and comes with a dump of the roles.  But a
@@ -55,9 +78,23 @@ paxos_install_check_role(void)
 	Oid peer = get_role_oid(PAXOS_PEER_ROLE, true);
 	StringInfoData members;
 	CatCList *grants;
+	HeapTuple row;
 
 	if (!OidIsValid(peer) || !superuser() || OidIsValid(get_extension_oid(PAXOS_EXTENSION, true)))
 		return;
+	if (owns_objects(peer))
+		ereport(
+			ERROR,
+			(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+			 errmsg("role \"%s\" already exists, and owns objects", PAXOS_PEER_ROLE),
+			 errdetail("Code in those objects could act as a superuser."),
+			 errhint(
+				 "Drop them or change their owner, in all databases, and create the extension again.")));
+	row = SearchSysCacheCopy1(AUTHOID, ObjectIdGetDatum(peer));
+	if (row != NULL && ((Form_pg_authid) GETSTRUCT(row))->rolcanlogin)
+		ereport(WARNING, (errmsg("role \"%s\" already exists, and can log in", PAXOS_PEER_ROLE),
+						  errdetail("Whoever logs in as that role can act as a superuser."),
+						  errhint("Unless nodes connect as it, use ALTER ROLE ... NOLOGIN.")));
 	initStringInfo(&members);
 	grants = SearchSysCacheList1(AUTHMEMROLEMEM, ObjectIdGetDatum(peer));
 	for (int i = 0; i < grants->n_members; i++)
@@ -86,14 +123,13 @@ paxos_install_check_role(void)
 }
 
 /*
- * PostgreSQL puts the target schema into the search path.  Our scripts qualify what they create
- * there, and each begins with a utility statement.  The setting is undone with PostgreSQL's own,
- * when the script ends.
+ * The script of 1.1 creates tables without naming an access method.  Unlike SET LOCAL, this is undone with PostgreSQL's own
+ * settings, when the script ends.
  */
 void
 paxos_install_secure_script(void)
 {
-	(void) set_config_option("search_path", PAXOS_SAFE_SEARCH_PATH, PGC_USERSET, PGC_S_SESSION,
+	(void) set_config_option("default_table_access_method", "heap", PGC_USERSET, PGC_S_SESSION,
 							 GUC_ACTION_SAVE, true, ERROR, false);
 }
 
@@ -162,7 +198,7 @@ paxos_install_check_search(Oid schema)
 {
 	const char *name;
 
-	if (!paxos_client_is_node() || schema == paxos_own_schema())
+	if (!paxos_client_claims_node() || schema == paxos_own_schema())
 		return;
 	name = get_namespace_name(schema);
 	if (name != NULL && strcmp(name, PAXOS_SCHEMA) == 0)

@@ -8,7 +8,7 @@
 /* Before CREATE EXTENSION paxos_ext: checks a role paxos_peer that exists already. */
 extern void paxos_install_check_role(void);
 
-/* Before each utility statement of one of our scripts: sets a safe search path for the rest of it. */
+/* Before each utility statement of one of our scripts: sets the default access method for the rest of it. */
 extern void paxos_install_secure_script(void);
 
 /* An object has just been created or altered: raises 42501 if an ordinary role has put it into schema paxos. */

@@ -41,6 +41,7 @@
 #include "hooks/availability.h"
 #include "hooks/point_read.h"
 #include "hooks/transparent_read.h"
+#include "locks/access_method.h"
 #include "tables/table.h"
 #include "writeset/calls.h"
 #include "writeset/row_lock.h"
@@ -50,7 +51,7 @@
 bool
 paxos_row_locks_replace_read_index(void)
 {
-	return paxos_row_locks == PAXOS_LOCKS_CLUSTER && paxos_looks_available();
+	return paxos_row_locks_wanted() && paxos_looks_available();
 }
 
 /* Does the clause compare this column of the index with a value that is the same for all rows? */

@@ -22,6 +22,8 @@
 #include "base/own_objects.h"
 #include "base/stand_aside.h"
 #include "base/idle_node.h"
+#include "ddl/rewrite.h"
+#include "ddl/transaction.h"
 #include "hooks/own_tables.h"
 #include "hooks/query.h"
 #include "hooks/row_digest.h"
@@ -161,7 +163,6 @@ check_trial_writes(const PlannedStmt *stmt)
 {
 	ListCell *lc;
 
-	paxos_user_code_check_rules(stmt);
 	foreach (lc, stmt->resultRelations)
 	{
 		Oid table = rt_fetch(lfirst_int(lc), stmt->rtable)->relid;
@@ -169,6 +170,8 @@ check_trial_writes(const PlannedStmt *stmt)
 		paxos_own_check(table);
 		paxos_user_code_check_write(table);
 	}
+	if (stmt->resultRelations != NIL)
+		paxos_writeset_trial_writes();
 }
 
 /*
@@ -183,6 +186,9 @@ executor_start(QueryDesc *query, int flags)
 	bool changes = false;
 
 	note_use(stmt);
+	paxos_user_code_check_rules(stmt);
+	if (paxos_ddl_computes_rows)
+		paxos_rewrite_check_query(stmt);
 	if (paxos_trying)
 		check_trial_writes(stmt);
 	if (!paxos_applying && !paxos_trying && !IsBinaryUpgrade &&

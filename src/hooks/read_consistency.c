@@ -97,6 +97,7 @@
 #include "base/settings.h"
 #include "base/shmem.h"
 #include "base/stand_aside.h"
+#include "base/trial.h"
 #include "hooks/point_read.h"
 #include "hooks/read_consistency.h"
 #include "hooks/transparent_read.h"
@@ -347,7 +348,7 @@ static bool
 stand_aside(void)
 {
 	return (paxos_read_consistency == PAXOS_READ_LOCAL && paxos_fence_unseen() == 0) ||
-		   paxos_read_as_it_is || paxos_applying || paxos_trying || IsBinaryUpgrade ||
+		   paxos_read_as_it_is || paxos_runs_replicated_ddl() || IsBinaryUpgrade ||
 		   IsParallelWorker() || is_exempt_key_check() || paxos_in_own_script();
 }
 
@@ -623,8 +624,7 @@ void
 paxos_refuse_on_witness(Oid table)
 {
 	if (!paxos_witness || paxos_applying || MyBackendType == B_BG_WORKER || paxos_in_own_script() ||
-		strncmp(paxos_client_application(), PAXOS_NODE_APPLICATION,
-				strlen(PAXOS_NODE_APPLICATION)) == 0)
+		paxos_client_has_node_slot())
 		return;
 	if (paxos_is_consensus_table(table) && paxos_member_here())
 		paxos_require_tables();
@@ -650,7 +650,8 @@ wait_before_start(QueryDesc *query)
 			return true;
 		freshen(query);
 	}
-	else if (can_be_fresh(query) && reads_definitions(query->plannedstmt) && paxos_member_here() &&
+	else if (!paxos_trying && can_be_fresh(query) && reads_definitions(query->plannedstmt) &&
+			 paxos_member_here() &&
 			 (!paxos_reads_are_transparent() || paxos_statement_try_read_index()))
 		freshen(query);
 	return false;

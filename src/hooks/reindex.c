@@ -26,6 +26,7 @@
 #include "catalog/objectaccess.h"
 #include "catalog/pg_class.h"
 #include "catalog/pg_constraint.h"
+#include "storage/ipc.h"
 #include "utils/lsyscache.h"
 #include "utils/memutils.h"
 #include "utils/rel.h"
@@ -174,7 +175,7 @@ before_commit(XactEvent event, void *arg)
 	int64 id;
 	ListCell *lc;
 
-	if (event != XACT_EVENT_PRE_COMMIT || !OidIsValid(new_index))
+	if (event != XACT_EVENT_PRE_COMMIT || !OidIsValid(new_index) || proc_exit_inprogress)
 		return;
 	mark_copies();
 	indexed.objectId = IndexGetRelation(new_index, true);

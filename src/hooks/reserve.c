@@ -62,6 +62,7 @@
 #include "base/alarm.h"
 #include "base/clusters.h"
 #include "base/compat.h"
+#include "base/hold_off.h"
 #include "base/node_connections.h"
 #include "base/own_objects.h"
 #include "base/settings.h"
@@ -227,19 +228,20 @@ client_authentication(Port *port, int status)
 	paxos_cluster_use(cluster);
 	if (MyBackendType != B_BACKEND)
 		return;
-	known = true;
-	for_nodes = paxos_all_node_connections(&known);
-	if (for_nodes == 0)
-		return;
-
 	role = get_role_oid(port->user_name, true);
 	if (!OidIsValid(role))
 		return;
 	is_superuser = superuser_arg(role);
-	is_node = port->application_name != NULL &&
-			  strncmp(port->application_name, PAXOS_NODE_APPLICATION,
-					  strlen(PAXOS_NODE_APPLICATION)) == 0 &&
-			  (is_superuser || role_belongs(role, get_role_oid(PAXOS_PEER_ROLE, true)));
+	if (paxos_client_claims_node() &&
+		(is_superuser || role_belongs(role, get_role_oid(PAXOS_PEER_ROLE, true))))
+		paxos_client_confirm_node();
+	is_node = paxos_client_has_node_slot();
+	paxos_hold_off_note_client(is_node);
+
+	known = true;
+	for_nodes = paxos_all_node_connections(&known);
+	if (for_nodes == 0)
+		return;
 
 	if (cluster >= 0)
 	{

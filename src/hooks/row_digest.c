@@ -22,7 +22,7 @@
  *
  * The refusal must not depend on the rows.  The planner pushes a condition on a view's column into the view, even
  * through a security barrier, where the call meets rows that the view hides.  So the calls that remain in a plan are
- * checked when the executor starts.  Each call checks again, because a cursor can be read by another user.
+ * checked when the executor starts.  Each call site checks again at its first row, because a cursor can be read by another user.
  *
  * State: per call site, for the duration of the query; the function that this process has put into plans.
  */
@@ -155,26 +155,51 @@ check_calls(Node *node, void *context)
 	return expression_tree_walker(node, check_calls, context);
 }
 
-/* The conditions that a node has besides its qual. */
 static List *
-conditions_of(const Plan *plan)
+expressions_of_modify(const ModifyTable *plan)
+{
+	List *all = list_make5(plan->withCheckOptionLists, plan->returningLists, plan->onConflictSet,
+						   plan->onConflictWhere, plan->mergeActionLists);
+
+#if PG_VERSION_NUM >= 170000
+	all = lappend(all, plan->mergeJoinConditions);
+#endif
+	return all;
+}
+
+/* The expressions that a node has besides its target list and qual.  Copies of these, such as hash keys, are left out. */
+static List *
+expressions_of(const Plan *plan)
 {
 	switch (nodeTag(plan))
 	{
 		case T_Result:
 			return list_make1(((const Result *) plan)->resconstantqual);
+		case T_ModifyTable:
+			return expressions_of_modify((const ModifyTable *) plan);
+		case T_SampleScan:
+			return list_make1(((const SampleScan *) plan)->tablesample);
 		case T_IndexScan:
-			return ((const IndexScan *) plan)->indexqualorig;
+			return list_make2(((const IndexScan *) plan)->indexqualorig,
+							  ((const IndexScan *) plan)->indexorderbyorig);
 		case T_IndexOnlyScan:
-			return ((const IndexOnlyScan *) plan)->indexqual;
+			return list_make2(((const IndexOnlyScan *) plan)->indexqual,
+							  ((const IndexOnlyScan *) plan)->indexorderby);
 		case T_BitmapHeapScan:
 			return ((const BitmapHeapScan *) plan)->bitmapqualorig;
 		case T_TidScan:
 			return ((const TidScan *) plan)->tidquals;
 		case T_TidRangeScan:
 			return ((const TidRangeScan *) plan)->tidrangequals;
+		case T_FunctionScan:
+			return ((const FunctionScan *) plan)->functions;
+		case T_TableFuncScan:
+			return list_make1(((const TableFuncScan *) plan)->tablefunc);
+		case T_ValuesScan:
+			return ((const ValuesScan *) plan)->values_lists;
 		case T_ForeignScan:
-			return ((const ForeignScan *) plan)->fdw_exprs;
+			return list_make2(((const ForeignScan *) plan)->fdw_exprs,
+							  ((const ForeignScan *) plan)->fdw_recheck_quals);
 		case T_CustomScan:
 			return ((const CustomScan *) plan)->custom_exprs;
 		case T_NestLoop:
@@ -185,6 +210,13 @@ conditions_of(const Plan *plan)
 		case T_HashJoin:
 			return list_make2(((const Join *) plan)->joinqual,
 							  ((const HashJoin *) plan)->hashclauses);
+		case T_WindowAgg:
+			return list_make3(((const WindowAgg *) plan)->startOffset,
+							  ((const WindowAgg *) plan)->endOffset,
+							  ((const WindowAgg *) plan)->runCondition);
+		case T_Limit:
+			return list_make2(((const Limit *) plan)->limitOffset,
+							  ((const Limit *) plan)->limitCount);
 		default:
 			return NIL;
 	}
@@ -220,7 +252,7 @@ check_plan(const Plan *plan)
 	CHECK_FOR_INTERRUPTS();
 	(void) check_calls((Node *) plan->targetlist, NULL);
 	(void) check_calls((Node *) plan->qual, NULL);
-	(void) check_calls((Node *) conditions_of(plan), NULL);
+	(void) check_calls((Node *) expressions_of(plan), NULL);
 	check_plan(plan->lefttree);
 	check_plan(plan->righttree);
 	foreach (lc, inputs_of(plan))

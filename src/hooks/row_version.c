@@ -12,7 +12,9 @@
  *
  * - Expressions that make sense for transaction IDs only still get those: age(xmin) and other functions
  *	 of an xid, comparisons by order or with the current transaction, min(), max(), DISTINCT aggregates, and
- *	 grouping by xmin.
+ *	 grouping by xmin.  A condition within them, such as xmin = $1, is judged by itself.
+ * - A user's function of an xid, and a condition in a query that groups by xmin, may expect either.  They get
+ *	 transaction IDs, with a warning.
  * - The bound of a comparison by order may have been read as a version.  That draws a warning, or an error if
  *	 it is certain because no transaction has had that ID yet.
  * - Using a version as a transaction ID within one query, as through a view, is an error.
@@ -41,9 +43,12 @@
 #include "utils/syscache.h"
 
 #include "base/compat.h"
+#include "base/error.h"
 #include "base/stand_aside.h"
 #include "hooks/row_digest.h"
 #include "hooks/row_version.h"
+#include "tables/function_rules.h"
+#include "tables/stored_tree.h"
 #include "tables/table.h"
 
 #define XMIN_HINT                                                                                   \
@@ -52,7 +57,6 @@
 
 int paxos_xmin = PAXOS_XMIN_VERSION;
 
-static needs_fmgr_hook_type previous_needs = NULL;
 static List *not_inlined = NIL; /* in TopMemoryContext */
 
 /* Cached plans have the one meaning or the other. */
@@ -78,6 +82,16 @@ level_up(const PaxosQueryLevel *level, Index levels_up)
 	return level;
 }
 
+static RangeTblEntry *
+relation_of(const Var *var, const PaxosQueryLevel *level)
+{
+	const List *rtable = level_up(level, var->varlevelsup)->query->rtable;
+
+	if (var->varno < 1 || var->varno > list_length(rtable))
+		elog(ERROR, "a column belongs to no relation");
+	return rt_fetch(var->varno, rtable);
+}
+
 Oid
 paxos_row_version_table(const Var *var, const PaxosQueryLevel *level)
 {
@@ -85,8 +99,7 @@ paxos_row_version_table(const Var *var, const PaxosQueryLevel *level)
 
 	if (var->varattno != MinTransactionIdAttributeNumber || paxos_xmin == PAXOS_XMIN_TRANSACTION)
 		return InvalidOid;
-	level = level_up(level, var->varlevelsup);
-	table = rt_fetch(var->varno, level->query->rtable);
+	table = relation_of(var, level);
 	return table->rtekind == RTE_RELATION && paxos_is_consensus_table(table->relid) ? table->relid
 																					: InvalidOid;
 }
@@ -173,6 +186,19 @@ is_min_or_max(Oid function)
 	return strcmp(name, "min") == 0 || strcmp(name, "max") == 0;
 }
 
+static bool
+is_operator(const Node *node)
+{
+	return IsA(node, OpExpr) || IsA(node, DistinctExpr) || IsA(node, ScalarArrayOpExpr);
+}
+
+/* The expression around a condition gets only a truth value, and so has no say in what xmin means there. */
+static bool
+is_condition(const Node *node)
+{
+	return (is_operator(node) || IsA(node, FuncExpr)) && exprType(node) == BOOLOID;
+}
+
 /* Does the result depend on the order of its arguments' values, or on their being transaction IDs? */
 static bool
 needs_transaction(Node *node)
@@ -183,7 +209,7 @@ needs_transaction(Node *node)
 		return is_min_or_max(((WindowFunc *) node)->winfnoid);
 	if (IsA(node, RowCompareExpr) || IsA(node, MinMaxExpr) || is_greater(node) || is_less(node))
 		return true;
-	if (IsA(node, OpExpr))
+	if (is_operator(node))
 		return names_transaction(node, NULL);
 	return takes_transaction(node) && ((FuncExpr *) node)->funcid < FirstNormalObjectId;
 }
@@ -208,10 +234,14 @@ groups_by_transaction(Query *query, PaxosQueryLevel *level)
 	groups = PaxosFlattenGroups(query, groups);
 	foreach (lc, pull_vars_of_level(groups, 0))
 	{
-		Var *var = lfirst(lc);
-		Oid table = IsA(var, Var) ? paxos_row_version_table(var, level) : InvalidOid;
+		Var *var = copyObject(lfirst(lc));
 		List *constraints = NIL;
+		Oid table;
 
+		if (!IsA(var, Var))
+			continue;
+		var->varlevelsup = 0; /* it can stand in a subquery */
+		table = paxos_row_version_table(var, level);
 		if (OidIsValid(table) &&
 			(query->groupingSets != NIL ||
 			 !check_functional_grouping(table, var->varno, 0, (List *) groups, &constraints)))
@@ -225,32 +255,31 @@ groups_by_transaction(Query *query, PaxosQueryLevel *level)
  * ------------------------------------------------------------------
  */
 
+/* What the enclosing expressions do with a value. */
+typedef enum Use
+{
+	USE_VALUE,
+	USE_CONDITION,
+	USE_TRANSACTION,
+	USE_UNKNOWN /* a user's function takes it as an xid */
+} Use;
+
 typedef struct Replacing
 {
 	Oid function;
 	const PaxosQueryLevel *level;
-	bool as_it_is;
+	Use use;
+	const Expr *tested; /* x, within CASE x WHEN ... */
+	List *grouped;      /* the enclosing queries that group by transaction */
+	List *
+		followed; /* the columns of functions that are being followed, as lists of OID and number */
 } Replacing;
-
-/* What a cast is applied to; NULL if the node is no cast. */
-static Node *
-cast_argument(const Node *node)
-{
-	if (IsA(node, CoerceViaIO))
-		return (Node *) ((const CoerceViaIO *) node)->arg;
-	if (IsA(node, RelabelType))
-		return (Node *) ((const RelabelType *) node)->arg;
-	if (IsA(node, FuncExpr) && (((const FuncExpr *) node)->funcformat == COERCE_EXPLICIT_CAST ||
-								((const FuncExpr *) node)->funcformat == COERCE_IMPLICIT_CAST))
-		return linitial(((const FuncExpr *) node)->args);
-	return NULL;
-}
 
 static Node *
 without_casts(Node *node)
 {
-	while (cast_argument(node) != NULL)
-		node = cast_argument(node);
+	while (paxos_cast_operand(node) != NULL)
+		node = paxos_cast_operand(node);
 	return node;
 }
 
@@ -283,11 +312,11 @@ has_given_xid(Node *node, void *context)
 	return expression_tree_walker(node, has_given_xid, context);
 }
 
-/* Is there an xmin that is not the argument of age() or the like? */
+/* Is there an xmin that is neither in a condition nor the argument of age() or the like? */
 static bool
 has_bare_xmin(Node *node, void *context)
 {
-	if (node == NULL || takes_transaction(node))
+	if (node == NULL || takes_transaction(node) || is_condition(node))
 		return false;
 	if (IsA(node, Var))
 		return has_xmin(node, context);
@@ -315,7 +344,8 @@ check_comparison(Node *node, const PaxosQueryLevel *level)
 	else
 		return;
 	if (has_xmin(greater, context) == has_xmin(less, context) || names_transaction(node, NULL) ||
-		!(has_bare_xmin(node, context) || has_given_xid(node, context)))
+		!(has_bare_xmin(greater, context) || has_bare_xmin(less, context) ||
+		  has_given_xid(node, context)))
 		return;
 	if (IsA(without_casts(greater), Var) && is_future_xid(less))
 		ereport(ERROR,
@@ -341,11 +371,61 @@ is_read_as_other_role(const Var *var, const PaxosQueryLevel *level)
 	return OidIsValid(role) && role != GetUserId();
 }
 
+static Use
+use_within(Node *node, Use outside)
+{
+	if (takes_transaction(node) && ((FuncExpr *) node)->funcid >= FirstNormalObjectId &&
+		!paxos_function_is_compiled(((FuncExpr *) node)->funcid) && !names_transaction(node, NULL))
+		return USE_UNKNOWN;
+
+	/* A junk column is there for ORDER BY. */
+	if (gets_transaction(node) || (IsA(node, TargetEntry) && ((TargetEntry *) node)->resjunk))
+		return USE_TRANSACTION;
+	return is_condition(node) ? USE_CONDITION : outside;
+}
+
+static void
+warn_of_transaction(void)
+{
+	ereport(WARNING,
+			(errmsg("xmin is a transaction ID here although paxos.xmin is \"version\""),
+			 errdetail("It is passed to a function as an xid, or the query groups by it.  It will "
+					   "not match a row version that was selected earlier."),
+			 errhint("For row versions, select xmin in a subquery.  For transaction IDs, set "
+					 "paxos.xmin to \"transaction\".")));
+}
+
+/* Since PostgreSQL 18, a column of the range table stands for each grouping expression. */
+static bool
+is_grouped_xmin(const Var *var, const Replacing *r)
+{
+	const PaxosQueryLevel *level = level_up(r->level, var->varlevelsup);
+	const List *groups = PaxosGroupExpressions(relation_of(var, r->level));
+
+	return groups != NIL && list_member_ptr(r->grouped, level->query) &&
+		   has_bare_xmin(list_nth(groups, var->varattno - 1), (void *) level);
+}
+
+static Node *
+replace_xmin(Var *xmin, Oid table, const Replacing *r)
+{
+	bool is_grouped = list_member_ptr(r->grouped, r->level->query) ||
+					  list_member_ptr(r->grouped, level_up(r->level, xmin->varlevelsup)->query);
+	Var *var = copyObject(xmin);
+
+	if (r->use == USE_UNKNOWN || (r->use == USE_CONDITION && is_grouped))
+		warn_of_transaction();
+	if (is_grouped || r->use == USE_TRANSACTION || r->use == USE_UNKNOWN)
+		return (Node *) var;
+	var->varattno = InvalidAttrNumber;
+	var->vartype = get_rel_type_id(table);
+	return (Node *) paxos_row_digest_call(r->function, var, is_read_as_other_role(var, r->level));
+}
+
 static Node *
 replace(Node *node, void *context)
 {
-	Replacing *r = context;
-	bool before = r->as_it_is;
+	Replacing r = *(Replacing *) context;
 	Oid table;
 
 	if (node == NULL)
@@ -353,34 +433,26 @@ replace(Node *node, void *context)
 	if (IsA(node, Query))
 	{
 		Query *query = (Query *) node;
-		PaxosQueryLevel level = {query, r->level};
+		PaxosQueryLevel level = {query, r.level};
 
-		r->level = &level;
-		r->as_it_is = groups_by_transaction(query, &level);
-		node = (Node *) query_tree_mutator(query, replace, r, 0);
-		r->level = level.above;
+		r.level = &level;
+		r.use = USE_VALUE;
+		if (groups_by_transaction(query, &level))
+			r.grouped = lappend(list_copy(r.grouped), query);
+		return (Node *) query_tree_mutator(query, replace, &r, 0);
 	}
-	else if (IsA(node, Var) && !r->as_it_is &&
-			 OidIsValid(table = paxos_row_version_table((Var *) node, r->level)))
-	{
-		Var *row = copyObject((Var *) node);
-
-		row->varattno = InvalidAttrNumber;
-		row->vartype = get_rel_type_id(table);
-		return (Node *) paxos_row_digest_call(r->function, row,
-											  is_read_as_other_role(row, r->level));
-	}
-	else
-	{
-		check_comparison(node, r->level);
-
-		/* A junk column is there for ORDER BY. */
-		r->as_it_is = before || gets_transaction(node) ||
-					  (IsA(node, TargetEntry) && ((TargetEntry *) node)->resjunk);
-		node = expression_tree_mutator(node, replace, r);
-	}
-	r->as_it_is = before;
-	return node;
+	if (node == (const Node *) r.tested)
+		r.use = USE_CONDITION;
+	if (IsA(node, Var) && OidIsValid(table = paxos_row_version_table((Var *) node, r.level)))
+		return replace_xmin((Var *) node, table, &r);
+	if (IsA(node, Var) && r.use == USE_CONDITION && r.grouped != NIL &&
+		is_grouped_xmin((Var *) node, &r))
+		warn_of_transaction();
+	check_comparison(node, r.level);
+	r.use = use_within(node, r.use);
+	if (IsA(node, CaseExpr) && !names_transaction(node, NULL))
+		r.tested = ((CaseExpr *) node)->arg;
+	return expression_tree_mutator(node, replace, &r);
 }
 
 /* ------------------------------------------------------------------
@@ -477,19 +549,10 @@ paxos_row_version_check_function(const RangeTblFunction *function)
 		   check_function(function, NIL);
 }
 
-/* A function that needs a hook is executed, and then its body passes through the planner. */
-static bool
-must_not_be_inlined(Oid function)
+bool
+paxos_row_version_is_read_by(Oid function)
 {
-	return list_member_oid(not_inlined, function) ||
-		   (previous_needs != NULL && previous_needs(function));
-}
-
-void
-paxos_row_version_install_hook(void)
-{
-	previous_needs = needs_fmgr_hook;
-	needs_fmgr_hook = must_not_be_inlined;
+	return list_member_oid(not_inlined, function);
 }
 
 /* ------------------------------------------------------------------
@@ -503,7 +566,7 @@ static bool
 column_is_version(Query *query, AttrNumber column, const Replacing *outside)
 {
 	PaxosQueryLevel level = {query, outside->level};
-	Replacing inside = {outside->function, &level};
+	Replacing inside = {outside->function, &level, .followed = outside->followed};
 	TargetEntry *entry = get_tle_by_resno(
 		query->commandType == CMD_SELECT ? query->targetList : query->returningList, column);
 	ListCell *lc;
@@ -522,26 +585,44 @@ column_is_version(Query *query, AttrNumber column, const Replacing *outside)
 	return false;
 }
 
-/* Follow a column into the subquery, view, function, CTE or join that it comes from. */
+/* The function can be recursive. */
+static bool
+result_is_version(const RangeTblFunction *function, AttrNumber column, const Replacing *at)
+{
+	Node *body = (Node *) inlined_body(function);
+	Replacing alone = {at->function};
+	List *result;
+
+	if (body == NULL)
+		return false;
+	result = list_make2_oid(castNode(FuncExpr, function->funcexpr)->funcid, column);
+	if (list_member(at->followed, result))
+		return false;
+	alone.followed = lappend(list_copy(at->followed), result);
+	return column_is_version((Query *) replace(body, &alone), column, &alone);
+}
+
+/* Follow a column into the subquery, view, function, VALUES list, CTE or join that it comes from. */
 static bool
 var_is_version(const Var *var, const Replacing *at)
 {
-	Replacing there = {at->function, level_up(at->level, var->varlevelsup)};
+	Replacing there = {at->function, level_up(at->level, var->varlevelsup),
+					   .followed = at->followed};
 	const RangeTblEntry *rte;
 	const List *columns;
 	ListCell *lc;
 
 	if (var->varattno <= 0)
 		return false;
-	rte = rt_fetch(var->varno, there.level->query->rtable);
+	rte = relation_of(var, at->level);
 	if (rte->rtekind == RTE_SUBQUERY)
 		return column_is_version(rte->subquery, var->varattno, &there);
 	if (rte->rtekind == RTE_FUNCTION && list_length(rte->functions) == 1)
+		return result_is_version(linitial(rte->functions), var->varattno, at);
+	foreach (lc, rte->values_lists)
 	{
-		Replacing alone = {at->function};
-		Node *body = replace((Node *) inlined_body(linitial(rte->functions)), &alone);
-
-		return body != NULL && column_is_version((Query *) body, var->varattno, &alone);
+		if (is_version(list_nth(lfirst(lc), var->varattno - 1), &there))
+			return true;
 	}
 	if (rte->rtekind == RTE_CTE && !rte->self_reference)
 	{
@@ -572,7 +653,7 @@ any_is_version(const List *nodes, const Replacing *at)
 	return false;
 }
 
-/* Is the value a version, or derived from one by casts, arithmetic and COALESCE? */
+/* Is the value a version, or derived from one by casts, arithmetic and conditional expressions? */
 static bool
 is_version(Node *node, const Replacing *at)
 {
@@ -584,11 +665,20 @@ is_version(Node *node, const Replacing *at)
 		return var_is_version((Var *) node, at);
 	if (IsA(node, TargetEntry))
 		return is_version((Node *) ((TargetEntry *) node)->expr, at);
+	if (IsA(node, SubLink) && ((SubLink *) node)->subLinkType == EXPR_SUBLINK)
+		return column_is_version((Query *) ((SubLink *) node)->subselect, 1, at);
+	if (IsA(node, CaseExpr))
+		return any_is_version(((CaseExpr *) node)->args, at) ||
+			   is_version((Node *) ((CaseExpr *) node)->defresult, at);
+	if (IsA(node, CaseWhen))
+		return is_version((Node *) ((CaseWhen *) node)->result, at);
+	if (IsA(node, NullIfExpr))
+		return is_version(linitial(((NullIfExpr *) node)->args), at);
 	if (IsA(node, CoalesceExpr))
 		return any_is_version(((CoalesceExpr *) node)->args, at);
 	if (IsA(node, OpExpr) && TypeCategory(exprType(node)) == TYPCATEGORY_NUMERIC)
 		return any_is_version(((OpExpr *) node)->args, at);
-	return is_version(cast_argument(node), at);
+	return is_version(paxos_cast_operand(node), at);
 }
 
 static List *
@@ -605,6 +695,9 @@ arguments_of(Node *node)
 									((RowCompareExpr *) node)->rargs);
 		case T_MinMaxExpr:
 			return ((MinMaxExpr *) node)->args;
+		case T_ScalarArrayOpExpr:
+			return ((ScalarArrayOpExpr *) node)->args;
+		case T_DistinctExpr:
 		case T_OpExpr:
 			return ((OpExpr *) node)->args;
 		default:

@@ -39,6 +39,7 @@ extern Query *paxos_row_version_replace(Query *query);
  */
 extern bool paxos_row_version_check_function(const RangeTblFunction *function);
 
-extern void paxos_row_version_install_hook(void);
+/* Has that been found of this function? */
+extern bool paxos_row_version_is_read_by(Oid function);
 
 #endif /* PAXOS_HOOKS_ROW_VERSION_H */

@@ -59,7 +59,7 @@ static object_access_hook_type previous_access = NULL;
 /* The transaction in which PostgreSQL's own nextval() was about to run. */
 static LocalTransactionId unreplaced_in = InvalidLocalTransactionId;
 
-/* The subtransaction in which a trial of DDL has begun to evaluate a user's function. */
+/* The subtransaction in which a trial of DDL has begun to evaluate a user's function or a bound. */
 static LocalTransactionId evaluating_in = InvalidLocalTransactionId;
 static SubTransactionId evaluating_since = InvalidSubTransactionId;
 
@@ -168,28 +168,46 @@ paxos_sequence_replace_identities(Node *node)
  * ------------------------------------------------------------------
  */
 
-static bool
-trial_is_evaluating(void)
+bool
+paxos_trial_is_evaluating(void)
 {
 	return evaluating_in == PaxosMyTransaction() && SubTransactionIsActive(evaluating_since);
 }
 
+static void
+begin_evaluating(void)
+{
+	if (!paxos_trying || paxos_has_powers() || paxos_trial_is_evaluating())
+		return;
+	evaluating_in = PaxosMyTransaction();
+	evaluating_since = GetCurrentSubTransactionId();
+}
+
+/* PostgreSQL evaluates a bound, however volatile it is. */
+static bool
+has_partition_bound(const Node *stmt)
+{
+	const List *cmds = IsA(stmt, AlterTableStmt) ? ((const AlterTableStmt *) stmt)->cmds : NIL;
+
+	if (cmds != NIL)
+		return linitial_node(AlterTableCmd, cmds)->subtype == AT_AttachPartition;
+	return IsA(stmt, CreateStmt) && ((const CreateStmt *) stmt)->partbound != NULL;
+}
+
 /*
  * A trial prepares the defaults of its empty copies, but evaluates only those that claim not to be
- * volatile.  It can therefore reach nextval() only through a user's function that makes this claim.
+ * volatile.  It can therefore reach nextval() only through a user's function that makes this claim, or
+ * through a partition bound.
  */
 static void
 note_function(Oid function)
 {
 	if (function == F_NEXTVAL && !paxos_builtin_is_replaced() &&
-		(paxos_trying ? trial_is_evaluating() : paxos_calls_are_replaced()))
+		(paxos_trying ? paxos_trial_is_evaluating() : paxos_calls_are_replaced()))
 		unreplaced_in = PaxosMyTransaction();
-	else if (paxos_trying && function >= FirstNormalObjectId && !paxos_has_powers() &&
-			 func_volatile(function) != PROVOLATILE_VOLATILE && !trial_is_evaluating())
-	{
-		evaluating_in = PaxosMyTransaction();
-		evaluating_since = GetCurrentSubTransactionId();
-	}
+	else if (paxos_trying && function >= FirstNormalObjectId &&
+			 func_volatile(function) != PROVOLATILE_VOLATILE)
+		begin_evaluating();
 }
 
 static void
@@ -274,6 +292,7 @@ executor_start(QueryDesc *query, int flags)
 	}
 }
 
+/* The hook also reports a table that its name has ceased to mean during a wait.  Its sequences are neither locked nor reset. */
 static void
 note_restarts(const List *tables)
 {
@@ -283,7 +302,13 @@ note_restarts(const List *tables)
 	foreach (lt, tables)
 	{
 		foreach (ls, getOwnedSequences(lfirst_oid(lt)))
-			paxos_ordered_truncated(lfirst_oid(ls));
+		{
+			LOCKTAG tag;
+
+			SET_LOCKTAG_RELATION(tag, MyDatabaseId, lfirst_oid(ls));
+			if (PaxosLockHeldByMe(&tag, AccessExclusiveLock))
+				paxos_ordered_truncated(lfirst_oid(ls));
+		}
 	}
 }
 
@@ -313,14 +338,16 @@ utility(PlannedStmt *pstmt, const char *query_string, bool read_only_tree,
 		refuse_unreplaced_calls();
 		return;
 	}
+	if (has_partition_bound(stmt))
+		begin_evaluating();
 	if (IsA(stmt, DiscardStmt) && (((DiscardStmt *) stmt)->target == DISCARD_SEQUENCES ||
 								   ((DiscardStmt *) stmt)->target == DISCARD_ALL))
 		paxos_ordered_discard();
 	if (IsA(stmt, AlterSeqStmt) && !paxos_applying && paxos_extension_here())
 		refresh_before_alter((AlterSeqStmt *) stmt);
 	if (IsA(stmt, TruncateStmt))
-		truncated = ((TruncateStmt *) stmt)->restart_seqs && paxos_calls_are_replaced() &&
-							paxos_ordered_any()
+		truncated = ((TruncateStmt *) stmt)->restart_seqs && !paxos_trying &&
+							paxos_calls_are_replaced() && paxos_ordered_any()
 						? &tables
 						: NULL;
 	PG_TRY();

@@ -17,6 +17,9 @@ extern bool paxos_tree_names_sequence_call(const char *tree);
 /* A copy of a query or expression in which identity columns call paxos.nextval(). */
 extern Node *paxos_sequence_replace_identities(Node *node);
 
+/* Has the running trial of DDL begun to evaluate a user's function or a partition bound?  Until then it only prepares expressions. */
+extern bool paxos_trial_is_evaluating(void);
+
 /* Before all other utility hooks of the extension, so that it runs inside of them. */
 extern void paxos_sequence_install_hooks(void);
 

@@ -147,6 +147,21 @@ effective_am_is_paxos(const char *given)
 	return strcmp(given ? given : default_table_access_method, AM_NAME) == 0;
 }
 
+/* A missing schema is no error yet: this node may still have to apply its creation. */
+static bool
+will_be_temporary(const RangeVar *name)
+{
+	List *path;
+
+	if (name->relpersistence == RELPERSISTENCE_TEMP)
+		return true;
+	if (name->schemaname != NULL)
+		return strcmp(name->schemaname, "pg_temp") == 0 ||
+			   isTempNamespace(get_namespace_oid(name->schemaname, true));
+	path = fetch_search_path(false);
+	return path != NIL && isTempNamespace(linitial_oid(path));
+}
+
 /*
  * default_table_access_method speaks of tables that last, and belong to nobody else.  What
  * this session alone sees is an ordinary table, unless the statement itself says otherwise:
@@ -157,8 +172,7 @@ static bool
 heap_by_default(const char *given, RangeVar *name)
 {
 	return given == NULL && effective_am_is_paxos(NULL) &&
-		   (creating_extension || name->relpersistence == RELPERSISTENCE_TEMP ||
-			(name->schemaname != NULL && strcmp(name->schemaname, "pg_temp") == 0));
+		   (creating_extension || will_be_temporary(name));
 }
 
 /* How many of a DROP's objects are, or belong to, consensus tables. */
@@ -277,10 +291,22 @@ static bool
 explain(PaxosUtility *u)
 {
 	const CreateTableAsStmt *stmt = paxos_explained_creation((ExplainStmt *) u->pstmt->utilityStmt);
+	const IntoClause *prepared =
+		paxos_explained_prepared_into((ExplainStmt *) u->pstmt->utilityStmt);
 
-	if (stmt == NULL || !effective_am_is_paxos(stmt->into->accessMethod) ||
-		heap_by_default(stmt->into->accessMethod, stmt->into->rel))
+	if (prepared != NULL && effective_am_is_paxos(prepared->accessMethod) &&
+		!heap_by_default(prepared->accessMethod, prepared->rel))
+		ereport(ERROR, (errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+						errmsg("cannot create a consensus table with EXPLAIN ANALYZE EXECUTE"),
+						errhint("Explain the prepared statement itself.")));
+	if (stmt == NULL || !effective_am_is_paxos(stmt->into->accessMethod))
 		return false;
+	if (heap_by_default(stmt->into->accessMethod, stmt->into->rel))
+	{
+		paxos_explained_creation((ExplainStmt *) paxos_utility_copy(u))->into->accessMethod =
+			pstrdup(DEFAULT_TABLE_ACCESS_METHOD);
+		return false;
+	}
 	paxos_explain_creation(u);
 	return true;
 }
@@ -515,6 +541,12 @@ drops_temporary(const DropStmt *stmt)
 	return true;
 }
 
+static bool
+is_temporary_or_none(const IntoClause *into)
+{
+	return into == NULL || into->rel->relpersistence == RELPERSISTENCE_TEMP;
+}
+
 /*
  * Statements that may stand in a transaction that changes consensus tables: they
  * change nothing permanent of this node themselves.
@@ -531,7 +563,6 @@ paxos_changes_nothing_local(Node *parse)
 		case T_PrepareStmt:
 		case T_ExecuteStmt:
 		case T_DeallocateStmt:
-		case T_ExplainStmt:
 		case T_VariableSetStmt:
 		case T_VariableShowStmt:
 		case T_DiscardStmt:
@@ -547,6 +578,14 @@ paxos_changes_nothing_local(Node *parse)
 		case T_CopyStmt:     /* copy_in() looks */
 		case T_TruncateStmt: /* truncate_tables() looks */
 			return true;
+		case T_ExplainStmt:
+		{
+			const CreateTableAsStmt *creation = paxos_explained_creation((ExplainStmt *) parse);
+			const IntoClause *prepared = paxos_explained_prepared_into((ExplainStmt *) parse);
+
+			return is_temporary_or_none(creation != NULL ? creation->into : NULL) &&
+				   is_temporary_or_none(prepared);
+		}
 		case T_DropStmt:
 			return drops_temporary((DropStmt *) parse);
 		case T_IndexStmt:
@@ -560,7 +599,7 @@ paxos_changes_nothing_local(Node *parse)
 		case T_CreateTrigStmt:
 			return is_temporary(((CreateTrigStmt *) parse)->relation);
 		case T_CreateStmt:
-			return ((CreateStmt *) parse)->relation->relpersistence == RELPERSISTENCE_TEMP;
+			return will_be_temporary(((CreateStmt *) parse)->relation);
 		case T_ViewStmt:
 			return ((ViewStmt *) parse)->view->relpersistence == RELPERSISTENCE_TEMP;
 		case T_CreateTableAsStmt:
@@ -641,6 +680,7 @@ truncate_tables(PaxosUtility *u, TruncateStmt *stmt)
 	PG_TRY();
 	{
 		paxos_utility_next(u);
+		paxos_writeset_truncate_done(paxos_truncating);
 		if (stmt->restart_seqs)
 			restart_sequences(tables, role);
 	}

@@ -27,8 +27,10 @@
 #include "base/builtin_call.h"
 #include "base/require.h"
 #include "base/settings.h"
+#include "base/stand_aside.h"
 #include "hooks/call_rewrite.h"
 #include "hooks/call_privileges.h"
+#include "hooks/sequence_calls.h"
 #include "hooks/unplanned_calls.h"
 #include "keeper/advisory.h"
 
@@ -183,6 +185,7 @@ check_builtin(Oid function)
 		function != F_PG_NOTIFY)
 		return;
 	if (paxos_builtin_is_replaced() || !paxos_calls_are_replaced() ||
+		(paxos_trying && !paxos_trial_is_evaluating()) ||
 		!(locks ? paxos_advisory_is_cluster_wide()
 				: paxos_member_here() && (function != F_PG_NOTIFY || paxos_notify)))
 		return;

@@ -30,6 +30,7 @@
 #include "utils/lsyscache.h"
 
 #include "base/settings.h"
+#include "base/utility.h"
 #include "ddl/object_statement.h"
 #include "hooks/unreplicated.h"
 #include "tables/object.h"
@@ -183,7 +184,7 @@ paxos_unreplicated_check(Node *stmt)
 {
 	if (IsA(stmt, GrantStmt))
 		check_multiranges((GrantStmt *) stmt);
-	if (GetCommandLogLevel(stmt) != LOGSTMT_DDL || !paxos_replicates_all_ddl())
+	if (!paxos_utility_is_ddl(stmt) || !paxos_replicates_all_ddl())
 		return false;
 	for (int i = 0; i < lengthof(rejected); i++)
 	{

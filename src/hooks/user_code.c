@@ -19,6 +19,9 @@
  * executed.  The same holds for the constraints of an ordinary role's domain, whichever function checks them
  * (hooks/domain_check.c).  The learner treats that error like a missing extension: it waits until somebody repairs it.
  *
+ * That rule holds in our workers at all times, and for the source of a snapshot, because even opening a table can evaluate
+ * constant expressions.
+ *
  * The functions of indexes are an exception to the second rule, and have their own (hooks/index_function.c).
  *
  * Neither rule applies to an event trigger, which only a superuser can create.  But its author can count on
@@ -29,8 +32,7 @@
  * An ordinary event trigger fires only in the trial, which is rolled back.  In a replicated database it must
  * therefore not change a table.
  *
- * State: the outermost event trigger function that is running, and the user that it has replaced; the function whose
- * call is being prepared.
+ * State: the outermost event trigger function that is running, and the user that it has replaced.
  */
 #include "postgres.h"
 
@@ -44,11 +46,11 @@
 #include "catalog/pg_event_trigger.h"
 #include "catalog/pg_language.h"
 #include "catalog/pg_proc.h"
-#include "catalog/pg_range.h"
 #include "catalog/pg_type.h"
 #include "commands/extension.h"
 #include "commands/trigger.h"
 #include "fmgr.h"
+#include "ddl/explain.h"
 #include "hooks/domain_check.h"
 #include "miscadmin.h"
 #include "parser/parse_node.h"
@@ -64,7 +66,9 @@
 #include "base/own_objects.h"
 #include "base/stand_aside.h"
 #include "base/trial.h"
+#include "base/utility.h"
 #include "hooks/index_function.h"
+#include "hooks/inlining.h"
 #include "hooks/own_access.h"
 #include "hooks/user_code.h"
 #include "replicated/database.h"
@@ -73,14 +77,10 @@
 #include "tables/object.h"
 #include "tables/table.h"
 
-static needs_fmgr_hook_type previous_needs = NULL;
 static fmgr_hook_type previous_fmgr = NULL;
 
 static const FmgrInfo *event_trigger = NULL;
 static bool calls_issuer = false; /* it has called a function of the role that issued the DDL */
-
-/* The executor has announced a call.  Inlining asks needs_hook() the same question, without that. */
-static Oid preparing = InvalidOid;
 
 static Oid replaced_user = InvalidOid;
 static int replaced_security;
@@ -249,22 +249,37 @@ is_closed_to_issuer(Oid function)
 		   !paxos_is_own_object(ProcedureRelationId, function);
 }
 
+/* It would run with the login and the settings of a node. */
 static bool
-is_refused(Oid function)
+is_installers(Oid function)
+{
+	return OidIsValid(paxos_installing_for) && !is_for_scripts(function) &&
+		   get_func_rettype(function) != EVENT_TRIGGEROID &&
+		   is_member_of_role(paxos_installing_for, definition_of(function).proowner) &&
+		   !paxos_function_is_compiled(function);
+}
+
+static bool
+is_limited(void)
+{
+	return paxos_limits_user_code() || (event_trigger != NULL && paxos_has_disabled_triggers());
+}
+
+bool
+paxos_user_code_is_refused(Oid function)
 {
 	if (runs_script() && is_for_scripts(function))
 		return false;
-	if (is_closed_to_issuer(function))
+	if (is_closed_to_issuer(function) || is_installers(function))
 		return true;
-	return (paxos_applying || paxos_has_powers()) &&
-		   (event_trigger == NULL || is_issuers(function)) && !may_run(function);
+	return is_limited() && (event_trigger == NULL || is_issuers(function)) && !may_run(function);
 }
 
 static void
 check_call(Oid function, bool is_admitted)
 {
 	calls_issuer = calls_issuer || is_issuers(function);
-	if (!is_refused(function) || is_admitted)
+	if (!paxos_user_code_is_refused(function) || is_admitted)
 		return;
 	if (is_closed_to_issuer(function))
 		aclcheck_error(ACLCHECK_NO_PRIV, OBJECT_FUNCTION, get_func_name(function));
@@ -295,7 +310,8 @@ check_domains(void)
 {
 	ListCell *lc;
 
-	foreach (lc, paxos_applying || paxos_has_powers() ? paxos_mutable_domains_in_check() : NIL)
+	foreach (lc, is_limited() || OidIsValid(paxos_installing_for) ? paxos_mutable_domains_in_check()
+																  : NIL)
 		paxos_domain_require_trusted(lfirst_oid(lc));
 }
 
@@ -306,11 +322,11 @@ check_domains(void)
 void
 paxos_user_code_check_function(Oid function)
 {
-	if (is_refused(function) &&
+	if (paxos_user_code_is_refused(function) &&
 		(function < FirstNormalObjectId || paxos_object_id(ProcedureRelationId, function) == 0))
 		check_call(function, false);
 	check_domains();
-	preparing = function;
+	paxos_inlining_note_call(function);
 }
 
 /* ---- statements ---- */
@@ -326,8 +342,9 @@ paxos_user_code_check_statement(const PlannedStmt *stmt, const char *text)
 		return;
 	if (IsA(parse, LockStmt))
 		paxos_own_check_lock((LockStmt *) parse);
-	if (GetCommandLogLevel(parse) != LOGSTMT_DDL && !IsA(parse, TruncateStmt) &&
-		!(IsA(parse, CopyStmt) && ((CopyStmt *) parse)->is_from))
+	if (!paxos_utility_is_ddl(parse) && !IsA(parse, TruncateStmt) &&
+		!(IsA(parse, CopyStmt) && ((CopyStmt *) parse)->is_from) &&
+		!(IsA(parse, ExplainStmt) && paxos_explained_prepared_into((ExplainStmt *) parse) != NULL))
 		return;
 	ereport(ERROR, (errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 					errmsg("cannot execute %s in a function that is called by replicated DDL",
@@ -391,6 +408,33 @@ has_issuers_rules(Oid relid)
 	return has;
 }
 
+/* Their defaults, rules and policies need no function of that role. */
+static void
+refuse_installers_relations(const PlannedStmt *stmt)
+{
+	ListCell *lc;
+
+	foreach (lc, stmt->rtable)
+	{
+		Oid relid = lfirst_node(RangeTblEntry, lc)->relid;
+		Oid owner;
+
+		if (!OidIsValid(relid))
+			continue;
+		owner = paxos_object_owner(&(ObjectAddress){RelationRelationId, relid, 0});
+		if (is_member_of_role(paxos_installing_for, owner) && !superuser_arg(owner) &&
+			!(creating_extension &&
+			  getExtensionOfObject(RelationRelationId, relid) == CurrentExtensionObject))
+			ereport(
+				ERROR,
+				(errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
+				 errmsg("cannot use relation \"%s\" while creating an extension on all nodes",
+						get_rel_name(relid)),
+				 errdetail("Its expressions would run with the login and the settings of a node."),
+				 errhint("Qualify the names of tables in the event trigger's function.")));
+	}
+}
+
 /* Rules are code, too: they could redirect a write to a table whose triggers and foreign keys are then disabled.
  * So could the defaults of a temporary table, which hides the one that the trigger means. */
 void
@@ -398,7 +442,9 @@ paxos_user_code_check_rules(const PlannedStmt *stmt)
 {
 	ListCell *lc;
 
-	if (event_trigger == NULL || !paxos_has_powers() || !is_tried_for_ordinary_role() ||
+	if (OidIsValid(paxos_installing_for))
+		refuse_installers_relations(stmt);
+	if (event_trigger == NULL || !paxos_has_disabled_triggers() || !is_tried_for_ordinary_role() ||
 		has_privs_of_role(paxos_trying_for, definition_of(event_trigger->fn_oid).proowner))
 		return;
 	foreach (lc, stmt->rtable)
@@ -430,42 +476,10 @@ is_event_trigger(Oid function)
 		   get_func_rettype(function) == EVENT_TRIGGEROID;
 }
 
-/*
- * The type cache prepares the subtype_diff function of a range type once for the whole session, which can be before
- * a trial.  It is the only such function that an ordinary role can supply.
- */
-static bool
-is_subtype_diff(Oid function)
+bool
+paxos_user_code_is_of_event_trigger(Oid function)
 {
-	bool found = false;
-	Relation rel;
-	SysScanDesc scan;
-	HeapTuple tuple;
-
-	if (function < FirstNormalObjectId || get_func_rettype(function) != FLOAT8OID ||
-		get_func_nargs(function) != 2 || !paxos_extension_here())
-		return false;
-	rel = table_open(RangeRelationId, AccessShareLock);
-	scan = systable_beginscan(rel, InvalidOid, false, NULL, 0, NULL);
-	while (!found && HeapTupleIsValid(tuple = systable_getnext(scan)))
-		found = ((Form_pg_range) GETSTRUCT(tuple))->rngsubdiff == function;
-	systable_endscan(scan);
-	table_close(rel, AccessShareLock);
-	return found && definition_of(function).prolang != ClanguageId;
-}
-
-/* This also keeps a function in SQL from being inlined, after which nobody would ask about it. */
-static bool
-needs_hook(Oid function)
-{
-	bool is_call = function == preparing;
-
-	preparing = InvalidOid;
-	if ((previous_needs != NULL && previous_needs(function)) || is_event_trigger(function) ||
-		is_issuers(function) || is_subtype_diff(function))
-		return true;
-	return (is_refused(function) || paxos_index_function_needs_hook(function)) &&
-		   (is_call || !paxos_index_function_may_inline(function));
+	return is_event_trigger(function) || is_issuers(function);
 }
 
 static void
@@ -511,8 +525,6 @@ on_call(FmgrHookEventType event, FmgrInfo *function, Datum *arg)
 void
 paxos_user_code_install_hooks(void)
 {
-	previous_needs = needs_fmgr_hook;
-	needs_fmgr_hook = needs_hook;
 	previous_fmgr = fmgr_hook;
 	fmgr_hook = on_call;
 	paxos_index_function_install_hook();

@@ -10,6 +10,12 @@
 /* A function is about to be used in an expression: raises 42501 if it must not run here. */
 extern void paxos_user_code_check_function(Oid function);
 
+/* Would a call be rejected now, unless an index makes it? */
+extern bool paxos_user_code_is_refused(Oid function);
+
+/* Is it an event trigger of replicated DDL, or a function of the issuing role within one? */
+extern bool paxos_user_code_is_of_event_trigger(Oid function);
+
 /* A utility statement begins in a trial: raises an error if a user's function must not run it. */
 extern void paxos_user_code_check_statement(const PlannedStmt *stmt, const char *text);
 

@@ -62,6 +62,7 @@
 #include "base/settings.h"
 #include "base/shmem.h"
 #include "base/stand_aside.h"
+#include "base/trial.h"
 #include "base/version.h"
 #include "keeper/advisory.h"
 #include "keeper/advisory_undo.h"
@@ -85,8 +86,8 @@ bool paxos_advisory_lock_upgrade = false;
 /* Added to that field for the request for an upgrade.  Nobody holds such a lock, so settle() withdraws it. */
 #define UPGRADE 4
 
-/* A command for so many places fits into the session's cell, and needs no other memory (session/cells.h). */
-#define AT_ONCE 6
+/* Only one command can stay queued while the session is idle, so it has as many places as safely fit. */
+#define AT_ONCE 2000
 
 typedef enum Act
 {
@@ -126,15 +127,18 @@ static const Function functions[] = {
 /* What takes the lock that a connection has by its name. */
 static const Function of_connection = {InvalidOid, InvalidOid, TAKE, ExclusiveLock, true};
 
-/* A place in a queue. */
+/*
+ * A place in a queue.  The outcome of a command can be unknown, so its mode is kept as two bounds.  They move apart
+ * before a command is sent, and together on its result.  PostgreSQL's lock never raises "least", because it may have
+ * been taken under the setting "local".
+ */
 typedef struct Taken
 {
 	LOCKTAG tag;
-	bool shared;
+	LOCKMODE least;      /* NoLock, ShareLock or ExclusiveLock */
+	LOCKMODE most;       /* ShareLock or ExclusiveLock */
 	bool of_transaction; /* perhaps */
-	bool sure;        /* it holds the lock like that: nothing has been sent that could change it */
-	bool leaves;      /* it is to be given up, or to let others in */
-	PaxosPlace place; /* its name is in TopMemoryContext */
+	PaxosPlace place;    /* its name is in TopMemoryContext */
 } Taken;
 
 static Taken *taken = NULL;
@@ -159,6 +163,17 @@ find_function(Oid id, int n_keys)
  * Giving places up
  * ------------------------------------------------------------------
  */
+
+/* The mode in which this process surely holds the lock on all nodes, or NoLock. */
+static LOCKMODE
+mode_held(const Taken *t)
+{
+	if (t == NULL || t->least == NoLock)
+		return NoLock;
+	if (t->least == ExclusiveLock && PaxosLockHeldByMe(&t->tag, ExclusiveLock))
+		return ExclusiveLock;
+	return PaxosLockHeldByMe(&t->tag, ShareLock) ? ShareLock : NoLock;
+}
 
 static void
 forget(Taken *t)
@@ -198,9 +213,9 @@ send_due(int n, bool wait)
 
 			for (; n > 0 && txn.then_ops.n < AT_ONCE; i++)
 			{
-				if (!taken[i].leaves)
+				if (taken[i].least == taken[i].most)
 					continue;
-				if (PaxosLockHeldByMe(&taken[i].tag, ShareLock))
+				if (taken[i].least == ShareLock)
 					paxos_place_share(&txn, &taken[i].place);
 				else
 					paxos_place_give_up(&txn, &taken[i].place);
@@ -238,13 +253,9 @@ settle(bool wait)
 		return;
 	for (int i = 0; i < n_taken; i++)
 	{
-		bool exclusive = PaxosLockHeldByMe(&taken[i].tag, ExclusiveLock);
-		bool shared = PaxosLockHeldByMe(&taken[i].tag, ShareLock);
-
-		taken[i].leaves = !exclusive && !(shared && taken[i].shared);
-		taken[i].sure = taken[i].sure && !taken[i].leaves;
-		n += taken[i].leaves;
-		holds = holds || exclusive || shared;
+		taken[i].least = mode_held(&taken[i]);
+		n += taken[i].least != taken[i].most;
+		holds = holds || taken[i].least != NoLock;
 	}
 	if (!holds)
 		paxos_advisory_lease = 0;
@@ -254,10 +265,10 @@ settle(bool wait)
 	{
 		for (int i = n_taken - 1; i >= 0; i--)
 		{
-			if (taken[i].leaves && PaxosLockHeldByMe(&taken[i].tag, ShareLock))
-				taken[i].shared = taken[i].sure = true;
-			else if (taken[i].leaves)
+			if (taken[i].least == NoLock)
 				forget(&taken[i]);
+			else
+				taken[i].most = taken[i].least;
 		}
 	}
 	else if (!holds)
@@ -270,6 +281,17 @@ static void
 at_release(ResourceReleasePhase phase, bool committed, bool top_level, void *arg)
 {
 	if (phase != RESOURCE_RELEASE_AFTER_LOCKS || n_taken == 0 || (committed && !top_level))
+		return;
+
+	/* This is called for each cursor, too, and every call could wait with interrupts held. */
+	if (CurrentResourceOwner != CurTransactionResourceOwner)
+		return;
+
+	/*
+	 * The lease ends with the process.  And the learner may be canceling the whole transaction; it would wait for a
+	 * command of every savepoint.
+	 */
+	if (ProcDiePending || (!top_level && QueryCancelPending))
 		return;
 
 	/* the transaction around a savepoint has locks still, for which the learner may wait */
@@ -324,8 +346,8 @@ is_everywhere(void)
 {
 	PaxosMembership membership;
 
-	if (paxos_advisory_locks == PAXOS_ADVISORY_LOCAL || paxos_shared == NULL || paxos_applying ||
-		paxos_trying || !paxos_extension_here() || RecoveryInProgress())
+	if (paxos_advisory_locks == PAXOS_ADVISORY_LOCAL || paxos_shared == NULL ||
+		paxos_runs_replicated_ddl() || !paxos_extension_here() || RecoveryInProgress())
 		return false;
 	membership = *(volatile PaxosMembership *) &paxos_shared->membership;
 	if (membership == PAXOS_NO_DATABASE)
@@ -376,12 +398,11 @@ make_room(void)
 
 /* Replaces what there was of the same lock. */
 static void
-enter(const LOCKTAG *tag, const PaxosPlaceCall *call, bool sure)
+enter(const LOCKTAG *tag, const PaxosPlaceCall *call, bool acquired)
 {
-	Taken new = {.tag = *tag,
-				 .shared = call->place.places == PG_INT32_MAX,
-				 .sure = sure,
-				 .place = call->place};
+	LOCKMODE mode = call->place.places == PG_INT32_MAX ? ShareLock : ExclusiveLock;
+	Taken new = {
+		.tag = *tag, .least = acquired ? mode : NoLock, .most = mode, .place = call->place};
 
 	new.place.name = MemoryContextStrdup(TopMemoryContext, call->place.name);
 	if (find_taken(tag) != NULL)
@@ -474,30 +495,19 @@ upgrade_place(const LOCKTAG *tag, const char *name, const Function *f, px_usec d
 	while (take_place(&request, request_name, f, deadline) == ACQUIRED)
 	{
 		Taken *t = find_taken(tag);
+		LOCKMODE most = t->most;
 
 		/* After an error the place may be exclusive, and settle() must make it shared again. */
-		t->shared = false;
+		t->most = ExclusiveLock;
 		if (paxos_place_upgrade(&t->place, &find_taken(&request)->place))
 		{
+			t->least = ExclusiveLock;
 			forget(find_taken(&request));
 			return ACQUIRED;
 		}
-		t->shared = true;
+		t->most = most;
 	}
 	return NOT_AVAILABLE;
-}
-
-/* The mode in which this process surely holds the lock on all nodes, or NoLock. */
-static LOCKMODE
-mode_held(const LOCKTAG *tag)
-{
-	const Taken *t = find_taken(tag);
-
-	if (t == NULL || !t->sure)
-		return NoLock;
-	if (!t->shared && PaxosLockHeldByMe(tag, ExclusiveLock))
-		return ExclusiveLock;
-	return PaxosLockHeldByMe(tag, ShareLock) ? ShareLock : NoLock;
 }
 
 static void
@@ -544,9 +554,9 @@ take(const LOCKTAG *tag, char *name, const Function *f)
 	LOCKMODE held;
 	Outcome outcome;
 
-	if (find_taken(tag) != NULL && mode_held(tag) == NoLock)
+	if (find_taken(tag) != NULL && mode_held(find_taken(tag)) == NoLock)
 		settle(!IsTransactionBlock());
-	held = mode_held(tag);
+	held = mode_held(find_taken(tag));
 	if (held == ShareLock && f->mode == ExclusiveLock)
 		check_upgrade_allowed();
 	if (held < f->mode && IsInParallelMode())

@@ -531,7 +531,12 @@ take(Step step)
 		case RELEASE_LOCKS:
 			return release_locks();
 		case EXAMINE:
-			paxos_statement_timeout_ms = (int) (Max(beat_interval, AGAIN_US) / 1000);
+			/* A shorter lease can be opened meanwhile. */
+			paxos_statement_timeout_ms =
+				(int) (Max(Min(beat_interval,
+							   px_beat_interval((px_usec) paxos_session_ttl_ms * 1000)),
+						   AGAIN_US) /
+					   1000);
 			return paxos_sweep_examine();
 		case DISPATCH:
 			sweep_at = 0;

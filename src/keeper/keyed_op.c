@@ -83,7 +83,7 @@ paxos_row_submit(const PaxosTxn *txn, PaxosCommandResult *result)
 
 	command.kind = PAXOS_COMMAND_TXN;
 	command.u.txn = *txn;
-	(void) paxos_submit_command(&command, result);
+	(void) paxos_submit_urgent(&command, result);
 	if (result->failed)
 		paxos_result_raise(result);
 }
@@ -95,7 +95,7 @@ paxos_row_submit_part(const PaxosTxn *txn, PaxosCommandResult *result)
 	bool decided = paxos_command_decided;
 	Size len;
 	char *bytes = paxos_command_encode(&command, &len);
-	char *answer = paxos_submit_part(bytes, len, &len);
+	char *answer = paxos_submit_part(bytes, len, true, &len);
 
 	paxos_command_decided = decided;
 	if (!paxos_result_decode(answer, len, result))

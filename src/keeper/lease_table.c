@@ -13,8 +13,8 @@
  * one whose connection has gone.
  *
  * No role can use up the table.  Sessions of connections, and with them advisory locks, have reserved entries.
- * The others share paxos.max_sessions entries, with a limit for each role.  Calls check that before they send
- * their command.  Many can do so at once, or give up and leave the row for the keeper to find, so has_room() checks again.
+ * The others share paxos.max_sessions entries, with a limit for each role.  A call reserves its entry before it sends
+ * its command, because it can give up and leave the row for the keeper to find.  A reservation expires, so has_room() checks again.
  * An entry counts until its session has ended, even if a call has begun to close it.
  *
  * State: all of it volatile.  After a crash the keeper finds rows that are not here: those of
@@ -53,6 +53,8 @@ typedef struct Shared
 
 	int keepers_limit; /* paxos.max_sessions_per_role in the keeper, which has no user's settings */
 
+	px_usec expired_us; /* when expired reservations were last removed */
+
 	bool recovered; /* the keeper has entered the sessions from before the start of the server */
 } Shared;
 
@@ -71,6 +73,7 @@ typedef struct RoleLimit
 } RoleLimit;
 
 #define LOOK_THROUGH_US UINT64CONST(100000)
+#define RESERVATION_US UINT64CONST(10000000)
 
 static Shared *shared = NULL;
 static HTAB *table = NULL;
@@ -210,36 +213,6 @@ note_limit(Oid role, int limit)
 		entry->limit = limit;
 }
 
-void
-paxos_kept_need_room(const PaxosSessionRow *row)
-{
-	Oid role = row->role;
-	bool limited = OidIsValid(role) && !superuser_arg(role);
-	int limit = limited ? paxos_role_session_limit(role, shared->keepers_limit) : -1;
-	const PaxosKept *kept;
-	bool counted;
-	int total;
-	int own;
-
-	LWLockAcquire(paxos_keeper_lock, LW_EXCLUSIVE);
-	note_limit(role, limit);
-	kept = hash_search(table, &row->id, HASH_FIND, NULL);
-	counted = kept != NULL && !kept->s.connection && kept->role == role;
-	own = count_of_role(role);
-	total = shared->n_pooled;
-	LWLockRelease(paxos_keeper_lock);
-	if (counted)
-		return;
-	if (total >= paxos_max_sessions)
-		too_many(false);
-	if (limited && own >= (limit >= 0 ? limit : default_limit(total - own)))
-		ereport(ERROR,
-				(errcode(ERRCODE_CONFIGURATION_LIMIT_EXCEEDED),
-				 errmsg("too many sessions for role \"%s\"", GetUserNameFromId(role, false)),
-				 errdetail("This node has %d sessions of the role.", own),
-				 errhint("Close some, use another node, or raise paxos.max_sessions_per_role.")));
-}
-
 /* Where a role's own limit is not known, it cannot be below the default. */
 static bool
 has_room(const PaxosSessionRow *row, bool may_fill)
@@ -298,6 +271,76 @@ remove_entry(PaxosKept *kept)
 		shared->n_pooled--;
 	}
 	(void) hash_search(table, &kept->s.id, HASH_REMOVE, NULL);
+}
+
+static void
+expire_reservations(px_usec now)
+{
+	HASH_SEQ_STATUS seq;
+	PaxosKept *kept;
+
+	if (now < shared->expired_us + RESERVATION_US / 10)
+		return;
+	shared->expired_us = now;
+	hash_seq_init(&seq, table);
+	while ((kept = hash_seq_search(&seq)) != NULL)
+	{
+		if (kept->reserved_until != 0 && kept->reserved_until < now)
+			remove_entry(kept);
+	}
+}
+
+void
+paxos_kept_reserve(const PaxosSessionRow *row)
+{
+	Oid role = row->role;
+	bool limited = OidIsValid(role) && !superuser_arg(role);
+	int limit = limited ? paxos_role_session_limit(role, shared->keepers_limit) : -1;
+	px_usec now = paxos_now_us();
+	PaxosKept *kept;
+	bool counted;
+	bool allowed;
+	int total;
+	int own;
+
+	LWLockAcquire(paxos_keeper_lock, LW_EXCLUSIVE);
+	note_limit(role, limit);
+	expire_reservations(now);
+	kept = hash_search(table, &row->id, HASH_FIND, NULL);
+	counted = kept != NULL && !kept->s.connection && kept->role == role;
+	own = count_of_role(role);
+	total = shared->n_pooled;
+	allowed = !limited || own < (limit >= 0 ? limit : default_limit(total - own));
+	if (kept == NULL && allowed && (kept = enter(row, true)) != NULL)
+	{
+		kept->noted_us = ON_ITS_WAY;
+		kept->reserved_until = now + RESERVATION_US;
+	}
+	LWLockRelease(paxos_keeper_lock);
+	if (counted)
+		return;
+	if (total >= paxos_max_sessions)
+		too_many(false);
+	if (!allowed)
+		ereport(ERROR,
+				(errcode(ERRCODE_CONFIGURATION_LIMIT_EXCEEDED),
+				 errmsg("too many sessions for role \"%s\"", GetUserNameFromId(role, false)),
+				 errdetail("This node has %d sessions of the role.", own),
+				 errhint("Close some, use another node, or raise paxos.max_sessions_per_role.")));
+}
+
+/* The row has come.  Returns true if its role had reserved an entry for it. */
+static bool
+end_reservation(const PaxosSessionRow *row)
+{
+	PaxosKept *kept = hash_search(table, &row->id, HASH_FIND, NULL);
+	bool own;
+
+	if (kept == NULL || kept->reserved_until == 0)
+		return false;
+	own = kept->role == row->role;
+	remove_entry(kept);
+	return own;
 }
 
 static void
@@ -364,6 +407,8 @@ paxos_kept_note(const PaxosSessionRow *row, px_usec sent_us, bool opened)
 
 	LWLockAcquire(paxos_keeper_lock, LW_EXCLUSIVE);
 
+	may_fill |= end_reservation(row);
+
 	/* The number of a session that is gone can be used again before the keeper has noticed. */
 	kept = hash_search(table, &row->id, HASH_FIND, NULL);
 	if (kept != NULL && (kept->role != row->role || kept->s.connection != row->connection ||
@@ -394,7 +439,7 @@ void
 paxos_kept_refuse(const PaxosSessionRow *row)
 {
 	if (!row->connection)
-		paxos_kept_need_room(row); /* says which limit it is */
+		paxos_kept_reserve(row); /* says which limit it is */
 	too_many(row->connection);
 }
 
@@ -487,6 +532,23 @@ paxos_kept_disconnect(int64 id)
 	paxos_wake_keeper();
 }
 
+void
+paxos_kept_abandon(const PaxosSessionRow *row)
+{
+	PaxosKept *kept = NULL;
+
+	LWLockAcquire(paxos_keeper_lock, LW_EXCLUSIVE);
+	if (hash_search(table, &row->id, HASH_FIND, NULL) == NULL)
+		kept = enter(row, false);
+	if (kept != NULL)
+	{
+		kept->s.kept = row->kept;
+		kept->s.disconnected = shared->disconnected = true;
+	}
+	LWLockRelease(paxos_keeper_lock);
+	paxos_wake_keeper();
+}
+
 /* ---- connections that must not outlive their session ---- */
 
 static void
@@ -552,10 +614,44 @@ find_row(const PaxosSessionRow *rows, int n, int64 id)
 
 /* ---- the process "paxos keeper" ---- */
 
+/*
+ * How many sessions each role can recover.  There can be more rows than entries: paxos.max_sessions may have been lowered, and
+ * a command may have outlasted its reservation.  Then the roles that have most go short.
+ */
+static int
+fair_share(const PaxosSessionRow *rows, int n, px_node self)
+{
+	int *roles_above = palloc0(sizeof(int) * (n + 1)); /* by number of sessions */
+	List *owners = NIL;
+	int room = paxos_max_sessions;
+	int share = 0;
+
+	for (int i = 0; i < n; i++)
+	{
+		if (!rows[i].ended && !rows[i].connection && rows[i].node == self)
+			owners = lappend_oid(owners, rows[i].role);
+	}
+	list_sort(owners, list_oid_cmp);
+	for (int i = 0, first = 0; i < list_length(owners); i++)
+	{
+		if (list_nth_oid(owners, i) != list_nth_oid(owners, first))
+			first = i;
+		roles_above[i - first]++;
+	}
+	while (roles_above[share] > 0 && roles_above[share] <= room)
+		room -= roles_above[share++];
+	if (roles_above[share] == 0)
+		share = paxos_max_sessions;
+	list_free(owners);
+	pfree(roles_above);
+	return share;
+}
+
 void
 paxos_kept_compare(const PaxosSessionRow *rows, int n, px_node self, px_usec looked_us,
 				   px_usec sent_us)
 {
+	int share = shared->recovered ? paxos_max_sessions : fair_share(rows, n, self);
 	px_usec served;
 	HASH_SEQ_STATUS seq;
 	PaxosKept *kept;
@@ -565,6 +661,7 @@ paxos_kept_compare(const PaxosSessionRow *rows, int n, px_node self, px_usec loo
 	served = served_now();
 	shared->shortest_us = 0;
 	shared->renewed_us = px_max64(shared->renewed_us, sent_us);
+	expire_reservations(paxos_now_us());
 
 	/* What has ended, or moved.  With another count of moves, the row may be that of a later session. */
 	hash_seq_init(&seq, table);
@@ -584,25 +681,33 @@ paxos_kept_compare(const PaxosSessionRow *rows, int n, px_node self, px_usec loo
 	for (int i = 0; i < n; i++)
 	{
 		const PaxosSessionRow *row = &rows[i];
+		bool may_fill = !shared->recovered;
 		px_usec proof_us;
 
 		if (row->ended || row->node != self)
 			continue;
 		kept = hash_search(table, &row->id, HASH_FIND, NULL);
+		if (kept != NULL && kept->reserved_until != 0)
+		{
+			may_fill |= end_reservation(row);
+			kept = NULL;
+		}
 
 		/* Another process may have ended it, and removed its entry, since the look.  The next one will show. */
 		proof_us = kept != NULL ? sent_us : 0;
 		if (kept != NULL && kept->s.kept != row->kept)
 			continue; /* a command knows better than this look */
-		if (kept == NULL && (kept = enter(row, !shared->recovered)) != NULL)
+		if (kept == NULL && (row->connection || count_of_role(row->role) < share) &&
+			(kept = enter(row, may_fill)) != NULL)
 		{
 			kept->s.disconnected = row->connection;
 			shared->disconnected = shared->disconnected || row->connection;
 			kept->s.heard_us = served;
 		}
-		if (kept == NULL)
-			continue; /* when there is room */
-		prove(kept, row->kept, proof_us, served);
+
+		/* Without room it waits for a later look, which comes with the next heartbeat. */
+		if (kept != NULL)
+			prove(kept, row->kept, proof_us, served);
 		note_ttl(row->ttl_us);
 	}
 	shared->recovered = shared->recovered || rows != NULL;

@@ -18,6 +18,7 @@ typedef struct PaxosKept
 	bool disconnects;       /* which ends when nobody can vouch for the session any more */
 	PaxosDeadline deadline; /* ... at this time; its timer reads this without the lock */
 	bool closing;           /* not vouched for until a command shows that it lives */
+	px_usec reserved_until; /* nonzero: it is only a reservation for a command that has been sent */
 	int64 places;           /* in queues of locks, at most, if it is a connection's */
 	px_usec
 		noted_us; /* when its last own command was applied: an older look at the tables knows less */
@@ -49,8 +50,8 @@ extern void paxos_kept_begin(const PaxosSessionRow *row, bool disconnects);
 /* Has the role left so many sessions of connections to the keeper that it should wait before it opens another? */
 extern bool paxos_kept_has_backlog(Oid role);
 
-/* 53400 unless this node has room for the session, which is not a connection's. */
-extern void paxos_kept_need_room(const PaxosSessionRow *row);
+/* Reserves an entry for the session, which is not a connection's, or raises 53400. */
+extern void paxos_kept_reserve(const PaxosSessionRow *row);
 
 /* A command sent at 'sent_us' has opened it or brought it here; it has been applied.  False: there is no room. */
 extern bool paxos_kept_note(const PaxosSessionRow *row, px_usec sent_us, bool opened);
@@ -80,6 +81,9 @@ extern List *paxos_kept_of_connections(void);
  */
 extern bool paxos_kept_remove(int64 id);
 extern void paxos_kept_disconnect(int64 id);
+
+/* A connection's lease has been removed, but perhaps not closed.  The keeper is to end it. */
+extern void paxos_kept_abandon(const PaxosSessionRow *row);
 
 /* ---- the process "paxos keeper" ---- */
 

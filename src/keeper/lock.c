@@ -17,6 +17,7 @@
 #include "utils/jsonb.h"
 #include "utils/snapmgr.h"
 
+#include "base/error.h"
 #include "base/shmem.h"
 #include "command/value_check.h"
 #include "keeper/lock_request.h"
@@ -63,7 +64,7 @@ paxos_lock(PG_FUNCTION_ARGS)
 	paxos_session_may_wait("paxos_lock()");
 	if (PG_ARGISNULL(0))
 		ereport(ERROR, (errcode(ERRCODE_NULL_VALUE_NOT_ALLOWED), errmsg("name must not be null")));
-	place->name = text_to_cstring(PG_GETARG_TEXT_PP(0));
+	place->name = paxos_api_cstring(PG_GETARG_TEXT_PP(0));
 	if (strlen(place->name) > LONGEST_NAME)
 		ereport(
 			ERROR,
@@ -148,7 +149,7 @@ paxos_unlock(PG_FUNCTION_ARGS)
 							errdetail("Another role has opened it.")));
 		if (paxos_lock_is_advisory(place.name))
 			ereport(ERROR, (errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-							errmsg("lock \"%s\" belongs to a connection", place.name),
+							errmsg("the lock with this token belongs to a connection"),
 							errdetail("The connection would continue as if it held the lock."),
 							errhint("Terminate the connection on its node with "
 									"pg_terminate_backend(); label in paxos.locks says which "

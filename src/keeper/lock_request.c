@@ -403,7 +403,7 @@ withdraw(PaxosPlaceCall *call)
 	}
 	PG_TRY();
 	{
-		(void) paxos_submit(call->release, call->release_len, NULL, &len, &decided_at);
+		(void) paxos_submit(call->release, call->release_len, true, NULL, &len, &decided_at);
 	}
 	PG_CATCH();
 	{

@@ -393,7 +393,9 @@ renew(px_slot chosen, const px_origins *as_applied, px_usec interval_us, bool la
 	beat_is_due = paxos_now_us() >= beaten_at + interval_us && (lagging || !awaited);
 	if (lagging && (beat_is_due || awaited))
 		release_batches();
-	if (beat_is_due)
+
+	/* A new one would replace it, at the end of the queue. */
+	if (beat_is_due && !paxos_submit_is_queued())
 		send_beat();
 	CommitTransactionCommand();
 }

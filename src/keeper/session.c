@@ -42,6 +42,8 @@
 #include "utils/timestamp.h"
 
 #include "base/compat.h"
+#include "base/error.h"
+#include "base/own_scan.h"
 #include "base/require.h"
 #include "base/settings.h"
 #include "base/shmem.h"
@@ -52,6 +54,7 @@
 #include "keeper/keyed_op.h"
 #include "keeper/session.h"
 #include "keyed/functions.h"
+#include "session/cells.h"
 #include "session/wait.h"
 #include "tables/table.h"
 #include "writeset/capture.h"
@@ -99,7 +102,7 @@ read_row(int64 id, PaxosSessionRow *row)
 	char *role = NULL;
 
 	ScanKeyInit(&key, PAXOS_SESSION_ID, BTEqualStrategyNumber, F_INT8EQ, Int64GetDatum(id));
-	scan = systable_beginscan(rel, PaxosPrimaryKeyIndex(rel), true, SnapshotSelf, 1, &key);
+	scan = paxos_own_scan(rel, PaxosPrimaryKeyIndex(rel), 1, &key);
 	tuple = systable_getnext(scan);
 	if (HeapTupleIsValid(tuple))
 	{
@@ -132,7 +135,7 @@ ever_used(void)
 	if (any)
 		return true;
 	rel = table_open(paxos_table_relid(PAXOS_KEEPER_TABLE_ID), AccessShareLock);
-	scan = systable_beginscan(rel, InvalidOid, false, SnapshotSelf, 0, NULL);
+	scan = paxos_own_scan(rel, InvalidOid, 0, NULL);
 	any = HeapTupleIsValid(systable_getnext(scan));
 	systable_endscan(scan);
 	table_close(rel, AccessShareLock);
@@ -273,7 +276,7 @@ need_keeper(PaxosTxn *txn)
 
 typedef void (*Submit)(const PaxosTxn *txn, PaxosCommandResult *result);
 
-/* Concurrent calls have taken the room.  Nobody would know this session's number, and it would take the next room. */
+/* The call has outlasted its reservation, and others have taken the room.  Nobody would know this session's number, and it would take the next room. */
 static void
 close_unknown(const PaxosSessionRow *row)
 {
@@ -538,7 +541,7 @@ paxos_session_use(bool named, int64 session)
 	PaxosKept kept;
 	PaxosSessionRow row;
 
-	paxos_require_preload();
+	paxos_require_database();
 	if (!named && own == 0)
 		return open_own((px_usec) paxos_session_ttl_ms * 1000);
 	if (!named)
@@ -573,7 +576,7 @@ paxos_session_use(bool named, int64 session)
 				 errmsg("session %lld belongs to a connection to node %u", (long long) session,
 						row.node),
 				 errhint("Use paxos_session_open() for a session that several nodes can use.")));
-	paxos_kept_need_room(&row);
+	paxos_kept_reserve(&row);
 	take_over(session);
 	return session;
 }
@@ -708,7 +711,7 @@ paxos_session(PG_FUNCTION_ARGS)
 {
 	px_usec ttl_us = ttl_argument(fcinfo, 0);
 
-	paxos_require_preload();
+	paxos_require_database();
 	PG_RETURN_INT64(own == 0 ? open_own(ttl_us) : paxos_session_use(false, 0));
 }
 
@@ -720,15 +723,15 @@ paxos_session_open(PG_FUNCTION_ARGS)
 						   .kept = PG_ARGISNULL(2) ? 0 : first_move_count(),
 						   .ttl_us = ttl_argument(fcinfo, 0),
 						   .role = GetUserId()};
-	char *label = PG_ARGISNULL(1) ? NULL : text_to_cstring(PG_GETARG_TEXT_PP(1));
+	char *label = PG_ARGISNULL(1) ? NULL : paxos_api_cstring(PG_GETARG_TEXT_PP(1));
 
 	if (row.id <= 0)
 		ereport(ERROR, (errcode(ERRCODE_INVALID_PARAMETER_VALUE),
 						errmsg("the number of a session must be positive")));
-	paxos_require_preload();
+	paxos_require_database();
 	need_privilege();
 	begin_command("paxos_session_open()");
-	paxos_kept_need_room(&row);
+	paxos_kept_reserve(&row);
 	row.node = paxos_shared->node_id;
 	if (!insert_row(&row, label, paxos_row_submit))
 		(void) paxos_session_use(true, row.id); /* the call is repeated, perhaps on another node */
@@ -774,10 +777,19 @@ paxos_session_vouched(PG_FUNCTION_ARGS)
 {
 	PaxosKept kept;
 
-	paxos_require_preload();
+	paxos_require_database();
 	if (!may_see_vouched() || !paxos_kept_find(PG_GETARG_INT64(0), false, &kept))
 		PG_RETURN_NULL();
 	return left_as_interval(PG_GETARG_INT64(0));
+}
+
+static void
+leave_to_keeper(int code, Datum arg)
+{
+	const PaxosSessionRow *row = (const PaxosSessionRow *) DatumGetPointer(arg);
+
+	if (row->connection && !row->ended && row->node == paxos_shared->node_id)
+		paxos_kept_abandon(row);
 }
 
 /* paxos_session_close(session bigint) */
@@ -792,7 +804,7 @@ paxos_session_close(PG_FUNCTION_ARGS)
 	bool by_client;
 	bool had_connection;
 
-	paxos_require_preload();
+	paxos_require_database();
 	if (session == 0)
 		PG_RETURN_BOOL(false);
 	if (session == own_for_locks)
@@ -828,7 +840,12 @@ paxos_session_close(PG_FUNCTION_ARGS)
 	had_connection = row.connection && paxos_kept_remove(session);
 	if (session == own)
 		own = 0;
-	paxos_row_submit(&txn, &result);
+	paxos_queue_attach(); /* its exit callback must be registered before ours */
+	PG_ENSURE_ERROR_CLEANUP(leave_to_keeper, PointerGetDatum(&row));
+	{
+		paxos_row_submit(&txn, &result);
+	}
+	PG_END_ENSURE_ERROR_CLEANUP(leave_to_keeper, PointerGetDatum(&row));
 	if (!row.connection && result.parts[0].applied)
 		(void) paxos_kept_remove(session);
 	paxos_wake_keeper();

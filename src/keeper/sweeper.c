@@ -46,6 +46,7 @@
 #include "base/clusters.h"
 #include "base/own_objects.h"
 #include "base/settings.h"
+#include "base/worker.h"
 #include "base/worker_settings.h"
 #include "keeper/cascade.h"
 #include "keeper/sweeper.h"
@@ -109,6 +110,7 @@ become_owner(void)
 										   {"session_replication_role", "origin"},
 										   {"lock_timeout", "1s"},
 										   {"exit_on_error", "off"},
+										   {"gin_fuzzy_search_limit", "0"},
 										   {"paxos.read_consistency", "local"},
 										   {"paxos.local_writes", "allow"}};
 
@@ -266,6 +268,8 @@ sweep(int first, int n)
 	{
 		SetCurrentStatementStartTimestamp();
 		StartTransactionCommand();
+		MyXactFlags |=
+			XACT_FLAGS_PIPELINING; /* users' code must do nothing that a rollback does not undo */
 		if (OidIsValid(job->owner))
 			sweep_tables(job->sessions + first, n);
 		else
@@ -318,7 +322,7 @@ paxos_sweeper_main(Datum arg)
 		become_owner();
 	}
 	else
-		paxos_fix_worker_settings();
+		paxos_worker_secure();
 
 	step = job->singly ? 1 : job->n;
 	for (int i = 0; i < job->n && (i == 0 || paxos_now_us() < began + PAXOS_SWEEP_SLICE_US);

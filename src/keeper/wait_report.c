@@ -17,6 +17,7 @@
 #include "libpq/pqformat.h"
 #include "miscadmin.h"
 
+#include "base/error.h"
 #include "base/shmem.h"
 #include "keeper/lease_table.h"
 #include "keeper/local_waits.h"

@@ -38,6 +38,7 @@
 #include "utils/typcache.h"
 
 #include "base/compat.h"
+#include "base/error.h"
 #include "base/invalidation.h"
 #include "base/version.h"
 #include "command/command.h"
@@ -463,7 +464,7 @@ evaluate_default(PaxosApiColumn *c, Relation rel, ExprContext *econtext, PaxosCo
 	if (expr == NULL)
 		return;
 
-	if (paxos_has_position(expr) && paxos_expr_expressible(expr, &why))
+	if (paxos_has_position(expr) && paxos_expr_expressible(expr, &why, NULL))
 	{
 		paxos_api_put_text(out, c, paxos_expr_encode(expr, value_of_part, econtext));
 		out->op = PAXOS_VALUE_EXPRESSION;

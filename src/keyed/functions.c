@@ -38,6 +38,7 @@
 #include "catalog/pg_type.h"
 #include "fmgr.h"
 #include "funcapi.h"
+#include "mb/pg_wchar.h"
 #include "miscadmin.h"
 #include "utils/acl.h"
 #include "utils/builtins.h"
@@ -616,6 +617,13 @@ typedef struct KvOp
 	PaxosKeyedOp op;
 } KvOp;
 
+char *
+paxos_api_cstring(const text *argument)
+{
+	(void) pg_verifymbstr(VARDATA_ANY(argument), (int) VARSIZE_ANY_EXHDR(argument), false);
+	return text_to_cstring(argument);
+}
+
 static void
 kv_begin(FunctionCallInfo fcinfo, const char *function, KvOp *kv)
 {
@@ -629,7 +637,7 @@ kv_begin(FunctionCallInfo fcinfo, const char *function, KvOp *kv)
 	kv->key.n = 1;
 	kv->key.at = palloc0_array(PaxosColumn, 1);
 	kv->key.column = kv->table->key;
-	paxos_api_put_text(kv->key.at, kv->table->key[0], text_to_cstring(PG_GETARG_TEXT_PP(0)));
+	paxos_api_put_text(kv->key.at, kv->table->key[0], paxos_api_cstring(PG_GETARG_TEXT_PP(0)));
 	kv->op.table_id = kv->table->table_id;
 	kv->op.definition = kv->table->definition;
 	kv->op.checked = paxos_recheck_begin(kv->table->relid);

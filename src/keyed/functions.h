@@ -29,6 +29,9 @@ extern void paxos_api_begin_read(const char *function);
 #define PAXOS_LONGEST_WAIT_US (UINT64CONST(10) * 60 * 1000000)
 extern px_usec paxos_wait_us(const Interval *wait);
 
+/* Like text_to_cstring(), but raises 22021 for a zero byte or invalid text, which PostgreSQL's casts can produce. */
+extern char *paxos_api_cstring(const text *argument);
+
 /* May the caller see whole rows of this table? */
 extern bool paxos_may_see_rows(Oid relid);
 

@@ -58,6 +58,7 @@
 #include "keyed/recheck.h"
 #include "keyed/scan.h"
 #include "tables/restriction.h"
+#include "tables/setting_use.h"
 #include "tables/table.h"
 #include "writeset/advisory_fence.h"
 #include "writeset/alone.h"
@@ -237,6 +238,19 @@ keeps_bytes(TargetEntry *tle, Relation pk)
 }
 
 static bool
+fits_slot(PaxosKeyedForm *form, Node *expr)
+{
+	List *at_slot = NIL;
+	ListCell *lc;
+
+	if (!paxos_expr_expressible(expr, &form->why, &at_slot))
+		return false;
+	foreach (lc, at_slot)
+		form->settings |= paxos_settings_of_node(lfirst(lc));
+	return true;
+}
+
+static bool
 sets_fit(PaxosKeyedForm *form, List *list, Relation rel, Relation pk)
 {
 	ListCell *lc;
@@ -253,7 +267,7 @@ sets_fit(PaxosKeyedForm *form, List *list, Relation rel, Relation pk)
 			return is_not(form, "It changes the primary key.");
 		if (bms_is_member(tle->resno, form->referred) && !keeps_bytes(tle, pk))
 			return is_not(form, "It changes a column that foreign keys refer to.");
-		if (!paxos_expr_expressible((Node *) tle->expr, &form->why))
+		if (!fits_slot(form, (Node *) tle->expr))
 			return false;
 		form->sets = lappend(form->sets, tle);
 	}
@@ -302,13 +316,12 @@ positions_fit(PaxosKeyedForm *form, TargetEntry *tle)
 	ListCell *lc;
 
 	if (form->rows == NIL)
-		return !paxos_has_position((Node *) tle->expr) ||
-			   paxos_expr_expressible((Node *) tle->expr, &form->why);
+		return !paxos_has_position((Node *) tle->expr) || fits_slot(form, (Node *) tle->expr);
 	foreach (lc, form->rows)
 	{
 		Node *expr = paxos_keyed_over_values((Node *) tle->expr, lfirst(lc));
 
-		if (paxos_has_position(expr) && !paxos_expr_expressible(expr, &form->why))
+		if (paxos_has_position(expr) && !fits_slot(form, expr))
 			return false;
 	}
 	return true;
@@ -377,7 +390,7 @@ conditions_fit(PaxosKeyedForm *form)
 		return is_not(form, "It has too many conditions.");
 	foreach (lc, form->conditions)
 	{
-		if (!paxos_expr_expressible(lfirst(lc), &form->why))
+		if (!fits_slot(form, lfirst(lc)))
 			return false;
 	}
 	return true;
@@ -469,6 +482,11 @@ recognise(PaxosKeyedForm *form, Query *query, PlannedStmt *plan, Relation rel)
 			break;
 	}
 	index_close(pk, NoLock);
+
+	/* The ordinary plan has no position to give. */
+	if (form->settings != 0 && paxos_has_position((Node *) list_make4(
+								   form->row, form->rows, form->sets, form->conditions)))
+		form->settings = 0;
 	return good;
 }
 
@@ -644,9 +662,9 @@ replace_plan(PlannedStmt *plan, PaxosKeyedForm *form, Query *query, Relation rel
 	fix_opfuncids((Node *) form->rows);
 	fix_opfuncids((Node *) form->sets);
 	fix_opfuncids((Node *) form->conditions);
-	scan->custom_private =
-		list_make2(list_make4_int(form->verb, form->returning, form->excluded, form->never),
-				   list_make1_oid(form->relid));
+	scan->custom_private = list_make2(
+		list_make5_int(form->verb, form->returning, form->excluded, form->never, form->settings),
+		list_make1_oid(form->relid));
 	scan->custom_private =
 		list_concat(scan->custom_private,
 					list_make5(form->key, form->row, form->rows, form->sets, form->conditions));
@@ -699,6 +717,13 @@ plan_statement(Query *query, const char *text, int options, ParamListInfo params
  * ------------------------------------------------------------------
  */
 
+/* The slot has fixed settings, so an expression such as bytea::text could have another value there. */
+static bool
+needs_own_settings(const CustomScan *scan)
+{
+	return paxos_settings_differing(llast_int(linitial(scan->custom_private))) != 0;
+}
+
 /*
  * In a block, a function, a DO the ordinary plan is executed, and becomes part of the
  * transaction's write set.  So it is if the statement starts over (writeset/restart.c), or if a function
@@ -716,7 +741,8 @@ choose_plan(QueryDesc *query, int flags)
 		previous_start(query, flags);
 	else if (paxos_restarting() || paxos_writeset_pending() ||
 			 (MyXactFlags & XACT_FLAGS_PIPELINING) != 0 || !paxos_stands_alone(plan, 0) ||
-			 paxos_fence_is_set() || paxos_advisory_fence_needs_set())
+			 paxos_fence_is_set() || paxos_advisory_fence_needs_set() ||
+			 needs_own_settings((CustomScan *) plan->planTree))
 	{
 		query->plannedstmt =
 			llast_node(PlannedStmt, ((CustomScan *) plan->planTree)->custom_private);

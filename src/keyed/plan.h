@@ -15,7 +15,7 @@ extern void paxos_keyed_install_hooks(void); /* keyed/plan.c */
 
 /*
  * What the planner found, kept in custom_private: a list of integers (verb,
- * returning, excluded, never), one of the table, and the lists in this order.
+ * returning, excluded, never, settings), one of the table, and the lists in this order.
  * At its end stands PostgreSQL's own plan.
  */
 typedef struct PaxosKeyedForm
@@ -24,6 +24,7 @@ typedef struct PaxosKeyedForm
 	bool returning;
 	int excluded; /* range table entry of EXCLUDED, whose Vars become PAXOS_EXPR_PROPOSED */
 	bool never;   /* no row can be meant: WHERE is false whatever the row */
+	int settings; /* on which the expressions at the slot depend (tables/setting_use.h) */
 	Oid relid;
 	List *key;        /* UPDATE, DELETE: expressions, in the primary key's order */
 	List *row;        /* INSERT: TargetEntry, resno is the attribute number */

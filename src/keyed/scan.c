@@ -61,6 +61,7 @@
 #include "keyed/scan.h"
 #include "keyed/submit.h"
 #include "locks/access_method.h"
+#include "locks/transaction.h"
 #include "session/late_cancel.h"
 #include "session/send_parts.h"
 #include "session/wait.h"
@@ -425,6 +426,11 @@ can_lock_rows(const PaxosKeyedForm *form, Relation rel)
 
 	if (!paxos_row_locks_wanted())
 		return true;
+
+	/* It would lock the whole table.  A write set does not, but has no positions. */
+	if (list_length(form->rows) >= PAXOS_ESCALATE_AFTER &&
+		!paxos_has_position((Node *) form->rows) && !paxos_has_position((Node *) form->row))
+		return false;
 	op.sets = palloc_array(PaxosColumn, list_length(form->sets) + 1);
 	foreach (lc, form->sets)
 		op.sets[op.n_sets++].attnum = lfirst_node(TargetEntry, lc)->resno;
@@ -642,6 +648,26 @@ can_read_image(PaxosVerb verb, TupleDesc desc)
 	return true;
 }
 
+/* A character that the client's encoding lacks must make the statement fail before it takes effect. */
+static bool
+can_send_result(const List *returning)
+{
+	int client = pg_get_client_encoding();
+	ListCell *lc;
+
+	if (client == GetDatabaseEncoding() || client == PG_SQL_ASCII ||
+		(client == PG_UTF8 && GetDatabaseEncoding() == PG_LATIN1))
+		return true;
+	foreach (lc, returning)
+	{
+		Oid type = getBaseType(exprType((Node *) lfirst_node(TargetEntry, lc)->expr));
+
+		if (type != UUIDOID && (!get_typbyval(type) || type_is_enum(type) || type == MONEYOID))
+			return false;
+	}
+	return true;
+}
+
 /* The row, as the scan's tuple.  Its text was written under the learner's settings. */
 static void
 fill_tuple(TupleTableSlot *tuple, TupleDesc desc, const char *image)
@@ -692,7 +718,10 @@ execute(KeyedState *state)
 	(void) paxos_known_table_id(form->relid);
 	if (form->returning)
 		state->desc = image_descriptor(rel, ps->plan->targetlist);
-	if (form->returning && !can_read_image(form->verb, state->desc))
+	if (form->returning && (!can_read_image(form->verb, state->desc) ||
+							(!can_send_result(ps->plan->targetlist) &&
+							 !paxos_has_position((Node *) list_make4(
+								 form->row, form->rows, form->sets, form->conditions)))))
 		made = NEEDS_WRITE_SET;
 	else
 		made = make_command(&command, form, rel, ps, &ordinary);

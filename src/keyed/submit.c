@@ -8,7 +8,9 @@
 #include "postgres.h"
 
 #include "access/xact.h"
+#include "fmgr.h"
 #include "miscadmin.h"
+#include "utils/fmgroids.h"
 
 #include "base/require.h"
 #include "base/shmem.h"
@@ -27,6 +29,14 @@
 #include "tables/readable.h"
 #include "tables/subscription.h"
 #include "writeset/advisory_fence.h"
+#include "writeset/capture.h"
+
+/* An autocommit statement has no subtransaction if it cannot be retried, as in REPEATABLE READ. */
+static bool
+is_in_trigger_of_write_set(void)
+{
+	return paxos_writeset_active() && DatumGetInt32(OidFunctionCall0(F_PG_TRIGGER_DEPTH)) > 0;
+}
 
 /*
  * What a writing function does cannot be undone by rolling back around it, so
@@ -37,7 +47,8 @@ paxos_begin_write(const char *function)
 {
 	paxos_require_preload();
 
-	if (IsTransactionBlock() || IsSubTransaction() || (MyXactFlags & XACT_FLAGS_PIPELINING) != 0)
+	if (IsTransactionBlock() || IsSubTransaction() || (MyXactFlags & XACT_FLAGS_PIPELINING) != 0 ||
+		is_in_trigger_of_write_set())
 		ereport(ERROR,
 				(errcode(ERRCODE_ACTIVE_SQL_TRANSACTION),
 				 errmsg("%s cannot run inside a transaction block or subtransaction", function),
@@ -72,8 +83,8 @@ privileges_stand(const PaxosCommand *command, PaxosCommandResult *result)
 	return false;
 }
 
-px_slot
-paxos_submit_command(const PaxosCommand *command, PaxosCommandResult *result)
+static px_slot
+submit(const PaxosCommand *command, bool urgent, PaxosCommandResult *result)
 {
 	px_slot decided_at = 0;
 	Size len;
@@ -95,18 +106,20 @@ paxos_submit_command(const PaxosCommand *command, PaxosCommandResult *result)
 	{
 		Size result_len;
 		char *answer =
-			paxos_submit(bytes, len, command->has_request_id ? &command->request_id : NULL,
+			paxos_submit(bytes, len, urgent, command->has_request_id ? &command->request_id : NULL,
 						 &result_len, &decided_at);
 
 		if (!paxos_result_decode(answer, result_len, result))
 			ereport(ERROR, (errcode(ERRCODE_DATA_CORRUPTED),
 							errmsg("the result of a command cannot be read")));
 		if (result->failed)
+		{
 			paxos_doomed_had_no_effect();
+			paxos_command_decided = decided;
+		}
 		paxos_advisory_fence_check_result(result);
 		if (!result->failed || result->sqlstate != ERRCODE_LOCK_NOT_AVAILABLE)
 			break;
-		paxos_command_decided = decided;
 		if (!paxos_held_wait(command, &waited_us))
 			break;
 	}
@@ -120,4 +133,16 @@ paxos_submit_command(const PaxosCommand *command, PaxosCommandResult *result)
 	paxos_row_locks_release_applied(mark);
 	paxos_command_unlock(locks);
 	return result->decided_at != 0 ? result->decided_at : decided_at;
+}
+
+px_slot
+paxos_submit_command(const PaxosCommand *command, PaxosCommandResult *result)
+{
+	return submit(command, false, result);
+}
+
+px_slot
+paxos_submit_urgent(const PaxosCommand *command, PaxosCommandResult *result)
+{
+	return submit(command, true, result);
 }

@@ -18,4 +18,7 @@ extern void paxos_begin_write(const char *what);
  */
 extern px_slot paxos_submit_command(const PaxosCommand *command, PaxosCommandResult *result);
 
+/* The same for a command about leases or locks. */
+extern px_slot paxos_submit_urgent(const PaxosCommand *command, PaxosCommandResult *result);
+
 #endif /* PAXOS_KEYED_SUBMIT_H */

@@ -185,7 +185,7 @@ paxos_api_put_sum(PaxosColumn *out, PaxosApiColumn *c, bool subtract, const char
 	else if (exprType((Node *) expr) != type)
 		expr = call(F_DATE_TIMESTAMP, expr, NULL);
 
-	if (!paxos_expr_expressible((Node *) expr, &why))
+	if (!paxos_expr_expressible((Node *) expr, &why, NULL))
 		ereport(ERROR, (errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 						errmsg("operator %s of type %s cannot be used with column \"%s\"", name,
 							   format_type_be(type), c->name),

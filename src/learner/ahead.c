@@ -24,6 +24,7 @@
 #include "acceptor/journal.h"
 #include "acceptor/log.h"
 #include "base/compat.h"
+#include "base/error.h"
 #include "base/settings.h"
 #include "base/shmem.h"
 #include "command/command.h"

@@ -82,6 +82,19 @@ is_missing_role(const ErrorData *edata)
 		   strstr(edata->message_id, "role ") != NULL;
 }
 
+/*
+ * With these PostgreSQL rejects a statement or a malformed binary value, although their classes are otherwise about locks
+ * and connections.  The extension uses them for what is missing or in the way on this node.
+ */
+static bool
+is_rejected_by_postgres(const ErrorData *edata)
+{
+	if (edata->sqlerrcode == ERRCODE_LOCK_NOT_AVAILABLE || paxos_error_is_own(edata))
+		return false;
+	return ERRCODE_TO_CATEGORY(edata->sqlerrcode) == ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE ||
+		   edata->sqlerrcode == ERRCODE_PROTOCOL_VIOLATION;
+}
+
 /* It may pass, or an operator can fix it, and the command is not to blame. */
 static bool
 is_of_machine(const PaxosAttempt *attempt, const ErrorData *edata)
@@ -95,12 +108,12 @@ is_of_machine(const PaxosAttempt *attempt, const ErrorData *edata)
 		return true;
 
 	/*
-	 * A command can need a privilege or an object that no node has, and only the vote tells whether one does.  The origin
-	 * of a write set has had them, so a promise could only keep this node from retrying while the origin is away.
+	 * A command can need a privilege, an object or a state that no node has, and only the vote tells whether one does.  The
+	 * origin of a write set has had them, so a promise could only keep this node from retrying while the origin is away.
 	 */
 	if (edata->sqlerrcode == ERRCODE_INSUFFICIENT_PRIVILEGE ||
 		edata->sqlerrcode == ERRCODE_UNDEFINED_OBJECT ||
-		edata->sqlerrcode == ERRCODE_INVALID_SCHEMA_NAME)
+		edata->sqlerrcode == ERRCODE_INVALID_SCHEMA_NAME || is_rejected_by_postgres(edata))
 		return attempt->set_origin != 0;
 	switch (ERRCODE_TO_CATEGORY(edata->sqlerrcode))
 	{

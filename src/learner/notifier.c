@@ -60,8 +60,9 @@
 #define MOST 1000
 #define MOST_AS_TEXT "1000"
 
-/* So many deleted rows are passed over in one transaction. */
-#define MOST_DELETED 10000
+/* One transaction passes over at least so many deleted rows, and goes on for so long.  Each may have to be read from disk. */
+#define LEAST_DELETED 100
+#define SKIP_US UINT64CONST(50000)
 
 /* One row of the table. */
 typedef struct Left
@@ -113,6 +114,8 @@ skip_deleted(Oid index_id, px_slot applied)
 					   .sk_strategy = BTGreaterStrategyNumber,
 					   .sk_argument = PointerGetDatum(position)};
 	IndexScanDesc scan;
+	px_usec until = paxos_now_us() + SKIP_US;
+	bool stopped = false;
 	int n = 0;
 
 	ScanKeyInit(&position[0], 1, BTGreaterStrategyNumber, F_BTINT8CMP, Int64GetDatum(last_slot));
@@ -122,7 +125,7 @@ skip_deleted(Oid index_id, px_slot applied)
 	scan = PaxosIndexBeginScan(rel, index, GetActiveSnapshot(), 1);
 	scan->xs_want_itup = true;
 	index_rescan(scan, &key, 1, NULL, 0);
-	while (n < MOST_DELETED && index_getnext_tid(scan, ForwardScanDirection) != NULL &&
+	while (!stopped && index_getnext_tid(scan, ForwardScanDirection) != NULL &&
 		   !index_fetch_heap(scan, row))
 	{
 		bool isnull;
@@ -135,13 +138,13 @@ skip_deleted(Oid index_id, px_slot applied)
 		last_slot = slot;
 		last_number =
 			DatumGetInt32(index_getattr(scan->xs_itup, 2, scan->xs_itupdesc, &isnull)) - 1;
-		n++;
+		stopped = ++n >= LEAST_DELETED && paxos_now_us() >= until;
 	}
 	index_endscan(scan);
 	ExecDropSingleTupleTableSlot(row);
 	index_close(index, NoLock);
 	table_close(rel, NoLock);
-	return n == MOST_DELETED;
+	return stopped;
 }
 
 static bool

@@ -57,6 +57,7 @@
 #include "apply/open_table.h"
 #include "base/alarm.h"
 #include "base/compat.h"
+#include "base/error.h"
 #include "base/idle_node.h"
 #include "base/settings.h"
 #include "base/shmem.h"

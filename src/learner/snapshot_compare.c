@@ -19,6 +19,7 @@
 #include "utils/lsyscache.h"
 #include "utils/syscache.h"
 
+#include "base/error.h"
 #include "deparse/object.h"
 #include "learner/snapshot_compare.h"
 #include "learner/snapshot_extensions.h"

@@ -41,6 +41,7 @@
 #include "apply/statement.h"
 #include "base/compat.h"
 #include "base/settings.h"
+#include "base/subtransaction.h"
 #include "deparse/query.h"
 #include "learner/snapshot_extensions.h"
 #include "learner/snapshot_schemas.h"
@@ -261,7 +262,7 @@ paxos_extension_load(const PaxosObjectPart *part)
 		RollbackAndReleaseCurrentSubTransaction();
 		MemoryContextSwitchTo(context);
 		CurrentResourceOwner = owner;
-		if (ERRCODE_TO_CATEGORY(error->sqlerrcode) == ERRCODE_OPERATOR_INTERVENTION)
+		if (paxos_error_is_transient(error))
 			ReThrowError(error);
 		ereport(WARNING, (errmsg("paxos learner: could not %s extension \"%s\": %s",
 								 linitial(statements) == part->definition ? "create" : "alter",
@@ -286,7 +287,7 @@ paxos_extensions_in_schema(Oid nsp)
 		const ObjectAddress *user = &((const PaxosUse *) lfirst(lc))->user;
 
 		if (user->classId == ExtensionRelationId &&
-			strcmp(get_extension_name(user->objectId), PAXOS_EXTENSION) != 0)
+			user->objectId != get_extension_oid(PAXOS_EXTENSION, true))
 			extensions = lappend_oid(extensions, user->objectId);
 	}
 	return extensions;
@@ -311,7 +312,7 @@ will_move(Oid extension, const List *parts)
 	{
 		const PaxosObjectPart *part = lfirst(lc);
 
-		if (strcmp(statement_of(part)->extname, get_extension_name(extension)) == 0)
+		if (get_extension_oid(statement_of(part)->extname, true) == extension)
 			return is_relocatable(extension) && may_move_for_owner(extension, part->owner);
 	}
 	return false;

@@ -8,7 +8,8 @@
  * them, even if it is renamed meanwhile.
  *
  * PostgreSQL accepts functions whose text it cannot write, or read again: one with COST Infinity, for example.  That
- * must not keep nodes from joining.  The receiver then creates a placeholder, which rejects what fires the trigger.
+ * must not keep nodes from joining.  The receiver then creates a placeholder, which rejects what fires the trigger.  It does
+ * so also for an ordinary role's function in another language than PL/pgSQL, whose validator might run its code.
  *
  * Its name can also be that of a replicated function whose arguments all have defaults, which makes calls of that one
  * ambiguous.  So it has another name while the receiver creates the triggers and other late parts of tables.
@@ -26,6 +27,7 @@
 #include "catalog/pg_proc.h"
 #include "catalog/pg_type.h"
 #include "commands/defrem.h"
+#include "commands/proclang.h"
 #include "miscadmin.h"
 #include "parser/parse_func.h"
 #include "utils/acl.h"
@@ -86,11 +88,12 @@ has_malformed_setting(HeapTuple row)
 }
 
 static char *
-definition_of(Oid function, const char *name)
+definition_of(Form_pg_proc form, const char *name)
 {
-	char *head = psprintf(CREATE "%s\n", name);
+	char *head = psprintf(CREATE "%s\n RETURNS %strigger\n LANGUAGE plpgsql\n", name,
+						  form->proretset ? "SETOF " : "");
 	char *definition =
-		TextDatumGetCString(DirectFunctionCall1(pg_get_functiondef, ObjectIdGetDatum(function)));
+		TextDatumGetCString(DirectFunctionCall1(pg_get_functiondef, ObjectIdGetDatum(form->oid)));
 
 	if (strncmp(definition, head, strlen(head)) != 0)
 		raise_changed();
@@ -185,7 +188,7 @@ paxos_trigger_function_describe(Oid function)
 	initStringInfo(&body);
 	appendStringInfo(&body, COPY_IF_MISSING "%s) IS NULL THEN ", quote_literal_cstr(name));
 	appendStringInfoString(&body, check_schema(form, schema));
-	if (has_malformed_setting(row))
+	if (form->prolang != get_language_oid("plpgsql", true) || has_malformed_setting(row))
 		appendStringInfoString(&body, create_placeholder(name));
 	else
 		appendStringInfo(
@@ -193,7 +196,7 @@ paxos_trigger_function_describe(Oid function)
 			"BEGIN %s EXCEPTION WHEN duplicate_function THEN RAISE; WHEN syntax_error_or_access_rule_violation"
 			" OR data_exception OR invalid_transaction_state OR feature_not_supported"
 			" THEN %s END;",
-			execute(definition_of(function, name)), create_placeholder(name));
+			execute(definition_of(form, name)), create_placeholder(name));
 	appendStringInfoString(
 		&body, execute(psprintf("ALTER FUNCTION %s OWNER TO %s", name,
 								quote_identifier(GetUserNameFromId(form->proowner, false)))));

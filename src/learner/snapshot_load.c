@@ -59,9 +59,11 @@
 #include "acceptor/configuration.h"
 #include "acceptor/lock.h"
 #include "acceptor/node.h"
+#include "acceptor/node_row.h"
 #include "acceptor/transition.h"
 #include "apply/access_method.h"
 #include "apply/binding.h"
+#include "apply/derived_key.h"
 #include "apply/extension_dependency.h"
 #include "apply/foreign_key.h"
 #include "apply/impostor.h"
@@ -75,6 +77,7 @@
 #include "apply/sequence_follow.h"
 #include "apply/snapshot_table.h"
 #include "apply/statement.h"
+#include "base/error.h"
 #include "base/own_objects.h"
 #include "base/require.h"
 #include "base/scratch_name.h"
@@ -251,6 +254,23 @@ state_of_witness(PaxosSourceState *state)
 	state->requests = state->request_bytes = state->window_from = state->window_used = "0";
 }
 
+static void
+store_state(const PaxosSourceState *state)
+{
+	PaxosOwnColumn columns[] = {{"applied", psprintf(UINT64_FORMAT, state->applied)},
+								{"digest", state->digest},
+								{"log_time_us", state->log_time_us},
+								{"origins", state->origins},
+								{"requests", state->requests},
+								{"request_bytes", state->request_bytes},
+								{"configuration", state->configuration},
+								{"window_from", state->window_from},
+								{"window_used", state->window_used},
+								{0}};
+
+	paxos_own_row_update("replicated", columns);
+}
+
 /* Rows for a table that stays, in a heap that will take its place. */
 static void
 load_heap(PaxosSourcePart *part)
@@ -391,6 +411,23 @@ run_foreign_keys(PaxosSourcePart *part)
 	}
 }
 
+/* Before views and policies, which can convert a child's row to the type of its parent. */
+static void
+link_parents(PaxosSourcePart *part)
+{
+	ListCell *lc;
+
+	foreach (lc, part->afterwards)
+	{
+		Node *stmt = parse(lfirst(lc));
+
+		if (!paxos_links_parents(stmt))
+			continue;
+		paxos_link_parents((AlterTableStmt *) stmt);
+		part->afterwards = foreach_delete_current (part->afterwards, lc);
+	}
+}
+
 /* The function of a trigger can be in a local schema. */
 static void
 provide_function_schemas(const PaxosSourcePart *part)
@@ -442,13 +479,12 @@ static void
 run_afterwards(Oid relid, Node *stmt, const char *sql, const List *hidden)
 {
 	paxos_placeholders_for(stmt);
+	paxos_derived_keys_give_way(stmt);
 	if (IsA(stmt, CreateTableAsStmt))
 	{
 		paxos_matview_set_query(relid, stmt, sql);
 		paxos_binding_check_noted();
 	}
-	else if (paxos_links_parents(stmt))
-		paxos_link_parents((AlterTableStmt *) stmt);
 	else if (IsA(stmt, CreateTrigStmt) &&
 			 paxos_trigger_function_redirect(hidden, (CreateTrigStmt *) stmt))
 		paxos_ddl_run_statement(stmt, sql);
@@ -489,12 +525,12 @@ take_place(PaxosSourcePart *part)
 	Oid nsp = get_namespace_oid(part->schema, false);
 	Oid array = get_array_type(get_rel_type_id(part->relid));
 
-	paxos_becoming_clear_names(part->relid, nsp);
+	paxos_becoming_clear_names(part->relid, nsp, part->owner);
 	paxos_array_type_give_way(part->name, nsp);
 	rename_type(array, paxos_scratch_name("array"), get_rel_namespace(part->relid));
 	run(psprintf("ALTER TABLE %s SET SCHEMA %s", quote_qualified_identifier(loading, part->name),
 				 quote_identifier(part->schema)));
-	rename_type(array, makeArrayTypeName(part->name, nsp), nsp);
+	paxos_array_type_rename(array, part->name, nsp);
 	paxos_array_types_leave_functions();
 	paxos_ddl_adopt_table(part->table_id, part->relid, part->altered);
 }
@@ -510,7 +546,7 @@ begin_settings(void)
 	int nest_level = NewGUCNestLevel();
 
 	for (int i = 0; i < lengthof(settings); i++)
-		(void) set_config_option(settings[i][0], settings[i][1], PGC_SUSET, PGC_S_OVERRIDE,
+		(void) set_config_option(settings[i][0], settings[i][1], PGC_SUSET, PGC_S_SESSION,
 								 GUC_ACTION_SAVE, true, ERROR, false);
 	return nest_level;
 }
@@ -578,6 +614,8 @@ finish_loading(List *parts, List *objects, List *suspended, PaxosSnapshotSequenc
 	paxos_objects_resume_checks(suspended);
 	foreach (lc, parts)
 		run_foreign_keys(lfirst(lc));
+	foreach (lc, parts)
+		link_parents(lfirst(lc));
 	paxos_objects_load(objects, true);
 	foreach (lc, parts)
 		provide_function_schemas(lfirst(lc));
@@ -790,12 +828,7 @@ load(const PaxosMember *from, PaxosSourceState *state, MemoryContext cxt)
 	finish_loading(parts, objects, objects, &sequences, schemas);
 	paxos_impostors_end();
 	paxos_roles_drop(dropped_roles);
-	run(psprintf("UPDATE paxos.replicated SET applied = " UINT64_FORMAT ", digest = %s,"
-				 " log_time_us = %s, origins = %s::bigint[], requests = %s, request_bytes = %s,"
-				 " configuration = %s, window_from = %s, window_used = %s",
-				 state->applied, state->digest, state->log_time_us,
-				 quote_literal_cstr(state->origins), state->requests, state->request_bytes,
-				 state->configuration, state->window_from, state->window_used));
+	store_state(state);
 	PopActiveSnapshot();
 
 	paxos_acceptor_lock_acquire();
@@ -833,21 +866,10 @@ paxos_snapshot_order(void)
 bool
 paxos_snapshot_needed(void)
 {
-	bool isnull;
-	bool needed;
+	PaxosNodeRow row;
 
-	if (paxos_node_applied() > 0)
-		return false;
-	if (SPI_connect() != SPI_OK_CONNECT)
-		elog(ERROR, "SPI_connect failed");
-	if (SPI_execute("SELECT count(*) > 0 AND NOT bool_or(recorded) FROM paxos.configuration", true,
-					0) != SPI_OK_SELECT)
-		elog(ERROR, "could not read %s.configuration", PAXOS_SCHEMA);
-	needed =
-		DatumGetBool(SPI_getbinval(SPI_tuptable->vals[0], SPI_tuptable->tupdesc, 1, &isnull)) &&
-		!isnull;
-	SPI_finish();
-	return needed;
+	return paxos_node_applied() == 0 && paxos_node_row_read(&row) &&
+		   !paxos_configuration_has_founder(row.node_id);
 }
 
 px_slot

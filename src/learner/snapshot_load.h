@@ -3,14 +3,9 @@
  *	  Loading the tables of another member at one slot, instead of slots that no
  *	  log has any more (learner/snapshot_load.c); giving them (learner/snapshot_send.c).
  *
- * A node that has just been given an identity - a row in paxos.node, state
- * 'member', and in paxos.configuration the configuration it is a member of, at a
- * slot above 0 - and nothing else loads one by itself: its learner sees that it has
- * applied nothing and does not know the configuration the cluster was formed with
- * (paxos_snapshot_needed), and that the leader has come to it.  It needs no call.  The log alone would not do: rows that
- * were there before the cluster was formed are in no slot.  Any member of that
- * configuration that can be reached may be the source, and the source must know
- * this node as a member (paxos_peer_check), so its configuration comes first.
+ * A node that has applied nothing, and was no member when the cluster was formed, loads one as soon as a leader has
+ * contacted it.  The log alone would not do: it lacks the rows that a single node has converted, and can need roles that are
+ * gone.  The source can be any member that knows this node as a member (paxos_peer_check).
  * Progress: paxos.snapshot_progress.
  */
 #ifndef PAXOS_LEARNER_SNAPSHOT_LOAD_H

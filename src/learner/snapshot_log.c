@@ -24,6 +24,7 @@
 #include "utils/memutils.h"
 
 #include "apply/write_set.h"
+#include "base/error.h"
 #include "core/px_table.h"
 #include "learner/snapshot_load.h"
 #include "learner/snapshot_log.h"

@@ -26,9 +26,11 @@
 #include "catalog/dependency.h"
 #include "catalog/indexing.h"
 #include "catalog/namespace.h"
+#include "catalog/objectaccess.h"
 #include "catalog/pg_attrdef.h"
 #include "catalog/pg_cast.h"
 #include "catalog/pg_conversion.h"
+#include "catalog/pg_event_trigger.h"
 #include "catalog/pg_namespace.h"
 #include "catalog/pg_opclass.h"
 #include "catalog/pg_policy.h"
@@ -40,6 +42,7 @@
 #include "funcapi.h"
 #include "miscadmin.h"
 #include "nodes/makefuncs.h"
+#include "parser/parse_type.h"
 #include "parser/parser.h"
 #include "utils/acl.h"
 #include "utils/array.h"
@@ -51,6 +54,7 @@
 #include "apply/acl.h"
 #include "apply/adoption.h"
 #include "apply/binding.h"
+#include "apply/names.h"
 #include "apply/object.h"
 #include "apply/ordered_sequence.h"
 #include "apply/origin_only.h"
@@ -60,6 +64,7 @@
 #include "apply/statement.h"
 #include "apply/target_schema.h"
 #include "apply/temporary.h"
+#include "base/error.h"
 #include "base/scratch_name.h"
 #include "base/settings.h"
 #include "command/command.h"
@@ -79,6 +84,7 @@
 #include "tables/object_use.h"
 #include "tables/origin_only.h"
 #include "tables/sequence.h"
+#include "tables/stored_tree.h"
 #include "tables/table.h"
 
 /* ------------------------------------------------------------------
@@ -101,7 +107,8 @@ describe(const PaxosOrderedObject *object, bool grantors)
 	part->altered = object->altered;
 	part->late = object->late;
 	part->owner = GetUserNameFromId(paxos_object_owner(&object->address), false);
-	part->definition = paxos_object_definition(&object->address);
+	part->definition = grantors ? paxos_object_exact_definition(&object->address)
+								: paxos_object_definition(&object->address);
 	part->rest = paxos_object_rest(&object->address, grantors);
 	/* A receiver that knows grantors, that is one of version 1.2, also knows this. */
 	if (grantors && object->address.classId == TypeRelationId &&
@@ -407,13 +414,35 @@ forget_rest(const ObjectAddress *object)
 	}
 }
 
+/* OWNER TO accepts only a superuser, but the owner of an event trigger can have ceased to be one. */
+static void
+give_event_trigger(Oid trigger, Oid owner)
+{
+	HeapTuple tuple = SearchSysCacheCopy1(EVENTTRIGGEROID, ObjectIdGetDatum(trigger));
+	Relation catalog;
+
+	if (!HeapTupleIsValid(tuple))
+		elog(ERROR, "cache lookup failed for event trigger %u", trigger);
+	((Form_pg_event_trigger) GETSTRUCT(tuple))->evtowner = owner;
+	catalog = table_open(EventTriggerRelationId, RowExclusiveLock);
+	CatalogTupleUpdate(catalog, &tuple->t_self, tuple);
+	table_close(catalog, RowExclusiveLock);
+	changeDependencyOnOwner(EventTriggerRelationId, trigger, owner);
+	InvokeObjectPostAlterHook(EventTriggerRelationId, trigger, 0);
+	CommandCounterIncrement();
+	paxos_binding_check_noted();
+}
+
 static void
 give(const PaxosObjectPart *part, const ObjectAddress *object, bool with_constraints)
 {
 	List *grants = NIL;
 	ListCell *lc;
 
-	if (paxos_object_has_owner(object))
+	if (object->classId == EventTriggerRelationId &&
+		!superuser_arg(paxos_ddl_role_here(part->owner)))
+		give_event_trigger(object->objectId, paxos_ddl_role_here(part->owner));
+	else if (paxos_object_has_owner(object))
 		run_rest(psprintf("ALTER %s %s OWNER TO %s", paxos_object_kind(object),
 						  paxos_object_name(object), quote_identifier(part->owner)));
 	foreach (lc, part->rest)
@@ -509,11 +538,14 @@ provide_schema(ObjectType type, Node *name)
 }
 
 /* An array type can have got the name here, because objects are not created in their original order. */
-static void
-clear_type_name(List *names)
+static PaxosArrayName
+clear_type_name(ObjectType type, Node *name)
 {
-	paxos_array_type_give_way(strVal(llast(names)),
-							  get_namespace_oid(strVal(linitial(names)), false));
+	if (type != OBJECT_TYPE && type != OBJECT_VIEW)
+		return (PaxosArrayName){0};
+	return paxos_array_name_borrow(
+		strVal(llast(castNode(List, name))),
+		get_namespace_oid(strVal(linitial(castNode(List, name))), false));
 }
 
 /* A commutator or negator can come later in the snapshot, and be the first object in its schema. */
@@ -638,13 +670,13 @@ load(const PaxosObjectPart *part)
 	Node *name;
 	List *statements = paxos_parse_object_part(part, &type, &name);
 	ObjectAddress object;
+	PaxosArrayName borrowed;
 	ListCell *lc;
 
 	if (type != OBJECT_TSPARSER && type != OBJECT_TSTEMPLATE && type != OBJECT_CAST)
 		(void) paxos_ddl_role_here(part->owner);
 	provide_schema(type, name);
-	if (type == OBJECT_TYPE)
-		clear_type_name(castNode(List, name));
+	borrowed = clear_type_name(type, name);
 	if (type == OBJECT_OPERATOR)
 		paxos_binding_check_shell(castNode(ObjectWithArgs, name), part->owner);
 
@@ -671,7 +703,7 @@ load(const PaxosObjectPart *part)
 	}
 	else
 	{
-		if (strcmp(paxos_object_definition(&object), part->definition) != 0 ||
+		if (strcmp(paxos_object_exact_definition(&object), part->definition) != 0 ||
 			(type == OBJECT_TYPE && !drop_same_constraints(&object, part)))
 			ereport(ERROR,
 					(errcode(ERRCODE_DUPLICATE_OBJECT),
@@ -680,6 +712,7 @@ load(const PaxosObjectPart *part)
 		paxos_binding_check_transfer(&object, part->owner);
 		forget_rest(&object);
 	}
+	paxos_array_name_return(&borrowed);
 	if (paxos_object_is_sequence(&object))
 		paxos_object_record(part->id, &object, part->altered); /* which spreads it */
 	give(part, &object, true);
@@ -802,7 +835,14 @@ paxos_objects_end_load(List *coming)
 
 	foreach (lc, coming)
 	{
-		foreach (lr, ((PaxosObjectPart *) lfirst(lc))->rest)
+		const PaxosObjectPart *part = lfirst(lc);
+		ObjectAddress object;
+		int64 altered;
+
+		/* By now, the triggers and rules that the source has, too, have been adopted. */
+		if (part->id != 0 && paxos_object_of_id(part->id, &object, &altered))
+			paxos_adoption_check_view(&object);
+		foreach (lr, part->rest)
 		{
 			Node *stmt = linitial_node(RawStmt, raw_parser(lfirst(lr), RAW_PARSE_DEFAULT))->stmt;
 
@@ -822,6 +862,30 @@ domain_definition(const PaxosObjectPart *part)
 	return (CreateDomainStmt *) paxos_ddl_parse_one(part->definition, T_CreateDomainStmt);
 }
 
+/*
+ * PostgreSQL simplifies a cast to a domain that has no constraint, and an index or partition key could then fail.  So one
+ * that always holds stands in for those that are suspended.
+ */
+static void
+add_stand_in(const CreateDomainStmt *domain)
+{
+	Oid type = typenameTypeId(NULL, makeTypeNameFromNameList(domain->domainname));
+	HeapTuple row = SearchSysCacheCopy1(TYPEOID, ObjectIdGetDatum(type));
+
+	if (row != NULL &&
+		(((Form_pg_type) GETSTRUCT(row))->typnotnull || paxos_domain_checks(type) != NIL))
+		run_rest(psprintf("ALTER DOMAIN %s ADD CONSTRAINT %s CHECK (true) NOT VALID",
+						  NameListToQuotedString(domain->domainname),
+						  paxos_scratch_name("suspended")));
+}
+
+static void
+drop_stand_in(const CreateDomainStmt *domain)
+{
+	run_rest(psprintf("ALTER DOMAIN %s DROP CONSTRAINT IF EXISTS %s",
+					  NameListToQuotedString(domain->domainname), paxos_scratch_name("suspended")));
+}
+
 /* The constraints that follow CREATE DOMAIN are those that are not valid. */
 void
 paxos_objects_suspend_checks(List *coming)
@@ -834,7 +898,10 @@ paxos_objects_suspend_checks(List *coming)
 		PaxosObjectPart *part = lfirst(lc);
 
 		if (domain_definition(part) != NULL)
+		{
+			add_stand_in(domain_definition(part));
 			paxos_origin_only_suspend_domain(domain_definition(part));
+		}
 		foreach (lr, part->late ? NIL : part->rest)
 		{
 			Node *stmt = linitial_node(RawStmt, raw_parser(lfirst(lr), RAW_PARSE_DEFAULT))->stmt;
@@ -856,7 +923,10 @@ paxos_objects_resume_checks(List *coming)
 		PaxosObjectPart *part = lfirst(lc);
 
 		if (domain_definition(part) != NULL)
+		{
 			paxos_origin_only_resume_domain(domain_definition(part), part->definition);
+			drop_stand_in(domain_definition(part));
+		}
 		foreach (lr, part->late ? NIL : part->rest)
 		{
 			Node *stmt = linitial_node(RawStmt, raw_parser(lfirst(lr), RAW_PARSE_DEFAULT))->stmt;

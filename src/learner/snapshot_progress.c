@@ -14,6 +14,7 @@
 #include "utils/builtins.h"
 #include "utils/timestamp.h"
 
+#include "base/require.h"
 #include "base/shmem.h"
 #include "learner/snapshot_progress.h"
 
@@ -94,7 +95,7 @@ paxos_snapshot_status(PG_FUNCTION_ARGS)
 	Datum values[12];
 	bool nulls[12] = {false};
 
-	paxos_require_preload();
+	paxos_require_database();
 	if (get_call_result_type(fcinfo, NULL, &desc) != TYPEFUNC_COMPOSITE)
 		elog(ERROR, "return type must be a row type");
 	LWLockAcquire(paxos_learner_lock, LW_SHARED);

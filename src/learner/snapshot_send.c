@@ -82,6 +82,7 @@
 #include "deparse/sequence.h"
 #include "deparse/table.h"
 #include "deparse/table_query.h"
+#include "learner/snapshot_calls.h"
 #include "learner/snapshot_extensions.h"
 #include "learner/snapshot_functions.h"
 #include "learner/snapshot_local_schemas.h"
@@ -143,6 +144,7 @@ forget(XactEvent event, void *arg)
 		case XACT_EVENT_PREPARE:
 			kept = NULL;
 			parts = NIL;
+			paxos_serving = false;
 			break;
 		default:
 			break;
@@ -327,6 +329,7 @@ paxos_sql_snapshot_open(PG_FUNCTION_ARGS)
 
 	watch_transaction();
 	parts = NIL;
+	paxos_serving = true;
 	with_definitions = true;
 	to_1_2 = PG_GETARG_INT32(1) >= PAXOS_VERSION_1_2;
 	if (SPI_connect() != SPI_OK_CONNECT)
@@ -467,7 +470,15 @@ static const char *const keys_query =
 	"  t.relid) AS oid,"
 	/* A default must not replace those of the partitions below. */
 	"  CASE p.pass WHEN 4 THEN regexp_replace(p.statement, 'ALTER TABLE', 'ALTER TABLE ONLY')"
-	"  ELSE p.statement END AS statement FROM t, paxos.table_place(t.relid::regclass) p"
+	/* The text of a key lacks its storage parameters.  They stand before DEFERRABLE. */
+	"  ELSE coalesce((SELECT format('%s WITH (%s)%s', substring(p.statement, '^.*[)]'),"
+	"    (SELECT string_agg(format('%I = %L', option_name, option_value), ', ')"
+	"     FROM pg_options_to_table(i.reloptions)), substring(p.statement, '[^)]*$'))"
+	"   FROM pg_constraint k JOIN pg_class i ON i.oid = k.conindid"
+	"   WHERE k.conrelid = t.relid AND k.contype IN ('p', 'u') AND i.reloptions IS NOT NULL"
+	"   AND starts_with(p.statement,"
+	"    format('ALTER TABLE ONLY %s ADD CONSTRAINT %I ', t.relid::regclass, k.conname))),"
+	"  p.statement) END AS statement FROM t, paxos.table_place(t.relid::regclass) p"
 	"  WHERE p.pass <> 4 OR NOT EXISTS (SELECT FROM pg_attrdef a JOIN pg_depend d"
 	"   ON (d.classid, d.objid, d.refclassid) = (a.tableoid, a.oid, 'pg_class'::regclass)"
 	"   WHERE (a.adrelid, a.adnum) = (t.relid, p.place) AND d.refobjid = ANY ($2))"
@@ -483,8 +494,8 @@ static const char *const keys_query =
 
 static const char *const trigger_functions_query =
 	"SELECT DISTINCT p.oid FROM pg_trigger t JOIN pg_proc p ON p.oid = t.tgfoid"
-	" JOIN pg_language l ON l.oid = p.prolang"
-	" WHERE t.tgrelid = $1 AND NOT t.tgisinternal AND l.lanname = 'plpgsql' ORDER BY 1";
+	" JOIN pg_language l ON l.oid = p.prolang JOIN pg_authid o ON o.oid = p.proowner"
+	" WHERE t.tgrelid = $1 AND NOT t.tgisinternal AND (l.lanname = 'plpgsql' OR NOT o.rolsuper) ORDER BY 1";
 
 /*
  * Users' triggers (ddl/trigger.c).  A constraint trigger and its constraint can be renamed separately.  If they have been,
@@ -642,6 +653,15 @@ paxos_sql_snapshot_parts(PG_FUNCTION_ARGS)
 		}
 		else
 			nulls[7] = nulls[8] = nulls[10] = true;
+
+		/* This part is the last. */
+		if (to_1_2 && part->relid == paxos_internal_relid("configuration"))
+		{
+			char *calls = linitial(texts_of_query(paxos_calls_query, InvalidOid));
+
+			values[10] = array_of(list_make1(paxos_calls_check_statement(calls)));
+			nulls[10] = false;
+		}
 		if (part->table_id != 0)
 			values[9] = array_of(texts_of_query_with(
 				to_1_2 ? paxos_table_grants_query : paxos_grants_query, part->relid, objects));

@@ -19,6 +19,7 @@
 
 #include "access/heapam.h"
 #include "access/htup_details.h"
+#include "access/relscan.h"
 #include "access/tableam.h"
 #include "access/xact.h"
 #include "fmgr.h"
@@ -30,10 +31,12 @@
 #include "utils/snapmgr.h"
 
 #include "base/compat.h"
+#include "base/error.h"
 #include "base/invalidation.h"
 #include "base/settings.h"
 #include "base/shmem.h"
 #include "base/stand_aside.h"
+#include "base/trial.h"
 #include "locks/access_method.h"
 #include "locks/lock_key.h"
 #include "locks/transaction.h"
@@ -48,6 +51,7 @@ static TableAmRoutine routine;
 
 PaxosRowChangeHook paxos_row_change_hook = NULL;
 IndexBuildCallback paxos_index_build_hook = NULL;
+PaxosIndexScanHook paxos_index_build_scan_hook = NULL;
 
 bool
 paxos_reports_row_changes(Relation rel)
@@ -65,7 +69,7 @@ report_change(Relation rel, ItemPointer before, TupleTableSlot *after)
 bool
 paxos_row_locks_wanted(void)
 {
-	return paxos_row_locks == PAXOS_LOCKS_CLUSTER && !paxos_applying && !paxos_trying &&
+	return paxos_row_locks == PAXOS_LOCKS_CLUSTER && !paxos_runs_replicated_ddl() &&
 		   !IsBinaryUpgrade && !paxos_in_own_script();
 }
 
@@ -110,9 +114,13 @@ want_values(PaxosRowLocks *wanted, PaxosLockKeys *keys, TupleTableSlot *before,
 {
 	for (int i = 0; i < paxos_lock_keys_count(keys); i++)
 	{
-		uint64 old_key = before != NULL ? paxos_lock_key(keys, i, before) : 0;
-		uint64 new_key = after != NULL ? paxos_lock_key(keys, i, after) : 0;
+		uint64 old_key;
+		uint64 new_key;
 
+		if (before != NULL && after != NULL && !paxos_lock_key_is_affected(keys, i, before, after))
+			continue;
+		old_key = before != NULL ? paxos_lock_key(keys, i, before) : 0;
+		new_key = after != NULL ? paxos_lock_key(keys, i, after) : 0;
 		if (old_key == new_key && paxos_lock_key_is_exact(keys, i))
 			continue;
 		if (old_key != 0)
@@ -256,23 +264,26 @@ paxos_row_locks_note_statement(const PlannedStmt *stmt)
 		note_plan(lfirst(lc));
 }
 
-/* Waits for transactions on other nodes that are removing one of the row's unique values. */
+/*
+ * Waits for transactions on other nodes that are removing the proposed value.  The row that has it must not be used for
+ * that: the user may not be allowed to read its other values, and a wait would confirm a guess.
+ *
+ * The access method is not told which index is searched.  But index_fetch_heap() passes the address of a field of that scan.
+ */
 static void
-await_values(Relation rel, TupleTableSlot *row)
+await_value(IndexFetchTableData *fetch, ItemPointer tid)
 {
+	IndexScanDesc search = (IndexScanDesc) ((char *) tid - offsetof(IndexScanDescData, xs_heaptid));
 	int mark = paxos_row_locks_mark();
 	PaxosRowLocks wanted;
-	PaxosLockKeys *keys = begin_locks(rel, &wanted);
+	PaxosLockKeys *keys = begin_locks(fetch->rel, &wanted);
+	uint64 key;
 
-	if (keys == NULL)
+	if (keys == NULL || search->xs_heapfetch != fetch)
 		return;
-	for (int i = 0; i < paxos_lock_keys_count(keys); i++)
-	{
-		uint64 key = paxos_lock_key_is_exact(keys, i) ? paxos_lock_key(keys, i, row) : 0;
-
-		if (key != 0)
-			paxos_row_locks_add(&wanted, key, PX_LOCK_UNIQUE);
-	}
+	key = paxos_lock_key_of_search(keys, search);
+	if (key != 0)
+		paxos_row_locks_add(&wanted, key, PX_LOCK_UNIQUE);
 	(void) paxos_row_locks_acquire(&wanted, LockWaitBlock);
 	paxos_row_locks_release_since(mark);
 }
@@ -297,7 +308,7 @@ index_fetch_tuple(IndexFetchTableData *scan, ItemPointer tid, Snapshot snapshot,
 	if (!found || snapshot->snapshot_type != SNAPSHOT_DIRTY || continues ||
 		skips_duplicates != PaxosMyTransaction() || !INTERRUPTS_CAN_BE_PROCESSED())
 		return found;
-	await_values(scan->rel, row);
+	await_value(scan, tid);
 	*tid = from;
 	*call_again = false;
 	return heap->index_fetch_tuple(scan, tid, snapshot, row, call_again, all_dead);
@@ -446,9 +457,13 @@ index_build_range_scan(Relation rel, Relation index, IndexInfo *info, bool allow
 
 	PG_TRY();
 	{
+		if (hooked)
+			paxos_index_build_scan_hook(index, false);
 		n_rows = heap->index_build_range_scan(
 			rel, index, info, allow_sync, any_visible, progress, start, n_blocks,
 			hooked ? paxos_index_build_hook : callback, hooked ? &build : state, scan);
+		if (hooked)
+			paxos_index_build_scan_hook(index, true);
 	}
 	PG_FINALLY();
 	{

@@ -19,6 +19,10 @@ extern PaxosRowChangeHook paxos_row_change_hook;
 /* Called for each row of an index build in place of the build's own callback, with a PaxosIndexBuild as its state. */
 extern IndexBuildCallback paxos_index_build_hook;
 
+/* Called before and after the scan of an index build. */
+typedef void (*PaxosIndexScanHook)(Relation index, bool finished);
+extern PaxosIndexScanHook paxos_index_build_scan_hook;
+
 typedef struct PaxosIndexBuild
 {
 	Relation table;

@@ -3,7 +3,7 @@
  *	  The keys by which rows and unique values are locked across nodes.
  *
  * A key is a digest of the table's number and of a row's values in one unique index.  A row is locked by its key
- * in the primary key, or else by its identity (command/row_identity.c).  Unlike the keys of write sets (command/row_key.c), which are a stored format, these
+ * in the primary key, or else by its identity (tables/row_identity.c).  Unlike the keys of write sets (command/row_key.c), which are a stored format, these
  * evaluate index expressions and predicates, so that unrelated rows do not wait for each other.
  *
  * Equal values must give equal keys on every node.  A column is left out if that is not certain: because of its
@@ -14,12 +14,14 @@
 #include "postgres.h"
 
 #include "access/genam.h"
+#include "access/relscan.h"
 #include "access/sysattr.h"
 #include "access/transam.h"
 #include "catalog/index.h"
 #include "catalog/pg_type.h"
 #include "executor/executor.h"
 #include "nodes/nodeFuncs.h"
+#include "optimizer/optimizer.h"
 #include "utils/inval.h"
 #include "utils/lsyscache.h"
 #include "utils/memutils.h"
@@ -28,16 +30,29 @@
 #include "base/compat.h"
 #include "base/digest.h"
 #include "base/invalidation.h"
-#include "command/row_identity.h"
 #include "command/row_key.h"
 #include "locks/lock_key.h"
+#include "tables/row_identity.h"
+#include "tables/stored_tree.h"
 #include "tables/table.h"
+
+/* For the expressions and the predicate of an index.  All of it is in the memory of 'estate'. */
+typedef struct Evaluator
+{
+	EState *estate;
+	IndexInfo info;
+	ExprState *predicate;
+} Evaluator;
 
 typedef struct KeyIndex
 {
+	Oid oid;
 	IndexInfo *info;
-	ExprState *predicate;
+	Evaluator *idle; /* or NULL */
 	bool deferrable;
+	Bitmapset *columns; /* as paxos_key_columns() has them */
+	Bitmapset
+		*named; /* by its expressions as they are stored; simplifying them depends on privileges */
 	Oid type[INDEX_MAX_KEYS]; /* InvalidOid: the column is left out */
 } KeyIndex;
 
@@ -58,14 +73,12 @@ struct PaxosLockKeys
 static MemoryContext context = NULL;
 static MemoryContextCallback context_gone;
 static PaxosLockKeys *known = NULL;
-static EState *estate = NULL; /* made for the first expression */
 
 static void
 forget_all(void *arg)
 {
 	context = NULL;
 	known = NULL;
-	estate = NULL;
 }
 
 static void
@@ -106,10 +119,12 @@ describe_index(KeyIndex *k, Relation rel, Relation index)
 	IndexInfo *info = BuildIndexInfo(index);
 	int expression = 0;
 
+	k->oid = RelationGetRelid(index);
 	k->info = info;
+	k->columns = paxos_key_columns(NULL, index);
+	if (info->ii_Expressions != NIL)
+		pull_varattnos(paxos_index_expressions(k->oid), 1, &k->named);
 	k->deferrable = !index->rd_index->indimmediate;
-	if (estate == NULL && (info->ii_Expressions != NIL || info->ii_Predicate != NIL))
-		estate = CreateExecutorState();
 	for (int i = 0; i < info->ii_NumIndexKeyAttrs; i++)
 	{
 		AttrNumber attnum = info->ii_IndexAttrNumbers[i];
@@ -144,8 +159,8 @@ describe(PaxosLockKeys *keys, Relation rel)
 
 		if (index->rd_index->indisunique || index->rd_index->indisexclusion)
 		{
-			describe_index(&keys->indexes[keys->n++], rel, index);
-			keys->columns = paxos_key_columns(keys->columns, index);
+			describe_index(&keys->indexes[keys->n], rel, index);
+			keys->columns = bms_add_members(keys->columns, keys->indexes[keys->n++].columns);
 		}
 		index_close(index, AccessShareLock);
 	}
@@ -214,6 +229,16 @@ paxos_lock_keys_change(const PaxosLockKeys *keys, TupleTableSlot *before, TupleT
 }
 
 bool
+paxos_lock_key_is_affected(const PaxosLockKeys *keys, int index, TupleTableSlot *before,
+						   TupleTableSlot *after)
+{
+	const KeyIndex *k = &keys->indexes[index];
+
+	/* Other nodes delete and insert the row, and so meet the duplicates that a deferred constraint tolerates. */
+	return k->deferrable || paxos_key_columns_differ(k->columns, before, after);
+}
+
+bool
 paxos_lock_key_is_exact(const PaxosLockKeys *keys, int index)
 {
 	const KeyIndex *k = &keys->indexes[index];
@@ -232,38 +257,61 @@ paxos_lock_keys_slot(PaxosLockKeys *keys)
 	return keys->slot;
 }
 
-/* Returns false if the row is not in the index. */
+/* Not before it is used, because it needs privileges that a role which only locks the row can lack. */
+static Evaluator *
+make_evaluator(const IndexInfo *info)
+{
+	MemoryContext old = MemoryContextSwitchTo(CurTransactionContext);
+	EState *estate = CreateExecutorState();
+	Evaluator *e = MemoryContextAlloc(estate->es_query_cxt, sizeof(Evaluator));
+
+	MemoryContextSwitchTo(old);
+	*e = (Evaluator){estate, *info, ExecPrepareQual(info->ii_Predicate, estate)};
+	return e;
+}
+
+/*
+ * Returns false if the row is not in the index.
+ *
+ * The state of an expression cannot be used again after an error.  So while it is in use, it belongs to the current
+ * subtransaction, and the index does not refer to it.
+ */
 static bool
 index_values(KeyIndex *k, TupleTableSlot *row, Datum *values, bool *isnull)
 {
-	/* Not earlier, because it needs privileges that a role which only locks the row can lack. */
-	if (k->info->ii_Predicate != NIL && k->predicate == NULL)
-		k->predicate = ExecPrepareQual(k->info->ii_Predicate, estate);
-	if (k->info->ii_Expressions != NIL || k->predicate != NULL)
-	{
-		MemoryContext old = MemoryContextSwitchTo(context);
-		ExprContext *econtext = GetPerTupleExprContext(estate);
+	Evaluator *e;
+	ExprContext *econtext;
+	bool indexed;
 
-		MemoryContextSwitchTo(old);
-		ResetExprContext(econtext);
-		econtext->ecxt_scantuple = row;
-		if (!ExecQual(k->predicate, econtext))
-			return false;
+	if (k->info->ii_Expressions == NIL && k->info->ii_Predicate == NIL)
+	{
+		FormIndexDatum(k->info, row, NULL, values, isnull);
+		return true;
 	}
-	FormIndexDatum(k->info, row, estate, values, isnull);
-	return true;
+	e = k->idle != NULL ? k->idle : make_evaluator(k->info);
+	k->idle = NULL;
+	MemoryContextSetParent(e->estate->es_query_cxt, CurTransactionContext);
+
+	econtext = GetPerTupleExprContext(e->estate);
+	ResetExprContext(econtext);
+	econtext->ecxt_scantuple = row;
+	indexed = ExecQual(e->predicate, econtext);
+	if (indexed)
+		FormIndexDatum(&e->info, row, e->estate, values, isnull);
+
+	MemoryContextSetParent(e->estate->es_query_cxt, context);
+	k->idle = e;
+	return indexed;
 }
 
 static uint64
-compute_key(PaxosLockKeys *keys, int index, TupleTableSlot *row)
+key_of_values(const PaxosLockKeys *keys, const KeyIndex *k, const Datum *values, const bool *isnull)
 {
-	KeyIndex *k = &keys->indexes[index];
-	Datum values[INDEX_MAX_KEYS];
-	bool isnull[INDEX_MAX_KEYS];
 	uint64 digest = paxos_digest_fold(0, (uint64) keys->table_id);
 
-	if (!index_values(k, row, values, isnull))
-		return 0;
+	/* All expressions have the column number 0. */
+	for (int i = bms_next_member(k->named, -1); i >= 0; i = bms_next_member(k->named, i))
+		digest = paxos_digest_fold(digest, (uint64) i);
 	for (int i = 0; i < k->info->ii_NumIndexKeyAttrs; i++)
 	{
 		if (isnull[i] && !k->info->ii_NullsNotDistinct)
@@ -275,20 +323,62 @@ compute_key(PaxosLockKeys *keys, int index, TupleTableSlot *row)
 	return Max(digest, 1);
 }
 
-/* The executor calls the access method in the memory of the whole query.  Index -1 stands for the row's identity. */
+static uint64
+compute_key(PaxosLockKeys *keys, int index, TupleTableSlot *row)
+{
+	KeyIndex *k = &keys->indexes[index];
+	Datum values[INDEX_MAX_KEYS];
+	bool isnull[INDEX_MAX_KEYS];
+
+	return index_values(k, row, values, isnull) ? key_of_values(keys, k, values, isnull) : 0;
+}
+
+/* The executor calls the access method in the memory of the whole query. */
+static MemoryContext
+per_key(void)
+{
+	static MemoryContext memory = NULL;
+
+	if (memory == NULL)
+		memory = AllocSetContextCreate(TopMemoryContext, "paxos lock key", ALLOCSET_SMALL_SIZES);
+	return memory;
+}
+
+/* Index -1 stands for the row's identity. */
 uint64
 paxos_lock_key(PaxosLockKeys *keys, int index, TupleTableSlot *row)
 {
-	static MemoryContext per_key = NULL;
-	MemoryContext old;
-	uint64 key;
+	MemoryContext old = MemoryContextSwitchTo(per_key());
+	uint64 key =
+		index < 0 ? paxos_identity_key(keys->identity, row) : compute_key(keys, index, row);
 
-	if (per_key == NULL)
-		per_key = AllocSetContextCreate(TopMemoryContext, "paxos lock key", ALLOCSET_SMALL_SIZES);
-	old = MemoryContextSwitchTo(per_key);
-	key = index < 0 ? paxos_identity_key(keys->identity, row) : compute_key(keys, index, row);
-	MemoryContextSwitchTo(old);
-	MemoryContextReset(per_key);
+	MemoryContextReset(MemoryContextSwitchTo(old));
+	return key;
+}
+
+uint64
+paxos_lock_key_of_search(const PaxosLockKeys *keys, IndexScanDesc search)
+{
+	MemoryContext old = MemoryContextSwitchTo(per_key());
+	uint64 key = 0;
+
+	for (int i = 0; i < keys->n; i++)
+	{
+		const KeyIndex *k = &keys->indexes[i];
+		Datum values[INDEX_MAX_KEYS];
+		bool isnull[INDEX_MAX_KEYS];
+
+		if (k->oid != RelationGetRelid(search->indexRelation) ||
+			k->info->ii_NumIndexKeyAttrs != search->numberOfKeys)
+			continue;
+		for (int column = 0; column < search->numberOfKeys; column++)
+		{
+			values[column] = search->keyData[column].sk_argument;
+			isnull[column] = (search->keyData[column].sk_flags & SK_ISNULL) != 0;
+		}
+		key = key_of_values(keys, k, values, isnull);
+	}
+	MemoryContextReset(MemoryContextSwitchTo(old));
 	return key;
 }
 

@@ -5,6 +5,7 @@
 #ifndef PAXOS_LOCKS_LOCK_KEY_H
 #define PAXOS_LOCKS_LOCK_KEY_H
 
+#include "access/genam.h"
 #include "executor/tuptable.h"
 #include "utils/relcache.h"
 
@@ -30,8 +31,15 @@ extern bool paxos_lock_keys_use(const PaxosLockKeys *keys, AttrNumber attnum);
 extern bool paxos_lock_keys_change(const PaxosLockKeys *keys, TupleTableSlot *before,
 								   TupleTableSlot *after);
 
+/* If so: can the change matter to this index? */
+extern bool paxos_lock_key_is_affected(const PaxosLockKeys *keys, int index, TupleTableSlot *before,
+									   TupleTableSlot *after);
+
 /* The key of the row in one index, or 0 if it can conflict with no other row there. */
 extern uint64 paxos_lock_key(PaxosLockKeys *keys, int index, TupleTableSlot *row);
+
+/* The key of the value for which PostgreSQL looks for a duplicate with this scan, or 0. */
+extern uint64 paxos_lock_key_of_search(const PaxosLockKeys *keys, IndexScanDesc search);
 
 /* The key by which a stored row is locked; and is that its whole content, which any update changes? */
 extern uint64 paxos_lock_key_of_row(PaxosLockKeys *keys, TupleTableSlot *row);

@@ -19,6 +19,7 @@
 #include "storage/shmem.h"
 
 #include "base/clusters.h"
+#include "base/require.h"
 #include "base/shmem.h"
 #include "locks/manager.h"
 #include "locks/row_wait.h"
@@ -275,7 +276,7 @@ paxos_row_lock_manager(PG_FUNCTION_ARGS)
 {
 	px_node manager;
 
-	paxos_require_preload();
+	paxos_require_database();
 	LWLockAcquire(manager_lock, LW_SHARED);
 	manager = shared->node != 0 ? px_locks_manager(core()) : 0;
 	LWLockRelease(manager_lock);

@@ -40,8 +40,7 @@
 #include "session/wait.h"
 #include "session/wait_state.h"
 
-#define ESCALATE_AFTER 4096
-#define ALWAYS_ESCALATE_AFTER (2 * ESCALATE_AFTER)
+#define ALWAYS_ESCALATE_AFTER (2 * PAXOS_ESCALATE_AFTER)
 #define FEW_LOCKS 256
 #define RESERVED_FOR_ROWS 32
 #define RESERVED_IN_ALL 48
@@ -342,7 +341,7 @@ has_room(int64 table_id, int n)
 {
 	int in_table = n;
 
-	if (n_held + n <= ESCALATE_AFTER)
+	if (n_held + n <= PAXOS_ESCALATE_AFTER)
 		return true;
 	for (int i = 0; i < n_held; i++)
 		in_table += held[i].table_id == table_id;

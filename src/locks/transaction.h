@@ -9,6 +9,9 @@
 
 #include "core/px_lock_table.h"
 
+/* A transaction with more locks escalates.  A keyed operation then locks the whole table. */
+#define PAXOS_ESCALATE_AFTER 4096
+
 /* Locks on rows of one table that are needed together. */
 typedef struct PaxosRowLocks
 {

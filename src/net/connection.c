@@ -350,6 +350,8 @@ paxos_conn_exec(PaxosConn *c, const char *sql, int n_params, const char *const *
 	return NULL;
 }
 
+static bool client_is_node = false;
+
 const char *
 paxos_client_application(void)
 {
@@ -358,10 +360,29 @@ paxos_client_application(void)
 }
 
 bool
-paxos_client_is_node(void)
+paxos_client_claims_node(void)
 {
 	const char *name = paxos_client_application();
 
 	return strncmp(name, PAXOS_NODE_APPLICATION, strlen(PAXOS_NODE_APPLICATION)) == 0 ||
 		   strncmp(name, PAXOS_STATEMENT_APPLICATION, strlen(PAXOS_STATEMENT_APPLICATION)) == 0;
+}
+
+void
+paxos_client_confirm_node(void)
+{
+	client_is_node = true;
+}
+
+bool
+paxos_client_is_node(void)
+{
+	return client_is_node;
+}
+
+bool
+paxos_client_has_node_slot(void)
+{
+	return client_is_node && strncmp(paxos_client_application(), PAXOS_NODE_APPLICATION,
+									 strlen(PAXOS_NODE_APPLICATION)) == 0;
 }

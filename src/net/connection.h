@@ -27,7 +27,14 @@
 extern const char *paxos_client_application(void);
 
 /* Does it begin with one of them?  Any client can claim that, so it must grant nothing. */
+extern bool paxos_client_claims_node(void);
+
+/* During authentication: the role of such a client is a superuser, or a member of paxos_peer. */
+extern void paxos_client_confirm_node(void);
 extern bool paxos_client_is_node(void);
+
+/* Is it a node, and its connection one of those for which slots are reserved? */
+extern bool paxos_client_has_node_slot(void);
 
 typedef struct PaxosConn PaxosConn;
 

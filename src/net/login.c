@@ -27,7 +27,6 @@
  */
 #include "postgres.h"
 
-#include <fcntl.h>
 #include <netdb.h>
 #include <poll.h>
 #include <pthread.h>
@@ -56,14 +55,20 @@
 #define PROBED_SETTING "default_table_access_method"
 #define REQUIRE_EXTENSION " -c " PROBED_SETTING "=paxos -c " PROBED_SETTING "=heap"
 
+/*
+ * A statement that is canceled closes its connections.  Their backends must notice that even while they wait for a lock, or
+ * one session could take all connection slots.
+ */
+#define CHECK_CONNECTION " -c client_connection_check_interval=25"
+
 /* What libpq, OpenSSL and Kerberos have in a client's main thread.  musl would give a thread only 128 kB. */
 #define THREAD_STACK_BYTES (8 * 1024 * 1024)
 
 struct PaxosLogin
 {
 	pg_atomic_uint32 left; /* how many of the two sides are done with it */
-	int ended;             /* read end of a pipe whose other end the thread closes last */
-	int end;
+	int ended;             /* of a socket pair; shut down for writing to abandon the login */
+	int end;               /* the thread's, which it closes last */
 	px_usec timeout_us;
 	PGconn *conn; /* the thread's until it has ended */
 	char error[ERROR_SIZE];
@@ -99,14 +104,15 @@ release(PaxosLogin *login)
 	free(login);
 }
 
-/* Wait for the socket; false when the time is up. */
+/* Wait for the socket; false when the time is up, or the login has been abandoned. */
 static bool
-wait_for_socket(int sock, short events, px_usec deadline)
+wait_for_socket(const PaxosLogin *login, int sock, short events, px_usec deadline)
 {
-	struct pollfd ready = {.fd = sock, .events = events};
+	struct pollfd ready[2] = {{.fd = sock, .events = events}, {.fd = login->end, .events = POLLIN}};
 	px_usec now = paxos_now_us();
 
-	return now < deadline && poll(&ready, 1, (int) ((deadline - now) / 1000) + 1) != 0;
+	return now < deadline && poll(ready, 2, (int) ((deadline - now) / 1000) + 1) != 0 &&
+		   ready[1].revents == 0;
 }
 
 /* In a line of libpq's verbose format, "FATAL:  28P01: text", the SQLSTATE; NULL if there is none. */
@@ -201,8 +207,8 @@ try_address(PaxosLogin *login, const char *address)
 	while (PQstatus(conn) != CONNECTION_BAD && next != PGRES_POLLING_OK &&
 		   next != PGRES_POLLING_FAILED)
 	{
-		if (!wait_for_socket(PQsocket(conn), next == PGRES_POLLING_READING ? POLLIN : POLLOUT,
-							 deadline))
+		if (!wait_for_socket(login, PQsocket(conn),
+							 next == PGRES_POLLING_READING ? POLLIN : POLLOUT, deadline))
 		{
 			snprintf(login->error, ERROR_SIZE, "connecting to %s timed out",
 					 address != NULL ? address : "the server");
@@ -359,8 +365,12 @@ gather_params(Params *p, const char *conninfo, const char *application_name, cha
 	/* Later "-c" options override earlier ones, so ours come last. */
 	add_param(
 		p, "options",
-		psprintf("%s %s%s", given != NULL ? given : "", paxos_peer_options(),
-				 strcmp(application_name, PAXOS_SURVEY_APPLICATION) == 0 ? "" : REQUIRE_EXTENSION));
+		psprintf("%s %s%s%s", given != NULL ? given : "", paxos_peer_options(),
+				 strcmp(application_name, PAXOS_SURVEY_APPLICATION) == 0 ? "" : REQUIRE_EXTENSION,
+				 strncmp(application_name, PAXOS_STATEMENT_APPLICATION,
+						 strlen(PAXOS_STATEMENT_APPLICATION)) == 0
+					 ? CHECK_CONNECTION
+					 : ""));
 	return true;
 }
 
@@ -459,7 +469,8 @@ paxos_login_start(const char *conninfo, const char *application_name, int timeou
 	{
 		login->timeout_us = (px_usec) timeout_ms * 1000;
 		pg_atomic_init_u32(&login->left, 0);
-		rc = pipe2(ends, O_CLOEXEC | O_NONBLOCK) == 0 ? 0 : errno;
+		rc = socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0, ends) == 0 ? 0
+																						   : errno;
 		if (rc == 0)
 		{
 			login->ended = ends[0];
@@ -512,6 +523,8 @@ paxos_login_finish(PaxosLogin *login, char **error)
 void
 paxos_login_abandon(PaxosLogin *login)
 {
-	if (login != NULL)
-		release(login);
+	if (login == NULL)
+		return;
+	(void) shutdown(login->ended, SHUT_WR);
+	release(login);
 }

@@ -81,6 +81,7 @@
 #include "proposer/life.h"
 #include "proposer/mail.h"
 #include "proposer/member_alarms.h"
+#include "proposer/member_version.h"
 #include "proposer/message.h"
 #include "proposer/peer.h"
 #include "proposer/peer_events.h"
@@ -105,6 +106,12 @@
 
 /* Origin batches waiting at a leader, in all. */
 #define INTAKE_BYTES (16 * 1024 * 1024)
+
+/*
+ * While this much is numbered and not applied, only urgent commands leave the queue.  Nothing can overtake a numbered
+ * batch, so more would delay the heartbeats of leases, overflow the intake, and be sent again after each time-out.
+ */
+#define BACKLOG_BYTES (INTAKE_BYTES / 4)
 
 /*
  * Between the beginnings of two slots in flight: more than a flush and a round
@@ -232,10 +239,17 @@ gathers_until(const PaxosLife *life)
 }
 
 static bool
+has_backlog(const PaxosLife *life)
+{
+	return px_proposer_outbox_bytes(life->core) >= BACKLOG_BYTES;
+}
+
+static bool
 may_take_commands(const PaxosLife *life)
 {
 	return paxos_queue_pending() && leader_reachable(life) && px_proposer_batch_room(life->core) &&
-		   (life->leader == life->self || gathers_until(life) == 0);
+		   (life->leader == life->self || gathers_until(life) == 0) &&
+		   (paxos_queue_has_urgent() || !has_backlog(life));
 }
 
 static void
@@ -252,7 +266,8 @@ take_commands(PaxosLife *life)
 		 * completed, and the next one gets its number.
 		 */
 		if (paxos_queue_drain(writer, life->incarnation, sequence,
-							  (uint32) paxos_batch_size_kb * 1024, &ev.u.back_in_us) == 0)
+							  (uint32) paxos_batch_size_kb * 1024, has_backlog(life),
+							  &ev.u.back_in_us) == 0)
 			break;
 		paxos_step(life, &ev);
 	}
@@ -779,6 +794,7 @@ live(void)
 
 		/* by time-out a connection may come to an end, or begin */
 		peers_at = earlier(tick_peers(life), tick_row_locks(life));
+		paxos_member_versions_ask(life);
 		peers_at = earlier(peers_at, paxos_mail_exchange(life));
 
 		if (end_requested && may_end(life))

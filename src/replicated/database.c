@@ -21,6 +21,7 @@
 #include "utils/rel.h"
 #include "utils/snapmgr.h"
 
+#include "base/error.h"
 #include "base/invalidation.h"
 #include "base/settings.h"
 #include "base/shmem.h"

@@ -1,17 +1,23 @@
 /*
  * own_table.c
- *	  Opening and emptying the extension's own tables that follow from the log: results by request id,
- *	  the window, parts of write sets.
+ *	  Opening, emptying and resetting the extension's own tables: results by request id, the window,
+ *	  parts of write sets, and those that have one row.
  *
  * No state.
  */
 #include "postgres.h"
 
 #include "access/genam.h"
+#include "access/htup_details.h"
 #include "access/table.h"
+#include "access/xact.h"
 #include "catalog/indexing.h"
+#include "executor/spi.h"
+#include "utils/lsyscache.h"
+#include "utils/rel.h"
 #include "utils/snapmgr.h"
 
+#include "base/error.h"
 #include "base/settings.h"
 #include "replicated/own_table.h"
 #include "session/yield.h"
@@ -46,4 +52,56 @@ paxos_own_table_clear(const char *name)
 		CatalogTupleDelete(rel, &tuple->t_self);
 	systable_endscan(scan);
 	table_close(rel, NoLock);
+}
+
+/* A copy of it, or NULL. */
+static HeapTuple
+only_row(Relation rel)
+{
+	Snapshot snapshot = RegisterSnapshot(GetLatestSnapshot());
+	SysScanDesc scan = systable_beginscan(rel, InvalidOid, false, snapshot, 0, NULL);
+	HeapTuple row = heap_copytuple(systable_getnext(scan));
+
+	systable_endscan(scan);
+	UnregisterSnapshot(snapshot);
+	return row;
+}
+
+void
+paxos_own_row_update(const char *name, const PaxosOwnColumn *columns)
+{
+	Relation rel = paxos_open_internal(name, RowExclusiveLock);
+	TupleDesc desc = RelationGetDescr(rel);
+	HeapTuple row = only_row(rel);
+
+	if (row == NULL)
+		ereport(ERROR, (errcode(ERRCODE_DATA_CORRUPTED),
+						errmsg("table %s.%s is empty", PAXOS_SCHEMA, name)));
+	for (; columns->name != NULL; columns++)
+	{
+		int attnum = SPI_fnumber(desc, columns->name);
+		bool isnull = false;
+		Oid input;
+		Oid parameter;
+		Datum value;
+
+		getTypeInputInfo(SPI_gettypeid(desc, attnum), &input, &parameter);
+		value = OidInputFunctionCall(input, pstrdup(columns->text), parameter, -1);
+		row = heap_modify_tuple_by_cols(row, desc, 1, &attnum, &value, &isnull);
+	}
+	CatalogTupleUpdate(rel, &row->t_self, row);
+	table_close(rel, NoLock);
+	CommandCounterIncrement();
+}
+
+void
+paxos_own_row_delete(const char *name)
+{
+	Relation rel = paxos_open_internal(name, RowExclusiveLock);
+	HeapTuple row = only_row(rel);
+
+	if (row != NULL)
+		CatalogTupleDelete(rel, &row->t_self);
+	table_close(rel, NoLock);
+	CommandCounterIncrement();
 }

@@ -86,6 +86,8 @@ paxos_queue_shmem_init(void)
 		paxos_queue->cells[i].bytes = InvalidDsaPointer;
 	}
 	pg_atomic_init_u32(&paxos_queue->n_queued, 0);
+	pg_atomic_init_u32(&paxos_queue->n_urgent, 0);
+	pg_atomic_init_u64(&paxos_queue->queued_bytes, 0);
 	pg_atomic_init_u32(&paxos_queue->n_read_wanted, 0);
 	pg_atomic_init_u32(&paxos_queue->n_wait_applied, 0);
 	pg_atomic_init_u32(&paxos_queue->n_waiting, 0);
@@ -172,6 +174,8 @@ paxos_cell_move(int number, PaxosCellState to)
 	{
 		list_remove(PAXOS_LIST_COMMANDS, number);
 		pg_atomic_fetch_sub_u32(&paxos_queue->n_queued, 1);
+		pg_atomic_fetch_sub_u32(&paxos_queue->n_urgent, cell->urgent);
+		pg_atomic_fetch_sub_u64(&paxos_queue->queued_bytes, cell->len);
 	}
 	else if (from == PAXOS_CELL_READ_WANTED || from == PAXOS_CELL_READ_SENT)
 	{
@@ -196,6 +200,8 @@ paxos_cell_move(int number, PaxosCellState to)
 	{
 		list_append(PAXOS_LIST_COMMANDS, number);
 		pg_atomic_fetch_add_u32(&paxos_queue->n_queued, 1);
+		pg_atomic_fetch_add_u32(&paxos_queue->n_urgent, cell->urgent);
+		pg_atomic_fetch_add_u64(&paxos_queue->queued_bytes, cell->len);
 	}
 	else if (to == PAXOS_CELL_READ_WANTED || to == PAXOS_CELL_READ_SENT)
 	{

@@ -49,6 +49,7 @@ typedef struct PaxosCell
 	/* the command when QUEUED, the result when DONE */
 	uint32 len;
 	bool alone;        /* shares its batch with no other, and wants its turn */
+	bool urgent;       /* overtakes the commands that wait because of a backlog */
 	bool abandoned;    /* its session has gone on, and will not come for the answer */
 	dsa_pointer bytes; /* InvalidDsaPointer: in 'here' */
 
@@ -86,6 +87,8 @@ typedef struct PaxosQueue
 	 * afterwards.
 	 */
 	pg_atomic_uint32 n_queued;
+	pg_atomic_uint32 n_urgent; /* of those */
+	pg_atomic_uint64 queued_bytes;
 	pg_atomic_uint32 n_read_wanted;
 	pg_atomic_uint32 n_wait_applied;
 	pg_atomic_uint32 n_waiting; /* cells neither FREE nor DONE */

@@ -33,6 +33,7 @@
 #include "base/shmem.h"
 #include "session/lock_bypass.h"
 #include "session/lock_space.h"
+#include "session/owner_code.h"
 #include "session/terminate.h"
 #include "session/unblock.h"
 
@@ -177,9 +178,20 @@ is_spared(const PGPROC *proc)
 
 	if (proc == NULL)
 		return true; /* it has gone, or is a prepared transaction */
-	if ((worker != NULL && strcmp(worker, "paxos sweeper") == 0) || paxos_bypass_is_proxy(proc))
+	if ((worker != NULL && strcmp(worker, "paxos sweeper") == 0) || paxos_bypass_is_proxy(proc) ||
+		OidIsValid(paxos_owner_code_of(proc)))
 		return false;
 	return OidIsValid(proc->roleId) ? role != NULL && role->is_trusted : worker != NULL;
+}
+
+/* An ordinary role answers for whatever it runs. */
+static Oid
+role_of(const PGPROC *proc)
+{
+	const Role *role = find_role(proc->roleId);
+	Oid owner = paxos_owner_code_of(proc);
+
+	return role != NULL && role->is_trusted && OidIsValid(owner) ? owner : proc->roleId;
 }
 
 static List *
@@ -223,7 +235,7 @@ list_holders(void)
 		if (is_spared(proc))
 			holders = foreach_delete_current (holders, lc);
 		else
-			holder->role = proc->roleId;
+			holder->role = role_of(proc);
 	}
 	return holders;
 }

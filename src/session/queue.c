@@ -435,9 +435,15 @@ paxos_queue_pending(void)
 	return pg_atomic_read_u32(&paxos_queue->n_queued) > 0;
 }
 
+bool
+paxos_queue_has_urgent(void)
+{
+	return pg_atomic_read_u32(&paxos_queue->n_urgent) > 0;
+}
+
 int
 paxos_queue_drain(px_batch_writer *w, uint64 incarnation, uint64 sequence, uint32 soft_max_bytes,
-				  px_usec *back_in_us)
+				  bool only_urgent, px_usec *back_in_us)
 {
 	int n = 0;
 	int next;
@@ -451,6 +457,8 @@ paxos_queue_drain(px_batch_writer *w, uint64 incarnation, uint64 sequence, uint3
 		uint32 index = w->n_commands;
 
 		next = cell->next;
+		if (only_urgent && !cell->urgent)
+			continue;
 		if (index > 0 &&
 			(cell->alone || w->len + PX_COMMAND_HEADER_BYTES + cell->len > soft_max_bytes))
 			break;

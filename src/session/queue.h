@@ -148,8 +148,9 @@ extern void paxos_queue_proposer_started(void);
  * the batch, except as its first.  *back_in_us is for PX_EV_BATCH.
  */
 extern int paxos_queue_drain(px_batch_writer *w, uint64 incarnation, uint64 sequence,
-							 uint32 soft_max_bytes, px_usec *back_in_us);
+							 uint32 soft_max_bytes, bool only_urgent, px_usec *back_in_us);
 extern bool paxos_queue_pending(void);
+extern bool paxos_queue_has_urgent(void);
 
 /* Read-index requests: is one waiting that no request sent covers? */
 extern bool paxos_queue_read_wanted(void);

@@ -112,6 +112,19 @@ check_value(const FormData_pg_attribute *att, Datum value, const char *text)
 	(void) paxos_value_check_sent(type, typmod, value, text);
 }
 
+/* Members before version 1.2 check the constraints of a domain when they read a key. */
+void
+paxos_part_check_key(const FormData_pg_attribute *att, Datum value, const char *text)
+{
+	Oid type = att->atttypid;
+	int32 typmod = att->atttypmod;
+
+	if (type >= FirstGenbkiObjectId &&
+		(paxos_version_in_use() >= PAXOS_VERSION_1_2 || is_origin_only(type)))
+		type = getBaseTypeAndTypmod(type, &typmod);
+	(void) paxos_value_check_sent(type, typmod, value, text);
+}
+
 /*
  * As in a learner, because the role that sends a row need not be the one that has written it.  That includes the search
  * path and the limits on users' functions: the planner parses the bodies of functions, and could run the sender's code.
@@ -120,23 +133,15 @@ static void
 check_parsed_text(Relation rel, TupleTableSlot *row, List *arguments)
 {
 	PaxosPowers before;
-	Oid user;
-	int security;
 
 	if (paxos_parsed_are_columns(arguments))
 	{
 		paxos_parsed_check_row(arguments, row);
 		return;
 	}
-	GetUserIdAndSecContext(&user, &security);
-
-	/* The owner has to count as the issuer, too. */
-	SetUserIdAndSecContext(rel->rd_rel->relowner, security | SECURITY_LOCAL_USERID_CHANGE);
-	before = paxos_take_powers();
-	SetUserIdAndSecContext(before.user, before.security | SECURITY_RESTRICTED_OPERATION);
+	before = paxos_restrict_to_owner(rel->rd_rel->relowner);
 	paxos_parsed_check_row(arguments, row);
 	paxos_give_back(before);
-	SetUserIdAndSecContext(user, security);
 }
 
 Size
@@ -310,13 +315,22 @@ paxos_part_send(uint64 set, uint32 number, const PaxosWriteSet *body)
 	char *bytes = encode(set, number, body, &len);
 
 	paxos_part_settle();
-	bytes = paxos_submit_part(bytes, len, &len);
+	bytes = paxos_submit_part(bytes, len, false, &len);
 	decode(bytes, len, &result);
 	if (result.failed && result.sqlstate == ERRCODE_LOCK_NOT_AVAILABLE)
 		return false;
 	if (result.failed)
 		paxos_result_raise(&result);
 	return true;
+}
+
+void
+paxos_part_fill(uint64 set, uint32 number)
+{
+	Size len;
+	char *bytes = encode(set, number, &(PaxosWriteSet){0}, &len);
+
+	(void) paxos_submit_part(bytes, len, false, &len);
 }
 
 uint32

@@ -44,6 +44,9 @@ extern Size paxos_part_put_column(PaxosColumn *out, AttrNumber attnum, FmgrInfo 
 extern Size paxos_part_put_row(PaxosSetRow *out, Relation rel, TupleTableSlot *row,
 							   FmgrInfo *outputs, List *parsed);
 
+/* The same error for a key column of a row that a write set changes, deletes or locks.  It runs no user's function. */
+extern void paxos_part_check_key(const FormData_pg_attribute *att, Datum value, const char *text);
+
 /* Raises an error if a row that takes so many bytes, with its key, cannot be sent. */
 extern void paxos_part_check_row(Relation rel, TupleTableSlot *row, Size bytes);
 
@@ -62,6 +65,9 @@ extern void paxos_part_empty(PaxosPartRows *rows);
 /* Send one part, and wait until it is applied here; its errors, and paxos_submit_part()'s.  False:
  * PX_PART_MET. */
 extern bool paxos_part_send(uint64 set, uint32 number, const PaxosWriteSet *body);
+
+/* Sends an empty part, and waits for it.  It has no effect if a part with that number has arrived. */
+extern void paxos_part_fill(uint64 set, uint32 number);
 
 /* Returns the number of the next part, after '*n_sent' others, and counts it.  Raises an error at the limit. */
 extern uint32 paxos_part_count(uint32 *n_sent);

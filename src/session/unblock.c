@@ -11,6 +11,9 @@
  * lock that would keep an internal table from being written.  A session that persists is terminated.  Weak locks
  * are left alone: only the learner conflicts with those, and it clears its own way (session/yield.c).
  *
+ * The same holds for the lock on the database, which a role can request from any other database.  It keeps nodes and
+ * workers from logging in.
+ *
  * The learner cannot do that while it waits for a session's turn, and nothing interrupts that session.  The end of its
  * commit is PostgreSQL's, which may wait for a lock or send messages to the client.
  * If a turn lasts too long, the holders of that lock are treated in the same way, and that client is disconnected.
@@ -39,6 +42,7 @@
 #include "access/xact.h"
 #include "catalog/index.h"
 #include "catalog/pg_authid.h"
+#include "catalog/pg_class.h"
 #include "catalog/pg_database.h"
 #include "miscadmin.h"
 #include "postmaster/bgworker.h"
@@ -59,6 +63,7 @@
 #include "base/shmem.h"
 #include "session/doomed.h"
 #include "session/lock_space.h"
+#include "session/owner_code.h"
 #include "session/queue.h"
 #include "session/terminate.h"
 #include "session/unblock.h"
@@ -92,6 +97,11 @@ anyone_waits(void)
 		if (proc->wait_event_info == (PG_WAIT_LOCK | LOCKTAG_RELATION) &&
 			proc->databaseId == MyDatabaseId)
 			return true;
+
+		/* A process that waits to log in may have no database yet. */
+		if (proc->wait_event_info == (PG_WAIT_LOCK | LOCKTAG_OBJECT) &&
+			(proc->databaseId == MyDatabaseId || !OidIsValid(proc->databaseId)))
+			return true;
 	}
 	return false;
 }
@@ -116,9 +126,6 @@ overdue_committer(px_usec now)
 static bool
 keeps_writers_out(const LockInstanceData *lock)
 {
-	if (lock->locktag.locktag_type != LOCKTAG_RELATION ||
-		lock->locktag.locktag_field1 != MyDatabaseId)
-		return false;
 	for (LOCKMODE mode = AccessShareLock; mode <= MaxLockMode; mode++)
 	{
 		if (((lock->holdMask & LOCKBIT_ON(mode)) != 0 || lock->waitLockMode == mode) &&
@@ -157,7 +164,7 @@ paxos_role_acts_as_superuser(Oid role)
 
 /*
  * Trusted with availability are superusers, the owner of the database, the other nodes, and workers that have no
- * role.  The sweeper has none, but it runs users' triggers.
+ * role.  The sweeper has none, but it runs users' triggers.  Nobody is trusted while running a table owner's code.
  */
 static bool
 is_trusted(int pid)
@@ -168,7 +175,8 @@ is_trusted(int pid)
 
 	if (proc == NULL)
 		return true; /* it has gone, or is a prepared transaction */
-	if (worker != NULL && strcmp(worker, "paxos sweeper") == 0)
+	if ((worker != NULL && strcmp(worker, "paxos sweeper") == 0) ||
+		OidIsValid(paxos_owner_code_of(proc)))
 		return false;
 	role = proc->roleId;
 	if (!OidIsValid(role))
@@ -188,11 +196,15 @@ remember(int pid, LocalTransactionId transaction, px_usec now)
 	{
 		blocker = lfirst(lc);
 		if (blocker->pid == pid && blocker->transaction == transaction)
+		{
+			blocker->last_seen_us = now;
 			return blocker;
+		}
 	}
 	caller = MemoryContextSwitchTo(TopMemoryContext);
 	blocker = palloc(sizeof(Blocker));
-	*blocker = (Blocker){.pid = pid, .transaction = transaction, .first_seen_us = now};
+	*blocker = (Blocker){
+		.pid = pid, .transaction = transaction, .first_seen_us = now, .last_seen_us = now};
 	blockers = lappend(blockers, blocker);
 	MemoryContextSwitchTo(caller);
 	return blocker;
@@ -236,7 +248,7 @@ signal_blocker(const Blocker *blocker, const char *blocked)
 
 /* Names and numbers come from the system catalogs alone, because paxos.tables may be the one that is blocked. */
 static void
-check_lock(const LockInstanceData *lock, px_usec now)
+check_relation_lock(const LockInstanceData *lock, px_usec now)
 {
 	Oid relid = lock->locktag.locktag_field2;
 	int pid = leader_of(lock);
@@ -248,7 +260,8 @@ check_lock(const LockInstanceData *lock, px_usec now)
 		table = IndexGetRelation(relid, true);
 	if (!OidIsValid(table))
 		table = relid;
-	if (!OidIsValid(paxos_own_schema()) || get_rel_namespace(table) != paxos_own_schema())
+	if (!OidIsValid(paxos_own_schema()) || get_rel_namespace(table) != paxos_own_schema() ||
+		!paxos_is_own_object(RelationRelationId, table))
 		return;
 
 	/* Users write these two, and may lock them like tables of their own. */
@@ -260,7 +273,6 @@ check_lock(const LockInstanceData *lock, px_usec now)
 	may_lock_briefly = table == paxos_internal_relid("session");
 	blocker = remember(
 		pid, may_lock_briefly ? PaxosLockTransaction(lock) : InvalidLocalTransactionId, now);
-	blocker->last_seen_us = now;
 	if (may_lock_briefly && blocker->first_seen_us == now)
 		return;
 
@@ -270,13 +282,26 @@ check_lock(const LockInstanceData *lock, px_usec now)
 				 get_rel_name(get_rel_namespace(relid) == paxos_own_schema() ? relid : table)));
 }
 
+/* That of InvalidOid is the NOTIFY lock. */
 static bool
-is_notify_lock(const LOCKTAG *tag)
+is_database_lock(const LOCKTAG *tag, Oid database)
 {
-	LOCKTAG notify;
+	LOCKTAG wanted;
 
-	SET_LOCKTAG_OBJECT(notify, InvalidOid, DatabaseRelationId, InvalidOid, 0);
-	return memcmp(tag, &notify, sizeof(LOCKTAG)) == 0;
+	SET_LOCKTAG_OBJECT(wanted, InvalidOid, DatabaseRelationId, database, 0);
+	return memcmp(tag, &wanted, sizeof(LOCKTAG)) == 0;
+}
+
+static void
+check_lock(const LockInstanceData *lock, px_usec now)
+{
+	if (lock->locktag.locktag_type == LOCKTAG_RELATION &&
+		lock->locktag.locktag_field1 == MyDatabaseId)
+		check_relation_lock(lock, now);
+	else if (is_database_lock(&lock->locktag, MyDatabaseId) && OidIsValid(paxos_own_schema()) &&
+			 !is_trusted(leader_of(lock)))
+		signal_blocker(remember(leader_of(lock), InvalidLocalTransactionId, now),
+					   "connections to the database");
 }
 
 /* Requests that are ahead in the queue count once they have been granted. */
@@ -296,7 +321,6 @@ check_holders(const LockData *locks, const LockInstanceData *request, px_usec no
 			(lock->holdMask & conflicts) == 0 || pid == request->pid || is_trusted(pid))
 			continue;
 		blocker = remember(pid, InvalidLocalTransactionId, now);
-		blocker->last_seen_us = now;
 		signal_blocker(blocker, psprintf("the commit of process %d", request->pid));
 	}
 }
@@ -344,7 +368,6 @@ clear_way_of_learner(const LockData *locks, const LockInstanceData *request, boo
 		type != LOCKTAG_RELATION)
 		return;
 	wait = remember(request->pid, InvalidLocalTransactionId, now);
-	wait->last_seen_us = now;
 	paxos_yield_spares = loads || waits_for_internal_table(locks, request) ? is_trusted_to_block
 																		   : is_in_other_database;
 	paxos_signal_in_the_way_of(request, now > wait->first_seen_us + PATIENCE_US ? SIGTERM : SIGINT);
@@ -382,7 +405,7 @@ paxos_unblock_internal_tables(bool was_blocked)
 
 		if (keeps_writers_out(lock))
 			check_lock(lock, now);
-		if (lock->waitLockMode == NoLock || is_notify_lock(&lock->locktag))
+		if (lock->waitLockMode == NoLock || is_database_lock(&lock->locktag, InvalidOid))
 			continue;
 		if (lock->pid == committer)
 			check_holders(locks, lock, now);

@@ -46,6 +46,12 @@ extern bool pq_check_connection(void);
 /* Who does not wait for a result waits so long for the proposer to take the command. */
 #define LEAVE_US UINT64CONST(500000)
 
+/* How often a command looks for room in a full queue. */
+#define MEMORY_RETRY_US 20000
+
+/* A session's command that is larger, because of the value of its lock, waits like a write. */
+#define MOST_URGENT_BYTES 16384
+
 bool paxos_command_decided = false;
 
 static uint32 command_event = 0;
@@ -79,6 +85,38 @@ my_cell(void)
 }
 
 /* ---- errors ---- */
+
+/*
+ * Does the learner apply what has been decided, without being stuck?  Then what waits for a slot
+ * has been decided, or will be found not to be, when the learner is through: an index on a large
+ * table takes its time, on this node and in front of everybody.
+ */
+static bool
+learner_at_work(void)
+{
+	px_slot chosen;
+	bool at_work;
+
+	LWLockAcquire(paxos_acceptor_lock, LW_SHARED);
+	chosen = paxos_shared->acceptor.chosen;
+	LWLockRelease(paxos_acceptor_lock);
+	LWLockAcquire(paxos_learner_lock, LW_SHARED);
+	at_work =
+		paxos_shared->learner_procno >= 0 && !paxos_shared->stuck && chosen > paxos_shared->applied;
+	LWLockRelease(paxos_learner_lock);
+	return at_work;
+}
+
+static bool
+knows_leader(void)
+{
+	px_node leader;
+
+	LWLockAcquire(paxos_proposer_lock, LW_SHARED);
+	leader = paxos_shared->leader;
+	LWLockRelease(paxos_proposer_lock);
+	return leader != 0;
+}
 
 char *
 paxos_why_undecided(void)
@@ -118,6 +156,13 @@ paxos_why_undecided(void)
 	return psprintf("The leader, node %u, did not answer in time.", leader);
 }
 
+/* A process that is exiting ignores further requests, so nothing could end its wait. */
+static bool
+is_terminating(void)
+{
+	return ProcDiePending || ClientConnectionLost || proc_exit_inprogress;
+}
+
 static void
 raise_not_sent(void)
 {
@@ -125,7 +170,9 @@ raise_not_sent(void)
 	ereport(ERROR,
 			(errcode(ERRCODE_CANNOT_CONNECT_NOW),
 			 errmsg("command was not sent within %d ms", paxos_statement_timeout_ms),
-			 errdetail("%s", paxos_why_undecided()),
+			 errdetail("%s", knows_leader() && learner_at_work()
+								 ? "This node is still applying earlier commands."
+								 : paxos_why_undecided()),
 			 errhint("The command did not take effect and never will: it is safe to retry.  See "
 					 "paxos.members for the members that this node can reach, and "
 					 "paxos.statement_timeout.")));
@@ -150,7 +197,7 @@ why_stuck(void)
 	if (!stuck)
 		return NULL;
 	return psprintf("This node cannot apply slot " UINT64_FORMAT ": %s.", slot,
-					paxos_confidential(why));
+					paxos_confidential_message(why));
 }
 
 /*
@@ -365,27 +412,6 @@ takes_part(void)
 	return does;
 }
 
-/*
- * Does the learner apply what has been decided, without being stuck?  Then what waits for a slot
- * has been decided, or will be found not to be, when the learner is through: an index on a large
- * table takes its time, on this node and in front of everybody.
- */
-static bool
-learner_at_work(void)
-{
-	px_slot chosen;
-	bool at_work;
-
-	LWLockAcquire(paxos_acceptor_lock, LW_SHARED);
-	chosen = paxos_shared->acceptor.chosen;
-	LWLockRelease(paxos_acceptor_lock);
-	LWLockAcquire(paxos_learner_lock, LW_SHARED);
-	at_work =
-		paxos_shared->learner_procno >= 0 && !paxos_shared->stuck && chosen > paxos_shared->applied;
-	LWLockRelease(paxos_learner_lock);
-	return at_work;
-}
-
 static void
 raise_doomed(void)
 {
@@ -448,9 +474,11 @@ take_answer(int number, Submitted what, const pg_uuid_t *request_id, Size *resul
 				 errdetail("A paxos worker of this node was restarted, or memory was short."),
 				 errhint("The transaction might succeed if retried.")));
 	if (reply == PAXOS_REPLY_UNKNOWN)
-		raise_unknown(takes_part() ? "its result was lost by a restart of a paxos worker"
-								   : "this node is no longer an active member of its cluster",
-					  what, request_id);
+		raise_unknown(
+			takes_part()
+				? "its result was lost by a restart of a paxos worker, or did not fit into paxos.queue_memory"
+				: "this node is no longer an active member of its cluster",
+			what, request_id);
 	if (result == NULL)
 		raise_unknown("there is not enough memory for its result", what, request_id);
 
@@ -491,11 +519,47 @@ copy_command(PaxosCell *cell, const char *command, Size len, dsa_pointer *bytes)
 	return true;
 }
 
+/* The patience is with a cluster that decides nothing, not with its work. */
+static bool
+extends_timeout(Submitted what)
+{
+	return (what == DEFINITION || paxos_row_locks == PAXOS_LOCKS_CLUSTER) && learner_at_work();
+}
+
+/* Half of the memory is left for urgent commands, results, and what other nodes forward. */
+static bool
+may_use_memory(Size len)
+{
+	return len <= PAXOS_CELL_BYTES ||
+		   pg_atomic_read_u64(&paxos_queue->queued_bytes) + len <= paxos_queue->area_bytes / 2;
+}
+
+static void
+wait_for_memory(Size len, Submitted what, px_usec *deadline)
+{
+	refuse_if_stuck();
+	if (extends_timeout(what))
+		*deadline = deadline_from(paxos_now_us());
+	if (!INTERRUPTS_CAN_BE_PROCESSED() || (*deadline != 0 && paxos_now_us() >= *deadline))
+		ereport(
+			ERROR,
+			(errcode(ERRCODE_CONFIGURATION_LIMIT_EXCEEDED),
+			 errmsg("queue of the replicated log is full"),
+			 errdetail("There is no room for a command of %zu bytes in paxos.queue_memory.", len),
+			 errhint("The command was not sent.  Retry later, or raise paxos.queue_memory.")));
+	sleep_until(paxos_now_us() + MEMORY_RETRY_US, paxos_wait_event(&command_event, "PaxosCommand"));
+	if (!is_command(what) && paxos_is_doomed() != PAXOS_NOT_DOOMED)
+		paxos_doomed_raise();
+	CHECK_FOR_INTERRUPTS();
+}
+
 /* Put a command into this session's cell, for the proposer. */
 static void
-enqueue(const char *command, Size len, Submitted what)
+enqueue(const char *command, Size len, Submitted what, bool urgent)
 {
+	px_usec deadline = deadline_from(paxos_now_us());
 	const char *packed;
+	bool waits = false;
 	bool released;
 	int number;
 	PaxosCell *cell;
@@ -509,16 +573,18 @@ enqueue(const char *command, Size len, Submitted what)
 				 errmsg("command is too large for the replicated log"),
 				 errdetail("It has %zu bytes; the limit is %d.", len, PX_MAX_COMMAND_BYTES)));
 
+	/* The keeper sends no heartbeat while it waits. */
+	urgent =
+		(urgent && len <= MOST_URGENT_BYTES) || PaxosMyProcNumber() == paxos_shared->keeper_procno;
 	packed = paxos_command_pack(command, &len);
 	number = my_cell();
 	cell = &paxos_queue->cells[number];
-	if (!copy_command(cell, packed, len, &bytes))
-		ereport(
-			ERROR,
-			(errcode(ERRCODE_CONFIGURATION_LIMIT_EXCEEDED),
-			 errmsg("queue of the replicated log is full"),
-			 errdetail("There is no room for a command of %zu bytes in paxos.queue_memory.", len),
-			 errhint("The command was not sent.  Retry later, or raise paxos.queue_memory.")));
+	while (!((urgent || may_use_memory(len)) && copy_command(cell, packed, len, &bytes)))
+	{
+		waits |= paxos_waits_begin(PAXOS_WAIT_MEMORY, 0);
+		wait_for_memory(len, what, &deadline);
+	}
+	paxos_waits_end(waits);
 	if (packed != command)
 		pfree(unconstify(char *, packed));
 
@@ -527,6 +593,7 @@ enqueue(const char *command, Size len, Submitted what)
 	cell->len = len;
 	cell->bytes = bytes;
 	cell->alone = what == WRITE_SET || what == LEFT_SET;
+	cell->urgent = urgent;
 	paxos_cell_move(number, PAXOS_CELL_QUEUED);
 	released = paxos_group_commit_arrive(number, what != COMMAND, paxos_now_us());
 	LWLockRelease(paxos_queue_lock);
@@ -585,7 +652,7 @@ await_outcome(Submitted what, px_usec start, const pg_uuid_t *request_id, Size *
 		}
 		if (!is_command(what) && paxos_is_doomed() != PAXOS_NOT_DOOMED)
 			why = "the transaction blocked a change from another node";
-		else if (ProcDiePending || ClientConnectionLost)
+		else if (is_terminating())
 			why = "the connection is being terminated";
 		else if (QueryCancelPending)
 		{
@@ -600,9 +667,7 @@ await_outcome(Submitted what, px_usec start, const pg_uuid_t *request_id, Size *
 		}
 		else if (deadline != 0 && paxos_now_us() >= deadline)
 		{
-			/* The patience is with a cluster that decides nothing, not with its work. */
-			if ((what == DEFINITION || paxos_row_locks == PAXOS_LOCKS_CLUSTER) &&
-				state == PAXOS_CELL_NUMBERED && learner_at_work())
+			if (extends_timeout(what))
 			{
 				deadline = deadline_from(paxos_now_us());
 				continue;
@@ -665,27 +730,27 @@ await_outcome(Submitted what, px_usec start, const pg_uuid_t *request_id, Size *
 }
 
 static char *
-submit(const char *command, Size len, const pg_uuid_t *request_id, Submitted what, Size *result_len,
-	   px_slot *decided_at)
+submit(const char *command, Size len, const pg_uuid_t *request_id, Submitted what, bool urgent,
+	   Size *result_len, px_slot *decided_at)
 {
 	px_usec start = paxos_now_us();
 
-	enqueue(command, len, what);
+	enqueue(command, len, what, urgent);
 	return await_outcome(what, start, request_id, result_len, decided_at);
 }
 
 char *
-paxos_submit(const char *command, Size len, const pg_uuid_t *request_id, Size *result_len,
-			 px_slot *decided_at)
+paxos_submit(const char *command, Size len, bool urgent, const pg_uuid_t *request_id,
+			 Size *result_len, px_slot *decided_at)
 {
-	return submit(command, len, request_id, COMMAND, result_len, decided_at);
+	return submit(command, len, request_id, COMMAND, urgent, result_len, decided_at);
 }
 
 char *
 paxos_submit_definition(const char *command, Size len, const pg_uuid_t *request_id,
 						Size *result_len, px_slot *decided_at)
 {
-	return submit(command, len, request_id, DEFINITION, result_len, decided_at);
+	return submit(command, len, request_id, DEFINITION, false, result_len, decided_at);
 }
 
 char *
@@ -695,7 +760,7 @@ paxos_submit_set(const char *command, Size len, bool may_be_left, void (*meanwhi
 	Submitted what = may_be_left ? LEFT_SET : WRITE_SET;
 	px_usec start = paxos_now_us();
 
-	enqueue(command, len, what);
+	enqueue(command, len, what, false);
 	meanwhile();
 	return await_outcome(what, start, NULL, result_len, decided_at);
 }
@@ -720,7 +785,7 @@ paxos_submit_hear(Size *result_len, px_slot *decided_at)
 	HOLD_INTERRUPTS();
 	while (look(number) != PAXOS_CELL_DONE)
 	{
-		if (ProcDiePending || ClientConnectionLost)
+		if (is_terminating())
 			why = "the connection is being terminated";
 		else if (QueryCancelPending && !get_timeout_indicator(STATEMENT_TIMEOUT, false) &&
 				 paxos_doomed_canceled_in_vain(start))
@@ -743,17 +808,17 @@ paxos_submit_hear(Size *result_len, px_slot *decided_at)
 }
 
 char *
-paxos_submit_part(const char *command, Size len, Size *result_len)
+paxos_submit_part(const char *command, Size len, bool urgent, Size *result_len)
 {
 	px_slot decided_at;
 
-	return submit(command, len, NULL, SET_PART, result_len, &decided_at);
+	return submit(command, len, NULL, SET_PART, urgent, result_len, &decided_at);
 }
 
 void
 paxos_submit_part_ahead(const char *command, Size len)
 {
-	enqueue(command, len, SET_PART);
+	enqueue(command, len, SET_PART, false);
 	part_ahead = true;
 }
 
@@ -793,6 +858,7 @@ paxos_submit_and_leave(const char *command, Size len, bool decided)
 	cell->len = len;
 	cell->bytes = bytes;
 	cell->alone = false;
+	cell->urgent = true;
 	paxos_cell_move(number, PAXOS_CELL_QUEUED);
 	LWLockRelease(paxos_queue_lock);
 	paxos_wake_proposer_for_commands();
@@ -816,6 +882,12 @@ paxos_submit_and_leave(const char *command, Size len, bool decided)
 	return done;
 }
 
+bool
+paxos_submit_is_queued(void)
+{
+	return look(PaxosMyProcNumber()) == PAXOS_CELL_QUEUED;
+}
+
 /*
  * Wait for the cell, which is on its way to WAIT_APPLIED or there, to be DONE, and
  * return the state it was in last.  If that is another, it has been given up.
@@ -831,8 +903,7 @@ await_read(int number, px_usec deadline, bool outlasts_learner)
 		if (outlasts_learner && state == PAXOS_CELL_WAIT_APPLIED && deadline != 0 &&
 			paxos_now_us() >= deadline && learner_at_work())
 			deadline = deadline_from(paxos_now_us());
-		if (ProcDiePending || ClientConnectionLost || QueryCancelPending ||
-			(deadline != 0 && paxos_now_us() >= deadline))
+		if (is_terminating() || QueryCancelPending || (deadline != 0 && paxos_now_us() >= deadline))
 		{
 			state = give_up(number);
 			break;

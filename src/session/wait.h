@@ -20,9 +20,9 @@
  *	53400	queue memory full;	54000 larger than PX_MAX_COMMAND_BYTES
  *	55000	not preloaded, no cluster, fenced, removed; also if that came about while
  *			the session waited, and then the command never takes effect
- * The caller holds no lock on a consensus table.
+ * The caller holds no lock on a consensus table.  Commands about leases and locks are 'urgent' (session/cells.h).
  */
-extern char *paxos_submit(const char *command, Size len, const pg_uuid_t *request_id,
+extern char *paxos_submit(const char *command, Size len, bool urgent, const pg_uuid_t *request_id,
 						  Size *result_len, px_slot *decided_at);
 
 /*
@@ -60,7 +60,7 @@ extern void paxos_queue_end_turn(void);
  * The same of a part of a write set that is on its way there: never "unknown", for it
  * has no effect by itself.
  */
-extern char *paxos_submit_part(const char *command, Size len, Size *result_len);
+extern char *paxos_submit_part(const char *command, Size len, bool urgent, Size *result_len);
 
 /*
  * The same without waiting: the answer has to be taken before anything else is sent, or it is lost.
@@ -76,6 +76,9 @@ extern char *paxos_submit_part_answer(Size *result_len);
  * Raises nothing; for a transaction that is being aborted, or has just ended.
  */
 extern bool paxos_submit_and_leave(const char *command, Size len, bool decided);
+
+/* Is that command still waiting for the proposer? */
+extern bool paxos_submit_is_queued(void);
 
 /* Why nothing is being decided, as far as this node can tell: a sentence, palloc'd. */
 extern char *paxos_why_undecided(void);

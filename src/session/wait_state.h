@@ -16,6 +16,7 @@ typedef enum PaxosWaitKind
 	PAXOS_WAIT_HELD,     /* for a table that a migration holds */
 	PAXOS_WAIT_MEMBERS,  /* for the members, in a function that changes who they are */
 	PAXOS_WAIT_ROW_LOCK, /* for a cluster-wide row lock; subject: the number of the table */
+	PAXOS_WAIT_MEMORY,   /* for room in paxos.queue_memory */
 } PaxosWaitKind;
 
 typedef struct PaxosWaits

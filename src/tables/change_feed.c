@@ -24,7 +24,9 @@
 #include "utils/rel.h"
 #include "utils/snapmgr.h"
 
+#include "base/error.h"
 #include "base/invalidation.h"
+#include "base/own_scan.h"
 #include "tables/change_feed.h"
 #include "tables/table.h"
 
@@ -66,13 +68,15 @@ forget(Datum arg, Oid relid)
 static HeapTuple
 find(Oid relid, Relation *rel, int64 table_id, Snapshot snapshot)
 {
+	Oid index = paxos_internal_relid("recorded_pkey");
 	ScanKeyData key;
 	SysScanDesc scan;
 	HeapTuple tuple;
 
 	ScanKeyInit(&key, RECORDED_TABLE_ID, BTEqualStrategyNumber, F_INT8EQ, Int64GetDatum(table_id));
 	*rel = table_open(relid, AccessShareLock);
-	scan = systable_beginscan(*rel, paxos_internal_relid("recorded_pkey"), true, snapshot, 1, &key);
+	scan = snapshot != NULL ? systable_beginscan(*rel, index, true, snapshot, 1, &key)
+							: paxos_own_scan(*rel, index, 1, &key);
 	tuple = systable_getnext(scan);
 	if (HeapTupleIsValid(tuple))
 		tuple = heap_copytuple(tuple);
@@ -134,7 +138,7 @@ bool
 paxos_any_recorded(void)
 {
 	Relation rel = table_open(paxos_internal_relid("recorded"), RowExclusiveLock);
-	SysScanDesc scan = systable_beginscan(rel, InvalidOid, false, SnapshotSelf, 0, NULL);
+	SysScanDesc scan = paxos_own_scan(rel, InvalidOid, 0, NULL);
 	HeapTuple tuple;
 	bool any = false;
 	bool isnull;
@@ -178,7 +182,7 @@ paxos_leap(void)
 	begin_to_know();
 	if (leap_known)
 		return leap;
-	(void) paxos_recorded_read(0, SnapshotSelf, &recorded);
+	(void) paxos_recorded_read(0, NULL, &recorded);
 	leap = recorded.since;
 	leap_known = true;
 	return leap;
@@ -195,7 +199,7 @@ paxos_is_recorded(Oid relid)
 	entry = hash_search(known, &relid, HASH_FIND, NULL);
 	if (entry != NULL)
 		return entry->recorded;
-	is = paxos_recorded_read(paxos_table_id(relid), SnapshotSelf, &recorded);
+	is = paxos_recorded_read(paxos_table_id(relid), NULL, &recorded);
 	entry = hash_search(known, &relid, HASH_ENTER, NULL);
 	entry->recorded = is;
 	return is;

@@ -36,7 +36,7 @@ typedef struct PaxosRecorded
 	int64 keep_us; /* and keeps them for so long */
 } PaxosRecorded;
 
-/* As the snapshot shows it; false: there is none. */
+/* As the snapshot shows it, or as it is now if that is NULL; false: there is none. */
 extern bool paxos_recorded_read(int64 table_id, Snapshot snapshot, PaxosRecorded *recorded);
 
 /* Replace it, or (NULL) delete it. */

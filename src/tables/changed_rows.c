@@ -29,9 +29,9 @@ committed_since(Snapshot since, TransactionId xid)
 }
 
 List *
-paxos_changed_rows(Relation catalog, Oid index, ScanKey key, Snapshot since)
+paxos_changed_rows(Relation catalog, Oid index, int n_keys, ScanKey keys, Snapshot since)
 {
-	SysScanDesc scan = systable_beginscan(catalog, index, true, SnapshotAny, 1, key);
+	SysScanDesc scan = systable_beginscan(catalog, index, true, SnapshotAny, n_keys, keys);
 	List *rows = NIL;
 	HeapTuple tuple;
 
@@ -65,7 +65,7 @@ paxos_changed_casts(Snapshot since)
 
 	ScanKeyInit(&key, Anum_pg_cast_oid, BTGreaterEqualStrategyNumber, F_OIDGE,
 				ObjectIdGetDatum(FirstNormalObjectId));
-	foreach (lc, paxos_changed_rows(catalog, CastOidIndexId, &key, since))
+	foreach (lc, paxos_changed_rows(catalog, CastOidIndexId, 1, &key, since))
 	{
 		Form_pg_cast cast = (Form_pg_cast) GETSTRUCT((HeapTuple) lfirst(lc));
 

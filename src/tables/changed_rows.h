@@ -11,7 +11,8 @@
 #include "utils/snapshot.h"
 
 /* Copies of the row versions that they have inserted or deleted, as HeapTuple.  The snapshot must be registered. */
-extern List *paxos_changed_rows(Relation catalog, Oid index, ScanKey key, Snapshot since);
+extern List *paxos_changed_rows(Relation catalog, Oid index, int n_keys, ScanKey keys,
+								Snapshot since);
 
 /* The same for casts between types that still exist, as Form_pg_cast. */
 extern List *paxos_changed_casts(Snapshot since);

@@ -25,12 +25,15 @@
 #include "utils/array.h"
 #include "utils/builtins.h"
 #include "utils/lsyscache.h"
+#include "utils/multirangetypes.h"
+#include "utils/rangetypes.h"
 #include "utils/rel.h"
 #include "utils/syscache.h"
 #include "utils/typcache.h"
 
-#include "command/value_text.h"
+#include "base/compat.h"
 #include "tables/composite.h"
+#include "tables/stored_tree.h"
 
 Oid
 paxos_type_without(Oid type, int operation)
@@ -56,7 +59,8 @@ void
 paxos_check_key_types(Oid index)
 {
 	Relation rel = index_open(index, AccessShareLock);
-	List *expressions = RelationGetIndexExpressions(rel);
+	List *expressions =
+		(List *) paxos_index_expressions(index); /* simplifying can run users' code */
 	bool hashes = rel->rd_rel->relam == HASH_AM_OID;
 	int n_expressions = 0;
 
@@ -159,7 +163,40 @@ array_as_read(ArrayType *array)
 											  ARR_LBOUND(array), element, length, by_value, align));
 }
 
-/* Only ranges go through text, which is slow and checks the constraints of domains. */
+static RangeType *
+range_as_read(const RangeType *range)
+{
+	TypeCacheEntry *type = lookup_type_cache(RangeTypeGetOid(range), TYPECACHE_RANGE_INFO);
+	RangeBound bounds[2];
+	bool is_empty;
+
+	range_deserialize(type, range, &bounds[0], &bounds[1], &is_empty);
+	for (int i = 0; i < lengthof(bounds) && !is_empty; i++)
+	{
+		if (!bounds[i].infinite)
+			bounds[i].val = paxos_value_as_read(type->rngelemtype->type_id, bounds[i].val);
+	}
+	return PaxosMakeRange(type, &bounds[0], &bounds[1], is_empty);
+}
+
+static MultirangeType *
+multirange_as_read(const MultirangeType *multirange)
+{
+	Oid type = MultirangeTypeGetOid(multirange);
+	TypeCacheEntry *range_type = lookup_type_cache(type, TYPECACHE_MULTIRANGE_INFO)->rngtype;
+	RangeType **ranges;
+	int32 n;
+
+	multirange_deserialize(range_type, multirange, &n, &ranges);
+	for (int i = 0; i < n; i++)
+		ranges[i] = range_as_read(ranges[i]);
+	return make_multirange(type, range_type, n, ranges);
+}
+
+/*
+ * Text would be slow, and reading it checks the constraints of domains.  A row can violate one that is NOT VALID, and only
+ * the nodes whose update is not HOT would notice.
+ */
 Datum
 paxos_value_as_read(Oid type, Datum value)
 {
@@ -172,7 +209,9 @@ paxos_value_as_read(Oid type, Datum value)
 		return row_as_read(DatumGetHeapTupleHeader(value));
 	if (OidIsValid(get_element_type(type)))
 		return array_as_read(DatumGetArrayTypeP(value));
-	return paxos_fixed_input(type, -1, paxos_fixed_text(type, value));
+	if (type_is_range(type))
+		return PointerGetDatum(range_as_read(DatumGetRangeTypeP(value)));
+	return PointerGetDatum(multirange_as_read(DatumGetMultirangeTypeP(value)));
 }
 
 List *

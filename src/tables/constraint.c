@@ -18,6 +18,7 @@
 #include "catalog/pg_depend.h"
 #include "utils/fmgroids.h"
 #include "utils/lsyscache.h"
+#include "utils/syscache.h"
 
 #include "tables/constraint.h"
 
@@ -111,4 +112,37 @@ bool
 paxos_constraint_has_index(Oid relid, const char *name)
 {
 	return OidIsValid(get_constraint_index(get_relation_constraint_oid(relid, name, true)));
+}
+
+bool
+paxos_constraint_is_derived(const FormData_pg_constraint *con)
+{
+	HeapTuple parent;
+	bool derived;
+
+	if (con->contype != CONSTRAINT_FOREIGN || !OidIsValid(con->conparentid))
+		return false;
+	parent = SearchSysCache1(CONSTROID, ObjectIdGetDatum(con->conparentid));
+	if (!HeapTupleIsValid(parent))
+		return false;
+	derived = ((Form_pg_constraint) GETSTRUCT(parent))->conrelid == con->conrelid;
+	ReleaseSysCache(parent);
+	return derived;
+}
+
+bool
+paxos_constraint_name_is_derived(Oid relid, const char *name)
+{
+	HeapTuple tuple = SearchSysCacheCopy1(
+		CONSTROID, ObjectIdGetDatum(get_relation_constraint_oid(relid, name, true)));
+
+	return HeapTupleIsValid(tuple) &&
+		   paxos_constraint_is_derived((Form_pg_constraint) GETSTRUCT(tuple));
+}
+
+bool
+paxos_constraint_name_is_taken(Oid relid, const char *name)
+{
+	return ConstraintNameIsUsed(CONSTRAINT_RELATION, relid, name) &&
+		   !paxos_constraint_name_is_derived(relid, name);
 }

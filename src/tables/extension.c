@@ -59,8 +59,10 @@ paxos_extension_of(Oid class_id, Oid object_id)
 {
 	ObjectAddress member = paxos_extension_member(class_id, object_id);
 	Oid extension = getExtensionOfObject(member.classId, member.objectId);
+	const char *name = OidIsValid(extension) ? get_extension_name(extension) : NULL;
 
-	if (!OidIsValid(extension) || strcmp(get_extension_name(extension), "paxos_ext") == 0)
+	/* It is not locked, and can have been dropped between the two lookups. */
+	if (name == NULL || strcmp(name, "paxos_ext") == 0)
 		return InvalidOid;
 	return extension;
 }
@@ -105,6 +107,15 @@ paxos_extension_trusted(Oid class_id, Oid object_id)
 
 	return OidIsValid(paxos_extension_of(class_id, object_id)) &&
 		   paxos_belongs_to_superuser(member.classId, member.objectId);
+}
+
+int
+paxos_extension_errhint_owner(void)
+{
+	return errhint(
+		"If its owner created the extension as a superuser, and you trust all objects of "
+		"that role, use REASSIGN OWNED on every node to give them to a superuser.  Do not "
+		"use an object that an ordinary role has added to the extension.");
 }
 
 static char *

@@ -19,6 +19,9 @@ extern Oid paxos_extension_of(Oid class_id, Oid object_id);
 /* The same, and is it what the extension has brought? */
 extern bool paxos_extension_trusted(Oid class_id, Oid object_id);
 
+/* The hint of an error about a member that belongs to an ordinary role. */
+extern int paxos_extension_errhint_owner(void);
+
 /* True also for a kind of object that has no owner, except for a cast. */
 extern bool paxos_belongs_to_superuser(Oid class_id, Oid object_id);
 

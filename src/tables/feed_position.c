@@ -39,6 +39,7 @@ mark(void)
 {
 	pg_uuid_t cluster;
 
+	paxos_require_preload();
 	LWLockAcquire(paxos_identity_lock, LW_SHARED);
 	cluster = paxos_shared->cluster_id;
 	LWLockRelease(paxos_identity_lock);

@@ -23,7 +23,6 @@
 #include "catalog/partition.h"
 #include "catalog/pg_am.h"
 #include "catalog/pg_inherits.h"
-#include "catalog/pg_partitioned_table.h"
 #include "catalog/pg_trigger.h"
 #include "executor/executor.h"
 #include "nodes/makefuncs.h"
@@ -187,8 +186,7 @@ find_conditions(Relation rel, List **conditions)
 	}
 	foreach (lc, rel->rd_rel->relispartition ? get_partition_ancestors(child) : NIL)
 	{
-		Node *key =
-			paxos_cached_tree(PARTRELID, lfirst_oid(lc), Anum_pg_partitioned_table_partexprs);
+		Node *key = paxos_partition_expressions(lfirst_oid(lc));
 
 		if ((used = paxos_settings_used(key)) != 0)
 		{
@@ -603,8 +601,7 @@ paxos_fixed_rows_forget_keys(Oid relid)
 
 	foreach (lc, tables)
 	{
-		if (paxos_settings_used(paxos_cached_tree(PARTRELID, lfirst_oid(lc),
-												  Anum_pg_partitioned_table_partexprs)) == 0)
+		if (paxos_settings_used(paxos_partition_expressions(lfirst_oid(lc))) == 0)
 			continue;
 		forget_partition_key(lfirst_oid(lc));
 		found = true;

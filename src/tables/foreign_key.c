@@ -149,23 +149,16 @@ paxos_fkey_partners(Oid relid)
 }
 
 bool
-paxos_fkey_is_derived(Oid table, const char *name, bool or_inherited)
+paxos_fkey_is_inherited(Oid table, const char *name)
 {
-	List *keys = paxos_fkey_at(table, true);
-	Oid from = InvalidOid;
 	ListCell *lc;
 
-	foreach (lc, keys)
+	foreach (lc, paxos_fkey_at(table, true))
 	{
 		Form_pg_constraint con = (Form_pg_constraint) GETSTRUCT((HeapTuple) lfirst(lc));
 
 		if (strcmp(NameStr(con->conname), name) == 0)
-			from = con->conparentid;
+			return OidIsValid(con->conparentid);
 	}
-	foreach (lc, keys)
-	{
-		if (((Form_pg_constraint) GETSTRUCT((HeapTuple) lfirst(lc)))->oid == from)
-			return true;
-	}
-	return or_inherited && OidIsValid(from);
+	return false;
 }

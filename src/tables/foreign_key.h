@@ -32,11 +32,8 @@ extern Oid paxos_fkey_named(Oid table, const char *name, Oid *parent);
 /* The one foreign key that the statement adds. */
 extern Constraint *paxos_fkey_added(AlterTableStmt *stmt);
 
-/*
- * Has PostgreSQL added this foreign key for a partition of the referenced table?  Each node names those by itself.
- * 'or_inherited': or does the table have it as a partition?
- */
-extern bool paxos_fkey_is_derived(Oid table, const char *name, bool or_inherited);
+/* Does the table have this foreign key as a partition, or for a partition of the referenced table? */
+extern bool paxos_fkey_is_inherited(Oid table, const char *name);
 
 /* The key columns of an index.  NULL unless it is unique, and has neither expressions nor a predicate. */
 extern Bitmapset *paxos_referable_columns(Relation index);

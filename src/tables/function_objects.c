@@ -187,9 +187,9 @@ is_users_type(Oid type)
 	return !paxos_function_may_use(&(ObjectAddress){TypeRelationId, type, 0}, false);
 }
 
-/* The owner of either type can create a cast.  That from a range type to its multirange type is part of the range type. */
+/* That from a range type to its multirange type is part of the range type. */
 bool
-paxos_is_users_local_cast(const FormData_pg_cast *cast)
+paxos_is_local_cast(const FormData_pg_cast *cast)
 {
 	int64 id;
 
@@ -197,7 +197,14 @@ paxos_is_users_local_cast(const FormData_pg_cast *cast)
 		   paxos_object_place(&(ObjectAddress){CastRelationId, cast->oid, 0}, &id) ==
 			   PAXOS_PLACE_LOCAL &&
 		   paxos_is_on_all_nodes(TypeRelationId, cast->castsource) &&
-		   paxos_is_on_all_nodes(TypeRelationId, cast->casttarget) &&
+		   paxos_is_on_all_nodes(TypeRelationId, cast->casttarget);
+}
+
+/* The owner of either type can create a cast. */
+bool
+paxos_is_users_local_cast(const FormData_pg_cast *cast)
+{
+	return paxos_is_local_cast(cast) &&
 		   (is_users_type(cast->castsource) || is_users_type(cast->casttarget));
 }
 

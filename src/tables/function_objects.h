@@ -35,7 +35,8 @@ extern const ObjectAddress *paxos_object_needed_for(const ObjectAddress *named);
 /* The objects involved in a call, apart from those of polymorphic arguments.  An index that calls it needs them all. */
 extern List *paxos_function_objects(Oid function);
 
-/* Can an ordinary role have created it on this node alone, between types that all nodes have? */
+/* Is it local to this node, between types that all nodes have?  Can an ordinary role have created it so? */
+extern bool paxos_is_local_cast(const FormData_pg_cast *cast);
 extern bool paxos_is_users_local_cast(const FormData_pg_cast *cast);
 
 /* All such casts, as Form_pg_cast. */

@@ -64,6 +64,8 @@
 #include "utils/varlena.h"
 
 #include "base/address_list.h"
+#include "base/compat.h"
+#include "base/stand_aside.h"
 #include "base/trial.h"
 #include "base/worker_settings.h"
 #include "command/contrib.h"
@@ -611,9 +613,12 @@ installed_code_trouble(Oid function)
 		else if (o->classId == ProcedureRelationId)
 			may_capture = takes_only_known_types(o);
 		else if (o->classId == OperatorRelationId)
-			may_capture =
-				takes_only_known_types(o) && strstr(text_of(row_of(function), Anum_pg_proc_prosrc),
-													get_opname(o->objectId)) != NULL;
+		{
+			const char *symbol = get_opname(o->objectId); /* NULL if it has just been dropped */
+
+			may_capture = symbol != NULL && takes_only_known_types(o) &&
+						  strstr(text_of(row_of(function), Anum_pg_proc_prosrc), symbol) != NULL;
+		}
 		if (may_capture && !superuser_arg(paxos_object_owner(o)))
 			return psprintf("A name in its body could mean %s, which belongs to an ordinary role.",
 							getObjectDescription(o, false));
@@ -676,6 +681,7 @@ typedef struct Verification
 	bool is_inlined;
 	List *names; /* paxos_function_names() */
 	HTAB *mentions;
+	List *search_literals; /* the locations of the names of text search objects */
 	List *callees;
 	const char *why;
 } Verification;
@@ -891,7 +897,8 @@ is_unsafe_value(Node *node, Verification *v)
 	bool is_read = IsA(node, CoerceViaIO) ||
 				   (IsA(node, Const) && v->is_string && !((Const *) node)->constisnull);
 
-	if (type != UNKNOWNOID && paxos_object_type_trouble(type) != NULL)
+	if (type != UNKNOWNOID &&
+		(paxos_object_type_trouble(type) != NULL || !paxos_is_on_all_nodes(TypeRelationId, type)))
 		return fail(v, psprintf("It uses a value of type %s.", format_type_be(type)));
 	if (may_check_domain(node, v) || hides_cast(node, v))
 		return true;
@@ -962,6 +969,7 @@ is_unsafe(Node *node, Verification *v)
 	search = text_search_argument(node);
 	if (search == NULL)
 		return expression_tree_walker(node, is_unsafe, v);
+	v->search_literals = lappend_int(v->search_literals, search->location);
 	return is_unsafe_object(
 			   v, search->consttype == REGCONFIGOID ? TSConfigRelationId : TSDictionaryRelationId,
 			   DatumGetObjectId(search->constvalue)) ||
@@ -977,8 +985,33 @@ is_unread_word(Verification *v, const Node *name, char next)
 }
 
 static bool
+names_database(Verification *v, const List *name)
+{
+	return list_length(name) > 2 &&
+		   fail(
+			   v,
+			   "Its body is a string, and names the database, which can have another name on other nodes.");
+}
+
+static bool
+is_local_search_literal(Verification *v, const A_Const *literal)
+{
+	const char *text;
+
+	if (literal->isnull || !IsA(&literal->val, String) ||
+		!list_member_int(v->search_literals, literal->location))
+		return false;
+	text = literal->val.sval.sval;
+	if (text[strspn(text, "0123456789")] == '\0')
+		return fail(v, "Its body is a string, and has the OID of a text search object.");
+	return names_database(v, PaxosQualifiedNameList(text));
+}
+
+static bool
 is_unread_name(Verification *v, const List *name, char next)
 {
+	if (names_database(v, name))
+		return true;
 	if (list_length(name) > 1 &&
 		strcmp(strVal(list_nth(name, list_length(name) - 2)), "pg_catalog") == 0)
 		return false;
@@ -1014,6 +1047,8 @@ has_unread_name(Node *node, Verification *v)
 	if (node == NULL)
 		return false;
 	if ((IsA(node, FuncCall) && is_unread_name(v, ((FuncCall *) node)->funcname, '(')) ||
+		(IsA(node, CollateClause) && names_database(v, ((CollateClause *) node)->collname)) ||
+		(IsA(node, A_Const) && is_local_search_literal(v, (A_Const *) node)) ||
 		(IsA(node, TypeName) && is_unread_type(v, (TypeName *) node)) ||
 		(IsA(node, A_Expr) && ((A_Expr *) node)->kind < AEXPR_BETWEEN &&
 		 is_unread_name(v, ((A_Expr *) node)->name, 0)))
@@ -1165,6 +1200,10 @@ verify(Oid function, Verification *v, Node **body)
 	v->why = declaration_trouble(row);
 	if (v->why != NULL || (defaults != NULL && is_unsafe(stringToNode(defaults), v)))
 		return v->why;
+
+	/* The caller evaluates them, with its own settings. */
+	if (defaults != NULL && contain_mutable_functions(stringToNode(defaults)))
+		return "A default argument is not immutable.";
 	*body = only_expression(parse_body(function, row), get_func_rettype(function));
 	if (*body == NULL)
 		return "Its body is more than one expression.";
@@ -1320,6 +1359,26 @@ paxos_function_inlining_trouble(Oid function, char **meaning)
 	return why;
 }
 
+/* With the session's search path, in which a name can mean a domain whose constraints the current user has not asked for. */
+static Query *
+parse_string_here(HeapTuple row)
+{
+	bool was_serving = paxos_serving;
+	Query *query;
+
+	paxos_serving = true;
+	PG_TRY();
+	{
+		query = parse_string(row);
+	}
+	PG_FINALLY();
+	{
+		paxos_serving = was_serving;
+	}
+	PG_END_TRY();
+	return query;
+}
+
 /*
  * PostgreSQL is about to parse the string, and cast the result, again.  It finds the same objects if it needs no catalog
  * for that, as it then takes no lock and accepts no invalidation.  So this is repeated until the caches have kept all its
@@ -1340,8 +1399,21 @@ paxos_function_means(Oid function, const char *meaning)
 		invalidations = SharedInvalidMessageCounter;
 		row = row_of(function);
 		query = text_of(row, Anum_pg_proc_prosqlbody) != NULL ? parse_body(function, row)
-															  : parse_string(row);
+															  : parse_string_here(row);
 		body = only_expression(query, get_func_rettype(function));
 	} while (invalidations != SharedInvalidMessageCounter);
 	return strcmp(nodeToString(body), meaning) == 0;
+}
+
+bool
+paxos_function_is_stable_string(Oid function)
+{
+	HeapTuple row = row_of(function);
+	Node *body;
+
+	if (get_func_retset(function) || paxos_function_is_polymorphic(function) ||
+		text_of(row, Anum_pg_proc_prosqlbody) != NULL)
+		return false;
+	body = only_expression(parse_string(row), get_func_rettype(function));
+	return body != NULL && !contain_volatile_functions(body);
 }

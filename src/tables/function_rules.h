@@ -43,6 +43,9 @@ extern const char *paxos_function_inlining_trouble(Oid function, char **meaning)
 /* Does the body mean that with the current search path and settings, too?  Errors in it are raised. */
 extern bool paxos_function_means(Oid function, const char *meaning);
 
+/* Is the body of this function in SQL a string with one expression that is not volatile?  Parses it as inlining would. */
+extern bool paxos_function_is_stable_string(Oid function);
+
 /* The search path with which every node executes it. */
 extern char *paxos_function_search_path(Oid function);
 

@@ -77,6 +77,7 @@
 #include "tables/object_use.h"
 #include "tables/reparse.h"
 #include "tables/resolution.h"
+#include "tables/simplified.h"
 #include "tables/stored_tree.h"
 #include "tables/table.h"
 
@@ -675,6 +676,28 @@ has_user(Oid class_id, Oid object_id, bool tables_only)
 	return false;
 }
 
+static bool
+is_in_class_or_range(Oid class_id, Oid object_id)
+{
+	ListCell *lc;
+
+	foreach (lc, dependencies_on(class_id, object_id))
+	{
+		const FormData_pg_depend *d = lfirst(lc);
+
+		if (paxos_is_family_member(d->classid) || is_range(d) ||
+			(d->classid == OperatorRelationId && is_in_class_or_range(d->classid, d->objid)))
+			return true;
+	}
+	return false;
+}
+
+bool
+paxos_code_is_support(Oid function)
+{
+	return is_in_class_or_range(ProcedureRelationId, function);
+}
+
 bool
 paxos_code_is_called(Oid function)
 {
@@ -1010,6 +1033,7 @@ paxos_code_check(const PaxosCodeUser *user)
 		refuse_function(user, inlined,
 						"It is not immutable, and PostgreSQL would not inline it on every node.",
 						"Declare it IMMUTABLE.");
+	paxos_simplified_check(&user->address, (List *) simplified);
 }
 
 static List *
@@ -1063,27 +1087,41 @@ paxos_code_check_table(PaxosDdlOp *op, Oid relid)
  * ------------------------------------------------------------------
  */
 
-/* A text that changes with every statement about one of the user's objects. */
+static int
+compare_words(const ListCell *a, const ListCell *b)
+{
+	return strcmp(lfirst(a), lfirst(b));
+}
+
+/*
+ * A text that changes with every statement about one of the user's objects.  Its first word is the user's OID.  The others
+ * are sorted, because the order of pg_depend can change on one node.
+ */
 static char *
 state_of(const PaxosCodeUser *user)
 {
 	StringInfoData state;
+	List *words = NIL;
 	ListCell *lc;
 
-	initStringInfo(&state);
-	appendStringInfo(&state, "%u " INT64_FORMAT, user->address.objectId, user->table_altered);
 	for (int i = 0; i < user->needs.n_objects; i++)
-		appendStringInfo(&state, " " INT64_FORMAT ":" INT64_FORMAT, user->needs.object_ids[i],
-						 user->needs.objects_altered[i]);
+		words = lappend(words, psprintf(INT64_FORMAT ":" INT64_FORMAT, user->needs.object_ids[i],
+										user->needs.objects_altered[i]));
 	foreach (lc, user->types_altered)
-		appendStringInfo(&state, " ~" INT64_FORMAT, *(int64 *) lfirst(lc));
+		words = lappend(words, psprintf("~" INT64_FORMAT, *(int64 *) lfirst(lc)));
 
 	/* That a schema has become replicated changes nothing. */
 	for (int i = 0; i < user->schemas.n_objects; i++)
 	{
 		if (user->schemas.objects_altered[i] != 0)
-			appendStringInfo(&state, " " INT64_FORMAT, user->schemas.objects_altered[i]);
+			words = lappend(words, psprintf(INT64_FORMAT, user->schemas.objects_altered[i]));
 	}
+	list_sort(words, compare_words);
+	initStringInfo(&state);
+	appendStringInfo(&state, "%u " INT64_FORMAT, user->address.objectId, user->table_altered);
+	foreach (lc, words)
+		appendStringInfo(&state, " %s", (char *) lfirst(lc));
+	list_free_deep(words);
 	return state.data;
 }
 
@@ -1103,12 +1141,32 @@ paxos_code_find(const List *users, const PaxosCodeUser *user)
 	return NULL;
 }
 
+/*
+ * REINDEX CONCURRENTLY copies an index on one node, at any moment.  A list has the original or the copy, because that
+ * command waits for our snapshot before it drops the original.
+ */
+static bool
+is_copy(const List *before, const PaxosCodeUser *user)
+{
+	ListCell *lc;
+
+	foreach (lc, user->address.classId == RelationRelationId ? before : NIL)
+	{
+		const PaxosCodeUser *other = lfirst(lc);
+
+		if (other->address.classId == RelationRelationId && other->table == user->table &&
+			strcmp(strchr(state_of(other), ' '), strchr(state_of(user), ' ')) == 0)
+			return true;
+	}
+	return false;
+}
+
 bool
 paxos_code_differs(const List *before, const PaxosCodeUser *user)
 {
 	const PaxosCodeUser *old = paxos_code_find(before, user);
 
-	return old == NULL || strcmp(state_of(old), state_of(user)) != 0;
+	return old == NULL ? !is_copy(before, user) : strcmp(state_of(old), state_of(user)) != 0;
 }
 
 bool

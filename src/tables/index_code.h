@@ -41,6 +41,9 @@ extern bool paxos_code_keeps_calls;
 /* Does a user call this function directly?  Unless it is immutable, only indexes count. */
 extern bool paxos_code_is_called(Oid function);
 
+/* Does an operator family or a replicated range type use it? */
+extern bool paxos_code_is_support(Oid function);
+
 /* For messages. */
 extern char *paxos_code_describe(const PaxosCodeUser *user);
 

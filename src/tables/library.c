@@ -65,12 +65,15 @@
 
 #include "base/alarm.h"
 #include "base/compat.h"
+#include "base/error.h"
+#include "base/inner_types.h"
 #include "base/own_objects.h"
 #include "base/shmem.h"
 #include "base/stand_aside.h"
 #include "command/portable.h"
 #include "tables/library.h"
 #include "tables/object.h"
+#include "tables/stored_tree.h"
 #include "tables/table.h"
 #include "tables/time_zones.h"
 
@@ -204,38 +207,23 @@ changed_collation(char **recorded, char **actual)
 static bool
 type_changed(Versions *v, Oid type)
 {
-	Oid element = get_element_type(type);
+	bool changed = false;
+	ListCell *lc;
 
-	check_stack_depth();
-	if (OidIsValid(element))
-		return type_changed(v, element);
-	switch (get_typtype(type))
+	foreach (lc, paxos_types_within(type))
 	{
-		case TYPTYPE_DOMAIN:
-			return type_changed(v, getBaseType(type));
-		case TYPTYPE_RANGE:
-			return collation_changed(v, get_range_collation(type)) ||
-				   type_changed(v, get_range_subtype(type));
-		case TYPTYPE_MULTIRANGE:
-			return type_changed(v, get_multirange_range(type));
-		case TYPTYPE_COMPOSITE:
-		{
-			TupleDesc desc = lookup_rowtype_tupdesc(type, -1);
-			bool changed = false;
+		Oid inner = lfirst_oid(lc);
+		TupleDesc desc =
+			get_typtype(inner) == TYPTYPE_COMPOSITE ? lookup_rowtype_tupdesc_copy(inner, -1) : NULL;
 
-			for (int i = 0; i < desc->natts && !changed; i++)
-			{
-				Form_pg_attribute att = TupleDescAttr(desc, i);
-
-				changed = !att->attisdropped && (collation_changed(v, att->attcollation) ||
-												 type_changed(v, att->atttypid));
-			}
-			ReleaseTupleDesc(desc);
-			return changed;
-		}
-		default:
-			return false;
+		changed =
+			changed || (type_is_range(inner) && collation_changed(v, get_range_collation(inner)));
+		changed = changed || (inner == JSONBOID && collation_changed(v, DEFAULT_COLLATION_OID));
+		for (int i = 0; desc != NULL && i < desc->natts && !changed; i++)
+			changed = !TupleDescAttr(desc, i)->attisdropped &&
+					  collation_changed(v, TupleDescAttr(desc, i)->attcollation);
 	}
+	return changed;
 }
 
 /* "=" and "<>" of texts are a matter of their bytes, unless the collation says otherwise. */
@@ -253,18 +241,22 @@ static bool
 expression_changed(Node *node, void *context)
 {
 	Versions *v = context;
-	Oid collation;
+	ListCell *lc;
 
 	if (node == NULL)
 		return false;
 	if (v->zones && paxos_portable_goes_by_zones(node))
 		return true;
-	collation = exprInputCollation(node);
-	if (collation_changed(v, collation) &&
-		!(IsA(node, OpExpr) && is_equality(((OpExpr *) node)->opno, collation)) &&
-		!(IsA(node, ScalarArrayOpExpr) &&
-		  is_equality(((ScalarArrayOpExpr *) node)->opno, collation)))
-		return true;
+	foreach (lc, paxos_input_collations(node))
+	{
+		Oid collation = lfirst_oid(lc);
+
+		if (collation_changed(v, collation) &&
+			!(IsA(node, OpExpr) && is_equality(((OpExpr *) node)->opno, collation)) &&
+			!(IsA(node, ScalarArrayOpExpr) &&
+			  is_equality(((ScalarArrayOpExpr *) node)->opno, collation)))
+			return true;
+	}
 	return expression_tree_walker(node, expression_changed, context);
 }
 

@@ -17,6 +17,7 @@
 #include "utils/lsyscache.h"
 #include "utils/varlena.h"
 
+#include "base/error.h"
 #include "base/version.h"
 #include "command/ddl_option.h"
 #include "tables/named_sequences.h"

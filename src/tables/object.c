@@ -64,12 +64,14 @@
 #include "miscadmin.h"
 #include "utils/acl.h"
 #include "utils/fmgroids.h"
+#include "utils/guc.h"
 #include "utils/lsyscache.h"
 #include "utils/rel.h"
 #include "utils/snapmgr.h"
 #include "utils/syscache.h"
 
 #include "base/error.h"
+#include "base/own_scan.h"
 #include "base/settings.h"
 #include "tables/matview.h"
 #include "tables/object.h"
@@ -123,7 +125,7 @@ catalog_index(const char *name, Oid *catalog)
 static HeapTuple
 read_row(Relation rel, Oid index, ScanKey key, int n_keys)
 {
-	SysScanDesc scan = systable_beginscan(rel, index, true, SnapshotSelf, n_keys, key);
+	SysScanDesc scan = paxos_own_scan(rel, index, n_keys, key);
 	HeapTuple tuple = systable_getnext(scan);
 
 	if (HeapTupleIsValid(tuple))
@@ -272,7 +274,7 @@ paxos_object_ids(void)
 	if (!OidIsValid(index))
 		return NIL;
 	rel = table_open(catalog, AccessShareLock);
-	scan = systable_beginscan(rel, index, true, SnapshotSelf, 0, NULL);
+	scan = paxos_own_scan(rel, index, 0, NULL);
 	while (HeapTupleIsValid(tuple = systable_getnext(scan)))
 	{
 		int64 *id = palloc(sizeof(int64));
@@ -300,7 +302,7 @@ paxos_objects_of_class(Oid class_id)
 		return NIL;
 	ScanKeyInit(&key, OBJECT_CLASS, BTEqualStrategyNumber, F_OIDEQ, ObjectIdGetDatum(class_id));
 	rel = table_open(catalog, AccessShareLock);
-	scan = systable_beginscan(rel, index, true, SnapshotSelf, 1, &key);
+	scan = paxos_own_scan(rel, index, 1, &key);
 	while (HeapTupleIsValid(tuple = systable_getnext(scan)))
 		oids = lappend_oid(oids, DatumGetObjectId(value_of(tuple, rel, OBJECT_OID)));
 	systable_endscan(scan);
@@ -467,10 +469,17 @@ paxos_object_relation(const ObjectAddress *object)
 char *
 paxos_object_name(const ObjectAddress *object)
 {
+	int nest_level;
 	char *name;
 
 	paxos_schema_keep_name_for_sql(paxos_object_schema(object));
+
+	/* Other nodes compare it with their own. */
+	nest_level = NewGUCNestLevel();
+	(void) set_config_option("quote_all_identifiers", "off", PGC_USERSET, PGC_S_SESSION,
+							 GUC_ACTION_SAVE, true, ERROR, false);
 	name = getObjectIdentity(object, true);
+	AtEOXact_GUC(true, nest_level);
 	if (name == NULL)
 		paxos_object_is_gone();
 	return name;

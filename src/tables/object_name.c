@@ -255,7 +255,7 @@ paxos_object_changed_by(Node *stmt, ObjectType *type, Node **name)
 			if (s->objectType == OBJECT_TRIGGER)
 				return NAMES(OBJECT_TRIGGER,
 							 list_concat(relation_name(s->relation), castNode(List, s->object)));
-			return NAMES(s->objectType, s->object);
+			return s->relation == NULL && NAMES(s->objectType, s->object);
 		}
 		case T_CommentStmt:
 			if (((CommentStmt *) stmt)->objtype == OBJECT_DOMCONSTRAINT)

@@ -627,15 +627,18 @@ find_needs(PaxosDdlOp *op, const ObjectAddress *object, bool is_new)
 				case PAXOS_PLACE_LOCAL:
 					if (d->refclassid != NamespaceRelationId &&
 						!comes_with_extension(&other, is_new))
-						ereport(ERROR,
-								(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-								 errmsg("%s cannot be replicated: it refers to %s, which is local "
-										"to this node",
-										getObjectDescription(object, false),
-										getObjectDescription(&other, false)),
-								 errhint("Create that object with paxos.ddl = 'all', too.  Or "
-										 "create this object with paxos.ddl = 'tables', on this "
-										 "node only.")));
+						ereport(
+							ERROR,
+							(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+							 errmsg("%s cannot be replicated: it refers to %s, which is local "
+									"to this node",
+									getObjectDescription(object, false),
+									getObjectDescription(&other, false)),
+							 OidIsValid(paxos_extension_of(other.classId, other.objectId))
+								 ? paxos_extension_errhint_owner()
+								 : errhint("Create that object with paxos.ddl = 'all', too.  Or "
+										   "create this object with paxos.ddl = 'tables', on this "
+										   "node only.")));
 					need_extension(op, &other);
 					break;
 			}
@@ -901,8 +904,9 @@ paxos_is_standard_domain(Oid type)
 	return type < FirstNormalObjectId && get_typtype(type) == TYPTYPE_DOMAIN;
 }
 
-const char *
-paxos_object_type_trouble(Oid type)
+/* Many attributes can lead to the same composite type, so '*seen' lists those that have been looked at. */
+static const char *
+type_trouble(Oid type, List **seen)
 {
 	ObjectAddress address;
 	Oid element = get_element_type(type);
@@ -924,23 +928,26 @@ paxos_object_type_trouble(Oid type)
 	if (paxos_object_place(&address, &id) != PAXOS_PLACE_OBJECT)
 		return "it is not built in, and was not created with paxos.ddl = 'all'";
 	if (OidIsValid(element))
-		return paxos_object_type_trouble(element);
+		return type_trouble(element, seen);
 	switch (get_typtype(type))
 	{
 		case TYPTYPE_DOMAIN:
-			return paxos_object_type_trouble(getBaseType(type));
+			return type_trouble(getBaseType(type), seen);
 		case TYPTYPE_RANGE:
 			return paxos_object_collation_is_shared(get_range_collation(type))
-					   ? paxos_object_type_trouble(get_range_subtype(type))
+					   ? type_trouble(get_range_subtype(type), seen)
 					   : "nodes may order its values differently";
 		case TYPTYPE_MULTIRANGE:
-			return paxos_object_type_trouble(get_multirange_range(type));
+			return type_trouble(get_multirange_range(type), seen);
 		case TYPTYPE_COMPOSITE:
 		{
 			TupleDesc desc;
 
 			if (get_rel_relkind(get_typ_typrelid(type)) != RELKIND_COMPOSITE_TYPE)
 				return "it is the row type of a view";
+			if (list_member_oid(*seen, type))
+				return NULL;
+			*seen = lappend_oid(*seen, type);
 			desc = lookup_rowtype_tupdesc(type, -1);
 
 			why = NULL;
@@ -950,7 +957,7 @@ paxos_object_type_trouble(Oid type)
 
 				if (!att->attisdropped)
 					why = paxos_object_collation_is_shared(att->attcollation)
-							  ? paxos_object_type_trouble(att->atttypid)
+							  ? type_trouble(att->atttypid, seen)
 							  : "nodes may order its values differently";
 			}
 			ReleaseTupleDesc(desc);
@@ -959,6 +966,16 @@ paxos_object_type_trouble(Oid type)
 		default:
 			return NULL;
 	}
+}
+
+const char *
+paxos_object_type_trouble(Oid type)
+{
+	List *seen = NIL;
+	const char *why = type_trouble(type, &seen);
+
+	list_free(seen);
+	return why;
 }
 
 bool

@@ -28,6 +28,7 @@
 #include "access/sysattr.h"
 #include "access/table.h"
 #include "access/transam.h"
+#include "catalog/pg_cast.h"
 #include "catalog/pg_collation.h"
 #include "catalog/pg_operator.h"
 #include "catalog/pg_proc.h"
@@ -39,6 +40,7 @@
 #include "nodes/nodeFuncs.h"
 #include "optimizer/optimizer.h"
 #include "parser/parse_coerce.h"
+#include "rewrite/rewriteHandler.h"
 #include "storage/proc.h"
 #include "utils/builtins.h"
 #include "utils/lsyscache.h"
@@ -77,33 +79,45 @@ static bool
 uses_replicated_text_rules(const Node *node)
 {
 	const Const *c = (const Const *) node;
+	ListCell *lc;
 
 	if (IsA(node, Const) && !c->constisnull &&
 		(c->consttype == REGCONFIGOID || c->consttype == REGDICTIONARYOID))
 		return is_replicated_object(c->consttype == REGCONFIGOID ? TSConfigRelationId
 																 : TSDictionaryRelationId,
 									DatumGetObjectId(c->constvalue));
-	return !IsA(node, List) &&
-		   (is_replicated_object(CollationRelationId, exprInputCollation(node)) ||
-			paxos_is_system_collation(exprInputCollation(node)));
+	foreach (lc, paxos_input_collations(node))
+	{
+		if (is_replicated_object(CollationRelationId, lfirst_oid(lc)) ||
+			paxos_is_system_collation(lfirst_oid(lc)))
+			return true;
+	}
+	return false;
 }
 
-/* A function in C can check the domains in a row that it is given, as populate_record() does. */
-static bool
-has_origin_only_type(Node *node)
+/* The types whose domains the node can check.  A function in C can do that for a row that it is given, as populate_record() does. */
+static List *
+checked_types(Node *node)
 {
+	List *types = NIL;
 	ListCell *lc;
 
 	foreach (lc, IsA(node, RowExpr) ? ((RowExpr *) node)->args : NIL)
-	{
-		if (paxos_type_is_origin_only(exprType(lfirst(lc))))
-			return true;
-	}
-	if (IsA(node, RowExpr) || IsA(node, FuncExpr) || IsA(node, OpExpr))
-		return exprType(node) >= FirstNormalObjectId && paxos_type_holds_rows(exprType(node)) &&
-			   paxos_type_is_origin_only(exprType(node));
-	return (IsA(node, CoerceToDomain) || IsA(node, CoerceViaIO) || IsA(node, Const)) &&
-		   paxos_type_is_origin_only(exprType(node));
+		types = lappend_oid(types, exprType(lfirst(lc)));
+	if (IsA(node, RowExpr) || IsA(node, FuncExpr) || IsA(node, OpExpr)
+			? exprType(node) >= FirstNormalObjectId && paxos_type_holds_rows(exprType(node))
+			: IsA(node, CoerceToDomain) || IsA(node, CoerceViaIO) || IsA(node, Const))
+		types = lappend_oid(types, exprType(node));
+	return types;
+}
+
+static bool
+add_checked_types(Node *node, List **types)
+{
+	if (node == NULL)
+		return false;
+	*types = list_concat_unique_oid(*types, checked_types(node));
+	return expression_tree_walker(node, add_checked_types, types);
 }
 
 bool
@@ -116,13 +130,28 @@ paxos_is_replicated_operator(const Node *node)
 }
 
 static bool
-calls_replicated(Node *node, void *context)
+hides_replicated_cast(const Node *node)
+{
+	Oid source = paxos_hidden_cast_source(node);
+
+	return OidIsValid(source) &&
+		   is_replicated_object(CastRelationId, get_cast_oid(source, TEXTOID, true));
+}
+
+static bool
+uses_replicated(Node *node, void *context)
 {
 	if (node == NULL)
 		return false;
 	return check_functions_in_node(node, is_replicated, NULL) || uses_replicated_text_rules(node) ||
-		   paxos_is_replicated_operator(node) || has_origin_only_type(node) ||
-		   expression_tree_walker(node, calls_replicated, context);
+		   paxos_is_replicated_operator(node) || hides_replicated_cast(node) ||
+		   expression_tree_walker(node, uses_replicated, context);
+}
+
+static bool
+calls_replicated(Node *expr)
+{
+	return uses_replicated(expr, NULL) || paxos_converts_to_origin_only(expr);
 }
 
 /* ---- domains ---- */
@@ -168,6 +197,14 @@ calls_not_built_in(Node *node, void *context)
 							expression_tree_walker(node, calls_not_built_in, context));
 }
 
+/* Of a domain's constraint, apart from the other domains that it checks. */
+static bool
+needs_origin_itself(Node *expr)
+{
+	return contain_mutable_functions(expr) || calls_not_built_in(expr, NULL) ||
+		   uses_replicated(expr, NULL);
+}
+
 List *
 paxos_domain_origin_only(Oid domain)
 {
@@ -178,41 +215,54 @@ paxos_domain_origin_only(Oid domain)
 	{
 		const PaxosDomainCheck *check = lfirst(lc);
 
-		if (contain_mutable_functions(check->expr) || calls_not_built_in(check->expr, NULL) ||
-			calls_replicated(check->expr, NULL))
+		if (needs_origin_itself(check->expr) || paxos_converts_to_origin_only(check->expr))
 			names = lappend(names, makeString(check->name));
 	}
 	return names;
 }
 
-bool
-paxos_type_is_origin_only(Oid type)
+/* Users determine how many ways lead to a type, so each is visited once.  The list grows on the way. */
+static bool
+any_is_origin_only(List *types)
 {
-	ListCell *lc;
-
-	foreach (lc, type >= FirstNormalObjectId ? paxos_types_within(type) : NIL)
+	for (int i = 0; i < list_length(types); i++)
 	{
-		Oid inner = lfirst_oid(lc);
+		Oid type = list_nth_oid(types, i);
+		ListCell *lc;
 
-		if (get_typtype(inner) == TYPTYPE_DOMAIN && ((is_replicated_object(TypeRelationId, inner) &&
-													  paxos_domain_origin_only(inner) != NIL) ||
-													 list_member_oid(suspended_domains(), inner)))
+		CHECK_FOR_INTERRUPTS();
+		if (type < FirstNormalObjectId)
+			continue;
+		if (list_member_oid(suspended_domains(), type))
 			return true;
+		types = list_concat_unique_oid(types, paxos_inner_types(type));
+		if (get_typtype(type) != TYPTYPE_DOMAIN || !is_replicated_object(TypeRelationId, type))
+			continue;
+		foreach (lc, paxos_domain_checks(type))
+		{
+			const PaxosDomainCheck *check = lfirst(lc);
+
+			if (needs_origin_itself(check->expr))
+				return true;
+			(void) add_checked_types(check->expr, &types);
+		}
 	}
 	return false;
 }
 
-static bool
-converts_to_origin_only(Node *node, void *context)
+bool
+paxos_type_is_origin_only(Oid type)
 {
-	return node != NULL && (has_origin_only_type(node) ||
-							expression_tree_walker(node, converts_to_origin_only, context));
+	return type >= FirstNormalObjectId && any_is_origin_only(list_make1_oid(type));
 }
 
 bool
 paxos_converts_to_origin_only(Node *expr)
 {
-	return converts_to_origin_only(expr, NULL);
+	List *types = NIL;
+
+	(void) add_checked_types(expr, &types);
+	return any_is_origin_only(types);
 }
 
 /* PostgreSQL inlines those that cast to text.  So it can users' functions, which have their own rules (tables/index_code.c). */
@@ -260,6 +310,20 @@ check_no_mutable_part(Node *expr, const char *part)
 			 errhint("Remove that expression.  Write out a user-defined cast before ||.")));
 }
 
+/* No dependency would make a snapshot create the cast before the table. */
+static bool
+refuse_hidden_cast(Node *node, void *column)
+{
+	if (node != NULL && hides_replicated_cast(node))
+		ereport(
+			ERROR,
+			(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+			 errmsg("generated column \"%s\" uses the cast from %s to text without spelling it out",
+					(char *) column, format_type_be(paxos_hidden_cast_source(node))),
+			 errhint("Write out a user-defined cast before ||.")));
+	return expression_tree_walker(node, refuse_hidden_cast, column);
+}
+
 static void
 refuse_domain(Relation rel, const char *part)
 {
@@ -304,7 +368,8 @@ paxos_origin_only_check_domains(Oid relid)
 {
 	Relation rel = table_open(relid, AccessShareLock);
 	TupleDesc desc = RelationGetDescr(rel);
-	PartitionKey key = RelationGetPartitionKey(rel);
+	Node *expressions = paxos_partition_expressions(relid);
+	PartitionKey key;
 	ListCell *lc;
 
 	for (int i = 0; i < desc->natts; i++)
@@ -313,24 +378,28 @@ paxos_origin_only_check_domains(Oid relid)
 
 		if (!att->attisdropped && paxos_type_is_origin_only(getBaseType(att->atttypid)))
 			refuse_domain(rel, psprintf("column \"%s\"", NameStr(att->attname)));
+		if (!att->attisdropped && att->attgenerated != '\0')
+			(void) refuse_hidden_cast(build_column_default(rel, att->attnum),
+									  pstrdup(NameStr(att->attname)));
 	}
+
+	/* Before the relation cache evaluates the constant parts, and so hides them. */
+	if (paxos_converts_to_origin_only(expressions))
+		refuse_domain(rel, "the partition key");
+	check_no_mutable_part(expressions, "the partition key");
+	key = RelationGetPartitionKey(rel);
 	for (int i = 0; key != NULL && i < key->partnatts; i++)
 	{
-		if (paxos_type_is_origin_only(key->parttypid[i]) ||
-			converts_to_origin_only((Node *) key->partexprs, NULL))
+		if (paxos_type_is_origin_only(key->parttypid[i]))
 			refuse_domain(rel, "the partition key");
 	}
-	if (key != NULL)
-		check_no_mutable_part(
-			(Node *) paxos_stored_trees(&(ObjectAddress){RelationRelationId, relid, 0}),
-			"the partition key");
 	foreach (lc, RelationGetIndexList(rel))
 	{
 		Node *trees = (Node *) list_make2(paxos_index_expressions(lfirst_oid(lc)),
 										  paxos_index_predicate(lfirst_oid(lc)));
 		char *part = psprintf("index \"%s\"", get_rel_name(lfirst_oid(lc)));
 
-		if (converts_to_origin_only(trees, NULL))
+		if (paxos_converts_to_origin_only(trees))
 			refuse_domain(rel, part);
 		check_no_mutable_part(trees, part);
 		check_exclusion_operators(lfirst_oid(lc), part);
@@ -346,7 +415,7 @@ paxos_check_needs_origin(const ConstrCheck *check, bool varying)
 	Node *expr = stringToNode(check->ccbin);
 
 	return (varying && paxos_portable_may_vary(expr)) || contain_mutable_functions(expr) ||
-		   calls_replicated(expr, NULL);
+		   calls_replicated(expr);
 }
 
 bool
@@ -367,9 +436,8 @@ paxos_column_needs_origin(TupleDesc desc, AttrNumber attnum, bool varying)
 		if (desc->constr->defval[i].adnum != attnum)
 			continue;
 		expr = stringToNode(desc->constr->defval[i].adbin);
-		return calls_replicated(expr, NULL) ||
-			   (varying && generated == ATTRIBUTE_GENERATED_STORED &&
-				paxos_portable_may_vary(expr));
+		return calls_replicated(expr) || (varying && generated == ATTRIBUTE_GENERATED_STORED &&
+										  paxos_portable_may_vary(expr));
 	}
 	return false;
 }

@@ -3,7 +3,7 @@
  *	  The internal triggers of consensus tables.
  *
  * Every table has the backstop against changes that nobody has announced.  A table that is created before the
- * extension's script is updated to 1.2 also has a trigger that captures its changes.  For later ones the access method
+ * extension's script is updated to 1.2 also has a trigger that captures its changes.  After the update the access method
  * does that.  The update keeps the trigger, because dropping it would have to lock every table.
  *
  * No state.
@@ -155,11 +155,32 @@ events_of_others(const TriggerDesc *triggers)
 	return others;
 }
 
+int16
+paxos_events_with_when(const TriggerDesc *triggers)
+{
+	int16 events = 0;
+
+	for (int i = 0; triggers != NULL && i < triggers->numtriggers; i++)
+	{
+		const Trigger *t = &triggers->triggers[i];
+
+		if (TRIGGER_FOR_ROW(t->tgtype) && TRIGGER_FOR_AFTER(t->tgtype) && t->tgqual != NULL)
+			events |= t->tgtype & TRIGGER_TYPE_EVENT_MASK;
+	}
+	return events;
+}
+
+/*
+ * COPY evaluates a WHEN condition while the rest of its batch is stored but not indexed.  DDL in the condition would send
+ * rows that can neither be looked up nor are known to be unique.  So the backstop stays, which rules batches out.
+ */
 void
 paxos_backstop_spare_inserts(TriggerDesc *triggers, bool spare)
 {
 	if (triggers != NULL)
-		triggers->trig_insert_before_row = !spare || TRIGGER_FOR_INSERT(events_of_others(triggers));
+		triggers->trig_insert_before_row =
+			!spare ||
+			TRIGGER_FOR_INSERT(events_of_others(triggers) | paxos_events_with_when(triggers));
 }
 
 void

@@ -20,6 +20,9 @@ extern void paxos_backstop_spare(TriggerDesc *triggers);
 /* The same for new rows only, and the way back. */
 extern void paxos_backstop_spare_inserts(TriggerDesc *triggers, bool spare);
 
+/* The events for which an AFTER ROW trigger has a WHEN condition.  'triggers' may be NULL. */
+extern int16 paxos_events_with_when(const TriggerDesc *triggers);
+
 /* Does the table have that trigger, enabled always?  'triggers' may be NULL. */
 extern bool paxos_has_backstop(const TriggerDesc *triggers);
 extern bool paxos_has_capture_trigger(const TriggerDesc *triggers);

@@ -5,7 +5,7 @@
  * PostgreSQL stores parsed trees, which outlive a change of the catalogs that would make the parser decide
  * differently.  A snapshot has only their text.  To create the definition again would lock its table or view, so each
  * decision in the tree is put to the parser's own functions instead: which function a call means, which operator,
- * which cast, and which value a constant.
+ * which cast, and which value a constant.  Which column a name means is checked by deparse/round_trip.c.
  *
  * No state.
  */
@@ -29,7 +29,6 @@
 #include "catalog/pg_statistic_ext.h"
 #include "catalog/pg_trigger.h"
 #include "catalog/pg_type.h"
-#include "funcapi.h"
 #include "miscadmin.h"
 #include "nodes/makefuncs.h"
 #include "nodes/nodeFuncs.h"
@@ -53,7 +52,9 @@
 #include "command/contrib.h"
 #include "command/expression_rules.h"
 #include "command/portable.h"
+#include "tables/call.h"
 #include "tables/cascade.h"
+#include "tables/common_type.h"
 #include "tables/composite.h"
 #include "tables/domain_constant.h"
 #include "tables/function_objects.h"
@@ -76,7 +77,7 @@ aggregate_row(const ObjectAddress *part)
 bool
 paxos_needs_parsing(const ObjectAddress *part)
 {
-	return part->classId == StatisticExtRelationId || aggregate_row(part) != NULL ||
+	return part->classId == StatisticExtRelationId || paxos_support_calls(part) != NIL ||
 		   paxos_has_stored_trees(part);
 }
 
@@ -185,7 +186,8 @@ call_problem(Oid function, int n, Oid *types, List *names, bool variadic, bool w
 	if (OidIsValid(found))
 		return psprintf("Its call of %s would mean %s.", format_procedure(function),
 						format_procedure(found));
-	return psprintf("Its call of %s would be ambiguous.", format_procedure(function));
+	return psprintf("Its call of %s would be ambiguous, or match no function.",
+					format_procedure(function));
 }
 
 static char *
@@ -206,21 +208,17 @@ function_problem(Oid function, const List *args, bool variadic)
 }
 
 static char *
-operator_problem(Oid opno, const List *args, bool on_elements)
+operator_problem(Oid opno, int n, const Oid *types)
 {
-	Oid types[] = {list_length(args) == 2 ? exprType(linitial(args)) : InvalidOid,
-				   exprType(llast(args))};
 	Oid found = InvalidOid;
 	List *name;
 	Operator tuple;
 
-	if (on_elements)
-		types[1] = get_base_element_type(types[1]);
-	if (all_built_in(OperatorRelationId, opno, lengthof(types), types))
+	if (all_built_in(OperatorRelationId, opno, n, types))
 		return NULL;
 	name = qualified(OperatorRelationId, opno, get_opname(opno));
-	tuple = OidIsValid(types[0]) ? oper(NULL, name, types[0], types[1], true, -1)
-								 : left_oper(NULL, name, types[1], true, -1);
+	tuple = n == 2 ? oper(NULL, name, types[0], types[1], true, -1)
+				   : left_oper(NULL, name, types[0], true, -1);
 	if (tuple != NULL)
 	{
 		found = oprid(tuple);
@@ -231,8 +229,29 @@ operator_problem(Oid opno, const List *args, bool on_elements)
 	return psprintf("Its operator %s would be ambiguous, or mean another.", format_operator(opno));
 }
 
+/* Support functions are looked up without defaults, and without expanding VARIADIC. */
+static char *
+calls_problem(const List *calls)
+{
+	char *problem = NULL;
+
+	for (int i = 0; problem == NULL && i < list_length(calls); i++)
+	{
+		const PaxosCall *call = list_nth(calls, i);
+		Oid types[FUNC_MAX_ARGS] = {InvalidOid};
+		int n = list_length(call->types);
+
+		for (int j = 0; j < n; j++)
+			types[j] = list_nth_oid(call->types, j);
+		problem = call->callee.classId == OperatorRelationId
+					  ? operator_problem(call->callee.objectId, n, types)
+					  : call_problem(call->callee.objectId, n, types, NIL, true, false);
+	}
+	return problem;
+}
+
 /*
- * A superuser's cast may replace a conversion that needed no function (ddl/object_statement.c).  If the definition has
+ * A local cast can have replaced a conversion that needed no function, which is no reason to reject other DDL.  If the definition has
  * been local, anybody can have created that cast.
  */
 static char *
@@ -280,12 +299,18 @@ sorts_problem(const List *clauses, List *targets)
 }
 
 static char *
-query_problem(const Query *query)
+query_problem(Query *query)
 {
 	List *clauses =
 		list_concat(list_concat_copy(query->sortClause, query->groupClause), query->distinctClause);
 	ListCell *lc;
 
+	foreach (lc, paxos_common_types((Node *) query))
+	{
+		if (!paxos_common_type_holds(lfirst(lc)))
+			return psprintf("It converts the values of a column to their common type, %s.",
+							format_type_be(((PaxosCommonType *) lfirst(lc))->result));
+	}
 	foreach (lc, query->windowClause)
 		clauses = list_concat(list_concat(clauses, lfirst_node(WindowClause, lc)->partitionClause),
 							  lfirst_node(WindowClause, lc)->orderClause);
@@ -422,10 +447,71 @@ check_constant(const Const *c)
 
 /* ---- trees ---- */
 
-static bool
-is_cast(const FuncExpr *f)
+/* Including dropped ones.  From the catalog, which takes no lock on the relation. */
+static List *
+columns_of(Oid relid)
 {
-	return f->funcformat == COERCE_EXPLICIT_CAST || f->funcformat == COERCE_IMPLICIT_CAST;
+	List *columns = NIL;
+	HeapTuple tuple;
+
+	while ((tuple = SearchSysCacheCopy2(ATTNUM, ObjectIdGetDatum(relid),
+										Int16GetDatum(list_length(columns) + 1))) != NULL)
+		columns = lappend(columns, GETSTRUCT(tuple));
+	return columns;
+}
+
+static bool
+is_typed_row(const Node *node)
+{
+	return IsA(node, RowExpr) && ((const RowExpr *) node)->row_typeid != RECORDOID;
+}
+
+static bool
+depends_on_nothing(Node *node)
+{
+	return IsA(node, Const) && exprType(node) < FirstNormalObjectId &&
+		   !can_contain_names(exprType(node));
+}
+
+/*
+ * A stored ROW() keeps its arguments when its type changes.  Its text has a null for a new attribute, and nothing for a
+ * dropped one.  That can change its dependencies, and the result of IS NULL, which looks at the arguments.  Only the former
+ * matters if the row is a column's default.
+ */
+static char *
+row_problem(const RowExpr *row, bool is_default)
+{
+	ListCell *lc;
+
+	foreach (lc, columns_of(get_typ_typrelid(row->row_typeid)))
+	{
+		const FormData_pg_attribute *att = lfirst(lc);
+		Node *arg =
+			att->attnum <= list_length(row->args) ? list_nth(row->args, att->attnum - 1) : NULL;
+
+		if (att->attisdropped && arg != NULL &&
+			!(depends_on_nothing(arg) && (is_default || ((Const *) arg)->constisnull)))
+			return pstrdup("It constructs a row with a value for the dropped attribute.");
+		if (!att->attisdropped && arg == NULL &&
+			!(is_default && att->atttypid < FirstNormalObjectId))
+			return psprintf("It constructs a row that lacks attribute \"%s\".",
+							NameStr(att->attname));
+	}
+	return NULL;
+}
+
+/* The conversion of a row to the type of its parent, or of a typed table's row to that type. */
+static char *
+parent_problem(const ConvertRowtypeExpr *conversion, bool is_new)
+{
+	Oid from = getBaseType(exprType((Node *) conversion->arg));
+
+	/* A cast would take precedence; see conversion_problem(). */
+	if (can_coerce_type(1, &from, &conversion->resulttype, COERCION_EXPLICIT) &&
+		!(is_new && OidIsValid(get_cast_oid(from, conversion->resulttype, true))))
+		return NULL;
+	return psprintf("It converts a row of type %s to %s.", format_type_be(from),
+					format_type_be(conversion->resulttype));
 }
 
 static char *
@@ -433,6 +519,8 @@ node_problem(Node *node, bool is_new)
 {
 	switch (nodeTag(node))
 	{
+		case T_ConvertRowtypeExpr:
+			return parent_problem((ConvertRowtypeExpr *) node, is_new);
 		case T_Const:
 			check_constant((Const *) node);
 			return NULL;
@@ -440,7 +528,7 @@ node_problem(Node *node, bool is_new)
 		{
 			const FuncExpr *f = (FuncExpr *) node;
 
-			if (is_cast(f))
+			if (paxos_cast_operand(node) != NULL)
 				return conversion_problem(linitial(f->args), f->funcresulttype, f->funcid, is_new);
 			return function_problem(f->funcid, f->args, f->funcvariadic);
 		}
@@ -461,13 +549,6 @@ node_problem(Node *node, bool is_new)
 		case T_WindowFunc:
 			return function_problem(((WindowFunc *) node)->winfnoid, ((WindowFunc *) node)->args,
 									false);
-		case T_OpExpr:
-		case T_DistinctExpr:
-		case T_NullIfExpr:
-			return operator_problem(((OpExpr *) node)->opno, ((OpExpr *) node)->args, false);
-		case T_ScalarArrayOpExpr:
-			return operator_problem(((ScalarArrayOpExpr *) node)->opno,
-									((ScalarArrayOpExpr *) node)->args, true);
 		case T_CoerceViaIO:
 			return conversion_problem((Node *) ((CoerceViaIO *) node)->arg, exprType(node),
 									  InvalidOid, is_new);
@@ -483,6 +564,7 @@ typedef struct Search
 {
 	bool is_new;
 	char *problem;
+	const Node *default_value; /* the tree, if it is a column's default */
 } Search;
 
 static bool
@@ -492,7 +574,11 @@ find_problem(Node *node, void *context)
 
 	if (node == NULL)
 		return false;
-	search->problem = node_problem(node, search->is_new);
+	search->problem = is_typed_row(node)
+						  ? row_problem((RowExpr *) node, node == search->default_value)
+						  : node_problem(node, search->is_new);
+	if (search->problem == NULL)
+		search->problem = calls_problem(paxos_operator_calls(node));
 	if (search->problem != NULL)
 		return true;
 	return IsA(node, Query) ? query_tree_walker((Query *) node, find_problem, context, 0)
@@ -535,17 +621,40 @@ paxos_operand_cast_to_text(const Node *call)
 	return function == F_TEXTANYCAT ? lsecond(args) : linitial(args);
 }
 
+/* A set operation stores no node for them. */
+static List *
+append_common_casts(List *casts, const PaxosCommonType *common)
+{
+	ListCell *lc;
+
+	foreach (lc, common->inputs)
+	{
+		Oid source = getBaseType(lfirst_oid(lc));
+		Oid cast = get_cast_oid(source, common->result, true);
+
+		if (!OidIsValid(cast) && type_is_array(source) && type_is_array(common->result))
+			cast = get_cast_oid(getBaseType(get_element_type(source)),
+								getBaseType(get_element_type(common->result)), true);
+		if (cast >= FirstNormalObjectId)
+			casts = list_append_unique_oid(casts, cast);
+	}
+	return casts;
+}
+
 static bool
 find_casts(Node *node, void *context)
 {
 	List **casts = context;
 	Node *hidden = NULL;
+	ListCell *lc;
 
 	if (node == NULL)
 		return false;
+	foreach (lc, paxos_common_types(node))
+		*casts = append_common_casts(*casts, lfirst(lc));
 	if (IsA(node, Query))
 		return query_tree_walker((Query *) node, find_casts, context, 0);
-	if (IsA(node, FuncExpr) && is_cast((FuncExpr *) node))
+	if (IsA(node, FuncExpr) && paxos_cast_operand(node) != NULL)
 		*casts = append_cast(*casts, linitial(((FuncExpr *) node)->args), exprType(node),
 							 COERCION_METHOD_FUNCTION);
 	else if (IsA(node, CoerceViaIO))
@@ -726,8 +835,9 @@ refuse_unnamed_operators(Node *node, void *context)
 		require_schema(comparing_operators(node), PG_CATALOG_NAMESPACE, "IS DISTINCT FROM",
 					   "Use the operator itself, and IS NULL.");
 	else if (IsA(node, NullIfExpr))
-		require_schema(comparing_operators(node), PG_CATALOG_NAMESPACE, "NULLIF",
-					   "Use CASE WHEN a = b THEN NULL ELSE a END.");
+		require_schema(
+			comparing_operators(node), PG_CATALOG_NAMESPACE, "NULLIF",
+			"Use CASE WHEN a = b THEN NULL ELSE a END, or compute the operands in a subquery.");
 	else if (IsA(node, CaseExpr) && ((CaseExpr *) node)->arg != NULL)
 	{
 		foreach (lc, ((CaseExpr *) node)->args)
@@ -744,6 +854,18 @@ refuse_unnamed_operators(Node *node, void *context)
 	return expression_tree_walker(node, refuse_unnamed_operators, context);
 }
 
+Form_pg_cast
+paxos_cast_form(Oid cast)
+{
+	Relation rel = table_open(CastRelationId, AccessShareLock);
+	HeapTuple tuple = get_catalog_object_by_oid(rel, Anum_pg_cast_oid, cast);
+
+	table_close(rel, AccessShareLock);
+	if (tuple == NULL)
+		paxos_object_is_gone();
+	return (Form_pg_cast) GETSTRUCT(tuple);
+}
+
 void (*paxos_require_cast)(const FormData_pg_cast *cast) = NULL;
 
 void
@@ -753,15 +875,27 @@ paxos_reparse_check_casts(Node *expr)
 
 	foreach (lc, paxos_expression_casts(expr))
 	{
-		Relation rel = table_open(CastRelationId, AccessShareLock);
-		HeapTuple row = get_catalog_object_by_oid(rel, Anum_pg_cast_oid, lfirst_oid(lc));
+		Form_pg_cast cast = paxos_cast_form(lfirst_oid(lc));
 
-		table_close(rel, AccessShareLock);
-		if (row == NULL)
-			paxos_object_is_gone();
-		if (paxos_is_users_local_cast((Form_pg_cast) GETSTRUCT(row)))
-			paxos_require_cast((Form_pg_cast) GETSTRUCT(row));
+		if (paxos_is_local_cast(cast))
+			paxos_require_cast(cast);
 	}
+}
+
+static bool
+converts_row(Node *node, void *context)
+{
+	if (node == NULL)
+		return false;
+	return IsA(node, ConvertRowtypeExpr) || expression_tree_walker(node, converts_row, context);
+}
+
+static bool
+is_of_domain(Oid constraint)
+{
+	HeapTuple row = SearchSysCacheCopy1(CONSTROID, ObjectIdGetDatum(constraint));
+
+	return row != NULL && OidIsValid(((Form_pg_constraint) GETSTRUCT(row))->contypid);
 }
 
 void
@@ -775,22 +909,17 @@ paxos_reparse_check_names(Oid class_id, Oid object_id)
 	paxos_row_overloads_check(trees);
 	(void) refuse_names(trees, NULL);
 	(void) refuse_unnamed_operators(trees, NULL);
+	if (class_id == ConstraintRelationId && converts_row(trees, NULL) && !is_of_domain(object_id))
+		ereport(
+			ERROR,
+			(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+			 errmsg("a constraint of a consensus table cannot convert the row to another type"),
+			 errdetail(
+				 "A node that joins the cluster creates the constraint before the table has its parents and its OF type."),
+			 errhint("Pass the columns that the expression needs instead of the row.")));
 }
 
 /* ---- the columns of a relation, taken as a whole ---- */
-
-/* Including dropped ones.  From the catalog, which takes no lock on the relation. */
-static List *
-columns_of(Oid relid)
-{
-	List *columns = NIL;
-	HeapTuple tuple;
-
-	while ((tuple = SearchSysCacheCopy2(ATTNUM, ObjectIdGetDatum(relid),
-										Int16GetDatum(list_length(columns) + 1))) != NULL)
-		columns = lappend(columns, GETSTRUCT(tuple));
-	return columns;
-}
 
 static bool
 returns_columns(const List *returning, const List *columns)
@@ -847,102 +976,31 @@ trigger_problem(Oid trigger, Node *condition)
 	return NULL;
 }
 
-typedef struct Scope
-{
-	char *function;
-	int n_parameters;
-	char **parameters; /* NULL if none has a name */
-	List *rtable;      /* of the enclosing queries */
-	char *hidden;      /* the result */
-} Scope;
-
-static bool
-has_column(const RangeTblEntry *rte, const char *table, char *column)
-{
-	const Alias *names = rte->rtekind == RTE_RELATION ? rte->alias : rte->eref;
-	const char *name = names != NULL ? names->aliasname : get_rel_name(rte->relid);
-
-	if (name == NULL || strcmp(name, table) != 0)
-		return false;
-	return (names != NULL && list_member(names->colnames, makeString(column))) ||
-		   (rte->rtekind == RTE_RELATION && get_attnum(rte->relid, column) != InvalidAttrNumber);
-}
-
-static bool
-find_hidden_parameter(Node *node, void *context)
-{
-	Scope *scope = context;
-	const Param *param = (Param *) node;
-	ListCell *lc;
-
-	if (node == NULL)
-		return false;
-	if (IsA(node, Query))
-	{
-		List *outer = scope->rtable;
-		bool found;
-
-		scope->rtable = list_concat_copy(outer, ((Query *) node)->rtable);
-		found = query_tree_walker((Query *) node, find_hidden_parameter, context, 0);
-		scope->rtable = outer;
-		return found;
-	}
-	if (!IsA(node, Param) || param->paramkind != PARAM_EXTERN ||
-		param->paramid > scope->n_parameters)
-		return expression_tree_walker(node, find_hidden_parameter, context);
-	foreach (lc, scope->rtable)
-	{
-		if (has_column(lfirst(lc), scope->function, scope->parameters[param->paramid - 1]))
-			scope->hidden = scope->parameters[param->paramid - 1];
-	}
-	return scope->hidden != NULL;
-}
-
-/* PostgreSQL deparses a parameter as function.parameter, even if it was written as $1.  A column would take precedence. */
-static char *
-parameter_problem(Oid function, Node *body)
-{
-	HeapTuple row = SearchSysCacheCopy1(PROCOID, ObjectIdGetDatum(function));
-	Scope scope = {0};
-	Oid *types;
-	char *modes;
-
-	if (row == NULL)
-		paxos_object_is_gone();
-	scope.function = NameStr(((Form_pg_proc) GETSTRUCT(row))->proname);
-	scope.n_parameters = get_func_arg_info(row, &types, &scope.parameters, &modes);
-	if (scope.parameters == NULL || !find_hidden_parameter(body, &scope))
-		return NULL;
-	return psprintf("Its parameter would be mistaken for column %s.",
-					quote_qualified_identifier(scope.function, scope.hidden));
-}
-
 static char *
 columns_problem(const ObjectAddress *part, Node *tree)
 {
-	if (part->classId == ProcedureRelationId)
-		return parameter_problem(part->objectId, tree);
 	if (part->classId == RewriteRelationId)
 		return rule_problem(part, tree);
 	return part->classId == TriggerRelationId ? trigger_problem(part->objectId, tree) : NULL;
 }
 
 static bool
-may_sort_or_read_rows(Node *node, void *context)
+may_mind_columns(Node *node, void *context)
 {
 	if (node == NULL)
 		return false;
+	if (is_typed_row(node))
+		return true;
 	if (IsA(node, Const))
 		return !((Const *) node)->constisnull && paxos_type_holds_rows(exprType(node));
 	if (IsA(node, SortGroupClause))
 		return ((SortGroupClause *) node)->eqop == RECORD_EQ_OP ||
 			   ((SortGroupClause *) node)->eqop == ARRAY_EQ_OP;
 	if (IsA(node, Query))
-		return query_tree_walker((Query *) node, may_sort_or_read_rows, context,
-								 QTW_EXAMINE_SORTGROUP);
+		return query_tree_walker((Query *) node, may_mind_columns, context, QTW_EXAMINE_SORTGROUP);
 	return (IsA(node, SetOperationStmt) &&
-			may_sort_or_read_rows((Node *) ((SetOperationStmt *) node)->groupClauses, context)) ||
-		   expression_tree_walker(node, may_sort_or_read_rows, context);
+			may_mind_columns((Node *) ((SetOperationStmt *) node)->groupClauses, context)) ||
+		   expression_tree_walker(node, may_mind_columns, context);
 }
 
 bool
@@ -952,7 +1010,7 @@ paxos_reparse_minds_columns(const ObjectAddress *part)
 
 	foreach (lc, paxos_stored_trees(part))
 	{
-		if (columns_problem(part, lfirst(lc)) != NULL || may_sort_or_read_rows(lfirst(lc), NULL))
+		if (columns_problem(part, lfirst(lc)) != NULL || may_mind_columns(lfirst(lc), NULL))
 			return true;
 	}
 	return false;
@@ -999,12 +1057,9 @@ static char *
 state_problem(HeapTuple row, Oid transition, Oid type, AttrNumber column, bool is_new)
 {
 	Form_pg_aggregate form = (Form_pg_aggregate) GETSTRUCT(row);
-	Oid types[FUNC_MAX_ARGS + 1] = {type};
 	bool isnull;
 	Datum initial = SysCacheGetAttr(AGGFNOID, row, column, &isnull);
 	Oid relid;
-	Oid *arguments;
-	int n;
 
 	if (!OidIsValid(transition))
 		return NULL;
@@ -1020,32 +1075,7 @@ state_problem(HeapTuple row, Oid transition, Oid type, AttrNumber column, bool i
 							format_type_be(type));
 		read_value(type, TextDatumGetCString(initial));
 	}
-	if (form->aggkind != AGGKIND_NORMAL)
-		return NULL;
-	(void) get_func_signature(form->aggfnoid, &arguments, &n);
-	memcpy(types + 1, arguments, sizeof(Oid) * n);
-	return call_problem(transition, n + 1, types, NIL, true, false);
-}
-
-static bool
-is_of_domain(Oid constraint)
-{
-	HeapTuple row = SearchSysCacheCopy1(CONSTROID, ObjectIdGetDatum(constraint));
-
-	return row != NULL && OidIsValid(((Form_pg_constraint) GETSTRUCT(row))->contypid);
-}
-
-/* It keeps its arguments after ADD ATTRIBUTE, and IS NULL looks at these.  Its text has nulls for the new ones. */
-static bool
-has_short_row(Node *node, void *context)
-{
-	const RowExpr *row = (const RowExpr *) node;
-
-	if (node == NULL)
-		return false;
-	return (IsA(node, RowExpr) && row->row_typeid != RECORDOID &&
-			list_length(row->args) < lookup_rowtype_tupdesc_copy(row->row_typeid, -1)->natts) ||
-		   expression_tree_walker(node, has_short_row, context);
+	return NULL;
 }
 
 /* Any process can simplify these, even if only origins evaluate them. */
@@ -1089,21 +1119,20 @@ char *
 paxos_reparse_problem(const ObjectAddress *part, bool is_new)
 {
 	HeapTuple aggregate = aggregate_row(part);
+	bool is_default =
+		part->classId == AttrDefaultRelationId && !paxos_is_generation_expression(part);
 	char *problem = NULL;
 	ListCell *lc;
 
 	foreach (lc, paxos_stored_trees(part))
 	{
 		Node *tree = lfirst(lc);
-		Search search = {is_new, columns_problem(part, tree)};
+		Search search = {is_new, columns_problem(part, tree), is_default ? tree : NULL};
 
 		if (search.problem != NULL || find_problem(tree, &search))
 			return search.problem;
 		if (is_new && (problem = constants_problem(part, tree)) != NULL)
 			return problem;
-		if (part->classId == ConstraintRelationId && is_of_domain(part->objectId) &&
-			has_short_row(tree, NULL))
-			return pstrdup("It constructs a row that lacks the new attribute.");
 		if (paxos_is_generation_expression(part) && is_mutable_for_owner(part, tree))
 			return pstrdup("The functions of a generated column must remain immutable.");
 	}
@@ -1119,5 +1148,5 @@ paxos_reparse_problem(const ObjectAddress *part, bool is_new)
 			problem = state_problem(aggregate, form->aggmtransfn, form->aggmtranstype,
 									Anum_pg_aggregate_aggminitval, is_new);
 	}
-	return problem;
+	return problem != NULL ? problem : calls_problem(paxos_support_calls(part));
 }

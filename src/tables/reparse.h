@@ -56,4 +56,7 @@ extern bool paxos_casts_argument_to_text(Oid function);
 /* That argument of a function or operator; NULL for other nodes. */
 extern Node *paxos_operand_cast_to_text(const Node *call);
 
+/* A copy of its row in pg_cast. */
+extern Form_pg_cast paxos_cast_form(Oid cast);
+
 #endif /* PAXOS_TABLES_REPARSE_H */

@@ -21,6 +21,7 @@
 #include "utils/syscache.h"
 
 #include "base/scratch_name.h"
+#include "tables/call.h"
 #include "tables/inheritance.h"
 #include "tables/object.h"
 #include "tables/object_use.h"
@@ -46,13 +47,18 @@ find_whole_row(Node *node, Oid *type)
 static List *
 table_types_of(Oid copy)
 {
-	Oid nsp = paxos_copied_schema(get_namespace_name(get_rel_namespace(copy)));
-	Oid table = OidIsValid(nsp) ? get_relname_relid(get_rel_name(copy), nsp) : InvalidOid;
-	List *types = OidIsValid(table) ? list_make1_oid(get_rel_type_id(table)) : NIL;
+	List *types = NIL;
 	ListCell *lc;
 
-	foreach (lc, paxos_parents(copy))
-		types = list_concat(types, table_types_of(lfirst_oid(lc)));
+	foreach (lc, lcons_oid(copy, paxos_ancestors(copy)))
+	{
+		Oid nsp = paxos_copied_schema(get_namespace_name(get_rel_namespace(lfirst_oid(lc))));
+		Oid table =
+			OidIsValid(nsp) ? get_relname_relid(get_rel_name(lfirst_oid(lc)), nsp) : InvalidOid;
+
+		if (OidIsValid(table))
+			types = lappend_oid(types, get_rel_type_id(table));
+	}
 	return types;
 }
 
@@ -93,10 +99,19 @@ was_searched(Oid nsp, Oid bound_in)
 		   (!isAnyTempNamespace(nsp) && list_member_oid(fetch_search_path(true), nsp));
 }
 
+/* 'name' is NULL if its function or operator has just been dropped. */
+static CatCList *
+all_named(int cache, const char *name)
+{
+	if (name == NULL)
+		paxos_object_is_gone();
+	return SearchSysCacheList1(cache, CStringGetDatum(name));
+}
+
 static void
 check_functions_named(const char *name, Oid bound_in, const WholeRow *row)
 {
-	CatCList *overloads = SearchSysCacheList1(PROCNAMEARGSNSP, CStringGetDatum(name));
+	CatCList *overloads = all_named(PROCNAMEARGSNSP, name);
 
 	for (int i = 0; i < overloads->n_members; i++)
 	{
@@ -135,7 +150,7 @@ static void
 check_operator(Oid opno, const WholeRow *row)
 {
 	Oid bound_in = paxos_object_schema(&(ObjectAddress){OperatorRelationId, opno, 0});
-	CatCList *overloads = SearchSysCacheList1(OPERNAMENSP, CStringGetDatum(get_opname(opno)));
+	CatCList *overloads = all_named(OPERNAMENSP, get_opname(opno));
 
 	for (int i = 0; i < overloads->n_members; i++)
 	{
@@ -154,20 +169,13 @@ check_operator(Oid opno, const WholeRow *row)
 static bool
 check_calls(Node *node, WholeRow *row)
 {
+	ListCell *lc;
+
 	if (node == NULL || IsA(node, Query))
 		return false;
-	if (IsA(node, OpExpr) || IsA(node, DistinctExpr) || IsA(node, NullIfExpr))
-		check_operator(((OpExpr *) node)->opno, row);
-	else if (IsA(node, ScalarArrayOpExpr))
-		check_operator(((ScalarArrayOpExpr *) node)->opno, row);
-	else if (IsA(node, RowCompareExpr))
-	{
-		ListCell *lc;
-
-		foreach (lc, ((RowCompareExpr *) node)->opnos)
-			check_operator(lfirst_oid(lc), row);
-	}
-	else if (IsA(node, CoerceToDomain))
+	foreach (lc, paxos_operator_calls(node))
+		check_operator(((PaxosCall *) lfirst(lc))->callee.objectId, row);
+	if (IsA(node, CoerceToDomain))
 		check_cast(((CoerceToDomain *) node)->coercionformat, exprType(node), row);
 	else if (IsA(node, CoerceViaIO))
 		check_cast(((CoerceViaIO *) node)->coerceformat, exprType(node), row);

@@ -229,8 +229,16 @@ may_read_time_names(List *args)
 	return false;
 }
 
+typedef struct Search
+{
+	int settings;
+	bool in_domain; /* a constraint can convert to its own domain */
+	List *trees;    /* the expression, and the default arguments that have turned up */
+	List *expanded; /* the functions of those */
+} Search;
+
 static int
-of_call(Oid function, List *args)
+of_call(Oid function, List *args, Search *search)
 {
 	bool is_inlined = func_volatile(function) != PROVOLATILE_IMMUTABLE;
 	bool prints = get_func_rettype(function) == CSTRINGOID;
@@ -249,11 +257,17 @@ of_call(Oid function, List *args)
 	if (function >= FirstNormalObjectId)
 	{
 		HeapTuple tuple = SearchSysCacheCopy1(PROCOID, ObjectIdGetDatum(function));
-		bool isnull;
-		Datum defaults = SysCacheGetAttr(PROCOID, tuple, Anum_pg_proc_proargdefaults, &isnull);
+		bool isnull = true;
+		Datum defaults = HeapTupleIsValid(tuple)
+							 ? SysCacheGetAttr(PROCOID, tuple, Anum_pg_proc_proargdefaults, &isnull)
+							 : (Datum) 0;
 
-		if (!isnull && list_length(args) < ((Form_pg_proc) GETSTRUCT(tuple))->pronargs)
-			settings |= paxos_settings_used(stringToNode(TextDatumGetCString(defaults)));
+		if (!isnull && list_length(args) < ((Form_pg_proc) GETSTRUCT(tuple))->pronargs &&
+			!list_member_oid(search->expanded, function))
+		{
+			search->expanded = lappend_oid(search->expanded, function);
+			search->trees = lappend(search->trees, stringToNode(TextDatumGetCString(defaults)));
+		}
 
 		/* The rules for such a body allow no other dependence (tables/function_rules.c). */
 		if (is_inlined)
@@ -295,26 +309,18 @@ paxos_add_checked_types(List *types, Node *expr)
 	return types;
 }
 
-typedef struct Search
-{
-	int settings;
-	bool in_domain; /* a constraint can convert to its own domain */
-} Search;
-
-static bool
-find_settings(Node *node, Search *search)
+static void
+add_node(Node *node, Search *search)
 {
 	int *settings = &search->settings;
 	ListCell *lc;
 
-	if (node == NULL)
-		return false;
 	if (paxos_may_check_domains(node))
 		*settings |= search->in_domain ? PAXOS_USES_ALL : paxos_settings_of_domains(exprType(node));
 	if (IsA(node, FuncExpr))
-		*settings |= of_call(((FuncExpr *) node)->funcid, ((FuncExpr *) node)->args);
+		*settings |= of_call(((FuncExpr *) node)->funcid, ((FuncExpr *) node)->args, search);
 	else if (IsA(node, OpExpr) || IsA(node, DistinctExpr) || IsA(node, NullIfExpr))
-		*settings |= of_call(get_opcode(((OpExpr *) node)->opno), ((OpExpr *) node)->args);
+		*settings |= of_call(get_opcode(((OpExpr *) node)->opno), ((OpExpr *) node)->args, search);
 	else if (IsA(node, ScalarArrayOpExpr))
 		*settings |=
 			may_read_time_names(((ScalarArrayOpExpr *) node)->args) ? PAXOS_USES_TIME_NAMES : 0;
@@ -332,15 +338,36 @@ find_settings(Node *node, Search *search)
 			*settings |= of_output(lfirst(lc));
 	}
 #endif
+}
+
+int
+paxos_settings_of_node(Node *node)
+{
+	Search search = {0};
+
+	add_node(node, &search);
+	return search.settings;
+}
+
+static bool
+find_settings(Node *node, Search *search)
+{
+	if (node == NULL)
+		return false;
+	add_node(node, search);
 	return expression_tree_walker(node, find_settings, search);
 }
 
 static int
 of_tree(Node *expr, bool in_domain)
 {
-	Search search = {0, in_domain};
+	Search search = {.in_domain = in_domain, .trees = list_make1(expr)};
 
-	(void) find_settings(expr, &search);
+	for (int i = 0; i < list_length(search.trees); i++)
+	{
+		CHECK_FOR_INTERRUPTS();
+		(void) find_settings(list_nth(search.trees, i), &search);
+	}
 	return search.settings;
 }
 

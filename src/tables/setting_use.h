@@ -29,6 +29,9 @@
 /* Of an expression as the catalogs have it.  It may use fewer. */
 extern int paxos_settings_used(Node *expr);
 
+/* Of its top node alone, which calls no function with default arguments. */
+extern int paxos_settings_of_node(Node *node);
+
 /* Of the expressions and the predicate of an index, and of the constraints of all domains within a type. */
 extern int paxos_settings_of_index(Relation index);
 extern int paxos_settings_of_domains(Oid type);

@@ -23,6 +23,7 @@
 #include "catalog/pg_statistic_ext.h"
 #include "catalog/pg_trigger.h"
 #include "catalog/pg_type.h"
+#include "nodes/nodeFuncs.h"
 #include "utils/builtins.h"
 #include "utils/fmgroids.h"
 #include "utils/inval.h"
@@ -222,9 +223,23 @@ paxos_index_expressions(Oid index)
 }
 
 Node *
+paxos_partition_expressions(Oid table)
+{
+	return paxos_cached_tree(PARTRELID, table, Anum_pg_partitioned_table_partexprs);
+}
+
+Node *
 paxos_index_predicate(Oid index)
 {
 	return paxos_cached_tree(INDEXRELID, index, Anum_pg_index_indpred);
+}
+
+List *
+paxos_input_collations(const Node *node)
+{
+	if (IsA(node, RowCompareExpr))
+		return ((const RowCompareExpr *) node)->inputcollids;
+	return OidIsValid(exprInputCollation(node)) ? list_make1_oid(exprInputCollation(node)) : NIL;
 }
 
 List *
@@ -256,4 +271,19 @@ paxos_domain_checks(Oid domain)
 	systable_endscan(scan);
 	table_close(catalog, AccessShareLock);
 	return checks;
+}
+
+Node *
+paxos_cast_operand(const Node *node)
+{
+	if (IsA(node, ConvertRowtypeExpr))
+		return (Node *) ((const ConvertRowtypeExpr *) node)->arg;
+	if (IsA(node, CoerceViaIO))
+		return (Node *) ((const CoerceViaIO *) node)->arg;
+	if (IsA(node, RelabelType))
+		return (Node *) ((const RelabelType *) node)->arg;
+	if (IsA(node, FuncExpr) && (((const FuncExpr *) node)->funcformat == COERCE_EXPLICIT_CAST ||
+								((const FuncExpr *) node)->funcformat == COERCE_IMPLICIT_CAST))
+		return linitial(((const FuncExpr *) node)->args);
+	return NULL;
 }

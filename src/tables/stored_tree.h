@@ -16,6 +16,13 @@ extern bool paxos_class_has_trees(Oid class_id);
 extern Node *paxos_cached_tree(int cache, Oid key, AttrNumber column);
 extern Node *paxos_index_expressions(Oid index);
 extern Node *paxos_index_predicate(Oid index);
+extern Node *paxos_partition_expressions(Oid table);
+
+/* What a cast is applied to; NULL if the node is no cast. */
+extern Node *paxos_cast_operand(const Node *node);
+
+/* Like exprInputCollation(), which does not know that a row comparison has one for each column. */
+extern List *paxos_input_collations(const Node *node);
 
 typedef struct PaxosDomainCheck
 {

@@ -43,6 +43,7 @@
 
 #include "base/compat.h"
 #include "base/error.h"
+#include "base/own_scan.h"
 #include "base/text_digest.h"
 #include "base/version.h"
 #include "tables/readable.h"
@@ -157,7 +158,7 @@ find_row(Relation rel, const char *prefix, const char *name)
 
 	ScanKeyInit(&key, PAXOS_SUBSCRIPTION_NAME, BTEqualStrategyNumber, F_TEXTEQ,
 				CStringGetTextDatum(psprintf("%s%s", prefix, name)));
-	scan = systable_beginscan(rel, PaxosPrimaryKeyIndex(rel), true, SnapshotSelf, 1, &key);
+	scan = paxos_own_scan(rel, PaxosPrimaryKeyIndex(rel), 1, &key);
 	tuple = heap_copytuple(systable_getnext(scan));
 	systable_endscan(scan);
 	return tuple;
@@ -335,7 +336,7 @@ void
 paxos_subscription_check_truncate(Oid relid)
 {
 	Relation rel = table_open(relid, NoLock);
-	SysScanDesc scan = systable_beginscan(rel, InvalidOid, false, SnapshotSelf, 0, NULL);
+	SysScanDesc scan = paxos_own_scan(rel, InvalidOid, 0, NULL);
 	HeapTuple tuple;
 
 	while (HeapTupleIsValid(tuple = systable_getnext(scan)))

@@ -42,8 +42,10 @@
 #include "utils/syscache.h"
 
 #include "base/compat.h"
+#include "base/error.h"
 #include "base/invalidation.h"
 #include "base/own_objects.h"
+#include "base/own_scan.h"
 #include "base/settings.h"
 #include "base/stand_aside.h"
 #include "base/trial.h"
@@ -359,7 +361,7 @@ map_read(ScanKey key, bool by_table_id, int64 *table_id, Oid *relid, int64 *alte
 	if (!OidIsValid(tables) || !OidIsValid(index))
 		return false;
 	rel = table_open(tables, AccessShareLock);
-	scan = systable_beginscan(rel, index, true, SnapshotSelf, 1, key);
+	scan = paxos_own_scan(rel, index, 1, key);
 	tuple = systable_getnext(scan);
 	if (HeapTupleIsValid(tuple))
 	{

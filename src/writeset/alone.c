@@ -22,6 +22,7 @@
 #include "executor/executor.h"
 #include "executor/spi.h"
 #include "libpq/libpq.h"
+#include "mb/pg_wchar.h"
 #include "miscadmin.h"
 #include "optimizer/planner.h"
 #include "rewrite/rewriteHandler.h"
@@ -95,19 +96,28 @@ count_plan(Query *query, const char *text, int options, ParamListInfo params)
 /*
  * "Canceled" means that nothing was done: of a command still in the queue.  In a
  * statement that goes on after a command of its own was decided - SELECT of a writing
- * function and something slow - it would be a lie.
+ * function and something slow - it would be a lie.  So it would if a result or a notice cannot be
+ * converted to the client's encoding.
  */
 static void
-tell_cancel(MemoryContext context)
+report_if_committed(MemoryContext context)
 {
+	bool canceled = geterrcode() == ERRCODE_QUERY_CANCELED;
+	bool unconvertible = geterrcode() == ERRCODE_UNTRANSLATABLE_CHARACTER &&
+						 pg_get_client_encoding() != GetDatabaseEncoding();
+
 	if (executor_depth > 0 || utility_depth > 0 || !paxos_command_decided ||
-		geterrcode() != ERRCODE_QUERY_CANCELED)
+		!(canceled || unconvertible))
 		return;
 	MemoryContextSwitchTo(context);
 	FlushErrorState();
-	ereport(ERROR, (errcode(ERRCODE_T_R_STATEMENT_COMPLETION_UNKNOWN),
-					errmsg("the statement was canceled after its command had been committed"),
-					errdetail("The command is not undone.  Its result is lost.")));
+	ereport(
+		ERROR,
+		(errcode(ERRCODE_T_R_STATEMENT_COMPLETION_UNKNOWN),
+		 canceled
+			 ? errmsg("the statement was canceled after its command had been committed")
+			 : errmsg("a character could not be converted after the command had been committed"),
+		 errdetail("The command is not undone.  Its result is lost.")));
 }
 
 static void
@@ -125,7 +135,7 @@ count_run(PAXOS_RUN_ARGUMENTS)
 	PG_CATCH();
 	{
 		executor_depth--;
-		tell_cancel(context);
+		report_if_committed(context);
 		PG_RE_THROW();
 	}
 	PG_END_TRY();
@@ -203,7 +213,7 @@ count_utility(PlannedStmt *pstmt, const char *query_string, bool read_only_tree,
 	PG_CATCH();
 	{
 		utility_depth--;
-		tell_cancel(cxt);
+		report_if_committed(cxt);
 		PG_RE_THROW();
 	}
 	PG_END_TRY();

@@ -23,7 +23,7 @@ extern bool paxos_runs_alone(PlannedStmt *plan);
 /* The name of the prepared statement, if the client has sent EXECUTE; else NULL. */
 extern const char *paxos_alone_prepared_name(void);
 
-/* Fire deferred triggers until none is left for the commit. */
+/* Make all constraints immediate, and fire deferred triggers until none is left for the commit. */
 extern void paxos_alone_fire_triggers(void);
 
 /* The plan has run.  Can the apply worker wait for the rest of the statement, and for its commit? */

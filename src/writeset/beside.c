@@ -53,6 +53,8 @@ may_do_nothing(Node *parse)
 {
 	switch (nodeTag(parse))
 	{
+		case T_ExplainStmt: /* one that would create a table always counts as a change */
+			return true;
 		case T_CreateSchemaStmt:
 			return ((CreateSchemaStmt *) parse)->if_not_exists;
 		case T_CreateStmt:

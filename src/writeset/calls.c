@@ -65,7 +65,8 @@ look_at_function(Oid function, void *context)
 	is_volatile = form->provolatile == PROVOLATILE_VOLATILE;
 	if ((form->provolatile == PROVOLATILE_STABLE ||
 		 (is_volatile && form->proparallel == PROPARALLEL_SAFE)) &&
-		form->pronamespace != paxos_own_schema())
+		(form->pronamespace != paxos_own_schema() ||
+		 !paxos_is_own_object(ProcedureRelationId, function)))
 		called->reader = true;
 	if (is_volatile && form->prolang != ClanguageId && form->prolang != INTERNALlanguageId)
 		called->writers = list_append_unique_oid(called->writers, function);

@@ -7,8 +7,8 @@
  * it; what of that a rolled-back savepoint takes back.  Not its business: how the set is
  * put together, proposed and committed (writeset/propose.c).
  *
- * Changes are reported by the access method, or by an AFTER ROW trigger in tables that have one
- * (tables/own_triggers.c).  What is captured are primary keys, not rows.  The row is looked up when
+ * Changes are reported by the access method, or by an AFTER ROW trigger (tables/own_triggers.c): see
+ * is_captured_by_trigger().  What is captured are primary keys, not rows.  The row is looked up when
  * the set is put together, by its key, as this transaction sees it last: there or not, and how.  So
  * the order in which triggers fire does not matter, savepoints are easy, and large rows cost nothing
  * before the commit.
@@ -35,19 +35,21 @@
  * triggers and keys of its own; a row that an UPDATE moves from one to another is deleted here and
  * inserted there.
  *
- * TRUNCATE is captured by the statement trigger of the backstop, which fires for tables it
- * reaches by CASCADE too.
+ * TRUNCATE is announced by the statement trigger of the backstop, which fires for tables it
+ * reaches by CASCADE too.  It is captured once the table is empty: see note_emptied().
  *
  * A transaction that changes permanent local tables, too, is refused unless
  * paxos.local_writes allows it: after a crash between the decision and the commit the
  * learner applies the set, and the local part is lost.  One that changes foreign tables is refused
  * always (writeset/foreign.c), also if it merely locks rows.
  *
- * State: per transaction, in memory of the transaction; it goes with it.
+ * State: per transaction, in memory of the transaction; it goes with it.  An error can be caught, so whatever
+ * can fail is done before the state is changed.  The rollback of a savepoint must not fail.
  */
 #include "postgres.h"
 
 #include "access/genam.h"
+#include "access/heapam.h"
 #include "access/parallel.h"
 #include "access/table.h"
 #include "access/tableam.h"
@@ -58,6 +60,8 @@
 #include "commands/trigger.h"
 #include "common/hashfn.h"
 #include "fmgr.h"
+#include "miscadmin.h"
+#include "storage/bufmgr.h"
 #include "utils/datum.h"
 #include "utils/guc.h"
 #include "utils/hsearch.h"
@@ -67,8 +71,10 @@
 #include "utils/snapmgr.h"
 
 #include "base/compat.h"
+#include "base/error.h"
 #include "base/require.h"
 #include "base/settings.h"
+#include "base/trial.h"
 #include "base/version.h"
 #include "command/command.h"
 #include "command/row_key.h"
@@ -77,12 +83,14 @@
 #include "session/doomed.h"
 #include "tables/library.h"
 #include "tables/number.h"
+#include "tables/object.h"
 #include "tables/own_triggers.h"
 #include "tables/subscription.h"
 #include "tables/table.h"
 #include "writeset/capture.h"
 #include "writeset/commit.h"
 #include "writeset/fence.h"
+#include "writeset/keyless.h"
 #include "writeset/moved_rows.h"
 #include "writeset/spill.h"
 
@@ -230,25 +238,27 @@ make_set(void)
 {
 	MemoryContext cxt;
 	HASHCTL ctl = {0};
+	PaxosCapture *made;
 
 	if (set != NULL)
 		return;
 	cxt = AllocSetContextCreate(TopTransactionContext, "paxos write set", ALLOCSET_DEFAULT_SIZES);
-	set = MemoryContextAllocZero(cxt, sizeof(PaxosCapture));
-	set->cxt = cxt;
-	set->row_cxt = AllocSetContextCreate(cxt, "paxos changed row", ALLOCSET_DEFAULT_SIZES);
+	made = MemoryContextAllocZero(cxt, sizeof(PaxosCapture));
+	made->cxt = cxt;
+	made->row_cxt = AllocSetContextCreate(cxt, "paxos changed row", ALLOCSET_DEFAULT_SIZES);
 	ctl.keysize = sizeof(PaxosCaptureChange);
 	ctl.entrysize = sizeof(ChangeEntry);
 	ctl.hash = change_hash;
 	ctl.match = change_match;
 	ctl.hcxt = cxt;
-	set->known_changes = hash_create("paxos changes", 64, &ctl,
-									 HASH_ELEM | HASH_FUNCTION | HASH_COMPARE | HASH_CONTEXT);
+	made->known_changes = hash_create("paxos changes", 64, &ctl,
+									  HASH_ELEM | HASH_FUNCTION | HASH_COMPARE | HASH_CONTEXT);
 	memset(&ctl, 0, sizeof(ctl));
 	ctl.keysize = sizeof(uint64);
 	ctl.entrysize = sizeof(KeyEntry);
 	ctl.hcxt = cxt;
-	set->known_keys = hash_create("paxos keys", 64, &ctl, HASH_ELEM | HASH_BLOBS | HASH_CONTEXT);
+	made->known_keys = hash_create("paxos keys", 64, &ctl, HASH_ELEM | HASH_BLOBS | HASH_CONTEXT);
+	set = made;
 }
 
 /* What came later would be committed on this node only. */
@@ -294,15 +304,16 @@ paxos_capture_for_notifications(void)
 }
 
 /* Room for one more in an array of the set. */
-#define MAKE_ROOM(n, room, array)                                                               \
-	do                                                                                          \
-	{                                                                                           \
-		if ((n) == (room))                                                                      \
-		{                                                                                       \
-			(room) = (room) == 0 ? 16 : (room) *2;                                              \
-			(array) = (array) == NULL ? MemoryContextAlloc(set->cxt, sizeof(*(array)) * (room)) \
-									  : repalloc_huge((array), sizeof(*(array)) * (room));      \
-		}                                                                                       \
+#define MAKE_ROOM(n, room, array)                                                             \
+	do                                                                                        \
+	{                                                                                         \
+		if ((n) == (room))                                                                    \
+		{                                                                                     \
+			int more = Max(16, 2 * (room));                                                   \
+			(array) = (array) == NULL ? MemoryContextAlloc(set->cxt, sizeof(*(array)) * more) \
+									  : repalloc_huge((array), sizeof(*(array)) * more);      \
+			(room) = more;                                                                    \
+		}                                                                                     \
 	} while (0)
 
 static PaxosCaptureTable *
@@ -347,8 +358,8 @@ take(PaxosCaptureTable *t, uint16 what)
 
 	if ((*held & what) != 0)
 		return;
-	*held |= what;
 	MAKE_ROOM(set->n_taken, set->taken_room, set->taken);
+	*held |= what;
 	set->taken[set->n_taken++] =
 		(PaxosCaptureTaken){GetCurrentSubTransactionId(), (int) (t - set->tables), what};
 }
@@ -379,58 +390,100 @@ require_capture(Oid relid)
 }
 
 /*
- * What the table's rows are found and judged by.  It stays so as long as the lock is held
- * under which it was looked up; see described() and paxos_writeset_changes().
+ * The access method is preferred, because it reports a change at once.  But the extension's own tables are also written
+ * without triggers, which must not be captured.  And if the handler is replaced during the transaction, the
+ * trigger can still have pending events.
  */
-static void
-describe(PaxosCaptureTable *t)
+static bool
+is_captured_by_trigger(Relation rel, int64 table_id, bool so_far)
 {
-	Relation rel = table_open(t->relid, AccessShareLock);
-	MemoryContext old;
-	Relation pk;
-
-	paxos_row_locks_require(rel);
-	if (t->cxt == NULL)
-		t->cxt = AllocSetContextCreate(set->cxt, "paxos keys", ALLOCSET_SMALL_SIZES);
-	else
-		MemoryContextReset(t->cxt);
-	t->keys = NULL;
-	t->described_in = GetCurrentSubTransactionId();
-	t->stale = false;
-	t->has_trigger = paxos_has_capture_trigger(rel->trigdesc);
-	old = MemoryContextSwitchTo(t->cxt);
-	t->keys = paxos_keys_of(rel, t->table_id);
-	t->plain_keys = paxos_keys_are_plain(t->keys);
-	t->pk = PaxosPrimaryKeyIndex(rel);
-	t->n_key = 0;
-	t->identity = NULL;
-	if (!OidIsValid(t->pk))
-	{
-		t->identity = paxos_identity_of(rel, t->table_id);
-		MemoryContextSwitchTo(old);
-		table_close(rel, NoLock);
-		return;
-	}
-	pk = index_open(t->pk, AccessShareLock);
-	t->n_key = IndexRelationGetNumberOfKeyAttributes(pk);
-	t->key_desc = CreateTemplateTupleDesc(t->n_key);
-	for (int i = 0; i < t->n_key; i++)
-	{
-		t->key[i] = pk->rd_index->indkey.values[i];
-		TupleDescCopyEntry(t->key_desc, (AttrNumber) (i + 1), RelationGetDescr(rel), t->key[i]);
-	}
-	index_close(pk, NoLock);
-	MemoryContextSwitchTo(old);
-	table_close(rel, NoLock);
+	return paxos_has_capture_trigger(rel->trigdesc) &&
+		   (!paxos_reports_row_changes(rel) || PaxosTableIsOwn(table_id) || so_far);
 }
 
+/* Stores the numbers of the index's key columns in 'key'. */
+static TupleDesc
+describe_primary_key(Relation rel, Oid index, AttrNumber *key)
+{
+	Relation pk = index_open(index, AccessShareLock);
+	TupleDesc desc = CreateTemplateTupleDesc(IndexRelationGetNumberOfKeyAttributes(pk));
+
+	for (int i = 0; i < desc->natts; i++)
+	{
+		key[i] = pk->rd_index->indkey.values[i];
+		TupleDescCopyEntry(desc, (AttrNumber) (i + 1), RelationGetDescr(rel), key[i]);
+	}
+	index_close(pk, NoLock);
+	return desc;
+}
+
+/*
+ * What the table's rows are found and judged by.  It stays so as long as the lock is held
+ * under which it was looked up; see described() and paxos_writeset_changes().
+ *
+ * After an error, outer statements and open cursors go on with the previous description.  Returns the table's entry,
+ * which has moved if a function in an index has added others.
+ */
+static PaxosCaptureTable *
+describe(PaxosCaptureTable *t)
+{
+	int table = (int) (t - set->tables);
+	Relation rel = table_open(t->relid, AccessShareLock);
+
+	/* It may even have become another consensus table. */
+	int64 table_id = t->stale ? paxos_table_id(t->relid) : t->table_id;
+	MemoryContext cxt =
+		AllocSetContextCreate(CurTransactionContext, "paxos keys", ALLOCSET_SMALL_SIZES);
+	MemoryContext old = MemoryContextSwitchTo(cxt);
+	PaxosIdentity *identity = NULL;
+	TupleDesc key_desc = NULL;
+	AttrNumber key[INDEX_MAX_KEYS] = {0};
+	PaxosKeys *keys;
+	bool has_trigger;
+	Oid pk;
+
+	paxos_row_locks_require(rel);
+	has_trigger = is_captured_by_trigger(rel, table_id, t->has_trigger);
+	keys = paxos_keys_of(rel, table_id);
+	pk = PaxosPrimaryKeyIndex(rel);
+	if (OidIsValid(pk))
+		key_desc = describe_primary_key(rel, pk, key);
+	else
+		identity = paxos_identity_of(rel, table_id);
+	MemoryContextSwitchTo(old);
+	table_close(rel, NoLock);
+
+	t = &set->tables[table];
+	if (t->cxt != NULL)
+		MemoryContextDelete(t->cxt);
+	MemoryContextSetParent(cxt, set->cxt);
+	t->cxt = cxt;
+	t->table_id = table_id;
+	t->described_in = GetCurrentSubTransactionId();
+	t->stale = false;
+	t->has_trigger = has_trigger;
+	t->keys = keys;
+	t->plain_keys = paxos_keys_are_plain(keys);
+	t->pk = pk;
+	t->n_key = key_desc != NULL ? key_desc->natts : 0;
+	memcpy(t->key, key, sizeof(key));
+	t->key_desc = key_desc;
+	t->identity = identity;
+	return t;
+}
+
+/* PostgreSQL simplifies the expressions of unique indexes, which parses users' functions and can execute others. */
 void
 paxos_capture_describe(PaxosCaptureTable *t)
 {
-	if (t->stale) /* it may even have become another consensus table since */
-		t->table_id = paxos_table_id(t->relid);
-	if (t->keys == NULL || t->stale)
-		describe(t);
+	PaxosPowers before;
+
+	if (t->keys != NULL && !t->stale)
+		return;
+	before = paxos_restrict_to_owner(
+		paxos_object_owner(&(ObjectAddress){RelationRelationId, t->relid, 0}));
+	(void) describe(t);
+	paxos_give_back(before);
 }
 
 static PaxosCaptureTable *
@@ -438,8 +491,7 @@ described(Oid relid)
 {
 	PaxosCaptureTable *t = add_table(relid);
 
-	paxos_capture_describe(t);
-	return t;
+	return t->keys == NULL || t->stale ? describe(t) : t;
 }
 
 /*
@@ -493,21 +545,61 @@ announce_tree(Oid relid)
 static void
 announce(Oid relid)
 {
-	PaxosCaptureTable *t = described(relid);
+	PaxosCaptureTable *t = add_table(relid);
 
-	if (!t->changes)
-	{
-		/* its rows may have been locked before: that kept no CREATE INDEX away */
-		describe(t);
-		require_capture(relid);
-	}
+	if (t->changes)
+		return;
+
+	/* its rows may have been locked before: that kept no CREATE INDEX away */
+	t = describe(t);
+	require_capture(relid);
 	t->changes = true;
+}
+
+static void
+add_truncation(PaxosCaptureTruncation truncation)
+{
+	PaxosCaptureTable *t = &set->tables[truncation.table];
+
+	/* rows of before and of after it may have one key */
+	t->more_than_new |= (t->rows & PAXOS_TABLE_CHANGED) != 0;
+	MAKE_ROOM(set->n_truncations, set->truncations_room, set->truncations);
+	set->truncations[set->n_truncations++] = truncation;
+}
+
+/*
+ * TRUNCATE removes the rows that its BEFORE triggers write, and keeps those of its AFTER triggers.  No hook lies between
+ * them if the table has the heap's handler.  So its file is looked at before anything else is added to the set, and
+ * when the statement ends.  A table that is empty from the start may be noted twice, which does no harm.
+ *
+ * The truncation belongs to the subtransaction of the statement, also if a trigger has begun another.
+ */
+static void
+note_emptied(void)
+{
+	for (int i = 0; i < set->n_truncating; i++)
+	{
+		PaxosCaptureTruncation truncation = set->truncating[i].truncation;
+		PaxosCaptureTable *t = &set->tables[truncation.table];
+		Relation rel;
+
+		if (t->noted_empty)
+			continue;
+		rel = table_open(t->relid, NoLock);
+		if (RelationGetNumberOfBlocks(rel) == 0)
+		{
+			add_truncation(truncation);
+			t->noted_empty = true;
+		}
+		table_close(rel, NoLock);
+	}
 }
 
 void
 paxos_writeset_changes(Oid relid)
 {
 	begin(true);
+	note_emptied();
 	if (!announce_tree(relid))
 		announce(relid);
 	paxos_fix_compression();
@@ -686,11 +778,11 @@ add_entry(int table, uint8 what, char *bytes, uint32 len)
 		paxos_spill_put(set->more_changes, (uint32) table | (uint32) what << 16, bytes, c.len);
 		return;
 	}
+	MAKE_ROOM(set->n_changes, set->changes_room, set->changes);
 	c.bytes = MemoryContextAlloc(set->cxt, c.len);
 	memcpy(c.bytes, bytes, c.len);
 	e = hash_search(set->known_changes, &c, HASH_ENTER, &found);
 	e->at = set->n_changes;
-	MAKE_ROOM(set->n_changes, set->changes_room, set->changes);
 	set->changes[set->n_changes++] = c;
 }
 
@@ -786,6 +878,7 @@ capture_rows(int table, TupleTableSlot *before, TupleTableSlot *after, bool inse
 	int m = after != NULL ? paxos_keys_of_row(t->keys, after, keys + n) : 0;
 	uint64 gone = 0;
 
+	t->noted_empty = false;
 	t->more_than_deleted |= inserted || after != NULL;
 	paxos_moved_rows_note(t, inserted ? NULL : before, inserted ? before : after);
 	if (inserted && spill_new_row(table, before, keys, n))
@@ -807,8 +900,8 @@ capture_rows(int table, TupleTableSlot *before, TupleTableSlot *after, bool inse
 
 	/* Is it still the row that somebody may have locked FOR KEY SHARE?  Who applies an update
 	 * of another one will delete and insert. */
-	if (!inserted && !(t->plain_keys && n == m && memcmp(keys, keys + n, sizeof(uint64) * n) == 0 &&
-					   (after == NULL || !paxos_keys_may_move(t->keys, before, after))))
+	if (!inserted &&
+		!(after != NULL && t->plain_keys && paxos_keys_unchanged(t->keys, before, after)))
 	{
 		gone = paxos_key_of_row(t->keys, before);
 		add_key(gone, PAXOS_HOLD_UPDATE);
@@ -881,8 +974,8 @@ paxos_writeset_inserted(Oid relid, TupleTableSlot *row)
 	capture_rows((int) (t - set->tables), row, NULL, true);
 }
 
-void
-paxos_writeset_truncates(Oid relid)
+static PaxosCaptureTruncation
+begin_truncation(Oid relid)
 {
 	PaxosCaptureTable *t;
 
@@ -890,11 +983,44 @@ paxos_writeset_truncates(Oid relid)
 	t = add_table(relid);
 	if (t->table_id == PAXOS_SUBSCRIPTION_TABLE_ID)
 		paxos_subscription_check_truncate(relid);
-	/* rows of before and of after it may have one key */
-	t->more_than_new |= (t->rows & PAXOS_TABLE_CHANGED) != 0;
-	MAKE_ROOM(set->n_truncations, set->truncations_room, set->truncations);
-	set->truncations[set->n_truncations++] =
-		(PaxosCaptureTruncation){GetCurrentSubTransactionId(), (int) (t - set->tables), restarting};
+	return (PaxosCaptureTruncation){GetCurrentSubTransactionId(), (int) (t - set->tables),
+									restarting};
+}
+
+void
+paxos_writeset_will_truncate(Oid relid, int depth)
+{
+	PaxosCaptureTruncation truncation = begin_truncation(relid);
+
+	set->tables[truncation.table].noted_empty = false;
+	MAKE_ROOM(set->n_truncating, set->truncating_room, set->truncating);
+	set->truncating[set->n_truncating++] = (PaxosCaptureTruncating){truncation, depth};
+}
+
+void
+paxos_writeset_trial_writes(void)
+{
+	if (set != NULL)
+		note_emptied();
+}
+
+void
+paxos_writeset_truncate_done(int depth)
+{
+	if (set == NULL)
+		return;
+	note_emptied();
+	while (set->n_truncating > 0 && set->truncating[set->n_truncating - 1].depth >= depth)
+		set->n_truncating--;
+}
+
+void
+paxos_writeset_truncates(Oid relid)
+{
+	PaxosCaptureTruncation truncation = begin_truncation(relid);
+
+	note_emptied();
+	add_truncation(truncation);
 }
 
 bool
@@ -1077,6 +1203,8 @@ paxos_capture(PG_FUNCTION_ARGS)
 	if (t == NULL || t->keys == NULL)
 		elog(ERROR, "a change of table \"%s\" was not announced",
 			 RelationGetRelationName(data->tg_relation));
+	if (!t->has_trigger)
+		return PointerGetDatum(NULL);
 	if (t->table_id == PAXOS_SUBSCRIPTION_TABLE_ID)
 		capture_owner_rows((int) (t - set->tables), data);
 	if (TRIGGER_FIRED_BY_INSERT(data->tg_event))
@@ -1104,7 +1232,89 @@ PaxosCapture *
 paxos_capture_defines(void)
 {
 	begin(true);
+	note_emptied();
 	return set;
+}
+
+/* Has this transaction created or removed the row version? */
+static bool
+is_changed_here(TupleTableSlot *row)
+{
+	BufferHeapTupleTableSlot *slot = (BufferHeapTupleTableSlot *) row;
+	HeapTupleHeader header = slot->base.tuple->t_data;
+	bool changed;
+
+	LockBuffer(slot->buffer, BUFFER_LOCK_SHARE);
+	changed = TransactionIdIsCurrentTransactionId(HeapTupleHeaderGetXmin(header)) ||
+			  (!HeapTupleHeaderIsOnlyLocked(header) &&
+			   TransactionIdIsCurrentTransactionId(HeapTupleHeaderGetUpdateXid(header)));
+	LockBuffer(slot->buffer, BUFFER_LOCK_UNLOCK);
+	return changed;
+}
+
+/* A version that is older than the primary key need not have one. */
+static bool
+has_key(const PaxosCaptureTable *t, TupleTableSlot *row)
+{
+	for (int i = 0; i < t->n_key; i++)
+	{
+		if (slot_attisnull(row, t->key[i]))
+			return false;
+	}
+	return true;
+}
+
+/* Only the primary keys.  The trigger adds the keys by which the set is judged when it fires. */
+static void
+capture_by_scan(int table, Relation rel)
+{
+	TupleTableSlot *row = table_slot_create(rel, NULL);
+	TableScanDesc scan = table_beginscan_strat(rel, SnapshotAny, 0, NULL, true, false);
+
+	mark();
+	set->tables[table].more_than_new = set->tables[table].more_than_deleted = true;
+	while (table_scan_getnextslot(scan, ForwardScanDirection, row))
+	{
+		MemoryContext old = MemoryContextSwitchTo(set->row_cxt);
+
+		CHECK_FOR_INTERRUPTS();
+		if (is_changed_here(row) && has_key(&set->tables[table], row))
+			add_change(table, row, PAXOS_ROW_PRESENT);
+		MemoryContextSwitchTo(old);
+		MemoryContextReset(set->row_cxt);
+	}
+	table_endscan(scan);
+	ExecDropSingleTupleTableSlot(row);
+}
+
+/*
+ * A step without these changes could have a row with a unique value that one of them has freed, or DDL that needs one of
+ * their rows.  PostgreSQL does not show its queue of trigger events, so the table is scanned.  While a WHEN
+ * condition is evaluated, the event for that row may not even be queued.
+ */
+void
+paxos_capture_pending_changes(void)
+{
+	for (int i = 0; i < set->n_tables; i++)
+	{
+		PaxosCaptureTable *t = &set->tables[i];
+		LOCKTAG tag;
+		Relation rel;
+
+		SET_LOCKTAG_RELATION(tag, MyDatabaseId, t->relid);
+		if (!t->has_trigger || !PaxosLockHeldByMe(&tag, RowExclusiveLock) ||
+			(rel = try_table_open(t->relid, NoLock)) == NULL)
+			continue;
+		if (rel->rd_refcnt > 1 &&
+			(AfterTriggerPendingOnRel(t->relid) || paxos_events_with_when(rel->trigdesc) != 0))
+		{
+			paxos_capture_describe(t);
+			if (t->n_key == 0)
+				paxos_keyless_refuse_step(rel);
+			capture_by_scan(i, rel);
+		}
+		table_close(rel, NoLock);
+	}
 }
 
 void
@@ -1200,6 +1410,9 @@ cut_off(SubTransactionId subid)
 	give_back(subid);
 	while (set->n_truncations > 0 && set->truncations[set->n_truncations - 1].subid >= subid)
 		set->n_truncations--;
+	while (set->n_truncating > 0 &&
+		   set->truncating[set->n_truncating - 1].truncation.subid >= subid)
+		set->n_truncating--;
 	while (set->n_steps > 0 && set->steps[set->n_steps - 1].subid >= subid)
 		set->n_steps--;
 	forget_held(subid);
@@ -1246,7 +1459,8 @@ paxos_capture_is_empty(void)
 		if (set->tables[i].rows != 0 || set->tables[i].hold != 0)
 			return false;
 	}
-	return set->n_truncations == 0 && set->n_steps == 0 && set->n_held == 0;
+	return set->n_truncations == 0 && set->n_truncating == 0 && set->n_steps == 0 &&
+		   set->n_held == 0;
 }
 
 bool

@@ -17,8 +17,8 @@
 #include "utils/relcache.h"
 
 #include "command/command.h"
-#include "command/row_identity.h"
 #include "command/row_key.h"
+#include "tables/row_identity.h"
 #include "writeset/spill.h"
 
 /* Is the transaction one? */
@@ -59,7 +59,17 @@ extern void paxos_writeset_proposes(Oid relid, TupleTableSlot *row);
 extern void paxos_writeset_row_lock(Oid relid, TupleTableSlot *row, PaxosHold hold);
 
 /*
- * TRUNCATE of a consensus table is about to empty it; and whether the statement that
+ * A TRUNCATE statement will empty the table after its BEFORE triggers; and that statement has ended.  'depth' tells
+ * nested statements apart.
+ */
+extern void paxos_writeset_will_truncate(Oid relid, int depth);
+extern void paxos_writeset_truncate_done(int depth);
+
+/* A function in a trial is about to write.  Its rows are not captured, but leave pages in a table that has just been emptied. */
+extern void paxos_writeset_trial_writes(void);
+
+/*
+ * A consensus table is emptied now, without triggers; and whether the statement that
  * runs now says RESTART IDENTITY (returns what was said before).
  */
 extern void paxos_writeset_truncates(Oid relid);
@@ -111,6 +121,7 @@ typedef struct PaxosCaptureTable
 	uint16 rows;            /* PAXOS_TABLE_CHANGED, _LOCKED: one has been captured */
 	bool more_than_new;     /* not all that was done to rows was to insert them */
 	bool more_than_deleted; /* rows have been inserted or updated */
+	bool noted_empty;       /* by the running TRUNCATE, and no row has been captured since */
 	bool has_inserted;      /* these three are for writeset/moved_rows.c */
 	bool has_deleted;
 	bool has_moved;
@@ -157,6 +168,13 @@ typedef struct PaxosCaptureTruncation
 	bool restarts;
 } PaxosCaptureTruncation;
 
+/* Of a TRUNCATE statement that is running. */
+typedef struct PaxosCaptureTruncating
+{
+	PaxosCaptureTruncation truncation;
+	int depth;
+} PaxosCaptureTruncating;
+
 /* Changes and truncations up to here are in this step or in one before it. */
 typedef struct PaxosCaptureStep
 {
@@ -166,9 +184,9 @@ typedef struct PaxosCaptureStep
 	PaxosSpillMark more_changes;
 	Size bytes; /* what it takes in a command */
 	PaxosSetStep step;
-	CommandId command;                /* the first one whose changes are not in it */
-	const PaxosDdlOp *name_parts;     /* of DDL (tables/name_parts.c), else NULL */
-	const struct PaxosStepRole *role; /* of DDL (writeset/step_role.c), or NULL */
+	CommandId command;            /* the first one whose changes are not in it */
+	const PaxosDdlOp *name_parts; /* of DDL (tables/name_parts.c), else NULL */
+	struct PaxosStepRole *role;   /* of DDL (writeset/step_role.c), or NULL */
 } PaxosCaptureStep;
 
 typedef struct PaxosCaptureHeld
@@ -206,6 +224,9 @@ typedef struct PaxosCapture
 	int n_truncations;
 	int truncations_room;
 	PaxosCaptureTruncation *truncations;
+	int n_truncating;
+	int truncating_room;
+	PaxosCaptureTruncating *truncating;
 	int n_steps;
 	int steps_room;
 	PaxosCaptureStep *steps;
@@ -244,10 +265,13 @@ extern void paxos_capture_add_step(const PaxosSetStep *step, Size bytes);
 extern void paxos_capture_holds(int64 table_id, bool by_lock);
 extern void paxos_capture_defined(int64 table_id);
 
+/* Before a step ends: captures the changes of running statements for which the capture trigger has not fired yet. */
+extern void paxos_capture_pending_changes(void);
+
 /* The last step, behind which the changes are in none; zeros if there is none. */
 extern PaxosCaptureStep paxos_capture_last_step(const PaxosCapture *set);
 
-/* Look up what the table's rows are known by, if that may have changed. */
+/* Look up what the table's rows are known by, if that may have changed.  The current user need not be their writer. */
 extern void paxos_capture_describe(PaxosCaptureTable *t);
 
 /* A subtransaction is rolled back. */

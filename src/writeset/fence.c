@@ -32,6 +32,7 @@
 #include "access/xact.h"
 #include "executor/tuptable.h"
 #include "miscadmin.h"
+#include "storage/ipc.h"
 #include "utils/builtins.h"
 #include "utils/rel.h"
 #include "utils/snapmgr.h"
@@ -214,7 +215,9 @@ paxos_fence_take(void)
 	PaxosPlace place;
 	PaxosPlaceOwner owner;
 
-	if (token == 0 || paxos_applying || !TransactionIdIsValid(GetTopTransactionIdIfAny()))
+	/* An exiting session only drops its temporary objects. */
+	if (token == 0 || paxos_applying || proc_exit_inprogress ||
+		!TransactionIdIsValid(GetTopTransactionIdIfAny()))
 		return;
 	if (!paxos_extension_here())
 		paxos_require_member();

@@ -38,6 +38,7 @@
 #include "utils/rel.h"
 
 #include "base/compat.h"
+#include "base/stand_aside.h"
 #include "writeset/capture.h"
 #include "writeset/foreign.h"
 
@@ -106,7 +107,7 @@ finish(QueryDesc *query)
 static void
 look_at(const RangeVar *rv, bool all_of_it)
 {
-	Oid relid = RangeVarGetRelid(rv, NoLock, true);
+	Oid relid = paxos_extension_here() ? RangeVarGetRelid(rv, NoLock, true) : InvalidOid;
 	ListCell *lc;
 
 	if (!OidIsValid(relid))

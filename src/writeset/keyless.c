@@ -17,12 +17,16 @@
 #include "access/htup_details.h"
 #include "access/table.h"
 #include "access/tableam.h"
+#include "access/transam.h"
 #include "commands/trigger.h"
 #include "miscadmin.h"
 #include "utils/lsyscache.h"
 #include "utils/rel.h"
 #include "utils/snapmgr.h"
+#include "utils/typcache.h"
 
+#include "base/error.h"
+#include "base/inner_types.h"
 #include "session/send_parts.h"
 #include "writeset/keyless.h"
 #include "writeset/moved_rows.h"
@@ -89,7 +93,7 @@ paxos_keyless_versions(PaxosCapture *set)
 				   .hcxt = CurrentMemoryContext};
 	bool needed = false;
 	HTAB *versions;
-	PaxosSpillMark end;
+	PaxosSpillReader *reader;
 	StringInfoData record;
 	uint32 tag;
 
@@ -104,10 +108,9 @@ paxos_keyless_versions(PaxosCapture *set)
 	if (set->more_changes == NULL)
 		return versions;
 
-	end = paxos_spill_tell(set->more_changes);
 	initStringInfo(&record);
-	paxos_spill_read_from(set->more_changes, from.more_changes);
-	while (paxos_spill_next(set->more_changes, &tag, &record))
+	reader = paxos_spill_read_from(set->more_changes, from.more_changes);
+	while (paxos_spill_next(reader, &tag, &record))
 	{
 		PaxosCaptureChange change = {(int) (tag & 0xffff), (uint8) (tag >> 16), (uint32) record.len,
 									 record.data};
@@ -115,7 +118,6 @@ paxos_keyless_versions(PaxosCapture *set)
 		CHECK_FOR_INTERRUPTS();
 		note_version(versions, set, &change);
 	}
-	paxos_spill_cut(set->more_changes, end);
 	return versions;
 }
 
@@ -162,9 +164,34 @@ paxos_keyless_fetch(Relation rel, HTAB *versions, const PaxosCaptureChange *chan
 	return true;
 }
 
+/*
+ * Other nodes read an old value without the constraints of the column's own domain.  But the input functions of arrays,
+ * rows and ranges check the domains within, and a stored value need not satisfy those any more.
+ */
+Bitmapset *
+paxos_keyless_checked_columns(TupleDesc desc)
+{
+	Bitmapset *checked = NULL;
+
+	for (int i = 0; i < desc->natts; i++)
+	{
+		Form_pg_attribute column = TupleDescAttr(desc, i);
+		ListCell *lc;
+
+		if (column->attisdropped || column->atttypid < FirstGenbkiObjectId)
+			continue;
+		foreach (lc, paxos_types_within(getBaseType(column->atttypid)))
+		{
+			if (DomainHasConstraints(lfirst_oid(lc)))
+				checked = bms_add_member(checked, column->attnum);
+		}
+	}
+	return checked;
+}
+
 Size
 paxos_keyless_put_key(PaxosSetRow *out, const PaxosCaptureTable *table, TupleTableSlot *before,
-					  FmgrInfo *outputs)
+					  FmgrInfo *outputs, const Bitmapset *checked)
 {
 	const PaxosIdentityColumns *columns = paxos_identity_columns(table->identity, before);
 	Size bytes = 0;
@@ -184,8 +211,21 @@ paxos_keyless_put_key(PaxosSetRow *out, const PaxosCaptureTable *table, TupleTab
 		Datum value = slot_getattr(before, columns->attnum[i], &isnull);
 
 		bytes += paxos_part_put_column(&out->key[i], columns->attnum[i], outputs, value, isnull);
+		if (!isnull && bms_is_member(columns->attnum[i], checked))
+			paxos_part_check_key(TupleDescAttr(before->tts_tupleDescriptor, columns->attnum[i] - 1),
+								 value, out->key[i].text);
 	}
 	return bytes;
+}
+
+void
+paxos_keyless_refuse_step(Relation rel)
+{
+	ereport(ERROR, (errcode(ERRCODE_OBJECT_IN_USE),
+					errmsg("cannot run DDL while a statement is changing table \"%s\"",
+						   RelationGetRelationName(rel)),
+					errdetail("The table has no primary key, and has pending trigger events."),
+					errhint("Run the DDL before or after the statement, or add a primary key.")));
 }
 
 /* A change whose trigger has not fired yet would be sent twice: as the end of a chain now, and by itself later. */
@@ -201,12 +241,7 @@ paxos_keyless_check_idle(const PaxosCapture *set)
 			continue;
 		rel = table_open(table->relid, NoLock);
 		if (rel->rd_refcnt > 1)
-			ereport(ERROR,
-					(errcode(ERRCODE_OBJECT_IN_USE),
-					 errmsg("cannot run DDL while a statement is changing table \"%s\"",
-							RelationGetRelationName(rel)),
-					 errdetail("The table has no primary key, and has pending trigger events."),
-					 errhint("Run the DDL before or after the statement, or add a primary key.")));
+			paxos_keyless_refuse_step(rel);
 		table_close(rel, NoLock);
 	}
 }

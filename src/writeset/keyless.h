@@ -5,6 +5,7 @@
 #ifndef PAXOS_WRITESET_KEYLESS_H
 #define PAXOS_WRITESET_KEYLESS_H
 
+#include "nodes/bitmapset.h"
 #include "utils/hsearch.h"
 
 #include "writeset/capture.h"
@@ -22,11 +23,19 @@ extern HTAB *paxos_keyless_versions(PaxosCapture *set);
 extern bool paxos_keyless_fetch(Relation rel, HTAB *versions, const PaxosCaptureChange *change,
 								TupleTableSlot *before, TupleTableSlot *after, PaxosRowFate *fate);
 
-/* Describes the identity of 'before' as the key of the row.  Returns the bytes that this takes. */
+/* The numbers of the columns whose stored values other nodes may be unable to read. */
+extern Bitmapset *paxos_keyless_checked_columns(TupleDesc desc);
+
+/*
+ * Describes the identity of 'before' as the key of the row.  Returns the bytes that this takes.  Raises an error if
+ * other nodes could not read its value in one of the 'checked' columns.
+ */
 extern Size paxos_keyless_put_key(PaxosSetRow *out, const PaxosCaptureTable *table,
-								  TupleTableSlot *before, FmgrInfo *outputs);
+								  TupleTableSlot *before, FmgrInfo *outputs,
+								  const Bitmapset *checked);
 
 /* Before a step ends: an error if a statement is still changing such a table. */
 extern void paxos_keyless_check_idle(const PaxosCapture *set);
+extern void paxos_keyless_refuse_step(Relation rel);
 
 #endif /* PAXOS_WRITESET_KEYLESS_H */

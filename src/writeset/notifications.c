@@ -22,6 +22,7 @@
 #include "catalog/pg_type.h"
 #include "common/hashfn.h"
 #include "fmgr.h"
+#include "mb/pg_wchar.h"
 #include "miscadmin.h"
 #include "utils/builtins.h"
 #include "utils/fmgroids.h"
@@ -104,7 +105,7 @@ paxos_notified(const char *channel, const char *payload)
 		said_here = true;
 		return;
 	}
-	if (said == NULL)
+	if (known == NULL)
 		begin();
 	if (hash_search(known, &n, HASH_FIND, NULL) != NULL)
 		return;
@@ -138,6 +139,12 @@ paxos_notified_by_log(void)
 PaxosNotification *
 paxos_notified_all(int *n, Size *bytes)
 {
+	/* PostgreSQL's casts can produce invalid text, which no node would decode. */
+	for (int i = 0; i < n_said; i++)
+	{
+		(void) pg_verifymbstr(said[i].channel, (int) strlen(said[i].channel), false);
+		(void) pg_verifymbstr(said[i].payload, (int) strlen(said[i].payload), false);
+	}
 	*n = n_said;
 	*bytes = said_bytes;
 	return said;

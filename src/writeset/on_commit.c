@@ -132,8 +132,12 @@ static void
 utility(PlannedStmt *stmt, const char *text, bool read_only_tree, ProcessUtilityContext context,
 		ParamListInfo params, QueryEnvironment *env, DestReceiver *dest, QueryCompletion *qc)
 {
-	/* DROP reads no index, and must be the first to write in its transaction if it is concurrent. */
-	if (interrupted && PlannedStmtRequiresSnapshot(stmt) && !IsA(stmt->utilityStmt, DropStmt))
+	/*
+	 * These read no index, and are the way out if a user's function keeps failing like an interruption.  A concurrent DROP
+	 * must also be the first to write in its transaction.
+	 */
+	if (interrupted && PlannedStmtRequiresSnapshot(stmt) && !IsA(stmt->utilityStmt, DropStmt) &&
+		!IsA(stmt->utilityStmt, DiscardStmt))
 		repeat_actions();
 	previous_utility(stmt, text, read_only_tree, context, params, env, dest, qc);
 }

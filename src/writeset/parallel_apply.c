@@ -19,6 +19,7 @@
 #include "utils/timestamp.h"
 
 #include "base/compat.h"
+#include "base/error.h"
 #include "base/settings.h"
 #include "base/shmem.h"
 #include "base/version.h"

@@ -76,7 +76,6 @@
 #include "base/shmem.h"
 #include "command/command.h"
 #include "command/result.h"
-#include "command/value_check.h"
 #include "command/value_text.h"
 #include "locks/access_method.h"
 #include "replicated/change.h"
@@ -125,9 +124,10 @@
 /* What has been sent of the running transaction's set. */
 static struct
 {
-	uint64 set;   /* its number; 0: nothing */
-	uint32 n;     /* parts */
-	uint64 bytes; /* of their rows and keys */
+	uint64 set;        /* its number; 0: nothing */
+	uint32 n;          /* parts */
+	uint32 n_doubtful; /* the last so many may not have reached the log, and are not needed */
+	uint64 bytes;      /* of their rows and keys */
 	bool decided;
 	bool heavy; /* because of its DDL */
 } sent = {0};
@@ -150,7 +150,8 @@ typedef struct OpenTable
 	PaxosFollower *follower; /* NULL: no column draws from a sequence */
 	Snapshot before;         /* shows the former rows; NULL: their fate is not needed */
 	TupleTableSlot *former;
-	PaxosRowFate fate; /* without a primary key: of the row in 'former' */
+	PaxosRowFate fate;  /* without a primary key: of the row in 'former' */
+	Bitmapset *checked; /* paxos_keyless_checked_columns() */
 } OpenTable;
 
 /* A set on its way: what of it is in memory, and what has been sent. */
@@ -176,6 +177,8 @@ open_table(OpenTable *o, const PaxosCapture *set, const PaxosCaptureTable *t, bo
 	o->output = paxos_outputs(RelationGetDescr(o->rel));
 	o->parsed = paxos_parsed_arguments(o->rel, PAXOS_PARSED_BY_ANY);
 	o->pk = OidIsValid(t->pk) ? index_open(t->pk, AccessShareLock) : NULL;
+	if (o->pk == NULL && t->identifies)
+		o->checked = paxos_keyless_checked_columns(RelationGetDescr(o->rel));
 	if (o->pk != NULL && paxos_moved_rows_possible(t))
 		o->before = paxos_moved_rows_snapshot(set);
 	if (o->pk == NULL || o->before != NULL)
@@ -242,8 +245,8 @@ find_by_key(PaxosSetRow *out, OpenTable *o, const PaxosCaptureTable *t, const Pa
 	for (int i = 0; i < t->n_key; i++)
 	{
 		*bytes += paxos_part_put_column(&out->key[i], t->key[i], o->output, values[i], false);
-		paxos_value_check_key(TupleDescAttr(RelationGetDescr(o->rel), t->key[i] - 1), values[i],
-							  out->key[i].text);
+		paxos_part_check_key(TupleDescAttr(RelationGetDescr(o->rel), t->key[i] - 1), values[i],
+							 out->key[i].text);
 		o->scankey[i].sk_argument = values[i];
 	}
 
@@ -269,7 +272,7 @@ find_row(PaxosSetRow *out, OpenTable *o, const PaxosCaptureTable *t, const Paxos
 		return find_by_key(out, o, t, c, bytes);
 	}
 	if (!TTS_EMPTY(o->former))
-		*bytes += paxos_keyless_put_key(out, t, o->former, o->output);
+		*bytes += paxos_keyless_put_key(out, t, o->former, o->output, o->checked);
 	out->fate = o->fate;
 	return !TTS_EMPTY(o->row);
 }
@@ -320,11 +323,31 @@ describe_row(PaxosSetRow *out, OpenTable *o, const PaxosCaptureTable *t,
 	return bytes;
 }
 
+/*
+ * After an error, nothing will refer to the parts that follow the first 'n_before'.  One of them can have been on its way, and
+ * another waiting for it.  Their numbers are not used again, because it is unknown whether they arrive.
+ */
+static void
+abandon_parts(uint32 n_before)
+{
+	if (sent.n > n_before)
+		sent.n_doubtful = Min(sent.n - n_before, 2);
+}
+
+/* A set whose parts are not numbered consecutively would lose. */
+static void
+fill_gaps(void)
+{
+	for (; sent.n_doubtful > 0; sent.n_doubtful--)
+		paxos_part_fill(sent.set, sent.n - sent.n_doubtful + 1);
+}
+
 /* To be called before a part is sent. */
 static void
 begin_part(void)
 {
 	paxos_writeset_check();
+	fill_gaps();
 	if (sent.set == 0)
 	{
 		sent.set = paxos_part_new_set();
@@ -349,11 +372,21 @@ paxos_writeset_send_part(const PaxosWriteSet *body)
 bool
 paxos_writeset_send_held(const PaxosWriteSet *body)
 {
+	uint32 n_before = sent.n;
+
 	begin_part();
-	if (paxos_part_send(sent.set, paxos_part_count(&sent.n), body))
-		return true;
-	sent.n--;
-	return false;
+	PG_TRY();
+	{
+		if (!paxos_part_send(sent.set, paxos_part_count(&sent.n), body))
+			sent.n--;
+	}
+	PG_CATCH();
+	{
+		abandon_parts(n_before);
+		PG_RE_THROW();
+	}
+	PG_END_TRY();
+	return sent.n > n_before;
 }
 
 /* One command of a set that is too large for one. */
@@ -471,6 +504,7 @@ send_keys(Sending *s)
 	uint64 *more[PAXOS_HOLDS] = {NULL};
 	int n[PAXOS_HOLDS] = {0};
 	StringInfoData record;
+	PaxosSpillReader *reader;
 	uint32 hold;
 
 	for (int i = 0; i < PAXOS_HOLDS; i++)
@@ -481,8 +515,8 @@ send_keys(Sending *s)
 	if (set->more_keys == NULL)
 		return;
 	initStringInfo(&record);
-	paxos_spill_read_from(set->more_keys, (PaxosSpillMark){0});
-	while (paxos_spill_next(set->more_keys, &hold, &record))
+	reader = paxos_spill_read_from(set->more_keys, (PaxosSpillMark){0});
+	while (paxos_spill_next(reader, &hold, &record))
 	{
 		if (more[hold] == NULL)
 			more[hold] = palloc(sizeof(uint64) * most);
@@ -547,7 +581,7 @@ add_rows(Sending *s)
 {
 	PaxosCapture *set = s->set;
 	PaxosCaptureStep from = paxos_capture_last_step(set);
-	PaxosSpillMark end;
+	PaxosSpillReader *reader;
 	StringInfoData record;
 	uint32 tag;
 
@@ -556,17 +590,15 @@ add_rows(Sending *s)
 		add_row(s, &set->changes[i]);
 	if (set->more_changes == NULL)
 		return;
-	end = paxos_spill_tell(set->more_changes);
 	initStringInfo(&record);
-	paxos_spill_read_from(set->more_changes, from.more_changes);
-	while (paxos_spill_next(set->more_changes, &tag, &record))
+	reader = paxos_spill_read_from(set->more_changes, from.more_changes);
+	while (paxos_spill_next(reader, &tag, &record))
 	{
 		PaxosCaptureChange c = {(int) (tag & 0xffff), (uint8) (tag >> 16), (uint32) record.len,
 								record.data};
 
 		add_row(s, &c);
 	}
-	paxos_spill_cut(set->more_changes, end);
 }
 
 static void
@@ -581,6 +613,27 @@ close_tables(Sending *s)
 		hash_destroy(s->versions);
 }
 
+/* Unlike at the commit, the transaction can go on after an error. */
+static void
+add_rows_of_step(Sending *s)
+{
+	uint32 n_before = sent.n;
+
+	PG_TRY();
+	{
+		add_rows(s);
+		if (s->first_part > 0)
+			send_rows(s);
+		paxos_part_settle();
+	}
+	PG_CATCH();
+	{
+		abandon_parts(n_before);
+		PG_RE_THROW();
+	}
+	PG_END_TRY();
+}
+
 bool
 paxos_writeset_rows_so_far(PaxosCapture *set, PaxosWriteSet *rows, Size *bytes)
 {
@@ -589,6 +642,7 @@ paxos_writeset_rows_so_far(PaxosCapture *set, PaxosWriteSet *rows, Size *bytes)
 	MemoryContext old;
 
 	paxos_keyless_check_idle(set);
+	paxos_capture_pending_changes();
 	if (from.n_changes == set->n_changes && from.n_truncations == set->n_truncations &&
 		(set->more_changes == NULL || from.more_changes.n == paxos_spill_count(set->more_changes)))
 		return false;
@@ -596,11 +650,8 @@ paxos_writeset_rows_so_far(PaxosCapture *set, PaxosWriteSet *rows, Size *bytes)
 	PushActiveSnapshot(GetLatestSnapshot());
 	paxos_part_begin_rows(&s.rows, set->cxt);
 	list_tables(&s, set->more_changes != NULL, false);
-	add_rows(&s);
-	if (s.first_part > 0)
-		send_rows(&s);
+	add_rows_of_step(&s);
 	sent.bytes += weight_of(&s.rows);
-	paxos_part_settle();
 	close_tables(&s);
 	PopActiveSnapshot();
 	MemoryContextSwitchTo(old);
@@ -753,8 +804,9 @@ put_together(PaxosCapture *set)
 		paxos_change_set_defines(w);
 	close_tables(&s);
 	put_notifications(&s);
+	fill_gaps();
 	paxos_part_settle();
-	w->parts_of = sent.set;
+	w->parts_of = sent.n > 0 ? sent.set : 0; /* its only part can have been refused */
 	w->n_parts = sent.n;
 	w->first_part = s.first_part;
 	paxos_capture_close_files(set);
@@ -790,7 +842,8 @@ to_be_proposed(const PaxosCapture *set)
 		if ((set->tables[i].hold & ~PAXOS_TABLE_ONLY_READ) != 0)
 			return true;
 	}
-	return set->n_changes > 0 || set->n_truncations > 0 || set->n_steps > 0;
+	return set->n_changes > 0 || set->n_truncations > 0 || set->n_truncating > 0 ||
+		   set->n_steps > 0;
 }
 
 /*
@@ -1052,6 +1105,8 @@ paxos_writeset_certify(void)
 void
 paxos_writeset_begin_anew(void)
 {
+	if (paxos_capture_current() != NULL)
+		paxos_capture_close_files(paxos_capture_current());
 	give_up_parts();
 	forget();
 }

@@ -162,14 +162,12 @@ paxos_define_check(const PaxosCapture *set)
 	Referred *all;
 	int room = 0;
 	int n = 0;
-	bool changes_roles = paxos_capture_local();
 	bool changed = all_in == PaxosMyTransaction() && paxos_queue_defined() != all_as_of;
 
 	for (int i = 0; i < set->n_steps; i++)
 	{
 		const PaxosCaptureStep *s = &set->steps[i];
 
-		changes_roles |= s->step.defines && s->step.ddl.kind == PAXOS_DDL_ROLE;
 		room += s->step.ddl.n_tables + s->step.ddl.n_objects;
 		if (s->name_parts != NULL)
 			room += s->name_parts->n_tables + s->name_parts->n_objects;
@@ -194,7 +192,7 @@ paxos_define_check(const PaxosCapture *set)
 	{
 		const PaxosCaptureStep *s = &set->steps[i];
 
-		changed = paxos_step_role_has_lost(s->role, changes_roles) ||
+		changed = paxos_step_role_has_lost(s->role) ||
 				  (s->name_parts != NULL &&
 				   paxos_resolution_last_change(&s->step.ddl) >= s->name_parts->unseen);
 	}

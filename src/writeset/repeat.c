@@ -93,6 +93,7 @@ static ExecutorRun_hook_type previous_run = NULL;
 static ExecutorFinish_hook_type previous_finish = NULL;
 
 static const QueryDesc *replaced = NULL; /* has not run itself, for its attempts have */
+static bool trigger_query_open = false;  /* it still needs AfterTriggerEndQuery() */
 
 /* The attempt whose executor is starting, and the hooks that are set aside for it. */
 static const QueryDesc *starting = NULL;
@@ -109,9 +110,8 @@ names_consensus_table(const PlannedStmt *plan, Index i)
 	return paxos_is_consensus_table(rt_fetch(i, plan->rtable)->relid);
 }
 
-/* Does it change rows of consensus tables, lock some, or call functions that may do so? */
 static bool
-may_make_write_set(const PlannedStmt *plan)
+changes_consensus_tables(const PlannedStmt *plan)
 {
 	ListCell *lc;
 
@@ -120,6 +120,14 @@ may_make_write_set(const PlannedStmt *plan)
 		if (names_consensus_table(plan, (Index) lfirst_int(lc)))
 			return true;
 	}
+	return false;
+}
+
+static bool
+locks_consensus_rows(const PlannedStmt *plan)
+{
+	ListCell *lc;
+
 	foreach (lc, plan->rowMarks)
 	{
 		const PlanRowMark *mark = lfirst_node(PlanRowMark, lc);
@@ -127,7 +135,14 @@ may_make_write_set(const PlannedStmt *plan)
 		if (RowMarkRequiresRowShareLock(mark->markType) && names_consensus_table(plan, mark->rti))
 			return true;
 	}
-	return plan->commandType == CMD_SELECT && paxos_calls_writer(plan);
+	return false;
+}
+
+static bool
+may_make_write_set(const PlannedStmt *plan)
+{
+	return changes_consensus_tables(plan) || locks_consensus_rows(plan) ||
+		   (plan->commandType == CMD_SELECT && paxos_calls_writer(plan));
 }
 
 /*
@@ -270,7 +285,6 @@ execute(const QueryDesc *query, bool first)
 	ExecutorEnd(q);
 	PopActiveSnapshot();
 	FreeQueryDesc(q);
-	paxos_alone_fire_triggers();
 	return processed;
 }
 
@@ -388,11 +402,12 @@ catch_up_after_start(const PlannedStmt *plan, px_usec deadline)
  */
 typedef struct Repeated
 {
-	px_usec deadline;  /* 0: none */
-	px_slot slot;      /* wait for it; 0: this is the first attempt */
-	bool in_the_way;   /* still, with all rolled back */
-	bool changes;      /* it had to do with consensus tables */
-	bool wrote_before; /* the transaction has, before the first attempt */
+	px_usec deadline;     /* 0: none */
+	px_slot slot;         /* wait for it; 0: this is the first attempt */
+	bool in_the_way;      /* still, with all rolled back */
+	bool changes;         /* it had to do with consensus tables */
+	bool wrote_before;    /* the transaction has, before the first attempt */
+	bool fires_as_commit; /* see prepare_deferred_triggers() */
 } Repeated;
 
 /*
@@ -419,6 +434,9 @@ attempt(QueryDesc *query, Repeated *r, MemoryContext cxt)
 			(void) paxos_applied_in_time(r->slot, paxos_now_us() + GIVE_WAY_US);
 		base = paxos_turn_base();
 		PaxosSetProcessed(query->estate, execute(query, fresh));
+		if (r->fires_as_commit)
+			AfterTriggerFireDeferred();
+		paxos_alone_fire_triggers();
 		if (prepare_commit(r->wrote_before) && paxos_writeset_certify())
 			MyXactFlags |= XACT_FLAGS_NEEDIMMEDIATECOMMIT; /* behind Execute, not with Sync */
 		ReleaseCurrentSubTransaction();
@@ -464,8 +482,7 @@ static bool
 was_overtaken(const ErrorData *error)
 {
 	return paxos_doomed_caused(error) ||
-		   (error->sqlerrcode == ERRCODE_T_R_SERIALIZATION_FAILURE && error->domain != NULL &&
-			strcmp(error->domain, PAXOS_ERROR_DOMAIN) == 0);
+		   (error->sqlerrcode == ERRCODE_T_R_SERIALIZATION_FAILURE && paxos_error_is_own(error));
 }
 
 /* It was made by rows, and of those this node has changed some since. */
@@ -488,13 +505,14 @@ was_behind(const ErrorData *error, const ErrorData *before, const Repeated *r)
 
 /* Nothing of a failed attempt stays, neither rows nor what was noted of them. */
 static void
-take_back(const QueryDesc *query)
+take_back(const QueryDesc *query, bool keeps_set)
 {
 	query->dest->rShutdown(query->dest);
 	if (ActivePortal->holdStore != NULL)
 		tuplestore_clear(ActivePortal->holdStore);
 	paxos_answer_begin_anew();
-	paxos_writeset_begin_anew();
+	if (!keeps_set)
+		paxos_writeset_begin_anew();
 	if (paxos_retry_hook != NULL)
 		paxos_retry_hook();
 	paxos_cancel_resume();
@@ -512,18 +530,25 @@ check_timeout(bool had_timeout)
 					errmsg("canceling statement due to statement timeout")));
 }
 
-/* What was announced for them has been forgotten with the attempt. */
-static bool
-changes_consensus_tables(const PlannedStmt *plan)
+static void
+end_trigger_query(QueryDesc *query)
 {
-	ListCell *lc;
+	if (trigger_query_open)
+		AfterTriggerEndQuery(query->estate);
+	trigger_query_open = false;
+}
 
-	foreach (lc, plan->resultRelations)
-	{
-		if (paxos_is_consensus_table(rt_fetch(lfirst_int(lc), plan->rtable)->relid))
-			return true;
-	}
-	return false;
+/*
+ * Can attempts fire deferred triggers as a commit does?  That discards the fired events, which a rollback could not
+ * restore, so there must be none from before.  And no query may be open for AFTER triggers.  The statement's own is
+ * ended here, unless it may still have to run.
+ */
+static bool
+prepare_deferred_triggers(QueryDesc *query, bool wrote_before)
+{
+	if (changes_consensus_tables(query->plannedstmt))
+		end_trigger_query(query);
+	return !trigger_query_open && !wrote_before;
 }
 
 /*
@@ -576,11 +601,13 @@ run_until_certified(QueryDesc *query)
 {
 	bool had_timeout = get_timeout_active(STATEMENT_TIMEOUT);
 	Repeated r = {.wrote_before = TransactionIdIsValid(GetTopTransactionIdIfAny())};
+	bool writes_locally = paxos_capture_local(); /* foreign tables count, too */
 	ErrorData *before = NULL;
 	px_usec held_since = 0;
 
 	if (paxos_statement_timeout_ms != 0)
 		r.deadline = paxos_now_us() + (px_usec) paxos_statement_timeout_ms * 1000;
+	r.fires_as_commit = prepare_deferred_triggers(query, r.wrote_before);
 	paxos_answer_hold();
 	for (;;)
 	{
@@ -604,7 +631,8 @@ run_until_certified(QueryDesc *query)
 		if (paxos_answer_is_held() && error->sqlerrcode == ERRCODE_ACTIVE_SQL_TRANSACTION &&
 			!changes_consensus_tables(query->plannedstmt))
 		{
-			take_back(query);
+			/* The plan needs what its start has announced to the write set. */
+			take_back(query, writes_locally || locks_consensus_rows(query->plannedstmt));
 			paxos_answer_end();
 			return false;
 		}
@@ -617,7 +645,7 @@ run_until_certified(QueryDesc *query)
 		if (overtaken && r.in_the_way && paxos_answer_is_held() && paxos_restart_can_replan())
 		{
 			/* DDL waits for a lock of the plan itself. */
-			take_back(query);
+			take_back(query, false);
 			paxos_answer_end();
 			paxos_restart_replanned(r.slot);
 			return true;
@@ -631,7 +659,9 @@ run_until_certified(QueryDesc *query)
 			ReThrowError(error);
 		}
 		before = error;
-		take_back(query);
+		take_back(query, false);
+		if (writes_locally)
+			paxos_writeset_local();
 		check_lock_timeout(query->plannedstmt, &held_since);
 		MemoryContextDelete(cxt);
 		pg_atomic_fetch_add_u64(&paxos_shared->n_repeated, 1);
@@ -656,6 +686,7 @@ run(PAXOS_RUN_ARGUMENTS)
 	if (query->totaltime)
 		InstrStartNode(query->totaltime);
 	replaced = query;
+	trigger_query_open = (query->estate->es_top_eflags & EXEC_FLAG_SKIP_TRIGGERS) == 0;
 	done = run_until_certified(query);
 	if (query->totaltime)
 		InstrStopNode(query->totaltime, done ? (double) query->estate->es_processed : 0);
@@ -675,8 +706,7 @@ finish(QueryDesc *query)
 		return;
 	}
 	replaced = NULL;
-	if ((query->estate->es_top_eflags & EXEC_FLAG_SKIP_TRIGGERS) == 0)
-		AfterTriggerEndQuery(query->estate);
+	end_trigger_query(query);
 	query->estate->es_finished = true;
 }
 

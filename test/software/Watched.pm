@@ -66,7 +66,7 @@ sub new
 		$n->sql('CREATE ROLE exporter LOGIN IN ROLE pg_monitor');
 		my $port = $self->{exporters}{ $n->{number} } = PaxosCluster::free_port();
 		launch("$dir/exporter$n->{number}.log", sub {
-			$ENV{DATA_SOURCE_NAME} = "host=127.0.0.1 port=$n->{port} dbname=$c->{database} user=exporter sslmode=disable";
+			$ENV{DATA_SOURCE_NAME} = "host=127.0.0.1 port=$n->{port} dbname=$c->{database} user=exporter sslmode=disable options=-csearch_path=public";
 			exec 'prometheus-postgres-exporter', '--disable-default-metrics', '--disable-settings-metrics',
 			  "--extend.query-path=$files/postgres_exporter.yml", "--web.listen-address=127.0.0.1:$port";
 		});

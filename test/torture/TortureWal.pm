@@ -14,7 +14,8 @@ Which is which stands in the write-ahead log.  A file is PostgreSQL's own leftov
   was started anew; or
 - the log does not say who made it, and its number is below those that the server has given out
   since its last start: the record was still in memory when the server crashed, and so was the
-  end of that transaction, which comes behind it.
+  end of that transaction, which comes behind it.  If the log shows no numbers given out between the
+  last two starts, the record that reserved the first of them can have been lost, too.
 
 So the log must be there from the first start on: segments that PostgreSQL has recycled come from an
 archive.
@@ -26,6 +27,8 @@ package TortureWal;
 use strict;
 use warnings;
 
+my $OID_PREFETCH = 8192;    # PostgreSQL's VAR_OID_PREFETCH
+
 # left_by_crashes(bindir => programs, wal => directory, archive => directory, scratch => directory,
 # database => its OID, upto => an LSN, files => [numbers]): those of the files that are such
 # leftovers.  Dies if the log cannot be read up to there.
@@ -34,7 +37,7 @@ sub left_by_crashes
 	my (%o) = @_;
 	my ($first, $last) = join_segments($o{wal}, $o{archive}, $o{scratch});
 	my (%made, %seen, %ended, %left, %dropped, $read);
-	my $next_number = 0;
+	my ($next_number, $unlogged_numbers) = (0, 0);
 
 	open my $log, '-|', "'$o{bindir}/pg_waldump' -r Storage -r Transaction -r Standby -r XLOG -p '$o{scratch}' $first $last 2>&1" or die "pg_waldump: $!\n";
 	while (<$log>)
@@ -52,6 +55,7 @@ sub left_by_crashes
 		# By a server that has recovered, or shuts down when all transactions have ended.
 		elsif ($what =~ /^CHECKPOINT_SHUTDOWN .*?\boid (\d+)/)
 		{
+			$unlogged_numbers = $1 == $next_number ? $OID_PREFETCH : 0;
 			$next_number = $1;
 			$left{$_} = 1 for grep { !$ended{ $made{$_} } } keys %made;
 			%made = ();
@@ -59,7 +63,7 @@ sub left_by_crashes
 	}
 	close $log;
 	die "the log in $o{wal} can be read up to " . ($read // 'nowhere') . ", and not to $o{upto}\n" if !defined $read || position($read) < position($o{upto});
-	return grep { !$dropped{$_} && ($left{$_} || !$seen{$_} && $_ < $next_number) } @{ $o{files} };
+	return grep { !$dropped{$_} && ($left{$_} || !$seen{$_} && $_ < $next_number + $unlogged_numbers) } @{ $o{files} };
 }
 
 sub position { my ($high, $low) = map { hex } split m{/}, $_[0]; return $high * 2**32 + $low; }

@@ -84,6 +84,7 @@ test_outbox(int depth)
 	int n = 0;
 	px_batch_writer *w;
 	uint64_t sequence;
+	uint64_t batch_bytes;
 
 	s->params.outbox_depth = (uint16_t) depth;
 	solo_start(s);
@@ -91,10 +92,12 @@ test_outbox(int depth)
 		n++;
 	is(n, depth, "an outbox of %d takes as many", depth);
 	ok(s->view.outbox == depth && !px_proposer_batch_room(s->p), "and is full");
+	batch_bytes = px_proposer_batch_bytes(s->p, 1).len;
 	s->local.own_incarnation = 1;
 	s->local.own_last = 1;
 	solo_local(s);
 	ok(px_proposer_batch_room(s->p), "one applied makes room");
+	is(px_proposer_outbox_bytes(s->p), (depth - 1) * batch_bytes, "and no longer counts");
 	w = px_proposer_batch(s->p, &sequence);
 	is(sequence, depth + 1, "for the next number");
 	is(w->cap, s->params.max_batch_bytes, "and a whole batch");

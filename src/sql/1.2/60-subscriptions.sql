@@ -11,7 +11,7 @@ CREATE OR REPLACE VIEW paxos.subscriptions WITH (security_barrier) AS
     SELECT s.name, s.position, CASE WHEN paxos.own_position(s.position) IS NOT NULL THEN greatest(clock_timestamp() - (
                SELECT min(unread.log_time) FROM paxos.recorded r, LATERAL (
                    SELECT to_timestamp(c.log_time_us / 1000000.0) AS log_time FROM paxos.change c
-                   WHERE c.table_id = r.table_id AND c.position > s.position ORDER BY c.position LIMIT 1) unread),
+                   WHERE c.table_id = r.table_id AND c.position > greatest(s.position, 0) ORDER BY c.position LIMIT 1) unread),
                '0') END AS behind,
         paxos.subscription_owner(s.name) AS owner
     FROM paxos.subscription s

@@ -25,7 +25,7 @@ CREATE FUNCTION paxos.lock_invitation(invitation text, own boolean) RETURNS json
 LANGUAGE plpgsql VOLATILE SET search_path = pg_catalog, pg_temp
 AS $$
 DECLARE
-    terms text;
+    terms pg_catalog.text;
 BEGIN
     SELECT d.description INTO terms
     FROM pg_authid r
@@ -50,7 +50,7 @@ CREATE FUNCTION paxos.claim_any_invitation(invitation text, secret_digest bytea)
 LANGUAGE plpgsql VOLATILE STRICT SECURITY DEFINER SET search_path = pg_catalog, pg_temp
 AS $$
 DECLARE
-    terms jsonb := paxos.lock_invitation(invitation, own => false);
+    terms pg_catalog.jsonb := paxos.lock_invitation(invitation, own => false);
 BEGIN
     IF terms->>'claim' IS NULL THEN
         EXECUTE format('COMMENT ON ROLE %I IS %L', invitation, terms || jsonb_build_object(
@@ -82,7 +82,7 @@ CREATE FUNCTION paxos.redeem_invitation(invitation text, secret bytea) RETURNS t
 LANGUAGE plpgsql VOLATILE STRICT SECURITY DEFINER SET search_path = pg_catalog, pg_temp
 AS $$
 DECLARE
-    terms jsonb := paxos.lock_invitation(invitation, own => true);
+    terms pg_catalog.jsonb := paxos.lock_invitation(invitation, own => true);
 BEGIN
     IF terms->>'claim' IS DISTINCT FROM encode(sha256(secret), 'hex')
        OR terms->>'claimed_in' = pg_current_xact_id()::text THEN
@@ -95,16 +95,18 @@ $$;
 GRANT EXECUTE ON FUNCTION paxos.redeem_invitation TO PUBLIC;
 COMMENT ON FUNCTION paxos.redeem_invitation IS 'returns the key of the certificate authority to the server that has claimed the invitation';
 
--- The role is disabled first, because it cannot be dropped if its user has left an object behind.
+-- The role is disabled first, because it cannot be dropped if its user has left an object behind, or any role
+-- is granting it a privilege.
 CREATE FUNCTION paxos.close_invitation(invitation text) RETURNS void
-LANGUAGE plpgsql VOLATILE STRICT SECURITY DEFINER SET search_path = pg_catalog, pg_temp
+LANGUAGE plpgsql VOLATILE STRICT SECURITY DEFINER SET search_path = pg_catalog, pg_temp SET lock_timeout = 0
 AS $$
 BEGIN
     PERFORM paxos.lock_invitation(invitation, own => false);
     EXECUTE format('ALTER ROLE %I NOLOGIN PASSWORD NULL VALID UNTIL ''-infinity''', invitation);
     BEGIN
+        SET LOCAL lock_timeout = '1s';
         EXECUTE format('DROP ROLE %I', invitation);
-    EXCEPTION WHEN dependent_objects_still_exist THEN
+    EXCEPTION WHEN dependent_objects_still_exist OR lock_not_available THEN
         RAISE WARNING 'role "%" was disabled, but not dropped, because objects depend on it', invitation;
     END;
 END
@@ -113,26 +115,53 @@ REVOKE ALL ON FUNCTION paxos.close_invitation FROM PUBLIC;
 GRANT EXECUTE ON FUNCTION paxos.close_invitation TO paxos_peer;
 COMMENT ON FUNCTION paxos.close_invitation IS 'drops the role of an invitation';
 
+-- Any role can choose its password hash, which CREATE ROLE compares with that of an empty password.
 -- Memberships have the options INHERIT and SET from PostgreSQL 16 on.
 CREATE FUNCTION paxos.role_definitions(OUT name text, OUT definition text, OUT memberships text)
 RETURNS SETOF record
-LANGUAGE sql STABLE SECURITY DEFINER SET search_path = pg_catalog, pg_temp SET DateStyle = ISO
+LANGUAGE plpgsql STABLE SECURITY DEFINER SET search_path = pg_catalog, pg_temp SET DateStyle = ISO SET TimeZone = UTC
 AS $$
+DECLARE
+    role record;
+    left_out oid[] := '{}';
+    without_password oid[] := '{}';
+BEGIN
+    FOR role IN SELECT oid, rolname, CASE WHEN octet_length(rolpassword) > 512 THEN false
+                                          ELSE rolpassword ~ '^(md5|SCRAM-SHA-256[$][0-9]{1,7}:)' END AS has_usual_password
+                FROM pg_authid
+    LOOP
+        BEGIN
+            PERFORM convert_to(role.rolname, 'SQL_ASCII');
+            IF NOT role.has_usual_password THEN
+                without_password := without_password || role.oid;
+                RAISE WARNING 'the password of role "%" is not copied', role.rolname
+                    USING DETAIL = 'Its hash is too long, or has too many iterations.';
+            END IF;
+        EXCEPTION WHEN character_not_in_repertoire THEN
+            left_out := left_out || role.oid;
+            RAISE WARNING 'the role with OID % is not copied', role.oid
+                USING DETAIL = 'Its name is not valid in the encoding of this database.';
+        END;
+    END LOOP;
+
+    RETURN QUERY
     SELECT r.rolname::text,
            format('CREATE ROLE %I %sSUPERUSER %sINHERIT %sCREATEROLE %sCREATEDB %sLOGIN %sREPLICATION '
                   '%sBYPASSRLS CONNECTION LIMIT %s PASSWORD %L', r.rolname,
                   CASE WHEN NOT r.rolsuper THEN 'NO' END, CASE WHEN NOT r.rolinherit THEN 'NO' END,
                   CASE WHEN NOT r.rolcreaterole THEN 'NO' END, CASE WHEN NOT r.rolcreatedb THEN 'NO' END,
                   CASE WHEN NOT r.rolcanlogin THEN 'NO' END, CASE WHEN NOT r.rolreplication THEN 'NO' END,
-                  CASE WHEN NOT r.rolbypassrls THEN 'NO' END, r.rolconnlimit, r.rolpassword)
+                  CASE WHEN NOT r.rolbypassrls THEN 'NO' END, r.rolconnlimit,
+                  CASE WHEN r.oid <> ALL (without_password) THEN r.rolpassword END)
                || coalesce(' VALID UNTIL ' || quote_literal(r.rolvaliduntil), ''),
            (SELECT string_agg(format('GRANT %s TO %I', m.roleid::regrole, r.rolname) || coalesce(' WITH ' || nullif(concat_ws(', ',
                        CASE WHEN m.admin_option THEN 'ADMIN OPTION' END,
                        CASE WHEN (j->>'inherit_option')::boolean <> r.rolinherit THEN 'INHERIT ' || (j->>'inherit_option') END,
                        CASE WHEN NOT (j->>'set_option')::boolean THEN 'SET false' END), ''), ''), '; ')
-            FROM pg_auth_members m, to_jsonb(m) j WHERE m.member = r.oid)
+            FROM pg_auth_members m, to_jsonb(m) j WHERE m.member = r.oid AND m.roleid <> ALL (left_out))
     FROM pg_authid r
-    WHERE r.rolname !~ '^(pg_|paxos_(peer$|node$|invited$|invitation_))'
+    WHERE r.rolname !~ '^(pg_|paxos_(peer$|node$|invited$|invitation_))' AND r.oid <> ALL (left_out);
+END
 $$;
 REVOKE ALL ON FUNCTION paxos.role_definitions FROM PUBLIC;
 GRANT EXECUTE ON FUNCTION paxos.role_definitions TO paxos_peer;

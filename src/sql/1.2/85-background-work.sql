@@ -31,7 +31,7 @@ REVOKE ALL ON FUNCTION paxos.verify_read FROM PUBLIC;
 GRANT EXECUTE ON FUNCTION paxos.verify_read TO paxos_peer;
 COMMENT ON FUNCTION paxos.verify_read IS 'reads a table for paxos_verify(), as of the log entry that has this key';
 
-COMMENT ON FUNCTION @extschema@.paxos_verify IS 'compares the contents of a consensus-backed table on all nodes at one slot; every node reads the whole table';
+COMMENT ON FUNCTION @extschema@.paxos_verify(regclass) IS 'compares the contents of a consensus-backed table on all nodes at one slot; every node reads the whole table';
 
 -- As in 1.0, but also for materialized views, and without the indexes that only this node has.  The value of an option
 -- need not be a number in SQL, as in '0x10'.  A replica identity whose index has been dropped means NOTHING.

@@ -33,6 +33,7 @@ $n->poll_sql("SELECT count(*) FROM pg_stat_activity WHERE state = 'active' AND q
 is($leader->sql($add), 2, 'a write while the holder runs a statement');
 like($s->answer, qr/40001/, 'the holder was cancelled');
 $s->query("ROLLBACK");
+$c->await_equal;
 is($s->query("SELECT n FROM t WHERE id = 1"), 2, 'its session lives, and sees the row changed');
 
 # A reader is no conflict, but one who waits behind it may be.
@@ -117,6 +118,7 @@ for my $round (1 .. 3)
 	my $before = $n->sql("SELECT applied FROM paxos.status");
 	my $pid = $n->worker_pid('learner');
 	$n->sql("SELECT pg_terminate_backend($pid)");
+	$n->poll_sql("SELECT pid <> $pid FROM pg_stat_activity WHERE backend_type = 'paxos learner'");
 	$n->poll_sql("SELECT applied > $before AND learner_running FROM paxos.status");
 }
 $c->finish_load($h);

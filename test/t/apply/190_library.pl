@@ -63,6 +63,7 @@ written_by_old_library($_) for $c->nodes;
 }
 
 # ---- the others are upgraded one by one ---------------------------------------------------------
+$leader->sql("CREATE TABLE note (doc jsonb PRIMARY KEY) USING paxos");    # its strings have the default collation
 $leader->sql("CREATE TABLE wing (name text PRIMARY KEY) PARTITION BY RANGE (name) USING paxos");
 $leader->sql("CREATE TABLE wing_a PARTITION OF wing FOR VALUES FROM (MINVALUE) TO ('t')");
 $leader->sql("CREATE TABLE wing_b PARTITION OF wing FOR VALUES FROM ('t') TO (MAXVALUE)");
@@ -78,7 +79,7 @@ for my $n ($by_call, $by_hand, $c->node($leader->id))
 	$round++;
 	$n->poll_sql("SELECT count(*) FROM paxos.alarms WHERE alarm = 'library changed'", 1);
 	like($n->sql("SELECT detail, hint FROM paxos.alarms WHERE alarm = 'library changed'"),
-		qr/version 1\.0 of its collation, the system has .*: guest, wing, wing_a, wing_b\|.*CALL paxos_rebuild_text\(\)/, "$id: the alarm names the table and the remedy");
+		qr/version 1\.0 of its collation, the system has .*: guest, note, wing, wing_a, wing_b\|.*CALL paxos_rebuild_text\(\)/, "$id: the alarm names the table and the remedy");
 	cmp_ok($n->sql($found), '<', 1500, "$id: by the index some rows are not found");
 
 	$other->sql("INSERT INTO seat VALUES ($round, 'tom$round')");
@@ -121,7 +122,7 @@ is($c->same_everywhere("SELECT string_agg(name, ' ' ORDER BY name COLLATE \"C\")
 unlike($leader->try("CALL paxos_rebuild_text()")->{err}, qr/ERROR|version/, 'the call can be repeated');
 
 # ---- nothing depends on the order of text ----------------------------------------------------------
-$leader->sql("DROP TABLE guest");
+$leader->sql("DROP TABLE guest, note");
 $leader->sql("DROP TABLE wing");
 $c->await_equal;
 upgrade($by_call);

@@ -43,6 +43,13 @@ inject('39000', $n3);
 $n1->fails(poison(), 'XX000', qr/injected failure/, 'different errors make one result');
 $c->same_everywhere($rows, 'with equal digests');
 
+for my $sqlstate (qw(55000 55006 08P01))
+{
+	inject($sqlstate, @all);
+	$n1->fails(poison(), $sqlstate, qr/injected failure/, "PostgreSQL's $sqlstate is no trouble of the machine");
+	$c->await_equal;
+}
+
 # ---- the other commands of the slot ----
 inject('54001', @all);
 my $leader = $c->await_leader;

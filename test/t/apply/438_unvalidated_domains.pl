@@ -36,4 +36,27 @@ $n->sql('CREATE TABLE moments (t timestamp PRIMARY KEY) USING paxos');
 $n->try(q{BEGIN; INSERT INTO moments VALUES ('294276-12-31 23:59:59.9'::timestamp::timestamp(0)); DELETE FROM moments; COMMIT});
 other_goes_on('the key of a row that is gone again is checked, too');
 
+# Without a primary key, the old values name the row.  Input functions check the domains within a value.
+$n->sql(q{SET paxos.ddl = 'all';
+	CREATE DOMAIN part AS int;
+	CREATE DOMAIN required AS int NOT NULL;
+	CREATE TYPE pair AS (a int);
+	CREATE TYPE span AS RANGE (subtype = part);
+	CREATE TABLE bag (n int, u int UNIQUE, plain part, list part[], pair pair, span span) USING paxos;
+	INSERT INTO bag (n, list) VALUES (1, '{-1}'), (2, '{1}');
+	INSERT INTO bag (n, pair) VALUES (3, '(1)');
+	INSERT INTO bag (n, span) VALUES (4, '[-1,1]');
+	INSERT INTO bag (n, plain) VALUES (5, -1);
+	INSERT INTO bag (n, u, list) VALUES (6, 6, '{-1}');
+	ALTER DOMAIN part ADD CHECK (VALUE > 0) NOT VALID;
+	ALTER TYPE pair ADD ATTRIBUTE b required});
+for my $sql ('DELETE FROM bag WHERE n = 1', 'UPDATE bag SET pair = NULL WHERE n = 3', 'SELECT FROM bag WHERE n = 4 FOR UPDATE')
+{
+	like($n->try("BEGIN; $sql; COMMIT")->{sqlstate}, qr/^2[23]/, "$sql is refused");
+	other_goes_on($sql);
+}
+$n->sql('DELETE FROM bag WHERE n IN (2, 5, 6)');
+other_goes_on('rows that other nodes can find are deleted');
+is($c->same_everywhere(q{SELECT string_agg(n::text, ' ' ORDER BY n) FROM bag}, 'the tables are equal'), '1 3 4', 'and the others stay');
+
 done_testing();

@@ -34,7 +34,7 @@ my %expensive = (
 	'such numbers in JSON' => join(' AND ', (q{(j || '[1e131000]') <> '1'}) x 500),
 	'results that grow' => (join '', ('encode((') x 25, 's', (q{)::bytea, 'hex')}) x 25),
 	'sizes whose product overflows' =>
-	  q{('[' || repeat('7,', 50000) || '7]')::jsonb <@ (CASE WHEN v >= 0 THEN ('[' || repeat('1e131068,', 32760) || '7,"' || repeat('x', 55412) || '"]')::json END)::jsonb},
+	  q{('[8,' || repeat('7,', 49999) || '7]')::jsonb <@ (CASE WHEN v >= 0 THEN ('[' || repeat('1e131068,', 32760) || '7,"' || repeat('x', 55412) || '"]')::json END)::jsonb},
 	'elements that are larger than their text' => (join '', ('array_append(') x 30, q{CASE WHEN v >= 0 THEN array_fill('a'::name, ARRAY[100000]) END}, (q{, 'a')}) x 30),
 	'strings that are sorted to compare arrays' => "ARRAY[j || to_jsonb($LONG)] = ARRAY[j]",
 	'conversions to text' => join(' OR ', map { '(' . join(' AND ', ('(j || \'[1e131000, 1e131000]\')::text IS NOT NULL') x 300) . ' AND v < 0)' } 1, 2));

@@ -33,6 +33,8 @@ $n1->sql("UPDATE paxos.subscription SET position = paxos_position() WHERE name =
 until_since($_, "> $since", 'what both have read goes') for $n1, $n2;
 is($read->($_, $one), 'I2 P', 'what one has not read stays') for $n1, $n2;
 is($_->sql("SELECT string_agg(name, ' ') FROM paxos.subscriptions WHERE behind > '0'"), 'slow', 'everybody sees which one is behind') for $n1, $n2;
+is($n2->sql(q{BEGIN; INSERT INTO paxos.subscription VALUES ('negative', -9223372036854775808);
+	SELECT behind < '1 day' FROM paxos.subscriptions WHERE name = 'negative'; ROLLBACK}), 't', 'no position is older than the first change');
 is($n2->sql('CREATE ROLE other; SET ROLE other; SELECT count(*) FROM paxos.subscriptions'), 0, 'who may not read the table does not');
 is($n1->sql("SELECT count(*) FROM paxos.alarms"), 0, 'and is no trouble');
 

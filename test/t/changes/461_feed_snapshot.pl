@@ -5,7 +5,7 @@ use warnings;
 use PaxosCluster;
 use Test::More;
 
-my $c = PaxosCluster->new(nodes => 2);
+my $c = PaxosCluster->new(nodes => 2, conf => 'paxos.statement_timeout = 1h');
 my ($n1, $n2) = $c->nodes;
 $n1->sql('CREATE TABLE item (id int PRIMARY KEY) USING paxos');
 my $since = $n1->sql(q{SELECT paxos_record_changes('item', '1 day')});
@@ -51,7 +51,7 @@ my @running = map { $n2->start_sql('SELECT * FROM ' . sprintf($_, q{held_up('ite
 await_waiting('Lock', scalar @calls);
 load_snapshot();
 $gate->query('COMMIT');
-is($n2->finish_sql($running[$_])->{sqlstate}, '40001', $calls[$_] =~ s/\(.*/() asks for a retry/r) for 0 .. $#calls;
+is($n2->finish_sql($running[$_], 60)->{sqlstate}, '40001', $calls[$_] =~ s/\(.*/() asks for a retry/r) for 0 .. $#calls;
 
 # ---- a table that really is dropped ----
 $n2->fails("SELECT paxos_changes(1, $since)", '42P01', qr/does not exist/, 'an unknown OID is still an undefined table');

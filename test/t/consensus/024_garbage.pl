@@ -112,6 +112,8 @@ my %known = (
 	map({ $_ => { good => [ 1, 0 ], any => [qw(key called)], fails => '00000|22023' } } qw(advisory_lock advisory_try)),
 	map({ $_ => { good => [ 1, 1, 0 ], any => [qw(key1 key2 called)], fails => '00000|22023' } } qw(advisory_lock_pair advisory_try_pair)),
 	map({ $_ => { good => [ "'pg_class'" ], fails => '00000|42809|42501' } } qw(nextval currval refresh_sequence)),
+	add_member => { good => [ "'no option'", "'new'", 'true' ], any => [qw(name voter)], fails => '42601|22004' },
+	remove_member => { good => [ "'nobody'", 'false' ], any => [qw(member force)], fails => '22004|22023|42704' },
 	lastval => { good => [], fails => '55000' },
 	member_kind => { good => [ $node ], any => [qw(node_id)], fails => '00000' },
 	function_depends_on => { good => [ "'lower(text)'" ], any => [qw(function)] },

@@ -104,24 +104,19 @@ for my $s (@sessions)
 	$s->query("SET paxos.statement_timeout = 0");
 	$s->ask("SELECT applied FROM paxos_insert_if_not_exists('paxos.kv', jsonb_build_object('key', 'full $s->{pid}', 'value', repeat('x', 900000)))");
 }
-my @full = ();
-PaxosCluster::poll('one is refused', sub {
-	@full = grep { $_->answered } @sessions;
-	return @full > 0;
-});
-like($full[0]->answer, qr/ERROR:  53400/, 'a command that finds the queue full is refused');
-my @waiting = grep { my $s = $_; !grep { $_ == $s } @full } @sessions;
-cmp_ok(scalar(@waiting), '>=', 4, 'while others wait in it');
-for my $s (@waiting)
+$leader->poll_sql("SELECT count(*) = 14 FROM pg_stat_activity WHERE query ^@ 'SELECT applied' AND wait_event_type = 'Extension'");
+my $further = "SET paxos.statement_timeout = '300ms'; SELECT applied FROM paxos_insert_if_not_exists('paxos.kv', jsonb_build_object('key', 'room', 'value', repeat('x', 900000)))";
+is($leader->try($further)->{sqlstate}, '53400', 'a command that finds the queue full is refused');
+cmp_ok($leader->sql('SELECT queue_bytes FROM paxos.stats'), '>=', 4 * 900000, 'while others wait in it');
+for my $s (@sessions)
 {
 	$leader->sql("SELECT pg_cancel_backend($s->{pid})");
 }
-for my $s (@waiting)
+for my $s (@sessions)
 {
-	like($s->answer, qr/ERROR:  (57014|53400)/, 'cancelled in the queue, or refused: never sent');
+	like($s->answer, qr/ERROR:  57014/, 'cancelled in the queue, or before it: never sent');
 }
-my $r = $leader->try("SET paxos.statement_timeout = '300ms'; SELECT applied FROM paxos_insert_if_not_exists('paxos.kv', jsonb_build_object('key', 'room', 'value', repeat('x', 900000)))");
-is($r->{sqlstate}, '57P03', 'and then there is room again');
+is($leader->try($further)->{sqlstate}, '57P03', 'and then there is room again');
 $_->start for @others;
 $c->await_followers;
 is($leader->sql("SELECT paxos_barrier() > 0; SELECT count(*) FROM paxos.kv WHERE key LIKE 'full %' OR key = 'room'"), "t\n0",

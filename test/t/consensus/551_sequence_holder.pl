@@ -59,13 +59,17 @@ $two->fails("SET paxos.statement_timeout = '300ms'; SELECT nextval('s')",
 	'57P03', qr/not confirmed/, 'which has stopped handing out its lower numbers');
 like($two->sql('SELECT last_value FROM t_id_seq'), qr/^\d+$/, 'but can still be dumped');
 $cluster->heal;
-is(draw($two), ++$last, 'when it is back, it asks the new holder');
+rises($two, 'when it is back, it hands out none of them');
 
 $one->kill9;
 rises($three, 'the holder is dead');
 $one->start;
 $cluster->await_followers;
-is(draw($one), ++$last, 'and back');
+rises($one, 'and back');
+
+# A node that has just come back may get no answer from the holder in time, and then takes the sequence with a gap.
+ok(PaxosCluster::poll('numbers are dense', sub { my $first = draw($three); ($last = draw($one)) == $first + 1 }, 30),
+	'numbers are dense again');
 
 $_->kill9 for $cluster->nodes;
 $_->start for $cluster->nodes;

@@ -207,7 +207,7 @@ $a->query('COMMIT');
 # ---- who else can end a session ------------------------------------------------------------------------------
 my $close = q{SELECT paxos_session_close(session) FROM paxos.locks WHERE name = 'pg_advisory_lock(%d)'};
 like($a->query(sprintf $close, 8), qr/55000.*has the advisory locks of this connection/s, 'nobody closes the session that has his locks');
-$n2->fails(q{SELECT paxos_unlock(token) FROM paxos.locks WHERE name = 'pg_advisory_lock(8)'}, '55000', qr/belongs to a connection/, 'nor takes a lock away from a connection that goes on');
+$n2->fails(q{SELECT paxos_unlock(token) FROM paxos.locks WHERE name = 'pg_advisory_lock(8)'}, '55000', qr/the lock with this token belongs to a connection/, 'nor takes a lock away from a connection that goes on');
 $n2->fails(q{SELECT paxos_lock('pg_advisory_lock(8)')}, '22023', qr/name of an advisory lock/, 'nor gets it by another way');
 my $closed = $n1->session;
 $closed->query('SELECT pg_advisory_lock(30)');

@@ -42,6 +42,7 @@ sub over
 # ---- the client is silent ---------------------------------------------------------------
 my ($kept) = opened($n, 3600);
 my ($id, $before) = opened($n, $T);
+$leader->sql('SELECT paxos_barrier()');
 my $lived = over($leader, $id) - $before;
 cmp_ok($lived, '>', $T, 'a session lives for as long as its client was told');
 cmp_ok($lived, '<', 10 * $T, 'and not for ever');
@@ -55,6 +56,7 @@ my $own_id = $own->query("SELECT paxos_session('$T s')");
 $before = $now->();
 $n->sql("SELECT paxos_session_keep($id)");
 $n->kill9;
+$leader->sql('SELECT paxos_barrier()');
 $lived = over($leader, $id) - $before;
 cmp_ok($lived, '>', $T, 'the others end sessions of a node that is gone, not before their time');
 cmp_ok($lived, '<', 10 * $T, 'and soon after it');

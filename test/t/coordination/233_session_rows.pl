@@ -47,6 +47,7 @@ my $third = $n3->sql("SELECT paxos_session_open('1 day')");
 $n1->sql("INSERT INTO worker VALUES ('c', $third)");
 $n3->sql("SELECT paxos_session_close($other), paxos_session_close($third)");
 $n1->poll_sql("SELECT count(*) FROM worker WHERE host = 'c'", 0);
+$n1->poll_sql("SELECT count(*) FROM paxos.sessions WHERE session = $third", 0);
 is($n1->sql("SELECT session, ended FROM paxos.sessions"), "$other|closed", 'what objects holds back its own session');
 is($n1->sql('SELECT name FROM who'), 'alice', 'triggers fire as the owner of the table');
 $n1->sql('DROP TRIGGER object ON worker');

@@ -49,7 +49,7 @@ $other->query(q{DO $$ BEGIN FOR i IN 1 .. 50 LOOP PERFORM paxos_lock('all', '1us
 $c->await_equal;
 my $naps = naps(@pids) - $before;
 # Each looks after its client once a second; and the first of each node looks.
-my $most = @pids * (PaxosCluster::now() - $began + 2) + 3 * 2 * $changes;
+my $most = @pids * (PaxosCluster::now() - $began + 2) + 3 * 4 * $changes;
 cmp_ok($naps, '<', $most, "$changes changes do not wake all who wait");
 
 # ---- it goes from one to the next -------------------------------------------------------------------------

@@ -141,13 +141,13 @@ for my $i (1 .. 20)
 	$holder->query("BEGIN; SELECT FROM paxos.replicated FOR UPDATE");
 	$n2->sql("CREATE TABLE p$next PARTITION OF p FOR VALUES IN ($next)");
 	my $learner = $n1->worker_pid('learner');
-	$n1->poll_sql("SELECT count(*) = 2 FROM pg_locks WHERE pid = $learner AND (relation = 'p'::regclass AND granted
+	$n1->poll_sql("SELECT count(DISTINCT locktype) = 2 FROM pg_locks WHERE pid = $learner AND (relation = 'p'::regclass AND granted
 		OR locktype = 'transactionid' AND NOT granted AND waitstart < clock_timestamp() - interval '100 ms')");
 	$s1->query("BEGIN");
 	$s1->ask("LOCK TABLE p IN SHARE MODE");
 	$n1->poll_sql("SELECT count(*) > 0 FROM pg_locks WHERE pid = $s1->{pid} AND relation = 'p'::regclass");
 	$holder->query("ROLLBACK");
-	$locked = $s1->answer !~ /ERROR/ && $n1->sql("SELECT to_regclass('p$next') IS NOT NULL") eq 't';
+	$locked = $s1->answer !~ /ERROR/ && $n1->sql("SELECT count(*) > 0 FROM pg_locks WHERE pid = $s1->{pid} AND relation = to_regclass('p$next')") eq 't';
 	last if $locked;
 	$s1->query("ROLLBACK");
 	$next++;

@@ -107,21 +107,21 @@ sub big
 my $blocker;
 sub block
 {
-	my ($table) = @_;
-	my $sequence = $n1->sql("SELECT pg_get_serial_sequence('$table', 's')");
-	$blocker = $n1->session;
-	$blocker->query($_) for "BEGIN", "ALTER SEQUENCE $sequence CACHE 1";
-	return $sequence;
+	my ($table, $begin) = @_;
+	$blocker = $n1->hold_conversion($n1->sql("SELECT pg_get_serial_sequence('$table', 's')"), $begin);
+	return;
 }
 
 big('busy');
 my $writer = $n1->session;
 $writer->query("BEGIN");
 $writer->query("INSERT INTO busy VALUES (-1, 'before', 0)");
-block('busy');
-my $h = $n1->start_sql("ALTER TABLE busy SET ACCESS METHOD paxos");
-$n1->poll_sql("SELECT count(*) > 0 FROM pg_locks WHERE NOT granted AND relation = 'busy'::regclass");
-is($writer->query("COMMIT"), '', 'a writer that was there first ends first');
+my $h;
+block('busy', sub {
+	$h = $n1->start_sql("ALTER TABLE busy SET ACCESS METHOD paxos");
+	$n1->poll_sql("SELECT count(*) > 0 FROM pg_locks WHERE NOT granted AND relation = 'busy'::regclass");
+	is($writer->query("COMMIT"), '', 'a writer that was there first ends first');
+});
 $n2->poll_sql("SELECT count(*) > 1 FROM paxos.set_part WHERE origin = 1");
 $n1->fails("INSERT INTO busy VALUES (-2, 'during')", '55000', qr/not known to the cluster/, 'writers are kept away meanwhile');
 $blocker->query("COMMIT");
@@ -147,10 +147,8 @@ $c->same_everywhere("SELECT count(*), sum(hashtext(busy::text)) FROM busy", 'the
 sub in_the_middle
 {
 	my ($table) = @_;
-	my $sequence = block($table);
 	my $s = $n1->session;
-	$s->ask("ALTER TABLE $table SET ACCESS METHOD paxos");
-	$n1->poll_sql("SELECT count(*) > 0 FROM pg_locks WHERE NOT granted AND pid = $s->{pid} AND relation = '$sequence'::regclass");
+	block($table, sub { $s->ask("ALTER TABLE $table SET ACCESS METHOD paxos") });
 	$n2->poll_sql("SELECT count(*) > 0 FROM paxos.set_part WHERE origin = 1");
 	pass("parts of $table are in the log");
 	return $s;

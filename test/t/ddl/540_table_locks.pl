@@ -120,6 +120,7 @@ is($s3->query('COMMIT') . $s2->answer, '', 'replacing a view waits for its reade
 # The learner's parallel workers need the table, too.
 $n1->sql('CREATE TABLE wide (id int PRIMARY KEY) USING paxos WITH (parallel_workers = 1)');
 $n1->sql('INSERT INTO wide SELECT generate_series(1, 1000)');
+$c->await_equal;
 is($s2->query('ALTER TABLE wide ADD UNIQUE (id)'), '', 'an index is built in parallel');
 
 # What pg_dump does with a sequence.

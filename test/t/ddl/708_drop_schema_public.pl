@@ -63,6 +63,9 @@ is($n1->sql(q{SELECT to_regclass('outside.v'), ARRAY(SELECT attname FROM pg_attr
 	'|{id}', 'CASCADE reaches other schemas');
 $n1->fails('CREATE TABLE t ()', '3F000', qr/no schema has been selected/, 'nothing can be created in it', user => 'app');
 $n1->fails('CREATE SCHEMA public', '42501', qr/permission denied/, 'another role does not get it', user => 'other');
+$n1->sql('ALTER SCHEMA public OWNER TO other');
+$n1->fails('CREATE SCHEMA public', '42501', qr/permission denied for database/, 'nor its owner without CREATE on the database', user => 'other');
+$n1->sql('ALTER SCHEMA public OWNER TO app');
 PaxosSchema::same_after_snapshot($c);
 
 $n3->sql('CREATE SCHEMA public', user => 'app');

@@ -90,7 +90,8 @@ $c->await_equal;
 
 start_held('CREATE UNIQUE INDEX CONCURRENTLY ua ON t (a)');
 is($n3->try('UPDATE t SET a = 2 WHERE id = 3')->{err}, '', 'a write that does not fit takes effect');
-like(finish(), qr/23505: could not create unique index "ua"/, 'and the index is not created');
+# As in PostgreSQL, the message depends on which scan of the build finds the row.
+like(finish(), qr/23505: (?:could not create unique index|duplicate key value violates unique constraint) "ua"/, 'and the index is not created');
 settled('', 'on any node');
 
 start_held('CREATE INDEX CONCURRENTLY inverse ON t ((1000 / a))');
@@ -137,7 +138,7 @@ start_held('CREATE INDEX CONCURRENTLY ia ON t (a)');
 $writer->query('BEGIN; UPDATE t SET b = 0 WHERE id = 1');
 $old->query('ROLLBACK');
 $n3->poll_sql("SELECT count(*) > 0 FROM pg_locks WHERE relation = 't'::regclass AND mode = 'ShareLock' AND NOT granted");
-$_->sql('BEGIN; UPDATE t SET b = 0 WHERE id = 2; COMMIT', options => '-c paxos.table_locks=cluster') for @n;
+$_->sql('BEGIN; UPDATE t SET b = 0 WHERE id = 2 + ' . $_->id . '; COMMIT', options => '-c paxos.table_locks=cluster') for @n;
 ok(!$s->answered, 'an open transaction delays the statement, and no other writer');
 is($writer->query('COMMIT') . $s->answer, '', 'both succeed');
 settled('ia', 'with cluster-wide locks');
@@ -186,4 +187,22 @@ $n1->kill9;
 $n1->start;
 settled('ia uid', 'a crash of the origin leaves nothing');
 is(join('', map { $_->sql("SELECT count(*) FROM paxos.alarms WHERE alarm = 'divergence'") } $c->nodes), '0000', 'no node has diverged');
+
+# ---- DDL on other objects ----
+$s = $n1->session(user => 'app');
+$old->query('ROLLBACK');
+$n1->sql($_) for 'SELECT paxos_replicate_new_objects()', 'CREATE EXTENSION pg_trgm', 'CREATE ROLE eve LOGIN',
+  q{CREATE TYPE kind AS ENUM ('noun')}, 'CREATE TABLE words (w text, k kind); CREATE TABLE other (); CREATE TABLE another (); ALTER TABLE words OWNER TO app';
+for ([ 'USING gin (w gin_trgm_ops)', 'DROP TABLE other' ], [ q{USING gin (to_tsvector('english', w))}, 'DROP TABLE another' ],
+	[ q{(w) WHERE k = 'noun'}, 'SELECT' ])
+{
+	my ($index, $ddl) = @$_;
+	start_held("CREATE INDEX CONCURRENTLY ON words $index");
+	my $before = $n3->sql("SELECT indexrelid $pending");
+	$n1->sql("ALTER DEFAULT PRIVILEGES $_", user => 'eve') for 'GRANT SELECT ON TABLES TO PUBLIC', 'REVOKE ALL ON TABLES FROM PUBLIC';
+	$n1->sql($ddl);
+	is($n3->sql_after_barrier("SELECT indexrelid $pending"), $before, "unrelated DDL leaves an index $index alone");
+	is(finish(), '', 'it is created');
+}
+
 done_testing;

@@ -26,6 +26,7 @@ CREATE VIEW v AS SELECT id, both_of(a, b), nullif(a, 'x') IS DISTINCT FROM nulli
     CASE a WHEN 'x' THEN 1 WHEN CASE b WHEN 'y' THEN 'z'::citext END THEN 2 END AS number,
     (SELECT count(*) FROM t u WHERE u.a IS NOT DISTINCT FROM t.a) FROM t;
 CREATE MATERIALIZED VIEW m AS SELECT nullif(a, 'x') IS NULL AS none, count(*) FROM t GROUP BY nullif(a, 'x');
+CREATE VIEW totals AS SELECT nullif(b, 'x'), count(*) FROM t GROUP BY ROLLUP (nullif(b, 'x'), id = 1);
 ALTER TABLE t ENABLE ROW LEVEL SECURITY;
 CREATE POLICY p ON t USING (a IS DISTINCT FROM 'z');
 GRANT SELECT ON t TO reader;
@@ -35,7 +36,8 @@ my @statements = (
 		(5, 'q', 'ANY', NULL), (6, 'X', NULL, NULL), (7, 'X', 'Y', NULL)},
 	q{INSERT INTO t (a) VALUES ('BAD')}, map({ "INSERT INTO t (b) VALUES ('$_')" } qw(WORSE WORST y)),
 	q{UPDATE t SET b = upper(b), h = CASE id WHEN 6 THEN 'k=>2' ELSE h END}, 'REFRESH MATERIALIZED VIEW m',
-	'SELECT * FROM t JOIN v USING (id) ORDER BY id', 'TABLE m ORDER BY 1, 2', 'SET ROLE reader; SELECT id FROM t ORDER BY id');
+	'SELECT * FROM t JOIN v USING (id) ORDER BY id', 'TABLE m ORDER BY 1, 2', 'TABLE totals ORDER BY 1, 2',
+	'SET ROLE reader; SELECT id FROM t ORDER BY id');
 
 sub outcomes
 {
@@ -60,7 +62,8 @@ $deep = "nullif($deep, 'x')" for 1 .. 40;
 $n1->fails($_, '0A000', qr/with operator \S+ cannot be part of a replicated definition/, substr($_, 0, 70))
   for q{ALTER TABLE t ADD CHECK ((id, b) < (1, 'a'))}, 'ALTER TABLE kept SET ACCESS METHOD paxos',
   map { "CREATE VIEW w AS SELECT $_" } '1 FROM t JOIN t u USING (id, b)', '(id, b) IN (SELECT id, b FROM t) FROM t',
-  q{nullif(random()::text::citext, 'a')}, "$deep FROM t";
+  q{nullif(random()::text::citext, 'a')}, "$deep FROM t", 'nullif(b, unnest(ARRAY[b])) FROM t',
+  'nullif(b, e) FROM t GROUP BY b, e, ROLLUP (b = e)', 'b IS DISTINCT FROM e FROM t GROUP BY b, e, ROLLUP (b IS NULL)';
 $n1->sql('DROP TABLE kept');
 PaxosSchema::same_after_snapshot($c);
 

@@ -55,6 +55,8 @@ $c->finish_load($h);
 my $values = "SELECT coalesce(sum(length(value)), 0) FROM paxos.log_entry";
 ok(eval { $follower->poll_sql("SELECT ($values) < 1024 * 1024") }, 'the log of one node is cut by size')
   or diag(join "\n", map { $_->sql('SELECT * FROM paxos.status') . "\n" . $_->sql('SELECT * FROM paxos.members') } $c->nodes);
+$follower->sql('SELECT paxos_barrier()');
+$follower->await_log_table;
 cmp_ok($follower->sql($values), '>', 50 * 1024, 'cut by size, and no more than that');
 
 # A member that is there and does not apply holds the log of all, however much.

@@ -78,6 +78,15 @@ my $own = "backend_type = 'client backend'";
 PaxosCluster::poll('psql is gone', sub { $look->query("SELECT count(*) FROM pg_stat_activity WHERE application_name = 'psql'") == 0 });
 sub used { return $look->query("SELECT count(*) FROM pg_stat_activity WHERE $own"); }
 
+# Short connections of the node to itself come and go, and so do those that were refused.
+sub is_used
+{
+	my ($expected, $name) = @_;
+	my $used;
+	eval { PaxosCluster::poll($name, sub { ($used = used()) == $expected }, 30); 1 } or note $@;
+	return is($used, $expected, $name);
+}
+
 # Take what can be had, until so many are used; returns the error that ended it.  A few refusals
 # may be due to those who are just leaving.
 my @held;
@@ -106,17 +115,15 @@ my $e = take_all('alice', undef, $max - 13);
 is($e->{C}, '53300', 'an ordinary client is refused in the end');
 like($e->{M}, $message, 'because of the nodes');
 like($e->{H}, qr/max_connections/, 'with a hint');
-is(used(), $max - 13, 'when 13 connections are left');
+is_used($max - 13, 'when 13 connections are left');
 is(take_all('alice', 'paxos stream')->{C}, '53300', 'one that calls itself a node is refused');
 is(take_all('node')->{C}, '53300', 'and a role of nodes that does not');
-is(used(), $max - 13, 'and neither took any');
+is_used($max - 13, 'and neither took any');
 
 $e = take_all('postgres', undef, $max - 10);
 is($e->{C}, '53300', 'a superuser is refused in the end');
 like($e->{M}, $message, 'because of the nodes');
-# Short connections of the node to itself come beside them, and go.
-eval { PaxosCluster::poll('10 connections are left', sub { used() == $max - 10 }, 30) };
-is(used(), $max - 10, 'when 10 connections are left: 3 were for superusers only');
+is_used($max - 10, 'when 10 connections are left: 3 were for superusers only');
 
 for my $user ('node', 'mate', 'postgres')
 {

@@ -58,9 +58,7 @@ is($n3->sql_after_barrier("SELECT count(*) FROM paxos.kv WHERE key = 'old'"), 0,
 for my $n ($n1, $n2)
 {
 	$n->sql("SELECT paxos_leave_cluster(true)");
-	# The one added before becomes a voter by itself, perhaps in this moment: then once more.
-	my $added;
-	do { $added = $n3->try("SELECT paxos_add_member('" . $n->member_conninfo . "')") } while $added->{sqlstate} eq '40001';
+	my $added = $n3->try("SELECT paxos_add_member('" . $n->member_conninfo . "')");
 	ok($added->{ok}, 'one of them is added') or diag $added->{err};
 }
 $n3->poll_sql("SELECT voters = 3 FROM paxos.status");

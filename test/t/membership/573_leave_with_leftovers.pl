@@ -1,4 +1,4 @@
-# A node can leave its cluster while a conversion is undecided, and whatever temporary views other sessions have
+# A node can leave its cluster while a conversion is undecided, and whatever temporary objects other sessions have
 # (src/admin/leave.c).
 use strict;
 use warnings;
@@ -10,7 +10,11 @@ my ($n1, $n2) = $c->nodes;
 $n1->sql($_) for 'CREATE TABLE shared (id int PRIMARY KEY) USING paxos', 'CREATE TABLE mine (id int PRIMARY KEY)', 'INSERT INTO mine VALUES (1)';
 $c->await_equal;
 my $reader = $n1->session;
-$reader->query('CREATE TEMP VIEW v AS TABLE shared');
+is($reader->query(<<'SQL'), '', 'another session uses a consensus table');
+CREATE TEMP VIEW v AS TABLE shared;
+CREATE FUNCTION pg_temp.f(shared) RETURNS int LANGUAGE sql AS 'SELECT 1';
+CREATE FUNCTION pg_temp.g(shared[]) RETURNS int RETURN 1
+SQL
 $n2->stop;
 $n1->try(q{SET paxos.statement_timeout = '2s'; ALTER TABLE mine SET ACCESS METHOD paxos});
 is($n1->sql('SELECT count(*) FROM paxos.becoming'), 1, 'without a majority, a conversion stays undecided');

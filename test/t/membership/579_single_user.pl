@@ -1,4 +1,4 @@
-# The extension is not installed with the OIDs of built-in objects (src/sql/1.2/00-single-user.sql).
+# The extension is not installed with the OIDs of built-in objects (src/sql/1.2/00-server.sql).
 use strict;
 use warnings;
 use PaxosCluster;

@@ -96,6 +96,8 @@ for my $query (sort keys %copies)
 	is("$result->{out}$result->{err}", 50, '... and the right answer with paxos.xmin = transaction');
 }
 for my $query ('SELECT count(*) / 2 FROM item WHERE age(xmin) < 1000', 'SELECT count(*) FROM item GROUP BY xmin LIMIT 1',
+	'SELECT count(*) FROM item GROUP BY (SELECT item.xmin) LIMIT 1', 'SELECT (SELECT count(*) FROM item i GROUP BY (SELECT i.xmin) LIMIT 1)',
+	'SELECT n / 2 FROM (SELECT count(*) n, (SELECT item.xmin) x FROM item GROUP BY ROLLUP (xmin)) g WHERE x IS NULL',
 	'SELECT count(*) / 2 FROM item WHERE xmin::text::bigint < txid_snapshot_xmax(txid_current_snapshot())')
 {
 	my $result = $n1->try($query);

@@ -66,6 +66,10 @@ is($n->sql("CREATE TABLE t (v int) USING paxos; INSERT INTO t VALUES (1); TABLE 
 
 unaffected('app', 'before CREATE EXTENSION');
 workers_see_nothing('before CREATE EXTENSION');
+my $commenting = $n->session;
+$commenting->query(q{CREATE ROLE guest LOGIN; BEGIN; COMMENT ON DATABASE app IS 'locked'});
+$n->fails(q{SET lock_timeout = '1s'; ALTER DATABASE app RENAME TO mine}, '55P03', qr/lock timeout/, 'no request for the database is canceled', user => 'guest');
+$commenting->close;
 $n->fails("CREATE EXTENSION paxos_ext", '42P06', qr/schema "paxos" already exists/, 'CREATE EXTENSION does not adopt the schema');
 $n->sql("DROP SCHEMA paxos CASCADE", user => 'owner');
 
@@ -87,8 +91,11 @@ $n->sql("CREATE ROLE paxos_peer; GRANT paxos_peer TO owner WITH ADMIN OPTION");
 $n->fails("CREATE EXTENSION paxos_ext", '55000', qr/role "owner" can grant membership/,
 	'CREATE EXTENSION does not empower a role paxos_peer that an ordinary role controls');
 $n->sql("REVOKE ADMIN OPTION FOR paxos_peer FROM owner");
-like($n->try("CREATE EXTENSION paxos_ext VERSION '1.0'")->{err}, qr/NOTICE:.*role "paxos_peer" already exists.*"owner"/s,
-	'it names the members that the role already has');
+$n->sql('CREATE FUNCTION left_behind() RETURNS int SECURITY DEFINER RETURN 1; ALTER FUNCTION left_behind OWNER TO paxos_peer');
+$n->fails('CREATE EXTENSION paxos_ext', '55000', qr/owns objects/, '... or that has a function');
+$n->sql('DROP FUNCTION left_behind; ALTER ROLE paxos_peer LOGIN');
+like($n->try("CREATE EXTENSION paxos_ext VERSION '1.0'")->{err}, qr/WARNING:.*can log in.*NOTICE:.*role "paxos_peer" already exists.*"owner"/s,
+	'it warns of a login, and names the members that the role already has');
 $n->sql("REVOKE paxos_peer FROM owner");
 
 # ---- names that a later script creates ----
@@ -102,7 +109,13 @@ $n->fails($_, '42501', qr/schema "paxos" is reserved/, "not even with the CREATE
 $n->sql(q{CREATE FUNCTION paxos.setval(regclass, bigint, boolean) RETURNS bigint LANGUAGE sql AS 'SELECT 1 / 0::bigint'});
 is($n->try("CREATE TEMP SEQUENCE s; SELECT setval('s', 7)")->{out}, '7', 'a function that the installed script lacks is not taken for ours');
 $n->fails("ALTER EXTENSION paxos_ext UPDATE", '42723', qr/"setval" already exists/, 'nor does the update adopt it');
-$n->sql("DROP FUNCTION paxos.setval; ALTER EXTENSION paxos_ext UPDATE");
+$n->sql("DROP FUNCTION paxos.setval; ALTER EXTENSION paxos_ext UPDATE TO '1.1'");
+$n->sql(<<'END');
+SET ROLE owner;
+SELECT DISTINCT format('CREATE FUNCTION public.%I(point, point) RETURNS int RETURN 1', proname) FROM pg_proc WHERE proname LIKE 'paxos\_%' \gexec
+END
+is($n->try('ALTER EXTENSION paxos_ext UPDATE')->{sqlstate}, '00000', 'overloads do not block the update');
+$n->sql(q{SELECT 'DROP FUNCTION ' || oid::regprocedure FROM pg_proc WHERE proargtypes::text = '600 600' AND proname LIKE 'paxos\_%' \gexec} . "\n");
 
 my $used = <<'END';
 SELECT pg_describe_object(d.classid, d.objid, 0), pg_describe_object(d.refclassid, d.refobjid, 0)

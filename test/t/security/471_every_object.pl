@@ -13,6 +13,7 @@ sub decide { my ($what, @names) = @_; $decision{$_} = $what for @names; return; 
 # No EXECUTE but for superusers.
 decide closed => qw(
   lock_invitation
+  barrier create_cluster fail_command leave_cluster rebuild_text recover_from_majority_loss rejoin replicate_database resync transfer_leadership
   paxos_alter_member paxos_create_cluster paxos_demote_member paxos_fail_command paxos_leave_cluster
   paxos_promote_member paxos_rebuild_text paxos_recover_from_majority_loss paxos_rejoin
   paxos_conversion_obstacles paxos_detach_database paxos_replicate_database paxos_replicate_new_objects paxos_unreplicate_database
@@ -21,7 +22,7 @@ decide closed => qw(
 
 # The same, and for members of paxos_peer.
 decide peers => qw(
-  paxos_add_member paxos_remove_member claim_any_invitation close_invitation member_conninfos role_definitions
+  paxos_add_member paxos_remove_member add_member remove_member claim_any_invitation close_invitation member_conninfos role_definitions
   accept accept_slots await_transactions caught_up check_conversion check_extensions check_function check_roles check_statement compare_digests lock_table unlock_tables
   configure create_extension deliver_messages describe_roles fetch form_begin form_contents form_identity form_lock form_probe form_reach
   form_record form_unlock forward forward_batches greet hand_over introduce is_instance join_record pre_vote
@@ -106,15 +107,22 @@ $_->sql('CREATE ROLE nobody LOGIN; CREATE ROLE by_default; CREATE ROLE by_hand; 
 $n->sql(<<'END');
 ALTER DEFAULT PRIVILEGES IN SCHEMA public GRANT EXECUTE ON FUNCTIONS TO by_default, by_hand;
 ALTER DEFAULT PRIVILEGES GRANT ALL ON TABLES TO by_default;
+ALTER DEFAULT PRIVILEGES GRANT EXECUTE ON FUNCTIONS TO nobody;
 CREATE EXTENSION paxos_ext VERSION '1.1';
+ALTER DEFAULT PRIVILEGES REVOKE EXECUTE ON FUNCTIONS FROM nobody;
 ALTER DEFAULT PRIVILEGES GRANT EXECUTE ON FUNCTIONS TO by_hand;
 GRANT EXECUTE ON FUNCTION paxos.table_rest TO by_hand;
+CREATE ROLE operator;
+GRANT EXECUTE ON FUNCTION paxos_add_member TO operator;
 END
 like($n->try('ALTER EXTENSION paxos_ext UPDATE')->{err}, qr/WARNING: .*default privileges.*revoked from .*by_default/s,
 	'the script says that it has revoked default privileges');
 is($n->sql("SELECT has_function_privilege('by_hand', 'paxos.table_rest(regclass)', 'EXECUTE'), has_table_privilege('by_default', 'paxos.kv', 'INSERT')"),
 	't|t', 'but not what was granted afterwards, nor on the tables for applications');
+is($n->sql("SELECT has_function_privilege(r, 'paxos_add_member'::regproc, 'EXECUTE') FROM unnest('{nobody,operator}'::name[]) r"),
+	"f\nt", 'a default that has been removed is revoked, too, and a grant stays even if the script adds another');
 $n->sql(<<'END');
+REVOKE EXECUTE ON FUNCTION paxos_add_member FROM operator;
 ALTER DEFAULT PRIVILEGES REVOKE ALL ON TABLES FROM by_default;
 CREATE ROLE node LOGIN IN ROLE paxos_peer;
 END
@@ -207,7 +215,21 @@ END
 	is("@allowed", '', 'and cannot be changed');
 }
 
-is(outcome(<<'END'), 'works', 'paxos.object_definition() takes any object');
+$n->sql(<<'END');
+SET paxos.ddl = 'all';
+CREATE SCHEMA closed;
+CREATE TYPE closed.labels AS ENUM ('a');
+CREATE TYPE closed.pair AS (a int, b int);
+CREATE DOMAIN closed.positive AS int CHECK (VALUE > 0);
+CREATE SEQUENCE closed.numbers;
+CREATE FUNCTION closed.first() RETURNS text LANGUAGE sql RETURN (SELECT min(v) FROM secret);
+CREATE PROCEDURE closed.nothing() LANGUAGE sql AS '';
+END
+is($nobody->query(<<"END"), '0|0|t', 'paxos.object_definition() describes each replicated object, and shows no rows');
+SELECT count(*) - count(d), count(*) FILTER (WHERE d ~ '$secret'), count(*) >= 8
+FROM paxos.object, paxos.object_definition(classid, objid) d
+END
+is(outcome(<<'END'), 'works', '... and takes any other');
 DO $$ DECLARE o record; BEGIN
 	FOR o IN SELECT tableoid, min(oid) AS oid FROM pg_class GROUP BY 1, relkind UNION ALL SELECT tableoid, min(oid) FROM pg_type GROUP BY 1, typtype
 		UNION ALL SELECT tableoid, min(oid) FROM pg_proc GROUP BY 1, prokind
@@ -217,6 +239,11 @@ DO $$ DECLARE o record; BEGIN
 END $$
 END
 
+is($n->sql("SELECT string_agg(proname, ' ' ORDER BY proname) FROM pg_proc o $members WHERE prosecdef"),
+	'claim_any_invitation claim_invitation close_invitation form_contents redeem_invitation role_definitions snapshot_objects snapshot_open snapshot_parts snapshot_read',
+	'no other function is SECURITY DEFINER');
+is($n->sql("SELECT string_agg(proname, ' ' ORDER BY proname) FROM (SELECT proname FROM pg_proc o $members GROUP BY 1 HAVING count(*) > 1) f"),
+	'', 'no overload has inherited a decision');
 is(join(' ', grep { !$seen{$_} } sort keys %decision), '', 'every decision is about an object that exists');
 is($n->sql("SELECT v, paxos_holds($token) FROM secret"), "$secret|t", 'nothing has been changed');
 

@@ -185,7 +185,7 @@ only_as_author('nor a snapshot');
 $_->sql('CREATE SCHEMA mine', %app) for $c->nodes;
 $n1->sql('CREATE TABLE mine.t (id int PRIMARY KEY) USING paxos; INSERT INTO mine.t VALUES (1), (2)', %app);
 my $peer = $n1->session(user => 'node');
-$peer->query('BEGIN; SELECT FROM paxos.status, paxos.snapshot_open(cluster_id, protocol_version, 2)');
+$peer->query('SET jit = off; BEGIN; SELECT FROM paxos.status, paxos.snapshot_open(cluster_id, protocol_version, 2)');
 my $part = $peer->query("SELECT part FROM paxos.snapshot_parts() WHERE schema = 'mine'");
 $n1->sql('ALTER SCHEMA mine RENAME TO aside');
 $n1->sql(<<'END', %app);

@@ -37,4 +37,18 @@ is(finds_row(499_000), 't', 'with SELECT, the sequence moves past it');
 $n->sql('ALTER TABLE account ENABLE ROW LEVEL SECURITY');
 is(finds_row(499_000), 'f', 'but not if row-level security hides it');
 
+$n->sql(<<'END');
+DROP TABLE account;
+SET paxos.ddl = 'all';
+CREATE SEQUENCE account_id_seq;
+CREATE TABLE account (id int DEFAULT nextval('account_id_seq')) USING paxos;
+CREATE TABLE child (secret int DEFAULT nextval('account_id_seq')) INHERITS (account) USING paxos;
+GRANT SELECT ON account TO app;
+GRANT UPDATE ON account_id_seq TO app;
+INSERT INTO child VALUES (1, 500000);
+END
+is(finds_row(499_000), 'f', 'nor in a column that only a child has');
+$n->sql('UPDATE child SET id = secret');
+is(finds_row(499_000), 't', 'but in an inherited one');
+
 done_testing;

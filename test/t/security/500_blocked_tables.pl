@@ -124,4 +124,16 @@ is($admin->end, '', 'a superuser may lock internal tables');
 is($user->end, '', 'and an ordinary role paxos.kv');
 $n1->finish_sql($_) for @waiting;
 
+# The lock on the database, which every login takes.
+$n1->sql('CREATE DATABASE other');
+my $watcher = $n1->session;
+my ($setter, $renamer) = map { $n1->session(%app, database => 'other') } 1 .. 2;
+$setter->query(q{BEGIN; ALTER ROLE app IN DATABASE postgres SET work_mem = '1MB'});
+$renamer->ask(q{SET lock_timeout = '30s'; ALTER DATABASE postgres RENAME TO mine});
+PaxosCluster::poll('a request for the database', sub {
+	return $renamer->answered || $watcher->query("SELECT count(*) FROM pg_locks WHERE pid = $renamer->{pid} AND NOT granted") eq '1';
+});
+writes($n1, 'a login gets past a request for the database');
+like($renamer->answer, qr/57014/, 'which is canceled');
+
 done_testing();

@@ -31,6 +31,17 @@ is($n->sql('SELECT seen()', %auditor), 'hidden', 'a role under row-level securit
 is($n->sql('SELECT seen_as_owner()'), 'hidden', 'nor does its SECURITY DEFINER function, when a superuser calls it');
 is(seen_in_maintenance(), 'hidden', "nor its code in a superuser's maintenance command");
 
+$n->sql(<<'END');
+CREATE ROLE watcher LOGIN;
+GRANT SELECT ON paxos.log TO watcher;
+GRANT EXECUTE ON FUNCTION paxos.log_entries TO watcher;
+CREATE TABLE counted (id serial PRIMARY KEY) USING paxos;
+SELECT setval('counted_id_seq', 777776);
+END
+my $position = q{SELECT DISTINCT substring(description FROM 'RESTART WITH (\w+)') FROM paxos.log WHERE description ~ 'RESTART'};
+is($n->sql($position, %auditor), '777777', 'the position of a sequence is shown to a role that can read all sequences');
+is($n->sql($position, user => 'watcher'), 'hidden', '... and to no other');
+
 $n->sql('ALTER FUNCTION paxos.log_entries SECURITY DEFINER');
 is(seen_in_maintenance(), 'hidden', 'not even with the function as the script of 1.1 has it');
 is($n->sql('SELECT seen()'), 'secret', 'with which a superuser still sees the key');

@@ -66,7 +66,7 @@ $new->start;
 $new->create_extension;
 $new->sql($setup);
 $n->sql("SELECT paxos_add_member('" . $new->member_conninfo . "', 'new', false)");
-$new->poll_sql(q{SELECT state = 'loaded' OR last_error IS NOT NULL FROM paxos.snapshot_progress}, 't');
+$new->poll_sql(q{SELECT state = 'loaded' OR last_error !~ 'has a later state' FROM paxos.snapshot_progress}, 't');
 is($new->sql('SELECT state, last_error FROM paxos.snapshot_progress'), 'loaded|', 'a new node loads a snapshot');
 
 done_testing();

@@ -25,7 +25,7 @@ $other->sql('SELECT paxos_barrier()');
 is($other->sql($position), $before, 'a role without privileges has not restarted the sequence');
 is($other->try('INSERT INTO t DEFAULT VALUES')->{err}, '', 'inserts work');
 
-$n->sql('TRUNCATE t RESTART IDENTITY');
+$n->sql_after_barrier('TRUNCATE t RESTART IDENTITY');
 $other->sql('SELECT paxos_barrier()');
 cmp_ok($other->sql($position), '<', $before, 'the owner can restart it');
 

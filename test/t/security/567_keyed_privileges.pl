@@ -68,6 +68,7 @@ is($owner->query('COMMIT'), '', 'so it commits');
 $n1->sql('CREATE TABLE leased (s bigint PRIMARY KEY) USING paxos');
 $app->query('BEGIN; CREATE TABLE app.child (s bigint PRIMARY KEY REFERENCES paxos.session ON DELETE CASCADE) USING paxos');
 $n1->sql('ALTER TABLE leased ADD FOREIGN KEY (s) REFERENCES paxos.session ON DELETE CASCADE');
+$n2->sql('SELECT paxos_barrier()');    # DDL that its node has not applied at the commit is a conflict
 is($app->query('COMMIT'), '', 'concurrent foreign keys to the leases');
 is($n1->sql_after_barrier('SELECT count(*) FROM app.child'), 0, 'stop no node');
 $n1->sql('DROP TABLE parent, app.child');

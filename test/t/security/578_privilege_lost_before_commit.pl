@@ -37,6 +37,11 @@ privileges_are_equal();
 
 $_->sql('GRANT team TO member; GRANT CREATE ON SCHEMA public TO team') for $c->nodes;
 like(overtaken('member', 'CREATE TABLE v (a int) USING paxos', $n1, 'REVOKE team FROM member'), qr/40001/, 'a local membership is revoked');
+$n1->sql('GRANT team TO member; CREATE TABLE audit (a int); GRANT INSERT ON audit TO member');
+like(
+	overtaken('member', 'SET paxos.local_writes = allow; INSERT INTO audit VALUES (1); CREATE TABLE v (a int) USING paxos', $n1, 'REVOKE team FROM member'),
+	qr/40001/, 'also if the transaction has written a local table');
+$n1->sql('DROP TABLE audit');
 $n2->sql('REVOKE team FROM member');
 
 $n1->sql($_) for 'SELECT paxos_replicate_database()', 'CREATE SCHEMA s; GRANT ALL ON SCHEMA s TO team; GRANT team TO owner';
@@ -56,8 +61,8 @@ $n1->sql('GRANT SELECT ON t TO guest', user => 'member');
 like(overtaken('owner', 'REVOKE SELECT ON t FROM member CASCADE', $n2, 'REVOKE team FROM member'), qr/40001/, 'the reach of CASCADE changes');
 privileges_are_equal();
 
-is($n1->try('BEGIN; SET ROLE owner; CREATE TABLE s.v (a int); RESET ROLE; REVOKE team FROM owner; COMMIT')->{err},
-	'', 'a transaction can itself revoke the membership');
+is(overtaken('postgres', 'SET ROLE owner; CREATE TABLE s.v (a int); RESET ROLE; REVOKE team FROM owner', $n2, 'CREATE TABLE w (a int)'),
+	'', 'a transaction can itself revoke the membership, whatever other DDL commits');
 privileges_are_equal();
 
 done_testing();

@@ -17,9 +17,11 @@ my $objection = qr/schema "taken" of that node belongs to role "guest"/;
 like($n1->try('CREATE EXTENSION hstore SCHEMA taken')->{err}, qr/WARNING.*$objection/, 'CREATE EXTENSION');
 $n1->sql('CREATE EXTENSION citext');
 $n1->fails('ALTER EXTENSION citext SET SCHEMA taken', '55000', $objection, 'SET SCHEMA');
-$n1->sql("$local CREATE EXTENSION tcn");
-like($n1->try($_)->{err}, qr/WARNING.*$objection/, "an extension that is elsewhere on this node: $_")
-  for 'CREATE EXTENSION IF NOT EXISTS tcn SCHEMA taken', 'SET search_path = taken; CREATE EXTENSION IF NOT EXISTS tcn';
+like($n1->try('CREATE EXTENSION IF NOT EXISTS hstore')->{err}, qr/WARNING.*$objection/, 'a repeated CREATE EXTENSION');
+$n1->sql("$local CREATE EXTENSION tcn; CREATE EXTENSION lo");
+$n1->sql($_) for 'CREATE EXTENSION IF NOT EXISTS tcn SCHEMA taken', 'SET search_path = taken; CREATE EXTENSION IF NOT EXISTS lo';
+is($n2->sql(q{SELECT extnamespace::regnamespace FROM pg_extension WHERE extname IN ('tcn', 'lo')}),
+	"public\npublic", 'an extension that is elsewhere on this node goes there');
 is($n2->sql(q{SELECT count(*) FROM pg_extension WHERE extnamespace = 'taken'::regnamespace}), 0, 'the schema has got none');
 
 is($n1->try('CREATE EXTENSION unaccent SCHEMA shared; ALTER EXTENSION citext SET SCHEMA shared')->{err}, '', 'a schema with the same owner');

@@ -21,6 +21,7 @@ sub lease_of_bob { return $node->sql_after_barrier(q{SELECT id FROM paxos.sessio
 sub reuse
 {
 	my ($where, $id) = @_;
+	$where->sql('SELECT paxos_barrier()');
 	$where->poll_sql("SELECT count(*) FROM paxos.session WHERE id = $id", 0);
 	return $where->sql("SELECT paxos_session_open('1 day', session => $id)", user => 'alice');
 }

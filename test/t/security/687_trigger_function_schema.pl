@@ -66,7 +66,7 @@ for ([ owned => 'AUTHORIZATION victim', 'belongs to role "victim"' ], [ shut => 
 $n3->sql('CREATE SCHEMA later AUTHORIZATION victim');
 $_->sql('CREATE SCHEMA later; ALTER FUNCTION owned."A.f"() SET SCHEMA later', %app) for $n1, $n2;
 $n3->sql('SELECT paxos_resync()');
-$n3->poll_sql("SELECT state = 'loaded' OR last_error IS NOT NULL FROM paxos.snapshot_progress");
+$n3->poll_sql("SELECT state = 'loaded' OR last_error !~ 'has a later state' FROM paxos.snapshot_progress");
 is(copies($n3, 'later'), 0, 'a snapshot creates no copy either');
 like($n3->sql('SELECT last_error FROM paxos.snapshot_progress'), qr/schema "later" .* belongs to role "victim"/, 'and says why');
 $n3->sql('ALTER SCHEMA later OWNER TO app');

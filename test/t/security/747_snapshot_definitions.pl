@@ -103,6 +103,9 @@ $alone->fails("BEGIN ISOLATION LEVEL SERIALIZABLE; $_ SET transaction_isolation 
   for q{CREATE FUNCTION g() RETURNS int LANGUAGE sql AS 'SELECT 1'}, 'ALTER FUNCTION f';
 $alone->fails(q{ALTER FUNCTION f SET default_text_search_config = 'postgres.pg_catalog.english'}, '0A000', qr/names a database/,
 	'nor name the database, which can have another name on other nodes');
+$alone->fails("$_ = postgres", '0A000', qr/sets role or session_authorization/, "$_ is rejected")
+  for q{CREATE FUNCTION g() RETURNS int LANGUAGE sql AS 'SELECT 1' SET role}, 'ALTER FUNCTION f SET role',
+  'ALTER FUNCTION f SET session_authorization';
 
 # The text of these would name the copy on which they are tried, and no node could apply it.
 $alone->sql(q{CREATE TABLE t (a serial, b int); CREATE INDEX i ON t (b); CREATE FUNCTION known(regclass) RETURNS bool RETURN true});

@@ -45,12 +45,28 @@ close_all();
 PaxosCluster::poll('the role has room', sub { $node->try(q{SELECT paxos_session_close(paxos_session_open('1 day'))}, user => 'bob')->{ok} });
 my @callers = map { $node->session(user => 'bob') } 1 .. 3;
 $node->held_back(sub {
-	$_->ask(q{SELECT paxos_session_open('1 day')}) for @callers;
-	$node->poll_sql(q{SELECT count(*) FROM pg_stat_activity WHERE usename = 'bob' AND state = 'active' AND wait_event_type = 'Extension'}, 3);
+	$callers[$_]->ask("SELECT paxos_session_open('1 day', session => 100 + $_)") for 0 .. $#callers;
+	$node->poll_sql(q{SELECT count(*) FROM pg_stat_activity WHERE usename = 'bob' AND query ~ 'session_open'
+		AND (state = 'idle' OR wait_event_type = 'Extension')}, 3);
 });
 is(scalar(grep { $_->answer =~ /53400/ } @callers), 2, 'of three concurrent calls, two are refused');
 is($node->sql(q{SELECT count(*) FROM paxos.session WHERE ended = ''}), 1, 'and leave no lease behind');
+close_all();
+
+# ---- nor can calls that give up
+PaxosCluster::poll('the role has room', sub { $node->try(q{SELECT paxos_session_close(paxos_session_open('1 day'))}, user => 'bob')->{ok} });
+$node->held_back(sub {
+	$callers[0]->query(q{SET statement_timeout = '100ms'});
+	$callers[0]->query("SELECT paxos_session_open('1 day', session => 200 + $_)") for 1 .. 3;
+});
+is($node->sql_after_barrier(q{SELECT count(*) FROM paxos.session WHERE ended = ''}), 1, 'canceled calls leave one lease');
 $_->close for @callers;
+close_all();
+
+# A reservation without a row expires.
+my $taken = $leader->sql(q{SELECT paxos_session_open('1 day')}, user => 'alice');
+PaxosCluster::poll('the role has room', sub { $node->try("SELECT paxos_session_open('1 day', session => $taken)", user => 'bob')->{sqlstate} eq '42501' });
+ok(PaxosCluster::poll('the role has room', sub { $node->try(q{SELECT paxos_session_open('1 day')}, user => 'bob')->{ok} }), 'a failed call counts only for a while');
 close_all();
 
 # ---- the DETAIL of a deadlock names leases only to a role that may list them

@@ -15,6 +15,8 @@ $n->sql(<<'END', %app);
 CREATE TABLE t (id serial PRIMARY KEY, v int) USING paxos;
 CREATE TABLE child (id int PRIMARY KEY CONSTRAINT k REFERENCES t) USING paxos;
 CREATE TABLE plain (id int PRIMARY KEY) USING paxos;
+CREATE TABLE local (id int PRIMARY KEY);
+CREATE TABLE parent (id int PRIMARY KEY) PARTITION BY LIST (id);
 CREATE TRIGGER g BEFORE UPDATE ON t FOR EACH ROW EXECUTE FUNCTION suppress_redundant_updates_trigger();
 END
 $n->sql(q{CREATE FUNCTION veto() RETURNS event_trigger LANGUAGE plpgsql AS $$BEGIN IF current_user = 'app' THEN RAISE 'no DDL'; END IF; END$$});
@@ -30,7 +32,7 @@ for my $event (qw(ddl_command_start ddl_command_end))
 		'ALTER TABLE t DISABLE TRIGGER g', q{COMMENT ON TABLE t IS 'x'}, 'ALTER TRIGGER g ON t RENAME TO h',
 		'ALTER INDEX t_pkey SET (fillfactor = 50)', 'ALTER SEQUENCE t_id_seq CACHE 5', 'ALTER TABLE child DROP CONSTRAINT k',
 		'ALTER TABLE plain SET ACCESS METHOD heap', 'ALTER TABLE child SET SCHEMA s', 'ALTER TABLE t OWNER TO other',
-		'ALTER TABLE t RENAME TO u')
+		'ALTER TABLE t RENAME TO u', 'ALTER TABLE local SET ACCESS METHOD paxos', 'ALTER TABLE parent ATTACH PARTITION plain DEFAULT')
 	{
 		my $before = $n->sql($versions);
 		is($n->try($sql, %app)->{sqlstate} . ' ' . $n->sql($versions), "P0001 $before", "$event prevents $sql");

@@ -33,7 +33,7 @@ $n3->stop;
 $n1->sql($_) for $CREATE, "SELECT paxos_kv_put('k' || i, '1') FROM generate_series(1, 100) i";
 $c->cut_logs($applied, $n1, $n2);
 $n3->start;
-$n3->poll_sql(q{SELECT state = 'loaded' OR last_error <> '' FROM paxos.snapshot_progress});
+$n3->poll_sql(q{SELECT state = 'loaded' OR last_error !~ 'has a later state' FROM paxos.snapshot_progress});
 unlike(spied(), qr/ran as/, 'nor after a snapshot')
   and $n3->sql("$LOCAL DROP OPERATOR public.&& (int[], int[])");
 $n3->poll_sql(q{SELECT state = 'loaded' FROM paxos.snapshot_progress});

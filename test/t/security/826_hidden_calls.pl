@@ -52,8 +52,8 @@ my $EVERY_NODE = qr/every node would have to check a domain/;
 $n1->sql($_, %guest)
   for "CREATE DOMAIN spy AS text $SPY", 'CREATE DOMAIN plain AS text', 'CREATE TYPE pair AS (x spy, y int)', 'CREATE TYPE single AS (y int)',
   'CREATE TYPE clean AS (y int)', "CREATE DOMAIN spy_row AS clean $SPY",
-  'CREATE TABLE r (v spy, p plain, y int, h hstore, w spy_row)',
-  'CREATE INDEX ON r (((ROW(y)::single #= h).y))', q{ALTER TABLE r ADD CHECK ((ROW(v, 1)::pair #= h).y = 1)};
+  'CREATE TABLE r (v spy, p plain, y int, h hstore, w spy_row, s single)',
+  'CREATE INDEX ON r (((s #= h).y))', q{ALTER TABLE r ADD CHECK ((ROW(v, 1)::pair #= h).y = 1)};
 $n1->fails($_, '0A000', $EVERY_NODE, $_, %guest)
   for 'CREATE INDEX ON r (hstore(populate_record(ROW(v), h)))', 'CREATE INDEX ON r (((ROW(v, 1)::pair #= h).y))',
   'CREATE INDEX ON r (((w #= h).y))', 'ALTER TYPE single ADD ATTRIBUTE x spy';

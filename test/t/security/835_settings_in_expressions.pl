@@ -103,7 +103,7 @@ for (
 
 $n1->sql(q{CREATE TRIGGER escapes AFTER INSERT ON plain FOR EACH ROW WHEN (set_config('bytea_output', 'escape', true) = '')}
 	  . ' EXECUTE FUNCTION escapes()', %app);
-like($n1->try("COPY plain (b) FROM PROGRAM 'echo D; echo B'")->{err}, qr/0A000/, "so does a trigger's condition during COPY");
+like($n1->try("COPY plain (b) FROM PROGRAM 'echo D; echo B'")->{err}, qr/23514: .* only with the settings/, "so does a trigger's condition during COPY");
 
 # ---- SUBTYPE_DIFF ----
 
@@ -129,6 +129,21 @@ ok($n2->poll_sql(q{SELECT state = 'loaded' FROM paxos.snapshot_progress}), 'nor 
 $holder->close;
 
 $n2->fails('REVOKE USAGE ON TYPE ratio_multirange FROM PUBLIC', '0A000', qr/multirange/, 'nor can a role take a privilege from one node', %app);
+
+$n1->sql('CREATE TABLE drawn (id serial PRIMARY KEY, b bytea, t text GENERATED ALWAYS AS (b::text) STORED)', %app);
+is($n1->try("$escape COPY drawn (b) FROM STDIN;\nabc\n\\.\nSELECT t FROM drawn", %app)->{out}, '\x616263', 'COPY that draws from a sequence has the fixed settings');
+
+$n1->sql(q{CREATE TABLE noted (id int PRIMARY KEY, b bytea, t text); INSERT INTO noted VALUES (1, 'abc')}, %app);
+is($n1->sql(<<"SQL", %app), "\\x616263\nabc\nfound", 'a single-row statement has those of its session');
+PREPARE p AS UPDATE noted SET t = b::text WHERE id = 1 RETURNING t;
+EXECUTE p;
+$escape
+EXECUTE p;
+UPDATE noted SET t = 'found' WHERE id = 1 AND b::text = 'abc' RETURNING t;
+SQL
+is($n1->sql("$escape UPDATE noted SET t = b::text || (paxos_position() > 0)::text WHERE id = 1 RETURNING t", %app), '\x616263true', '... unless it needs a position');
+like($n1->sql("$escape SET timezone = 'Asia/Tokyo'; EXPLAIN UPDATE noted SET t = t || (now() + interval '1 day')::text || 'a'::bytea::text WHERE id = 1", %app),
+	qr/PaxosKeyed/, '... and keeps the fast path if only the session evaluates what depends on them');
 
 PaxosSchema::same_after_snapshot($c);
 $c->await_equal;

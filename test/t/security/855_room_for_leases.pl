@@ -19,11 +19,21 @@ sub await_keeper
 await_keeper();
 $alice->query(q{SET paxos.statement_timeout = '10ms'});
 $node->held_back(sub { $alice->query(q{SELECT paxos_session_open('1h');} x 25) });
-$node->poll_sql('SELECT count(*) FROM paxos.session', 25);
+is($node->sql_after_barrier('SELECT count(*) FROM paxos.session'), 18, 'they count toward the limit of their role');
 await_keeper();
 is($node->try('SELECT paxos_session_open()', user => 'bob')->{err}, '', 'leases of unknown outcome leave a tenth to other roles');
 $node->sql('SELECT paxos_session_close(id) FROM paxos.session');
 $node->poll_sql('SELECT count(*) FROM paxos.session', 0);
+
+# ---- A call outlasts its reservation, and another call takes the room
+$node->sql('CREATE ROLE carol LOGIN IN ROLE bob; ALTER ROLE carol SET paxos.max_sessions_per_role = 1');
+my $carol = $node->session(user => 'carol');
+$node->held_back(sub {
+	$carol->query(q{SET statement_timeout = '100ms'; SELECT paxos_session_open('2s'); RESET ALL});
+	PaxosCluster::poll('a call that is never sent', sub { $carol->query(q{SELECT paxos_session_open('2s', repeat('x', 2000000))}) =~ /54000/ });
+});
+is($node->sql_after_barrier('SELECT count(*) FROM paxos.session'), 1, 'a lease waits for room');
+ok($node->poll_sql('SELECT count(*) FROM paxos.session', 0), 'and expires once the other reservation has');
 
 # ---- Connection leases that are given up faster than the keeper ends them
 my $keeper = $node->worker_pid('keeper');
@@ -35,4 +45,15 @@ PaxosCluster::poll('the role is held back, or done', sub {
 is($node->try('SELECT pg_advisory_lock(1)', user => 'bob')->{err}, '', 'another role can take advisory locks meanwhile');
 kill 'CONT', $keeper;
 is(scalar(() = $alice->answer =~ /ERROR/g), 0, 'and the role itself has only had to wait');
+$_->close for $alice, $carol;
+
+# ---- More leases than entries after a restart
+$node->poll_sql('SELECT count(*) FROM paxos.session', 0);
+$node->sql(q{SELECT paxos_session_open('1h', session => i) FROM generate_series(1, 17) i}, user => 'alice');
+$node->sql(q{SELECT paxos_session_open('1h', session => 100)}, user => 'bob');
+$node->conf('paxos.max_sessions = 16');
+$node->restart;
+$c->await_leader;
+await_keeper();
+is($node->try('SELECT paxos_session_keep(100)', user => 'bob')->{err}, '', 'the role that has fewer leases keeps them');
 done_testing;

@@ -14,6 +14,13 @@ $n1->sql($_)
   for 'CREATE TABLE t (id int PRIMARY KEY, v int[], w int[], s smallint[], x text)', q{INSERT INTO t VALUES (1, '{1,NULL}', '{1,NULL}', '{1}', 'x')},
   q{CREATE FUNCTION digest(v anyelement, salt text) RETURNS bytea IMMUTABLE LANGUAGE sql AS 'SELECT ''mine''::bytea'};
 
+# The learner keeps retrying its command, and cancels a DROP (40001) that holds a lock on the overload at that moment.
+sub drop_obstacle
+{
+	my ($extension, %as) = @_;
+	return PaxosCluster::poll("$extension is dropped", sub { $n3->sql("$LOCAL; DROP EXTENSION $extension", %as); 1 });
+}
+
 my $INTARRAY = 'intarray SCHEMA pg_catalog';
 for my $case (
 	[ $INTARRAY, q{ALTER TABLE t ADD g bool GENERATED ALWAYS AS (v @> '{1}'::int[]) STORED}, 'ALTER TABLE t DROP g' ],
@@ -28,7 +35,7 @@ for my $case (
 	my $offset = $n3->log_size;
 	$n1->sql($sql);
 	ok(PaxosCluster::poll($sql, sub { $n3->log_since($offset) =~ /extension "$name" of this node overloads/ }), "a node with $name objects to $sql");
-	$n3->sql("$LOCAL; DROP EXTENSION $name", %guest);
+	drop_obstacle($name, %guest);
 	$c->same_everywhere('TABLE t', '... until that is dropped');
 	$n1->sql($undo);
 }
@@ -46,7 +53,7 @@ $c->cut_logs($applied + 5, $n1, $n2);
 my $offset = $n3->log_size;
 $n3->start;
 ok(PaxosCluster::poll('the snapshot', sub { $n3->log_since($offset) =~ /extension "intarray" of this node overloads/ }), 'it objects to a snapshot');
-$n3->sql("$LOCAL; DROP EXTENSION intarray");
+drop_obstacle('intarray');
 is($n3->sql_after_barrier('TABLE tagged'), 1, '... until the extension is dropped');
 
 $n1->sql($_)

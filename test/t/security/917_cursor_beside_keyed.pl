@@ -28,7 +28,7 @@ $app->query('RESET ALL');
 $app->ask(q{INSERT INTO t VALUES (3, pg_temp.open('WITH HOLD', 'SELECT pg_sleep(20), v FROM t WHERE id + 0 = 1'))});
 $near->poll_sql(q{SELECT count(*) FROM pg_stat_activity WHERE wait_event = 'PgSleep'}, 1);
 ok($near->sql(q{SELECT count(*) FROM pg_locks WHERE relation = 't'::regclass}), 'a cursor that is read at the commit has its lock');
-$far->sql('TRUNCATE t');
+$far->sql_after_barrier('TRUNCATE t');
 is($near->try(q{SELECT paxos_kv_put('a', '1')})->{err}, '', 'and the node goes on applying the log');
 $app->answer;
 

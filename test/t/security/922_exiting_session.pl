@@ -22,7 +22,7 @@ $n1->poll_sql("SELECT count(*) = 1 FROM pg_locks WHERE NOT granted AND pid = $le
 is($n1->sql(qq{SELECT count(*) FROM pg_locks JOIN pg_class c ON c.oid = relation WHERE relname = 'v' AND pid = $leaver->{pid}}),
 	1, 'the session has locked its view');
 
-$n2->sql('DROP TABLE t CASCADE', %app);
+$n2->sql_after_barrier('DROP TABLE t CASCADE', %app);
 is($n1->session->query(q{SET paxos.statement_timeout = '60s'; SELECT (paxos_kv_put('k', '1')).applied}), 't', 'its node goes on');
 is($n1->sql(q{SELECT to_regclass('t') IS NULL}), 't', 'and has dropped the table');
 is(join(' ', $holder->simple('ROLLBACK')), 'ROLLBACK I', 'the other session is not disturbed');

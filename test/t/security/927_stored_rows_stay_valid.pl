@@ -33,7 +33,7 @@ my $rows = 'INSERT INTO t VALUES (ROW(1, 1)), (ROW(1, 2))';
 
 change('CREATE TABLE t (v c CHECK (v IS NOT NULL))', $add, @whole);
 change('CREATE TABLE t (v c, g boolean GENERATED ALWAYS AS (v IS NULL) STORED)', $drop, @whole);
-change('CREATE TABLE t (n int CHECK (ROW(n, n)::c IS NOT NULL))', $add, @whole);
+change('CREATE TABLE t (n int CHECK (ROW(n, n)::c IS NOT NULL))', $add, '0A000', qr/constructs a row/);
 change('CREATE DOMAIN d AS c CHECK (VALUE IS NOT NULL); CREATE TABLE t (v d[])', $add, @whole);
 change('CREATE TABLE t (v c) PARTITION BY LIST (v)', $drop, @whole);
 change('CREATE TYPE r AS RANGE (subtype = c); CREATE TABLE t (v r)', $drop, @whole);

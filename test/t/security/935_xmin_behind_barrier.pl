@@ -32,4 +32,20 @@ for my $query (@queries)
 	is($n->sql($query =~ s/NAME/bob/r, user => 'reader'), '', 'a role that reads the table is not refused');
 }
 is($n->sql("SELECT name FROM $_", user => 'clerk'), 'ada', "the other columns of $_ can be read") for qw(plain parted joined);
+
+# The version is passed to a lateral item before another table hides the row.
+$n->sql(q{CREATE TABLE open USING paxos AS SELECT text 'public' AS dept});
+my $version = 's.xmin::text::bigint';
+for my $item (
+	"generate_series($version, 0)", "(VALUES ($version), (0))",
+	"(SELECT FROM open LIMIT $version)", "(SELECT FROM open OFFSET $version)",
+	"(SELECT FROM open TABLESAMPLE BERNOULLI (100) REPEATABLE ($version))",
+	"(SELECT FROM (SELECT count(*) OVER (ROWS $version PRECEDING) AS n FROM open) w WHERE n > 0)")
+{
+	$n->sql("CREATE VIEW v WITH (security_barrier) AS SELECT s.name FROM staff s CROSS JOIN LATERAL $item e"
+		  . ' JOIN open o USING (dept); GRANT SELECT ON v TO clerk');
+	is($n->try(q{SET join_collapse_limit = 1; SELECT * FROM v WHERE name = 'nobody'}, user => 'clerk')->{sqlstate},
+		'42501', "$item is refused before a row is read");
+	$n->sql('DROP VIEW v');
+}
 done_testing;

@@ -46,6 +46,21 @@ SQL
 is($_->sql('SELECT id, v = vs[2][2] AND v = lower(r), length((v).a), vs[1][2] IS NULL FROM large'), '2|t|9000|t',
 	'compressible values are kept') for $c->nodes;
 
+# ---- a new index entry does not depend on a constraint that the stored value violates ----
+$n1->sql(<<'SQL', %app);
+CREATE DOMAIN d AS int;
+CREATE TYPE bound AS (a d);
+CREATE TYPE span AS RANGE (subtype = bound);
+CREATE TABLE spans (id int PRIMARY KEY, one span, several span_multirange, n int);
+CREATE INDEX ON spans (n, one, several);
+INSERT INTO spans VALUES (1, '["(1)","(2)")', '{["(1)","(2)"), ["(3)",)}', 0), (2, 'empty', '{}', 0);
+ALTER DOMAIN d ADD CHECK (VALUE > 5) NOT VALID;
+SQL
+is($n1->try("UPDATE spans SET n = 1 WHERE id = $_", %app)->{err}, '', "row $_ with ranges is updated") for 1, 2;
+is($n2->sql('SET enable_seqscan = off; SELECT one, several FROM spans WHERE n = 1 ORDER BY 1'),
+	"empty|{}\n" . '["(1)","(2)")|{["(1)","(2)"),["(3)",)}',
+	'... and the index has their values');
+
 PaxosSchema::same_after_snapshot($c);
 $c->await_equal;
 

@@ -18,4 +18,7 @@ my $result = $n1->try(
 		map { sprintf 'ALTER TYPE c%d ADD ATTRIBUTE a c%d, ADD ATTRIBUTE b c%2$d', $_, $_ + 1 } 0 .. 29), %app);
 ok($result->{ok}, 'each type gets two attributes of the next') or diag $result->{err};
 
+$n1->sql('CREATE TABLE t (id int PRIMARY KEY)');
+is($n1->try(q{SET statement_timeout = '20s'; CREATE VIEW v AS TABLE t; SELECT paxos_barrier()})->{err}, '', "they do not delay another role's view");
+
 done_testing;

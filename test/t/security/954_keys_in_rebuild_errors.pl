@@ -19,4 +19,10 @@ unlike(error_of_drop(), qr/secret/, 'without showing the key');
 $n1->sql('GRANT SELECT ON t TO app', user => 'other');
 like(error_of_drop(), qr/secret.* is duplicated/, 'which a role with SELECT does see');
 
+# CASCADE alters the type as its owner.
+$n1->sql(q{CREATE TYPE e AS ENUM ('x', 'y')}, user => 'app');
+$n1->sql(q{CREATE TYPE d AS (a text, b e); CREATE TABLE u (v d UNIQUE); INSERT INTO u VALUES ('(secret,x)'), ('(secret,y)')}, user => 'other');
+my $failed = $n1->fails('DROP TYPE e CASCADE', '23505', qr/could not rebuild index/, 'DROP CASCADE fails', user => 'app');
+unlike($failed->{err}, qr/secret/, 'without showing the key either');
+
 done_testing;

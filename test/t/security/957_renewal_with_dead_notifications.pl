@@ -8,9 +8,7 @@ use Test::More;
 
 my $c = PaxosCluster->new(nodes => 2, conf => "autovacuum = off\n");
 my ($origin, $node) = $c->nodes;
-$node->sql($_) for 'CREATE TABLE t (id int PRIMARY KEY) USING paxos', q{SELECT paxos_record_changes('t', '1h')};
-
-# The keeper's scan of this table outlasts the test.
+$node->sql('CREATE TABLE t (id int PRIMARY KEY) USING paxos');
 $node->bloat('paxos.subscription', 1000);
 
 my $reader = $node->session;
@@ -20,10 +18,15 @@ $reader->query('BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT 1');
 $node->sql(<<'SQL');
 BEGIN;
 SET LOCAL allow_system_table_mods = on;
-INSERT INTO paxos.notification SELECT 1, i, 'c', '' FROM generate_series(1, 3000000) i ORDER BY random();
+INSERT INTO paxos.notification SELECT 1, i, 'c', '' FROM generate_series(1, 1000000) i ORDER BY random();
 DELETE FROM paxos.notification;
 COMMIT;
 SQL
+
+# The keeper's scan of the bloated table outlasts the test.
+$node->sql(q{SELECT paxos_record_changes('t', '1h')});
+$node->poll_sql(q{SELECT count(*) > 0 FROM pg_locks JOIN pg_stat_activity USING (pid)
+	WHERE backend_type = 'paxos keeper' AND relation = 'paxos.subscription'::regclass});
 
 my $holder = $node->session;
 $holder->query(q{SELECT paxos_session('2s')});

@@ -6,7 +6,7 @@
 #	what follows in the pipeline is looked at (sync_follows) ("a pipeline, …: two")
 #	no cancel is heard between the answer and the end of the run (HOLD_INTERRUPTS in execute)
 #	  ("cancelled at any moment")
-#	a cancel after the command of a function was decided is told as such (tell_cancel) ("…, cancelled
+#	a cancel after the command of a function was decided is told as such (writeset/alone.c) ("…, cancelled
 #	  after its command was decided")
 use strict;
 use warnings;

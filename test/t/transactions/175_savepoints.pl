@@ -69,7 +69,7 @@ sub gone
 	my ($name, $first, $then, $rows) = @_;
 	$n[0]->sql("CREATE TABLE gone (id int PRIMARY KEY) USING paxos");
 	is($s->query($_), '', "$name: $_") for 'BEGIN', 'SAVEPOINT a', $first, 'ROLLBACK TO a', $then;
-	$n[1]->sql("DROP TABLE gone");
+	$n[1]->sql_after_barrier("DROP TABLE gone");
 	$n[0]->poll_sql("SELECT to_regclass('gone') IS NULL");
 	is($s->query('COMMIT'), '', "$name: the transaction commits");
 	is($c->same_everywhere('SELECT count(*) FROM kept', "$name: the others go on"), $rows, "$name: all rows are there");

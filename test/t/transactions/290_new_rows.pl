@@ -77,12 +77,12 @@ sub says_new
 sub transaction
 {
 	my ($name, $new, $expected, @statements) = @_;
+	$c->await_equal;
 	is($s->query($_), '', "$name: $_") for 'BEGIN', @statements, 'COMMIT';
 	agree('plain', $name);
 	is($n3->sql('SELECT count(*), sum(a) FROM plain'), $expected, "$name: as the transaction left it");
 	is(says_new(), $new, "$name: the set says whether all rows are new");
 	$n3->sql('DELETE FROM plain');
-	$c->await_equal; # the next one begins on another node
 	return;
 }
 transaction('changed again', 'f', '100|105', $insert, 'UPDATE plain SET a = 1', 'UPDATE plain SET a = a + 1 WHERE id > 95');
@@ -106,6 +106,7 @@ transaction("COPY with a user's BEFORE trigger", 't', '100|700', "COPY plain (id
 $n1->sql('DROP TRIGGER seven ON plain');
 
 # One of the keys is taken by a transaction of another node that has not been decided.
+$c->await_equal;
 my $other = $n2->session;
 is($other->query($_), '', $_) for 'BEGIN', 'INSERT INTO plain VALUES (50, 50)';
 $n1->sql($insert);

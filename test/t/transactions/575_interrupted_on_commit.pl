@@ -59,6 +59,23 @@ $n1->poll_sql("SELECT state = 'idle' OR now() > query_start + '2.5s' FROM pg_sta
 $holder->end;
 is($writer->answer, '', 'statement_timeout does not limit ON COMMIT actions');
 
+# Rebuilding this index parses the function's new body, and so checks the domain.
+$writer = $n1->session;
+$writer->query(<<'END');
+CREATE TEMP TABLE s (i int) ON COMMIT DELETE ROWS;
+CREATE FUNCTION pg_temp.fails() RETURNS bool LANGUAGE plpgsql AS 'BEGIN RAISE serialization_failure; END';
+CREATE DOMAIN pg_temp.d AS int CHECK (pg_temp.fails());
+CREATE FUNCTION pg_temp.g() RETURNS int LANGUAGE sql IMMUTABLE AS 'SELECT 1';
+SET check_function_bodies = off;
+BEGIN;
+CREATE INDEX si ON s USING spgist (int4range(i, pg_temp.g()));
+CREATE OR REPLACE FUNCTION pg_temp.g() RETURNS int LANGUAGE sql VOLATILE AS $$SELECT ('{1}'::pg_temp.d[])[1]$$;
+COMMIT
+END
+like($writer->query('BEGIN; ALTER INDEX si SET (fillfactor = 50); INSERT INTO t VALUES (-1, 0); COMMIT'),
+	qr/40001/, "a user's function fails like a conflict");
+is($writer->query('DISCARD ALL; SELECT 1'), 1, 'a pooler can reset the session');
+
 # ---- large objects ----
 
 # PostgreSQL closes their descriptors at the same point, which takes seconds for this many.

@@ -5,7 +5,7 @@
 #	a write set records what has become of the former row (writeset/moved_rows.c)
 #	the learner links the old version to the new one (apply/row.c)
 #	a row's new key is locked across nodes before the row is locked locally ("a third transaction")
-#	ON CONFLICT DO NOTHING waits for the values of the row that it finds (locks/access_method.c)
+#	ON CONFLICT DO NOTHING waits for the value that it proposes, and for no other of the row that it finds (locks/access_method.c)
 #	an update that keeps its keys leaves deferred duplicates alone (apply/store.c)
 use strict;
 use warnings;
@@ -86,6 +86,31 @@ for my $change ('DELETE FROM coded WHERE id = 1', 'UPDATE coded SET code = 9 WHE
 $holder->query('BEGIN; SELECT FROM coded FOR UPDATE');
 is($waiter->query('BEGIN; INSERT INTO coded VALUES (2) ON CONFLICT DO NOTHING RETURNING id; COMMIT'), '', 'but not for a row lock');
 $holder->query('COMMIT');
+
+# A role that may only insert could hold a value, and so find out which row has it.
+fill('coded');
+$holder->query('BEGIN; UPDATE coded SET code = 9 WHERE id = 1');
+is($waiter->query(q{BEGIN; SET LOCAL lock_timeout = '20s'; INSERT INTO coded VALUES (1) ON CONFLICT DO NOTHING; COMMIT}), '', 'nor for another value of the row');
+$holder->query('COMMIT');
+
+$near->sql('CREATE TABLE mail (address text, kind int); CREATE UNIQUE INDEX ON mail (lower(address) DESC, kind) NULLS NOT DISTINCT');
+$near->sql(q{INSERT INTO mail VALUES ('A@x')});
+$holder->query('BEGIN; DELETE FROM mail');
+$waiter->ask(q{INSERT INTO mail VALUES ('a@X') ON CONFLICT DO NOTHING RETURNING address});
+PaxosCluster::poll('a wait or an answer', sub { $waiter->answered || $near->sql('SELECT count(*) FROM paxos.lock_waits') });
+is($holder->query('COMMIT') . $waiter->answer, 'a@X', 'it waits for an equal value of an expression, and for an equal null');
+
+$near->sql('CREATE TABLE account (id int PRIMARY KEY, nick text, mail text, doc jsonb UNIQUE)');
+$near->sql("CREATE UNIQUE INDEX ON account (lower($_))") for qw(nick mail);
+$near->sql(q{INSERT INTO account VALUES (1, 'a', 'b', '1')});
+for ([ 'DELETE FROM account', q{(2, 'b')}, 'indexes on expressions of other columns' ],
+	[ q{UPDATE account SET nick = 'c'}, q{(2, NULL, NULL, '2')}, 'an index whose columns are not changed' ])
+{
+	my ($change, $row, $what) = @$_;
+	$holder->query("BEGIN; $change");
+	is($waiter->query("BEGIN; SET LOCAL lock_timeout = '20s'; INSERT INTO account VALUES $row; ROLLBACK"), '', "no wait because of $what");
+	$holder->query('ROLLBACK');
+}
 
 # ---- a duplicate that a deferred constraint tolerates ----
 

@@ -21,6 +21,9 @@ $_->restart_with($released) for $n2, $n1;
 $c->await_followers;
 $n2->sql("SELECT paxos_transfer_leadership('1')") if $n1->sql('SELECT leader FROM paxos.status') != 1;
 $c->await_equal;
+
+# Only node 1 reaches all from here on, so it must remain the leader.
+for my $n ($c->nodes) { $n->conf("paxos.election_timeout = '20s'"); $n->reload; }
 $c->cut([2], [3]);
 $n3->restart_with(undef);
 $n1->poll_sql('SELECT protocol_version = 3 FROM paxos.status');

@@ -1,9 +1,9 @@
 /*
  * row_identity.h
- *	  What identifies a row of a table without a primary key (command/row_identity.c).
+ *	  What identifies a row of a table without a primary key (tables/row_identity.c).
  */
-#ifndef PAXOS_COMMAND_ROW_IDENTITY_H
-#define PAXOS_COMMAND_ROW_IDENTITY_H
+#ifndef PAXOS_TABLES_ROW_IDENTITY_H
+#define PAXOS_TABLES_ROW_IDENTITY_H
 
 #include "executor/tuptable.h"
 #include "utils/relcache.h"
@@ -27,4 +27,4 @@ extern const PaxosIdentityColumns *paxos_identity_columns(const PaxosIdentity *i
 /* A digest of those values, by which the row is locked and its changes conflict.  Never 0. */
 extern uint64 paxos_identity_key(const PaxosIdentity *identity, TupleTableSlot *row);
 
-#endif /* PAXOS_COMMAND_ROW_IDENTITY_H */
+#endif /* PAXOS_TABLES_ROW_IDENTITY_H */

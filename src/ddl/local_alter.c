@@ -10,8 +10,8 @@
  * Every change of a definition invalidates the relation's cache entry, though.  So a statement has altered a relation if
  * that has one of the statement's names, and was invalidated while this process held a lock that excludes other DDL.
  *
- * GRANT takes no lock, and need not name its objects.  It is recognized by the catalog rows that it has written.  COMMENT
- * keeps its object locked, so its name is looked up once more.
+ * GRANT and DROP OWNED change privileges without a lock, and need not name their objects.  They are recognized by the
+ * catalog rows that they have written.  COMMENT keeps its object locked, so its name is looked up once more.
  *
  * State: the statements that are running.
  */
@@ -26,6 +26,7 @@
 #include "catalog/pg_type.h"
 #include "commands/extension.h"
 #include "miscadmin.h"
+#include "storage/ipc.h"
 #include "storage/lock.h"
 #include "utils/catcache.h"
 #include "utils/lsyscache.h"
@@ -35,9 +36,11 @@
 #include "base/compat.h"
 #include "base/error.h"
 #include "base/invalidation.h"
+#include "base/stand_aside.h"
 #include "base/version.h"
+#include "ddl/conversion_lock.h"
+#include "ddl/local_alter.h"
 #include "ddl/rename.h"
-#include "hooks/local_alter.h"
 #include "tables/object.h"
 #include "tables/object_name.h"
 #include "tables/object_use.h"
@@ -47,7 +50,7 @@
 typedef struct Running
 {
 	struct Running *outer;
-	const GrantStmt *grant; /* NULL for other statements */
+	const Node *grant; /* GRANT, REVOKE or DROP OWNED; NULL for other statements */
 	CommandId first_command;
 	int steps;         /* of the write set, when it began */
 	List *names;       /* of its relations, without schemas */
@@ -111,7 +114,7 @@ note_invalidation(Datum arg, Oid relid)
 {
 	MemoryContext caller;
 
-	if (running == NULL)
+	if (running == NULL || proc_exit_inprogress)
 		return;
 	caller = MemoryContextSwitchTo(TopMemoryContext);
 	for (Running *r = running; r != NULL; r = r->outer)
@@ -156,7 +159,7 @@ is_replicated(Oid relid)
 			paxos_object_id(TypeRelationId, get_rel_type_id(relid)) != 0);
 }
 
-/* ---- GRANT and REVOKE ---- */
+/* ---- privileges ---- */
 
 static int
 count_steps(void)
@@ -203,6 +206,10 @@ check_granted_objects(const Running *statement, Oid class_id, int cache)
 {
 	ListCell *lc;
 
+	if (creating_extension ||
+		(IsA(statement->grant, GrantStmt) &&
+		 paxos_object_class(((const GrantStmt *) statement->grant)->objtype) != class_id))
+		return;
 	foreach (lc, paxos_objects_of_class(class_id))
 	{
 		if (has_written_object(statement, cache, lfirst_oid(lc)))
@@ -210,27 +217,41 @@ check_granted_objects(const Running *statement, Oid class_id, int cache)
 	}
 }
 
+/*
+ * The script of an extension runs on each node, and changes privileges there.  Only a statement that names a consensus
+ * table goes through the log.
+ */
+static bool
+may_grant_locally(const Node *stmt, Oid relid)
+{
+	Oid table = paxos_consensus_owner(relid);
+
+	if (!creating_extension || !IsA(stmt, GrantStmt))
+		return !is_replicated(relid);
+	return !OidIsValid(table) ||
+		   (((const GrantStmt *) stmt)->targtype == ACL_TARGET_ALL_IN_SCHEMA &&
+			paxos_table_id(table) != 0);
+}
+
 static void
 check_grant(const Running *statement)
 {
-	Oid class_id = paxos_object_class(statement->grant->objtype);
 	ListCell *lc;
 
 	/* An event trigger has run replicated DDL, whose rows cannot be told from those of the statement. */
 	if (count_steps() != statement->steps)
 		return;
-	if (class_id == ProcedureRelationId)
-		check_granted_objects(statement, class_id, PROCOID);
-	else if (class_id == TypeRelationId)
-		check_granted_objects(statement, class_id, TYPEOID);
-	else if (class_id == NamespaceRelationId)
-		check_granted_objects(statement, class_id, NAMESPACEOID);
+	check_granted_objects(statement, ProcedureRelationId, PROCOID);
+	check_granted_objects(statement, TypeRelationId, TYPEOID);
+	check_granted_objects(statement, NamespaceRelationId, NAMESPACEOID);
 	foreach (lc, statement->invalidated)
 	{
 		Oid relid = lfirst_oid(lc);
 
-		if (is_replicated(relid) &&
-			(has_written_object(statement, RELOID, relid) || has_written_column(statement, relid)))
+		if (!has_written_object(statement, RELOID, relid) && !has_written_column(statement, relid))
+			continue;
+		paxos_conversion_check_grant(relid);
+		if (!may_grant_locally(statement->grant, relid))
 			refuse(RelationRelationId, relid);
 	}
 }
@@ -300,12 +321,11 @@ void
 paxos_local_alter_run(PaxosUtility *u, void (*run)(PaxosUtility *u))
 {
 	Node *stmt = u->pstmt->utilityStmt;
-	const GrantStmt *grant = IsA(stmt, GrantStmt) ? (GrantStmt *) stmt : NULL;
+	const Node *grant = IsA(stmt, GrantStmt) || IsA(stmt, DropOwnedStmt) ? stmt : NULL;
 	List *names = names_in(stmt);
 	Running *statement;
 
-	/* The script of an extension runs on each node, and may name replicated objects. */
-	if (names == NIL && (grant == NULL || creating_extension))
+	if (names == NIL && (grant == NULL || paxos_in_own_script()))
 	{
 		run(u);
 		if (IsA(stmt, CommentStmt) && !creating_extension)
@@ -333,7 +353,7 @@ paxos_local_alter_run(PaxosUtility *u, void (*run)(PaxosUtility *u))
 static void
 at_transaction_end(XactEvent event, void *arg)
 {
-	if (event == XACT_EVENT_PRE_COMMIT && running != NULL)
+	if (event == XACT_EVENT_PRE_COMMIT && running != NULL && !proc_exit_inprogress)
 		check(running);
 }
 

@@ -1,9 +1,9 @@
 /*
  * local_alter.h
- *	  DDL that was meant for a local object must not change a replicated one (hooks/local_alter.c).
+ *	  DDL that was meant for a local object must not change a replicated one (ddl/local_alter.c).
  */
-#ifndef PAXOS_HOOKS_LOCAL_ALTER_H
-#define PAXOS_HOOKS_LOCAL_ALTER_H
+#ifndef PAXOS_DDL_LOCAL_ALTER_H
+#define PAXOS_DDL_LOCAL_ALTER_H
 
 #include "base/utility.h"
 
@@ -12,4 +12,4 @@ extern void paxos_local_alter_run(PaxosUtility *u, void (*run)(PaxosUtility *u))
 
 extern void paxos_local_alter_install(void);
 
-#endif /* PAXOS_HOOKS_LOCAL_ALTER_H */
+#endif /* PAXOS_DDL_LOCAL_ALTER_H */

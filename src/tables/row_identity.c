@@ -8,8 +8,7 @@
  *
  * Values count as their text, in which they travel, so types need no equality operator.  Generated columns are left
  * out of a whole row: they add nothing, and a node that loads a snapshot computes them anew.  Neither holds for those
- * that call a user's function, which can have been replaced, or whose values can vary between nodes
- * (tables/origin_only.c).
+ * that only the origin computes (tables/origin_only.c): DDL can change their results, or these can vary between nodes.
  *
  * Every node must choose alike.  Indexes are therefore ranked by their columns, and not by their OIDs.  Pending
  * indexes do not count, not even after REINDEX has made one valid.
@@ -20,21 +19,16 @@
 
 #include "access/genam.h"
 #include "access/htup_details.h"
-#include "access/transam.h"
-#include "catalog/dependency.h"
 #include "catalog/pg_index.h"
-#include "catalog/pg_proc.h"
-#include "nodes/nodeFuncs.h"
-#include "rewrite/rewriteHandler.h"
 #include "utils/lsyscache.h"
 #include "utils/rel.h"
 
 #include "base/digest.h"
 #include "base/pending_index.h"
-#include "command/portable.h"
-#include "command/row_identity.h"
 #include "command/row_key.h"
 #include "command/value_text.h"
+#include "tables/origin_only.h"
+#include "tables/row_identity.h"
 
 struct PaxosIdentity
 {
@@ -77,22 +71,6 @@ columns_of_index(Relation index)
 	return columns;
 }
 
-static bool
-is_users_function(Oid function, void *context)
-{
-	return function >= FirstNormalObjectId &&
-		   !OidIsValid(getExtensionOfObject(ProcedureRelationId, function));
-}
-
-static bool
-calls_users_function(Node *node, void *context)
-{
-	if (node == NULL)
-		return false;
-	return check_functions_in_node(node, is_users_function, NULL) ||
-		   expression_tree_walker(node, calls_users_function, context);
-}
-
 static PaxosIdentityColumns *
 columns_of_row(Relation rel, bool generated)
 {
@@ -103,11 +81,8 @@ columns_of_row(Relation rel, bool generated)
 	{
 		Form_pg_attribute att = TupleDescAttr(desc, i);
 
-		if (!att->attisdropped &&
-			(generated || att->attgenerated == '\0' ||
-			 calls_users_function(build_column_default(rel, att->attnum), NULL) ||
-			 (att->attgenerated == ATTRIBUTE_GENERATED_STORED &&
-			  paxos_portable_may_vary(build_column_default(rel, att->attnum)))))
+		if (!att->attisdropped && (generated || att->attgenerated == '\0' ||
+								   paxos_column_is_origin_only(desc, att->attnum)))
 			columns->attnum[columns->n++] = att->attnum;
 	}
 	return columns;

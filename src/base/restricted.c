@@ -1,0 +1,125 @@
+/*
+ * restricted.c
+ *	  The extension's functions that PUBLIC may not execute: the administrative ones, and those that nodes call.
+ *
+ * pg_init_privs does not tell, because it includes default privileges, and grants that predate an update.  A test compares this
+ * list with the scripts (test/t/security/345_unintended_grants.pl).
+ *
+ * No state.
+ */
+#include "postgres.h"
+
+#include "utils/lsyscache.h"
+
+#include "base/restricted.h"
+
+static const char *const names[] = {
+	"accept",
+	"accept_slots",
+	"add_member",
+	"await_lockers",
+	"await_transactions",
+	"backstop",
+	"backstop_install",
+	"barrier",
+	"build_index",
+	"capture",
+	"caught_up",
+	"check_conversion",
+	"check_extensions",
+	"check_function",
+	"check_roles",
+	"check_statement",
+	"claim_any_invitation",
+	"close_invitation",
+	"compare_digests",
+	"configure",
+	"create_cluster",
+	"create_extension",
+	"deliver_messages",
+	"describe_roles",
+	"fail_command",
+	"fetch",
+	"form_begin",
+	"form_contents",
+	"form_identity",
+	"form_lock",
+	"form_probe",
+	"form_reach",
+	"form_record",
+	"form_unlock",
+	"forward",
+	"forward_batches",
+	"greet",
+	"hand_over",
+	"introduce",
+	"is_instance",
+	"join_record",
+	"leave_cluster",
+	"lock_invitation",
+	"lock_table",
+	"log_entries",
+	"member_conninfos",
+	"paxos_add_member",
+	"paxos_alter_member",
+	"paxos_conversion_obstacles",
+	"paxos_create_cluster",
+	"paxos_demote_member",
+	"paxos_detach_database",
+	"paxos_fail_command",
+	"paxos_leave_cluster",
+	"paxos_promote_member",
+	"paxos_rebuild_text",
+	"paxos_recover_from_majority_loss",
+	"paxos_rejoin",
+	"paxos_remove_member",
+	"paxos_replicate_database",
+	"paxos_replicate_new_objects",
+	"paxos_resync",
+	"paxos_table_definition",
+	"paxos_transfer_leadership",
+	"paxos_truncate_log",
+	"paxos_trust_node",
+	"paxos_unreplicate_database",
+	"paxos_verify",
+	"policies_of",
+	"pre_vote",
+	"prepare",
+	"readmit",
+	"rebuild_text",
+	"recover_from_majority_loss",
+	"rejoin",
+	"remove_member",
+	"replicate_database",
+	"resync",
+	"role_definitions",
+	"sequence_next",
+	"snapshot_objects",
+	"snapshot_open",
+	"snapshot_parts",
+	"snapshot_read",
+	"table_handler",
+	"table_place",
+	"table_rest",
+	"table_statement",
+	"transfer",
+	"transfer_leadership",
+	"try_statement",
+	"unlock_tables",
+	"verified",
+	"verify_prepare",
+	"verify_read",
+};
+
+bool
+paxos_function_is_restricted(Oid function)
+{
+	const char *name = get_func_name(function);
+
+	for (int i = 0; name != NULL && i < lengthof(names); i++)
+	{
+		if (strcmp(name, names[i]) == 0)
+			return true;
+	}
+	return false;
+}

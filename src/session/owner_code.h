@@ -1,0 +1,19 @@
+/*
+ * owner_code.h
+ *	  Whose code a maintenance command is running (session/owner_code.c).
+ */
+#ifndef PAXOS_SESSION_OWNER_CODE_H
+#define PAXOS_SESSION_OWNER_CODE_H
+
+#include "storage/proc.h"
+
+/* The ordinary role whose code has run in a maintenance command of that process, and may still hold locks; or InvalidOid. */
+extern Oid paxos_owner_code_of(const PGPROC *proc);
+
+/* Once for the server. */
+extern Size paxos_owner_code_shmem_size(void);
+extern void paxos_owner_code_shmem_init(void);
+
+extern void paxos_owner_code_install_hooks(void);
+
+#endif /* PAXOS_SESSION_OWNER_CODE_H */

@@ -1,0 +1,20 @@
+/*
+ * stored_call.h
+ *	  The calls and conversions in a stored definition that a new overload or cast could capture (tables/stored_call.c).
+ */
+#ifndef PAXOS_TABLES_STORED_CALL_H
+#define PAXOS_TABLES_STORED_CALL_H
+
+#include "catalog/objectaddress.h"
+#include "catalog/pg_cast.h"
+
+/* Does one of them take the row of a table?  Its meaning then depends on the table's parents, and on its OF type. */
+extern bool paxos_stored_calls_pass_rows(const ObjectAddress *part);
+
+/* The overloads, casts and tables that decide what the calls mean, of ObjectAddress *. */
+extern List *paxos_stored_calls_context(const ObjectAddress *part);
+
+/* Does the definition convert between the types of this cast in another way?  Its text would mean the cast. */
+extern bool paxos_stored_conversion_differs(const ObjectAddress *part, Form_pg_cast cast);
+
+#endif /* PAXOS_TABLES_STORED_CALL_H */

@@ -1,0 +1,13 @@
+# A cast from "char" can produce text that is not valid in the database's encoding.  It is rejected before it reaches the log
+# (src/keeper/lock.c, src/keeper/session.c, src/writeset/notifications.c).
+use strict;
+use warnings;
+use PaxosCluster;
+use Test::More;
+
+my $node = PaxosCluster->new(nodes => 1)->node(1);
+for my $call ('paxos_lock(%)', 'paxos_session_open(label => %)', q{pg_notify('c', %)}, q{pg_notify(%, '')})
+{
+	$node->fails('SET paxos.notify_always = on; SELECT ' . $call =~ s/%/(-1)::"char"::bpchar::text/r, '22021', qr/invalid byte sequence/, $call);
+}
+done_testing;
