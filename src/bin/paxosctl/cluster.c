@@ -31,7 +31,7 @@ can_see_conninfos(void)
 static void
 ask_member(Member *member, PGconn *conn)
 {
-	PGresult *status = try_query(
+	PGresult *status = try_query_extension(
 		conn,
 		"SELECT s.*, split_part(current_setting('server_version'), ' ', 1) AS server_version, "
 		"e.installed_version AS extension_version, e.default_version AS available_version "
@@ -43,7 +43,8 @@ ask_member(Member *member, PGconn *conn)
 			: status;
 
 	if (!succeeded(alarms))
-		member->error = one_line(PQerrorMessage(conn));
+		member->error = one_line(PQstatus(conn) == CONNECTION_OK ? PQresultErrorMessage(alarms)
+																 : PQerrorMessage(conn));
 	else if (field_number(status, 0, "node_id") != member->id)
 		member->error = NOT_THIS_MEMBER;
 	else

@@ -167,7 +167,7 @@ want_witness(void)
 	/* An earlier run had --witness.  That can be taken back until the server is added. */
 	if (!options.witness &&
 		(extension_schema(server.conn) == NULL ||
-		 query_value(server.conn, "SELECT 1 FROM paxos.node", NO_PARAMETERS) == NULL))
+		 PQntuples(query_extension(server.conn, "SELECT FROM paxos.node")) == 0))
 		return is_witness;
 	want("paxos.witness", "on");
 	return !is_witness;

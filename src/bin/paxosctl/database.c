@@ -3,10 +3,10 @@
  *	  Connections and statements.
  *
  * paxosctl works as a superuser in a database that may belong to another role.  Every connection
- * therefore overrides what ALTER DATABASE can set, above all the search path.  Calls of functions
- * outside pg_catalog name the schema, and give all arguments with their exact types, so that no
- * overload can be chosen instead.
+ * therefore overrides what ALTER DATABASE can set, above all the search path, and so do the commands that
+ * are printed.  Both call the extension's functions in schema paxos (sql/1.2/81-paxosctl.sql).
  */
+#include <ctype.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -18,7 +18,13 @@
 	"-c default_transaction_read_only=off -c default_transaction_isolation=read\\ committed " \
 	"-c statement_timeout=0 -c idle_session_timeout=0 -c DateStyle=ISO "                      \
 	"-c client_min_messages=notice -c paxos.read_consistency=local -c paxos.ddl=tables "      \
-	"-c paxos.connection_lock= -c paxos.statement_timeout=30s"
+	"-c TimeZone=UTC -c lock_timeout=0 -c quote_all_identifiers=off -c exit_on_error=off "    \
+	"-c local_preload_libraries= -c debug_print_parse=off -c debug_print_rewritten=off "      \
+	"-c idle_in_transaction_session_timeout=0 -c synchronous_commit=local "                   \
+	"-c debug_print_plan=off -c paxos.connection_lock= -c paxos.fence= -c paxos.statement_timeout=30s"
+
+/* The login fails without the extension, as in net/login.c.  Schema paxos could then be another role's. */
+#define REQUIRE_EXTENSION " -c default_table_access_method=paxos"
 
 static void
 show_notice(void *arg, const PGresult *notice)
@@ -185,6 +191,36 @@ extension_problem(PGconn *conn)
 	return problem;
 }
 
+PGresult *
+try_query_extension(PGconn *conn, const char *sql, Parameters parameters)
+{
+	/* The function takes a lock, which any role can hold up. */
+	PGresult *result = PQexec(
+		conn,
+		"BEGIN; SET LOCAL lock_timeout = '10s'; "
+		"SELECT pg_get_object_address('extension', ARRAY[name], '{}') FROM unnest('{paxos_ext}'::text[]) name "
+		"WHERE NOT EXISTS (SELECT FROM pg_settings s WHERE s.name = 'paxos.statement_timeout')");
+
+	if (succeeded(result))
+	{
+		PQclear(result);
+		result = try_query(conn, sql, parameters);
+	}
+	if (PQstatus(conn) == CONNECTION_OK)
+		PQclear(PQexec(conn, "ROLLBACK"));
+	return result;
+}
+
+PGresult *
+query_extension(PGconn *conn, const char *sql)
+{
+	PGresult *result = try_query_extension(conn, sql, NO_PARAMETERS);
+
+	if (!succeeded(result))
+		fail_query(conn, result, NULL);
+	return result;
+}
+
 const char *
 extension_schema(PGconn *conn)
 {
@@ -194,14 +230,85 @@ extension_schema(PGconn *conn)
 }
 
 const char *
+function_prefix(PGconn *conn)
+{
+	const char *prefix = query_value(
+		conn,
+		"SELECT CASE WHEN extversion IN ('1.0', '1.1') THEN extnamespace::regnamespace || '.paxos_' END "
+		"FROM pg_extension WHERE extname = 'paxos_ext'",
+		NO_PARAMETERS);
+
+	return prefix != NULL ? prefix : "paxos.";
+}
+
+static const char *
+printable_name(const char *quoted)
+{
+	Buffer escaped = {0};
+	bool has_control = false;
+
+	for (const char *c = quoted; *c != '\0'; c++)
+	{
+		bool is_control = iscntrl((unsigned char) *c);
+
+		append(&escaped, is_control || *c == '\\' ? "\\%04x" : "%c", *c);
+		has_control |= is_control;
+	}
+	return has_control ? format("U&%s", escaped.data) : quoted;
+}
+
+/* Output has spaces in place of control characters, which would make a name mean another object. */
+static const char *
+printable_statement(const char *statement)
+{
+	Buffer out = {0};
+	const char *name = NULL;
+	bool in_quotes = false;
+
+	for (const char *c = statement; *c != '\0'; c++)
+	{
+		in_quotes ^= *c == '"';
+		if (name == NULL && in_quotes)
+			name = c;
+		else if (name == NULL)
+			append(&out, "%c", *c);
+		else if (!in_quotes && c[1] != '"')
+		{
+			append(&out, "%s", printable_name(format("%.*s", (int) (c + 1 - name), name)));
+			name = NULL;
+		}
+	}
+	return contents(&out);
+}
+
+static bool
+is_ascii(const char *text)
+{
+	while (*text != '\0' && (unsigned char) *text < 0x80)
+		text++;
+	return *text == '\0';
+}
+
+/* In the other statements, "paxos." begins the name of a setting. */
+static bool
+uses_own_schema(const char *statement)
+{
+	return strstr(statement, " paxos.") != NULL && !starts_with(statement, "SET ") &&
+		   !starts_with(statement, "ALTER ");
+}
+
+/* A SET would not do: the settings of the database can make it fail, and psql would go on. */
+const char *
 psql_command(const char *port, const char *database, const char *statement)
 {
 	/* psql takes such a name for a connection string. */
 	if (strchr(database, '=') != NULL || strstr(database, "://") != NULL)
 		database = format("dbname=%s", quote_conninfo(database));
-	return format("psql%s -d %s -c %s",
+	return format("%sPGOPTIONS='-c search_path=pg_catalog -c role=none%s' psql%s -d %s -c %s",
+				  is_ascii(statement) ? "" : "PGCLIENTENCODING=SQL_ASCII ",
+				  uses_own_schema(statement) ? REQUIRE_EXTENSION : "",
 				  port == NULL || equal(port, "5432") ? "" : format(" -p %s", quote_shell(port)),
-				  quote_shell(database), quote_shell(statement));
+				  quote_shell(database), quote_shell(printable_statement(statement)));
 }
 
 void

@@ -51,6 +51,16 @@ extern const char *extension_problem(PGconn *conn);
 /* The schema of the functions paxos_*(), quoted; NULL if the extension does not exist. */
 extern const char *extension_schema(PGconn *conn);
 
+/*
+ * For reading from schema paxos while the server may not have loaded the library.  The owner of the target schema can then
+ * drop the extension, and create a schema of that name.
+ */
+extern PGresult *try_query_extension(PGconn *conn, const char *sql, Parameters parameters);
+extern PGresult *query_extension(PGconn *conn, const char *sql);
+
+/* What stands for "paxos_" in the name of an administrative function. */
+extern const char *function_prefix(PGconn *conn);
+
 /* A shell command that runs the statement on the server's own machine. */
 extern const char *psql_command(const char *port, const char *database, const char *statement);
 

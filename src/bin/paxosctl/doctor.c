@@ -272,15 +272,10 @@ check_roles(const Cluster *cluster)
 	for (const Member *m = cluster->members; m < cluster->members + cluster->n_members; m++)
 	{
 		if (m->conn != NULL)
-			append_item(
-				&all, " || ",
-				format("%s::text[]",
-					   quote_literal(query_value(
-						   m->conn,
-						   USER_ROLES_QUERY
-						   " AND oid IN (SELECT refobjid FROM pg_shdepend JOIN pg_database d "
-						   "ON d.oid = dbid WHERE datname = current_database())",
-						   NO_PARAMETERS))));
+			append_item(&all, " || ",
+						user_roles(m->conn,
+								   "oid IN (SELECT refobjid FROM pg_shdepend JOIN pg_database d "
+								   "ON d.oid = dbid WHERE datname = current_database())"));
 	}
 	if (all.length == 0)
 		return;
@@ -312,7 +307,7 @@ check_quorum(const Cluster *cluster)
 				cluster->voters);
 		suggest_for_missing_voters(cluster);
 		suggest(CHECK, "if they are lost for good, to see what a new cluster would keep",
-				sql_on(self, "SELECT %spaxos_recover_from_majority_loss()", schema_prefix(self)));
+				sql_on(self, "SELECT %srecover_from_majority_loss()", prefix_on(self)));
 	}
 	else if (cluster->leader == NULL)
 	{
@@ -329,7 +324,7 @@ check_quorum(const Cluster *cluster)
 			suggest(FIX, "to add a server", (ShellCommand){self, "paxosctl invite"});
 		else
 			suggest(FIX, "when you have prepared another server, with its connection string",
-					sql_on(self, "SELECT %spaxos_add_member($$host=...$$)", schema_prefix(self)));
+					sql_on(self, "SELECT %sadd_member($$host=...$$::text)", prefix_on(self)));
 	}
 }
 
@@ -369,8 +364,7 @@ command_doctor(void)
 	{
 		problem(NULL, "state", "does not include this server, whose state is \"%s\"", node_state());
 		if (equal(node_state(), "removed"))
-			suggest(FIX, "to join again",
-					sql_on(NULL, "CALL %spaxos_rejoin()", schema_prefix(NULL)));
+			suggest(FIX, "to join again", sql_on(NULL, "CALL %srejoin()", prefix_on(NULL)));
 		else
 			suggest(CHECK, "to watch it join", (ShellCommand){NULL, "paxosctl status --watch"});
 	}

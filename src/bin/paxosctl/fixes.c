@@ -42,11 +42,9 @@ setting_of(const Member *member, const char *name)
 }
 
 const char *
-schema_prefix(const Member *member)
+prefix_on(const Member *member)
 {
-	const char *schema = extension_schema(session_of(member));
-
-	return schema == NULL || equal(schema, "public") ? "" : format("%s.", schema);
+	return function_prefix(session_of(member));
 }
 
 ShellCommand
@@ -293,12 +291,11 @@ suggest_for_stuck(const Cluster *cluster, const Member *member, const char *why)
 		return;
 	if (starts_with(why, "waiting for node"))
 		suggest(FIX, "if that node cannot be brought back",
-				sql_on(member,
-					   "SELECT %spaxos_fail_command(stuck_slot) FROM paxos.status WHERE stuck",
-					   schema_prefix(member)));
+				sql_on(member, "SELECT %sfail_command(stuck_slot) FROM paxos.status WHERE stuck",
+					   prefix_on(member)));
 	else
 		suggest(FIX, "if it stays stuck when the other problems are fixed",
-				sql_on(member, "SELECT %spaxos_resync()", schema_prefix(member)));
+				sql_on(member, "SELECT %sresync()", prefix_on(member)));
 }
 
 static void
@@ -327,16 +324,16 @@ void
 suggest_for_alarm(const Cluster *cluster, const Member *member, int row)
 {
 	const char *alarm = field(member->alarms, row, "alarm");
-	const char *schema = schema_prefix(member);
+	const char *prefix = prefix_on(member);
 
 	if (equal(alarm, "amnesia"))
 		suggest(FIX, "to drop its consensus tables and load them from another member",
-				sql_on(member, "CALL %spaxos_rejoin()", schema));
+				sql_on(member, "CALL %srejoin()", prefix));
 	else if (equal(alarm, "divergence"))
 		suggest(FIX, "to replace its consensus tables with those of another member",
-				sql_on(member, "SELECT %spaxos_resync()", schema));
+				sql_on(member, "SELECT %sresync()", prefix));
 	else if (equal(alarm, "library changed") || equal(alarm, "time zones changed"))
-		suggest(FIX, NULL, sql_on(member, "CALL %spaxos_rebuild_text()", schema));
+		suggest(FIX, NULL, sql_on(member, "CALL %srebuild_text()", prefix));
 	else if (equal(alarm, "fsync off"))
 		suggest_durable_settings(member);
 	else if (equal(alarm, "no learner") || equal(alarm, "no proposer") || equal(alarm, "no keeper"))
@@ -376,8 +373,7 @@ void
 suggest_for_state(const Member *member)
 {
 	if (equal(member_state(member), "removed"))
-		suggest(FIX, "to join again",
-				sql_on(member, "CALL %spaxos_rejoin()", schema_prefix(member)));
+		suggest(FIX, "to join again", sql_on(member, "CALL %srejoin()", prefix_on(member)));
 	else
 		suggest(CHECK, "to watch its progress", (ShellCommand){member, "paxosctl status --watch"});
 }

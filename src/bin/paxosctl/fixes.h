@@ -12,8 +12,8 @@ extern ShellCommand sql_on(const Member *member, const char *fmt, ...) PRINTF_LI
 extern ShellCommand set_on(const Member *member, const char *name, const char *value);
 extern ShellCommand control(const Member *member, const char *action);
 
-/* What precedes the name of a function paxos_*() there: "" or a schema and a dot. */
-extern const char *schema_prefix(const Member *member);
+/* function_prefix() of that member. */
+extern const char *prefix_on(const Member *member);
 
 /* Each of these adds at least one command to the last problem. */
 extern void suggest_for_alarm(const Cluster *cluster, const Member *member, int row);

@@ -12,6 +12,7 @@
 #include "plan.h"
 #include "prepare.h"
 #include "report.h"
+#include "roles.h"
 #include "server.h"
 
 static Preparation preparation;
@@ -23,6 +24,7 @@ static Preparation preparation;
 static void
 authority_step(const void *argument)
 {
+	expire_invitations();
 	create_authority();
 	remove_file(CLAIM_FILE);
 	write_file(INIT_FILE, "");
@@ -36,8 +38,8 @@ create_cluster_step(const void *argument)
 
 	(void) node_state();
 	query(server.conn,
-		  format("SELECT %s.paxos_create_cluster(ARRAY[$1::text], ARRAY[$2::text])",
-				 extension_schema(server.conn)),
+		  format("SELECT %screate_cluster(ARRAY[$1::text], ARRAY[$2::text])",
+				 function_prefix(server.conn)),
 		  PARAMETERS(node_conninfo(preparation.address, preparation.database),
 					 name != NULL ? name : "node1"));
 }
@@ -45,7 +47,7 @@ create_cluster_step(const void *argument)
 static void
 replicate_step(const void *argument)
 {
-	execute(server.conn, "SELECT %s.paxos_replicate_database()", extension_schema(server.conn));
+	execute(server.conn, "SELECT %sreplicate_database()", function_prefix(server.conn));
 }
 
 /* The code point order does not change when the operating system is upgraded. */

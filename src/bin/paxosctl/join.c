@@ -24,7 +24,7 @@
 #include "server.h"
 #include "sponsor.h"
 
-/* A change fails with 40001 if another server becomes a voter at the same time. */
+/* A change fails with 40001 if another server joins at the same time. */
 #define CHANGE_ATTEMPTS 5
 
 /* The options of CREATE DATABASE for a copy of this one.  The columns depend on the version. */
@@ -50,8 +50,8 @@ check_state(const char *state)
 		return;
 	leave = format("To drop its consensus tables and leave that cluster, run: %s",
 				   psql_command(server_setting("port"), server.database,
-								format("SELECT %s.paxos_leave_cluster(force => true)",
-									   extension_schema(server.conn))));
+								format("SELECT %sleave_cluster(force => true)",
+									   function_prefix(server.conn))));
 	if (!has_fingerprint(read_authority(), &sponsor.token.authority))
 		fail(EXIT_ERROR, "\"paxosctl init\" is for the first server only.", leave,
 			 "this server is already in another cluster");
@@ -63,13 +63,16 @@ check_state(const char *state)
 static void
 match_cluster(Preparation *p)
 {
-	PGresult *extension =
-		query(sponsor.conn,
-			  "SELECT extversion, nspname FROM pg_extension e JOIN pg_namespace n "
-			  "ON n.oid = extnamespace WHERE extname = 'paxos_ext'",
-			  NO_PARAMETERS);
+	PGresult *extension = query(sponsor.conn,
+								"SELECT extversion, nspname, pg_get_userbyid(nspowner) AS owner, "
+								"NOT has_schema_privilege('public', n.oid, 'USAGE') AS is_private "
+								"FROM pg_extension e JOIN pg_namespace n "
+								"ON n.oid = extnamespace WHERE extname = 'paxos_ext'",
+								NO_PARAMETERS);
 
 	p->schema = field(extension, 0, "nspname");
+	p->schema_owner = field(extension, 0, "owner");
+	p->schema_is_private = field_is_true(extension, 0, "is_private");
 	p->extension_version = field(extension, 0, "extversion");
 	p->database_options = query_value(sponsor.conn, DATABASE_OPTIONS_QUERY, NO_PARAMETERS);
 
@@ -90,6 +93,25 @@ match_cluster(Preparation *p)
 				 "Drop or rename the database on this server.  paxosctl then creates it.",
 				 "database \"%s\" has another encoding or locale than in the cluster", p->database);
 	}
+}
+
+/* Its settings and objects would stay when it gets the cluster's owner. */
+static void
+check_database_owner(void)
+{
+	const char *sql = "SELECT rolname, rolsuper FROM pg_database JOIN pg_roles r ON r.oid = datdba "
+					  "WHERE datname = current_database()";
+	PGresult *cluster_owner = query(sponsor.conn, sql, NO_PARAMETERS);
+	const char *in_cluster = field(cluster_owner, 0, "rolname");
+	PGresult *owner = query(server.conn, sql, NO_PARAMETERS);
+
+	if (!field_is_true(owner, 0, "rolsuper") && !equal(field(owner, 0, "rolname"), in_cluster))
+		fail(EXIT_ERROR, format("In the cluster it belongs to role \"%s\".", in_cluster),
+			 "Drop or rename it.  If you trust its contents, change its owner instead.",
+			 "database \"%s\" of this server belongs to role \"%s\"", server.database,
+			 field(owner, 0, "rolname"));
+	if (!options.no_roles)
+		check_rights_of_database_owner(in_cluster, field_is_true(cluster_owner, 0, "rolsuper"));
 }
 
 static bool
@@ -164,8 +186,8 @@ change_members(const char *call, Parameters parameters)
 	int attempts = 0;
 
 	do
-		result = try_query(
-			sponsor.conn, format("SELECT %s.%s", extension_schema(sponsor.conn), call), parameters);
+		result = try_query(sponsor.conn, format("SELECT %s%s", function_prefix(sponsor.conn), call),
+						   parameters);
 	while (has_sqlstate(result, "40001") && ++attempts < CHANGE_ATTEMPTS);
 	return result;
 }
@@ -184,7 +206,7 @@ remove_replaced_if(const char *condition)
 
 	if (name == NULL)
 		return;
-	result = change_members("paxos_remove_member($1::text, false)", PARAMETERS(name));
+	result = change_members("remove_member($1::text, false)", PARAMETERS(name));
 	if (!succeeded(result))
 		fail_query(sponsor.conn, result, NULL);
 }
@@ -205,7 +227,7 @@ add_step(const void *argument)
 	if (options.name == NULL && name != NULL && name_is_taken(name, 0))
 		name = NULL;
 
-	result = change_members("paxos_add_member($1::text, $2::text, $3::boolean)",
+	result = change_members("add_member($1::text, $2::text, $3::boolean)",
 							PARAMETERS(conninfo, name, json_bool(sponsor.voter)));
 	if (!succeeded(result))
 		fail_query(
@@ -259,6 +281,10 @@ plan_join(const char *state)
 	added = is_added(state);
 	if (!added)
 		check_address_is_free();
+	if (!is_in_cluster(state) && equal(server.database, p->database))
+		check_database_owner();
+	if (!added)
+		check_rights_of_namesakes(&sponsor);
 	if (!is_in_cluster(state) && !options.witness && equal(server.database, p->database))
 		check_no_table_is_in_the_way();
 	if (!added && options.name != NULL &&

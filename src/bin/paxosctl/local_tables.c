@@ -19,6 +19,7 @@
 PGresult *
 tables_in_the_way(PGconn *conn, PGconn *member)
 {
+	bool has_extension = extension_schema(conn) != NULL;
 	const char *replicated =
 		field(try_query(member,
 						"SELECT array_agg(" QUALIFIED_NAME ") AS names FROM " RELATIONS
@@ -26,13 +27,12 @@ tables_in_the_way(PGconn *conn, PGconn *member)
 						NO_PARAMETERS),
 			  0, "names");
 
-	return try_query(
+	return (has_extension ? try_query_extension : try_query)(
 		conn,
 		format("SELECT %s AS name, " NEW_SCHEMA " AS new_schema FROM " RELATIONS
 			   " WHERE relkind IN ('r', 'p') AND %s = ANY ($1) %s ORDER BY new_schema, name",
 			   QUALIFIED_NAME, QUALIFIED_NAME,
-			   extension_schema(conn) != NULL ? "AND c.oid NOT IN (SELECT relid FROM paxos.tables)"
-											  : ""),
+			   has_extension ? "AND c.oid NOT IN (SELECT relid FROM paxos.tables)" : ""),
 		PARAMETERS(replicated));
 }
 

@@ -11,14 +11,20 @@
 #include "report.h"
 #include "server.h"
 
+/* An ordinary role has been granted the documented functions. */
+static const char *
+own_prefix(void)
+{
+	return server.superuser ? function_prefix(server.conn)
+							: format("%s.paxos_", extension_schema(server.conn));
+}
+
 static void
 remove_step(const void *argument)
 {
 	const Member *member = argument;
 
-	query(server.conn,
-		  format("SELECT %s.paxos_remove_member($1::text, $2::boolean)",
-				 extension_schema(server.conn)),
+	query(server.conn, format("SELECT %sremove_member($1::text, $2::boolean)", own_prefix()),
 		  PARAMETERS(member->name, json_bool(options.force)));
 }
 
@@ -61,10 +67,9 @@ static void
 transfer_step(const void *argument)
 {
 	const Member *member = argument;
-	const char *id = query_value(
-		server.conn,
-		format("SELECT %s.paxos_transfer_leadership($1::text)", extension_schema(server.conn)),
-		PARAMETERS(member != NULL ? member->name : NULL));
+	const char *id =
+		query_value(server.conn, format("SELECT %stransfer_leadership($1::text)", own_prefix()),
+					PARAMETERS(member != NULL ? member->name : NULL));
 	const char *name = query_value(server.conn, "SELECT name FROM paxos.members WHERE node_id = $1",
 								   PARAMETERS(id));
 

@@ -62,7 +62,7 @@ check_no_other_cluster(const char *database)
 		use_database(connected);
 }
 
-/* Whoever is a member of one of these roles, or can make itself one, could act as a node. */
+/* Whoever is a member of one of these roles, or can make itself one, could act as a node.  So could a function that one owns. */
 static void
 check_roles(void)
 {
@@ -78,6 +78,14 @@ check_roles(void)
 		fail(EXIT_ERROR, format("It is granted to role \"%s\".", field(found, 0, "member")),
 			 "Drop the role, then repeat this command.",
 			 "role \"%s\" exists, and is not safe to use", field(found, 0, "role"));
+	if (query_value(server.conn,
+					"SELECT 1 FROM pg_shdepend WHERE refobjid = to_regrole('" NODE_ROLE
+					"') AND deptype = 'o' "
+					"AND pg_has_role(to_regrole('" NODE_ROLE
+					"'), to_regrole('paxos_peer'), 'MEMBER') IS NOT TRUE",
+					NO_PARAMETERS) != NULL)
+		fail(EXIT_ERROR, "It owns objects.", "Drop the role, then repeat this command.",
+			 "role \"%s\" exists, and is not safe to use", NODE_ROLE);
 }
 
 const char *
@@ -110,10 +118,21 @@ open_for_preparation(const char *database)
 	if (!equal(server.database, database) || extension_schema(server.conn) == NULL)
 		return "no extension";
 	if (!library_is_loaded() &&
-		query_value(server.conn, "SELECT 1 FROM paxos.node", NO_PARAMETERS) != NULL)
+		PQntuples(query_extension(server.conn, "SELECT FROM paxos.node")) > 0)
 		fail(EXIT_ERROR, NULL, "Add paxos_ext to shared_preload_libraries, and restart the server.",
 			 "database \"%s\" is in a cluster, but the server has not loaded paxos_ext", database);
 	return library_is_loaded() ? node_state() : "no cluster";
+}
+
+static const char *planned_for = NULL; /* database_state(), if the database existed */
+
+static const char *
+database_state(void)
+{
+	return query_value(server.conn,
+					   "SELECT (oid, (SELECT oid FROM pg_extension WHERE extname = 'paxos_ext')) "
+					   "FROM pg_database WHERE datname = current_database()",
+					   NO_PARAMETERS);
 }
 
 static void
@@ -139,7 +158,37 @@ reload_step(const void *argument)
 {
 	const Preparation *p = argument;
 
+	/* A restart has ended the connection that kept the database in place. */
+	if (planned_for != NULL && !equal(planned_for, database_state()))
+		fail(EXIT_ERROR, NULL, "Check who has done that, then repeat this command.",
+			 "database \"%s\" or its extension has been replaced meanwhile", p->database);
 	reload_and_verify(p->address);
+}
+
+/* Its owner could overload the extension's functions, as the owner of the database can in public.  False if it is missing. */
+static bool
+check_schema(const Preparation *p, bool warns)
+{
+	PGresult *found = query(server.conn,
+							"SELECT rolname, rolsuper FROM pg_namespace JOIN pg_roles r "
+							"ON r.oid = nspowner WHERE nspname = $1",
+							PARAMETERS(p->schema));
+	const char *owner = field(found, 0, "rolname");
+
+	if (owner == NULL || field_is_true(found, 0, "rolsuper") || equal(p->schema, "public") ||
+		equal(owner, p->schema_owner))
+		return owner != NULL;
+	if (p->schema_owner != NULL)
+		fail(EXIT_ERROR,
+			 format("In the cluster it belongs to role \"%s\", and contains the extension.",
+					p->schema_owner),
+			 "Drop or rename it, then repeat this command.",
+			 "schema \"%s\" of this server belongs to role \"%s\"", p->schema, owner);
+	if (warns)
+		note(
+			"paxosctl: warning: schema \"%s\" belongs to role \"%s\", which can overload the extension's functions",
+			p->schema, one_line(owner));
+	return true;
 }
 
 static void
@@ -148,10 +197,9 @@ extension_step(const void *argument)
 	const Preparation *p = argument;
 	const char *schema = quote_name(p->schema);
 
-	if (query_value(server.conn, "SELECT 1 FROM pg_namespace WHERE nspname = $1",
-					PARAMETERS(p->schema)) == NULL)
-		execute(server.conn, "CREATE SCHEMA %s; GRANT USAGE ON SCHEMA %s TO PUBLIC", schema,
-				schema);
+	if (!check_schema(p, true))
+		execute(server.conn, "CREATE SCHEMA %s; %s", schema,
+				p->schema_is_private ? "" : format("GRANT USAGE ON SCHEMA %s TO PUBLIC", schema));
 	execute(server.conn, "CREATE EXTENSION paxos_ext SCHEMA %s%s", schema,
 			p->extension_version != NULL
 				? format(" VERSION %s", quote_literal(p->extension_version))
@@ -169,15 +217,18 @@ static void
 roles_step(const void *argument)
 {
 	const Preparation *p = argument;
+	bool has_node = role_exists(NODE_ROLE);
+	bool has_invited = role_exists(INVITED_ROLE);
 
+	/* Another role can have created them since the plan was made.  If it does so from now on, CREATE ROLE fails. */
+	check_roles();
 	execute(server.conn,
 			"SET LOCAL client_min_messages = warning; %s %s "
 			"ALTER ROLE " NODE_ROLE " LOGIN INHERIT PASSWORD NULL; "
 			"GRANT paxos_peer, pg_monitor TO " NODE_ROLE "; "
 			"GRANT CONNECT ON DATABASE %s TO " NODE_ROLE ", " INVITED_ROLE,
-			role_exists(NODE_ROLE) ? "" : "CREATE ROLE " NODE_ROLE ";",
-			role_exists(INVITED_ROLE) ? "" : "CREATE ROLE " INVITED_ROLE ";",
-			quote_name(p->database));
+			has_node ? "" : "CREATE ROLE " NODE_ROLE ";",
+			has_invited ? "" : "CREATE ROLE " INVITED_ROLE ";", quote_name(p->database));
 }
 
 static bool
@@ -195,8 +246,12 @@ void
 plan_preparation(const Preparation *p)
 {
 	bool has_database = equal(server.database, p->database);
-	bool has_extension = has_database && extension_schema(server.conn) != NULL;
+	bool has_extension;
 
+	planned_for = has_database ? database_state() : NULL;
+	has_extension = has_database && extension_schema(server.conn) != NULL;
+	if (has_database && (!has_extension || p->new_authority))
+		(void) check_schema(p, false);
 	if (p->new_authority || !node_certificate_fits(p->address.host))
 		plan_add(certificate_step, p, "create a key and a certificate for %s in %s/" NODE_FILE,
 				 p->address.host, server.data_directory);

@@ -13,6 +13,8 @@ typedef struct Preparation
 	const char *database;
 	const char *database_options;  /* for CREATE DATABASE */
 	const char *schema;            /* of the extension, not quoted */
+	const char *schema_owner;      /* in the cluster; NULL for the first member */
+	bool schema_is_private;        /* PUBLIC has no USAGE on it in the cluster */
 	const char *extension_version; /* NULL for the default */
 	bool new_authority;            /* an earlier step of the plan replaces the authority */
 } Preparation;

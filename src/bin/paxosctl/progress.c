@@ -121,5 +121,5 @@ wait_until_caught_up(bool voter)
 		pause_briefly();
 	}
 	if (!equal(server_setting("paxos.witness"), "on"))
-		execute(server.conn, "SELECT %s.paxos_barrier()", extension_schema(server.conn));
+		execute(server.conn, "SELECT %sbarrier()", function_prefix(server.conn));
 }

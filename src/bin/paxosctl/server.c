@@ -89,6 +89,9 @@ leave_root(const char *data_directory)
 		fail(EXIT_NO_CONNECTION, NULL, LOCATION_HINT, "could not access directory \"%s\": %s",
 			 data_directory, strerror(errno));
 	owner = data_directory != NULL ? getpwuid(directory.st_uid) : getpwnam("postgres");
+	if (data_directory != NULL && (owner == NULL || owner->pw_uid == 0))
+		fail(EXIT_NO_CONNECTION, "It belongs to root, or to an unknown user.", LOCATION_HINT,
+			 "cannot use data directory \"%s\"", data_directory);
 	if (owner == NULL)
 		return; /* require_server_files() objects */
 	if (initgroups(owner->pw_name, owner->pw_gid) != 0 || setgid(owner->pw_gid) != 0 ||
@@ -297,7 +300,7 @@ require_server_files(void)
 			 "Run paxosctl as root or as the user that runs the server, or use --username.",
 			 "role \"%s\" is not a superuser", PQuser(server.conn));
 	if (server.data_directory == NULL || stat(".", &directory) != 0 ||
-		directory.st_uid != geteuid())
+		directory.st_uid != geteuid() || geteuid() == 0)
 		fail(EXIT_ERROR, NULL,
 			 "Run this command on the server's machine, as the user that runs the server, or as "
 			 "root with --pgdata.",
@@ -333,7 +336,8 @@ node_state(void)
 		return "no extension";
 
 	/* The workers need a moment to notice a restart, or the extension. */
-	while (state = query_value(server.conn, "SELECT state FROM paxos.status", NO_PARAMETERS),
+	while (state =
+			   field(query_extension(server.conn, "SELECT state FROM paxos.status"), 0, "state"),
 		   (equal(state, "starting") || equal(state, "no extension")) && seconds_now() < deadline)
 		pause_briefly();
 	return state;

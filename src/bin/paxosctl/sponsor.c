@@ -23,6 +23,7 @@
 #include "files.h"
 #include "handshake.h"
 #include "report.h"
+#include "roles.h"
 #include "sponsor.h"
 
 #define NEW_TOKEN_HINT "Run \"paxosctl invite\" on any member for a new token."
@@ -55,6 +56,18 @@ fail_token_not_accepted(const char *detail)
 		 NEW_TOKEN_HINT, "the token has expired or has already been used");
 }
 
+/* Without the extension, schema paxos can be another role's. */
+static void
+require_connection(const Sponsor *sponsor, const char *error)
+{
+	if (sponsor->conn == NULL || (error = extension_problem(sponsor->conn)) != NULL)
+		fail(EXIT_NO_CONNECTION, error, "Run \"paxosctl doctor\" on that member.",
+			 "could not connect to the member at %s", address_text(sponsor->token.sponsor));
+
+	/* This fails unless the library is loaded, which keeps other roles from dropping the extension. */
+	(void) query_extension(sponsor->conn, "SELECT FROM paxos.members");
+}
+
 /* libpq reads authorities from a file, and a dry run must leave the data directory alone. */
 static void
 connect_as_invited(Sponsor *sponsor)
@@ -63,7 +76,7 @@ connect_as_invited(Sponsor *sponsor)
 	const char *pem = certificate_pem(sponsor->authority);
 	char *path = format("%s/paxosctl-XXXXXX", getenv("TMPDIR") != NULL ? getenv("TMPDIR") : "/tmp");
 	int fd = mkstemp(path);
-	const char *error;
+	const char *error = NULL;
 
 	if (fd < 0 || write(fd, pem, strlen(pem)) != (ssize_t) strlen(pem) || close(fd) != 0)
 		fail_system("could not write file \"%s\"", path);
@@ -86,24 +99,20 @@ connect_as_invited(Sponsor *sponsor)
 	if (sponsor->conn == NULL &&
 		(strstr(error, invitation_role(token)) != NULL || strstr(error, "channel binding") != NULL))
 		fail_token_not_accepted(error);
-	if (sponsor->conn == NULL)
-		fail(EXIT_NO_CONNECTION, error, "Run \"paxosctl doctor\" on that member.",
-			 "could not connect to the member at %s", address_text(token->sponsor));
+	require_connection(sponsor, error);
 }
 
 void
 connect_as_node(Sponsor *sponsor)
 {
-	const char *error;
+	const char *error = NULL;
 
 	if (sponsor->as_node)
 		return;
 	PQfinish(sponsor->conn);
 	sponsor->conn =
 		try_connect(node_conninfo(sponsor->token.sponsor, sponsor->token.database), &error);
-	if (sponsor->conn == NULL || (error = extension_problem(sponsor->conn)) != NULL)
-		fail(EXIT_NO_CONNECTION, error, "Run \"paxosctl doctor\" on that member.",
-			 "could not connect to the member at %s", address_text(sponsor->token.sponsor));
+	require_connection(sponsor, error);
 	sponsor->as_node = true;
 }
 
@@ -206,6 +215,7 @@ redeem_token(Sponsor *sponsor)
 			sponsor, "SELECT paxos.redeem_invitation($1, convert_to($2, 'UTF8')) AS key", secret),
 		0, "key");
 	remove_file(INIT_FILE);
+	expire_invitations();
 	store_authority(sponsor->authority, key);
 }
 

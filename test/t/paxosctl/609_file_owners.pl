@@ -33,4 +33,6 @@ is(owner($settings), "0:$gid 640", 'one file keeps its owner');
 is(owner($hba), "$uid:0 640", 'the other its group');
 is(owner($n->datadir . '/paxosctl/ca.key'), "$uid:$gid 600", "new files belong to the server's user");
 
+ctl_fails($n, [qw(status -D /)], 6, qr/It belongs to root/, 'paxosctl does not remain root');
+
 done_testing;

@@ -33,7 +33,7 @@ is(log_in_with($foreign), 2, "the other server's does not");
 my $token = invite($n1);
 psql($n1, 'app', 'CREATE TABLE seat (id int PRIMARY KEY) USING paxos; INSERT INTO seat VALUES (1)');
 psql($n2, 'app', 'CREATE TABLE seat (id int PRIMARY KEY); INSERT INTO seat VALUES (7)');
-my ($move) = ctl_fails($n2, \@join, 1, qr/paxosctl: error: this server has tables with the same names.*public.seat/s, 'join names a table that is in the way', input => $token)->{err} =~ /run: (psql .*)/;
+my ($move) = ctl_fails($n2, \@join, 1, qr/paxosctl: error: this server has tables with the same names.*public.seat/s, 'join names a table that is in the way', input => $token)->{err} =~ /run: (PGOPTIONS=.*)/;
 is(psql($n1, 'app', 'SELECT count(*) FROM paxos.members'), 1, 'before the server is added');
 finish_program(start_program($n2, [ 'sh', '-c', $move ], env => { PGHOST => '127.0.0.1' }));
 join_cluster($n2, $token);
