@@ -1,0 +1,81 @@
+/*
+ * logical_target.c
+ *	  Keeps logical replication out of the internal tables.
+ *
+ * Its workers store rows without calling a hook, so hooks/own_tables.c does not see them.  A check at commit would be too
+ * late, because an uncommitted row already blocks the node.  But they write only to the tables in pg_subscription_rel.  So a
+ * worker checks those when it starts, and ALTER SUBSCRIPTION checks the ones that it adds.  CREATE SUBSCRIPTION is not
+ * rejected, because that would leave its replication slot on the publisher.
+ *
+ * State: whether this worker has made its check.
+ */
+#include "postgres.h"
+
+#include "access/genam.h"
+#include "access/htup_details.h"
+#include "access/table.h"
+#include "access/xact.h"
+#include "catalog/objectaccess.h"
+#include "catalog/pg_subscription.h"
+#include "catalog/pg_subscription_rel.h"
+#include "replication/worker_internal.h"
+#include "utils/fmgroids.h"
+#include "utils/snapmgr.h"
+
+#include "base/own_objects.h"
+#include "hooks/logical_target.h"
+#include "hooks/own_tables.h"
+
+static object_access_hook_type previous_access = NULL;
+static bool worker_has_checked = false;
+
+static void
+check_targets(Oid subscription, bool only_added)
+{
+	Relation catalog;
+	ScanKeyData key;
+	SysScanDesc scan;
+	HeapTuple row;
+
+	if (!OidIsValid(paxos_own_schema()))
+		return;
+	catalog = table_open(SubscriptionRelRelationId, AccessShareLock);
+	ScanKeyInit(&key, Anum_pg_subscription_rel_srsubid, BTEqualStrategyNumber, F_OIDEQ,
+				ObjectIdGetDatum(subscription));
+	scan =
+		systable_beginscan(catalog, InvalidOid, false, only_added ? SnapshotSelf : NULL, 1, &key);
+	while (HeapTupleIsValid(row = systable_getnext(scan)))
+	{
+		if (!only_added || TransactionIdIsCurrentTransactionId(HeapTupleHeaderGetXmin(row->t_data)))
+			paxos_own_check(((Form_pg_subscription_rel) GETSTRUCT(row))->srrelid);
+	}
+	systable_endscan(scan);
+	table_close(catalog, AccessShareLock);
+}
+
+static void
+object_access(ObjectAccessType access, Oid class_id, Oid object_id, int sub_id, void *arg)
+{
+	if (previous_access != NULL)
+		previous_access(access, class_id, object_id, sub_id, arg);
+	if (access == OAT_POST_ALTER && class_id == SubscriptionRelationId)
+		check_targets(object_id, true);
+}
+
+/* A worker reads its subscription in a separate transaction, before it connects to the publisher. */
+static void
+before_commit(XactEvent event, void *arg)
+{
+	if (MySubscription == NULL || worker_has_checked || event != XACT_EVENT_PRE_COMMIT)
+		return;
+	check_targets(MySubscription->oid, false);
+	worker_has_checked = true;
+}
+
+void
+paxos_logical_target_install_hooks(void)
+{
+	previous_access = object_access_hook;
+	object_access_hook = object_access;
+	RegisterXactCallback(before_commit, NULL);
+}
