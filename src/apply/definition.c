@@ -315,6 +315,7 @@ gather_sequence(Oid sequence, Oid relid)
 	Oid table;
 	Oid type;
 	int32 column;
+	int64 min = PG_INT64_MIN;
 	int64 max;
 
 	stmt->sequence = paxos_range_var(sequence);
@@ -328,9 +329,13 @@ gather_sequence(Oid sequence, Oid relid)
 	if (!HeapTupleIsValid(tuple))
 		elog(ERROR, "cache lookup failed for sequence %u", sequence);
 	max = ((Form_pg_sequence) GETSTRUCT(tuple))->seqmax;
+	if (paxos_version_of_statement() >= PAXOS_VERSION_1_2)
+		min = ((Form_pg_sequence) GETSTRUCT(tuple))->seqmin;
 	ReleaseSysCache(tuple);
 	stmt->options = list_make1(makeDefElem("increment", (Node *) makeInteger(1), -1));
-	if (next != NULL && strtoi64(next, NULL, 10) <= max)
+
+	/* The value differs between nodes, so it must not make the command fail. */
+	if (next != NULL && strtoi64(next, NULL, 10) >= min && strtoi64(next, NULL, 10) <= max)
 		stmt->options =
 			lappend(stmt->options, makeDefElem("restart", (Node *) makeFloat(next), -1));
 	AlterSequence(make_parsestate(NULL), stmt);

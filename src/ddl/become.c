@@ -433,20 +433,23 @@ write_down(Becoming *b)
 		append_all(b, paxos_deparse_sequences(b->relid));
 }
 
-/* Else the nodes would not all have a value left. */
-static void
-check_room(Oid sequence, const char *column, int64 next)
+/* Can the sequence return values before 'next'?  Raises an error unless every node would have a later one. */
+static bool
+needs_restart(Oid sequence, const char *column, int64 next)
 {
 	HeapTuple tuple = SearchSysCache1(SEQRELID, ObjectIdGetDatum(sequence));
+	int64 min;
 	int64 max;
 
 	if (!HeapTupleIsValid(tuple))
 		elog(ERROR, "cache lookup failed for sequence %u", sequence);
+	min = ((Form_pg_sequence) GETSTRUCT(tuple))->seqmin;
 	max = ((Form_pg_sequence) GETSTRUCT(tuple))->seqmax;
 	ReleaseSysCache(tuple);
 	if (next > max - PAXOS_SEQUENCE_STEP)
 		ereport(ERROR, (errcode(ERRCODE_SEQUENCE_GENERATOR_LIMIT_EXCEEDED),
 						errmsg("the sequence of column \"%s\" has reached its limit", column)));
+	return next > min;
 }
 
 /*
@@ -474,9 +477,8 @@ deparse_restarts(Becoming *b)
 		name = pstrdup(NameStr(att->attname));
 		column = (char *) quote_identifier(name);
 		next = paxos_ddl_next_value(b->relid, att->attnum, sequence);
-		if (next == NULL)
+		if (next == NULL || !needs_restart(sequence, name, strtoi64(next, NULL, 10)))
 			continue;
-		check_room(sequence, name, strtoi64(next, NULL, 10));
 		appendStringInfo(&b->sql, ";\nALTER TABLE %s ALTER COLUMN %s RESTART WITH %s",
 						 quote_qualified_identifier(b->schema, b->name), column, next);
 	}
