@@ -24,12 +24,15 @@ typedef struct Invitation
 	const char *terms; /* JSON */
 } Invitation;
 
-/* An invitation that has been claimed is kept for a week, so that its join can be repeated. */
+/*
+ * An invitation that has been claimed is kept for a week, so that its join can be repeated.  The condition can be
+ * evaluated for other roles, too, whose comments are not JSON.
+ */
 #define EXPIRED_INVITATIONS                                                                     \
 	"FROM pg_roles r JOIN pg_auth_members m ON m.member = r.oid "                               \
 	"WHERE m.roleid = '" INVITED_ROLE "'::regrole AND starts_with(rolname, '" INVITATION_PREFIX \
 	"') AND rolcanlogin AND rolvaliduntil < now() - CASE WHEN "                                 \
-	"shobj_description(r.oid, 'pg_authid')::jsonb ? 'claim' THEN interval '7d' ELSE '0' END"
+	"shobj_description(r.oid, 'pg_authid') ~ '\"claim\":' THEN interval '7d' ELSE '0' END"
 
 static void
 drop_expired_step(const void *argument)

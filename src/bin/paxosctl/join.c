@@ -110,7 +110,11 @@ check_database_owner(void)
 			 "Drop or rename it.  If you trust its contents, change its owner instead.",
 			 "database \"%s\" of this server belongs to role \"%s\"", server.database,
 			 field(owner, 0, "rolname"));
-	if (!options.no_roles)
+
+	/* The snapshot of a replicated database changes the owner in any case. */
+	if (!options.no_roles ||
+		query_is_true(sponsor.conn, "SELECT EXISTS (SELECT rolname FROM paxos.replicated_role)",
+					  NO_PARAMETERS))
 		check_rights_of_database_owner(in_cluster, field_is_true(cluster_owner, 0, "rolsuper"));
 }
 

@@ -190,6 +190,29 @@ passes_to_ordinary_role(const char *owner, bool is_superuser_if_missing)
 		PARAMETERS(owner, json_bool(is_superuser_if_missing)));
 }
 
+/*
+ * Extensions, with their members, that do not count as local objects of the schema "nspname".  Other extensions are ignored
+ * only in public, because the owner of the extension's schema can give that any name.
+ */
+#define IGNORED_EXTENSIONS                                                        \
+	"SELECT o.* FROM pg_extension e, LATERAL (SELECT e.tableoid, e.oid UNION ALL" \
+	"  SELECT classid, objid FROM pg_depend"                                      \
+	"  WHERE (refclassid, refobjid, deptype) = (e.tableoid, e.oid, 'e')) o"       \
+	" WHERE extname = 'paxos_ext' OR nspname = 'public'"
+
+/* The schemas of pg_database_owner that have local objects, as a list for a message; NULL if there are none. */
+static const char *
+filled_schemas_of_owner(void)
+{
+	return query_value(
+		server.conn,
+		"SELECT string_agg('schema ' || n.oid::regnamespace, ', ') FROM pg_namespace n"
+		" WHERE nspowner = 'pg_database_owner'::regrole AND EXISTS ("
+		"  SELECT classid, objid FROM pg_depend WHERE (refclassid, refobjid) = (n.tableoid, n.oid)"
+		"  EXCEPT " IGNORED_EXTENSIONS ")",
+		NO_PARAMETERS);
+}
+
 void
 check_rights_of_database_owner(const char *owner, bool is_superuser)
 {
@@ -202,6 +225,10 @@ check_rights_of_database_owner(const char *owner, bool is_superuser)
 					format("SELECT string_agg(name, ', ') FROM (%s ORDER BY 1 LIMIT 20) o(name)",
 						   query_value(server.conn, owner_rights_query, NO_PARAMETERS)),
 					NO_PARAMETERS);
+
+	/* Otherwise copy_privileges() leaves them with the present owner. */
+	if (objects == NULL && options.no_roles)
+		objects = filled_schemas_of_owner();
 	if (objects != NULL)
 		fail(
 			EXIT_ERROR,
@@ -228,8 +255,7 @@ keep_schemas_with_present_owner(void)
 }
 
 /*
- * The owner of a schema can drop whatever is in it, so one with other roles' objects passes to no ordinary role.  Other
- * extensions are ignored only in public, because the owner of the extension's schema can give that any name.
+ * The owner of a schema can drop whatever is in it, so one with other roles' objects passes to no ordinary role.
  *
  * The database already has the cluster's owner, for whom pg_database_owner stands.  NULL if the schema does not exist.
  */
@@ -241,9 +267,7 @@ may_change_schema(const char *schema, const char *owner)
 		"SELECT r.rolsuper OR r.oid = coalesce(nullif(nspowner, 'pg_database_owner'::regrole), datdba) OR NOT EXISTS ("
 		"  SELECT classid, objid FROM pg_depend WHERE (refclassid, refobjid) = (n.tableoid, n.oid)"
 		"  EXCEPT SELECT classid, objid FROM pg_shdepend WHERE (dbid, refobjid, deptype) = (d.oid, r.oid, 'o')"
-		"  EXCEPT SELECT o.* FROM pg_extension e, LATERAL (SELECT e.tableoid, e.oid UNION ALL SELECT classid, objid"
-		"   FROM pg_depend WHERE (refclassid, refobjid, deptype) = (e.tableoid, e.oid, 'e')) o"
-		"  WHERE extname = 'paxos_ext' OR nspname = 'public')"
+		"  EXCEPT " IGNORED_EXTENSIONS ")"
 		" FROM pg_namespace n, pg_database d, pg_roles r WHERE nspname = $1 AND datname = current_database()"
 		" AND rolname = coalesce(nullif($2::name, 'pg_database_owner'), pg_get_userbyid(datdba))",
 		PARAMETERS(schema, owner));
