@@ -129,7 +129,7 @@ complete_row(PaxosApply *apply, PaxosApplyTable *t, TupleTableSlot *row)
 static void
 check_size(const PaxosApplyTable *t, Size bytes, Size limit)
 {
-	paxos_row_check_fast_path(RelationGetRelationName(t->rel), bytes, limit);
+	paxos_row_check_fast_path(RelationGetRelationName(t->rel), bytes, limit, true);
 }
 
 /*

@@ -136,14 +136,15 @@ paxos_row_least_bytes(TupleTableSlot *row)
 }
 
 void
-paxos_row_check_fast_path(const char *table, Size bytes, Size limit)
+paxos_row_check_fast_path(const char *table, Size bytes, Size limit, bool has_slow_path)
 {
 	if (bytes > limit)
-		ereport(ERROR,
-				(errcode(ERRCODE_PROGRAM_LIMIT_EXCEEDED),
-				 errmsg("row of table \"%s\" is too large for the single-row fast path", table),
-				 errdetail("It takes %zu bytes; the limit is %zu.", bytes, limit),
-				 errhint("Use INSERT, UPDATE or DELETE in a transaction block.")));
+		ereport(
+			ERROR,
+			(errcode(ERRCODE_PROGRAM_LIMIT_EXCEEDED),
+			 errmsg("row of table \"%s\" is too large for the single-row fast path", table),
+			 errdetail("It takes %zu bytes; the limit is %zu.", bytes, limit),
+			 has_slow_path ? errhint("Use INSERT, UPDATE or DELETE in a transaction block.") : 0));
 }
 
 void

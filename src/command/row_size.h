@@ -33,7 +33,8 @@ extern Size paxos_row_command_bytes(Relation rel, TupleTableSlot *row);
 extern Size paxos_row_least_bytes(TupleTableSlot *row);
 
 /* These raise 54000 if 'bytes' exceeds the limit of the fast path, or that of any row. */
-extern void paxos_row_check_fast_path(const char *table, Size bytes, Size limit);
+extern void paxos_row_check_fast_path(const char *table, Size bytes, Size limit,
+									  bool has_slow_path);
 extern void paxos_row_check_bytes(Relation rel, Size bytes);
 
 /* Measures a row, and raises 54000 if it exceeds PAXOS_MAX_ROW_BYTES. */

@@ -221,7 +221,7 @@ check_operations(const PaxosKeyedList *list)
 		char *name = get_rel_name(paxos_table_relid(op->table_id));
 
 		paxos_row_check_fast_path(name != NULL ? name : "", PAXOS_PART_ROW_BYTES + key + row,
-								  PAXOS_COMMAND_ROW_BYTES);
+								  PAXOS_COMMAND_ROW_BYTES, !PaxosTableIsKept(op->table_id));
 	}
 }
 
