@@ -526,11 +526,18 @@ verb_name(PaxosVerb verb)
 	return "?";
 }
 
+/* Privileges on columns do not suffice, because the key can be of a column that has been dropped. */
 static bool
 may_see_keys(Oid reader, int64 table_id)
 {
-	return OidIsValid(reader) && (paxos_role_reads_everything(reader) ||
-								  paxos_role_reads_table(paxos_table_relid(table_id), reader));
+	Oid relid = paxos_table_relid(table_id);
+	bool missing = false;
+
+	if (!OidIsValid(reader))
+		return false;
+	return paxos_role_reads_everything(reader) ||
+		   (paxos_role_reads_table(relid, reader) &&
+			pg_class_aclcheck_ext(relid, reader, ACL_SELECT, &missing) == ACLCHECK_OK);
 }
 
 static void
@@ -571,11 +578,17 @@ describe_list(StringInfo out, Oid reader, const PaxosKeyedList *list)
 static void
 describe_ddl(StringInfo out, Oid reader, const char *sql)
 {
-	const char *restart = strstr(sql, " RESTART WITH ");
+	/* The latter are parameters of deparse/ordered_sequence.c. */
+	static const char *const labels[] = {" RESTART WITH ", ", \"end\" = ", ", \"last_value\" = "};
+	bool visible = OidIsValid(reader) && has_privs_of_role(reader, ROLE_PG_READ_ALL_DATA);
 
-	if (restart != NULL &&
-		!(OidIsValid(reader) && has_privs_of_role(reader, ROLE_PG_READ_ALL_DATA)))
-		sql = psprintf("%.*s RESTART WITH hidden", (int) (restart - sql), sql);
+	for (int i = 0; !visible && i < lengthof(labels); i++)
+	{
+		const char *at = strstr(sql, labels[i]);
+
+		if (at != NULL)
+			sql = psprintf("%.*s%shidden", (int) (at - sql), sql, labels[i]);
+	}
 	append_short(out, sql);
 }
 

@@ -46,7 +46,6 @@
 #include "utils/inval.h"
 #include "utils/lsyscache.h"
 #include "utils/rel.h"
-#include "utils/rls.h"
 #include "utils/snapmgr.h"
 #include "utils/syscache.h"
 #include "utils/varlena.h"
@@ -62,8 +61,8 @@
 #include "apply/sequence.h"
 #include "apply/statement.h"
 #include "apply/temporary.h"
-#include "apply/validate.h"
 #include "apply/trigger.h"
+#include "apply/validate.h"
 #include "base/compat.h"
 #include "base/error.h"
 #include "base/stand_aside.h"
@@ -77,6 +76,7 @@
 #include "tables/object_use.h"
 #include "tables/ordered_sequence.h"
 #include "tables/owned_sequence.h"
+#include "tables/readable.h"
 #include "tables/sequence.h"
 #include "tables/table.h"
 
@@ -741,14 +741,8 @@ adds_primary_key_alone(Node *node)
 static bool
 may_see_row(const ErrorData *error)
 {
-	Oid relid;
-
-	if (paxos_applying || !paxos_trying || error->schema_name == NULL || error->table_name == NULL)
-		return false;
-	relid = get_relname_relid(error->table_name, get_namespace_oid(error->schema_name, true));
-	return OidIsValid(relid) &&
-		   pg_class_aclcheck(relid, paxos_trying_for, ACL_SELECT) == ACLCHECK_OK &&
-		   check_enable_rls(relid, paxos_trying_for, true) != RLS_ENABLED;
+	return !paxos_applying && paxos_trying &&
+		   paxos_role_reads_named_table(error->schema_name, error->table_name, paxos_trying_for);
 }
 
 static void

@@ -32,12 +32,14 @@
 #include "base/error.h"
 #include "base/pending_index.h"
 #include "base/stand_aside.h"
+#include "base/trial.h"
 #include "base/version.h"
 #include "command/command.h"
 #include "command/ddl_option.h"
 #include "session/yield.h"
 #include "tables/foreign_key.h"
 #include "tables/inheritance.h"
+#include "tables/readable.h"
 #include "tables/table.h"
 
 /* Errors that the definitions of consensus tables make, and so on every node. */
@@ -311,6 +313,8 @@ paxos_fkey_choose_indexes(const List *remembered)
 static void
 add_at_slot(const PaxosDdlOp *op, AlterTableStmt *stmt, Oid table, Oid parent)
 {
+	/* The result of a command is filtered by the session that receives it (ddl/retry.c). */
+	bool hides_key = !paxos_applying && !paxos_role_reads_table(table, paxos_issuer());
 	ListCell *lc;
 
 	for_each_from(lc, paxos_with_partitions(parent), 1)(void)
@@ -325,6 +329,8 @@ add_at_slot(const PaxosDdlOp *op, AlterTableStmt *stmt, Oid table, Oid parent)
 	{
 		if (of_the_tables(geterrcode()))
 			(void) paxos_err_decided();
+		if (hides_key && geterrcode() == ERRCODE_FOREIGN_KEY_VIOLATION)
+			(void) errdetail("The key is shown only to roles that may read the table.");
 		PG_RE_THROW();
 	}
 	PG_END_TRY();

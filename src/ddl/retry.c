@@ -84,6 +84,7 @@
 #include "tables/cascade.h"
 #include "tables/object.h"
 #include "tables/origin_only.h"
+#include "tables/readable.h"
 #include "tables/resolution.h"
 #include "tables/schema_names.h"
 #include "tables/table.h"
@@ -334,6 +335,16 @@ paxos_ddl_unseen(void)
 	return PaxosTableId(Max(attempt.base, attempt.sent) + 1, 0);
 }
 
+/* A superuser validates foreign keys (apply/foreign_key.c), so the error quotes any row. */
+static void
+raise_result(PaxosCommandResult *result)
+{
+	if (result->sqlstate == ERRCODE_FOREIGN_KEY_VIOLATION &&
+		!paxos_role_reads_named_table(result->schema_name, result->table_name, paxos_issuer()))
+		paxos_result_hide_values(result);
+	paxos_result_raise(result);
+}
+
 bool
 paxos_ddl_submit(PaxosDdlOp *op)
 {
@@ -439,7 +450,7 @@ paxos_ddl_submit(PaxosDdlOp *op)
 		paxos_doomed_decided();
 	}
 	if (result.failed)
-		paxos_result_raise(&result);
+		raise_result(&result);
 	return true;
 }
 

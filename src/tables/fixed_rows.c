@@ -43,6 +43,7 @@
 #include "base/error.h"
 #include "base/invalidation.h"
 #include "base/stand_aside.h"
+#include "command/value_check.h"
 #include "command/value_text.h"
 #include "tables/fixed_rows.h"
 #include "tables/origin_only.h"
@@ -452,12 +453,13 @@ reload_domains(void)
 	reloads_domains = false;
 }
 
-/* Raises the domain's own error. */
+/* Raises the domain's own error, unless that can quote the value: an UPDATE keeps columns that its user may not read. */
 static void
 check_domains(const FormData_pg_attribute *att, Datum value)
 {
 	reload_domains();
-	(void) paxos_fixed_input(att->atttypid, att->atttypmod, paxos_fixed_text(att->atttypid, value));
+	(void) paxos_value_check_sent(att->atttypid, att->atttypmod, value,
+								  paxos_fixed_text(att->atttypid, value));
 }
 
 static bool

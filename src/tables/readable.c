@@ -18,6 +18,7 @@
 #include "postgres.h"
 
 #include "access/htup_details.h"
+#include "catalog/namespace.h"
 #include "catalog/pg_attribute.h"
 #include "catalog/pg_authid.h"
 #include "catalog/pg_class.h"
@@ -73,6 +74,13 @@ paxos_role_reads_table(Oid relid, Oid role)
 {
 	return may_use_schema(relid, role) && may_select(relid, role, ACLMASK_ALL) &&
 		   check_enable_rls(relid, role, true) != RLS_ENABLED;
+}
+
+bool
+paxos_role_reads_named_table(const char *schema, const char *table, Oid role)
+{
+	return schema != NULL && table != NULL &&
+		   paxos_role_reads_table(get_relname_relid(table, get_namespace_oid(schema, true)), role);
 }
 
 bool

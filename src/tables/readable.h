@@ -12,6 +12,9 @@
 /* Would SELECT * by this role return every row of the table?  False if there is no such table. */
 extern bool paxos_role_reads_table(Oid relid, Oid role);
 
+/* The same for the table that an error names.  The names can be NULL. */
+extern bool paxos_role_reads_named_table(const char *schema, const char *table, Oid role);
+
 /* Does no privilege and no policy keep any row of any table from this role? */
 extern bool paxos_role_reads_everything(Oid role);
 

@@ -42,6 +42,18 @@ my $position = q{SELECT DISTINCT substring(description FROM 'RESTART WITH (\w+)'
 is($n->sql($position, %auditor), '777777', 'the position of a sequence is shown to a role that can read all sequences');
 is($n->sql($position, user => 'watcher'), 'hidden', '... and to no other');
 
+$n->sql($_) for q{SELECT paxos_set_sequence_mode('counted_id_seq', 'ordered')}, q{SELECT nextval('counted_id_seq')};
+my $used = q{SELECT count(*) > 0 FROM paxos.log WHERE description ~ '"used" = '};
+is($n->sql($used, %auditor) . $n->sql($used, user => 'watcher'), 'tf', 'the same for an ordered sequence');
+
+$n->sql($_)
+  for 'CREATE TABLE person (ssn text PRIMARY KEY, id int) USING paxos', 'GRANT SELECT (id) ON person TO watcher',
+  q{INSERT INTO person VALUES ('secret', 1)}, 'ALTER TABLE person DROP ssn';
+my $key = q{SELECT description FROM paxos.log WHERE description ~ '^insert public.person'};
+like($n->sql($key, user => 'watcher'), qr/hidden/, 'privileges on columns do not show the key of a dropped column');
+$n->sql('GRANT SELECT ON person TO watcher');
+like($n->sql($key, user => 'watcher'), qr/secret/, 'SELECT on the table does');
+
 $n->sql('ALTER FUNCTION paxos.log_entries SECURITY DEFINER');
 is(seen_in_maintenance(), 'hidden', 'not even with the function as the script of 1.1 has it');
 is($n->sql('SELECT seen()'), 'secret', 'with which a superuser still sees the key');

@@ -15,4 +15,9 @@ like($error, qr/22000: value of type code cannot be stored/, 'an UPDATE keeps a 
 unlike($error, qr/secret/, 'the client is not shown the hidden column');
 like($n->log_since(0), qr/DETAIL: .*"secret"/, 'the server log has the reason');
 
+$n->sql($_) for 'ALTER DOMAIN code DROP CONSTRAINT code_check', 'ALTER DOMAIN code ADD CHECK (VALUE::float8::text = VALUE) NOT VALID';
+$error = $n->try('UPDATE item SET n = 1', user => 'app')->{err};
+like($error, qr/22000: value of type code cannot be stored/, 'a constraint that depends on a setting');
+unlike($error, qr/secret/, '... does not show the column either');
+
 done_testing;

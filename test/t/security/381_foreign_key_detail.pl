@@ -1,0 +1,26 @@
+# A failed ADD FOREIGN KEY quotes no row that SELECT would hide (src/apply/foreign_key.c, src/ddl/retry.c).
+use strict;
+use warnings;
+use PaxosCluster;
+use Test::More;
+
+my $c = PaxosCluster->new(nodes => 1);
+my $n = $c->node(1);
+my %app = (user => 'app');
+$n->sql('CREATE ROLE app LOGIN; GRANT CREATE ON SCHEMA public TO app');
+$n->sql($_, %app)
+  for 'CREATE TABLE parent (s text PRIMARY KEY) USING paxos', 'CREATE TABLE child (id int PRIMARY KEY, s text) USING paxos',
+  q{INSERT INTO child VALUES (1, 'secret')};
+
+my $add = 'ALTER TABLE child ADD FOREIGN KEY (s) REFERENCES parent';
+my @statements = ($add, "BEGIN; $add", "$add, ADD z int");
+$n->fails($_, '23503', qr/secret/, "the owner sees the key: $_", %app) for @statements;
+
+$n->sql('ALTER TABLE child ENABLE ROW LEVEL SECURITY, FORCE ROW LEVEL SECURITY', %app);
+for (@statements)
+{
+	$n->fails($_, '23503', qr/\A(?!.*secret)/s, "not under row-level security: $_", %app);
+	$n->fails($_, '23503', qr/secret/, '... but a superuser does');
+}
+
+done_testing;
