@@ -11,7 +11,7 @@ for my $call ('paxos_lock(%)', 'paxos_session_open(label => %)', q{pg_notify('c'
 	$node->fails('SET paxos.notify_always = on; SELECT ' . $call =~ s/%/(-1)::"char"::bpchar::text/r, '22021', qr/invalid byte sequence/, $call);
 }
 
-$n->fails(q{SELECT paxos_session_open('2s', repeat('x', 4000000))},
+$node->fails(q{SELECT paxos_session_open('2s', repeat('x', 4000000))},
 	'54000', qr/\A(?!.*HINT)/s, 'a label that is too long gets no advice to write the table');
 
 done_testing;
