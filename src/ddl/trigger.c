@@ -77,6 +77,7 @@
 #include "ddl/retry.h"
 #include "ddl/statement.h"
 #include "ddl/trigger.h"
+#include "deparse/function.h"
 #include "deparse/query.h"
 #include "deparse/table.h"
 #include "deparse/table_rules.h"
@@ -348,11 +349,9 @@ deparse_function(Oid function, char **schema, char **owner)
 		closed = PaxosFunctionAclCheck(function, ACL_ID_PUBLIC) != ACLCHECK_OK;
 		name = quote_qualified_identifier(*schema, NameStr(form->proname));
 		nest_level = paxos_deparse_begin();
-		out = psprintf(
-			"%s; ALTER FUNCTION %s() OWNER TO %s; %s",
-			TextDatumGetCString(OidFunctionCall1(F_PG_GET_FUNCTIONDEF, ObjectIdGetDatum(function))),
-			name, quote_identifier(*owner),
-			closed ? psprintf("REVOKE ALL ON FUNCTION %s() FROM PUBLIC; ", name) : "");
+		out = psprintf("%s; ALTER FUNCTION %s() OWNER TO %s; %s",
+					   paxos_function_definition(function), name, quote_identifier(*owner),
+					   closed ? psprintf("REVOKE ALL ON FUNCTION %s() FROM PUBLIC; ", name) : "");
 		if (!can_be_parsed(out))
 			out = NULL;
 		AtEOXact_GUC(true, nest_level);

@@ -46,6 +46,7 @@
 #include "utils/typcache.h"
 
 #include "deparse/catalog.h"
+#include "deparse/function.h"
 #include "deparse/grant.h"
 #include "deparse/object.h"
 #include "deparse/ordered_sequence.h"
@@ -382,9 +383,7 @@ definition_of(const ObjectAddress *object, bool exact)
 		case ProcedureRelationId:
 			if (paxos_deparse_catalog_object(&out, object))
 				break;
-			appendStringInfoString(
-				&out, TextDatumGetCString(OidFunctionCall1(F_PG_GET_FUNCTIONDEF,
-														   ObjectIdGetDatum(object->objectId))));
+			appendStringInfoString(&out, paxos_function_definition(object->objectId));
 			break;
 		default:
 			if (!paxos_deparse_catalog_object(&out, object))

@@ -31,7 +31,6 @@
 #include "miscadmin.h"
 #include "parser/parse_func.h"
 #include "utils/acl.h"
-#include "utils/array.h"
 #include "utils/builtins.h"
 #include "utils/fmgrprotos.h"
 #include "utils/guc.h"
@@ -44,6 +43,7 @@
 #include "apply/target_schema.h"
 #include "base/error.h"
 #include "base/scratch_name.h"
+#include "deparse/function.h"
 #include "deparse/query.h"
 #include "learner/snapshot_functions.h"
 #include "tables/object.h"
@@ -59,41 +59,12 @@ raise_changed(void)
 					errhint("The snapshot can be requested again.")));
 }
 
-/* SET ... FROM CURRENT can store a list that pg_get_functiondef() fails to split. */
-static bool
-has_malformed_setting(HeapTuple row)
-{
-	bool isnull;
-	Datum array = SysCacheGetAttr(PROCOID, row, Anum_pg_proc_proconfig, &isnull);
-	Datum *settings = NULL;
-	int n = 0;
-
-	if (!isnull)
-		deconstruct_array(DatumGetArrayTypeP(array), TEXTOID, -1, false, TYPALIGN_INT, &settings,
-						  NULL, &n);
-	for (int i = 0; i < n; i++)
-	{
-		char *name = TextDatumGetCString(settings[i]);
-		char *value = strchr(name, '=');
-		List *items;
-
-		if (value == NULL)
-			continue;
-		*value++ = '\0';
-		if ((GetConfigOptionFlags(name, true) & GUC_LIST_QUOTE) != 0 &&
-			!SplitGUCList(value, ',', &items))
-			return true;
-	}
-	return false;
-}
-
 static char *
 definition_of(Form_pg_proc form, const char *name)
 {
 	char *head = psprintf(CREATE "%s\n RETURNS %strigger\n LANGUAGE plpgsql\n", name,
 						  form->proretset ? "SETOF " : "");
-	char *definition =
-		TextDatumGetCString(DirectFunctionCall1(pg_get_functiondef, ObjectIdGetDatum(form->oid)));
+	char *definition = paxos_function_definition(form->oid);
 
 	if (strncmp(definition, head, strlen(head)) != 0)
 		raise_changed();
@@ -188,7 +159,8 @@ paxos_trigger_function_describe(Oid function)
 	initStringInfo(&body);
 	appendStringInfo(&body, COPY_IF_MISSING "%s) IS NULL THEN ", quote_literal_cstr(name));
 	appendStringInfoString(&body, check_schema(form, schema));
-	if (form->prolang != get_language_oid("plpgsql", true) || has_malformed_setting(row))
+	if (form->prolang != get_language_oid("plpgsql", true) ||
+		paxos_function_has_malformed_list(row))
 		appendStringInfoString(&body, create_placeholder(name));
 	else
 		appendStringInfo(

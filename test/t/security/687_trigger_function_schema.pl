@@ -74,10 +74,10 @@ $n3->poll_sql('SELECT state FROM paxos.snapshot_progress', 'loaded');
 
 # ---- definitions that pg_get_functiondef() writes, and the parser rejects ----
 
-for ([ costly => '', 'COST 1e100' ], [ pathless => "SELECT set_config('search_path', '', false);", 'SET search_path FROM CURRENT' ])
+for ([ costly => 'COST 1e100' ], [ empty => 'SET local_preload_libraries FROM CURRENT' ])
 {
-	my ($name, $before, $clause) = @$_;
-	my $function = "$before CREATE FUNCTION public.$name() RETURNS trigger LANGUAGE plpgsql $clause AS 'BEGIN RETURN NEW; END'";
+	my ($name, $clause) = @$_;
+	my $function = "CREATE FUNCTION public.$name() RETURNS trigger LANGUAGE plpgsql $clause AS 'BEGIN RETURN NEW; END'";
 	my $trigger = "CREATE TRIGGER $name BEFORE INSERT ON t FOR EACH ROW EXECUTE FUNCTION $name()";
 	$n1->sql($function, %app);
 	$n1->fails($trigger, '55000', qr/function public.$name\(\) does not exist/, "$clause is not copied", %app);
