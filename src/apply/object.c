@@ -887,7 +887,11 @@ create(const PaxosDdlOp *op, List *statements, int64 number, bool checking)
 			paxos_object_is_gone();
 		paxos_binding_check_partners(&object, op->owner);
 		if (!replaces && paxos_version_of_statement() >= PAXOS_VERSION_1_2)
+		{
 			paxos_default_privileges_of_owner(&object);
+			if (type == OBJECT_SEQUENCE && !checking)
+				paxos_sequence_created(object.objectId);
+		}
 
 		/* Not as the owner, who may lack USAGE on the schema of this node. */
 		if (IsA(revoke, GrantStmt))

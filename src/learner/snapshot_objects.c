@@ -695,6 +695,8 @@ load(const PaxosObjectPart *part)
 			elog(ERROR, "nothing was made by \"%s\"", part->definition);
 		paxos_binding_check_partners(&object, part->owner);
 		paxos_acl_reset(&object);
+		if (type == OBJECT_SEQUENCE)
+			paxos_sequence_created(object.objectId);
 	}
 	else if (is_initial_public(&object))
 	{

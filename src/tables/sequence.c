@@ -91,6 +91,16 @@ restart(Oid sequence, int64 least)
 }
 
 void
+paxos_sequence_created(Oid sequence)
+{
+	int64 increment = paxos_sequence_options(sequence).seqincrement;
+
+	if (paxos_ordered_seed == 0 && paxos_sequence_step(increment) != increment &&
+		!pg_mul_s64_overflow(increment, PAXOS_SEQUENCE_STEP, &increment))
+		paxos_sequence_alter(sequence, list_make1(number("increment", increment)));
+}
+
+void
 paxos_sequence_spread(Oid sequence)
 {
 	int64 next = paxos_sequence_next(sequence);

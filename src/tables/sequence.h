@@ -12,6 +12,9 @@
 
 #include "core/px_sequence.h"
 
+/* A sequence has just been created from a replicated definition.  Keeps the next function from misreading its INCREMENT. */
+extern void paxos_sequence_created(Oid sequence);
+
 /* A sequence has just become replicated.  It is ordered if the command says so, and else interleaved. */
 extern void paxos_sequence_spread(Oid sequence);
 
