@@ -7,7 +7,10 @@
  * worker checks those when it starts, and ALTER SUBSCRIPTION checks the ones that it adds.  CREATE SUBSCRIPTION is not
  * rejected, because that would leave its replication slot on the publisher.
  *
- * State: whether this worker has made its check.
+ * A running worker looks up the name of a table again when that is dropped, and does not ask whether the new one is subscribed.
+ * So one that is older than the extension must restart before it uses our schema.
+ *
+ * State: whether this worker has made its check, and for which schema.
  */
 #include "postgres.h"
 
@@ -28,6 +31,7 @@
 
 static object_access_hook_type previous_access = NULL;
 static bool worker_has_checked = false;
+static Oid checked_schema = InvalidOid;
 
 static void
 check_targets(Oid subscription, bool only_added)
@@ -60,6 +64,13 @@ object_access(ObjectAccessType access, Oid class_id, Oid object_id, int sub_id, 
 		previous_access(access, class_id, object_id, sub_id, arg);
 	if (access == OAT_POST_ALTER && class_id == SubscriptionRelationId)
 		check_targets(object_id, true);
+	else if (access == OAT_NAMESPACE_SEARCH && worker_has_checked && object_id != checked_schema &&
+			 object_id == paxos_own_schema())
+		ereport(
+			FATAL,
+			(errcode(ERRCODE_ADMIN_SHUTDOWN),
+			 errmsg(
+				 "logical replication worker will restart because extension paxos_ext was created")));
 }
 
 /* A worker reads its subscription in a separate transaction, before it connects to the publisher. */
@@ -68,6 +79,7 @@ before_commit(XactEvent event, void *arg)
 {
 	if (MySubscription == NULL || worker_has_checked || event != XACT_EVENT_PRE_COMMIT)
 		return;
+	checked_schema = paxos_own_schema();
 	check_targets(MySubscription->oid, false);
 	worker_has_checked = true;
 }
