@@ -630,7 +630,11 @@ describe_command(StringInfo out, Oid reader, px_bytes bytes)
 			describe_list(out, reader, &c.u.txn.else_ops);
 			break;
 		case PAXOS_COMMAND_DDL:
-			describe_ddl(out, reader, c.u.ddl.sql);
+			/* This lists OIDs, and positions of sequences. */
+			if (c.u.ddl.kind == PAXOS_DDL_FREEZE || c.u.ddl.kind == PAXOS_DDL_CONVERT)
+				appendStringInfoString(out, "conversion of the database");
+			else
+				describe_ddl(out, reader, c.u.ddl.sql);
 			break;
 		case PAXOS_COMMAND_SET:
 			describe_set(out, &c.u.set);

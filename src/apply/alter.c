@@ -761,9 +761,11 @@ refuse_rows(Node *stmt, Oid table, ErrorData *error)
 		state = error->sqlerrcode;
 	if (state == error->sqlerrcode)
 	{
-		/* which row it is may be another elsewhere */
-		if (error->detail != NULL && state != ERRCODE_UNIQUE_VIOLATION &&
-			state != ERRCODE_EXCLUSION_VIOLATION && !may_see_row(error))
+		/* Another node can meet another row first.  A duplicate key stays in the result, which ddl/retry.c filters. */
+		bool stays = paxos_applying &&
+					 (state == ERRCODE_UNIQUE_VIOLATION || state == ERRCODE_EXCLUSION_VIOLATION);
+
+		if (error->detail != NULL && !stays && !may_see_row(error))
 			error->detail = NULL;
 		ReThrowError(error);
 	}

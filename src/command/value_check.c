@@ -206,16 +206,18 @@ read_text(void *arg)
  * error at a slot is shown only to a role that may read the row, so there it has the reason.
  */
 static Datum
-read_back(Oid type, int32 typmod, Datum value, const char *text, bool at_slot)
+read_back(Oid type, int32 typmod, const char *text, bool at_slot)
 {
 	Reading reading = {type, typmod, text};
+	int message_level = client_min_messages;
 	ErrorData *error;
 
-	/* Reading an empty tsquery would raise a notice. */
-	if (type == TSQUERYOID && text[0] == '\0')
-		return value;
 	check_encoding(text, strlen(text));
+
+	/* A warning can quote the value, too.  This is done for every value, so it avoids a nesting level of settings. */
+	client_min_messages = ERROR;
 	error = paxos_intercept_error(read_text, &reading);
+	client_min_messages = message_level;
 	if (error == NULL)
 		return reading.value;
 	if (paxos_error_is_ambiguous(error) ||
@@ -317,11 +319,11 @@ paxos_value_check_sent(Oid type, int32 typmod, Datum value, const char *text)
 	if (is_json(type) && (!is_long || strnlen(text, PX_MAX_COMMAND_BYTES) < PX_MAX_COMMAND_BYTES))
 		return value;
 	if (!is_long || type < FirstGenbkiObjectId)
-		return read_back(type, typmod, value, text, false);
+		return read_back(type, typmod, text, false);
 	nest_level = NewGUCNestLevel();
 	(void) set_config_option("max_stack_depth", SENDER_STACK, PGC_SUSET, PGC_S_SESSION,
 							 GUC_ACTION_SAVE, true, ERROR, false);
-	value = read_back(type, typmod, value, text, false);
+	value = read_back(type, typmod, text, false);
 	AtEOXact_GUC(true, nest_level);
 	return value;
 }
@@ -337,8 +339,7 @@ paxos_value_check_computed(Oid type, int32 typmod, Datum value)
 		(is_json(type) && toast_raw_datum_size(value) <= PAXOS_MAX_NESTING))
 		return value;
 	paxos_nesting_check_value(type, value);
-	return is_json(type) ? value
-						 : read_back(type, typmod, value, paxos_fixed_text(type, value), true);
+	return is_json(type) ? value : read_back(type, typmod, paxos_fixed_text(type, value), true);
 }
 
 void

@@ -335,11 +335,12 @@ paxos_ddl_unseen(void)
 	return PaxosTableId(Max(attempt.base, attempt.sent) + 1, 0);
 }
 
-/* A superuser validates foreign keys (apply/foreign_key.c), so the error quotes any row. */
+/* Constraints are validated without row-level security, and foreign keys by a superuser, so an error can quote any row. */
 static void
 raise_result(PaxosCommandResult *result)
 {
-	if (result->sqlstate == ERRCODE_FOREIGN_KEY_VIOLATION &&
+	if (ERRCODE_TO_CATEGORY(result->sqlstate) == ERRCODE_INTEGRITY_CONSTRAINT_VIOLATION &&
+		result->table_name != NULL &&
 		!paxos_role_reads_named_table(result->schema_name, result->table_name, paxos_issuer()))
 		paxos_result_hide_values(result);
 	paxos_result_raise(result);

@@ -20,6 +20,7 @@
 #include "utils/builtins.h"
 #include "utils/datum.h"
 #include "utils/inval.h"
+#include "utils/guc.h"
 #include "utils/lsyscache.h"
 #include "utils/memutils.h"
 #include "utils/rel.h"
@@ -186,6 +187,9 @@ compute(void *arg)
 static void
 try_to_compute(void *arg)
 {
+	/* A warning can quote a column that the user may not read.  The end of the subtransaction restores the setting. */
+	(void) set_config_option("client_min_messages", "error", PGC_USERSET, PGC_S_SESSION,
+							 GUC_ACTION_SAVE, true, ERROR, false);
 	((Evaluation *) arg)->error = paxos_catch_error(compute, arg);
 }
 

@@ -58,4 +58,8 @@ $n->sql('ALTER FUNCTION paxos.log_entries SECURITY DEFINER');
 is(seen_in_maintenance(), 'hidden', 'not even with the function as the script of 1.1 has it');
 is($n->sql('SELECT seen()'), 'secret', 'with which a superuser still sees the key');
 
+my ($other) = PaxosCluster->new(nodes => 2)->nodes;
+$other->sql($_) for 'CREATE SEQUENCE s', q{SELECT setval('s', 777200)}, 'SELECT paxos_replicate_database()';
+unlike($other->sql('SELECT description FROM paxos.log'), qr/\b777200\b/, 'a conversion does not show positions');
+
 done_testing();

@@ -20,4 +20,16 @@ $error = $n->try('UPDATE item SET n = 1', user => 'app')->{err};
 like($error, qr/22000: value of type code cannot be stored/, 'a constraint that depends on a setting');
 unlike($error, qr/secret/, '... does not show the column either');
 
+# The warnings of libxml quote the document.
+my $parsed = q{(xpath('/a/text()', xmlparse(DOCUMENT s)))[1]::text};
+for ([ 'xml', 'SELECT' ], [ 'text', "CREATE INDEX ON doc ((${parsed}::jsonb))" ])
+{
+	my ($type, $definition) = @$_;
+	$n->sql($_) for "CREATE TABLE doc (id int PRIMARY KEY, n int, s $type)", $definition,
+	  q{INSERT INTO doc VALUES (1, 0, '<a pin="secret" xml:space="keep">1</a>')}, 'GRANT UPDATE (n) ON doc TO app';
+	my $result = $n->try('UPDATE doc SET n = 1; SHOW client_min_messages', user => 'app');
+	is("$result->{err}$result->{out}", $n->sql('SHOW client_min_messages'), "no warning about a hidden column: $type, $definition");
+	$n->sql('DROP TABLE doc');
+}
+
 done_testing;
