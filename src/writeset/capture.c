@@ -91,6 +91,7 @@
 #include "writeset/commit.h"
 #include "writeset/fence.h"
 #include "writeset/keyless.h"
+#include "writeset/lease_keys.h"
 #include "writeset/moved_rows.h"
 #include "writeset/spill.h"
 
@@ -943,6 +944,14 @@ paxos_writeset_row_lock(Oid relid, TupleTableSlot *row, PaxosHold hold)
 		return;
 	}
 	add_key(paxos_key_of_row(t->keys, row), hold);
+	if (PaxosTableOfSessions(t->table_id))
+	{
+		MemoryContext caller = MemoryContextSwitchTo(set->cxt);
+
+		set->lease_keys =
+			paxos_lease_keys_note(set->lease_keys, paxos_key_of_row(t->keys, row), hold);
+		MemoryContextSwitchTo(caller);
+	}
 	add_change((int) (t - set->tables), row, (uint8) (PAXOS_ROW_LOCKED + hold));
 }
 

@@ -215,6 +215,7 @@ typedef struct PaxosCapture
 	HTAB *known_keys;
 	PaxosSpill *more_changes; /* beyond what is held in memory, or NULL */
 	PaxosSpill *more_keys;    /* with their hold as tag */
+	List *lease_keys;         /* writeset/lease_keys.c */
 	int n_marks;
 	int marks_room;
 	struct PaxosCaptureMark *marks;

@@ -101,6 +101,7 @@
 #include "writeset/commit.h"
 #include "writeset/fence.h"
 #include "writeset/keyless.h"
+#include "writeset/lease_keys.h"
 #include "writeset/moved_rows.h"
 #include "writeset/notifications.h"
 #include "writeset/notify.h"
@@ -764,6 +765,23 @@ put_notifications(Sending *s)
 	}
 }
 
+/* For a set whose keys have been sent in parts. */
+static void
+mark_whole_tables(PaxosWriteSet *w, const PaxosCapture *set)
+{
+	bool has_lease_keys = paxos_lease_keys_put(w, set->lease_keys);
+
+	for (int i = 0; i < w->n_tables; i++)
+	{
+		PaxosSetTable *t = &w->tables[i];
+		bool lists_locks = has_lease_keys && PaxosTableOfSessions(t->table_id);
+
+		if ((t->hold & PAXOS_TABLE_CHANGED) != 0 ||
+			((t->hold & PAXOS_TABLE_LOCKED) != 0 && !lists_locks))
+			t->hold |= PAXOS_TABLE_MANY;
+	}
+}
+
 /*
  * The set; or what is left of it when it has been sent in parts: then those say what
  * becomes of rows, and on which it depends.
@@ -789,11 +807,7 @@ put_together(PaxosCapture *set)
 	{
 		send_rows(&s);
 		send_keys(&s);
-		for (int i = 0; i < w->n_tables; i++)
-		{
-			if ((w->tables[i].hold & (PAXOS_TABLE_CHANGED | PAXOS_TABLE_LOCKED)) != 0)
-				w->tables[i].hold |= PAXOS_TABLE_MANY;
-		}
+		mark_whole_tables(w, set);
 	}
 	else
 	{

@@ -1,0 +1,39 @@
+# A large write that locks a lease does not conflict with the transactions of other leases (src/writeset/lease_keys.c).
+use strict;
+use warnings;
+use PaxosCluster;
+use Test::More;
+
+my $c = PaxosCluster->new(nodes => 2);
+my ($n1, $n2) = $c->nodes;
+$n1->sql($_)
+  for 'CREATE TABLE small (n int) USING paxos', 'CREATE TABLE large (lease bigint REFERENCES paxos.session ON DELETE CASCADE) USING paxos',
+  q{SELECT paxos_session_open('1h', session => 1)}, q{SELECT paxos_session_open('1h', session => 2)};
+my ($first, $second) = map { $n1->sql("SELECT paxos_lock('job $_', session => $_)") } 1, 2;
+
+# The transaction commits on a node that has not applied the other statement.
+sub commit_beside
+{
+	my ($transaction, $other) = @_;
+	$c->await_equal;
+	my $session = $n2->session;
+	$session->query("BEGIN; $transaction; INSERT INTO small VALUES (1)");
+	$n2->held_back(
+		sub {
+			$n1->sql($other);
+			my $applied = $n1->sql('SELECT applied FROM paxos.status');
+			$session->ask('COMMIT');
+			$n1->poll_sql("SELECT count(*) > 0 FROM paxos.log WHERE slot > $applied AND description ~ 'small'");
+		});
+	my $answer = $session->answer;
+	$session->close;
+	return $answer;
+}
+
+my $fenced = "SET paxos.fence = $second; INSERT INTO large SELECT FROM generate_series(1, 50000)";
+my $referring = 'INSERT INTO large SELECT 2 FROM generate_series(1, 50000)';
+is(commit_beside("SET paxos.fence = $first", $fenced), '', 'a large write under another fence');
+is(commit_beside("SET paxos.fence = $first", $referring), '', 'one that refers to another lease');
+like(commit_beside('SELECT FROM paxos.session WHERE id = 2 FOR UPDATE', $referring), qr/40001/, 'its own lease stays locked');
+
+done_testing;
