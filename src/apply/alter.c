@@ -31,6 +31,7 @@
 #include "catalog/pg_attribute.h"
 #include "catalog/pg_class.h"
 #include "catalog/pg_constraint.h"
+#include "catalog/pg_inherits.h"
 #include "catalog/pg_type.h"
 #include "commands/defrem.h"
 #include "commands/sequence.h"
@@ -56,6 +57,7 @@
 #include "apply/foreign_key.h"
 #include "apply/loadable.h"
 #include "apply/names.h"
+#include "apply/object.h"
 #include "apply/ordered_sequence.h"
 #include "apply/origin_only.h"
 #include "apply/sequence.h"
@@ -66,6 +68,7 @@
 #include "base/compat.h"
 #include "base/error.h"
 #include "base/stand_aside.h"
+#include "base/version.h"
 #include "command/command.h"
 #include "deparse/table.h"
 #include "session/yield.h"
@@ -1087,6 +1090,22 @@ paxos_alter_run(const PaxosDdlOp *op, List *statements, Oid made)
 	return partners;
 }
 
+/* The command also lists the tables that its foreign keys refer to.  Version 1.1 requires those to be empty, too. */
+static void
+require_empty_tables(const PaxosDdlOp *op)
+{
+	List *altered = find_all_inheritors(paxos_table_relid(op->table_ids[0]), NoLock, NULL);
+	bool all = paxos_version_of_statement() < PAXOS_VERSION_1_2;
+
+	for (int i = 0; i < op->n_tables; i++)
+	{
+		Oid table = paxos_table_relid(op->table_ids[i]);
+
+		if (all || op->kind != PAXOS_DDL_ALTER_KEYS || list_member_oid(altered, table))
+			refuse_if_filled(table);
+	}
+}
+
 List *
 paxos_alter_apply(const PaxosDdlOp *op)
 {
@@ -1099,10 +1118,7 @@ paxos_alter_apply(const PaxosDdlOp *op)
 	if (paxos_validated_apply(op))
 		return NIL;
 	if ((op->flags & PAXOS_DDL_EMPTY) != 0)
-	{
-		for (int i = 0; i < op->n_tables; i++)
-			refuse_if_filled(paxos_table_relid(op->table_ids[i]));
-	}
+		require_empty_tables(op);
 	apply_settings(op);
 	if ((op->flags & PAXOS_DDL_TREE) != 0)
 		return paxos_alter_run(op, statements, InvalidOid);

@@ -217,7 +217,11 @@ paxos_ddl_reserve(const PaxosDdlOp *op)
 
 		if (!OidIsValid(relid))
 			return false;
-		LockRelationOid(relid, paxos_ddl_lock_mode(op, i));
+
+		/* The step locks this one, and releases it at once (writeset/session_row.c).  Version 1.1 can need it to stay empty. */
+		if (op->table_ids[i] != PAXOS_SESSION_TABLE_ID ||
+			paxos_version_in_use() < PAXOS_VERSION_1_2)
+			LockRelationOid(relid, paxos_ddl_lock_mode(op, i));
 		if (paxos_table_relid(op->table_ids[i]) != relid ||
 			paxos_table_altered(op->table_ids[i]) != op->altered[i])
 			return false;
