@@ -366,6 +366,20 @@ reassign_owned(Oid role, Oid new_owner)
 	}
 }
 
+/* The new owner still has replicated objects, which the local statement must not touch. */
+static void
+leave_out_new_owner(ReassignOwnedStmt *stmt)
+{
+	Oid new_owner = get_rolespec_oid(stmt->newrole, false);
+	ListCell *lc;
+
+	foreach (lc, stmt->roles)
+	{
+		if (get_rolespec_oid(lfirst(lc), false) == new_owner)
+			stmt->roles = foreach_delete_current (stmt->roles, lc);
+	}
+}
+
 void
 paxos_owned_execute(PaxosUtility *u, const List *roles)
 {
@@ -388,6 +402,8 @@ paxos_owned_execute(PaxosUtility *u, const List *roles)
 	}
 	if (IsA(parse, DropOwnedStmt))
 		paxos_grant_check_drop_owned((DropOwnedStmt *) parse);
+	else
+		leave_out_new_owner((ReassignOwnedStmt *) paxos_utility_copy(u));
 	paxos_local_alter_run(u, paxos_utility_next);
 	AtEOXact_GUC(true, nest_level);
 }
