@@ -158,20 +158,6 @@ has_columns(Relation rel)
 	return false;
 }
 
-/* A column that draws from its own sequence is deparsed as serial, which would lose the rest of its default. */
-static void
-check_serial_columns(Relation rel)
-{
-	for (AttrNumber attnum = 1; attnum <= RelationGetNumberOfAttributes(rel); attnum++)
-	{
-		Oid sequence = paxos_serial_sequence(rel, attnum);
-
-		if (OidIsValid(sequence) && paxos_default_sequence(rel, attnum) != sequence)
-			paxos_ddl_not_supported("a serial column with another default than nextval()",
-									"Use DROP DEFAULT first.");
-	}
-}
-
 /* Other nodes get only the sequences of serial and identity columns, and would stop at DDL on another one. */
 static void
 check_owned_sequences(Relation rel)
@@ -233,7 +219,7 @@ check_table(Relation rel)
 	if (has_user_trigger(rel))
 		paxos_ddl_not_supported("a trigger", "Drop it, and create it again afterwards.");
 	paxos_reparse_check_fields_of_table(relid);
-	check_serial_columns(rel);
+	paxos_check_serial_columns(rel);
 	check_owned_sequences(rel);
 	paxos_ddl_check_column_names(relid);
 	paxos_ddl_check_parts(relid);

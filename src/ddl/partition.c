@@ -965,6 +965,7 @@ check_may_adopt(Relation rel)
 				 errdetail("It has policies, triggers, foreign keys, rules, extended statistics "
 						   "or NOT VALID constraints, so it cannot become a consensus table."),
 				 errhint("Create the partitioned table with USING paxos.")));
+	paxos_check_serial_columns(rel);
 }
 
 static void

@@ -507,6 +507,19 @@ paxos_serial_sequence(Relation rel, AttrNumber attnum)
 	return InvalidOid;
 }
 
+void
+paxos_check_serial_columns(Relation rel)
+{
+	for (AttrNumber attnum = 1; attnum <= RelationGetNumberOfAttributes(rel); attnum++)
+	{
+		Oid sequence = paxos_serial_sequence(rel, attnum);
+
+		if (OidIsValid(sequence) && paxos_default_sequence(rel, attnum) != sequence)
+			paxos_ddl_not_supported("a serial column with another default than nextval()",
+									"Use DROP DEFAULT first.");
+	}
+}
+
 /*
  * A partition has the defaults of its parent, the same sequence among them.  It has other
  * names on other nodes: the partition gets such a default when it is in its place.

@@ -77,6 +77,9 @@ extern Node *paxos_ddl_default(Relation rel, AttrNumber attnum);
  */
 extern Oid paxos_serial_sequence(Relation rel, AttrNumber attnum);
 
+/* 0A000 if a column of a local table would be deparsed as serial, and so lose the rest of its default. */
+extern void paxos_check_serial_columns(Relation rel);
+
 /* The sequence in nextval('...'), as it was parsed (ddl/sequence.c). */
 extern Oid paxos_ddl_sequence_drawn_from(Node *raw);
 
