@@ -1163,10 +1163,10 @@ capture_change(PaxosCaptureTable *t, TupleTableSlot *before, TupleTableSlot *aft
 		require_check(t);
 	t->more_than_new |= before != NULL;
 	mark();
-	if (before == NULL)
-		capture_rows((int) (t - set->tables), after, NULL, true);
-	else
+	if (before != NULL)
 		capture_rows((int) (t - set->tables), before, after, false);
+	else if (after != NULL)
+		capture_rows((int) (t - set->tables), after, NULL, true);
 }
 
 /*

@@ -4,7 +4,7 @@ use warnings;
 use PaxosCluster;
 use Test::More;
 
-my $c = PaxosCluster->new(nodes => 2);
+my $c = PaxosCluster->new(nodes => 2, conf => 'paxos.parallel_apply_threshold = -1');
 my ($n1, $n2) = $c->nodes;
 $n1->sql($_)
   for 'CREATE TABLE small (n int) USING paxos', 'CREATE TABLE large (lease bigint REFERENCES paxos.session ON DELETE CASCADE) USING paxos',
@@ -15,6 +15,9 @@ my ($first, $second) = map { $n1->sql("SELECT paxos_lock('job $_', session => $_
 sub commit_beside
 {
 	my ($transaction, $other) = @_;
+
+	# The window is kept only after a write set.  Without it the transaction would be proposed again.
+	$n1->sql('BEGIN; INSERT INTO small VALUES (0); COMMIT');
 	$c->await_equal;
 	my $session = $n2->session;
 	$session->query("BEGIN; $transaction; INSERT INTO small VALUES (1)");
