@@ -28,8 +28,9 @@ unlike($_->sql_after_barrier(q{SELECT pg_get_indexdef('i'::regclass)}), qr/mine/
   for $n1, $n2;
 
 $n1->sql($_, %app) for 'CREATE TABLE d (v int)', 'CREATE INDEX ON d (' . unused('definer(v)') . ', ' . unused('caller(v)') . ')';
-my $warnings = $n1->try('INSERT INTO d VALUES (0)', %app)->{err};
-is(join(',', $warnings =~ /called as (\w+)/g), 'app', 'nor does its user');
+my $from = $n1->log_size;
+$n1->sql('INSERT INTO d VALUES (0)', %app);
+is(join(',', $n1->log_since($from) =~ /called as (\w+)/g), 'app', 'nor does its user');
 
 $n1->sql($_, %app) for 'CREATE TABLE p (id int PRIMARY KEY, v int)', 'CREATE INDEX ON p (' . unused('procedural(v)') . ')', <<'END';
 CREATE FUNCTION write_and_alter(i int) RETURNS text LANGUAGE plpgsql
