@@ -16,6 +16,7 @@
 #include "access/xact.h"
 #include "catalog/objectaccess.h"
 #include "catalog/pg_attrdef.h"
+#include "catalog/pg_class.h"
 #include "catalog/pg_namespace.h"
 #include "catalog/pg_operator.h"
 #include "catalog/pg_type.h"
@@ -45,10 +46,26 @@ needs_schema(Oid opno)
 		   PG_CATALOG_NAMESPACE;
 }
 
+/* contain_volatile_functions() sees neither.  A view can also become volatile later. */
+static bool
+reads_view_or_sample(Node *node, void *context)
+{
+	if (node == NULL)
+		return false;
+	if (IsA(node, RangeTblEntry))
+		return ((RangeTblEntry *) node)->relkind == RELKIND_VIEW ||
+			   ((RangeTblEntry *) node)->tablesample != NULL;
+	if (IsA(node, Query))
+		return query_tree_walker((Query *) node, reads_view_or_sample, context,
+								 QTW_EXAMINE_RTES_BEFORE);
+	return expression_tree_walker(node, reads_view_or_sample, context);
+}
+
 static bool
 can_repeat(Node *operands, int times)
 {
-	return !contain_volatile_functions(operands) && !expression_returns_set(operands) &&
+	return !contain_volatile_functions(operands) && !reads_view_or_sample(operands, NULL) &&
+		   !expression_returns_set(operands) &&
 		   strlen(nodeToString(operands)) * times <= MAX_COPIED_BYTES;
 }
 

@@ -67,4 +67,8 @@ $n1->fails($_, '0A000', qr/with operator \S+ cannot be part of a replicated defi
 $n1->sql('DROP TABLE kept');
 PaxosSchema::same_after_snapshot($c);
 
+$n1->sql('CREATE TABLE coins (x citext); CREATE VIEW coin AS SELECT random()::text::citext AS x');
+$n1->fails("CREATE VIEW tossed AS SELECT nullif((SELECT x FROM $_), 'a')", '0A000', qr/NULLIF/, "a subquery on $_ is not evaluated twice")
+  for 'coin', 'coins TABLESAMPLE bernoulli (50)';
+
 done_testing();
