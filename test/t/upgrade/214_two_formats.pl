@@ -79,10 +79,12 @@ meet(
 
 # What leaves no trace among the definitions.
 $n1->sql('CREATE TABLE parent (id int PRIMARY KEY); GRANT REFERENCES ON parent TO clerk');
+$c->await_equal;
 meet([ 'SET ROLE clerk', 'CREATE TABLE child (id int PRIMARY KEY REFERENCES parent)' ], 'REVOKE REFERENCES ON parent FROM clerk', 'a privilege that is taken away');
 
 # Nobody has to wait, and nobody loses for nothing.
 $n1->sql('BEGIN; CREATE TABLE basket (id int PRIMARY KEY); INSERT INTO basket VALUES (1); COMMIT');
+$c->await_equal;
 $n2->sql('ALTER TABLE basket ADD a int');
 $c->heal;
 $n2->poll_sql('SELECT protocol_version = 3 FROM paxos.status');
