@@ -9,9 +9,12 @@
  */
 #include "postgres.h"
 
+#include "fmgr.h"
 #include "utils/lsyscache.h"
 
 #include "base/restricted.h"
+
+PG_FUNCTION_INFO_V1(paxos_sql_is_restricted);
 
 static const char *const names[] = {
 	"accept",
@@ -122,4 +125,11 @@ paxos_function_is_restricted(Oid function)
 			return true;
 	}
 	return false;
+}
+
+/* For the update script (sql/1.2/96-captured-names.sql). */
+Datum
+paxos_sql_is_restricted(PG_FUNCTION_ARGS)
+{
+	PG_RETURN_BOOL(paxos_function_is_restricted(PG_GETARG_OID(0)));
 }

@@ -2,6 +2,9 @@
 --    The scripts name some of their objects by the target schema.  Its owner can put another schema in its place while
 --    they run, unless PostgreSQL makes a rename wait, which not all minor releases do.
 
+CREATE FUNCTION paxos.is_restricted(oid) RETURNS boolean
+LANGUAGE C STRICT AS 'MODULE_PATHNAME', 'paxos_sql_is_restricted';
+
 DO $$
 DECLARE
     captured text;
@@ -27,5 +30,20 @@ BEGIN
                   DETAIL = format('They use %s.', captured),
                   HINT = 'Install the extension into a schema that a superuser owns.';
     END IF;
+
+    -- A REVOKE can have found a namesake, too.  Functions that existed before this statement can have been granted on purpose.
+    SELECT string_agg(p.oid::regprocedure::text, ', ') INTO captured
+    FROM pg_extension e
+    JOIN pg_depend m ON (m.refobjid, m.deptype) = (e.oid, 'e') AND m.xmin = e.xmin
+    JOIN pg_proc p ON (p.tableoid, p.oid) = (m.classid, m.objid)
+    WHERE e.extname = 'paxos_ext' AND paxos.is_restricted(p.oid) AND has_function_privilege('public', p.oid, 'EXECUTE');
+    IF captured IS NOT NULL THEN
+        RAISE 'the schema of paxos_ext was renamed concurrently'
+            USING ERRCODE = 'object_not_in_prerequisite_state',
+                  DETAIL = format('Every role could execute %s.', captured),
+                  HINT = 'Install the extension into a schema that a superuser owns.';
+    END IF;
 END
 $$;
+
+DROP FUNCTION paxos.is_restricted(oid);
