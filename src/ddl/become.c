@@ -423,19 +423,12 @@ write_down(Becoming *b)
 static bool
 needs_restart(Oid sequence, const char *column, int64 next)
 {
-	HeapTuple tuple = SearchSysCache1(SEQRELID, ObjectIdGetDatum(sequence));
-	int64 min;
-	int64 max;
+	FormData_pg_sequence options = paxos_sequence_options(sequence);
 
-	if (!HeapTupleIsValid(tuple))
-		elog(ERROR, "cache lookup failed for sequence %u", sequence);
-	min = ((Form_pg_sequence) GETSTRUCT(tuple))->seqmin;
-	max = ((Form_pg_sequence) GETSTRUCT(tuple))->seqmax;
-	ReleaseSysCache(tuple);
-	if (next > max - PAXOS_SEQUENCE_STEP)
+	if (next > options.seqmax - PAXOS_SEQUENCE_STEP)
 		ereport(ERROR, (errcode(ERRCODE_SEQUENCE_GENERATOR_LIMIT_EXCEEDED),
 						errmsg("the sequence of column \"%s\" has reached its limit", column)));
-	return next > min;
+	return next > options.seqmin;
 }
 
 /*

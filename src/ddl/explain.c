@@ -27,6 +27,7 @@
 #include "ddl/matview.h"
 #include "ddl/retry.h"
 #include "ddl/transaction.h"
+#include "deparse/table_query.h"
 #include "tables/table.h"
 
 /* The utility statement of this type that EXPLAIN executes, or NULL. */
@@ -99,7 +100,7 @@ explain_aside(const PaxosUtility *u)
 	paxos_create_aside(stmt);
 	paxos_utility_next(&aside);
 	CommandCounterIncrement();
-	return RangeVarGetRelid(stmt->into->rel, NoLock, false);
+	return paxos_created_relation(stmt->into->rel);
 }
 
 static bool
