@@ -165,7 +165,6 @@ look_up(int64 session, Snapshot snapshot, PaxosPlaceOwner *owner)
 		{
 			owner->role = TextDatumGetCString(values[SESSION_ROLE - 1]);
 			owner->connection = DatumGetBool(values[SESSION_CONNECTION - 1]);
-			owner->tid = tuple->t_self;
 		}
 	}
 	systable_endscan(scan);

@@ -59,7 +59,6 @@ typedef struct PaxosPlaceOwner
 {
 	char *role;
 	bool connection;
-	ItemPointerData tid;
 } PaxosPlaceOwner;
 
 /* The place with this token; the one that the session has.  False: there is none. */

@@ -26,13 +26,10 @@
  */
 #include "postgres.h"
 
-#include "access/table.h"
 #include "utils/snapmgr.h"
 
 #include "base/version.h"
-#include "command/row_key.h"
 #include "replicated/lock_queue.h"
-#include "tables/table.h"
 #include "writeset/advisory_fence.h"
 
 int64 paxos_advisory_lease = 0;
@@ -51,40 +48,6 @@ bool
 paxos_advisory_fence_needs_set(void)
 {
 	return paxos_advisory_lease != 0 && paxos_version_in_use() < PAXOS_VERSION_1_2;
-}
-
-static uint64
-key_of_lease(void)
-{
-	static int64 cached_lease = 0;
-	static uint64 key;
-
-	if (cached_lease != paxos_advisory_lease)
-	{
-		Relation rel = paxos_open_internal("session", AccessShareLock);
-		Datum id = Int64GetDatum(paxos_advisory_lease);
-
-		key = paxos_key_of_values(paxos_keys_of(rel, PAXOS_SESSION_TABLE_ID), &id);
-		cached_lease = paxos_advisory_lease;
-		table_close(rel, AccessShareLock);
-	}
-	return key;
-}
-
-void
-paxos_advisory_fence_add_key(PaxosWriteSet *set)
-{
-	int n = set->n_keys[PAXOS_HOLD_KEY_SHARE];
-	uint64 *keys;
-
-	if (paxos_advisory_lease == 0)
-		return;
-	keys = palloc(sizeof(uint64) * (n + 1));
-	if (n > 0)
-		memcpy(keys, set->keys[PAXOS_HOLD_KEY_SHARE], sizeof(uint64) * n);
-	keys[n] = key_of_lease();
-	set->keys[PAXOS_HOLD_KEY_SHARE] = keys;
-	set->n_keys[PAXOS_HOLD_KEY_SHARE] = n + 1;
 }
 
 void

@@ -929,6 +929,7 @@ paxos_writeset_row_lock(Oid relid, TupleTableSlot *row, PaxosHold hold)
 	PaxosCaptureTable *t = find_table(relid);
 	bool isnull;
 	Datum xmin = slot_getsysattr(row, MinTransactionIdAttributeNumber, &isnull);
+	uint64 key;
 
 	if (t == NULL || t->keys == NULL)
 		elog(ERROR, "a row lock in table %u was not announced", relid);
@@ -943,13 +944,13 @@ paxos_writeset_row_lock(Oid relid, TupleTableSlot *row, PaxosHold hold)
 		add_place((int) (t - set->tables), row, NULL, (uint8) (PAXOS_ROW_LOCKED + hold));
 		return;
 	}
-	add_key(paxos_key_of_row(t->keys, row), hold);
+	key = paxos_key_of_row(t->keys, row);
+	add_key(key, hold);
 	if (PaxosTableOfSessions(t->table_id))
 	{
 		MemoryContext caller = MemoryContextSwitchTo(set->cxt);
 
-		set->lease_keys =
-			paxos_lease_keys_note(set->lease_keys, paxos_key_of_row(t->keys, row), hold);
+		t->lease_keys = paxos_lease_keys_note(t->lease_keys, key, hold);
 		MemoryContextSwitchTo(caller);
 	}
 	add_change((int) (t - set->tables), row, (uint8) (PAXOS_ROW_LOCKED + hold));

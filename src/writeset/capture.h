@@ -131,6 +131,7 @@ typedef struct PaxosCaptureTable
 	TupleDesc key_desc;
 	PaxosIdentity *identity; /* NULL if it has a primary key */
 	bool identifies;         /* existing rows have been changed or locked by that */
+	List *lease_keys;        /* writeset/lease_keys.c */
 } PaxosCaptureTable;
 
 /* In a table without a primary key.  What stood there before another TRUNCATE has gone. */
@@ -215,7 +216,6 @@ typedef struct PaxosCapture
 	HTAB *known_keys;
 	PaxosSpill *more_changes; /* beyond what is held in memory, or NULL */
 	PaxosSpill *more_keys;    /* with their hold as tag */
-	List *lease_keys;         /* writeset/lease_keys.c */
 	int n_marks;
 	int marks_room;
 	struct PaxosCaptureMark *marks;

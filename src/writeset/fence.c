@@ -6,14 +6,17 @@
  * What it writes then must not count.  With paxos.fence a transaction depends on the lock: it commits
  * at a slot at which the token holds it, or not at all.
  *
- * How: before it is proposed, the transaction locks two rows FOR KEY SHARE, that of the lock and that
- * of the session.  Who holds a lock keeps it until the one is deleted or the other ends
- * (replicated/lock_queue.c), and both exclude such a row lock, on this node and between the
- * transaction's base and its slot.  A transaction that has changed tables of this node alone goes
- * through the log for these locks.  One that has changed nothing does not.
+ * A token holds its lock until the lock's row is deleted or its lease ends (replicated/lock_queue.c).
+ * Before it is proposed, the transaction locks that row FOR KEY SHARE, and its write set gets the key
+ * of the lease (writeset/lease_keys.c).  The origin checks that the token holds the lock at the base of
+ * the set, and certification that neither has happened since.  paxos.session is not locked, because any
+ * role with REFERENCES on it could then make the commit fail, by adding or dropping a foreign key.
  *
- * The locks are taken at the end, and not with the first statement: a savepoint that is rolled back
- * would give them up.  So the setting counts as it is at COMMIT.
+ * A transaction that has changed tables of this node alone goes through the log for the row lock.  One
+ * that has changed nothing does not.
+ *
+ * The row is locked at the end, and not with the first statement: a savepoint that is rolled back
+ * would release it.  So the setting counts as it is at COMMIT.
  *
  * Yet what the transaction reads must include what the former holder has done, also on a node that
  * has not heard yet that he has gone.  So the first statement behind the setting waits until this node
@@ -23,7 +26,7 @@
  * (keyed/plan.c), definitions that of transactions (ddl/retry.c), and functions send a guard, which is
  * judged at the slot (keyed/functions.c).  So does paxos_txn() where its caller says {"lock": token}.
  *
- * State: the setting, in this process.
+ * State: the setting and the fence of the last commit, in this process.
  */
 #include "postgres.h"
 
@@ -53,6 +56,10 @@ char *paxos_fence = NULL;
 
 static int64 token = 0;  /* 0: none */
 static int64 unseen = 0; /* the same, until a statement has waited for it */
+
+/* What paxos_fence_take() has found last; zeros if that transaction was not fenced. */
+static int64 taken_token = 0;
+static int64 taken_lease = 0;
 
 /* ------------------------------------------------------------------
  * The setting
@@ -174,13 +181,13 @@ paxos_fence_guard(PaxosKeyedOp *guard, int64 held)
 	guard->key->text = psprintf(INT64_FORMAT, held);
 }
 
-/* Does the token hold its lock, and by which rows? */
+/* Does the token hold its lock, and by which row? */
 static bool
-holds(PaxosPlace *place, PaxosPlaceOwner *owner)
+holds(int64 held_token, PaxosPlace *place)
 {
 	Snapshot snapshot = RegisterSnapshot(GetLatestSnapshot());
-	bool held = paxos_place_of_token(token, snapshot, place) &&
-				paxos_place_owner(place->session, snapshot, owner) &&
+	bool held = paxos_place_of_token(held_token, snapshot, place) &&
+				paxos_place_owner(place->session, snapshot, NULL) &&
 				paxos_place_holds(place, snapshot);
 
 	UnregisterSnapshot(snapshot);
@@ -189,9 +196,9 @@ holds(PaxosPlace *place, PaxosPlaceOwner *owner)
 
 /* FOR KEY SHARE, as a statement would have it.  False: the row has gone. */
 static bool
-lock_row(const char *table, ItemPointerData tid)
+lock_row(ItemPointerData tid)
 {
-	Relation rel = paxos_open_internal(table, RowShareLock);
+	Relation rel = paxos_open_internal("lock", RowShareLock);
 	TupleTableSlot *row = table_slot_create(rel, NULL);
 	Snapshot snapshot = RegisterSnapshot(GetLatestSnapshot());
 	TM_FailureData failure;
@@ -213,7 +220,8 @@ void
 paxos_fence_take(void)
 {
 	PaxosPlace place;
-	PaxosPlaceOwner owner;
+
+	taken_token = taken_lease = 0;
 
 	/* An exiting session only drops its temporary objects. */
 	if (token == 0 || paxos_applying || proc_exit_inprogress ||
@@ -231,8 +239,23 @@ paxos_fence_take(void)
 	if (unseen != 0)
 		(void) paxos_fence_wait();
 
-	/* Once the rows are locked they stay as they are, or this transaction has to make way. */
-	if (!holds(&place, &owner) || !lock_row("lock", place.tid) || !lock_row("session", owner.tid) ||
-		!holds(&place, &owner))
+	if (!holds(token, &place) || !lock_row(place.tid))
+		paxos_fence_raise_not_held();
+	taken_token = token;
+	taken_lease = place.session;
+}
+
+int64
+paxos_fence_lease(void)
+{
+	return taken_lease;
+}
+
+void
+paxos_fence_check(void)
+{
+	PaxosPlace place;
+
+	if (taken_token != 0 && !holds(taken_token, &place))
 		paxos_fence_raise_not_held();
 }

@@ -23,6 +23,12 @@ extern bool paxos_fence_is_set(void);
  */
 extern void paxos_fence_take(void);
 
+/* After that: the lease that holds the lock, or 0 if the transaction is not fenced. */
+extern int64 paxos_fence_lease(void);
+
+/* 55P03 if the lock has been lost since.  Call it after the base of the set is chosen. */
+extern void paxos_fence_check(void);
+
 /*
  * For a keyed operation, which is no transaction: a guard that the token holds its lock; and what to
  * raise if it did not.

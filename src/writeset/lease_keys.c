@@ -1,15 +1,23 @@
 /*
  * lease_keys.c
- *	  The leases and locks whose rows a large write set has locked.
+ *	  The keys of leases and locks in a write set.
  *
- * The keys in the parts of a set do not enter the window, so the set counts as a change to each of its tables as a whole.  All
- * fenced transactions share paxos.session and paxos.lock, and would conflict with any large one.  So a set repeats its keys of
- * these tables in its last command, as a small set has them.  A key stays if its savepoint is rolled back.
+ * All roles share paxos.session and paxos.lock, so a fenced transaction must not conflict with what happens to other leases.
  *
- * No state.
+ * A fence adds the key of its lease, but not the table.  DDL and large sets, which count as changes to whole tables, then do not
+ * affect it.  That is safe because only a keyed operation ends a lease.
+ *
+ * The keys in the parts of a large set do not enter the window.  So that it does not count as a change to these two tables as a
+ * whole, it repeats their keys in its last command, as a small set has them.  A key stays if its savepoint is rolled back.
+ *
+ * State: the last key that was computed, in this process.
  */
 #include "postgres.h"
 
+#include "access/table.h"
+
+#include "command/row_key.h"
+#include "tables/table.h"
 #include "writeset/lease_keys.h"
 
 #define MAX_KEYS 256
@@ -19,6 +27,40 @@ typedef struct LeaseKey
 	uint64 key;
 	PaxosHold hold;
 } LeaseKey;
+
+/* Into a new array, because the old one can be the capture's. */
+static void
+add_key(PaxosWriteSet *set, uint64 key, PaxosHold hold)
+{
+	int n = set->n_keys[hold];
+	uint64 *keys = palloc(sizeof(uint64) * (n + 1));
+
+	if (n > 0)
+		memcpy(keys, set->keys[hold], sizeof(uint64) * n);
+	keys[n] = key;
+	set->keys[hold] = keys;
+	set->n_keys[hold] = n + 1;
+}
+
+void
+paxos_lease_keys_fence(PaxosWriteSet *set, int64 lease)
+{
+	static int64 cached_lease = 0;
+	static uint64 key;
+
+	if (lease == 0)
+		return;
+	if (lease != cached_lease)
+	{
+		Relation rel = paxos_open_internal("session", AccessShareLock);
+		Datum id = Int64GetDatum(lease);
+
+		key = paxos_key_of_values(paxos_keys_of(rel, PAXOS_SESSION_TABLE_ID), &id);
+		cached_lease = lease;
+		table_close(rel, AccessShareLock);
+	}
+	add_key(set, key, PAXOS_HOLD_KEY_SHARE);
+}
 
 List *
 paxos_lease_keys_note(List *noted, uint64 key, PaxosHold hold)
@@ -50,9 +92,7 @@ paxos_lease_keys_put(PaxosWriteSet *set, const List *noted)
 	{
 		const LeaseKey *entry = lfirst(lc);
 
-		if (set->n_keys[entry->hold] == 0)
-			set->keys[entry->hold] = palloc(sizeof(uint64) * list_length(noted));
-		set->keys[entry->hold][set->n_keys[entry->hold]++] = entry->key;
+		add_key(set, entry->key, entry->hold);
 	}
 	return true;
 }

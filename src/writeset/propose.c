@@ -765,19 +765,28 @@ put_notifications(Sending *s)
 	}
 }
 
+/* Returns false unless the set now has the keys of all rows that it has locked in this table. */
+static bool
+repeat_lease_keys(PaxosWriteSet *w, const PaxosCapture *set, int64 table_id)
+{
+	for (int i = 0; PaxosTableOfSessions(table_id) && i < set->n_tables; i++)
+	{
+		if (set->tables[i].table_id == table_id)
+			return paxos_lease_keys_put(w, set->tables[i].lease_keys);
+	}
+	return false;
+}
+
 /* For a set whose keys have been sent in parts. */
 static void
 mark_whole_tables(PaxosWriteSet *w, const PaxosCapture *set)
 {
-	bool has_lease_keys = paxos_lease_keys_put(w, set->lease_keys);
-
 	for (int i = 0; i < w->n_tables; i++)
 	{
 		PaxosSetTable *t = &w->tables[i];
-		bool lists_locks = has_lease_keys && PaxosTableOfSessions(t->table_id);
 
 		if ((t->hold & PAXOS_TABLE_CHANGED) != 0 ||
-			((t->hold & PAXOS_TABLE_LOCKED) != 0 && !lists_locks))
+			((t->hold & PAXOS_TABLE_LOCKED) != 0 && !repeat_lease_keys(w, set, t->table_id)))
 			t->hold |= PAXOS_TABLE_MANY;
 	}
 }
@@ -1013,7 +1022,8 @@ propose(PaxosCapture *set, bool repeatable)
 	command.kind = PAXOS_COMMAND_SET;
 	*w = put_together(set);
 	w->base = w->snapshot = snapshot;
-	paxos_advisory_fence_add_key(w);
+	paxos_lease_keys_fence(w, paxos_advisory_lease);
+	paxos_lease_keys_fence(w, paxos_fence_lease());
 	changed = paxos_window_keys_of_set(w, &n_changed);
 	tables.versions = paxos_kv_version_concerns(w, true);
 	if (is_heavy())
@@ -1038,6 +1048,7 @@ propose(PaxosCapture *set, bool repeatable)
 		/* what the snapshot shows is committed, said or not */
 		w->base = Max(paxos_turn_base(), snapshot);
 		paxos_advisory_fence_check();
+		paxos_fence_check();
 		if (set->n_steps > 0)
 			paxos_define_check(set);
 		publish_keys(w);

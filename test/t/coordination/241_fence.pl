@@ -3,8 +3,8 @@
 #
 # Fails without each of these (writeset/fence.c):
 #	the row of the lock is locked, and not only looked at
-#	that of the session is locked, too
-#	both are locked at the end, and not with the first statement, whose savepoint may be rolled back
+#	the set has the key of the session, which is checked at the base of every proposal
+#	the row is locked at the end, and not with the first statement, whose savepoint may be rolled back
 #	a transaction on ordinary tables alone is fenced
 #	the first statement waits until the node shows that the token holds the lock (paxos_fence_wait())
 use strict;
@@ -78,6 +78,27 @@ for my $how (sort keys %ending)
 		is($n3->sql_after_barrier("SELECT v FROM $table WHERE id = $row"), 0, 'as one can see');
 		is($n3->sql("SELECT count(*) FROM paxos.lock WHERE token = $lock"), $how =~ /session/ ? 1 : 0, 'its row');
 	}
+}
+
+# The end of a session aborts no transaction, so these sets reach their slots.  With cluster-wide locks a set is proposed again.
+$n1->sql('CREATE TABLE large (n int) USING paxos');
+for my $case (['local', 50_000], ['cluster', 1], ['cluster', 50_000])
+{
+	my ($locks, $rows) = @$case;
+	my $session = $n1->sql('SET ROLE pg_write_all_data; SELECT paxos_session_open()');
+	my $lock = $n1->sql("SELECT paxos_lock('$locks $rows', session => $session, delay => '10min')");
+	my $s = $n3->session;
+	$s->query("BEGIN; SET paxos.row_locks = $locks; SET paxos.fence = $lock; INSERT INTO large SELECT generate_series(1, $rows)");
+	$n3->held_back(
+		sub {
+			$n1->sql("SELECT paxos_session_close($session)");
+			my $applied = $n1->sql('SELECT applied FROM paxos.replicated');
+			$s->ask('COMMIT');
+			$n1->await_commands($applied);
+		});
+	like($s->answer, $rows > 1 ? qr/40001|$lost/ : $lost, "$rows rows with $locks row locks are refused after the end of the session");
+	is($n1->sql_after_barrier('SELECT count(*) FROM large'), 0, 'and are not stored');
+	$s->close;
 }
 
 # ---- reading -----------------------------------------------------------------------------------------------

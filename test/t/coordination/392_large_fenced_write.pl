@@ -1,4 +1,4 @@
-# A large write that locks a lease does not conflict with the transactions of other leases (src/writeset/lease_keys.c).
+# Large writes and DDL that involve leases do not conflict with the transactions of other leases (src/writeset/lease_keys.c).
 use strict;
 use warnings;
 use PaxosCluster;
@@ -8,6 +8,7 @@ my $c = PaxosCluster->new(nodes => 2, conf => 'paxos.parallel_apply_threshold = 
 my ($n1, $n2) = $c->nodes;
 $n1->sql($_)
   for 'CREATE TABLE small (n int) USING paxos', 'CREATE TABLE large (lease bigint REFERENCES paxos.session ON DELETE CASCADE) USING paxos',
+  'CREATE TABLE few (lease bigint REFERENCES paxos.session ON DELETE CASCADE) USING paxos',
   q{SELECT paxos_session_open('1h', session => 1)}, q{SELECT paxos_session_open('1h', session => 2)};
 my ($first, $second) = map { $n1->sql("SELECT paxos_lock('job $_', session => $_)") } 1, 2;
 
@@ -38,5 +39,17 @@ my $referring = 'INSERT INTO large SELECT 2 FROM generate_series(1, 50000)';
 is(commit_beside("SET paxos.fence = $first", $fenced), '', 'a large write under another fence');
 is(commit_beside("SET paxos.fence = $first", $referring), '', 'one that refers to another lease');
 like(commit_beside('SELECT FROM paxos.session WHERE id = 2 FOR UPDATE', $referring), qr/40001/, 'its own lease stays locked');
+
+is(commit_beside('INSERT INTO few VALUES (1)', $referring), '', 'rows that refer to different leases');
+
+$n1->sql(join "\n", map { "SELECT paxos_session_open('1h', session => $_);" } 3 .. 300);
+my $many = "SET paxos.fence = $second; INSERT INTO large SELECT 2 + n % 299 FROM generate_series(1, 50000) n";
+is(commit_beside("SET paxos.fence = $first", $many), '', 'a fenced write that refers to more leases than it can list');
+like(commit_beside('SELECT FROM paxos.session WHERE id = 300 FOR UPDATE', $many), qr/40001/, 'the last of them stays locked');
+
+my $key = 'FOREIGN KEY (lease) REFERENCES paxos.session ON DELETE CASCADE';
+is(commit_beside("SET paxos.fence = $first", $_), '', $_)
+  for "CREATE TABLE other (lease bigint, CONSTRAINT k $key) USING paxos", 'ALTER TABLE other DROP CONSTRAINT k',
+  "BEGIN; ALTER TABLE other ADD $key; COMMIT", 'DROP TABLE other';
 
 done_testing;
