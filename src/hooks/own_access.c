@@ -9,8 +9,9 @@
  * they serve as fences and the learner does not wait for them.
  *
  * The check of a foreign key runs as the owner of the referenced table, including the cast of the referencing
- * column.  New keys with such a cast are rejected (ddl/foreign_key.c).  For keys that version 1.1 has stored,
- * the check is rejected here, before the planner can evaluate the cast.
+ * column.  New keys with such a cast are rejected (ddl/foreign_key.c).  But version 1.1 has stored some, and a local
+ * table's key is validated before it is rejected (hooks/dependents.c).  So for all tables of the extension, the check
+ * is rejected here, before the planner can evaluate the cast.
  *
  * No state beside the hooks that were there before.
  */
@@ -237,7 +238,7 @@ analyze(ParseState *state, Query *query, JumbleState *jumble)
 		return;
 	rte = linitial_node(RangeTblEntry, query->rtable);
 	if (rte->rtekind == RTE_RELATION && has_user_defined_parameter(query->jointree->quals, &type) &&
-		is_internal(rte->relid))
+		paxos_extension_here() && paxos_is_own_object(RelationRelationId, rte->relid))
 		ereport(ERROR, (errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 						errmsg("a column of type %s cannot refer to table %s", format_type_be(type),
 							   paxos_qualified_name(rte->relid)),
