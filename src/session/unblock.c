@@ -233,11 +233,17 @@ leader_of(const LockInstanceData *lock)
 	return lock->leaderPid != 0 ? lock->leaderPid : lock->pid;
 }
 
+static bool
+persists(const Blocker *blocker)
+{
+	return blocker->last_seen_us > blocker->first_seen_us + PATIENCE_US;
+}
+
 /* 'blocked' says in the log what it blocks. */
 static void
 signal_blocker(const Blocker *blocker, const char *blocked)
 {
-	bool terminate = blocker->last_seen_us > blocker->first_seen_us + PATIENCE_US;
+	bool terminate = persists(blocker);
 
 	ereport(LOG, (errmsg("paxos: %s process %d, which blocks %s",
 						 terminate ? "terminating" : "canceling", blocker->pid, blocked)));
@@ -356,21 +362,43 @@ is_trusted_to_block(const PGPROC *proc)
 		   (!paxos_doomed_is_registered(proc) && is_trusted(proc->pid));
 }
 
+typedef struct LearnerWait
+{
+	const LockInstanceData *request;
+	bool (*spares)(const PGPROC *proc);
+	px_usec now;
+} LearnerWait;
+
+/* A request that has queued behind the learner's does not block it. */
+static int
+choose_signal(const LockInstanceData *lock, const PGPROC *proc, void *arg)
+{
+	const LearnerWait *wait = arg;
+	LOCKMASK conflicts =
+		GetLockTagsMethodTable(&lock->locktag)->conflictTab[wait->request->waitLockMode];
+	bool is_behind = (lock->holdMask & conflicts) == 0 &&
+					 (lock->waitStart == 0 || lock->waitStart > wait->request->waitStart);
+
+	if (is_behind || wait->spares(proc))
+		return 0;
+	return persists(remember(leader_of(lock), InvalidLocalTransactionId, wait->now)) ? SIGTERM
+																					 : SIGINT;
+}
+
 /* Other kinds of lock are held for a moment only. */
 static void
 clear_way_of_learner(const LockData *locks, const LockInstanceData *request, bool loads,
 					 px_usec now)
 {
 	LockTagType type = request->locktag.locktag_type;
-	Blocker *wait;
+	LearnerWait wait = {request, is_in_other_database, now};
 
 	if (type != LOCKTAG_TRANSACTION && type != LOCKTAG_TUPLE && type != LOCKTAG_OBJECT &&
 		type != LOCKTAG_RELATION)
 		return;
-	wait = remember(request->pid, InvalidLocalTransactionId, now);
-	paxos_yield_spares = loads || waits_for_internal_table(locks, request) ? is_trusted_to_block
-																		   : is_in_other_database;
-	paxos_signal_in_the_way_of(request, now > wait->first_seen_us + PATIENCE_US ? SIGTERM : SIGINT);
+	if (loads || waits_for_internal_table(locks, request))
+		wait.spares = is_trusted_to_block;
+	paxos_signal_in_the_way_of(request, choose_signal, &wait);
 }
 
 void

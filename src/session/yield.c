@@ -46,6 +46,7 @@
 #include "base/settings.h"
 #include "base/shmem.h"
 #include "base/stand_aside.h"
+#include "session/blockers.h"
 #include "session/doomed.h"
 #include "session/lock_bypass.h"
 #include "session/row_handover.h"
@@ -76,17 +77,23 @@ paxos_patience_over(PaxosPatience *p, px_usec nap_us, px_usec most_us)
 	return p->spent_us > most_us;
 }
 
-bool
-paxos_yield_nap(PaxosPatience *p)
+static void
+nap(long ms, int events)
 {
 	static uint32 wait_event = 0;
 
+	(void) WaitLatch(MyLatch, events | WL_TIMEOUT | WL_EXIT_ON_PM_DEATH, ms,
+					 paxos_wait_event(&wait_event, "PaxosLearnerYield"));
+	CHECK_FOR_INTERRUPTS();
+}
+
+bool
+paxos_yield_nap(PaxosPatience *p)
+{
 	if (paxos_applying_ahead ||
 		paxos_patience_over(p, 1000, (px_usec) paxos_yield_timeout_ms * 500))
 		return false;
-	(void) WaitLatch(MyLatch, WL_TIMEOUT | WL_EXIT_ON_PM_DEATH, 1,
-					 paxos_wait_event(&wait_event, "PaxosLearnerYield"));
-	CHECK_FOR_INTERRUPTS();
+	nap(1, 0);
 	return true;
 }
 
@@ -108,7 +115,7 @@ paxos_yield_nap(PaxosPatience *p)
  */
 static int
 signal_in_the_way(int waiter, const LOCKTAG *tag, LOCKMODE mode, TransactionId xid,
-				  int signal_number)
+				  PaxosSignalChoice choose, void *arg)
 {
 	px_usec now = paxos_now_us(); /* before the look: paxos_doomed_canceled_in_vain() */
 	bool bypass = tag->locktag_type == LOCKTAG_RELATION && paxos_bypass_in_use();
@@ -121,6 +128,7 @@ signal_in_the_way(int waiter, const LOCKTAG *tag, LOCKMODE mode, TransactionId x
 		bool conflicts = false;
 		PGPROC *proc;
 		int pid;
+		int signal_number;
 
 		if (memcmp(&held->locktag, tag, sizeof(LOCKTAG)) != 0 || held->pid == MyProcPid ||
 			held->pid == waiter)
@@ -150,6 +158,9 @@ signal_in_the_way(int waiter, const LOCKTAG *tag, LOCKMODE mode, TransactionId x
 			continue; /* gone meanwhile */
 		if (paxos_yield_spares != NULL && paxos_yield_spares(proc))
 			continue;
+		signal_number = choose(held, proc, arg);
+		if (signal_number == 0)
+			continue;
 		if (TransactionIdIsValid(xid))
 			paxos_hand_over_await(PaxosProcNumber(proc), pid, xid);
 		paxos_doom(PaxosProcNumber(proc), pid, PaxosLockTransaction(held), tag, mode, now);
@@ -174,10 +185,10 @@ signal_in_the_way(int waiter, const LOCKTAG *tag, LOCKMODE mode, TransactionId x
 }
 
 void
-paxos_signal_in_the_way_of(const LockInstanceData *request, int signal_number)
+paxos_signal_in_the_way_of(const LockInstanceData *request, PaxosSignalChoice choose, void *arg)
 {
 	(void) signal_in_the_way(request->pid, &request->locktag, request->waitLockMode,
-							 InvalidTransactionId, signal_number);
+							 InvalidTransactionId, choose, arg);
 }
 
 /*
@@ -228,11 +239,19 @@ lock_in_time(const LOCKTAG *tag, LOCKMODE mode, int ms)
 /*
  * Obtain the lock 'mode' of a relation or other object or, when the tag is a transaction's,
  * see it end, ending whoever stands in the way.
+ *
+ * All roles' lock functions read paxos.session for a moment.  So those that have queued for that table get time to
+ * finish before anybody is canceled.
+ *
+ * A wait that lasts twice paxos.yield_timeout is due to transactions that take turns.  From then on the learner stays in
+ * the queue until those that it has canceled can be terminated (session/blockers.c).
  */
 static void
 clear_the_way(LOCKTAG tag, LOCKMODE mode, TransactionId xid)
 {
-	static uint32 wait_event = 0;
+	PaxosBlockers blockers = {0};
+	bool leases = tag.locktag_type == LOCKTAG_RELATION &&
+				  tag.locktag_field2 == paxos_internal_relid("session");
 	TimestampTz began = GetCurrentTimestamp();
 	PaxosPatience patience = paxos_patience_begin();
 	bool object = !TransactionIdIsValid(xid);
@@ -254,15 +273,22 @@ clear_the_way(LOCKTAG tag, LOCKMODE mode, TransactionId xid)
 			break;
 
 		patient = !paxos_patience_over(&patience, (px_usec) wait_ms * 1000,
-									   (px_usec) paxos_yield_timeout_ms * 1000);
-		deaf = signal_in_the_way(MyProcPid, &tag, mode, xid, patient ? SIGINT : SIGTERM);
+									   (px_usec) paxos_yield_timeout_ms * 2000);
+		if (leases && patient)
+		{
+			paxos_blockers_scan(&blockers, patience.spent_us, true);
+			(void) signal_in_the_way(MyProcPid, &tag, mode, xid, paxos_blockers_note, &blockers);
+			nap(wait_ms, 0);
+		}
+		paxos_blockers_scan(&blockers, patience.spent_us, leases && patient);
+		deaf = signal_in_the_way(MyProcPid, &tag, mode, xid, paxos_blockers_signal, &blockers);
+		if (object && !patient)
+			wait_ms = paxos_yield_timeout_ms;
 
 		if (!object)
 		{
-			(void) WaitLatch(MyLatch, WL_LATCH_SET | WL_TIMEOUT | WL_EXIT_ON_PM_DEATH, wait_ms,
-							 paxos_wait_event(&wait_event, "PaxosLearnerYield"));
+			nap(wait_ms, WL_LATCH_SET);
 			ResetLatch(MyLatch);
-			CHECK_FOR_INTERRUPTS();
 			wait_ms = Min(wait_ms * 2, YIELD_LOOK_MS);
 			if (!TransactionIdIsInProgress(xid))
 				break;

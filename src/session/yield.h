@@ -35,10 +35,14 @@ extern void paxos_clear_row_locks(TupleTableSlot *row, LockTupleMode mode);
 /* Learner only: end the local transaction xid (the same way), and see it gone. */
 extern void paxos_end_transaction_in_the_way(TransactionId xid);
 
-/* In another process: signal those that keep the learner from getting the lock for which it waits. */
-extern void paxos_signal_in_the_way_of(const LockInstanceData *request, int signal_number);
+/* Returns the signal for the session 'proc', which holds or requests a conflicting lock; or 0 to leave it alone. */
+typedef int (*PaxosSignalChoice)(const LockInstanceData *lock, const PGPROC *proc, void *arg);
 
-/* In a parallel apply worker, or in that process: is this process to be waited for, instead of ended? */
+/* In another process: signal those that keep the learner from getting the lock for which it waits. */
+extern void paxos_signal_in_the_way_of(const LockInstanceData *request, PaxosSignalChoice choose,
+									   void *arg);
+
+/* In a parallel apply worker: is this process to be waited for, instead of ended? */
 extern bool (*paxos_yield_spares)(const PGPROC *proc);
 
 /* ---- learner ---- */
