@@ -1,5 +1,5 @@
-# A session that ignores the learner's cancel does not get those of other roles terminated, and sessions that take turns
-# do not keep the learner out (src/session/blockers.c).
+# A session that ignores the learner's cancel does not get those of other roles terminated, and a role
+# cannot keep the learner out with new sessions (src/session/blockers.c).
 use strict;
 use warnings;
 use PaxosCluster;
@@ -8,24 +8,15 @@ use Test::More;
 my $c = PaxosCluster->new(nodes => 2);
 my ($n1, $n2) = $c->nodes;
 $_->sql('CREATE ROLE alice LOGIN; CREATE ROLE bob LOGIN') for $c->nodes;
-$n1->sql($_)
-  for 'CREATE TABLE t (n int) USING paxos', 'CREATE TABLE refers (lease bigint REFERENCES paxos.session ON DELETE CASCADE) USING paxos',
-  'GRANT SELECT ON t, paxos.session TO alice, bob';
+my $create = 'CREATE TABLE refers (lease bigint REFERENCES paxos.session ON DELETE CASCADE) USING paxos';
+$n1->sql($_) for 'CREATE TABLE t (n int) USING paxos', $create, 'GRANT SELECT ON t, paxos.session TO alice, bob';
 $c->await_equal;
 
-# Keeps the table locked for so many seconds, although it is canceled.
+# Keeps the table locked, although it is canceled.
 sub stubborn
 {
-	my ($table, $seconds) = @_;
-	return <<"SQL";
-DO \$\$ DECLARE deadline timestamptz; BEGIN
-	PERFORM FROM $table;
-	deadline := clock_timestamp() + '$seconds s';
-	WHILE clock_timestamp() < deadline LOOP
-		BEGIN PERFORM pg_sleep_until(deadline); EXCEPTION WHEN query_canceled OR others THEN NULL; END;
-	END LOOP;
-END \$\$;
-SQL
+	my ($table) = @_;
+	return "DO 'BEGIN PERFORM FROM $table; LOOP BEGIN PERFORM pg_sleep(600); EXCEPTION WHEN query_canceled OR others THEN END; END LOOP; END'";
 }
 
 sub start_repeating
@@ -52,7 +43,7 @@ for my $case (['t', 'ALTER TABLE t ADD a int'], ['paxos.session', 'DROP TABLE re
 {
 	my ($table, $ddl) = @$case;
 	my @readers = map { start_repeating('alice', "SELECT count(*), pg_sleep(0.01) FROM $table;\n") } 1 .. 3;
-	my $blocker = $n2->start_sql(stubborn($table, 600), user => 'bob');
+	my $blocker = $n2->start_sql(stubborn($table), user => 'bob');
 	await_sleeping('alice', 3);
 	await_sleeping('bob', 1);
 	$n1->sql($ddl);
@@ -64,27 +55,24 @@ for my $case (['t', 'ALTER TABLE t ADD a int'], ['paxos.session', 'DROP TABLE re
 }
 unlike($n2->log_since(0), qr/paxos keeper FATAL/, 'the keeper is left alone');
 
-# Their transactions overlap, and none lasts for paxos.yield_timeout.
-my @turns = map { start_repeating('bob', stubborn('t', $_)) } 0.7, 0.9, 1.1, 1.3, 1.7;
-await_sleeping('bob', 5);
-$n1->sql('ALTER TABLE t ADD b int');
+# A stopped process keeps the learner waiting, while others come and go.
+$n1->sql($create);
 $c->await_equal;
-terminate('bob');
-$n2->finish_sql($_) for @turns;
-
-# A new session is always in the queue.
-@turns = ($n2->start_sql(stubborn('t', 600), user => 'bob'));
-await_sleeping('bob', 1);
-my $alter = $n1->start_sql('ALTER TABLE t ADD c int');
-my $deadline = PaxosCluster::now() + 20;
-until ($n2->sql(q{SELECT count(*) FROM pg_attribute WHERE attrelid = 't'::regclass AND attname = 'c'}) || PaxosCluster::now() > $deadline)
-{
-	push @turns, $n2->start_sql(stubborn('t', 600), user => 'bob')
-	  if $n2->sql(q{SELECT count(*) = 1 FROM pg_locks WHERE relation = 't'::regclass AND NOT granted}) eq 't';
-}
-terminate('bob');
-$n2->finish_sql($_) for @turns;
-ok($n1->finish_sql($alter)->{ok}, 'DDL beside sessions that take turns');
-unlike($n2->log_since(0), qr/needed to apply the log/, 'the learner has never given up');
+my $stopped = $n2->session;
+my $pid = $stopped->query('BEGIN; LOCK paxos.session IN ACCESS SHARE MODE; SELECT pg_backend_pid()');
+my $long = 'SELECT count(*), pg_sleep(600) FROM paxos.session';
+my $early = $n2->start_sql($long, user => 'alice');
+await_sleeping('alice', 1);
+PaxosCluster::stand_still($pid);
+my $drop = $n1->start_sql('DROP TABLE refers');
+is($n2->finish_sql($early)->{sqlstate}, '40001', 'a long statement is canceled');
+like($n2->try(stubborn('paxos.session'), user => 'bob')->{err}, qr/57P01/, 'a session that comes later and blocks is terminated');
+my %next = map { $_ => $n2->start_sql($long, user => $_) } qw(alice bob);
+is($n2->finish_sql($next{bob})->{sqlstate}, '57P01', 'and so is the next one of its role');
+is($n2->finish_sql($next{alice})->{sqlstate}, '40001', 'but not of another');
+kill 'CONT', $pid;
+ok($n1->finish_sql($drop)->{ok}, 'the table is dropped');
+$stopped->close;
+$c->await_equal;
 
 done_testing;
