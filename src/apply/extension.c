@@ -22,6 +22,7 @@
 #include "apply/binding.h"
 #include "apply/extension.h"
 #include "apply/extension_dependency.h"
+#include "apply/extension_owner.h"
 #include "apply/object.h"
 #include "apply/statement.h"
 #include "base/error.h"
@@ -119,6 +120,35 @@ paxos_extension_check_local(const List *extensions)
 								   getObjectDescription(lfirst(lc), false)),
 							errhint("Use ALTER EXTENSION ... DROP there.")));
 	}
+}
+
+List *
+paxos_extension_added_members(Oid extension)
+{
+	List *added = NIL;
+	ListCell *lc;
+
+	foreach (lc, paxos_extension_parts(list_make1_oid(extension)))
+	{
+		ObjectAddress *part = lfirst(lc);
+
+		if (getExtensionOfObject(part->classId, part->objectId) == extension &&
+			!paxos_extension_trusted(part->classId, part->objectId))
+			added = lappend(added, part);
+	}
+	return added;
+}
+
+/* Whatever its owner, or a former one, has added to it would be moved, too. */
+void
+paxos_extension_check_move(Oid extension, const char *owner)
+{
+	ListCell *lc;
+
+	paxos_binding_check(&(ObjectAddress){ExtensionRelationId, extension, 0}, owner);
+	paxos_extension_check_local(list_make1_oid(extension));
+	foreach (lc, paxos_extension_added_members(extension))
+		paxos_binding_check(lfirst(lc), owner);
 }
 
 /*
@@ -251,6 +281,11 @@ paxos_extension_apply(const PaxosDdlOp *op, Node *stmt, bool checking)
 		drop(op, (DropStmt *) stmt, checking);
 		return;
 	}
+	if (IsA(stmt, ReassignOwnedStmt))
+	{
+		paxos_extension_reassign(op, (ReassignOwnedStmt *) stmt);
+		return;
+	}
 	extension = get_extension_oid(op->schema, true);
 	if (!OidIsValid(extension))
 		return;
@@ -258,11 +293,7 @@ paxos_extension_apply(const PaxosDdlOp *op, Node *stmt, bool checking)
 	if (IsA(stmt, AlterObjectSchemaStmt))
 	{
 		(void) paxos_ddl_schema_here(((AlterObjectSchemaStmt *) stmt)->newschema);
-
-		/* Whatever its owner has added to it would be moved, too. */
-		paxos_binding_check(&(ObjectAddress){ExtensionRelationId, extension, 0},
-							paxos_ddl_option(op, PAXOS_OPTION_EXTENSION_OWNER));
-		paxos_extension_check_local(list_make1_oid(extension));
+		paxos_extension_check_move(extension, paxos_ddl_option(op, PAXOS_OPTION_EXTENSION_OWNER));
 		paxos_extension_check_not_named(extension);
 	}
 	alter(op, stmt);

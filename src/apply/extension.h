@@ -24,6 +24,12 @@ extern List *paxos_extension_parts(const List *extensions);
  */
 extern void paxos_extension_check_local(const List *extensions);
 
+/* The members (ObjectAddress *) that belong to ordinary roles. */
+extern List *paxos_extension_added_members(Oid extension);
+
+/* Before it is moved: raises 55000 if it, or a member, belongs to an ordinary role other than 'owner', or is replicated. */
+extern void paxos_extension_check_move(Oid extension, const char *owner);
+
 /* After that: DDL that was tried before this statement has to be tried again (tables/resolution.c). */
 extern void paxos_extension_note_change(int64 number);
 

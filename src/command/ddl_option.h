@@ -22,6 +22,9 @@
 /* ALTER EXTENSION ... SET SCHEMA: the owner of the extension on the origin. */
 #define PAXOS_OPTION_EXTENSION_OWNER "extension owner"
 
+/* REASSIGN OWNED of an extension: its version and schema on the origin. */
+#define PAXOS_OPTION_EXTENSION_DIGEST "extension digest"
+
 /* CREATE TRIGGER with the definition of a local function: the owner of that function's schema on the origin. */
 #define PAXOS_OPTION_SCHEMA_OWNER "schema owner"
 

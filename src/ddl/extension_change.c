@@ -18,6 +18,7 @@
 #include "utils/builtins.h"
 
 #include "apply/extension.h"
+#include "apply/extension_owner.h"
 #include "apply/loadable.h"
 #include "apply/object.h"
 #include "base/address_list.h"
@@ -259,4 +260,38 @@ paxos_extension_statement(PaxosUtility *u)
 		return false;
 	paxos_ddl_until_done(u, attempt, &change);
 	return !change.is_local;
+}
+
+static bool
+attempt_reassign(PaxosUtility *u, void *arg)
+{
+	const ReassignOwnedStmt *stmt = castNode(ReassignOwnedStmt, u->pstmt->utilityStmt);
+	Oid extension = *(Oid *) arg;
+	PaxosDdlOp op = {.kind = PAXOS_DDL_EXTENSION, .schema = get_extension_name(extension)};
+	px_slot defined = paxos_queue_defined();
+	Oid former;
+
+	paxos_ddl_begin_statement(u, "REASSIGN OWNED");
+	if (op.schema == NULL)
+		paxos_object_is_gone();
+	former = check_owner(extension);
+	op.owner = get_rolespec_name(stmt->newrole);
+	op.sql =
+		psprintf("REASSIGN OWNED BY %s TO %s", quote_identifier(GetUserNameFromId(former, false)),
+				 quote_identifier(op.owner));
+	if (!superuser())
+		op.flags = PAXOS_DDL_AS_OWNER;
+	paxos_ddl_add_option(&op, PAXOS_OPTION_EXTENSION_DIGEST,
+						 paxos_extension_digest_here(op.schema));
+	return send_command(u, &op, defined);
+}
+
+void
+paxos_extension_send_owner(const PaxosUtility *u, Oid extension)
+{
+	PaxosUtility step = *u;
+
+	step.context = PROCESS_UTILITY_QUERY;
+	step.qc = NULL;
+	paxos_ddl_until_done(&step, attempt_reassign, &extension);
 }

@@ -21,6 +21,7 @@
 #include "catalog/pg_authid.h"
 #include "catalog/pg_class.h"
 #include "catalog/pg_default_acl.h"
+#include "catalog/pg_extension.h"
 #include "catalog/pg_namespace.h"
 #include "catalog/pg_operator.h"
 #include "catalog/pg_policy.h"
@@ -28,6 +29,7 @@
 #include "catalog/pg_shdepend.h"
 #include "catalog/pg_statistic_ext.h"
 #include "catalog/pg_type.h"
+#include "commands/extension.h"
 #include "lib/stringinfo.h"
 #include "miscadmin.h"
 #include "nodes/makefuncs.h"
@@ -43,7 +45,9 @@
 #include "utils/snapmgr.h"
 
 #include "base/own_objects.h"
+#include "base/settings.h"
 #include "base/trial.h"
+#include "ddl/extension_change.h"
 #include "ddl/grant.h"
 #include "ddl/local_alter.h"
 #include "ddl/owned.h"
@@ -58,6 +62,8 @@ is_replicated(const FormData_pg_shdepend *d)
 {
 	if (d->classid == PolicyRelationId)
 		return OidIsValid(paxos_policy_table(d->objid));
+	if (d->classid == ExtensionRelationId)
+		return d->objid != get_extension_oid(PAXOS_EXTENSION, true);
 
 	/* The sequence of a column has its own privileges, but the owner of its table. */
 	if (d->classid == RelationRelationId && OidIsValid(paxos_consensus_owner(d->objid)))
@@ -351,8 +357,9 @@ drop_owned(Oid role)
 }
 
 static void
-reassign_owned(Oid role, Oid new_owner)
+reassign_owned(const PaxosUtility *u, Oid role)
 {
+	Oid new_owner = get_rolespec_oid(((ReassignOwnedStmt *) u->pstmt->utilityStmt)->newrole, false);
 	ListCell *lc;
 
 	foreach (lc, dependents_of(role, SHARED_DEPENDENCY_OWNER))
@@ -361,7 +368,11 @@ reassign_owned(Oid role, Oid new_owner)
 		char *object = kind_and_name(d);
 
 		/* PostgreSQL does not reassign default privileges. */
-		if (object != NULL && d->classid != DefaultAclRelationId)
+		if (object == NULL || d->classid == DefaultAclRelationId)
+			continue;
+		if (d->classid == ExtensionRelationId)
+			paxos_extension_send_owner(u, d->objid);
+		else
 			run_on(d, psprintf("ALTER %s OWNER TO %s", object, name_of(new_owner)));
 	}
 }
@@ -397,8 +408,7 @@ paxos_owned_execute(PaxosUtility *u, const List *roles)
 		if (IsA(parse, DropOwnedStmt))
 			drop_owned(lfirst_oid(lc));
 		else
-			reassign_owned(lfirst_oid(lc),
-						   get_rolespec_oid(((ReassignOwnedStmt *) parse)->newrole, false));
+			reassign_owned(u, lfirst_oid(lc));
 	}
 	if (IsA(parse, DropOwnedStmt))
 		paxos_grant_check_drop_owned((DropOwnedStmt *) parse);

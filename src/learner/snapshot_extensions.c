@@ -35,6 +35,7 @@
 
 #include "apply/binding.h"
 #include "apply/extension.h"
+#include "apply/extension_owner.h"
 #include "apply/local_extension.h"
 #include "apply/needed_extension.h"
 #include "apply/object.h"
@@ -173,20 +174,9 @@ allow_creation(const char *role, bool allow)
 static bool
 may_move_for_owner(Oid extension, const char *owner)
 {
-	ListCell *lc;
-
-	if (paxos_object_owner(&(ObjectAddress){ExtensionRelationId, extension, 0}) !=
-		get_role_oid(owner, true))
-		return false;
-	foreach (lc, paxos_extension_parts(list_make1_oid(extension)))
-	{
-		const ObjectAddress *part = lfirst(lc);
-
-		if (getExtensionOfObject(part->classId, part->objectId) == extension &&
-			!paxos_extension_trusted(part->classId, part->objectId))
-			return false;
-	}
-	return true;
+	return paxos_object_owner(&(ObjectAddress){ExtensionRelationId, extension, 0}) ==
+			   get_role_oid(owner, true) &&
+		   paxos_extension_added_members(extension) == NIL;
 }
 
 /* As its owner, so that no role gets an extension that is not trusted here.  It can have lost CREATE on the database since. */
@@ -217,16 +207,11 @@ create(const PaxosObjectPart *part, const CreateExtensionStmt *stmt, List *state
 	{
 		Node *parse = linitial_node(RawStmt, raw_parser(lfirst(lc), RAW_PARSE_DEFAULT))->stmt;
 		bool moves = IsA(parse, AlterObjectSchemaStmt);
-		ObjectAddress extension = {ExtensionRelationId,
-								   moves ? paxos_extension_lock(stmt->extname) : InvalidOid, 0};
+		Oid extension = moves ? paxos_extension_lock(stmt->extname) : InvalidOid;
 
-		/* Whatever its owner has added to it would be moved, too. */
 		if (moves)
-		{
-			paxos_binding_check(&extension, part->owner);
-			paxos_extension_check_local(list_make1_oid(extension.objectId));
-		}
-		if (!moves || !may_move_for_owner(extension.objectId, part->owner))
+			paxos_extension_check_move(extension, part->owner);
+		if (!moves || !may_move_for_owner(extension, part->owner))
 			SetUserIdAndSecContext(owner, security | SECURITY_LOCAL_USERID_CHANGE);
 		paxos_ddl_run_statement(parse, lfirst(lc));
 		SetUserIdAndSecContext(user, security);
@@ -236,13 +221,13 @@ create(const PaxosObjectPart *part, const CreateExtensionStmt *stmt, List *state
 	AtEOXact_GUC(true, nest_level);
 }
 
-void
-paxos_extension_load(const PaxosObjectPart *part)
+static void
+try_to_create(const PaxosObjectPart *part)
 {
 	CreateExtensionStmt *stmt = statement_of(part);
 	MemoryContext context = CurrentMemoryContext;
 	ResourceOwner owner = CurrentResourceOwner;
-	List *statements = part->late ? NIL : missing_statements(part, stmt);
+	List *statements = missing_statements(part, stmt);
 
 	if (statements == NIL)
 		return;
@@ -272,6 +257,16 @@ paxos_extension_load(const PaxosObjectPart *part)
 	PG_END_TRY();
 	MemoryContextSwitchTo(context);
 	CurrentResourceOwner = owner;
+}
+
+void
+paxos_extension_load(const PaxosObjectPart *part)
+{
+	if (part->late)
+		return;
+	try_to_create(part);
+	if (!paxos_extension_changes(part))
+		paxos_extension_load_owner(statement_of(part)->extname, part->owner);
 }
 
 /* ---- in a schema that the source has dropped ---- */

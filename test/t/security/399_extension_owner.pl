@@ -1,0 +1,43 @@
+# A role that has lost an extension does not keep it on another node (src/apply/extension_owner.c).
+use strict;
+use warnings;
+use PaxosCluster;
+use Test::More;
+
+my $c = PaxosCluster->new(nodes => 3);
+$c->await_followers;
+my ($n1, $n2, $n3) = $c->nodes;
+$n1->sql($_)
+  for 'SELECT paxos_replicate_database()', 'CREATE ROLE former LOGIN; CREATE ROLE heir LOGIN; CREATE ROLE boss LOGIN IN ROLE former, heir',
+  'GRANT CREATE ON DATABASE postgres TO former, heir; GRANT CREATE ON SCHEMA public TO former; CREATE SCHEMA closed';
+
+sub owners
+{
+	my ($name) = @_;
+	$c->await_equal;
+	return join ' ', map { $_->sql("SELECT extowner::regrole FROM pg_extension WHERE extname = '$name'") || 'none' } $c->nodes;
+}
+
+$c->await_equal;
+$n1->sql('CREATE EXTENSION hstore', user => 'former');
+$n2->sql('SET paxos.ddl = tables; CREATE FUNCTION added() RETURNS int RETURN 1; ALTER EXTENSION hstore ADD FUNCTION added', user => 'former');
+$n1->sql('BEGIN; REASSIGN OWNED BY former TO postgres; ROLLBACK');
+is(owners('hstore'), 'former former former', 'a rollback changes nothing');
+$n1->sql('REASSIGN OWNED BY former TO heir', user => 'boss');
+is(owners('hstore'), 'heir heir heir', 'REASSIGN OWNED of an ordinary role');
+$n1->sql('REASSIGN OWNED BY heir TO postgres');
+is(owners('hstore'), 'postgres postgres postgres', 'and of a superuser');
+is($n2->try('DROP EXTENSION hstore CASCADE', user => 'former')->{sqlstate}, '42501', 'the former owner cannot drop it');
+like($n1->try('ALTER EXTENSION hstore SET SCHEMA closed')->{err}, qr/added.*belongs to role/, 'what it has added is not moved');
+
+$n1->sql('CREATE EXTENSION ltree', user => 'heir');
+$n1->sql('DROP OWNED BY heir');
+is(owners('ltree'), 'none none none', 'DROP OWNED');
+
+$n1->sql("CREATE EXTENSION $_", user => 'former') for qw(citext ltree);
+$n3->sql('SET paxos.ddl = tables; CREATE TABLE own (path ltree) USING heap');
+$c->misses_the_log($n3, sub { $n1->sql('REASSIGN OWNED BY former TO heir') });
+is(owners('citext'), 'heir heir heir', 'a snapshot brings the owner');
+is(owners('ltree'), 'heir heir postgres', 'but gives no role control over local objects');
+
+done_testing;
