@@ -24,6 +24,7 @@
 #include "catalog/pg_authid.h"
 #include "catalog/pg_class.h"
 #include "catalog/pg_constraint.h"
+#include "catalog/pg_proc.h"
 #include "commands/defrem.h"
 #include "executor/spi.h"
 #include "miscadmin.h"
@@ -34,6 +35,7 @@
 #include "utils/inval.h"
 #include "utils/lsyscache.h"
 #include "utils/snapmgr.h"
+#include "utils/syscache.h"
 #include "utils/wait_event.h"
 
 #include "acceptor/configuration.h"
@@ -112,12 +114,57 @@ lock_tables(void)
 	return tables;
 }
 
+static bool
+acts_as_owner(const ObjectAddress *object)
+{
+	HeapTuple row;
+
+	if (object->classId != ProcedureRelationId)
+		return object->classId == RelationRelationId &&
+			   get_rel_relkind(object->objectId) == RELKIND_VIEW;
+	row = SearchSysCacheCopy1(PROCOID, ObjectIdGetDatum(object->objectId));
+	return HeapTupleIsValid(row) && ((Form_pg_proc) GETSTRUCT(row))->prosecdef;
+}
+
+/*
+ * The objects that something local uses become local.  But any role can be such a user, and could then keep a function or view
+ * that the cluster has dropped, with the privileges of its owner.  So those remain replicated until the snapshot of a rejoin.
+ */
+static void
+keep_used_objects(Purpose purpose)
+{
+	ListCell *lc;
+
+	foreach (lc, paxos_object_ids())
+	{
+		int64 id = *(int64 *) lfirst(lc);
+		ObjectAddress object;
+		int64 altered;
+		bool is_privileged = paxos_object_of_id(id, &object, &altered) && acts_as_owner(&object);
+
+		if (is_privileged && purpose == REJOIN)
+		{
+			paxos_object_changed(id, -1); /* so that it is compared with the snapshot */
+			continue;
+		}
+		if (is_privileged)
+			ereport(
+				WARNING,
+				(errmsg("%s stays because a local object uses it",
+						getObjectDescription(&object, false)),
+				 errdetail("It runs with the privileges of its owner."),
+				 errhint(
+					 "If the cluster has dropped it, drop it before you add this server again.")));
+		paxos_object_forget(id);
+	}
+}
+
 /*
  * Consensus tables go as DROP TABLE would: an object of this server that depends
  * on one is named in the error, and nothing is lost.
  */
 static void
-drop_replicated(void)
+drop_replicated(Purpose purpose)
 {
 	ObjectAddresses *tables = new_object_addresses();
 	ListCell *lc;
@@ -138,6 +185,7 @@ drop_replicated(void)
 	free_object_addresses(tables);
 	run("DELETE FROM paxos.tables WHERE table_id > " OWN_TABLES, SPI_OK_DELETE);
 	paxos_objects_leave(false);
+	keep_used_objects(purpose);
 }
 
 /* The extension's tables are about to be emptied, and stay consensus tables. */
@@ -177,8 +225,7 @@ make_replicated_local(void)
 		if (get_rel_relkind(relid) != RELKIND_PARTITIONED_TABLE)
 			paxos_method_heap(relid);
 	}
-	foreach (lc, paxos_object_ids())
-		paxos_object_forget(*(int64 *) lfirst(lc));
+	paxos_object_forget_all();
 	drop_keys_to_own_tables();
 
 	/* Queries inline the functions of indexes again, and would not match the cached expressions. */
@@ -211,7 +258,7 @@ clear_tables(Purpose purpose)
 	if (purpose == DETACH)
 		make_replicated_local();
 	else
-		drop_replicated();
+		drop_replicated(purpose);
 	run("UPDATE paxos.tables SET altered = 0", SPI_OK_UPDATE);
 	foreach (lc, paxos_ordered_relids())
 		paxos_ordered_end(lfirst_oid(lc));

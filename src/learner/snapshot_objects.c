@@ -998,6 +998,4 @@ paxos_objects_leave(bool late)
 	}
 	if (going != NIL)
 		delete_all(going);
-	foreach (lc, late ? NIL : paxos_object_ids())
-		paxos_object_forget(*(int64 *) lfirst(lc));
 }

@@ -33,8 +33,7 @@ extern void paxos_objects_end_load(List *coming);
 extern void paxos_objects_suspend_checks(List *coming);
 extern void paxos_objects_resume_checks(List *coming);
 
-/* In a node that leaves its cluster: they go, but for those that something local uses,
- * which stay and are local from now on. */
+/* In a node that leaves its cluster: they go, but for those that something local uses. */
 extern void paxos_objects_leave(bool late);
 
 #endif /* PAXOS_LEARNER_SNAPSHOT_OBJECTS_H */
