@@ -29,9 +29,11 @@
 #include "catalog/namespace.h"
 #include "catalog/pg_authid.h"
 #include "catalog/pg_class.h"
+#include "catalog/pg_extension.h"
 #include "catalog/pg_inherits.h"
 #include "catalog/pg_sequence.h"
 #include "catalog/pg_type.h"
+#include "commands/extension.h"
 #include "commands/sequence.h"
 #include "miscadmin.h"
 #include "nodes/makefuncs.h"
@@ -98,6 +100,7 @@
 
 /* The command that is being executed. */
 static const PaxosDdlOp *current = NULL;
+static bool drops_unlisted_table = false;
 
 /* Never returns. */
 static void refuse_rows(IndexStmt *stmt, ErrorData *error) pg_attribute_noreturn();
@@ -824,23 +827,48 @@ paxos_ddl_current_role(void)
  * one that has been created since the statement was tried.
  */
 void
-paxos_ddl_note_drop(Oid relid)
+paxos_ddl_check_drops(void)
 {
-	int64 table_id = current != NULL ? paxos_table_id(relid) : 0;
+	if (drops_unlisted_table)
+		ereport(ERROR,
+				(errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
+				 errmsg("an object that depends on the dropped one was created concurrently"),
+				 errhint("The statement might succeed if retried."), paxos_err_decided()));
+}
+
+static void
+note_drop_of_relation(Oid relid)
+{
+	int64 table_id = paxos_table_id(relid);
+	bool is_listed = false;
 
 	if (table_id == 0)
 		return;
 	for (int i = 0; i < current->n_tables; i++)
-	{
-		if (current->table_ids[i] == table_id)
-		{
-			paxos_ddl_forget_table(table_id, relid);
-			return;
-		}
-	}
-	ereport(ERROR, (errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
-					errmsg("an object that depends on the dropped one was created concurrently"),
-					errhint("The statement might succeed if retried."), paxos_err_decided()));
+		is_listed |= current->table_ids[i] == table_id;
+	drops_unlisted_table |= !is_listed;
+	paxos_ddl_forget_table(table_id, relid);
+}
+
+/*
+ * PostgreSQL's CASCADE continues from a member of an extension to the extension, and to all its users.  Members differ between
+ * nodes, so that is no result of the command.  The extension comes last, and the error about a table has to wait for it.
+ */
+void
+paxos_ddl_note_drop(Oid class_id, Oid object_id, int flags)
+{
+	if (current == NULL)
+		return;
+	if (class_id == ExtensionRelationId && current->kind != PAXOS_DDL_EXTENSION)
+		ereport(ERROR, (errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+						errmsg("the statement would drop extension \"%s\" on this node only",
+							   get_extension_name(object_id)),
+						errdetail("A member of the extension depends on a dropped object."),
+						errhint("Use ALTER EXTENSION ... DROP for that member.")));
+	if (class_id == RelationRelationId)
+		note_drop_of_relation(object_id);
+	if ((flags & PERFORM_DELETION_SKIP_EXTENSIONS) != 0)
+		paxos_ddl_check_drops();
 }
 
 void
@@ -861,6 +889,7 @@ paxos_ddl_apply(const PaxosDdlOp *op, px_slot at_slot, uint32 index, const Paxos
 	PG_TRY();
 	{
 		apply_definition(op, at_slot, index, r, origin, &events);
+		paxos_ddl_check_drops();
 		if (paxos_applying)
 			paxos_target_schemas_check(op);
 		paxos_impostors_end();
@@ -873,6 +902,7 @@ paxos_ddl_apply(const PaxosDdlOp *op, px_slot at_slot, uint32 index, const Paxos
 		if (paxos_binding_in_step)
 			paxos_binding_step(false);
 		current = NULL;
+		drops_unlisted_table = false;
 	}
 	PG_END_TRY();
 }

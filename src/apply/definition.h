@@ -19,7 +19,10 @@ extern void paxos_ddl_apply(const PaxosDdlOp *op, px_slot at_slot, uint32 index,
 /* Meanwhile, the role of that command; otherwise NULL. */
 extern const char *paxos_ddl_current_role(void);
 
-/* PostgreSQL is about to drop this relation.  If a command does so to a consensus table, its number is forgotten. */
-extern void paxos_ddl_note_drop(Oid relid);
+/* PostgreSQL is about to drop this object.  If a command does so to a consensus table, its number is forgotten. */
+extern void paxos_ddl_note_drop(Oid class_id, Oid object_id, int flags);
+
+/* After a statement: raises 40001 if it has dropped a consensus table that the command does not list. */
+extern void paxos_ddl_check_drops(void);
 
 #endif /* PAXOS_APPLY_DEFINITION_H */

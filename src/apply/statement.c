@@ -37,6 +37,7 @@
 #include "utils/varlena.h"
 
 #include "apply/binding.h"
+#include "apply/definition.h"
 #include "apply/derived_key.h"
 #include "apply/execution.h"
 #include "apply/impostor.h"
@@ -288,6 +289,7 @@ paxos_ddl_run_statement(Node *stmt, const char *sql)
 	}
 	PG_END_TRY();
 	paxos_index_builds_end();
+	paxos_ddl_check_drops();
 	if (IsA(stmt, AlterTableStmt))
 		paxos_index_entry_after_alter((AlterTableStmt *) stmt);
 

@@ -514,8 +514,8 @@ object_access(ObjectAccessType access, Oid class_id, Oid object_id, int sub_id, 
 		if (access == OAT_POST_CREATE && sub_id == 0)
 			paxos_binding_note_defined(class_id, object_id);
 	}
-	if (access == OAT_DROP && class_id == RelationRelationId && sub_id == 0)
-		paxos_ddl_note_drop(object_id);
+	if (access == OAT_DROP && sub_id == 0)
+		paxos_ddl_note_drop(class_id, object_id, ((ObjectAccessDrop *) arg)->dropflags);
 	if (access == OAT_DROP && class_id == TriggerRelationId)
 		paxos_matview_release_trigger(object_id);
 
