@@ -23,6 +23,8 @@
 #include "miscadmin.h"
 #include "nodes/makefuncs.h"
 #include "nodes/nodeFuncs.h"
+#include "optimizer/optimizer.h"
+#include "utils/array.h"
 #include "utils/fmgroids.h"
 #include "utils/lsyscache.h"
 
@@ -157,7 +159,23 @@ paxos_nesting_check_value(Oid type, Datum value)
 void
 paxos_nesting_check_argument(const PaxosParsedArgument *argument, Datum value)
 {
-	check(argument->syntax, exprType((Node *) argument->expr), value);
+	ArrayType *array;
+	ArrayIterator elements;
+	bool isnull;
+
+	if (!argument->of_elements)
+	{
+		check(argument->syntax, exprType((Node *) argument->expr), value);
+		return;
+	}
+	array = DatumGetArrayTypeP(value);
+	elements = array_create_iterator(array, 0, NULL);
+	while (array_iterate(elements, &value, &isnull))
+	{
+		if (!isnull)
+			check(argument->syntax, ARR_ELEMTYPE(array), value);
+	}
+	array_free_iterator(elements);
 }
 
 /* What the function parses, which is always its last argument. */
@@ -206,6 +224,12 @@ find_argument(Node *node, PaxosParsedArgument *found)
 
 	switch (nodeTag(node))
 	{
+		case T_ArrayCoerceExpr:
+			if (!find_argument((Node *) ((ArrayCoerceExpr *) node)->elemexpr, found))
+				return false;
+			found->expr = ((ArrayCoerceExpr *) node)->arg;
+			found->of_elements = true;
+			return true;
 		case T_CoerceViaIO:
 			found->syntax = syntax_of_type(((CoerceViaIO *) node)->resulttype);
 			args = list_make1(((CoerceViaIO *) node)->arg);
@@ -228,6 +252,7 @@ find_argument(Node *node, PaxosParsedArgument *found)
 	if (found->syntax == PAXOS_SYNTAX_FLAT)
 		return false;
 	found->expr = llast(args);
+	found->of_elements = false;
 
 	/* A cast between json and jsonb does not change the depth. */
 	if (syntax_of_type(exprType((Node *) found->expr)) == found->syntax)
@@ -328,12 +353,24 @@ arguments_of_case(const CaseExpr *expr)
 										expr->arg, earlier, NULL));
 }
 
-/* The condition under which this operand of AND, OR or COALESCE is the last to be evaluated. */
+/*
+ * The condition under which this operand of AND, OR or COALESCE is the last to be evaluated.  Without a parent, it is one of
+ * the conditions of an index predicate, which also end at null.
+ */
 static Expr *
 decides(Node *parent, Expr *operand)
 {
 	NullTest *test;
 
+	if (parent == NULL)
+	{
+		BooleanTest *fails = makeNode(BooleanTest);
+
+		fails->arg = operand;
+		fails->booltesttype = IS_NOT_TRUE;
+		fails->location = -1;
+		return (Expr *) fails;
+	}
 	if (IsA(parent, BoolExpr))
 		return is_andclause(parent) ? make_notclause(operand) : operand;
 	test = makeNode(NullTest);
@@ -390,10 +427,17 @@ paxos_nesting_parsed_arguments(Node *expr)
 	return arguments;
 }
 
+/* The predicate is rearranged as RelationGetIndexPredicate() does it. */
 List *
 paxos_nesting_index_arguments(Node *expressions, Node *predicate)
 {
-	return list_concat(paxos_nesting_parsed_arguments(predicate),
-					   make_conditional(paxos_nesting_parsed_arguments(expressions), NULL, NIL,
-										(Expr *) predicate));
+	List *conditions = make_ands_implicit(canonicalize_qual(copyObjectImpl(predicate), false));
+	List *failures = NIL;
+	ListCell *lc;
+
+	foreach (lc, conditions)
+		failures = lappend(failures, decides(NULL, lfirst(lc)));
+	return list_concat(
+		arguments_of_operands(NULL, conditions),
+		make_conditional(paxos_nesting_parsed_arguments(expressions), NULL, failures, NULL));
 }

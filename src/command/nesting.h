@@ -27,6 +27,7 @@ typedef struct PaxosParsedArgument
 {
 	PaxosSyntax syntax;
 	Expr *expr;
+	bool of_elements; /* it is an array, each of whose elements is parsed */
 } PaxosParsedArgument;
 
 /* Raises 54001 if the value, or an element or field of it, exceeds the limit. */

@@ -193,6 +193,15 @@ try_to_compute(void *arg)
 	((Evaluation *) arg)->error = paxos_catch_error(compute, arg);
 }
 
+/* RAISE can choose any SQLSTATE.  The messages of procedural languages have their own domains, such as "plpgsql-15". */
+static bool
+is_caused_by_values(const ErrorData *error)
+{
+	return ERRCODE_TO_CATEGORY(error->sqlerrcode) == ERRCODE_DATA_EXCEPTION ||
+		   paxos_error_of_values(error) ||
+		   (error->domain != NULL && strncmp(error->domain, "pl", strlen("pl")) == 0);
+}
+
 /*
  * Returns false if the value is null or cannot be computed.  An error that the values cause is left for the enclosing
  * expression to raise, in its turn among the checks of the row.  It may never do so, and only a subtransaction then undoes
@@ -210,9 +219,12 @@ evaluate(Expr *expr, TupleTableSlot *row, Datum *value)
 		error = paxos_catch_error(try_to_compute, &e);
 	if (error == NULL)
 		error = e.error;
-	if (error != NULL && ERRCODE_TO_CATEGORY(error->sqlerrcode) != ERRCODE_DATA_EXCEPTION &&
-		!paxos_error_of_values(error))
+	if (error != NULL && !is_caused_by_values(error))
+	{
+		error->detail = error->context =
+			NULL; /* they can quote a column that the user may not read */
 		ReThrowError(error);
+	}
 	*value = e.value;
 	return error == NULL && !e.isnull;
 }
