@@ -127,7 +127,23 @@ owner_of(Relation rel)
 	return (char *) quote_identifier(GetUserNameFromId(rel->rd_rel->relowner, false));
 }
 
-/* By a constraint that checks nothing and is not handed down, which a partitioned table could not declare. */
+static void
+uncount_check(Oid table)
+{
+	Relation catalog = table_open(RelationRelationId, RowExclusiveLock);
+	HeapTuple tuple = SearchSysCacheCopy1(RELOID, ObjectIdGetDatum(table));
+
+	if (!HeapTupleIsValid(tuple))
+		elog(ERROR, "cache lookup failed for relation %u", table);
+	((Form_pg_class) GETSTRUCT(tuple))->relchecks--;
+	CatalogTupleUpdate(catalog, &tuple->t_self, tuple);
+	table_close(catalog, RowExclusiveLock);
+}
+
+/*
+ * By a constraint that checks nothing and is not handed down, which a partitioned table could not declare.  That of a trigger
+ * keeps its type, so that VALIDATE CONSTRAINT rejects it.
+ */
 static void
 take_constraint_name(Oid copy, const FormData_pg_constraint *original)
 {
@@ -142,6 +158,11 @@ take_constraint_name(Oid copy, const FormData_pg_constraint *original)
 	tuple = SearchSysCacheCopy1(CONSTROID, ObjectIdGetDatum(constraint));
 	if (!HeapTupleIsValid(tuple))
 		elog(ERROR, "cache lookup failed for constraint %u", constraint);
+	if (original->contype == CONSTRAINT_TRIGGER)
+	{
+		((Form_pg_constraint) GETSTRUCT(tuple))->contype = CONSTRAINT_TRIGGER;
+		uncount_check(copy);
+	}
 	((Form_pg_constraint) GETSTRUCT(tuple))->connoinherit = true;
 	((Form_pg_constraint) GETSTRUCT(tuple))->coninhcount = original->coninhcount;
 	catalog = table_open(ConstraintRelationId, RowExclusiveLock);
@@ -149,6 +170,27 @@ take_constraint_name(Oid copy, const FormData_pg_constraint *original)
 	table_close(catalog, RowExclusiveLock);
 	CacheInvalidateRelcacheByRelid(copy);
 	CommandCounterIncrement();
+}
+
+/* PostgreSQL would take a child's placeholder of the same name for an inherited CHECK constraint. */
+void
+paxos_copy_drop_key_names(Oid parent)
+{
+	static const char keys[] = {CONSTRAINT_FOREIGN, '\0'};
+	ListCell *lc;
+
+	foreach (lc, paxos_constraints_of(parent, keys))
+	{
+		Form_pg_constraint key = (Form_pg_constraint) GETSTRUCT((HeapTuple) lfirst(lc));
+		Oid placeholder =
+			get_relation_constraint_oid(paxos_copy_of(parent), NameStr(key->conname), true);
+
+		if (!OidIsValid(placeholder))
+			continue;
+		performDeletion(&(ObjectAddress){ConstraintRelationId, placeholder, 0}, DROP_RESTRICT,
+						PERFORM_DELETION_INTERNAL);
+		CommandCounterIncrement();
+	}
 }
 
 /*

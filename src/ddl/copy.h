@@ -29,6 +29,9 @@ extern Oid paxos_copy_for_key(Oid table, const char *schema, bool referenced);
  * of it).
  */
 extern void paxos_copy_make(List *relids);
+
+/* Before the copy of this table loses a child: drops what stands in for its foreign keys. */
+extern void paxos_copy_drop_key_names(Oid parent);
 extern Oid paxos_copy_of(Oid relid);
 extern RangeVar *paxos_copy_name(Oid relid);
 extern void paxos_copy_make_schema(Oid nsp);

@@ -170,6 +170,8 @@ paxos_inheritance_alter(PaxosUtility *u, const AlterTableStmt *stmt, Oid table)
 		paxos_tree_add(&op, table, true);
 		paxos_copy_make(list_concat_unique_oid(lappend_oid(paxos_ancestors(parent), parent),
 											   paxos_tree_around(table)));
+		if (cmd->subtype == AT_DropInherit)
+			paxos_copy_drop_key_names(parent);
 		tried->relation = paxos_copy_name(table);
 		linitial_node(AlterTableCmd, tried->cmds)->def = (Node *) paxos_copy_name(parent);
 		paxos_utility_next(&trial_u);

@@ -873,6 +873,8 @@ paxos_partition_alter(PaxosUtility *u, AlterTableStmt *stmt, Oid table)
 		child_name = paxos_relation_name(child);
 		bytes = attach ? paxos_tree_bytes(child) : 0;
 		paxos_copy_make(relids);
+		if (!attach)
+			paxos_copy_drop_key_names(table);
 		before = paxos_partition_indexes(below);
 
 		changed->relation = paxos_copy_name(table);
