@@ -37,6 +37,7 @@
 #include "parser/parse_coerce.h"
 #include "parser/parse_func.h"
 #include "parser/parse_oper.h"
+#include "parser/parsetree.h"
 #include "utils/array.h"
 #include "utils/builtins.h"
 #include "utils/catcache.h"
@@ -298,6 +299,31 @@ sorts_problem(const List *clauses, List *targets)
 	return problem;
 }
 
+/* PostgreSQL records no dependency on the columns that MERGE assigns to. */
+static char *
+merge_problem(const Query *query)
+{
+	ListCell *la;
+	ListCell *lc;
+
+	foreach (la, query->mergeActionList)
+	{
+		Oid table = rt_fetch(query->resultRelation, query->rtable)->relid;
+
+		foreach (lc, lfirst_node(MergeAction, la)->targetList)
+		{
+			const TargetEntry *entry = lfirst(lc);
+
+			/* A dropped column has no type. */
+			if (!entry->resjunk &&
+				get_atttype(table, entry->resno) != exprType((Node *) entry->expr))
+				return pstrdup(
+					"Its MERGE assigns to a column that is dropped, or has another type.");
+		}
+	}
+	return NULL;
+}
+
 static char *
 query_problem(Query *query)
 {
@@ -314,7 +340,8 @@ query_problem(Query *query)
 	foreach (lc, query->windowClause)
 		clauses = list_concat(list_concat(clauses, lfirst_node(WindowClause, lc)->partitionClause),
 							  lfirst_node(WindowClause, lc)->orderClause);
-	return sorts_problem(clauses, query->targetList);
+	return query->commandType == CMD_MERGE ? merge_problem(query)
+										   : sorts_problem(clauses, query->targetList);
 }
 
 static char *
@@ -997,7 +1024,8 @@ may_mind_columns(Node *node, void *context)
 		return ((SortGroupClause *) node)->eqop == RECORD_EQ_OP ||
 			   ((SortGroupClause *) node)->eqop == ARRAY_EQ_OP;
 	if (IsA(node, Query))
-		return query_tree_walker((Query *) node, may_mind_columns, context, QTW_EXAMINE_SORTGROUP);
+		return ((Query *) node)->commandType == CMD_MERGE ||
+			   query_tree_walker((Query *) node, may_mind_columns, context, QTW_EXAMINE_SORTGROUP);
 	return (IsA(node, SetOperationStmt) &&
 			may_mind_columns((Node *) ((SetOperationStmt *) node)->groupClauses, context)) ||
 		   expression_tree_walker(node, may_mind_columns, context);
