@@ -284,7 +284,7 @@ paxos_known_learn(PaxosCommand *command, const PaxosCommandResult *result)
 	int met;
 	bool same = true;
 
-	if (result->column_name == NULL)
+	if (result->column_name == NULL || result->unreadable)
 		return false;
 	met = result->constraint_name != NULL ? atoi(result->constraint_name) : 0;
 	if (command->kind == PAXOS_COMMAND_TXN)

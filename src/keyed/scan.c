@@ -745,6 +745,7 @@ execute(KeyedState *state)
 				(errcode(ERRCODE_T_R_STATEMENT_COMPLETION_UNKNOWN),
 				 errmsg("the table could no longer be read when the command had been committed"),
 				 errdetail("The command is not undone.  Its result is withheld.")));
+	paxos_alone_committed();
 
 	/* A cancel would be told as one that came before the answer: not done. */
 	HOLD_INTERRUPTS();

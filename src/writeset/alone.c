@@ -65,6 +65,7 @@ static bool utility_extended = false; /* it came by the extended protocol */
 static const ErrorContextCallback *utility_context = NULL;
 
 static const PlannedStmt *adopted = NULL;
+static bool committed = false; /* all of the statement, which is only returning its rows */
 
 static LocalTransactionId holds_cursor_in = InvalidLocalTransactionId;
 static uint64 n_set_constraints = 0;
@@ -73,6 +74,12 @@ void
 paxos_alone_adopt(const PlannedStmt *plan)
 {
 	adopted = plan;
+}
+
+void
+paxos_alone_committed(void)
+{
+	committed = true;
 }
 
 static PlannedStmt *
@@ -97,7 +104,7 @@ count_plan(Query *query, const char *text, int options, ParamListInfo params)
  * "Canceled" means that nothing was done: of a command still in the queue.  In a
  * statement that goes on after a command of its own was decided - SELECT of a writing
  * function and something slow - it would be a lie.  So it would if a result or a notice cannot be
- * converted to the client's encoding.
+ * converted to the client's encoding, and for any error while a keyed statement returns its rows.
  */
 static void
 report_if_committed(MemoryContext context)
@@ -105,19 +112,22 @@ report_if_committed(MemoryContext context)
 	bool canceled = geterrcode() == ERRCODE_QUERY_CANCELED;
 	bool unconvertible = geterrcode() == ERRCODE_UNTRANSLATABLE_CHARACTER &&
 						 pg_get_client_encoding() != GetDatabaseEncoding();
+	const ErrorData *error;
 
 	if (executor_depth > 0 || utility_depth > 0 || !paxos_command_decided ||
-		!(canceled || unconvertible))
+		!(canceled || unconvertible || committed))
 		return;
 	MemoryContextSwitchTo(context);
+	error = CopyErrorData();
 	FlushErrorState();
-	ereport(
-		ERROR,
-		(errcode(ERRCODE_T_R_STATEMENT_COMPLETION_UNKNOWN),
-		 canceled
-			 ? errmsg("the statement was canceled after its command had been committed")
-			 : errmsg("a character could not be converted after the command had been committed"),
-		 errdetail("The command is not undone.  Its result is lost.")));
+	ereport(ERROR,
+			(errcode(ERRCODE_T_R_STATEMENT_COMPLETION_UNKNOWN),
+			 canceled ? errmsg("the statement was canceled after its command had been committed")
+			 : unconvertible
+				 ? errmsg("a character could not be converted after the command had been committed")
+				 : errmsg("the statement failed after its command had been committed: %s",
+						  error->message),
+			 errdetail("The command is not undone.  Its result is lost.")));
 }
 
 static void
@@ -126,7 +136,7 @@ count_run(PAXOS_RUN_ARGUMENTS)
 	MemoryContext context = CurrentMemoryContext;
 
 	if (executor_depth == 0 && utility_depth == 0)
-		paxos_command_decided = false;
+		paxos_command_decided = committed = false;
 	executor_depth++;
 	PG_TRY();
 	{
@@ -190,7 +200,7 @@ count_utility(PlannedStmt *pstmt, const char *query_string, bool read_only_tree,
 	MemoryContext cxt = CurrentMemoryContext;
 
 	if (executor_depth == 0 && utility_depth == 0)
-		paxos_command_decided = false;
+		paxos_command_decided = committed = false;
 	if (utility_depth == 0)
 	{
 		Node *parse = pstmt->utilityStmt;

@@ -32,6 +32,9 @@ extern bool paxos_alone_ends_quickly(void);
 /* This plan has replaced that of the client's statement (writeset/restart.c).  NULL: none has. */
 extern void paxos_alone_adopt(const PlannedStmt *plan);
 
+/* The statement has taken effect as a keyed operation.  From now on its errors are reported as 40003. */
+extern void paxos_alone_committed(void);
+
 /* The resource owner of the outermost utility statement, or NULL. */
 extern ResourceOwner paxos_alone_utility_owner(void);
 
