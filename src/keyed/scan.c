@@ -518,7 +518,9 @@ find_sequences(Node *node, Sequences *found)
 		{
 			Const *name = linitial(call->args);
 
-			if (IsA(name, Const) && !name->constisnull)
+			/* A branch that is not taken can name any relation. */
+			if (IsA(name, Const) && !name->constisnull &&
+				get_rel_relkind(DatumGetObjectId(name->constvalue)) == RELKIND_SEQUENCE)
 				found->relids = lappend_oid(found->relids, DatumGetObjectId(name->constvalue));
 			else
 				found->unknown = true;

@@ -89,6 +89,7 @@
 #include "tables/table.h"
 #include "writeset/capture.h"
 #include "writeset/commit.h"
+#include "writeset/cursor_locks.h"
 #include "writeset/fence.h"
 #include "writeset/keyless.h"
 #include "writeset/lease_keys.h"
@@ -241,6 +242,7 @@ make_set(void)
 	HASHCTL ctl = {0};
 	PaxosCapture *made;
 
+	paxos_cursor_locks_note();
 	if (set != NULL)
 		return;
 	cxt = AllocSetContextCreate(TopTransactionContext, "paxos write set", ALLOCSET_DEFAULT_SIZES);
@@ -511,6 +513,13 @@ forget_definitions(SubTransactionId subid)
 		set->tables[i].stale = true;
 		set->tables[i].changes = false;
 	}
+}
+
+void
+paxos_capture_unlocked(void)
+{
+	if (set != NULL)
+		forget_definitions(TopSubTransactionId);
 }
 
 /* The partitioned table at the top of what the relation is part of; itself if it is in none. */

@@ -266,6 +266,9 @@ extern void paxos_capture_add_step(const PaxosSetStep *step, Size bytes);
 extern void paxos_capture_holds(int64 table_id, bool by_lock);
 extern void paxos_capture_defined(int64 table_id);
 
+/* The transaction has nothing to propose, and has released locks on tables.  Their definitions can change. */
+extern void paxos_capture_unlocked(void);
+
 /* Before a step ends: captures the changes of running statements for which the capture trigger has not fired yet. */
 extern void paxos_capture_pending_changes(void);
 

@@ -69,6 +69,7 @@
 #include "utils/snapmgr.h"
 #include "utils/syscache.h"
 
+#include "apply/sequence_follow.h"
 #include "base/compat.h"
 #include "base/error.h"
 #include "base/next_row.h"
@@ -86,19 +87,20 @@
 #include "replicated/watermark.h"
 #include "replicated/window.h"
 #include "session/doomed.h"
-#include "session/row_handover.h"
-#include "session/queue.h"
 #include "session/hot_rows.h"
+#include "session/queue.h"
+#include "session/row_handover.h"
 #include "session/send_parts.h"
 #include "session/wait.h"
 #include "tables/change_feed.h"
-#include "apply/sequence_follow.h"
 #include "tables/parsed_text.h"
 #include "tables/table.h"
 #include "writeset/advisory_fence.h"
 #include "writeset/beside.h"
 #include "writeset/capture.h"
+#include "writeset/change_feed.h"
 #include "writeset/commit.h"
+#include "writeset/cursor_locks.h"
 #include "writeset/fence.h"
 #include "writeset/keyless.h"
 #include "writeset/lease_keys.h"
@@ -108,7 +110,6 @@
 #include "writeset/on_commit.h"
 #include "writeset/parallel_apply.h"
 #include "writeset/propose.h"
-#include "writeset/change_feed.h"
 #include "writeset/referred.h"
 #include "writeset/row_queue.h"
 #include "writeset/spill.h"
@@ -1227,6 +1228,7 @@ at_subtransaction_end(SubXactEvent event, SubTransactionId my_subid, SubTransact
 	if (event != SUBXACT_EVENT_ABORT_SUB)
 		return;
 	paxos_hand_over(true);
+	paxos_cursor_locks_keep(my_subid);
 	paxos_capture_cut_off(my_subid);
 }
 

@@ -43,6 +43,7 @@
 #include "session/doomed.h"
 #include "session/wait.h"
 #include "writeset/alone.h"
+#include "writeset/capture.h"
 #include "writeset/propose.h"
 #include "writeset/restart.h"
 
@@ -190,8 +191,9 @@ paxos_release_statement_locks(List *relids)
 	ListCell *lc;
 
 	/* Rows that a function of the statement has written may need the same locks, and so may a cursor. */
-	if (paxos_writeset_pending() || paxos_has_open_cursor())
+	if (paxos_writeset_pending() || paxos_capture_local() || paxos_has_open_cursor())
 		return;
+	paxos_capture_unlocked();
 	if (saved != TopTransactionResourceOwner)
 		LockReassignCurrentOwner(NULL, 0);
 	if (utility != NULL && utility != saved && utility != TopTransactionResourceOwner)

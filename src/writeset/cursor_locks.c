@@ -1,0 +1,91 @@
+/*
+ * cursor_locks.c
+ *	  The locks of a cursor that has added to the write set outlive its failure.
+ *
+ * If a FETCH fails in a savepoint, PostgreSQL releases all locks of the cursor, although what earlier fetches have written
+ * stays.  The write set relies on those locks: DDL could change the types by which it reads keys, or validate a constraint
+ * that its rows violate.  So they pass to the transaction.
+ *
+ * State: the resource owners of the open portals that have used the write set.
+ */
+#include "postgres.h"
+
+#include "access/xact.h"
+#include "storage/lock.h"
+#include "utils/memutils.h"
+#include "utils/resowner.h"
+
+#include "writeset/cursor_locks.h"
+
+typedef struct Writer
+{
+	ResourceOwner owner;
+	SubTransactionId since;
+} Writer;
+
+static List *writers = NIL; /* in TopMemoryContext */
+
+static Writer *
+current_writer(void)
+{
+	ListCell *lc;
+
+	foreach (lc, writers)
+	{
+		if (((Writer *) lfirst(lc))->owner == CurrentResourceOwner)
+			return lfirst(lc);
+	}
+	return NULL;
+}
+
+static void
+at_release(ResourceReleasePhase phase, bool committed, bool top_level, void *arg)
+{
+	Writer *writer = phase == RESOURCE_RELEASE_LOCKS ? current_writer() : NULL;
+
+	if (writer == NULL)
+		return;
+	writers = list_delete_ptr(writers, writer);
+	pfree(writer);
+}
+
+void
+paxos_cursor_locks_note(void)
+{
+	static bool registered = false;
+	MemoryContext caller;
+	Writer *writer;
+
+	if (CurrentResourceOwner == CurTransactionResourceOwner || current_writer() != NULL)
+		return;
+	if (!registered)
+		RegisterResourceReleaseCallback(at_release, NULL);
+	registered = true;
+	caller = MemoryContextSwitchTo(TopMemoryContext);
+	writer = palloc(sizeof(Writer));
+	*writer = (Writer){CurrentResourceOwner, GetCurrentSubTransactionId()};
+	writers = lappend(writers, writer);
+	MemoryContextSwitchTo(caller);
+}
+
+/* AtSubAbort_Portals() has made the owner of a failed cursor a child of the subtransaction's. */
+void
+paxos_cursor_locks_keep(SubTransactionId aborted)
+{
+	ResourceOwner caller = CurrentResourceOwner;
+	ListCell *lc;
+
+	foreach (lc, writers)
+	{
+		const Writer *writer = lfirst(lc);
+
+		if (writer->since >= aborted ||
+			ResourceOwnerGetParent(writer->owner) != CurTransactionResourceOwner)
+			continue;
+		CurrentResourceOwner = writer->owner;
+		ResourceOwnerNewParent(writer->owner, TopTransactionResourceOwner);
+		LockReassignCurrentOwner(NULL, 0);
+		ResourceOwnerNewParent(writer->owner, CurTransactionResourceOwner);
+	}
+	CurrentResourceOwner = caller;
+}
