@@ -35,7 +35,6 @@
 #include "utils/inval.h"
 #include "utils/lsyscache.h"
 #include "utils/snapmgr.h"
-#include "utils/syscache.h"
 #include "utils/wait_event.h"
 
 #include "acceptor/configuration.h"
@@ -114,16 +113,13 @@ lock_tables(void)
 	return tables;
 }
 
+/* Even without SECURITY DEFINER, a function can be an aggregate over others, or be in an untrusted language. */
 static bool
-acts_as_owner(const ObjectAddress *object)
+may_give_privileges(const ObjectAddress *object)
 {
-	HeapTuple row;
-
-	if (object->classId != ProcedureRelationId)
-		return object->classId == RelationRelationId &&
-			   get_rel_relkind(object->objectId) == RELKIND_VIEW;
-	row = SearchSysCacheCopy1(PROCOID, ObjectIdGetDatum(object->objectId));
-	return HeapTupleIsValid(row) && ((Form_pg_proc) GETSTRUCT(row))->prosecdef;
+	return object->classId == ProcedureRelationId ||
+		   (object->classId == RelationRelationId &&
+			get_rel_relkind(object->objectId) == RELKIND_VIEW);
 }
 
 /*
@@ -140,7 +136,8 @@ keep_used_objects(Purpose purpose)
 		int64 id = *(int64 *) lfirst(lc);
 		ObjectAddress object;
 		int64 altered;
-		bool is_privileged = paxos_object_of_id(id, &object, &altered) && acts_as_owner(&object);
+		bool is_privileged =
+			paxos_object_of_id(id, &object, &altered) && may_give_privileges(&object);
 
 		if (is_privileged && purpose == REJOIN)
 		{
@@ -152,7 +149,7 @@ keep_used_objects(Purpose purpose)
 				WARNING,
 				(errmsg("%s stays because a local object uses it",
 						getObjectDescription(&object, false)),
-				 errdetail("It runs with the privileges of its owner."),
+				 errdetail("Roles keep their privileges on it."),
 				 errhint(
 					 "If the cluster has dropped it, drop it before you add this server again.")));
 		paxos_object_forget(id);

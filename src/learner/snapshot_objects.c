@@ -166,7 +166,7 @@ has_id(List *ids, int64 id)
 	return false;
 }
 
-/* The schema that every new database has.  It is never dropped here, and takes on what a snapshot says of it. */
+/* The schema that every new database has.  It stays when a node leaves, and takes on what a snapshot says of it. */
 static bool
 is_initial_public(const ObjectAddress *object)
 {
@@ -319,11 +319,27 @@ set_schema_aside(int64 id)
 	return schema.objectId;
 }
 
+/* The source has dropped it.  Here it can hold local objects and extensions, and then only loses its privileges. */
+static void
+drop_initial_public(void)
+{
+	ObjectAddress schema = {NamespaceRelationId, PG_PUBLIC_NAMESPACE, 0};
+
+	paxos_lock_object_for_apply(schema.classId, schema.objectId, AccessExclusiveLock);
+	if (paxos_object_uses(list_make1(&schema)) == NIL)
+		performDeletion(&schema, DROP_RESTRICT,
+						PERFORM_DELETION_QUIETLY | PERFORM_DELETION_SKIP_EXTENSIONS);
+	else
+		paxos_acl_reset(&schema);
+	CommandCounterIncrement();
+}
+
 List *
 paxos_objects_drop(List *coming, bool late)
 {
 	List *going = NIL;
 	List *aside = NIL;
+	int64 public_id = paxos_object_id(NamespaceRelationId, PG_PUBLIC_NAMESPACE);
 	ListCell *lc;
 
 	foreach (lc, paxos_object_ids())
@@ -361,6 +377,8 @@ paxos_objects_drop(List *coming, bool late)
 	}
 	if (going != NIL)
 		delete_all(going);
+	if (has_id(going, public_id))
+		drop_initial_public();
 	return aside;
 }
 

@@ -1,4 +1,4 @@
-# A local user does not keep a dropped SECURITY DEFINER function through a rejoin (src/admin/leave.c).
+# A local user does not keep a dropped function through a rejoin (src/admin/leave.c).
 use strict;
 use warnings;
 use PaxosCluster;
@@ -9,7 +9,8 @@ $c->await_followers;
 my ($n1, undef, $n3) = $c->nodes;
 $n1->sql($_)
   for 'SELECT paxos_replicate_database()', 'CREATE ROLE app LOGIN', 'CREATE SCHEMA s; GRANT USAGE ON SCHEMA s TO app',
-  map { "CREATE FUNCTION s.$_() RETURNS int LANGUAGE sql SECURITY DEFINER AS 'SELECT 1'" } qw(dropped revoked);
+  q{CREATE FUNCTION s.dropped() RETURNS bool LANGUAGE internal AS 'pg_reload_conf'},
+  q{CREATE FUNCTION s.revoked() RETURNS int LANGUAGE sql SECURITY DEFINER AS 'SELECT 1'};
 $c->await_equal;
 
 sub remove
