@@ -648,6 +648,12 @@ execute_all(Search *search, Table *table, const List *statements)
 	}
 }
 
+static void
+run_text(void *sql)
+{
+	paxos_ddl_run_text(sql);
+}
+
 /* In place of a table that has been rejected, so that its parts and what refers to it can be checked. */
 static void
 create_substitute(const Table *table)
@@ -655,11 +661,13 @@ create_substitute(const Table *table)
 	int64 number = paxos_table_id(table->relid);
 	List *key =
 		paxos_ddl_texts_of("SELECT ' PARTITION BY ' || pg_get_partkeydef($1)", table->relid);
+	char *create =
+		psprintf("CREATE TABLE %s (LIKE %s)", table->name, paxos_qualified_name(table->relid));
 	Oid relid;
 
-	paxos_ddl_run_text(psprintf("CREATE TABLE %s (LIKE %s)%s", table->name,
-								paxos_qualified_name(table->relid),
-								key != NIL ? (char *) linitial(key) : " USING paxos"));
+	/* The partition key can be the obstacle. */
+	if (key == NIL || error_of(run_text, psprintf("%s%s", create, (char *) linitial(key))) != NULL)
+		paxos_ddl_run_text(psprintf("%s USING paxos", create));
 	relid = RangeVarGetRelid(table->range_var, NoLock, false);
 	paxos_ddl_forget_table(number, table->relid);
 	CommandCounterIncrement();
