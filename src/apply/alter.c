@@ -176,6 +176,7 @@ own_sequence_named(AlterTableCmd *cmd)
 		return NULL;
 	cast = linitial(f->args);
 	if (!IsA(cast, TypeCast) || !IsA(cast->arg, A_Const) || ((A_Const *) cast->arg)->isnull ||
+		!IsA(&((A_Const *) cast->arg)->val, String) ||
 		strcmp(strVal(llast(cast->typeName->names)), "regclass") != 0)
 		return NULL;
 	return makeRangeVarFromNameList(

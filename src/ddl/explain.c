@@ -27,7 +27,6 @@
 #include "ddl/matview.h"
 #include "ddl/retry.h"
 #include "ddl/transaction.h"
-#include "deparse/table_query.h"
 #include "tables/table.h"
 
 /* The utility statement of this type that EXPLAIN executes, or NULL. */
@@ -100,7 +99,7 @@ explain_aside(const PaxosUtility *u)
 	paxos_create_aside(stmt);
 	paxos_utility_next(&aside);
 	CommandCounterIncrement();
-	return paxos_created_relation(stmt->into->rel);
+	return RangeVarGetRelid(stmt->into->rel, NoLock, false);
 }
 
 static bool

@@ -245,8 +245,28 @@ note_schema(PaxosDdlOp *op, Oid nsp)
 		paxos_object_need(op, id);
 }
 
+/* Does one of these columns or table constraints declare a constraint with that name? */
+static bool
+names_constraint(const List *elements, const char *name)
+{
+	ListCell *lc;
+
+	foreach (lc, elements)
+	{
+		Node *element = lfirst(lc);
+		const char *own = IsA(element, Constraint) ? ((Constraint *) element)->conname : NULL;
+
+		if ((own != NULL && strcmp(own, name) == 0) ||
+			(IsA(element, ColumnDef) &&
+			 names_constraint(((ColumnDef *) element)->constraints, name)))
+			return true;
+	}
+	return false;
+}
+
 static List *
-deparse_partition(PaxosDdlOp *op, Oid relid, Oid parent, Oid nsp, bool copies, bool if_not_exists)
+deparse_partition(PaxosDdlOp *op, Oid relid, Oid parent, Oid nsp, bool copies,
+				  const CreateStmt *stmt)
 {
 	int nest_level = paxos_deparse_begin();
 	char *table = quote_qualified_identifier(op->schema, paxos_relation_name(relid));
@@ -262,13 +282,15 @@ deparse_partition(PaxosDdlOp *op, Oid relid, Oid parent, Oid nsp, bool copies, b
 	foreach (lc, RelationGetIndexList(rel))
 	{
 		if (copies)
-			paxos_partition_settle_name(lfirst_oid(lc), nsp, InvalidOid, false);
+			paxos_partition_settle_name(
+				lfirst_oid(lc), nsp, InvalidOid,
+				names_constraint(stmt->tableElts, paxos_relation_name(lfirst_oid(lc))));
 		names =
 			paxos_partition_note_name(names, nsp, InvalidOid, paxos_relation_name(lfirst_oid(lc)));
 	}
 	initStringInfo(&out);
-	paxos_partition_append(&out,
-						   paxos_deparse_table(relid, op->schema, if_not_exists, false, false));
+	paxos_partition_append(
+		&out, paxos_deparse_table(relid, op->schema, stmt->if_not_exists, false, false));
 	foreach (lc, RelationGetIndexList(rel))
 	{
 		if (!OidIsValid(get_index_constraint(lfirst_oid(lc))))
@@ -346,7 +368,7 @@ create_partition(PaxosUtility *u, void *arg)
 
 		/* IF NOT EXISTS can have found another table, and has then checked no privilege on the parent. */
 		if (paxos_relation_is_new(relid))
-			names = deparse_partition(&op, relid, parent, nsp, copies, stmt->if_not_exists);
+			names = deparse_partition(&op, relid, parent, nsp, copies, stmt);
 	}
 	PAXOS_END_TRIAL();
 	return names != NIL && paxos_partition_submit(u, &op, CMDTAG_CREATE_TABLE, names, NULL, 0);
