@@ -15,6 +15,7 @@
 
 #include <signal.h>
 
+#include "postmaster/bgworker.h"
 #include "storage/proc.h"
 
 #include "base/compat.h"
@@ -80,8 +81,9 @@ paxos_blockers_signal(const LockInstanceData *lock, const PGPROC *proc, void *bl
 	if (all->waited_us - blocker->since_us < (px_usec) paxos_yield_timeout_ms * 1000)
 		return list_member_oid(all->roles, proc->roleId) ? SIGTERM : SIGINT;
 
-	/* The keeper has no role, and neither has a sweeper. */
-	if (blocker->since_us > 0 && OidIsValid(proc->roleId))
+	/* The keeper has no role, and a sweeper can run the triggers of another role than its own. */
+	if (blocker->since_us > 0 && OidIsValid(proc->roleId) &&
+		GetBackgroundWorkerTypeByPid(proc->pid) == NULL)
 		all->roles = list_append_unique_oid(all->roles, proc->roleId);
 	return SIGTERM;
 }

@@ -74,12 +74,16 @@
 /* A session that keeps blocking for this long is terminated.  One that has stopped for this long is forgotten. */
 #define PATIENCE_US UINT64CONST(1000000)
 
+/* The same for one that blocks the learner, which leaves the queue after a second. */
+#define LEARNER_PATIENCE_US (PATIENCE_US / 2)
+
 #define QUEUED_MS 2
 
 typedef struct Blocker
 {
 	int pid;
 	LocalTransactionId transaction; /* invalid: any */
+	Oid role;                       /* if pid is 0: all sessions of this login role */
 	px_usec first_seen_us;
 	px_usec last_seen_us;
 } Blocker;
@@ -164,7 +168,7 @@ paxos_role_acts_as_superuser(Oid role)
 
 /*
  * Trusted with availability are superusers, the owner of the database, the other nodes, and workers that have no
- * role.  The sweeper has none, but it runs users' triggers.  Nobody is trusted while running a table owner's code.
+ * role.  A sweeper is not, because it runs users' triggers.  Nobody is trusted while running a table owner's code.
  */
 static bool
 is_trusted(int pid)
@@ -186,7 +190,7 @@ is_trusted(int pid)
 }
 
 static Blocker *
-remember(int pid, LocalTransactionId transaction, px_usec now)
+remember(Blocker key, px_usec now)
 {
 	MemoryContext caller;
 	Blocker *blocker;
@@ -195,7 +199,8 @@ remember(int pid, LocalTransactionId transaction, px_usec now)
 	foreach (lc, blockers)
 	{
 		blocker = lfirst(lc);
-		if (blocker->pid == pid && blocker->transaction == transaction)
+		if (blocker->pid == key.pid && blocker->transaction == key.transaction &&
+			blocker->role == key.role)
 		{
 			blocker->last_seen_us = now;
 			return blocker;
@@ -203,8 +208,8 @@ remember(int pid, LocalTransactionId transaction, px_usec now)
 	}
 	caller = MemoryContextSwitchTo(TopMemoryContext);
 	blocker = palloc(sizeof(Blocker));
-	*blocker = (Blocker){
-		.pid = pid, .transaction = transaction, .first_seen_us = now, .last_seen_us = now};
+	*blocker = key;
+	blocker->first_seen_us = blocker->last_seen_us = now;
 	blockers = lappend(blockers, blocker);
 	MemoryContextSwitchTo(caller);
 	return blocker;
@@ -233,17 +238,11 @@ leader_of(const LockInstanceData *lock)
 	return lock->leaderPid != 0 ? lock->leaderPid : lock->pid;
 }
 
-static bool
-persists(const Blocker *blocker)
-{
-	return blocker->last_seen_us > blocker->first_seen_us + PATIENCE_US;
-}
-
 /* 'blocked' says in the log what it blocks. */
 static void
 signal_blocker(const Blocker *blocker, const char *blocked)
 {
-	bool terminate = persists(blocker);
+	bool terminate = blocker->last_seen_us > blocker->first_seen_us + PATIENCE_US;
 
 	ereport(LOG, (errmsg("paxos: %s process %d, which blocks %s",
 						 terminate ? "terminating" : "canceling", blocker->pid, blocked)));
@@ -278,7 +277,8 @@ check_relation_lock(const LockInstanceData *lock, px_usec now)
 	/* DDL on a foreign key to paxos.session does (writeset/session_row.c). */
 	may_lock_briefly = table == paxos_internal_relid("session");
 	blocker = remember(
-		pid, may_lock_briefly ? PaxosLockTransaction(lock) : InvalidLocalTransactionId, now);
+		(Blocker){pid, may_lock_briefly ? PaxosLockTransaction(lock) : InvalidLocalTransactionId},
+		now);
 	if (may_lock_briefly && blocker->first_seen_us == now)
 		return;
 
@@ -306,8 +306,7 @@ check_lock(const LockInstanceData *lock, px_usec now)
 		check_relation_lock(lock, now);
 	else if (is_database_lock(&lock->locktag, MyDatabaseId) && OidIsValid(paxos_own_schema()) &&
 			 !is_trusted(leader_of(lock)))
-		signal_blocker(remember(leader_of(lock), InvalidLocalTransactionId, now),
-					   "connections to the database");
+		signal_blocker(remember((Blocker){leader_of(lock)}, now), "connections to the database");
 }
 
 /* Requests that are ahead in the queue count once they have been granted. */
@@ -326,7 +325,7 @@ check_holders(const LockData *locks, const LockInstanceData *request, px_usec no
 		if (memcmp(&lock->locktag, &request->locktag, sizeof(LOCKTAG)) != 0 ||
 			(lock->holdMask & conflicts) == 0 || pid == request->pid || is_trusted(pid))
 			continue;
-		blocker = remember(pid, InvalidLocalTransactionId, now);
+		blocker = remember((Blocker){pid}, now);
 		signal_blocker(blocker, psprintf("the commit of process %d", request->pid));
 	}
 }
@@ -369,7 +368,10 @@ typedef struct LearnerWait
 	px_usec now;
 } LearnerWait;
 
-/* A request that has queued behind the learner's does not block it. */
+/*
+ * A request that has queued behind the learner's does not block it.  A catalog row has no such order: if its holder commits,
+ * the learner starts again.  So there the sessions of a role count as one.
+ */
 static int
 choose_signal(const LockInstanceData *lock, const PGPROC *proc, void *arg)
 {
@@ -378,11 +380,16 @@ choose_signal(const LockInstanceData *lock, const PGPROC *proc, void *arg)
 		GetLockTagsMethodTable(&lock->locktag)->conflictTab[wait->request->waitLockMode];
 	bool is_behind = (lock->holdMask & conflicts) == 0 &&
 					 (lock->waitStart == 0 || lock->waitStart > wait->request->waitStart);
+	bool is_row = lock->locktag.locktag_type == LOCKTAG_TRANSACTION ||
+				  lock->locktag.locktag_type == LOCKTAG_TUPLE;
+	const Blocker *blocker;
 
 	if (is_behind || wait->spares(proc))
 		return 0;
-	return persists(remember(leader_of(lock), InvalidLocalTransactionId, wait->now)) ? SIGTERM
-																					 : SIGINT;
+	blocker = remember(is_row ? (Blocker){.role = proc->roleId}
+							  : (Blocker){lock->pid, PaxosLockTransaction(lock)},
+					   wait->now);
+	return wait->now > blocker->first_seen_us + LEARNER_PATIENCE_US ? SIGTERM : SIGINT;
 }
 
 /* Other kinds of lock are held for a moment only. */
