@@ -794,6 +794,16 @@ paxos_kept_strike(PaxosKept *found, int most)
 	return n;
 }
 
+PaxosKept *
+paxos_kept_strike_all(int *n)
+{
+	int most = paxos_max_sessions + reserved_entries();
+	PaxosKept *found = MemoryContextAllocHuge(CurrentMemoryContext, sizeof(PaxosKept) * most);
+
+	*n = paxos_kept_strike(found, most);
+	return found;
+}
+
 /* One that has come back since is no more struck out. */
 void
 paxos_kept_over(int64 id)

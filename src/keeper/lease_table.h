@@ -107,6 +107,9 @@ extern void paxos_kept_vouch(int64 id, int32 times_moved, px_usec sent_us);
 /* Those to be ended, for their clients have gone; they are struck out.  Returns how many. */
 extern int paxos_kept_strike(PaxosKept *found, int most);
 
+/* The same for all of them, in a new array. */
+extern PaxosKept *paxos_kept_strike_all(int *n);
+
 /* Forgets a session that was struck out.  Its end has been applied, or it has moved. */
 extern void paxos_kept_over(int64 id);
 

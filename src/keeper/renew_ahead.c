@@ -58,9 +58,6 @@
 /* One call reads the log for no longer than this. */
 #define READ_US UINT64CONST(50000)
 
-/* So many sessions are considered for one heartbeat to end. */
-#define MOST_GONE 1000
-
 /* Any role's lease can make heartbeats frequent.  At that rate these still span twice the default time to live. */
 #define BEATS_REMEMBERED (16 * PX_BEATS_PER_TTL)
 
@@ -332,12 +329,38 @@ proposer_incarnation(void)
 	return incarnation;
 }
 
+/* A heartbeat has room to end only a few sessions, so their roles take turns. */
+static void
+add_gone(PaxosCommand *command, Beat *beat)
+{
+	int n;
+	PaxosKept *gone = paxos_kept_strike_all(&n);
+
+	while (n > 0)
+	{
+		List *served = NIL;
+		int left = 0;
+
+		for (int i = 0; i < n; i++)
+		{
+			if (list_member_oid(served, gone[i].role))
+				gone[left++] = gone[i];
+			else if (!is_named(gone[i].s.id))
+			{
+				served = lappend_oid(served, gone[i].role);
+				paxos_keeper_add_gone(&command->u.txn, self, &gone[i].s);
+				if (!encode(command, beat))
+					return;
+			}
+		}
+		n = left;
+	}
+}
+
 static void
 send_beat(void)
 {
 	Beat *beat = &beats[n_beats++ % lengthof(beats)];
-	PaxosKept *gone = palloc_array(PaxosKept, MOST_GONE);
-	int n_gone = paxos_kept_strike(gone, MOST_GONE);
 	PaxosCommand command = {.kind = PAXOS_COMMAND_TXN};
 	uint64 nonce;
 
@@ -347,14 +370,7 @@ send_beat(void)
 	paxos_keeper_add_beat(&command.u.txn, self, (int64) (nonce >> 2));
 	beat->sent_us = beaten_at = paxos_now_us();
 	(void) encode(&command, beat);
-	for (int i = 0; i < n_gone; i++)
-	{
-		if (is_named(gone[i].s.id))
-			continue;
-		paxos_keeper_add_gone(&command.u.txn, self, &gone[i].s);
-		if (!encode(&command, beat))
-			break;
-	}
+	add_gone(&command, beat);
 	awaited = true;
 	beaten_by = proposer_incarnation();
 	(void) paxos_submit_and_leave(beat->bytes, beat->len, false);

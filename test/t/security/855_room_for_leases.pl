@@ -43,6 +43,8 @@ PaxosCluster::poll('the role is held back, or done', sub {
 	$alice->answered || $node->sql("SELECT clock_timestamp() - query_start > '1s' FROM pg_stat_activity WHERE pid = $alice->{pid}") eq 't';
 });
 is($node->try('SELECT pg_advisory_lock(1)', user => 'bob')->{err}, '', 'another role can take advisory locks meanwhile');
+is($node->try(q{SET paxos.statement_timeout = '1s'; SELECT paxos_session()}, user => 'alice')->{sqlstate},
+	'53400', 'more connections do not give the role more entries');
 kill 'CONT', $keeper;
 is(scalar(() = $alice->answer =~ /ERROR/g), 0, 'and the role itself has only had to wait');
 $_->close for $alice, $carol;
