@@ -148,7 +148,8 @@ changes_lasting_privileges(const GrantStmt *stmt)
 {
 	ListCell *lc;
 
-	if (stmt->objtype != OBJECT_TABLE && stmt->objtype != OBJECT_SEQUENCE)
+	if (stmt->targtype != ACL_TARGET_OBJECT ||
+		(stmt->objtype != OBJECT_TABLE && stmt->objtype != OBJECT_SEQUENCE))
 		return true;
 	foreach (lc, stmt->objects)
 	{

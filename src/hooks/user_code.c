@@ -249,12 +249,41 @@ is_closed_to_issuer(Oid function)
 		   !paxos_is_own_object(ProcedureRelationId, function);
 }
 
+/* The name of an event trigger with this function, or NULL.  'for_origin': one that does not fire when DDL is applied. */
+static char *
+trigger_with(Oid function, bool for_origin)
+{
+	Relation rel = table_open(EventTriggerRelationId, AccessShareLock);
+	SysScanDesc scan = systable_beginscan(rel, InvalidOid, false, NULL, 0, NULL);
+	char *name = NULL;
+	HeapTuple tuple;
+
+	while (name == NULL && HeapTupleIsValid(tuple = systable_getnext(scan)))
+	{
+		Form_pg_event_trigger form = (Form_pg_event_trigger) GETSTRUCT(tuple);
+
+		if (form->evtfoid == function &&
+			(!for_origin || form->evtenabled == TRIGGER_FIRES_ON_ORIGIN))
+			name = pstrdup(NameStr(form->evtname));
+	}
+	systable_endscan(scan);
+	table_close(rel, AccessShareLock);
+	return name;
+}
+
+/* The result type proves nothing: any role can declare it, and PL/Perl lets an expression call such a function. */
+static bool
+has_event_trigger(Oid function)
+{
+	return get_func_rettype(function) == EVENT_TRIGGEROID && trigger_with(function, false) != NULL;
+}
+
 /* It would run with the login and the settings of a node. */
 static bool
 is_installers(Oid function)
 {
 	return OidIsValid(paxos_installing_for) && !is_for_scripts(function) &&
-		   get_func_rettype(function) != EVENT_TRIGGEROID &&
+		   !has_event_trigger(function) &&
 		   is_member_of_role(paxos_installing_for, definition_of(function).proowner) &&
 		   !paxos_function_is_compiled(function);
 }
@@ -353,27 +382,6 @@ paxos_user_code_check_statement(const PlannedStmt *stmt, const char *text)
 
 /* ---- event triggers ---- */
 
-/* The name of a trigger with this function that does not fire when DDL is applied, or NULL. */
-static char *
-trigger_for_origin(Oid function)
-{
-	Relation rel = table_open(EventTriggerRelationId, AccessShareLock);
-	SysScanDesc scan = systable_beginscan(rel, InvalidOid, false, NULL, 0, NULL);
-	char *name = NULL;
-	HeapTuple tuple;
-
-	while (name == NULL && HeapTupleIsValid(tuple = systable_getnext(scan)))
-	{
-		Form_pg_event_trigger form = (Form_pg_event_trigger) GETSTRUCT(tuple);
-
-		if (form->evtfoid == function && form->evtenabled == TRIGGER_FIRES_ON_ORIGIN)
-			name = pstrdup(NameStr(form->evtname));
-	}
-	systable_endscan(scan);
-	table_close(rel, AccessShareLock);
-	return name;
-}
-
 void
 paxos_user_code_check_write(Oid table)
 {
@@ -382,7 +390,7 @@ paxos_user_code_check_write(Oid table)
 	if (event_trigger == NULL || get_rel_persistence(table) == RELPERSISTENCE_TEMP ||
 		paxos_is_consensus_table(table) || !paxos_database_replicated())
 		return;
-	trigger = trigger_for_origin(event_trigger->fn_oid);
+	trigger = trigger_with(event_trigger->fn_oid, true);
 	if (trigger != NULL)
 		ereport(ERROR,
 				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
@@ -472,8 +480,7 @@ paxos_user_code_check_rules(const PlannedStmt *stmt)
 static bool
 is_event_trigger(Oid function)
 {
-	return (paxos_is_for_issuer() || paxos_applying) &&
-		   get_func_rettype(function) == EVENT_TRIGGEROID;
+	return (paxos_is_for_issuer() || paxos_applying) && has_event_trigger(function);
 }
 
 bool
