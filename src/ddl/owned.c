@@ -333,6 +333,25 @@ compare_drop_rank(const ListCell *a, const ListCell *b)
 	return drop_rank(a) - drop_rank(b);
 }
 
+/* They go with the local objects.  On another node, an extension of that name can have another owner, or other users. */
+static void
+warn_of_extensions(Oid role)
+{
+	ListCell *lc;
+
+	foreach (lc, dependents_of(role, SHARED_DEPENDENCY_OWNER))
+	{
+		const FormData_pg_shdepend *d = lfirst(lc);
+
+		if (d->classid == ExtensionRelationId)
+			ereport(
+				WARNING,
+				(errmsg("extension \"%s\" is dropped on this node only",
+						get_extension_name(d->objid)),
+				 errhint("Repeat the statement on every node, or run DROP EXTENSION on another.")));
+	}
+}
+
 static void
 drop_owned(Oid role)
 {
@@ -347,7 +366,7 @@ drop_owned(Oid role)
 
 		if (d->classid == DefaultAclRelationId)
 			reset_default_privileges(d);
-		else if (object != NULL)
+		else if (object != NULL && d->classid != ExtensionRelationId)
 			run_on(d, psprintf("DROP %s CASCADE", object));
 	}
 	foreach (lc, dependents_of(role, SHARED_DEPENDENCY_POLICY))
@@ -399,6 +418,8 @@ paxos_owned_execute(PaxosUtility *u, const List *roles)
 	ListCell *lc;
 
 	paxos_utility_try(u);
+	foreach (lc, IsA(parse, DropOwnedStmt) ? roles : NIL)
+		warn_of_extensions(lfirst_oid(lc));
 
 	nest_level = NewGUCNestLevel();
 	(void) set_config_option("client_min_messages", "error", PGC_USERSET, PGC_S_SESSION,

@@ -31,8 +31,10 @@ is($n2->try('DROP EXTENSION hstore CASCADE', user => 'former')->{sqlstate}, '425
 like($n1->try('ALTER EXTENSION hstore SET SCHEMA closed')->{err}, qr/added.*belongs to role/, 'what it has added is not moved');
 
 $n1->sql('CREATE EXTENSION ltree', user => 'heir');
-$n1->sql('DROP OWNED BY heir');
-is(owners('ltree'), 'none none none', 'DROP OWNED');
+like($n1->try('DROP OWNED BY heir')->{err}, qr/dropped on this node only/, 'DROP OWNED warns');
+is(owners('ltree'), 'none heir heir', 'that it is local');
+$n2->sql('DROP EXTENSION ltree');
+is(owners('ltree'), 'none none none', 'and its hint works');
 
 $n1->sql("CREATE EXTENSION $_", user => 'former') for qw(citext ltree);
 $n3->sql('SET paxos.ddl = tables; CREATE TABLE own (path ltree) USING heap');
