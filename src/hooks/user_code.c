@@ -249,7 +249,7 @@ is_closed_to_issuer(Oid function)
 		   !paxos_is_own_object(ProcedureRelationId, function);
 }
 
-/* The name of an event trigger with this function, or NULL.  'for_origin': one that does not fire when DDL is applied. */
+/* The name of an enabled event trigger with this function, or NULL.  'for_origin': one that does not fire when DDL is applied. */
 static char *
 trigger_with(Oid function, bool for_origin)
 {
@@ -262,7 +262,7 @@ trigger_with(Oid function, bool for_origin)
 	{
 		Form_pg_event_trigger form = (Form_pg_event_trigger) GETSTRUCT(tuple);
 
-		if (form->evtfoid == function &&
+		if (form->evtfoid == function && form->evtenabled != TRIGGER_DISABLED &&
 			(!for_origin || form->evtenabled == TRIGGER_FIRES_ON_ORIGIN))
 			name = pstrdup(NameStr(form->evtname));
 	}
@@ -516,7 +516,8 @@ on_call(FmgrHookEventType event, FmgrInfo *function, Datum *arg)
 {
 	if (previous_fmgr != NULL)
 		previous_fmgr(event, function, arg);
-	if (event == FHET_START && event_trigger == NULL && is_event_trigger(function->fn_oid))
+	if (event == FHET_START && event_trigger == NULL && function->fn_expr == NULL &&
+		is_event_trigger(function->fn_oid))
 		enter_event_trigger(function);
 	else if (event == FHET_START)
 	{

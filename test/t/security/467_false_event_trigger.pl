@@ -14,7 +14,11 @@ $node->sql($_)
 $node->sql($_) for 'SELECT paxos_replicate_database()', 'CREATE ROLE app LOGIN; GRANT CREATE ON SCHEMA public TO app';
 
 $node->sql(q{CREATE FUNCTION f() RETURNS event_trigger IMMUTABLE LANGUAGE lenient AS ''}, user => 'app');
-is($node->try('BEGIN; CREATE TABLE t (g bool GENERATED ALWAYS AS (f() IS NULL) STORED); COMMIT', user => 'app')->{sqlstate},
-	'42501', 'the call is rejected before it reaches the language');
+for my $step ('SELECT', q{CREATE EVENT TRIGGER e ON sql_drop EXECUTE FUNCTION f()}, 'ALTER EVENT TRIGGER e DISABLE')
+{
+	$node->sql("SET paxos.ddl = tables; $step");
+	is($node->try('BEGIN; CREATE TABLE t (g bool GENERATED ALWAYS AS (f() IS NULL) STORED); ROLLBACK', user => 'app')->{sqlstate},
+		'42501', "an expression cannot call it after $step");
+}
 
 done_testing;
