@@ -261,7 +261,7 @@ table_held_by(const FormData_pg_depend *d)
 		return InvalidOid;
 	if (!OidIsValid(table) || !whole)
 		return table;
-	if (d->classid == PublicationRelRelationId ||
+	if ((d->classid == PublicationRelRelationId && d->deptype == DEPENDENCY_AUTO) ||
 		is_unused_temporary_function(d->classid, d->objid))
 		return InvalidOid;
 	return table;
