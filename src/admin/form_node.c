@@ -35,7 +35,6 @@
 #include "base/version.h"
 #include "net/connection.h"
 #include "replicated/role.h"
-#include "tables/object.h"
 
 PG_FUNCTION_INFO_V1(paxos_form_lock);
 PG_FUNCTION_INFO_V1(paxos_form_unlock);
@@ -382,11 +381,7 @@ paxos_form_record(PG_FUNCTION_ARGS)
 				 "To reuse that server, call paxos_leave_cluster(force => true) there, which drops its consensus tables.")));
 
 	paxos_require_new_node();
-
-	/* Left by a paxos_rejoin() that has failed. */
-	paxos_replicated_roles_clear();
-	paxos_object_forget_all();
-
+	paxos_replicated_roles_clear(); /* left by a paxos_rejoin() that has failed */
 	row.cluster_id = *cluster;
 	row.node_id = (px_node) node;
 	row.begun = false;

@@ -44,6 +44,7 @@
 #include "admin/form.h"
 #include "admin/form_node.h"
 #include "apply/access_method.h"
+#include "apply/acl.h"
 #include "apply/matview.h"
 #include "apply/owned_by.h"
 #include "apply/temporary.h"
@@ -122,9 +123,20 @@ may_give_privileges(const ObjectAddress *object)
 			get_rel_relkind(object->objectId) == RELKIND_VIEW);
 }
 
+static void
+revoke_from_others(const ObjectAddress *object)
+{
+	Oid owner = paxos_object_owner(object);
+	AclItem of_public = {ACL_ID_PUBLIC, owner, ACL_EXECUTE};
+
+	paxos_acl_reset(object);
+	paxos_acl_replace(
+		object, aclupdate(paxos_acl_of(object), &of_public, ACL_MODECHG_DEL, owner, DROP_RESTRICT));
+}
+
 /*
- * The objects that something local uses become local.  But any role can be such a user, and could then keep a function or view
- * that the cluster has dropped, with the privileges of its owner.  So those remain replicated until the snapshot of a rejoin.
+ * The objects that something local uses become local.  But any role can be such a user, and could then go on using a function
+ * that the cluster has dropped.  The snapshot of a rejoin restores the privileges on those that the cluster still has.
  */
 static void
 keep_used_objects(Purpose purpose)
@@ -133,26 +145,25 @@ keep_used_objects(Purpose purpose)
 
 	foreach (lc, paxos_object_ids())
 	{
-		int64 id = *(int64 *) lfirst(lc);
 		ObjectAddress object;
 		int64 altered;
-		bool is_privileged =
-			paxos_object_of_id(id, &object, &altered) && may_give_privileges(&object);
 
-		if (is_privileged && purpose == REJOIN)
+		if (paxos_object_of_id(*(int64 *) lfirst(lc), &object, &altered) &&
+			object.objectId >= FirstNormalObjectId)
 		{
-			paxos_object_changed(id, -1); /* so that it is compared with the snapshot */
-			continue;
+			bool revokes = purpose == REJOIN && may_give_privileges(&object);
+
+			ereport(WARNING,
+					(errmsg("%s stays because a local object uses it",
+							getObjectDescription(&object, false)),
+					 revokes ? errdetail(
+								   "Privileges on it are revoked, until a snapshot restores them.")
+							 : 0,
+					 errhint("If the cluster has dropped it, drop it here, too.")));
+			if (revokes)
+				revoke_from_others(&object);
 		}
-		if (is_privileged)
-			ereport(
-				WARNING,
-				(errmsg("%s stays because a local object uses it",
-						getObjectDescription(&object, false)),
-				 errdetail("Roles keep their privileges on it."),
-				 errhint(
-					 "If the cluster has dropped it, drop it before you add this server again.")));
-		paxos_object_forget(id);
+		paxos_object_forget(*(int64 *) lfirst(lc));
 	}
 }
 
@@ -222,7 +233,8 @@ make_replicated_local(void)
 		if (get_rel_relkind(relid) != RELKIND_PARTITIONED_TABLE)
 			paxos_method_heap(relid);
 	}
-	paxos_object_forget_all();
+	foreach (lc, paxos_object_ids())
+		paxos_object_forget(*(int64 *) lfirst(lc));
 	drop_keys_to_own_tables();
 
 	/* Queries inline the functions of indexes again, and would not match the cached expressions. */

@@ -975,6 +975,8 @@ used_otherwise(const ObjectAddress *object, List *going)
 		const ObjectAddress *user = &((PaxosUse *) lfirst(lc))->user;
 		int64 id;
 
+		if (object->classId == RelationRelationId && paxos_temporary_gives_way(user))
+			continue;
 		if (!goes_before_objects(user, &id) &&
 			(paxos_object_place(user, &id) != PAXOS_PLACE_OBJECT || !has_id(going, id)))
 			return true;

@@ -261,15 +261,6 @@ paxos_object_forget(int64 id)
 	CommandCounterIncrement();
 }
 
-void
-paxos_object_forget_all(void)
-{
-	ListCell *lc;
-
-	foreach (lc, paxos_object_ids())
-		paxos_object_forget(*(int64 *) lfirst(lc));
-}
-
 List *
 paxos_object_ids(void)
 {

@@ -26,7 +26,6 @@ extern bool paxos_object_of_id(int64 id, ObjectAddress *object, int64 *altered);
 extern void paxos_object_record(int64 id, const ObjectAddress *object, int64 altered);
 extern void paxos_object_changed(int64 id, int64 altered);
 extern void paxos_object_forget(int64 id);
-extern void paxos_object_forget_all(void);
 
 /* All of them: of int64 *. */
 extern List *paxos_object_ids(void);

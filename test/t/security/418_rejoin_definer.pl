@@ -1,4 +1,4 @@
-# A local user does not keep a dropped function through a rejoin (src/admin/leave.c).
+# A local user cannot go on calling a dropped function after a rejoin (src/admin/leave.c).
 use strict;
 use warnings;
 use PaxosCluster;
@@ -10,7 +10,7 @@ my ($n1, undef, $n3) = $c->nodes;
 $n1->sql($_)
   for 'SELECT paxos_replicate_database()', 'CREATE ROLE app LOGIN', 'CREATE SCHEMA s; GRANT USAGE ON SCHEMA s TO app',
   q{CREATE FUNCTION s.dropped() RETURNS bool LANGUAGE internal AS 'pg_reload_conf'},
-  q{CREATE FUNCTION s.revoked() RETURNS int LANGUAGE sql SECURITY DEFINER AS 'SELECT 1'};
+  q{CREATE TYPE s.e AS ENUM ('a'); CREATE SEQUENCE s.q}, q{CREATE FUNCTION s.kept(s.e) RETURNS int LANGUAGE sql SECURITY DEFINER AS 'SELECT 1'};
 $c->await_equal;
 
 sub remove
@@ -21,22 +21,18 @@ sub remove
 }
 
 remove();
-my %sessions = map { $_ => $n3->session(user => 'app') } qw(dropped revoked);
-is($sessions{$_}->query("CREATE TEMP VIEW v AS SELECT s.$_()"), '', "a view uses $_()") for sort keys %sessions;
-$n1->sql('DROP FUNCTION s.dropped; REVOKE ALL ON FUNCTION s.revoked FROM PUBLIC');
-my $from = $n3->log_size;
-my $rejoin = $n3->start_sql(q{CALL paxos_rejoin('} . $n3->member_conninfo . q{')});
-PaxosCluster::poll('the snapshot names the user', sub { $n3->log_since($from) =~ /uses function s.dropped/ });
-$sessions{dropped}->close;
-ok($n3->finish_sql($rejoin)->{ok}, 'the node rejoins');
+my $session = $n3->session(user => 'app');
+is($session->query(q{CREATE TEMP VIEW f AS SELECT s.dropped(), s.kept('a'); CREATE TEMP VIEW q AS SELECT nextval('s.q')}), '', 'local users');
+$n1->sql('DROP FUNCTION s.dropped');
+like($n3->try(q{CALL paxos_rejoin('} . $n3->member_conninfo . q{')})->{err}, qr/WARNING.*s.dropped\(\) stays/, 'the node warns of what stays');
 $n3->poll_sql(q{SELECT state = 'member' AND voter FROM paxos.status});
 $c->await_equal;
-is($n3->try('SELECT s.dropped()', user => 'app')->{sqlstate}, '42883', 'the dropped function is gone');
-like($sessions{revoked}->query('TABLE v'), qr/42501/, 'the other has the privileges of the cluster');
+like($session->query('SELECT s.dropped()'), qr/42501/, 'the dropped function cannot be called');
+is($session->query(q{SELECT s.kept('a')}), 1, 'the other has the privileges of the cluster');
 
 remove();
-like($n3->try('SELECT paxos_leave_cluster()')->{err}, qr/WARNING.*s.revoked\(\) stays/, 'a node that leaves warns of it');
-is($n3->sql('SELECT count(*) FROM paxos.objects'), 0, 'and keeps it as a local one');
-$sessions{revoked}->close;
+like($n3->try('SELECT paxos_leave_cluster()')->{err}, qr/WARNING.*s.kept\(s.e\) stays/, 'a node that leaves warns, too');
+is($session->query(q{SELECT s.kept('a')}), 1, 'and keeps the privileges');
+$session->close;
 
 done_testing;
