@@ -334,9 +334,10 @@ compare_drop_rank(const ListCell *a, const ListCell *b)
 }
 
 /* They go with the local objects.  On another node, an extension of that name can have another owner, or other users. */
-static void
-warn_of_extensions(Oid role)
+static List *
+extensions_of(Oid role)
 {
+	List *names = NIL;
 	ListCell *lc;
 
 	foreach (lc, dependents_of(role, SHARED_DEPENDENCY_OWNER))
@@ -344,12 +345,9 @@ warn_of_extensions(Oid role)
 		const FormData_pg_shdepend *d = lfirst(lc);
 
 		if (d->classid == ExtensionRelationId)
-			ereport(
-				WARNING,
-				(errmsg("extension \"%s\" is dropped on this node only",
-						get_extension_name(d->objid)),
-				 errhint("Repeat the statement on every node, or run DROP EXTENSION on another.")));
+			names = lappend(names, get_extension_name(d->objid));
 	}
+	return names;
 }
 
 static void
@@ -414,12 +412,11 @@ void
 paxos_owned_execute(PaxosUtility *u, const List *roles)
 {
 	Node *parse = u->pstmt->utilityStmt;
+	List *extensions = NIL;
 	int nest_level;
 	ListCell *lc;
 
 	paxos_utility_try(u);
-	foreach (lc, IsA(parse, DropOwnedStmt) ? roles : NIL)
-		warn_of_extensions(lfirst_oid(lc));
 
 	nest_level = NewGUCNestLevel();
 	(void) set_config_option("client_min_messages", "error", PGC_USERSET, PGC_S_SESSION,
@@ -435,6 +432,12 @@ paxos_owned_execute(PaxosUtility *u, const List *roles)
 		paxos_grant_check_drop_owned((DropOwnedStmt *) parse);
 	else
 		leave_out_new_owner((ReassignOwnedStmt *) paxos_utility_copy(u));
+	foreach (lc, IsA(parse, DropOwnedStmt) ? roles : NIL)
+		extensions = list_concat(extensions, extensions_of(lfirst_oid(lc)));
 	paxos_local_alter_run(u, paxos_utility_next);
 	AtEOXact_GUC(true, nest_level);
+	foreach (lc, extensions)
+		ereport(WARNING,
+				(errmsg("extension \"%s\" is dropped on this node only", (char *) lfirst(lc)),
+				 errhint("Repeat the statement on every node, or run DROP EXTENSION on another.")));
 }

@@ -158,11 +158,11 @@ paxos_extension_changes(const PaxosObjectPart *part)
 }
 
 static void
-allow_creation(const char *role, bool allow)
+allow_creation(Oid role, bool allow)
 {
 	char *sql = psprintf("%s CREATE ON DATABASE %s %s %s", allow ? "GRANT" : "REVOKE",
 						 quote_identifier(get_database_name(MyDatabaseId)), allow ? "TO" : "FROM",
-						 quote_identifier(role));
+						 quote_identifier(GetUserNameFromId(role, false)));
 
 	paxos_ddl_run_statement(paxos_ddl_parse_one(sql, T_GrantStmt), sql);
 }
@@ -179,6 +179,15 @@ may_move_for_owner(Oid extension, const char *owner)
 		   paxos_extension_added_members(extension) == NIL;
 }
 
+/* The extension can have got another owner since.  Whoever still owns it here could update it, too. */
+static Oid
+updating_role(Oid extension, Oid owner)
+{
+	Oid here = paxos_object_owner(&(ObjectAddress){ExtensionRelationId, extension, 0});
+
+	return superuser_arg(here) || superuser_arg(owner) ? owner : here;
+}
+
 /* As its owner, so that no role gets an extension that is not trusted here.  It can have lost CREATE on the database since. */
 static void
 create(const PaxosObjectPart *part, const CreateExtensionStmt *stmt, List *statements)
@@ -188,7 +197,10 @@ create(const PaxosObjectPart *part, const CreateExtensionStmt *stmt, List *state
 		(CreateSchemaStmt *) paxos_ddl_parse_one(create_schema, T_CreateSchemaStmt);
 	int nest_level = NewGUCNestLevel();
 	Oid owner = paxos_ddl_role_here(part->owner);
-	bool lacks_privilege = PaxosDatabaseAclCheck(MyDatabaseId, owner, ACL_CREATE) != ACLCHECK_OK;
+	Oid extension = paxos_extension_lock(stmt->extname);
+	Oid installer = OidIsValid(extension) ? updating_role(extension, owner) : owner;
+	bool lacks_privilege =
+		PaxosDatabaseAclCheck(MyDatabaseId, installer, ACL_CREATE) != ACLCHECK_OK;
 	Oid user;
 	int security;
 	ListCell *lc;
@@ -201,23 +213,25 @@ create(const PaxosObjectPart *part, const CreateExtensionStmt *stmt, List *state
 	(void) set_config_option("default_table_access_method", DEFAULT_TABLE_ACCESS_METHOD,
 							 PGC_USERSET, PGC_S_SESSION, GUC_ACTION_SAVE, true, ERROR, false);
 	if (lacks_privilege)
-		allow_creation(part->owner, true);
+		allow_creation(installer, true);
 	GetUserIdAndSecContext(&user, &security);
 	foreach (lc, statements)
 	{
 		Node *parse = linitial_node(RawStmt, raw_parser(lfirst(lc), RAW_PARSE_DEFAULT))->stmt;
 		bool moves = IsA(parse, AlterObjectSchemaStmt);
-		Oid extension = moves ? paxos_extension_lock(stmt->extname) : InvalidOid;
 
+		if (moves && paxos_extension_added_members(extension) == NIL)
+			paxos_extension_load_owner(stmt->extname, part->owner);
 		if (moves)
 			paxos_extension_check_move(extension, part->owner);
 		if (!moves || !may_move_for_owner(extension, part->owner))
-			SetUserIdAndSecContext(owner, security | SECURITY_LOCAL_USERID_CHANGE);
+			SetUserIdAndSecContext(moves ? owner : installer,
+								   security | SECURITY_LOCAL_USERID_CHANGE);
 		paxos_ddl_run_statement(parse, lfirst(lc));
 		SetUserIdAndSecContext(user, security);
 	}
 	if (lacks_privilege)
-		allow_creation(part->owner, false);
+		allow_creation(installer, false);
 	AtEOXact_GUC(true, nest_level);
 }
 

@@ -36,10 +36,12 @@ is(owners('ltree'), 'none heir heir', 'that it is local');
 $n2->sql('DROP EXTENSION ltree');
 is(owners('ltree'), 'none none none', 'and its hint works');
 
-$n1->sql("CREATE EXTENSION $_", user => 'former') for qw(citext ltree);
+$n1->sql("CREATE EXTENSION $_", user => 'former') for q{citext VERSION '1.4'}, 'ltree';
 $n3->sql('SET paxos.ddl = tables; CREATE TABLE own (path ltree) USING heap');
-$c->misses_the_log($n3, sub { $n1->sql('REASSIGN OWNED BY former TO heir') });
+$c->misses_the_log($n3, sub { $n1->sql($_) for 'REASSIGN OWNED BY former TO heir', map { "ALTER EXTENSION citext $_" } 'UPDATE', 'SET SCHEMA closed' });
 is(owners('citext'), 'heir heir heir', 'a snapshot brings the owner');
+my $place = q{SELECT extversion, extnamespace::regnamespace FROM pg_extension WHERE extname = 'citext'};
+is($n3->sql($place), $n1->sql($place), 'with a new version and schema');
 is(owners('ltree'), 'heir heir postgres', 'but gives no role control over local objects');
 
 done_testing;
