@@ -245,7 +245,7 @@ note_schema(PaxosDdlOp *op, Oid nsp)
 		paxos_object_need(op, id);
 }
 
-/* Does one of these columns or table constraints declare a constraint with that name? */
+/* Does one of these columns or table constraints declare an index with that name? */
 static bool
 names_constraint(const List *elements, const char *name)
 {
@@ -254,7 +254,11 @@ names_constraint(const List *elements, const char *name)
 	foreach (lc, elements)
 	{
 		Node *element = lfirst(lc);
-		const char *own = IsA(element, Constraint) ? ((Constraint *) element)->conname : NULL;
+		ConstrType type =
+			IsA(element, Constraint) ? ((Constraint *) element)->contype : CONSTR_NULL;
+		bool has_index =
+			type == CONSTR_PRIMARY || type == CONSTR_UNIQUE || type == CONSTR_EXCLUSION;
+		const char *own = has_index ? ((Constraint *) element)->conname : NULL;
 
 		if ((own != NULL && strcmp(own, name) == 0) ||
 			(IsA(element, ColumnDef) &&
