@@ -82,10 +82,16 @@ paxos_lease_keys_note(List *noted, uint64 key, PaxosHold hold)
 }
 
 bool
-paxos_lease_keys_put(PaxosWriteSet *set, const List *noted)
+paxos_lease_keys_put(PaxosWriteSet *set, int64 table_id, const List *noted)
 {
 	ListCell *lc;
 
+	if (list_length(noted) > MAX_KEYS && table_id == PAXOS_LOCK_TABLE_ID)
+		ereport(ERROR, (errcode(ERRCODE_PROGRAM_LIMIT_EXCEEDED),
+						errmsg("a large transaction cannot lock more than %d rows of paxos.lock",
+							   MAX_KEYS),
+						errdetail("It would conflict with all fenced transactions."),
+						errhint("Lock fewer rows, or split the transaction.")));
 	if (list_length(noted) > MAX_KEYS)
 		return false;
 	foreach (lc, noted)

@@ -17,7 +17,7 @@ extern void paxos_lease_keys_fence(PaxosWriteSet *set, int64 lease);
 /* Adds a locked row of paxos.session or paxos.lock to the list of its table, in the current memory context. */
 extern List *paxos_lease_keys_note(List *noted, uint64 key, PaxosHold hold);
 
-/* Puts them into a set whose keys are in its parts.  Returns false if they are too many. */
-extern bool paxos_lease_keys_put(PaxosWriteSet *set, const List *noted);
+/* Puts them into a set whose keys are in its parts.  Returns false if they are too many, or raises 54000 for paxos.lock. */
+extern bool paxos_lease_keys_put(PaxosWriteSet *set, int64 table_id, const List *noted);
 
 #endif /* PAXOS_WRITESET_LEASE_KEYS_H */

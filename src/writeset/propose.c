@@ -773,7 +773,7 @@ repeat_lease_keys(PaxosWriteSet *w, const PaxosCapture *set, int64 table_id)
 	for (int i = 0; PaxosTableOfSessions(table_id) && i < set->n_tables; i++)
 	{
 		if (set->tables[i].table_id == table_id)
-			return paxos_lease_keys_put(w, set->tables[i].lease_keys);
+			return paxos_lease_keys_put(w, table_id, set->tables[i].lease_keys);
 	}
 	return false;
 }

@@ -46,6 +46,8 @@ $n1->sql(join "\n", map { "SELECT paxos_session_open('1h', session => $_);" } 3 
 my $many = "SET paxos.fence = $second; INSERT INTO large SELECT 2 + n % 299 FROM generate_series(1, 50000) n";
 is(commit_beside("SET paxos.fence = $first", $many), '', 'a fenced write that refers to more leases than it can list');
 like(commit_beside('SELECT FROM paxos.session WHERE id = 300 FOR UPDATE', $many), qr/40001/, 'the last of them stays locked');
+$n1->sql(join "\n", map { "SELECT paxos_lock('job $_', session => $_);" } 3 .. 300);
+is($n1->try("BEGIN; SELECT FROM paxos.lock FOR KEY SHARE; $referring; COMMIT")->{sqlstate}, '54000', 'as many locks are refused');
 
 my $key = 'FOREIGN KEY (lease) REFERENCES paxos.session ON DELETE CASCADE';
 is(commit_beside("SET paxos.fence = $first", $_), '', $_)
