@@ -198,7 +198,7 @@ paxos_kept_has_backlog(Oid role)
 	{
 		hash_seq_init(&seq, table);
 		while ((kept = hash_seq_search(&seq)) != NULL)
-			n += kept->s.disconnected && kept->role == role;
+			n += kept->s.disconnected && kept->charged == role;
 	}
 	LWLockRelease(paxos_keeper_lock);
 	return n >= reserved_entries() / 8;
@@ -247,7 +247,7 @@ enter(const PaxosSessionRow *row, bool may_fill)
 	kept->s.kept = -1;
 	kept->s.ttl_us = row->ttl_us;
 	kept->s.connection = row->connection;
-	kept->role = row->role;
+	kept->role = kept->charged = row->role;
 	if (!row->connection)
 	{
 		bool found;
@@ -381,7 +381,7 @@ end_connection(PaxosKept *kept)
 }
 
 void
-paxos_kept_begin(const PaxosSessionRow *row, bool disconnects)
+paxos_kept_begin(const PaxosSessionRow *row, Oid login, bool disconnects)
 {
 	PaxosKept *kept;
 
@@ -389,6 +389,7 @@ paxos_kept_begin(const PaxosSessionRow *row, bool disconnects)
 	kept = enter(row, true);
 	if (kept != NULL)
 	{
+		kept->charged = login;
 		kept->pid = MyProcPid;
 		kept->disconnects = disconnects;
 		kept->noted_us = ON_ITS_WAY;

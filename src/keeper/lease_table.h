@@ -14,6 +14,7 @@ typedef struct PaxosKept
 {
 	px_kept s;              /* its id is the key */
 	Oid role;               /* who may use it; InvalidOid: a role that this server does not have */
+	Oid charged;            /* for a backlog: the login role of its connection, or else the same */
 	int pid;                /* of the connection whose own it is, as long as that is there; or 0 */
 	bool disconnects;       /* which ends when nobody can vouch for the session any more */
 	PaxosDeadline deadline; /* ... at this time; its timer reads this without the lock */
@@ -45,9 +46,9 @@ extern void paxos_kept_shmem_init(void);
 extern bool paxos_kept_find(int64 id, bool heard, PaxosKept *copy);
 
 /* This connection is about to open one of its own.  53400 if there are too many here. */
-extern void paxos_kept_begin(const PaxosSessionRow *row, bool disconnects);
+extern void paxos_kept_begin(const PaxosSessionRow *row, Oid login, bool disconnects);
 
-/* Has the role left so many sessions of connections to the keeper that it should wait before it opens another? */
+/* Has the login role left so many sessions of connections to the keeper that it should wait before it opens another? */
 extern bool paxos_kept_has_backlog(Oid role);
 
 /* Reserves an entry for the session, which is not a connection's, or raises 53400. */

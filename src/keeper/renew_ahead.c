@@ -343,11 +343,11 @@ add_gone(PaxosCommand *command, Beat *beat)
 
 		for (int i = 0; i < n; i++)
 		{
-			if (list_member_oid(served, gone[i].role))
+			if (list_member_oid(served, gone[i].charged))
 				gone[left++] = gone[i];
 			else if (!is_named(gone[i].s.id))
 			{
-				served = lappend_oid(served, gone[i].role);
+				served = lappend_oid(served, gone[i].charged);
 				paxos_keeper_add_gone(&command->u.txn, self, &gone[i].s);
 				if (!encode(command, beat))
 					return;

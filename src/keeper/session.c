@@ -459,13 +459,13 @@ need_privilege(void)
 
 /* A role that gives sessions up faster than the keeper ends them would take the entries of all connections. */
 static void
-wait_for_backlog(const PaxosSessionRow *row)
+wait_for_backlog(const PaxosSessionRow *row, Oid login)
 {
 	static uint32 wait_event = 0;
 	px_usec until =
 		paxos_now_us() + px_max64(KEEPER_WITHIN_US, (px_usec) paxos_statement_timeout_ms * 1000);
 
-	while (paxos_kept_has_backlog(row->role))
+	while (paxos_kept_has_backlog(login))
 	{
 		if (paxos_statement_timeout_ms != 0 && paxos_now_us() > until)
 			paxos_kept_refuse(row);
@@ -503,8 +503,8 @@ open_connections(int64 *which, px_usec ttl_us, const char *label, bool disconnec
 		before_shmem_exit(at_exit, (Datum) 0);
 	watching = true;
 	look_after_client(ttl_us);
-	wait_for_backlog(&row);
-	paxos_kept_begin(&row, disconnects);
+	wait_for_backlog(&row, login_role());
+	paxos_kept_begin(&row, login_role(), disconnects);
 	*which = row.id;
 	PG_TRY();
 	{

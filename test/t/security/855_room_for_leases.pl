@@ -6,7 +6,7 @@ use Test::More;
 
 my $c = PaxosCluster->new(nodes => 1, conf => "paxos.max_sessions = 20\nmax_connections = 30\n");
 my ($node) = $c->nodes;
-$node->sql('CREATE ROLE alice LOGIN; CREATE ROLE bob LOGIN; GRANT INSERT ON paxos.session TO alice, bob');
+$node->sql('CREATE ROLE alice LOGIN; CREATE ROLE bob LOGIN; CREATE ROLE team ROLE alice; GRANT INSERT ON paxos.session TO alice, bob, team');
 my $alice = $node->session(user => 'alice');
 
 sub await_keeper
@@ -43,8 +43,8 @@ PaxosCluster::poll('the role is held back, or done', sub {
 	$alice->answered || $node->sql("SELECT clock_timestamp() - query_start > '1s' FROM pg_stat_activity WHERE pid = $alice->{pid}") eq 't';
 });
 is($node->try('SELECT pg_advisory_lock(1)', user => 'bob')->{err}, '', 'another role can take advisory locks meanwhile');
-is($node->try(q{SET paxos.statement_timeout = '1s'; SELECT paxos_session()}, user => 'alice')->{sqlstate},
-	'53400', 'more connections do not give the role more entries');
+is($node->try(q{SET paxos.statement_timeout = '1s'; SET ROLE team; SELECT paxos_session()}, user => 'alice')->{sqlstate},
+	'53400', 'more connections and groups do not give the role more entries');
 kill 'CONT', $keeper;
 is(scalar(() = $alice->answer =~ /ERROR/g), 0, 'and the role itself has only had to wait');
 $_->close for $alice, $carol;
