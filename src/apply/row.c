@@ -39,6 +39,7 @@
 #include "base/log_rate.h"
 #include "session/doomed.h"
 #include "session/row_handover.h"
+#include "session/row_priority.h"
 #include "session/yield.h"
 
 /*
@@ -46,6 +47,9 @@
  * woken before us; then we stand in the queue, as long as lock_timeout allows.
  */
 #define TRIES 10
+
+/* Those that the learner makes before it keeps new lockers out. */
+#define FIRST_TRIES 2
 
 static void
 changed_meanwhile(PaxosApplyTable *t, TM_Result result)
@@ -88,10 +92,10 @@ clear_newer_versions(PaxosApplyTable *t, LockTupleMode mode)
 	ExecClearTuple(t->other);
 }
 
-void
-paxos_apply_lock(PaxosApplyTable *t, LockTupleMode mode)
+static bool
+try_to_lock(PaxosApplyTable *t, LockTupleMode mode, LockWaitPolicy policy, int tries)
 {
-	for (int tries = 1;; tries++)
+	for (int i = 0; i < tries; i++)
 	{
 		ItemPointerData tid = t->found->tts_tid;
 		TM_FailureData failure;
@@ -102,18 +106,37 @@ paxos_apply_lock(PaxosApplyTable *t, LockTupleMode mode)
 			clear_newer_versions(t, mode);
 		result =
 			table_tuple_lock(t->rel, &tid, GetActiveSnapshot(), t->other, GetCurrentCommandId(true),
-							 mode, tries < TRIES ? LockWaitSkip : LockWaitBlock,
-							 TUPLE_LOCK_FLAG_LOCK_UPDATE_IN_PROGRESS, &failure);
+							 mode, policy, TUPLE_LOCK_FLAG_LOCK_UPDATE_IN_PROGRESS, &failure);
 		ExecClearTuple(t->other);
 		if (result == TM_Ok)
 		{
 			paxos_hand_over_done();
-			return;
+			return true;
 		}
 		if (result != TM_WouldBlock)
 			changed_meanwhile(t, result);
 		CHECK_FOR_INTERRUPTS();
 	}
+	return false;
+}
+
+/* A parallel apply worker waits for some sessions, so it must not make them wait.  With the heap's handler nobody would. */
+void
+paxos_apply_lock(PaxosApplyTable *t, LockTupleMode mode)
+{
+	bool has_priority =
+		paxos_yield_spares == NULL && t->rel->rd_tableam != GetHeapamTableAmRoutine();
+	bool locked = try_to_lock(t, mode, LockWaitSkip, has_priority ? FIRST_TRIES : TRIES);
+
+	if (!locked && has_priority)
+	{
+		/* Each session that is in the row's queue can still get it once. */
+		paxos_row_priority_begin(RelationGetRelid(t->rel));
+		locked = try_to_lock(t, mode, LockWaitSkip, MaxBackends);
+		paxos_row_priority_end(RelationGetRelid(t->rel));
+	}
+	while (!locked)
+		locked = try_to_lock(t, mode, LockWaitBlock, 1);
 }
 
 /*

@@ -112,6 +112,7 @@ paxos_shmem_startup(void)
 		pg_atomic_init_u32(&s->library, PAXOS_LIBRARY_UNKNOWN);
 		pg_atomic_init_u32(&s->becoming, 1);
 		pg_atomic_init_u32(&s->retrying_pid, 0);
+		pg_atomic_init_u32(&s->priority_table, InvalidOid);
 		pg_atomic_init_u32(&s->schema_altered_by, InvalidTransactionId);
 		pg_atomic_init_u32(&s->lacks_lock_space, 0);
 		pg_atomic_init_u32(&s->loading_pid, 0);

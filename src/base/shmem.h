@@ -430,6 +430,8 @@ typedef struct PaxosShared
 	pg_atomic_uint32 retrying_pid;
 	pg_atomic_uint32 loading_pid; /* the same while it loads a snapshot */
 
+	pg_atomic_uint32 priority_table; /* session/row_priority.c */
+
 	/* The last transaction that has renamed a schema or changed its owner (learner/snapshot_schemas.c). */
 	pg_atomic_uint32 schema_altered_by;
 

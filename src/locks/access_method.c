@@ -40,6 +40,7 @@
 #include "locks/access_method.h"
 #include "locks/lock_key.h"
 #include "locks/transaction.h"
+#include "session/row_priority.h"
 #include "tables/fixed_rows.h"
 #include "tables/normalize.h"
 #include "tables/setting_use.h"
@@ -333,6 +334,7 @@ tuple_delete(Relation rel, ItemPointer tid, CommandId cid, Snapshot snapshot, Sn
 {
 	int mark = paxos_row_locks_mark();
 
+	paxos_row_priority_wait(RelationGetRelid(rel));
 	(void) lock_stored_row(rel, tid, OPERATION_DELETE, LockTupleExclusive, NULL, LockWaitBlock);
 	return finish_change(
 		heap->tuple_delete(rel, tid, cid, snapshot, crosscheck, wait, failure, changing_partition),
@@ -347,6 +349,7 @@ tuple_update(Relation rel, ItemPointer tid, TupleTableSlot *row, CommandId cid, 
 	int mark = paxos_row_locks_mark();
 	ItemPointerData before = *tid; /* 'tid' can point into 'row', which gets the new place */
 
+	paxos_row_priority_wait(RelationGetRelid(rel));
 	paxos_normalize_row(rel, row, &before);
 	(void) lock_stored_row(rel, tid, OPERATION_UPDATE, LockTupleNoKeyExclusive, row, LockWaitBlock);
 	paxos_fixed_rows_check(rel, &row, 1);
@@ -374,6 +377,7 @@ tuple_lock(Relation rel, ItemPointer tid, Snapshot snapshot, TupleTableSlot *row
 	uint8 of_version =
 		mode == LockTupleKeyShare ? flags & TUPLE_LOCK_FLAG_LOCK_UPDATE_IN_PROGRESS : 0;
 
+	paxos_row_priority_wait(RelationGetRelid(rel));
 	if (!paxos_row_locks_wanted())
 		return heap->tuple_lock(rel, tid, snapshot, row, cid, mode, policy, flags, failure);
 	for (;;)
