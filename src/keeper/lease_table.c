@@ -534,7 +534,7 @@ paxos_kept_disconnect(int64 id)
 }
 
 void
-paxos_kept_abandon(const PaxosSessionRow *row)
+paxos_kept_abandon(const PaxosSessionRow *row, Oid login)
 {
 	PaxosKept *kept = NULL;
 
@@ -543,6 +543,7 @@ paxos_kept_abandon(const PaxosSessionRow *row)
 		kept = enter(row, false);
 	if (kept != NULL)
 	{
+		kept->charged = login;
 		kept->s.kept = row->kept;
 		kept->s.disconnected = shared->disconnected = true;
 	}

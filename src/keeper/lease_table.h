@@ -48,7 +48,7 @@ extern bool paxos_kept_find(int64 id, bool heard, PaxosKept *copy);
 /* This connection is about to open one of its own.  53400 if there are too many here. */
 extern void paxos_kept_begin(const PaxosSessionRow *row, Oid login, bool disconnects);
 
-/* Has the login role left so many sessions of connections to the keeper that it should wait before it opens another? */
+/* Has the role left so many sessions of connections to the keeper that it should wait before it opens another? */
 extern bool paxos_kept_has_backlog(Oid role);
 
 /* Reserves an entry for the session, which is not a connection's, or raises 53400. */
@@ -84,7 +84,7 @@ extern bool paxos_kept_remove(int64 id);
 extern void paxos_kept_disconnect(int64 id);
 
 /* A connection's lease has been removed, but perhaps not closed.  The keeper is to end it. */
-extern void paxos_kept_abandon(const PaxosSessionRow *row);
+extern void paxos_kept_abandon(const PaxosSessionRow *row, Oid login);
 
 /* ---- the process "paxos keeper" ---- */
 

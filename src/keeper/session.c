@@ -465,7 +465,9 @@ wait_for_backlog(const PaxosSessionRow *row, Oid login)
 	px_usec until =
 		paxos_now_us() + px_max64(KEEPER_WITHIN_US, (px_usec) paxos_statement_timeout_ms * 1000);
 
-	while (paxos_kept_has_backlog(login))
+	/* The keeper knows only the owner of a session that it finds in the table. */
+	while (paxos_kept_has_backlog(login) ||
+		   (row->role != login && paxos_kept_has_backlog(row->role)))
 	{
 		if (paxos_statement_timeout_ms != 0 && paxos_now_us() > until)
 			paxos_kept_refuse(row);
@@ -792,7 +794,7 @@ leave_to_keeper(int code, Datum arg)
 	const PaxosSessionRow *row = (const PaxosSessionRow *) DatumGetPointer(arg);
 
 	if (row->connection && !row->ended && row->node == paxos_shared->node_id)
-		paxos_kept_abandon(row);
+		paxos_kept_abandon(row, login_role());
 }
 
 /* paxos_session_close(session bigint) */

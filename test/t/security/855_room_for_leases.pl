@@ -47,6 +47,23 @@ is($node->try(q{SET paxos.statement_timeout = '1s'; SET ROLE team; SELECT paxos_
 	'53400', 'more connections and groups do not give the role more entries');
 kill 'CONT', $keeper;
 is(scalar(() = $alice->answer =~ /ERROR/g), 0, 'and the role itself has only had to wait');
+
+# ---- The same with calls of paxos_session_close() that are canceled, under another role
+$node->poll_sql('SELECT count(*) FROM paxos.session', 0);
+PaxosCluster::stand_still($keeper);
+$alice->query(q{SET ROLE team; SET paxos.statement_timeout = '3s'});
+my $proposer = $node->worker_pid('proposer');
+my $opened = 0;
+while ($opened < 100 && $alice->query('SELECT paxos_session()') !~ /53400/)
+{
+	$opened++;
+	PaxosCluster::stand_still($proposer);
+	$alice->query(q{SET statement_timeout = '20ms'; SELECT paxos_session_close()});
+	kill 'CONT', $proposer;
+	PaxosCluster::poll('the timeout is off', sub { $alice->query('RESET statement_timeout') eq '' });
+}
+kill 'CONT', $keeper;
+cmp_ok($opened, '<', 100, 'they count toward the backlog');
 $_->close for $alice, $carol;
 
 # ---- More leases than entries after a restart
