@@ -609,6 +609,7 @@ void
 paxos_writeset_changes(Oid relid)
 {
 	begin(true);
+	paxos_cursor_locks_take(relid, RowExclusiveLock);
 	note_emptied();
 	if (!announce_tree(relid))
 		announce(relid);
@@ -619,6 +620,7 @@ void
 paxos_writeset_locks(Oid relid)
 {
 	begin(false);
+	paxos_cursor_locks_take(relid, RowShareLock);
 	(void) described(relid);
 }
 

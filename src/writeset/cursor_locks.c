@@ -11,10 +11,12 @@
 #include "postgres.h"
 
 #include "access/xact.h"
+#include "miscadmin.h"
 #include "storage/lock.h"
 #include "utils/memutils.h"
 #include "utils/resowner.h"
 
+#include "base/compat.h"
 #include "writeset/cursor_locks.h"
 
 typedef struct Writer
@@ -66,6 +68,16 @@ paxos_cursor_locks_note(void)
 	*writer = (Writer){CurrentResourceOwner, GetCurrentSubTransactionId()};
 	writers = lappend(writers, writer);
 	MemoryContextSwitchTo(caller);
+}
+
+void
+paxos_cursor_locks_take(Oid relid, LOCKMODE mode)
+{
+	LOCKTAG tag;
+
+	SET_LOCKTAG_RELATION(tag, MyDatabaseId, relid);
+	if (PaxosLockHeldByMe(&tag, mode))
+		(void) LockAcquire(&tag, mode, false, false);
 }
 
 /* AtSubAbort_Portals() has made the owner of a failed cursor a child of the subtransaction's. */

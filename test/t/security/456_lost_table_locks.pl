@@ -12,6 +12,7 @@ CREATE TABLE own (n int);
 CREATE FUNCTION run(q text) RETURNS int LANGUAGE plpgsql AS 'BEGIN EXECUTE q; RETURN 1; END';
 CREATE FUNCTION stable(q text) RETURNS int STABLE LANGUAGE plpgsql AS 'BEGIN RETURN run(q); END';
 CREATE FUNCTION later() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN LOCK gate; EXECUTE NEW.q; RETURN NULL; END';
+CREATE FUNCTION in_loop(q text) RETURNS void LANGUAGE plpgsql AS 'DECLARE r record; BEGIN FOR r IN EXECUTE q LOOP END LOOP; END';
 CREATE TABLE gate ();
 SQL
 my $session = $node->session;
@@ -30,6 +31,7 @@ sub declare
 
 for my $case (
 	['INSERT INTO t VALUES (-1)', 'RowExclusive'], ['DELETE FROM t WHERE false', 'RowExclusive'], ['SELECT FROM t FOR UPDATE', 'RowShare'],
+	[q{SELECT in_loop(''INSERT INTO t VALUES (-2) RETURNING id'')}, 'RowExclusive'], [q{SELECT in_loop(''TABLE t FOR UPDATE'')}, 'RowShare'],
 	['LOCK t IN SHARE MODE', 'Share'], ['TRUNCATE t', 'AccessExclusive'], ['ALTER TABLE t ADD a int', 'AccessExclusive'])
 {
 	my ($sql, $mode) = @$case;
