@@ -153,13 +153,15 @@ keep_used_objects(Purpose purpose)
 		{
 			bool revokes = purpose == REJOIN && may_give_privileges(&object);
 
-			ereport(WARNING,
-					(errmsg("%s stays because a local object uses it",
-							getObjectDescription(&object, false)),
-					 revokes ? errdetail(
-								   "Privileges on it are revoked, until a snapshot restores them.")
-							 : 0,
-					 errhint("If the cluster has dropped it, drop it here, too.")));
+			ereport(
+				WARNING,
+				(errmsg("%s stays because a local object uses it",
+						getObjectDescription(&object, false)),
+				 revokes
+					 ? errdetail("Privileges on it are revoked, until a snapshot restores them.")
+					 : 0,
+				 errhint(
+					 "Drop it if the cluster has done so, or if it keeps a snapshot from loading.")));
 			if (revokes)
 				revoke_from_others(&object);
 		}
