@@ -12,7 +12,7 @@ my @tables = split /\n/,
 	WHERE connamespace = 'paxos'::regnamespace AND contype = 'p' AND cardinality(conkey) = 1 ORDER BY 1});
 cmp_ok(scalar @tables, '>', 5, 'the tables that a key can refer to');
 $node->sql($_)
-  for 'CREATE ROLE app LOGIN', 'GRANT CREATE ON SCHEMA public TO app', 'CREATE TABLE plain (k text PRIMARY KEY)',
+  for 'CREATE ROLE app LOGIN', 'GRANT CREATE ON SCHEMA public TO app', 'CREATE TABLE plain (k bigint PRIMARY KEY)',
   map { "GRANT REFERENCES ON $_ TO app" } @tables, 'plain';
 $node->sql(q{CREATE TYPE e AS ENUM ('a'); CREATE TABLE own (k e); INSERT INTO own VALUES ('a')}, user => 'app');
 for my $type (qw(text int8 int4 bool uuid))
@@ -29,6 +29,8 @@ sub refer_to
 }
 
 like(refer_to('plain'), qr/cast runs as postgres/, 'PostgreSQL runs the cast as the owner');
-like(refer_to($_), qr/ERROR: \s+ (0A000|42501|42804)/x, "but not for $_") for @tables;
+
+# PostgreSQL 18 itself rejects a key from an enum to text.
+like(refer_to($_), qr/ERROR: \s+ (0A000|42501|42804|.*collatable)/x, "but not for $_") for @tables;
 
 done_testing;
