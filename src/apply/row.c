@@ -120,14 +120,21 @@ try_to_lock(PaxosApplyTable *t, LockTupleMode mode, LockWaitPolicy policy, int t
 	return false;
 }
 
-/* A parallel apply worker waits for some sessions, so it must not make them wait.  With the heap's handler nobody would. */
+/*
+ * A parallel apply worker waits for some sessions, so it must not make them wait.  It gives up instead, and leaves its set to
+ * the learner.  With the heap's handler no session would wait.
+ */
 void
 paxos_apply_lock(PaxosApplyTable *t, LockTupleMode mode)
 {
-	bool has_priority =
-		paxos_yield_spares == NULL && t->rel->rd_tableam != GetHeapamTableAmRoutine();
+	bool is_worker = paxos_yield_spares != NULL;
+	bool has_priority = !is_worker && t->rel->rd_tableam != GetHeapamTableAmRoutine();
 	bool locked = try_to_lock(t, mode, LockWaitSkip, has_priority ? FIRST_TRIES : TRIES);
 
+	if (!locked && is_worker)
+		ereport(ERROR, (errcode(ERRCODE_LOCK_NOT_AVAILABLE),
+						errmsg("sessions keep locking a row of table \"%s\"",
+							   RelationGetRelationName(t->rel))));
 	if (!locked && has_priority)
 	{
 		/* Each session that is in the row's queue can still get it once. */
