@@ -262,11 +262,15 @@ needs_partners(const PaxosDdlOp *op, List *statements)
 
 /* For a command that needs its partners.  DROP has no statements here. */
 static LOCKMODE
-mode_of_partners(List *statements, Oid table)
+mode_of_partners(const PaxosDdlOp *op, List *statements, int position)
 {
+	Oid table = paxos_table_relid(op->table_ids[position]);
 	LOCKMODE mode = statements == NIL ? AccessExclusiveLock : NoLock;
 	ListCell *lc;
 
+	/* The other keys of a table that a new key refers to stay as they are. */
+	if (op->kind == PAXOS_DDL_ALTER_KEYS && position > 0)
+		return NoLock;
 	foreach (lc, statements)
 	{
 		LOCKMODE needed = paxos_alter_partner_mode(lfirst_node(RawStmt, lc)->stmt, table);
@@ -292,7 +296,8 @@ paxos_ddl_exclusive_partners(const PaxosDdlOp *op)
 	{
 		Oid relid = lfirst_oid(lc);
 
-		if (OidIsValid(relid) && mode_of_partners(statements, relid) == AccessExclusiveLock)
+		if (OidIsValid(relid) &&
+			mode_of_partners(op, statements, foreach_current_index(lc)) == AccessExclusiveLock)
 			partners = list_concat_unique_oid(partners, paxos_fkey_partners(relid));
 	}
 	return list_difference_oid(partners, tables);
@@ -434,7 +439,7 @@ paxos_ddl_locks(const PaxosDdlOp *op)
 		if (!OidIsValid(relid))
 			continue;
 		foreach (lc, paxos_fkey_partners(relid))
-			locks = add_lock(locks, lfirst_oid(lc), mode_of_partners(statements, relid));
+			locks = add_lock(locks, lfirst_oid(lc), mode_of_partners(op, statements, i));
 	}
 	for (int i = 0; i < op->n_tables; i++)
 	{
