@@ -25,6 +25,7 @@
 #include "lib/stringinfo.h"
 #include "miscadmin.h"
 #include "utils/fmgroids.h"
+#include "utils/hsearch.h"
 #include "utils/lsyscache.h"
 
 #include "base/address_list.h"
@@ -42,7 +43,15 @@ typedef struct Going
 	ObjectAddress object;
 	ObjectAddress dependee; /* the first object that it was found to depend on */
 	bool named;             /* by nothing but dependencies that need CASCADE */
+	List *unvisited;        /* dependencies on it, the next one last */
 } Going;
+
+/* An entry of a hash table: an object, and the Going of it and of its columns. */
+typedef struct Seen
+{
+	ObjectAddress whole;
+	List *going;
+} Seen;
 
 /* Of the dependencies of an object, or on it: a list of Form_pg_depend. */
 static List *
@@ -74,14 +83,14 @@ dependencies(const ObjectAddress *object, bool on_it)
 	return result;
 }
 
-/* The newer first, as PostgreSQL visits them. */
+/* The newer last.  PostgreSQL visits those first. */
 static int
 compare(const ListCell *a, const ListCell *b)
 {
 	const FormData_pg_depend *x = lfirst(a);
 	const FormData_pg_depend *y = lfirst(b);
 
-	return x->objid != y->objid ? (x->objid > y->objid ? -1 : 1) : x->objsubid - y->objsubid;
+	return x->objid != y->objid ? (x->objid > y->objid ? 1 : -1) : y->objsubid - x->objsubid;
 }
 
 List *
@@ -135,57 +144,77 @@ paxos_cascade_whole(const ObjectAddress *part)
 	return whole;
 }
 
-/* Like PostgreSQL, this names objects in the reverse of the order in which it has finished with them. */
+/* Pushes the object onto the stack, unless it has been seen. */
 static List *
-visit(List *going, const ObjectAddress *object, const ObjectAddress *dependee, bool named)
+visit(List *stack, HTAB *table, const ObjectAddress *object, const ObjectAddress *dependee,
+	  bool named)
 {
-	List *users;
+	bool found;
+	Seen *seen = hash_search(table, &(ObjectAddress){object->classId, object->objectId, 0},
+							 HASH_ENTER, &found);
 	ListCell *lc;
 	Going *g;
 
-	check_stack_depth();
-	foreach (lc, going)
+	if (!found)
+		seen->going = NIL;
+	foreach (lc, seen->going)
 	{
 		g = lfirst(lc);
-		if (g->object.classId != object->classId || g->object.objectId != object->objectId)
-			continue;
 		if (g->object.objectSubId == object->objectSubId)
 			g->named &= named;
 		else if (object->objectSubId == 0)
 			g->named = false; /* a column goes with its table */
 		if (g->object.objectSubId == 0 || g->object.objectSubId == object->objectSubId)
-			return going;
+			return stack;
 	}
 	g = palloc(sizeof(Going));
-	g->object = *object;
-	g->dependee = *dependee;
-	g->named = named;
-	going = lappend(going, g);
-
-	users = dependencies(object, true);
-	list_sort(users, compare);
-	foreach (lc, users)
-	{
-		const FormData_pg_depend *d = lfirst(lc);
-		ObjectAddress user;
-
-		ObjectAddressSubSet(user, d->classid, d->objid, d->objsubid);
-		if (d->deptype != DEPENDENCY_INTERNAL)
-			user = paxos_cascade_whole(&user);
-		going = visit(going, &user, object, d->deptype == DEPENDENCY_NORMAL);
-	}
-	return lcons(g, list_delete_ptr(going, g));
+	*g = (Going){*object, *dependee, named, dependencies(object, true)};
+	list_sort(g->unvisited, compare);
+	seen->going = lappend(seen->going, g);
+	return lappend(stack, g);
 }
 
-/* A list of Going. */
+/*
+ * A list of Going.  Like PostgreSQL, this names objects in the reverse of the order in which it has finished with them.
+ * It does not recurse, because any role can make a long chain of temporary views.
+ */
 static List *
 find_all(const List *objects)
 {
+	HASHCTL ctl = {
+		.keysize = sizeof(ObjectAddress), .entrysize = sizeof(Seen), .hcxt = CurrentMemoryContext};
+	HTAB *table = hash_create("paxos cascade", 32, &ctl, HASH_ELEM | HASH_BLOBS | HASH_CONTEXT);
+	List *finished = NIL;
 	List *going = NIL;
 	ListCell *lc;
 
 	foreach (lc, objects)
-		going = visit(going, lfirst(lc), lfirst(lc), false);
+	{
+		List *stack = visit(NIL, table, lfirst(lc), lfirst(lc), false);
+
+		while (stack != NIL)
+		{
+			Going *g = llast(stack);
+			const FormData_pg_depend *d;
+			ObjectAddress user;
+
+			if (g->unvisited == NIL)
+			{
+				finished = lappend(finished, g);
+				stack = list_delete_last(stack);
+				continue;
+			}
+			d = llast(g->unvisited);
+			g->unvisited = list_delete_last(g->unvisited);
+			ObjectAddressSubSet(user, d->classid, d->objid, d->objsubid);
+			if (d->deptype != DEPENDENCY_INTERNAL)
+				user = paxos_cascade_whole(&user);
+			stack = visit(stack, table, &user, &g->object, d->deptype == DEPENDENCY_NORMAL);
+		}
+	}
+	hash_destroy(table);
+	for (int i = list_length(finished) - 1; i >= 0; i--)
+		going = lappend(going, list_nth(finished, i));
 	return going;
 }
 

@@ -23,7 +23,7 @@ extern List *paxos_cascade_from(const List *objects);
 /* The consensus tables that go with these objects, or lose a column, an index or a default. */
 extern List *paxos_cascade_tables(const List *objects);
 
-/* These objects and everything that goes with them (ObjectAddress *). */
+/* These objects and everything that goes with them (ObjectAddress *).  Except in a cycle, each precedes its dependents. */
 extern List *paxos_cascade_all(const List *objects);
 
 /*
