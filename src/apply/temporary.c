@@ -13,8 +13,6 @@
  */
 #include "postgres.h"
 
-#include "access/xact.h"
-#include "catalog/dependency.h"
 #include "catalog/pg_attrdef.h"
 #include "catalog/pg_class.h"
 #include "catalog/pg_inherits.h"
@@ -22,38 +20,15 @@
 #include "catalog/pg_type.h"
 #include "parser/parse_type.h"
 #include "utils/lsyscache.h"
-#include "utils/syscache.h"
 
 #include "apply/temporary.h"
-#include "session/yield.h"
+#include "apply/temporary_batches.h"
+#include "base/address_list.h"
 #include "tables/cascade.h"
 #include "tables/object.h"
 #include "tables/object_use.h"
 #include "tables/reparse.h"
 #include "tables/table.h"
-
-/* Its session can hold a lock on anything that depends on the view or function, for as long as it likes. */
-static void
-drop_temporary(const ObjectAddress *temporary)
-{
-	ListCell *lc;
-
-	foreach (lc, paxos_cascade_all(list_make1(unconstify(ObjectAddress *, temporary))))
-	{
-		const ObjectAddress *object = lfirst(lc);
-
-		if (object->classId == RelationRelationId)
-			(void) paxos_lock_for_apply(object->objectId, AccessExclusiveLock);
-		else
-			paxos_lock_object_for_apply(object->classId, object->objectId, AccessExclusiveLock);
-	}
-	if (SearchSysCacheExists1(temporary->classId == RelationRelationId ? RELOID : PROCOID,
-							  ObjectIdGetDatum(temporary->objectId)))
-		performDeletion(temporary, DROP_CASCADE,
-						PERFORM_DELETION_QUIETLY | PERFORM_DELETION_INTERNAL |
-							PERFORM_DELETION_SKIP_EXTENSIONS);
-	CommandCounterIncrement();
-}
 
 /* The temporary table of a default, or InvalidOid.  The expression of a generated column cannot be dropped like one. */
 static Oid
@@ -79,35 +54,23 @@ paxos_temporary_gives_way(const ObjectAddress *user)
 			   : OidIsValid(temporary_table_of(user));
 }
 
-static void
-drop_default(const ObjectAddress *attrdef)
-{
-	Oid table = temporary_table_of(attrdef);
-
-	/* Its session may have dropped it by the time that the lock is granted. */
-	if (OidIsValid(table) && paxos_lock_for_apply(table, AccessExclusiveLock) &&
-		temporary_table_of(attrdef) == table)
-		performDeletion(attrdef, DROP_RESTRICT,
-						PERFORM_DELETION_QUIETLY | PERFORM_DELETION_INTERNAL);
-	CommandCounterIncrement();
-}
-
 /* InvalidAttrNumber stands for the whole relation. */
 static void
 drop_views_of(Oid relid, AttrNumber attnum)
 {
 	ObjectAddress used = {RelationRelationId, relid, attnum};
+	List *users = NIL;
 	ListCell *lc;
 
 	foreach (lc, paxos_cascade_all(list_make1(&used)))
 	{
 		const ObjectAddress *user = lfirst(lc);
 
-		if (user->classId == RelationRelationId && paxos_is_temporary_view(user->objectId))
-			drop_temporary(user);
-		else if (user->classId == AttrDefaultRelationId)
-			drop_default(user);
+		if ((user->classId == RelationRelationId && paxos_is_temporary_view(user->objectId)) ||
+			OidIsValid(temporary_table_of(user)))
+			users = paxos_append_address(users, user->classId, user->objectId);
 	}
+	paxos_temporary_drop(users);
 }
 
 void
@@ -120,6 +83,7 @@ void
 paxos_drop_temporary_users(Oid table)
 {
 	ObjectAddress used = {RelationRelationId, table, 0};
+	List *users = NIL;
 	ListCell *lc;
 
 	paxos_drop_temporary_views(table);
@@ -128,8 +92,9 @@ paxos_drop_temporary_users(Oid table)
 		const ObjectAddress *user = &((PaxosUse *) lfirst(lc))->user;
 
 		if (paxos_is_temporary_function(user->classId, user->objectId))
-			drop_temporary(user);
+			users = paxos_append_address(users, user->classId, user->objectId);
 	}
+	paxos_temporary_drop(users);
 }
 
 /* A new type is no matter for what uses the column's sequence. */
@@ -137,6 +102,7 @@ static void
 drop_readers_of(Oid relid, AttrNumber attnum)
 {
 	ObjectAddress table = {RelationRelationId, relid, 0};
+	List *users = NIL;
 	ListCell *lc;
 
 	foreach (lc, paxos_object_uses(list_make1(&table)))
@@ -146,8 +112,9 @@ drop_readers_of(Oid relid, AttrNumber attnum)
 
 		if (use->used.objectSubId == attnum && view.classId == RelationRelationId &&
 			paxos_is_temporary_view(view.objectId))
-			drop_temporary(&view);
+			users = paxos_append_address(users, view.classId, view.objectId);
 	}
+	paxos_temporary_drop(users);
 }
 
 /* A new column needs values if it has a default or is generated, or if a domain has to be checked. */
@@ -181,6 +148,7 @@ paxos_row_type_uses(const Node *stmt, Oid table)
 static void
 drop_users_of_row_type(const AlterTableStmt *stmt, Oid table)
 {
+	List *users = NIL;
 	ListCell *lc;
 
 	foreach (lc, paxos_row_type_uses((const Node *) stmt, table))
@@ -190,11 +158,12 @@ drop_users_of_row_type(const AlterTableStmt *stmt, Oid table)
 
 		if (user->classId == RewriteRelationId && view.classId == RelationRelationId &&
 			paxos_is_temporary_view(view.objectId))
-			drop_temporary(&view);
+			users = paxos_append_address(users, view.classId, view.objectId);
 		else if (paxos_is_temporary_function(user->classId, user->objectId) &&
 				 paxos_needs_parsing(user))
-			drop_temporary(user);
+			users = paxos_append_address(users, user->classId, user->objectId);
 	}
+	paxos_temporary_drop(users);
 }
 
 void

@@ -44,6 +44,7 @@
 #include "acceptor/truncate.h"
 #include "apply/access_method.h"
 #include "apply/pending_index.h"
+#include "apply/temporary_batches.h"
 #include "apply/verify.h"
 #include "base/alarm.h"
 #include "base/clusters.h"
@@ -531,6 +532,7 @@ look_after_background_work(void)
 	{
 		paxos_verify_offer_snapshot(paxos_learner.committed.applied);
 		paxos_pending_clean_up();
+		paxos_temporary_clean_up();
 	}
 	PG_CATCH();
 	{

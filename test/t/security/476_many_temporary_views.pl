@@ -1,0 +1,51 @@
+# Temporary views that do not fit into the lock table give way, too (src/apply/temporary_batches.c).
+use strict;
+use warnings;
+use PaxosCluster;
+use Test::More;
+
+my $c = PaxosCluster->new(nodes => 2, conf => "max_locks_per_transaction = 10\nmax_connections = 50\n");
+my ($n1, $n2) = $c->nodes;
+$_->sql('CREATE ROLE guest LOGIN') for $c->nodes;
+$n1->sql('CREATE TABLE t (id serial PRIMARY KEY, a int, b int, c int) USING paxos');
+my $guest = $n2->session(user => 'guest');
+$guest->query('CREATE TEMP VIEW unrelated AS SELECT 1');
+
+# The second statement has %1$s for its number, and %2$s for the previous one.
+sub create_many
+{
+	my ($first, $next) = @_;
+	$c->await_equal;
+	is($guest->query("$first; DO \$\$BEGIN FOR i IN 1..1500 LOOP EXECUTE format('$next', i, i - 1); COMMIT; END LOOP; END\$\$"), '', $next);
+	return;
+}
+
+sub only_unrelated_stays
+{
+	my ($name) = @_;
+	$c->await_equal;
+	is($guest->query(q{SELECT relname FROM pg_class WHERE relpersistence = 't' AND relkind = 'v'}), 'unrelated', $name);
+	return;
+}
+
+create_many('', 'CREATE TEMP VIEW v%1$s AS SELECT a FROM t');
+$n1->sql('ALTER TABLE t ALTER a TYPE bigint');
+only_unrelated_stays('views of a column are dropped');
+
+create_many('CREATE TEMP VIEW v0 AS SELECT b FROM t', 'CREATE TEMP VIEW v%1$s AS TABLE v%2$s');
+$n1->sql('BEGIN; ALTER TABLE t DROP b; COMMIT');
+only_unrelated_stays('so is a chain of views');
+
+create_many('', 'CREATE TEMP VIEW v%1$s AS SELECT c FROM t');
+$n2->sql('SELECT paxos_resync()');
+$n2->poll_sql(q{SELECT state = 'loaded' FROM paxos.snapshot_progress});
+only_unrelated_stays('a snapshot drops them');
+
+create_many('', 'CREATE FUNCTION pg_temp.f%1$s(t) RETURNS int RETURN 1; CREATE FUNCTION pg_temp.g%1$s(t[]) RETURNS int RETURN 1');
+$n1->sql('DROP TABLE t');
+$c->await_equal;
+is($guest->query('SELECT count(*) FROM pg_proc WHERE pronamespace = pg_my_temp_schema()'), 0, 'functions go with the table');
+unlike($n2->log_since(0), qr/out of shared memory/, 'the lock table is never full');
+$guest->close;
+
+done_testing;
