@@ -939,7 +939,7 @@ lock_partners(Node *stmt, Oid table)
 		return NIL;
 	partners = paxos_fkey_partners(table);
 	foreach (lc, partners)
-		(void) paxos_lock_for_apply(lfirst_oid(lc), paxos_alter_partner_mode(stmt, table));
+		(void) paxos_lock_for_ddl(lfirst_oid(lc), paxos_alter_partner_mode(stmt, table));
 	return partners;
 }
 

@@ -493,7 +493,7 @@ lock_for_drop(const PaxosDdlOp *op)
 		paxos_ddl_lock_parts(relid);
 		foreach (lc, paxos_fkey_partners(relid))
 		{
-			(void) paxos_lock_for_apply(lfirst_oid(lc), AccessExclusiveLock);
+			(void) paxos_lock_for_ddl(lfirst_oid(lc), AccessExclusiveLock);
 			partners = list_append_unique_oid(partners, lfirst_oid(lc));
 		}
 	}
@@ -529,7 +529,7 @@ apply_drop_tree(const PaxosDdlOp *op, int64 altered)
 		paxos_ddl_lock_parts(lfirst_oid(lc));
 		foreach (lp, paxos_fkey_partners(lfirst_oid(lc)))
 		{
-			(void) paxos_lock_for_apply(lfirst_oid(lp), AccessExclusiveLock);
+			(void) paxos_lock_for_ddl(lfirst_oid(lp), AccessExclusiveLock);
 			partners = list_append_unique_oid(partners, lfirst_oid(lp));
 		}
 	}
@@ -580,7 +580,7 @@ apply_drop_table(const PaxosDdlOp *op, int64 altered)
 		/* foreign keys that go with it */
 		foreach (lc, paxos_fkey_partners(relids[i]))
 		{
-			(void) paxos_lock_for_apply(lfirst_oid(lc), AccessExclusiveLock);
+			(void) paxos_lock_for_ddl(lfirst_oid(lc), AccessExclusiveLock);
 			partners = list_append_unique_oid(partners, lfirst_oid(lc));
 		}
 	}

@@ -368,7 +368,7 @@ paxos_ddl_lock_table(int64 table_id, LOCKMODE mode)
 {
 	Oid relid = paxos_table_relid(table_id);
 
-	if (OidIsValid(relid) && !paxos_lock_for_apply(relid, mode))
+	if (OidIsValid(relid) && !paxos_lock_for_ddl(relid, mode))
 		ereport(ERROR,
 				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 				 errmsg("the relation of consensus table " INT64_FORMAT " is missing on this node",
@@ -413,7 +413,7 @@ paxos_ddl_drop_relation(Oid relid)
 	ObjectAddress object;
 	ListCell *lc;
 
-	paxos_drop_temporary_views(relid);
+	paxos_drop_temporary_users(relid);
 	ObjectAddressSet(object, RelationRelationId, relid);
 	foreach (lc, paxos_object_uses(paxos_object_parts(&object)))
 	{

@@ -27,17 +27,15 @@ typedef struct Blocker
 	int pid;
 	LocalTransactionId transaction;
 	px_usec since_us; /* of the wait; 0 if the first scan has found it */
-	bool is_new;
 } Blocker;
 
 void
-paxos_blockers_scan(PaxosBlockers *blockers, px_usec waited_us, bool spares_new)
+paxos_blockers_scan(PaxosBlockers *blockers, px_usec waited_us)
 {
 	list_free_deep(blockers->previous);
 	blockers->previous = blockers->current;
 	blockers->current = NIL;
 	blockers->waited_us = waited_us;
-	blockers->spares_new = spares_new;
 	blockers->scans++;
 }
 
@@ -48,26 +46,16 @@ note(PaxosBlockers *blockers, const LockInstanceData *lock)
 	ListCell *lc;
 
 	*blocker = (Blocker){lock->pid, PaxosLockTransaction(lock),
-						 blockers->scans > 1 ? blockers->waited_us : 0, true};
+						 blockers->scans > 1 ? blockers->waited_us : 0};
 	foreach (lc, blockers->previous)
 	{
 		const Blocker *known = lfirst(lc);
 
 		if (known->pid == blocker->pid && known->transaction == blocker->transaction)
-		{
 			blocker->since_us = known->since_us;
-			blocker->is_new = false;
-		}
 	}
 	blockers->current = lappend(blockers->current, blocker);
 	return blocker;
-}
-
-int
-paxos_blockers_note(const LockInstanceData *lock, const PGPROC *proc, void *blockers)
-{
-	(void) note(blockers, lock);
-	return 0;
 }
 
 int
@@ -76,8 +64,6 @@ paxos_blockers_signal(const LockInstanceData *lock, const PGPROC *proc, void *bl
 	PaxosBlockers *all = blockers;
 	const Blocker *blocker = note(all, lock);
 
-	if (blocker->is_new && all->spares_new)
-		return 0;
 	if (all->waited_us - blocker->since_us < (px_usec) paxos_yield_timeout_ms * 1000)
 		return list_member_oid(all->roles, proc->roleId) ? SIGTERM : SIGINT;
 

@@ -15,17 +15,15 @@ typedef struct PaxosBlockers
 {
 	int scans;
 	px_usec waited_us;
-	bool spares_new; /* of the current scan */
-	List *current;   /* the transactions that it has found */
-	List *previous;  /* those of the scan before it */
-	List *roles;     /* whose sessions are terminated at once */
+	List *current;  /* the transactions that the current scan has found */
+	List *previous; /* those of the scan before it */
+	List *roles;    /* whose sessions are terminated at once */
 } PaxosBlockers;
 
-/* Before each scan of the lock table.  With 'spares_new', only those that the previous scan has found get a signal. */
-extern void paxos_blockers_scan(PaxosBlockers *blockers, px_usec waited_us, bool spares_new);
+/* Before each scan of the lock table. */
+extern void paxos_blockers_scan(PaxosBlockers *blockers, px_usec waited_us);
 
-/* These are PaxosSignalChoice (session/yield.h).  The first only records the transaction, and returns 0. */
-extern int paxos_blockers_note(const LockInstanceData *lock, const PGPROC *proc, void *blockers);
+/* A PaxosSignalChoice (session/yield.h). */
 extern int paxos_blockers_signal(const LockInstanceData *lock, const PGPROC *proc, void *blockers);
 
 #endif /* PAXOS_SESSION_BLOCKERS_H */

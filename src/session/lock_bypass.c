@@ -19,6 +19,9 @@
  *	- a session that is still acquiring the lock, for that table and mode only;
  *	- a session that waits for its autocommit DDL, which the learner executes.
  *
+ * It is also safe if the learner does nothing that concerns the holder, as when it drops a foreign key to
+ * paxos.session beside the readers of that table (session/yield.c).
+ *
  * The proposer also looks after the requests that nobody else can see to: it asks a waiter to
  * requeue if it blocks a lock upgrade, and terminates proxies whose node has fallen silent.
  *
@@ -66,7 +69,8 @@ typedef struct Entry
 	Oid relid;   /* or this one */
 	LOCKMODE mode;
 	bool at_arbiter;
-	bool applies; /* a parallel apply worker: it shares locks as the learner does */
+	bool applies;        /* a parallel apply worker: it shares locks as the learner does */
+	bool admits_readers; /* of either: it shares the lock that it requests with readers, too */
 
 	/* of a proxy */
 	px_node origin;
@@ -234,6 +238,7 @@ paxos_bypass_end(void)
 	e->all = false;
 	e->relid = InvalidOid;
 	e->at_arbiter = false;
+	e->admits_readers = false;
 	set_active(e, false);
 }
 
@@ -367,6 +372,15 @@ paxos_bypass_like_learner(void)
 	my_entry()->applies = true;
 }
 
+void
+paxos_bypass_readers(void)
+{
+	Entry *e = my_entry();
+
+	e->admits_readers = true;
+	set_active(e, true);
+}
+
 bool
 paxos_bypass_in_use(void)
 {
@@ -389,10 +403,13 @@ paxos_bypass_request(void)
 }
 
 LOCKMASK
-paxos_bypass_blocking(const PGPROC *proc, Oid relid, LOCKMASK held)
+paxos_bypass_blocking(const PGPROC *learner, const PGPROC *proc, Oid relid, LOCKMASK held)
 {
+	const Entry *waiter = entry_of(learner);
 	const Entry *e = entry_of(proc);
 
+	if (waiter != NULL && waiter->admits_readers)
+		held &= LOCKBIT_OFF(AccessShareLock) & LOCKBIT_OFF(RowShareLock);
 	if (e != NULL && e->all)
 		return 0;
 	if (e == NULL || e->relid != relid)
@@ -447,7 +464,8 @@ grant_to_learner(PGPROC *waiter, const PGPROC *learner)
 	for (PROCLOCK *p = PaxosNextProcLock(lock, NULL); p != NULL; p = PaxosNextProcLock(lock, p))
 	{
 		if (p->groupLeader != learner)
-			blocking |= paxos_bypass_blocking(p->tag.myProc, lock->tag.locktag_field2, p->holdMask);
+			blocking |=
+				paxos_bypass_blocking(waiter, p->tag.myProc, lock->tag.locktag_field2, p->holdMask);
 	}
 	if (waiter->waitProcLock->groupLeader == learner && (blocking & conflicts_of(waiter)) == 0)
 	{

@@ -62,8 +62,12 @@ extern void paxos_bypass_request(void);
 /* For a parallel apply worker: its requests are granted like those of the learner. */
 extern void paxos_bypass_like_learner(void);
 
+/* Until paxos_bypass_end(), holders of ACCESS SHARE and ROW SHARE do not make this process wait. */
+extern void paxos_bypass_readers(void);
+
 /* The modes among 'held' that make the learner wait, if that process holds them on the table. */
-extern LOCKMASK paxos_bypass_blocking(const PGPROC *proc, Oid relid, LOCKMASK held);
+extern LOCKMASK paxos_bypass_blocking(const PGPROC *learner, const PGPROC *proc, Oid relid,
+									  LOCKMASK held);
 
 /* ---- proposer ---- */
 

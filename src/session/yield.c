@@ -120,6 +120,7 @@ signal_in_the_way(int waiter, const LOCKTAG *tag, LOCKMODE mode, TransactionId x
 	px_usec now = paxos_now_us(); /* before the look: paxos_doomed_canceled_in_vain() */
 	bool bypass = tag->locktag_type == LOCKTAG_RELATION && paxos_bypass_in_use();
 	LockData *data = GetLockStatusData();
+	const PGPROC *learner = bypass ? BackendPidGetProc(waiter) : NULL;
 	int deaf = -1;
 
 	for (int i = 0; i < data->nelements; i++)
@@ -133,9 +134,10 @@ signal_in_the_way(int waiter, const LOCKTAG *tag, LOCKMODE mode, TransactionId x
 		if (memcmp(&held->locktag, tag, sizeof(LOCKTAG)) != 0 || held->pid == MyProcPid ||
 			held->pid == waiter)
 			continue;
-		if (bypass && (proc = BackendPidGetProc(held->pid)) != NULL)
+		if (learner != NULL && (proc = BackendPidGetProc(held->pid)) != NULL)
 		{
-			held->holdMask = paxos_bypass_blocking(proc, tag->locktag_field2, held->holdMask);
+			held->holdMask =
+				paxos_bypass_blocking(learner, proc, tag->locktag_field2, held->holdMask);
 			held->waitLockMode = NoLock;
 		}
 		for (LOCKMODE m = AccessShareLock; m <= MaxLockMode && !conflicts; m++)
@@ -240,9 +242,6 @@ lock_in_time(const LOCKTAG *tag, LOCKMODE mode, int ms)
  * Obtain the lock 'mode' of a relation or other object or, when the tag is a transaction's,
  * see it end, ending whoever stands in the way.
  *
- * All roles' lock functions read paxos.session for a moment.  So those that have queued for that table get time to
- * finish before anybody is canceled.
- *
  * A wait that lasts twice paxos.yield_timeout is due to transactions that take turns.  From then on the learner stays in
  * the queue until those that it has canceled can be terminated (session/blockers.c).
  */
@@ -250,8 +249,6 @@ static void
 clear_the_way(LOCKTAG tag, LOCKMODE mode, TransactionId xid)
 {
 	PaxosBlockers blockers = {0};
-	bool leases = tag.locktag_type == LOCKTAG_RELATION &&
-				  tag.locktag_field2 == paxos_internal_relid("session");
 	TimestampTz began = GetCurrentTimestamp();
 	PaxosPatience patience = paxos_patience_begin();
 	bool object = !TransactionIdIsValid(xid);
@@ -274,13 +271,7 @@ clear_the_way(LOCKTAG tag, LOCKMODE mode, TransactionId xid)
 
 		patient = !paxos_patience_over(&patience, (px_usec) wait_ms * 1000,
 									   (px_usec) paxos_yield_timeout_ms * 2000);
-		if (leases && patient)
-		{
-			paxos_blockers_scan(&blockers, patience.spent_us, true);
-			(void) signal_in_the_way(MyProcPid, &tag, mode, xid, paxos_blockers_note, &blockers);
-			nap(wait_ms, 0);
-		}
-		paxos_blockers_scan(&blockers, patience.spent_us, leases && patient);
+		paxos_blockers_scan(&blockers, patience.spent_us);
 		deaf = signal_in_the_way(MyProcPid, &tag, mode, xid, paxos_blockers_signal, &blockers);
 		if (object && !patient)
 			wait_ms = paxos_yield_timeout_ms;
@@ -364,6 +355,28 @@ paxos_lock_for_apply(Oid relid, LOCKMODE mode)
 		UnlockRelationOid(relid, mode);
 		return false;
 	}
+	return true;
+}
+
+/*
+ * One role's DDL must not cost other roles their sessions, and with them their locks.  All that DDL can change of
+ * paxos.session is the triggers of foreign keys, which concern no reader; PostgreSQL admits readers while it creates them.
+ */
+bool
+paxos_lock_for_ddl(Oid relid, LOCKMODE mode)
+{
+	if (!paxos_applying || mode != AccessExclusiveLock || relid != paxos_internal_relid("session"))
+		return paxos_lock_for_apply(relid, mode);
+	paxos_bypass_readers();
+	PG_TRY();
+	{
+		(void) paxos_lock_for_apply(relid, mode);
+	}
+	PG_FINALLY();
+	{
+		paxos_bypass_end();
+	}
+	PG_END_TRY();
 	return true;
 }
 

@@ -20,6 +20,9 @@
  */
 extern bool paxos_lock_for_apply(Oid relid, LOCKMODE mode);
 
+/* The same of a table that a DDL command names, or at the other end of its foreign keys.  Readers of paxos.session stay. */
+extern bool paxos_lock_for_ddl(Oid relid, LOCKMODE mode);
+
 /* The same of something else in the catalogs. */
 extern void paxos_lock_object_for_apply(Oid class_id, Oid object_id, LOCKMODE mode);
 

@@ -8,16 +8,12 @@ use Test::More;
 my $c = PaxosCluster->new(nodes => 2);
 my ($n1, $n2) = $c->nodes;
 $_->sql('CREATE ROLE alice LOGIN; CREATE ROLE bob LOGIN') for $c->nodes;
-my $create = 'CREATE TABLE refers (lease bigint REFERENCES paxos.session ON DELETE CASCADE) USING paxos';
-$n1->sql($_) for 'CREATE TABLE t (n int) USING paxos', $create, 'GRANT SELECT ON t, paxos.session TO alice, bob';
+$n1->sql($_) for 'CREATE TABLE t (n int) USING paxos', 'GRANT SELECT ON t TO alice, bob';
 $c->await_equal;
 
-# Keeps the table locked, although it is canceled.
-sub stubborn
-{
-	my ($table) = @_;
-	return "DO 'BEGIN PERFORM FROM $table; LOOP BEGIN PERFORM pg_sleep(600); EXCEPTION WHEN query_canceled OR others THEN END; END LOOP; END'";
-}
+# Locks the table and keeps it locked, although it is canceled.
+my $ignore = 'EXCEPTION WHEN query_canceled OR others THEN END';
+my $stubborn = "DO 'BEGIN LOOP BEGIN LOCK t IN ACCESS SHARE MODE; LOOP BEGIN PERFORM pg_sleep(600); $ignore; END LOOP; $ignore; END LOOP; END'";
 
 sub start_repeating
 {
@@ -39,34 +35,26 @@ sub terminate
 	return $n2->sql("SELECT count(pg_terminate_backend(pid, 60000)) FROM pg_stat_activity WHERE usename = '$user'");
 }
 
-for my $case (['t', 'ALTER TABLE t ADD a int'], ['paxos.session', 'DROP TABLE refers'])
-{
-	my ($table, $ddl) = @$case;
-	my @readers = map { start_repeating('alice', "SELECT count(*), pg_sleep(0.01) FROM $table;\n") } 1 .. 3;
-	my $blocker = $n2->start_sql(stubborn($table), user => 'bob');
-	await_sleeping('alice', 3);
-	await_sleeping('bob', 1);
-	$n1->sql($ddl);
-	$c->await_equal;
-	like($n2->finish_sql($blocker)->{err}, qr/57P01/, "$table: the session that blocks is terminated");
-	is(terminate('alice'), 3, 'the others are not');
-	my $errors = join '', map { $n2->finish_sql($_)->{err} } @readers;
-	unlike($errors, qr/40001/, 'nor are short statements on paxos.session canceled') if $table ne 't';
-}
-unlike($n2->log_since(0), qr/paxos keeper FATAL/, 'the keeper is left alone');
+my @readers = map { start_repeating('alice', "SELECT count(*), pg_sleep(0.01) FROM t;\n") } 1 .. 3;
+my $blocker = $n2->start_sql($stubborn, user => 'bob');
+await_sleeping('alice', 3);
+await_sleeping('bob', 1);
+$n1->sql('ALTER TABLE t ADD a int');
+$c->await_equal;
+like($n2->finish_sql($blocker)->{err}, qr/57P01/, 'the session that blocks is terminated');
+is(terminate('alice'), 3, 'the others are not');
+$n2->finish_sql($_) for @readers;
 
 # A stopped process keeps the learner waiting, while others come and go.
-$n1->sql($create);
-$c->await_equal;
 my $stopped = $n2->session;
-my $pid = $stopped->query('BEGIN; LOCK paxos.session IN ACCESS SHARE MODE; SELECT pg_backend_pid()');
-my $long = 'SELECT count(*), pg_sleep(600) FROM paxos.session';
+my $pid = $stopped->query('BEGIN; LOCK t IN ACCESS SHARE MODE; SELECT pg_backend_pid()');
+my $long = 'SELECT count(*), pg_sleep(600) FROM t';
 my $early = $n2->start_sql($long, user => 'alice');
 await_sleeping('alice', 1);
 PaxosCluster::stand_still($pid);
-my $drop = $n1->start_sql('DROP TABLE refers');
+my $drop = $n1->start_sql('DROP TABLE t');
 is($n2->finish_sql($early)->{sqlstate}, '40001', 'a long statement is canceled');
-like($n2->try(stubborn('paxos.session'), user => 'bob')->{err}, qr/57P01/, 'a session that comes later and blocks is terminated');
+like($n2->try($stubborn, user => 'bob')->{err}, qr/57P01/, 'a session that comes later and blocks is terminated');
 my %next = map { $_ => $n2->start_sql($long, user => $_) } qw(alice bob);
 is($n2->finish_sql($next{bob})->{sqlstate}, '57P01', 'and so is the next one of its role');
 is($n2->finish_sql($next{alice})->{sqlstate}, '40001', 'but not of another');
