@@ -21,7 +21,8 @@
  * Nor can the learner foresee the waits within PostgreSQL's DDL, above all for a catalog row, which any role can hold
  * with a GRANT that grants nothing.  Its first such wait times out.  During the next, the holder is ended from here,
  * whatever its role, unless the table is an internal one.  The learner stays in the queue meanwhile, so no other session
- * gets the row first.  While it loads a snapshot, only ordinary roles are ended.  Sessions of other databases never are.
+ * gets the row first.  While it loads a snapshot, only ordinary roles are ended.  So they are between slots, where the learner
+ * has no timeout, once it has waited too long.  Sessions of other databases never are.
  *
  * The NOTIFY lock is exempt, because the wait for it has a bound (writeset/notify.c).  Its holder is any committing
  * session of the server, and a cancel would end that session's wait for a synchronous standby.
@@ -60,6 +61,7 @@
 
 #include "base/compat.h"
 #include "base/own_objects.h"
+#include "base/settings.h"
 #include "base/shmem.h"
 #include "session/doomed.h"
 #include "session/lock_space.h"
@@ -125,6 +127,24 @@ overdue_committer(px_usec now)
 	last_cell = cell;
 	last_generation = generation;
 	return cell >= 0 && now > since_us + PATIENCE_US ? GetPGProcByNumber(cell)->pid : 0;
+}
+
+/* The learner, if it has waited for a lock for longer than any of its timeouts allows; or 0. */
+static int
+overdue_learner(void)
+{
+	int number = *(volatile int *) &paxos_shared->learner_procno;
+	PGPROC *proc = number >= 0 ? GetPGProcByNumber(number) : NULL;
+	TimestampTz since;
+
+	if (proc == NULL || proc->waitLock == NULL)
+		return 0;
+	since = (TimestampTz) pg_atomic_read_u64(&proc->waitStart);
+	if (since == 0 ||
+		GetCurrentTimestamp() <
+			TimestampTzPlusMilliseconds(since, paxos_yield_timeout_ms) + (int64) PATIENCE_US)
+		return 0;
+	return proc->pid;
 }
 
 static bool
@@ -428,6 +448,8 @@ paxos_unblock_internal_tables(bool was_blocked)
 		ereport(LOG, (errmsg("paxos: disconnecting the client of process %d, which blocks a commit",
 							 committer)));
 	loader = (int) pg_atomic_read_u32(&paxos_shared->loading_pid);
+	if (loader == 0)
+		loader = overdue_learner();
 	learner = loader != 0 ? loader : (int) pg_atomic_read_u32(&paxos_shared->retrying_pid);
 	if (!was_blocked && committer == 0 && learner == 0 && !anyone_waits())
 		return;
