@@ -160,6 +160,7 @@ typedef struct PaxosKeyedOp
 	PaxosColumn *conditions;
 	int n_known;
 	PaxosColumn *known;
+	uint64 known_for; /* not sent: the generation of the table's description (keyed/columns.h) */
 	int64 role;     /* from version 4 on, who writes a subscription (tables/subscription.c); or 0 */
 	int64 acts_for; /* and the owner whose privileges that role has */
 	PaxosChecked checked; /* not sent */

@@ -48,6 +48,7 @@
 #include "command/value_check.h"
 #include "command/value_text.h"
 #include "keyed/columns.h"
+#include "tables/composite.h"
 #include "tables/definition.h"
 #include "tables/library.h"
 #include "tables/missing.h"
@@ -66,6 +67,8 @@ typedef struct ApiEntry
 } ApiEntry;
 
 static HTAB *api_tables = NULL;
+static uint64 last_generation = 0;
+static bool any_composites = false;
 
 Node *(*paxos_api_replace_calls)(Node *expression) = NULL;
 
@@ -80,7 +83,7 @@ api_table_invalidated(Datum arg, Oid relid)
 	HASH_SEQ_STATUS scan;
 	ApiEntry *e;
 
-	if (OidIsValid(relid))
+	if (OidIsValid(relid) && !any_composites)
 	{
 		e = hash_search(api_tables, &relid, HASH_FIND, NULL);
 		if (e != NULL)
@@ -90,7 +93,11 @@ api_table_invalidated(Datum arg, Oid relid)
 
 	hash_seq_init(&scan, api_tables);
 	while ((e = hash_seq_search(&scan)) != NULL)
-		e->valid = false;
+	{
+		if (!OidIsValid(relid) || e->relid == relid ||
+			(e->table != NULL && list_member_oid(e->table->composites, relid)))
+			e->valid = false;
+	}
 }
 
 /* Nobody finds it any more; who holds it still may use it in this transaction. */
@@ -165,6 +172,29 @@ describe_column(PaxosApiColumn *c, Form_pg_attribute att, MemoryContext context)
 	c->ordered_alike = paxos_portable_comparison(c->type, c->collation, true);
 	c->can_add = has_own_operator("+", base);
 	c->can_subtract = has_own_operator("-", base);
+}
+
+/* Their attributes decide how a column is compared, and ALTER TYPE does not invalidate the table. */
+static void
+watch_composites(PaxosApiTable *t, Oid column_type)
+{
+	List *types = column_type >= FirstNormalObjectId ? list_make1_oid(column_type) : NIL;
+
+	/* The list grows on the way. */
+	for (int i = 0; i < list_length(types); i++)
+	{
+		Oid relid = get_typ_typrelid(list_nth_oid(types, i));
+
+		if (OidIsValid(relid))
+		{
+			MemoryContext caller = MemoryContextSwitchTo(t->context);
+
+			t->composites = list_append_unique_oid(t->composites, relid);
+			any_composites = true;
+			MemoryContextSwitchTo(caller);
+		}
+		types = list_concat_unique_oid(types, paxos_inner_types(list_nth_oid(types, i)));
+	}
 }
 
 /* The primary key's columns, in its order. */
@@ -256,6 +286,7 @@ paxos_api_open(Oid relid, Relation *rel)
 	t->relid = relid;
 	t->context = context;
 	t->table_id = table_id;
+	t->generation = ++last_generation;
 	t->name = MemoryContextStrdup(t->context, RelationGetRelationName(r));
 	t->n_columns = RelationGetDescr(r)->natts;
 	t->columns = MemoryContextAllocZero(t->context, t->n_columns * sizeof(PaxosApiColumn));
@@ -272,7 +303,10 @@ paxos_api_open(Oid relid, Relation *rel)
 		List *sequences;
 
 		for (int i = 0; i < t->n_columns; i++)
+		{
+			watch_composites(t, TupleDescAttr(RelationGetDescr(r), i)->atttypid);
 			describe_column(&t->columns[i], TupleDescAttr(RelationGetDescr(r), i), t->context);
+		}
 		describe_key(t, r);
 		sequences = getOwnedSequences(relid);
 		old = MemoryContextSwitchTo(t->context);

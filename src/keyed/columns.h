@@ -57,11 +57,14 @@ typedef struct PaxosApiTable
 	char *name;
 	int64 table_id;
 	uint32 definition;
+	uint64
+		generation; /* unlike that digest, differs for each description that this process builds */
 	int n_columns;
 	PaxosApiColumn *columns;
 	int n_key;
 	PaxosApiColumn **key; /* in the primary key's order */
 	List *sequences;      /* owned by the table's columns */
+	List *composites;     /* the relations of the composite types within them */
 } PaxosApiTable;
 
 /* Columns with what is said of each. */

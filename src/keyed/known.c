@@ -210,6 +210,8 @@ paxos_known_look(PaxosKeyedOp *op, PaxosApiTable *t, Relation rel)
 	if (doubtful == 0)
 		return;
 
+	op->known_for = t->generation;
+
 	/* The others come first: where one of them is false nobody needs to know more. */
 	op->known = palloc_array(PaxosColumn, op->n_conditions + doubtful * PAXOS_MAX_KNOWN);
 	for (int i = 0; i < op->n_conditions; i++)
@@ -242,8 +244,8 @@ paxos_known_look(PaxosKeyedOp *op, PaxosApiTable *t, Relation rel)
  */
 
 /*
- * 'met': what the answer says, if this is the operation that it speaks of.  False: its table is not
- * what it was.
+ * 'met': what the answer says, if this is the operation that it speaks of.  False: its table may not be
+ * what it was, so the key and the groups may no longer fit.
  */
 static bool
 learn_for(PaxosKeyedOp *op, const PaxosCommandResult *met, MemoryContext keep)
@@ -258,7 +260,7 @@ learn_for(PaxosKeyedOp *op, const PaxosCommandResult *met, MemoryContext keep)
 	if (!OidIsValid(relid))
 		return false;
 	t = paxos_api_open(relid, &rel);
-	same = t->definition == op->definition;
+	same = t->generation == op->known_for;
 	if (same)
 	{
 		PaxosApiColumn *c =

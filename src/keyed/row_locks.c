@@ -12,6 +12,7 @@
  */
 #include "postgres.h"
 
+#include "access/genam.h"
 #include "access/relation.h"
 #include "executor/tuptable.h"
 #include "utils/lsyscache.h"
@@ -25,6 +26,7 @@
 #include "locks/lock_key.h"
 #include "locks/transaction.h"
 #include "session/command_lock.h"
+#include "tables/definition.h"
 #include "tables/table.h"
 
 static bool
@@ -72,7 +74,8 @@ primary_key(PaxosLockKeys *keys, Relation rel, const PaxosKeyedOp *op)
 	{
 		const PaxosColumn *column = &op->key[i];
 
-		if (column->isnull || column->op == PAXOS_VALUE_EXPRESSION || column->attnum > desc->natts)
+		if (column->isnull || column->op == PAXOS_VALUE_EXPRESSION ||
+			column->attnum > desc->natts || TupleDescAttr(desc, column->attnum - 1)->attisdropped)
 			continue;
 		row->tts_values[column->attnum - 1] = paxos_fixed_input(
 			getBaseType(TupleDescAttr(desc, column->attnum - 1)->atttypid), -1, column->text);
@@ -93,6 +96,22 @@ modes_of(const PaxosLockKeys *keys, Relation rel, const PaxosKeyedOp *op)
 	return modes | PX_LOCK_NO_KEY_UPDATE;
 }
 
+/* If so, the operation fails at its slot, and its values may not be of the columns' types. */
+static bool
+is_outdated(const PaxosKeyedOp *op, Relation rel)
+{
+	Oid primary = PaxosPrimaryKeyIndex(rel);
+	Relation index;
+	uint32 definition;
+
+	if (op->definition == 0 || !OidIsValid(primary))
+		return false;
+	index = index_open(primary, AccessShareLock);
+	definition = paxos_definition_of(rel, index);
+	index_close(index, AccessShareLock);
+	return definition != op->definition;
+}
+
 /* These operations are on one table.  Its lock is not kept during the wait. */
 static List *
 add_rows(List *rows, const PaxosKeyedOp *ops, int n)
@@ -104,7 +123,7 @@ add_rows(List *rows, const PaxosKeyedOp *ops, int n)
 	if (rel == NULL)
 		return rows; /* the slot will say so */
 	paxos_row_locks_require(rel);
-	keys = paxos_lock_keys(rel);
+	keys = is_outdated(&ops[0], rel) ? NULL : paxos_lock_keys(rel);
 	wanted.table_name = pstrdup(RelationGetRelationName(rel));
 	for (int i = 0; keys != NULL && paxos_lock_keys_have_primary(keys) && i < n; i++)
 	{
