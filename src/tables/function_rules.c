@@ -682,6 +682,7 @@ typedef struct Verification
 	List *names; /* paxos_function_names() */
 	HTAB *mentions;
 	List *search_literals; /* the locations of the names of text search objects */
+	List *collations;      /* and those of COLLATE clauses */
 	List *callees;
 	const char *why;
 } Verification;
@@ -914,7 +915,10 @@ is_unsafe_value(Node *node, Verification *v)
 		return fail(v, "It can depend on the time zone, or on the format of dates or money.");
 	if (paxos_is_system_collation(collation))
 		return fail(v, "It uses a collation of the operating system.");
-	return IsA(node, CollateExpr) && is_unsafe_object(v, CollationRelationId, collation);
+	if (!IsA(node, CollateExpr))
+		return false;
+	v->collations = lappend_int(v->collations, ((CollateExpr *) node)->location);
+	return is_unsafe_object(v, CollationRelationId, collation);
 }
 
 static bool
@@ -1065,6 +1069,25 @@ has_unread_name(Node *node, Verification *v)
 	return raw_expression_tree_walker(node, has_unread_name, v);
 }
 
+/*
+ * Does the raw statement have a part that can be missing from the verified expression?  Every node would still look up its
+ * names.  The parser takes rows apart, expands a star to nothing, and removes COLLATE under a cast.
+ */
+static bool
+has_discarded_part(Node *node, Verification *v)
+{
+	if (node == NULL)
+		return false;
+	if (IsA(node, SelectStmt) && list_length(((SelectStmt *) node)->targetList) != 1)
+		return fail(v, "Its body is more than one expression.");
+	if (IsA(node, RowExpr))
+		return fail(v, "Its body is a string, and has a row constructor.");
+	if (IsA(node, CollateClause) &&
+		!list_member_int(v->collations, ((CollateClause *) node)->location))
+		return fail(v, "Its body is a string, and has a COLLATE clause without effect.");
+	return raw_expression_tree_walker(node, has_discarded_part, v);
+}
+
 static bool
 misreads_words(HeapTuple row, Verification *v)
 {
@@ -1080,7 +1103,8 @@ misreads_words(HeapTuple row, Verification *v)
 	(void) read_words(row, v->mentions);
 	foreach (lc, schemas_of(row))
 		(void) paxos_mention_is_first(v->mentions, lfirst(lc), '.');
-	misreads = has_unread_name(linitial_node(RawStmt, statements)->stmt, v);
+	misreads = has_unread_name(linitial_node(RawStmt, statements)->stmt, v) ||
+			   has_discarded_part(linitial_node(RawStmt, statements)->stmt, v);
 	hash_destroy(v->mentions);
 	return misreads;
 }
@@ -1209,6 +1233,7 @@ verify(Oid function, Verification *v, Node **body)
 		return "Its body is more than one expression.";
 	v->is_string = text_of(row, Anum_pg_proc_prosqlbody) == NULL;
 	v->names = paxos_function_names(function);
+	v->collations = NIL;
 	if (is_unsafe(*body, v) || (v->is_string && misreads_words(row, v)))
 		return v->why;
 	return paxos_portable_trouble(
