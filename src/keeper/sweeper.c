@@ -60,9 +60,40 @@ static PaxosSweepJob *job = NULL;
  * ------------------------------------------------------------------
  */
 
+typedef struct ServerSetting
+{
+	char *name;
+	char *value;
+	GucSource source;
+} ServerSetting;
+
+/* Those from the server's command line and environment.  Once a login has replaced one, nothing else has its value. */
+static List *
+save_server_settings(void)
+{
+	int n;
+	struct config_generic **settings = PaxosAllSettings(&n);
+	List *saved = NIL;
+
+	for (int i = 0; i < n; i++)
+	{
+		ServerSetting *setting;
+
+		if (settings[i]->context < PGC_SUSET ||
+			(settings[i]->source != PGC_S_ARGV && settings[i]->source != PGC_S_ENV_VAR))
+			continue;
+		setting = palloc(sizeof(ServerSetting));
+		setting->name = pstrdup(settings[i]->name);
+		setting->value = pstrdup(GetConfigOption(setting->name, false, false));
+		setting->source = settings[i]->source;
+		saved = lappend(saved, setting);
+	}
+	return saved;
+}
+
 /* Undo what ALTER ROLE ... SET has set for the superuser as which this process has connected. */
 static void
-drop_role_settings(void)
+drop_role_settings(const List *server_settings)
 {
 	int n;
 	struct config_generic **settings = PaxosAllSettings(&n);
@@ -81,8 +112,15 @@ drop_role_settings(void)
 		SetConfigOption(lfirst(lc), NULL, PGC_SUSET, PGC_S_DEFAULT);
 		SetConfigOption(lfirst(lc), NULL, PGC_SUSET, PGC_S_SESSION);
 	}
-	if (names != NIL)
-		ProcessConfigFile(PGC_SIGHUP);
+	if (names == NIL)
+		return;
+	foreach (lc, server_settings)
+	{
+		const ServerSetting *setting = lfirst(lc);
+
+		SetConfigOption(setting->name, setting->value, PGC_SUSET, setting->source);
+	}
+	ProcessConfigFile(PGC_SIGHUP);
 }
 
 /* As at a login of the role. */
@@ -101,7 +139,7 @@ apply_role_settings(Oid role)
 }
 
 static void
-become_owner(void)
+become_owner(const List *server_settings)
 {
 	static const char *const fixed[][2] = {{"search_path", PAXOS_SAFE_SEARCH_PATH},
 										   {"default_transaction_isolation", "read committed"},
@@ -118,7 +156,7 @@ become_owner(void)
 	SetConfigOption("role", "none", PGC_SUSET, PGC_S_OVERRIDE);
 	SetConfigOption("session_authorization", GetUserNameFromId(job->owner, false), PGC_SUSET,
 					PGC_S_OVERRIDE);
-	drop_role_settings();
+	drop_role_settings(server_settings);
 	apply_role_settings(job->owner);
 	for (int i = 0; i < lengthof(fixed); i++)
 		SetConfigOption(fixed[i][0], fixed[i][1], PGC_SUSET, PGC_S_OVERRIDE);
@@ -304,6 +342,7 @@ paxos_sweeper_main(Datum arg)
 	TimeoutId limit;
 	px_usec began;
 	int step;
+	const List *server_settings = save_server_settings();
 
 	if (segment == NULL)
 		return; /* the keeper has ended */
@@ -319,7 +358,7 @@ paxos_sweeper_main(Datum arg)
 	{
 		/* A role can give itself settings that take minutes to check. */
 		enable_timeout_after(limit, PAXOS_SWEEP_LIMIT_MS);
-		become_owner();
+		become_owner(server_settings);
 	}
 	else
 		paxos_worker_secure();

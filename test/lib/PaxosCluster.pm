@@ -849,7 +849,7 @@ sub start
 {
 	my ($self, %opt) = @_;
 	my $ok = $self->run($opt{try} ? 'try' : 'start', 'pg_ctl', '-D', $self->datadir, '-l', $self->logfile,
-		'-w', '-t', $PaxosCluster::PATIENCE, 'start');
+		'-w', '-t', $PaxosCluster::PATIENCE, ($opt{arguments} ? ('-o', $opt{arguments}) : ()), 'start');
 	return 0 if !$ok;
 	$self->{running} = 1;
 	$self->{stopped} = 0;
