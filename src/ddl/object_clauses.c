@@ -8,6 +8,7 @@
 #include "postgres.h"
 
 #include "access/htup_details.h"
+#include "access/xact.h"
 #include "catalog/pg_class.h"
 #include "catalog/pg_constraint.h"
 #include "catalog/pg_type.h"
@@ -43,20 +44,30 @@ paxos_object_refuse(const ObjectAddress *object, const char *what, const char *h
 					hint != NULL ? errhint("%s", hint) : 0));
 }
 
+/* The one that this transaction has added last.  OIDs do not tell, because they wrap around. */
 static Oid
 newest_constraint(Oid domain)
 {
 	ObjectAddress address;
 	Oid newest = InvalidOid;
+	CommandId added_by = FirstCommandId;
 	ListCell *lc;
 
 	ObjectAddressSet(address, TypeRelationId, domain);
 	foreach (lc, paxos_object_parts(&address))
 	{
 		ObjectAddress *part = lfirst(lc);
+		HeapTuple row = part->classId == ConstraintRelationId
+							? SearchSysCacheCopy1(CONSTROID, ObjectIdGetDatum(part->objectId))
+							: NULL;
 
-		if (part->classId == ConstraintRelationId)
-			newest = Max(newest, part->objectId);
+		if (row != NULL &&
+			TransactionIdIsCurrentTransactionId(HeapTupleHeaderGetXmin(row->t_data)) &&
+			HeapTupleHeaderGetCmin(row->t_data) >= added_by)
+		{
+			newest = part->objectId;
+			added_by = HeapTupleHeaderGetCmin(row->t_data);
+		}
 	}
 	return newest;
 }
