@@ -489,7 +489,7 @@ drop_foreign_keys(Oid index)
 		AlterTableStmt *alter = makeNode(AlterTableStmt);
 		AlterTableCmd *cmd = makeNode(AlterTableCmd);
 
-		if (key->conindid != index)
+		if (key->conindid != index || OidIsValid(key->conparentid))
 			continue;
 		paxos_ddl_check_may_drop(index, OBJECT_INDEX);
 		cmd->subtype = AT_DropConstraint;
