@@ -41,8 +41,9 @@ typedef struct Locking
 	AclMode privileges; /* any of them */
 	Oid role;
 	bool through_views;
-	List *views;  /* whose definitions are being searched */
-	List *locked; /* tables */
+	List *views;    /* whose definitions are being searched */
+	List *searched; /* and those that are done */
+	List *locked;   /* tables */
 } Locking;
 
 static bool lock_relation(Locking *locking, Oid relid, bool with_children);
@@ -71,11 +72,14 @@ lock_query_relations(Node *node, void *context)
 }
 
 static bool
-lock_view_relations(const Locking *outer, Oid relid)
+lock_view_relations(Locking *outer, Oid relid)
 {
 	Locking locking = *outer;
 	Relation view;
 	Query *query;
+
+	if (list_member_oid(outer->searched, relid))
+		return true;
 
 	/* A local view is not locked yet. */
 	if (!locking.nowait)
@@ -89,7 +93,11 @@ lock_view_relations(const Locking *outer, Oid relid)
 	locking.role = RelationHasSecurityInvoker(view) ? GetUserId() : view->rd_rel->relowner;
 	locking.views = lappend_oid(list_copy(outer->views), relid);
 	relation_close(view, AccessShareLock);
-	return !lock_query_relations((Node *) query, &locking);
+	if (lock_query_relations((Node *) query, &locking))
+		return false;
+	outer->searched = lappend_oid(locking.searched, relid);
+	outer->locked = locking.locked;
+	return true;
 }
 
 /* Returns false if the role may not lock it.  Children need no privileges of their own. */
