@@ -74,7 +74,7 @@ segment_after(Segment s)
 static uint64
 hash_of(uint64 key)
 {
-	return key * (paxos_shared->instance | 1) & ~(uint64) PAXOS_KEY_FILE_BITS;
+	return key * (paxos_shared->secret[2] | 1) & ~(uint64) PAXOS_KEY_FILE_BITS;
 }
 
 static Size

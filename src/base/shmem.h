@@ -257,7 +257,7 @@ typedef struct PaxosShared
 	uint64 instance;
 
 	/* Random, and unlike 'instance' never sent or shown to anybody.  The same for all clusters.  Never changes. */
-	uint64 secret[2];
+	uint64 secret[3]; /* two for base/secret_hash.c, and a multiplier for digests of keys */
 
 	/* Forming a cluster (admin/form.c): the attempt that holds this server's
 	 * forming lock, and which of its nodes this server is; identity_lock. */

@@ -94,14 +94,14 @@ px_locks_bytes(uint32_t capacity)
 }
 
 px_locks *
-px_locks_init(void *memory, uint32_t capacity, px_node self, uint64_t instance)
+px_locks_init(void *memory, uint32_t capacity, px_node self, uint64_t instance, uint64_t secret)
 {
 	px_locks *l = memory;
 
 	memset(l, 0, offsetof(px_locks, table));
 	l->self = self;
 	l->instance = l->last_id = instance;
-	px_lock_table_init(&l->table, capacity, instance);
+	px_lock_table_init(&l->table, capacity, secret);
 	return l;
 }
 

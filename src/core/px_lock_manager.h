@@ -30,8 +30,9 @@ typedef struct px_locks px_locks;
 
 extern size_t px_locks_bytes(uint32_t capacity);
 
-/* 'instance' is a random number below 2^62 that tells this start of the node from others. */
-extern px_locks *px_locks_init(void *memory, uint32_t capacity, px_node self, uint64_t instance);
+/* 'instance' is a random number below 2^62 that tells this start of the node from others.  'secret' is one that is never sent. */
+extern px_locks *px_locks_init(void *memory, uint32_t capacity, px_node self, uint64_t instance,
+							   uint64_t secret);
 
 extern px_node px_locks_self(const px_locks *l);
 extern bool px_locks_next(px_locks *l, px_lock_action *action);

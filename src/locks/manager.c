@@ -77,7 +77,8 @@ enter(void)
 	{
 		shared->node = node;
 		shared->cluster = paxos_shared->cluster_id;
-		(void) px_locks_init(core(), PAXOS_MAX_ROW_LOCKS, node, paxos_shared->instance);
+		(void) px_locks_init(core(), PAXOS_MAX_ROW_LOCKS, node, paxos_shared->instance,
+							 paxos_shared->secret[2]);
 	}
 	return core();
 }

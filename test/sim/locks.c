@@ -240,7 +240,8 @@ start(px_node n)
 {
 	Node *node = &world.nodes[n];
 
-	node->locks = px_locks_init(memory[n], world.capacity, n, px_random(&world.random) >> 2 | 1);
+	node->locks = px_locks_init(memory[n], world.capacity, n, px_random(&world.random) >> 2 | 1,
+								UINT64_C(0x9E3779B97F4A7C15) * n);
 	node->leader = 0;
 	memset(node->clients, 0, sizeof(node->clients));
 }
