@@ -182,8 +182,10 @@ read_left(void)
 	if (plan == NULL)
 	{
 		Oid types[] = {INT8OID, INT4OID};
+
+		/* Another collation can take a minute to compare two payloads. */
 		SPIPlanPtr fresh = SPI_prepare_cursor(
-			"SELECT ctid, slot, coalesce(lag(slot) OVER (PARTITION BY channel, payload"
+			"SELECT ctid, slot, coalesce(lag(slot) OVER (PARTITION BY channel COLLATE \"C\", payload COLLATE \"C\""
 			" ORDER BY slot, number), 0), channel, payload, number"
 			" FROM (SELECT ctid, * FROM paxos.notification WHERE (slot, number) > ($1, $2)"
 			" ORDER BY slot, number LIMIT " MOST_AS_TEXT ") AS oldest ORDER BY slot, number",
