@@ -23,12 +23,14 @@
 #include "utils/fmgroids.h"
 #include "utils/guc.h"
 #include "utils/lsyscache.h"
+#include "utils/multirangetypes.h"
 #include "utils/syscache.h"
 #include "utils/typcache.h"
 #include "utils/xml.h"
 
 #include "base/inner_types.h"
 #include "base/version.h"
+#include "command/value_parts.h"
 #include "command/value_text.h"
 
 /* Their header depends on the version of PostgreSQL, and can need those of ICU. */
@@ -42,6 +44,62 @@ static const char *const since_17[][2] = {
 	{"jsonpath", ".number("},  {"jsonpath", ".string("},    {"jsonpath", ".time("},
 	{"jsonpath", ".time_tz("}, {"jsonpath", ".timestamp("}, {"jsonpath", ".timestamp_tz("}};
 
+/* 'type' is NULL for any. */
+static bool
+has_word_of_17(const char *type, const char *text)
+{
+	for (int i = 0; i < lengthof(since_17); i++)
+	{
+		if ((type == NULL || strcmp(since_17[i][0], type) == 0) &&
+			strstr(text, since_17[i][1]) != NULL)
+			return true;
+	}
+	return false;
+}
+
+static bool
+check_part(Oid type, int32 typmod, Datum value, void *context)
+{
+	const char *name = type == INTERVALOID ? "interval" : "jsonpath";
+	char *text;
+
+	if (type != INTERVALOID && type != JSONPATHOID)
+		return true;
+	text = OidOutputFunctionCall(type == INTERVALOID ? F_INTERVAL_OUT : F_JSONPATH_OUT, value);
+	if (has_word_of_17(name, text) && !paxos_all_run_postgres(17))
+		ereport(ERROR,
+				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+				 errmsg("value of type %s needs PostgreSQL 17 on all members", name),
+				 errdetail_log("The value is \"%s\".", text),
+				 errhint("Upgrade the members that run an older version.  Unreachable members "
+						 "count as older.")));
+	pfree(text);
+	return false;
+}
+
+/* The type of the value, if it can be or contain one of those; or InvalidOid. */
+static Oid
+type_to_check(Oid output, Datum value)
+{
+	switch (output)
+	{
+		case F_INTERVAL_OUT:
+			return INTERVALOID;
+		case F_JSONPATH_OUT:
+			return JSONPATHOID;
+		case F_ARRAY_OUT:
+			return get_array_type(ARR_ELEMTYPE(DatumGetArrayTypeP(value)));
+		case F_RECORD_OUT:
+			return HeapTupleHeaderGetTypeId(DatumGetHeapTupleHeader(value));
+		case F_RANGE_OUT:
+			return RangeTypeGetOid(DatumGetRangeTypeP(value));
+		case F_MULTIRANGE_OUT:
+			return MultirangeTypeGetOid(DatumGetMultirangeTypeP(value));
+		default:
+			return InvalidOid;
+	}
+}
+
 /*
  * A session of a newer server refuses what an older member could not read.  At the slot that would
  * be an error there and a change here.
@@ -49,33 +107,14 @@ static const char *const since_17[][2] = {
 static void
 check_read_by_all(Oid output, Datum value, const char *text)
 {
-	const char *type;
+	Oid type;
 
 	if (PG_VERSION_NUM < 170000 ||
 		(MyBgworkerEntry != NULL && strcmp(MyBgworkerEntry->bgw_type, "paxos learner") == 0))
 		return;
-	if (output == F_ARRAY_OUT)
-	{
-		Oid element = ARR_ELEMTYPE(DatumGetArrayTypeP(value));
-
-		output = element == INTERVALOID   ? F_INTERVAL_OUT
-				 : element == JSONPATHOID ? F_JSONPATH_OUT
-										  : InvalidOid;
-	}
-	if (output != F_INTERVAL_OUT && output != F_JSONPATH_OUT)
-		return;
-	type = output == F_INTERVAL_OUT ? "interval" : "jsonpath";
-	for (int i = 0; i < lengthof(since_17); i++)
-	{
-		if (strcmp(since_17[i][0], type) == 0 && strstr(text, since_17[i][1]) != NULL &&
-			!paxos_all_run_postgres(17))
-			ereport(ERROR,
-					(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-					 errmsg("value of type %s needs PostgreSQL 17 on all members", type),
-					 errdetail_log("The value is \"%s\".", text),
-					 errhint("Upgrade the members that run an older version.  Unreachable members "
-							 "count as older.")));
-	}
+	type = type_to_check(output, value);
+	if (OidIsValid(type) && has_word_of_17(NULL, text))
+		paxos_value_visit(type, -1, value, check_part, NULL);
 }
 
 bool

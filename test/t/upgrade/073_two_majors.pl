@@ -112,6 +112,10 @@ for my $n_new (1, 2)
 	{
 		$last->fails("UPDATE beside.ticket SET i = 'infinity' WHERE id = 1", '0A000', qr/needs PostgreSQL 17 on all members/, 'no value that an older one cannot read');
 		$last->fails("BEGIN; UPDATE beside.ticket SET i = 'infinity'; COMMIT", '0A000', qr/needs PostgreSQL 17 on all members/, 'nor in a write set');
+		$first->sql(q{SET paxos.ddl = 'all'; CREATE TYPE pause AS (name text, i interval); CREATE TABLE nested (id int PRIMARY KEY, p pause[]) USING paxos});
+		$c->await_equal;
+		$last->fails(q{INSERT INTO nested VALUES (1, '{"(a,infinity)"}')}, '0A000', qr/needs PostgreSQL 17 on all members/, 'nor within another value');
+		ok($last->try(q{INSERT INTO nested VALUES (1, '{"(infinity,1s)"}')})->{ok}, 'text is text');
 	}
 	if ($newest >= 18)
 	{
