@@ -118,7 +118,9 @@ drop_role_settings(const List *server_settings)
 	{
 		const ServerSetting *setting = lfirst(lc);
 
-		SetConfigOption(setting->name, setting->value, PGC_SUSET, setting->source);
+		/* It may name an object that this database lacks. */
+		(void) set_config_option(setting->name, setting->value, PGC_SUSET, setting->source,
+								 GUC_ACTION_SET, true, DEBUG1, false);
 	}
 	ProcessConfigFile(PGC_SIGHUP);
 }

@@ -8,7 +8,7 @@ use Test::More;
 my $c = PaxosCluster->new(nodes => 1);
 my ($n) = $c->nodes;
 $n->stop;
-$n->start(arguments => '-c temp_file_limit=1MB');
+$n->start(arguments => '-c temp_file_limit=1MB -c default_text_search_config=public.missing');
 $c->await_leader;
 $n->sql($_)
   for 'SELECT paxos_replicate_database()', 'CREATE ROLE app LOGIN', 'GRANT CREATE ON SCHEMA public TO app',
