@@ -405,7 +405,7 @@ paxos_bypass_request(void)
 LOCKMASK
 paxos_bypass_blocking(const PGPROC *learner, const PGPROC *proc, Oid relid, LOCKMASK held)
 {
-	const Entry *waiter = entry_of(learner);
+	const Entry *waiter = learner != NULL ? entry_of(learner) : NULL;
 	const Entry *e = entry_of(proc);
 
 	if (waiter != NULL && waiter->admits_readers)

@@ -65,7 +65,7 @@ extern void paxos_bypass_like_learner(void);
 /* Until paxos_bypass_end(), holders of ACCESS SHARE and ROW SHARE do not make this process wait. */
 extern void paxos_bypass_readers(void);
 
-/* The modes among 'held' that make the learner wait, if that process holds them on the table. */
+/* The modes among 'held' that make the learner wait, if that process holds them on the table.  Without 'learner', readers count. */
 extern LOCKMASK paxos_bypass_blocking(const PGPROC *learner, const PGPROC *proc, Oid relid,
 									  LOCKMASK held);
 

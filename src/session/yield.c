@@ -106,6 +106,22 @@ paxos_yield_nap(PaxosPatience *p)
 
 #define BRIEF_QUEUE_MS 10
 
+/* Does the request wait for a mode that this other process holds? */
+static bool
+waits_for(const LockData *data, const LockInstanceData *request, int pid)
+{
+	for (int i = 0; request->waitLockMode != NoLock && i < data->nelements; i++)
+	{
+		const LockInstanceData *held = &data->locks[i];
+
+		if (held->pid == pid && memcmp(&held->locktag, &request->locktag, sizeof(LOCKTAG)) == 0 &&
+			(held->holdMask &
+			 GetLockTagsMethodTable(&held->locktag)->conflictTab[request->waitLockMode]) != 0)
+			return true;
+	}
+	return false;
+}
+
 /*
  * Signal every process that holds, or waits in front of us for, a lock of 'tag'
  * that conflicts with 'mode'.  Waiters count: behind a reader whose lock does
@@ -134,10 +150,11 @@ signal_in_the_way(int waiter, const LOCKTAG *tag, LOCKMODE mode, TransactionId x
 		if (memcmp(&held->locktag, tag, sizeof(LOCKTAG)) != 0 || held->pid == MyProcPid ||
 			held->pid == waiter)
 			continue;
-		if (learner != NULL && (proc = BackendPidGetProc(held->pid)) != NULL)
+		if (bypass && (proc = BackendPidGetProc(held->pid)) != NULL)
 		{
-			held->holdMask =
-				paxos_bypass_blocking(learner, proc, tag->locktag_field2, held->holdMask);
+			/* With a reader that waits for the learner, PostgreSQL reports a deadlock before the lock can be shared. */
+			held->holdMask = paxos_bypass_blocking(waits_for(data, held, waiter) ? NULL : learner,
+												   proc, tag->locktag_field2, held->holdMask);
 			held->waitLockMode = NoLock;
 		}
 		for (LOCKMODE m = AccessShareLock; m <= MaxLockMode && !conflicts; m++)
