@@ -1071,6 +1071,9 @@ paxos_alter_run(const PaxosDdlOp *op, List *statements, Oid made)
 	{
 		Oid relid = paxos_table_relid(op->table_ids[i]);
 
+		/* For version 1.1, the partners of such a table count as altered. */
+		if (paxos_ddl_only_refers_to(op, i) && paxos_version_of_statement() >= PAXOS_VERSION_1_2)
+			continue;
 		if (i > 0 || (op->flags & PAXOS_DDL_BESIDE) == 0)
 			paxos_alter_lock_parts(statements, relid);
 		foreach (lc, statements)
@@ -1095,14 +1098,13 @@ paxos_alter_run(const PaxosDdlOp *op, List *statements, Oid made)
 static void
 require_empty_tables(const PaxosDdlOp *op)
 {
-	List *altered = find_all_inheritors(paxos_table_relid(op->table_ids[0]), NoLock, NULL);
 	bool all = paxos_version_of_statement() < PAXOS_VERSION_1_2;
 
 	for (int i = 0; i < op->n_tables; i++)
 	{
 		Oid table = paxos_table_relid(op->table_ids[i]);
 
-		if (all || op->kind != PAXOS_DDL_ALTER_KEYS || list_member_oid(altered, table))
+		if (all || !paxos_ddl_only_refers_to(op, i))
 			refuse_if_filled(table);
 	}
 }

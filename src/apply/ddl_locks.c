@@ -260,6 +260,14 @@ needs_partners(const PaxosDdlOp *op, List *statements)
 	return false;
 }
 
+bool
+paxos_ddl_only_refers_to(const PaxosDdlOp *op, int position)
+{
+	return op->kind == PAXOS_DDL_ALTER_KEYS && op->table_ids[position] != op->table_ids[0] &&
+		   !list_member_oid(paxos_ancestors(paxos_table_relid(op->table_ids[position])),
+							paxos_table_relid(op->table_ids[0]));
+}
+
 /* For a command that needs its partners.  DROP has no statements here. */
 static LOCKMODE
 mode_of_partners(const PaxosDdlOp *op, List *statements, int position)
@@ -268,8 +276,7 @@ mode_of_partners(const PaxosDdlOp *op, List *statements, int position)
 	LOCKMODE mode = statements == NIL ? AccessExclusiveLock : NoLock;
 	ListCell *lc;
 
-	/* The other keys of a table that a new key refers to stay as they are. */
-	if (op->kind == PAXOS_DDL_ALTER_KEYS && position > 0)
+	if (paxos_ddl_only_refers_to(op, position))
 		return NoLock;
 	foreach (lc, statements)
 	{

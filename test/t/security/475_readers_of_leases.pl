@@ -32,6 +32,7 @@ sub start_copy
 my $table = "CREATE TABLE s.t (n int, $key)";
 my $parent = 'CREATE TABLE s.p (LIKE s.t) PARTITION BY LIST (n)';
 my $attach = 'ALTER TABLE s.p ATTACH PARTITION s.t DEFAULT';
+my $heirs = 'CREATE TABLE s.p (n int); CREATE TABLE s.t () INHERITS (s.p)';
 my $lock = 0;
 for my $case (
 	['SELECT', $table],
@@ -49,6 +50,9 @@ for my $case (
 	["$table; $parent", $attach],
 	["$table; $parent; $attach", 'DROP TABLE s.p'],
 	["$table; $parent; $attach", 'ALTER TABLE s.p DETACH PARTITION s.t'],
+	[$heirs, "ALTER TABLE s.p ADD $key"],
+	[$heirs, "ALTER TABLE s.t ADD $key"],
+	[$heirs, "ALTER TABLE s.p DROP n, ADD $key"],
 	['SELECT', "BEGIN; $table; DROP TABLE s.t; COMMIT"])
 {
 	my ($setup, $ddl) = @$case;
@@ -60,5 +64,22 @@ for my $case (
 	is(eval { $session->query("ROLLBACK; SELECT pg_advisory_unlock($lock)") } // $@, 't', 'the other role keeps its lock');
 	$session->close;
 }
+
+# The apply worker holds SHARE ROW EXCLUSIVE while a stopped process delays it, and needs ACCESS EXCLUSIVE next.
+$n1->sql("$table; CREATE TABLE s.busy (n int)");
+my ($stopped, $reader) = ($n2->session, $n2->session(user => 'alice'));
+my $pid = $stopped->query('BEGIN; LOCK s.busy IN ACCESS SHARE MODE; SELECT pg_backend_pid()');
+$reader->query('SET paxos.read_consistency = local; BEGIN; SELECT count(*) FROM paxos.session');
+PaxosCluster::stand_still($pid);
+my $migration = $n1->start_sql("SET paxos.table_locks = local; BEGIN; CREATE TABLE s.new ($key); DROP TABLE s.busy; DROP TABLE s.t; COMMIT");
+my $locks = q{SET paxos.read_consistency = local; SELECT count(*) > 0 FROM pg_locks WHERE relation = 'paxos.session'::regclass};
+$n2->poll_sql("$locks AND mode = 'ShareRowExclusiveLock' AND granted");
+$reader->ask('DELETE FROM paxos.session');
+$n2->poll_sql("$locks AND pid = $reader->{pid} AND NOT granted");
+kill 'CONT', $pid;
+like($reader->answer, qr/40001/, 'a reader that waits for the apply worker is canceled');
+ok($n1->finish_sql($migration)->{ok}, 'and the DDL commits');
+$_->close for $stopped, $reader;
+$c->await_equal;
 
 done_testing;
