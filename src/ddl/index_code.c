@@ -165,15 +165,53 @@ check_new_functions(const List *before, const PaxosCodeUser *user)
 	}
 }
 
+/* Does it need a function that its owner could not begin to use? */
+static bool
+needs_others_function(const PaxosCodeUser *user)
+{
+	for (int i = 0; OidIsValid(user->owner) && i < user->needs.n_objects; i++)
+	{
+		ObjectAddress function;
+		int64 altered;
+
+		if (paxos_object_of_id(user->needs.object_ids[i], &function, &altered) &&
+			function.classId == ProcedureRelationId && !may_execute_by_name(user->owner, &function))
+			return true;
+	}
+	return false;
+}
+
+/* A body can mention a name before a function has it.  Creating that function gives no consent to calling it. */
+static List *
+without_mentions(const List *users)
+{
+	List *exact = NIL;
+	ListCell *lc;
+
+	foreach (lc, users)
+	{
+		const PaxosCodeUser *user = lfirst(lc);
+
+		if (user->named != NIL && needs_others_function(user))
+			user = paxos_code_exact(user);
+		exact = lappend(exact, unconstify(PaxosCodeUser *, user));
+	}
+	return exact;
+}
+
 void
 paxos_code_check_conversion(Oid copy)
 {
 	List *users = paxos_code_users_of(copy);
 	List *before = users != NIL ? paxos_code_users() : NIL;
+	List *exact = without_mentions(before);
 	ListCell *lc;
 
 	foreach (lc, users)
+	{
 		check_new_functions(before, lfirst(lc));
+		check_new_functions(exact, paxos_code_exact(lfirst(lc)));
+	}
 }
 
 static void
@@ -247,6 +285,7 @@ paxos_code_before_step(const PaxosDdlOp *op)
 {
 	PaxosCodeBefore before = {paxos_code_users()};
 
+	before.exact = without_mentions(before.users);
 	if (before.users != NIL)
 		before.definition = changed_definition(op);
 	return before;
@@ -387,6 +426,7 @@ paxos_code_after_step(const PaxosDdlOp *op, const PaxosCodeBefore *before)
 			check_new_statistics(&user->address);
 		paxos_code_check(user);
 		check_new_functions(before->users, user);
+		check_new_functions(before->exact, paxos_code_exact(user));
 		paxos_code_note_checked(user);
 		if (paxos_code_types_differ(before->users, user) ||
 			(old != NULL && paxos_code_may_change(op) &&

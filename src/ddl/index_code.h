@@ -21,6 +21,7 @@ extern void paxos_code_try_rows(Oid copy, Oid relid);
 typedef struct PaxosCodeBefore
 {
 	List *users;
+	List *exact;      /* the same, without functions of other roles that they merely mention */
 	char *definition; /* of the object that the step redefines, or NULL */
 } PaxosCodeBefore;
 

@@ -683,6 +683,8 @@ typedef struct Verification
 	HTAB *mentions;
 	List *search_literals; /* the locations of the names of text search objects */
 	List *collations;      /* and those of COLLATE clauses */
+	List *calls;           /* and of function calls */
+	List *used;            /* the objects and types that are not built in, as ObjectAddress * */
 	List *callees;
 	const char *why;
 } Verification;
@@ -694,12 +696,20 @@ fail(Verification *v, const char *why)
 	return true;
 }
 
+static void
+note_use(Verification *v, Oid class_id, Oid object_id)
+{
+	if (object_id >= FirstNormalObjectId && !paxos_has_address(v->used, class_id, object_id))
+		v->used = paxos_append_address(v->used, class_id, object_id);
+}
+
 /* Do all nodes have the object, and would a change of it be noticed? */
 static bool
 is_unsafe_object(Verification *v, Oid class_id, Oid object_id)
 {
 	ObjectAddress object = {class_id, object_id, 0};
 
+	note_use(v, class_id, object_id);
 	if (object_id < FirstNormalObjectId || paxos_extension_trusted(class_id, object_id))
 		return false;
 	if (paxos_object_id(class_id, object_id) == 0)
@@ -898,6 +908,9 @@ is_unsafe_value(Node *node, Verification *v)
 	bool is_read = IsA(node, CoerceViaIO) ||
 				   (IsA(node, Const) && v->is_string && !((Const *) node)->constisnull);
 
+	note_use(v, TypeRelationId, type_is_array(type) ? get_element_type(type) : type);
+	if (IsA(node, FuncExpr) && ((FuncExpr *) node)->funcformat == COERCE_EXPLICIT_CALL)
+		v->calls = lappend_int(v->calls, ((FuncExpr *) node)->location);
 	if (type != UNKNOWNOID &&
 		(paxos_object_type_trouble(type) != NULL || !paxos_is_on_all_nodes(TypeRelationId, type)))
 		return fail(v, psprintf("It uses a value of type %s.", format_type_be(type)));
@@ -1041,6 +1054,15 @@ is_unread_type(Verification *v, const TypeName *type)
 	return is_unread_name(v, type->names, type->typmods != NIL ? '(' : 0);
 }
 
+/* PostgreSQL takes name(x) for a cast if no function fits. */
+static bool
+is_unread_call(Verification *v, const FuncCall *call)
+{
+	return is_unread_name(v, call->funcname, '(') ||
+		   (strVal(llast(call->funcname))[0] == '_' && !list_member_int(v->calls, call->location) &&
+			is_unread_type(v, makeTypeNameFromNameList(call->funcname)));
+}
+
 /* Does the raw statement look up a name that read_words() has missed?  DDL could change what that means unnoticed. */
 static bool
 has_unread_name(Node *node, Verification *v)
@@ -1050,7 +1072,7 @@ has_unread_name(Node *node, Verification *v)
 
 	if (node == NULL)
 		return false;
-	if ((IsA(node, FuncCall) && is_unread_name(v, ((FuncCall *) node)->funcname, '(')) ||
+	if ((IsA(node, FuncCall) && is_unread_call(v, (FuncCall *) node)) ||
 		(IsA(node, CollateClause) && names_database(v, ((CollateClause *) node)->collname)) ||
 		(IsA(node, A_Const) && is_local_search_literal(v, (A_Const *) node)) ||
 		(IsA(node, TypeName) && is_unread_type(v, (TypeName *) node)) ||
@@ -1233,7 +1255,7 @@ verify(Oid function, Verification *v, Node **body)
 		return "Its body is more than one expression.";
 	v->is_string = text_of(row, Anum_pg_proc_prosqlbody) == NULL;
 	v->names = paxos_function_names(function);
-	v->collations = NIL;
+	v->collations = v->calls = NIL;
 	if (is_unsafe(*body, v) || (v->is_string && misreads_words(row, v)))
 		return v->why;
 	return paxos_portable_trouble(
@@ -1362,6 +1384,29 @@ paxos_function_trouble(Oid function, List **callees)
 	why = verify(function, &v, &body);
 	*callees = list_concat_unique_oid(*callees, v.callees);
 	return why;
+}
+
+List *
+paxos_function_names_used(Oid function)
+{
+	List *names = paxos_function_names(function);
+	Verification v = {0};
+	Node *body;
+	ListCell *lc;
+
+	if (names == NIL || paxos_function_is_trusted(function) || is_installed(function))
+		return names;
+	if (verify(function, &v, &body) != NULL)
+		return NIL;
+	foreach (lc, names)
+	{
+		const ObjectAddress *o = lfirst(lc);
+
+		if (o->classId != NamespaceRelationId &&
+			!paxos_has_address(v.used, o->classId, o->objectId))
+			names = foreach_delete_current (names, lc);
+	}
+	return names;
 }
 
 /* ------------------------------------------------------------------

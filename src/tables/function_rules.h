@@ -58,6 +58,9 @@ extern List *paxos_function_settings(Oid function);
  */
 extern List *paxos_function_names(Oid function);
 
+/* Of an ordinary role's function, only those that it uses; none unless it is verified.  Errors in its body are raised. */
+extern List *paxos_function_names_used(Oid function);
+
 /* The extension that a body needs because it names this object, or InvalidOid. */
 extern Oid paxos_function_extension_of(const ObjectAddress *named);
 

@@ -64,6 +64,7 @@
 
 #include "base/address_list.h"
 #include "base/compat.h"
+#include "base/subtransaction.h"
 #include "base/trial.h"
 #include "base/version.h"
 #include "command/portable.h"
@@ -158,10 +159,36 @@ watch_type(PaxosCodeUser *user, const ObjectAddress *type)
 	user->types_altered = lappend(user->types_altered, altered);
 }
 
+typedef struct NamesUsed
+{
+	Oid function;
+	List *names;
+} NamesUsed;
+
+static void
+find_names_used(void *arg)
+{
+	NamesUsed *used = arg;
+
+	used->names = paxos_function_names_used(used->function);
+}
+
+/* A body that cannot be parsed uses nothing.  If it is called, check_functions() reports that. */
+static List *
+names_used(Oid function)
+{
+	NamesUsed used = {function, NIL};
+	ErrorData *error = paxos_catch_error(find_names_used, &used);
+
+	if (error != NULL && paxos_error_is_transient(error))
+		ReThrowError(error);
+	return used.names;
+}
+
 static void
 reach_names(PaxosCodeUser *user, Oid function)
 {
-	List *names = paxos_function_names(function);
+	List *names = user->is_exact ? names_used(function) : paxos_function_names(function);
 	ListCell *lc;
 
 	foreach (lc, names)
@@ -428,8 +455,9 @@ is_only_simplified(Oid class_id)
 	return class_id == ConstraintRelationId || class_id == AttrDefaultRelationId;
 }
 
-static List *
-add_user(List *users, Oid class_id, Oid object_id, Oid table)
+/* NULL if the object is none. */
+static PaxosCodeUser *
+make_user(Oid class_id, Oid object_id, Oid table, bool is_exact)
 {
 	ObjectAddress address = {class_id, object_id, 0};
 	List *code = code_of(class_id, object_id,
@@ -438,10 +466,11 @@ add_user(List *users, Oid class_id, Oid object_id, Oid table)
 	ListCell *lc;
 
 	if (class_id == StatisticExtRelationId ? expressions_of(&address) == NIL : code == NIL)
-		return users;
+		return NULL;
 	user = palloc0(sizeof(PaxosCodeUser));
 	user->address = address;
 	user->table = table;
+	user->is_exact = is_exact;
 	if (OidIsValid(table))
 	{
 		user->table_altered = paxos_table_altered(paxos_table_id(table));
@@ -465,7 +494,26 @@ add_user(List *users, Oid class_id, Oid object_id, Oid table)
 	/* The planner of any process simplifies the expressions of statistics, which can check domains. */
 	if (passes_any_type(user) || class_id == StatisticExtRelationId)
 		reach_types_in_expressions(user);
-	return lappend(users, user);
+	return user;
+}
+
+static List *
+add_user(List *users, Oid class_id, Oid object_id, Oid table)
+{
+	PaxosCodeUser *user = make_user(class_id, object_id, table, false);
+
+	return user != NULL ? lappend(users, user) : users;
+}
+
+const PaxosCodeUser *
+paxos_code_exact(const PaxosCodeUser *user)
+{
+	const PaxosCodeUser *exact =
+		user->named != NIL && OidIsValid(user->owner)
+			? make_user(user->address.classId, user->address.objectId, user->table, true)
+			: NULL;
+
+	return exact != NULL ? exact : user;
 }
 
 /* ------------------------------------------------------------------
@@ -1021,7 +1069,7 @@ paxos_code_check(const PaxosCodeUser *user)
 							   paxos_code_describe(user)),
 						errdetail("OIDs differ between nodes.")));
 	if (OidIsValid(user->table))
-		check_privileges(user);
+		check_privileges(paxos_code_exact(user));
 	check_subdictionaries(user);
 	inlined = check_functions(user);
 	check_polymorphic_arguments(user);

@@ -23,6 +23,7 @@ typedef struct PaxosCodeUser
 	List *named;        /* those, and members of extensions, that bodies name in strings */
 	PaxosDdlOp schemas; /* the replicated schemas in which they look for these names */
 	bool is_late;       /* one of the objects depends on a table */
+	bool is_exact;      /* see paxos_code_exact() */
 
 	/* Of int64 *: when the tables and views last changed whose row types have the name of another type in a body. */
 	List *types_altered;
@@ -31,6 +32,12 @@ typedef struct PaxosCodeUser
 /* The users among the parts of a table, which can be a copy in a trial; and those of the whole database. */
 extern List *paxos_code_users_of(Oid relid);
 extern List *paxos_code_users(void);
+
+/*
+ * The user without what the bodies of ordinary roles merely mention, for example in a comment.  Such a mention must not
+ * preserve a privilege.  This depends on local state, so only origins ask.
+ */
+extern const PaxosCodeUser *paxos_code_exact(const PaxosCodeUser *user);
 
 /* Does storing a row in this table execute replicated code or, if that is to count, installed code? */
 extern bool paxos_rows_need_code(Oid relid, bool installed);

@@ -11,6 +11,8 @@ $n->sql($_) for 'SELECT paxos_replicate_database()', 'CREATE ROLE app LOGIN', 'G
 $n->sql(<<'SQL', user => 'app');
 CREATE TABLE t (v text);
 CREATE TYPE nothing AS ();
+CREATE TYPE mood AS ENUM ('good');
+CREATE FUNCTION _same(text) RETURNS text IMMUTABLE RETURN $1;
 SET paxos.ddl = tables;
 CREATE COLLATION local_order FROM "C";
 CREATE TYPE local_empty AS ();
@@ -28,8 +30,8 @@ sub index_on
 }
 
 like(index_on($_), qr/0A000: not every node could execute/, $_)
-  for 'v, (NULL::local_empty).*', 'v, (SELECT NULL::nothing FROM t).*', '(v COLLATE local_order)::bytea::text',
+  for 'v || cardinality(_mood(NULL::mood[]))', 'v, (NULL::local_empty).*', 'v, (SELECT NULL::nothing FROM t).*', '(v COLLATE local_order)::bytea::text',
   '(v COLLATE local_order COLLATE "C")::varchar', '(ROW(v)::local_row IS DISTINCT FROM ROW(v))::text', '(ROW(v)::local_row IN (ROW(v)))::text';
-is(index_on($_), '', $_) for 'lower(v COLLATE "C")', '(v COLLATE "C")::varchar', q{v || 'a' COLLATE "C"};
+is(index_on($_), '', $_) for '_same(v)', 'lower(v COLLATE "C")', '(v COLLATE "C")::varchar', q{v || 'a' COLLATE "C"};
 
 done_testing;
