@@ -1071,7 +1071,7 @@ drop(const PaxosDdlOp *op, bool checking)
 		{
 			lock(&object);
 			if (paxos_object_is_sequence(&object))
-				paxos_drop_temporary_views(object.objectId);
+				paxos_drop_temporary_views(&object);
 			changes = lappend(changes, paxos_loadable_change(op, &object));
 		}
 		add_exact_object_address(&object, targets);

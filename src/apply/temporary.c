@@ -54,11 +54,9 @@ paxos_temporary_gives_way(const ObjectAddress *user)
 			   : OidIsValid(temporary_table_of(user));
 }
 
-/* InvalidAttrNumber stands for the whole relation. */
 static void
-drop_views_of(Oid relid, AttrNumber attnum)
+drop_dependents(ObjectAddress used, bool functions)
 {
-	ObjectAddress used = {RelationRelationId, relid, attnum};
 	List *users = NIL;
 	ListCell *lc;
 
@@ -67,34 +65,23 @@ drop_views_of(Oid relid, AttrNumber attnum)
 		const ObjectAddress *user = lfirst(lc);
 
 		if ((user->classId == RelationRelationId && paxos_is_temporary_view(user->objectId)) ||
-			OidIsValid(temporary_table_of(user)))
+			OidIsValid(temporary_table_of(user)) ||
+			(functions && paxos_is_temporary_function(user->classId, user->objectId)))
 			users = paxos_append_address(users, user->classId, user->objectId);
 	}
 	paxos_temporary_drop(users);
 }
 
 void
-paxos_drop_temporary_views(Oid relid)
+paxos_drop_temporary_views(const ObjectAddress *used)
 {
-	drop_views_of(relid, InvalidAttrNumber);
+	drop_dependents(*used, false);
 }
 
 void
 paxos_drop_temporary_users(Oid table)
 {
-	ObjectAddress used = {RelationRelationId, table, 0};
-	List *users = NIL;
-	ListCell *lc;
-
-	paxos_drop_temporary_views(table);
-	foreach (lc, paxos_object_uses(paxos_object_parts(&used)))
-	{
-		const ObjectAddress *user = &((PaxosUse *) lfirst(lc))->user;
-
-		if (paxos_is_temporary_function(user->classId, user->objectId))
-			users = paxos_append_address(users, user->classId, user->objectId);
-	}
-	paxos_temporary_drop(users);
+	drop_dependents((ObjectAddress){RelationRelationId, table, 0}, true);
 }
 
 /* A new type is no matter for what uses the column's sequence. */
@@ -186,7 +173,8 @@ paxos_drop_temporary_views_for(const AlterTableStmt *stmt, Oid table)
 			if (attnum == InvalidAttrNumber)
 				continue;
 			if (cmd->subtype == AT_DropColumn)
-				drop_views_of(lfirst_oid(lt), attnum);
+				paxos_drop_temporary_views(
+					&(ObjectAddress){RelationRelationId, lfirst_oid(lt), attnum});
 			else
 				drop_readers_of(lfirst_oid(lt), attnum);
 		}

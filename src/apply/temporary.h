@@ -11,8 +11,8 @@
 /* Is it the query of a temporary view, or a default of a temporary table? */
 extern bool paxos_temporary_gives_way(const ObjectAddress *user);
 
-/* Drop those that use this relation or its sequences.  The caller has locked it exclusively. */
-extern void paxos_drop_temporary_views(Oid relid);
+/* Drop those that depend on this object or column, which is about to be dropped. */
+extern void paxos_drop_temporary_views(const ObjectAddress *used);
 
 /* The same for a table that is about to be dropped, and the temporary functions that use its row type. */
 extern void paxos_drop_temporary_users(Oid table);

@@ -6,6 +6,9 @@
  * has room for.  So the transaction of a slot or snapshot drops only a limited number.  Beyond that it fails, and before it is
  * tried again the learner drops them in batches, dependents first.  They are then gone even if the command fails.
  *
+ * Sessions could create new ones just as fast.  So their local DDL waits for an object lock, which the learner keeps until it
+ * has tried again.
+ *
  * State: the objects that the latest transaction has wanted to drop.
  */
 #include "postgres.h"
@@ -39,6 +42,25 @@ static int64
 max_locks(void)
 {
 	return (int64) max_locks_per_xact * MaxBackends / LOCK_TABLE_PART;
+}
+
+/* PostgreSQL locks no objects of this catalog. */
+static LOCKTAG
+clean_up_tag(void)
+{
+	LOCKTAG tag;
+
+	SET_LOCKTAG_OBJECT(tag, MyDatabaseId, DependRelationId, InvalidOid, 0);
+	return tag;
+}
+
+void
+paxos_temporary_await_clean_up(void)
+{
+	LOCKTAG tag = clean_up_tag();
+
+	(void) LockAcquire(&tag, ShareLock, false, false);
+	(void) LockRelease(&tag, ShareLock, false);
 }
 
 /* Every object of a user depends on something, if only on its schema. */
@@ -131,8 +153,8 @@ is_part(const ObjectAddress *object)
 	{
 		const FormData_pg_depend *d = lfirst(lc);
 
-		if (d->objsubid == object->objectSubId && d->deptype != DEPENDENCY_NORMAL &&
-			d->deptype != DEPENDENCY_AUTO)
+		if (d->objsubid == object->objectSubId &&
+			(d->deptype == DEPENDENCY_INTERNAL || d->deptype == DEPENDENCY_PARTITION_PRI))
 			return true;
 	}
 	return false;
@@ -158,24 +180,32 @@ drop_batch(List *objects)
 	return objects;
 }
 
-void
+bool
 paxos_temporary_clean_up(void)
 {
 	static MemoryContext context = NULL;
+	static bool has_locked = false;
+	LOCKTAG tag = clean_up_tag();
 	List *objects;
 
+	/* An abort releases it, too. */
+	if (has_locked && PaxosLockHeldByMe(&tag, ExclusiveLock))
+		(void) LockRelease(&tag, ExclusiveLock, true);
+	has_locked = postponed;
 	if (!postponed)
-		return;
+		return false;
 	postponed = false;
 	if (context == NULL)
 		context = AllocSetContextCreate(TopMemoryContext, "paxos temporary objects",
 										ALLOCSET_DEFAULT_SIZES);
 	MemoryContextReset(context);
 	StartTransactionCommand();
+	(void) LockAcquire(&tag, ExclusiveLock, true, false);
 	MemoryContextSwitchTo(context);
 	objects = paxos_cascade_all(wanted);
 	CommitTransactionCommand();
 	while (objects != NIL)
 		objects = drop_batch(objects);
 	MemoryContextReset(context);
+	return true;
 }

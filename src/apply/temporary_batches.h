@@ -13,7 +13,13 @@
  */
 extern void paxos_temporary_drop(const List *objects);
 
-/* Learner, outside of a transaction: drops what has caused that error. */
-extern void paxos_temporary_clean_up(void);
+/*
+ * Learner, on each turn of its loop: drops what has caused that error.  If it returns true, try again at once, because
+ * sessions wait until the next call.
+ */
+extern bool paxos_temporary_clean_up(void);
+
+/* A session calls this when it has created a local object. */
+extern void paxos_temporary_await_clean_up(void);
 
 #endif /* PAXOS_APPLY_TEMPORARY_BATCHES_H */

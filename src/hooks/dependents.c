@@ -49,6 +49,7 @@
 #include "apply/extension.h"
 #include "apply/role_catalog.h"
 #include "apply/temporary.h"
+#include "apply/temporary_batches.h"
 #include "base/own_objects.h"
 #include "base/require.h"
 #include "base/shmem.h"
@@ -388,6 +389,7 @@ check_object(ObjectAddress object)
 	if (object.classId == AttrDefaultRelationId)
 		ObjectAddressSet(object, AttrDefaultRelationId,
 						 GetAttrDefaultOid(object.objectId, object.objectSubId));
+	paxos_temporary_await_clean_up();
 	check_dependencies(object);
 	check_negator(&object);
 	check_relation_of(&object);

@@ -532,7 +532,6 @@ look_after_background_work(void)
 	{
 		paxos_verify_offer_snapshot(paxos_learner.committed.applied);
 		paxos_pending_clean_up();
-		paxos_temporary_clean_up();
 	}
 	PG_CATCH();
 	{
@@ -544,6 +543,33 @@ look_after_background_work(void)
 	}
 	PG_END_TRY();
 	MemoryContextSwitchTo(TopMemoryContext);
+}
+
+/* True: a slot or snapshot has failed because of them, and is to be tried again now. */
+static bool
+drop_temporary_objects(void)
+{
+	volatile bool dropped = false;
+
+	if (paxos_learner.turn_given)
+		return false;
+	PG_TRY();
+	{
+		dropped = paxos_temporary_clean_up();
+	}
+	PG_CATCH();
+	{
+		ErrorData *edata = paxos_learner_take_error();
+
+		ereport(LOG,
+				(errmsg("paxos learner: could not drop temporary objects: %s", edata->message)));
+		FreeErrorData(edata);
+	}
+	PG_END_TRY();
+	MemoryContextSwitchTo(TopMemoryContext);
+	if (dropped)
+		paxos_learner.retry_at = 0;
+	return dropped;
 }
 
 /* Tables whose session may have gone.  True: look again soon. */
@@ -832,6 +858,7 @@ paxos_learner_main(Datum arg)
 		}
 		if (!paxos_takes_part(membership))
 			busy = take_leave();
+		busy |= drop_temporary_objects();
 		workers = look_after_workers();
 		if (membership == PAXOS_MEMBER && !busy && gather == 0 && paxos_learner.loaded)
 		{

@@ -226,8 +226,8 @@ delete_all(List *ids)
 			continue;
 		if (OidIsValid(paxos_object_relation(&object)))
 			(void) paxos_lock_for_apply(paxos_object_relation(&object), AccessExclusiveLock);
-		if (object.classId == RelationRelationId)
-			paxos_drop_temporary_views(object.objectId);
+		if (object.classId == RelationRelationId || object.classId == ProcedureRelationId)
+			paxos_drop_temporary_views(&object);
 		add_exact_object_address(&object, targets);
 		parts = list_concat(parts, paxos_object_parts(&object));
 	}
