@@ -134,7 +134,7 @@ paxos_temporary_drop(const List *objects)
 {
 	ListCell *lc;
 
-	if (objects != NIL && paxos_applying && IsBackgroundWorker)
+	if (objects != NIL && paxos_applying && MyBackendType == B_BG_WORKER)
 		reserve_locks(objects);
 	foreach (lc, objects)
 	{
