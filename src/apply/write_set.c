@@ -200,6 +200,10 @@ open_tables(PaxosApply *apply, const PaxosWriteSet *body)
 		if (tables[i] == NULL && says_of_rows(body, i))
 			elog(ERROR, "a certified write set names table " INT64_FORMAT ", which is not here",
 				 body->tables[i].table_id);
+
+		/* The tables of DDL in parts are marked so for certification.  The DDL has spared this one's readers. */
+		if (body->first_steps > 0 && body->tables[i].table_id == PAXOS_SESSION_TABLE_ID)
+			continue;
 		if (tables[i] != NULL && (hold & (PAXOS_TABLE_SHARE | PAXOS_TABLE_EXCLUSIVE)) != 0)
 			(void) paxos_lock_for_apply(RelationGetRelid(tables[i]->rel),
 										(hold & PAXOS_TABLE_EXCLUSIVE) != 0 ? ExclusiveLock

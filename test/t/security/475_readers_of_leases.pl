@@ -53,12 +53,13 @@ for my $case (
 	[$heirs, "ALTER TABLE s.p ADD $key"],
 	[$heirs, "ALTER TABLE s.t ADD $key"],
 	[$heirs, "ALTER TABLE s.p DROP n, ADD $key"],
+	['SELECT', "BEGIN; $table; SELECT format('COMMENT ON TABLE s.t IS %L', repeat('x', 300000)) \\gexec\nCOMMIT"],
 	['SELECT', "BEGIN; $table; DROP TABLE s.t; COMMIT"])
 {
 	my ($setup, $ddl) = @$case;
 	$n1->sql("DROP SCHEMA IF EXISTS s CASCADE; CREATE SCHEMA s; $setup", user => 'bob');
 	my $session = start_copy($n2, ++$lock);
-	is($n1->try("SET client_min_messages = error; SET statement_timeout = '30s'; $ddl", user => 'bob')->{err}, '', $ddl);
+	is($n1->try("SET client_min_messages = error; SET statement_timeout = '30s'; $ddl", user => 'bob')->{err}, '', $ddl =~ s/\n/ /r);
 	$c->await_equal;
 	print { $session->{to} } "\\.\n";
 	is(eval { $session->query("ROLLBACK; SELECT pg_advisory_unlock($lock)") } // $@, 't', 'the other role keeps its lock');
