@@ -104,7 +104,8 @@ paxos_error_of_values(const ErrorData *edata)
 /*
  * An invalid allocation is either a result of more than 1 GB or the length of a damaged value.  The
  * regular expression engine reports a lack of stack or memory with the SQLSTATE of a malformed
- * pattern; its own part of the message is never translated.
+ * pattern; its own part of the message is never translated.  A locale or time zone that this node lacks is
+ * reported as an invalid parameter.
  */
 bool
 paxos_error_is_ambiguous(const ErrorData *edata)
@@ -114,6 +115,9 @@ paxos_error_is_ambiguous(const ErrorData *edata)
 		return true;
 	if (edata->sqlerrcode == ERRCODE_INTERNAL_ERROR && edata->message_id != NULL)
 		return strstr(edata->message_id, "invalid memory alloc request size") != NULL;
+	if (edata->sqlerrcode == ERRCODE_INVALID_PARAMETER_VALUE && edata->filename != NULL)
+		return strcmp(edata->filename, "guc.c") == 0 ||
+			   strncmp(edata->filename, "pg_locale", strlen("pg_locale")) == 0;
 	if (edata->sqlerrcode == ERRCODE_INVALID_REGULAR_EXPRESSION && edata->message != NULL)
 		return strstr(edata->message, "regular expression is too complex") != NULL ||
 			   strstr(edata->message, "out of memory") != NULL;
