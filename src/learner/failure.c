@@ -83,14 +83,18 @@ is_missing_role(const ErrorData *edata)
 }
 
 /*
- * With these PostgreSQL rejects a statement or a malformed binary value, although their classes are otherwise about locks
- * and connections.  The extension uses them for what is missing or in the way on this node.
+ * With these PostgreSQL rejects a statement or a malformed binary value, although their classes are otherwise about locks,
+ * connections and files.  The extension uses them for what is missing or in the way on this node.
  */
 static bool
 is_rejected_by_postgres(const ErrorData *edata)
 {
 	if (edata->sqlerrcode == ERRCODE_LOCK_NOT_AVAILABLE || paxos_error_is_own(edata))
 		return false;
+
+	/* A dictionary's options may not fit its file. */
+	if (edata->sqlerrcode == ERRCODE_CONFIG_FILE_ERROR)
+		return edata->message_id != NULL && strstr(edata->message_id, "could not open") == NULL;
 	return ERRCODE_TO_CATEGORY(edata->sqlerrcode) == ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE ||
 		   edata->sqlerrcode == ERRCODE_PROTOCOL_VIOLATION;
 }
