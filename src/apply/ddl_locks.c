@@ -212,7 +212,8 @@ mode_of_table(const PaxosDdlOp *op, List *statements, int position)
 		case PAXOS_DDL_ALTER:
 			return mode_of_statements(statements);
 		case PAXOS_DDL_ALTER_KEYS:
-			return position > 0 ? ShareRowExclusiveLock : mode_of_statements(statements);
+			return paxos_ddl_only_refers_to(op, position) ? ShareRowExclusiveLock
+														  : mode_of_statements(statements);
 		case PAXOS_DDL_FOREIGN_KEY:
 			if (has_clause(linitial_node(RawStmt, statements)->stmt, AT_ValidateConstraint))
 				return position > 0 ? RowShareLock : ShareUpdateExclusiveLock;

@@ -662,7 +662,7 @@ check_altered(const PaxosDdlOp *op, LOCKMODE mode)
 	for (int i = 0; op->altered != NULL && i < op->n_tables; i++)
 	{
 		bool beside = i == 0 && (op->flags & PAXOS_DDL_BESIDE) != 0;
-		bool referred = i > 0 && op->kind == PAXOS_DDL_ALTER_KEYS;
+		bool referred = paxos_ddl_only_refers_to(op, i);
 		Oid relid = paxos_ddl_lock_table(op->table_ids[i], beside     ? ShareUpdateExclusiveLock
 														   : referred ? ShareRowExclusiveLock
 																	  : mode);
