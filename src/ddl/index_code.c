@@ -66,17 +66,6 @@ paxos_code_in_statement(const PaxosDdlOp *op)
 	return op->runs_code && (op->flags & PAXOS_DDL_ROWS) == 0;
 }
 
-static bool
-needs(const PaxosCodeUser *user, int64 id)
-{
-	for (int i = 0; i < user->needs.n_objects; i++)
-	{
-		if (user->needs.object_ids[i] == id)
-			return true;
-	}
-	return false;
-}
-
 /* Did this index, or another object of its owner, use the function before? */
 static bool
 was_needed(const List *before, const PaxosCodeUser *user, int64 function)
@@ -88,7 +77,7 @@ was_needed(const List *before, const PaxosCodeUser *user, int64 function)
 	{
 		const PaxosCodeUser *other = lfirst(lc);
 
-		if ((other == old || other->owner == user->owner) && needs(other, function))
+		if ((other == old || other->owner == user->owner) && paxos_code_needs(other, function))
 			return true;
 	}
 	return false;
@@ -181,9 +170,23 @@ needs_others_function(const PaxosCodeUser *user)
 	return false;
 }
 
+/* Parsing a body can take long, or wait for a lock, so those that have nothing to do with a statement are left alone. */
+static bool
+concerns(const PaxosDdlOp *op, const PaxosCodeUser *user)
+{
+	if (!OidIsValid(user->owner) || superuser_arg(paxos_issuer()))
+		return false;
+	for (int i = 0; op != NULL && i < op->n_objects; i++)
+	{
+		if (paxos_code_needs(user, op->object_ids[i]))
+			return true;
+	}
+	return has_privs_of_role(paxos_issuer(), user->owner);
+}
+
 /* A body can mention a name before a function has it.  Creating that function gives no consent to calling it. */
 static List *
-without_mentions(const List *users)
+without_mentions(const List *users, const PaxosDdlOp *op)
 {
 	List *exact = NIL;
 	ListCell *lc;
@@ -192,7 +195,7 @@ without_mentions(const List *users)
 	{
 		const PaxosCodeUser *user = lfirst(lc);
 
-		if (user->named != NIL && needs_others_function(user))
+		if (user->named != NIL && concerns(op, user) && needs_others_function(user))
 			user = paxos_code_exact(user);
 		exact = lappend(exact, unconstify(PaxosCodeUser *, user));
 	}
@@ -204,7 +207,7 @@ paxos_code_check_conversion(Oid copy)
 {
 	List *users = paxos_code_users_of(copy);
 	List *before = users != NIL ? paxos_code_users() : NIL;
-	List *exact = without_mentions(before);
+	List *exact = without_mentions(before, NULL);
 	ListCell *lc;
 
 	foreach (lc, users)
@@ -285,7 +288,7 @@ paxos_code_before_step(const PaxosDdlOp *op)
 {
 	PaxosCodeBefore before = {paxos_code_users()};
 
-	before.exact = without_mentions(before.users);
+	before.exact = without_mentions(before.users, op);
 	if (before.users != NIL)
 		before.definition = changed_definition(op);
 	return before;
@@ -297,7 +300,7 @@ needs_the_same(const PaxosCodeUser *old, const PaxosCodeUser *new)
 {
 	for (int i = 0; i < old->needs.n_objects; i++)
 	{
-		if (!needs(new, old->needs.object_ids[i]))
+		if (!paxos_code_needs(new, old->needs.object_ids[i]))
 			return false;
 	}
 	return old->needs.n_objects == new->needs.n_objects &&
@@ -430,7 +433,8 @@ paxos_code_after_step(const PaxosDdlOp *op, const PaxosCodeBefore *before)
 		paxos_code_note_checked(user);
 		if (paxos_code_types_differ(before->users, user) ||
 			(old != NULL && paxos_code_may_change(op) &&
-			 (!needs_the_same(old, user) || (redefined && needs(user, op->object_ids[0])))))
+			 (!needs_the_same(old, user) ||
+			  (redefined && paxos_code_needs(user, op->object_ids[0])))))
 			outdated = lappend(outdated, user);
 	}
 	foreach (lc, outdated)

@@ -278,7 +278,7 @@ examine(Facts *facts)
 		(facts->is_called || !facts->is_trusted))
 		(void) paxos_function_inlining_trouble(facts->function, &facts->meaning);
 	facts->search_path = paxos_function_search_path(facts->function);
-	facts->schemas = paxos_function_schemas(facts->function);
+	facts->schemas = paxos_function_schemas(facts->function, true);
 	facts->settings = paxos_function_settings(facts->function);
 	facts->hiding_types = paxos_function_hiding_types(facts->function);
 	facts->cast_trouble = paxos_cast_trouble(facts->users_types, casts);

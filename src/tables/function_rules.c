@@ -455,6 +455,7 @@ paxos_function_names(Oid function)
 	HeapTuple row = row_of(function);
 	HTAB *mentions;
 	List *objects;
+	List *schemas = NIL;
 	ListCell *lc;
 
 	if (is_compiled(row) || text_of(row, Anum_pg_proc_prosqlbody) != NULL)
@@ -466,10 +467,15 @@ paxos_function_names(Oid function)
 		objects = add_schema(objects, lfirst(lc));
 	foreach (lc, objects)
 	{
+		if (((ObjectAddress *) lfirst(lc))->classId == NamespaceRelationId)
+			schemas = lappend_oid(schemas, ((ObjectAddress *) lfirst(lc))->objectId);
+	}
+	foreach (lc, objects)
+	{
 		const ObjectAddress *object = lfirst(lc);
 
 		if (object->classId != NamespaceRelationId &&
-			!paxos_has_address(objects, NamespaceRelationId, paxos_object_schema(object)))
+			!list_member_oid(schemas, paxos_object_schema(object)))
 			objects = foreach_delete_current (objects, lc);
 	}
 	return objects;
@@ -494,17 +500,22 @@ paxos_function_extension_of(const ObjectAddress *named)
 }
 
 List *
-paxos_function_schemas(Oid function)
+paxos_function_schemas(Oid function, bool in_path)
 {
 	List *schemas = NIL;
+	List *path = NIL;
 	ListCell *lc;
 
+	foreach (lc, schemas_of(row_of(function)))
+		path = lappend_oid(path, get_namespace_oid(lfirst(lc), true));
 	foreach (lc, paxos_function_names(function))
 	{
 		const ObjectAddress *o = lfirst(lc);
 
-		if (o->classId != NamespaceRelationId && (paxos_object_id(o->classId, o->objectId) != 0 ||
-												  OidIsValid(paxos_function_extension_of(o))))
+		if (o->classId != NamespaceRelationId &&
+			(paxos_object_id(o->classId, o->objectId) != 0 ||
+			 OidIsValid(paxos_function_extension_of(o))) &&
+			(!in_path || list_member_oid(path, paxos_object_schema(o))))
 			schemas = list_append_unique_oid(schemas, paxos_object_schema(o));
 	}
 	return schemas;
@@ -1131,8 +1142,16 @@ misreads_words(HeapTuple row, Verification *v)
 	return misreads;
 }
 
+static bool
+names_relation(Node *node, void *context)
+{
+	return node != NULL &&
+		   (IsA(node, RangeVar) || raw_expression_tree_walker(node, names_relation, context));
+}
+
 /*
- * With the current role and settings.  NULL unless it is one SELECT without FROM.  As for inlining, no hook sees the query,
+ * With the current role and settings.  NULL unless it is one SELECT without FROM, and would lock no table.
+ * As for inlining, no hook sees the query,
  * which would be taken for one of the function that is running.
  */
 static Query *
@@ -1145,7 +1164,8 @@ parse_string(HeapTuple row)
 
 	if (list_length(statements) != 1 ||
 		!IsA(linitial_node(RawStmt, statements)->stmt, SelectStmt) ||
-		((SelectStmt *) linitial_node(RawStmt, statements)->stmt)->fromClause != NIL)
+		((SelectStmt *) linitial_node(RawStmt, statements)->stmt)->fromClause != NIL ||
+		names_relation(linitial_node(RawStmt, statements)->stmt, NULL))
 		return NULL;
 	pstate = make_parsestate(NULL);
 	pstate->p_sourcetext = source;

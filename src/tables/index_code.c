@@ -213,6 +213,35 @@ reach_names(PaxosCodeUser *user, Oid function)
 	}
 }
 
+bool
+paxos_code_needs(const PaxosCodeUser *user, int64 id)
+{
+	for (int i = 0; i < user->needs.n_objects; i++)
+	{
+		if (user->needs.object_ids[i] == id)
+			return true;
+	}
+	return false;
+}
+
+/* Any role can create a cast to a type of its own.  It is reached from that type, if that is reached at all. */
+static bool
+has_unreached_type(const PaxosCodeUser *user, Oid cast)
+{
+	ListCell *lc;
+
+	foreach (lc, paxos_dependencies_of(&(ObjectAddress){CastRelationId, cast, 0}))
+	{
+		const FormData_pg_depend *d = lfirst(lc);
+		int64 id =
+			d->refclassid == TypeRelationId ? paxos_object_id(TypeRelationId, d->refobjid) : 0;
+
+		if (id != 0 && !paxos_code_needs(user, id))
+			return true;
+	}
+	return false;
+}
+
 static void
 reach_casts(PaxosCodeUser *user, Oid type)
 {
@@ -222,7 +251,7 @@ reach_casts(PaxosCodeUser *user, Oid type)
 	{
 		const FormData_pg_depend *d = lfirst(lc);
 
-		if (d->classid == CastRelationId)
+		if (d->classid == CastRelationId && !has_unreached_type(user, d->objid))
 			reach(user, &(ObjectAddress){d->classid, d->objid, 0}, USE_INDIRECT);
 	}
 }
@@ -673,12 +702,12 @@ is_installed_constraint(const FormData_pg_depend *d)
 
 static bool has_user(Oid class_id, Oid object_id, bool tables_only);
 
-/* It can also stand for an operator whose commutator or negator it is. */
+/* Can one of them stand for an operator that has a user, as its commutator or negator? */
 static bool
-operator_has_user(Oid operator, bool tables_only)
+substitute_has_user(const List *operators, bool tables_only)
 {
 	Relation rel = table_open(OperatorRelationId, AccessShareLock);
-	bool found = has_user(OperatorRelationId, operator, tables_only);
+	bool found = false;
 	ScanKeyData key;
 	SysScanDesc scan;
 	HeapTuple tuple;
@@ -689,10 +718,13 @@ operator_has_user(Oid operator, bool tables_only)
 	while (!found && HeapTupleIsValid(tuple = systable_getnext(scan)))
 	{
 		const FormData_pg_operator *other = (Form_pg_operator) GETSTRUCT(tuple);
+		ListCell *lc;
 
-		found = (OidIsValid(other->oprnegate) || OidIsValid(other->oprcom)) &&
-				list_member_oid(paxos_operator_substitutes(other->oid), operator) &&
-				has_user(OperatorRelationId, other->oid, tables_only);
+		if ((!OidIsValid(other->oprnegate) && !OidIsValid(other->oprcom)) ||
+			!has_user(OperatorRelationId, other->oid, tables_only))
+			continue;
+		foreach (lc, paxos_operator_substitutes(other->oid))
+			found = found || list_member_oid(operators, lfirst_oid(lc));
 	}
 	systable_endscan(scan);
 	table_close(rel, AccessShareLock);
@@ -702,6 +734,7 @@ operator_has_user(Oid operator, bool tables_only)
 static bool
 has_user(Oid class_id, Oid object_id, bool tables_only)
 {
+	List *operators = NIL;
 	ListCell *lc;
 
 	foreach (lc, dependencies_on(class_id, object_id))
@@ -709,8 +742,10 @@ has_user(Oid class_id, Oid object_id, bool tables_only)
 		const FormData_pg_depend *d = lfirst(lc);
 
 		if (OidIsValid(table_of(d)) ||
-			(d->classid == OperatorRelationId && operator_has_user(d->objid, tables_only)))
+			(d->classid == OperatorRelationId && has_user(d->classid, d->objid, tables_only)))
 			return true;
+		if (d->classid == OperatorRelationId)
+			operators = lappend_oid(operators, d->objid);
 		if (tables_only)
 			continue;
 		if (is_range(d) || is_installed_constraint(d) ||
@@ -721,7 +756,7 @@ has_user(Oid class_id, Oid object_id, bool tables_only)
 		if (d->classid == AccessMethodProcedureRelationId && paxos_function_is_trusted(object_id))
 			return true;
 	}
-	return false;
+	return operators != NIL && substitute_has_user(operators, tables_only);
 }
 
 static bool
@@ -943,7 +978,7 @@ require_execution(const PaxosCodeUser *user, Oid function)
 	ListCell *lc;
 
 	require_privilege(user, &(ObjectAddress){ProcedureRelationId, function, 0}, ACL_EXECUTE);
-	foreach (lc, paxos_function_schemas(function))
+	foreach (lc, paxos_function_schemas(function, false))
 		require_privilege(user, &(ObjectAddress){NamespaceRelationId, lfirst_oid(lc), 0},
 						  ACL_USAGE);
 }

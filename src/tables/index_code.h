@@ -39,6 +39,9 @@ extern List *paxos_code_users(void);
  */
 extern const PaxosCodeUser *paxos_code_exact(const PaxosCodeUser *user);
 
+/* Is this replicated object among its 'needs'? */
+extern bool paxos_code_needs(const PaxosCodeUser *user, int64 id);
+
 /* Does storing a row in this table execute replicated code or, if that is to count, installed code? */
 extern bool paxos_rows_need_code(Oid relid, bool installed);
 
