@@ -305,6 +305,14 @@ restrict_images(int64 table_id, px_slot slot, char **previous, char **current)
 
 	if (*previous == NULL && *current == NULL)
 		return;
+
+	/* Callers ask that later, when a hidden column can have been dropped.  Our own tables lose none. */
+	if (!PaxosTableIsOwn(table_id) &&
+		!paxos_role_reads_table(paxos_table_relid(table_id), GetUserId()))
+	{
+		*previous = *current = NULL;
+		return;
+	}
 	filter = paxos_image_filter(paxos_table_relid(table_id));
 	*previous = paxos_image_filter_apply(filter, *previous, slot, PAXOS_LAYOUT_UNKNOWN);
 	*current = paxos_image_filter_apply(filter, *current, slot, PAXOS_LAYOUT_UNKNOWN);
