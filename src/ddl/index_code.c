@@ -178,7 +178,10 @@ concerns(const PaxosDdlOp *op, const PaxosCodeUser *user)
 		return false;
 	for (int i = 0; op != NULL && i < op->n_objects; i++)
 	{
-		if (paxos_code_needs(user, op->object_ids[i]))
+		bool changes =
+			op->kind == PAXOS_DDL_DROP_OBJECT || (op->kind == PAXOS_DDL_ALTER_OBJECT && i == 0);
+
+		if (changes && paxos_code_needs(user, op->object_ids[i]))
 			return true;
 	}
 	return has_privs_of_role(paxos_issuer(), user->owner);

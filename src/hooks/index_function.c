@@ -278,7 +278,7 @@ examine(Facts *facts)
 		(facts->is_called || !facts->is_trusted))
 		(void) paxos_function_inlining_trouble(facts->function, &facts->meaning);
 	facts->search_path = paxos_function_search_path(facts->function);
-	facts->schemas = paxos_function_schemas(facts->function, true);
+	facts->schemas = paxos_function_schemas(facts->function);
 	facts->settings = paxos_function_settings(facts->function);
 	facts->hiding_types = paxos_function_hiding_types(facts->function);
 	facts->cast_trouble = paxos_cast_trouble(facts->users_types, casts);
@@ -518,7 +518,10 @@ paxos_index_function_enter(FmgrInfo *info)
 							? errhint("%s", paxos_trusted_function_hint(info->fn_oid))
 							: errhint("Make it a replicated function that a superuser owns.")));
 
-	/* PostgreSQL would leave such a schema out of the path, and could find another function of the same name. */
+	/*
+	 * PostgreSQL would leave such a schema out of the path, and could find another function of the same name.  Its error for
+	 * a qualified name could be caught by the body.
+	 */
 	foreach (lc, facts.schemas)
 	{
 		if (PaxosSchemaAclCheck(lfirst_oid(lc), GetUserId(), ACL_USAGE) != ACLCHECK_OK)

@@ -499,24 +499,48 @@ paxos_function_extension_of(const ObjectAddress *named)
 	return paxos_extension_of(named->classId, named->objectId);
 }
 
-List *
-paxos_function_schemas(Oid function, bool in_path)
+static bool
+takes_one_of(const ObjectAddress *operator, const List * objects)
 {
+	Oid left;
+	Oid right;
+
+	op_input_types(operator->objectId, &left, &right);
+	return (left >= FirstNormalObjectId && paxos_has_address(objects, TypeRelationId, left)) ||
+		   (right >= FirstNormalObjectId && paxos_has_address(objects, TypeRelationId, right));
+}
+
+List *
+paxos_function_schemas(Oid function)
+{
+	List *used = paxos_append_address(NIL, ProcedureRelationId, function);
+	List *operators = NIL; /* on the types of extensions */
 	List *schemas = NIL;
-	List *path = NIL;
 	ListCell *lc;
 
-	foreach (lc, schemas_of(row_of(function)))
-		path = lappend_oid(path, get_namespace_oid(lfirst(lc), true));
 	foreach (lc, paxos_function_names(function))
 	{
-		const ObjectAddress *o = lfirst(lc);
+		ObjectAddress *o = lfirst(lc);
 
-		if (o->classId != NamespaceRelationId &&
-			(paxos_object_id(o->classId, o->objectId) != 0 ||
-			 OidIsValid(paxos_function_extension_of(o))) &&
-			(!in_path || list_member_oid(path, paxos_object_schema(o))))
+		if (o->classId == NamespaceRelationId)
+			continue;
+		if (paxos_object_id(o->classId, o->objectId) != 0 ||
+			OidIsValid(paxos_function_extension_of(o)))
+		{
+			used = lappend(used, o);
 			schemas = list_append_unique_oid(schemas, paxos_object_schema(o));
+		}
+		else if (o->classId == OperatorRelationId &&
+				 paxos_extension_trusted(o->classId, o->objectId))
+			operators = lappend(operators, o);
+	}
+
+	/* Without the = of citext, for example, PostgreSQL would silently take that of text. */
+	used = operators != NIL ? paxos_objects_involved(used) : NIL;
+	foreach (lc, operators)
+	{
+		if (paxos_function_is_polymorphic(function) || takes_one_of(lfirst(lc), used))
+			schemas = list_append_unique_oid(schemas, paxos_object_schema(lfirst(lc)));
 	}
 	return schemas;
 }
@@ -1150,7 +1174,7 @@ names_relation(Node *node, void *context)
 }
 
 /*
- * With the current role and settings.  NULL unless it is one SELECT without FROM, and would lock no table.
+ * With the current role and settings.  NULL unless it is one SELECT without FROM, whose subqueries read no table.
  * As for inlining, no hook sees the query,
  * which would be taken for one of the function that is running.
  */

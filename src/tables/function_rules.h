@@ -64,8 +64,8 @@ extern List *paxos_function_names_used(Oid function);
 /* The extension that a body needs because it names this object, or InvalidOid. */
 extern Oid paxos_function_extension_of(const ObjectAddress *named);
 
-/* The OIDs of those schemas that a role must be able to look into, for the body to have its one meaning.  With 'in_path', only those in its search path. */
-extern List *paxos_function_schemas(Oid function, bool in_path);
+/* The OIDs of those schemas that a role must be able to look into, for the body to have its one meaning. */
+extern List *paxos_function_schemas(Oid function);
 
 /* Has it an argument of a pseudo-type, such as anyelement or record? */
 extern bool paxos_function_is_polymorphic(Oid function);

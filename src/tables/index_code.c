@@ -233,10 +233,12 @@ has_unreached_type(const PaxosCodeUser *user, Oid cast)
 	foreach (lc, paxos_dependencies_of(&(ObjectAddress){CastRelationId, cast, 0}))
 	{
 		const FormData_pg_depend *d = lfirst(lc);
-		int64 id =
-			d->refclassid == TypeRelationId ? paxos_object_id(TypeRelationId, d->refobjid) : 0;
+		int64 id;
 
-		if (id != 0 && !paxos_code_needs(user, id))
+		if (d->refclassid == TypeRelationId &&
+			paxos_object_place(&(ObjectAddress){TypeRelationId, d->refobjid, 0}, &id) !=
+				PAXOS_PLACE_LOCAL &&
+			!paxos_code_needs(user, id))
 			return true;
 	}
 	return false;
@@ -253,6 +255,8 @@ reach_casts(PaxosCodeUser *user, Oid type)
 
 		if (d->classid == CastRelationId && !has_unreached_type(user, d->objid))
 			reach(user, &(ObjectAddress){d->classid, d->objid, 0}, USE_INDIRECT);
+		else if (d->classid == TypeRelationId && d->deptype == DEPENDENCY_INTERNAL)
+			reach_casts(user, d->objid); /* its array or multirange type */
 	}
 }
 
@@ -978,7 +982,7 @@ require_execution(const PaxosCodeUser *user, Oid function)
 	ListCell *lc;
 
 	require_privilege(user, &(ObjectAddress){ProcedureRelationId, function, 0}, ACL_EXECUTE);
-	foreach (lc, paxos_function_schemas(function, false))
+	foreach (lc, paxos_function_schemas(function))
 		require_privilege(user, &(ObjectAddress){NamespaceRelationId, lfirst_oid(lc), 0},
 						  ACL_USAGE);
 }
@@ -1249,7 +1253,12 @@ paxos_code_differs(const List *before, const PaxosCodeUser *user)
 {
 	const PaxosCodeUser *old = paxos_code_find(before, user);
 
-	return old == NULL ? !is_copy(before, user) : strcmp(state_of(old), state_of(user)) != 0;
+	if (old == NULL)
+		return !is_copy(before, user);
+
+	/* A schema that has been renamed is no longer among them. */
+	return user->schemas.n_objects < old->schemas.n_objects ||
+		   strcmp(state_of(old), state_of(user)) != 0;
 }
 
 bool

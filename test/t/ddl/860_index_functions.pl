@@ -80,7 +80,8 @@ for my $case (
 	[ q{AS $$SELECT $1 || 'guest'::regclass::oid$$}, qr/type regclass/ ],
 	[ q{AS 'SELECT $1 || exp(length($1)::float8)'}, qr/processor/ ],
 	[ q{AS 'SELECT name FROM guest'}, qr/more than one expression/ ],
-	[ q{AS 'SELECT (SELECT max(name) FROM guest)'}, qr/not known to give the same/ ],
+	[ q{AS 'SELECT (SELECT max(name) FROM guest)'}, qr/more than one expression/ ],
+	[ q{AS 'SELECT (SELECT $1)'}, qr/not known to give the same/ ],
 	[ q{AS 'SELECT U&"f\006flded"($1)'}, qr/without naming it/ ],
 	[ q{SECURITY DEFINER AS 'SELECT $1'}, qr/SECURITY DEFINER/ ],
 	[ q{SET work_mem = '1MB' AS 'SELECT $1'}, qr/changes a setting/ ])

@@ -25,7 +25,7 @@ sub index_on
 {
 	my ($body) = @_;
 	$number++;
-	$n->sql("CREATE FUNCTION f$number(v text) RETURNS text IMMUTABLE LANGUAGE sql AS \$\$SELECT $body\$\$", user => 'app');
+	$n->sql("CREATE FUNCTION f$number(v text) RETURNS text IMMUTABLE LANGUAGE sql SET search_path = public AS \$\$SELECT $body\$\$", user => 'app');
 	return $n->try("CREATE INDEX ON t (f$number(v))", user => 'app')->{err};
 }
 

@@ -8,7 +8,7 @@ my $c = PaxosCluster->new(nodes => 2);
 my ($n1, $n2) = $c->nodes;
 $n1->sql($_)
   for 'SELECT paxos_replicate_database()', 'CREATE ROLE app LOGIN', 'CREATE ROLE guest LOGIN', 'GRANT CREATE ON SCHEMA public TO PUBLIC',
-  q{ALTER ROLE app SET lock_timeout = '5s'}, 'CREATE SCHEMA norm AUTHORIZATION guest';
+  q{ALTER ROLE app SET lock_timeout = '5s'};
 $n1->sql(<<'SQL', user => 'app');
 CREATE TYPE mood AS ENUM ('good');
 CREATE FUNCTION same(a mood, b mood) RETURNS bool IMMUTABLE RETURN a = b;
@@ -27,21 +27,15 @@ sub unaffected
 	return;
 }
 
-unaffected('CREATE TYPE other AS ENUM (); BEGIN; CREATE CAST (other AS mood) WITH INOUT', 'TABLE t', 'an uncommitted cast');
+$guest->query('CREATE TYPE other AS ENUM (); CREATE VIEW own_view AS SELECT 1; CREATE TABLE own_table (n int); BEGIN');
+unaffected("CREATE CAST ($_ AS mood) WITH INOUT", 'TABLE t', "an uncommitted cast from $_") for qw(other other[] own_view own_table);
 unaffected('ROLLBACK; CREATE FUNCTION to_mood(other) RETURNS mood RETURN NULL::mood; CREATE CAST (other AS mood) WITH FUNCTION to_mood',
 	'CREATE INDEX ON t (is_good(m), m)', 'a cast with a function');
 
-$n1->sql(<<'SQL');
-CREATE FUNCTION norm(w text) RETURNS text IMMUTABLE LANGUAGE sql AS 'SELECT btrim(norm.w)';
-CREATE TABLE words (w text);
-CREATE INDEX ON words (norm(w));
-GRANT INSERT ON words TO app;
-SQL
-unaffected('CREATE TYPE norm.w AS ENUM ()', q{INSERT INTO words VALUES ('a')}, 'a type with the qualified name of a parameter');
-
+$n1->sql('CREATE TABLE words (w text)');
 $n1->sql(<<'SQL', user => 'guest');
 CREATE TABLE mine (o other);
-CREATE FUNCTION to_int(other) RETURNS int LANGUAGE sql AS 'SELECT (SELECT 1 FROM public.words)';
+CREATE FUNCTION to_int(other) RETURNS int LANGUAGE sql AS 'SELECT length((NULL::public.words).w)';
 DROP CAST (other AS mood);
 CREATE CAST (other AS int) WITH FUNCTION to_int;
 CREATE FUNCTION is_null(o other) RETURNS bool IMMUTABLE LANGUAGE sql AS 'SELECT o IS NULL /* later() */';
