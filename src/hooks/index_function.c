@@ -104,6 +104,7 @@ typedef struct Call
 	Snapshot casts;    /* registered, if there are such types */
 	uint64 began_at;   /* completion_count() */
 	bool is_castless;  /* they were known to have no local cast then */
+	Oid denied_schema; /* of the outermost call: one for which an inner call has failed */
 } Call;
 
 static post_parse_analyze_hook_type previous_analyze = NULL;
@@ -524,8 +525,11 @@ paxos_index_function_enter(FmgrInfo *info)
 	 */
 	foreach (lc, facts.schemas)
 	{
-		if (PaxosSchemaAclCheck(lfirst_oid(lc), GetUserId(), ACL_USAGE) != ACLCHECK_OK)
-			aclcheck_error(ACLCHECK_NO_PRIV, OBJECT_SCHEMA, get_namespace_name(lfirst_oid(lc)));
+		if (PaxosSchemaAclCheck(lfirst_oid(lc), GetUserId(), ACL_USAGE) == ACLCHECK_OK)
+			continue;
+		if (running != NIL)
+			((Call *) linitial(running))->denied_schema = lfirst_oid(lc);
+		aclcheck_error(ACLCHECK_NO_PRIV, OBJECT_SCHEMA, get_namespace_name(lfirst_oid(lc)));
 	}
 
 	/* The function manager ends its own nest level before it calls us again. */
@@ -570,6 +574,10 @@ paxos_index_function_leave(const FmgrInfo *info, bool succeeded)
 		AtEOXact_GUC(false, call.nest_level);
 	if (call.casts != NULL && succeeded)
 		check_casts_again(&call);
+
+	/* A handler has caught an error that the table's owner would not get, so other nodes would compute another value. */
+	if (OidIsValid(call.denied_schema) && succeeded)
+		aclcheck_error(ACLCHECK_NO_PRIV, OBJECT_SCHEMA, get_namespace_name(call.denied_schema));
 }
 
 /* ---- queries ---- */

@@ -27,8 +27,9 @@ is($n->try('BEGIN; ALTER SCHEMA ext RENAME TO other; ROLLBACK')->{sqlstate}, '3F
 
 index_on('compared', 'ext.citext', q{LANGUAGE sql SET search_path = ext AS $$SELECT (x = 'a')::text$$});
 index_on('caught', 'text', q{LANGUAGE plpgsql AS 'BEGIN RETURN ext.soundex(x); EXCEPTION WHEN others THEN RETURN NULL; END'}, 'postgres');
+index_on('nested', 'ext.citext', q{LANGUAGE plpgsql AS 'BEGIN RETURN f_compared(x); EXCEPTION WHEN others THEN RETURN NULL; END'}, 'postgres');
 index_on('plain', 'text', q{LANGUAGE sql SET search_path = ext AS $$SELECT (x = 'a')::text$$});
-is($n->try("INSERT INTO $_ VALUES ('A')", user => 'guest')->{sqlstate}, '42501', "$_: a writer needs USAGE") for qw(compared caught);
+is($n->try("INSERT INTO $_ VALUES ('A')", user => 'guest')->{sqlstate}, '42501', "$_: a writer needs USAGE") for qw(compared caught nested);
 is($n->try(q{INSERT INTO plain VALUES ('A')}, user => 'guest')->{err}, '', 'but not for an operator that the body cannot mean');
 
 $n->sql(<<'SQL', user => 'app');
