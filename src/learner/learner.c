@@ -80,6 +80,16 @@
 static PaxosMembership membership = PAXOS_NO_DATABASE;
 static pg_uuid_t loaded_cluster; /* whose state is loaded */
 
+/* In PG_CATCH, for work that is tried again later. */
+static void
+log_error(const char *what)
+{
+	ErrorData *edata = paxos_learner_take_error();
+
+	ereport(LOG, (errmsg("paxos learner: %s: %s", what, edata->message)));
+	FreeErrorData(edata);
+}
+
 /*
  * This node is no member any more.  What it knows to be chosen it still applies, for its
  * sessions wait for results; the configuration that removed it settles the others.  Who is
@@ -180,14 +190,10 @@ look_around(void)
 	}
 	PG_CATCH();
 	{
-		ErrorData *edata = paxos_learner_take_error();
-
+		log_error("could not read the state of this node");
 		membership = PAXOS_NO_CLUSTER;
 		paxos_learner.loaded = false;
 		say_works(false);
-		ereport(LOG, (errmsg("paxos learner: could not read the state of this node: %s",
-							 edata->message)));
-		FreeErrorData(edata);
 	}
 	PG_END_TRY();
 	MemoryContextSwitchTo(TopMemoryContext);
@@ -413,11 +419,7 @@ save_memory(void)
 	}
 	PG_CATCH();
 	{
-		ErrorData *edata = paxos_learner_take_error();
-
-		ereport(LOG, (errmsg("paxos learner: could not store the state of other members: %s",
-							 edata->message)));
-		FreeErrorData(edata);
+		log_error("could not store the state of other members");
 	}
 	PG_END_TRY();
 	MemoryContextSwitchTo(TopMemoryContext);
@@ -435,11 +437,8 @@ truncate_some(void)
 	}
 	PG_CATCH();
 	{
-		ErrorData *edata = paxos_learner_take_error();
-
+		log_error("could not truncate the log");
 		paxos_truncate_failed();
-		ereport(LOG, (errmsg("paxos learner: could not truncate the log: %s", edata->message)));
-		FreeErrorData(edata);
 	}
 	PG_END_TRY();
 	MemoryContextSwitchTo(TopMemoryContext);
@@ -462,12 +461,8 @@ look_after_journal(void)
 	}
 	PG_CATCH();
 	{
-		ErrorData *edata = paxos_learner_take_error();
-
+		log_error("could not move the journal to the log table");
 		retry_at = paxos_now_us() + (px_usec) QUIET_LOOK_MS * 1000;
-		ereport(LOG, (errmsg("paxos learner: could not move the journal to the log table: %s",
-							 edata->message)));
-		FreeErrorData(edata);
 	}
 	PG_END_TRY();
 	MemoryContextSwitchTo(TopMemoryContext);
@@ -487,11 +482,7 @@ sweep_parts(void)
 	}
 	PG_CATCH();
 	{
-		ErrorData *edata = paxos_learner_take_error();
-
-		ereport(LOG, (errmsg("paxos learner: could not delete parts of write sets: %s",
-							 edata->message)));
-		FreeErrorData(edata);
+		log_error("could not delete parts of write sets");
 	}
 	PG_END_TRY();
 	MemoryContextSwitchTo(TopMemoryContext);
@@ -510,12 +501,8 @@ look_after_workers(void)
 	}
 	PG_CATCH();
 	{
-		ErrorData *edata = paxos_learner_take_error();
-
+		log_error("could not manage parallel apply workers");
 		paxos_parallel_end_all();
-		ereport(LOG, (errmsg("paxos learner: could not manage parallel apply workers: %s",
-							 edata->message)));
-		FreeErrorData(edata);
 	}
 	PG_END_TRY();
 	MemoryContextSwitchTo(TopMemoryContext);
@@ -535,11 +522,7 @@ look_after_background_work(void)
 	}
 	PG_CATCH();
 	{
-		ErrorData *edata = paxos_learner_take_error();
-
-		ereport(LOG, (errmsg("paxos learner: could not attend to background work on tables: %s",
-							 edata->message)));
-		FreeErrorData(edata);
+		log_error("could not attend to background work on tables");
 	}
 	PG_END_TRY();
 	MemoryContextSwitchTo(TopMemoryContext);
@@ -559,11 +542,7 @@ drop_temporary_objects(void)
 	}
 	PG_CATCH();
 	{
-		ErrorData *edata = paxos_learner_take_error();
-
-		ereport(LOG,
-				(errmsg("paxos learner: could not drop temporary objects: %s", edata->message)));
-		FreeErrorData(edata);
+		log_error("could not drop temporary objects");
 	}
 	PG_END_TRY();
 	MemoryContextSwitchTo(TopMemoryContext);
@@ -587,12 +566,7 @@ look_after_tables(void)
 	}
 	PG_CATCH();
 	{
-		ErrorData *edata = paxos_learner_take_error();
-
-		ereport(LOG,
-				(errmsg("paxos learner: could not clean up tables that are being converted: %s",
-						edata->message)));
-		FreeErrorData(edata);
+		log_error("could not clean up tables that are being converted");
 	}
 	PG_END_TRY();
 	MemoryContextSwitchTo(TopMemoryContext);
@@ -618,11 +592,7 @@ look_after_library(void)
 	}
 	PG_CATCH();
 	{
-		ErrorData *edata = paxos_learner_take_error();
-
-		ereport(LOG, (errmsg("paxos learner: could not compare versions of collations: %s",
-							 edata->message)));
-		FreeErrorData(edata);
+		log_error("could not compare versions of collations");
 	}
 	PG_END_TRY();
 	MemoryContextSwitchTo(TopMemoryContext);
@@ -713,11 +683,7 @@ look_at_definitions(void)
 	}
 	PG_CATCH();
 	{
-		ErrorData *edata = paxos_learner_take_error();
-
-		ereport(LOG, (errmsg("paxos learner: could not check for unportable definitions: %s",
-							 edata->message)));
-		FreeErrorData(edata);
+		log_error("could not check for unportable definitions");
 	}
 	PG_END_TRY();
 	MemoryContextSwitchTo(TopMemoryContext);
