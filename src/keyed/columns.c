@@ -178,12 +178,13 @@ describe_column(PaxosApiColumn *c, Form_pg_attribute att, MemoryContext context)
 static void
 watch_composites(PaxosApiTable *t, Oid column_type)
 {
-	List *types = column_type >= FirstNormalObjectId ? list_make1_oid(column_type) : NIL;
+	ListCell *lc;
 
-	/* The list grows on the way. */
-	for (int i = 0; i < list_length(types); i++)
+	if (column_type < FirstNormalObjectId)
+		return;
+	foreach (lc, paxos_types_within(column_type))
 	{
-		Oid relid = get_typ_typrelid(list_nth_oid(types, i));
+		Oid relid = get_typ_typrelid(lfirst_oid(lc));
 
 		if (OidIsValid(relid))
 		{
@@ -193,7 +194,6 @@ watch_composites(PaxosApiTable *t, Oid column_type)
 			any_composites = true;
 			MemoryContextSwitchTo(caller);
 		}
-		types = list_concat_unique_oid(types, paxos_inner_types(list_nth_oid(types, i)));
 	}
 }
 

@@ -57,8 +57,7 @@ typedef struct PaxosApiTable
 	char *name;
 	int64 table_id;
 	uint32 definition;
-	uint64
-		generation; /* unlike that digest, differs for each description that this process builds */
+	uint64 generation; /* differs for each description that this process builds */
 	int n_columns;
 	PaxosApiColumn *columns;
 	int n_key;

@@ -112,7 +112,7 @@ is_outdated(const PaxosKeyedOp *op, Relation rel)
 	return definition != op->definition;
 }
 
-/* These operations are on one table.  Its lock is not kept during the wait. */
+/* These operations are for one definition of a table.  Its lock is not kept during the wait. */
 static List *
 add_rows(List *rows, const PaxosKeyedOp *ops, int n)
 {
@@ -143,7 +143,8 @@ add_list(List *rows, const PaxosKeyedOp *ops, int n)
 {
 	for (int first = 0, next = 1; first < n; first = next++)
 	{
-		while (next < n && ops[next].table_id == ops[first].table_id)
+		while (next < n && ops[next].table_id == ops[first].table_id &&
+			   ops[next].definition == ops[first].definition)
 			next++;
 		if (!PaxosTableIsKept(ops[first].table_id))
 			rows = add_rows(rows, ops + first, next - first);
