@@ -52,6 +52,7 @@
 #include "session/lock_bypass.h"
 #include "session/wait.h"
 #include "tables/index_code.h"
+#include "tables/index_code_check.h"
 #include "tables/object.h"
 #include "tables/object_use.h"
 #include "tables/sequence.h"

@@ -67,6 +67,7 @@
 #include "learner/snapshot_send.h"
 #include "replicated/database.h"
 #include "tables/index_code.h"
+#include "tables/index_code_check.h"
 #include "tables/matview.h"
 #include "tables/number.h"
 #include "tables/object.h"

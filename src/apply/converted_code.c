@@ -45,7 +45,7 @@
 #include "tables/cascade.h"
 #include "tables/composite.h"
 #include "tables/extension.h"
-#include "tables/function_rules.h"
+#include "tables/function_catalog.h"
 #include "tables/origin_only.h"
 #include "tables/stored_tree.h"
 

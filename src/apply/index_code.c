@@ -21,6 +21,7 @@
 #include "command/ddl_option.h"
 #include "session/yield.h"
 #include "tables/index_code.h"
+#include "tables/index_code_check.h"
 #include "tables/table.h"
 
 /* Version 1.1 accepts the functions of extensions in indexes, and applies any command that affects them. */

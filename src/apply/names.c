@@ -38,7 +38,7 @@
 #include "base/scratch_name.h"
 #include "base/stand_aside.h"
 #include "session/yield.h"
-#include "tables/function_rules.h"
+#include "tables/function_catalog.h"
 #include "tables/mention.h"
 #include "tables/table.h"
 

@@ -40,7 +40,7 @@
 #include "deparse/table.h"
 #include "tables/cascade.h"
 #include "tables/composite.h"
-#include "tables/function_rules.h"
+#include "tables/function_catalog.h"
 #include "tables/object_use.h"
 #include "tables/origin_only.h"
 #include "tables/reparse.h"

@@ -45,6 +45,7 @@
 #include "ddl/retry.h"
 #include "deparse/object.h"
 #include "tables/index_code.h"
+#include "tables/index_code_check.h"
 #include "tables/object.h"
 #include "tables/object_name.h"
 #include "tables/object_use.h"

@@ -46,7 +46,7 @@
 #include "deparse/table_rules.h"
 #include "tables/composite.h"
 #include "tables/extension.h"
-#include "tables/index_code.h"
+#include "tables/index_code_check.h"
 #include "tables/object.h"
 #include "tables/object_order.h"
 #include "tables/object_use.h"

@@ -31,6 +31,8 @@
 #include "base/address_list.h"
 #include "hooks/function_uses.h"
 #include "tables/extension.h"
+#include "tables/function_catalog.h"
+#include "tables/function_names.h"
 #include "tables/function_objects.h"
 #include "tables/function_rules.h"
 #include "tables/object.h"

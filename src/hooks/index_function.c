@@ -61,6 +61,8 @@
 #include "base/worker_settings.h"
 #include "hooks/index_function.h"
 #include "tables/extension.h"
+#include "tables/function_catalog.h"
+#include "tables/function_names.h"
 #include "tables/function_objects.h"
 #include "tables/function_rules.h"
 #include "tables/index_code.h"

@@ -29,6 +29,7 @@
 #include "hooks/inlining.h"
 #include "hooks/row_version.h"
 #include "hooks/user_code.h"
+#include "tables/function_catalog.h"
 #include "tables/function_rules.h"
 
 static needs_fmgr_hook_type previous_needs = NULL;

@@ -47,7 +47,7 @@
 #include "base/stand_aside.h"
 #include "hooks/row_digest.h"
 #include "hooks/row_version.h"
-#include "tables/function_rules.h"
+#include "tables/function_catalog.h"
 #include "tables/stored_tree.h"
 #include "tables/table.h"
 

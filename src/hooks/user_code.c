@@ -73,7 +73,7 @@
 #include "hooks/user_code.h"
 #include "replicated/database.h"
 #include "tables/domain_constant.h"
-#include "tables/function_rules.h"
+#include "tables/function_catalog.h"
 #include "tables/object.h"
 #include "tables/table.h"
 

@@ -40,7 +40,7 @@
 #include "base/compiled_function.h"
 #include "base/own_objects.h"
 #include "keeper/cascade.h"
-#include "tables/function_rules.h"
+#include "tables/function_catalog.h"
 
 static planner_hook_type previous_planner = NULL;
 static ExecutorStart_hook_type previous_start = NULL;

@@ -30,8 +30,9 @@
 #include "tables/changed_rows.h"
 #include "tables/composite.h"
 #include "tables/extension.h"
+#include "tables/function_catalog.h"
+#include "tables/function_names.h"
 #include "tables/function_objects.h"
-#include "tables/function_rules.h"
 #include "tables/object.h"
 #include "tables/object_use.h"
 

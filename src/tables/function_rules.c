@@ -20,21 +20,14 @@
  * runs with the settings of each process, like the rest of the expression.  So it must be verified whoever owns it, and
  * must need neither fixed settings nor another replicated function.
  *
- * A body that is a string is parsed again by each process, and has no recorded dependencies.  They are approximated by
- * its words, in a way that depends on the replicated objects alone.  A verified body is held to that approximation.
- *
  * No state.
  */
 #include "postgres.h"
 
 #include "access/htup_details.h"
 #include "access/transam.h"
-#include "catalog/dependency.h"
-#include "catalog/namespace.h"
 #include "catalog/pg_cast.h"
 #include "catalog/pg_collation.h"
-#include "catalog/pg_depend.h"
-#include "catalog/pg_extension.h"
 #include "catalog/pg_language.h"
 #include "catalog/pg_namespace.h"
 #include "catalog/pg_operator.h"
@@ -50,18 +43,14 @@
 #include "parser/analyze.h"
 #include "parser/parse_coerce.h"
 #include "parser/parser.h"
-#include "parser/scansup.h"
 #include "regex/regex.h"
 #include "storage/sinval.h"
-#include "utils/array.h"
 #include "utils/builtins.h"
-#include "utils/catcache.h"
 #include "utils/fmgroids.h"
 #include "utils/guc.h"
 #include "utils/lsyscache.h"
 #include "utils/regproc.h"
 #include "utils/syscache.h"
-#include "utils/varlena.h"
 
 #include "base/address_list.h"
 #include "base/compat.h"
@@ -71,9 +60,9 @@
 #include "command/contrib.h"
 #include "command/expression_rules.h"
 #include "command/portable.h"
-#include "tables/cascade.h"
-#include "tables/composite.h"
 #include "tables/extension.h"
+#include "tables/function_catalog.h"
+#include "tables/function_names.h"
 #include "tables/function_objects.h"
 #include "tables/function_rules.h"
 #include "tables/mention.h"
@@ -82,584 +71,6 @@
 #include "tables/reparse.h"
 #include "tables/setting_use.h"
 #include "tables/stored_tree.h"
-
-#define OPERATOR_CHARACTERS "+-*/<>=~!@#%^&|`?"
-
-static HeapTuple
-row_of(Oid function)
-{
-	HeapTuple row = SearchSysCacheCopy1(PROCOID, ObjectIdGetDatum(function));
-
-	if (!HeapTupleIsValid(row))
-		paxos_object_is_gone();
-	return row;
-}
-
-/* NULL if the column is null. */
-static char *
-text_of(HeapTuple row, AttrNumber column)
-{
-	bool isnull;
-	Datum value = SysCacheGetAttr(PROCOID, row, column, &isnull);
-
-	return isnull ? NULL : TextDatumGetCString(value);
-}
-
-static bool
-is_compiled(HeapTuple row)
-{
-	Oid language = ((Form_pg_proc) GETSTRUCT(row))->prolang;
-
-	return language == ClanguageId || language == INTERNALlanguageId;
-}
-
-bool
-paxos_function_is_compiled(Oid function)
-{
-	return is_compiled(row_of(function));
-}
-
-bool
-paxos_function_is_trusted(Oid function)
-{
-	HeapTuple row = row_of(function);
-
-	return is_compiled(row) || superuser_arg(((Form_pg_proc) GETSTRUCT(row))->proowner);
-}
-
-Oid
-paxos_installed_code(Oid class_id, Oid object_id)
-{
-	Oid function = class_id == ProcedureRelationId  ? object_id
-				   : class_id == OperatorRelationId ? get_opcode(object_id)
-													: InvalidOid;
-
-	return paxos_portable_is_interpreted(function) &&
-				   paxos_extension_trusted(ProcedureRelationId, function)
-			   ? function
-			   : InvalidOid;
-}
-
-static bool
-is_installed(Oid function)
-{
-	return OidIsValid(paxos_installed_code(ProcedureRelationId, function));
-}
-
-/* ------------------------------------------------------------------
- * Settings
- * ------------------------------------------------------------------
- */
-
-/* Returns the names.  '*path' is set if search_path is among them. */
-static List *
-read_settings(HeapTuple row, char **path)
-{
-	bool isnull;
-	Datum array = SysCacheGetAttr(PROCOID, row, Anum_pg_proc_proconfig, &isnull);
-	List *names = NIL;
-	Datum *settings;
-	int n = 0;
-
-	if (!isnull)
-		deconstruct_array(DatumGetArrayTypeP(array), TEXTOID, -1, false, TYPALIGN_INT, &settings,
-						  NULL, &n);
-	for (int i = 0; i < n; i++)
-	{
-		char *name;
-		char *value;
-
-		ParseLongOption(TextDatumGetCString(settings[i]), &name, &value);
-		if (strcmp(name, "search_path") == 0)
-			*path = value;
-		names = lappend(names, name);
-	}
-	return names;
-}
-
-List *
-paxos_function_settings(Oid function)
-{
-	char *path;
-
-	return read_settings(row_of(function), &path);
-}
-
-/* The names of the schemas that the script of the function's extension has seen, beginning with the function's own. */
-static List *
-schemas_of_extension(const FormData_pg_proc *form)
-{
-	List *extensions = list_make1_oid(getExtensionOfObject(ProcedureRelationId, form->oid));
-	List *schemas = list_make1_oid(form->pronamespace);
-	List *names = NIL;
-	ListCell *lc;
-
-	/* The list grows on the way. */
-	for (int i = 0; i < list_length(extensions); i++)
-	{
-		foreach (lc, paxos_dependencies_of(
-						 &(ObjectAddress){ExtensionRelationId, list_nth_oid(extensions, i), 0}))
-		{
-			const FormData_pg_depend *d = lfirst(lc);
-
-			if (d->refclassid == ExtensionRelationId)
-				extensions = list_append_unique_oid(extensions, d->refobjid);
-			else if (d->refclassid == NamespaceRelationId)
-				schemas = list_append_unique_oid(schemas, d->refobjid);
-		}
-	}
-	foreach (lc, schemas)
-		names = lappend(names, get_namespace_name(lfirst_oid(lc)));
-	return names;
-}
-
-/*
- * Its declared search path.  Or else its own schema, and public or, for installed code, those of the extensions that
- * it requires.  Without what depends on the role or the session.
- */
-static List *
-schemas_of(HeapTuple row)
-{
-	char *declared = NULL;
-	List *schemas = NIL;
-	ListCell *lc;
-
-	(void) read_settings(row, &declared);
-	if (declared == NULL && is_installed(((Form_pg_proc) GETSTRUCT(row))->oid))
-		schemas = schemas_of_extension((Form_pg_proc) GETSTRUCT(row));
-	else if (declared == NULL)
-		schemas =
-			list_make2(get_namespace_name(((Form_pg_proc) GETSTRUCT(row))->pronamespace), "public");
-	else
-		(void) SplitIdentifierString(declared, ',', &schemas);
-	foreach (lc, schemas)
-	{
-		const char *schema = lfirst(lc);
-
-		if (schema == NULL || strcmp(schema, "$user") == 0 || strncmp(schema, "pg_", 3) == 0)
-			schemas = foreach_delete_current (schemas, lc);
-	}
-	return schemas;
-}
-
-char *
-paxos_function_search_path(Oid function)
-{
-	StringInfoData path;
-	ListCell *lc;
-
-	initStringInfo(&path);
-	appendStringInfoString(&path, "pg_catalog");
-	foreach (lc, schemas_of(row_of(function)))
-		appendStringInfo(&path, ", %s", quote_identifier(lfirst(lc)));
-	appendStringInfoString(&path, ", pg_temp");
-	return path.data;
-}
-
-/* ------------------------------------------------------------------
- * The words of a body
- * ------------------------------------------------------------------
- */
-
-static List *
-add_schema(List *objects, const char *name)
-{
-	Oid schema = get_namespace_oid(name, true);
-
-	return OidIsValid(schema) ? paxos_append_address(objects, NamespaceRelationId, schema)
-							  : objects;
-}
-
-/* The first key of each cache is the name. */
-static List *
-add_named(List *objects, int cache, Oid class_id, const char *name)
-{
-	CatCList *rows;
-
-	if (!paxos_name_exists(class_id, name))
-		return objects;
-	rows = SearchSysCacheList1(cache, CStringGetDatum(name));
-	for (int i = 0; i < rows->n_members; i++)
-	{
-		bool isnull;
-		Oid id = DatumGetObjectId(SysCacheGetAttr(cache, &rows->members[i]->tuple,
-												  get_object_attnum_oid(class_id), &isnull));
-
-		if (id >= FirstNormalObjectId)
-			objects = paxos_append_address(objects, class_id, id);
-	}
-	ReleaseSysCacheList(rows);
-	return objects;
-}
-
-List *
-paxos_callables_named(const char *name)
-{
-	List *objects = add_named(NIL, PROCNAMEARGSNSP, ProcedureRelationId, name);
-
-	objects = add_named(objects, OPERNAMENSP, OperatorRelationId, name);
-	return add_named(objects, TYPENAMENSP, TypeRelationId, name);
-}
-
-bool
-paxos_function_is_polymorphic(Oid function)
-{
-	Oid *types;
-	int n;
-
-	(void) get_func_signature(function, &types, &n);
-	for (int i = 0; i < n; i++)
-	{
-		if (get_typtype(types[i]) == TYPTYPE_PSEUDO)
-			return true;
-	}
-	return false;
-}
-
-static List *
-add_word(List *objects, HTAB *mentions, const char *word, char next)
-{
-	if (!paxos_mention_is_first(mentions, word, next == '.' || next == '(' ? next : 0))
-		return objects;
-	if (next == '.')
-		return add_schema(objects, word);
-	if (next == '(')
-		objects = add_named(objects, PROCNAMEARGSNSP, ProcedureRelationId, word);
-	objects = add_named(objects, TYPENAMENSP, TypeRelationId, word);
-	objects = add_named(objects, COLLNAMEENCNSP, CollationRelationId, word);
-	objects = add_named(objects, TSCONFIGNAMENSP, TSConfigRelationId, word);
-	return add_named(objects, TSDICTNAMENSP, TSDictionaryRelationId, word);
-}
-
-/* Anything can follow a comment. */
-static List *
-add_word_before(List *objects, HTAB *mentions, const char *word, const char *rest)
-{
-	rest += strspn(rest, " \t\r\n\f\v");
-	if (strncmp(rest, "/*", 2) == 0 || strncmp(rest, "--", 2) == 0)
-		return add_word(add_word(objects, mentions, word, '.'), mentions, word, '(');
-	return add_word(objects, mentions, word, *rest);
-}
-
-static int
-word_length(const char *p)
-{
-	int n = 0;
-
-	while (IS_HIGHBIT_SET(p[n]) || isalnum((unsigned char) p[n]) || p[n] == '_')
-		n++;
-	return n;
-}
-
-/* The identifier whose opening quote is at 'p', or NULL.  '*length' is set to that of the text, with both quotes. */
-static char *
-quoted_word(const char *p, int *length)
-{
-	char word[NAMEDATALEN];
-	int n = 0;
-	int at = 1;
-
-	for (; p[at] != '"' || p[at + 1] == '"'; at += p[at] == '"' ? 2 : 1)
-	{
-		if (p[at] == '\0' || n == NAMEDATALEN - 1)
-			return NULL;
-		word[n++] = p[at];
-	}
-	*length = at + 1;
-	return pnstrdup(word, n);
-}
-
-/* As in PostgreSQL's lexer, an operator of SQL does not include a sign that follows it. */
-static int
-operator_length(const char *p)
-{
-	int n = (int) strspn(p, OPERATOR_CHARACTERS);
-	bool is_of_sql = (int) strspn(p, "+-*/<>=") == n;
-
-	while (is_of_sql && n > 1 && n < NAMEDATALEN && (p[n - 1] == '+' || p[n - 1] == '-'))
-		n--;
-	return n;
-}
-
-static List *
-add_operator(List *objects, HTAB *mentions, const char *name)
-{
-	return paxos_mention_is_first(mentions, name, 0)
-			   ? add_named(objects, OPERNAMENSP, OperatorRelationId, name)
-			   : objects;
-}
-
-static List *
-add_implied_operators(List *objects, HTAB *mentions, const char *word)
-{
-	static const char *const implied[][2] = {
-		{"like", "~~"},   {"like", "!~~"},   {"ilike", "~~*"}, {"ilike", "!~~*"},
-		{"similar", "~"}, {"similar", "!~"}, {"between", "<"}, {"between", "<="},
-		{"between", ">"}, {"between", ">="}, {"in", "<>"},     {"!=", "<>"}};
-
-	for (int i = 0; i < lengthof(implied); i++)
-	{
-		if (strcmp(word, implied[i][0]) == 0)
-			objects = add_operator(objects, mentions, implied[i][1]);
-	}
-	return objects;
-}
-
-/* Literals and comments count, too: a literal can name a dictionary. */
-static List *
-read_words(HeapTuple row, HTAB *mentions)
-{
-	bool is_sql = ((Form_pg_proc) GETSTRUCT(row))->prolang == SQLlanguageId;
-	List *objects = add_operator(NIL, mentions, "="); /* of CASE, IN and NULLIF */
-	bool follows_dot = false;
-
-	for (const char *p = text_of(row, Anum_pg_proc_prosrc); *p != '\0';)
-	{
-		int n = word_length(p);
-
-		if (n > 0 && n < NAMEDATALEN)
-		{
-			char *word = p[n] == '"' ? pnstrdup(p, n) : downcase_identifier(p, n, false, false);
-
-			objects = add_word_before(objects, mentions, word, p + n + (p[n] == '"' ? 1 : 0));
-			objects = add_implied_operators(objects, mentions, word);
-
-			/* x.f can mean f(x). */
-			if (follows_dot && is_sql)
-				objects = add_word(objects, mentions, word, '(');
-		}
-		else if (*p == '"')
-		{
-			/* It can also be a closing quote, or part of a literal, so the words after it are read, too. */
-			int length;
-			const char *word = quoted_word(p, &length);
-
-			if (word != NULL)
-				objects = add_word_before(objects, mentions, word, p + length);
-		}
-		else if (n == 0 && (n = operator_length(p)) > 0 && n < NAMEDATALEN)
-		{
-			char *name = pnstrdup(p, n);
-
-			objects = add_implied_operators(add_operator(objects, mentions, name), mentions, name);
-		}
-		follows_dot = *p == '.' || (follows_dot && strchr("\" \t\r\n", *p) != NULL);
-		p += Max(n, 1);
-	}
-	return objects;
-}
-
-List *
-paxos_function_names(Oid function)
-{
-	HeapTuple row = row_of(function);
-	HTAB *mentions;
-	List *objects;
-	List *schemas = NIL;
-	ListCell *lc;
-
-	if (is_compiled(row) || text_of(row, Anum_pg_proc_prosqlbody) != NULL)
-		return NIL;
-	mentions = paxos_mentions_create();
-	objects = read_words(row, mentions);
-	hash_destroy(mentions);
-	foreach (lc, schemas_of(row))
-		objects = add_schema(objects, lfirst(lc));
-	foreach (lc, objects)
-	{
-		if (((ObjectAddress *) lfirst(lc))->classId == NamespaceRelationId)
-			schemas = lappend_oid(schemas, ((ObjectAddress *) lfirst(lc))->objectId);
-	}
-	foreach (lc, objects)
-	{
-		const ObjectAddress *object = lfirst(lc);
-
-		if (object->classId != NamespaceRelationId &&
-			!list_member_oid(schemas, paxos_object_schema(object)))
-			objects = foreach_delete_current (objects, lc);
-	}
-	return objects;
-}
-
-/*
- * Most bodies name the operator "=", and few of them mean that of an extension.  An operator on one of the extension's
- * types does not count, because whoever uses it gets that type from elsewhere.
- */
-Oid
-paxos_function_extension_of(const ObjectAddress *named)
-{
-	Oid left = InvalidOid;
-	Oid right = InvalidOid;
-
-	if (named->classId == OperatorRelationId)
-		op_input_types(named->objectId, &left, &right);
-	if (left >= FirstNormalObjectId || right >= FirstNormalObjectId ||
-		!paxos_extension_trusted(named->classId, named->objectId))
-		return InvalidOid;
-	return paxos_extension_of(named->classId, named->objectId);
-}
-
-static bool
-takes_one_of(const ObjectAddress *operator, const List * objects)
-{
-	Oid left;
-	Oid right;
-
-	op_input_types(operator->objectId, &left, &right);
-	return (left >= FirstNormalObjectId && paxos_has_address(objects, TypeRelationId, left)) ||
-		   (right >= FirstNormalObjectId && paxos_has_address(objects, TypeRelationId, right));
-}
-
-List *
-paxos_function_schemas(Oid function)
-{
-	List *used = paxos_append_address(NIL, ProcedureRelationId, function);
-	List *operators = NIL; /* on the types of extensions */
-	List *schemas = NIL;
-	ListCell *lc;
-
-	foreach (lc, paxos_function_names(function))
-	{
-		ObjectAddress *o = lfirst(lc);
-
-		if (o->classId == NamespaceRelationId)
-			continue;
-		if (paxos_object_id(o->classId, o->objectId) != 0 ||
-			OidIsValid(paxos_function_extension_of(o)))
-		{
-			used = lappend(used, o);
-			schemas = list_append_unique_oid(schemas, paxos_object_schema(o));
-		}
-		else if (o->classId == OperatorRelationId &&
-				 paxos_extension_trusted(o->classId, o->objectId))
-			operators = lappend(operators, o);
-	}
-
-	/* Without the = of citext, for example, PostgreSQL would silently take that of text. */
-	used = operators != NIL ? paxos_objects_involved(used) : NIL;
-	foreach (lc, operators)
-	{
-		if (paxos_function_is_polymorphic(function) || takes_one_of(lfirst(lc), used))
-			schemas = list_append_unique_oid(schemas, paxos_object_schema(lfirst(lc)));
-	}
-	return schemas;
-}
-
-/* The author of an extension knows no other types. */
-static bool
-takes_only_known_types(const ObjectAddress *object)
-{
-	Oid operands[2];
-	Oid *types = operands;
-	int n = lengthof(operands);
-
-	if (object->classId == OperatorRelationId)
-		op_input_types(object->objectId, &operands[0], &operands[1]);
-	else
-		(void) get_func_signature(object->objectId, &types, &n);
-	for (int i = 0; i < n; i++)
-	{
-		if (types[i] >= FirstNormalObjectId && !paxos_extension_trusted(TypeRelationId, types[i]))
-			return false;
-	}
-	return true;
-}
-
-bool
-paxos_function_may_use(const ObjectAddress *object, bool may_be_users)
-{
-	int64 id;
-
-	return object->objectId < FirstNormalObjectId || superuser_arg(paxos_object_owner(object)) ||
-		   (may_be_users && paxos_object_place(object, &id) != PAXOS_PLACE_LOCAL);
-}
-
-/* Has another of the listed types its name, and does that one match? */
-static bool
-has_namesake(const List *names, const ObjectAddress *type,
-			 bool (*matches)(Oid class_id, Oid object_id))
-{
-	HeapTuple row = SearchSysCacheCopy1(TYPEOID, ObjectIdGetDatum(type->objectId));
-	ListCell *lc;
-
-	if (!HeapTupleIsValid(row))
-		return false;
-	foreach (lc, add_named(NIL, TYPENAMENSP, TypeRelationId,
-						   NameStr(((Form_pg_type) GETSTRUCT(row))->typname)))
-	{
-		const ObjectAddress *other = lfirst(lc);
-
-		if (other->objectId != type->objectId &&
-			paxos_has_address(names, TypeRelationId, other->objectId) &&
-			matches(TypeRelationId, other->objectId))
-			return true;
-	}
-	return false;
-}
-
-static bool
-may_be_meant(Oid class_id, Oid object_id)
-{
-	return paxos_function_may_use(&(ObjectAddress){class_id, object_id, 0}, true);
-}
-
-bool
-paxos_type_has_namesake(const List *names, const ObjectAddress *type)
-{
-	return has_namesake(names, type, paxos_is_on_all_nodes);
-}
-
-List *
-paxos_function_hiding_types(Oid function)
-{
-	bool installed = is_installed(function);
-	List *names = paxos_function_is_trusted(function) ? paxos_function_names(function) : NIL;
-	List *types = NIL;
-	ListCell *lc;
-
-	foreach (lc, names)
-	{
-		const ObjectAddress *o = lfirst(lc);
-
-		if (o->classId == TypeRelationId && !paxos_function_may_use(o, false) &&
-			has_namesake(names, o, installed ? paxos_extension_trusted : may_be_meant))
-			types = list_append_unique_oid(types, o->objectId);
-	}
-	return types;
-}
-
-/*
- * Extensions often share a schema with ordinary roles.  No search path keeps PostgreSQL from preferring their function
- * or operator if its argument types fit better.
- */
-static const char *
-installed_code_trouble(Oid function)
-{
-	List *names = paxos_function_names(function);
-	ListCell *lc;
-
-	foreach (lc, names)
-	{
-		const ObjectAddress *o = lfirst(lc);
-		bool may_capture = false;
-
-		if (o->classId == TypeRelationId)
-			may_capture = has_namesake(names, o, paxos_extension_trusted);
-		else if (o->classId == ProcedureRelationId)
-			may_capture = takes_only_known_types(o);
-		else if (o->classId == OperatorRelationId)
-		{
-			const char *symbol = get_opname(o->objectId); /* NULL if it has just been dropped */
-
-			may_capture = symbol != NULL && takes_only_known_types(o) &&
-						  strstr(text_of(row_of(function), Anum_pg_proc_prosrc), symbol) != NULL;
-		}
-		if (may_capture && !superuser_arg(paxos_object_owner(o)))
-			return psprintf("A name in its body could mean %s, which belongs to an ordinary role.",
-							getObjectDescription(o, false));
-	}
-	return NULL;
-}
 
 /* ------------------------------------------------------------------
  * Text search objects, whose OIDs differ between nodes
@@ -789,7 +200,8 @@ is_unsafe_call(Oid function, void *context)
 	if (!paxos_portable_is_known(function))
 		return fail(v, psprintf("It calls %s, which older versions of PostgreSQL lack.",
 								format_procedure(function)));
-	if (paxos_object_id(ProcedureRelationId, function) == 0 && !is_installed(function))
+	if (paxos_object_id(ProcedureRelationId, function) == 0 &&
+		!paxos_function_is_installed(function))
 		return false;
 	v->callees = list_append_unique_oid(v->callees, function);
 	return v->is_inlined &&
@@ -1098,7 +510,7 @@ is_unread_call(Verification *v, const FuncCall *call)
 			is_unread_type(v, makeTypeNameFromNameList(call->funcname)));
 }
 
-/* Does the raw statement look up a name that read_words() has missed?  DDL could change what that means unnoticed. */
+/* Does the raw statement look up a name that paxos_function_names() has missed?  DDL could change what that means unnoticed. */
 static bool
 has_unread_name(Node *node, Verification *v)
 {
@@ -1151,15 +563,11 @@ misreads_words(HeapTuple row, Verification *v)
 	int nest_level = NewGUCNestLevel();
 	List *statements;
 	bool misreads;
-	ListCell *lc;
 
 	paxos_fix_settings_of_functions("pg_catalog", NIL);
-	statements = raw_parser(text_of(row, Anum_pg_proc_prosrc), RAW_PARSE_DEFAULT);
+	statements = raw_parser(paxos_function_text(row, Anum_pg_proc_prosrc), RAW_PARSE_DEFAULT);
 	AtEOXact_GUC(false, nest_level);
-	v->mentions = paxos_mentions_create();
-	(void) read_words(row, v->mentions);
-	foreach (lc, schemas_of(row))
-		(void) paxos_mention_is_first(v->mentions, lfirst(lc), '.');
+	v->mentions = paxos_function_mentions(row);
 	misreads = has_unread_name(linitial_node(RawStmt, statements)->stmt, v) ||
 			   has_discarded_part(linitial_node(RawStmt, statements)->stmt, v);
 	hash_destroy(v->mentions);
@@ -1181,7 +589,7 @@ names_relation(Node *node, void *context)
 static Query *
 parse_string(HeapTuple row)
 {
-	char *source = text_of(row, Anum_pg_proc_prosrc);
+	char *source = paxos_function_text(row, Anum_pg_proc_prosrc);
 	List *statements = raw_parser(source, RAW_PARSE_DEFAULT);
 	ParseState *pstate;
 	Query *query;
@@ -1206,7 +614,7 @@ parse_string(HeapTuple row)
 static Query *
 parse_body(Oid function, HeapTuple row)
 {
-	char *tree = text_of(row, Anum_pg_proc_prosqlbody);
+	char *tree = paxos_function_text(row, Anum_pg_proc_prosqlbody);
 	Query *query;
 	List *statements;
 	PaxosPowers before;
@@ -1264,7 +672,7 @@ declaration_trouble(HeapTuple row)
 {
 	const FormData_pg_proc *form = (Form_pg_proc) GETSTRUCT(row);
 	char *path = NULL;
-	List *settings = read_settings(row, &path);
+	List *settings = paxos_function_read_settings(row, &path);
 
 	if (form->prolang != SQLlanguageId)
 		return "It is not written in SQL.";
@@ -1284,8 +692,8 @@ declaration_trouble(HeapTuple row)
 static const char *
 verify(Oid function, Verification *v, Node **body)
 {
-	HeapTuple row = row_of(function);
-	char *defaults = text_of(row, Anum_pg_proc_proargdefaults);
+	HeapTuple row = paxos_function_row(function);
+	char *defaults = paxos_function_text(row, Anum_pg_proc_proargdefaults);
 
 	v->why = declaration_trouble(row);
 	if (v->why != NULL || (defaults != NULL && is_unsafe(stringToNode(defaults), v)))
@@ -1297,7 +705,7 @@ verify(Oid function, Verification *v, Node **body)
 	*body = only_expression(parse_body(function, row), get_func_rettype(function));
 	if (*body == NULL)
 		return "Its body is more than one expression.";
-	v->is_string = text_of(row, Anum_pg_proc_prosqlbody) == NULL;
+	v->is_string = paxos_function_text(row, Anum_pg_proc_prosqlbody) == NULL;
 	v->names = paxos_function_names(function);
 	v->collations = v->calls = NIL;
 	if (is_unsafe(*body, v) || (v->is_string && misreads_words(row, v)))
@@ -1324,7 +732,7 @@ static bool
 is_replicated_sql(Oid function, void *context)
 {
 	return paxos_object_id(ProcedureRelationId, function) != 0 &&
-		   ((Form_pg_proc) GETSTRUCT(row_of(function)))->prolang == SQLlanguageId;
+		   ((Form_pg_proc) GETSTRUCT(paxos_function_row(function)))->prolang == SQLlanguageId;
 }
 
 static bool
@@ -1375,7 +783,8 @@ paxos_objects_trouble(const List *objects)
 		if (why == NULL && object->classId == OperatorRelationId)
 			why = paxos_substitute_trouble(object->objectId, &callees);
 		if (!is_trusted && object->classId == ProcedureRelationId)
-			defaults = text_of(row_of(object->objectId), Anum_pg_proc_proargdefaults);
+			defaults = paxos_function_text(paxos_function_row(object->objectId),
+										   Anum_pg_proc_proargdefaults);
 		if (why == NULL && defaults != NULL)
 			why = part_trouble(&(Verification){0}, object, stringToNode(defaults));
 	}
@@ -1386,8 +795,8 @@ paxos_objects_trouble(const List *objects)
 static bool
 uses_column_type(Oid function)
 {
-	HeapTuple row = row_of(function);
-	char *source = text_of(row, Anum_pg_proc_prosrc);
+	HeapTuple row = paxos_function_row(function);
+	char *source = paxos_function_text(row, Anum_pg_proc_prosrc);
 
 	return strcmp(get_language_name(((Form_pg_proc) GETSTRUCT(row))->prolang, false), "plpgsql") ==
 			   0 &&
@@ -1408,7 +817,7 @@ trusted_code_trouble(Oid function)
 const char *
 paxos_trusted_function_hint(Oid function)
 {
-	return !is_installed(function) && uses_column_type(function)
+	return !paxos_function_is_installed(function) && uses_column_type(function)
 			   ? "Write the name of the type instead."
 			   : PAXOS_CAPTURE_HINT;
 }
@@ -1421,8 +830,8 @@ paxos_function_trouble(Oid function, List **callees)
 	Node *body;
 
 	if (paxos_object_id(ProcedureRelationId, function) == 0)
-		return is_installed(function) ? installed_code_trouble(function)
-									  : "It is local to this node.";
+		return paxos_function_is_installed(function) ? paxos_installed_code_trouble(function)
+													 : "It is local to this node.";
 	if (paxos_function_is_trusted(function))
 		return paxos_function_is_compiled(function) ? NULL : trusted_code_trouble(function);
 	why = verify(function, &v, &body);
@@ -1438,7 +847,8 @@ paxos_function_names_used(Oid function)
 	Node *body;
 	ListCell *lc;
 
-	if (names == NIL || paxos_function_is_trusted(function) || is_installed(function))
+	if (names == NIL || paxos_function_is_trusted(function) ||
+		paxos_function_is_installed(function))
 		return names;
 	if (verify(function, &v, &body) != NULL)
 		return NIL;
@@ -1511,9 +921,10 @@ paxos_function_means(Oid function, const char *meaning)
 
 		CHECK_FOR_INTERRUPTS();
 		invalidations = SharedInvalidMessageCounter;
-		row = row_of(function);
-		query = text_of(row, Anum_pg_proc_prosqlbody) != NULL ? parse_body(function, row)
-															  : parse_string_here(row);
+		row = paxos_function_row(function);
+		query = paxos_function_text(row, Anum_pg_proc_prosqlbody) != NULL
+					? parse_body(function, row)
+					: parse_string_here(row);
 		body = only_expression(query, get_func_rettype(function));
 	} while (invalidations != SharedInvalidMessageCounter);
 	return strcmp(nodeToString(body), meaning) == 0;
@@ -1522,11 +933,11 @@ paxos_function_means(Oid function, const char *meaning)
 bool
 paxos_function_is_stable_string(Oid function)
 {
-	HeapTuple row = row_of(function);
+	HeapTuple row = paxos_function_row(function);
 	Node *body;
 
 	if (get_func_retset(function) || paxos_function_is_polymorphic(function) ||
-		text_of(row, Anum_pg_proc_prosqlbody) != NULL)
+		paxos_function_text(row, Anum_pg_proc_prosqlbody) != NULL)
 		return false;
 	body = only_expression(parse_string(row), get_func_rettype(function));
 	return body != NULL && !contain_volatile_functions(body);

@@ -33,6 +33,9 @@ typedef struct PaxosCodeUser
 extern List *paxos_code_users_of(Oid relid);
 extern List *paxos_code_users(void);
 
+/* The users among the generated columns of a table, which paxos_code_users_of() leaves out. */
+extern List *paxos_code_generated_columns(Oid relid);
+
 /*
  * The user without what the bodies of ordinary roles merely mention, for example in a comment.  Such a mention must not
  * preserve a privilege.  This depends on local state, so only origins ask.
@@ -41,6 +44,21 @@ extern const PaxosCodeUser *paxos_code_exact(const PaxosCodeUser *user);
 
 /* Is this replicated object among its 'needs'? */
 extern bool paxos_code_needs(const PaxosCodeUser *user, int64 id);
+
+/* Those objects, as ObjectAddress *. */
+extern List *paxos_code_needed(const PaxosCodeUser *user);
+
+/* The replicated code, and perhaps the installed code, on which the object as a whole depends, as ObjectAddress *. */
+extern List *paxos_code_of(Oid class_id, Oid object_id, bool installed);
+
+/* The user's expressions as they were written.  The relation cache would simplify them. */
+extern List *paxos_code_expressions(const ObjectAddress *user);
+
+/* Can a value of any type reach a body that is not verified? */
+extern bool paxos_code_passes_any_type(const PaxosCodeUser *user);
+
+/* Do only origins evaluate the users of this catalog? */
+extern bool paxos_code_is_only_simplified(Oid class_id);
 
 /* Does storing a row in this table execute replicated code or, if that is to count, installed code? */
 extern bool paxos_rows_need_code(Oid relid, bool installed);
@@ -53,15 +71,6 @@ extern bool paxos_code_is_called(Oid function);
 
 /* Does an operator family or a replicated range type use it? */
 extern bool paxos_code_is_support(Oid function);
-
-/* For messages. */
-extern char *paxos_code_describe(const PaxosCodeUser *user);
-
-/* Raises 0A000 unless every node can execute the user's code.  Only the origin of DDL asks. */
-extern void paxos_code_check(const PaxosCodeUser *user);
-
-/* The same for the users of a new or altered table.  What they need is noted in 'op'. */
-extern void paxos_code_check_table(PaxosDdlOp *op, Oid relid);
 
 /* The entry for the same index, key or type in another list, or NULL. */
 extern const PaxosCodeUser *paxos_code_find(const List *users, const PaxosCodeUser *user);

@@ -56,6 +56,7 @@
 #include "command/normal_value.h"
 #include "command/portable.h"
 #include "tables/composite.h"
+#include "tables/function_catalog.h"
 #include "tables/function_rules.h"
 #include "tables/object.h"
 #include "tables/origin_only.h"

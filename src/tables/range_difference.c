@@ -22,7 +22,7 @@
 #include "utils/rel.h"
 #include "utils/typcache.h"
 
-#include "tables/function_rules.h"
+#include "tables/function_catalog.h"
 #include "tables/range_difference.h"
 #include "tables/setting_use.h"
 #include "tables/stored_tree.h"

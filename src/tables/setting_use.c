@@ -29,7 +29,7 @@
 #include "utils/xml.h"
 
 #include "tables/composite.h"
-#include "tables/function_rules.h"
+#include "tables/function_catalog.h"
 #include "tables/setting_use.h"
 #include "tables/stored_tree.h"
 

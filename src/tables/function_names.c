@@ -1,0 +1,440 @@
+/*
+ * function_names.c
+ *	  The objects that the names in the body of a function can mean.
+ *
+ * A body that is a string is parsed again by each process, and has no recorded dependencies.  They are approximated by
+ * its words, in a way that depends on the replicated objects alone.  A verified body is held to that approximation
+ * (tables/function_rules.c).
+ *
+ * No state.
+ */
+#include "postgres.h"
+
+#include "access/htup_details.h"
+#include "access/transam.h"
+#include "catalog/namespace.h"
+#include "catalog/pg_collation.h"
+#include "catalog/pg_language.h"
+#include "catalog/pg_namespace.h"
+#include "catalog/pg_operator.h"
+#include "catalog/pg_proc.h"
+#include "catalog/pg_ts_config.h"
+#include "catalog/pg_ts_dict.h"
+#include "catalog/pg_type.h"
+#include "miscadmin.h"
+#include "parser/scansup.h"
+#include "utils/catcache.h"
+#include "utils/lsyscache.h"
+#include "utils/syscache.h"
+
+#include "base/address_list.h"
+#include "tables/extension.h"
+#include "tables/function_catalog.h"
+#include "tables/function_names.h"
+#include "tables/function_objects.h"
+#include "tables/mention.h"
+#include "tables/object.h"
+#include "tables/object_use.h"
+#include "tables/reparse.h"
+
+#define OPERATOR_CHARACTERS "+-*/<>=~!@#%^&|`?"
+
+static List *
+add_schema(List *objects, const char *name)
+{
+	Oid schema = get_namespace_oid(name, true);
+
+	return OidIsValid(schema) ? paxos_append_address(objects, NamespaceRelationId, schema)
+							  : objects;
+}
+
+/* The first key of each cache is the name. */
+static List *
+add_named(List *objects, int cache, Oid class_id, const char *name)
+{
+	CatCList *rows;
+
+	if (!paxos_name_exists(class_id, name))
+		return objects;
+	rows = SearchSysCacheList1(cache, CStringGetDatum(name));
+	for (int i = 0; i < rows->n_members; i++)
+	{
+		bool isnull;
+		Oid id = DatumGetObjectId(SysCacheGetAttr(cache, &rows->members[i]->tuple,
+												  get_object_attnum_oid(class_id), &isnull));
+
+		if (id >= FirstNormalObjectId)
+			objects = paxos_append_address(objects, class_id, id);
+	}
+	ReleaseSysCacheList(rows);
+	return objects;
+}
+
+List *
+paxos_callables_named(const char *name)
+{
+	List *objects = add_named(NIL, PROCNAMEARGSNSP, ProcedureRelationId, name);
+
+	objects = add_named(objects, OPERNAMENSP, OperatorRelationId, name);
+	return add_named(objects, TYPENAMENSP, TypeRelationId, name);
+}
+
+static List *
+add_word(List *objects, HTAB *mentions, const char *word, char next)
+{
+	if (!paxos_mention_is_first(mentions, word, next == '.' || next == '(' ? next : 0))
+		return objects;
+	if (next == '.')
+		return add_schema(objects, word);
+	if (next == '(')
+		objects = add_named(objects, PROCNAMEARGSNSP, ProcedureRelationId, word);
+	objects = add_named(objects, TYPENAMENSP, TypeRelationId, word);
+	objects = add_named(objects, COLLNAMEENCNSP, CollationRelationId, word);
+	objects = add_named(objects, TSCONFIGNAMENSP, TSConfigRelationId, word);
+	return add_named(objects, TSDICTNAMENSP, TSDictionaryRelationId, word);
+}
+
+/* Anything can follow a comment. */
+static List *
+add_word_before(List *objects, HTAB *mentions, const char *word, const char *rest)
+{
+	rest += strspn(rest, " \t\r\n\f\v");
+	if (strncmp(rest, "/*", 2) == 0 || strncmp(rest, "--", 2) == 0)
+		return add_word(add_word(objects, mentions, word, '.'), mentions, word, '(');
+	return add_word(objects, mentions, word, *rest);
+}
+
+static int
+word_length(const char *p)
+{
+	int n = 0;
+
+	while (IS_HIGHBIT_SET(p[n]) || isalnum((unsigned char) p[n]) || p[n] == '_')
+		n++;
+	return n;
+}
+
+/* The identifier whose opening quote is at 'p', or NULL.  '*length' is set to that of the text, with both quotes. */
+static char *
+quoted_word(const char *p, int *length)
+{
+	char word[NAMEDATALEN];
+	int n = 0;
+	int at = 1;
+
+	for (; p[at] != '"' || p[at + 1] == '"'; at += p[at] == '"' ? 2 : 1)
+	{
+		if (p[at] == '\0' || n == NAMEDATALEN - 1)
+			return NULL;
+		word[n++] = p[at];
+	}
+	*length = at + 1;
+	return pnstrdup(word, n);
+}
+
+/* As in PostgreSQL's lexer, an operator of SQL does not include a sign that follows it. */
+static int
+operator_length(const char *p)
+{
+	int n = (int) strspn(p, OPERATOR_CHARACTERS);
+	bool is_of_sql = (int) strspn(p, "+-*/<>=") == n;
+
+	while (is_of_sql && n > 1 && n < NAMEDATALEN && (p[n - 1] == '+' || p[n - 1] == '-'))
+		n--;
+	return n;
+}
+
+static List *
+add_operator(List *objects, HTAB *mentions, const char *name)
+{
+	return paxos_mention_is_first(mentions, name, 0)
+			   ? add_named(objects, OPERNAMENSP, OperatorRelationId, name)
+			   : objects;
+}
+
+static List *
+add_implied_operators(List *objects, HTAB *mentions, const char *word)
+{
+	static const char *const implied[][2] = {
+		{"like", "~~"},   {"like", "!~~"},   {"ilike", "~~*"}, {"ilike", "!~~*"},
+		{"similar", "~"}, {"similar", "!~"}, {"between", "<"}, {"between", "<="},
+		{"between", ">"}, {"between", ">="}, {"in", "<>"},     {"!=", "<>"}};
+
+	for (int i = 0; i < lengthof(implied); i++)
+	{
+		if (strcmp(word, implied[i][0]) == 0)
+			objects = add_operator(objects, mentions, implied[i][1]);
+	}
+	return objects;
+}
+
+/* Literals and comments count, too: a literal can name a dictionary. */
+static List *
+read_words(HeapTuple row, HTAB *mentions)
+{
+	bool is_sql = ((Form_pg_proc) GETSTRUCT(row))->prolang == SQLlanguageId;
+	List *objects = add_operator(NIL, mentions, "="); /* of CASE, IN and NULLIF */
+	bool follows_dot = false;
+
+	for (const char *p = paxos_function_text(row, Anum_pg_proc_prosrc); *p != '\0';)
+	{
+		int n = word_length(p);
+
+		if (n > 0 && n < NAMEDATALEN)
+		{
+			char *word = p[n] == '"' ? pnstrdup(p, n) : downcase_identifier(p, n, false, false);
+
+			objects = add_word_before(objects, mentions, word, p + n + (p[n] == '"' ? 1 : 0));
+			objects = add_implied_operators(objects, mentions, word);
+
+			/* x.f can mean f(x). */
+			if (follows_dot && is_sql)
+				objects = add_word(objects, mentions, word, '(');
+		}
+		else if (*p == '"')
+		{
+			/* It can also be a closing quote, or part of a literal, so the words after it are read, too. */
+			int length;
+			const char *word = quoted_word(p, &length);
+
+			if (word != NULL)
+				objects = add_word_before(objects, mentions, word, p + length);
+		}
+		else if (n == 0 && (n = operator_length(p)) > 0 && n < NAMEDATALEN)
+		{
+			char *name = pnstrdup(p, n);
+
+			objects = add_implied_operators(add_operator(objects, mentions, name), mentions, name);
+		}
+		follows_dot = *p == '.' || (follows_dot && strchr("\" \t\r\n", *p) != NULL);
+		p += Max(n, 1);
+	}
+	return objects;
+}
+
+HTAB *
+paxos_function_mentions(HeapTuple row)
+{
+	HTAB *mentions = paxos_mentions_create();
+	ListCell *lc;
+
+	(void) read_words(row, mentions);
+	foreach (lc, paxos_function_path(row))
+		(void) paxos_mention_is_first(mentions, lfirst(lc), '.');
+	return mentions;
+}
+
+List *
+paxos_function_names(Oid function)
+{
+	HeapTuple row = paxos_function_row(function);
+	HTAB *mentions;
+	List *objects;
+	List *schemas = NIL;
+	ListCell *lc;
+
+	if (paxos_function_is_compiled(function) ||
+		paxos_function_text(row, Anum_pg_proc_prosqlbody) != NULL)
+		return NIL;
+	mentions = paxos_mentions_create();
+	objects = read_words(row, mentions);
+	hash_destroy(mentions);
+	foreach (lc, paxos_function_path(row))
+		objects = add_schema(objects, lfirst(lc));
+	foreach (lc, objects)
+	{
+		if (((ObjectAddress *) lfirst(lc))->classId == NamespaceRelationId)
+			schemas = lappend_oid(schemas, ((ObjectAddress *) lfirst(lc))->objectId);
+	}
+	foreach (lc, objects)
+	{
+		const ObjectAddress *object = lfirst(lc);
+
+		if (object->classId != NamespaceRelationId &&
+			!list_member_oid(schemas, paxos_object_schema(object)))
+			objects = foreach_delete_current (objects, lc);
+	}
+	return objects;
+}
+
+/*
+ * Most bodies name the operator "=", and few of them mean that of an extension.  An operator on one of the extension's
+ * types does not count, because whoever uses it gets that type from elsewhere.
+ */
+Oid
+paxos_function_extension_of(const ObjectAddress *named)
+{
+	Oid left = InvalidOid;
+	Oid right = InvalidOid;
+
+	if (named->classId == OperatorRelationId)
+		op_input_types(named->objectId, &left, &right);
+	if (left >= FirstNormalObjectId || right >= FirstNormalObjectId ||
+		!paxos_extension_trusted(named->classId, named->objectId))
+		return InvalidOid;
+	return paxos_extension_of(named->classId, named->objectId);
+}
+
+static bool
+takes_one_of(const ObjectAddress *operator, const List * objects)
+{
+	Oid left;
+	Oid right;
+
+	op_input_types(operator->objectId, &left, &right);
+	return (left >= FirstNormalObjectId && paxos_has_address(objects, TypeRelationId, left)) ||
+		   (right >= FirstNormalObjectId && paxos_has_address(objects, TypeRelationId, right));
+}
+
+List *
+paxos_function_schemas(Oid function)
+{
+	List *used = paxos_append_address(NIL, ProcedureRelationId, function);
+	List *operators = NIL; /* on the types of extensions */
+	List *schemas = NIL;
+	ListCell *lc;
+
+	foreach (lc, paxos_function_names(function))
+	{
+		ObjectAddress *o = lfirst(lc);
+
+		if (o->classId == NamespaceRelationId)
+			continue;
+		if (paxos_object_id(o->classId, o->objectId) != 0 ||
+			OidIsValid(paxos_function_extension_of(o)))
+		{
+			used = lappend(used, o);
+			schemas = list_append_unique_oid(schemas, paxos_object_schema(o));
+		}
+		else if (o->classId == OperatorRelationId &&
+				 paxos_extension_trusted(o->classId, o->objectId))
+			operators = lappend(operators, o);
+	}
+
+	/* Without the = of citext, for example, PostgreSQL would silently take that of text. */
+	used = operators != NIL ? paxos_objects_involved(used) : NIL;
+	foreach (lc, operators)
+	{
+		if (paxos_function_is_polymorphic(function) || takes_one_of(lfirst(lc), used))
+			schemas = list_append_unique_oid(schemas, paxos_object_schema(lfirst(lc)));
+	}
+	return schemas;
+}
+
+/* The author of an extension knows no other types. */
+static bool
+takes_only_known_types(const ObjectAddress *object)
+{
+	Oid operands[2];
+	Oid *types = operands;
+	int n = lengthof(operands);
+
+	if (object->classId == OperatorRelationId)
+		op_input_types(object->objectId, &operands[0], &operands[1]);
+	else
+		(void) get_func_signature(object->objectId, &types, &n);
+	for (int i = 0; i < n; i++)
+	{
+		if (types[i] >= FirstNormalObjectId && !paxos_extension_trusted(TypeRelationId, types[i]))
+			return false;
+	}
+	return true;
+}
+
+bool
+paxos_function_may_use(const ObjectAddress *object, bool may_be_users)
+{
+	int64 id;
+
+	return object->objectId < FirstNormalObjectId || superuser_arg(paxos_object_owner(object)) ||
+		   (may_be_users && paxos_object_place(object, &id) != PAXOS_PLACE_LOCAL);
+}
+
+/* Has another of the listed types its name, and does that one match? */
+static bool
+has_namesake(const List *names, const ObjectAddress *type,
+			 bool (*matches)(Oid class_id, Oid object_id))
+{
+	HeapTuple row = SearchSysCacheCopy1(TYPEOID, ObjectIdGetDatum(type->objectId));
+	ListCell *lc;
+
+	if (!HeapTupleIsValid(row))
+		return false;
+	foreach (lc, add_named(NIL, TYPENAMENSP, TypeRelationId,
+						   NameStr(((Form_pg_type) GETSTRUCT(row))->typname)))
+	{
+		const ObjectAddress *other = lfirst(lc);
+
+		if (other->objectId != type->objectId &&
+			paxos_has_address(names, TypeRelationId, other->objectId) &&
+			matches(TypeRelationId, other->objectId))
+			return true;
+	}
+	return false;
+}
+
+static bool
+may_be_meant(Oid class_id, Oid object_id)
+{
+	return paxos_function_may_use(&(ObjectAddress){class_id, object_id, 0}, true);
+}
+
+bool
+paxos_type_has_namesake(const List *names, const ObjectAddress *type)
+{
+	return has_namesake(names, type, paxos_is_on_all_nodes);
+}
+
+List *
+paxos_function_hiding_types(Oid function)
+{
+	bool installed = paxos_function_is_installed(function);
+	List *names = paxos_function_is_trusted(function) ? paxos_function_names(function) : NIL;
+	List *types = NIL;
+	ListCell *lc;
+
+	foreach (lc, names)
+	{
+		const ObjectAddress *o = lfirst(lc);
+
+		if (o->classId == TypeRelationId && !paxos_function_may_use(o, false) &&
+			has_namesake(names, o, installed ? paxos_extension_trusted : may_be_meant))
+			types = list_append_unique_oid(types, o->objectId);
+	}
+	return types;
+}
+
+/*
+ * Extensions often share a schema with ordinary roles.  No search path keeps PostgreSQL from preferring their function
+ * or operator if its argument types fit better.
+ */
+const char *
+paxos_installed_code_trouble(Oid function)
+{
+	List *names = paxos_function_names(function);
+	ListCell *lc;
+
+	foreach (lc, names)
+	{
+		const ObjectAddress *o = lfirst(lc);
+		bool may_capture = false;
+
+		if (o->classId == TypeRelationId)
+			may_capture = has_namesake(names, o, paxos_extension_trusted);
+		else if (o->classId == ProcedureRelationId)
+			may_capture = takes_only_known_types(o);
+		else if (o->classId == OperatorRelationId)
+		{
+			const char *symbol = get_opname(o->objectId); /* NULL if it has just been dropped */
+
+			may_capture =
+				symbol != NULL && takes_only_known_types(o) &&
+				strstr(paxos_function_text(paxos_function_row(function), Anum_pg_proc_prosrc),
+					   symbol) != NULL;
+		}
+		if (may_capture && !superuser_arg(paxos_object_owner(o)))
+			return psprintf("A name in its body could mean %s, which belongs to an ordinary role.",
+							getObjectDescription(o, false));
+	}
+	return NULL;
+}

@@ -1,0 +1,41 @@
+/*
+ * function_names.h
+ *	  The objects that the names in the body of a function can mean (tables/function_names.c).
+ */
+#ifndef PAXOS_TABLES_FUNCTION_NAMES_H
+#define PAXOS_TABLES_FUNCTION_NAMES_H
+
+#include "catalog/objectaddress.h"
+#include "utils/hsearch.h"
+
+/*
+ * If its body is a string: the schemas in which it looks for names, and the objects there that are not built in and
+ * whose names occur in it, as ObjectAddress *.  The body can depend on no others, unless it computes names.
+ */
+extern List *paxos_function_names(Oid function);
+
+/* The words for which that looks, as a set of tables/mention.c. */
+extern HTAB *paxos_function_mentions(HeapTuple row);
+
+/* Why a name in the body of an extension's function may not mean what its author has meant, or NULL. */
+extern const char *paxos_installed_code_trouble(Oid function);
+
+/* The extension that a body needs because it names this object, or InvalidOid. */
+extern Oid paxos_function_extension_of(const ObjectAddress *named);
+
+/* The OIDs of those schemas that a role must be able to look into, for the body to have its one meaning. */
+extern List *paxos_function_schemas(Oid function);
+
+/* May a name in a body mean this object?  One of an ordinary role needs 'may_be_users', and must be replicated. */
+extern bool paxos_function_may_use(const ObjectAddress *object, bool may_be_users);
+
+/* Is another type of its name among paxos_function_names(), and do all nodes have that one? */
+extern bool paxos_type_has_namesake(const List *names, const ObjectAddress *type);
+
+/* The OIDs of ordinary roles' types that have the name of another type in the body of a trusted function. */
+extern List *paxos_function_hiding_types(Oid function);
+
+/* The functions, operators and types of that name in any schema, as ObjectAddress *.  Without built-in ones. */
+extern List *paxos_callables_named(const char *name);
+
+#endif /* PAXOS_TABLES_FUNCTION_NAMES_H */
