@@ -19,7 +19,7 @@
  * PostgreSQL empties the stack of callbacks after every error, before it aborts the transaction or
  * the savepoint: then ours is put back.  Behind an error in a block that has failed already nothing
  * is aborted; an invalidation, which this process sends to itself and reads at its next BEGIN, does
- * it there (session/wake.c).  What a hook puts back holds until the portal ends, no longer.
+ * it there (session/wake.c), in a cluster's database.  What a hook puts back holds until the portal ends, no longer.
  *
  * State: of this process.
  */
@@ -36,6 +36,7 @@
 
 #include "base/compat.h"
 #include "base/error.h"
+#include "base/shmem.h"
 #include "base/stand_aside.h"
 #include "session/doomed.h"
 #include "session/wake.h"
@@ -120,7 +121,8 @@ rename_late_error(void)
 static void
 at_error(void *arg)
 {
-	if (IsAbortedTransactionBlockState() && is_error(geterrcode()))
+	if (IsAbortedTransactionBlockState() && is_error(geterrcode()) &&
+		paxos_shared->database_oid == MyDatabaseId)
 		paxos_idle_remind();
 	if (paxos_commit_is_ready())
 		rename_late_error();
