@@ -142,6 +142,13 @@ paxos_error_is_own(const ErrorData *edata)
 	return edata->domain != NULL && strcmp(edata->domain, PAXOS_ERROR_DOMAIN) == 0;
 }
 
+/* Their messages have their own domains, such as "plpgsql-15". */
+bool
+paxos_error_of_language(const ErrorData *edata)
+{
+	return edata->domain != NULL && strncmp(edata->domain, "pl", strlen("pl")) == 0;
+}
+
 bool
 paxos_error_of_lock_table(const ErrorData *edata)
 {

@@ -59,4 +59,7 @@ extern bool paxos_error_is_own(const ErrorData *edata);
 /* Is PostgreSQL's lock table full? */
 extern bool paxos_error_of_lock_table(const ErrorData *edata);
 
+/* Has a procedural language raised it?  RAISE can choose any SQLSTATE. */
+extern bool paxos_error_of_language(const ErrorData *edata);
+
 #endif /* PAXOS_BASE_ERROR_H */

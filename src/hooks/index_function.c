@@ -17,6 +17,9 @@
  * holds in sessions, too, so that the origin is the first to fail.  The other objects that it uses are checked, too
  * (hooks/function_uses.c).
  *
+ * An exception handler could turn an error that only this process gets, such as a missing privilege or a lack of stack, into
+ * another result.  Such an error is therefore raised again when the function returns.
+ *
  * A local cast has no name, and can come and go while the function runs.  If the body has values of an ordinary role's
  * type, the result is therefore rejected unless the catalog shows that the type has had no such cast during the call.
  *
@@ -36,8 +39,6 @@
 #include "catalog/pg_type.h"
 #include "commands/extension.h"
 #include "executor/executor.h"
-#include "base/error.h"
-#include "hooks/function_uses.h"
 #include "miscadmin.h"
 #include "parser/analyze.h"
 #include "storage/lwlock.h"
@@ -55,10 +56,13 @@
 
 #include "base/compat.h"
 #include "base/compiled_function.h"
+#include "base/error.h"
 #include "base/invalidation.h"
 #include "base/stand_aside.h"
+#include "base/subtransaction.h"
 #include "base/trial.h"
 #include "base/worker_settings.h"
+#include "hooks/function_uses.h"
 #include "hooks/index_function.h"
 #include "tables/extension.h"
 #include "tables/function_catalog.h"
@@ -102,11 +106,13 @@ typedef struct Call
 	PaxosRunningFunction function;
 	int nest_level; /* 0: the function manager has begun one */
 	bool has_snapshot;
-	List *users_types; /* in the memory context of the caller */
-	Snapshot casts;    /* registered, if there are such types */
-	uint64 began_at;   /* completion_count() */
-	bool is_castless;  /* they were known to have no local cast then */
-	Oid denied_schema; /* of the outermost call: one for which an inner call has failed */
+	List *users_types;    /* in the memory context of the caller */
+	Snapshot casts;       /* registered, if there are such types */
+	uint64 began_at;      /* completion_count() */
+	bool is_castless;     /* they were known to have no local cast then */
+	MemoryContext memory; /* of the caller */
+	ErrorContextCallback watcher;
+	ErrorData *local_error; /* the first that other nodes may not get */
 } Call;
 
 static post_parse_analyze_hook_type previous_analyze = NULL;
@@ -486,11 +492,49 @@ check_variables(const List *types)
 		paxos_uses_check_types(&((Call *) llast(running))->function, types);
 }
 
+static bool
+depends_on_process(int sqlstate)
+{
+	return paxos_error_is_transient(&(ErrorData){.sqlerrcode = sqlstate}) ||
+		   sqlstate == ERRCODE_INSUFFICIENT_PRIVILEGE || sqlstate == ERRCODE_OBJECT_IN_USE ||
+		   sqlstate == ERRCODE_STATEMENT_TOO_COMPLEX;
+}
+
+static void
+note_error(void *arg)
+{
+	Call *call = arg;
+	MemoryContext caller;
+	ErrorData *error;
+
+	if (call->local_error != NULL || !depends_on_process(geterrcode()))
+		return;
+	caller = MemoryContextSwitchTo(call->memory);
+	error = CopyErrorData();
+	MemoryContextSwitchTo(caller);
+	if (error->elevel == ERROR && !paxos_error_of_language(error))
+		call->local_error = error;
+	else
+		FreeErrorData(error);
+}
+
+static void
+push_call(const Call *template)
+{
+	MemoryContext caller = MemoryContextSwitchTo(TopMemoryContext);
+	Call *call = memcpy(palloc(sizeof(Call)), template, sizeof(Call));
+
+	running = lappend(running, call);
+	MemoryContextSwitchTo(caller);
+	call->memory = caller;
+	call->watcher = (ErrorContextCallback){error_context_stack, note_error, call};
+	error_context_stack = &call->watcher;
+}
+
 void
 paxos_index_function_enter(FmgrInfo *info)
 {
 	Call call = {.function.info = info};
-	MemoryContext caller;
 	Facts facts;
 	List *hiding_types;
 	ListCell *lc;
@@ -521,17 +565,11 @@ paxos_index_function_enter(FmgrInfo *info)
 							? errhint("%s", paxos_trusted_function_hint(info->fn_oid))
 							: errhint("Make it a replicated function that a superuser owns.")));
 
-	/*
-	 * PostgreSQL would leave such a schema out of the path, and could find another function of the same name.  Its error for
-	 * a qualified name could be caught by the body.
-	 */
+	/* PostgreSQL would leave such a schema out of the path, and could find another function of the same name. */
 	foreach (lc, facts.schemas)
 	{
-		if (PaxosSchemaAclCheck(lfirst_oid(lc), GetUserId(), ACL_USAGE) == ACLCHECK_OK)
-			continue;
-		if (running != NIL)
-			((Call *) linitial(running))->denied_schema = lfirst_oid(lc);
-		aclcheck_error(ACLCHECK_NO_PRIV, OBJECT_SCHEMA, get_namespace_name(lfirst_oid(lc)));
+		if (PaxosSchemaAclCheck(lfirst_oid(lc), GetUserId(), ACL_USAGE) != ACLCHECK_OK)
+			aclcheck_error(ACLCHECK_NO_PRIV, OBJECT_SCHEMA, get_namespace_name(lfirst_oid(lc)));
 	}
 
 	/* The function manager ends its own nest level before it calls us again. */
@@ -555,9 +593,7 @@ paxos_index_function_enter(FmgrInfo *info)
 	call.has_snapshot = !ActiveSnapshotSet();
 	if (call.has_snapshot)
 		PushActiveSnapshot(GetTransactionSnapshot());
-	caller = MemoryContextSwitchTo(TopMemoryContext);
-	running = lappend(running, memcpy(palloc(sizeof(Call)), &call, sizeof(Call)));
-	MemoryContextSwitchTo(caller);
+	push_call(&call);
 }
 
 void
@@ -568,6 +604,7 @@ paxos_index_function_leave(const FmgrInfo *info, bool succeeded)
 	if (running == NIL || ((Call *) llast(running))->function.info != info)
 		return;
 	call = *(Call *) llast(running);
+	error_context_stack = call.watcher.previous;
 	pfree(llast(running));
 	running = list_delete_last(running);
 	if (call.has_snapshot && succeeded)
@@ -576,10 +613,13 @@ paxos_index_function_leave(const FmgrInfo *info, bool succeeded)
 		AtEOXact_GUC(false, call.nest_level);
 	if (call.casts != NULL && succeeded)
 		check_casts_again(&call);
-
-	/* A handler has caught an error that the table's owner would not get, so other nodes would compute another value. */
-	if (OidIsValid(call.denied_schema) && succeeded)
-		aclcheck_error(ACLCHECK_NO_PRIV, OBJECT_SCHEMA, get_namespace_name(call.denied_schema));
+	if (call.local_error != NULL && succeeded)
+	{
+		call.local_error->context = psprintf(
+			"function %s, which cannot catch this error because an index of a consensus table uses it",
+			format_procedure_qualified(info->fn_oid));
+		ReThrowError(call.local_error);
+	}
 }
 
 /* ---- queries ---- */

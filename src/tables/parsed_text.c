@@ -193,13 +193,11 @@ try_to_compute(void *arg)
 	((Evaluation *) arg)->error = paxos_catch_error(compute, arg);
 }
 
-/* RAISE can choose any SQLSTATE.  The messages of procedural languages have their own domains, such as "plpgsql-15". */
 static bool
 is_caused_by_values(const ErrorData *error)
 {
 	return ERRCODE_TO_CATEGORY(error->sqlerrcode) == ERRCODE_DATA_EXCEPTION ||
-		   paxos_error_of_values(error) ||
-		   (error->domain != NULL && strncmp(error->domain, "pl", strlen("pl")) == 0);
+		   paxos_error_of_values(error) || paxos_error_of_language(error);
 }
 
 /*
