@@ -19,11 +19,12 @@
 #include "utils/lsyscache.h"
 #include "utils/rel.h"
 
+#include "base/idle_node.h"
 #include "base/own_objects.h"
 #include "base/stand_aside.h"
-#include "base/idle_node.h"
 #include "ddl/rewrite.h"
 #include "ddl/transaction.h"
+#include "hooks/generated_columns.h"
 #include "hooks/own_tables.h"
 #include "hooks/query.h"
 #include "hooks/row_digest.h"
@@ -218,7 +219,10 @@ executor_start(QueryDesc *query, int flags)
 			locks = paxos_rowlock_announce(stmt);
 	}
 
-	previous_executor_start(query, flags);
+	if (stmt->resultRelations != NIL && paxos_extension_here())
+		paxos_generated_start_executor(previous_executor_start, query, flags);
+	else
+		previous_executor_start(query, flags);
 
 	paxos_row_digest_check_plan(stmt);
 	if (changes)

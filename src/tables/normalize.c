@@ -3,7 +3,7 @@
  *	  A row is stored as other nodes will read it from its text (command/normal_value.c).
  *
  * Only the access method sees every row, and by then the executor has checked it.  So if a value changes, the generated
- * columns and the table's constraints are evaluated again.  Only the executor knows which policies and domain constraints it
+ * columns that use it and the table's constraints are evaluated again.  Only the executor knows which policies and domain constraints it
  * has evaluated, and others must not run as the current role.  So a value that one of them can depend on must not change.
  *
  * The slot of a new row can be that of the table from which it was read, so its descriptor says nothing about the columns.
@@ -13,11 +13,12 @@
 #include "postgres.h"
 
 #include "access/htup_details.h"
+#include "access/sysattr.h"
 #include "access/table.h"
 #include "access/tableam.h"
 #include "executor/executor.h"
-#include "executor/nodeModifyTable.h"
 #include "optimizer/optimizer.h"
+#include "rewrite/rewriteHandler.h"
 #include "rewrite/rowsecurity.h"
 #include "utils/datum.h"
 #include "utils/lsyscache.h"
@@ -33,9 +34,8 @@
 #include "tables/origin_only.h"
 
 static void
-replace_value(TupleTableSlot *row, int attnum, Datum value)
+replace_value(TupleTableSlot *row, int attnum, Datum value, bool isnull)
 {
-	bool isnull = false;
 	ItemPointerData place = row->tts_tid;
 	HeapTuple tuple = heap_modify_tuple_by_cols(
 		ExecCopySlotHeapTuple(row), row->tts_tupleDescriptor, 1, &attnum, &value, &isnull);
@@ -82,7 +82,7 @@ normalize_column(Relation rel, TupleTableSlot *row, const FormData_pg_attribute 
 	value = given = row->tts_values[att->attnum - 1];
 	if (paxos_value_round_time(att, &value) && (old == NULL || !is_kept(rel, old, att, given)))
 	{
-		replace_value(row, att->attnum, value);
+		replace_value(row, att->attnum, value, false);
 		return OF_CONTENT;
 	}
 	if (is_preserved)
@@ -92,7 +92,7 @@ normalize_column(Relation rel, TupleTableSlot *row, const FormData_pg_attribute 
 	if (paxos_normalize_value(att, &value) && (old == NULL || !is_kept(rel, old, att, given)))
 	{
 		change = paxos_text_can_change_content(att->atttypid, given) ? OF_CONTENT : OF_LAYOUT;
-		replace_value(row, att->attnum, value);
+		replace_value(row, att->attnum, value, false);
 	}
 	MemoryContextSwitchTo(caller);
 	MemoryContextDelete(scratch);
@@ -178,22 +178,43 @@ check_may_change(Relation rel, const FormData_pg_attribute *att)
 	}
 }
 
+/* No others may be computed (hooks/generated_columns.c).  'changed' is numbered as by pull_varattnos(). */
 static void
-evaluate_again(Relation rel, TupleTableSlot *row)
+compute_dependents(Relation rel, TupleTableSlot *row, const Bitmapset *changed, EState *estate)
+{
+	ExprContext *econtext = GetPerTupleExprContext(estate);
+
+	econtext->ecxt_scantuple = row;
+	for (int i = 0; i < RelationGetNumberOfAttributes(rel); i++)
+	{
+		const FormData_pg_attribute *att = TupleDescAttr(RelationGetDescr(rel), i);
+		Bitmapset *used = NULL;
+		Node *expr;
+		Datum value;
+		bool isnull;
+
+		if (att->attgenerated != ATTRIBUTE_GENERATED_STORED)
+			continue;
+		expr = build_column_default(rel, att->attnum);
+		pull_varattnos(expr, 1, &used);
+		if (!bms_overlap(used, changed))
+			continue;
+		value = ExecEvalExpr(ExecPrepareExpr((Expr *) expr, estate), econtext, &isnull);
+		replace_value(row, att->attnum, value, isnull);
+		(void) normalize_column(rel, row, att, NULL);
+	}
+}
+
+static void
+evaluate_again(Relation rel, TupleTableSlot *row, const Bitmapset *changed)
 {
 	const TupleConstr *constr = RelationGetDescr(rel)->constr;
 	EState *estate = CreateExecutorState();
 	MemoryContext caller = MemoryContextSwitchTo(estate->es_query_cxt);
 	ResultRelInfo *result = makeNode(ResultRelInfo);
-	ItemPointerData place = row->tts_tid;
 
 	InitResultRelInfo(result, rel, 0, NULL, 0);
-	if (constr != NULL && constr->has_generated_stored)
-	{
-		ExecComputeStoredGenerated(result, estate, row, CMD_INSERT);
-		paxos_normalize_generated(rel, row);
-		row->tts_tid = place;
-	}
+	compute_dependents(rel, row, changed, estate);
 	if (constr != NULL)
 		ExecConstraints(result, row, estate);
 	if (rel->rd_rel->relispartition)
@@ -207,7 +228,7 @@ void
 paxos_normalize_row(Relation rel, TupleTableSlot *row, ItemPointer old)
 {
 	Oid rewritten = rel->rd_rel->relrewrite;
-	bool changed = false;
+	Bitmapset *changed = NULL;
 
 	if (paxos_applying || (OidIsValid(rewritten) && get_rel_relkind(rewritten) != RELKIND_MATVIEW))
 		return;
@@ -218,8 +239,11 @@ paxos_normalize_row(Relation rel, TupleTableSlot *row, ItemPointer old)
 
 		if (change == OF_CONTENT)
 			check_may_change(rel, att);
-		changed |= change != UNCHANGED;
+		if (change != UNCHANGED)
+			changed = bms_add_member(changed, att->attnum - FirstLowInvalidHeapAttributeNumber);
 	}
-	if (changed)
-		evaluate_again(rel, row);
+	if (changed == NULL)
+		return;
+	evaluate_again(rel, row, changed);
+	bms_free(changed);
 }

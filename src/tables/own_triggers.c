@@ -184,6 +184,13 @@ paxos_backstop_spare_inserts(TriggerDesc *triggers, bool spare)
 }
 
 void
+paxos_backstop_spare_updates(TriggerDesc *triggers, bool spare)
+{
+	if (triggers != NULL)
+		triggers->trig_update_before_row = !spare || TRIGGER_FOR_UPDATE(events_of_others(triggers));
+}
+
+void
 paxos_backstop_spare(TriggerDesc *triggers)
 {
 	int16 others = events_of_others(triggers);

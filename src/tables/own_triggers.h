@@ -17,8 +17,9 @@ extern void paxos_backstop_create(Oid relid);
  */
 extern void paxos_backstop_spare(TriggerDesc *triggers);
 
-/* The same for new rows only, and the way back. */
+/* The same for one event, and the way back. */
 extern void paxos_backstop_spare_inserts(TriggerDesc *triggers, bool spare);
+extern void paxos_backstop_spare_updates(TriggerDesc *triggers, bool spare);
 
 /* The events for which an AFTER ROW trigger has a WHEN condition.  'triggers' may be NULL. */
 extern int16 paxos_events_with_when(const TriggerDesc *triggers);
