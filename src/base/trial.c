@@ -90,7 +90,7 @@ paxos_has_powers(void)
 bool
 paxos_limits_user_code(void)
 {
-	return paxos_serving || paxos_applying || paxos_has_powers();
+	return paxos_serving || paxos_applying || runs_unseen || paxos_has_powers();
 }
 
 bool
@@ -394,7 +394,7 @@ paxos_trial_runs(const char *sql)
 	return sql == running_text;
 }
 
-/* The same, for what the trial alone needs: no event trigger of the user's sees it. */
+/* The same, for what the trial alone needs: no event trigger of the user's sees it, and no function of a user runs. */
 void
 paxos_ddl_run_unseen(const char *sql)
 {

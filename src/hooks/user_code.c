@@ -288,12 +288,6 @@ is_installers(Oid function)
 		   !paxos_function_is_compiled(function);
 }
 
-static bool
-is_limited(void)
-{
-	return paxos_limits_user_code() || (event_trigger != NULL && paxos_has_disabled_triggers());
-}
-
 bool
 paxos_user_code_is_refused(Oid function)
 {
@@ -301,7 +295,8 @@ paxos_user_code_is_refused(Oid function)
 		return false;
 	if (is_closed_to_issuer(function) || is_installers(function))
 		return true;
-	return is_limited() && (event_trigger == NULL || is_issuers(function)) && !may_run(function);
+	return paxos_limits_user_code() && (event_trigger == NULL || is_issuers(function)) &&
+		   !may_run(function);
 }
 
 static void
@@ -339,8 +334,9 @@ check_domains(void)
 {
 	ListCell *lc;
 
-	foreach (lc, is_limited() || OidIsValid(paxos_installing_for) ? paxos_mutable_domains_in_check()
-																  : NIL)
+	foreach (lc, paxos_limits_user_code() || OidIsValid(paxos_installing_for)
+					 ? paxos_mutable_domains_in_check()
+					 : NIL)
 		paxos_domain_require_trusted(lfirst_oid(lc));
 }
 
