@@ -869,6 +869,16 @@ report_local_user(const char *user)
 			 errhint("Drop it, or the part of it that has the dependency.")));
 }
 
+/* In PG_CATCH.  A duplicate type has the same SQLSTATE, and can be local. */
+static bool
+is_duplicate_trigger(MemoryContext caller)
+{
+	if (geterrcode() != ERRCODE_DUPLICATE_OBJECT)
+		return false;
+	MemoryContextSwitchTo(caller);
+	return strcmp(CopyErrorData()->filename, "trigger.c") == 0;
+}
+
 static void
 run_one(const PaxosDdlOp *op, Node *stmt, Oid table)
 {
@@ -908,7 +918,7 @@ run_one(const PaxosDdlOp *op, Node *stmt, Oid table)
 		if (geterrcode() == ERRCODE_DEPENDENT_OBJECTS_STILL_EXIST)
 			(void) paxos_err_decided();
 		/* A partition has a trigger with the name of a clone.  The copies of a trial have no triggers. */
-		if (clones && geterrcode() == ERRCODE_DUPLICATE_OBJECT)
+		if (clones && is_duplicate_trigger(caller))
 			(void) paxos_err_decided();
 		if (may_lack_option && geterrcode() == ERRCODE_INSUFFICIENT_PRIVILEGE)
 		{
