@@ -39,7 +39,6 @@
 #include "nodes/makefuncs.h"
 #include "nodes/nodeFuncs.h"
 #include "port/pg_bswap.h"
-#include "utils/acl.h"
 #include "utils/lsyscache.h"
 #include "utils/syscache.h"
 #include "utils/typcache.h"
@@ -129,10 +128,7 @@ check_privileges(Oid relid, bool as_other_role)
 {
 	Oid user = GetUserId();
 
-	if (as_other_role
-			? paxos_role_reads_table(relid, user)
-			: pg_class_aclcheck(relid, user, ACL_SELECT) == ACLCHECK_OK ||
-				  pg_attribute_aclcheck_all(relid, user, ACL_SELECT, ACLMASK_ALL) == ACLCHECK_OK)
+	if (as_other_role ? paxos_role_reads_table(relid, user) : paxos_role_reads_columns(relid, user))
 		return;
 	ereport(ERROR,
 			(errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),

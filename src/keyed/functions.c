@@ -273,7 +273,7 @@ submit_keyed(FunctionCallInfo fcinfo, Oid relid, PaxosKeyedOp *op, int request_a
 
 	if (result.failed)
 	{
-		if (!visible)
+		if (!paxos_may_see_error(relid, slot))
 			result.detail = NULL;
 		paxos_result_raise(&result);
 	}

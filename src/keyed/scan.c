@@ -69,6 +69,7 @@
 #include "tables/definition.h"
 #include "tables/library.h"
 #include "tables/parsed_text.h"
+#include "tables/readable.h"
 #include "tables/table.h"
 #include "writeset/alone.h"
 #include "writeset/restart.h"
@@ -572,7 +573,7 @@ submit(const PaxosCommand *command, const PaxosKeyedForm *form, List *sequences,
 		return true;
 	if (!deserves_another_plan(result) || !can_evaluate_again(form))
 	{
-		if (!paxos_may_see_rows(form->relid))
+		if (!paxos_may_see_error(form->relid, slot))
 			result->detail = NULL;
 		paxos_result_raise(result);
 	}

@@ -32,6 +32,7 @@
 #include "command/result.h"
 #include "keyed/functions.h"
 #include "keyed/submit.h"
+#include "tables/readable.h"
 #include "tables/table.h"
 #include "writeset/fence.h"
 
@@ -380,12 +381,12 @@ answer(const PaxosCommandResult *result, px_slot slot)
 
 /* Which operation failed is not told: its DETAIL is for who may read all tables. */
 static bool
-may_see_all(const PaxosKeyedList *list)
+may_see_all(const PaxosKeyedList *list, px_slot slot)
 {
 	for (int i = 0; i < list->n; i++)
 	{
 		if (list->ops[i].verb != PAXOS_VERB_HOLDS &&
-			!paxos_may_see_rows(paxos_table_relid(list->ops[i].table_id)))
+			!paxos_may_see_error(paxos_table_relid(list->ops[i].table_id), slot))
 			return false;
 	}
 	return true;
@@ -415,8 +416,8 @@ paxos_txn(PG_FUNCTION_ARGS)
 	if (result.failed)
 	{
 		/* an answer to another call: of which tables it speaks is not known */
-		if (result.replayed || !may_see_all(&txn->guards) || !may_see_all(&txn->then_ops) ||
-			!may_see_all(&txn->else_ops))
+		if (result.replayed || !may_see_all(&txn->guards, slot) ||
+			!may_see_all(&txn->then_ops, slot) || !may_see_all(&txn->else_ops, slot))
 			result.detail = NULL;
 		paxos_result_raise(&result);
 	}

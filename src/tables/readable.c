@@ -70,9 +70,15 @@ may_select(Oid relid, Oid role, AclMaskHow how)
 }
 
 bool
+paxos_role_reads_columns(Oid relid, Oid role)
+{
+	return may_use_schema(relid, role) && may_select(relid, role, ACLMASK_ALL);
+}
+
+bool
 paxos_role_reads_table(Oid relid, Oid role)
 {
-	return may_use_schema(relid, role) && may_select(relid, role, ACLMASK_ALL) &&
+	return paxos_role_reads_columns(relid, role) &&
 		   check_enable_rls(relid, role, true) != RLS_ENABLED;
 }
 
@@ -281,21 +287,15 @@ paxos_result_hide_values(PaxosCommandResult *result)
 	}
 }
 
-static void
-restrict_error(PaxosCommandResult *result)
+bool
+paxos_may_see_error(Oid relid, px_slot slot)
 {
-	Oid relid = paxos_table_relid(result->table_id);
+	PaxosImageFilter *filter;
 
-	if (paxos_role_reads_everything(GetUserId()))
-		return;
-	if (paxos_role_reads_table(relid, GetUserId()))
-	{
-		PaxosImageFilter *filter = paxos_image_filter(relid);
-
-		if (filter == NULL || !is_altered_since(filter, result->decided_at))
-			return;
-	}
-	paxos_result_hide_values(result);
+	if (!paxos_role_reads_table(relid, GetUserId()))
+		return false;
+	filter = paxos_image_filter(relid);
+	return filter == NULL || !is_altered_since(filter, slot);
 }
 
 static void
@@ -325,8 +325,9 @@ paxos_result_restrict(PaxosCommandResult *result, bool own)
 	if (result->failed)
 	{
 		/* The result of paxos_txn() names no table, so its error is for roles that read all of them. */
-		if (!own)
-			restrict_error(result);
+		if (!own && !paxos_role_reads_everything(GetUserId()) &&
+			!paxos_may_see_error(paxos_table_relid(result->table_id), result->decided_at))
+			paxos_result_hide_values(result);
 		return;
 	}
 	restrict_images(result->table_id, result->decided_at, &result->previous, &result->current);

@@ -15,6 +15,9 @@ extern bool paxos_role_reads_table(Oid relid, Oid role);
 /* The same for the table that an error names.  The names can be NULL. */
 extern bool paxos_role_reads_named_table(const char *schema, const char *table, Oid role);
 
+/* The same, regardless of row-level security. */
+extern bool paxos_role_reads_columns(Oid relid, Oid role);
+
 /* Does no privilege and no policy keep any row of any table from this role? */
 extern bool paxos_role_reads_everything(Oid role);
 
@@ -54,5 +57,8 @@ extern void paxos_result_restrict(PaxosCommandResult *result, bool own);
 
 /* Removes from the error of a command whatever can quote a value. */
 extern void paxos_result_hide_values(PaxosCommandResult *result);
+
+/* May the current user see a row that an error of that slot quotes?  It can have a column that has been dropped since. */
+extern bool paxos_may_see_error(Oid relid, px_slot slot);
 
 #endif /* PAXOS_TABLES_READABLE_H */

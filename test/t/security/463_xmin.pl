@@ -105,4 +105,14 @@ for my $query ('SELECT count(*) / 2 FROM item WHERE age(xmin) < 1000', 'SELECT c
 }
 my @read = split /\n/, $n1->sql(q{PREPARE p AS SELECT xmin FROM item WHERE id = 100; EXECUTE p; SET paxos.xmin = 'transaction'; EXECUTE p});
 ok($read[0] != $highest_xid && $read[1] == $highest_xid, 'the setting applies to statements that are prepared already');
+
+$_->sql('CREATE ROLE outsider LOGIN; CREATE SCHEMA shut') for $c->nodes;
+$n1->sql(<<'SQL');
+CREATE TABLE shut.t (id int PRIMARY KEY, pin int) USING paxos;
+GRANT SELECT ON shut.t TO outsider;
+CREATE VIEW into_shut WITH (security_invoker) AS SELECT id, xmin AS version FROM shut.t;
+GRANT SELECT ON into_shut TO outsider;
+SQL
+like($n1->try('TABLE into_shut', user => 'outsider')->{err}, qr/permission denied for row versions/, 'any view needs USAGE on the schema of the table');
+
 done_testing;
