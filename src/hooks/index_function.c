@@ -495,6 +495,10 @@ check_variables(const List *types)
 static bool
 depends_on_process(int sqlstate)
 {
+	/* The parser has failed to resolve a name, which a local object can cause. */
+	if (ERRCODE_TO_CATEGORY(sqlstate) == ERRCODE_SYNTAX_ERROR_OR_ACCESS_RULE_VIOLATION &&
+		sqlstate != ERRCODE_SYNTAX_ERROR && getinternalerrposition() > 0)
+		return true;
 	return paxos_error_is_transient(&(ErrorData){.sqlerrcode = sqlstate}) ||
 		   sqlstate == ERRCODE_INSUFFICIENT_PRIVILEGE || sqlstate == ERRCODE_OBJECT_IN_USE ||
 		   sqlstate == ERRCODE_STATEMENT_TOO_COMPLEX;

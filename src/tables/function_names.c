@@ -297,10 +297,11 @@ paxos_function_schemas(Oid function)
 	foreach (lc, paxos_function_names(function))
 	{
 		ObjectAddress *o = lfirst(lc);
+		const ObjectAddress *needed = paxos_object_needed_for(o);
 
 		if (o->classId == NamespaceRelationId)
 			continue;
-		if (paxos_object_id(o->classId, o->objectId) != 0 ||
+		if ((needed != NULL && paxos_object_id(needed->classId, needed->objectId) != 0) ||
 			OidIsValid(paxos_function_extension_of(o)))
 		{
 			used = lappend(used, o);

@@ -15,6 +15,7 @@ BEGIN
 	CASE how
 		WHEN 'fold' THEN RETURN fold(w);
 		WHEN 'parse' THEN RETURN jsonb_typeof(w::jsonb);
+		WHEN 'overload' THEN RETURN upper(w::varchar);
 		WHEN 'raise' THEN RAISE insufficient_privilege;
 	END CASE;
 EXCEPTION WHEN others THEN
@@ -36,6 +37,12 @@ is(insert(q{'parse', '['})->{err}, '', 'an error that the value causes can be ca
 is(insert(q{'raise', ''})->{err}, '', 'and so can one that the function raises');
 is(insert(q{'parse', repeat('[', 1000000)})->{sqlstate}, '54001', 'a lack of stack cannot');
 like(insert(q{'fold', 'A'})->{err}, qr/permission denied for function fold.*cannot catch this error/s, 'nor can a missing privilege');
+
+$n->sql('GRANT CREATE ON SCHEMA public TO app');
+$n->sql(q{SET paxos.ddl = tables; CREATE FUNCTION upper(varchar) RETURNS text IMMUTABLE RETURN ''}, user => 'app');
+is(insert(q{'overload', 'a'})->{sqlstate}, '42501', 'nor the refusal of a local overload');
+$n->sql(q{SET paxos.ddl = tables; CREATE FUNCTION upper(varchar, int = 0) RETURNS text IMMUTABLE RETURN ''}, user => 'app');
+is(insert(q{'overload', 'a'})->{sqlstate}, '42725', 'nor an ambiguous name');
 $c->await_equal;
 
 done_testing;
