@@ -59,6 +59,19 @@ open_tables(const PlannedStmt *stmt)
 	return tables;
 }
 
+/* From version 16 on, PostgreSQL would do that at the first row. */
+static void
+choose_columns(ResultRelInfo *result, EState *estate)
+{
+	(void) ExecGetExtraUpdatedCols(result, estate);
+#if PG_VERSION_NUM >= 160000
+	/* If it has chosen none, version 18 would choose again for each row. */
+	if (result->ri_GeneratedExprsU == NULL)
+		result->ri_GeneratedExprsU =
+			palloc0(sizeof(ExprState *) * RelationGetNumberOfAttributes(result->ri_RelationDesc));
+#endif
+}
+
 static void
 finish_result_relations(EState *estate)
 {
@@ -71,10 +84,8 @@ finish_result_relations(EState *estate)
 
 		if (!list_member_ptr(hidden, result->ri_RelationDesc))
 			continue;
-
-		/* From version 16 on, PostgreSQL would decide at the first row. */
 		if (!bms_is_empty(ExecGetUpdatedCols(result, estate)))
-			(void) ExecGetExtraUpdatedCols(result, estate);
+			choose_columns(result, estate);
 		paxos_backstop_spare_updates(result->ri_TrigDesc, false);
 	}
 	MemoryContextSwitchTo(caller);
