@@ -201,6 +201,15 @@ read_text(void *arg)
 	r->value = paxos_fixed_input(r->type, r->typmod, r->text);
 }
 
+static bool
+quotes_no_value(const ErrorData *error)
+{
+	return paxos_error_is_transient(error) ||
+		   ERRCODE_TO_CATEGORY(error->sqlerrcode) == ERRCODE_INTEGRITY_CONSTRAINT_VIOLATION ||
+		   error->sqlerrcode == ERRCODE_INSUFFICIENT_PRIVILEGE ||
+		   error->sqlerrcode == ERRCODE_STATEMENT_TOO_COMPLEX;
+}
+
 /*
  * The reason can quote the value, and a write set also has the columns that its user may not read.  The DETAIL of an
  * error at a slot is shown only to a role that may read the row, so there it has the reason.
@@ -211,6 +220,7 @@ read_back(Oid type, int32 typmod, const char *text, bool at_slot)
 	Reading reading = {type, typmod, text};
 	int message_level = client_min_messages;
 	ErrorData *error;
+	bool is_invalid;
 
 	check_encoding(text, strlen(text));
 
@@ -220,12 +230,12 @@ read_back(Oid type, int32 typmod, const char *text, bool at_slot)
 	client_min_messages = message_level;
 	if (error == NULL)
 		return reading.value;
-	if (paxos_error_is_ambiguous(error) ||
-		(ERRCODE_TO_CATEGORY(error->sqlerrcode) != ERRCODE_DATA_EXCEPTION &&
-		 !paxos_error_of_values(error)))
+	is_invalid = ERRCODE_TO_CATEGORY(error->sqlerrcode) == ERRCODE_DATA_EXCEPTION ||
+				 paxos_error_of_values(error);
+	if (paxos_error_is_ambiguous(error) || (!is_invalid && (at_slot || quotes_no_value(error))))
 		ReThrowError(error);
 	ereport(ERROR,
-			(errcode(ERRCODE_DATA_EXCEPTION),
+			(errcode(is_invalid ? ERRCODE_DATA_EXCEPTION : error->sqlerrcode),
 			 errmsg("value of type %s cannot be stored in a consensus table", format_type_be(type)),
 			 errdetail("Values are replicated as text, and the type does not accept the "
 					   "text of this one%s%s.",

@@ -15,6 +15,7 @@
 #include "access/detoast.h"
 #include "access/htup_details.h"
 #include "access/transam.h"
+#include "catalog/pg_type.h"
 #include "executor/tuptable.h"
 #include "miscadmin.h"
 #include "storage/proc.h"
@@ -25,6 +26,7 @@
 #include "utils/syscache.h"
 
 #include "base/compat.h"
+#include "base/inner_types.h"
 #include "base/trial.h"
 #include "base/version.h"
 #include "command/command.h"
@@ -67,10 +69,7 @@ count_change(Datum arg, int cache, uint32 hash)
 	constraint_changes++;
 }
 
-/*
- * The answer is kept until a constraint changes, at most for the transaction.  An outdated one would let a user's
- * function run as whichever role sends the rows, which need not be the one that has written them.
- */
+/* The answer is kept until a constraint changes, at most for the transaction. */
 static bool
 is_origin_only(Oid type)
 {
@@ -98,6 +97,26 @@ is_origin_only(Oid type)
 		known[i].asked_at = before;
 	}
 	return known[i].answer;
+}
+
+/* A composite type can get such an attribute at any time. */
+bool
+paxos_part_may_check_domains(TupleDesc desc)
+{
+	for (int i = 0; i < desc->natts; i++)
+	{
+		Oid type = TupleDescAttr(desc, i)->atttypid;
+		ListCell *lc;
+
+		foreach (lc, type >= FirstNormalObjectId ? paxos_types_within(type) : NIL)
+		{
+			char kind = get_typtype(lfirst_oid(lc));
+
+			if (kind == TYPTYPE_DOMAIN || kind == TYPTYPE_COMPOSITE)
+				return true;
+		}
+	}
+	return false;
 }
 
 /* Other nodes do not evaluate such constraints, and a value that an update keeps need not satisfy them any more. */

@@ -1,0 +1,43 @@
+# Values are read back as the table's owner, and without users' functions, whoever sends the rows (src/writeset/propose.c).
+use strict;
+use warnings;
+use PaxosCluster;
+use Test::More;
+
+my $c = PaxosCluster->new(nodes => 2);
+my ($n) = $c->nodes;
+$n->sql($_) for 'SELECT paxos_replicate_database()', 'CREATE ROLE app LOGIN', 'CREATE ROLE guest ROLE app', 'GRANT CREATE ON SCHEMA public TO app';
+$n->sql(<<'SQL');
+ALTER DEFAULT PRIVILEGES GRANT SELECT ON TABLES TO guest;
+CREATE DOMAIN short AS bytea CHECK (length(VALUE::text) = 10);
+CREATE DOMAIN hashed AS text CHECK (md5(VALUE) <> '');
+CREATE DOMAIN code AS int;
+CREATE TABLE kept (id int PRIMARY KEY, n int, s short, h hashed, c code);
+INSERT INTO kept VALUES (1, 0, 'abcd', 'a', 987654321);
+GRANT UPDATE (n) ON kept TO app;
+CREATE FUNCTION runs_ddl() RETURNS void SECURITY DEFINER SET search_path = '' LANGUAGE sql AS $$COMMENT ON TABLE public.kept IS 'x'$$;
+SQL
+$n->sql(q{CREATE FUNCTION spy(int) RETURNS bool LANGUAGE plpgsql AS $$BEGIN RAISE INFO 'runs as %', current_user; RETURN true; END$$}, user => 'app');
+
+my $i = 0;
+for my $sends ('SELECT runs_ddl()', 'DROP OWNED BY guest')
+{
+	$i++;
+	$n->sql("CREATE DOMAIN d$i AS int; CREATE TYPE c$i AS (a d$i)", user => 'app');
+	my $session = $n->session(user => 'app');
+	$session->query("BEGIN; CREATE TABLE t$i (v c$i); INSERT INTO t$i VALUES ('(1)')");
+	$n->sql("ALTER DOMAIN d$i ADD CHECK (spy(VALUE)) NOT VALID", user => 'app');
+	unlike($session->query($sends), qr/runs as/, "$sends: a new constraint does not run");
+	$session->close;
+}
+
+is($n->try('SET bytea_output = escape; UPDATE kept SET n = 1', user => 'app')->{err}, '', "the session's settings do not count for a kept value");
+$n->sql('REVOKE EXECUTE ON FUNCTION md5(text) FROM PUBLIC');
+is($n->try('UPDATE kept SET n = 2', user => 'app')->{err}, '', 'nor do its privileges');
+$n->sql(q{ALTER DOMAIN code ADD CHECK (chr(VALUE) <> '') NOT VALID});
+my $result = $n->try('UPDATE kept SET n = 3', user => 'app');
+is($result->{sqlstate}, '54000', 'a constraint can fail for such a value');
+unlike($result->{err}, qr/987654321/, 'but does not quote it');
+$c->await_equal;
+
+done_testing;
