@@ -55,6 +55,7 @@
 #include "tables/index_code_check.h"
 #include "tables/object.h"
 #include "tables/object_use.h"
+#include "tables/overload_trust.h"
 #include "tables/sequence.h"
 #include "writeset/parallel_apply.h"
 #include "writeset/propose.h"
@@ -428,6 +429,7 @@ convert(PaxosConversion *conversion)
 	foreach (lc, paxos_code_users())
 	{
 		paxos_code_check(lfirst(lc));
+		paxos_code_check_overloads(lfirst(lc));
 		paxos_code_note_checked(lfirst(lc));
 	}
 	restore_unlogged(unlogged);

@@ -73,6 +73,7 @@
 #include "tables/object.h"
 #include "tables/object_order.h"
 #include "tables/object_use.h"
+#include "tables/overload_trust.h"
 #include "tables/owned_sequence.h"
 #include "tables/reparse.h"
 #include "tables/table.h"
@@ -351,6 +352,7 @@ static void
 check_rules(void *code)
 {
 	paxos_code_check(((Code *) code)->user);
+	paxos_code_check_overloads(((Code *) code)->user);
 }
 
 static void

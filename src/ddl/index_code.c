@@ -49,6 +49,7 @@
 #include "tables/object.h"
 #include "tables/object_name.h"
 #include "tables/object_use.h"
+#include "tables/overload_trust.h"
 #include "tables/readable.h"
 #include "tables/table.h"
 
@@ -216,6 +217,7 @@ paxos_code_check_conversion(Oid copy)
 
 	foreach (lc, users)
 	{
+		paxos_code_check_overloads(lfirst(lc));
 		check_new_functions(before, lfirst(lc));
 		check_new_functions(exact, paxos_code_exact(lfirst(lc)));
 	}
@@ -440,6 +442,10 @@ paxos_code_after_step(const PaxosDdlOp *op, const PaxosCodeBefore *before)
 			 (!needs_the_same(old, user) ||
 			  (redefined && paxos_code_needs(user, op->object_ids[0])))))
 			outdated = lappend(outdated, user);
+
+		/* A change of owner, as in the middle of REASSIGN OWNED, captures nothing. */
+		if (old == NULL || list_member_ptr(outdated, user))
+			paxos_code_check_overloads(user);
 	}
 	foreach (lc, outdated)
 		follow_new_values(lfirst(lc));

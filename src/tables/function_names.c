@@ -50,7 +50,7 @@ add_schema(List *objects, const char *name)
 
 /* The first key of each cache is the name. */
 static List *
-add_named(List *objects, int cache, Oid class_id, const char *name)
+add_named_from(List *objects, int cache, Oid class_id, const char *name, Oid first)
 {
 	CatCList *rows;
 
@@ -63,11 +63,43 @@ add_named(List *objects, int cache, Oid class_id, const char *name)
 		Oid id = DatumGetObjectId(SysCacheGetAttr(cache, &rows->members[i]->tuple,
 												  get_object_attnum_oid(class_id), &isnull));
 
-		if (id >= FirstNormalObjectId)
+		if (id >= first)
 			objects = paxos_append_address(objects, class_id, id);
 	}
 	ReleaseSysCacheList(rows);
 	return objects;
+}
+
+static List *
+add_named(List *objects, int cache, Oid class_id, const char *name)
+{
+	return add_named_from(objects, cache, class_id, name, FirstNormalObjectId);
+}
+
+List *
+paxos_namesakes_of(const ObjectAddress *object)
+{
+	Oid class_id = object->classId;
+	int by_oid = get_object_catcache_oid(class_id);
+	HeapTuple row = SearchSysCacheCopy1(by_oid, ObjectIdGetDatum(object->objectId));
+	const char *name;
+	bool isnull;
+
+	if (!HeapTupleIsValid(row))
+		return NIL;
+	name = NameStr(
+		*DatumGetName(SysCacheGetAttr(by_oid, row, get_object_attnum_name(class_id), &isnull)));
+	if (class_id == OperatorRelationId)
+		return add_named_from(NIL, OPERNAMENSP, class_id, name, InvalidOid);
+
+	/* name(x) can be a call or a cast. */
+	if (class_id == ProcedureRelationId || class_id == TypeRelationId)
+		return add_named_from(
+			add_named_from(NIL, PROCNAMEARGSNSP, ProcedureRelationId, name, InvalidOid),
+			TYPENAMENSP, TypeRelationId, name, InvalidOid);
+	return add_named(
+		NIL, class_id == CollationRelationId ? COLLNAMEENCNSP : get_object_catcache_name(class_id),
+		class_id, name);
 }
 
 List *

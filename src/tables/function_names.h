@@ -38,4 +38,7 @@ extern List *paxos_function_hiding_types(Oid function);
 /* The functions, operators and types of that name in any schema, as ObjectAddress *.  Without built-in ones. */
 extern List *paxos_callables_named(const char *name);
 
+/* The objects in any schema, even built-in ones, whose place one of paxos_function_names() could take.  Includes itself. */
+extern List *paxos_namesakes_of(const ObjectAddress *object);
+
 #endif /* PAXOS_TABLES_FUNCTION_NAMES_H */

@@ -1,0 +1,13 @@
+/*
+ * overload_trust.h
+ *	  Overloads that an index function finds only because of its implicit search path (tables/overload_trust.c).
+ */
+#ifndef PAXOS_TABLES_OVERLOAD_TRUST_H
+#define PAXOS_TABLES_OVERLOAD_TRUST_H
+
+#include "tables/index_code.h"
+
+/* Raises 42501 if a name in one of the user's functions can mean a third role's overload.  Only origins ask. */
+extern void paxos_code_check_overloads(const PaxosCodeUser *user);
+
+#endif /* PAXOS_TABLES_OVERLOAD_TRUST_H */

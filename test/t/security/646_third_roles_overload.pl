@@ -1,0 +1,45 @@
+# CREATE on public does not let a role capture a name in another role's index function (src/tables/overload_trust.c).
+use strict;
+use warnings;
+use PaxosCluster;
+use Test::More;
+
+my $c = PaxosCluster->new(nodes => 1);
+my ($n) = $c->nodes;
+my $overload = q{CREATE FUNCTION public.lower(x varchar) RETURNS text IMMUTABLE RETURN 'forged'; GRANT EXECUTE ON FUNCTION public.lower TO app};
+$n->sql(<<'SQL');
+CREATE ROLE app LOGIN;
+CREATE ROLE guest LOGIN;
+CREATE SCHEMA app AUTHORIZATION app;
+ALTER ROLE app SET search_path = app;
+GRANT CREATE ON SCHEMA public TO guest;
+SQL
+$n->sql(<<'SQL', user => 'app');
+CREATE FUNCTION fold(x varchar) RETURNS text IMMUTABLE LANGUAGE sql AS 'SELECT lower(x)';
+CREATE TABLE card (pin varchar);
+CREATE INDEX folded ON card (fold(pin));
+SQL
+my $refused = qr/could capture a name in function (?:app\.)?fold/;
+
+$n->sql($overload, user => 'guest');
+like($n->try('SELECT paxos_replicate_database()')->{err}, $refused, 'an overload is an obstacle to the conversion');
+$n->sql($_) for 'DROP FUNCTION public.lower', 'SELECT paxos_replicate_database()', q{INSERT INTO app.card VALUES ('Pin')};
+like($n->try('CREATE FUNCTION public.lower(x varchar) RETURNS text IMMUTABLE RETURN x::int', user => 'guest')->{err},
+	$refused, 'a new one is refused before it sees a row');
+is($n->try('CREATE FUNCTION public.lower(int, int) RETURNS int IMMUTABLE RETURN 1; DROP FUNCTION public.lower', user => 'guest')->{err},
+	'', 'unless the body does not mean it');
+
+$n->sql(<<'SQL');
+ALTER FUNCTION app.fold OWNER TO postgres;
+GRANT EXECUTE ON FUNCTION app.fold TO app;
+CREATE OR REPLACE FUNCTION app.fold(x varchar) RETURNS text IMMUTABLE LANGUAGE plpgsql AS 'BEGIN RETURN lower(x); END';
+SQL
+like($n->try($overload, user => 'guest')->{err}, $refused, "the same holds for a superuser's function");
+
+$n->sql('DROP INDEX app.folded');
+$n->sql($overload, user => 'guest');
+like($n->try('CREATE INDEX ON card (fold(pin))', user => 'app')->{err}, $refused, 'and for an overload that precedes the index');
+$n->sql(q{ALTER FUNCTION app.fold SET search_path = app});
+is($n->sql('CREATE INDEX ON card (fold(pin)); SELECT fold(pin) FROM card', user => 'app'), 'pin', 'the hint works');
+
+done_testing;
