@@ -199,7 +199,7 @@ tuple_insert(Relation rel, TupleTableSlot *row, CommandId cid, int options, Bulk
 {
 	paxos_normalize_row(rel, row, NULL);
 	lock_new_rows(rel, &row, 1);
-	paxos_fixed_rows_check(rel, &row, 1);
+	paxos_fixed_rows_check(rel, &row, 1, NULL);
 	paxos_row_prepare(rel);
 	heap->tuple_insert(rel, row, cid, options, bulk);
 	report_change(rel, NULL, row);
@@ -212,7 +212,7 @@ multi_insert(Relation rel, TupleTableSlot **rows, int n, CommandId cid, int opti
 	for (int i = 0; i < n; i++)
 		paxos_normalize_row(rel, rows[i], NULL);
 	lock_new_rows(rel, rows, n);
-	paxos_fixed_rows_check(rel, rows, n);
+	paxos_fixed_rows_check(rel, rows, n, NULL);
 	paxos_row_prepare(rel);
 	heap->multi_insert(rel, rows, n, cid, options, bulk);
 	for (int i = 0; i < n; i++)
@@ -229,7 +229,7 @@ tuple_insert_speculative(Relation rel, TupleTableSlot *row, CommandId cid, int o
 	speculation_mark = paxos_row_locks_mark();
 	paxos_normalize_row(rel, row, NULL);
 	lock_new_rows(rel, &row, 1);
-	paxos_fixed_rows_check(rel, &row, 1);
+	paxos_fixed_rows_check(rel, &row, 1, NULL);
 	paxos_row_prepare(rel);
 	heap->tuple_insert_speculative(rel, row, cid, options, bulk, token);
 }
@@ -352,7 +352,7 @@ tuple_update(Relation rel, ItemPointer tid, TupleTableSlot *row, CommandId cid, 
 	paxos_row_priority_wait(RelationGetRelid(rel));
 	paxos_normalize_row(rel, row, &before);
 	(void) lock_stored_row(rel, tid, OPERATION_UPDATE, LockTupleNoKeyExclusive, row, LockWaitBlock);
-	paxos_fixed_rows_check(rel, &row, 1);
+	paxos_fixed_rows_check(rel, &row, 1, &before);
 	paxos_row_prepare(rel);
 	return finish_change(
 		heap->tuple_update(rel, tid, row, cid, snapshot, crosscheck, wait, failure, mode, indexes),

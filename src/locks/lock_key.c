@@ -22,6 +22,7 @@
 #include "executor/executor.h"
 #include "nodes/nodeFuncs.h"
 #include "optimizer/optimizer.h"
+#include "utils/guc.h"
 #include "utils/inval.h"
 #include "utils/lsyscache.h"
 #include "utils/memutils.h"
@@ -281,6 +282,7 @@ index_values(KeyIndex *k, TupleTableSlot *row, Datum *values, bool *isnull)
 {
 	Evaluator *e;
 	ExprContext *econtext;
+	int message_level = client_min_messages;
 	bool indexed;
 
 	if (k->info->ii_Expressions == NIL && k->info->ii_Predicate == NIL)
@@ -295,9 +297,20 @@ index_values(KeyIndex *k, TupleTableSlot *row, Datum *values, bool *isnull)
 	econtext = GetPerTupleExprContext(e->estate);
 	ResetExprContext(econtext);
 	econtext->ecxt_scantuple = row;
-	indexed = ExecQual(e->predicate, econtext);
-	if (indexed)
-		FormIndexDatum(&e->info, row, e->estate, values, isnull);
+
+	/* PostgreSQL does not evaluate them for an old row, whose values a warning could quote. */
+	client_min_messages = ERROR;
+	PG_TRY();
+	{
+		indexed = ExecQual(e->predicate, econtext);
+		if (indexed)
+			FormIndexDatum(&e->info, row, e->estate, values, isnull);
+	}
+	PG_FINALLY();
+	{
+		client_min_messages = message_level;
+	}
+	PG_END_TRY();
 
 	MemoryContextSetParent(e->estate->es_query_cxt, context);
 	k->idle = e;

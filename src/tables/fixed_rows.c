@@ -2,8 +2,8 @@
  * fixed_rows.c
  *	  A session stores only what a learner would compute from the same row.
  *
- * Other nodes evaluate a table's index expressions and domains when they apply a row, and its constraints, generated
- * columns and partition key when they load a snapshot.  Some of these depend on settings (tables/setting_use.c).  So a
+ * Other nodes evaluate a table's index expressions and domains when they apply a row, its generated columns on the
+ * fast path, and its constraints and partition key when they load a snapshot.  Some of these depend on settings (tables/setting_use.c).  So a
  * statement fixes the settings for them (hooks/fixed_statement.c), which is enough for ordinary sessions.
  *
  * It is no guarantee.  A trigger can change a setting again, and PostgreSQL caches expressions with their constant parts
@@ -19,6 +19,7 @@
 
 #include "access/genam.h"
 #include "access/table.h"
+#include "access/tableam.h"
 #include "access/transam.h"
 #include "catalog/partition.h"
 #include "catalog/pg_am.h"
@@ -37,6 +38,7 @@
 #include "utils/memutils.h"
 #include "utils/partcache.h"
 #include "utils/rel.h"
+#include "utils/snapmgr.h"
 #include "utils/syscache.h"
 
 #include "base/compat.h"
@@ -492,11 +494,51 @@ holds(const Condition *condition, TupleTableSlot *row, EState *estate)
 				  paxos_fixed_text(att->atttypid, result)) == 0;
 }
 
+static bool
+is_same_value(TupleTableSlot *old, TupleTableSlot *row, AttrNumber column)
+{
+	const FormData_pg_attribute *att = TupleDescAttr(old->tts_tupleDescriptor, column - 1);
+	bool was_null;
+	bool is_null;
+	Datum before = slot_getattr(old, column, &was_null);
+	Datum after = slot_getattr(row, column, &is_null);
+
+	return was_null == is_null &&
+		   (is_null || datum_image_eq(before, after, att->attbyval, att->attlen));
+}
+
+/* PostgreSQL evaluates nothing for a column that an update keeps, and a message could quote values that the role may not read. */
+static bool
+is_unaffected(const Condition *condition, TupleTableSlot *old, TupleTableSlot *row)
+{
+	ListCell *lc;
+
+	if (old == NULL || condition->column == 0 || !is_same_value(old, row, condition->column))
+		return false;
+	foreach (lc, pull_var_clause((Node *) condition->expr, 0))
+	{
+		AttrNumber used = lfirst_node(Var, lc)->varattno;
+
+		if (used > 0 && !is_same_value(old, row, used))
+			return false;
+	}
+	return true;
+}
+
+static TupleTableSlot *
+fetch_old_row(Relation rel, ItemPointer place, EState *estate)
+{
+	TupleTableSlot *old = place != NULL ? table_slot_create(rel, &estate->es_tupleTable) : NULL;
+
+	return old != NULL && table_tuple_fetch_row_version(rel, place, SnapshotAny, old) ? old : NULL;
+}
+
 static void
-check_conditions(Relation rel, TupleTableSlot *row, int settings)
+check_conditions(Relation rel, TupleTableSlot *row, ItemPointer replaced, int settings)
 {
 	EState *estate = CreateExecutorState();
 	MemoryContext caller = MemoryContextSwitchTo(estate->es_query_cxt);
+	TupleTableSlot *old = fetch_old_row(rel, replaced, estate);
 	int nest_level = paxos_settings_fix(settings);
 	ListCell *lc;
 
@@ -504,7 +546,7 @@ check_conditions(Relation rel, TupleTableSlot *row, int settings)
 	{
 		const Condition *condition = lfirst(lc);
 
-		if (!holds(condition, row, estate))
+		if (!is_unaffected(condition, old, row) && !holds(condition, row, estate))
 			ereport(
 				ERROR,
 				(errcode(ERRCODE_CHECK_VIOLATION),
@@ -515,20 +557,21 @@ check_conditions(Relation rel, TupleTableSlot *row, int settings)
 	}
 	paxos_settings_restore(nest_level);
 	MemoryContextSwitchTo(caller);
+	ExecResetTupleTable(estate->es_tupleTable, false);
 	FreeExecutorState(estate);
 }
 
 /* ---- statements and rows ---- */
 
 void
-paxos_fixed_rows_check(Relation rel, TupleTableSlot **rows, int n)
+paxos_fixed_rows_check(Relation rel, TupleTableSlot **rows, int n, ItemPointer replaced)
 {
 	Uses uses = uses_of(rel);
 
 	if (paxos_applying)
 		return;
 	for (int i = 0; uses.of_conditions != 0 && i < n; i++)
-		check_conditions(rel, rows[i], uses.of_conditions);
+		check_conditions(rel, rows[i], replaced, uses.of_conditions);
 	if (uses.of_indexes == 0)
 		return;
 

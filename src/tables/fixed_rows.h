@@ -11,8 +11,9 @@
 /* Before a statement writes to any relation.  Returns the settings that it is to fix (tables/setting_use.h). */
 extern int paxos_fixed_rows_begin(Relation rel);
 
-/* Before rows are stored in a consensus table, in any process. */
-extern void paxos_fixed_rows_check(Relation rel, TupleTableSlot **rows, int n);
+/* Before rows are stored in a consensus table, in any process.  'replaced' is the old row of an update, or NULL. */
+extern void paxos_fixed_rows_check(Relation rel, TupleTableSlot **rows, int n,
+								   ItemPointer replaced);
 
 /* Before PostgreSQL may check a deferred exclusion constraint. */
 extern void paxos_fixed_rows_recheck(Relation rel);

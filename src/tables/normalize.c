@@ -17,6 +17,7 @@
 #include "access/table.h"
 #include "access/tableam.h"
 #include "executor/executor.h"
+#include "miscadmin.h"
 #include "optimizer/optimizer.h"
 #include "rewrite/rewriteHandler.h"
 #include "rewrite/rowsecurity.h"
@@ -27,11 +28,13 @@
 #include "utils/snapmgr.h"
 
 #include "base/stand_aside.h"
+#include "base/subtransaction.h"
 #include "command/normal_value.h"
 #include "command/value_check.h"
 #include "tables/inheritance.h"
 #include "tables/normalize.h"
 #include "tables/origin_only.h"
+#include "tables/readable.h"
 
 static void
 replace_value(TupleTableSlot *row, int attnum, Datum value, bool isnull)
@@ -205,22 +208,46 @@ compute_dependents(Relation rel, TupleTableSlot *row, const Bitmapset *changed, 
 	}
 }
 
-static void
-evaluate_again(Relation rel, TupleTableSlot *row, const Bitmapset *changed)
+typedef struct ChangedRow
 {
+	Relation rel;
+	TupleTableSlot *row;
+	const Bitmapset *columns;
+} ChangedRow;
+
+static void
+evaluate(void *arg)
+{
+	const ChangedRow *changed = arg;
+	Relation rel = changed->rel;
+	TupleTableSlot *row = changed->row;
 	const TupleConstr *constr = RelationGetDescr(rel)->constr;
 	EState *estate = CreateExecutorState();
 	MemoryContext caller = MemoryContextSwitchTo(estate->es_query_cxt);
 	ResultRelInfo *result = makeNode(ResultRelInfo);
 
 	InitResultRelInfo(result, rel, 0, NULL, 0);
-	compute_dependents(rel, row, changed, estate);
+	compute_dependents(rel, row, changed->columns, estate);
 	if (constr != NULL)
 		ExecConstraints(result, row, estate);
 	if (rel->rd_rel->relispartition)
 		(void) ExecPartitionCheck(result, row, estate, true);
 	MemoryContextSwitchTo(caller);
 	FreeExecutorState(estate);
+}
+
+/* The DETAIL goes by the privileges on this table, although the statement can have named only its parent. */
+static void
+evaluate_again(Relation rel, TupleTableSlot *row, const Bitmapset *changed)
+{
+	bool may_read = paxos_role_reads_table(RelationGetRelid(rel), GetUserId());
+	ErrorData *error = paxos_intercept_error(evaluate, &(ChangedRow){rel, row, changed});
+
+	if (error == NULL)
+		return;
+	if (!may_read)
+		error->detail = NULL;
+	ReThrowError(error);
 }
 
 /* A learner has read its rows from text.  Each node computes the same rows when it rewrites a table, but only one refreshes a view. */

@@ -1,0 +1,29 @@
+# What only a consensus table evaluates does not quote hidden values (src/tables/fixed_rows.c, src/locks/lock_key.c).
+use strict;
+use warnings;
+use PaxosCluster;
+use Test::More;
+
+my $c = PaxosCluster->new(nodes => 2);
+my ($n) = $c->nodes;
+$n->sql($_) for 'SELECT paxos_replicate_database()', 'CREATE ROLE app LOGIN';
+$n->sql(<<'SQL');
+CREATE TABLE generated (n int, doc xml, g text GENERATED ALWAYS AS ((xpath('/a', doc))[1]::text) STORED);
+CREATE TABLE indexed (n int PRIMARY KEY, doc xml);
+CREATE UNIQUE INDEX ON indexed (((xpath('/a', doc))[1]::text));
+CREATE SCHEMA closed;
+CREATE TABLE parent (n int, doc xml CHECK (length(doc::text) > 10), pin text) PARTITION BY LIST (n);
+CREATE TABLE closed.part PARTITION OF parent DEFAULT;
+INSERT INTO parent VALUES (1, NULL, 'secret');
+GRANT UPDATE (n, doc), DELETE ON generated, indexed, parent TO app;
+GRANT SELECT ON closed.part TO app;
+SQL
+like($n->try(qq{INSERT INTO $_ SELECT 1, '<a xmlns="secret"/>'})->{err}, qr/WARNING.*secret/s, "$_: libxml quotes the document") for qw(generated indexed);
+is($n->try("BEGIN; $_; ROLLBACK", user => 'app')->{err}, '', "$_: no warning")
+  for 'UPDATE generated SET n = 2', 'UPDATE indexed SET doc = NULL', 'DELETE FROM indexed';
+
+my $result = $n->try(q{UPDATE parent SET doc = '<?xml version="1.0"?><a/>'}, user => 'app');
+is($result->{sqlstate}, '23514', 'a normalized value can violate a constraint');
+unlike($result->{err}, qr/secret/, 'the error does not show the row');
+
+done_testing;
