@@ -827,17 +827,16 @@ skip_origin_only(Node *stmt, Oid table)
 }
 
 /*
- * Privileges on consensus tables are changed by the log alone, so that every node finds
- * here what an earlier slot has taken from who grants by a grant option; if it were
- * no answer, two such statements at once would hold up every learner.  That he cannot
- * look into the schema is another matter, and trouble of this node.
+ * An earlier slot can have taken the grant option, on all nodes alike.  If that were no result, two concurrent statements
+ * could stop every learner.  The privileges on a schema can be local.
  */
 static bool
-needs_grant_option(const PaxosDdlOp *op, Node *stmt, Oid table)
+lacks_grant_option(const PaxosDdlOp *op, const Node *stmt, const ErrorData *error)
 {
 	return IsA(stmt, GrantStmt) && (op->flags & PAXOS_DDL_AS_OWNER) != 0 &&
-		   PaxosSchemaAclCheck(get_rel_namespace(table), paxos_ddl_role_here(op->owner),
-							   ACL_USAGE) == ACLCHECK_OK;
+		   error->sqlerrcode == ERRCODE_INSUFFICIENT_PRIVILEGE &&
+		   strcmp(error->filename, "aclchk.c") == 0 &&
+		   strcmp(error->message_id, "permission denied for schema %s") != 0;
 }
 
 /* The description of a local object that can make PostgreSQL refuse to change the table's row type, or NULL. */
@@ -846,7 +845,7 @@ local_user_of_rows(const Node *stmt, Oid table)
 {
 	ListCell *lc;
 
-	foreach (lc, paxos_row_type_uses(stmt, table))
+	foreach (lc, IsA(stmt, AlterTableStmt) ? paxos_row_type_uses(table) : NIL)
 	{
 		const ObjectAddress *user = &((PaxosUse *) lfirst(lc))->user;
 		int64 id;
@@ -869,21 +868,18 @@ report_local_user(const char *user)
 			 errhint("Drop it, or the part of it that has the dependency.")));
 }
 
-/* In PG_CATCH.  A duplicate type has the same SQLSTATE, and can be local. */
+/* A duplicate type has the same SQLSTATE, and can be local. */
 static bool
-is_duplicate_trigger(MemoryContext caller)
+is_duplicate_trigger(const ErrorData *error)
 {
-	if (geterrcode() != ERRCODE_DUPLICATE_OBJECT)
-		return false;
-	MemoryContextSwitchTo(caller);
-	return strcmp(CopyErrorData()->filename, "trigger.c") == 0;
+	return error->sqlerrcode == ERRCODE_DUPLICATE_OBJECT &&
+		   strcmp(error->filename, "trigger.c") == 0;
 }
 
 static void
 run_one(const PaxosDdlOp *op, Node *stmt, Oid table)
 {
 	MemoryContext caller = CurrentMemoryContext;
-	bool may_lack_option = needs_grant_option(op, stmt, table);
 	bool clones = paxos_has_cloned_triggers(table);
 	const char *local_user = local_user_of_rows(stmt, table);
 	List *keys = paxos_fkey_remember_indexes(stmt, table);
@@ -909,26 +905,23 @@ run_one(const PaxosDdlOp *op, Node *stmt, Oid table)
 	{
 		ErrorData *error;
 
+		MemoryContextSwitchTo(caller);
+		error = CopyErrorData();
 		if (local_user != NULL && geterrcode() == ERRCODE_FEATURE_NOT_SUPPORTED)
-		{
-			MemoryContextSwitchTo(caller);
 			report_local_user(local_user);
-		}
 		/* Only what is replicated can depend on a consensus table (hooks/guard.c). */
 		if (geterrcode() == ERRCODE_DEPENDENT_OBJECTS_STILL_EXIST)
 			(void) paxos_err_decided();
 		/* A partition has a trigger with the name of a clone.  The copies of a trial have no triggers. */
-		if (clones && is_duplicate_trigger(caller))
+		if (clones && is_duplicate_trigger(error))
 			(void) paxos_err_decided();
-		if (may_lack_option && geterrcode() == ERRCODE_INSUFFICIENT_PRIVILEGE)
+		if (lacks_grant_option(op, stmt, error))
 		{
 			(void) errcode(ERRCODE_T_R_SERIALIZATION_FAILURE); /* it is tried again, and refused */
 			(void) paxos_err_decided();
 		}
 		if (!paxos_ddl_is_data_error())
 			PG_RE_THROW();
-		MemoryContextSwitchTo(caller);
-		error = CopyErrorData();
 		FlushErrorState();
 		SetUserIdAndSecContext(user, security);
 		refuse_rows(stmt, table, error);

@@ -561,12 +561,15 @@ check_issuer(const char *name, Oid nsp, const ObjectAddress *replaces, bool chec
 							   name)));
 }
 
-/* No session keeps us waiting in a catalog's unique index. */
+/* No session keeps us waiting in a catalog's unique index.  A column's sequence, which each node names itself, gives way. */
 static void
 clear_name(ObjectType type, const char *schema, Node *name)
 {
 	if (type == OBJECT_SCHEMA)
 		paxos_ddl_clear_name(NamespaceRelationId, strVal(name), InvalidOid);
+	else if (type == OBJECT_SEQUENCE && paxos_version_of_statement() >= PAXOS_VERSION_1_2)
+		(void) paxos_ddl_holder_of_name(strVal(llast(castNode(List, name))),
+										paxos_ddl_schema_here(schema));
 	else if (type == OBJECT_SEQUENCE)
 		paxos_ddl_clear_name(RelationRelationId, strVal(llast(castNode(List, name))),
 							 paxos_ddl_schema_here(schema));

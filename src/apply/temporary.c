@@ -104,28 +104,28 @@ drop_readers_of(Oid relid, AttrNumber attnum)
 	paxos_temporary_drop(users);
 }
 
-/* A new column needs values if it has a default or is generated, or if a domain has to be checked. */
+/* A new column needs values if it has a default or is generated, or if a domain has to be checked.  "serial" is no type. */
 static bool
 computes_values(const AlterTableCmd *cmd)
 {
 	const ColumnDef *column = (const ColumnDef *) cmd->def;
+	Oid type;
 
 	if (cmd->subtype != AT_AddColumn)
 		return cmd->subtype == AT_AlterColumnType;
-	return column->constraints != NIL ||
-		   get_typtype(LookupTypeNameOid(NULL, column->typeName, true)) == TYPTYPE_DOMAIN;
+	if (column->constraints != NIL)
+		return true;
+	type = LookupTypeNameOid(NULL, column->typeName, true);
+	return !OidIsValid(type) || get_typtype(type) == TYPTYPE_DOMAIN;
 }
 
 List *
-paxos_row_type_uses(const Node *stmt, Oid table)
+paxos_row_type_uses(Oid table)
 {
 	List *uses = NIL;
-	bool computes = false;
 	ListCell *lc;
 
-	foreach (lc, IsA(stmt, AlterTableStmt) ? ((const AlterTableStmt *) stmt)->cmds : NIL)
-		computes |= computes_values(lfirst_node(AlterTableCmd, lc));
-	foreach (lc, computes ? find_all_inheritors(table, NoLock, NULL) : NIL)
+	foreach (lc, find_all_inheritors(table, NoLock, NULL))
 		uses = list_concat(
 			uses, paxos_object_uses(paxos_object_containers(get_rel_type_id(lfirst_oid(lc)))));
 	return uses;
@@ -136,9 +136,12 @@ static void
 drop_users_of_row_type(const AlterTableStmt *stmt, Oid table)
 {
 	List *users = NIL;
+	bool computes = false;
 	ListCell *lc;
 
-	foreach (lc, paxos_row_type_uses((const Node *) stmt, table))
+	foreach (lc, stmt->cmds)
+		computes |= computes_values(lfirst_node(AlterTableCmd, lc));
+	foreach (lc, computes ? paxos_row_type_uses(table) : NIL)
 	{
 		const ObjectAddress *user = &((PaxosUse *) lfirst(lc))->user;
 		ObjectAddress view = paxos_cascade_whole(user);

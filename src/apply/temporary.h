@@ -20,7 +20,7 @@ extern void paxos_drop_temporary_users(Oid table);
 /* Only those in the way of the statement, also in the table's children; and such temporary functions. */
 extern void paxos_drop_temporary_views_for(const AlterTableStmt *stmt, Oid table);
 
-/* If the statement computes values of a column: the PaxosUse of the table's row type, and of the types that contain it. */
-extern List *paxos_row_type_uses(const Node *stmt, Oid table);
+/* The PaxosUse of the table's row type, and of the types that contain it. */
+extern List *paxos_row_type_uses(Oid table);
 
 #endif /* PAXOS_APPLY_TEMPORARY_H */

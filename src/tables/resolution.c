@@ -218,8 +218,7 @@ overloads_mentioned(const char *sql)
 			continue;
 		found = list_concat(found, overloads_named(ProcedureRelationId, schema, lsecond(names)));
 		found = list_concat(found, overloads_named(OperatorRelationId, schema, lsecond(names)));
-		if (paxos_name_exists(ProcedureRelationId, lsecond(names)))
-			found = add_type_for_call(found, schema, lsecond(names));
+		found = add_type_for_call(found, schema, lsecond(names));
 	} while (token != 0);
 	scanner_finish(scanner);
 	hash_destroy(mentions);
