@@ -475,8 +475,8 @@ run_locally(const char *sql, Oid owner)
 }
 
 /*
- * The table is dropped on all nodes, and created again here, in one transaction.  Its owner does that: the definition
- * can call that role's functions.
+ * The table is dropped on all nodes, and created again here, in one transaction.  Its owner does that, who has written
+ * the definition.
  */
 pg_nodiscard static bool
 make_local(Oid table)

@@ -288,6 +288,13 @@ is_installers(Oid function)
 		   !paxos_function_is_compiled(function);
 }
 
+/* While a statement runs as another role, its event triggers still run as the issuer. */
+static bool
+is_limited(void)
+{
+	return paxos_limits_user_code() || (OidIsValid(paxos_acting_for) && event_trigger == NULL);
+}
+
 bool
 paxos_user_code_is_refused(Oid function)
 {
@@ -295,8 +302,7 @@ paxos_user_code_is_refused(Oid function)
 		return false;
 	if (is_closed_to_issuer(function) || is_installers(function))
 		return true;
-	return paxos_limits_user_code() && (event_trigger == NULL || is_issuers(function)) &&
-		   !may_run(function);
+	return is_limited() && (event_trigger == NULL || is_issuers(function)) && !may_run(function);
 }
 
 static void
@@ -334,9 +340,8 @@ check_domains(void)
 {
 	ListCell *lc;
 
-	foreach (lc, paxos_limits_user_code() || OidIsValid(paxos_installing_for)
-					 ? paxos_mutable_domains_in_check()
-					 : NIL)
+	foreach (lc, is_limited() || OidIsValid(paxos_installing_for) ? paxos_mutable_domains_in_check()
+																  : NIL)
 		paxos_domain_require_trusted(lfirst_oid(lc));
 }
 
@@ -474,20 +479,26 @@ paxos_user_code_check_rules(const PlannedStmt *stmt)
 }
 
 static bool
-is_event_trigger(Oid function)
+can_be_event_trigger(Oid function)
 {
-	return (paxos_is_for_issuer() || paxos_applying) && has_event_trigger(function);
+	return (paxos_is_for_issuer() || paxos_applying) &&
+		   get_func_rettype(function) == EVENT_TRIGGEROID;
 }
 
 bool
 paxos_user_code_is_of_event_trigger(Oid function)
 {
-	return is_event_trigger(function) || is_issuers(function);
+	return can_be_event_trigger(function) || is_issuers(function);
 }
 
 static void
 enter_event_trigger(const FmgrInfo *function)
 {
+	/* PostgreSQL fires the triggers that it has listed before the first one. */
+	if (!has_event_trigger(function->fn_oid))
+		ereport(ERROR, (errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
+						errmsg("an event trigger was disabled or dropped during replicated DDL"),
+						errhint("The statement might succeed if retried.")));
 	if (is_tried_for_ordinary_role() && !definition_of(function->fn_oid).prosecdef)
 	{
 		GetUserIdAndSecContext(&replaced_user, &replaced_security);
@@ -513,7 +524,7 @@ on_call(FmgrHookEventType event, FmgrInfo *function, Datum *arg)
 	if (previous_fmgr != NULL)
 		previous_fmgr(event, function, arg);
 	if (event == FHET_START && event_trigger == NULL && function->fn_expr == NULL &&
-		is_event_trigger(function->fn_oid))
+		can_be_event_trigger(function->fn_oid))
 		enter_event_trigger(function);
 	else if (event == FHET_START)
 	{
