@@ -53,7 +53,6 @@
 #include "base/compat.h"
 #include "command/contrib.h"
 #include "command/expression_rules.h"
-#include "command/normal_value.h"
 #include "command/portable.h"
 #include "tables/composite.h"
 #include "tables/function_catalog.h"
@@ -449,15 +448,17 @@ paxos_column_is_origin_only(TupleDesc desc, AttrNumber attnum)
 	return paxos_column_needs_origin(desc, attnum, true);
 }
 
-/* The receiver would not normalize a value that it computes. */
+/*
+ * The receiver would not normalize a value that it computes.  And PostgreSQL 15 stores any value that an update of a parent
+ * gives to a column which is generated only in the child.
+ */
 bool
 paxos_column_is_in_snapshot(TupleDesc desc, AttrNumber attnum, bool of_1_2)
 {
 	const FormData_pg_attribute *att = TupleDescAttr(desc, attnum - 1);
 
 	return att->attgenerated == '\0' ||
-		   (of_1_2 && att->attgenerated == ATTRIBUTE_GENERATED_STORED && !att->attisdropped &&
-			paxos_text_loss(att->atttypid) != PAXOS_LOSES_NOTHING) ||
+		   (of_1_2 && att->attgenerated == ATTRIBUTE_GENERATED_STORED && !att->attisdropped) ||
 		   paxos_column_needs_origin(desc, attnum, of_1_2);
 }
 

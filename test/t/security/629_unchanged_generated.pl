@@ -5,7 +5,7 @@ use PaxosCluster;
 use Test::More;
 
 my $c = PaxosCluster->new(nodes => 2);
-my ($n) = $c->nodes;
+my ($n, $m) = $c->nodes;
 $n->sql($_) for 'SELECT paxos_replicate_database()', 'CREATE ROLE app LOGIN';
 $n->sql(<<'SQL');
 CREATE FUNCTION seen(x text) RETURNS text IMMUTABLE LANGUAGE plpgsql AS $$BEGIN RAISE INFO 'saw %', x; RETURN x; END$$;
@@ -55,6 +55,21 @@ CREATE FUNCTION set_pin() RETURNS trigger LANGUAGE plpgsql AS $$BEGIN NEW.pin = 
 CREATE TRIGGER set_pin BEFORE UPDATE ON keyed FOR EACH ROW EXECUTE FUNCTION set_pin();
 SQL
 is($n->sql('UPDATE keyed SET v = NULL RETURNING of_pin'), 'of trigger', "with a user's trigger, all are computed");
+
+SKIP:
+{
+	skip 'a partition cannot have a generated column of its own', 1 if $n->sql('SHOW server_version_num') >= 160_000;
+	$n->sql(<<'SQL');
+CREATE TABLE whole (id int PRIMARY KEY, twice int) PARTITION BY LIST (id);
+CREATE TABLE computed (id int PRIMARY KEY, twice int GENERATED ALWAYS AS (id * 2) STORED);
+ALTER TABLE whole ATTACH PARTITION computed DEFAULT;
+INSERT INTO computed VALUES (1);
+UPDATE whole SET twice = 99;
+SQL
+	$m->sql_after_barrier('SELECT paxos_resync()');
+	$m->poll_sql(q{SELECT state = 'loaded' FROM paxos.snapshot_progress});
+	is($m->sql('TABLE whole'), $n->sql('TABLE whole'), 'a snapshot keeps a value that was set through the parent');
+}
 $c->await_equal;
 
 done_testing;
