@@ -47,6 +47,13 @@ static const char *const extensions_query =
 	" FROM pg_extension WHERE extnamespace = $1 AND extname <> '" PAXOS_EXTENSION "'"
 	" HAVING count(*) > 0";
 
+/* PostgreSQL also drops an extension of another schema, if it has a member in this one. */
+static const char *const other_extensions_query =
+	"SELECT DISTINCT format('DROP EXTENSION IF EXISTS %I CASCADE', extname)"
+	" FROM pg_depend d JOIN pg_depend m USING (classid, objid) JOIN pg_extension e ON e.oid = m.refobjid"
+	" WHERE (d.refclassid, d.refobjid) = ('pg_namespace'::regclass, $1) AND m.deptype = 'e'"
+	"  AND extnamespace <> $1";
+
 /*
  * Tables go first, or they would lose their columns one by one.  DROP AGGREGATE has its own syntax for arguments, and the
  * statements for operator classes and families take a single name.
@@ -113,6 +120,7 @@ split_one(DropStmt *stmt)
 		return extensions != NIL && stmt->behavior == DROP_CASCADE ? lappend(extensions, stmt)
 																   : NIL;
 	contents = list_concat(statements_of(contents_query, nsp), extensions);
+	contents = list_concat(contents, statements_of(other_extensions_query, nsp));
 	if (contents != NIL && stmt->behavior == DROP_RESTRICT)
 		ereport(ERROR, (errcode(ERRCODE_DEPENDENT_OBJECTS_STILL_EXIST),
 						errmsg("cannot drop schema %s because other objects depend on it",
@@ -161,7 +169,8 @@ paxos_split_recreate_schema(CreateSchemaStmt *stmt)
 	nsp = owned_schema(stmt->schemaname);
 	dropped = paxos_ddl_texts_of(own_query, nsp);
 	if (dropped == NIL || strcmp(linitial(dropped), "true") != 0 ||
-		paxos_ddl_texts_of(contents_query, nsp) != NIL)
+		paxos_ddl_texts_of(contents_query, nsp) != NIL ||
+		paxos_ddl_texts_of(other_extensions_query, nsp) != NIL)
 		return NIL;
 
 	/* ALTER SCHEMA checks nothing if the owner stays the same. */
