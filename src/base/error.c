@@ -102,10 +102,8 @@ paxos_error_of_values(const ErrorData *edata)
 }
 
 /*
- * An invalid allocation is either a result of more than 1 GB or the length of a damaged value.  The
- * regular expression engine reports a lack of stack or memory with the SQLSTATE of a malformed
- * pattern; its own part of the message is never translated.  A locale or time zone that this node lacks is
- * reported as an invalid parameter.
+ * An invalid allocation is either a result of more than 1 GB or the length of a damaged value.  A locale or
+ * time zone that this node lacks is reported as an invalid parameter.
  */
 bool
 paxos_error_is_ambiguous(const ErrorData *edata)
@@ -118,10 +116,16 @@ paxos_error_is_ambiguous(const ErrorData *edata)
 	if (edata->sqlerrcode == ERRCODE_INVALID_PARAMETER_VALUE && edata->filename != NULL)
 		return strcmp(edata->filename, "guc.c") == 0 ||
 			   strncmp(edata->filename, "pg_locale", strlen("pg_locale")) == 0;
-	if (edata->sqlerrcode == ERRCODE_INVALID_REGULAR_EXPRESSION && edata->message != NULL)
-		return strstr(edata->message, "regular expression is too complex") != NULL ||
-			   strstr(edata->message, "out of memory") != NULL;
-	return false;
+	return paxos_error_of_regex_limit(edata);
+}
+
+/* It has the SQLSTATE of a malformed pattern.  The engine's own part of the message is never translated. */
+bool
+paxos_error_of_regex_limit(const ErrorData *edata)
+{
+	return edata->sqlerrcode == ERRCODE_INVALID_REGULAR_EXPRESSION && edata->message != NULL &&
+		   (strstr(edata->message, "regular expression is too complex") != NULL ||
+			strstr(edata->message, "out of memory") != NULL);
 }
 
 /*

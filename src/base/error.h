@@ -59,6 +59,9 @@ extern bool paxos_error_is_own(const ErrorData *edata);
 /* Is PostgreSQL's lock table full? */
 extern bool paxos_error_of_lock_table(const ErrorData *edata);
 
+/* Has a regular expression run out of stack or memory? */
+extern bool paxos_error_of_regex_limit(const ErrorData *edata);
+
 /* Has a procedural language raised it?  RAISE can choose any SQLSTATE. */
 extern bool paxos_error_of_language(const ErrorData *edata);
 

@@ -493,15 +493,21 @@ check_variables(const List *types)
 }
 
 static bool
-depends_on_process(int sqlstate)
+depends_on_process(const ErrorData *error)
 {
+	int sqlstate = error->sqlerrcode;
+
+	if (error->elevel != ERROR || paxos_error_of_language(error))
+		return false;
+	if (sqlstate == ERRCODE_INVALID_REGULAR_EXPRESSION)
+		return paxos_error_of_regex_limit(error);
+
 	/* The parser has failed to resolve a name, which a local object can cause. */
 	if (ERRCODE_TO_CATEGORY(sqlstate) == ERRCODE_SYNTAX_ERROR_OR_ACCESS_RULE_VIOLATION &&
-		sqlstate != ERRCODE_SYNTAX_ERROR && getinternalerrposition() > 0)
+		sqlstate != ERRCODE_SYNTAX_ERROR && error->internalpos > 0)
 		return true;
-	return paxos_error_is_transient(&(ErrorData){.sqlerrcode = sqlstate}) ||
-		   sqlstate == ERRCODE_INSUFFICIENT_PRIVILEGE || sqlstate == ERRCODE_OBJECT_IN_USE ||
-		   sqlstate == ERRCODE_STATEMENT_TOO_COMPLEX;
+	return paxos_error_is_transient(error) || sqlstate == ERRCODE_INSUFFICIENT_PRIVILEGE ||
+		   sqlstate == ERRCODE_OBJECT_IN_USE || sqlstate == ERRCODE_STATEMENT_TOO_COMPLEX;
 }
 
 static void
@@ -511,12 +517,12 @@ note_error(void *arg)
 	MemoryContext caller;
 	ErrorData *error;
 
-	if (call->local_error != NULL || !depends_on_process(geterrcode()))
+	if (call->local_error != NULL || geterrcode() == ERRCODE_SUCCESSFUL_COMPLETION)
 		return;
 	caller = MemoryContextSwitchTo(call->memory);
 	error = CopyErrorData();
 	MemoryContextSwitchTo(caller);
-	if (error->elevel == ERROR && !paxos_error_of_language(error))
+	if (depends_on_process(error))
 		call->local_error = error;
 	else
 		FreeErrorData(error);

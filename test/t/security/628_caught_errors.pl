@@ -16,6 +16,7 @@ BEGIN
 		WHEN 'fold' THEN RETURN fold(w);
 		WHEN 'parse' THEN RETURN jsonb_typeof(w::jsonb);
 		WHEN 'overload' THEN RETURN upper(w::varchar);
+		WHEN 'match' THEN RETURN '' ~ w;
 		WHEN 'raise' THEN RAISE insufficient_privilege;
 	END CASE;
 EXCEPTION WHEN others THEN
@@ -36,6 +37,7 @@ sub insert
 is(insert(q{'parse', '['})->{err}, '', 'an error that the value causes can be caught');
 is(insert(q{'raise', ''})->{err}, '', 'and so can one that the function raises');
 is(insert(q{'parse', repeat('[', 1000000)})->{sqlstate}, '54001', 'a lack of stack cannot');
+is(insert(q{'match', repeat('(?:', 1000000)})->{sqlstate}, '2201B', 'not even in a regular expression');
 like(insert(q{'fold', 'A'})->{err}, qr/permission denied for function fold.*cannot catch this error/s, 'nor can a missing privilege');
 
 $n->sql('GRANT CREATE ON SCHEMA public TO app');
