@@ -29,7 +29,7 @@ extern bool paxos_in_own_script(void);
 /* Is the extension in this database? */
 extern bool paxos_extension_here(void);
 
-/* True in our workers, and while a snapshot is sent or an index's function is parsed.  No more of users' code runs than in applying. */
+/* True in our workers, and while a snapshot is sent, a value is read back or an index's function is parsed.  No more of users' code runs than in applying. */
 extern bool paxos_serving;
 
 /* True in the learner process while it applies (hooks stand aside). */

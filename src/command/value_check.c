@@ -28,11 +28,13 @@
 #include "utils/guc.h"
 #include "utils/jsonb.h"
 #include "utils/lsyscache.h"
+#include "utils/memutils.h"
 #include "utils/rel.h"
 #include "utils/snapmgr.h"
 #include "utils/timestamp.h"
 
 #include "base/error.h"
+#include "base/stand_aside.h"
 #include "base/subtransaction.h"
 #include "base/version.h"
 #include "command/nesting.h"
@@ -201,6 +203,34 @@ read_text(void *arg)
 	r->value = paxos_fixed_input(r->type, r->typmod, r->text);
 }
 
+/*
+ * The current user need not be the role that has written the value, and no lock has kept a domain within the type from
+ * getting a constraint.  So users' functions are refused, as in a learner.  hooks/domain_check.c then examines all domains
+ * that have been checked in the memory context, so each value has its own.
+ */
+static ErrorData *
+read_without_user_code(Reading *reading)
+{
+	MemoryContext scratch =
+		AllocSetContextCreate(CurrentMemoryContext, "paxos value check", ALLOCSET_DEFAULT_SIZES);
+	MemoryContext caller = MemoryContextSwitchTo(scratch);
+	bool was_serving = paxos_serving;
+	ErrorData *error;
+	int16 length;
+	bool by_value;
+
+	paxos_serving = true;
+	error = paxos_intercept_error(read_text, reading);
+	paxos_serving = was_serving;
+	MemoryContextSwitchTo(caller);
+	if (error != NULL)
+		return error;
+	get_typlenbyval(reading->type, &length, &by_value);
+	reading->value = datumCopy(reading->value, by_value, length);
+	MemoryContextDelete(scratch);
+	return NULL;
+}
+
 static bool
 quotes_no_value(const ErrorData *error)
 {
@@ -226,7 +256,8 @@ read_back(Oid type, int32 typmod, const char *text, bool at_slot)
 
 	/* A warning can quote the value, too.  This is done for every value, so it avoids a nesting level of settings. */
 	client_min_messages = ERROR;
-	error = paxos_intercept_error(read_text, &reading);
+	error = type >= FirstNormalObjectId ? read_without_user_code(&reading)
+										: paxos_intercept_error(read_text, &reading);
 	client_min_messages = message_level;
 	if (error == NULL)
 		return reading.value;

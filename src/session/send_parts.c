@@ -15,7 +15,6 @@
 #include "access/detoast.h"
 #include "access/htup_details.h"
 #include "access/transam.h"
-#include "catalog/pg_type.h"
 #include "executor/tuptable.h"
 #include "miscadmin.h"
 #include "storage/proc.h"
@@ -26,7 +25,6 @@
 #include "utils/syscache.h"
 
 #include "base/compat.h"
-#include "base/inner_types.h"
 #include "base/trial.h"
 #include "base/version.h"
 #include "command/command.h"
@@ -38,6 +36,7 @@
 #include "session/wait.h"
 #include "tables/origin_only.h"
 #include "tables/parsed_text.h"
+#include "tables/setting_use.h"
 #include "tables/table.h"
 
 uint64
@@ -99,24 +98,14 @@ is_origin_only(Oid type)
 	return known[i].answer;
 }
 
-/* A composite type can get such an attribute at any time. */
-bool
-paxos_part_may_check_domains(TupleDesc desc)
+/* With its own settings, a session could test a hidden value by whether the constraints of its domain hold. */
+static void
+check_as(Oid type, int32 typmod, Datum value, const char *text)
 {
-	for (int i = 0; i < desc->natts; i++)
-	{
-		Oid type = TupleDescAttr(desc, i)->atttypid;
-		ListCell *lc;
+	int nest_level = type >= FirstNormalObjectId ? paxos_settings_fix(PAXOS_USES_NOTATION) : 0;
 
-		foreach (lc, type >= FirstNormalObjectId ? paxos_types_within(type) : NIL)
-		{
-			char kind = get_typtype(lfirst_oid(lc));
-
-			if (kind == TYPTYPE_DOMAIN || kind == TYPTYPE_COMPOSITE)
-				return true;
-		}
-	}
-	return false;
+	(void) paxos_value_check_sent(type, typmod, value, text);
+	paxos_settings_restore(nest_level);
 }
 
 /* Other nodes do not evaluate such constraints, and a value that an update keeps need not satisfy them any more. */
@@ -128,7 +117,7 @@ check_value(const FormData_pg_attribute *att, Datum value, const char *text)
 
 	if (type >= FirstNormalObjectId && is_origin_only(type))
 		type = getBaseTypeAndTypmod(type, &typmod);
-	(void) paxos_value_check_sent(type, typmod, value, text);
+	check_as(type, typmod, value, text);
 }
 
 /* Members before version 1.2 check the constraints of a domain when they read a key. */
@@ -141,7 +130,7 @@ paxos_part_check_key(const FormData_pg_attribute *att, Datum value, const char *
 	if (type >= FirstGenbkiObjectId &&
 		(paxos_version_in_use() >= PAXOS_VERSION_1_2 || is_origin_only(type)))
 		type = getBaseTypeAndTypmod(type, &typmod);
-	(void) paxos_value_check_sent(type, typmod, value, text);
+	check_as(type, typmod, value, text);
 }
 
 /*

@@ -87,7 +87,4 @@ extern void paxos_part_announce(PaxosCommand *set);
 extern void paxos_part_give_up(uint64 set);
 extern void paxos_part_keep(uint64 set);
 
-/* If so, describe such rows and their keys under paxos_restrict_to_owner(). */
-extern bool paxos_part_may_check_domains(TupleDesc desc);
-
 #endif /* PAXOS_SESSION_SEND_PARTS_H */

@@ -507,13 +507,14 @@ is_same_value(TupleTableSlot *old, TupleTableSlot *row, AttrNumber column)
 		   (is_null || datum_image_eq(before, after, att->attbyval, att->attlen));
 }
 
-/* PostgreSQL evaluates nothing for a column that an update keeps, and a message could quote values that the role may not read. */
+/* PostgreSQL does not compute a generated column that an update keeps, and a message could quote values that the role may not read. */
 static bool
 is_unaffected(const Condition *condition, TupleTableSlot *old, TupleTableSlot *row)
 {
 	ListCell *lc;
 
-	if (old == NULL || condition->column == 0 || !is_same_value(old, row, condition->column))
+	if (old == NULL || condition->column == 0 || condition->expr == NULL ||
+		!is_same_value(old, row, condition->column))
 		return false;
 	foreach (lc, pull_var_clause((Node *) condition->expr, 0))
 	{

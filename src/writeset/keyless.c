@@ -18,12 +18,12 @@
 #include "access/table.h"
 #include "access/tableam.h"
 #include "access/transam.h"
+#include "catalog/pg_type.h"
 #include "commands/trigger.h"
 #include "miscadmin.h"
 #include "utils/lsyscache.h"
 #include "utils/rel.h"
 #include "utils/snapmgr.h"
-#include "utils/typcache.h"
 
 #include "base/error.h"
 #include "base/inner_types.h"
@@ -182,7 +182,8 @@ paxos_keyless_checked_columns(TupleDesc desc)
 			continue;
 		foreach (lc, paxos_types_within(getBaseType(column->atttypid)))
 		{
-			if (DomainHasConstraints(lfirst_oid(lc)))
+			/* Asking the type cache for constraints would simplify them, which can call a user's function. */
+			if (get_typtype(lfirst_oid(lc)) == TYPTYPE_DOMAIN)
 				checked = bms_add_member(checked, column->attnum);
 		}
 	}

@@ -75,7 +75,6 @@
 #include "base/next_row.h"
 #include "base/settings.h"
 #include "base/shmem.h"
-#include "base/trial.h"
 #include "command/command.h"
 #include "command/result.h"
 #include "command/value_text.h"
@@ -153,9 +152,8 @@ typedef struct OpenTable
 	PaxosFollower *follower; /* NULL: no column draws from a sequence */
 	Snapshot before;         /* shows the former rows; NULL: their fate is not needed */
 	TupleTableSlot *former;
-	PaxosRowFate fate;   /* without a primary key: of the row in 'former' */
-	bool checks_domains; /* reading a value back can do so */
-	Bitmapset *checked;  /* paxos_keyless_checked_columns() */
+	PaxosRowFate fate;  /* without a primary key: of the row in 'former' */
+	Bitmapset *checked; /* paxos_keyless_checked_columns() */
 } OpenTable;
 
 /* A set on its way: what of it is in memory, and what has been sent. */
@@ -168,51 +166,23 @@ typedef struct Sending
 	uint32 first_part;         /* of those sent of it; 0: none */
 	PaxosRecording *recording; /* NULL: no table's changes are recorded */
 	HTAB *versions;            /* paxos_keyless_versions() */
-	Oid owner;                 /* as whom rows are being described, or InvalidOid */
-	PaxosPowers before;
 } Sending;
 
-/* An error of a wait must show only what the session's own role may see, so this precedes any sending. */
 static void
-leave_owner(Sending *s)
-{
-	if (OidIsValid(s->owner))
-		paxos_give_back(s->before);
-	s->owner = InvalidOid;
-}
-
-/*
- * Domains are checked as in a learner.  The role that sends a row need not be the one that has written it, and no lock has
- * kept a type from getting a constraint that calls a user's function.
- */
-static void
-become_owner(Sending *s, const OpenTable *o)
-{
-	if (!o->checks_domains || s->owner == o->rel->rd_rel->relowner)
-		return;
-	leave_owner(s);
-	s->owner = o->rel->rd_rel->relowner;
-	s->before = paxos_restrict_to_owner(s->owner);
-}
-
-static void
-open_table(Sending *s, OpenTable *o, const PaxosCaptureTable *t)
+open_table(OpenTable *o, const PaxosCapture *set, const PaxosCaptureTable *t, bool records)
 {
 	o->rel = table_open(t->relid, NoLock);
-	o->checks_domains = paxos_part_may_check_domains(RelationGetDescr(o->rel));
-	become_owner(s, o);
 	o->row = table_slot_create(o->rel, NULL);
 	paxos_next_row_begin(&o->next, o->rel);
 	o->follower = paxos_follow_begin(o->rel);
-	o->old = s->recording != NULL && paxos_is_recorded(t->relid) ? table_slot_create(o->rel, NULL)
-																 : NULL;
+	o->old = records && paxos_is_recorded(t->relid) ? table_slot_create(o->rel, NULL) : NULL;
 	o->output = paxos_outputs(RelationGetDescr(o->rel));
 	o->parsed = paxos_parsed_arguments(o->rel, PAXOS_PARSED_BY_ANY);
 	o->pk = OidIsValid(t->pk) ? index_open(t->pk, AccessShareLock) : NULL;
 	if (o->pk == NULL && t->identifies)
 		o->checked = paxos_keyless_checked_columns(RelationGetDescr(o->rel));
 	if (o->pk != NULL && paxos_moved_rows_possible(t))
-		o->before = paxos_moved_rows_snapshot(s->set);
+		o->before = paxos_moved_rows_snapshot(set);
 	if (o->pk == NULL || o->before != NULL)
 		o->former = table_slot_create(o->rel, NULL);
 	for (int i = 0; i < t->n_key; i++)
@@ -425,7 +395,6 @@ paxos_writeset_send_held(const PaxosWriteSet *body)
 static void
 send_part(Sending *s, const PaxosWriteSet *body)
 {
-	leave_owner(s);
 	send_next(body);
 	if (s->first_part == 0)
 		s->first_part = sent.n;
@@ -487,11 +456,10 @@ add_row(Sending *s, const PaxosCaptureChange *c)
 	if (o->rel == NULL)
 	{
 		paxos_capture_describe(t);
-		open_table(s, o, t);
+		open_table(o, s->set, t, s->recording != NULL);
 	}
 	if (o->pk == NULL && !paxos_keyless_fetch(o->rel, s->versions, c, o->former, o->row, &o->fate))
 		return;
-	become_owner(s, o);
 	old = MemoryContextSwitchTo(s->rows.cxt);
 	bytes = describe_row(&row, o, t, c);
 	paxos_part_check_row(o->rel, o->row, bytes);
@@ -499,7 +467,6 @@ add_row(Sending *s, const PaxosCaptureChange *c)
 	{
 		/* what has been described goes with the memory of those sent before it */
 		send_rows(s);
-		become_owner(s, o);
 		bytes = describe_row(&row, o, t, c);
 	}
 	if (o->follower != NULL && row.what == PAXOS_ROW_PRESENT)
@@ -610,14 +577,23 @@ list_tables(Sending *s, bool many, bool whole)
 	}
 }
 
+/* Those captured since the last step. */
 static void
-add_spilled_rows(Sending *s, PaxosSpillMark from)
+add_rows(Sending *s)
 {
-	PaxosSpillReader *reader = paxos_spill_read_from(s->set->more_changes, from);
+	PaxosCapture *set = s->set;
+	PaxosCaptureStep from = paxos_capture_last_step(set);
+	PaxosSpillReader *reader;
 	StringInfoData record;
 	uint32 tag;
 
+	s->versions = paxos_keyless_versions(set);
+	for (int i = from.n_changes; i < set->n_changes; i++)
+		add_row(s, &set->changes[i]);
+	if (set->more_changes == NULL)
+		return;
 	initStringInfo(&record);
+	reader = paxos_spill_read_from(set->more_changes, from.more_changes);
 	while (paxos_spill_next(reader, &tag, &record))
 	{
 		PaxosCaptureChange c = {(int) (tag & 0xffff), (uint8) (tag >> 16), (uint32) record.len,
@@ -625,21 +601,6 @@ add_spilled_rows(Sending *s, PaxosSpillMark from)
 
 		add_row(s, &c);
 	}
-}
-
-/* Those captured since the last step. */
-static void
-add_rows(Sending *s)
-{
-	PaxosCapture *set = s->set;
-	PaxosCaptureStep from = paxos_capture_last_step(set);
-
-	s->versions = paxos_keyless_versions(set);
-	for (int i = from.n_changes; i < set->n_changes; i++)
-		add_row(s, &set->changes[i]);
-	if (set->more_changes != NULL)
-		add_spilled_rows(s, from.more_changes);
-	leave_owner(s);
 }
 
 static void

@@ -1,4 +1,4 @@
-# Values are read back as the table's owner, and without users' functions, whoever sends the rows (src/writeset/propose.c).
+# Values are read back without users' functions, whoever stores or sends the rows (src/command/value_check.c).
 use strict;
 use warnings;
 use PaxosCluster;
@@ -10,17 +10,16 @@ $n->sql($_) for 'SELECT paxos_replicate_database()', 'CREATE ROLE app LOGIN', 'C
 $n->sql(<<'SQL');
 ALTER DEFAULT PRIVILEGES GRANT SELECT ON TABLES TO guest;
 CREATE DOMAIN short AS bytea CHECK (length(VALUE::text) = 10);
-CREATE DOMAIN hashed AS text CHECK (md5(VALUE) <> '');
 CREATE DOMAIN code AS int;
-CREATE TABLE kept (id int PRIMARY KEY, n int, s short, h hashed, c code);
-INSERT INTO kept VALUES (1, 0, 'abcd', 'a', 987654321);
+CREATE TABLE kept (id int PRIMARY KEY, n int, s short, c code);
+INSERT INTO kept VALUES (1, 0, 'abcd', 987654321);
 GRANT UPDATE (n) ON kept TO app;
 CREATE FUNCTION runs_ddl() RETURNS void SECURITY DEFINER SET search_path = '' LANGUAGE sql AS $$COMMENT ON TABLE public.kept IS 'x'$$;
 SQL
 $n->sql(q{CREATE FUNCTION spy(int) RETURNS bool LANGUAGE plpgsql AS $$BEGIN RAISE INFO 'runs as %', current_user; RETURN true; END$$}, user => 'app');
 
 my $i = 0;
-for my $sends ('SELECT runs_ddl()', 'DROP OWNED BY guest')
+for my $sends ('SELECT runs_ddl()', 'DROP OWNED BY guest', 'INSERT INTO t3 TABLE t3')
 {
 	$i++;
 	$n->sql("CREATE DOMAIN d$i AS int; CREATE TYPE c$i AS (a d$i)", user => 'app');
@@ -32,12 +31,16 @@ for my $sends ('SELECT runs_ddl()', 'DROP OWNED BY guest')
 }
 
 is($n->try('SET bytea_output = escape; UPDATE kept SET n = 1', user => 'app')->{err}, '', "the session's settings do not count for a kept value");
-$n->sql('REVOKE EXECUTE ON FUNCTION md5(text) FROM PUBLIC');
-is($n->try('UPDATE kept SET n = 2', user => 'app')->{err}, '', 'nor do its privileges');
 $n->sql(q{ALTER DOMAIN code ADD CHECK (chr(VALUE) <> '') NOT VALID});
 my $result = $n->try('UPDATE kept SET n = 3', user => 'app');
 is($result->{sqlstate}, '54000', 'a constraint can fail for such a value');
 unlike($result->{err}, qr/987654321/, 'but does not quote it');
+
+$n->sql('CREATE DOMAIN positive AS int CHECK (VALUE > 0); CREATE TABLE many (id int PRIMARY KEY, v positive)');
+$n->sql('SET paxos.ddl = tables; CREATE TABLE converted (LIKE many INCLUDING ALL) USING heap');
+$n->sql('INSERT INTO converted SELECT i, i FROM generate_series(1, 30000) i');
+is($n->try("SET statement_timeout = '30s'; $_")->{err}, '', "$_: the checks take linear time")
+  for 'INSERT INTO many TABLE converted', 'SET client_min_messages = warning; ALTER TABLE converted SET ACCESS METHOD paxos';
 $c->await_equal;
 
 done_testing;
