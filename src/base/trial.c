@@ -17,7 +17,6 @@
 #include "catalog/pg_namespace.h"
 #include "executor/spi.h"
 #include "miscadmin.h"
-#include "parser/scansup.h"
 #include "storage/lmgr.h"
 #include "tcop/utility.h"
 #include "utils/builtins.h"
@@ -262,18 +261,6 @@ paxos_trial_begin(PaxosTrial *trial)
 	(void) set_config_option("default_tablespace", "", PGC_USERSET, PGC_S_SESSION, GUC_ACTION_SAVE,
 							 true, ERROR, false);
 	trial->nested = paxos_begin_trying();
-}
-
-void
-paxos_trial_show(const char *schema)
-{
-	const char *path = GetConfigOption("search_path", false, false);
-
-	while (scanner_isspace(*path))
-		path++;
-	(void) set_config_option("search_path",
-							 *path == '\0' ? schema : psprintf("%s, %s", schema, path), PGC_USERSET,
-							 PGC_S_SESSION, GUC_ACTION_SAVE, true, ERROR, false);
 }
 
 void

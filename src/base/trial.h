@@ -32,9 +32,6 @@ extern void paxos_trial_forget_schema_names(void);
 extern void paxos_trial_note_schema_name(Oid nsp, const char *name);
 extern void paxos_trial_keep_schema_names(void);
 
-/* What stands in this schema is called by its bare name, in messages too. */
-extern void paxos_trial_show(const char *schema);
-
 /*
  * In PG_CATCH: the subtransaction must be gone before the error goes on, else
  * only it would be aborted and the session be left in a failed transaction.

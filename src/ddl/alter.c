@@ -300,7 +300,7 @@ try_alter(PaxosAlter *s, AlterTableStmt *stmt)
 		AtEOXact_GUC(true, nest_level);
 		using = paxos_alter_prepare(s, copy, changed->cmds);
 		nest_level = NewGUCNestLevel();
-		paxos_trial_show(schema);
+		paxos_copy_show(s->nsp);
 
 		/* PostgreSQL rejects a user who may not act as the owner. */
 		if (PaxosOwnsRelation(s->table, GetUserId()))
@@ -312,7 +312,7 @@ try_alter(PaxosAlter *s, AlterTableStmt *stmt)
 		/* Defaults get the session's search path, whatever their functions have set in the trial. */
 		AtEOXact_GUC(false, nest_level);
 		paxos_alter_compute_defaults(s, stmt->cmds, copy);
-		paxos_trial_show(schema);
+		paxos_copy_show(s->nsp);
 		if (keys)
 			foreign_keys = paxos_deparse_fkey_clauses(&s->op, s->table, copy, parents);
 		paxos_deparse_alter(s, stmt, copy, using, before, below, indexes);

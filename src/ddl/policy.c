@@ -241,7 +241,7 @@ try_policy(PaxosUtility *u, PaxosDdlOp *op, Oid table, const char *table_name,
 	{
 		Oid copy = paxos_ddl_make_copy(table, schema);
 
-		paxos_trial_show(schema);
+		paxos_copy_show(get_rel_namespace(table));
 		paxos_utility_next(&trial_u);
 		CommandCounterIncrement();
 		if (IsA(trial_u.pstmt->utilityStmt, RenameStmt))

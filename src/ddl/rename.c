@@ -79,7 +79,7 @@ try_rename(PaxosAlter *s, RenameStmt *stmt)
 	PAXOS_TRIAL();
 	{
 		(void) paxos_alter_make_copy(s);
-		paxos_trial_show(schema);
+		paxos_copy_show(s->nsp);
 		paxos_utility_next(&trial_u);
 	}
 	PAXOS_END_TRIAL();

@@ -20,6 +20,7 @@
 #include "miscadmin.h"
 #include "nodes/makefuncs.h"
 #include "parser/parse_utilcmd.h"
+#include "parser/scansup.h"
 #include "storage/lmgr.h"
 #include "tcop/utility.h"
 #include "utils/acl.h"
@@ -560,6 +561,18 @@ paxos_split_drop_index(PaxosUtility *u, DropStmt *stmt)
 	return true;
 }
 
+static void
+search_first(const char *schema)
+{
+	const char *path = GetConfigOption("search_path", false, false);
+
+	while (scanner_isspace(*path))
+		path++;
+	(void) set_config_option("search_path",
+							 *path == '\0' ? schema : psprintf("%s, %s", schema, path), PGC_USERSET,
+							 PGC_S_SESSION, GUC_ACTION_SAVE, true, ERROR, false);
+}
+
 /* ---- CREATE SCHEMA ---- */
 
 /* As in PostgreSQL, the owner creates the elements, with the schema first in the search path. */
@@ -577,7 +590,7 @@ paxos_split_create_schema(PaxosUtility *u, const CreateSchemaStmt *stmt)
 	run_parts(u, list_make1(empty));
 
 	nest_level = NewGUCNestLevel();
-	paxos_trial_show(quote_identifier(stmt->schemaname));
+	search_first(quote_identifier(stmt->schemaname));
 	GetUserIdAndSecContext(&user, &security);
 	SetUserIdAndSecContext(owner, security | SECURITY_LOCAL_USERID_CHANGE);
 	run_parts(u, transformCreateSchemaStmtElements(elements, stmt->schemaname));

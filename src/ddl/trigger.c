@@ -414,7 +414,7 @@ make_clone(Oid table)
 		psprintf("CREATE TABLE %s (LIKE %s) USING heap", name, paxos_qualified_name(table)));
 	paxos_ddl_run_text(psprintf("ALTER TABLE %s OWNER TO %s", name, quote_identifier(user)));
 	paxos_give_back(before);
-	paxos_trial_show(clone->schemaname);
+	paxos_copy_show(get_rel_namespace(table));
 	return clone;
 }
 
