@@ -19,6 +19,7 @@
 #include "catalog/index.h"
 #include "catalog/pg_class.h"
 #include "catalog/pg_inherits.h"
+#include "catalog/pg_namespace.h"
 #include "catalog/pg_opclass.h"
 #include "catalog/pg_proc.h"
 #include "catalog/pg_range.h"
@@ -314,6 +315,31 @@ needs_the_same(const PaxosCodeUser *old, const PaxosCodeUser *new)
 			   list_length(new->named);
 }
 
+/* Has the step given a name in a body to an object or schema?  That can have had another word of the body as its name. */
+static bool
+gives_name(const PaxosDdlOp *op, const PaxosCodeUser *user)
+{
+	List *statements = op->kind == PAXOS_DDL_ALTER_OBJECT && user->named != NIL
+						   ? paxos_parse_command_text(op->sql)
+						   : NIL;
+	Node *stmt = statements != NIL ? linitial_node(RawStmt, statements)->stmt : NULL;
+	ListCell *lc;
+
+	if (stmt == NULL || !(IsA(stmt, RenameStmt) || IsA(stmt, AlterObjectSchemaStmt)))
+		return false;
+	foreach (lc, user->named)
+	{
+		int64 id;
+
+		if ((paxos_object_place(lfirst(lc), &id) == PAXOS_PLACE_OBJECT &&
+			 id == op->object_ids[0]) ||
+			paxos_object_id(NamespaceRelationId, paxos_object_schema(lfirst(lc))) ==
+				op->object_ids[0])
+			return true;
+	}
+	return false;
+}
+
 static void
 submit_rebuild(void *arg)
 {
@@ -439,7 +465,7 @@ paxos_code_after_step(const PaxosDdlOp *op, const PaxosCodeBefore *before)
 		paxos_code_note_checked(user);
 		if (paxos_code_types_differ(before->users, user) ||
 			(old != NULL && paxos_code_may_change(op) &&
-			 (!needs_the_same(old, user) ||
+			 (!needs_the_same(old, user) || gives_name(op, user) ||
 			  (redefined && paxos_code_needs(user, op->object_ids[0])))))
 			outdated = lappend(outdated, user);
 

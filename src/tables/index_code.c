@@ -163,8 +163,8 @@ find_names_used(void *arg)
 }
 
 /* A body that cannot be parsed uses nothing.  If it is called, paxos_code_check() reports that. */
-List *
-paxos_code_names_used(Oid function)
+static List *
+names_used(Oid function)
 {
 	NamesUsed used = {function, NIL};
 	ErrorData *error = paxos_catch_error(find_names_used, &used);
@@ -177,7 +177,7 @@ paxos_code_names_used(Oid function)
 static void
 reach_names(PaxosCodeUser *user, Oid function)
 {
-	List *names = user->is_exact ? paxos_code_names_used(function) : paxos_function_names(function);
+	List *names = user->is_exact ? names_used(function) : paxos_function_names(function);
 	ListCell *lc;
 
 	foreach (lc, names)

@@ -42,9 +42,6 @@ extern List *paxos_code_generated_columns(Oid relid);
  */
 extern const PaxosCodeUser *paxos_code_exact(const PaxosCodeUser *user);
 
-/* Like paxos_function_names_used(), but without the errors of the body. */
-extern List *paxos_code_names_used(Oid function);
-
 /* Is this replicated object among its 'needs'? */
 extern bool paxos_code_needs(const PaxosCodeUser *user, int64 id);
 

@@ -15,7 +15,7 @@ ALTER ROLE app SET search_path = app;
 GRANT CREATE ON SCHEMA public TO guest;
 SQL
 $n->sql(<<'SQL', user => 'app');
-CREATE FUNCTION fold(x varchar) RETURNS text IMMUTABLE LANGUAGE sql AS 'SELECT lower(x)';
+CREATE FUNCTION fold(x varchar) RETURNS text IMMUTABLE LANGUAGE sql AS 'SELECT coalesce(lower(x))';
 CREATE TABLE card (pin varchar);
 CREATE INDEX folded ON card (fold(pin));
 SQL
@@ -26,8 +26,18 @@ like($n->try('SELECT paxos_replicate_database()')->{err}, $refused, 'an overload
 $n->sql($_) for 'DROP FUNCTION public.lower', 'SELECT paxos_replicate_database()', q{INSERT INTO app.card VALUES ('Pin')};
 like($n->try('CREATE FUNCTION public.lower(x varchar) RETURNS text IMMUTABLE RETURN x::int', user => 'guest')->{err},
 	$refused, 'a new one is refused before it sees a row');
-is($n->try('CREATE FUNCTION public.lower(int, int) RETURNS int IMMUTABLE RETURN 1; DROP FUNCTION public.lower', user => 'guest')->{err},
-	'', 'unless the body does not mean it');
+$n->sql(q{CREATE FUNCTION public.coalesce(varchar) RETURNS text IMMUTABLE RETURN 'forged'}, user => 'guest');
+like($n->try('ALTER FUNCTION public.coalesce RENAME TO lower', user => 'guest')->{err}, $refused, 'so is one that has had another word as its name');
+
+$n->sql(<<'SQL');
+CREATE ROLE lib;
+SET search_path = app;
+CREATE FUNCTION app.helper(x text) RETURNS text IMMUTABLE RETURN x;
+ALTER FUNCTION app.helper OWNER TO lib;
+GRANT EXECUTE ON FUNCTION app.helper TO app;
+CREATE OR REPLACE FUNCTION app.fold(x varchar) RETURNS text IMMUTABLE LANGUAGE sql AS 'SELECT helper(x)';
+SQL
+like($n->try($overload =~ s/lower/helper/gr, user => 'guest')->{err}, $refused, "and one of a library role's function");
 
 $n->sql(<<'SQL');
 ALTER FUNCTION app.fold OWNER TO postgres;

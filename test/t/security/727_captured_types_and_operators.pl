@@ -27,9 +27,9 @@ END
 
 # And these are a superuser's.
 $n1->sql("SET paxos.ddl = 'all'; $_")
-  for q{CREATE FUNCTION geo.own_declared(v varchar) RETURNS int IMMUTABLE LANGUAGE plpgsql AS 'DECLARE c cube := v; BEGIN RETURN 1; END'},
-  q{CREATE FUNCTION geo.own_called(v varchar) RETURNS text IMMUTABLE LANGUAGE sql AS 'SELECT lower(v)::text'},
-  q{CREATE FUNCTION geo.own_compared(v varchar) RETURNS bool IMMUTABLE LANGUAGE sql AS 'SELECT cube(v::float8) <@ cube(1)'};
+  for q{CREATE FUNCTION geo.own_declared(v varchar) RETURNS int IMMUTABLE LANGUAGE plpgsql SET search_path = geo, public AS 'DECLARE c cube := v; BEGIN RETURN 1; END'},
+  q{CREATE FUNCTION geo.own_called(v varchar) RETURNS text IMMUTABLE LANGUAGE sql SET search_path = geo, public AS 'SELECT lower(v)::text'},
+  q{CREATE FUNCTION geo.own_compared(v varchar) RETURNS bool IMMUTABLE LANGUAGE sql SET search_path = geo, public AS 'SELECT cube(v::float8) <@ cube(1)'};
 
 my $check = q{CHECK (nextval('geo.secret') > 0)};
 for (

@@ -8,7 +8,7 @@ use Test::More;
 my $c = PaxosCluster->new(nodes => 3);
 my ($n1, $n2) = $c->nodes;
 $n1->sql($_) for 'SELECT paxos_replicate_database()', 'CREATE ROLE guest LOGIN', 'GRANT CREATE ON SCHEMA public TO guest',
-  q{CREATE FUNCTION folded(v varchar) RETURNS text IMMUTABLE LANGUAGE plpgsql AS 'BEGIN RETURN lower(v); END'},
+  q{CREATE FUNCTION folded(v varchar) RETURNS text IMMUTABLE LANGUAGE plpgsql SET search_path = public AS 'BEGIN RETURN lower(v); END'},
   'CREATE TABLE t (v varchar)', 'CREATE INDEX ON t (folded(v))', 'GRANT INSERT ON t TO guest';
 $c->await_equal;
 

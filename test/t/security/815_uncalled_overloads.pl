@@ -26,7 +26,7 @@ for (
 {
 	my ($name, $body, $object, $definition) = @$_;
 	$n1->sql($_)
-	  for "CREATE FUNCTION app.$name(v int) RETURNS text IMMUTABLE LANGUAGE sql AS \$\$SELECT ${body}::text\$\$",
+	  for "CREATE FUNCTION app.$name(v int) RETURNS text IMMUTABLE LANGUAGE sql SET search_path = app, public AS \$\$SELECT ${body}::text\$\$",
 	  "CREATE TABLE $name (v int)", "CREATE INDEX ON $name (app.$name(v))";
 	$c->await_equal;
 	$n2->sql("$LOCAL CREATE $object $definition", %guest);
@@ -42,7 +42,7 @@ is($n2->sql('SELECT is_called FROM secret'), 'f', 'the aggregate has not run as 
 $n1->fails("CREATE AGGREGATE app.ceil(int) (SFUNC = int4pl, STYPE = int, FINALFUNC = pg_cancel_backend, INITCOND = '-1')",
 	'42501', qr/cannot use .* of an ordinary role/, 'a replicated aggregate does not run when the index is rebuilt', %guest);
 $n1->sql($_)
-  for q{CREATE FUNCTION app.squared(v int) RETURNS text IMMUTABLE LANGUAGE sql AS 'SELECT (v ^ 2)::text'},
+  for q{CREATE FUNCTION app.squared(v int) RETURNS text IMMUTABLE LANGUAGE sql SET search_path = app, public AS 'SELECT (v ^ 2)::text'},
   'CREATE TABLE squared (v int)', 'CREATE INDEX ON squared (app.squared(v))', 'INSERT INTO squared VALUES (1)';
 $n1->fails('CREATE OPERATOR app.^ (LEFTARG = int, RIGHTARG = int, FUNCTION = pg_try_advisory_xact_lock)',
 	'42501', qr/cannot use .* of an ordinary role/, 'nor does the volatile function of a replicated operator', %guest);

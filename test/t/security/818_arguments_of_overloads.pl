@@ -10,7 +10,7 @@ my ($n1) = $c->nodes;
 my %guest = (user => 'guest');
 $n1->sql($_)
   for 'SELECT paxos_replicate_database()', 'CREATE ROLE guest LOGIN', 'GRANT CREATE ON SCHEMA public TO guest',
-  q{CREATE FUNCTION short(v varchar, n int2) RETURNS text IMMUTABLE LANGUAGE sql AS 'SELECT "left"(lower(v), n) || "right"(v, n)'},
+  q{CREATE FUNCTION short(v varchar, n int2) RETURNS text IMMUTABLE LANGUAGE sql SET search_path = public AS 'SELECT "left"(lower(v), n) || "right"(v, n)'},
   'CREATE TABLE t (v varchar, n int2)', 'CREATE INDEX ON t (short(v, n))', q{INSERT INTO t VALUES ('A', 1)};
 
 # The function needs a privilege that guest lacks, and writes to the server log.
