@@ -34,6 +34,7 @@
 #include "command/row_key.h"
 #include "locks/lock_key.h"
 #include "tables/row_identity.h"
+#include "tables/setting_use.h"
 #include "tables/stored_tree.h"
 #include "tables/table.h"
 
@@ -51,6 +52,7 @@ typedef struct KeyIndex
 	IndexInfo *info;
 	Evaluator *idle; /* or NULL */
 	bool deferrable;
+	int settings;       /* on which its expressions depend */
 	Bitmapset *columns; /* as paxos_key_columns() has them */
 	Bitmapset
 		*named; /* by its expressions as they are stored; simplifying them depends on privileges */
@@ -122,6 +124,9 @@ describe_index(KeyIndex *k, Relation rel, Relation index)
 
 	k->oid = RelationGetRelid(index);
 	k->info = info;
+	k->settings = info->ii_Expressions != NIL || info->ii_Predicate != NIL
+					  ? paxos_settings_of_index(index)
+					  : 0;
 	k->columns = paxos_key_columns(NULL, index);
 	if (info->ii_Expressions != NIL)
 		pull_varattnos(paxos_index_expressions(k->oid), 1, &k->named);
@@ -283,6 +288,7 @@ index_values(KeyIndex *k, TupleTableSlot *row, Datum *values, bool *isnull)
 	Evaluator *e;
 	ExprContext *econtext;
 	int message_level = client_min_messages;
+	int nest_level;
 	bool indexed;
 
 	if (k->info->ii_Expressions == NIL && k->info->ii_Predicate == NIL)
@@ -290,6 +296,7 @@ index_values(KeyIndex *k, TupleTableSlot *row, Datum *values, bool *isnull)
 		FormIndexDatum(k->info, row, NULL, values, isnull);
 		return true;
 	}
+	nest_level = paxos_settings_fix(k->settings);
 	e = k->idle != NULL ? k->idle : make_evaluator(k->info);
 	k->idle = NULL;
 	MemoryContextSetParent(e->estate->es_query_cxt, CurTransactionContext);
@@ -314,6 +321,7 @@ index_values(KeyIndex *k, TupleTableSlot *row, Datum *values, bool *isnull)
 
 	MemoryContextSetParent(e->estate->es_query_cxt, context);
 	k->idle = e;
+	paxos_settings_restore(nest_level);
 	return indexed;
 }
 

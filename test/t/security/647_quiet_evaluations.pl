@@ -26,4 +26,13 @@ my $result = $n->try(q{UPDATE parent SET doc = '<?xml version="1.0"?><a/>'}, use
 is($result->{sqlstate}, '23514', 'a normalized value can violate a constraint');
 unlike($result->{err}, qr/secret/, 'the error does not show the row');
 
+$n->sql(<<'SQL');
+CREATE TABLE bytes (n int PRIMARY KEY, b bytea);
+CREATE UNIQUE INDEX ON bytes ((substr(b::text, 3)::uuid));
+INSERT INTO bytes VALUES (1, '01secret89abcdef');
+GRANT DELETE ON bytes TO app;
+SQL
+is($n->try(q{MERGE INTO bytes USING (SELECT) x ON true WHEN MATCHED AND set_config('bytea_output', 'escape', true) <> '' THEN DELETE}, user => 'app')->{err},
+	'', 'an old row is evaluated with the settings with which it was stored');
+
 done_testing;
