@@ -17,7 +17,8 @@ bool paxos_among_neighbors = false;
 /* ---- the command at hand ---- */
 
 /* What decides whether its error is its result. */
-static bool decided = false; /* paxos_err_decided() since it began */
+static bool decided = false;  /* paxos_err_decided() since it began */
+static bool is_local = false; /* paxos_err_local() since then */
 
 int
 paxos_err_decided(void)
@@ -27,8 +28,15 @@ paxos_err_decided(void)
 }
 
 void
+paxos_err_local(void)
+{
+	is_local = true;
+}
+
+void
 paxos_err_forget(void)
 {
+	is_local = false;
 	paxos_among_neighbors = false;
 	decided = false;
 }
@@ -36,7 +44,7 @@ paxos_err_forget(void)
 bool
 paxos_err_was_decided(void)
 {
-	return decided;
+	return decided && !is_local;
 }
 
 /*
@@ -108,6 +116,8 @@ paxos_error_of_values(const ErrorData *edata)
 bool
 paxos_error_is_ambiguous(const ErrorData *edata)
 {
+	if (is_local)
+		return true;
 	if (paxos_among_neighbors &&
 		ERRCODE_TO_CATEGORY(edata->sqlerrcode) != ERRCODE_INTEGRITY_CONSTRAINT_VIOLATION)
 		return true;

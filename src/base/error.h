@@ -59,6 +59,9 @@ extern bool paxos_error_is_own(const ErrorData *edata);
 /* Is PostgreSQL's lock table full? */
 extern bool paxos_error_of_lock_table(const ErrorData *edata);
 
+/* The error at hand comes from code that only this node may have, such as an event trigger.  Nothing makes it a result. */
+extern void paxos_err_local(void);
+
 /* Has a regular expression run out of stack or memory? */
 extern bool paxos_error_of_regex_limit(const ErrorData *edata);
 

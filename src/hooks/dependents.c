@@ -360,17 +360,23 @@ check_dependencies(ObjectAddress object)
 
 /* PostgreSQL links the two operators, so this node alone would call the local one in place of the replicated one. */
 static void
-check_negator(const ObjectAddress *object)
+check_partner(Oid created, Oid partner, const char *kind)
 {
-	Oid negator =
-		object->classId == OperatorRelationId ? get_negator(object->objectId) : InvalidOid;
-
-	if (OidIsValid(negator) && paxos_object_id(OperatorRelationId, negator) != 0 &&
-		paxos_object_id(OperatorRelationId, object->objectId) == 0)
+	if (OidIsValid(partner) && paxos_object_id(OperatorRelationId, partner) != 0)
 		ereport(ERROR, (errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-						errmsg("local operator %s cannot have a replicated negator",
-							   format_operator(object->objectId)),
+						errmsg("local operator %s cannot have a replicated %s",
+							   format_operator(created), kind),
 						errhint("Create it with paxos.ddl = 'all'.")));
+}
+
+static void
+check_partners(const ObjectAddress *object)
+{
+	if (object->classId != OperatorRelationId ||
+		paxos_object_id(OperatorRelationId, object->objectId) != 0)
+		return;
+	check_partner(object->objectId, get_negator(object->objectId), "negator");
+	check_partner(object->objectId, get_commutator(object->objectId), "commutator");
 }
 
 /* The name in a local CREATE TRIGGER or RULE can have come to mean a replicated view. */
@@ -391,7 +397,7 @@ check_object(ObjectAddress object)
 						 GetAttrDefaultOid(object.objectId, object.objectSubId));
 	paxos_temporary_await_clean_up();
 	check_dependencies(object);
-	check_negator(&object);
+	check_partners(&object);
 	check_relation_of(&object);
 
 	/* It can be converted or copied later. */

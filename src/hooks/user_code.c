@@ -63,6 +63,7 @@
 
 #include "apply/extension.h"
 #include "base/compat.h"
+#include "base/error.h"
 #include "base/own_objects.h"
 #include "base/stand_aside.h"
 #include "base/trial.h"
@@ -508,8 +509,10 @@ enter_event_trigger(const FmgrInfo *function)
 }
 
 static void
-leave_event_trigger(void)
+leave_event_trigger(bool succeeded)
 {
+	if (!succeeded && paxos_applying && MyBackendType == B_BG_WORKER)
+		paxos_err_local();
 	if (OidIsValid(replaced_user))
 		SetUserIdAndSecContext(replaced_user, replaced_security);
 	replaced_user = InvalidOid;
@@ -532,7 +535,7 @@ on_call(FmgrHookEventType event, FmgrInfo *function, Datum *arg)
 		paxos_index_function_enter(function);
 	}
 	else if (function == event_trigger)
-		leave_event_trigger();
+		leave_event_trigger(event == FHET_END);
 	else
 		paxos_index_function_leave(function, event == FHET_END);
 }

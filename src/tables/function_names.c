@@ -412,10 +412,17 @@ may_be_meant(Oid class_id, Oid object_id)
 	return paxos_function_may_use(&(ObjectAddress){class_id, object_id, 0}, true);
 }
 
+/* Each node names its array types itself. */
+static bool
+has_name_on_all_nodes(Oid class_id, Oid type)
+{
+	return !type_is_array(type) && paxos_is_on_all_nodes(class_id, type);
+}
+
 bool
 paxos_type_has_namesake(const List *names, const ObjectAddress *type)
 {
-	return has_namesake(names, type, paxos_is_on_all_nodes);
+	return has_namesake(names, type, has_name_on_all_nodes);
 }
 
 List *
