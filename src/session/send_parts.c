@@ -34,6 +34,7 @@
 #include "command/value_text.h"
 #include "session/send_parts.h"
 #include "session/wait.h"
+#include "tables/object.h"
 #include "tables/origin_only.h"
 #include "tables/parsed_text.h"
 #include "tables/setting_use.h"
@@ -98,13 +99,29 @@ is_origin_only(Oid type)
 	return known[i].answer;
 }
 
-/* With its own settings, a session could test a hidden value by whether the constraints of its domain hold. */
+/*
+ * With its own settings, a session could test a hidden value by whether the constraints of its domain hold.  And DDL that
+ * runs as another role sends the earlier rows, whose constraints must not get that role's privileges.
+ */
 static void
-check_as(Oid type, int32 typmod, Datum value, const char *text)
+check_as(const FormData_pg_attribute *att, Oid type, int32 typmod, Datum value, const char *text)
 {
-	int nest_level = type >= FirstNormalObjectId ? paxos_settings_fix(PAXOS_USES_NOTATION) : 0;
+	int nest_level;
+	Oid user;
+	int security;
 
+	if (type < FirstNormalObjectId)
+	{
+		(void) paxos_value_check_sent(type, typmod, value, text);
+		return;
+	}
+	nest_level = paxos_settings_fix(PAXOS_USES_NOTATION);
+	GetUserIdAndSecContext(&user, &security);
+	if (InLocalUserIdChange())
+		SetUserIdAndSecContext(
+			paxos_object_owner(&(ObjectAddress){RelationRelationId, att->attrelid, 0}), security);
 	(void) paxos_value_check_sent(type, typmod, value, text);
+	SetUserIdAndSecContext(user, security);
 	paxos_settings_restore(nest_level);
 }
 
@@ -117,7 +134,7 @@ check_value(const FormData_pg_attribute *att, Datum value, const char *text)
 
 	if (type >= FirstNormalObjectId && is_origin_only(type))
 		type = getBaseTypeAndTypmod(type, &typmod);
-	check_as(type, typmod, value, text);
+	check_as(att, type, typmod, value, text);
 }
 
 /* Members before version 1.2 check the constraints of a domain when they read a key. */
@@ -130,7 +147,7 @@ paxos_part_check_key(const FormData_pg_attribute *att, Datum value, const char *
 	if (type >= FirstGenbkiObjectId &&
 		(paxos_version_in_use() >= PAXOS_VERSION_1_2 || is_origin_only(type)))
 		type = getBaseTypeAndTypmod(type, &typmod);
-	check_as(type, typmod, value, text);
+	check_as(att, type, typmod, value, text);
 }
 
 /*

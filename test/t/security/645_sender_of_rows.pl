@@ -30,6 +30,14 @@ for my $sends ('SELECT runs_ddl()', 'DROP OWNED BY guest', 'INSERT INTO t3 TABLE
 	$session->close;
 }
 
+$n->sql(q{CREATE FUNCTION closed(int) RETURNS bool IMMUTABLE RETURN false; REVOKE ALL ON FUNCTION closed FROM PUBLIC});
+$n->sql('CREATE DOMAIN d AS int; CREATE TYPE c AS (a d)', user => 'app');
+my $writer = $n->session(user => 'app');
+$writer->query(q{BEGIN; CREATE TABLE t (v c); INSERT INTO t VALUES ('(1)')});
+$n->sql('ALTER DOMAIN d ADD CHECK (closed(VALUE)) NOT VALID', user => 'app');
+like($writer->query('SELECT runs_ddl()'), qr/permission denied for function closed/, "nor does it get the sender's privileges");
+$writer->close;
+
 is($n->try('SET bytea_output = escape; UPDATE kept SET n = 1', user => 'app')->{err}, '', "the session's settings do not count for a kept value");
 $n->sql(q{ALTER DOMAIN code ADD CHECK (chr(VALUE) <> '') NOT VALID});
 my $result = $n->try('UPDATE kept SET n = 3', user => 'app');
