@@ -60,6 +60,7 @@
 #include "ddl/alter_clauses.h"
 #include "ddl/clauses.h"
 #include "ddl/copy.h"
+#include "ddl/copy_names.h"
 #include "ddl/foreign_key.h"
 #include "ddl/grant.h"
 #include "ddl/inheritance.h"

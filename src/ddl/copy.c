@@ -32,22 +32,18 @@
 #include "miscadmin.h"
 #include "nodes/makefuncs.h"
 #include "parser/parser.h"
-#include "utils/acl.h"
 #include "utils/array.h"
 #include "utils/builtins.h"
-#include "utils/guc.h"
 #include "utils/inval.h"
 #include "utils/lsyscache.h"
 #include "utils/rel.h"
 #include "utils/ruleutils.h"
 #include "utils/syscache.h"
-#include "utils/varlena.h"
 
 #include "apply/inheritance.h"
 #include "apply/scratch_storage.h"
 #include "apply/snapshot_table.h"
 #include "apply/statement.h"
-#include "base/compat.h"
 #include "base/pending_index.h"
 #include "base/scratch_name.h"
 #include "base/trial.h"
@@ -113,7 +109,7 @@ paxos_copy_make_schema(Oid nsp)
 	int security;
 
 	/*
-	 * The schema is in the trial's search path, and its name can be guessed.  If it exists
+	 * The schema can be in the trial's search path, and its name can be guessed.  If it exists
 	 * and is not ours, CREATE SCHEMA fails.
 	 */
 	if (OidIsValid(address.objectId) && paxos_object_owner(&address) == BOOTSTRAP_SUPERUSERID)
@@ -123,34 +119,6 @@ paxos_copy_make_schema(Oid nsp)
 	paxos_ddl_run_unseen(psprintf("CREATE SCHEMA %s", schema));
 	paxos_ddl_run_unseen(psprintf("GRANT ALL ON SCHEMA %s TO PUBLIC", schema));
 	SetUserIdAndSecContext(user, security);
-}
-
-static bool
-means_schema(const char *entry, Oid nsp)
-{
-	const char *name = strcmp(entry, "$user") == 0 ? GetUserNameFromId(GetUserId(), false) : entry;
-
-	return get_namespace_oid(name, true) == nsp &&
-		   PaxosSchemaAclCheck(nsp, GetUserId(), ACL_USAGE) == ACLCHECK_OK;
-}
-
-/* A copy must hide nothing but its original.  The table's owner chooses the names of its children, and need not be trusted. */
-void
-paxos_copy_show(Oid nsp)
-{
-	List *entries;
-	StringInfoData path;
-	int place = 0;
-	ListCell *lc;
-
-	(void) SplitIdentifierString(pstrdup(namespace_search_path), ',', &entries);
-	while (place < list_length(entries) && !means_schema(list_nth(entries, place), nsp))
-		place++;
-	initStringInfo(&path);
-	foreach (lc, list_insert_nth(entries, place, paxos_copy_schema(nsp)))
-		appendStringInfo(&path, "%s%s", path.len > 0 ? ", " : "", quote_identifier(lfirst(lc)));
-	(void) set_config_option("search_path", path.data, PGC_USERSET, PGC_S_SESSION, GUC_ACTION_SAVE,
-							 true, ERROR, false);
 }
 
 static char *

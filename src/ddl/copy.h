@@ -36,7 +36,4 @@ extern Oid paxos_copy_of(Oid relid);
 extern RangeVar *paxos_copy_name(Oid relid);
 extern void paxos_copy_make_schema(Oid nsp);
 
-/* Adds the copies for this schema to the search path, so that messages call them by their bare names. */
-extern void paxos_copy_show(Oid nsp);
-
 #endif /* PAXOS_DDL_COPY_H */

@@ -55,6 +55,7 @@
 #include "base/version.h"
 #include "command/command.h"
 #include "ddl/copy.h"
+#include "ddl/copy_names.h"
 #include "ddl/members.h"
 #include "ddl/owner_privileges.h"
 #include "ddl/policy.h"

@@ -34,6 +34,7 @@
 #include "base/utility.h"
 #include "command/command.h"
 #include "ddl/copy.h"
+#include "ddl/copy_names.h"
 #include "ddl/foreign_key.h"
 #include "ddl/members.h"
 #include "ddl/partition_tree.h"

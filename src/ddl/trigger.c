@@ -72,6 +72,7 @@
 #include "command/command.h"
 #include "command/ddl_option.h"
 #include "ddl/copy.h"
+#include "ddl/copy_names.h"
 #include "ddl/members.h"
 #include "ddl/partition_tree.h"
 #include "ddl/retry.h"

@@ -34,4 +34,9 @@ finds_own_table($_)
 $c->await_equal;
 is($m->sql('INSERT INTO app.config (id) VALUES (1) RETURNING s > 0'), 't', 'the statements have changed the table that they name');
 
+$n->sql(q{CREATE OR REPLACE FUNCTION look() RETURNS int STABLE LANGUAGE plpgsql AS $$BEGIN RAISE INFO 'found %', to_regclass('orders'); RETURN 1; END$$});
+unlike($n->try('ALTER TABLE app.orders ADD twice int GENERATED ALWAYS AS (other * 2) STORED')->{err}, qr/found (?!<NULL>)|ERROR/, 'a name that means nothing finds no copy');
+like($n->try('ALTER TABLE app.orders DROP other')->{err}, qr/column twice of table app\.orders depends/, 'an error names the original');
+like($n->try('ALTER TABLE app.orders DROP other CASCADE')->{err}, qr/cascades to column twice of table app\.orders/, 'and so does a notice');
+
 done_testing;

@@ -1,0 +1,109 @@
+/*
+ * copy_names.c
+ *	  Messages of a trial name a copy as they would name its original.
+ *
+ * PostgreSQL omits the schema of a visible table, so the copies go into the search path.  But the owner of a table chooses
+ * the names of its children, and must not capture a name in the issuer's code.  So a copy is visible only where its original
+ * is, and otherwise its schema is replaced in the text.
+ *
+ * No state.
+ */
+#include "postgres.h"
+
+#include "catalog/namespace.h"
+#include "miscadmin.h"
+#include "utils/acl.h"
+#include "utils/builtins.h"
+#include "utils/guc.h"
+#include "utils/memutils.h"
+#include "utils/varlena.h"
+
+#include "base/compat.h"
+#include "base/scratch_name.h"
+#include "ddl/copy_names.h"
+#include "tables/table.h"
+
+typedef struct SchemaAlias
+{
+	ErrorContextCallback callback;
+	const char *copy;
+	const char *original;
+} SchemaAlias;
+
+static bool
+means_schema(const char *entry, Oid nsp)
+{
+	const char *name = strcmp(entry, "$user") == 0 ? GetUserNameFromId(GetUserId(), false) : entry;
+
+	return get_namespace_oid(name, true) == nsp &&
+		   PaxosSchemaAclCheck(nsp, GetUserId(), ACL_USAGE) == ACLCHECK_OK;
+}
+
+static void
+add_to_path(Oid nsp)
+{
+	List *entries;
+	StringInfoData path;
+	int place = 0;
+	ListCell *lc;
+
+	(void) SplitIdentifierString(pstrdup(namespace_search_path), ',', &entries);
+	while (place < list_length(entries) && !means_schema(list_nth(entries, place), nsp))
+		place++;
+	if (place == list_length(entries))
+		return;
+	initStringInfo(&path);
+	foreach (lc, list_insert_nth(entries, place, paxos_copy_schema(nsp)))
+		appendStringInfo(&path, "%s%s", path.len > 0 ? ", " : "", quote_identifier(lfirst(lc)));
+	(void) set_config_option("search_path", path.data, PGC_USERSET, PGC_S_SESSION, GUC_ACTION_SAVE,
+							 true, ERROR, false);
+}
+
+/* NULL if there is nothing to replace. */
+static char *
+with_original(const char *text, const SchemaAlias *alias)
+{
+	const char *found = text != NULL ? strstr(text, alias->copy) : NULL;
+	StringInfoData result;
+
+	if (found == NULL)
+		return NULL;
+	initStringInfo(&result);
+	for (; found != NULL; found = strstr(text, alias->copy))
+	{
+		appendStringInfo(&result, "%.*s%s", (int) (found - text), text, alias->original);
+		text = found + strlen(alias->copy);
+	}
+	appendStringInfoString(&result, text);
+	return result.data;
+}
+
+static void
+rewrite_message(void *alias)
+{
+	MemoryContext caller = MemoryContextSwitchTo(CurTransactionContext);
+	const ErrorData *error = CopyErrorData();
+	const char *message = with_original(error->message, alias);
+	const char *detail = with_original(error->detail, alias);
+	const char *hint = with_original(error->hint, alias);
+
+	MemoryContextSwitchTo(caller);
+	if (message != NULL)
+		errmsg_internal("%s", message);
+	if (detail != NULL)
+		errdetail_internal("%s", detail);
+	if (hint != NULL)
+		errhint("%s", hint);
+}
+
+void
+paxos_copy_show(Oid nsp)
+{
+	SchemaAlias *alias = palloc(sizeof(SchemaAlias));
+
+	add_to_path(nsp);
+	alias->copy = psprintf("%s.", paxos_copy_schema(nsp));
+	alias->original = psprintf("%s.", quote_identifier(paxos_schema_name(nsp)));
+	alias->callback = (ErrorContextCallback){error_context_stack, rewrite_message, alias};
+	error_context_stack = &alias->callback;
+}
