@@ -325,7 +325,9 @@ gives_name(const PaxosDdlOp *op, const PaxosCodeUser *user)
 	Node *stmt = statements != NIL ? linitial_node(RawStmt, statements)->stmt : NULL;
 	ListCell *lc;
 
-	if (stmt == NULL || !(IsA(stmt, RenameStmt) || IsA(stmt, AlterObjectSchemaStmt)))
+	if (stmt == NULL ||
+		!((IsA(stmt, RenameStmt) && ((RenameStmt *) stmt)->renameType != OBJECT_DOMCONSTRAINT) ||
+		  IsA(stmt, AlterObjectSchemaStmt)))
 		return false;
 	foreach (lc, user->named)
 	{

@@ -207,6 +207,7 @@ read_words(HeapTuple row, HTAB *mentions)
 	bool is_sql = ((Form_pg_proc) GETSTRUCT(row))->prolang == SQLlanguageId;
 	List *objects = add_operator(NIL, mentions, "="); /* of CASE, IN and NULLIF */
 	bool follows_dot = false;
+	bool follows_value = false; /* as in (x).f */
 
 	for (const char *p = paxos_function_text(row, Anum_pg_proc_prosrc); *p != '\0';)
 	{
@@ -220,7 +221,7 @@ read_words(HeapTuple row, HTAB *mentions)
 			objects = add_implied_operators(objects, mentions, word);
 
 			/* x.f can mean f(x). */
-			if (follows_dot && is_sql)
+			if (follows_dot && (is_sql || follows_value))
 				objects = add_word(objects, mentions, word, '(');
 		}
 		else if (*p == '"')
@@ -239,6 +240,7 @@ read_words(HeapTuple row, HTAB *mentions)
 			objects = add_implied_operators(add_operator(objects, mentions, name), mentions, name);
 		}
 		follows_dot = *p == '.' || (follows_dot && strchr("\" \t\r\n", *p) != NULL);
+		follows_value = *p == ')' || (follows_value && strchr(".\" \t\r\n", *p) != NULL);
 		p += Max(n, 1);
 	}
 	return objects;

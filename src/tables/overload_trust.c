@@ -14,16 +14,19 @@
 #include "postgres.h"
 
 #include "catalog/namespace.h"
+#include "catalog/pg_collation.h"
 #include "catalog/pg_namespace.h"
 #include "catalog/pg_operator.h"
 #include "catalog/pg_proc.h"
 #include "catalog/pg_type.h"
 #include "miscadmin.h"
+#include "regex/regex.h"
 #include "utils/acl.h"
+#include "utils/builtins.h"
 #include "utils/lsyscache.h"
 #include "utils/regproc.h"
 
-#include "base/address_list.h"
+#include "base/compat.h"
 #include "tables/function_catalog.h"
 #include "tables/function_names.h"
 #include "tables/function_objects.h"
@@ -32,14 +35,31 @@
 #include "tables/object_use.h"
 #include "tables/overload_trust.h"
 
-/* Could its owner change the function or the table anyway? */
+/* The constructors of a range type belong to a superuser, but the owner of the type has chosen their name. */
+static Oid
+author_of(const ObjectAddress *object)
+{
+	ObjectAddress whole;
+	int64 altered;
+	int64 id;
+
+	if (paxos_object_place(object, &id) == PAXOS_PLACE_OBJECT &&
+		paxos_object_of_id(id, &whole, &altered))
+		return paxos_object_owner(&whole);
+	return paxos_object_owner(object);
+}
+
+/* Could its author change the function or the table anyway?  Nobody has chosen the owner of "public". */
 static bool
 is_trusted(const ObjectAddress *object, const ObjectAddress *function, const PaxosCodeUser *user)
 {
-	Oid role = paxos_object_owner(object);
+	ObjectAddress schema = {NamespaceRelationId, paxos_object_schema(function), 0};
+	Oid role = author_of(object);
 
 	return is_member_of_role(role, user->owner) ||
-		   is_member_of_role(role, paxos_object_owner(function));
+		   is_member_of_role(role, paxos_object_owner(function)) ||
+		   (schema.objectId != get_namespace_oid("public", true) &&
+			role == paxos_object_owner(&schema));
 }
 
 /* Only its owner's values have such a type, whereas a domain accepts those of its base type. */
@@ -80,42 +100,51 @@ implicit_schemas(Oid function)
 	return schemas;
 }
 
-/* The constructors of a range type belong to a superuser. */
+/* paxos_function_names() has the operator "=" for every body. */
 static bool
-has_same_author(const ObjectAddress *a, const ObjectAddress *b)
+is_unused_equality(const ObjectAddress *object, Oid function)
 {
-	int64 id_a;
-	int64 id_b;
+	const char *name = object->classId == OperatorRelationId ? get_opname(object->objectId) : NULL;
+	char *body = paxos_function_text(paxos_function_row(function), Anum_pg_proc_prosrc);
 
-	return paxos_object_owner(a) == paxos_object_owner(b) ||
-		   (paxos_object_place(a, &id_a) == PAXOS_PLACE_OBJECT &&
-			paxos_object_place(b, &id_b) == PAXOS_PLACE_OBJECT && id_a == id_b);
+	return name != NULL && strcmp(name, "=") == 0 &&
+		   !RE_compile_and_execute(
+			   cstring_to_text("[^:]=|\\m(case|in|nullif|distinct|using|natural)\\M"), body,
+			   (int) strlen(body), REG_ADVANCED | REG_ICASE | REG_NOSUB, C_COLLATION_OID, 0, NULL);
+}
+
+/* The search path of the function's callers is unknown, and can have any schema that they may use. */
+static bool
+can_be_meant(const ObjectAddress *object, const ObjectAddress *function, const PaxosCodeUser *user)
+{
+	return (paxos_is_on_all_nodes(object->classId, object->objectId) ||
+			is_trusted(object, function, user)) &&
+		   PaxosSchemaAclCheck(paxos_object_schema(object), user->owner, ACL_USAGE) == ACLCHECK_OK;
 }
 
 static void
-check_name(const ObjectAddress *object, const List *names, const ObjectAddress *function,
-		   const PaxosCodeUser *user)
+check_name(const ObjectAddress *object, const ObjectAddress *function, const PaxosCodeUser *user)
 {
 	ListCell *lc;
 
-	if (is_trusted(object, function, user) || is_operator_of_own_types(object))
+	if (is_trusted(object, function, user) || is_operator_of_own_types(object) ||
+		is_unused_equality(object, function->objectId))
 		return;
 	foreach (lc, paxos_namesakes_of(object))
 	{
 		const ObjectAddress *other = lfirst(lc);
-		bool is_found = paxos_has_address(names, other->classId, other->objectId) &&
-						paxos_is_on_all_nodes(other->classId, other->objectId);
 
-		if ((is_found || is_trusted(other, function, user)) && !has_same_author(object, other))
+		if (can_be_meant(other, function, user) && author_of(other) != author_of(object))
 			ereport(
 				ERROR,
 				(errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
 				 errmsg("%s of role \"%s\" could capture a name in function %s",
 						getObjectDescription(object, false),
-						GetUserNameFromId(paxos_object_owner(object), false),
+						GetUserNameFromId(author_of(object), false),
 						format_procedure(function->objectId)),
-				 errdetail("The function has no fixed search path, and %s uses it.",
-						   paxos_code_describe(user)),
+				 errdetail(
+					 "The function has no fixed search path, and %s uses it.  The name could also mean %s.",
+					 paxos_code_describe(user), getObjectDescription(other, false)),
 				 errhint(
 					 "Rename that object, or give the function a SET search_path clause with only the schemas that it trusts.")));
 	}
@@ -131,11 +160,14 @@ check_function(const ObjectAddress *function, const PaxosCodeUser *user)
 	foreach (lc, names)
 	{
 		const ObjectAddress *object = lfirst(lc);
+		bool is_shared = object->classId == ProcedureRelationId
+							 ? paxos_is_on_all_nodes(object->classId, object->objectId)
+							 : paxos_object_needed_for(object) != NULL;
 
 		/* A local object is refused when it is used (hooks/function_uses.c). */
-		if (object->classId != NamespaceRelationId && paxos_object_needed_for(object) != NULL &&
+		if (object->classId != NamespaceRelationId && is_shared &&
 			list_member_oid(schemas, paxos_object_schema(object)))
-			check_name(object, names, function, user);
+			check_name(object, function, user);
 	}
 }
 

@@ -52,4 +52,31 @@ like($n->try('CREATE INDEX ON card (fold(pin))', user => 'app')->{err}, $refused
 $n->sql(q{ALTER FUNCTION app.fold SET search_path = app});
 is($n->sql('CREATE INDEX ON card (fold(pin)); SELECT fold(pin) FROM card', user => 'app'), 'pin', 'the hint works');
 
+$n->sql(<<'SQL');
+CREATE SCHEMA lib AUTHORIZATION lib;
+GRANT USAGE ON SCHEMA lib TO app;
+ALTER FUNCTION app.helper SET SCHEMA lib;
+SQL
+$n->sql($overload =~ s/lower/helper/gr, user => 'guest');
+$n->sql(<<'SQL', user => 'guest');
+CREATE TYPE btrim AS RANGE (subtype = varchar);
+ALTER TYPE btrim RENAME TO span;
+CREATE FUNCTION equals(span, text) RETURNS bool IMMUTABLE RETURN true;
+CREATE OPERATOR = (LEFTARG = span, RIGHTARG = text, FUNCTION = equals);
+SQL
+
+sub index_with
+{
+	my ($expression) = @_;
+	return $n->try(<<"SQL")->{err};
+BEGIN;
+CREATE FUNCTION app.other(x varchar) RETURNS text IMMUTABLE LANGUAGE plpgsql AS 'BEGIN RETURN $expression; END';
+CREATE INDEX ON app.card (app.other(pin));
+ROLLBACK;
+SQL
+}
+
+like(index_with($_), qr/could capture a name/, "$_ is refused") for 'helper(x)', 'btrim(x, x)', '(x).lower', 'nullif(x, x)';
+is(index_with('upper(x)'), '', 'a body without a comparison is not concerned with an operator "="');
+
 done_testing;
