@@ -49,8 +49,8 @@
 #include "catalog/pg_type.h"
 #include "commands/extension.h"
 #include "commands/trigger.h"
-#include "fmgr.h"
 #include "ddl/explain.h"
+#include "fmgr.h"
 #include "hooks/domain_check.h"
 #include "miscadmin.h"
 #include "parser/parse_node.h"
@@ -58,6 +58,7 @@
 #include "utils/acl.h"
 #include "utils/builtins.h"
 #include "utils/lsyscache.h"
+#include "utils/memutils.h"
 #include "utils/regproc.h"
 #include "utils/syscache.h"
 
@@ -508,11 +509,22 @@ enter_event_trigger(const FmgrInfo *function)
 	event_trigger = function;
 }
 
+/* With RAISE a trigger rejects the statement, which it has to do on all nodes alike. */
+static void
+note_failed_trigger(void)
+{
+	MemoryContext caller = MemoryContextSwitchTo(TopTransactionContext);
+
+	if (!paxos_error_of_language(CopyErrorData()))
+		paxos_err_local();
+	MemoryContextSwitchTo(caller);
+}
+
 static void
 leave_event_trigger(bool succeeded)
 {
 	if (!succeeded && paxos_applying && MyBackendType == B_BG_WORKER)
-		paxos_err_local();
+		note_failed_trigger();
 	if (OidIsValid(replaced_user))
 		SetUserIdAndSecContext(replaced_user, replaced_security);
 	replaced_user = InvalidOid;

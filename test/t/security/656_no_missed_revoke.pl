@@ -37,4 +37,13 @@ $m->sql('ALTER EVENT TRIGGER audit DISABLE');
 $c->await_equal;
 is($m->sql(q{SELECT has_table_privilege('guest', 'card', 'SELECT')}), 'f', 'a node waits if its event trigger fails');
 
+$_->sql(<<'SQL') for $c->nodes;
+SET paxos.ddl = tables;
+CREATE FUNCTION reject() RETURNS event_trigger LANGUAGE plpgsql AS $$BEGIN RAISE 'bad name'; END$$;
+CREATE EVENT TRIGGER reject ON ddl_command_end WHEN TAG IN ('ALTER TABLE') EXECUTE FUNCTION reject();
+ALTER EVENT TRIGGER reject ENABLE REPLICA;
+SQL
+like($n->try('ALTER TABLE card RENAME TO bad', user => 'app')->{err}, qr/bad name/, 'a trigger can reject a statement on all nodes');
+is($n->sql(q{SELECT count(*) FROM paxos.alarms WHERE alarm = 'command failed'}), 0, 'which needs no vote of all members');
+
 done_testing;
