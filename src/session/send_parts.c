@@ -18,6 +18,7 @@
 #include "executor/tuptable.h"
 #include "miscadmin.h"
 #include "storage/proc.h"
+#include "utils/acl.h"
 #include "utils/inval.h"
 #include "utils/lsyscache.h"
 #include "utils/memutils.h"
@@ -34,7 +35,6 @@
 #include "command/value_text.h"
 #include "session/send_parts.h"
 #include "session/wait.h"
-#include "tables/object.h"
 #include "tables/origin_only.h"
 #include "tables/parsed_text.h"
 #include "tables/setting_use.h"
@@ -101,10 +101,11 @@ is_origin_only(Oid type)
 
 /*
  * With its own settings, a session could test a hidden value by whether the constraints of its domain hold.  And DDL that
- * runs as another role sends the earlier rows, whose constraints must not get that role's privileges.
+ * runs as another role sends the earlier rows.  They are then checked as the role that would commit, unless that could add
+ * privileges.
  */
 static void
-check_as(const FormData_pg_attribute *att, Oid type, int32 typmod, Datum value, const char *text)
+check_as(Oid type, int32 typmod, Datum value, const char *text)
 {
 	int nest_level;
 	Oid user;
@@ -117,9 +118,8 @@ check_as(const FormData_pg_attribute *att, Oid type, int32 typmod, Datum value, 
 	}
 	nest_level = paxos_settings_fix(PAXOS_USES_NOTATION);
 	GetUserIdAndSecContext(&user, &security);
-	if (InLocalUserIdChange())
-		SetUserIdAndSecContext(
-			paxos_object_owner(&(ObjectAddress){RelationRelationId, att->attrelid, 0}), security);
+	if (has_privs_of_role(user, GetOuterUserId()))
+		SetUserIdAndSecContext(GetOuterUserId(), security);
 	(void) paxos_value_check_sent(type, typmod, value, text);
 	SetUserIdAndSecContext(user, security);
 	paxos_settings_restore(nest_level);
@@ -134,7 +134,7 @@ check_value(const FormData_pg_attribute *att, Datum value, const char *text)
 
 	if (type >= FirstNormalObjectId && is_origin_only(type))
 		type = getBaseTypeAndTypmod(type, &typmod);
-	check_as(att, type, typmod, value, text);
+	check_as(type, typmod, value, text);
 }
 
 /* Members before version 1.2 check the constraints of a domain when they read a key. */
@@ -147,7 +147,7 @@ paxos_part_check_key(const FormData_pg_attribute *att, Datum value, const char *
 	if (type >= FirstGenbkiObjectId &&
 		(paxos_version_in_use() >= PAXOS_VERSION_1_2 || is_origin_only(type)))
 		type = getBaseTypeAndTypmod(type, &typmod);
-	check_as(att, type, typmod, value, text);
+	check_as(type, typmod, value, text);
 }
 
 /*
