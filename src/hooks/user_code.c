@@ -514,8 +514,9 @@ static void
 note_failed_trigger(void)
 {
 	MemoryContext caller = MemoryContextSwitchTo(TopTransactionContext);
+	const char *source = CopyErrorData()->funcname;
 
-	if (!paxos_error_of_language(CopyErrorData()))
+	if (source == NULL || strcmp(source, "exec_stmt_raise") != 0)
 		paxos_err_local();
 	MemoryContextSwitchTo(caller);
 }

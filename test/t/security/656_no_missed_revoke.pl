@@ -27,12 +27,14 @@ is($m->sql_after_barrier(q{SELECT has_table_privilege('guest', '_v', 'SELECT')})
 
 $m->sql(<<'SQL');
 SET paxos.ddl = tables;
-CREATE FUNCTION audit() RETURNS event_trigger LANGUAGE plpgsql AS 'BEGIN PERFORM FROM pg_authid; END';
+CREATE FUNCTION audit() RETURNS event_trigger LANGUAGE plpgsql AS 'DECLARE i int; BEGIN SELECT 1 INTO STRICT i FROM pg_authid WHERE false; END';
 CREATE EVENT TRIGGER audit ON ddl_command_end EXECUTE FUNCTION audit();
 ALTER EVENT TRIGGER audit ENABLE REPLICA;
 SQL
 $n->sql('REVOKE SELECT ON card FROM guest', user => 'app');
 $m->poll_sql('SELECT stuck FROM paxos.status');
+$m->sql(q{SET paxos.ddl = tables; ALTER FUNCTION audit SECURITY DEFINER});
+$m->poll_sql(q{SELECT stuck_why ~ 'no rows' FROM paxos.status});
 $m->sql('ALTER EVENT TRIGGER audit DISABLE');
 $c->await_equal;
 is($m->sql(q{SELECT has_table_privilege('guest', 'card', 'SELECT')}), 'f', 'a node waits if its event trigger fails');
