@@ -81,12 +81,21 @@ with_original(const char *text, const SchemaAlias *alias)
 static void
 rewrite_message(void *alias)
 {
-	MemoryContext caller = MemoryContextSwitchTo(CurTransactionContext);
-	const ErrorData *error = CopyErrorData();
-	const char *message = with_original(error->message, alias);
-	const char *detail = with_original(error->detail, alias);
-	const char *hint = with_original(error->hint, alias);
+	MemoryContext scratch;
+	MemoryContext caller;
+	const ErrorData *error;
+	const char *message;
+	const char *detail;
+	const char *hint;
 
+	if (geterrcode() == ERRCODE_OUT_OF_MEMORY)
+		return;
+	scratch = AllocSetContextCreate(CurrentMemoryContext, "paxos message", ALLOCSET_SMALL_SIZES);
+	caller = MemoryContextSwitchTo(scratch);
+	error = CopyErrorData();
+	message = with_original(error->message, alias);
+	detail = with_original(error->detail, alias);
+	hint = with_original(error->hint, alias);
 	MemoryContextSwitchTo(caller);
 	if (message != NULL)
 		errmsg_internal("%s", message);
@@ -94,6 +103,7 @@ rewrite_message(void *alias)
 		errdetail_internal("%s", detail);
 	if (hint != NULL)
 		errhint("%s", hint);
+	MemoryContextDelete(scratch);
 }
 
 void
