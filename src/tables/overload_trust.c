@@ -134,6 +134,10 @@ check_name(const ObjectAddress *object, const ObjectAddress *function, const Pax
 	{
 		const ObjectAddress *other = lfirst(lc);
 
+		/* name(x) is never a cast to a row type. */
+		if (object->classId == ProcedureRelationId && other->classId == TypeRelationId &&
+			get_typtype(other->objectId) == TYPTYPE_COMPOSITE)
+			continue;
 		if (can_be_meant(other, function, user) && author_of(other) != author_of(object))
 			ereport(
 				ERROR,

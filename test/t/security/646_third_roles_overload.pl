@@ -79,4 +79,8 @@ SQL
 like(index_with($_), qr/could capture a name/, "$_ is refused") for 'helper(x)', 'btrim(x, x)', '(x).lower', 'nullif(x, x)';
 is(index_with('upper(x)'), '', 'a body without a comparison is not concerned with an operator "="');
 
+$n->sql($overload =~ s/lower/shared/gr, user => 'guest');
+$n->sql('CREATE TABLE lib.shared ()');
+is(index_with('shared(x)'), '', 'a table does not compete with a function');
+
 done_testing;
