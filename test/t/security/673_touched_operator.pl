@@ -19,7 +19,14 @@ $c->await_equal;
 $n3->sql(<<'END', %other);
 SET paxos.ddl = tables;
 CREATE FUNCTION planted(int, int) RETURNS bool RETURN true;
-CREATE OPERATOR === (FUNCTION = planted, LEFTARG = int, RIGHTARG = int, COMMUTATOR = ~~~);
+CREATE OPERATOR === (FUNCTION = planted, LEFTARG = int, RIGHTARG = int);
+END
+
+# DDL refuses to link a local operator to a replicated one, but a snapshot must not rely on that.
+$n3->sql(<<'END');
+SET paxos.ddl = tables;
+UPDATE pg_operator SET oprcom = '~~~(int,int)'::regoperator WHERE oid = '===(int,int)'::regoperator;
+UPDATE pg_operator SET oprcom = '===(int,int)'::regoperator WHERE oid = '~~~(int,int)'::regoperator;
 END
 
 my $applied = $n3->sql('SELECT applied FROM paxos.status');
