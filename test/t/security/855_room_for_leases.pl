@@ -37,7 +37,8 @@ ok($node->poll_sql('SELECT count(*) FROM paxos.session', 0), 'and expires once t
 
 # ---- Connection leases that are given up faster than the keeper ends them
 my $keeper = $node->worker_pid('keeper');
-PaxosCluster::stand_still($keeper);
+my $notifier = $node->worker_pid('notifier');    # it would end some of them for the keeper, and so make room
+PaxosCluster::stand_still($keeper, $notifier);
 $alice->ask('RESET ALL;' . 'SELECT paxos_session(); DISCARD ALL;' x 300);
 PaxosCluster::poll('the role is held back, or done', sub {
 	$alice->answered || $node->sql("SELECT clock_timestamp() - query_start > '1s' FROM pg_stat_activity WHERE pid = $alice->{pid}") eq 't';
@@ -45,7 +46,7 @@ PaxosCluster::poll('the role is held back, or done', sub {
 is($node->try('SELECT pg_advisory_lock(1)', user => 'bob')->{err}, '', 'another role can take advisory locks meanwhile');
 is($node->try(q{SET paxos.statement_timeout = '1s'; SET ROLE team; SELECT paxos_session()}, user => 'alice')->{sqlstate},
 	'53400', 'more connections and groups do not give the role more entries');
-kill 'CONT', $keeper;
+kill 'CONT', $keeper, $notifier;
 is(scalar(() = $alice->answer =~ /ERROR/g), 0, 'and the role itself has only had to wait');
 
 # ---- The same with calls of paxos_session_close() that are canceled, under another role
