@@ -11,6 +11,7 @@
 #include "postgres.h"
 
 #include "catalog/namespace.h"
+#include "catalog/pg_collation.h"
 #include "miscadmin.h"
 #include "utils/acl.h"
 #include "utils/builtins.h"
@@ -61,21 +62,13 @@ add_to_path(Oid nsp)
 
 /* NULL if there is nothing to replace. */
 static char *
-with_original(const char *text, const SchemaAlias *alias)
+with_original(const char *message, const SchemaAlias *alias)
 {
-	const char *found = text != NULL ? strstr(text, alias->copy) : NULL;
-	StringInfoData result;
-
-	if (found == NULL)
+	if (message == NULL || strstr(message, alias->copy) == NULL)
 		return NULL;
-	initStringInfo(&result);
-	for (; found != NULL; found = strstr(text, alias->copy))
-	{
-		appendStringInfo(&result, "%.*s%s", (int) (found - text), text, alias->original);
-		text = found + strlen(alias->copy);
-	}
-	appendStringInfoString(&result, text);
-	return result.data;
+	return TextDatumGetCString(DirectFunctionCall3Coll(
+		replace_text, C_COLLATION_OID, CStringGetTextDatum(message),
+		CStringGetTextDatum(alias->copy), CStringGetTextDatum(alias->original)));
 }
 
 static void

@@ -315,20 +315,23 @@ needs_the_same(const PaxosCodeUser *old, const PaxosCodeUser *new)
 			   list_length(new->named);
 }
 
-/* Has the step given a name in a body to an object or schema?  That can have had another word of the body as its name. */
 static bool
-gives_name(const PaxosDdlOp *op, const PaxosCodeUser *user)
+renames_object(const PaxosDdlOp *op)
 {
-	List *statements = op->kind == PAXOS_DDL_ALTER_OBJECT && user->named != NIL
-						   ? paxos_parse_command_text(op->sql)
-						   : NIL;
+	List *statements = op->kind == PAXOS_DDL_ALTER_OBJECT ? paxos_parse_command_text(op->sql) : NIL;
 	Node *stmt = statements != NIL ? linitial_node(RawStmt, statements)->stmt : NULL;
+
+	return stmt != NULL &&
+		   ((IsA(stmt, RenameStmt) && ((RenameStmt *) stmt)->renameType != OBJECT_DOMCONSTRAINT) ||
+			IsA(stmt, AlterObjectSchemaStmt));
+}
+
+/* Does a body name the step's object or schema?  Its former name can have been another word of that body. */
+static bool
+names_object(const PaxosCodeUser *user, const PaxosDdlOp *op)
+{
 	ListCell *lc;
 
-	if (stmt == NULL ||
-		!((IsA(stmt, RenameStmt) && ((RenameStmt *) stmt)->renameType != OBJECT_DOMCONSTRAINT) ||
-		  IsA(stmt, AlterObjectSchemaStmt)))
-		return false;
 	foreach (lc, user->named)
 	{
 		int64 id;
@@ -449,6 +452,7 @@ paxos_code_after_step(const PaxosDdlOp *op, const PaxosCodeBefore *before)
 {
 	bool redefined =
 		before->definition != NULL && strcmp(before->definition, changed_definition(op)) != 0;
+	bool renamed = renames_object(op);
 	List *outdated = NIL;
 	ListCell *lc;
 
@@ -467,7 +471,7 @@ paxos_code_after_step(const PaxosDdlOp *op, const PaxosCodeBefore *before)
 		paxos_code_note_checked(user);
 		if (paxos_code_types_differ(before->users, user) ||
 			(old != NULL && paxos_code_may_change(op) &&
-			 (!needs_the_same(old, user) || gives_name(op, user) ||
+			 (!needs_the_same(old, user) || (renamed && names_object(user, op)) ||
 			  (redefined && paxos_code_needs(user, op->object_ids[0])))))
 			outdated = lappend(outdated, user);
 
