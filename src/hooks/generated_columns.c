@@ -40,13 +40,22 @@ hide_again(Datum arg, Oid relid)
 	spare_updates(hidden, true);
 }
 
+static bool
+can_update(const PlannedStmt *stmt)
+{
+	return stmt->commandType == CMD_UPDATE || stmt->commandType == CMD_MERGE ||
+		   stmt->hasModifyingCTE ||
+		   (IsA(stmt->planTree, ModifyTable) &&
+			((ModifyTable *) stmt->planTree)->onConflictAction == ONCONFLICT_UPDATE);
+}
+
 static List *
 open_tables(const PlannedStmt *stmt)
 {
 	List *tables = NIL;
 	ListCell *lc;
 
-	foreach (lc, stmt->resultRelations)
+	foreach (lc, can_update(stmt) ? stmt->resultRelations : NIL)
 	{
 		Relation rel = table_open(rt_fetch(lfirst_int(lc), stmt->rtable)->relid, NoLock);
 		const TupleConstr *constr = RelationGetDescr(rel)->constr;
