@@ -16,6 +16,7 @@
 
 #include "access/table.h"
 #include "parser/parsetree.h"
+#include "storage/ipc.h"
 #include "utils/rel.h"
 
 #include "base/invalidation.h"
@@ -37,7 +38,8 @@ spare_updates(const List *tables, bool spare)
 static void
 hide_again(Datum arg, Oid relid)
 {
-	spare_updates(hidden, true);
+	if (!proc_exit_inprogress)
+		spare_updates(hidden, true);
 }
 
 static bool

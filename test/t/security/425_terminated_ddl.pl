@@ -38,5 +38,12 @@ for my $sql (
 	$n->poll_sql('SELECT true');
 	is($n->sql(q{SELECT count(*) FROM pg_class WHERE relpersistence = 't'}), 0, '... and its temporary tables are dropped');
 }
+
+$n->sql('CREATE TABLE closed (id int PRIMARY KEY, v int, g int GENERATED ALWAYS AS (v) STORED) USING paxos');
+my $r = $n->try("SELECT pg_backend_pid(); $temporary SET exit_on_error = on; UPDATE closed SET v = 1", %app);
+is($r->{sqlstate}, '42501', 'a session ends while the executor starts');
+PaxosCluster::poll('the session has exited', sub { !kill 0, $r->{out} });
+$n->poll_sql('SELECT true');
+
 is(join("\n", $n->log_since(0) =~ /(terminated by signal.*)/g), '', 'no process has crashed');
 done_testing;
