@@ -49,17 +49,20 @@ author_of(const ObjectAddress *object)
 	return paxos_object_owner(object);
 }
 
-/* Could its author change the function or the table anyway?  Nobody has chosen the owner of "public". */
+/* From PostgreSQL 16 on, a membership can give neither right. */
+static bool
+acts_as(Oid member, Oid role)
+{
+	return has_privs_of_role(member, role) || PaxosCanBecome(member, role);
+}
+
+/* Could its author change the function or the table anyway?  The owner of their schema could only drop them. */
 static bool
 is_trusted(const ObjectAddress *object, const ObjectAddress *function, const PaxosCodeUser *user)
 {
-	ObjectAddress schema = {NamespaceRelationId, paxos_object_schema(function), 0};
 	Oid role = author_of(object);
 
-	return is_member_of_role(role, user->owner) ||
-		   is_member_of_role(role, paxos_object_owner(function)) ||
-		   (schema.objectId != get_namespace_oid("public", true) &&
-			role == paxos_object_owner(&schema));
+	return acts_as(role, user->owner) || acts_as(role, paxos_object_owner(function));
 }
 
 /* Only its owner's values have such a type, whereas a domain accepts those of its base type. */
@@ -122,6 +125,14 @@ can_be_meant(const ObjectAddress *object, const ObjectAddress *function, const P
 		   PaxosSchemaAclCheck(paxos_object_schema(object), user->owner, ACL_USAGE) == ACLCHECK_OK;
 }
 
+/* These do not compete, because name(x) is never a cast to a row type. */
+static bool
+is_function_and_row_type(const ObjectAddress *function, const ObjectAddress *type)
+{
+	return function->classId == ProcedureRelationId && type->classId == TypeRelationId &&
+		   get_typtype(type->objectId) == TYPTYPE_COMPOSITE;
+}
+
 static void
 check_name(const ObjectAddress *object, const ObjectAddress *function, const PaxosCodeUser *user)
 {
@@ -134,9 +145,7 @@ check_name(const ObjectAddress *object, const ObjectAddress *function, const Pax
 	{
 		const ObjectAddress *other = lfirst(lc);
 
-		/* name(x) is never a cast to a row type. */
-		if (object->classId == ProcedureRelationId && other->classId == TypeRelationId &&
-			get_typtype(other->objectId) == TYPTYPE_COMPOSITE)
+		if (is_function_and_row_type(object, other) || is_function_and_row_type(other, object))
 			continue;
 		if (can_be_meant(other, function, user) && author_of(other) != author_of(object))
 			ereport(

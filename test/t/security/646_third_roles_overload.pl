@@ -83,4 +83,11 @@ $n->sql($overload =~ s/lower/shared/gr, user => 'guest');
 $n->sql('CREATE TABLE lib.shared ()');
 is(index_with('shared(x)'), '', 'a table does not compete with a function');
 
+$n->sql('CREATE TYPE upper AS ()', user => 'guest');
+is(index_with('upper(x)'), '', 'nor does a composite type');
+
+$n->sql('ALTER SCHEMA app OWNER TO guest; GRANT USAGE ON SCHEMA app TO app');
+$n->sql($overload =~ s/public\.lower/app.upper/gr, user => 'guest');
+like(index_with('upper(x)'), qr/could capture a name/, "the owner of the function's schema is not trusted");
+
 done_testing;
