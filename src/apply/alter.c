@@ -907,7 +907,8 @@ run_one(const PaxosDdlOp *op, Node *stmt, Oid table)
 
 		MemoryContextSwitchTo(caller);
 		error = CopyErrorData();
-		if (local_user != NULL && geterrcode() == ERRCODE_FEATURE_NOT_SUPPORTED)
+		if (local_user != NULL && geterrcode() == ERRCODE_FEATURE_NOT_SUPPORTED &&
+			!paxos_error_of_data_type(error))
 			report_local_user(local_user);
 		/* Only what is replicated can depend on a consensus table (hooks/guard.c). */
 		if (geterrcode() == ERRCODE_DEPENDENT_OBJECTS_STILL_EXIST)

@@ -57,4 +57,12 @@ is($_->answer, '', 'concurrent DDL succeeds') for @sessions;
 is($m->sql_after_barrier(q{SELECT to_regclass('aliased')}), 'aliased', 'also on a node with a temporary function of that name');
 $_->close for $guest, @sessions;
 
+$n->sql(q{CREATE TABLE grid (id int PRIMARY KEY, a int[]) USING paxos; INSERT INTO grid VALUES (1, '{{1},{2}}')});
+$c->await_equal;
+$guest = $m->session(user => 'guest');
+$guest->query(q{CREATE FUNCTION pg_temp.of_row(grid) RETURNS int LANGUAGE sql AS 'SELECT 1'});
+is($n->try('ALTER TABLE grid ADD CHECK (array_position(a, 1) > 0)')->{sqlstate}, '23514', 'a value is not supported');
+is($m->sql_after_barrier('SELECT stuck FROM paxos.status'), 'f', 'which does not stop a node with a local user of the row type');
+$guest->close;
+
 done_testing;
