@@ -118,7 +118,7 @@ check_as(Oid type, int32 typmod, Datum value, const char *text)
 	}
 	nest_level = paxos_settings_fix(PAXOS_USES_NOTATION);
 	GetUserIdAndSecContext(&user, &security);
-	if (has_privs_of_role(user, GetOuterUserId()))
+	if (has_privs_of_role(user, GetOuterUserId()) && !superuser_arg(GetOuterUserId()))
 		SetUserIdAndSecContext(GetOuterUserId(), security);
 	(void) paxos_value_check_sent(type, typmod, value, text);
 	SetUserIdAndSecContext(user, security);
