@@ -59,6 +59,7 @@
 #include "utils/builtins.h"
 #include "utils/lsyscache.h"
 #include "utils/memutils.h"
+#include "utils/plancache.h"
 #include "utils/regproc.h"
 #include "utils/syscache.h"
 
@@ -506,6 +507,10 @@ enter_event_trigger(const FmgrInfo *function)
 		GetUserIdAndSecContext(&replaced_user, &replaced_security);
 		SetUserIdAndSecContext(paxos_trying_for, replaced_security | SECURITY_LOCAL_USERID_CHANGE);
 	}
+
+	/* The issuer's code can have run before, and have prepared expressions whose calls on_call() would not see. */
+	if (is_tried_for_ordinary_role())
+		ResetPlanCache();
 	event_trigger = function;
 }
 

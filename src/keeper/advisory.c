@@ -326,10 +326,13 @@ at_transaction_end(XactEvent event, void *arg)
 	}
 }
 
+/* A pooler does this after every client, so the lease is kept unless that client has chosen its time to live. */
 void
 paxos_advisory_discard(void)
 {
 	settle(true);
+	if (n_taken == 0 && paxos_session_locks_have_other_ttl())
+		paxos_session_discard_locks();
 }
 
 /* ------------------------------------------------------------------

@@ -641,6 +641,15 @@ paxos_session_for_locks(bool holds)
 	return own_for_locks;
 }
 
+bool
+paxos_session_locks_have_other_ttl(void)
+{
+	PaxosKept kept;
+
+	return own_for_locks != 0 && find_kept(own_for_locks, false, &kept) &&
+		   kept.s.ttl_us != ttl_for_locks();
+}
+
 void
 paxos_session_holds_locks(bool holds)
 {

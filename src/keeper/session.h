@@ -67,6 +67,9 @@ extern bool paxos_session_everywhere(void);
 extern int64 paxos_session_for_locks(bool holds);
 extern void paxos_session_discard_locks(void);
 
+/* Would a new lease for advisory locks get another time to live than the present one? */
+extern bool paxos_session_locks_have_other_ttl(void);
+
 /* This connection has locks by it, and so must not outlive it; or has none any more. */
 extern void paxos_session_holds_locks(bool holds);
 
