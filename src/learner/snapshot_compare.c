@@ -6,7 +6,7 @@
  * if it has the number and last change that it has on the source, or the same definition.  The latter is only text, which
  * proves nothing once names have passed to other objects.  Schemas and sequences always stay, and are renamed.
  *
- * State: two facts about the current snapshot.
+ * State: whether the current snapshot moves names.
  */
 #include "postgres.h"
 
@@ -23,7 +23,6 @@
 #include "deparse/object.h"
 #include "learner/snapshot_compare.h"
 #include "learner/snapshot_extensions.h"
-#include "replicated/role.h"
 #include "tables/object.h"
 #include "tables/object_name.h"
 #include "tables/object_order.h"
@@ -32,9 +31,6 @@
 
 /* The snapshot that is being loaded moves names that definitions use, so equal text can mean other objects. */
 static bool names_change = false;
-
-/* It brings a role that was not replicated here.  That can have been a local one with another name. */
-static bool roles_are_new = false;
 
 /* The text of a domain lacks its NOT VALID constraints, and the users of a composite type know its fields by number. */
 static bool
@@ -233,32 +229,8 @@ paxos_compare_names(List *coming)
 {
 	ListCell *lc;
 
-	roles_are_new = false;
 	names_change = false;
 	foreach (lc, coming)
 		names_change |= changes_names(lfirst(lc));
 	CommandCounterIncrement();
-}
-
-void
-paxos_compare_roles(const List *before)
-{
-	ListCell *lc;
-	ListCell *lb;
-
-	foreach (lc, paxos_replicated_roles(NULL))
-	{
-		bool is_known = false;
-
-		foreach (lb, before)
-			is_known |= ((PaxosReplicatedRole *) lfirst(lb))->id ==
-						((PaxosReplicatedRole *) lfirst(lc))->id;
-		roles_are_new |= !is_known;
-	}
-}
-
-bool
-paxos_compare_has_new_roles(void)
-{
-	return roles_are_new;
 }

@@ -15,12 +15,6 @@ extern List *paxos_parse_object_part(const PaxosObjectPart *part, ObjectType *ty
 /* To be called first, with the PaxosObjectPart * of the snapshot. */
 extern void paxos_compare_names(List *coming);
 
-/* After the roles have been restored.  'before' is what paxos_replicated_roles() has returned until then. */
-extern void paxos_compare_roles(const List *before);
-
-/* If so, even an unchanged object can have another owner or other grantees. */
-extern bool paxos_compare_has_new_roles(void);
-
 extern bool paxos_compare_stays(List *coming, int64 id, const ObjectAddress *object, int64 altered);
 
 /* The opposite, for an object that uses tables (late) or for one that does not. */

@@ -694,7 +694,6 @@ load(const PaxosMember *from, PaxosSourceState *state, MemoryContext cxt)
 	uint64 bytes_expected;
 	List *parts;
 	List *objects;
-	List *old_roles;
 	List *dropped_roles;
 	List *schemas_aside = NIL;
 	PaxosSnapshotSequences sequences = {cxt};
@@ -740,9 +739,7 @@ load(const PaxosMember *from, PaxosSourceState *state, MemoryContext cxt)
 	paxos_compare_names(objects);
 	paxos_extension_dependencies_remove();
 	paxos_objects_begin_load();
-	old_roles = paxos_replicated_roles(NULL);
 	dropped_roles = paxos_roles_restore(roles_of(parts), paxos_node_applied() == 0);
-	paxos_compare_roles(old_roles);
 	paxos_objects_check_schemas(objects);
 
 	/* A type is another there, or needs the name of a table: the tables go first, and cannot be read meanwhile. */
