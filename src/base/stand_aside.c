@@ -21,7 +21,7 @@ Oid paxos_trying_for = InvalidOid;
 Oid paxos_acting_for = InvalidOid;
 Oid paxos_installing_for = InvalidOid;
 
-bool paxos_serving = false;
+bool paxos_refuses_user_code = false;
 bool paxos_applying = false;
 bool paxos_applying_ahead = false;
 

@@ -29,8 +29,25 @@ extern bool paxos_in_own_script(void);
 /* Is the extension in this database? */
 extern bool paxos_extension_here(void);
 
-/* True in our workers, and while a snapshot is sent, a value is read back or an index's function is parsed.  No more of users' code runs than in applying. */
-extern bool paxos_serving;
+/* No more of users' code runs than in applying.  True in our workers, while a snapshot is sent, and within the macro. */
+extern bool paxos_refuses_user_code;
+
+#define PAXOS_WITHOUT_USER_CODE(statement)             \
+	do                                                 \
+	{                                                  \
+		bool refused_before = paxos_refuses_user_code; \
+                                                       \
+		paxos_refuses_user_code = true;                \
+		PG_TRY();                                      \
+		{                                              \
+			statement;                                 \
+		}                                              \
+		PG_FINALLY();                                  \
+		{                                              \
+			paxos_refuses_user_code = refused_before;  \
+		}                                              \
+		PG_END_TRY();                                  \
+	} while (0)
 
 /* True in the learner process while it applies (hooks stand aside). */
 extern bool paxos_applying;

@@ -89,7 +89,7 @@ paxos_has_powers(void)
 bool
 paxos_limits_user_code(void)
 {
-	return paxos_serving || paxos_applying || runs_unseen || paxos_has_powers();
+	return paxos_refuses_user_code || paxos_applying || runs_unseen || paxos_has_powers();
 }
 
 bool

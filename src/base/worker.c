@@ -75,7 +75,7 @@ paxos_worker_secure(void)
 {
 	paxos_fix_worker_settings();
 	become_superuser();
-	paxos_serving = true;
+	paxos_refuses_user_code = true;
 }
 
 void

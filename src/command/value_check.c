@@ -214,14 +214,14 @@ read_without_user_code(Reading *reading)
 	MemoryContext scratch =
 		AllocSetContextCreate(CurrentMemoryContext, "paxos value check", ALLOCSET_DEFAULT_SIZES);
 	MemoryContext caller = MemoryContextSwitchTo(scratch);
-	bool was_serving = paxos_serving;
+	bool refused_before = paxos_refuses_user_code;
 	ErrorData *error;
 	int16 length;
 	bool by_value;
 
-	paxos_serving = true;
+	paxos_refuses_user_code = true;
 	error = paxos_intercept_error(read_text, reading);
-	paxos_serving = was_serving;
+	paxos_refuses_user_code = refused_before;
 	MemoryContextSwitchTo(caller);
 	if (error != NULL)
 		return error;

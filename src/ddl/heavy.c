@@ -12,30 +12,50 @@
  */
 #include "postgres.h"
 
+#include "access/htup_details.h"
 #include "access/relation.h"
+#include "catalog/pg_type.h"
 #include "parser/parse_type.h"
 #include "storage/bufmgr.h"
 #include "utils/rel.h"
-#include "utils/typcache.h"
+#include "utils/syscache.h"
 
 #include "apply/ddl_locks.h"
 #include "base/command_text.h"
 #include "command/ddl_option.h"
 #include "ddl/heavy.h"
+#include "tables/stored_tree.h"
 #include "tables/table.h"
 #include "writeset/parallel_apply.h"
 
 #define HEAVY_US (250 * 1000)
 
+/* The type cache would simplify them, and so call their functions.  In a command, only built-in types are unqualified. */
+static bool
+has_constraints(const TypeName *name)
+{
+	Oid type = list_length(name->names) > 1 ? LookupTypeNameOid(NULL, name, true) : InvalidOid;
+	HeapTuple row;
+
+	while ((row = SearchSysCacheCopy1(TYPEOID, ObjectIdGetDatum(type))) != NULL)
+	{
+		const FormData_pg_type *form = (Form_pg_type) GETSTRUCT(row);
+
+		if (form->typnotnull || paxos_domain_checks(type) != NIL)
+			return true;
+		type = form->typbasetype;
+	}
+	return false;
+}
+
 /* A constant default is stored in the catalog, and NOT NULL then needs no scan. */
 static bool
 new_column_scans(const ColumnDef *column)
 {
-	Oid column_type = LookupTypeNameOid(NULL, column->typeName, true);
 	ListCell *lc;
 
 	/* PostgreSQL rewrites the table to check a domain's constraints, even without a default. */
-	if (OidIsValid(column_type) && DomainHasConstraints(column_type))
+	if (has_constraints(column->typeName))
 		return true;
 	foreach (lc, column->constraints)
 	{

@@ -53,6 +53,7 @@
 #include "base/alarm.h"
 #include "base/scratch_name.h"
 #include "base/shmem.h"
+#include "base/stand_aside.h"
 #include "command/portable.h"
 #include "deparse/query.h"
 #include "deparse/suspect.h"
@@ -108,7 +109,8 @@ of_domain(List *list, Oid type)
 		palloc(sizeof(DomainConstraintRef)); /* lives as long as this context */
 	ListCell *lc;
 
-	InitDomainConstraintRef(type, domain, CurrentMemoryContext, false);
+	/* They are simplified, and no lock has kept the domain from getting one that calls a user's function. */
+	PAXOS_WITHOUT_USER_CODE(InitDomainConstraintRef(type, domain, CurrentMemoryContext, false));
 	foreach (lc, domain->constraints)
 	{
 		const DomainConstraintState *c = lfirst(lc);

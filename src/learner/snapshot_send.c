@@ -144,7 +144,7 @@ forget(XactEvent event, void *arg)
 		case XACT_EVENT_PREPARE:
 			kept = NULL;
 			parts = NIL;
-			paxos_serving = false;
+			paxos_refuses_user_code = false;
 			break;
 		default:
 			break;
@@ -329,7 +329,7 @@ paxos_sql_snapshot_open(PG_FUNCTION_ARGS)
 
 	watch_transaction();
 	parts = NIL;
-	paxos_serving = true;
+	paxos_refuses_user_code = true;
 	with_definitions = true;
 	to_1_2 = PG_GETARG_INT32(1) >= PAXOS_VERSION_1_2;
 	if (SPI_connect() != SPI_OK_CONNECT)

@@ -887,19 +887,9 @@ paxos_function_inlining_trouble(Oid function, char **meaning)
 static Query *
 parse_string_here(HeapTuple row)
 {
-	bool was_serving = paxos_serving;
 	Query *query;
 
-	paxos_serving = true;
-	PG_TRY();
-	{
-		query = parse_string(row);
-	}
-	PG_FINALLY();
-	{
-		paxos_serving = was_serving;
-	}
-	PG_END_TRY();
+	PAXOS_WITHOUT_USER_CODE(query = parse_string(row));
 	return query;
 }
 
