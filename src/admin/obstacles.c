@@ -29,6 +29,7 @@
 #include "catalog/pg_default_acl.h"
 #include "catalog/pg_namespace.h"
 #include "catalog/pg_type.h"
+#include "mb/pg_wchar.h"
 #include "miscadmin.h"
 #include "nodes/makefuncs.h"
 #include "utils/acl.h"
@@ -275,7 +276,10 @@ check_object(void *arg)
 
 	/* PostgreSQL prints some definitions that it cannot read, such as COST 1e100. */
 	foreach (lc, lcons(object->definition, paxos_object_rest(address, false)))
+	{
+		(void) pg_verifymbstr(lfirst(lc), (int) strlen(lfirst(lc)), false);
 		(void) paxos_parse_command_text(lfirst(lc));
+	}
 	paxos_loadable_check(paxos_loadable_change(&op, address));
 	if (paxos_converted_kind(address) == PAXOS_CONVERTED_OBJECT)
 		(void) paxos_object_check_cycle(paxos_object_id(address->classId, address->objectId));

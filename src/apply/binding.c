@@ -569,7 +569,7 @@ check_reference(const FormData_pg_depend *d, bool is_recorded_now)
 		return;
 	if (OidIsValid(paxos_extension_of(used.classId, used.objectId)))
 		check_member(d, is_recorded_now);
-	else if (!paxos_binding_in_step)
+	else
 		paxos_binding_check(&used, NULL);
 }
 

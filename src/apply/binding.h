@@ -64,7 +64,7 @@ extern void paxos_binding_note_defined(Oid class_id, Oid object_id);
 
 /*
  * A session begins or ends a step of a transaction.  Once it has committed that, no node can refuse it.  So it notes objects
- * as the learner does, and checks the members of extensions that they refer to.
+ * as the learner does, and checks what they refer to.
  */
 extern bool paxos_binding_in_step;
 extern void paxos_binding_step(bool begins);

@@ -46,6 +46,7 @@
 #include "utils/syscache.h"
 
 #include "apply/access_method.h"
+#include "apply/acl.h"
 #include "apply/alter.h"
 #include "apply/binding.h"
 #include "apply/change_feed.h"
@@ -148,6 +149,16 @@ give_way(const char *name, Oid nsp, Oid owner)
 	ObjectAddressSet(object, RelationRelationId, relid);
 	performDeletion(&object, DROP_RESTRICT, PERFORM_DELETION_QUIETLY);
 	CommandCounterIncrement();
+}
+
+/* A converted table has its privileges in the command.  The default ones can have changed while its rows were sent. */
+static void
+undo_default_privileges(Oid table)
+{
+	ListCell *lc;
+
+	foreach (lc, lcons_oid(table, getOwnedSequences(table)))
+		paxos_acl_reset(&(ObjectAddress){RelationRelationId, lfirst_oid(lc), 0});
 }
 
 /*
@@ -270,6 +281,8 @@ apply_create_table(const PaxosDdlOp *op, int64 table_id, const PaxosReplicated *
 		relid = get_relname_relid(stmt->relation->relname, nsp);
 		if (filled)
 			paxos_add_null_defaults(stmt, relid, op->sql);
+		if (filled && paxos_version_of_statement() >= PAXOS_VERSION_1_2)
+			undo_default_privileges(relid);
 		paxos_ddl_drop_holes(paxos_schema_name(nsp), relid);
 		if (stmt->partspec == NULL)
 			paxos_backstop_create(relid);

@@ -463,6 +463,11 @@ check_set_clauses(const ObjectAddress *function)
 		char *clause = lfirst(lc);
 		List *names;
 
+		if (strcspn(clause, "=") >= NAMEDATALEN)
+			refuse_clause(
+				function,
+				"PostgreSQL writes the name of a setting as one identifier, which would be truncated.",
+				"Use a name of at most 63 bytes in the SET clause.");
 		if (strncmp(clause, isolation, strlen(isolation)) == 0)
 			refuse_clause(function, "It sets transaction_isolation.",
 						  "Remove the SET clause.  A function cannot change the isolation level.");

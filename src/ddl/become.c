@@ -233,38 +233,6 @@ is_constraint_of(Oid constraint, Oid relid)
 	return name != NULL && get_relation_constraint_oid(relid, name, true) == constraint;
 }
 
-/* The table, its indexes and its sequences, and the same for its TOAST table. */
-static List *
-relations_of(Oid relid)
-{
-	Relation rel = table_open(relid, AccessShareLock);
-	List *relations = list_concat(RelationGetIndexList(rel), getOwnedSequences(relid));
-
-	if (OidIsValid(rel->rd_rel->reltoastrelid))
-		relations = list_concat(relations, relations_of(rel->rd_rel->reltoastrelid));
-	table_close(rel, AccessShareLock);
-	return lcons_oid(relid, relations);
-}
-
-/*
- * Waits for the transactions that have altered its indexes or sequences, changed privileges, or made something depend
- * on it, and keeps others from doing so.  The lock on the table keeps it from getting further indexes or sequences.
- *
- * The mode conflicts with all DDL, but not with nextval(), whose transaction may go on to wait for the table.
- */
-static void
-lock_definition(Oid relid)
-{
-	List *relations = relations_of(relid);
-	ListCell *lc;
-
-	foreach (lc, relations)
-		LockRelationOid(lfirst_oid(lc), ShareUpdateExclusiveLock);
-	foreach (lc, relations)
-		paxos_conversion_lock_dependents(lfirst_oid(lc), ExclusiveLock);
-	paxos_conversion_await_grants(relations);
-}
-
 /*
  * Nothing else of this node may hang on it, its row type, its indexes or its sequences: DROP TABLE at a
  * slot would be refused here alone.
@@ -275,7 +243,7 @@ check_dependents(Oid relid)
 	Relation depend = table_open(DependRelationId, AccessShareLock);
 	Oid type = get_rel_type_id(relid);
 	List *types = list_make2_oid(type, get_array_type(type));
-	List *parts = list_concat_copy(types, relations_of(relid));
+	List *parts = list_concat_copy(types, paxos_conversion_relations(relid));
 
 	for (int i = 0; i < list_length(parts); i++)
 	{
@@ -782,7 +750,7 @@ alter(PaxosUtility *u, void *arg)
 		(void) paxos_known_table_id(relid);
 		return true;
 	}
-	lock_definition(relid);
+	paxos_conversion_lock_definition(relid);
 	look(b, relid);
 	mark(b);
 	*to_ship = b;

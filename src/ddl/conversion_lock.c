@@ -26,6 +26,7 @@
 
 #include "access/table.h"
 #include "access/xact.h"
+#include "catalog/dependency.h"
 #include "catalog/pg_attribute.h"
 #include "catalog/pg_class.h"
 #include "miscadmin.h"
@@ -264,10 +265,12 @@ await_updates(Oid catalog, Oid index, AttrNumber column, Oid relid)
 }
 
 void
-paxos_conversion_await_grants(const List *relids)
+paxos_conversion_lock_grants(const List *relids)
 {
 	ListCell *lc;
 
+	foreach (lc, relids)
+		paxos_conversion_lock_dependents(lfirst_oid(lc), ExclusiveLock);
 	foreach (lc, relids)
 	{
 		await_updates(RelationRelationId, ClassOidIndexId, Anum_pg_class_oid, lfirst_oid(lc));
@@ -277,4 +280,27 @@ paxos_conversion_await_grants(const List *relids)
 
 	/* A transaction is seen as committed before it has sent its invalidation messages. */
 	InvalidateSystemCaches();
+}
+
+List *
+paxos_conversion_relations(Oid relid)
+{
+	Relation rel = table_open(relid, AccessShareLock);
+	List *relations = list_concat(RelationGetIndexList(rel), getOwnedSequences(relid));
+
+	if (OidIsValid(rel->rd_rel->reltoastrelid))
+		relations = list_concat(relations, paxos_conversion_relations(rel->rd_rel->reltoastrelid));
+	table_close(rel, AccessShareLock);
+	return lcons_oid(relid, relations);
+}
+
+void
+paxos_conversion_lock_definition(Oid relid)
+{
+	List *relations = paxos_conversion_relations(relid);
+	ListCell *lc;
+
+	foreach (lc, relations)
+		LockRelationOid(lfirst_oid(lc), ShareUpdateExclusiveLock);
+	paxos_conversion_lock_grants(relations);
 }

@@ -34,7 +34,18 @@ extern void paxos_conversion_lock_dependents(Oid relid, LOCKMODE mode);
 /* After a local GRANT or REVOKE has updated the relation's catalog rows.  40001 if it is being converted. */
 extern void paxos_conversion_check_grant(Oid relid);
 
-/* Waits for uncommitted changes of privileges.  The caller holds ExclusiveLock on the relations' dependents. */
-extern void paxos_conversion_await_grants(const List *relids);
+/* Waits for uncommitted changes of privileges, and for new dependents.  No more can be made until the transaction ends. */
+extern void paxos_conversion_lock_grants(const List *relids);
+
+/* The table, its indexes and its sequences, and the same for its TOAST table. */
+extern List *paxos_conversion_relations(Oid relid);
+
+/*
+ * Waits for the transactions that have altered its indexes or sequences, changed privileges, or made something depend
+ * on it, and keeps others from doing so.  The lock on the table keeps it from getting further indexes or sequences.
+ *
+ * The mode conflicts with all DDL, but not with nextval(), whose transaction may go on to wait for the table.
+ */
+extern void paxos_conversion_lock_definition(Oid relid);
 
 #endif /* PAXOS_DDL_CONVERSION_LOCK_H */

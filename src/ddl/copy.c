@@ -47,6 +47,7 @@
 #include "base/pending_index.h"
 #include "base/scratch_name.h"
 #include "base/trial.h"
+#include "ddl/callees.h"
 #include "ddl/copy.h"
 #include "ddl/partition_tree.h"
 #include "ddl/statement.h"
@@ -297,9 +298,10 @@ paxos_ddl_make_copy(Oid table, const char *schema)
 										table))
 			paxos_ddl_run_in(schema, lfirst(lc));
 	}
+	CommandCounterIncrement();
+	paxos_callees_check(copy, paxos_callees_of(table));
 	paxos_give_back(before);
 	table_close(rel, NoLock);
-	CommandCounterIncrement();
 	return copy;
 }
 
@@ -341,9 +343,7 @@ bare_columns(Relation rel)
 
 		/* The dry run of a conversion has such tables, without their keys (admin/obstacles.c). */
 		paxos_ddl_check_type(NameStr(att->attname), att->atttypid);
-		appendStringInfo(&out, "%s%s %s", out.len > 0 ? ", " : "",
-						 quote_identifier(NameStr(att->attname)),
-						 format_type_with_typemod(att->atttypid, att->atttypmod));
+		appendStringInfo(&out, "%s%s", out.len > 0 ? ", " : "", paxos_deparse_name_and_type(att));
 		if (OidIsValid(att->attcollation))
 			appendStringInfo(&out, " COLLATE %s", generate_collation_name(att->attcollation));
 		if (att->attgenerated != '\0')
@@ -477,6 +477,8 @@ paxos_copy_make(List *relids)
 		foreach (lc, relids)
 			link_parents(lfirst_oid(lc), relids);
 	}
-	paxos_give_back(before);
 	CommandCounterIncrement();
+	foreach (lc, relids)
+		paxos_callees_check(paxos_copy_of(lfirst_oid(lc)), paxos_callees_of(lfirst_oid(lc)));
+	paxos_give_back(before);
 }

@@ -29,6 +29,7 @@
 #include "ddl/sequence_change.h"
 #include "deparse/catalog.h"
 #include "deparse/object.h"
+#include "deparse/query.h"
 #include "tables/object.h"
 #include "tables/object_name.h"
 #include "tables/object_use.h"
@@ -180,10 +181,11 @@ deparse_attributes(StringInfo out, AlterTableStmt *stmt, const ObjectAddress *ob
 		if (att == NULL)
 			paxos_object_refuse(object, "to add and drop an attribute at once",
 								"Use two statements.");
-		appendStringInfo(
-			out,
-			cmd->subtype == AT_AddColumn ? "ADD ATTRIBUTE %s %s" : "ALTER ATTRIBUTE %s TYPE %s",
-			quote_identifier(attribute), format_type_with_typemod(att->atttypid, att->atttypmod));
+		if (cmd->subtype == AT_AddColumn)
+			appendStringInfo(out, "ADD ATTRIBUTE %s", paxos_deparse_name_and_type(att));
+		else
+			appendStringInfo(out, "ALTER ATTRIBUTE %s TYPE %s", quote_identifier(attribute),
+							 format_type_with_typemod(att->atttypid, att->atttypmod));
 		if (OidIsValid(att->attcollation) && att->attcollation != get_typcollation(att->atttypid))
 			appendStringInfo(out, " COLLATE %s", generate_collation_name(att->attcollation));
 		appendStringInfoString(out, cascade);

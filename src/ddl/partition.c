@@ -69,6 +69,7 @@
 #include "utils/partcache.h"
 #include "utils/rel.h"
 
+#include "apply/loadable.h"
 #include "base/compat.h"
 #include "base/error.h"
 #include "base/scratch_name.h"
@@ -77,7 +78,9 @@
 #include "base/utility.h"
 #include "base/version.h"
 #include "command/command.h"
+#include "ddl/callees.h"
 #include "ddl/clauses.h"
+#include "ddl/conversion_lock.h"
 #include "ddl/copy.h"
 #include "ddl/kept_privileges.h"
 #include "ddl/partition.h"
@@ -221,8 +224,7 @@ on_copies(CreateStmt *copy, Oid parent, Oid nsp)
 {
 	if (!OidIsValid(get_default_partition_oid(parent)) && !paxos_fkey_any(parent))
 		return false;
-	if (PaxosSchemaAclCheck(nsp, GetUserId(), ACL_CREATE) != ACLCHECK_OK)
-		aclcheck_error(ACLCHECK_NO_PRIV, OBJECT_SCHEMA, get_namespace_name(nsp));
+	paxos_ddl_check_may_create(nsp);
 	if (OidIsValid(get_relname_relid(copy->relation->relname, nsp)))
 		ereport(ERROR, (errcode(ERRCODE_DUPLICATE_TABLE),
 						errmsg("relation \"%s\" already exists", copy->relation->relname)));
@@ -313,7 +315,10 @@ deparse_partition(PaxosDdlOp *op, Oid relid, Oid parent, Oid nsp, bool copies,
 	if (copies)
 		paxos_ddl_check_dependencies(op, paxos_copy_of(paxos_tree_top(parent)), InvalidOid);
 	else
+	{
 		paxos_ddl_check_dependencies(op, relid, parent);
+		paxos_loadable_check_altered(&(ObjectAddress){RelationRelationId, relid, 0});
+	}
 	return names;
 }
 
@@ -335,6 +340,7 @@ create_partition(PaxosUtility *u, void *arg)
 		paxos_ddl_not_supported("TEMPORARY", NULL);
 	if (stmt->if_not_exists && OidIsValid(get_relname_relid(stmt->relation->relname, nsp)))
 	{
+		paxos_ddl_check_may_create(nsp);
 		paxos_ddl_notice_exists(stmt->relation->relname);
 		return true;
 	}
@@ -467,11 +473,24 @@ run_locally(const char *sql, Oid owner)
 							 PGC_USERSET, PGC_S_SESSION, GUC_ACTION_SAVE, true, ERROR, false);
 	(void) set_config_option("paxos.ddl", "tables", PGC_SUSET, PGC_S_SESSION, GUC_ACTION_SAVE, true,
 							 ERROR, false);
-	if (owner == GetUserId())
-		paxos_ddl_run_text(sql);
-	else
-		paxos_ddl_run_as(owner, SECURITY_RESTRICTED_OPERATION, paxos_ddl_run_text, sql);
+	paxos_ddl_run_as(owner, SECURITY_RESTRICTED_OPERATION, paxos_ddl_run_text, sql);
 	AtEOXact_GUC(false, nest_level);
+}
+
+static List *
+local_definition(Oid table)
+{
+	Relation rel = table_open(table, AccessShareLock);
+
+	check_loses_nothing(rel);
+	table_close(rel, NoLock);
+	return list_concat(
+		paxos_ddl_texts_of(
+			"SELECT statement FROM (SELECT 0 AS n, 0::bigint AS m, paxos.table_statement($1) AS statement"
+			" UNION ALL SELECT 1, r.m, r.statement FROM paxos.table_rest($1) WITH ORDINALITY AS r(statement, m)"
+			" UNION ALL SELECT p.pass + 1, p.place, p.statement FROM paxos.table_place($1) p) x ORDER BY n, m",
+			table),
+		paxos_kept_privileges(table, false));
 }
 
 /*
@@ -483,30 +502,15 @@ make_local(Oid table)
 {
 	Oid owner = paxos_ddl_owner_of(table);
 	PaxosDdlOp op = {0};
-	List *volatile statements = NIL;
+	RangeVar *name;
+	List *statements;
+	List *callees;
 	ListCell *lc;
-
-	/* The locks that are taken meanwhile would be in the learner's way. */
-	PAXOS_TRIAL();
-	{
-		Relation rel = table_open(table, AccessShareLock);
-
-		check_loses_nothing(rel);
-		table_close(rel, NoLock);
-		statements = paxos_ddl_texts_of(
-			"SELECT statement FROM (SELECT 0 AS n, 0::bigint AS m, paxos.table_statement($1) AS statement"
-			" UNION ALL SELECT 1, r.m, r.statement FROM paxos.table_rest($1) WITH ORDINALITY AS r(statement, m)"
-			" UNION ALL SELECT p.pass + 1, p.place, p.statement FROM paxos.table_place($1) p) x ORDER BY n, m",
-			table);
-		statements = list_concat(statements, paxos_kept_privileges(table, false));
-	}
-	PAXOS_END_TRIAL();
 
 	/* A crash during the commit can lose the local table, but that has no rows of its own. */
 	if (!paxos_ddl_in_transaction)
 		(void) set_config_option("paxos.local_writes", "allow", PGC_SUSET, PGC_S_SESSION,
 								 GUC_ACTION_LOCAL, true, ERROR, false);
-	paxos_ddl_in_transaction = true;
 	op.kind = PAXOS_DDL_DROP_TABLE;
 	op.schema = paxos_schema_of(table);
 	op.owner = GetUserNameFromId(GetUserId(), false);
@@ -515,8 +519,12 @@ make_local(Oid table)
 	paxos_ddl_need_unaltered(&op);
 
 	/* DROP would take along a partition that has come during the wait for the lock. */
-	if (paxos_ddl_owner_of(table) != owner || !is_empty(table))
+	if (!paxos_ddl_reserve(&op) || paxos_ddl_owner_of(table) != owner || !is_empty(table))
 		return false;
+	paxos_conversion_lock_definition(table);
+	name = paxos_range_var(table);
+	statements = local_definition(table);
+	callees = paxos_callees_of(table);
 	ereport(NOTICE,
 			(errmsg("partitioned table \"%s\" becomes local to this node, as its partition is",
 					get_rel_name(table))));
@@ -526,6 +534,7 @@ make_local(Oid table)
 	foreach (lc, statements)
 		run_locally(lfirst(lc), owner);
 	CommandCounterIncrement();
+	paxos_callees_check(RangeVarGetRelid(name, NoLock, false), callees);
 	return true;
 }
 
@@ -648,7 +657,11 @@ follows_from_bounds(Relation rel, List *bounds, const char *name)
 	Relation copy = table_open(paxos_copy_of(RelationGetRelid(rel)), NoLock);
 	const TupleConstr *constr = RelationGetDescr(copy)->constr;
 	Node *check = NULL;
+	List *callees = NIL;
+	ListCell *lc;
 
+	foreach (lc, lcons_oid(RelationGetRelid(rel), get_partition_ancestors(RelationGetRelid(rel))))
+		callees = list_concat(callees, paxos_callees_of(lfirst_oid(lc)));
 	for (int i = 0; constr != NULL && i < constr->num_check; i++)
 	{
 		if (strcmp(constr->check[i].ccname, name) == 0)
@@ -657,6 +670,7 @@ follows_from_bounds(Relation rel, List *bounds, const char *name)
 	bounds = map_partition_varattnos(bounds, 1, copy, rel);
 	table_close(copy, NoLock);
 	return check != NULL &&
+		   paxos_unexpected_callee(paxos_copy_of(RelationGetRelid(rel)), callees) == NULL &&
 		   predicate_implied_by(list_make1(eval_const_expressions(NULL, check)), bounds, true);
 }
 
@@ -677,19 +691,21 @@ add_bound_check(PaxosDdlOp *op, Relation rel, List *bounds)
 							paxos_deparse_expression(rel, (Node *) make_ands_explicit(bounds)));
 	PaxosPowers before;
 	ErrorData *error;
+	bool follows;
 
 	AtEOXact_GUC(true, nest_level);
 
-	/* NOT VALID, so that nothing is evaluated with these privileges. */
+	/* No user's function is executed with these privileges. */
 	before = paxos_take_powers();
 	error = paxos_catch_error(
 		run_text, psprintf("ALTER TABLE %s %s NOT VALID", paxos_qualified_name(copy), clause));
+	follows = error == NULL && follows_from_bounds(rel, bounds, name);
 	paxos_give_back(before);
 
 	/* An implicit cast can also make an operator ambiguous. */
 	if (error != NULL && error->sqlerrcode != ERRCODE_AMBIGUOUS_FUNCTION)
 		ReThrowError(error);
-	if (error != NULL || !follows_from_bounds(rel, bounds, name))
+	if (!follows)
 	{
 		ereport(NOTICE, (errmsg("table \"%s\" gets no check constraint for its partition bounds",
 								RelationGetRelationName(rel)),
@@ -1025,6 +1041,17 @@ is_empty_and_local(Oid table)
 		   !paxos_is_consensus_table(table);
 }
 
+/* Local DDL after the description would be lost.  Only a transaction can keep such locks until its slot. */
+static void
+hold_definition(Oid table)
+{
+	if (!paxos_version_reached(PAXOS_VERSION_1_2))
+		return;
+	paxos_ddl_in_transaction = true;
+	LockRelationOid(table, AccessExclusiveLock);
+	paxos_conversion_lock_definition(table);
+}
+
 static bool
 adopt(PaxosUtility *u, void *arg)
 {
@@ -1044,13 +1071,14 @@ adopt(PaxosUtility *u, void *arg)
 
 	paxos_ddl_begin_statement(u, "ATTACH PARTITION");
 	paxos_utility_try_events(u);
+	hold_definition(relid);
 	op.kind = PAXOS_DDL_CREATE_TABLE;
 	op.flags = PAXOS_DDL_TREE; /* and no tables */
 	PAXOS_TRIAL();
 	{
 		Relation rel = table_open(relid, AccessExclusiveLock);
 		int nest_level = paxos_deparse_begin();
-		ObjectAddress object;
+		ObjectAddress object = {RelationRelationId, relid, 0};
 		StringInfoData out;
 		ListCell *lc;
 
@@ -1081,10 +1109,10 @@ adopt(PaxosUtility *u, void *arg)
 			names =
 				paxos_partition_note_name(names, RelationGetNamespace(rel), InvalidOid, lfirst(lc));
 		paxos_ddl_check_dependencies(&op, relid, InvalidOid);
+		paxos_loadable_check_altered(&object);
 		table_close(rel, NoLock);
 
 		/* It goes at the slot: nothing else may depend on it. */
-		ObjectAddressSet(object, RelationRelationId, relid);
 		performDeletion(&object, DROP_RESTRICT, 0);
 	}
 	PAXOS_END_TRIAL();

@@ -575,12 +575,13 @@ was_last(Spent *spent)
 		   spent->us > (px_usec) paxos_statement_timeout_ms * 1000;
 }
 
-/* Is it a statement of its own? */
+/* Is it a statement of its own, and has no earlier part of it begun a write set? */
 static bool
 stands_alone(const PaxosUtility *u)
 {
 	return u->context == PROCESS_UTILITY_TOPLEVEL && !IsTransactionBlock() && !IsSubTransaction() &&
-		   (MyXactFlags & XACT_FLAGS_PIPELINING) == 0 && !paxos_fence_is_set();
+		   (MyXactFlags & XACT_FLAGS_PIPELINING) == 0 && !paxos_fence_is_set() &&
+		   !paxos_writeset_pending();
 }
 
 void

@@ -41,6 +41,7 @@
 #include "base/utility.h"
 #include "base/version.h"
 #include "command/command.h"
+#include "ddl/conversion_lock.h"
 #include "ddl/kept_privileges.h"
 #include "ddl/members.h"
 #include "ddl/partition_tree.h"
@@ -489,6 +490,7 @@ make_serial(PaxosAlter *s, const char *column, Oid sequence, bool recurse, Comma
 	}
 	else if (!OidIsValid(paxos_consensus_owner(sequence)))
 	{
+		paxos_conversion_lock_grants(list_make1_oid(sequence));
 		append_options(s, column, sequence);
 		s->op.names_in = s->nsp;
 		paxos_ddl_ask_target_schemas(&s->op);

@@ -172,6 +172,13 @@ paxos_ddl_notice_exists(const char *name)
 }
 
 void
+paxos_ddl_check_may_create(Oid nsp)
+{
+	if (PaxosSchemaAclCheck(nsp, GetUserId(), ACL_CREATE) != ACLCHECK_OK)
+		aclcheck_error(ACLCHECK_NO_PRIV, OBJECT_SCHEMA, get_namespace_name(nsp));
+}
+
+void
 paxos_ddl_check_owner(Oid table)
 {
 	if (!PaxosOwnsRelation(table, GetUserId()))

@@ -80,6 +80,7 @@ extern void paxos_ddl_notice_large(const char *table, int64 bytes);
 
 /* 42501 unless the user owns the table. */
 extern void paxos_ddl_check_owner(Oid table);
+extern void paxos_ddl_check_may_create(Oid nsp);
 
 /* 0A000 if it is the table of the key-value functions. */
 extern void paxos_ddl_refuse_own(Oid table, const char *what);

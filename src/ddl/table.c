@@ -38,6 +38,7 @@
 #include "utils/ruleutils.h"
 
 #include "apply/foreign_key.h"
+#include "apply/loadable.h"
 #include "apply/scratch_storage.h"
 #include "apply/statement.h"
 #include "base/trial.h"
@@ -70,16 +71,27 @@
 #include "tables/stored_tree.h"
 #include "tables/table.h"
 
+static bool
+copies_definition(const CreateStmt *stmt)
+{
+	ListCell *lc;
+
+	foreach (lc, stmt->tableElts)
+	{
+		if (IsA(lfirst(lc), TableLikeClause))
+			return true;
+	}
+	return stmt->inhRelations != NIL;
+}
+
 /* Most new tables have no such parts, and the query for them takes longer than creating the table. */
 static bool
 may_have_rest(const CreateStmt *stmt, Oid relid)
 {
-	bool may = stmt->inhRelations != NIL || stmt->ofTypename != NULL;
+	bool may = copies_definition(stmt) || stmt->ofTypename != NULL;
 	Relation rel = table_open(relid, NoLock);
 	ListCell *lc;
 
-	foreach (lc, stmt->tableElts)
-		may |= IsA(lfirst(lc), TableLikeClause);
 	foreach (lc, paxos_ddl_constraints(relid))
 	{
 		const PaxosConstraint *c = lfirst(lc);
@@ -205,6 +217,10 @@ deparse_new_table(PaxosDdlOp *op, const CreateStmt *stmt, Oid relid, List *paren
 	AtEOXact_GUC(true, nest_level);
 	paxos_ddl_check_dependencies(op, relid, InvalidOid);
 	append_rest(op, stmt, relid);
+
+	/* Its expressions can be older than an overload that their text would mean. */
+	if (copies_definition(stmt))
+		paxos_loadable_check_altered(&(ObjectAddress){RelationRelationId, relid, 0});
 	return paxos_ddl_names_taken(relid);
 }
 
@@ -228,6 +244,7 @@ create_table(PaxosUtility *u, void *arg)
 		paxos_ddl_not_supported("TEMPORARY", "Add USING heap to create a local temporary table.");
 	if (stmt->if_not_exists && OidIsValid(get_relname_relid(stmt->relation->relname, nsp)))
 	{
+		paxos_ddl_check_may_create(nsp);
 		paxos_ddl_notice_exists(stmt->relation->relname);
 		return true;
 	}

@@ -125,9 +125,7 @@ deparse_composite(StringInfo out, Oid type, List **dropped)
 		}
 		if (att->attisdropped)
 			continue;
-		appendStringInfo(out, "%s%s %s", n++ > 0 ? ", " : "",
-						 quote_identifier(NameStr(att->attname)),
-						 format_type_with_typemod(att->atttypid, att->atttypmod));
+		appendStringInfo(out, "%s%s", n++ > 0 ? ", " : "", paxos_deparse_name_and_type(att));
 		deparse_collation(out, att->attcollation, att->atttypid);
 	}
 	ReleaseTupleDesc(desc);

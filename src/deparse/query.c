@@ -10,6 +10,7 @@
 #include "catalog/pg_type.h"
 #include "executor/spi.h"
 #include "miscadmin.h"
+#include "utils/builtins.h"
 #include "utils/guc.h"
 #include "utils/snapmgr.h"
 
@@ -95,4 +96,43 @@ paxos_ddl_texts_of(const char *query, Oid relid)
 	Datum args[1] = {ObjectIdGetDatum(relid)};
 
 	return paxos_ddl_texts(query, 1, types, args, NULL);
+}
+
+/* Those of all supported versions of PostgreSQL. */
+static const struct
+{
+	const char *word;
+	const char *next;
+} keyword_pairs[] = {
+	{"nulls", "first"}, {"nulls", "last"}, {"format", "json"}, {"without", "time"}};
+
+/* 'following' is the text after the name, or NULL for any. */
+static bool
+begins_keyword(const char *name, const char *following)
+{
+	for (int i = 0; i < lengthof(keyword_pairs); i++)
+	{
+		const char *next = keyword_pairs[i].next;
+
+		if (strcmp(name, keyword_pairs[i].word) == 0 &&
+			(following == NULL || strncmp(following, next, strlen(next)) == 0))
+			return true;
+	}
+	return false;
+}
+
+bool
+paxos_can_begin_keyword(const char *name)
+{
+	return begins_keyword(name, NULL);
+}
+
+char *
+paxos_deparse_name_and_type(const FormData_pg_attribute *att)
+{
+	const char *name = NameStr(att->attname);
+	const char *type = format_type_with_typemod(att->atttypid, att->atttypmod);
+
+	return begins_keyword(name, type) ? psprintf("\"%s\" %s", name, type)
+									  : psprintf("%s %s", quote_identifier(name), type);
 }

@@ -5,6 +5,7 @@
 #ifndef PAXOS_DEPARSE_QUERY_H
 #define PAXOS_DEPARSE_QUERY_H
 
+#include "catalog/pg_attribute.h"
 #include "nodes/pg_list.h"
 
 /* How definitions are written down, whatever this session has chosen; ended by
@@ -15,5 +16,11 @@ extern int paxos_deparse_begin(void);
 extern List *paxos_ddl_texts(const char *query, int nargs, Oid *types, Datum *args,
 							 const char *nulls);
 extern List *paxos_ddl_texts_of(const char *query, Oid relid);
+
+/* The parser joins such a word with certain following ones, as in NULLS FIRST, but quote_identifier() leaves it bare. */
+extern bool paxos_can_begin_keyword(const char *name);
+
+/* The quoted name of a column, and its type. */
+extern char *paxos_deparse_name_and_type(const FormData_pg_attribute *att);
 
 #endif /* PAXOS_DEPARSE_QUERY_H */

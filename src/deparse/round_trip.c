@@ -260,7 +260,7 @@ static bool
 is_reserved(const char *name, const char *routine)
 {
 	return strcmp(name, "old") == 0 || strcmp(name, "new") == 0 || strcmp(name, "excluded") == 0 ||
-		   can_hide_routine(name, routine);
+		   paxos_can_begin_keyword(name) || can_hide_routine(name, routine);
 }
 
 /* An alias can be one that PostgreSQL has generated for this node's text, and that other nodes lack. */

@@ -643,17 +643,17 @@ deparse_column(StringInfo out, Relation rel, AttrNumber attnum, bool spread, con
 	paxos_ddl_check_type(name, att->atttypid);
 	paxos_ddl_check_collation(name, att->attcollation);
 
-	appendStringInfo(out, "%s ", quote_identifier(name));
 	if (OidIsValid(serial))
 	{
 		(void) check_sequence(serial, name, spread);
-		appendStringInfoString(out, att->atttypid == INT8OID   ? "bigserial"
-									: att->atttypid == INT2OID ? "smallserial"
-															   : "serial");
+		appendStringInfo(out, "%s %s", quote_identifier(name),
+						 att->atttypid == INT8OID   ? "bigserial"
+						 : att->atttypid == INT2OID ? "smallserial"
+													: "serial");
 		return;
 	}
 
-	appendStringInfoString(out, format_type_with_typemod(att->atttypid, att->atttypmod));
+	appendStringInfoString(out, paxos_deparse_name_and_type(att));
 	if (att->attcompression == TOAST_PGLZ_COMPRESSION)
 		appendStringInfoString(out, " COMPRESSION pglz");
 	else if (att->attcompression == TOAST_LZ4_COMPRESSION)
