@@ -38,6 +38,7 @@
 #include "miscadmin.h"
 #include "nodes/makefuncs.h"
 #include "parser/parser.h"
+#include "storage/ipc.h"
 #include "utils/acl.h"
 #include "utils/guc.h"
 #include "utils/inval.h"
@@ -870,7 +871,7 @@ note_drop_of_relation(Oid relid)
 void
 paxos_ddl_note_drop(Oid class_id, Oid object_id, int flags)
 {
-	if (current == NULL)
+	if (current == NULL || proc_exit_inprogress)
 		return;
 	if (class_id == ExtensionRelationId && current->kind != PAXOS_DDL_EXTENSION)
 		ereport(ERROR, (errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),

@@ -42,6 +42,7 @@
 #include "utils/timestamp.h"
 
 #include "base/compat.h"
+#include "base/early_exit.h"
 #include "base/error.h"
 #include "base/own_scan.h"
 #include "base/require.h"
@@ -50,8 +51,8 @@
 #include "command/result.h"
 #include "ddl/members.h"
 #include "keeper/deadline.h"
-#include "keeper/lease_table.h"
 #include "keeper/keyed_op.h"
+#include "keeper/lease_table.h"
 #include "keeper/session.h"
 #include "keyed/functions.h"
 #include "session/cells.h"
@@ -393,7 +394,7 @@ paxos_session_discard_locks(void)
 }
 
 static void
-at_exit(int code, Datum arg)
+at_exit(void)
 {
 	/* an error may have thrown us out of a locked section */
 	LWLockReleaseAll();
@@ -502,7 +503,7 @@ open_connections(int64 *which, px_usec ttl_us, const char *label, bool disconnec
 
 	paxos_deadline_prepare();
 	if (!watching)
-		before_shmem_exit(at_exit, (Datum) 0);
+		paxos_at_early_exit(at_exit);
 	watching = true;
 	look_after_client(ttl_us);
 	wait_for_backlog(&row, login_role());

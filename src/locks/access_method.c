@@ -25,6 +25,7 @@
 #include "fmgr.h"
 #include "miscadmin.h"
 #include "nodes/execnodes.h"
+#include "storage/ipc.h"
 #include "storage/proc.h"
 #include "utils/inval.h"
 #include "utils/rel.h"
@@ -421,7 +422,7 @@ static Relation scanned = NULL;
 static void
 keep_heap_routine(Datum arg, Oid relid)
 {
-	if (scanned != NULL)
+	if (scanned != NULL && !proc_exit_inprogress)
 		scanned->rd_tableam = heap;
 }
 

@@ -23,13 +23,13 @@
 
 #include "miscadmin.h"
 #include "storage/latch.h"
-#include "storage/ipc.h"
 #include "storage/proc.h"
 #include "storage/shmem.h"
 #include "utils/memutils.h"
 
 #include "base/clusters.h"
 #include "base/compat.h"
+#include "base/early_exit.h"
 #include "base/settings.h"
 #include "base/shmem.h"
 #include "session/cells.h"
@@ -240,7 +240,7 @@ paxos_cell_finish(int number, PaxosReplyKind reply)
 
 /* A process ends: nobody will come for its cell. */
 static void
-at_exit(int code, Datum arg)
+at_exit(void)
 {
 	int number = PaxosMyProcNumber();
 
@@ -270,7 +270,7 @@ paxos_queue_attach(void)
 	paxos_queue_area = dsa_attach_in_place((char *) paxos_queue + paxos_queue->area_offset, NULL);
 	dsa_pin_mapping(paxos_queue_area);
 	MemoryContextSwitchTo(caller);
-	before_shmem_exit(at_exit, (Datum) 0);
+	paxos_at_early_exit(at_exit);
 }
 
 /* ---- session side ---- */

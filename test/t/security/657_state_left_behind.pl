@@ -33,4 +33,14 @@ like($lease, qr/^15000\|/, 'DISCARD ALL resets the time to live of advisory lock
 is(lease_of_next_client(), $lease, 'and otherwise keeps their lease');
 $pooled->close;
 
+my ($holder, $stranger) = ($n->session, $n->session(user => 'app'));
+$holder->query(q{SELECT paxos_lock('leader'), pg_advisory_lock(2); CREATE TEMP TABLE scratch ()});
+my $scratch = $n->sql(q{SELECT oid FROM pg_class WHERE relname = 'scratch'});
+$stranger->query("BEGIN; DO 'BEGIN PERFORM nextval($scratch); EXCEPTION WHEN OTHERS THEN END'");
+$holder->close;
+$n->poll_sql("SELECT count(*) = 1 FROM pg_locks WHERE relation = $scratch AND NOT granted");
+$n->poll_sql('SELECT count(*) = 0 FROM paxos.lock');
+is($n->sql(q{SELECT paxos_lock('leader') > 0}), 't', 'locks are released although their session cannot drop its temporary table');
+$stranger->close;
+
 done_testing;

@@ -1,0 +1,67 @@
+/*
+ * early_exit.c
+ *	  Exit callbacks that run before a session's temporary objects are dropped.
+ *
+ * Any role can lock another's temporary table, and an exiting session waits for that with interrupts held.  Callbacks run in
+ * reverse order, and PostgreSQL registers its own when the first temporary object is committed.  So ours are then registered
+ * again.  That commit calls the transaction callbacks too early for this, but frees its memory late enough.
+ */
+#include "postgres.h"
+
+#include "access/xact.h"
+#include "catalog/namespace.h"
+#include "storage/ipc.h"
+#include "utils/memutils.h"
+
+#include "base/early_exit.h"
+
+typedef struct Callback
+{
+	void (*function)(void);
+	bool has_run;
+	bool is_registered_again;
+	MemoryContextCallback after_commit;
+} Callback;
+
+static void
+run_once(int code, Datum arg)
+{
+	Callback *callback = (Callback *) DatumGetPointer(arg);
+
+	if (callback->has_run)
+		return;
+	callback->has_run = true;
+	callback->function();
+}
+
+static void
+register_callback(void *callback)
+{
+	before_shmem_exit(run_once, PointerGetDatum(callback));
+}
+
+static void
+at_transaction_end(XactEvent event, void *arg)
+{
+	Callback *callback = arg;
+	Oid schema;
+	Oid toast_schema;
+
+	if (event != XACT_EVENT_COMMIT || callback->is_registered_again || proc_exit_inprogress)
+		return;
+	GetTempNamespaceState(&schema, &toast_schema);
+	if (!OidIsValid(schema))
+		return;
+	callback->is_registered_again = true;
+	MemoryContextRegisterResetCallback(TopTransactionContext, &callback->after_commit);
+}
+
+void
+paxos_at_early_exit(void (*function)(void))
+{
+	Callback *callback = MemoryContextAlloc(TopMemoryContext, sizeof(Callback));
+
+	*callback = (Callback){.function = function, .after_commit = {register_callback, callback}};
+	register_callback(callback);
+	RegisterXactCallback(at_transaction_end, callback);
+}
