@@ -46,6 +46,7 @@
 #include "utils/rel.h"
 #include "utils/ruleutils.h"
 
+#include "base/stand_aside.h"
 #include "base/version.h"
 #include "command/command.h"
 #include "command/expression_rules.h"
@@ -675,10 +676,12 @@ can_send_result(const List *returning)
 static void
 fill_tuple(TupleTableSlot *tuple, TupleDesc desc, const char *image)
 {
-	HeapTupleHeader header =
-		DatumGetHeapTupleHeader(paxos_fixed_input(RECORDOID, desc->tdtypmod, image));
+	HeapTupleHeader header;
 	HeapTupleData row = {0};
 
+	/* No lock has kept the types from getting a domain since can_read_image(). */
+	PAXOS_WITHOUT_USER_CODE(
+		header = DatumGetHeapTupleHeader(paxos_fixed_input(RECORDOID, desc->tdtypmod, image)));
 	row.t_len = HeapTupleHeaderGetDatumLength(header);
 	row.t_data = header;
 	ExecClearTuple(tuple);
