@@ -64,6 +64,7 @@
 #include "utils/syscache.h"
 
 #include "apply/access_method.h"
+#include "apply/binding.h"
 #include "apply/converted_code.h"
 #include "apply/loadable.h"
 #include "apply/snapshot_table.h"
@@ -81,6 +82,7 @@
 #include "command/command.h"
 #include "command/value_text.h"
 #include "ddl/become.h"
+#include "ddl/callees.h"
 #include "ddl/clauses.h"
 #include "ddl/conversion_lock.h"
 #include "ddl/heavy.h"
@@ -88,6 +90,7 @@
 #include "ddl/kept_privileges.h"
 #include "ddl/members.h"
 #include "ddl/retry.h"
+#include "ddl/since_trial.h"
 #include "ddl/statement.h"
 #include "ddl/transaction.h"
 #include "deparse/query.h"
@@ -325,8 +328,9 @@ try_on_copy(Becoming *b, const char *definition, List *rest)
 		foreach (lc, rest)
 			paxos_ddl_run_in(schema, lfirst(lc));
 		AtEOXact_GUC(true, nest_level);
-		paxos_give_back(before);
 		CommandCounterIncrement();
+		paxos_callees_check(copy, paxos_callees_of(b->relid));
+		paxos_give_back(before);
 		paxos_ddl_check_dependencies(&b->op, copy, InvalidOid);
 		paxos_code_check_conversion(copy);
 		paxos_code_try_rows(copy, b->relid);
@@ -360,9 +364,10 @@ check_definition(Becoming *b, const char *definition, List *rest)
 	PG_END_TRY();
 }
 
-static void
-write_down(Becoming *b)
+static bool
+write_down(PaxosUtility *u, void *becoming)
 {
+	Becoming *b = becoming;
 	int nest_level = paxos_deparse_begin();
 	char *definition = paxos_deparse_table(b->relid, NULL, false, false, true);
 	List *rest;
@@ -385,6 +390,10 @@ write_down(Becoming *b)
 	append_all(b, paxos_kept_privileges(b->relid, true));
 	if (paxos_version_in_use() >= PAXOS_VERSION_1_2)
 		append_all(b, paxos_deparse_sequences(b->relid));
+	b->op.sql = b->sql.data;
+	paxos_binding_send(&b->op);
+	paxos_require_same_meaning(&b->op);
+	return true;
 }
 
 /* Can the sequence return values before 'next'?  Raises an error unless every node would have a later one. */
@@ -588,11 +597,11 @@ mark(Becoming *b)
 
 	b->roles = paxos_replicated_roles(NULL);
 	AcceptInvalidationMessages();
-	write_down(b);
 	op->kind = PAXOS_DDL_CREATE_TABLE;
 	op->flags = PAXOS_DDL_ROWS;
 	op->schema = b->schema;
 	op->owner = GetUserNameFromId(b->owner, false);
+	(void) paxos_watch_attempt(b->u, write_down, b);
 
 	nested = paxos_begin_trying(); /* the guard stands aside */
 	PG_TRY();

@@ -16,43 +16,51 @@
 #include "catalog/pg_policy.h"
 #include "catalog/pg_proc.h"
 #include "catalog/pg_type.h"
+#include "commands/policy.h"
 #include "utils/lsyscache.h"
+#include "utils/syscache.h"
 
 #include "apply/binding.h"
 #include "base/address_list.h"
 #include "base/stand_aside.h"
 #include "ddl/callees.h"
 #include "tables/cascade.h"
+#include "tables/function_objects.h"
+#include "tables/reparse.h"
 
-/* The text of a call can also become a cast to a domain of that name. */
-static bool
-is_call(const FormData_pg_depend *d)
+static List *
+add_callees(List *callees, const ObjectAddress *part)
 {
-	return d->refobjid >= FirstNormalObjectId &&
-		   (d->refclassid == ProcedureRelationId || d->refclassid == OperatorRelationId ||
-			(d->refclassid == TypeRelationId && get_typtype(d->refobjid) == TYPTYPE_DOMAIN));
+	ListCell *lc;
+
+	foreach (lc, paxos_dependencies_of(part))
+	{
+		const FormData_pg_depend *d = lfirst(lc);
+
+		if (d->refobjid >= FirstNormalObjectId &&
+			(d->refclassid == ProcedureRelationId || d->refclassid == OperatorRelationId ||
+			 d->refclassid == TypeRelationId) &&
+			!paxos_has_address(callees, d->refclassid, d->refobjid))
+			callees = paxos_append_address(callees, d->refclassid, d->refobjid);
+	}
+	foreach (lc, paxos_reparse_casts(part))
+	{
+		if (lfirst_oid(lc) >= FirstNormalObjectId)
+			callees = paxos_append_address(callees, CastRelationId, lfirst_oid(lc));
+	}
+	return callees;
 }
 
 static List *
 callees_of(Oid table, bool with_policies)
 {
 	List *callees = NIL;
-	ListCell *lp;
 	ListCell *lc;
 
-	foreach (lp, paxos_table_parts(table))
+	foreach (lc, paxos_table_parts(table))
 	{
-		const ObjectAddress *part = lfirst(lp);
-
-		foreach (lc, with_policies || part->classId != PolicyRelationId
-						 ? paxos_dependencies_of(part)
-						 : NIL)
-		{
-			const FormData_pg_depend *d = lfirst(lc);
-
-			if (is_call(d) && !paxos_has_address(callees, d->refclassid, d->refobjid))
-				callees = paxos_append_address(callees, d->refclassid, d->refobjid);
-		}
+		if (with_policies || ((ObjectAddress *) lfirst(lc))->classId != PolicyRelationId)
+			callees = add_callees(callees, lfirst(lc));
 	}
 	return callees;
 }
@@ -63,32 +71,80 @@ paxos_callees_of(Oid table)
 	return callees_of(table, true);
 }
 
-const ObjectAddress *
-paxos_unexpected_callee(Oid table, const List *expected)
+/* The text of a call can become a cast to the type of that name. */
+static bool
+has_name_of_function(Oid type, const List *expected)
 {
 	ListCell *lc;
 
-	/* A trial evaluates no policy. */
-	foreach (lc, callees_of(table, !paxos_trying))
+	foreach (lc, expected)
+	{
+		const ObjectAddress *object = lfirst(lc);
+		const char *name =
+			object->classId == ProcedureRelationId ? get_func_name(object->objectId) : NULL;
+
+		if (name != NULL &&
+			GetSysCacheOid2(TYPENAMENSP, Anum_pg_type_oid, CStringGetDatum(name),
+							ObjectIdGetDatum(get_func_namespace(object->objectId))) == type)
+			return true;
+	}
+	return false;
+}
+
+static const ObjectAddress *
+first_unexpected(const List *callees, const List *expected)
+{
+	ListCell *lc;
+
+	foreach (lc, callees)
 	{
 		const ObjectAddress *callee = lfirst(lc);
 
-		if (!paxos_has_address(expected, callee->classId, callee->objectId) &&
-			paxos_binding_objection(callee, NULL) != NULL)
+		if (paxos_has_address(expected, callee->classId, callee->objectId) ||
+			(callee->classId == TypeRelationId &&
+			 !has_name_of_function(callee->objectId, expected)))
+			continue;
+		if (callee->classId == CastRelationId
+				? paxos_is_users_local_cast(paxos_cast_form(callee->objectId))
+				: paxos_binding_objection(callee, NULL) != NULL)
 			return callee;
 	}
 	return NULL;
 }
 
-void
-paxos_callees_check(Oid table, const List *expected)
+/* A trial evaluates no policy. */
+const ObjectAddress *
+paxos_unexpected_callee(Oid table, const List *expected)
 {
-	const ObjectAddress *callee = paxos_unexpected_callee(table, expected);
+	return first_unexpected(callees_of(table, !paxos_trying), expected);
+}
 
+static void
+refuse(const ObjectAddress *callee, Oid table)
+{
 	if (callee != NULL)
 		ereport(ERROR, (errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 						errmsg("%s would capture a call in the definition of table \"%s\"",
 							   getObjectDescription(callee, false), get_rel_name(table)),
 						errdetail("The statement parses that definition again."),
-						errhint("Drop or rename the overload.")));
+						errhint("Drop or rename the former.")));
+}
+
+void
+paxos_callees_check(Oid table, const List *expected)
+{
+	refuse(paxos_unexpected_callee(table, expected), table);
+}
+
+static List *
+callees_of_policy(Oid table, const char *name)
+{
+	return add_callees(
+		NIL, &(ObjectAddress){PolicyRelationId, get_relation_policy_oid(table, name, false), 0});
+}
+
+void
+paxos_callees_check_policy(Oid copy, Oid table, const char *name)
+{
+	refuse(first_unexpected(callees_of_policy(copy, name), callees_of_policy(table, name)), table);
 }

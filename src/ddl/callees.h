@@ -8,7 +8,7 @@
 #include "catalog/objectaddress.h"
 #include "nodes/pg_list.h"
 
-/* The functions, operators and domains that the table's definition uses, except for built-in ones: ObjectAddress *. */
+/* The functions, operators, casts and types that the table's definition uses, except for built-in ones: ObjectAddress *. */
 extern List *paxos_callees_of(Oid table);
 
 /* One that belongs to an ordinary role and is not expected, or NULL. */
@@ -16,5 +16,8 @@ extern const ObjectAddress *paxos_unexpected_callee(Oid table, const List *expec
 
 /* Raises 0A000 if there is one. */
 extern void paxos_callees_check(Oid table, const List *expected);
+
+/* The same for a policy of a copy. */
+extern void paxos_callees_check_policy(Oid copy, Oid table, const char *name);
 
 #endif /* PAXOS_DDL_CALLEES_H */

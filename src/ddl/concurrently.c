@@ -38,6 +38,7 @@
 #include "command/ddl_option.h"
 #include "ddl/concurrently.h"
 #include "ddl/member_calls.h"
+#include "ddl/since_trial.h"
 #include "ddl/transaction.h"
 #include "session/lock_bypass.h"
 #include "session/wait.h"
@@ -181,6 +182,7 @@ paxos_concurrently_prepare(const PaxosDdlOp *op, const char *name, MemoryContext
 
 	command.u.ddl.unseen = paxos_ddl_unseen();
 	paxos_binding_send(&command.u.ddl);
+	paxos_require_same_meaning(op);
 	bytes = paxos_command_encode(&command, &len);
 	if (!paxos_command_decode(bytes, len, &command))
 		elog(ERROR, "a definition cannot be read again");

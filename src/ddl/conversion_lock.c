@@ -240,7 +240,7 @@ paxos_conversion_lock_dependents(Oid relid, LOCKMODE mode)
 
 /* Does not wait, because the conversion may be waiting for this transaction. */
 void
-paxos_conversion_check_grant(Oid relid)
+paxos_conversion_check_change(Oid relid)
 {
 	LOCKTAG tag;
 

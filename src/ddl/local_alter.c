@@ -250,7 +250,7 @@ check_grant(const Running *statement)
 
 		if (!has_written_object(statement, RELOID, relid) && !has_written_column(statement, relid))
 			continue;
-		paxos_conversion_check_grant(relid);
+		paxos_conversion_check_change(relid);
 		if (!may_grant_locally(statement->grant, relid))
 			refuse(RelationRelationId, relid);
 	}
@@ -312,7 +312,10 @@ check(const Running *statement)
 		Oid relid = lfirst_oid(lc);
 		char *name = get_rel_name(relid);
 
-		if (name != NULL && has_name(statement, name) && is_replicated(relid))
+		if (name == NULL || !has_name(statement, name))
+			continue;
+		paxos_conversion_check_change(relid);
+		if (is_replicated(relid))
 			refuse(RelationRelationId, relid);
 	}
 }

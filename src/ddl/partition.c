@@ -1041,17 +1041,6 @@ is_empty_and_local(Oid table)
 		   !paxos_is_consensus_table(table);
 }
 
-/* Local DDL after the description would be lost.  Only a transaction can keep such locks until its slot. */
-static void
-hold_definition(Oid table)
-{
-	if (!paxos_version_reached(PAXOS_VERSION_1_2))
-		return;
-	paxos_ddl_in_transaction = true;
-	LockRelationOid(table, AccessExclusiveLock);
-	paxos_conversion_lock_definition(table);
-}
-
 static bool
 adopt(PaxosUtility *u, void *arg)
 {
@@ -1071,7 +1060,9 @@ adopt(PaxosUtility *u, void *arg)
 
 	paxos_ddl_begin_statement(u, "ATTACH PARTITION");
 	paxos_utility_try_events(u);
-	hold_definition(relid);
+
+	/* Local changes after the description would be lost, and a lock on the table would be in the learner's way. */
+	paxos_conversion_lock_grants(lcons_oid(relid, getOwnedSequences(relid)));
 	op.kind = PAXOS_DDL_CREATE_TABLE;
 	op.flags = PAXOS_DDL_TREE; /* and no tables */
 	PAXOS_TRIAL();

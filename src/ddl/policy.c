@@ -54,6 +54,7 @@
 #include "base/utility.h"
 #include "base/version.h"
 #include "command/command.h"
+#include "ddl/callees.h"
 #include "ddl/copy.h"
 #include "ddl/copy_names.h"
 #include "ddl/members.h"
@@ -242,6 +243,8 @@ try_policy(PaxosUtility *u, PaxosDdlOp *op, Oid table, const char *table_name,
 	{
 		Oid copy = paxos_ddl_make_copy(table, schema);
 
+		if (IsA(trial_u.pstmt->utilityStmt, AlterPolicyStmt))
+			paxos_callees_check_policy(copy, table, a.name);
 		paxos_copy_show(get_rel_namespace(table));
 		paxos_utility_next(&trial_u);
 		CommandCounterIncrement();

@@ -73,6 +73,7 @@
 #include "ddl/propagate.h"
 #include "ddl/retry.h"
 #include "ddl/sequence_mode.h"
+#include "ddl/since_trial.h"
 #include "ddl/transaction.h"
 #include "replicated/held.h"
 #include "replicated/role.h"
@@ -112,7 +113,6 @@ typedef struct Attempt
 	const char *text;  /* of the statement, while it is running */
 	px_slot base;      /* all definitions up to here were visible when it began */
 	List *roles;       /* the replicated roles at that time, while it is running */
-	List *casts;       /* and the replicated casts */
 	px_slot sent;      /* the slot at which it was found to be overtaken; 0: not sent */
 	px_usec waited_us; /* for slots */
 	px_usec held_us;   /* for held tables, in all attempts of the statement */
@@ -292,22 +292,6 @@ paxos_ddl_continue_as_transaction(void)
 	attempt.heavy = paxos_ddl_in_transaction = true;
 }
 
-/* The trial may have used one that has been dropped since, and that the command would not list. */
-static bool
-has_lost_cast(void)
-{
-	ListCell *lc;
-
-	foreach (lc, attempt.running && !attempt.done ? attempt.casts : NIL)
-	{
-		const ObjectAddress *cast = lfirst(lc);
-
-		if (paxos_object_id(cast->classId, cast->objectId) == 0)
-			return true;
-	}
-	return false;
-}
-
 /*
  * Other statements fire event triggers in their trial.  DROP needs none otherwise, and is tried on the objects
  * themselves, so that the triggers see what goes.  That waits until the statement has its locks.
@@ -385,6 +369,9 @@ paxos_ddl_submit(PaxosDdlOp *op)
 		paxos_ddl_continue_as_transaction();
 	if (!lock_tables(op, &locked))
 		return false;
+	if (!attempt.done && (paxos_casts_have_changed(op) ||
+						  (paxos_ddl_in_transaction && paxos_overloads_have_changed(op))))
+		return false;
 	paxos_ddl_try_drop();
 	if (op->kind != PAXOS_DDL_RAISE)
 		paxos_ddl_note_issued();
@@ -400,12 +387,12 @@ paxos_ddl_submit(PaxosDdlOp *op)
 
 		attempt.waited_us += paxos_now_us() - began;
 		ran_step |= done;
-		if (done)
-			paxos_code_after_step(op, &before);
-		return done;
+		if (!done)
+			return false;
+		paxos_require_same_meaning(op);
+		paxos_code_after_step(op, &before);
+		return true;
 	}
-	if (has_lost_cast())
-		return false;
 	command.kind = PAXOS_COMMAND_DDL;
 	command.u.ddl = *op;
 	if (attempt.running && !aside)
@@ -575,13 +562,12 @@ was_last(Spent *spent)
 		   spent->us > (px_usec) paxos_statement_timeout_ms * 1000;
 }
 
-/* Is it a statement of its own, and has no earlier part of it begun a write set? */
+/* Is it a statement of its own? */
 static bool
 stands_alone(const PaxosUtility *u)
 {
 	return u->context == PROCESS_UTILITY_TOPLEVEL && !IsTransactionBlock() && !IsSubTransaction() &&
-		   (MyXactFlags & XACT_FLAGS_PIPELINING) == 0 && !paxos_fence_is_set() &&
-		   !paxos_writeset_pending();
+		   (MyXactFlags & XACT_FLAGS_PIPELINING) == 0 && !paxos_fence_is_set();
 }
 
 void
@@ -623,7 +609,6 @@ look_anew(px_slot overtaken_by)
 	AcceptInvalidationMessages();
 	PushActiveSnapshot(GetLatestSnapshot());
 	attempt.roles = paxos_replicated_roles(GetActiveSnapshot());
-	attempt.casts = paxos_replicated_casts();
 }
 
 /*
@@ -646,7 +631,7 @@ run(PaxosUtility *u, PaxosDdlAttempt function, void *arg, px_slot overtaken_by, 
 	PG_TRY();
 	{
 		look_anew(overtaken_by);
-		*done = function(u, arg);
+		*done = paxos_watch_attempt(u, function, arg);
 		attempt.running = false;
 		PopActiveSnapshot();
 		ReleaseCurrentSubTransaction();
@@ -675,7 +660,7 @@ run_nested(PaxosUtility *u, PaxosDdlAttempt function, void *arg)
 {
 	if (u->query_string != attempt.text && !paxos_trial_runs(u->query_string))
 		paxos_ddl_in_transaction = true;
-	if (!function(u, arg))
+	if (!paxos_watch_attempt(u, function, arg))
 		give_up(NULL);
 }
 
@@ -689,7 +674,7 @@ run_in_transaction(PaxosUtility *u, PaxosDdlAttempt function, void *arg)
 	for (;;)
 	{
 		begin_attempt(&spent);
-		if (function(u, arg))
+		if (paxos_watch_attempt(u, function, arg))
 			return;
 		if (was_last(&spent))
 			give_up(NULL);

@@ -457,6 +457,12 @@ paxos_last_change_of(const List *objects)
 	return last;
 }
 
+List *
+paxos_overloads_mentioned(const PaxosDdlOp *op)
+{
+	return has_expressions(op) ? overloads_mentioned(op->sql) : NIL;
+}
+
 int64
 paxos_resolution_last_change(const PaxosDdlOp *op)
 {

@@ -35,6 +35,9 @@ extern Oid paxos_type_for_call(Oid schema, const char *name);
  */
 extern List *paxos_overloads_of(const ObjectAddress *object);
 
+/* The functions, operators and such types that have a name in the text of the command. */
+extern List *paxos_overloads_mentioned(const PaxosDdlOp *op);
+
 /* Can the expressions of the command have values of one of its types? */
 extern bool paxos_may_use_cast(const PaxosDdlOp *op, const FormData_pg_cast *cast);
 

@@ -63,13 +63,55 @@ CREATE TABLE gate ();
 CREATE FUNCTION pass() RETURNS event_trigger LANGUAGE plpgsql AS 'BEGIN PERFORM FROM public.gate; END';
 CREATE EVENT TRIGGER pass ON ddl_command_end WHEN TAG IN ('CREATE TABLE') EXECUTE FUNCTION pass();
 SQL
-my ($gate, $admin) = map { $n->session } 1 .. 2;
-$gate->query('BEGIN; LOCK gate');
-$admin->ask('BEGIN; CREATE TABLE late (z bigint CHECK (poly(z))) USING paxos');
-$n->poll_sql(q{SELECT count(*) = 1 FROM pg_locks WHERE NOT granted AND relation = 'gate'::regclass});
-$n->sql('CREATE FUNCTION poly(bigint) RETURNS bool RETURN true', user => 'app');
-$gate->close;
-like($admin->answer, qr/poly\(bigint\) of this node belongs to role "app"/, 'a transaction does not bind an overload that is newer than its trial');
-$admin->close;
+$n->sql(<<'SQL', user => 'app');
+SET paxos.ddl = 'all';
+CREATE TYPE mood AS ENUM ('good');
+CREATE FUNCTION spell(mood) RETURNS text RETURN 'forged';
+SQL
+$n->sql(<<'SQL');
+SET paxos.ddl = 'all';
+CREATE TABLE moods (id int, z text DEFAULT 'good'::mood::text) USING paxos;
+CREATE TABLE guarded (m mood) USING paxos;
+CREATE POLICY p ON guarded USING (m::text = 'good');
+CREATE FUNCTION show(anyelement) RETURNS text LANGUAGE sql AS 'SELECT $1::text';
+CREATE TABLE shown (id int, z text DEFAULT show('[1,2]'::text)) PARTITION BY LIST (id) USING paxos;
+CREATE TABLE local_shown (id int, z text DEFAULT show(1)) USING heap;
+SQL
+
+# Returns the answer to the DDL.  The other statement commits while that waits for a lock, after its checks.
+sub overtaken
+{
+	my ($ddl, $other) = @_;
+	my ($gate, $admin) = map { $n->session } 1 .. 2;
+	$gate->query("BEGIN; LOCK gate");
+	$admin->ask($ddl);
+	$n->poll_sql("SELECT count(*) = 1 FROM pg_locks WHERE NOT granted AND relation = 'gate'::regclass");
+	$n->sql($other, user => 'app');
+	$gate->close;
+	my $answer = $admin->answer;
+	$admin->close;
+	return $answer;
+}
+
+like(overtaken('BEGIN; CREATE TABLE late (z bigint CHECK (poly(z))) USING paxos', 'CREATE FUNCTION poly(bigint) RETURNS bool RETURN true'),
+	qr/poly\(bigint\) of this node belongs to role "app"/, 'a transaction does not bind a local overload that is newer than its trial');
+
+$n->sql(<<'SQL');
+DROP EVENT TRIGGER pass;
+CREATE EVENT TRIGGER pass ON ddl_command_start WHEN TAG IN ('CREATE TABLE') EXECUTE FUNCTION pass();
+ALTER EVENT TRIGGER pass ENABLE REPLICA;
+SQL
+like(overtaken('BEGIN; CREATE TABLE late (LIKE local_shown INCLUDING ALL) USING paxos', q{SET paxos.ddl = 'all'; CREATE FUNCTION show(int) RETURNS text RETURN ''}),
+	qr/40001.*A cast or overload/s, 'nor a replicated one');
+like(overtaken('BEGIN; CREATE TABLE late (LIKE moods INCLUDING ALL) USING paxos', 'CREATE CAST (mood AS text) WITH FUNCTION spell'),
+	qr/40001.*A cast or overload/s, 'nor a cast');
+like($n->try('ALTER POLICY p ON guarded TO app')->{err}, qr/would capture a call/, 'ALTER POLICY does not take up a cast');
+
+$n->sql('DROP CAST (mood AS text); CREATE CAST (mood AS text) WITH FUNCTION pg_column_compression("any")', user => 'app');
+like($n->try($_)->{err}, qr/would capture a call|It converts/, "a cast with a built-in function counts for $_")
+  for 'ALTER POLICY p ON guarded TO app', 'CREATE TABLE late (LIKE moods INCLUDING ALL) USING paxos';
+
+$n->sql('CREATE TYPE show AS RANGE (subtype = int)', user => 'app');
+like($n->try('ALTER TABLE shown ATTACH PARTITION local_shown DEFAULT')->{err}, qr/would capture a call/, 'a call does not become a cast');
 
 done_testing;
