@@ -16,6 +16,7 @@
 #include "catalog/pg_namespace.h"
 #include "catalog/pg_type.h"
 #include "parser/parser.h"
+#include "utils/acl.h"
 #include "utils/lsyscache.h"
 #include "utils/syscache.h"
 
@@ -233,4 +234,28 @@ paxos_compare_names(List *coming)
 	foreach (lc, coming)
 		names_change |= changes_names(lfirst(lc));
 	CommandCounterIncrement();
+}
+
+static List *
+grants_among(const List *statements)
+{
+	List *grants = NIL;
+	ListCell *lc;
+
+	foreach (lc, statements)
+	{
+		Node *stmt = linitial_node(RawStmt, raw_parser(lfirst(lc), RAW_PARSE_DEFAULT))->stmt;
+
+		if (IsA(stmt, GrantStmt))
+			grants = lappend(grants, stmt);
+	}
+	return grants;
+}
+
+bool
+paxos_compare_has_privileges(const ObjectAddress *object, const PaxosObjectPart *part)
+{
+	return (!paxos_object_has_owner(object) ||
+			paxos_object_owner(object) == get_role_oid(part->owner, true)) &&
+		   equal(grants_among(paxos_object_rest(object, true)), grants_among(part->rest));
 }

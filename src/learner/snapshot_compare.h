@@ -15,6 +15,9 @@ extern List *paxos_parse_object_part(const PaxosObjectPart *part, ObjectType *ty
 /* To be called first, with the PaxosObjectPart * of the snapshot. */
 extern void paxos_compare_names(List *coming);
 
+/* Are the owner and the grants the same?  Local roles and default privileges can make those of an unchanged object differ. */
+extern bool paxos_compare_has_privileges(const ObjectAddress *object, const PaxosObjectPart *part);
+
 extern bool paxos_compare_stays(List *coming, int64 id, const ObjectAddress *object, int64 altered);
 
 /* The opposite, for an object that uses tables (late) or for one that does not. */

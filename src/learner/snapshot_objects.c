@@ -740,7 +740,6 @@ load(const PaxosObjectPart *part)
 		paxos_object_record(part->id, &object, part->altered);
 }
 
-/* Even an unchanged object can have another owner or other grantees here, by local roles or default privileges. */
 static void
 load_or_refresh(const PaxosObjectPart *part, Stage stage)
 {
@@ -753,7 +752,7 @@ load_or_refresh(const PaxosObjectPart *part, Stage stage)
 		paxos_local_schema_load(part);
 	else if (!paxos_object_of_id(part->id, &object, &altered))
 		load(part);
-	else
+	else if (altered != part->altered || !paxos_compare_has_privileges(&object, part))
 	{
 		ObjectType type;
 		Node *name;
@@ -762,6 +761,8 @@ load_or_refresh(const PaxosObjectPart *part, Stage stage)
 		provide_schema(type, name);
 		refresh(part, &object);
 	}
+	else if (paxos_object_is_sequence(&object))
+		run_rest(linitial(part->rest)); /* its position */
 }
 
 static void

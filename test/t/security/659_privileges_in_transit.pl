@@ -62,12 +62,15 @@ is($session->answer, '', 'default privileges change during a conversion');
 ok(!is_readable($m, $_), "they do not apply to $_") for qw(pay pay_id_seq);
 
 $m->sql('SET paxos.ddl = tables; ALTER DEFAULT PRIVILEGES IN SCHEMA public GRANT SELECT ON TABLES TO guest');
-$n->sql('CREATE VIEW v AS SELECT 1');
+$n->sql('CREATE VIEW v AS SELECT 1; CREATE FUNCTION f() RETURNS int RETURN 1; GRANT ALL ON FUNCTION f TO app');
 ok(is_readable($m, 'v'), 'local default privileges apply to a view');
+my $version = q{SELECT xmin FROM pg_proc WHERE proname = 'f'};
+my $unchanged = $m->sql($version);
 my $before = $m->log_size;
 $m->sql('SELECT paxos_resync()');
 PaxosCluster::poll('the snapshot is loaded', sub { $m->log_since($before) =~ /loaded a snapshot/ });
 ok(!is_readable($m, 'v'), 'a snapshot takes them back, although the view stays');
+is($m->sql($version), $unchanged, 'and leaves an object with the same privileges alone');
 
 is($n->try("CREATE TABLE IF NOT EXISTS t $_", user => 'guest')->{sqlstate}, '42501', 'IF NOT EXISTS needs CREATE')
   for '(id int)', 'PARTITION OF local_tree DEFAULT';
