@@ -877,7 +877,7 @@ create(const PaxosDdlOp *op, List *statements, int64 number, bool checking)
 			lock_view(&object, checking);
 		else
 			paxos_ddl_only_create(stmt);
-		if (replaces && paxos_applying)
+		if (replaces && (paxos_applying || paxos_binding_in_step))
 			paxos_binding_note_defined(object.classId, object.objectId);
 		foreach (lc, statements)
 		{

@@ -114,4 +114,7 @@ like($n->try($_)->{err}, qr/would capture a call|It converts/, "a cast with a bu
 $n->sql('CREATE TYPE show AS RANGE (subtype = int)', user => 'app');
 like($n->try('ALTER TABLE shown ATTACH PARTITION local_shown DEFAULT')->{err}, qr/would capture a call/, 'a call does not become a cast');
 
+is($n->try(q{CREATE VIEW v AS SELECT 1 AS a; SET paxos.ddl = 'all'; BEGIN; CREATE OR REPLACE VIEW v AS SELECT 2 AS a; COMMIT}, user => 'app')->{err},
+	'', 'a local view that a transaction replicates is no impostor of itself');
+
 done_testing;
