@@ -21,14 +21,14 @@ my %definitions = (
 	in_aggregate => 'CREATE AGGREGATE a(int) (SFUNC = int4pl, STYPE = int, FINALFUNC = in_aggregate)');
 for my $name (sort keys %definitions)
 {
+	$n1->sql("CREATE FUNCTION overload_$name(int) RETURNS boolean RETURN false", user => 'app');
 	$n1->sql($_) for "CREATE FUNCTION $name(anyelement) RETURNS boolean LANGUAGE sql AS 'SELECT true'", $definitions{$name};
 }
 
 # Version 1.1 has accepted such overloads.
 for my $name (sort keys %definitions)
 {
-	$n1->sql('CREATE FUNCTION overload(int) RETURNS boolean RETURN false', user => 'app');
-	$n1->sql("SET paxos.ddl = tables; UPDATE pg_proc SET proname = '$name' WHERE proname = 'overload'");
+	$n1->sql("SET paxos.ddl = tables; UPDATE pg_proc SET proname = '$name' WHERE proname = 'overload_$name'");
 }
 $n1->sql('CREATE FUNCTION trusted(int) RETURNS boolean RETURN true', user => 'app');
 $n1->sql('CREATE VIEW trusting AS SELECT trusted(1)');
