@@ -32,6 +32,7 @@
 #include "catalog/pg_rewrite.h"
 #include "catalog/pg_type.h"
 #include "miscadmin.h"
+#include "utils/builtins.h"
 #include "utils/hsearch.h"
 #include "utils/inval.h"
 #include "utils/lsyscache.h"
@@ -55,6 +56,8 @@
 #include "deparse/round_trip.h"
 #include "tables/call.h"
 #include "tables/cascade.h"
+#include "tables/extension.h"
+#include "tables/function_objects.h"
 #include "tables/object.h"
 #include "tables/object_use.h"
 #include "tables/reparse.h"
@@ -491,6 +494,29 @@ parts_of(const ObjectAddress *object)
 												 : paxos_object_parts(object);
 }
 
+static bool
+is_outside_extension(const FormData_pg_cast *cast)
+{
+	return !paxos_extension_trusted(CastRelationId, cast->oid);
+}
+
+/* A cast has not been checked against the definition if either of them was local. */
+static char *
+newer_cast_problem(const ObjectAddress *part)
+{
+	ListCell *lc;
+
+	foreach (lc, paxos_created_casts(is_outside_extension))
+	{
+		Form_pg_cast cast = lfirst(lc);
+
+		if (paxos_stored_conversion_differs(part, cast))
+			return psprintf("It converts %s to %s without the cast.",
+							format_type_be(cast->castsource), format_type_be(cast->casttarget));
+	}
+	return NULL;
+}
+
 void
 paxos_loadable_check_altered(const ObjectAddress *object)
 {
@@ -509,6 +535,8 @@ paxos_loadable_check_altered(const ObjectAddress *object)
 		paxos_reparse_check_names(part->classId, part->objectId);
 		description = getObjectDescription(object, false);
 		problem = problem_of(part, description, true);
+		if (problem == NULL)
+			problem = newer_cast_problem(part);
 		if (problem != NULL)
 			ereport(ERROR,
 					(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),

@@ -266,10 +266,8 @@ conversion_problem(Node *arg, Oid target, Oid function, bool is_new)
 		(source == UNKNOWNOID || IsBinaryCoercible(source, target)))
 		return NULL;
 	if (find_coercion_pathway(target, source, COERCION_EXPLICIT, &found) != COERCION_PATH_NONE &&
-		(found == function || (function < FirstNormalObjectId &&
-							   (!is_new || (found < FirstNormalObjectId &&
-											get_cast_oid(getBaseType(source), getBaseType(target),
-														 true) < FirstNormalObjectId)))))
+		(found == function ||
+		 (function < FirstNormalObjectId && (!is_new || found < FirstNormalObjectId))))
 		return NULL;
 	return psprintf("It converts %s to %s.", format_type_be(source), format_type_be(target));
 }

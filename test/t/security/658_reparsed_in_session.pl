@@ -111,6 +111,11 @@ $n->sql('DROP CAST (mood AS text); CREATE CAST (mood AS text) WITH FUNCTION pg_c
 like($n->try($_)->{err}, qr/would capture a call|It converts/, "a cast with a built-in function counts for $_")
   for 'ALTER POLICY p ON guarded TO app', 'CREATE TABLE late (LIKE moods INCLUDING ALL) USING paxos';
 
+$n->sql(q{DROP CAST (mood AS text); SET paxos.ddl = 'all'; CREATE FUNCTION spell_all(mood[]) RETURNS text[] RETURN ARRAY['forged']}, user => 'app');
+$n->sql(q{SET paxos.ddl = 'all'; CREATE FUNCTION texts(m mood[]) RETURNS text[] RETURN m::text[]});
+$n->sql('CREATE CAST (mood[] AS text[]) WITH FUNCTION spell_all', user => 'app');
+like($n->try('ALTER FUNCTION texts COST 5')->{err}, qr/It converts/, 'so does one between array types');
+
 $n->sql('CREATE TYPE show AS RANGE (subtype = int)', user => 'app');
 like($n->try('ALTER TABLE shown ATTACH PARTITION local_shown DEFAULT')->{err}, qr/would capture a call/, 'a call does not become a cast');
 
