@@ -11,12 +11,15 @@
 #include "postgres.h"
 
 #include "access/table.h"
+#include "catalog/pg_type.h"
 #include "utils/fmgroids.h"
 #include "utils/inval.h"
 #include "utils/snapmgr.h"
 
 #include "ddl/since_trial.h"
 #include "tables/changed_rows.h"
+#include "tables/extension.h"
+#include "tables/function_objects.h"
 #include "tables/object_use.h"
 #include "tables/resolution.h"
 
@@ -44,6 +47,15 @@ paxos_watch_attempt(PaxosUtility *u, PaxosDdlAttempt function, void *arg)
 	return done;
 }
 
+/* Any role can create the others, with a temporary type or a trusted extension. */
+static bool
+can_affect_commands(const FormData_pg_cast *cast)
+{
+	return paxos_is_on_all_nodes(TypeRelationId, cast->castsource) &&
+		   paxos_is_on_all_nodes(TypeRelationId, cast->casttarget) &&
+		   !paxos_extension_trusted(CastRelationId, cast->oid);
+}
+
 bool
 paxos_casts_have_changed(const PaxosDdlOp *op)
 {
@@ -51,7 +63,7 @@ paxos_casts_have_changed(const PaxosDdlOp *op)
 
 	foreach (lc, at_start != NULL ? paxos_changed_casts(at_start) : NIL)
 	{
-		if (paxos_may_use_cast(op, lfirst(lc)))
+		if (can_affect_commands(lfirst(lc)) && paxos_may_use_cast(op, lfirst(lc)))
 			return true;
 	}
 	return false;

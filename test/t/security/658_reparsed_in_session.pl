@@ -8,6 +8,7 @@ my ($n) = PaxosCluster->new(nodes => 1)->nodes;
 $n->sql(<<'SQL');
 CREATE ROLE app LOGIN;
 GRANT CREATE ON SCHEMA public TO app;
+GRANT CREATE ON DATABASE postgres TO app;
 CREATE EXTENSION citext;
 SET paxos.ddl = 'all';
 SET default_table_access_method = paxos;
@@ -105,6 +106,8 @@ like(overtaken('BEGIN; CREATE TABLE late (LIKE local_shown INCLUDING ALL) USING 
 	qr/40001.*A cast or overload/s, 'nor a replicated one');
 like(overtaken('BEGIN; CREATE TABLE late (LIKE moods INCLUDING ALL) USING paxos', 'CREATE CAST (mood AS text) WITH FUNCTION spell'),
 	qr/40001.*A cast or overload/s, 'nor a cast');
+is(overtaken('BEGIN; CREATE TABLE late (id int) USING paxos', $_), '', "but it is not disturbed by $_")
+  for 'CREATE TYPE span AS RANGE (subtype = int)', 'CREATE EXTENSION hstore';
 like($n->try('ALTER POLICY p ON guarded TO app')->{err}, qr/would capture a call/, 'ALTER POLICY does not take up a cast');
 
 $n->sql('DROP CAST (mood AS text); CREATE CAST (mood AS text) WITH FUNCTION pg_column_compression("any")', user => 'app');
