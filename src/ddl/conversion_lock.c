@@ -248,7 +248,9 @@ paxos_conversion_check_change(Oid relid)
 	if (LockAcquire(&tag, RowExclusiveLock, false, true) == LOCKACQUIRE_NOT_AVAIL)
 		ereport(ERROR, (errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
 						errmsg("could not serialize access due to concurrent DDL"),
-						errdetail("Relation \"%s\" is being converted.", get_rel_name(relid)),
+						get_rel_name(relid) != NULL
+							? errdetail("Relation \"%s\" is being converted.", get_rel_name(relid))
+							: errdetail("A dropped relation is being converted."),
 						errhint("The statement might succeed if retried.")));
 	(void) LockRelease(&tag, RowExclusiveLock, false);
 	AcceptInvalidationMessages();

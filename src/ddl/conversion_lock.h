@@ -31,7 +31,7 @@ extern void paxos_conversion_await(bool is_ddl);
 /* Until the transaction ends: RowExclusiveLock to add a local dependent, ExclusiveLock to know them all. */
 extern void paxos_conversion_lock_dependents(Oid relid, LOCKMODE mode);
 
-/* After a local ALTER, GRANT or REVOKE has updated the relation's catalog rows.  40001 if it is being converted. */
+/* After local DDL has updated the relation's catalog rows.  40001 if it is being converted. */
 extern void paxos_conversion_check_change(Oid relid);
 
 /* Waits for uncommitted changes of privileges, and for new dependents.  No more can be made until the transaction ends. */

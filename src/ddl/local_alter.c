@@ -95,6 +95,15 @@ names_in(const Node *stmt)
 	return NIL;
 }
 
+/* The object access hook sees these.  They only must not change a table that is becoming replicated. */
+static bool
+can_change_parts(const Node *stmt)
+{
+	return IsA(stmt, IndexStmt) || IsA(stmt, CreatePolicyStmt) || IsA(stmt, CreateTrigStmt) ||
+		   IsA(stmt, CreateStatsStmt) || IsA(stmt, CreateStmt) ||
+		   IsA(stmt, CreateForeignTableStmt) || IsA(stmt, DropStmt);
+}
+
 static bool
 is_locked_for_ddl(Oid relid)
 {
@@ -312,10 +321,8 @@ check(const Running *statement)
 		Oid relid = lfirst_oid(lc);
 		char *name = get_rel_name(relid);
 
-		if (name == NULL || !has_name(statement, name))
-			continue;
 		paxos_conversion_check_change(relid);
-		if (is_replicated(relid))
+		if (name != NULL && has_name(statement, name) && is_replicated(relid))
 			refuse(RelationRelationId, relid);
 	}
 }
@@ -328,7 +335,7 @@ paxos_local_alter_run(PaxosUtility *u, void (*run)(PaxosUtility *u))
 	List *names = names_in(stmt);
 	Running *statement;
 
-	if (names == NIL && (grant == NULL || paxos_in_own_script()))
+	if (names == NIL && !can_change_parts(stmt) && (grant == NULL || paxos_in_own_script()))
 	{
 		run(u);
 		if (IsA(stmt, CommentStmt) && !creating_extension)

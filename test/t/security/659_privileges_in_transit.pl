@@ -31,7 +31,11 @@ for my $case (
 	[
 		'ALTER TABLE local_tree ATTACH PARTITION leaf DEFAULT',
 		'REVOKE ALL ON local_tree FROM guest',
-		'ALTER TABLE local_tree ENABLE ROW LEVEL SECURITY'
+		'ALTER TABLE local_tree ENABLE ROW LEVEL SECURITY',
+		'CREATE POLICY p ON local_tree',
+		'CREATE INDEX ON local_tree (id)',
+		'CREATE TABLE other PARTITION OF local_tree FOR VALUES IN (1)',
+		'DROP TABLE local_tree'
 	],
 	['ALTER SEQUENCE s OWNED BY t.id', 'REVOKE ALL ON s FROM guest'])
 {
