@@ -43,6 +43,7 @@
 #include "storage/latch.h"
 #include "storage/lmgr.h"
 #include "storage/lwlock.h"
+#include "tcop/pquery.h"
 #include "tcop/utility.h"
 #include "utils/inval.h"
 #include "utils/memutils.h"
@@ -93,6 +94,7 @@
 #include "writeset/fence.h"
 #include "writeset/hold_tables.h"
 #include "writeset/propose.h"
+#include "writeset/restart.h"
 #include "writeset/table_lock.h"
 
 /* For an answer of the cluster about what this node lacks, when the statement has failed. */
@@ -562,12 +564,16 @@ was_last(Spent *spent)
 		   spent->us > (px_usec) paxos_statement_timeout_ms * 1000;
 }
 
-/* Is it a statement of its own? */
+/*
+ * Is it a statement of its own?  The learner then shares its locks, so nothing may rely on them.  A message Bind does not
+ * begin a pipeline, although it opens a portal and can call functions.
+ */
 static bool
 stands_alone(const PaxosUtility *u)
 {
 	return u->context == PROCESS_UTILITY_TOPLEVEL && !IsTransactionBlock() && !IsSubTransaction() &&
-		   (MyXactFlags & XACT_FLAGS_PIPELINING) == 0 && !paxos_fence_is_set();
+		   (MyXactFlags & XACT_FLAGS_PIPELINING) == 0 && !paxos_fence_is_set() &&
+		   !paxos_writeset_pending() && (ActivePortal == NULL || !paxos_has_open_cursor());
 }
 
 void

@@ -31,6 +31,7 @@
 #include "storage/ipc.h"
 #include "storage/latch.h"
 #include "storage/proc.h"
+#include "tcop/utility.h"
 #include "utils/acl.h"
 #include "utils/builtins.h"
 #include "utils/fmgroids.h"
@@ -526,6 +527,7 @@ open_connections(int64 *which, px_usec ttl_us, const char *label, bool disconnec
 static int64
 open_own(px_usec ttl_us)
 {
+	PreventCommandIfParallelMode("paxos_session()");
 	if (InSecurityRestrictedOperation())
 		ereport(ERROR, (errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
 						errmsg("cannot open the session of a connection within "

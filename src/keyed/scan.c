@@ -872,7 +872,9 @@ keyed_explain(CustomScanState *node, List *ancestors, ExplainState *es)
 	if (form->key != NIL)
 	{
 		pk = index_open(PaxosPrimaryKeyIndex(rel), AccessShareLock);
-		for (int i = 0; i < list_length(form->key); i++)
+
+		/* With ANALYZE, DDL can have changed the key while the statement has waited. */
+		for (int i = 0; i < Min(list_length(form->key), pk->rd_index->indnkeyatts); i++)
 			append_part(
 				&text, " AND ", "(%s = %s)",
 				quote_identifier(get_attname(form->relid, pk->rd_index->indkey.values[i], false)),

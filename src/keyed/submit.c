@@ -46,6 +46,7 @@ void
 paxos_begin_write(const char *function)
 {
 	paxos_require_preload();
+	PreventCommandIfParallelMode(function);
 
 	if (IsTransactionBlock() || IsSubTransaction() || (MyXactFlags & XACT_FLAGS_PIPELINING) != 0 ||
 		is_in_trigger_of_write_set())
