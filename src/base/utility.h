@@ -26,6 +26,7 @@ typedef struct PaxosUtility
 	QueryEnvironment *query_env;
 	DestReceiver *dest;
 	QueryCompletion *qc;
+	bool follows_writes; /* the transaction had an ID before the statement began */
 } PaxosUtility;
 
 /* Carry it out as if this library were not there. */

@@ -573,7 +573,8 @@ stands_alone(const PaxosUtility *u)
 {
 	return u->context == PROCESS_UTILITY_TOPLEVEL && !IsTransactionBlock() && !IsSubTransaction() &&
 		   (MyXactFlags & XACT_FLAGS_PIPELINING) == 0 && !paxos_fence_is_set() &&
-		   !paxos_writeset_pending() && (ActivePortal == NULL || !paxos_has_open_cursor());
+		   !u->follows_writes && !paxos_writeset_pending() &&
+		   (ActivePortal == NULL || !paxos_has_open_cursor());
 }
 
 void

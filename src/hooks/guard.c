@@ -434,7 +434,9 @@ process_utility(PlannedStmt *pstmt, const char *query_string, bool read_only_tre
 				ProcessUtilityContext context, ParamListInfo params, QueryEnvironment *query_env,
 				DestReceiver *dest, QueryCompletion *qc)
 {
-	PaxosUtility u = {pstmt, query_string, read_only_tree, context, params, query_env, dest, qc};
+	PaxosUtility u = {pstmt,   query_string, read_only_tree,
+					  context, params,       query_env,
+					  dest,    qc,           TransactionIdIsValid(GetTopTransactionIdIfAny())};
 	Node *parse = pstmt->utilityStmt;
 	int cluster;
 	bool was_local;

@@ -27,6 +27,8 @@ is($_->sql_after_barrier('SELECT pg_typeof(v) FROM t WHERE id = 3'), 'bigint', '
 like(after_bind('INSERT INTO t VALUES (4, NULL)', 'ALTER TABLE t ALTER v SET NOT NULL'), qr/23502/, 'a constraint sees it');
 like(after_bind('INSERT INTO t VALUES (5, 1)', 'CREATE UNIQUE INDEX ON t (v)'), qr/23505/, 'so does an index');
 like(after_bind('DECLARE c CURSOR FOR TABLE t; MOVE c', 'DROP TABLE t'), qr/55006/, 'a cursor keeps its table');
+after_bind('ANALYZE t', 'ALTER TABLE t ALTER v TYPE text');
+is($n->sql(q{SELECT attname FROM pg_stats WHERE tablename = 't'}), 'id', 'statistics do not outlast the type of their column');
 $c->await_equal;
 
 my $parallel = $n->sql(q{SELECT name FROM pg_settings WHERE name IN ('force_parallel_mode', 'debug_parallel_query')});
