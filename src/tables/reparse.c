@@ -882,6 +882,22 @@ refuse_unnamed_operators(Node *node, void *context)
 	return expression_tree_walker(node, refuse_unnamed_operators, context);
 }
 
+/* The parser would apply the cast in the text to each element instead. */
+static bool
+casts_array_constructor(Node *node, void *context)
+{
+	const Node *operand;
+
+	if (node == NULL)
+		return false;
+	if (IsA(node, Query))
+		return query_tree_walker((Query *) node, casts_array_constructor, context, 0);
+	operand = paxos_cast_operand(node);
+	return (operand != NULL && IsA(operand, ArrayExpr) && type_is_array_domain(exprType(node)) &&
+			OidIsValid(get_cast_oid(exprType(operand), getBaseType(exprType(node)), true))) ||
+		   expression_tree_walker(node, casts_array_constructor, context);
+}
+
 Form_pg_cast
 paxos_cast_form(Oid cast)
 {
@@ -937,6 +953,14 @@ paxos_reparse_check_names(Oid class_id, Oid object_id)
 	paxos_row_overloads_check(trees);
 	(void) refuse_names(trees, NULL);
 	(void) refuse_unnamed_operators(trees, NULL);
+	if (casts_array_constructor(trees, NULL))
+		ereport(
+			ERROR,
+			(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+			 errmsg(
+				 "a user-defined cast of ARRAY[] to an array type cannot be part of a replicated definition"),
+			 errdetail("Its text would mean a cast of each element."),
+			 errhint("Call the function of the cast instead.")));
 	if (class_id == ConstraintRelationId && converts_row(trees, NULL) && !is_of_domain(object_id))
 		ereport(
 			ERROR,

@@ -125,4 +125,14 @@ like($n->try('ALTER TABLE shown ATTACH PARTITION local_shown DEFAULT')->{err}, q
 is($n->try(q{CREATE VIEW v AS SELECT 1 AS a; SET paxos.ddl = 'all'; BEGIN; CREATE OR REPLACE VIEW v AS SELECT 2 AS a; COMMIT}, user => 'app')->{err},
 	'', 'a local view that a transaction replicates is no impostor of itself');
 
+$n->sql($_) for 'DROP EVENT TRIGGER pass', 'SELECT paxos_replicate_new_objects()';
+$n->sql(<<'SQL', user => 'app');
+CREATE FUNCTION whole(mood[]) RETURNS json[] RETURN ARRAY[json '1'];
+CREATE FUNCTION single(mood) RETURNS json RETURN to_json(tell());
+CREATE FUNCTION takes(json[]) RETURNS int RETURN 1;
+CREATE CAST (mood[] AS json[]) WITH FUNCTION whole AS IMPLICIT;
+CREATE CAST (mood AS json) WITH FUNCTION single;
+SQL
+like($n->try(q{CREATE VIEW pushed AS SELECT takes(ARRAY['good'::mood])})->{err}, qr/cast of each element/, 'a cast of an array does not become one of its elements');
+
 done_testing;
