@@ -57,7 +57,6 @@
 #include "tables/call.h"
 #include "tables/cascade.h"
 #include "tables/extension.h"
-#include "tables/function_objects.h"
 #include "tables/object.h"
 #include "tables/object_use.h"
 #include "tables/reparse.h"
@@ -334,7 +333,7 @@ check_part(const PaxosChange *change, const ObjectAddress *part)
 
 	/* It would get other dependencies on a node that joins, so a later DROP could have another result there. */
 	if (user != NULL && is_new_cast &&
-		paxos_stored_conversion_differs(part, paxos_cast_form(change->object.objectId)))
+		list_member_oid(paxos_stored_bypassed_casts(part), change->object.objectId))
 		problem = "It converts between these types without the cast.";
 	if (problem == NULL)
 		return;
@@ -494,23 +493,17 @@ parts_of(const ObjectAddress *object)
 												 : paxos_object_parts(object);
 }
 
-static bool
-is_outside_extension(const FormData_pg_cast *cast)
-{
-	return !paxos_extension_trusted(CastRelationId, cast->oid);
-}
-
 /* A cast has not been checked against the definition if either of them was local. */
 static char *
 newer_cast_problem(const ObjectAddress *part)
 {
 	ListCell *lc;
 
-	foreach (lc, paxos_created_casts(is_outside_extension))
+	foreach (lc, paxos_stored_bypassed_casts(part))
 	{
-		Form_pg_cast cast = lfirst(lc);
+		const FormData_pg_cast *cast = paxos_cast_form(lfirst_oid(lc));
 
-		if (paxos_stored_conversion_differs(part, cast))
+		if (!paxos_extension_trusted(CastRelationId, cast->oid))
 			return psprintf("It converts %s to %s without the cast.",
 							format_type_be(cast->castsource), format_type_be(cast->casttarget));
 	}

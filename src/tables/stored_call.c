@@ -198,29 +198,47 @@ has_method_of(const Node *node, const FormData_pg_cast *cast)
 													 : IsA(node, RelabelType);
 }
 
-static bool
-converts_otherwise(Node *node, void *context)
+typedef struct CastSearch
 {
-	const FormData_pg_cast *cast = context;
-	Node *operand;
+	const ObjectAddress *part;
+	List *casts;
+} CastSearch;
+
+static bool
+find_bypassed_casts(Node *node, void *context)
+{
+	CastSearch *search = context;
+	const Node *operand;
+	HeapTuple row = NULL;
 
 	if (node == NULL)
 		return false;
 	if (IsA(node, Query))
-		return query_tree_walker((Query *) node, converts_otherwise, context, 0);
+		return query_tree_walker((Query *) node, find_bypassed_casts, context, 0);
 	operand = IsA(node, ArrayCoerceExpr) ? (Node *) ((ArrayCoerceExpr *) node)->arg
 										 : paxos_cast_operand(node);
-	if (operand != NULL && getBaseType(exprType(operand)) == cast->castsource &&
-		getBaseType(exprType(node)) == cast->casttarget && !has_method_of(node, cast))
-		return true;
-	return expression_tree_walker(node, converts_otherwise, context);
+	if (operand != NULL)
+		row =
+			SearchSysCacheCopy2(CASTSOURCETARGET, ObjectIdGetDatum(getBaseType(exprType(operand))),
+								ObjectIdGetDatum(getBaseType(exprType(node))));
+	if (row != NULL)
+	{
+		const FormData_pg_cast *cast = (Form_pg_cast) GETSTRUCT(row);
+
+		/* Every node creates the function of a cast before the cast. */
+		if (cast->oid >= FirstNormalObjectId && !has_method_of(node, cast) &&
+			(search->part->classId != ProcedureRelationId ||
+			 search->part->objectId != cast->castfunc))
+			search->casts = list_append_unique_oid(search->casts, cast->oid);
+	}
+	return expression_tree_walker(node, find_bypassed_casts, context);
 }
 
-bool
-paxos_stored_conversion_differs(const ObjectAddress *part, Form_pg_cast cast)
+List *
+paxos_stored_bypassed_casts(const ObjectAddress *part)
 {
-	/* Every node creates the function of a cast before the cast. */
-	if (part->classId == ProcedureRelationId && part->objectId == cast->castfunc)
-		return false;
-	return converts_otherwise((Node *) paxos_stored_trees(part), cast);
+	CastSearch search = {part, NIL};
+
+	(void) find_bypassed_casts((Node *) paxos_stored_trees(part), &search);
+	return search.casts;
 }

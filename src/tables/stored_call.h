@@ -14,7 +14,7 @@ extern bool paxos_stored_calls_pass_rows(const ObjectAddress *part);
 /* The overloads, casts and tables that decide what the calls mean, of ObjectAddress *. */
 extern List *paxos_stored_calls_context(const ObjectAddress *part);
 
-/* Does the definition convert between the types of this cast in another way?  Its text would mean the cast. */
-extern bool paxos_stored_conversion_differs(const ObjectAddress *part, Form_pg_cast cast);
+/* The OIDs of the user-defined casts between whose types it converts in another way, because it is older. */
+extern List *paxos_stored_bypassed_casts(const ObjectAddress *part);
 
 #endif /* PAXOS_TABLES_STORED_CALL_H */
