@@ -544,6 +544,7 @@ static void
 check_reference(const FormData_pg_depend *d, bool is_recorded_now)
 {
 	ObjectAddress used;
+	char *objection;
 	int64 id;
 	bool is_new;
 
@@ -569,8 +570,12 @@ check_reference(const FormData_pg_depend *d, bool is_recorded_now)
 		return;
 	if (OidIsValid(paxos_extension_of(used.classId, used.objectId)))
 		check_member(d, is_recorded_now);
-	else
+	else if (!paxos_binding_in_step)
 		paxos_binding_check(&used, NULL);
+	else if ((objection = paxos_binding_objection(&used, NULL)) != NULL)
+		ereport(ERROR, (errcode(ERRCODE_FEATURE_NOT_SUPPORTED), errmsg("%s", objection),
+						errdetail("It is local, and a replicated definition would use it."),
+						errhint("Drop or rename it.")));
 }
 
 static void
