@@ -101,7 +101,7 @@ can_change_parts(const Node *stmt)
 {
 	return IsA(stmt, IndexStmt) || IsA(stmt, CreatePolicyStmt) || IsA(stmt, CreateTrigStmt) ||
 		   IsA(stmt, CreateStatsStmt) || IsA(stmt, CreateStmt) ||
-		   IsA(stmt, CreateForeignTableStmt) || IsA(stmt, DropStmt);
+		   IsA(stmt, CreateForeignTableStmt) || IsA(stmt, DropStmt) || IsA(stmt, ReassignOwnedStmt);
 }
 
 static bool
@@ -257,6 +257,8 @@ check_grant(const Running *statement)
 	{
 		Oid relid = lfirst_oid(lc);
 
+		if (is_locked_for_ddl(relid)) /* DROP OWNED */
+			paxos_conversion_check_change(relid);
 		if (!has_written_object(statement, RELOID, relid) && !has_written_column(statement, relid))
 			continue;
 		paxos_conversion_check_change(relid);

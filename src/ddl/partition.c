@@ -1062,7 +1062,7 @@ adopt(PaxosUtility *u, void *arg)
 	paxos_utility_try_events(u);
 
 	/* Local changes after the description would be lost, and a lock on the table would be in the learner's way. */
-	paxos_conversion_lock_grants(lcons_oid(relid, getOwnedSequences(relid)));
+	paxos_conversion_lock_grants(paxos_conversion_relations(relid));
 	op.kind = PAXOS_DDL_CREATE_TABLE;
 	op.flags = PAXOS_DDL_TREE; /* and no tables */
 	PAXOS_TRIAL();

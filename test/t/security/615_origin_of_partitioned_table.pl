@@ -39,7 +39,7 @@ for ([ 'b.shared', 'paxos', 'heap' ], [ 'b.own', 'heap', 'paxos' ])
 	$n1->sql($_, %eve) for "CREATE TABLE $parent $PARENT" . ($its_method eq 'paxos' ? ' USING paxos' : ''), "CREATE TABLE ${parent}_late (id int) USING $other";
 	$blocker->query("BEGIN; ALTER TABLE $parent ALTER id SET DEFAULT 1; CREATE TABLE ${parent}_1 PARTITION OF $parent FOR VALUES FROM (1) TO (2)");
 	$session->ask("ALTER TABLE $parent ATTACH PARTITION ${parent}_late DEFAULT");
-	$n1->poll_sql("SELECT wait_event_type FROM pg_stat_activity WHERE pid = $session->{pid}", 'Lock');
+	$n1->poll_sql("SELECT wait_event_type IN ('Lock', 'Extension') FROM pg_stat_activity WHERE pid = $session->{pid}");
 	$blocker->end;
 	like($session->answer, qr/0A000|40001/, "$parent does not change its kind once it has a partition");
 	is($n1->sql("SELECT count(*) FROM ${parent}_1"), 0, 'which stays');

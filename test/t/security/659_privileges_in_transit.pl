@@ -35,6 +35,7 @@ for my $case (
 		'CREATE POLICY p ON local_tree',
 		'CREATE INDEX ON local_tree (id)',
 		'CREATE TABLE other PARTITION OF local_tree FOR VALUES IN (1)',
+		'ALTER INDEX local_tree_pkey RENAME TO other',
 		'DROP TABLE local_tree'
 	],
 	['ALTER SEQUENCE s OWNED BY t.id', 'REVOKE ALL ON s FROM guest'])
