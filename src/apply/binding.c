@@ -41,6 +41,7 @@
 #include "catalog/pg_namespace.h"
 #include "catalog/pg_operator.h"
 #include "catalog/pg_proc.h"
+#include "catalog/pg_statistic_ext.h"
 #include "catalog/pg_trigger.h"
 #include "catalog/pg_type.h"
 #include "miscadmin.h"
@@ -544,7 +545,6 @@ static void
 check_reference(const FormData_pg_depend *d, bool is_recorded_now)
 {
 	ObjectAddress used;
-	char *objection;
 	int64 id;
 	bool is_new;
 
@@ -570,12 +570,9 @@ check_reference(const FormData_pg_depend *d, bool is_recorded_now)
 		return;
 	if (OidIsValid(paxos_extension_of(used.classId, used.objectId)))
 		check_member(d, is_recorded_now);
-	else if (!paxos_binding_in_step)
+	else if (!paxos_binding_in_step ||
+			 d->classid != StatisticExtRelationId) /* see ddl/index_code.c */
 		paxos_binding_check(&used, NULL);
-	else if ((objection = paxos_binding_objection(&used, NULL)) != NULL)
-		ereport(ERROR, (errcode(ERRCODE_FEATURE_NOT_SUPPORTED), errmsg("%s", objection),
-						errdetail("It is local, and a replicated definition would use it."),
-						errhint("Drop or rename it.")));
 }
 
 static void

@@ -16,6 +16,7 @@
 #include "utils/inval.h"
 #include "utils/snapmgr.h"
 
+#include "base/error.h"
 #include "ddl/since_trial.h"
 #include "tables/changed_rows.h"
 #include "tables/extension.h"
