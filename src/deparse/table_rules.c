@@ -565,6 +565,8 @@ paxos_ddl_check_dependencies(PaxosDdlOp *op, Oid relid, Oid parent)
 						? get_rel_relkind(parts.at[i].objectId)
 						: '\0';
 
+		if (parts.at[i].classId != PolicyRelationId && parts.at[i].classId != TriggerRelationId)
+			paxos_reparse_check_calls(&parts.at[i]);
 		if (kind == RELKIND_INDEX || kind == RELKIND_PARTITIONED_INDEX)
 		{
 			refuse_whole_row(&parts.at[i], "an index");

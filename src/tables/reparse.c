@@ -613,6 +613,45 @@ find_problem(Node *node, void *context)
 							: expression_tree_walker(node, find_problem, context);
 }
 
+static bool
+find_users_calls(Node *node, List **calls)
+{
+	if (node == NULL)
+		return false;
+	if (IsA(node, FuncExpr) && ((FuncExpr *) node)->funcid >= FirstNormalObjectId &&
+		paxos_cast_operand(node) == NULL)
+		*calls = lappend(*calls, node);
+	return expression_tree_walker(node, find_users_calls, calls);
+}
+
+void
+paxos_reparse_check_calls(const ObjectAddress *part)
+{
+	List *calls = NIL;
+	PaxosPowers before;
+	ListCell *lc;
+
+	(void) find_users_calls((Node *) paxos_stored_trees(part), &calls);
+	if (calls == NIL)
+		return;
+	before = paxos_take_powers(); /* the names are looked up as by a learner */
+	foreach (lc, calls)
+	{
+		const FuncExpr *call = lfirst(lc);
+		char *problem = function_problem(call->funcid, call->args, call->funcvariadic);
+
+		if (problem != NULL)
+			ereport(
+				ERROR,
+				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+				 errmsg(
+					 "an expression of a consensus table would change its meaning when it is replicated"),
+				 errdetail_internal("%s", problem),
+				 errhint("Rename the function, or the other object of that name.")));
+	}
+	paxos_give_back(before);
+}
+
 static List *
 append_cast(List *casts, Node *arg, Oid target, char method)
 {

@@ -19,6 +19,9 @@ extern bool paxos_needs_parsing(const ObjectAddress *part);
  */
 extern char *paxos_reparse_problem(const ObjectAddress *part, bool is_new);
 
+/* Raises 0A000 for such a problem of a call.  Even a new expression can have one, because VARIADIC arguments are written as an array. */
+extern void paxos_reparse_check_calls(const ObjectAddress *part);
+
 /* The OIDs of the casts that the parser would have to find. */
 extern List *paxos_expression_casts(Node *expr);
 extern List *paxos_reparse_casts(const ObjectAddress *part);

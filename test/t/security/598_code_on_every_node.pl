@@ -119,7 +119,7 @@ $n2->fails("CREATE FUNCTION $_(int, int = 1) RETURNS int RETURN 1", '0A000', qr/
   for qw(counted viewed guarded indexed);
 $n1->sql('CREATE TABLE converted (id int PRIMARY KEY CHECK (converted(id))) USING heap', %app);
 $n1->sql('CREATE FUNCTION converted(int) RETURNS bool RETURN false', user => 'guest');
-$n1->fails('ALTER TABLE converted SET ACCESS METHOD paxos', '0A000', qr/would mean public.converted\(integer\)/, 'an overload before the conversion of a table', %app);
+$n1->fails('ALTER TABLE converted SET ACCESS METHOD paxos', '0A000', qr/public.converted\(integer\) would capture a call/, 'an overload before the conversion of a table', %app);
 
 # ---- null values that their domain forbids ----
 

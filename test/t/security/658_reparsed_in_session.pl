@@ -62,7 +62,8 @@ unlike($n->log_since($before), qr/called by postgres/, 'a temporary domain does 
 $n->sql(<<'SQL');
 CREATE TABLE gate ();
 CREATE FUNCTION pass() RETURNS event_trigger LANGUAGE plpgsql AS 'BEGIN PERFORM FROM public.gate; END';
-CREATE EVENT TRIGGER pass ON ddl_command_end WHEN TAG IN ('CREATE TABLE') EXECUTE FUNCTION pass();
+CREATE EVENT TRIGGER pass ON ddl_command_start WHEN TAG IN ('CREATE TABLE') EXECUTE FUNCTION pass();
+ALTER EVENT TRIGGER pass ENABLE REPLICA;
 SQL
 $n->sql(<<'SQL', user => 'app');
 SET paxos.ddl = 'all';
@@ -96,12 +97,6 @@ sub overtaken
 
 like(overtaken('BEGIN; CREATE TABLE late (z bigint CHECK (poly(z))) USING paxos', 'CREATE FUNCTION poly(bigint) RETURNS bool RETURN true'),
 	qr/poly\(bigint\) of this node belongs to role "app"/, 'a transaction does not bind a local overload that is newer than its trial');
-
-$n->sql(<<'SQL');
-DROP EVENT TRIGGER pass;
-CREATE EVENT TRIGGER pass ON ddl_command_start WHEN TAG IN ('CREATE TABLE') EXECUTE FUNCTION pass();
-ALTER EVENT TRIGGER pass ENABLE REPLICA;
-SQL
 like(overtaken('BEGIN; CREATE TABLE late (LIKE local_shown INCLUDING ALL) USING paxos', q{SET paxos.ddl = 'all'; CREATE FUNCTION show(int) RETURNS text RETURN ''}),
 	qr/40001.*A cast or overload/s, 'nor a replicated one');
 like(overtaken('BEGIN; CREATE TABLE late (LIKE moods INCLUDING ALL) USING paxos', 'CREATE CAST (mood AS text) WITH FUNCTION spell'),
@@ -134,5 +129,10 @@ CREATE CAST (mood[] AS json[]) WITH FUNCTION whole AS IMPLICIT;
 CREATE CAST (mood AS json) WITH FUNCTION single;
 SQL
 like($n->try(q{CREATE VIEW pushed AS SELECT takes(ARRAY['good'::mood])})->{err}, qr/cast of each element/, 'a cast of an array does not become one of its elements');
+
+$n->sql(q{CREATE FUNCTION many(VARIADIC anyarray) RETURNS bool IMMUTABLE LANGUAGE sql SET search_path = '' AS 'SELECT true'});
+$n->sql('CREATE FUNCTION many(int[]) RETURNS bool IMMUTABLE RETURN false', user => 'app');
+like($n->try($_)->{err}, qr/would mean public\.many\(integer\[\]\)/, "VARIADIC arguments do not become an array: $_")
+  for 'CREATE TABLE fresh (b bool DEFAULT many(1, 2))', 'ALTER TABLE plain ADD CHECK (many(id, 2))', 'CREATE INDEX ON plain (many(id, 2))';
 
 done_testing;
