@@ -267,6 +267,9 @@ typedef struct PaxosDdlOp
 	Oid names_in; /* ALTER: the schema in which it creates or renames a relation as a superuser */
 	struct List *schemas;   /* of its tables, as 'sql' names them (tables/schema_names.c) */
 	struct List *sequences; /* tables/named_sequences.c */
+
+	/* A function issues it, whose caller relies on its table locks.  So it takes none, and the learner shares none. */
+	bool without_locks;
 } PaxosDdlOp;
 
 typedef enum PaxosVerifyStep

@@ -191,7 +191,13 @@ create_index(PaxosUtility *u, void *arg)
 		relation_close(rel, AccessShareLock);
 		return true;
 	}
-	refuse_whole_row(table, stmt, u->query_string);
+
+	/* Parsing can call the functions of a domain, and the learner would not see what they write. */
+	PAXOS_TRIAL();
+	{
+		refuse_whole_row(table, stmt, u->query_string);
+	}
+	PAXOS_END_TRIAL();
 	index_name = stmt->idxname ? stmt->idxname : choose_index_name(table, stmt);
 	altered = paxos_table_altered(table_id);
 	bytes = DatumGetInt64(DirectFunctionCall1(pg_table_size, ObjectIdGetDatum(table)));

@@ -181,6 +181,9 @@ lock_tables(const PaxosDdlOp *op, bool *locked)
 	bool objects;
 	bool tables;
 
+	*locked = false;
+	if (op->without_locks)
+		return true;
 	attempt.locking = true;
 	*locked = paxos_lock_tables_of_ddl(op, paxos_ddl_in_transaction, &tables);
 	objects = paxos_lock_objects_of_ddl(op, paxos_ddl_in_transaction);

@@ -84,6 +84,7 @@
 #include "hooks/user_code.h"
 #include "keeper/advisory.h"
 #include "keeper/session.h"
+#include "tables/locked.h"
 #include "tables/own_triggers.h"
 #include "tables/table.h"
 #include "writeset/beside.h"
@@ -105,18 +106,12 @@ static const char *const use_functions =
 static void
 refuse_prepare(void)
 {
-	LockData *locks = GetLockStatusData();
+	ListCell *lc;
 
-	for (int i = 0; i < locks->nelements; i++)
+	foreach (lc, paxos_locked_relations())
 	{
-		LockInstanceData *lock = &locks->locks[i];
-		Oid table;
+		Oid table = paxos_consensus_owner(lfirst_oid(lc));
 
-		if (lock->pid != MyProcPid || lock->holdMask == 0 ||
-			lock->locktag.locktag_type != LOCKTAG_RELATION ||
-			lock->locktag.locktag_field1 != MyDatabaseId)
-			continue;
-		table = paxos_consensus_owner(lock->locktag.locktag_field2);
 		if (OidIsValid(table))
 			ereport(ERROR,
 					(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
@@ -124,6 +119,38 @@ refuse_prepare(void)
 							get_rel_name(table)),
 					 errdetail("Its locks would keep this node from applying the log.")));
 	}
+}
+
+static void
+after_deferred_triggers(XactEvent event, void *arg)
+{
+	if (event == XACT_EVENT_PRE_PREPARE && paxos_extension_here())
+		refuse_prepare();
+}
+
+static void
+check_prepare(void)
+{
+	static bool registered = false;
+
+	if (!registered)
+		RegisterXactCallback(after_deferred_triggers, NULL);
+	registered = true;
+	refuse_prepare();
+}
+
+/* Rows that have no key are known by their place, even if they are only locked. */
+static bool
+knows_rows_by_place(void)
+{
+	const PaxosCapture *set = paxos_capture_current();
+
+	for (int i = 0; set != NULL && i < set->n_tables; i++)
+	{
+		if (set->tables[i].identifies)
+			return true;
+	}
+	return paxos_writeset_active();
 }
 
 static bool
@@ -337,8 +364,7 @@ run_remaining(PaxosUtility *u)
 
 	if (is_local_statement(parse))
 	{
-		/* rows that have no key are known by their place */
-		if (IsA(parse, ClusterStmt) && paxos_writeset_active())
+		if (IsA(parse, ClusterStmt) && knows_rows_by_place())
 			ereport(ERROR, (errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 							errmsg("cannot CLUSTER in a transaction that changes consensus "
 								   "tables")));
@@ -456,7 +482,7 @@ process_utility(PlannedStmt *pstmt, const char *query_string, bool read_only_tre
 	{
 		if (((TransactionStmt *) parse)->kind == TRANS_STMT_PREPARE &&
 			!IsAbortedTransactionBlockState() && paxos_extension_here())
-			refuse_prepare();
+			check_prepare();
 		paxos_utility_next(&u);
 		return;
 	}

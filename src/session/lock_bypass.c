@@ -17,7 +17,7 @@
  *
  *	- a lock proxy, which never touches the table (acceptor/lock_proxy.c);
  *	- a session that is still acquiring the lock, for that table and mode only;
- *	- a session that waits for its autocommit DDL, which the learner executes.
+ *	- a session that waits for its autocommit DDL, which the learner executes (see stands_alone() in ddl/retry.c).
  *
  * It is also safe if the learner does nothing that concerns the holder, as when it drops a foreign key to
  * paxos.session beside the readers of that table (session/yield.c).

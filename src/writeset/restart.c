@@ -42,6 +42,7 @@
 #include "base/shmem.h"
 #include "session/doomed.h"
 #include "session/wait.h"
+#include "tables/locked.h"
 #include "writeset/alone.h"
 #include "writeset/capture.h"
 #include "writeset/propose.h"
@@ -241,16 +242,13 @@ locked_relations(const PlannedStmt *plan)
 static List *
 locked_sequences(void)
 {
-	const LockData *data = GetLockStatusData();
 	List *relids = NIL;
+	ListCell *lc;
 
-	for (int i = 0; i < data->nelements; i++)
+	foreach (lc, paxos_locked_relations())
 	{
-		const LockInstanceData *lock = &data->locks[i];
-
-		if (lock->pid == MyProcPid && lock->locktag.locktag_type == LOCKTAG_RELATION &&
-			get_rel_relkind(lock->locktag.locktag_field2) == RELKIND_SEQUENCE)
-			relids = lappend_oid(relids, lock->locktag.locktag_field2);
+		if (get_rel_relkind(lfirst_oid(lc)) == RELKIND_SEQUENCE)
+			relids = lappend_oid(relids, lfirst_oid(lc));
 	}
 	return relids;
 }

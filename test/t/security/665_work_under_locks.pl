@@ -1,0 +1,54 @@
+# The learner neither shares a lock that a session has used, nor waits for one of a prepared transaction.
+use strict;
+use warnings;
+use PaxosCluster;
+use Test::More;
+
+my $c = PaxosCluster->new(nodes => 2, conf => "max_prepared_transactions = 1\n");
+my ($n, $m) = $c->nodes;
+$n->sql($_) for 'SELECT paxos_replicate_database()', 'CREATE TABLE t (id int PRIMARY KEY, v int); CREATE TABLE o (id serial PRIMARY KEY); INSERT INTO t VALUES (1, 1)';
+
+# The other node's statement precedes the command of the call in the log.  Returns the answer to the call.
+sub overtaken
+{
+	my ($call, $other) = @_;
+	my $session = $n->session;
+	$session->query('SET paxos.transparent_reads = off; SET paxos.read_consistency = local');
+	$c->await_equal;
+	$n->held_back(
+		sub {
+			$m->sql("SET paxos.table_locks = local; $other");
+			my $slot = $m->sql_after_barrier('SELECT applied FROM paxos.status');
+			$session->ask($call);
+			$m->await_commands($slot, 1);
+		});
+	my $answer = $session->answer;
+	$session->close;
+	return $answer;
+}
+
+overtaken(q{DO $$BEGIN CLUSTER t USING t_pkey; PERFORM paxos_record_changes('o', '1 hour'); END$$}, 'INSERT INTO t VALUES (2, 2)');
+is($n->sql_after_barrier('SELECT count(*) FROM t'), 2, 'no row is applied to a table that is being clustered');
+like(overtaken(q{SELECT paxos_record_changes('o', '1 hour') FROM t}, 'ALTER TABLE t ALTER v TYPE bigint'), qr/4000[13]/, 'no table is rewritten under a scan');
+is($n->try($_)->{err}, '', "undisturbed, this works: $_")
+  for q{SELECT paxos_record_changes('o', '1 hour') FROM t}, q{SELECT paxos_record_changes(name, '1 hour') FROM unnest('{o,t,o}'::regclass[]) name};
+
+is($n->try(<<'SQL')->{sqlstate}, '0A000', 'what a function does while CREATE INDEX is parsed does not last');
+CREATE FUNCTION pg_temp.work() RETURNS bool LANGUAGE plpgsql AS
+	$$BEGIN PERFORM set_config('search_path', 'public, pg_temp', false); INSERT INTO t VALUES (3, 3); RETURN true; END$$;
+CREATE DOMAIN pg_temp.int4 AS int CHECK (pg_temp.work());
+CREATE INDEX ON t (v) WHERE v <> ALL ('{0}'::int4[]);
+SQL
+
+$n->sql('CREATE TABLE keyless AS SELECT generate_series(1, 2000) AS i; CREATE INDEX by_i ON keyless (i); DELETE FROM keyless WHERE i < 2000');
+is($n->try('BEGIN; TABLE keyless FOR UPDATE; CLUSTER keyless USING by_i; COMMIT')->{sqlstate}, '0A000', 'CLUSTER does not move locked rows without a key');
+
+like($n->try(<<'SQL')->{err}, qr/cannot PREPARE a transaction that has used consensus table "t"/, 'a deferred trigger counts for PREPARE TRANSACTION');
+SET paxos.ddl = tables;
+CREATE TABLE here (i int) USING heap;
+CREATE FUNCTION look() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN PERFORM FROM t; RETURN NULL; END';
+CREATE CONSTRAINT TRIGGER look AFTER INSERT ON here INITIALLY DEFERRED FOR EACH ROW EXECUTE FUNCTION look();
+BEGIN; INSERT INTO here VALUES (1); PREPARE TRANSACTION 'p';
+SQL
+
+done_testing;
