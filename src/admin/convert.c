@@ -317,7 +317,7 @@ freeze_tables(const PaxosConversion *conversion)
 
 	foreach (lc, lappend_oid(paxos_tables_among(conversion->objects), paxos_database_table()))
 		paxos_becoming_claim(lfirst_oid(lc));
-	paxos_bypass_all();
+	paxos_bypass_modes(PAXOS_ALL_LOCK_MODES);
 	PG_TRY();
 	{
 		(void) paxos_submit_command(&command, &result);

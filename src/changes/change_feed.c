@@ -12,7 +12,6 @@
  */
 #include "postgres.h"
 
-#include "access/xact.h"
 #include "catalog/pg_class.h"
 #include "fmgr.h"
 #include "miscadmin.h"
@@ -29,10 +28,9 @@
 #include "ddl/members.h"
 #include "ddl/retry.h"
 #include "keyed/submit.h"
-#include "tables/change_feed.h"
 #include "tables/feed_position.h"
-#include "tables/locked.h"
 #include "tables/missing.h"
+#include "tables/change_feed.h"
 #include "tables/table.h"
 
 PG_FUNCTION_INFO_V1(paxos_record_changes);
@@ -98,7 +96,7 @@ paxos_record_changes(PG_FUNCTION_ARGS)
 		PG_ARGISNULL(1) ? pstrdup("0") : psprintf(INT64_FORMAT, keep_us(PG_GETARG_INTERVAL_P(1)));
 	op.schema = paxos_schema_of(PG_GETARG_OID(0));
 	op.owner = GetUserNameFromId(GetUserId(), false);
-	op.without_locks = TransactionIdIsValid(GetTopTransactionIdIfAny()) || paxos_has_open_table();
+	op.uses_locks = true;
 	op.n_tables = 1;
 	op.table_ids = &table_id;
 	paxos_ddl_ask_for_own_table("recorded");

@@ -268,8 +268,8 @@ typedef struct PaxosDdlOp
 	struct List *schemas;   /* of its tables, as 'sql' names them (tables/schema_names.c) */
 	struct List *sequences; /* tables/named_sequences.c */
 
-	/* A function issues it, whose caller relies on its table locks.  So it takes none, and the learner shares none. */
-	bool without_locks;
+	/* A function issues it, whose caller can rely on its table locks.  The learner shares only the modes that the command takes. */
+	bool uses_locks;
 } PaxosDdlOp;
 
 typedef enum PaxosVerifyStep

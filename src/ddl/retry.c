@@ -46,6 +46,7 @@
 #include "tcop/pquery.h"
 #include "tcop/utility.h"
 #include "utils/inval.h"
+#include "utils/lsyscache.h"
 #include "utils/memutils.h"
 #include "utils/resowner.h"
 #include "utils/snapmgr.h"
@@ -181,9 +182,6 @@ lock_tables(const PaxosDdlOp *op, bool *locked)
 	bool objects;
 	bool tables;
 
-	*locked = false;
-	if (op->without_locks)
-		return true;
 	attempt.locking = true;
 	*locked = paxos_lock_tables_of_ddl(op, paxos_ddl_in_transaction, &tables);
 	objects = paxos_lock_objects_of_ddl(op, paxos_ddl_in_transaction);
@@ -234,6 +232,41 @@ paxos_ddl_reserve(const PaxosDdlOp *op)
 	return true;
 }
 
+/* The learner would cancel the session, and the outcome would be unknown. */
+static void
+refuse_own_conflict(const PaxosDdlLock *lock, LOCKMASK shared)
+{
+	LOCKTAG tag;
+
+	SET_LOCKTAG_RELATION(tag, MyDatabaseId, lock->relid);
+	for (LOCKMODE mode = AccessShareLock; mode <= AccessExclusiveLock; mode++)
+	{
+		if ((shared & LOCKBIT_ON(mode)) == 0 && DoLockModesConflict(mode, lock->mode) &&
+			PaxosLockHeldByMe(&tag, mode))
+			ereport(ERROR, (errcode(ERRCODE_OBJECT_IN_USE),
+							errmsg("relation \"%s\" is in use by this transaction",
+								   get_rel_name(lock->relid)),
+							errhint("Call the function in a statement of its own.")));
+	}
+}
+
+static LOCKMASK
+modes_to_share(const PaxosDdlOp *op)
+{
+	LOCKMASK modes = 0;
+	List *locks;
+	ListCell *lc;
+
+	if (!op->uses_locks)
+		return PAXOS_ALL_LOCK_MODES;
+	locks = paxos_ddl_locks(op);
+	foreach (lc, locks)
+		modes |= LOCKBIT_ON(((PaxosDdlLock *) lfirst(lc))->mode);
+	foreach (lc, locks)
+		refuse_own_conflict(lfirst(lc), modes);
+	return modes;
+}
+
 /* 'locked': the session holds table locks for the command, and the learner has to share them. */
 static char *
 send_command(const PaxosCommand *command, bool locked, Size *len, px_slot *decided_at)
@@ -242,7 +275,7 @@ send_command(const PaxosCommand *command, bool locked, Size *len, px_slot *decid
 	List *command_locks = paxos_command_lock(command);
 
 	if (locked)
-		paxos_bypass_all();
+		paxos_bypass_modes(modes_to_share(&command->u.ddl));
 	PG_TRY();
 	{
 		bytes = paxos_submit_definition(bytes, *len, &command->request_id, len, decided_at);

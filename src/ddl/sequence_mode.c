@@ -49,7 +49,6 @@
 #include "deparse/sequence.h"
 #include "net/connection.h"
 #include "session/wait.h"
-#include "tables/locked.h"
 #include "tables/object.h"
 #include "tables/object_use.h"
 #include "tables/sequence.h"
@@ -198,7 +197,7 @@ report_not_interleavable(int elevel, Oid relid)
 }
 
 static bool
-set_mode(Oid relid, bool ordered, bool without_locks, int elevel)
+set_mode(Oid relid, bool ordered, bool uses_locks, int elevel)
 {
 	paxos_ddl_in_transaction = false;
 	for (;;)
@@ -215,7 +214,7 @@ set_mode(Oid relid, bool ordered, bool without_locks, int elevel)
 			return false;
 		}
 		op = command_for(relid, ordered);
-		op.without_locks = without_locks;
+		op.uses_locks = uses_locks;
 
 		/* From here on, a new owner makes the command fail. */
 		AcceptInvalidationMessages();
@@ -250,13 +249,12 @@ paxos_sequence_set_mode(Oid relid, bool ordered)
 	check_may_change_mode();
 	if (ordered && !paxos_is_ordered(relid))
 		(void) all_members_answer(ERROR);
-	return set_mode(relid, ordered, paxos_has_open_table(), ERROR);
+	return set_mode(relid, ordered, true, ERROR);
 }
 
 void
 paxos_sequences_set_mode(bool ordered)
 {
-	bool without_locks = paxos_has_open_table();
 	Relation rel = table_open(SequenceRelationId, AccessShareLock);
 	SysScanDesc scan = systable_beginscan(rel, InvalidOid, false, NULL, 0, NULL);
 	List *relids = NIL;
@@ -275,7 +273,7 @@ paxos_sequences_set_mode(bool ordered)
 	if (ordered && relids != NIL && !all_members_answer(WARNING))
 		return;
 	foreach (lc, relids)
-		(void) set_mode(lfirst_oid(lc), ordered, without_locks, WARNING);
+		(void) set_mode(lfirst_oid(lc), ordered, false, WARNING);
 }
 
 /* paxos_sequence_mode(regclass) */

@@ -64,9 +64,9 @@
 typedef struct Entry
 {
 	int pid;
-	bool active; /* counted in n_active */
-	bool all;    /* the learner may share all its table locks */
-	Oid relid;   /* or this one */
+	bool active;     /* counted in n_active */
+	LOCKMASK shared; /* the learner may share its table locks of these modes */
+	Oid relid;       /* or this one */
 	LOCKMODE mode;
 	bool at_arbiter;
 	bool applies;        /* a parallel apply worker: it shares locks as the learner does */
@@ -199,7 +199,7 @@ paxos_bypass_proxy(px_node origin, uint64 request, bool busy)
 	pg_write_barrier();
 	e->origin = origin;
 	is_proxy[PaxosMyProcNumber()] = true;
-	e->all = true;
+	e->shared = PAXOS_ALL_LOCK_MODES;
 	set_active(e, busy);
 }
 
@@ -222,11 +222,11 @@ paxos_bypass_acquiring(Oid relid, LOCKMODE mode, bool at_arbiter)
 }
 
 void
-paxos_bypass_all(void)
+paxos_bypass_modes(LOCKMASK modes)
 {
 	Entry *e = my_entry();
 
-	e->all = true;
+	e->shared = modes;
 	set_active(e, true);
 }
 
@@ -235,7 +235,7 @@ paxos_bypass_end(void)
 {
 	Entry *e = &bypass->entries[PaxosMyProcNumber()];
 
-	e->all = false;
+	e->shared = 0;
 	e->relid = InvalidOid;
 	e->at_arbiter = false;
 	e->admits_readers = false;
@@ -410,8 +410,8 @@ paxos_bypass_blocking(const PGPROC *learner, const PGPROC *proc, Oid relid, LOCK
 
 	if (waiter != NULL && waiter->admits_readers)
 		held &= LOCKBIT_OFF(AccessShareLock) & LOCKBIT_OFF(RowShareLock);
-	if (e != NULL && e->all)
-		return 0;
+	if (e != NULL)
+		held &= ~e->shared;
 	if (e == NULL || e->relid != relid)
 		return held;
 	pg_read_barrier();

@@ -21,8 +21,9 @@ extern bool paxos_bypass_is_proxy(const PGPROC *proc);
 /* The session is acquiring this lock.  First it queues at the arbiter, then on all nodes. */
 extern void paxos_bypass_acquiring(Oid relid, LOCKMODE mode, bool at_arbiter);
 
-/* The session waits for a command, and holds all its table locks on behalf of that command. */
-extern void paxos_bypass_all(void);
+/* The session waits for a command, and holds its table locks of these modes on behalf of that command. */
+#define PAXOS_ALL_LOCK_MODES (~(LOCKMASK) 0)
+extern void paxos_bypass_modes(LOCKMASK modes);
 
 /* Ends either of the last two states.  The learner may still share a lock that it got meanwhile. */
 extern void paxos_bypass_end(void);

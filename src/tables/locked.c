@@ -8,13 +8,10 @@
  */
 #include "postgres.h"
 
-#include "access/relation.h"
 #include "miscadmin.h"
 #include "storage/lock.h"
-#include "utils/rel.h"
 
 #include "tables/locked.h"
-#include "tables/table.h"
 
 List *
 paxos_locked_relations(void)
@@ -32,24 +29,4 @@ paxos_locked_relations(void)
 			relids = lappend_oid(relids, lock->locktag.locktag_field2);
 	}
 	return relids;
-}
-
-bool
-paxos_has_open_table(void)
-{
-	bool is_open = false;
-	ListCell *lc;
-
-	foreach (lc, paxos_locked_relations())
-	{
-		Relation rel = paxos_is_consensus_table(lfirst_oid(lc))
-						   ? try_relation_open(lfirst_oid(lc), NoLock)
-						   : NULL;
-
-		if (rel == NULL)
-			continue;
-		is_open |= rel->rd_refcnt > 1;
-		relation_close(rel, NoLock);
-	}
-	return is_open;
 }

@@ -10,7 +10,4 @@
 /* OIDs, possibly repeated. */
 extern List *paxos_locked_relations(void);
 
-/* Does a running query or a cursor have a consensus table open? */
-extern bool paxos_has_open_table(void);
-
 #endif /* PAXOS_TABLES_LOCKED_H */

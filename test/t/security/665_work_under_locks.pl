@@ -8,18 +8,30 @@ my $c = PaxosCluster->new(nodes => 2, conf => "max_prepared_transactions = 1\n")
 my ($n, $m) = $c->nodes;
 $n->sql($_) for 'SELECT paxos_replicate_database()', 'CREATE TABLE t (id int PRIMARY KEY, v int); CREATE TABLE o (id serial PRIMARY KEY); INSERT INTO t VALUES (1, 1)';
 
-# The other node's statement precedes the command of the call in the log.  Returns the answer to the call.
+# The first call takes the lock, for which the node must be up to date.
+$n->sql(<<'SQL');
+CREATE FUNCTION record_twice() RETURNS bigint LANGUAGE plpgsql SET paxos.advisory_locks = local AS $$
+BEGIN
+	PERFORM paxos_record_changes('o', '1 hour');
+	PERFORM pg_advisory_xact_lock(1);
+	RETURN paxos_record_changes('o', '1 hour');
+END$$;
+CREATE FUNCTION while_planning() RETURNS bigint IMMUTABLE LANGUAGE plpgsql AS 'BEGIN RETURN record_twice(); END';
+SQL
+
+# The other node's statement is applied while the second call waits for its command.  Returns the answer to the caller.
 sub overtaken
 {
 	my ($call, $other) = @_;
-	my $session = $n->session;
-	$session->query('SET paxos.transparent_reads = off; SET paxos.read_consistency = local');
-	$c->await_equal;
+	my ($session, $gate) = map { $n->session } 1 .. 2;
+	$gate->query('SET paxos.advisory_locks = local; SELECT pg_advisory_lock(1)');
+	$session->ask($call);
+	$n->poll_sql("SELECT wait_event FROM pg_stat_activity WHERE pid = $session->{pid}", 'advisory');
 	$n->held_back(
 		sub {
 			$m->sql("SET paxos.table_locks = local; $other");
 			my $slot = $m->sql_after_barrier('SELECT applied FROM paxos.status');
-			$session->ask($call);
+			$gate->close;
 			$m->await_commands($slot, 1);
 		});
 	my $answer = $session->answer;
@@ -27,11 +39,13 @@ sub overtaken
 	return $answer;
 }
 
-overtaken(q{DO $$BEGIN CLUSTER t USING t_pkey; PERFORM paxos_record_changes('o', '1 hour'); END$$}, 'INSERT INTO t VALUES (2, 2)');
+overtaken('DO $$BEGIN CLUSTER t USING t_pkey; PERFORM record_twice(); END$$', 'INSERT INTO t VALUES (2, 2)');
 is($n->sql_after_barrier('SELECT count(*) FROM t'), 2, 'no row is applied to a table that is being clustered');
-like(overtaken(q{SELECT paxos_record_changes('o', '1 hour') FROM t}, 'ALTER TABLE t ALTER v TYPE bigint'), qr/4000[13]/, 'no table is rewritten under a scan');
+like(overtaken('SELECT while_planning(), v FROM t', 'ALTER TABLE t ALTER v TYPE bigint'), qr/ERROR:  4000[13]/, 'no table is altered under a query');
 is($n->try($_)->{err}, '', "undisturbed, this works: $_")
   for q{SELECT paxos_record_changes('o', '1 hour') FROM t}, q{SELECT paxos_record_changes(name, '1 hour') FROM unnest('{o,t,o}'::regclass[]) name};
+is($n->try(q{SELECT paxos_set_sequence_mode('o_id_seq', CASE id WHEN 1 THEN 'interleaved' ELSE 'ordered' END) FROM t})->{err}, '', 'so do changes of a sequence');
+is($n->try(q{DO $$BEGIN ANALYZE o; PERFORM paxos_record_changes('o', '1 hour'); END$$})->{sqlstate}, '55006', 'a call that would block its own command is refused');
 
 is($n->try(<<'SQL')->{sqlstate}, '0A000', 'what a function does while CREATE INDEX is parsed does not last');
 CREATE FUNCTION pg_temp.work() RETURNS bool LANGUAGE plpgsql AS
