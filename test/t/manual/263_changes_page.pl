@@ -50,7 +50,7 @@ $n1->sql($make);
 $position = $n1->sql($record);
 $n1->sql(q{BEGIN; UPDATE stock SET n = 1; INSERT INTO outbox (event) VALUES ('"first"'), ('"second"'); COMMIT});
 $n1->sql('DELETE FROM outbox');
-is(join(' ', map { (split /\|/)[1] // 'end' } split /\n/, $n2->sql_after_barrier($send =~ s/9895935/$position/r)), '"first" "second" end', 'events in order, though their rows have gone');
+is(join(' ', map { (split /\|/)[2] // 'end' } split /\n/, $n2->sql_after_barrier($send =~ s/9895935/$position/r)), '"first" "second" end', 'events in order, though their rows have gone');
 like($n2->sql(block('coalesce') =~ s/9895935/$position/r), qr/^\d+\|U\|ad\n\d+\|P\|$/, 'what a cache has to forget');
 
 # ---- configuration ----------------------------------------------------------------------------------------
