@@ -18,7 +18,6 @@
 #include "catalog/pg_type.h"
 #include "commands/policy.h"
 #include "utils/lsyscache.h"
-#include "utils/syscache.h"
 
 #include "apply/binding.h"
 #include "base/address_list.h"
@@ -71,22 +70,36 @@ paxos_callees_of(Oid table)
 	return callees_of(table, true);
 }
 
-/* The text of a call can become a cast to the type of that name. */
+/*
+ * The text can name types that the original only implies, such as those of a function's arguments.  Any other type has turned
+ * a call into a cast.  Names cannot tell, because they can have changed since the text was parsed.
+ */
 static bool
-has_name_of_function(Oid type, const List *expected)
+is_implied_type(Oid type, const List *expected)
 {
-	ListCell *lc;
+	List *reached = list_copy(expected);
 
-	foreach (lc, expected)
+	/* A copy has a row type of its own.  PostgreSQL takes no call for a cast to a composite type. */
+	if (get_typtype(type) == TYPTYPE_COMPOSITE)
+		return true;
+
+	/* The list grows on the way. */
+	for (int i = 0; i < list_length(reached); i++)
 	{
-		const ObjectAddress *object = lfirst(lc);
-		const char *name =
-			object->classId == ProcedureRelationId ? get_func_name(object->objectId) : NULL;
+		const ObjectAddress *object = list_nth(reached, i);
+		ListCell *lc;
 
-		if (name != NULL &&
-			GetSysCacheOid2(TYPENAMENSP, Anum_pg_type_oid, CStringGetDatum(name),
-							ObjectIdGetDatum(get_func_namespace(object->objectId))) == type)
+		if (object->classId == TypeRelationId &&
+			(object->objectId == type || get_array_type(object->objectId) == type))
 			return true;
+		foreach (lc, paxos_dependencies_of(object))
+		{
+			const FormData_pg_depend *d = lfirst(lc);
+
+			if (d->refclassid == TypeRelationId &&
+				!paxos_has_address(reached, TypeRelationId, d->refobjid))
+				reached = paxos_append_address(reached, TypeRelationId, d->refobjid);
+		}
 	}
 	return false;
 }
@@ -101,8 +114,7 @@ first_unexpected(const List *callees, const List *expected)
 		const ObjectAddress *callee = lfirst(lc);
 
 		if (paxos_has_address(expected, callee->classId, callee->objectId) ||
-			(callee->classId == TypeRelationId &&
-			 !has_name_of_function(callee->objectId, expected)))
+			(callee->classId == TypeRelationId && is_implied_type(callee->objectId, expected)))
 			continue;
 		if (callee->classId == CastRelationId
 				? paxos_is_users_local_cast(paxos_cast_form(callee->objectId))

@@ -116,6 +116,20 @@ like($n->try('ALTER FUNCTION texts COST 5')->{err}, qr/It converts/, 'so does on
 
 $n->sql('CREATE TYPE show AS RANGE (subtype = int)', user => 'app');
 like($n->try('ALTER TABLE shown ATTACH PARTITION local_shown DEFAULT')->{err}, qr/would capture a call/, 'a call does not become a cast');
+$n->sql(<<'SQL');
+CREATE FUNCTION pass_after_parsing() RETURNS event_trigger LANGUAGE plpgsql AS $$
+BEGIN
+	IF EXISTS (SELECT FROM pg_depend WHERE classid = 'pg_attrdef'::regclass AND refobjid = to_regtype('public.show')) THEN
+		PERFORM FROM public.gate;
+	END IF;
+END$$;
+CREATE EVENT TRIGGER parsed ON ddl_command_end EXECUTE FUNCTION pass_after_parsing();
+ALTER EVENT TRIGGER parsed ENABLE ALWAYS;
+ALTER EVENT TRIGGER pass DISABLE;
+SQL
+like(overtaken('ALTER TABLE shown ATTACH PARTITION local_shown DEFAULT', 'ALTER TYPE show RENAME TO hidden'),
+	qr/would capture a call/, 'even if the type is renamed before the check');
+$n->sql('DROP EVENT TRIGGER parsed');
 
 is($n->try(q{CREATE VIEW v AS SELECT 1 AS a; SET paxos.ddl = 'all'; BEGIN; CREATE OR REPLACE VIEW v AS SELECT 2 AS a; COMMIT}, user => 'app')->{err},
 	'', 'a local view that a transaction replicates is no impostor of itself');
