@@ -365,9 +365,15 @@ run_remaining(PaxosUtility *u)
 	if (is_local_statement(parse))
 	{
 		if (IsA(parse, ClusterStmt) && knows_rows_by_place())
-			ereport(ERROR, (errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-							errmsg("cannot CLUSTER in a transaction that changes consensus "
-								   "tables")));
+			ereport(
+				ERROR,
+				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+				 errmsg("cannot CLUSTER in a transaction that changes consensus "
+						"tables"),
+				 paxos_writeset_active()
+					 ? 0
+					 : errdetail(
+						   "Locking rows of a table without a primary key counts as a change.")));
 
 		/* Replicated rows are committed asynchronously.  VACUUM cannot mark them all-visible until that is flushed. */
 		if (IsA(parse, VacuumStmt) && !RecoveryInProgress())
