@@ -6,6 +6,8 @@
 #ifndef PAXOS_BASE_STAND_ASIDE_H
 #define PAXOS_BASE_STAND_ASIDE_H
 
+#include "base/flag.h"
+
 /* True while a statement is tried in a subtransaction that will be rolled back:
  * the guard stands aside. */
 extern bool paxos_trying;
@@ -32,22 +34,7 @@ extern bool paxos_extension_here(void);
 /* No more of users' code runs than in applying.  True in our workers, while a snapshot is sent, and within the macro. */
 extern bool paxos_refuses_user_code;
 
-#define PAXOS_WITHOUT_USER_CODE(statement)             \
-	do                                                 \
-	{                                                  \
-		bool refused_before = paxos_refuses_user_code; \
-                                                       \
-		paxos_refuses_user_code = true;                \
-		PG_TRY();                                      \
-		{                                              \
-			statement;                                 \
-		}                                              \
-		PG_FINALLY();                                  \
-		{                                              \
-			paxos_refuses_user_code = refused_before;  \
-		}                                              \
-		PG_END_TRY();                                  \
-	} while (0)
+#define PAXOS_WITHOUT_USER_CODE(statement) PAXOS_WITH_FLAG(paxos_refuses_user_code, true, statement)
 
 /* True in the learner process while it applies (hooks stand aside). */
 extern bool paxos_applying;

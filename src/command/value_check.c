@@ -214,14 +214,11 @@ read_without_user_code(Reading *reading)
 	MemoryContext scratch =
 		AllocSetContextCreate(CurrentMemoryContext, "paxos value check", ALLOCSET_DEFAULT_SIZES);
 	MemoryContext caller = MemoryContextSwitchTo(scratch);
-	bool refused_before = paxos_refuses_user_code;
 	ErrorData *error;
 	int16 length;
 	bool by_value;
 
-	paxos_refuses_user_code = true;
-	error = paxos_intercept_error(read_text, reading);
-	paxos_refuses_user_code = refused_before;
+	PAXOS_WITHOUT_USER_CODE(error = paxos_intercept_error(read_text, reading));
 	MemoryContextSwitchTo(caller);
 	if (error != NULL)
 		return error;

@@ -55,6 +55,7 @@
 #include "apply/write_set.h"
 #include "base/compat.h"
 #include "base/error.h"
+#include "base/flag.h"
 #include "ddl/retry.h"
 #include "ddl/rewrite.h"
 #include "ddl/transaction.h"
@@ -80,21 +81,7 @@ static List *incomplete_tables = NIL;
  * The user's functions cannot begin a new step while rows are computed or checked.  They could take a column from a table
  * that is yet to be read.  And until the indexes are built, the rows cannot be found by their keys.
  */
-#define WITHOUT_DDL(statement)                \
-	do                                        \
-	{                                         \
-		bool outer = paxos_ddl_computes_rows; \
-		paxos_ddl_computes_rows = true;       \
-		PG_TRY();                             \
-		{                                     \
-			statement;                        \
-		}                                     \
-		PG_FINALLY();                         \
-		{                                     \
-			paxos_ddl_computes_rows = outer;  \
-		}                                     \
-		PG_END_TRY();                         \
-	} while (0)
+#define WITHOUT_DDL(statement) PAXOS_WITH_FLAG(paxos_ddl_computes_rows, true, statement)
 
 /* ---- which tables ---- */
 

@@ -35,6 +35,7 @@
 #include "apply/ordered_sequence.h"
 #include "base/compat.h"
 #include "base/error.h"
+#include "base/flag.h"
 #include "base/require.h"
 #include "base/settings.h"
 #include "base/shmem.h"
@@ -199,10 +200,10 @@ report_not_interleavable(int elevel, Oid relid)
 static bool
 set_mode(Oid relid, bool ordered, bool uses_locks, int elevel)
 {
-	paxos_ddl_in_transaction = false;
 	for (;;)
 	{
 		PaxosDdlOp op;
+		bool done;
 
 		CHECK_FOR_INTERRUPTS();
 		AcceptInvalidationMessages();
@@ -222,7 +223,8 @@ set_mode(Oid relid, bool ordered, bool uses_locks, int elevel)
 			return false;
 		if (!PaxosOwnsRelation(relid, GetUserId()))
 			aclcheck_error(ACLCHECK_NOT_OWNER, OBJECT_SEQUENCE, paxos_relation_name(relid));
-		if (paxos_ddl_submit(&op))
+		PAXOS_WITH_FLAG(paxos_ddl_in_transaction, false, done = paxos_ddl_submit(&op));
+		if (done)
 			break;
 	}
 	if (ordered)
