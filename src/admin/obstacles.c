@@ -62,6 +62,7 @@
 #include "core/px_table.h"
 #include "ddl/inventory.h"
 #include "ddl/members.h"
+#include "ddl/trigger.h"
 #include "deparse/object.h"
 #include "deparse/query.h"
 #include "deparse/table.h"
@@ -728,6 +729,7 @@ static void
 check_original(void *table)
 {
 	paxos_loadable_check_new(&(ObjectAddress){RelationRelationId, ((Table *) table)->relid, 0});
+	paxos_ddl_check_internal_triggers(((Table *) table)->relid);
 }
 
 static void

@@ -93,6 +93,7 @@
 #include "ddl/since_trial.h"
 #include "ddl/statement.h"
 #include "ddl/transaction.h"
+#include "ddl/trigger.h"
 #include "deparse/query.h"
 #include "deparse/sequence.h"
 #include "deparse/table.h"
@@ -221,6 +222,7 @@ check_table(Relation rel)
 								"Drop it, and add it again between consensus tables afterwards.");
 	if (has_user_trigger(rel))
 		paxos_ddl_not_supported("a trigger", "Drop it, and create it again afterwards.");
+	paxos_ddl_check_internal_triggers(relid);
 	paxos_reparse_check_fields_of_table(relid);
 	paxos_check_serial_columns(rel);
 	check_owned_sequences(rel);

@@ -101,11 +101,12 @@ paxos_backstop_create(Oid relid)
 		paxos_set_relkind(relid, RELKIND_MATVIEW);
 }
 
-/* PostgreSQL adds a number to the name of an internal trigger. */
+/* PostgreSQL adds a number to the name of an internal trigger.  A table's owner can rename the others, which belong to constraints. */
 static bool
 is_called(const Trigger *t, const char *prefix)
 {
-	return t->tgisinternal && strncmp(t->tgname, prefix, strlen(prefix)) == 0;
+	return t->tgisinternal && !OidIsValid(t->tgconstraint) &&
+		   strncmp(t->tgname, prefix, strlen(prefix)) == 0;
 }
 
 static bool
