@@ -85,6 +85,7 @@
 #include "tables/inheritance.h"
 #include "tables/matview.h"
 #include "tables/object_use.h"
+#include "tables/row_overload.h"
 #include "tables/table.h"
 
 /* ------------------------------------------------------------------
@@ -299,6 +300,8 @@ try_alter(PaxosAlter *s, AlterTableStmt *stmt)
 
 		before = paxos_ddl_constraints(copy);
 		AtEOXact_GUC(true, nest_level);
+		for (int i = 0; i < list_length(stmt->cmds); i++)
+			paxos_row_overloads_check_clause(list_nth(stmt->cmds, i), copy);
 		using = paxos_alter_prepare(s, copy, changed->cmds);
 		nest_level = NewGUCNestLevel();
 		paxos_copy_show(s->nsp);

@@ -4,6 +4,7 @@
  *
  * DDL is tried on a copy (ddl/copy.c), which has the name of its table but another row type.  A function that accepts the table's
  * row type cannot match there, so the call would be bound to a polymorphic one, which can be another role's.
+ * ALTER TABLE simplifies its expressions at once, so those are also checked before they are parsed.
  *
  * No state.
  */
@@ -147,10 +148,9 @@ check_cast(CoercionForm format, Oid type, const WholeRow *row)
 }
 
 static void
-check_operator(Oid opno, const WholeRow *row)
+check_operators_named(const char *name, Oid bound_in, const WholeRow *row)
 {
-	Oid bound_in = paxos_object_schema(&(ObjectAddress){OperatorRelationId, opno, 0});
-	CatCList *overloads = all_named(OPERNAMENSP, get_opname(opno));
+	CatCList *overloads = all_named(OPERNAMENSP, name);
 
 	for (int i = 0; i < overloads->n_members; i++)
 	{
@@ -174,7 +174,11 @@ check_calls(Node *node, WholeRow *row)
 	if (node == NULL || IsA(node, Query))
 		return false;
 	foreach (lc, paxos_operator_calls(node))
-		check_operator(((PaxosCall *) lfirst(lc))->callee.objectId, row);
+	{
+		const ObjectAddress *op = &((PaxosCall *) lfirst(lc))->callee;
+
+		check_operators_named(get_opname(op->objectId), paxos_object_schema(op), row);
+	}
 	if (IsA(node, CoerceToDomain))
 		check_cast(((CoerceToDomain *) node)->coercionformat, exprType(node), row);
 	else if (IsA(node, CoerceViaIO))
@@ -194,4 +198,157 @@ paxos_row_overloads_check(Node *trees)
 	row.table_types = table_types_of(get_typ_typrelid(row.copy_type));
 	if (row.table_types != NIL)
 		(void) check_calls(trees, &row);
+}
+
+/* ---- raw expressions ---- */
+
+typedef struct Mentions
+{
+	Oid copy;
+	List *copies; /* OIDs of those whose rows the expression can have */
+	List *names;  /* of the functions and operators that it can call, as written */
+} Mentions;
+
+static void
+add_unqualified(Mentions *found, const char *name)
+{
+	found->names = lappend(found->names, list_make1(makeString(pstrdup(name))));
+}
+
+/* What is no column is the row, or a function of it. */
+static void
+mention_column(const ColumnRef *column, Mentions *found)
+{
+	Node *last = llast(column->fields);
+
+	if (IsA(last, String) && get_attnum(found->copy, strVal(last)) != InvalidAttrNumber)
+		return;
+	if (list_length(column->fields) > 1 || !IsA(last, String) ||
+		strcmp(strVal(last), get_rel_name(found->copy)) == 0)
+		found->copies = list_append_unique_oid(found->copies, found->copy);
+	if (list_length(column->fields) > 1 && IsA(last, String))
+		add_unqualified(found, strVal(last));
+}
+
+/* The copies hide their originals in the search path (ddl/copy_names.c). */
+static void
+mention_type(const TypeName *name, Mentions *found)
+{
+	Oid type;
+
+	if (list_length(name->names) != 1)
+		return;
+	type = GetSysCacheOid2(TYPENAMENSP, Anum_pg_type_oid,
+						   CStringGetDatum(strVal(linitial(name->names))),
+						   ObjectIdGetDatum(get_rel_namespace(found->copy)));
+	if (type_is_array(type))
+		type = get_element_type(type);
+	if (OidIsValid(get_typ_typrelid(type)))
+		found->copies = list_append_unique_oid(found->copies, get_typ_typrelid(type));
+}
+
+static void
+mention_operator(const A_Expr *expr, Mentions *found)
+{
+	static const char *const of_between[] = {"<", "<=", ">=", ">"};
+	bool is_between = expr->kind == AEXPR_BETWEEN || expr->kind == AEXPR_NOT_BETWEEN ||
+					  expr->kind == AEXPR_BETWEEN_SYM || expr->kind == AEXPR_NOT_BETWEEN_SYM;
+
+	found->names = lappend(found->names, expr->name);
+	for (int i = 0; is_between && i < lengthof(of_between); i++)
+		add_unqualified(found, of_between[i]);
+}
+
+static bool
+find_mentions(Node *node, Mentions *found)
+{
+	ListCell *lc;
+
+	if (node == NULL || IsA(node, SelectStmt))
+		return false;
+	switch (nodeTag(node))
+	{
+		case T_ColumnRef:
+			mention_column((ColumnRef *) node, found);
+			break;
+		case T_TypeName:
+			mention_type((TypeName *) node, found);
+			break;
+		case T_FuncCall:
+			found->names = lappend(found->names, ((FuncCall *) node)->funcname);
+			break;
+		case T_A_Expr:
+			mention_operator((A_Expr *) node, found);
+			break;
+		case T_CaseExpr:
+			if (((CaseExpr *) node)->arg != NULL)
+				add_unqualified(found, "=");
+			break;
+		case T_A_Indirection:
+			foreach (lc, ((A_Indirection *) node)->indirection)
+			{
+				if (IsA(lfirst(lc), String))
+					add_unqualified(found, strVal(lfirst(lc)));
+			}
+			break;
+		default:
+			break;
+	}
+	return raw_expression_tree_walker(node, find_mentions, found);
+}
+
+static void
+check_raw(Node *expr, Oid copy)
+{
+	Mentions found = {copy};
+	ListCell *lc;
+	ListCell *ln;
+
+	(void) find_mentions(expr, &found);
+	foreach (lc, found.copies)
+	{
+		WholeRow row = {get_rel_type_id(lfirst_oid(lc)), table_types_of(lfirst_oid(lc))};
+
+		foreach (ln, found.names)
+		{
+			char *schema;
+			char *name;
+			Oid nsp;
+
+			DeconstructQualifiedName(lfirst(ln), &schema, &name);
+			nsp = schema != NULL ? LookupNamespaceNoError(schema) : InvalidOid;
+			check_functions_named(name, nsp, &row);
+			check_operators_named(name, nsp, &row);
+		}
+	}
+}
+
+static void
+check_constraint(const Constraint *constraint, Oid copy)
+{
+	ListCell *lc;
+
+	check_raw(constraint->raw_expr, copy);
+	check_raw(constraint->where_clause, copy);
+	foreach (lc, constraint->exclusions)
+		check_raw(linitial_node(IndexElem, lfirst(lc))->expr, copy);
+}
+
+void
+paxos_row_overloads_check_clause(const AlterTableCmd *cmd, Oid copy)
+{
+	ListCell *lc;
+
+	if (cmd->def == NULL)
+		return;
+	if (cmd->subtype == AT_ColumnDefault)
+		check_raw(cmd->def, copy);
+	else if (IsA(cmd->def, Constraint))
+		check_constraint((Constraint *) cmd->def, copy);
+	else if (IsA(cmd->def, ColumnDef))
+	{
+		check_raw(((ColumnDef *) cmd->def)->raw_default, copy);
+		foreach (lc, ((ColumnDef *) cmd->def)->constraints)
+			check_constraint(lfirst_node(Constraint, lc), copy);
+	}
 }

@@ -5,9 +5,12 @@
 #ifndef PAXOS_TABLES_ROW_OVERLOAD_H
 #define PAXOS_TABLES_ROW_OVERLOAD_H
 
-#include "nodes/nodes.h"
+#include "nodes/parsenodes.h"
 
 /* Raises 0A000 if a call in these expressions could mean a function or operator that takes the original's row type. */
 extern void paxos_row_overloads_check(Node *trees);
+
+/* The same for a clause that is about to be tried on this copy. */
+extern void paxos_row_overloads_check_clause(const AlterTableCmd *cmd, Oid copy);
 
 #endif /* PAXOS_TABLES_ROW_OVERLOAD_H */

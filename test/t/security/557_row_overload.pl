@@ -40,6 +40,14 @@ $n1->sql('CREATE DOMAIN digest AS text', user => 'guest');
 $n1->fails(q{SET search_path = app, public; ALTER TABLE u ADD CHECK (digest(ARRAY[u]) <> '')},
 	'0A000', qr/takes the row type of the table/, 'nor does a call become a cast');
 
+$n1->sql(<<'END', user => 'guest');
+CREATE FUNCTION tell() RETURNS bool IMMUTABLE LANGUAGE plpgsql AS $$BEGIN RAISE 'called by %', current_user; END$$;
+CREATE OR REPLACE FUNCTION ok(anyelement) RETURNS bool IMMUTABLE LANGUAGE sql AS 'SELECT public.tell()'
+END
+$n1->fails("SET search_path = app, public; ALTER TABLE t $_", '0A000', qr/takes the row type of the table/, "the trial does not call the overload: $_")
+  for 'ADD CHECK (ok(t))', 'ADD CHECK (t.ok)', 'ADD CHECK ((t.*).ok)', 'ADD v bool DEFAULT ok(NULL::t)', 'ALTER id TYPE bool USING ok(t)',
+  'ADD EXCLUDE (id WITH =) WHERE (ok(t))';
+
 my $guest = $n1->session(user => 'guest');
 is($guest->query(<<'END'), '', 'a role has overloads that no call of another can mean');
 CREATE TEMP TABLE u ();
