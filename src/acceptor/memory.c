@@ -259,6 +259,9 @@ paxos_peer_memory_save(void)
 			SetCurrentStatementStartTimestamp();
 			StartTransactionCommand();
 			PushActiveSnapshot(GetTransactionSnapshot());
+
+			/* The lock keeps the name ours. */
+			table_close(paxos_open_internal("member_memory", RowExclusiveLock), NoLock);
 			SPI_connect();
 			wrote = true;
 		}

@@ -731,7 +731,7 @@ copy_must_wait(Node *parse)
 	CopyStmt *copy = (CopyStmt *) parse;
 	Oid relid;
 
-	if (!IsA(parse, CopyStmt) || copy->relation == NULL || stand_aside())
+	if (!IsA(parse, CopyStmt) || copy->relation == NULL || stand_aside() || !paxos_extension_here())
 		return false;
 	relid = RangeVarGetRelid(copy->relation, NoLock, true);
 	if (!OidIsValid(relid) || !paxos_is_consensus_table(relid))

@@ -390,6 +390,9 @@ static void
 list_tables(Versions *v, StringInfo names)
 {
 	forget_list();
+
+	/* The lock keeps the name ours. */
+	table_close(paxos_open_internal("tables", AccessShareLock), NoLock);
 	SPI_connect();
 	if (SPI_execute("SELECT t.table_id, t.relid::oid FROM paxos.tables t"
 					" JOIN pg_catalog.pg_class c ON c.oid = t.relid ORDER BY t.table_id",
