@@ -18,7 +18,7 @@
 
 /*
  * 'call' has the ids of the calling table or object and of the callee.  The function of a trigger is left out, because it has no
- * overloads, and can differ between nodes.
+ * overloads, and can differ between nodes.  Converted objects have no final ids on the source, so they count from the first.
  */
 #define WITH_CALLS                                                                                               \
 	"WITH part(classid, objid, class, whole) AS ("                                                               \
@@ -35,15 +35,21 @@
 	"  LEFT JOIN part p ON (p.classid, p.objid) = (d.classid, d.objid)"                                          \
 	"  WHERE o.classid IN ('pg_proc'::regclass, 'pg_operator'::regclass) AND NOT EXISTS"                         \
 	"  (SELECT FROM pg_trigger t WHERE (t.tableoid, t.oid, t.tgfoid) = (d.classid, d.objid, d.refobjid))),"      \
-	" calls AS (SELECT used.*, concat(id, ' ', callee) AS call FROM used"                                        \
+	" calls AS (SELECT used.*, concat(CASE WHEN id < first THEN id ELSE first - id - 1 END, ' ',"                \
+	"  CASE WHEN callee < first THEN callee ELSE first - callee - 1 END) AS call"                                \
+	"  FROM (VALUES (" INT64_FORMAT ")) converted(first), used"                                                  \
 	"  JOIN (SELECT classid, objid, object_id FROM paxos.object"                                                 \
 	"   UNION ALL SELECT 'pg_class'::regclass::oid, relid::oid, table_id FROM paxos.tables) c(class, whole, id)" \
 	"  USING (class, whole)) "
 
-const char *const paxos_calls_query = WITH_CALLS "SELECT ARRAY(SELECT DISTINCT call FROM calls)";
+char *
+paxos_calls_query(int64 first_converted)
+{
+	return psprintf(WITH_CALLS "SELECT ARRAY(SELECT DISTINCT call FROM calls)", first_converted);
+}
 
 char *
-paxos_calls_check_statement(const char *calls)
+paxos_calls_check_statement(const char *calls, int64 first_converted)
 {
 	char *body = psprintf(
 		"DECLARE wrong record; BEGIN " WITH_CALLS
@@ -55,7 +61,7 @@ paxos_calls_check_statement(const char *calls)
 		" IF FOUND THEN RAISE '%% would use %% on this node, but does not on the source',"
 		"  pg_describe_object(wrong.classid, wrong.objid, 0), pg_describe_object(wrong.refclassid, wrong.refobjid, 0)"
 		"  USING ERRCODE = '55000', HINT = 'Drop or rename the latter on a member of the cluster.'; END IF; END",
-		quote_literal_cstr(calls));
+		first_converted, quote_literal_cstr(calls));
 
 	return psprintf("DO %s", quote_literal_cstr(body));
 }

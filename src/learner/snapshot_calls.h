@@ -5,10 +5,13 @@
 #ifndef PAXOS_LEARNER_SNAPSHOT_CALLS_H
 #define PAXOS_LEARNER_SNAPSHOT_CALLS_H
 
+/* 'first_converted' is the lowest id that a conversion can assign on this node, or this. */
+#define PAXOS_NONE_CONVERTED PG_INT64_MAX
+
 /* For the source.  Returns one row. */
-extern const char *const paxos_calls_query;
+extern char *paxos_calls_query(int64 first_converted);
 
 /* The statement that compares the receiver with that result, once it has all definitions. */
-extern char *paxos_calls_check_statement(const char *calls);
+extern char *paxos_calls_check_statement(const char *calls, int64 first_converted);
 
 #endif /* PAXOS_LEARNER_SNAPSHOT_CALLS_H */

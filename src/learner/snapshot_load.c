@@ -85,10 +85,12 @@
 #include "base/shmem.h"
 #include "base/stand_aside.h"
 #include "core/px_table.h"
+#include "learner/snapshot_calls.h"
 #include "learner/snapshot_compare.h"
 #include "learner/snapshot_functions.h"
 #include "learner/snapshot_grant.h"
 #include "learner/snapshot_load.h"
+#include "learner/snapshot_log.h"
 #include "learner/snapshot_objects.h"
 #include "learner/snapshot_progress.h"
 #include "learner/snapshot_schemas.h"
@@ -652,6 +654,7 @@ paxos_snapshot_add(px_slot slot)
 	uint64 bytes_expected;
 	List *parts = paxos_source_parts(&bytes_expected);
 	List *objects = paxos_source_objects();
+	char *calls = paxos_snapshot_log_calls();
 	int nest_level = begin_settings();
 	List *all_objects = list_concat(paxos_deparse_all_objects(true), objects);
 	int schemas = 0;
@@ -684,6 +687,7 @@ paxos_snapshot_add(px_slot slot)
 		grant_all(lfirst(lc));
 	}
 	finish_loading(parts, objects, all_objects, &sequences, schemas);
+	run(paxos_calls_check_statement(calls, PaxosTableId(slot, 0)));
 	AtEOXact_GUC(true, nest_level);
 }
 

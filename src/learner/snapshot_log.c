@@ -26,6 +26,7 @@
 #include "apply/write_set.h"
 #include "base/error.h"
 #include "core/px_table.h"
+#include "learner/snapshot_calls.h"
 #include "learner/snapshot_load.h"
 #include "learner/snapshot_log.h"
 #include "learner/snapshot_send.h"
@@ -165,6 +166,7 @@ paxos_snapshot_log_send(PaxosConversion *conversion, List *relids,
 								 " WHERE object_id = 0 OR object_id >= " INT64_FORMAT,
 								 PaxosTableId(PX_OPEN_SLOT, 0)),
 						false);
+	(void) write_answer(&w, paxos_calls_query(PaxosTableId(PX_OPEN_SLOT, 0)), false);
 	SPI_finish();
 	for (int part = 0; part < list_length(relids); part++)
 	{
@@ -275,6 +277,16 @@ paxos_snapshot_log_next(void)
 		ereport(ERROR, (errcode(ERRCODE_OUT_OF_MEMORY), errmsg("out of memory")));
 	}
 	return result;
+}
+
+char *
+paxos_snapshot_log_calls(void)
+{
+	PGresult *answer = paxos_snapshot_log_next();
+	char *calls = pstrdup(PQgetvalue(answer, 0, 0));
+
+	PQclear(answer);
+	return calls;
 }
 
 static void

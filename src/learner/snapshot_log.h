@@ -20,6 +20,9 @@ extern void paxos_snapshot_log_send(PaxosConversion *conversion, List *relids,
 extern bool paxos_snapshot_log_is_read(void);
 extern PGresult *paxos_snapshot_log_next(void);
 
+/* The answer that follows the objects (learner/snapshot_calls.h). */
+extern char *paxos_snapshot_log_calls(void);
+
 extern void paxos_snapshot_log_install(void);
 
 #endif /* PAXOS_LEARNER_SNAPSHOT_LOG_H */

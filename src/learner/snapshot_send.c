@@ -657,9 +657,11 @@ paxos_sql_snapshot_parts(PG_FUNCTION_ARGS)
 		/* This part is the last. */
 		if (to_1_2 && part->relid == paxos_internal_relid("configuration"))
 		{
-			char *calls = linitial(texts_of_query(paxos_calls_query, InvalidOid));
+			char *calls =
+				linitial(texts_of_query(paxos_calls_query(PAXOS_NONE_CONVERTED), InvalidOid));
 
-			values[10] = array_of(list_make1(paxos_calls_check_statement(calls)));
+			values[10] =
+				array_of(list_make1(paxos_calls_check_statement(calls, PAXOS_NONE_CONVERTED)));
 			nulls[10] = false;
 		}
 		if (part->table_id != 0)
