@@ -101,7 +101,12 @@ paxos_record_changes(PG_FUNCTION_ARGS)
 	op.table_ids = &table_id;
 	paxos_ddl_ask_for_own_table("recorded");
 	while (!paxos_ddl_submit(&op))
+	{
+		/* The DDL that came first can have changed the owner. */
 		CHECK_FOR_INTERRUPTS();
+		AcceptInvalidationMessages();
+		table_id = table_to_record(PG_GETARG_OID(0));
+	}
 	if (PG_ARGISNULL(1))
 		PG_RETURN_NULL();
 	if (!paxos_recorded_read(table_id, GetLatestSnapshot(), &recorded))

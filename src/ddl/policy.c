@@ -104,6 +104,7 @@ check_expressions(Oid policy)
 	systable_endscan(scan);
 	table_close(catalog, AccessShareLock);
 	paxos_reparse_check_names(PolicyRelationId, policy);
+	paxos_reparse_check_calls(&(ObjectAddress){PolicyRelationId, policy, 0});
 }
 
 /* Beside the table itself it may refer to what every server has. */

@@ -46,7 +46,6 @@
 #include "tcop/pquery.h"
 #include "tcop/utility.h"
 #include "utils/inval.h"
-#include "utils/lsyscache.h"
 #include "utils/memutils.h"
 #include "utils/resowner.h"
 #include "utils/snapmgr.h"
@@ -69,6 +68,7 @@
 #include "command/result.h"
 #include "ddl/heavy.h"
 #include "ddl/index_code.h"
+#include "ddl/lock_sharing.h"
 #include "ddl/members.h"
 #include "ddl/object_lock.h"
 #include "ddl/owner_privileges.h"
@@ -77,6 +77,7 @@
 #include "ddl/sequence_mode.h"
 #include "ddl/since_trial.h"
 #include "ddl/transaction.h"
+#include "ddl/unused_overloads.h"
 #include "replicated/held.h"
 #include "replicated/role.h"
 #include "session/command_lock.h"
@@ -232,41 +233,6 @@ paxos_ddl_reserve(const PaxosDdlOp *op)
 	return true;
 }
 
-/* The learner would cancel the session, and the outcome would be unknown. */
-static void
-refuse_own_conflict(const PaxosDdlLock *lock, LOCKMASK shared)
-{
-	LOCKTAG tag;
-
-	SET_LOCKTAG_RELATION(tag, MyDatabaseId, lock->relid);
-	for (LOCKMODE mode = AccessShareLock; mode <= AccessExclusiveLock; mode++)
-	{
-		if ((shared & LOCKBIT_ON(mode)) == 0 && DoLockModesConflict(mode, lock->mode) &&
-			PaxosLockHeldByMe(&tag, mode))
-			ereport(ERROR, (errcode(ERRCODE_OBJECT_IN_USE),
-							errmsg("relation \"%s\" is in use by this transaction",
-								   get_rel_name(lock->relid)),
-							errhint("Call the function in a statement of its own.")));
-	}
-}
-
-static LOCKMASK
-modes_to_share(const PaxosDdlOp *op)
-{
-	LOCKMASK modes = 0;
-	List *locks;
-	ListCell *lc;
-
-	if (!op->uses_locks)
-		return PAXOS_ALL_LOCK_MODES;
-	locks = paxos_ddl_locks(op);
-	foreach (lc, locks)
-		modes |= LOCKBIT_ON(((PaxosDdlLock *) lfirst(lc))->mode);
-	foreach (lc, locks)
-		refuse_own_conflict(lfirst(lc), modes);
-	return modes;
-}
-
 /* 'locked': the session holds table locks for the command, and the learner has to share them. */
 static char *
 send_command(const PaxosCommand *command, bool locked, Size *len, px_slot *decided_at)
@@ -275,7 +241,7 @@ send_command(const PaxosCommand *command, bool locked, Size *len, px_slot *decid
 	List *command_locks = paxos_command_lock(command);
 
 	if (locked)
-		paxos_bypass_modes(modes_to_share(&command->u.ddl));
+		paxos_share_locks_for(&command->u.ddl);
 	PG_TRY();
 	{
 		bytes = paxos_submit_definition(bytes, *len, &command->request_id, len, decided_at);
@@ -382,6 +348,7 @@ paxos_ddl_submit(PaxosDdlOp *op)
 	PaxosCommand command = {0};
 	PaxosCommandResult result;
 	bool role_suffices = paxos_ddl_role_suffices(op);
+	List *overloads;
 	bool locked;
 
 	/* A function that the statement calls sets a sequence.  That is no command of the statement, and can be repeated. */
@@ -401,9 +368,11 @@ paxos_ddl_submit(PaxosDdlOp *op)
 	paxos_target_schemas_send(op);
 	if (!paxos_schema_names_send(op))
 		return false;
+	overloads = paxos_unused_overloads(op);
 	if (attempt.running && !paxos_ddl_in_transaction &&
-		(paxos_ddl_is_heavy(op) || may_call_users_function(op) || !role_suffices ||
-		 attempt.runs_code || paxos_code_in_statement(op) || paxos_loadable_needs_transaction(op)))
+		(overloads != NIL || paxos_ddl_is_heavy(op) || may_call_users_function(op) ||
+		 !role_suffices || attempt.runs_code || paxos_code_in_statement(op) ||
+		 paxos_loadable_needs_transaction(op)))
 		paxos_ddl_continue_as_transaction();
 	if (!lock_tables(op, &locked))
 		return false;
@@ -421,6 +390,7 @@ paxos_ddl_submit(PaxosDdlOp *op)
 									   : paxos_ddl_in_transaction)
 	{
 		PaxosCodeBefore before = paxos_code_before_step(op);
+		CommandId step = GetCurrentCommandId(false);
 		bool done = paxos_ddl_define(op, &attempt.held_us);
 
 		attempt.waited_us += paxos_now_us() - began;
@@ -428,6 +398,7 @@ paxos_ddl_submit(PaxosDdlOp *op)
 		if (!done)
 			return false;
 		paxos_require_same_meaning(op);
+		paxos_require_unused(overloads, step);
 		paxos_code_after_step(op, &before);
 		return true;
 	}

@@ -18,6 +18,7 @@
 
 #include "base/error.h"
 #include "ddl/since_trial.h"
+#include "ddl/unused_overloads.h"
 #include "tables/changed_rows.h"
 #include "tables/extension.h"
 #include "tables/function_objects.h"
@@ -71,21 +72,6 @@ paxos_casts_have_changed(const PaxosDdlOp *op)
 }
 
 static bool
-is_unneeded(const PaxosDdlOp *op, const ObjectAddress *object)
-{
-	int64 id;
-
-	if (paxos_object_place(object, &id) != PAXOS_PLACE_OBJECT)
-		return false;
-	for (int i = 0; i < op->n_objects; i++)
-	{
-		if (op->object_ids[i] == id)
-			return false;
-	}
-	return true;
-}
-
-static bool
 has_changed(const ObjectAddress *object)
 {
 	Relation catalog = table_open(object->classId, AccessShareLock);
@@ -106,7 +92,7 @@ paxos_overloads_have_changed(const PaxosDdlOp *op)
 
 	foreach (lc, at_start != NULL ? paxos_overloads_mentioned(op) : NIL)
 	{
-		if (is_unneeded(op, lfirst(lc)) && has_changed(lfirst(lc)))
+		if (paxos_is_unused_by(op, lfirst(lc)) && has_changed(lfirst(lc)))
 			return true;
 	}
 	return false;

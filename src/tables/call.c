@@ -32,6 +32,28 @@
 #include "tables/object.h"
 #include "tables/stored_tree.h"
 
+/* PostgreSQL prints the implicit casts of an argument, except that of a ROW(). */
+static Oid
+type_as_written(Node *arg)
+{
+	ListCell *lc;
+
+	if (IsA(arg, NamedArgExpr))
+		return type_as_written((Node *) ((NamedArgExpr *) arg)->arg);
+	if (IsA(arg, TargetEntry))
+		return type_as_written((Node *) ((TargetEntry *) arg)->expr);
+	if (IsA(arg, RowExpr) && ((RowExpr *) arg)->row_format != COERCE_EXPLICIT_CAST)
+		return RECORDOID;
+	if (!IsA(arg, ArrayExpr) || ((ArrayExpr *) arg)->elements == NIL)
+		return exprType(arg);
+	foreach (lc, ((ArrayExpr *) arg)->elements)
+	{
+		if (type_as_written(lfirst(lc)) != RECORDOID)
+			return exprType(arg);
+	}
+	return RECORDARRAYOID;
+}
+
 List *
 paxos_argument_types(const List *args)
 {
@@ -39,7 +61,7 @@ paxos_argument_types(const List *args)
 	ListCell *lc;
 
 	foreach (lc, args)
-		types = lappend_oid(types, exprType(lfirst(lc)));
+		types = lappend_oid(types, type_as_written(lfirst(lc)));
 	return types;
 }
 
@@ -68,8 +90,8 @@ static List *
 append_uncast(List *calls, const OpExpr *comparison)
 {
 	return append_operator(calls, comparison->opno,
-						   exprType(strip_implicit_coercions(linitial(comparison->args))),
-						   exprType(strip_implicit_coercions(lsecond(comparison->args))));
+						   type_as_written(strip_implicit_coercions(linitial(comparison->args))),
+						   type_as_written(strip_implicit_coercions(lsecond(comparison->args))));
 }
 
 /* The text has no cast on the column of a subquery. */
@@ -79,7 +101,8 @@ append_binary(List *calls, Oid opno, Node *left, Node *right)
 	Node *uncast = strip_implicit_coercions(right);
 	bool is_column = IsA(uncast, Param) && ((Param *) uncast)->paramkind == PARAM_SUBLINK;
 
-	return append_operator(calls, opno, exprType(left), exprType(is_column ? uncast : right));
+	return append_operator(calls, opno, type_as_written(left),
+						   type_as_written(is_column ? uncast : right));
 }
 
 static List *
@@ -163,8 +186,8 @@ paxos_operator_calls(Node *node)
 		{
 			const ScalarArrayOpExpr *any = (ScalarArrayOpExpr *) node;
 
-			return append_operator(NIL, any->opno, exprType(linitial(any->args)),
-								   get_base_element_type(exprType(lsecond(any->args))));
+			return append_operator(NIL, any->opno, type_as_written(linitial(any->args)),
+								   get_base_element_type(type_as_written(lsecond(any->args))));
 		}
 		case T_RowCompareExpr:
 			return calls_of_row_comparison((RowCompareExpr *) node);

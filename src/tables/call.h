@@ -22,6 +22,7 @@ extern List *paxos_support_calls(const ObjectAddress *part);
 /* The addresses of the exclusion constraints that use an operator.  They have no dependency on it. */
 extern List *paxos_exclusions_with(const ObjectAddress *callee);
 
+/* The types that the text of these arguments has. */
 extern List *paxos_argument_types(const List *args);
 
 #endif /* PAXOS_TABLES_CALL_H */

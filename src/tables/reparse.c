@@ -33,7 +33,6 @@
 #include "nodes/makefuncs.h"
 #include "nodes/nodeFuncs.h"
 #include "optimizer/optimizer.h"
-#include "parser/parse_agg.h"
 #include "parser/parse_coerce.h"
 #include "parser/parse_func.h"
 #include "parser/parse_oper.h"
@@ -204,8 +203,9 @@ function_problem(Oid function, const List *args, bool variadic)
 	{
 		if (IsA(lfirst(lc), NamedArgExpr))
 			names = lappend(names, lfirst_node(NamedArgExpr, lc)->name);
-		types[n++] = exprType(lfirst(lc));
 	}
+	foreach (lc, paxos_argument_types(args))
+		types[n++] = lfirst_oid(lc);
 	return call_problem(function, n, types, names, variadic, true);
 }
 
@@ -563,12 +563,11 @@ node_problem(Node *node, bool is_new)
 		case T_Aggref:
 		{
 			Aggref *a = (Aggref *) node;
-			Oid types[FUNC_MAX_ARGS];
-			int n = get_aggregate_argtypes(a, types);
+			List *args = list_truncate(list_concat_copy(a->aggdirectargs, a->args),
+									   list_length(a->aggargtypes));
 			char *problem = sorts_problem(list_concat_copy(a->aggorder, a->aggdistinct), a->args);
 
-			return problem != NULL ? problem
-								   : call_problem(a->aggfnoid, n, types, NIL, a->aggvariadic, true);
+			return problem != NULL ? problem : function_problem(a->aggfnoid, args, a->aggvariadic);
 		}
 		case T_Query:
 			return query_problem((Query *) node);

@@ -65,6 +65,7 @@ typedef struct TableLock
 	bool nowait;
 	AttrNumber sequence_of; /* if not 0, relid is the sequence of this column of table 'id' */
 	bool granted;
+	bool shared; /* the learner may have got the table since */
 	uint64 first_request;
 	SubTransactionId subtransaction;
 } TableLock;
@@ -203,6 +204,18 @@ lock_on_all_nodes(const TableLock *lock, const px_node *nodes, int n, bool share
 	return answer == PAXOS_LOCK_NO_TABLE ? PAXOS_LOCK_GRANTED : answer;
 }
 
+/* If a node was left out, the learner may be in the middle of one of its transactions. */
+static void
+wait_for_learner(TableLock *lock)
+{
+	LOCKTAG tag;
+
+	SET_LOCKTAG_RELATION(tag, MyDatabaseId, lock->relid);
+	WaitForLockers(tag, lock->mode, false);
+	AcceptInvalidationMessages();
+	lock->shared = false;
+}
+
 static PaxosLockAnswer
 acquire(TableLock *lock)
 {
@@ -221,10 +234,8 @@ acquire(TableLock *lock)
 		return answer;
 	(void) paxos_wait_read_index();
 
-	/* If a node was left out, the learner may be in the middle of one of its transactions. */
 	paxos_bypass_end();
-	WaitForLockers(tag, lock->mode, false);
-	AcceptInvalidationMessages();
+	wait_for_learner(lock);
 	lock->granted = true;
 	return PAXOS_LOCK_GRANTED;
 }
@@ -310,6 +321,35 @@ is_held(const TableLock *wanted)
 	return false;
 }
 
+void
+paxos_share_table_locks(LOCKMASK modes)
+{
+	ListCell *lc;
+
+	foreach (lc, table_locks)
+	{
+		TableLock *lock = lfirst(lc);
+
+		lock->shared |= (modes & LOCKBIT_ON(lock->mode)) != 0;
+	}
+	paxos_bypass_modes(modes);
+}
+
+/* The session is about to rely on a lock that it has kept from an earlier command. */
+static void
+reclaim(Oid relid)
+{
+	ListCell *lc;
+
+	foreach (lc, table_locks)
+	{
+		TableLock *lock = lfirst(lc);
+
+		if (lock->relid == relid && lock->shared)
+			wait_for_learner(lock);
+	}
+}
+
 static bool
 is_upgrade(Oid relid)
 {
@@ -368,6 +408,7 @@ lock_table(Oid relid, LOCKMODE mode, LOCKMODE arbiter_mode, bool nowait)
 	PaxosLockAnswer answer;
 	int requeues = 0;
 
+	reclaim(relid);
 	identify(&wanted);
 	if (name == NULL || !paxos_is_lockable(wanted.id) || is_held(&wanted))
 		return;

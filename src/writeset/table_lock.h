@@ -38,4 +38,7 @@ extern bool paxos_lock_at_arbiter(int64 key, LOCKMODE mode, const char *what);
 /* Call before a write set that has lost is proposed again.  May wait for further locks. */
 extern void paxos_lock_out_writers(const PaxosCapture *set, px_slot base);
 
+/* Until paxos_bypass_end(), the learner may share those of these modes.  Locking such a table again waits for the learner. */
+extern void paxos_share_table_locks(LOCKMASK modes);
+
 #endif /* PAXOS_WRITESET_TABLE_LOCK_H */

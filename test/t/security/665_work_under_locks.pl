@@ -46,6 +46,17 @@ is($n->try($_)->{err}, '', "undisturbed, this works: $_")
   for q{SELECT paxos_record_changes('o', '1 hour') FROM t}, q{SELECT paxos_record_changes(name, '1 hour') FROM unnest('{o,t,o}'::regclass[]) name};
 is($n->try(q{SELECT paxos_set_sequence_mode('o_id_seq', CASE id WHEN 1 THEN 'interleaved' ELSE 'ordered' END) FROM t})->{err}, '', 'so do changes of a sequence');
 is($n->try(q{DO $$BEGIN ANALYZE o; PERFORM paxos_record_changes('o', '1 hour'); END$$})->{sqlstate}, '55006', 'a call that would block its own command is refused');
+is($n->try(q{DO $$BEGIN ALTER TABLE t ADD FOREIGN KEY (id) REFERENCES t; PERFORM paxos_record_changes('o', '1 hour'); END$$})->{sqlstate},
+	'55006', 'so is one that would share the lock under which a key has been checked');
+
+$n->sql('CREATE ROLE former LOGIN; ALTER TABLE o OWNER TO former');
+my ($admin, $former) = ($n->session, $n->session(user => 'former'));
+$admin->query('BEGIN; ALTER TABLE o OWNER TO CURRENT_USER');
+$former->ask(q{SELECT paxos_record_changes('o', NULL)});
+$n->poll_sql("SELECT wait_event_type FROM pg_stat_activity WHERE pid = $former->{pid}", 'Lock');
+$admin->query('COMMIT');
+like($former->answer, qr/42501/, 'a role that loses the table while it waits cannot stop the change feed');
+$_->close for $admin, $former;
 
 is($n->try(<<'SQL')->{sqlstate}, '0A000', 'what a function does while CREATE INDEX is parsed does not last');
 CREATE FUNCTION pg_temp.work() RETURNS bool LANGUAGE plpgsql AS

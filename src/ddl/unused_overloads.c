@@ -1,0 +1,128 @@
+/*
+ * unused_overloads.c
+ *	  A command must not be bound to an overload that its trial has not used.
+ *
+ * tables/reparse.c predicts what generated text will mean, and has to know each way in which PostgreSQL prints a call.  This check
+ * looks at the result instead.  If another role has an overload that the parser will consider, the statement runs as a
+ * transaction, so that its origin executes the text first and can read the dependencies.  For local overloads, see apply/binding.c.
+ *
+ * No state.
+ */
+#include "postgres.h"
+
+#include "access/genam.h"
+#include "access/htup_details.h"
+#include "access/table.h"
+#include "access/xact.h"
+#include "catalog/pg_depend.h"
+#include "miscadmin.h"
+#include "utils/fmgroids.h"
+#include "utils/snapmgr.h"
+
+#include "apply/binding.h"
+#include "apply/ddl_locks.h"
+#include "base/address_list.h"
+#include "ddl/callees.h"
+#include "ddl/unused_overloads.h"
+#include "tables/object_use.h"
+#include "tables/resolution.h"
+#include "tables/table.h"
+
+bool
+paxos_is_unused_by(const PaxosDdlOp *op, const ObjectAddress *object)
+{
+	int64 id;
+
+	if (paxos_object_place(object, &id) != PAXOS_PLACE_OBJECT)
+		return false;
+	for (int i = 0; i < op->n_objects; i++)
+	{
+		if (op->object_ids[i] == id)
+			return false;
+	}
+	return true;
+}
+
+/* PostgreSQL parses the definitions that use the column again, with another search path than in the trial. */
+static List *
+overloads_for_new_type(const PaxosDdlOp *op)
+{
+	List *callees = NIL;
+	List *overloads = NIL;
+	ListCell *lc;
+	ListCell *lo;
+
+	for (int i = 0; i < op->n_tables; i++)
+		callees = list_concat(callees, paxos_callees_of(paxos_table_relid(op->table_ids[i])));
+	foreach (lc, callees)
+	{
+		foreach (lo, paxos_overloads_of(lfirst(lc)))
+		{
+			const ObjectAddress *overload = lfirst(lo);
+
+			if (!paxos_has_address(callees, overload->classId, overload->objectId) &&
+				!paxos_has_address(overloads, overload->classId, overload->objectId))
+				overloads = lappend(overloads, lfirst(lo));
+		}
+	}
+	return overloads;
+}
+
+List *
+paxos_unused_overloads(const PaxosDdlOp *op)
+{
+	List *considered = paxos_overloads_mentioned(op);
+	List *unused = NIL;
+	ListCell *lc;
+
+	if (paxos_ddl_changes_column_type(op))
+		considered = list_concat(considered, overloads_for_new_type(op));
+	foreach (lc, considered)
+	{
+		if (paxos_is_unused_by(op, lfirst(lc)) &&
+			paxos_binding_objection(lfirst(lc), GetUserNameFromId(GetUserId(), false)) != NULL &&
+			paxos_overloads_of(lfirst(lc)) != NIL)
+			unused = lappend(unused, lfirst(lc));
+	}
+	return unused;
+}
+
+static void
+require_unused(const ObjectAddress *overload, CommandId since)
+{
+	Relation depend = table_open(DependRelationId, AccessShareLock);
+	ScanKeyData key[2];
+	SysScanDesc scan;
+	HeapTuple row;
+
+	ScanKeyInit(&key[0], Anum_pg_depend_refclassid, BTEqualStrategyNumber, F_OIDEQ,
+				ObjectIdGetDatum(overload->classId));
+	ScanKeyInit(&key[1], Anum_pg_depend_refobjid, BTEqualStrategyNumber, F_OIDEQ,
+				ObjectIdGetDatum(overload->objectId));
+	scan = systable_beginscan(depend, DependReferenceIndexId, true, SnapshotSelf, 2, key);
+	while (HeapTupleIsValid(row = systable_getnext(scan)))
+	{
+		const FormData_pg_depend *d = (Form_pg_depend) GETSTRUCT(row);
+		ObjectAddress caller = {d->classid, d->objid, d->objsubid};
+
+		if (TransactionIdIsCurrentTransactionId(HeapTupleHeaderGetXmin(row->t_data)) &&
+			HeapTupleHeaderGetCmin(row->t_data) >= since)
+			ereport(ERROR,
+					(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+					 errmsg("%s would capture a call in %s", getObjectDescription(overload, false),
+							getObjectDescription(&caller, false)),
+					 errdetail("Every node parses that definition again."),
+					 errhint("Drop or rename the former.")));
+	}
+	systable_endscan(scan);
+	table_close(depend, AccessShareLock);
+}
+
+void
+paxos_require_unused(const List *overloads, CommandId since)
+{
+	ListCell *lc;
+
+	foreach (lc, overloads)
+		require_unused(lfirst(lc), since);
+}

@@ -1,0 +1,61 @@
+# Replicated text is not bound to an overload that the statement itself does not mean (src/ddl/unused_overloads.c, src/tables/call.c).
+use strict;
+use warnings;
+use PaxosCluster;
+use Test::More;
+
+my $c = PaxosCluster->new(nodes => 2);
+my ($n, $m) = $c->nodes;
+$_->sql('CREATE ROLE app LOGIN; GRANT CREATE ON SCHEMA public TO app') for $n, $m;
+my $all = 'SET paxos.ddl = "all"; SET default_table_access_method = paxos;';
+my $body = q{IMMUTABLE LANGUAGE plpgsql AS 'BEGIN RETURN 1; END'};
+
+$n->sql(<<"SQL");
+$all
+CREATE TYPE pair AS (a int, b int);
+CREATE FUNCTION many(VARIADIC anyarray) RETURNS int $body;
+CREATE FUNCTION length(int) RETURNS int $body;
+CREATE FUNCTION positional(pair) RETURNS int $body;
+CREATE FUNCTION named(p pair) RETURNS int $body;
+CREATE VIEW calls AS SELECT positional(ROW(1, 2)), named(p => ROW(1, 2));
+CREATE TABLE t (id int, z int CHECK (length(z) > 0));
+SQL
+like($n->try("$all CREATE FUNCTION $_(p record) RETURNS int $body", user => 'app')->{err}, qr/0A000.*would mean/s, "a ROW() has no cast in the text: $_")
+  for qw(positional named);
+
+$n->sql("$all CREATE FUNCTION many(int[]) RETURNS int $body; CREATE FUNCTION length(text) RETURNS int $body", user => 'app');
+like($n->try('CREATE POLICY p ON t USING (many(id, 2) = 1)')->{err}, qr/0A000.*would mean/s, 'the calls of a new policy are checked');
+like($n->try($_)->{err}, qr/length\(text\) would capture a call/, "an overload that pg_catalog hides is not taken up: $_")
+  for 'ALTER TABLE t ALTER z TYPE text', 'BEGIN; ALTER TABLE t ALTER z TYPE text';
+is($n->try("$all $_")->{err}, '', "beside an overload, this works: $_")
+  for 'ALTER TABLE t ALTER id TYPE bigint', 'CREATE INDEX ON t (length(z))', 'CREATE INDEX CONCURRENTLY ON t (length(z))',
+  'CREATE VIEW lengths AS SELECT length(z) FROM t', 'CREATE TABLE u (LIKE t INCLUDING ALL)', 'ALTER FUNCTION length(int) COST 5',
+  'CREATE TABLE l (z int DEFAULT length(1)) USING heap; ALTER TABLE l SET ACCESS METHOD paxos',
+  q{BEGIN; CREATE VIEW theirs AS SELECT public.length(''::text); CREATE VIEW ours AS SELECT length(1); COMMIT};
+
+$n->sql("CREATE FUNCTION local_call(pair) RETURNS int $body; CREATE VIEW local_view AS SELECT local_call(ROW(1, 2))");
+$n->sql("CREATE FUNCTION local_call(record) RETURNS int $body", user => 'app');
+like($n->try('SELECT paxos_replicate_database()')->{err}, qr/0A000.*local_view/s, 'such a call is an obstacle to a conversion');
+$n->sql('DROP FUNCTION local_call(record); CREATE VIEW of_app AS SELECT many(ARRAY[1])');
+$n->sql("CREATE FUNCTION own() RETURNS int $body", user => 'app');
+
+# The missing dependency stands for a capture that the origin does not foresee.
+$n->sql(q{CREATE TABLE of_own (z int DEFAULT own()); DELETE FROM pg_depend WHERE refobjid = 'own'::regproc});
+my $before = $m->log_size;
+is($n->try('SELECT paxos_replicate_database()')->{sqlstate}, '55000', 'the other node compares the calls, too');
+like($m->log_since($before), qr/would use function public.own\(\) on this node/, 'and logs the difference');
+$n->sql('ALTER TABLE of_own ALTER z SET DEFAULT own()');
+is($n->try('SELECT paxos_replicate_database()')->{err}, '', q{intended calls of another role's functions are converted});
+is($m->sql_after_barrier('TABLE of_app'), 1, 'and the other node has them');
+
+$n->sql(<<"SQL");
+CREATE FUNCTION step(int, pair) RETURNS int $body;
+CREATE AGGREGATE gather(pair) (sfunc = step, stype = int);
+CREATE OPERATOR ### (rightarg = pair, function = positional);
+CREATE FUNCTION any_row(record) RETURNS int $body;
+CREATE VIEW more_calls AS SELECT gather(ROW(1, 2) ORDER BY 1), ### ROW(1, 2) AS n;
+SQL
+like($n->try($_, user => 'app')->{err}, qr/0A000.*more_calls/s, "a ROW() counts for $_")
+  for "CREATE FUNCTION gather(record) RETURNS int $body", 'CREATE OPERATOR ### (rightarg = record, function = any_row)';
+
+done_testing;
