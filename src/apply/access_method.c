@@ -63,6 +63,7 @@
 #include "acceptor/lock.h"
 #include "apply/access_method.h"
 #include "apply/statement.h"
+#include "base/address_list.h"
 #include "base/compat.h"
 #include "base/shmem.h"
 #include "base/stand_aside.h"
@@ -70,6 +71,7 @@
 #include "replicated/database.h"
 #include "session/send_parts.h"
 #include "session/yield.h"
+#include "tables/cascade.h"
 #include "tables/matview.h"
 #include "tables/own_triggers.h"
 #include "tables/table.h"
@@ -344,9 +346,30 @@ paxos_becoming_shipped(Oid relid)
 
 /* ---- learner ---- */
 
-/* The table that has last kept its name from a command or snapshot, and the next slot to apply at that time. */
+/* The table that has last blocked a command or snapshot, and the next slot to apply at that time. */
 static Oid in_the_way = InvalidOid;
 static px_slot in_the_way_at = 0;
+
+static void
+note_in_the_way(Oid relid)
+{
+	in_the_way = relid;
+	in_the_way_at = paxos_shared->applied + 1;
+}
+
+void
+paxos_becoming_blocks(const ObjectAddress *part)
+{
+	ListCell *lc;
+
+	foreach (lc, paxos_applying ? entries() : NIL)
+	{
+		Oid relid = ((Entry *) lfirst(lc))->relid;
+
+		if (paxos_has_address(paxos_table_parts(relid), part->classId, part->objectId))
+			note_in_the_way(relid);
+	}
+}
 
 /* A command that has asked for the name can still fail on all nodes, and then does not need it. */
 static bool
@@ -472,8 +495,7 @@ paxos_becoming_give_way(Oid relid, const char *to)
 	/* The users of the table would find another role's under its name, and run that role's triggers. */
 	if (e != NULL && !e->made && (to == NULL || !PaxosOwnsRelation(relid, paxos_ddl_role_here(to))))
 	{
-		in_the_way = relid;
-		in_the_way_at = paxos_shared->applied + 1;
+		note_in_the_way(relid);
 		return;
 	}
 	if (e == NULL || !put_back(e))
@@ -534,7 +556,7 @@ paxos_becoming_look(void)
 		if (LockAcquire(&tag, ShareLock, false, true) != LOCKACQUIRE_NOT_AVAIL)
 			abandoned = e->set;
 
-		/* An operator can rename it only as an ordinary table. */
+		/* An operator can rename or drop it only as an ordinary table. */
 		if (blocks_replication(e->relid))
 		{
 			ended = e->set;

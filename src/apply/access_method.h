@@ -6,6 +6,8 @@
 #ifndef PAXOS_APPLY_ACCESS_METHOD_H
 #define PAXOS_APPLY_ACCESS_METHOD_H
 
+#include "catalog/objectaddress.h"
+
 /* ---- session ---- */
 
 /*
@@ -27,6 +29,9 @@ extern Oid paxos_becoming_of(uint64 set);
 extern void paxos_becoming_done(Oid relid);
 extern void paxos_becoming_given_up(uint64 set);
 extern void paxos_becoming_give_way(Oid relid, const char *to);
+
+/* This local object blocks a command.  If it is part of such a table, that becomes an ordinary one once the node is stuck. */
+extern void paxos_becoming_blocks(const ObjectAddress *part);
 
 /* The same of all names that this table will need in that schema (a snapshot's). */
 extern void paxos_becoming_clear_names(Oid relid, Oid nsp, const char *owner);

@@ -51,6 +51,7 @@
 #include "utils/syscache.h"
 #include "utils/varlena.h"
 
+#include "apply/access_method.h"
 #include "apply/alter.h"
 #include "apply/binding.h"
 #include "apply/ddl_locks.h"
@@ -851,7 +852,10 @@ local_user_of_rows(const Node *stmt, Oid table)
 		int64 id;
 
 		if (paxos_object_place(user, &id) == PAXOS_PLACE_LOCAL)
+		{
+			paxos_becoming_blocks(user);
 			return getObjectDescription(user, true);
+		}
 	}
 	return NULL;
 }

@@ -55,6 +55,7 @@
 #include "utils/varlena.h"
 
 #include "acceptor/caller.h"
+#include "apply/access_method.h"
 #include "apply/adoption.h"
 #include "apply/binding.h"
 #include "apply/default_privileges.h"
@@ -304,14 +305,15 @@ paxos_object_check_users(List *parts)
 
 		if (paxos_object_is_sequence(&use->used) && paxos_temporary_gives_way(&use->user))
 			continue;
-		if (paxos_object_place(&use->user, &id) == PAXOS_PLACE_LOCAL)
-			ereport(
-				ERROR,
-				(errcode(ERRCODE_DEPENDENT_OBJECTS_STILL_EXIST),
-				 errmsg("%s of this node uses %s", getObjectDescription(&use->user, false),
-						getObjectDescription(&use->used, false)),
-				 errhint(
-					 "Drop it, or the part of it that has the dependency, on that node first.")));
+		if (paxos_object_place(&use->user, &id) != PAXOS_PLACE_LOCAL)
+			continue;
+		paxos_becoming_blocks(&use->user);
+		ereport(
+			ERROR,
+			(errcode(ERRCODE_DEPENDENT_OBJECTS_STILL_EXIST),
+			 errmsg("%s of this node uses %s", getObjectDescription(&use->user, false),
+					getObjectDescription(&use->used, false)),
+			 errhint("Drop it, or the part of it that has the dependency, on that node first.")));
 	}
 }
 

@@ -15,6 +15,7 @@
 #include "catalog/pg_class.h"
 #include "utils/lsyscache.h"
 
+#include "apply/access_method.h"
 #include "apply/owned_by.h"
 #include "apply/temporary.h"
 #include "tables/object.h"
@@ -66,13 +67,15 @@ check_users(Oid sequence, bool checking)
 
 		if (place == PAXOS_PLACE_OBJECT && !checking)
 			paxos_object_check_order(id);
-		if (place == PAXOS_PLACE_LOCAL && !paxos_temporary_gives_way(user))
-			ereport(ERROR, (errcode(ERRCODE_DEPENDENT_OBJECTS_STILL_EXIST),
-							errmsg("%s of this node uses %s", getObjectDescription(user, false),
-								   getObjectDescription(&object, false)),
-							errdetail("A local object cannot depend on a sequence that belongs to "
-									  "a consensus table."),
-							errhint("Drop it, or the part of it that has the dependency.")));
+		if (place != PAXOS_PLACE_LOCAL || paxos_temporary_gives_way(user))
+			continue;
+		paxos_becoming_blocks(user);
+		ereport(ERROR, (errcode(ERRCODE_DEPENDENT_OBJECTS_STILL_EXIST),
+						errmsg("%s of this node uses %s", getObjectDescription(user, false),
+							   getObjectDescription(&object, false)),
+						errdetail("A local object cannot depend on a sequence that belongs to "
+								  "a consensus table."),
+						errhint("Drop it, or the part of it that has the dependency.")));
 	}
 }
 

@@ -51,6 +51,7 @@
 #include "utils/lsyscache.h"
 #include "utils/rel.h"
 #include "utils/ruleutils.h"
+#include "utils/syscache.h"
 
 #include "apply/alter.h"
 #include "base/error.h"
@@ -668,6 +669,17 @@ paxos_alter_prepare(PaxosAlter *s, Oid copy, List *cmds)
 	return using;
 }
 
+/* PostgreSQL 15 accepts this, but a node that joins would get another index. */
+static void
+check_index_for_key(Oid index)
+{
+	HeapTuple row = SearchSysCacheCopy1(INDEXRELID, ObjectIdGetDatum(index));
+
+	if (row != NULL && ((Form_pg_index) GETSTRUCT(row))->indnullsnotdistinct)
+		paxos_ddl_not_supported("a primary key with NULLS NOT DISTINCT",
+								"Use an index without that clause.");
+}
+
 static bool
 named(List *constraints, const char *name)
 {
@@ -823,6 +835,8 @@ deparse_clause(PaxosAlter *s, StringInfo out, List *cmds, AlterTableCmd *cmd, Re
 
 			if (c->indexname == NULL)
 				return;
+			if (c->contype == CONSTR_PRIMARY)
+				check_index_for_key(get_relname_relid(c->indexname, s->nsp));
 			if (c->conname != NULL && strcmp(c->conname, c->indexname) != 0 &&
 				!paxos_drops_index_named(cmds, s->table, c->conname))
 				paxos_ddl_check_name_free(c->conname, s->nsp);

@@ -85,6 +85,7 @@
 #include "ddl/callees.h"
 #include "ddl/clauses.h"
 #include "ddl/conversion_lock.h"
+#include "ddl/convertible.h"
 #include "ddl/heavy.h"
 #include "ddl/index_code.h"
 #include "ddl/kept_privileges.h"
@@ -93,7 +94,6 @@
 #include "ddl/since_trial.h"
 #include "ddl/statement.h"
 #include "ddl/transaction.h"
-#include "ddl/trigger.h"
 #include "deparse/query.h"
 #include "deparse/sequence.h"
 #include "deparse/table.h"
@@ -175,6 +175,10 @@ check_owned_sequences(Relation rel)
 																	   NameStr(att->attname), true)
 											: paxos_serial_sequence(rel, attnum);
 
+		if (OidIsValid(used) && get_rel_persistence(used) != RELPERSISTENCE_PERMANENT)
+			paxos_ddl_not_supported(
+				"an unlogged sequence",
+				psprintf("Use ALTER SEQUENCE %s SET LOGGED first.", paxos_qualified_name(used)));
 		others = list_delete_oid(others, used);
 	}
 	if (others != NIL)
@@ -222,7 +226,7 @@ check_table(Relation rel)
 								"Drop it, and add it again between consensus tables afterwards.");
 	if (has_user_trigger(rel))
 		paxos_ddl_not_supported("a trigger", "Drop it, and create it again afterwards.");
-	paxos_ddl_check_internal_triggers(relid);
+	paxos_check_convertible(relid);
 	paxos_reparse_check_fields_of_table(relid);
 	paxos_check_serial_columns(rel);
 	check_owned_sequences(rel);

@@ -203,8 +203,8 @@ check_function_of_clones(Oid function)
 				 errhint("Create it with paxos.ddl = 'all'.")));
 }
 
-static bool
-is_reserved_name(const char *name)
+void
+paxos_ddl_check_trigger_name(const char *name)
 {
 	static const char *const internal[] = {"RI_ConstraintTrigger_a_",  "RI_ConstraintTrigger_c_",
 										   "PK_ConstraintTrigger_",    "Unique_ConstraintTrigger_",
@@ -216,38 +216,12 @@ is_reserved_name(const char *name)
 		size_t len = strlen(internal[i]);
 
 		if (strncmp(name, internal[i], len) == 0 && isdigit((unsigned char) name[len]))
-			return true;
+			ereport(ERROR,
+					(errcode(ERRCODE_RESERVED_NAME),
+					 errmsg("trigger name \"%s\" is reserved", name),
+					 errdetail("Internal triggers have such names, which differ between nodes."),
+					 errhint("Use a trigger with another name.")));
 	}
-	return false;
-}
-
-void
-paxos_ddl_check_trigger_name(const char *name)
-{
-	if (is_reserved_name(name))
-		ereport(ERROR,
-				(errcode(ERRCODE_RESERVED_NAME), errmsg("trigger name \"%s\" is reserved", name),
-				 errdetail("Internal triggers have such names, which differ between nodes."),
-				 errhint("Use a trigger with another name.")));
-}
-
-void
-paxos_ddl_check_internal_triggers(Oid table)
-{
-	Relation rel = relation_open(table, AccessShareLock);
-
-	for (int i = 0; rel->trigdesc != NULL && i < rel->trigdesc->numtriggers; i++)
-	{
-		const Trigger *trigger = &rel->trigdesc->triggers[i];
-
-		if (trigger->tgisinternal && !is_reserved_name(trigger->tgname))
-			ereport(ERROR, (errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-							errmsg("internal trigger \"%s\" of table \"%s\" has been renamed",
-								   trigger->tgname, RelationGetRelationName(rel)),
-							errdetail("Its name would be taken on this node only."),
-							errhint("Drop its constraint, and add it again.")));
-	}
-	relation_close(rel, AccessShareLock);
 }
 
 /*

@@ -13,9 +13,6 @@
 /* Raises an error if an internal trigger can have this name on some node. */
 extern void paxos_ddl_check_trigger_name(const char *name);
 
-/* For a table that is to be converted: raises 0A000 if an internal trigger has any other name. */
-extern void paxos_ddl_check_internal_triggers(Oid table);
-
 /*
  * What PostgreSQL checks when it clones the parent's row triggers for a new partition.  The copies of a trial have no
  * triggers, and a superuser executes the command.

@@ -1,0 +1,82 @@
+# A table is not converted in a state that other nodes would not get (src/ddl/convertible.c).
+use strict;
+use warnings;
+use PaxosCluster;
+use Test::More;
+
+my $c = PaxosCluster->new(nodes => 2);
+my ($n, $m) = $c->nodes;
+my @conversions = ('ALTER TABLE t SET ACCESS METHOD paxos', 'SELECT paxos_replicate_database()');
+
+sub is_obstacle
+{
+	my ($what, @statements) = @_;
+	like($n->try($_)->{err}, qr/\Q$what\E/, "$what: $_") for @statements;
+	$n->sql('DROP TABLE t');
+	return;
+}
+
+$n->sql('CREATE TABLE t (id int PRIMARY KEY, u int UNIQUE DEFERRABLE)');
+my $generated = $n->sql(q{SELECT tgname FROM pg_trigger WHERE tgrelid = 't'::regclass});
+$n->sql(qq{ALTER TRIGGER "$generated" ON t RENAME TO g});
+is_obstacle('renamed internal trigger g', @conversions);
+
+$n->sql('CREATE TABLE t (id serial); GRANT SELECT (last_value) ON t_id_seq TO PUBLIC');
+is_obstacle('column privileges on sequence t_id_seq', @conversions);
+
+$n->sql('CREATE TABLE t (id serial); ALTER SEQUENCE t_id_seq SET UNLOGGED');
+is_obstacle('an unlogged sequence', $conversions[0]);
+
+my ($first, $second, $ddl) = map { $n->session } 1 .. 3;
+
+sub await_ddl { return $n->poll_sql("SELECT wait_event FROM pg_stat_activity WHERE pid = $ddl->{pid}", 'virtualxid') }
+
+sub cancel_ddl
+{
+	$n->sql("SELECT pg_cancel_backend($ddl->{pid})");
+	$ddl->answer;
+	return $second->query('COMMIT');
+}
+
+$n->sql('CREATE TABLE t (id int); CREATE UNIQUE INDEX dead ON t (id)');
+$first->query('BEGIN; LOCK t IN ACCESS SHARE MODE');
+$ddl->ask('DROP INDEX CONCURRENTLY dead');
+await_ddl();
+$second->query('BEGIN; LOCK t IN ACCESS SHARE MODE');
+$first->query('COMMIT');
+$n->poll_sql(q{SELECT NOT indislive FROM pg_index WHERE indexrelid = 'dead'::regclass});
+cancel_ddl();
+is_obstacle('invalid index', @conversions);
+
+$n->sql('CREATE TABLE t (id int) PARTITION BY LIST (id); CREATE TABLE p PARTITION OF t FOR VALUES IN (1)');
+$second->query('BEGIN; TABLE t');
+$ddl->ask('ALTER TABLE t DETACH PARTITION p CONCURRENTLY');
+await_ddl();
+cancel_ddl();
+is_obstacle('pending detach', $conversions[1]);
+
+if ($n->sql('SHOW server_version_num') < 160_000)
+{
+	my $key = 'CREATE UNIQUE INDEX i ON t (id) NULLS NOT DISTINCT; ALTER TABLE t ADD PRIMARY KEY USING INDEX i';
+	$n->sql("CREATE TABLE t (id int); $key");
+	is_obstacle('with NULLS NOT DISTINCT', @conversions);
+	is_obstacle('with NULLS NOT DISTINCT', "CREATE TABLE t (id int) USING paxos; $key");
+	$n->sql('CREATE TABLE t (id int); CREATE TABLE v (id int CHECK (id > 0)); CREATE RULE "_RETURN" AS ON SELECT TO v DO INSTEAD SELECT 1 AS id');
+	is_obstacle('with parts of a table', $conversions[1]);
+}
+
+$n->sql(q{SET paxos.ddl = 'all'; CREATE DOMAIN d AS int});
+$m->sql('SELECT paxos_barrier()');
+my $other = $m->session;
+$other->query('BEGIN; ALTER DOMAIN d ADD CHECK (VALUE > 0)');
+$n->sql('CREATE TABLE t (id serial PRIMARY KEY, v d)');
+my $gate = $n->hold_conversion('t_id_seq', sub { $ddl->ask($conversions[0]) });
+$other->query('COMMIT');
+$gate->query('ROLLBACK');
+$n->poll_sql(q{SELECT stuck_why LIKE '%of this node uses%' FROM paxos.status});
+$n->poll_sql(q{SELECT amname FROM pg_class c JOIN pg_am a ON a.oid = relam WHERE relname = 't'}, 'heap');
+is($n->try('DROP TABLE t')->{err}, '', 'a table that blocks replication during its conversion can be dropped');
+$n->poll_sql(q{SELECT count(*) = 1 FROM pg_constraint WHERE contypid = 'd'::regtype});
+like($ddl->answer, qr/ERROR/, 'and the conversion fails');
+
+done_testing;
