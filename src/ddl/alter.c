@@ -300,8 +300,7 @@ try_alter(PaxosAlter *s, AlterTableStmt *stmt)
 
 		before = paxos_ddl_constraints(copy);
 		AtEOXact_GUC(true, nest_level);
-		for (int i = 0; i < list_length(stmt->cmds); i++)
-			paxos_row_overloads_check_clause(list_nth(stmt->cmds, i), copy);
+		paxos_row_overloads_check_alter(stmt, copy);
 		using = paxos_alter_prepare(s, copy, changed->cmds);
 		nest_level = NewGUCNestLevel();
 		paxos_copy_show(s->nsp);

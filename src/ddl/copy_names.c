@@ -2,9 +2,9 @@
  * copy_names.c
  *	  Messages of a trial name a copy as they would name its original.
  *
- * PostgreSQL omits the schema of a visible table, so the copies go into the search path.  But the owner of a table chooses
- * the names of its children, and must not capture a name in the issuer's code.  So a copy is visible only where its original
- * is, and otherwise its schema is replaced in the text.
+ * The schema of the copies is replaced in the text, or omitted if that of the originals is in the search path.  It follows that
+ * one in the path, so that a clause finds what another has created.  A copy must not hide its original: functions that the trial
+ * calls would get another row type, and with it other overloads.
  *
  * No state.
  */
@@ -40,7 +40,8 @@ means_schema(const char *entry, Oid nsp)
 		   PaxosSchemaAclCheck(nsp, GetUserId(), ACL_USAGE) == ACLCHECK_OK;
 }
 
-static void
+/* Returns false if the schema of the originals is not in it. */
+static bool
 add_to_path(Oid nsp)
 {
 	List *entries;
@@ -52,12 +53,13 @@ add_to_path(Oid nsp)
 	while (place < list_length(entries) && !means_schema(list_nth(entries, place), nsp))
 		place++;
 	if (place == list_length(entries))
-		return;
+		return false;
 	initStringInfo(&path);
-	foreach (lc, list_insert_nth(entries, place, paxos_copy_schema(nsp)))
+	foreach (lc, list_insert_nth(entries, place + 1, paxos_copy_schema(nsp)))
 		appendStringInfo(&path, "%s%s", path.len > 0 ? ", " : "", quote_identifier(lfirst(lc)));
 	(void) set_config_option("search_path", path.data, PGC_USERSET, PGC_S_SESSION, GUC_ACTION_SAVE,
 							 true, ERROR, false);
+	return true;
 }
 
 /* NULL if there is nothing to replace. */
@@ -104,9 +106,9 @@ paxos_copy_show(Oid nsp)
 {
 	SchemaAlias *alias = palloc(sizeof(SchemaAlias));
 
-	add_to_path(nsp);
 	alias->copy = psprintf("%s.", paxos_copy_schema(nsp));
-	alias->original = psprintf("%s.", quote_identifier(paxos_schema_name(nsp)));
+	alias->original =
+		add_to_path(nsp) ? "" : psprintf("%s.", quote_identifier(paxos_schema_name(nsp)));
 	alias->callback = (ErrorContextCallback){error_context_stack, rewrite_message, alias};
 	error_context_stack = &alias->callback;
 }

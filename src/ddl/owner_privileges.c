@@ -25,6 +25,7 @@
 
 #include "apply/statement.h"
 #include "base/compat.h"
+#include "base/stand_aside.h"
 #include "base/subtransaction.h"
 #include "base/trial.h"
 #include "base/version.h"
@@ -83,10 +84,10 @@ run_attempt(void *arg)
 	Attempt *attempt = arg;
 
 	(void) paxos_utility_copy(&attempt->u);
-	execute_as(&attempt->u, attempt->role);
+	PAXOS_WITHOUT_USER_CODE(execute_as(&attempt->u, attempt->role));
 }
 
-/* Returns false if the role lacks a privilege. */
+/* Returns false if the role lacks a privilege, or an ordinary role's function would run. */
 static bool
 attempt_as(PaxosUtility u, Oid role)
 {
@@ -127,32 +128,40 @@ search_path_for(Oid role)
 	return path.data;
 }
 
-/* What the trial binds a name to can run as the current user later, so the owner must find the same objects. */
-void
-paxos_ddl_try_as_owner(PaxosDdlOp *op, PaxosUtility *u, Oid owner)
+/*
+ * What the trial binds a name to can run as the current user later, so the owner must find the same objects.  No search path
+ * achieves that within functions, so a statement that calls one of an ordinary role is tried as the current user.
+ */
+static bool
+succeeds_as(PaxosUtility *u, Oid owner)
 {
 	char *path = search_path_for(owner);
 	int nest_level;
+	bool succeeded;
 
 	if (path == NULL)
-	{
-		/* In a transaction, the command itself shows what the owner lacks. */
-		if (!paxos_ddl_use_superuser(op))
-			paxos_ddl_continue_as_transaction();
-		paxos_utility_next(u);
-		return;
-	}
+		return false;
 	nest_level = NewGUCNestLevel();
 	(void) set_config_option("search_path", path, PGC_USERSET, PGC_S_SESSION, GUC_ACTION_SAVE, true,
 							 ERROR, false);
-	if (superuser_arg(owner) || !may_use_superuser(op))
-		execute_as(u, owner);
-	else if (!attempt_as(*u, owner))
-	{
-		op->owner = PAXOS_DDL_SUPERUSER;
-		paxos_utility_next(u);
-	}
+	succeeded = attempt_as(*u, owner);
 	AtEOXact_GUC(true, nest_level);
+	return succeeded;
+}
+
+void
+paxos_ddl_try_as_owner(PaxosDdlOp *op, PaxosUtility *u, Oid owner)
+{
+	if (owner != GetUserId() && !(superuser() && superuser_arg(owner)))
+	{
+		if (succeeds_as(u, owner))
+			return;
+
+		/* In a transaction, the command itself shows what the owner lacks. */
+		if (!paxos_ddl_use_superuser(op))
+			paxos_ddl_continue_as_transaction();
+	}
+	execute_as(u, GetUserId());
 }
 
 void

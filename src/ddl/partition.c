@@ -103,6 +103,7 @@
 #include "tables/object_use.h"
 #include "tables/origin_only.h"
 #include "tables/owned_sequence.h"
+#include "tables/row_overload.h"
 #include "tables/table.h"
 
 /* ------------------------------------------------------------------
@@ -232,6 +233,7 @@ on_copies(CreateStmt *copy, Oid parent, Oid nsp)
 	paxos_copy_make_schema(nsp);
 	copy->relation->schemaname = paxos_copy_schema(nsp);
 	copy->inhRelations = list_make1(paxos_copy_name(parent));
+	paxos_row_overloads_check_partition(copy, paxos_copy_of(parent));
 	return true;
 }
 

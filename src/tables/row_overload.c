@@ -4,7 +4,7 @@
  *
  * DDL is tried on a copy (ddl/copy.c), which has the name of its table but another row type.  A function that accepts the table's
  * row type cannot match there, so the call would be bound to a polymorphic one, which can be another role's.
- * ALTER TABLE simplifies its expressions at once, so those are also checked before they are parsed.
+ * PostgreSQL simplifies some expressions at once, so those are also checked before they are parsed.
  *
  * No state.
  */
@@ -12,6 +12,8 @@
 
 #include "access/htup_details.h"
 #include "catalog/namespace.h"
+#include "catalog/pg_constraint.h"
+#include "catalog/pg_inherits.h"
 #include "catalog/pg_operator.h"
 #include "catalog/pg_proc.h"
 #include "catalog/pg_type.h"
@@ -23,10 +25,12 @@
 
 #include "base/scratch_name.h"
 #include "tables/call.h"
+#include "tables/cascade.h"
 #include "tables/inheritance.h"
 #include "tables/object.h"
 #include "tables/object_use.h"
 #include "tables/row_overload.h"
+#include "tables/stored_tree.h"
 
 typedef struct WholeRow
 {
@@ -205,8 +209,10 @@ paxos_row_overloads_check(Node *trees)
 typedef struct Mentions
 {
 	Oid copy;
-	List *copies; /* OIDs of those whose rows the expression can have */
-	List *names;  /* of the functions and operators that it can call, as written */
+	const char *table;   /* its name in the statement */
+	const List *clauses; /* of ALTER TABLE, if they take effect before the expression is parsed */
+	bool has_row;
+	List *names; /* of the functions and operators that the expression can call, as written */
 } Mentions;
 
 static void
@@ -215,36 +221,37 @@ add_unqualified(Mentions *found, const char *name)
 	found->names = lappend(found->names, list_make1(makeString(pstrdup(name))));
 }
 
+static bool
+is_column(const char *name, const Mentions *scope)
+{
+	bool remains = get_attnum(scope->copy, name) != InvalidAttrNumber;
+	ListCell *lc;
+
+	foreach (lc, scope->clauses)
+	{
+		const AlterTableCmd *cmd = lfirst(lc);
+
+		if (cmd->subtype == AT_AddColumn &&
+			strcmp(castNode(ColumnDef, cmd->def)->colname, name) == 0)
+			return true;
+		remains &= cmd->subtype != AT_DropColumn || strcmp(cmd->name, name) != 0;
+	}
+	return remains;
+}
+
 /* What is no column is the row, or a function of it. */
 static void
 mention_column(const ColumnRef *column, Mentions *found)
 {
 	Node *last = llast(column->fields);
 
-	if (IsA(last, String) && get_attnum(found->copy, strVal(last)) != InvalidAttrNumber)
+	if (IsA(last, String) && is_column(strVal(last), found))
 		return;
 	if (list_length(column->fields) > 1 || !IsA(last, String) ||
-		strcmp(strVal(last), get_rel_name(found->copy)) == 0)
-		found->copies = list_append_unique_oid(found->copies, found->copy);
+		strcmp(strVal(last), found->table) == 0)
+		found->has_row = true;
 	if (list_length(column->fields) > 1 && IsA(last, String))
 		add_unqualified(found, strVal(last));
-}
-
-/* The copies hide their originals in the search path (ddl/copy_names.c). */
-static void
-mention_type(const TypeName *name, Mentions *found)
-{
-	Oid type;
-
-	if (list_length(name->names) != 1)
-		return;
-	type = GetSysCacheOid2(TYPENAMENSP, Anum_pg_type_oid,
-						   CStringGetDatum(strVal(linitial(name->names))),
-						   ObjectIdGetDatum(get_rel_namespace(found->copy)));
-	if (type_is_array(type))
-		type = get_element_type(type);
-	if (OidIsValid(get_typ_typrelid(type)))
-		found->copies = list_append_unique_oid(found->copies, get_typ_typrelid(type));
 }
 
 static void
@@ -271,9 +278,6 @@ find_mentions(Node *node, Mentions *found)
 		case T_ColumnRef:
 			mention_column((ColumnRef *) node, found);
 			break;
-		case T_TypeName:
-			mention_type((TypeName *) node, found);
-			break;
 		case T_FuncCall:
 			found->names = lappend(found->names, ((FuncCall *) node)->funcname);
 			break;
@@ -298,57 +302,95 @@ find_mentions(Node *node, Mentions *found)
 }
 
 static void
-check_raw(Node *expr, Oid copy)
+check_raw(Node *expr, Mentions found)
 {
-	Mentions found = {copy};
+	WholeRow row;
 	ListCell *lc;
-	ListCell *ln;
 
 	(void) find_mentions(expr, &found);
-	foreach (lc, found.copies)
+	if (!found.has_row)
+		return;
+	row = (WholeRow){get_rel_type_id(found.copy), table_types_of(found.copy)};
+	foreach (lc, found.names)
 	{
-		WholeRow row = {get_rel_type_id(lfirst_oid(lc)), table_types_of(lfirst_oid(lc))};
+		char *schema;
+		char *name;
+		Oid nsp;
 
-		foreach (ln, found.names)
+		DeconstructQualifiedName(lfirst(lc), &schema, &name);
+		nsp = schema != NULL ? LookupNamespaceNoError(schema) : InvalidOid;
+		check_functions_named(name, nsp, &row);
+		check_operators_named(name, nsp, &row);
+	}
+}
+
+/* A column or constraint.  Other nodes have no expression that can refer to the row. */
+static void
+check_element(const Node *element, Mentions scope)
+{
+	ListCell *lc;
+
+	if (element != NULL && IsA(element, ColumnDef))
+	{
+		check_raw(((const ColumnDef *) element)->raw_default, scope);
+		foreach (lc, ((const ColumnDef *) element)->constraints)
+			check_element(lfirst(lc), scope);
+	}
+	else if (element != NULL && IsA(element, Constraint))
+	{
+		const Constraint *constraint = (const Constraint *) element;
+
+		check_raw(constraint->raw_expr, scope);
+		check_raw(constraint->where_clause, scope);
+		foreach (lc, constraint->exclusions)
+			check_raw(linitial_node(IndexElem, lfirst(lc))->expr, scope);
+	}
+}
+
+/* A change of type parses them again. */
+static void
+check_constraints(Oid copy)
+{
+	ListCell *lt;
+	ListCell *lc;
+
+	foreach (lt, find_all_inheritors(copy, NoLock, NULL))
+	{
+		foreach (lc, paxos_table_parts(lfirst_oid(lt)))
 		{
-			char *schema;
-			char *name;
-			Oid nsp;
-
-			DeconstructQualifiedName(lfirst(ln), &schema, &name);
-			nsp = schema != NULL ? LookupNamespaceNoError(schema) : InvalidOid;
-			check_functions_named(name, nsp, &row);
-			check_operators_named(name, nsp, &row);
+			if (((ObjectAddress *) lfirst(lc))->classId == ConstraintRelationId)
+				paxos_row_overloads_check((Node *) paxos_stored_trees(lfirst(lc)));
 		}
 	}
 }
 
-static void
-check_constraint(const Constraint *constraint, Oid copy)
+void
+paxos_row_overloads_check_alter(const AlterTableStmt *stmt, Oid copy)
 {
+	Mentions scope = {copy, get_rel_name(copy)};
+	bool changes_type = false;
 	ListCell *lc;
 
-	check_raw(constraint->raw_expr, copy);
-	check_raw(constraint->where_clause, copy);
-	foreach (lc, constraint->exclusions)
-		check_raw(linitial_node(IndexElem, lfirst(lc))->expr, copy);
+	foreach (lc, stmt->cmds)
+	{
+		const AlterTableCmd *cmd = lfirst(lc);
+
+		changes_type |= cmd->subtype == AT_AlterColumnType;
+		scope.clauses = cmd->subtype == AT_AlterColumnType ? NIL : stmt->cmds;
+		check_element(cmd->def, scope);
+	}
+	if (changes_type)
+		check_constraints(copy);
 }
 
 void
-paxos_row_overloads_check_clause(const AlterTableCmd *cmd, Oid copy)
+paxos_row_overloads_check_partition(const CreateStmt *stmt, Oid parent)
 {
+	Mentions scope = {parent, stmt->relation->relname};
 	ListCell *lc;
 
-	if (cmd->def == NULL)
-		return;
-	if (cmd->subtype == AT_ColumnDefault)
-		check_raw(cmd->def, copy);
-	else if (IsA(cmd->def, Constraint))
-		check_constraint((Constraint *) cmd->def, copy);
-	else if (IsA(cmd->def, ColumnDef))
-	{
-		check_raw(((ColumnDef *) cmd->def)->raw_default, copy);
-		foreach (lc, ((ColumnDef *) cmd->def)->constraints)
-			check_constraint(lfirst_node(Constraint, lc), copy);
-	}
+	foreach (lc, stmt->tableElts)
+		check_element(lfirst(lc), scope);
+	foreach (lc, stmt->partspec != NULL ? stmt->partspec->partParams : NIL)
+		check_raw(lfirst_node(PartitionElem, lc)->expr, scope);
 }

@@ -10,7 +10,8 @@
 /* Raises 0A000 if a call in these expressions could mean a function or operator that takes the original's row type. */
 extern void paxos_row_overloads_check(Node *trees);
 
-/* The same for a clause that is about to be tried on this copy. */
-extern void paxos_row_overloads_check_clause(const AlterTableCmd *cmd, Oid copy);
+/* The same for a statement that is about to be tried on this copy, or below the copy of its parent. */
+extern void paxos_row_overloads_check_alter(const AlterTableStmt *stmt, Oid copy);
+extern void paxos_row_overloads_check_partition(const CreateStmt *stmt, Oid parent);
 
 #endif /* PAXOS_TABLES_ROW_OVERLOAD_H */

@@ -42,11 +42,22 @@ $n1->fails(q{SET search_path = app, public; ALTER TABLE u ADD CHECK (digest(ARRA
 
 $n1->sql(<<'END', user => 'guest');
 CREATE FUNCTION tell() RETURNS bool IMMUTABLE LANGUAGE plpgsql AS $$BEGIN RAISE 'called by %', current_user; END$$;
-CREATE OR REPLACE FUNCTION ok(anyelement) RETURNS bool IMMUTABLE LANGUAGE sql AS 'SELECT public.tell()'
+CREATE OR REPLACE FUNCTION ok(anyelement) RETURNS bool IMMUTABLE LANGUAGE sql AS 'SELECT public.tell()';
+CREATE FUNCTION ok_too(anyelement) RETURNS bool IMMUTABLE LANGUAGE sql AS 'SELECT public.tell()'
+END
+$n1->sql(<<'END');
+ALTER TABLE t ADD ok_too bool;
+CREATE FUNCTION ok_too(t) RETURNS bool IMMUTABLE RETURN true;
+CREATE FUNCTION all_ok() RETURNS bool STABLE LANGUAGE plpgsql AS 'DECLARE r t; BEGIN RETURN ok(r); END';
+CREATE TABLE others PARTITION OF p DEFAULT
 END
 $n1->fails("SET search_path = app, public; ALTER TABLE t $_", '0A000', qr/takes the row type of the table/, "the trial does not call the overload: $_")
-  for 'ADD CHECK (ok(t))', 'ADD CHECK (t.ok)', 'ADD CHECK ((t.*).ok)', 'ADD v bool DEFAULT ok(NULL::t)', 'ALTER id TYPE bool USING ok(t)',
-  'ADD EXCLUDE (id WITH =) WHERE (ok(t))';
+  for 'ADD CHECK (ok(t))', 'ADD CHECK (t.ok)', 'ADD CHECK ((t.*).ok)', 'ALTER id TYPE bool USING ok(t)',
+  'ADD EXCLUDE (id WITH =) WHERE (ok(t))', 'DROP ok_too, ADD CHECK (t.ok_too)';
+$n1->fails('SET search_path = app, public; CREATE TABLE p2 PARTITION OF p (EXCLUDE (id WITH =) WHERE (ok(p2))) FOR VALUES IN (2)',
+	'0A000', qr/takes the row type of the table/, 'nor does that of a partition');
+is($n1->try("SET search_path = app, public; BEGIN; ALTER TABLE t $_")->{err}, '', "the overload does not disturb $_")
+  for 'ADD v bool DEFAULT all_ok()', 'ADD ok bool CHECK (t.ok)';
 
 my $guest = $n1->session(user => 'guest');
 is($guest->query(<<'END'), '', 'a role has overloads that no call of another can mean');
