@@ -35,6 +35,9 @@ paxos_record_apply(const PaxosDdlOp *op)
 	if (!OidIsValid(relid))
 		ereport(ERROR, (errcode(ERRCODE_UNDEFINED_TABLE),
 						errmsg("the table does not exist any more"), paxos_err_decided()));
+	if (op->unseen != 0 && paxos_table_altered(op->table_ids[0]) >= op->unseen)
+		ereport(ERROR, (errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
+						errmsg("the table was altered concurrently"), paxos_err_decided()));
 
 	/* "paxos keeper" changes rows of it, too */
 	(void) paxos_lock_for_apply(paxos_internal_relid("recorded"), ShareRowExclusiveLock);

@@ -474,18 +474,3 @@ paxos_ddl_certified_tables(const PaxosDdlOp *op)
 	}
 	return relids;
 }
-
-bool
-paxos_ddl_changes_column_type(const PaxosDdlOp *op)
-{
-	ListCell *lc;
-
-	if (op->kind != PAXOS_DDL_ALTER && op->kind != PAXOS_DDL_ALTER_KEYS)
-		return false;
-	foreach (lc, paxos_parse_command_text(op->sql))
-	{
-		if (has_clause(lfirst_node(RawStmt, lc)->stmt, AT_AlterColumnType))
-			return true;
-	}
-	return false;
-}

@@ -43,6 +43,4 @@ extern List *paxos_ddl_exclusive_partners(const PaxosDdlOp *op);
 /* Is the command's table at that position listed only as the target of a new foreign key? */
 extern bool paxos_ddl_only_refers_to(const PaxosDdlOp *op, int position);
 
-extern bool paxos_ddl_changes_column_type(const PaxosDdlOp *op);
-
 #endif /* PAXOS_APPLY_DDL_LOCKS_H */

@@ -24,13 +24,14 @@
 #include "base/compat.h"
 #include "base/error.h"
 #include "base/settings.h"
+#include "base/shmem.h"
 #include "command/command.h"
 #include "ddl/members.h"
 #include "ddl/retry.h"
 #include "keyed/submit.h"
+#include "tables/change_feed.h"
 #include "tables/feed_position.h"
 #include "tables/missing.h"
-#include "tables/change_feed.h"
 #include "tables/table.h"
 
 PG_FUNCTION_INFO_V1(paxos_record_changes);
@@ -100,13 +101,14 @@ paxos_record_changes(PG_FUNCTION_ARGS)
 	op.n_tables = 1;
 	op.table_ids = &table_id;
 	paxos_ddl_ask_for_own_table("recorded");
-	while (!paxos_ddl_submit(&op))
+	do
 	{
-		/* The DDL that came first can have changed the owner. */
+		/* DDL that comes first can change the owner. */
 		CHECK_FOR_INTERRUPTS();
+		op.unseen = PaxosTableId(paxos_applied_here() + 1, 0);
 		AcceptInvalidationMessages();
 		table_id = table_to_record(PG_GETARG_OID(0));
-	}
+	} while (!paxos_ddl_submit(&op));
 	if (PG_ARGISNULL(1))
 		PG_RETURN_NULL();
 	if (!paxos_recorded_read(table_id, GetLatestSnapshot(), &recorded))

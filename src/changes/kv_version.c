@@ -74,9 +74,9 @@ paxos_kv_number(PG_FUNCTION_ARGS)
 	if (which < PAXOS_KV_VERSION_CREATED || which > PAXOS_KV_VERSION_COLUMNS)
 		ereport(ERROR, (errcode(ERRCODE_INVALID_PARAMETER_VALUE),
 						errmsg("paxos.kv_version has no number in column %d", which)));
+	kv = table_open(relid, AccessShareLock);
 	if (pg_class_aclcheck(relid, GetUserId(), ACL_SELECT) != ACLCHECK_OK)
 		aclcheck_error(ACLCHECK_NO_PRIV, OBJECT_TABLE, "kv");
-	kv = table_open(relid, AccessShareLock);
 	snapshot = snapshot_of(kv, (ItemPointer) PG_GETARG_POINTER(1));
 	if (snapshot != NULL)
 	{

@@ -1046,6 +1046,21 @@ paxos_object_drop_users(PaxosUtility *u, List *parts)
 	return going.objects == NIL || (write_drop(&op, &going) && paxos_object_send(u, &op));
 }
 
+/* These objects get a new owner with their relation, which the command would not notice.  So that is checked under its lock. */
+static List *
+owning_relations(const DropStmt *stmt, const List *named)
+{
+	List *relids = NIL;
+	ListCell *lc;
+
+	if (superuser() || (stmt->removeType != OBJECT_POLICY && stmt->removeType != OBJECT_RULE &&
+						stmt->removeType != OBJECT_TRIGGER))
+		return NIL;
+	foreach (lc, named)
+		relids = lappend_oid(relids, paxos_object_relation(lfirst(lc)));
+	return relids;
+}
+
 /* tables: consensus tables that go, too (paxos_object_empty_schemas()). */
 bool
 paxos_object_drop(PaxosUtility *u, DropStmt *stmt, List *named, List *tables)
@@ -1053,6 +1068,7 @@ paxos_object_drop(PaxosUtility *u, DropStmt *stmt, List *named, List *tables)
 	PaxosDdlOp op = {.kind = PAXOS_DDL_DROP_OBJECT};
 	Going going;
 	List *contents = list_copy(tables); /* of a local schema */
+	List *relations;
 	List *cascade;
 	ListCell *lc;
 
@@ -1092,8 +1108,16 @@ paxos_object_drop(PaxosUtility *u, DropStmt *stmt, List *named, List *tables)
 		check_may_drop(lfirst(lc));
 	foreach (lc, tables)
 		paxos_ddl_check_may_drop(((ObjectAddress *) lfirst(lc))->objectId, OBJECT_TABLE);
+	relations = owning_relations(stmt, named);
+	if (relations != NIL)
+		paxos_ddl_continue_as_transaction();
 	if (!paxos_object_send(u, &op))
 		return false;
+	foreach (lc, relations)
+	{
+		if (!PaxosOwnsRelation(lfirst_oid(lc), GetUserId()))
+			aclcheck_error(ACLCHECK_NOT_OWNER, stmt->removeType, get_rel_name(lfirst_oid(lc)));
+	}
 	paxos_ddl_notice_cascade(cascade);
 	return true;
 }

@@ -68,11 +68,13 @@
 #include "command/result.h"
 #include "ddl/heavy.h"
 #include "ddl/index_code.h"
+#include "ddl/issuer_rights.h"
 #include "ddl/lock_sharing.h"
 #include "ddl/members.h"
 #include "ddl/object_lock.h"
 #include "ddl/owner_privileges.h"
 #include "ddl/propagate.h"
+#include "ddl/rebuilt_calls.h"
 #include "ddl/retry.h"
 #include "ddl/sequence_mode.h"
 #include "ddl/since_trial.h"
@@ -174,12 +176,13 @@ is_read_by_all(const PaxosDdlOp *op)
 	}
 }
 
-/* Returns false if other DDL has been applied meanwhile: the statement must be tried again. */
+/* Returns false if other DDL has been applied meanwhile, or a privilege lost: the statement must be tried again. */
 static bool
 lock_tables(const PaxosDdlOp *op, bool *locked)
 {
 	px_usec began = paxos_now_us();
 	px_slot defined = paxos_queue_defined();
+	List *rights = paxos_locks_tables_everywhere() ? paxos_issuer_rights(op) : NIL;
 	bool objects;
 	bool tables;
 
@@ -190,7 +193,7 @@ lock_tables(const PaxosDdlOp *op, bool *locked)
 	if (!tables && !objects)
 		return true;
 	attempt.waited_us += paxos_now_us() - began;
-	return paxos_queue_defined() == defined;
+	return paxos_queue_defined() == defined && !paxos_issuer_has_lost(rights);
 }
 
 bool
@@ -210,6 +213,7 @@ paxos_ddl_lock_before_trial(const ObjectAddress *object)
 bool
 paxos_ddl_reserve(const PaxosDdlOp *op)
 {
+	List *rights = paxos_issuer_rights(op);
 	bool locked;
 
 	paxos_ddl_in_transaction = true;
@@ -230,7 +234,7 @@ paxos_ddl_reserve(const PaxosDdlOp *op)
 			paxos_table_altered(op->table_ids[i]) != op->altered[i])
 			return false;
 	}
-	return true;
+	return !paxos_issuer_has_lost(rights);
 }
 
 /* 'locked': the session holds table locks for the command, and the learner has to share them. */
@@ -370,9 +374,9 @@ paxos_ddl_submit(PaxosDdlOp *op)
 		return false;
 	overloads = paxos_unused_overloads(op);
 	if (attempt.running && !paxos_ddl_in_transaction &&
-		(overloads != NIL || paxos_ddl_is_heavy(op) || may_call_users_function(op) ||
-		 !role_suffices || attempt.runs_code || paxos_code_in_statement(op) ||
-		 paxos_loadable_needs_transaction(op)))
+		(overloads != NIL || paxos_rebuilt_definitions(op) != NIL || paxos_ddl_is_heavy(op) ||
+		 may_call_users_function(op) || !role_suffices || attempt.runs_code ||
+		 paxos_code_in_statement(op) || paxos_loadable_needs_transaction(op)))
 		paxos_ddl_continue_as_transaction();
 	if (!lock_tables(op, &locked))
 		return false;

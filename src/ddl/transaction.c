@@ -48,6 +48,8 @@
 #include "base/trial.h"
 #include "command/command.h"
 #include "ddl/heavy.h"
+#include "ddl/issuer_rights.h"
+#include "ddl/rebuilt_calls.h"
 #include "ddl/transaction.h"
 #include "replicated/watermark.h"
 #include "session/wait.h"
@@ -95,6 +97,21 @@ paxos_ddl_needs_own(const PaxosDdlOp *op)
 	return false;
 }
 
+/* The step would wait for them after all checks.  It has its own way to lock paxos.session (writeset/session_row.c). */
+static void
+lock_relations(const PaxosDdlOp *op)
+{
+	ListCell *lc;
+
+	foreach (lc, paxos_ddl_locks(op))
+	{
+		const PaxosDdlLock *lock = lfirst(lc);
+
+		if (paxos_table_id(lock->relid) != PAXOS_SESSION_TABLE_ID)
+			LockRelationOid(lock->relid, lock->mode);
+	}
+}
+
 /* Locks what it refers to; is that as it was when the statement was tried? */
 static bool
 lock_objects(const PaxosDdlOp *op)
@@ -136,11 +153,14 @@ copy_of(const PaxosDdlOp *op, Size *len)
 }
 
 static void
-add_steps(PaxosCapture *set, const PaxosDdlOp *op)
+add_steps(PaxosCapture *set, const PaxosDdlOp *op, const List *rebuilt)
 {
 	PaxosSetStep step = {0};
 	PaxosDdlOp *name_parts;
 	PaxosStepRole *role;
+	PaxosCaptureStep *added;
+	char *calls;
+	int64 last_change;
 	MemoryContext old;
 	Size bytes;
 
@@ -152,12 +172,15 @@ add_steps(PaxosCapture *set, const PaxosDdlOp *op)
 	step.ddl = copy_of(op, &bytes);
 	name_parts = paxos_name_parts(op);
 	role = paxos_step_role(op);
+	calls = rebuilt != NIL ? paxos_rebuilt_calls(rebuilt) : NULL;
 	MemoryContextSwitchTo(old);
-	name_parts->unseen =
-		Max(paxos_resolution_last_change(op) + 1, PaxosTableId(paxos_applied_here() + 1, 0));
 	paxos_capture_add_step(&step, bytes);
-	set->steps[set->n_steps - 1].name_parts = name_parts;
-	set->steps[set->n_steps - 1].role = role;
+	added = &set->steps[set->n_steps - 1];
+	added->name_parts = name_parts;
+	added->role = role;
+	added->rebuilt_calls = calls;
+	last_change = paxos_step_last_change(added);
+	name_parts->unseen = Max(last_change + 1, PaxosTableId(paxos_applied_here() + 1, 0));
 
 	/* The names must be looked up in catalogs that are no older than what has just been noted. */
 	AcceptInvalidationMessages();
@@ -225,6 +248,8 @@ bool
 paxos_ddl_define(const PaxosDdlOp *op, px_usec *waited_us)
 {
 	PaxosCapture *set = paxos_capture_defines();
+	List *rights = paxos_issuer_rights(op);
+	List *rebuilt;
 	PaxosSessionDdl sessions;
 	px_usec began;
 
@@ -235,15 +260,18 @@ paxos_ddl_define(const PaxosDdlOp *op, px_usec *waited_us)
 			 errmsg("cannot run DDL while the rows of a consensus table are computed or checked")));
 	if (!hold_tables(op, waited_us))
 		return false;
+	lock_relations(op);
 	sessions = paxos_session_ddl_begin(op);
-	if (!lock_objects(op))
+	if (!lock_objects(op) || paxos_issuer_has_lost(rights))
 		return false;
 	paxos_define_check_types(set);
-	add_steps(set, op);
+	rebuilt = paxos_rebuilt_definitions(op);
+	add_steps(set, op, rebuilt);
 	if (paxos_ddl_is_heavy(op))
 		paxos_writeset_is_heavy();
 	began = paxos_now_us();
 	carry_out(op, set->n_steps - 1);
+	paxos_rebuilt_check(op, rebuilt);
 	note_superusers(set);
 	if (paxos_ddl_was_heavy(op, paxos_now_us() - began))
 		paxos_writeset_is_heavy();

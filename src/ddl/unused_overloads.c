@@ -15,17 +15,17 @@
 #include "access/table.h"
 #include "access/xact.h"
 #include "catalog/pg_depend.h"
+#include "catalog/pg_trigger.h"
 #include "miscadmin.h"
 #include "utils/fmgroids.h"
 #include "utils/snapmgr.h"
 
 #include "apply/binding.h"
-#include "apply/ddl_locks.h"
-#include "base/address_list.h"
-#include "ddl/callees.h"
+#include "command/ddl_option.h"
 #include "ddl/unused_overloads.h"
 #include "tables/object_use.h"
 #include "tables/resolution.h"
+#include "tables/restriction.h"
 #include "tables/table.h"
 
 bool
@@ -43,41 +43,16 @@ paxos_is_unused_by(const PaxosDdlOp *op, const ObjectAddress *object)
 	return true;
 }
 
-/* PostgreSQL parses the definitions that use the column again, with another search path than in the trial. */
-static List *
-overloads_for_new_type(const PaxosDdlOp *op)
-{
-	List *callees = NIL;
-	List *overloads = NIL;
-	ListCell *lc;
-	ListCell *lo;
-
-	for (int i = 0; i < op->n_tables; i++)
-		callees = list_concat(callees, paxos_callees_of(paxos_table_relid(op->table_ids[i])));
-	foreach (lc, callees)
-	{
-		foreach (lo, paxos_overloads_of(lfirst(lc)))
-		{
-			const ObjectAddress *overload = lfirst(lo);
-
-			if (!paxos_has_address(callees, overload->classId, overload->objectId) &&
-				!paxos_has_address(overloads, overload->classId, overload->objectId))
-				overloads = lappend(overloads, lfirst(lo));
-		}
-	}
-	return overloads;
-}
-
 List *
 paxos_unused_overloads(const PaxosDdlOp *op)
 {
-	List *considered = paxos_overloads_mentioned(op);
 	List *unused = NIL;
 	ListCell *lc;
 
-	if (paxos_ddl_changes_column_type(op))
-		considered = list_concat(considered, overloads_for_new_type(op));
-	foreach (lc, considered)
+	/* A concurrent build has parsed the text already, and its builders do not outlast a commit. */
+	if (paxos_ddl_option(op, PAXOS_OPTION_BUILT_AS) != NULL)
+		return NIL;
+	foreach (lc, paxos_overloads_mentioned(op))
 	{
 		if (paxos_is_unused_by(op, lfirst(lc)) &&
 			paxos_binding_objection(lfirst(lc), GetUserNameFromId(GetUserId(), false)) != NULL &&
@@ -85,6 +60,14 @@ paxos_unused_overloads(const PaxosDdlOp *op)
 			unused = lappend(unused, lfirst(lc));
 	}
 	return unused;
+}
+
+/* A new partition gets a copy of its parent's, which is not parsed. */
+static bool
+is_cloned_trigger(const ObjectAddress *caller)
+{
+	return caller->classId == TriggerRelationId &&
+		   OidIsValid(paxos_trigger_form(caller->objectId)->tgparentid);
 }
 
 static void
@@ -106,7 +89,7 @@ require_unused(const ObjectAddress *overload, CommandId since)
 		ObjectAddress caller = {d->classid, d->objid, d->objsubid};
 
 		if (TransactionIdIsCurrentTransactionId(HeapTupleHeaderGetXmin(row->t_data)) &&
-			HeapTupleHeaderGetCmin(row->t_data) >= since)
+			HeapTupleHeaderGetCmin(row->t_data) >= since && !is_cloned_trigger(&caller))
 			ereport(ERROR,
 					(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 					 errmsg("%s would capture a call in %s", getObjectDescription(overload, false),

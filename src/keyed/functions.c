@@ -812,10 +812,10 @@ paxos_kv_get(PG_FUNCTION_ARGS)
 	paxos_wait_read_index();
 
 	/* The value may be younger than a REVOKE. */
+	rel = table_open(relid, AccessShareLock);
 	AcceptInvalidationMessages();
 	paxos_require_select(relid, true);
 
-	rel = table_open(relid, AccessShareLock);
 	ScanKeyInit(&skey, key_attnum, BTEqualStrategyNumber, F_TEXTEQ, PointerGetDatum(key));
 	snapshot = RegisterSnapshot(GetLatestSnapshot());
 	scan = systable_beginscan(rel, PaxosPrimaryKeyIndex(rel), true, snapshot, 1, &skey);

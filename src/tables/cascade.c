@@ -100,6 +100,12 @@ paxos_dependencies_of(const ObjectAddress *object)
 }
 
 List *
+paxos_dependencies_on(const ObjectAddress *object)
+{
+	return dependencies(object, true);
+}
+
+List *
 paxos_table_parts(Oid relid)
 {
 	List *parts = paxos_append_address(NIL, RelationRelationId, relid);

@@ -11,6 +11,9 @@
 /* Copies of the object's rows in pg_depend (Form_pg_depend).  Those of a relation include its columns'. */
 extern List *paxos_dependencies_of(const ObjectAddress *object);
 
+/* The same for the rows that refer to it. */
+extern List *paxos_dependencies_on(const ObjectAddress *object);
+
 /* What has to be dropped to drop this: the view of a rule, the column of a generation expression; or itself. */
 extern ObjectAddress paxos_cascade_whole(const ObjectAddress *part);
 

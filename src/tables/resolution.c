@@ -189,8 +189,8 @@ paxos_overloads_of(const ObjectAddress *object)
 }
 
 /* The text of a command qualifies the names of users' functions and operators. */
-static List *
-overloads_mentioned(const char *sql)
+List *
+paxos_overloads_in_text(const char *sql)
 {
 	core_yy_extra_type extra;
 	core_yyscan_t scanner = scanner_init(sql, &extra, &ScanKeywords, ScanKeywordTokens);
@@ -460,7 +460,7 @@ paxos_last_change_of(const List *objects)
 List *
 paxos_overloads_mentioned(const PaxosDdlOp *op)
 {
-	return has_expressions(op) ? overloads_mentioned(op->sql) : NIL;
+	return has_expressions(op) ? paxos_overloads_in_text(op->sql) : NIL;
 }
 
 int64
@@ -470,7 +470,7 @@ paxos_resolution_last_change(const PaxosDdlOp *op)
 
 	if (!has_expressions(op))
 		return 0;
-	objects = list_concat(casts_of(op), overloads_mentioned(op->sql));
+	objects = list_concat(casts_of(op), paxos_overloads_in_text(op->sql));
 	return later(paxos_last_change_of(list_concat(objects, changeable_types_of(op))),
 				 paxos_table_altered(PAXOS_EXTENSIONS_CHANGED_IN));
 }

@@ -188,6 +188,7 @@ typedef struct PaxosCaptureStep
 	CommandId command;            /* the first one whose changes are not in it */
 	const PaxosDdlOp *name_parts; /* of DDL (tables/name_parts.c), else NULL */
 	struct PaxosStepRole *role;   /* of DDL (writeset/step_role.c), or NULL */
+	const char *rebuilt_calls;    /* of DDL (ddl/rebuilt_calls.c), or NULL */
 } PaxosCaptureStep;
 
 typedef struct PaxosCaptureHeld

@@ -193,10 +193,20 @@ paxos_define_check(const PaxosCapture *set)
 		const PaxosCaptureStep *s = &set->steps[i];
 
 		changed = paxos_step_role_has_lost(s->role) ||
-				  (s->name_parts != NULL &&
-				   paxos_resolution_last_change(&s->step.ddl) >= s->name_parts->unseen);
+				  (s->name_parts != NULL && paxos_step_last_change(s) >= s->name_parts->unseen);
 	}
 	if (changed || !paxos_loadable_still() || paxos_code_changed_concurrently())
 		report_conflict();
 	paxos_define_check_types(set);
+}
+
+int64
+paxos_step_last_change(const PaxosCaptureStep *step)
+{
+	int64 of_text = paxos_resolution_last_change(&step->step.ddl);
+	int64 of_rebuilt = step->rebuilt_calls != NULL
+						   ? paxos_last_change_of(paxos_overloads_in_text(step->rebuilt_calls))
+						   : 0;
+
+	return Max(of_text, of_rebuilt);
 }

@@ -23,4 +23,7 @@ extern px_slot paxos_define_last_visible(void);
 /* That check is also to fail if any DDL is applied after this slot.  For what commands do not list, such as the extensions that they use. */
 extern void paxos_define_depends_on_all(px_slot defined);
 
+/* The number of the last committed change that can affect what a step of DDL means. */
+extern int64 paxos_step_last_change(const PaxosCaptureStep *step);
+
 #endif /* PAXOS_WRITESET_REFERRED_H */

@@ -58,4 +58,45 @@ SQL
 like($n->try($_, user => 'app')->{err}, qr/0A000.*more_calls/s, "a ROW() counts for $_")
   for "CREATE FUNCTION gather(record) RETURNS int $body", 'CREATE OPERATOR ### (rightarg = record, function = any_row)';
 
+$n->sql(<<"SQL", user => 'app');
+CREATE TYPE mood AS ENUM ('good');
+CREATE FUNCTION number(mood) RETURNS int $body;
+CREATE FUNCTION number(int) RETURNS int IMMUTABLE RETURN 1;
+CREATE FUNCTION number(bigint) RETURNS int IMMUTABLE RETURN 1;
+CREATE FUNCTION helper() RETURNS int LANGUAGE plpgsql AS 'BEGIN RAISE division_by_zero; END';
+CREATE FUNCTION audit() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RETURN NEW; END';
+CREATE FUNCTION audit(int) RETURNS int $body;
+CREATE TABLE of_app_too (id int);
+SQL
+$n->sql(<<"SQL");
+CREATE TYPE single AS (a int);
+CREATE DOMAIN of_type AS single CHECK (length((VALUE).a) > 0);
+CREATE TABLE plain (a int, b int CHECK (abs(b) > 0), c int);
+CREATE DOMAIN of_table AS plain CHECK (length((VALUE).a) > 0);
+CREATE TABLE child (y int DEFAULT public.length(''::text)) INHERITS (u);
+CREATE FUNCTION abs(mood) RETURNS int $body;
+CREATE STATISTICS numbers ON (number(c)), b FROM plain;
+CREATE TABLE audit (id int) PARTITION BY LIST (id);
+CREATE TRIGGER audit AFTER INSERT ON audit FOR EACH ROW EXECUTE FUNCTION audit();
+CREATE FUNCTION score(anyelement) RETURNS int $body;
+CREATE TABLE scored (a int CHECK (score(a) > 0));
+SQL
+like($n->try($_)->{err}, qr/would capture a call/, "each rebuilt definition counts: $_")
+  for 'ALTER TYPE single ALTER ATTRIBUTE a TYPE text', 'ALTER TABLE plain ALTER a TYPE text', 'ALTER TABLE u ALTER z TYPE text',
+  'CREATE CAST (mood AS int) WITH FUNCTION number(mood) AS IMPLICIT; ALTER TABLE plain ALTER b TYPE mood USING NULL';
+is($n->try($_)->{err}, '', "this is no capture: $_") for 'ALTER TABLE plain ALTER c TYPE bigint', 'CREATE TABLE audited PARTITION OF audit DEFAULT';
+
+my $admin = $n->session;
+$admin->query('BEGIN; ALTER TABLE scored ALTER a TYPE text');
+$m->sql("CREATE FUNCTION score(text) RETURNS int $body", user => 'app');
+like($admin->query('COMMIT'), qr/40001/, 'an overload that precedes the commit is a conflict');
+$admin->close;
+
+$n->sql(<<'SQL');
+CREATE SCHEMA AUTHORIZATION CURRENT_USER;
+CREATE FUNCTION helper() RETURNS int RETURN 1;
+CREATE FUNCTION public.helped() RETURNS int STABLE SET search_path = "$user", public LANGUAGE plpgsql AS 'BEGIN RETURN helper(); END';
+SQL
+is($n->try('SET search_path = public; ALTER TABLE of_app_too ADD z int DEFAULT helped()')->{err}, '', '"$user" in a default means the issuer in the trial');
+
 done_testing;

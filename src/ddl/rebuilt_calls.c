@@ -1,0 +1,229 @@
+/*
+ * rebuilt_calls.c
+ *	  A change of a column's type must not bring a further role's code into a definition.
+ *
+ * PostgreSQL parses the constraints, indexes and statistics that use the column or attribute again.  Replicated DDL does that
+ * without the session's search path, so a call can get an overload or implicit cast that the statement would not have found.
+ * The trial does not show that.  So each definition is compared with its former self, which has the same name.
+ *
+ * No state.
+ */
+#include "postgres.h"
+
+#include "access/transam.h"
+#include "catalog/pg_attrdef.h"
+#include "catalog/pg_class.h"
+#include "catalog/pg_depend.h"
+#include "catalog/pg_operator.h"
+#include "catalog/pg_proc.h"
+#include "catalog/pg_type.h"
+#include "lib/stringinfo.h"
+#include "miscadmin.h"
+#include "utils/lsyscache.h"
+
+#include "apply/binding.h"
+#include "base/address_list.h"
+#include "base/command_text.h"
+#include "ddl/rebuilt_calls.h"
+#include "tables/cascade.h"
+#include "tables/function_objects.h"
+#include "tables/object.h"
+#include "tables/resolution.h"
+#include "tables/stored_tree.h"
+#include "tables/table.h"
+
+typedef struct Definition
+{
+	ObjectAddress address;
+	char *identity;
+	List *callees; /* of ObjectAddress * */
+} Definition;
+
+/* The names of the columns or attributes. */
+static List *
+retyped_columns(const PaxosDdlOp *op)
+{
+	List *names = NIL;
+	ListCell *ls;
+	ListCell *lc;
+
+	if (op->kind != PAXOS_DDL_ALTER && op->kind != PAXOS_DDL_ALTER_KEYS &&
+		op->kind != PAXOS_DDL_ALTER_OBJECT)
+		return NIL;
+	foreach (ls, paxos_parse_command_text(op->sql))
+	{
+		const Node *stmt = lfirst_node(RawStmt, ls)->stmt;
+
+		foreach (lc, IsA(stmt, AlterTableStmt) ? ((const AlterTableStmt *) stmt)->cmds : NIL)
+		{
+			if (lfirst_node(AlterTableCmd, lc)->subtype == AT_AlterColumnType)
+				names = lappend(names, lfirst_node(AlterTableCmd, lc)->name);
+		}
+	}
+	return names;
+}
+
+/* The command's tables and composite types. */
+static List *
+relations_of(const PaxosDdlOp *op)
+{
+	List *relids = NIL;
+
+	for (int i = 0; i < op->n_tables; i++)
+		relids = lappend_oid(relids, paxos_table_relid(op->table_ids[i]));
+	for (int i = 0; op->kind == PAXOS_DDL_ALTER_OBJECT && i < op->n_objects; i++)
+	{
+		ObjectAddress object;
+		int64 altered;
+
+		if (paxos_object_of_id(op->object_ids[i], &object, &altered) &&
+			object.classId == TypeRelationId)
+			relids = lappend_oid(relids, get_typ_typrelid(object.objectId));
+	}
+	return relids;
+}
+
+/* A domain counts, because a call can become a cast to it. */
+static List *
+callees_of(const ObjectAddress *part)
+{
+	List *callees = NIL;
+	ListCell *lc;
+
+	foreach (lc, paxos_dependencies_of(part))
+	{
+		const FormData_pg_depend *d = lfirst(lc);
+
+		if (d->refobjid >= FirstNormalObjectId && d->deptype == DEPENDENCY_NORMAL &&
+			(d->refclassid == ProcedureRelationId || d->refclassid == OperatorRelationId ||
+			 (d->refclassid == TypeRelationId && get_typtype(d->refobjid) == TYPTYPE_DOMAIN)))
+			callees = paxos_append_address(callees, d->refclassid, d->refobjid);
+	}
+	return callees;
+}
+
+static List *
+add_users(List *definitions, Oid relid, const char *name)
+{
+	ObjectAddress column = {RelationRelationId, relid, get_attnum(relid, name)};
+	ListCell *lc;
+
+	foreach (lc, column.objectSubId > 0 ? paxos_dependencies_on(&column) : NIL)
+	{
+		const FormData_pg_depend *d = lfirst(lc);
+		ObjectAddress part = {d->classid, d->objid, 0};
+		Definition *definition;
+
+		/* A default is converted, and not parsed. */
+		if (part.classId == AttrDefaultRelationId || !paxos_has_stored_trees(&part))
+			continue;
+		definition = palloc(sizeof(Definition));
+		*definition = (Definition){part, getObjectIdentity(&part, true), callees_of(&part)};
+		if (definition->identity != NULL)
+			definitions = lappend(definitions, definition);
+	}
+	return definitions;
+}
+
+static List *
+definitions_of(const PaxosDdlOp *op)
+{
+	List *definitions = NIL;
+	ListCell *lc;
+	ListCell *lr;
+
+	foreach (lc, retyped_columns(op))
+	{
+		foreach (lr, relations_of(op))
+			definitions = add_users(definitions, lfirst_oid(lr), lfirst(lc));
+	}
+	return definitions;
+}
+
+/* Without a user's cast, the name of a built-in function leads to no user's code. */
+List *
+paxos_rebuilt_definitions(const PaxosDdlOp *op)
+{
+	List *definitions = definitions_of(op);
+	ListCell *lc;
+
+	if (definitions == NIL || paxos_replicated_casts() != NIL || paxos_users_local_casts() != NIL)
+		return definitions;
+	foreach (lc, definitions)
+	{
+		if (((Definition *) lfirst(lc))->callees == NIL)
+			definitions = foreach_delete_current (definitions, lc);
+	}
+	return definitions;
+}
+
+char *
+paxos_rebuilt_calls(const List *definitions)
+{
+	StringInfoData names;
+	ListCell *ld;
+	ListCell *lc;
+
+	initStringInfo(&names);
+	foreach (ld, definitions)
+	{
+		foreach (lc, ((Definition *) lfirst(ld))->callees)
+			appendStringInfo(&names, "%s; ", getObjectIdentity(lfirst(lc), false));
+	}
+	return names.data;
+}
+
+static bool
+has_code_of(const Definition *definition, Oid role)
+{
+	ListCell *lc;
+
+	foreach (lc, definition->callees)
+	{
+		if (paxos_object_owner(lfirst(lc)) == role)
+			return true;
+	}
+	return false;
+}
+
+static void
+compare(const PaxosDdlOp *op, const Definition *before, const Definition *after)
+{
+	ListCell *lc;
+
+	foreach (lc, after->callees)
+	{
+		Oid role = paxos_object_owner(lfirst(lc));
+
+		if (role != GetUserId() && paxos_binding_objection(lfirst(lc), op->owner) != NULL &&
+			!has_code_of(before, role))
+			ereport(
+				ERROR,
+				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+				 errmsg("%s would capture a call in %s", getObjectDescription(lfirst(lc), false),
+						getObjectDescription(&after->address, false)),
+				 errdetail("Every node parses that definition again, without the search path."),
+				 errhint("Drop the definition first, and create it again afterwards.")));
+	}
+}
+
+void
+paxos_rebuilt_check(const PaxosDdlOp *op, const List *before)
+{
+	ListCell *la;
+	ListCell *lb;
+
+	foreach (la, before != NIL ? definitions_of(op) : NIL)
+	{
+		const Definition *now = lfirst(la);
+
+		foreach (lb, before)
+		{
+			const Definition *former = lfirst(lb);
+
+			if (former->address.classId == now->address.classId &&
+				strcmp(former->identity, now->identity) == 0)
+				compare(op, former, now);
+		}
+	}
+}

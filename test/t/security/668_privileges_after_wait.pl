@@ -1,0 +1,54 @@
+# DDL that has waited for a lock needs its privileges afterwards, as in PostgreSQL (src/ddl/issuer_rights.c).
+use strict;
+use warnings;
+use PaxosCluster;
+use Test::More;
+
+my ($n) = PaxosCluster->new(nodes => 1)->nodes;
+$n->sql(<<'SQL');
+CREATE ROLE app LOGIN;
+CREATE ROLE owners;
+GRANT CREATE ON SCHEMA public TO app;
+CREATE TABLE t (id int PRIMARY KEY) USING paxos;
+SQL
+
+# Returns the answer to app's statement.  That waits for the transaction with $held, which ends with $then.
+sub delayed
+{
+	my ($held, $statement, $then) = @_;
+	my ($admin, $app) = ($n->session, $n->session(user => 'app'));
+	$admin->query("BEGIN; $held");
+	$app->ask($statement);
+	$n->poll_sql("SELECT count(*) > 0 FROM pg_stat_activity WHERE wait_event_type = 'Lock'"
+		  . " OR (pid = $app->{pid} AND state = 'active' AND wait_event_type = 'Extension' AND query LIKE '%record_changes%')");
+	$admin->query("$then; COMMIT");
+	my $answer = $app->answer;
+	$_->close for $admin, $app;
+	return $answer;
+}
+
+my $key = 'CREATE TABLE k (a int REFERENCES t) USING paxos';
+for my $case (
+	[ 'TRIGGER', 'CREATE TRIGGER g BEFORE UPDATE ON t FOR EACH ROW EXECUTE FUNCTION suppress_redundant_updates_trigger()' ],
+	[ 'REFERENCES', $key ],
+	[ 'REFERENCES (id)', $key ])
+{
+	my ($privilege, $ddl) = @$case;
+	$n->sql("GRANT $privilege ON t TO app");
+	is(delayed('LOCK t IN ROW EXCLUSIVE MODE', "BEGIN; $ddl", 'SELECT'), '', "$privilege suffices after a wait");
+	like(delayed('LOCK t IN ROW EXCLUSIVE MODE', "BEGIN; $ddl", 'REVOKE ALL ON t FROM app'), qr/42501/, 'unless it has been revoked');
+}
+for my $mode ('BEGIN', 'SET paxos.table_locks = cluster')
+{
+	$n->sql('GRANT owners TO app; ALTER TABLE t OWNER TO owners');
+	like(delayed('TABLE t', "$mode; ALTER TABLE t OWNER TO app", 'REVOKE owners FROM app'), qr/42501/, "a local membership counts: $mode");
+}
+
+$n->sql($_) for 'SELECT paxos_replicate_database()', 'CREATE POLICY p ON t USING (false); CREATE RULE r AS ON DELETE TO t DO INSTEAD NOTHING';
+for my $statement ('DROP POLICY p ON t', 'DROP RULE r ON t', q{SET paxos.table_locks = local; SELECT paxos_record_changes('t', NULL)})
+{
+	$n->sql('ALTER TABLE t OWNER TO app');
+	like(delayed('ALTER TABLE t OWNER TO owners', $statement, 'SELECT'), qr/42501/, "a former owner cannot $statement");
+}
+
+done_testing;
