@@ -52,6 +52,7 @@ ALTER TABLE big RENAME one TO twice;
 ALTER TABLE big ADD PRIMARY KEY (id)
 SQL
 $n[0]->sql('CREATE TABLE former (id int PRIMARY KEY, a text)');
+$n[2]->sql('SELECT paxos_barrier()');
 migrates($n[2], <<'SQL', 'SELECT count(*), sum(id) FROM latter', '23000|195508500', 'a table that makes room for another');
 INSERT INTO former SELECT -i, repeat('x', 100) FROM generate_series(1, 3000) i;
 CREATE TABLE latter (id int PRIMARY KEY);
