@@ -65,6 +65,7 @@
 #include "apply/statement.h"
 #include "base/address_list.h"
 #include "base/compat.h"
+#include "base/pending_index.h"
 #include "base/shmem.h"
 #include "base/stand_aside.h"
 #include "deparse/table.h"
@@ -164,6 +165,7 @@ paxos_method_heap(Oid relid)
 {
 	bool is_matview = paxos_is_matview(relid);
 
+	paxos_pending_unmark_table(relid);
 	drop_own_triggers(relid); /* which leaves a table (tables/matview.c) */
 	if (is_matview)
 		paxos_set_relkind(relid, RELKIND_MATVIEW);

@@ -55,6 +55,7 @@ paxos_ddl_name_taken(const char *name, Oid existing)
 	if (paxos_ddl_is_known(existing))
 		ereport(ERROR, (errcode(ERRCODE_DUPLICATE_TABLE),
 						errmsg("relation \"%s\" already exists", name), paxos_err_decided()));
+	paxos_becoming_blocks(&(ObjectAddress){RelationRelationId, existing, 0});
 	ereport(ERROR, (errcode(ERRCODE_DUPLICATE_TABLE),
 					errmsg("local relation \"%s\" blocks replication", name),
 					errhint("Rename or drop it.")));

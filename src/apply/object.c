@@ -106,6 +106,7 @@ name_taken(const ObjectAddress *object, bool decided)
 	if (decided)
 		ereport(ERROR, (errcode(ERRCODE_DUPLICATE_OBJECT), errmsg("%s already exists", what),
 						paxos_err_decided()));
+	paxos_becoming_blocks(object);
 	ereport(ERROR,
 			(errcode(ERRCODE_DUPLICATE_OBJECT), errmsg("local %s blocks replication", what),
 			 object->classId == TypeRelationId && type_is_rowtype(object->objectId)
@@ -323,12 +324,14 @@ check_owner_of_typed_table(const ObjectAddress *type, Oid relid)
 {
 	ObjectAddress table = {RelationRelationId, relid, 0};
 
-	if (!has_privs_of_role(paxos_object_owner(type), paxos_object_owner(&table)))
-		ereport(ERROR, (errcode(ERRCODE_DEPENDENT_OBJECTS_STILL_EXIST),
-						errmsg("%s of this node uses %s", getObjectDescription(&table, false),
-							   getObjectDescription(type, false)),
-						errdetail("The table belongs to another role than the type."),
-						errhint("Use ALTER TABLE ... NOT OF on that node first.")));
+	if (has_privs_of_role(paxos_object_owner(type), paxos_object_owner(&table)))
+		return;
+	paxos_becoming_blocks(&table);
+	ereport(ERROR, (errcode(ERRCODE_DEPENDENT_OBJECTS_STILL_EXIST),
+					errmsg("%s of this node uses %s", getObjectDescription(&table, false),
+						   getObjectDescription(type, false)),
+					errdetail("The table belongs to another role than the type."),
+					errhint("Use ALTER TABLE ... NOT OF on that node first.")));
 }
 
 static List *

@@ -7,7 +7,7 @@
  * (apply/pending_index.c).
  *
  * Its name is paxos_build_<key>, and it is not valid.  But users can choose such a name, and REINDEX makes an index
- * valid.  So it is also marked by a dependency on the procedure paxos.build_index, which no statement can create.
+ * valid.  So it is also marked by an automatic dependency on the procedure paxos.build_index, which no statement can create.
  *
  * The copy that REINDEX CONCURRENTLY makes of any index is pending, too, and so is the index that it has replaced.  They have
  * the mark (hooks/reindex.c), and the names that PostgreSQL gives them.
@@ -220,6 +220,18 @@ paxos_pending_unmark(Oid index)
 {
 	(void) deleteDependencyRecordsForSpecific(RelationRelationId, index, DEPENDENCY_AUTO,
 											  ProcedureRelationId, mark_procedure());
+}
+
+void
+paxos_pending_unmark_table(Oid table)
+{
+	ListCell *lc;
+
+	foreach (lc, marked_indexes())
+	{
+		if (IndexGetRelation(lfirst_oid(lc), true) == table)
+			paxos_pending_unmark(lfirst_oid(lc));
+	}
 }
 
 bool

@@ -37,6 +37,9 @@ extern bool paxos_pending_has_builder(Oid index);
 extern void paxos_pending_mark(Oid index);
 extern void paxos_pending_unmark(Oid index);
 
+/* For a table that becomes local.  Its owner can then do anything to these indexes. */
+extern void paxos_pending_unmark_table(Oid table);
+
 /* Renames an index to a name for which nobody holds the lock.  The learner will drop it. */
 extern void paxos_pending_abandon(Oid index);
 

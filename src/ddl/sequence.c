@@ -42,6 +42,7 @@
 #include "base/version.h"
 #include "command/command.h"
 #include "ddl/conversion_lock.h"
+#include "ddl/convertible.h"
 #include "ddl/kept_privileges.h"
 #include "ddl/members.h"
 #include "ddl/partition_tree.h"
@@ -433,6 +434,7 @@ check_may_own(const PaxosAlter *s, Oid sequence, const char *column)
 			"It must be logged, owned and used by nothing else, and have no INCREMENT, CYCLE or "
 			"small MAXVALUE.");
 	ReleaseSysCache(tuple);
+	paxos_check_convertible(sequence);
 
 	/* A dump has no default for a column that has lost NOT NULL. */
 	as_needed.attnotnull |= paxos_restoring() && default_comes_later(s, att);

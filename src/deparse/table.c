@@ -940,7 +940,7 @@ const char *const paxos_rest_query =
 	/* not the pending ones (base/pending_index.c) */
 	" shared AS (SELECT i.* FROM t JOIN pg_index i ON i.indrelid = t.oid AND i.indisvalid"
 	"  WHERE NOT EXISTS (SELECT FROM pg_depend d WHERE (d.classid, d.objid, d.refclassid, d.refobjid) ="
-	"   ('pg_class'::regclass, i.indexrelid, 'pg_proc'::regclass, to_regproc('paxos.build_index'))))"
+	"   ('pg_class'::regclass, i.indexrelid, 'pg_proc'::regclass, to_regproc('paxos.build_index')) AND d.deptype = 'a'))"
 	"SELECT statement FROM ("
 	" SELECT 1 AS pass, oid::bigint AS n,"
 	"  format('ALTER TABLE %s ADD CONSTRAINT %I %s', $1::regclass, conname, def) AS statement"

@@ -51,6 +51,7 @@
 #include "utils/lsyscache.h"
 #include "utils/syscache.h"
 
+#include "apply/access_method.h"
 #include "apply/acl.h"
 #include "apply/adoption.h"
 #include "apply/binding.h"
@@ -723,6 +724,7 @@ load(const PaxosObjectPart *part)
 	}
 	else
 	{
+		paxos_becoming_blocks(&object); /* no part of a table can have the same definition */
 		if (strcmp(paxos_object_exact_definition(&object), part->definition) != 0 ||
 			(type == OBJECT_TYPE && !drop_same_constraints(&object, part)))
 			ereport(ERROR,

@@ -44,7 +44,7 @@ SELECT statement FROM (
     WHERE i.indrelid = $1 AND p.relkind <> 'p'
       AND NOT EXISTS (SELECT FROM pg_constraint c WHERE c.conindid = i.indexrelid AND c.conrelid = $1 AND c.contype <> 'f')
       AND i.indisvalid AND NOT EXISTS (SELECT FROM pg_depend d WHERE (d.classid, d.objid) = ('pg_class'::regclass, i.indexrelid)
-          AND (d.refclassid, d.refobjid) = ('pg_proc'::regclass, 'paxos.build_index'::regproc))
+          AND (d.refclassid, d.refobjid) = ('pg_proc'::regclass, 'paxos.build_index'::regproc) AND d.deptype = 'a')
   UNION ALL
     SELECT 2, a.attnum, format('ALTER TABLE %s ALTER COLUMN %I SET STORAGE %s', $1, a.attname,
         CASE a.attstorage WHEN 'p' THEN 'PLAIN' WHEN 'e' THEN 'EXTERNAL' WHEN 'm' THEN 'MAIN' ELSE 'EXTENDED' END)

@@ -24,8 +24,15 @@ is_obstacle('renamed internal trigger g', @conversions);
 $n->sql('CREATE TABLE t (id serial); GRANT SELECT (last_value) ON t_id_seq TO PUBLIC');
 is_obstacle('column privileges on sequence t_id_seq', @conversions);
 
+$n->sql('CREATE TABLE t (id int NOT NULL) USING paxos; CREATE SEQUENCE s; GRANT SELECT (last_value) ON s TO PUBLIC');
+is_obstacle('column privileges on sequence s', 'ALTER SEQUENCE s OWNED BY t.id');
+$n->sql('DROP SEQUENCE s');
+
 $n->sql('CREATE TABLE t (id serial); ALTER SEQUENCE t_id_seq SET UNLOGGED');
 is_obstacle('an unlogged sequence', $conversions[0]);
+
+$n->sql(q{CREATE TABLE t (id int); CREATE UNIQUE INDEX ON t (id) WHERE 'paxos.build_index'::regproc IS NOT NULL});
+is_obstacle('0A000', @conversions);
 
 my ($first, $second, $ddl) = map { $n->session } 1 .. 3;
 
@@ -65,18 +72,34 @@ if ($n->sql('SHOW server_version_num') < 160_000)
 	is_obstacle('with parts of a table', $conversions[1]);
 }
 
+my $marks = q{SELECT count(*) FROM pg_depend WHERE refobjid = 'paxos.build_index'::regproc};
+$n->sql('CREATE TABLE t (id serial PRIMARY KEY)');
+my $held = $n->hold_conversion('t_id_seq', sub { $ddl->ask($conversions[0]) });
+$first->ask('REINDEX INDEX CONCURRENTLY t_pkey');
+$n->poll_sql($marks, 1);
+$n->sql("SELECT pg_cancel_backend($first->{pid}), pg_cancel_backend($ddl->{pid})");
+$_->answer for $first, $ddl;
+$n->poll_sql(q{SELECT amname FROM pg_class c JOIN pg_am a ON a.oid = relam WHERE relname = 't'}, 'heap');
+is($n->sql($marks), 0, 'no index of a local table stays marked as pending');
+$held->query('ROLLBACK');
+$held->{queued}->answer;
+$n->sql('DROP TABLE t');
+
 $n->sql(q{SET paxos.ddl = 'all'; CREATE DOMAIN d AS int});
 $m->sql('SELECT paxos_barrier()');
 my $other = $m->session;
-$other->query('BEGIN; ALTER DOMAIN d ADD CHECK (VALUE > 0)');
-$n->sql('CREATE TABLE t (id serial PRIMARY KEY, v d)');
-my $gate = $n->hold_conversion('t_id_seq', sub { $ddl->ask($conversions[0]) });
-$other->query('COMMIT');
-$gate->query('ROLLBACK');
-$n->poll_sql(q{SELECT stuck_why LIKE '%of this node uses%' FROM paxos.status});
-$n->poll_sql(q{SELECT amname FROM pg_class c JOIN pg_am a ON a.oid = relam WHERE relname = 't'}, 'heap');
-is($n->try('DROP TABLE t')->{err}, '', 'a table that blocks replication during its conversion can be dropped');
-$n->poll_sql(q{SELECT count(*) = 1 FROM pg_constraint WHERE contypid = 'd'::regtype});
-like($ddl->answer, qr/ERROR/, 'and the conversion fails');
+for my $blocked ('ALTER DOMAIN d ADD CHECK (VALUE > 0)', 'CREATE DOMAIN t AS int')
+{
+	$other->query("SET paxos.ddl = 'all'; BEGIN; $blocked");
+	$n->sql('CREATE TABLE t (id serial PRIMARY KEY, v d)');
+	my $gate = $n->hold_conversion('t_id_seq', sub { $ddl->ask($conversions[0]) });
+	$other->query('COMMIT');
+	$gate->query('ROLLBACK');
+	$n->poll_sql('SELECT stuck_why IS NOT NULL FROM paxos.status');
+	$n->poll_sql(q{SELECT amname FROM pg_class c JOIN pg_am a ON a.oid = relam WHERE relname = 't'}, 'heap');
+	is($n->try('DROP TABLE t')->{err}, '', "a table can be dropped during its conversion if it blocks $blocked");
+	$n->poll_sql('SELECT stuck_why IS NULL FROM paxos.status');
+	like($ddl->answer, qr/ERROR/, 'and the conversion fails');
+}
 
 done_testing;
