@@ -39,6 +39,7 @@
 #include "ddl/concurrently.h"
 #include "ddl/member_calls.h"
 #include "ddl/since_trial.h"
+#include "ddl/statement.h"
 #include "ddl/transaction.h"
 #include "session/lock_bypass.h"
 #include "session/wait.h"
@@ -361,7 +362,12 @@ send_command(PaxosUtility *u, void *arg)
 
 	paxos_ddl_begin_statement(u, "CREATE INDEX on a consensus table");
 	build->overtaken = is_overtaken(build);
-	return build->overtaken || paxos_concurrently_submit(&op);
+	if (build->overtaken)
+		return true;
+
+	/* The builders may have waited for their locks. */
+	paxos_ddl_check_owner(paxos_table_relid(op.table_ids[0]));
+	return paxos_concurrently_submit(&op);
 }
 
 bool

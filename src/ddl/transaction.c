@@ -37,6 +37,7 @@
 #include "storage/lmgr.h"
 #include "utils/guc.h"
 #include "utils/inval.h"
+#include "utils/lsyscache.h"
 
 #include "apply/binding.h"
 #include "apply/ddl_locks.h"
@@ -97,7 +98,10 @@ paxos_ddl_needs_own(const PaxosDdlOp *op)
 	return false;
 }
 
-/* The step would wait for them after all checks.  It has its own way to lock paxos.session (writeset/session_row.c). */
+/*
+ * The step would wait for them after all checks.  It has its own way to lock paxos.session (writeset/session_row.c), and may not
+ * need the sequences of its tables.
+ */
 static void
 lock_relations(const PaxosDdlOp *op)
 {
@@ -107,7 +111,8 @@ lock_relations(const PaxosDdlOp *op)
 	{
 		const PaxosDdlLock *lock = lfirst(lc);
 
-		if (paxos_table_id(lock->relid) != PAXOS_SESSION_TABLE_ID)
+		if (paxos_table_id(lock->relid) != PAXOS_SESSION_TABLE_ID &&
+			(get_rel_relkind(lock->relid) != RELKIND_SEQUENCE || op->n_tables == 0))
 			LockRelationOid(lock->relid, lock->mode);
 	}
 }

@@ -43,6 +43,8 @@ for my $mode ('BEGIN', 'SET paxos.table_locks = cluster')
 	$n->sql('GRANT owners TO app; ALTER TABLE t OWNER TO owners');
 	like(delayed('TABLE t', "$mode; ALTER TABLE t OWNER TO app", 'REVOKE owners FROM app'), qr/42501/, "a local membership counts: $mode");
 }
+$n->sql('GRANT owners TO app; GRANT CREATE ON SCHEMA public TO owners');
+like(delayed('LOCK t IN SHARE MODE', 'CREATE INDEX CONCURRENTLY ON t (id)', 'REVOKE owners FROM app'), qr/42501.*must be owner/, 'and for a concurrent build');
 
 $n->sql($_) for 'SELECT paxos_replicate_database()', 'CREATE POLICY p ON t USING (false); CREATE RULE r AS ON DELETE TO t DO INSTEAD NOTHING';
 for my $statement ('DROP POLICY p ON t', 'DROP RULE r ON t', q{SET paxos.table_locks = local; SELECT paxos_record_changes('t', NULL)})
