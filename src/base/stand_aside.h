@@ -36,6 +36,9 @@ extern bool paxos_refuses_user_code;
 
 #define PAXOS_WITHOUT_USER_CODE(statement) PAXOS_WITH_FLAG(paxos_refuses_user_code, true, statement)
 
+/* A trial runs as another role than its issuer, and may enter only compiled functions (ddl/owner_privileges.c). */
+extern bool paxos_trying_as_owner;
+
 /* True in the learner process while it applies (hooks stand aside). */
 extern bool paxos_applying;
 

@@ -1,6 +1,6 @@
 /*
  * copy_names.c
- *	  Messages of a trial name a copy as they would name its original.
+ *	  The names of copies in the statement and the messages of a trial.
  *
  * The schema of the copies is replaced in the text, or omitted if that of the originals is in the search path.  It follows that
  * one in the path, so that a clause finds what another has created.  A copy must not hide its original: functions that the trial
@@ -12,10 +12,15 @@
 
 #include "catalog/namespace.h"
 #include "catalog/pg_collation.h"
+#include "catalog/pg_type.h"
 #include "miscadmin.h"
+#include "nodes/makefuncs.h"
+#include "nodes/nodeFuncs.h"
+#include "parser/parse_type.h"
 #include "utils/acl.h"
 #include "utils/builtins.h"
 #include "utils/guc.h"
+#include "utils/lsyscache.h"
 #include "utils/memutils.h"
 #include "utils/varlena.h"
 
@@ -111,4 +116,39 @@ paxos_copy_show(Oid nsp)
 		add_to_path(nsp) ? "" : psprintf("%s.", quote_identifier(paxos_schema_name(nsp)));
 	alias->callback = (ErrorContextCallback){error_context_stack, rewrite_message, alias};
 	error_context_stack = &alias->callback;
+}
+
+/* ---- casts of the row to its own type ---- */
+
+static bool
+is_whole_row(const Node *node, Oid table)
+{
+	const List *fields = IsA(node, ColumnRef) ? ((const ColumnRef *) node)->fields : NIL;
+
+	return fields != NIL && (IsA(llast(fields), A_Star) ||
+							 (list_length(fields) == 1 &&
+							  get_attnum(table, strVal(linitial(fields))) == InvalidAttrNumber));
+}
+
+static bool
+remove_row_casts(Node *node, Oid *table)
+{
+	if (node == NULL || IsA(node, SelectStmt))
+		return false;
+	if (IsA(node, TypeCast))
+	{
+		TypeCast *cast = (TypeCast *) node;
+
+		if (is_whole_row(cast->arg, *table) &&
+			LookupTypeNameOid(NULL, cast->typeName, true) == get_rel_type_id(*table))
+			cast->typeName = makeTypeNameFromOid(RECORDOID, -1);
+	}
+	return raw_expression_tree_walker(node, remove_row_casts, table);
+}
+
+/* A cast to record leaves a row as it is. */
+void
+paxos_copy_remove_row_casts(Node *expr, Oid table)
+{
+	(void) remove_row_casts(expr, &table);
 }

@@ -1,11 +1,16 @@
 /*
  * copy_names.h
- *	  Messages of a trial name a copy as they would name its original (ddl/copy_names.c).
+ *	  The names of copies in the statement and the messages of a trial (ddl/copy_names.c).
  */
 #ifndef PAXOS_DDL_COPY_NAMES_H
 #define PAXOS_DDL_COPY_NAMES_H
 
+#include "nodes/nodes.h"
+
 /* For the copies of this schema's tables.  Call it within PAXOS_TRIAL(), whose end removes its error context callback. */
 extern void paxos_copy_show(Oid nsp);
+
+/* Changes a raw expression such as NEW::t, because the row of a copy cannot be cast to the type of its original. */
+extern void paxos_copy_remove_row_casts(Node *expr, Oid table);
 
 #endif /* PAXOS_DDL_COPY_NAMES_H */

@@ -84,16 +84,17 @@ run_attempt(void *arg)
 	Attempt *attempt = arg;
 
 	(void) paxos_utility_copy(&attempt->u);
-	PAXOS_WITHOUT_USER_CODE(execute_as(&attempt->u, attempt->role));
+	PAXOS_WITH_FLAG(paxos_trying_as_owner, true, execute_as(&attempt->u, attempt->role));
 }
 
-/* Returns false if the role lacks a privilege, or an ordinary role's function would run. */
+/* Returns false if the role lacks a privilege, or a function would have to be called or inlined. */
 static bool
 attempt_as(PaxosUtility u, Oid role)
 {
 	ErrorData *error = paxos_catch_error(run_attempt, &(Attempt){u, role});
 
-	if (error != NULL && error->sqlerrcode != ERRCODE_INSUFFICIENT_PRIVILEGE)
+	if (error != NULL && error->sqlerrcode != ERRCODE_INSUFFICIENT_PRIVILEGE &&
+		error->sqlerrcode != ERRCODE_INVALID_OBJECT_DEFINITION)
 		ReThrowError(error);
 	return error == NULL;
 }
@@ -130,7 +131,8 @@ search_path_for(Oid role)
 
 /*
  * What the trial binds a name to can run as the current user later, so the owner must find the same objects.  No search path
- * achieves that within functions, so a statement that calls one of an ordinary role is tried as the current user.
+ * achieves that within functions, and PL/pgSQL keeps the types that it has found for the session.  So a statement that calls a
+ * function is tried as the current user.
  */
 static bool
 succeeds_as(PaxosUtility *u, Oid owner)

@@ -109,7 +109,7 @@ check_expressions(Oid policy)
 
 /* Beside the table itself it may refer to what every server has. */
 static void
-check_parts(PaxosDdlOp *op, Oid policy, Oid copy)
+check_parts(PaxosDdlOp *op, Oid policy, Oid table, Oid copy)
 {
 	Relation depend = table_open(DependRelationId, AccessShareLock);
 	ScanKeyData key[2];
@@ -128,6 +128,12 @@ check_parts(PaxosDdlOp *op, Oid policy, Oid copy)
 
 		if (d->refclassid == RelationRelationId && d->refobjid == copy)
 			continue;
+		if (d->refclassid == RelationRelationId && d->refobjid == table)
+		{
+			check_expressions(policy);
+			paxos_ddl_not_supported("a policy that names its own table",
+									"Replicate the whole database.");
+		}
 		ObjectAddressSet(other, d->refclassid, d->refobjid);
 		if (paxos_object_late(&other))
 			paxos_version_require(PAXOS_VERSION_1_2,
@@ -227,6 +233,17 @@ with_comment(char *sql, Oid table, const char *policy, const char *qualified)
 						  qualified, quote_literal_cstr(comment));
 }
 
+static List *
+expressions_of(Node *stmt)
+{
+	if (IsA(stmt, CreatePolicyStmt))
+		return list_make2(((CreatePolicyStmt *) stmt)->qual,
+						  ((CreatePolicyStmt *) stmt)->with_check);
+	if (IsA(stmt, AlterPolicyStmt))
+		return list_make2(((AlterPolicyStmt *) stmt)->qual, ((AlterPolicyStmt *) stmt)->with_check);
+	return NIL;
+}
+
 /* Tried on a copy, which says all that PostgreSQL says; the text that makes it anew. */
 static char *
 try_policy(PaxosUtility *u, PaxosDdlOp *op, Oid table, const char *table_name,
@@ -246,6 +263,7 @@ try_policy(PaxosUtility *u, PaxosDdlOp *op, Oid table, const char *table_name,
 
 		if (IsA(trial_u.pstmt->utilityStmt, AlterPolicyStmt))
 			paxos_callees_check_policy(copy, table, a.name);
+		paxos_copy_remove_row_casts((Node *) expressions_of(trial_u.pstmt->utilityStmt), table);
 		paxos_copy_show(get_rel_namespace(table));
 		paxos_utility_next(&trial_u);
 		CommandCounterIncrement();
@@ -260,7 +278,7 @@ try_policy(PaxosUtility *u, PaxosDdlOp *op, Oid table, const char *table_name,
 
 			if (list_length(written) != 1)
 				elog(ERROR, "policy \"%s\" cannot be written down", a.name);
-			check_parts(op, policy, copy);
+			check_parts(op, policy, table, copy);
 			check_expressions(policy);
 			sql = psprintf(
 				"%s%s",

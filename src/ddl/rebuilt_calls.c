@@ -19,6 +19,7 @@
 #include "catalog/pg_type.h"
 #include "lib/stringinfo.h"
 #include "miscadmin.h"
+#include "storage/lmgr.h"
 #include "utils/lsyscache.h"
 
 #include "apply/binding.h"
@@ -39,28 +40,23 @@ typedef struct Definition
 	List *callees; /* of ObjectAddress * */
 } Definition;
 
-/* The names of the columns or attributes. */
 static List *
-retyped_columns(const PaxosDdlOp *op)
+clauses_of(const PaxosDdlOp *op)
 {
-	List *names = NIL;
-	ListCell *ls;
+	List *clauses = NIL;
 	ListCell *lc;
 
 	if (op->kind != PAXOS_DDL_ALTER && op->kind != PAXOS_DDL_ALTER_KEYS &&
 		op->kind != PAXOS_DDL_ALTER_OBJECT)
 		return NIL;
-	foreach (ls, paxos_parse_command_text(op->sql))
+	foreach (lc, paxos_parse_command_text(op->sql))
 	{
-		const Node *stmt = lfirst_node(RawStmt, ls)->stmt;
+		const Node *stmt = lfirst_node(RawStmt, lc)->stmt;
 
-		foreach (lc, IsA(stmt, AlterTableStmt) ? ((const AlterTableStmt *) stmt)->cmds : NIL)
-		{
-			if (lfirst_node(AlterTableCmd, lc)->subtype == AT_AlterColumnType)
-				names = lappend(names, lfirst_node(AlterTableCmd, lc)->name);
-		}
+		if (IsA(stmt, AlterTableStmt))
+			clauses = list_concat(clauses, ((const AlterTableStmt *) stmt)->cmds);
 	}
-	return names;
+	return clauses;
 }
 
 /* The command's tables and composite types. */
@@ -128,14 +124,25 @@ add_users(List *definitions, Oid relid, const char *name)
 static List *
 definitions_of(const PaxosDdlOp *op)
 {
+	List *clauses = clauses_of(op);
 	List *definitions = NIL;
 	ListCell *lc;
 	ListCell *lr;
 
-	foreach (lc, retyped_columns(op))
+	foreach (lc, clauses)
 	{
-		foreach (lr, relations_of(op))
-			definitions = add_users(definitions, lfirst_oid(lr), lfirst(lc));
+		const AlterTableCmd *cmd = lfirst(lc);
+
+		foreach (lr, cmd->subtype == AT_AlterColumnType ? relations_of(op) : NIL)
+			definitions = add_users(definitions, lfirst_oid(lr), cmd->name);
+	}
+
+	/* The statement can give such a name to a new constraint. */
+	foreach (lc, op->n_tables > 0 ? definitions : NIL)
+	{
+		if (paxos_clauses_drop(clauses, paxos_table_relid(op->table_ids[0]),
+							   &((Definition *) lfirst(lc))->address))
+			definitions = foreach_delete_current (definitions, lc);
 	}
 	return definitions;
 }
@@ -193,17 +200,20 @@ compare(const PaxosDdlOp *op, const Definition *before, const Definition *after)
 
 	foreach (lc, after->callees)
 	{
-		Oid role = paxos_object_owner(lfirst(lc));
+		const ObjectAddress *callee = lfirst(lc);
+		Oid role;
 
-		if (role != GetUserId() && paxos_binding_objection(lfirst(lc), op->owner) != NULL &&
+		/* The command need not list it, so nothing else would notice that it is dropped or renamed before the commit. */
+		LockDatabaseObject(callee->classId, callee->objectId, 0, AccessShareLock);
+		role = paxos_object_owner(callee);
+		if (role != GetUserId() && paxos_binding_objection(callee, op->owner) != NULL &&
 			!has_code_of(before, role))
-			ereport(
-				ERROR,
-				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-				 errmsg("%s would capture a call in %s", getObjectDescription(lfirst(lc), false),
-						getObjectDescription(&after->address, false)),
-				 errdetail("Every node parses that definition again, without the search path."),
-				 errhint("Drop the definition first, and create it again afterwards.")));
+			ereport(ERROR,
+					(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+					 errmsg("%s would capture a call in %s", getObjectDescription(callee, false),
+							getObjectDescription(&after->address, false)),
+					 errdetail("Every node parses that definition again, without the search path."),
+					 errhint("Drop the definition first, and create it again afterwards.")));
 	}
 }
 

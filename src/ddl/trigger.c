@@ -255,6 +255,10 @@ check_trigger(PaxosDdlOp *op, Oid trigger, Oid table, Oid from, Oid function)
 			d->deptype == DEPENDENCY_INTERNAL)
 			continue;
 		ObjectAddressSet(other, d->refclassid, d->refobjid);
+		if (other.classId == RelationRelationId &&
+			paxos_table_id(other.objectId) == op->table_ids[0])
+			paxos_ddl_not_supported("a trigger whose condition names its own table",
+									"Use TG_RELID in the trigger's function.");
 		if (paxos_object_is_sequence(&other))
 			paxos_ddl_not_supported("a sequence in the condition of a trigger",
 									"Use it in the trigger's function.");
@@ -494,6 +498,7 @@ create_trigger(PaxosUtility *u, void *arg)
 		if (OidIsValid(from))
 			copy->constrrel = paxos_range_var(from);
 		copy->relation = make_clone(relid);
+		paxos_copy_remove_row_casts(copy->whenClause, relid);
 		paxos_utility_next(&trial_u);
 		CommandCounterIncrement();
 		clone = RangeVarGetRelid(copy->relation, NoLock, false);

@@ -298,12 +298,19 @@ is_limited(void)
 	return paxos_limits_user_code() || (OidIsValid(paxos_acting_for) && event_trigger == NULL);
 }
 
+static bool
+needs_issuer(Oid function)
+{
+	return paxos_trying_as_owner && event_trigger == NULL && function >= FirstNormalObjectId &&
+		   !paxos_function_is_compiled(function);
+}
+
 bool
 paxos_user_code_is_refused(Oid function)
 {
 	if (runs_script() && is_for_scripts(function))
 		return false;
-	if (is_closed_to_issuer(function) || is_installers(function))
+	if (is_closed_to_issuer(function) || is_installers(function) || needs_issuer(function))
 		return true;
 	return is_limited() && (event_trigger == NULL || is_issuers(function)) && !may_run(function);
 }
@@ -312,7 +319,7 @@ static void
 check_call(Oid function, bool is_admitted)
 {
 	calls_issuer = calls_issuer || is_issuers(function);
-	if (!paxos_user_code_is_refused(function) || is_admitted)
+	if (!paxos_user_code_is_refused(function) || (is_admitted && !needs_issuer(function)))
 		return;
 	if (is_closed_to_issuer(function))
 		aclcheck_error(ACLCHECK_NO_PRIV, OBJECT_FUNCTION, get_func_name(function));
@@ -502,7 +509,8 @@ enter_event_trigger(const FmgrInfo *function)
 		ereport(ERROR, (errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
 						errmsg("an event trigger was disabled or dropped during replicated DDL"),
 						errhint("The statement might succeed if retried.")));
-	if (is_tried_for_ordinary_role() && !definition_of(function->fn_oid).prosecdef)
+	if ((is_tried_for_ordinary_role() || paxos_trying_as_owner) &&
+		!definition_of(function->fn_oid).prosecdef)
 	{
 		GetUserIdAndSecContext(&replaced_user, &replaced_security);
 		SetUserIdAndSecContext(paxos_trying_for, replaced_security | SECURITY_LOCAL_USERID_CHANGE);

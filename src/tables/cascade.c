@@ -21,6 +21,7 @@
 #include "catalog/objectaddress.h"
 #include "catalog/pg_attrdef.h"
 #include "catalog/pg_class.h"
+#include "catalog/pg_constraint.h"
 #include "catalog/pg_depend.h"
 #include "lib/stringinfo.h"
 #include "miscadmin.h"
@@ -370,4 +371,20 @@ paxos_table_of_toast(Oid relid)
 	if (get_rel_relkind(relid) != RELKIND_TOASTVALUE)
 		return InvalidOid;
 	return paxos_cascade_whole(&(ObjectAddress){RelationRelationId, relid, 0}).objectId;
+}
+
+bool
+paxos_clauses_drop(const List *clauses, Oid table, const ObjectAddress *part)
+{
+	ListCell *lc;
+
+	foreach (lc, part->classId == ConstraintRelationId ? clauses : NIL)
+	{
+		const AlterTableCmd *cmd = lfirst(lc);
+
+		if (cmd->subtype == AT_DropConstraint &&
+			get_relation_constraint_oid(table, cmd->name, true) == part->objectId)
+			return true;
+	}
+	return false;
 }

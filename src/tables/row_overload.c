@@ -349,7 +349,7 @@ check_element(const Node *element, Mentions scope)
 
 /* A change of type parses them again. */
 static void
-check_constraints(Oid copy)
+check_constraints(const AlterTableStmt *stmt, Oid copy)
 {
 	ListCell *lt;
 	ListCell *lc;
@@ -358,7 +358,10 @@ check_constraints(Oid copy)
 	{
 		foreach (lc, paxos_table_parts(lfirst_oid(lt)))
 		{
-			if (((ObjectAddress *) lfirst(lc))->classId == ConstraintRelationId)
+			const ObjectAddress *part = lfirst(lc);
+
+			if (part->classId == ConstraintRelationId &&
+				!paxos_clauses_drop(stmt->cmds, copy, part))
 				paxos_row_overloads_check((Node *) paxos_stored_trees(lfirst(lc)));
 		}
 	}
@@ -380,7 +383,7 @@ paxos_row_overloads_check_alter(const AlterTableStmt *stmt, Oid copy)
 		check_element(cmd->def, scope);
 	}
 	if (changes_type)
-		check_constraints(copy);
+		check_constraints(stmt, copy);
 }
 
 void

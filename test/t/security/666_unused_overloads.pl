@@ -84,7 +84,8 @@ SQL
 like($n->try($_)->{err}, qr/would capture a call/, "each rebuilt definition counts: $_")
   for 'ALTER TYPE single ALTER ATTRIBUTE a TYPE text', 'ALTER TABLE plain ALTER a TYPE text', 'ALTER TABLE u ALTER z TYPE text',
   'CREATE CAST (mood AS int) WITH FUNCTION number(mood) AS IMPLICIT; ALTER TABLE plain ALTER b TYPE mood USING NULL';
-is($n->try($_)->{err}, '', "this is no capture: $_") for 'ALTER TABLE plain ALTER c TYPE bigint', 'CREATE TABLE audited PARTITION OF audit DEFAULT';
+is($n->try($_)->{err}, '', "this is no capture: $_") for 'ALTER TABLE plain ALTER c TYPE bigint', 'CREATE TABLE audited PARTITION OF audit DEFAULT',
+  'BEGIN; ALTER TABLE scored DROP CONSTRAINT scored_a_check, ALTER a TYPE bigint, ADD CHECK (number(a) > 0)';
 
 my $admin = $n->session;
 $admin->query('BEGIN; ALTER TABLE scored ALTER a TYPE text');
@@ -98,5 +99,18 @@ CREATE FUNCTION helper() RETURNS int RETURN 1;
 CREATE FUNCTION public.helped() RETURNS int STABLE SET search_path = "$user", public LANGUAGE plpgsql AS 'BEGIN RETURN helper(); END';
 SQL
 is($n->try('SET search_path = public; ALTER TABLE of_app_too ADD z int DEFAULT helped()')->{err}, '', '"$user" in a default means the issuer in the trial');
+
+$n->sql(<<'SQL');
+SET search_path = public;
+CREATE SCHEMA AUTHORIZATION app;
+CREATE DOMAIN amount AS int;
+CREATE FUNCTION declares() RETURNS int STABLE SET search_path = "$user", public LANGUAGE plpgsql AS 'DECLARE v amount := 1; BEGIN RETURN v; END';
+CREATE FUNCTION reads() RETURNS int IMMUTABLE LANGUAGE plpgsql AS 'BEGIN RETURN count(*) FROM plain; END';
+CREATE FUNCTION observe() RETURNS event_trigger LANGUAGE plpgsql AS 'BEGIN PERFORM public.declares(); END';
+SQL
+$n->sql('CREATE DOMAIN app.amount AS int CHECK (public.helper() = 1)', user => 'app');
+is($n->try("SET search_path = public; $_")->{err}, '', "no function is compiled as the owner: $_")
+  for 'ALTER TABLE of_app_too ADD a int DEFAULT declares()', 'ALTER TABLE of_app_too ADD b int DEFAULT reads()',
+  'SET paxos.ddl = tables; CREATE EVENT TRIGGER observe ON ddl_command_start EXECUTE FUNCTION observe(); ALTER TABLE of_app_too ADD c int';
 
 done_testing;
