@@ -6,13 +6,15 @@
  * them until the function is replaced.  Its plans keep the constants that the settings of some call have given them.
  * An earlier call can therefore change the result for an index (hooks/index_function.c), or make the function run another
  * role's code (keeper/cascade.c).  So a function is compiled again unless it is in the caller's set of fresh ones.
+ * Conversely, no other call may use what has been compiled with our user or search path.
  *
  * PL/pgSQL has no interface for that.  It compiles again if the xmin that it has noted is not that of the catalog row.
  *
- * State: the set that counts for the next call.
+ * State: the set that counts for the next call, and the forms that have been compiled for any set.
  */
 #include "postgres.h"
 
+#include "access/transam.h"
 #include "executor/functions.h"
 #include "plpgsql.h"
 #include "utils/memutils.h"
@@ -27,7 +29,21 @@ typedef PLpgSQL_function *(*Compiler)(FunctionCallInfo fcinfo, bool for_validato
 static PGFunction handler = NULL;
 static Compiler compile = NULL;
 
+/* The xmin of our forms between calls.  No function in PL/pgSQL has it. */
+#define HIDDEN BootstrapTransactionId
+
+/* PL/pgSQL never frees the structure of a function, but reuses it when it compiles that function again. */
+typedef struct Form
+{
+	PLpgSQL_function *function;
+	Oid oid;
+	TransactionId xmin;
+	const PaxosCompiled *fresh_for; /* or NULL */
+	int calls;                      /* that are running */
+} Form;
+
 static PaxosCompiled *current = NULL;
+static List *forms = NIL; /* in TopMemoryContext */
 
 static List *
 types_of_variables(const PLpgSQL_function *function)
@@ -46,26 +62,104 @@ types_of_variables(const PLpgSQL_function *function)
 	return types;
 }
 
+static Form *
+form_of(PLpgSQL_function *function)
+{
+	MemoryContext caller;
+	Form *form;
+	ListCell *lc;
+
+	foreach (lc, forms)
+	{
+		if (((Form *) lfirst(lc))->function == function)
+			return lfirst(lc);
+	}
+	caller = MemoryContextSwitchTo(TopMemoryContext);
+	form = palloc(sizeof(Form));
+	*form = (Form){function, function->fn_oid};
+	forms = lappend(forms, form);
+	MemoryContextSwitchTo(caller);
+	return form;
+}
+
+/* A form that is neither hidden nor running has been compiled again for somebody else. */
+static void
+reveal_forms(Oid oid, const PaxosCompiled *set)
+{
+	ListCell *lc;
+
+	foreach (lc, forms)
+	{
+		Form *form = lfirst(lc);
+
+		if (form->oid != oid)
+			continue;
+		if (form->fresh_for == set &&
+			(PaxosCompiledXmin(form->function) == HIDDEN || form->calls > 0))
+			PaxosCompiledXmin(form->function) = form->xmin;
+		else
+			form->fresh_for = NULL;
+	}
+}
+
+static void
+hide_forms(Oid oid)
+{
+	ListCell *lc;
+
+	foreach (lc, forms)
+	{
+		const Form *form = lfirst(lc);
+
+		if (form->oid == oid)
+			PaxosCompiledXmin(form->function) = HIDDEN;
+	}
+}
+
 /* A function has one compiled form for each collation and set of argument types, so only the call can find it. */
+static Form *
+fresh_form(FunctionCallInfo fcinfo, const PaxosCompiled *set)
+{
+	Form *form = form_of(compile(fcinfo, false));
+
+	if (form->fresh_for == set && form->xmin == PaxosCompiledXmin(form->function))
+		return form;
+	PaxosCompiledXmin(form->function) = HIDDEN;
+	form->fresh_for = NULL;
+	form = form_of(compile(fcinfo, false));
+	if (set->check_variables != NULL)
+		set->check_variables(types_of_variables(form->function));
+	form->xmin = PaxosCompiledXmin(form->function);
+	form->fresh_for = set;
+	return form;
+}
+
 static Datum
 call_fresh(PG_FUNCTION_ARGS)
 {
+	Oid oid = fcinfo->flinfo->fn_oid;
 	PaxosCompiled *set = current;
-	PLpgSQL_function *function = compile(fcinfo, false);
+	Form *volatile form = NULL;
+	Datum result;
 
-	if (!list_member_ptr(set->fresh, function))
+	reveal_forms(oid, set);
+	PG_TRY();
 	{
-		MemoryContext caller;
-
-		PaxosCompiledXmin(function) = InvalidTransactionId;
-		function = compile(fcinfo, false);
-		if (set->check_variables != NULL)
-			set->check_variables(types_of_variables(function));
-		caller = MemoryContextSwitchTo(TopMemoryContext);
-		set->fresh = lappend(set->fresh, function);
-		MemoryContextSwitchTo(caller);
+		form = fresh_form(fcinfo, set);
+		form->calls++;
+		result = handler(fcinfo);
 	}
-	return handler(fcinfo);
+	PG_FINALLY();
+	{
+		/* A compilation that has failed leaves an incomplete form, which must never be revealed. */
+		if (form != NULL)
+			form->calls--;
+		else
+			paxos_compiled_forget(set);
+		hide_forms(oid);
+	}
+	PG_END_TRY();
+	return result;
 }
 
 void
@@ -86,6 +180,11 @@ paxos_compiled_require_fresh(PaxosCompiled *set, FmgrInfo *info)
 void
 paxos_compiled_forget(PaxosCompiled *set)
 {
-	list_free(set->fresh);
-	set->fresh = NIL;
+	ListCell *lc;
+
+	foreach (lc, forms)
+	{
+		if (((Form *) lfirst(lc))->fresh_for == set)
+			((Form *) lfirst(lc))->fresh_for = NULL;
+	}
 }

@@ -12,7 +12,6 @@ typedef struct PaxosCompiled
 {
 	/* Gets the OIDs of the types of a function's variables, before it runs.  Can be NULL. */
 	void (*check_variables)(const List *types);
-	List *fresh; /* of PLpgSQL_function *, in TopMemoryContext */
 } PaxosCompiled;
 
 /*

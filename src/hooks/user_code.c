@@ -42,6 +42,7 @@
 #include "access/transam.h"
 #include "access/xact.h"
 #include "catalog/dependency.h"
+#include "catalog/namespace.h"
 #include "catalog/pg_class.h"
 #include "catalog/pg_event_trigger.h"
 #include "catalog/pg_language.h"
@@ -57,14 +58,17 @@
 #include "tcop/utility.h"
 #include "utils/acl.h"
 #include "utils/builtins.h"
+#include "utils/guc.h"
 #include "utils/lsyscache.h"
 #include "utils/memutils.h"
 #include "utils/plancache.h"
 #include "utils/regproc.h"
 #include "utils/syscache.h"
+#include "utils/varlena.h"
 
 #include "apply/extension.h"
 #include "base/compat.h"
+#include "base/compiled_function.h"
 #include "base/error.h"
 #include "base/own_objects.h"
 #include "base/stand_aside.h"
@@ -84,6 +88,9 @@ static fmgr_hook_type previous_fmgr = NULL;
 
 static const FmgrInfo *event_trigger = NULL;
 static bool calls_issuer = false; /* it has called a function of the role that issued the DDL */
+
+/* Event triggers can run as several roles in one process, for which a name can mean different types. */
+static PaxosCompiled compiled;
 
 static Oid replaced_user = InvalidOid;
 static int replaced_security;
@@ -498,11 +505,46 @@ can_be_event_trigger(Oid function)
 bool
 paxos_user_code_is_of_event_trigger(Oid function)
 {
-	return can_be_event_trigger(function) || is_issuers(function);
+	return can_be_event_trigger(function) || is_issuers(function) ||
+		   (event_trigger != NULL && function >= FirstNormalObjectId &&
+			!paxos_function_is_compiled(function) &&
+			definition_of(function).prolang != SQLlanguageId);
+}
+
+/* A SET clause must not lead the apply worker into the schema of a table's owner.  The function manager restores the value. */
+static void
+ignore_schema_of_user(void)
+{
+	StringInfoData path;
+	List *names;
+	bool found = false;
+	ListCell *lc;
+
+	(void) SplitIdentifierString(pstrdup(namespace_search_path), ',', &names);
+	initStringInfo(&path);
+	foreach (lc, names)
+	{
+		if (strcmp(lfirst(lc), "$user") == 0)
+			found = true;
+		else
+			appendStringInfo(&path, "%s%s", path.len > 0 ? ", " : "", quote_identifier(lfirst(lc)));
+	}
+	if (found)
+		(void) set_config_option("search_path", path.data, PGC_USERSET, PGC_S_SESSION,
+								 GUC_ACTION_SAVE, true, ERROR, false);
 }
 
 static void
-enter_event_trigger(const FmgrInfo *function)
+prepare_call_in_trigger(FmgrInfo *function)
+{
+	if (paxos_applying && !has_privs_of_role(GetUserId(), definition_of(function->fn_oid).proowner))
+		ignore_schema_of_user();
+	if (!paxos_function_is_compiled(function->fn_oid))
+		paxos_compiled_require_fresh(&compiled, function);
+}
+
+static void
+enter_event_trigger(FmgrInfo *function)
 {
 	/* PostgreSQL fires the triggers that it has listed before the first one. */
 	if (!has_event_trigger(function->fn_oid))
@@ -519,6 +561,8 @@ enter_event_trigger(const FmgrInfo *function)
 	/* The issuer's code can have run before, and have prepared expressions whose calls on_call() would not see. */
 	if (is_tried_for_ordinary_role())
 		ResetPlanCache();
+	paxos_compiled_forget(&compiled);
+	prepare_call_in_trigger(function);
 	event_trigger = function;
 }
 
@@ -558,6 +602,8 @@ on_call(FmgrHookEventType event, FmgrInfo *function, Datum *arg)
 	else if (event == FHET_START)
 	{
 		check_call(function->fn_oid, paxos_index_function_admits(function));
+		if (event_trigger != NULL)
+			prepare_call_in_trigger(function);
 		paxos_index_function_enter(function);
 	}
 	else if (function == event_trigger)

@@ -1,0 +1,54 @@
+# A type that PL/pgSQL has found with our user or search path is not kept for other calls (src/base/compiled_function.c).
+use strict;
+use warnings;
+use PaxosCluster;
+use Test::More;
+
+my ($n, $m) = PaxosCluster->new(nodes => 2)->nodes;
+$n->sql($_) for 'SELECT paxos_replicate_database()', <<'SQL';
+CREATE ROLE app LOGIN;
+CREATE SCHEMA AUTHORIZATION app;
+GRANT CREATE ON SCHEMA public TO app;
+CREATE DOMAIN note AS text;
+CREATE FUNCTION declares() RETURNS void LANGUAGE plpgsql AS 'DECLARE x note := 1; BEGIN END';
+CREATE FUNCTION observe() RETURNS event_trigger SET search_path = "$user", public LANGUAGE plpgsql AS 'DECLARE x note := 1; BEGIN PERFORM declares(); END';
+CREATE TABLE t (v text);
+INSERT INTO t VALUES ('x');
+CREATE SCHEMA lib;
+CREATE SCHEMA types;
+CREATE DOMAIN types.label AS text;
+SET search_path = types;
+CREATE FUNCTION lib.norm(v text) RETURNS text IMMUTABLE LANGUAGE plpgsql AS 'DECLARE x label := v; BEGIN RETURN x; END';
+CREATE FUNCTION lib.calls(n int) RETURNS int IMMUTABLE LANGUAGE plpgsql AS
+	'BEGIN IF n = 0 THEN RETURN 1; END IF; RETURN lib.calls(n - 1) + lib.calls(n - 1); END';
+SQL
+$n->sql(<<'SQL', user => 'app');
+CREATE FUNCTION tell(text) RETURNS bool IMMUTABLE LANGUAGE plpgsql AS $$BEGIN RAISE LOG 'called by %', current_user; RETURN true; END$$;
+CREATE DOMAIN public.label AS text;
+CREATE DOMAIN app.note AS text CHECK (tell(VALUE));
+CREATE TABLE own (id int);
+SQL
+
+my $admin = $n->session;
+my $before = $n->log_size;
+like($admin->query('SET search_path = types; CREATE INDEX ON public.t (lib.norm(v))'), qr/42501/, 'an index is rejected after its function has run');
+$n->sql('ALTER DOMAIN label ADD CHECK (tell(VALUE)) NOT VALID', user => 'app');
+is($admin->query(q{SELECT lib.norm('x'); RESET search_path}), 'x', 'the function still works');
+unlike($n->log_since($before), qr/called by postgres/, 'with the type of the search path');
+
+is($admin->query(q{CREATE INDEX ON t (lib.calls(length(v))); INSERT INTO t VALUES ('eight...'); SELECT lib.calls(8)}), 256, 'a function of an index can recurse');
+is($admin->query(q{SELECT count(*) FROM pg_backend_memory_contexts WHERE name = 'PL/pgSQL function' AND ident LIKE '%calls(%'}), 1, 'and has one compiled form');
+
+$n->sql(q{CREATE EVENT TRIGGER observe ON ddl_command_end WHEN TAG IN ('CREATE TABLE', 'ALTER TABLE', 'CREATE VIEW') EXECUTE FUNCTION observe()});
+$before = $n->log_size;
+is($admin->query('CREATE SCHEMA s AUTHORIZATION app CREATE TABLE t (id int); CREATE TEMP TABLE mine ()'), '', 'an event trigger fires for two roles');
+unlike($n->log_since($before), qr/called by postgres/, 'and does not keep the type of the first');
+$admin->close;
+
+$n->sql('DROP DOMAIN app.note; ALTER EVENT TRIGGER observe ENABLE ALWAYS');
+$m->sql_after_barrier('SET paxos.ddl = tables; CREATE DOMAIN app.note AS text CHECK (tell(VALUE))', user => 'app');
+$n->sql($_, user => 'app') for 'ALTER TABLE own ADD a int', 'CREATE VIEW v AS SELECT 1';
+is($m->sql_after_barrier('TABLE app.v'), 1, 'it fires in the apply worker');
+unlike($m->log_since(0), qr/called by \w/, q{where it does not search the owner's schema});
+
+done_testing;
