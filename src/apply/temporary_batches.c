@@ -154,6 +154,7 @@ is_part(const ObjectAddress *object)
 		const FormData_pg_depend *d = lfirst(lc);
 
 		if (d->objsubid == object->objectSubId &&
+			(d->objsubid != 0 || d->refclassid != d->classid || d->refobjid != d->objid) &&
 			(d->deptype == DEPENDENCY_INTERNAL || d->deptype == DEPENDENCY_PARTITION_PRI))
 			return true;
 	}

@@ -56,7 +56,7 @@ static const char *const other_extensions_query =
 
 /*
  * Tables go first, or they would lose their columns one by one.  DROP AGGREGATE has its own syntax for arguments, and the
- * statements for operator classes and families take a single name.
+ * statements for operator classes and families take a single name.  A regnamespace constant has the same dependency as the contents.
  */
 static const char *const contents_query =
 	"SELECT format('DROP %s IF EXISTS %s CASCADE', replace(replace(o.type, ' object', ''), 'aggregate', 'routine'),"
@@ -64,8 +64,9 @@ static const char *const contents_query =
 	" FROM pg_depend d, pg_identify_object(d.classid, d.objid, 0) o"
 	" WHERE (d.refclassid, d.refobjid, d.deptype) = ('pg_namespace'::regclass, $1, 'n')"
 	"  AND o.type <> 'extension' AND o.identity IS NOT NULL"
+	"  AND o.schema = $1::oid::regnamespace::text AND o.type NOT LIKE '% constraint'"
 	"  AND NOT EXISTS (SELECT FROM pg_depend p WHERE (p.classid, p.objid, p.objsubid) ="
-	"   (d.classid, d.objid, 0) AND p.deptype IN ('i', 'e'))"
+	"   (d.classid, d.objid, 0) AND p.deptype IN ('i', 'e') AND (p.refclassid, p.refobjid) <> (d.classid, d.objid))"
 	" GROUP BY o.type, CASE WHEN o.type LIKE 'operator %' THEN d.objid END"
 	" ORDER BY o.type <> 'table', max(d.objid) DESC";
 

@@ -58,10 +58,12 @@ objects_query(void)
 			appendStringInfo(&query, " UNION ALL SELECT tableoid, oid FROM %s WHERE oid >= %u",
 							 get_rel_name(catalog), FirstNormalObjectId);
 	}
+
+	/* A partition key can give a table an internal dependency on itself. */
 	appendStringInfoString(
-		&query,
-		") o(class, id) WHERE NOT EXISTS (SELECT FROM pg_depend WHERE classid = class"
-		" AND objid = id AND objsubid = 0 AND deptype IN ('i', 'e', 'P')) ORDER BY id) sorted");
+		&query, ") o(class, id) WHERE NOT EXISTS (SELECT FROM pg_depend WHERE classid = class"
+				" AND objid = id AND objsubid = 0 AND deptype IN ('i', 'e', 'P')"
+				" AND (refclassid, refobjid) <> (class, id)) ORDER BY id) sorted");
 	return query.data;
 }
 

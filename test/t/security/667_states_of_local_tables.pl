@@ -70,6 +70,7 @@ if ($n->sql('SHOW server_version_num') < 160_000)
 	is_obstacle('with NULLS NOT DISTINCT', "CREATE TABLE t (id int) USING paxos; $key");
 	$n->sql('CREATE TABLE t (id int); CREATE TABLE v (id int CHECK (id > 0)); CREATE RULE "_RETURN" AS ON SELECT TO v DO INSTEAD SELECT 1 AS id');
 	is_obstacle('with parts of a table', $conversions[1]);
+	$n->sql('DROP VIEW v');
 }
 
 my $marks = q{SELECT count(*) FROM pg_depend WHERE refobjid = 'paxos.build_index'::regproc};
@@ -101,5 +102,13 @@ for my $blocked ('ALTER DOMAIN d ADD CHECK (VALUE > 0)', 'CREATE DOMAIN t AS int
 	$n->poll_sql('SELECT stuck_why IS NULL FROM paxos.status');
 	like($ddl->answer, qr/ERROR/, 'and the conversion fails');
 }
+
+my $own_part = q{CREATE TABLE k (a int) PARTITION BY LIST ((k IS NULL OR 'k'::regclass IS NULL))};
+$n->sql($own_part);
+like($n->try($conversions[1])->{err}, qr/0A000.*table public.k/s, 'a table that depends on itself is not taken for a part of another');
+$n->sql($_) for 'DROP TABLE k', $conversions[1], "SET paxos.ddl = tables; SET default_table_access_method = heap; $own_part";
+$first->query(q{CREATE TEMP TABLE names (a oid DEFAULT 'public'::regnamespace)});
+unlike($n->try('DROP SCHEMA public CASCADE; CREATE SCHEMA public')->{err}, qr/ERROR/, q{a constant is not taken for a schema's contents});
+is($n->sql(q{SELECT to_regclass('k')}), '', 'but that table is');
 
 done_testing;
