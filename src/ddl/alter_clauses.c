@@ -657,11 +657,10 @@ paxos_alter_prepare(PaxosAlter *s, Oid copy, List *cmds)
 	{
 		AlterTableCmd *cmd = lfirst_node(AlterTableCmd, lc);
 
+		if (cmd->subtype == AT_AddConstraint || cmd->subtype == AT_AddColumn)
+			paxos_copy_remove_row_casts(cmd->def, s->table);
 		if (cmd->subtype == AT_AddConstraint)
-		{
 			name_keys(s, cmds, list_make1(cmd->def), NULL, &taken);
-			paxos_copy_remove_row_casts(castNode(Constraint, cmd->def)->raw_expr, s->table);
-		}
 		else if (cmd->subtype == AT_AddIdentity) /* the copy is in another schema */
 			(void) paxos_sequence_name_take(castNode(Constraint, cmd->def), s->nsp);
 		else if (cmd->subtype == AT_AddColumn)

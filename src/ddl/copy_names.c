@@ -135,6 +135,10 @@ remove_row_casts(Node *node, Oid *table)
 {
 	if (node == NULL || IsA(node, SelectStmt))
 		return false;
+	if (IsA(node, ColumnDef))
+		return remove_row_casts((Node *) ((ColumnDef *) node)->constraints, table);
+	if (IsA(node, Constraint))
+		return remove_row_casts(((Constraint *) node)->raw_expr, table);
 	if (IsA(node, TypeCast))
 	{
 		TypeCast *cast = (TypeCast *) node;

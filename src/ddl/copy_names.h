@@ -10,7 +10,7 @@
 /* For the copies of this schema's tables.  Call it within PAXOS_TRIAL(), whose end removes its error context callback. */
 extern void paxos_copy_show(Oid nsp);
 
-/* Changes a raw expression such as NEW::t, because the row of a copy cannot be cast to the type of its original. */
+/* Changes NEW::t and the like in a raw expression, column or constraint, because the row of a copy cannot be cast to the type of its original. */
 extern void paxos_copy_remove_row_casts(Node *expr, Oid table);
 
 #endif /* PAXOS_DDL_COPY_NAMES_H */

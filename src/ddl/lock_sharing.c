@@ -14,6 +14,7 @@
 
 #include "apply/ddl_locks.h"
 #include "base/compat.h"
+#include "base/error.h"
 #include "ddl/lock_sharing.h"
 #include "session/command_lock.h"
 #include "session/lock_bypass.h"

@@ -48,6 +48,7 @@
 #include "base/stand_aside.h"
 #include "base/trial.h"
 #include "command/command.h"
+#include "command/ddl_option.h"
 #include "ddl/heavy.h"
 #include "ddl/issuer_rights.h"
 #include "ddl/rebuilt_calls.h"
@@ -99,8 +100,8 @@ paxos_ddl_needs_own(const PaxosDdlOp *op)
 }
 
 /*
- * The step would wait for them after all checks.  It has its own way to lock paxos.session (writeset/session_row.c), and may not
- * need the sequences of its tables.
+ * The step would wait for them after all checks.  It has its own way to lock paxos.session (writeset/session_row.c).  The rebuild
+ * of an index needs no sequences.
  */
 static void
 lock_relations(const PaxosDdlOp *op)
@@ -112,7 +113,8 @@ lock_relations(const PaxosDdlOp *op)
 		const PaxosDdlLock *lock = lfirst(lc);
 
 		if (paxos_table_id(lock->relid) != PAXOS_SESSION_TABLE_ID &&
-			(get_rel_relkind(lock->relid) != RELKIND_SEQUENCE || op->n_tables == 0))
+			(get_rel_relkind(lock->relid) != RELKIND_SEQUENCE ||
+			 paxos_ddl_option(op, PAXOS_OPTION_REBUILD) == NULL))
 			LockRelationOid(lock->relid, lock->mode);
 	}
 }

@@ -28,9 +28,11 @@
 #include "utils/fmgroids.h"
 #include "utils/hsearch.h"
 #include "utils/lsyscache.h"
+#include "utils/syscache.h"
 
 #include "base/address_list.h"
 #include "tables/cascade.h"
+#include "tables/inheritance.h"
 #include "tables/object.h"
 #include "tables/object_use.h"
 #include "tables/resolution.h"
@@ -373,6 +375,25 @@ paxos_table_of_toast(Oid relid)
 	return paxos_cascade_whole(&(ObjectAddress){RelationRelationId, relid, 0}).objectId;
 }
 
+/* Is it the table's constraint of that name, or inherited from it alone? */
+static bool
+goes_with_constraint(Oid constraint, Oid table, const char *name)
+{
+	HeapTuple row = SearchSysCacheCopy1(CONSTROID, ObjectIdGetDatum(constraint));
+	const FormData_pg_constraint *form = row != NULL ? (Form_pg_constraint) GETSTRUCT(row) : NULL;
+	ListCell *lc;
+
+	if (form == NULL || strcmp(NameStr(form->conname), name) != 0)
+		return false;
+	foreach (lc, !form->conislocal && form->coninhcount == 1 ? paxos_parents(form->conrelid) : NIL)
+	{
+		if (goes_with_constraint(get_relation_constraint_oid(lfirst_oid(lc), name, true), table,
+								 name))
+			return true;
+	}
+	return form->conrelid == table;
+}
+
 bool
 paxos_clauses_drop(const List *clauses, Oid table, const ObjectAddress *part)
 {
@@ -383,7 +404,7 @@ paxos_clauses_drop(const List *clauses, Oid table, const ObjectAddress *part)
 		const AlterTableCmd *cmd = lfirst(lc);
 
 		if (cmd->subtype == AT_DropConstraint &&
-			get_relation_constraint_oid(table, cmd->name, true) == part->objectId)
+			goes_with_constraint(part->objectId, table, cmd->name))
 			return true;
 	}
 	return false;

@@ -47,7 +47,7 @@ extern List *paxos_table_parts(Oid relid);
 /* The table that a TOAST table or its index belongs to.  InvalidOid for other relations. */
 extern Oid paxos_table_of_toast(Oid relid);
 
-/* Is it a constraint of this very table that these clauses of ALTER TABLE drop by its name? */
+/* Is it a constraint that these clauses of ALTER TABLE, without ONLY, drop by its name? */
 extern bool paxos_clauses_drop(const List *clauses, Oid table, const ObjectAddress *part);
 
 #endif /* PAXOS_TABLES_CASCADE_H */

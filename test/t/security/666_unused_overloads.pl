@@ -80,6 +80,7 @@ CREATE TABLE audit (id int) PARTITION BY LIST (id);
 CREATE TRIGGER audit AFTER INSERT ON audit FOR EACH ROW EXECUTE FUNCTION audit();
 CREATE FUNCTION score(anyelement) RETURNS int $body;
 CREATE TABLE scored (a int CHECK (score(a) > 0));
+CREATE TABLE scored_too () INHERITS (scored);
 SQL
 like($n->try($_)->{err}, qr/would capture a call/, "each rebuilt definition counts: $_")
   for 'ALTER TYPE single ALTER ATTRIBUTE a TYPE text', 'ALTER TABLE plain ALTER a TYPE text', 'ALTER TABLE u ALTER z TYPE text',

@@ -9,7 +9,7 @@ $n->sql(<<'SQL');
 CREATE ROLE app LOGIN;
 CREATE ROLE owners;
 GRANT CREATE ON SCHEMA public TO app;
-CREATE TABLE t (id int PRIMARY KEY) USING paxos;
+CREATE TABLE t (id serial PRIMARY KEY) USING paxos;
 SQL
 
 # Returns the answer to app's statement.  That waits for the transaction with $held, which ends with $then.
@@ -43,6 +43,8 @@ for my $mode ('BEGIN', 'SET paxos.table_locks = cluster')
 	$n->sql('GRANT owners TO app; ALTER TABLE t OWNER TO owners');
 	like(delayed('TABLE t', "$mode; ALTER TABLE t OWNER TO app", 'REVOKE owners FROM app'), qr/42501/, "a local membership counts: $mode");
 }
+$n->sql('GRANT owners TO app');
+like(delayed(q{SELECT nextval('t_id_seq')}, 'BEGIN; ALTER SEQUENCE t_id_seq CACHE 5', 'REVOKE owners FROM app'), qr/42501/, 'also for a sequence');
 $n->sql('GRANT owners TO app; GRANT CREATE ON SCHEMA public TO owners');
 like(delayed('LOCK t IN SHARE MODE', 'CREATE INDEX CONCURRENTLY ON t (id)', 'REVOKE owners FROM app'), qr/42501.*must be owner/, 'and for a concurrent build');
 
