@@ -6,7 +6,7 @@
  * them until the function is replaced.  Its plans keep the constants that the settings of some call have given them.
  * An earlier call can therefore change the result for an index (hooks/index_function.c), or make the function run another
  * role's code (keeper/cascade.c).  So a function is compiled again unless it is in the caller's set of fresh ones.
- * Conversely, no other call may use what has been compiled with our user or search path.
+ * Conversely, our user or search path can have led to the type of a third role.  Such a form is hidden from other calls.
  *
  * PL/pgSQL has no interface for that.  It compiles again if the xmin that it has noted is not that of the catalog row.
  *
@@ -15,9 +15,14 @@
 #include "postgres.h"
 
 #include "access/transam.h"
+#include "catalog/pg_proc.h"
+#include "catalog/pg_type.h"
 #include "executor/functions.h"
+#include "miscadmin.h"
 #include "plpgsql.h"
+#include "utils/lsyscache.h"
 #include "utils/memutils.h"
+#include "utils/syscache.h"
 
 #include "base/compat.h"
 #include "base/compiled_function.h"
@@ -29,7 +34,7 @@ typedef PLpgSQL_function *(*Compiler)(FunctionCallInfo fcinfo, bool for_validato
 static PGFunction handler = NULL;
 static Compiler compile = NULL;
 
-/* The xmin of our forms between calls.  No function in PL/pgSQL has it. */
+/* The xmin of those forms between calls.  No function in PL/pgSQL has it. */
 #define HIDDEN BootstrapTransactionId
 
 /* PL/pgSQL never frees the structure of a function, but reuses it when it compiles that function again. */
@@ -38,6 +43,7 @@ typedef struct Form
 	PLpgSQL_function *function;
 	Oid oid;
 	TransactionId xmin;
+	bool is_private;
 	const PaxosCompiled *fresh_for; /* or NULL */
 	int calls;                      /* that are running */
 } Form;
@@ -60,6 +66,34 @@ types_of_variables(const PLpgSQL_function *function)
 			types = lappend_oid(types, ((const PLpgSQL_rec *) datum)->rectypeid);
 	}
 	return types;
+}
+
+static Oid
+owner_in(int cache, AttrNumber column, Oid object)
+{
+	return GetSysCacheOid1(cache, column, ObjectIdGetDatum(object));
+}
+
+/* The types in its signature have not been looked up by name. */
+static bool
+has_type_of_third_role(const PLpgSQL_function *function)
+{
+	Oid *arguments;
+	int n;
+	List *signature = list_make1_oid(get_func_signature(function->fn_oid, &arguments, &n));
+	ListCell *lc;
+
+	for (int i = 0; i < n; i++)
+		signature = lappend_oid(signature, arguments[i]);
+	foreach (lc, list_difference_oid(types_of_variables(function), signature))
+	{
+		Oid owner = owner_in(TYPEOID, Anum_pg_type_typowner, lfirst_oid(lc));
+
+		if (!superuser_arg(owner) &&
+			owner != owner_in(PROCOID, Anum_pg_proc_proowner, function->fn_oid))
+			return true;
+	}
+	return false;
 }
 
 static Form *
@@ -92,7 +126,7 @@ reveal_forms(Oid oid, const PaxosCompiled *set)
 	{
 		Form *form = lfirst(lc);
 
-		if (form->oid != oid)
+		if (form->oid != oid || !form->is_private)
 			continue;
 		if (form->fresh_for == set &&
 			(PaxosCompiledXmin(form->function) == HIDDEN || form->calls > 0))
@@ -111,7 +145,7 @@ hide_forms(Oid oid)
 	{
 		const Form *form = lfirst(lc);
 
-		if (form->oid == oid)
+		if (form->oid == oid && form->is_private)
 			PaxosCompiledXmin(form->function) = HIDDEN;
 	}
 }
@@ -124,9 +158,13 @@ fresh_form(FunctionCallInfo fcinfo, const PaxosCompiled *set)
 
 	if (form->fresh_for == set && form->xmin == PaxosCompiledXmin(form->function))
 		return form;
-	PaxosCompiledXmin(form->function) = HIDDEN;
 	form->fresh_for = NULL;
-	form = form_of(compile(fcinfo, false));
+	if (!set->takes_any)
+	{
+		PaxosCompiledXmin(form->function) = HIDDEN;
+		form = form_of(compile(fcinfo, false));
+	}
+	form->is_private = has_type_of_third_role(form->function);
 	if (set->check_variables != NULL)
 		set->check_variables(types_of_variables(form->function));
 	form->xmin = PaxosCompiledXmin(form->function);

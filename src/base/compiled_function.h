@@ -12,6 +12,9 @@ typedef struct PaxosCompiled
 {
 	/* Gets the OIDs of the types of a function's variables, before it runs.  Can be NULL. */
 	void (*check_variables)(const List *types);
+
+	/* Forms of ordinary calls will do, too.  The set only keeps a third role's type from those calls. */
+	bool takes_any;
 } PaxosCompiled;
 
 /*

@@ -90,7 +90,7 @@ static const FmgrInfo *event_trigger = NULL;
 static bool calls_issuer = false; /* it has called a function of the role that issued the DDL */
 
 /* Event triggers can run as several roles in one process, for which a name can mean different types. */
-static PaxosCompiled compiled;
+static PaxosCompiled compiled = {.takes_any = true};
 
 static Oid replaced_user = InvalidOid;
 static int replaced_security;
@@ -537,7 +537,9 @@ ignore_schema_of_user(void)
 static void
 prepare_call_in_trigger(FmgrInfo *function)
 {
-	if (paxos_applying && !has_privs_of_role(GetUserId(), definition_of(function->fn_oid).proowner))
+	if (paxos_applying &&
+		!heap_attisnull(paxos_function_row(function->fn_oid), Anum_pg_proc_proconfig, NULL) &&
+		!has_privs_of_role(GetUserId(), definition_of(function->fn_oid).proowner))
 		ignore_schema_of_user();
 	if (!paxos_function_is_compiled(function->fn_oid))
 		paxos_compiled_require_fresh(&compiled, function);

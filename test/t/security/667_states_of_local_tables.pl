@@ -108,7 +108,7 @@ $n->sql($own_part);
 like($n->try($conversions[1])->{err}, qr/0A000.*table public.k/s, 'a table that depends on itself is not taken for a part of another');
 $n->sql($_) for 'DROP TABLE k', $conversions[1], "SET paxos.ddl = tables; SET default_table_access_method = heap; $own_part";
 $first->query(q{CREATE TEMP TABLE names (a oid DEFAULT 'public'::regnamespace)});
-unlike($n->try('DROP SCHEMA public CASCADE; CREATE SCHEMA public')->{err}, qr/ERROR/, q{a constant is not taken for a schema's contents});
+unlike($n->try('SET paxos.local_writes = allow; DROP SCHEMA public CASCADE; CREATE SCHEMA public')->{err}, qr/ERROR/, q{a constant is not taken for a schema's contents});
 is($n->sql(q{SELECT to_regclass('k')}), '', 'but that table is');
 
 done_testing;

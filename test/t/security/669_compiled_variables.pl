@@ -14,13 +14,15 @@ CREATE FUNCTION declares() RETURNS void LANGUAGE plpgsql AS 'DECLARE x note := 1
 CREATE FUNCTION observe() RETURNS event_trigger SET search_path = "$user", public LANGUAGE plpgsql AS 'DECLARE x note := 1; BEGIN PERFORM declares(); END';
 CREATE TABLE t (v text);
 INSERT INTO t VALUES ('x');
+CREATE TYPE mood AS ENUM ();
+ALTER TYPE mood OWNER TO app;
 CREATE SCHEMA lib;
 CREATE SCHEMA types;
 CREATE DOMAIN types.label AS text;
 SET search_path = types;
 CREATE FUNCTION lib.norm(v text) RETURNS text IMMUTABLE LANGUAGE plpgsql AS 'DECLARE x label := v; BEGIN RETURN x; END';
 CREATE FUNCTION lib.calls(n int) RETURNS int IMMUTABLE LANGUAGE plpgsql AS
-	'BEGIN IF n = 0 THEN RETURN 1; END IF; RETURN lib.calls(n - 1) + lib.calls(n - 1); END';
+	'DECLARE m public.mood; BEGIN IF n = 0 THEN RETURN 1; END IF; RETURN lib.calls(n - 1) + lib.calls(n - 1); END';
 SQL
 $n->sql(<<'SQL', user => 'app');
 CREATE FUNCTION tell(text) RETURNS bool IMMUTABLE LANGUAGE plpgsql AS $$BEGIN RAISE LOG 'called by %', current_user; RETURN true; END$$;
@@ -50,5 +52,11 @@ $m->sql_after_barrier('SET paxos.ddl = tables; CREATE DOMAIN app.note AS text CH
 $n->sql($_, user => 'app') for 'ALTER TABLE own ADD a int', 'CREATE VIEW v AS SELECT 1';
 is($m->sql_after_barrier('TABLE app.v'), 1, 'it fires in the apply worker');
 unlike($m->log_since(0), qr/called by \w/, q{where it does not search the owner's schema});
+
+$n->sql(<<'SQL');
+CREATE FUNCTION run(q text) RETURNS void LANGUAGE plpgsql AS 'BEGIN EXECUTE q; END';
+CREATE OR REPLACE FUNCTION observe() RETURNS event_trigger LANGUAGE plpgsql AS $$BEGIN PERFORM public.run('SELECT'); END$$;
+SQL
+is($n->try(q{SELECT run(format('CREATE TABLE x%s (i int)', g)) FROM generate_series(1, 3) g})->{err}, '', 'other forms are left alone, even if they are running');
 
 done_testing;
