@@ -613,12 +613,27 @@ find_problem(Node *node, void *context)
 }
 
 static bool
+is_users_call(Node *node)
+{
+	ListCell *lc;
+
+	if (IsA(node, FuncExpr))
+		return ((FuncExpr *) node)->funcid >= FirstNormalObjectId &&
+			   paxos_cast_operand(node) == NULL;
+	foreach (lc, paxos_operator_calls(node))
+	{
+		if (((PaxosCall *) lfirst(lc))->callee.objectId >= FirstNormalObjectId)
+			return true;
+	}
+	return false;
+}
+
+static bool
 find_users_calls(Node *node, List **calls)
 {
 	if (node == NULL)
 		return false;
-	if (IsA(node, FuncExpr) && ((FuncExpr *) node)->funcid >= FirstNormalObjectId &&
-		paxos_cast_operand(node) == NULL)
+	if (is_users_call(node))
 		*calls = lappend(*calls, node);
 	return expression_tree_walker(node, find_users_calls, calls);
 }
@@ -636,8 +651,9 @@ paxos_reparse_check_calls(const ObjectAddress *part)
 	before = paxos_take_powers(); /* the names are looked up as by a learner */
 	foreach (lc, calls)
 	{
-		const FuncExpr *call = lfirst(lc);
-		char *problem = function_problem(call->funcid, call->args, call->funcvariadic);
+		Node *call = lfirst(lc);
+		char *problem = IsA(call, FuncExpr) ? node_problem(call, true)
+											: calls_problem(paxos_operator_calls(call));
 
 		if (problem != NULL)
 			ereport(
@@ -646,7 +662,7 @@ paxos_reparse_check_calls(const ObjectAddress *part)
 				 errmsg(
 					 "an expression of a consensus table would change its meaning when it is replicated"),
 				 errdetail_internal("%s", problem),
-				 errhint("Rename the function, or the other object of that name.")));
+				 errhint("Rename the function or operator, or the other object of that name.")));
 	}
 	paxos_give_back(before);
 }

@@ -19,7 +19,7 @@ extern bool paxos_needs_parsing(const ObjectAddress *part);
  */
 extern char *paxos_reparse_problem(const ObjectAddress *part, bool is_new);
 
-/* Raises 0A000 for such a problem of a call.  Even a new expression can have one, because VARIADIC arguments are written as an array. */
+/* Raises 0A000 for such a problem of a call.  Even a new expression can have one, because implicit casts and VARIADIC arrays are written out. */
 extern void paxos_reparse_check_calls(const ObjectAddress *part);
 
 /* The OIDs of the casts that the parser would have to find. */

@@ -88,6 +88,22 @@ like($n->try($_)->{err}, qr/would capture a call/, "each rebuilt definition coun
 is($n->try($_)->{err}, '', "this is no capture: $_") for 'ALTER TABLE plain ALTER c TYPE bigint', 'CREATE TABLE audited PARTITION OF audit DEFAULT',
   'BEGIN; ALTER TABLE scored DROP CONSTRAINT scored_a_check, ALTER a TYPE bigint, ADD CHECK (number(a) > 0)';
 
+$n->sql(<<"SQL");
+CREATE FUNCTION same(anycompatible, anycompatible) RETURNS int $body;
+CREATE OPERATOR === (function = same, leftarg = anycompatible, rightarg = anycompatible);
+CREATE TABLE shared (a int, b bigint) PARTITION BY LIST (a);
+CREATE TABLE part_of_app PARTITION OF shared DEFAULT;
+ALTER TABLE part_of_app OWNER TO app;
+SQL
+$n->sql(<<"SQL", user => 'app');
+CREATE FUNCTION to_mood(bigint) RETURNS mood $body;
+CREATE CAST (bigint AS mood) WITH FUNCTION to_mood AS IMPLICIT;
+CREATE FUNCTION other(mood, bigint) RETURNS int $body;
+CREATE OPERATOR === (function = other, leftarg = mood, rightarg = bigint);
+ALTER TABLE part_of_app ADD CHECK ((to_mood(b) === b) = 1);
+SQL
+like($n->try('ALTER TABLE shared ADD CHECK ((a === b) = 1)')->{err}, qr/0A000.*Its operator/s, 'an operator counts even if a partition uses its overload');
+
 my $admin = $n->session;
 $admin->query('BEGIN; ALTER TABLE scored ALTER a TYPE text');
 $m->sql("CREATE FUNCTION score(text) RETURNS int $body", user => 'app');
