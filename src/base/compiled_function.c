@@ -17,6 +17,7 @@
 #include "access/transam.h"
 #include "catalog/pg_proc.h"
 #include "catalog/pg_type.h"
+#include "common/hashfn.h"
 #include "executor/functions.h"
 #include "miscadmin.h"
 #include "plpgsql.h"
@@ -44,6 +45,7 @@ typedef struct Form
 	Oid oid;
 	TransactionId xmin;
 	bool is_private;
+	uint64 row_types;
 	const PaxosCompiled *fresh_for; /* or NULL */
 	int calls;                      /* that are running */
 } Form;
@@ -66,6 +68,22 @@ types_of_variables(const PLpgSQL_function *function)
 			types = lappend_oid(types, ((const PLpgSQL_rec *) datum)->rectypeid);
 	}
 	return types;
+}
+
+/* PL/pgSQL looks up the name of a row type again whenever that type has changed. */
+static uint64
+hash_of_row_types(const PLpgSQL_function *function)
+{
+	uint64 hash = 0;
+
+	for (int i = 0; i < function->ndatums; i++)
+	{
+		const PLpgSQL_rec *row = (const PLpgSQL_rec *) function->datums[i];
+
+		if (function->datums[i]->dtype == PLPGSQL_DTYPE_REC && row->datatype != NULL)
+			hash = hash_bytes_uint32_extended(row->datatype->typoid, hash);
+	}
+	return hash;
 }
 
 static Oid
@@ -167,9 +185,22 @@ fresh_form(FunctionCallInfo fcinfo, const PaxosCompiled *set)
 	form->is_private = has_type_of_third_role(form->function);
 	if (set->check_variables != NULL)
 		set->check_variables(types_of_variables(form->function));
+	form->row_types = hash_of_row_types(form->function);
 	form->xmin = PaxosCompiledXmin(form->function);
 	form->fresh_for = set;
 	return form;
+}
+
+/* No catalog can be read after an error, so a new type counts as a third role's. */
+static void
+end_call(Form *form)
+{
+	form->calls--;
+	if (form->row_types != hash_of_row_types(form->function))
+	{
+		form->is_private = true;
+		form->fresh_for = NULL;
+	}
 }
 
 static Datum
@@ -191,7 +222,7 @@ call_fresh(PG_FUNCTION_ARGS)
 	{
 		/* A compilation that has failed leaves an incomplete form, which must never be revealed. */
 		if (form != NULL)
-			form->calls--;
+			end_call(form);
 		else
 			paxos_compiled_forget(set);
 		hide_forms(oid);

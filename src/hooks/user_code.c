@@ -90,7 +90,7 @@ static const FmgrInfo *event_trigger = NULL;
 static bool calls_issuer = false; /* it has called a function of the role that issued the DDL */
 
 /* Event triggers can run as several roles in one process, for which a name can mean different types. */
-static PaxosCompiled compiled = {.takes_any = true};
+static PaxosCompiled compiled;
 
 static Oid replaced_user = InvalidOid;
 static int replaced_security;
@@ -563,6 +563,9 @@ enter_event_trigger(FmgrInfo *function)
 	/* The issuer's code can have run before, and have prepared expressions whose calls on_call() would not see. */
 	if (is_tried_for_ordinary_role())
 		ResetPlanCache();
+
+	/* What a worker does must not depend on when it has started. */
+	compiled.takes_any = !(paxos_applying && MyBackendType == B_BG_WORKER);
 	paxos_compiled_forget(&compiled);
 	prepare_call_in_trigger(function);
 	event_trigger = function;

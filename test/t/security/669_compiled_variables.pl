@@ -59,4 +59,27 @@ CREATE OR REPLACE FUNCTION observe() RETURNS event_trigger LANGUAGE plpgsql AS $
 SQL
 is($n->try(q{SELECT run(format('CREATE TABLE x%s (i int)', g)) FROM generate_series(1, 3) g})->{err}, '', 'other forms are left alone, even if they are running');
 
+$n->sql(<<'SQL');
+CREATE TABLE entry (tag varchar(1));
+CREATE OR REPLACE FUNCTION observe() RETURNS event_trigger LANGUAGE plpgsql AS
+	$$DECLARE x public.entry.tag%TYPE; BEGIN IF tg_tag = 'CREATE VIEW' THEN x := tg_tag; END IF; END$$;
+CREATE TABLE compiles (i int);
+ALTER TABLE entry ALTER tag TYPE text;
+SQL
+is($n->try('CREATE VIEW assigns AS SELECT 1')->{err}, '', 'the apply worker keeps no outdated type');
+
+$n->sql('CREATE DOMAIN told AS text CHECK (tell(VALUE)); CREATE TYPE app.entry AS (tag told)', user => 'app');
+$n->sql(<<'SQL');
+ALTER EVENT TRIGGER observe ENABLE;
+CREATE OR REPLACE FUNCTION observe() RETURNS event_trigger SET search_path = "$user", public LANGUAGE plpgsql AS 'DECLARE x entry; BEGIN x.tag := tg_tag; END';
+SQL
+$before = $n->log_size;
+$n->sql(<<'SQL');
+CREATE TEMP TABLE a ();
+GRANT SELECT ON entry TO app;
+CREATE SCHEMA again AUTHORIZATION app CREATE TABLE t (id int);
+CREATE TEMP TABLE b ();
+SQL
+unlike($n->log_since($before), qr/called by postgres/, 'a row type that is looked up again is not kept either');
+
 done_testing;
