@@ -33,7 +33,7 @@ extern void paxos_becoming_give_way(Oid relid, const char *to);
 /* This local object blocks a command.  If it is part of such a table, that becomes an ordinary one once the node is stuck. */
 extern void paxos_becoming_blocks(const ObjectAddress *part);
 
-/* The same of all names that this table will need in that schema (a snapshot's). */
+/* paxos_becoming_give_way() for all names that this table will need in that schema (a snapshot's). */
 extern void paxos_becoming_clear_names(Oid relid, Oid nsp, const char *owner);
 
 /* Now and then: what nobody ships any more is given up.  False: there is none. */

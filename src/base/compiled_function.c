@@ -35,7 +35,7 @@ typedef PLpgSQL_function *(*Compiler)(FunctionCallInfo fcinfo, bool for_validato
 static PGFunction handler = NULL;
 static Compiler compile = NULL;
 
-/* The xmin of those forms between calls.  No function in PL/pgSQL has it. */
+/* The xmin of a private form between calls.  No function in PL/pgSQL has it. */
 #define HIDDEN BootstrapTransactionId
 
 /* PL/pgSQL never frees the structure of a function, but reuses it when it compiles that function again. */

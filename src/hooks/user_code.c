@@ -553,6 +553,13 @@ enter_event_trigger(FmgrInfo *function)
 		ereport(ERROR, (errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
 						errmsg("an event trigger was disabled or dropped during replicated DDL"),
 						errhint("The statement might succeed if retried.")));
+
+	/* What a worker does must not depend on when it has started. */
+	compiled.takes_any = !(paxos_applying && MyBackendType == B_BG_WORKER);
+	paxos_compiled_forget(&compiled);
+	prepare_call_in_trigger(function);
+
+	/* Only leave_event_trigger() forgets the replaced user, so whatever can fail comes first. */
 	if ((is_tried_for_ordinary_role() || paxos_trying_as_owner) &&
 		!definition_of(function->fn_oid).prosecdef)
 	{
@@ -563,11 +570,6 @@ enter_event_trigger(FmgrInfo *function)
 	/* The issuer's code can have run before, and have prepared expressions whose calls on_call() would not see. */
 	if (is_tried_for_ordinary_role())
 		ResetPlanCache();
-
-	/* What a worker does must not depend on when it has started. */
-	compiled.takes_any = !(paxos_applying && MyBackendType == B_BG_WORKER);
-	paxos_compiled_forget(&compiled);
-	prepare_call_in_trigger(function);
 	event_trigger = function;
 }
 
