@@ -10,22 +10,18 @@
  */
 #include "postgres.h"
 
-#include "catalog/namespace.h"
 #include "catalog/pg_collation.h"
 #include "catalog/pg_type.h"
 #include "miscadmin.h"
 #include "nodes/makefuncs.h"
 #include "nodes/nodeFuncs.h"
 #include "parser/parse_type.h"
-#include "utils/acl.h"
 #include "utils/builtins.h"
-#include "utils/guc.h"
 #include "utils/lsyscache.h"
 #include "utils/memutils.h"
-#include "utils/varlena.h"
 
-#include "base/compat.h"
 #include "base/scratch_name.h"
+#include "base/search_path.h"
 #include "ddl/copy_names.h"
 #include "tables/table.h"
 
@@ -36,35 +32,21 @@ typedef struct SchemaAlias
 	const char *original;
 } SchemaAlias;
 
-static bool
-means_schema(const char *entry, Oid nsp)
-{
-	const char *name = strcmp(entry, "$user") == 0 ? GetUserNameFromId(GetUserId(), false) : entry;
-
-	return get_namespace_oid(name, true) == nsp &&
-		   PaxosSchemaAclCheck(nsp, GetUserId(), ACL_USAGE) == ACLCHECK_OK;
-}
-
 /* Returns false if the schema of the originals is not in it. */
 static bool
 add_to_path(Oid nsp)
 {
-	List *entries;
-	StringInfoData path;
-	int place = 0;
-	ListCell *lc;
+	List *entries = paxos_search_path();
 
-	(void) SplitIdentifierString(pstrdup(namespace_search_path), ',', &entries);
-	while (place < list_length(entries) && !means_schema(list_nth(entries, place), nsp))
-		place++;
-	if (place == list_length(entries))
-		return false;
-	initStringInfo(&path);
-	foreach (lc, list_insert_nth(entries, place + 1, paxos_copy_schema(nsp)))
-		appendStringInfo(&path, "%s%s", path.len > 0 ? ", " : "", quote_identifier(lfirst(lc)));
-	(void) set_config_option("search_path", path.data, PGC_USERSET, PGC_S_SESSION, GUC_ACTION_SAVE,
-							 true, ERROR, false);
-	return true;
+	for (int i = 0; i < list_length(entries); i++)
+	{
+		if (paxos_search_path_schema(list_nth(entries, i)) == nsp)
+		{
+			paxos_search_path_set(list_insert_nth(entries, i + 1, paxos_copy_schema(nsp)));
+			return true;
+		}
+	}
+	return false;
 }
 
 /* NULL if there is nothing to replace. */
@@ -125,6 +107,11 @@ is_whole_row(const Node *node, Oid table)
 {
 	const List *fields = IsA(node, ColumnRef) ? ((const ColumnRef *) node)->fields : NIL;
 
+	check_stack_depth();
+	if (IsA(node, TypeCast))
+		return is_whole_row(((const TypeCast *) node)->arg, table) &&
+			   LookupTypeNameOid(NULL, ((const TypeCast *) node)->typeName, true) ==
+				   get_rel_type_id(table);
 	return fields != NIL && (IsA(llast(fields), A_Star) ||
 							 (list_length(fields) == 1 &&
 							  get_attnum(table, strVal(linitial(fields))) == InvalidAttrNumber));
@@ -139,14 +126,8 @@ remove_row_casts(Node *node, Oid *table)
 		return remove_row_casts((Node *) ((ColumnDef *) node)->constraints, table);
 	if (IsA(node, Constraint))
 		return remove_row_casts(((Constraint *) node)->raw_expr, table);
-	if (IsA(node, TypeCast))
-	{
-		TypeCast *cast = (TypeCast *) node;
-
-		if (is_whole_row(cast->arg, *table) &&
-			LookupTypeNameOid(NULL, cast->typeName, true) == get_rel_type_id(*table))
-			cast->typeName = makeTypeNameFromOid(RECORDOID, -1);
-	}
+	if (IsA(node, TypeCast) && is_whole_row(node, *table))
+		((TypeCast *) node)->typeName = makeTypeNameFromOid(RECORDOID, -1);
 	return raw_expression_tree_walker(node, remove_row_casts, table);
 }
 

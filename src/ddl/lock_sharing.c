@@ -39,13 +39,12 @@ refuse_if_held(Oid relid, LOCKMASK modes)
 }
 
 static LOCKMASK
-conflicts_of(LOCKMODE wanted)
+conflicts_of(const PaxosDdlLock *lock)
 {
-	LOCKMASK modes = 0;
+	LOCKTAG tag;
 
-	for (LOCKMODE mode = AccessShareLock; mode <= AccessExclusiveLock; mode++)
-		modes |= DoLockModesConflict(mode, wanted) ? LOCKBIT_ON(mode) : 0;
-	return modes;
+	SET_LOCKTAG_RELATION(tag, MyDatabaseId, lock->relid);
+	return GetLockTagsMethodTable(&tag)->conflictTab[lock->mode];
 }
 
 static LOCKMASK
@@ -64,7 +63,7 @@ modes_for_function(const PaxosDdlOp *op)
 	{
 		const PaxosDdlLock *lock = lfirst(lc);
 
-		refuse_if_held(lock->relid, conflicts_of(lock->mode) & ~shared);
+		refuse_if_held(lock->relid, conflicts_of(lock) & ~shared);
 	}
 
 	/* DDL has checked rows under these locks, as for a foreign key. */

@@ -18,13 +18,12 @@
 #include "commands/extension.h"
 #include "miscadmin.h"
 #include "utils/acl.h"
-#include "utils/builtins.h"
 #include "utils/guc.h"
 #include "utils/lsyscache.h"
-#include "utils/varlena.h"
 
 #include "apply/statement.h"
 #include "base/compat.h"
+#include "base/search_path.h"
 #include "base/stand_aside.h"
 #include "base/subtransaction.h"
 #include "base/trial.h"
@@ -100,33 +99,28 @@ attempt_as(PaxosUtility u, Oid role)
 }
 
 /*
- * The current user's search path, in a form that has the same meaning for the role; NULL if there is none.  "$user" would
- * mean another schema, and PostgreSQL skips those on which a role lacks USAGE.
+ * Gives the search path a form that means the same to the role, or returns false.  "$user" would mean another schema, and
+ * PostgreSQL skips those on which a role lacks USAGE.
  */
-static char *
-search_path_for(Oid role)
+static bool
+set_search_path_for(Oid role)
 {
-	StringInfoData path;
-	List *names;
+	List *entries = NIL;
 	ListCell *lc;
 
-	if (!SplitIdentifierString(pstrdup(namespace_search_path), ',', &names))
-		elog(ERROR, "invalid list syntax");
-	initStringInfo(&path);
-	foreach (lc, names)
+	foreach (lc, paxos_search_path())
 	{
-		char *name =
-			strcmp(lfirst(lc), "$user") == 0 ? GetUserNameFromId(GetUserId(), false) : lfirst(lc);
-		Oid nsp = get_namespace_oid(name, true);
+		Oid nsp = paxos_search_path_schema(lfirst(lc));
 
-		if (OidIsValid(nsp) && PaxosSchemaAclCheck(nsp, role, ACL_USAGE) != ACLCHECK_OK &&
-			PaxosSchemaAclCheck(nsp, GetUserId(), ACL_USAGE) == ACLCHECK_OK)
-			return NULL;
-		if (OidIsValid(nsp) ? PaxosSchemaAclCheck(nsp, GetUserId(), ACL_USAGE) == ACLCHECK_OK
-							: strcmp(name, "pg_temp") == 0)
-			appendStringInfo(&path, "%s%s", path.len > 0 ? ", " : "", quote_identifier(name));
+		if (OidIsValid(nsp) && PaxosSchemaAclCheck(nsp, role, ACL_USAGE) != ACLCHECK_OK)
+			return false;
+		if (OidIsValid(nsp) && strcmp(lfirst(lc), PAXOS_SCHEMA_OF_USER) == 0)
+			entries = lappend(entries, GetUserNameFromId(GetUserId(), false));
+		else if (OidIsValid(nsp) || strcmp(lfirst(lc), "pg_temp") == 0)
+			entries = lappend(entries, lfirst(lc));
 	}
-	return path.data;
+	paxos_search_path_set(entries);
+	return true;
 }
 
 /*
@@ -137,16 +131,9 @@ search_path_for(Oid role)
 static bool
 succeeds_as(PaxosUtility *u, Oid owner)
 {
-	char *path = search_path_for(owner);
-	int nest_level;
-	bool succeeded;
+	int nest_level = NewGUCNestLevel();
+	bool succeeded = set_search_path_for(owner) && attempt_as(*u, owner);
 
-	if (path == NULL)
-		return false;
-	nest_level = NewGUCNestLevel();
-	(void) set_config_option("search_path", path, PGC_USERSET, PGC_S_SESSION, GUC_ACTION_SAVE, true,
-							 ERROR, false);
-	succeeded = attempt_as(*u, owner);
 	AtEOXact_GUC(true, nest_level);
 	return succeeded;
 }

@@ -50,30 +50,28 @@
 #include "catalog/pg_type.h"
 #include "commands/extension.h"
 #include "commands/trigger.h"
-#include "ddl/explain.h"
 #include "fmgr.h"
-#include "hooks/domain_check.h"
 #include "miscadmin.h"
 #include "parser/parse_node.h"
 #include "tcop/utility.h"
 #include "utils/acl.h"
-#include "utils/builtins.h"
-#include "utils/guc.h"
 #include "utils/lsyscache.h"
 #include "utils/memutils.h"
 #include "utils/plancache.h"
 #include "utils/regproc.h"
 #include "utils/syscache.h"
-#include "utils/varlena.h"
 
 #include "apply/extension.h"
 #include "base/compat.h"
 #include "base/compiled_function.h"
 #include "base/error.h"
 #include "base/own_objects.h"
+#include "base/search_path.h"
 #include "base/stand_aside.h"
 #include "base/trial.h"
 #include "base/utility.h"
+#include "ddl/explain.h"
+#include "hooks/domain_check.h"
 #include "hooks/index_function.h"
 #include "hooks/inlining.h"
 #include "hooks/own_access.h"
@@ -515,23 +513,17 @@ paxos_user_code_is_of_event_trigger(Oid function)
 static void
 ignore_schema_of_user(void)
 {
-	StringInfoData path;
-	List *names;
-	bool found = false;
+	List *entries = paxos_search_path();
+	List *others = NIL;
 	ListCell *lc;
 
-	(void) SplitIdentifierString(pstrdup(namespace_search_path), ',', &names);
-	initStringInfo(&path);
-	foreach (lc, names)
+	foreach (lc, entries)
 	{
-		if (strcmp(lfirst(lc), "$user") == 0)
-			found = true;
-		else
-			appendStringInfo(&path, "%s%s", path.len > 0 ? ", " : "", quote_identifier(lfirst(lc)));
+		if (strcmp(lfirst(lc), PAXOS_SCHEMA_OF_USER) != 0)
+			others = lappend(others, lfirst(lc));
 	}
-	if (found)
-		(void) set_config_option("search_path", path.data, PGC_USERSET, PGC_S_SESSION,
-								 GUC_ACTION_SAVE, true, ERROR, false);
+	if (list_length(others) < list_length(entries))
+		paxos_search_path_set(others);
 }
 
 static void

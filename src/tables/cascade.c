@@ -383,6 +383,7 @@ goes_with_constraint(Oid constraint, Oid table, const char *name)
 	const FormData_pg_constraint *form = row != NULL ? (Form_pg_constraint) GETSTRUCT(row) : NULL;
 	ListCell *lc;
 
+	check_stack_depth();
 	if (form == NULL || strcmp(NameStr(form->conname), name) != 0)
 		return false;
 	foreach (lc, !form->conislocal && form->coninhcount == 1 ? paxos_parents(form->conrelid) : NIL)

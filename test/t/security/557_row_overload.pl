@@ -71,7 +71,7 @@ $guest->close;
 
 $n1->sql('SELECT paxos_unreplicate_database()');
 is($n1->try($_)->{err}, '', "the row can be cast to its own type: $_")
-  for 'DROP TRIGGER g ON t; ' . trigger('NEW::t IS DISTINCT FROM OLD::t'), 'ALTER TABLE t ADD CHECK (t::t IS NOT NULL)',
+  for 'DROP TRIGGER g ON t; ' . trigger('NEW::t IS DISTINCT FROM OLD::t'), 'ALTER TABLE t ADD CHECK (t::t IS NOT NULL)', 'ALTER TABLE t ADD CHECK (t::t::t IS NOT NULL)',
   'ALTER TABLE t ADD w int CHECK (t::t IS NOT NULL)', 'CREATE POLICY whole ON t USING (t::t IS NULL)';
 $n1->fails('SET search_path = app, public; CREATE POLICY mine ON t USING (ok(t))', '0A000', qr/takes the row type of the table/, 'a policy');
 
