@@ -60,9 +60,9 @@
 #include "base/worker_settings.h"
 #include "command/value_check.h"
 #include "core/px_table.h"
-#include "ddl/convertible.h"
 #include "ddl/inventory.h"
 #include "ddl/members.h"
+#include "deparse/convertible.h"
 #include "deparse/object.h"
 #include "deparse/query.h"
 #include "deparse/table.h"
@@ -272,7 +272,7 @@ check_object(void *arg)
 						errdetail("Objects of this kind are always local."), errhint("Drop it.")));
 	check_owning_view(address);
 	if (address->classId == RelationRelationId)
-		paxos_check_convertible(address->objectId);
+		paxos_require_convertible(address->objectId, ERRCODE_FEATURE_NOT_SUPPORTED);
 	object->definition = paxos_object_definition(address);
 	paxos_object_needs_new(&op, address);
 	paxos_loadable_check_new(address);
@@ -731,7 +731,7 @@ static void
 check_original(void *table)
 {
 	paxos_loadable_check_new(&(ObjectAddress){RelationRelationId, ((Table *) table)->relid, 0});
-	paxos_check_convertible(((Table *) table)->relid);
+	paxos_require_convertible(((Table *) table)->relid, ERRCODE_FEATURE_NOT_SUPPORTED);
 }
 
 static void

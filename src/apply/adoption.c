@@ -29,6 +29,7 @@
 
 #include "apply/adoption.h"
 #include "base/compat.h"
+#include "deparse/convertible.h"
 #include "deparse/object.h"
 #include "session/yield.h"
 #include "tables/object.h"
@@ -119,6 +120,7 @@ paxos_adoption_check_view(const ObjectAddress *object)
 			check_replicated(view, RewriteRelationId, rel->rd_rules->rules[i]->ruleId);
 	}
 	relation_close(rel, AccessShareLock);
+	paxos_require_convertible(view, ERRCODE_DUPLICATE_OBJECT);
 }
 
 /* A schema is locked if it really changes (hooks/dependents.c).  Any role may "give" one to its owner. */

@@ -14,7 +14,7 @@ extern bool paxos_adoption_find(ObjectType type, Node *name, ObjectAddress *obje
 /* The statements for what an object has beyond its definition and must be equal on all nodes, such as NOT VALID constraints. */
 extern List *paxos_adoption_extras(const ObjectAddress *object);
 
-/* Raises an error if the object is a view that has a local trigger or rule. */
+/* Raises an error if the object is a view that has a local trigger or rule, or parts of a table. */
 extern void paxos_adoption_check_view(const ObjectAddress *object);
 
 /* A local statement has changed the object.  Waits for a transaction that is making it replicated, and keeps others from doing so. */

@@ -85,7 +85,6 @@
 #include "ddl/callees.h"
 #include "ddl/clauses.h"
 #include "ddl/conversion_lock.h"
-#include "ddl/convertible.h"
 #include "ddl/heavy.h"
 #include "ddl/index_code.h"
 #include "ddl/kept_privileges.h"
@@ -94,6 +93,7 @@
 #include "ddl/since_trial.h"
 #include "ddl/statement.h"
 #include "ddl/transaction.h"
+#include "deparse/convertible.h"
 #include "deparse/query.h"
 #include "deparse/sequence.h"
 #include "deparse/table.h"
@@ -226,7 +226,7 @@ check_table(Relation rel)
 								"Drop it, and add it again between consensus tables afterwards.");
 	if (has_user_trigger(rel))
 		paxos_ddl_not_supported("a trigger", "Drop it, and create it again afterwards.");
-	paxos_check_convertible(relid);
+	paxos_require_convertible(relid, ERRCODE_FEATURE_NOT_SUPPORTED);
 	paxos_reparse_check_fields_of_table(relid);
 	paxos_check_serial_columns(rel);
 	check_owned_sequences(rel);

@@ -42,7 +42,6 @@
 #include "base/version.h"
 #include "command/command.h"
 #include "ddl/conversion_lock.h"
-#include "ddl/convertible.h"
 #include "ddl/kept_privileges.h"
 #include "ddl/members.h"
 #include "ddl/partition_tree.h"
@@ -51,6 +50,7 @@
 #include "ddl/sequence.h"
 #include "ddl/statement.h"
 #include "ddl/subject.h"
+#include "deparse/convertible.h"
 #include "deparse/sequence.h"
 #include "deparse/table.h"
 #include "tables/inheritance.h"
@@ -434,7 +434,7 @@ check_may_own(const PaxosAlter *s, Oid sequence, const char *column)
 			"It must be logged, owned and used by nothing else, and have no INCREMENT, CYCLE or "
 			"small MAXVALUE.");
 	ReleaseSysCache(tuple);
-	paxos_check_convertible(sequence);
+	paxos_require_convertible(sequence, ERRCODE_FEATURE_NOT_SUPPORTED);
 
 	/* A dump has no default for a column that has lost NOT NULL. */
 	as_needed.attnotnull |= paxos_restoring() && default_comes_later(s, att);

@@ -1,4 +1,4 @@
-# A table is not converted in a state that other nodes would not get (src/ddl/convertible.c).
+# A table is not converted in a state that other nodes would not get (src/deparse/convertible.c).
 use strict;
 use warnings;
 use PaxosCluster;
@@ -70,6 +70,7 @@ if ($n->sql('SHOW server_version_num') < 160_000)
 	is_obstacle('with NULLS NOT DISTINCT', "CREATE TABLE t (id int) USING paxos; $key");
 	$n->sql('CREATE TABLE t (id int); CREATE TABLE v (id int CHECK (id > 0)); CREATE RULE "_RETURN" AS ON SELECT TO v DO INSTEAD SELECT 1 AS id');
 	is_obstacle('with parts of a table', $conversions[1]);
+	like($_->try(q{SET paxos.ddl = 'all'; CREATE OR REPLACE VIEW v AS SELECT 1 AS id})->{err}, qr/with parts of a table/, 'nor is it taken over') for $n, $m;
 	$n->sql('DROP VIEW v');
 }
 

@@ -9,7 +9,7 @@
  */
 #include "postgres.h"
 
-#include "ddl/convertible.h"
+#include "deparse/convertible.h"
 #include "deparse/query.h"
 
 /* Each query describes what it finds in relation $1. */
@@ -43,16 +43,16 @@ static const struct
 };
 
 void
-paxos_check_convertible(Oid relid)
+paxos_require_convertible(Oid relid, int sqlstate)
 {
 	for (int i = 0; i < lengthof(states); i++)
 	{
 		List *found = paxos_ddl_texts_of(states[i].query, relid);
 
 		if (found != NIL)
-			ereport(ERROR, (errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-							errmsg("%s cannot be replicated", (char *) linitial(found)),
-							errdetail("Other nodes would create the relation differently."),
-							errhint("%s", states[i].hint)));
+			ereport(ERROR,
+					(errcode(sqlstate), errmsg("%s cannot be replicated", (char *) linitial(found)),
+					 errdetail("Other nodes would create the relation differently."),
+					 errhint("%s", states[i].hint)));
 	}
 }
