@@ -23,6 +23,7 @@ Oid paxos_installing_for = InvalidOid;
 
 bool paxos_refuses_user_code = false;
 bool paxos_trying_as_owner = false;
+bool paxos_creating_as_schema_owner = false;
 bool paxos_applying = false;
 bool paxos_applying_ahead = false;
 

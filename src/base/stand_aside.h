@@ -39,6 +39,9 @@ extern bool paxos_refuses_user_code;
 /* A trial runs as another role than its issuer, and may enter only compiled functions (ddl/owner_privileges.c). */
 extern bool paxos_trying_as_owner;
 
+/* The elements of CREATE SCHEMA run as statements of another role than its issuer (ddl/split_table.c). */
+extern bool paxos_creating_as_schema_owner;
+
 /* True in the learner process while it applies (hooks stand aside). */
 extern bool paxos_applying;
 

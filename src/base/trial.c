@@ -19,6 +19,7 @@
 #include "miscadmin.h"
 #include "storage/lmgr.h"
 #include "tcop/utility.h"
+#include "utils/acl.h"
 #include "utils/builtins.h"
 #include "utils/guc.h"
 #include "utils/inval.h"
@@ -102,6 +103,13 @@ bool
 paxos_is_for_issuer(void)
 {
 	return paxos_trying || OidIsValid(paxos_acting_for) || (paxos_has_powers() && !paxos_applying);
+}
+
+bool
+paxos_is_for_ordinary_role(void)
+{
+	return paxos_is_for_issuer() &&
+		   !has_privs_of_role(paxos_trying_for, get_role_oid(PAXOS_PEER_ROLE, true));
 }
 
 Oid

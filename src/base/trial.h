@@ -132,6 +132,9 @@ extern bool paxos_runs_replicated_ddl(void);
 /* Can the current user be another than the role that has issued the statement?  That role is then paxos_trying_for. */
 extern bool paxos_is_for_issuer(void);
 
+/* The same, and that role is neither a superuser nor a node's. */
+extern bool paxos_is_for_ordinary_role(void);
+
 /* Before that becomes true. */
 extern void paxos_note_issuer(void);
 

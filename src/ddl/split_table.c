@@ -20,7 +20,6 @@
 #include "miscadmin.h"
 #include "nodes/makefuncs.h"
 #include "parser/parse_utilcmd.h"
-#include "parser/scansup.h"
 #include "storage/lmgr.h"
 #include "tcop/utility.h"
 #include "utils/acl.h"
@@ -30,6 +29,8 @@
 
 #include "apply/alter.h"
 #include "apply/sequence.h"
+#include "base/search_path.h"
+#include "base/stand_aside.h"
 #include "base/trial.h"
 #include "base/version.h"
 #include "ddl/foreign_key.h"
@@ -561,18 +562,6 @@ paxos_split_drop_index(PaxosUtility *u, DropStmt *stmt)
 	return true;
 }
 
-static void
-search_first(const char *schema)
-{
-	const char *path = GetConfigOption("search_path", false, false);
-
-	while (scanner_isspace(*path))
-		path++;
-	(void) set_config_option("search_path",
-							 *path == '\0' ? schema : psprintf("%s, %s", schema, path), PGC_USERSET,
-							 PGC_S_SESSION, GUC_ACTION_SAVE, true, ERROR, false);
-}
-
 /* ---- CREATE SCHEMA ---- */
 
 /* As in PostgreSQL, the owner creates the elements, with the schema first in the search path. */
@@ -590,10 +579,11 @@ paxos_split_create_schema(PaxosUtility *u, const CreateSchemaStmt *stmt)
 	run_parts(u, list_make1(empty));
 
 	nest_level = NewGUCNestLevel();
-	search_first(quote_identifier(stmt->schemaname));
+	paxos_search_path_set(lcons(stmt->schemaname, paxos_search_path()));
 	GetUserIdAndSecContext(&user, &security);
 	SetUserIdAndSecContext(owner, security | SECURITY_LOCAL_USERID_CHANGE);
-	run_parts(u, transformCreateSchemaStmtElements(elements, stmt->schemaname));
+	PAXOS_WITH_FLAG(paxos_creating_as_schema_owner, owner != user,
+					run_parts(u, transformCreateSchemaStmtElements(elements, stmt->schemaname)));
 	SetUserIdAndSecContext(user, security);
 	AtEOXact_GUC(true, nest_level);
 }

@@ -24,54 +24,44 @@
  *
  * The functions of indexes are an exception to the second rule, and have their own (hooks/index_function.c).
  *
- * Neither rule applies to an event trigger, which only a superuser can create.  But its author can count on
- * its running as the role that issues the DDL, and that role can make it call a function of its own, with
- * its search path or a temporary table.  So in a session the trigger runs as that role, whichever user we
- * have become, and both rules do apply to that role's functions.
+ * Neither rule applies to an event trigger (hooks/event_trigger.c), which only a superuser can create.  But the role that issues
+ * the DDL can make it call a function of its own, with its search path or a temporary table.  So both apply to that role's functions.
  *
  * An ordinary event trigger fires only in the trial, which is rolled back.  In a replicated database it must
  * therefore not change a table.
  *
- * State: the outermost event trigger function that is running, and the user that it has replaced.
+ * State: the previous hook.
  */
 #include "postgres.h"
 
-#include "access/genam.h"
 #include "access/htup_details.h"
-#include "access/table.h"
 #include "access/transam.h"
 #include "access/xact.h"
 #include "catalog/dependency.h"
-#include "catalog/namespace.h"
 #include "catalog/pg_class.h"
-#include "catalog/pg_event_trigger.h"
 #include "catalog/pg_language.h"
 #include "catalog/pg_proc.h"
 #include "catalog/pg_type.h"
 #include "commands/extension.h"
-#include "commands/trigger.h"
 #include "fmgr.h"
 #include "miscadmin.h"
 #include "parser/parse_node.h"
 #include "tcop/utility.h"
 #include "utils/acl.h"
 #include "utils/lsyscache.h"
-#include "utils/memutils.h"
-#include "utils/plancache.h"
 #include "utils/regproc.h"
 #include "utils/syscache.h"
 
 #include "apply/extension.h"
 #include "base/compat.h"
-#include "base/compiled_function.h"
 #include "base/error.h"
 #include "base/own_objects.h"
-#include "base/search_path.h"
 #include "base/stand_aside.h"
 #include "base/trial.h"
 #include "base/utility.h"
 #include "ddl/explain.h"
 #include "hooks/domain_check.h"
+#include "hooks/event_trigger.h"
 #include "hooks/index_function.h"
 #include "hooks/inlining.h"
 #include "hooks/own_access.h"
@@ -83,15 +73,6 @@
 #include "tables/table.h"
 
 static fmgr_hook_type previous_fmgr = NULL;
-
-static const FmgrInfo *event_trigger = NULL;
-static bool calls_issuer = false; /* it has called a function of the role that issued the DDL */
-
-/* Event triggers can run as several roles in one process, for which a name can mean different types. */
-static PaxosCompiled compiled;
-
-static Oid replaced_user = InvalidOid;
-static int replaced_security;
 
 /* ---- functions ---- */
 
@@ -182,14 +163,6 @@ definition_of(Oid function)
 	return form;
 }
 
-/* Other nodes try statements here as the learner would execute them. */
-static bool
-is_tried_for_ordinary_role(void)
-{
-	return paxos_is_for_issuer() &&
-		   !has_privs_of_role(paxos_trying_for, get_role_oid(PAXOS_PEER_ROLE, true));
-}
-
 /* The session can have left the role with SET ROLE. */
 static bool
 is_issuers_role(Oid role)
@@ -202,9 +175,10 @@ is_issuers_role(Oid role)
 static bool
 is_issuers(Oid function)
 {
-	return event_trigger != NULL && function >= FirstNormalObjectId &&
-		   is_tried_for_ordinary_role() && is_issuers_role(definition_of(function).proowner) &&
-		   !has_privs_of_role(paxos_trying_for, definition_of(event_trigger->fn_oid).proowner);
+	return paxos_event_trigger() != NULL && function >= FirstNormalObjectId &&
+		   paxos_is_for_ordinary_role() && is_issuers_role(definition_of(function).proowner) &&
+		   !has_privs_of_role(paxos_trying_for,
+							  definition_of(paxos_event_trigger()->function).proowner);
 }
 
 /* The script of an extension that a snapshot brings, or that a command updates, is the server's own code. */
@@ -212,7 +186,7 @@ static bool
 runs_script(void)
 {
 	return creating_extension &&
-		   (paxos_applying || (paxos_updating_extension && event_trigger == NULL));
+		   (paxos_applying || (paxos_updating_extension && paxos_event_trigger() == NULL));
 }
 
 static bool
@@ -251,39 +225,18 @@ static bool
 is_closed_to_issuer(Oid function)
 {
 	return function >= FirstNormalObjectId && paxos_has_powers() && !paxos_applying &&
-		   event_trigger == NULL && can_be_simplified(function) && superuser() &&
-		   is_tried_for_ordinary_role() &&
+		   paxos_event_trigger() == NULL && can_be_simplified(function) && superuser() &&
+		   paxos_is_for_ordinary_role() &&
 		   PaxosFunctionAclCheck(function, paxos_trying_for) != ACLCHECK_OK &&
 		   !paxos_is_own_object(ProcedureRelationId, function);
-}
-
-/* The name of an enabled event trigger with this function, or NULL.  'for_origin': one that does not fire when DDL is applied. */
-static char *
-trigger_with(Oid function, bool for_origin)
-{
-	Relation rel = table_open(EventTriggerRelationId, AccessShareLock);
-	SysScanDesc scan = systable_beginscan(rel, InvalidOid, false, NULL, 0, NULL);
-	char *name = NULL;
-	HeapTuple tuple;
-
-	while (name == NULL && HeapTupleIsValid(tuple = systable_getnext(scan)))
-	{
-		Form_pg_event_trigger form = (Form_pg_event_trigger) GETSTRUCT(tuple);
-
-		if (form->evtfoid == function && form->evtenabled != TRIGGER_DISABLED &&
-			(!for_origin || form->evtenabled == TRIGGER_FIRES_ON_ORIGIN))
-			name = pstrdup(NameStr(form->evtname));
-	}
-	systable_endscan(scan);
-	table_close(rel, AccessShareLock);
-	return name;
 }
 
 /* The result type proves nothing: any role can declare it, and PL/Perl lets an expression call such a function. */
 static bool
 has_event_trigger(Oid function)
 {
-	return get_func_rettype(function) == EVENT_TRIGGEROID && trigger_with(function, false) != NULL;
+	return get_func_rettype(function) == EVENT_TRIGGEROID &&
+		   paxos_event_trigger_with(function, false) != NULL;
 }
 
 /* It would run with the login and the settings of a node. */
@@ -296,18 +249,17 @@ is_installers(Oid function)
 		   !paxos_function_is_compiled(function);
 }
 
-/* While a statement runs as another role, its event triggers still run as the issuer. */
 static bool
 is_limited(void)
 {
-	return paxos_limits_user_code() || (OidIsValid(paxos_acting_for) && event_trigger == NULL);
+	return paxos_limits_user_code() || OidIsValid(paxos_acting_for);
 }
 
 static bool
 needs_issuer(Oid function)
 {
-	return paxos_trying_as_owner && event_trigger == NULL && function >= FirstNormalObjectId &&
-		   !paxos_function_is_compiled(function);
+	return paxos_trying_as_owner && paxos_event_trigger() == NULL &&
+		   function >= FirstNormalObjectId && !paxos_function_is_compiled(function);
 }
 
 bool
@@ -317,18 +269,20 @@ paxos_user_code_is_refused(Oid function)
 		return false;
 	if (is_closed_to_issuer(function) || is_installers(function) || needs_issuer(function))
 		return true;
-	return is_limited() && (event_trigger == NULL || is_issuers(function)) && !may_run(function);
+	return is_limited() && (paxos_event_trigger() == NULL || is_issuers(function)) &&
+		   !may_run(function);
 }
 
 static void
 check_call(Oid function, bool is_admitted)
 {
-	calls_issuer = calls_issuer || is_issuers(function);
+	if (is_issuers(function))
+		paxos_event_trigger()->calls_issuer = true;
 	if (!paxos_user_code_is_refused(function) || (is_admitted && !needs_issuer(function)))
 		return;
 	if (is_closed_to_issuer(function))
 		aclcheck_error(ACLCHECK_NO_PRIV, OBJECT_FUNCTION, get_func_name(function));
-	if (event_trigger == NULL && !is_reading_constant() &&
+	if (paxos_event_trigger() == NULL && !is_reading_constant() &&
 		func_volatile(function) == PROVOLATILE_IMMUTABLE &&
 		paxos_object_id(ProcedureRelationId, function) != 0)
 		ereport(ERROR,
@@ -382,8 +336,9 @@ paxos_user_code_check_statement(const PlannedStmt *stmt, const char *text)
 {
 	Node *parse = stmt->utilityStmt;
 
-	if (!stmt->canSetTag || (event_trigger != NULL && !calls_issuer) || paxos_trial_runs(text) ||
-		runs_script())
+	if (!stmt->canSetTag ||
+		(paxos_event_trigger() != NULL && !paxos_event_trigger()->calls_issuer) ||
+		paxos_trial_runs(text) || runs_script())
 		return;
 	if (IsA(parse, LockStmt))
 		paxos_own_check_lock((LockStmt *) parse);
@@ -403,10 +358,10 @@ paxos_user_code_check_write(Oid table)
 {
 	char *trigger;
 
-	if (event_trigger == NULL || get_rel_persistence(table) == RELPERSISTENCE_TEMP ||
+	if (paxos_event_trigger() == NULL || get_rel_persistence(table) == RELPERSISTENCE_TEMP ||
 		paxos_is_consensus_table(table) || !paxos_database_replicated())
 		return;
-	trigger = trigger_with(event_trigger->fn_oid, true);
+	trigger = paxos_event_trigger_with(paxos_event_trigger()->function, true);
 	if (trigger != NULL)
 		ereport(ERROR,
 				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
@@ -468,8 +423,10 @@ paxos_user_code_check_rules(const PlannedStmt *stmt)
 
 	if (OidIsValid(paxos_installing_for))
 		refuse_installers_relations(stmt);
-	if (event_trigger == NULL || !paxos_has_disabled_triggers() || !is_tried_for_ordinary_role() ||
-		has_privs_of_role(paxos_trying_for, definition_of(event_trigger->fn_oid).proowner))
+	if (paxos_event_trigger() == NULL || !paxos_has_disabled_triggers() ||
+		!paxos_is_for_ordinary_role() ||
+		has_privs_of_role(paxos_trying_for,
+						  definition_of(paxos_event_trigger()->function).proowner))
 		return;
 	foreach (lc, stmt->rtable)
 	{
@@ -493,122 +450,26 @@ paxos_user_code_check_rules(const PlannedStmt *stmt)
 	}
 }
 
-static bool
-can_be_event_trigger(Oid function)
-{
-	return (paxos_is_for_issuer() || paxos_applying) &&
-		   get_func_rettype(function) == EVENT_TRIGGEROID;
-}
-
 bool
 paxos_user_code_is_of_event_trigger(Oid function)
 {
-	return can_be_event_trigger(function) || is_issuers(function) ||
-		   (event_trigger != NULL && function >= FirstNormalObjectId &&
-			!paxos_function_is_compiled(function) &&
-			definition_of(function).prolang != SQLlanguageId);
+	return paxos_event_trigger_needs_hook(function) || is_issuers(function);
 }
 
-/* A SET clause must not lead the apply worker into the schema of a table's owner.  The function manager restores the value. */
-static void
-ignore_schema_of_user(void)
-{
-	List *entries = paxos_search_path();
-	List *others = NIL;
-	ListCell *lc;
-
-	foreach (lc, entries)
-	{
-		if (strcmp(lfirst(lc), PAXOS_SCHEMA_OF_USER) != 0)
-			others = lappend(others, lfirst(lc));
-	}
-	if (list_length(others) < list_length(entries))
-		paxos_search_path_set(others);
-}
-
-static void
-prepare_call_in_trigger(FmgrInfo *function)
-{
-	if (paxos_applying &&
-		!heap_attisnull(paxos_function_row(function->fn_oid), Anum_pg_proc_proconfig, NULL) &&
-		!has_privs_of_role(GetUserId(), definition_of(function->fn_oid).proowner))
-		ignore_schema_of_user();
-	if (!paxos_function_is_compiled(function->fn_oid))
-		paxos_compiled_require_fresh(&compiled, function);
-}
-
-static void
-enter_event_trigger(FmgrInfo *function)
-{
-	/* PostgreSQL fires the triggers that it has listed before the first one. */
-	if (!has_event_trigger(function->fn_oid))
-		ereport(ERROR, (errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
-						errmsg("an event trigger was disabled or dropped during replicated DDL"),
-						errhint("The statement might succeed if retried.")));
-
-	/* What a worker does must not depend on when it has started. */
-	compiled.takes_any = !(paxos_applying && MyBackendType == B_BG_WORKER);
-	paxos_compiled_forget(&compiled);
-	prepare_call_in_trigger(function);
-
-	/* Only leave_event_trigger() forgets the replaced user, so whatever can fail comes first. */
-	if ((is_tried_for_ordinary_role() || paxos_trying_as_owner) &&
-		!definition_of(function->fn_oid).prosecdef)
-	{
-		GetUserIdAndSecContext(&replaced_user, &replaced_security);
-		SetUserIdAndSecContext(paxos_trying_for, replaced_security | SECURITY_LOCAL_USERID_CHANGE);
-	}
-
-	/* The issuer's code can have run before, and have prepared expressions whose calls on_call() would not see. */
-	if (is_tried_for_ordinary_role())
-		ResetPlanCache();
-	event_trigger = function;
-}
-
-/* With RAISE a trigger rejects the statement, which it has to do on all nodes alike. */
-static void
-note_failed_trigger(void)
-{
-	MemoryContext caller = MemoryContextSwitchTo(TopTransactionContext);
-	const char *source = CopyErrorData()->funcname;
-
-	if (source == NULL || strcmp(source, "exec_stmt_raise") != 0)
-		paxos_err_local();
-	MemoryContextSwitchTo(caller);
-}
-
-static void
-leave_event_trigger(bool succeeded)
-{
-	if (!succeeded && paxos_applying && MyBackendType == B_BG_WORKER)
-		note_failed_trigger();
-	if (OidIsValid(replaced_user))
-		SetUserIdAndSecContext(replaced_user, replaced_security);
-	replaced_user = InvalidOid;
-	event_trigger = NULL;
-	calls_issuer = false;
-}
-
-/* No catalog can be read after an error, so the function that was counted is remembered. */
 static void
 on_call(FmgrHookEventType event, FmgrInfo *function, Datum *arg)
 {
 	if (previous_fmgr != NULL)
 		previous_fmgr(event, function, arg);
-	if (event == FHET_START && event_trigger == NULL && function->fn_expr == NULL &&
-		can_be_event_trigger(function->fn_oid))
-		enter_event_trigger(function);
-	else if (event == FHET_START)
+	if (event != FHET_START)
+		paxos_index_function_leave(function, event == FHET_END);
+	else if (!paxos_event_trigger_enter(function))
 	{
 		check_call(function->fn_oid, paxos_index_function_admits(function));
-		if (event_trigger != NULL)
-			prepare_call_in_trigger(function);
+		if (paxos_event_trigger() != NULL)
+			paxos_event_trigger_prepare_call(function);
 		paxos_index_function_enter(function);
 	}
-	else if (function == event_trigger)
-		leave_event_trigger(event == FHET_END);
-	else
-		paxos_index_function_leave(function, event == FHET_END);
 }
 
 void
