@@ -26,6 +26,7 @@
 #include "catalog/pg_db_role_setting.h"
 #include "catalog/pg_type.h"
 #include "commands/trigger.h"
+#include "executor/executor.h"
 #include "executor/spi.h"
 #include "miscadmin.h"
 #include "pgstat.h"
@@ -234,6 +235,7 @@ check_swept(const PaxosSessionKey *key, ArrayType *sessions)
 							   paxos_qualified_name(key->table))));
 }
 
+/* Like a referential action, it only queues its AFTER triggers: a foreign key between two swept tables must be checked last. */
 static void
 sweep_key(const PaxosSessionKey *key, Datum sessions)
 {
@@ -244,21 +246,45 @@ sweep_key(const PaxosSessionKey *key, Datum sessions)
 	const char *sql = psprintf("%s WHERE %s = ANY ($1)", action, column);
 	Oid type = INT8ARRAYOID;
 	int nest_level = NewGUCNestLevel();
+	SPIPlanPtr plan;
 	int rc;
 
 	pgstat_report_activity(STATE_RUNNING, sql);
-	rc = SPI_execute_with_args(sql, 1, &type, &sessions, NULL, false, 0);
+	plan = SPI_prepare(sql, 1, &type);
+	rc = SPI_execute_snapshot(plan, &sessions, NULL, InvalidSnapshot, InvalidSnapshot, false, false,
+							  0);
 	if (rc < 0)
 		elog(ERROR, "could not execute \"%s\": %s", sql, SPI_result_code_string(rc));
 	AtEOXact_GUC(false, nest_level);
-	check_swept(key, DatumGetArrayTypeP(sessions));
+}
+
+/* FORCE ROW LEVEL SECURITY applies to them. */
+static void
+fire_triggers(void)
+{
+	EState *estate = CreateExecutorState();
+	int nest_level = NewGUCNestLevel();
+	Oid user;
+	int security;
+
+	GetUserIdAndSecContext(&user, &security);
+	SetUserIdAndSecContext(user, security & ~SECURITY_NOFORCE_RLS);
+	AfterTriggerEndQuery(estate);
+	SetUserIdAndSecContext(user, security);
+	AtEOXact_GUC(false, nest_level);
+	ExecResetTupleTable(estate->es_tupleTable, false);
+	ExecCloseResultRelations(estate);
+	FreeExecutorState(estate);
 }
 
 /* Leaves the security-restricted operation open for the commit. */
 static void
 sweep_tables(const int64 *sessions, int n)
 {
+	List *keys = NIL;
+	List *swept = NIL;
 	ListCell *lc;
+	ListCell *ls;
 
 	/* PostgreSQL's own referential actions ignore FORCE ROW LEVEL SECURITY, too. */
 	SetUserIdAndSecContext(job->owner, SECURITY_LOCAL_USERID_CHANGE |
@@ -266,13 +292,20 @@ sweep_tables(const int64 *sessions, int n)
 	AfterTriggerSetState(makeNode(ConstraintsSetStmt)); /* SET CONSTRAINTS ALL IMMEDIATE */
 	PushActiveSnapshot(GetTransactionSnapshot());
 	SPI_connect();
+	AfterTriggerBeginQuery();
 	foreach (lc, keys_of_owner())
 	{
 		Datum referenced = referenced_sessions(lfirst(lc), sessions, n);
 
-		if (referenced != (Datum) 0)
-			sweep_key(lfirst(lc), referenced);
+		if (referenced == (Datum) 0)
+			continue;
+		sweep_key(lfirst(lc), referenced);
+		keys = lappend(keys, lfirst(lc));
+		swept = lappend(swept, DatumGetArrayTypeP(referenced));
 	}
+	fire_triggers();
+	forboth (lc, keys, ls, swept)
+		check_swept(lfirst(lc), lfirst(ls));
 	SPI_finish();
 	PopActiveSnapshot();
 }

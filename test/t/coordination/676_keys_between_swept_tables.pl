@@ -1,0 +1,26 @@
+# Foreign keys between the tables that refer to a lease are checked when all have been swept (src/keeper/sweeper.c).
+use strict;
+use warnings;
+use PaxosCluster;
+use Test::More;
+
+my ($n) = PaxosCluster->new(nodes => 1)->nodes;
+$n->sql(<<'SQL');
+CREATE TABLE a (id int PRIMARY KEY, b int, lease bigint REFERENCES paxos.session ON DELETE CASCADE) USING paxos;
+CREATE TABLE b (id int PRIMARY KEY REFERENCES a, lease bigint REFERENCES paxos.session ON DELETE CASCADE) USING paxos;
+ALTER TABLE a ADD FOREIGN KEY (b) REFERENCES b INITIALLY DEFERRED;
+SELECT paxos_session_open('1h', session => g) FROM generate_series(1, 2) g;
+BEGIN;
+INSERT INTO a VALUES (1, 1, 1), (2, NULL, 2);
+INSERT INTO b VALUES (1, 1), (2, NULL);
+COMMIT;
+SELECT paxos_session_close(1);
+SQL
+$n->poll_sql('SELECT count(*) FROM paxos.session WHERE id = 1', 0);
+is($n->sql('SELECT id FROM a UNION SELECT id FROM b'), 2, 'rows that refer to each other go with their lease');
+
+$n->sql('SELECT paxos_session_close(2)');
+PaxosCluster::poll('the failed sweep', sub { $n->log_since(0) =~ /violates foreign key constraint "b_id_fkey"/ });
+is($n->sql('SELECT id FROM a'), 2, 'a row without a lease keeps the one that it refers to');
+
+done_testing;
