@@ -11,10 +11,13 @@
 #include "postgres.h"
 
 #include "access/htup_details.h"
+#include "catalog/pg_type.h"
 #include "fmgr.h"
 #include "miscadmin.h"
 #include "utils/builtins.h"
 #include "utils/jsonb.h"
+#include "utils/lsyscache.h"
+#include "utils/typcache.h"
 
 #include "command/command.h"
 #include "command/value_text.h"
@@ -172,6 +175,36 @@ put_default(PaxosColumn *out, PaxosApiTable *t, PaxosApiColumn *c, const JsonbVa
 }
 
 /*
+ * A command can only hold values of the column's precision.  None lies between a bound and its rounded value, so the comparison
+ * stays exact if it includes or excludes the latter.
+ */
+static uint8
+comparison_with_rounded(const PaxosApiColumn *c, uint8 op, char *text, Datum rounded)
+{
+	int32 typmod = c->typmod;
+	Oid type;
+	Oid input;
+	Oid parameter;
+	int order;
+
+	if (op != PAXOS_COND_LT && op != PAXOS_COND_LE && op != PAXOS_COND_GT && op != PAXOS_COND_GE)
+		return op;
+	type = getBaseTypeAndTypmod(c->type, &typmod);
+	if (typmod < 0 ||
+		(type != NUMERICOID && type != TIMEOID && type != TIMESTAMPOID && type != TIMESTAMPTZOID))
+		return op;
+	getTypeInputInfo(type, &input, &parameter);
+	order = DatumGetInt32(
+		FunctionCall2(&lookup_type_cache(type, TYPECACHE_CMP_PROC_FINFO)->cmp_proc_finfo, rounded,
+					  OidInputFunctionCall(input, text, parameter, -1)));
+	if (order == 0)
+		return op;
+	if (op == PAXOS_COND_LT || op == PAXOS_COND_LE)
+		return order < 0 ? PAXOS_COND_LE : PAXOS_COND_LT;
+	return order > 0 ? PAXOS_COND_GE : PAXOS_COND_GT;
+}
+
+/*
  * One JSON value as a value of the column: validated, in canonical text.  With += and -= it may
  * be of another type, and becomes an expression: '*op' says so.
  */
@@ -211,6 +244,8 @@ put_json(PaxosColumn *out, PaxosApiTable *t, PaxosApiColumn *c, JsonbValue *v, b
 		Datum value = InputFunctionCall(&c->input, text, c->ioparam, c->typmod);
 
 		paxos_api_put_value(out, c, value);
+		if (!sets)
+			*op = comparison_with_rounded(c, *op, text, value);
 	}
 
 	error_context_stack = callback.previous;
