@@ -8,7 +8,8 @@
  * row is in the right partition.
  *
  * The same goes for whatever has been computed from composite values, or has converted to a domain: ALTER TYPE and
- * ALTER DOMAIN can have changed these while the table was local (ddl/attribute.c).
+ * ALTER DOMAIN can have changed these while the table was local (ddl/attribute.c).  It also goes for built-in expressions that depend
+ * on settings (tables/setting_use.c).
  *
  * No state; all of it is part of the caller's transaction.
  */
@@ -47,6 +48,7 @@
 #include "tables/extension.h"
 #include "tables/function_catalog.h"
 #include "tables/origin_only.h"
+#include "tables/setting_use.h"
 #include "tables/stored_tree.h"
 
 /* For an index or a partitioned table, whether it is replicated yet or not. */
@@ -82,7 +84,7 @@ may_be_outdated(Oid relid, const List *types)
 {
 	Node *expressions = (Node *) paxos_stored_trees(&(ObjectAddress){RelationRelationId, relid, 0});
 	bool may = calls_users_code(relid) || paxos_expression_has_rows(expressions) ||
-			   converts_to_domain(expressions, NULL);
+			   converts_to_domain(expressions, NULL) || paxos_settings_used(expressions) != 0;
 
 	for (int i = 0; !may && i < list_length(types); i++)
 		may = paxos_type_holds_rows(list_nth_oid(types, i));
@@ -220,7 +222,7 @@ doubtful_columns(Relation rel, EState *estate)
 		if (column.att->attgenerated == ATTRIBUTE_GENERATED_STORED &&
 			!paxos_column_is_origin_only(desc, column.att->attnum))
 			expr = build_column_default(rel, column.att->attnum);
-		if (paxos_expression_has_rows(expr))
+		if (paxos_expression_has_rows(expr) || paxos_settings_used(expr) != 0)
 			column.generation = ExecPrepareExpr((Expr *) expr, estate);
 		if (column.generation != NULL || has_range_of_rows(column.att->atttypid))
 			columns = lappend(columns, memcpy(palloc(sizeof(column)), &column, sizeof(column)));
@@ -245,11 +247,14 @@ check_value(Relation rel, const Column *column, ExprContext *econtext)
 	if (computed_null != stored_null ||
 		(!stored_null &&
 		 strcmp(paxos_fixed_text(type, computed), paxos_fixed_text(type, stored)) != 0))
-		ereport(ERROR, (errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-						errmsg("generated column \"%s\" of table \"%s\" has outdated values",
-							   NameStr(column->att->attname), RelationGetRelationName(rel)),
-						errdetail("A composite type that it uses has been altered."),
-						errhint("Drop the column, and add it again.")));
+		ereport(
+			ERROR,
+			(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+			 errmsg("generated column \"%s\" of table \"%s\" has outdated values",
+					NameStr(column->att->attname), RelationGetRelationName(rel)),
+			 errdetail(
+				 "A composite type that it uses has been altered, or its values depend on settings."),
+			 errhint("Drop the column, and add it again.")));
 }
 
 static void

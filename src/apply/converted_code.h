@@ -10,7 +10,7 @@
 /* The OIDs of the indexes of this locked table that its conversion rebuilds. */
 extern List *paxos_converted_code_indexes(Oid relid);
 
-/* Raises an error if ALTER TYPE has left values in this locked table that a node that joins would not get. */
+/* Raises an error if ALTER TYPE or settings have left values in this locked table that a node that joins would not get. */
 extern void paxos_converted_check_values(Oid relid);
 
 /*

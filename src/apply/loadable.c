@@ -510,6 +510,28 @@ newer_cast_problem(const ObjectAddress *part)
 	return NULL;
 }
 
+bool
+paxos_loadable_is_outdated(const ObjectAddress *object)
+{
+	ListCell *lc;
+
+	foreach (lc, parts_of(object))
+	{
+		bool is_outdated;
+		PaxosPowers before;
+
+		if (!paxos_needs_parsing(lfirst(lc)))
+			continue;
+		before = paxos_take_powers();
+		is_outdated = paxos_reparse_problem(lfirst(lc), false) != NULL ||
+					  newer_cast_problem(lfirst(lc)) != NULL;
+		paxos_give_back(before);
+		if (is_outdated)
+			return true;
+	}
+	return false;
+}
+
 void
 paxos_loadable_check_altered(const ObjectAddress *object)
 {

@@ -853,7 +853,9 @@ create(const PaxosDdlOp *op, List *statements, int64 number, bool checking)
 			}
 			name_taken(&object, true);
 		}
-		is_here = adopts_policy || same_here(op, &object) || take_empty_schema(op, name, &object);
+		is_here = adopts_policy ||
+				  (same_here(op, &object) && !paxos_loadable_is_outdated(&object)) ||
+				  take_empty_schema(op, name, &object);
 		if (!is_here &&
 			((op->flags & PAXOS_DDL_REPLACE) == 0 || paxos_adoption_extras(&object) != NIL))
 			name_taken(&object, false);

@@ -41,6 +41,7 @@
 #include "command/normal_value.h"
 #include "tables/composite.h"
 #include "tables/origin_only.h"
+#include "tables/setting_use.h"
 #include "tables/table.h"
 
 struct PaxosSuspended
@@ -246,7 +247,8 @@ uses_changing_value(Node *check)
 /*
  * The table has only valid constraints so far; the others follow its rows anyway.  One that uses a composite value, or
  * the whole row, need not hold for the rows either: PostgreSQL does not check it when columns are added or dropped.
- * The same goes for a value that was stored before it became replicated, and that its text does not preserve.
+ * The same goes for a value that was stored before it became replicated, and that its text does not preserve, or that was checked
+ * with other settings.
  */
 PaxosSuspended *
 paxos_origin_only_suspend(Oid relid, bool from_1_2)
@@ -262,7 +264,8 @@ paxos_origin_only_suspend(Oid relid, bool from_1_2)
 		Node *check = stringToNode(desc->constr->check[i].ccbin);
 
 		if (paxos_check_is_origin_only(&desc->constr->check[i]) ||
-			paxos_expression_has_rows(check) || uses_changing_value(check))
+			paxos_expression_has_rows(check) || uses_changing_value(check) ||
+			paxos_settings_used(check) != 0)
 			suspended->names = lappend(suspended->names, pstrdup(desc->constr->check[i].ccname));
 	}
 	for (int attnum = 1; attnum <= desc->natts; attnum++)

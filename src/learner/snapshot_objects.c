@@ -55,6 +55,7 @@
 #include "apply/acl.h"
 #include "apply/adoption.h"
 #include "apply/binding.h"
+#include "apply/loadable.h"
 #include "apply/names.h"
 #include "apply/object.h"
 #include "apply/ordered_sequence.h"
@@ -726,7 +727,8 @@ load(const PaxosObjectPart *part)
 	{
 		paxos_becoming_blocks(&object); /* no part of a table can have the same definition */
 		if (strcmp(paxos_object_exact_definition(&object), part->definition) != 0 ||
-			(type == OBJECT_TYPE && !drop_same_constraints(&object, part)))
+			(type == OBJECT_TYPE && !drop_same_constraints(&object, part)) ||
+			paxos_loadable_is_outdated(&object))
 			ereport(ERROR,
 					(errcode(ERRCODE_DUPLICATE_OBJECT),
 					 errmsg("local %s blocks replication", getObjectDescription(&object, false)),
