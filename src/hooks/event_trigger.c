@@ -144,6 +144,8 @@ typedef struct CustomSetting
 	const char *name;
 	const char *value;
 	GucAction action;
+	GucContext context;
+	Oid role;
 } CustomSetting;
 
 /* Triggers pass values to each other in parameters that no module has defined, so those are kept. */
@@ -166,7 +168,8 @@ undo_settings(int nest_level)
 		custom = palloc(sizeof(CustomSetting));
 		*custom =
 			(CustomSetting){setting->name, GetConfigOptionByName(setting->name, NULL, false),
-							setting->stack->state == GUC_SET ? GUC_ACTION_SET : GUC_ACTION_LOCAL};
+							setting->stack->state == GUC_SET ? GUC_ACTION_SET : GUC_ACTION_LOCAL,
+							setting->scontext, setting->srole};
 		kept = lappend(kept, custom);
 	}
 	AtEOXact_GUC(false, nest_level);
@@ -174,8 +177,8 @@ undo_settings(int nest_level)
 	{
 		const CustomSetting *custom = lfirst(lc);
 
-		(void) set_config_option(custom->name, custom->value, PGC_USERSET, PGC_S_SESSION,
-								 custom->action, true, ERROR, false);
+		(void) set_config_option_ext(custom->name, custom->value, custom->context, PGC_S_SESSION,
+									 custom->role, custom->action, true, ERROR, false);
 	}
 }
 
@@ -200,7 +203,10 @@ call_as(Oid role, FunctionCallInfo fcinfo)
 	int security;
 
 	GetUserIdAndSecContext(&user, &security);
-	SetUserIdAndSecContext(role, security | SECURITY_LOCAL_USERID_CHANGE);
+
+	/* Unless we have changed the user, the function may set the role itself. */
+	if (InLocalUserIdChange() || InSecurityRestrictedOperation())
+		SetUserIdAndSecContext(role, security | SECURITY_LOCAL_USERID_CHANGE);
 
 	/* What a worker does must not depend on when it has started. */
 	compiled.takes_any = !(paxos_applying && MyBackendType == B_BG_WORKER);
@@ -232,7 +238,7 @@ call_trigger(PG_FUNCTION_ARGS)
 	Oid issuer = paxos_trying_for;
 	Oid acting_for = paxos_acting_for;
 	bool as_schema_owner = paxos_creating_as_schema_owner;
-	Call call = {{fcinfo->flinfo->fn_oid},
+	Call call = {{fcinfo->flinfo->fn_oid, paxos_is_for_ordinary_role() ? issuer : InvalidOid},
 				 paxos_trying,
 				 paxos_has_powers(),
 				 !knows_issuer() || as_schema_owner || (outer != NULL && outer->has_other_user)};
@@ -241,7 +247,7 @@ call_trigger(PG_FUNCTION_ARGS)
 	Datum result;
 
 	/* The issuer's code can have run before, and have prepared expressions whose calls our hook would not see. */
-	if (paxos_is_for_ordinary_role())
+	if (OidIsValid(call.trigger.issuer))
 		ResetPlanCache();
 	fcinfo->flinfo->fn_addr = next_body;
 	running = &call;

@@ -10,6 +10,7 @@
 typedef struct PaxosEventTrigger
 {
 	Oid function;
+	Oid issuer;        /* of the DDL, if that is an ordinary role */
 	bool calls_issuer; /* it has called a function of the role that issued the DDL */
 } PaxosEventTrigger;
 

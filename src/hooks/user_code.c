@@ -163,22 +163,29 @@ definition_of(Oid function)
 	return form;
 }
 
-/* The session can have left the role with SET ROLE. */
+/* Does an event trigger run for an ordinary role that could not have defined its function? */
+static bool
+distrusts_issuer(void)
+{
+	const PaxosEventTrigger *trigger = paxos_event_trigger();
+
+	return trigger != NULL && OidIsValid(trigger->issuer) &&
+		   !has_privs_of_role(trigger->issuer, definition_of(trigger->function).proowner);
+}
+
+/* Within such a trigger.  The session can have left the role with SET ROLE. */
 static bool
 is_issuers_role(Oid role)
 {
-	return has_privs_of_role(paxos_trying_for, role) ||
+	return has_privs_of_role(paxos_event_trigger()->issuer, role) ||
 		   (!superuser_arg(GetSessionUserId()) && is_member_of_role(GetSessionUserId(), role));
 }
 
-/* Within an event trigger: can the issuing role define this function, but not that of the trigger? */
 static bool
 is_issuers(Oid function)
 {
-	return paxos_event_trigger() != NULL && function >= FirstNormalObjectId &&
-		   paxos_is_for_ordinary_role() && is_issuers_role(definition_of(function).proowner) &&
-		   !has_privs_of_role(paxos_trying_for,
-							  definition_of(paxos_event_trigger()->function).proowner);
+	return function >= FirstNormalObjectId && distrusts_issuer() &&
+		   is_issuers_role(definition_of(function).proowner);
 }
 
 /* The script of an extension that a snapshot brings, or that a command updates, is the server's own code. */
@@ -423,10 +430,7 @@ paxos_user_code_check_rules(const PlannedStmt *stmt)
 
 	if (OidIsValid(paxos_installing_for))
 		refuse_installers_relations(stmt);
-	if (paxos_event_trigger() == NULL || !paxos_has_disabled_triggers() ||
-		!paxos_is_for_ordinary_role() ||
-		has_privs_of_role(paxos_trying_for,
-						  definition_of(paxos_event_trigger()->function).proowner))
+	if (!paxos_has_disabled_triggers() || !distrusts_issuer())
 		return;
 	foreach (lc, stmt->rtable)
 	{

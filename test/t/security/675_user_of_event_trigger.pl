@@ -50,7 +50,34 @@ SQL
 like($n->log_since(0), qr/ALTER DEFAULT PRIVILEGES runs as app/, 'DDL within a trigger fires it as the issuer, too');
 unlike($n->log_since(0), qr/runs as postgres/, 'and never as a superuser');
 
-$n->sql('DROP EVENT TRIGGER observe');
+$n->sql(<<'SQL');
+DROP EVENT TRIGGER observe;
+CREATE OR REPLACE FUNCTION observe() RETURNS event_trigger LANGUAGE plpgsql AS 'BEGIN INSERT INTO audit DEFAULT VALUES; EXCEPTION WHEN OTHERS THEN END';
+CREATE EVENT TRIGGER observe ON ddl_command_start WHEN TAG IN ('DROP INDEX') EXECUTE FUNCTION observe();
+ALTER EVENT TRIGGER observe ENABLE ALWAYS;
+SQL
+$n->sql(<<'SQL', user => 'app');
+CREATE FUNCTION f(int) RETURNS int IMMUTABLE RETURN $1;
+CREATE INDEX ON t (f(id));
+CREATE FUNCTION pg_temp.tell() RETURNS int LANGUAGE plpgsql AS $$BEGIN RAISE LOG 'writes as %', current_setting('session_replication_role'); RETURN 1; END$$;
+CREATE TEMP TABLE audit (i int DEFAULT pg_temp.tell());
+DROP FUNCTION f CASCADE;
+SQL
+unlike($n->log_since(0), qr/writes as replica/, q{outside a trial, the issuer's code does not get our settings either});
+
+$n->sql(<<'SQL');
+DROP EVENT TRIGGER observe;
+SET paxos.ddl = tables;
+CREATE FUNCTION in_clause() RETURNS event_trigger SET role = app LANGUAGE plpgsql AS $$BEGIN RAISE 'is %', current_user; END$$;
+CREATE FUNCTION in_body() RETURNS event_trigger LANGUAGE plpgsql AS $$BEGIN SET LOCAL ROLE app; RAISE 'is %', current_user; END$$;
+SQL
+for my $function (qw(in_clause in_body))
+{
+	$n->sql("SET paxos.ddl = tables; CREATE EVENT TRIGGER observe ON ddl_command_end EXECUTE FUNCTION $function()");
+	like($n->try('CREATE VIEW v AS SELECT 1')->{err}, qr/is app/, "a trigger can set its role: $function");
+	$n->sql('DROP EVENT TRIGGER observe');
+}
+
 $m->sql_after_barrier(<<'SQL');
 SET paxos.ddl = tables;
 CREATE FUNCTION sets() RETURNS event_trigger LANGUAGE plpgsql AS $$BEGIN
