@@ -473,9 +473,14 @@ make_serial(PaxosAlter *s, const char *column, Oid sequence, bool recurse, Comma
 {
 	char *name = quote_qualified_identifier(s->schema, paxos_relation_name(sequence));
 	Form_pg_attribute att = column_named(s->table, column);
-	char *alter = psprintf("ALTER TABLE %s%s ALTER COLUMN %s",
-						   recurse || is_partitioned_or_partition(s->table) ? "" : "ONLY ",
+	char *alter = psprintf("ALTER TABLE %s%s ALTER COLUMN %s", recurse ? "" : "ONLY ",
 						   paxos_alter_qualified(s), quote_identifier(column));
+
+	if (recurse && paxos_in_tree(s->table))
+	{
+		paxos_tree_add(&s->op, s->table, true);
+		paxos_tree_check_owners(&s->op, s->owner);
+	}
 
 	/* A node takes the sequence only if nothing uses it. */
 	if (tag == CMDTAG_ALTER_SEQUENCE && att->atthasdef)
@@ -513,7 +518,8 @@ own_sequence(PaxosUtility *u, AlterSeqStmt *stmt, Oid table, Oid sequence, const
 	if (list_length(stmt->options) != 1)
 		paxos_refuse(table, "OWNED BY together with other options", "Use a separate statement.");
 	check_may_own(&s, sequence, column);
-	return make_serial(&s, column, sequence, false, CMDTAG_ALTER_SEQUENCE);
+	return make_serial(&s, column, sequence, is_partitioned_or_partition(table),
+					   CMDTAG_ALTER_SEQUENCE);
 }
 
 static bool
@@ -542,11 +548,6 @@ paxos_sequence_set_default(PaxosAlter *s, const char *column, Oid sequence, bool
 	ListCell *lc;
 
 	paxos_ddl_check_owner(s->table);
-	if (recurse && paxos_in_tree(s->table))
-	{
-		paxos_tree_add(&s->op, s->table, true);
-		paxos_tree_check_owners(&s->op, s->owner);
-	}
 	foreach (lc, recurse ? find_all_inheritors(s->table, NoLock, NULL) : list_make1_oid(s->table))
 	{
 		if (!may_draw(lfirst_oid(lc), column_named(lfirst_oid(lc), column)))
