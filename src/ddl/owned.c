@@ -44,6 +44,7 @@
 #include "utils/rel.h"
 #include "utils/snapmgr.h"
 
+#include "apply/extension.h"
 #include "base/own_objects.h"
 #include "base/settings.h"
 #include "base/trial.h"
@@ -335,7 +336,7 @@ compare_drop_rank(const ListCell *a, const ListCell *b)
 
 /* They go with the local objects.  On another node, an extension of that name can have another owner, or other users. */
 static List *
-extensions_of(Oid role)
+extensions_to_drop(Oid role)
 {
 	List *names = NIL;
 	ListCell *lc;
@@ -344,8 +345,10 @@ extensions_of(Oid role)
 	{
 		const FormData_pg_shdepend *d = lfirst(lc);
 
-		if (d->classid == ExtensionRelationId)
-			names = lappend(names, get_extension_name(d->objid));
+		if (d->classid != ExtensionRelationId)
+			continue;
+		paxos_extension_check_not_named(d->objid);
+		names = lappend(names, get_extension_name(d->objid));
 	}
 	return names;
 }
@@ -433,7 +436,7 @@ paxos_owned_execute(PaxosUtility *u, const List *roles)
 	else
 		leave_out_new_owner((ReassignOwnedStmt *) paxos_utility_copy(u));
 	foreach (lc, IsA(parse, DropOwnedStmt) ? roles : NIL)
-		extensions = list_concat(extensions, extensions_of(lfirst_oid(lc)));
+		extensions = list_concat(extensions, extensions_to_drop(lfirst_oid(lc)));
 	paxos_local_alter_run(u, paxos_utility_next);
 	AtEOXact_GUC(true, nest_level);
 	foreach (lc, extensions)
