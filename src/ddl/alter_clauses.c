@@ -78,6 +78,7 @@
 #include "tables/object.h"
 #include "tables/object_use.h"
 #include "tables/origin_only.h"
+#include "tables/printable.h"
 #include "tables/reparse.h"
 #include "tables/table.h"
 
@@ -432,6 +433,8 @@ deparse_using(PaxosAlter *s, Oid copy, const AlterTableCmd *cmd, const char *que
 		table_close(rel, NoLock);
 		return by_origin ? "NULL" : NULL;
 	}
+
+	paxos_make_printable(expr);
 
 	/* Constants in these formats can be read with any settings.  Those of the session could change them. */
 	nest_level = paxos_deparse_begin();

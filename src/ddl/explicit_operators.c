@@ -7,7 +7,7 @@
  * trees that it has stored get an equivalent CASE instead, whose text has the operator's schema.
  *
  * That evaluates an operand several times.  A construct is left alone if this could be noticed, and the definition is then
- * rejected (tables/reparse.c).
+ * rejected.  tables/printable.c does that, and has further rewrites.
  *
  * State: the objects that trials have created or altered since the last statement ended.
  */
@@ -27,10 +27,12 @@
 #include "utils/lsyscache.h"
 #include "utils/memutils.h"
 
+#include "apply/binding.h"
 #include "base/stand_aside.h"
 #include "base/utility.h"
 #include "ddl/explicit_operators.h"
 #include "tables/object.h"
+#include "tables/printable.h"
 #include "tables/stored_tree.h"
 
 /* Nested constructs multiply their operands. */
@@ -218,6 +220,16 @@ spell_out(Node *node, void *query)
 	return node;
 }
 
+/* A step of a transaction must store what the learners will. */
+static Node *
+make_explicit(Node *tree, void *context)
+{
+	tree = spell_out(tree, NULL);
+	if (!paxos_binding_in_step)
+		paxos_make_printable(tree);
+	return tree;
+}
+
 static void
 object_access(ObjectAccessType access, Oid class_id, Oid object_id, int sub_id, void *arg)
 {
@@ -251,7 +263,7 @@ after_statement(void)
 		if (part.classId == AttrDefaultRelationId)
 			part.objectId = GetAttrDefaultOid(part.objectId, (AttrNumber) part.objectSubId);
 		part.objectSubId = 0;
-		paxos_mutate_new_trees(&part, spell_out);
+		paxos_mutate_new_trees(&part, make_explicit);
 	}
 }
 

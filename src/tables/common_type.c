@@ -3,7 +3,7 @@
  *	  Conversions to a common type that the text of a query does not show.
  *
  * The columns of a set operation, of VALUES and of JOIN ... USING get their types by the implicit casts that exist when
- * the query is parsed.  Elsewhere PostgreSQL writes such casts out.
+ * the query is parsed.  For other hidden casts, see tables/printable.c.
  *
  * No state.
  */

@@ -61,6 +61,7 @@
 #include "tables/function_names.h"
 #include "tables/function_objects.h"
 #include "tables/object.h"
+#include "tables/printable.h"
 #include "tables/reparse.h"
 #include "tables/resolution.h"
 #include "tables/restriction.h"
@@ -851,107 +852,6 @@ refuse_names(Node *node, void *context)
 	return expression_tree_walker(node, refuse_names, context);
 }
 
-/* The operators of a comparison of two values, or of two rows. */
-static List *
-comparing_operators(Node *node)
-{
-	List *operators = NIL;
-	ListCell *lc;
-
-	node = strip_implicit_coercions(node);
-	if (node == NULL)
-		return NIL;
-	if (IsA(node, OpExpr) || IsA(node, DistinctExpr) || IsA(node, NullIfExpr))
-		return list_make1_oid(((OpExpr *) node)->opno);
-	if (IsA(node, RowCompareExpr))
-		return ((RowCompareExpr *) node)->opnos;
-	foreach (lc, IsA(node, BoolExpr) ? ((BoolExpr *) node)->args : NIL)
-		operators = list_concat(operators, comparing_operators(lfirst(lc)));
-	return operators;
-}
-
-static Oid
-schema_of_operator(Oid opno)
-{
-	return paxos_object_schema(&(ObjectAddress){OperatorRelationId, opno, 0});
-}
-
-static void
-require_schema(const List *operators, Oid nsp, const char *construct, const char *hint)
-{
-	ListCell *lc;
-
-	foreach (lc, operators)
-	{
-		if (schema_of_operator(lfirst_oid(lc)) != nsp)
-			ereport(ERROR,
-					(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-					 errmsg("%s with operator %s cannot be part of a replicated definition",
-							construct, format_operator_qualified(lfirst_oid(lc))),
-					 errdetail("Its text cannot name the operator's schema, so it would mean "
-							   "another operator."),
-					 errhint("%s", hint)));
-	}
-}
-
-/* A comparison of rows is written with the operator of its first column. */
-static void
-require_one_schema(const List *operators)
-{
-	if (operators != NIL)
-		require_schema(operators, schema_of_operator(linitial_oid(operators)), "a row comparison",
-					   "Compare the columns one by one.");
-}
-
-/* Some constructs take their operator from the search path, and definitions are read with only pg_catalog in that. */
-static bool
-refuse_unnamed_operators(Node *node, void *context)
-{
-	ListCell *lc;
-
-	if (node == NULL)
-		return false;
-	if (IsA(node, Query))
-		return query_tree_walker((Query *) node, refuse_unnamed_operators, context, 0);
-	if (IsA(node, DistinctExpr))
-		require_schema(comparing_operators(node), PG_CATALOG_NAMESPACE, "IS DISTINCT FROM",
-					   "Use the operator itself, and IS NULL.");
-	else if (IsA(node, NullIfExpr))
-		require_schema(
-			comparing_operators(node), PG_CATALOG_NAMESPACE, "NULLIF",
-			"Use CASE WHEN a = b THEN NULL ELSE a END, or compute the operands in a subquery.");
-	else if (IsA(node, CaseExpr) && ((CaseExpr *) node)->arg != NULL)
-	{
-		foreach (lc, ((CaseExpr *) node)->args)
-			require_schema(comparing_operators((Node *) lfirst_node(CaseWhen, lc)->expr),
-						   PG_CATALOG_NAMESPACE, "a simple CASE", "Use CASE WHEN a = b.");
-	}
-	else if (IsA(node, JoinExpr) && ((JoinExpr *) node)->usingClause != NIL)
-		require_schema(comparing_operators(((JoinExpr *) node)->quals), PG_CATALOG_NAMESPACE,
-					   "JOIN ... USING", "Use JOIN ... ON.");
-	else if (IsA(node, RowCompareExpr))
-		require_one_schema(comparing_operators(node));
-	else if (IsA(node, SubLink))
-		require_one_schema(comparing_operators(((SubLink *) node)->testexpr));
-	return expression_tree_walker(node, refuse_unnamed_operators, context);
-}
-
-/* The parser would apply the cast in the text to each element instead. */
-static bool
-casts_array_constructor(Node *node, void *context)
-{
-	const Node *operand;
-
-	if (node == NULL)
-		return false;
-	if (IsA(node, Query))
-		return query_tree_walker((Query *) node, casts_array_constructor, context, 0);
-	operand = paxos_cast_operand(node);
-	return (operand != NULL && IsA(operand, ArrayExpr) && type_is_array_domain(exprType(node)) &&
-			OidIsValid(get_cast_oid(exprType(operand), getBaseType(exprType(node)), true))) ||
-		   expression_tree_walker(node, casts_array_constructor, context);
-}
-
 Form_pg_cast
 paxos_cast_form(Oid cast)
 {
@@ -1006,15 +906,7 @@ paxos_reparse_check_names(Oid class_id, Oid object_id)
 	paxos_reparse_check_casts(trees);
 	paxos_row_overloads_check(trees);
 	(void) refuse_names(trees, NULL);
-	(void) refuse_unnamed_operators(trees, NULL);
-	if (casts_array_constructor(trees, NULL))
-		ereport(
-			ERROR,
-			(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-			 errmsg(
-				 "a user-defined cast of ARRAY[] to an array type cannot be part of a replicated definition"),
-			 errdetail("Its text would mean a cast of each element."),
-			 errhint("Call the function of the cast instead.")));
+	paxos_require_printable(trees);
 	if (class_id == ConstraintRelationId && converts_row(trees, NULL) && !is_of_domain(object_id))
 		ereport(
 			ERROR,

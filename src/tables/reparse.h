@@ -32,7 +32,7 @@ extern void (*paxos_require_cast)(const FormData_pg_cast *cast);
 
 /*
  * For a new definition: the same, and 0A000 if a constant names objects, on which PostgreSQL records no dependency,
- * or if its text cannot name one of its operators.
+ * or if its text would have another meaning (tables/printable.h).
  */
 extern void paxos_reparse_check_names(Oid class_id, Oid object_id);
 

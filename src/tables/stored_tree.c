@@ -155,19 +155,19 @@ static void
 mutate_tree(char *tree, Oid catalog_id, HeapTuple row, int column, void *arg)
 {
 	const Mutation *mutation = arg;
-	Node *before;
-	Node *after;
+	char *after;
 	Relation catalog;
 	Datum value;
 	bool isnull = false;
 
 	if (!TransactionIdIsCurrentTransactionId(HeapTupleHeaderGetXmin(row->t_data)))
 		return;
-	before = stringToNode(tree);
-	after = mutation->mutator(before, NULL);
-	if (equal(before, after))
+
+	/* equal() ignores how a cast is written. */
+	after = nodeToString(mutation->mutator(stringToNode(tree), NULL));
+	if (strcmp(nodeToString(stringToNode(tree)), after) == 0)
 		return;
-	value = CStringGetTextDatum(nodeToString(after));
+	value = CStringGetTextDatum(after);
 	catalog = table_open(catalog_id, RowExclusiveLock);
 	CatalogTupleUpdate(
 		catalog, &row->t_self,

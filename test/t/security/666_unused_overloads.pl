@@ -33,6 +33,9 @@ is($n->try("$all $_")->{err}, '', "beside an overload, this works: $_")
   'CREATE TABLE l (z int DEFAULT length(1)) USING heap; ALTER TABLE l SET ACCESS METHOD paxos',
   q{BEGIN; CREATE VIEW theirs AS SELECT public.length(''::text); CREATE VIEW ours AS SELECT length(1); COMMIT};
 
+$n->sql("$all CREATE TABLE theirs_too (id int, z int CHECK (length(z) > 0)); ALTER TABLE theirs_too OWNER TO app");
+like($n->try('ALTER TABLE theirs_too ALTER z TYPE text, ADD CHECK (length(id) > 0)')->{err}, qr/would capture a call.*unused_overloads/s, 'the result is checked, too');
+
 $n->sql("CREATE FUNCTION local_call(pair) RETURNS int $body; CREATE VIEW local_view AS SELECT local_call(ROW(1, 2))");
 $n->sql("CREATE FUNCTION local_call(record) RETURNS int $body", user => 'app');
 like($n->try('SELECT paxos_replicate_database()')->{err}, qr/0A000.*local_view/s, 'such a call is an obstacle to a conversion');

@@ -1,0 +1,68 @@
+# Expressions keep their meaning although PostgreSQL prints them as others (src/tables/printable.c).
+use strict;
+use warnings;
+use PaxosCluster;
+use PaxosPlain;
+use Test::More;
+
+my $c = PaxosCluster->new(nodes => 2);
+my ($n, $m) = $c->nodes;
+my $types = <<'SQL';
+CREATE TYPE single AS (a varchar(2));
+CREATE DOMAIN short AS varchar(2);
+CREATE DOMAIN flags AS bit(2);
+CREATE FUNCTION takes(s short, f flags DEFAULT '11') RETURNS text IMMUTABLE RETURN s;
+CREATE TYPE mood AS ENUM ('good');
+CREATE FUNCTION early(mood) RETURNS time IMMUTABLE RETURN time '1:00';
+CREATE FUNCTION far(mood) RETURNS bigint IMMUTABLE RETURN 5;
+CREATE CAST (mood AS time) WITH FUNCTION early AS IMPLICIT;
+CREATE CAST (mood AS bigint) WITH FUNCTION far AS IMPLICIT;
+SQL
+my $nested = 'ROW(ROW(ROW(z))) = ROW(ROW(ROW(z)))';
+my $from = q{FROM (VALUES (1, NULL::int, 'abcd'::text, 'good'::mood), (2, 2, 'a', 'good')) t(i, z, s, e)};
+$n->sql('CREATE DATABASE plain');
+$n->sql($types, database => $_) for qw(plain postgres);
+
+my @arrays = ('ARRAY[i]::oidvector', 'ARRAY[i]::int2vector', 'ARRAY[ROW(s)::single]::record[]::text');
+for my $expression ($nested, 'EXTRACT(hour FROM e)', @arrays)
+{
+	like($n->try("CREATE VIEW v AS SELECT $expression $from; SELECT paxos_replicate_database()")->{err}, qr/0A000.*cannot be part of/s, "an obstacle: $expression");
+	$n->sql('DROP VIEW v');
+}
+$n->sql('SELECT paxos_replicate_database()');
+is($n->try("CREATE VIEW v AS SELECT $_ $from")->{sqlstate}, '0A000', "no text for $_") for @arrays;
+
+my @expressions = (
+	$nested, '(i, (i, z)) IN ((1, (1, z)), (3, (3, z)))', 'ROW(z)::record IS DISTINCT FROM ROW(z)::record',
+	'ROW(z)::record = (SELECT ROW(z))', 'ROW(ROW(z)) IN (SELECT ROW(z))', 'EXTRACT(hour FROM e)', q{count(*) OVER (ORDER BY i RANGE 'good'::mood PRECEDING)},
+	'takes(s)', 'takes(s => s)', 'takes(left(s, 2))', q{takes('abc')}, q{takes('a', i::bit(3))});
+my $definitions = join('', map { "CREATE VIEW v$_ AS SELECT $expressions[$_] $from;" } 0 .. $#expressions) . <<"SQL";
+BEGIN;
+CREATE TABLE g (z int CHECK (($nested) IS TRUE), b bool GENERATED ALWAYS AS ($nested) STORED, u bool, c single);
+CREATE PROCEDURE store(s text) BEGIN ATOMIC INSERT INTO g (c) VALUES (ROW(s)); END;
+COMMIT;
+CALL store('a');
+ALTER TABLE g ALTER u TYPE bool USING ROW(ROW(z)) = ROW(ROW(z));
+CREATE FUNCTION long(mood) RETURNS interval IMMUTABLE RETURN interval '2:00';
+CREATE FUNCTION near(mood) RETURNS int IMMUTABLE RETURN 0;
+CREATE CAST (mood AS interval) WITH FUNCTION long AS IMPLICIT;
+CREATE CAST (mood AS int) WITH FUNCTION near AS IMPLICIT;
+CREATE VIEW fits AS SELECT takes('ab');
+SQL
+$n->sql($definitions, database => $_) for qw(plain postgres);
+my $joined = $c->add_newcomer('new', cut => -1);
+
+sub outcome
+{
+	my ($node, @arguments) = @_;
+	my $result = $node->try(@arguments);
+	return "$result->{sqlstate} $result->{out}";
+}
+
+for my $query ((map { "TABLE v$_" } 0 .. $#expressions), q{CALL store('abcd')}, 'TABLE g', q{SELECT pg_get_viewdef('fits')})
+{
+	is(outcome($_, $query), outcome($n, $query, database => 'plain'), "$query on node " . $_->id) for $n, $m, $joined;
+}
+is(PaxosPlain::contents($_, 'postgres'), PaxosPlain::contents($n, 'postgres'), 'the definitions are the same') for $m, $joined;
+
+done_testing;
