@@ -175,11 +175,12 @@ become_owner(const List *server_settings)
  * ------------------------------------------------------------------
  */
 
-/* The owner's keys, with their tables locked. */
+/* The owner's keys, with their tables locked.  Deletions come first, so that their cascades precede the checks of updated rows. */
 static List *
 keys_of_owner(void)
 {
 	List *keys = NIL;
+	int n_deleting = 0;
 	ListCell *lc;
 
 	foreach (lc, paxos_session_keys())
@@ -190,7 +191,7 @@ keys_of_owner(void)
 			continue;
 		LockRelationOid(key->table, AccessShareLock);
 		if (paxos_session_key_is_current(key))
-			keys = lappend(keys, key);
+			keys = key->sets_null ? lappend(keys, key) : list_insert_nth(keys, n_deleting++, key);
 	}
 	return keys;
 }
@@ -243,9 +244,8 @@ sweep_key(const PaxosSessionKey *key, Datum sessions)
 	const char *column = quote_identifier(get_attname(key->table, key->column, false));
 	const char *action = key->sets_null ? psprintf("UPDATE ONLY %s SET %s = NULL", table, column)
 										: psprintf("DELETE FROM ONLY %s", table);
-	const char *sql = psprintf("%s WHERE %s = ANY ($1)", action, column);
+	const char *sql = psprintf("%s WHERE %s OPERATOR(pg_catalog.=) ANY ($1)", action, column);
 	Oid type = INT8ARRAYOID;
-	int nest_level = NewGUCNestLevel();
 	SPIPlanPtr plan;
 	int rc;
 
@@ -255,7 +255,6 @@ sweep_key(const PaxosSessionKey *key, Datum sessions)
 							  0);
 	if (rc < 0)
 		elog(ERROR, "could not execute \"%s\": %s", sql, SPI_result_code_string(rc));
-	AtEOXact_GUC(false, nest_level);
 }
 
 /* FORCE ROW LEVEL SECURITY applies to them. */
@@ -263,7 +262,6 @@ static void
 fire_triggers(void)
 {
 	EState *estate = CreateExecutorState();
-	int nest_level = NewGUCNestLevel();
 	Oid user;
 	int security;
 
@@ -271,7 +269,6 @@ fire_triggers(void)
 	SetUserIdAndSecContext(user, security & ~SECURITY_NOFORCE_RLS);
 	AfterTriggerEndQuery(estate);
 	SetUserIdAndSecContext(user, security);
-	AtEOXact_GUC(false, nest_level);
 	ExecResetTupleTable(estate->es_tupleTable, false);
 	ExecCloseResultRelations(estate);
 	FreeExecutorState(estate);
@@ -283,6 +280,7 @@ sweep_tables(const int64 *sessions, int n)
 {
 	List *keys = NIL;
 	List *swept = NIL;
+	int nest_level = NewGUCNestLevel();
 	ListCell *lc;
 	ListCell *ls;
 
@@ -304,6 +302,7 @@ sweep_tables(const int64 *sessions, int n)
 		swept = lappend(swept, DatumGetArrayTypeP(referenced));
 	}
 	fire_triggers();
+	AtEOXact_GUC(false, nest_level);
 	forboth (lc, keys, ls, swept)
 		check_swept(lfirst(lc), lfirst(ls));
 	SPI_finish();

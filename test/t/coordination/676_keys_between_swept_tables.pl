@@ -19,6 +19,23 @@ SQL
 $n->poll_sql('SELECT count(*) FROM paxos.session WHERE id = 1', 0);
 is($n->sql('SELECT id FROM a UNION SELECT id FROM b'), 2, 'rows that refer to each other go with their lease');
 
+$n->sql(<<'SQL');
+CREATE TABLE x (id int PRIMARY KEY, s bigint REFERENCES paxos.session ON DELETE SET NULL, t bigint REFERENCES paxos.session ON DELETE SET NULL) USING paxos;
+CREATE TABLE y (id int PRIMARY KEY, lease bigint REFERENCES paxos.session ON DELETE CASCADE) USING paxos;
+ALTER TABLE x ADD FOREIGN KEY (id) REFERENCES y ON DELETE CASCADE;
+CREATE FUNCTION relay() RETURNS trigger LANGUAGE plpgsql AS
+	$$BEGIN RAISE LOG '% follows %', tg_when, current_setting('my.last', true); PERFORM set_config('my.last', tg_when, true); RETURN OLD; END$$;
+CREATE TRIGGER early BEFORE DELETE ON y FOR EACH ROW EXECUTE FUNCTION relay();
+CREATE TRIGGER late AFTER DELETE ON y FOR EACH ROW EXECUTE FUNCTION relay();
+SELECT paxos_session_open('1h', session => 3);
+INSERT INTO y VALUES (1, 3);
+INSERT INTO x VALUES (1, 3, 3);
+SELECT paxos_session_close(3);
+SQL
+$n->poll_sql('SELECT count(*) FROM paxos.session WHERE id = 3', 0);
+is($n->sql('TABLE x'), '', 'a row can be updated twice before a cascade deletes it');
+like($n->log_since(0), qr/AFTER follows BEFORE/, 'triggers share their settings');
+
 $n->sql('SELECT paxos_session_close(2)');
 PaxosCluster::poll('the failed sweep', sub { $n->log_since(0) =~ /violates foreign key constraint "b_id_fkey"/ });
 is($n->sql('SELECT id FROM a'), 2, 'a row without a lease keeps the one that it refers to');
