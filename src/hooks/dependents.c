@@ -434,12 +434,22 @@ check_table(Oid relid)
 	}
 }
 
+/* Does it commit a new index or constraint long before it ends? */
+static bool
+commits_early(const Node *statement)
+{
+	const AlterTableCmd *cmd;
+
+	if (!IsA(statement, AlterTableStmt) || ((const AlterTableStmt *) statement)->cmds == NIL)
+		return IsA(statement, IndexStmt) && ((const IndexStmt *) statement)->concurrent;
+	cmd = linitial(((const AlterTableStmt *) statement)->cmds);
+	return cmd->subtype == AT_DetachPartition && castNode(PartitionCmd, cmd->def)->concurrent;
+}
+
 uint64
 paxos_dependents_begin(const Node *statement)
 {
-	/* It commits the new index long before it ends. */
-	if (IsA(statement, IndexStmt) && ((const IndexStmt *) statement)->concurrent)
-		check_at_commit = true;
+	check_at_commit |= commits_early(statement);
 	return n_touched;
 }
 

@@ -541,10 +541,18 @@ drops_temporary(const DropStmt *stmt)
 	return true;
 }
 
+/* The search path does not tell, because a function in the query can change it before the relation is created. */
+static bool
+is_named_temporary(const RangeVar *name)
+{
+	return name->relpersistence == RELPERSISTENCE_TEMP ||
+		   (name->schemaname != NULL && will_be_temporary(name));
+}
+
 static bool
 is_temporary_or_none(const IntoClause *into)
 {
-	return into == NULL || into->rel->relpersistence == RELPERSISTENCE_TEMP;
+	return into == NULL || is_named_temporary(into->rel);
 }
 
 /*
@@ -601,9 +609,9 @@ paxos_changes_nothing_local(Node *parse)
 		case T_CreateStmt:
 			return will_be_temporary(((CreateStmt *) parse)->relation);
 		case T_ViewStmt:
-			return ((ViewStmt *) parse)->view->relpersistence == RELPERSISTENCE_TEMP;
+			return is_named_temporary(((ViewStmt *) parse)->view);
 		case T_CreateTableAsStmt:
-			return ((CreateTableAsStmt *) parse)->into->rel->relpersistence == RELPERSISTENCE_TEMP;
+			return is_named_temporary(((CreateTableAsStmt *) parse)->into->rel);
 		default:
 			return creates_temporary_object(parse);
 	}
