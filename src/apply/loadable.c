@@ -59,6 +59,7 @@
 #include "tables/extension.h"
 #include "tables/object.h"
 #include "tables/object_use.h"
+#include "tables/owned_sequence.h"
 #include "tables/reparse.h"
 #include "tables/resolution.h"
 #include "tables/stored_call.h"
@@ -621,7 +622,6 @@ remember(const PaxosChange *change)
 	int64 last;
 	MemoryContext caller;
 	PaxosChange *copy;
-	ListCell *lc;
 
 	AcceptInvalidationMessages();
 	last = last_change(change);
@@ -632,9 +632,7 @@ remember(const PaxosChange *change)
 	copy = palloc(sizeof(PaxosChange));
 	*copy = (PaxosChange){
 		.object = change->object, .reach = change->reach, .unseen = Max(last + 1, unseen)};
-	foreach (lc, change->roots)
-		copy->roots = paxos_append_address(copy->roots, ((ObjectAddress *) lfirst(lc))->classId,
-										   ((ObjectAddress *) lfirst(lc))->objectId);
+	copy->roots = paxos_copy_addresses(change->roots);
 	changes = lappend(changes, copy);
 	MemoryContextSwitchTo(caller);
 }
@@ -721,13 +719,20 @@ check_query(const ObjectAddress *changed, const ObjectAddress *part)
 						errhint("Drop it first, and create it again afterwards.")));
 }
 
+/* The sequence of a column is renamed by a command on its table. */
 static PaxosChange
 change_of_columns(const ObjectAddress *object)
 {
-	if (object->classId == RelationRelationId)
-		return change_of_rows(object->objectId);
-	return (PaxosChange){*object, REACH_ALL,
-						 paxos_append_address(NIL, object->classId, object->objectId)};
+	PaxosChange change;
+	ListCell *lc;
+
+	if (object->classId != RelationRelationId)
+		return (PaxosChange){*object, REACH_ALL,
+							 paxos_append_address(NIL, object->classId, object->objectId)};
+	change = change_of_rows(object->objectId);
+	foreach (lc, paxos_sequence_parts(object->objectId))
+		change.roots = paxos_append_address(change.roots, RelationRelationId, lfirst_oid(lc));
+	return change;
 }
 
 bool

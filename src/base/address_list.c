@@ -17,6 +17,18 @@ paxos_append_address(List *objects, Oid class_id, Oid object_id)
 	return lappend(objects, object);
 }
 
+List *
+paxos_copy_addresses(const List *objects)
+{
+	List *copy = NIL;
+	ListCell *lc;
+
+	foreach (lc, objects)
+		copy = paxos_append_address(copy, ((ObjectAddress *) lfirst(lc))->classId,
+									((ObjectAddress *) lfirst(lc))->objectId);
+	return copy;
+}
+
 bool
 paxos_has_address(const List *objects, Oid class_id, Oid object_id)
 {

@@ -231,7 +231,8 @@ problem_of(const ObjectAddress *part)
 						error->message);
 	if (comparison.is_same)
 		return NULL;
-	return pstrdup("The text that PostgreSQL generates for it would refer to other columns.");
+	return pstrdup(
+		"The text that PostgreSQL generates for it would refer to other columns, or rename some.");
 }
 
 /* No lock keeps a routine from being replaced meanwhile, or a schema from being renamed, so a problem is confirmed. */
@@ -285,6 +286,20 @@ join_has_own_names(const RangeTblEntry *join)
 	return join->alias != NULL || join->join_using_alias != NULL;
 }
 
+/* The sort keys of VALUES are qualified with a name that its text cannot declare. */
+static bool
+sorts_values(const Query *query)
+{
+	ListCell *lc;
+
+	foreach (lc, query->sortClause != NIL ? query->rtable : NIL)
+	{
+		if (lfirst_node(RangeTblEntry, lc)->rtekind == RTE_VALUES)
+			return true;
+	}
+	return false;
+}
+
 /* In all other queries, PostgreSQL qualifies each column with a unique alias. */
 static bool
 find_fragile(Node *node, void *routine)
@@ -292,7 +307,8 @@ find_fragile(Node *node, void *routine)
 	if (node == NULL)
 		return false;
 	if (IsA(node, Query))
-		return query_tree_walker((Query *) node, find_fragile, routine, QTW_EXAMINE_RTES_BEFORE);
+		return sorts_values((Query *) node) ||
+			   query_tree_walker((Query *) node, find_fragile, routine, QTW_EXAMINE_RTES_BEFORE);
 	if (IsA(node, RangeTblEntry))
 	{
 		const RangeTblEntry *rte = (RangeTblEntry *) node;

@@ -328,8 +328,15 @@ paxos_uses_check_types(const PaxosRunningFunction *function, const List *types)
 	require_known(&uses);
 }
 
+/* No tree shows that an object has hidden the one that was meant, and a declaration in PL/pgSQL leaves none. */
 void
-paxos_uses_check_hiding_type(const PaxosRunningFunction *function, Oid type)
+paxos_uses_check_hiding(const PaxosRunningFunction *function, const List *objects)
 {
-	refuse_capture(function, &(ObjectAddress){TypeRelationId, type, 0});
+	ListCell *lc;
+
+	foreach (lc, objects)
+	{
+		if (paxos_hides_namesakes(lfirst(lc)))
+			refuse_capture(function, lfirst(lc));
+	}
 }

@@ -22,7 +22,7 @@ extern List *paxos_objects_of_arguments(FmgrInfo *info);
 extern void paxos_uses_check_query(const PaxosRunningFunction *function, Query *query);
 extern void paxos_uses_check_types(const PaxosRunningFunction *function, const List *types);
 
-/* For a visible type in paxos_function_hiding_types(). */
-extern void paxos_uses_check_hiding_type(const PaxosRunningFunction *function, Oid type);
+/* For the result of paxos_function_hiding_objects(), with the search path of the call. */
+extern void paxos_uses_check_hiding(const PaxosRunningFunction *function, const List *objects);
 
 #endif /* PAXOS_HOOKS_FUNCTION_USES_H */

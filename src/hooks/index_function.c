@@ -54,6 +54,7 @@
 #include "utils/snapmgr.h"
 #include "utils/syscache.h"
 
+#include "base/address_list.h"
 #include "base/compat.h"
 #include "base/compiled_function.h"
 #include "base/error.h"
@@ -92,7 +93,7 @@ typedef struct Facts
 	const char *search_path;
 	List *schemas;
 	List *settings;
-	List *hiding_types;
+	List *hiding_objects;
 } Facts;
 
 typedef struct Names
@@ -179,8 +180,8 @@ invalidate_relation(Datum arg, Oid relid)
 static void
 forget_outdated(void)
 {
-	static const int caches[] = {PROCOID,          OPEROID,      TYPEOID,
-								 CASTSOURCETARGET, NAMESPACEOID, AUTHOID};
+	static const int caches[] = {PROCOID, OPEROID, TYPEOID,     CASTSOURCETARGET, NAMESPACEOID,
+								 AUTHOID, COLLOID, TSCONFIGOID, TSDICTOID};
 	HASHCTL ctl = {.keysize = sizeof(Oid), .entrysize = sizeof(Facts)};
 
 	if (facts_context == NULL)
@@ -289,7 +290,7 @@ examine(Facts *facts)
 	facts->search_path = paxos_function_search_path(facts->function);
 	facts->schemas = paxos_function_schemas(facts->function);
 	facts->settings = paxos_function_settings(facts->function);
-	facts->hiding_types = paxos_function_hiding_types(facts->function);
+	facts->hiding_objects = paxos_function_hiding_objects(facts->function);
 	facts->cast_trouble = paxos_cast_trouble(facts->users_types, casts);
 	UnregisterSnapshot(casts);
 	facts->is_examined = true;
@@ -310,7 +311,7 @@ remember(const Facts *facts)
 		copy.search_path = pstrdup(facts->search_path);
 		copy.schemas = list_copy(facts->schemas);
 		copy.users_types = list_copy(facts->users_types);
-		copy.hiding_types = list_copy(facts->hiding_types);
+		copy.hiding_objects = paxos_copy_addresses(facts->hiding_objects);
 		copy.settings = NIL;
 		foreach (lc, facts->settings)
 			copy.settings = lappend(copy.settings, pstrdup(lfirst(lc)));
@@ -546,7 +547,7 @@ paxos_index_function_enter(FmgrInfo *info)
 {
 	Call call = {.function.info = info};
 	Facts facts;
-	List *hiding_types;
+	List *hiding_objects;
 	ListCell *lc;
 
 	if (!paxos_index_function_needs_hook(info->fn_oid))
@@ -559,7 +560,7 @@ paxos_index_function_enter(FmgrInfo *info)
 	}
 	call.function.is_installed = facts.is_installed;
 	call.function.is_trusted = facts.is_trusted;
-	hiding_types = list_copy(facts.hiding_types);
+	hiding_objects = paxos_copy_addresses(facts.hiding_objects);
 
 	/* A learner must not stop for an object that only could capture a name.  It stops if one has. */
 	if (facts.is_installed && paxos_applying)
@@ -588,13 +589,7 @@ paxos_index_function_enter(FmgrInfo *info)
 	paxos_fix_settings_of_functions(facts.search_path, facts.settings);
 
 	check_casts(&call, &facts);
-
-	/* Nothing shows that a type has hidden the one that was meant. */
-	foreach (lc, hiding_types)
-	{
-		if (TypeIsVisible(lfirst_oid(lc)))
-			paxos_uses_check_hiding_type(&call.function, lfirst_oid(lc));
-	}
+	paxos_uses_check_hiding(&call.function, hiding_objects);
 
 	compiled.check_variables = check_variables;
 	paxos_compiled_require_fresh(&compiled, info);

@@ -54,7 +54,10 @@ paxos_calls_check_statement(const char *calls, int64 first_converted)
 	char *body = psprintf(
 		"DECLARE wrong record; BEGIN " WITH_CALLS
 		", owners AS NOT MATERIALIZED (SELECT classid, objid, refobjid AS owner FROM pg_shdepend WHERE deptype = 'o'"
-		"  AND dbid = (SELECT oid FROM pg_database WHERE datname = current_database()))"
+		"  AND dbid = (SELECT oid FROM pg_database WHERE datname = current_database())"
+
+		/* PostgreSQL records no dependency on a predefined role. */
+		"  UNION ALL SELECT tableoid, oid, proowner FROM pg_proc UNION ALL SELECT tableoid, oid, oprowner FROM pg_operator)"
 		" SELECT c.* INTO wrong FROM calls c JOIN owners o ON (o.classid, o.objid) = (c.refclassid, c.refobjid)"
 		" JOIN pg_roles r ON r.oid = o.owner WHERE NOT r.rolsuper AND call <> ALL (%s::text[])"
 		" AND NOT EXISTS (SELECT FROM owners s WHERE (s.classid, s.objid, s.owner) = (c.class, c.whole, o.owner));"

@@ -385,24 +385,20 @@ paxos_function_may_use(const ObjectAddress *object, bool may_be_users)
 		   (may_be_users && paxos_object_place(object, &id) != PAXOS_PLACE_LOCAL);
 }
 
-/* Has another of the listed types its name, and does that one match? */
+/* Has another of the listed objects its class and name, and does that one match? */
 static bool
-has_namesake(const List *names, const ObjectAddress *type,
+has_namesake(const List *names, const ObjectAddress *object,
 			 bool (*matches)(Oid class_id, Oid object_id))
 {
-	HeapTuple row = SearchSysCacheCopy1(TYPEOID, ObjectIdGetDatum(type->objectId));
 	ListCell *lc;
 
-	if (!HeapTupleIsValid(row))
-		return false;
-	foreach (lc, add_named(NIL, TYPENAMENSP, TypeRelationId,
-						   NameStr(((Form_pg_type) GETSTRUCT(row))->typname)))
+	foreach (lc, paxos_namesakes_of(object))
 	{
 		const ObjectAddress *other = lfirst(lc);
 
-		if (other->objectId != type->objectId &&
-			paxos_has_address(names, TypeRelationId, other->objectId) &&
-			matches(TypeRelationId, other->objectId))
+		if (other->classId == object->classId && other->objectId != object->objectId &&
+			paxos_has_address(names, other->classId, other->objectId) &&
+			matches(other->classId, other->objectId))
 			return true;
 	}
 	return false;
@@ -427,23 +423,52 @@ paxos_type_has_namesake(const List *names, const ObjectAddress *type)
 	return has_namesake(names, type, has_name_on_all_nodes);
 }
 
+typedef bool (*VisibilityTest)(Oid object_id);
+
+/* For the objects that are found by their name and the search path alone, else NULL. */
+static VisibilityTest
+visibility_test(Oid class_id)
+{
+	switch (class_id)
+	{
+		case TypeRelationId:
+			return TypeIsVisible;
+		case CollationRelationId:
+			return CollationIsVisible;
+		case TSConfigRelationId:
+			return TSConfigIsVisible;
+		case TSDictionaryRelationId:
+			return TSDictionaryIsVisible;
+		default:
+			return NULL;
+	}
+}
+
+bool
+paxos_hides_namesakes(const ObjectAddress *object)
+{
+	VisibilityTest is_visible = visibility_test(object->classId);
+
+	return is_visible != NULL && is_visible(object->objectId);
+}
+
 List *
-paxos_function_hiding_types(Oid function)
+paxos_function_hiding_objects(Oid function)
 {
 	bool installed = paxos_function_is_installed(function);
 	List *names = paxos_function_is_trusted(function) ? paxos_function_names(function) : NIL;
-	List *types = NIL;
+	List *hiding = NIL;
 	ListCell *lc;
 
 	foreach (lc, names)
 	{
 		const ObjectAddress *o = lfirst(lc);
 
-		if (o->classId == TypeRelationId && !paxos_function_may_use(o, false) &&
+		if (visibility_test(o->classId) != NULL && !paxos_function_may_use(o, false) &&
 			has_namesake(names, o, installed ? paxos_extension_trusted : may_be_meant))
-			types = list_append_unique_oid(types, o->objectId);
+			hiding = paxos_append_address(hiding, o->classId, o->objectId);
 	}
-	return types;
+	return hiding;
 }
 
 /*

@@ -32,8 +32,11 @@ extern bool paxos_function_may_use(const ObjectAddress *object, bool may_be_user
 /* Is another type of its name among paxos_function_names(), and do all nodes have that one? */
 extern bool paxos_type_has_namesake(const List *names, const ObjectAddress *type);
 
-/* The OIDs of ordinary roles' types that have the name of another type in the body of a trusted function. */
-extern List *paxos_function_hiding_types(Oid function);
+/* Ordinary roles' types, collations and text search objects that have the name of another in the body of a trusted function. */
+extern List *paxos_function_hiding_objects(Oid function);
+
+/* Does the current search path lead to that one? */
+extern bool paxos_hides_namesakes(const ObjectAddress *object);
 
 /* The functions, operators and types of that name in any schema, as ObjectAddress *.  Without built-in ones. */
 extern List *paxos_callables_named(const char *name);

@@ -10,6 +10,7 @@
  */
 #include "postgres.h"
 
+#include "catalog/pg_type.h"
 #include "lib/stringinfo.h"
 #include "miscadmin.h"
 #include "nodes/nodeFuncs.h"
@@ -31,6 +32,7 @@ typedef struct Writer
 {
 	StringInfo out;
 	Scope *scope;
+	bool shows_names; /* within a call whose result can contain the names of a row's fields */
 } Writer;
 
 static bool write_node(Node *node, void *context);
@@ -112,6 +114,11 @@ write_var(Writer w, const Var *var)
 		write_function_column(w.out, rte, var->varattno);
 	else
 		appendStringInfo(w.out, ".%d%s", var->varattno, PaxosVarIsOfRow(var) ? "" : "'");
+
+	/* The text gives a number to a name that is not unique. */
+	if (w.shows_names && var->varattno == InvalidAttrNumber &&
+		(rte->rtekind == RTE_SUBQUERY || rte->rtekind == RTE_CTE))
+		appendStringInfoString(w.out, nodeToString(rte->eref->colnames));
 }
 
 /* The only item in FROM, if the query does nothing but select its columns in their order; otherwise NULL. */
@@ -214,7 +221,7 @@ static void
 write_query(const Writer *outer, Query *query)
 {
 	Scope scope = {outer->scope, query, outer->scope->depth + 1};
-	Writer w = {outer->out, &scope};
+	Writer w = {outer->out, &scope, outer->shows_names};
 	Query rest = *query;
 
 	if (query->resultRelation != 0)
@@ -238,6 +245,13 @@ write_target(Writer *w, const TargetEntry *target)
 }
 
 static bool
+makes_json(const Node *node)
+{
+	return (IsA(node, FuncExpr) || IsA(node, Aggref) || IsA(node, WindowFunc)) &&
+		   (exprType(node) == JSONOID || exprType(node) == JSONBOID);
+}
+
+static bool
 write_node(Node *node, void *context)
 {
 	Writer *w = context;
@@ -245,6 +259,8 @@ write_node(Node *node, void *context)
 	if (node == NULL)
 		return false;
 	CHECK_FOR_INTERRUPTS();
+	if (!w->shows_names && makes_json(node))
+		return write_node(node, &(Writer){w->out, w->scope, true});
 	switch (nodeTag(node))
 	{
 		case T_Query:

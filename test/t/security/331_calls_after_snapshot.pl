@@ -25,6 +25,8 @@ for my $name (sort keys %definitions)
 	$n1->sql($_) for "CREATE FUNCTION $name(anyelement) RETURNS boolean LANGUAGE sql AS 'SELECT true'", $definitions{$name};
 }
 
+$n1->sql('ALTER FUNCTION overload_in_view OWNER TO pg_database_owner');
+
 # Version 1.1 has accepted such overloads.
 for my $name (sort keys %definitions)
 {
