@@ -476,12 +476,6 @@ make_serial(PaxosAlter *s, const char *column, Oid sequence, bool recurse, Comma
 	char *alter = psprintf("ALTER TABLE %s%s ALTER COLUMN %s", recurse ? "" : "ONLY ",
 						   paxos_alter_qualified(s), quote_identifier(column));
 
-	if (recurse && paxos_in_tree(s->table))
-	{
-		paxos_tree_add(&s->op, s->table, true);
-		paxos_tree_check_owners(&s->op, s->owner);
-	}
-
 	/* A node takes the sequence only if nothing uses it. */
 	if (tag == CMDTAG_ALTER_SEQUENCE && att->atthasdef)
 		appendStringInfo(&s->sql, "%s DROP DEFAULT; ", alter);
@@ -518,6 +512,15 @@ own_sequence(PaxosUtility *u, AlterSeqStmt *stmt, Oid table, Oid sequence, const
 	if (list_length(stmt->options) != 1)
 		paxos_refuse(table, "OWNED BY together with other options", "Use a separate statement.");
 	check_may_own(&s, sequence, column);
+
+	/* The partitions get the default, too.  A command that listed them could have no statement about the sequence. */
+	if (is_partitioned_or_partition(table))
+	{
+		PaxosDdlOp tree = {0};
+
+		paxos_tree_add(&tree, table, true);
+		paxos_tree_check_owners(&tree, s.owner);
+	}
 	return make_serial(&s, column, sequence, is_partitioned_or_partition(table),
 					   CMDTAG_ALTER_SEQUENCE);
 }
@@ -548,6 +551,11 @@ paxos_sequence_set_default(PaxosAlter *s, const char *column, Oid sequence, bool
 	ListCell *lc;
 
 	paxos_ddl_check_owner(s->table);
+	if (recurse && paxos_in_tree(s->table))
+	{
+		paxos_tree_add(&s->op, s->table, true);
+		paxos_tree_check_owners(&s->op, s->owner);
+	}
 	foreach (lc, recurse ? find_all_inheritors(s->table, NoLock, NULL) : list_make1_oid(s->table))
 	{
 		if (!may_draw(lfirst_oid(lc), column_named(lfirst_oid(lc), column)))
