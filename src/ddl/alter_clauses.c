@@ -435,6 +435,7 @@ deparse_using(PaxosAlter *s, Oid copy, const AlterTableCmd *cmd, const char *que
 	}
 
 	paxos_make_printable(expr);
+	paxos_keep_length_checks(expr);
 
 	/* Constants in these formats can be read with any settings.  Those of the session could change them. */
 	nest_level = paxos_deparse_begin();

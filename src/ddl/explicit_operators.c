@@ -17,8 +17,10 @@
 #include "catalog/objectaccess.h"
 #include "catalog/pg_attrdef.h"
 #include "catalog/pg_class.h"
+#include "catalog/pg_constraint.h"
 #include "catalog/pg_namespace.h"
 #include "catalog/pg_operator.h"
+#include "catalog/pg_statistic_ext.h"
 #include "catalog/pg_type.h"
 #include "commands/extension.h"
 #include "nodes/makefuncs.h"
@@ -220,13 +222,24 @@ spell_out(Node *node, void *query)
 	return node;
 }
 
+/* PostgreSQL compares these with those of a parent, which can have been converted or rebuilt, and with expressions in queries. */
+static bool
+is_compared(const ObjectAddress *part)
+{
+	return part->classId == RelationRelationId || part->classId == ConstraintRelationId ||
+		   part->classId == AttrDefaultRelationId || part->classId == StatisticExtRelationId;
+}
+
 /* A step of a transaction must store what the learners will. */
 static Node *
-make_explicit(Node *tree, void *context)
+make_explicit(Node *tree, const ObjectAddress *part)
 {
 	tree = spell_out(tree, NULL);
-	if (!paxos_binding_in_step)
-		paxos_make_printable(tree);
+	if (paxos_binding_in_step)
+		return tree;
+	paxos_make_printable(tree);
+	if (!is_compared(part))
+		paxos_keep_length_checks(tree);
 	return tree;
 }
 

@@ -120,6 +120,8 @@ cast_operands(const Node *node)
 			return list_make1(((const NamedArgExpr *) node)->arg);
 		case T_OpExpr:
 			return ((const OpExpr *) node)->args;
+		case T_ScalarArrayOpExpr:
+			return ((const ScalarArrayOpExpr *) node)->args;
 		case T_Aggref:
 			return get_tlist_exprs(((const Aggref *) node)->args, false);
 		case T_WindowFunc:
@@ -164,14 +166,46 @@ always_fits(const FuncExpr *check)
 	return exprTypmod(value) >= 0 && exprTypmod(value) <= limit;
 }
 
-/* An explicit cast would truncate the value that an implicit one rejects, so the check becomes a call. */
-static void
-keep_length_check(Node *operand)
+static bool
+find_length_checks(Node *node, void *context)
 {
-	if (IsA(operand, CoerceToDomain))
-		operand = (Node *) ((CoerceToDomain *) operand)->arg;
-	if (is_length_check(operand) && !always_fits((FuncExpr *) operand))
-		((FuncExpr *) operand)->funcformat = COERCE_EXPLICIT_CALL;
+	List **checks = context;
+	ListCell *lc;
+
+	if (node == NULL)
+		return false;
+	foreach (lc, cast_operands(node))
+	{
+		Node *operand = lfirst(lc);
+
+		if (IsA(operand, CollateExpr))
+			operand = (Node *) ((CollateExpr *) operand)->arg;
+		if (IsA(operand, CoerceToDomain))
+			operand = (Node *) ((CoerceToDomain *) operand)->arg;
+		if (is_length_check(operand) && paxos_cast_operand(operand) != NULL &&
+			!always_fits((FuncExpr *) operand))
+			*checks = lappend(*checks, operand);
+	}
+	return IsA(node, Query) ? query_tree_walker((Query *) node, find_length_checks, checks, 0)
+							: expression_tree_walker(node, find_length_checks, checks);
+}
+
+List *
+paxos_length_checks(Node *tree)
+{
+	List *checks = NIL;
+
+	(void) find_length_checks(tree, &checks);
+	return checks;
+}
+
+void
+paxos_keep_length_checks(Node *tree)
+{
+	ListCell *lc;
+
+	foreach (lc, paxos_length_checks(tree))
+		lfirst_node(FuncExpr, lc)->funcformat = COERCE_EXPLICIT_CALL;
 }
 
 /* ---- arrays ---- */
@@ -303,8 +337,6 @@ rewrite(Node *node, void *context)
 		if (format != NULL)
 			*format = COERCE_EXPLICIT_CAST;
 	}
-	foreach (lc, cast_operands(node))
-		keep_length_check(lfirst(lc));
 	return IsA(node, Query) ? query_tree_walker((Query *) node, rewrite, context, 0)
 							: expression_tree_walker(node, rewrite, context);
 }

@@ -5,12 +5,18 @@
 #ifndef PAXOS_TABLES_PRINTABLE_H
 #define PAXOS_TABLES_PRINTABLE_H
 
-#include "nodes/nodes.h"
+#include "nodes/pg_list.h"
 
 /* Rewrites those that have an equivalent form, in place. */
 extern void paxos_make_printable(Node *tree);
 
-/* Raises 0A000 if the tree has one.  A length check is tolerated, because ordinary local definitions have them. */
+/* Raises 0A000 if the tree has one. */
 extern void paxos_require_printable(Node *tree);
+
+/* Neither covers these: the implicit casts (FuncExpr *) that reject a long value, whereas their text would truncate it. */
+extern List *paxos_length_checks(Node *tree);
+
+/* Turns them into calls, in place. */
+extern void paxos_keep_length_checks(Node *tree);
 
 #endif /* PAXOS_TABLES_PRINTABLE_H */

@@ -164,7 +164,7 @@ mutate_tree(char *tree, Oid catalog_id, HeapTuple row, int column, void *arg)
 		return;
 
 	/* equal() ignores how a cast is written. */
-	after = nodeToString(mutation->mutator(stringToNode(tree), NULL));
+	after = nodeToString(mutation->mutator(stringToNode(tree), mutation->part));
 	if (strcmp(nodeToString(stringToNode(tree)), after) == 0)
 		return;
 	value = CStringGetTextDatum(after);

@@ -34,7 +34,7 @@ typedef struct PaxosDomainCheck
 extern List *paxos_domain_checks(Oid domain);
 
 /* In a trial: replaces the trees that this transaction has stored for the part.  Their dependencies must stay the same. */
-typedef Node *(*PaxosTreeMutator)(Node *tree, void *context);
+typedef Node *(*PaxosTreeMutator)(Node *tree, const ObjectAddress *part);
 
 extern void paxos_mutate_new_trees(const ObjectAddress *part, PaxosTreeMutator mutator);
 

@@ -29,13 +29,16 @@ for my $expression ($nested, 'EXTRACT(hour FROM e)', @arrays)
 	like($n->try("CREATE VIEW v AS SELECT $expression $from; SELECT paxos_replicate_database()")->{err}, qr/0A000.*cannot be part of/s, "an obstacle: $expression");
 	$n->sql('DROP VIEW v');
 }
-$n->sql('SELECT paxos_replicate_database()');
+$n->sql(q{CREATE TABLE p (s text CHECK (takes(s) <> '')) PARTITION BY LIST (s); CREATE INDEX i ON p (takes(s))});
+like($n->try('SELECT paxos_replicate_database()')->{err}, qr/limited length in an expression of "i"/, 'an obstacle: a length check in an index');
+$n->sql('DROP INDEX i; SELECT paxos_replicate_database()');
+is($n->try('CREATE TABLE p1 PARTITION OF p DEFAULT')->{err}, '', 'a partition gets the one in a converted constraint');
 is($n->try("CREATE VIEW v AS SELECT $_ $from")->{sqlstate}, '0A000', "no text for $_") for @arrays;
 
 my @expressions = (
 	$nested, '(i, (i, z)) IN ((1, (1, z)), (3, (3, z)))', 'ROW(z)::record IS DISTINCT FROM ROW(z)::record',
 	'ROW(z)::record = (SELECT ROW(z))', 'ROW(ROW(z)) IN (SELECT ROW(z))', 'EXTRACT(hour FROM e)', q{count(*) OVER (ORDER BY i RANGE 'good'::mood PRECEDING)},
-	'takes(s)', 'takes(s => s)', 'takes(left(s, 2))', q{takes('abc')}, q{takes('a', i::bit(3))});
+	'takes(s)', 'takes(s => s)', 'takes(s COLLATE "C")', 'takes(left(s, 2))', q{takes('abc')}, q{takes('a', i::bit(3))});
 my $definitions = join('', map { "CREATE VIEW v$_ AS SELECT $expressions[$_] $from;" } 0 .. $#expressions) . <<"SQL";
 BEGIN;
 CREATE TABLE g (z int CHECK (($nested) IS TRUE), b bool GENERATED ALWAYS AS ($nested) STORED, u bool, c single);
