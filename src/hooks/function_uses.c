@@ -41,6 +41,7 @@ typedef struct Uses
 {
 	const PaxosRunningFunction *function;
 	List *objects; /* each once, without built-in ones */
+	List *names;   /* paxos_function_names(), once it is needed */
 } Uses;
 
 List *
@@ -94,8 +95,8 @@ must_be_known(const ObjectAddress *object)
 			 OidIsValid(relation_of(object))));
 }
 
-static void
-refuse_capture(const PaxosRunningFunction *function, const ObjectAddress *object)
+void
+paxos_uses_refuse(const PaxosRunningFunction *function, const ObjectAddress *object)
 {
 	ereport(ERROR, (errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
 					errmsg("function %s cannot use %s of an ordinary role",
@@ -109,7 +110,7 @@ static void
 refuse_unknown(const PaxosRunningFunction *function, const ObjectAddress *object)
 {
 	if (!paxos_function_may_use(object, true))
-		refuse_capture(function, object);
+		paxos_uses_refuse(function, object);
 	if (OidIsValid(relation_of(object)))
 		ereport(
 			ERROR,
@@ -161,8 +162,22 @@ check_use(Uses *uses, Oid class_id, Oid object_id, bool is_meant)
 	ObjectAddress object = {class_id, object_id, 0};
 
 	if (!paxos_function_may_use(&object, is_meant && !uses->function->is_installed))
-		refuse_capture(uses->function, &object);
+		paxos_uses_refuse(uses->function, &object);
 	note_use(uses, class_id, object_id);
+}
+
+/* Only what the words of the body name is checked for overloads (tables/overload_trust.c), not what that depends on. */
+static void
+require_named(Uses *uses, Oid class_id, Oid object_id)
+{
+	ObjectAddress object = {class_id, object_id, 0};
+
+	if (paxos_function_may_use(&object, false))
+		return;
+	if (uses->names == NIL)
+		uses->names = paxos_function_names(uses->function->info->fn_oid);
+	if (!paxos_has_address(uses->names, class_id, object_id))
+		refuse_unknown(uses->function, &object);
 }
 
 /* PostgreSQL takes f(x) for a cast to a type f, unless a function matches exactly.  Implicit casts have no name. */
@@ -188,6 +203,8 @@ check_function(Uses *uses, const FuncExpr *call)
 		!paxos_function_may_use(&function, !uses->function->is_installed))
 		check_use(uses, ProcedureRelationId, call->funcid, true);
 	check_use(uses, TypeRelationId, get_func_rettype(call->funcid), true);
+	if (call->funcformat == COERCE_EXPLICIT_CALL)
+		require_named(uses, ProcedureRelationId, call->funcid);
 }
 
 /* A trusted function is not examined at its call, and an ordinary role can make any of them that of an operator. */
@@ -199,6 +216,7 @@ check_operator(Uses *uses, Oid operator)
 	check_use(uses, OperatorRelationId, operator, !uses->function->is_trusted || func_volatile(
 													  function) == PROVOLATILE_IMMUTABLE ||
 													  !paxos_function_is_trusted(function));
+	require_named(uses, OperatorRelationId, operator);
 }
 
 /* A cast of a literal leaves only a constant.  It can also have got its type from an argument. */
@@ -337,6 +355,6 @@ paxos_uses_check_hiding(const PaxosRunningFunction *function, const List *object
 	foreach (lc, objects)
 	{
 		if (paxos_hides_namesakes(lfirst(lc)))
-			refuse_capture(function, lfirst(lc));
+			paxos_uses_refuse(function, lfirst(lc));
 	}
 }

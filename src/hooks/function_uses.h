@@ -5,6 +5,7 @@
 #ifndef PAXOS_HOOKS_FUNCTION_USES_H
 #define PAXOS_HOOKS_FUNCTION_USES_H
 
+#include "catalog/objectaddress.h"
 #include "fmgr.h"
 #include "nodes/parsenodes.h"
 
@@ -24,5 +25,8 @@ extern void paxos_uses_check_types(const PaxosRunningFunction *function, const L
 
 /* For the result of paxos_function_hiding_objects(), with the search path of the call. */
 extern void paxos_uses_check_hiding(const PaxosRunningFunction *function, const List *objects);
+
+/* Raises 42501 for an ordinary role's object. */
+extern void paxos_uses_refuse(const PaxosRunningFunction *function, const ObjectAddress *object);
 
 #endif /* PAXOS_HOOKS_FUNCTION_USES_H */

@@ -94,6 +94,7 @@ typedef struct Facts
 	List *schemas;
 	List *settings;
 	List *hiding_objects;
+	ObjectAddress local_object;
 } Facts;
 
 typedef struct Names
@@ -291,6 +292,7 @@ examine(Facts *facts)
 	facts->schemas = paxos_function_schemas(facts->function);
 	facts->settings = paxos_function_settings(facts->function);
 	facts->hiding_objects = paxos_function_hiding_objects(facts->function);
+	facts->local_object = paxos_function_local_object(facts->function);
 	facts->cast_trouble = paxos_cast_trouble(facts->users_types, casts);
 	UnregisterSnapshot(casts);
 	facts->is_examined = true;
@@ -341,6 +343,12 @@ facts_of(Oid function, bool examined)
 }
 
 /* ---- calls ---- */
+
+bool
+paxos_index_function_is_running(void)
+{
+	return running != NIL;
+}
 
 static void
 refuse_cast(const Call *call, int code, const char *why)
@@ -590,6 +598,10 @@ paxos_index_function_enter(FmgrInfo *info)
 
 	check_casts(&call, &facts);
 	paxos_uses_check_hiding(&call.function, hiding_objects);
+
+	/* A word may only happen to be its name.  If the body did use it, the origin would have failed. */
+	if (OidIsValid(facts.local_object.objectId) && !paxos_applying && !paxos_refuses_user_code)
+		paxos_uses_refuse(&call.function, &facts.local_object);
 
 	compiled.check_variables = check_variables;
 	paxos_compiled_require_fresh(&compiled, info);

@@ -18,6 +18,8 @@ extern bool paxos_index_function_may_inline(Oid function);
 /* May a learner make this call, even if the function belongs to an ordinary role? */
 extern bool paxos_index_function_admits(const FmgrInfo *call);
 
+extern bool paxos_index_function_is_running(void);
+
 extern void paxos_index_function_install_hook(void);
 
 #endif /* PAXOS_HOOKS_INDEX_FUNCTION_H */

@@ -311,13 +311,15 @@ check_call(Oid function, bool is_admitted)
 						   "be missing here.")));
 }
 
+/* A statement in the function of an index is checked only when it has been parsed (hooks/function_uses.c). */
 static void
 check_domains(void)
 {
+	bool refuses = is_limited() || OidIsValid(paxos_installing_for) ||
+				   (paxos_index_function_is_running() && is_reading_constant());
 	ListCell *lc;
 
-	foreach (lc, is_limited() || OidIsValid(paxos_installing_for) ? paxos_mutable_domains_in_check()
-																  : NIL)
+	foreach (lc, refuses ? paxos_mutable_domains_in_check() : NIL)
 		paxos_domain_require_trusted(lfirst_oid(lc));
 }
 

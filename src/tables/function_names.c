@@ -126,12 +126,18 @@ add_word(List *objects, HTAB *mentions, const char *word, char next)
 	return add_named(objects, TSDICTNAMENSP, TSDictionaryRelationId, word);
 }
 
+static bool
+begins_comment(const char *p)
+{
+	return strncmp(p, "/*", 2) == 0 || strncmp(p, "--", 2) == 0;
+}
+
 /* Anything can follow a comment. */
 static List *
 add_word_before(List *objects, HTAB *mentions, const char *word, const char *rest)
 {
 	rest += strspn(rest, " \t\r\n\f\v");
-	if (strncmp(rest, "/*", 2) == 0 || strncmp(rest, "--", 2) == 0)
+	if (begins_comment(rest))
 		return add_word(add_word(objects, mentions, word, '.'), mentions, word, '(');
 	return add_word(objects, mentions, word, *rest);
 }
@@ -164,13 +170,19 @@ quoted_word(const char *p, int *length)
 	return pnstrdup(word, n);
 }
 
-/* As in PostgreSQL's lexer, an operator of SQL does not include a sign that follows it. */
+/* As in PostgreSQL's lexer, an operator ends at a comment, and one of SQL does not include a sign that follows it. */
 static int
 operator_length(const char *p)
 {
 	int n = (int) strspn(p, OPERATOR_CHARACTERS);
-	bool is_of_sql = (int) strspn(p, "+-*/<>=") == n;
+	bool is_of_sql;
 
+	for (int i = 1; i < n && n < NAMEDATALEN; i++)
+	{
+		if (begins_comment(p + i))
+			n = i;
+	}
+	is_of_sql = (int) strspn(p, "+-*/<>=") >= n;
 	while (is_of_sql && n > 1 && n < NAMEDATALEN && (p[n - 1] == '+' || p[n - 1] == '-'))
 		n--;
 	return n;
@@ -469,6 +481,23 @@ paxos_function_hiding_objects(Oid function)
 			hiding = paxos_append_address(hiding, o->classId, o->objectId);
 	}
 	return hiding;
+}
+
+ObjectAddress
+paxos_function_local_object(Oid function)
+{
+	List *names = paxos_function_is_trusted(function) ? paxos_function_names(function) : NIL;
+	ListCell *lc;
+
+	foreach (lc, names)
+	{
+		const ObjectAddress *o = lfirst(lc);
+
+		if (o->classId != TypeRelationId && visibility_test(o->classId) != NULL &&
+			!paxos_function_may_use(o, true))
+			return *o;
+	}
+	return InvalidObjectAddress;
 }
 
 /*

@@ -38,6 +38,9 @@ extern List *paxos_function_hiding_objects(Oid function);
 /* Does the current search path lead to that one? */
 extern bool paxos_hides_namesakes(const ObjectAddress *object);
 
+/* An ordinary role's local collation or text search object that such a body names, or InvalidObjectAddress. */
+extern ObjectAddress paxos_function_local_object(Oid function);
+
 /* The functions, operators and types of that name in any schema, as ObjectAddress *.  Without built-in ones. */
 extern List *paxos_callables_named(const char *name);
 

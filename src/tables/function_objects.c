@@ -203,10 +203,15 @@ paxos_is_local_cast(const FormData_pg_cast *cast)
 
 /* The owner of either type can create a cast. */
 bool
+paxos_is_users_cast(const FormData_pg_cast *cast)
+{
+	return is_users_type(cast->castsource) || is_users_type(cast->casttarget);
+}
+
+bool
 paxos_is_users_local_cast(const FormData_pg_cast *cast)
 {
-	return paxos_is_local_cast(cast) &&
-		   (is_users_type(cast->castsource) || is_users_type(cast->casttarget));
+	return paxos_is_local_cast(cast) && paxos_is_users_cast(cast);
 }
 
 /* Without a snapshot: as they are now. */

@@ -54,4 +54,7 @@ extern List *paxos_users_types_among(const List *objects);
  */
 extern const char *paxos_cast_trouble(const List *types, Snapshot since);
 
+/* Can an ordinary role have created it? */
+extern bool paxos_is_users_cast(const FormData_pg_cast *cast);
+
 #endif /* PAXOS_TABLES_FUNCTION_OBJECTS_H */

@@ -423,14 +423,12 @@ paxos_code_needed(const PaxosCodeUser *user)
 	return objects;
 }
 
-bool
-paxos_code_passes_any_type(const PaxosCodeUser *user)
+List *
+paxos_code_functions(const PaxosCodeUser *user)
 {
 	List *functions = list_copy(user->installed);
 	ListCell *lc;
 
-	if (user->called == NIL)
-		return false;
 	foreach (lc, paxos_code_needed(user))
 	{
 		const ObjectAddress *object = lfirst(lc);
@@ -438,7 +436,15 @@ paxos_code_passes_any_type(const PaxosCodeUser *user)
 		if (object->classId == ProcedureRelationId)
 			functions = lappend_oid(functions, object->objectId);
 	}
-	foreach (lc, functions)
+	return functions;
+}
+
+bool
+paxos_code_passes_any_type(const PaxosCodeUser *user)
+{
+	ListCell *lc;
+
+	foreach (lc, user->called != NIL ? paxos_code_functions(user) : NIL)
 	{
 		if (!paxos_function_is_compiled(lfirst_oid(lc)) &&
 			paxos_function_is_polymorphic(lfirst_oid(lc)))

@@ -48,6 +48,9 @@ extern bool paxos_code_needs(const PaxosCodeUser *user, int64 id);
 /* Those objects, as ObjectAddress *. */
 extern List *paxos_code_needed(const PaxosCodeUser *user);
 
+/* The OIDs of the functions among them, and of its installed code. */
+extern List *paxos_code_functions(const PaxosCodeUser *user);
+
 /* The replicated code, and perhaps the installed code, on which the object as a whole depends, as ObjectAddress *. */
 extern List *paxos_code_of(Oid class_id, Oid object_id, bool installed);
 

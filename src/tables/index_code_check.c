@@ -8,16 +8,20 @@
  */
 #include "postgres.h"
 
+#include "access/htup_details.h"
 #include "catalog/pg_attrdef.h"
 #include "catalog/pg_constraint.h"
+#include "catalog/pg_language.h"
 #include "catalog/pg_namespace.h"
 #include "catalog/pg_operator.h"
 #include "catalog/pg_proc.h"
 #include "catalog/pg_ts_dict.h"
 #include "miscadmin.h"
+#include "nodes/makefuncs.h"
 #include "optimizer/optimizer.h"
 #include "utils/acl.h"
 #include "utils/array.h"
+#include "utils/builtins.h"
 #include "utils/lsyscache.h"
 #include "utils/regproc.h"
 #include "utils/syscache.h"
@@ -174,6 +178,76 @@ check_polymorphic_arguments(const PaxosCodeUser *user)
 							   paxos_code_describe(user)),
 						errdetail_internal("%s", why),
 						errhint("Make a superuser the owner of that object.")));
+}
+
+/* One whose body is a string that nothing verifies, or InvalidOid.  'procedural': not in SQL. */
+static Oid
+unverified_function(const PaxosCodeUser *user, bool procedural)
+{
+	ListCell *lc;
+
+	foreach (lc, user->called != NIL || user->support != NIL ? paxos_code_functions(user) : NIL)
+	{
+		Oid function = lfirst_oid(lc);
+		HeapTuple row = paxos_function_row(function);
+
+		if (paxos_function_is_trusted(function) && !paxos_function_is_compiled(function) &&
+			paxos_function_text(row, Anum_pg_proc_prosqlbody) == NULL &&
+			!(procedural && ((Form_pg_proc) GETSTRUCT(row))->prolang == SQLlanguageId))
+			return function;
+	}
+	return InvalidOid;
+}
+
+static bool
+gives_same_results(const FormData_pg_cast *cast)
+{
+	FuncExpr *call = makeFuncExpr(cast->castfunc, cast->casttarget,
+								  list_make1(makeVar(1, 1, cast->castsource, -1, InvalidOid, 0)),
+								  InvalidOid, InvalidOid, COERCE_EXPLICIT_CALL);
+
+	return func_volatile(cast->castfunc) == PROVOLATILE_IMMUTABLE &&
+		   (paxos_object_id(ProcedureRelationId, cast->castfunc) != 0 ||
+			paxos_portable_trouble((Node *) call, PAXOS_ANY_SERVERS) == NULL);
+}
+
+/*
+ * The owner of a type chooses the functions of its casts, and only an ordinary role's are examined at their call.  Not even those
+ * are if PL/pgSQL applies the cast by itself, because it shares what it has prepared with other functions.
+ */
+static void
+check_cast(const PaxosCodeUser *user, const FormData_pg_cast *cast)
+{
+	Oid caller = InvalidOid;
+
+	if (!OidIsValid(cast->castfunc) || !paxos_is_users_cast(cast))
+		return;
+	if (paxos_function_is_trusted(cast->castfunc) && !gives_same_results(cast))
+		caller = unverified_function(user, false);
+	else if (cast->castcontext != COERCION_CODE_EXPLICIT &&
+			 !paxos_function_is_compiled(cast->castfunc))
+		caller = unverified_function(user, true);
+	if (OidIsValid(caller))
+		refuse_function(
+			user, caller,
+			psprintf(
+				"It could use the cast from %s to %s, whose function an ordinary role can choose.",
+				format_type_be(cast->castsource), format_type_be(cast->casttarget)),
+			"Make the cast explicit and its function immutable, or make a superuser the owner of both types.");
+}
+
+static void
+check_casts(const PaxosCodeUser *user)
+{
+	ListCell *lc;
+
+	foreach (lc, paxos_code_needed(user))
+	{
+		const ObjectAddress *object = lfirst(lc);
+
+		if (object->classId == CastRelationId)
+			check_cast(user, paxos_cast_form(object->objectId));
+	}
 }
 
 /* Memberships do not count, because they can be revoked without DDL on the object. */
@@ -353,6 +427,7 @@ paxos_code_check(const PaxosCodeUser *user)
 	check_subdictionaries(user);
 	inlined = check_functions(user);
 	check_polymorphic_arguments(user);
+	check_casts(user);
 	check_constant_parts(user);
 	simplified = simplify(user);
 

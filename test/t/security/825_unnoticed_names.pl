@@ -36,10 +36,10 @@ for (
 }
 
 $n1->fails($define->($_), '0A000', qr/Its body is a string, and/, $_, %guest)
-  for q{U&"l\006fwer"(v) IS NULL}, 'NULL::_mood IS NULL', 'v ||/**/ v IS NULL';
+  for q{U&"l\006fwer"(v) IS NULL}, 'NULL::_mood IS NULL';
 
 is($n1->try($define->($_), %guest)->{sqlstate}, '00000', "$_ is accepted")
-  for 'length(v)<-1 OR length(v)*-+2=-2', q{v SIMILAR TO 'a' OR v NOT LIKE 'a' ESCAPE '!'}, 'ARRAY[v::public.mood]::mood[] IS NULL',
+  for 'v ||/**/ v IS NULL', 'length(v)<-1 OR length(v)*-+2=-2', q{v SIMILAR TO 'a' OR v NOT LIKE 'a' ESCAPE '!'}, 'ARRAY[v::public.mood]::mood[] IS NULL',
   '"lower" (f.v COLLATE "C")::varchar(2) IS DISTINCT FROM trim(v) -- comment', 'NULL::_text IS NULL', 'v::"my mood" IS NULL';
 
 done_testing();
