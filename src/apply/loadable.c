@@ -32,6 +32,7 @@
 #include "catalog/pg_rewrite.h"
 #include "catalog/pg_type.h"
 #include "miscadmin.h"
+#include "parser/parse_coerce.h"
 #include "utils/builtins.h"
 #include "utils/hsearch.h"
 #include "utils/inval.h"
@@ -60,6 +61,7 @@
 #include "tables/object.h"
 #include "tables/object_use.h"
 #include "tables/owned_sequence.h"
+#include "tables/printable.h"
 #include "tables/reparse.h"
 #include "tables/resolution.h"
 #include "tables/stored_call.h"
@@ -79,7 +81,8 @@ struct PaxosChange
 {
 	ObjectAddress object;
 	Reach reach;
-	List *roots;       /* of ObjectAddress * */
+	List *roots; /* of ObjectAddress * */
+	List *users; /* the parts that need a dropped cast, although the parser could do without it */
 	char *description; /* of an object that is dropped, else NULL */
 	int64 unseen;      /* in a transaction: as PaxosDdlOp.unseen */
 };
@@ -125,6 +128,38 @@ types_of_cast(Oid cast)
 	return types;
 }
 
+/* With an implicit cast, an overload can match the calls of any definition that has values of the source type. */
+static bool
+opens_overloads(Oid cast)
+{
+	Form_pg_cast form = paxos_cast_form(cast);
+	ObjectAddress whole;
+
+	return form->castcontext == COERCION_CODE_IMPLICIT &&
+		   !paxos_replicated_whole(&(ObjectAddress){TypeRelationId, form->castsource, 0}, &whole);
+}
+
+static List *affected_by(const PaxosChange *change);
+
+/* A string can always be cast explicitly, but the text of an assignment has no cast. */
+static List *
+users_of_text_cast(const PaxosChange *change)
+{
+	Form_pg_cast form = paxos_cast_form(change->object.objectId);
+	List *users = NIL;
+	ListCell *lc;
+
+	if (form->castmethod != COERCION_METHOD_INOUT || form->castcontext == COERCION_CODE_EXPLICIT ||
+		TypeCategory(form->castsource) != TYPCATEGORY_STRING)
+		return NIL;
+	foreach (lc, affected_by(change))
+	{
+		if (list_member_oid(paxos_reparse_casts(lfirst(lc)), form->oid))
+			users = lappend(users, lfirst(lc));
+	}
+	return users;
+}
+
 /*
  * A slot counts the callers of an altered function even if it has no overload, because another node can have a local one.
  * A function that has become VARIADIC no longer accepts the array that they pass.
@@ -166,7 +201,9 @@ paxos_loadable_change(const PaxosDdlOp *op, const ObjectAddress *object)
 	if (object->classId == CastRelationId)
 	{
 		change.reach = REACH_ALL;
-		change.roots = types_of_cast(object->objectId);
+		change.roots =
+			!dropped && opens_overloads(object->objectId) ? NIL : types_of_cast(object->objectId);
+		change.users = dropped && !paxos_applying ? users_of_text_cast(&change) : NIL;
 		change.description = dropped ? getObjectDescription(object, false) : NULL;
 	}
 	else if ((change.roots = overloads_to_check(op, object)) != NIL &&
@@ -212,8 +249,6 @@ is_aggregate(const ObjectAddress *part)
 	return part->classId == ProcedureRelationId &&
 		   SearchSysCacheExists1(AGGFNOID, ObjectIdGetDatum(part->objectId));
 }
-
-static List *affected_by(const PaxosChange *change);
 
 /* The operator || can call the function of a cast to text, without a dependency on it. */
 static List *
@@ -336,6 +371,8 @@ check_part(const PaxosChange *change, const ObjectAddress *part)
 	if (user != NULL && is_new_cast &&
 		list_member_oid(paxos_stored_bypassed_casts(part), change->object.objectId))
 		problem = "It converts between these types without the cast.";
+	if (user != NULL && paxos_has_address(change->users, part->classId, part->objectId))
+		problem = "It converts between these types.";
 	if (problem == NULL)
 		return;
 	ereport(
@@ -568,6 +605,9 @@ paxos_loadable_check_new(const ObjectAddress *object)
 	ListCell *lc;
 
 	paxos_loadable_check_altered(object);
+	if (object->classId == ProcedureRelationId &&
+		func_volatile(object->objectId) == PROVOLATILE_IMMUTABLE)
+		paxos_refuse_length_checks(object);
 	foreach (lc, parts_of(object))
 	{
 		char *problem = paxos_round_trip_problem(lfirst(lc));

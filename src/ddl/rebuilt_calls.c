@@ -29,6 +29,7 @@
 #include "tables/cascade.h"
 #include "tables/function_objects.h"
 #include "tables/object.h"
+#include "tables/printable.h"
 #include "tables/resolution.h"
 #include "tables/stored_tree.h"
 #include "tables/table.h"
@@ -227,6 +228,8 @@ paxos_rebuilt_check(const PaxosDdlOp *op, const List *before)
 	{
 		const Definition *now = lfirst(la);
 
+		if (now->address.classId == RelationRelationId)
+			paxos_refuse_length_checks(&now->address);
 		foreach (lb, before)
 		{
 			const Definition *former = lfirst(lb);

@@ -10,13 +10,11 @@
 #include "postgres.h"
 
 #include "catalog/pg_class.h"
-#include "utils/lsyscache.h"
 
 #include "deparse/convertible.h"
 #include "deparse/query.h"
 #include "tables/cascade.h"
 #include "tables/printable.h"
-#include "tables/stored_tree.h"
 
 /* Each query describes what it finds in relation $1. */
 static const struct
@@ -48,36 +46,24 @@ static const struct
 	 "Drop it, and use CREATE VIEW."},
 };
 
-static void
-refuse(const char *state, const char *hint, int sqlstate)
-{
-	ereport(ERROR,
-			(errcode(sqlstate), errmsg("%s cannot be replicated", state),
-			 errdetail("Other nodes would create the relation differently."), errhint("%s", hint)));
-}
-
 void
 paxos_require_convertible(Oid relid, int sqlstate)
 {
 	ListCell *lc;
 
+	foreach (lc, paxos_table_parts(relid))
+	{
+		if (((ObjectAddress *) lfirst(lc))->classId == RelationRelationId)
+			paxos_refuse_length_checks(lfirst(lc));
+	}
 	for (int i = 0; i < lengthof(states); i++)
 	{
 		List *found = paxos_ddl_texts_of(states[i].query, relid);
 
 		if (found != NIL)
-			refuse(linitial(found), states[i].hint, sqlstate);
-	}
-
-	/* The origin could not index or route a row that other nodes accept. */
-	foreach (lc, paxos_table_parts(relid))
-	{
-		const ObjectAddress *part = lfirst(lc);
-
-		if (part->classId == RelationRelationId &&
-			paxos_length_checks((Node *) paxos_stored_trees(part)) != NIL)
-			refuse(psprintf("an implicit cast to a limited length in an expression of \"%s\"",
-							get_rel_name(part->objectId)),
-				   "Make the cast explicit.", sqlstate);
+			ereport(ERROR,
+					(errcode(sqlstate), errmsg("%s cannot be replicated", (char *) linitial(found)),
+					 errdetail("Other nodes would create the relation differently."),
+					 errhint("%s", states[i].hint)));
 	}
 }

@@ -19,27 +19,32 @@
 /*
  * 'call' has the ids of the calling table or object and of the callee.  The function of a trigger is left out, because it has no
  * overloads, and can differ between nodes.  Converted objects have no final ids on the source, so they count from the first.
+ * The constructors of a range type have the id and the owner of that type.
  */
-#define WITH_CALLS                                                                                               \
-	"WITH part(classid, objid, class, whole) AS ("                                                               \
-	" SELECT tableoid, oid, 'pg_class'::regclass::oid, ev_class FROM pg_rewrite"                                 \
-	" UNION ALL SELECT tableoid, oid, 'pg_class'::regclass, adrelid FROM pg_attrdef"                             \
-	" UNION ALL SELECT tableoid, oid, 'pg_class'::regclass, polrelid FROM pg_policy"                             \
-	" UNION ALL SELECT tableoid, oid, 'pg_class'::regclass, tgrelid FROM pg_trigger"                             \
-	" UNION ALL SELECT tableoid, oid, 'pg_class'::regclass, conrelid FROM pg_constraint WHERE conrelid <> 0"     \
-	" UNION ALL SELECT tableoid, oid, 'pg_type'::regclass, contypid FROM pg_constraint WHERE contypid <> 0"      \
-	" UNION ALL SELECT 'pg_class'::regclass, indexrelid, 'pg_class'::regclass, indrelid FROM pg_index),"         \
-	" used AS MATERIALIZED (SELECT d.*, o.object_id AS callee,"                                                  \
-	"  coalesce(p.class, d.classid) AS class, coalesce(p.whole, d.objid) AS whole"                               \
-	"  FROM paxos.object o JOIN pg_depend d ON (d.refclassid, d.refobjid) = (o.classid, o.objid)"                \
-	"  LEFT JOIN part p ON (p.classid, p.objid) = (d.classid, d.objid)"                                          \
-	"  WHERE o.classid IN ('pg_proc'::regclass, 'pg_operator'::regclass) AND NOT EXISTS"                         \
-	"  (SELECT FROM pg_trigger t WHERE (t.tableoid, t.oid, t.tgfoid) = (d.classid, d.objid, d.refobjid))),"      \
-	" calls AS (SELECT used.*, concat(CASE WHEN id < first THEN id ELSE first - id - 1 END, ' ',"                \
-	"  CASE WHEN callee < first THEN callee ELSE first - callee - 1 END) AS call"                                \
-	"  FROM (VALUES (" INT64_FORMAT ")) converted(first), used"                                                  \
-	"  JOIN (SELECT classid, objid, object_id FROM paxos.object"                                                 \
-	"   UNION ALL SELECT 'pg_class'::regclass::oid, relid::oid, table_id FROM paxos.tables) c(class, whole, id)" \
+#define WITH_CALLS                                                                                                              \
+	"WITH part(classid, objid, class, whole) AS ("                                                                              \
+	" SELECT tableoid, oid, 'pg_class'::regclass::oid, ev_class FROM pg_rewrite"                                                \
+	" UNION ALL SELECT tableoid, oid, 'pg_class'::regclass, adrelid FROM pg_attrdef"                                            \
+	" UNION ALL SELECT tableoid, oid, 'pg_class'::regclass, polrelid FROM pg_policy"                                            \
+	" UNION ALL SELECT tableoid, oid, 'pg_class'::regclass, tgrelid FROM pg_trigger"                                            \
+	" UNION ALL SELECT tableoid, oid, 'pg_class'::regclass, conrelid FROM pg_constraint WHERE conrelid <> 0"                    \
+	" UNION ALL SELECT tableoid, oid, 'pg_type'::regclass, contypid FROM pg_constraint WHERE contypid <> 0"                     \
+	" UNION ALL SELECT 'pg_class'::regclass, indexrelid, 'pg_class'::regclass, indrelid FROM pg_index),"                        \
+	" constructor AS (SELECT p.tableoid AS classid, p.oid AS objid, o.object_id, t.typowner FROM paxos.object o"                \
+	"  JOIN pg_type t ON (t.tableoid, t.oid) = (o.classid, o.objid) JOIN pg_range ON rngtypid = t.oid"                          \
+	"  JOIN pg_proc p ON prorettype IN (rngtypid, rngmultitypid) AND prosrc LIKE '%%range_constructor_'),"                      \
+	" used AS MATERIALIZED (SELECT d.*, o.object_id AS callee,"                                                                 \
+	"  coalesce(p.class, d.classid) AS class, coalesce(p.whole, d.objid) AS whole"                                              \
+	"  FROM (SELECT classid, objid, object_id FROM paxos.object UNION ALL SELECT classid, objid, object_id FROM constructor) o" \
+	"  JOIN pg_depend d ON (d.refclassid, d.refobjid) = (o.classid, o.objid)"                                                   \
+	"  LEFT JOIN part p ON (p.classid, p.objid) = (d.classid, d.objid)"                                                         \
+	"  WHERE o.classid IN ('pg_proc'::regclass, 'pg_operator'::regclass) AND NOT EXISTS"                                        \
+	"  (SELECT FROM pg_trigger t WHERE (t.tableoid, t.oid, t.tgfoid) = (d.classid, d.objid, d.refobjid))),"                     \
+	" calls AS (SELECT used.*, concat(CASE WHEN id < first THEN id ELSE first - id - 1 END, ' ',"                               \
+	"  CASE WHEN callee < first THEN callee ELSE first - callee - 1 END) AS call"                                               \
+	"  FROM (VALUES (" INT64_FORMAT ")) converted(first), used"                                                                 \
+	"  JOIN (SELECT classid, objid, object_id FROM paxos.object"                                                                \
+	"   UNION ALL SELECT 'pg_class'::regclass::oid, relid::oid, table_id FROM paxos.tables) c(class, whole, id)"                \
 	"  USING (class, whole)) "
 
 char *
@@ -57,7 +62,8 @@ paxos_calls_check_statement(const char *calls, int64 first_converted)
 		"  AND dbid = (SELECT oid FROM pg_database WHERE datname = current_database())"
 
 		/* PostgreSQL records no dependency on a predefined role. */
-		"  UNION ALL SELECT tableoid, oid, proowner FROM pg_proc UNION ALL SELECT tableoid, oid, oprowner FROM pg_operator)"
+		"  UNION ALL SELECT tableoid, oid, proowner FROM pg_proc UNION ALL SELECT tableoid, oid, oprowner FROM pg_operator"
+		"  UNION ALL SELECT classid, objid, typowner FROM constructor)"
 		" SELECT c.* INTO wrong FROM calls c JOIN owners o ON (o.classid, o.objid) = (c.refclassid, c.refobjid)"
 		" JOIN pg_roles r ON r.oid = o.owner WHERE NOT r.rolsuper AND call <> ALL (%s::text[])"
 		" AND NOT EXISTS (SELECT FROM owners s WHERE (s.classid, s.objid, s.owner) = (c.class, c.whole, o.owner));"

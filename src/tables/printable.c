@@ -12,11 +12,15 @@
 
 #include "access/detoast.h"
 #include "access/transam.h"
+#include "catalog/pg_class.h"
 #include "catalog/pg_namespace.h"
 #include "catalog/pg_operator.h"
+#include "catalog/pg_proc.h"
 #include "catalog/pg_type.h"
+#include "nodes/makefuncs.h"
 #include "nodes/nodeFuncs.h"
 #include "optimizer/tlist.h"
+#include "parser/parsetree.h"
 #include "utils/builtins.h"
 #include "utils/fmgroids.h"
 #include "utils/lsyscache.h"
@@ -190,8 +194,8 @@ find_length_checks(Node *node, void *context)
 							: expression_tree_walker(node, find_length_checks, checks);
 }
 
-List *
-paxos_length_checks(Node *tree)
+static List *
+length_checks(Node *tree)
 {
 	List *checks = NIL;
 
@@ -204,8 +208,105 @@ paxos_keep_length_checks(Node *tree)
 {
 	ListCell *lc;
 
-	foreach (lc, paxos_length_checks(tree))
+	foreach (lc, length_checks(tree))
 		lfirst_node(FuncExpr, lc)->funcformat = COERCE_EXPLICIT_CALL;
+}
+
+void
+paxos_refuse_length_checks(const ObjectAddress *part)
+{
+	if (length_checks((Node *) paxos_stored_trees(part)) != NIL)
+		ereport(
+			ERROR,
+			(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+			 errmsg(
+				 "an implicit cast to a limited length in an expression of \"%s\" cannot be replicated",
+				 part->classId == RelationRelationId ? get_rel_name(part->objectId)
+													 : get_func_name(part->objectId)),
+			 errdetail("Its text would truncate a value that is too long."),
+			 errhint("Make the cast explicit.")));
+}
+
+/* ---- literals ---- */
+
+/* Below the fields, subscripts, domain and length of its target. */
+static Expr **
+assigned_value(Expr **place)
+{
+	for (;;)
+	{
+		if (IsA(*place, FieldStore))
+			place = (Expr **) &linitial(((FieldStore *) *place)->newvals);
+		else if (IsA(*place, SubscriptingRef) && ((SubscriptingRef *) *place)->refassgnexpr != NULL)
+			place = &((SubscriptingRef *) *place)->refassgnexpr;
+		else if (IsA(*place, CoerceToDomain))
+			place = &((CoerceToDomain *) *place)->arg;
+		else if (IsA(*place, ArrayCoerceExpr))
+			place = &((ArrayCoerceExpr *) *place)->arg;
+		else if (IsA(*place, FuncExpr) && paxos_cast_operand((Node *) *place) != NULL)
+			place = (Expr **) &linitial(((FuncExpr *) *place)->args);
+		else
+			return place;
+	}
+}
+
+/* The range table index of the SELECT of an INSERT, or 0. */
+static int
+select_of(const Query *query)
+{
+	const List *from = query->commandType == CMD_INSERT ? query->jointree->fromlist : NIL;
+	int index = from != NIL ? linitial_node(RangeTblRef, from)->rtindex : 0;
+
+	return index != 0 && rt_fetch(index, query->rtable)->rtekind == RTE_SUBQUERY ? index : 0;
+}
+
+static bool
+has_varying_input(const Const *value)
+{
+	Oid input;
+	Oid parameter;
+
+	getTypeInputInfo(value->consttype, &input, &parameter);
+	return !value->constisnull && func_volatile(input) != PROVOLATILE_IMMUTABLE;
+}
+
+List *
+paxos_inserted_literals(const Query *query)
+{
+	List *literals = NIL;
+	ListCell *ls;
+	ListCell *li;
+
+	if (select_of(query) == 0)
+		return NIL;
+	forboth (ls, rt_fetch(select_of(query), query->rtable)->subquery->targetList, li,
+			 query->targetList)
+	{
+		PaxosLiteral literal = {lfirst(ls),
+								(Const **) assigned_value(&lfirst_node(TargetEntry, li)->expr)};
+
+		if (IsA(literal.text->expr, Const) && exprType((Node *) literal.text->expr) == UNKNOWNOID &&
+			IsA(*literal.value, Const) && has_varying_input(*literal.value))
+			literals =
+				lappend(literals, memcpy(palloc(sizeof(literal)), &literal, sizeof(literal)));
+	}
+	return literals;
+}
+
+/* The result is the tree of a SELECT that casts them. */
+static void
+select_values(Query *insert)
+{
+	ListCell *lc;
+
+	foreach (lc, paxos_inserted_literals(insert))
+	{
+		const PaxosLiteral *literal = lfirst(lc);
+
+		literal->text->expr = (Expr *) *literal->value;
+		*(Expr **) literal->value =
+			(Expr *) makeVarFromTargetEntry(select_of(insert), literal->text);
+	}
 }
 
 /* ---- arrays ---- */
@@ -328,6 +429,8 @@ rewrite(Node *node, void *context)
 
 	if (node == NULL)
 		return false;
+	if (IsA(node, Query))
+		select_values((Query *) node);
 	if (compares_bare_row(node))
 		linitial(((OpExpr *) node)->args) = as_one_value(linitial(((OpExpr *) node)->args));
 	foreach (lc, uncast_operands(node))

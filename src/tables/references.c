@@ -16,6 +16,7 @@
 #include "nodes/nodeFuncs.h"
 #include "optimizer/optimizer.h"
 #include "parser/parsetree.h"
+#include "utils/fmgroids.h"
 
 #include "base/compat.h"
 #include "tables/references.h"
@@ -245,6 +246,13 @@ write_target(Writer *w, const TargetEntry *target)
 }
 
 static bool
+only_tests(const Node *node)
+{
+	return IsA(node, NullTest) ||
+		   (IsA(node, Aggref) && ((const Aggref *) node)->aggfnoid == F_COUNT_ANY);
+}
+
+static bool
 makes_json(const Node *node)
 {
 	return (IsA(node, FuncExpr) || IsA(node, Aggref) || IsA(node, WindowFunc)) &&
@@ -259,8 +267,8 @@ write_node(Node *node, void *context)
 	if (node == NULL)
 		return false;
 	CHECK_FOR_INTERRUPTS();
-	if (!w->shows_names && makes_json(node))
-		return write_node(node, &(Writer){w->out, w->scope, true});
+	if (w->shows_names ? only_tests(node) : makes_json(node))
+		return write_node(node, &(Writer){w->out, w->scope, !w->shows_names});
 	switch (nodeTag(node))
 	{
 		case T_Query:

@@ -52,6 +52,7 @@
 #include "command/contrib.h"
 #include "command/expression_rules.h"
 #include "command/portable.h"
+#include "command/value_text.h"
 #include "tables/call.h"
 #include "tables/cascade.h"
 #include "tables/common_type.h"
@@ -446,9 +447,10 @@ is_written_with_oid(const Const *c)
 }
 
 /* Within the callback of the parser, which limits the functions that domains can call (hooks/user_code.c). */
-static void
-read_value(Oid type, char *text)
+static Datum
+read_value(Oid type, int32 typmod, char *text)
 {
+	Datum value;
 	Oid input;
 	Oid parameter;
 	ParseCallbackState position;
@@ -457,8 +459,9 @@ read_value(Oid type, char *text)
 		paxos_domain_check_constant(type);
 	getTypeInputInfo(type, &input, &parameter);
 	setup_parser_errposition_callback(&position, NULL, -1);
-	(void) OidInputFunctionCall(input, text, parameter, -1);
+	value = OidInputFunctionCall(input, text, parameter, typmod);
 	cancel_parser_errposition_callback(&position);
+	return value;
 }
 
 static void
@@ -471,7 +474,27 @@ check_constant(const Const *c)
 						   c->consttype != REGOPEROID))
 		return;
 	getTypeOutputInfo(c->consttype, &output, &varlena);
-	read_value(c->consttype, OidOutputFunctionCall(output, c->constvalue));
+	(void) read_value(c->consttype, -1, OidOutputFunctionCall(output, c->constvalue));
+}
+
+/* Only a query that has been converted, or that version 1.1 has stored, has such literals. */
+static char *
+literals_problem(const Query *query)
+{
+	ListCell *lc;
+
+	foreach (lc, paxos_inserted_literals(query))
+	{
+		const PaxosLiteral *literal = lfirst(lc);
+		const Const *c = *literal->value;
+		char *text = DatumGetCString(((Const *) literal->text->expr)->constvalue);
+
+		if (strcmp(paxos_fixed_text(c->consttype, read_value(c->consttype, c->consttypmod, text)),
+				   paxos_fixed_text(c->consttype, c->constvalue)) != 0)
+			return psprintf("Its literal %s would get another value, because it has no cast.",
+							quote_literal_cstr(text));
+	}
+	return NULL;
 }
 
 /* ---- trees ---- */
@@ -571,7 +594,11 @@ node_problem(Node *node, bool is_new)
 			return problem != NULL ? problem : function_problem(a->aggfnoid, args, a->aggvariadic);
 		}
 		case T_Query:
-			return query_problem((Query *) node);
+		{
+			char *problem = literals_problem((Query *) node);
+
+			return problem != NULL ? problem : query_problem((Query *) node);
+		}
 		case T_SetOperationStmt:
 			return set_operation_problem((SetOperationStmt *) node);
 		case T_WindowFunc:
@@ -1072,7 +1099,7 @@ state_problem(HeapTuple row, Oid transition, Oid type, AttrNumber column, bool i
 					   (OidIsValid(relid) && get_rel_relkind(relid) != RELKIND_COMPOSITE_TYPE)))
 			return psprintf("Nothing keeps an initial state of type %s valid.",
 							format_type_be(type));
-		read_value(type, TextDatumGetCString(initial));
+		(void) read_value(type, -1, TextDatumGetCString(initial));
 	}
 	return NULL;
 }

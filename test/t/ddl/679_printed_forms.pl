@@ -11,8 +11,9 @@ my $types = <<'SQL';
 CREATE TYPE single AS (a varchar(2));
 CREATE DOMAIN short AS varchar(2);
 CREATE DOMAIN flags AS bit(2);
-CREATE FUNCTION takes(s short, f flags DEFAULT '11') RETURNS text IMMUTABLE RETURN s;
+CREATE FUNCTION takes(s short, f flags DEFAULT '11') RETURNS text IMMUTABLE RETURN s || f::text;
 CREATE TYPE mood AS ENUM ('good');
+CREATE TABLE events (d date, e mood, t timestamptz(0)[]);
 CREATE FUNCTION early(mood) RETURNS time IMMUTABLE RETURN time '1:00';
 CREATE FUNCTION far(mood) RETURNS bigint IMMUTABLE RETURN 5;
 CREATE CAST (mood AS time) WITH FUNCTION early AS IMPLICIT;
@@ -31,7 +32,17 @@ for my $expression ($nested, 'EXTRACT(hour FROM e)', @arrays)
 }
 $n->sql(q{CREATE TABLE p (s text CHECK (takes(s) <> '')) PARTITION BY LIST (s); CREATE INDEX i ON p (takes(s))});
 like($n->try('SELECT paxos_replicate_database()')->{err}, qr/limited length in an expression of "i"/, 'an obstacle: a length check in an index');
-$n->sql('DROP INDEX i; SELECT paxos_replicate_database()');
+$n->sql('DROP INDEX i; CREATE FUNCTION passes(s text) RETURNS text IMMUTABLE RETURN takes(s)');
+like($n->try('SELECT paxos_replicate_database()')->{err}, qr/limited length in an expression of "passes"/, 'or in an immutable function');
+$n->sql(q{DROP FUNCTION passes; SET DateStyle = DMY; CREATE PROCEDURE old() BEGIN ATOMIC INSERT INTO events (d) SELECT '01/02/2020'; END});
+like($n->try('SELECT paxos_replicate_database()')->{err}, qr/obstacle.*old\(\)/s, 'a literal that depends on settings');
+$n->sql(q{CREATE OR REPLACE PROCEDURE old() BEGIN ATOMIC INSERT INTO events (d, e) SELECT '2020-02-01', 'good'; END; SELECT paxos_replicate_database()});
+is($n->try(q{ALTER TYPE mood RENAME VALUE 'good' TO 'fine'})->{sqlstate}, '22P02', 'a converted literal keeps its label');
+$n->sql('DROP PROCEDURE old; CREATE TABLE r (s short); CREATE INDEX ON r (takes(s))');
+like($n->try('ALTER TABLE r ALTER s TYPE text')->{err}, qr/limited length/, 'a rebuilt index gets no length check');
+$n->sql('CREATE CAST (text AS mood) WITH INOUT AS ASSIGNMENT; CREATE PROCEDURE assigns(s text) BEGIN ATOMIC UPDATE events SET e = s; END');
+is($n->try("$_ DROP CAST (text AS mood)")->{sqlstate}, '2BP01', 'an assignment needs its cast') for '', 'BEGIN;';
+$n->sql('DROP PROCEDURE assigns; DROP CAST (text AS mood)');
 is($n->try('CREATE TABLE p1 PARTITION OF p DEFAULT')->{err}, '', 'a partition gets the one in a converted constraint');
 is($n->try("CREATE VIEW v AS SELECT $_ $from")->{sqlstate}, '0A000', "no text for $_") for @arrays;
 
@@ -51,6 +62,10 @@ CREATE FUNCTION near(mood) RETURNS int IMMUTABLE RETURN 0;
 CREATE CAST (mood AS interval) WITH FUNCTION long AS IMPLICIT;
 CREATE CAST (mood AS int) WITH FUNCTION near AS IMPLICIT;
 CREATE VIEW fits AS SELECT takes('ab');
+SET DateStyle = DMY;
+SET TimeZone = 'Asia/Tokyo';
+CREATE FUNCTION literals() RETURNS text BEGIN ATOMIC INSERT INTO events (t[1], e, d) SELECT '2020-01-01 12:00', 'good', '01/02/2020' RETURNING concat(d, e, t); END;
+ALTER TYPE mood RENAME VALUE 'good' TO 'fine';
 SQL
 $n->sql($definitions, database => $_) for qw(plain postgres);
 my $joined = $c->add_newcomer('new', cut => -1);
@@ -62,7 +77,7 @@ sub outcome
 	return "$result->{sqlstate} $result->{out}";
 }
 
-for my $query ((map { "TABLE v$_" } 0 .. $#expressions), q{CALL store('abcd')}, 'TABLE g', q{SELECT pg_get_viewdef('fits')})
+for my $query ((map { "TABLE v$_" } 0 .. $#expressions), q{CALL store('abcd')}, 'TABLE g', 'SELECT literals()', q{SELECT pg_get_viewdef('fits')})
 {
 	is(outcome($_, $query), outcome($n, $query, database => 'plain'), "$query on node " . $_->id) for $n, $m, $joined;
 }

@@ -36,6 +36,6 @@ is($n->try($_)->{err}, '', $_) for 'ALTER TABLE t RENAME TO u', 'ALTER SEQUENCE 
 
 my $from = 'FROM (SELECT 1 AS id, 2 AS id) s';
 is($n->try("CREATE VIEW j AS SELECT $_ $from")->{sqlstate}, '0A000', "the text would rename a key of $_") for 'to_jsonb(s)', 'json_agg(s)';
-is($n->try("CREATE VIEW j AS SELECT $_; DROP VIEW j")->{err}, '', $_) for "count(s) $from", 'to_jsonb(s) FROM (SELECT 1 AS id, 2) s', 'json_agg(s) FROM (VALUES (1, 2)) s(a)';
+is($n->try("CREATE VIEW j AS SELECT $_; DROP VIEW j")->{err}, '', $_) for "to_json(count(s)) $from", 'to_jsonb(s) FROM (SELECT 1 AS id, 2) s', 'json_agg(s) FROM (VALUES (1, 2)) s(a)';
 
 done_testing;
