@@ -98,6 +98,7 @@
 #include "writeset/fence.h"
 #include "writeset/hold_tables.h"
 #include "writeset/propose.h"
+#include "writeset/referred.h"
 #include "writeset/restart.h"
 #include "writeset/table_lock.h"
 
@@ -394,6 +395,7 @@ paxos_ddl_submit(PaxosDdlOp *op)
 									   : paxos_ddl_in_transaction)
 	{
 		PaxosCodeBefore before = paxos_code_before_step(op);
+		px_slot defined = overloads != NIL ? paxos_define_last_visible() : 0;
 		CommandId step = GetCurrentCommandId(false);
 		bool done = paxos_ddl_define(op, &attempt.held_us);
 
@@ -403,6 +405,10 @@ paxos_ddl_submit(PaxosDdlOp *op)
 			return false;
 		paxos_require_same_meaning(op);
 		paxos_require_unused(overloads, step);
+
+		/* That check shows what other nodes will call only if they have the same catalogs. */
+		if (overloads != NIL)
+			paxos_define_depends_on_all(defined);
 		paxos_code_after_step(op, &before);
 		return true;
 	}

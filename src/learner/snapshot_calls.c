@@ -3,8 +3,8 @@
  *	  A loaded definition must not call another role's code unless it does so on the source.
  *
  * DDL is rejected if it lets an overload capture a call in the text of a definition (apply/loadable.c).  That check predicts the
- * parser, and version 1.1 has not made it.  This one looks at the result: it compares the dependencies on replicated functions and
- * operators.  For local ones, see apply/binding.c.
+ * parser, and version 1.1 has not made it.  This one looks at the result: it compares the dependencies on replicated functions,
+ * operators and domains.  For local ones, see apply/binding.c.
  *
  * It keeps a node from joining, so it is limited to calls by which an ordinary role would gain something.
  *
@@ -38,7 +38,7 @@
 	"  FROM (SELECT classid, objid, object_id FROM paxos.object UNION ALL SELECT classid, objid, object_id FROM constructor) o" \
 	"  JOIN pg_depend d ON (d.refclassid, d.refobjid) = (o.classid, o.objid)"                                                   \
 	"  LEFT JOIN part p ON (p.classid, p.objid) = (d.classid, d.objid)"                                                         \
-	"  WHERE o.classid IN ('pg_proc'::regclass, 'pg_operator'::regclass) AND NOT EXISTS"                                        \
+	"  WHERE o.classid IN ('pg_proc'::regclass, 'pg_operator'::regclass, 'pg_type'::regclass) AND NOT EXISTS"                   \
 	"  (SELECT FROM pg_trigger t WHERE (t.tableoid, t.oid, t.tgfoid) = (d.classid, d.objid, d.refobjid))),"                     \
 	" calls AS (SELECT used.*, concat(CASE WHEN id < first THEN id ELSE first - id - 1 END, ' ',"                               \
 	"  CASE WHEN callee < first THEN callee ELSE first - callee - 1 END) AS call"                                               \
@@ -63,9 +63,13 @@ paxos_calls_check_statement(const char *calls, int64 first_converted)
 
 		/* PostgreSQL records no dependency on a predefined role. */
 		"  UNION ALL SELECT tableoid, oid, proowner FROM pg_proc UNION ALL SELECT tableoid, oid, oprowner FROM pg_operator"
-		"  UNION ALL SELECT classid, objid, typowner FROM constructor)"
+		"  UNION ALL SELECT tableoid, oid, typowner FROM pg_type UNION ALL SELECT classid, objid, typowner FROM constructor)"
 		" SELECT c.* INTO wrong FROM calls c JOIN owners o ON (o.classid, o.objid) = (c.refclassid, c.refobjid)"
 		" JOIN pg_roles r ON r.oid = o.owner WHERE NOT r.rolsuper AND call <> ALL (%s::text[])"
+
+		/* The text can name types that the source only implies.  Only with a function's name can one turn a call into a cast. */
+		" AND (c.refclassid <> 'pg_type'::regclass OR EXISTS (SELECT FROM pg_type t JOIN pg_proc"
+		"  ON (proname, pronamespace) = (typname, typnamespace) WHERE t.oid = c.refobjid AND typtype = 'd'))"
 		" AND NOT EXISTS (SELECT FROM owners s WHERE (s.classid, s.objid, s.owner) = (c.class, c.whole, o.owner));"
 		" IF FOUND THEN RAISE '%% would use %% on this node, but does not on the source',"
 		"  pg_describe_object(wrong.classid, wrong.objid, 0), pg_describe_object(wrong.refclassid, wrong.refobjid, 0)"

@@ -189,8 +189,8 @@ paxos_overloads_of(const ObjectAddress *object)
 }
 
 /* The text of a command qualifies the names of users' functions and operators. */
-List *
-paxos_overloads_in_text(const char *sql)
+static List *
+overloads_in_text(const char *sql)
 {
 	core_yy_extra_type extra;
 	core_yyscan_t scanner = scanner_init(sql, &extra, &ScanKeywords, ScanKeywordTokens);
@@ -460,19 +460,37 @@ paxos_last_change_of(const List *objects)
 List *
 paxos_overloads_mentioned(const PaxosDdlOp *op)
 {
-	return has_expressions(op) ? paxos_overloads_in_text(op->sql) : NIL;
+	return has_expressions(op) ? overloads_in_text(op->sql) : NIL;
+}
+
+int64
+paxos_overloads_last_change(const char *sql)
+{
+	List *overloads = overloads_in_text(sql);
+	PaxosDdlOp replicated = {0};
+	ListCell *lc;
+
+	foreach (lc, overloads)
+	{
+		int64 id;
+
+		if (paxos_object_place(lfirst(lc), &id) == PAXOS_PLACE_OBJECT)
+			paxos_object_need(&replicated, id);
+	}
+	return paxos_last_change_of(
+		list_concat(overloads, replicated.n_objects > 0 ? casts_of(&replicated) : NIL));
 }
 
 int64
 paxos_resolution_last_change(const PaxosDdlOp *op)
 {
-	List *objects;
+	int64 last;
 
 	if (!has_expressions(op))
 		return 0;
-	objects = list_concat(casts_of(op), paxos_overloads_in_text(op->sql));
-	return later(paxos_last_change_of(list_concat(objects, changeable_types_of(op))),
-				 paxos_table_altered(PAXOS_EXTENSIONS_CHANGED_IN));
+	last = paxos_last_change_of(list_concat(casts_of(op), changeable_types_of(op)));
+	last = later(last, paxos_overloads_last_change(op->sql));
+	return later(last, paxos_table_altered(PAXOS_EXTENSIONS_CHANGED_IN));
 }
 
 bool

@@ -37,7 +37,9 @@ extern List *paxos_overloads_of(const ObjectAddress *object);
 
 /* The functions, operators and such types that have a name in the text of the command. */
 extern List *paxos_overloads_mentioned(const PaxosDdlOp *op);
-extern List *paxos_overloads_in_text(const char *sql);
+
+/* The number of the last change of one of them, or of a cast that can make one match a call. */
+extern int64 paxos_overloads_last_change(const char *sql);
 
 /* Can the expressions of the command have values of one of its types? */
 extern bool paxos_may_use_cast(const PaxosDdlOp *op, const FormData_pg_cast *cast);

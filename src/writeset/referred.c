@@ -204,9 +204,8 @@ int64
 paxos_step_last_change(const PaxosCaptureStep *step)
 {
 	int64 of_text = paxos_resolution_last_change(&step->step.ddl);
-	int64 of_rebuilt = step->rebuilt_calls != NULL
-						   ? paxos_last_change_of(paxos_overloads_in_text(step->rebuilt_calls))
-						   : 0;
+	int64 of_rebuilt =
+		step->rebuilt_calls != NULL ? paxos_overloads_last_change(step->rebuilt_calls) : 0;
 
 	return Max(of_text, of_rebuilt);
 }

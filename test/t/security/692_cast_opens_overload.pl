@@ -30,9 +30,42 @@ $n->sql('SELECT paxos_add_member(' . $c->members($m) . ')');
 my $outcome = q{SELECT CASE state WHEN 'loaded' THEN state ELSE last_error END FROM paxos.snapshot_progress};
 like(PaxosCluster::poll('a snapshot', sub { $m->sql($outcome) }), qr/view public.v would use function public.pick/, q{a snapshot compares the calls of a range's constructors});
 $m->stop;
+$n->sql('CREATE DOMAIN other AS text', user => 'app');
+$n->sql(<<'SQL');
+DROP VIEW v;
+CREATE FUNCTION mask(anyelement) RETURNS int LANGUAGE sql AS 'SELECT 1';
+CREATE VIEW v AS SELECT mask(s) FROM t;
+SET paxos.ddl = tables;
+UPDATE pg_type SET typname = 'mask' WHERE typname = 'other';
+SQL
+$m->start;
+like(PaxosCluster::poll('a snapshot', sub { $m->sql($outcome) }), qr/would use type public.mask/, 'and a domain that has replaced a call');
+$m->stop;
 $n->sql('DROP VIEW v');
 $m->start;
 $c->await_equal;
 is($m->sql('TABLE meant'), '[a,a]', 'and accepts those of the source');
+
+$n->sql(<<'SQL');
+CREATE FUNCTION two(anyelement, anyelement) RETURNS int LANGUAGE sql AS 'SELECT 1';
+CREATE FUNCTION many(VARIADIC "any") RETURNS text LANGUAGE internal AS 'text_concat';
+SQL
+$n->sql(<<'SQL', user => 'app');
+CREATE TYPE late AS ENUM ('a');
+CREATE FUNCTION two(late, text) RETURNS int RETURN 2;
+CREATE FUNCTION many(anyelement, date, date) RETURNS int LANGUAGE sql AS 'SELECT 2';
+CREATE FUNCTION many(anyelement, text, anyelement) RETURNS int LANGUAGE sql AS 'SELECT 2';
+SQL
+my $cast = 'CREATE CAST (text AS late) WITH INOUT AS IMPLICIT';
+for my $case ([ 'postgres', 'two(s, s)', $cast ], [ 'app', 'two(s, s)', $cast ], [ 'postgres', q{many(1, '1', '2')}, 'DROP FUNCTION many(anyelement, date, date)' ])
+{
+	my ($user, $call, $change) = @$case;
+	my $session = $n->session(user => $user);
+	is($session->query("BEGIN; CREATE VIEW v AS SELECT $call FROM t"), '', "$user calls $call");
+	$m->sql_after_barrier($change, user => 'app');
+	like($session->query('COMMIT'), qr/40001/, "and conflicts with $change");
+	$session->close;
+	$n->sql_after_barrier('DROP VIEW IF EXISTS v; DROP CAST IF EXISTS (text AS late)');
+}
 
 done_testing;
