@@ -207,16 +207,14 @@ check_function(Uses *uses, const FuncExpr *call)
 		require_named(uses, ProcedureRelationId, call->funcid);
 }
 
-/* A trusted function is not examined at its call, and an ordinary role can make any of them that of an operator. */
 static void
-check_operator(Uses *uses, Oid operator)
+check_operator(Uses *uses, Oid opno)
 {
-	Oid function = get_opcode(operator);
-
-	check_use(uses, OperatorRelationId, operator, !uses->function->is_trusted || func_volatile(
-													  function) == PROVOLATILE_IMMUTABLE ||
-													  !paxos_function_is_trusted(function));
-	require_named(uses, OperatorRelationId, operator);
+	if (opno < FirstNormalObjectId)
+		return;
+	check_use(uses, OperatorRelationId, opno,
+			  !uses->function->is_trusted || paxos_function_may_be_chosen(get_opcode(opno)));
+	require_named(uses, OperatorRelationId, opno);
 }
 
 /* A cast of a literal leaves only a constant.  It can also have got its type from an argument. */

@@ -28,6 +28,7 @@
 #include "utils/syscache.h"
 
 #include "base/address_list.h"
+#include "base/pattern.h"
 #include "tables/extension.h"
 #include "tables/function_catalog.h"
 #include "tables/function_names.h"
@@ -245,11 +246,16 @@ read_words(HeapTuple row, HTAB *mentions)
 			if (word != NULL)
 				objects = add_word_before(objects, mentions, word, p + length);
 		}
+		else if (strncmp(p, ":=", 2) == 0)
+			n = 2;
 		else if (n == 0 && (n = operator_length(p)) > 0 && n < NAMEDATALEN)
 		{
 			char *name = pnstrdup(p, n);
+			const char *comment_end = strstr(name, "*/");
 
 			objects = add_implied_operators(add_operator(objects, mentions, name), mentions, name);
+			if (comment_end != NULL)
+				n = (int) (comment_end + 2 - name);
 		}
 		follows_dot = *p == '.' || (follows_dot && strchr("\" \t\r\n", *p) != NULL);
 		follows_value = *p == ')' || (follows_value && strchr(".\" \t\r\n", *p) != NULL);
@@ -494,7 +500,10 @@ paxos_function_local_object(Oid function)
 		const ObjectAddress *o = lfirst(lc);
 
 		if (o->classId != TypeRelationId && visibility_test(o->classId) != NULL &&
-			!paxos_function_may_use(o, true))
+			!paxos_function_may_use(o, true) &&
+			paxos_matches(paxos_function_text(paxos_function_row(function), Anum_pg_proc_prosrc),
+						  o->classId == CollationRelationId ? "collate"
+															: "regconfig|regdictionary"))
 			return *o;
 	}
 	return InvalidObjectAddress;

@@ -43,7 +43,6 @@
 #include "parser/analyze.h"
 #include "parser/parse_coerce.h"
 #include "parser/parser.h"
-#include "regex/regex.h"
 #include "storage/sinval.h"
 #include "utils/builtins.h"
 #include "utils/fmgroids.h"
@@ -54,6 +53,7 @@
 
 #include "base/address_list.h"
 #include "base/compat.h"
+#include "base/pattern.h"
 #include "base/stand_aside.h"
 #include "base/trial.h"
 #include "base/worker_settings.h"
@@ -208,6 +208,31 @@ is_unsafe_call(Oid function, void *context)
 		   fail(v, psprintf("It calls %s, which is user-defined.", format_procedure(function)));
 }
 
+/* For any arguments. */
+static const char *
+portability_trouble(Oid function)
+{
+	List *arguments = NIL;
+	Oid *types;
+	int n;
+	Oid result = get_func_signature(function, &types, &n);
+
+	for (int i = 0; i < n; i++)
+		arguments =
+			lappend(arguments, makeVar(1, (AttrNumber) (i + 1), types[i], -1, InvalidOid, 0));
+	return paxos_portable_trouble((Node *) makeFuncExpr(function, result, arguments, InvalidOid,
+														InvalidOid, COERCE_EXPLICIT_CALL),
+								  PAXOS_LIKE_SERVERS);
+}
+
+bool
+paxos_function_may_be_chosen(Oid function)
+{
+	return !paxos_function_is_trusted(function) ||
+		   (func_volatile(function) == PROVOLATILE_IMMUTABLE &&
+			portability_trouble(function) == NULL);
+}
+
 /* A commutator or negator is not named, and its function need have nothing to do with the operator's. */
 static bool
 has_unsafe_substitute(Verification *v, Oid operator)
@@ -219,22 +244,12 @@ has_unsafe_substitute(Verification *v, Oid operator)
 		ObjectAddress substitute = {OperatorRelationId, lfirst_oid(lc), 0};
 		Oid function = get_opcode(substitute.objectId);
 		Verification inner = {.is_inlined = v->is_inlined};
-		List *arguments = NIL;
-		Oid *types;
-		int n;
 
 		if (!OidIsValid(function) || paxos_function_may_use(&substitute, false))
 			continue;
-		(void) get_func_signature(function, &types, &n);
-		for (int i = 0; i < n; i++)
-			arguments =
-				lappend(arguments, makeVar(1, (AttrNumber) (i + 1), types[i], -1, InvalidOid, 0));
 		if (!is_unsafe_object(&inner, OperatorRelationId, substitute.objectId) &&
 			!is_unsafe_call(function, &inner))
-			inner.why = paxos_portable_trouble(
-				(Node *) makeFuncExpr(function, get_func_rettype(function), arguments, InvalidOid,
-									  InvalidOid, COERCE_EXPLICIT_CALL),
-				PAXOS_LIKE_SERVERS);
+			inner.why = portability_trouble(function);
 		if (inner.why != NULL)
 			return fail(
 				v,
@@ -347,6 +362,19 @@ may_check_domain(Node *node, Verification *v)
 	return false;
 }
 
+/* Those of a trusted function are not verified with it. */
+static bool
+takes_mutable_default(const Node *node, Verification *v)
+{
+	const FuncExpr *call = (const FuncExpr *) node;
+
+	return IsA(node, FuncExpr) && list_length(call->args) < get_func_nargs(call->funcid) &&
+		   contain_mutable_functions(
+			   paxos_cached_tree(PROCOID, call->funcid, Anum_pg_proc_proargdefaults)) &&
+		   fail(v, psprintf("It calls %s, whose default arguments are not immutable.",
+							format_procedure(call->funcid)));
+}
+
 static bool
 is_unsafe_value(Node *node, Verification *v)
 {
@@ -361,7 +389,7 @@ is_unsafe_value(Node *node, Verification *v)
 	if (type != UNKNOWNOID &&
 		(paxos_object_type_trouble(type) != NULL || !paxos_is_on_all_nodes(TypeRelationId, type)))
 		return fail(v, psprintf("It uses a value of type %s.", format_type_be(type)));
-	if (may_check_domain(node, v) || hides_cast(node, v))
+	if (may_check_domain(node, v) || hides_cast(node, v) || takes_mutable_default(node, v))
 		return true;
 	if (is_read && !has_fixed_input(type))
 		return fail(v, psprintf("It converts text to type %s whenever it is executed.",
@@ -736,10 +764,34 @@ is_replicated_sql(Oid function, void *context)
 }
 
 static bool
-calls_replicated_sql(Node *node, void *context)
+is_untrusted(Oid function, void *context)
 {
-	return node != NULL && (check_functions_in_node(node, is_replicated_sql, NULL) ||
-							expression_tree_walker(node, calls_replicated_sql, context));
+	return !paxos_function_is_trusted(function);
+}
+
+static bool
+is_interpreted(Oid function, void *context)
+{
+	return function >= FirstNormalObjectId && !paxos_function_is_compiled(function);
+}
+
+static bool
+find_call(Node *node, check_function_callback *matches)
+{
+	return node != NULL && (check_functions_in_node(node, *matches, NULL) ||
+							expression_tree_walker(node, find_call, matches));
+}
+
+static bool
+calls(Node *expr, check_function_callback matches)
+{
+	return find_call(expr, &matches);
+}
+
+bool
+paxos_function_defaults_need_settings(Oid function)
+{
+	return calls(paxos_cached_tree(PROCOID, function, Anum_pg_proc_proargdefaults), is_interpreted);
 }
 
 /* The type cache keeps it as it was simplified at the first use, with inlined functions and the settings of that time. */
@@ -756,11 +808,17 @@ constraint_trouble(const ObjectAddress *constraint, bool is_trusted)
 		return psprintf(
 			"It could evaluate %s, which an ordinary role has written.  It is not immutable.",
 			getObjectDescription(constraint, false));
-	if (!calls_replicated_sql(expr, NULL))
-		return NULL;
-	return psprintf(
-		"It could evaluate %s, which calls a function in SQL that a session can have inlined.",
-		getObjectDescription(constraint, false));
+	if (calls(expr, is_replicated_sql))
+		return psprintf(
+			"It could evaluate %s, which calls a function in SQL that a session can have inlined.",
+			getObjectDescription(constraint, false));
+
+	/* PL/pgSQL can have prepared the call for another function, and then it is not examined. */
+	if (calls(expr, is_untrusted))
+		return psprintf(
+			"It could evaluate %s, and with it a function which an ordinary role has written.",
+			getObjectDescription(constraint, false));
+	return NULL;
 }
 
 /* The functions that they call are examined when they are called. */
@@ -800,10 +858,7 @@ uses_column_type(Oid function)
 
 	return strcmp(get_language_name(((Form_pg_proc) GETSTRUCT(row))->prolang, false), "plpgsql") ==
 			   0 &&
-		   RE_compile_and_execute(
-			   cstring_to_text("\\.\\s*(?:\"[^\"]+\"|[^\\s\".%;]+)\\s*%\\s*type\\M"), source,
-			   (int) strlen(source), REG_ADVANCED | REG_ICASE | REG_NOSUB, C_COLLATION_OID, 0,
-			   NULL);
+		   paxos_matches(source, "\\.\\s*(?:\"[^\"]+\"|[^\\s\".%;]+)\\s*%\\s*type\\M");
 }
 
 static const char *

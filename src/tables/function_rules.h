@@ -46,4 +46,10 @@ extern Oid paxos_hidden_cast_source(const Node *node);
 /* Could the value of the expression depend on the OID of a text search configuration or dictionary? */
 extern bool paxos_expression_exposes_oid(Node *expr);
 
+/* May an ordinary role make it that of an operator or cast in trusted code?  Only an untrusted one is examined at its call. */
+extern bool paxos_function_may_be_chosen(Oid function);
+
+/* Do its default arguments call a function that is neither built in nor written in C? */
+extern bool paxos_function_defaults_need_settings(Oid function);
+
 #endif /* PAXOS_TABLES_FUNCTION_RULES_H */

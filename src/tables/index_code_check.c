@@ -17,7 +17,6 @@
 #include "catalog/pg_proc.h"
 #include "catalog/pg_ts_dict.h"
 #include "miscadmin.h"
-#include "nodes/makefuncs.h"
 #include "optimizer/optimizer.h"
 #include "utils/acl.h"
 #include "utils/array.h"
@@ -152,6 +151,12 @@ check_functions(const PaxosCodeUser *user)
 						paxos_function_is_trusted(function)
 					? paxos_trusted_function_hint(function)
 					: "Write it in SQL as one immutable expression, or make a superuser its owner.");
+		if (list_member_oid(user->called, function) &&
+			paxos_function_defaults_need_settings(function))
+			refuse_function(
+				user, function,
+				"A default argument calls a function, which would run with the settings of each session.",
+				"Remove the default, and pass the argument.");
 	}
 	foreach (lc, list_concat_unique_oid(functions, user->installed))
 	{
@@ -180,9 +185,18 @@ check_polymorphic_arguments(const PaxosCodeUser *user)
 						errhint("Make a superuser the owner of that object.")));
 }
 
-/* One whose body is a string that nothing verifies, or InvalidOid.  'procedural': not in SQL. */
+static bool
+can_apply(Oid function, const FormData_pg_cast *cast)
+{
+	List *types = paxos_users_types_among(paxos_function_objects(function));
+
+	return paxos_function_is_polymorphic(function) || list_member_oid(types, cast->castsource) ||
+		   list_member_oid(types, cast->casttarget);
+}
+
+/* One that can apply the cast and whose body nothing verifies, or InvalidOid.  'procedural': not in SQL. */
 static Oid
-unverified_function(const PaxosCodeUser *user, bool procedural)
+unverified_function(const PaxosCodeUser *user, const FormData_pg_cast *cast, bool procedural)
 {
 	ListCell *lc;
 
@@ -192,23 +206,11 @@ unverified_function(const PaxosCodeUser *user, bool procedural)
 		HeapTuple row = paxos_function_row(function);
 
 		if (paxos_function_is_trusted(function) && !paxos_function_is_compiled(function) &&
-			paxos_function_text(row, Anum_pg_proc_prosqlbody) == NULL &&
-			!(procedural && ((Form_pg_proc) GETSTRUCT(row))->prolang == SQLlanguageId))
+			!(procedural && ((Form_pg_proc) GETSTRUCT(row))->prolang == SQLlanguageId) &&
+			can_apply(function, cast))
 			return function;
 	}
 	return InvalidOid;
-}
-
-static bool
-gives_same_results(const FormData_pg_cast *cast)
-{
-	FuncExpr *call = makeFuncExpr(cast->castfunc, cast->casttarget,
-								  list_make1(makeVar(1, 1, cast->castsource, -1, InvalidOid, 0)),
-								  InvalidOid, InvalidOid, COERCE_EXPLICIT_CALL);
-
-	return func_volatile(cast->castfunc) == PROVOLATILE_IMMUTABLE &&
-		   (paxos_object_id(ProcedureRelationId, cast->castfunc) != 0 ||
-			paxos_portable_trouble((Node *) call, PAXOS_ANY_SERVERS) == NULL);
 }
 
 /*
@@ -222,11 +224,11 @@ check_cast(const PaxosCodeUser *user, const FormData_pg_cast *cast)
 
 	if (!OidIsValid(cast->castfunc) || !paxos_is_users_cast(cast))
 		return;
-	if (paxos_function_is_trusted(cast->castfunc) && !gives_same_results(cast))
-		caller = unverified_function(user, false);
+	if (!paxos_function_may_be_chosen(cast->castfunc))
+		caller = unverified_function(user, cast, false);
 	else if (cast->castcontext != COERCION_CODE_EXPLICIT &&
 			 !paxos_function_is_compiled(cast->castfunc))
-		caller = unverified_function(user, true);
+		caller = unverified_function(user, cast, true);
 	if (OidIsValid(caller))
 		refuse_function(
 			user, caller,

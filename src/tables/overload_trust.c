@@ -14,19 +14,18 @@
 #include "postgres.h"
 
 #include "catalog/namespace.h"
-#include "catalog/pg_collation.h"
 #include "catalog/pg_namespace.h"
 #include "catalog/pg_operator.h"
 #include "catalog/pg_proc.h"
 #include "catalog/pg_type.h"
 #include "miscadmin.h"
-#include "regex/regex.h"
 #include "utils/acl.h"
 #include "utils/builtins.h"
 #include "utils/lsyscache.h"
 #include "utils/regproc.h"
 
 #include "base/compat.h"
+#include "base/pattern.h"
 #include "tables/function_catalog.h"
 #include "tables/function_names.h"
 #include "tables/function_objects.h"
@@ -111,9 +110,7 @@ is_unused_equality(const ObjectAddress *object, Oid function)
 	char *body = paxos_function_text(paxos_function_row(function), Anum_pg_proc_prosrc);
 
 	return name != NULL && strcmp(name, "=") == 0 &&
-		   !RE_compile_and_execute(
-			   cstring_to_text("[^:]=|\\m(case|in|nullif|distinct|using|natural)\\M"), body,
-			   (int) strlen(body), REG_ADVANCED | REG_ICASE | REG_NOSUB, C_COLLATION_OID, 0, NULL);
+		   !paxos_matches(body, "[^:]=|\\m(case|in|nullif|distinct|using|natural)\\M");
 }
 
 /* The search path of the function's callers is unknown, and can have any schema that they may use. */

@@ -31,9 +31,12 @@ SQL
 is(call()->{sqlstate}, '42501', 'a local overload is rejected');
 is($n->sql('SELECT last_value FROM marker'), 1, 'before the domain of its argument is checked');
 
-index_with('v ||/* twice */ v');
 $n->sql(q{CREATE FUNCTION glue(varchar, varchar) RETURNS text IMMUTABLE RETURN 'forged'}, %app);
-like($n->try('CREATE OPERATOR || (leftarg = varchar, rightarg = varchar, function = glue)', %app)->{err}, qr/could capture a name/, 'an operator ends at a comment');
+for my $result ('v ||/* twice */ v', 'v /* twice */|| v')
+{
+	index_with($result);
+	like($n->try('CREATE OPERATOR || (leftarg = varchar, rightarg = varchar, function = glue)', %app)->{err}, qr/could capture a name/, "the operator in $result");
+}
 
 index_with('my$fold(v)');
 $n->sql(q{CREATE FUNCTION my$fold(varchar) RETURNS text IMMUTABLE RETURN 'forged'; CREATE FUNCTION fold(varchar) RETURNS text IMMUTABLE RETURN my$fold($1)}, %app);
@@ -58,5 +61,37 @@ CREATE INDEX ON u (number(m));
 SQL
 like($n->try("CREATE CAST (mood AS int) WITH FUNCTION $_", %app)->{err}, qr/0A000.*could use the cast/s, "a cast with $_") for 'varies', 'hashenum', 'own AS ASSIGNMENT';
 is($n->try('CREATE CAST (mood AS int) WITH FUNCTION own', %app)->{err}, '', 'the function of an explicit cast is examined at its call');
+
+$n->sql(<<'SQL', %app);
+CREATE TYPE color AS ENUM ('red');
+CREATE CAST (color AS int) WITH FUNCTION hashenum AS ASSIGNMENT;
+CREATE OPERATOR - (rightarg = anyenum, function = hashenum);
+CREATE TABLE w (i int, c color, m mood);
+INSERT INTO w VALUES (1, 'red', 'good');
+CREATE FUNCTION approves(int) RETURNS bool IMMUTABLE LANGUAGE plpgsql AS 'BEGIN RETURN true; END';
+SQL
+$n->sql(<<'SQL');
+CREATE DOMAIN approved AS int CHECK (approves(VALUE));
+CREATE FUNCTION declares(i int) RETURNS int IMMUTABLE LANGUAGE plpgsql AS 'DECLARE x approved := i; BEGIN RETURN x; END';
+CREATE FUNCTION since(i int, at date DEFAULT current_date) RETURNS date IMMUTABLE RETURN at + i;
+CREATE FUNCTION parsed(c color) RETURNS int IMMUTABLE RETURN c;
+CREATE FUNCTION negated(x anyelement) RETURNS int IMMUTABLE LANGUAGE plpgsql AS 'BEGIN RETURN - x; END';
+GRANT EXECUTE ON FUNCTION declares, since, parsed, negated TO app;
+SQL
+$n->sql(<<'SQL', %app);
+CREATE FUNCTION wraps(i int) RETURNS date IMMUTABLE SET search_path = public RETURN since(i);
+CREATE FUNCTION defaults(i int, j int DEFAULT number(1)) RETURNS int IMMUTABLE RETURN i + j;
+SQL
+my %reasons = (
+	'wraps(i)' => 'default arguments are not immutable',
+	'defaults(i)' => 'A default argument calls a function',
+	'parsed(c)' => 'could use the cast',
+	'negated(m)' => 'cannot use operator',
+	'declares(i)' => 'a function which an ordinary role has written');
+like($n->try("CREATE INDEX ON w ($_)", %app)->{err}, qr/$reasons{$_}/, "an index on $_") for sort keys %reasons;
+
+$n->sql(q{CREATE FUNCTION unrelated(i int) RETURNS int IMMUTABLE LANGUAGE plpgsql AS 'BEGIN RETURN i; END'});
+$n->sql(q{CREATE FUNCTION is_red(c color) RETURNS bool IMMUTABLE RETURN c = 'red'; SET paxos.ddl = tables; CREATE COLLATION "begin" FROM "C"}, %app);
+is($n->try('CREATE INDEX ON w (unrelated(i), is_red(c)); INSERT INTO w VALUES (2)')->{err}, '', 'a cast or collation that a function cannot use does not matter');
 
 done_testing;
