@@ -32,6 +32,7 @@
 #include "catalog/pg_rewrite.h"
 #include "catalog/pg_type.h"
 #include "miscadmin.h"
+#include "nodes/nodeFuncs.h"
 #include "parser/parse_coerce.h"
 #include "utils/builtins.h"
 #include "utils/hsearch.h"
@@ -58,6 +59,7 @@
 #include "tables/call.h"
 #include "tables/cascade.h"
 #include "tables/extension.h"
+#include "tables/function_objects.h"
 #include "tables/object.h"
 #include "tables/object_use.h"
 #include "tables/owned_sequence.h"
@@ -65,6 +67,7 @@
 #include "tables/reparse.h"
 #include "tables/resolution.h"
 #include "tables/stored_call.h"
+#include "tables/stored_tree.h"
 #include "tables/table.h"
 
 /* Which definitions are affected, among those that depend on the roots directly or indirectly. */
@@ -81,7 +84,9 @@ struct PaxosChange
 {
 	ObjectAddress object;
 	Reach reach;
-	List *roots; /* of ObjectAddress * */
+	bool
+		follows_overloads; /* with an implicit cast, what takes its type can match the calls of others */
+	List *roots;           /* of ObjectAddress * */
 	List *users; /* the parts that need a dropped cast, although the parser could do without it */
 	char *description; /* of an object that is dropped, else NULL */
 	int64 unseen;      /* in a transaction: as PaxosDdlOp.unseen */
@@ -128,18 +133,21 @@ types_of_cast(Oid cast)
 	return types;
 }
 
-/* With an implicit cast, an overload can match the calls of any definition that has values of the source type. */
-static bool
-opens_overloads(Oid cast)
-{
-	Form_pg_cast form = paxos_cast_form(cast);
-	ObjectAddress whole;
-
-	return form->castcontext == COERCION_CODE_IMPLICIT &&
-		   !paxos_replicated_whole(&(ObjectAddress){TypeRelationId, form->castsource, 0}, &whole);
-}
-
 static List *affected_by(const PaxosChange *change);
+
+static bool
+converts_implicitly(Node *node, FormData_pg_cast *cast)
+{
+	if (node == NULL)
+		return false;
+	if (IsA(node, Query))
+		return query_tree_walker((Query *) node, converts_implicitly, cast, 0);
+	return (IsA(node, CoerceViaIO) &&
+			((CoerceViaIO *) node)->coerceformat == COERCE_IMPLICIT_CAST &&
+			exprType(node) == cast->casttarget &&
+			getBaseType(exprType(paxos_cast_operand(node))) == cast->castsource) ||
+		   expression_tree_walker(node, converts_implicitly, cast);
+}
 
 /* A string can always be cast explicitly, but the text of an assignment has no cast. */
 static List *
@@ -154,7 +162,7 @@ users_of_text_cast(const PaxosChange *change)
 		return NIL;
 	foreach (lc, affected_by(change))
 	{
-		if (list_member_oid(paxos_reparse_casts(lfirst(lc)), form->oid))
+		if (converts_implicitly((Node *) paxos_stored_trees(lfirst(lc)), form))
 			users = lappend(users, lfirst(lc));
 	}
 	return users;
@@ -201,9 +209,10 @@ paxos_loadable_change(const PaxosDdlOp *op, const ObjectAddress *object)
 	if (object->classId == CastRelationId)
 	{
 		change.reach = REACH_ALL;
-		change.roots =
-			!dropped && opens_overloads(object->objectId) ? NIL : types_of_cast(object->objectId);
+		change.roots = types_of_cast(object->objectId);
 		change.users = dropped && !paxos_applying ? users_of_text_cast(&change) : NIL;
+		change.follows_overloads =
+			!dropped && paxos_cast_form(object->objectId)->castcontext == COERCION_CODE_IMPLICIT;
 		change.description = dropped ? getObjectDescription(object, false) : NULL;
 	}
 	else if ((change.roots = overloads_to_check(op, object)) != NIL &&
@@ -300,6 +309,14 @@ affected_by(const PaxosChange *change)
 		}
 		candidates = list_concat(candidates, paxos_exclusions_with(list_nth(queue, i)));
 		candidates = list_concat(candidates, negator_of(list_nth(queue, i)));
+		foreach (lc, change->follows_overloads ? paxos_overloads_of(list_nth(queue, i)) : NIL)
+		{
+			const ObjectAddress *other = lfirst(lc);
+
+			if (paxos_is_on_all_nodes(other->classId, other->objectId) &&
+				is_first_visit(queued, other))
+				queue = lappend(queue, lfirst(lc));
+		}
 		foreach (lc, candidates)
 		{
 			ObjectAddress *part = lfirst(lc);
@@ -670,8 +687,10 @@ remember(const PaxosChange *change)
 	registered = true;
 	caller = MemoryContextSwitchTo(TopTransactionContext);
 	copy = palloc(sizeof(PaxosChange));
-	*copy = (PaxosChange){
-		.object = change->object, .reach = change->reach, .unseen = Max(last + 1, unseen)};
+	*copy = (PaxosChange){.object = change->object,
+						  .reach = change->reach,
+						  .follows_overloads = change->follows_overloads,
+						  .unseen = Max(last + 1, unseen)};
 	copy->roots = paxos_copy_addresses(change->roots);
 	changes = lappend(changes, copy);
 	MemoryContextSwitchTo(caller);
@@ -767,8 +786,9 @@ change_of_columns(const ObjectAddress *object)
 	ListCell *lc;
 
 	if (object->classId != RelationRelationId)
-		return (PaxosChange){*object, REACH_ALL,
-							 paxos_append_address(NIL, object->classId, object->objectId)};
+		return (PaxosChange){.object = *object,
+							 .reach = REACH_ALL,
+							 .roots = paxos_append_address(NIL, object->classId, object->objectId)};
 	change = change_of_rows(object->objectId);
 	foreach (lc, paxos_sequence_parts(object->objectId))
 		change.roots = paxos_append_address(change.roots, RelationRelationId, lfirst_oid(lc));

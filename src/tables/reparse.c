@@ -16,6 +16,7 @@
 #include "access/sysattr.h"
 #include "access/table.h"
 #include "access/transam.h"
+#include "base/pattern.h"
 #include "catalog/catalog.h"
 #include "catalog/pg_aggregate.h"
 #include "catalog/pg_attrdef.h"
@@ -477,9 +478,23 @@ check_constant(const Const *c)
 	(void) read_value(c->consttype, -1, OidOutputFunctionCall(output, c->constvalue));
 }
 
+/* By a rename, or with the day. */
+static bool
+can_change_unnoticed(const Const *c, char *literal)
+{
+	bool has_dates = false;
+	ListCell *lc;
+
+	if (paxos_expr_is_object_name(c->consttype))
+		return DatumGetObjectId(c->constvalue) >= FirstNormalObjectId;
+	foreach (lc, paxos_types_within(c->consttype))
+		has_dates |= TypeCategory(lfirst_oid(lc)) == TYPCATEGORY_DATETIME;
+	return has_dates && paxos_matches(literal, "now|today|tomorrow|yesterday");
+}
+
 /* Only a query that has been converted, or that version 1.1 has stored, has such literals. */
 static char *
-literals_problem(const Query *query)
+literals_problem(const Query *query, bool is_new)
 {
 	ListCell *lc;
 
@@ -488,10 +503,12 @@ literals_problem(const Query *query)
 		const PaxosLiteral *literal = lfirst(lc);
 		const Const *c = *literal->value;
 		char *text = DatumGetCString(((Const *) literal->text->expr)->constvalue);
+		Datum value = read_value(c->consttype, c->consttypmod, text);
 
-		if (strcmp(paxos_fixed_text(c->consttype, read_value(c->consttype, c->consttypmod, text)),
-				   paxos_fixed_text(c->consttype, c->constvalue)) != 0)
-			return psprintf("Its literal %s would get another value, because it has no cast.",
+		if (is_new && (can_change_unnoticed(c, text) ||
+					   strcmp(paxos_fixed_text(c->consttype, value),
+							  paxos_fixed_text(c->consttype, c->constvalue)) != 0))
+			return psprintf("Its literal %s could get another value, because it has no cast.",
 							quote_literal_cstr(text));
 	}
 	return NULL;
@@ -595,7 +612,7 @@ node_problem(Node *node, bool is_new)
 		}
 		case T_Query:
 		{
-			char *problem = literals_problem((Query *) node);
+			char *problem = literals_problem((Query *) node, is_new);
 
 			return problem != NULL ? problem : query_problem((Query *) node);
 		}

@@ -13,7 +13,7 @@ CREATE DOMAIN short AS varchar(2);
 CREATE DOMAIN flags AS bit(2);
 CREATE FUNCTION takes(s short, f flags DEFAULT '11') RETURNS text IMMUTABLE RETURN s || f::text;
 CREATE TYPE mood AS ENUM ('good');
-CREATE TABLE events (d date, e mood, t timestamptz(0)[]);
+CREATE TABLE events (c regconfig, d date, e mood, t timestamptz(0)[]);
 CREATE FUNCTION early(mood) RETURNS time IMMUTABLE RETURN time '1:00';
 CREATE FUNCTION far(mood) RETURNS bigint IMMUTABLE RETURN 5;
 CREATE CAST (mood AS time) WITH FUNCTION early AS IMPLICIT;
@@ -34,15 +34,19 @@ $n->sql(q{CREATE TABLE p (s text CHECK (takes(s) <> '')) PARTITION BY LIST (s); 
 like($n->try('SELECT paxos_replicate_database()')->{err}, qr/limited length in an expression of "i"/, 'an obstacle: a length check in an index');
 $n->sql('DROP INDEX i; CREATE FUNCTION passes(s text) RETURNS text IMMUTABLE RETURN takes(s)');
 like($n->try('SELECT paxos_replicate_database()')->{err}, qr/limited length in an expression of "passes"/, 'or in an immutable function');
-$n->sql(q{DROP FUNCTION passes; SET DateStyle = DMY; CREATE PROCEDURE old() BEGIN ATOMIC INSERT INTO events (d) SELECT '01/02/2020'; END});
-like($n->try('SELECT paxos_replicate_database()')->{err}, qr/obstacle.*old\(\)/s, 'a literal that depends on settings');
+$n->sql('DROP FUNCTION passes; CREATE TEXT SEARCH CONFIGURATION own (COPY = simple)');
+for my $insertion (q{(d) SELECT '01/02/2020'}, q{(d) SELECT 'Today'}, q{(c) SELECT 'public.own'})
+{
+	$n->sql("SET DateStyle = DMY; CREATE OR REPLACE PROCEDURE old() BEGIN ATOMIC INSERT INTO events $insertion; END");
+	like($n->sql('SELECT * FROM paxos_conversion_obstacles()'), qr/could get another value/, "an obstacle: $insertion");
+}
 $n->sql(q{CREATE OR REPLACE PROCEDURE old() BEGIN ATOMIC INSERT INTO events (d, e) SELECT '2020-02-01', 'good'; END; SELECT paxos_replicate_database()});
 is($n->try(q{ALTER TYPE mood RENAME VALUE 'good' TO 'fine'})->{sqlstate}, '22P02', 'a converted literal keeps its label');
 $n->sql('DROP PROCEDURE old; CREATE TABLE r (s short); CREATE INDEX ON r (takes(s))');
 like($n->try('ALTER TABLE r ALTER s TYPE text')->{err}, qr/limited length/, 'a rebuilt index gets no length check');
 $n->sql('CREATE CAST (text AS mood) WITH INOUT AS ASSIGNMENT; CREATE PROCEDURE assigns(s text) BEGIN ATOMIC UPDATE events SET e = s; END');
 is($n->try("$_ DROP CAST (text AS mood)")->{sqlstate}, '2BP01', 'an assignment needs its cast') for '', 'BEGIN;';
-$n->sql('DROP PROCEDURE assigns; DROP CAST (text AS mood)');
+is($n->try('DROP PROCEDURE assigns; CREATE VIEW casts AS SELECT s::mood FROM p; DROP CAST (text AS mood)')->{err}, '', 'an explicit cast does not');
 is($n->try('CREATE TABLE p1 PARTITION OF p DEFAULT')->{err}, '', 'a partition gets the one in a converted constraint');
 is($n->try("CREATE VIEW v AS SELECT $_ $from")->{sqlstate}, '0A000', "no text for $_") for @arrays;
 
