@@ -24,11 +24,14 @@
 #include "catalog/pg_ts_config.h"
 #include "catalog/pg_ts_dict.h"
 #include "catalog/pg_type.h"
+#include "miscadmin.h"
 #include "nodes/nodeFuncs.h"
+#include "tcop/utility.h"
 #include "utils/lsyscache.h"
 #include "utils/regproc.h"
 
 #include "base/address_list.h"
+#include "base/stand_aside.h"
 #include "hooks/function_uses.h"
 #include "tables/extension.h"
 #include "tables/function_catalog.h"
@@ -36,6 +39,7 @@
 #include "tables/function_objects.h"
 #include "tables/function_rules.h"
 #include "tables/object.h"
+#include "tables/overload_trust.h"
 
 typedef struct Uses
 {
@@ -168,7 +172,7 @@ check_use(Uses *uses, Oid class_id, Oid object_id, bool is_meant)
 
 /* Only what the words of the body name is checked for overloads (tables/overload_trust.c), not what that depends on. */
 static void
-require_named(Uses *uses, Oid class_id, Oid object_id)
+check_callee(Uses *uses, Oid class_id, Oid object_id)
 {
 	ObjectAddress object = {class_id, object_id, 0};
 
@@ -178,6 +182,10 @@ require_named(Uses *uses, Oid class_id, Oid object_id)
 		uses->names = paxos_function_names(uses->function->info->fn_oid);
 	if (!paxos_has_address(uses->names, class_id, object_id))
 		refuse_unknown(uses->function, &object);
+
+	/* Only origins judge, because the other object can be local, or newer than the row. */
+	if (!paxos_applying && !(paxos_refuses_user_code && MyBackendType == B_BG_WORKER))
+		paxos_check_used_overload(uses->function->info->fn_oid, &object);
 }
 
 /* PostgreSQL takes f(x) for a cast to a type f, unless a function matches exactly.  Implicit casts have no name. */
@@ -204,7 +212,7 @@ check_function(Uses *uses, const FuncExpr *call)
 		check_use(uses, ProcedureRelationId, call->funcid, true);
 	check_use(uses, TypeRelationId, get_func_rettype(call->funcid), true);
 	if (call->funcformat == COERCE_EXPLICIT_CALL)
-		require_named(uses, ProcedureRelationId, call->funcid);
+		check_callee(uses, ProcedureRelationId, call->funcid);
 }
 
 static void
@@ -214,7 +222,7 @@ check_operator(Uses *uses, Oid opno)
 		return;
 	check_use(uses, OperatorRelationId, opno,
 			  !uses->function->is_trusted || paxos_function_may_be_chosen(get_opcode(opno)));
-	require_named(uses, OperatorRelationId, opno);
+	check_callee(uses, OperatorRelationId, opno);
 }
 
 /* A cast of a literal leaves only a constant.  It can also have got its type from an argument. */
@@ -275,6 +283,35 @@ note_new_types(Uses *uses, const Node *node)
 	}
 }
 
+/* A table has other rows when the function is called on another node, and none while a snapshot is loaded. */
+void
+paxos_uses_check_relations(const List *range_table)
+{
+	ListCell *lc;
+
+	foreach (lc, range_table)
+	{
+		Oid relid = lfirst_node(RangeTblEntry, lc)->relid;
+
+		if (relid >= FirstNormalObjectId)
+			ereport(ERROR,
+					(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+					 errmsg("cannot use \"%s\" in a function of an index of a consensus table",
+							get_rel_name(relid)),
+					 errdetail("The function would have other results on other nodes."),
+					 errhint("Let a trigger store the value in a column, and index that.")));
+	}
+}
+
+static Node *
+parsed_part(Node *utility)
+{
+	if (IsA(utility, CallStmt))
+		return (Node *) list_make2(((CallStmt *) utility)->funcexpr,
+								   ((CallStmt *) utility)->outargs);
+	return (Node *) UtilityContainsQuery(utility);
+}
+
 static bool
 check_names(Node *node, void *uses)
 {
@@ -286,6 +323,11 @@ check_names(Node *node, void *uses)
 	switch (nodeTag(node))
 	{
 		case T_Query:
+			if (((Query *) node)->utilityStmt != NULL)
+				return check_names(parsed_part(((Query *) node)->utilityStmt), uses);
+
+			/* The planner would evaluate the expressions of a view. */
+			paxos_uses_check_relations(((Query *) node)->rtable);
 			return query_tree_walker((Query *) node, check_names, uses, 0);
 		case T_Const:
 			check_constant(uses, (Const *) node);

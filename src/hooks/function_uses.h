@@ -29,4 +29,7 @@ extern void paxos_uses_check_hiding(const PaxosRunningFunction *function, const 
 /* Raises 42501 for an ordinary role's object. */
 extern void paxos_uses_refuse(const PaxosRunningFunction *function, const ObjectAddress *object);
 
+/* Raises 0A000 for any but a system catalog. */
+extern void paxos_uses_check_relations(const List *range_table);
+
 #endif /* PAXOS_HOOKS_FUNCTION_USES_H */

@@ -344,10 +344,10 @@ facts_of(Oid function, bool examined)
 
 /* ---- calls ---- */
 
-bool
-paxos_index_function_is_running(void)
+const PaxosRunningFunction *
+paxos_index_function(void)
 {
-	return running != NIL;
+	return running != NIL ? &((Call *) llast(running))->function : NULL;
 }
 
 static void
@@ -498,7 +498,7 @@ static void
 check_variables(const List *types)
 {
 	if (running != NIL)
-		paxos_uses_check_types(&((Call *) llast(running))->function, types);
+		paxos_uses_check_types(paxos_index_function(), types);
 }
 
 static bool
@@ -647,30 +647,18 @@ analyze(ParseState *pstate, Query *query, JumbleState *jstate)
 	if (previous_analyze != NULL)
 		previous_analyze(pstate, query, jstate);
 	if (running != NIL)
-		paxos_uses_check_query(&((Call *) llast(running))->function, query);
+		paxos_uses_check_query(paxos_index_function(), query);
 	else if (pstate->p_pre_columnref_hook != NULL)
 		paxos_compiled_forget(
 			&compiled); /* PL/pgSQL is making a plan with the session's settings */
 }
 
-/* A table has other rows when the function is called on another node, and none while a snapshot is loaded. */
+/* An SQL-standard body is not parsed again. */
 static void
 executor_start(QueryDesc *query, int flags)
 {
-	ListCell *lc;
-
-	foreach (lc, running != NIL ? query->plannedstmt->rtable : NIL)
-	{
-		Oid relid = lfirst_node(RangeTblEntry, lc)->relid;
-
-		if (relid >= FirstNormalObjectId)
-			ereport(ERROR,
-					(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-					 errmsg("cannot use \"%s\" in a function of an index of a consensus table",
-							get_rel_name(relid)),
-					 errdetail("The function would have other results on other nodes."),
-					 errhint("Let a trigger store the value in a column, and index that.")));
-	}
+	if (running != NIL)
+		paxos_uses_check_relations(query->plannedstmt->rtable);
 	previous_start(query, flags);
 }
 

@@ -7,6 +7,8 @@
 
 #include "fmgr.h"
 
+#include "hooks/function_uses.h"
+
 /* For the hooks of the function manager (hooks/inlining.c, hooks/user_code.c). */
 extern bool paxos_index_function_needs_hook(Oid function);
 extern void paxos_index_function_enter(FmgrInfo *call);
@@ -18,7 +20,8 @@ extern bool paxos_index_function_may_inline(Oid function);
 /* May a learner make this call, even if the function belongs to an ordinary role? */
 extern bool paxos_index_function_admits(const FmgrInfo *call);
 
-extern bool paxos_index_function_is_running(void);
+/* The innermost one that is running, or NULL. */
+extern const PaxosRunningFunction *paxos_index_function(void);
 
 extern void paxos_index_function_install_hook(void);
 

@@ -285,6 +285,11 @@ check_call(Oid function, bool is_admitted)
 {
 	if (is_issuers(function))
 		paxos_event_trigger()->calls_issuer = true;
+
+	/* What an ordinary role has written does not get our privileges from a superuser's function that calls it. */
+	if (paxos_index_function() != NULL && !paxos_index_function()->is_trusted &&
+		is_closed_to_issuer(function))
+		is_admitted = false;
 	if (!paxos_user_code_is_refused(function) || (is_admitted && !needs_issuer(function)))
 		return;
 	if (is_closed_to_issuer(function))
@@ -316,7 +321,7 @@ static void
 check_domains(void)
 {
 	bool refuses = is_limited() || OidIsValid(paxos_installing_for) ||
-				   (paxos_index_function_is_running() && is_reading_constant());
+				   (paxos_index_function() != NULL && is_reading_constant());
 	ListCell *lc;
 
 	foreach (lc, refuses ? paxos_mutable_domains_in_check() : NIL)

@@ -501,9 +501,9 @@ paxos_function_local_object(Oid function)
 
 		if (o->classId != TypeRelationId && visibility_test(o->classId) != NULL &&
 			!paxos_function_may_use(o, true) &&
-			paxos_matches(paxos_function_text(paxos_function_row(function), Anum_pg_proc_prosrc),
-						  o->classId == CollationRelationId ? "collate"
-															: "regconfig|regdictionary"))
+			(o->classId != CollationRelationId ||
+			 paxos_matches(paxos_function_text(paxos_function_row(function), Anum_pg_proc_prosrc),
+						   "collate")))
 			return *o;
 	}
 	return InvalidObjectAddress;

@@ -864,6 +864,21 @@ uses_column_type(Oid function)
 static const char *
 trusted_code_trouble(Oid function)
 {
+	ListCell *lc;
+
+	/* Those of a string are checked when it is parsed (hooks/function_uses.c). */
+	foreach (lc, paxos_objects_involved(paxos_append_address(NIL, ProcedureRelationId, function)))
+	{
+		const ObjectAddress *object = lfirst(lc);
+		Oid code =
+			object->classId == OperatorRelationId ? get_opcode(object->objectId) : InvalidOid;
+
+		if (OidIsValid(code) && !paxos_function_may_use(object, false) &&
+			!paxos_function_may_be_chosen(code))
+			return psprintf(
+				"It uses operator %s of an ordinary role, which can have other results on other nodes.",
+				format_operator(object->objectId));
+	}
 	if (uses_column_type(function))
 		return "It declares a variable with the %TYPE of a column, and so depends on a table.";
 	return paxos_objects_trouble(paxos_function_objects(function));

@@ -131,6 +131,22 @@ is_function_and_row_type(const ObjectAddress *function, const ObjectAddress *typ
 }
 
 static void
+refuse(const ObjectAddress *object, const ObjectAddress *other, Oid function, const char *user)
+{
+	ereport(
+		ERROR,
+		(errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
+		 errmsg("%s of role \"%s\" could capture a name in function %s",
+				getObjectDescription(object, false), GetUserNameFromId(author_of(object), false),
+				format_procedure(function)),
+		 errdetail(
+			 "The function has no fixed search path, and %s uses it.  The name could also mean %s.",
+			 user, getObjectDescription(other, false)),
+		 errhint(
+			 "Rename that object, or give the function a SET search_path clause with only the schemas that it trusts.")));
+}
+
+static void
 check_name(const ObjectAddress *object, const ObjectAddress *function, const PaxosCodeUser *user)
 {
 	ListCell *lc;
@@ -145,18 +161,7 @@ check_name(const ObjectAddress *object, const ObjectAddress *function, const Pax
 		if (is_function_and_row_type(object, other) || is_function_and_row_type(other, object))
 			continue;
 		if (can_be_meant(other, function, user) && author_of(other) != author_of(object))
-			ereport(
-				ERROR,
-				(errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
-				 errmsg("%s of role \"%s\" could capture a name in function %s",
-						getObjectDescription(object, false),
-						GetUserNameFromId(author_of(object), false),
-						format_procedure(function->objectId)),
-				 errdetail(
-					 "The function has no fixed search path, and %s uses it.  The name could also mean %s.",
-					 paxos_code_describe(user), getObjectDescription(other, false)),
-				 errhint(
-					 "Rename that object, or give the function a SET search_path clause with only the schemas that it trusts.")));
+			refuse(object, other, function->objectId, paxos_code_describe(user));
 	}
 }
 
@@ -192,5 +197,25 @@ paxos_code_check_overloads(const PaxosCodeUser *user)
 	{
 		if (((ObjectAddress *) lfirst(lc))->classId == ProcedureRelationId)
 			check_function(lfirst(lc), user);
+	}
+}
+
+/*
+ * A function also gets that search path before its index is checked, and wherever replicated DDL simplifies a call.  Nobody but
+ * the function's owner can provide the other object, so that no third role can make the calls fail.
+ */
+void
+paxos_check_used_overload(Oid function, const ObjectAddress *object)
+{
+	Oid owner = paxos_object_owner(&(ObjectAddress){ProcedureRelationId, function, 0});
+	ListCell *lc;
+
+	if (acts_as(author_of(object), owner) || is_operator_of_own_types(object) ||
+		!list_member_oid(implicit_schemas(function), paxos_object_schema(object)))
+		return;
+	foreach (lc, paxos_namesakes_of(object))
+	{
+		if (acts_as(author_of(lfirst(lc)), owner) && !is_function_and_row_type(object, lfirst(lc)))
+			refuse(object, lfirst(lc), function, "a replicated definition");
 	}
 }

@@ -153,7 +153,7 @@ like($app->query('CREATE INDEX ON guest (peek(id::int))'), qr/0A000.*cannot use 
 works($root, q{CREATE FUNCTION tidy(text) RETURNS text LANGUAGE plpgsql IMMUTABLE AS 'BEGIN RETURN btrim($1::varchar); END'},
 	'CREATE INDEX ON guest (tidy(name))');
 like($app->query(q{CREATE FUNCTION btrim(varchar) RETURNS text LANGUAGE plpgsql IMMUTABLE AS 'BEGIN LOOP END LOOP; END'}),
-	qr/42501.*not written in SQL/s, 'nor be made to call an overload of an ordinary role');
+	qr/42501.*could capture a name/s, 'nor be made to call an overload of an ordinary role');
 
 # The index of a local table does not show that its function works for the rows.
 works($app, q{CREATE FUNCTION twice(int) RETURNS int LANGUAGE sql IMMUTABLE AS 'SELECT 2 * $1'},

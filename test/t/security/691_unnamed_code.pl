@@ -76,7 +76,8 @@ CREATE FUNCTION declares(i int) RETURNS int IMMUTABLE LANGUAGE plpgsql AS 'DECLA
 CREATE FUNCTION since(i int, at date DEFAULT current_date) RETURNS date IMMUTABLE RETURN at + i;
 CREATE FUNCTION parsed(c color) RETURNS int IMMUTABLE RETURN c;
 CREATE FUNCTION negated(x anyelement) RETURNS int IMMUTABLE LANGUAGE plpgsql AS 'BEGIN RETURN - x; END';
-GRANT EXECUTE ON FUNCTION declares, since, parsed, negated TO app;
+CREATE FUNCTION parsed_minus(m mood) RETURNS int IMMUTABLE RETURN - m;
+GRANT EXECUTE ON FUNCTION parsed_minus, declares, since, parsed, negated TO app;
 SQL
 $n->sql(<<'SQL', %app);
 CREATE FUNCTION wraps(i int) RETURNS date IMMUTABLE SET search_path = public RETURN since(i);
@@ -86,6 +87,7 @@ my %reasons = (
 	'wraps(i)' => 'default arguments are not immutable',
 	'defaults(i)' => 'A default argument calls a function',
 	'parsed(c)' => 'could use the cast',
+	'parsed_minus(m)' => 'uses operator',
 	'negated(m)' => 'cannot use operator',
 	'declares(i)' => 'a function which an ordinary role has written');
 like($n->try("CREATE INDEX ON w ($_)", %app)->{err}, qr/$reasons{$_}/, "an index on $_") for sort keys %reasons;
