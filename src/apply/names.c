@@ -39,6 +39,7 @@
 #include "base/stand_aside.h"
 #include "session/yield.h"
 #include "tables/function_catalog.h"
+#include "tables/function_objects.h"
 #include "tables/mention.h"
 #include "tables/table.h"
 
@@ -320,7 +321,8 @@ paxos_array_types_leave_functions(void)
 
 		if (type != NULL && type->oid >= FirstNormalObjectId &&
 			get_array_type(type->typelem) == type->oid &&
-			(is_written_now(row) || is_written_now(namesake)) &&
+			(is_written_now(row) || is_written_now(namesake) ||
+			 paxos_is_on_all_nodes(ProcedureRelationId, function->oid)) &&
 			paxos_function_is_polymorphic(function->oid))
 			rename_array_type(type->oid, type->typnamespace);
 	}

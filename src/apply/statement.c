@@ -271,6 +271,7 @@ paxos_ddl_run_statement(Node *stmt, const char *sql)
 
 	/* in memory of its own, as paxos_utility_next() has it */
 	MemoryContextSwitchTo(own);
+	paxos_array_types_leave_functions();
 	impostors = paxos_impostors_of(stmt, sql);
 	tables = paxos_ddl_can_be_refused() ? check_limits(stmt, sql, &impostors) : NIL;
 	paxos_placeholders_for(stmt);

@@ -182,6 +182,37 @@ paxos_rebuilt_calls(const List *definitions)
 }
 
 static bool
+has_foreign_overload(const ObjectAddress *callee)
+{
+	ListCell *lc;
+
+	foreach (lc, paxos_overloads_of(callee))
+	{
+		if (paxos_binding_objection(lfirst(lc),
+									GetUserNameFromId(paxos_object_owner(callee), false)) != NULL)
+			return true;
+	}
+	return false;
+}
+
+bool
+paxos_rebuilt_beside_overloads(const List *definitions)
+{
+	ListCell *ld;
+	ListCell *lc;
+
+	foreach (ld, definitions)
+	{
+		foreach (lc, ((Definition *) lfirst(ld))->callees)
+		{
+			if (has_foreign_overload(lfirst(lc)))
+				return true;
+		}
+	}
+	return false;
+}
+
+static bool
 has_code_of(const Definition *definition, Oid role)
 {
 	ListCell *lc;

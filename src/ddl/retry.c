@@ -407,7 +407,7 @@ paxos_ddl_submit(PaxosDdlOp *op)
 		paxos_require_unused(overloads, step);
 
 		/* That check shows what other nodes will call only if they have the same catalogs. */
-		if (overloads != NIL)
+		if (paxos_calls_namesake(op, overloads))
 			paxos_define_depends_on_all(defined);
 		paxos_code_after_step(op, &before);
 		return true;

@@ -274,6 +274,8 @@ paxos_ddl_define(const PaxosDdlOp *op, px_usec *waited_us)
 	paxos_define_check_types(set);
 	rebuilt = paxos_rebuilt_definitions(op);
 	add_steps(set, op, rebuilt);
+	if (paxos_rebuilt_beside_overloads(rebuilt))
+		paxos_define_depends_on_all(paxos_define_last_visible());
 	if (paxos_ddl_is_heavy(op))
 		paxos_writeset_is_heavy();
 	began = paxos_now_us();

@@ -23,6 +23,7 @@
 #include "apply/binding.h"
 #include "command/ddl_option.h"
 #include "ddl/unused_overloads.h"
+#include "tables/function_objects.h"
 #include "tables/object_use.h"
 #include "tables/resolution.h"
 #include "tables/restriction.h"
@@ -60,6 +61,26 @@ paxos_unused_overloads(const PaxosDdlOp *op)
 			unused = lappend(unused, lfirst(lc));
 	}
 	return unused;
+}
+
+bool
+paxos_calls_namesake(const PaxosDdlOp *op, const List *overloads)
+{
+	ListCell *lo;
+	ListCell *lc;
+
+	foreach (lo, overloads)
+	{
+		foreach (lc, paxos_overloads_of(lfirst(lo)))
+		{
+			const ObjectAddress *other = lfirst(lc);
+
+			if (paxos_is_on_all_nodes(other->classId, other->objectId) &&
+				!paxos_is_unused_by(op, other))
+				return true;
+		}
+	}
+	return false;
 }
 
 /* A new partition gets a copy of its parent's, which is not parsed. */

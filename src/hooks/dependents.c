@@ -47,6 +47,7 @@
 #include "apply/binding.h"
 #include "apply/definition.h"
 #include "apply/extension.h"
+#include "apply/names.h"
 #include "apply/role_catalog.h"
 #include "apply/temporary.h"
 #include "apply/temporary_batches.h"
@@ -64,6 +65,7 @@
 #include "hooks/user_code.h"
 #include "session/yield.h"
 #include "tables/cascade.h"
+#include "tables/function_objects.h"
 #include "tables/matview.h"
 #include "tables/object.h"
 #include "tables/object_use.h"
@@ -399,6 +401,11 @@ check_object(ObjectAddress object)
 	check_dependencies(object);
 	check_partners(&object);
 	check_relation_of(&object);
+
+	/* PostgreSQL renames an array type to make room for a new relation or type. */
+	if (object.classId == TypeRelationId && type_is_array(object.objectId) &&
+		paxos_is_on_all_nodes(object.classId, object.objectId))
+		paxos_array_types_leave_functions();
 
 	/* It can be converted or copied later. */
 	paxos_reparse_check_fields((Node *) paxos_stored_trees(&object));

@@ -166,6 +166,22 @@ could_be_cast(Oid function, Oid argument)
 						   &n_variadic, &variadic_type, &declared, NULL) == FUNCDETAIL_COERCION;
 }
 
+/* A literal has no type in a call of a function that takes "any".  Even an overload that loses can then decide which one wins. */
+static bool
+has_foreign_overload(Oid function)
+{
+	ListCell *lc;
+
+	foreach (lc, paxos_overloads_of(&(ObjectAddress){ProcedureRelationId, function, 0}))
+	{
+		ObjectAddress other = paxos_cascade_whole(lfirst(lc));
+
+		if (other.objectId != function && !paxos_function_may_use(&other, false))
+			return true;
+	}
+	return false;
+}
+
 static char *
 call_problem(Oid function, int n, Oid *types, List *names, bool variadic, bool with_defaults)
 {
@@ -178,6 +194,13 @@ call_problem(Oid function, int n, Oid *types, List *names, bool variadic, bool w
 
 	if (all_built_in(ProcedureRelationId, function, n, types))
 		return NULL;
+	for (int i = 0; i < n; i++)
+	{
+		if (types[i] == UNKNOWNOID && has_foreign_overload(function))
+			return psprintf(
+				"Its call of %s has a literal without a cast, and could come to mean an overload of an ordinary role.",
+				format_procedure(function));
+	}
 	if (n == 1 && names == NIL && with_defaults && function >= FirstNormalObjectId &&
 		could_be_cast(function, types[0]))
 		return psprintf("Its call of %s could be taken for a cast to the type of that name.",
@@ -505,9 +528,10 @@ literals_problem(const Query *query, bool is_new)
 		char *text = DatumGetCString(((Const *) literal->text->expr)->constvalue);
 		Datum value = read_value(c->consttype, c->consttypmod, text);
 
-		if (is_new && (can_change_unnoticed(c, text) ||
-					   strcmp(paxos_fixed_text(c->consttype, value),
-							  paxos_fixed_text(c->consttype, c->constvalue)) != 0))
+		if ((is_new && can_change_unnoticed(c, text)) ||
+			((is_new || paxos_type_holds_rows(c->consttype)) &&
+			 strcmp(paxos_fixed_text(c->consttype, value),
+					paxos_fixed_text(c->consttype, c->constvalue)) != 0))
 			return psprintf("Its literal %s could get another value, because it has no cast.",
 							quote_literal_cstr(text));
 	}

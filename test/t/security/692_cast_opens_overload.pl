@@ -57,7 +57,7 @@ CREATE FUNCTION many(anyelement, date, date) RETURNS int LANGUAGE sql AS 'SELECT
 CREATE FUNCTION many(anyelement, text, anyelement) RETURNS int LANGUAGE sql AS 'SELECT 2';
 SQL
 my $cast = 'CREATE CAST (text AS late) WITH INOUT AS IMPLICIT';
-for my $case ([ 'postgres', 'two(s, s)', $cast ], [ 'app', 'two(s, s)', $cast ], [ 'postgres', q{many(1, '1', '2')}, 'DROP FUNCTION many(anyelement, date, date)' ])
+for my $case ([ 'postgres', 'two(s, s)', $cast ], [ 'app', 'two(s, s)', $cast ])
 {
 	my ($user, $call, $change) = @$case;
 	my $session = $n->session(user => $user);
@@ -67,5 +67,29 @@ for my $case ([ 'postgres', 'two(s, s)', $cast ], [ 'app', 'two(s, s)', $cast ],
 	$session->close;
 	$n->sql_after_barrier('DROP VIEW IF EXISTS v; DROP CAST IF EXISTS (text AS late)');
 }
+
+like($n->try(q{CREATE VIEW v AS SELECT many(1, '1', '2')})->{err}, qr/0A000.*literal without a cast/s, 'overloads that lose could decide a call with literals');
+is($n->try(q{CREATE VIEW v AS SELECT many(1, 2, '3'::text); DROP VIEW v})->{err}, '', 'but not one with types');
+
+# The nodes compare local casts by the names of their types.
+$n->sql('CREATE TABLE rebuilt (s int CHECK (two(s, s) > 0))');
+$n->sql(q{CREATE TYPE decoy AS ENUM ('a'); SET paxos.ddl = tables; CREATE CAST (text AS decoy) WITH INOUT AS IMPLICIT}, user => 'app');
+$m->sql_after_barrier("SET paxos.ddl = tables; $cast", user => 'app');
+my $admin = $n->session;
+$admin->query('BEGIN; ALTER TABLE rebuilt ALTER s TYPE text');
+$m->sql('ALTER TYPE decoy RENAME TO gone; ALTER TYPE late RENAME TO decoy', user => 'app');
+like($admin->query('COMMIT'), qr/40001/, 'a constraint that is rebuilt beside an overload conflicts with any DDL');
+
+$n->sql('CREATE FUNCTION t(int) RETURNS int RETURN 1; CREATE FUNCTION t(text) RETURNS int RETURN 1', user => 'app');
+$admin->query('BEGIN; ALTER TABLE t ADD k int');
+$m->sql('CREATE TABLE unrelated (i int)');
+is($admin->query('COMMIT'), '', 'a table with the name of one does not');
+
+$n->sql(q{CREATE FUNCTION __mask(anyelement) RETURNS int LANGUAGE sql AS 'SELECT 1'; DROP DOMAIN mask});
+$m->sql_after_barrier('CREATE DOMAIN mask AS text; SET paxos.ddl = tables; CREATE TABLE _mask () USING heap', user => 'app');
+is($m->sql(q{SELECT to_regtype('__mask')}), '', 'a local table does not push an array type onto the name of a function');
+$m->sql(q{SET paxos.ddl = tables; UPDATE pg_type SET typname = '__mask' WHERE typelem = 'mask'::regtype});
+$n->sql_after_barrier(q{CREATE VIEW v AS SELECT __mask('{a}'::text)});
+is($m->sql_after_barrier('TABLE v'), 1, 'one that has got there gives way before a statement is parsed');
 
 done_testing;
