@@ -322,7 +322,8 @@ paxos_array_types_leave_functions(void)
 		if (type != NULL && type->oid >= FirstNormalObjectId &&
 			get_array_type(type->typelem) == type->oid &&
 			(is_written_now(row) || is_written_now(namesake) ||
-			 paxos_is_on_all_nodes(ProcedureRelationId, function->oid)) &&
+			 (paxos_is_on_all_nodes(ProcedureRelationId, function->oid) &&
+			  paxos_is_on_all_nodes(TypeRelationId, type->oid))) &&
 			paxos_function_is_polymorphic(function->oid))
 			rename_array_type(type->oid, type->typnamespace);
 	}

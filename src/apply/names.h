@@ -45,7 +45,7 @@ extern void paxos_array_name_return(const PaxosArrayName *borrowed);
 
 /*
  * After DDL: PostgreSQL would take a call of a polymorphic function for a cast to an array type with its name.  If this
- * transaction has brought the two together, or all nodes have the function, the array type is renamed.
+ * transaction has brought the two together, or all nodes have both, the array type is renamed.
  */
 extern void paxos_array_types_leave_functions(void);
 

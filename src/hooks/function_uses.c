@@ -172,7 +172,7 @@ check_use(Uses *uses, Oid class_id, Oid object_id, bool is_meant)
 
 /* Only what the words of the body name is checked for overloads (tables/overload_trust.c), not what that depends on. */
 static void
-check_callee(Uses *uses, Oid class_id, Oid object_id)
+check_callee(Uses *uses, Oid class_id, Oid object_id, const FuncExpr *call)
 {
 	ObjectAddress object = {class_id, object_id, 0};
 
@@ -185,7 +185,7 @@ check_callee(Uses *uses, Oid class_id, Oid object_id)
 
 	/* Only origins judge, because the other object can be local, or newer than the row. */
 	if (!paxos_applying && !(paxos_refuses_user_code && MyBackendType == B_BG_WORKER))
-		paxos_check_used_overload(uses->function->info->fn_oid, &object);
+		paxos_check_used_overload(uses->function->info->fn_oid, &object, call);
 }
 
 /* PostgreSQL takes f(x) for a cast to a type f, unless a function matches exactly.  Implicit casts have no name. */
@@ -212,7 +212,7 @@ check_function(Uses *uses, const FuncExpr *call)
 		check_use(uses, ProcedureRelationId, call->funcid, true);
 	check_use(uses, TypeRelationId, get_func_rettype(call->funcid), true);
 	if (call->funcformat == COERCE_EXPLICIT_CALL)
-		check_callee(uses, ProcedureRelationId, call->funcid);
+		check_callee(uses, ProcedureRelationId, call->funcid, call);
 }
 
 static void
@@ -222,7 +222,7 @@ check_operator(Uses *uses, Oid opno)
 		return;
 	check_use(uses, OperatorRelationId, opno,
 			  !uses->function->is_trusted || paxos_function_may_be_chosen(get_opcode(opno)));
-	check_callee(uses, OperatorRelationId, opno);
+	check_callee(uses, OperatorRelationId, opno, NULL);
 }
 
 /* A cast of a literal leaves only a constant.  It can also have got its type from an argument. */

@@ -13,12 +13,15 @@
  */
 #include "postgres.h"
 
+#include "access/htup_details.h"
 #include "catalog/namespace.h"
 #include "catalog/pg_namespace.h"
 #include "catalog/pg_operator.h"
 #include "catalog/pg_proc.h"
 #include "catalog/pg_type.h"
 #include "miscadmin.h"
+#include "nodes/nodeFuncs.h"
+#include "parser/parse_coerce.h"
 #include "utils/acl.h"
 #include "utils/builtins.h"
 #include "utils/lsyscache.h"
@@ -26,6 +29,7 @@
 
 #include "base/compat.h"
 #include "base/pattern.h"
+#include "tables/cascade.h"
 #include "tables/function_catalog.h"
 #include "tables/function_names.h"
 #include "tables/function_objects.h"
@@ -45,7 +49,8 @@ author_of(const ObjectAddress *object)
 	if (paxos_object_place(object, &id) == PAXOS_PLACE_OBJECT &&
 		paxos_object_of_id(id, &whole, &altered))
 		return paxos_object_owner(&whole);
-	return paxos_object_owner(object);
+	whole = paxos_cascade_whole(object);
+	return paxos_object_owner(whole.classId == TypeRelationId ? &whole : object);
 }
 
 /* From PostgreSQL 16 on, a membership can give neither right. */
@@ -200,12 +205,50 @@ paxos_code_check_overloads(const PaxosCodeUser *user)
 	}
 }
 
+/* A literal or ROW() has got its type from the function that the call has found. */
+static bool
+can_take(Oid type, Node *argument)
+{
+	Node *value = strip_implicit_coercions(argument);
+	Oid source = exprType(value);
+
+	return IsA(value, Const) || IsA(value, RowExpr) || IsA(value, NamedArgExpr) ||
+		   IsA(value, CollateExpr) || can_coerce_type(1, &source, &type, COERCION_IMPLICIT);
+}
+
+/* In case of doubt it can.  The parser has rearranged the arguments of a procedure or a variadic call. */
+static bool
+can_match(const ObjectAddress *other, const FuncExpr *call)
+{
+	const FormData_pg_proc *form;
+	ListCell *lc;
+
+	if (call == NULL || call->funcvariadic || get_func_prokind(call->funcid) == PROKIND_PROCEDURE)
+		return true;
+	if (other->classId != ProcedureRelationId)
+		return list_length(call->args) == 1;
+	form = (Form_pg_proc) GETSTRUCT(paxos_function_row(other->objectId));
+	if (OidIsValid(form->provariadic))
+		return true;
+	if (list_length(call->args) > form->pronargs ||
+		list_length(call->args) < form->pronargs - form->pronargdefaults)
+		return false;
+	foreach (lc, call->args)
+	{
+		Oid type = form->proargtypes.values[foreach_current_index(lc)];
+
+		if (!IsPolymorphicType(type) && !can_take(type, lfirst(lc)))
+			return false;
+	}
+	return true;
+}
+
 /*
- * A function also gets that search path before its index is checked, and wherever replicated DDL simplifies a call.  Nobody but
- * the function's owner can provide the other object, so that no third role can make the calls fail.
+ * A function also gets that search path before its index is checked, and wherever replicated DDL simplifies a call.  A third
+ * role's object does not count as the other one, or creating it would make the calls fail.
  */
 void
-paxos_check_used_overload(Oid function, const ObjectAddress *object)
+paxos_check_used_overload(Oid function, const ObjectAddress *object, const FuncExpr *call)
 {
 	Oid owner = paxos_object_owner(&(ObjectAddress){ProcedureRelationId, function, 0});
 	ListCell *lc;
@@ -215,7 +258,8 @@ paxos_check_used_overload(Oid function, const ObjectAddress *object)
 		return;
 	foreach (lc, paxos_namesakes_of(object))
 	{
-		if (acts_as(author_of(lfirst(lc)), owner) && !is_function_and_row_type(object, lfirst(lc)))
+		if (acts_as(author_of(lfirst(lc)), owner) &&
+			!is_function_and_row_type(object, lfirst(lc)) && can_match(lfirst(lc), call))
 			refuse(object, lfirst(lc), function, "a replicated definition");
 	}
 }

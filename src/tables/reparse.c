@@ -167,8 +167,8 @@ could_be_cast(Oid function, Oid argument)
 }
 
 /* A literal has no type in a call of a function that takes "any".  Even an overload that loses can then decide which one wins. */
-static bool
-has_foreign_overload(Oid function)
+static char *
+untyped_problem(Oid function)
 {
 	ListCell *lc;
 
@@ -177,9 +177,11 @@ has_foreign_overload(Oid function)
 		ObjectAddress other = paxos_cascade_whole(lfirst(lc));
 
 		if (other.objectId != function && !paxos_function_may_use(&other, false))
-			return true;
+			return psprintf(
+				"Its call of %s has a literal without a cast, and could come to mean %s.",
+				format_procedure(function), getObjectDescription(&other, false));
 	}
-	return false;
+	return NULL;
 }
 
 static char *
@@ -196,10 +198,10 @@ call_problem(Oid function, int n, Oid *types, List *names, bool variadic, bool w
 		return NULL;
 	for (int i = 0; i < n; i++)
 	{
-		if (types[i] == UNKNOWNOID && has_foreign_overload(function))
-			return psprintf(
-				"Its call of %s has a literal without a cast, and could come to mean an overload of an ordinary role.",
-				format_procedure(function));
+		char *problem = types[i] == UNKNOWNOID ? untyped_problem(function) : NULL;
+
+		if (problem != NULL)
+			return problem;
 	}
 	if (n == 1 && names == NIL && with_defaults && function >= FirstNormalObjectId &&
 		could_be_cast(function, types[0]))

@@ -51,4 +51,11 @@ like(as_app('CREATE INDEX ON t (lib.reader(v))'), qr/cannot use "config"/, 'a vi
 as_app(q{SET paxos.ddl = tables; CREATE PROCEDURE validate(varchar, int DEFAULT ('runs as ' || current_user)::int) LANGUAGE sql AS ''});
 like($n->try(q{SELECT lib.caller('a')})->{err}, qr/42501.*validate/, 'CALL is checked before its arguments are evaluated');
 
+as_app('CREATE FUNCTION strip(text, text) RETURNS text IMMUTABLE RETURN $1; CREATE FUNCTION strip(text) RETURNS text IMMUTABLE RETURN $1');
+$n->sql(<<'SQL');
+CREATE FUNCTION lib.strips(v text) RETURNS text IMMUTABLE LANGUAGE plpgsql AS 'BEGIN RETURN strip(strip(v), v); END';
+CREATE INDEX ON t (lib.strips(v));
+SQL
+is(as_app(q{CREATE TYPE pg_temp.strip AS RANGE (subtype = text); INSERT INTO t VALUES ('y')}), '', q{neither a namesake with other arguments counts, nor a role's constructor});
+
 done_testing;
