@@ -45,6 +45,7 @@
 #include "ddl/index_code.h"
 #include "ddl/retry.h"
 #include "deparse/object.h"
+#include "tables/function_names.h"
 #include "tables/index_code.h"
 #include "tables/index_code_check.h"
 #include "tables/object.h"
@@ -283,6 +284,9 @@ changed_definition(const PaxosDdlOp *op)
 		return NULL;
 	statements = paxos_parse_command_text(op->sql);
 	stmt = statements != NIL ? linitial_node(RawStmt, statements)->stmt : NULL;
+	if (stmt != NULL && object.classId == ProcedureRelationId &&
+		(IsA(stmt, AlterObjectSchemaStmt) || IsA(stmt, RenameStmt)))
+		return paxos_function_scope(object.objectId);
 	if (stmt == NULL || IsA(stmt, AlterObjectSchemaStmt) ||
 		(IsA(stmt, RenameStmt) && !PaxosRenamesColumn(stmt)) ||
 		(IsA(stmt, AlterEnumStmt) && ((AlterEnumStmt *) stmt)->oldVal == NULL))

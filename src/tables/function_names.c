@@ -309,6 +309,25 @@ paxos_function_names(Oid function)
 	return objects;
 }
 
+/* Its name qualifies its parameters, and its schema can be in its search path. */
+char *
+paxos_function_scope(Oid function)
+{
+	HTAB *mentions = paxos_function_mentions(paxos_function_row(function));
+	const char *name = get_func_name(function);
+	const char *label = paxos_mention_is_first(mentions, name, '.') ? "" : quote_identifier(name);
+	const char *path = "";
+	ListCell *lc;
+
+	hash_destroy(mentions);
+	foreach (lc, paxos_function_names(function))
+	{
+		if (((ObjectAddress *) lfirst(lc))->classId != NamespaceRelationId)
+			path = paxos_function_search_path(function);
+	}
+	return psprintf("%s; %s", label, path);
+}
+
 /*
  * Most bodies name the operator "=", and few of them mean that of an extension.  An operator on one of the extension's
  * types does not count, because whoever uses it gets that type from elsewhere.

@@ -47,4 +47,7 @@ extern List *paxos_callables_named(const char *name);
 /* The objects in any schema, even built-in ones, whose place one of paxos_function_names() could take.  Includes itself. */
 extern List *paxos_namesakes_of(const ObjectAddress *object);
 
+/* A text that changes if renaming or moving the function can change what its own body means. */
+extern char *paxos_function_scope(Oid function);
+
 #endif /* PAXOS_TABLES_FUNCTION_NAMES_H */
