@@ -270,7 +270,7 @@ paxos_code_try_rows(Oid copy, Oid relid)
 	table_close(table, AccessShareLock);
 }
 
-/* The definition of the object that the step changes.  NULL if the change cannot alter any value. */
+/* The definition of the object that the step changes, or what a new name changes of it.  NULL if the change cannot alter any value. */
 static char *
 changed_definition(const PaxosDdlOp *op)
 {

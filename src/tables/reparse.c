@@ -166,20 +166,55 @@ could_be_cast(Oid function, Oid argument)
 						   &n_variadic, &variadic_type, &declared, NULL) == FUNCDETAIL_COERCION;
 }
 
-/* A literal has no type in a call of a function that takes "any".  Even an overload that loses can then decide which one wins. */
-static char *
-untyped_problem(Oid function)
+/* PostgreSQL converts the elements implicitly only if the array types have no cast, which can be local, or be dropped. */
+static bool
+prevents_conversion(const FormData_pg_cast *cast)
+{
+	return cast->castcontext != COERCION_CODE_IMPLICIT && type_is_array(cast->castsource) &&
+		   type_is_array(cast->casttarget) && paxos_is_users_cast(cast);
+}
+
+/*
+ * Describes an argument for which an overload that loses here can win on another node; NULL if there is none.  With a literal,
+ * which has no type in a call of a function that takes "any", the winner depends on the other losers.
+ */
+static const char *
+doubtful_argument(int n, const Oid *types)
 {
 	ListCell *lc;
 
-	foreach (lc, paxos_overloads_of(&(ObjectAddress){ProcedureRelationId, function, 0}))
+	for (int i = 0; i < n; i++)
+	{
+		if (types[i] == UNKNOWNOID)
+			return "a literal without a cast";
+		foreach (lc,
+				 type_is_array_domain(types[i]) ? paxos_created_casts(prevents_conversion) : NIL)
+		{
+			if (((Form_pg_cast) lfirst(lc))->castsource == getBaseType(types[i]))
+				return "an array with a user-defined cast";
+		}
+	}
+	return NULL;
+}
+
+static char *
+overload_problem(Oid class_id, Oid callee, int n, const Oid *types)
+{
+	ObjectAddress address = {class_id, callee, 0};
+	const char *argument =
+		paxos_function_is_polymorphic(class_id == OperatorRelationId ? get_opcode(callee) : callee)
+			? doubtful_argument(n, types)
+			: NULL;
+	ListCell *lc;
+
+	foreach (lc, argument != NULL ? paxos_overloads_of(&address) : NIL)
 	{
 		ObjectAddress other = paxos_cascade_whole(lfirst(lc));
 
-		if (other.objectId != function && !paxos_function_may_use(&other, false))
-			return psprintf(
-				"Its call of %s has a literal without a cast, and could come to mean %s.",
-				format_procedure(function), getObjectDescription(&other, false));
+		if (other.objectId != callee && !paxos_function_may_use(&other, false))
+			return psprintf("Its call of %s has %s, and could come to mean %s.",
+							getObjectDescription(&address, false), argument,
+							getObjectDescription(&other, false));
 	}
 	return NULL;
 }
@@ -196,13 +231,6 @@ call_problem(Oid function, int n, Oid *types, List *names, bool variadic, bool w
 
 	if (all_built_in(ProcedureRelationId, function, n, types))
 		return NULL;
-	for (int i = 0; i < n; i++)
-	{
-		char *problem = types[i] == UNKNOWNOID ? untyped_problem(function) : NULL;
-
-		if (problem != NULL)
-			return problem;
-	}
 	if (n == 1 && names == NIL && with_defaults && function >= FirstNormalObjectId &&
 		could_be_cast(function, types[0]))
 		return psprintf("Its call of %s could be taken for a cast to the type of that name.",
@@ -211,7 +239,7 @@ call_problem(Oid function, int n, Oid *types, List *names, bool variadic, bool w
 						   names, n, types, !variadic, with_defaults, false, &found, &result_type,
 						   &returns_set, &n_variadic, &variadic_type, &declared, NULL);
 	if (found == function)
-		return NULL;
+		return overload_problem(ProcedureRelationId, function, n, types);
 	if (OidIsValid(found))
 		return psprintf("Its call of %s would mean %s.", format_procedure(function),
 						format_procedure(found));
@@ -255,7 +283,7 @@ operator_problem(Oid opno, int n, const Oid *types)
 		ReleaseSysCache(tuple);
 	}
 	if (found == opno)
-		return NULL;
+		return overload_problem(OperatorRelationId, opno, n, types);
 	return psprintf("Its operator %s would be ambiguous, or mean another.", format_operator(opno));
 }
 

@@ -92,4 +92,12 @@ $m->sql(q{SET paxos.ddl = tables; UPDATE pg_type SET typname = '__mask' WHERE ty
 $n->sql_after_barrier(q{CREATE VIEW v AS SELECT __mask('{a}'::text)});
 is($m->sql_after_barrier('TABLE v'), 1, 'one that has got there gives way before a statement is parsed');
 
+$n->sql(q{CREATE VIEW arrays AS SELECT two(ARRAY[s], ARRAY[s]) FROM t});
+$n->sql('SET paxos.ddl = tables; CREATE CAST (text[] AS mask[]) WITH INOUT', user => 'app');
+my $overload = 'CREATE FUNCTION two(mask[], text[]) RETURNS int RETURN 2';
+like($n->try($overload, user => 'app')->{err}, qr/array with a user-defined cast/, 'a local cast does not hide that an overload matches');
+$n->sql("DROP VIEW arrays; SET ROLE app; $overload");
+like($n->try($_)->{err}, qr/array with a user-defined cast/, "nor from $_")
+  for 'CREATE VIEW arrays AS SELECT two(ARRAY[s], ARRAY[s]) FROM t', 'ALTER TABLE rebuilt ALTER s TYPE text[] USING NULL';
+
 done_testing;
