@@ -8,6 +8,7 @@ use Test::More;
 my $c = PaxosCluster->new(nodes => 2);
 my ($n1, $n2) = $c->nodes;
 my %app = (user => 'app');
+plan skip_all => 'PostgreSQL itself rejects such a function' if $n1->sql('SHOW server_version_num') >= 160_000;
 
 $_->sql('CREATE ROLE app LOGIN; GRANT CREATE ON SCHEMA public TO app') for $c->nodes;
 for ([ alone => '%s' ], [ in_block => 'BEGIN; %s; COMMIT' ])
