@@ -84,9 +84,8 @@ struct PaxosChange
 {
 	ObjectAddress object;
 	Reach reach;
-	bool
-		follows_overloads; /* with an implicit cast, what takes its type can match the calls of others */
-	List *roots;           /* of ObjectAddress * */
+	bool follows_overloads; /* an implicit cast can make one match */
+	List *roots;            /* of ObjectAddress * */
 	List *users; /* the parts that need a dropped cast, although the parser could do without it */
 	char *description; /* of an object that is dropped, else NULL */
 	int64 unseen;      /* in a transaction: as PaxosDdlOp.unseen */

@@ -32,7 +32,8 @@
 	" UNION ALL SELECT 'pg_class'::regclass, indexrelid, 'pg_class'::regclass, indrelid FROM pg_index),"                        \
 	" constructor AS (SELECT p.tableoid AS classid, p.oid AS objid, o.object_id, t.typowner FROM paxos.object o"                \
 	"  JOIN pg_type t ON (t.tableoid, t.oid) = (o.classid, o.objid) JOIN pg_range ON rngtypid = t.oid"                          \
-	"  JOIN pg_proc p ON prorettype IN (rngtypid, rngmultitypid) AND prosrc LIKE '%%range_constructor_'),"                      \
+	"  JOIN pg_proc p ON prorettype IN (rngtypid, rngmultitypid) AND prosrc ~ '^(multi)?range_constructor.$'"                   \
+	"  JOIN pg_language l ON l.oid = prolang AND lanname = 'internal'),"                                                        \
 	" used AS MATERIALIZED (SELECT d.*, o.object_id AS callee,"                                                                 \
 	"  coalesce(p.class, d.classid) AS class, coalesce(p.whole, d.objid) AS whole"                                              \
 	"  FROM (SELECT classid, objid, object_id FROM paxos.object UNION ALL SELECT classid, objid, object_id FROM constructor) o" \

@@ -21,6 +21,7 @@
 #include "catalog/pg_ts_config.h"
 #include "catalog/pg_ts_dict.h"
 #include "catalog/pg_type.h"
+#include "mb/pg_wchar.h"
 #include "miscadmin.h"
 #include "parser/scansup.h"
 #include "utils/catcache.h"
@@ -309,17 +310,33 @@ paxos_function_names(Oid function)
 	return objects;
 }
 
+/* In any spelling.  A long identifier is truncated. */
+static bool
+may_contain_name(char *body, const char *name)
+{
+	size_t length = strlen(name);
+
+	for (const char *p = body; *p != '\0'; p += Max(word_length(p), 1))
+	{
+		if (pg_strncasecmp(p, name, length) == 0 &&
+			(word_length(p + length) == 0 || length >= NAMEDATALEN - MAX_MULTIBYTE_CHAR_LEN))
+			return true;
+	}
+	return paxos_matches(body, "u&\"|\"\"");
+}
+
 /* Its name qualifies its parameters, and its schema can be in its search path. */
 char *
 paxos_function_scope(Oid function)
 {
-	HTAB *mentions = paxos_function_mentions(paxos_function_row(function));
+	char *body = paxos_function_text(paxos_function_row(function), Anum_pg_proc_prosrc);
 	const char *name = get_func_name(function);
-	const char *label = paxos_mention_is_first(mentions, name, '.') ? "" : quote_identifier(name);
+	const char *label = !paxos_function_is_compiled(function) && may_contain_name(body, name)
+							? quote_identifier(name)
+							: "";
 	const char *path = "";
 	ListCell *lc;
 
-	hash_destroy(mentions);
 	foreach (lc, paxos_function_names(function))
 	{
 		if (((ObjectAddress *) lfirst(lc))->classId != NamespaceRelationId)

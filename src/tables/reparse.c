@@ -174,25 +174,49 @@ prevents_conversion(const FormData_pg_cast *cast)
 		   type_is_array(cast->casttarget) && paxos_is_users_cast(cast);
 }
 
+static Oid
+function_of(const ObjectAddress *callee)
+{
+	return callee->classId == OperatorRelationId    ? get_opcode(callee->objectId)
+		   : callee->classId == ProcedureRelationId ? callee->objectId
+													: InvalidOid;
+}
+
+static bool
+is_within(Oid type, int n, const Oid *types)
+{
+	for (int i = 0; i < n; i++)
+	{
+		if (list_member_oid(paxos_types_within(types[i]), type))
+			return true;
+	}
+	return false;
+}
+
 /*
  * Describes an argument for which an overload that loses here can win on another node; NULL if there is none.  With a literal,
  * which has no type in a call of a function that takes "any", the winner depends on the other losers.
  */
 static const char *
-doubtful_argument(int n, const Oid *types)
+doubtful_argument(Oid overload, int n, const Oid *types)
 {
+	Oid *declared;
+	int n_declared;
 	ListCell *lc;
 
 	for (int i = 0; i < n; i++)
 	{
 		if (types[i] == UNKNOWNOID)
 			return "a literal without a cast";
-		foreach (lc,
-				 type_is_array_domain(types[i]) ? paxos_created_casts(prevents_conversion) : NIL)
-		{
-			if (((Form_pg_cast) lfirst(lc))->castsource == getBaseType(types[i]))
-				return "an array with a user-defined cast";
-		}
+	}
+	(void) get_func_signature(overload, &declared, &n_declared);
+	foreach (lc, paxos_created_casts(prevents_conversion))
+	{
+		const FormData_pg_cast *cast = lfirst(lc);
+
+		if (is_within(cast->castsource, n, types) &&
+			is_within(cast->casttarget, n_declared, declared))
+			return "an array with a user-defined cast";
 	}
 	return NULL;
 }
@@ -201,17 +225,20 @@ static char *
 overload_problem(Oid class_id, Oid callee, int n, const Oid *types)
 {
 	ObjectAddress address = {class_id, callee, 0};
-	const char *argument =
-		paxos_function_is_polymorphic(class_id == OperatorRelationId ? get_opcode(callee) : callee)
-			? doubtful_argument(n, types)
-			: NULL;
 	ListCell *lc;
 
-	foreach (lc, argument != NULL ? paxos_overloads_of(&address) : NIL)
+	foreach (lc, paxos_function_is_polymorphic(function_of(&address)) ? paxos_overloads_of(&address)
+																	  : NIL)
 	{
 		ObjectAddress other = paxos_cascade_whole(lfirst(lc));
+		Oid overload = function_of(lfirst(lc));
+		const char *argument;
 
-		if (other.objectId != callee && !paxos_function_may_use(&other, false))
+		if (other.objectId == callee || !OidIsValid(overload) ||
+			paxos_function_may_use(&other, false))
+			continue;
+		argument = doubtful_argument(overload, n, types);
+		if (argument != NULL)
 			return psprintf("Its call of %s has %s, and could come to mean %s.",
 							getObjectDescription(&address, false), argument,
 							getObjectDescription(&other, false));

@@ -11,7 +11,7 @@ CREATE SCHEMA one;
 CREATE SCHEMA two;
 SET search_path = public, one;
 CREATE TYPE single AS (b int);
-CREATE FUNCTION field(a single, b int) RETURNS int IMMUTABLE LANGUAGE sql AS 'SELECT a.b';
+CREATE FUNCTION field(a$1 single, b int) RETURNS int IMMUTABLE LANGUAGE sql AS 'SELECT A$1.b';
 CREATE FUNCTION one.helper(int) RETURNS int IMMUTABLE RETURN $1;
 CREATE FUNCTION two.helper(int) RETURNS int IMMUTABLE RETURN 0;
 CREATE FUNCTION one.caller(int) RETURNS int IMMUTABLE LANGUAGE sql AS 'SELECT helper($1) + 0 * one.helper(0) * two.helper(0)';
@@ -20,7 +20,7 @@ CREATE UNIQUE INDEX of_field ON t (field(x, y));
 CREATE UNIQUE INDEX ON t (caller(id));
 INSERT INTO t VALUES (1, '(1)', 5), (2, '(2)', 5);
 SQL
-is($n->try($_)->{sqlstate}, '23505', $_) for 'ALTER FUNCTION field RENAME TO a', 'ALTER FUNCTION one.caller SET SCHEMA two';
+is($n->try($_)->{sqlstate}, '23505', $_) for 'ALTER FUNCTION field RENAME TO a$1', 'ALTER FUNCTION one.caller SET SCHEMA two';
 
 my $file = q{SELECT pg_relation_filenode('of_field')};
 my $before = $n->sql($file);

@@ -100,4 +100,9 @@ $n->sql("DROP VIEW arrays; SET ROLE app; $overload");
 like($n->try($_)->{err}, qr/array with a user-defined cast/, "nor from $_")
   for 'CREATE VIEW arrays AS SELECT two(ARRAY[s], ARRAY[s]) FROM t', 'ALTER TABLE rebuilt ALTER s TYPE text[] USING NULL';
 
+$n->sql('CREATE DOMAIN tags AS text[]; CREATE FUNCTION one(anyarray) RETURNS int LANGUAGE sql AS $$SELECT 1$$');
+$n->sql('CREATE DOMAIN masks AS mask[]; CREATE FUNCTION two(masks[], tags[]) RETURNS int RETURN 2; CREATE FUNCTION one(int, int) RETURNS int RETURN 2', user => 'app');
+like($n->try('CREATE VIEW arrays AS SELECT two(NULL::tags[], NULL::tags[])')->{err}, qr/array with a user-defined cast/, 'nor within another array');
+is($n->try('CREATE VIEW arrays AS SELECT one(NULL::text[])')->{err}, '', 'a cast that leads to no overload does not matter');
+
 done_testing;
