@@ -70,6 +70,10 @@ paxos_error_of_data_type(const ErrorData *edata)
 	if (edata->filename == NULL || edata->message_id == NULL ||
 		strstr(edata->message_id, "cache lookup failed") != NULL)
 		return false;
+
+	/* Since PostgreSQL 18, lower() and its like share a file with the code that loads locales. */
+	if (edata->funcname != NULL && strstr(edata->funcname, "_libc_mb") != NULL)
+		return true;
 	for (int i = 0; i < lengthof(prefixes); i++)
 	{
 		if (strncmp(edata->filename, prefixes[i], strlen(prefixes[i])) == 0)
