@@ -218,7 +218,27 @@ doubtful_argument(Oid overload, int n, const Oid *types)
 			is_within(cast->casttarget, n_declared, declared))
 			return "an array with a user-defined cast";
 	}
+
+	/* Such a cast can change the common type of the arguments to one that not all of them can have. */
+	foreach (lc, paxos_function_is_polymorphic(overload) ? paxos_users_local_casts() : NIL)
+	{
+		const FormData_pg_cast *cast = lfirst(lc);
+
+		if (is_within(cast->castsource, n, types) && is_within(cast->casttarget, n, types))
+			return "arguments with a local cast between them";
+	}
 	return NULL;
+}
+
+/* Then no cast matters. */
+static bool
+matches_exactly(Oid function, int n, const Oid *types)
+{
+	Oid *declared;
+	int n_declared;
+
+	(void) get_func_signature(function, &declared, &n_declared);
+	return n <= n_declared && memcmp(declared, types, sizeof(Oid) * n) == 0;
 }
 
 static char *
@@ -227,8 +247,8 @@ overload_problem(Oid class_id, Oid callee, int n, const Oid *types)
 	ObjectAddress address = {class_id, callee, 0};
 	ListCell *lc;
 
-	foreach (lc, paxos_function_is_polymorphic(function_of(&address)) ? paxos_overloads_of(&address)
-																	  : NIL)
+	foreach (lc,
+			 !matches_exactly(function_of(&address), n, types) ? paxos_overloads_of(&address) : NIL)
 	{
 		ObjectAddress other = paxos_cascade_whole(lfirst(lc));
 		Oid overload = function_of(lfirst(lc));

@@ -105,4 +105,19 @@ $n->sql('CREATE DOMAIN masks AS mask[]; CREATE FUNCTION two(masks[], tags[]) RET
 like($n->try('CREATE VIEW arrays AS SELECT two(NULL::tags[], NULL::tags[])')->{err}, qr/array with a user-defined cast/, 'nor within another array');
 is($n->try('CREATE VIEW arrays AS SELECT one(NULL::text[])')->{err}, '', 'a cast that leads to no overload does not matter');
 
+$n->sql('CREATE TYPE pair AS (a int, b int); CREATE FUNCTION pairs(pair, pair, text[]) RETURNS int RETURN 1');
+$n->sql(<<'SQL', user => 'app');
+CREATE FUNCTION pairs(record, record, mask[]) RETURNS int LANGUAGE plpgsql AS 'BEGIN RETURN 2; END';
+CREATE FUNCTION many(anycompatible, anycompatible, anycompatible, text) RETURNS int LANGUAGE sql AS 'SELECT 2';
+CREATE TYPE a AS ENUM ();
+CREATE TYPE b AS ENUM ();
+CREATE TYPE c AS ENUM ();
+CREATE CAST (b AS a) WITH INOUT AS IMPLICIT;
+CREATE CAST (c AS a) WITH INOUT AS IMPLICIT;
+SET paxos.ddl = tables;
+CREATE CAST (a AS b) WITH INOUT AS IMPLICIT;
+SQL
+like($n->try("CREATE VIEW inexact AS SELECT $_; DROP VIEW inexact")->{err}, qr/could come to mean/, "a local cast decides $_")
+  for 'pairs(ROW(1, 2), ROW(1, 2), NULL::text[])', 'many(NULL::b, NULL::a, NULL::c, NULL::text)';
+
 done_testing;
