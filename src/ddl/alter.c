@@ -652,11 +652,15 @@ alter_table(PaxosUtility *u, AlterTableStmt *stmt, Oid table)
 	paxos_ddl_check_owner(table);
 	foreach (lc, stmt->cmds)
 	{
-		if (lfirst_node(AlterTableCmd, lc)->subtype != AT_AlterColumnType)
+		AlterTableCmd *cmd = lfirst_node(AlterTableCmd, lc);
+
+		if (cmd->def != NULL && (IsA(cmd->def, ColumnDef) || IsA(cmd->def, Constraint)))
+			paxos_copy_remove_schema(cmd->def, s.nsp, s.name);
+		if (cmd->subtype != AT_AlterColumnType)
 			continue;
 		foreach (lt, find_all_inheritors(table, NoLock, NULL))
-			check_triggers_use(lfirst_oid(lt), lfirst_node(AlterTableCmd, lc));
-		paxos_object_check_column(table, lfirst_node(AlterTableCmd, lc)->name, false);
+			check_triggers_use(lfirst_oid(lt), cmd);
+		paxos_object_check_column(table, cmd->name, false);
 		if (s.op.settings == NULL)
 			send_settings(&s);
 	}

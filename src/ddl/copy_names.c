@@ -12,6 +12,7 @@
 
 #include "catalog/pg_collation.h"
 #include "catalog/pg_type.h"
+#include "commands/dbcommands.h"
 #include "miscadmin.h"
 #include "nodes/makefuncs.h"
 #include "nodes/nodeFuncs.h"
@@ -100,7 +101,59 @@ paxos_copy_show(Oid nsp)
 	error_context_stack = &alias->callback;
 }
 
-/* ---- casts of the row to its own type ---- */
+/* ---- expressions that name the table ---- */
+
+/* Like raw_expression_tree_walker(), but also for the clauses of a table, and not into subqueries. */
+static bool
+walk_clause(Node *node, bool (*walker)(Node *, void *), void *context)
+{
+	ListCell *lc;
+
+	switch (nodeTag(node))
+	{
+		case T_SelectStmt:
+			return false;
+		case T_ColumnDef:
+			return walker(((ColumnDef *) node)->raw_default, context) ||
+				   walker((Node *) ((ColumnDef *) node)->constraints, context);
+		case T_Constraint:
+			foreach (lc, ((Constraint *) node)->exclusions)
+				(void) walker(linitial_node(IndexElem, lfirst(lc))->expr, context);
+			return walker(((Constraint *) node)->raw_expr, context) ||
+				   walker(((Constraint *) node)->where_clause, context);
+		case T_PartitionElem:
+			return walker(((PartitionElem *) node)->expr, context);
+		default:
+			return raw_expression_tree_walker(node, walker, context);
+	}
+}
+
+/* 'qualifier' has the names of the database, the schema and the table. */
+static bool
+remove_schema(Node *node, void *qualifier)
+{
+	List *fields;
+	int length;
+
+	if (node == NULL)
+		return false;
+	if (!IsA(node, ColumnRef))
+		return walk_clause(node, remove_schema, qualifier);
+	fields = ((ColumnRef *) node)->fields;
+	length = list_length(fields);
+	if ((length == 3 || length == 4) &&
+		equal(list_copy_head(fields, length - 1), list_copy_tail(qualifier, 4 - length)))
+		((ColumnRef *) node)->fields = list_copy_tail(fields, length - 2);
+	return false;
+}
+
+void
+paxos_copy_remove_schema(Node *expr, Oid nsp, const char *table)
+{
+	(void) remove_schema(expr, list_make3(makeString(get_database_name(MyDatabaseId)),
+										  makeString(paxos_schema_name(nsp)),
+										  makeString(pstrdup(table))));
+}
 
 static bool
 is_whole_row(const Node *node, Oid table)
@@ -118,17 +171,13 @@ is_whole_row(const Node *node, Oid table)
 }
 
 static bool
-remove_row_casts(Node *node, Oid *table)
+remove_row_casts(Node *node, void *table)
 {
-	if (node == NULL || IsA(node, SelectStmt))
+	if (node == NULL)
 		return false;
-	if (IsA(node, ColumnDef))
-		return remove_row_casts((Node *) ((ColumnDef *) node)->constraints, table);
-	if (IsA(node, Constraint))
-		return remove_row_casts(((Constraint *) node)->raw_expr, table);
-	if (IsA(node, TypeCast) && is_whole_row(node, *table))
+	if (IsA(node, TypeCast) && is_whole_row(node, *(Oid *) table))
 		((TypeCast *) node)->typeName = makeTypeNameFromOid(RECORDOID, -1);
-	return raw_expression_tree_walker(node, remove_row_casts, table);
+	return walk_clause(node, remove_row_casts, table);
 }
 
 /* A cast to record leaves a row as it is. */

@@ -82,6 +82,7 @@
 #include "ddl/clauses.h"
 #include "ddl/conversion_lock.h"
 #include "ddl/copy.h"
+#include "ddl/copy_names.h"
 #include "ddl/kept_privileges.h"
 #include "ddl/partition.h"
 #include "ddl/partition_index.h"
@@ -233,6 +234,9 @@ on_copies(CreateStmt *copy, Oid parent, Oid nsp)
 	paxos_copy_make_schema(nsp);
 	copy->relation->schemaname = paxos_copy_schema(nsp);
 	copy->inhRelations = list_make1(paxos_copy_name(parent));
+	paxos_copy_remove_schema((Node *) copy->tableElts, nsp, copy->relation->relname);
+	if (copy->partspec != NULL)
+		paxos_copy_remove_schema((Node *) copy->partspec->partParams, nsp, copy->relation->relname);
 	paxos_row_overloads_check_partition(copy, paxos_copy_of(parent));
 	return true;
 }

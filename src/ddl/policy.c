@@ -260,10 +260,12 @@ try_policy(PaxosUtility *u, PaxosDdlOp *op, Oid table, const char *table_name,
 	PAXOS_TRIAL();
 	{
 		Oid copy = paxos_ddl_make_copy(table, schema);
+		Node *expressions = (Node *) expressions_of(trial_u.pstmt->utilityStmt);
 
 		if (IsA(trial_u.pstmt->utilityStmt, AlterPolicyStmt))
 			paxos_callees_check_policy(copy, table, a.name);
-		paxos_copy_remove_row_casts((Node *) expressions_of(trial_u.pstmt->utilityStmt), table);
+		paxos_copy_remove_schema(expressions, get_rel_namespace(table), table_name);
+		paxos_copy_remove_row_casts(expressions, table);
 		paxos_copy_show(get_rel_namespace(table));
 		paxos_utility_next(&trial_u);
 		CommandCounterIncrement();
