@@ -97,6 +97,9 @@ decide readable => qw(
   unportable_definitions);
 decide empty => qw(subscriptions);
 
+# These views run with the privileges of their caller, so those on their tables decide.
+my %granted = (kv_versions => 'DELETE,INSERT,SELECT,UPDATE', locks => 'SELECT', sessions => 'SELECT');
+
 # ---- a cluster in which all of them have something to show ----
 
 # Default privileges that are usual for an application must not open any of it.
@@ -197,14 +200,18 @@ for (split /\n/, $n->sql(<<"END"))
 SELECT relname, o.oid::regclass, (SELECT quote_ident(attname) FROM pg_attribute WHERE attrelid = o.oid AND attnum = 1),
 	relkind = 'r' AND o.oid NOT IN (SELECT relid::oid FROM paxos.tables)
 		AND has_table_privilege('by_default', o.oid, 'INSERT, UPDATE, DELETE, TRUNCATE, REFERENCES, TRIGGER'),
-	relkind = 'r' AND o.oid NOT IN (SELECT relid::oid FROM paxos.tables) AND has_table_privilege('by_default', o.oid, 'SELECT')
+	relkind = 'r' AND o.oid NOT IN (SELECT relid::oid FROM paxos.tables) AND has_any_column_privilege('by_default', o.oid, 'SELECT'),
+	(SELECT string_agg(DISTINCT privilege_type, ',')
+	 FROM (SELECT relacl UNION ALL SELECT attacl FROM pg_attribute WHERE attrelid = o.oid) acls (acl), aclexplode(acl)
+	 WHERE grantee IN (0, 'nobody'::regrole))
 FROM pg_class o $members WHERE relkind <> 'c' ORDER BY 1
 END
 {
-	my ($name, $table, $column, $default_writes, $default_reads) = split /\|/;
+	my ($name, $table, $column, $default_writes, $default_reads, $privileges) = split /\|/, $_, -1;
 	my $decision = decision_for($name) or next;
 
 	is(outcome("SELECT * FROM $table"), $decision eq 'hidden' ? '42501' : 'works', "$table: $decision");
+	is($privileges, $granted{$name} // ($decision eq 'hidden' ? '' : 'SELECT'), 'no other privilege is granted on it or on a column');
 	is($nobody->query("SELECT count(*) FROM $table"), 0, 'it has no rows') if $decision eq 'empty';
 	fail("default privileges have opened $table") if $default_writes eq 't' || $default_reads eq 't' && $decision eq 'hidden';
 
@@ -214,6 +221,8 @@ END
 	  "ALTER TABLE $table RENAME TO mine";
 	is("@allowed", '', 'and cannot be changed');
 }
+
+is($n->sql(q{SELECT has_schema_privilege('nobody', 'paxos', 'CREATE')}), 'f', 'nothing can be added to the schema');
 
 $n->sql(<<'END');
 SET paxos.ddl = 'all';
