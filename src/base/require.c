@@ -109,33 +109,18 @@ paxos_require_database(void)
 void
 paxos_require_member(void)
 {
-	PaxosMembership membership;
-	Oid database_oid;
 	char why[PAXOS_ERROR_TEXT];
 	PaxosAlarmKind kind;
 
 	paxos_require_preload();
-
-	/* Without the lock: a look that comes too early costs one more. */
-	if (*(volatile PaxosMembership *) &paxos_shared->membership == PAXOS_NO_DATABASE)
-		(void) paxos_await_membership();
-
-	LWLockAcquire(paxos_identity_lock, LW_SHARED);
-	kind = paxos_shared->fenced_kind;
-	membership = paxos_shared->membership;
-	database_oid = paxos_shared->database_oid;
-	strlcpy(why, paxos_shared->why_fenced, sizeof(why));
-	LWLockRelease(paxos_identity_lock);
-
-	if (database_oid != MyDatabaseId && get_database_oid(paxos_database, true) != MyDatabaseId)
-		refuse_other_database();
-
-	switch (membership)
+	switch (paxos_await_membership())
 	{
 		case PAXOS_MEMBER:
 			paxos_use_note(); /* who asks is about to read or write */
 			return;
 		case PAXOS_NO_DATABASE:
+			if (get_database_oid(paxos_database, true) != MyDatabaseId)
+				refuse_other_database();
 			refuse_before_start();
 			break;
 		case PAXOS_NO_EXTENSION:
@@ -164,6 +149,10 @@ paxos_require_member(void)
 									"as a new node.")));
 			break;
 		case PAXOS_FENCED:
+			LWLockAcquire(paxos_identity_lock, LW_SHARED);
+			kind = paxos_shared->fenced_kind;
+			strlcpy(why, paxos_shared->why_fenced, sizeof(why));
+			LWLockRelease(paxos_identity_lock);
 			ereport(ERROR, (errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 							errmsg("this node is quarantined"), errdetail("%s.", why),
 							errhint("%s", paxos_alarm_hint(kind))));

@@ -214,6 +214,18 @@ paxos_require_preload(void)
 							others ? others : "", others && others[0] ? "," : "")));
 }
 
+PaxosMembership
+paxos_membership_here(void)
+{
+	PaxosMembership membership;
+
+	LWLockAcquire(paxos_identity_lock, LW_SHARED);
+	membership =
+		paxos_shared->database_oid == MyDatabaseId ? paxos_shared->membership : PAXOS_NO_DATABASE;
+	LWLockRelease(paxos_identity_lock);
+	return membership;
+}
+
 /*
  * A server takes sessions before its workers have read who this node is.  That is a matter of a
  * moment, and no error of those who come first.
@@ -222,19 +234,19 @@ PaxosMembership
 paxos_await_membership(void)
 {
 	static uint32 wait_event = 0;
-	px_usec begun = paxos_now_us();
+	px_usec begun = 0;
 
 	for (;;)
 	{
-		PaxosMembership membership;
+		PaxosMembership membership = paxos_membership_here();
 
-		LWLockAcquire(paxos_identity_lock, LW_SHARED);
-		membership = paxos_shared->membership;
-		LWLockRelease(paxos_identity_lock);
 		if (membership != PAXOS_NO_DATABASE || RecoveryInProgress() ||
-			get_database_oid(paxos_database, true) != MyDatabaseId ||
-			(paxos_statement_timeout_ms != 0 &&
-			 paxos_now_us() - begun > (px_usec) paxos_statement_timeout_ms * 1000))
+			get_database_oid(paxos_database, true) != MyDatabaseId)
+			return membership;
+		if (begun == 0)
+			begun = paxos_now_us();
+		if (paxos_statement_timeout_ms != 0 &&
+			paxos_now_us() - begun > (px_usec) paxos_statement_timeout_ms * 1000)
 			return membership;
 		(void) WaitLatch(MyLatch, WL_LATCH_SET | WL_TIMEOUT | WL_EXIT_ON_PM_DEATH, START_LOOK_MS,
 						 paxos_wait_event(&wait_event, "PaxosStart"));

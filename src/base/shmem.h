@@ -515,6 +515,12 @@ extern LWLock *paxos_journal_lock;
 /* Error 55000 with the line to add, if the library is not preloaded. */
 extern void paxos_require_preload(void);
 
+/*
+ * PAXOS_NO_DATABASE unless the workers have loaded the database of this process.  After a DROP or RENAME, shared memory still describes
+ * the former database of that name.  Needs no transaction.
+ */
+extern PaxosMembership paxos_membership_here(void);
+
 /* Who this node is; when the server has just started, as soon as its workers have read it, for
  * paxos.statement_timeout at most. */
 extern PaxosMembership paxos_await_membership(void);

@@ -22,6 +22,7 @@
 #include "acceptor/log.h"
 #include "acceptor/staleness.h"
 #include "base/compat.h"
+#include "base/idle_node.h"
 #include "base/settings.h"
 #include "base/shmem.h"
 #include "ddl/propagate.h"
@@ -49,27 +50,16 @@ paxos_serves_client(void)
 		   in_cluster_database() && !paxos_client_is_node();
 }
 
-static PaxosMembership
-membership(void)
-{
-	PaxosMembership result;
-
-	LWLockAcquire(paxos_identity_lock, LW_SHARED);
-	result = paxos_shared->membership;
-	LWLockRelease(paxos_identity_lock);
-	return result;
-}
-
 static bool
 is_member_with_tables(void)
 {
-	return !paxos_witness && membership() == PAXOS_MEMBER;
+	return !paxos_witness && paxos_membership_here() == PAXOS_MEMBER;
 }
 
 bool
 paxos_lacks_extension(void)
 {
-	return membership() == PAXOS_NO_EXTENSION;
+	return paxos_membership_here() == PAXOS_NO_EXTENSION;
 }
 
 bool
@@ -105,13 +95,16 @@ paxos_try_catch_up(void)
 	if (!in_cluster_database())
 		return false;
 	deadline = end_of_grace();
-	while (!paxos_witness && membership() == PAXOS_NO_DATABASE && paxos_now_us() < deadline)
+	while (!paxos_witness && paxos_membership_here() == PAXOS_NO_DATABASE &&
+		   paxos_now_us() < deadline)
 	{
 		(void) WaitLatch(MyLatch, WL_LATCH_SET | WL_TIMEOUT | WL_EXIT_ON_PM_DEATH, START_POLL_MS,
 						 paxos_wait_event(&wait_event, "PaxosStart"));
 		ResetLatch(MyLatch);
 		CHECK_FOR_INTERRUPTS();
 	}
-	return is_member_with_tables() && paxos_now_us() < deadline &&
-		   paxos_caught_up_in_time(deadline);
+	if (!is_member_with_tables() || paxos_now_us() >= deadline)
+		return false;
+	paxos_use_note();
+	return paxos_member_caught_up_in_time(deadline);
 }

@@ -1073,14 +1073,20 @@ paxos_applied_in_time(px_slot upto, px_usec deadline)
 }
 
 bool
-paxos_caught_up_in_time(px_usec deadline)
+paxos_member_caught_up_in_time(px_usec deadline)
 {
 	px_slot index;
 
-	paxos_require_member();
 	if (leased_read_index(&index))
 		return paxos_applied_in_time(index, deadline);
 	return read_in_time(begin_read(), deadline);
+}
+
+bool
+paxos_caught_up_in_time(px_usec deadline)
+{
+	paxos_require_member();
+	return paxos_member_caught_up_in_time(deadline);
 }
 
 bool

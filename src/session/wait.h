@@ -104,6 +104,9 @@ extern bool paxos_applied_in_time(px_slot upto, px_usec deadline);
 /* The same of every write acknowledged anywhere before the call. */
 extern bool paxos_caught_up_in_time(px_usec deadline);
 
+/* The same for a caller that has seen this node to be a member.  It reads no catalog, so it needs no transaction. */
+extern bool paxos_member_caught_up_in_time(px_usec deadline);
+
 /*
  * The highest slot at which definitions have been changed here.  Above the applied watermark:
  * that change is about to become visible, or has just become so.
