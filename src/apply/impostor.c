@@ -4,7 +4,9 @@
  *
  * apply/binding.c looks at what a statement has created.  But an ordinary role's overload or cast can also make the
  * statement fail, and the node would lack a policy or constraint if it took that error for the result on all nodes.  So
- * these objects are looked for beforehand, and the node waits if one can have caused an error.
+ * these objects are looked for beforehand, and the node waits if one can have caused an error.  An error of values is seldom
+ * theirs, unless they can be executed or redirect a call.  It is then left to the vote on failed commands (learner/failure.c),
+ * which ends with that error if all nodes have it, and else with a snapshot.
  *
  * Nothing locks them, so they can come and go between any check and the parser.  A snapshot that is held from the start
  * keeps their rows in the catalogs, even dead ones.  If another transaction has written such a row by the end, the command
@@ -123,7 +125,10 @@ note_name(Oid schema, const char *name)
 	MemoryContextSwitchTo(caller);
 }
 
-/* A local function that is not trusted never is (hooks/user_code.c).  No call is taken for a cast to a row type. */
+/*
+ * A local function that is not trusted never is (hooks/user_code.c), but PostgreSQL still converts literals for it, computes its
+ * default arguments, and takes its result for NULL if it is strict.  No call is taken for a cast to a row type.
+ */
 static bool
 can_be_executed(const ObjectAddress *object)
 {
@@ -181,6 +186,8 @@ find_overloads(PaxosImpostors *found, const char *name, bool is_exact)
 		found->of_definition = objection;
 		if (!is_exact && can_be_executed(object))
 			found->of_rows = objection;
+		else if (!is_exact && object->classId != TypeRelationId)
+			found->possibly = objection;
 	}
 }
 
@@ -218,20 +225,27 @@ find_overloads_in_table(PaxosImpostors *found, Oid table)
 	}
 }
 
-/* An implicit cast can lead a call to another function.  Any other leaves the types of an expression as they are. */
-static char *
-find_cast(void)
+/* An implicit cast can lead a call to another function.  Any other can only change the value that it converts. */
+static void
+find_casts(PaxosImpostors *found)
 {
 	ListCell *lc;
 
 	foreach (lc, paxos_binding_unexpected_casts())
 	{
 		const FormData_pg_cast *cast = lfirst(lc);
+		char *description;
 
-		if (cast->castcontext == COERCION_CODE_IMPLICIT && paxos_may_use_cast(command, cast))
-			return getObjectDescription(&(ObjectAddress){CastRelationId, cast->oid, 0}, false);
+		if (!paxos_may_use_cast(command, cast))
+			continue;
+		description = getObjectDescription(&(ObjectAddress){CastRelationId, cast->oid, 0}, false);
+		if (cast->castcontext == COERCION_CODE_IMPLICIT)
+		{
+			found->cast = description;
+			return;
+		}
+		found->possibly = psprintf("%s exists on this node only", description);
 	}
-	return NULL;
 }
 
 /* Whatever is not built in has a qualified name in a command. */
@@ -266,7 +280,8 @@ overloads_in_command(void)
 	{
 		PaxosImpostors found = overloads_in_text(command->sql);
 
-		found = (PaxosImpostors){keep(found.of_definition), keep(found.of_rows)};
+		found =
+			(PaxosImpostors){keep(found.of_definition), keep(found.of_rows), keep(found.possibly)};
 		of_command = MemoryContextAlloc(TopTransactionContext, sizeof(found));
 		*of_command = found;
 	}
@@ -289,7 +304,7 @@ paxos_impostors_of(const Node *stmt, const char *sql)
 	table = converted_table(stmt);
 	foreach (lc, OidIsValid(table) ? find_all_inheritors(table, NoLock, NULL) : NIL)
 		find_overloads_in_table(&found, lfirst_oid(lc));
-	found.cast = find_cast();
+	find_casts(&found);
 	extension = paxos_local_extension_in_text(OidIsValid(table) ? NULL : sql);
 	if (extension != NULL)
 		found.of_definition = found.of_rows = extension;
@@ -307,12 +322,20 @@ paxos_impostors_blame(const PaxosImpostors *impostors)
 						 category == ERRCODE_FEATURE_NOT_SUPPORTED;
 	const char *objection = of_definition ? impostors->of_definition : impostors->of_rows;
 
-	if ((objection == NULL && impostors->cast == NULL) ||
-		(paxos_err_was_decided() && category != ERRCODE_PROGRAM_LIMIT_EXCEEDED) ||
+	if ((paxos_err_was_decided() && category != ERRCODE_PROGRAM_LIMIT_EXCEEDED) ||
 		geterrcode() == ERRCODE_INSUFFICIENT_PRIVILEGE ||
 		category == ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE ||
 		category == ERRCODE_OPERATOR_INTERVENTION)
 		return;
+	if (objection == NULL && impostors->cast == NULL)
+	{
+		if (impostors->possibly != NULL)
+		{
+			paxos_err_local();
+			errhint("A local object can have caused this: %s.", impostors->possibly);
+		}
+		return;
+	}
 	FlushErrorState();
 	paxos_err_forget();
 	if (objection != NULL)

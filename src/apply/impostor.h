@@ -26,13 +26,14 @@ typedef struct PaxosImpostors
 {
 	char *of_definition; /* an objection to an overload */
 	char *of_rows;       /* the same for one that can also be executed */
+	char *possibly;      /* what else can cause an error of values */
 	char *cast;          /* its description */
 } PaxosImpostors;
 
 /* Before the learner executes a statement of a command. */
 extern PaxosImpostors paxos_impostors_of(const Node *stmt, const char *sql);
 
-/* In PG_CATCH(): replaces the error with an objection if one of them can have caused it. */
+/* In PG_CATCH(): if one of them can have caused the error, replaces it with an objection, or keeps it from being a result. */
 extern void paxos_impostors_blame(const PaxosImpostors *impostors);
 
 #endif /* PAXOS_APPLY_IMPOSTOR_H */

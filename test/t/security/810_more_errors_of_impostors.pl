@@ -45,9 +45,10 @@ $n1->sql('ALTER TABLE t ALTER q TYPE int USING (q #= h).a');
 is($n2->sql_after_barrier('SELECT q FROM t'), 7, "an extension's operator in USING is evaluated by the origin");
 
 my @cast = ('CAST (span AS text)', 'WITH INOUT AS IMPLICIT');
-ok(!waits($cast[0], 'WITH INOUT', 'ALTER TABLE t ADD CHECK (id > 1)'), 'an explicit cast is not blamed for the rows');
-ok(!waits('CAST (grade AS text)', $cast[1], 'ALTER TABLE t ADD CHECK (id > 1)'), 'nor is one of an unrelated type');
-ok(!waits('DOMAIN exist', 'AS int', q{ALTER TABLE t ADD CHECK (exist(h, 'z'))}), 'nor a namesake of a function that matches exactly');
+ok(!waits($cast[0], 'WITH INOUT', 'ALTER TABLE t ADD CHECK (id > 1)'), 'beside an explicit cast, the node gets past an error of the rows');
+is($n2->sql('SELECT state FROM paxos.snapshot_progress'), 'loaded', 'with a snapshot');
+ok(!waits('CAST (grade AS text)', $cast[1], 'ALTER TABLE t ADD CHECK (id > 1)'), 'a cast of an unrelated type is not blamed');
+ok(!waits('DOMAIN exist', 'AS int', q{ALTER TABLE t ADD CHECK (exist(h, 'z'))}), 'nor is a namesake of a function that matches exactly');
 
 my @overload = ('FUNCTION hstore(pair)', 'RETURNS int RETURN 1');
 ok(waits(@overload, q{CREATE POLICY one ON t AS RESTRICTIVE USING (hstore(p) ? 'z')}), "an overload of an extension's function");
