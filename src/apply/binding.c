@@ -409,19 +409,46 @@ paxos_binding_refuse_cast(const char *description)
 					errhint("Drop it on this node.")));
 }
 
-static void
-check_casts(Node *expr, const List *unexpected)
+/* The first of these casts that the expression uses, or InvalidOid. */
+static Oid
+used_cast(Node *expr, const List *casts)
 {
 	List *used = paxos_expression_casts(expr);
 	ListCell *lc;
 
-	foreach (lc, unexpected)
+	foreach (lc, casts)
 	{
-		ObjectAddress cast = {CastRelationId, ((Form_pg_cast) lfirst(lc))->oid, 0};
-
-		if (list_member_oid(used, cast.objectId))
-			paxos_binding_refuse_cast(getObjectDescription(&cast, false));
+		if (list_member_oid(used, ((Form_pg_cast) lfirst(lc))->oid))
+			return ((Form_pg_cast) lfirst(lc))->oid;
 	}
+	return InvalidOid;
+}
+
+static void
+check_casts(Node *expr, const List *unexpected)
+{
+	ObjectAddress cast = {CastRelationId, used_cast(expr, unexpected), 0};
+
+	if (OidIsValid(cast.objectId))
+		paxos_binding_refuse_cast(getObjectDescription(&cast, false));
+}
+
+bool
+paxos_binding_differs_from_origin(const ObjectAddress *part)
+{
+	List *unexpected = paxos_binding_unexpected_casts();
+	ListCell *lc;
+
+	foreach (lc, paxos_dependencies_of(part))
+	{
+		const FormData_pg_depend *d = lfirst(lc);
+
+		if (d->deptype == DEPENDENCY_NORMAL && paxos_local_extension_objection(&(ObjectAddress){
+												   d->refclassid, d->refobjid, 0}) != NULL)
+			return true;
+	}
+	return unexpected != NIL &&
+		   OidIsValid(used_cast((Node *) paxos_stored_trees(part), unexpected));
 }
 
 void

@@ -72,6 +72,9 @@ extern void paxos_binding_step(bool begins);
 /* The owners of those members, since the last call.  They were superusers, and must be at the slot. */
 extern List *paxos_binding_take_member_owners(void);
 
+/* Does this part of a local object use a cast or an extension that an ordinary role has on this node, and the origin lacks? */
+extern bool paxos_binding_differs_from_origin(const ObjectAddress *part);
+
 /* After a statement: checks what the noted objects refer to. */
 extern void paxos_binding_check_noted(void);
 

@@ -43,6 +43,7 @@
 #include "utils/varlena.h"
 
 #include "apply/extension.h"
+#include "apply/binding.h"
 #include "apply/loadable.h"
 #include "apply/statement.h"
 #include "base/address_list.h"
@@ -578,7 +579,8 @@ paxos_loadable_is_outdated(const ObjectAddress *object)
 			continue;
 		before = paxos_take_powers();
 		is_outdated = paxos_reparse_problem(lfirst(lc), false) != NULL ||
-					  newer_cast_problem(lfirst(lc)) != NULL;
+					  newer_cast_problem(lfirst(lc)) != NULL ||
+					  paxos_binding_differs_from_origin(lfirst(lc));
 		paxos_give_back(before);
 		if (is_outdated)
 			return true;

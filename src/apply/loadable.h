@@ -52,7 +52,7 @@ pg_nodiscard extern bool paxos_loadable_applied(const PaxosDdlOp *op, const Paxo
 /* Before a transaction is proposed: the same for all of its DDL. */
 extern bool paxos_loadable_still(void);
 
-/* Has the text of a local object come to mean other functions, operators or casts than the object calls? */
+/* Does the text of a local object mean other functions, operators or casts than the object calls, here or on the origin? */
 extern bool paxos_loadable_is_outdated(const ObjectAddress *object);
 
 #endif /* PAXOS_APPLY_LOADABLE_H */

@@ -39,4 +39,14 @@ my $function = 'CREATE FUNCTION f(x mood) RETURNS int RETURN x::int';
 $m->sql("SET paxos.ddl = tables; CREATE CAST (mood AS int) WITH FUNCTION one; $function; DROP CAST (mood AS int)");
 like($n->try("CREATE CAST (mood AS int) WITH FUNCTION two; $function")->{err}, qr/local function public.f\(public.mood\) blocks/, 'a function that uses a former cast is not taken over');
 
+$n->sql('CREATE ROLE app LOGIN; GRANT CREATE ON SCHEMA public TO app');
+$n->sql(q{CREATE TYPE mine AS ENUM ('a'); CREATE FUNCTION code(mine) RETURNS text RETURN 'code of app'}, user => 'app');
+$m->sql_after_barrier('SET paxos.ddl = tables; CREATE CAST (mine AS text) WITH FUNCTION code(mine)', user => 'app');
+my $view = q{CREATE VIEW shown AS SELECT 'a'::mine::text};
+$m->sql("SET paxos.ddl = tables; $view");
+$n->sql("SET paxos.table_locks = local; $view");
+$m->poll_sql(q{SELECT count(*) FROM paxos.alarms WHERE detail LIKE '%local view public.shown blocks%'}, 1);
+$m->sql('SET paxos.ddl = tables; SET paxos.read_consistency = local; DROP VIEW shown; DROP CAST (mine AS text)');
+is($m->sql_after_barrier('TABLE shown'), 'a', 'nor is a view that uses a cast which the origin lacks');
+
 done_testing;
