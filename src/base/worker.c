@@ -52,6 +52,14 @@ name_database(void *arg)
 	errcontext("%s of database \"%s\"", MyBgworkerEntry->bgw_type, paxos_database);
 }
 
+void
+paxos_worker_report_user(void)
+{
+	PGSTAT_BEGIN_WRITE_ACTIVITY(MyBEEntry);
+	MyBEEntry->st_userid = GetSessionUserId();
+	PGSTAT_END_WRITE_ACTIVITY(MyBEEntry);
+}
+
 /*
  * The owner of the database can ALTER DATABASE ... SET session_authorization.  A client's login
  * overrides that, but a worker that connects without a user name has nothing that would.
@@ -63,11 +71,7 @@ become_superuser(void)
 	SetConfigOption("session_authorization", GetUserNameFromId(BOOTSTRAP_SUPERUSERID, false),
 					PGC_BACKEND, PGC_S_OVERRIDE);
 	CommitTransactionCommand();
-
-	/* That role would still see our queries in pg_stat_activity. */
-	PGSTAT_BEGIN_WRITE_ACTIVITY(MyBEEntry);
-	MyBEEntry->st_userid = GetSessionUserId();
-	PGSTAT_END_WRITE_ACTIVITY(MyBEEntry);
+	paxos_worker_report_user(); /* or that role would still see our queries */
 }
 
 void

@@ -20,4 +20,7 @@ extern void paxos_worker_secure(void);
 /* On every turn: whoever wants it to end is obeyed, and settings are read that are new. */
 extern void paxos_worker_heed(void);
 
+/* After the session user has changed: shows it in pg_stat_activity. */
+extern void paxos_worker_report_user(void);
+
 #endif /* PAXOS_BASE_WORKER_H */

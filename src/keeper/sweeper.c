@@ -168,6 +168,7 @@ become_owner(const List *server_settings)
 	if (GetSessionUserId() != job->owner || GetUserId() != job->owner)
 		elog(FATAL, "could not become role %u", job->owner);
 	MyProc->roleId = job->owner; /* counts as the role that has logged in */
+	paxos_worker_report_user();
 }
 
 /* ------------------------------------------------------------------
@@ -175,12 +176,11 @@ become_owner(const List *server_settings)
  * ------------------------------------------------------------------
  */
 
-/* The owner's keys, with their tables locked.  Deletions come first, so that their cascades precede the checks of updated rows. */
+/* The owner's keys, with their tables locked. */
 static List *
 keys_of_owner(void)
 {
 	List *keys = NIL;
-	int n_deleting = 0;
 	ListCell *lc;
 
 	foreach (lc, paxos_session_keys())
@@ -191,7 +191,7 @@ keys_of_owner(void)
 			continue;
 		LockRelationOid(key->table, AccessShareLock);
 		if (paxos_session_key_is_current(key))
-			keys = key->sets_null ? lappend(keys, key) : list_insert_nth(keys, n_deleting++, key);
+			keys = lappend(keys, key);
 	}
 	return keys;
 }
@@ -257,7 +257,7 @@ sweep_key(const PaxosSessionKey *key, Datum sessions)
 		elog(ERROR, "could not execute \"%s\": %s", sql, SPI_result_code_string(rc));
 }
 
-/* FORCE ROW LEVEL SECURITY applies to them. */
+/* Those of the innermost queue.  FORCE ROW LEVEL SECURITY applies to them. */
 static void
 fire_triggers(void)
 {
@@ -274,15 +274,45 @@ fire_triggers(void)
 	FreeExecutorState(estate);
 }
 
+typedef struct Swept
+{
+	const PaxosSessionKey *key;
+	ArrayType *sessions;
+} Swept;
+
+/* Sweeps the keys that have this action, in a new queue of triggers, which it leaves open.  Returns a list of Swept. */
+static List *
+sweep_keys(const List *keys, bool sets_null, const int64 *sessions, int n)
+{
+	List *all = NIL;
+	ListCell *lc;
+
+	AfterTriggerBeginQuery();
+	foreach (lc, keys)
+	{
+		const PaxosSessionKey *key = lfirst(lc);
+		Datum referenced =
+			key->sets_null == sets_null ? referenced_sessions(key, sessions, n) : (Datum) 0;
+		Swept *swept;
+
+		if (referenced == (Datum) 0)
+			continue;
+		sweep_key(key, referenced);
+		swept = palloc(sizeof(Swept));
+		*swept = (Swept){key, DatumGetArrayTypeP(referenced)};
+		all = lappend(all, swept);
+	}
+	return all;
+}
+
 /* Leaves the security-restricted operation open for the commit. */
 static void
 sweep_tables(const int64 *sessions, int n)
 {
-	List *keys = NIL;
-	List *swept = NIL;
 	int nest_level = NewGUCNestLevel();
+	List *keys;
+	List *swept;
 	ListCell *lc;
-	ListCell *ls;
 
 	/* PostgreSQL's own referential actions ignore FORCE ROW LEVEL SECURITY, too. */
 	SetUserIdAndSecContext(job->owner, SECURITY_LOCAL_USERID_CHANGE |
@@ -290,21 +320,16 @@ sweep_tables(const int64 *sessions, int n)
 	AfterTriggerSetState(makeNode(ConstraintsSetStmt)); /* SET CONSTRAINTS ALL IMMEDIATE */
 	PushActiveSnapshot(GetTransactionSnapshot());
 	SPI_connect();
-	AfterTriggerBeginQuery();
-	foreach (lc, keys_of_owner())
-	{
-		Datum referenced = referenced_sessions(lfirst(lc), sessions, n);
+	keys = keys_of_owner();
 
-		if (referenced == (Datum) 0)
-			continue;
-		sweep_key(lfirst(lc), referenced);
-		keys = lappend(keys, lfirst(lc));
-		swept = lappend(swept, DatumGetArrayTypeP(referenced));
-	}
+	/* The queue of the deletions is the inner one, so all their cascades precede the checks of updated rows. */
+	swept = sweep_keys(keys, true, sessions, n);
+	swept = list_concat(swept, sweep_keys(keys, false, sessions, n));
+	fire_triggers();
 	fire_triggers();
 	AtEOXact_GUC(false, nest_level);
-	forboth (lc, keys, ls, swept)
-		check_swept(lfirst(lc), lfirst(ls));
+	foreach (lc, swept)
+		check_swept(((Swept *) lfirst(lc))->key, ((Swept *) lfirst(lc))->sessions);
 	SPI_finish();
 	PopActiveSnapshot();
 }

@@ -36,6 +36,19 @@ $n->poll_sql('SELECT count(*) FROM paxos.session WHERE id = 3', 0);
 is($n->sql('TABLE x'), '', 'a row can be updated twice before a cascade deletes it');
 like($n->log_since(0), qr/AFTER follows BEFORE/, 'triggers share their settings');
 
+$n->sql(<<'SQL');
+CREATE TABLE z (id int PRIMARY KEY REFERENCES y ON DELETE CASCADE) USING paxos;
+ALTER TABLE x DROP CONSTRAINT x_id_fkey;
+ALTER TABLE x ADD FOREIGN KEY (id) REFERENCES z ON DELETE CASCADE;
+SELECT paxos_session_open('1h', session => 4);
+INSERT INTO y VALUES (1, 4);
+INSERT INTO z VALUES (1);
+INSERT INTO x VALUES (1, 4, 4);
+SELECT paxos_session_close(4);
+SQL
+$n->poll_sql('SELECT count(*) FROM paxos.session WHERE id = 4', 0);
+is($n->sql('TABLE x'), '', 'also if the cascade has two levels');
+
 $n->sql('SELECT paxos_session_close(2)');
 PaxosCluster::poll('the failed sweep', sub { $n->log_since(0) =~ /violates foreign key constraint "b_id_fkey"/ });
 is($n->sql('SELECT id FROM a'), 2, 'a row without a lease keeps the one that it refers to');
