@@ -14,8 +14,9 @@
  * The owner's code also runs while an action is planned and started, and in the queries that its rules add.  These
  * are treated like the action itself.
  *
- * Meanwhile that owner is also the session user, whom policies and SECURITY DEFINER functions may trust.  And no owner uses
- * what has been compiled, planned or simplified with another's settings: the caches are discarded when a function runs for
+ * Policies and SECURITY DEFINER functions may trust the session user, and either owner can bring the cascade about.  So
+ * meanwhile the session user is neither, but a role that has no privilege on any object.  And no owner uses what has
+ * been compiled, planned or simplified with another's settings: the caches are discarded when a function runs for
  * another owner than the last one did.
  *
  * State: the owner of the innermost action; the users of the running actions and functions; the owner for whom a function has
@@ -26,6 +27,7 @@
 #include "access/transam.h"
 #include "catalog/namespace.h"
 #include "catalog/objectaccess.h"
+#include "catalog/pg_authid.h"
 #include "commands/trigger.h"
 #include "executor/executor.h"
 #include "miscadmin.h"
@@ -54,7 +56,8 @@ static object_access_hook_type previous_access = NULL;
 typedef struct Owner
 {
 	Oid role;
-	bool is_superuser;
+	Oid session_user;
+	bool is_superuser; /* the session user */
 } Owner;
 
 static Owner acting;
@@ -65,12 +68,6 @@ static Oid cached_for = InvalidOid;
 static PaxosCompiled compiled;
 
 /* ---- the owner ---- */
-
-static Owner
-current_owner(void)
-{
-	return (Owner){GetUserId(), superuser()};
-}
 
 static void
 push_user(void)
@@ -98,7 +95,7 @@ act_for(Owner owner)
 	acting = owner;
 	GetUserIdAndSecContext(&user, &security);
 	SetUserIdAndSecContext(user, 0);
-	SetSessionAuthorization(owner.role, owner.is_superuser);
+	SetSessionAuthorization(owner.session_user, owner.is_superuser);
 	SetUserIdAndSecContext(user, security);
 }
 
@@ -113,7 +110,7 @@ as_current_owner(void (*step)(void *arg), void *arg)
 	PG_TRY();
 	{
 		push_user();
-		act_for(current_owner());
+		act_for((Owner){GetUserId(), ROLE_PG_CHECKPOINT, false});
 		step(arg);
 	}
 	PG_FINALLY();
@@ -322,7 +319,7 @@ executor_finish(QueryDesc *query)
 void
 paxos_cascade_install_hooks(void)
 {
-	acting = current_owner();
+	acting = (Owner){GetUserId(), GetUserId(), superuser()};
 	push_user();
 	previous_needs = needs_fmgr_hook;
 	needs_fmgr_hook = needs_hook;

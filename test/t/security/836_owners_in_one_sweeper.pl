@@ -73,8 +73,8 @@ $n->sql(q{SELECT paxos_session_open('1h', session => 1); INSERT INTO parent VALU
 $n->poll_sql('SELECT count(*) FROM paxos.session', 0);
 is($n->sql(q{SELECT what FROM seen WHERE what LIKE 'alice%'}), 'alice/alice: 0 rows', "none of bob's code runs as alice");
 is( $n->sql(q{SELECT what FROM seen WHERE what LIKE 'bob%' ORDER BY 1}),
-	join("\n", map { "bob/bob: $_" } '0 rows', 'after an error', 'domain', 'function'),
-	'bob is the session user of his own, and FORCE ROW LEVEL SECURITY applies to it');
+	join("\n", map { "bob/pg_checkpoint: $_" } '0 rows', 'after an error', 'domain', 'function'),
+	q{alice is not the session user of bob's, and FORCE ROW LEVEL SECURITY applies to it});
 
 # ---- a function that resumes, a default that the planner evaluates, and a cascade out of a SECURITY DEFINER function ----
 
@@ -117,5 +117,33 @@ INSERT INTO parent VALUES (2, 2);
 SELECT paxos_session_close(2);
 SQL
 $n->poll_sql('SELECT count(*) FROM paxos.session', 0);
-is($n->sql('SELECT DISTINCT what FROM seen ORDER BY 1'), "bob/bob: function\nbob/bob: trigger", "bob's code runs only as bob");
+is($n->sql('SELECT DISTINCT what FROM seen ORDER BY 1'), "bob/pg_checkpoint: function\nbob/pg_checkpoint: trigger", "bob's code runs only as bob");
+
+# ---- a trigger that trusts the session user ----
+
+$n->sql(<<'SQL', user => 'bob');
+CREATE TABLE b.customer (id int PRIMARY KEY, s bigint REFERENCES paxos.session ON DELETE CASCADE);
+CREATE TABLE b.lease (s bigint PRIMARY KEY REFERENCES paxos.session ON DELETE CASCADE);
+CREATE FUNCTION b.fourth() RETURNS trigger LANGUAGE plpgsql AS $$BEGIN
+	DELETE FROM b.customer WHERE s IS NULL;
+	PERFORM public.note(usename) FROM pg_stat_activity WHERE pid = pg_backend_pid();
+	RETURN NULL;
+END$$;
+CREATE TRIGGER fourth AFTER DELETE ON b.lease EXECUTE FUNCTION b.fourth();
+SELECT paxos_session_open('1h', session => 3);
+INSERT INTO b.lease VALUES (3);
+INSERT INTO b.customer VALUES (1, NULL), (2, 3);
+SQL
+$n->sql(<<'SQL');
+DELETE FROM seen;
+CREATE TABLE invoice (customer int PRIMARY KEY REFERENCES b.customer ON DELETE CASCADE);
+CREATE FUNCTION audit() RETURNS trigger LANGUAGE plpgsql AS $$BEGIN PERFORM public.note('invoice ' || old.customer); RETURN old; END$$;
+CREATE TRIGGER audit BEFORE DELETE ON invoice FOR EACH ROW EXECUTE FUNCTION audit();
+INSERT INTO invoice VALUES (1), (2);
+SQL
+$n->sql('SELECT paxos_session_close(3)', user => 'bob');
+$n->poll_sql('SELECT count(*) FROM paxos.session', 0);
+is($n->sql(q{SELECT what FROM seen WHERE what LIKE 'postgres%' ORDER BY 1}), join("\n", map { "postgres/pg_checkpoint: invoice $_" } 1, 2),
+	"neither bob's statement nor his lease passes for the owner that its cascade reaches");
+is($n->sql(q{SELECT what FROM seen WHERE what LIKE 'bob%'}), 'bob/bob: bob', 'afterwards he is the session user again, also in pg_stat_activity');
 done_testing();
