@@ -15,7 +15,7 @@ print $f "127.0.0.77 two.example\n127.0.0.1 two.example\n";
 close $f;
 $ENV{NSS_WRAPPER_HOSTS} = $hosts;
 $ENV{LD_PRELOAD} = 'libnss_wrapper.so';
-my $c = PaxosCluster->new(nodes => 3, form => 0, conf => "paxos.connect_timeout = '1s'\npaxos.election_timeout = '2s'");
+my $c = PaxosCluster->new(nodes => 3, form => 0, conf => "paxos.connect_timeout = '1s'\npaxos.election_timeout = '2s'\nauthentication_timeout = '10min'");
 my @n = $c->nodes;
 my $passfile = $n[0]->{dir} . '/passfile';
 open $f, '>', $passfile or die "$passfile: $!\n";
@@ -72,6 +72,7 @@ $n[2]->poll_sql("SELECT count(*) = 1 FROM pg_hba_file_rules WHERE auth_method = 
 # much to do costs one now and then.
 my $elections = "SELECT elections_started FROM paxos.stats";
 my ($leader, $seconds, $before, $after, $writes);
+local $PaxosCluster::PATIENCE = 400;    # all logins compute their hashes at once
 for (1 .. 5)
 {
 	$leader = $c->await_followers;
