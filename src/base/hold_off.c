@@ -196,6 +196,20 @@ paxos_workers_hold_off(int cluster, bool hold)
 	PG_END_TRY();
 }
 
+void
+paxos_workers_forget_database(int cluster)
+{
+	LWLock *identity_lock;
+
+	if (paxos_shared == NULL)
+		return;
+	identity_lock = paxos_lock_of(cluster, PAXOS_LWLOCK_IDENTITY);
+	LWLockAcquire(identity_lock, LW_EXCLUSIVE);
+	paxos_shared_of(cluster)->membership = PAXOS_NO_DATABASE;
+	paxos_shared_of(cluster)->identity_generation++;
+	LWLockRelease(identity_lock);
+}
+
 static bool until_end = false;
 
 static void

@@ -22,6 +22,12 @@ extern void paxos_workers_hold_off(int cluster, bool hold);
 /* The same until the end of the transaction, whichever way it ends. */
 extern void paxos_hold_off_until_end(void);
 
+/*
+ * While the workers are held off, after a statement has dropped or renamed the database.  Sessions in the next one of
+ * that name then wait for the workers, as after a start of the server.
+ */
+extern void paxos_workers_forget_database(int cluster);
+
 /* For workers, before they connect to the database (base/worker.c). */
 extern void paxos_wait_while_held_off(void);
 

@@ -516,8 +516,8 @@ extern LWLock *paxos_journal_lock;
 extern void paxos_require_preload(void);
 
 /*
- * PAXOS_NO_DATABASE unless the workers have loaded the database of this process.  After a DROP or RENAME, shared memory still describes
- * the former database of that name.  Needs no transaction.
+ * PAXOS_NO_DATABASE unless the workers have loaded the database of this process.  Shared memory can still describe
+ * a former database of that name.  Needs no transaction.
  */
 extern PaxosMembership paxos_membership_here(void);
 

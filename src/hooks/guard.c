@@ -519,6 +519,8 @@ process_utility(PlannedStmt *pstmt, const char *query_string, bool read_only_tre
 		PG_TRY();
 		{
 			paxos_utility_next(&u);
+			if (IsA(parse, DropdbStmt) || IsA(parse, RenameStmt))
+				paxos_workers_forget_database(cluster);
 		}
 		PG_FINALLY();
 		{

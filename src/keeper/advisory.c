@@ -352,13 +352,9 @@ is_everywhere(void)
 	if (paxos_advisory_locks == PAXOS_ADVISORY_LOCAL || paxos_shared == NULL ||
 		paxos_runs_replicated_ddl() || !paxos_extension_here() || RecoveryInProgress())
 		return false;
-	membership = *(volatile PaxosMembership *) &paxos_shared->membership;
-	if (membership == PAXOS_NO_DATABASE)
-		membership = paxos_await_membership();
-	if (membership == PAXOS_NO_EXTENSION || membership == PAXOS_NO_CLUSTER)
-		return false;
-	if (membership == PAXOS_NO_DATABASE ? get_database_oid(paxos_database, true) != MyDatabaseId
-										: paxos_shared->database_oid != MyDatabaseId)
+	membership = paxos_await_membership();
+	if (membership == PAXOS_NO_EXTENSION || membership == PAXOS_NO_CLUSTER ||
+		(membership == PAXOS_NO_DATABASE && get_database_oid(paxos_database, true) != MyDatabaseId))
 		return false;
 	paxos_require_tables();
 	return paxos_session_everywhere();
