@@ -176,11 +176,12 @@ become_owner(const List *server_settings)
  * ------------------------------------------------------------------
  */
 
-/* The owner's keys, with their tables locked. */
+/* The owner's keys, with their tables locked.  Deletions come first, so that a row is not updated if it goes anyway. */
 static List *
 keys_of_owner(void)
 {
 	List *keys = NIL;
+	int n_deleting = 0;
 	ListCell *lc;
 
 	foreach (lc, paxos_session_keys())
@@ -191,7 +192,7 @@ keys_of_owner(void)
 			continue;
 		LockRelationOid(key->table, AccessShareLock);
 		if (paxos_session_key_is_current(key))
-			keys = lappend(keys, key);
+			keys = key->sets_null ? lappend(keys, key) : list_insert_nth(keys, n_deleting++, key);
 	}
 	return keys;
 }
@@ -257,7 +258,7 @@ sweep_key(const PaxosSessionKey *key, Datum sessions)
 		elog(ERROR, "could not execute \"%s\": %s", sql, SPI_result_code_string(rc));
 }
 
-/* Those of the innermost queue.  FORCE ROW LEVEL SECURITY applies to them. */
+/* FORCE ROW LEVEL SECURITY applies to them. */
 static void
 fire_triggers(void)
 {
@@ -280,38 +281,49 @@ typedef struct Swept
 	ArrayType *sessions;
 } Swept;
 
-/* Sweeps the keys that have this action, in a new queue of triggers, which it leaves open.  Returns a list of Swept. */
+/*
+ * Sweeps keys with one queue of triggers, adds them to *swept, and returns those that are left for the next.  A table is updated
+ * only once: a second update of a row checks all its foreign keys, before a cascade of several levels has deleted it.
+ */
 static List *
-sweep_keys(const List *keys, bool sets_null, const int64 *sessions, int n)
+sweep_keys(const List *keys, const int64 *sessions, int n, List **swept)
 {
-	List *all = NIL;
+	List *updated = NIL;
+	List *left = NIL;
 	ListCell *lc;
 
 	AfterTriggerBeginQuery();
 	foreach (lc, keys)
 	{
-		const PaxosSessionKey *key = lfirst(lc);
-		Datum referenced =
-			key->sets_null == sets_null ? referenced_sessions(key, sessions, n) : (Datum) 0;
-		Swept *swept;
+		PaxosSessionKey *key = lfirst(lc);
+		Datum referenced;
+		Swept *entry;
 
+		if (list_member_oid(updated, key->table))
+		{
+			left = lappend(left, key);
+			continue;
+		}
+		referenced = referenced_sessions(key, sessions, n);
 		if (referenced == (Datum) 0)
 			continue;
 		sweep_key(key, referenced);
-		swept = palloc(sizeof(Swept));
-		*swept = (Swept){key, DatumGetArrayTypeP(referenced)};
-		all = lappend(all, swept);
+		if (key->sets_null)
+			updated = lappend_oid(updated, key->table);
+		entry = palloc(sizeof(Swept));
+		*entry = (Swept){key, DatumGetArrayTypeP(referenced)};
+		*swept = lappend(*swept, entry);
 	}
-	return all;
+	fire_triggers();
+	return left;
 }
 
 /* Leaves the security-restricted operation open for the commit. */
 static void
 sweep_tables(const int64 *sessions, int n)
 {
+	List *swept = NIL;
 	int nest_level = NewGUCNestLevel();
-	List *keys;
-	List *swept;
 	ListCell *lc;
 
 	/* PostgreSQL's own referential actions ignore FORCE ROW LEVEL SECURITY, too. */
@@ -320,13 +332,8 @@ sweep_tables(const int64 *sessions, int n)
 	AfterTriggerSetState(makeNode(ConstraintsSetStmt)); /* SET CONSTRAINTS ALL IMMEDIATE */
 	PushActiveSnapshot(GetTransactionSnapshot());
 	SPI_connect();
-	keys = keys_of_owner();
-
-	/* The queue of the deletions is the inner one, so all their cascades precede the checks of updated rows. */
-	swept = sweep_keys(keys, true, sessions, n);
-	swept = list_concat(swept, sweep_keys(keys, false, sessions, n));
-	fire_triggers();
-	fire_triggers();
+	for (List *keys = keys_of_owner(); keys != NIL;)
+		keys = sweep_keys(keys, sessions, n, &swept);
 	AtEOXact_GUC(false, nest_level);
 	foreach (lc, swept)
 		check_swept(((Swept *) lfirst(lc))->key, ((Swept *) lfirst(lc))->sessions);

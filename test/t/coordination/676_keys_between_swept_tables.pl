@@ -49,6 +49,16 @@ SQL
 $n->poll_sql('SELECT count(*) FROM paxos.session WHERE id = 4', 0);
 is($n->sql('TABLE x'), '', 'also if the cascade has two levels');
 
+$n->sql(<<'SQL');
+CREATE TABLE job (id int PRIMARY KEY, claimed_by bigint CHECK (claimed_by IS NOT NULL) REFERENCES paxos.session ON DELETE SET NULL,
+	owner bigint REFERENCES paxos.session ON DELETE CASCADE) USING paxos;
+SELECT paxos_session_open('1h', session => 5);
+INSERT INTO job VALUES (1, 5, 5);
+SELECT paxos_session_close(5);
+SQL
+$n->poll_sql('SELECT count(*) FROM paxos.session WHERE id = 5', 0);
+is($n->sql('TABLE job'), '', 'a row that is deleted is not updated first');
+
 $n->sql('SELECT paxos_session_close(2)');
 PaxosCluster::poll('the failed sweep', sub { $n->log_since(0) =~ /violates foreign key constraint "b_id_fkey"/ });
 is($n->sql('SELECT id FROM a'), 2, 'a row without a lease keeps the one that it refers to');
