@@ -118,9 +118,11 @@ walk_clause(Node *node, bool (*walker)(Node *, void *), void *context)
 				   walker((Node *) ((ColumnDef *) node)->constraints, context);
 		case T_Constraint:
 			foreach (lc, ((Constraint *) node)->exclusions)
-				(void) walker(linitial_node(IndexElem, lfirst(lc))->expr, context);
+				(void) walker(linitial(lfirst(lc)), context);
 			return walker(((Constraint *) node)->raw_expr, context) ||
 				   walker(((Constraint *) node)->where_clause, context);
+		case T_IndexElem:
+			return walker(((IndexElem *) node)->expr, context);
 		case T_PartitionElem:
 			return walker(((PartitionElem *) node)->expr, context);
 		default:

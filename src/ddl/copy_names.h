@@ -10,7 +10,7 @@
 /* For the copies of this schema's tables.  Call it within PAXOS_TRIAL(), whose end removes its error context callback. */
 extern void paxos_copy_show(Oid nsp);
 
-/* Changes s.t.a to t.a in raw expressions, columns, constraints or partition keys, because a copy is in another schema. */
+/* Changes s.t.a to t.a in raw expressions, columns, constraints, or keys of an index or partitioning, because a copy is in another schema. */
 extern void paxos_copy_remove_schema(Node *expr, Oid nsp, const char *table);
 
 /* Changes NEW::t and the like in a raw expression, column or constraint, because the row of a copy cannot be cast to the type of its original. */

@@ -34,6 +34,7 @@
 #include "base/utility.h"
 #include "command/command.h"
 #include "ddl/copy.h"
+#include "ddl/copy_names.h"
 #include "ddl/members.h"
 #include "ddl/partition_index.h"
 #include "ddl/partition_tree.h"
@@ -426,6 +427,8 @@ paxos_partition_create_index(PaxosUtility *u, IndexStmt *stmt, Oid table, const 
 		copy->idxname = pstrdup(name);
 		copy->relation = paxos_copy_name(table);
 		copy->relation->inh = stmt->relation->inh;
+		paxos_copy_remove_schema((Node *) list_make2(copy->indexParams, copy->whereClause), nsp,
+								 copy->relation->relname);
 		paxos_utility_next(&trial_u);
 		CommandCounterIncrement();
 

@@ -21,6 +21,7 @@ ALTER TABLE s.t ADD CHECK (s.other.a > 0)
 CREATE TABLE s.p (k int, v int) PARTITION BY LIST (k)
 CREATE TABLE s.rest PARTITION OF s.p DEFAULT
 CREATE TABLE s.one PARTITION OF s.p (CHECK (s.one.v > 0)) FOR VALUES IN (1) PARTITION BY LIST ((s.one.k + 1))
+CREATE INDEX ON s.p ((s.p.k + 1)) WHERE s.p.k > 0
 INSERT INTO s.p VALUES (2, 5)
 ALTER TABLE s.p ALTER v TYPE bigint USING s.p.v + floor(random())
 SQL
