@@ -451,6 +451,25 @@ paxos_binding_differs_from_origin(const ObjectAddress *part)
 		   OidIsValid(used_cast((Node *) paxos_stored_trees(part), unexpected));
 }
 
+/* The origin has parsed it, so an error comes from what only this node has. */
+static Node *
+parse_using(ParseState *pstate, const Node *raw)
+{
+	Node *volatile expr = NULL;
+
+	PG_TRY();
+	{
+		expr = transformExpr(pstate, copyObjectImpl(raw), EXPR_KIND_ALTER_COL_TRANSFORM);
+	}
+	PG_CATCH();
+	{
+		paxos_err_local();
+		PG_RE_THROW();
+	}
+	PG_END_TRY();
+	return expr;
+}
+
 void
 paxos_binding_check_conversion(Oid table, const AlterTableCmd *cmd)
 {
@@ -470,10 +489,9 @@ paxos_binding_check_conversion(Oid table, const AlterTableCmd *cmd)
 	addNSItemToQuery(pstate,
 					 addRangeTableEntryForRelation(pstate, rel, AccessShareLock, NULL, false, true),
 					 false, true, true);
-	expr =
-		def->raw_default != NULL
-			? transformExpr(pstate, copyObjectImpl(def->raw_default), EXPR_KIND_ALTER_COL_TRANSFORM)
-			: (Node *) makeNullConst(get_atttype(table, attnum), -1, InvalidOid);
+	expr = def->raw_default != NULL
+			   ? parse_using(pstate, def->raw_default)
+			   : (Node *) makeNullConst(get_atttype(table, attnum), -1, InvalidOid);
 	paxos_binding_raise(paxos_local_extension_in_expression(expr));
 	typenameTypeIdAndMod(pstate, def->typeName, &type, &typmod);
 	check_casts(coerce_to_target_type(pstate, expr, exprType(expr), type, typmod,

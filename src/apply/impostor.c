@@ -42,6 +42,7 @@
 #include "apply/impostor.h"
 #include "apply/local_extension.h"
 #include "apply/needed_extension.h"
+#include "apply/statement.h"
 #include "base/error.h"
 #include "tables/cascade.h"
 #include "tables/changed_rows.h"
@@ -152,9 +153,9 @@ is_polymorphic(const ObjectAddress *callable)
 }
 
 /*
- * PostgreSQL can take a call for a cast to a type.  'is_exact': the text casts the arguments to the declared types, so
- * only a polymorphic call can get another meaning.  That keeps an overload that all nodes have from stopping them all at
- * an error of the rows.
+ * PostgreSQL can take a call for a cast to a type.  'is_exact': the text casts the arguments to the declared types, except
+ * for a ROW(), so hardly any but a polymorphic call can get another meaning.  That keeps an overload that all nodes have from
+ * stopping them all at an error of the rows.
  */
 static void
 find_overloads(PaxosImpostors *found, const char *name, bool is_exact)
@@ -186,7 +187,7 @@ find_overloads(PaxosImpostors *found, const char *name, bool is_exact)
 		found->of_definition = objection;
 		if (!is_exact && can_be_executed(object))
 			found->of_rows = objection;
-		else if (!is_exact && object->classId != TypeRelationId)
+		else if (object->classId != TypeRelationId)
 			found->possibly = objection;
 	}
 }
@@ -288,6 +289,22 @@ overloads_in_command(void)
 	return *of_command;
 }
 
+/* A body that is a string is not parsed. */
+static bool
+is_function_without_expressions(const Node *stmt)
+{
+	ListCell *lc;
+
+	if (!IsA(stmt, CreateFunctionStmt) || ((const CreateFunctionStmt *) stmt)->sql_body != NULL)
+		return false;
+	foreach (lc, ((const CreateFunctionStmt *) stmt)->parameters)
+	{
+		if (lfirst_node(FunctionParameter, lc)->defexpr != NULL)
+			return false;
+	}
+	return true;
+}
+
 PaxosImpostors
 paxos_impostors_of(const Node *stmt, const char *sql)
 {
@@ -298,7 +315,7 @@ paxos_impostors_of(const Node *stmt, const char *sql)
 
 	if (command != NULL)
 		paxos_needed_extensions_check(command, false);
-	if (command == NULL || IsA(stmt, CreateFunctionStmt))
+	if (command == NULL || is_function_without_expressions(stmt))
 		return found;
 	found = sql == command->sql ? overloads_in_command() : overloads_in_text(sql);
 	table = converted_table(stmt);
@@ -329,7 +346,7 @@ paxos_impostors_blame(const PaxosImpostors *impostors)
 		return;
 	if (objection == NULL && impostors->cast == NULL)
 	{
-		if (impostors->possibly != NULL)
+		if (impostors->possibly != NULL && paxos_ddl_is_data_error())
 		{
 			paxos_err_local();
 			errhint("A local object can have caused this: %s.", impostors->possibly);
