@@ -45,6 +45,15 @@ paxos_is_on_all_nodes(Oid class_id, Oid object_id)
 		   paxos_object_place(&(ObjectAddress){class_id, object_id, 0}, &id) != PAXOS_PLACE_LOCAL;
 }
 
+bool
+paxos_function_takes(Oid function, int n_arguments)
+{
+	const FormData_pg_proc *form = (Form_pg_proc) GETSTRUCT(paxos_function_row(function));
+
+	return n_arguments >= form->pronargs - form->pronargdefaults &&
+		   (n_arguments <= form->pronargs || OidIsValid(form->provariadic));
+}
+
 static List *
 add_new(List *objects, Oid class_id, Oid object_id)
 {

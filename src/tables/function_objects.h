@@ -17,6 +17,9 @@
 /* Is it built in, replicated, or part of an extension? */
 extern bool paxos_is_on_all_nodes(Oid class_id, Oid object_id);
 
+/* Can a call with that many arguments mean the function? */
+extern bool paxos_function_takes(Oid function, int n_arguments);
+
 /* NIL unless the object is a domain. */
 extern List *paxos_domain_constraints(const ObjectAddress *object);
 

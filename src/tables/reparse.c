@@ -255,7 +255,7 @@ overload_problem(Oid class_id, Oid callee, int n, const Oid *types)
 		const char *argument;
 
 		if (other.objectId == callee || !OidIsValid(overload) ||
-			paxos_function_may_use(&other, false))
+			paxos_function_may_use(&other, false) || !paxos_function_takes(overload, n))
 			continue;
 		argument = doubtful_argument(overload, n, types);
 		if (argument != NULL)
