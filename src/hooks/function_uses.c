@@ -172,7 +172,7 @@ check_use(Uses *uses, Oid class_id, Oid object_id, bool is_meant)
 
 /* Only what the words of the body name is checked for overloads (tables/overload_trust.c), not what that depends on. */
 static void
-check_callee(Uses *uses, Oid class_id, Oid object_id, const FuncExpr *call)
+check_callee(Uses *uses, Oid class_id, Oid object_id, const Node *call)
 {
 	ObjectAddress object = {class_id, object_id, 0};
 
@@ -212,17 +212,17 @@ check_function(Uses *uses, const FuncExpr *call)
 		check_use(uses, ProcedureRelationId, call->funcid, true);
 	check_use(uses, TypeRelationId, get_func_rettype(call->funcid), true);
 	if (call->funcformat == COERCE_EXPLICIT_CALL)
-		check_callee(uses, ProcedureRelationId, call->funcid, call);
+		check_callee(uses, ProcedureRelationId, call->funcid, (const Node *) call);
 }
 
 static void
-check_operator(Uses *uses, Oid opno)
+check_operator(Uses *uses, Oid opno, const Node *call)
 {
 	if (opno < FirstNormalObjectId)
 		return;
 	check_use(uses, OperatorRelationId, opno,
 			  !uses->function->is_trusted || paxos_function_may_be_chosen(get_opcode(opno)));
-	check_callee(uses, OperatorRelationId, opno, NULL);
+	check_callee(uses, OperatorRelationId, opno, call);
 }
 
 /* A cast of a literal leaves only a constant.  It can also have got its type from an argument. */
@@ -347,14 +347,14 @@ check_names(Node *node, void *uses)
 		case T_OpExpr:
 		case T_DistinctExpr:
 		case T_NullIfExpr:
-			check_operator(uses, ((OpExpr *) node)->opno);
+			check_operator(uses, ((OpExpr *) node)->opno, node);
 			break;
 		case T_ScalarArrayOpExpr:
-			check_operator(uses, ((ScalarArrayOpExpr *) node)->opno);
+			check_operator(uses, ((ScalarArrayOpExpr *) node)->opno, node);
 			break;
 		case T_RowCompareExpr:
 			foreach (lc, ((RowCompareExpr *) node)->opnos)
-				check_operator(uses, lfirst_oid(lc));
+				check_operator(uses, lfirst_oid(lc), node);
 			break;
 		case T_CoerceToDomain:
 			check_cast(uses, node, ((CoerceToDomain *) node)->coercionformat);

@@ -205,42 +205,76 @@ paxos_code_check_overloads(const PaxosCodeUser *user)
 	}
 }
 
-/* A literal or ROW() has got its type from the function that the call has found. */
-static bool
-can_take(Oid type, Node *argument)
+/* Before implicit casts.  UNKNOWNOID in case of doubt: a literal or ROW() has got its type from what the call has found. */
+static Oid
+given_type(Node *argument)
 {
 	Node *value = strip_implicit_coercions(argument);
-	Oid source = exprType(value);
 
-	return IsA(value, Const) || IsA(value, RowExpr) || IsA(value, NamedArgExpr) ||
-		   IsA(value, CollateExpr) || can_coerce_type(1, &source, &type, COERCION_IMPLICIT);
+	if (IsA(value, Const) || IsA(value, RowExpr) || IsA(value, NamedArgExpr) ||
+		IsA(value, CollateExpr))
+		return UNKNOWNOID;
+	return exprType(value);
 }
 
-/* In case of doubt it can.  The parser has rearranged the arguments of a procedure or a variadic call. */
+/* 'is_array': the last argument stands for its elements.  Without all types, polymorphic parameters are judged one by one. */
 static bool
-can_match(const ObjectAddress *other, const FuncExpr *call)
+can_take(const Oid *declared, const List *arguments, bool is_array)
+{
+	Oid given[FUNC_MAX_ARGS];
+	int n = list_length(arguments);
+	bool has_types = true;
+
+	for (int i = 0; i < n; i++)
+	{
+		given[i] = given_type(list_nth(arguments, i));
+		if (is_array && i == n - 1)
+			given[i] = get_base_element_type(given[i]);
+		if (!OidIsValid(given[i]) || given[i] == UNKNOWNOID)
+			has_types = false;
+		else if (!can_coerce_type(1, &given[i], &declared[i], COERCION_IMPLICIT))
+			return false;
+	}
+	return !has_types || can_coerce_type(n, given, declared, COERCION_IMPLICIT);
+}
+
+static bool
+operator_can_match(Oid other, const Node *call)
+{
+	bool is_array = IsA(call, ScalarArrayOpExpr);
+	const List *operands;
+	Oid declared[2];
+
+	if (IsA(call, RowCompareExpr))
+		return true;
+	operands = is_array ? ((const ScalarArrayOpExpr *) call)->args : ((const OpExpr *) call)->args;
+	op_input_types(other, &declared[0], &declared[1]);
+	if (!OidIsValid(declared[0]))
+		return list_length(operands) == 1 && can_take(&declared[1], operands, false);
+	return list_length(operands) == 2 && can_take(declared, operands, is_array);
+}
+
+/* The parser has rearranged the arguments of a procedure or a variadic call. */
+static bool
+function_can_match(const ObjectAddress *other, const FuncExpr *call)
 {
 	const FormData_pg_proc *form;
-	ListCell *lc;
 
-	if (call == NULL || call->funcvariadic || get_func_prokind(call->funcid) == PROKIND_PROCEDURE)
+	if (call->funcvariadic || get_func_prokind(call->funcid) == PROKIND_PROCEDURE)
 		return true;
 	if (other->classId != ProcedureRelationId)
 		return list_length(call->args) == 1;
 	form = (Form_pg_proc) GETSTRUCT(paxos_function_row(other->objectId));
-	if (OidIsValid(form->provariadic))
-		return true;
-	if (list_length(call->args) > form->pronargs ||
-		list_length(call->args) < form->pronargs - form->pronargdefaults)
-		return false;
-	foreach (lc, call->args)
-	{
-		Oid type = form->proargtypes.values[foreach_current_index(lc)];
+	return paxos_function_takes(other->objectId, list_length(call->args)) &&
+		   (OidIsValid(form->provariadic) || can_take(form->proargtypes.values, call->args, false));
+}
 
-		if (!IsPolymorphicType(type) && !can_take(type, lfirst(lc)))
-			return false;
-	}
-	return true;
+/* In case of doubt it can. */
+static bool
+can_match(const ObjectAddress *other, const Node *call)
+{
+	return IsA(call, FuncExpr) ? function_can_match(other, (const FuncExpr *) call)
+							   : operator_can_match(other->objectId, call);
 }
 
 /*
@@ -248,7 +282,7 @@ can_match(const ObjectAddress *other, const FuncExpr *call)
  * role's object does not count as the other one, or creating it would make the calls fail.
  */
 void
-paxos_check_used_overload(Oid function, const ObjectAddress *object, const FuncExpr *call)
+paxos_check_used_overload(Oid function, const ObjectAddress *object, const Node *call)
 {
 	Oid owner = paxos_object_owner(&(ObjectAddress){ProcedureRelationId, function, 0});
 	ListCell *lc;
