@@ -44,8 +44,9 @@
 typedef struct Uses
 {
 	const PaxosRunningFunction *function;
-	List *objects; /* each once, without built-in ones */
-	List *names;   /* paxos_function_names(), once it is needed */
+	const char *source; /* the text of the query, or NULL */
+	List *objects;      /* each once, without built-in ones */
+	List *names;        /* paxos_function_names(), once it is needed */
 } Uses;
 
 List *
@@ -185,7 +186,7 @@ check_callee(Uses *uses, Oid class_id, Oid object_id, const Node *call)
 
 	/* Only origins judge, because the other object can be local, or newer than the row. */
 	if (!paxos_applying && !(paxos_refuses_user_code && MyBackendType == B_BG_WORKER))
-		paxos_check_used_overload(uses->function->info->fn_oid, &object, call);
+		paxos_check_used_overload(uses->function->info->fn_oid, &object, call, uses->source);
 }
 
 /* PostgreSQL takes f(x) for a cast to a type f, unless a function matches exactly.  Implicit casts have no name. */
@@ -369,9 +370,9 @@ check_names(Node *node, void *uses)
 }
 
 void
-paxos_uses_check_query(const PaxosRunningFunction *function, Query *query)
+paxos_uses_check_query(const PaxosRunningFunction *function, Query *query, const char *source)
 {
-	Uses uses = {function};
+	Uses uses = {function, source};
 
 	(void) check_names((Node *) query, &uses);
 	require_known(&uses);

@@ -20,7 +20,8 @@ typedef struct PaxosRunningFunction
 extern List *paxos_objects_of_arguments(FmgrInfo *info);
 
 /* Each raises an error unless the function may use the query that it has parsed, or variables of these types. */
-extern void paxos_uses_check_query(const PaxosRunningFunction *function, Query *query);
+extern void paxos_uses_check_query(const PaxosRunningFunction *function, Query *query,
+								   const char *source);
 extern void paxos_uses_check_types(const PaxosRunningFunction *function, const List *types);
 
 /* For the result of paxos_function_hiding_objects(), with the search path of the call. */

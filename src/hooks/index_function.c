@@ -647,7 +647,7 @@ analyze(ParseState *pstate, Query *query, JumbleState *jstate)
 	if (previous_analyze != NULL)
 		previous_analyze(pstate, query, jstate);
 	if (running != NIL)
-		paxos_uses_check_query(paxos_index_function(), query);
+		paxos_uses_check_query(paxos_index_function(), query, pstate->p_sourcetext);
 	else if (pstate->p_pre_columnref_hook != NULL)
 		paxos_compiled_forget(
 			&compiled); /* PL/pgSQL is making a plan with the session's settings */

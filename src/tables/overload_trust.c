@@ -277,12 +277,28 @@ can_match(const ObjectAddress *other, const Node *call)
 							   : operator_can_match(other->objectId, call);
 }
 
+#define NAME_PATTERN "([\\w$]+|\"[^\"]+\")\\s*"
+
+/* Only the text shows that.  A call that is written as (x).f has the location of its argument. */
+static bool
+is_qualified(const Node *node, const char *source)
+{
+	const FuncExpr *call = (const FuncExpr *) node;
+
+	return IsA(node, FuncExpr) && source != NULL && call->location >= 0 &&
+		   call->location < (int) strlen(source) &&
+		   call->location != exprLocation((Node *) call->args) &&
+		   paxos_matches(pstrdup(source + call->location),
+						 "^" NAME_PATTERN "\\.\\s*" NAME_PATTERN "\\(");
+}
+
 /*
  * A function also gets that search path before its index is checked, and wherever replicated DDL simplifies a call.  A third
  * role's object does not count as the other one, or creating it would make the calls fail.
  */
 void
-paxos_check_used_overload(Oid function, const ObjectAddress *object, const Node *call)
+paxos_check_used_overload(Oid function, const ObjectAddress *object, const Node *call,
+						  const char *source)
 {
 	Oid owner = paxos_object_owner(&(ObjectAddress){ProcedureRelationId, function, 0});
 	ListCell *lc;
@@ -292,8 +308,13 @@ paxos_check_used_overload(Oid function, const ObjectAddress *object, const Node 
 		return;
 	foreach (lc, paxos_namesakes_of(object))
 	{
-		if (acts_as(author_of(lfirst(lc)), owner) &&
-			!is_function_and_row_type(object, lfirst(lc)) && can_match(lfirst(lc), call))
-			refuse(object, lfirst(lc), function, "a replicated definition");
+		const ObjectAddress *other = lfirst(lc);
+
+		if (!acts_as(author_of(other), owner) || is_function_and_row_type(object, other) ||
+			!can_match(other, call))
+			continue;
+		if (paxos_object_schema(other) == paxos_object_schema(object) ||
+			!is_qualified(call, source))
+			refuse(object, other, function, "a replicated definition");
 	}
 }
