@@ -25,6 +25,7 @@
 #include "apply/binding.h"
 #include "base/address_list.h"
 #include "base/command_text.h"
+#include "command/ddl_option.h"
 #include "ddl/rebuilt_calls.h"
 #include "tables/cascade.h"
 #include "tables/function_objects.h"
@@ -38,7 +39,8 @@ typedef struct Definition
 {
 	ObjectAddress address;
 	char *identity;
-	List *callees; /* of ObjectAddress * */
+	List *callees;        /* of ObjectAddress * */
+	const PaxosDdlOp *op; /* that rebuilds it */
 } Definition;
 
 static List *
@@ -100,7 +102,7 @@ callees_of(const ObjectAddress *part)
 }
 
 static List *
-add_users(List *definitions, Oid relid, const char *name)
+add_users(List *definitions, Oid relid, const char *name, const PaxosDdlOp *op)
 {
 	ObjectAddress column = {RelationRelationId, relid, get_attnum(relid, name)};
 	ListCell *lc;
@@ -115,7 +117,7 @@ add_users(List *definitions, Oid relid, const char *name)
 		if (part.classId == AttrDefaultRelationId || !paxos_has_stored_trees(&part))
 			continue;
 		definition = palloc(sizeof(Definition));
-		*definition = (Definition){part, getObjectIdentity(&part, true), callees_of(&part)};
+		*definition = (Definition){part, getObjectIdentity(&part, true), callees_of(&part), op};
 		if (definition->identity != NULL)
 			definitions = lappend(definitions, definition);
 	}
@@ -135,7 +137,7 @@ definitions_of(const PaxosDdlOp *op)
 		const AlterTableCmd *cmd = lfirst(lc);
 
 		foreach (lr, cmd->subtype == AT_AlterColumnType ? relations_of(op) : NIL)
-			definitions = add_users(definitions, lfirst_oid(lr), cmd->name);
+			definitions = add_users(definitions, lfirst_oid(lr), cmd->name, op);
 	}
 
 	/* The statement can give such a name to a new constraint. */
@@ -181,15 +183,28 @@ paxos_rebuilt_calls(const List *definitions)
 	return names.data;
 }
 
+/*
+ * A call may come to mean an overload of the issuer or the owner.  If the command lists local casts, it could do so on some
+ * nodes only, because they compare these by the names of their types, which other DDL can change.
+ */
 static bool
-has_foreign_overload(const ObjectAddress *callee)
+is_accepted(const Definition *definition, const ObjectAddress *overload)
+{
+	return (paxos_binding_objection(overload, GetUserNameFromId(GetUserId(), false)) == NULL ||
+			paxos_binding_objection(overload, definition->op->owner) == NULL) &&
+		   paxos_ddl_option(definition->op, PAXOS_OPTION_CASTS) == NULL;
+}
+
+static bool
+has_foreign_overload(const Definition *definition, const ObjectAddress *callee)
 {
 	ListCell *lc;
 
 	foreach (lc, paxos_overloads_of(callee))
 	{
 		if (paxos_binding_objection(lfirst(lc),
-									GetUserNameFromId(paxos_object_owner(callee), false)) != NULL)
+									GetUserNameFromId(paxos_object_owner(callee), false)) != NULL &&
+			!is_accepted(definition, lfirst(lc)))
 			return true;
 	}
 	return false;
@@ -205,7 +220,7 @@ paxos_rebuilt_beside_overloads(const List *definitions)
 	{
 		foreach (lc, ((Definition *) lfirst(ld))->callees)
 		{
-			if (has_foreign_overload(lfirst(lc)))
+			if (has_foreign_overload(lfirst(ld), lfirst(lc)))
 				return true;
 		}
 	}

@@ -13,7 +13,7 @@ extern List *paxos_rebuilt_definitions(const PaxosDdlOp *op);
 /* A text with the qualified names that they call.  Other nodes would take up an overload that precedes the commit. */
 extern char *paxos_rebuilt_calls(const List *definitions);
 
-/* Has another ordinary role an overload of something that they call? */
+/* Has a further ordinary role an overload of something that they call? */
 extern bool paxos_rebuilt_beside_overloads(const List *definitions);
 
 /* After that step: raises 0A000 if one of them has come to call a further role's code. */

@@ -24,6 +24,7 @@
 #include "command/ddl_option.h"
 #include "ddl/unused_overloads.h"
 #include "tables/function_objects.h"
+#include "tables/object.h"
 #include "tables/object_use.h"
 #include "tables/resolution.h"
 #include "tables/restriction.h"
@@ -63,6 +64,7 @@ paxos_unused_overloads(const PaxosDdlOp *op)
 	return unused;
 }
 
+/* The owner of a callee chooses its code anyway. */
 bool
 paxos_calls_namesake(const PaxosDdlOp *op, const List *overloads)
 {
@@ -76,7 +78,9 @@ paxos_calls_namesake(const PaxosDdlOp *op, const List *overloads)
 			const ObjectAddress *other = lfirst(lc);
 
 			if (paxos_is_on_all_nodes(other->classId, other->objectId) &&
-				!paxos_is_unused_by(op, other))
+				!paxos_is_unused_by(op, other) &&
+				paxos_binding_objection(
+					lfirst(lo), GetUserNameFromId(paxos_object_owner(other), false)) != NULL)
 				return true;
 		}
 	}

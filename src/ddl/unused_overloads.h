@@ -15,7 +15,7 @@ extern bool paxos_is_unused_by(const PaxosDdlOp *op, const ObjectAddress *object
 /* Those of other ordinary roles that the parser will consider: ObjectAddress *. */
 extern List *paxos_unused_overloads(const PaxosDdlOp *op);
 
-/* Does the command use something of their name?  Otherwise that is the name of a table, for example. */
+/* Does the command use something that has the name of one, but another owner?  The name can also be that of a table. */
 extern bool paxos_calls_namesake(const PaxosDdlOp *op, const List *overloads);
 
 /* Raises 0A000 if this transaction has made something depend on one of them, in command 'since' or later. */
