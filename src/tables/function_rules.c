@@ -788,10 +788,36 @@ calls(Node *expr, check_function_callback matches)
 	return find_call(expr, &matches);
 }
 
-bool
-paxos_function_defaults_need_settings(Oid function)
+/* The default arguments that the call can need. */
+static List *
+defaults_of(const FuncExpr *call)
 {
-	return calls(paxos_cached_tree(PROCOID, function, Anum_pg_proc_proargdefaults), is_interpreted);
+	int missing = get_func_nargs(call->funcid) - list_length(call->args);
+	List *defaults;
+
+	if (missing <= 0)
+		return NIL;
+	defaults = (List *) paxos_cached_tree(PROCOID, call->funcid, Anum_pg_proc_proargdefaults);
+	if (call->args != NIL && IsA(llast(call->args), NamedArgExpr))
+		return defaults;
+	return list_copy_tail(defaults, list_length(defaults) - missing);
+}
+
+static bool
+takes_interpreted_default(Node *node, void *function)
+{
+	if (node == NULL)
+		return false;
+	if (IsA(node, FuncExpr) && ((FuncExpr *) node)->funcid == *(Oid *) function &&
+		calls((Node *) defaults_of((FuncExpr *) node), is_interpreted))
+		return true;
+	return expression_tree_walker(node, takes_interpreted_default, function);
+}
+
+bool
+paxos_function_defaults_need_settings(Oid function, List *expressions)
+{
+	return takes_interpreted_default((Node *) expressions, &function);
 }
 
 /* The type cache keeps it as it was simplified at the first use, with inlined functions and the settings of that time. */

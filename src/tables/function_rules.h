@@ -49,7 +49,7 @@ extern bool paxos_expression_exposes_oid(Node *expr);
 /* May an ordinary role make it that of an operator or cast in trusted code?  Only an untrusted one is examined at its call. */
 extern bool paxos_function_may_be_chosen(Oid function);
 
-/* Do its default arguments call a function that is neither built in nor written in C? */
-extern bool paxos_function_defaults_need_settings(Oid function);
+/* Do these expressions leave it a default argument that calls a function that is neither built in nor written in C? */
+extern bool paxos_function_defaults_need_settings(Oid function, List *expressions);
 
 #endif /* PAXOS_TABLES_FUNCTION_RULES_H */

@@ -152,11 +152,11 @@ check_functions(const PaxosCodeUser *user)
 					? paxos_trusted_function_hint(function)
 					: "Write it in SQL as one immutable expression, or make a superuser its owner.");
 		if (list_member_oid(user->called, function) &&
-			paxos_function_defaults_need_settings(function))
+			paxos_function_defaults_need_settings(function, paxos_code_expressions(&user->address)))
 			refuse_function(
 				user, function,
 				"A default argument calls a function, which would run with the settings of each session.",
-				"Remove the default, and pass the argument.");
+				"Pass all arguments.");
 	}
 	foreach (lc, list_concat_unique_oid(functions, user->installed))
 	{
