@@ -310,16 +310,23 @@ paxos_function_names(Oid function)
 	return objects;
 }
 
-/* In any spelling.  A long identifier is truncated. */
+/* In any spelling, as a qualifier, in a call, or as the label of EXIT.  A long identifier is truncated. */
 static bool
-may_contain_name(char *body, const char *name)
+may_use_name(char *body, const char *name)
 {
 	size_t length = strlen(name);
+	bool any_counts = length >= NAMEDATALEN - MAX_MULTIBYTE_CHAR_LEN ||
+					  paxos_matches(body, "\\m(exit|continue)\\M(?!\\s*(;|when\\s))");
 
 	for (const char *p = body; *p != '\0'; p += Max(word_length(p), 1))
 	{
-		if (pg_strncasecmp(p, name, length) == 0 &&
-			(word_length(p + length) == 0 || length >= NAMEDATALEN - MAX_MULTIBYTE_CHAR_LEN))
+		const char *rest;
+
+		if (pg_strncasecmp(p, name, length) != 0 ||
+			(word_length(p + length) > 0 && length < NAMEDATALEN - MAX_MULTIBYTE_CHAR_LEN))
+			continue;
+		rest = p + length + strspn(p + length, "\" \t\r\n\f\v");
+		if (any_counts || *rest == '.' || *rest == '(' || begins_comment(rest))
 			return true;
 	}
 	return paxos_matches(body, "u&\"|\"\"");
@@ -331,13 +338,16 @@ paxos_function_scope(Oid function)
 {
 	char *body = paxos_function_text(paxos_function_row(function), Anum_pg_proc_prosrc);
 	const char *name = get_func_name(function);
-	const char *label = !paxos_function_is_compiled(function) && may_contain_name(body, name)
-							? quote_identifier(name)
-							: "";
+	List *names = paxos_function_names(function);
+	const char *label = "";
 	const char *path = "";
 	ListCell *lc;
 
-	foreach (lc, paxos_function_names(function))
+	/* It can also call itself as x.f. */
+	if (paxos_has_address(names, ProcedureRelationId, function) ||
+		(!paxos_function_is_compiled(function) && may_use_name(body, name)))
+		label = quote_identifier(name);
+	foreach (lc, names)
 	{
 		if (((ObjectAddress *) lfirst(lc))->classId != NamespaceRelationId)
 			path = paxos_function_search_path(function);
