@@ -23,6 +23,8 @@
 #include "catalog/pg_type.h"
 #include "mb/pg_wchar.h"
 #include "miscadmin.h"
+#include "parser/parser.h"
+#include "parser/scanner.h"
 #include "parser/scansup.h"
 #include "utils/catcache.h"
 #include "utils/lsyscache.h"
@@ -216,14 +218,13 @@ add_implied_operators(List *objects, HTAB *mentions, const char *word)
 
 /* Literals and comments count, too: a literal can name a dictionary. */
 static List *
-read_words(HeapTuple row, HTAB *mentions)
+read_text(const char *text, bool is_sql, HTAB *mentions)
 {
-	bool is_sql = ((Form_pg_proc) GETSTRUCT(row))->prolang == SQLlanguageId;
 	List *objects = add_operator(NIL, mentions, "="); /* of CASE, IN and NULLIF */
 	bool follows_dot = false;
 	bool follows_value = false; /* as in (x).f */
 
-	for (const char *p = paxos_function_text(row, Anum_pg_proc_prosrc); *p != '\0';)
+	for (const char *p = text; *p != '\0';)
 	{
 		int n = word_length(p);
 
@@ -263,6 +264,13 @@ read_words(HeapTuple row, HTAB *mentions)
 		p += Max(n, 1);
 	}
 	return objects;
+}
+
+static List *
+read_words(HeapTuple row, HTAB *mentions)
+{
+	return read_text(paxos_function_text(row, Anum_pg_proc_prosrc),
+					 ((Form_pg_proc) GETSTRUCT(row))->prolang == SQLlanguageId, mentions);
 }
 
 HTAB *
@@ -516,6 +524,58 @@ paxos_hides_namesakes(const ObjectAddress *object)
 	return is_visible != NULL && is_visible(object->objectId);
 }
 
+/* Does PostgreSQL's lexer read the body, and with the setting that we give such functions? */
+static bool
+has_standard_strings(HeapTuple row)
+{
+	Oid language = ((Form_pg_proc) GETSTRUCT(row))->prolang;
+	ListCell *lc;
+
+	foreach (lc, paxos_function_settings(((Form_pg_proc) GETSTRUCT(row))->oid))
+	{
+		if (pg_strcasecmp(lfirst(lc), "standard_conforming_strings") == 0)
+			return false;
+	}
+	return language == SQLlanguageId || strcmp(get_language_name(language, false), "plpgsql") == 0;
+}
+
+/* The body, with zeros in place of its key words and unquoted identifiers. */
+static char *
+without_identifiers(const char *body)
+{
+	char *rest = pstrdup(body);
+	core_yy_extra_type extra;
+	core_yyscan_t scanner = scanner_init(body, &extra, &ScanKeywords, ScanKeywordTokens);
+	core_YYSTYPE value;
+	YYLTYPE start;
+
+	extra.standard_conforming_strings = true;
+	extra.escape_string_warning = false;
+	extra.backslash_quote = BACKSLASH_QUOTE_ON;
+	while (core_yylex(&value, &start, scanner) != 0)
+		memset(rest + start, '0', word_length(body + start));
+	scanner_finish(scanner);
+	return rest;
+}
+
+/* Only a string can name a text search object.  A comment stands for a string that the body computes. */
+static bool
+is_named_by_accident(Oid function, const ObjectAddress *object)
+{
+	HeapTuple row = paxos_function_row(function);
+	HTAB *mentions;
+	List *named;
+
+	if ((object->classId != TSConfigRelationId && object->classId != TSDictionaryRelationId) ||
+		!has_standard_strings(row))
+		return false;
+	mentions = paxos_mentions_create();
+	named = read_text(without_identifiers(paxos_function_text(row, Anum_pg_proc_prosrc)), false,
+					  mentions);
+	hash_destroy(mentions);
+	return !paxos_has_address(named, object->classId, object->objectId);
+}
+
 List *
 paxos_function_hiding_objects(Oid function)
 {
@@ -529,7 +589,8 @@ paxos_function_hiding_objects(Oid function)
 		const ObjectAddress *o = lfirst(lc);
 
 		if (visibility_test(o->classId) != NULL && !paxos_function_may_use(o, false) &&
-			has_namesake(names, o, installed ? paxos_extension_trusted : may_be_meant))
+			has_namesake(names, o, installed ? paxos_extension_trusted : may_be_meant) &&
+			!is_named_by_accident(function, o))
 			hiding = paxos_append_address(hiding, o->classId, o->objectId);
 	}
 	return hiding;
@@ -546,7 +607,7 @@ paxos_function_local_object(Oid function)
 		const ObjectAddress *o = lfirst(lc);
 
 		if (o->classId != TypeRelationId && visibility_test(o->classId) != NULL &&
-			!paxos_function_may_use(o, true) &&
+			!paxos_function_may_use(o, true) && !is_named_by_accident(function, o) &&
 			(o->classId != CollationRelationId ||
 			 paxos_matches(paxos_function_text(paxos_function_row(function), Anum_pg_proc_prosrc),
 						   "collate")))
