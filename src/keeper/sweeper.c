@@ -222,40 +222,75 @@ referenced_sessions(const PaxosSessionKey *key, const int64 *sessions, int n)
 		construct_array(ids, n_ids, INT8OID, sizeof(int64), FLOAT8PASSBYVAL, TYPALIGN_DOUBLE));
 }
 
+/* A key, and those of the ended sessions that it refers to. */
+typedef struct Reference
+{
+	const PaxosSessionKey *key;
+	Datum sessions;
+} Reference;
+
 /* A BEFORE trigger can skip the change, and any trigger can insert new rows. */
 static void
-check_swept(const PaxosSessionKey *key, ArrayType *sessions)
+check_swept(const Reference *reference)
 {
+	ArrayType *sessions = DatumGetArrayTypeP(reference->sessions);
 	int n = ARR_DIMS(sessions)[0];
 	bool *found = palloc0_array(bool, n);
 
 	CommandCounterIncrement();
-	(void) paxos_session_key_find(key, (int64 *) ARR_DATA_PTR(sessions), n, false, found);
+	(void) paxos_session_key_find(reference->key, (int64 *) ARR_DATA_PTR(sessions), n, false,
+								  found);
 	if (memchr(found, true, n) != NULL)
 		ereport(ERROR, (errcode(ERRCODE_FOREIGN_KEY_VIOLATION),
 						errmsg("triggers have kept rows of table %s that refer to an ended session",
-							   paxos_qualified_name(key->table))));
+							   paxos_qualified_name(reference->key->table))));
 }
 
-/* Like a referential action, it only queues its AFTER triggers: a foreign key between two swept tables must be checked last. */
+/*
+ * One statement for references with the same table and action.  Like a referential action, it only queues its AFTER triggers:
+ * a foreign key between two swept tables must be checked last.
+ */
 static void
-sweep_key(const PaxosSessionKey *key, Datum sessions)
+execute_action(const List *references)
 {
-	const char *table = paxos_qualified_name(key->table);
-	const char *column = quote_identifier(get_attname(key->table, key->column, false));
-	const char *action = key->sets_null ? psprintf("UPDATE ONLY %s SET %s = NULL", table, column)
-										: psprintf("DELETE FROM ONLY %s", table);
-	const char *sql = psprintf("%s WHERE %s OPERATOR(pg_catalog.=) ANY ($1)", action, column);
-	Oid type = INT8ARRAYOID;
-	SPIPlanPtr plan;
+	const PaxosSessionKey *first = ((const Reference *) linitial(references))->key;
+	const char *table = paxos_qualified_name(first->table);
+	Oid *types = palloc_array(Oid, list_length(references));
+	Datum *values = palloc_array(Datum, list_length(references));
+	Bitmapset *columns = NULL;
+	StringInfoData sql;
+	StringInfoData where;
+	ListCell *lc;
+	int n = 0;
 	int rc;
 
-	pgstat_report_activity(STATE_RUNNING, sql);
-	plan = SPI_prepare(sql, 1, &type);
-	rc = SPI_execute_snapshot(plan, &sessions, NULL, InvalidSnapshot, InvalidSnapshot, false, false,
-							  0);
+	initStringInfo(&sql);
+	initStringInfo(&where);
+	appendStringInfo(&sql, first->sets_null ? "UPDATE ONLY %s SET" : "DELETE FROM ONLY %s", table);
+	foreach (lc, references)
+	{
+		const Reference *reference = lfirst(lc);
+		AttrNumber attnum = reference->key->column;
+		const char *column = quote_identifier(get_attname(first->table, attnum, false));
+		const char *refers = psprintf("%s OPERATOR(pg_catalog.=) ANY ($%d)", column, n + 1);
+
+		if (bms_is_member(attnum, columns))
+			continue;
+		columns = bms_add_member(columns, attnum);
+		if (first->sets_null)
+			appendStringInfo(&sql, "%s %s = CASE WHEN %s THEN NULL ELSE %s END", n > 0 ? "," : "",
+							 column, refers, column);
+		appendStringInfo(&where, " %s %s", n > 0 ? "OR" : "WHERE", refers);
+		types[n] = INT8ARRAYOID;
+		values[n++] = reference->sessions;
+	}
+	appendStringInfoString(&sql, where.data);
+
+	pgstat_report_activity(STATE_RUNNING, sql.data);
+	rc = SPI_execute_snapshot(SPI_prepare(sql.data, n, types), values, NULL, InvalidSnapshot,
+							  InvalidSnapshot, false, false, 0);
 	if (rc < 0)
-		elog(ERROR, "could not execute \"%s\": %s", sql, SPI_result_code_string(rc));
+		elog(ERROR, "could not execute \"%s\": %s", sql.data, SPI_result_code_string(rc));
 }
 
 /* FORCE ROW LEVEL SECURITY applies to them. */
@@ -275,47 +310,33 @@ fire_triggers(void)
 	FreeExecutorState(estate);
 }
 
-typedef struct Swept
-{
-	const PaxosSessionKey *key;
-	ArrayType *sessions;
-} Swept;
-
 /*
- * Sweeps keys with one queue of triggers, adds them to *swept, and returns those that are left for the next.  A table is updated
- * only once: a second update of a row checks all its foreign keys, before a cascade of several levels has deleted it.
+ * Sweeps the first of the keys, and removes it from the list.  Returns a list of Reference.  All keys that update its table go with it:
+ * a second update of a row would check all its foreign keys, before a cascade of several levels has deleted it.
  */
 static List *
-sweep_keys(const List *keys, const int64 *sessions, int n, List **swept)
+sweep_next(List **keys, const int64 *sessions, int n)
 {
-	List *updated = NIL;
-	List *left = NIL;
+	const PaxosSessionKey *first = linitial(*keys);
+	List *references = NIL;
 	ListCell *lc;
 
-	AfterTriggerBeginQuery();
-	foreach (lc, keys)
+	foreach (lc, *keys)
 	{
-		PaxosSessionKey *key = lfirst(lc);
-		Datum referenced;
-		Swept *entry;
+		const PaxosSessionKey *key = lfirst(lc);
+		Reference *reference;
 
-		if (list_member_oid(updated, key->table))
-		{
-			left = lappend(left, key);
+		if (key != first && !(first->sets_null && key->table == first->table))
 			continue;
-		}
-		referenced = referenced_sessions(key, sessions, n);
-		if (referenced == (Datum) 0)
-			continue;
-		sweep_key(key, referenced);
-		if (key->sets_null)
-			updated = lappend_oid(updated, key->table);
-		entry = palloc(sizeof(Swept));
-		*entry = (Swept){key, DatumGetArrayTypeP(referenced)};
-		*swept = lappend(*swept, entry);
+		*keys = foreach_delete_current (*keys, lc);
+		reference = palloc(sizeof(Reference));
+		*reference = (Reference){key, referenced_sessions(key, sessions, n)};
+		if (reference->sessions != (Datum) 0)
+			references = lappend(references, reference);
 	}
-	fire_triggers();
-	return left;
+	if (references != NIL)
+		execute_action(references);
+	return references;
 }
 
 /* Leaves the security-restricted operation open for the commit. */
@@ -332,11 +353,13 @@ sweep_tables(const int64 *sessions, int n)
 	AfterTriggerSetState(makeNode(ConstraintsSetStmt)); /* SET CONSTRAINTS ALL IMMEDIATE */
 	PushActiveSnapshot(GetTransactionSnapshot());
 	SPI_connect();
+	AfterTriggerBeginQuery();
 	for (List *keys = keys_of_owner(); keys != NIL;)
-		keys = sweep_keys(keys, sessions, n, &swept);
+		swept = list_concat(swept, sweep_next(&keys, sessions, n));
+	fire_triggers();
 	AtEOXact_GUC(false, nest_level);
 	foreach (lc, swept)
-		check_swept(((Swept *) lfirst(lc))->key, ((Swept *) lfirst(lc))->sessions);
+		check_swept(lfirst(lc));
 	SPI_finish();
 	PopActiveSnapshot();
 }

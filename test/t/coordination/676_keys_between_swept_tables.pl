@@ -33,7 +33,7 @@ INSERT INTO x VALUES (1, 3, 3);
 SELECT paxos_session_close(3);
 SQL
 $n->poll_sql('SELECT count(*) FROM paxos.session WHERE id = 3', 0);
-is($n->sql('TABLE x'), '', 'a row can be updated twice before a cascade deletes it');
+is($n->sql('TABLE x'), '', 'a row can lose two references before a cascade deletes it');
 like($n->log_since(0), qr/AFTER follows BEFORE/, 'triggers share their settings');
 
 $n->sql(<<'SQL');
@@ -58,6 +58,19 @@ SELECT paxos_session_close(5);
 SQL
 $n->poll_sql('SELECT count(*) FROM paxos.session WHERE id = 5', 0);
 is($n->sql('TABLE job'), '', 'a row that is deleted is not updated first');
+
+$n->sql(<<'SQL');
+CREATE TABLE worker (lease bigint PRIMARY KEY REFERENCES paxos.session ON DELETE CASCADE) USING paxos;
+CREATE TABLE pair (id int PRIMARY KEY, a bigint REFERENCES worker REFERENCES paxos.session ON DELETE SET NULL,
+	b int REFERENCES worker REFERENCES paxos.session ON DELETE SET NULL) USING paxos;
+ALTER TABLE pair ADD FOREIGN KEY (a) REFERENCES paxos.session ON DELETE SET NULL;
+SELECT paxos_session_open('1h', session => g) FROM generate_series(6, 7) g;
+INSERT INTO worker VALUES (6), (7);
+INSERT INTO pair VALUES (1, 6, 7), (2, 7, 6), (3, 6, 6);
+SELECT paxos_session_close(6);
+SQL
+$n->poll_sql('SELECT count(*) FROM paxos.session WHERE id = 6', 0);
+is($n->sql('TABLE pair ORDER BY id'), "1||7\n2|7|\n3||", 'all columns are cleared before their other keys are checked, and keep other leases');
 
 $n->sql('SELECT paxos_session_close(2)');
 PaxosCluster::poll('the failed sweep', sub { $n->log_since(0) =~ /violates foreign key constraint "b_id_fkey"/ });
