@@ -70,9 +70,9 @@ static PaxosImpostors *of_command = NULL; /* those that its text names, likewise
 
 /* ---- before a statement ---- */
 
-/* The identifier or operator that a deparsed text begins with. */
+/* The identifier or operator that a deparsed text begins with.  '*is_called' says that it is an operator, or has arguments. */
 static char *
-first_name(const char *p)
+first_name(const char *p, bool *is_called)
 {
 	char name[NAMEDATALEN];
 	int n = 0;
@@ -81,9 +81,11 @@ first_name(const char *p)
 	{
 		for (p++; n < NAMEDATALEN - 1 && *p != '\0' && (*p != '"' || p[1] == '"'); p++)
 			name[n++] = *p == '"' ? *p++ : *p;
+		*is_called = strncmp(p, "\"(", 2) == 0;
 		return pnstrdup(name, n);
 	}
 	n = (int) strspn(p, "abcdefghijklmnopqrstuvwxyz0123456789_");
+	*is_called = n == 0 || p[n] == '(';
 	if (n == 0)
 		n = (int) strspn(p, "+-*/<>=~!@#%^&|`?");
 	return pnstrdup(p, Min(n, NAMEDATALEN - 1));
@@ -258,10 +260,14 @@ overloads_in_text(const char *sql)
 
 	for (const char *p = strchr(sql, '.'); p != NULL; p = strchr(p + 1, '.'))
 	{
-		char *name = first_name(p + 1);
+		bool is_called;
+		char *name = first_name(p + 1, &is_called);
+		char *possibly = found.possibly;
 
-		if (paxos_mention_is_first(mentions, name, 0))
+		if (paxos_mention_is_first(mentions, name, is_called))
 			find_overloads(&found, name, true);
+		if (!is_called)
+			found.possibly = possibly; /* it is the name of a table, for example */
 	}
 	hash_destroy(mentions);
 	return found;

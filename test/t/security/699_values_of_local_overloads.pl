@@ -69,9 +69,17 @@ is($n->try('ALTER TABLE numbered ALTER i DROP IDENTITY')->{sqlstate}, '2BP01', '
 is($m->sql_after_barrier('SELECT stuck FROM paxos.status'), 'f', 'remains a result beside an explicit cast');
 $m->sql("$LOCAL; DROP CAST (amount[] AS int[])", @app);
 
-$_->sql("$LOCAL; CREATE FUNCTION hstore(int, int, int) RETURNS int RETURN 1", @app) for $c->nodes;
+# ---- an overload that all nodes have ----
+
+$n->sql(q{CREATE TABLE exist (k int PRIMARY KEY, b bool); INSERT INTO exist VALUES (1), (2)});
+$_->sql_after_barrier("$LOCAL; CREATE FUNCTION exist(int, int, int) RETURNS int RETURN 1", @app) for $c->nodes;
 $n->sql('SELECT paxos_unreplicate_database()');
-$n->fails(q{ALTER TABLE t ADD CHECK (hstore(p) ? 'z')}, '23514', qr/violated/, 'if all nodes have an overload, an error of the rows is the result');
-is($m->sql_after_barrier('SELECT count(*) FROM t'), 1, 'and they go on');
+my $failed = q{SELECT count(*) FROM paxos.alarms WHERE alarm = 'command failed'};
+$n->fails('ALTER TABLE exist ADD CHECK (k > 5)', '23514', qr/violated/, 'the rows violate a constraint');
+is($n->sql($failed), 0, 'a table with the name of an overload needs no vote');
+is($n->try(q{ALTER TABLE exist ALTER b SET DEFAULT exist('a=>1', 'a'), ADD CHECK (k > 5)})->{sqlstate},
+	'23514', 'the members agree on the error of a statement that calls its namesake');
+is($n->sql($failed), 1, 'by a vote');
+is($m->sql_after_barrier('SELECT count(*) FROM exist'), 2, 'and go on');
 
 done_testing;
