@@ -323,7 +323,10 @@ paxos_impostors_of(const Node *stmt, const char *sql)
 		paxos_needed_extensions_check(command, false);
 	if (command == NULL || is_function_without_expressions(stmt))
 		return found;
-	found = sql == command->sql ? overloads_in_command() : overloads_in_text(sql);
+
+	/* A foreign key has no expressions, although REFERENCES t(a) looks like a call. */
+	if (command->kind != PAXOS_DDL_FOREIGN_KEY)
+		found = sql == command->sql ? overloads_in_command() : overloads_in_text(sql);
 	table = converted_table(stmt);
 	foreach (lc, OidIsValid(table) ? find_all_inheritors(table, NoLock, NULL) : NIL)
 		find_overloads_in_table(&found, lfirst_oid(lc));

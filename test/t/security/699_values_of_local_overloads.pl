@@ -76,6 +76,8 @@ $_->sql_after_barrier("$LOCAL; CREATE FUNCTION exist(int, int, int) RETURNS int 
 $n->sql('SELECT paxos_unreplicate_database()');
 my $failed = q{SELECT count(*) FROM paxos.alarms WHERE alarm = 'command failed'};
 $n->fails('ALTER TABLE exist ADD CHECK (k > 5)', '23514', qr/violated/, 'the rows violate a constraint');
+$n->sql('CREATE TABLE child (k int PRIMARY KEY) USING paxos; INSERT INTO child VALUES (3)');
+is($n->try('ALTER TABLE child ADD FOREIGN KEY (k) REFERENCES exist')->{sqlstate}, '23503', 'and a foreign key');
 is($n->sql($failed), 0, 'a table with the name of an overload needs no vote');
 is($n->try(q{ALTER TABLE exist ALTER b SET DEFAULT exist('a=>1', 'a'), ADD CHECK (k > 5)})->{sqlstate},
 	'23514', 'the members agree on the error of a statement that calls its namesake');
