@@ -47,7 +47,8 @@
 #include "base/version.h"
 
 /* What each version brought stands in protocol.md § 13. */
-#define OWN_VERSION 4
+#define OWN_VERSION 5
+#define OLDEST_VERSION 3
 
 /* So long a member not heard yet is waited for, and looked for so often. */
 #define HEARD_WITHIN_US UINT64CONST(5000000)
@@ -58,7 +59,8 @@
 #endif
 
 const int paxos_protocol_max = OWN_VERSION + PAXOS_PRETEND_NEXT;
-const int paxos_protocol_min = Max(OWN_VERSION + PAXOS_PRETEND_NEXT - 1, 1);
+const int paxos_protocol_min =
+	PAXOS_PRETEND_NEXT ? OWN_VERSION + PAXOS_PRETEND_NEXT - 1 : OLDEST_VERSION;
 
 int
 paxos_peer_memory_version(px_node node)

@@ -13,7 +13,7 @@ extern int paxos_peer_memory_version(px_node node);
 
 /*
  * The version of a build: one number for messages and for what is written to the
- * log.  A build answers messages of its own and the version before, and reads
+ * log.  A build answers messages of the versions in this range, and reads
  * the commands of all versions before: a log can be old.
  */
 extern const int paxos_protocol_min;
@@ -64,6 +64,9 @@ extern bool paxos_version_reached(int version);
 
 /* Everything that came with release 1.2; a member's script may still be older. */
 #define PAXOS_VERSION_1_2 4
+
+/* The same for release 1.3. */
+#define PAXOS_VERSION_1_3 5
 
 /*
  * 55000 while a member is known to run an older major version of PostgreSQL than this node:

@@ -40,7 +40,7 @@ my $name_count = 0;
 our $PATIENCE = 120;
 
 # The protocol version of this build, for tests that call what other nodes call.
-our $PROTOCOL = 4;
+our $PROTOCOL = 5;
 
 # In place of paxos.alarms, where other members are down or have just come back.
 our $OWN_ALARMS =
