@@ -42,6 +42,9 @@ our $PATIENCE = 120;
 # The protocol version of this build, for tests that call what other nodes call.
 our $PROTOCOL = 5;
 
+# The version of the extension in this build.
+our $EXTENSION = '1.3';
+
 # In place of paxos.alarms, where other members are down or have just come back.
 our $OWN_ALARMS =
   "(SELECT * FROM paxos.alarms WHERE alarm NOT IN ('member unreachable', 'no failure tolerated')) own_alarms";

@@ -98,10 +98,10 @@ for my $server (@servers)
 	await_all_connected();
 	write_on_all("when $server is upgraded");
 }
-await($_, 'SELECT protocol_version = 4 FROM paxos.status') for @servers;
+await($_, 'SELECT protocol_version = 5 FROM paxos.status') for @servers;
 for my $block (PaxosManual::blocks("$docs/releases.md"))
 {
-	is($_, "4\n", 'version 4 is in use, nothing is to be done, and there is no alarm') for carry_out($block);
+	is($_, "5\n", 'version 5 is in use, nothing is to be done, and there is no alarm') for carry_out($block);
 }
 drop_servers();
 run_on('db1', 'root', 'apt-get purge postgresql-15-paxos-ext');

@@ -202,7 +202,7 @@ for my $n ($c->nodes)
 	$c->same_everywhere('SELECT string_agg(key || value, $$ $$ ORDER BY key) FROM paxos.kv', 'server ' . $n->id . ' is upgraded: the same rows');
 	is($n->sql('SELECT count(*), count(changed) FROM paxos.kv_versions'), '2|0', 'and no versions');
 }
-$n3->poll_sql('SELECT protocol_version FROM paxos.status', 4);
+$n3->poll_sql('SELECT protocol_version FROM paxos.status', $PaxosCluster::PROTOCOL);
 $n3->sql("SELECT paxos_record_changes('paxos.kv', '1 day')");
 $n1->sql_after_barrier(q{SELECT paxos_kv_put('a', '1')});
 is(join(' ', split /\n/, $c->same_everywhere('SELECT key, version, changed > created FROM paxos.kv_versions ORDER BY key', 'then they do, on all nodes')), 'a|2|t b|1|f', 'from there on');

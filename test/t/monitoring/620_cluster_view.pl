@@ -16,7 +16,7 @@ for my $asked ($c->nodes)
 {
 	my $expected = join "\n", map {
 		join '|', $_->id, "127.0.0.1:$_->{port}", $_ == $asked ? 't' : 'f', 't', 'member', $_ == $leader ? 'leader' : 'follower',
-		  't', '1.2', $PaxosCluster::PROTOCOL, '{}', ''
+		  't', $PaxosCluster::EXTENSION, $PaxosCluster::PROTOCOL, '{}', ''
 	} $c->nodes;
 	is($asked->sql(<<'END'), $expected, 'the whole cluster from node ' . $asked->id);
 SELECT node_id, address, self, reachable, state, role, server_version = current_setting('server_version'), extension_version,

@@ -41,7 +41,7 @@ is(psql($n1, $db, "SELECT bool_and(ssl AND client_dn = '/CN=paxos_node') FROM pg
 
 my $status = PaxosCluster::poll('a healthy cluster', sub { my $r = paxosctl($n2, [qw(status --json)]); $r->{code} == 0 && $r->{json} });
 is_deeply([ $status->{database}, $status->{failures_tolerated}, map { "$_->{name} $_->{address} $_->{state} $_->{extension_version}" } @{ $status->{members} } ],
-	[ $db, 1, "first$odd 127.0.0.1:$n1->{port} member 1.2", map { "node$_->{number} 127.0.0.1:$_->{port} member 1.2" } $n2, $n3 ], 'status shows all members');
+	[ $db, 1, "first$odd 127.0.0.1:$n1->{port} member $PaxosCluster::EXTENSION", map { "node$_->{number} 127.0.0.1:$_->{port} member $PaxosCluster::EXTENSION" } $n2, $n3 ], 'status shows all members');
 like(ctl_ok($n3, ['doctor'], 'doctor')->{out}, qr/^No problems/, 'finds no problem');
 
 # ---- the first server dies ----

@@ -10,14 +10,14 @@ my ($n1, $n2, $n3) = $c->nodes;
 $c->await_equal;
 
 my $status = PaxosCluster::poll('a healthy cluster', sub { my $r = paxosctl($n2, ['status']); $r->{code} == 0 && $r->{out} });
-like($status, qr/^$_->{number} +node$_->{number} +127.0.0.1:$_->{port} +(leader|follower) +member +\d+ +\d+\S* +1\.2 +none$/m, "status shows node $_->{number}") for $c->nodes;
+like($status, qr/^$_->{number} +node$_->{number} +127.0.0.1:$_->{port} +(leader|follower) +member +\d+ +\d+\S* +\Q$PaxosCluster::EXTENSION\E +none$/m, "status shows node $_->{number}") for $c->nodes;
 ctl_ok($n1, ['doctor'], 'doctor finds nothing');
 ctl_fails($n1, [$_], 1, qr/not set up by paxosctl/, "$_ declines") for qw(invite renew);
 ctl_fails($n1, [qw(init -d postgres)], 1, qr/not set up by paxosctl/, 'and so does init');
 ctl_fails($n1, [qw(remove db9)], 1, qr/does not exist.*node1, node2, node3/s, 'an unknown member');
 
 $n1->sql('CREATE ROLE nobody LOGIN');
-like(paxosctl($n1, [qw(status -U nobody)])->{out}, qr/node2 +- +\w+ +member .* 1\.2 +none\n.*tolerates 1 more failure/s, 'an ordinary role sees all but the addresses');
+like(paxosctl($n1, [qw(status -U nobody)])->{out}, qr/node2 +- +\w+ +member .* \Q$PaxosCluster::EXTENSION\E +none\n.*tolerates 1 more failure/s, 'an ordinary role sees all but the addresses');
 
 $n2->conf("paxos.election_timeout = '7s'\nshared_buffers = 40MB");
 $n2->reload;

@@ -20,7 +20,7 @@ CREATE TABLE t (id d PRIMARY KEY) USING paxos;
 CREATE FUNCTION put() RETURNS void LANGUAGE sql SECURITY DEFINER AS 'INSERT INTO public.t VALUES (1)';
 SQL
 $c->await_equal;
-$_->poll_sql('SELECT count(*) FROM paxos.member_memory WHERE version = 4', 2) for $c->nodes;
+$_->poll_sql("SELECT count(*) FROM paxos.member_memory WHERE version = $PaxosCluster::PROTOCOL", 2) for $c->nodes;
 
 # ---- a node joins while a member is down ----
 
@@ -35,25 +35,25 @@ $n4->poll_sql(q{SELECT state = 'member' AND voter FROM paxos.status});
 $n4->sql('SELECT paxos_barrier()');
 $n4->sql(q{INSERT INTO paxos.subscription VALUES ('s', 0)}, %app);
 is($n4->sql('SELECT owner FROM paxos.subscriptions'), 'app', "a newcomer's subscriptions have owners");
-is($n4->sql($version), 4, '... because it has the version of the cluster in use');
+is($n4->sql($version), $PaxosCluster::PROTOCOL, '... because it has the version of the cluster in use');
 
 # ---- that member returns while the newcomer is down ----
 
-$_->poll_sql('SELECT protocol_speaks FROM paxos.members WHERE node_id = 4', 4) for $n1, $n2;
+$_->poll_sql('SELECT protocol_speaks FROM paxos.members WHERE node_id = 4', $PaxosCluster::PROTOCOL) for $n1, $n2;
 $n4->stop;
 $n3->start;
 $c->await_leader;
 $n3->poll_sql('SELECT count(*) FROM paxos.members', 4);
 $n3->sql(q{INSERT INTO paxos.subscription VALUES ('missed', 0)}, %app);
 is($n3->sql(q{SELECT owner FROM paxos.subscriptions WHERE name = 'missed'}), 'app', 'so have those of a member that has missed the join');
-is($n3->sql($version), 4, '... for the same reason');
+is($n3->sql($version), $PaxosCluster::PROTOCOL, '... for the same reason');
 
 # ---- a cluster that has had many members ----
 
 sub restart_remembering
 {
 	my ($sql) = @_;
-	$n1->poll_sql('SELECT count(*) FROM paxos.member_memory WHERE node_id = 4 AND version = 4', 1);
+	$n1->poll_sql("SELECT count(*) FROM paxos.member_memory WHERE node_id = 4 AND version = $PaxosCluster::PROTOCOL", 1);
 	PaxosCluster::stand_still($n1->worker_pid('learner'));    # it writes that table
 	$n1->sql("SET allow_system_table_mods = on; $sql");
 	$n1->kill9;
@@ -66,7 +66,7 @@ restart_remembering(<<'SQL');
 INSERT INTO paxos.member_memory SELECT g, 1, 0, 0, 0, 4 FROM generate_series(100, 140) g;
 UPDATE paxos.member_memory SET version = version WHERE node_id < 100
 SQL
-is($n1->sql($version), 4, 'former members do not displace what is known of the present ones');
+is($n1->sql($version), $PaxosCluster::PROTOCOL, 'former members do not displace what is known of the present ones');
 
 # ---- the older version ----
 

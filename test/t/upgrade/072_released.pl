@@ -187,7 +187,7 @@ for ([ '1.0', 2, $first, @STORED ], [ '1.1', 3, $released, @STORED, @STORED_1_1 
 		is($n->sql($COORDINATION), $coordination, "$release, node $id: and under the new one") if defined $coordination;
 	}
 	is($n[0]->sql($_), $new{$_}, "$release: the updated extension is a new one") for $OBJECTS, $CONFIG;
-	$_->poll_sql("SELECT protocol_version = 4 FROM paxos.status") for @n;
+	$_->poll_sql('SELECT protocol_version FROM paxos.status', $PaxosCluster::PROTOCOL) for @n;
 	$n[1]->sql("SET paxos.ddl = 'all'; ALTER TABLE shop.ord ADD COLUMN late text DEFAULT 'x'");
 	close_old_session($c, $release) if defined $coordination;
 	$c->same_everywhere($ROWS, "$release: DDL goes on");
@@ -255,7 +255,7 @@ for my $n (@n)
 my @records = map { $c->finish_load($_) } $inserts, $counts;
 $c->check_inserts($records[0], 'rows');
 $c->check_counts($records[1], 'counters');
-$_->poll_sql("SELECT protocol_version = 4 FROM paxos.status") for @n;
+$_->poll_sql('SELECT protocol_version FROM paxos.status', $PaxosCluster::PROTOCOL) for @n;
 $c->same_everywhere($ROWS, 'all nodes hold the same in the end');
 is($n[0]->sql("SELECT count(*), sum(v) FROM mixed_$_"), '2|6', "what was written in a mixed cluster ($_)") for 11 .. 13, 21 .. 23, 31 .. 33;
 $n[1]->poll_sql('SELECT count(*) FROM paxos.locks', 1);

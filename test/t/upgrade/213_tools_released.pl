@@ -22,7 +22,7 @@ sub get_it
 	$_->query('SELECT pg_advisory_unlock_all()'), $_->close for @s;
 	return $got;
 }
-$n[0]->poll_sql('SELECT protocol_version = 4 FROM paxos.status');
+$n[0]->poll_sql('SELECT protocol_version FROM paxos.status', $PaxosCluster::PROTOCOL);
 is(get_it(), 't t', 'an advisory lock is local until the last member has the script');
 my $with_position = 'CREATE TABLE c (id bigint PRIMARY KEY DEFAULT paxos_position()) USING paxos';
 $n[0]->fails($with_position, '55000', qr/paxos_ext/, 'a default calls a function that the script of one node does not make yet');

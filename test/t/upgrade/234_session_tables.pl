@@ -19,7 +19,7 @@ my ($n1, $n2, $n3) = $c->nodes;
 $n1->sql('CREATE TABLE t (id int PRIMARY KEY) USING paxos; INSERT INTO t VALUES (1)');
 $c->restart_all_with(undef);
 $_->sql('ALTER EXTENSION paxos_ext UPDATE') for $n1, $n2;
-$n1->poll_sql('SELECT protocol_version = 4 FROM paxos.status');
+$n1->poll_sql('SELECT protocol_version FROM paxos.status', $PaxosCluster::PROTOCOL);
 $n1->fails('SELECT paxos_session()', '55000', qr/paxos_ext/, 'the first session waits until all have the script');
 $n3->stop;
 my $id = $n1->sql("SELECT paxos_session_open('1 day')");

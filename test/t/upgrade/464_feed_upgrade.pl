@@ -23,7 +23,7 @@ my $waits = q{FROM pg_locks WHERE relation = 'paxos.notification'::regclass AND 
 $n1->poll_sql("SELECT count(*) > 0 $waits");
 my $began = $n1->sql('SELECT now()');
 $n1->poll_sql("SELECT count(*) > 0 $waits AND NOT granted AND now() > timestamptz '$began' + '300 ms'");
-is($updater->query(q{COMMIT; SELECT extversion FROM pg_extension WHERE extname = 'paxos_ext'}), '1.2', 'a notification does not cancel the update');
+is($updater->query(q{COMMIT; SELECT extversion FROM pg_extension WHERE extname = 'paxos_ext'}), $PaxosCluster::EXTENSION, 'a notification does not cancel the update');
 is($n1->sql("SELECT new FROM paxos_changes('person', $since) WHERE op = 'I'", user => 'ada'),
 	qq({"id": 1, "name": "a"}\n{"id": 2, "name": "b"}), 'a dropped column is removed from changes that 1.1 recorded');
 my $version = $n2->sql_after_barrier('SELECT xmin FROM person WHERE id = 1');
