@@ -81,6 +81,9 @@ PGFILEDESC = "paxos_ext - consensus-backed tables"
 here := $(dir $(lastword $(MAKEFILE_LIST)))
 DOCS := $(patsubst $(here)%,%,$(sort $(wildcard $(here)docs/*.md $(here)docs/*.svg)))
 
+# The programs to which it links.
+EXAMPLES := $(sort $(wildcard $(here)docs/examples/*.*))
+
 # What load balancers, Prometheus and Grafana are given, beside it.
 MONITORING := $(sort $(wildcard $(here)monitoring/*))
 
@@ -131,6 +134,12 @@ install-monitoring:
 	$(INSTALL_SCRIPT) $(filter-out %.yml %.json,$(MONITORING)) '$(DESTDIR)$(docdir)/$(docmoduledir)/monitoring/'
 .PHONY: install-monitoring
 
+install: install-examples
+install-examples:
+	$(MKDIR_P) '$(DESTDIR)$(docdir)/$(docmoduledir)/examples'
+	$(INSTALL_DATA) $(EXAMPLES) '$(DESTDIR)$(docdir)/$(docmoduledir)/examples/'
+.PHONY: install-examples
+
 all: $(PAXOSCTL)
 $(PAXOSCTL): $(PAXOSCTL_OBJS)
 	$(CC) $(CFLAGS) $^ $(LDFLAGS) $(LDFLAGS_EX) $(libpq) -lssl -lcrypto -o $@
@@ -156,7 +165,8 @@ uninstall: uninstall-docs
 uninstall-docs:
 	rm -f $(addprefix '$(DESTDIR)$(docdir)/$(docmoduledir)'/, $(notdir $(DOCS)))
 	rm -f $(addprefix '$(DESTDIR)$(docdir)/$(docmoduledir)'/monitoring/, $(notdir $(MONITORING)))
-	-rmdir '$(DESTDIR)$(docdir)/$(docmoduledir)/monitoring'
+	rm -f $(addprefix '$(DESTDIR)$(docdir)/$(docmoduledir)'/examples/, $(notdir $(EXAMPLES)))
+	-rmdir '$(DESTDIR)$(docdir)/$(docmoduledir)/monitoring' '$(DESTDIR)$(docdir)/$(docmoduledir)/examples'
 	-rmdir '$(DESTDIR)$(docdir)/$(docmoduledir)'
 .PHONY: uninstall-docs
 

@@ -13,6 +13,20 @@
  * node; so what the question depends on (what kind of command threw, what it said
  * of itself) outlives the abort, up to the next paxos_execute_begin().
  *
+ * Which errors are results:
+ * - SQLSTATE classes 21, 22, 23, 44 and P0, and 54000 are.  An error of class 42 is a result only if it follows from
+ *   the replicated catalog, or is one of the few that built-in functions raise about values
+ *   (paxos_error_of_values()).  Internal errors (XX000) that built-in data types raise about their arguments are
+ *   results, too.
+ * - Stack depth differs between nodes, so PostgreSQL's own error 54001 is not a result by itself.  From format
+ *   version 4 on, a command fails earlier, at a nesting limit that is measured on the text of its values
+ *   (command/nesting.c).  The rows that it computes must also be readable from their text form, and fit into a
+ *   write set (apply/limits.c).  The origin of a write set makes the same checks before it sends the set.
+ * - Errors that may occur on one node only are not results from format version 4 on, although their class is listed
+ *   above.  These are a regular expression that exhausts the stack or the memory, a locale or setting that the node
+ *   does not accept, and an allocation of an invalid size, which a damaged row can cause.  They are handled as in
+ *   protocol.md § 6.3.
+ *
  * State: that of the execution (apply/execution.h).
  */
 #include "postgres.h"

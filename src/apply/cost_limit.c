@@ -11,6 +11,10 @@
  * So their addresses are replaced in the compiled expression.  Functions that can take long with small arguments are
  * not sent at all (command/expression_write.c).
  *
+ * A value counts each time that it is read or computed.  Searching and numeric arithmetic count the product of the
+ * lengths of their arguments.  Equality, concatenation and other common functions count the sum, and the rest its
+ * square.
+ *
  * State: the cost of the current command.
  */
 #include "postgres.h"

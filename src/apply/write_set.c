@@ -42,6 +42,8 @@
  * fire triggers, and check foreign keys a second time; but logged as it does, for logical
  * decoding.
  *
+ * If the set names a row by two equal keys, such as 1.0 and 1.00, the row is applied once.
+ *
  * No state.
  */
 #include "postgres.h"

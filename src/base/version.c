@@ -34,6 +34,16 @@
  *
  * PAXOS_PRETEND_NEXT makes the same code as a later version, for tests of upgrades
  * (make PRETEND_NEXT=1); nothing but this file depends on it.
+ *
+ * Further rules:
+ * - The layout of values (header, batches, configurations) has its own version byte, which px_value_open checks.
+ *   It is 1.  A build that changes the layout must tie it to the version in use, as for commands.
+ * - The tables for sessions are created by the script of 1.1, which each node runs at its own time.  The first
+ *   session can be opened only if all reachable members have these tables (keeper/session.c).  A learner that lacks
+ *   them waits at that slot.
+ * - A node that is downgraded to 1.0 after the cluster has seen a write set with DDL, and is upgraded again while
+ *   another is in flight, can reach a different verdict on that set.  Operators are therefore told not to
+ *   downgrade.
  */
 #include "postgres.h"
 

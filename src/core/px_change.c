@@ -41,6 +41,21 @@
  * Why node ids ascend: px_config_removed() can then tell who was removed from
  * who is not heard of yet, without any list of the dead.
  *
+ * What the other members do:
+ * - A Prepare or PreVote from a node that is *known to be removed* is rejected, and the answer gives that reason.
+ *   From a node that is not known yet, these messages are handled normally, because the receiver may be the node
+ *   that lags.
+ * - Each acceptor durably stores the newest configuration that it knows to be chosen, whether or not it is applied,
+ *   and reports its slot in every answer.  The leader counts these reports.  A recorded configuration and all
+ *   earlier slots are known to be chosen, also after a restart.
+ * - A proposer learns of a watermark only after it has received the configurations below that watermark.  When its
+ *   leadership ends, it discards any configuration that its local acceptor does not know.  Otherwise its next
+ *   ballot would start below that slot, and two configurations would decide the slot.
+ * - A non-voting member without contact to a leader asks the other members what they know (PreVote), and fetches
+ *   those entries.  So does a voter that gets no majority.  For the same reason, the acceptor of a removed node
+ *   keeps answering as long as it runs.  A node that was *told* of its removal, but does not have that
+ *   configuration, keeps asking.  These requests raise no ballot.
+ *
  * Volatile.  When the leader crashes or is deposed, whoever leads next finds
  * the configuration among the values it recovers, or nobody ever does.
  */

@@ -20,6 +20,12 @@
  * The rest is economy.  Early learning costs a message for each slot, and reads can wait for slots in
  * flight.  So it is used only if the origin and the leader's majority are both distant.
  *
+ * A member is distant if, for four heartbeat intervals, all its answers have taken at least 2 ms longer than those
+ * of the leader's acceptor.
+ *
+ * Unlike Fast Paxos, this keeps the classic quorums and recovery.  It also leaves one process that orders and
+ * batches all commands, on which log time, the read index and group commit depend.
+ *
  * Volatile; it begins anew with each ballot.
  */
 #include "px_proposer_int.h"

@@ -13,6 +13,12 @@
  * candidates (protocol.md § 3.5), pre-vote keeps a node that was cut off from
  * disturbing a leader that works.
  *
+ * A witness waits two additional election timeouts before it becomes a candidate.  When it has led for that long,
+ * it hands over to a voter that has applied nearly all of the log, including a slot that was chosen under the
+ * witness's leadership.  Without the second condition, the witness and members that are all stuck at one slot would
+ * hand leadership to each other forever.  While there is no such voter, the witness continues to lead.  Because it
+ * may lead, it counts the batches of each origin like any other learner, but it executes no commands.
+ *
  * All times are of this node's clock.  A crash forgets everything in here.
  */
 #include <string.h>

@@ -18,6 +18,32 @@
  *
  * Not its business: which errors are the machine's, how records are stored and how members are
  * asked (learner/failure.c).
+ *
+ * A learner does not promise if it may have applied the command.  This covers every slot that was in its log at a
+ * crash, unless a promise was in force at that time.  The highest such slot is stored, so the restriction survives
+ * a later clean restart.
+ *
+ * Builds before 1.2 did not store that slot.  For their commands, the only node that declines to promise is the
+ * origin of a write set, if it has restarted since.
+ *
+ * Non-voting members are electors, and witnesses are not.  The decision:
+ * - If a member has truncated the slot and has no record of the command, a learner keeps its promise and loads a
+ *   snapshot.
+ * - If all electors have promised, some of them for an earlier command of the slot, it promises for the earliest
+ *   command, too.
+ * - The result is the SQLSTATE that all electors have promised with, or XX000 if they differ.  The failure is added
+ *   to the digest.
+ * - The record is flushed before the slot is applied, and kept until the slot is truncated.  A replay therefore
+ *   gives the same result.
+ * - A node that joins, or stops being a witness, is not an elector for earlier slots.  It therefore loads no
+ *   snapshot that is older than the chosen watermark at the time when a leader contacted it.
+ *
+ * An operator's order (paxos_fail_command()) replaces the missing promises, for any error.  The order is rejected
+ * if no majority of the voters answers, if a member that answers has applied the command or has not tried it yet,
+ * or if the command is a write set whose origin has not promised.
+ * - A member that receives the order before it applies the slot follows it.  A member that is already past the slot
+ *   is *overruled*.  It stops applying, rejects writes, serves no snapshots, and loads a snapshot from a member
+ *   that has confirmed.  Only then does it confirm.
  */
 #include "px_failure.h"
 

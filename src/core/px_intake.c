@@ -17,6 +17,9 @@
  * descriptors.  When either is full a batch is not taken and the mark stays,
  * so that its origin's resend brings it again.
  *
+ * The same rules apply to the leader's own batches.  If they are applied past its own mark, because a former leader
+ * had proposed them, the leader resends to itself.
+ *
  * Volatile; cleared whenever a ballot begins or ends.
  */
 #include <string.h>

@@ -1,7 +1,7 @@
 /*
  * px_job.c
  *	  A write set that a worker applies before its slot: the states of such a job, and who waits for whom
- *	  (heavy-work.md).
+ *	  (architecture.md § 6).
  *
  * No verdict depends on a job.  What must hold is that the set takes effect once on each node: the worker commits only in
  * its turn, and the learner applies the set itself only if the job has ended and the watermark has not moved.  So a job

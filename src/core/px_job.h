@@ -1,7 +1,7 @@
 /*
  * px_job.h
  *	  A write set that a worker applies before its slot: the states of such a job, and who waits for whom
- *	  (heavy-work.md).
+ *	  (architecture.md § 6).
  */
 #ifndef PX_JOB_H
 #define PX_JOB_H

@@ -2,6 +2,16 @@
  * px_keeper.c
  *	  Decisions about sessions with a time to live; what they are for is said in px_keeper.h.
  *
+ * Every command by which a keeper ends a session compares 'kept', the count of the session's moves.  So it affects
+ * neither a session that has moved, nor a later one with the same number.  A session that the keeper finds in the
+ * table, but not in its memory, gets no proof from that reading, because it may have been ended since.
+ *
+ * The served clock runs for two intervals after each heartbeat.  If the node gets a session with a shorter T, the
+ * clock runs for at most two of that session's intervals from then on.  The next heartbeat is sent before the clock
+ * stops, even if that session has ended.  Another node's silence counts only while the measuring node sends
+ * heartbeats at least as often as that node must, which it begins to do when two of that node's heartbeats are
+ * missing.
+ *
  * No state of its own.  Invariants that the caller relies on:
  * - The served clock never counts more than the node's own between two readings.
  * - A session's proof only grows, until it is struck out.  Behind that only a command that was sent

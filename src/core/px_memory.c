@@ -3,6 +3,15 @@
  *	  The decisions about amnesia (protocol.md § 10); what is remembered, kept and done
  *	  with them is said in px_memory.h.
  *
+ * Further rules:
+ * - What a node reports about itself while it may not vote is not remembered, because it may be a copy, and the
+ *   original would then be quarantined.  Such a node also does not report which configuration it has recorded,
+ *   because a leader relies on that report as on a vote (protocol.md § 7).
+ * - The log is evidence as well.  If it contains batches of this node with an incarnation that the node has not
+ *   reached, or with numbers that it has not assigned (px_proposer_foreign), the node was rolled back.
+ * - Two instances with the same incarnation come from a data directory and its copy.  The instance that is seen
+ *   second quarantines itself.
+ *
  * No state of its own.  What has been heard only grows, and a node compares it with
  * what it shows *after* it heard it: its own state only grows, too, so that a node
  * which has forgotten nothing never shows less.

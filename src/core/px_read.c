@@ -51,6 +51,20 @@
  * ones' no more: nobody can know it is chosen before this leader does, and
  * from then on only a majority of the new ones can elect another.
  *
+ * Sessions use a lease without asking the proposer:
+ * - The leader publishes the end of its lease.  Its sessions use the published chosen watermark as the read index,
+ *   and read the clock *after* they have read both values.  A pause in between is therefore harmless.  While the
+ *   read index is above the watermark, no lease is published for sessions.  They ask the proposer, which answers
+ *   without a confirmation when the index is chosen.
+ * - If a step of the proposer shortens the lease, this is published before any message of the step is sent.  An
+ *   extension of the lease is published only after the watermark of the same step.  A proposer clears the lease
+ *   first when it starts or exits.
+ * - A lease ends when its holder becomes a candidate again (protocol.md § 3, step 3).  An acceptor that has
+ *   promised the holder's next ballot therefore grants the lease that this ballot requests, even if it is shorter.
+ * - The acceptor lock orders promises and grants, but not the receipt of messages or their answers.  Once a Prepare
+ *   of another node has been promised because a lease had expired, the lease counts as expired for every later
+ *   Prepare, including one that was received while the lease was valid.
+ *
  * Volatile; the asker repeats a request after a time-out and to a new leader,
  * under its old number: any answer to that number is of after the asking.
  */

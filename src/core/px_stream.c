@@ -14,6 +14,33 @@
  *
  * Invariants 3 and 5 of protocol.md § 11 are made here and asserted:
  * px_stream_propose() is the one place where a slot gets a value, in order, once.
+ *
+ * Sending:
+ * - The leader of a server is always *thrifty*.  It sends a new value at once to its local acceptor, to as many
+ *   other voters as complete a majority, and to the members whose batches are in the value.  The other members
+ *   receive the value together with the notice that it is chosen, or with the next heartbeat.  If the majority
+ *   takes longer than twice its last round trip plus 2 ms, they receive it at once.  Streams stay contiguous, so
+ *   safety does not depend on this. (Moraru et al., "There Is More Consensus in Egalitarian Parliaments", § 4; Dean
+ *   and Barroso, "The Tail at Scale".)
+ * - Members report in their answers whether their sessions are waiting for changes.  While at most one slot is in
+ *   flight, such members receive the value and the notice as early as members whose batches are in the value.
+ * - Up to pipeline_depth slots are in flight.  While a slot is in flight, the next one starts no sooner than
+ *   pipeline_gap_us after it, and commands accumulate in the meantime.  Commands that cannot share a value (write
+ *   sets, § 6.1) get slots that start together, with one message and one flush per member.
+ * - The chosen watermark is sent with the next Accept.  If there is none, it is sent separately: at once to members
+ *   whose batches are in the newly chosen slots, and after tell_delay_us (5 ms on a server) to the others.
+ * - If a peer's unsent data exceeds a limit, or it leaves a message unanswered for four election timeouts, the
+ *   leader closes the connection and reconnects.
+ *
+ * Log time follows the leader's wall clock within these limits:
+ * - It is never lower than a timestamp that the leader has applied, counted as chosen, or assigned in this ballot.
+ *   Learners use the running maximum.
+ * - Let d be the time that the leader's own clock has counted since the last timestamp.  Log time advances by at
+ *   most 2d, and by at least d/2.  Without the lower bound, log time would stand still after the wall clock was set
+ *   back, and a table held by a dead node (protocol.md § 6.1) would stay held.
+ * - A leader that knows no such timestamp assigns 0 to slots above 1.
+ * - The timestamp of a recovered value counts only when that value is chosen.  A timestamp that was assigned in an
+ *   earlier ballot but not chosen is discarded.
  */
 #include <string.h>
 

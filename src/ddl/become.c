@@ -20,7 +20,7 @@
  *
  * CREATE TABLE AS makes an ordinary table in the first of them, and goes on like that.  So
  * the query is run once, and what goes wrong leaves no empty table behind.  If that table is
- * large, it is copied within the first transaction instead, which parallel apply workers apply (heavy-work.md).
+ * large, it is copied within the first transaction instead, which parallel apply workers apply (architecture.md § 6).
  *
  * What fails, and whoever dies, between them: the parts are given up through the log, and
  * then the table is what it was.  A crash: the same (apply/access_method.c).

@@ -1,6 +1,6 @@
 /*
  * heavy.c
- *	  Which DDL takes too long to be executed at its slot (heavy-work.md).
+ *	  Which DDL takes too long to be executed at its slot (architecture.md § 6).
  *
  * Such a statement becomes a step of a write set even in autocommit mode (ddl/retry.c), and the set is applied by
  * parallel apply workers.  The answer is an estimate of one node.  Either way the statement has the same result.

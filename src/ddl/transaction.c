@@ -28,6 +28,15 @@
  *	- What is decided between the commit's proposal and its slot is a matter of the window, where
  *	  definitions have a key in common (replicated/window.c).
  *
+ * At the slot:
+ * - DDL in the format of version 2 also changes the DDL key, but only if the key is already in the window.  In that
+ *   case a command of version 3 has put it there, so every node that applies slots is able to record it.  A set
+ *   with steps that does not find the key is *too old*.  It adds the key, and is proposed again.
+ * - Objects that the set creates get their ids from its slot, after the verdict and on all nodes.  Its keys are
+ *   computed from the provisional ids with which it was sent.
+ * - The learner cannot foresee a wait for a catalog row.  If one times out, it tries again, and the notifier aborts
+ *   the local transaction for which it then waits, unless that belongs to another database.
+ *
  * State: the set's, and whether the statement at hand is part of a transaction, which ddl/retry.c
  * finds out.  A crash takes the transaction along.
  */

@@ -6,7 +6,7 @@
  * extension or a built-in function, is part of many installations, and raises a warning.  With paxos.ddl = tables the
  * user asks for a local effect, and gets neither.
  *
- * docs/commands.md classifies every command, and a test compares it with what happens.
+ * docs/sql-support.md classifies every command, and a test compares it with what happens.
  *
  * No state.
  */

@@ -16,6 +16,11 @@
  * at hand, writes the records (acceptor/failure_record.c), and says what is going on.
  *
  * A restart of the learner finds its promise in the records, and goes on asking.
+ *
+ * The records are rows of paxos.verification, and the query is a call of paxos.verified(), both with a negative
+ * table_id.  Everything except the operator's function therefore works with the extension script of any version.  A
+ * member with the library of 1.1 never promises, and the others wait for it.  A witness that is down is known to be
+ * a witness only by nodes that have had contact with it since they started.
  */
 #include "postgres.h"
 

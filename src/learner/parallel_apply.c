@@ -1,6 +1,6 @@
 /*
  * parallel_apply.c
- *	  The learner starts parallel apply workers, gives them their turns, and ends them (heavy-work.md).
+ *	  The learner starts parallel apply workers, gives them their turns, and ends them (architecture.md § 6).
  *
  * Not its business: the states of a job (core/px_job.c), what a worker does
  * (learner/parallel_worker.c), and ending one that is in the way of a slot, which is done as for any session

@@ -1,7 +1,7 @@
 /*
  * parallel_worker.c
  *	  The process "paxos parallel apply": applies one heavy write set of another node before its slot, and commits
- *	  it in its turn (heavy-work.md).
+ *	  it in its turn (architecture.md § 6).
  *
  * It applies the set with the learner's code.  For the rest of the node it stands where the origin's session stands
  * on the origin: an undecided transaction that holds the locks of its changes, and gives way to earlier slots.  If no

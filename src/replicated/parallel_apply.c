@@ -1,7 +1,7 @@
 /*
  * parallel_apply.c
  *	  The write sets that this node applies before their slots, and what their origins hear of that
- *	  (heavy-work.md).
+ *	  (architecture.md § 6).
  *
  * The origin of a heavy write set asks the other members, through the mailbox, to apply it.  It repeats the
  * request until their workers are ready, and each request is answered with a report.  The first request makes a

@@ -21,7 +21,12 @@
  *
  * A part may hold tables (replicated/held.c).  A part with a large row arrives as several *fragments*,
  * each a part with its own number.  Readers get the whole as the last of them, and the others as empty.
- * The *announcement* of a heavy set is a fragment by itself, with a copy of the set (heavy-work.md).
+ * The *announcement* of a heavy set is a fragment by itself, with a copy of the set (architecture.md § 6).
+ *
+ * The window has no room for the keys of such a set, so it counts as a change to each of its tables as a whole.
+ * Locked rows of paxos.session and paxos.lock are an exception: the set repeats up to 256 keys of each.  From
+ * version 4 on, if a set is lost because of a key, its parts stay until its session gives up, so that it can be
+ * proposed again.
  *
  * Memory: a list of the sets there are, built from the table when the learner starts and
  * after an error; paxos.set_part has one entry in it for some hundred kilobytes.

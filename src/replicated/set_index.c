@@ -1,7 +1,7 @@
 /*
  * set_index.c
  *	  An index of the keys in the parts of a heavy write set, so that its certification does not grow with its size
- *	  (heavy-work.md).
+ *	  (architecture.md § 6).
  *
  * A set is certified if none of its keys was changed between its base and its slot.  A heavy set has millions of
  * keys, but only a few are changed in that time.  So the origin's session or the parallel apply worker puts the set's

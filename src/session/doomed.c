@@ -19,6 +19,13 @@
  * process without (it only ever rises while the process is registered).
  *
  * A crash clears all of it, with the sessions.
+ *
+ * Further rules:
+ * - Before the learner applies a set of its own node, it makes sure that no session is still waiting for that set.
+ * - A command that waits for its outcome holds no locks, and ignores a cancel that was sent before it released
+ *   them.
+ * - An autocommit statement whose outcome would be unknown, and that has changed nothing else, aborts its local
+ *   transaction and waits for the set's result.  If the set is certified, the learner has applied it by then.
  */
 #include "postgres.h"
 

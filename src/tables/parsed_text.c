@@ -6,6 +6,9 @@
  * PostgreSQL offers no hook around the cast, so its argument is evaluated separately and checked
  * against the nesting limit (command/nesting.c).
  *
+ * The check misses text that only a partition key or a domain constraint parses, and text behind a condition that
+ * would raise an error if PostgreSQL did not simplify it away.
+ *
  * State: which tables have no such expression, as most have none.  Relation cache invalidations
  * clear it.
  */

@@ -1,6 +1,6 @@
 /*
  * parallel_apply.c
- *	  The origin of a heavy write set waits until the other members have applied it (heavy-work.md).
+ *	  The origin of a heavy write set waits until the other members have applied it (architecture.md § 6).
  *
  * The set has been announced in the log, and is proposed after this wait.  A member that is not ready by then has to
  * finish at the slot, and its own sessions wait for that.  So the wait protects the other members' clients, and may

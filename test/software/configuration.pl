@@ -1,4 +1,4 @@
-# The program that docs/changes.md shows, as three services on three nodes.  A service is killed and started
+# The program docs/examples/follower.py, as three services on three nodes.  A service is killed and started
 # again, the node of another is killed, and for a while no changes are recorded: what each service uses last is
 # the table, and nothing that it has ever used was half of a transaction.
 #
@@ -15,7 +15,7 @@ use Test::More;
 plan skip_all => 'psycopg2 is not installed' if system(q{/usr/bin/python3 -c 'import psycopg2' 2>/dev/null}) != 0;
 
 my $page = PaxosCluster::Node::slurp("$FindBin::RealBin/../../docs/changes.md");
-my ($program) = $page =~ /^```python\n(.*?)^```/ms or die 'docs/changes.md has no Python';
+my $program = PaxosCluster::Node::slurp("$FindBin::RealBin/../../docs/examples/follower.py");
 my ($record) = $page =~ /^(SELECT paxos_record_changes\('paxos\.kv'.*)$/m or die 'docs/changes.md records no keys';
 my $c = PaxosCluster->new(nodes => 3);
 $c->await_followers;

@@ -1,4 +1,4 @@
-# The programs that docs/coordination.md shows, in Python and in Java, each run twice, through PgBouncer with a
+# The leader elections of docs/examples, in Python and in Java, each run twice, through PgBouncer with a
 # connection for each transaction: one leads.  It is paused in the middle of its work, and what it writes late is refused; its node
 # is cut off, and it stops before the other one begins.
 #
@@ -15,14 +15,12 @@ use Test::More;
 my $driver = '/usr/share/java/postgresql.jar';
 plan skip_all => 'PgBouncer, psycopg2 or pgJDBC is not installed' if !PgBouncer::is_installed() || system(q{python3 -c 'import psycopg2' 2>/dev/null}) != 0 || !-e $driver;
 
-my %program = PaxosCluster::Node::slurp("$FindBin::RealBin/../../docs/coordination.md") =~ /^```(python|java)\n(.*?)^```/msg;
 my $c = PaxosCluster->new(nodes => 3, relay => 1);
 $c->await_followers;
 my ($n1, $n2, $n3) = $c->nodes;
 my $pooled = PgBouncer::in_front_of($c, 5);
 
-spew($c, 'leader.py', $program{python});
-spew($c, 'Leader.java', $program{java});
+spew($c, $_, PaxosCluster::Node::slurp("$FindBin::RealBin/../../docs/examples/$_")) for qw(leader.py Leader.java);
 
 # Work of two kinds: a row of a table, and a line of a file, which no fence protects.
 spew($c, 'candidate.py', <<'PY');

@@ -1,5 +1,5 @@
 # The process that receives a follower's request for a read index answers it, without the leader's proposer
-# (protocol.md section 9, "At once"); and paxos.forward_batches() takes nothing that is no Forward.
+# (protocol.md section 9); and paxos.forward_batches() takes nothing that is no Forward.
 #
 # Fails without read_at_once() in acceptor/forward.c.
 use strict;

@@ -33,7 +33,7 @@ cmp_ok(scalar keys %seen, '>', 1000, 'most calls have succeeded');
 is(join(' ', grep { $seen{$_} > 1 } keys %seen), '', 'no number has come twice');
 
 # Without cluster-wide table locks, DDL cancels the statements that are in its way.  A call that was planned before the
-# first sequence became ordered is rejected (docs/whole-database.md).
+# first sequence became ordered is rejected (docs/limits.md).
 is(join("\n", grep { !/ (?:40001|40003|57014):| 0A000: ordered sequence "s" cannot be used/ } @errors), '', 'there were no other errors');
 $cluster->same_everywhere('SELECT count(*), sum(id) FROM t', 'the nodes are equal');
 

@@ -86,11 +86,6 @@ for my $name (sort grep { $relation{$_}{users} } keys %relation)
 }
 is(join("\n", grep { !$relation{s/^paxos\.//r} } grep { /^paxos\./ } keys %part), '', 'no view is there that does not exist');
 
-# Everything else is named as internal.
-my %internal = map { $_ => 1 } $section{'Internal parts'} =~ /`paxos\.(\w+)`/g;
-my %inside = map { $_ => 1 } split(/\n/, $n->sql("SELECT proname FROM pg_proc WHERE pronamespace = 'paxos'::regnamespace")), grep { !$relation{$_}{users} } keys %relation;
-is(join("\n", sort keys %internal), join("\n", sort keys %inside), 'internal parts are named, and no others');
-
 # ---- settings ------------------------------------------------------------------------------
 my $settings = PaxosCluster::Node::slurp("$docs/settings.md");
 my %described = map { /^\| `(paxos\.\w+)` \| ([^|]*?) ?\| ([^|]*?) ?\| (\w+) \|/ ? ($1 => "$2, $3, $4") : () } split /\n/, $settings;
@@ -126,6 +121,9 @@ for my $block ($page =~ /^```sql\n(.*?)^```/msg)
 }
 cmp_ok(scalar(@examples), '>=', scalar(keys %function), 'there are ' . @examples . ' examples');
 for my $name (sort keys %function) { ok((grep { $_->{sql} =~ /\b\Q$name\E\(/ } @examples), "one of them calls $name()"); }
+
+# Every view can be read, although the page has no example of that.
+unshift @examples, map { +{ sql => "SELECT * FROM $_", on => 'db1' } } sort grep { /^paxos\./ } keys %part;
 
 # What an example says has happened before it.
 my $copied = sub {

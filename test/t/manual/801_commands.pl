@@ -1,4 +1,4 @@
-# docs/commands.md classifies every command tag of PostgreSQL, and each command does what the page says:
+# docs/sql-support.md classifies every command tag of PostgreSQL, and each command does what the page says:
 # it changes another node, changes none, warns, or fails with a reason.
 use strict;
 use warnings;
@@ -6,10 +6,13 @@ use FindBin;
 use PaxosCluster;
 use Test::More;
 
-my (%class_of, $class);
-for (split /\n/, PaxosCluster::Node::slurp("$FindBin::RealBin/../../../docs/commands.md"))
+# PostgreSQL defines these tags, but has no such commands.
+my %class_of = map { $_ => 'no command' } 'ALTER ACCESS METHOD', 'ALTER CAST', 'ALTER CONSTRAINT', 'ALTER TRANSFORM', 'CLOSE', 'COPY FROM',
+  'CREATE CONSTRAINT', 'CREATE ROUTINE', 'DISCARD', 'DROP CONSTRAINT', 'LOGIN';
+my $class;
+for (split /\n/, PaxosCluster::Node::slurp("$FindBin::RealBin/../../../docs/sql-support.md"))
 {
-	$class = lc $1 if /^## (.*)/;
+	$class = lc $1 if /^### (.*)/;
 	my ($cell) = /\| ((?:`[A-Z ]+`(?:, )?)+) \|$/ or next;
 	for my $tag ($cell =~ /`(.*?)`/g)
 	{
@@ -77,7 +80,7 @@ while (my $line = <DATA>)
 	is(observe($sql // $line), $class_of{$tag}, $tag);
 	$tried{$tag} = 1;
 }
-is(join(', ', grep { !$tried{$_} && $class_of{$_} ne 'other tags' } @tags), '', 'every command has been tried');
+is(join(', ', grep { !$tried{$_} && $class_of{$_} ne 'no command' } @tags), '', 'every command has been tried');
 
 # What the page says beside its tables.
 is(observe($_), 'rejected', $_) for 'CREATE TYPE base', 'SELECT lo_create(0)', q{SELECT lo_from_bytea(0, 'x')};
