@@ -41,9 +41,10 @@
  * An operator's order (paxos_fail_command()) replaces the missing promises, for any error.  The order is rejected
  * if no majority of the voters answers, if a member that answers has applied the command or has not tried it yet,
  * or if the command is a write set whose origin has not promised.
- * - A member that receives the order before it applies the slot follows it.  A member that is already past the slot
- *   is *overruled*.  It stops applying, rejects writes, serves no snapshots, and loads a snapshot from a member
- *   that has confirmed.  Only then does it confirm.
+ *
+ * A member that receives the order before it applies the slot follows it.  A member that is already past the slot
+ * is *overruled*.  It stops applying, rejects writes, serves no snapshots, and loads a snapshot from a member
+ * that has confirmed.  Only then does it confirm.
  */
 #include "px_failure.h"
 
