@@ -609,6 +609,7 @@ sub stop_all
 	for my $n ($self->nodes, @{ $self->{copies} // [] })
 	{
 		$n->sigcont if $n->{stopped};
+		$n->{ended} = 1 if $n->{installed} && $n->{running} && ($n->postmaster_pid // '') eq $n->{pid};
 		$n->kill9 if $n->{running};
 		$n->forget_memory;
 	}
@@ -632,7 +633,12 @@ END
 	# Keep the directories of a test that failed: its logs say why.
 	if ($status == 0 && Test::More->builder->is_passing && !$ENV{PAXOS_KEEP})
 	{
+		$_->leave_databases for grep { $_->{ended} } map { $_->nodes } @living;
 		system('rm', '-rf', $_->{dir}) for @living;
+	}
+	else
+	{
+		print STDERR "# servers kept in $_->{dir}\n" for @living;
 	}
 	$? = $status;
 }
@@ -710,6 +716,30 @@ sub install_in
 	return;
 }
 
+# Copying and removing the files of the databases is a quarter of what a short test costs, and most of them never change.  So
+# a server whose processes have all ended leaves its directory "base" to a later one.
+sub leave_databases
+{
+	my ($self) = @_;
+	mkdir "$work/spare";
+	rename $self->datadir . '/base', "$work/spare/$self->{port}";
+	return;
+}
+
+# Takes such a directory, and removes all that is not as in the original.  A copy has the modification time of its original.
+sub reuse_databases
+{
+	my ($self, $original) = @_;
+	my $datadir = $self->datadir;
+	my $state = sub { join ' ', map { $_ // '' } (Time::HiRes::lstat($_[0]))[ 2, 3, 7, 9 ] };    # mode, links, size, time
+	mkdir $datadir or return;
+	List::Util::any { rename $_, "$datadir/base" } glob "$work/spare/*" or return;
+	my @changed = grep { !-d $original . substr($_, length $datadir) } glob "$datadir/base/*";
+	push @changed, grep { $state->($_) ne $state->($original . substr($_, length $datadir)) } glob "$datadir/base/*/*";
+	unlink $_ or system('rm', '-rf', $_) == 0 or die "cannot remove $_\n" for reverse @changed;
+	return;
+}
+
 # What initdb makes is made once for each set of options, with and without the extension, and copied; but no two servers may
 # have the same system identifier, which stands at the head of pg_control.
 sub make_datadir
@@ -725,7 +755,8 @@ sub make_datadir
 		unlink glob "$self->{dir}/made/pg_wal/0*";    # pg_resetwal replaces it
 		rename "$self->{dir}/made", $made or -d $made or die "$made: $!\n";    # or another test was quicker
 	}
-	system('cp', '-a', $made, $self->datadir) == 0 or die "cannot copy $made\n";
+	$self->reuse_databases($made) if $self->{installed};
+	system('cp', '-auT', $made, $self->datadir) == 0 or die "cannot copy $made\n";
 	open my $f, '+<', $self->datadir . '/global/pg_control' or die $!;
 	print $f pack 'VV', map { int(rand(2**31)) } 1, 2;
 	close $f;
@@ -855,6 +886,7 @@ sub start
 		'-w', '-t', $PaxosCluster::PATIENCE, ($opt{arguments} ? ('-o', $opt{arguments}) : ()), 'start');
 	return 0 if !$ok;
 	$self->{running} = 1;
+	$self->{ended} = 0;
 	$self->{stopped} = 0;
 	$self->{pid} = $self->postmaster_pid;
 	return 1;
