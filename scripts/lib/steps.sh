@@ -31,7 +31,7 @@ count() {				# log
 
 record() {				# name passed failed status seconds
 	echo "${suite_of[$1]:-$1} $1 $2 $3" >>"$WORK/results"
-	printf '%-28s%5d passed %3d failed %5d s\n' "$1" "$2" "$3" "$5"
+	printf '%-27s %5d passed %3d failed %5d s\n' "$1" "$2" "$3" "$5"
 	if [ "$4" = 124 ]; then say "  ended at its time limit"; fi
 }
 
@@ -54,7 +54,7 @@ has_failed() { failures | grep -xF "$1" >/dev/null; }
 # Shows what a test wants to be read even when it passes, and what has failed.
 excerpt() {				# name
 	local log=$WORK/$1.log
-	sed -n 's/^# report: /  /p' "$log"
+	sed -n 's/^# report: /  /p; s/^ *UNSTEADY/UNSTEADY/p; s/^left out: /  &/p' "$log"
 	has_failed "$1" || return 0
 	grep -nE '^not ok|^#|FAILED|[Ff]ailed|ERROR|error:|runtime error|AddressSanitizer|Assert' "$log" | head -40 | sed 's/^/  /' || true
 	say "  (last lines of $1)"
