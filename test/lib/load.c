@@ -6,13 +6,16 @@
  *	  was acknowledged must be there, once; whatever is unknown may be there,
  *	  once; whatever was refused must not be there.
  *
- * usage: load -q STATEMENT -o FILE [-n PER_NODE] [-s SECONDS] [-m MAX] CONNINFO...
+ * usage: load -q STATEMENT... -o FILE [-n PER_NODE] [-s SECONDS] [-m MAX] CONNINFO...
  *
  * STATEMENT has two parameters, $1::int the number of the client and $2::int
  * the number of its operation, never used twice; it returns one row whose first
  * column is the boolean "applied".  Clients are numbered 0, 1, 2 ... and client
  * i talks to the i-th conninfo, modulo their number.  Runs until SECONDS have
  * passed, each client has done MAX operations, or SIGTERM.
+ *
+ * With several -q, an operation is a transaction block: they begin with BEGIN
+ * and end with COMMIT, and need not use the parameters.  It is not retried.
  *
  * One line each, times in seconds of CLOCK_MONOTONIC:
  *
@@ -35,7 +38,11 @@
 
 #include "libpq-fe.h"
 
-static const char *statement;
+#define MAX_STATEMENTS 16
+#define INT4OID 23
+
+static const char *statements[MAX_STATEMENTS];
+static int n_statements;
 static long max_operations;
 static FILE *out;
 static pthread_mutex_t out_lock = PTHREAD_MUTEX_INITIALIZER;
@@ -75,6 +82,26 @@ record(const Client *c, long operation, char outcome, double started, const char
 	pthread_mutex_unlock(&out_lock);
 }
 
+/* Returns the result of the last statement, or of the one that has failed. */
+static PGresult *
+execute(PGconn *conn, const char *const *values)
+{
+	static const Oid types[2] = {INT4OID, INT4OID};
+	PGresult *result = NULL;
+
+	for (int i = 0; i < n_statements; i++)
+	{
+		PQclear(result);
+		result = PQexecParams(conn, statements[i], 2, n_statements > 1 ? types : NULL, values, NULL,
+							  NULL, 0);
+		if (PQresultStatus(result) == PGRES_FATAL_ERROR)
+			break;
+	}
+	if (PQtransactionStatus(conn) == PQTRANS_INERROR)
+		PQclear(PQexec(conn, "ROLLBACK"));
+	return result;
+}
+
 static void *
 client_main(void *arg)
 {
@@ -105,9 +132,12 @@ client_main(void *arg)
 		snprintf(number, sizeof(number), "%d", c->number);
 		snprintf(count, sizeof(count), "%ld", operation);
 		started = now();
-		result = PQexecParams(conn, statement, 2, NULL, values, NULL, NULL, 0);
+		result = execute(conn, values);
 		if (PQresultStatus(result) == PGRES_TUPLES_OK && PQntuples(result) == 1)
 			record(c, operation, PQgetvalue(result, 0, 0)[0] == 't' ? 'A' : 'F', started, "-");
+		else if (PQresultStatus(result) == PGRES_COMMAND_OK &&
+				 strcmp(PQcmdStatus(result), "COMMIT") == 0)
+			record(c, operation, 'A', started, "-");
 		else
 		{
 			const char *sqlstate = PQresultErrorField(result, PG_DIAG_SQLSTATE);
@@ -154,7 +184,9 @@ main(int argc, char **argv)
 		switch (option)
 		{
 			case 'q':
-				statement = optarg;
+				if (n_statements == MAX_STATEMENTS)
+					return 2;
+				statements[n_statements++] = optarg;
 				break;
 			case 'o':
 				file = optarg;
@@ -172,10 +204,10 @@ main(int argc, char **argv)
 				return 2;
 		}
 	}
-	if (statement == NULL || file == NULL || optind == argc)
+	if (n_statements == 0 || file == NULL || optind == argc)
 	{
 		fprintf(stderr,
-				"usage: load -q STATEMENT -o FILE [-n N] [-s SECONDS] [-m MAX] CONNINFO...\n");
+				"usage: load -q STATEMENT... -o FILE [-n N] [-s SECONDS] [-m MAX] CONNINFO...\n");
 		return 2;
 	}
 	out = fopen(file, "w");

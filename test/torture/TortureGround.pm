@@ -6,7 +6,7 @@ TortureGround - where the servers of a torture run live: network, disk, clock.
 Two grounds with one interface:
 
 - TortureGround::Namespaces, for root.  The run has already been put into
-  namespaces of its own (mounts, processes, IPC, network; scripts/torture does it),
+  namespaces of its own (mounts, processes, IPC, network; enter_namespaces() does it),
   so whatever is made here is gone when its first process ends, however it ends:
   nothing is left on the machine even after kill -9.  Each node has a network
   namespace in it, tied by a veth pair to a bridge, and its data directory on
@@ -28,6 +28,44 @@ package TortureGround;
 
 use strict;
 use warnings;
+use POSIX ();
+
+# Goes on in a child that is the first process of new namespaces, and passes signals
+# on to it.  Returns in the child, or, where namespaces cannot be made, why not.
+sub enter_namespaces
+{
+	return 'only root may make namespaces' if $> != 0;
+	my $refused = 253;		# a test exits with the number of its failures
+	my $flags = 0x00020000 | 0x08000000 | 0x20000000 | 0x40000000;		# mounts, IPC, processes, network
+	my $pid = fork() // die "fork: $!\n";
+	if ($pid == 0)
+	{
+		# Of our own: what it makes is seen by nobody else.
+		POSIX::_exit($refused) if syscall(272, $flags) != 0;
+		my $first = fork() // POSIX::_exit($refused);
+		if ($first == 0)
+		{
+			syscall(157, 1, 9, 0, 0, 0);		# who started us ends: SIGKILL
+			system('mount', '--make-rprivate', '/') == 0 && system('mount', '-t', 'proc', 'proc', '/proc') == 0 or POSIX::_exit($refused);
+			return undef;
+		}
+		$SIG{$_} = sub { kill $_[0], $first } for qw(INT TERM HUP);
+		1 until waitpid($first, 0) == $first;
+		POSIX::_exit($? & 127 ? 2 : $? >> 8);
+	}
+	$SIG{$_} = sub { kill $_[0], $pid } for qw(INT TERM HUP);
+	1 until waitpid($pid, 0) == $pid;
+	my $status = $? & 127 ? 2 : $? >> 8;
+	return 'namespaces are not allowed here' if $status == $refused;
+	exit $status;
+}
+
+# Orphans of our servers become our children, so that their ends are noticed (in
+# a process namespace of our own we are the first process anyway).
+sub adopt_orphans
+{
+	syscall(157, 36, 1, 0, 0, 0) if $^O eq 'linux' && (POSIX::uname())[4] eq 'x86_64';
+}
 
 # Faults of the catalogue need these; value: how it is done here.
 sub can { my ($self, $feature) = @_; return $self->{features}{$feature}; }

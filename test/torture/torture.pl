@@ -33,13 +33,13 @@ use lib "$FindBin::Bin/../lib", $FindBin::Bin;
 use Getopt::Long;
 use POSIX qw(:sys_wait_h strftime);
 use Time::HiRes qw(usleep time);
+use TortureGround;
 
 my %o = (time => 60, seed => 1, nodes => 3, clients => 4, user => (getpwuid $>)[0]);
 GetOptions(\%o, 'time=i', 'seed=i', 'nodes=i', 'bin=s', 'kinds=s', 'loopback', 'witness', 'replicated', 'brisk', 'plan', 'clients=i', 'user=s') or exit 2;
-my $why_loopback = $o{loopback} ? 'as asked' : $> != 0 ? 'only root may make namespaces' : enter_namespaces();
+my $why_loopback = $o{loopback} ? 'as asked' : TortureGround::enter_namespaces();
 $o{loopback} = 1 if $why_loopback;
 require PaxosCluster;
-require TortureGround;
 require Nemesis;
 require TortureWork;
 require TortureReport;
@@ -68,9 +68,7 @@ my ($cluster, $ground, $work, @wrong, $interrupted);
 sub wrong { push @wrong, $_[0]; say_("WRONG: $_[0]"); }
 $SIG{INT} = $SIG{TERM} = $SIG{HUP} = sub { $interrupted = shift; die "interrupted\n"; };
 
-# Orphans of our servers become our children, so that their ends are noticed (in
-# a process namespace of our own we are the first process anyway).
-syscall(157, 36, 1, 0, 0, 0) if $^O eq 'linux' && (POSIX::uname())[4] eq 'x86_64';
+TortureGround::adopt_orphans();
 
 my $status = eval { main(); 1 } ? (@wrong ? 1 : 0) : do {
 	my $e = $@;
@@ -215,32 +213,4 @@ sub leader
 		($best, $ballot) = ($n, $r->{out}) if $r->{ok} && $r->{out} =~ /^\d+$/ && $r->{out} > $ballot;
 	}
 	return $best;
-}
-
-# Goes on in a child that is the first process of new namespaces, and passes signals
-# on to it.  Returns in the child, or, where namespaces cannot be made, why not.
-sub enter_namespaces
-{
-	my $flags = 0x00020000 | 0x08000000 | 0x20000000 | 0x40000000;		# mounts, IPC, processes, network
-	my $pid = fork() // die "fork: $!\n";
-	if ($pid == 0)
-	{
-		# Of our own: what it makes is seen by nobody else.
-		POSIX::_exit(3) if syscall(272, $flags) != 0;
-		my $first = fork() // POSIX::_exit(3);
-		if ($first == 0)
-		{
-			syscall(157, 1, 9, 0, 0, 0);		# who started us ends: SIGKILL
-			system('mount', '--make-rprivate', '/') == 0 && system('mount', '-t', 'proc', 'proc', '/proc') == 0 or POSIX::_exit(4);
-			return undef;
-		}
-		$SIG{$_} = sub { kill $_[0], $first } for qw(INT TERM HUP);
-		1 until waitpid($first, 0) == $first;
-		POSIX::_exit($? & 127 ? 2 : $? >> 8);
-	}
-	$SIG{$_} = sub { kill $_[0], $pid } for qw(INT TERM HUP);
-	1 until waitpid($pid, 0) == $pid;
-	my $status = $? & 127 ? 2 : $? >> 8;
-	return 'namespaces are not allowed here' if $status == 3 || $status == 4;
-	exit $status;
 }
