@@ -28,6 +28,7 @@
 #include "hooks/own_tables.h"
 #include "hooks/query.h"
 #include "hooks/row_digest.h"
+#include "hooks/transparent_read.h"
 #include "hooks/user_code.h"
 #include "locks/access_method.h"
 #include "tables/own_triggers.h"
@@ -104,6 +105,7 @@ analyze(ParseState *state, Query *query, JumbleState *jumble)
 {
 	if (previous_analyze)
 		previous_analyze(state, query, jumble);
+	paxos_transparent_before_plan();
 
 	/* Statements that hold a query have had it analyzed with them. */
 	if (query->commandType == CMD_UTILITY)

@@ -649,6 +649,7 @@ wait_before_start(QueryDesc *query)
 		if (can_defer_wait(query))
 			return true;
 		freshen(query);
+		paxos_transparent_check_plan();
 	}
 	else if (!paxos_trying && can_be_fresh(query) && reads_definitions(query->plannedstmt) &&
 			 paxos_member_here() &&

@@ -15,7 +15,8 @@
  *
  * These waits are skipped on a node that is unavailable (hooks/availability.c).  A statement that reads a
  * consensus table then still waits in the executor, or fails there.  A name that is not found gives
- * 57P03, because the object may well exist.
+ * 57P03, because the object may well exist.  So does DDL that the node applies while the statement waits: it
+ * may need the statement's locks (session/doomed.c), or have outdated its plan.
  *
  * The client has sent a message before the server begins to process it.  So one read index serves
  * everything that the message does: all statements of a simple query, and all queries of their functions
@@ -27,6 +28,7 @@
 
 #include "access/xact.h"
 #include "miscadmin.h"
+#include "utils/inval.h"
 #include "utils/snapmgr.h"
 
 #include "base/settings.h"
@@ -35,6 +37,7 @@
 #include "hooks/read_consistency.h"
 #include "hooks/transparent_read.h"
 #include "net/client_input.h"
+#include "session/doomed.h"
 #include "session/wait.h"
 
 /* The last wait: for which message, and the slot that was applied after it. */
@@ -47,6 +50,9 @@ static bool request_has_waited = false;
 
 /* The wait before the current request has failed. */
 static bool node_is_unavailable = false;
+
+/* Then: the slot that had been applied before the latest query was planned. */
+static px_slot planned_at = 0;
 
 static bool snapshot_is_valid = false;
 
@@ -98,6 +104,28 @@ paxos_statement_try_read_index(void)
 		return false;
 	waited_for = GetCurrentStatementStartTimestamp();
 	return true;
+}
+
+/* ---- plans that were made before the node had caught up ---- */
+
+void
+paxos_transparent_before_plan(void)
+{
+	if (!node_is_unavailable)
+		return;
+	planned_at = paxos_applied_here();
+	AcceptInvalidationMessages();
+}
+
+/* A plan's locks do not keep DDL from replacing a function, or from attaching a partition. */
+void
+paxos_transparent_check_plan(void)
+{
+	if (node_is_unavailable && message_has_waited() &&
+		Min(paxos_queue_defined(), read_index) > planned_at)
+		ereport(ERROR, (errcode(ERRCODE_CANNOT_CONNECT_NOW),
+						errmsg("the statement was planned before this node had caught up with DDL"),
+						errhint("Retry the transaction.")));
 }
 
 /* ---- transaction snapshots ---- */
@@ -222,8 +250,12 @@ paxos_transparent_before_request(bool simple_query)
 		request_has_waited = simple_query;
 		snapshot_is_valid = snapshot_is_valid || !FirstSnapshotSet;
 	}
-	else
-		node_is_unavailable = !paxos_lacks_extension();
+	else if (!paxos_lacks_extension())
+	{
+		node_is_unavailable = true;
+		planned_at = paxos_applied_here();
+		paxos_began_behind |= !IsTransactionOrTransactionBlock();
+	}
 }
 
 void
@@ -239,6 +271,7 @@ void
 paxos_transparent_after_request(void)
 {
 	simple_request = request_has_waited = node_is_unavailable = false;
+	paxos_began_behind &= IsTransactionOrTransactionBlock();
 	snapshot_is_valid = snapshot_is_valid && FirstSnapshotSet;
 	if (error_context_stack == &missing_name_callback)
 		error_context_stack = missing_name_callback.previous;

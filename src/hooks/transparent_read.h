@@ -26,6 +26,11 @@ extern void paxos_transparent_begin_request(void);
 /* Before every ReadyForQuery. */
 extern void paxos_transparent_after_request(void);
 
+/* ---- for hooks/query.c ---- */
+
+/* To be called when a statement has been analyzed. */
+extern void paxos_transparent_before_plan(void);
+
 /* ---- for hooks/read_consistency.c ---- */
 
 /* The read index for the client's current statement, which this node has applied on return. */
@@ -33,6 +38,9 @@ extern px_slot paxos_statement_read_index(void);
 
 /* The same, but an unavailable node raises no error, and returns false. */
 extern bool paxos_statement_try_read_index(void);
+
+/* To be called when a query has waited.  Raises 57P03 if its plan may lack DDL that the wait has brought. */
+extern void paxos_transparent_check_plan(void);
 
 /* To be called after BEGIN, SET and the like, which may be followed by a transaction's snapshot. */
 extern void paxos_transparent_after_utility(const PlannedStmt *pstmt, const char *query_string);

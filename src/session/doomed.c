@@ -53,6 +53,9 @@
  * takes its time. */
 #define CANCEL_AGAIN_US UINT64CONST(100000)
 
+#define CONFLICT_MESSAGE "could not serialize access due to a concurrent change on another node"
+#define MISSED_DDL_MESSAGE "this node is catching up with DDL that concerns the transaction"
+
 typedef struct Entry
 {
 	int pid; /* 0: no transaction of ours */
@@ -77,6 +80,7 @@ typedef struct Doomed
 static Doomed *doomed = NULL;
 
 /* this process */
+bool paxos_began_behind = false;
 static bool registered = false;
 static px_usec registered_at = 0;
 static px_usec heard_at = 0;
@@ -196,7 +200,9 @@ paxos_doomed_caused(const ErrorData *error)
 	if (error->message_id == NULL)
 		return false;
 	if (error->sqlerrcode == ERRCODE_T_R_SERIALIZATION_FAILURE)
-		return strcmp(error->message_id, PAXOS_DOOMED_MESSAGE) == 0;
+		return strcmp(error->message_id, CONFLICT_MESSAGE) == 0;
+	if (error->sqlerrcode == ERRCODE_CANNOT_CONNECT_NOW)
+		return strcmp(error->message_id, MISSED_DDL_MESSAGE) == 0;
 	return error->sqlerrcode == ERRCODE_QUERY_CANCELED &&
 		   strcmp(error->message_id, "canceling statement due to user request") == 0 &&
 		   paxos_doomed_canceled();
@@ -294,14 +300,34 @@ paxos_doomed_had_no_effect(void)
 	committed_in = committed_before;
 }
 
+int
+paxos_err_missed_ddl(void)
+{
+	errcode(ERRCODE_CANNOT_CONNECT_NOW);
+	errmsg(MISSED_DDL_MESSAGE);
+	errdetail("The node was not up to date when the transaction began.");
+	return errhint("Retry the transaction on another node, or later.");
+}
+
+/* The learner needs a transaction's lock for a row, and any other lock for DDL. */
+int
+paxos_err_doomed(void)
+{
+	if (paxos_began_behind && my_entry()->canceled_for.locktag_type != LOCKTAG_TRANSACTION)
+		return paxos_err_missed_ddl();
+	errcode(ERRCODE_T_R_SERIALIZATION_FAILURE);
+	errmsg(CONFLICT_MESSAGE);
+	errdetail(PAXOS_DOOMED_DETAIL);
+	return errhint("The transaction might succeed if retried.");
+}
+
 void
 paxos_doomed_raise(void)
 {
 	/* the cancellation that came with the mark has done its work */
 	paxos_cancel_postpone();
 	pg_atomic_fetch_add_u64(&paxos_shared->n_conflicts, 1);
-	ereport(ERROR, (errcode(ERRCODE_T_R_SERIALIZATION_FAILURE), errmsg(PAXOS_DOOMED_MESSAGE),
-					errdetail(PAXOS_DOOMED_DETAIL), errhint(PAXOS_DOOMED_HINT)));
+	ereport(ERROR, paxos_err_doomed());
 }
 
 void

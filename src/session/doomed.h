@@ -67,10 +67,16 @@ extern void paxos_doomed_decided(void);
 /* That command has failed, so it is no reason against a retry after all. */
 extern void paxos_doomed_had_no_effect(void);
 
-/* 40001. */
-#define PAXOS_DOOMED_MESSAGE "could not serialize access due to a concurrent change on another node"
+/* The running transaction has begun on a node that may have lacked acknowledged DDL (hooks/transparent_read.c). */
+extern bool paxos_began_behind;
+
+/* For ereport(): 57P03, because such a transaction has met that DDL. */
+extern int paxos_err_missed_ddl(void);
+
+/* For ereport(): why the learner has canceled the transaction.  40001, or the error above. */
+extern int paxos_err_doomed(void);
+
 #define PAXOS_DOOMED_DETAIL "The transaction blocked the replication of a committed change."
-#define PAXOS_DOOMED_HINT "The transaction might succeed if retried."
 extern void paxos_doomed_raise(void) pg_attribute_noreturn();
 
 /*

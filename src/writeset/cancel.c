@@ -76,18 +76,9 @@ is_learners(void)
 }
 
 static void
-rename_error(void)
-{
-	errcode(ERRCODE_T_R_SERIALIZATION_FAILURE);
-	errmsg(PAXOS_DOOMED_MESSAGE);
-	errdetail(PAXOS_DOOMED_DETAIL);
-	errhint(PAXOS_DOOMED_HINT);
-}
-
-static void
 rename_cancellation(void)
 {
-	rename_error();
+	paxos_err_doomed();
 	paxos_doomed_heard(true);
 }
 
@@ -129,7 +120,7 @@ at_error(void *arg)
 	if (depth == 0 && is_learners())
 		rename_cancellation();
 	else if (paxos_idle_explains_error())
-		rename_error();
+		paxos_err_doomed();
 }
 
 static ErrorContextCallback lowest = {.callback = at_error};

@@ -59,6 +59,7 @@ perform(void)
 	{
 		/* Another error would come again, and keep the session from dropping the table. */
 		interrupted = geterrcode() == ERRCODE_QUERY_CANCELED ||
+					  geterrcode() == ERRCODE_CANNOT_CONNECT_NOW ||
 					  geterrcode() == ERRCODE_T_R_SERIALIZATION_FAILURE;
 		PG_RE_THROW();
 	}

@@ -260,6 +260,8 @@ static void raise_definition_changed(void) pg_attribute_noreturn();
 static void
 raise_definition_changed(void)
 {
+	if (paxos_began_behind)
+		ereport(ERROR, paxos_err_missed_ddl());
 	ereport(ERROR, (errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
 					errmsg("could not serialize access due to concurrent DDL on another node"),
 					errhint("The statement might succeed if retried.")));
