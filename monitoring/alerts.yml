@@ -4,7 +4,7 @@ groups:
   - name: paxos_ext
     rules:
       - alert: PaxosAlarm
-        expr: paxos_alarm_raised{alarm!~"member unreachable|no failure tolerated|login failed"} > 0
+        expr: paxos_alarm_raised{alarm!~"member unreachable|member unfit|no failure tolerated|login failed"} > 0
         labels: {severity: critical}
         annotations:
           summary: '{{ $labels.instance }} has the alarm "{{ $labels.alarm }}"'
@@ -16,6 +16,13 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} cannot reach a member"
           description: "SELECT * FROM paxos.cluster on that node shows which member, and why."
+      - alert: PaxosMemberUnfit
+        expr: max by (job) (paxos_alarm_raised{alarm="member unfit"}) > 0
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "A member of {{ $labels.job }} is unfit, and takes no writes"
+          description: "SELECT * FROM paxos.alarms on another member shows which one, and why."
       - alert: PaxosNoFailureTolerated
         expr: max by (job) (paxos_alarm_raised{alarm="no failure tolerated"}) > 0
         for: 5m

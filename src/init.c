@@ -56,6 +56,7 @@
 #include "session/change_wait.h"
 #include "session/deadlock.h"
 #include "session/doomed.h"
+#include "session/fitness.h"
 #include "session/hot_rows.h"
 #include "session/lock_bypass.h"
 #include "session/lock_wait.h"
@@ -155,6 +156,7 @@ shmem_request(void)
 		RequestAddinShmemSpace(paxos_turn_shmem_size());
 		RequestAddinShmemSpace(paxos_jobs_shmem_size());
 		RequestAddinShmemSpace(paxos_mailbox_shmem_size());
+		RequestAddinShmemSpace(paxos_fitness_shmem_size());
 		RequestAddinShmemSpace(paxos_lock_manager_shmem_size());
 		RequestAddinShmemSpace(paxos_kept_shmem_size());
 		RequestAddinShmemSpace(paxos_wait_exchange_shmem_size());
@@ -185,6 +187,7 @@ attach(void)
 	paxos_turn_shmem_init();
 	paxos_jobs_shmem_init();
 	paxos_mailbox_shmem_init();
+	paxos_fitness_shmem_init();
 	paxos_lock_manager_shmem_init();
 	paxos_kept_shmem_init();
 	paxos_deadlock_shmem_init();
@@ -232,6 +235,10 @@ define_settings(void)
 		"Give every node the same value.",
 		&paxos_election_timeout_ms, 1000, 100, 60 * 1000, PGC_SIGHUP, GUC_UNIT_MS, NULL, NULL,
 		NULL);
+	DefineCustomIntVariable(
+		"paxos.lag_timeout", "Time for which a node may lag or stall before it loses its locks.",
+		"The leader's value counts. With 0, only an unreachable node loses them.",
+		&paxos_lag_timeout_ms, 1000, 0, 3600 * 1000, PGC_SIGHUP, GUC_UNIT_MS, NULL, NULL, NULL);
 	DefineCustomIntVariable(
 		"paxos.pipeline_depth", "Maximum number of log entries that a leader has in flight.",
 		"At this limit, commands are collected for the next entry.", &paxos_pipeline_depth, 8, 1,

@@ -31,6 +31,7 @@
 #include "base/confidential.h"
 #include "base/settings.h"
 #include "base/shmem.h"
+#include "session/fitness.h"
 #include "session/wait.h"
 
 PG_FUNCTION_INFO_V1(paxos_health);
@@ -183,5 +184,7 @@ paxos_health(PG_FUNCTION_ARGS)
 		why = why_not_applied();
 	if (why == NULL && !in_time)
 		why = late;
+	if (why == NULL && paxos_row_locks == PAXOS_LOCKS_CLUSTER)
+		why = paxos_why_unfit();
 	return answer(fcinfo, why == NULL, behind <= limit, why != NULL ? why : late, behind);
 }

@@ -101,6 +101,9 @@ static const struct
 		 "Check the server log for why the process \"paxos keeper\" exits or did not start.  If "
 		 "it says \"too many background workers\", raise max_worker_processes and restart the "
 		 "server."},
+	[PAXOS_ALARM_UNFIT] =
+		{"member unfit",
+		 "The other members go on without it.  See paxos_health() and paxos.alarms on that member, and check its load, disk and network."},
 	[PAXOS_ALARM_UNREACHABLE] =
 		{"member unreachable",
 		 "Start the member's server, or fix the network; last_error in paxos.members shows the cause.  If the server is lost, replace the member."},

@@ -18,6 +18,7 @@ char *paxos_database = "postgres";
 int paxos_queue_memory_kb = 64 * 1024;
 int paxos_heartbeat_interval_ms = 100;
 int paxos_election_timeout_ms = 1000;
+int paxos_lag_timeout_ms = 1000;
 int paxos_pipeline_depth = 8;
 double paxos_gather_time_ms = 0.5;
 int paxos_batch_size_kb = 256;

@@ -18,6 +18,7 @@ extern int paxos_queue_memory_kb; /* paxos.queue_memory, default 64MB: commands 
 /* SIGHUP level */
 extern int paxos_heartbeat_interval_ms; /* 100 */
 extern int paxos_election_timeout_ms;   /* 1000 */
+extern int paxos_lag_timeout_ms;        /* 1000 */
 extern int paxos_pipeline_depth;        /* slots in flight, 8 */
 extern bool paxos_journal_on;           /* on; acceptor/journal.c */
 extern bool paxos_direct_calls;         /* on; acceptor/direct_call.c */

@@ -3,17 +3,14 @@
  *	  The leader chooses the lock manager, and the nodes whose locks count (protocol.md § 6.4).
  *
  * One remedy serves for everything: a new epoch, in which all nodes report their locks again.  The leader begins
- * one when it is new, when a node comes, goes or restarts, when a message may have been lost, and when the
- * manager should move to the node that makes most of the requests, whose sessions then need no message.
+ * one when it is new, when a node becomes fit or unfit (px_fitness.c) or restarts, when a message may have been lost,
+ * and when the manager should move to the node that makes most of the requests, whose sessions then need no message.
  *
- * A leader is idle until a node reports that it uses locks, and again when none has for some time.  The last
- * epoch stays valid meanwhile.
+ * The leader is a member of all its epochs, because it is the manager of last resort.  If it is unfit, it hands over.
  */
 #include <string.h>
 
 #include "px_lock_appoint.h"
-
-#define IDLE_AFTER_US 10000000
 
 /*
  * The manager moves to a node that has made this many requests in a window, and three times its own.  A
@@ -44,63 +41,230 @@ find_peer(px_lock_appointer *a, px_node node)
 	return NULL;
 }
 
-void
-px_lock_appointer_hear(px_lock_appointer *a, px_node from, const px_lock_message *status,
-					   px_usec now)
+bool
+px_lock_view_connected(const px_lock_view *view, px_node node)
 {
-	px_lock_peer *peer = find_peer(a, from);
-
-	if ((status->lock.flags & PX_LOCK_STATUS_IN_USE) != 0)
+	for (int i = 0; i < view->n_connected; i++)
 	{
-		a->active = true;
-		a->used_at = now;
+		if (view->connected[i] == node)
+			return true;
 	}
-	if (peer == NULL)
-		return;
-	if (peer->instance != status->lock.id)
-	{
-		a->renew |= peer->instance != 0;
-		peer->instance = status->lock.id;
-		peer->requests_before = status->count;
-	}
-	if ((status->lock.flags & PX_LOCK_STATUS_LOST) != 0 &&
-		px_lock_epoch_compare(&status->epoch, &a->epoch) == 0)
-		a->renew = true;
-	peer->requests = status->count;
-	peer->heard_at = now;
+	return false;
 }
 
-/* The peers become the nodes that are connected.  Returns whether the members have changed. */
-static bool
-update_peers(px_lock_appointer *a, px_node self, const px_lock_view *view, px_usec now)
+px_usec
+px_lock_view_interval_us(const px_lock_view *view)
 {
-	px_lock_peer peers[PX_MAX_MEMBERS];
+	return px_min64(view->heartbeat_us, view->timeout_us / 10);
+}
+
+/* The peers become the members of the configuration.  One that joins is not waited for. */
+static void
+update_peers(px_lock_appointer *a, const px_lock_view *view, px_usec now)
+{
+	px_lock_peer peers[PX_MAX_MEMBERS + 1] = {a->peers[0]};
+	int n = 1;
+
+	for (int i = 0; i < view->config->n_members; i++)
+	{
+		px_node node = view->config->members[i].node;
+		const px_lock_peer *known = find_peer(a, node);
+
+		if (known == NULL)
+			peers[n++] = (px_lock_peer){.node = node,
+										.fitness = px_fitness_presume(PX_UNFIT_UNREACHABLE, now)};
+		else if (node != a->self)
+			peers[n++] = *known;
+	}
+	for (int i = 0; i < n; i++)
+	{
+		peers[i].voter = px_config_is_voter(view->config, peers[i].node);
+		peers[i].fitness.connected = i == 0 || px_lock_view_connected(view, peers[i].node);
+	}
+	a->n_peers = n;
+	memcpy(a->peers, peers, sizeof(px_lock_peer) * (size_t) n);
+}
+
+void
+px_lock_appointer_begin(px_lock_appointer *a, const px_lock_view *view, const px_roster *roster,
+						px_node former, px_usec told_at, px_usec now)
+{
+	*a = (px_lock_appointer){
+		.self = roster->self, .ballot = view->ballot, .ticked_at = now, .n_peers = 1};
+	a->peers[0] = (px_lock_peer){.node = a->self, .fitness = px_fitness_presume(PX_FIT, now)};
+	update_peers(a, view, now);
+	for (int i = 1; i < a->n_peers; i++)
+	{
+		px_lock_peer *peer = &a->peers[i];
+		px_grade grade = px_roster_get(roster, peer->node, now).grade;
+
+		/* The silence that has caused the election counts. */
+		peer->fitness = px_fitness_presume(grade, peer->node == former ? told_at : now);
+		if (grade > PX_UNFIT_UNREACHABLE)
+			peer->fitness.debt_us = view->lag_us;
+	}
+}
+
+void
+px_lock_appointer_hear(px_lock_appointer *a, px_node from, const px_lock_message *m, px_usec now)
+{
+	px_lock_peer *peer = find_peer(a, from);
+	bool current = px_lock_epoch_compare(&m->epoch, &a->epoch) == 0;
+
+	if (peer == NULL)
+		return;
+	if (m->kind == PX_LOCK_MSG_CALL)
+	{
+		peer->call_time = m->lock.id;
+		peer->fitness.called_at = now;
+		return;
+	}
+	if (peer->instance != m->lock.id)
+	{
+		if (peer->instance != 0)
+		{
+			a->renew |= peer->member;
+			peer->fitness.debt_us = peer->fitness.pardon_at = 0;
+		}
+		peer->instance = m->lock.id;
+		peer->requests_before = m->count;
+	}
+	a->renew |= current && (m->lock.flags & PX_LOCK_STATUS_LOST) != 0;
+	peer->requests = m->count;
+	if ((m->lock.flags & PX_LOCK_STATUS_CALLS) == 0)
+		peer->fitness.called_at = now;
+	else if (m->lock.key == 0 || m->lock.key > now)
+		return; /* it answers nothing */
+	else if (from != a->self)
+		px_fitness_round_trip(&peer->fitness, &a->limits, now - m->lock.key);
+	peer->read_at = m->lock.key != 0 ? m->lock.key : now;
+	peer->flags = m->lock.flags;
+	peer->applied = m->lock.slot;
+	peer->fitness.answered_at = now;
+	peer->fitness.informed = from == a->self || (current && !peer->member);
+	px_fitness_progress(&peer->fitness, (m->lock.flags & PX_LOCK_STATUS_BEHIND) != 0,
+						(px_usec) m->lock.owner * 1000, now);
+}
+
+/* What a majority has applied is required of all nodes a little later. */
+static void
+sample_progress(px_lock_appointer *a, int majority, px_usec now)
+{
+	if (now - a->sampled_at < a->limits.silence_us / 16)
+		return;
+	a->required = a->sampled;
+	a->sampled_at = now;
+	for (int i = 0; i < a->n_peers; i++)
+	{
+		int n = 0;
+
+		for (int j = 0; j < a->n_peers; j++)
+			n += a->peers[j].voter && a->peers[j].applied >= a->peers[i].applied;
+		if (n >= majority)
+			a->sampled = px_max64(a->sampled, a->peers[i].applied);
+	}
+}
+
+static int
+other_fit_voters(const px_lock_appointer *a, const px_lock_peer *except)
+{
+	int n = 0;
+
+	for (const px_lock_peer *peer = a->peers; peer < a->peers + a->n_peers; peer++)
+		n += peer != except && peer->voter && px_is_fit(peer->fitness.grade);
+	return n;
+}
+
+/* A node that can be reached is told first.  Otherwise it could still commit, and abort the next holder. */
+static bool
+keeps_locks(const px_lock_peer *peer)
+{
+	return px_is_fit(peer->fitness.grade) ||
+		   (peer->member && peer->fitness.grade != PX_UNFIT_UNREACHABLE &&
+			peer->read_at <= peer->fit_at);
+}
+
+/* Returns whether the members have changed. */
+static bool
+judge_peers(px_lock_appointer *a, const px_lock_view *view, px_usec now)
+{
+	int majority = px_quorum_size(view->config);
 	int n_members = 0;
 	bool changed = false;
 
 	/* Nobody was asked while the leader itself was paused. */
-	bool paused = now - a->ticked_at > view->timeout_us / 2;
+	px_usec elapsed_us = px_min64(now - a->ticked_at, px_lock_view_interval_us(view) * 3 / 2);
 
-	for (int i = 0; i < view->n_connected; i++)
+	a->peers[0].fitness.answered_at = a->peers[0].fitness.called_at = now;
+	for (px_lock_peer *peer = a->peers; peer < a->peers + a->n_peers; peer++)
 	{
-		const px_lock_peer *known = find_peer(a, view->connected[i]);
-		px_lock_peer *peer = &peers[i];
 		bool member;
 
-		*peer =
-			known != NULL ? *known : (px_lock_peer){.node = view->connected[i], .heard_at = now};
-		if (paused && peer->member)
-			peer->heard_at = now;
-		member = peer->node == self || now - px_min64(now, peer->heard_at) <= view->timeout_us;
-		changed |= member != peer->member;
+		px_fitness_excuse(&peer->fitness, now - a->ticked_at - elapsed_us, now);
+		px_fitness_judge(&peer->fitness, &a->limits, other_fit_voters(a, peer) < majority,
+						 elapsed_us, now);
+		if (px_is_fit(peer->fitness.grade))
+			peer->fit_at = now;
+		member = peer->node == a->self || keeps_locks(peer);
+		if (member != peer->member)
+		{
+			changed = true;
+			peer->fitness.informed = false;
+		}
 		peer->member = member;
 		n_members += member;
 	}
-	a->n_peers = view->n_connected;
-	memcpy(a->peers, peers, sizeof(px_lock_peer) * (size_t) a->n_peers);
+	sample_progress(a, majority, now);
 	changed |= n_members != a->epoch.n_members;
 	a->epoch.n_members = (uint16_t) n_members;
 	return changed;
+}
+
+/* It answers, and reaches a majority, but not the leader. */
+static bool
+is_locked_out(const px_lock_appointer *a, const px_lock_peer *peer)
+{
+	const px_fitness *f = &peer->fitness;
+
+	return f->grade == PX_UNFIT_UNREACHABLE && (peer->flags & PX_LOCK_STATUS_MAJORITY) != 0 &&
+		   f->answered_at + a->limits.silence_us / 2 > a->ticked_at &&
+		   f->called_at + a->limits.silence_us < a->ticked_at && f->called_at != 0;
+}
+
+bool
+px_lock_appointer_prefers(const px_lock_appointer *a, px_node node)
+{
+	px_grade own = a->peers[0].fitness.grade;
+	const px_lock_peer *other = NULL;
+	int n_voters = 0;
+	int n_locked_out = 0;
+
+	for (const px_lock_peer *peer = a->peers; peer < a->peers + a->n_peers; peer++)
+	{
+		n_voters += peer->voter;
+		n_locked_out += peer->voter && is_locked_out(a, peer);
+		if (peer->voter && peer->node == node)
+			other = peer;
+	}
+	if (other == NULL)
+		return false;
+	if (2 * n_locked_out > n_voters)
+		return is_locked_out(a, other);
+	return px_is_fit(other->fitness.grade) && other->fitness.grade < own;
+}
+
+/* Only the leader is known to reach all members, and to be reached by them. */
+static bool
+may_manage(const px_lock_appointer *a, const px_lock_peer *candidate)
+{
+	if (candidate->node == a->self)
+		return true;
+	for (int i = 0; i < a->n_peers; i++)
+	{
+		if (a->peers[i].member && (a->peers[i].flags & PX_LOCK_STATUS_BAD_LINK) != 0)
+			return false;
+	}
+	return candidate->fitness.grade == PX_FIT;
 }
 
 static bool
@@ -128,7 +292,7 @@ busiest(px_lock_appointer *a)
 		uint32_t requests = peer->requests - peer->requests_before;
 
 		peer->requests_before = peer->requests;
-		if (peer->member && requests >= MOVE_REQUESTS && requests > most)
+		if (may_manage(a, peer) && requests >= MOVE_REQUESTS && requests > most)
 		{
 			most = requests;
 			best = peer->node;
@@ -138,19 +302,16 @@ busiest(px_lock_appointer *a)
 }
 
 bool
-px_lock_appointer_tick(px_lock_appointer *a, px_node self, const px_lock_view *view, px_usec now)
+px_lock_appointer_tick(px_lock_appointer *a, const px_lock_view *view, px_usec late_us, px_usec now)
 {
 	px_node manager = a->epoch.manager;
 	bool renew;
 
-	if (view->leader != self || now - px_min64(now, a->used_at) > IDLE_AFTER_US)
-		a->active = false;
-	if (!a->active)
-	{
-		a->n_peers = 0;
-		return false;
-	}
-	if (update_peers(a, self, view, now) || a->renew)
+	a->limits = (px_fitness_limits){view->timeout_us, view->lag_us};
+	update_peers(a, view, now);
+	if (late_us > 0)
+		px_fitness_own_delay(&a->peers[0].fitness, &a->limits, late_us);
+	if (judge_peers(a, view, now) || a->renew)
 	{
 		a->renew = false;
 		a->due = true;
@@ -164,12 +325,10 @@ px_lock_appointer_tick(px_lock_appointer *a, px_node self, const px_lock_view *v
 	 */
 	if (a->due && view->chosen < px_min64(a->due_at, view->read_index))
 		return false;
-	renew = a->due || a->epoch.ballot != view->ballot;
-
-	/* After a failure it is the leader, the only node that all members are known to reach. */
+	renew = a->due || !may_manage(a, find_peer(a, manager));
 	if (renew)
 	{
-		manager = self;
+		manager = a->self;
 		a->window_at = now;
 	}
 	else if (window_is_over(a, now))

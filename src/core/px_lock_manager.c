@@ -5,7 +5,11 @@
  * Every node has a table with the locks of its own transactions.  One node, the manager of the current epoch,
  * also has those of the others, and decides all requests.  A node that enters a new epoch ignores older ones, and
  * reports what it holds and awaits.  The manager grants nothing until all members have reported.  So
- * conflicting locks are held at the same time only if a node was excluded from an epoch.
+ * conflicting locks are held at the same time only if a node was excluded from an epoch.  Such a node requests its
+ * locks again when it returns, and gets those that nobody else holds.
+ *
+ * A node that is cut off does not hear of its exclusion.  So it counts on its membership only for an election
+ * timeout from the last call that the leader has confirmed, and as the manager it grants nothing afterwards.
  *
  * The holder of an implicit lock adds rows to a list of its own without asking, unless they are *marked* on its node.
  * Invariant: a row is marked there before another transaction can hold it together with the implicit lock.  The manager
@@ -23,8 +27,11 @@
 
 /* A call produces at most two actions for each lock, a question and an answer, and these. */
 #define MARK_ACTIONS(capacity) ((capacity) / 4)
-#define OTHER_ACTIONS (2 * PX_MAX_MEMBERS + 4)
+#define OTHER_ACTIONS (PX_MAX_MEMBERS * (PX_MAX_MEMBERS + 4))
 #define MOST_ACTIONS(capacity) (2 * (capacity) + MARK_ACTIONS(capacity) + OTHER_ACTIONS)
+
+/* All links are tried once in an election timeout, and a failure shows within another. */
+#define BAD_LINK_TIMEOUTS 3
 
 #define MARK_BYTES(capacity) (16 * (size_t) (capacity))
 
@@ -41,16 +48,31 @@ struct px_locks
 	uint64_t instance;
 	uint64_t last_id;
 	uint32_t requests; /* so far; may wrap around */
-	uint32_t own;      /* locks of this node in the table */
 	px_slot committed; /* the last commit under a lock that this node knows of */
 
 	px_lock_epoch epoch;
 	bool member;
 	bool lost;
 	uint32_t sent;
-	px_usec confirmed_at;
-	px_usec asked_at; /* by the leader */
-	uint32_t requests_told;
+
+	/* as last observed, or viewed */
+	px_usec now;
+	px_slot applied;
+	px_usec command_us;
+	px_usec timeout_us;
+	px_node leader;
+	bool reaches_majority;
+
+	px_roster roster;
+	px_roster next_roster; /* the ratings since the last appointment */
+	px_usec confirmed_at;  /* 0: not active */
+	px_node appointed_by;
+	px_usec appointed_at;
+	px_usec bad_link_until;
+	px_usec call_all_at;
+	px_usec tick_at;
+	uint64_t random;
+	bool suspended; /* it has left a request undecided, because it was not confirmed */
 
 	uint64_t last_probe;
 	int n_reported;
@@ -99,8 +121,8 @@ px_locks_init(void *memory, uint32_t capacity, px_node self, uint64_t instance, 
 	px_locks *l = memory;
 
 	memset(l, 0, offsetof(px_locks, table));
-	l->self = self;
-	l->instance = l->last_id = instance;
+	l->self = l->roster.self = self;
+	l->instance = l->last_id = l->random = instance;
 	px_lock_table_init(&l->table, capacity, secret);
 	return l;
 }
@@ -123,10 +145,38 @@ px_locks_table(px_locks *l)
 	return &l->table;
 }
 
-px_usec
-px_locks_confirmed_at(const px_locks *l)
+void
+px_locks_observe(px_locks *l, px_slot applied, px_usec command_us, px_usec now)
 {
-	return l->confirmed_at;
+	l->applied = applied;
+	l->command_us = command_us;
+	l->now = now;
+}
+
+static void
+confirm(px_locks *l, px_usec at)
+{
+	l->confirmed_at = px_max64(l->confirmed_at, at);
+	l->roster.valid_until = l->confirmed_at + l->timeout_us;
+}
+
+void
+px_locks_activate(px_locks *l)
+{
+	if (l->confirmed_at == 0)
+		confirm(l, l->now);
+}
+
+const px_roster *
+px_locks_roster(const px_locks *l)
+{
+	return &l->roster;
+}
+
+bool
+px_locks_prefers(const px_locks *l, px_ballot ballot, px_node node)
+{
+	return l->appointer.ballot == ballot && px_lock_appointer_prefers(&l->appointer, node);
 }
 
 bool
@@ -202,9 +252,20 @@ manages(const px_locks *l)
 }
 
 static bool
-may_grant(const px_locks *l)
+has_all_reports(const px_locks *l)
 {
 	return manages(l) && l->n_reported == l->epoch.n_members;
+}
+
+static bool
+may_grant(px_locks *l)
+{
+	/* During an election only the former leader knows that its appointment is void. */
+	bool same_leader = l->leader != 0 ? l->leader == l->appointed_by : l->appointed_by != l->self;
+	bool confirmed = same_leader && l->now < l->roster.valid_until;
+
+	l->suspended |= !confirmed;
+	return confirmed && has_all_reports(l);
 }
 
 static void
@@ -526,6 +587,11 @@ enter_epoch(px_locks *l, const px_lock_epoch *epoch, bool member)
 	{
 		px_lock *lock = px_lock_at(&l->table, ref);
 
+		if (!member && lock->state == PX_LOCK_GRANTED)
+		{
+			lock->state = PX_LOCK_WAITING;
+			lock->flags |= PX_LOCK_NOWAIT;
+		}
 		if (lock->state == PX_LOCK_WAITING)
 			lock->slot = 0; /* its probe, inquiry or count of marks is void */
 		*px_lock_inquiry_at(&l->table, ref) = (px_lock_inquiry){0};
@@ -580,53 +646,95 @@ take_answer(px_locks *l, const px_lock *decided, uint32_t n_marks)
 	answer(l, lock);
 }
 
-static void
-send_status(px_locks *l, px_node leader, px_usec now)
-{
-	bool in_use = l->own > 0 || l->requests != l->requests_told;
-	px_lock_message status = {.kind = PX_LOCK_MSG_STATUS,
-							  .count = l->requests,
-							  .epoch = l->epoch,
-							  .lock = {.id = l->instance,
-									   .flags = (l->lost ? PX_LOCK_STATUS_LOST : 0) |
-												(in_use ? PX_LOCK_STATUS_IN_USE : 0)}};
+/* ---- between a node and the leader ---- */
 
-	l->requests_told = l->requests;
+/* 'asked' is the leader's message, or all zeros. */
+static void
+send_status(px_locks *l, px_node leader, const px_lock *asked)
+{
+	px_lock_message status = {
+		.kind = PX_LOCK_MSG_STATUS,
+		.count = l->requests,
+		.epoch = l->epoch,
+		.lock = {.key = asked->key,
+				 .id = l->instance,
+				 .slot = l->applied,
+				 .owner = (uint32_t) px_min64(l->command_us / 1000, UINT32_MAX),
+				 .flags = PX_LOCK_STATUS_IN_USE | PX_LOCK_STATUS_CALLS |
+						  (l->lost ? PX_LOCK_STATUS_LOST : 0) |
+						  (l->applied < asked->slot ? PX_LOCK_STATUS_BEHIND : 0) |
+						  (l->now < l->bad_link_until ? PX_LOCK_STATUS_BAD_LINK : 0) |
+						  (l->reaches_majority ? PX_LOCK_STATUS_MAJORITY : 0)}};
+
 	if (leader == l->self)
-		px_lock_appointer_hear(&l->appointer, leader, &status, now);
+		px_lock_appointer_hear(&l->appointer, leader, &status, l->now);
 	else
 		*act(l, PX_LOCK_REPLY, leader, PX_LOCK_MSG_STATUS, NULL) = status;
 }
 
 static void
-hear_leader(px_locks *l, px_node leader, const px_lock_epoch *epoch, bool member, px_usec now)
+hear_rating(px_locks *l, px_node node, px_grade grade)
 {
-	int order = px_lock_epoch_compare(epoch, &l->epoch);
+	px_rating before = px_roster_get(&l->roster, node, l->now);
 
-	if (order > 0)
-		enter_epoch(l, epoch, member);
-	if (order >= 0)
-		l->asked_at = now;
-	if (order >= 0 && member)
-		l->confirmed_at = now;
-	send_status(l, leader, now);
+	px_roster_set(&l->next_roster,
+				  (px_rating){node, grade, px_is_fit(before.grade) ? l->now : before.since});
+}
+
+static void
+take_appointment(px_locks *l, px_node leader, const px_lock_message *m)
+{
+	bool member = m->kind == PX_LOCK_MSG_APPOINT;
+
+	if (!member && px_is_fit(px_roster_get(&l->next_roster, l->self, l->now).grade))
+		hear_rating(l, l->self, PX_UNFIT_UNREACHABLE);
+	l->roster.n = l->next_roster.n;
+	memcpy(l->roster.ratings, l->next_roster.ratings, sizeof(l->roster.ratings));
+	l->appointed_by = leader;
+	l->appointed_at = l->now;
+
+	/* The message may have waited in a broken network.  Only release 1.2 does not say which call it confirms. */
+	if (m->lock.id <= l->now)
+		confirm(l, m->lock.key != 0 ? m->lock.id : l->now);
+	if (px_lock_epoch_compare(&m->epoch, &l->epoch) > 0)
+		enter_epoch(l, &m->epoch, member);
+	else if (l->suspended)
+	{
+		l->suspended = false;
+		decide_all(l);
+	}
+}
+
+static void
+hear_leader(px_locks *l, px_node leader, const px_lock_message *m)
+{
+	if (px_lock_epoch_compare(&m->epoch, &l->epoch) >= 0)
+		take_appointment(l, leader, m);
+	l->next_roster.n = 0;
+	send_status(l, leader, &m->lock);
 }
 
 void
-px_locks_receive(px_locks *l, px_node from, const px_lock_message *m, px_usec now)
+px_locks_receive(px_locks *l, px_node from, const px_lock_message *m)
 {
 	int order = px_lock_epoch_compare(&m->epoch, &l->epoch);
 
 	if (from == l->self || from == 0)
 		return;
+	px_locks_activate(l);
 	switch (m->kind)
 	{
+		case PX_LOCK_MSG_RATING:
+			if (order >= 0 && m->count < PX_GRADES)
+				hear_rating(l, (px_node) m->lock.owner, (px_grade) m->count);
+			break;
 		case PX_LOCK_MSG_APPOINT:
 		case PX_LOCK_MSG_EXCLUDE:
-			hear_leader(l, from, &m->epoch, m->kind == PX_LOCK_MSG_APPOINT, now);
+			hear_leader(l, from, m);
 			break;
 		case PX_LOCK_MSG_STATUS:
-			px_lock_appointer_hear(&l->appointer, from, m, now);
+		case PX_LOCK_MSG_CALL:
+			px_lock_appointer_hear(&l->appointer, from, m, l->now);
 			break;
 		case PX_LOCK_MSG_ANSWER:
 			if (order == 0 && from == px_locks_manager(l))
@@ -660,32 +768,100 @@ px_locks_lost(px_locks *l, px_node node)
 	l->lost |= node == px_locks_manager(l);
 	for (int i = 0; i < l->n_senders; i++)
 		l->lost |= l->senders[i].node == node;
+	if (px_is_fit(px_roster_get(&l->roster, node, l->now).grade))
+		l->bad_link_until = l->now + BAD_LINK_TIMEOUTS * l->timeout_us;
 }
 
-void
-px_locks_tick(px_locks *l, const px_lock_view *view, px_usec now)
+/* Calls to nodes other than the leader find bad links, and keep connections ready for the next leader or manager. */
+static void
+call(px_locks *l, const px_lock_view *view)
+{
+	bool all = l->now >= l->call_all_at;
+	int n_reached = 0;
+
+	if (all)
+		l->call_all_at = l->now + l->timeout_us;
+	for (int i = 0; i < view->config->n_members; i++)
+	{
+		const px_member *m = &view->config->members[i];
+
+		n_reached += m->voter && px_lock_view_connected(view, m->node);
+		if (m->node != l->self && (all || m->node == view->leader))
+			act(l, PX_LOCK_SEND, m->node, PX_LOCK_MSG_CALL, &(px_lock){.id = l->now});
+	}
+	l->reaches_majority = n_reached >= px_quorum_size(view->config);
+}
+
+static void
+announce(px_locks *l, const px_lock_peer *to)
+{
+	const px_lock_appointer *a = &l->appointer;
+	bool own = to->node == l->self;
+	px_lock_message appointment = {
+		.kind = to->member ? PX_LOCK_MSG_APPOINT : PX_LOCK_MSG_EXCLUDE,
+		.epoch = a->epoch,
+		.lock = {.key = l->now, .id = own ? l->now : to->call_time, .slot = a->required}};
+
+	for (const px_lock_peer *peer = a->peers; peer < a->peers + a->n_peers; peer++)
+	{
+		px_grade grade = peer->fitness.grade;
+
+		if (grade == PX_FIT)
+			continue;
+		if (own)
+			hear_rating(l, peer->node, grade);
+		else
+			*act(l, PX_LOCK_SEND, to->node, PX_LOCK_MSG_RATING, NULL) =
+				(px_lock_message){PX_LOCK_MSG_RATING, grade, a->epoch, {.owner = peer->node}};
+	}
+	if (own)
+		hear_leader(l, l->self, &appointment);
+	else
+		*act(l, PX_LOCK_SEND, to->node, appointment.kind, NULL) = appointment;
+}
+
+static void
+lead(px_locks *l, const px_lock_view *view, px_usec late_us)
 {
 	px_lock_appointer *a = &l->appointer;
-	bool unasked = l->asked_at == 0 || now - px_min64(now, l->asked_at) > view->timeout_us / 4;
+
+	if (a->ballot != view->ballot)
+		px_lock_appointer_begin(a, view, &l->roster, l->appointed_by, l->appointed_at, l->now);
+	if (!px_lock_appointer_tick(a, view, late_us, l->now))
+		return;
+	for (int i = a->n_peers - 1; i >= 0; i--)
+	{
+		if (a->peers[i].fitness.connected)
+			announce(l, &a->peers[i]);
+	}
+}
+
+px_usec
+px_locks_tick(px_locks *l, const px_lock_view *view)
+{
+	px_usec interval_us = px_lock_view_interval_us(view);
+	px_usec late_us = l->tick_at != 0 ? l->now - px_min64(l->now, l->tick_at) : 0;
+
+	/* At random, or ticks could fall in step with a throttled processor, and never find it stopped. */
+	l->tick_at = l->now + interval_us * 3 / 4 + px_random(&l->random) % (interval_us / 2 + 1);
+	l->timeout_us = view->timeout_us;
+	l->leader = view->leader;
 
 	/* Its report then covers the commits of nodes that have failed since. */
 	l->committed = px_max64(l->committed, view->chosen);
 
-	/* A leader that is new or idle has to be told that locks are in use. */
-	if (view->leader != 0 && unasked && (l->own > 0 || l->requests != l->requests_told))
-		send_status(l, view->leader, now);
-	if (!px_lock_appointer_tick(a, l->self, view, now))
-		return;
-	for (int i = 0; i < a->n_peers; i++)
-	{
-		const px_lock_peer *peer = &a->peers[i];
+	if (l->confirmed_at == 0)
+		return l->tick_at;
+	confirm(l, l->confirmed_at);
+	call(l, view);
 
-		if (peer->node != l->self)
-			act(l, PX_LOCK_SEND, peer->node,
-				peer->member ? PX_LOCK_MSG_APPOINT : PX_LOCK_MSG_EXCLUDE, NULL)
-				->epoch = a->epoch;
-	}
-	hear_leader(l, l->self, &a->epoch, true, now);
+	/* A leader of 1.2 has to be told that locks are in use. */
+	if (view->leader == l->self)
+		lead(l, view, late_us);
+	else if (view->leader != 0 &&
+			 (view->leader != l->appointed_by || l->now - l->appointed_at > l->timeout_us / 4))
+		send_status(l, view->leader, &(px_lock){0});
+	return l->tick_at;
 }
 
 /* ---- transactions of this node ---- */
@@ -705,7 +881,7 @@ px_locks_request(px_locks *l, const px_lock *request)
 		return 0;
 	if (lock.scope == PX_LOCK_IMPLICIT && l->own_implicit++ == 0)
 		memset(marks(l), 0, MARK_BYTES(l->table.capacity));
-	l->own++;
+	px_locks_activate(l);
 	l->requests++;
 	tell_manager(l, PX_LOCK_MSG_LOCK, &lock);
 	decide(l, ref);
@@ -738,7 +914,6 @@ px_locks_release(px_locks *l, uint32_t owner, uint64_t from_id, px_slot committe
 {
 	uint32_t n = remove_locks(l, l->self, owner, from_id, committed);
 
-	l->own -= n;
 	if (n > 0)
 		tell_manager(l, PX_LOCK_MSG_RELEASE,
 					 &(px_lock){.id = from_id, .slot = committed, .owner = owner});

@@ -37,6 +37,12 @@ extern px_locks *px_locks_init(void *memory, uint32_t capacity, px_node self, ui
 extern px_node px_locks_self(const px_locks *l);
 extern bool px_locks_next(px_locks *l, px_lock_action *action);
 
+/*
+ * To be called before any other function that changes something.  The node has applied this slot, and its learner has
+ * been working on the next command for 'command_us'.
+ */
+extern void px_locks_observe(px_locks *l, px_slot applied, px_usec command_us, px_usec now);
+
 /* ---- transactions of this node ---- */
 
 /* Requests a lock, given by key, table, owner, modes, scope and flags.  Returns its id, or 0 if memory is full. */
@@ -44,7 +50,8 @@ extern uint64_t px_locks_request(px_locks *l, const px_lock *request);
 
 /*
  * The state of the owner's requests from this id on: refused if one is, else waiting if one is.  If all are
- * granted, *slot is what the node must have applied.
+ * granted, *slot is what the node must have applied.  The locks of a node that was unfit are requested again, so a
+ * granted one can be waiting later, and then be refused.
  */
 extern px_lock_state px_locks_state(px_locks *l, uint32_t owner, uint64_t from_id, px_slot *slot);
 
@@ -64,18 +71,24 @@ extern bool px_locks_is_marked(px_locks *l, uint64_t key);
 extern bool px_locks_next_inquiry(px_locks *l, px_lock_message *inquiry);
 extern void px_locks_answer_inquiry(px_locks *l, px_lock_message inquiry, bool held);
 
-/* When the leader last confirmed that this node takes part; 0 if never. */
-extern px_usec px_locks_confirmed_at(const px_locks *l);
+/* ---- fitness ---- */
+
+/* Nodes are judged from the first request or call of this on, on any of them.  Until then no message is sent. */
+extern void px_locks_activate(px_locks *l);
+extern const px_roster *px_locks_roster(const px_locks *l);
+
+/* Should this node, which leads in that ballot, hand over to that one? */
+extern bool px_locks_prefers(const px_locks *l, px_ballot ballot, px_node node);
 
 /* ---- other nodes, and time ---- */
 
-extern void px_locks_receive(px_locks *l, px_node from, const px_lock_message *m, px_usec now);
+extern void px_locks_receive(px_locks *l, px_node from, const px_lock_message *m);
 
 /* Messages between this node and that one may have been lost. */
 extern void px_locks_lost(px_locks *l, px_node node);
 
-/* To be called once in a heartbeat interval, and when the leader changes or a first request is made. */
-extern void px_locks_tick(px_locks *l, const px_lock_view *view, px_usec now);
+/* To be called at the time that it returns, and when the view changes or a first request is made. */
+extern px_usec px_locks_tick(px_locks *l, const px_lock_view *view);
 
 /* The node that grants locks, or 0; and the locks.  Only the manager knows those of other nodes. */
 extern px_node px_locks_manager(const px_locks *l);

@@ -27,7 +27,7 @@
 #ifndef PX_SEQUENCE_H
 #define PX_SEQUENCE_H
 
-#include "px_base.h"
+#include "px_fitness.h"
 
 /* A successor waits a quarter longer, for clocks that drift. */
 #define PX_SEQUENCE_LEASE_US UINT64_C(250000)
@@ -261,6 +261,9 @@ typedef struct px_call
 					* node has caught up since that answer, and the range was read after that */
 	px_sequence_position position; /* SETVAL; the result of LAST_VALUE */
 
+	px_grade own_grade; /* these two are set before each step */
+	px_grade holder_grade;
+
 	uint64_t index; /* the result of NEXTVAL, in the range that was passed with the answer */
 	bool done;
 	bool fresh;
@@ -276,5 +279,8 @@ typedef struct px_call
  */
 extern px_call_step px_call_next(px_call *call, const px_sequence *sequence, const px_range *range);
 extern void px_call_answered(px_call *call, const px_range *range, const px_counter_answer *answer);
+
+/* How long to wait for the answer of a holder with this grade, given the election timeout. */
+extern px_usec px_call_patience_us(px_grade holder, px_usec timeout_us);
 
 #endif /* PX_SEQUENCE_H */

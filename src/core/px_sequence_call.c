@@ -3,7 +3,8 @@
  *	  The steps of one call of nextval() or setval(), or of reading last_value.
  *
  * The holder answers every request at once, and keeps no queue.  Whatever has to be done through the
- * log is done by the caller that needs it, so a caller that disappears leaves nobody waiting.
+ * log is done by the caller that needs it, so a caller that disappears leaves nobody waiting.  A caller also
+ * takes the sequence from a holder whose grade is worse than that of its own node.
  */
 #include "px_sequence.h"
 
@@ -120,7 +121,16 @@ px_call_next(px_call *call, const px_sequence *sequence, const px_range *range)
 		return follow_answer(call, range);
 	if (call->kind == PX_CALL_SETVAL || range->version < sequence->version)
 		return ask(call, range, PX_COUNTER_RELEASE);
+	if (call->holder_grade > call->own_grade)
+		return ask(call, range, PX_COUNTER_RELEASE);
 	return ask(call, range, PX_COUNTER_DRAW);
+}
+
+/* An unfit holder gets a moment, because its answer avoids a gap. */
+px_usec
+px_call_patience_us(px_grade holder, px_usec timeout_us)
+{
+	return px_is_fit(holder) ? 2 * timeout_us : px_min64(timeout_us, PX_SEQUENCE_LEASE_US) / 2;
 }
 
 void

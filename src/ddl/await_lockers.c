@@ -49,7 +49,7 @@ paxos_await_lockers(int64 table_id)
 	{
 		call = lfirst(lc);
 		if (call->member->node != paxos_shared->node_id &&
-			paxos_bypass_node_responds(call->member->node))
+			paxos_bypass_takes_part(call->member->node))
 			paxos_call_send(call, "SELECT paxos.await_lockers($1, $2, $3, $4, $5, $6)",
 							lengthof(params), params);
 	}

@@ -298,7 +298,7 @@ run_round(const PaxosIndexBuild *build, List *calls)
 	{
 		call = lfirst(lc);
 		if (call->member->node == paxos_shared->node_id ||
-			(paxos_bypass_node_responds(call->member->node) &&
+			(paxos_bypass_takes_part(call->member->node) &&
 			 call->sqlstate != ERRCODE_CANNOT_CONNECT_NOW))
 			start_builder(build, call);
 		if (call->member->node == paxos_shared->node_id)

@@ -69,6 +69,7 @@
 #include "net/connection.h"
 #include "replicated/database.h"
 #include "replicated/role.h"
+#include "session/fitness.h"
 #include "session/wait.h"
 #include "tables/extension.h"
 #include "tables/function_objects.h"
@@ -548,6 +549,23 @@ ask_at_once(List *members, px_node self, const Question *q)
 	return lacks;
 }
 
+/* The transaction may hold table locks while it waits for the answers. */
+static List *
+fit_members(void)
+{
+	List *members = paxos_node_members();
+	ListCell *lc;
+
+	foreach (lc, members)
+	{
+		px_node node = ((PaxosMember *) lfirst(lc))->node;
+
+		if (node != paxos_shared->node_id && !paxos_is_fit(node))
+			members = foreach_delete_current (members, lc);
+	}
+	return members;
+}
+
 /*
  * All at the same time, so it takes as long as the slowest one.  A server that is down refuses at once; a
  * machine that is silent takes paxos.connect_timeout, and whoever is there has as long again to answer.
@@ -557,7 +575,7 @@ ask_at_once(List *members, px_node self, const Question *q)
 static bool
 ask_members(const char *sql, const char **params, int n_params, const char *hint)
 {
-	List *members = paxos_node_members();
+	List *members = fit_members();
 	Question q = {.sql = sql, .params = params, .n_params = n_params};
 	char *first_lack = NULL;
 	char *first_name = NULL;

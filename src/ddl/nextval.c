@@ -47,6 +47,7 @@
 #include "ddl/nextval.h"
 #include "ddl/sequence_mode.h"
 #include "deparse/ordered_sequence.h"
+#include "session/fitness.h"
 #include "session/sequence_counter.h"
 #include "session/wait.h"
 #include "tables/ordered_sequence.h"
@@ -232,7 +233,10 @@ submit_step(const px_call *call, px_range_command *command)
 	px_eviction eviction = {0};
 
 	if (command->action == PX_RANGE_CLAIM)
+	{
+		paxos_fitness_require();
 		command->token = paxos_counter_expect(call->id, command->term, &eviction);
+	}
 	if (eviction.id != 0)
 		submit(eviction.id, &eviction.command);
 	submit(call->id, command);
@@ -323,9 +327,17 @@ run(Entry *entry, px_call *call)
 	for (;;)
 	{
 		px_sequence state = committed_state(entry);
-		px_call_step step = px_call_next(call, &state, &entry->range);
+		px_call_step step;
 		px_counter_answer answer;
 
+		if (entry->range.holder != call->self)
+		{
+			call->own_grade = paxos_grade(call->self);
+			call->holder_grade = paxos_grade(entry->range.holder);
+		}
+		else
+			call->holder_grade = PX_FIT;
+		step = px_call_next(call, &state, &entry->range);
 		switch (step.action)
 		{
 			case PX_CALL_ASK:

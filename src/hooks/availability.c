@@ -28,6 +28,7 @@
 #include "ddl/propagate.h"
 #include "hooks/availability.h"
 #include "net/connection.h"
+#include "session/fitness.h"
 #include "session/wait.h"
 
 /* An election begins within two election timeouts; the third is for carrying it out. */
@@ -75,6 +76,7 @@ end_of_grace(void)
 	px_usec grace = (px_usec) paxos_election_timeout_ms * 1000 * GRACE_ELECTION_TIMEOUTS;
 	px_acceptor acceptor = paxos_acceptor_look();
 	px_usec since = paxos_fresh_at(&acceptor);
+	px_rating own = paxos_rating(paxos_shared->node_id);
 
 	if (since == 0)
 	{
@@ -83,6 +85,8 @@ end_of_grace(void)
 
 		since = now - Min(now, uptime);
 	}
+	if (!px_is_fit(own.grade) && !*(volatile bool *) &paxos_shared->reaches_leader)
+		since = Min(since, own.since);
 	return since + grace;
 }
 
@@ -107,4 +111,14 @@ paxos_try_catch_up(void)
 		return false;
 	paxos_use_note();
 	return paxos_member_caught_up_in_time(deadline);
+}
+
+bool
+paxos_try_become_fit(void)
+{
+	if (paxos_row_locks != PAXOS_LOCKS_CLUSTER)
+		return true;
+	paxos_fitness_want();
+	return paxos_fitness_await((px_usec) paxos_election_timeout_ms * 1000 *
+							   GRACE_ELECTION_TIMEOUTS);
 }

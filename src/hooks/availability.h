@@ -21,4 +21,7 @@ extern bool paxos_looks_available(void);
  */
 extern bool paxos_try_catch_up(void);
 
+/* The same wait until this node is fit, if writes need that. */
+extern bool paxos_try_become_fit(void);
+
 #endif /* PAXOS_HOOKS_AVAILABILITY_H */

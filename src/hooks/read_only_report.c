@@ -5,7 +5,7 @@
  *
  * Clients ask in two ways.  libpq looks at the value of default_transaction_read_only that is reported at
  * login.  pgJDBC and older versions of libpq run SHOW transaction_read_only.  Both get "on" from a node
- * that is unavailable (hooks/availability.c) or has diverged.  During an election the answer waits for
+ * that is unavailable (hooks/availability.c), is unfit or has diverged.  During an election the answer waits for
  * the outcome, because every node would have to say "on".
  *
  * Only the answers change.  No transaction is made read-only, so nothing fails with 25006, the functions
@@ -23,8 +23,10 @@
 
 #include "base/alarm.h"
 #include "base/settings.h"
+#include "base/shmem.h"
 #include "hooks/availability.h"
 #include "hooks/read_only_report.h"
+#include "session/fitness.h"
 
 static bool logged_in = false;
 static bool reported_on = false;
@@ -42,7 +44,7 @@ static bool
 must_say_read_only(void)
 {
 	return paxos_report_read_only && paxos_serves_client() &&
-		   (has_diverged() || !paxos_try_catch_up());
+		   (has_diverged() || !paxos_try_catch_up() || !paxos_try_become_fit());
 }
 
 static void
@@ -69,7 +71,8 @@ paxos_read_only_report(void)
 			send_parameter_status(true);
 	}
 	else if (reported_on &&
-			 (!paxos_report_read_only || (paxos_looks_available() && !has_diverged())))
+			 (!paxos_report_read_only ||
+			  (paxos_looks_available() && paxos_is_fit(paxos_shared->node_id) && !has_diverged())))
 	{
 		reported_on = false;
 		send_parameter_status(DefaultXactReadOnly);

@@ -35,6 +35,7 @@
 #include "base/shmem.h"
 #include "keeper/leader_priority.h"
 #include "net/connection.h"
+#include "session/fitness.h"
 #include "session/wait.h"
 
 #define SECOND UINT64CONST(1000000)
@@ -197,7 +198,7 @@ paxos_prefer(void)
 	}
 	if (due == 0)
 		due = now + pause_us;
-	if (leader == 0 || !voter || now < due ||
+	if (leader == 0 || !voter || !paxos_is_fit(self) || now < due ||
 		(leader == asked && leading >= asked_leading && priority <= asked_priority &&
 		 now < due + ASK_AGAIN_US) ||
 		(shares && !take_turn(now)))

@@ -78,6 +78,7 @@
 #include "replicated/window.h"
 #include "session/change_wait.h"
 #include "session/doomed.h"
+#include "session/fitness.h"
 #include "session/queue.h"
 #include "session/wake.h"
 #include "session/yield.h"
@@ -307,6 +308,7 @@ session_commits(const px_command_view *command, const px_batch_view *batch, px_s
 	PaxosPatience patience = paxos_patience_begin();
 	bool alarmed = false;
 
+	paxos_fitness_work_end();
 	paxos_turn_write(slot, &paxos_learner.committed, &working);
 	paxos_learner.turn_given = true;
 	if (!paxos_queue_give_turn(command->cell, command->generation, batch->incarnation,
@@ -667,6 +669,7 @@ paxos_learner_apply(px_slot chosen)
 			paxos_learner.attempts == 0 ? APPLY_FIRST_LOCK_TIMEOUT_MS : APPLY_LOCK_TIMEOUT_MS;
 		if (paxos_learner.attempts > 0 && !goes_ahead)
 			pg_atomic_write_u32(&paxos_shared->retrying_pid, MyProcPid);
+		paxos_fitness_work_begin();
 		tried_turn = apply_transaction(first, last, careful, &own_set, outcome);
 		pg_atomic_write_u32(&paxos_shared->retrying_pid, 0);
 		if (!tried_turn)
@@ -675,6 +678,7 @@ paxos_learner_apply(px_slot chosen)
 			commit_end = GetXLogInsertRecPtr();
 		else
 			outcome->slots = 0;
+		paxos_fitness_work_end();
 		LockTimeout = 0;
 		paxos_applying = paxos_applying_ahead = false;
 		error_context_stack = callback.previous;
@@ -686,6 +690,7 @@ paxos_learner_apply(px_slot chosen)
 
 		error_context_stack = callback.previous;
 		at_slot = 0;
+		paxos_fitness_work_end();
 		edata = paxos_learner_take_error();
 		if (!careful && slot != 0 && paxos_execute_error_is_result(edata))
 		{

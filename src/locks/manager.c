@@ -23,6 +23,7 @@
 #include "base/shmem.h"
 #include "locks/manager.h"
 #include "locks/row_wait.h"
+#include "session/fitness.h"
 #include "session/mailbox.h"
 
 PG_FUNCTION_INFO_V1(paxos_row_lock_manager);
@@ -80,6 +81,8 @@ enter(void)
 		(void) px_locks_init(core(), PAXOS_MAX_ROW_LOCKS, node, paxos_shared->instance,
 							 paxos_shared->secret[2]);
 	}
+	px_locks_observe(core(), *(volatile px_slot *) &paxos_shared->applied,
+					 paxos_fitness_command_us(), paxos_now_us());
 	return core();
 }
 
@@ -173,19 +176,21 @@ paxos_lock_manager_request(const px_lock *locks, int n, uint64 *first_id, px_slo
 	if (state != PX_LOCK_FULL)
 		state = px_locks_state(l, (uint32) MyProcPid, *first_id, slot);
 	if (px_locks_manager(l) == 0)
+	{
+		paxos_fitness_publish(px_locks_roster(l));
 		ask_for_tick();
+	}
 	leave(l);
 	return state;
 }
 
 px_lock_state
-paxos_lock_manager_state(uint64 first_id, px_slot *slot, px_usec *confirmed_at)
+paxos_lock_manager_state(uint64 first_id, px_slot *slot)
 {
 	px_lock_state state;
 
 	LWLockAcquire(manager_lock, LW_SHARED);
 	state = px_locks_state(core(), (uint32) MyProcPid, first_id, slot);
-	*confirmed_at = px_locks_confirmed_at(core());
 	LWLockRelease(manager_lock);
 	return state;
 }
@@ -225,7 +230,9 @@ receive(px_node from, const char *data, uint32 len)
 
 	if (!px_lock_message_get((const uint8 *) data, len, &message) || (l = enter()) == NULL)
 		return;
-	px_locks_receive(l, from, &message, paxos_now_us());
+	px_locks_receive(l, from, &message);
+	if (message.kind == PX_LOCK_MSG_APPOINT || message.kind == PX_LOCK_MSG_EXCLUDE)
+		paxos_fitness_publish(px_locks_roster(l));
 	leave(l);
 
 	/* The proposer gets the answers to its own announcements.  This one has come unasked. */
@@ -250,16 +257,32 @@ paxos_lock_manager_wants_tick(void)
 	return pg_atomic_read_u32(&shared->wants_tick) != 0;
 }
 
-void
+px_usec
 paxos_lock_manager_tick(const px_lock_view *view)
 {
 	px_locks *l = enter();
+	px_usec next_at;
 
 	pg_atomic_write_u32(&shared->wants_tick, 0);
 	if (l == NULL)
-		return;
-	px_locks_tick(l, view, paxos_now_us());
+		return paxos_now_us() + view->heartbeat_us;
+	if (paxos_fitness_take_wanted())
+		px_locks_activate(l);
+	next_at = px_locks_tick(l, view);
+	paxos_fitness_publish(px_locks_roster(l));
 	leave(l);
+	return next_at;
+}
+
+bool
+paxos_lock_manager_prefers(px_ballot ballot, px_node node)
+{
+	bool prefers;
+
+	LWLockAcquire(manager_lock, LW_SHARED);
+	prefers = shared->node != 0 && px_locks_prefers(core(), ballot, node);
+	LWLockRelease(manager_lock);
+	return prefers;
 }
 
 void

@@ -20,9 +20,8 @@
 extern px_lock_state paxos_lock_manager_request(const px_lock *locks, int n, uint64 *first_id,
 												px_slot *slot);
 
-/* The same later.  *confirmed_at is when the leader last confirmed that this node takes part. */
-extern px_lock_state paxos_lock_manager_state(uint64 first_id, px_slot *slot,
-											  px_usec *confirmed_at);
+/* The same later. */
+extern px_lock_state paxos_lock_manager_state(uint64 first_id, px_slot *slot);
 
 /* Releases this process's locks from that one on.  Never raises an error. */
 extern void paxos_lock_manager_release(uint64 first_id, px_slot committed);
@@ -37,7 +36,10 @@ extern bool paxos_lock_manager_list_unmarked(PaxosKeyFile *list, uint64 key, uin
 
 /* Has a tick been asked for before its time? */
 extern bool paxos_lock_manager_wants_tick(void);
-extern void paxos_lock_manager_tick(const px_lock_view *view);
+
+/* As px_locks_tick() and px_locks_prefers(). */
+extern px_usec paxos_lock_manager_tick(const px_lock_view *view);
+extern bool paxos_lock_manager_prefers(px_ballot ballot, px_node node);
 
 extern void paxos_lock_manager_install(void);
 extern Size paxos_lock_manager_shmem_size(void);

@@ -37,6 +37,7 @@
 #include "locks/transaction.h"
 #include "replicated/turn.h"
 #include "session/deadlock.h"
+#include "session/fitness.h"
 #include "session/wait.h"
 #include "session/wait_state.h"
 
@@ -209,51 +210,94 @@ missing(uint64 key, px_lock_scope scope, uint8 modes)
 /* ---- waiting ---- */
 
 static void
-check_timeouts(const PaxosRowLocks *wanted, px_usec began, px_usec confirmed_at, bool may_wait)
+sleep_briefly(void)
 {
-	px_usec now = paxos_now_us();
+	static uint32 wait_event = 0;
 
-	if (may_wait && LockTimeout > 0 && now - began >= (px_usec) LockTimeout * 1000)
-		ereport(
-			ERROR,
-			(errcode(ERRCODE_LOCK_NOT_AVAILABLE), errmsg("canceling statement due to lock timeout"),
-			 errcontext("while waiting for a row lock in relation \"%s\"", wanted->table_name)));
+	(void) WaitLatch(MyLatch, WL_LATCH_SET | WL_TIMEOUT | WL_EXIT_ON_PM_DEATH,
+					 LockTimeout > 0 ? Min(LockTimeout, CHECK_INTERVAL_MS) : CHECK_INTERVAL_MS,
+					 paxos_wait_event(&wait_event, "PaxosRowLock"));
+	ResetLatch(MyLatch);
+}
 
-	/* The leader confirms once in a heartbeat interval. */
-	if (paxos_statement_timeout_ms > 0 &&
-		now > Max(began, confirmed_at + (px_usec) paxos_election_timeout_ms * 1000) +
-				  (px_usec) paxos_statement_timeout_ms * 1000)
-		ereport(ERROR,
-				(errcode(ERRCODE_CANNOT_CONNECT_NOW),
-				 errmsg("could not reach the row lock manager within %d ms",
-						paxos_statement_timeout_ms),
-				 errdetail("%s", paxos_why_undecided()),
-				 errhint("See paxos.members for the members that this node reaches.  All of them "
-						 "need version 1.2 of the extension.")));
+static void
+raise_lost(void)
+{
+	ereport(
+		ERROR,
+		(errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
+		 errmsg("could not serialize access due to a lost row lock"),
+		 errdetail(
+			 "While this node was unreachable or lagged, another node took a lock of the transaction."),
+		 errhint("The transaction might succeed if retried.")));
+}
+
+void
+paxos_row_locks_confirm(void)
+{
+	px_usec began = paxos_now_us();
+	px_slot slot;
+
+	while (n_held > 0)
+	{
+		px_lock_state state = paxos_lock_manager_state(0, &slot);
+
+		if (state > PX_LOCK_GRANTED)
+			raise_lost();
+		if (paxos_fitness_check(began) && state == PX_LOCK_GRANTED)
+			break;
+		sleep_briefly();
+		CHECK_FOR_INTERRUPTS();
+	}
 }
 
 static px_lock_state
-await_decision(const PaxosRowLocks *wanted, bool may_wait, px_slot *slot)
+await_decision(const PaxosRowLocks *wanted, bool may_wait, px_usec began, px_slot *slot)
 {
-	static uint32 wait_event = 0;
-	px_usec began = paxos_now_us();
-
 	for (;;)
 	{
-		px_usec confirmed_at;
 		px_lock_state state;
 
-		(void) WaitLatch(MyLatch, WL_LATCH_SET | WL_TIMEOUT | WL_EXIT_ON_PM_DEATH,
-						 LockTimeout > 0 ? Min(LockTimeout, CHECK_INTERVAL_MS) : CHECK_INTERVAL_MS,
-						 paxos_wait_event(&wait_event, "PaxosRowLock"));
-		ResetLatch(MyLatch);
-		state = paxos_lock_manager_state(pending_id, slot, &confirmed_at);
+		sleep_briefly();
+		state = paxos_lock_manager_state(pending_id, slot);
 		if (state != PX_LOCK_WAITING)
 			return state;
 		CHECK_FOR_INTERRUPTS();
-		check_timeouts(wanted, began, confirmed_at, may_wait);
+		if (may_wait && LockTimeout > 0 && paxos_now_us() - began >= (px_usec) LockTimeout * 1000)
+			ereport(ERROR, (errcode(ERRCODE_LOCK_NOT_AVAILABLE),
+							errmsg("canceling statement due to lock timeout"),
+							errcontext("while waiting for a row lock in relation \"%s\"",
+									   wanted->table_name)));
+		if (paxos_lock_manager_state(0, slot) > PX_LOCK_GRANTED &&
+			paxos_lock_manager_state(pending_id, slot) == PX_LOCK_WAITING)
+			raise_lost();
+		(void) paxos_fitness_check(began);
 		paxos_deadlock_check();
 	}
+}
+
+/* Leaves the request in pending_id. */
+static px_lock_state
+request_once(const PaxosRowLocks *wanted, const px_lock *locks, int n, bool may_wait, px_slot *slot)
+{
+	px_lock_state state = paxos_lock_manager_request(locks, n, &pending_id, slot);
+	bool shown;
+
+	if (state != PX_LOCK_WAITING)
+		return state;
+	shown = paxos_waits_begin(PAXOS_WAIT_ROW_LOCK, wanted->table_id);
+	paxos_deadlock_wait_begin();
+	PG_TRY();
+	{
+		state = await_decision(wanted, may_wait, paxos_now_us(), slot);
+	}
+	PG_FINALLY();
+	{
+		paxos_deadlock_wait_end();
+	}
+	PG_END_TRY();
+	paxos_waits_end(shown);
+	return state;
 }
 
 /* 'position' is the number of locks that the transaction has before this one. */
@@ -269,6 +313,7 @@ is_reserved(const px_lock *lock, int position)
 static px_lock_state
 request(const PaxosRowLocks *wanted, px_lock *locks, int n, bool may_wait)
 {
+	px_usec patience_us = (px_usec) paxos_election_timeout_ms * 1000 / 2;
 	px_slot slot = 0;
 	px_lock_state state;
 
@@ -280,35 +325,25 @@ request(const PaxosRowLocks *wanted, px_lock *locks, int n, bool may_wait)
 						 (is_reserved(&locks[i], n_held + i) ? PX_LOCK_RESERVED : 0);
 	}
 	make_room(n);
-	state = paxos_lock_manager_request(locks, n, &pending_id, &slot);
-	if (state == PX_LOCK_WAITING)
+	for (;; patience_us *= 2)
 	{
-		bool shown = paxos_waits_begin(PAXOS_WAIT_ROW_LOCK, wanted->table_id);
+		state = request_once(wanted, locks, n, may_wait, &slot);
 
-		paxos_deadlock_wait_begin();
-		PG_TRY();
-		{
-			state = await_decision(wanted, may_wait, &slot);
-		}
-		PG_FINALLY();
-		{
-			paxos_deadlock_wait_end();
-		}
-		PG_END_TRY();
-		paxos_waits_end(shown);
-	}
-	if (state == PX_LOCK_BUSY || state == PX_LOCK_FULL)
-	{
+		/* A keyed operation comes after that slot anyway. */
+		if (state == PX_LOCK_GRANTED && (wanted->keyed || slot <= paxos_turn_base() ||
+										 paxos_applied_in_time(slot, paxos_now_us() + patience_us)))
+			break;
+
+		/* Other nodes must not wait for a lock that this one cannot use yet. */
 		release_since(n_held, 0);
-		return state;
+		if (state == PX_LOCK_GRANTED)
+			paxos_wait_applied(slot);
+		else if (state == PX_LOCK_FULL || !may_wait)
+			return state;
 	}
 	for (int i = 0; i < n; i++)
 		remember(&locks[i], pending_id);
 	pending_id = 0;
-
-	/* A keyed operation comes after that slot anyway. */
-	if (!wanted->keyed && slot > paxos_turn_base())
-		paxos_wait_applied(slot);
 	return state;
 }
 

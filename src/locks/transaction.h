@@ -41,4 +41,10 @@ extern void paxos_row_locks_release_since(int mark);
 /* The same for the locks of a keyed operation that has its result. */
 extern void paxos_row_locks_release_applied(int mark);
 
+/*
+ * Before a write set is sent, which must not abort the next holder of a lock that this node has lost.  Waits until
+ * the node is fit and has all locks of the transaction, or raises 57P03 or 40001.
+ */
+extern void paxos_row_locks_confirm(void);
+
 #endif /* PAXOS_LOCKS_TRANSACTION_H */

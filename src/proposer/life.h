@@ -26,6 +26,8 @@ typedef struct PaxosMailRoute
 	bool overflowed;
 	uint64 errors;        /* its error_count when a loss was last reported */
 	px_usec member_up_at; /* of the member's stream, when last looked at */
+	px_usec moved_at;     /* when it last had an answer, or nothing to wait for */
+	px_usec reported_at;  /* a loss, because it did not move */
 } PaxosMailRoute;
 
 /* One life. */
@@ -76,6 +78,7 @@ typedef struct PaxosLife
 	bool status_stale;                  /* a connection came or went */
 	px_usec status_at;                  /* paxos_shared->peers written then */
 	px_usec row_locks_at;               /* the row lock manager gets its next tick then */
+	px_usec make_room_at;               /* an unfit leader does not hand over before */
 	px_usec compare_at;                 /* digests are to be compared then */
 
 	/* hand-over at the end */

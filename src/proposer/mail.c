@@ -5,12 +5,14 @@
  * A member gets a connection of its own for them when the first message is queued.  So they never wait for an
  * acceptor's flush, and a member whose script lacks the function does not lose its stream.
  *
- * Messages wait while a connection is being made.  When it fails, all that are unsent or unanswered are lost.
+ * Messages wait while a connection is being made.  When it fails, all that are unsent or unanswered are lost.  A
+ * network that drops packets fails no connection, so waiting for an election timeout is reported as a loss, too.
  *
  * State: in the proposer's life.
  */
 #include "postgres.h"
 
+#include "base/settings.h"
 #include "proposer/mail.h"
 #include "proposer/message.h"
 #include "proposer/peer_events.h"
@@ -18,6 +20,9 @@
 
 /* Messages for a member that does not take them are dropped beyond this size. */
 #define MAX_WAITING_BYTES (8 * 1024 * 1024)
+
+/* A connection that leaves a call unanswered for so many election timeouts is replaced. */
+#define SILENT_TIMEOUTS 4
 
 static void
 close_route(PaxosLife *life, int i)
@@ -49,6 +54,7 @@ route_to(PaxosLife *life, px_node node)
 	route = &life->mail[life->n_mail++];
 	*route = (PaxosMailRoute){.peer = paxos_peer_create(node, member->conninfo, true, life->now)};
 	route->peer->mail = true;
+	route->moved_at = life->now;
 	initStringInfo(&route->waiting);
 	MemoryContextSwitchTo(old);
 	return route;
@@ -77,6 +83,25 @@ take_replies(PaxosLife *life, PaxosMailRoute *route)
 		if (event.kind == PAXOS_PEER_EV_MAIL)
 			paxos_mailbox_deliver(route->peer->node, (const char *) event.u.mail.data,
 								  (int) event.u.mail.len, NULL);
+	}
+}
+
+/* To be called before new messages are added. */
+static void
+check_progress(PaxosLife *life, PaxosMailRoute *route)
+{
+	px_usec timeout_us = (px_usec) paxos_election_timeout_ms * 1000;
+	PaxosPeer *peer = route->peer;
+
+	if (route->waiting.len == 0 && peer->n_pending == 0)
+		route->moved_at = life->now;
+	route->moved_at = Max(route->moved_at, Max(peer->answered_at, peer->up_at));
+	if (peer->state == PAXOS_PEER_UP && life->now >= route->moved_at + SILENT_TIMEOUTS * timeout_us)
+		paxos_peer_cut(peer, "it does not answer", life->now);
+	else if (life->now >= Max(route->moved_at, route->reported_at) + timeout_us)
+	{
+		route->reported_at = life->now;
+		paxos_mailbox_lost(peer->node);
 	}
 }
 
@@ -125,6 +150,7 @@ paxos_mail_exchange(PaxosLife *life)
 			paxos_peer_hurry(peer, life->now);
 		}
 		take_replies(life, &life->mail[i]);
+		check_progress(life, &life->mail[i]);
 	}
 	if (!paxos_mailbox_drain(take_message, life))
 	{

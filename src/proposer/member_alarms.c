@@ -1,6 +1,6 @@
 /*
  * member_alarms.c
- *	  The alarms "member unreachable", "login failed" and "no failure tolerated".
+ *	  The alarms "member unreachable", "login failed", "member unfit" and "no failure tolerated".
  *
  * The proposer has a connection to every member, and sends the others a message at least every 3
  * seconds.  A member is missing when it has not answered for a grace period, which is long enough for
@@ -22,8 +22,11 @@
 #include "base/alarm.h"
 #include "base/settings.h"
 #include "proposer/member_alarms.h"
+#include "session/fitness.h"
 
 #define MIN_GRACE_US UINT64CONST(10000000)
+
+#define UNFIT_GRACE_TIMEOUTS 5
 
 typedef enum Reach
 {
@@ -102,6 +105,33 @@ report_tolerance(const PaxosLife *life)
 	paxos_alarm_raise(PAXOS_ALARM_NO_TOLERANCE, 0, detail);
 }
 
+/* Members that answer, and so have no other alarm.  A node that is unfit itself may have old news. */
+static void
+report_unfit(PaxosLife *life)
+{
+	px_usec grace = UNFIT_GRACE_TIMEOUTS * (px_usec) paxos_election_timeout_ms * 1000;
+	StringInfoData detail;
+
+	initStringInfo(&detail);
+	for (int i = 0; i < n_contacts && paxos_is_fit(life->self); i++)
+	{
+		const PaxosPeer *peer = paxos_find_peer(life, contacts[i].node);
+		px_rating rating = paxos_rating(contacts[i].node);
+
+		if (!px_is_fit(rating.grade) && contacts[i].reach == REACH_OK && peer != NULL &&
+			peer->state == PAXOS_PEER_UP && peer->answered_at > rating.since &&
+			life->now >= Max(rating.since, peer->up_at) + grace)
+			appendStringInfo(
+				&detail, "%s\"%s\" %s", detail.len > 0 ? "; " : "", life->members[i].name,
+				life->members[i].joining ? "is still joining" : paxos_grade_text(rating.grade));
+	}
+	if (detail.len > 0)
+		paxos_alarm_raise(PAXOS_ALARM_UNFIT, 0, detail.data);
+	else
+		(void) paxos_alarm_clear(PAXOS_ALARM_UNFIT, 0);
+	pfree(detail.data);
+}
+
 void
 paxos_member_alarms_update(PaxosLife *life)
 {
@@ -145,6 +175,7 @@ paxos_member_alarms_update(PaxosLife *life)
 		report_members(life, REACH_REFUSED, PAXOS_ALARM_LOGIN, "log in to");
 		report_tolerance(life);
 	}
+	report_unfit(life);
 }
 
 void
@@ -153,5 +184,6 @@ paxos_member_alarms_clear(void)
 	n_contacts = 0;
 	(void) paxos_alarm_clear(PAXOS_ALARM_UNREACHABLE, 0);
 	(void) paxos_alarm_clear(PAXOS_ALARM_LOGIN, 0);
+	(void) paxos_alarm_clear(PAXOS_ALARM_UNFIT, 0);
 	(void) paxos_alarm_clear(PAXOS_ALARM_NO_TOLERANCE, 0);
 }

@@ -104,6 +104,9 @@
 /* How long a leader that is told to end tries to hand over. */
 #define HAND_OVER_US 1000000
 
+/* Election timeouts between two attempts of an unfit leader to hand over. */
+#define MAKE_ROOM_TIMEOUTS 3
+
 /* Origin batches waiting at a leader, in all. */
 #define INTAKE_BYTES (16 * 1024 * 1024)
 
@@ -489,15 +492,48 @@ publish_status(PaxosLife *life)
 		promote_joiners(life, &view);
 }
 
-/* The row lock manager hears who leads and who is connected once in a heartbeat, and when it asks. */
+/* A leader that is slow or unfit hands over.  The others have been told of its grade at an earlier tick. */
+static void
+make_room_if_unfit(PaxosLife *life)
+{
+	PaxosPeer *best = NULL;
+
+	if (life->role != PX_LEADER || life->now < life->make_room_at)
+		return;
+	for (int i = 0; i < life->n_peers; i++)
+	{
+		PaxosPeer *peer = life->peers[i];
+
+		if (!peer->look.witness && paxos_lock_manager_prefers(life->ballot, peer->node) &&
+			(best == NULL || peer->look.leader_priority > best->look.leader_priority))
+			best = peer;
+	}
+	if (best == NULL)
+		return;
+	ereport(
+		LOG,
+		(errmsg(
+			"paxos: this node lags, is slow or cannot be reached, and hands leadership to node %u",
+			best->node)));
+	life->make_room_at = life->now + MAKE_ROOM_TIMEOUTS * election_timeout_us();
+	paxos_step_simple(life, PX_EV_TRANSFER, best->node);
+}
+
+/* The row lock manager hears who leads and who is connected when it asks, and when that changes. */
 static px_usec
 tick_row_locks(PaxosLife *life)
 {
-	px_lock_view view = {
-		.leader = life->leader, .ballot = life->ballot, .timeout_us = election_timeout_us()};
+	px_lock_view view;
 
-	if (life->now < life->row_locks_at && !paxos_lock_manager_wants_tick())
+	if (life->now < life->row_locks_at && !life->status_stale && !paxos_lock_manager_wants_tick())
 		return life->row_locks_at;
+	make_room_if_unfit(life);
+	view = (px_lock_view){.leader = life->leader,
+						  .ballot = life->ballot,
+						  .timeout_us = election_timeout_us(),
+						  .lag_us = (px_usec) paxos_lag_timeout_ms * 1000,
+						  .heartbeat_us = (px_usec) paxos_heartbeat_interval_ms * 1000,
+						  .config = &life->config};
 	if (life->ready)
 	{
 		view.chosen = life->chosen;
@@ -510,8 +546,7 @@ tick_row_locks(PaxosLife *life)
 		if (life->peers[i]->node == life->self || life->peers[i]->state == PAXOS_PEER_UP)
 			view.connected[view.n_connected++] = life->peers[i]->node;
 	}
-	paxos_lock_manager_tick(&view);
-	life->row_locks_at = life->now + (px_usec) paxos_heartbeat_interval_ms * 1000;
+	life->row_locks_at = paxos_lock_manager_tick(&view);
 	return life->row_locks_at;
 }
 

@@ -23,7 +23,7 @@
  * paxos.session beside the readers of that table (session/yield.c).
  *
  * The proposer also looks after the requests that nobody else can see to: it asks a waiter to
- * requeue if it blocks a lock upgrade, and terminates proxies whose node has fallen silent.
+ * requeue if it blocks a lock upgrade, and terminates proxies whose node is unfit or has fallen silent.
  *
  * State: one entry for each process, which only that process writes, except for the two interrupts.
  * The proposer reads an entry under the partition lock of the table lock in question.  A crash
@@ -46,6 +46,7 @@
 #include "base/compat.h"
 #include "base/settings.h"
 #include "base/shmem.h"
+#include "session/fitness.h"
 #include "session/lock_bypass.h"
 #include "session/mailbox.h"
 
@@ -342,6 +343,25 @@ paxos_bypass_node_responds(px_node node)
 	return responds;
 }
 
+bool
+paxos_bypass_takes_part(px_node node)
+{
+	return paxos_is_fit(node) && paxos_bypass_node_responds(node);
+}
+
+/* A lost table lock cannot be requested again, so a node that merely reconnects keeps it. */
+bool
+paxos_bypass_gives_up(px_node node, px_usec asked_at, px_usec patience_us)
+{
+	px_rating rating = paxos_rating(node);
+	px_usec now = paxos_now_us();
+
+	if (!px_is_fit(rating.grade) &&
+		now >= Max(asked_at, rating.since) + (px_usec) paxos_election_timeout_ms * 1000 / 2)
+		return true;
+	return now >= asked_at + patience_us && !paxos_bypass_node_responds(node);
+}
+
 /* ------------------------------------------------------------------
  * The learner
  * ------------------------------------------------------------------
@@ -507,8 +527,8 @@ terminate_if_abandoned(Entry *e, px_usec now)
 	int pid = e->pid;
 
 	if (origin == 0 || pid == 0 ||
-		now < pg_atomic_read_u64(&e->requested_us) + paxos_bypass_silence_us() ||
-		paxos_bypass_node_responds(origin))
+		!paxos_bypass_gives_up(origin, pg_atomic_read_u64(&e->requested_us),
+							   paxos_bypass_silence_us()))
 		return;
 	ereport(LOG, (errmsg("paxos: releasing the table locks of node %u, which does not respond",
 						 origin)));

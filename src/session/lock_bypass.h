@@ -49,6 +49,12 @@ extern void paxos_bypass_withdraw(px_node node, int proxy_pid, uint64 request);
 /* Has this node had an answer from that member lately?  Witnesses count as absent. */
 extern bool paxos_bypass_node_responds(px_node node);
 
+/* Does it respond, and is it fit?  DDL neither locks tables on any other node, nor waits for it. */
+extern bool paxos_bypass_takes_part(px_node node);
+
+/* Has it ceased to take part, since a request to it or from it?  Silence counts only after 'patience_us'. */
+extern bool paxos_bypass_gives_up(px_node node, px_usec asked_at, px_usec patience_us);
+
 /* How long a member may be silent before it counts as absent. */
 extern px_usec paxos_bypass_silence_us(void);
 

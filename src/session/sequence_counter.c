@@ -7,7 +7,7 @@
  *
  * A request to another node is sent once, since each one that arrives takes a number.  It is repeated
  * only if the mailbox has reported a loss.  A holder counts as silent if it does not answer within two
- * election timeouts, or if it has been out of reach for one.
+ * election timeouts, or sooner if it is unfit or has been out of reach for one.
  *
  * A crash forgets all counters.  The next user of each sequence then skips the rest of its range.
  */
@@ -25,6 +25,7 @@
 #include "base/compat.h"
 #include "base/settings.h"
 #include "base/shmem.h"
+#include "session/fitness.h"
 #include "session/mailbox.h"
 #include "session/sequence_counter.h"
 
@@ -307,7 +308,8 @@ ask_other(px_node holder, const px_counter_request *request)
 
 	for (px_usec now = began; answer.result == 0; now = paxos_now_us())
 	{
-		if (now >= began + 2 * timeout_us || (now >= began + RESEND_US && is_gone(holder)))
+		if (now >= began + px_call_patience_us(paxos_grade(holder), timeout_us) ||
+			(now >= began + RESEND_US && is_gone(holder)))
 			return (px_counter_answer){.result = PX_COUNTER_SILENT};
 		if (lost && now >= sent_at + RESEND_US)
 		{

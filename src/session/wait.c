@@ -36,6 +36,7 @@
 #include "session/cells.h"
 #include "session/group_commit.h"
 #include "session/doomed.h"
+#include "session/fitness.h"
 #include "session/late_cancel.h"
 #include "session/wait.h"
 #include "session/wait_state.h"
@@ -87,7 +88,7 @@ my_cell(void)
 /* ---- errors ---- */
 
 /*
- * Does the learner apply what has been decided, without being stuck?  Then what waits for a slot
+ * Does the learner apply what has been decided, without being stuck or unfit?  Then what waits for a slot
  * has been decided, or will be found not to be, when the learner is through: an index on a large
  * table takes its time, on this node and in front of everybody.
  */
@@ -104,7 +105,7 @@ learner_at_work(void)
 	at_work =
 		paxos_shared->learner_procno >= 0 && !paxos_shared->stuck && chosen > paxos_shared->applied;
 	LWLockRelease(paxos_learner_lock);
-	return at_work;
+	return at_work && paxos_is_fit(paxos_shared->node_id);
 }
 
 static bool
@@ -204,8 +205,8 @@ why_stuck(void)
  * The other members would apply the command, but its result comes from this node's learner.
  * Workers go on sending: they expect to be left without an answer.
  */
-static void
-refuse_if_stuck(void)
+void
+paxos_refuse_if_stuck(void)
 {
 	char *why = why_stuck();
 
@@ -537,7 +538,7 @@ may_use_memory(Size len)
 static void
 wait_for_memory(Size len, Submitted what, px_usec *deadline)
 {
-	refuse_if_stuck();
+	paxos_refuse_if_stuck();
 	if (extends_timeout(what))
 		*deadline = deadline_from(paxos_now_us());
 	if (!INTERRUPTS_CAN_BE_PROCESSED() || (*deadline != 0 && paxos_now_us() >= *deadline))
@@ -566,7 +567,7 @@ enqueue(const char *command, Size len, Submitted what, bool urgent)
 	dsa_pointer bytes;
 
 	paxos_require_member();
-	refuse_if_stuck();
+	paxos_refuse_if_stuck();
 	if (len > PX_MAX_COMMAND_BYTES)
 		ereport(ERROR,
 				(errcode(ERRCODE_PROGRAM_LIMIT_EXCEEDED),

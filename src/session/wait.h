@@ -80,6 +80,9 @@ extern bool paxos_submit_and_leave(const char *command, Size len, bool decided);
 /* Is that command still waiting for the proposer? */
 extern bool paxos_submit_is_queued(void);
 
+/* 57P03 if this node cannot apply the log. */
+extern void paxos_refuse_if_stuck(void);
+
 /* Why nothing is being decided, as far as this node can tell: a sentence, palloc'd. */
 extern char *paxos_why_undecided(void);
 

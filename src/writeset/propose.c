@@ -79,6 +79,7 @@
 #include "command/result.h"
 #include "command/value_text.h"
 #include "locks/access_method.h"
+#include "locks/transaction.h"
 #include "replicated/change.h"
 #include "replicated/kv_version.h"
 #include "replicated/parts.h"
@@ -1043,6 +1044,7 @@ propose(PaxosCapture *set, bool repeatable)
 
 		if (announced.set != 0)
 			paxos_parallel_await(&announced);
+		paxos_row_locks_confirm();
 		if (notifies)
 			paxos_notify_look();
 

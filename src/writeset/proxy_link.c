@@ -256,7 +256,7 @@ paxos_link_request(px_node node, const PaxosLockRequest *request)
 {
 	Link *link = find_link(node);
 
-	if (link->left_out || (link->first_request == 0 && !paxos_bypass_node_responds(node)))
+	if (link->left_out || (link->first_request == 0 && !paxos_bypass_takes_part(node)))
 		return false;
 	link->request = *request;
 	if ((link->conn != NULL || connect_link(link)) && !send_request(link))
@@ -298,8 +298,8 @@ poll_link(Link *link)
 		link->reused = false;
 		return true;
 	}
-	else if (paxos_now_us() > link->requested_us + (px_usec) paxos_connect_timeout_ms * 1000 &&
-			 !paxos_bypass_node_responds(link->member.node))
+	else if (paxos_bypass_gives_up(link->member.node, link->requested_us,
+								   (px_usec) paxos_connect_timeout_ms * 1000))
 		leave_out(link, "it does not respond");
 	return false;
 }
@@ -359,7 +359,7 @@ paxos_link_refused(void)
 {
 	for (int i = 0; i < PX_MAX_MEMBERS; i++)
 	{
-		if (links[i].left_out && paxos_bypass_node_responds(links[i].member.node))
+		if (links[i].left_out && paxos_bypass_takes_part(links[i].member.node))
 			return true;
 	}
 	return false;

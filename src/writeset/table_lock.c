@@ -17,8 +17,8 @@
  * An object that is no table has no readers or writers to meet, so its lock is taken at the arbiter
  * alone (ddl/object_lock.c).
  *
- * These locks only make transactions wait.  Certification does not rely on them, so a node that does
- * not respond is left out, and a lock that is lost costs a 40001 at worst.
+ * These locks only make transactions wait.  Certification does not rely on them, so a node that is
+ * unfit or does not respond is left out, and a lock that is lost costs a 40001 at worst.
  *
  * State: the locks of the current transaction.
  */
@@ -41,6 +41,7 @@
 #include "base/settings.h"
 #include "base/shmem.h"
 #include "session/command_lock.h"
+#include "session/fitness.h"
 #include "session/lock_bypass.h"
 #include "session/wait.h"
 #include "tables/name_parts.h"
@@ -270,6 +271,7 @@ try_to_acquire(const TableLock *wanted)
 	volatile PaxosLockAnswer answer = PAXOS_LOCK_CANCELED;
 	ErrorData *volatile error = NULL;
 
+	paxos_fitness_require();
 	BeginInternalSubTransaction(NULL);
 	PG_TRY();
 	{

@@ -47,7 +47,7 @@ our $EXTENSION = '1.3';
 
 # In place of paxos.alarms, where other members are down or have just come back.
 our $OWN_ALARMS =
-  "(SELECT * FROM paxos.alarms WHERE alarm NOT IN ('member unreachable', 'no failure tolerated')) own_alarms";
+  "(SELECT * FROM paxos.alarms WHERE alarm NOT IN ('member unreachable', 'member unfit', 'no failure tolerated')) own_alarms";
 
 sub now { return clock_gettime(CLOCK_MONOTONIC); }
 
@@ -168,7 +168,7 @@ new(nodes => 3, ...): starts servers with the extension created.  Options:
   relay => 1       members reach each other through a relay that can be cut
   conf => "..."    more lines of postgresql.conf
   impatient => 1   with the extension's own defaults of paxos.statement_timeout,
-                   paxos.connect_timeout and paxos.yield_timeout, not those of a test, which are long
+                   paxos.connect_timeout, paxos.yield_timeout and paxos.lag_timeout, not those of a test, which are long
   database => d    default 'postgres'
   prepare => code  called with each node before its server starts for the first time
   builds => [...]  where the programs of each node are, if not those of the stage; undef for these
@@ -690,7 +690,7 @@ paxos.database = '$cluster->{database}'
 END
 	# A machine may be slow, or stand still for a while, without a word about what is tested;
 	# a network that is cut has to be noticed.
-	$self->conf("paxos.statement_timeout = '120s'\npaxos.yield_timeout = '2s'") unless $o{impatient};
+	$self->conf("paxos.statement_timeout = '120s'\npaxos.yield_timeout = '2s'\npaxos.lag_timeout = 0") unless $o{impatient};
 	$self->conf("paxos.connect_timeout = '10s'") unless $o{impatient} || $o{relay};
 	if (!$o{fsync})
 	{

@@ -20,7 +20,7 @@ SEEDS ?= 1..12000
 SAN_SEEDS ?= 1..400
 JOBS ?= 2
 
-all: sim sessions failures sequences locks workers
+all: sim sessions failures sequences locks availability workers
 
 sim: $(SRC) $(HDR) Makefile
 	$(CC) $(SIM_CFLAGS) -o $@ $(SRC)
@@ -45,7 +45,7 @@ failures-san: $(FAILURES) $(HDR) Makefile
 	$(CC) $(SIM_CFLAGS) $(SAN) -o $@ $(FAILURES)
 
 # Cluster-wide row locks, in a third.
-LOCKS = locks.c $(wildcard $(CORE)/px_lock_*.c) $(CORE)/px_table.c $(CORE)/px_window.c
+LOCKS = locks.c $(wildcard $(CORE)/px_lock_*.c) $(CORE)/px_fitness.c $(CORE)/px_quorum.c $(CORE)/px_table.c $(CORE)/px_window.c
 
 locks: $(LOCKS) $(HDR) Makefile
 	$(CC) $(SIM_CFLAGS) -o $@ $(LOCKS)
@@ -62,6 +62,22 @@ sequences: $(SEQUENCES) $(HDR) Makefile
 sequences-san: $(SEQUENCES) $(HDR) Makefile
 	$(CC) $(SIM_CFLAGS) $(SAN) -o $@ $(SEQUENCES)
 
+# Both, beside a faulty node.
+AVAILABILITY = availability.c $(filter $(CORE)/%,$(LOCKS) $(SEQUENCES))
+
+availability: $(AVAILABILITY) $(HDR) Makefile
+	$(CC) $(SIM_CFLAGS) -o $@ $(AVAILABILITY)
+
+availability-san: $(AVAILABILITY) $(HDR) Makefile
+	$(CC) $(SIM_CFLAGS) $(SAN) -o $@ $(AVAILABILITY)
+
+# In release 1.2, a node that joins or cannot log in stops all commits.  The simulator must find that.
+check-1.2:
+	old=$$(mktemp -d) && trap 'rm -rf "$$old"' EXIT && ../../scripts/released 1.2 "$$old" && core=$$old/src/core && \
+	$(CC) -std=c11 -I"$$core" -o "$$old/sim" availability.c "$$core"/px_lock_*.c "$$core"/px_sequence*.c "$$core"/px_table.c "$$core"/px_window.c && \
+	! "$$old/sim" 1 48 >"$$old/found" && \
+	grep -q 'cannot log in: commits pause' "$$old/found" && grep -q 'joins: commits pause' "$$old/found"
+
 # Parallel apply workers, in another.
 WORKERS = workers.c $(CORE)/px_job.c
 
@@ -71,27 +87,30 @@ workers: $(WORKERS) $(HDR) Makefile
 workers-san: $(WORKERS) $(HDR) Makefile
 	$(CC) $(SIM_CFLAGS) $(SAN) -o $@ $(WORKERS)
 
-check: sim sessions failures sequences locks workers
+check: sim sessions failures sequences locks availability workers check-1.2
 	./sim --file seeds.txt --seeds $(SEEDS) --jobs $(JOBS) --coverage
 	./sessions 1 300
 	./failures 1 10000
 	./sequences 1 3000
 	./locks 1 3000
+	./availability 1 1200
 	./workers 1 10000
 
 # New seeds, as many processes as there are processors.
 soak: sim
 	./sim --file seeds.txt --seeds $(SEEDS) --jobs $$(getconf _NPROCESSORS_ONLN) --progress
 
-check-san: sim-san sessions-san failures-san sequences-san locks-san workers-san
+check-san: sim-san sessions-san failures-san sequences-san locks-san availability-san workers-san
 	./sim-san --file seeds.txt --seeds $(SAN_SEEDS) --jobs $(JOBS)
 	./sessions-san 1 10
 	./failures-san 1 1000
 	./sequences-san 1 200
 	./locks-san 1 200
+	./availability-san 1 48
 	./workers-san 1 1000
 
 clean:
-	rm -f sim sim-san sessions sessions-san failures failures-san sequences sequences-san locks locks-san workers workers-san
+	rm -f sim sim-san sessions sessions-san failures failures-san sequences sequences-san locks locks-san workers workers-san \
+		availability availability-san
 
-.PHONY: all check soak check-san clean
+.PHONY: all check check-1.2 soak check-san clean

@@ -212,7 +212,7 @@ deliver(px_node from, px_node to, int replies)
 			wrong("a message cannot be read");
 		link->first = (link->first + 1) % LINK_MESSAGES;
 		link->n--;
-		px_locks_receive(world.nodes[to].locks, from, &m, world.now);
+		px_locks_receive(world.nodes[to].locks, from, &m);
 		flush(to);
 	}
 }
@@ -257,22 +257,23 @@ static void
 tick(px_node n)
 {
 	Node *node = &world.nodes[n];
-	px_lock_view view = {.timeout_us = TIMEOUT_US};
+	px_config config = {0};
+	px_lock_view view = {.timeout_us = TIMEOUT_US, .heartbeat_us = HEARTBEAT_US, .config = &config};
 
 	if (world.now < node->tick_at)
 		return;
-	node->tick_at = world.now + HEARTBEAT_US;
 	if (connected(n, world.leader) && one_in(2))
 		node->leader = world.leader;
 	view.leader = node->leader;
 	view.ballot = node->ballot;
 	EACH_NODE(other)
 	{
+		config.members[config.n_members++] = (px_member){other, true};
 		if (connected(n, other))
 			view.connected[view.n_connected++] = other;
 	}
 	world.forgotten |= view.leader == n && view.n_connected < world.n_nodes;
-	px_locks_tick(node->locks, &view, world.now);
+	node->tick_at = px_locks_tick(node->locks, &view);
 	flush(n);
 }
 
@@ -489,6 +490,9 @@ await(px_node n, Client *c)
 		c->phase = c->n_held == 0 ? IDLE : REQUESTING;
 		return;
 	}
+	if (state == PX_LOCK_WAITING &&
+		px_locks_state(world.nodes[n].locks, lock->owner, 0, &slot) > PX_LOCK_GRANTED)
+		finish(n, c, 0); /* it has lost an earlier lock */
 	if (state == PX_LOCK_WAITING || world.nodes[n].applied < slot)
 		return;
 	if (has_escalated(c))
@@ -607,6 +611,7 @@ step(void)
 	Node *node = &world.nodes[n];
 
 	world.now += STEP_US;
+	px_locks_observe(node->locks, node->applied, 0, world.now);
 	tick(n);
 	if (node->applied < world.last && connected(n, world.leader) && one_in(node->lag))
 		node->applied += 1 + (px_slot) below((int) (world.last - node->applied));

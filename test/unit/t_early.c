@@ -329,23 +329,26 @@ read_answers(void)
 static void
 lock_epochs(void)
 {
-	px_lock_appointer appointer = {.active = true};
+	px_lock_appointer appointer;
+	px_config config = {.n_members = 3, .members = {{1, true}, {2, true}, {3, true}}};
 	px_lock_view view = {.leader = 1,
 						 .ballot = B(1, 1),
 						 .chosen = 5,
 						 .read_index = 5,
 						 .timeout_us = 1000,
+						 .config = &config,
 						 .n_connected = 3,
 						 .connected = {1, 2, 3}};
 
-	ok(px_lock_appointer_tick(&appointer, 1, &view, 1) && appointer.epoch.number == 1, "an epoch");
+	px_lock_appointer_begin(&appointer, &view, &(px_roster){.self = 1}, 0, 0, 1);
+	ok(px_lock_appointer_tick(&appointer, &view, 0, 1) && appointer.epoch.number == 1, "an epoch");
 	view.read_index = 7;
 	view.n_connected = 2;
-	ok(!px_lock_appointer_tick(&appointer, 1, &view, 2) && appointer.epoch.number == 1,
+	ok(!px_lock_appointer_tick(&appointer, &view, 0, 2) && appointer.epoch.number == 1,
 	   "the next waits for the slots that a failed node may have committed");
 	view.chosen = 7;
 	view.read_index = 9;
-	ok(px_lock_appointer_tick(&appointer, 1, &view, 3) && appointer.epoch.number == 2,
+	ok(px_lock_appointer_tick(&appointer, &view, 0, 3) && appointer.epoch.number == 2,
 	   "but not for later ones");
 }
 
