@@ -89,6 +89,9 @@ void
 px_lock_appointer_begin(px_lock_appointer *a, const px_lock_view *view, const px_roster *roster,
 						px_node former, px_usec told_at, px_usec now)
 {
+	/* The silence that has caused the election counts.  It has begun by the time of the next appointment. */
+	px_usec silent_since = px_min64(now, told_at + 2 * px_lock_view_interval_us(view));
+
 	*a = (px_lock_appointer){
 		.self = roster->self, .ballot = view->ballot, .ticked_at = now, .n_peers = 1};
 	a->peers[0] = (px_lock_peer){.node = a->self, .fitness = px_fitness_presume(PX_FIT, now)};
@@ -98,8 +101,7 @@ px_lock_appointer_begin(px_lock_appointer *a, const px_lock_view *view, const px
 		px_lock_peer *peer = &a->peers[i];
 		px_grade grade = px_roster_get(roster, peer->node, now).grade;
 
-		/* The silence that has caused the election counts. */
-		peer->fitness = px_fitness_presume(grade, peer->node == former ? told_at : now);
+		peer->fitness = px_fitness_presume(grade, peer->node == former ? silent_since : now);
 		if (grade > PX_UNFIT_UNREACHABLE)
 			peer->fitness.debt_us = view->lag_us;
 	}
