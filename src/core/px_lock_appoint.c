@@ -81,6 +81,8 @@ update_peers(px_lock_appointer *a, const px_lock_view *view, px_usec now)
 		peers[i].voter = px_config_is_voter(view->config, peers[i].node);
 		peers[i].fitness.connected = i == 0 || px_lock_view_connected(view, peers[i].node);
 	}
+	for (int i = 1; i < a->n_peers; i++)
+		a->renew |= px_config_find(view->config, a->peers[i].node) < 0;
 	a->n_peers = n;
 	memcpy(a->peers, peers, sizeof(px_lock_peer) * (size_t) n);
 }
@@ -131,7 +133,7 @@ px_lock_appointer_hear(px_lock_appointer *a, px_node from, const px_lock_message
 		peer->instance = m->lock.id;
 		peer->requests_before = m->count;
 	}
-	a->renew |= current && (m->lock.flags & PX_LOCK_STATUS_LOST) != 0;
+	a->renew |= current && !a->due && (m->lock.flags & PX_LOCK_STATUS_LOST) != 0;
 	peer->requests = m->count;
 	if ((m->lock.flags & PX_LOCK_STATUS_CALLS) == 0)
 		peer->fitness.called_at = now;
@@ -182,17 +184,14 @@ static bool
 keeps_locks(const px_lock_peer *peer)
 {
 	return px_is_fit(peer->fitness.grade) ||
-		   (peer->member && peer->fitness.grade != PX_UNFIT_UNREACHABLE &&
+		   (peer->next_member && peer->fitness.grade != PX_UNFIT_UNREACHABLE &&
 			peer->read_at <= peer->fit_at);
 }
 
-/* Returns whether the members have changed. */
-static bool
+static void
 judge_peers(px_lock_appointer *a, const px_lock_view *view, px_usec now)
 {
 	int majority = px_quorum_size(view->config);
-	int n_members = 0;
-	bool changed = false;
 
 	/* Nobody was asked while the leader itself was paused. */
 	px_usec elapsed_us = px_min64(now - a->ticked_at, px_lock_view_interval_us(view) * 3 / 2);
@@ -208,18 +207,15 @@ judge_peers(px_lock_appointer *a, const px_lock_view *view, px_usec now)
 		if (px_is_fit(peer->fitness.grade))
 			peer->fit_at = now;
 		member = peer->node == a->self || keeps_locks(peer);
-		if (member != peer->member)
-		{
-			changed = true;
-			peer->fitness.informed = false;
-		}
-		peer->member = member;
-		n_members += member;
+		a->renew |= member != peer->next_member;
+
+		/* A node that shuts down may send a write set after its stream has closed. */
+		if (peer->next_member && !peer->fitness.connected)
+			a->settled_at = now + px_lock_view_interval_us(view);
+		peer->next_member = member;
 	}
 	sample_progress(a, majority, now);
-	changed |= n_members != a->epoch.n_members;
-	a->epoch.n_members = (uint16_t) n_members;
-	return changed;
+	a->ticked_at = now;
 }
 
 /* It answers, and reaches a majority, but not the leader. */
@@ -303,47 +299,56 @@ busiest(px_lock_appointer *a)
 	return best;
 }
 
-bool
+static void
+begin_epoch(px_lock_appointer *a, px_node manager, px_usec now)
+{
+	a->epoch = (px_lock_epoch){a->ballot, a->epoch.number + 1, manager, 0};
+	for (px_lock_peer *peer = a->peers; peer < a->peers + a->n_peers; peer++)
+	{
+		peer->member = peer->next_member;
+		peer->fitness.informed = false;
+		a->epoch.n_members += peer->member;
+	}
+	a->due = false;
+	a->window_at = now;
+}
+
+/*
+ * The leader's report stands in for the commits of a node that has failed.  Those may still be on their way into the
+ * log, or the node may have learned of them first (px_early.c).  A new leader has recovered them all.
+ */
+static bool
+has_counted_commits(const px_lock_appointer *a, const px_lock_view *view)
+{
+	return a->epoch.number == 0 ||
+		   (a->settled_at == 0 && view->chosen >= px_min64(a->due_at, view->pending));
+}
+
+void
 px_lock_appointer_tick(px_lock_appointer *a, const px_lock_view *view, px_usec late_us, px_usec now)
 {
-	px_node manager = a->epoch.manager;
-	bool renew;
-
 	a->limits = (px_fitness_limits){view->timeout_us, view->lag_us};
 	update_peers(a, view, now);
 	if (late_us > 0)
 		px_fitness_own_delay(&a->peers[0].fitness, &a->limits, late_us);
-	if (judge_peers(a, view, now) || a->renew)
+	judge_peers(a, view, now);
+	if (a->renew || a->settled_at != 0)
 	{
 		a->renew = false;
 		a->due = true;
-		a->due_at = view->read_index;
+		a->due_at = view->pending;
 	}
-	a->ticked_at = now;
+	if (now >= a->settled_at)
+		a->settled_at = 0;
 
-	/*
-	 * The leader's report stands in for the commits of a node that has failed.  That node may have learned
-	 * of a slot first (px_early.c).  The read index is lower again if the ballot has changed.
-	 */
-	if (a->due && view->chosen < px_min64(a->due_at, view->read_index))
-		return false;
-	renew = a->due || !may_manage(a, find_peer(a, manager));
-	if (renew)
+	if (a->due ? has_counted_commits(a, view) : !may_manage(a, find_peer(a, a->epoch.manager)))
+		begin_epoch(a, a->self, now);
+	else if (!a->due && window_is_over(a, now))
 	{
-		manager = a->self;
+		px_node manager = busiest(a);
+
 		a->window_at = now;
+		if (manager != a->epoch.manager)
+			begin_epoch(a, manager, now);
 	}
-	else if (window_is_over(a, now))
-	{
-		manager = busiest(a);
-		a->window_at = now;
-	}
-	if (renew || manager != a->epoch.manager)
-	{
-		a->epoch.ballot = view->ballot;
-		a->epoch.number++;
-		a->epoch.manager = manager;
-		a->due = false;
-	}
-	return true;
 }

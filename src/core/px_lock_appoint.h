@@ -74,7 +74,7 @@ typedef struct px_lock_view
 	px_node leader;     /* 0: unknown */
 	px_ballot ballot;   /* if this node is the leader */
 	px_slot chosen;     /* likewise */
-	px_slot read_index; /* likewise: another node may have committed slots up to here */
+	px_slot pending;    /* likewise: the commands that it has received will have slots up to here */
 	px_usec timeout_us; /* a node that is silent for so long loses its locks */
 	px_usec lag_us;     /* and one that stalls or lags for so long; 0: never */
 	px_usec heartbeat_us;
@@ -92,7 +92,8 @@ typedef struct px_lock_peer
 {
 	px_node node;
 	bool voter;
-	bool member;       /* of the current epoch */
+	bool member; /* of the current epoch */
+	bool next_member;
 	uint8_t flags;     /* of its last status */
 	uint64_t instance; /* 0: not heard yet */
 	px_usec call_time; /* by its own clock */
@@ -111,9 +112,10 @@ typedef struct px_lock_appointer
 	px_ballot ballot;
 	px_fitness_limits limits;
 	px_lock_epoch epoch;
-	bool renew;     /* a new epoch is needed */
-	bool due;       /* that has been noticed, and it begins ... */
-	px_slot due_at; /* ... when this slot is chosen */
+	bool renew;         /* a new epoch is needed */
+	bool due;           /* that has been noticed, and it begins ... */
+	px_slot due_at;     /* ... when this slot is chosen */
+	px_usec settled_at; /* due_at rises until then; 0: it is final */
 	px_usec window_at;
 	px_usec ticked_at;
 	px_slot required; /* a majority had applied this a moment before sampled_at, */
@@ -132,11 +134,8 @@ extern void px_lock_appointer_begin(px_lock_appointer *a, const px_lock_view *vi
 extern void px_lock_appointer_hear(px_lock_appointer *a, px_node from, const px_lock_message *m,
 								   px_usec now);
 
-/*
- * Judges all nodes, and begins a new epoch if one is needed.  'late_us' is by how much this call is overdue.  Returns
- * whether the epoch is to be announced to a->peers.
- */
-extern bool px_lock_appointer_tick(px_lock_appointer *a, const px_lock_view *view, px_usec late_us,
+/* Judges all nodes, and begins a new epoch if one is needed.  'late_us' is by how much this call is overdue. */
+extern void px_lock_appointer_tick(px_lock_appointer *a, const px_lock_view *view, px_usec late_us,
 								   px_usec now);
 
 /* Is the leader itself in trouble, and would this node do better? */

@@ -825,10 +825,14 @@ lead(px_locks *l, const px_lock_view *view, px_usec late_us)
 {
 	px_lock_appointer *a = &l->appointer;
 
+	/* Then the trouble is its own, and it must not take the locks of the others. */
+	if (!l->reaches_majority)
+		return;
 	if (a->ballot != view->ballot)
 		px_lock_appointer_begin(a, view, &l->roster, l->appointed_by, l->appointed_at, l->now);
-	if (!px_lock_appointer_tick(a, view, late_us, l->now))
-		return;
+	px_lock_appointer_tick(a, view, late_us, l->now);
+	if (a->due)
+		l->tick_at = l->now + px_lock_view_interval_us(view) / 4;
 	for (int i = a->n_peers - 1; i >= 0; i--)
 	{
 		if (a->peers[i].fitness.connected)
@@ -855,12 +859,11 @@ px_locks_tick(px_locks *l, const px_lock_view *view)
 	confirm(l, l->confirmed_at);
 	call(l, view);
 
-	/* A leader of 1.2 has to be told that locks are in use. */
 	if (view->leader == l->self)
 		lead(l, view, late_us);
 	else if (view->leader != 0 &&
 			 (view->leader != l->appointed_by || l->now - l->appointed_at > l->timeout_us / 4))
-		send_status(l, view->leader, &(px_lock){0});
+		send_status(l, view->leader, &(px_lock){0}); /* it may not know that locks are in use */
 	return l->tick_at;
 }
 

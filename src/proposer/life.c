@@ -204,7 +204,6 @@ do_publish(PaxosLife *life, const px_action *a)
 	life->ballot = a->u.publish.ballot;
 	life->leader = a->u.publish.leader;
 	life->chosen = a->u.publish.chosen;
-	life->read_index = a->u.publish.offer.index;
 	life->ready = a->u.publish.ready;
 	life->removed = a->u.publish.removed;
 

@@ -69,7 +69,6 @@ typedef struct PaxosLife
 	px_ballot ballot;
 	px_node leader;
 	px_slot chosen;
-	px_slot read_index; /* of a leader that is ready */
 	bool ready;
 	px_slot counted_proposed;           /* n_proposals counts up to it */
 	px_usec proposed_at[PX_MAX_WINDOW]; /* by slot, as a ring: those in flight */

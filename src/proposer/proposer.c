@@ -536,8 +536,11 @@ tick_row_locks(PaxosLife *life)
 						  .config = &life->config};
 	if (life->ready)
 	{
+		static px_proposer_view core;
+
+		px_proposer_look(life->core, &core);
 		view.chosen = life->chosen;
-		view.read_index = life->read_index;
+		view.pending = core.proposed + core.intake;
 	}
 	else if (life->leader == life->self)
 		view.leader = 0;

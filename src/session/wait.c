@@ -47,6 +47,10 @@ extern bool pq_check_connection(void);
 /* Who does not wait for a result waits so long for the proposer to take the command. */
 #define LEAVE_US UINT64CONST(500000)
 
+/* A command with row locks is not given up sooner after it was sent. */
+#define STAY_US UINT64CONST(1000000)
+#define STAY_LOOK_US 10000
+
 /* How often a command looks for room in a full queue. */
 #define MEMORY_RETRY_US 20000
 
@@ -620,6 +624,19 @@ paxos_caught_up_at(void)
 	return caught_up_at;
 }
 
+/*
+ * A session that gives up releases its row locks.  If its command then takes effect, the next holder has read an old
+ * row, and fails.  So it stays a moment for the outcome.  Without a proposer, no release is sent.
+ */
+static bool
+stays_for_outcome(Submitted what, PaxosCellState state, px_usec start)
+{
+	return state == PAXOS_CELL_NUMBERED && what != SET_PART &&
+		   paxos_row_locks == PAXOS_LOCKS_CLUSTER && paxos_is_doomed() == PAXOS_NOT_DOOMED &&
+		   *(volatile int *) &paxos_shared->proposer_procno >= 0 &&
+		   paxos_now_us() < start + STAY_US;
+}
+
 /* What becomes of it.  start: when it was sent; time counts from then on. */
 static char *
 await_outcome(Submitted what, px_usec start, const pg_uuid_t *request_id, Size *result_len,
@@ -674,6 +691,12 @@ await_outcome(Submitted what, px_usec start, const pg_uuid_t *request_id, Size *
 				continue;
 			}
 			why = psprintf("no result came within %d ms", paxos_statement_timeout_ms);
+		}
+		if (why != NULL && stays_for_outcome(what, state, start))
+		{
+			sleep_until(paxos_now_us() + STAY_LOOK_US,
+						paxos_wait_event(&command_event, "PaxosCommand"));
+			continue;
 		}
 		if (why != NULL)
 		{

@@ -352,7 +352,7 @@ tick(px_node n)
 	px_lock_view view = {.leader = node->leader, .ballot = node->ballot, .timeout_us = TIMEOUT_US};
 
 	if (n == world.leader)
-		view.chosen = view.read_index = world.last;
+		view.chosen = world.last;
 	EACH_NODE(other)
 	{
 		Queue *q = queues[n][other];

@@ -326,6 +326,13 @@ read_answers(void)
 	is(a.read.seq, 1, "until it is known to be chosen");
 }
 
+static uint32_t
+epoch_at(px_lock_appointer *appointer, const px_lock_view *view, px_usec now)
+{
+	px_lock_appointer_tick(appointer, view, 0, now);
+	return appointer->epoch.number;
+}
+
 static void
 lock_epochs(void)
 {
@@ -334,22 +341,23 @@ lock_epochs(void)
 	px_lock_view view = {.leader = 1,
 						 .ballot = B(1, 1),
 						 .chosen = 5,
-						 .read_index = 5,
+						 .pending = 5,
+						 .heartbeat_us = 100,
 						 .timeout_us = 1000,
 						 .config = &config,
 						 .n_connected = 3,
 						 .connected = {1, 2, 3}};
 
 	px_lock_appointer_begin(&appointer, &view, &(px_roster){.self = 1}, 0, 0, 1);
-	ok(px_lock_appointer_tick(&appointer, &view, 0, 1) && appointer.epoch.number == 1, "an epoch");
-	view.read_index = 7;
+	is(epoch_at(&appointer, &view, 1), 1, "an epoch");
 	view.n_connected = 2;
-	ok(!px_lock_appointer_tick(&appointer, &view, 0, 2) && appointer.epoch.number == 1,
-	   "the next waits for the slots that a failed node may have committed");
+	is(epoch_at(&appointer, &view, 2), 1,
+	   "the next waits for the last commands of a node that has gone");
+	view.pending = 7;
+	is(epoch_at(&appointer, &view, 102), 1, "and for their slots");
 	view.chosen = 7;
-	view.read_index = 9;
-	ok(px_lock_appointer_tick(&appointer, &view, 0, 3) && appointer.epoch.number == 2,
-	   "but not for later ones");
+	view.pending = 9;
+	is(epoch_at(&appointer, &view, 103), 2, "but not for later ones");
 }
 
 void
