@@ -808,11 +808,13 @@ add_change(int table, TupleTableSlot *row, uint8 what)
 }
 
 static void
-add_place(int table, const TupleTableSlot *before, const TupleTableSlot *after, uint8 what)
+add_place(int table, TupleTableSlot *before, const TupleTableSlot *after, uint8 what)
 {
 	uint32 len;
 	char *bytes = locate(table, before, after, &len);
 
+	if (what == PAXOS_ROW_LOCKED + PAXOS_HOLD_KEY_SHARE)
+		bytes = paxos_keyless_add_identity(bytes, &len, &set->tables[table], before);
 	add_entry(table, what, bytes, len);
 }
 

@@ -8,7 +8,8 @@
  * at the end of the chain.  So each row is sent once, which matters because equal rows are counted.
  *
  * All these versions stay in their places until the transaction ends.  VACUUM cannot remove them, CLUSTER is refused,
- * and DDL that rewrites the table begins a new step.
+ * and DDL that rewrites the table begins a new step.  The same holds for locked rows, except under FOR KEY SHARE: another
+ * transaction can update such a row, and the locked version can be pruned.  Its identity is therefore captured, too.
  *
  * State: a bit for each created version, while the set is assembled.
  */
@@ -25,6 +26,7 @@
 #include "utils/rel.h"
 #include "utils/snapmgr.h"
 
+#include "base/compat.h"
 #include "base/error.h"
 #include "base/inner_types.h"
 #include "session/send_parts.h"
@@ -42,6 +44,35 @@ typedef struct PageVersions
 	PageKey key; /* hash key */
 	bits8 created[MaxHeapTuplesPerPage / BITS_PER_BYTE + 1];
 } PageVersions;
+
+StaticAssertDecl(sizeof(PaxosCapturePlace) % MAXIMUM_ALIGNOF == 0, "a tuple can follow a place");
+
+/* With nulls in all other columns, a row has the same identity. */
+char *
+paxos_keyless_add_identity(char *place, uint32 *len, const PaxosCaptureTable *table,
+						   TupleTableSlot *row)
+{
+	const PaxosIdentityColumns *columns = paxos_identity_columns(table->identity, row);
+	TupleDesc desc = row->tts_tupleDescriptor;
+	Datum *values = palloc0_array(Datum, desc->natts);
+	bool *nulls = palloc_array(bool, desc->natts);
+	MinimalTuple tuple;
+
+	memset(nulls, true, sizeof(bool) * desc->natts);
+	for (int i = 0; i < columns->n; i++)
+	{
+		int at = columns->attnum[i] - 1;
+
+		values[at] = slot_getattr(row, at + 1, &nulls[at]);
+		if (!nulls[at] && TupleDescAttr(desc, at)->attlen == -1)
+			values[at] = PointerGetDatum(PG_DETOAST_DATUM_PACKED(values[at]));
+	}
+	tuple = PaxosFormMinimalTuple(desc, values, nulls);
+	place = repalloc(place, *len + tuple->t_len);
+	memcpy(place + *len, tuple, tuple->t_len);
+	*len += tuple->t_len;
+	return place;
+}
 
 /* Returns false if the table has been truncated since. */
 static bool
@@ -140,6 +171,11 @@ paxos_keyless_fetch(Relation rel, HTAB *versions, const PaxosCaptureChange *chan
 	*fate = PAXOS_FATE_SAME_KEY;
 	if (!place_of(change, &place))
 		return false;
+	if (change->what == PAXOS_ROW_LOCKED + PAXOS_HOLD_KEY_SHARE)
+	{
+		ExecForceStoreMinimalTuple((MinimalTuple) (change->bytes + sizeof(place)), before, false);
+		return true;
+	}
 	inserted = !ItemPointerIsValid(&place.before);
 	if (!inserted && was_created(versions, change->table, &place.before))
 		return false;

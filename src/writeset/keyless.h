@@ -10,6 +10,10 @@
 
 #include "writeset/capture.h"
 
+/* Appends the identifying values of a row that is locked FOR KEY SHARE to its palloc'd place of '*len' bytes. */
+extern char *paxos_keyless_add_identity(char *place, uint32 *len, const PaxosCaptureTable *table,
+										TupleTableSlot *row);
+
 /*
  * The row versions that the transaction has created since its last step, in the current memory context.  NULL if
  * no captured change can refer to one.

@@ -141,7 +141,14 @@ $here->query("BEGIN; INSERT INTO label VALUES ('b')");
 is($there->query("UPDATE tag SET n = 9 WHERE name = 'b'"), '', 'a foreign key does not block an update of other columns');
 like($there->query("SELECT FROM tag WHERE name = 'b' FOR UPDATE NOWAIT"), qr/55P03/, 'but keeps its lock when the parent has been updated meanwhile');
 is($here->end, '', 'and commits');
-$_->close for $here, $there;
+
+# The updater is the older transaction, so the version that the foreign key has locked can be removed.
+my $updater = $n[0]->session;
+$updater->query("BEGIN; UPDATE tag SET n = n WHERE name = 'b'");
+$here->query("BEGIN; INSERT INTO label VALUES ('b')");
+$updater->query('COMMIT; VACUUM tag');
+is($here->end, '', 'it also commits when the locked version has been pruned');
+$_->close for $here, $there, $updater;
 
 # The rows of a node that has loaded a snapshot stand in other places.
 PaxosSchema::same_after_snapshot($c);
