@@ -10,7 +10,7 @@
  * furthest.  No member can be left out, since it may have drawn numbers that are in no row yet.  If the
  * second step fails or is late, nextval() does it.
  *
- * No state.
+ * State: the transaction's id and command after the last change of a mode.
  */
 #include "postgres.h"
 
@@ -27,6 +27,7 @@
 #include "utils/builtins.h"
 #include "utils/inval.h"
 #include "utils/lsyscache.h"
+#include "utils/resowner.h"
 #include "utils/snapmgr.h"
 
 #include "acceptor/caller.h"
@@ -54,10 +55,14 @@
 #include "tables/object_use.h"
 #include "tables/sequence.h"
 #include "tables/table.h"
+#include "writeset/propose.h"
 
 PG_FUNCTION_INFO_V1(paxos_sequence_mode);
 PG_FUNCTION_INFO_V1(paxos_set_sequence_mode);
 PG_FUNCTION_INFO_V1(paxos_sql_sequence_next);
+
+static TransactionId changed_in_xid = InvalidTransactionId;
+static CommandId changed_in_command = InvalidCommandId;
 
 static bool all_members_answer(int elevel);
 
@@ -198,7 +203,7 @@ report_not_interleavable(int elevel, Oid relid)
 }
 
 static bool
-set_mode(Oid relid, bool ordered, bool uses_locks, int elevel)
+submit_mode(Oid relid, bool ordered, bool uses_locks, int elevel)
 {
 	for (;;)
 	{
@@ -225,11 +230,54 @@ set_mode(Oid relid, bool ordered, bool uses_locks, int elevel)
 			aclcheck_error(ACLCHECK_NOT_OWNER, OBJECT_SEQUENCE, paxos_relation_name(relid));
 		PAXOS_WITH_FLAG(paxos_ddl_in_transaction, false, done = paxos_ddl_submit(&op));
 		if (done)
-			break;
+			return true;
 	}
-	if (ordered)
+}
+
+/*
+ * The command's locks on all nodes would keep the members from reading their positions.  The rollback of a subtransaction
+ * releases them, and does not undo the command.
+ */
+static bool
+set_mode(Oid relid, bool ordered, bool uses_locks, int elevel)
+{
+	MemoryContext context = CurrentMemoryContext;
+	ResourceOwner owner = CurrentResourceOwner;
+	ErrorData *volatile error = NULL;
+	volatile bool changed = false;
+
+	BeginInternalSubTransaction(NULL);
+	MemoryContextSwitchTo(context);
+	PG_TRY();
+	{
+		changed = submit_mode(relid, ordered, uses_locks, elevel);
+	}
+	PG_CATCH();
+	{
+		MemoryContextSwitchTo(context);
+		error = CopyErrorData();
+		FlushErrorState();
+	}
+	PG_END_TRY();
+	RollbackAndReleaseCurrentSubTransaction();
+	MemoryContextSwitchTo(context);
+	CurrentResourceOwner = owner;
+	if (error != NULL)
+		ReThrowError(error);
+	if (changed && ordered)
 		paxos_ordered_find_start(relid);
-	return true;
+	return changed;
+}
+
+/* The exclusive lock of an earlier change has given the transaction an id, without a write. */
+static bool
+has_written(void)
+{
+	TransactionId xid = GetTopTransactionIdIfAny();
+
+	return TransactionIdIsValid(xid) &&
+		   (xid != changed_in_xid || GetCurrentCommandId(false) != changed_in_command ||
+			paxos_writeset_pending());
 }
 
 static void
@@ -238,7 +286,7 @@ check_may_change_mode(void)
 	PreventCommandIfReadOnly("changing the mode of a sequence");
 	PreventCommandDuringRecovery("changing the mode of a sequence");
 	paxos_require_tables();
-	if (IsTransactionBlock() || TransactionIdIsValid(GetTopTransactionIdIfAny()))
+	if (IsTransactionBlock() || has_written())
 		ereport(ERROR,
 				(errcode(ERRCODE_ACTIVE_SQL_TRANSACTION),
 				 errmsg("the mode of a sequence cannot be changed inside a transaction block"),
@@ -248,10 +296,15 @@ check_may_change_mode(void)
 bool
 paxos_sequence_set_mode(Oid relid, bool ordered)
 {
+	bool changed;
+
 	check_may_change_mode();
 	if (ordered && !paxos_is_ordered(relid))
 		(void) all_members_answer(ERROR);
-	return set_mode(relid, ordered, true, ERROR);
+	changed = set_mode(relid, ordered, true, ERROR);
+	changed_in_xid = GetTopTransactionIdIfAny();
+	changed_in_command = GetCurrentCommandId(false);
+	return changed;
 }
 
 void

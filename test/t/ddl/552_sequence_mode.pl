@@ -89,6 +89,19 @@ $two->sql('SELECT paxos_replicate_new_objects()');
 is($one->sql($modes), 'ordered', 'replicating the database makes all of them ordered');
 my $after = draw($one, 't_id_seq');
 ok($after > $before && draw($two, 't_id_seq') == $after + 1, 'and they count on');
+for my $name (qw(missed t_id_seq))
+{
+	my $there_and_back = join ', ', map { "paxos_set_sequence_mode('$name', '$_')" } qw(interleaved ordered);
+	my $last = draw($one, $name);
+	is($two->sql("SELECT $there_and_back, nextval('$name') > $last"), 't|t|t', "$name changes its mode under cluster-wide locks");
+}
+$two->fails(<<'END', '25001', qr/outlive a rollback/, 'but not after a write');
+DO $$BEGIN
+	PERFORM paxos_set_sequence_mode('missed', 'interleaved');
+	INSERT INTO filled DEFAULT VALUES;
+	PERFORM paxos_set_sequence_mode('missed', 'ordered');
+END$$
+END
 like($two->try('SELECT paxos_unreplicate_database()')->{err}, qr/WARNING: .*"wheel" cannot be interleaved/,
 	'paxos_unreplicate_database() changes them back if it can');
 is($one->sql("SELECT paxos_sequence_mode('t_id_seq')"), 'interleaved', 'as this one');
