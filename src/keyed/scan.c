@@ -419,6 +419,29 @@ plan_with_values(const PaxosKeyedForm *form, const PaxosKeyedOp *op, PlanState *
 	return plan;
 }
 
+static bool
+has_position(const PaxosKeyedForm *form)
+{
+	return paxos_has_position(
+		(Node *) list_make4(form->row, form->rows, form->sets, form->conditions));
+}
+
+static bool
+depends_on_moment(Oid function, void *context)
+{
+	return func_volatile(function) == PROVOLATILE_VOLATILE && function != PAXOS_F_RANDOM &&
+		   function != F_GEN_RANDOM_UUID;
+}
+
+/* Could one tell whether it was evaluated before or after another change of the row? */
+static bool
+shows_order(Node *node, void *context)
+{
+	return node != NULL &&
+		   (IsA(node, NextValueExpr) || check_functions_in_node(node, depends_on_moment, NULL) ||
+			expression_tree_walker(node, shows_order, NULL));
+}
+
 /* Decided before anything is evaluated, so that starting over draws no number twice. */
 static bool
 can_lock_rows(const PaxosKeyedForm *form, Relation rel)
@@ -429,9 +452,13 @@ can_lock_rows(const PaxosKeyedForm *form, Relation rel)
 	if (!paxos_row_locks_wanted())
 		return true;
 
-	/* It would lock the whole table.  A write set does not, but has no positions. */
-	if (list_length(form->rows) >= PAXOS_ESCALATE_AFTER &&
-		!paxos_has_position((Node *) form->rows) && !paxos_has_position((Node *) form->row))
+	/*
+	 * Many rows would lock the whole table.  And nextval() or clock_timestamp() must be evaluated again if the row has changed
+	 * during the wait.  A write set has neither problem, but has no positions.
+	 */
+	if ((list_length(form->rows) >= PAXOS_ESCALATE_AFTER ||
+		 shows_order((Node *) form->sets, NULL) || shows_order((Node *) form->conditions, NULL)) &&
+		!has_position(form))
 		return false;
 	op.sets = palloc_array(PaxosColumn, list_length(form->sets) + 1);
 	foreach (lc, form->sets)
@@ -725,9 +752,7 @@ execute(KeyedState *state)
 	if (form->returning)
 		state->desc = image_descriptor(rel, ps->plan->targetlist);
 	if (form->returning && (!can_read_image(form->verb, state->desc) ||
-							(!can_send_result(ps->plan->targetlist) &&
-							 !paxos_has_position((Node *) list_make4(
-								 form->row, form->rows, form->sets, form->conditions)))))
+							(!can_send_result(ps->plan->targetlist) && !has_position(form))))
 		made = NEEDS_WRITE_SET;
 	else
 		made = make_command(&command, form, rel, ps, &ordinary);
