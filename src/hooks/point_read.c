@@ -40,6 +40,7 @@
 #include "base/settings.h"
 #include "hooks/availability.h"
 #include "hooks/point_read.h"
+#include "hooks/read_snapshot.h"
 #include "hooks/transparent_read.h"
 #include "locks/access_method.h"
 #include "tables/table.h"
@@ -318,8 +319,14 @@ fetch_row(PlanState *scan)
 
 	if (!read->begun && !row_is_current(read))
 	{
+		static const PaxosWaited waited = {.level = PAXOS_READ_LINEARIZABLE};
+		EState *estate = scan->state;
+
+		/* Another query with this snapshot can have waited since this one has started. */
 		(void) paxos_statement_read_index();
-		renew_snapshot(scan->state);
+		if (paxos_snapshot_waited(estate->es_snapshot) == NULL)
+			paxos_snapshot_note_wait(estate->es_snapshot, &waited, true);
+		estate->es_snapshot = paxos_snapshot_use(estate->es_snapshot, true);
 	}
 	read->begun = true;
 	return read->fetch(scan);

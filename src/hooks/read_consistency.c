@@ -15,7 +15,8 @@
  * and a cached plan passes no other hook.  So, in READ COMMITTED, ExecutorStart waits, and
  * gives the query a new snapshot in place of the one it came with; while the query runs
  * the new one is the active snapshot, so that stable functions and parallel workers see
- * the same.
+ * the same.  Queries that come with one snapshot share the wait and the replacement
+ * (hooks/read_snapshot.c).
  *
  * Two cases are different, for the snapshot cannot be replaced:
  *
@@ -87,7 +88,6 @@
 #include "tcop/utility.h"
 #include "utils/builtins.h"
 #include "utils/guc.h"
-#include "utils/memutils.h"
 #include "utils/rel.h"
 #include "utils/snapmgr.h"
 
@@ -100,6 +100,7 @@
 #include "base/trial.h"
 #include "hooks/point_read.h"
 #include "hooks/read_consistency.h"
+#include "hooks/read_snapshot.h"
 #include "hooks/transparent_read.h"
 #include "net/connection.h"
 #include "replicated/watermark.h"
@@ -114,48 +115,21 @@ int paxos_read_consistency = PAXOS_READ_LOCAL;
 int paxos_max_staleness_ms = 1000;
 char *paxos_session_token = NULL;
 
-/* paxos.session_token, taken apart; slot 0: there is none. */
-typedef struct Token
-{
-	uint32 cluster;
-	px_slot slot;
-} Token;
-
-static Token token = {0, 0};
-
-/* What has been waited for. */
-typedef struct Waited
-{
-	PaxosReadConsistency level; /* LOCAL: nothing */
-	int staleness_ms;
-	Token token;
-	int64 fence; /* paxos.fence, if that has not been waited for; or 0 */
-} Waited;
-
-/* A query between ExecutorStart and ExecutorEnd that has waited. */
-typedef struct WaitedQuery
-{
-	const QueryDesc *query;
-	Waited waited;
-} WaitedQuery;
+static PaxosToken token = {0, 0};
 
 /* A transaction with one snapshot: what BEGIN has waited for, and what the snapshot
  * shows (0: not looked at). */
-static const Waited nothing = {PAXOS_READ_LOCAL, 0, {0, 0}};
-static Waited block = {PAXOS_READ_LOCAL, 0, {0, 0}};
+static const PaxosWaited nothing = {PAXOS_READ_LOCAL, 0, {0, 0}};
+static PaxosWaited block = {PAXOS_READ_LOCAL, 0, {0, 0}};
 static px_slot block_target = 0;
 static px_slot block_shows = 0;
 
-static List *waited_queries = NIL;
-
-/* The query that runs now: its snapshot, and what it has waited for. */
+/* The snapshot of the query that runs now. */
 static Snapshot running = InvalidSnapshot;
-static const Waited *running_waited = &nothing;
 
 static ExecutorStart_hook_type previous_start = NULL;
 static ExecutorRun_hook_type previous_run = NULL;
 static ExecutorFinish_hook_type previous_finish = NULL;
-static ExecutorEnd_hook_type previous_end = NULL;
 static ProcessUtility_hook_type previous_utility = NULL;
 
 /* ------------------------------------------------------------------
@@ -164,7 +138,7 @@ static ProcessUtility_hook_type previous_utility = NULL;
  */
 
 static bool
-parse_token(const char *text, Token *out)
+parse_token(const char *text, PaxosToken *out)
 {
 	unsigned int cluster;
 	unsigned long long slot;
@@ -186,7 +160,7 @@ parse_token(const char *text, Token *out)
 bool
 paxos_check_session_token(char **newval, void **extra, GucSource source)
 {
-	Token *t = PaxosGucAlloc(sizeof(Token));
+	PaxosToken *t = PaxosGucAlloc(sizeof(PaxosToken));
 
 	if (t == NULL)
 		return false;
@@ -204,7 +178,7 @@ void
 paxos_assign_session_token(const char *newval, void *extra)
 {
 	if (extra != NULL)
-		token = *(Token *) extra;
+		token = *(PaxosToken *) extra;
 }
 
 /* What tells this cluster from others in a token. */
@@ -258,10 +232,10 @@ paxos_session_token_now(PG_FUNCTION_ARGS)
  * ------------------------------------------------------------------
  */
 
-static Waited
+static PaxosWaited
 wanted(void)
 {
-	Waited w = {paxos_read_consistency, paxos_max_staleness_ms, {0, 0}, paxos_fence_unseen()};
+	PaxosWaited w = {paxos_read_consistency, paxos_max_staleness_ms, {0, 0}, paxos_fence_unseen()};
 
 	if (w.level != PAXOS_READ_LOCAL)
 		w.token = token;
@@ -277,7 +251,7 @@ reads_are_only_transparent(void)
 
 /* Is who has waited for 'have' done with 'want'? */
 static bool
-covers(const Waited *have, const Waited *want)
+covers(const PaxosWaited *have, const PaxosWaited *want)
 {
 	if (want->fence != 0)
 		return false;
@@ -297,7 +271,7 @@ covers(const Waited *have, const Waited *want)
  * the slot.
  */
 static px_slot
-wait_for(const Waited *want)
+wait_for(const PaxosWaited *want)
 {
 	px_usec begun = paxos_now_us();
 	px_slot slot = 0;
@@ -350,6 +324,15 @@ stand_aside(void)
 	return (paxos_read_consistency == PAXOS_READ_LOCAL && paxos_fence_unseen() == 0) ||
 		   paxos_read_as_it_is || paxos_runs_replicated_ddl() || IsBinaryUpgrade ||
 		   IsParallelWorker() || is_exempt_key_check() || paxos_in_own_script();
+}
+
+void
+paxos_read_wait(void)
+{
+	PaxosWaited want = wanted();
+
+	if (!stand_aside())
+		(void) wait_for(&want);
 }
 
 /* A keyed operation is decided at its slot, whatever this node has applied. */
@@ -435,51 +418,12 @@ can_be_fresh(const QueryDesc *query)
 	return !IsolationUsesXactSnapshot() && query->snapshot != running && !IsInParallelMode();
 }
 
-static WaitedQuery *
-find_waited(const QueryDesc *query)
-{
-	ListCell *lc;
-
-	foreach (lc, waited_queries)
-	{
-		WaitedQuery *w = lfirst(lc);
-
-		if (w->query == query)
-			return w;
-	}
-	return NULL;
-}
-
-/* It has ended; or one has ended in an error that had its place in memory. */
-static void
-forget(const QueryDesc *query)
-{
-	WaitedQuery *w = find_waited(query);
-
-	if (w == NULL)
-		return;
-	waited_queries = list_delete_ptr(waited_queries, w);
-	pfree(w);
-}
-
-static void
-remember(const QueryDesc *query, const Waited *waited)
-{
-	MemoryContext old = MemoryContextSwitchTo(TopTransactionContext);
-	WaitedQuery *w = palloc(sizeof(WaitedQuery));
-
-	w->query = query;
-	w->waited = *waited;
-	waited_queries = lappend(waited_queries, w);
-	MemoryContextSwitchTo(old);
-}
-
 /*
  * The transaction's only snapshot.  That BEGIN has waited is not enough: it may have been
  * taken from another session (SET TRANSACTION SNAPSHOT).
  */
 static void
-check_block(Snapshot snapshot, const Waited *want)
+check_block(Snapshot snapshot, const PaxosWaited *want)
 {
 	px_slot target;
 
@@ -511,31 +455,17 @@ check_block(Snapshot snapshot, const Waited *want)
 						 "with BEGIN, which then waits; or use READ COMMITTED.")));
 }
 
-static void
-replace_snapshot(QueryDesc *query)
+/* Must it be replaced to show the slot?  One that has been read with is kept if possible. */
+static bool
+is_too_old(const QueryDesc *query, px_slot target)
 {
-	Snapshot fresh = GetLatestSnapshot();
-
-	fresh->curcid = query->snapshot->curcid;
-	fresh = RegisterSnapshot(fresh);
-	UnregisterSnapshot(query->snapshot);
-	query->snapshot = fresh;
-}
-
-/* A snapshot that belongs to the query that calls a function. */
-static void
-check_running(QueryDesc *query, const Waited *want)
-{
-	px_slot target;
 	px_slot shown;
 
-	if (covers(running_waited, want))
-		return;
-	target = wait_for(want);
+	if (can_be_fresh(query) && !paxos_snapshot_is_used(query->snapshot))
+		return true;
 	shown = shown_by(query->snapshot);
-	if (shown < target && paxos_reads_are_transparent() && !IsInParallelMode())
-		replace_snapshot(query);
-	else if (shown < target)
+	if (shown < target && !can_be_fresh(query) &&
+		(!paxos_reads_are_transparent() || IsInParallelMode()))
 		ereport(ERROR,
 				(errcode(ERRCODE_ACTIVE_SQL_TRANSACTION),
 				 errmsg("the calling query's snapshot is older than paxos.read_consistency allows"),
@@ -545,42 +475,38 @@ check_running(QueryDesc *query, const Waited *want)
 						   (uint64) shown, (uint64) target),
 				 errhint("Set paxos.read_consistency before the calling query begins, or declare "
 						 "the function VOLATILE.")));
+	return shown < target;
 }
 
-/* Before a query's snapshot is used. */
+/* Before a query's snapshot is used.  In parallel mode, any snapshot is as new as the running query's. */
 static void
 freshen(QueryDesc *query)
 {
-	Waited want = wanted();
+	PaxosWaited want = wanted();
+	const PaxosWaited *have = paxos_snapshot_waited(IsInParallelMode() ? running : query->snapshot);
 
 	if (IsolationUsesXactSnapshot())
 		check_block(query->snapshot, &want);
-	else if (!can_be_fresh(query))
-		check_running(query, &want);
-	else
-	{
-		(void) wait_for(&want);
-		replace_snapshot(query);
-	}
-	remember(query, &want);
+	else if (have == NULL || !covers(have, &want))
+		paxos_snapshot_note_wait(query->snapshot, &want, is_too_old(query, wait_for(&want)));
+	else if (IsInParallelMode() && query->snapshot != running)
+		paxos_snapshot_note_wait(query->snapshot, &want, false);
 }
 
 /* What is true while a query runs, for those that run within. */
 typedef struct Outer
 {
 	Snapshot snapshot;
-	const Waited *waited;
 	bool pushed;
 } Outer;
 
 static inline Outer
 enter(QueryDesc *query)
 {
-	Outer outer = {running, running_waited, false};
-	WaitedQuery *w = waited_queries != NIL ? find_waited(query) : NULL;
+	Outer outer = {running, false};
 
-	running_waited = w != NULL ? &w->waited : &nothing;
-	if (w != NULL && ActiveSnapshotSet() && GetActiveSnapshot() != query->snapshot)
+	if (ActiveSnapshotSet() && GetActiveSnapshot() != query->snapshot &&
+		paxos_snapshot_waited(query->snapshot) != NULL)
 	{
 		PushActiveSnapshot(query->snapshot);
 		outer.pushed = true;
@@ -596,7 +522,6 @@ leave(const Outer *outer, bool failed)
 	if (outer->pushed && !failed)
 		PopActiveSnapshot();
 	running = outer->snapshot;
-	running_waited = outer->waited;
 }
 
 #define WITHIN(query, call)          \
@@ -637,6 +562,7 @@ can_defer_wait(const QueryDesc *query)
 	bool in_cursor = ActivePortal != NULL && ActivePortal->name[0] != '\0';
 
 	return reads_are_only_transparent() && can_be_fresh(query) && !in_cursor &&
+		   paxos_snapshot_waited(query->snapshot) == NULL &&
 		   paxos_is_point_read(query->plannedstmt);
 }
 
@@ -644,18 +570,24 @@ can_defer_wait(const QueryDesc *query)
 static bool
 wait_before_start(QueryDesc *query)
 {
-	if (must_wait(query->plannedstmt))
+	bool waits = must_wait(query->plannedstmt);
+	bool deferred = waits && can_defer_wait(query);
+
+	if (waits && !deferred)
 	{
-		if (can_defer_wait(query))
-			return true;
 		freshen(query);
 		paxos_transparent_check_plan();
 	}
-	else if (!paxos_trying && can_be_fresh(query) && reads_definitions(query->plannedstmt) &&
-			 paxos_member_here() &&
+	else if (!waits && !paxos_trying && can_be_fresh(query) &&
+			 reads_definitions(query->plannedstmt) && paxos_member_here() &&
 			 (!paxos_reads_are_transparent() || paxos_statement_try_read_index()))
+	{
 		freshen(query);
-	return false;
+		waits = true;
+	}
+	if (!IsolationUsesXactSnapshot() && query->snapshot != InvalidSnapshot)
+		query->snapshot = paxos_snapshot_use(query->snapshot, waits);
+	return deferred;
 }
 
 static void
@@ -663,8 +595,6 @@ start(QueryDesc *query, int flags)
 {
 	bool deferred;
 
-	if (waited_queries != NIL)
-		forget(query);
 	if (paxos_witness && (flags & EXEC_FLAG_EXPLAIN_ONLY) == 0)
 	{
 		ListCell *lc;
@@ -695,14 +625,6 @@ finish(QueryDesc *query)
 	WITHIN(query, previous_finish(query));
 }
 
-static void
-end(QueryDesc *query)
-{
-	if (waited_queries != NIL)
-		forget(query);
-	previous_end(query);
-}
-
 /* ------------------------------------------------------------------
  * Statements that are no queries
  * ------------------------------------------------------------------
@@ -716,7 +638,7 @@ end(QueryDesc *query)
 static void
 prepare_block(void)
 {
-	Waited want = wanted();
+	PaxosWaited want = wanted();
 
 	if ((want.level == PAXOS_READ_LOCAL && want.fence == 0) || !IsTransactionState() ||
 		IsAbortedTransactionBlockState() || !IsolationUsesXactSnapshot() || FirstSnapshotSet ||
@@ -751,7 +673,7 @@ utility(PlannedStmt *pstmt, const char *query_string, bool read_only_tree,
 
 	if (copy_must_wait(parse))
 	{
-		Waited want = wanted();
+		PaxosWaited want = wanted();
 
 		if (IsolationUsesXactSnapshot())
 			check_block(GetActiveSnapshot(), &want);
@@ -784,7 +706,7 @@ at_transaction_end(XactEvent event, void *arg)
 	block = nothing;
 	block_target = 0;
 	block_shows = 0;
-	waited_queries = NIL; /* the memory goes with the transaction */
+	paxos_snapshot_at_transaction_end();
 	paxos_read_as_it_is = false;
 	paxos_transparent_at_transaction_end();
 }
@@ -798,8 +720,6 @@ paxos_read_install_hooks(void)
 	ExecutorRun_hook = run;
 	previous_finish = ExecutorFinish_hook ? ExecutorFinish_hook : standard_ExecutorFinish;
 	ExecutorFinish_hook = finish;
-	previous_end = ExecutorEnd_hook ? ExecutorEnd_hook : standard_ExecutorEnd;
-	ExecutorEnd_hook = end;
 	previous_utility = ProcessUtility_hook ? ProcessUtility_hook : standard_ProcessUtility;
 	ProcessUtility_hook = utility;
 	paxos_calls_install_hooks();

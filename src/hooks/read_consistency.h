@@ -15,6 +15,9 @@ extern char *paxos_session_token;  /* paxos.session_token */
 extern bool paxos_check_session_token(char **newval, void **extra, GucSource source);
 extern void paxos_assign_session_token(const char *newval, void *extra);
 
+/* Waits as a query of a consensus table would, before reading something that no snapshot governs. */
+extern void paxos_read_wait(void);
+
 /* 55000 if this is a consensus table and the node a witness, which has no rows to show. */
 extern void paxos_refuse_on_witness(Oid table);
 
