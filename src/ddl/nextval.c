@@ -57,7 +57,6 @@
 PG_FUNCTION_INFO_V1(paxos_nextval);
 PG_FUNCTION_INFO_V1(paxos_currval);
 PG_FUNCTION_INFO_V1(paxos_lastval);
-PG_FUNCTION_INFO_V1(paxos_refresh_sequence);
 
 /* A renewal reads the range again, so it is not done for every number. */
 #define RENEW_LEASE_US (PX_SEQUENCE_LEASE_US / 4)
@@ -536,18 +535,25 @@ paxos_ordered_setval(Oid relid, int64 value, bool called)
 	return entry->ordered;
 }
 
-void
-paxos_ordered_refresh(Oid relid)
+bool
+paxos_ordered_position(Oid relid, px_sequence_position *position)
 {
 	px_call call = {.kind = PX_CALL_LAST_VALUE};
 	Entry entry = *entry_of(relid); /* a copy, so that the session keeps its cached numbers */
 
-	if (!entry.ordered || entry.sequence.restarted_here || RecoveryInProgress())
-		return;
+	if (!entry.ordered || entry.sequence.restarted_here)
+		return false;
+	if (RecoveryInProgress())
+	{
+		entry.range = paxos_range_read(entry.sequence.id);
+		call.position = px_sequence_bound(&entry.sequence.state, &entry.range);
+	}
+	else if (!run(&entry, &call))
+		return false;
+	*position = call.position;
 
 	/* Until the first nextval() after a change of mode, the relation has this node's own position. */
-	if (run(&entry, &call) && !(entry.sequence.state.start_unknown && entry.range.term == 0))
-		paxos_sequence_show_position(relid, call.position);
+	return !entry.sequence.state.start_unknown || entry.range.term != 0;
 }
 
 void
@@ -560,16 +566,4 @@ paxos_ordered_find_start(Oid relid)
 		return;
 	command.position = paxos_sequence_gather(&sequence);
 	submit(sequence.id, &command);
-}
-
-/* paxos.refresh_sequence(regclass).  The function that gets its result checks the privileges. */
-Datum
-paxos_refresh_sequence(PG_FUNCTION_ARGS)
-{
-	Oid relid = PG_GETARG_OID(0);
-
-	if (get_rel_relkind(relid) == RELKIND_SEQUENCE &&
-		pg_class_aclcheck(relid, GetUserId(), ACL_SELECT | ACL_USAGE) == ACLCHECK_OK)
-		paxos_ordered_refresh(relid);
-	PG_RETURN_OID(relid);
 }

@@ -34,6 +34,8 @@ static const struct
 					{"currval", 1, {REGCLASSOID}},
 					{"lastval", 0, {InvalidOid}},
 					{"refresh_sequence", 1, {REGCLASSOID}},
+					{"sequence_last_value", 1, {REGCLASSOID}},
+					{"sequence_data", 1, {REGCLASSOID}},
 					{"pg_notify", 2, {TEXTOID, TEXTOID}},
 					{"advisory_lock", 2, {INT8OID, OIDOID}},
 					{"advisory_try", 2, {INT8OID, OIDOID}},

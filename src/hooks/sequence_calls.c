@@ -10,7 +10,7 @@
  * So from then on, the transaction fails if it has opened an ordered sequence with PostgreSQL's functions.
  * This is checked after each utility statement, which can have stored the numbers, and at commit.
  *
- * Before last_value is read, the position is fetched from the holder.
+ * Reading the position is left to hooks/last_value.c.
  *
  * State: the previous hooks; whether the transaction has used PostgreSQL's nextval(); the tables of a
  * running TRUNCATE.
@@ -46,9 +46,11 @@
 #include "ddl/sequence_mode.h"
 #include "hooks/call_rewrite.h"
 #include "hooks/copy_defaults.h"
+#include "hooks/last_value.h"
 #include "hooks/sequence_calls.h"
 #include "session/sequence_counter.h"
 #include "tables/ordered_sequence.h"
+#include "tables/sequence.h"
 #include "tables/table.h"
 #include "writeset/propose.h"
 
@@ -91,16 +93,6 @@ replacement_of(Oid builtin)
 	return function;
 }
 
-static bool
-reads_last_value(Oid function)
-{
-#ifdef F_PG_GET_SEQUENCE_DATA
-	if (function == F_PG_GET_SEQUENCE_DATA)
-		return true;
-#endif
-	return function == F_PG_SEQUENCE_LAST_VALUE;
-}
-
 void
 paxos_sequence_replace_call(FuncExpr *call)
 {
@@ -109,17 +101,16 @@ paxos_sequence_replace_call(FuncExpr *call)
 	if ((function == F_NEXTVAL || function == F_CURRVAL || function == F_LASTVAL) &&
 		paxos_ordered_any())
 		call->funcid = replacement_of(function);
-	else if (reads_last_value(function) && paxos_calls_are_replaced() && paxos_ordered_any())
-		call->args =
-			list_make1(makeFuncExpr(own_function("refresh_sequence", 1), REGCLASSOID, call->args,
-									InvalidOid, InvalidOid, COERCE_EXPLICIT_CALL));
+	else
+		paxos_last_value_replace_call(call);
 }
 
 bool
 paxos_text_names_sequence_call(const char *text)
 {
 	return (paxos_text_has_word(text, "nextval") || paxos_text_has_word(text, "currval") ||
-			paxos_text_has_word(text, "lastval")) &&
+			paxos_text_has_word(text, "lastval") ||
+			paxos_text_has_word(text, "pg_sequence_last_value")) &&
 		   paxos_ordered_any();
 }
 
@@ -276,20 +267,9 @@ object_access(ObjectAccessType access, Oid class_id, Oid object_id, int sub_id, 
 static void
 executor_start(QueryDesc *query, int flags)
 {
-	ListCell *lc;
-
-	/* This checks the privileges. */
 	previous_start(query, flags);
-	if ((flags & EXEC_FLAG_EXPLAIN_ONLY) != 0 || IsInParallelMode())
-		return;
-	foreach (lc, query->plannedstmt->rtable)
-	{
-		RangeTblEntry *rte = lfirst(lc);
-
-		if (rte->rtekind == RTE_RELATION && rte->relkind == RELKIND_SEQUENCE &&
-			paxos_calls_are_replaced() && paxos_ordered_any())
-			paxos_ordered_refresh(rte->relid);
-	}
+	if ((flags & EXEC_FLAG_EXPLAIN_ONLY) == 0)
+		paxos_last_value_watch(query);
 }
 
 /* The hook also reports a table that its name has ceased to mean during a wait.  Its sequences are neither locked nor reset. */
@@ -317,9 +297,11 @@ static void
 refresh_before_alter(const AlterSeqStmt *stmt)
 {
 	Oid relid = paxos_ordered_any() ? RangeVarGetRelid(stmt->sequence, NoLock, true) : InvalidOid;
+	px_sequence_position position;
 
-	if (OidIsValid(relid) && PaxosOwnsRelation(relid, GetUserId()))
-		paxos_ordered_refresh(relid);
+	if (OidIsValid(relid) && !XactReadOnly && PaxosOwnsRelation(relid, GetUserId()) &&
+		paxos_ordered_position(relid, &position))
+		paxos_sequence_show_position(relid, position);
 }
 
 static void

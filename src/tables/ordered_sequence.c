@@ -8,7 +8,7 @@
  * transaction that alters the sequence.
  *
  * pg_sequence has the options as the user gave them.  The sequence's own relation is only a copy of the
- * position, for those who read last_value.  There is one exception.  A transaction that has created or
+ * end of the range (hooks/last_value.c).  There is one exception.  A transaction that has created or
  * restarted a sequence is its only user, and draws from the relation as PostgreSQL does.  Its write set
  * ends with the position (ddl/sequence_mode.c).
  *

@@ -111,7 +111,7 @@ my %known = (
 	pg_notify => { good => [ "'x'", "''" ], fails => '00000|22023' },
 	map({ $_ => { good => [ 1, 0 ], any => [qw(key called)], fails => '00000|22023' } } qw(advisory_lock advisory_try)),
 	map({ $_ => { good => [ 1, 1, 0 ], any => [qw(key1 key2 called)], fails => '00000|22023' } } qw(advisory_lock_pair advisory_try_pair)),
-	map({ $_ => { good => [ "'pg_class'" ], fails => '00000|42809|42501' } } qw(nextval currval refresh_sequence)),
+	map({ $_ => { good => [ "'pg_class'" ], fails => '00000|42809|42501' } } qw(nextval currval refresh_sequence sequence_last_value sequence_data)),
 	add_member => { good => [ "'no option'", "'new'", 'true' ], any => [qw(name voter)], fails => '42601|22004' },
 	remove_member => { good => [ "'nobody'", 'false' ], any => [qw(member force)], fails => '22004|22023|42704' },
 	lastval => { good => [], fails => '55000' },

@@ -56,6 +56,7 @@ my %guarded = (
 	paxos_set_sequence_mode => q{'secret_id_seq', 'ordered'},
 	currval => q{'secret_id_seq'},
 	lastval => '',
+	sequence_last_value => q{'secret_id_seq'},
 	nextval => q{'secret_id_seq'},
 	setval => q{'secret_id_seq', 5, true});
 decide guarded => keys %guarded;
@@ -79,6 +80,7 @@ my %open = (
 	pg_notify => q{'a', 'b'},
 	paxos_sequence_mode => q{'secret_id_seq'},
 	refresh_sequence => q{'secret_id_seq'},
+	sequence_data => q{'secret_id_seq'},
 	row_version => 'ROW(1)',
 	session_vouched => '77');
 decide open => keys %open;
@@ -144,7 +146,7 @@ SELECT paxos_session_open('1h', '$secret', 77);
 SELECT paxos_lock('$secret', session => 77);
 END
 
-$n->sql('REVOKE EXECUTE ON FUNCTION pg_catalog.lastval FROM PUBLIC');
+$n->sql('REVOKE EXECUTE ON FUNCTION pg_catalog.lastval, pg_sequence_last_value FROM PUBLIC');
 
 my $members = "JOIN pg_depend d ON (d.classid, d.objid, d.deptype) = (o.tableoid, o.oid, 'e')
 	JOIN pg_extension e ON e.oid = d.refobjid AND e.extname = 'paxos_ext'";
