@@ -130,7 +130,7 @@ sub disk_of { my ($node, $part) = @_; return (split ' ', qx{du -sm '${\ $node->d
 
 sub witness
 {
-	my ($set) = PaxosCluster::Node::slurp($ENV{PAGE}) =~ /^```\n(paxos\.witness.*?)^```/ms or die "docs/shapes.md does not say how to set a witness up\n";
+	my ($set) = PaxosCluster::Node::slurp($ENV{PAGE}) =~ /^```\n(paxos\.witness.*?)^```/ms or die "docs/topologies.md does not say how to set a witness up\n";
 	my $c = PaxosCluster->new(nodes => 3, fsync => $ENV{FSYNC}, ground => Small->new, conf => $common, prepare => sub { my ($n) = @_; $n->conf($set) if $n->{number} == 3; });
 	my ($one, $two, $witness) = $c->nodes;
 	$one->sql('CREATE TABLE big (id int PRIMARY KEY, n int, v text) USING paxos');

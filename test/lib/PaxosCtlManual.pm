@@ -1,7 +1,7 @@
 =pod
 
-PaxosCtlManual - carries out the manual's commands for paxosctl: the first section of
-installation.md, and then paxosctl.md.  The caller provides four empty servers, db1 to db4:
+PaxosCtlManual - carries out the manual's commands for paxosctl: those of
+installation.md, and then those of operations.md.  The caller provides four empty servers, db1 to db4:
 
 	follow_manual($docs,
 		run => sub { my ($server, $block, $input) = @_; ... },    # returns ok and out
@@ -54,13 +54,16 @@ sub follow_manual
 		}
 	};
 
-	my @installation = PaxosManual::with_paxosctl("$docs/installation.md");
+	my @installation = PaxosManual::sections("$docs/installation.md", 'Form the cluster');
 	my @said = map { $carry_out->($_) } @installation;
 	like($said[-1], qr/\Aada\n?\z/, 'the row is replicated');
 	is(count_commands(@installation), 5, 'after five commands');
 	$await_status->(qr/(?: none\n.*){3}\n.*tolerates 1 more/);
 
-	my @page = PaxosManual::blocks("$docs/paxosctl.md");
+	my @page = (
+		PaxosManual::sections("$docs/installation.md", 'Connect applications'),
+		grep { count_commands($_) }
+		  PaxosManual::sections("$docs/operations.md", 'When a server fails', 'Renew certificates', 'Replace a server', 'Choose the leader', 'Remove a server'));
 	my @replacing = grep { $_->{section} eq 'Replace a server' } @page;
 	for my $block (@page)
 	{

@@ -34,9 +34,25 @@ sub blocks
 	return @blocks;
 }
 
-# The two ways through installation.md.
-sub with_paxosctl { my ($path) = @_; return grep { $_->{section} eq 'With paxosctl' } blocks($path) }
-sub by_hand { my ($path) = @_; return grep { $_->{section} ne 'With paxosctl' } blocks($path) }
+# The blocks of the sections with these titles.
+sub sections
+{
+	my ($path, @titles) = @_;
+	my @found;
+	for my $title (@titles)
+	{
+		my @blocks = grep { $_->{section} eq $title } blocks($path) or die "$path has no commands under \"$title\"\n";
+		push @found, @blocks;
+	}
+	return @found;
+}
+
+# From empty servers to a cluster without paxosctl, and back.
+sub by_hand
+{
+	my ($docs) = @_;
+	return sections("$docs/installation.md", 'Install the package'), grep { $_->{section} ne 'Administration' } blocks("$docs/by-hand.md");
+}
 
 # here(servers, name, text): what the text is on that server.  Servers are a hash by name, each with
 # its port, home, and directory of configuration files.

@@ -51,7 +51,7 @@ sub entries
 		s/^SET default_table(?:space|_access_method) = .*\n//mg;
 		s/^ALTER TABLE .* CLUSTER ON .*\n//mg;
 
-		# A snapshot does not carry the names that PostgreSQL 18 gives to NOT NULL constraints (docs/operations.md).
+		# A snapshot does not carry the names that PostgreSQL 18 gives to NOT NULL constraints (docs/limits.md).
 		s/ CONSTRAINT (?:"(?:[^"]|"")*"|\S+)(?= NOT NULL)//g;
 		s/\n\s*\n/\n/g;
 		push @entries,

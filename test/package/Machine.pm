@@ -11,7 +11,7 @@ says what is replaced in the manual's commands.
 	await($server, $query)              # until it says "t"
 
 	create_servers();                   # empty ones
-	up_to('paxos_create_cluster');      # the next steps of installation.md, up to the one with that text
+	up_to('paxos_create_cluster');      # the next steps of by-hand.md, up to the one with that text
 	form_cluster();                     # all of them, up to a cluster of three
 	write_on_all('after a restart');    # each server writes a row, and reads all
 
@@ -143,9 +143,9 @@ sub carry_out
 	return @said;
 }
 
-# The steps of installation.md that are yet to be done.  "without" is a pattern of those that have been.
+# The steps of by-hand.md that are yet to be done.  "without" is a pattern of those that have been.
 my @blocks;
-sub follow { my ($without) = @_; @blocks = grep { $_->{text} !~ $without } PaxosManual::by_hand("$docs/installation.md"); return }
+sub follow { my ($without) = @_; @blocks = grep { $_->{text} !~ $without } PaxosManual::by_hand($docs); return }
 sub steps_left { return scalar @blocks }
 
 sub up_to
@@ -157,7 +157,7 @@ sub up_to
 		my @said = carry_out($block);
 		return @said if index($block->{text}, $text) >= 0;
 	}
-	die "installation.md has no step with \"$text\"\n";
+	die "by-hand.md has no step with \"$text\"\n";
 }
 
 # ---- three servers -----------------------------------------------------------------------------

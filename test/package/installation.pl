@@ -1,6 +1,6 @@
 # Installs the package and forms a cluster by the manual, page by page, writes on all servers,
 # restarts them, upgrades the package under them, and takes everything away again; then upgrades a
-# cluster of 1.1, which had no package.  In between it is installed from source.
+# cluster of 1.2.  In between it is installed from source.
 use strict;
 use warnings;
 use Cwd qw(realpath);
@@ -24,7 +24,6 @@ form_cluster();
 my @checks = up_to('FROM paxos.alarms');
 like($_, qr/\Amember\|\d\nnode1\|t\|\nnode2\|t\|\nnode3\|t\|\n\z/, 'the check says that all is well') for @checks;
 up_to('GRANT SELECT');
-up_to('SET ACCESS METHOD paxos');
 up_to('PGPASSWORD');
 start_writing();
 write_on_all('at first');
@@ -52,7 +51,7 @@ for my $server (@servers)
 # ---- and away --------------------------------------------------------------------------------------
 sql('db1', 'ALTER TABLE written SET ACCESS METHOD heap');
 up_to('apt-get remove');
-is(steps_left(), 0, 'every step of installation.md was carried out');
+is(steps_left(), 0, 'every step of by-hand.md was carried out');
 ok(!-e "$root$library", 'the library is gone');
 is(run_on('db1', 'root', 'find /usr /var/lib/dpkg -name "*paxos*ext*"'), '', 'and every other file');
 is(join(' ', map { sql($_, 'SELECT count(*), (SELECT count(*) FROM seat) FROM written') } @servers), "$rows|1 $rows|1 $rows|1", 'the servers have kept their rows');
@@ -71,39 +70,36 @@ drop_servers();
 run_on('db1', 'root', 'make -C paxos_ext uninstall && rm -r paxos_ext');
 is(run_on('db1', 'root', 'find /usr /var/lib/dpkg -name "*paxos*ext*"'), '', '"make uninstall" leaves nothing');
 
-# ---- from 1.1, which `make install` has installed ------------------------------------------------------
+# ---- from 1.2, which `make install` has installed ------------------------------------------------------
 system('cp', '-r', "$released/usr", "$root/") == 0 or die;
 create_servers();
 follow(qr{^(?:scripts/package|make install|apt-get.*)$}m);
 form_cluster();
-is(sql('db1', "SELECT extversion FROM pg_extension WHERE extname = 'paxos_ext'"), '1.1', 'a cluster of 1.1');
+is(sql('db1', "SELECT extversion FROM pg_extension WHERE extname = 'paxos_ext'"), '1.2', 'a cluster of 1.2');
 start_writing();
-write_on_all('in 1.1');
+write_on_all('in 1.2');
 run_on('db1', 'root', 'apt-get install ./postgresql-15-paxos-ext_*.deb');
 like(run_on('db1', 'root', "dpkg -V postgresql-15-paxos-ext; dpkg -S $library"), qr/\Apostgresql-15-paxos-ext: /, 'the package takes the place of its files');
-write_on_all('with 1.1 in memory');
+write_on_all('with 1.2 in memory');
 my $early = try_sql('db1', 'ALTER EXTENSION paxos_ext UPDATE');
 like($early->{out}, qr/ERROR:  could not find function "paxos_\w+" in file/, 'ALTER EXTENSION before the restart fails');
-is(sql('db1', "SELECT extversion FROM pg_extension WHERE extname = 'paxos_ext'"), '1.1', 'and changes nothing');
+is(sql('db1', "SELECT extversion FROM pg_extension WHERE extname = 'paxos_ext'"), '1.2', 'and changes nothing');
 
-# The steps of every upgrade: statements, and a line that says when to restart.
-my ($upgrade) = slurp("$docs/upgrade.md") =~ /^## paxos_ext\n.*?^```sql\n(.*?)^```/ms or die 'upgrade.md has no steps';
-my ($first, $then) = $upgrade =~ /\A(.*?)^-- install the new version.*?, then restart the server\n(.*)\z/ms or die 'upgrade.md restarts no server';
+my ($restart, $update) = PaxosManual::sections("$docs/upgrade.md", 'paxos_ext');
 for my $server (@servers)
 {
-	sql($server, $first) if sql($server, 'SELECT leader = node_id FROM paxos.status') eq 't';
-	run_on($server, 'root', 'systemctl restart postgresql');
+	run_on($server, 'root', $restart->{text});
 	await($server, 'SELECT leader IS NOT NULL AND learner_running FROM paxos.status');
-	sql($server, $then);
+	sql($server, $update->{text});
 	await_all_connected();
 	write_on_all("when $server is upgraded");
 }
 await($_, 'SELECT protocol_version = 5 FROM paxos.status') for @servers;
 for my $block (PaxosManual::blocks("$docs/releases.md"))
 {
-	is($_, "5\n", 'version 5 is in use, nothing is to be done, and there is no alarm') for carry_out($block);
+	is($_, '', 'nothing is to be done, and there is no alarm') for carry_out($block);
 }
 drop_servers();
 run_on('db1', 'root', 'apt-get purge postgresql-15-paxos-ext');
-is(run_on('db1', 'root', 'find /usr /var/lib/dpkg -name "*paxos*ext*"'), '', 'nothing is left of 1.1 either');
+is(run_on('db1', 'root', 'find /usr /var/lib/dpkg -name "*paxos*ext*"'), '', 'nothing is left of 1.2 either');
 done_testing;

@@ -1,5 +1,5 @@
 # The other pages of the manual, as the package has installed them: the tests of operations,
-# monitoring, backup and upgrade run on the machine, on servers of their own, with nothing but Debian's
+# monitoring, recovery and upgrade run on the machine, on servers of their own, with nothing but Debian's
 # packages.  Then the exporter is set up as the page says, with the files that its package brings.
 use strict;
 use warnings;
@@ -20,8 +20,8 @@ create_servers();
 my $tests = '/opt/tests';
 run_on('db1', 'root', "mkdir -p $tests/test/t/manual && install -d -o postgres $tests/work && ln -sfn $manual $tests/docs && ln -sfn $manual/monitoring $tests/monitoring");
 system('cp', '-r', "$FindBin::RealBin/../lib", "$FindBin::RealBin/../software", "$root$tests/test/") == 0 or die;
-system('cp', "$FindBin::RealBin/../t/manual/095_operations.pl", "$root$tests/test/t/manual/") == 0 or die;
-for my $test (qw(t/manual/095_operations.pl software/haproxy.pl software/prometheus.pl))
+system('cp', (map { "$FindBin::RealBin/../t/manual/$_.pl" } qw(095_operations 1070_recovery)), "$root$tests/test/t/manual/") == 0 or die;
+for my $test (qw(t/manual/095_operations.pl t/manual/1070_recovery.pl software/haproxy.pl software/prometheus.pl))
 {
 	my $r = shell('db1', 'postgres', "cd $tests/work\nexport HOME=$tests/work PAXOS_WORK=$tests/work PAXOS_BINDIR=/usr/lib/postgresql/15/bin\nexec perl -I$tests/test/lib $tests/test/$test");
 	my $passed = () = $r->{out} =~ /^ok /mg;

@@ -39,7 +39,7 @@ spew("$root/etc/apt/apt.conf.d/01upgrade", qq{DPkg::Options {"--force-confdef"; 
 run_on('db1', 'root', "sed -i 's/bookworm/trixie/g' /etc/apt/sources.list.d/* && apt-get update && apt-get dist-upgrade");
 like(slurp("$root/etc/os-release"), qr/^VERSION_ID="13"$/m, 'the machine is a Debian 13');
 my ($look) = section('Operating system');
-my ($alarms, $rebuild) = $look =~ /\A(SELECT .*?;)\n(CALL .*?;)/ or die "upgrade.md does not say what to do after an upgrade of the operating system\n";
+my ($alarms, $rebuild) = $look =~ /^(SELECT .*?;)\n(CALL .*?;)/m or die "upgrade.md does not say what to do after an upgrade of the operating system\n";
 for my $server (@servers)
 {
 	run_on($server, 'root', "pg_ctlcluster $old $server restart");
@@ -57,22 +57,21 @@ for my $server (@servers)
 system('git', 'clone', '-q', "$FindBin::RealBin/../..", "$root/root/paxos_ext") == 0 or die;
 run_on('db1', 'root', "cd paxos_ext && scripts/package && apt-get install ./build/postgresql-$new-paxos-ext_*.deb");
 pass("paxos_ext is made for PostgreSQL $new");
-my ($leave, undef, $join, $upgrade) = section('Major release of PostgreSQL');
+my ($remove, $leave, $upgrade) = section('Major release of PostgreSQL');
+my ($add) = slurp("$docs/by-hand.md") =~ /^(SELECT paxos_add_member.*)/m or die "by-hand.md adds no member\n";
 for my $i (1 .. 3)
 {
 	my ($server, $other) = ("db$i", $i == 1 ? 'db2' : 'db1');
-	my ($remove, $removed, @leave) = map { s/node3/node$i/r } $leave =~ /^(.*?;)/mg;
-	my ($create, $add) = map { s/node3/node$i/r =~ s/db3\.example\.org/$server.example.org/r } $join =~ /^(.*?;)/mg;
-	sql($other, $remove);
-	await($server, $removed =~ s/state FROM/state = 'removed' FROM/r);
-	sql($server, $_) for @leave;
+	run_on($other, 'root', $remove =~ s/db3/node$i/r);
+	await($server, "SELECT state = 'removed' FROM paxos.status");
+	sql($server, $leave);
 	run_on($server, 'root', "pg_createcluster $new $server");
 	run_on($server, 'root', $upgrade =~ s/\bmain\b/$server/gr);
 	upgraded($server, $new);
 	system('cp', map { "$root/etc/postgresql/$_/$server/environment" } $old, $new) == 0 or die;		# its home here
 	run_on($server, 'root', 'systemctl restart postgresql');
-	sql($server, $create);
-	sql($other, here($server, $add));
+	sql($server, 'CREATE EXTENSION paxos_ext');
+	sql($other, here($server, $add =~ s/(node|db)3/$1$i/gr));
 	await($server, "SELECT state = 'member' FROM paxos.status");
 	await_all_connected();
 	like(sql($server, 'SHOW server_version'), qr/^$new\b/, "$server has PostgreSQL $new");

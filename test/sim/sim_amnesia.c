@@ -10,7 +10,7 @@
  *	roll_back	the same by a block device, the sentinel with it: nothing on this
  *				server shows it.  Another member that remembers more does, if it can be
  *				reached; so the node first meets none but such members, as
- *				docs/operations.md demands (a device rolled back behind everybody's back
+ *				docs/recovery.md demands (a device rolled back behind everybody's back
  *				is beyond what § 10 promises).
  *	clone		a copy of its disk runs beside it, as the same node, with clients of its
  *				own; at another address, or so that the address now leads to the copy,

@@ -810,7 +810,7 @@ fault_heal(const sim_event *e)
 
 /*
  * Must this server come back?  A witness has no tables to give, so beside it a member whose own log does not go
- * on where the witness's begins, or may soon, needs another one (docs/shapes.md).
+ * on where the witness's begins, or may soon, needs another one (docs/topologies.md).
  */
 static bool
 has_tables_for_others(const sim_node *n)

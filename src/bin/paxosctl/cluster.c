@@ -265,7 +265,7 @@ require_managed_member(const Cluster *c)
 			 "Run this command on a member.", "this server is not a member of the cluster");
 	if (!is_managed(self))
 		fail(EXIT_ERROR, "paxosctl does not manage its certificates.",
-			 "Follow the steps by hand on the manual's page \"Operations\".",
+			 "See \"Setting up a cluster by hand\" in the manual.",
 			 "this cluster was not set up by paxosctl");
 	if (read_authority() == NULL)
 		fail(EXIT_ERROR, NULL,

@@ -1,4 +1,4 @@
-# docs/installation.md, step by step: its commands are read from the page and carried out in
+# docs/by-hand.md, step by step: its commands are read from the page and carried out in
 # their order, on three servers that are as Debian's packages leave them.  What follows belongs
 # to the same setup: passwords and TLS, and a server that shuts down.
 #
@@ -13,7 +13,8 @@ use Test::More;
 
 plan skip_all => 'openssl is not installed' if system('openssl version >/dev/null 2>&1') != 0;
 
-my @blocks = PaxosManual::by_hand("$FindBin::RealBin/../../../docs/installation.md");
+my $docs = "$FindBin::RealBin/../../../docs";
+my @blocks = PaxosManual::by_hand($docs);
 
 # ---- the servers before the first step -------------------------------------------------------
 package Machine
@@ -95,7 +96,7 @@ sub up_to
 		}
 		return @said if index($block->{text}, $text) >= 0;
 	}
-	die "installation.md has no step with \"$text\"\n";
+	die "by-hand.md has no step with \"$text\"\n";
 }
 
 # ---- certificates, and the files that are copied by hand ----------------------------------------
@@ -137,10 +138,34 @@ like($n2->sql("SELECT string_agg(DISTINCT application_name, ', ' ORDER BY applic
 # ---- tables, an application ---------------------------------------------------------------------------
 up_to('GRANT SELECT');
 $c->await_equal;
-is((up_to('SET ACCESS METHOD paxos'))[0], 'note', 'a table of one server alone is found');
 up_to('PGPASSWORD');
 is($c->same_everywhere('SELECT * FROM seat', 'what it writes is everywhere'), '1|ada', 'the row');
-is($c->same_everywhere('SELECT count(*) FROM note', 'so is the other table'), 0, 'without rows');
+
+# ---- administration -----------------------------------------------------------------------------------
+unshift @blocks, PaxosManual::sections("$docs/by-hand.md", 'Administration');
+up_to('paxos_remove_member');
+$n3->poll_sql("SELECT state = 'removed' FROM paxos.status");
+$n3->sql('SELECT paxos_leave_cluster()');
+up_to('paxos_add_member');
+$n3->poll_sql('SELECT voter FROM paxos.members WHERE self');
+is($n3->sql_after_barrier('TABLE seat'), '1|ada', 'a new member has the row');
+
+$n3->stop;
+$place{db3}{port} = $n3->{port} = PaxosCluster::free_port();
+$n3->conf("port = $n3->{port}");
+system('sed', '-i', "/^db3/s/:[0-9]*:/:$n3->{port}:/", map { $machine->home($_) . '/.pgpass' } $c->nodes) == 0 or die;
+$n3->start;
+up_to('paxos_alter_member');
+$c->await_followers;
+is($n3->sql_after_barrier('TABLE seat'), '1|ada', 'also at another address');
+
+up_to('sed -i');
+my $mark = $n2->log_size;
+$n2->sql("SELECT pg_terminate_backend(pid, 60000) FROM pg_stat_activity WHERE usename = 'node'");
+$_->poll_sql('SELECT bool_and(connected AND last_error IS NULL) FROM paxos.members') for $c->nodes;
+$c->await_followers;
+is($n2->sql("SELECT applied FROM paxos_kv_put('password', '1')"), 't', 'nodes connect with the new password');
+unlike($n2->log_since($mark), qr/password authentication failed/, 'and none was turned away');
 
 # Shutting down the smart way waits for these connections; the fast way does not.
 ok(!$n3->run('try', 'pg_ctl', '-D', $n3->datadir, '-m', 'smart', '-w', '-t', 2, 'stop'), 'pg_ctl stop -m smart does not end while nodes are connected');
@@ -157,5 +182,5 @@ for my $n ($c->nodes)
 	is($n->sql("SELECT count(*) FROM pg_available_extensions WHERE installed_version IS NOT NULL AND name = 'paxos_ext'"), 0, 'and no extension');
 	is($n->sql("SHOW shared_preload_libraries"), '', 'nor its library');
 }
-is(scalar @blocks, 0, 'every step of installation.md was carried out');
+is(scalar @blocks, 0, 'every step of by-hand.md was carried out');
 done_testing;

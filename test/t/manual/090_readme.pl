@@ -9,9 +9,13 @@ use Test::More;
 my (@steps, $in);
 for my $page ('README.md', 'docs/whole-database.md', 'docs/tutorial.md')
 {
+	# The tutorial continues the demo, whose database is replicated.
+	push @steps, { node => 1, sql => 'SELECT paxos_replicate_database();', says => '' } if $page =~ /tutorial/;
 	open my $f, '<', "$FindBin::RealBin/../../../$page" or die "$page: $!";
 	while (<$f>)
 	{
+		push @steps, { node => 1, sql => 'SELECT paxos_unreplicate_database();', says => '' } if /^## Replicating only some tables/;
+		if (m{^scripts/demo (kill|revive) (\d)$}) { push @steps, { action => $1, node => $2 } }
 		if (/^```sql/) { $in = 1; next }
 		if (/^```/) { $in = 0; next }
 		next unless $in;
@@ -44,6 +48,12 @@ $c->await_followers;
 for my $s (@steps)
 {
 	my $node = $c->node($s->{node});
+	if ($s->{action})
+	{
+		if ($s->{action} eq 'kill') { $node->kill9 }
+		else { $node->start; $node->poll_sql('SELECT can_write FROM paxos_health()') }
+		next;
+	}
 	# As a person would: the statement before has arrived here too.
 	$c->await_equal;
 	my $r = $node->try("\\pset format aligned\n\\pset tuples_only off\n\\pset footer off\n\\set VERBOSITY default\n$s->{sql}");

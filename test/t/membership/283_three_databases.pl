@@ -1,4 +1,4 @@
-# Several clusters on the same servers, each with its own database: docs/shapes.md, carried out.  A cluster
+# Several clusters on the same servers, each with its own database: docs/topologies.md, carried out.  A cluster
 # that was there alone gets two beside it; a server is killed in every role; what stops one cluster does
 # not stop the others; and leaders spread over the servers.
 use strict;
@@ -7,7 +7,7 @@ use FindBin;
 use PaxosCluster;
 use Test::More;
 
-my $page = PaxosCluster::Node::slurp("$FindBin::RealBin/../../../docs/shapes.md");
+my $page = PaxosCluster::Node::slurp("$FindBin::RealBin/../../../docs/topologies.md");
 my ($conf, $form) = $page =~ /^## Three databases on three servers\n.*?^```\n(.*?)^```.*?^```sql\n(.*?)^```/ms;
 my @databases = qw(shop stock mail);
 my $c = PaxosCluster->new(nodes => 3, database => 'shop');

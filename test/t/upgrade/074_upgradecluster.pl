@@ -1,12 +1,13 @@
 # A member gets a new major release by pg_upgradecluster, Debian's program for that, with the
-# commands of docs/upgrade.md.  The directories that this program works in are the test's own here,
+# commands of docs/upgrade.md, in a replicated database that paxosctl has formed.
+# The directories that this program works in are the test's own here,
 # in a mount namespace: nothing of the machine is touched.
 #
 # Needs a second PostgreSQL (scripts/versions finds one).
 use strict;
 use warnings;
-use FindBin;
-use PaxosCluster;
+use PaxosCtl;
+use PaxosPages;
 use Test::More;
 
 my %build;		# by major release
@@ -21,7 +22,7 @@ plan skip_all => "there is no PostgreSQL of another major version than $old (scr
 plan skip_all => 'postgresql-common is not installed' if !-x '/usr/bin/pg_upgradecluster';
 
 # ---- a machine of Debian, as far as these programs look -------------------------------------------
-my $c = PaxosCluster->new(nodes => 2, builds => [ ($build{$old}) x 2 ]);
+my $c = PaxosCluster->new(nodes => 2, extension => 0, builds => [ ($build{$old}) x 2 ]);
 my ($n1, $n2) = $c->nodes;
 my $machine = "$c->{dir}/machine";
 my @mounts;
@@ -76,8 +77,6 @@ SKIP:
 	carry_out(<<"END", "a server of $old");
 pg_createcluster --port $n3->{port} --locale C --encoding UTF8 $old main -- --no-sync
 cat >/etc/postgresql/$old/main/conf.d/paxos_ext.conf <<'CONF'
-shared_preload_libraries = 'paxos_ext'
-paxos.database = 'postgres'
 fsync = off
 paxos.allow_fsync_off = on
 CONF
@@ -90,29 +89,30 @@ END
 	push @{ $c->{nodes} }, $n3;
 	$n3->{running} = 1;
 	$n3->sql('CREATE ROLE postgres LOGIN SUPERUSER', user => $me) if $me ne 'postgres';
-	$n3->create_extension;
-	$n1->sql("SELECT paxos_add_member('" . $n3->member_conninfo . "', 'node3')");
-	$n3->poll_sql("SELECT state = 'member' FROM paxos.status");
-	$n1->sql('CREATE TABLE seat (id int PRIMARY KEY, holder text) USING paxos');
-	$n3->sql_after_barrier("INSERT INTO seat VALUES (1, 'ada')");
-	$n3->sql('CREATE TABLE ordinary AS SELECT 7 AS seven');
+	my $join = sub {
+		my ($major) = @_;
+		spew("$machine/token", invite($n1));
+		carry_out("$build{$major}/paxosctl join --cluster $major/main @here --name db3 --restart <$machine/token", "it joins with $major");
+	};
+	ctl_ok($n1, [ qw(init --dbname app --replicate-database --restart), @here ], 'init');
+	join_cluster($n2, invite($n1));
+	$join->($old);
+	$c->{database} = 'app';
+	$n1->sql('CREATE ROLE web; CREATE TABLE seat (id serial PRIMARY KEY, holder text); ALTER TABLE seat OWNER TO web');
+	$n3->sql("INSERT INTO seat VALUES (1, 'ada')");
+	$n3->sql('SET paxos.ddl = tables; CREATE TABLE ordinary AS SELECT 7 AS seven');
 
 	# ---- the manual -----------------------------------------------------------------------------------
-	my ($section) = PaxosCluster::Node::slurp("$FindBin::RealBin/../../../docs/upgrade.md") =~ /^## Major release.*?\n(.*?)^## /ms or die;
-	my ($upgrade) = grep { /^pg_upgradecluster /m } $section =~ /^```sh\n(.*?)^```/gms or die "upgrade.md has no pg_upgradecluster\n";
-	$upgrade =~ s/\b15\b/$old/g;
-	$upgrade =~ s/\b17\b/$new/g;
-	$n1->sql("SELECT paxos_remove_member('node3')");
+	my $manual = PaxosPages->new($c, 'upgrade');
+	$manual->run('paxosctl remove');
 	$n3->poll_sql("SELECT state = 'removed' FROM paxos.status");
-	$n3->sql($_) for 'SELECT paxos_leave_cluster()', 'DROP EXTENSION paxos_ext CASCADE';
+	$manual->run('DROP EXTENSION');
 	carry_out("pg_createcluster --start $new main -- --no-sync", "the package of $new brings an empty one");
-	carry_out($upgrade, 'the commands of the manual');
+	carry_out($manual->take('pg_upgradecluster')->{text} =~ s/\b(15|17)\b/$1 == 15 ? $old : $new/ger, 'the commands of the manual');
 	$runs->($new);
 	like($n3->sql('SELECT version()'), qr/^PostgreSQL $new\b/, "the server runs $new, on its port");
 	is($n3->sql('SELECT seven FROM ordinary'), 7, 'with its own tables');
-	$n3->sql('CREATE EXTENSION paxos_ext');
-	$n1->sql("SELECT paxos_add_member('" . $n3->member_conninfo . "', 'node3')");
-	$n3->poll_sql("SELECT state = 'member' FROM paxos.status");
+	$join->($new);
 	$n3->sql_after_barrier("INSERT INTO seat VALUES (2, 'bob')");
 	is($c->same_everywhere('SELECT count(*) FROM seat', 'it is a member again'), 2, 'and writes');
 	carry_out("pg_ctlcluster $new main stop", 'the end');

@@ -1,4 +1,4 @@
-# docs/shapes.md, carried out: two sites and a witness, then five voters with a witness among them and a
+# docs/topologies.md, carried out: two sites and a witness, then five voters with a witness among them and a
 # reader far away; and a node killed in every role.
 use strict;
 use warnings;
@@ -6,19 +6,16 @@ use FindBin;
 use PaxosCluster;
 use Test::More;
 
-my $page = PaxosCluster::Node::slurp("$FindBin::RealBin/../../../docs/shapes.md");
+my $page = PaxosCluster::Node::slurp("$FindBin::RealBin/../../../docs/topologies.md");
 $page =~ s/^## Three databases on three servers\n.*//ms;    # 283 carries that out
-my ($conf, $form, $prefer, @more) = $page =~ /^```(?:sql)?\n(.*?)^```/msg;
-is(scalar @more, 0, 'these shapes have three blocks');
+my ($conf, $prefer, @more) = $page =~ /^```(?:sql)?\n(.*?)^```/msg;
+is(scalar @more, 0, 'these shapes have two blocks');
 my $write = "SET paxos.statement_timeout = '60s'; UPDATE t SET n = n + 1 WHERE id = 1 RETURNING n";
 my $n = 0;
 
 # ---- two sites and a witness -------------------------------------------------------------
-my $c = PaxosCluster->new(nodes => 3, form => 0, prepare => sub { my ($s) = @_; $s->conf($conf) if $s->id == 3; });
+my $c = PaxosCluster->new(nodes => 3, prepare => sub { my ($s) = @_; $s->conf($conf) if $s->id == 3; });
 my ($one, $two, $witness) = $c->nodes;
-my %at = (a => $one, b => $two, witness => $witness);
-$form =~ s/host=(\w+)\.example\.org dbname=app user=node/$at{$1}->member_conninfo/ge;
-$one->sql($form);
 $c->await_leader;
 $one->sql("CREATE TABLE t (id int PRIMARY KEY, n int) USING paxos; INSERT INTO t VALUES (1, 0)");
 for my $lost ($witness, $one, $two)

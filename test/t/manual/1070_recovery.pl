@@ -1,0 +1,143 @@
+# Every block of recovery.md, carried out on the cluster that installation.md forms: with paxosctl,
+# and with a replicated database.
+use strict;
+use warnings;
+use File::Path qw(make_path remove_tree);
+use PaxosCtl;
+use PaxosPages;
+use Test::More;
+
+my $c = empty_servers(4);
+my ($db1, $db2, $db3, $db4) = $c->nodes;
+$db4->stop;
+my $manual = PaxosPages->new($c, 'recovery');
+make_path($manual->{replace}{$_} = "$c->{dir}$_") for qw(/backup /archive);
+$db2->conf("archive_mode = on\narchive_command = 'cp %p $c->{dir}/archive/%f'");
+spew($_, slurp($_) . "\nhost replication postgres 127.0.0.1/32 trust\n") for map { $_->datadir . '/pg_hba.conf' } $db1, $db2;
+$manual->install;
+
+$db1->sql(q{CREATE SCHEMA shop AUTHORIZATION web; CREATE TABLE shop.orders (id serial PRIMARY KEY, item text); CREATE INDEX by_item ON shop.orders (item);
+	INSERT INTO shop.orders (item) SELECT 'item ' || g FROM generate_series(1, 100) g; SELECT paxos_kv_put('colour', '"blue"')});
+my $contents = q{TABLE seat ORDER BY id; SELECT count(*), md5(string_agg(o::text, ',' ORDER BY id)) FROM shop.orders o; SELECT paxos_kv_get('colour');
+	SELECT pg_get_indexdef('shop.by_item'::regclass), relacl, rolpassword FROM pg_class, pg_authid WHERE relname = 'seat' AND rolname = 'web'};
+my $expected = $db1->sql($contents);
+
+sub is_member
+{
+	my ($n, $name) = @_;
+	local $Test::Builder::Level = $Test::Builder::Level + 1;
+	$n->poll_sql('SELECT voter AND can_write FROM paxos.members, paxos_health() WHERE self');
+	$n->sql('UPDATE seat SET holder = holder');
+	return is($n->sql($contents), $expected, "$name: it votes, writes, and has the data");
+}
+
+sub await_quarantine { my ($n) = @_; return $n->poll_sql(q{SELECT state = 'fenced' FROM paxos.status}) }
+
+# Copies the files of db3, does something, and starts the server on the copy.
+sub start_from_copy
+{
+	my ($meanwhile) = @_;
+	$db3->stop;
+	system('cp', '-a', $db3->datadir, "$db3->{dir}/copy") == 0 or die "cp has failed\n";
+	$meanwhile->();
+	remove_tree($db3->datadir);
+	rename "$db3->{dir}/copy", $db3->datadir or die "rename: $!\n";
+	$db3->start;
+	return await_quarantine($db3);
+}
+
+$db2->fails(q{SELECT paxos_table_definition('pg_class')}, '42809', qr/is not a consensus table/, 'only consensus tables have a definition to save');
+
+# ---- quarantine ----
+start_from_copy(sub { $db3->start; is_member($db3, 'after the copy'); $db3->stop });
+$manual->run('paxos_rejoin');
+is_member($db3, 'an old copy has rejoined');
+start_from_copy(sub { });
+$manual->run('paxos_trust_node');
+is_member($db3, 'moved files are trusted');
+
+# ---- stuck ----
+$db3->sql('CREATE TABLE chair (id int) USING heap');
+$db3->stop;
+$db1->sql('CREATE TABLE chair (id int PRIMARY KEY)');
+$db3->start;
+$manual->await('stuck_why', qr/\At\|\d+\|.*chair/, 'a stuck node says why');
+my $refusal = PaxosCluster::poll('the others answer', sub { my $r = $manual->attempt('paxos_fail_command'); $r->{err} =~ /has applied/ && $r });
+like($refusal->{err}, qr/cannot fail a command that node \d+ has applied/, 'what others have applied cannot be failed');
+$db3->sql('DROP TABLE chair');
+$manual->await('stuck_why', qr/\Af\|/, 'it continues without the local table');
+
+# ---- diverged ----
+$manual->await('paxos_verify', qr/\A(?:.*\|t\|[^|\n]*\n?){3}\z/, 'three nodes agree');
+$db3->sql(q{SET paxos.ddl = tables; SET allow_system_table_mods = on;
+	UPDATE pg_class SET relam = (SELECT oid FROM pg_am WHERE amname = 'heap') WHERE oid = 'seat'::regclass;
+	UPDATE pg_trigger SET tgenabled = 'D' WHERE tgrelid = 'seat'::regclass;
+	UPDATE seat SET holder = 'nobody';
+	UPDATE pg_trigger SET tgenabled = 'A' WHERE tgrelid = 'seat'::regclass;
+	UPDATE pg_class SET relam = (SELECT oid FROM pg_am WHERE amname = 'paxos') WHERE oid = 'seat'::regclass});
+is(scalar(() = $manual->run('paxos_verify') =~ /\|f\|[^|]*$/mg), 1, 'one differs');
+$db3->poll_sql(q{SELECT count(*) = 1 FROM paxos.alarms WHERE alarm = 'divergence'});
+$manual->run('paxos_resync');
+$db3->poll_sql('SELECT count(*) = 0 FROM paxos.alarms');
+is_member($db3, 'resynchronized');
+
+# ---- a mistake is undone by point-in-time recovery ----
+$manual->run('pg_basebackup');
+$db1->sql(q{INSERT INTO shop.orders (item) VALUES ('after the base backup')});
+$expected = $db2->sql($contents);
+$manual->{replace}{'2030-01-01 12:00:00+00'} = $db2->sql('SELECT now()');
+$db2->sql('DELETE FROM shop.orders');
+my $segment = $db2->sql('SELECT pg_walfile_name(pg_switch_wal())');
+$db2->poll_sql("SELECT last_archived_wal >= '$segment' FROM pg_stat_archiver");
+
+# As a server of the cluster, the copy is stopped if the test fails.
+my $copy = bless { cluster => $c, number => 'copy', dir => "$c->{dir}/recovered" }, ref $db2;
+make_path($copy->{dir});
+symlink "$c->{dir}/backup/copy", $copy->datadir or die "symlink: $!\n";
+push @{ $c->{copies} }, $copy;
+$manual->run('recovery.signal');
+@$copy{qw(running pid)} = (1, $copy->postmaster_pid);
+$manual->await('pg_dump -h', qr/server stopped/, 'the copy is dumped');
+$copy->{running} = 0;
+rename "$c->{dir}/recovered.dump", "$c->{dir}/app.dump" or die "rename: $!\n";
+$manual->run('pg_restore --clean');
+is_member($_, "db$_->{number} is back at that time") for $db1, $db2, $db3;
+
+# ---- a standby takes the place of its primary ----
+$db1->sql('SET paxos.ddl = tables; CREATE TABLE ordinary AS SELECT 7 AS seven');
+remove_tree($db4->datadir);
+$db4->run('base backup', 'pg_basebackup', '-d', $db1->conninfo, '-D', $db4->datadir, qw(-c fast --no-sync -R));
+$db4->conf("port = $db4->{port}");
+$db4->start;
+$db1->kill9;
+$db4->sql('SELECT pg_promote()');
+await_quarantine($db4);
+$manual->run('paxos_leave_cluster', on => 'db4');
+join_cluster($db4, ctl_ok($db2, [qw(replace db1)], 'replace')->{out}, qw(--name db4));
+is_member($db4, 'a promoted standby');
+is($db4->sql(q{TABLE ordinary; SELECT string_agg(name, ' ' ORDER BY name) FROM paxos.members}), "7\ndb2 db3 db4", 'with its local table, in place of db1');
+
+# ---- a majority is lost ----
+$manual->run('pg_dumpall');
+$_->kill9 for $db3, $db4;
+like($manual->attempt('majority_loss()')->{err}, qr/ERROR: .*may lack/s, 'a survivor says what it would keep');
+is($db2->sql('SELECT voters FROM paxos.status'), 3, 'and changes nothing');
+$manual->run('accept_loss');
+is_member($db2, 'alone');
+$db3->start;
+$manual->run($_) for 'paxos_leave_cluster', 'paxosctl invite', 'paxosctl join';
+is_member($db3, 'an old member in the new cluster');
+
+# ---- all servers are lost ----
+$db2->kill9;
+$manual->erase($_) for $db1, $db3;
+$manual->run($_) for 'paxosctl init', 'pg_restore --exit-on-error';
+$manual->run('paxosctl invite', on => 'db1');
+$manual->run('paxosctl join');
+for my $n ($db1, $db3) { is_member($n, "db$n->{number} of the restored cluster") }
+my $highest = $db1->sql('SELECT max(id) FROM shop.orders');
+cmp_ok($_->sql('INSERT INTO shop.orders DEFAULT VALUES RETURNING id'), '>', $highest++, 'the sequence continues after the rows') for $db1, $db3;
+is($db3->sql(q{SELECT count(*) FROM paxos.replicated_role WHERE rolname = 'web'}), 1, 'the restored role is replicated');
+
+$manual->all_were_run;
+done_testing;
