@@ -640,7 +640,10 @@ run(uint64_t seed, Fault fault)
 	world.fault_at = world.now;
 	world.config.n_members += fault == JOINS;
 	world.misjudges = has(world.leader, REFUSES_LOGINS);
-	(void) run_for(LONGEST_PAUSE_US);
+	(void) run_for(TIMEOUT_US / 2);
+	expect(world.misjudges || is_fit(1, 2) || is_fit(1, 3),
+		   "the leader takes a majority for unfit");
+	(void) run_for(LONGEST_PAUSE_US - TIMEOUT_US / 2);
 	expect(2 * run_for(counted_us) >= before, "the rate of a healthy node is halved");
 	EACH_NODE(n)
 	{
