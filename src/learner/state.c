@@ -71,6 +71,9 @@ paxos_learner_take_error(void)
 void
 paxos_learner_back_off(void)
 {
+	/* A full disk makes other work fail during the pause, which must not prolong it. */
+	if (paxos_learner.retry_at > paxos_now_us())
+		return;
 	attempts_us = attempts_us == 0 ? RETRY_FIRST_US : Min(attempts_us * 2, RETRY_LAST_US);
 	paxos_learner.retry_at = paxos_now_us() + attempts_us;
 }
