@@ -114,6 +114,8 @@ typedef struct PaxosPeer
 	PaxosLogRate said;                 /* failures in the server's log, lately */
 	bool said_down;                    /* the last line there says that it failed */
 	px_usec answered_at;               /* last answer to anything; 0: never */
+	px_usec awaited_since; /* forwarding: when the wait for the next answer began, or 0 */
+	int silences;          /* how often it was cut because that wait was too long */
 
 	bool compact_asked;         /* whether its Accept or Forward has the form with one argument;
 								 * or that is being prepared */

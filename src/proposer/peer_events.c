@@ -25,6 +25,10 @@
 #include "proposer/peer.h"
 #include "proposer/peer_events.h"
 
+/* For watch_forwarding(). */
+#define SLOWEST_US_PER_BYTE 100
+#define MOST_DOUBLINGS 6
+
 /*
  * What the other server says on its own account: a FATAL on its way out tells
  * more than the end of file that follows it.
@@ -107,6 +111,7 @@ complete_oldest(PaxosPeer *peer, PaxosPeerEvent *event, px_usec now)
 	if (sent.commands)
 		peer->n_commands_pending--;
 	peer->answered_at = now;
+	peer->awaited_since = 0;
 
 	if (sent.kind == PAXOS_MESSAGE_STATEMENTS)
 	{
@@ -232,6 +237,29 @@ say_up(PaxosPeer *peer)
 	memset(&peer->said, 0, sizeof(peer->said));
 }
 
+/*
+ * The leader answers a Forward at once.  If its backend hangs, heartbeats still arrive and no election helps, so the
+ * connection is replaced, in time for the first resend (core/px_outbox.c).  The cause may also be a slow network, so
+ * a large message gets longer, and so does each further connection.  Returns when to look again, or 0.
+ */
+static px_usec
+watch_forwarding(PaxosPeer *peer, px_usec now)
+{
+	px_usec deadline;
+
+	if (peer->n_pending == 0)
+		return 0;
+	if (peer->awaited_since == 0)
+		peer->awaited_since = now;
+	deadline = peer->awaited_since + ((px_usec) paxos_election_timeout_ms * 750 << peer->silences) +
+			   (px_usec) peer->pending[peer->pending_first].bytes * SLOWEST_US_PER_BYTE;
+	if (now < deadline)
+		return deadline;
+	peer->silences = Min(peer->silences + 1, MOST_DOUBLINGS);
+	paxos_peer_cut(peer, "the leader does not answer", now);
+	return peer->retry_at;
+}
+
 px_usec
 paxos_peer_tick(PaxosPeer *peer, px_usec now)
 {
@@ -248,6 +276,8 @@ paxos_peer_tick(PaxosPeer *peer, px_usec now)
 		case PAXOS_PEER_PREPARING:
 			return peer->deadline;
 		case PAXOS_PEER_UP:
+			if (peer->forwarding && !peer->mail)
+				return watch_forwarding(peer, now);
 			if (peer->said_down && now < peer->up_at + PAXOS_PEER_STEADY_US)
 				return peer->up_at + PAXOS_PEER_STEADY_US;
 			if (peer->said_down)

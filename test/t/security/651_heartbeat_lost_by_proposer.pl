@@ -21,6 +21,10 @@ my $connected = "EXISTS (SELECT FROM pg_stat_activity WHERE pid = $holder->{pid}
 my $beat = '(SELECT beat FROM paxos.keeper WHERE node = ' . $follower->id . ')';
 $follower->poll_sql("SELECT $beat > 0");
 
+# The follower must not give up on the silent connection by itself.
+$follower->conf(q{paxos.election_timeout = '12s'});
+$follower->reload;
+
 # The next heartbeat is due within four seconds, and does not reach the leader's proposer.
 my $forwarder = $leader->sql(q{SELECT pid FROM pg_stat_activity WHERE application_name LIKE 'paxos forward%'});
 PaxosCluster::stand_still($forwarder);
