@@ -79,7 +79,7 @@ sub new
 
 	my $cluster = $ground->{cluster} = PaxosCluster->new(
 		nodes => 4, form => 0, fsync => 1, impatient => 1, ground => $ground, relay => $on_loopback, prepare => \&prepare_server,
-		conf => "shared_preload_libraries = 'paxos_ext, $bin/failing.so'\nmax_connections = 50\npaxos.trace = roles");
+		conf => "shared_preload_libraries = 'paxos_ext, $bin/failing.so'\nmax_connections = 50\nrecovery_init_sync_method = syncfs\npaxos.trace = roles");
 	my $self = bless { cluster => $cluster, ground => $ground, clients => [], outcomes => {} }, $class;
 	$self->{nemesis} = Nemesis->new(cluster => $cluster, ground => $ground, seed => 1, seconds => 0, log => sub { });
 
@@ -227,19 +227,19 @@ sub await_commits
 }
 
 # Commits also continue, slowly, if each waits for a node that takes one step in so many seconds.  So wait for a run of
-# commits that spans a whole step, and of which none takes half a step.
+# commits that spans a whole step, without a gap of half a step.
 sub await_independence
 {
 	my ($self, $since, $step) = @_;
 	for my $node ($self->healthy)
 	{
 		$self->await("node $node->{number} commits without waiting for the slow node", sub {
-			my @commits = $self->commits_since($node, $since);
-			my $run_began = $since;
-			for my $commit (@commits)
+			my ($first, $last) = (0, 0);
+			for my $time (map { $_->{ended} } $self->commits_since($node, $since))
 			{
-				$run_began = $commit->{ended} if $commit->{ended} - $commit->{started} > $step / 2;
-				return 1 if $commit->{ended} - $run_began > $step;
+				$first = $time if $time - $last > $step / 2;
+				$last = $time;
+				return 1 if $last - $first > $step;
 			}
 			return 0;
 		});

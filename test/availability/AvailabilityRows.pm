@@ -373,7 +373,7 @@ sub diverge
 	my ($run) = @_;
 	local $ENV{PGOPTIONS} = '-c paxos.ddl=tables';
 	$run->victim->tamper('t', "UPDATE t SET v = 'damaged'");
-	$run->sql("UPDATE t SET v = v || '.' WHERE id = 1");
+	$run->sql("SELECT paxos_verify('t')");
 	return $run->await_sql($run->victim, "SELECT true FROM paxos.alarms WHERE alarm = 'divergence'");
 }
 
