@@ -249,15 +249,22 @@ sub await_independence
 
 # ---- one row ----
 
-# The lock manager and the sequence move to a node that is the only one to write.
+sub make_leader
+{
+	my ($self, $node) = @_;
+	return $self->await_sql($node, "SELECT FROM paxos.status, paxos_transfer_leadership(node_id::text) WHERE role <> 'leader';"
+		  . "SELECT role = 'leader' AND ready FROM paxos.status");
+}
+
+# The lock manager and the sequence move to a node that is the only one to write.  The leader would deny them to the
+# victim of the previous row for ten seconds, so it is elected anew.
 sub assign_roles
 {
 	my ($self, $role) = @_;
-	my ($first) = $self->healthy;
-	my $leader = $role eq 'leader' ? $self->victim : $first;
+	my ($first, $second) = $self->healthy;
 	my $manager = $role eq 'follower' ? $first : $self->victim;
-	$self->await_sql($leader, "SELECT paxos_transfer_leadership(node_id::text) FROM paxos.status WHERE role <> 'leader';"
-		  . "SELECT role = 'leader' AND ready FROM paxos.status");
+	$self->make_leader($second) if $role eq 'manager';
+	$self->make_leader($role eq 'leader' ? $self->victim : $first);
 	$self->start_client($manager);
 	$self->await('commits of the first client', sub { $self->commits_since($manager, 0) >= 2 * $COMMITS });
 	$self->await_sql($manager, 'SELECT paxos.row_lock_manager() = node_id FROM paxos.status');
