@@ -18,13 +18,6 @@ CREATE TABLE ordinary (id int PRIMARY KEY);
 INSERT INTO ordinary VALUES (1);
 DROP TABLE ordinary;
 CREATE EXTENSION paxos_ext;
-DO $$
-BEGIN
-    WHILE (SELECT state FROM paxos.status) <> 'no cluster' LOOP
-        PERFORM pg_sleep(0.01);
-    END LOOP;
-END $$;
-SELECT state FROM paxos.status;
 SELECT paxos_kv_get('a');
 SELECT paxos_create_cluster(ARRAY[format('host=%s port=%s dbname=%s user=%s',
     current_setting('unix_socket_directories'), current_setting('port'),

@@ -32,7 +32,6 @@ TRUNCATE c;
 RESET session_replication_role;
 CREATE TABLE l (id int);
 PREPARE TRANSACTION 'p';
-ROLLBACK;
 \set ON_ERROR_ROLLBACK off
 BEGIN;
 UPDATE h SET v = v;

@@ -210,15 +210,32 @@ paxos_workers_forget_database(int cluster)
 	LWLockRelease(identity_lock);
 }
 
-static bool until_end = false;
+/* The first subtransaction that has called paxos_hold_off_until_end(), and still stands. */
+static SubTransactionId held_in = InvalidSubTransactionId;
+
+/* Subtransactions are numbered in the order in which they begin. */
+static void
+release_from(SubTransactionId ended)
+{
+	if (held_in < ended)
+		return;
+	held_in = InvalidSubTransactionId;
+	paxos_workers_hold_off(paxos_cluster, false);
+}
 
 static void
 end_of_transaction(XactEvent event, void *arg)
 {
-	if (!until_end || (event != XACT_EVENT_COMMIT && event != XACT_EVENT_ABORT))
-		return;
-	until_end = false;
-	paxos_workers_hold_off(paxos_cluster, false);
+	if (event == XACT_EVENT_COMMIT || event == XACT_EVENT_ABORT || event == XACT_EVENT_PREPARE)
+		release_from(TopSubTransactionId);
+}
+
+static void
+end_of_subtransaction(SubXactEvent event, SubTransactionId ended, SubTransactionId parent,
+					  void *arg)
+{
+	if (event == SUBXACT_EVENT_ABORT_SUB)
+		release_from(ended);
 }
 
 void
@@ -229,10 +246,12 @@ paxos_hold_off_until_end(void)
 	if (!watching)
 	{
 		RegisterXactCallback(end_of_transaction, NULL);
+		RegisterSubXactCallback(end_of_subtransaction, NULL);
 		watching = true;
 	}
 	paxos_workers_hold_off(paxos_cluster, true);
-	until_end = true;
+	if (held_in == InvalidSubTransactionId)
+		held_in = GetCurrentSubTransactionId();
 }
 
 void

@@ -9,6 +9,7 @@
  */
 #include "postgres.h"
 
+#include "catalog/pg_type.h"
 #include "fmgr.h"
 #include "utils/lsyscache.h"
 
@@ -114,6 +115,17 @@ static const char *const names[] = {
 	"verify_read",
 };
 
+/* The overloads of sql/1.3/71-member-numbers.sql only call the restricted function of their name. */
+static bool
+takes_member_number(Oid function)
+{
+	Oid *types;
+	int n;
+
+	(void) get_func_signature(function, &types, &n);
+	return n > 0 && types[0] == INT4OID;
+}
+
 bool
 paxos_function_is_restricted(Oid function)
 {
@@ -122,7 +134,7 @@ paxos_function_is_restricted(Oid function)
 	for (int i = 0; name != NULL && i < lengthof(names); i++)
 	{
 		if (strcmp(name, names[i]) == 0)
-			return true;
+			return strncmp(name, "paxos_", strlen("paxos_")) != 0 || !takes_member_number(function);
 	}
 	return false;
 }

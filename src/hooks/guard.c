@@ -35,6 +35,7 @@
 #include "access/xact.h"
 #include "access/xlog.h"
 #include "catalog/pg_authid.h"
+#include "catalog/pg_extension.h"
 #include "catalog/pg_namespace.h"
 #include "commands/dbcommands.h"
 #include "commands/defrem.h"
@@ -51,6 +52,7 @@
 #include "utils/syscache.h"
 #include "utils/rel.h"
 
+#include "acceptor/node_row.h"
 #include "apply/loadable.h"
 #include "base/clusters.h"
 #include "base/compat.h"
@@ -76,6 +78,7 @@
 #include "hooks/dependents.h"
 #include "hooks/guard.h"
 #include "hooks/install.h"
+#include "hooks/overloads.h"
 #include "hooks/own_tables.h"
 #include "hooks/query.h"
 #include "hooks/reindex.h"
@@ -85,6 +88,7 @@
 #include "keeper/advisory.h"
 #include "keeper/session.h"
 #include "tables/locked.h"
+#include "tables/object.h"
 #include "tables/own_triggers.h"
 #include "tables/table.h"
 #include "writeset/beside.h"
@@ -128,6 +132,7 @@ after_deferred_triggers(XactEvent event, void *arg)
 		refuse_prepare();
 }
 
+/* An error in the statement itself would leave the block open.  A PREPARE TRANSACTION that fails must roll back. */
 static void
 check_prepare(void)
 {
@@ -136,7 +141,6 @@ check_prepare(void)
 	if (!registered)
 		RegisterXactCallback(after_deferred_triggers, NULL);
 	registered = true;
-	refuse_prepare();
 }
 
 /* Rows that have no key are known by their place, even if they are only locked. */
@@ -461,6 +465,31 @@ route_statement(PaxosUtility *u)
 		paxos_unreplicated_warn(parse);
 }
 
+/* The workers stop first, or the learner would cancel the statement for its locks as soon as anybody writes. */
+static void
+drop_own_extension(PaxosUtility *u)
+{
+	ObjectAddress extension = {ExtensionRelationId, get_extension_oid(PAXOS_EXTENSION, false), 0};
+	bool stops_workers = !XactReadOnly && paxos_membership_here() >= PAXOS_FORMING &&
+						 has_privs_of_role(GetUserId(), paxos_object_owner(&extension));
+
+	if (stops_workers)
+		paxos_hold_off_until_end();
+	wake_at_commit = true;
+	paxos_dropping_extension = true;
+	PG_TRY();
+	{
+		paxos_utility_next(u);
+	}
+	PG_FINALLY();
+	{
+		paxos_dropping_extension = false;
+	}
+	PG_END_TRY();
+	if (stops_workers)
+		paxos_node_reload_at_commit();
+}
+
 static void
 process_utility(PlannedStmt *pstmt, const char *query_string, bool read_only_tree,
 				ProcessUtilityContext context, ParamListInfo params, QueryEnvironment *query_env,
@@ -562,21 +591,11 @@ process_utility(PlannedStmt *pstmt, const char *query_string, bool read_only_tre
 	if (IsA(parse, DropStmt) && ((DropStmt *) parse)->removeType == OBJECT_EXTENSION &&
 		extension_named(((DropStmt *) parse)->objects))
 	{
-		if (paxos_restore_keeps_extension((DropStmt *) parse))
-			return;
-		wake_at_commit = true;
-		paxos_dropping_extension = true;
-		PG_TRY();
-		{
-			paxos_utility_next(&u);
-		}
-		PG_FINALLY();
-		{
-			paxos_dropping_extension = false;
-		}
-		PG_END_TRY();
+		if (!paxos_restore_keeps_extension((DropStmt *) parse))
+			drop_own_extension(&u);
 		return;
 	}
+	paxos_overloads_resolve(&u);
 
 	/* Maintenance runs users' functions, whose statements get none of its exemptions. */
 	was_local = paxos_local_statement;
