@@ -19,6 +19,7 @@
 #include "utils/uuid.h"
 
 #include "acceptor/caller.h"
+#include "acceptor/lineage.h"
 #include "acceptor/log.h"
 #include "acceptor/memory.h"
 #include "acceptor/node.h"
@@ -169,6 +170,7 @@ paxos_check_sender(const pg_uuid_t *cluster, int32 version, int32 sender, bool *
 	Oid relid;
 	PaxosMembership membership;
 	bool known;
+	bool superseded;
 
 	paxos_require_preload();
 	paxos_fix_peer_settings();
@@ -210,11 +212,16 @@ paxos_check_sender(const pg_uuid_t *cluster, int32 version, int32 sender, bool *
 	LWLockAcquire(paxos_identity_lock, LW_SHARED);
 	membership = paxos_shared->membership;
 	own = paxos_shared->cluster_id;
+	superseded = membership == PAXOS_FENCED && paxos_shared->fenced_kind == PAXOS_ALARM_SUPERSEDED;
 	LWLockRelease(paxos_identity_lock);
 
 	if (membership < PAXOS_FORMING)
 		ereport(ERROR, (errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 						errmsg("this node is not in a cluster")));
+	if (paxos_lineage_supersedes(&own, cluster) ||
+		(superseded && memcmp(cluster, &own, sizeof(own)) == 0))
+		ereport(ERROR, (errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+						errmsg_internal(PAXOS_SUPERSEDED_ERROR)));
 	if (memcmp(cluster, &own, sizeof(own)) != 0)
 		ereport(ERROR,
 				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),

@@ -86,6 +86,7 @@
 #include "acceptor/configuration.h"
 #include "acceptor/identity.h"
 #include "acceptor/journal.h"
+#include "acceptor/lineage.h"
 #include "acceptor/lock.h"
 #include "acceptor/log.h"
 #include "acceptor/memory.h"
@@ -520,6 +521,21 @@ setting_forgets(char *why, Size size)
 }
 
 bool
+paxos_identity_from_base_backup(const PaxosNodeRow *row)
+{
+	char label[PAXOS_STAMP_BYTES];
+
+	file_stamp(BACKUP_LABEL_OLD, label, sizeof(label));
+	return !same_file(BACKUP_LABEL_OLD, row->backup_label, label);
+}
+
+static PaxosAlarmKind
+kind_of_doubt(const char *why)
+{
+	return strcmp(why, PAXOS_SUPERSEDED_REASON) == 0 ? PAXOS_ALARM_SUPERSEDED : PAXOS_ALARM_AMNESIA;
+}
+
+bool
 paxos_identity_judge(const PaxosNodeRow *row, PaxosAlarmKind *kind, char *why, Size size)
 {
 	uint64 system = GetSystemIdentifier();
@@ -527,7 +543,7 @@ paxos_identity_judge(const PaxosNodeRow *row, PaxosAlarmKind *kind, char *why, S
 
 	find_files(row);
 	why[0] = '\0';
-	*kind = PAXOS_ALARM_AMNESIA;
+	*kind = kind_of_doubt(row->doubt);
 	if (!paxos_allow_unsafe_fsync && setting_forgets(why, size))
 	{
 		LWLockAcquire(paxos_identity_lock, LW_EXCLUSIVE);
@@ -601,12 +617,12 @@ paxos_identity_doubt(const char *why)
 	if (paxos_shared->membership == PAXOS_MEMBER)
 	{
 		paxos_shared->membership = PAXOS_FENCED;
-		paxos_shared->fenced_kind = PAXOS_ALARM_AMNESIA;
+		paxos_shared->fenced_kind = kind_of_doubt(why);
 		strlcpy(paxos_shared->why_fenced, why, sizeof(paxos_shared->why_fenced));
 		paxos_shared->identity_generation++;
 	}
 	LWLockRelease(paxos_identity_lock);
-	paxos_alarm_raise(PAXOS_ALARM_AMNESIA, 0, why);
+	paxos_alarm_raise(kind_of_doubt(why), 0, why);
 	paxos_wake_proposer();
 	paxos_wake_learner();
 }
@@ -697,12 +713,10 @@ static void
 trust_journal(const PaxosNodeRow *row, const char *why)
 {
 	char journal_why[PAXOS_ERROR_TEXT];
-	char label[PAXOS_STAMP_BYTES];
 
 	if (!paxos_journal_is_lost(journal_why, sizeof(journal_why)))
 		return;
-	file_stamp(BACKUP_LABEL_OLD, label, sizeof(label));
-	if (strcmp(why, journal_why) == 0 || !same_file(BACKUP_LABEL_OLD, row->backup_label, label))
+	if (strcmp(why, journal_why) == 0 || paxos_identity_from_base_backup(row))
 		paxos_log_accept_journal_loss();
 	else
 		ereport(WARNING, (errmsg("this node stays quarantined for another reason"),

@@ -23,9 +23,12 @@ extern void paxos_identity_adopt(PaxosNodeRow *row);
 extern bool paxos_identity_judge(const PaxosNodeRow *row, PaxosAlarmKind *kind, char *why,
 								 Size size);
 
+/* After that: has the server been started from a base backup since it last ran as this node? */
+extern bool paxos_identity_from_base_backup(const PaxosNodeRow *row);
+
 /*
- * This node has forgotten something: durably, it does not vote any more.  Inside
- * a transaction that the caller commits.
+ * This node has forgotten something, or its cluster is superseded: durably, it does not vote any more.
+ * Inside a transaction that the caller commits.
  */
 extern void paxos_identity_doubt(const char *why);
 

@@ -121,6 +121,7 @@ paxos_node_load(void)
 	bool other_database;
 	bool other_node;
 	bool changed;
+	bool from_base_backup;
 	bool loaded_now = false;
 
 	memset(&row, 0, sizeof(row));
@@ -168,6 +169,7 @@ paxos_node_load(void)
 	}
 	if (standing < PAXOS_FORMING)
 		paxos_journal_unload();
+	from_base_backup = standing == PAXOS_FENCED && paxos_identity_from_base_backup(&row);
 
 	LWLockAcquire(paxos_identity_lock, LW_EXCLUSIVE);
 	previous = paxos_shared->membership;
@@ -247,6 +249,7 @@ paxos_node_load(void)
 
 	paxos_shared->membership = standing;
 	paxos_shared->fenced_kind = kind;
+	paxos_shared->from_base_backup = from_base_backup;
 	paxos_shared->node_incarnation = row.incarnation;
 	if (standing < PAXOS_MEMBER)
 		paxos_shared->identity_judged = paxos_shared->twin_seen = false;

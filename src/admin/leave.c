@@ -48,6 +48,7 @@
 #include "apply/matview.h"
 #include "apply/owned_by.h"
 #include "apply/temporary.h"
+#include "base/alarm.h"
 #include "base/error.h"
 #include "base/hold_off.h"
 #include "base/own_objects.h"
@@ -295,6 +296,7 @@ clear_tables(Purpose purpose)
 	run("DELETE FROM paxos.configuration", SPI_OK_DELETE);
 	run("DELETE FROM paxos.member_memory", SPI_OK_DELETE);
 	run("DELETE FROM paxos.verification", SPI_OK_DELETE);
+	paxos_own_table_clear("former_member");
 	paxos_own_row_delete("node");
 	paxos_own_row_update("acceptor", nothing_promised);
 	SPI_finish();
@@ -508,6 +510,7 @@ paxos_rejoin(PG_FUNCTION_ARGS)
 	char *conninfo = PG_ARGISNULL(0) ? NULL : text_to_cstring(PG_GETARG_TEXT_PP(0));
 	char *name = NULL;
 	bool voter = true;
+	bool superseded;
 	px_node self;
 	pg_uuid_t cluster;
 	int version = paxos_version_in_use(); /* while the members are known */
@@ -532,7 +535,12 @@ paxos_rejoin(PG_FUNCTION_ARGS)
 	LWLockAcquire(paxos_identity_lock, LW_SHARED);
 	self = paxos_shared->node_id;
 	cluster = paxos_shared->cluster_id;
+	superseded = paxos_shared->fenced_kind == PAXOS_ALARM_SUPERSEDED;
 	LWLockRelease(paxos_identity_lock);
+	if (superseded)
+		ereport(ERROR, (errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+						errmsg("cannot rejoin a cluster that has been superseded by a recovery"),
+						errhint("%s", paxos_alarm_hint(PAXOS_ALARM_SUPERSEDED))));
 	members = paxos_node_members();
 	/* who has recorded its own removal is not among them */
 	if (paxos_configuration_last_with(self, &was))

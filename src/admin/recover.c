@@ -16,9 +16,8 @@
  *	 ordinary way.  Up to the first configuration among it: the members it speaks
  *	 of are of the old cluster, and it and what follows are cut off.
  *
- * The new cluster has an uuid of its own, so that the old members, should they
- * come back, are strangers to it and it to them: two clusters, never one that
- * disagrees with itself.  They must leave (paxos_leave_cluster) and be added as
+ * The new cluster has an ID of its own.  Old members that come back quarantine themselves when they
+ * hear of it (acceptor/lineage.c).  They must leave (paxos_leave_cluster) and be added as
  * new nodes.  Node ids go on from the highest of the old cluster.
  *
  * The workers and peers are held off meanwhile; a crash in between leaves
@@ -36,6 +35,7 @@
 
 #include "acceptor/configuration.h"
 #include "acceptor/identity.h"
+#include "acceptor/lineage.h"
 #include "acceptor/lock.h"
 #include "acceptor/log.h"
 #include "acceptor/node.h"
@@ -103,6 +103,24 @@ leap(void)
 	paxos_recorded_write(0, &of_all);
 	run(psprintf("UPDATE paxos.recorded SET since = " INT64_FORMAT, of_all.since));
 	CacheInvalidateRelcacheByRelid(recorded);
+}
+
+/* For proposer/split_brain.c. */
+static void
+record_former_members(px_node self)
+{
+	ListCell *lc;
+
+	if (!OidIsValid(paxos_internal_relid("former_member")))
+		return; /* an older script */
+	foreach (lc, paxos_node_members())
+	{
+		const PaxosMember *member = lfirst(lc);
+
+		if (member->node != self)
+			run(psprintf("INSERT INTO paxos.former_member VALUES (%s, %s, pg_catalog.now())",
+						 quote_literal_cstr(member->name), quote_literal_cstr(member->conninfo)));
+	}
 }
 
 /*
@@ -193,6 +211,7 @@ paxos_recover_from_majority_loss(PG_FUNCTION_ARGS)
 								"most advanced survivor, call "
 								"paxos_recover_from_majority_loss(accept_loss => true).")));
 
+	record_former_members(row.node_id);
 	cut_log(kept + 1);
 	leap();
 	px_value_begin(&w, buf, PX_MAX_CONFIG_BYTES, PX_VALUE_CONFIG, 0);
@@ -201,6 +220,7 @@ paxos_recover_from_majority_loss(PG_FUNCTION_ARGS)
 	px_value_set_highest(&w, px_config_highest(&held.config));
 	paxos_configuration_write(applied, 0, px_value_end(&w), true);
 	*cluster = paxos_random_uuid();
+	paxos_lineage_continue(cluster, &row.cluster_id);
 	row.cluster_id = *cluster;
 	row.removed = false;
 	paxos_identity_adopt(&row);

@@ -47,6 +47,15 @@ static const struct
 		 "majority of the voters is quarantined, call paxos_recover_from_majority_loss().  Call "
 		 "paxos_trust_node(true) only if you are certain that the node has the files it last "
 		 "ran with (they were moved, or changed owner, while it was stopped)."},
+	[PAXOS_ALARM_SUPERSEDED] =
+		{"superseded",
+		 "Use the recovered cluster.  To save rows that only this node has, read them with "
+		 "paxos.read_consistency = local.  Then call paxos_leave_cluster(force => true) here, and "
+		 "add this server to the recovered cluster."},
+	[PAXOS_ALARM_SPLIT_BRAIN] =
+		{"split brain",
+		 "Keep clients away from those servers, because they may accept writes.  Save the rows that "
+		 "only they have, and call paxos_leave_cluster(force => true) on each."},
 	[PAXOS_ALARM_TWIN] =
 		{"twin", "Stop whichever of the two servers is the copy, and never start it again."},
 	[PAXOS_ALARM_STUCK] =

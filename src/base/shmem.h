@@ -45,7 +45,9 @@ typedef enum PaxosAlarmKind
 {
 	PAXOS_ALARM_FSYNC_OFF,
 	PAXOS_ALARM_AMNESIA,
+	PAXOS_ALARM_SUPERSEDED,
 	PAXOS_ALARM_TWIN,
+	PAXOS_ALARM_SPLIT_BRAIN,
 	PAXOS_ALARM_STUCK,
 	PAXOS_ALARM_CORRUPT_VALUE,
 	PAXOS_ALARM_DIVERGENCE,
@@ -129,6 +131,7 @@ typedef struct PaxosLook
 typedef struct PaxosPeerStatus
 {
 	px_node node;
+	uint32 conninfo_hash;
 	int postgres; /* major version when it was connected last; 0: not yet */
 	bool voter;
 	bool connected;
@@ -251,6 +254,7 @@ typedef struct PaxosShared
 	bool identity_judged;       /* the data directory was found to be this
 									 * node's own since the start */
 	bool twin_seen;             /* this node's address led to another server */
+	bool from_base_backup;      /* fenced, and started from a base backup */
 	uint64 node_incarnation;    /* as in paxos.node, durable */
 
 	/* A random number of this start of the server: tells two servers apart that

@@ -15,6 +15,9 @@
  * and where no node can be at work: on a physical standby, during pg_upgrade, and in a copy of the
  * database under another name.  Parallel workers get their settings from their leader.
  *
+ * A quarantined node keeps the defaults, so that it refuses reads and gives no application old rows.  The
+ * exception is pg_dump on a server that was started from a base backup: that is how a point-in-time recovery ends.
+ *
  * State: of this process.
  */
 #include "postgres.h"
@@ -33,6 +36,7 @@
 #include "utils/timestamp.h"
 
 #include "base/settings.h"
+#include "base/shmem.h"
 #include "hooks/database_defaults.h"
 #include "net/connection.h"
 #include "replicated/database.h"
@@ -76,6 +80,27 @@ runs_user_statements(void)
 	return MyBackendType == B_BACKEND && !paxos_client_is_node();
 }
 
+/* Any client can claim the name.  It gains nothing that SET would not give it. */
+static bool
+dumps_base_backup(void)
+{
+	static bool warned = false;
+	bool restored;
+
+	if (strcmp(paxos_client_application(), "pg_dump") != 0)
+		return false;
+	LWLockAcquire(paxos_identity_lock, LW_SHARED);
+	restored = paxos_shared->membership == PAXOS_FENCED && paxos_shared->from_base_backup;
+	LWLockRelease(paxos_identity_lock);
+	if (restored && !warned)
+	{
+		warned = true;
+		ereport(WARNING, (errmsg("this server was started from a base backup, and is quarantined"),
+						  errdetail("The dump lacks what the cluster has written since.")));
+	}
+	return restored;
+}
+
 static void
 update_defaults(void)
 {
@@ -86,7 +111,7 @@ update_defaults(void)
 	checked = true;
 	if (!runs_user_statements())
 		return;
-	wanted = paxos_database_replicated() && !RecoveryInProgress();
+	wanted = paxos_database_replicated() && !RecoveryInProgress() && !dumps_base_backup();
 
 	/* A reload restores the built-in value of a setting that has been removed from the file. */
 	if (wanted == in_force && (!wanted || reload_time == PgReloadTime))

@@ -35,6 +35,7 @@
 #include "base/shmem.h"
 #include "keeper/leader_priority.h"
 #include "net/connection.h"
+#include "net/login.h"
 #include "session/fitness.h"
 #include "session/wait.h"
 
@@ -119,8 +120,12 @@ ask(px_node leader, int leading, volatile bool *agrees)
 	if (!paxos_node_member(leader, &member) ||
 		!paxos_caught_up_in_time(paxos_now_us() + LOOK_US / 2))
 		return false;
-	conn = paxos_conn_open(member.conninfo, paxos_connect_timeout_ms, false, &error);
-	if (conn == NULL)
+
+	/* paxos_conn_open() would wait for a slow login, and the keeper has more urgent work. */
+	conn = paxos_conn_connect(member.conninfo, PAXOS_NODE_APPLICATION "node",
+							  paxos_connect_timeout_ms, &error);
+	if (paxos_conn_wait(&conn, 1, paxos_now_us() + (px_usec) PAXOS_LOGIN_PATIENCE_MS * 1000) < 0 ||
+		!paxos_conn_connected(conn, &error))
 		return false;
 	(void) paxos_caller_arguments(&cluster, &version, &self);
 	{

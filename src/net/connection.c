@@ -18,15 +18,23 @@
 #include "postgres.h"
 
 #include "access/xact.h"
+#include "common/hashfn.h"
 #include "libpq/libpq-be.h"
 #include "miscadmin.h"
 #include "storage/fd.h"
+#include "utils/timestamp.h"
 #include "utils/wait_event.h"
 
 #include "base/compat.h"
 #include "base/shmem.h"
 #include "net/connection.h"
 #include "net/login.h"
+
+/* The proposer asks each other member something at least every 3 seconds. */
+#define CONTACT_MS 4000
+
+/* How long a node that has no proposer at work yet waits for a slow login. */
+#define JOINING_PATIENCE_US UINT64CONST(10000000)
 
 struct PaxosConn
 {
@@ -269,6 +277,50 @@ paxos_conn_connected(PaxosConn *c, char **error)
 	return true;
 }
 
+uint32
+paxos_conninfo_hash(const char *conninfo)
+{
+	return hash_bytes((const unsigned char *) conninfo, (int) strlen(conninfo));
+}
+
+/* A frozen server must not hold the caller up.  One that answers the proposer is merely slow. */
+static bool
+deserves_patience(const char *conninfo, px_usec waited_us)
+{
+	uint32 hash = paxos_conninfo_hash(conninfo);
+	TimestampTz now = GetCurrentTimestamp();
+	TimestampTz last_contact = 0;
+
+	if (paxos_membership_here() == PAXOS_JOINING)
+		return waited_us < JOINING_PATIENCE_US;
+	LWLockAcquire(paxos_proposer_lock, LW_SHARED);
+	for (int i = 0; i < paxos_shared->n_peers; i++)
+	{
+		const PaxosPeerStatus *peer = &paxos_shared->peers[i];
+
+		if (peer->connected && peer->conninfo_hash == hash)
+			last_contact = peer->node == paxos_shared->node_id ? now : peer->last_contact;
+	}
+	LWLockRelease(paxos_proposer_lock);
+	return !TimestampDifferenceExceeds(last_contact, now, CONTACT_MS);
+}
+
+/* False if the login is still not over after the longest wait. */
+static bool
+await_login(PaxosConn *c, const char *conninfo)
+{
+	px_usec begun = paxos_now_us();
+
+	for (px_usec now = begun; now < begun + (px_usec) PAXOS_LOGIN_PATIENCE_MS * 1000;
+		 now = paxos_now_us())
+	{
+		paxos_login_set_patient(c->login, deserves_patience(conninfo, now - begun));
+		if (paxos_conn_wait(&c, 1, now + (px_usec) PAXOS_LOGIN_LOOK_MS * 1000) >= 0)
+			return true;
+	}
+	return false;
+}
+
 PaxosConn *
 paxos_conn_open(const char *conninfo, int timeout_ms, bool session, char **error)
 {
@@ -279,12 +331,11 @@ PaxosConn *
 paxos_conn_open_as(const char *conninfo, const char *application_name, int timeout_ms, bool session,
 				   char **error)
 {
-	px_usec deadline = paxos_now_us() + (px_usec) PAXOS_LOGIN_PATIENCE_MS * 1000;
 	PaxosConn *c = paxos_conn_connect(conninfo, application_name, timeout_ms, error);
 
 	if (c == NULL)
 		return NULL;
-	if (paxos_conn_wait(&c, 1, deadline) < 0)
+	if (!await_login(c, conninfo))
 		*error = pstrdup("connecting timed out");
 	else if (paxos_conn_connected(c, error))
 	{

@@ -36,10 +36,14 @@ extern bool paxos_client_is_node(void);
 /* Is it a node, and its connection one of those for which slots are reserved? */
 extern bool paxos_client_has_node_slot(void);
 
+/* By which the proposer publishes whom it is in contact with. */
+extern uint32 paxos_conninfo_hash(const char *conninfo);
+
 typedef struct PaxosConn PaxosConn;
 
 /*
- * Connect; an address that is silent for timeout_ms is given up.  Our own options (paxos_peer_options,
+ * Connect; an address that is silent for timeout_ms is given up, unless it belongs to a member that is
+ * only slow to log us in.  Our own options (paxos_peer_options,
  * application_name, keepalives, tcp_user_timeout, connect_timeout) are added to
  * conninfo; those win over what conninfo says.  NULL and *error (palloc'd) on
  * failure.  The connection belongs to the current resource owner's transaction
@@ -69,7 +73,8 @@ extern PGresult *paxos_conn_exec(PaxosConn *c, const char *sql, int n_params,
 /*
  * For who talks to many nodes at the same time, the same in halves.  connect() and send() begin, and
  * paxos_conn_wait() says which connection has come to the end of that, whatever came of it; then connected()
- * or result() is called.  All of these connections belong to the transaction.
+ * or result() is called.  All of these connections belong to the transaction.  Slow logins get no
+ * more time here.
  *
  * wait: the place of one that is ready; -1 when the time is up, or all are NULL.
  */

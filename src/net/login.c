@@ -16,6 +16,10 @@
  * not to block, goes on to the next address of a name only when the kernel gives
  * the first one up, after minutes.
  *
+ * A server that has accepted the connection and is silent may be frozen, or may have hundreds of clients to log in
+ * first.  Giving up would put this node at the end of that queue, again and again.  So a login that its caller has
+ * made *patient* goes on waiting there, once no other address is left to try.
+ *
  * The thread runs libpq and libc only, no code of this server: no palloc, no
  * ereport, no interrupts; all signals are blocked in it.  What it needs lies in one
  * piece of malloc'd memory, which belongs to both sides until both are done with
@@ -40,7 +44,6 @@
 #include "storage/ipc.h"
 #include "utils/memutils.h"
 
-#include "base/shmem.h"
 #include "base/worker_settings.h"
 #include "net/connection.h"
 #include "net/login.h"
@@ -69,8 +72,10 @@ struct PaxosLogin
 	pg_atomic_uint32 left; /* how many of the two sides are done with it */
 	int ended;             /* of a socket pair; shut down for writing to abandon the login */
 	int end;               /* the thread's, which it closes last */
-	px_usec timeout_us;
-	PGconn *conn; /* the thread's until it has ended */
+	int timeout_ms;
+	pg_atomic_uint32 patient; /* written by the caller */
+	bool slow;                /* the last address has accepted the connection, and then timed out */
+	PGconn *conn;             /* the thread's until it has ended */
 	char error[ERROR_SIZE];
 	bool refused;       /* see paxos_login_refused() */
 	const char *lookup; /* the host name to look up; NULL: libpq knows where to go */
@@ -106,13 +111,14 @@ release(PaxosLogin *login)
 
 /* Wait for the socket; false when the time is up, or the login has been abandoned. */
 static bool
-wait_for_socket(const PaxosLogin *login, int sock, short events, px_usec deadline)
+wait_for_socket(PaxosLogin *login, int sock, short events, bool may_extend)
 {
 	struct pollfd ready[2] = {{.fd = sock, .events = events}, {.fd = login->end, .events = POLLIN}};
-	px_usec now = paxos_now_us();
+	int n = poll(ready, 2, login->timeout_ms);
 
-	return now < deadline && poll(ready, 2, (int) ((deadline - now) / 1000) + 1) != 0 &&
-		   ready[1].revents == 0;
+	while (n == 0 && may_extend && pg_atomic_read_u32(&login->patient) != 0)
+		n = poll(ready, 2, PAXOS_LOGIN_LOOK_MS);
+	return n != 0 && ready[1].revents == 0;
 }
 
 /* In a line of libpq's verbose format, "FATAL:  28P01: text", the SQLSTATE; NULL if there is none. */
@@ -185,15 +191,14 @@ note_failure(PaxosLogin *login, const PGconn *conn, bool answered)
 
 /* Connect to one address of the host (NULL: as the parameters say); true if it is done. */
 static bool
-try_address(PaxosLogin *login, const char *address)
+try_address(PaxosLogin *login, const char *address, bool is_last)
 {
-	px_usec deadline = paxos_now_us() + login->timeout_us;
 	PostgresPollingStatusType next = PGRES_POLLING_WRITING;
 	bool answered = false;
 	PGconn *conn;
 	char byte;
 
-	login->refused = false;
+	login->refused = login->slow = false;
 	if (address != NULL)
 		login->values[0] = address;
 	conn = PQconnectStartParams(login->keywords, login->values, 0);
@@ -207,9 +212,12 @@ try_address(PaxosLogin *login, const char *address)
 	while (PQstatus(conn) != CONNECTION_BAD && next != PGRES_POLLING_OK &&
 		   next != PGRES_POLLING_FAILED)
 	{
+		bool accepted = PQstatus(conn) != CONNECTION_STARTED;
+
 		if (!wait_for_socket(login, PQsocket(conn),
-							 next == PGRES_POLLING_READING ? POLLIN : POLLOUT, deadline))
+							 next == PGRES_POLLING_READING ? POLLIN : POLLOUT, accepted && is_last))
 		{
+			login->slow = accepted;
 			snprintf(login->error, ERROR_SIZE, "connecting to %s timed out",
 					 address != NULL ? address : "the server");
 			PQfinish(conn);
@@ -218,9 +226,6 @@ try_address(PaxosLogin *login, const char *address)
 		answered = answered ||
 				   (next == PGRES_POLLING_READING && recv(PQsocket(conn), &byte, 1, MSG_PEEK) > 0);
 		next = PQconnectPoll(conn);
-
-		/* it has answered, and what we did with that may have taken long */
-		deadline = paxos_now_us() + login->timeout_us;
 	}
 	if (next == PGRES_POLLING_OK)
 	{
@@ -239,6 +244,7 @@ try_addresses(PaxosLogin *login)
 {
 	struct addrinfo hints = {.ai_family = AF_UNSPEC, .ai_socktype = SOCK_STREAM};
 	struct addrinfo *addresses = NULL;
+	char slow[NI_MAXHOST] = "";
 	bool connected = false;
 	int rc = getaddrinfo(login->lookup, NULL, &hints, &addresses);
 
@@ -255,10 +261,16 @@ try_addresses(PaxosLogin *login)
 	{
 		char text[NI_MAXHOST];
 
-		if (getnameinfo(a->ai_addr, a->ai_addrlen, text, sizeof(text), NULL, 0, NI_NUMERICHOST) ==
+		if (getnameinfo(a->ai_addr, a->ai_addrlen, text, sizeof(text), NULL, 0, NI_NUMERICHOST) !=
 			0)
-			connected = try_address(login, text);
+			continue;
+		connected = try_address(login, text, a->ai_next == NULL);
+		if (login->slow)
+			strlcpy(slow, text, sizeof(slow));
 	}
+	if (!connected && slow[0] != '\0' && pg_atomic_read_u32(&login->patient) != 0 &&
+		pg_atomic_read_u32(&login->left) == 0)
+		(void) try_address(login, slow, true);
 	freeaddrinfo(addresses);
 }
 
@@ -271,7 +283,7 @@ login_thread(void *arg)
 	if (login->lookup != NULL)
 		try_addresses(login);
 	else
-		(void) try_address(login, NULL);
+		(void) try_address(login, NULL, true);
 	release(login);
 	close(end);
 	pg_atomic_fetch_sub_u32(&at_work, 1);
@@ -467,7 +479,8 @@ paxos_login_start(const char *conninfo, const char *application_name, int timeou
 		login = pack_login(&params);
 	if (login != NULL)
 	{
-		login->timeout_us = (px_usec) timeout_ms * 1000;
+		login->timeout_ms = timeout_ms;
+		pg_atomic_init_u32(&login->patient, 0);
 		pg_atomic_init_u32(&login->left, 0);
 		rc = socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0, ends) == 0 ? 0
 																						   : errno;
@@ -494,6 +507,18 @@ paxos_login_start(const char *conninfo, const char *application_name, int timeou
 		*error = pstrdup(why);
 	MemoryContextDelete(scratch);
 	return login;
+}
+
+void
+paxos_login_set_patient(PaxosLogin *login, bool patient)
+{
+	pg_atomic_write_u32(&login->patient, patient);
+}
+
+bool
+paxos_login_is_over(const PaxosLogin *login)
+{
+	return poll(&(struct pollfd){.fd = login->ended, .events = POLLIN}, 1, 0) > 0;
 }
 
 pgsocket

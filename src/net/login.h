@@ -20,6 +20,15 @@ typedef struct PaxosLogin PaxosLogin;
 extern PaxosLogin *paxos_login_start(const char *conninfo, const char *application_name,
 									 int timeout_ms, char **error);
 
+/*
+ * While a login is patient, timeout_ms does not apply to a server that has accepted the connection.  It is not at
+ * first, and it notices a change within PAXOS_LOGIN_LOOK_MS.
+ */
+extern void paxos_login_set_patient(PaxosLogin *login, bool patient);
+#define PAXOS_LOGIN_LOOK_MS 100
+
+extern bool paxos_login_is_over(const PaxosLogin *login);
+
 /* Readable when the login is over. */
 extern pgsocket paxos_login_socket(const PaxosLogin *login);
 

@@ -16,8 +16,11 @@
  */
 #include "postgres.h"
 
+#include "access/xact.h"
 #include "storage/fd.h"
 
+#include "acceptor/identity.h"
+#include "acceptor/lineage.h"
 #include "base/settings.h"
 #include "base/shmem.h"
 #include "net/login.h"
@@ -69,6 +72,7 @@ start_connecting(PaxosPeer *peer, px_usec now)
 		pfree(error);
 		return;
 	}
+	paxos_login_set_patient(peer->login, true);
 	paxos_peer_sockets_generation++;
 }
 
@@ -95,7 +99,7 @@ finish_login(PaxosPeer *peer, px_usec now)
 		return;
 	}
 	peer->state = PAXOS_PEER_PREPARING;
-	peer->deadline = now + (px_usec) paxos_connect_timeout_ms * 1000;
+	peer->deadline = now + (px_usec) PAXOS_LOGIN_PATIENCE_MS * 1000;
 	paxos_peer_send_statements(peer, now);
 }
 
@@ -160,6 +164,18 @@ complete_oldest(PaxosPeer *peer, PaxosPeerEvent *event, px_usec now)
 	return true;
 }
 
+/* See acceptor/lineage.c.  The proposer's life ends at its next look at this node. */
+static void
+quarantine_as_superseded(void)
+{
+	MemoryContext caller = CurrentMemoryContext;
+
+	StartTransactionCommand();
+	paxos_identity_doubt(PAXOS_SUPERSEDED_REASON);
+	CommitTransactionCommand();
+	MemoryContextSwitchTo(caller);
+}
+
 bool
 paxos_peer_next(PaxosPeer *peer, PaxosPeerEvent *event, px_usec now)
 {
@@ -222,6 +238,8 @@ paxos_peer_next(PaxosPeer *peer, PaxosPeerEvent *event, px_usec now)
 
 				paxos_peer_cut(peer, sql_error ? message : PQresultErrorMessage(res), now);
 				peer->sql_error = sql_error;
+				if (sql_error && strcmp(message, PAXOS_SUPERSEDED_ERROR) == 0)
+					quarantine_as_superseded();
 				PQclear(res);
 				break;
 			}

@@ -76,6 +76,7 @@
 #include "base/version.h"
 #include "base/worker.h"
 #include "locks/manager.h"
+#include "net/connection.h"
 #include "proposer/configure.h"
 #include "proposer/core_events.h"
 #include "proposer/life.h"
@@ -86,6 +87,7 @@
 #include "proposer/peer.h"
 #include "proposer/peer_events.h"
 #include "proposer/proposer.h"
+#include "proposer/split_brain.h"
 #include "session/group_commit.h"
 #include "session/lock_bypass.h"
 #include "session/queue.h"
@@ -191,6 +193,7 @@ withdraw_published(void)
 	LWLockRelease(paxos_proposer_lock);
 	paxos_configure_abandon();
 	paxos_member_alarms_clear();
+	paxos_split_brain_end();
 }
 
 static void
@@ -465,6 +468,7 @@ publish_status(PaxosLife *life)
 		if (s->node != v->node)
 			s->postgres = 0;
 		s->node = v->node;
+		s->conninfo_hash = peer != NULL ? paxos_conninfo_hash(peer->conninfo) : 0;
 		s->voter = v->voter;
 		s->open = v->open;
 		s->next = v->next;
@@ -485,6 +489,7 @@ publish_status(PaxosLife *life)
 	LWLockRelease(paxos_proposer_lock);
 	publish_reach(life);
 	paxos_member_alarms_update(life);
+	paxos_split_brain_update(life);
 	life->status_stale = false;
 	life->status_at = life->now;
 
@@ -772,6 +777,7 @@ begin_life(PaxosLife *life)
 	paxos_peer_identity(&life->cluster_id, life->self, life->incarnation);
 	paxos_peer_seed(px_random(&seed));
 	paxos_load_peers(life);
+	paxos_split_brain_begin(life);
 	paxos_queue_proposer_started();
 }
 
@@ -785,8 +791,8 @@ end_life(PaxosLife *life)
 		paxos_peer_destroy(life->forward);
 	if (life->set != NULL)
 		FreeWaitEventSet(life->set);
-	MemoryContextDelete(life->context);
 	withdraw_published();
+	MemoryContextDelete(life->context);
 }
 
 /* Returns when this node is no longer a member; does not return on SIGTERM. */

@@ -45,7 +45,9 @@ ask_member(Member *member, PGconn *conn)
 	if (!succeeded(alarms))
 		member->error = one_line(PQstatus(conn) == CONNECTION_OK ? PQresultErrorMessage(alarms)
 																 : PQerrorMessage(conn));
-	else if (field_number(status, 0, "node_id") != member->id)
+	else if (field_number(status, 0, "node_id") != member->id ||
+			 !equal(field(status, 0, "cluster_id"),
+					query_value(server.conn, "SELECT cluster_id FROM paxos.status", NO_PARAMETERS)))
 		member->error = NOT_THIS_MEMBER;
 	else
 	{
@@ -140,6 +142,8 @@ load_cluster(bool ask_others)
 			ask_member(member, conn);
 		complete_from_view(member, view);
 
+		for (int j = 0; j < PQntuples(member->alarms); j++)
+			cluster.superseded |= equal(field(member->alarms, j, "alarm"), "superseded");
 		cluster.voters += member->voter;
 		cluster.voters_up += member->voter && member_is_up(member);
 
@@ -240,6 +244,9 @@ has_quorum(const Cluster *c)
 void
 require_quorum(const Cluster *c)
 {
+	if (c->superseded)
+		fail(EXIT_NO_QUORUM, NULL, "Run this command on a member of the recovered cluster.",
+			 "the cluster has been superseded by a recovery");
 	if (!has_quorum(c))
 		fail(EXIT_NO_QUORUM,
 			 format("Only %d of %d voters can be reached.", c->voters_up, c->voters),

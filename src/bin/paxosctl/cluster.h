@@ -41,6 +41,7 @@ typedef struct Cluster
 	int n_members;
 	int voters;
 	int voters_up;
+	bool superseded;      /* by a recovery from the loss of a majority */
 	const Member *leader; /* NULL if there is none */
 	long long chosen;     /* the highest log index that any member knows to be chosen */
 } Cluster;

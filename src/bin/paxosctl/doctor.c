@@ -347,6 +347,27 @@ check_own_files(const Cluster *cluster, const Member *self)
 	}
 }
 
+/* Nothing else is reported, because the usual fixes would revive the old cluster. */
+static _Noreturn void
+report_superseded(const Cluster *cluster)
+{
+	const Member *self = own_member(cluster);
+
+	problem(NULL, "superseded", "has been superseded by a recovery, and must not be used any more");
+	suggest(FIX, "to drop its consensus tables, after you have saved any rows that only it has",
+			sql_on(self, "SELECT %sleave_cluster(force => true)", prefix_on(self)));
+	for (const Member *m = cluster->members; m < cluster->members + cluster->n_members; m++)
+	{
+		if (!equal(m->error, NOT_THIS_MEMBER) || self == NULL || self->conninfo == NULL)
+			continue;
+		suggest(FIX, "to add this server, if that one is in the recovered cluster",
+				is_managed(m) ? (ShellCommand){m, "paxosctl invite"}
+							  : sql_on(m, "SELECT %sadd_member($$host=...$$::text)", prefix_on(m)));
+	}
+	(void) finish_problems();
+	finish(EXIT_NO_QUORUM);
+}
+
 void
 command_doctor(void)
 {
@@ -358,6 +379,8 @@ command_doctor(void)
 	cluster = survey_cluster();
 	self = own_member(cluster);
 
+	if (cluster->superseded)
+		report_superseded(cluster);
 	if (self != NULL)
 		check_own_files(cluster, self);
 	else

@@ -152,7 +152,9 @@ print_summary(const Cluster *cluster, ExitCode health)
 
 	printf("\nDatabase \"%s\": %d of %d voter%s up.  ", server.database, cluster->voters_up,
 		   cluster->voters, plural(cluster->voters));
-	if (!has_quorum(cluster))
+	if (cluster->superseded)
+		printf("The cluster has been superseded by a recovery.\n");
+	else if (!has_quorum(cluster))
 		printf("The cluster has no quorum.\n");
 	else if (cluster->leader == NULL)
 		printf("The cluster has no leader.\n");

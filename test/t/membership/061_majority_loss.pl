@@ -1,5 +1,5 @@
 # A majority of the members is gone for good: a survivor goes on alone as a new
-# cluster, when told to; old members that come back are strangers to it.
+# cluster, when told to; old members that come back quarantine themselves.
 use strict;
 use warnings;
 use PaxosCluster;
@@ -48,11 +48,10 @@ $holder->close;
 $n3->restart;
 is($n3->sql_after_barrier("SELECT count(*) FROM t"), 21, 'after a restart too');
 
-# The old majority returns: a cluster of its own, which this node is no part of.
+# The old majority returns.
 $_->start for $n1, $n2;
-PaxosCluster::poll('the old ones have a leader', sub { return $n1->sql("SELECT leader IN (1, 2) FROM paxos.status") eq 't' });
-is($n1->sql("SELECT applied FROM paxos_kv_put('old', '1')"), 't', 'the old cluster goes on if its majority returns');
-is($n3->sql_after_barrier("SELECT count(*) FROM paxos.kv WHERE key = 'old'"), 0, 'and the new one hears nothing of it');
+$_->poll_sql('SELECT state FROM paxos.status', 'fenced') for $n1, $n2;
+$n1->fails("SELECT paxos_kv_put('old', '1')", '55000', qr/quarantined/, 'the old cluster accepts no write');
 
 # They leave it, and are added to the new one.
 for my $n ($n1, $n2)

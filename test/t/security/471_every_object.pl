@@ -91,7 +91,7 @@ decide unusable => 'paxos_position';
 # ---- tables and views ----
 
 decide hidden => qw(
-  acceptor becoming change configuration journal_file keeper kv kv_version kv_versions lock locks log log_entry member_memory node
+  acceptor becoming change configuration former_member journal_file keeper kv kv_version kv_versions lock locks log log_entry member_memory node
   notification ordered_sequence recorded replicated replicated_database request sequence_range
   session sessions set_part subscription verification window zone_files);
 decide readable => qw(
@@ -181,6 +181,9 @@ END
 {
 	my ($name, $schema, $kind, $public, $by_default, $peer, $unsafe_path, $types) = split /\|/, $_, -1;
 	my $decision = decision_for($name) or next;
+
+	# The overload for a member's number calls the function of its name.
+	$decision = 'guarded' if $name =~ /^paxos_\w+_(?:member|leadership)$/ && $types =~ /^integer/;
 	my $call = ($kind eq 'p' ? 'CALL' : 'SELECT') . " $schema.$name";
 
 	# A strict function with a constant NULL is not even called.
