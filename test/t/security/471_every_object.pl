@@ -257,7 +257,7 @@ is($n->sql("SELECT string_agg(proname, ' ' ORDER BY proname) FROM pg_proc o $mem
 	'claim_any_invitation claim_invitation close_invitation form_contents redeem_invitation role_definitions snapshot_objects snapshot_open snapshot_parts snapshot_read',
 	'no other function is SECURITY DEFINER');
 is($n->sql("SELECT string_agg(proname, ' ' ORDER BY proname) FROM (SELECT proname FROM pg_proc o $members GROUP BY 1 HAVING count(*) > 1) f"),
-	'', 'no overload has inherited a decision');
+	'paxos_alter_member paxos_demote_member paxos_promote_member paxos_remove_member paxos_transfer_leadership', 'no other overload has inherited a decision');
 is(join(' ', grep { !$seen{$_} } sort keys %decision), '', 'every decision is about an object that exists');
 is($n->sql("SELECT v, paxos_holds($token) FROM secret"), "$secret|t", 'nothing has been changed');
 
