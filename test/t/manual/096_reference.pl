@@ -52,6 +52,7 @@ for (split /\n/, $n->sql(<<~"END"))
 	    (SELECT string_agg(p.proargnames[i] || ' ' || format_type(p.proallargtypes[i], NULL), ',' ORDER BY i)
 	     FROM generate_subscripts(p.proargmodes, 1) i WHERE p.proargmodes[i] = 'o')
 	FROM pg_proc p WHERE p.pronamespace = 'public'::regnamespace AND p.oid IN (SELECT d.objid FROM $members = 'pg_proc'::regclass)
+	    AND NOT (p.proargnames[1] = 'member' AND p.proargtypes[0] = 'int'::regtype) IS TRUE    -- described with the form that takes text
 	END
 {
 	my ($name, $everybody, $kind, $call, $result, $out) = split /\|/;
