@@ -52,6 +52,7 @@ static const TableAmRoutine *heap = NULL;
 static TableAmRoutine routine;
 
 PaxosRowChangeHook paxos_row_change_hook = NULL;
+PaxosRowLockHook paxos_row_lock_hook = NULL;
 IndexBuildCallback paxos_index_build_hook = NULL;
 PaxosIndexScanHook paxos_index_build_scan_hook = NULL;
 
@@ -366,8 +367,8 @@ tuple_update(Relation rel, ItemPointer tid, TupleTableSlot *row, CommandId cid, 
  * snapshot keeps them from being removed.
  */
 static TM_Result
-tuple_lock(Relation rel, ItemPointer tid, Snapshot snapshot, TupleTableSlot *row, CommandId cid,
-		   LockTupleMode mode, LockWaitPolicy policy, uint8 flags, TM_FailureData *failure)
+lock_versions(Relation rel, ItemPointer tid, Snapshot snapshot, TupleTableSlot *row, CommandId cid,
+			  LockTupleMode mode, LockWaitPolicy policy, uint8 flags, TM_FailureData *failure)
 {
 	int mark = paxos_row_locks_mark();
 	ItemPointerData previous = *tid;
@@ -410,6 +411,17 @@ tuple_lock(Relation rel, ItemPointer tid, Snapshot snapshot, TupleTableSlot *row
 	failure->traversed = traversed;
 	if (result == TM_WouldBlock || result == TM_Deleted)
 		paxos_row_locks_release_since(mark);
+	return result;
+}
+
+static TM_Result
+tuple_lock(Relation rel, ItemPointer tid, Snapshot snapshot, TupleTableSlot *row, CommandId cid,
+		   LockTupleMode mode, LockWaitPolicy policy, uint8 flags, TM_FailureData *failure)
+{
+	TM_Result result = lock_versions(rel, tid, snapshot, row, cid, mode, policy, flags, failure);
+
+	if (result == TM_Ok && paxos_row_lock_hook != NULL)
+		paxos_row_lock_hook(rel, row, mode);
 	return result;
 }
 

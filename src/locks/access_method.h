@@ -16,6 +16,10 @@
 typedef void (*PaxosRowChangeHook)(Relation rel, ItemPointer before, TupleTableSlot *after);
 extern PaxosRowChangeHook paxos_row_change_hook;
 
+/* Called after a row has been locked, for a locking clause or before a change. */
+typedef void (*PaxosRowLockHook)(Relation rel, TupleTableSlot *row, LockTupleMode mode);
+extern PaxosRowLockHook paxos_row_lock_hook;
+
 /* Called for each row of an index build in place of the build's own callback, with a PaxosIndexBuild as its state. */
 extern IndexBuildCallback paxos_index_build_hook;
 

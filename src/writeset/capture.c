@@ -625,6 +625,20 @@ paxos_writeset_locks(Oid relid)
 }
 
 void
+paxos_writeset_want_all_locks(Oid relid)
+{
+	add_table(relid)->all_locks = true;
+}
+
+bool
+paxos_writeset_wants_all_locks(Oid relid)
+{
+	const PaxosCaptureTable *t = find_table(relid);
+
+	return t != NULL && t->all_locks;
+}
+
+void
 paxos_writeset_whole(Oid relid, LOCKMODE mode)
 {
 	begin(false);

@@ -58,6 +58,10 @@ extern void paxos_writeset_proposes(Oid relid, TupleTableSlot *row);
 /* It has locked this row, of a table announced so. */
 extern void paxos_writeset_row_lock(Oid relid, TupleTableSlot *row, PaxosHold hold);
 
+/* From now on, every lock on a row of that table counts (writeset/row_lock.c). */
+extern void paxos_writeset_want_all_locks(Oid relid);
+extern bool paxos_writeset_wants_all_locks(Oid relid);
+
 /*
  * A TRUNCATE statement will empty the table after its BEFORE triggers; and that statement has ended.  'depth' tells
  * nested statements apart.
@@ -115,6 +119,7 @@ typedef struct PaxosCaptureTable
 	PaxosKeys *keys; /* NULL: no row of it has been changed or locked */
 	bool plain_keys;
 	bool has_trigger;  /* which captures its changes, instead of the access method */
+	bool all_locks;    /* every row lock is captured, also one that no plan node reports */
 	MemoryContext cxt; /* of what describe() finds out */
 	SubTransactionId described_in;
 	bool stale;             /* the lock under which it was described may have gone */

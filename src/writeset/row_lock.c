@@ -17,8 +17,10 @@
  * UPDATE are included in.
  *
  * A correlated sub-select with FOR UPDATE is run once more, in nodes of its own that
- * cannot be found, when the row around it has changed meanwhile (EvalPlanQual).  Its table
- * counts as locked as a whole, in SHARE mode.
+ * cannot be found, when the row around it has changed meanwhile (EvalPlanQual).  So for its table,
+ * the access method reports every lock until the transaction ends.  It does not for all tables, because
+ * it cannot tell these locks from those that precede a change, which the write set does not need.  If the
+ * extension's script is older than 1.2, the table counts as locked as a whole instead.
  *
  * State: a slot for each mark, in the memory of the statement.
  */
@@ -35,6 +37,7 @@
 #include "utils/snapmgr.h"
 
 #include "command/command.h"
+#include "locks/access_method.h"
 #include "tables/table.h"
 #include "writeset/capture.h"
 #include "writeset/row_lock.h"
@@ -60,7 +63,7 @@ hold_of(const ExecRowMark *mark)
 
 /* LockRows has no per-tuple memory, and a statement can lock any number of rows. */
 static void
-capture_lock(const ExecRowMark *mark, TupleTableSlot *row)
+capture_lock(Oid relid, TupleTableSlot *row, PaxosHold hold)
 {
 	static MemoryContext per_row = NULL;
 	MemoryContext old;
@@ -68,9 +71,25 @@ capture_lock(const ExecRowMark *mark, TupleTableSlot *row)
 	if (per_row == NULL)
 		per_row = AllocSetContextCreate(TopMemoryContext, "paxos locked row", ALLOCSET_SMALL_SIZES);
 	old = MemoryContextSwitchTo(per_row);
-	paxos_writeset_row_lock(mark->relid, row, hold_of(mark));
+	paxos_writeset_row_lock(relid, row, hold);
 	MemoryContextSwitchTo(old);
 	MemoryContextReset(per_row);
+}
+
+static void
+capture_reported_lock(Relation rel, TupleTableSlot *row, LockTupleMode mode)
+{
+	static const PaxosHold holds[] = {[LockTupleKeyShare] = PAXOS_HOLD_KEY_SHARE,
+									  [LockTupleShare] = PAXOS_HOLD_SHARE,
+									  [LockTupleNoKeyExclusive] = PAXOS_HOLD_NO_KEY_UPDATE,
+									  [LockTupleExclusive] = PAXOS_HOLD_UPDATE};
+
+	if (!paxos_writeset_wants_all_locks(RelationGetRelid(rel)))
+		return;
+
+	/* This can be a later statement, after DDL has changed the table's keys. */
+	paxos_writeset_locks(RelationGetRelid(rel));
+	capture_lock(RelationGetRelid(rel), row, holds[mode]);
 }
 
 /* The slots that watch() has prepared: of consensus tables, and no others. */
@@ -93,7 +112,7 @@ lock_and_tell(PlanState *state)
 		if (!table_tuple_fetch_row_version(mark->relation, &mark->curCtid, SnapshotAny, row))
 			elog(ERROR, "a locked row of table \"%s\" vanished",
 				 RelationGetRelationName(mark->relation));
-		capture_lock(mark, row);
+		capture_lock(mark->relid, row, hold_of(mark));
 		ExecClearTuple(row);
 	}
 	return result;
@@ -128,7 +147,12 @@ watch_node(LockRowsState *node, bool again)
 			mark->ermExtra =
 				ExecInitExtraTupleSlot(node->ps.state, RelationGetDescr(mark->relation),
 									   table_slot_callbacks(mark->relation));
-		if (again)
+		if (again && paxos_reports_row_changes(mark->relation))
+		{
+			paxos_row_lock_hook = capture_reported_lock;
+			paxos_writeset_want_all_locks(mark->relid);
+		}
+		else if (again)
 			paxos_writeset_whole(mark->relid, ShareLock);
 	}
 	if (!ours)

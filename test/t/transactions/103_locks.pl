@@ -7,7 +7,7 @@
 #	keyed operations note a key that goes
 #	an update of other columns is no change of a key
 #	a transaction that only locks is proposed
-#	FOR UPDATE in a correlated sub-select is seen
+#	FOR UPDATE in a correlated sub-select is seen, also when EvalPlanQual runs it again
 #	the lock of an ended subtransaction is not waited for
 use strict;
 use warnings;
@@ -157,6 +157,26 @@ for my $sql ("SELECT FROM parent p JOIN child c ON c.parent = p.id WHERE c.id = 
 	$n[0]->sql("UPDATE parent SET v = v + 1 WHERE id = 152");
 	like($s[1]->end, qr/40001/, $sql);
 }
+
+# A correlated sub-select locks its rows, and not its table.
+for my $mode ('UPDATE', 'NO KEY UPDATE', 'SHARE', 'KEY SHARE')
+{
+	$c->await_equal;
+	$s[0]->query('BEGIN; UPDATE parent SET v = v + 1 WHERE id = 157');
+	$n[1]->sql("UPDATE child c SET parent = parent WHERE id = 152 AND EXISTS (SELECT FROM parent WHERE id = c.parent FOR $mode)");
+	is($s[0]->end, '', "FOR $mode in a correlated sub-select spares the writer of another row");
+}
+
+# The outer row changes while the statement waits for it, so the sub-select runs again and locks row 158.
+$n[1]->sql('INSERT INTO child VALUES (1157, 157)');
+$c->await_equal;
+$t->query('BEGIN; UPDATE child SET parent = 158 WHERE id = 1157');
+$s[1]->ask('BEGIN; UPDATE child c SET parent = (SELECT id FROM parent WHERE id = c.parent FOR SHARE) WHERE id + 0 = 1157 RETURNING parent');
+$n[1]->poll_sql("SELECT wait_event = 'transactionid' FROM pg_stat_activity WHERE pid = $s[1]{pid}");
+is($t->end . $s[1]->answer, 158, 'a sub-select runs again');
+$s[0]->query('BEGIN; UPDATE parent SET v = v + 1 WHERE id = 158');
+is($s[1]->end, '', 'its transaction commits');
+like($s[0]->end, qr/40001/, 'and the row of the second run was locked');
 
 # Between sessions of one node as ever.
 $_->query("BEGIN") for $s[1], $t;
