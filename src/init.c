@@ -50,6 +50,7 @@
 #include "learner/snapshot_log.h"
 #include "locks/manager.h"
 #include "proposer/member_version.h"
+#include "replicated/history.h"
 #include "replicated/parallel_apply.h"
 #include "replicated/turn.h"
 #include "replicated/watermark.h"
@@ -154,6 +155,7 @@ shmem_request(void)
 		RequestAddinShmemSpace(paxos_hand_over_shmem_size());
 		RequestAddinShmemSpace(paxos_rotation_shmem_size());
 		RequestAddinShmemSpace(paxos_turn_shmem_size());
+		RequestAddinShmemSpace(paxos_history_shmem_size());
 		RequestAddinShmemSpace(paxos_jobs_shmem_size());
 		RequestAddinShmemSpace(paxos_mailbox_shmem_size());
 		RequestAddinShmemSpace(paxos_fitness_shmem_size());
@@ -185,6 +187,7 @@ attach(void)
 	paxos_hand_over_shmem_init();
 	paxos_rotation_shmem_init();
 	paxos_turn_shmem_init();
+	paxos_history_shmem_init();
 	paxos_jobs_shmem_init();
 	paxos_mailbox_shmem_init();
 	paxos_fitness_shmem_init();

@@ -29,6 +29,7 @@
 #include "core/px_table.h"
 #include "replicated/change.h"
 #include "replicated/held.h"
+#include "replicated/history.h"
 #include "replicated/kv_version.h"
 #include "replicated/parts.h"
 #include "replicated/set_index.h"
@@ -299,6 +300,7 @@ paxos_execute_set(PaxosWriteSet *set, int version, px_slot slot, px_node origin,
 		MemoryContext old = MemoryContextSwitchTo(paxos_execution.result_cxt);
 
 		outcome->certified_keys = paxos_window_keys_of_set(set, &outcome->n_certified_keys);
+		paxos_history_add(slot, outcome->certified_keys, outcome->n_certified_keys);
 		outcome->certified_parts = set->parts_of;
 		paxos_rotation_won(origin, outcome->certified_keys, outcome->n_certified_keys,
 						   working->log_time_us);

@@ -71,6 +71,7 @@
 #include "learner/snapshot_load.h"
 #include "learner/state.h"
 #include "replicated/held.h"
+#include "replicated/history.h"
 #include "replicated/parts.h"
 #include "replicated/request.h"
 #include "replicated/turn.h"
@@ -803,6 +804,7 @@ paxos_learner_load(void)
 
 	paxos_learner.loaded = paxos_learner.removal_applied = false;
 	paxos_learner.committed = now;
+	paxos_history_gap(paxos_learner.committed.applied);
 	paxos_turn_begin(paxos_learner.committed.applied);
 	paxos_learner.n_unflushed = 0;
 	careful_slot = 0;

@@ -62,6 +62,7 @@
 #include "base/settings.h"
 #include "command/command.h"
 #include "command/ddl_option.h"
+#include "replicated/history.h"
 #include "replicated/watermark.h"
 #include "replicated/own_table.h"
 #include "replicated/window.h"
@@ -220,6 +221,7 @@ append_entries(StringInfo to, px_slot slot, const uint64 *keys, int n)
 void
 paxos_window_note(const PaxosReplicated *r, px_slot slot, const uint64 *keys, int n)
 {
+	paxos_history_add(slot, keys, n);
 	if (px_window_record(window, &r->window, slot, (px_keys){keys, n}))
 		append_entries(&unsaved, slot, keys, n);
 }

@@ -37,7 +37,7 @@
  * began: what was applied in between has not touched a row this transaction has
  * locked, or else had it make way.  Rows it has merely read are not protected, in READ
  * COMMITTED and REPEATABLE READ as PostgreSQL has them; in SERIALIZABLE they are part of
- * the set, with the slot of the snapshot (writeset/serializable.c).
+ * the set (writeset/serializable.c), with the last slot at which they are known to be unchanged.
  *
  * Nothing may fail between the turn and the commit.  Our callback is the last of the
  * PRE_COMMIT callbacks of libraries loaded after ours; PostgreSQL's own work
@@ -81,6 +81,7 @@
 #include "locks/access_method.h"
 #include "locks/transaction.h"
 #include "replicated/change.h"
+#include "replicated/history.h"
 #include "replicated/kv_version.h"
 #include "replicated/parts.h"
 #include "replicated/set_index.h"
@@ -950,9 +951,37 @@ may_be_left(const PaxosCapture *set, bool local, bool notifies)
 }
 
 /*
+ * If nothing that a SERIALIZABLE transaction has read was changed up to a later slot, it would have read the same
+ * there.  The set then names that slot as its snapshot, so the window need not reach back to the real one.
+ */
+static px_history_answer
+advance_snapshot(PaxosWriteSet *w, const PaxosCapture *set, px_slot to)
+{
+	PaxosWriteSet reads = {.n_tables = w->n_tables, .tables = w->tables};
+	px_history_answer answer = PX_HISTORY_UNCHANGED;
+	uint64 *keys;
+	int n;
+	int n_read;
+
+	if (!paxos_is_serializable() || to <= w->snapshot)
+		return answer;
+
+	/* 'w' lacks them if they have been sent in parts. */
+	reads.n_keys[PAXOS_HOLD_READ] = set->n_keys[PAXOS_HOLD_READ];
+	reads.keys[PAXOS_HOLD_READ] = set->keys[PAXOS_HOLD_READ];
+	keys = paxos_window_checked(&reads, &n, &n_read);
+	if (n_read > 0)
+		answer = paxos_history_search(w->snapshot, to, keys, n_read);
+	if (answer == PX_HISTORY_UNCHANGED)
+		w->snapshot = to;
+	pfree(keys);
+	return answer;
+}
+
+/*
  * The keys of a set are coarser than cluster-wide locks, so it can lose to other rows or to DDL.  If it still
  * has its local locks, nothing that was applied meanwhile has needed them, and a newer base is as valid as the
- * first.  Reads are judged from the snapshot, though.  Parts are kept only after a conflict of keys, whose
+ * first.  Parts are kept only after a conflict of keys, whose
  * verdict has no DETAIL (apply/execute_set.c).  A heavy set is worth another proposal even without cluster-wide locks.
  */
 static bool
@@ -964,7 +993,7 @@ may_propose_again(const PaxosWriteSet *w, bool heavy, const PaxosCommandResult *
 	bool has_parts = w->n_parts == 0 || verdict->detail == NULL;
 
 	return locks && has_parts && verdict->sqlstate == ERRCODE_T_R_SERIALIZATION_FAILURE &&
-		   w->snapshot == 0 && attempt < MAX_CONFLICTS && paxos_is_doomed() == PAXOS_NOT_DOOMED;
+		   attempt < MAX_CONFLICTS && paxos_is_doomed() == PAXOS_NOT_DOOMED;
 }
 
 void
@@ -1038,6 +1067,7 @@ propose(PaxosCapture *set, bool repeatable)
 	for (int attempt = 1;; attempt++)
 	{
 		PaxosCommandResult result;
+		px_history_answer reads;
 		px_slot decided_at;
 		char *bytes;
 		Size len;
@@ -1050,6 +1080,7 @@ propose(PaxosCapture *set, bool repeatable)
 
 		/* what the snapshot shows is committed, said or not */
 		w->base = Max(paxos_turn_base(), snapshot);
+		(void) advance_snapshot(w, set, w->base);
 		paxos_advisory_fence_check();
 		paxos_fence_check();
 		if (set->n_steps > 0)
@@ -1066,7 +1097,8 @@ propose(PaxosCapture *set, bool repeatable)
 		paxos_advisory_fence_check(); /* then a retry is of no use */
 		if (result.sqlstate == ERRCODE_SNAPSHOT_TOO_OLD && attempt < MAX_PROPOSALS)
 			continue;
-		if (may_propose_again(w, is_heavy(), &result, attempt))
+		reads = advance_snapshot(w, set, paxos_turn_base());
+		if (reads == PX_HISTORY_UNCHANGED && may_propose_again(w, is_heavy(), &result, attempt))
 		{
 			/* A stronger lock on the other nodes would wait for our own workers. */
 			if (announced.set != 0 && PaxosSetDefines(w) && paxos_locks_tables_everywhere() &&
@@ -1077,6 +1109,8 @@ propose(PaxosCapture *set, bool repeatable)
 		}
 		if (result.sqlstate == ERRCODE_SNAPSHOT_TOO_OLD)
 			result.sqlstate = ERRCODE_T_R_SERIALIZATION_FAILURE;
+		if (result.sqlstate == ERRCODE_T_R_SERIALIZATION_FAILURE && reads == PX_HISTORY_CHANGED)
+			result.detail = pstrdup("A row or table that the transaction has read was changed.");
 		if (result.sqlstate == ERRCODE_T_R_SERIALIZATION_FAILURE)
 			pg_atomic_fetch_add_u64(&paxos_shared->n_conflicts, 1);
 		paxos_result_raise(&result);
