@@ -7,7 +7,11 @@
  * evaluate index expressions and predicates, so that unrelated rows do not wait for each other.
  *
  * Equal values must give equal keys on every node.  A column is left out if that is not certain: because of its
- * type, its operator class, or an exclusion constraint.  More rows then share a key, which costs waits only.
+ * type or its operator class, or because an exclusion constraint does not compare it with =.  More rows then share a
+ * key, which costs waits only.
+ *
+ * Release 1.2 leaves out all columns of an exclusion constraint.  While a member may run it, that *common key* is
+ * locked as well.  The exact one is always locked, because nodes do not learn of the last upgrade at the same moment.
  *
  * State: what is known about the tables of the running transaction.
  */
@@ -27,10 +31,12 @@
 #include "utils/lsyscache.h"
 #include "utils/memutils.h"
 #include "utils/rel.h"
+#include "utils/typcache.h"
 
 #include "base/compat.h"
 #include "base/digest.h"
 #include "base/invalidation.h"
+#include "base/version.h"
 #include "command/row_key.h"
 #include "locks/lock_key.h"
 #include "tables/row_identity.h"
@@ -52,6 +58,7 @@ typedef struct KeyIndex
 	IndexInfo *info;
 	Evaluator *idle; /* or NULL */
 	bool deferrable;
+	bool needs_common_key;
 	int settings;       /* on which its expressions depend */
 	Bitmapset *columns; /* as paxos_key_columns() has them */
 	Bitmapset
@@ -109,11 +116,22 @@ comparable_type(Relation index, int column, Oid type)
 {
 	Oid collation = index->rd_indcollation[column];
 
-	if (index->rd_index->indisexclusion || !paxos_key_opclass_is_built_in(index, column) ||
+	if (!paxos_key_opclass_is_built_in(index, column) ||
 		(OidIsValid(collation) && !get_collation_isdeterministic(collation)))
 		return InvalidOid;
 	type = index->rd_opcintype[column] == BPCHAROID ? BPCHAROID : getBaseType(type);
 	return paxos_key_tells_apart(type) ? type : InvalidOid;
+}
+
+/* The operator decides which rows conflict, whatever the operator class. */
+static Oid
+excluded_type(Oid op, Oid collation, Oid type)
+{
+	type = getBaseType(type);
+	if (op >= FirstNormalObjectId || !paxos_key_tells_apart(type) ||
+		(OidIsValid(collation) && !get_collation_isdeterministic(collation)))
+		return InvalidOid;
+	return op == lookup_type_cache(type, TYPECACHE_EQ_OPR)->eq_opr ? type : InvalidOid;
 }
 
 static void
@@ -142,7 +160,14 @@ describe_index(KeyIndex *k, Relation rel, Relation index)
 			type = exprType(list_nth(info->ii_Expressions, expression++));
 		else
 			elog(ERROR, "too few expressions in index \"%s\"", RelationGetRelationName(index));
-		k->type[i] = comparable_type(index, i, type);
+		if (info->ii_ExclusionOps == NULL)
+			k->type[i] = comparable_type(index, i, type);
+		else
+		{
+			k->type[i] = excluded_type(info->ii_ExclusionOps[i], index->rd_indcollation[i], type);
+			k->needs_common_key |=
+				OidIsValid(k->type[i]) && paxos_version_in_use() < PAXOS_VERSION_1_3;
+		}
 	}
 }
 
@@ -254,7 +279,7 @@ paxos_lock_key_is_exact(const PaxosLockKeys *keys, int index)
 		if (!OidIsValid(k->type[i]))
 			return false;
 	}
-	return !k->deferrable;
+	return !k->deferrable && k->info->ii_ExclusionOps == NULL;
 }
 
 TupleTableSlot *
@@ -325,6 +350,7 @@ index_values(KeyIndex *k, TupleTableSlot *row, Datum *values, bool *isnull)
 	return indexed;
 }
 
+/* Without values, it is the common key. */
 static uint64
 key_of_values(const PaxosLockKeys *keys, const KeyIndex *k, const Datum *values, const bool *isnull)
 {
@@ -335,10 +361,10 @@ key_of_values(const PaxosLockKeys *keys, const KeyIndex *k, const Datum *values,
 		digest = paxos_digest_fold(digest, (uint64) i);
 	for (int i = 0; i < k->info->ii_NumIndexKeyAttrs; i++)
 	{
-		if (isnull[i] && !k->info->ii_NullsNotDistinct)
+		if (values != NULL && isnull[i] && !k->info->ii_NullsNotDistinct)
 			return 0;
 		digest = paxos_digest_fold(digest, (uint16) k->info->ii_IndexAttrNumbers[i]);
-		if (!isnull[i] && OidIsValid(k->type[i]))
+		if (values != NULL && !isnull[i] && OidIsValid(k->type[i]))
 			digest = paxos_key_fold(digest, k->type[i], values[i]);
 	}
 	return Max(digest, 1);
@@ -378,6 +404,14 @@ paxos_lock_key(PaxosLockKeys *keys, int index, TupleTableSlot *row)
 }
 
 uint64
+paxos_lock_key_common(const PaxosLockKeys *keys, int index)
+{
+	const KeyIndex *k = &keys->indexes[index];
+
+	return k->needs_common_key ? key_of_values(keys, k, NULL, NULL) : 0;
+}
+
+uint64
 paxos_lock_key_of_search(const PaxosLockKeys *keys, IndexScanDesc search)
 {
 	MemoryContext old = MemoryContextSwitchTo(per_key());
@@ -397,7 +431,7 @@ paxos_lock_key_of_search(const PaxosLockKeys *keys, IndexScanDesc search)
 			values[column] = search->keyData[column].sk_argument;
 			isnull[column] = (search->keyData[column].sk_flags & SK_ISNULL) != 0;
 		}
-		key = key_of_values(keys, k, values, isnull);
+		key = key_of_values(keys, k, k->needs_common_key ? NULL : values, isnull);
 	}
 	MemoryContextReset(MemoryContextSwitchTo(old));
 	return key;
