@@ -7,11 +7,15 @@
  * there at the moment between the two (Ho and Ramamoorthy, 1982).
  *
  * Each node searches by itself, and aborts only its own sessions.  They agree, because the victim of a
- * cycle depends on nothing but its members: it has the smallest deadlock_timeout and, of those, the
- * latest wait.  Skew between clocks can change who that is, but not that all nodes name the same one.
+ * cycle depends on nothing but its members.  Skew between clocks can change who that is, but not that
+ * all nodes name the same one.
  *
- * Waiters are added to an empty graph, the least eligible first.  One that would close a cycle is a
- * victim, and stays out.  So every cycle is broken, and no victim could be spared.
+ * In PostgreSQL a waiter checks once, after its deadlock_timeout, and fails if it is in a cycle then.  These
+ * checks are replayed in their order, each with the waits that had begun by its time.  Of two holders of a
+ * lock that wait for each other to upgrade it, the second checks at once.
+ *
+ * That leaves the cycles that were closed by a wait that cannot be aborted.  Their victim has the smallest
+ * deadlock_timeout and, of those, the latest wait.  Release 1.2 has only this second rule.
  *
  * As in PostgreSQL, a cycle through a soft edge costs no transaction: that waiter overtakes its queue.
  * A cycle that lies within one node's lock manager is left to PostgreSQL, which would otherwise abort
@@ -25,6 +29,15 @@
 
 #define NONE UINT32_MAX
 #define COMPARE(a, b) (((a) > (b)) - ((a) < (b)))
+
+/* Each takes one step for each vertex. */
+typedef enum search_pass
+{
+	PASS_GRANT,
+	PASS_CHECK,
+	PASS_LATEST,
+	PASSES
+} search_pass;
 
 static int
 compare_edges(const void *left, const void *right)
@@ -71,10 +84,14 @@ compare_eligibility(const px_wait_edge *a, const px_wait_edge *b)
 }
 
 static int
-compare_vertices(const void *a, const void *b)
+compare_vertices(const void *left, const void *right)
 {
-	return compare_eligibility(&((const px_wait_vertex *) a)->rank,
-							   &((const px_wait_vertex *) b)->rank);
+	const px_wait_vertex *a = left;
+	const px_wait_vertex *b = right;
+
+	if (a->checks_at != b->checks_at)
+		return COMPARE(a->checks_at, b->checks_at);
+	return compare_eligibility(&a->rank, &b->rank);
 }
 
 static int
@@ -83,9 +100,35 @@ compare_with_waiter(const void *waiter, const void *edge)
 	return COMPARE(*(const uint64_t *) waiter, ((const px_wait_edge *) edge)->waiter);
 }
 
+static int
+compare_parties(const void *left, const void *right)
+{
+	const px_wait_edge *a = left;
+	const px_wait_edge *b = right;
+
+	return a->waiter != b->waiter ? COMPARE(a->waiter, b->waiter) : COMPARE(a->blocker, b->blocker);
+}
+
+static int64_t
+time_of_check(const px_wait_vertex *vertex, const px_wait_edge *edges, uint32_t n)
+{
+	int64_t timeout_us = (int64_t) vertex->rank.timeout_ms * 1000;
+
+	for (uint32_t i = vertex->first; i < vertex->end; i++)
+	{
+		px_wait_edge reverse = {.waiter = edges[i].blocker, .blocker = edges[i].waiter};
+		const px_wait_edge *back = bsearch(&reverse, edges, n, sizeof(*edges), compare_parties);
+
+		if (back != NULL && back->object != 0 && back->object == edges[i].object &&
+			back->since <= vertex->rank.since)
+			return vertex->rank.since;
+	}
+	return vertex->rank.since + timeout_us;
+}
+
 void
 px_deadlock_begin(px_deadlock_search *search, px_wait_edge *edges, uint32_t n,
-				  px_wait_vertex *vertices)
+				  px_wait_vertex *vertices, px_victim_rule rule)
 {
 	uint32_t n_vertices = 0;
 
@@ -101,6 +144,8 @@ px_deadlock_begin(px_deadlock_search *search, px_wait_edge *edges, uint32_t n,
 		if (compare_eligibility(&edges[i], &vertex->rank) > 0)
 			vertex->rank = edges[i];
 	}
+	for (uint32_t v = 0; v < n_vertices && rule == PX_VICTIM_FIRST_TO_CHECK; v++)
+		vertices[v].checks_at = time_of_check(&vertices[v], edges, n);
 	qsort(vertices, n_vertices, sizeof(*vertices), compare_vertices);
 	for (uint32_t v = 0; v < n_vertices; v++)
 	{
@@ -114,23 +159,31 @@ px_deadlock_begin(px_deadlock_search *search, px_wait_edge *edges, uint32_t n,
 
 		edges[i].to = onward == NULL ? NONE : onward->from;
 	}
-	*search = (px_deadlock_search){.edges = edges, .vertices = vertices, .n_vertices = n_vertices};
+	*search = (px_deadlock_search){
+		.edges = edges, .vertices = vertices, .n_vertices = n_vertices, .rule = rule};
 }
 
-/* A cycle for a grant begins with a soft edge.  One for an abort has none, and no more eligible vertex. */
+/* A cycle for a grant begins with a soft edge.  One for an abort has none. */
 static bool
-may_follow(const px_deadlock_search *search, const px_wait_edge *edge, uint32_t start, bool grant)
+may_follow(const px_deadlock_search *search, const px_wait_edge *edge, uint32_t start,
+		   search_pass pass)
 {
+	const px_wait_vertex *vertices = search->vertices;
+
 	if (edge->to == NONE)
 		return false;
-	if (grant)
+	if (pass == PASS_GRANT)
 		return edge->soft || edge->from != start;
-	return !edge->soft && edge->to <= start && !search->vertices[edge->to].removed;
+	if (edge->soft || vertices[edge->to].removed)
+		return false;
+	if (pass == PASS_CHECK)
+		return edge->since <= vertices[start].checks_at;
+	return compare_eligibility(&vertices[edge->to].rank, &vertices[start].rank) <= 0;
 }
 
 /* Breadth first.  The last edge of a shortest cycle through 'start', or NONE. */
 static uint32_t
-find_cycle(px_deadlock_search *search, uint32_t start, bool grant)
+find_cycle(px_deadlock_search *search, uint32_t start, search_pass pass)
 {
 	px_wait_vertex *vertices = search->vertices;
 	uint32_t last = start;
@@ -142,7 +195,7 @@ find_cycle(px_deadlock_search *search, uint32_t start, bool grant)
 		{
 			uint32_t to = search->edges[i].to;
 
-			if (!may_follow(search, &search->edges[i], start, grant))
+			if (!may_follow(search, &search->edges[i], start, pass))
 				continue;
 			if (to == start)
 				return i;
@@ -188,23 +241,23 @@ is_local(const px_wait_edge *edges, const uint32_t *cycle, uint32_t length)
 	return true;
 }
 
-/* Two passes over the vertices: for grants, then for aborts. */
 uint32_t
 px_deadlock_next(px_deadlock_search *search, uint32_t *cycle)
 {
-	while (search->step < 2 * search->n_vertices)
+	while (search->step < PASSES * search->n_vertices)
 	{
-		bool grant = search->step < search->n_vertices;
+		search_pass pass = (search_pass) (search->step / search->n_vertices);
 		uint32_t start = search->step++ % search->n_vertices;
 		uint32_t last;
 		uint32_t length;
 
-		if (!grant && search->vertices[start].rank.timeout_ms == 0)
+		if ((pass != PASS_GRANT && search->vertices[start].rank.timeout_ms == 0) ||
+			(pass == PASS_CHECK && search->rule == PX_VICTIM_LATEST))
 			continue;
-		last = find_cycle(search, start, grant);
+		last = find_cycle(search, start, pass);
 		if (last == NONE)
 			continue;
-		search->vertices[start].removed = !grant;
+		search->vertices[start].removed = pass != PASS_GRANT;
 		length = trace_cycle(search, last, cycle);
 		if (!is_local(search->edges, cycle, length))
 			return length;

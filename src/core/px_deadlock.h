@@ -16,16 +16,25 @@ typedef struct px_wait_edge
 	uint32_t timeout_ms; /* the waiter's deadlock_timeout; 0: it cannot be aborted */
 	px_node local_to;    /* the node whose PostgreSQL sees this edge by itself, or 0 */
 	bool soft;           /* no holder conflicts: the lock could be granted out of turn */
+	uint64_t object;     /* identifies a lock that has modes and is no row lock; else 0 */
 	uint32_t wait;       /* for the caller */
 
 	uint32_t from; /* private: the two vertices */
 	uint32_t to;
 } px_wait_edge;
 
+/* All nodes must use the same. */
+typedef enum px_victim_rule
+{
+	PX_VICTIM_FIRST_TO_CHECK, /* as in PostgreSQL */
+	PX_VICTIM_LATEST          /* as in release 1.2 */
+} px_victim_rule;
+
 /* Private.  A vertex is a waiter. */
 typedef struct px_wait_vertex
 {
 	px_wait_edge rank; /* its edge that is most eligible for abort */
+	int64_t checks_at; /* when PostgreSQL would look for its deadlock */
 	uint32_t first;    /* its edges */
 	uint32_t end;
 	bool removed;
@@ -40,6 +49,7 @@ typedef struct px_deadlock_search
 	px_wait_vertex *vertices;
 	uint32_t n_vertices;
 	uint32_t step;
+	px_victim_rule rule;
 } px_deadlock_search;
 
 /*
@@ -51,7 +61,7 @@ extern uint32_t px_deadlock_confirm(px_wait_edge *edges, uint32_t n, px_wait_edg
 
 /* 'vertices' has room for n.  The edges are reordered; their order does not affect the victims. */
 extern void px_deadlock_begin(px_deadlock_search *search, px_wait_edge *edges, uint32_t n,
-							  px_wait_vertex *vertices);
+							  px_wait_vertex *vertices, px_victim_rule rule);
 
 /*
  * Stores the next cycle as indexes of its edges, and returns its length, or 0 at the end.  'cycle' has

@@ -24,8 +24,10 @@
 #include "utils/memutils.h"
 #include "utils/timestamp.h"
 
+#include "base/digest.h"
 #include "base/secret_hash.h"
 #include "base/shmem.h"
+#include "base/version.h"
 #include "core/px_deadlock.h"
 #include "keeper/deadlock.h"
 #include "keeper/local_waits.h"
@@ -167,6 +169,18 @@ remove_idle_blockers(List *waits)
 	hash_destroy(waiters);
 }
 
+/* The same on all nodes.  0 if the wait cannot be the upgrade of a lock on a table or of an advisory lock. */
+static uint64
+object_of(const PaxosLockWait *wait)
+{
+	if (wait->kind == PAXOS_LOCK_KIND_QUEUE)
+		return paxos_digest_text(wait->kind, wait->object);
+	if (wait->kind == PAXOS_LOCK_KIND_LOCAL && wait->relation[0] != '\0' &&
+		strcmp(wait->locktype, "tuple") != 0)
+		return paxos_digest_text(wait->kind, wait->relation);
+	return 0;
+}
+
 static Edges
 make_edges(List *waits, bool with_queues)
 {
@@ -181,6 +195,7 @@ make_edges(List *waits, bool with_queues)
 	foreach (lc, waits)
 	{
 		const PaxosLockWait *wait = lfirst(lc);
+		uint64 object = object_of(wait);
 
 		if (wait->kind == PAXOS_LOCK_KIND_SEMAPHORE ||
 			(wait->kind == PAXOS_LOCK_KIND_QUEUE && !with_queues))
@@ -192,6 +207,7 @@ make_edges(List *waits, bool with_queues)
 													.timeout_ms = (uint32) wait->timeout_ms,
 													.local_to = paxos_party_node(wait->sleeper),
 													.soft = wait->soft,
+													.object = object,
 													.wait = (uint32) foreach_current_index(lc)};
 	}
 	return graph;
@@ -289,6 +305,31 @@ abort_wait(const PaxosLockWait *wait, const char *detail)
 		paxos_deadlock_choose(proc, wait->since, detail);
 }
 
+/*
+ * Two nodes with different rules could each leave a cycle to the other.  The version in use would not do, because
+ * nodes can differ about that of a member for as long as it is down.
+ */
+static px_victim_rule
+victim_rule(void)
+{
+	px_node connected[PX_MAX_MEMBERS];
+	int n = 0;
+
+	LWLockAcquire(paxos_proposer_lock, LW_SHARED);
+	for (int i = 0; i < paxos_shared->n_peers; i++)
+	{
+		if (paxos_shared->peers[i].connected)
+			connected[n++] = paxos_shared->peers[i].node;
+	}
+	LWLockRelease(paxos_proposer_lock);
+	for (int i = 0; i < n; i++)
+	{
+		if (paxos_version_with(connected[i]) < PAXOS_VERSION_1_3)
+			return PX_VICTIM_LATEST;
+	}
+	return PX_VICTIM_FIRST_TO_CHECK;
+}
+
 /* Is it up to this node to break a cycle?  If the edges are confirmed, it does so. */
 static bool
 break_cycles(List *waits, Edges graph, bool confirmed)
@@ -299,7 +340,8 @@ break_cycles(List *waits, Edges graph, bool confirmed)
 	uint32 length;
 	bool found = false;
 
-	px_deadlock_begin(&search, graph.edges, graph.n, palloc_array(px_wait_vertex, graph.n));
+	px_deadlock_begin(&search, graph.edges, graph.n, palloc_array(px_wait_vertex, graph.n),
+					  victim_rule());
 	while ((length = px_deadlock_next(&search, cycle)) > 0)
 	{
 		const px_wait_edge *edge = &graph.edges[cycle[0]];

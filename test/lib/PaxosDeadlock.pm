@@ -7,7 +7,7 @@ use Exporter 'import';
 use PaxosCluster;
 use Test::More;
 
-our @EXPORT = qw(session_on blocks errors victim_is cycle);    ## no critic (ProhibitAutomaticExportation)
+our @EXPORT = qw(session_on blocks await_checks errors victim_is cycle);    ## no critic (ProhibitAutomaticExportation)
 
 # A session that knows its node.
 sub session_on
@@ -24,6 +24,14 @@ sub blocks
 	my ($session, $sql) = @_;
 	$session->ask($sql);
 	$session->{on}->poll_sql("SELECT paxos_is_blocked($session->{pid})");
+	return;
+}
+
+# Returns when all waits are older than deadlock_timeout.  A wait that closes a cycle after that is its victim.
+sub await_checks
+{
+	my ($node) = @_;
+	$node->poll_sql(q{SELECT max(waitstart) + current_setting('deadlock_timeout')::interval < clock_timestamp() FROM paxos.lock_waits});
 	return;
 }
 
@@ -61,6 +69,7 @@ sub cycle
 	$_->[0]->query("BEGIN; $_->[1]") for @steps;
 	blocks($_->[0], $_->[2]) for @steps[ 0 .. $#steps - 1 ];
 	my ($victim, undef, $closing) = @{ $steps[-1] };
+	await_checks($victim->{on});
 	$victim->ask($closing);
 	return victim_is($victim, $name, map { $_->[0] } @steps);
 }

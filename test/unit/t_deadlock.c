@@ -24,6 +24,8 @@ typedef struct Verdict
 	bool cycles_are_closed;
 } Verdict;
 
+static px_victim_rule rule = PX_VICTIM_LATEST;
+
 static Verdict
 judge(px_wait_edge *edges, uint32_t n)
 {
@@ -33,7 +35,7 @@ judge(px_wait_edge *edges, uint32_t n)
 	Verdict verdict = {.cycles_are_closed = true};
 	uint32_t length;
 
-	px_deadlock_begin(&search, edges, n, vertices);
+	px_deadlock_begin(&search, edges, n, vertices, rule);
 	while ((length = px_deadlock_next(&search, cycle)) > 0)
 	{
 		*(edges[cycle[0]].soft ? &verdict.granted : &verdict.aborted) |=
@@ -67,6 +69,31 @@ test_victims(void)
 	is(JUDGE(itself).aborted, BIT(1), "a party can wait for itself");
 	is(JUDGE(nested).aborted, BIT(2), "a waiter is spared if another victim breaks its cycle");
 	is(JUDGE(two).aborted, BIT(2) | BIT(4), "separate cycles have a victim each");
+}
+
+#define AT(a, b, ms, timeout) \
+	.waiter = (a), .blocker = (b), .since = INT64_C(1000) * (ms), .timeout_ms = (timeout)
+
+static void
+test_victims_of_postgresql(void)
+{
+	px_wait_edge soon[] = {{AT(1, 2, 0, 1000)}, {AT(2, 1, 500, 1000)}};
+	px_wait_edge late[] = {{AT(1, 2, 0, 1000)}, {AT(2, 1, 1001, 1000)}};
+	px_wait_edge ring[] = {{AT(1, 2, 0, 1000)}, {AT(2, 3, 600, 1000)}, {AT(3, 1, 1200, 1000)}};
+	px_wait_edge impatient[] = {{AT(1, 2, 0, 1000)}, {AT(2, 1, 500, 10)}};
+	px_wait_edge checked[] = {{AT(1, 2, 0, 10)}, {AT(2, 1, 500, 1000)}};
+	px_wait_edge lease[] = {{AT(1, 2, 0, 1000)}, {AT(2, 1, 2000, 0)}};
+	px_wait_edge upgrade[] = {{AT(1, 2, 0, 1000), .object = 7}, {AT(2, 1, 500, 1000), .object = 7}};
+
+	is(JUDGE(soon).aborted, BIT(1), "the first waiter finds a cycle that is closed in time");
+	is(JUDGE(late).aborted, BIT(2), "but it checks only once");
+	is(JUDGE(ring).aborted, BIT(2), "so the victim can be neither the first nor the last");
+	is(JUDGE(impatient).aborted, BIT(2), "a smaller deadlock_timeout can expire first");
+	is(JUDGE(checked).aborted, BIT(2), "or too early");
+	is(JUDGE(lease).aborted, BIT(1), "a cycle that no check finds is broken, too");
+	is(JUDGE(upgrade).aborted, BIT(2), "the second of two upgrades fails");
+	upgrade[0].object++;
+	is(JUDGE(upgrade).aborted, BIT(1), "waits for different locks are no upgrades");
 }
 
 static void
@@ -160,7 +187,7 @@ test_random_graphs(void)
 
 			edges[i] = (px_wait_edge){.waiter = draw(PARTIES)};
 			edges[i].blocker = draw(PARTIES);
-			edges[i].since = draw(3);
+			edges[i].since = INT64_C(1000) * draw(4);
 			edges[i].timeout_ms = 1 + draw(2);
 			shuffled[i] = other == i ? edges[i] : shuffled[other];
 			shuffled[other] = edges[i];
@@ -176,7 +203,8 @@ test_random_graphs(void)
 	}
 	ok(with_victims > 1000, "many random graphs have cycles");
 	ok(broken, "no cycle remains without the victims");
-	ok(needed, "no victim could be spared");
+	if (rule == PX_VICTIM_LATEST)
+		ok(needed, "no victim could be spared");
 	ok(agreed, "the order of the edges does not matter");
 	ok(closed, "what is reported as a cycle is one");
 }
@@ -187,5 +215,9 @@ run_tests(void)
 	test_victims();
 	test_kinds_of_edges();
 	test_confirmation();
+	test_random_graphs();
+
+	rule = PX_VICTIM_FIRST_TO_CHECK;
+	test_victims_of_postgresql();
 	test_random_graphs();
 }

@@ -8,6 +8,7 @@
 use strict;
 use warnings;
 use PaxosCluster;
+use PaxosDeadlock qw(await_checks);
 use Test::More;
 
 my $c = PaxosCluster->new(nodes => 3);
@@ -127,6 +128,11 @@ $n[$_]->sql("SELECT paxos_lock('d$_', '0', $d[$_])") for 0 .. 2;
 my @s = map { $_->session } @n;
 for my $i (0 .. 2)
 {
+	if ($i == 2)
+	{
+		$n[$_]->poll_sql("SELECT paxos_is_blocked($s[$_]{pid})") for 0, 1;
+		await_checks($n3);
+	}
 	$s[$i]->ask(sprintf "SELECT paxos_lock('d%d', '10min', $d[$i])", ($i + 1) % 3);
 	places('d' . ($i + 1) % 3, 2);
 }

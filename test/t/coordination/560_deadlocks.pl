@@ -3,7 +3,6 @@
 # Fails without each of these:
 #	other nodes report their local waits (paxos_local_waits) ("local waits on two nodes")
 #	backends publish deadlock_timeout (publish_timeout) ("smaller deadlock_timeout")
-#	the waits are collected again (collection_due) ("closed later")
 #	a soft edge is granted (paxos_local_wait_grant) ("out of turn")
 #	a silent node is not waited for (begin_round) ("without waiting for it")
 use strict;
@@ -33,6 +32,7 @@ is($_->sql("SET ROLE app; $waits"),
 	'node ' . $_->id . ' shows the waits of all nodes') for @n;
 is($n1->sql("SELECT paxos_is_blocked($s1->{pid}), paxos_is_blocked($s2->{pid}), paxos_is_blocked($s3->{pid}, 3), paxos_is_blocked(NULL), paxos_is_blocked(1, -1)"),
 	't|f|f||f', 'paxos_is_blocked() asks about this node by default');
+await_checks($n3);
 $s3->ask(advisory(1));
 my $error = victim_is($s3, 'of a cycle over three nodes, only the last request fails', $s1, $s2, $s3);
 my $detail = join "\n",
@@ -53,6 +53,7 @@ open_cycle();
 blocks($_, $update) for $s1, $s2;
 blocks($t1, advisory(2));
 like($n3->sql($waits), qr/^2\|$s2->{pid}\|2\|$t2->{pid}\|transactionid\|2\|\|transaction \d+\|ShareLock$/m, 'the view has local waits of other nodes');
+await_checks($n2);
 $t2->ask(advisory(1));
 victim_is($t2, 'a cycle with local waits on two nodes', $s1, $t1, $s2, $t2);
 
@@ -67,11 +68,12 @@ like(victim_is($s2, 'a wait in the lock manager that closes the cycle is aborted
 	qr/DETAIL:  Process $s2->{pid} on node 2 waits for ShareLock on transaction \d+; blocked by process $t2->{pid} on node 2\.\n/, 'with a DETAIL');
 
 open_cycle();
-$s1->query(q{SET LOCAL deadlock_timeout = '10ms'});
-blocks($s1, $update);
+$s1->query(q{SET LOCAL deadlock_timeout = '4s'});
+$s2->query(q{SET LOCAL deadlock_timeout = '20s'});
 blocks($t1, advisory(2));
 blocks($t2, advisory(1));
-$n3->poll_sql(q{SELECT max(waitstart) < clock_timestamp() - interval '400ms' FROM paxos.lock_waits});
+await_checks($n3);
+blocks($s1, $update);
 $s2->ask($update);
 victim_is($s1, 'the smaller deadlock_timeout is chosen, although the cycle is closed later on another node', $s1, $t1, $s2, $t2);
 
@@ -79,6 +81,7 @@ open_cycle();
 blocks($t1, advisory(2));
 blocks($t2, advisory(1));
 blocks($s1, $update);
+await_checks($n2);
 like($s2->query("DO \$\$BEGIN $update; EXCEPTION WHEN deadlock_detected THEN RAISE NOTICE 'caught'; END\$\$"), qr/caught/, 'the error can be caught');
 $s2->query('ROLLBACK');
 is_deeply({ errors($s1, $t1, $t2) }, {}, 'and the others go on');

@@ -37,6 +37,12 @@ cycle('a row and an advisory lock', [ $n, 'SELECT pg_advisory_xact_lock(1)', upd
 cycle('two sharers that update', map { [ $_, 'SELECT FROM item WHERE id = 1 FOR SHARE', update(1) ] } $n, $f);
 cycle('new keys', [ $n, 'INSERT INTO item VALUES (11)', 'INSERT INTO item VALUES (12)' ], [ $f, 'INSERT INTO item VALUES (12)', 'INSERT INTO item VALUES (11)' ]);
 
+$n->query(q{BEGIN; SET LOCAL deadlock_timeout = '4s'; } . update(1));
+$f->query(q{BEGIN; SET LOCAL deadlock_timeout = '4s'; } . update(2));
+blocks($n, update(2));
+$f->ask(update(1));
+victim_is($n, 'the first waiter fails if the cycle is closed within its deadlock_timeout', $n, $f);
+
 for my $round (1 .. 5)
 {
 	$n->query('BEGIN; ' . update(1));
