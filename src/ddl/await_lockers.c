@@ -21,6 +21,7 @@
 #include "ddl/member_calls.h"
 #include "session/deadlock.h"
 #include "session/lock_bypass.h"
+#include "session/sender_locks.h"
 #include "tables/table.h"
 
 PG_FUNCTION_INFO_V1(paxos_sql_await_lockers);
@@ -32,8 +33,10 @@ await_here(int64 table_id)
 	LOCKTAG tag;
 
 	SET_LOCKTAG_RELATION(tag, MyDatabaseId, table);
-	if (OidIsValid(table))
-		WaitForLockers(tag, AccessExclusiveLock, false);
+	if (!OidIsValid(table))
+		return;
+	paxos_sender_ask_for(table);
+	WaitForLockers(tag, AccessExclusiveLock, false);
 }
 
 void

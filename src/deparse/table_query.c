@@ -19,7 +19,6 @@
 #include "nodes/nodeFuncs.h"
 #include "parser/analyze.h"
 #include "parser/parser.h"
-#include "tcop/pquery.h"
 #include "tcop/tcopprot.h"
 #include "utils/lsyscache.h"
 #include "utils/rel.h"
@@ -116,27 +115,6 @@ paxos_query_table(Oid relid, const char *sql)
 	tuplestore_end(rows);
 	paxos_give_back(before);
 	return text;
-}
-
-Portal
-paxos_open_table_cursor(Oid relid, const char *sql, Snapshot snapshot)
-{
-	PaxosPowers before = paxos_take_powers();
-	PlannedStmt *plan;
-	Portal portal;
-	MemoryContext old;
-
-	PushActiveSnapshot(snapshot);
-	plan = plan_query(list_make1_oid(relid), sql);
-	portal = CreateNewPortal();
-	old = MemoryContextSwitchTo(portal->portalContext);
-	PortalDefineQuery(portal, NULL, pstrdup(sql), CMDTAG_SELECT, list_make1(copyObject(plan)),
-					  NULL);
-	MemoryContextSwitchTo(old);
-	PortalStart(portal, NULL, 0, snapshot);
-	PopActiveSnapshot();
-	paxos_give_back(before);
-	return portal;
 }
 
 void

@@ -6,7 +6,6 @@
 #define PAXOS_DEPARSE_TABLE_QUERY_H
 
 #include "nodes/primnodes.h"
-#include "utils/portal.h"
 
 /*
  * The first column of the first row of a SELECT, as text; NULL if it is null or there is no row.
@@ -14,9 +13,6 @@
  * nor row-level security apply.  Raises 40001 if the name in the query now means something else.
  */
 extern char *paxos_query_table(Oid relid, const char *sql);
-
-/* The same for many rows.  The cursor lasts until the end of the transaction. */
-extern Portal paxos_open_table_cursor(Oid relid, const char *sql, Snapshot snapshot);
 
 /* Executes an INSERT into 'relid' that reads 'source', as the current user.  Raises 40001 likewise. */
 extern void paxos_insert_from_table(Oid relid, Oid source, const char *sql);

@@ -79,6 +79,7 @@
 #include "learner/snapshot_objects.h"
 #include "learner/snapshot_range.h"
 #include "learner/snapshot_schemas.h"
+#include "learner/snapshot_serve.h"
 #include "session/yield.h"
 #include "tables/object.h"
 #include "tables/object_name.h"
@@ -105,6 +106,7 @@ describe(const PaxosOrderedObject *object, bool grantors)
 				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 				 errmsg("%s depends on itself", getObjectDescription(&object->address, false)),
 				 errdetail("No other node could create it."), errhint("Drop or replace it.")));
+	paxos_serve_heartbeat();
 	part->id = object->id;
 	part->altered = object->altered;
 	part->late = object->late;

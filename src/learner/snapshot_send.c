@@ -21,11 +21,9 @@
  * The snapshot is ours and not the transaction's: a transaction-wide one is taken
  * before the first function is entered, before any lock.
  *
- * Rows leave through one cursor per table, a piece of about PIECE_BYTES at each
- * call: memory does not depend on the table.  They are written as COPY writes them
- * in binary, or else in text (learner/snapshot_text.c); COPY itself would need
- * privileges on every table for the peer's role, and cannot be sent from within a
- * function.
+ * Once tables and objects have been described, a table stays locked only until its rows have
+ * been read (learner/snapshot_rows.c), which is done at once if DDL waits for it
+ * (learner/snapshot_serve.c).
  *
  * Functions are SECURITY DEFINER: peers have no rights on tables.  Only who has
  * opened a snapshot in this transaction can read from it, and only members can.
@@ -33,10 +31,6 @@
  * While a snapshot is being read, and for a while after, this node's log keeps
  * what lies above its slot (serving_slot): else the receiver would find itself
  * where it began.
- *
- * DROP TABLE and what else needs the table for itself is applied by the learner of
- * this node, which ends whoever holds a lock in its way, us too: the receiver
- * begins anew.
  *
  * All state belongs to the transaction; a crash ends it.
  */
@@ -53,15 +47,15 @@
 #include "executor/spi.h"
 #include "funcapi.h"
 #include "lib/stringinfo.h"
-#include "libpq/pqformat.h"
 #include "miscadmin.h"
 #include "storage/lmgr.h"
+#include "storage/proc.h"
 #include "utils/array.h"
 #include "utils/builtins.h"
+#include "utils/guc.h"
 #include "utils/inval.h"
 #include "utils/lsyscache.h"
 #include "utils/memutils.h"
-#include "utils/portal.h"
 #include "utils/rel.h"
 #include "utils/resowner.h"
 #include "utils/snapmgr.h"
@@ -81,24 +75,25 @@
 #include "deparse/role.h"
 #include "deparse/sequence.h"
 #include "deparse/table.h"
-#include "deparse/table_query.h"
 #include "learner/snapshot_calls.h"
 #include "learner/snapshot_extensions.h"
 #include "learner/snapshot_functions.h"
 #include "learner/snapshot_local_schemas.h"
 #include "learner/snapshot_objects.h"
+#include "learner/snapshot_rows.h"
 #include "learner/snapshot_schemas.h"
 #include "learner/snapshot_send.h"
 #include "learner/snapshot_sequences.h"
-#include "learner/snapshot_text.h"
+#include "learner/snapshot_serve.h"
 #include "replicated/database.h"
+#include "session/yield.h"
 #include "tables/foreign_key.h"
 #include "tables/object.h"
 #include "tables/ordered_sequence.h"
-#include "tables/origin_only.h"
 #include "tables/table.h"
 
-#define PIECE_BYTES (1024 * 1024)
+/* So many tables are described by one query.  Planning it costs more than running it for a hundred. */
+#define BATCH_TABLES 500
 
 /* How long after the last piece the log is kept for the receiver, at most. */
 #define SERVE_US (UINT64CONST(10) * 60 * 1000 * 1000)
@@ -113,12 +108,7 @@ typedef struct Part
 	int64 table_id; /* 0: one of ours */
 	Oid relid;
 	int64 altered;
-	char *columns; /* what is read of it, in SQL */
-	char *condition;
-	char *portal; /* name of its cursor; NULL: not begun */
-	bool done;
-	bool as_text;
-	FmgrInfo *send; /* output function of each column */
+	PaxosRows *rows;
 } Part;
 
 /* Everything in TopTransactionContext; forgotten when the transaction ends. */
@@ -127,6 +117,7 @@ static List *parts = NIL; /* of Part * */
 static px_slot kept_slot = 0;
 static bool to_1_2 = false; /* the receiver runs version 1.2 or later */
 static bool with_definitions = true;
+static bool tables_described = false;
 
 static void
 forget(XactEvent event, void *arg)
@@ -136,14 +127,15 @@ forget(XactEvent event, void *arg)
 		case XACT_EVENT_PRE_COMMIT:
 		case XACT_EVENT_PRE_PREPARE:
 			if (kept != NULL)
-				UnregisterSnapshotFromOwner(kept, TopTransactionResourceOwner);
-			kept = NULL;
+				paxos_snapshot_close();
 			break;
 		case XACT_EVENT_COMMIT:
 		case XACT_EVENT_ABORT:
 		case XACT_EVENT_PREPARE:
 			kept = NULL;
 			parts = NIL;
+			paxos_rows_end(true);
+			paxos_serve_end();
 			paxos_refuses_user_code = false;
 			break;
 		default:
@@ -168,6 +160,24 @@ require_open(void)
 		ereport(ERROR, (errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 						errmsg("no snapshot is open in this transaction"),
 						errhint("Call paxos.snapshot_open() first.")));
+}
+
+static void
+require_locked(void)
+{
+	require_open();
+	if (paxos_serve_releases_tables())
+		ereport(ERROR, (errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+						errmsg("the snapshot has been described already"),
+						errhint("The snapshot can be requested again.")));
+}
+
+static void
+raise_concurrent_ddl(void)
+{
+	ereport(ERROR, (errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
+					errmsg("concurrent DDL ran while the snapshot was being described"),
+					errhint("The snapshot can be requested again.")));
 }
 
 /* The log stays above the slot for so long. */
@@ -198,12 +208,6 @@ value_at(uint64 row, int column, bool *isnull)
 	return SPI_getbinval(SPI_tuptable->vals[row], SPI_tuptable->tupdesc, column, isnull);
 }
 
-static char *
-text_at(uint64 row, int column)
-{
-	return SPI_getvalue(SPI_tuptable->vals[row], SPI_tuptable->tupdesc, column);
-}
-
 /* In the snapshot that is kept. */
 static bool
 has_rows(Oid relid)
@@ -220,38 +224,48 @@ has_rows(Oid relid)
 }
 
 static Part *
-add_part(int64 table_id, Oid relid, const char *condition)
+add_part(int64 table_id, Oid relid)
 {
 	MemoryContext old = MemoryContextSwitchTo(TopTransactionContext);
 	Part *part = palloc0(sizeof(Part));
-	Relation rel = table_open(relid, NoLock);
-	TupleDesc desc = RelationGetDescr(rel);
-	StringInfoData columns;
-	bool any = false;
 
 	part->table_id = table_id;
 	part->relid = relid;
-	part->done = !RelationIsPopulated(rel);
-	part->send = palloc0_array(FmgrInfo, desc->natts);
-
-	/* what COPY of the whole table takes there (apply/origin_only.c) */
-	initStringInfo(&columns);
-	for (int i = 0; i < desc->natts; i++)
-	{
-		Form_pg_attribute att = TupleDescAttr(desc, i);
-
-		if (att->attisdropped || !paxos_column_is_in_snapshot(desc, att->attnum, to_1_2))
-			continue;
-		appendStringInfo(&columns, "%s%s", any ? ", " : "",
-						 quote_identifier(NameStr(att->attname)));
-		any = true;
-	}
-	part->columns = columns.data;
-	part->condition = pstrdup(condition);
-	table_close(rel, NoLock);
+	part->rows = paxos_rows_open((PaxosRowsSpec){
+		.relid = relid,
+		.snapshot = kept,
+		.of_1_2 = to_1_2,
+		.may_use_text = to_1_2 && table_id > PAXOS_LAST_OWN_TABLE_ID,
+		.has_limit = table_id == 0 && relid == paxos_internal_relid("configuration"),
+		.limit = kept_slot});
 	parts = lappend(parts, part);
 	MemoryContextSwitchTo(old);
 	return part;
+}
+
+/*
+ * A migration can have the table for long, and go on to need another one.  So the others are released before they
+ * hold up anybody for long, and before PostgreSQL would report a deadlock.
+ */
+static List *
+lock_table(List *locked, Oid relid)
+{
+	ResourceOwner caller = CurrentResourceOwner;
+	LOCKTAG tag;
+	ListCell *lc;
+
+	SET_LOCKTAG_RELATION(tag, MyDatabaseId, relid);
+	CurrentResourceOwner =
+		CurTransactionResourceOwner; /* which gets that of paxos_lock_in_time() */
+	while (!ConditionalLockRelationOid(relid, AccessShareLock) &&
+		   !paxos_lock_in_time(&tag, AccessShareLock, DeadlockTimeout / 2 + 1))
+	{
+		foreach (lc, locked)
+			UnlockRelationOid(lfirst_oid(lc), AccessShareLock);
+		locked = NIL;
+	}
+	CurrentResourceOwner = caller;
+	return lappend_oid(locked, relid);
 }
 
 /*
@@ -289,8 +303,7 @@ keep_snapshot(void)
 
 			if (list_member_oid(locked, relid))
 				continue;
-			LockRelationOid(relid, AccessShareLock);
-			locked = lappend_oid(locked, relid);
+			locked = lock_table(locked, relid);
 			all = false;
 		}
 		if (all)
@@ -331,6 +344,8 @@ paxos_sql_snapshot_open(PG_FUNCTION_ARGS)
 	parts = NIL;
 	paxos_refuses_user_code = true;
 	with_definitions = true;
+	tables_described = false;
+	paxos_serve_begin();
 	to_1_2 = PG_GETARG_INT32(1) >= PAXOS_VERSION_1_2;
 	if (SPI_connect() != SPI_OK_CONNECT)
 		elog(ERROR, "SPI_connect failed");
@@ -342,7 +357,7 @@ paxos_sql_snapshot_open(PG_FUNCTION_ARGS)
 		int64 altered = DatumGetInt64(value_at(i, 3, &isnull));
 		Part *part;
 
-		part = add_part(table_id, DatumGetObjectId(value_at(i, 2, &isnull)), "");
+		part = add_part(table_id, DatumGetObjectId(value_at(i, 2, &isnull)));
 		part->altered = altered;
 	}
 
@@ -354,22 +369,21 @@ paxos_sql_snapshot_open(PG_FUNCTION_ARGS)
 	PopActiveSnapshot();
 	heap_deform_tuple(SPI_tuptable->vals[0], SPI_tuptable->tupdesc, values, nulls);
 	kept_slot = (px_slot) DatumGetInt64(values[0]);
-	(void) add_part(0, paxos_internal_relid("request"), "");
-	(void) add_part(0, paxos_internal_relid("window"), "");
-	(void) add_part(0, paxos_internal_relid("set_part"), "");
+	(void) add_part(0, paxos_internal_relid("request"));
+	(void) add_part(0, paxos_internal_relid("window"));
+	(void) add_part(0, paxos_internal_relid("set_part"));
 
 	/* a member of 1.0 knows nothing of them, and as long as there is one there are none */
 	if (OidIsValid(recorded) && has_rows(recorded))
 	{
-		(void) add_part(0, recorded, "");
-		(void) add_part(0, paxos_internal_relid("change"), "");
+		(void) add_part(0, recorded);
+		(void) add_part(0, paxos_internal_relid("change"));
 	}
 	if (OidIsValid(database) && has_rows(database))
-		(void) add_part(0, database, "");
+		(void) add_part(0, database);
 	if (paxos_ordered_any())
-		(void) add_part(0, paxos_internal_relid("sequence_range"), "");
-	(void) add_part(0, paxos_internal_relid("configuration"),
-					psprintf(" WHERE slot <= " UINT64_FORMAT, kept_slot));
+		(void) add_part(0, paxos_internal_relid("sequence_range"));
+	(void) add_part(0, paxos_internal_relid("configuration"));
 	hold_log();
 
 	desc = BlessTupleDesc(desc);
@@ -391,12 +405,13 @@ paxos_snapshot_open_tables(List *relids, bool definitions)
 	kept_slot = 0;
 	parts = NIL;
 	foreach (lc, relids)
-		(void) add_part(paxos_table_id(lfirst_oid(lc)), lfirst_oid(lc), "");
+		(void) add_part(paxos_table_id(lfirst_oid(lc)), lfirst_oid(lc));
 }
 
 void
 paxos_snapshot_close(void)
 {
+	paxos_rows_end(false);
 	UnregisterSnapshotFromOwner(kept, TopTransactionResourceOwner);
 	kept = NULL;
 }
@@ -405,7 +420,6 @@ paxos_snapshot_close(void)
  * ---- what there is ----
  */
 
-/* A column of texts, read with the snapshot that is kept. */
 static Datum
 array_of_oids(const List *oids)
 {
@@ -418,29 +432,46 @@ array_of_oids(const List *oids)
 		construct_array(elements, list_length(oids), OIDOID, sizeof(Oid), true, TYPALIGN_INT));
 }
 
-/* $1 is the relation, and $2 the array. */
-static List *
-texts_of_query_with(const char *sql, Oid relid, Datum oids)
+/*
+ * Runs the query for each of the relations, with the snapshot that is kept.  In it, $1 is the relation, and $2 is
+ * 'objects'.  Returns a list of texts for each.
+ */
+static List **
+texts_for_each(const char *query, const List *relids, Datum objects)
 {
-	Oid types[] = {OIDOID, OIDARRAYOID};
-	Datum args[] = {ObjectIdGetDatum(relid), oids};
-	List *texts = NIL;
+	Oid types[] = {OIDARRAYOID, OIDARRAYOID};
+	Datum args[] = {array_of_oids(relids), objects};
+	List **texts = palloc0_array(List *, list_length(relids));
+	StringInfoData sql;
 	int rc;
 
+	initStringInfo(&sql);
+	appendStringInfoString(&sql, "SELECT ARRAY(");
+	for (const char *at; (at = strstr(query, "$1")) != NULL; query = at + 2)
+		appendStringInfo(&sql, "%.*sbatch.relid", (int) (at - query), query);
+	appendStringInfo(&sql, "%s)::text[] FROM unnest($1) batch(relid)", query);
+
 	PushActiveSnapshot(kept);
-	rc = SPI_execute_with_args(sql, lengthof(args), types, args, NULL, true, 0);
+	rc = SPI_execute_with_args(sql.data, lengthof(args), types, args, NULL, true, 0);
 	PopActiveSnapshot();
 	if (rc != SPI_OK_SELECT)
 		elog(ERROR, "could not read for a snapshot: %s", SPI_result_code_string(rc));
 	for (uint64 i = 0; i < SPI_processed; i++)
-		texts = lappend(texts, text_at(i, 1));
-	return texts;
-}
+	{
+		bool isnull;
+		ArrayIterator it =
+			array_create_iterator(DatumGetArrayTypeP(value_at(i, 1, &isnull)), 0, NULL);
+		Datum element;
 
-static List *
-texts_of_query(const char *sql, Oid relid)
-{
-	return texts_of_query_with(sql, relid, array_of_oids(NIL));
+		while (array_iterate(it, &element, &isnull))
+		{
+			if (isnull) /* the definition of what has been dropped since */
+				raise_concurrent_ddl();
+			texts[i] = lappend(texts[i], TextDatumGetCString(element));
+		}
+	}
+	paxos_serve_heartbeat();
+	return texts;
 }
 
 static Datum
@@ -572,15 +603,25 @@ owner_of_schema(Oid nsp)
 	return owner;
 }
 
-static List *
-describe_keys_and_triggers(Oid relid, Datum objects)
+/* What the queries say of a batch of tables. */
+typedef struct Batch
 {
-	List *statements = texts_of_query_with(keys_query, relid, objects);
+	List **rest;
+	List **keys;
+	List **trigger_functions;
+	List **triggers;
+	List **grants;
+} Batch;
+
+static List *
+describe_keys_and_triggers(const Batch *batch, int i)
+{
+	List *statements = batch->keys[i];
 	ListCell *lc;
 
-	foreach (lc, texts_of_query(trigger_functions_query, relid))
+	foreach (lc, batch->trigger_functions[i])
 		statements = lappend(statements, paxos_trigger_function_describe(atooid(lfirst(lc))));
-	return list_concat(statements, texts_of_query(triggers_query, relid));
+	return list_concat(statements, batch->triggers[i]);
 }
 
 /* What ties the relation to others comes when all are there. */
@@ -595,87 +636,128 @@ describe_links(Relation rel)
 	return link != NULL ? lappend(statements, link) : statements;
 }
 
+static char *
+describe_calls(void)
+{
+	PushActiveSnapshot(kept);
+	query_now(paxos_calls_query(PAXOS_NONE_CONVERTED));
+	PopActiveSnapshot();
+	return paxos_calls_check_statement(
+		SPI_getvalue(SPI_tuptable->vals[0], SPI_tuptable->tupdesc, 1), PAXOS_NONE_CONVERTED);
+}
+
+static void
+describe_part(ReturnSetInfo *rsinfo, int number, const Batch *batch)
+{
+	Part *part = list_nth(parts, number);
+	int i = number % BATCH_TABLES;
+	Relation rel = table_open(part->relid, NoLock);
+	bool made = part->table_id != 0 && !PaxosTableIsOwn(part->table_id);
+	Datum values[12];
+	bool nulls[12] = {false};
+
+	values[0] = Int32GetDatum(number);
+	values[1] = Int64GetDatum(part->table_id);
+	values[2] = CStringGetTextDatum(get_namespace_name(RelationGetNamespace(rel)));
+	values[3] =
+		CStringGetTextDatum(GetUserNameFromId(owner_of_schema(RelationGetNamespace(rel)), false));
+	values[4] = CStringGetTextDatum(RelationGetRelationName(rel));
+	values[5] = CStringGetTextDatum(GetUserNameFromId(rel->rd_rel->relowner, false));
+	values[6] = DirectFunctionCall1(pg_table_size, ObjectIdGetDatum(part->relid));
+	if (made)
+	{
+		List *rest = batch->rest[i];
+		List *afterwards = describe_keys_and_triggers(batch, i);
+
+		paxos_snapshot_postpone(&rest, &afterwards);
+		if (to_1_2)
+		{
+			rest = list_concat(rest, paxos_sequences_describe(part->relid));
+			afterwards = list_concat(afterwards, paxos_deparse_sequence_comments(part->relid));
+			afterwards = list_concat(afterwards, paxos_sequences_describe_ordered(part->relid));
+		}
+		afterwards = list_concat(afterwards, describe_links(rel));
+		if (rel->rd_rel->relkind == RELKIND_MATVIEW)
+			rest = lcons(paxos_deparse_matview_state(part->relid, RelationIsPopulated(rel)), rest);
+		values[7] = CStringGetTextDatum(
+			with_definitions ? paxos_deparse_consensus_table(part->relid, true) : "");
+		values[8] = array_of(rest);
+		values[10] = array_of(afterwards);
+	}
+	else
+		nulls[7] = nulls[8] = nulls[10] = true;
+
+	/* This part is the last. */
+	if (to_1_2 && part->relid == paxos_internal_relid("configuration"))
+	{
+		values[10] = array_of(list_make1(describe_calls()));
+		nulls[10] = false;
+	}
+	if (part->table_id != 0)
+		values[9] = array_of(batch->grants[i]);
+	else if (part->relid == paxos_internal_relid(PAXOS_DATABASE_TABLE))
+		values[9] = array_of(list_make1(paxos_deparse_roles(kept)));
+	else
+		nulls[9] = true;
+	values[11] = Int64GetDatum(part->altered);
+	tuplestore_putvalues(rsinfo->setResult, rsinfo->setDesc, values, nulls);
+	table_close(rel, NoLock);
+}
+
+static void
+describe_batch(ReturnSetInfo *rsinfo, int first, Datum objects)
+{
+	int n = Min(BATCH_TABLES, list_length(parts) - first);
+	int nest_level = NewGUCNestLevel();
+	List *relids = NIL;
+	List **renamed;
+	Batch batch;
+
+	if (SPI_connect() != SPI_OK_CONNECT)
+		elog(ERROR, "SPI_connect failed");
+	for (int i = 0; i < n; i++)
+		relids = lappend_oid(relids, ((Part *) list_nth(parts, first + i))->relid);
+
+	/* The statistics of the catalogs can be from before the tables were created. */
+	(void) set_config_option("enable_seqscan", "off", PGC_USERSET, PGC_S_SESSION, GUC_ACTION_SAVE,
+							 true, ERROR, false);
+	(void) set_config_option("jit", "off", PGC_USERSET, PGC_S_SESSION, GUC_ACTION_SAVE, true, ERROR,
+							 false);
+	batch.rest = texts_for_each(paxos_rest_query, relids, objects);
+	batch.keys = texts_for_each(keys_query, relids, objects);
+	batch.trigger_functions = texts_for_each(trigger_functions_query, relids, objects);
+	batch.triggers = texts_for_each(triggers_query, relids, objects);
+	batch.grants =
+		texts_for_each(to_1_2 ? paxos_table_grants_query : paxos_grants_query, relids, objects);
+	for (int i = 0; i < n; i++)
+	{
+		describe_part(rsinfo, first + i, &batch);
+		paxos_serve_heartbeat();
+	}
+
+	AcceptInvalidationMessages();
+	renamed = texts_for_each(renamed_query, relids, objects);
+	for (int i = 0; i < n; i++)
+	{
+		if (renamed[i] != NIL)
+			raise_concurrent_ddl();
+	}
+	SPI_finish();
+	AtEOXact_GUC(true, nest_level);
+}
+
 Datum
 paxos_sql_snapshot_parts(PG_FUNCTION_ARGS)
 {
-	ReturnSetInfo *rsinfo = (ReturnSetInfo *) fcinfo->resultinfo;
 	Datum objects;
-	ListCell *lc;
 
-	require_open();
+	require_locked();
 	paxos_schemas_require_unchanged(kept);
 	objects = array_of_oids(paxos_objects_of_class(RelationRelationId));
 	InitMaterializedSRF(fcinfo, 0);
-	if (SPI_connect() != SPI_OK_CONNECT)
-		elog(ERROR, "SPI_connect failed");
-	foreach (lc, parts)
-	{
-		Part *part = lfirst(lc);
-		Relation rel = table_open(part->relid, NoLock);
-		bool made = part->table_id != 0 && !PaxosTableIsOwn(part->table_id);
-		Datum values[12];
-		bool nulls[12] = {false};
-
-		values[0] = Int32GetDatum(foreach_current_index(lc));
-		values[1] = Int64GetDatum(part->table_id);
-		values[2] = CStringGetTextDatum(get_namespace_name(RelationGetNamespace(rel)));
-		values[3] = CStringGetTextDatum(
-			GetUserNameFromId(owner_of_schema(RelationGetNamespace(rel)), false));
-		values[4] = CStringGetTextDatum(RelationGetRelationName(rel));
-		values[5] = CStringGetTextDatum(GetUserNameFromId(rel->rd_rel->relowner, false));
-		values[6] = DirectFunctionCall1(pg_table_size, ObjectIdGetDatum(part->relid));
-		if (made)
-		{
-			List *rest = texts_of_query(paxos_rest_query, part->relid);
-			List *afterwards = describe_keys_and_triggers(part->relid, objects);
-
-			paxos_snapshot_postpone(&rest, &afterwards);
-			if (to_1_2)
-			{
-				rest = list_concat(rest, paxos_sequences_describe(part->relid));
-				afterwards = list_concat(afterwards, paxos_deparse_sequence_comments(part->relid));
-				afterwards = list_concat(afterwards, paxos_sequences_describe_ordered(part->relid));
-			}
-			afterwards = list_concat(afterwards, describe_links(rel));
-			if (rel->rd_rel->relkind == RELKIND_MATVIEW)
-				rest =
-					lcons(paxos_deparse_matview_state(part->relid, RelationIsPopulated(rel)), rest);
-			values[7] = CStringGetTextDatum(
-				with_definitions ? paxos_deparse_consensus_table(part->relid, true) : "");
-			values[8] = array_of(rest);
-			values[10] = array_of(afterwards);
-
-			AcceptInvalidationMessages();
-			if (texts_of_query(renamed_query, part->relid) != NIL)
-				ereport(ERROR, (errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
-								errmsg("concurrent DDL ran while the snapshot was being described"),
-								errhint("The snapshot can be requested again.")));
-		}
-		else
-			nulls[7] = nulls[8] = nulls[10] = true;
-
-		/* This part is the last. */
-		if (to_1_2 && part->relid == paxos_internal_relid("configuration"))
-		{
-			char *calls =
-				linitial(texts_of_query(paxos_calls_query(PAXOS_NONE_CONVERTED), InvalidOid));
-
-			values[10] =
-				array_of(list_make1(paxos_calls_check_statement(calls, PAXOS_NONE_CONVERTED)));
-			nulls[10] = false;
-		}
-		if (part->table_id != 0)
-			values[9] = array_of(texts_of_query_with(
-				to_1_2 ? paxos_table_grants_query : paxos_grants_query, part->relid, objects));
-		else if (part->relid == paxos_internal_relid(PAXOS_DATABASE_TABLE))
-			values[9] = array_of(list_make1(paxos_deparse_roles(kept)));
-		else
-			nulls[9] = true;
-		values[11] = Int64GetDatum(part->altered);
-		tuplestore_putvalues(rsinfo->setResult, rsinfo->setDesc, values, nulls);
-		table_close(rel, NoLock);
-	}
-	SPI_finish();
+	for (int first = 0; first < list_length(parts); first += BATCH_TABLES)
+		describe_batch((ReturnSetInfo *) fcinfo->resultinfo, first, objects);
+	tables_described = true;
 	return (Datum) 0;
 }
 
@@ -708,9 +790,7 @@ check_objects(List *objects)
 		same = same && found;
 	}
 	if (!same)
-		ereport(ERROR, (errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
-						errmsg("concurrent DDL ran while the snapshot was being described"),
-						errhint("The snapshot can be requested again.")));
+		raise_concurrent_ddl();
 }
 
 Datum
@@ -722,7 +802,7 @@ paxos_sql_snapshot_objects(PG_FUNCTION_ARGS)
 	ListCell *lc;
 	ListCell *la;
 
-	require_open();
+	require_locked();
 	InitMaterializedSRF(fcinfo, 0);
 	objects = paxos_deparse_all_objects(to_1_2);
 	AcceptInvalidationMessages();
@@ -734,9 +814,7 @@ paxos_sql_snapshot_objects(PG_FUNCTION_ARGS)
 
 		/* described while it was being changed */
 		if (a->id != b->id || a->altered != b->altered || strcmp(a->definition, b->definition) != 0)
-			ereport(ERROR, (errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
-							errmsg("concurrent DDL ran while the snapshot was being described"),
-							errhint("The snapshot can be requested again.")));
+			raise_concurrent_ddl();
 	}
 	if (SPI_connect() != SPI_OK_CONNECT)
 		elog(ERROR, "SPI_connect failed");
@@ -760,85 +838,18 @@ paxos_sql_snapshot_objects(PG_FUNCTION_ARGS)
 		values[5] = array_of(part->rest);
 		tuplestore_putvalues(rsinfo->setResult, rsinfo->setDesc, values, nulls);
 	}
+	if (tables_described)
+		paxos_serve_described();
 	return (Datum) 0;
-}
-
-/*
- * ---- rows ----
- */
-
-static Portal
-cursor_of(Part *part)
-{
-	char *sql;
-	Portal portal;
-
-	if (part->portal != NULL)
-		return SPI_cursor_find(part->portal);
-
-	AcceptInvalidationMessages(); /* the schema can have been renamed */
-	sql = psprintf("SELECT %s FROM ONLY %s%s", part->columns, paxos_qualified_name(part->relid),
-				   part->condition);
-	portal = paxos_open_table_cursor(part->relid, sql, kept);
-	part->portal = MemoryContextStrdup(TopTransactionContext, portal->name);
-	part->as_text = to_1_2 && part->table_id > PAXOS_LAST_OWN_TABLE_ID &&
-					paxos_snapshot_needs_text(portal->tupDesc);
-	for (int i = 0; i < portal->tupDesc->natts; i++)
-	{
-		Oid type = TupleDescAttr(portal->tupDesc, i)->atttypid;
-		Oid send;
-		bool varlena;
-
-		if (part->as_text)
-			getTypeOutputInfo(type, &send, &varlena);
-		else
-			getTypeBinaryOutputInfo(type, &send, &varlena);
-		fmgr_info_cxt(send, &part->send[i], TopTransactionContext);
-	}
-	return portal;
-}
-
-/* One row as COPY writes it. */
-static void
-write_row(StringInfo out, Part *part, HeapTuple tuple, TupleDesc desc)
-{
-	Datum *values = palloc_array(Datum, desc->natts);
-	bool *nulls = palloc_array(bool, desc->natts);
-
-	heap_deform_tuple(tuple, desc, values, nulls);
-	if (part->as_text)
-	{
-		paxos_snapshot_write_text(out, desc->natts, part->send, values, nulls);
-		return;
-	}
-	pq_sendint16(out, desc->natts);
-	for (int i = 0; i < desc->natts; i++)
-	{
-		bytea *bytes;
-
-		if (nulls[i])
-		{
-			pq_sendint32(out, -1);
-			continue;
-		}
-		bytes = SendFunctionCall(&part->send[i], values[i]);
-		pq_sendint32(out, VARSIZE(bytes) - VARHDRSZ);
-		appendBinaryStringInfo(out, VARDATA(bytes), VARSIZE(bytes) - VARHDRSZ);
-	}
 }
 
 Datum
 paxos_sql_snapshot_read(PG_FUNCTION_ARGS)
 {
-	MemoryContext caller = CurrentMemoryContext;
-	MemoryContext row_cxt;
 	TupleDesc result_desc;
 	Datum result[2];
-	bool result_nulls[2] = {false, true};
-	StringInfoData out;
-	Part *part;
-	Portal portal;
-	int64 rows = 0;
+	bool result_nulls[2] = {false};
+	int64 rows;
 	int n;
 
 	require_open();
@@ -848,47 +859,11 @@ paxos_sql_snapshot_read(PG_FUNCTION_ARGS)
 						errmsg("the snapshot has no part %d", n)));
 	if (get_call_result_type(fcinfo, NULL, &result_desc) != TYPEFUNC_COMPOSITE)
 		elog(ERROR, "return type must be a row type");
-	part = list_nth(parts, n);
 
-	initStringInfo(&out);
-	appendStringInfoSpaces(&out, VARHDRSZ); /* becomes the header */
-	if (SPI_connect() != SPI_OK_CONNECT)
-		elog(ERROR, "SPI_connect failed");
-	row_cxt = AllocSetContextCreate(caller, "paxos snapshot rows", ALLOCSET_DEFAULT_SIZES);
-	portal = part->done ? NULL : cursor_of(part);
-	if (part->as_text)
-		appendStringInfoChar(&out, PAXOS_TEXT_PIECE);
-	while (!part->done && out.len < PIECE_BYTES)
-	{
-		MemoryContext old;
-
-		/* One by one: how large a row is is known when it is written. */
-		CHECK_FOR_INTERRUPTS();
-		SPI_cursor_fetch(portal, true, 1);
-		if (SPI_processed == 0)
-		{
-			SPI_cursor_close(portal);
-			part->done = true;
-			break;
-		}
-		old = MemoryContextSwitchTo(row_cxt);
-		write_row(&out, part, SPI_tuptable->vals[0], SPI_tuptable->tupdesc);
-		MemoryContextSwitchTo(old);
-		MemoryContextReset(row_cxt);
-		SPI_freetuptable(SPI_tuptable);
-		rows++;
-	}
-	SPI_finish();
-	MemoryContextDelete(row_cxt);
+	result[1] = PointerGetDatum(paxos_rows_next(((Part *) list_nth(parts, n))->rows, &rows));
+	result[0] = Int64GetDatum(rows);
+	result_nulls[1] = rows == 0;
 	if (kept_slot != 0)
 		hold_log();
-
-	result[0] = Int64GetDatum(rows);
-	if (rows > 0)
-	{
-		SET_VARSIZE(out.data, out.len);
-		result[1] = PointerGetDatum(out.data);
-		result_nulls[1] = false;
-	}
 	return HeapTupleGetDatum(heap_form_tuple(BlessTupleDesc(result_desc), result, result_nulls));
 }

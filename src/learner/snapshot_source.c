@@ -6,7 +6,7 @@
  * Owns: the connection, and the piece of rows that has just come.  Not its business: what
  * becomes of them here (learner/snapshot_load.c).
  *
- * The other node keeps its tables as they are from paxos_source_open() until the connection is
+ * The other node has the rows of one slot from paxos_source_open() until the connection is
  * closed, because its transaction ends with that.
  *
  * State: one connection at most, of the learner.  An error leaves it open, and
@@ -16,6 +16,8 @@
 
 #include "access/table.h"
 #include "access/xact.h"
+#include "catalog/index.h"
+#include "catalog/indexing.h"
 #include "catalog/pg_type.h"
 #include "commands/copy.h"
 #include "mb/pg_wchar.h"
@@ -28,6 +30,8 @@
 #include "utils/builtins.h"
 #include "utils/fmgroids.h"
 #include "utils/memutils.h"
+#include "utils/rel.h"
+#include "utils/syscache.h"
 #include "utils/uuid.h"
 
 #include "acceptor/address.h"
@@ -35,6 +39,7 @@
 #include "acceptor/failure_report.h"
 #include "acceptor/log.h"
 #include "acceptor/node.h"
+#include "base/compat.h"
 #include "base/settings.h"
 #include "base/shmem.h"
 #include "base/version.h"
@@ -45,8 +50,11 @@
 #include "net/connection.h"
 #include "tables/object.h"
 
-#define OPEN_TIMEOUT_MS 60000
-#define PIECE_TIMEOUT_MS 60000
+/* A source is given up if nothing at all has come from it for so long. */
+#define SILENCE_MS 60000
+
+/* From this size of its first piece on, the keys of a table are indexed after its rows have come. */
+#define LARGE_BYTES (256 * 1024)
 
 #define BEGIN_SQL "BEGIN ISOLATION LEVEL READ COMMITTED READ ONLY"
 #define OPEN_SQL "SELECT * FROM paxos.snapshot_open($1::uuid, $2::int, $3::int)"
@@ -70,12 +78,12 @@ paxos_source_close(void)
 
 /* Run one statement over there; an error there is one here. */
 static PGresult *
-ask(const char *sql, int n_params, const char *const *params, int format, int timeout_ms)
+ask(const char *sql, int n_params, const char *const *params, int format)
 {
 	char *error = NULL;
 	PGresult *res = paxos_snapshot_log_is_read()
 						? paxos_snapshot_log_next()
-						: paxos_conn_exec(conn, sql, n_params, params, format, timeout_ms, &error);
+						: paxos_conn_exec(conn, sql, n_params, params, format, SILENCE_MS, &error);
 	char *message;
 
 	if (res == NULL)
@@ -103,8 +111,8 @@ try_version(const char **params, int version, char **refusal)
 	PGresult *res;
 
 	params[1] = psprintf("%d", version);
-	PQclear(ask(BEGIN_SQL, 0, NULL, 0, OPEN_TIMEOUT_MS));
-	res = paxos_conn_exec(conn, OPEN_SQL, 3, params, 0, OPEN_TIMEOUT_MS, &error);
+	PQclear(ask(BEGIN_SQL, 0, NULL, 0));
+	res = paxos_conn_exec(conn, OPEN_SQL, 3, params, 0, SILENCE_MS, &error);
 	if (res == NULL)
 		ereport(ERROR, (errcode(ERRCODE_CONNECTION_FAILURE),
 						errmsg("%s", error != NULL ? error : "connection was lost")));
@@ -113,7 +121,7 @@ try_version(const char **params, int version, char **refusal)
 		return res;
 	*refusal = pchomp(PQresultErrorMessage(res));
 	PQclear(res);
-	PQclear(ask("ROLLBACK", 0, NULL, 0, OPEN_TIMEOUT_MS));
+	PQclear(ask("ROLLBACK", 0, NULL, 0));
 	return NULL;
 }
 
@@ -133,6 +141,7 @@ paxos_source_open(const PaxosMember *member)
 							 error != NULL ? error : "could not connect")));
 		return NULL;
 	}
+	paxos_conn_set_patient(conn);
 	params[0] =
 		DatumGetCString(DirectFunctionCall1(uuid_out, UUIDPGetDatum(&paxos_shared->cluster_id)));
 	params[2] = psprintf("%u", paxos_shared->node_id);
@@ -197,7 +206,7 @@ paxos_source_parts(uint64 *bytes_expected)
 	PGresult *res =
 		ask("SELECT part, table_id, schema, schema_owner, name, owner, bytes, "
 			"definition, indexes, grants, afterwards, altered FROM paxos.snapshot_parts()",
-			0, NULL, 0, OPEN_TIMEOUT_MS);
+			0, NULL, 0);
 
 	*bytes_expected = 0;
 	for (int i = 0; i < PQntuples(res); i++)
@@ -228,7 +237,7 @@ paxos_source_objects(void)
 	List *objects = NIL;
 	PGresult *res = ask("SELECT object_id, altered, late, owner, definition, rest"
 						" FROM paxos.snapshot_objects()",
-						0, NULL, 0, OPEN_TIMEOUT_MS);
+						0, NULL, 0);
 
 	for (int i = 0; i < PQntuples(res); i++)
 	{
@@ -287,8 +296,7 @@ next_piece(int part)
 	paxos_source_drop_piece();
 	CHECK_FOR_INTERRUPTS();
 	params[0] = psprintf("%d", part);
-	incoming.piece =
-		ask("SELECT rows, data FROM paxos.snapshot_read($1::int)", 1, params, 1, PIECE_TIMEOUT_MS);
+	incoming.piece = ask("SELECT rows, data FROM paxos.snapshot_read($1::int)", 1, params, 1);
 	if (PQgetisnull(incoming.piece, 0, 1))
 		return false;
 	incoming.run[1].at = PQgetvalue(incoming.piece, 0, 1);
@@ -350,6 +358,36 @@ copy_piece(Relation rel, bool frozen)
 	free_parsestate(pstate);
 }
 
+/*
+ * CREATE TABLE has made the indexes of keys.  Building one from sorted rows is much faster than inserting into it, so
+ * they are marked as not ready, which makes COPY skip them.  REINDEX checks the keys, and removes the marks.
+ */
+static List *
+suspend_keys(Relation rel)
+{
+	Relation catalog = table_open(IndexRelationId, RowExclusiveLock);
+	List *suspended = NIL;
+	ListCell *lc;
+
+	foreach (lc, RelationGetIndexList(rel))
+	{
+		HeapTuple row = SearchSysCacheCopy1(INDEXRELID, ObjectIdGetDatum(lfirst_oid(lc)));
+		Form_pg_index index;
+
+		if (!HeapTupleIsValid(row))
+			elog(ERROR, "cache lookup failed for index %u", lfirst_oid(lc));
+		index = (Form_pg_index) GETSTRUCT(row);
+		if (!index->indisunique)
+			continue;
+		index->indisvalid = index->indisready = false;
+		CatalogTupleUpdate(catalog, &row->t_self, row);
+		suspended = lappend_oid(suspended, lfirst_oid(lc));
+	}
+	table_close(catalog, RowExclusiveLock);
+	CommandCounterIncrement();
+	return suspended;
+}
+
 /* Fill an empty relation with the rows of a part. */
 void
 paxos_source_copy_rows(Oid relid, const PaxosSourcePart *part, bool frozen)
@@ -357,9 +395,14 @@ paxos_source_copy_rows(Oid relid, const PaxosSourcePart *part, bool frozen)
 	Relation rel = table_open(relid, RowExclusiveLock);
 	MemoryContext cxt =
 		AllocSetContextCreate(CurrentMemoryContext, "paxos snapshot piece", ALLOCSET_DEFAULT_SIZES);
+	bool more = next_piece(part->number);
+	bool is_large = incoming.run[1].left >= LARGE_BYTES;
+	List *suspended =
+		is_large && part->definition != NULL && RelationIsPermanent(rel) ? suspend_keys(rel) : NIL;
 	MemoryContext old = MemoryContextSwitchTo(cxt);
+	ListCell *lc;
 
-	while (next_piece(part->number))
+	for (; more; more = next_piece(part->number))
 	{
 		copy_piece(rel, frozen);
 		MemoryContextReset(cxt);
@@ -369,6 +412,11 @@ paxos_source_copy_rows(Oid relid, const PaxosSourcePart *part, bool frozen)
 	MemoryContextDelete(cxt);
 	table_close(rel, NoLock);
 	CommandCounterIncrement();
+	foreach (lc, suspended)
+	{
+		PaxosReindexIndex(lfirst_oid(lc));
+		CommandCounterIncrement();
+	}
 }
 
 /*
@@ -447,7 +495,7 @@ paxos_source_told_removed(void)
 		params[2] = psprintf("%u", paxos_shared->node_id);
 		res = paxos_conn_exec(conn,
 							  "SELECT refusal FROM paxos.pre_vote($1::uuid, $2::int, $3::int, 0)",
-							  3, params, 0, OPEN_TIMEOUT_MS, &error);
+							  3, params, 0, SILENCE_MS, &error);
 		removed = res != NULL && PQresultStatus(res) == PGRES_TUPLES_OK && PQntuples(res) == 1 &&
 				  atoi(PQgetvalue(res, 0, 0)) == PX_REFUSED_REMOVED;
 		PQclear(res);

@@ -16,8 +16,8 @@
 #include "command/value_text.h"
 #include "learner/snapshot_text.h"
 
-static bool
-has_binary_form(Oid type)
+bool
+paxos_snapshot_has_binary_form(Oid type)
 {
 	Oid element;
 
@@ -52,17 +52,6 @@ has_binary_form(Oid type)
 		default:
 			return type_is_enum(type);
 	}
-}
-
-bool
-paxos_snapshot_needs_text(TupleDesc desc)
-{
-	for (int i = 0; i < desc->natts; i++)
-	{
-		if (!has_binary_form(TupleDescAttr(desc, i)->atttypid))
-			return true;
-	}
-	return false;
 }
 
 /* No server encoding has ASCII bytes inside a multibyte character. */

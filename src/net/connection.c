@@ -47,6 +47,8 @@ struct PaxosConn
 	bool lost;        /* nothing more can be sent or read */
 	bool counted;     /* AcquireExternalFD() was called */
 	bool session;
+	bool patient;
+	px_usec heard_us; /* when its socket was last ready */
 };
 
 static PaxosConn *open_conns = NULL;
@@ -96,6 +98,12 @@ void
 paxos_conn_set_session(PaxosConn *c, bool session)
 {
 	c->session = session;
+}
+
+void
+paxos_conn_set_patient(PaxosConn *c)
+{
+	c->patient = true;
 }
 
 PGconn *
@@ -189,6 +197,8 @@ sleep_on(PaxosConn *const *conns, int n, long timeout_ms)
 			c->logged_in = true;
 		else if (!PQconsumeInput(c->pg) && PQisBusy(c->pg))
 			c->lost = true;
+		else
+			c->heard_us = paxos_now_us();
 	}
 	pfree(events);
 	CHECK_FOR_INTERRUPTS();
@@ -394,8 +404,12 @@ paxos_conn_exec(PaxosConn *c, const char *sql, int n_params, const char *const *
 
 	if (!paxos_conn_send(c, sql, n_params, params, result_format, error))
 		return NULL;
-	if (paxos_conn_wait(&c, 1, deadline) >= 0)
-		return paxos_conn_result(c, error);
+	do
+	{
+		if (paxos_conn_wait(&c, 1, deadline) >= 0)
+			return paxos_conn_result(c, error);
+		deadline = c->heard_us + (px_usec) timeout_ms * 1000;
+	} while (c->patient && deadline > paxos_now_us());
 	*error = psprintf("no answer within %d ms", timeout_ms);
 	give_up(c);
 	return NULL;

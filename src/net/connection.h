@@ -59,6 +59,9 @@ extern void paxos_conn_close(PaxosConn *c);
 /* Changes 'session' of a connection that is open. */
 extern void paxos_conn_set_session(PaxosConn *c, bool session);
 
+/* From now on, the timeout of paxos_conn_exec() begins anew whenever something arrives. */
+extern void paxos_conn_set_patient(PaxosConn *c);
+
 /* For a caller that sends and receives by itself.  It is in nonblocking mode. */
 extern PGconn *paxos_conn_libpq(PaxosConn *c);
 

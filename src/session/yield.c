@@ -16,7 +16,7 @@
  * would never find a busy table so, however many are ended.)  Sessions that wait for the log hold no
  * lock on a consensus table (session/queue.h), so none of them is hit.  What cannot
  * be ended, a prepared transaction, makes an error of the surroundings: the slot
- * is tried again, with an alarm.
+ * is tried again, with an alarm.  The sender of a snapshot is waited for (session/sender_locks.c).
  *
  * The learner and parallel apply workers call this, and session/unblock.c on the learner's behalf.  No state.
  */
@@ -50,6 +50,7 @@
 #include "session/doomed.h"
 #include "session/lock_bypass.h"
 #include "session/row_handover.h"
+#include "session/sender_locks.h"
 #include "session/terminate.h"
 #include "session/wake.h"
 #include "session/yield.h"
@@ -162,7 +163,7 @@ signal_in_the_way(int waiter, const LOCKTAG *tag, LOCKMODE mode, TransactionId x
 			if ((held->holdMask & LOCKBIT_ON(m)) != 0 || held->waitLockMode == m)
 				conflicts = DoLockModesConflict(m, mode);
 		}
-		if (!conflicts)
+		if (!conflicts || paxos_sender_gives_way(data, held))
 			continue;
 
 		/* a parallel worker's leader is the one to tell */
@@ -214,8 +215,8 @@ paxos_signal_in_the_way_of(const LockInstanceData *request, PaxosSignalChoice ch
  * Stand in the queue for a lock for so long.  The way out of it is the error of lock_timeout, hence
  * the subtransaction; a lock obtained goes to the outer one.
  */
-static bool
-lock_in_time(const LOCKTAG *tag, LOCKMODE mode, int ms)
+bool
+paxos_lock_in_time(const LOCKTAG *tag, LOCKMODE mode, int ms)
 {
 	MemoryContext context = CurrentMemoryContext;
 	ResourceOwner owner = CurrentResourceOwner;
@@ -283,8 +284,13 @@ clear_the_way(LOCKTAG tag, LOCKMODE mode, TransactionId xid)
 
 		if (tag.locktag_type == LOCKTAG_RELATION)
 			paxos_bypass_request();
-		if (object && lock_in_time(&tag, mode, (int) wait_ms))
+		if (object && paxos_lock_in_time(&tag, mode, (int) wait_ms))
 			break;
+		if (paxos_sender_blocks(&tag, mode))
+		{
+			began = GetCurrentTimestamp();
+			continue;
+		}
 
 		patient = !paxos_patience_over(&patience, (px_usec) wait_ms * 1000,
 									   (px_usec) paxos_yield_timeout_ms * 2000);
@@ -343,7 +349,7 @@ lock_session_table(Oid relid, LOCKMODE mode)
 
 	SET_LOCKTAG_RELATION(tag, MyDatabaseId, relid);
 	LockDatabaseObject(RelationRelationId, relid, 0, ExclusiveLock);
-	while (!lock_in_time(&tag, mode, BRIEF_QUEUE_MS))
+	while (!paxos_lock_in_time(&tag, mode, BRIEF_QUEUE_MS))
 		WaitForLockers(tag, mode, false);
 
 	/* The lock now belongs to the transaction.  Pass it to the statement, which is going to release it. */

@@ -38,6 +38,9 @@ extern void paxos_clear_row_locks(TupleTableSlot *row, LockTupleMode mode);
 /* Learner only: end the local transaction xid (the same way), and see it gone. */
 extern void paxos_end_transaction_in_the_way(TransactionId xid);
 
+/* Waits in the lock's queue for so long at most, and disturbs nobody.  The lock goes to the current (sub)transaction. */
+extern bool paxos_lock_in_time(const LOCKTAG *tag, LOCKMODE mode, int ms);
+
 /* Returns the signal for the session 'proc', which holds or requests a conflicting lock; or 0 to leave it alone. */
 typedef int (*PaxosSignalChoice)(const LockInstanceData *lock, const PGPROC *proc, void *arg);
 

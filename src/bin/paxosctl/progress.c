@@ -17,6 +17,9 @@
 
 #define BAR_WIDTH 24
 
+/* So many log entries are left to the final barrier, which has a timeout. */
+#define SMALL_LAG 1000
+
 #define PROGRESS_QUERY                                                                        \
 	"SELECT s.state, s.why, s.voter, s.applied, s.lag_slots, s.leader, p.state AS snapshot, " \
 	"p.tables, p.tables_done, p.bytes, p.bytes_expected, pg_size_pretty(p.bytes) AS size, "   \
@@ -64,11 +67,25 @@ draw_bar(const PGresult *row, bool done)
 			size != NULL ? size : "0 bytes", done ? "done" : phase(row));
 }
 
+/*
+ * No counter moves while tables are described, or an index is built.  The server gives up a source that is silent, and a
+ * lock that it does not get, so an attempt that lasts is at work.
+ */
+static bool
+is_loading(const PGresult *row)
+{
+	const char *snapshot = field(row, 0, "snapshot");
+
+	return equal(snapshot, "asking") || equal(snapshot, "copying") || equal(snapshot, "finishing");
+}
+
 static bool
 is_caught_up(const PGresult *row, bool voter)
 {
 	return equal(field(row, 0, "state"), "member") && field(row, 0, "leader") != NULL &&
-		   field_number(row, 0, "applied") > 0 && (field_is_true(row, 0, "voter") || !voter);
+		   field_number(row, 0, "applied") > 0 &&
+		   (voter ? field_is_true(row, 0, "voter")
+				  : field_number(row, 0, "lag_slots") <= SMALL_LAG);
 }
 
 void
@@ -77,6 +94,7 @@ wait_until_caught_up(bool voter)
 	bool terminal = isatty(STDERR_FILENO);
 	double deadline = seconds_now() + (double) options.timeout;
 	long long furthest = 0;
+	bool was_loading = false;
 	const char *last_phase = NULL;
 	const char *last_error = NULL;
 
@@ -87,6 +105,7 @@ wait_until_caught_up(bool voter)
 		const char *error = field(row, 0, "error");
 		long long position = field_number(row, 0, "bytes") + field_number(row, 0, "applied");
 		bool done = is_caught_up(row, voter);
+		bool overdue;
 
 		if (error != NULL && !equal(error, last_error))
 		{
@@ -100,19 +119,22 @@ wait_until_caught_up(bool voter)
 			draw_bar(row, done);
 		else if (!done && last_error == NULL && phase(row) != last_phase)
 			note("%s", last_phase = phase(row));
-		if (position > furthest || (error == NULL && equal(field(row, 0, "snapshot"), "finishing")))
+		if (position > furthest || (was_loading && equal(field(row, 0, "snapshot"), "loaded")))
+		{
 			deadline = seconds_now() + (double) options.timeout;
-		if (position > furthest)
 			furthest = position;
+		}
+		was_loading = is_loading(row);
+		overdue = seconds_now() > deadline && !was_loading;
 
-		if (terminal && (done || seconds_now() > deadline))
+		if (terminal && (done || overdue))
 			fputc('\n', stderr);
 		if (done)
 			break;
 		if (equal(state, "fenced") || equal(state, "removed"))
 			fail(EXIT_ERROR, field(row, 0, "why"), "Run \"paxosctl doctor\".", "this node was %s",
 				 equal(state, "fenced") ? "quarantined" : "removed");
-		if (seconds_now() > deadline)
+		if (overdue)
 			fail(
 				EXIT_ERROR, last_error,
 				"The node keeps trying.  Run \"paxosctl doctor\", fix the cause, and repeat this command.",
