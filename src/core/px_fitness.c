@@ -6,9 +6,12 @@
  * leader therefore judges every member, itself included, by what it can observe, whatever the cause may be.
  *
  * A node that is silent in either direction for an election timeout is unfit.  Shorter trouble adds up: time in
- * which a node stalls, or lacks what a majority has applied, is its *debt*, and good time repays half as much.
+ * which a node stalls or lags is its *debt*, and good time repays half as much.
  * It is unfit from when the debt reaches the limit until it is repaid.  So a node that works only now and then
  * stays out.  A single incident is *pardoned* as soon as it is over.
+ *
+ * Being behind the majority is normal during a bulk load.  A node *lags* only if its learner also stands still, or if it is
+ * so far behind that its clients would do better elsewhere.
  *
  * Losing a role costs nothing, so less is needed for that: one stall, or answers that are steadily late.
  *
@@ -22,25 +25,37 @@
 #define SLOW_FOR_US(limits) ((limits)->silence_us * 10)
 #define PARDON_EVERY_US(limits) ((limits)->silence_us * 30)
 
-/* A node may be behind for so many times the duration of a large command: it has to catch up afterwards. */
+#define FAR_BEHIND_US(limits) ((limits)->lag_us * 10)
+
+/* It may be further behind by so many times the duration of a large command: it has to catch up afterwards. */
 #define LARGE_COMMAND_FACTOR 3
 
 px_fitness
-px_fitness_presume(px_grade grade, px_usec now)
+px_fitness_presume(px_grade grade, const px_fitness_limits *limits, px_usec now)
 {
 	return (px_fitness){.grade = grade,
 						.answered_at = now,
 						.called_at = px_is_fit(grade) ? now : 0,
-						.least_round_trip_us = UINT64_MAX};
+						.least_round_trip_us = UINT64_MAX,
+						.slow_until = grade == PX_FIT_BUT_SLOW ? now + SLOW_FOR_US(limits) : 0,
+						.debt_us = grade > PX_UNFIT_UNREACHABLE ? limits->lag_us : 0};
 }
 
 void
-px_fitness_progress(px_fitness *f, bool behind, px_usec command_us, px_usec now)
+px_fitness_progress(px_fitness *f, px_slot applied, px_slot lacks, px_usec command_us, px_usec now)
 {
-	if (!behind)
-		f->behind_since = f->longest_command_us = 0;
-	else if (f->behind_since == 0)
-		f->behind_since = now;
+	if (applied != f->applied || command_us > f->command_us)
+		f->advanced_at = now;
+	f->applied = applied;
+	f->command_us = command_us;
+	if (lacks == 0)
+		f->mark_at = f->longest_command_us = 0;
+	else if (f->mark_at == 0 || applied >= f->mark)
+	{
+		f->last_mark_us = f->mark_at != 0 ? now - f->mark_at : 0;
+		f->mark_at = now;
+		f->mark = lacks;
+	}
 	f->longest_command_us = px_max64(f->longest_command_us, command_us);
 }
 
@@ -80,11 +95,17 @@ px_fitness_excuse(px_fitness *f, px_usec late_us, px_usec now)
 }
 
 static bool
-lags(const px_fitness *f, px_usec now)
+lags(const px_fitness *f, const px_fitness_limits *limits, px_usec now)
 {
-	px_usec allowed_us = px_is_fit(f->grade) ? LARGE_COMMAND_FACTOR * f->longest_command_us : 0;
+	px_usec behind_us = px_max64(f->last_mark_us, now - f->mark_at);
 
-	return f->behind_since != 0 && now >= f->behind_since + allowed_us;
+	if (f->mark_at == 0)
+		return false;
+	if (f->answered_at > f->advanced_at + STALL_US(limits))
+		return true;
+	if (!px_is_fit(f->grade))
+		return f->last_mark_us == 0 || behind_us > limits->lag_us;
+	return behind_us > FAR_BEHIND_US(limits) + LARGE_COMMAND_FACTOR * f->longest_command_us;
 }
 
 /* For an unfit node that works at the moment. */
@@ -106,14 +127,15 @@ px_fitness_judge(px_fitness *f, const px_fitness_limits *limits, bool needed, px
 {
 	px_usec silent_us = now - px_min64(now, px_min64(f->answered_at, f->called_at));
 	bool stalls = silent_us > STALL_US(limits);
-	bool troubled = stalls || lags(f, now);
+	bool troubled = stalls || lags(f, limits, now);
 	bool lenient = needed || limits->lag_us == 0;
 	bool fit;
 
 	f->debt_us =
 		troubled ? f->debt_us + elapsed_us : f->debt_us - px_min64(f->debt_us, elapsed_us / 2);
 	f->debt_us = px_min64(f->debt_us, limits->lag_us);
-	if (limits->lag_us != 0 && (stalls || f->delay_us > SLOW_DELAY_US(limits)))
+	if (limits->lag_us != 0 && f->grade != PX_UNFIT_UNREACHABLE &&
+		(stalls || f->delay_us > SLOW_DELAY_US(limits)))
 		f->slow_until = now + SLOW_FOR_US(limits);
 
 	if (!f->connected || silent_us > limits->silence_us)
@@ -128,7 +150,7 @@ px_fitness_judge(px_fitness *f, const px_fitness_limits *limits, bool needed, px
 
 	if (fit)
 		f->grade = now < f->slow_until ? PX_FIT_BUT_SLOW : PX_FIT;
-	else if (!stalls && lags(f, now))
+	else if (!stalls && lags(f, limits, now))
 		f->grade = PX_UNFIT_LAGGING;
 	else if (px_is_fit(f->grade))
 		f->grade = PX_UNFIT_STALLING;

@@ -40,8 +40,14 @@ typedef struct px_fitness
 	px_usec answered_at; /* on the leader's connection */
 	px_usec called_at;   /* on its own */
 
-	px_usec behind_since;       /* 0: it has applied what was asked of it */
-	px_usec longest_command_us; /* since then */
+	px_slot applied; /* these two as it last reported them */
+	px_usec command_us;
+	px_usec advanced_at; /* when either of them last changed */
+	px_usec mark_at;     /* it has lacked slot 'mark' since then; 0: it is not behind */
+	px_slot mark;
+	px_usec last_mark_us;       /* how long it took to reach the previous mark; 0: there was none */
+	px_usec longest_command_us; /* while it has been behind */
+
 	px_usec least_round_trip_us;
 	px_usec delay_us; /* the recent average above that */
 	px_usec slow_until;
@@ -50,10 +56,14 @@ typedef struct px_fitness
 } px_fitness;
 
 /* A node of which nothing but this grade is known. */
-extern px_fitness px_fitness_presume(px_grade grade, px_usec now);
+extern px_fitness px_fitness_presume(px_grade grade, const px_fitness_limits *limits, px_usec now);
 
-/* 'command_us' is how long its learner has been working on its current command. */
-extern void px_fitness_progress(px_fitness *f, bool behind, px_usec command_us, px_usec now);
+/*
+ * 'lacks' is a slot that a majority has applied, or 0 if the node is not behind.  'command_us' is how long its learner
+ * has been working on its current command.
+ */
+extern void px_fitness_progress(px_fitness *f, px_slot applied, px_slot lacks, px_usec command_us,
+								px_usec now);
 extern void px_fitness_round_trip(px_fitness *f, const px_fitness_limits *limits, px_usec took_us);
 
 /* The leader has run so much later than it meant to.  That counts against itself, and excuses the others. */
@@ -79,6 +89,7 @@ typedef struct px_roster
 	px_node self;
 	px_usec
 		valid_until; /* from then on this node must take itself for unreachable; 0: nobody is judged */
+	px_slot required; /* a node that lacks this slot is behind */
 	int n;
 	px_rating ratings[PX_MAX_MEMBERS];
 } px_roster;

@@ -71,8 +71,8 @@ update_peers(px_lock_appointer *a, const px_lock_view *view, px_usec now)
 		const px_lock_peer *known = find_peer(a, node);
 
 		if (known == NULL)
-			peers[n++] = (px_lock_peer){.node = node,
-										.fitness = px_fitness_presume(PX_UNFIT_UNREACHABLE, now)};
+			peers[n++] = (px_lock_peer){
+				.node = node, .fitness = px_fitness_presume(PX_UNFIT_UNREACHABLE, &a->limits, now)};
 		else if (node != a->self)
 			peers[n++] = *known;
 	}
@@ -94,18 +94,22 @@ px_lock_appointer_begin(px_lock_appointer *a, const px_lock_view *view, const px
 	/* The silence that has caused the election counts.  It has begun by the time of the next appointment. */
 	px_usec silent_since = px_min64(now, told_at + 2 * px_lock_view_interval_us(view));
 
-	*a = (px_lock_appointer){
-		.self = roster->self, .ballot = view->ballot, .ticked_at = now, .n_peers = 1};
-	a->peers[0] = (px_lock_peer){.node = a->self, .fitness = px_fitness_presume(PX_FIT, now)};
+	*a = (px_lock_appointer){.self = roster->self,
+							 .ballot = view->ballot,
+							 .limits = {view->timeout_us, view->lag_us},
+							 .ticked_at = now,
+							 .sampled = roster->required,
+							 .n_peers = 1};
+	a->peers[0] =
+		(px_lock_peer){.node = a->self, .fitness = px_fitness_presume(PX_FIT, &a->limits, now)};
 	update_peers(a, view, now);
 	for (int i = 1; i < a->n_peers; i++)
 	{
 		px_lock_peer *peer = &a->peers[i];
 		px_grade grade = px_roster_get(roster, peer->node, now).grade;
 
-		peer->fitness = px_fitness_presume(grade, peer->node == former ? silent_since : now);
-		if (grade > PX_UNFIT_UNREACHABLE)
-			peer->fitness.debt_us = view->lag_us;
+		peer->fitness =
+			px_fitness_presume(grade, &a->limits, peer->node == former ? silent_since : now);
 	}
 }
 
@@ -143,10 +147,10 @@ px_lock_appointer_hear(px_lock_appointer *a, px_node from, const px_lock_message
 		px_fitness_round_trip(&peer->fitness, &a->limits, now - m->lock.key);
 	peer->read_at = m->lock.key != 0 ? m->lock.key : now;
 	peer->flags = m->lock.flags;
-	peer->applied = m->lock.slot;
 	peer->fitness.answered_at = now;
-	peer->fitness.informed = from == a->self || (current && !peer->member);
-	px_fitness_progress(&peer->fitness, (m->lock.flags & PX_LOCK_STATUS_BEHIND) != 0,
+	peer->fitness.informed = current;
+	px_fitness_progress(&peer->fitness, m->lock.slot,
+						(m->lock.flags & PX_LOCK_STATUS_BEHIND) != 0 ? a->required : 0,
 						(px_usec) m->lock.owner * 1000, now);
 }
 
@@ -163,9 +167,9 @@ sample_progress(px_lock_appointer *a, int majority, px_usec now)
 		int n = 0;
 
 		for (int j = 0; j < a->n_peers; j++)
-			n += a->peers[j].voter && a->peers[j].applied >= a->peers[i].applied;
+			n += a->peers[j].voter && a->peers[j].fitness.applied >= a->peers[i].fitness.applied;
 		if (n >= majority)
-			a->sampled = px_max64(a->sampled, a->peers[i].applied);
+			a->sampled = px_max64(a->sampled, a->peers[i].fitness.applied);
 	}
 }
 

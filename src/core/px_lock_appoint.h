@@ -94,12 +94,11 @@ typedef struct px_lock_peer
 	bool voter;
 	bool member; /* of the current epoch */
 	bool next_member;
-	uint8_t flags;     /* of its last status */
-	uint64_t instance; /* 0: not heard yet */
-	px_usec call_time; /* by its own clock */
-	px_usec fit_at;    /* when it was last judged fit */
-	px_usec read_at;   /* it has read the appointment of that time */
-	px_slot applied;
+	uint8_t flags;            /* of its last status */
+	uint64_t instance;        /* 0: not heard yet */
+	px_usec call_time;        /* by its own clock */
+	px_usec fit_at;           /* when it was last judged fit */
+	px_usec read_at;          /* it has read the appointment of that time */
 	uint32_t requests;        /* as it last reported them */
 	uint32_t requests_before; /* when the current window began */
 	px_fitness fitness;

@@ -690,6 +690,7 @@ take_appointment(px_locks *l, px_node leader, const px_lock_message *m)
 		hear_rating(l, l->self, PX_UNFIT_UNREACHABLE);
 	l->roster.n = l->next_roster.n;
 	memcpy(l->roster.ratings, l->next_roster.ratings, sizeof(l->roster.ratings));
+	l->roster.required = m->lock.slot;
 	l->appointed_by = leader;
 	l->appointed_at = l->now;
 

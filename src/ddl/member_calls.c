@@ -147,8 +147,7 @@ static bool
 is_silent(const PaxosMemberCall *call)
 {
 	return call->member->node != paxos_shared->node_id &&
-		   paxos_now_us() > call->sent_us + paxos_bypass_silence_us() &&
-		   !paxos_bypass_node_responds(call->member->node);
+		   paxos_bypass_gives_up(call->member->node, call->sent_us, paxos_bypass_silence_us());
 }
 
 PaxosMemberCall *

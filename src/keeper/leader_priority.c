@@ -203,7 +203,7 @@ paxos_prefer(void)
 	}
 	if (due == 0)
 		due = now + pause_us;
-	if (leader == 0 || !voter || !paxos_is_fit(self) || now < due ||
+	if (leader == 0 || !voter || paxos_grade(self) != PX_FIT || now < due ||
 		(leader == asked && leading >= asked_leading && priority <= asked_priority &&
 		 now < due + ASK_AGAIN_US) ||
 		(shares && !take_turn(now)))

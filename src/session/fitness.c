@@ -35,9 +35,6 @@
 #define POLL_MS 20
 #define PULSE_MS 100
 
-/* A transaction of small commands ends within so many pulses (learner/slots.c). */
-#define ORDINARY_PULSES 2
-
 typedef struct Shared
 {
 	slock_t mutex; /* protects the roster */
@@ -193,7 +190,7 @@ paxos_fitness_await(px_usec grace_us)
 static void
 pulse(void)
 {
-	if (!proc_exit_inprogress && MyProc->waitLock == NULL)
+	if (!proc_exit_inprogress && MyProc->waitLock == NULL && !MyProc->lwWaiting)
 		shared->pulses++;
 }
 
@@ -217,7 +214,5 @@ paxos_fitness_work_end(void)
 px_usec
 paxos_fitness_command_us(void)
 {
-	int pulses = shared->pulses;
-
-	return pulses > ORDINARY_PULSES ? (px_usec) pulses * PULSE_MS * 1000 : 0;
+	return (px_usec) shared->pulses * PULSE_MS * 1000;
 }

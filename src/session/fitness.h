@@ -38,7 +38,7 @@ extern void paxos_fitness_work_end(void);
 
 /* ---- the lock manager, which carries the messages ---- */
 
-/* For how long the learner has been working on one large command; otherwise 0. */
+/* For how long the learner has been working on its current transaction. */
 extern px_usec paxos_fitness_command_us(void);
 extern bool paxos_fitness_take_wanted(void);
 extern void paxos_fitness_publish(const px_roster *roster);

@@ -23,6 +23,7 @@
 #include "base/settings.h"
 #include "base/shmem.h"
 #include "base/version.h"
+#include "session/fitness.h"
 #include "writeset/capture.h"
 #include "writeset/parallel_apply.h"
 
@@ -89,7 +90,7 @@ poll_member(px_job_member *member, const PaxosAnnouncement *announced)
 						errhint("The server log of that node has the reason.")));
 	if (ask)
 		paxos_job_request(member->node, announced);
-	return waits;
+	return waits && (paxos_parallel_apply_required || paxos_is_fit(member->node));
 }
 
 void

@@ -49,6 +49,8 @@ typedef enum Fault
 	STOPS_APPLYING,
 	APPLIES_RARELY,
 	LARGE_COMMAND,
+	TRAILS,
+	FALLS_BEHIND,
 	N_FAULTS,
 	NO_FAULT
 } Fault;
@@ -56,7 +58,8 @@ typedef enum Fault
 static const char *const fault_names[N_FAULTS] = {
 	"cannot log in", "joins",          "refuses logins", "sends nothing",
 	"is cut off",    "crashes",        "hangs",          "stalls",
-	"is throttled",  "stops applying", "applies rarely", "applies a large command"};
+	"is throttled",  "stops applying", "applies rarely", "applies a large command",
+	"trails",        "falls behind"};
 
 typedef struct Message
 {
@@ -141,6 +144,7 @@ static struct
 static Queue queues[NODES + 1][NODES + 1]
 				   [2]; /* by who has connected, to whom, and is it for replies */
 static px_range_command commands[MOST_SLOTS]; /* without an action for a write set */
+static px_usec chosen_at[MOST_SLOTS];
 static void *memory[NODES + 1];
 
 static const px_sequence sequence = {
@@ -209,6 +213,12 @@ works(px_node from, px_node to)
 static bool
 applies(px_node n)
 {
+	px_usec since_us = world.now - world.fault_at;
+
+	/* Both work at a third of the speed, the first only until it is two timeouts behind. */
+	if (has(n, TRAILS) || has(n, FALLS_BEHIND))
+		return world.now - chosen_at[world.nodes[n].applied + 1] >=
+			   px_min64(since_us * 2 / 3, has(n, TRAILS) ? 2 * TIMEOUT_US : since_us);
 	if (has(n, APPLIES_RARELY))
 		return now_and_then(TIMEOUT_US);
 	return works(world.leader, n) && !has(n, JOINS) && !has(n, STOPS_APPLYING) &&
@@ -378,6 +388,7 @@ append(Client *c, px_range_command command)
 	c->slot = ++world.last;
 	c->until = world.now + 2 * MS;
 	commands[c->slot] = command;
+	chosen_at[c->slot] = world.now;
 }
 
 static void
@@ -596,6 +607,12 @@ run_for(px_usec duration_us)
 	return fewest;
 }
 
+static bool
+stays_fit(Fault fault)
+{
+	return fault == THROTTLED || fault == LARGE_COMMAND || fault == TRAILS;
+}
+
 static void
 set_up(uint64_t seed, Fault fault)
 {
@@ -611,7 +628,7 @@ set_up(uint64_t seed, Fault fault)
 	world.eager = below(2) == 0;
 
 	/* A node that stays fit may keep a row for as long as it needs. */
-	world.hot_row = below(2) == 0 && fault != THROTTLED && fault != LARGE_COMMAND;
+	world.hot_row = below(2) == 0 && !stays_fit(fault) && fault != FALLS_BEHIND;
 	world.config.n_members = (uint8_t) (n_nodes - (fault == JOINS));
 	for (px_node n = 1; n <= n_nodes; n++)
 	{
@@ -645,10 +662,11 @@ run(uint64_t seed, Fault fault)
 		   "the leader takes a majority for unfit");
 	(void) run_for(LONGEST_PAUSE_US - TIMEOUT_US / 2);
 	expect(2 * run_for(counted_us) >= before, "the rate of a healthy node is halved");
+	if (fault == FALLS_BEHIND)
+		(void) run_for(25 * TIMEOUT_US);
 	EACH_NODE(n)
 	{
-		expect(!runs(n) ||
-				   is_fit(n, world.victim) == (fault == THROTTLED || fault == LARGE_COMMAND),
+		expect(!runs(n) || is_fit(n, world.victim) == stays_fit(fault),
 			   "a node is wrong about the victim's fitness");
 	}
 

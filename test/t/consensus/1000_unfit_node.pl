@@ -14,6 +14,7 @@ $leader->sql(<<'SQL');
 CREATE TABLE t (id serial PRIMARY KEY, n int NOT NULL DEFAULT 0);
 CREATE TABLE locked (id int PRIMARY KEY);
 CREATE TABLE altered (id int PRIMARY KEY);
+CREATE INDEX dropped ON altered (id);
 INSERT INTO t SELECT FROM generate_series(1, 3);
 SQL
 
@@ -47,6 +48,7 @@ $reader->query('BEGIN; TABLE altered');
 my $next = $healthy->session;
 $victim->held_back(sub {
 	$leader->sql('INSERT INTO t DEFAULT VALUES');
+	is($healthy->sql('DROP INDEX CONCURRENTLY dropped'), '', 'a wait for the readers of a node ends when it becomes unfit');
 	is($healthy->sql(increment(1)), 1, 'a node that lags loses its row locks');
 	is($healthy->sql('INSERT INTO locked VALUES (1) RETURNING id'), 1, 'and its table locks');
 	is($healthy->sql('ALTER TABLE altered ADD n int'), '', 'DDL does not wait for it');
