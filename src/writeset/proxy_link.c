@@ -26,6 +26,7 @@
 #include "base/settings.h"
 #include "base/shmem.h"
 #include "net/connection.h"
+#include "net/login.h"
 #include "session/deadlock.h"
 #include "session/lock_bypass.h"
 #include "writeset/proxy_link.h"
@@ -210,16 +211,23 @@ receive(Link *link)
  * ------------------------------------------------------------------
  */
 
+/* A slow login gets no more time, because the locks on the other nodes stop their writers meanwhile. */
 static bool
 connect_link(Link *link)
 {
-	char *error = "cannot enter pipeline mode";
+	char *error = NULL;
+	PaxosConn *conn = paxos_conn_connect(link->member.conninfo, APPLICATION_NAME,
+										 paxos_connect_timeout_ms, &error);
 
-	link->conn = paxos_conn_open_as(link->member.conninfo, APPLICATION_NAME,
-									paxos_connect_timeout_ms, true, &error);
-	if (link->conn != NULL && PQenterPipelineMode(paxos_conn_libpq(link->conn)))
+	if (paxos_conn_wait(&conn, 1, paxos_now_us() + (px_usec) PAXOS_LOGIN_PATIENCE_MS * 1000) >= 0 &&
+		paxos_conn_connected(conn, &error) && PQenterPipelineMode(paxos_conn_libpq(conn)))
+	{
+		paxos_conn_set_session(conn, true);
+		link->conn = conn;
 		return true;
-	leave_out(link, error);
+	}
+	paxos_conn_close(conn);
+	leave_out(link, error != NULL ? error : "could not connect");
 	return false;
 }
 

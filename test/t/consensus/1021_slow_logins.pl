@@ -26,6 +26,13 @@ $n1->sql("SELECT paxos_add_member('${\$new->member_conninfo}')");
 $new->poll_sql('SELECT can_write FROM paxos_health()');
 is($new->sql_after_barrier('TABLE t'), '1|1', 'a new node joins');
 
+$new->conf('pre_auth_delay = 60');
+my $observer = $new->session;
+$new->reload;
+PaxosCluster::poll('the new delay', sub { $observer->query('SHOW pre_auth_delay') eq '1min' });
+ok($n1->try(q{SET statement_timeout = '30s'; SET paxos.table_locks = cluster; BEGIN; LOCK TABLE t; COMMIT})->{ok},
+	'a table lock, which stops writers, does not wait for a slow login');
+
 $new->sigstop;
 is($n1->sql(q{SET statement_timeout = '50s'; SET paxos.statement_timeout = '5s'; SELECT count(row_count) FROM paxos_verify('t')}),
 	3, 'a frozen member is not taken for a slow one');
