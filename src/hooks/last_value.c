@@ -190,7 +190,6 @@ watch_scans(PlanState *node, void *context)
 	return planstate_tree_walker(node, watch_scans, context);
 }
 
-/* A parallel worker reads the relation, which has the end of the range. */
 void
 paxos_last_value_watch(QueryDesc *query)
 {
@@ -203,6 +202,10 @@ paxos_last_value_watch(QueryDesc *query)
 
 		has_sequence |= rte->rtekind == RTE_RELATION && rte->relkind == RELKIND_SEQUENCE;
 	}
-	if (has_sequence && !IsInParallelMode() && paxos_calls_are_replaced() && paxos_ordered_any())
-		(void) watch_scans(query->planstate, NULL);
+	if (!has_sequence || IsInParallelMode() || !paxos_calls_are_replaced() || !paxos_ordered_any())
+		return;
+
+	/* A parallel worker would read the relation, and would not wait.  Any plan can run without workers. */
+	query->plannedstmt->parallelModeNeeded = false;
+	(void) watch_scans(query->planstate, NULL);
 }

@@ -15,6 +15,10 @@ sub draw { my ($count) = @_; return $leader->sql("SELECT max(nextval('s')) FROM 
 is($leader->sql($_), 1, "exact: $_") for @queries;
 is($follower->sql('SELECT i FROM generate_series(1, 40) i WHERE (SELECT true FROM s WHERE last_value = i)'), 1, 'in a subquery');
 is($leader->try("SET ROLE stranger; $_")->{out}, '', "not without privileges: $_") for @queries, q{SELECT pg_sequence_last_value('s')};
+my $parallel = 'SET parallel_setup_cost = 0; SET parallel_tuple_cost = 0; SET min_parallel_table_scan_size = 0';
+is($follower->try("$parallel; SET parallel_leader_participation = $_; $queries[0] UNION ALL $queries[0]")->{out},
+	"1\n1", "in a parallel plan, leader participation $_")
+  for qw(on off);
 
 # This leaves the exact position in the relation.
 $leader->fails('ALTER SEQUENCE s MINVALUE 5 START 5', '22023', qr/\(1\)/, 'new bounds are checked against the exact position');
