@@ -54,8 +54,9 @@ static const struct
 		 "add this server to the recovered cluster."},
 	[PAXOS_ALARM_SPLIT_BRAIN] =
 		{"split brain",
-		 "Keep clients away from those servers, because they may accept writes.  Save the rows that "
-		 "only they have, and call paxos_leave_cluster(force => true) on each."},
+		 "Decide which cluster to keep, because both may accept writes.  Keep clients away from the "
+		 "other, save the rows that only it has, and call paxos_leave_cluster(force => true) on its "
+		 "nodes."},
 	[PAXOS_ALARM_TWIN] =
 		{"twin", "Stop whichever of the two servers is the copy, and never start it again."},
 	[PAXOS_ALARM_STUCK] =
