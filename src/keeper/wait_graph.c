@@ -3,7 +3,8 @@
  *	  Who waits for whom in the whole cluster.
  *
  * A wait for a row, or by a lock proxy, is reported by another node than the session's, and gets its start and
- * its deadlock_timeout from the session's node.
+ * its deadlock_timeout from the session's node.  It ends when the session stops waiting: otherwise the request that
+ * a victim is withdrawing would make a second victim.
  *
  * A wait in paxos.lock is reported as a token, and its blockers are read from this node's copy of the table.  They
  * are leases.  A connection's lease stands for its process.  Any other lease is a party of its own, which waits
@@ -159,6 +160,20 @@ add_unreported_queue_waits(Graph *graph, int64 lease)
 	}
 }
 
+/* While its proxies wait, a session can itself be waiting for the same table on its own node. */
+static bool
+may_wait_locally(const PaxosWaitReport *report, PaxosParty session)
+{
+	ListCell *lc;
+
+	foreach (lc, report->lock_waits)
+	{
+		if (((const PaxosLockWait *) lfirst(lc))->sleeper == session)
+			return true;
+	}
+	return list_member_int(report->missing, (int) paxos_party_node(session));
+}
+
 static void
 add_reported_wait(Graph *graph, PaxosLockWait *wait)
 {
@@ -171,8 +186,9 @@ add_reported_wait(Graph *graph, PaxosLockWait *wait)
 			wait->since = session->since;
 			wait->timeout_ms = session->timeout_ms;
 		}
-		else if (wait->kind == PAXOS_LOCK_KIND_ROW)
-			return; /* the manager has not heard yet that the session has given up */
+		else if (wait->kind == PAXOS_LOCK_KIND_ROW ||
+				 !may_wait_locally(graph->report, wait->waiter))
+			return; /* the manager or proxy has not heard yet that the session has given up */
 	}
 	graph->waits = lappend(graph->waits, wait);
 }

@@ -54,7 +54,10 @@
 /* Lets the request for which this one has stepped back reach the arbiter. */
 #define REQUEUE_PAUSE_MS 10
 
-/* Two transactions that have both used a table, and both want to lock it, would requeue for ever. */
+/*
+ * Two transactions that have both used a table, and both want to lock it, would requeue for ever, by turns.  The one
+ * that came first may do so once more, so that the second fails, as in PostgreSQL.
+ */
 #define MAX_REQUEUES_OF_UPGRADE 2
 
 typedef struct TableLock
@@ -149,11 +152,11 @@ lock_deadline(const TableLock *lock)
 }
 
 static PaxosLockAnswer
-lock_at_arbiter(const TableLock *lock, const px_node *nodes, int n)
+lock_at_arbiter(const TableLock *lock, const px_node *nodes, int n, bool nowait)
 {
 	PaxosLockTarget target = OidIsValid(lock->relid) ? PAXOS_TARGET_ARBITER : PAXOS_TARGET_OBJECT;
-	PaxosLockRequest request = {++last_request, lock->id,     lock->arbiter_mode,
-								target,         lock->nowait, lock->sequence_of};
+	PaxosLockRequest request = {++last_request, lock->id, lock->arbiter_mode,
+								target,         nowait,   lock->sequence_of};
 	LOCKTAG tag;
 
 	paxos_bypass_acquiring(lock->relid, lock->mode, true);
@@ -171,7 +174,7 @@ lock_at_arbiter(const TableLock *lock, const px_node *nodes, int n)
 		tag = paxos_object_lock_tag(lock->id);
 	else
 		PaxosSetArbiterLockTag(tag, lock->relid);
-	return lock_here(&tag, lock->arbiter_mode, lock->nowait);
+	return lock_here(&tag, lock->arbiter_mode, nowait);
 }
 
 /* 'shared': the learner may use the table meanwhile. */
@@ -217,14 +220,19 @@ wait_for_learner(TableLock *lock)
 	lock->shared = false;
 }
 
+/* 'came_first', unless NULL, is set to whether the arbiter lock was free. */
 static PaxosLockAnswer
-acquire(TableLock *lock)
+acquire(TableLock *lock, bool *came_first)
 {
 	px_node nodes[PX_MAX_MEMBERS];
 	int n = paxos_link_members(nodes);
-	PaxosLockAnswer answer = lock_at_arbiter(lock, nodes, n);
+	PaxosLockAnswer answer = lock_at_arbiter(lock, nodes, n, lock->nowait || came_first != NULL);
 	LOCKTAG tag;
 
+	if (came_first != NULL)
+		*came_first = answer != PAXOS_LOCK_BUSY;
+	if (answer == PAXOS_LOCK_BUSY && !lock->nowait)
+		answer = lock_at_arbiter(lock, nodes, n, false);
 	if (answer != PAXOS_LOCK_GRANTED || !OidIsValid(lock->relid))
 		return answer;
 
@@ -264,7 +272,7 @@ remember(const TableLock *wanted)
 
 /* One attempt, in a subtransaction, so that it gets the lock on all nodes or on none. */
 static PaxosLockAnswer
-try_to_acquire(const TableLock *wanted)
+try_to_acquire(const TableLock *wanted, bool *came_first)
 {
 	MemoryContext context = CurrentMemoryContext;
 	ResourceOwner owner = CurrentResourceOwner;
@@ -275,7 +283,7 @@ try_to_acquire(const TableLock *wanted)
 	BeginInternalSubTransaction(NULL);
 	PG_TRY();
 	{
-		answer = acquire(remember(wanted));
+		answer = acquire(remember(wanted), came_first);
 	}
 	PG_CATCH();
 	{
@@ -409,18 +417,21 @@ lock_table(Oid relid, LOCKMODE mode, LOCKMODE arbiter_mode, bool nowait)
 	char *name = get_rel_name(relid);
 	PaxosLockAnswer answer;
 	int requeues = 0;
+	bool came_first = false;
 
 	reclaim(relid);
 	identify(&wanted);
 	if (name == NULL || !paxos_is_lockable(wanted.id) || is_held(&wanted))
 		return;
-	while ((answer = try_to_acquire(&wanted)) == PAXOS_LOCK_REQUEUE)
+	answer = try_to_acquire(&wanted, is_upgrade(relid) ? &came_first : NULL);
+	while (answer == PAXOS_LOCK_REQUEUE)
 	{
-		if (++requeues > MAX_REQUEUES_OF_UPGRADE && is_upgrade(relid))
+		if (++requeues > MAX_REQUEUES_OF_UPGRADE + (came_first ? 1 : 0) && is_upgrade(relid))
 			break;
 		(void) WaitLatch(MyLatch, WL_TIMEOUT | WL_EXIT_ON_PM_DEATH, REQUEUE_PAUSE_MS,
 						 paxos_wait_event(&wait_event, "PaxosTableLock"));
 		CHECK_FOR_INTERRUPTS();
+		answer = try_to_acquire(&wanted, NULL);
 	}
 	if (answer != PAXOS_LOCK_GRANTED)
 		report_refusal(answer, mode, psprintf("relation \"%s\"", name));
@@ -441,7 +452,7 @@ paxos_lock_at_arbiter(int64 key, LOCKMODE mode, const char *what)
 
 	if (is_held(&wanted))
 		return false;
-	answer = try_to_acquire(&wanted);
+	answer = try_to_acquire(&wanted, NULL);
 	if (answer != PAXOS_LOCK_GRANTED)
 		report_refusal(answer, mode, what);
 	return true;

@@ -2,6 +2,7 @@
 use strict;
 use warnings;
 use PaxosCluster;
+use PaxosDeadlock qw(await_checks);
 use PaxosLocks;
 use Test::More;
 
@@ -41,6 +42,25 @@ is(scalar(grep { $_->answer =~ /40P01/ } $s1, $s3), 1, 'a deadlock has one victi
 $_->query('BEGIN; SELECT FROM t') for $s1, $s2;
 $_->ask('LOCK t; COMMIT') for $s1, $s2;
 is(scalar(grep { $_->answer =~ /40P01/ } $s1, $s2), 1, 'so has that of two readers that lock their table');
+
+$_->query('BEGIN; SELECT FROM t') for $s2, $s3;
+$s2->ask('LOCK t; COMMIT');
+await_lock($n2, 't', 'AccessExclusiveLock', 1);
+like($s3->query('LOCK t; COMMIT'), qr/40P01/, 'it is the second of them');
+is($s2->answer, '', 'and the first commits');
+
+# The victim keeps its locks for a while, because its proxy is slow to leave the queue.
+$s1->query(q{BEGIN; SET LOCAL deadlock_timeout = '3s'; SELECT FROM t});
+$s3->query(q{BEGIN; SET LOCAL deadlock_timeout = '10ms'; SELECT FROM u});
+$s3->ask('LOCK t; COMMIT');
+await_checks($n1);
+$s1->ask('LOCK u; COMMIT');
+await_lock($n3, 'u', 'AccessExclusiveLock', 0);
+my @slow = split /\n/, $n3->sql("SELECT pid $proxies AND wait_event = 'relation'");
+kill 'STOP', @slow;
+like($s1->answer, qr/40P01/, 'a victim withdraws its request');
+kill 'CONT', @slow;
+is($s3->answer, '', 'which makes no second victim meanwhile');
 
 # Node 1, the arbiter, hangs while it holds a lock and blocks a request.
 $s1->query('BEGIN; LOCK u; SELECT FROM t');
