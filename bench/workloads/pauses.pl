@@ -4,7 +4,7 @@ use warnings;
 use Availability;
 use AvailabilityRows;
 
-my $BASELINE_SECONDS = 0.3;
+my $WINDOW_SECONDS = 0.3;
 
 my @rows = AvailabilityRows::selected_rows();
 my $run = Availability->new;
@@ -17,7 +17,7 @@ for my $row (@rows)
 		print "| $row->{name} | | | not measured: $why |\n";
 		next;
 	}
-	my $result = $run->run($row, $BASELINE_SECONDS);
+	my $result = $run->run($row, $WINDOW_SECONDS);
 	my $remark = join '; ', map { /(.+)/ } @$result{qw(stall failures)};
 	printf "| %s | %.2f s | %.0f%% | %s |\n", $row->{name}, $result->{pause}, 100 * $result->{rate}, $remark;
 }

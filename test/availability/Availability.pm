@@ -30,6 +30,7 @@ use Time::HiRes qw(usleep);
 
 my $COMMITS = 20;     # what each client must achieve before, during and after a fault
 my $PATIENCE = 40;    # seconds
+my $LONGEST_PERIOD = 1.8;    # covers a period of each fault that repeats
 my $ACCOUNTS = 1000;
 my $TELLERS = 10;
 
@@ -283,15 +284,16 @@ sub why_impossible
 #   stall     why commits did not continue during the fault, or ''
 #   failures  the transactions of healthy nodes that should not have failed, as text
 #   pause     the longest time without a commit on a healthy node, until the victim has recovered
-#   rate      the commit rate of the healthy nodes during the fault, without the longest pause, divided by that before
-# Dies if the cluster does not recover.  'baseline' is the least number of seconds before the fault.
+#   rate      the commit rate of the healthy nodes once a lasting fault has settled, or else from the beginning without
+#             the longest pause, divided by the rate before
+# Dies if the cluster does not recover.  Rates are measured for 'window' seconds more than the test needs.
 sub run
 {
-	my ($self, $row, $baseline) = @_;
+	my ($self, $row, $window) = @_;
 	$self->{victim_id} = $self->victim->sql('SELECT node_id FROM paxos.status');
 	$self->assign_roles($row->{role});
 	my %at = (start => now());
-	$self->await_commits('before the fault', $at{start} + ($baseline // 0), $self->members);
+	$self->await_commits('before the fault', $at{start} + $window, $self->members);
 
 	$at{fault} = now();
 	my $stall = eval {
@@ -300,6 +302,11 @@ sub run
 		$row->{then}->($self) if $row->{then};
 		$self->await_independence($at{struck}, $row->{step}) if $row->{step};
 		$self->await_commits('during the fault', max(now(), $at{struck} + $row->{lasts}), $self->healthy);
+		if ($window && $row->{lasts})
+		{
+			$at{settled} = now();
+			$self->await('the end of the window', sub { now() > $at{settled} + ($row->{repeats} ? $LONGEST_PERIOD : $window) });
+		}
 		1;
 	} ? '' : $@;
 	$at{repair} = now();
@@ -337,13 +344,14 @@ sub commit_times
 }
 
 sub longest_gap { my (@times) = @_; return max map { $times[$_] - $times[ $_ - 1 ] } 1 .. $#times; }
-sub rate { my (@times) = @_; return @times == 2 ? 0 : (@times - 2) / ($times[-1] - $times[0] - longest_gap(@times)); }
+sub rate { my ($pause, @times) = @_; return @times == 2 ? 0 : (@times - 2) / ($times[-1] - $times[0] - $pause); }
 
 sub figures
 {
 	my ($at, @clients) = @_;
 	my $pause = max map { longest_gap(commit_times(@$at{qw(fault end)}, $_)) } @clients;
-	return ($pause, rate(commit_times(@$at{qw(fault repair)}, @clients)) / rate(commit_times(@$at{qw(start fault)}, @clients)));
+	my @during = commit_times($at->{settled} // $at->{fault}, $at->{repair}, @clients);
+	return ($pause, rate($at->{settled} ? 0 : longest_gap(@during), @during) / rate(0, commit_times(@$at{qw(start fault)}, @clients)));
 }
 
 # The transactions of all rows whose outcome, as their client was told it, disagrees with the history table.

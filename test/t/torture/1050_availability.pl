@@ -25,10 +25,10 @@ for my $row (@rows)
 		my $why = $run->why_impossible($row);
 		skip("$row->{name}: $why", 2) if $why;
 		note(scalar gmtime, " $row->{name}");
-		my $result = $run->run($row);
+		my $result = $run->run($row, 0);
 		is($result->{stall}, '', "$row->{name}: commits continue");
 		is($result->{failures}, '', "$row->{name}: no transaction fails");
-		note(sprintf 'longest pause %.2f s, rate %.2f', @$result{qw(pause rate)});
+		note(sprintf 'longest pause %.2f s', $result->{pause});
 	}
 }
 
