@@ -14,7 +14,7 @@ use File::Basename qw(dirname);
 use lib dirname(__FILE__) . '/../torture';
 use TortureGround;
 
-my $on_loopback;
+my ($on_loopback, @mounts);
 
 BEGIN
 {
@@ -81,6 +81,7 @@ sub new
 	my $cluster = $ground->{cluster} = PaxosCluster->new(
 		nodes => 4, form => 0, fsync => 1, impatient => 1, ground => $ground, relay => $on_loopback, prepare => \&prepare_server,
 		conf => "shared_preload_libraries = 'paxos_ext, $bin/failing.so'\nmax_connections = 50\nrecovery_init_sync_method = syncfs\npaxos.trace = roles");
+	@mounts = map { $_->{mount} // () } values %{ $ground->{nodes} };
 	my $self = bless { cluster => $cluster, ground => $ground, clients => [], outcomes => {} }, $class;
 	$self->{nemesis} = Nemesis->new(cluster => $cluster, ground => $ground, seed => 1, seconds => 0, log => sub { });
 
@@ -90,6 +91,13 @@ sub new
 	$cluster->await_equal($self->members);
 	$ground->settle;
 	return $self;
+}
+
+# Runs before PaxosCluster removes its directories.
+END
+{
+	local $? = 0;
+	TortureGround::run_quietly('umount', '--lazy', @mounts) if @mounts;
 }
 
 sub prepare_server

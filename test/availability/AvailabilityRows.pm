@@ -62,8 +62,7 @@ my @FAULTS = (
 	{ name => 'slow logins', begin => \&delay_logins, end => sub { set_login_delay(@_, 0) }, as => ['follower'], lasts => 0, planned => 1 },
 	{ name => 'apply worker slow', begin => sub { throttle(@_, 'learner') }, end => \&unthrottle, as => ['follower'], step => $STOPPED, repeats => 1 },
 	{ name => 'server slow', begin => \&throttle, end => \&unthrottle, as => \@BOTH, step => $STOPPED, repeats => 1 },
-	{ name => 'server lost', kind => 'kill_server', then => \&replace_lost_server, end => \&undo_replacement, lasts => 0 },
-	{ name => 'diverged', begin => \&diverge, end => \&resync, lasts => 0 });
+	{ name => 'server lost', kind => 'kill_server', then => \&replace_lost_server, end => \&undo_replacement, lasts => 0 });
 
 my @OPERATIONS = (
 	{ name => 'restart', kind => 'restart_fast', as => \@BOTH },
@@ -81,7 +80,8 @@ my @OPERATIONS = (
 	{ name => 'stuck', begin => \&get_stuck, end => \&get_free, lasts => $TIMEOUT },
 	{ name => 'a command fails everywhere', begin => \&fail_command },
 	{ name => 'maintenance', begin => sub { $_[0]->victim->sql("VACUUM ANALYZE; REINDEX TABLE CONCURRENTLY accounts; SELECT paxos_verify('accounts')") } },
-	{ name => 'change the password', begin => \&change_password, end => \&restore_passwords, as => ['leader'] });
+	{ name => 'change the password', begin => \&change_password, end => \&restore_passwords, as => ['leader'] },
+	{ name => 'diverged, resync', begin => \&diverge, end => \&resync });
 
 sub all_rows
 {
@@ -280,10 +280,18 @@ sub move
 sub pause_copy
 {
 	my ($run, $node, $code) = @_;
-	$run->{ground}->add('copy', Nemesis::between([ $node->{number} ], [ grep { $_ != $node->{number} } 1 .. 3 ], { delay => [ 50, 0 ] }));
+	$run->{ground}->add('copy', Nemesis::between([ $node->{number} ], [ grep { $_ != $node->{number} } 1 .. 3 ], { delay => [ 30, 0 ] }));
 	$code->();
 	$run->{paused} = $node;
-	$node->hold_learner_when("SELECT state = 'copying' FROM paxos.snapshot_progress");
+	my $session = $node->session;
+	$run->await('the copy is under way', sub {
+		my @learner = $run->{nemesis}->processes($node, 'learner');
+		eval { PaxosCluster::stand_still(@learner); 1 } or return 0;
+		return 1 if $session->query('SELECT state FROM paxos.snapshot_progress') eq 'copying';
+		kill 'CONT', @learner;
+		return 0;
+	});
+	$session->close;
 	$run->{ground}->remove('copy');
 	return;
 }
@@ -381,7 +389,7 @@ sub resync
 {
 	my ($run) = @_;
 	$run->victim->sql('SELECT paxos_resync()');
-	return $run->await_sql($run->victim, "SELECT count(*) = 0 FROM paxos.alarms WHERE alarm = 'divergence'");
+	return $run->await_sql($run->victim, "SELECT v <> 'damaged' FROM t");
 }
 
 1;
