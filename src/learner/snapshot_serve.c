@@ -27,6 +27,7 @@
 #include "utils/wait_event.h"
 
 #include "base/compat.h"
+#include "base/error.h"
 #include "base/shmem.h"
 #include "learner/snapshot_rows.h"
 #include "learner/snapshot_serve.h"
