@@ -30,14 +30,15 @@ sub run
 sub large_table
 {
 	my ($i, $rows) = @_;
-	return "BEGIN; CREATE TABLE t$i AS SELECT id, (id % 1000)::int AS n, now() AS at, id || repeat('x', 200) AS note"
-	  . " FROM (SELECT generate_series(1::bigint, $rows) AS id) g; ALTER TABLE t$i ADD PRIMARY KEY (id); COMMIT";
+	return "CREATE TABLE t$i AS SELECT id, (id % 1000)::int AS n, now() AS at, id || repeat('x', 200) AS note"
+	  . " FROM (SELECT generate_series(1::bigint, $rows) AS id) g; ALTER TABLE t$i ADD PRIMARY KEY (id)";
 }
 
+# A session gets slower with each table that it has created.
 sub small_table
 {
 	my ($i) = @_;
-	return "CREATE TABLE t$i (id bigserial PRIMARY KEY, n int, note text); INSERT INTO t$i (n) VALUES (1);\n";
+	return "CREATE TABLE t$i (id bigserial PRIMARY KEY, n int, note text);\n" . ($i % 200 ? '' : "\\connect\n");
 }
 
 # The number of tables, and the scripts that create them.
@@ -86,7 +87,7 @@ sub dump_and_restore
 	my @times = measure(
 		sub {
 			$source->run('dump', qw(pg_dump -j 2 -F d -Z 0 --no-sync -n public -f), $dump, '-d', $source->conninfo);
-			$target->run('restore', qw(pg_restore -j 2 -d), $target->conninfo, $dump);
+			$target->run('restore', qw(pg_restore -j 2 --no-table-access-method -d), $target->conninfo, $dump);
 		},
 		$source, $target);
 	$plain->stop_all;
@@ -129,16 +130,20 @@ for my $case (@CASES)
 	my $locks = $ENV{LOCKS} // 64 + int $tables / 10;
 	my $conf = "shared_buffers = 256MB\nmax_connections = 100\nmax_wal_size = 8GB\nwal_level = replica\nmax_locks_per_transaction = $locks\n";
 
-	# The source only reads while it is measured, so it can load without WAL and without flushing.
+	# The source only reads while it is measured, so it can load without WAL.
 	my $c = PaxosCluster->new(nodes => 1, fsync => 1, conf => $conf);
 	my $source = $c->node(1);
-	$source->conf("wal_level = minimal\nmax_wal_senders = 0\nfsync = off\nautovacuum = off");
+	$source->conf("wal_level = minimal\nmax_wal_senders = 0\nautovacuum = off");
 	$source->restart_with(undef);
+
+	# Converting is the faster way for many rows, and the slower one for many tables.
+	my $converts = $case !~ /tables/;
+	run($source, 'SELECT paxos_replicate_database()') if !$converts;
 	run($source, @scripts);
-	system 'sync', '-f', $source->datadir;
+	run($source, 'CHECKPOINT');
 
 	my @dump = ($ENV{DUMP} // 1) ? dump_and_restore($source, $conf) : ('NaN', 'NaN');
-	run($source, 'SELECT paxos_replicate_database()');
+	run($source, 'SELECT paxos_replicate_database()') if $converts;
 	my @join = join_node($c, $source);
 	printf "| %s | %s | %.1f | %.1f | %.1f | %.1f | %.2f | %d | %d |\n", $case,
 	  $source->sql('SELECT pg_size_pretty(pg_database_size(current_database()))'), @dump, @join[ 0, 1 ], $join[0] / $dump[0], @join[ 2, 3 ];

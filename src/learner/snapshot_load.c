@@ -145,6 +145,18 @@ run(const char *sql)
 	paxos_binding_check_noted();
 }
 
+/* DDL leaves much in the current memory context, and there can be thousands of tables. */
+#define IN_OWN_CONTEXT(statement)                                                               \
+	do                                                                                          \
+	{                                                                                           \
+		MemoryContext step = AllocSetContextCreate(CurrentMemoryContext, "paxos snapshot step", \
+												   ALLOCSET_DEFAULT_SIZES);                     \
+		MemoryContext outer = MemoryContextSwitchTo(step);                                      \
+		statement;                                                                              \
+		MemoryContextSwitchTo(outer);                                                           \
+		MemoryContextDelete(step);                                                              \
+	} while (0)
+
 static Node *
 parse(const char *sql)
 {
@@ -351,7 +363,7 @@ drop_old_tables(PaxosSnapshotSequences *sequences)
 	for (uint64 i = 0; i < n; i++)
 	{
 		if (paxos_lock_for_apply(relids[i], AccessExclusiveLock))
-			paxos_ddl_replace_table(ids[i], relids[i]);
+			IN_OWN_CONTEXT(paxos_ddl_replace_table(ids[i], relids[i]));
 		else
 			run(psprintf("DELETE FROM paxos.tables WHERE table_id = " INT64_FORMAT, ids[i]));
 	}
@@ -518,7 +530,8 @@ rename_type(Oid type, const char *name, Oid nsp)
 
 /*
  * The names of array types are generated, and give way to other names when a table is created.  SET SCHEMA fails
- * instead.  So the table's own moves under a name that collides with nothing.
+ * instead.  So the table's own moves under a name that collides with nothing.  Each has another, because the
+ * catalog's unique index would visit all former holders of a name.
  */
 static void
 take_place(PaxosSourcePart *part)
@@ -529,7 +542,7 @@ take_place(PaxosSourcePart *part)
 
 	paxos_becoming_clear_names(part->relid, nsp, part->owner);
 	paxos_array_type_give_way(part->name, nsp);
-	rename_type(array, paxos_scratch_name("array"), get_rel_namespace(part->relid));
+	rename_type(array, paxos_scratch_name(psprintf("%u", array)), get_rel_namespace(part->relid));
 	run(psprintf("ALTER TABLE %s SET SCHEMA %s", quote_qualified_identifier(loading, part->name),
 				 quote_identifier(part->schema)));
 	paxos_array_type_rename(array, part->name, nsp);
@@ -615,7 +628,7 @@ finish_loading(List *parts, List *objects, List *suspended, PaxosSnapshotSequenc
 		run_keys(lfirst(lc));
 	paxos_objects_resume_checks(suspended);
 	foreach (lc, parts)
-		run_foreign_keys(lfirst(lc));
+		IN_OWN_CONTEXT(run_foreign_keys(lfirst(lc)));
 	foreach (lc, parts)
 		link_parents(lfirst(lc));
 	paxos_objects_load(objects, true);
@@ -624,10 +637,10 @@ finish_loading(List *parts, List *objects, List *suspended, PaxosSnapshotSequenc
 	hidden = provide_trigger_functions(parts);
 	/* A comment can be on a constraint that a partition gets from a later table. */
 	foreach (lc, parts)
-		run_remaining(lfirst(lc), false, hidden);
+		IN_OWN_CONTEXT(run_remaining(lfirst(lc), false, hidden));
 	paxos_trigger_functions_show(hidden);
 	foreach (lc, parts)
-		run_remaining(lfirst(lc), true, NIL);
+		IN_OWN_CONTEXT(run_remaining(lfirst(lc), true, NIL));
 	/* A source of version 1.1 may not have moved its sequences past its rows. */
 	foreach (lc, parts)
 	{
@@ -635,7 +648,7 @@ finish_loading(List *parts, List *objects, List *suspended, PaxosSnapshotSequenc
 
 		if (part->definition == NULL)
 			continue;
-		paxos_follow_table(part->relid);
+		IN_OWN_CONTEXT(paxos_follow_table(part->relid));
 		paxos_origin_only_finish(part->suspended);
 	}
 	for (int i = 0; i < schemas; i++)
@@ -648,8 +661,6 @@ void
 paxos_snapshot_add(px_slot slot)
 {
 	MemoryContext cxt = CurrentMemoryContext;
-	MemoryContext part_cxt =
-		AllocSetContextCreate(cxt, "paxos snapshot part", ALLOCSET_DEFAULT_SIZES);
 	PaxosSnapshotSequences sequences = {cxt};
 	uint64 bytes_expected;
 	List *parts = paxos_source_parts(&bytes_expected);
@@ -676,15 +687,12 @@ paxos_snapshot_add(px_slot slot)
 
 		part->table_id = px_number_at(part->table_id, slot);
 		schemas = Max(schemas, part->loading + 1);
-		MemoryContextSwitchTo(part_cxt);
-		load_table(part, &sequences);
-		MemoryContextSwitchTo(cxt);
-		MemoryContextReset(part_cxt);
+		IN_OWN_CONTEXT(load_table(part, &sequences));
 	}
 	foreach (lc, parts)
 	{
-		take_place(lfirst(lc));
-		grant_all(lfirst(lc));
+		IN_OWN_CONTEXT(take_place(lfirst(lc)));
+		IN_OWN_CONTEXT(grant_all(lfirst(lc)));
 	}
 	finish_loading(parts, objects, all_objects, &sequences, schemas);
 	run(paxos_calls_check_statement(calls, PaxosTableId(slot, 0)));
@@ -817,14 +825,14 @@ load(const PaxosMember *from, PaxosSourceState *state, MemoryContext cxt)
 		PaxosSourcePart *part = lfirst(lc);
 
 		if (part->definition != NULL)
-			take_place(part);
+			IN_OWN_CONTEXT(take_place(part));
 		else if (OidIsValid(part->relid))
 			swap_heap(part);
 		if (PaxosTableIsOwn(part->table_id))
 			run(psprintf("UPDATE paxos.tables SET altered = " INT64_FORMAT
 						 " WHERE table_id = " INT64_FORMAT,
 						 part->altered, part->table_id));
-		grant_all(part);
+		IN_OWN_CONTEXT(grant_all(part));
 	}
 	finish_loading(parts, objects, objects, &sequences, schemas);
 	paxos_impostors_end();
