@@ -22,6 +22,7 @@
 #include "storage/ipc.h"
 #include "storage/sinval.h"
 #include "tcop/tcopprot.h"
+#include "utils/guc.h"
 #include "utils/memutils.h"
 #include "utils/portal.h"
 #include "utils/wait_event.h"
@@ -204,6 +205,9 @@ paxos_serve_begin(void)
 		serving.flush = flush;
 		PqCommMethods = &serving;
 	}
+
+	/* A receiver that stalls holds up nobody, and would lose all that it has loaded. */
+	SetConfigOption("tcp_user_timeout", "60s", PGC_USERSET, PGC_S_SESSION);
 	lock_owner = ResourceOwnerCreate(TopTransactionResourceOwner, "paxos snapshot");
 	CurrentResourceOwner = lock_owner;
 	paxos_sender_mark();
