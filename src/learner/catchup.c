@@ -33,6 +33,7 @@
 
 #include "acceptor/address.h"
 #include "acceptor/configuration.h"
+#include "acceptor/log.h"
 #include "acceptor/transition.h"
 #include "base/settings.h"
 #include "base/shmem.h"
@@ -119,13 +120,10 @@ members_to_ask(px_node prefer, MemoryContext where)
 	ListCell *lc;
 	MemoryContext old;
 	px_node self = paxos_shared->node_id;
-	px_node leader;
 
-	LWLockAcquire(paxos_proposer_lock, LW_SHARED);
-	leader = paxos_shared->leader;
-	LWLockRelease(paxos_proposer_lock);
+	/* The acceptor knows a new leader first.  The proposer may still name the one that has failed. */
 	if (prefer == 0 || prefer == self)
-		prefer = leader;
+		prefer = px_ballot_node(paxos_acceptor_look().promised);
 
 	StartTransactionCommand();
 	members = paxos_address_givers();
