@@ -304,10 +304,14 @@ sub resume_copy
 	return $run->await_sql($node, "SELECT state = 'loaded' FROM paxos.snapshot_progress");
 }
 
+# The leader could send recent entries from its memory, so another one takes over.
 sub miss_the_log
 {
 	my ($run) = @_;
-	my $truncate = sub { $run->{cluster}->cut_logs($run->sql('SELECT chosen + 10 FROM paxos.status'), $run->healthy) };
+	my $truncate = sub {
+		$run->{cluster}->cut_logs($run->sql('SELECT chosen + 10 FROM paxos.status'), $run->healthy);
+		$run->make_leader($_) for $run->healthy;
+	};
 	return pause_copy($run, $run->victim, sub { while_down($run, $truncate) });
 }
 
