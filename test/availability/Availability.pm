@@ -266,16 +266,16 @@ sub make_leader
 }
 
 # The lock manager and the sequence move to a node that is the only one to write.  The leader would deny them to the
-# victim of the previous row for ten seconds, so it is elected anew.
+# victim of the previous row for ten seconds, unless that has been the leader itself since.
 sub assign_roles
 {
 	my ($self, $role) = @_;
-	my ($first, $second) = $self->healthy;
+	my ($first) = $self->healthy;
 	my $manager = $role eq 'follower' ? $first : $self->victim;
-	$self->make_leader($second) if $role eq 'manager';
-	$self->make_leader($role eq 'leader' ? $self->victim : $first);
+	$self->make_leader($self->victim) if $role ne 'follower';
 	$self->start_client($manager);
 	$self->await('commits of the first client', sub { $self->commits_since($manager, 0) >= 2 * $COMMITS });
+	$self->make_leader($first) if $role ne 'leader';
 	$self->await_sql($manager, 'SELECT paxos.row_lock_manager() = node_id FROM paxos.status');
 	$self->start_client($_) for grep { $_ != $manager } $self->members;
 	return;
