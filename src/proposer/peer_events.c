@@ -29,6 +29,7 @@
 #include "proposer/peer_events.h"
 
 /* For watch_forwarding(). */
+#define FIRST_PATIENCE_US ((px_usec) paxos_election_timeout_ms * 750)
 #define SLOWEST_US_PER_BYTE 100
 #define MOST_DOUBLINGS 6
 
@@ -115,6 +116,8 @@ complete_oldest(PaxosPeer *peer, PaxosPeerEvent *event, px_usec now)
 	if (sent.commands)
 		peer->n_commands_pending--;
 	peer->answered_at = now;
+	if (sent.commands && now < peer->awaited_since + FIRST_PATIENCE_US / 4)
+		peer->silences = 0;
 	peer->awaited_since = 0;
 
 	if (sent.kind == PAXOS_MESSAGE_STATEMENTS)
@@ -258,7 +261,8 @@ say_up(PaxosPeer *peer)
 /*
  * The leader answers a Forward at once.  If its backend hangs, heartbeats still arrive and no election helps, so the
  * connection is replaced, in time for the first resend (core/px_outbox.c).  The cause may also be a slow network, so
- * a large message gets longer, and so does each further connection.  Returns when to look again, or 0.
+ * a large message gets longer, and so does each further connection, until commands are answered promptly again.
+ * Returns when to look again, or 0.
  */
 static px_usec
 watch_forwarding(PaxosPeer *peer, px_usec now)
@@ -269,7 +273,7 @@ watch_forwarding(PaxosPeer *peer, px_usec now)
 		return 0;
 	if (peer->awaited_since == 0)
 		peer->awaited_since = now;
-	deadline = peer->awaited_since + ((px_usec) paxos_election_timeout_ms * 750 << peer->silences) +
+	deadline = peer->awaited_since + (FIRST_PATIENCE_US << peer->silences) +
 			   (px_usec) peer->pending[peer->pending_first].bytes * SLOWEST_US_PER_BYTE;
 	if (now < deadline)
 		return deadline;
