@@ -66,14 +66,20 @@ add_delay(px_fitness *f, const px_fitness_limits *limits, px_usec delay_us)
 	f->delay_us = (15 * f->delay_us + px_min64(delay_us, 5 * SLOW_DELAY_US(limits))) / 16;
 }
 
-/* Distance is no fault, so only the excess counts.  The least time rises slowly, because routes change. */
+/*
+ * Distance is no fault, so only the excess counts.  The least time rises slowly, because routes change.  A congested
+ * link delivers a steady stream of old answers, which must not pass for signs of life.
+ */
 void
-px_fitness_round_trip(px_fitness *f, const px_fitness_limits *limits, px_usec took_us)
+px_fitness_answer(px_fitness *f, const px_fitness_limits *limits, px_usec asked_at, px_usec now)
 {
-	px_usec least_us = px_min64(f->least_round_trip_us, took_us);
+	px_usec least_us = px_min64(f->least_round_trip_us, now - asked_at);
+	px_usec excess_us = now - asked_at - least_us;
 
-	add_delay(f, limits, took_us - least_us);
-	f->least_round_trip_us = least_us + (took_us - least_us) / 1024;
+	add_delay(f, limits, excess_us);
+	f->least_round_trip_us = least_us + excess_us / 1024;
+	f->answered_at =
+		px_max64(f->answered_at, px_min64(now, now - excess_us + limits->silence_us / 2));
 }
 
 /* One pause is not enough: the whole cluster may have had it. */

@@ -64,7 +64,8 @@ extern px_fitness px_fitness_presume(px_grade grade, const px_fitness_limits *li
  */
 extern void px_fitness_progress(px_fitness *f, px_slot applied, px_slot lacks, px_usec command_us,
 								px_usec now);
-extern void px_fitness_round_trip(px_fitness *f, const px_fitness_limits *limits, px_usec took_us);
+extern void px_fitness_answer(px_fitness *f, const px_fitness_limits *limits, px_usec asked_at,
+							  px_usec now);
 
 /* The leader has run so much later than it meant to.  That counts against itself, and excuses the others. */
 extern void px_fitness_own_delay(px_fitness *f, const px_fitness_limits *limits, px_usec late_us);

@@ -140,14 +140,13 @@ px_lock_appointer_hear(px_lock_appointer *a, px_node from, const px_lock_message
 	a->renew |= current && !a->due && (m->lock.flags & PX_LOCK_STATUS_LOST) != 0;
 	peer->requests = m->count;
 	if ((m->lock.flags & PX_LOCK_STATUS_CALLS) == 0)
-		peer->fitness.called_at = now;
+		peer->fitness.answered_at = peer->fitness.called_at = now;
 	else if (m->lock.key == 0 || m->lock.key > now)
 		return; /* it answers nothing */
 	else if (from != a->self)
-		px_fitness_round_trip(&peer->fitness, &a->limits, now - m->lock.key);
+		px_fitness_answer(&peer->fitness, &a->limits, m->lock.key, now);
 	peer->read_at = m->lock.key != 0 ? m->lock.key : now;
 	peer->flags = m->lock.flags;
-	peer->fitness.answered_at = now;
 	peer->fitness.informed = current;
 	px_fitness_progress(&peer->fitness, m->lock.slot,
 						(m->lock.flags & PX_LOCK_STATUS_BEHIND) != 0 ? a->required : 0,

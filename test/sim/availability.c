@@ -51,15 +51,17 @@ typedef enum Fault
 	LARGE_COMMAND,
 	TRAILS,
 	FALLS_BEHIND,
+	CONGESTED,
 	N_FAULTS,
 	NO_FAULT
 } Fault;
 
 static const char *const fault_names[N_FAULTS] = {
-	"cannot log in", "joins",          "refuses logins", "sends nothing",
-	"is cut off",    "crashes",        "hangs",          "stalls",
-	"is throttled",  "stops applying", "applies rarely", "applies a large command",
-	"trails",        "falls behind"};
+	"cannot log in",  "joins",          "refuses logins",
+	"sends nothing",  "is cut off",     "crashes",
+	"hangs",          "stalls",         "is throttled",
+	"stops applying", "applies rarely", "applies a large command",
+	"trails",         "falls behind",   "has a congested link"};
 
 typedef struct Message
 {
@@ -334,8 +336,10 @@ static void
 deliver(Queue *q, px_node from, px_node to, px_node caller)
 {
 	Node *node = &world.nodes[to];
+	px_usec delay_us =
+		has(to, CONGESTED) ? px_min64((world.now - world.fault_at) * 2 / 3, 3 * TIMEOUT_US) : 0;
 
-	for (; q->n > 0 && q->messages[q->first].sent_at < world.now;
+	for (; q->n > 0 && q->messages[q->first].sent_at + delay_us < world.now;
 		 q->n--, q->first = (q->first + 1) % QUEUE)
 	{
 		const Message *m = &q->messages[q->first];
@@ -624,7 +628,7 @@ set_up(uint64_t seed, Fault fault)
 	world.fault = NO_FAULT;
 	world.election_us = TIMEOUT_US + below(TIMEOUT_US);
 	n_nodes = below(3) == 0 ? NODES : 3;
-	world.victim = fault == JOINS ? n_nodes : (px_node) (1 + below(n_nodes));
+	world.victim = fault == JOINS || fault == CONGESTED ? n_nodes : (px_node) (1 + below(n_nodes));
 	world.eager = below(2) == 0;
 
 	/* A node that stays fit may keep a row for as long as it needs. */
