@@ -1022,10 +1022,18 @@ sub hold_learner_when
 {
 	my ($self, $sql) = @_;
 	my $s = $self->session;
+	my $senders = q{SELECT pid FROM pg_stat_activity WHERE application_name = 'paxos node' AND query LIKE '%paxos.snapshot%'};
 	my $learner;
 	PaxosCluster::poll("node $self->{number}: the learner is where $sql", sub {
 		$learner = $s->query("SELECT pid FROM pg_stat_activity WHERE backend_type = 'paxos learner'");
-		PaxosCluster::stand_still($learner);
+
+		# A learner that loads a snapshot need never wait, unless its source does.
+		PaxosCluster::stop_process($learner) if $learner =~ /^\d+$/;
+		my @senders = map { $_->try($senders)->{out} =~ /\d+/g } grep { $_ != $self } $self->{cluster}->alive;
+		kill 'STOP', @senders;
+		my $stands = eval { PaxosCluster::stand_still($learner); 1 };
+		kill 'CONT', @senders;
+		return 0 if !$stands;
 		return 1 if $s->query($sql) eq 't';
 		kill 'CONT', $learner;
 		return 0;
