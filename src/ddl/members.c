@@ -549,7 +549,10 @@ ask_at_once(List *members, px_node self, const Question *q)
 	return lacks;
 }
 
-/* The transaction may hold table locks while it waits for the answers. */
+/*
+ * The transaction may hold table locks while it waits for the answers.  In a database that is not replicated, a member
+ * can be unfit for the very thing that is asked: its script is too old.
+ */
 static List *
 fit_members(void)
 {
@@ -560,7 +563,7 @@ fit_members(void)
 	{
 		px_node node = ((PaxosMember *) lfirst(lc))->node;
 
-		if (node != paxos_shared->node_id && !paxos_is_fit(node))
+		if (node != paxos_shared->node_id && !paxos_is_fit(node) && paxos_database_replicated())
 			members = foreach_delete_current (members, lc);
 	}
 	return members;

@@ -90,6 +90,7 @@
 #include "proposer/split_brain.h"
 #include "session/group_commit.h"
 #include "session/lock_bypass.h"
+#include "session/mailbox.h"
 #include "session/queue.h"
 
 /* How often an idle proposer looks whether there is a cluster now. */
@@ -779,6 +780,10 @@ begin_life(PaxosLife *life)
 	paxos_load_peers(life);
 	paxos_split_brain_begin(life);
 	paxos_queue_proposer_started();
+
+	/* An earlier process may have exited with unsent messages. */
+	for (int i = 0; i < life->n_peers; i++)
+		paxos_mailbox_lost(life->peers[i]->node);
 }
 
 static void

@@ -26,6 +26,8 @@ for my $leader ($old, $new)
 	my $column = 'c' . ++$columns;
 	my $locked = $new->try("SET paxos.table_locks = cluster; ALTER TABLE t ADD $column int");
 	ok($locked->{ok}, "$where: DDL leaves the old node out of its table lock");
+	ok($new->try(q{SET paxos.table_locks = cluster; SET paxos.statement_timeout = '10s'; SELECT pg_sleep(1.5); BEGIN; LOCK t})->{ok},
+		"$where: the node does not take itself for unfit an election timeout later");
 
 	$old->sql("UPDATE t SET n = 10 + $columns");
 	is($new->sql(<<"END"), 10 + $columns, "$where: transparent reads work");
