@@ -24,6 +24,7 @@
 #include "base/shmem.h"
 #include "base/worker_settings.h"
 #include "ddl/member_calls.h"
+#include "session/deadlock.h"
 #include "session/lock_bypass.h"
 
 #define LOOK_US UINT64CONST(200000)
@@ -150,8 +151,8 @@ is_silent(const PaxosMemberCall *call)
 		   paxos_bypass_gives_up(call->member->node, call->sent_us, paxos_bypass_silence_us());
 }
 
-PaxosMemberCall *
-paxos_calls_next(List *calls)
+static PaxosMemberCall *
+await_next(List *calls)
 {
 	for (;;)
 	{
@@ -187,7 +188,27 @@ paxos_calls_next(List *calls)
 			fail(running[i], "it does not respond");
 			return running[i];
 		}
+		paxos_deadlock_check();
 	}
+}
+
+/* The lock waits of the called backends count as this session's, but only while it says that it waits. */
+PaxosMemberCall *
+paxos_calls_next(List *calls)
+{
+	PaxosMemberCall *volatile call;
+
+	paxos_deadlock_wait_begin();
+	PG_TRY();
+	{
+		call = await_next(calls);
+	}
+	PG_FINALLY();
+	{
+		paxos_deadlock_wait_end();
+	}
+	PG_END_TRY();
+	return call;
 }
 
 /* ------------------------------------------------------------------
