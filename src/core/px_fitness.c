@@ -21,6 +21,7 @@
 
 /* All times derive from the election timeout.  The leader asks at least eight times in one. */
 #define STALL_US(limits) ((limits)->silence_us / 4)
+#define JUMP_US(limits) ((limits)->silence_us / 6)
 #define SLOW_DELAY_US(limits) ((limits)->silence_us / 50)
 #define SLOW_FOR_US(limits) ((limits)->silence_us * 10)
 #define PARDON_EVERY_US(limits) ((limits)->silence_us * 30)
@@ -76,6 +77,10 @@ px_fitness_answer(px_fitness *f, const px_fitness_limits *limits, px_usec asked_
 	px_usec least_us = px_min64(f->least_round_trip_us, now - asked_at);
 	px_usec excess_us = now - asked_at - least_us;
 
+	/* Lost packets cause many delays that are each too short for a stall.  A longer route causes one jump. */
+	if (excess_us > f->last_excess_us + JUMP_US(limits))
+		f->debt_us += STALL_US(limits);
+	f->last_excess_us = excess_us;
 	add_delay(f, limits, excess_us);
 	f->least_round_trip_us = least_us + excess_us / 1024;
 	f->answered_at =

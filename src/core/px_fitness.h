@@ -50,6 +50,7 @@ typedef struct px_fitness
 
 	px_usec least_round_trip_us;
 	px_usec delay_us; /* the recent average above that */
+	px_usec last_excess_us;
 	px_usec slow_until;
 	px_usec debt_us;
 	px_usec pardon_at; /* from then on it can be pardoned again */

@@ -221,36 +221,41 @@ judge_peers(px_lock_appointer *a, const px_lock_view *view, px_usec now)
 	a->ticked_at = now;
 }
 
-/* It answers, and reaches a majority, but not the leader. */
+/* It answers, and reaches a majority, but it cannot call the leader, or seems to stall. */
 static bool
-is_locked_out(const px_lock_appointer *a, const px_lock_peer *peer)
+has_bad_contact(const px_lock_appointer *a, const px_lock_peer *peer)
 {
 	const px_fitness *f = &peer->fitness;
 
-	return f->grade == PX_UNFIT_UNREACHABLE && (peer->flags & PX_LOCK_STATUS_MAJORITY) != 0 &&
-		   f->answered_at + a->limits.silence_us / 2 > a->ticked_at &&
-		   f->called_at + a->limits.silence_us < a->ticked_at && f->called_at != 0;
+	if (peer->node == a->self || (peer->flags & PX_LOCK_STATUS_MAJORITY) == 0 ||
+		f->answered_at + a->limits.silence_us / 2 <= a->ticked_at)
+		return false;
+	if (f->called_at != 0 && f->called_at + a->limits.silence_us < a->ticked_at)
+		return true;
+	return f->slow_until > a->ticked_at && f->debt_us > a->limits.lag_us / 2 &&
+		   f->grade != PX_UNFIT_LAGGING;
 }
 
+/* If a majority has bad contact, the cause is likely the leader. */
 bool
 px_lock_appointer_prefers(const px_lock_appointer *a, px_node node)
 {
 	px_grade own = a->peers[0].fitness.grade;
 	const px_lock_peer *other = NULL;
 	int n_voters = 0;
-	int n_locked_out = 0;
+	int n_bad = 0;
 
 	for (const px_lock_peer *peer = a->peers; peer < a->peers + a->n_peers; peer++)
 	{
 		n_voters += peer->voter;
-		n_locked_out += peer->voter && is_locked_out(a, peer);
+		n_bad += peer->voter && has_bad_contact(a, peer);
 		if (peer->voter && peer->node == node)
 			other = peer;
 	}
 	if (other == NULL)
 		return false;
-	if (2 * n_locked_out > n_voters)
-		return is_locked_out(a, other);
+	if (2 * n_bad > n_voters)
+		return has_bad_contact(a, other);
 	return px_is_fit(other->fitness.grade) && other->fitness.grade < own;
 }
 

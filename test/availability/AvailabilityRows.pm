@@ -50,7 +50,7 @@ my @FAULTS = (
 	{ name => 'cannot send', kind => 'one_way_out', as => ['leader'] },
 	{ name => 'cannot receive', kind => 'one_way_in' },
 	{ name => 'flapping network', kind => 'flapping', args => { on => 1.2, off => 0.3 }, lasts => 3, repeats => 1 },
-	{ name => 'packet loss', kind => 'loss', args => { percent => 20 }, repeats => 1 },
+	{ name => 'packet loss', kind => 'loss', args => { percent => 20 }, repeats => 1, as => [ 'manager', 'leader' ] },
 	{ name => 'latency', kind => 'latency', args => { ms => 400, jitter => 50 } },
 	{ name => 'slow link', kind => 'slow_link', args => { kbit => 64 } },
 	{ name => 'disk full', kind => 'disk_full', begin => \&fill_disk, as => ['leader'] },

@@ -10,7 +10,8 @@
  *	- commits never pause for more than three election timeouts, and then keep at least half their rate;
  *	- no lock is lost.
  * No node commits under a lock that it has lost, or is granted a row that another holds.  The victim is known to be
- * unfit if it should be, and commits again when the fault has ended.
+ * unfit if it should be, and commits again when the fault has ended.  A leader that loses packets gets more time, because
+ * it learns of that only from chance delays of a majority.
  *
  * This file also compiles with the core of release 1.2, which must fail (make check-1.2).
  *
@@ -52,6 +53,7 @@ typedef enum Fault
 	TRAILS,
 	FALLS_BEHIND,
 	CONGESTED,
+	LOSES_PACKETS,
 	N_FAULTS,
 	NO_FAULT
 } Fault;
@@ -61,7 +63,8 @@ static const char *const fault_names[N_FAULTS] = {
 	"sends nothing",  "is cut off",     "crashes",
 	"hangs",          "stalls",         "is throttled",
 	"stops applying", "applies rarely", "applies a large command",
-	"trails",         "falls behind",   "has a congested link"};
+	"trails",         "falls behind",   "has a congested link",
+	"loses packets"};
 
 typedef struct Message
 {
@@ -82,6 +85,8 @@ typedef struct Queue
 {
 	int first;
 	int n;
+	px_usec resent_at;
+	px_usec back_off_us;
 	Message messages[QUEUE];
 } Queue;
 
@@ -332,6 +337,17 @@ take_answer(Client *c, px_counter_answer answer)
 	enter(c, DRAWING);
 }
 
+/* A fifth of the packets is lost, and TCP sends them again. */
+static bool
+gets_through(Queue *q)
+{
+	if (q->n == 0 || world.now < q->resent_at || q->messages[q->first].sent_at == world.now)
+		return false;
+	q->back_off_us = below(5) == 0 ? px_max64(2 * q->back_off_us, 200 * MS) : 0;
+	q->resent_at = world.now + q->back_off_us;
+	return q->back_off_us == 0;
+}
+
 static void
 deliver(Queue *q, px_node from, px_node to, px_node caller)
 {
@@ -339,6 +355,8 @@ deliver(Queue *q, px_node from, px_node to, px_node caller)
 	px_usec delay_us =
 		has(to, CONGESTED) ? px_min64((world.now - world.fault_at) * 2 / 3, 3 * TIMEOUT_US) : 0;
 
+	if ((has(from, LOSES_PACKETS) || has(to, LOSES_PACKETS)) && !gets_through(q))
+		return;
 	for (; q->n > 0 && q->messages[q->first].sent_at + delay_us < world.now;
 		 q->n--, q->first = (q->first + 1) % QUEUE)
 	{
@@ -599,7 +617,9 @@ run_for(px_usec duration_us)
 		{
 			if (runs(n))
 				run_node(n);
-			expect(n == world.victim || world.now <= world.nodes[n].committed_at + LONGEST_PAUSE_US,
+			expect(n == world.victim ||
+					   world.now <= world.nodes[n].committed_at +
+										LONGEST_PAUSE_US * (has(1, LOSES_PACKETS) ? 2 : 1),
 				   "commits pause on a healthy node");
 		}
 	}
@@ -641,7 +661,10 @@ set_up(uint64_t seed, Fault fault)
 		if (world.eager && n != world.victim)
 			world.nodes[n].client.until = world.now + TIMEOUT_US;
 		for (px_node other = 1; other <= n_nodes; other++)
-			queues[n][other][0].n = queues[n][other][1].n = 0;
+		{
+			memset(&queues[n][other][0], 0, offsetof(Queue, messages));
+			memset(&queues[n][other][1], 0, offsetof(Queue, messages));
+		}
 	}
 	elect(1);
 }
@@ -660,17 +683,19 @@ run(uint64_t seed, Fault fault)
 	world.fault = fault;
 	world.fault_at = world.now;
 	world.config.n_members += fault == JOINS;
-	world.misjudges = has(world.leader, REFUSES_LOGINS);
+	world.misjudges = has(world.leader, REFUSES_LOGINS) || has(world.leader, LOSES_PACKETS);
 	(void) run_for(TIMEOUT_US / 2);
 	expect(world.misjudges || is_fit(1, 2) || is_fit(1, 3),
 		   "the leader takes a majority for unfit");
 	(void) run_for(LONGEST_PAUSE_US - TIMEOUT_US / 2);
+	if (has(1, LOSES_PACKETS))
+		(void) run_for(2 * LONGEST_PAUSE_US);
 	expect(2 * run_for(counted_us) >= before, "the rate of a healthy node is halved");
 	if (fault == FALLS_BEHIND)
 		(void) run_for(25 * TIMEOUT_US);
 	EACH_NODE(n)
 	{
-		expect(!runs(n) || is_fit(n, world.victim) == stays_fit(fault),
+		expect(!runs(n) || fault == LOSES_PACKETS || is_fit(n, world.victim) == stays_fit(fault),
 			   "a node is wrong about the victim's fitness");
 	}
 
