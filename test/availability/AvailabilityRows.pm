@@ -35,7 +35,7 @@ my @FAULTS = (
 	{ name => 'apply worker killed', kind => 'kill_worker', args => { which => 'learner' }, lasts => 0 },
 	{ name => 'acceptor killed', kind => 'kill_acceptor', args => { which => 'acceptor' }, as => ['leader'], lasts => 0 },
 	{ name => 'proposer terminated', kind => 'end_role', args => { which => 'proposer' }, as => \@BOTH, lasts => 0 },
-	{ name => 'apply worker terminated', kind => 'end_role', args => { which => 'learner' }, as => ['leader'], lasts => 0 },
+	{ name => 'apply worker terminated', kind => 'end_role', args => { which => 'learner' }, as => ['leader'] },
 	{ name => 'acceptor terminated', kind => 'end_role', args => { which => 'acceptor' }, lasts => 0 },
 	{ name => 'immediate restart', kind => 'restart_immediate', as => ['follower'], lasts => 0 },
 	{ name => 'server silent', kind => 'stop_server', as => [qw(leader follower)] },

@@ -1,5 +1,6 @@
 # Runs as root where it may; otherwise the faults that need namespaces are skipped.
 # Takes long.
+# Has a fixed schedule.
 #
 # While two nodes of three are healthy, no fault of the third and no routine operation stops their commits or makes them
 # fail.  The table is in test/availability/AvailabilityRows.pm.  FAULTS selects rows by a regular expression:
