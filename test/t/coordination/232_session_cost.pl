@@ -39,7 +39,14 @@ sub pass_time
 my @keepers = map { $_->worker_pid('keeper') } $c->nodes;
 $_->poll_sql("SELECT wait_event IN ('PaxosChange', 'Extension') FROM pg_stat_activity WHERE backend_type = 'paxos keeper'") for $c->nodes;
 $c->await_equal;
-my @before = map { naps($_) } @keepers;
+
+# After the cluster has formed, a keeper sleeps briefly once more.
+my @before;
+PaxosCluster::poll('the keepers rest', sub {
+	@before = map { naps($_) } @keepers;
+	pass_time(0.5);
+	return "@before" eq join ' ', map { naps($_) } @keepers;
+});
 my $commands = commands();
 pass_time(3);
 is(commands(), $commands, 'no command');
