@@ -402,8 +402,9 @@ static void
 on_loss(px_node node)
 {
 	LWLockAcquire(exchange_lock, LW_EXCLUSIVE);
+	if (find_node(&exchange->awaited, node) >= 0)
+		add_node(&exchange->silent, node, 0);
 	remove_node(&exchange->awaited, node);
-	add_node(&exchange->silent, node, 0);
 	LWLockRelease(exchange_lock);
 	advance();
 }
