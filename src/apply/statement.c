@@ -390,6 +390,10 @@ paxos_ddl_is_data_error(void)
 	MemoryContextSwitchTo(old);
 	if (ambiguous && paxos_applying && paxos_execution.version >= PAXOS_VERSION_1_2)
 		return false;
+
+	/* The caller may give it another class, which must not make it ambiguous.  1.2 puts it to the vote then. */
+	if (!ambiguous && paxos_execution.version >= PAXOS_VERSION_1_3)
+		paxos_among_neighbors = false;
 	switch (ERRCODE_TO_CATEGORY(geterrcode()))
 	{
 		case ERRCODE_CARDINALITY_VIOLATION:
