@@ -10,7 +10,7 @@
  *
  *	Accept		sender; ballot, stream, first slot, chosen, sent_at, lease_us, truncatable,
  *				incarnation, number and index of a read (int8); is the lease readable (1 byte);
- *				list of values; from version 4 on, and only for early learning: its last slot,
+ *				list of values; only for early learning: its last slot,
  *				its configuration, the leader's vote (int8), who wants votes (int4)
  *	answer		refusal, with PAXOS_ANSWER_WATCHED and ANSWER_UNUSED (int4); promised, first, next,
  *				applied, durable, truncated, config (int8)
@@ -24,7 +24,6 @@
 
 #include "acceptor/accept_message.h"
 #include "base/shmem.h"
-#include "base/version.h"
 #include "session/wait_state.h"
 
 /* The refusal is the lowest byte.  The bits above it are hints, and unknown ones do no harm. */
@@ -49,7 +48,7 @@ paxos_accept_write(StringInfo buf, const PaxosSender *sender, const px_accept *m
 	pq_sendint64(buf, m->read.index);
 	pq_sendbyte(buf, m->lease_readable ? 1 : 0);
 	paxos_wire_put_list(buf, m->values, m->n_values);
-	if (m->early.upto == 0 || sender->version < PAXOS_VERSION_1_2)
+	if (m->early.upto == 0)
 		return;
 	pq_sendint64(buf, m->early.upto);
 	pq_sendint64(buf, m->early.config);
@@ -76,7 +75,7 @@ paxos_accept_read(const char *data, int len, PaxosSender *sender, px_accept *m, 
 	m->read.index = paxos_wire_get_number(&buf, "read_index");
 	m->lease_readable = pq_getmsgbyte(&buf) != 0;
 	m->n_values = paxos_wire_get_list(&buf, "values", PX_MAX_WINDOW, PX_MAX_VALUE_BYTES, values);
-	if (sender->version >= PAXOS_VERSION_1_2 && buf.len - buf.cursor == EARLY_BYTES)
+	if (buf.len - buf.cursor == EARLY_BYTES)
 	{
 		m->early.upto = paxos_wire_get_number(&buf, "early_slot");
 		m->early.config = paxos_wire_get_number(&buf, "early_config");

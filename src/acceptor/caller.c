@@ -188,7 +188,9 @@ paxos_check_sender(const pg_uuid_t *cluster, int32 version, int32 sender, bool *
 								   paxos_databases_text())));
 		checked_database = MyDatabaseId;
 	}
-	if (version < paxos_protocol_min || version > paxos_protocol_max)
+
+	/* A node of the previous release names its own oldest version until it has heard all members. */
+	if (version < paxos_protocol_min - 1 || version > paxos_protocol_max)
 		paxos_version_refuse(version);
 
 	/*

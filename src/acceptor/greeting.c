@@ -206,6 +206,8 @@ paxos_sql_greet(PG_FUNCTION_ARGS)
 				(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
 				 errmsg("a peer that uses protocol version %d cannot support only version %d",
 						PG_GETARG_INT32(1), PG_GETARG_INT32(9))));
+	if (PG_GETARG_INT32(9) < paxos_protocol_min)
+		paxos_version_refuse(PG_GETARG_INT32(9));
 	if (from == paxos_shared->node_id)
 	{
 		/* Our own proposer, or one that says so. */

@@ -6,8 +6,7 @@
  * one that is needed no more.  And it replaces a file that was deleted or truncated under the running server: shared
  * memory still has the entries, but the next start would find the journal lost.
  *
- * There is no file before ALTER EXTENSION UPDATE to 1.2.  Until then the node may go back to version 1.1, which can
- * read neither this format nor the row that guards it.
+ * There is no file before ALTER EXTENSION UPDATE to 1.2, which creates the row that guards it.
  *
  * State: when to look at the file next.  A learner that starts replaces the file, because it does not know its inode.
  */

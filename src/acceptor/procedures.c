@@ -29,7 +29,6 @@
 #include "base/alarm.h"
 #include "base/settings.h"
 #include "base/shmem.h"
-#include "base/version.h"
 #include "session/wait_state.h"
 
 PG_FUNCTION_INFO_V1(paxos_sql_prepare);
@@ -99,16 +98,14 @@ result_descriptor(TupleDesc *cache, const ResultColumn *columns, int n)
 	return *cache;
 }
 
-/* A build of 1.0 does not expect to be told whether sessions wait here for changes. */
 static Datum
 accepted_row(FunctionCallInfo fcinfo, const px_accepted *reply)
 {
-	bool watched = reply->watched && PG_GETARG_INT32(1) >= PAXOS_VERSION_SESSIONS;
 	static TupleDesc desc = NULL;
 	Datum values[lengthof(accepted_columns)];
 	bool nulls[lengthof(accepted_columns)] = {false};
 
-	values[0] = Int32GetDatum(reply->refusal | (watched ? PAXOS_ANSWER_WATCHED : 0));
+	values[0] = Int32GetDatum(reply->refusal | (reply->watched ? PAXOS_ANSWER_WATCHED : 0));
 	values[1] = Int64GetDatum((int64) reply->promised);
 	values[2] = Int64GetDatum((int64) reply->first);
 	values[3] = Int64GetDatum((int64) reply->next);

@@ -23,7 +23,6 @@
 #include "admin/cluster_key.h"
 #include "base/require.h"
 #include "base/shmem.h"
-#include "base/version.h"
 
 char *paxos_digest_secret = NULL;
 
@@ -38,44 +37,21 @@ hmac(const void *key, Size key_len, const void *data, Size len, uint8 *result)
 	pg_hmac_free(context);
 }
 
-/*
- * Not paxos_version_in_use(), which also falls while a member has not been heard, as when it is added.
- * That must neither change the digests nor expose the plain ones.
- */
-static bool
-has_older_member(const px_config *config, px_node self)
-{
-	for (int i = 0; i < config->n_members; i++)
-	{
-		int version = paxos_peer_memory_version(config->members[i].node);
-
-		if (config->members[i].node != self && version != 0 && version < PAXOS_VERSION_1_2)
-			return true;
-	}
-	return false;
-}
-
-bool
+void
 paxos_cluster_key(const char *purpose, PaxosClusterKey *key)
 {
 	static const pg_uuid_t none = {{0}};
 	pg_uuid_t cluster_id;
 	PaxosNodeRow row;
-	px_config config;
-	px_node self;
 	char *text;
 
 	paxos_require_preload();
 	paxos_require_started();
 	LWLockAcquire(paxos_identity_lock, LW_SHARED);
 	cluster_id = paxos_shared->cluster_id;
-	config = paxos_shared->config;
-	self = paxos_shared->node_id;
 	LWLockRelease(paxos_identity_lock);
 	if (paxos_cluster_is_elsewhere())
 		cluster_id = none;
-	else if (has_older_member(&config, self))
-		return false;
 
 	/* A standby, or a copy of the database, has no workers that would have read it. */
 	if (memcmp(&cluster_id, &none, sizeof(none)) == 0 && paxos_node_row_read(&row))
@@ -83,7 +59,6 @@ paxos_cluster_key(const char *purpose, PaxosClusterKey *key)
 	text = psprintf("%s\n%s", purpose, paxos_digest_secret);
 	hmac(cluster_id.data, UUID_LEN, text, strlen(text), key->bytes);
 	pfree(text);
-	return true;
 }
 
 void
@@ -105,6 +80,6 @@ paxos_disguise(const char *purpose, void *value, Size size)
 	if (has_privs_of_role(GetUserId(), ROLE_PG_READ_ALL_STATS) ||
 		(OidIsValid(peer) && has_privs_of_role(GetUserId(), peer)))
 		return;
-	if (paxos_cluster_key(purpose, &key))
-		paxos_keyed_digest(&key, value, size, value, size);
+	paxos_cluster_key(purpose, &key);
+	paxos_keyed_digest(&key, value, size, value, size);
 }

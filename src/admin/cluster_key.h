@@ -15,11 +15,8 @@ typedef struct PaxosClusterKey
 	uint8 bytes[PG_SHA256_DIGEST_LENGTH];
 } PaxosClusterKey;
 
-/*
- * The key for one purpose, which any text names.  Returns false while a member runs version 1.1 or
- * older, whose digests have no key.
- */
-extern bool paxos_cluster_key(const char *purpose, PaxosClusterKey *key);
+/* The key for one purpose, which any text names. */
+extern void paxos_cluster_key(const char *purpose, PaxosClusterKey *key);
 
 /* The first 'size' bytes of the HMAC of the data, at most 32.  'digest' may point into the data. */
 extern void paxos_keyed_digest(const PaxosClusterKey *key, const void *data, Size len, void *digest,

@@ -24,7 +24,6 @@
 #include "base/own_objects.h"
 #include "base/settings.h"
 #include "base/shmem.h"
-#include "base/version.h"
 #include "command/result.h"
 #include "ddl/conversion_lock.h"
 #include "ddl/members.h"
@@ -116,7 +115,6 @@ begin_call(const char *function)
 		ereport(ERROR, (errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
 						errmsg("must be superuser to call %s", function)));
 	paxos_begin_write(function);
-	paxos_version_require(PAXOS_VERSION_1_2, "replicated databases");
 }
 
 static void

@@ -12,7 +12,7 @@
  * so that a node whose table differs raises the alarm "divergence" by itself
  * (acceptor/divergence.c), and keeps it in the table paxos.verification.
  *
- * Until all members have version 1.2 there is one command, at whose slot each learner
+ * While a member has the script of 1.1 or 1.0 there is one command, at whose slot each learner
  * reads the table and applies nothing else.  The session then asks for the results.
  *
  * The digest is a sum over rows, so that their order does not matter, which is
@@ -389,8 +389,7 @@ paxos_verify(PG_FUNCTION_ARGS)
 	members = paxos_node_members();
 	n = list_length(members);
 	reports = palloc0(sizeof(Report) * Max(n, 1));
-	if (!paxos_version_reached(PAXOS_VERSION_1_2) ||
-		!read_beside_log(members, table_id, reports, &slot))
+	if (!read_beside_log(members, table_id, reports, &slot))
 		slot = read_at_slot(members, table_id, reports);
 	for (int i = 0; i < n; i++)
 		reported += reports[i].digest != NULL;

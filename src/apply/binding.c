@@ -339,8 +339,7 @@ paxos_binding_send(PaxosDdlOp *op)
 	List *casts;
 	ListCell *lc;
 
-	if (!can_have_expressions(op) || !paxos_version_reached(PAXOS_VERSION_1_2) ||
-		paxos_ddl_option(op, PAXOS_OPTION_EXTENSIONS) != NULL)
+	if (!can_have_expressions(op) || paxos_ddl_option(op, PAXOS_OPTION_EXTENSIONS) != NULL)
 		return;
 	paxos_ddl_add_option(op, PAXOS_OPTION_EXTENSIONS, paxos_extension_digests());
 	paxos_needed_extensions_send(op);

@@ -57,13 +57,12 @@
 /* Values of this total size fit into a B-tree uncompressed, with the entry's header. */
 #define FITTING_BYTES (BLCKSZ / 3 - 128)
 
-/* Version 1.1 compresses as PostgreSQL does, and must reach the same result. */
+/* Version 1.1 has compressed as PostgreSQL does, and its commands must keep their results. */
 static bool
 all_nodes_recompress(void)
 {
-	if (paxos_applying)
-		return paxos_execution.working == NULL || paxos_execution.version >= PAXOS_VERSION_1_2;
-	return IsParallelWorker() || paxos_version_reached(PAXOS_VERSION_1_2);
+	return !paxos_applying || paxos_execution.working == NULL ||
+		   paxos_execution.version >= PAXOS_VERSION_1_2;
 }
 
 /* Like PostgreSQL, we leave small values alone, and those of a type that cannot be compressed. */

@@ -25,7 +25,6 @@
 #include "apply/needed_extension.h"
 #include "base/error.h"
 #include "base/settings.h"
-#include "base/version.h"
 #include "command/ddl_option.h"
 #include "tables/extension.h"
 #include "tables/object.h"
@@ -45,8 +44,7 @@ paxos_needed_extensions_send(PaxosDdlOp *op)
 	List *described;
 	StringInfoData list;
 
-	if (used == NIL || !paxos_version_reached(PAXOS_VERSION_1_2) ||
-		paxos_ddl_option(op, PAXOS_OPTION_NEEDED_EXTENSIONS) != NULL)
+	if (used == NIL || paxos_ddl_option(op, PAXOS_OPTION_NEEDED_EXTENSIONS) != NULL)
 		return;
 	described = paxos_extension_describe(used);
 	initStringInfo(&list);

@@ -251,7 +251,7 @@ uses_changing_value(Node *check)
  * with other settings.
  */
 PaxosSuspended *
-paxos_origin_only_suspend(Oid relid, bool from_1_2)
+paxos_origin_only_suspend(Oid relid)
 {
 	PaxosSuspended *suspended = palloc0(sizeof(PaxosSuspended));
 	Relation rel = table_open(relid, NoLock);
@@ -271,7 +271,7 @@ paxos_origin_only_suspend(Oid relid, bool from_1_2)
 	for (int attnum = 1; attnum <= desc->natts; attnum++)
 	{
 		if (TupleDescAttr(desc, attnum - 1)->attgenerated != '\0' &&
-			paxos_column_is_in_snapshot(desc, (AttrNumber) attnum, from_1_2))
+			paxos_column_is_in_snapshot(desc, (AttrNumber) attnum))
 			suspended->columns = lappend_int(suspended->columns, attnum);
 	}
 	table_close(rel, NoLock);

@@ -19,7 +19,7 @@ extern void paxos_origin_only_validate(AlterTableStmt *stmt, Oid table);
  */
 typedef struct PaxosSuspended PaxosSuspended;
 
-extern PaxosSuspended *paxos_origin_only_suspend(Oid relid, bool from_1_2);
+extern PaxosSuspended *paxos_origin_only_suspend(Oid relid);
 extern void paxos_origin_only_resume(const PaxosSuspended *suspended);
 extern void paxos_origin_only_finish(const PaxosSuspended *suspended);
 

@@ -30,7 +30,6 @@
 #include "base/command_text.h"
 #include "base/compat.h"
 #include "base/error.h"
-#include "base/version.h"
 #include "command/ddl_option.h"
 #include "tables/object.h"
 #include "tables/object_name.h"
@@ -186,8 +185,7 @@ paxos_target_schemas_send(PaxosDdlOp *op)
 	StringInfoData names;
 	ListCell *lc;
 
-	if (!paxos_version_reached(PAXOS_VERSION_1_2) ||
-		paxos_ddl_option(op, PAXOS_OPTION_TARGET_SCHEMAS) != NULL)
+	if (paxos_ddl_option(op, PAXOS_OPTION_TARGET_SCHEMAS) != NULL)
 		return;
 	initStringInfo(&names);
 	foreach (lc, local_targets(op))

@@ -9,7 +9,8 @@
  * to a member are of the highest version both speak.  The version *in use* is that
  * of the commands a node puts into the log: the highest that all members speak,
  * voters or not, those that are away too.  So nothing is written to the log that a
- * member could not apply.
+ * member could not apply.  A member that is older than paxos_protocol_min does not count.  Its
+ * greeting is refused (acceptor/greeting.c), so it takes no part until it is upgraded.
  *
  * Each node finds the version in use for itself.  Two nodes may differ about it
  * for as long as one does not hear a member; whatever either uses, all can read.
@@ -20,9 +21,8 @@
  * taken only if its build is the caller's (admin/add_member.c), so it cannot meet such
  * a value.
  *
- * The older version lacks guarantees on privileges, so a node asks the others about a member that it cannot reach
- * (proposer/member_version.c).  Nothing can be inferred from the other members' versions: they may have been upgraded
- * since the unheard one joined.
+ * A node asks the others about a member that it cannot reach (proposer/member_version.c).  Nothing can be
+ * inferred from the other members' versions: they may have been upgraded since the unheard one joined.
  *
  * Stateless: computed from the configuration that governs and from what is
  * remembered of members (acceptor/memory.c).  A crash changes nothing.
@@ -41,9 +41,6 @@
  * - The tables for sessions are created by the script of 1.1, which each node runs at its own time.  The first
  *   session can be opened only if all reachable members have these tables (keeper/session.c).  A learner that lacks
  *   them waits at that slot.
- * - A node that is downgraded to 1.0 after the cluster has seen a write set with DDL, and is upgraded again while
- *   another is in flight, can reach a different verdict on that set.  Operators are therefore told not to
- *   downgrade.
  */
 #include "postgres.h"
 
@@ -58,7 +55,6 @@
 
 /* What each version brought stands in protocol.md § 13. */
 #define OWN_VERSION 5
-#define OLDEST_VERSION 3
 
 /* So long a member not heard yet is waited for, and looked for so often. */
 #define HEARD_WITHIN_US UINT64CONST(5000000)
@@ -69,8 +65,7 @@
 #endif
 
 const int paxos_protocol_max = OWN_VERSION + PAXOS_PRETEND_NEXT;
-const int paxos_protocol_min =
-	PAXOS_PRETEND_NEXT ? OWN_VERSION + PAXOS_PRETEND_NEXT - 1 : OLDEST_VERSION;
+const int paxos_protocol_min = OWN_VERSION + PAXOS_PRETEND_NEXT - 1;
 
 int
 paxos_peer_memory_version(px_node node)
@@ -90,7 +85,7 @@ paxos_peer_memory_version(px_node node)
 int
 paxos_version_with(px_node node)
 {
-	if (paxos_protocol_min == paxos_protocol_max || node == paxos_shared->node_id)
+	if (node == paxos_shared->node_id)
 		return paxos_protocol_max;
 	return Max(Min(paxos_protocol_max, paxos_peer_memory_version(node)), paxos_protocol_min);
 }
@@ -108,8 +103,6 @@ in_use(px_member *lowest, bool *heard)
 
 	*heard = true;
 	memset(lowest, 0, sizeof(*lowest));
-	if (paxos_protocol_min == paxos_protocol_max)
-		return version;
 
 	paxos_require_started();
 	LWLockAcquire(paxos_identity_lock, LW_SHARED);
@@ -254,14 +247,11 @@ paxos_version_require_oldest(void)
 void
 paxos_version_refuse(int version)
 {
-	char *own = paxos_protocol_min == paxos_protocol_max
-					? psprintf("version %d", paxos_protocol_max)
-					: psprintf("versions %d to %d", paxos_protocol_min, paxos_protocol_max);
-
 	ereport(
 		ERROR,
 		(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-		 errmsg("the peer uses protocol version %d, but this node supports %s", version, own),
+		 errmsg("the peer uses protocol version %d, but this node supports versions %d to %d",
+				version, paxos_protocol_min, paxos_protocol_max),
 		 version > paxos_protocol_max
 			 ? errhint("Install a newer version of paxos_ext on this node: nodes of one cluster "
 					   "may be one version apart.")

@@ -206,6 +206,8 @@ check_clause(const PaxosAlter *s, AlterTableCmd *cmd)
 		case AT_DisableRowSecurity:
 		case AT_ForceRowSecurity:
 		case AT_NoForceRowSecurity:
+		case AT_AddOf:
+		case AT_DropOf:
 			break;
 		case AT_SetRelOptions:
 			check_toast_options((List *) cmd->def);
@@ -218,10 +220,6 @@ check_clause(const PaxosAlter *s, AlterTableCmd *cmd)
 						 "Use a separate statement.");
 		case AT_DetachPartitionFinalize:
 			paxos_refuse(s->table, "DETACH PARTITION ... FINALIZE", NULL);
-		case AT_AddOf:
-		case AT_DropOf:
-			paxos_version_require(PAXOS_VERSION_1_2, "typed consensus tables");
-			break;
 		default:
 			paxos_refuse(s->table, "this form of ALTER TABLE", NULL);
 	}
@@ -374,10 +372,7 @@ switches_constraints(Relation rel)
 		if (trigger->tgisinternal && OidIsValid(trigger->tgconstraint) && !superuser())
 			refuse_system_trigger(trigger->tgname);
 	}
-	if (paxos_fkey_any(RelationGetRelid(rel)))
-		paxos_version_require(PAXOS_VERSION_1_2,
-							  "ENABLE and DISABLE TRIGGER ALL with foreign keys");
-	return superuser() && paxos_version_reached(PAXOS_VERSION_1_2);
+	return superuser();
 }
 
 /* ENABLE and DISABLE TRIGGER.  Each node finds out which triggers ALL means (apply/trigger.c). */

@@ -35,7 +35,6 @@
 #include "utils/typcache.h"
 
 #include "base/pending_index.h"
-#include "base/version.h"
 #include "ddl/attribute.h"
 #include "deparse/table.h"
 #include "tables/cascade.h"
@@ -199,8 +198,6 @@ paxos_attributes_check_table(Oid relid, Oid type, const AlterTableStmt *stmt)
 			check_expressions(&change, part);
 	}
 	table_close(rel, NoLock);
-	if (outdated != NIL)
-		paxos_version_require(PAXOS_VERSION_1_2, "changes of attributes that affect an index");
 	return outdated;
 }
 
@@ -357,8 +354,6 @@ paxos_names_check_table(Oid relid, Oid type)
 	}
 	check_domains_for_names(&change, types);
 	table_close(rel, NoLock);
-	if (outdated != NIL)
-		paxos_version_require(PAXOS_VERSION_1_2, "changes of names that affect an index");
 	return outdated;
 }
 
@@ -392,7 +387,5 @@ paxos_domain_outdated_indexes(Oid relid, Oid domain)
 			converts_to((Node *) paxos_stored_trees(part), &domain))
 			outdated = lappend_oid(outdated, part->objectId);
 	}
-	if (outdated != NIL)
-		paxos_version_require(PAXOS_VERSION_1_2, "changes of domains that affect an index");
 	return outdated;
 }

@@ -78,7 +78,6 @@
 #include "base/subtransaction.h"
 #include "base/trial.h"
 #include "base/utility.h"
-#include "base/version.h"
 #include "command/command.h"
 #include "command/value_text.h"
 #include "ddl/become.h"
@@ -394,8 +393,7 @@ write_down(PaxosUtility *u, void *becoming)
 	appendStringInfoString(&b->sql, definition);
 	append_all(b, rest);
 	append_all(b, paxos_kept_privileges(b->relid, true));
-	if (paxos_version_in_use() >= PAXOS_VERSION_1_2)
-		append_all(b, paxos_deparse_sequences(b->relid));
+	append_all(b, paxos_deparse_sequences(b->relid));
 	b->op.sql = b->sql.data;
 	paxos_binding_send(&b->op);
 	paxos_require_same_meaning(&b->op);

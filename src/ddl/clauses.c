@@ -12,7 +12,6 @@
 #include "miscadmin.h"
 #include "utils/lsyscache.h"
 
-#include "base/version.h"
 #include "ddl/clauses.h"
 #include "ddl/foreign_key.h"
 #include "deparse/table_rules.h"
@@ -97,8 +96,6 @@ paxos_ddl_check_create_clauses(CreateStmt *stmt, bool partition)
 		ereport(ERROR, (errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 						errmsg("a consensus table cannot be a partition of a local table"),
 						errhint("Add USING heap to create a local partition.")));
-	if (stmt->ofTypename != NULL)
-		paxos_version_require(PAXOS_VERSION_1_2, "typed consensus tables");
 	paxos_ddl_check_tablespace(stmt->tablespacename);
 	check_on_commit(stmt->oncommit);
 

@@ -34,7 +34,6 @@
 #include "base/pending_index.h"
 #include "base/require.h"
 #include "base/shmem.h"
-#include "base/version.h"
 #include "command/ddl_option.h"
 #include "ddl/concurrently.h"
 #include "ddl/member_calls.h"
@@ -73,8 +72,7 @@ static bool waits_briefly = false; /* an error leaves it set */
 bool
 paxos_concurrently_possible(void)
 {
-	return !paxos_ddl_in_transaction && paxos_pending_supported() &&
-		   paxos_version_reached(PAXOS_VERSION_1_2);
+	return !paxos_ddl_in_transaction && paxos_pending_supported();
 }
 
 /* ------------------------------------------------------------------

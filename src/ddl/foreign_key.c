@@ -70,7 +70,6 @@
 #include "base/scratch_name.h"
 #include "base/trial.h"
 #include "base/utility.h"
-#include "base/version.h"
 #include "command/command.h"
 #include "command/ddl_option.h"
 #include "ddl/copy.h"
@@ -407,7 +406,6 @@ check_partitioned(Oid table, Oid parent)
 								"Add it to the partitions.");
 	if (!is_partitioned && get_rel_relkind(parent) != RELKIND_PARTITIONED_TABLE)
 		return;
-	paxos_version_require(PAXOS_VERSION_1_2, "foreign keys of or to partitioned tables");
 
 	/* The trial has had no partitions.  What they make fail must do so on the origin. */
 	paxos_ddl_in_transaction = true;
@@ -439,11 +437,9 @@ deparse_key(Oid relid, Form_pg_constraint con, Oid parent)
 {
 	char *definition = TextDatumGetCString(
 		OidFunctionCall1(F_PG_GET_CONSTRAINTDEF_OID, ObjectIdGetDatum(con->oid)));
-	char *sql =
-		psprintf("ALTER TABLE %s ADD %s %s %s", paxos_qualified_name(relid),
-				 paxos_version_in_use() >= PAXOS_VERSION_1_2 ? paxos_fkey_index_note(con->conindid)
-															 : "CONSTRAINT",
-				 quote_identifier(NameStr(con->conname)), definition);
+	char *sql = psprintf("ALTER TABLE %s ADD %s %s %s", paxos_qualified_name(relid),
+						 paxos_fkey_index_note(con->conindid),
+						 quote_identifier(NameStr(con->conname)), definition);
 	RangeVar *at;
 	char *copy;
 
@@ -483,7 +479,7 @@ paxos_deparse_fkeys(PaxosDdlOp *op, Oid relid, List *parents)
 		op->table_ids[op->n_tables++] = parent == relid ? 0 : paxos_known_table_id(parent);
 	}
 	op->sql = out.data;
-	if (parents != NIL && paxos_version_in_use() >= PAXOS_VERSION_1_2)
+	if (parents != NIL)
 		paxos_ddl_add_option(op, PAXOS_OPTION_PARENTS_ALTERED, paxos_fkey_parents_altered(op));
 
 	/* What is left of the trial is looked through for what is this node's own. */
@@ -553,9 +549,7 @@ begin_key_command(PaxosDdlOp *op, Oid table, Oid parent)
 	op->table_ids[0] = paxos_known_table_id(table);
 	op->table_ids[1] = paxos_known_table_id(parent);
 
-	/* The definitions that are checked must be those at the slot.  Version 1.1 would ignore this. */
-	if (paxos_version_in_use() < PAXOS_VERSION_1_2)
-		return;
+	/* The definitions that are checked must be those at the slot. */
 	op->altered = palloc_array(int64, op->n_tables);
 	for (int i = 0; i < op->n_tables; i++)
 		op->altered[i] = paxos_table_altered(op->table_ids[i]);

@@ -28,7 +28,6 @@
 
 #include "base/error.h"
 #include "base/trial.h"
-#include "base/version.h"
 #include "ddl/copy.h"
 #include "ddl/inheritance.h"
 #include "ddl/partition_tree.h"
@@ -70,7 +69,6 @@ paxos_child_begin(PaxosChild *child, const CreateStmt *stmt, const PaxosDdlOp *c
 	PaxosDdlOp *link = &child->link;
 	ListCell *lc;
 
-	paxos_version_require(PAXOS_VERSION_1_2, "consensus tables that inherit");
 	link->kind = PAXOS_DDL_ALTER;
 	link->schema = create->schema;
 	link->owner = create->owner;
@@ -156,7 +154,6 @@ paxos_inheritance_alter(PaxosUtility *u, const AlterTableStmt *stmt, Oid table)
 	AlterTableStmt *tried = (AlterTableStmt *) paxos_utility_copy(&trial_u);
 
 	paxos_ddl_begin_statement(u, "ALTER TABLE on a consensus table");
-	paxos_version_require(PAXOS_VERSION_1_2, "consensus tables that inherit");
 	paxos_ddl_refuse_own(table, "inheritance");
 	op.owner = GetUserNameFromId(GetUserId(), false);
 

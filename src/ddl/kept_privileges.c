@@ -23,7 +23,6 @@
 #include "utils/lsyscache.h"
 
 #include "apply/acl.h"
-#include "base/version.h"
 #include "ddl/kept_privileges.h"
 #include "ddl/members.h"
 #include "deparse/grant.h"
@@ -140,10 +139,6 @@ paxos_kept_privileges(Oid table, bool as_command)
 	ListCell *lc;
 
 	check_grantors(table);
-
-	/* A member of version 1.1 would not find a sequence by its column. */
-	if (as_command && paxos_version_in_use() < PAXOS_VERSION_1_2)
-		return statements;
 	foreach (lc, getOwnedSequences(table))
 	{
 		Oid sequence = lfirst_oid(lc);
@@ -164,7 +159,7 @@ paxos_kept_sequence_privileges(Oid sequence, const char *column)
 	Datum args[] = {ObjectIdGetDatum(sequence), CStringGetTextDatum(target)};
 	List *roles;
 
-	if (paxos_version_in_use() < PAXOS_VERSION_1_2 || has_default_acl(sequence))
+	if (has_default_acl(sequence))
 		return NIL;
 	check_grantors(sequence);
 	paxos_kept_privileges_ask(sequence);

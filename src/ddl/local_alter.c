@@ -37,7 +37,6 @@
 #include "base/error.h"
 #include "base/invalidation.h"
 #include "base/stand_aside.h"
-#include "base/version.h"
 #include "ddl/conversion_lock.h"
 #include "ddl/local_alter.h"
 #include "ddl/rename.h"
@@ -279,8 +278,7 @@ check_commented_relation(CommentStmt *stmt)
 	PaxosPlace place;
 	int64 id;
 
-	/* Beside a member of version 1.1, the comment on a column's sequence stays on this node. */
-	if (name == NULL || (is_sequence && paxos_version_in_use() < PAXOS_VERSION_1_2))
+	if (name == NULL)
 		return;
 	relation.objectId = RangeVarGetRelid(name, NoLock, true);
 	if (!OidIsValid(relation.objectId))

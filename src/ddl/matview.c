@@ -30,7 +30,6 @@
 #include "utils/snapmgr.h"
 
 #include "base/error.h"
-#include "base/version.h"
 #include "ddl/clauses.h"
 #include "ddl/matview.h"
 #include "ddl/object.h"
@@ -178,7 +177,6 @@ create_empty(PaxosUtility *u, void *arg)
 	Oid nsp = RangeVarGetCreationNamespace(name);
 
 	paxos_ddl_begin_statement(u, "CREATE MATERIALIZED VIEW");
-	paxos_version_require(PAXOS_VERSION_1_2, "replicated materialized views");
 	paxos_ddl_check_tablespace(stmt->into->tableSpaceName);
 	if (isAnyTempNamespace(nsp))
 		paxos_ddl_not_supported("TEMPORARY", "Add USING heap to create a local one.");

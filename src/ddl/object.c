@@ -66,7 +66,6 @@
 #include "base/error.h"
 #include "base/trial.h"
 #include "base/utility.h"
-#include "base/version.h"
 #include "command/command.h"
 #include "ddl/attribute.h"
 #include "ddl/cascade.h"
@@ -159,14 +158,6 @@ check_loadable(PaxosDdlOp *op, const ObjectAddress *object, bool has_new_text)
 	paxos_loadable_check(paxos_loadable_change(op, object));
 }
 
-/* A member of version 1.1 would evaluate the constraints in its learner. */
-static void
-check_domain_version(const ObjectAddress *object)
-{
-	if (object->classId == TypeRelationId && paxos_domain_origin_only(object->objectId) != NIL)
-		paxos_version_require(PAXOS_VERSION_1_2, "user-defined and mutable functions in domains");
-}
-
 /* Other nodes store its rows as those of a table. */
 static void
 check_matview(Oid relid)
@@ -188,8 +179,7 @@ append_revoked_defaults(PaxosDdlOp *op, const ObjectAddress *object)
 						 strcmp(paxos_schema_name(object->objectId), "public") != 0;
 	char *revoke;
 
-	if ((object->classId != ProcedureRelationId && !is_new_schema && !is_local_view) ||
-		paxos_version_in_use() < PAXOS_VERSION_1_2)
+	if (object->classId != ProcedureRelationId && !is_new_schema && !is_local_view)
 		return;
 	revoke = paxos_revoked_defaults(object);
 	if (revoke != NULL)
@@ -249,7 +239,6 @@ write_new(PaxosDdlOp *op, const ObjectAddress *object, Oid nsp)
 	}
 	paxos_object_needs_new(op, object);
 	check_loadable(op, object, true);
-	check_domain_version(object);
 	if (object->classId == RelationRelationId && paxos_is_matview(object->objectId))
 		check_matview(object->objectId);
 }
@@ -614,7 +603,6 @@ paxos_object_change(PaxosUtility *u, const ObjectAddress *object)
 		}
 		if (IsA(stmt, AlterDomainStmt))
 		{
-			check_domain_version(object);
 			if (strchr("CXON", ((AlterDomainStmt *) stmt)->subtype))
 				paxos_simplified_check_domain(object);
 			if (((AlterDomainStmt *) stmt)->subtype == 'C' && paxos_object_tables(object) != NIL)

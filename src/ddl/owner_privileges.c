@@ -27,7 +27,6 @@
 #include "base/stand_aside.h"
 #include "base/subtransaction.h"
 #include "base/trial.h"
-#include "base/version.h"
 #include "ddl/owner_privileges.h"
 #include "ddl/retry.h"
 #include "tables/extension.h"
@@ -38,8 +37,7 @@
 static bool
 may_use_superuser(const PaxosDdlOp *op)
 {
-	return superuser() && !paxos_has_powers() && op->kind != PAXOS_DDL_CREATE_TABLE &&
-		   paxos_version_reached(PAXOS_VERSION_1_2);
+	return superuser() && !paxos_has_powers() && op->kind != PAXOS_DDL_CREATE_TABLE;
 }
 
 bool

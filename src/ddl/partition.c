@@ -76,7 +76,6 @@
 #include "base/subtransaction.h"
 #include "base/trial.h"
 #include "base/utility.h"
-#include "base/version.h"
 #include "command/command.h"
 #include "ddl/callees.h"
 #include "ddl/clauses.h"
@@ -1032,8 +1031,6 @@ deparse_security(StringInfo out, Relation rel)
 		paxos_partition_append(out, psprintf("ALTER TABLE %s FORCE ROW LEVEL SECURITY", name));
 	if (paxos_privileges_are_default(relid))
 		return;
-	paxos_version_require(PAXOS_VERSION_1_2,
-						  "privileges on a partitioned table that becomes a consensus table");
 	grants = list_concat(paxos_kept_privileges(relid, true),
 						 paxos_ddl_texts_of(paxos_sequence_grants_query, relid));
 	foreach (lc, grants)

@@ -52,7 +52,6 @@
 #include "base/scratch_name.h"
 #include "base/trial.h"
 #include "base/utility.h"
-#include "base/version.h"
 #include "command/command.h"
 #include "ddl/callees.h"
 #include "ddl/copy.h"
@@ -135,9 +134,6 @@ check_parts(PaxosDdlOp *op, Oid policy, Oid table, Oid copy)
 									"Replicate the whole database.");
 		}
 		ObjectAddressSet(other, d->refclassid, d->refobjid);
-		if (paxos_object_late(&other))
-			paxos_version_require(PAXOS_VERSION_1_2,
-								  "policies that use objects that depend on tables");
 		if (paxos_ddl_need_object(op, &other))
 			continue;
 		ereport(ERROR, (errcode(ERRCODE_FEATURE_NOT_SUPPORTED),

@@ -34,7 +34,6 @@
 #include "base/idle_node.h"
 #include "base/settings.h"
 #include "base/shmem.h"
-#include "base/version.h"
 #include "ddl/propagate.h"
 #include "session/mailbox.h"
 
@@ -289,7 +288,7 @@ paxos_ddl_await_members(px_slot slot, px_usec timeout_us)
 void
 paxos_ddl_note_issued(void)
 {
-	issued = issued || (paxos_transparent_reads && paxos_version_in_use() >= PAXOS_VERSION_1_2);
+	issued = issued || paxos_transparent_reads;
 }
 
 /*

@@ -227,9 +227,8 @@ paxos_ddl_reserve(const PaxosDdlOp *op)
 		if (!OidIsValid(relid))
 			return false;
 
-		/* The step locks this one, and releases it at once (writeset/session_row.c).  Version 1.1 can need it to stay empty. */
-		if (op->table_ids[i] != PAXOS_SESSION_TABLE_ID ||
-			paxos_version_in_use() < PAXOS_VERSION_1_2)
+		/* The step locks this one, and releases it at once (writeset/session_row.c). */
+		if (op->table_ids[i] != PAXOS_SESSION_TABLE_ID)
 			LockRelationOid(relid, paxos_ddl_lock_mode(op, i));
 		if (paxos_table_relid(op->table_ids[i]) != relid ||
 			paxos_table_altered(op->table_ids[i]) != op->altered[i])
@@ -271,8 +270,7 @@ may_call_users_function(const PaxosDdlOp *op)
 
 	if ((op->flags & PAXOS_DDL_TREE) == 0 || op->n_tables == 0 ||
 		(op->kind != PAXOS_DDL_CREATE_TABLE && op->kind != PAXOS_DDL_ALTER &&
-		 op->kind != PAXOS_DDL_ALTER_KEYS) ||
-		paxos_version_in_use() < PAXOS_VERSION_1_2)
+		 op->kind != PAXOS_DDL_ALTER_KEYS))
 		return false;
 	for (int i = 0; i < op->n_objects && !may; i++)
 	{

@@ -39,7 +39,6 @@
 #include "base/error.h"
 #include "base/trial.h"
 #include "base/utility.h"
-#include "base/version.h"
 #include "command/command.h"
 #include "ddl/conversion_lock.h"
 #include "ddl/kept_privileges.h"
@@ -341,7 +340,6 @@ paxos_sequence_alter_identity(PaxosAlter *s, const AlterTableCmd *cmd)
  *
  * CREATE SEQUENCE is this node's alone.  ALTER SEQUENCE ... OWNED BY makes the column what
  * "serial" is: at the slot every node gives it a sequence of its own, and the default.
- * (Both at once, because what a newcomer of version 1.1 is told of such a column is "serial".)
  * While a dump is restored, the default is left to the SET DEFAULT that follows.
  */
 
@@ -381,9 +379,8 @@ may_draw(Oid table, const FormData_pg_attribute *att)
 	Oid type = getBaseType(att->atttypid);
 
 	return att->attidentity == '\0' && att->attgenerated == '\0' && !paxos_is_matview(table) &&
-		   (paxos_is_serial_like(att) ||
-			((type == INT2OID || type == INT4OID || type == INT8OID) &&
-			 !is_partitioned_or_partition(table) && paxos_version_reached(PAXOS_VERSION_1_2)));
+		   (paxos_is_serial_like(att) || ((type == INT2OID || type == INT4OID || type == INT8OID) &&
+										  !is_partitioned_or_partition(table)));
 }
 
 /* The column's default if that draws from the sequence already. */
@@ -653,7 +650,6 @@ attempt_drop(PaxosUtility *u, void *arg)
 	if (list_length(stmt->objects) > 1)
 		paxos_refuse(table, "dropping the sequence of a column together with others",
 					 "Drop them one by one.");
-	paxos_version_require(PAXOS_VERSION_1_2, "statements that drop the sequence of a column");
 	if (!paxos_alter_begin(&s, u, table, sequence, "DROP SEQUENCE of a consensus table"))
 		return false;
 	paxos_ddl_check_may_drop(sequence, OBJECT_SEQUENCE);
@@ -690,7 +686,6 @@ paxos_sequence_rename(PaxosUtility *u, const RenameStmt *stmt, Oid table, Oid se
 	PaxosAlter s;
 	char *column;
 
-	paxos_version_require(PAXOS_VERSION_1_2, "statements that rename the sequence of a column");
 	if (!paxos_alter_begin(&s, u, table, sequence, "RENAME on a consensus table"))
 		return false;
 	if (!PaxosOwnsRelation(sequence, GetUserId()))
@@ -727,8 +722,7 @@ attempt_comment(PaxosUtility *u, void *arg)
 	bool *ours = arg;
 	PaxosAlter s;
 
-	/* Beside a member of version 1.1 it stays on this node. */
-	*ours = OidIsValid(table) && paxos_version_reached(PAXOS_VERSION_1_2);
+	*ours = OidIsValid(table);
 	if (!*ours)
 		return true;
 	if (!paxos_alter_begin(&s, u, table, sequence, "COMMENT on a consensus table"))

@@ -41,7 +41,6 @@
 #include "base/settings.h"
 #include "base/shmem.h"
 #include "base/trial.h"
-#include "base/version.h"
 #include "ddl/members.h"
 #include "ddl/nextval.h"
 #include "ddl/retry.h"
@@ -76,7 +75,6 @@ require_support(void)
 {
 	static bool members_asked = false;
 
-	paxos_version_require(PAXOS_VERSION_1_2, "ordered sequences");
 	if (!OidIsValid(paxos_internal_relid("ordered_sequence")))
 		ereport(ERROR,
 				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),

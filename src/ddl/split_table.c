@@ -32,7 +32,6 @@
 #include "base/search_path.h"
 #include "base/stand_aside.h"
 #include "base/trial.h"
-#include "base/version.h"
 #include "ddl/foreign_key.h"
 #include "ddl/retry.h"
 #include "ddl/sequence_name.h"
@@ -84,7 +83,6 @@ kept_name(Oid table)
 
 /* ---- SEQUENCE NAME ---- */
 
-/* Version 1.1 cannot rename a sequence, and ignores the option. */
 bool
 paxos_split_create_table(PaxosUtility *u, const CreateStmt *stmt, Oid nsp)
 {
@@ -92,7 +90,7 @@ paxos_split_create_table(PaxosUtility *u, const CreateStmt *stmt, Oid nsp)
 	List *names = paxos_sequence_names_take(create->tableElts, nsp, InvalidOid);
 	Oid table;
 
-	if (names == NIL || !paxos_version_reached(PAXOS_VERSION_1_2))
+	if (names == NIL)
 		return false;
 	create->if_not_exists = false;
 	paxos_schema_keep_name(nsp);
@@ -109,7 +107,7 @@ split_sequence_names(PaxosUtility *u, const AlterTableStmt *stmt, Oid table)
 	AlterTableStmt *alter = (AlterTableStmt *) copyObjectImpl(stmt);
 	List *names = paxos_sequence_names_take(alter->cmds, get_rel_namespace(table), table);
 
-	if (names == NIL || !paxos_version_reached(PAXOS_VERSION_1_2))
+	if (names == NIL)
 		return false;
 	alter->relation->schemaname = kept_name(table)->schemaname;
 	alter->missing_ok = false;
@@ -206,7 +204,7 @@ may_reuse_name(const AlterTableStmt *stmt, Oid table)
 		adds |= cmd->subtype == AT_AddConstraint ||
 				(cmd->subtype == AT_AddColumn && castNode(ColumnDef, cmd->def)->constraints != NIL);
 	}
-	foreach (lc, adds && paxos_version_reached(PAXOS_VERSION_1_2) ? stmt->cmds : NIL)
+	foreach (lc, adds ? stmt->cmds : NIL)
 	{
 		const AlterTableCmd *cmd = lfirst_node(AlterTableCmd, lc);
 

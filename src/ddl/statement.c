@@ -24,7 +24,6 @@
 #include "base/compat.h"
 #include "base/pending_index.h"
 #include "base/utility.h"
-#include "base/version.h"
 #include "command/command.h"
 #include "ddl/members.h"
 #include "ddl/owner_privileges.h"
@@ -198,11 +197,10 @@ paxos_ddl_refuse_own(Oid table, const char *what)
 								id == PAXOS_KV_TABLE_ID ? "key-value table" : "table")));
 }
 
-/* Version 1.1 would ignore the numbers for some commands. */
 void
 paxos_ddl_need_unaltered(PaxosDdlOp *op)
 {
-	if (op->altered == NULL && paxos_version_in_use() >= PAXOS_VERSION_1_2)
+	if (op->altered == NULL)
 	{
 		op->altered = palloc_array(int64, op->n_tables);
 		for (int i = 0; i < op->n_tables; i++)

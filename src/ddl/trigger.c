@@ -68,7 +68,6 @@
 #include "base/compat.h"
 #include "base/trial.h"
 #include "base/utility.h"
-#include "base/version.h"
 #include "command/command.h"
 #include "command/ddl_option.h"
 #include "ddl/copy.h"
@@ -101,8 +100,6 @@ open_named(RangeVar *rv, const char *what)
 	Relation rel = relation_openrv(rv, AccessShareLock);
 
 	paxos_ddl_refuse_own(RelationGetRelid(rel), what);
-	if (rel->rd_rel->relkind == RELKIND_PARTITIONED_TABLE)
-		paxos_version_require(PAXOS_VERSION_1_2, "triggers on partitioned tables");
 	return rel;
 }
 
@@ -125,7 +122,6 @@ add_referenced(PaxosDdlOp *op, Relation rel, const RangeVar *name)
 {
 	Oid from = RangeVarGetRelid(name, NoLock, false);
 
-	paxos_version_require(PAXOS_VERSION_1_2, "constraint triggers with FROM");
 	if (rel->rd_rel->relkind == RELKIND_PARTITIONED_TABLE)
 		paxos_ddl_not_supported("FROM in a constraint trigger on a partitioned table", NULL);
 	if (!paxos_is_consensus_table(from) || paxos_is_matview(from))
@@ -371,8 +367,6 @@ describe_schema(PaxosDdlOp *op, Oid function)
 {
 	ObjectAddress schema = {NamespaceRelationId, get_func_namespace(function), 0};
 
-	if (!paxos_version_reached(PAXOS_VERSION_1_2))
-		return;
 	paxos_ddl_add_option(op, PAXOS_OPTION_SCHEMA_OWNER,
 						 GetUserNameFromId(paxos_object_owner(&schema), false));
 	if (superuser())

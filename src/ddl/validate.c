@@ -23,7 +23,6 @@
 #include "apply/alter.h"
 #include "base/command_text.h"
 #include "base/trial.h"
-#include "base/version.h"
 #include "command/ddl_option.h"
 #include "ddl/owner_privileges.h"
 #include "ddl/validate.h"
@@ -68,7 +67,7 @@ only_validates(const PaxosAlter *s, const AlterTableStmt *stmt)
 void
 paxos_validate_here(PaxosAlter *s, const AlterTableStmt *stmt)
 {
-	if (!only_validates(s, stmt) || !paxos_version_reached(PAXOS_VERSION_1_2))
+	if (!only_validates(s, stmt))
 		return;
 	paxos_ddl_require_usage(&s->op, s->nsp);
 	s->op.sql = s->sql.data;

@@ -36,7 +36,6 @@
 #include "utils/typcache.h"
 
 #include "base/compat.h"
-#include "base/version.h"
 #include "command/command.h"
 #include "command/expression_rules.h"
 #include "command/position.h"
@@ -113,7 +112,6 @@ paxos_ddl_need_collation(PaxosDdlOp *op, Oid class_id, Oid object_id)
 {
 	if (class_id != CollationRelationId || !paxos_is_system_collation(object_id))
 		return false;
-	paxos_version_require(PAXOS_VERSION_1_2, "collations of the system in tables");
 	op->collations = list_append_unique_oid(op->collations, object_id);
 	return true;
 }
@@ -213,20 +211,6 @@ is_plain_default(Form_pg_depend d)
 		return false;
 	column = GetAttrDefaultColumnAddress(d->objid);
 	return get_attgenerated(column.objectId, (AttrNumber) column.objectSubId) == '\0';
-}
-
-/* A member of version 1.1 would evaluate them in its learner. */
-static void
-check_origin_only(Oid relid)
-{
-	Relation rel = table_open(relid, NoLock);
-
-	if (paxos_has_origin_only(rel))
-		paxos_version_require(
-			PAXOS_VERSION_1_2,
-			"user-defined, mutable and platform-dependent functions in constraints and generated columns");
-	table_close(rel, NoLock);
-	paxos_origin_only_check_domains(relid);
 }
 
 static bool
@@ -370,48 +354,10 @@ owner_lacks_execute(const ObjectAddress *index)
 	return calls_closed_function((Node *) paxos_stored_trees(index), &owner);
 }
 
-/* A table with such a key counts as one without a primary key, whose rows version 1.1 cannot change. */
-static void
-check_deferrable_key(Oid index)
-{
-	Relation rel = index_open(index, AccessShareLock);
-
-	if (rel->rd_index->indisprimary && !rel->rd_index->indimmediate)
-		paxos_version_require(PAXOS_VERSION_1_2, "deferrable primary keys");
-	index_close(rel, AccessShareLock);
-}
-
-/* A member of version 1.1 could not describe the table for a snapshot. */
-static void
-check_hash_key(Oid relid)
-{
-	Relation rel = table_open(relid, NoLock);
-	PartitionKey key = RelationGetPartitionKey(rel);
-
-	for (int i = 0; key->strategy == PARTITION_STRATEGY_HASH && i < key->partnatts; i++)
-	{
-		if (getBaseType(key->parttypid[i]) >= FirstUnpinnedObjectId)
-			paxos_version_require(PAXOS_VERSION_1_2,
-								  "hash partitioning by the type of an extension");
-	}
-	table_close(rel, NoLock);
-}
-
 static void
 check_column_types(Oid relid)
 {
 	Relation rel = table_open(relid, NoLock);
-	ListCell *lc;
-
-	/* A session of version 1.1 would send the values in its own locale. */
-	if (paxos_type_has_money(rel->rd_rel->reltype, -1))
-		paxos_version_require(PAXOS_VERSION_1_2, "columns of type money");
-	foreach (lc, paxos_types_within(rel->rd_rel->reltype))
-	{
-		if (lfirst_oid(lc) == REGCONFIGOID || paxos_is_standard_domain(lfirst_oid(lc)))
-			paxos_version_require(PAXOS_VERSION_1_2,
-								  "columns of type regconfig or a domain of information_schema");
-	}
 
 	/* Only values that a session sends are checked (command/value_check.c). */
 	for (int i = 0; i < RelationGetNumberOfAttributes(rel); i++)
@@ -497,20 +443,11 @@ paxos_ddl_check_dependencies(PaxosDdlOp *op, Oid relid, Oid parent)
 				bool late = paxos_object_of_id(id, &object, &altered) && paxos_object_late(&object);
 
 				/* A snapshot creates it after the tables, and then sets the defaults that call it. */
-				if (late && d->refclassid == ProcedureRelationId && is_plain_default(d))
-					paxos_version_require(PAXOS_VERSION_1_2,
-										  "defaults that call functions that depend on tables");
-				else if (late)
+				if (late && (d->refclassid != ProcedureRelationId || !is_plain_default(d)))
 					ereport(ERROR, (errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 									errmsg("%s cannot be used by a consensus table",
 										   getObjectDescription(&other, false)),
 									errdetail("It refers to a consensus table itself.")));
-				if (d->refclassid != TypeRelationId && d->refclassid != NamespaceRelationId &&
-					d->refclassid != ProcedureRelationId && d->refclassid != RelationRelationId)
-					paxos_version_require(PAXOS_VERSION_1_2, "operators, collations and text "
-															 "search objects in tables");
-				if (is_attribute(&other))
-					paxos_version_require(PAXOS_VERSION_1_2, "fields of composite types in tables");
 				paxos_object_need_use(op, id);
 				if (d->refclassid == TypeRelationId && paxos_type_is_origin_only(d->refobjid))
 					need_all(op, id);
@@ -571,19 +508,15 @@ paxos_ddl_check_dependencies(PaxosDdlOp *op, Oid relid, Oid parent)
 		{
 			refuse_whole_row(&parts.at[i], "an index");
 			paxos_check_key_types(parts.at[i].objectId);
-			check_deferrable_key(parts.at[i].objectId);
 			op->runs_code |= owner_lacks_execute(&parts.at[i]);
 		}
 		if (kind == RELKIND_PARTITIONED_TABLE)
-		{
 			refuse_whole_row(&parts.at[i], "a partition key");
-			check_hash_key(parts.at[i].objectId);
-		}
 		if (kind != RELKIND_RELATION && kind != RELKIND_PARTITIONED_TABLE)
 			continue;
 		paxos_ddl_check_column_names(parts.at[i].objectId);
 		need_collations_within(op, get_rel_type_id(parts.at[i].objectId));
-		check_origin_only(parts.at[i].objectId);
+		paxos_origin_only_check_domains(parts.at[i].objectId);
 		check_column_types(parts.at[i].objectId);
 		paxos_code_check_table(op, parts.at[i].objectId);
 		paxos_portable_check_table(parts.at[i].objectId);

@@ -17,8 +17,7 @@
  *	 for functions of pg_catalog only.  A marked call needs no function of its own, so this works before
  *	 ALTER EXTENSION UPDATE.
  *
- * Other calls return the plain digest of version 1.1.  So do all while a member runs that version, because
- * a version that was read there must be accepted here.
+ * Other calls return the plain digest of version 1.1.
  *
  * The refusal must not depend on the rows.  The planner pushes a condition on a view's column into the view, even
  * through a security barrier, where the call meets rows that the view hides.  So the calls that remain in a plan are
@@ -116,9 +115,10 @@ describe_type(HeapTupleHeader row, bool from_planner)
 	for (int i = 0; i < type->desc->natts; i++)
 		type->by_name[i] = i;
 	qsort_arg(type->by_name, type->desc->natts, sizeof(int), compare_names, type->desc);
-	type->keyed = from_planner && OidIsValid(relid) &&
-				  paxos_cluster_key(psprintf("xmin of table " INT64_FORMAT, root_table_id(relid)),
-									&type->key);
+	type->keyed = from_planner && OidIsValid(relid);
+	if (type->keyed)
+		paxos_cluster_key(psprintf("xmin of table " INT64_FORMAT, root_table_id(relid)),
+						  &type->key);
 	return type;
 }
 

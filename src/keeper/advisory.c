@@ -28,7 +28,7 @@
  * The lock that paxos.connection_lock names is one of them, under a tag that no function makes.  When it is
  * taken is the business of hooks/connection_lock.c.
  *
- * Not its business: locks under a setting of "local", in a cluster that has members of version 1.0, and of
+ * Not its business: locks under a setting of "local", in a cluster with a member that has the script of 1.0, and of
  * C code that calls the lock manager.  They are PostgreSQL's alone.  On this node they and ours keep each
  * other out, for the lock is the same.
  *
@@ -63,7 +63,6 @@
 #include "base/shmem.h"
 #include "base/stand_aside.h"
 #include "base/trial.h"
-#include "base/version.h"
 #include "keeper/advisory.h"
 #include "keeper/advisory_undo.h"
 #include "keeper/lock_request.h"
@@ -519,7 +518,6 @@ check_upgrade_allowed(void)
 			 errmsg("a shared advisory lock of the whole cluster cannot become an "
 					"exclusive one"),
 			 errhint("Set paxos.advisory_lock_upgrade to on, or release the shared lock first.")));
-	paxos_version_require(PAXOS_VERSION_1_2, "upgrades of advisory locks");
 }
 
 /* PostgreSQL's lock, and then the cluster's unless that is 'held' in a sufficient mode. */

@@ -6,8 +6,8 @@
  * A write at the leader takes one hop less than elsewhere, so the leader is best where the writers
  * are.  Elections do not look at that: whoever is quick enough wins, and the cluster goes on at once.
  * Afterwards a member with a priority asks the leader, in the process "paxos keeper", to hand over
- * (protocol.md § 3.6) if the leader's own priority is lower.  So nothing depends on it, no member has
- * to know of another's priority, and a leader of version 1.0 counts as one without.
+ * (protocol.md § 3.6) if the leader's own priority is lower.  So nothing depends on it, and no member has
+ * to know of another's priority.
  *
  * A member asks only when it has applied what was acknowledged before, so nobody waits for it then.
  * One that soon loses leadership again asks later each time: it may be the one with the fault.

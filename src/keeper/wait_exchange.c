@@ -6,8 +6,8 @@
  * runs at a time, and serves everybody who has asked before it began.  So the traffic does not grow with the
  * number of sessions that wait, or that read paxos.lock_waits.
  *
- * A round ends when all members have answered, or after paxos.election_timeout.  Members that are not connected,
- * or run release 1.1, are not asked.  One that has missed a round is still asked, but not waited for until it has
+ * A round ends when all members have answered, or after paxos.election_timeout.  Members that are not connected
+ * are not asked.  One that has missed a round is still asked, but not waited for until it has
  * been heard again.  A missing or incomplete report can hide a deadlock for a while, but not feign one.
  *
  * A message is a type byte and the number of the round.  An answer goes on with a part of the report.
@@ -26,7 +26,6 @@
 #include "base/compat.h"
 #include "base/settings.h"
 #include "base/shmem.h"
-#include "base/version.h"
 #include "keeper/wait_exchange.h"
 #include "session/mailbox.h"
 
@@ -152,8 +151,6 @@ own_node(void)
 static void
 find_members(Nodes *all, Nodes *reachable)
 {
-	Nodes connected = {0};
-
 	LWLockAcquire(paxos_proposer_lock, LW_SHARED);
 	for (int i = 0; i < paxos_shared->n_peers; i++)
 	{
@@ -163,14 +160,9 @@ find_members(Nodes *all, Nodes *reachable)
 			continue;
 		add_node(all, peer->node, 0);
 		if (peer->connected)
-			add_node(&connected, peer->node, 0);
+			add_node(reachable, peer->node, 0);
 	}
 	LWLockRelease(paxos_proposer_lock);
-	for (int i = 0; i < connected.n; i++)
-	{
-		if (paxos_version_with(connected.nodes[i]) >= PAXOS_VERSION_1_2)
-			add_node(reachable, connected.nodes[i], 0);
-	}
 }
 
 static void

@@ -10,7 +10,7 @@
  * are leases.  A connection's lease stands for its process.  Any other lease is a party of its own, which waits
  * while a process waits in its name.
  *
- * Of a node that does not report, such as one of release 1.1, only the rows in paxos.lock are known.  They count as
+ * Of a node that does not report, only the rows in paxos.lock are known.  They count as
  * waits, so a cycle of such locks is found as long as a majority is up.
  *
  * No state.

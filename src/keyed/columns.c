@@ -40,7 +40,6 @@
 #include "base/compat.h"
 #include "base/error.h"
 #include "base/invalidation.h"
-#include "base/version.h"
 #include "command/command.h"
 #include "command/expression_write.h"
 #include "command/portable.h"
@@ -343,7 +342,6 @@ paxos_api_without_domain(PaxosApiColumn *c)
 
 	if (get_typtype(c->type) != TYPTYPE_DOMAIN)
 		return c;
-	paxos_version_require(PAXOS_VERSION_1_2, "+= and -= on columns of a domain");
 	base = palloc_object(PaxosApiColumn);
 	*base = *c;
 	base->type = getBaseTypeAndTypmod(c->type, &base->typmod);

@@ -47,7 +47,6 @@
 #include "utils/ruleutils.h"
 
 #include "base/stand_aside.h"
-#include "base/version.h"
 #include "command/command.h"
 #include "command/expression_rules.h"
 #include "command/expression_write.h"
@@ -482,11 +481,6 @@ make_command(PaxosCommand *command, PaxosKeyedForm *form, Relation rel, PlanStat
 	bool possible = true;
 	Size bytes = 0;
 	bool too_large = false;
-
-	/* Only commands of version 1.2 are checked for nesting at their slot. */
-	if (paxos_parsed_arguments(rel, PAXOS_PARSED_BY_ANY) != NIL &&
-		paxos_version_in_use() < PAXOS_VERSION_1_2)
-		return NEEDS_WRITE_SET;
 
 	if (!can_lock_rows(form, rel))
 		return NEEDS_WRITE_SET;

@@ -7,8 +7,7 @@
  * + and - (numbers, money, intervals), which are said as such and looked up at the slot
  * (apply/keyed_row.c).
  *
- * It becomes the expression over the row that "SET c = c + x" would be (command/expression_write.c), which
- * members of version 1.0 read as well.
+ * It becomes the expression over the row that "SET c = c + x" would be (command/expression_write.c).
  *
  * A timestamptz has days and months by the time zone of who counts, and the rules of a zone
  * come from files of each machine.  So they are counted in UTC, which needs none, and with an

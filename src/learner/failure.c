@@ -19,8 +19,7 @@
  *
  * The records are rows of paxos.verification, and the query is a call of paxos.verified(), both with a negative
  * table_id.  Everything except the operator's function therefore works with the extension script of any version.  A
- * member with the library of 1.1 never promises, and the others wait for it.  A witness that is down is known to be
- * a witness only by nodes that have had contact with it since they started.
+ * witness that is down is known to be a witness only by nodes that have had contact with it since they started.
  */
 #include "postgres.h"
 

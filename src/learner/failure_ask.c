@@ -125,45 +125,11 @@ is_one_row(const PGresult *res)
 	return res != NULL && PQresultStatus(res) == PGRES_TUPLES_OK && PQntuples(res) == 1;
 }
 
-static bool
-is_refusal_of_older_build(const PGresult *res)
-{
-	const char *sqlstate = res != NULL ? PQresultErrorField(res, PG_DIAG_SQLSTATE) : NULL;
-
-	return sqlstate != NULL &&
-		   strcmp(sqlstate, unpack_sql_state(ERRCODE_NUMERIC_VALUE_OUT_OF_RANGE)) == 0;
-}
-
-/* A build before 1.2 has no records, so its watermarks say all. */
-static void
-ask_older_build(px_slot slot, px_report *report)
-{
-	PGresult *res = query("SELECT pg_catalog.current_setting('paxos.witness'), durable, applied,"
-						  " truncated FROM paxos.node_status()"
-						  " WHERE state OPERATOR(pg_catalog.=) 'member'",
-						  0, NULL);
-
-	if (is_one_row(res))
-	{
-		px_standing standing = {
-			.witness = strcmp(PQgetvalue(res, 0, 0), "on") == 0,
-			.durable = strtou64(PQgetvalue(res, 0, 1), NULL, 10),
-			.applied = strtou64(PQgetvalue(res, 0, 2), NULL, 10),
-			.truncated = strtou64(PQgetvalue(res, 0, 3), NULL, 10),
-		};
-
-		report->answered = true;
-		report->stance = px_failure_stance(&standing, slot);
-	}
-	PQclear(res);
-}
-
 void
 paxos_report_ask(const PaxosFailureRecord *about, px_report *report)
 {
 	char *params[5];
 	PGresult *res;
-	bool older;
 
 	if (!connect_to(report->node))
 		return;
@@ -186,9 +152,6 @@ paxos_report_ask(const PaxosFailureRecord *about, px_report *report)
 		report->earlier = (uint32) strtoul(rest, &rest, 10);
 		report->overruled = strtol(rest, NULL, 10) != 0;
 	}
-	older = is_refusal_of_older_build(res);
 	PQclear(res);
-	if (older)
-		ask_older_build(about->slot, report);
 	paxos_report_close();
 }

@@ -18,7 +18,6 @@
 #include "utils/memutils.h"
 
 #include "base/shmem.h"
-#include "base/version.h"
 #include "learner/failure_ask.h"
 #include "learner/failure_order.h"
 #include "learner/state.h"
@@ -50,9 +49,7 @@ is_open(const PaxosFailureRecord *record)
 static bool
 confirms(const PaxosFailureRecord *order, px_report *report)
 {
-	/* An older build can do nothing about it.  It is told when it has been upgraded. */
-	if (report->stance != PX_STANCE_WITNESS &&
-		paxos_peer_memory_version(report->node) >= PAXOS_VERSION_1_2)
+	if (report->stance != PX_STANCE_WITNESS)
 		paxos_report_ask(order, report);
 	return report->stance == PX_STANCE_WITNESS || report->stance == PX_STANCE_FAILED ||
 		   report->stance == PX_STANCE_ORDERED;

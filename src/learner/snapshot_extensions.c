@@ -72,10 +72,10 @@ schema_of(const CreateExtensionStmt *stmt)
 }
 
 List *
-paxos_deparse_extensions(bool to_1_2)
+paxos_deparse_extensions(void)
 {
 	bool is_replicated = paxos_database_replicated();
-	List *texts = is_replicated || to_1_2 ? paxos_ddl_texts(EXTENSIONS, 0, NULL, NULL, NULL) : NIL;
+	List *texts = paxos_ddl_texts(EXTENSIONS, 0, NULL, NULL, NULL);
 	List *parts = NIL;
 
 	for (int i = 0; i < list_length(texts); i += 3)
@@ -86,14 +86,14 @@ paxos_deparse_extensions(bool to_1_2)
 		part->owner = list_nth(texts, i);
 		part->definition = list_nth(texts, i + 1);
 		part->rest = list_make1(list_nth(texts, i + 2));
-		part->altered = to_1_2 && paxos_extension_is_needed(
-									  get_extension_oid(statement_of(part)->extname, true));
+		part->altered =
+			paxos_extension_is_needed(get_extension_oid(statement_of(part)->extname, true));
 		parts = lappend(parts, part);
 	}
 	return parts;
 }
 
-/* A source of version 1.1 lists none.  Any other has at least PL/pgSQL, which paxos_ext needs. */
+/* A witness takes none.  Other nodes get at least PL/pgSQL, which paxos_ext needs. */
 void
 paxos_extensions_expect_parts(const List *parts)
 {

@@ -10,7 +10,7 @@
 #include "tables/object.h"
 
 /* Those of this node, as a list of PaxosObjectPart * without numbers. */
-extern List *paxos_deparse_extensions(bool to_1_2);
+extern List *paxos_deparse_extensions(void);
 
 /* In the learner, before the definitions: tells apply/local_extension.c that the source has these.  Raises 55000 if one that is needed is missing. */
 extern void paxos_extensions_expect_parts(const List *parts);

@@ -10,7 +10,7 @@
 /* A statement that creates the PL/pgSQL trigger function on a node that has none of its name. */
 extern char *paxos_trigger_function_describe(Oid function);
 
-/* Is it such a statement?  Those of version 1.1 are not recognized. */
+/* Is it such a statement? */
 extern bool paxos_copies_trigger_function(const Node *stmt);
 
 /* Renames the trigger's function if it makes a call ambiguous, and adds it to the list. */

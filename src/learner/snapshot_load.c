@@ -228,7 +228,7 @@ load_table(PaxosSourcePart *part, PaxosSnapshotSequences *sequences)
 
 	part->relid = paxos_ddl_create_in(schema, part->definition);
 	old = MemoryContextSwitchTo(sequences->cxt);
-	part->suspended = paxos_origin_only_suspend(part->relid, paxos_source_is_of_1_2());
+	part->suspended = paxos_origin_only_suspend(part->relid);
 	MemoryContextSwitchTo(old);
 	paxos_source_copy_rows(part->relid, part, true);
 	paxos_origin_only_resume(part->suspended);
@@ -457,7 +457,7 @@ provide_function_schemas(const PaxosSourcePart *part)
 	}
 }
 
-/* Returns those that are hidden.  A source of version 1.1 has its copies among the remaining statements. */
+/* Returns those that are hidden. */
 static List *
 provide_trigger_functions(const List *parts)
 {
@@ -641,7 +641,7 @@ finish_loading(List *parts, List *objects, List *suspended, PaxosSnapshotSequenc
 	paxos_trigger_functions_show(hidden);
 	foreach (lc, parts)
 		IN_OWN_CONTEXT(run_remaining(lfirst(lc), true, NIL));
-	/* A source of version 1.1 may not have moved its sequences past its rows. */
+	/* Version 1.1 can have left a sequence behind the rows. */
 	foreach (lc, parts)
 	{
 		PaxosSourcePart *part = lfirst(lc);
@@ -667,7 +667,7 @@ paxos_snapshot_add(px_slot slot)
 	List *objects = paxos_source_objects();
 	char *calls = paxos_snapshot_log_calls();
 	int nest_level = begin_settings();
-	List *all_objects = list_concat(paxos_deparse_all_objects(true), objects);
+	List *all_objects = list_concat(paxos_deparse_all_objects(), objects);
 	int schemas = 0;
 	ListCell *lc;
 
@@ -720,13 +720,6 @@ load(const PaxosMember *from, PaxosSourceState *state, MemoryContext cxt)
 	MemoryContextSwitchTo(cxt);
 	parts = paxos_source_parts(&bytes_expected);
 	objects = paxos_source_objects();
-	foreach (lc, parts)
-	{
-		PaxosSourcePart *part = lfirst(lc);
-
-		/* A source of version 1.1 has not done that. */
-		paxos_snapshot_postpone(&part->indexes, &part->afterwards);
-	}
 	if (paxos_witness)
 	{
 		parts = parts_of_witness(parts);

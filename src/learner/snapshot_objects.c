@@ -96,7 +96,7 @@
  */
 
 static PaxosObjectPart *
-describe(const PaxosOrderedObject *object, bool grantors)
+describe(const PaxosOrderedObject *object)
 {
 	PaxosObjectPart *part = palloc0(sizeof(PaxosObjectPart));
 
@@ -111,12 +111,9 @@ describe(const PaxosOrderedObject *object, bool grantors)
 	part->altered = object->altered;
 	part->late = object->late;
 	part->owner = GetUserNameFromId(paxos_object_owner(&object->address), false);
-	part->definition = grantors ? paxos_object_exact_definition(&object->address)
-								: paxos_object_definition(&object->address);
-	part->rest = paxos_object_rest(&object->address, grantors);
-	/* A receiver that knows grantors, that is one of version 1.2, also knows this. */
-	if (grantors && object->address.classId == TypeRelationId &&
-		type_is_range(object->address.objectId))
+	part->definition = paxos_object_exact_definition(&object->address);
+	part->rest = paxos_object_rest(&object->address, true);
+	if (object->address.classId == TypeRelationId && type_is_range(object->address.objectId))
 		part->rest =
 			list_concat(paxos_range_describe_constructors(object->address.objectId), part->rest);
 	return part;
@@ -142,13 +139,13 @@ implicitly_used_first(List *ids)
 }
 
 List *
-paxos_deparse_all_objects(bool grantors)
+paxos_deparse_all_objects(void)
 {
 	List *parts = NIL;
 	ListCell *lc;
 
 	foreach (lc, paxos_object_order(implicitly_used_first(paxos_object_ids())))
-		parts = lappend(parts, describe(lfirst(lc), grantors));
+		parts = lappend(parts, describe(lfirst(lc)));
 	return parts;
 }
 

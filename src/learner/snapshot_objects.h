@@ -8,8 +8,8 @@
 
 #include "nodes/pg_list.h"
 
-/* Of this node, in an order in which they can be made.  grantors: see deparse/grant.h. */
-extern List *paxos_deparse_all_objects(bool grantors);
+/* Of this node, in an order in which they can be made. */
+extern List *paxos_deparse_all_objects(void);
 
 /*
  * In the learner: those of this node that are not the same there go, which must be before

@@ -109,7 +109,7 @@ choose_columns(Scanner *s, const PaxosRowsSpec *spec)
 	{
 		Form_pg_attribute att = TupleDescAttr(desc, i);
 
-		if (att->attisdropped || !paxos_column_is_in_snapshot(desc, att->attnum, spec->of_1_2))
+		if (att->attisdropped || !paxos_column_is_in_snapshot(desc, att->attnum))
 			continue;
 		s->columns[s->n_columns++] = att->attnum;
 		s->as_text |= spec->may_use_text && !paxos_snapshot_has_binary_form(att->atttypid);

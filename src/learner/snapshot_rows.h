@@ -15,7 +15,6 @@ typedef struct PaxosRowsSpec
 {
 	Oid relid;
 	Snapshot snapshot;
-	bool of_1_2;       /* which generated columns the receiver expects */
 	bool may_use_text; /* learner/snapshot_text.c */
 	bool has_limit;    /* the first column is a slot, */
 	px_slot limit;     /* and rows above this one are left out */

@@ -115,7 +115,6 @@ typedef struct Part
 static Snapshot kept = NULL;
 static List *parts = NIL; /* of Part * */
 static px_slot kept_slot = 0;
-static bool to_1_2 = false; /* the receiver runs version 1.2 or later */
 static bool with_definitions = true;
 static bool tables_described = false;
 
@@ -234,8 +233,7 @@ add_part(int64 table_id, Oid relid)
 	part->rows = paxos_rows_open((PaxosRowsSpec){
 		.relid = relid,
 		.snapshot = kept,
-		.of_1_2 = to_1_2,
-		.may_use_text = to_1_2 && table_id > PAXOS_LAST_OWN_TABLE_ID,
+		.may_use_text = table_id > PAXOS_LAST_OWN_TABLE_ID,
 		.has_limit = table_id == 0 && relid == paxos_internal_relid("configuration"),
 		.limit = kept_slot});
 	parts = lappend(parts, part);
@@ -324,6 +322,8 @@ paxos_sql_snapshot_open(PG_FUNCTION_ARGS)
 	Oid database = paxos_internal_relid(PAXOS_DATABASE_TABLE);
 
 	(void) paxos_peer_check(fcinfo, NULL);
+	if (PG_GETARG_INT32(1) < paxos_protocol_min) /* the caller would expect another format */
+		paxos_version_refuse(PG_GETARG_INT32(1));
 	if (paxos_alarm_highest(PAXOS_ALARM_DIVERGENCE) != 0)
 		ereport(ERROR, (errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 						errmsg("this node's own state is in doubt"),
@@ -346,7 +346,6 @@ paxos_sql_snapshot_open(PG_FUNCTION_ARGS)
 	with_definitions = true;
 	tables_described = false;
 	paxos_serve_begin();
-	to_1_2 = PG_GETARG_INT32(1) >= PAXOS_VERSION_1_2;
 	if (SPI_connect() != SPI_OK_CONNECT)
 		elog(ERROR, "SPI_connect failed");
 	keep_snapshot();
@@ -373,7 +372,7 @@ paxos_sql_snapshot_open(PG_FUNCTION_ARGS)
 	(void) add_part(0, paxos_internal_relid("window"));
 	(void) add_part(0, paxos_internal_relid("set_part"));
 
-	/* a member of 1.0 knows nothing of them, and as long as there is one there are none */
+	/* The script of 1.0, here or at the receiver, lacks these tables. */
 	if (OidIsValid(recorded) && has_rows(recorded))
 	{
 		(void) add_part(0, recorded);
@@ -399,7 +398,6 @@ paxos_snapshot_open_tables(List *relids, bool definitions)
 
 	watch_transaction();
 	paxos_read_as_it_is = true;
-	to_1_2 = true;
 	with_definitions = definitions;
 	kept = RegisterSnapshotOnOwner(GetLatestSnapshot(), TopTransactionResourceOwner);
 	kept_slot = 0;
@@ -670,12 +668,9 @@ describe_part(ReturnSetInfo *rsinfo, int number, const Batch *batch)
 		List *afterwards = describe_keys_and_triggers(batch, i);
 
 		paxos_snapshot_postpone(&rest, &afterwards);
-		if (to_1_2)
-		{
-			rest = list_concat(rest, paxos_sequences_describe(part->relid));
-			afterwards = list_concat(afterwards, paxos_deparse_sequence_comments(part->relid));
-			afterwards = list_concat(afterwards, paxos_sequences_describe_ordered(part->relid));
-		}
+		rest = list_concat(rest, paxos_sequences_describe(part->relid));
+		afterwards = list_concat(afterwards, paxos_deparse_sequence_comments(part->relid));
+		afterwards = list_concat(afterwards, paxos_sequences_describe_ordered(part->relid));
 		afterwards = list_concat(afterwards, describe_links(rel));
 		if (rel->rd_rel->relkind == RELKIND_MATVIEW)
 			rest = lcons(paxos_deparse_matview_state(part->relid, RelationIsPopulated(rel)), rest);
@@ -688,7 +683,7 @@ describe_part(ReturnSetInfo *rsinfo, int number, const Batch *batch)
 		nulls[7] = nulls[8] = nulls[10] = true;
 
 	/* This part is the last. */
-	if (to_1_2 && part->relid == paxos_internal_relid("configuration"))
+	if (part->relid == paxos_internal_relid("configuration"))
 	{
 		values[10] = array_of(list_make1(describe_calls()));
 		nulls[10] = false;
@@ -727,8 +722,7 @@ describe_batch(ReturnSetInfo *rsinfo, int first, Datum objects)
 	batch.keys = texts_for_each(keys_query, relids, objects);
 	batch.trigger_functions = texts_for_each(trigger_functions_query, relids, objects);
 	batch.triggers = texts_for_each(triggers_query, relids, objects);
-	batch.grants =
-		texts_for_each(to_1_2 ? paxos_table_grants_query : paxos_grants_query, relids, objects);
+	batch.grants = texts_for_each(paxos_table_grants_query, relids, objects);
 	for (int i = 0; i < n; i++)
 	{
 		describe_part(rsinfo, first + i, &batch);
@@ -804,9 +798,9 @@ paxos_sql_snapshot_objects(PG_FUNCTION_ARGS)
 
 	require_locked();
 	InitMaterializedSRF(fcinfo, 0);
-	objects = paxos_deparse_all_objects(to_1_2);
+	objects = paxos_deparse_all_objects();
 	AcceptInvalidationMessages();
-	again = paxos_deparse_all_objects(to_1_2);
+	again = paxos_deparse_all_objects();
 	forboth (lc, objects, la, again)
 	{
 		PaxosObjectPart *a = lfirst(lc);
@@ -820,9 +814,8 @@ paxos_sql_snapshot_objects(PG_FUNCTION_ARGS)
 		elog(ERROR, "SPI_connect failed");
 	check_objects(again);
 	SPI_finish();
-	if (to_1_2)
-		objects = list_concat(objects, paxos_deparse_local_schemas(again));
-	objects = list_concat(objects, paxos_deparse_extensions(to_1_2));
+	objects = list_concat(objects, paxos_deparse_local_schemas(again));
+	objects = list_concat(objects, paxos_deparse_extensions());
 	paxos_schemas_require_unchanged(kept);
 	foreach (lc, objects)
 	{

@@ -3,9 +3,8 @@
  *	  The sequences of serial and identity columns in a snapshot.
  *
  * The CREATE TABLE of a snapshot says "serial", which makes a sequence with a generated name and
- * default options, and says nothing of a sequence whose column has lost its default.  So a source
- * of version 1.2 also describes each sequence, with its position, to a receiver of 1.2.  From an
- * older source the receiver keeps what CREATE TABLE has made.
+ * default options, and says nothing of a sequence whose column has lost its default.  So the source
+ * also describes each sequence, with its position.
  *
  * While tables are loaded and moved to their schemas, their sequences have temporary names that
  * collide with nothing.  A sequence whose name is taken on this node in the end gets another one,

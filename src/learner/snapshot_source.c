@@ -61,7 +61,6 @@
 
 static PaxosConn *conn = NULL; /* to the source */
 static uint64 attempts = 0;    /* the next one begins with another member */
-static int opened_version = 0;
 
 void
 paxos_source_close(void)
@@ -103,28 +102,6 @@ field(const PGresult *res, int row, int column)
 	return PQgetisnull(res, row, column) ? NULL : pstrdup(PQgetvalue(res, row, column));
 }
 
-/* Open a snapshot in this version; NULL and '*refusal' if the member refuses. */
-static PGresult *
-try_version(const char **params, int version, char **refusal)
-{
-	char *error = NULL;
-	PGresult *res;
-
-	params[1] = psprintf("%d", version);
-	PQclear(ask(BEGIN_SQL, 0, NULL, 0));
-	res = paxos_conn_exec(conn, OPEN_SQL, 3, params, 0, SILENCE_MS, &error);
-	if (res == NULL)
-		ereport(ERROR, (errcode(ERRCODE_CONNECTION_FAILURE),
-						errmsg("%s", error != NULL ? error : "connection was lost")));
-	opened_version = version;
-	if (PQresultStatus(res) == PGRES_TUPLES_OK)
-		return res;
-	*refusal = pchomp(PQresultErrorMessage(res));
-	PQclear(res);
-	PQclear(ask("ROLLBACK", 0, NULL, 0));
-	return NULL;
-}
-
 /* Connect, and have the member keep its tables as they are; NULL: out of reach, or it refuses. */
 PaxosSourceState *
 paxos_source_open(const PaxosMember *member)
@@ -144,22 +121,20 @@ paxos_source_open(const PaxosMember *member)
 	paxos_conn_set_patient(conn);
 	params[0] =
 		DatumGetCString(DirectFunctionCall1(uuid_out, UUIDPGetDatum(&paxos_shared->cluster_id)));
+	params[1] = psprintf("%d", paxos_version_with(member->node));
 	params[2] = psprintf("%u", paxos_shared->node_id);
-
-	/*
-	 * A node that joins may not have heard the member yet.  The newest version describes tables
-	 * best, so it is tried first.
-	 */
-	res = paxos_peer_memory_version(member->node) == 0
-			  ? try_version(params, paxos_protocol_max, &error)
-			  : NULL;
+	PQclear(ask(BEGIN_SQL, 0, NULL, 0));
+	res = paxos_conn_exec(conn, OPEN_SQL, 3, params, 0, SILENCE_MS, &error);
 	if (res == NULL)
-		res = try_version(params, paxos_version_with(member->node), &error);
+		ereport(ERROR, (errcode(ERRCODE_CONNECTION_FAILURE),
+						errmsg("%s", error != NULL ? error : "connection was lost")));
 
 	/* An error here would keep the leader, which is asked last, from ever being asked. */
-	if (res == NULL)
+	if (PQresultStatus(res) != PGRES_TUPLES_OK)
 	{
-		ereport(LOG, (errmsg("paxos learner: no snapshot from node %s: %s", member->name, error)));
+		ereport(LOG, (errmsg("paxos learner: no snapshot from node %s: %s", member->name,
+							 pchomp(PQresultErrorMessage(res)))));
+		PQclear(res);
 		paxos_source_close();
 		return NULL;
 	}
@@ -174,12 +149,6 @@ paxos_source_open(const PaxosMember *member)
 	state->window_used = field(res, 0, 8);
 	PQclear(res);
 	return state;
-}
-
-bool
-paxos_source_is_of_1_2(void)
-{
-	return paxos_snapshot_log_is_read() || opened_version >= PAXOS_VERSION_1_2;
 }
 
 static List *

@@ -52,9 +52,6 @@ extern List *paxos_source_members(MemoryContext where);
 /* Connect, and have the member keep its tables as they are; NULL: out of reach. */
 extern PaxosSourceState *paxos_source_open(const PaxosMember *member);
 
-/* Has the snapshot the format of version 1.2, or a later one? */
-extern bool paxos_source_is_of_1_2(void);
-
 /* That is over; also when nothing is open. */
 extern void paxos_source_close(void);
 

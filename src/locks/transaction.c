@@ -32,7 +32,6 @@
 #include "base/require.h"
 #include "base/settings.h"
 #include "base/shmem.h"
-#include "base/version.h"
 #include "core/px_table.h"
 #include "locks/manager.h"
 #include "locks/transaction.h"
@@ -488,18 +487,6 @@ lock_rows(const PaxosRowLocks *wanted, uint8 modes, bool may_wait)
 	return request(wanted, wanted->locks + 1 - n_intents, n_intents + wanted->n, may_wait);
 }
 
-/* A leader that runs release 1.1 appoints no lock manager. */
-static void
-require_support(void)
-{
-	static bool supported = false;
-
-	paxos_require_member();
-	if (!supported)
-		paxos_version_require(PAXOS_VERSION_1_2, "cluster-wide row locks");
-	supported = true;
-}
-
 bool
 paxos_row_locks_acquire(PaxosRowLocks *wanted, LockWaitPolicy policy)
 {
@@ -508,7 +495,7 @@ paxos_row_locks_acquire(PaxosRowLocks *wanted, LockWaitPolicy policy)
 	uint8 modes = 0;
 
 	if (n_held == 0 && (wanted->n > 0 || wanted->table_modes != 0))
-		require_support();
+		paxos_require_member();
 	if (missing(px_key_any(wanted->table_id), PX_LOCK_TABLE, wanted->table_modes) != 0)
 		(void) lock_table(wanted, PX_LOCK_TABLE, wanted->table_modes, true);
 	if (wanted->n == 0)

@@ -2,8 +2,8 @@
  * member_version.c
  *	  Asking other members for the protocol version of one that is unreachable.
  *
- * A member that has never been heard keeps the older version in use (base/version.c), which lacks guarantees on
- * privileges.  That happens on a node that joins while a member is down, and on one that has missed a join.  Such a
+ * A member that has never been heard keeps the older version in use (base/version.c).
+ * That happens on a node that joins while a member is down, and on one that has missed a join.  Such a
  * node keeps asking the others whether they know that the member supports its own version.  Only those that do answer,
  * so outdated knowledge of an older version does not spread.
  *
@@ -44,8 +44,7 @@ ask_about(const PaxosLife *life, px_node member)
 	{
 		const PaxosPeer *peer = life->peers[i];
 
-		if (peer->node == life->self || peer->state != PAXOS_PEER_UP ||
-			paxos_version_with(peer->node) < PAXOS_VERSION_1_2)
+		if (peer->node == life->self || peer->state != PAXOS_PEER_UP)
 			continue;
 		(void) paxos_mailbox_send(peer->node, PAXOS_MAIL_VERSIONS, &message, sizeof(message));
 		ask_at = life->now + ASK_AGAIN_US;

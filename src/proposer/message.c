@@ -108,11 +108,11 @@ static const Statement statements[] = {
 								{UUIDOID, INT4OID, INT4OID, INT8OID},
 								1,
 								{BOOLOID}},
-	/* Settings that an older build does not have are as it behaves.  A server may keep views from being read. */
+	/* A server may keep views from being read. */
 	[PAXOS_MESSAGE_LOOK] =
 		{"paxos_look",
-		 "SELECT coalesce(pg_catalog.current_setting('paxos.witness', true), 'off')::pg_catalog.bool,"
-		 " coalesce(pg_catalog.current_setting('paxos.leader_priority', true), '0')::pg_catalog.int4,"
+		 "SELECT pg_catalog.current_setting('paxos.witness')::pg_catalog.bool,"
+		 " pg_catalog.current_setting('paxos.leader_priority')::pg_catalog.int4,"
 		 " applied, state OPERATOR(pg_catalog.=) 'fenced' FROM paxos.node_status()",
 		 0,
 		 {0},
@@ -375,7 +375,7 @@ paxos_peer_send_greeting(PaxosPeer *peer, px_usec now)
 
 /*
  * Say where this node is to be found: who was away for long may know nobody who is still
- * there (acceptor/address.c).  Not prepared: once for each connection, and an older build
+ * there (acceptor/address.c).  Not prepared: once for each connection, and an older script
  * does not have it.
  */
 void

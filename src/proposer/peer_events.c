@@ -104,6 +104,27 @@ finish_login(PaxosPeer *peer, px_usec now)
 	paxos_peer_send_statements(peer, now);
 }
 
+static bool
+refuses_version(const PaxosPeer *peer, const PGresult *res)
+{
+	const char *sqlstate = PQresultErrorField(res, PG_DIAG_SQLSTATE);
+
+	return peer->pending[peer->pending_first].kind == PAXOS_MESSAGE_GREET && sqlstate != NULL &&
+		   strcmp(sqlstate, unpack_sql_state(ERRCODE_FEATURE_NOT_SUPPORTED)) == 0;
+}
+
+/* The hint of the refusal is only in the other server's log. */
+static void
+cut_other_version(PaxosPeer *peer, const char *message, px_usec now)
+{
+	char why[PAXOS_ERROR_TEXT];
+
+	snprintf(why, sizeof(why),
+			 "incompatible versions of paxos_ext, upgrade the node with the older one (%s)",
+			 message);
+	paxos_peer_cut(peer, why, now);
+}
+
 /* The oldest message has been answered up to its Sync. */
 static bool
 complete_oldest(PaxosPeer *peer, PaxosPeerEvent *event, px_usec now)
@@ -239,7 +260,10 @@ paxos_peer_next(PaxosPeer *peer, PaxosPeerEvent *event, px_usec now)
 				const char *message = PQresultErrorField(res, PG_DIAG_MESSAGE_PRIMARY);
 				bool sql_error = message != NULL;
 
-				paxos_peer_cut(peer, sql_error ? message : PQresultErrorMessage(res), now);
+				if (refuses_version(peer, res))
+					cut_other_version(peer, message, now);
+				else
+					paxos_peer_cut(peer, sql_error ? message : PQresultErrorMessage(res), now);
 				peer->sql_error = sql_error;
 				if (sql_error && strcmp(message, PAXOS_SUPERSEDED_ERROR) == 0)
 					quarantine_as_superseded();

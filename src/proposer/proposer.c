@@ -73,7 +73,6 @@
 #include "base/settings.h"
 #include "base/shmem.h"
 #include "base/idle_node.h"
-#include "base/version.h"
 #include "base/worker.h"
 #include "locks/manager.h"
 #include "net/connection.h"
@@ -450,9 +449,7 @@ publish_status(PaxosLife *life)
 	px_proposer_look(life->core, &view);
 	leads = view.role >= PX_RECOVERING;
 
-	/* A member of 1.1 would wait for a read index that may never be chosen. */
-	px_proposer_allow_early(life->core, leads && paxos_early_learning &&
-											paxos_version_in_use() >= PAXOS_VERSION_1_2);
+	px_proposer_allow_early(life->core, leads && paxos_early_learning);
 
 	LWLockAcquire(paxos_proposer_lock, LW_EXCLUSIVE);
 	paxos_shared->incarnation = life->incarnation;

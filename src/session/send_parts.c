@@ -27,7 +27,6 @@
 
 #include "base/compat.h"
 #include "base/trial.h"
-#include "base/version.h"
 #include "command/command.h"
 #include "command/compress.h"
 #include "command/result.h"
@@ -137,15 +136,14 @@ check_value(const FormData_pg_attribute *att, Datum value, const char *text)
 	check_as(type, typmod, value, text);
 }
 
-/* Members before version 1.2 check the constraints of a domain when they read a key. */
+/* Nodes do not check the constraints of a domain when they read a key. */
 void
 paxos_part_check_key(const FormData_pg_attribute *att, Datum value, const char *text)
 {
 	Oid type = att->atttypid;
 	int32 typmod = att->atttypmod;
 
-	if (type >= FirstGenbkiObjectId &&
-		(paxos_version_in_use() >= PAXOS_VERSION_1_2 || is_origin_only(type)))
+	if (type >= FirstGenbkiObjectId)
 		type = getBaseTypeAndTypmod(type, &typmod);
 	check_as(type, typmod, value, text);
 }
@@ -208,18 +206,7 @@ paxos_part_put_row(PaxosSetRow *out, Relation rel, TupleTableSlot *row, FmgrInfo
 void
 paxos_part_check_row(Relation rel, TupleTableSlot *row, Size bytes)
 {
-	if (bytes <= PAXOS_COMMAND_ROW_BYTES)
-		return;
-	if (!paxos_version_reached(PAXOS_VERSION_1_2))
-		ereport(
-			ERROR,
-			(errcode(ERRCODE_PROGRAM_LIMIT_EXCEEDED),
-			 errmsg("row of table \"%s\" is too large for the replicated log",
-					RelationGetRelationName(rel)),
-			 errdetail("It takes %zu bytes; a row may have %d until all members run version 1.2.",
-					   bytes, PAXOS_COMMAND_ROW_BYTES),
-			 errhint("Upgrade the other members, or divide the value among several rows.")));
-	if (!TTS_EMPTY(row))
+	if (bytes > PAXOS_COMMAND_ROW_BYTES && !TTS_EMPTY(row))
 		paxos_row_check_size(rel, row);
 }
 
@@ -361,8 +348,7 @@ paxos_part_fill(uint64 set, uint32 number)
 uint32
 paxos_part_count(uint32 *n_sent)
 {
-	if (*n_sent == PAXOS_MAX_PARTS ||
-		(*n_sent == PAXOS_MAX_PARTS_1_1 && !paxos_version_reached(PAXOS_VERSION_1_2)))
+	if (*n_sent == PAXOS_MAX_PARTS)
 		ereport(ERROR, (errcode(ERRCODE_PROGRAM_LIMIT_EXCEEDED),
 						errmsg("transaction changes too much for the replicated log"),
 						errdetail("A write set may have %u parts of %d kB.", *n_sent,
@@ -417,8 +403,7 @@ paxos_part_send_ahead(uint64 set, uint32 *n_sent, const PaxosWriteSet *body)
 	Size len;
 	char *bytes = encode(set, paxos_part_count(n_sent), body, &len);
 
-	if (len <= PX_MAX_COMMAND_BYTES || body->n_rows == 0 ||
-		!paxos_version_reached(PAXOS_VERSION_1_2))
+	if (len <= PX_MAX_COMMAND_BYTES || body->n_rows == 0)
 	{
 		submit_ahead(bytes, len);
 		return;

@@ -26,7 +26,6 @@
 #include "utils/syscache.h"
 
 #include "base/trial.h"
-#include "base/version.h"
 #include "command/portable.h"
 #include "tables/function_catalog.h"
 #include "tables/function_names.h"
@@ -411,8 +410,6 @@ paxos_code_check(const PaxosCodeUser *user)
 		(void) simplify(user);
 		return;
 	}
-	paxos_version_require(PAXOS_VERSION_1_2,
-						  "user-defined objects in indexes, partition keys and types");
 	if (user->is_late)
 		ereport(ERROR, (errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 						errmsg("%s would use a function that depends on a consensus table",

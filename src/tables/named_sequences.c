@@ -18,7 +18,6 @@
 #include "utils/varlena.h"
 
 #include "base/error.h"
-#include "base/version.h"
 #include "command/ddl_option.h"
 #include "tables/named_sequences.h"
 #include "tables/table.h"
@@ -58,7 +57,7 @@ paxos_named_sequences_send(PaxosDdlOp *op)
 	StringInfoData names;
 	ListCell *lc;
 
-	if (op->sequences == NIL || !paxos_version_reached(PAXOS_VERSION_1_2))
+	if (op->sequences == NIL)
 		return;
 	initStringInfo(&names);
 	foreach (lc, op->sequences)

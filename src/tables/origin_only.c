@@ -453,13 +453,13 @@ paxos_column_is_origin_only(TupleDesc desc, AttrNumber attnum)
  * gives to a column which is generated only in the child.
  */
 bool
-paxos_column_is_in_snapshot(TupleDesc desc, AttrNumber attnum, bool of_1_2)
+paxos_column_is_in_snapshot(TupleDesc desc, AttrNumber attnum)
 {
 	const FormData_pg_attribute *att = TupleDescAttr(desc, attnum - 1);
 
 	return att->attgenerated == '\0' ||
-		   (of_1_2 && att->attgenerated == ATTRIBUTE_GENERATED_STORED && !att->attisdropped) ||
-		   paxos_column_needs_origin(desc, attnum, of_1_2);
+		   (att->attgenerated == ATTRIBUTE_GENERATED_STORED && !att->attisdropped) ||
+		   paxos_column_is_origin_only(desc, attnum);
 }
 
 static bool

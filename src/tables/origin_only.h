@@ -40,8 +40,8 @@ extern bool paxos_has_origin_only_code(Relation rel);
 extern bool paxos_check_needs_origin(const ConstrCheck *check, bool varying);
 extern bool paxos_column_needs_origin(TupleDesc desc, AttrNumber attnum, bool varying);
 
-/* Does a snapshot carry the values of the column?  'of_1_2': both of its ends run version 1.2 or later. */
-extern bool paxos_column_is_in_snapshot(TupleDesc desc, AttrNumber attnum, bool of_1_2);
+/* Does a snapshot carry the values of the column? */
+extern bool paxos_column_is_in_snapshot(TupleDesc desc, AttrNumber attnum);
 
 /* Is this such a constraint of the table?  Does one use this column? */
 extern bool paxos_origin_only_named(Oid relid, const char *constraint);

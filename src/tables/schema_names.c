@@ -14,7 +14,6 @@
 #include "utils/lsyscache.h"
 #include "utils/varlena.h"
 
-#include "base/version.h"
 #include "command/ddl_option.h"
 #include "tables/schema_names.h"
 #include "tables/table.h"
@@ -75,7 +74,6 @@ paxos_schema_names_send(PaxosDdlOp *op)
 	bool of_object = op->kind == PAXOS_DDL_CREATE_OBJECT || op->kind == PAXOS_DDL_ALTER_OBJECT;
 
 	if (((op->flags & PAXOS_DDL_TREE) == 0 && op->kind != PAXOS_DDL_ALTER_KEYS && !of_object) ||
-		!paxos_version_reached(PAXOS_VERSION_1_2) ||
 		paxos_ddl_option(op, PAXOS_OPTION_SCHEMAS) != NULL)
 		return true;
 	initStringInfo(&names);

@@ -3,7 +3,7 @@
  *	  Owners of subscriptions.
  *
  * A row of paxos.subscription belongs to the role that inserted it.  Only roles with the privileges of
- * that role may update or delete it.  A row that was inserted while a member ran version 1.1 has no
+ * that role may update or delete it.  A row that version 1.1 has stored has no
  * owner, and the privileges on the table alone decide.
  *
  * The table cannot get another column: nodes run ALTER EXTENSION at different times, and must agree on
@@ -45,7 +45,6 @@
 #include "base/error.h"
 #include "base/own_scan.h"
 #include "base/text_digest.h"
-#include "base/version.h"
 #include "tables/readable.h"
 #include "tables/subscription.h"
 #include "tables/table.h"
@@ -235,21 +234,14 @@ sign_operation(PaxosKeyedOp *op)
 {
 	Relation rel;
 	int64 owner;
-	bool permitted;
 
 	if (op->table_id != PAXOS_SUBSCRIPTION_TABLE_ID || op->verb == PAXOS_VERB_GET)
 		return;
 	rel = paxos_open_internal("subscription", AccessShareLock);
 	owner = paxos_subscription_owner_tag(rel, op->key[0].text);
 	table_close(rel, AccessShareLock);
-	permitted = may_act_for(owner);
 	op->role = current_tag();
-	op->acts_for = superuser() ? ACTS_FOR_ALL : permitted ? owner : 0;
-
-	/* If the command cannot carry the signature, this is the only check. */
-	if (!paxos_version_reached(PAXOS_VERSION_1_2) &&
-		(!permitted || paxos_is_owner_row(op->key[0].text)))
-		refuse_not_owner(op->key[0].text, false);
+	op->acts_for = superuser() ? ACTS_FOR_ALL : may_act_for(owner) ? owner : 0;
 }
 
 static void
@@ -318,8 +310,7 @@ paxos_subscription_changed(Relation rel, TupleTableSlot *old, TupleTableSlot *ne
 	List *changed = NIL;
 	int64 owner = old == NULL ? 0 : require_owner(rel, old_name);
 
-	if (owner == 0 && new != NULL && (old == NULL || strcmp(old_name, new_name) != 0) &&
-		paxos_version_reached(PAXOS_VERSION_1_2))
+	if (owner == 0 && new != NULL && (old == NULL || strcmp(old_name, new_name) != 0))
 		owner = current_tag();
 	if (old != NULL && find_row(rel, "", old_name) == NULL)
 		changed = store_owner(rel, old_name, 0, changed);

@@ -75,7 +75,6 @@
 #include "base/require.h"
 #include "base/settings.h"
 #include "base/trial.h"
-#include "base/version.h"
 #include "command/command.h"
 #include "command/row_key.h"
 #include "locks/access_method.h"
@@ -988,16 +987,8 @@ paxos_writeset_needs_key(Oid relid, const char *what)
 {
 	PaxosCaptureTable *t = find_table(relid);
 
-	if (t == NULL || t->keys == NULL || t->n_key > 0 || t->identifies)
-		return;
-	if (!paxos_version_reached(PAXOS_VERSION_1_2))
-		ereport(ERROR,
-				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-				 errmsg("cannot %s table \"%s\" because it has no primary key", what,
-						get_rel_name(relid)),
-				 errdetail("Members before version 1.2 identify rows only by their primary key."),
-				 errhint("Upgrade all members, or use ALTER TABLE ... ADD PRIMARY KEY.")));
-	t->identifies = true;
+	if (t != NULL && t->keys != NULL && t->n_key == 0)
+		t->identifies = true;
 }
 
 void

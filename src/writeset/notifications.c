@@ -36,7 +36,6 @@
 #include "base/settings.h"
 #include "base/shmem.h"
 #include "base/stand_aside.h"
-#include "base/version.h"
 #include "tables/table.h"
 #include "writeset/notifications.h"
 
@@ -126,8 +125,7 @@ paxos_notified(const char *channel, const char *payload)
 bool
 paxos_notified_alone(void)
 {
-	return paxos_notify_always && n_said > 0 && !paxos_witness && paxos_member_here() &&
-		   paxos_version_in_use() >= PAXOS_VERSION_1_2;
+	return paxos_notify_always && n_said > 0 && !paxos_witness && paxos_member_here();
 }
 
 bool

@@ -22,7 +22,6 @@
 #include "base/error.h"
 #include "base/settings.h"
 #include "base/shmem.h"
-#include "base/version.h"
 #include "session/fitness.h"
 #include "writeset/capture.h"
 #include "writeset/parallel_apply.h"
@@ -43,8 +42,7 @@ bool
 paxos_is_heavy(uint64 bytes)
 {
 	return paxos_parallel_apply_threshold_kb >= 0 &&
-		   bytes >= (uint64) paxos_parallel_apply_threshold_kb * 1024 &&
-		   paxos_version_in_use() >= PAXOS_VERSION_1_2;
+		   bytes >= (uint64) paxos_parallel_apply_threshold_kb * 1024;
 }
 
 /* The other members that have tables and are connected.  Returns their number. */

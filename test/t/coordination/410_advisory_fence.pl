@@ -1,17 +1,15 @@
 # What a connection writes while it holds an advisory lock takes effect before the next holder gets
-# the lock, or never: for every kind of write and of lock, and while a member is of version 1.1.
+# the lock, or never: for every kind of write and of lock.
 #
 # Fails without each of these:
 #	the lease in the header of a command (apply/command.c) ("single-row", "paxos_cas()", "DDL")
 #	the key of the lease in a write set (paxos_advisory_fence_add_key) ("several rows", "block")
-#	write sets in place of single-row writes (paxos_advisory_fence_needs_set) ("beside 1.1")
 use strict;
 use warnings;
 use PaxosCluster;
 use Test::More;
 
-my $released = $ENV{PAXOS_RELEASED_BINDIR} or die "PAXOS_RELEASED_BINDIR is not set\n";
-my $c = PaxosCluster->new(nodes => 3, prepare => sub { $_[0]->run_build($released) });
+my $c = PaxosCluster->new(nodes => 3);
 my ($n1, $n2, $n3) = $c->nodes;
 $n1->sql($_)
   for 'CREATE TABLE t (id int PRIMARY KEY, n int) USING paxos',
@@ -53,15 +51,6 @@ sub write_late
 
 my $lock = 'SELECT pg_advisory_lock';
 
-# Node 1 has the new library and the old script.
-$n1->restart_with(undef);
-$c->await_followers;
-write_late('beside 1.1, single-row', $lock, 'UPDATE t SET n = 1 WHERE id = 1');
-write_late('beside 1.1, several rows', $lock, 'UPDATE t SET n = 1 WHERE id < 3');
-
-$_->restart_with(undef) for $n2, $n3;
-$c->await_followers;
-$_->poll_sql('SELECT min(protocol_speaks) >= 4 FROM paxos.members') for $c->nodes;
 write_late('single-row', $lock, 'UPDATE t SET n = 1 WHERE id = 3');
 write_late('VALUES, shared lock', "${lock}_shared", 'INSERT INTO t VALUES (21, 0), (22, 0)');
 write_late('several rows', $lock, 'UPDATE t SET n = 1 WHERE id IN (4, 5)');

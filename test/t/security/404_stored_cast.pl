@@ -22,10 +22,7 @@ $n1->sql(q{SELECT paxos_session_open('1h', session => 7), paxos_session_open('1h
 $n1->sql(q{INSERT INTO t VALUES (7, '7'), (8, '8')});
 like($n1->log_since(0), qr/cast runs as postgres/, 'version 1.1 runs the cast as a superuser');
 
-$n1->stop;
-$n1->run_build($PaxosCluster::BINDIR);
-$n1->start;
-$c->await_followers;
+$c->restart_all_with(undef);
 my $offset = $n1->log_size;
 $n1->fails(q{SET ROLE alice; INSERT INTO t VALUES (1, '7')}, '0A000', qr/type e cannot refer to table paxos.session/,
 	'new rows are rejected');

@@ -1,7 +1,6 @@
-# What the releases 1.0 and 1.1 have stored opens whole in this build: from either with all nodes
-# stopped, and from one version to the next node by node while clients write.  So does their log: a
-# member that was away applies all of it with this code.  An updated extension is the same as a new
-# one, object for object.
+# What the releases 1.0 and 1.1 have stored opens whole in this build, with all nodes stopped.  So does
+# their log: a member that was away applies all of it with this code.  An updated extension is the same as
+# a new one, object for object.
 # Takes long.
 use strict;
 use warnings;
@@ -150,7 +149,6 @@ my %new = map { $_ => $new->sql($_) } $OBJECTS, $CONFIG;
 cmp_ok($new->sql("SELECT count(*) FROM ($OBJECTS) o"), '>', 90, 'the objects of a new extension are listed');
 $new->stop;
 
-# ---- all at once ------------------------------------------------------------------------
 for ([ '1.0', 2, $first, @STORED ], [ '1.1', 3, $released, @STORED, @STORED_1_1 ])
 {
 	my ($release, $protocol, $bindir, @statements) = @$_;
@@ -194,71 +192,4 @@ for ([ '1.0', 2, $first, @STORED ], [ '1.1', 3, $released, @STORED, @STORED_1_1 
 	$c->stop_all;
 }
 
-# ---- node by node, while clients write: from 1.0 to 1.1, and on to this build ----------------
-my $c = cluster_of($first);
-my @n = $c->nodes;
-store($n[1], '1.0', @STORED);
-$c->load_table;
-$c->prepare_counts(3);
-my $inserts = $c->start_load(statement => $PaxosCluster::LOAD_INSERT, clients => 1);
-my $counts = $c->start_load(statement => $PaxosCluster::LOAD_COUNT, clients => 1);
-for my $n (@n)
-{
-	$n->restart_with($released);
-	$n->sql("ALTER EXTENSION paxos_ext UPDATE");
-	$c->await_followers;
-}
-$_->poll_sql("SELECT protocol_version = 3 FROM paxos.status") for @n;
-store($n[1], '1.1', @STORED_1_1);
-my $coordination = $n[1]->sql($COORDINATION);
-for my $n (@n)
-{
-	my $id = $n->id;
-	$n->restart_with(undef);
-	$c->await_followers;
-
-	# Before ALTER EXTENSION, and while the old protocol is in use, a node can go back.
-	if ($id == 1)
-	{
-		$n->sql("INSERT INTO emptied VALUES (1)");
-		$n->restart_with($released);
-		is($n->sql('DELETE FROM emptied WHERE id = 1 RETURNING id'), 1, 'a node that has gone back to 1.1 writes');
-		is($n->sql("SELECT count(*) FROM $PaxosCluster::OWN_ALARMS"), 0, 'and has no alarm');
-		$n->restart_with(undef);
-		$c->await_followers;
-	}
-	$n->sql("ALTER EXTENSION paxos_ext UPDATE");
-
-	# Nodes of both versions write, run DDL, take locks, and read what the others have done.
-	for my $m (@n)
-	{
-		my $key = $id * 10 + $m->id;
-		$m->sql("CREATE TABLE mixed_$key (id int PRIMARY KEY, v numeric CHECK (v > 0)) USING paxos");
-		$m->sql("INSERT INTO mixed_$key SELECT g, g FROM generate_series(1, 3) g; UPDATE mixed_$key SET v = v * 2 WHERE id = 1 AND v < 5");
-		my $s = $m->session;
-		is($s->query("SELECT pg_advisory_lock($key); BEGIN; UPDATE mixed_$key SET v = v + 1; DELETE FROM mixed_$key WHERE id = 3; COMMIT") =~ s/\s//gr, '', "$key: a write under an advisory lock");
-		is(join('', map { $_->sql("SELECT pg_try_advisory_lock($key)") } @n), 'fff', "$key: the lock holds on all nodes");
-		$s->query('SELECT pg_advisory_unlock_all()');
-		$s->close;
-	}
-
-	# A snapshot goes from 1.1 to this build, and from this build to 1.1.
-	if ($id < 3)
-	{
-		my $loads = $id == 1 ? $n : $n[2];
-		$loads->sql('SELECT paxos_resync()');
-		$loads->poll_sql("SELECT state = 'loaded' FROM paxos.snapshot_progress");
-	}
-	$c->await_acknowledged($inserts, 5, PaxosCluster::now());
-	is(join(' ', map { $_->sql("SELECT count(*) FROM $PaxosCluster::OWN_ALARMS") } @n), '0 0 0', "node $id is upgraded: no node has an alarm");
-}
-my @records = map { $c->finish_load($_) } $inserts, $counts;
-$c->check_inserts($records[0], 'rows');
-$c->check_counts($records[1], 'counters');
-$_->poll_sql('SELECT protocol_version FROM paxos.status', $PaxosCluster::PROTOCOL) for @n;
-$c->same_everywhere($ROWS, 'all nodes hold the same in the end');
-is($n[0]->sql("SELECT count(*), sum(v) FROM mixed_$_"), '2|6', "what was written in a mixed cluster ($_)") for 11 .. 13, 21 .. 23, 31 .. 33;
-$n[1]->poll_sql('SELECT count(*) FROM paxos.locks', 1);
-is($n[1]->sql($COORDINATION), $coordination, 'locks, versions and changes are as they were');
-close_old_session($c, 'node by node');
 done_testing;

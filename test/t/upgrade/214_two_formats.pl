@@ -1,7 +1,7 @@
 # An upgrade from 1.0, and a member that has not heard of its end: it writes definitions in the old
 # format while others change theirs in transactions.  The two see each other nevertheless, though
 # the old format says nothing that the other could be compared with: of both at once one is lost,
-# and no node is stuck.  Release 1.1 writes such a log; node 3 judges it with this build.
+# and no node is stuck.  Release 1.1 writes such a log; node 3 applies it after an upgrade to this build.
 # Takes long.
 use strict;
 use warnings;
@@ -16,7 +16,7 @@ my ($n1, $n2, $n3) = $c->nodes;
 my $all = q(SET paxos.ddl = 'all');
 
 $_->sql('CREATE ROLE clerk; GRANT CREATE ON SCHEMA public TO clerk') for $c->nodes;
-$n1->sql("$all; CREATE TYPE $_ AS ENUM ('apple')") for qw(fruit berry nut);
+$n1->sql("$all; CREATE TYPE $_ AS ENUM ('apple')") for qw(fruit berry);
 $_->restart_with($released) for $n2, $n1;
 $c->await_followers;
 $n2->sql("SELECT paxos_transfer_leadership('1')") if $n1->sql('SELECT leader FROM paxos.status') != 1;
@@ -25,11 +25,11 @@ $c->await_equal;
 # Only node 1 reaches all from here on, so it must remain the leader.
 for my $n ($c->nodes) { $n->conf("paxos.election_timeout = '20s'"); $n->reload; }
 $c->cut([2], [3]);
-$n3->restart_with(undef);
+$n3->restart_with($released);
 $n1->poll_sql('SELECT protocol_version = 3 FROM paxos.status');
-$n3->poll_sql('SELECT leader = 1 FROM paxos.status');
+$n3->stop;
 is($n2->sql('SELECT protocol_version FROM paxos.status'), 2, 'node 2 has not heard that the last one is upgraded');
-$_->sql('ALTER DATABASE postgres SET default_table_access_method = paxos') for $c->nodes;
+$_->sql('ALTER DATABASE postgres SET default_table_access_method = paxos') for $c->alive;
 
 # The format version of the newest definition in the log.
 sub newest_format
@@ -42,7 +42,7 @@ sub newest_format
 # A transaction of node 1 with definitions, and one that node 2 decides between its base and its slot.
 sub meet
 {
-	my ($begin, $old, $name, $meanwhile) = @_;
+	my ($begin, $old, $name) = @_;
 	my $s = $n1->session;
 	$s->query($_) for $all, 'BEGIN', @$begin;
 	my $learner = $n1->worker_pid('learner');
@@ -50,13 +50,12 @@ sub meet
 	my $r = $n2->try("$all; $old");
 	is($r->{err}, '', "$name: done by node 2");
 	is(newest_format($n2), 2, 'in the old format');
-	$meanwhile->() if $meanwhile;
 	my $applied = $n2->sql('SELECT applied FROM paxos.status');
 	$s->ask('COMMIT');
 	$n2->poll_sql("SELECT applied > $applied OR EXISTS (SELECT FROM paxos.alarms WHERE alarm = 'stuck') FROM paxos.status");
 	kill 'CONT', $learner;
 	like($s->answer, qr/40001/, "$name: the transaction is told to try again");
-	is(join(' ', map { $_->sql("SELECT count(*) FROM paxos.alarms WHERE alarm = 'stuck'") } $c->nodes), '0 0 0', "$name: no node is stuck") or BAIL_OUT('nodes are stuck');
+	is(join(' ', map { $_->sql("SELECT count(*) FROM paxos.alarms WHERE alarm = 'stuck'") } $c->alive), '0 0', "$name: no node is stuck") or BAIL_OUT('nodes are stuck');
 	$c->await_equal;
 	return;
 }
@@ -70,13 +69,6 @@ is($n1->sql("SELECT to_regclass('basket')"), '', 'no table of it');
 # Again, now that they are.
 meet([ 'CREATE TABLE basket (id int PRIMARY KEY, b berry)' ], 'DROP TYPE berry', 'a second one');
 
-# What is remembered outlives the server.
-meet(
-	[ 'CREATE TABLE basket (id int PRIMARY KEY, n nut)' ],
-	'DROP TYPE nut',
-	'a node that starts between the two',
-	sub { $n3->kill9; $n3->start; $n3->poll_sql('SELECT learner_running FROM paxos.status') });
-
 # What leaves no trace among the definitions.
 $n1->sql('CREATE TABLE parent (id int PRIMARY KEY); GRANT REFERENCES ON parent TO clerk');
 $c->await_equal;
@@ -87,7 +79,10 @@ $n1->sql('BEGIN; CREATE TABLE basket (id int PRIMARY KEY); INSERT INTO basket VA
 $c->await_equal;
 $n2->sql('ALTER TABLE basket ADD a int');
 $c->heal;
-$n2->poll_sql('SELECT protocol_version = 3 FROM paxos.status');
+for my $n ($c->nodes) { $n->conf("paxos.election_timeout = '2s'"); }
+$c->restart_all_with(undef);
+$c->same_everywhere(q{SELECT to_regclass('child'), to_regtype('fruit'), to_regtype('berry')}, 'this build comes to the same verdicts');
+is($n3->sql('SELECT state FROM paxos.snapshot_progress'), 'none', '... from the log');
 $n2->sql('BEGIN; ALTER TABLE basket ADD b int; UPDATE basket SET a = 1, b = 2; COMMIT');
 is($c->same_everywhere('TABLE basket', 'all nodes are equal'), '1|1|2', 'definitions go on');
 done_testing();

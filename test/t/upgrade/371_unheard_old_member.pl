@@ -4,8 +4,8 @@ use warnings;
 use PaxosCluster;
 use Test::More;
 
-my $released = $ENV{PAXOS_RELEASED_BINDIR} or plan skip_all => 'no build of the last release';
-my $c = PaxosCluster->new(nodes => 2, builds => [ $released, $released ]);
+my $previous = $ENV{PAXOS_PREVIOUS_BINDIR} or die "PAXOS_PREVIOUS_BINDIR is not set (run scripts/test)\n";
+my $c = PaxosCluster->new(nodes => 2, builds => [ $previous, $previous ]);
 my ($n1, $n2) = $c->nodes;
 $n1->sql('CREATE TABLE t (id int PRIMARY KEY) USING paxos');
 
@@ -13,7 +13,7 @@ sub add_old_member
 {
 	my ($name) = @_;
 	my $n = $c->add_server;
-	$n->run_build($released);
+	$n->run_build($previous);
 	$n->start;
 	$n->create_extension;
 	$n1->sql("SELECT paxos_add_member('" . $n->member_conninfo . "', '$name')");
@@ -30,7 +30,7 @@ $_->restart_with(undef) for $n1, $n2, $n4;
 $n4->poll_sql("SELECT count(*) FROM paxos.member_memory WHERE version = $PaxosCluster::PROTOCOL AND node_id < 3", 2);
 $n4->restart;
 $c->await_leader;
-is($n4->sql('SELECT protocol_version FROM paxos.status'), 3, 'the upgrade of all others says nothing about it');
+is($n4->sql('SELECT protocol_version FROM paxos.status'), 4, 'the upgrade of all others says nothing about it');
 $n4->sql('INSERT INTO t VALUES (1)');
 $n3->start;
 is($n3->sql_after_barrier('SELECT id FROM t'), 1, 'it can apply what that node has written');
@@ -38,7 +38,7 @@ is($n3->sql_after_barrier('SELECT id FROM t'), 1, 'it can apply what that node h
 # ---- a member that has missed a join under the older version learns of it after its upgrade ----
 
 $n3->stop;
-$_->restart_with($released) for $n1, $n2, $n4;
+$_->restart_with($previous) for $n1, $n2, $n4;
 $c->await_leader;
 my $n5 = add_old_member('five');
 $n5->stop;
@@ -46,7 +46,7 @@ $_->restart_with(undef) for $n1, $n2, $n4;
 $n3->run_build(undef);
 $n3->start;
 $n3->poll_sql("SELECT count(*), count(*) FILTER (WHERE protocol_speaks = $PaxosCluster::PROTOCOL AND node_id < 5) FROM paxos.members", '5|4');
-is($n3->sql('SELECT protocol_version FROM paxos.status'), 3, 'nor about one whose join it replays');
+is($n3->sql('SELECT protocol_version FROM paxos.status'), 4, 'nor about one whose join it replays');
 $n3->sql('INSERT INTO t VALUES (2)');
 $n5->start;
 is($n5->sql_after_barrier('SELECT count(*) FROM t'), 2, 'that one can apply it, too');

@@ -1,10 +1,10 @@
-# The journal that version 1.1 has left is read by 1.2.  Until ALTER EXTENSION the node uses none, so it can lose
-# nothing with the file, and can go back to 1.1 even after a crash.
+# The journal that version 1.1 has left is read by this build.  Until ALTER EXTENSION the node uses none, so it can lose
+# nothing with the file.
 #
 # Fails without each of these:
 #	format 1 is read ("what only the journal of 1.1 had")
 #	an incomplete last record of format 1 keeps its slots ("counts as damaged")
-#	no file is created without paxos.journal_file ("can go back")
+#	no file is created without paxos.journal_file ("there is no journal")
 use strict;
 use warnings;
 use PaxosCluster;
@@ -12,8 +12,13 @@ use PaxosJournal qw(:all);
 use Test::More;
 
 my $released = $ENV{PAXOS_RELEASED_BINDIR} or die "PAXOS_RELEASED_BINDIR is not set (run scripts/test)\n";
-my $c = PaxosCluster->new(nodes => 3, conf => "paxos.election_timeout = '2s'", prepare => sub { $_[0]->run_build($released) });
-create_table($c->node(1));
+
+sub old_cluster
+{
+	my $cluster = PaxosCluster->new(nodes => 3, conf => "paxos.election_timeout = '2s'", builds => [ ($released) x 3 ]);
+	create_table($cluster->node(1));
+	return $cluster;
+}
 
 sub state_after_start
 {
@@ -23,12 +28,13 @@ sub state_after_start
 	return $node->sql('SELECT state FROM paxos.status');
 }
 
+my $c = old_cluster();
 my ($leader, $x, $away) = leave_two($c);
 write_to_journal($c, $leader, $x, 20_000, 0);
 $_->kill9 for $x, $leader;
 my $file = journal_file($x);
 my $good = read_file($file);
-$x->run_build(undef);
+$_->run_build(undef) for $c->nodes;
 
 # Each record repeats the salt of the head.  No earlier run was as long as this one.
 my $last_salt = rindex $good, substr $good, 8, 8;
@@ -50,17 +56,15 @@ PaxosCluster::poll('the file is removed', sub { !-e $file });
 # ---- before ALTER EXTENSION ----
 $away->sql(insert());
 ok(!-e $file, 'there is no journal before ALTER EXTENSION');
-$_->kill9 for $x, $away;
-$x->run_build($released);
-$_->start for $x, $leader;
-is($leader->sql_after_barrier('SELECT count(*) FROM t'), rows_inserted, 'so the node can go back after a crash');
+$c->stop_all;
 
 # ---- a damaged last record of 1.1 ----
+$c = old_cluster();
 ($leader, $x, $away) = leave_two($c);
 my $slot = 1 + write_to_journal($c, $leader, $x, 0, 20_000);
 $_->kill9 for $x, $leader;
 write_file(journal_file($x), replaced(read_file(journal_file($x)), 3 * BLOCK, 'rot'));
-$x->run_build(undef);
+$_->run_build(undef) for $c->nodes;
 is(state_after_start($x), 'member', 'a damaged last record of 1.1 does not fence the node');
 is($x->sql("SELECT kind FROM paxos.log WHERE slot = $slot"), 'unreadable', 'its slot counts as damaged');
 $_->start for $away, $leader;

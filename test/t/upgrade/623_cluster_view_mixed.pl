@@ -4,15 +4,15 @@ use warnings;
 use PaxosCluster;
 use Test::More;
 
-my $released = $ENV{PAXOS_RELEASED_BINDIR} or plan skip_all => 'no build of the last release';
-my $c = PaxosCluster->new(nodes => 2, builds => [ $released, $released ]);
+my $previous = $ENV{PAXOS_PREVIOUS_BINDIR} or die "PAXOS_PREVIOUS_BINDIR is not set (run scripts/test)\n";
+my $c = PaxosCluster->new(nodes => 2, builds => [ $previous, $previous ]);
 my ($new, $old) = $c->nodes;
 
 $new->restart_with(undef);
 $c->await_followers;
 $new->sql('ALTER EXTENSION paxos_ext UPDATE');
 is($new->sql('SELECT name, state, extension_version, protocol_speaks, alarms FROM paxos.cluster'),
-	"node1|member|$PaxosCluster::EXTENSION|$PaxosCluster::PROTOCOL|{}\nnode2|member|1.1|3|{}", 'each member with its versions');
+	"node1|member|$PaxosCluster::EXTENSION|$PaxosCluster::PROTOCOL|{}\nnode2|member|1.2|4|{}", 'each member with its versions');
 
 $old->conf('paxos.allow_fsync_off = off');
 $old->restart;
