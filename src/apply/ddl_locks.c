@@ -194,6 +194,8 @@ mode_of_table(const PaxosDdlOp *op, List *statements, int position)
 {
 	if (position == 0 && (op->flags & PAXOS_DDL_BESIDE) != 0)
 		return ShareUpdateExclusiveLock;
+	if (paxos_ddl_only_refers_to(op, position))
+		return ShareRowExclusiveLock;
 	switch (op->kind)
 	{
 		case PAXOS_DDL_CREATE_TABLE:
@@ -210,10 +212,8 @@ mode_of_table(const PaxosDdlOp *op, List *statements, int position)
 		case PAXOS_DDL_RECORD:
 			return ShareRowExclusiveLock;
 		case PAXOS_DDL_ALTER:
-			return mode_of_statements(statements);
 		case PAXOS_DDL_ALTER_KEYS:
-			return paxos_ddl_only_refers_to(op, position) ? ShareRowExclusiveLock
-														  : mode_of_statements(statements);
+			return mode_of_statements(statements);
 		case PAXOS_DDL_FOREIGN_KEY:
 			if (has_clause(linitial_node(RawStmt, statements)->stmt, AT_ValidateConstraint))
 				return position > 0 ? RowShareLock : ShareUpdateExclusiveLock;
@@ -261,12 +261,51 @@ needs_partners(const PaxosDdlOp *op, List *statements)
 	return false;
 }
 
+/* A partition that leaves a referenced table takes constraints of the referencing tables along. */
+static bool
+only_adds_keys(const PaxosDdlOp *op)
+{
+	ListCell *lc;
+
+	if (op->kind == PAXOS_DDL_CREATE_TABLE)
+		return (op->flags & PAXOS_DDL_BESIDE) != 0;
+	if (op->kind != PAXOS_DDL_ALTER || (op->flags & PAXOS_DDL_TREE) == 0)
+		return op->kind == PAXOS_DDL_ALTER_KEYS;
+	foreach (lc, statements_of(op))
+	{
+		if (has_clause(lfirst_node(RawStmt, lc)->stmt, AT_DetachPartition))
+			return paxos_fkey_at(paxos_table_relid(op->table_ids[0]), false) == NIL;
+	}
+	return false;
+}
+
 bool
 paxos_ddl_only_refers_to(const PaxosDdlOp *op, int position)
 {
-	return op->kind == PAXOS_DDL_ALTER_KEYS && op->table_ids[position] != op->table_ids[0] &&
+	return op->table_ids[position] != op->table_ids[0] &&
 		   !list_member_oid(paxos_ancestors(paxos_table_relid(op->table_ids[position])),
-							paxos_table_relid(op->table_ids[0]));
+							paxos_table_relid(op->table_ids[0])) &&
+		   only_adds_keys(op);
+}
+
+/* The tables of a command that drops a partition include its parent. */
+static bool
+drops_table(const PaxosDdlOp *op, Oid relid)
+{
+	const DropStmt *stmt;
+	ListCell *lc;
+
+	if ((op->flags & PAXOS_DDL_TREE) == 0)
+		return true;
+	stmt = castNode(DropStmt, linitial_node(RawStmt, paxos_parse_command_text(op->sql))->stmt);
+	foreach (lc, stmt->objects)
+	{
+		Oid named = RangeVarGetRelid(makeRangeVarFromNameList(lfirst(lc)), NoLock, true);
+
+		if (list_member_oid(find_all_inheritors(named, NoLock, NULL), relid))
+			return true;
+	}
+	return false;
 }
 
 /* For a command that needs its partners.  DROP has no statements here. */
@@ -288,25 +327,32 @@ mode_of_partners(const PaxosDdlOp *op, List *statements, int position)
 	return mode;
 }
 
+/* The other partners of that table only count as altered. */
+static List *
+exclusive_partners(const PaxosDdlOp *op, List *statements, int position)
+{
+	Oid table = paxos_table_relid(op->table_ids[position]);
+
+	if (!OidIsValid(table) || mode_of_partners(op, statements, position) != AccessExclusiveLock)
+		return NIL;
+	if (op->kind != PAXOS_DDL_DROP_TABLE)
+		return paxos_fkey_partners(table);
+	return drops_table(op, table) ? paxos_fkey_own_partners(table) : NIL;
+}
+
 List *
 paxos_ddl_exclusive_partners(const PaxosDdlOp *op)
 {
 	List *statements = statements_of(op);
 	List *tables = NIL;
 	List *partners = NIL;
-	ListCell *lc;
 
 	if (!needs_partners(op, statements))
 		return NIL;
 	for (int i = 0; i < op->n_tables; i++)
-		tables = lappend_oid(tables, paxos_table_relid(op->table_ids[i]));
-	foreach (lc, tables)
 	{
-		Oid relid = lfirst_oid(lc);
-
-		if (OidIsValid(relid) &&
-			mode_of_partners(op, statements, foreach_current_index(lc)) == AccessExclusiveLock)
-			partners = list_concat_unique_oid(partners, paxos_fkey_partners(relid));
+		tables = lappend_oid(tables, paxos_table_relid(op->table_ids[i]));
+		partners = list_concat_unique_oid(partners, exclusive_partners(op, statements, i));
 	}
 	return list_difference_oid(partners, tables);
 }
@@ -366,26 +412,6 @@ add_locks_of_parts(List *locks, const PaxosDdlOp *op)
 	return locks;
 }
 
-/* The tables of a command that drops a partition include its parent. */
-static bool
-drops_table(const PaxosDdlOp *op, Oid relid)
-{
-	const DropStmt *stmt;
-	ListCell *lc;
-
-	if ((op->flags & PAXOS_DDL_TREE) == 0)
-		return true;
-	stmt = castNode(DropStmt, linitial_node(RawStmt, paxos_parse_command_text(op->sql))->stmt);
-	foreach (lc, stmt->objects)
-	{
-		Oid named = RangeVarGetRelid(makeRangeVarFromNameList(lfirst(lc)), NoLock, true);
-
-		if (list_member_oid(find_all_inheritors(named, NoLock, NULL), relid))
-			return true;
-	}
-	return false;
-}
-
 /* The mode for the sequences of the command's table at that position, or NoLock. */
 static LOCKMODE
 mode_of_sequences(const PaxosDdlOp *op, List *statements, int position)
@@ -442,12 +468,17 @@ paxos_ddl_locks(const PaxosDdlOp *op)
 	}
 	for (int i = 0; partners && i < op->n_tables; i++)
 	{
+		foreach (lc, exclusive_partners(op, statements, i))
+			locks = add_lock(locks, lfirst_oid(lc), AccessExclusiveLock);
+	}
+	for (int i = 0; partners && i < op->n_tables; i++)
+	{
 		Oid relid = paxos_table_relid(op->table_ids[i]);
 
-		if (!OidIsValid(relid))
+		if (!OidIsValid(relid) || mode_of_partners(op, statements, i) == NoLock)
 			continue;
 		foreach (lc, paxos_fkey_partners(relid))
-			locks = add_lock(locks, lfirst_oid(lc), mode_of_partners(op, statements, i));
+			locks = add_lock(locks, lfirst_oid(lc), ShareUpdateExclusiveLock);
 	}
 	for (int i = 0; i < op->n_tables; i++)
 	{

@@ -40,7 +40,7 @@ extern LOCKMODE paxos_alter_partner_mode(const Node *stmt, Oid table);
 /* The OIDs of the partners that the command locks exclusively, without its own tables. */
 extern List *paxos_ddl_exclusive_partners(const PaxosDdlOp *op);
 
-/* Is the command's table at that position listed only as the target of a new foreign key? */
+/* Is the command's table at that position listed only because it gets or keeps the triggers of a foreign key? */
 extern bool paxos_ddl_only_refers_to(const PaxosDdlOp *op, int position);
 
 #endif /* PAXOS_APPLY_DDL_LOCKS_H */

@@ -492,25 +492,30 @@ note_partners_altered(List *partners, int64 altered)
 	}
 }
 
-/* Tables that go with their schema (apply/object.c); returns those at the other end of
- * their foreign keys. */
+/* Locks what goes with a table, and adds the tables at the other end of its foreign keys to 'partners'. */
+static List *
+lock_dropped_table(List *partners, Oid relid)
+{
+	List *all;
+	ListCell *lc;
+
+	paxos_ddl_lock_parts(relid);
+	foreach (lc, paxos_fkey_own_partners(relid))
+		(void) paxos_lock_for_ddl(lfirst_oid(lc), AccessExclusiveLock);
+	all = paxos_fkey_partners(relid);
+	foreach (lc, all)
+		(void) paxos_lock_for_ddl(lfirst_oid(lc), ShareUpdateExclusiveLock);
+	return list_concat_unique_oid(partners, all);
+}
+
+/* Tables that go with their schema (apply/object.c); returns their partners. */
 static List *
 lock_for_drop(const PaxosDdlOp *op)
 {
 	List *partners = NIL;
-	ListCell *lc;
 
 	for (int i = 0; i < op->n_tables; i++)
-	{
-		Oid relid = paxos_table_relid(op->table_ids[i]);
-
-		paxos_ddl_lock_parts(relid);
-		foreach (lc, paxos_fkey_partners(relid))
-		{
-			(void) paxos_lock_for_ddl(lfirst_oid(lc), AccessExclusiveLock);
-			partners = list_append_unique_oid(partners, lfirst_oid(lc));
-		}
-	}
+		partners = lock_dropped_table(partners, paxos_table_relid(op->table_ids[i]));
 	return partners;
 }
 
@@ -527,7 +532,6 @@ apply_drop_tree(const PaxosDdlOp *op, int64 altered)
 	List *partners = NIL;
 	Oid *relids;
 	ListCell *lc;
-	ListCell *lp;
 
 	foreach (lc, stmt->objects)
 		named = list_append_unique_oid(
@@ -540,12 +544,7 @@ apply_drop_tree(const PaxosDdlOp *op, int64 altered)
 	foreach (lc, all)
 	{
 		relids[foreach_current_index(lc)] = lfirst_oid(lc);
-		paxos_ddl_lock_parts(lfirst_oid(lc));
-		foreach (lp, paxos_fkey_partners(lfirst_oid(lc)))
-		{
-			(void) paxos_lock_for_ddl(lfirst_oid(lp), AccessExclusiveLock);
-			partners = list_append_unique_oid(partners, lfirst_oid(lp));
-		}
+		partners = lock_dropped_table(partners, lfirst_oid(lc));
 	}
 	if (stmt->behavior == DROP_RESTRICT)
 	{
@@ -567,7 +566,6 @@ apply_drop_table(const PaxosDdlOp *op, int64 altered)
 	DropStmt *stmt = (DropStmt *) paxos_ddl_parse_one(op->sql, T_DropStmt);
 	Oid *relids = palloc_array(Oid, op->n_tables + 1);
 	List *partners = NIL;
-	ListCell *lc;
 
 	/* All or none; a table named twice is dropped once. */
 	for (int i = 0; i < op->n_tables; i++)
@@ -588,15 +586,7 @@ apply_drop_table(const PaxosDdlOp *op, int64 altered)
 					(errcode(ERRCODE_UNDEFINED_TABLE),
 					 errmsg("table of \"%s\" does not exist", op->sql), paxos_err_decided()));
 		}
-
-		paxos_ddl_lock_parts(relids[i]);
-
-		/* foreign keys that go with it */
-		foreach (lc, paxos_fkey_partners(relids[i]))
-		{
-			(void) paxos_lock_for_ddl(lfirst_oid(lc), AccessExclusiveLock);
-			partners = list_append_unique_oid(partners, lfirst_oid(lc));
-		}
+		partners = lock_dropped_table(partners, relids[i]);
 	}
 	if (stmt->behavior == DROP_RESTRICT)
 	{

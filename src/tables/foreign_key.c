@@ -131,8 +131,8 @@ paxos_fkey_any(Oid relid)
 	return paxos_fkey_at(relid, true) != NIL || paxos_fkey_at(relid, false) != NIL;
 }
 
-List *
-paxos_fkey_partners(Oid relid)
+static List *
+partners_of(Oid relid, bool with_inherited)
 {
 	List *partners = paxos_tables_with_triggers_from(relid);
 	ListCell *lc;
@@ -141,11 +141,25 @@ paxos_fkey_partners(Oid relid)
 	{
 		Form_pg_constraint con = (Form_pg_constraint) GETSTRUCT((HeapTuple) lfirst(lc));
 
+		if (!with_inherited && con->confrelid != relid && OidIsValid(con->conparentid))
+			continue;
 		partners = list_concat_unique_oid(
 			partners,
 			paxos_with_partitions(con->conrelid == relid ? con->confrelid : con->conrelid));
 	}
 	return list_delete_oid(partners, relid);
+}
+
+List *
+paxos_fkey_partners(Oid relid)
+{
+	return partners_of(relid, true);
+}
+
+List *
+paxos_fkey_own_partners(Oid relid)
+{
+	return partners_of(relid, false);
 }
 
 bool

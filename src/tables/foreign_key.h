@@ -15,6 +15,9 @@ extern bool paxos_fkey_any(Oid relid);
 /* The other tables that this one refers to or is referred to by, also in FROM of a constraint trigger. */
 extern List *paxos_fkey_partners(Oid relid);
 
+/* Those that lose a trigger if the table is dropped.  A key that a partition has inherited has none at its other end. */
+extern List *paxos_fkey_own_partners(Oid relid);
+
 /*
  * Foreign keys, as copies of their rows in pg_constraint: of the table, or that point to it.
  */

@@ -13,6 +13,7 @@ my ($s1, $s2, $s3) = my @s = map { $_->session } @n;
 
 $n1->sql('CREATE TABLE p (id int PRIMARY KEY) USING paxos; INSERT INTO p VALUES (1)');
 $n1->sql('CREATE TABLE t (id serial PRIMARY KEY, n int, p int) USING paxos; INSERT INTO t VALUES (0, 1, 1)');
+$n1->sql('CREATE TABLE log (day int, p int REFERENCES p) PARTITION BY LIST (day) USING paxos');
 
 for my $scope (qw(local cluster))
 {
@@ -45,7 +46,11 @@ for my $scope (qw(local cluster))
 		"CREATE INDEX k_$scope ON t (p)",
 		'ALTER TABLE t DISABLE TRIGGER USER',
 		"ALTER TABLE t ADD CONSTRAINT g_$scope FOREIGN KEY (p) REFERENCES p",
-		"CREATE TABLE child_$scope (id int PRIMARY KEY REFERENCES t) USING paxos");
+		"CREATE TABLE child_$scope (id int PRIMARY KEY REFERENCES t) USING paxos",
+		"CREATE TABLE dropped PARTITION OF log FOR VALUES IN (1)",
+		'DROP TABLE dropped',
+		"CREATE TABLE detached_$scope PARTITION OF log FOR VALUES IN (1)",
+		"ALTER TABLE log DETACH PARTITION detached_$scope");
 	$run->("SELECT nextval('t_id_seq')", "ALTER TABLE t ADD a_$scope int");
 }
 
