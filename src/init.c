@@ -27,19 +27,14 @@
 #include "base/shmem.h"
 #include "ddl/explicit_operators.h"
 #include "hooks/call_rewrite.h"
+#include "hooks/chains.h"
 #include "hooks/client_message.h"
 #include "hooks/connection_lock.h"
 #include "hooks/database_defaults.h"
-#include "hooks/fixed_statement.h"
 #include "hooks/guard.h"
-#include "hooks/inlining.h"
 #include "hooks/logical_target.h"
-#include "hooks/own_access.h"
 #include "hooks/own_reads.h"
-#include "hooks/owner_rows.h"
-#include "hooks/procedure.h"
 #include "hooks/read_consistency.h"
-#include "hooks/reserve.h"
 #include "hooks/row_version.h"
 #include "hooks/sequence_calls.h"
 #include "keeper/advisory.h"
@@ -71,10 +66,8 @@
 #include "writeset/cancel.h"
 #include "writeset/commit.h"
 #include "writeset/fence.h"
-#include "writeset/foreign.h"
 #include "writeset/idle.h"
 #include "writeset/notifications.h"
-#include "writeset/on_commit.h"
 #include "writeset/parallel_apply.h"
 #include "writeset/propose.h"
 #include "writeset/repeat.h"
@@ -130,16 +123,11 @@ static const struct config_enum_entry sequence_options[] = {
 /* Never read: it is counted when somebody asks. */
 static int databases_led = 0;
 
-static shmem_request_hook_type previous_shmem_request = NULL;
-static shmem_startup_hook_type previous_shmem_startup = NULL;
-
 extern PGDLLEXPORT void _PG_init(void);
 
 static void
 shmem_request(void)
 {
-	if (previous_shmem_request)
-		previous_shmem_request();
 	paxos_shmem_request();
 	RequestAddinShmemSpace(paxos_deadlock_shmem_size());
 	RequestAddinShmemSpace(paxos_owner_code_shmem_size());
@@ -206,8 +194,6 @@ attach(void)
 static void
 shmem_startup(void)
 {
-	if (previous_shmem_startup)
-		previous_shmem_startup();
 	for (paxos_cluster = paxos_n_clusters - 1; paxos_cluster > 0; paxos_cluster--)
 		attach();
 	attach();
@@ -513,23 +499,17 @@ _PG_init(void)
 
 	define_settings();
 
-	previous_shmem_request = shmem_request_hook;
-	shmem_request_hook = shmem_request;
-	previous_shmem_startup = shmem_startup_hook;
-	shmem_startup_hook = shmem_startup;
+	paxos_chains_install(shmem_request, shmem_startup);
 
 	/* first, so that its transaction callback is the last to run */
 	paxos_writeset_install_hooks();
 	paxos_index_entry_install_hooks();
-	paxos_sequence_install_hooks();
-	paxos_fixed_statement_install_hooks(); /* around that one, which can execute a COPY itself */
+	paxos_sequence_install();
 	paxos_advisory_install();
 	paxos_commit_install();
-	paxos_foreign_install_hooks();
-	paxos_repeat_install_hooks();
-	paxos_on_commit_install_hooks();
-	paxos_cancel_install_hooks();
-	paxos_idle_install_hooks();
+	paxos_repeat_install();
+	paxos_cancel_install();
+	paxos_idle_install();
 	paxos_bypass_install();
 	paxos_jobs_install();
 	paxos_snapshot_log_install();
@@ -541,23 +521,17 @@ _PG_init(void)
 	paxos_wait_exchange_install();
 	paxos_stalled_client_install();
 
-	/* inside of those that choose another plan, or refuse */
-	paxos_read_install_hooks();
-	paxos_guard_install_hooks();
-	paxos_keyed_install_hooks();
-	paxos_replaced_install_hooks();
-	paxos_inlining_install_hook();
-	paxos_own_reads_install_hook();
-	paxos_owner_rows_install_hook();
-	paxos_own_access_install_hooks();
-	paxos_logical_target_install_hooks();
-	paxos_explicit_operators_install_hooks();
-	paxos_owner_code_install_hooks();
-	paxos_reserve_install_hook();
-	paxos_journal_drop_install_hook();
+	paxos_read_install();
+	paxos_guard_install();
+	paxos_keyed_install();
+	paxos_replaced_install();
+	paxos_own_reads_install();
+	paxos_logical_target_install();
+	paxos_explicit_operators_install();
+	paxos_owner_code_install();
+	paxos_journal_drop_install();
 	paxos_client_message_install();
 	paxos_database_defaults_install();
-	paxos_procedure_install_hook();
 
 	paxos_clusters_begin(attach);
 

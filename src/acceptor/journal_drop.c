@@ -25,17 +25,13 @@
 #include "acceptor/journal_drop.h"
 #include "acceptor/journal_file.h"
 
-static object_access_hook_type previous_object_access = NULL;
-
 static Oid dropped = InvalidOid; /* the database */
 static SubTransactionId dropped_in;
 
-static void
-object_access(ObjectAccessType access, Oid class_id, Oid object_id, int sub_id, void *arg)
+void
+paxos_journal_drop_access(ObjectAccessType access, Oid class_id, Oid object_id, int sub_id,
+						  void *arg)
 {
-	if (previous_object_access)
-		previous_object_access(access, class_id, object_id, sub_id, arg);
-
 	if (access != OAT_DROP || OidIsValid(dropped))
 		return;
 	if (class_id == DatabaseRelationId)
@@ -64,10 +60,8 @@ end_of_subtransaction(SubXactEvent event, SubTransactionId my_subid, SubTransact
 }
 
 void
-paxos_journal_drop_install_hook(void)
+paxos_journal_drop_install(void)
 {
-	previous_object_access = object_access_hook;
-	object_access_hook = object_access;
 	RegisterXactCallback(end_of_transaction, NULL);
 	RegisterSubXactCallback(end_of_subtransaction, NULL);
 }

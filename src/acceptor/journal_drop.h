@@ -5,7 +5,10 @@
 #ifndef PAXOS_ACCEPTOR_JOURNAL_DROP_H
 #define PAXOS_ACCEPTOR_JOURNAL_DROP_H
 
-extern void paxos_journal_drop_install_hook(void);
+#include "base/hook_call.h"
+
+extern void paxos_journal_drop_install(void);
+extern PaxosAccessHandler paxos_journal_drop_access;
 
 /* Removes the files of databases that do not exist.  In a transaction. */
 extern void paxos_journal_remove_orphans(void);

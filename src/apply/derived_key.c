@@ -40,7 +40,6 @@ typedef struct Needs
 	List *names;  /* C strings, one for each of these */
 } Needs;
 
-static object_access_hook_type previous_access = NULL;
 static Needs *running = NULL;
 
 static void
@@ -196,14 +195,13 @@ paxos_derived_keys_give_way(const Node *stmt)
 	(void) free_names(stmt);
 }
 
-static void
-object_access(ObjectAccessType access, Oid class_id, Oid object_id, int sub_id, void *arg)
+void
+paxos_derived_key_access(ObjectAccessType access, Oid class_id, Oid object_id, int sub_id,
+						 void *arg)
 {
 	Form_pg_constraint con;
 	HeapTuple row;
 
-	if (previous_access != NULL)
-		previous_access(access, class_id, object_id, sub_id, arg);
 	if (running == NULL || proc_exit_inprogress || class_id != ConstraintRelationId ||
 		(access != OAT_DROP && access != OAT_POST_CREATE))
 		return;
@@ -226,17 +224,10 @@ object_access(ObjectAccessType access, Oid class_id, Oid object_id, int sub_id, 
 void
 paxos_utility_past_derived_keys(PlannedStmt *p, const char *sql)
 {
-	static bool installed = false;
 	const Node *stmt = p->utilityStmt;
 	Needs needs = free_names(stmt);
 	Needs *outer = running;
 
-	if (!installed)
-	{
-		previous_access = object_access_hook;
-		object_access_hook = object_access;
-		installed = true;
-	}
 	running = IsA(stmt, AlterTableStmt) ? &needs : NULL;
 	PG_TRY();
 	{

@@ -52,7 +52,6 @@
 #include "base/stand_aside.h"
 #include "tables/index_code.h"
 
-static object_access_hook_type previous_access = NULL;
 static int depth = 0;
 
 static bool
@@ -122,13 +121,12 @@ build_from_live_rows(Relation table, Relation index, IndexInfo *info)
 	return result;
 }
 
-static void
-object_access(ObjectAccessType access, Oid class_id, Oid object_id, int sub_id, void *arg)
+void
+paxos_index_build_access(ObjectAccessType access, Oid class_id, Oid object_id, int sub_id,
+						 void *arg)
 {
 	Relation rel;
 
-	if (previous_access != NULL)
-		previous_access(access, class_id, object_id, sub_id, arg);
 	if (depth == 0 || access != OAT_POST_CREATE || class_id != RelationRelationId || sub_id != 0)
 		return;
 	rel = relation_open(object_id, NoLock);
@@ -144,14 +142,6 @@ object_access(ObjectAccessType access, Oid class_id, Oid object_id, int sub_id, 
 void
 paxos_index_builds_begin(void)
 {
-	static bool installed = false;
-
-	if (!installed)
-	{
-		previous_access = object_access_hook;
-		object_access_hook = object_access;
-		installed = true;
-	}
 	depth++;
 }
 

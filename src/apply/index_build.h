@@ -5,6 +5,8 @@
 #ifndef PAXOS_APPLY_INDEX_BUILD_H
 #define PAXOS_APPLY_INDEX_BUILD_H
 
+#include "base/hook_call.h"
+
 /*
  * Indexes that are created between the two calls are built from live rows only.  The second must be
  * called after an error, too.  Calls may be nested.
@@ -14,5 +16,7 @@ extern void paxos_index_builds_end(void);
 
 /* REINDEX in the same way.  The caller has locked the index and its table. */
 extern void paxos_index_rebuild(Oid index);
+
+extern PaxosAccessHandler paxos_index_build_access;
 
 #endif /* PAXOS_APPLY_INDEX_BUILD_H */

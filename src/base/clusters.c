@@ -13,7 +13,7 @@
  *	workers		they are told when they are registered
  *	clients		at the end of authentication (hooks/reserve.c), by the database's name
  *	others		such as parallel workers and those of other extensions: with their first statement,
- *				by the hooks below, which are there only if there is more than one cluster
+ *				if there is more than one cluster (hooks/chains.c)
  *
  * In a database that has none the variables are those of the first, as on a server with one cluster:
  * the functions find out that they are in the wrong place (base/require.c).
@@ -24,13 +24,11 @@
 
 #include "access/xact.h"
 #include "commands/dbcommands.h"
-#include "executor/executor.h"
 #include "miscadmin.h"
-#include "parser/analyze.h"
 #include "postmaster/bgworker.h"
 #include "postmaster/bgworker_internals.h"
-#include "tcop/utility.h"
 #include "utils/builtins.h"
+#include "utils/memutils.h"
 
 #include "base/clusters.h"
 #include "base/settings.h"
@@ -42,10 +40,6 @@ static char *databases[PAXOS_MAX_CLUSTERS] = {"postgres"};
 static void (*attach_shmem)(void) = NULL;
 static bool chosen = false;
 static bool has_cluster = false;
-
-static post_parse_analyze_hook_type previous_post_parse_analyze = NULL;
-static ExecutorStart_hook_type previous_executor_start = NULL;
-static ProcessUtility_hook_type previous_process_utility = NULL;
 
 /* ---- the list ---- */
 
@@ -132,9 +126,9 @@ paxos_cluster_use(int cluster)
 	attach_shmem();
 }
 
-/* For processes that nobody has told.  No catalog may be looked at in a failed transaction. */
-static void
-choose(void)
+/* No catalog may be looked at in a failed transaction. */
+void
+paxos_cluster_choose(void)
 {
 	if (chosen || !IsTransactionState() || !OidIsValid(MyDatabaseId))
 		return;
@@ -145,38 +139,6 @@ const char *
 paxos_show_database(void)
 {
 	return has_cluster ? paxos_database : paxos_databases;
-}
-
-static void
-post_parse_analyze(ParseState *pstate, Query *query, JumbleState *jstate)
-{
-	choose();
-	if (previous_post_parse_analyze)
-		previous_post_parse_analyze(pstate, query, jstate);
-}
-
-static void
-executor_start(QueryDesc *desc, int eflags)
-{
-	choose();
-	if (previous_executor_start)
-		previous_executor_start(desc, eflags);
-	else
-		standard_ExecutorStart(desc, eflags);
-}
-
-static void
-process_utility(PlannedStmt *pstmt, const char *query_string, bool read_only_tree,
-				ProcessUtilityContext context, ParamListInfo params, QueryEnvironment *query_env,
-				DestReceiver *dest, QueryCompletion *qc)
-{
-	choose();
-	if (previous_process_utility)
-		previous_process_utility(pstmt, query_string, read_only_tree, context, params, query_env,
-								 dest, qc);
-	else
-		standard_ProcessUtility(pstmt, query_string, read_only_tree, context, params, query_env,
-								dest, qc);
 }
 
 /* ---- the start ---- */
@@ -229,12 +191,4 @@ void
 paxos_clusters_begin(void (*attach)(void))
 {
 	attach_shmem = attach;
-	if (paxos_n_clusters == 1)
-		return;
-	previous_post_parse_analyze = post_parse_analyze_hook;
-	post_parse_analyze_hook = post_parse_analyze;
-	previous_executor_start = ExecutorStart_hook;
-	ExecutorStart_hook = executor_start;
-	previous_process_utility = ProcessUtility_hook;
-	ProcessUtility_hook = process_utility;
 }

@@ -42,10 +42,10 @@ extern char *paxos_next_item(char **text);
 /* In the postmaster, when paxos.database is known: it cannot start with a wrong one. */
 extern void paxos_clusters_read(void);
 
-/*
- * There too, when all other hooks of ours are installed, so that those here come first.  'attach' lets
- * this process use the shared memory of 'paxos_cluster'.
- */
+/* There too.  'attach' lets this process use the shared memory of 'paxos_cluster'. */
 extern void paxos_clusters_begin(void (*attach)(void));
+
+/* Before a statement: a process that has not been told finds its cluster by its database. */
+extern void paxos_cluster_choose(void);
 
 #endif /* PAXOS_BASE_CLUSTERS_H */

@@ -323,19 +323,19 @@ paxos_have_free_procs(int n)
 #endif
 }
 
-/* The executor's hook (who may execute a query again has no workers; which argument says so
- * depends on the minor version); EXPLAIN's parts; what RETURNING can say of the row before. */
+/* The arguments of ExecutorRun() and its hook, also from a PaxosExecutorCall;
+ * EXPLAIN's parts; what RETURNING can say of the row before. */
 #if PG_VERSION_NUM >= 180000
 #define PAXOS_RUN_ARGUMENTS QueryDesc *query, ScanDirection direction, uint64 count
 #define PAXOS_RUN_PASSED query, direction, count
-#define PaxosRunWithoutWorkers(query) ((query)->already_executed = true)
+#define PaxosRunWith(run, e) run((e)->query, (e)->direction, (e)->count)
 #define PaxosRunAll(run, query) run((query), ForwardScanDirection, 0)
 #define PAXOS_EXPLAIN_HEADER "commands/explain_format.h"
 #define PaxosVarIsOfRow(var) ((var)->varreturningtype == VAR_RETURNING_DEFAULT)
 #else
 #define PAXOS_RUN_ARGUMENTS QueryDesc *query, ScanDirection direction, uint64 count, bool once
 #define PAXOS_RUN_PASSED query, direction, count, once
-#define PaxosRunWithoutWorkers(query) (once = false, (query)->already_executed = true)
+#define PaxosRunWith(run, e) run((e)->query, (e)->direction, (e)->count, (e)->once)
 #define PaxosRunAll(run, query) run((query), ForwardScanDirection, 0, true)
 #define PAXOS_EXPLAIN_HEADER "commands/explain.h"
 #define PaxosVarIsOfRow(var) true

@@ -4,7 +4,7 @@
  *
  * The guard (hooks/guard.c) is called first; what it passes on, or tries, goes through here.
  *
- * State: who was installed before us, and whether they have seen the statement at hand.
+ * State: whether the hooks behind the guard have seen the statement at hand.
  */
 #include "postgres.h"
 
@@ -19,8 +19,6 @@
 #include "base/utility.h"
 
 void (*paxos_utility_tried)(void) = NULL;
-
-static ProcessUtility_hook_type previous_utility = NULL;
 
 /* The text of the statement that is carried out here, and whether the next hook has seen it. */
 static const char *looked_at = NULL;
@@ -46,13 +44,6 @@ paxos_refuse(Oid table, const char *what, const char *hint)
  */
 
 void
-paxos_utility_install(ProcessUtility_hook_type hook)
-{
-	previous_utility = ProcessUtility_hook ? ProcessUtility_hook : standard_ProcessUtility;
-	ProcessUtility_hook = hook;
-}
-
-void
 paxos_utility_looks_at(const char *query_string)
 {
 	looked_at = query_string;
@@ -73,6 +64,7 @@ paxos_utility_was_shown(void)
 void
 paxos_utility_next(PaxosUtility *u)
 {
+	PaxosUtility call = *u;
 	MemoryContext caller = CurrentMemoryContext;
 	MemoryContext own = !paxos_trying ? NULL
 									  : AllocSetContextCreate(caller, "paxos statement on trial",
@@ -82,8 +74,8 @@ paxos_utility_next(PaxosUtility *u)
 		MemoryContextSwitchTo(own);
 	if (u->query_string == looked_at)
 		shown = true;
-	previous_utility(u->pstmt, u->query_string, u->read_only_tree || own != NULL, u->context,
-					 u->params, u->query_env, u->dest, u->qc);
+	call.read_only_tree |= own != NULL;
+	paxos_utility_pass(&call);
 	if (own == NULL)
 		return;
 	if (!paxos_applying && u->context != PROCESS_UTILITY_SUBCOMMAND)

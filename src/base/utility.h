@@ -5,29 +5,8 @@
 #ifndef PAXOS_BASE_UTILITY_H
 #define PAXOS_BASE_UTILITY_H
 
-#include "nodes/nodes.h"
-#include "nodes/params.h"
-#include "nodes/plannodes.h"
-#include "tcop/cmdtag.h"
-#include "tcop/dest.h"
-#include "tcop/utility.h"
-#include "utils/queryenvironment.h"
-
 #include "base/compat.h"
-
-/* A statement as ProcessUtility_hook gets it. */
-typedef struct PaxosUtility
-{
-	PlannedStmt *pstmt;
-	const char *query_string;
-	bool read_only_tree;
-	ProcessUtilityContext context;
-	ParamListInfo params;
-	QueryEnvironment *query_env;
-	DestReceiver *dest;
-	QueryCompletion *qc;
-	bool follows_writes; /* the transaction had an ID before the statement began */
-} PaxosUtility;
+#include "base/hook_call.h"
 
 /* Carry it out as if this library were not there. */
 extern void paxos_utility_next(PaxosUtility *u);
@@ -54,11 +33,9 @@ extern Node *paxos_utility_copy(PaxosUtility *u);
 extern void paxos_refuse(Oid table, const char *what, const char *hint) pg_attribute_noreturn();
 
 /*
- * The guard's hook, inside of which paxos_utility_next() calls the next one.  What goes through the
- * log without a trial is not seen by those behind us: the guard says which text it looks at, and
- * asks whether they have been shown it.
+ * What goes through the log without a trial is not seen by the hooks behind the guard: the guard says
+ * which text it looks at, and asks whether they have been shown it.
  */
-extern void paxos_utility_install(ProcessUtility_hook_type hook);
 extern void paxos_utility_looks_at(const char *query_string);
 extern bool paxos_utility_was_shown(void);
 

@@ -26,8 +26,6 @@ typedef struct IdleConnection
 
 static IdleConnection idle[PX_MAX_MEMBERS];
 
-static emit_log_hook_type previous_emit_log = NULL;
-
 PaxosConn *
 paxos_check_connection_take(px_node node)
 {
@@ -69,28 +67,20 @@ paxos_check_connection_keep(px_node node, PaxosConn *conn)
 	idle[i] = (IdleConnection){conn, node, paxos_now_us()};
 }
 
-/* It is the normal end of this backend. */
-static void
-hide_idle_timeout(ErrorData *edata)
+static bool serves_check = false;
+
+bool
+paxos_check_connection_ends(const ErrorData *error)
 {
-	if (edata->sqlerrcode == ERRCODE_IDLE_SESSION_TIMEOUT)
-		edata->output_to_server = false;
-	else if (previous_emit_log != NULL)
-		previous_emit_log(edata);
+	return serves_check && error->sqlerrcode == ERRCODE_IDLE_SESSION_TIMEOUT;
 }
 
 void
 paxos_check_connection_serve(void)
 {
-	static bool hooked = false;
-
 	if (strcmp(paxos_client_application(), PAXOS_CHECK_APPLICATION) != 0)
 		return;
 	(void) set_config_option("idle_session_timeout", CppAsString2(IDLE_TIMEOUT_MS), PGC_USERSET,
 							 PGC_S_SESSION, GUC_ACTION_SET, true, DEBUG1, false);
-	if (hooked)
-		return;
-	previous_emit_log = emit_log_hook;
-	emit_log_hook = hide_idle_timeout;
-	hooked = true;
+	serves_check = true;
 }

@@ -26,4 +26,7 @@ extern void paxos_check_connection_keep(px_node node, PaxosConn *conn);
 /* On the member that is asked: if this is such a connection, it ends when it has been idle for a while. */
 extern void paxos_check_connection_serve(void);
 
+/* Is this message the normal end of such a connection? */
+extern bool paxos_check_connection_ends(const ErrorData *error);
+
 #endif /* PAXOS_DDL_CHECK_CONNECTION_H */

@@ -40,7 +40,6 @@
 /* Nested constructs multiply their operands. */
 #define MAX_COPIED_BYTES ((Size) 1024 * 1024)
 
-static object_access_hook_type previous_access = NULL;
 static List *noted = NIL; /* of ObjectAddress *, in TopMemoryContext */
 
 static bool
@@ -243,14 +242,13 @@ make_explicit(Node *tree, const ObjectAddress *part)
 	return tree;
 }
 
-static void
-object_access(ObjectAccessType access, Oid class_id, Oid object_id, int sub_id, void *arg)
+void
+paxos_explicit_operators_access(ObjectAccessType access, Oid class_id, Oid object_id, int sub_id,
+								void *arg)
 {
 	MemoryContext caller;
 	ObjectAddress *object;
 
-	if (previous_access != NULL)
-		previous_access(access, class_id, object_id, sub_id, arg);
 	if (!paxos_trying || paxos_applying || creating_extension ||
 		(access != OAT_POST_CREATE && access != OAT_POST_ALTER) || !paxos_class_has_trees(class_id))
 		return;
@@ -281,9 +279,7 @@ after_statement(void)
 }
 
 void
-paxos_explicit_operators_install_hooks(void)
+paxos_explicit_operators_install(void)
 {
-	previous_access = object_access_hook;
-	object_access_hook = object_access;
 	paxos_utility_tried = after_statement;
 }

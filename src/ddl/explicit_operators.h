@@ -5,6 +5,9 @@
 #ifndef PAXOS_DDL_EXPLICIT_OPERATORS_H
 #define PAXOS_DDL_EXPLICIT_OPERATORS_H
 
-extern void paxos_explicit_operators_install_hooks(void);
+#include "base/hook_call.h"
+
+extern void paxos_explicit_operators_install(void);
+extern PaxosAccessHandler paxos_explicit_operators_access;
 
 #endif /* PAXOS_DDL_EXPLICIT_OPERATORS_H */

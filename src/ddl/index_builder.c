@@ -42,6 +42,7 @@
 #include "base/stand_aside.h"
 #include "base/trial.h"
 #include "command/command.h"
+#include "ddl/index_builder.h"
 #include "ddl/member_calls.h"
 #include "session/deadlock.h"
 #include "session/wait.h"
@@ -53,17 +54,15 @@ PG_FUNCTION_INFO_V1(paxos_sql_build_index);
 /* A node that lags gives up if it applies nothing for so long. */
 #define CATCH_UP_US UINT64CONST(10000000)
 
-static object_access_hook_type previous_access = NULL;
 static bool marks_next_relation = false;
 
 /* The user to return to; InvalidOid unless this backend acts as the owner of a table. */
 static Oid caller = InvalidOid;
 
-static void
-object_access(ObjectAccessType access, Oid class_id, Oid object_id, int sub_id, void *arg)
+void
+paxos_index_builder_access(ObjectAccessType access, Oid class_id, Oid object_id, int sub_id,
+						   void *arg)
 {
-	if (previous_access != NULL)
-		previous_access(access, class_id, object_id, sub_id, arg);
 	if (!marks_next_relation || access != OAT_POST_CREATE || class_id != RelationRelationId)
 		return;
 	marks_next_relation = false;
@@ -87,16 +86,14 @@ at_transaction_end(XactEvent event, void *arg)
 }
 
 static void
-install_hooks(void)
+register_callback(void)
 {
-	static bool installed = false;
+	static bool registered = false;
 
-	if (installed)
+	if (registered)
 		return;
-	previous_access = object_access_hook;
-	object_access_hook = object_access;
 	RegisterXactCallback(at_transaction_end, NULL);
-	installed = true;
+	registered = true;
 }
 
 static void
@@ -164,7 +161,7 @@ build(const PaxosDdlOp *op, Oid table, uint64 key, MemoryContext context)
 	Oid earlier = find_pending(table, key, false);
 	Oid index;
 
-	install_hooks();
+	register_callback();
 	MemoryContextSwitchTo(context);
 	caller = GetUserId();
 	(void) paxos_begin_trying();

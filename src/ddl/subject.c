@@ -40,17 +40,14 @@ typedef struct Recording
 	List *changes;
 } Recording;
 
-static object_access_hook_type previous_access = NULL;
 static Recording *recording = NULL;
 
-static void
-object_access(ObjectAccessType access, Oid class_id, Oid object_id, int sub_id, void *arg)
+void
+paxos_subject_access(ObjectAccessType access, Oid class_id, Oid object_id, int sub_id, void *arg)
 {
 	MemoryContext caller;
 	Change *change;
 
-	if (previous_access != NULL)
-		previous_access(access, class_id, object_id, sub_id, arg);
 	if (recording == NULL || proc_exit_inprogress ||
 		(access != OAT_POST_CREATE && access != OAT_POST_ALTER && access != OAT_DROP))
 		return;
@@ -87,16 +84,9 @@ remove_if_exists(Node *stmt)
 List *
 paxos_subject_try(PaxosUtility *u)
 {
-	static bool installed = false;
 	Recording *outer = recording;
 	Recording own = {CurrentMemoryContext, NIL};
 
-	if (!installed)
-	{
-		previous_access = object_access_hook;
-		object_access_hook = object_access;
-		installed = true;
-	}
 	remove_if_exists(u->pstmt->utilityStmt);
 	recording = &own;
 	PG_TRY();

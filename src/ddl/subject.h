@@ -22,4 +22,6 @@ extern bool paxos_subject_created(const List *changes, const ObjectAddress *subj
 /* 40001 */
 extern void paxos_subject_report_missed(const char *name) pg_attribute_noreturn();
 
+extern PaxosAccessHandler paxos_subject_access;
+
 #endif /* PAXOS_DDL_SUBJECT_H */

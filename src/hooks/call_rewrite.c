@@ -15,7 +15,7 @@
  * query.  So it is executed instead (hooks/inlining.c): then its body is a query
  * that is planned.  Expressions that are never planned are the business of hooks/unplanned_calls.c.
  *
- * No state beside the hooks that were there before.
+ * No state.
  */
 #include "postgres.h"
 
@@ -28,7 +28,6 @@
 #include "miscadmin.h"
 #include "nodes/nodeFuncs.h"
 #include "optimizer/optimizer.h"
-#include "optimizer/planner.h"
 #include "utils/builtins.h"
 #include "utils/fmgroids.h"
 #include "utils/syscache.h"
@@ -39,13 +38,10 @@
 #include "hooks/call_rewrite.h"
 #include "hooks/row_version.h"
 #include "hooks/sequence_calls.h"
-#include "hooks/unplanned_calls.h"
 #include "keeper/advisory.h"
 #include "keyed/columns.h"
 #include "tables/ordered_sequence.h"
 #include "writeset/notifications.h"
-
-static planner_hook_type previous_planner = NULL;
 
 typedef struct Looking
 {
@@ -233,10 +229,11 @@ replace_in(Node *node)
 	return l.identity && paxos_ordered_any() ? paxos_sequence_replace_identities(node) : node;
 }
 
-static PlannedStmt *
-plan(Query *query, const char *text, int options, ParamListInfo params)
+PlannedStmt *
+paxos_call_rewrite_plan(PaxosPlannerCall *p)
 {
-	return previous_planner((Query *) replace_in((Node *) query), text, options, params);
+	p->query = (Query *) replace_in((Node *) p->query);
+	return paxos_planner_pass(p);
 }
 
 bool
@@ -256,10 +253,7 @@ paxos_function_names_replaced(Oid function)
 }
 
 void
-paxos_replaced_install_hooks(void)
+paxos_replaced_install(void)
 {
-	previous_planner = planner_hook ? planner_hook : standard_planner;
-	planner_hook = plan;
 	paxos_api_replace_calls = replace_in;
-	paxos_unplanned_calls_install_hooks();
 }

@@ -7,6 +7,8 @@
 
 #include "nodes/primnodes.h"
 
+#include "base/hook_call.h"
+
 /* False where the hooks stand aside, and in a database without the extension. */
 extern bool paxos_calls_are_replaced(void);
 
@@ -21,7 +23,7 @@ extern bool paxos_text_has_word(const char *text, const char *word);
 /* Is it a function in SQL whose body might? */
 extern bool paxos_function_names_replaced(Oid function);
 
-/* Behind the planner hooks that look at what a statement compares. */
-extern void paxos_replaced_install_hooks(void);
+extern void paxos_replaced_install(void);
+extern PaxosPlannerHandler paxos_call_rewrite_plan;
 
 #endif /* PAXOS_HOOKS_CALL_REWRITE_H */

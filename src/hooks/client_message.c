@@ -247,5 +247,4 @@ paxos_client_message_install(void)
 {
 	RegisterXactCallback(at_transaction_end, NULL);
 	paxos_ddl_propagate_install();
-	paxos_read_only_install();
 }

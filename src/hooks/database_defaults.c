@@ -28,10 +28,7 @@
 #include "commands/dbcommands.h"
 #include "executor/executor.h"
 #include "miscadmin.h"
-#include "optimizer/planner.h"
-#include "parser/analyze.h"
 #include "postmaster/bgworker.h"
-#include "tcop/utility.h"
 #include "utils/guc.h"
 #include "utils/timestamp.h"
 
@@ -62,11 +59,6 @@ static bool in_force = false;       /* the defaults of a replicated database are
 static TimestampTz reload_time = 0; /* PgReloadTime when they were set */
 static bool checked = false;        /* in this transaction */
 static bool logged_in = false;
-
-static post_parse_analyze_hook_type previous_analyze = NULL;
-static planner_hook_type previous_planner = NULL;
-static ExecutorStart_hook_type previous_start = NULL;
-static ProcessUtility_hook_type previous_utility = NULL;
 
 /* Workers of other extensions, such as job schedulers, run users' statements. */
 static bool
@@ -101,8 +93,8 @@ dumps_base_backup(void)
 	return restored;
 }
 
-static void
-update_defaults(void)
+void
+paxos_database_defaults_update(void)
 {
 	bool wanted;
 
@@ -125,37 +117,6 @@ update_defaults(void)
 	reload_time = PgReloadTime;
 }
 
-static void
-analyze(ParseState *pstate, Query *query, JumbleState *jstate)
-{
-	update_defaults();
-	if (previous_analyze != NULL)
-		previous_analyze(pstate, query, jstate);
-}
-
-static PlannedStmt *
-plan(Query *query, const char *text, int options, ParamListInfo params)
-{
-	update_defaults();
-	return previous_planner(query, text, options, params);
-}
-
-static void
-start(QueryDesc *query, int flags)
-{
-	update_defaults();
-	previous_start(query, flags);
-}
-
-static void
-utility(PlannedStmt *pstmt, const char *query_string, bool read_only_tree,
-		ProcessUtilityContext context, ParamListInfo params, QueryEnvironment *query_env,
-		DestReceiver *dest, QueryCompletion *qc)
-{
-	update_defaults();
-	previous_utility(pstmt, query_string, read_only_tree, context, params, query_env, dest, qc);
-}
-
 /* The first transaction of a process is that of its login, which ends with all settings in place. */
 static void
 at_transaction_end(XactEvent event, void *arg)
@@ -163,7 +124,7 @@ at_transaction_end(XactEvent event, void *arg)
 	if (event == XACT_EVENT_PRE_COMMIT && !logged_in)
 	{
 		logged_in = true;
-		update_defaults();
+		paxos_database_defaults_update();
 	}
 	else if (event == XACT_EVENT_COMMIT || event == XACT_EVENT_ABORT || event == XACT_EVENT_PREPARE)
 		checked = false;
@@ -172,13 +133,5 @@ at_transaction_end(XactEvent event, void *arg)
 void
 paxos_database_defaults_install(void)
 {
-	previous_analyze = post_parse_analyze_hook;
-	post_parse_analyze_hook = analyze;
-	previous_planner = planner_hook ? planner_hook : standard_planner;
-	planner_hook = plan;
-	previous_start = ExecutorStart_hook ? ExecutorStart_hook : standard_ExecutorStart;
-	ExecutorStart_hook = start;
-	previous_utility = ProcessUtility_hook ? ProcessUtility_hook : standard_ProcessUtility;
-	ProcessUtility_hook = utility;
 	RegisterXactCallback(at_transaction_end, NULL);
 }

@@ -5,7 +5,9 @@
 #ifndef PAXOS_HOOKS_DATABASE_DEFAULTS_H
 #define PAXOS_HOOKS_DATABASE_DEFAULTS_H
 
-/* To be called last, so that its hooks run before any that reads one of the settings. */
 extern void paxos_database_defaults_install(void);
+
+/* For hooks/chains.c. */
+extern void paxos_database_defaults_update(void);
 
 #endif /* PAXOS_HOOKS_DATABASE_DEFAULTS_H */

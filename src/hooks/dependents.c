@@ -77,8 +77,6 @@
 #include "utils/regproc.h"
 #include "writeset/beside.h"
 
-static object_access_hook_type previous_object_access = NULL;
-
 /* An object that a statement of this transaction has made or altered, and that has not been checked. */
 typedef struct Touched
 {
@@ -521,12 +519,9 @@ schema_has_changed(Oid schema)
 				  offsetof(FormData_pg_namespace, nspowner) + sizeof(Oid)) != 0;
 }
 
-static void
-object_access(ObjectAccessType access, Oid class_id, Oid object_id, int sub_id, void *arg)
+void
+paxos_dependents_access(ObjectAccessType access, Oid class_id, Oid object_id, int sub_id, void *arg)
 {
-	if (previous_object_access)
-		previous_object_access(access, class_id, object_id, sub_id, arg);
-
 	if (access == OAT_NAMESPACE_SEARCH &&
 		((ObjectAccessNamespaceSearch *) arg)->ereport_on_violation)
 		paxos_install_check_search(object_id);
@@ -646,10 +641,8 @@ forget_touched_inside(SubXactEvent event, SubTransactionId my_subid, SubTransact
 }
 
 void
-paxos_dependents_install_hook(void)
+paxos_dependents_install(void)
 {
-	previous_object_access = object_access_hook;
-	object_access_hook = object_access;
 	paxos_check_local_dependents = check_table;
 	paxos_require_cast = paxos_ddl_require_cast;
 	paxos_lock_schema_with = paxos_lock_object_for_apply;

@@ -7,6 +7,8 @@
 
 #include "nodes/nodes.h"
 
+#include "base/hook_call.h"
+
 /* The extension is being dropped: its consensus tables may go. */
 extern bool paxos_dropping_extension;
 
@@ -19,6 +21,7 @@ extern bool paxos_local_statement;
  */
 extern uint64 paxos_dependents_begin(const Node *statement);
 extern void paxos_dependents_check(uint64 began);
-extern void paxos_dependents_install_hook(void);
+extern void paxos_dependents_install(void);
+extern PaxosAccessHandler paxos_dependents_access;
 
 #endif /* PAXOS_HOOKS_DEPENDENTS_H */

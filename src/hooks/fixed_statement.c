@@ -14,7 +14,6 @@
 #include "access/table.h"
 #include "catalog/namespace.h"
 #include "executor/executor.h"
-#include "tcop/utility.h"
 
 #include "base/stand_aside.h"
 #include "hooks/fixed_statement.h"
@@ -28,9 +27,6 @@ typedef struct Running
 	int nest_level;
 	ExecProcNodeMtd source;
 } Running;
-
-static ExecutorStart_hook_type previous_start = NULL;
-static ProcessUtility_hook_type previous_utility = NULL;
 
 static ExecProcNodeMtd modify_table = NULL; /* PostgreSQL's function */
 static Running *running = NULL;
@@ -95,17 +91,17 @@ intercept(PlanState *node)
 	ExecSetExecProcNode(node, modify_with_fixed_settings);
 }
 
-static void
-start(QueryDesc *query, int flags)
+void
+paxos_fixed_statement_start(PaxosExecutorCall *e)
 {
 	ListCell *lc;
 
-	previous_start(query, flags);
-	if ((flags & EXEC_FLAG_EXPLAIN_ONLY) != 0)
+	paxos_executor_pass(e);
+	if ((e->flags & EXEC_FLAG_EXPLAIN_ONLY) != 0)
 		return;
-	if (!list_member_ptr(query->estate->es_auxmodifytables, query->planstate))
-		intercept(query->planstate);
-	foreach (lc, query->estate->es_auxmodifytables)
+	if (!list_member_ptr(e->query->estate->es_auxmodifytables, e->query->planstate))
+		intercept(e->query->planstate);
+	foreach (lc, e->query->estate->es_auxmodifytables)
 		intercept(lfirst(lc));
 }
 
@@ -126,22 +122,12 @@ fix_for_copy(const CopyStmt *stmt)
 	return paxos_settings_fix(settings);
 }
 
-static void
-utility(PlannedStmt *stmt, const char *text, bool read_only_tree, ProcessUtilityContext context,
-		ParamListInfo params, QueryEnvironment *env, DestReceiver *dest, QueryCompletion *qc)
+void
+paxos_fixed_statement_utility(PaxosUtility *u)
 {
-	const CopyStmt *copy = (const CopyStmt *) stmt->utilityStmt;
+	const CopyStmt *copy = (const CopyStmt *) u->pstmt->utilityStmt;
 	int nest_level = IsA(copy, CopyStmt) && copy->is_from ? fix_for_copy(copy) : 0;
 
-	previous_utility(stmt, text, read_only_tree, context, params, env, dest, qc);
+	paxos_utility_pass(u);
 	paxos_settings_restore(nest_level);
-}
-
-void
-paxos_fixed_statement_install_hooks(void)
-{
-	previous_start = ExecutorStart_hook ? ExecutorStart_hook : standard_ExecutorStart;
-	ExecutorStart_hook = start;
-	previous_utility = ProcessUtility_hook ? ProcessUtility_hook : standard_ProcessUtility;
-	ProcessUtility_hook = utility;
 }

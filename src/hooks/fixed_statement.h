@@ -5,6 +5,9 @@
 #ifndef PAXOS_HOOKS_FIXED_STATEMENT_H
 #define PAXOS_HOOKS_FIXED_STATEMENT_H
 
-extern void paxos_fixed_statement_install_hooks(void);
+#include "base/hook_call.h"
+
+extern PaxosExecutorHandler paxos_fixed_statement_start;
+extern PaxosUtilityHandler paxos_fixed_statement_utility;
 
 #endif /* PAXOS_HOOKS_FIXED_STATEMENT_H */

@@ -15,6 +15,7 @@
 #include "postgres.h"
 
 #include "access/table.h"
+#include "executor/executor.h"
 #include "parser/parsetree.h"
 #include "storage/ipc.h"
 #include "utils/rel.h"
@@ -103,16 +104,16 @@ finish_result_relations(EState *estate)
 }
 
 void
-paxos_generated_start_executor(ExecutorStart_hook_type start, QueryDesc *query, int flags)
+paxos_generated_start_executor(const PaxosExecutorCall *e)
 {
 	static bool registered = false;
-	List *tables = open_tables(query->plannedstmt);
+	List *tables = open_tables(e->query->plannedstmt);
 	List *outer = hidden; /* a function can run a statement while the executor starts */
 	ListCell *lc;
 
 	if (tables == NIL)
 	{
-		start(query, flags);
+		paxos_executor_pass(e);
 		return;
 	}
 	if (!registered)
@@ -122,8 +123,8 @@ paxos_generated_start_executor(ExecutorStart_hook_type start, QueryDesc *query, 
 	spare_updates(tables, true);
 	PG_TRY();
 	{
-		start(query, flags);
-		finish_result_relations(query->estate);
+		paxos_executor_pass(e);
+		finish_result_relations(e->query->estate);
 	}
 	PG_FINALLY();
 	{

@@ -5,10 +5,9 @@
 #ifndef PAXOS_HOOKS_GENERATED_COLUMNS_H
 #define PAXOS_HOOKS_GENERATED_COLUMNS_H
 
-#include "executor/executor.h"
+#include "base/hook_call.h"
 
-/* Calls 'start' for a statement that has result relations. */
-extern void paxos_generated_start_executor(ExecutorStart_hook_type start, QueryDesc *query,
-										   int flags);
+/* paxos_executor_pass() for the start of a statement that has result relations. */
+extern void paxos_generated_start_executor(const PaxosExecutorCall *e);
 
 #endif /* PAXOS_HOOKS_GENERATED_COLUMNS_H */

@@ -57,6 +57,7 @@
 #include "base/clusters.h"
 #include "base/compat.h"
 #include "base/error.h"
+#include "base/flag.h"
 #include "base/hold_off.h"
 #include "base/scratch_name.h"
 #include "base/settings.h"
@@ -79,8 +80,6 @@
 #include "hooks/guard.h"
 #include "hooks/install.h"
 #include "hooks/overloads.h"
-#include "hooks/own_tables.h"
-#include "hooks/query.h"
 #include "hooks/reindex.h"
 #include "hooks/statement.h"
 #include "hooks/unreplicated.h"
@@ -490,25 +489,20 @@ drop_own_extension(PaxosUtility *u)
 		paxos_node_reload_at_commit();
 }
 
-static void
-process_utility(PlannedStmt *pstmt, const char *query_string, bool read_only_tree,
-				ProcessUtilityContext context, ParamListInfo params, QueryEnvironment *query_env,
-				DestReceiver *dest, QueryCompletion *qc)
+void
+paxos_guard_utility(PaxosUtility *u)
 {
-	PaxosUtility u = {pstmt,   query_string, read_only_tree,
-					  context, params,       query_env,
-					  dest,    qc,           TransactionIdIsValid(GetTopTransactionIdIfAny())};
-	Node *parse = pstmt->utilityStmt;
+	Node *parse = u->pstmt->utilityStmt;
 	int cluster;
-	bool was_local;
 
+	u->follows_writes = TransactionIdIsValid(GetTopTransactionIdIfAny());
 	if (paxos_trying)
-		paxos_user_code_check_statement(pstmt, query_string);
+		paxos_user_code_check_statement(u->pstmt, u->query_string);
 
 	/* pg_upgrade puts the catalogs back as they were, word by word. */
 	if (paxos_applying || paxos_trying || IsBinaryUpgrade)
 	{
-		paxos_utility_next(&u);
+		paxos_utility_next(u);
 		return;
 	}
 
@@ -518,13 +512,13 @@ process_utility(PlannedStmt *pstmt, const char *query_string, bool read_only_tre
 		if (((TransactionStmt *) parse)->kind == TRANS_STMT_PREPARE &&
 			!IsAbortedTransactionBlockState() && paxos_extension_here())
 			check_prepare();
-		paxos_utility_next(&u);
+		paxos_utility_next(u);
 		return;
 	}
 
 	if (IsAbortedTransactionBlockState() || !IsTransactionState())
 	{
-		paxos_utility_next(&u);
+		paxos_utility_next(u);
 		return;
 	}
 
@@ -532,7 +526,7 @@ process_utility(PlannedStmt *pstmt, const char *query_string, bool read_only_tre
 	{
 		bool all = ((DiscardStmt *) parse)->target == DISCARD_ALL;
 
-		paxos_utility_next(&u);
+		paxos_utility_next(u);
 		if (all)
 		{
 			paxos_session_discard();
@@ -542,12 +536,12 @@ process_utility(PlannedStmt *pstmt, const char *query_string, bool read_only_tre
 	}
 
 	cluster = needs_database_alone(parse);
-	if (cluster >= 0 && may_need_database(&u, cluster))
+	if (cluster >= 0 && may_need_database(u, cluster))
 	{
 		paxos_workers_hold_off(cluster, true);
 		PG_TRY();
 		{
-			paxos_utility_next(&u);
+			paxos_utility_next(u);
 			if (IsA(parse, DropdbStmt) || IsA(parse, RenameStmt))
 				paxos_workers_forget_database(cluster);
 		}
@@ -571,7 +565,7 @@ process_utility(PlannedStmt *pstmt, const char *query_string, bool read_only_tre
 		else if (paxos_extension_here() &&
 				 paxos_extension_create((CreateExtensionStmt *) parse, &failure))
 			return;
-		paxos_utility_next(&u);
+		paxos_utility_next(u);
 		check_extensions(parse);
 		if (failure != NULL)
 			ereport(WARNING, (errmsg("extension \"%s\" was not created on the other nodes: %s",
@@ -584,7 +578,7 @@ process_utility(PlannedStmt *pstmt, const char *query_string, bool read_only_tre
 		paxos_install_secure_script();
 	if (!paxos_extension_here() || paxos_in_own_script())
 	{
-		paxos_utility_next(&u);
+		paxos_utility_next(u);
 		return;
 	}
 
@@ -592,23 +586,13 @@ process_utility(PlannedStmt *pstmt, const char *query_string, bool read_only_tre
 		extension_named(((DropStmt *) parse)->objects))
 	{
 		if (!paxos_restore_keeps_extension((DropStmt *) parse))
-			drop_own_extension(&u);
+			drop_own_extension(u);
 		return;
 	}
-	paxos_overloads_resolve(&u);
+	paxos_overloads_resolve(u);
 
 	/* Maintenance runs users' functions, whose statements get none of its exemptions. */
-	was_local = paxos_local_statement;
-	paxos_local_statement = false;
-	PG_TRY();
-	{
-		route_statement(&u);
-	}
-	PG_FINALLY();
-	{
-		paxos_local_statement = was_local;
-	}
-	PG_END_TRY();
+	PAXOS_WITH_FLAG(paxos_local_statement, false, route_statement(u));
 }
 
 static void
@@ -636,14 +620,10 @@ at_transaction_end(XactEvent event, void *arg)
 }
 
 void
-paxos_guard_install_hooks(void)
+paxos_guard_install(void)
 {
-	paxos_utility_install(process_utility);
-	paxos_query_install_hooks();
-	paxos_dependents_install_hook();
-	paxos_own_tables_install_hooks();
+	paxos_dependents_install();
 	paxos_local_alter_install();
-	paxos_user_code_install_hooks();
 	RegisterXactCallback(at_transaction_end, NULL);
 }
 

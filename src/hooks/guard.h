@@ -6,7 +6,10 @@
 #ifndef PAXOS_HOOKS_GUARD_H
 #define PAXOS_HOOKS_GUARD_H
 
+#include "base/hook_call.h"
+
 /* Statements that are sent on, let pass, or refused. */
-extern void paxos_guard_install_hooks(void); /* hooks/guard.c */
+extern void paxos_guard_install(void); /* hooks/guard.c */
+extern PaxosUtilityHandler paxos_guard_utility;
 
 #endif /* PAXOS_HOOKS_GUARD_H */

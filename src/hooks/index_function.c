@@ -40,9 +40,7 @@
 #include "commands/extension.h"
 #include "executor/executor.h"
 #include "miscadmin.h"
-#include "parser/analyze.h"
 #include "storage/lwlock.h"
-#include "tcop/utility.h"
 #include "utils/acl.h"
 #include "utils/catcache.h"
 #include "utils/guc.h"
@@ -58,6 +56,7 @@
 #include "base/compat.h"
 #include "base/compiled_function.h"
 #include "base/error.h"
+#include "base/flag.h"
 #include "base/invalidation.h"
 #include "base/stand_aside.h"
 #include "base/subtransaction.h"
@@ -116,10 +115,6 @@ typedef struct Call
 	ErrorContextCallback watcher;
 	ErrorData *local_error; /* the first that other nodes may not get */
 } Call;
-
-static post_parse_analyze_hook_type previous_analyze = NULL;
-static ExecutorStart_hook_type previous_start = NULL;
-static ProcessUtility_hook_type previous_utility = NULL;
 
 static MemoryContext facts_context = NULL;
 static HTAB *known = NULL;
@@ -641,11 +636,9 @@ paxos_index_function_leave(const FmgrInfo *info, bool succeeded)
 
 /* ---- queries ---- */
 
-static void
-analyze(ParseState *pstate, Query *query, JumbleState *jstate)
+void
+paxos_index_function_analyze(ParseState *pstate, Query *query)
 {
-	if (previous_analyze != NULL)
-		previous_analyze(pstate, query, jstate);
 	if (running != NIL)
 		paxos_uses_check_query(paxos_index_function(), query, pstate->p_sourcetext);
 	else if (pstate->p_pre_columnref_hook != NULL)
@@ -654,12 +647,12 @@ analyze(ParseState *pstate, Query *query, JumbleState *jstate)
 }
 
 /* An SQL-standard body is not parsed again. */
-static void
-executor_start(QueryDesc *query, int flags)
+void
+paxos_index_function_start(PaxosExecutorCall *e)
 {
 	if (running != NIL)
-		paxos_uses_check_relations(query->plannedstmt->rtable);
-	previous_start(query, flags);
+		paxos_uses_check_relations(e->query->plannedstmt->rtable);
+	paxos_executor_pass(e);
 }
 
 /* ---- statements ---- */
@@ -684,34 +677,11 @@ can_create_index(const Node *stmt)
 	return false;
 }
 
-static void
-utility(PlannedStmt *stmt, const char *text, bool read_only_tree, ProcessUtilityContext context,
-		ParamListInfo params, QueryEnvironment *env, DestReceiver *dest, QueryCompletion *qc)
-{
-	if (defines_index || !can_create_index(stmt->utilityStmt))
-	{
-		previous_utility(stmt, text, read_only_tree, context, params, env, dest, qc);
-		return;
-	}
-	defines_index = true;
-	PG_TRY();
-	{
-		previous_utility(stmt, text, read_only_tree, context, params, env, dest, qc);
-	}
-	PG_FINALLY();
-	{
-		defines_index = false;
-	}
-	PG_END_TRY();
-}
-
 void
-paxos_index_function_install_hook(void)
+paxos_index_function_utility(PaxosUtility *u)
 {
-	previous_utility = ProcessUtility_hook ? ProcessUtility_hook : standard_ProcessUtility;
-	ProcessUtility_hook = utility;
-	previous_analyze = post_parse_analyze_hook;
-	post_parse_analyze_hook = analyze;
-	previous_start = ExecutorStart_hook ? ExecutorStart_hook : standard_ExecutorStart;
-	ExecutorStart_hook = executor_start;
+	if (defines_index || !can_create_index(u->pstmt->utilityStmt))
+		paxos_utility_pass(u);
+	else
+		PAXOS_WITH_FLAG(defines_index, true, paxos_utility_pass(u));
 }

@@ -7,6 +7,7 @@
 
 #include "fmgr.h"
 
+#include "base/hook_call.h"
 #include "hooks/function_uses.h"
 
 /* For the hooks of the function manager (hooks/inlining.c, hooks/user_code.c). */
@@ -23,6 +24,8 @@ extern bool paxos_index_function_admits(const FmgrInfo *call);
 /* The innermost one that is running, or NULL. */
 extern const PaxosRunningFunction *paxos_index_function(void);
 
-extern void paxos_index_function_install_hook(void);
+extern PaxosAnalyzeHandler paxos_index_function_analyze;
+extern PaxosExecutorHandler paxos_index_function_start;
+extern PaxosUtilityHandler paxos_index_function_utility;
 
 #endif /* PAXOS_HOOKS_INDEX_FUNCTION_H */

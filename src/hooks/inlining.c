@@ -32,7 +32,6 @@
 #include "tables/function_catalog.h"
 #include "tables/function_rules.h"
 
-static needs_fmgr_hook_type previous_needs = NULL;
 static Oid announced = InvalidOid;
 
 void
@@ -82,16 +81,15 @@ is_for_type_cache(Oid function)
 	return found;
 }
 
-static bool
-needs_hook(Oid function)
+bool
+paxos_inlining_needs_hook(Oid function)
 {
 	bool is_call = function == announced;
 
 	announced = InvalidOid;
 
 	/* The type cache comes first, because parsing a body could complete its entry. */
-	if (is_for_type_cache(function) || paxos_user_code_is_of_event_trigger(function) ||
-		(previous_needs != NULL && previous_needs(function)))
+	if (is_for_type_cache(function) || paxos_user_code_is_of_event_trigger(function))
 		return true;
 	if (paxos_user_code_is_refused(function) || paxos_index_function_needs_hook(function))
 		return is_call || !paxos_index_function_may_inline(function);
@@ -100,11 +98,4 @@ needs_hook(Oid function)
 	return paxos_row_version_is_read_by(function) ||
 		   (paxos_function_names_replaced(function) &&
 			(is_call || !paxos_function_is_stable_string(function)));
-}
-
-void
-paxos_inlining_install_hook(void)
-{
-	previous_needs = needs_fmgr_hook;
-	needs_fmgr_hook = needs_hook;
 }

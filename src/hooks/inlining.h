@@ -8,6 +8,7 @@
 /* The executor is about to prepare a call of this function. */
 extern void paxos_inlining_note_call(Oid function);
 
-extern void paxos_inlining_install_hook(void);
+/* For hooks/chains.c. */
+extern bool paxos_inlining_needs_hook(Oid function);
 
 #endif /* PAXOS_HOOKS_INLINING_H */

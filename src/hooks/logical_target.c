@@ -29,7 +29,6 @@
 #include "hooks/logical_target.h"
 #include "hooks/own_tables.h"
 
-static object_access_hook_type previous_access = NULL;
 static bool worker_has_checked = false;
 static Oid checked_schema = InvalidOid;
 
@@ -57,11 +56,10 @@ check_targets(Oid subscription, bool only_added)
 	table_close(catalog, AccessShareLock);
 }
 
-static void
-object_access(ObjectAccessType access, Oid class_id, Oid object_id, int sub_id, void *arg)
+void
+paxos_logical_target_access(ObjectAccessType access, Oid class_id, Oid object_id, int sub_id,
+							void *arg)
 {
-	if (previous_access != NULL)
-		previous_access(access, class_id, object_id, sub_id, arg);
 	if (access == OAT_POST_ALTER && class_id == SubscriptionRelationId)
 		check_targets(object_id, true);
 	else if (access == OAT_NAMESPACE_SEARCH && worker_has_checked && object_id != checked_schema &&
@@ -85,9 +83,7 @@ before_commit(XactEvent event, void *arg)
 }
 
 void
-paxos_logical_target_install_hooks(void)
+paxos_logical_target_install(void)
 {
-	previous_access = object_access_hook;
-	object_access_hook = object_access;
 	RegisterXactCallback(before_commit, NULL);
 }

@@ -5,6 +5,9 @@
 #ifndef PAXOS_HOOKS_LOGICAL_TARGET_H
 #define PAXOS_HOOKS_LOGICAL_TARGET_H
 
-extern void paxos_logical_target_install_hooks(void);
+#include "base/hook_call.h"
+
+extern void paxos_logical_target_install(void);
+extern PaxosAccessHandler paxos_logical_target_access;
 
 #endif /* PAXOS_HOOKS_LOGICAL_TARGET_H */

@@ -13,7 +13,7 @@
  * table's key is validated before it is rejected (hooks/dependents.c).  So for all tables of the extension, the check
  * is rejected here, before the planner can evaluate the cast.
  *
- * No state beside the hooks that were there before.
+ * No state.
  */
 #include "postgres.h"
 
@@ -29,7 +29,6 @@
 #include "executor/executor.h"
 #include "miscadmin.h"
 #include "nodes/nodeFuncs.h"
-#include "parser/analyze.h"
 #include "parser/parsetree.h"
 #include "rewrite/rewriteHandler.h"
 #include "storage/lmgr.h"
@@ -43,10 +42,6 @@
 #include "base/stand_aside.h"
 #include "hooks/own_access.h"
 #include "tables/table.h"
-
-static ExecutorStart_hook_type previous_executor_start = NULL;
-static post_parse_analyze_hook_type previous_analyze = NULL;
-static object_access_hook_type previous_object_access = NULL;
 
 /* paxos.kv and paxos.subscription are not internal: users write them. */
 static bool
@@ -162,12 +157,12 @@ check_row_locks(const PlannedStmt *stmt)
 	}
 }
 
-static void
-executor_start(QueryDesc *query, int flags)
+void
+paxos_own_access_start(PaxosExecutorCall *e)
 {
-	if (query->plannedstmt->rowMarks != NIL && (flags & EXEC_FLAG_EXPLAIN_ONLY) == 0)
-		check_row_locks(query->plannedstmt);
-	previous_executor_start(query, flags);
+	if (e->query->plannedstmt->rowMarks != NIL && (e->flags & EXEC_FLAG_EXPLAIN_ONLY) == 0)
+		check_row_locks(e->query->plannedstmt);
+	paxos_executor_pass(e);
 }
 
 /* ------------------------------------------------------------------
@@ -198,13 +193,12 @@ table_of_new_trigger(Oid trigger)
 }
 
 /* A foreign key makes triggers on the referenced table, too.  Replicated tables have their own rules (src/ddl). */
-static void
-object_access(ObjectAccessType access, Oid class_id, Oid object_id, int sub_id, void *arg)
+void
+paxos_own_access_check_trigger(ObjectAccessType access, Oid class_id, Oid object_id, int sub_id,
+							   void *arg)
 {
 	Oid table;
 
-	if (previous_object_access)
-		previous_object_access(access, class_id, object_id, sub_id, arg);
 	if (access != OAT_POST_CREATE || class_id != TriggerRelationId || paxos_applying ||
 		!paxos_extension_here() || superuser())
 		return;
@@ -226,14 +220,12 @@ has_user_defined_parameter(Node *node, Oid *type)
 }
 
 /* The check of a foreign key is SELECT 1 FROM ONLY table WHERE key = $1 FOR KEY SHARE. */
-static void
-analyze(ParseState *state, Query *query, JumbleState *jumble)
+void
+paxos_own_access_analyze(ParseState *state, Query *query)
 {
 	const RangeTblEntry *rte;
 	Oid type;
 
-	if (previous_analyze)
-		previous_analyze(state, query, jumble);
 	if (query->rowMarks == NIL || !InNoForceRLSOperation() || list_length(query->rtable) != 1)
 		return;
 	rte = linitial_node(RangeTblEntry, query->rtable);
@@ -244,15 +236,4 @@ analyze(ParseState *state, Query *query, JumbleState *jumble)
 							   paxos_qualified_name(rte->relid)),
 						errdetail("The cast would run with the privileges of a superuser."),
 						errhint("Change the column to a built-in type, or drop the foreign key.")));
-}
-
-void
-paxos_own_access_install_hooks(void)
-{
-	previous_executor_start = ExecutorStart_hook ? ExecutorStart_hook : standard_ExecutorStart;
-	ExecutorStart_hook = executor_start;
-	previous_analyze = post_parse_analyze_hook;
-	post_parse_analyze_hook = analyze;
-	previous_object_access = object_access_hook;
-	object_access_hook = object_access;
 }

@@ -7,9 +7,13 @@
 
 #include "nodes/parsenodes.h"
 
+#include "base/hook_call.h"
+
 /* Before LOCK TABLE is executed: 42501 if it would keep the extension from using one of its tables. */
 extern void paxos_own_check_lock(const LockStmt *stmt);
 
-extern void paxos_own_access_install_hooks(void);
+extern PaxosExecutorHandler paxos_own_access_start;
+extern PaxosAccessHandler paxos_own_access_check_trigger;
+extern PaxosAnalyzeHandler paxos_own_access_analyze;
 
 #endif /* PAXOS_HOOKS_OWN_ACCESS_H */

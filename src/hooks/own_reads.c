@@ -35,8 +35,6 @@ static const char *const protected_tables[] = {"change",       "log_entry",    "
 											   "notification", "replicated",   "request",
 											   "set_part",     "verification", "window"};
 
-static ExecutorCheckPerms_hook_type previous_check = NULL;
-
 static Oid protected_oids[2 * lengthof(protected_tables)];
 static int n_protected = 0;
 static Oid highest_protected = InvalidOid; /* most tables are newer than the extension */
@@ -89,8 +87,8 @@ is_protected(Oid relid)
 }
 
 /* PostgreSQL's own check has passed. */
-static bool
-check_permissions(PAXOS_PERMISSIONS_ARGUMENTS)
+bool
+paxos_own_reads_permitted(List *permissions, bool report)
 {
 	ListCell *lc;
 
@@ -113,13 +111,11 @@ check_permissions(PAXOS_PERMISSIONS_ARGUMENTS)
 				 "members of \"pg_read_all_data\" with the BYPASSRLS attribute, may read it."),
 			 errhint("Use paxos_changes(), paxos_outcome(), or the views of schema \"paxos\".")));
 	}
-	return previous_check == NULL || previous_check(PAXOS_PERMISSIONS_PASSED);
+	return true;
 }
 
 void
-paxos_own_reads_install_hook(void)
+paxos_own_reads_install(void)
 {
 	CacheRegisterSyscacheCallback(RELOID, invalidate, (Datum) 0);
-	previous_check = ExecutorCheckPerms_hook;
-	ExecutorCheckPerms_hook = check_permissions;
 }

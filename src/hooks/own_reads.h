@@ -5,6 +5,11 @@
 #ifndef PAXOS_HOOKS_OWN_READS_H
 #define PAXOS_HOOKS_OWN_READS_H
 
-extern void paxos_own_reads_install_hook(void);
+#include "nodes/pg_list.h"
+
+extern void paxos_own_reads_install(void);
+
+/* For hooks/chains.c. */
+extern bool paxos_own_reads_permitted(List *permissions, bool report);
 
 #endif /* PAXOS_HOOKS_OWN_READS_H */

@@ -17,7 +17,7 @@
  * one set paxos_applying, the rest goes by no statement at all; and so do its scripts (CREATE
  * EXTENSION, ALTER EXTENSION UPDATE).
  *
- * No state beside the hooks that were there before.
+ * No state.
  */
 #include "postgres.h"
 
@@ -34,9 +34,6 @@
 #include "hooks/own_tables.h"
 #include "tables/restriction.h"
 #include "tables/table.h"
-
-static ExecutorCheckPerms_hook_type previous_check = NULL;
-static object_access_hook_type previous_access = NULL;
 
 static const struct
 {
@@ -85,8 +82,8 @@ paxos_own_check(Oid relid)
 					errdetail("The other nodes rely on its contents."), errhint("%s", hint)));
 }
 
-static bool
-check_permissions(PAXOS_PERMISSIONS_ARGUMENTS)
+void
+paxos_own_check_inserts(List *permissions)
 {
 	ListCell *lc;
 
@@ -97,24 +94,12 @@ check_permissions(PAXOS_PERMISSIONS_ARGUMENTS)
 		if ((p->requiredPerms & ACL_INSERT) != 0 && get_rel_relkind(p->relid) == RELKIND_RELATION)
 			paxos_own_check(p->relid);
 	}
-	return previous_check == NULL || previous_check(PAXOS_PERMISSIONS_PASSED);
 }
 
 /* In a trial, users' functions cannot run TRUNCATE at all (hooks/user_code.c). */
-static void
-object_access(ObjectAccessType access, Oid class_id, Oid object_id, int sub_id, void *arg)
+void
+paxos_own_tables_access(ObjectAccessType access, Oid class_id, Oid object_id, int sub_id, void *arg)
 {
-	if (previous_access != NULL)
-		previous_access(access, class_id, object_id, sub_id, arg);
 	if (access == OAT_TRUNCATE && !paxos_trying)
 		paxos_own_check(object_id);
-}
-
-void
-paxos_own_tables_install_hooks(void)
-{
-	previous_check = ExecutorCheckPerms_hook;
-	ExecutorCheckPerms_hook = check_permissions;
-	previous_access = object_access_hook;
-	object_access_hook = object_access;
 }

@@ -6,9 +6,13 @@
 #ifndef PAXOS_HOOKS_OWN_TABLES_H
 #define PAXOS_HOOKS_OWN_TABLES_H
 
+#include "base/hook_call.h"
+
 /* 42501: a statement is about to change a table of the extension itself (hooks/own_tables.c). */
 extern void paxos_own_check(Oid relid);
 
-extern void paxos_own_tables_install_hooks(void);
+/* For hooks/chains.c. */
+extern PaxosAccessHandler paxos_own_tables_access;
+extern void paxos_own_check_inserts(List *permissions);
 
 #endif /* PAXOS_HOOKS_OWN_TABLES_H */

@@ -6,7 +6,7 @@
  * an inlined function.  Owner rows are no secret.  They are hidden so that counting, copying, updating or deleting
  * all rows of the table means all subscriptions.  A snapshot for another node includes them.
  *
- * No state beside the previous hook.
+ * No state.
  */
 #include "postgres.h"
 
@@ -14,7 +14,6 @@
 #include "catalog/pg_collation.h"
 #include "catalog/pg_type.h"
 #include "nodes/makefuncs.h"
-#include "optimizer/plancat.h"
 #include "optimizer/restrictinfo.h"
 #include "utils/builtins.h"
 #include "utils/fmgroids.h"
@@ -23,8 +22,6 @@
 #include "hooks/owner_rows.h"
 #include "tables/subscription.h"
 #include "tables/table.h"
-
-static get_relation_info_hook_type previous_hook = NULL;
 
 /* NOT starts_with(name, PAXOS_OWNER_PREFIX) */
 static Expr *
@@ -38,14 +35,12 @@ is_subscription(Index table)
 												InvalidOid, C_COLLATION_OID, COERCE_EXPLICIT_CALL));
 }
 
-static void
-hide_owner_rows(PlannerInfo *root, Oid relid, bool inherited, RelOptInfo *rel)
+void
+paxos_owner_rows_hide(PlannerInfo *root, Oid relid, RelOptInfo *rel)
 {
 	Expr *condition;
 	RangeTblEntry *rte;
 
-	if (previous_hook != NULL)
-		previous_hook(root, relid, inherited, rel);
 	if (rel->max_attr != PAXOS_SUBSCRIPTION_COLUMNS || paxos_read_as_it_is || paxos_applying ||
 		relid != paxos_internal_relid("subscription") || !paxos_is_consensus_table(relid))
 		return;
@@ -94,11 +89,4 @@ paxos_owner_rows_copy(PaxosUtility *u)
 	stmt->query = (Node *) select;
 	stmt->relation = NULL;
 	stmt->attlist = NIL;
-}
-
-void
-paxos_owner_rows_install_hook(void)
-{
-	previous_hook = get_relation_info_hook;
-	get_relation_info_hook = hide_owner_rows;
 }

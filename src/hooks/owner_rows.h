@@ -5,11 +5,14 @@
 #ifndef PAXOS_HOOKS_OWNER_ROWS_H
 #define PAXOS_HOOKS_OWNER_ROWS_H
 
-#include "base/utility.h"
+#include "nodes/pathnodes.h"
 
-extern void paxos_owner_rows_install_hook(void);
+#include "base/utility.h"
 
 /* The statement is COPY TO.  If it names paxos.subscription, replace it by one that copies a query. */
 extern void paxos_owner_rows_copy(PaxosUtility *u);
+
+/* For hooks/chains.c. */
+extern void paxos_owner_rows_hide(PlannerInfo *root, Oid relid, RelOptInfo *rel);
 
 #endif /* PAXOS_HOOKS_OWNER_ROWS_H */

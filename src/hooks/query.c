@@ -5,7 +5,7 @@
  *
  * Refused is what would call a function that writes once for each column of its result.
  *
- * No state beside the hooks that were there before.
+ * No state.
  */
 #include "postgres.h"
 
@@ -14,7 +14,6 @@
 #include "executor/executor.h"
 #include "hooks/unreplicated.h"
 #include "miscadmin.h"
-#include "parser/analyze.h"
 #include "parser/parsetree.h"
 #include "utils/lsyscache.h"
 #include "utils/rel.h"
@@ -37,9 +36,6 @@
 #include "writeset/row_lock.h"
 #include "writeset/row_queue.h"
 #include "writeset/serializable.h"
-
-static ExecutorStart_hook_type previous_executor_start = NULL;
-static post_parse_analyze_hook_type previous_analyze = NULL;
 
 /*
  * (paxos_update_if(...)).* is written out by the parser as one call for each
@@ -100,11 +96,9 @@ refuse_expanded_calls(Query *query)
 	}
 }
 
-static void
-analyze(ParseState *state, Query *query, JumbleState *jumble)
+void
+paxos_query_analyze(ParseState *state, Query *query)
 {
-	if (previous_analyze)
-		previous_analyze(state, query, jumble);
 	paxos_transparent_before_plan();
 
 	/* Statements that hold a query have had it analyzed with them. */
@@ -181,9 +175,10 @@ check_trial_writes(const PlannedStmt *stmt)
  * INSERT, UPDATE, DELETE, MERGE and row locks, wherever they stand, become part of the
  * transaction's write set.
  */
-static void
-executor_start(QueryDesc *query, int flags)
+void
+paxos_query_start(PaxosExecutorCall *e)
 {
+	QueryDesc *query = e->query;
 	PlannedStmt *stmt = query->plannedstmt;
 	bool locks = false;
 	bool changes = false;
@@ -203,7 +198,7 @@ executor_start(QueryDesc *query, int flags)
 		{
 			RangeTblEntry *rte = rt_fetch(lfirst_int(lc), stmt->rtable);
 
-			if ((flags & EXEC_FLAG_EXPLAIN_ONLY) != 0)
+			if ((e->flags & EXEC_FLAG_EXPLAIN_ONLY) != 0)
 				continue;
 			paxos_own_check(rte->relid);
 			paxos_unreplicated_check_catalog(rte->relid);
@@ -217,14 +212,14 @@ executor_start(QueryDesc *query, int flags)
 					 get_rel_persistence(rte->relid) != RELPERSISTENCE_TEMP)
 				paxos_writeset_local();
 		}
-		if ((flags & EXEC_FLAG_EXPLAIN_ONLY) == 0)
+		if ((e->flags & EXEC_FLAG_EXPLAIN_ONLY) == 0)
 			locks = paxos_rowlock_announce(stmt);
 	}
 
 	if (stmt->resultRelations != NIL && paxos_extension_here())
-		paxos_generated_start_executor(previous_executor_start, query, flags);
+		paxos_generated_start_executor(e);
 	else
-		previous_executor_start(query, flags);
+		paxos_executor_pass(e);
 
 	paxos_row_digest_check_plan(stmt);
 	if (changes)
@@ -234,16 +229,7 @@ executor_start(QueryDesc *query, int flags)
 	}
 	if (locks)
 		paxos_rowlock_watch(query);
-	if (paxos_is_serializable() && (flags & EXEC_FLAG_EXPLAIN_ONLY) == 0 && !paxos_applying &&
+	if (paxos_is_serializable() && (e->flags & EXEC_FLAG_EXPLAIN_ONLY) == 0 && !paxos_applying &&
 		!paxos_trying && !IsBinaryUpgrade && !paxos_in_own_script() && paxos_extension_here())
 		paxos_serializable_watch(query);
-}
-
-void
-paxos_query_install_hooks(void)
-{
-	previous_executor_start = ExecutorStart_hook ? ExecutorStart_hook : standard_ExecutorStart;
-	ExecutorStart_hook = executor_start;
-	previous_analyze = post_parse_analyze_hook;
-	post_parse_analyze_hook = analyze;
 }

@@ -6,6 +6,9 @@
 #ifndef PAXOS_HOOKS_QUERY_H
 #define PAXOS_HOOKS_QUERY_H
 
-extern void paxos_query_install_hooks(void);
+#include "base/hook_call.h"
+
+extern PaxosAnalyzeHandler paxos_query_analyze;
+extern PaxosExecutorHandler paxos_query_start;
 
 #endif /* PAXOS_HOOKS_QUERY_H */

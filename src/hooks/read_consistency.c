@@ -85,7 +85,6 @@
 #include "miscadmin.h"
 #include "nodes/extensible.h"
 #include "tcop/pquery.h"
-#include "tcop/utility.h"
 #include "utils/builtins.h"
 #include "utils/guc.h"
 #include "utils/rel.h"
@@ -126,11 +125,6 @@ static px_slot block_shows = 0;
 
 /* The snapshot of the query that runs now. */
 static Snapshot running = InvalidSnapshot;
-
-static ExecutorStart_hook_type previous_start = NULL;
-static ExecutorRun_hook_type previous_run = NULL;
-static ExecutorFinish_hook_type previous_finish = NULL;
-static ProcessUtility_hook_type previous_utility = NULL;
 
 /* ------------------------------------------------------------------
  * The token
@@ -494,52 +488,31 @@ freshen(QueryDesc *query)
 }
 
 /* What is true while a query runs, for those that run within. */
-typedef struct Outer
+void
+paxos_read_within(PaxosExecutorCall *e)
 {
-	Snapshot snapshot;
-	bool pushed;
-} Outer;
+	Snapshot outer = running;
+	Snapshot snapshot = e->query->snapshot;
+	bool pushes = ActiveSnapshotSet() && GetActiveSnapshot() != snapshot &&
+				  paxos_snapshot_waited(snapshot) != NULL;
 
-static inline Outer
-enter(QueryDesc *query)
-{
-	Outer outer = {running, false};
-
-	if (ActiveSnapshotSet() && GetActiveSnapshot() != query->snapshot &&
-		paxos_snapshot_waited(query->snapshot) != NULL)
+	if (pushes)
+		PushActiveSnapshot(snapshot);
+	running = snapshot;
+	PG_TRY();
 	{
-		PushActiveSnapshot(query->snapshot);
-		outer.pushed = true;
+		paxos_executor_pass(e);
 	}
-	running = query->snapshot;
-	return outer;
-}
+	PG_FINALLY();
+	{
+		running = outer;
+	}
+	PG_END_TRY();
 
-/* After an error the snapshot goes with the (sub)transaction. */
-static void
-leave(const Outer *outer, bool failed)
-{
-	if (outer->pushed && !failed)
+	/* After an error the snapshot goes with the (sub)transaction. */
+	if (pushes)
 		PopActiveSnapshot();
-	running = outer->snapshot;
 }
-
-#define WITHIN(query, call)          \
-	do                               \
-	{                                \
-		Outer outer_ = enter(query); \
-		PG_TRY();                    \
-		{                            \
-			call;                    \
-		}                            \
-		PG_CATCH();                  \
-		{                            \
-			leave(&outer_, true);    \
-			PG_RE_THROW();           \
-		}                            \
-		PG_END_TRY();                \
-		leave(&outer_, false);       \
-	} while (0)
 
 /*
  * Tables of the extension are there on a witness, and empty: that is no answer, but to another node
@@ -590,16 +563,16 @@ wait_before_start(QueryDesc *query)
 	return deferred;
 }
 
-static void
-start(QueryDesc *query, int flags)
+void
+paxos_read_start(PaxosExecutorCall *e)
 {
 	bool deferred;
 
-	if (paxos_witness && (flags & EXEC_FLAG_EXPLAIN_ONLY) == 0)
+	if (paxos_witness && (e->flags & EXEC_FLAG_EXPLAIN_ONLY) == 0)
 	{
 		ListCell *lc;
 
-		foreach (lc, query->plannedstmt->rtable)
+		foreach (lc, e->query->plannedstmt->rtable)
 		{
 			RangeTblEntry *rte = lfirst_node(RangeTblEntry, lc);
 
@@ -607,22 +580,11 @@ start(QueryDesc *query, int flags)
 				paxos_refuse_on_witness(rte->relid);
 		}
 	}
-	deferred = (flags & EXEC_FLAG_EXPLAIN_ONLY) == 0 && !stand_aside() && wait_before_start(query);
-	WITHIN(query, previous_start(query, flags));
+	deferred =
+		(e->flags & EXEC_FLAG_EXPLAIN_ONLY) == 0 && !stand_aside() && wait_before_start(e->query);
+	paxos_read_within(e);
 	if (deferred)
-		paxos_point_read_watch(query);
-}
-
-static void
-run(PAXOS_RUN_ARGUMENTS)
-{
-	WITHIN(query, previous_run(PAXOS_RUN_PASSED));
-}
-
-static void
-finish(QueryDesc *query)
-{
-	WITHIN(query, previous_finish(query));
+		paxos_point_read_watch(e->query);
 }
 
 /* ------------------------------------------------------------------
@@ -663,12 +625,10 @@ copy_must_wait(Node *parse)
 		   (paxos_reads_are_transparent() && !paxos_row_locks_replace_read_index());
 }
 
-static void
-utility(PlannedStmt *pstmt, const char *query_string, bool read_only_tree,
-		ProcessUtilityContext context, ParamListInfo params, QueryEnvironment *query_env,
-		DestReceiver *dest, QueryCompletion *qc)
+void
+paxos_read_utility(PaxosUtility *u)
 {
-	Node *parse = pstmt->utilityStmt;
+	Node *parse = u->pstmt->utilityStmt;
 	bool pushed = false;
 
 	if (copy_must_wait(parse))
@@ -684,13 +644,13 @@ utility(PlannedStmt *pstmt, const char *query_string, bool read_only_tree,
 			pushed = true;
 		}
 	}
-	previous_utility(pstmt, query_string, read_only_tree, context, params, query_env, dest, qc);
+	paxos_utility_pass(u);
 	if (pushed)
 		PopActiveSnapshot();
 	if (reads_are_only_transparent())
 	{
 		if (IsA(parse, TransactionStmt) || IsA(parse, VariableSetStmt))
-			paxos_transparent_after_utility(pstmt, query_string);
+			paxos_transparent_after_utility(u->pstmt, u->query_string);
 	}
 	else if (IsA(parse, TransactionStmt) ? ((TransactionStmt *) parse)->kind == TRANS_STMT_BEGIN ||
 											   ((TransactionStmt *) parse)->kind == TRANS_STMT_START
@@ -712,16 +672,7 @@ at_transaction_end(XactEvent event, void *arg)
 }
 
 void
-paxos_read_install_hooks(void)
+paxos_read_install(void)
 {
-	previous_start = ExecutorStart_hook ? ExecutorStart_hook : standard_ExecutorStart;
-	ExecutorStart_hook = start;
-	previous_run = ExecutorRun_hook ? ExecutorRun_hook : standard_ExecutorRun;
-	ExecutorRun_hook = run;
-	previous_finish = ExecutorFinish_hook ? ExecutorFinish_hook : standard_ExecutorFinish;
-	ExecutorFinish_hook = finish;
-	previous_utility = ProcessUtility_hook ? ProcessUtility_hook : standard_ProcessUtility;
-	ProcessUtility_hook = utility;
-	paxos_calls_install_hooks();
 	RegisterXactCallback(at_transaction_end, NULL);
 }

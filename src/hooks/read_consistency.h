@@ -7,6 +7,8 @@
 
 #include "utils/guc.h"
 
+#include "base/hook_call.h"
+
 extern int paxos_read_consistency; /* paxos.read_consistency */
 extern int paxos_max_staleness_ms; /* paxos.max_staleness */
 extern char *paxos_session_token;  /* paxos.session_token */
@@ -21,6 +23,9 @@ extern void paxos_read_wait(void);
 /* 55000 if this is a consensus table and the node a witness, which has no rows to show. */
 extern void paxos_refuse_on_witness(Oid table);
 
-extern void paxos_read_install_hooks(void);
+extern void paxos_read_install(void);
+extern PaxosExecutorHandler paxos_read_start;
+extern PaxosExecutorHandler paxos_read_within;
+extern PaxosUtilityHandler paxos_read_utility;
 
 #endif /* PAXOS_HOOKS_READ_CONSISTENCY_H */

@@ -19,9 +19,9 @@
 #include "access/xact.h"
 #include "libpq/pqformat.h"
 #include "miscadmin.h"
-#include "tcop/utility.h"
 
 #include "base/alarm.h"
+#include "base/flag.h"
 #include "base/settings.h"
 #include "base/shmem.h"
 #include "hooks/availability.h"
@@ -30,8 +30,6 @@
 
 static bool logged_in = false;
 static bool reported_on = false;
-
-static ProcessUtility_hook_type previous_utility = NULL;
 
 static bool
 has_diverged(void)
@@ -93,33 +91,13 @@ shown_variable(const Node *statement)
 	return pg_strcasecmp(name, "default_transaction_read_only") == 0 ? &DefaultXactReadOnly : NULL;
 }
 
-static void
-utility(PlannedStmt *pstmt, const char *query_string, bool read_only_tree,
-		ProcessUtilityContext context, ParamListInfo params, QueryEnvironment *query_env,
-		DestReceiver *dest, QueryCompletion *qc)
+void
+paxos_read_only_utility(PaxosUtility *u)
 {
-	bool *shown = shown_variable(pstmt->utilityStmt);
+	bool *shown = shown_variable(u->pstmt->utilityStmt);
 
 	if (shown == NULL || *shown || !must_say_read_only())
-	{
-		previous_utility(pstmt, query_string, read_only_tree, context, params, query_env, dest, qc);
-		return;
-	}
-	*shown = true;
-	PG_TRY();
-	{
-		previous_utility(pstmt, query_string, read_only_tree, context, params, query_env, dest, qc);
-	}
-	PG_FINALLY();
-	{
-		*shown = false;
-	}
-	PG_END_TRY();
-}
-
-void
-paxos_read_only_install(void)
-{
-	previous_utility = ProcessUtility_hook ? ProcessUtility_hook : standard_ProcessUtility;
-	ProcessUtility_hook = utility;
+		paxos_utility_pass(u);
+	else
+		PAXOS_WITH_FLAG(*shown, true, paxos_utility_pass(u));
 }

@@ -5,9 +5,11 @@
 #ifndef PAXOS_HOOKS_READ_ONLY_REPORT_H
 #define PAXOS_HOOKS_READ_ONLY_REPORT_H
 
+#include "base/hook_call.h"
+
 /* Before each ReadyForQuery: send a ParameterStatus message if the client needs one. */
 extern void paxos_read_only_report(void);
 
-extern void paxos_read_only_install(void);
+extern PaxosUtilityHandler paxos_read_only_utility;
 
 #endif /* PAXOS_HOOKS_READ_ONLY_REPORT_H */

@@ -39,17 +39,13 @@
 #include "tables/stored_tree.h"
 #include "tables/table.h"
 
-static object_access_hook_type previous_access = NULL;
-
 static bool running = false;
 static List *unmarked = NIL; /* in TopTransactionContext */
 static Oid new_index = InvalidOid;
 
-static void
-object_access(ObjectAccessType access, Oid class_id, Oid object_id, int sub_id, void *arg)
+void
+paxos_reindex_access(ObjectAccessType access, Oid class_id, Oid object_id, int sub_id, void *arg)
 {
-	if (previous_access != NULL)
-		previous_access(access, class_id, object_id, sub_id, arg);
 	if (running && access == OAT_POST_CREATE && class_id == RelationRelationId && sub_id == 0)
 	{
 		MemoryContext caller = MemoryContextSwitchTo(TopTransactionContext);
@@ -193,16 +189,12 @@ before_commit(XactEvent event, void *arg)
 void
 paxos_reindex_run(PaxosUtility *u)
 {
-	static bool installed = false;
+	static bool registered = false;
 	bool was_running = running; /* the function of an index can run REINDEX, too */
 
-	if (!installed)
-	{
-		previous_access = object_access_hook;
-		object_access_hook = object_access;
+	if (!registered)
 		RegisterXactCallback(before_commit, NULL);
-		installed = true;
-	}
+	registered = true;
 	running = true;
 	PG_TRY();
 	{

@@ -10,4 +10,6 @@
 /* Executes a REINDEX statement. */
 extern void paxos_reindex_run(PaxosUtility *u);
 
+extern PaxosAccessHandler paxos_reindex_access;
+
 #endif /* PAXOS_HOOKS_REINDEX_H */

@@ -47,7 +47,6 @@
 #include "catalog/pg_auth_members.h"
 #include "catalog/pg_authid.h"
 #include "catalog/pg_database.h"
-#include "libpq/auth.h"
 #include "libpq/libpq-be.h"
 #include "miscadmin.h"
 #include "postmaster/postmaster.h"
@@ -69,8 +68,6 @@
 #include "base/shmem.h"
 #include "hooks/reserve.h"
 #include "net/connection.h"
-
-static ClientAuthentication_hook_type previous_client_authentication = NULL;
 
 /*
  * Is the role this one, or a member of it, directly or through others?
@@ -207,8 +204,8 @@ leave_room_in_database(Oid role, Oid database, int limit, int for_nodes)
  * transaction in which it finds out about its role, so that catalogs shared by
  * all databases can be read.
  */
-static void
-client_authentication(Port *port, int status)
+void
+paxos_reserve_admit(const Port *port)
 {
 	bool known;
 	int cluster;
@@ -219,11 +216,6 @@ client_authentication(Port *port, int status)
 	bool is_superuser;
 	bool is_node;
 
-	if (previous_client_authentication)
-		previous_client_authentication(port, status);
-
-	if (status != STATUS_OK)
-		return;
 	cluster = paxos_cluster_find(port->database_name);
 	paxos_cluster_use(cluster);
 	if (MyBackendType != B_BACKEND)
@@ -273,11 +265,4 @@ client_authentication(Port *port, int status)
 							   "no worker has connected to %s since the server started.",
 							   paxos_databases_text()),
 			 errhint("Close connections that are not needed, or raise max_connections.")));
-}
-
-void
-paxos_reserve_install_hook(void)
-{
-	previous_client_authentication = ClientAuthentication_hook;
-	ClientAuthentication_hook = client_authentication;
 }

@@ -6,7 +6,9 @@
 #ifndef PAXOS_HOOKS_RESERVE_H
 #define PAXOS_HOOKS_RESERVE_H
 
-/* Connections kept free for the other nodes. */
-extern void paxos_reserve_install_hook(void); /* hooks/reserve.c */
+#include "libpq/libpq-be.h"
+
+/* After a successful authentication: FATAL if the connection would take one that is kept for nodes. */
+extern void paxos_reserve_admit(const Port *port);
 
 #endif /* PAXOS_HOOKS_RESERVE_H */

@@ -31,7 +31,6 @@
 #include "nodes/nodeFuncs.h"
 #include "parser/parse_coerce.h"
 #include "storage/proc.h"
-#include "tcop/utility.h"
 #include "utils/acl.h"
 #include "utils/fmgroids.h"
 #include "utils/lsyscache.h"
@@ -53,10 +52,6 @@
 #include "tables/sequence.h"
 #include "tables/table.h"
 #include "writeset/propose.h"
-
-static ProcessUtility_hook_type previous_utility = NULL;
-static ExecutorStart_hook_type previous_start = NULL;
-static object_access_hook_type previous_access = NULL;
 
 /* The transaction in which PostgreSQL's own nextval() was about to run. */
 static LocalTransactionId unreplaced_in = InvalidLocalTransactionId;
@@ -245,11 +240,10 @@ at_transaction_end(XactEvent event, void *arg)
  * ------------------------------------------------------------------
  */
 
-static void
-object_access(ObjectAccessType access, Oid class_id, Oid object_id, int sub_id, void *arg)
+void
+paxos_sequence_calls_access(ObjectAccessType access, Oid class_id, Oid object_id, int sub_id,
+							void *arg)
 {
-	if (previous_access != NULL)
-		previous_access(access, class_id, object_id, sub_id, arg);
 	if (access == OAT_FUNCTION_EXECUTE)
 		note_function(object_id);
 	else if (access == OAT_TRUNCATE && truncated != NULL)
@@ -264,12 +258,12 @@ object_access(ObjectAccessType access, Oid class_id, Oid object_id, int sub_id, 
 		paxos_ordered_forget(object_id);
 }
 
-static void
-executor_start(QueryDesc *query, int flags)
+void
+paxos_sequence_calls_start(PaxosExecutorCall *e)
 {
-	previous_start(query, flags);
-	if ((flags & EXEC_FLAG_EXPLAIN_ONLY) == 0)
-		paxos_last_value_watch(query);
+	paxos_executor_pass(e);
+	if ((e->flags & EXEC_FLAG_EXPLAIN_ONLY) == 0)
+		paxos_last_value_watch(e->query);
 }
 
 /* The hook also reports a table that its name has ceased to mean during a wait.  Its sequences are neither locked nor reset. */
@@ -304,18 +298,16 @@ refresh_before_alter(const AlterSeqStmt *stmt)
 		paxos_sequence_show_position(relid, position);
 }
 
-static void
-utility(PlannedStmt *pstmt, const char *query_string, bool read_only_tree,
-		ProcessUtilityContext context, ParamListInfo params, QueryEnvironment *query_env,
-		DestReceiver *dest, QueryCompletion *qc)
+void
+paxos_sequence_calls_utility(PaxosUtility *u)
 {
-	Node *stmt = pstmt->utilityStmt;
+	Node *stmt = u->pstmt->utilityStmt;
 	List **outer = truncated;
 	List *tables = NIL;
 	bool may_draw = !IsA(stmt, TransactionStmt);
 
 	if (IsA(stmt, CopyStmt) &&
-		paxos_copy_with_sequences((CopyStmt *) stmt, query_string, query_env, qc))
+		paxos_copy_with_sequences((CopyStmt *) stmt, u->query_string, u->query_env, u->qc))
 	{
 		refuse_unreplaced_calls();
 		return;
@@ -334,7 +326,7 @@ utility(PlannedStmt *pstmt, const char *query_string, bool read_only_tree,
 						: NULL;
 	PG_TRY();
 	{
-		previous_utility(pstmt, query_string, read_only_tree, context, params, query_env, dest, qc);
+		paxos_utility_pass(u);
 	}
 	PG_FINALLY();
 	{
@@ -347,14 +339,8 @@ utility(PlannedStmt *pstmt, const char *query_string, bool read_only_tree,
 }
 
 void
-paxos_sequence_install_hooks(void)
+paxos_sequence_install(void)
 {
-	previous_utility = ProcessUtility_hook ? ProcessUtility_hook : standard_ProcessUtility;
-	ProcessUtility_hook = utility;
-	previous_start = ExecutorStart_hook ? ExecutorStart_hook : standard_ExecutorStart;
-	ExecutorStart_hook = executor_start;
-	previous_access = object_access_hook;
-	object_access_hook = object_access;
 	RegisterXactCallback(at_transaction_end, NULL);
 	paxos_writeset_before_proposal = before_proposal;
 	paxos_counter_install();

@@ -7,6 +7,8 @@
 
 #include "nodes/primnodes.h"
 
+#include "base/hook_call.h"
+
 /* Replaces a call of a sequence function in place, if the database has ordered sequences. */
 extern void paxos_sequence_replace_call(FuncExpr *call);
 
@@ -20,7 +22,9 @@ extern Node *paxos_sequence_replace_identities(Node *node);
 /* Has the running trial of DDL begun to evaluate a user's function or a partition bound?  Until then it only prepares expressions. */
 extern bool paxos_trial_is_evaluating(void);
 
-/* Before all other utility hooks of the extension, so that it runs inside of them. */
-extern void paxos_sequence_install_hooks(void);
+extern void paxos_sequence_install(void);
+extern PaxosAccessHandler paxos_sequence_calls_access;
+extern PaxosExecutorHandler paxos_sequence_calls_start;
+extern PaxosUtilityHandler paxos_sequence_calls_utility;
 
 #endif /* PAXOS_HOOKS_SEQUENCE_CALLS_H */

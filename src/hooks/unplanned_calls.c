@@ -11,7 +11,7 @@
  * at least detected.  An advisory lock is refused, since two sessions could hold it.  The other
  * functions act on this node, with a warning.
  *
- * No state besides the previous hooks.
+ * No state.
  */
 #include "postgres.h"
 
@@ -19,7 +19,6 @@
 #include "nodes/makefuncs.h"
 #include "nodes/nodeFuncs.h"
 #include "parser/parse_expr.h"
-#include "tcop/utility.h"
 #include "utils/fmgroids.h"
 #include "utils/lsyscache.h"
 #include "utils/plancache.h"
@@ -33,9 +32,6 @@
 #include "hooks/sequence_calls.h"
 #include "hooks/unplanned_calls.h"
 #include "keeper/advisory.h"
-
-static ProcessUtility_hook_type previous_utility = NULL;
-static object_access_hook_type previous_access = NULL;
 
 /* ------------------------------------------------------------------
  * CALL and EXECUTE
@@ -158,15 +154,13 @@ replace_in_arguments(PlannedStmt *pstmt, const char *query_string)
 	return pstmt;
 }
 
-static void
-utility(PlannedStmt *pstmt, const char *query_string, bool read_only_tree,
-		ProcessUtilityContext context, ParamListInfo params, QueryEnvironment *query_env,
-		DestReceiver *dest, QueryCompletion *qc)
+void
+paxos_unplanned_calls_utility(PaxosUtility *u)
 {
-	bool revokes = paxos_revokes_from_functions(pstmt->utilityStmt);
+	bool revokes = paxos_revokes_from_functions(u->pstmt->utilityStmt);
 
-	previous_utility(replace_in_arguments(pstmt, query_string), query_string, read_only_tree,
-					 context, params, query_env, dest, qc);
+	u->pstmt = replace_in_arguments(u->pstmt, u->query_string);
+	paxos_utility_pass(u);
 	if (revokes)
 		paxos_replaced_keep_grants();
 }
@@ -201,20 +195,10 @@ check_builtin(Oid function)
 			 errhint("Move the call into a function written in SQL or PL/pgSQL.")));
 }
 
-static void
-object_access(ObjectAccessType access, Oid class_id, Oid object_id, int sub_id, void *arg)
+void
+paxos_unplanned_calls_access(ObjectAccessType access, Oid class_id, Oid object_id, int sub_id,
+							 void *arg)
 {
-	if (previous_access != NULL)
-		previous_access(access, class_id, object_id, sub_id, arg);
 	if (access == OAT_FUNCTION_EXECUTE)
 		check_builtin(object_id);
-}
-
-void
-paxos_unplanned_calls_install_hooks(void)
-{
-	previous_utility = ProcessUtility_hook ? ProcessUtility_hook : standard_ProcessUtility;
-	ProcessUtility_hook = utility;
-	previous_access = object_access_hook;
-	object_access_hook = object_access;
 }

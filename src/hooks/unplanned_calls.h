@@ -5,6 +5,9 @@
 #ifndef PAXOS_HOOKS_UNPLANNED_CALLS_H
 #define PAXOS_HOOKS_UNPLANNED_CALLS_H
 
-extern void paxos_unplanned_calls_install_hooks(void);
+#include "base/hook_call.h"
+
+extern PaxosUtilityHandler paxos_unplanned_calls_utility;
+extern PaxosAccessHandler paxos_unplanned_calls_access;
 
 #endif /* PAXOS_HOOKS_UNPLANNED_CALLS_H */

@@ -46,7 +46,6 @@
 #include "fmgr.h"
 #include "miscadmin.h"
 #include "parser/parse_node.h"
-#include "tcop/utility.h"
 #include "utils/acl.h"
 #include "utils/lsyscache.h"
 #include "utils/regproc.h"
@@ -71,8 +70,6 @@
 #include "tables/function_catalog.h"
 #include "tables/object.h"
 #include "tables/table.h"
-
-static fmgr_hook_type previous_fmgr = NULL;
 
 /* ---- functions ---- */
 
@@ -467,11 +464,9 @@ paxos_user_code_is_of_event_trigger(Oid function)
 	return paxos_event_trigger_needs_hook(function) || is_issuers(function);
 }
 
-static void
-on_call(FmgrHookEventType event, FmgrInfo *function, Datum *arg)
+void
+paxos_user_code_on_call(FmgrHookEventType event, FmgrInfo *function)
 {
-	if (previous_fmgr != NULL)
-		previous_fmgr(event, function, arg);
 	if (event != FHET_START)
 		paxos_index_function_leave(function, event == FHET_END);
 	else if (!paxos_event_trigger_enter(function))
@@ -481,12 +476,4 @@ on_call(FmgrHookEventType event, FmgrInfo *function, Datum *arg)
 			paxos_event_trigger_prepare_call(function);
 		paxos_index_function_enter(function);
 	}
-}
-
-void
-paxos_user_code_install_hooks(void)
-{
-	previous_fmgr = fmgr_hook;
-	fmgr_hook = on_call;
-	paxos_index_function_install_hook();
 }

@@ -5,6 +5,7 @@
 #ifndef PAXOS_HOOKS_USER_CODE_H
 #define PAXOS_HOOKS_USER_CODE_H
 
+#include "fmgr.h"
 #include "nodes/plannodes.h"
 
 /* A function is about to be used in an expression: raises 42501 if it must not run here. */
@@ -22,9 +23,10 @@ extern void paxos_user_code_check_statement(const PlannedStmt *stmt, const char 
 /* A query in a trial changes this table: raises an error if an event trigger's change would be lost. */
 extern void paxos_user_code_check_write(Oid table);
 
-extern void paxos_user_code_install_hooks(void);
-
 /* An error if an event trigger that has our settings writes through a rule or view of the issuing role. */
 extern void paxos_user_code_check_rules(const PlannedStmt *stmt);
+
+/* For hooks/chains.c. */
+extern void paxos_user_code_on_call(FmgrHookEventType event, FmgrInfo *function);
 
 #endif /* PAXOS_HOOKS_USER_CODE_H */

@@ -31,7 +31,6 @@
 #include "commands/trigger.h"
 #include "executor/executor.h"
 #include "miscadmin.h"
-#include "optimizer/planner.h"
 #include "utils/guc.h"
 #include "utils/inval.h"
 #include "utils/memutils.h"
@@ -44,21 +43,14 @@
 #include "keeper/cascade.h"
 #include "tables/function_catalog.h"
 
-static planner_hook_type previous_planner = NULL;
-static ExecutorStart_hook_type previous_start = NULL;
-static ExecutorRun_hook_type previous_run = NULL;
-static ExecutorFinish_hook_type previous_finish = NULL;
-
-static needs_fmgr_hook_type previous_needs = NULL;
-static fmgr_hook_type previous_fmgr = NULL;
-static object_access_hook_type previous_access = NULL;
-
 typedef struct Owner
 {
 	Oid role;
 	Oid session_user;
 	bool is_superuser; /* the session user */
 } Owner;
+
+bool paxos_cascade_active = false;
 
 static Owner acting;
 static List *users = NIL; /* OIDs, in TopMemoryContext */
@@ -82,7 +74,7 @@ push_user(void)
 static bool
 has_changed_user(void)
 {
-	return GetUserId() != llast_oid(users);
+	return paxos_cascade_active && GetUserId() != llast_oid(users);
 }
 
 /* Reads no catalog, so that it works after an error. */
@@ -138,14 +130,14 @@ is_users_code(Oid function)
 }
 
 /* This also keeps a function from being inlined into a cached expression. */
-static bool
-needs_hook(Oid function)
+bool
+paxos_cascade_needs_hook(Oid function)
 {
-	return (previous_needs != NULL && previous_needs(function)) || is_users_code(function);
+	return paxos_cascade_active && is_users_code(function);
 }
 
-static void
-on_call(FmgrHookEventType event, FmgrInfo *function, Datum *arg)
+void
+paxos_cascade_on_call(FmgrHookEventType event, FmgrInfo *function)
 {
 	if (event == FHET_START)
 	{
@@ -162,15 +154,13 @@ on_call(FmgrHookEventType event, FmgrInfo *function, Datum *arg)
 		users = list_delete_last(users);
 		n_running--;
 	}
-	if (previous_fmgr != NULL)
-		previous_fmgr(event, function, arg);
+}
 
-	/* Last, because no other event follows an error in this one. */
-	if (event == FHET_START)
-	{
-		push_user();
-		n_running++;
-	}
+void
+paxos_cascade_enter_call(void)
+{
+	push_user();
+	n_running++;
 }
 
 static bool
@@ -184,12 +174,11 @@ has_temporary_schema(void)
 }
 
 /* A temporary object would hide another owner's.  Not all minor releases of PostgreSQL refuse that here. */
-static void
-object_access(ObjectAccessType access, Oid class_id, Oid object_id, int sub_id, void *arg)
+void
+paxos_cascade_access(ObjectAccessType access, Oid class_id, Oid object_id, int sub_id, void *arg)
 {
-	if (previous_access != NULL)
-		previous_access(access, class_id, object_id, sub_id, arg);
-	if ((access == OAT_POST_CREATE || access == OAT_POST_ALTER) && has_temporary_schema())
+	if (paxos_cascade_active && (access == OAT_POST_CREATE || access == OAT_POST_ALTER) &&
+		has_temporary_schema())
 		ereport(
 			ERROR,
 			(errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
@@ -218,10 +207,7 @@ changes_owner(const QueryDesc *query, int flags)
 
 typedef struct Planning
 {
-	Query *query;
-	const char *text;
-	int options;
-	ParamListInfo params;
+	const PaxosPlannerCall *call;
 	PlannedStmt *plan;
 } Planning;
 
@@ -230,53 +216,44 @@ plan_action(void *arg)
 {
 	Planning *p = arg;
 
-	p->plan = previous_planner(p->query, p->text, p->options, p->params);
+	p->plan = paxos_planner_pass(p->call);
 }
 
 /* The planner evaluates immutable functions, which can do anything all the same. */
-static PlannedStmt *
-plan_query(Query *query, const char *text, int options, ParamListInfo params)
+PlannedStmt *
+paxos_cascade_plan(PaxosPlannerCall *p)
 {
-	Planning planning = {query, text, options, params};
+	Planning planning = {p};
 
-	if (has_changed_user())
-		as_current_owner(plan_action, &planning);
-	else
-		plan_action(&planning);
+	if (!has_changed_user())
+		return paxos_planner_pass(p);
+	as_current_owner(plan_action, &planning);
 	return planning.plan;
 }
-
-typedef struct Start
-{
-	QueryDesc *query;
-	int flags;
-} Start;
 
 static void
 start_action(void *arg)
 {
-	const Start *start = arg;
-
-	previous_start(start->query, start->flags);
+	paxos_executor_pass(arg);
 }
 
 /* Transition tables belong to the queue that is open when the executor starts. */
-static void
-executor_start(QueryDesc *query, int flags)
+void
+paxos_cascade_start(PaxosExecutorCall *e)
 {
-	if (!changes_owner(query, flags))
+	if (!changes_owner(e->query, e->flags))
 	{
-		previous_start(query, flags);
+		paxos_executor_pass(e);
 		return;
 	}
-	if (changes_rows(query))
+	if (changes_rows(e->query))
 		AfterTriggerBeginQuery();
-	as_current_owner(start_action, &(Start){query, flags});
+	as_current_owner(start_action, e);
 }
 
 /* As in PostgreSQL, FORCE ROW LEVEL SECURITY applies to AFTER triggers, but not to the action that has queued them. */
 static void
-finish(QueryDesc *query, bool has_own_queue)
+finish(const PaxosExecutorCall *e, bool ends_action)
 {
 	Oid user;
 	int security;
@@ -285,54 +262,49 @@ finish(QueryDesc *query, bool has_own_queue)
 	SetUserIdAndSecContext(user, security & ~SECURITY_NOFORCE_RLS);
 
 	/* This also completes what a rule's WITH changes, which may queue triggers. */
-	previous_finish(query);
-	if (has_own_queue)
-		AfterTriggerEndQuery(query->estate);
+	if (ends_action)
+		ExecutorFinish(e->query);
+	else
+		paxos_executor_pass(e);
+	if (ends_action && changes_rows(e->query))
+		AfterTriggerEndQuery(e->query->estate);
 	SetUserIdAndSecContext(user, security);
 }
 
 static void
 run_action(void *arg)
 {
-	QueryDesc *query = arg;
+	PaxosExecutorCall *e = arg;
 
-	PaxosRunAll(previous_run, query);
-	finish(query, changes_rows(query));
-}
-
-static void
-executor_run(PAXOS_RUN_ARGUMENTS)
-{
-	if (changes_owner(query, query->estate->es_top_eflags))
-		as_current_owner(run_action, query);
-	else
-		previous_run(PAXOS_RUN_PASSED);
-}
-
-static void
-executor_finish(QueryDesc *query)
-{
-	if (!query->estate->es_finished)
-		finish(query, false);
+	e->direction = ForwardScanDirection;
+	e->count = 0;
+	e->once = true;
+	paxos_executor_pass(e);
+	finish(e, true);
 }
 
 void
-paxos_cascade_install_hooks(void)
+paxos_cascade_run(PaxosExecutorCall *e)
+{
+	if (changes_owner(e->query, e->query->estate->es_top_eflags))
+		as_current_owner(run_action, e);
+	else
+		paxos_executor_pass(e);
+}
+
+void
+paxos_cascade_finish(PaxosExecutorCall *e)
+{
+	if (!paxos_cascade_active)
+		paxos_executor_pass(e);
+	else if (!e->query->estate->es_finished)
+		finish(e, false);
+}
+
+void
+paxos_cascade_begin(void)
 {
 	acting = (Owner){GetUserId(), GetUserId(), superuser()};
 	push_user();
-	previous_needs = needs_fmgr_hook;
-	needs_fmgr_hook = needs_hook;
-	previous_fmgr = fmgr_hook;
-	fmgr_hook = on_call;
-	previous_access = object_access_hook;
-	object_access_hook = object_access;
-	previous_planner = planner_hook ? planner_hook : standard_planner;
-	planner_hook = plan_query;
-	previous_start = ExecutorStart_hook ? ExecutorStart_hook : standard_ExecutorStart;
-	ExecutorStart_hook = executor_start;
-	previous_run = ExecutorRun_hook ? ExecutorRun_hook : standard_ExecutorRun;
-	ExecutorRun_hook = executor_run;
-	previous_finish = ExecutorFinish_hook ? ExecutorFinish_hook : standard_ExecutorFinish;
-	ExecutorFinish_hook = executor_finish;
+	paxos_cascade_active = true;
 }

@@ -163,7 +163,7 @@ become_owner(const List *server_settings)
 	apply_role_settings(job->owner);
 	for (int i = 0; i < lengthof(fixed); i++)
 		SetConfigOption(fixed[i][0], fixed[i][1], PGC_SUSET, PGC_S_OVERRIDE);
-	paxos_cascade_install_hooks();
+	paxos_cascade_begin();
 	CommitTransactionCommand();
 	if (GetSessionUserId() != job->owner || GetUserId() != job->owner)
 		elog(FATAL, "could not become role %u", job->owner);

@@ -40,7 +40,6 @@
 #include "nodes/makefuncs.h"
 #include "nodes/nodeFuncs.h"
 #include "optimizer/optimizer.h"
-#include "optimizer/planner.h"
 #include "parser/parsetree.h"
 #include "rewrite/rewriteManip.h"
 #include "utils/lsyscache.h"
@@ -65,9 +64,6 @@
 #include "writeset/fence.h"
 #include "writeset/propose.h"
 #include "writeset/restart.h"
-
-static planner_hook_type previous_planner = NULL;
-static ExecutorStart_hook_type previous_start = NULL;
 
 /* ------------------------------------------------------------------
  * Recognising
@@ -678,9 +674,10 @@ replace_plan(PlannedStmt *plan, PaxosKeyedForm *form, Query *query, Relation rel
 	plan->parallelModeNeeded = false;
 }
 
-static PlannedStmt *
-plan_statement(Query *query, const char *text, int options, ParamListInfo params)
+PlannedStmt *
+paxos_keyed_plan(PaxosPlannerCall *p)
 {
+	Query *query = p->query;
 	RangeTblEntry *rte;
 	Query *copy;
 	PlannedStmt *plan;
@@ -691,17 +688,17 @@ plan_statement(Query *query, const char *text, int options, ParamListInfo params
 		 query->commandType != CMD_DELETE) ||
 		query->resultRelation == 0 || paxos_applying || paxos_trying || IsBinaryUpgrade ||
 		paxos_in_own_script())
-		return previous_planner(query, text, options, params);
+		return paxos_planner_pass(p);
 	rte = rt_fetch(query->resultRelation, query->rtable);
 	if (!paxos_is_consensus_table(rte->relid) ||
 		PaxosTableIsKept(paxos_table_id(rte->relid))) /* refused when it is executed */
-		return previous_planner(query, text, options, params);
+		return paxos_planner_pass(p);
 	warn_of_versions(query, rte);
 	if (!plain_enough(query, rte))
-		return previous_planner(query, text, options, params);
+		return paxos_planner_pass(p);
 
 	copy = copyObject(query);
-	plan = previous_planner(query, text, options, params);
+	plan = paxos_planner_pass(p);
 	rel = table_open(rte->relid, NoLock); /* locked by the parser */
 	if (recognise(&form, copy, plan, rel))
 		replace_plan(plan, &form, copy, rel);
@@ -731,29 +728,29 @@ needs_own_settings(const CustomScan *scan)
  * kept and executed elsewhere.  What follows in a
  * pipeline is not looked at while this is Bind, whose client may wait for an answer before it goes on.
  */
-static void
-choose_plan(QueryDesc *query, int flags)
+void
+paxos_keyed_choose_plan(PaxosExecutorCall *e)
 {
-	PlannedStmt *plan = query->plannedstmt;
+	PlannedStmt *plan = e->query->plannedstmt;
 
 	if (plan->planTree == NULL || !IsA(plan->planTree, CustomScan) ||
 		((CustomScan *) plan->planTree)->methods != &paxos_keyed_scan)
-		previous_start(query, flags);
+		paxos_executor_pass(e);
 	else if (paxos_restarting() || paxos_writeset_pending() ||
 			 (MyXactFlags & XACT_FLAGS_PIPELINING) != 0 || !paxos_stands_alone(plan, 0) ||
 			 paxos_fence_is_set() || paxos_advisory_fence_needs_set() ||
 			 needs_own_settings((CustomScan *) plan->planTree))
 	{
-		query->plannedstmt =
+		e->query->plannedstmt =
 			llast_node(PlannedStmt, ((CustomScan *) plan->planTree)->custom_private);
-		previous_start(query, flags);
+		paxos_executor_pass(e);
 	}
 	else
 	{
 		PaxosChecked checked = paxos_recheck_begin(rt_fetch(1, plan->rtable)->relid);
 
-		previous_start(query, flags);
-		paxos_keyed_scan_note_checked(query->planstate, checked);
+		paxos_executor_pass(e);
+		paxos_keyed_scan_note_checked(e->query->planstate, checked);
 	}
 }
 
@@ -763,13 +760,7 @@ choose_plan(QueryDesc *query, int flags)
  */
 
 void
-paxos_keyed_install_hooks(void)
+paxos_keyed_install(void)
 {
-	paxos_alone_install_hooks();
-	paxos_restart_install_hooks();
 	RegisterCustomScanMethods(&paxos_keyed_scan);
-	previous_planner = planner_hook ? planner_hook : standard_planner;
-	planner_hook = plan_statement;
-	previous_start = ExecutorStart_hook ? ExecutorStart_hook : standard_ExecutorStart;
-	ExecutorStart_hook = choose_plan;
 }

@@ -8,10 +8,13 @@
 
 #include "nodes/pg_list.h"
 
+#include "base/hook_call.h"
 #include "command/command.h"
 
 /* Plain statements as keyed operations. */
-extern void paxos_keyed_install_hooks(void); /* keyed/plan.c */
+extern void paxos_keyed_install(void); /* keyed/plan.c */
+extern PaxosPlannerHandler paxos_keyed_plan;
+extern PaxosExecutorHandler paxos_keyed_choose_plan;
 
 /*
  * What the planner found, kept in custom_private: a list of integers (verb,

@@ -48,7 +48,6 @@ static Entry *entries = NULL;
 
 static TimestampTz wait_began = 0;
 static bool keeper_woken = false;
-static emit_log_hook_type previous_emit_log = NULL;
 
 Size
 paxos_deadlock_shmem_size(void)
@@ -191,8 +190,8 @@ paxos_deadlock_choose(PGPROC *proc, TimestampTz since, const char *detail)
  * A victim that sleeps in the lock manager raises PostgreSQL's own error.  Its DETAIL is empty, because
  * PostgreSQL has found no cycle.
  */
-static void
-add_detail(ErrorData *edata)
+void
+paxos_deadlock_add_detail(ErrorData *edata)
 {
 	if (edata->sqlerrcode == ERRCODE_T_R_DEADLOCK_DETECTED && has_entry() &&
 		edata->detail != NULL && edata->detail[0] == '\0')
@@ -206,8 +205,6 @@ add_detail(ErrorData *edata)
 			edata->hint = NULL;
 		}
 	}
-	if (previous_emit_log != NULL)
-		previous_emit_log(edata);
 }
 
 static void
@@ -231,6 +228,4 @@ paxos_deadlock_install(void)
 		if (strcmp(settings[i]->name, "deadlock_timeout") == 0 && setting->assign_hook == NULL)
 			setting->assign_hook = publish_timeout;
 	}
-	previous_emit_log = emit_log_hook;
-	emit_log_hook = add_detail;
 }

@@ -53,4 +53,7 @@ extern void paxos_deadlock_install(void);
 extern Size paxos_deadlock_shmem_size(void);
 extern void paxos_deadlock_shmem_init(void);
 
+/* For hooks/chains.c. */
+extern void paxos_deadlock_add_detail(ErrorData *edata);
+
 #endif /* PAXOS_SESSION_DEADLOCK_H */

@@ -16,20 +16,14 @@
 #include "catalog/objectaccess.h"
 #include "executor/executor.h"
 #include "miscadmin.h"
-#include "parser/analyze.h"
 #include "port/atomics.h"
 #include "storage/shmem.h"
-#include "tcop/utility.h"
 #include "utils/hsearch.h"
 
 #include "base/compat.h"
+#include "base/flag.h"
 #include "base/stand_aside.h"
 #include "session/owner_code.h"
-
-static ProcessUtility_hook_type previous_utility = NULL;
-static object_access_hook_type previous_access = NULL;
-static post_parse_analyze_hook_type previous_analyze = NULL;
-static ExecutorStart_hook_type previous_start = NULL;
 
 static pg_atomic_uint32 *owners = NULL;
 
@@ -168,43 +162,31 @@ mark_code(void)
 		pg_atomic_write_u32(own_mark(), GetUserId());
 }
 
-static inline void
-note_code(void)
+void
+paxos_owner_code_note(void)
 {
 	if (unlikely(in_maintenance || looks_again || IsParallelWorker()))
 		mark_code();
 }
 
-static void
-object_access(ObjectAccessType access, Oid class_id, Oid object_id, int sub_id, void *arg)
+void
+paxos_owner_code_access(ObjectAccessType access, Oid class_id, Oid object_id, int sub_id, void *arg)
 {
-	if (previous_access != NULL)
-		previous_access(access, class_id, object_id, sub_id, arg);
 	if (access == OAT_FUNCTION_EXECUTE)
-		note_code();
+		paxos_owner_code_note();
 }
 
-static void
-analyze(ParseState *pstate, Query *query, JumbleState *jstate)
+void
+paxos_owner_code_start(PaxosExecutorCall *e)
 {
-	note_code();
-	if (previous_analyze != NULL)
-		previous_analyze(pstate, query, jstate);
+	paxos_owner_code_note();
+	paxos_executor_pass(e);
 }
 
-static void
-start(QueryDesc *query, int flags)
+void
+paxos_owner_code_utility(PaxosUtility *u)
 {
-	note_code();
-	previous_start(query, flags);
-}
-
-static void
-utility(PlannedStmt *pstmt, const char *query_string, bool read_only_tree,
-		ProcessUtilityContext context, ParamListInfo params, QueryEnvironment *query_env,
-		DestReceiver *dest, QueryCompletion *qc)
-{
-	const Node *stmt = pstmt->utilityStmt;
+	const Node *stmt = u->pstmt->utilityStmt;
 	bool outer = in_maintenance;
 
 	/* What a learner builds is verified.  A node's connection that acts for a role must not be spared either. */
@@ -213,31 +195,14 @@ utility(PlannedStmt *pstmt, const char *query_string, bool read_only_tree,
 		(IsA(stmt, VacuumStmt) || IsA(stmt, ClusterStmt) || IsA(stmt, ReindexStmt) ||
 		 IsA(stmt, IndexStmt) || IsA(stmt, RefreshMatViewStmt) || OidIsValid(paxos_installing_for));
 
-	note_code();
+	paxos_owner_code_note();
 	if (maintains && !outer && !is_marked())
 		remember_own_locks();
-	in_maintenance |= maintains;
-	PG_TRY();
-	{
-		previous_utility(pstmt, query_string, read_only_tree, context, params, query_env, dest, qc);
-	}
-	PG_FINALLY();
-	{
-		in_maintenance = outer;
-	}
-	PG_END_TRY();
+	PAXOS_WITH_FLAG(in_maintenance, outer || maintains, paxos_utility_pass(u));
 }
 
 void
-paxos_owner_code_install_hooks(void)
+paxos_owner_code_install(void)
 {
-	previous_utility = ProcessUtility_hook ? ProcessUtility_hook : standard_ProcessUtility;
-	ProcessUtility_hook = utility;
-	previous_access = object_access_hook;
-	object_access_hook = object_access;
-	previous_analyze = post_parse_analyze_hook;
-	post_parse_analyze_hook = analyze;
-	previous_start = ExecutorStart_hook ? ExecutorStart_hook : standard_ExecutorStart;
-	ExecutorStart_hook = start;
 	RegisterXactCallback(at_transaction_end, NULL);
 }

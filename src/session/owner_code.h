@@ -7,6 +7,8 @@
 
 #include "storage/proc.h"
 
+#include "base/hook_call.h"
+
 /* The ordinary role whose code has run in a maintenance command of that process, and may still hold locks; or InvalidOid. */
 extern Oid paxos_owner_code_of(const PGPROC *proc);
 
@@ -14,6 +16,12 @@ extern Oid paxos_owner_code_of(const PGPROC *proc);
 extern Size paxos_owner_code_shmem_size(void);
 extern void paxos_owner_code_shmem_init(void);
 
-extern void paxos_owner_code_install_hooks(void);
+extern void paxos_owner_code_install(void);
+
+/* For hooks/chains.c. */
+extern PaxosAccessHandler paxos_owner_code_access;
+extern PaxosExecutorHandler paxos_owner_code_start;
+extern PaxosUtilityHandler paxos_owner_code_utility;
+extern void paxos_owner_code_note(void);
 
 #endif /* PAXOS_SESSION_OWNER_CODE_H */

@@ -24,7 +24,6 @@
 #include "libpq/libpq.h"
 #include "mb/pg_wchar.h"
 #include "miscadmin.h"
-#include "optimizer/planner.h"
 #include "rewrite/rewriteHandler.h"
 #include "storage/proc.h"
 #include "tcop/pquery.h"
@@ -34,6 +33,7 @@
 #include "utils/resowner.h"
 
 #include "base/compat.h"
+#include "base/flag.h"
 #include "base/stand_aside.h"
 #include "session/wait.h"
 #include "writeset/alone.h"
@@ -41,11 +41,6 @@
 
 /* The time to close them grows with the square of their number. */
 #define MANY_PORTALS 1000
-
-static planner_hook_type previous_planner = NULL;
-static ExecutorRun_hook_type previous_run = NULL;
-static ExecutorFinish_hook_type previous_finish = NULL;
-static ProcessUtility_hook_type previous_utility = NULL;
 
 static int planner_depth = 0;
 static int executor_depth = 0;
@@ -82,21 +77,12 @@ paxos_alone_committed(void)
 	committed = true;
 }
 
-static PlannedStmt *
-count_plan(Query *query, const char *text, int options, ParamListInfo params)
+PlannedStmt *
+paxos_alone_plan(PaxosPlannerCall *p)
 {
 	PlannedStmt *plan;
 
-	planner_depth++;
-	PG_TRY();
-	{
-		plan = previous_planner(query, text, options, params);
-	}
-	PG_FINALLY();
-	{
-		planner_depth--;
-	}
-	PG_END_TRY();
+	PAXOS_NESTED(planner_depth, plan = paxos_planner_pass(p), (void) 0);
 	return plan;
 }
 
@@ -130,42 +116,21 @@ report_if_committed(MemoryContext context)
 			 errdetail("The command is not undone.  Its result is lost.")));
 }
 
-static void
-count_run(PAXOS_RUN_ARGUMENTS)
+void
+paxos_alone_run(PaxosExecutorCall *e)
 {
 	MemoryContext context = CurrentMemoryContext;
 
 	if (executor_depth == 0 && utility_depth == 0)
 		paxos_command_decided = committed = false;
-	executor_depth++;
-	PG_TRY();
-	{
-		previous_run(PAXOS_RUN_PASSED);
-	}
-	PG_CATCH();
-	{
-		executor_depth--;
-		report_if_committed(context);
-		PG_RE_THROW();
-	}
-	PG_END_TRY();
-	executor_depth--;
+	PAXOS_NESTED(executor_depth, paxos_executor_pass(e), report_if_committed(context));
 }
 
 /* AFTER triggers fire here. */
-static void
-count_finish(QueryDesc *query)
+void
+paxos_alone_finish(PaxosExecutorCall *e)
 {
-	executor_depth++;
-	PG_TRY();
-	{
-		previous_finish(query);
-	}
-	PG_FINALLY();
-	{
-		executor_depth--;
-	}
-	PG_END_TRY();
+	PAXOS_NESTED(executor_depth, paxos_executor_pass(e), (void) 0);
 }
 
 /*
@@ -192,10 +157,8 @@ note_postponed(const Node *parse)
 		holds_cursor_in = PaxosMyTransaction();
 }
 
-static void
-count_utility(PlannedStmt *pstmt, const char *query_string, bool read_only_tree,
-			  ProcessUtilityContext context, ParamListInfo params, QueryEnvironment *query_env,
-			  DestReceiver *dest, QueryCompletion *qc)
+void
+paxos_alone_utility(PaxosUtility *u)
 {
 	MemoryContext cxt = CurrentMemoryContext;
 
@@ -203,9 +166,9 @@ count_utility(PlannedStmt *pstmt, const char *query_string, bool read_only_tree,
 		paxos_command_decided = committed = false;
 	if (utility_depth == 0)
 	{
-		Node *parse = pstmt->utilityStmt;
+		Node *parse = u->pstmt->utilityStmt;
 
-		utility_runs_plan = context == PROCESS_UTILITY_TOPLEVEL &&
+		utility_runs_plan = u->context == PROCESS_UTILITY_TOPLEVEL &&
 							(IsA(parse, ExecuteStmt) || IsA(parse, ExplainStmt));
 		utility_stmt = parse;
 		utility_may_run_several =
@@ -214,20 +177,8 @@ count_utility(PlannedStmt *pstmt, const char *query_string, bool read_only_tree,
 		utility_context = error_context_stack;
 		utility_extended = ActivePortal != NULL && ActivePortal->visible;
 	}
-	note_postponed(pstmt->utilityStmt);
-	utility_depth++;
-	PG_TRY();
-	{
-		previous_utility(pstmt, query_string, read_only_tree, context, params, query_env, dest, qc);
-	}
-	PG_CATCH();
-	{
-		utility_depth--;
-		report_if_committed(cxt);
-		PG_RE_THROW();
-	}
-	PG_END_TRY();
-	utility_depth--;
+	note_postponed(u->pstmt->utilityStmt);
+	PAXOS_NESTED(utility_depth, paxos_utility_pass(u), report_if_committed(cxt));
 }
 
 /*
@@ -370,17 +321,4 @@ ResourceOwner
 paxos_alone_utility_owner(void)
 {
 	return utility_depth > 0 ? utility_owner : NULL;
-}
-
-void
-paxos_alone_install_hooks(void)
-{
-	previous_planner = planner_hook ? planner_hook : standard_planner;
-	planner_hook = count_plan;
-	previous_run = ExecutorRun_hook ? ExecutorRun_hook : standard_ExecutorRun;
-	ExecutorRun_hook = count_run;
-	previous_finish = ExecutorFinish_hook ? ExecutorFinish_hook : standard_ExecutorFinish;
-	ExecutorFinish_hook = count_finish;
-	previous_utility = ProcessUtility_hook ? ProcessUtility_hook : standard_ProcessUtility;
-	ProcessUtility_hook = count_utility;
 }

@@ -8,6 +8,8 @@
 #include "nodes/plannodes.h"
 #include "utils/resowner.h"
 
+#include "base/hook_call.h"
+
 /*
  * Is the plan that of a statement of its own, not one in a block, function or DO?  'depth': of the
  * executor's runs around the caller.  May read the client's next message.
@@ -38,6 +40,9 @@ extern void paxos_alone_committed(void);
 /* The resource owner of the outermost utility statement, or NULL. */
 extern ResourceOwner paxos_alone_utility_owner(void);
 
-extern void paxos_alone_install_hooks(void);
+extern PaxosPlannerHandler paxos_alone_plan;
+extern PaxosExecutorHandler paxos_alone_run;
+extern PaxosExecutorHandler paxos_alone_finish;
+extern PaxosUtilityHandler paxos_alone_utility;
 
 #endif /* PAXOS_WRITESET_ALONE_H */

@@ -26,7 +26,6 @@
 #include "catalog/pg_language.h"
 #include "catalog/pg_proc.h"
 #include "nodes/nodeFuncs.h"
-#include "optimizer/planner.h"
 #include "utils/syscache.h"
 
 #include "base/own_objects.h"
@@ -44,8 +43,6 @@ typedef struct Called
 	bool reader;
 	List *writers;
 } Called;
-
-static planner_hook_type previous_planner = NULL;
 
 /* (Those of schema paxos read no consensus table; a view of what goes on must not wait.) */
 static bool
@@ -111,16 +108,16 @@ is_marked(const PlannedStmt *stmt, uint32 hash)
 	return false;
 }
 
-static PlannedStmt *
-plan(Query *query, const char *text, int options, ParamListInfo params)
+PlannedStmt *
+paxos_calls_plan(PaxosPlannerCall *p)
 {
-	bool is_select = query->commandType == CMD_SELECT;
+	bool is_select = p->query->commandType == CMD_SELECT;
 	Called called = {0};
 	PlannedStmt *stmt;
 
 	if (paxos_extension_here())
-		(void) look((Node *) query, &called); /* the planner scribbles on it */
-	stmt = previous_planner(query, text, options, params);
+		(void) look((Node *) p->query, &called); /* the planner scribbles on it */
+	stmt = paxos_planner_pass(p);
 	if (called.reader)
 		mark(stmt, PROCOID, CALLS_READER);
 	for (int i = 0; is_select && i < list_length(called.writers); i++)
@@ -148,11 +145,4 @@ paxos_calls_writer(const PlannedStmt *stmt)
 			return true;
 	}
 	return false;
-}
-
-void
-paxos_calls_install_hooks(void)
-{
-	previous_planner = planner_hook ? planner_hook : standard_planner;
-	planner_hook = plan;
 }

@@ -7,12 +7,14 @@
 
 #include "nodes/plannodes.h"
 
+#include "base/hook_call.h"
+
 /* A function that may read with the snapshot of the statement that calls it. */
 extern bool paxos_calls_reader(const PlannedStmt *stmt);
 
 /* A SELECT that calls a function which may write a consensus table. */
 extern bool paxos_calls_writer(const PlannedStmt *stmt);
 
-extern void paxos_calls_install_hooks(void);
+extern PaxosPlannerHandler paxos_calls_plan;
 
 #endif /* PAXOS_WRITESET_CALLS_H */

@@ -28,14 +28,13 @@
 #include "access/xact.h"
 #include "commands/defrem.h"
 #include "executor/executor.h"
-#include "libpq/auth.h"
 #include "miscadmin.h"
-#include "tcop/utility.h"
 #include "utils/inval.h"
 #include "utils/memutils.h"
 
 #include "base/compat.h"
 #include "base/error.h"
+#include "base/flag.h"
 #include "base/shmem.h"
 #include "base/stand_aside.h"
 #include "session/doomed.h"
@@ -44,11 +43,6 @@
 #include "writeset/capture.h"
 #include "writeset/commit.h"
 #include "writeset/idle.h"
-
-static ClientAuthentication_hook_type previous_authentication = NULL;
-static ExecutorRun_hook_type previous_run = NULL;
-static ExecutorFinish_hook_type previous_finish = NULL;
-static ProcessUtility_hook_type previous_utility = NULL;
 
 static bool has_client = false;
 static int depth = 0; /* of our hooks, one in the other */
@@ -133,11 +127,9 @@ watch_errors(void)
 		error_context_stack = &lowest;
 }
 
-static void
-authenticated(Port *port, int status)
+void
+paxos_cancel_note_client(void)
 {
-	if (previous_authentication)
-		previous_authentication(port, status);
 	has_client = true;
 	watch_errors();
 }
@@ -167,7 +159,6 @@ at_invalidation(Datum arg, int cacheid, uint32 hash)
 static void
 say_why(MemoryContext caller)
 {
-	depth--;
 	if (!is_learners())
 		return;
 	if (paxos_is_doomed() != PAXOS_NOT_DOOMED)
@@ -180,86 +171,47 @@ say_why(MemoryContext caller)
 		rename_cancellation();
 }
 
-static void
-run(PAXOS_RUN_ARGUMENTS)
+void
+paxos_cancel_run(PaxosExecutorCall *e)
 {
 	MemoryContext caller = CurrentMemoryContext;
 
 	watch_errors();
 	paxos_writeset_check();
 
-	/* what workers read is noted by nobody */
-	if (paxos_is_serializable() && query->plannedstmt->parallelModeNeeded && paxos_extension_here())
-		PaxosRunWithoutWorkers(query);
-	depth++;
-	PG_TRY();
+	/* What workers read is noted by nobody.  A query that may be executed again has none; the version decides which field says so. */
+	if (paxos_is_serializable() && e->query->plannedstmt->parallelModeNeeded &&
+		paxos_extension_here())
 	{
-		previous_run(PAXOS_RUN_PASSED);
+		e->once = false;
+		e->query->already_executed = true;
 	}
-	PG_CATCH();
-	{
-		say_why(caller);
-		PG_RE_THROW();
-	}
-	PG_END_TRY();
-	depth--;
+	PAXOS_NESTED(depth, paxos_executor_pass(e), say_why(caller));
 }
 
-static void
-finish(QueryDesc *query)
+void
+paxos_cancel_finish(PaxosExecutorCall *e)
 {
 	MemoryContext caller = CurrentMemoryContext;
 
-	depth++;
-	PG_TRY();
-	{
-		previous_finish(query);
-	}
-	PG_CATCH();
-	{
-		say_why(caller);
-		PG_RE_THROW();
-	}
-	PG_END_TRY();
-	depth--;
+	PAXOS_NESTED(depth, paxos_executor_pass(e), say_why(caller));
 }
 
-static void
-utility(PlannedStmt *pstmt, const char *query_string, bool read_only_tree,
-		ProcessUtilityContext context, ParamListInfo params, QueryEnvironment *query_env,
-		DestReceiver *dest, QueryCompletion *qc)
+void
+paxos_cancel_utility(PaxosUtility *u)
 {
 	MemoryContext caller = CurrentMemoryContext;
 
 	watch_errors();
-	if (!IsA(pstmt->utilityStmt, TransactionStmt))
+	if (!IsA(u->pstmt->utilityStmt, TransactionStmt))
 		paxos_writeset_check();
-	depth++;
-	PG_TRY();
-	{
-		previous_utility(pstmt, query_string, read_only_tree, context, params, query_env, dest, qc);
-	}
-	PG_CATCH();
-	{
-		say_why(caller);
-		PG_RE_THROW();
-	}
-	PG_END_TRY();
-	depth--;
+	PAXOS_NESTED(depth, paxos_utility_pass(u), say_why(caller));
 }
 
 void
-paxos_cancel_install_hooks(void)
+paxos_cancel_install(void)
 {
 	RegisterXactCallback(at_transaction_end, NULL);
 	RegisterSubXactCallback(at_subtransaction, NULL);
 	CacheRegisterSyscacheCallback(PAXOS_WAKING_CACHE, at_invalidation, (Datum) 0);
-	previous_authentication = ClientAuthentication_hook;
-	ClientAuthentication_hook = authenticated;
-	previous_run = ExecutorRun_hook ? ExecutorRun_hook : standard_ExecutorRun;
-	ExecutorRun_hook = run;
-	previous_finish = ExecutorFinish_hook ? ExecutorFinish_hook : standard_ExecutorFinish;
-	ExecutorFinish_hook = finish;
-	previous_utility = ProcessUtility_hook ? ProcessUtility_hook : standard_ProcessUtility;
-	ProcessUtility_hook = utility;
 }

@@ -5,6 +5,14 @@
 #ifndef PAXOS_WRITESET_CANCEL_H
 #define PAXOS_WRITESET_CANCEL_H
 
-extern void paxos_cancel_install_hooks(void);
+#include "base/hook_call.h"
+
+extern void paxos_cancel_install(void);
+
+/* For hooks/chains.c. */
+extern PaxosExecutorHandler paxos_cancel_run;
+extern PaxosExecutorHandler paxos_cancel_finish;
+extern PaxosUtilityHandler paxos_cancel_utility;
+extern void paxos_cancel_note_client(void);
 
 #endif /* PAXOS_WRITESET_CANCEL_H */

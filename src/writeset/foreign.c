@@ -28,12 +28,10 @@
 #include "executor/executor.h"
 #include "miscadmin.h"
 #include "nodes/execnodes.h"
-#include "optimizer/plancat.h"
 #include "parser/parsetree.h"
 #include "storage/lmgr.h"
 #include "storage/lock.h"
 #include "storage/proc.h"
-#include "tcop/utility.h"
 #include "utils/lsyscache.h"
 #include "utils/rel.h"
 
@@ -41,11 +39,6 @@
 #include "base/stand_aside.h"
 #include "writeset/capture.h"
 #include "writeset/foreign.h"
-
-static get_relation_info_hook_type previous_relation_info = NULL;
-static ExecutorStart_hook_type previous_start = NULL;
-static ExecutorFinish_hook_type previous_finish = NULL;
-static ProcessUtility_hook_type previous_utility = NULL;
 
 static LocalTransactionId read_in = InvalidLocalTransactionId;
 
@@ -56,22 +49,20 @@ paxos_foreign_was_read(void)
 }
 
 /* Planning can be enough to open a connection. */
-static void
-relation_info(PlannerInfo *root, Oid relid, bool is_parent, RelOptInfo *rel)
+void
+paxos_foreign_note_planned(const RelOptInfo *rel)
 {
-	if (previous_relation_info != NULL)
-		previous_relation_info(root, relid, is_parent, rel);
 	if (OidIsValid(rel->serverid))
 		read_in = PaxosMyTransaction();
 }
 
-static void
-start(QueryDesc *query, int flags)
+void
+paxos_foreign_start(PaxosExecutorCall *e)
 {
-	const PlannedStmt *stmt = query->plannedstmt;
+	const PlannedStmt *stmt = e->query->plannedstmt;
 	ListCell *lc;
 
-	if ((flags & EXEC_FLAG_EXPLAIN_ONLY) == 0)
+	if ((e->flags & EXEC_FLAG_EXPLAIN_ONLY) == 0)
 	{
 		foreach (lc, stmt->resultRelations)
 		{
@@ -85,16 +76,16 @@ start(QueryDesc *query, int flags)
 				read_in = PaxosMyTransaction();
 		}
 	}
-	previous_start(query, flags);
+	paxos_executor_pass(e);
 }
 
-static void
-finish(QueryDesc *query)
+void
+paxos_foreign_finish(PaxosExecutorCall *e)
 {
 	ListCell *lc;
 
-	previous_finish(query);
-	foreach (lc, query->estate->es_tuple_routing_result_relations)
+	paxos_executor_pass(e);
+	foreach (lc, e->query->estate->es_tuple_routing_result_relations)
 	{
 		const ResultRelInfo *routed = lfirst(lc);
 
@@ -127,12 +118,10 @@ look_at(const RangeVar *rv, bool all_of_it)
 	}
 }
 
-static void
-utility(PlannedStmt *pstmt, const char *query_string, bool read_only_tree,
-		ProcessUtilityContext context, ParamListInfo params, QueryEnvironment *query_env,
-		DestReceiver *dest, QueryCompletion *qc)
+void
+paxos_foreign_utility(PaxosUtility *u)
 {
-	Node *parse = pstmt->utilityStmt;
+	Node *parse = u->pstmt->utilityStmt;
 	RangeVar *filled = NULL;
 	ListCell *lc;
 
@@ -147,20 +136,7 @@ utility(PlannedStmt *pstmt, const char *query_string, bool read_only_tree,
 	}
 	if (filled != NULL)
 		look_at(filled, false);
-	previous_utility(pstmt, query_string, read_only_tree, context, params, query_env, dest, qc);
+	paxos_utility_pass(u);
 	if (filled != NULL)
 		look_at(filled, false);
-}
-
-void
-paxos_foreign_install_hooks(void)
-{
-	previous_relation_info = get_relation_info_hook;
-	get_relation_info_hook = relation_info;
-	previous_start = ExecutorStart_hook ? ExecutorStart_hook : standard_ExecutorStart;
-	ExecutorStart_hook = start;
-	previous_finish = ExecutorFinish_hook ? ExecutorFinish_hook : standard_ExecutorFinish;
-	ExecutorFinish_hook = finish;
-	previous_utility = ProcessUtility_hook ? ProcessUtility_hook : standard_ProcessUtility;
-	ProcessUtility_hook = utility;
 }

@@ -40,7 +40,6 @@
 #include "miscadmin.h"
 #include "storage/lock.h"
 #include "tcop/pquery.h"
-#include "tcop/utility.h"
 #include "utils/backend_status.h"
 #include "utils/inval.h"
 #include "utils/portal.h"
@@ -53,8 +52,6 @@
 #include "session/wake.h"
 #include "writeset/commit.h"
 #include "writeset/idle.h"
-
-static ProcessUtility_hook_type previous_utility = NULL;
 
 static bool made_way = false;    /* and the client has not heard */
 static px_usec gave_back_at = 0; /* when a savepoint was last rolled back, with its locks */
@@ -150,23 +147,21 @@ paxos_idle_explains_error(void)
 }
 
 /* In a failed block there are only COMMIT, ROLLBACK and their kin. */
-static void
-utility(PlannedStmt *pstmt, const char *query_string, bool read_only_tree,
-		ProcessUtilityContext context, ParamListInfo params, QueryEnvironment *query_env,
-		DestReceiver *dest, QueryCompletion *qc)
+void
+paxos_idle_utility(PaxosUtility *u)
 {
-	bool unheard = made_way && IsA(pstmt->utilityStmt, TransactionStmt);
+	bool unheard = made_way && IsA(u->pstmt->utilityStmt, TransactionStmt);
 
 	made_way = false;
 	if (unheard)
 	{
-		TransactionStmtKind kind = ((TransactionStmt *) pstmt->utilityStmt)->kind;
+		TransactionStmtKind kind = ((TransactionStmt *) u->pstmt->utilityStmt)->kind;
 
 		if (kind == TRANS_STMT_ROLLBACK_TO)
 			paxos_doomed_raise();
 		unheard = kind != TRANS_STMT_ROLLBACK;
 	}
-	previous_utility(pstmt, query_string, read_only_tree, context, params, query_env, dest, qc);
+	paxos_utility_pass(u);
 
 	/* COMMIT has become a ROLLBACK */
 	if (unheard)
@@ -177,10 +172,8 @@ utility(PlannedStmt *pstmt, const char *query_string, bool read_only_tree,
 }
 
 void
-paxos_idle_install_hooks(void)
+paxos_idle_install(void)
 {
 	CacheRegisterSyscacheCallback(PAXOS_WAKING_CACHE, at_invalidation, (Datum) 0);
 	RegisterResourceReleaseCallback(at_release, NULL);
-	previous_utility = ProcessUtility_hook ? ProcessUtility_hook : standard_ProcessUtility;
-	ProcessUtility_hook = utility;
 }

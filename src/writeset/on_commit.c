@@ -18,18 +18,12 @@
 #include "commands/tablecmds.h"
 #include "executor/executor.h"
 #include "miscadmin.h"
-#include "optimizer/planner.h"
 #include "tcop/pquery.h"
-#include "tcop/utility.h"
 #include "utils/timeout.h"
 #include "utils/timestamp.h"
 
 #include "base/stand_aside.h"
 #include "writeset/on_commit.h"
-
-static planner_hook_type previous_planner = NULL;
-static ExecutorStart_hook_type previous_start = NULL;
-static ProcessUtility_hook_type previous_utility = NULL;
 
 static bool interrupted = false;
 
@@ -113,43 +107,31 @@ repeat_actions(void)
 	paxos_on_commit_run();
 }
 
-static PlannedStmt *
-plan(Query *query, const char *text, int options, ParamListInfo params)
+PlannedStmt *
+paxos_on_commit_plan(PaxosPlannerCall *p)
 {
 	if (interrupted)
 		repeat_actions();
-	return previous_planner(query, text, options, params);
+	return paxos_planner_pass(p);
 }
 
-static void
-start(QueryDesc *query, int eflags)
+void
+paxos_on_commit_start(PaxosExecutorCall *e)
 {
 	if (interrupted)
 		repeat_actions();
-	previous_start(query, eflags);
+	paxos_executor_pass(e);
 }
 
-static void
-utility(PlannedStmt *stmt, const char *text, bool read_only_tree, ProcessUtilityContext context,
-		ParamListInfo params, QueryEnvironment *env, DestReceiver *dest, QueryCompletion *qc)
+void
+paxos_on_commit_utility(PaxosUtility *u)
 {
 	/*
 	 * These read no index, and are the way out if a user's function keeps failing like an interruption.  A concurrent DROP
 	 * must also be the first to write in its transaction.
 	 */
-	if (interrupted && PlannedStmtRequiresSnapshot(stmt) && !IsA(stmt->utilityStmt, DropStmt) &&
-		!IsA(stmt->utilityStmt, DiscardStmt))
+	if (interrupted && PlannedStmtRequiresSnapshot(u->pstmt) &&
+		!IsA(u->pstmt->utilityStmt, DropStmt) && !IsA(u->pstmt->utilityStmt, DiscardStmt))
 		repeat_actions();
-	previous_utility(stmt, text, read_only_tree, context, params, env, dest, qc);
-}
-
-void
-paxos_on_commit_install_hooks(void)
-{
-	previous_planner = planner_hook ? planner_hook : standard_planner;
-	planner_hook = plan;
-	previous_start = ExecutorStart_hook ? ExecutorStart_hook : standard_ExecutorStart;
-	ExecutorStart_hook = start;
-	previous_utility = ProcessUtility_hook ? ProcessUtility_hook : standard_ProcessUtility;
-	ProcessUtility_hook = utility;
+	paxos_utility_pass(u);
 }

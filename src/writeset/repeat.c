@@ -89,15 +89,10 @@
 void (*paxos_retry_hook)(void) = NULL;
 bool paxos_retry_awaits_set = false;
 
-static ExecutorRun_hook_type previous_run = NULL;
-static ExecutorFinish_hook_type previous_finish = NULL;
-
 static const QueryDesc *replaced = NULL; /* has not run itself, for its attempts have */
 static bool trigger_query_open = false;  /* it still needs AfterTriggerEndQuery() */
 
-/* The attempt whose executor is starting, and the hooks that are set aside for it. */
-static const QueryDesc *starting = NULL;
-static ExecutorCheckPerms_hook_type permission_hooks = NULL;
+void (*paxos_repeat_start)(QueryDesc *query) = NULL;
 
 /* ------------------------------------------------------------------
  * Which statements
@@ -185,35 +180,6 @@ may_be_repeated(const QueryDesc *query)
  * ------------------------------------------------------------------
  */
 
-/* Skips the hooks for the attempt only.  Starting its executor can run users' functions, whose queries need them. */
-static bool
-skip_permission_hooks(PAXOS_PERMISSIONS_ARGUMENTS)
-{
-	if (PAXOS_PERMISSIONS_RANGE_TABLE != starting->plannedstmt->rtable)
-		return permission_hooks == NULL || permission_hooks(PAXOS_PERMISSIONS_PASSED);
-	ExecutorCheckPerms_hook = permission_hooks;
-	return true;
-}
-
-/* The permission hooks have seen the statement when it was started, and an auditor should log it once. */
-static void
-start(QueryDesc *query)
-{
-	starting = query;
-	permission_hooks = ExecutorCheckPerms_hook;
-	ExecutorCheckPerms_hook = skip_permission_hooks;
-	PG_TRY();
-	{
-		ExecutorStart(query, 0);
-	}
-	PG_FINALLY();
-	{
-		if (ExecutorCheckPerms_hook == skip_permission_hooks)
-			ExecutorCheckPerms_hook = permission_hooks;
-	}
-	PG_END_TRY();
-}
-
 static bool
 list_nodes(PlanState *node, void *list)
 {
@@ -275,7 +241,7 @@ execute(const QueryDesc *query, bool first)
 	PushActiveSnapshot(first ? query->snapshot : GetTransactionSnapshot());
 	q = CreateQueryDesc(plan, query->sourceText, GetActiveSnapshot(), InvalidSnapshot, query->dest,
 						query->params, query->queryEnv, query->instrument_options);
-	start(q);
+	paxos_repeat_start(q);
 	PaxosRunAll(ExecutorRun, q);
 	processed = q->estate->es_processed;
 	ExecutorFinish(q);
@@ -673,14 +639,15 @@ run_until_certified(QueryDesc *query)
  * ------------------------------------------------------------------
  */
 
-static void
-run(PAXOS_RUN_ARGUMENTS)
+void
+paxos_repeat_run(PaxosExecutorCall *e)
 {
+	QueryDesc *query = e->query;
 	bool done;
 
-	if (count != 0 || !ScanDirectionIsForward(direction) || !may_be_repeated(query))
+	if (e->count != 0 || !ScanDirectionIsForward(e->direction) || !may_be_repeated(query))
 	{
-		previous_run(PAXOS_RUN_PASSED);
+		paxos_executor_pass(e);
 		return;
 	}
 	if (query->totaltime)
@@ -693,21 +660,21 @@ run(PAXOS_RUN_ARGUMENTS)
 	if (done)
 		return;
 	replaced = NULL;
-	previous_run(PAXOS_RUN_PASSED);
+	paxos_executor_pass(e);
 }
 
 /* Of a statement that has not run itself: what its ExecutorStart has begun. */
-static void
-finish(QueryDesc *query)
+void
+paxos_repeat_finish(PaxosExecutorCall *e)
 {
-	if (query != replaced)
+	if (e->query != replaced)
 	{
-		previous_finish(query);
+		paxos_executor_pass(e);
 		return;
 	}
 	replaced = NULL;
-	end_trigger_query(query);
-	query->estate->es_finished = true;
+	end_trigger_query(e->query);
+	e->query->estate->es_finished = true;
 }
 
 static void
@@ -721,11 +688,7 @@ at_transaction_end(XactEvent event, void *arg)
 }
 
 void
-paxos_repeat_install_hooks(void)
+paxos_repeat_install(void)
 {
 	RegisterXactCallback(at_transaction_end, NULL);
-	previous_run = ExecutorRun_hook ? ExecutorRun_hook : standard_ExecutorRun;
-	ExecutorRun_hook = run;
-	previous_finish = ExecutorFinish_hook ? ExecutorFinish_hook : standard_ExecutorFinish;
-	ExecutorFinish_hook = finish;
 }

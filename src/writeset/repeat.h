@@ -5,6 +5,8 @@
 #ifndef PAXOS_WRITESET_REPEAT_H
 #define PAXOS_WRITESET_REPEAT_H
 
+#include "base/hook_call.h"
+
 /* Called when an attempt has been rolled back and the statement will run again. */
 extern void (*paxos_retry_hook)(void);
 
@@ -14,6 +16,11 @@ extern void (*paxos_retry_hook)(void);
  */
 extern bool paxos_retry_awaits_set;
 
-extern void paxos_repeat_install_hooks(void);
+extern void paxos_repeat_install(void);
+extern PaxosExecutorHandler paxos_repeat_run;
+extern PaxosExecutorHandler paxos_repeat_finish;
+
+/* ExecutorStart() without the permission hooks: they have seen the statement, and an auditor should log it once. */
+extern void (*paxos_repeat_start)(QueryDesc *query);
 
 #endif /* PAXOS_WRITESET_REPEAT_H */

@@ -58,8 +58,6 @@ typedef enum Request
 	NEW_PLAN
 } Request;
 
-static ExecutorRun_hook_type previous_run = NULL;
-
 static Request request = NO_RESTART;
 static PlannedStmt *given_plan = NULL;
 static px_slot awaited_slot = 0;
@@ -425,7 +423,7 @@ start_over(QueryDesc *query, px_usec deadline)
 }
 
 static void
-run_again(PAXOS_RUN_ARGUMENTS)
+run_again(const PaxosExecutorCall *e)
 {
 	px_usec deadline = paxos_statement_timeout_ms == 0
 						   ? 0
@@ -436,8 +434,8 @@ run_again(PAXOS_RUN_ARGUMENTS)
 	{
 		while (request != NO_RESTART)
 		{
-			start_over(query, deadline);
-			previous_run(PAXOS_RUN_PASSED);
+			start_over(e->query, deadline);
+			paxos_executor_pass(e);
 			PopActiveSnapshot();
 		}
 	}
@@ -449,18 +447,11 @@ run_again(PAXOS_RUN_ARGUMENTS)
 	PG_END_TRY();
 }
 
-static void
-run(PAXOS_RUN_ARGUMENTS)
+void
+paxos_restart_run(PaxosExecutorCall *e)
 {
 	request = NO_RESTART;
-	previous_run(PAXOS_RUN_PASSED);
+	paxos_executor_pass(e);
 	if (unlikely(request != NO_RESTART))
-		run_again(PAXOS_RUN_PASSED);
-}
-
-void
-paxos_restart_install_hooks(void)
-{
-	previous_run = ExecutorRun_hook ? ExecutorRun_hook : standard_ExecutorRun;
-	ExecutorRun_hook = run;
+		run_again(e);
 }

@@ -7,6 +7,7 @@
 
 #include "executor/execdesc.h"
 
+#include "base/hook_call.h"
 #include "core/px_base.h"
 
 /*
@@ -34,10 +35,9 @@ extern bool paxos_restarting(void);
 /* Releases the locks that parsing and planning the statement have taken on these relations. */
 extern void paxos_release_statement_locks(List *relids);
 
-/* Must come after paxos_alone_install_hooks(), so that a new run is not taken for a nested one. */
-extern void paxos_restart_install_hooks(void);
-
 /* Does the transaction have a portal beside that of the running statement? */
 extern bool paxos_has_open_cursor(void);
+
+extern PaxosExecutorHandler paxos_restart_run;
 
 #endif /* PAXOS_WRITESET_RESTART_H */

@@ -1,0 +1,419 @@
+/*
+ * chains.c
+ *	  The one place that sets PostgreSQL's hooks, and the order in which the features see each call.
+ *
+ * A handler of the planner, the executor or utility statements wraps all that follow it in its table
+ * (base/hook_call.h).  The last one calls the libraries that were loaded earlier, or PostgreSQL.  Libraries that
+ * are loaded later wrap the whole table.  The handlers of the other hooks are called in turn.
+ *
+ * Every process has the same hooks.  A handler that is needed only at times, or in one kind of worker, tests a
+ * flag of its own.
+ *
+ * State: the hooks that were there before.
+ */
+#include "postgres.h"
+
+#include "executor/executor.h"
+#include "fmgr.h"
+#include "libpq/auth.h"
+#include "miscadmin.h"
+#include "optimizer/plancat.h"
+#include "optimizer/planner.h"
+#include "parser/analyze.h"
+#include "storage/ipc.h"
+
+#include "acceptor/journal_drop.h"
+#include "apply/derived_key.h"
+#include "apply/index_build.h"
+#include "base/clusters.h"
+#include "base/compat.h"
+#include "base/hook_call.h"
+#include "ddl/check_connection.h"
+#include "ddl/explicit_operators.h"
+#include "ddl/index_builder.h"
+#include "ddl/subject.h"
+#include "hooks/call_rewrite.h"
+#include "hooks/chains.h"
+#include "hooks/database_defaults.h"
+#include "hooks/dependents.h"
+#include "hooks/fixed_statement.h"
+#include "hooks/guard.h"
+#include "hooks/index_function.h"
+#include "hooks/inlining.h"
+#include "hooks/logical_target.h"
+#include "hooks/own_access.h"
+#include "hooks/own_reads.h"
+#include "hooks/own_tables.h"
+#include "hooks/owner_rows.h"
+#include "hooks/query.h"
+#include "hooks/read_consistency.h"
+#include "hooks/read_only_report.h"
+#include "hooks/reindex.h"
+#include "hooks/reserve.h"
+#include "hooks/sequence_calls.h"
+#include "hooks/unplanned_calls.h"
+#include "hooks/user_code.h"
+#include "keeper/cascade.h"
+#include "keyed/plan.h"
+#include "session/deadlock.h"
+#include "session/owner_code.h"
+#include "writeset/alone.h"
+#include "writeset/calls.h"
+#include "writeset/cancel.h"
+#include "writeset/foreign.h"
+#include "writeset/idle.h"
+#include "writeset/on_commit.h"
+#include "writeset/repeat.h"
+#include "writeset/restart.h"
+
+static struct
+{
+	post_parse_analyze_hook_type analyze;
+	planner_hook_type plan;
+	get_relation_info_hook_type relation_info;
+	ExecutorStart_hook_type start;
+	ExecutorRun_hook_type run;
+	ExecutorFinish_hook_type finish;
+	ExecutorCheckPerms_hook_type check_permissions;
+	ProcessUtility_hook_type utility;
+	object_access_hook_type object_access;
+	needs_fmgr_hook_type needs_call;
+	fmgr_hook_type on_call;
+	ClientAuthentication_hook_type authenticated;
+	emit_log_hook_type emit_log;
+	shmem_request_hook_type shmem_request;
+	shmem_startup_hook_type shmem_startup;
+} previous;
+
+/* Handlers use the cluster's shared memory, and read the settings. */
+static void
+before_handlers(void)
+{
+	if (paxos_n_clusters > 1)
+		paxos_cluster_choose();
+	paxos_database_defaults_update();
+}
+
+/* ---- parser and planner ---- */
+
+static void
+analyze(ParseState *state, Query *query, JumbleState *jumble)
+{
+	before_handlers();
+	paxos_owner_code_note();
+	if (previous.analyze != NULL)
+		previous.analyze(state, query, jumble);
+	paxos_query_analyze(state, query);
+	paxos_index_function_analyze(state, query);
+	paxos_own_access_analyze(state, query);
+}
+
+static PlannedStmt *
+plan_behind(PaxosPlannerCall *p)
+{
+	return previous.plan(p->query, p->text, p->options, p->params);
+}
+
+static PaxosPlannerHandler *const plan_chain[] = {
+	paxos_cascade_plan,      /* first in each chain: all the rest runs for another role */
+	paxos_call_rewrite_plan, /* before those that look at what a statement calls and compares */
+	paxos_keyed_plan,        paxos_alone_plan, paxos_calls_plan, paxos_on_commit_plan, plan_behind,
+};
+
+static PlannedStmt *
+plan(Query *query, const char *text, int options, ParamListInfo params)
+{
+	paxos_database_defaults_update();
+	return paxos_planner_pass(&(PaxosPlannerCall){plan_chain, query, text, options, params});
+}
+
+static void
+relation_info(PlannerInfo *root, Oid relid, bool is_parent, RelOptInfo *rel)
+{
+	if (previous.relation_info != NULL)
+		previous.relation_info(root, relid, is_parent, rel);
+	paxos_foreign_note_planned(rel);
+	paxos_owner_rows_hide(root, relid, rel);
+}
+
+/* ---- executor ---- */
+
+static void
+start_behind(PaxosExecutorCall *e)
+{
+	previous.start(e->query, e->flags);
+}
+
+static PaxosExecutorHandler *const start_chain[] = {
+	paxos_cascade_start,
+	paxos_owner_code_start,
+	paxos_own_access_start,
+	paxos_keyed_choose_plan, /* the rest sees the plan that is executed */
+	paxos_index_function_start,
+	paxos_query_start,
+	paxos_read_start, /* waits for the log, so it follows those that reject a statement */
+	paxos_on_commit_start,
+	paxos_foreign_start,
+	paxos_fixed_statement_start,
+	paxos_sequence_calls_start,
+	start_behind,
+};
+
+static void
+start(QueryDesc *query, int flags)
+{
+	before_handlers();
+	paxos_executor_pass(&(PaxosExecutorCall){start_chain, query, .flags = flags});
+}
+
+static void
+run_behind(PaxosExecutorCall *e)
+{
+	PaxosRunWith(previous.run, e);
+}
+
+static PaxosExecutorHandler *const run_chain[] = {
+	paxos_cascade_run, paxos_restart_run, /* before the next, which would take a new run for a nested one */
+	paxos_alone_run,   paxos_read_within, paxos_cancel_run,
+	paxos_repeat_run, /* may run other queries in its place, which pass the whole chain */
+	run_behind,
+};
+
+static void
+run(PAXOS_RUN_ARGUMENTS)
+{
+	paxos_executor_pass(&(PaxosExecutorCall){run_chain, PAXOS_RUN_PASSED});
+}
+
+static void
+finish_behind(PaxosExecutorCall *e)
+{
+	previous.finish(e->query);
+}
+
+static PaxosExecutorHandler *const finish_chain[] = {
+	paxos_cascade_finish, paxos_alone_finish,  paxos_read_within,
+	paxos_cancel_finish,  paxos_repeat_finish, /* the rest does not see a query that has not run */
+	paxos_foreign_finish, finish_behind,
+};
+
+static void
+finish(QueryDesc *query)
+{
+	paxos_executor_pass(&(PaxosExecutorCall){finish_chain, query});
+}
+
+static bool
+check_permissions(PAXOS_PERMISSIONS_ARGUMENTS)
+{
+	if (!paxos_own_reads_permitted(permissions, report))
+		return false;
+	paxos_own_check_inserts(permissions);
+	return previous.check_permissions == NULL ||
+		   previous.check_permissions(PAXOS_PERMISSIONS_PASSED);
+}
+
+static const QueryDesc *unaudited = NULL;
+static ExecutorCheckPerms_hook_type skipped = NULL;
+
+/* Starting the executor can run users' functions, whose queries need the hooks. */
+static bool
+skip_permission_hooks(PAXOS_PERMISSIONS_ARGUMENTS)
+{
+	if (PAXOS_PERMISSIONS_RANGE_TABLE != unaudited->plannedstmt->rtable)
+		return skipped(PAXOS_PERMISSIONS_PASSED);
+	ExecutorCheckPerms_hook = skipped;
+	return true;
+}
+
+/* A flag would not do: the hooks of libraries that were loaded later must be skipped, too. */
+static void
+start_unaudited(QueryDesc *query)
+{
+	unaudited = query;
+	skipped = ExecutorCheckPerms_hook;
+	ExecutorCheckPerms_hook = skip_permission_hooks;
+	PG_TRY();
+	{
+		ExecutorStart(query, 0);
+	}
+	PG_FINALLY();
+	{
+		if (ExecutorCheckPerms_hook == skip_permission_hooks)
+			ExecutorCheckPerms_hook = skipped;
+	}
+	PG_END_TRY();
+}
+
+/* ---- utility statements ---- */
+
+/*
+ * With the extended query protocol, CALL and DO belong to a cached plan, which the portal releases if the procedure
+ * executes ROLLBACK.  Handlers look at a statement during or after its execution, so they get a copy in the
+ * portal's own memory.
+ */
+static void
+copy_procedure_call(PaxosUtility *u)
+{
+	if (u->read_only_tree && u->context == PROCESS_UTILITY_TOPLEVEL &&
+		(IsA(u->pstmt->utilityStmt, CallStmt) || IsA(u->pstmt->utilityStmt, DoStmt)))
+		(void) paxos_utility_copy(u);
+	paxos_utility_pass(u);
+}
+
+static void
+utility_behind(PaxosUtility *u)
+{
+	previous.utility(u->pstmt, u->query_string, u->read_only_tree, u->context, u->params,
+					 u->query_env, u->dest, u->qc);
+}
+
+static PaxosUtilityHandler *const utility_chain[] = {
+	copy_procedure_call,
+	paxos_read_only_utility,
+	paxos_owner_code_utility,
+	paxos_unplanned_calls_utility,
+	paxos_alone_utility,
+	paxos_index_function_utility,
+	paxos_guard_utility, /* the rest sees only what this node executes or tries */
+	paxos_read_utility,
+	paxos_idle_utility,
+	paxos_cancel_utility,
+	paxos_on_commit_utility,
+	paxos_foreign_utility,
+	paxos_fixed_statement_utility,
+	paxos_sequence_calls_utility, /* last, because it can execute a COPY itself */
+	utility_behind,
+};
+
+static void
+utility(PlannedStmt *pstmt, const char *query_string, bool read_only_tree,
+		ProcessUtilityContext context, ParamListInfo params, QueryEnvironment *query_env,
+		DestReceiver *dest, QueryCompletion *qc)
+{
+	before_handlers();
+	paxos_utility_pass(&(PaxosUtility){utility_chain, pstmt, query_string, read_only_tree, context,
+									   params, query_env, dest, qc});
+}
+
+/* ---- objects and functions ---- */
+
+/* These see every access, which includes each function that a query calls. */
+static PaxosAccessHandler *const access_chain[] = {
+	paxos_sequence_calls_access,  paxos_dependents_access,     paxos_own_tables_access,
+	paxos_unplanned_calls_access, paxos_logical_target_access, paxos_owner_code_access,
+};
+
+/* Then these, if an object is created, altered or dropped. */
+static PaxosAccessHandler *const change_chain[] = {
+	paxos_own_access_check_trigger, paxos_explicit_operators_access,
+	paxos_journal_drop_access,      paxos_cascade_access,
+	paxos_subject_access,           paxos_reindex_access,
+	paxos_index_builder_access, /* from here on, a handler can make the new object visible */
+	paxos_index_build_access,       paxos_derived_key_access,
+};
+
+static void
+object_access(ObjectAccessType access, Oid class_id, Oid object_id, int sub_id, void *arg)
+{
+	if (previous.object_access != NULL)
+		previous.object_access(access, class_id, object_id, sub_id, arg);
+	for (size_t i = 0; i < lengthof(access_chain); i++)
+		access_chain[i](access, class_id, object_id, sub_id, arg);
+	if (access != OAT_POST_CREATE && access != OAT_POST_ALTER && access != OAT_DROP)
+		return;
+	for (size_t i = 0; i < lengthof(change_chain); i++)
+		change_chain[i](access, class_id, object_id, sub_id, arg);
+}
+
+/* The first must see every question, because it forgets which call has been announced. */
+static bool
+needs_call(Oid function)
+{
+	return paxos_inlining_needs_hook(function) ||
+		   (previous.needs_call != NULL && previous.needs_call(function)) ||
+		   paxos_cascade_needs_hook(function);
+}
+
+static void
+on_call(FmgrHookEventType event, FmgrInfo *function, Datum *arg)
+{
+	if (paxos_cascade_active)
+		paxos_cascade_on_call(event, function);
+	if (previous.on_call != NULL)
+		previous.on_call(event, function, arg);
+	paxos_user_code_on_call(event, function);
+
+	/* Last, because no other event follows an error in this one. */
+	if (paxos_cascade_active && event == FHET_START)
+		paxos_cascade_enter_call();
+}
+
+/* ---- the process ---- */
+
+static void
+authenticated(Port *port, int status)
+{
+	if (previous.authenticated != NULL)
+		previous.authenticated(port, status);
+	paxos_cancel_note_client();
+	if (status == STATUS_OK)
+		paxos_reserve_admit(port);
+}
+
+static void
+emit_log(ErrorData *error)
+{
+	paxos_deadlock_add_detail(error);
+	if (paxos_check_connection_ends(error))
+		error->output_to_server = false;
+	else if (previous.emit_log != NULL)
+		previous.emit_log(error);
+}
+
+static void (*request_own_shmem)(void) = NULL;
+static void (*lay_out_own_shmem)(void) = NULL;
+
+static void
+shmem_request(void)
+{
+	if (previous.shmem_request != NULL)
+		previous.shmem_request();
+	request_own_shmem();
+}
+
+static void
+shmem_startup(void)
+{
+	if (previous.shmem_startup != NULL)
+		previous.shmem_startup();
+	lay_out_own_shmem();
+}
+
+/* Our function for a hook has the name of its field in 'previous'. */
+#define SET_HOOK(hook, ours, standard) \
+	(previous.ours = (hook) ? (hook) : (standard), (hook) = (ours))
+
+void
+paxos_chains_install(void (*request)(void), void (*startup)(void))
+{
+	request_own_shmem = request;
+	lay_out_own_shmem = startup;
+	paxos_repeat_start = start_unaudited;
+
+	SET_HOOK(post_parse_analyze_hook, analyze, NULL);
+	SET_HOOK(planner_hook, plan, standard_planner);
+	SET_HOOK(get_relation_info_hook, relation_info, NULL);
+	SET_HOOK(ExecutorStart_hook, start, standard_ExecutorStart);
+	SET_HOOK(ExecutorRun_hook, run, standard_ExecutorRun);
+	SET_HOOK(ExecutorFinish_hook, finish, standard_ExecutorFinish);
+	SET_HOOK(ExecutorCheckPerms_hook, check_permissions, NULL);
+	SET_HOOK(ProcessUtility_hook, utility, standard_ProcessUtility);
+	SET_HOOK(object_access_hook, object_access, NULL);
+	SET_HOOK(needs_fmgr_hook, needs_call, NULL);
+	SET_HOOK(fmgr_hook, on_call, NULL);
+	SET_HOOK(ClientAuthentication_hook, authenticated, NULL);
+	SET_HOOK(emit_log_hook, emit_log, NULL);
+	SET_HOOK(shmem_request_hook, shmem_request, NULL);
+	SET_HOOK(shmem_startup_hook, shmem_startup, NULL);
+}
