@@ -329,9 +329,9 @@ define_settings(void)
 		NULL);
 	DefineCustomEnumVariable(
 		"paxos.compression",
-		"Compression method for large commands, on the network and in the log.",
-		"Takes effect only if every member has version 1.1 or later.", &paxos_compression,
-		PAXOS_COMPRESSION_LZ4, compression_options, PGC_USERSET, 0, NULL, NULL, NULL);
+		"Compression method for large commands, on the network and in the log.", NULL,
+		&paxos_compression, PAXOS_COMPRESSION_LZ4, compression_options, PGC_USERSET, 0, NULL, NULL,
+		NULL);
 	DefineCustomEnumVariable(
 		"paxos.read_consistency", "Consistency level of reads from consensus tables.",
 		"\"local\": what this node has applied; \"session\": at least what paxos.session_token says; "

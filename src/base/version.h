@@ -56,7 +56,7 @@ extern bool paxos_version_reached(int version);
 /* Values that are given at the slot (command/position.h). */
 #define PAXOS_VERSION_POSITION 3
 
-/* paxos.keeper, paxos.session and paxos.lock; a member's script may still lack them. */
+/* paxos.keeper, paxos.session and paxos.lock. */
 #define PAXOS_VERSION_SESSIONS 3
 
 /* Large commands are compressed (command/compress.c). */

@@ -2,7 +2,7 @@
  * command.c
  *	  Encoding of commands: what travels in origin batches (protocol.md § 5).
  *
- * Layout, format version 1 (numbers and str: command/bytes.c):
+ * Layout (numbers and str: command/bytes.c).  Formats before 4 are only read.
  *
  *	command:	u8 version | u8 kind | u8 flags (HEADER_...)
  *				| [16 bytes request id | u64 retention_us] | since format 4 [i64 lease] | body
@@ -151,13 +151,11 @@ paxos_command_text_bytes(const char *text)
 }
 
 static void
-put_text(StringInfo buf, int version, const char *text, const char *before)
+put_text(StringInfo buf, const char *text, const char *before)
 {
 	int n;
 
-	if (version < VERSION_COMPACT)
-		paxos_put_string(buf, text);
-	else if (before != NULL && strcmp(before, text) == 0)
+	if (before != NULL && strcmp(before, text) == 0)
 		paxos_put_uint(buf, TEXT_BEFORE, 4);
 	else if ((n = bytes_in_text(text)) >= 0)
 	{
@@ -171,7 +169,7 @@ put_text(StringInfo buf, int version, const char *text, const char *before)
 }
 
 static void
-put_columns(StringInfo buf, int version, int n, const PaxosColumn *columns, const Before *before)
+put_columns(StringInfo buf, int n, const PaxosColumn *columns, const Before *before)
 {
 	Assert(n >= 0 && n <= MAX_CONDITIONS);
 	paxos_put_uint(buf, n, 2);
@@ -182,7 +180,7 @@ put_columns(StringInfo buf, int version, int n, const PaxosColumn *columns, cons
 		if (columns[i].isnull)
 			paxos_put_uint(buf, TEXT_NONE, 4);
 		else
-			put_text(buf, version, columns[i].text, text_before(before, columns[i].attnum));
+			put_text(buf, columns[i].text, text_before(before, columns[i].attnum));
 	}
 }
 
@@ -299,15 +297,14 @@ get_columns(PaxosReader *r, int *n, uint8 min_op, uint8 max_op, const Before *be
  */
 
 static void
-put_keyed(StringInfo buf, int version, const PaxosKeyedOp *op)
+put_keyed(StringInfo buf, const PaxosKeyedOp *op)
 {
 	Before key = {op->n_key, op->key, NULL};
 	Before row = {op->n_row, op->row, &key};
-	bool is_signed = op->role != 0 && version >= PAXOS_VERSION_1_2;
+	bool is_signed = op->role != 0;
 
 	paxos_put_uint(buf, (uint64) op->table_id, 8);
-	if (version >= PAXOS_VERSION_DEFINITIONS)
-		paxos_put_uint(buf, op->definition, 4);
+	paxos_put_uint(buf, op->definition, 4);
 	paxos_put_uint(
 		buf, op->verb | (op->as_record ? KEYED_AS_RECORD : 0) | (is_signed ? KEYED_SIGNED : 0), 1);
 	if (is_signed)
@@ -315,21 +312,21 @@ put_keyed(StringInfo buf, int version, const PaxosKeyedOp *op)
 		paxos_put_uint(buf, (uint64) op->role, 8);
 		paxos_put_uint(buf, (uint64) op->acts_for, 8);
 	}
-	put_columns(buf, version, op->n_key, op->key, NULL);
-	put_columns(buf, version, op->n_row, op->row, &key);
-	put_columns(buf, version, op->n_sets, op->sets, &row);
-	if (version >= VERSION_KNOWN && op->known != NULL)
-		put_columns(buf, version, op->n_known, op->known, NULL);
+	put_columns(buf, op->n_key, op->key, NULL);
+	put_columns(buf, op->n_row, op->row, &key);
+	put_columns(buf, op->n_sets, op->sets, &row);
+	if (op->known != NULL)
+		put_columns(buf, op->n_known, op->known, NULL);
 	else
-		put_columns(buf, version, op->n_conditions, op->conditions, NULL);
+		put_columns(buf, op->n_conditions, op->conditions, NULL);
 }
 
 static void
-put_keyed_list(StringInfo buf, int version, const PaxosKeyedList *list)
+put_keyed_list(StringInfo buf, const PaxosKeyedList *list)
 {
 	paxos_put_uint(buf, list->n, 4);
 	for (int i = 0; i < list->n; i++)
-		put_keyed(buf, version, &list->ops[i]);
+		put_keyed(buf, &list->ops[i]);
 }
 
 /* In the byte that says whether PaxosDdlOp.altered follows. */
@@ -337,27 +334,24 @@ put_keyed_list(StringInfo buf, int version, const PaxosKeyedList *list)
 #define DDL_SAYS_UNSEEN 0x40
 
 static void
-put_ddl(StringInfo buf, int version, const PaxosDdlOp *op)
+put_ddl(StringInfo buf, const PaxosDdlOp *op)
 {
 	Assert(op->n_tables >= 0 && op->n_tables <= PG_UINT16_MAX);
 	paxos_put_uint(buf, op->kind, 1);
-	if (version >= PAXOS_VERSION_DEFINITIONS)
-		paxos_put_uint(buf, op->flags, 1);
+	paxos_put_uint(buf, op->flags, 1);
 	paxos_put_string(buf, op->sql);
 	paxos_put_string(buf, op->schema);
 	paxos_put_string(buf, op->owner);
 	paxos_put_uint(buf, op->n_tables, 2);
 	for (int i = 0; i < op->n_tables; i++)
 		paxos_put_uint(buf, (uint64) op->table_ids[i], 8);
-	if (version < PAXOS_VERSION_DEFINITIONS)
-		return;
 	paxos_put_uint(buf,
 				   (op->altered != NULL) | (op->roles != 0 ? DDL_SAYS_ROLES : 0) |
-					   (op->unseen != 0 && version >= PAXOS_VERSION_1_2 ? DDL_SAYS_UNSEEN : 0),
+					   (op->unseen != 0 ? DDL_SAYS_UNSEEN : 0),
 				   1);
 	if (op->roles != 0)
 		paxos_put_uint(buf, op->roles, 8);
-	if (op->unseen != 0 && version >= PAXOS_VERSION_1_2)
+	if (op->unseen != 0)
 		paxos_put_uint(buf, (uint64) op->unseen, 8);
 	for (int i = 0; op->altered != NULL && i < op->n_tables; i++)
 		paxos_put_uint(buf, (uint64) op->altered[i], 8);
@@ -378,71 +372,65 @@ put_ddl(StringInfo buf, int version, const PaxosDdlOp *op)
 }
 
 static void
-put_tables(StringInfo buf, int version, const PaxosWriteSet *op)
+put_tables(StringInfo buf, const PaxosWriteSet *op)
 {
-	/* what an older member does without */
-	uint16 left_out = version < PAXOS_VERSION_STEPS ? PAXOS_TABLE_NEW_ROWS : 0;
-
 	paxos_put_uint(buf, op->n_tables, 2);
 	for (int i = 0; i < op->n_tables; i++)
 	{
 		paxos_put_uint(buf, (uint64) op->tables[i].table_id, 8);
-		paxos_put_uint(buf, op->tables[i].hold & ~left_out, 2);
+		paxos_put_uint(buf, op->tables[i].hold, 2);
 	}
 }
 
 static void
-put_rows(StringInfo buf, int version, const PaxosWriteSet *op)
+put_rows(StringInfo buf, const PaxosWriteSet *op)
 {
 	paxos_put_uint(buf, op->n_rows, 4);
 	for (int i = 0; i < op->n_rows; i++)
 	{
 		const PaxosSetRow *row = &op->rows[i];
 		Before key = {row->n_key, row->key, NULL};
-		PaxosRowFate fate = version >= PAXOS_VERSION_1_2 ? row->fate : PAXOS_FATE_SAME_KEY;
 
 		paxos_put_uint(buf, row->table, 2);
-		paxos_put_uint(buf, row->what | fate << ROW_FATE_SHIFT, 1);
-		put_columns(buf, version, row->n_key, row->key, NULL);
-		put_columns(buf, version, row->n_row, row->row, &key);
-		if (fate == PAXOS_FATE_NEW_KEY)
-			put_columns(buf, version, row->n_key, row->new_key, &key);
+		paxos_put_uint(buf, row->what | row->fate << ROW_FATE_SHIFT, 1);
+		put_columns(buf, row->n_key, row->key, NULL);
+		put_columns(buf, row->n_row, row->row, &key);
+		if (row->fate == PAXOS_FATE_NEW_KEY)
+			put_columns(buf, row->n_key, row->new_key, &key);
 	}
 }
 
 static void
-put_step(StringInfo buf, int version, const PaxosSetStep *step)
+put_step(StringInfo buf, const PaxosSetStep *step)
 {
 	if (step->defines)
 	{
 		paxos_put_uint(buf, STEP_DDL, 1);
-		put_ddl(buf, version, &step->ddl);
+		put_ddl(buf, &step->ddl);
 		return;
 	}
 	paxos_put_uint(buf, step->rows.first_part > 0 ? STEP_PARTS : STEP_ROWS, 1);
-	put_tables(buf, version, &step->rows);
+	put_tables(buf, &step->rows);
 	if (step->rows.first_part > 0)
 	{
 		paxos_put_uint(buf, step->rows.first_part, 4);
 		paxos_put_uint(buf, step->rows.n_parts, 4);
 	}
 	else
-		put_rows(buf, version, &step->rows);
+		put_rows(buf, &step->rows);
 }
 
 static void
-put_set(StringInfo buf, int version, const PaxosWriteSet *op)
+put_set(StringInfo buf, const PaxosWriteSet *op)
 {
 	paxos_put_uint(buf, op->base, 8);
 	paxos_put_uint(buf, op->snapshot, 8);
 	paxos_put_uint(buf, op->parts_of, 8);
 	paxos_put_uint(buf, op->n_parts, 4);
-	put_tables(buf, version, op);
+	put_tables(buf, op);
 	for (int i = 0; i < PAXOS_HOLDS; i++)
 		put_keys(buf, op->n_keys[i], op->keys[i]);
-	put_rows(buf, version, op);
-	if (version < PAXOS_VERSION_STEPS)
-		return;
+	put_rows(buf, op);
 	if (op->n_parts > 0)
 	{
 		paxos_put_uint(buf, op->first_part, 4);
@@ -453,7 +441,7 @@ put_set(StringInfo buf, int version, const PaxosWriteSet *op)
 	}
 	paxos_put_uint(buf, op->n_steps, 2);
 	for (int i = 0; i < op->n_steps; i++)
-		put_step(buf, version, &op->steps[i]);
+		put_step(buf, &op->steps[i]);
 	paxos_put_uint(buf, op->n_notifications, 4);
 	for (int i = 0; i < op->n_notifications; i++)
 	{
@@ -484,12 +472,11 @@ char *
 paxos_command_encode(const PaxosCommand *command, Size *len)
 {
 	StringInfoData buf;
-	int version = paxos_version_in_use();
-	bool has_lease = command->lease != 0 && version >= PAXOS_VERSION_1_2;
+	bool has_lease = command->lease != 0;
 	bool is_fragment = command->kind == PAXOS_COMMAND_PART && command->u.part.fragment != NULL;
 
 	initStringInfo(&buf);
-	paxos_put_uint(&buf, version, 1);
+	paxos_put_uint(&buf, paxos_version_in_use(), 1);
 	paxos_put_uint(&buf, command->kind, 1);
 	paxos_put_uint(&buf,
 				   (command->has_request_id ? HEADER_REQUEST_ID : 0) |
@@ -506,24 +493,24 @@ paxos_command_encode(const PaxosCommand *command, Size *len)
 	switch (command->kind)
 	{
 		case PAXOS_COMMAND_KEYED:
-			put_keyed(&buf, version, &command->u.keyed);
+			put_keyed(&buf, &command->u.keyed);
 			break;
 		case PAXOS_COMMAND_LIST:
-			put_keyed_list(&buf, version, &command->u.list);
+			put_keyed_list(&buf, &command->u.list);
 			break;
 		case PAXOS_COMMAND_TXN:
-			put_keyed_list(&buf, version, &command->u.txn.guards);
-			put_keyed_list(&buf, version, &command->u.txn.then_ops);
-			put_keyed_list(&buf, version, &command->u.txn.else_ops);
+			put_keyed_list(&buf, &command->u.txn.guards);
+			put_keyed_list(&buf, &command->u.txn.then_ops);
+			put_keyed_list(&buf, &command->u.txn.else_ops);
 			break;
 		case PAXOS_COMMAND_DDL:
-			put_ddl(&buf, version, &command->u.ddl);
+			put_ddl(&buf, &command->u.ddl);
 			break;
 		case PAXOS_COMMAND_VERIFY:
 			put_verify(&buf, &command->u.verify);
 			break;
 		case PAXOS_COMMAND_SET:
-			put_set(&buf, version, &command->u.set);
+			put_set(&buf, &command->u.set);
 			break;
 		case PAXOS_COMMAND_PART:
 			paxos_put_uint(&buf, command->u.part.set, 8);
@@ -536,7 +523,7 @@ paxos_command_encode(const PaxosCommand *command, Size *len)
 									   (int) command->u.part.fragment_len);
 			}
 			else
-				put_set(&buf, version, &command->u.part.body);
+				put_set(&buf, &command->u.part.body);
 			break;
 	}
 	*len = buf.len;
@@ -1031,7 +1018,7 @@ paxos_command_decode(const char *bytes, Size len, PaxosCommand *command)
 			break;
 		case PAXOS_COMMAND_SET:
 			if (version < PAXOS_VERSION_SETS)
-				return false; /* as a build says that knows none */
+				return false;
 			command->kind = PAXOS_COMMAND_SET;
 			get_set(&r, &command->u.set, 0);
 			if (is_empty_set(&command->u.set, version))

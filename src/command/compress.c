@@ -9,7 +9,7 @@
  *	packed:	u8 version | u8 PACKED in the place of the kind | u32 bytes of the command
  *			| the command as it was, as a block of LZ4
  *
- * It is of version 3, so no member of 1.0 meets one.  What is packed is no packed command itself.  A
+ * Its version is always 3.  What is packed is no packed command itself.  A
  * limit on a command's size counts its bytes before they are packed: whoever applies it has to hold
  * those.
  *

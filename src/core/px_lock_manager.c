@@ -128,12 +128,6 @@ px_locks_init(void *memory, uint32_t capacity, px_node self, uint64_t instance, 
 }
 
 px_node
-px_locks_self(const px_locks *l)
-{
-	return l->self;
-}
-
-px_node
 px_locks_manager(const px_locks *l)
 {
 	return l->member ? l->epoch.manager : 0;

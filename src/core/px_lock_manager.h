@@ -34,7 +34,6 @@ extern size_t px_locks_bytes(uint32_t capacity);
 extern px_locks *px_locks_init(void *memory, uint32_t capacity, px_node self, uint64_t instance,
 							   uint64_t secret);
 
-extern px_node px_locks_self(const px_locks *l);
 extern bool px_locks_next(px_locks *l, px_lock_action *action);
 
 /*

@@ -846,7 +846,6 @@ paxos_peer_decode(PaxosPeer *peer, const PGresult *res, const PaxosPending *sent
 									   &event->u.accepted);
 		case PAXOS_MESSAGE_HANDOVER:
 			event->kind = PAXOS_PEER_EV_HANDOVER_REPLY;
-			event->u.handover_taken = !PQgetisnull(res, 0, 0) && *PQgetvalue(res, 0, 0) != 0;
 			return true;
 		case PAXOS_MESSAGE_FORWARD:
 			event->kind = PAXOS_PEER_EV_FORWARD_REPLY;

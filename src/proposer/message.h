@@ -36,7 +36,6 @@ typedef struct PaxosPeerEvent
 		px_prevote_reply prevote_reply;
 		px_promise promise;
 		px_accepted accepted;
-		bool handover_taken;
 		px_forward_reply forward_reply;
 		px_bytes mail; /* encoded replies */
 		PaxosLook look;

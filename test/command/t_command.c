@@ -251,7 +251,9 @@ command_is_canonical(const char *bytes, Size len)
 
 	memcpy(exact, bytes, len);
 	decoded = paxos_command_decode(exact, len, &c);
-	if (decoded)
+
+	/* The encoder cannot write the layouts before format 3. */
+	if (decoded && c.version >= 3)
 	{
 		Size again_len;
 		char *again;
@@ -401,7 +403,7 @@ test_commands(void)
 	   "a transaction is decoded to what it was");
 	torment(bytes, len, command_is_canonical, "transaction");
 	c.u.txn.guards.ops[1].verb = PAXOS_VERB_HOLDS;
-	ok(refuses(&c) == (format_in_use < 3), "a condition on a lock stands in version 3 alone");
+	ok(!refuses(&c), "a guard may be a condition on a lock");
 	c.u.txn.guards.ops[1].verb = PAXOS_VERB_GET;
 	ok(refuses(&c), "a guard that is none is refused");
 	c = txn_command();
@@ -512,7 +514,7 @@ test_compact(void)
 	PaxosColumn row[2], sets[2];
 	PaxosCommand c = keyed_command();
 	PaxosCommand back;
-	Size long_len, len;
+	Size len;
 	char *encoded;
 
 	memset(text, 'x', sizeof(text) - 1);
@@ -526,9 +528,6 @@ test_compact(void)
 	c.u.keyed.n_row = c.u.keyed.n_sets = 2;
 	c.u.keyed.row = row;
 	c.u.keyed.sets = sets;
-	format_in_use = 2;
-	(void) paxos_command_encode(&c, &long_len);
-	ok(long_len > 8000, "format 2 says all of it");
 	format_in_use = 3;
 	encoded = paxos_command_encode(&c, &len);
 	ok(len < 3300 && paxos_command_text_bytes(bytes) == 1004 &&
@@ -565,11 +564,6 @@ test_known(void)
 	c.u.keyed.conditions = conditions;
 	c.u.keyed.n_known = 5;
 	c.u.keyed.known = known;
-	format_in_use = 2;
-	bytes = paxos_command_encode(&c, &len);
-	ok(paxos_command_decode(bytes, len, &back) &&
-		   same_columns(2, conditions, back.u.keyed.n_conditions, back.u.keyed.conditions),
-	   "format 2 has the comparisons");
 	format_in_use = 3;
 	bytes = paxos_command_encode(&c, &len);
 	ok(paxos_command_decode(bytes, len, &back) && back.u.keyed.known == NULL &&
@@ -577,12 +571,6 @@ test_known(void)
 	   "format 3 has what is known instead");
 	torment(bytes, len, command_is_canonical, "what is known");
 
-	format_in_use = 2;
-	c.u.keyed.n_conditions = 5;
-	c.u.keyed.conditions = known;
-	ok(refuses(&c), "format 2 cannot say it");
-	format_in_use = 3;
-	ok(!refuses(&c), "format 3 can");
 	c.u.keyed.n_known = 3;
 	ok(refuses(&c), "a group without its null is refused at the end");
 	c.u.keyed.n_known = 5;
@@ -618,20 +606,12 @@ test_given_at_slot(void)
 		   same_columns(1, sets, back.u.keyed.n_sets, back.u.keyed.sets),
 	   "format 3 has values that are given at the slot");
 	torment(bytes, len, command_is_canonical, "values given at the slot");
-	format_in_use = 2;
-	ok(refuses(&c), "format 2 has none");
-	key[0].op = PAXOS_VALUE_GIVEN;
-	ok(refuses(&c), "nor in the row alone");
 	row[0].op = PAXOS_VALUE_GIVEN;
-	ok(!refuses(&c), "and has all other values as before");
-	format_in_use = 3;
-	key[0].op = PAXOS_VALUE_EXPRESSION;
 	ok(!refuses(&c), "a key of a row to insert may be given at the slot");
 	c.u.keyed.verb = PAXOS_VERB_UPDATE;
 	ok(refuses(&c), "that of one to find may not");
 }
 
-/* Format 2 has no place for them, and is as if there were none. */
 static void
 test_notifications(void)
 {
@@ -641,16 +621,10 @@ test_notifications(void)
 	char payload[PAXOS_MAX_PAYLOAD + 2];
 	PaxosCommand back;
 	Size len;
-	Size without;
 	char *bytes;
 
-	format_in_use = 2;
-	(void) paxos_command_encode(&set, &without);
 	set.u.set.n_notifications = 2;
 	set.u.set.notifications = said;
-	bytes = paxos_command_encode(&set, &len);
-	ok(len == without && paxos_command_decode(bytes, len, &back) && back.u.set.n_notifications == 0,
-	   "format 2 does not say what a transaction notifies of");
 	format_in_use = 3;
 	bytes = paxos_command_encode(&set, &len);
 	ok(paxos_command_decode(bytes, len, &back) && back.u.set.n_notifications == 2 &&
@@ -759,9 +733,6 @@ test_steps(void)
 	set = set_command();
 	set.u.set.tables[0].hold |= PAXOS_TABLE_HELD;
 	ok(!refuses(&set), "a table may be held");
-	format_in_use = 2;
-	ok(refuses(&set), "format 2 does not know that");
-	format_in_use = 3;
 }
 
 static void
@@ -862,6 +833,49 @@ test_results(void)
 	   "and raised with every field");
 }
 
+static void
+check_recorded(PaxosCommand expected, const char *hex, const char *name)
+{
+	Size len = strlen(hex) / 2;
+	char *bytes = palloc(len);
+	PaxosCommand back;
+	Size expected_len;
+	Size back_len;
+	char *expected_bytes = paxos_command_encode(&expected, &expected_len);
+	char *back_bytes;
+
+	for (Size i = 0; i < len; i++)
+		bytes[i] = (char) strtol((char[]){hex[2 * i], hex[2 * i + 1], '\0'}, NULL, 16);
+	back_bytes =
+		paxos_command_decode(bytes, len, &back) ? paxos_command_encode(&back, &back_len) : NULL;
+	ok(back_bytes != NULL && back.version == 2 && back_len == expected_len &&
+		   memcmp(back_bytes, expected_bytes, back_len) == 0,
+	   name);
+	torment(bytes, len, command_is_canonical, name);
+}
+
+/* Commands in the format of release 1.0, which repeats texts, and has no steps. */
+static void
+test_format_2(void)
+{
+	static const char keyed[] =
+		"02010100112233445566778899aabbccddeeffefcdab89674523811132547698badcfe000000000402000100"
+		"00020000003432400600000000000400010000020000003432020000ffffffff030000100000006772c3bcc3"
+		"9f206469636820f09f9098050000140000005c783030303137663830666566663230323061620400020001ff"
+		"ffffff0300020100000031040003020000002d31050001140000005c78303030313766383066656666323032"
+		"30616206000100010100000078020002ffffffff0300030100000078040004ffffffff050005010000007806"
+		"0006ffffffff";
+	static const char set[] =
+		"0205004d00000000000000420000000000000000000000000000000000000002000000010000000000070000"
+		"0002000000000012000000000000000000030000000100000000000000fffffffffffffffff0debc9a785634"
+		"1200000000010000000500000000000000030000000100010100010000010000003703000100000100000037"
+		"02000005000000736576656e030000ffffffff00000001000200000100000078000000000501000200000100"
+		"0000790000";
+
+	check_recorded(keyed_command(), keyed, "keyed operation of format 2");
+	check_recorded(set_command(), set, "write set of format 2");
+}
+
 /* Kinds of definitions that version 2 has not. */
 static void
 test_new_definitions(void)
@@ -932,12 +946,13 @@ test_packed(void)
 int
 main(void)
 {
-	for (format_in_use = 2; format_in_use <= paxos_protocol_max; format_in_use++)
+	for (format_in_use = 3; format_in_use <= paxos_protocol_max; format_in_use++)
 	{
 		test_commands();
 		test_fragments();
 	}
 	format_in_use = paxos_protocol_max;
+	test_format_2();
 	test_compact();
 	test_known();
 	test_given_at_slot();

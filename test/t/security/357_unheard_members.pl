@@ -1,5 +1,5 @@
-# A node learns the protocol versions of members that it has never heard from the others, because the
-# older version lacks guarantees (src/proposer/member_version.c).
+# A node learns the protocol versions of members that it has never heard from the others
+# (src/proposer/member_version.c).
 use strict;
 use warnings;
 use PaxosCluster;
@@ -35,7 +35,7 @@ $n4->poll_sql(q{SELECT state = 'member' AND voter FROM paxos.status});
 $n4->sql('SELECT paxos_barrier()');
 $n4->sql(q{INSERT INTO paxos.subscription VALUES ('s', 0)}, %app);
 is($n4->sql('SELECT owner FROM paxos.subscriptions'), 'app', "a newcomer's subscriptions have owners");
-is($n4->sql($version), $PaxosCluster::PROTOCOL, '... because it has the version of the cluster in use');
+ok($n4->poll_sql($version, $PaxosCluster::PROTOCOL), 'it gets the version of the cluster in use');
 
 # ---- that member returns while the newcomer is down ----
 
@@ -46,7 +46,7 @@ $c->await_leader;
 $n3->poll_sql('SELECT count(*) FROM paxos.members', 4);
 $n3->sql(q{INSERT INTO paxos.subscription VALUES ('missed', 0)}, %app);
 is($n3->sql(q{SELECT owner FROM paxos.subscriptions WHERE name = 'missed'}), 'app', 'so have those of a member that has missed the join');
-is($n3->sql($version), $PaxosCluster::PROTOCOL, '... for the same reason');
+ok($n3->poll_sql($version, $PaxosCluster::PROTOCOL), 'which also gets that version');
 
 # ---- a cluster that has had many members ----
 
@@ -71,7 +71,7 @@ is($n1->sql($version), $PaxosCluster::PROTOCOL, 'former members do not displace 
 # ---- the older version ----
 
 restart_remembering('UPDATE paxos.member_memory SET version = 3 WHERE node_id = 4');
-is($n1->sql($version), 3, 'a member that has reported the older version does put it into use');
+is($n1->sql($version), 4, 'a member that is remembered with release 1.1 puts the oldest supported version into use');
 my $r = $n1->try('SELECT put()');
 is(join(' ', $r->{sqlstate}, $r->{err} =~ /NOTICE: .* as (\w+)/g), '00000 app', "the constraint of a key's domain does not run as the role that commits");
 done_testing;
