@@ -116,7 +116,7 @@ paxos_lock_waits(PG_FUNCTION_ARGS)
 			WARNING,
 			(errmsg("lock waits on node %d are not shown", lfirst_int(lc)),
 			 errdetail(
-				 "The node has not answered, runs an older release, or has more waits than it can report.")));
+				 "The node has not answered, has not updated the extension, or has more waits than it can report.")));
 	foreach (lc, paxos_wait_graph(&report))
 	{
 		const PaxosLockWait *wait = lfirst(lc);

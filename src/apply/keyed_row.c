@@ -77,7 +77,7 @@
 /* A guard on a lock also passes dead rows, which differ between nodes.  It counts as reading this many more. */
 #define UNSEEN_PLACES 256
 
-/* Nodes of version 1.1 do not know the limits, so they hold from the next format on. */
+/* Commands of version 1.1 have no limits. */
 static bool
 has_limits(const PaxosApply *apply)
 {

@@ -120,7 +120,7 @@ rename_sequence(const RenameStmt *stmt, Oid table)
 	CommandCounterIncrement();
 }
 
-/* A member of version 1.1 would not do this, and must come to the same result. */
+/* Commands of version 1.1 leave the type as it is. */
 static void
 fit_type(Oid sequence, const TypeName *type)
 {

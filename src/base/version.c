@@ -90,20 +90,15 @@ paxos_version_with(px_node node)
 	return Max(Min(paxos_protocol_max, paxos_peer_memory_version(node)), paxos_protocol_min);
 }
 
-/*
- * As paxos_version_in_use(), and who keeps it so low; 'heard' false: it is not known
- * what that one speaks.
- */
+/* As paxos_version_in_use(); 'heard' false: it is so low because a member's version is not known. */
 static int
-in_use(px_member *lowest, bool *heard)
+in_use(bool *heard)
 {
 	px_config config;
 	px_node self;
 	int version = paxos_protocol_max;
 
 	*heard = true;
-	memset(lowest, 0, sizeof(*lowest));
-
 	paxos_require_started();
 	LWLockAcquire(paxos_identity_lock, LW_SHARED);
 	config = paxos_shared->config;
@@ -124,7 +119,6 @@ in_use(px_member *lowest, bool *heard)
 		if (speaks >= version)
 			continue;
 		version = speaks;
-		*lowest = config.members[i];
 		*heard = speaks != 0;
 	}
 	return Max(version, paxos_protocol_min);
@@ -133,24 +127,23 @@ in_use(px_member *lowest, bool *heard)
 int
 paxos_version_in_use(void)
 {
-	px_member lowest;
 	bool heard;
 
-	return in_use(&lowest, &heard);
+	return in_use(&heard);
 }
 
-/* A member that has not been heard yet, as just after a start, is waited for a little. */
-static bool
-reached(int version, int *used, px_member *lowest, bool *heard)
+bool
+paxos_version_reached(int version)
 {
 	static uint32 wait_event = 0;
 	px_usec until = 0;
+	bool heard;
 
-	while ((*used = in_use(lowest, heard)) < version)
+	while (in_use(&heard) < version)
 	{
 		if (until == 0)
 			until = paxos_now_us() + HEARD_WITHIN_US;
-		if (*heard || paxos_now_us() >= until)
+		if (heard || paxos_now_us() >= until)
 			return false;
 		(void) WaitLatch(MyLatch, WL_LATCH_SET | WL_TIMEOUT | WL_EXIT_ON_PM_DEATH, LOOK_MS,
 						 paxos_wait_event(&wait_event, "PaxosVersion"));
@@ -158,36 +151,6 @@ reached(int version, int *used, px_member *lowest, bool *heard)
 		CHECK_FOR_INTERRUPTS();
 	}
 	return true;
-}
-
-bool
-paxos_version_reached(int version)
-{
-	px_member lowest;
-	bool heard;
-	int used;
-
-	return reached(version, &used, &lowest, &heard);
-}
-
-void
-paxos_version_require(int version, const char *what)
-{
-	px_member lowest;
-	bool heard;
-	int used;
-
-	if (reached(version, &used, &lowest, &heard))
-		return;
-	ereport(ERROR,
-			(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-			 errmsg("%s need protocol version %d, but version %d is in use", what, version, used),
-			 lowest.node == 0 ? errdetail("This node supports no newer version.")
-			 : heard
-				 ? errdetail("Member %u supports no newer version.", lowest.node)
-				 : errdetail("The version that member %u supports is not known yet.", lowest.node),
-			 errhint("Install the same version of paxos_ext on all members; protocol_speaks in "
-					 "paxos.members shows what each supports.")));
 }
 
 /* The oldest PostgreSQL that a member runs, as far as they have been reached since the start. */

@@ -26,14 +26,10 @@ extern int paxos_version_with(px_node node);
  * member is known to speak.  On a server that has just started it waits (paxos_require_started()). */
 extern int paxos_version_in_use(void);
 
-/*
- * Error unless every member is known to speak this version, which 'what' (a plural) needs.
- * A member that has not been heard yet, as just after a start, is waited for a little.
- */
-extern void paxos_version_require(int version, const char *what);
-
-/* Does every member speak it?  Waits as the former does. */
+/* Does every member speak it?  One that has not been heard yet, as just after a start, is waited for a little. */
 extern bool paxos_version_reached(int version);
+
+/* The versions before 4 only tell how a stored command is read. */
 
 /* Write sets, and origin batches that stand alone. */
 #define PAXOS_VERSION_SETS 2

@@ -117,8 +117,9 @@ check_read_by_all(Oid output, Datum value, const char *text)
 		paxos_value_visit(type, -1, value, check_part, NULL);
 }
 
-bool
-paxos_type_has_money(Oid type, int32 typmod)
+/* Is it money, or made of it?  The text of its values then depends on lc_monetary. */
+static bool
+has_money(Oid type, int32 typmod)
 {
 	TupleDesc desc;
 	bool has = false;
@@ -129,7 +130,7 @@ paxos_type_has_money(Oid type, int32 typmod)
 		return list_member_oid(paxos_types_within(type), MONEYOID);
 	desc = lookup_rowtype_tupdesc(type, typmod);
 	for (int i = 0; i < desc->natts && !has; i++)
-		has = paxos_type_has_money(TupleDescAttr(desc, i)->atttypid, -1);
+		has = has_money(TupleDescAttr(desc, i)->atttypid, -1);
 	ReleaseTupleDesc(desc);
 	return has;
 }
@@ -222,7 +223,7 @@ paxos_fixed_input(Oid type, int32 typmod, const char *text)
 {
 	bool array_nulls = Array_nulls;
 	int xml_option = xmloption;
-	bool money = strcmp(locale_monetary, "C") != 0 && paxos_type_has_money(type, typmod);
+	bool money = strcmp(locale_monetary, "C") != 0 && has_money(type, typmod);
 	int nest_level = money ? NewGUCNestLevel() : 0;
 	Oid input;
 	Oid parameter;

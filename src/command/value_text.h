@@ -17,9 +17,6 @@ extern char *paxos_fixed_text(Oid type, Datum value);
 /* The value that a learner would read from such a text. */
 extern Datum paxos_fixed_input(Oid type, int32 typmod, const char *text);
 
-/* Is it money, or made of it?  The text of its values then depends on lc_monetary. */
-extern bool paxos_type_has_money(Oid type, int32 typmod);
-
 /* The output functions of columns, by attnum - 1; none for one that was dropped. */
 extern FmgrInfo *paxos_outputs(TupleDesc desc);
 

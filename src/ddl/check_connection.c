@@ -12,7 +12,6 @@
 #include "utils/guc.h"
 
 #include "base/shmem.h"
-#include "base/version.h"
 #include "ddl/check_connection.h"
 
 #define IDLE_TIMEOUT_MS 3000
@@ -57,8 +56,7 @@ paxos_check_connection_keep(px_node node, PaxosConn *conn)
 	while (i < PX_MAX_MEMBERS && idle[i].conn != NULL)
 		i++;
 
-	/* A member of 1.1 would never close it. */
-	if (i == PX_MAX_MEMBERS || paxos_version_with(node) < PAXOS_VERSION_1_2)
+	if (i == PX_MAX_MEMBERS)
 	{
 		paxos_conn_close(conn);
 		return;

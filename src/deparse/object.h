@@ -14,7 +14,7 @@ extern char *paxos_object_definition(const ObjectAddress *object);
 
 /*
  * The same for another node, with the dropped attributes of a composite type.  They count toward the limit on attributes, and
- * make ROW(...)::type IS NOT NULL false.  Version 1.1 cannot load this from a snapshot.
+ * make ROW(...)::type IS NOT NULL false.
  */
 extern char *paxos_object_exact_definition(const ObjectAddress *object);
 

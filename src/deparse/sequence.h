@@ -24,7 +24,7 @@ extern List *paxos_deparse_sequence_comments(Oid table);
 
 /*
  * For a table that becomes a consensus table, what CREATE TABLE does not say of its sequences:
- * names, options, comments and privileges; of char *.  Needs version 1.2.
+ * names, options, comments and privileges; of char *.
  */
 extern List *paxos_deparse_sequences(Oid table);
 

@@ -22,7 +22,7 @@
  *
  * What 1.0 has accepted stays, and is named by an alarm and the view
  * paxos.unportable_definitions.  Keyed operations on such a table that come all the same, from
- * the paxos_* functions or a member of 1.0, are carried out as ever: whether they are must not
+ * the paxos_* functions or a log of 1.0, are carried out as ever: whether they are must not
  * depend on the version.
  *
  * No state.

@@ -59,7 +59,6 @@
 #include "tables/restriction.h"
 #include "tables/setting_use.h"
 #include "tables/table.h"
-#include "writeset/advisory_fence.h"
 #include "writeset/alone.h"
 #include "writeset/fence.h"
 #include "writeset/propose.h"
@@ -738,8 +737,7 @@ paxos_keyed_choose_plan(PaxosExecutorCall *e)
 		paxos_executor_pass(e);
 	else if (paxos_restarting() || paxos_writeset_pending() ||
 			 (MyXactFlags & XACT_FLAGS_PIPELINING) != 0 || !paxos_stands_alone(plan, 0) ||
-			 paxos_fence_is_set() || paxos_advisory_fence_needs_set() ||
-			 needs_own_settings((CustomScan *) plan->planTree))
+			 paxos_fence_is_set() || needs_own_settings((CustomScan *) plan->planTree))
 	{
 		e->query->plannedstmt =
 			llast_node(PlannedStmt, ((CustomScan *) plan->planTree)->custom_private);

@@ -43,7 +43,7 @@ extern Bitmapset *paxos_referable_columns(Relation index);
 
 /*
  * SQL cannot say which of several unique indexes a foreign key uses.  So the text that adds one has this in place of the
- * key word CONSTRAINT, with the name of the index in hexadecimal.  Version 1.1 ignores it.
+ * key word CONSTRAINT, with the name of the index in hexadecimal.
  */
 #define PAXOS_INDEX_NOTE "CONSTRAINT /* index %s */"
 extern char *paxos_fkey_index_note(Oid index);

@@ -898,8 +898,9 @@ paxos_object_collation_is_shared(Oid collation)
 		   paxos_object_id(CollationRelationId, collation) != 0;
 }
 
-bool
-paxos_is_standard_domain(Oid type)
+/* Is it a domain of information_schema?  initdb creates no others. */
+static bool
+is_standard_domain(Oid type)
 {
 	return type < FirstNormalObjectId && get_typtype(type) == TYPTYPE_DOMAIN;
 }
@@ -918,7 +919,7 @@ type_trouble(Oid type, List **seen)
 
 	/* Columns can have these, but the expressions of keyed operations cannot. */
 	if (type == MONEYOID || type == MONEYARRAYOID ||
-		paxos_is_standard_domain(OidIsValid(element) ? element : type))
+		is_standard_domain(OidIsValid(element) ? element : type))
 		return NULL;
 	if (type < FirstNormalObjectId)
 		return paxos_expr_type_trouble(type);

@@ -61,9 +61,6 @@ extern bool paxos_object_collation_is_shared(Oid collation);
 /* May a column of a consensus table be of this type?  If not, why: the end of a sentence. */
 extern const char *paxos_object_type_trouble(Oid type);
 
-/* Is it a domain of information_schema?  initdb creates no others. */
-extern bool paxos_is_standard_domain(Oid type);
-
 /*
  * DROP TABLE of these consensus tables without CASCADE: 2BP01 if one of ours uses them.  And
  * after anything that may have taken some along with CASCADE: forget those that are gone.

@@ -13,12 +13,12 @@
  * alive at the slot of the write, however many locks there are and whatever their mode.
  *
  * A single-row write, a function call or a DDL command names the lease in its header, and every
- * node looks it up at the slot (apply/command.c).  Version 3 of the format has no room for that.
+ * node looks it up at the slot (apply/command.c).
  *
  * A write set is certified without reading any row, since its own transaction may hold a lock on
  * paxos.session.  It includes the key of the lease's row, as if that were locked FOR KEY SHARE.
  * The origin checks that the lease is alive at the base of the set, and certification that it has
- * not ended since.  This works in every format.
+ * not ended since.
  *
  * Local tables need no fence, because PostgreSQL's own lock is held on this node.
  *
@@ -28,7 +28,6 @@
 
 #include "utils/snapmgr.h"
 
-#include "base/version.h"
 #include "replicated/lock_queue.h"
 #include "writeset/advisory_fence.h"
 
@@ -42,12 +41,6 @@ paxos_advisory_fence_terminate(void)
 			 errmsg("terminating connection because it has lost its advisory locks"),
 			 errdetail("Their lease has ended, and other connections may have held them since."),
 			 errhint("Reconnect and acquire the locks again.")));
-}
-
-bool
-paxos_advisory_fence_needs_set(void)
-{
-	return paxos_advisory_lease != 0 && paxos_version_in_use() < PAXOS_VERSION_1_2;
 }
 
 void

@@ -14,9 +14,6 @@
  */
 extern int64 paxos_advisory_lease;
 
-/* Must autocommit statements be sent as write sets, because a member cannot check the lease? */
-extern bool paxos_advisory_fence_needs_set(void);
-
 /* Terminate the connection if the lease has ended.  Call it after the set's base is chosen. */
 extern void paxos_advisory_fence_check(void);
 
