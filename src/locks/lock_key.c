@@ -123,12 +123,46 @@ comparable_type(Relation index, int column, Oid type)
 	return paxos_key_tells_apart(type) ? type : InvalidOid;
 }
 
+/*
+ * Further types for exclusion constraints, whose keys need not agree with those of certification.  Their hashes
+ * contain no OID, and are the same in all versions of PostgreSQL, because hash partitioning depends on that.
+ */
+static bool
+has_portable_hash(Oid type)
+{
+	switch (type)
+	{
+		case CIDROID:
+		case INETOID:
+		case INTERVALOID:
+		case JSONBOID:
+		case MACADDR8OID:
+		case MACADDROID:
+		case OIDOID:
+		case TIMETZOID:
+			return true;
+		default:
+			return type < FirstNormalObjectId && (type_is_range(type) || type_is_multirange(type));
+	}
+}
+
+static uint64
+fold_value(uint64 digest, Oid type, Datum value)
+{
+	FmgrInfo *hash;
+
+	if (!has_portable_hash(type))
+		return paxos_key_fold(digest, type, value);
+	hash = &lookup_type_cache(type, TYPECACHE_HASH_EXTENDED_PROC_FINFO)->hash_extended_proc_finfo;
+	return paxos_digest_fold(digest, DatumGetUInt64(FunctionCall2(hash, value, UInt64GetDatum(0))));
+}
+
 /* The operator decides which rows conflict, whatever the operator class. */
 static Oid
 excluded_type(Oid op, Oid collation, Oid type)
 {
 	type = getBaseType(type);
-	if (op >= FirstNormalObjectId || !paxos_key_tells_apart(type) ||
+	if (op >= FirstNormalObjectId || !(paxos_key_tells_apart(type) || has_portable_hash(type)) ||
 		(OidIsValid(collation) && !get_collation_isdeterministic(collation)))
 		return InvalidOid;
 	return op == lookup_type_cache(type, TYPECACHE_EQ_OPR)->eq_opr ? type : InvalidOid;
@@ -365,7 +399,7 @@ key_of_values(const PaxosLockKeys *keys, const KeyIndex *k, const Datum *values,
 			return 0;
 		digest = paxos_digest_fold(digest, (uint16) k->info->ii_IndexAttrNumbers[i]);
 		if (values != NULL && !isnull[i] && OidIsValid(k->type[i]))
-			digest = paxos_key_fold(digest, k->type[i], values[i]);
+			digest = fold_value(digest, k->type[i], values[i]);
 	}
 	return Max(digest, 1);
 }

@@ -24,6 +24,10 @@ for my $case (
 	[ 'wing', 'gist (room WITH =, during WITH &&)', qw(east east west) ],
 	[ 'code', 'hash (room WITH =)', qw(a a b) ],
 	[ 'text', 'gist (lower(room) WITH =, id WITH <>) WHERE (id > 0)', qw(a A b) ],
+	[ 'interval', 'gist (room WITH =, during WITH &&)', '1 day', '24 h', '1 h' ],
+	[ 'cidr', 'gist (room gist_inet_ops WITH =, during WITH &&)', qw(10/8 10.0.0.0/8 11/8) ],
+	[ 'daterange', 'gist (room WITH =, during WITH &&)', '[2030-01-01,2030-01-01]', '[2030-01-01,2030-01-02)', 'empty' ],
+	[ 'int', q{gist (int4range(room, room, '[]') WITH =, during WITH &&)}, 1, 1, 2 ],
 	[ 'int', 'gist (room WITH =, during WITH &&)', 1, 1, 2 ])
 {
 	my ($type, $constraint, $room, $same, $other) = @$case;
