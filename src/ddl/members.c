@@ -81,6 +81,9 @@
 /* The longest paxos.connect_timeout, of which it is a part. */
 #define MAX_PATIENCE_MS (60 * 1000)
 
+/* How often the fitness of members that have not answered is checked. */
+#define LOOK_US UINT64CONST(100000)
+
 PG_FUNCTION_INFO_V1(paxos_sql_caught_up);
 PG_FUNCTION_INFO_V1(paxos_sql_check_statement);
 PG_FUNCTION_INFO_V1(paxos_sql_check_roles);
@@ -523,6 +526,41 @@ go_on(Asked *asked, PaxosConn *conn, const Question *q)
 	return asked->reused ? connect_to(asked) : NULL;
 }
 
+/*
+ * The transaction may hold table locks while it waits for the answers.  In a database that is not replicated, a member
+ * can be unfit for the very thing that is asked: its script is too old.
+ */
+static bool
+is_left_out(const PaxosMember *member)
+{
+	return !paxos_is_fit(member->node) && paxos_database_replicated();
+}
+
+/* Like paxos_conn_wait(), but it closes the connections to members that become unfit. */
+static int
+await_member(const Asked *asked, PaxosConn **conns, int n, px_usec deadline)
+{
+	for (;;)
+	{
+		int ready = paxos_conn_wait(conns, n, Min(deadline, paxos_now_us() + LOOK_US));
+		bool waits = false;
+
+		if (ready >= 0)
+			return ready;
+		for (int i = 0; i < n; i++)
+		{
+			if (conns[i] != NULL && is_left_out(asked[i].member))
+			{
+				paxos_conn_close(conns[i]);
+				conns[i] = NULL;
+			}
+			waits |= conns[i] != NULL;
+		}
+		if (!waits || paxos_now_us() >= deadline)
+			return -1;
+	}
+}
+
 /* What each of these members lacks, in their order; NULL: nothing, or it has not said so in time. */
 static char **
 ask_at_once(List *members, px_node self, const Question *q)
@@ -536,10 +574,10 @@ ask_at_once(List *members, px_node self, const Question *q)
 	for (i = 0; i < n; i++)
 	{
 		asked[i].member = list_nth(members, i);
-		if (asked[i].member->node != self)
+		if (asked[i].member->node != self && !is_left_out(asked[i].member))
 			conns[i] = begin_asking(&asked[i], q);
 	}
-	while ((i = paxos_conn_wait(conns, n, q->deadline)) >= 0)
+	while ((i = await_member(asked, conns, n, q->deadline)) >= 0)
 		conns[i] = go_on(&asked[i], conns[i], q);
 	for (i = 0; i < n; i++)
 	{
@@ -547,26 +585,6 @@ ask_at_once(List *members, px_node self, const Question *q)
 		lacks[i] = asked[i].lack;
 	}
 	return lacks;
-}
-
-/*
- * The transaction may hold table locks while it waits for the answers.  In a database that is not replicated, a member
- * can be unfit for the very thing that is asked: its script is too old.
- */
-static List *
-fit_members(void)
-{
-	List *members = paxos_node_members();
-	ListCell *lc;
-
-	foreach (lc, members)
-	{
-		px_node node = ((PaxosMember *) lfirst(lc))->node;
-
-		if (node != paxos_shared->node_id && !paxos_is_fit(node) && paxos_database_replicated())
-			members = foreach_delete_current (members, lc);
-	}
-	return members;
 }
 
 /*
@@ -578,7 +596,7 @@ fit_members(void)
 static bool
 ask_members(const char *sql, const char **params, int n_params, const char *hint)
 {
-	List *members = fit_members();
+	List *members = paxos_node_members();
 	Question q = {.sql = sql, .params = params, .n_params = n_params};
 	char *first_lack = NULL;
 	char *first_name = NULL;

@@ -213,14 +213,29 @@ receive(Link *link)
 
 /* A slow login gets no more time, because the locks on the other nodes stop their writers meanwhile. */
 static bool
+await_login(const Link *link, PaxosConn *conn)
+{
+	px_usec began = paxos_now_us();
+
+	while (paxos_conn_wait(&conn, 1, paxos_now_us() + (px_usec) WAIT_STEP_MS * 1000) < 0)
+	{
+		if (paxos_now_us() > began + (px_usec) PAXOS_LOGIN_PATIENCE_MS * 1000 ||
+			paxos_bypass_gives_up(link->member.node, began,
+								  (px_usec) paxos_connect_timeout_ms * 1000))
+			return false;
+	}
+	return true;
+}
+
+static bool
 connect_link(Link *link)
 {
 	char *error = NULL;
 	PaxosConn *conn = paxos_conn_connect(link->member.conninfo, APPLICATION_NAME,
 										 paxos_connect_timeout_ms, &error);
 
-	if (paxos_conn_wait(&conn, 1, paxos_now_us() + (px_usec) PAXOS_LOGIN_PATIENCE_MS * 1000) >= 0 &&
-		paxos_conn_connected(conn, &error) && PQenterPipelineMode(paxos_conn_libpq(conn)))
+	if (conn != NULL && await_login(link, conn) && paxos_conn_connected(conn, &error) &&
+		PQenterPipelineMode(paxos_conn_libpq(conn)))
 	{
 		paxos_conn_set_session(conn, true);
 		link->conn = conn;

@@ -73,6 +73,24 @@ is_unfit('cannot reach the leader, or be reached by it');
 $victim->restart;
 all_fit();
 
+# ---- it freezes while a migration holds its table locks ----
+
+$leader = $c->await_followers;
+($healthy, $victim) = grep { $_ != $leader } $c->nodes;
+$healthy->conf(q{paxos.connect_timeout = '1min'});
+$healthy->reload;
+for my $case ([ 'to lock a table', 'SELECT', 'LOCK locked' ], [ 'for the advance check', 'LOCK locked', 'GRANT SELECT ON locked TO node' ])
+{
+	my ($why, $before, $after) = @$case;
+	my $migration = $healthy->session;
+	$migration->query("BEGIN; SET statement_timeout = '20s'; $before");
+	$victim->sigstop;
+	unlike($migration->query("$after; ROLLBACK"), qr/ERROR/, "a wait $why ends when the node becomes unfit");
+	$victim->sigcont;
+	$migration->close;
+	all_fit();
+}
+
 # ---- the leader lags ----
 
 $leader = $c->await_followers;
