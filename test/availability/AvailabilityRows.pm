@@ -68,6 +68,8 @@ my @OPERATIONS = (
 	{ name => 'restart', kind => 'restart_fast', as => \@BOTH },
 	{ name => 'journal turned off', kind => 'switch_journal', as => ['leader'] },
 	{ name => 'transfer leadership', begin => sub { $_[0]->sql("SELECT paxos_transfer_leadership('node2')") }, as => ['leader'] },
+	{ name => 'preferred as the leader', begin => \&prefer_victim, end => sub { reconfigure(@_, 'paxos.leader_priority = 0') }, as => ['follower'] },
+	{ name => 'renew the certificate', begin => \&renew_certificate, end => sub { set_tls(@_, 'off') }, as => ['leader'] },
 	{ name => 'truncate the log, load a snapshot', begin => \&miss_the_log, end => \&resume_copy, lasts => $TIMEOUT },
 	{ name => 'add a member, paused copy', begin => \&join_slowly, end => \&finish_join, lasts => $TIMEOUT },
 	{ name => 'add a member without a vote', begin => sub { add($_[0], $_[0]->spare, 'false') }, end => sub { remove($_[0], $_[0]->spare) } },
@@ -151,6 +153,23 @@ sub unthrottle
 	return;
 }
 
+# ---- settings ----
+
+sub reconfigure
+{
+	my ($run, $line) = @_;
+	$run->victim->conf($line);
+	$run->victim->reload if $run->victim->{running};
+	return;
+}
+
+sub prefer_victim
+{
+	my ($run) = @_;
+	reconfigure($run, 'paxos.leader_priority = 10');
+	return $run->await_sql($run->victim, "SELECT role = 'leader' AND ready FROM paxos.status");
+}
+
 # ---- logins ----
 
 sub disconnect_nodes
@@ -192,9 +211,30 @@ sub restore_passwords
 sub set_login_delay
 {
 	my ($run, $seconds) = @_;
-	$run->victim->conf("pre_auth_delay = $seconds");
-	$run->victim->reload if $run->victim->{running};
-	return;
+	return reconfigure($run, "pre_auth_delay = $seconds");
+}
+
+sub set_tls
+{
+	my ($run, $state) = @_;
+	reconfigure($run, "ssl = $state");
+	return $run->await_sql($run->victim, "SELECT current_setting('ssl') = '$state'");
+}
+
+# The other nodes connect with the first certificate, and stay connected when the second is loaded.
+sub renew_certificate
+{
+	my ($run) = @_;
+	my $dir = $run->victim->datadir;
+	my $issue = sub {
+		TortureGround::must(qw(openssl req -new -x509 -days 1 -nodes -subj /CN=node), -keyout => "$dir/server.key", -out => "$dir/server.crt");
+		chown((stat $dir)[ 4, 5 ], "$dir/server.key");
+		set_tls($run, 'on');
+	};
+	$issue->();
+	disconnect_nodes($run);
+	$run->await_sql($run->victim, "SELECT bool_and(ssl) FROM pg_stat_ssl JOIN pg_stat_activity USING (pid) WHERE usename = 'node'");
+	return $issue->();
 }
 
 # Logins take longer than paxos.connect_timeout.  The victim must come back nevertheless.
