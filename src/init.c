@@ -60,9 +60,11 @@
 #include "session/owner_code.h"
 #include "session/queue.h"
 #include "session/row_handover.h"
+#include "session/running_command.h"
 #include "session/sequence_counter.h"
 #include "session/terminate.h"
 #include "session/wait_state.h"
+#include "session/watchdog.h"
 #include "writeset/cancel.h"
 #include "writeset/commit.h"
 #include "writeset/fence.h"
@@ -131,6 +133,7 @@ shmem_request(void)
 	paxos_shmem_request();
 	RequestAddinShmemSpace(paxos_deadlock_shmem_size());
 	RequestAddinShmemSpace(paxos_owner_code_shmem_size());
+	RequestAddinShmemSpace(paxos_watchdog_shmem_size());
 	RequestAddinShmemSpace(paxos_hold_off_shmem_size());
 	for (int i = 0; i < paxos_n_clusters; i++)
 	{
@@ -147,6 +150,7 @@ shmem_request(void)
 		RequestAddinShmemSpace(paxos_jobs_shmem_size());
 		RequestAddinShmemSpace(paxos_mailbox_shmem_size());
 		RequestAddinShmemSpace(paxos_fitness_shmem_size());
+		RequestAddinShmemSpace(paxos_running_shmem_size());
 		RequestAddinShmemSpace(paxos_lock_manager_shmem_size());
 		RequestAddinShmemSpace(paxos_kept_shmem_size());
 		RequestAddinShmemSpace(paxos_wait_exchange_shmem_size());
@@ -179,10 +183,12 @@ attach(void)
 	paxos_jobs_shmem_init();
 	paxos_mailbox_shmem_init();
 	paxos_fitness_shmem_init();
+	paxos_running_shmem_init();
 	paxos_lock_manager_shmem_init();
 	paxos_kept_shmem_init();
 	paxos_deadlock_shmem_init();
 	paxos_owner_code_shmem_init();
+	paxos_watchdog_shmem_init();
 	paxos_hold_off_shmem_init();
 	paxos_wait_exchange_shmem_init();
 	paxos_counter_shmem_init();
@@ -363,6 +369,11 @@ define_settings(void)
 		"Time after which a session that blocks replication is terminated instead of canceled.",
 		"A session that is idle in a transaction does not react to a cancel request.",
 		&paxos_yield_timeout_ms, 200, 10, 60 * 1000, PGC_SIGHUP, GUC_UNIT_MS, NULL, NULL, NULL);
+	DefineCustomIntVariable(
+		"paxos.watchdog_timeout",
+		"Time after which a worker that waits for a lock or stays in one command raises an alarm.",
+		"0 turns the alarm off.", &paxos_watchdog_timeout_ms, 30 * 1000, 0, INT_MAX, PGC_SIGHUP,
+		GUC_UNIT_MS, NULL, NULL, NULL);
 	DefineCustomIntVariable(
 		"paxos.parallel_apply_threshold",
 		"Size from which transactions, and DDL that scans a table, get parallel apply workers.",

@@ -11,6 +11,8 @@
  * The answer is one row: row_count is a px_stance, and digest has three numbers: the SQLSTATE,
  * the index of the command that it is about, and whether this node is overruled.
  *
+ * With 2^62 in the place of an order, it asks to interrupt the command, and row_count says whether that is being done.
+ *
  * No state.  An order is left in shared memory for the learner, which alone writes records.  The
  * sender repeats it until the answer shows it.
  */
@@ -26,14 +28,24 @@
 #include "base/compat.h"
 #include "base/settings.h"
 #include "base/shmem.h"
+#include "session/running_command.h"
 
 #define ARG_SLOT 3
 #define ARG_QUESTION 4
+
+/* An SQLSTATE has 30 bits. */
+#define INTERRUPTION (1 << 30)
 
 int64
 paxos_failure_question(uint32 command, int ordered_sqlstate)
 {
 	return -1 - (int64) ((uint64) ordered_sqlstate << 32 | command);
+}
+
+int64
+paxos_failure_interruption(uint32 command)
+{
+	return paxos_failure_question(command, INTERRUPTION);
 }
 
 bool
@@ -82,6 +94,14 @@ paxos_answer_failure_question(FunctionCallInfo fcinfo)
 	if (!may_vote)
 		return (Datum) 0;
 
+	if (ordered_sqlstate == INTERRUPTION)
+	{
+		values[0] = Int64GetDatum(paxos_running_interrupt((PaxosCommandPlace){slot, command}));
+		nulls[1] = true;
+		tuplestore_putvalues(rsinfo->setResult, rsinfo->setDesc, values, nulls);
+		return (Datum) 0;
+	}
+
 	/*
 	 * The order matters.  A record is written before its slot is applied and deleted after it is
 	 * truncated, so a failed command is never reported as applied.
@@ -98,7 +118,12 @@ paxos_answer_failure_question(FunctionCallInfo fcinfo)
 	standing.truncated = paxos_acceptor_look().truncated;
 
 	if (ordered_sqlstate != 0 && !paxos_witness)
+	{
+		/* The learner would not hear the order before it has come out of the command. */
+		if (standing.applied < slot && !px_record_fails(record.state))
+			paxos_running_bar((PaxosCommandPlace){slot, command});
 		pass_order_to_learner(slot, command, ordered_sqlstate);
+	}
 
 	stance = px_failure_stance(&standing, slot);
 	if (stance == PX_STANCE_EARLIER)

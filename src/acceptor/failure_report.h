@@ -16,6 +16,9 @@
  */
 extern int64 paxos_failure_question(uint32 command, int ordered_sqlstate);
 
+/* The same to have the command interrupted.  It needs protocol version 5. */
+extern int64 paxos_failure_interruption(uint32 command);
+
 /* For paxos.verified(): is it called with such a question, and the answer. */
 extern bool paxos_is_failure_question(FunctionCallInfo fcinfo);
 extern Datum paxos_answer_failure_question(FunctionCallInfo fcinfo);

@@ -5,7 +5,7 @@
  *
  * The learner asks the members, judges the order and records it (learner/failure.c), so that the
  * slot cannot be applied in between.  The caller leaves the order in shared memory, and waits for
- * the answer.
+ * the answer.  If the learner is in the command, the caller interrupts it (session/running_command.c).
  */
 #include "postgres.h"
 
@@ -20,9 +20,13 @@
 #include "base/require.h"
 #include "base/settings.h"
 #include "base/shmem.h"
+#include "session/running_command.h"
 #include "session/wait.h"
 
 #define LOOK_MS 10
+
+/* A learner that is in a command has so long to come out. */
+#define INTERRUPT_US UINT64CONST(10000000)
 
 PG_FUNCTION_INFO_V1(paxos_fail_command);
 
@@ -39,6 +43,8 @@ place_order(px_slot slot)
 		state->order_pid = MyProcPid;
 		state->order_number++;
 		state->order_slot = slot;
+		state->order_result = PX_ORDER_PENDING;
+		state->order_node = 0;
 	}
 	LWLockRelease(paxos_learner_lock);
 	if (other != 0)
@@ -61,12 +67,43 @@ withdraw_order(int code, Datum arg)
 	LWLockRelease(paxos_learner_lock);
 }
 
-static void
-await_answer(PaxosFailureState *answer)
+/* Earlier commands than the one that fails are only being run again on the way to it. */
+static bool
+interrupts_learner(px_slot slot, const PaxosFailureState *state)
 {
+	return paxos_running_interrupt(
+		(PaxosCommandPlace){slot, state->failing_slot == slot ? state->failing_command : 0});
+}
+
+static bool
+stays_in_other_slot(px_slot slot)
+{
+	px_usec since_us;
+	px_slot running = paxos_running_command(&since_us).slot;
+
+	return running != 0 && running != slot && paxos_now_us() >= since_us + INTERRUPT_US / 2;
+}
+
+static void
+raise_not_interrupted(px_node node)
+{
+	ereport(ERROR,
+			(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+			 errmsg("the command cannot be interrupted on node %u", node),
+			 errhint("Restart that server with \"pg_ctl restart -m immediate\", and call this "
+					 "function again.  The server does not begin the command again.")));
+}
+
+static void
+await_answer(px_slot slot, PaxosFailureState *answer)
+{
+	px_node awaited = 0;
+	px_usec deadline = 0;
+
 	for (;;)
 	{
 		bool works;
+		px_node interrupted;
 
 		LWLockAcquire(paxos_learner_lock, LW_SHARED);
 		*answer = paxos_shared->failure;
@@ -74,7 +111,24 @@ await_answer(PaxosFailureState *answer)
 		LWLockRelease(paxos_learner_lock);
 		if (answer->order_slot == 0)
 			return;
-		if (!works)
+		if (works && stays_in_other_slot(slot))
+		{
+			answer->order_result = PX_ORDER_NOT_STUCK;
+			return;
+		}
+		interrupted = interrupts_learner(slot, answer) ? paxos_shared->node_id : 0;
+		if (answer->order_node != 0)
+			interrupted = answer->order_node;
+		if (interrupted != awaited)
+			deadline = paxos_now_us() + INTERRUPT_US;
+		awaited = interrupted;
+		if (awaited != 0 && paxos_now_us() >= deadline)
+		{
+			if (answer->order_result == PX_ORDER_PENDING)
+				raise_not_interrupted(awaited);
+			return;
+		}
+		if (!works && awaited == 0)
 			ereport(ERROR, (errcode(ERRCODE_CANNOT_CONNECT_NOW),
 							errmsg("the process \"paxos learner\" of this node is not running")));
 		paxos_require_member();
@@ -96,7 +150,7 @@ raise_refusal(px_slot slot, px_order_result result, px_node node)
 			ereport(ERROR,
 					(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 					 errmsg("this node is not stuck at a command of slot " UINT64_FORMAT, slot),
-					 errhint("See stuck_slot and stuck_why in paxos.status.")));
+					 errhint("See the columns slot and detail in paxos.alarms.")));
 			break;
 		case PX_ORDER_APPLIED:
 			ereport(ERROR, (errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
@@ -151,7 +205,7 @@ paxos_fail_command(PG_FUNCTION_ARGS)
 	PG_ENSURE_ERROR_CLEANUP(withdraw_order, 0);
 	{
 		place_order(slot);
-		await_answer(&answer);
+		await_answer(slot, &answer);
 	}
 	PG_END_ENSURE_ERROR_CLEANUP(withdraw_order, 0);
 	withdraw_order(0, 0);

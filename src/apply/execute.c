@@ -30,6 +30,7 @@
 #include "apply/command.h"
 #include "apply/execute.h"
 #include "apply/execution.h"
+#include "apply/failed.h"
 #include "apply/open_table.h"
 #include "apply/role.h"
 #include "base/digest.h"
@@ -43,6 +44,7 @@
 #include "replicated/window.h"
 #include "session/doomed.h"
 #include "session/queue.h"
+#include "session/running_command.h"
 
 static PaxosAttempt attempt;
 
@@ -159,6 +161,9 @@ apply_batch(const px_batch_view *batch, px_slot slot, uint32 *index, bool carefu
 				.set_origin = batch->alone ? batch->origin : 0,
 				.incarnation = batch->incarnation,
 			};
+		if (!paxos_execution.only_judging)
+			paxos_running_begin((PaxosCommandPlace){slot, *index},
+								!paxos_is_failed_command(slot, *index));
 		result = paxos_execute_command(command.bytes, slot, *index, batch->origin, careful, own,
 									   remembered, &len);
 
@@ -263,6 +268,7 @@ void
 paxos_execute_end(void)
 {
 	paxos_execution_close();
+	paxos_running_end();
 	attempt.slot = 0;
 	paxos_execution.working = NULL;
 	paxos_execution.outcome = NULL;

@@ -123,6 +123,9 @@ static const struct
 	[PAXOS_ALARM_NO_TOLERANCE] =
 		{"no failure tolerated",
 		 "Do not stop another voter.  Bring back or replace those that paxos.cluster shows as unreachable or quarantined."},
+	[PAXOS_ALARM_HELD_UP] =
+		{"held up",
+		 "End the process or transaction that holds the locks.  To end a command, call paxos_fail_command(), or paxos_resync() if another member has applied it."},
 };
 
 const char *
@@ -272,8 +275,9 @@ paxos_alarms(PG_FUNCTION_ARGS)
 		bool nulls[5] = {false};
 		const char *detail = alarms[i].detail;
 
-		/* These can quote rows: an error of the learner, and the name of a subscription. */
-		if (alarms[i].kind == PAXOS_ALARM_STUCK || alarms[i].kind == PAXOS_ALARM_HELD)
+		/* These can quote rows or show other roles' activity. */
+		if (alarms[i].kind == PAXOS_ALARM_STUCK || alarms[i].kind == PAXOS_ALARM_HELD ||
+			alarms[i].kind == PAXOS_ALARM_HELD_UP)
 			detail = paxos_confidential(detail);
 
 		values[0] = CStringGetTextDatum(kinds[alarms[i].kind].name);

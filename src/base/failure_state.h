@@ -15,6 +15,7 @@ typedef struct PaxosFailureState
 
 	/* The learner fails at a command of this slot; 0: it does not. */
 	px_slot failing_slot;
+	uint32 failing_command;
 
 	/* This node has applied a command which an operator has failed. */
 	bool overruled;
@@ -29,11 +30,12 @@ typedef struct PaxosFailureState
 	int told_sqlstate;
 
 	/* A call of paxos_fail_command() on this node. */
-	int order_pid;       /* of the caller; 0: there is none */
-	uint64 order_number; /* the answer to an earlier call is dropped */
-	px_slot order_slot;  /* 0: the learner has answered */
-	px_order_result order_result;
-	px_node order_node; /* whom the result is about */
+	int order_pid;                /* of the caller; 0: there is none */
+	uint64 order_number;          /* the answer to an earlier call is dropped */
+	px_slot order_slot;           /* 0: the learner has answered */
+	px_order_result order_result; /* before the answer: what it would be now */
+	px_node
+		order_node; /* whom the result is about; before the answer: who is being interrupted, or 0 */
 } PaxosFailureState;
 
 #endif /* PAXOS_BASE_FAILURE_STATE_H */

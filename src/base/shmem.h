@@ -64,7 +64,8 @@ typedef enum PaxosAlarmKind
 	PAXOS_ALARM_UNFIT,
 	PAXOS_ALARM_UNREACHABLE,
 	PAXOS_ALARM_LOGIN,
-	PAXOS_ALARM_NO_TOLERANCE
+	PAXOS_ALARM_NO_TOLERANCE,
+	PAXOS_ALARM_HELD_UP
 } PaxosAlarmKind;
 
 /* The library that orders text, beside the one the indexes were built with. */
@@ -440,7 +441,7 @@ typedef struct PaxosShared
 	/* The last transaction that has renamed a schema or changed its owner (learner/snapshot_schemas.c). */
 	pg_atomic_uint32 schema_altered_by;
 
-	/* The learner keeps failing because the lock table is full.  Cleared by session/lock_space.c. */
+	/* The learner keeps failing because the lock table is full.  Cleared by session/watchdog.c. */
 	pg_atomic_uint32 lacks_lock_space;
 
 	PaxosConversionProgress conversion; /* under paxos_learner_lock */

@@ -57,6 +57,7 @@
 #include "keyed/plan.h"
 #include "session/deadlock.h"
 #include "session/owner_code.h"
+#include "session/watchdog.h"
 #include "writeset/alone.h"
 #include "writeset/calls.h"
 #include "writeset/cancel.h"
@@ -338,6 +339,7 @@ needs_call(Oid function)
 static void
 on_call(FmgrHookEventType event, FmgrInfo *function, Datum *arg)
 {
+	paxos_watchdog_on_call(event, function);
 	if (paxos_cascade_active)
 		paxos_cascade_on_call(event, function);
 	if (previous.on_call != NULL)

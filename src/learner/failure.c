@@ -15,6 +15,8 @@
  * The decisions are those of core/px_failure.c.  This file carries them out: it keeps the command
  * at hand, writes the records (acceptor/failure_record.c), and says what is going on.
  *
+ * A command that does not end, or ends the learner, is made to raise an error (session/running_command.c).
+ *
  * A restart of the learner finds its promise in the records, and goes on asking.
  *
  * The records are rows of paxos.verification, and the query is a call of paxos.verified(), both with a negative
@@ -28,6 +30,7 @@
 #include "utils/memutils.h"
 
 #include "acceptor/failure_record.h"
+#include "acceptor/log.h"
 #include "base/alarm.h"
 #include "base/error.h"
 #include "base/log_rate.h"
@@ -38,6 +41,7 @@
 #include "learner/failure_ask.h"
 #include "learner/failure_order.h"
 #include "learner/state.h"
+#include "session/running_command.h"
 
 /* An error counts when so many attempts in a row have met it in the same command. */
 #define REPEATS 3
@@ -51,6 +55,9 @@
 
 /* A command that another member has applied is retried for so long before a snapshot is loaded. */
 #define BEHIND_US UINT64CONST(10000000)
+
+/* An order that waits for a command to be interrupted is looked at so often. */
+#define ORDER_AGAIN_US UINT64CONST(100000)
 
 #define ALARM_STANDS_MS (24 * 60 * 60 * 1000)
 
@@ -114,6 +121,10 @@ is_of_machine(const PaxosAttempt *attempt, const ErrorData *edata)
 
 	if (is_missing_role(edata))
 		return true;
+
+	/* An operator's order needs the promise of a write set's origin, and no other. */
+	if (edata->sqlerrcode == ERRCODE_QUERY_CANCELED && paxos_running_barred().slot == attempt->slot)
+		return attempt->set_origin != paxos_shared->node_id;
 
 	/*
 	 * A command can need a privilege, an object or a state that no node has, and only the vote tells whether one does.  The
@@ -186,6 +197,7 @@ begin_failing(const PaxosFailureRecord *record)
 	}
 	LWLockAcquire(paxos_learner_lock, LW_EXCLUSIVE);
 	paxos_shared->failure.failing_slot = failing.record.slot;
+	paxos_shared->failure.failing_command = failing.record.command;
 	LWLockRelease(paxos_learner_lock);
 }
 
@@ -275,6 +287,7 @@ paxos_failure_load(void)
 		lost_is_stored = lost <= Max(applied, lost_up_to);
 		lost_up_to = Max(lost_up_to, lost);
 	}
+	paxos_running_load(lost_up_to, paxos_acceptor_look().chosen);
 	if (lost_is_stored)
 	{
 		LWLockAcquire(paxos_learner_lock, LW_EXCLUSIVE);
@@ -488,15 +501,34 @@ consults(void)
  * ---- an operator's order ----
  */
 
-/* paxos_fail_command() has been called here. */
-static void
+/* Is the order refused only because that node is still in the command?  Then it is being interrupted. */
+static bool
+interrupts(px_order_result result, px_node node)
+{
+	if (result != PX_ORDER_PENDING && result != PX_ORDER_WRITE_SET)
+		return false;
+	if (node == paxos_shared->node_id)
+		return paxos_running_barred().slot == failing.record.slot;
+	return paxos_report_interrupt(&failing.record, node);
+}
+
+/* paxos_fail_command() has been called here.  Returns false if the answer has to wait. */
+static bool
 take_order(px_slot slot, uint64 number)
 {
 	PaxosFailureState *state = &paxos_shared->failure;
+	PaxosCommandPlace barred = paxos_running_barred();
+	const PaxosFailureRecord *known = paxos_failure_record_find(barred.slot, barred.command);
+	bool is_failed = barred.slot == slot && known != NULL && px_record_fails(known->state);
 	px_order_result result = PX_ORDER_NOT_STUCK;
 	px_node who = 0;
 	uint32 error = 0;
+	bool waits = false;
 
+	/* The interrupted command has yet to be tried alone, which tells that the error is its own. */
+	if (barred.slot == slot && !is_failed && slot > paxos_learner.committed.applied &&
+		(slot != failing.record.slot || barred.command != failing.record.command))
+		return false;
 	if (slot == failing.record.slot && paxos_orders_overruling() == NULL)
 	{
 		PaxosReports reports;
@@ -504,18 +536,25 @@ take_order(px_slot slot, uint64 number)
 		ask_members(&reports);
 		result =
 			px_failure_order(&failing.facts, reports.of, reports.n, &reports.config, &error, &who);
+		waits = interrupts(result, who);
+		if (result == PX_ORDER_TAKEN)
+			record_failure(failing.record, PX_RECORD_ORDERED, (int) error);
 	}
+	else if (is_failed)
+		result = PX_ORDER_TAKEN; /* the members have been quicker */
 	if (result == PX_ORDER_TAKEN)
-		record_failure(failing.record, PX_RECORD_ORDERED, (int) error);
+		paxos_running_bar((PaxosCommandPlace){0});
 
 	LWLockAcquire(paxos_learner_lock, LW_EXCLUSIVE);
 	if (state->order_number == number)
 	{
-		state->order_slot = 0;
+		if (!waits)
+			state->order_slot = 0;
 		state->order_result = result;
 		state->order_node = who;
 	}
 	LWLockRelease(paxos_learner_lock);
+	return !waits;
 }
 
 /* It has been called on another member, and one that knows of it has told this node. */
@@ -585,7 +624,7 @@ work(void)
 {
 	PaxosFailureState shared;
 	const PaxosFailureRecord *overruling;
-	px_usec next;
+	px_usec next = 0;
 
 	LWLockAcquire(paxos_learner_lock, LW_EXCLUSIVE);
 	shared = paxos_shared->failure;
@@ -600,9 +639,9 @@ work(void)
 		hear_order(shared.told_slot, shared.told_command, shared.told_sqlstate);
 	if (consults() && paxos_now_us() >= failing.ask_at)
 		consult();
-	if (shared.order_slot != 0)
-		take_order(shared.order_slot, shared.order_number);
-	next = paxos_orders_tell();
+	if (shared.order_slot != 0 && !take_order(shared.order_slot, shared.order_number))
+		next = paxos_now_us() + ORDER_AGAIN_US;
+	next = earlier(next, paxos_orders_tell());
 
 	overruling = paxos_orders_overruling();
 	if (overruling != NULL)

@@ -125,23 +125,46 @@ is_one_row(const PGresult *res)
 	return res != NULL && PQresultStatus(res) == PGRES_TUPLES_OK && PQntuples(res) == 1;
 }
 
+static PGresult *
+ask(px_node node, px_slot slot, int64 question)
+{
+	char *params[5];
+
+	(void) paxos_caller_arguments(&params[0], &params[1], &params[2]);
+	params[1] = psprintf("%d", paxos_version_with(node));
+	params[3] = psprintf(UINT64_FORMAT, slot);
+	params[4] = psprintf(INT64_FORMAT, question);
+	return query("SELECT row_count, digest"
+				 " FROM paxos.verified($1::uuid, $2::int, $3::int, $4::bigint, $5::bigint)",
+				 lengthof(params), (const char *const *) params);
+}
+
+/* An older build would take the request for an order. */
+bool
+paxos_report_interrupt(const PaxosFailureRecord *about, px_node node)
+{
+	PGresult *res;
+	bool interrupts;
+
+	if (paxos_version_with(node) < PAXOS_VERSION_1_3 || !connect_to(node))
+		return false;
+	res = ask(node, about->slot, paxos_failure_interruption(about->command));
+	interrupts = is_one_row(res) && strcmp(PQgetvalue(res, 0, 0), "1") == 0;
+	PQclear(res);
+	paxos_report_close();
+	return interrupts;
+}
+
 void
 paxos_report_ask(const PaxosFailureRecord *about, px_report *report)
 {
-	char *params[5];
 	PGresult *res;
 
 	if (!connect_to(report->node))
 		return;
-	(void) paxos_caller_arguments(&params[0], &params[1], &params[2]);
-	params[1] = psprintf("%d", paxos_version_with(report->node));
-	params[3] = psprintf(UINT64_FORMAT, about->slot);
-	params[4] = psprintf(
-		INT64_FORMAT, paxos_failure_question(about->command,
-											 px_record_fails(about->state) ? about->sqlstate : 0));
-	res = query("SELECT row_count, digest"
-				" FROM paxos.verified($1::uuid, $2::int, $3::int, $4::bigint, $5::bigint)",
-				lengthof(params), (const char *const *) params);
+	res = ask(report->node, about->slot,
+			  paxos_failure_question(about->command,
+									 px_record_fails(about->state) ? about->sqlstate : 0));
 	if (is_one_row(res))
 	{
 		char *rest;

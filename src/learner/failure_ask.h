@@ -26,6 +26,9 @@ extern void paxos_reports_begin(px_slot slot, PaxosReports *reports);
  */
 extern void paxos_report_ask(const PaxosFailureRecord *about, px_report *report);
 
+/* Has that member interrupt the command if it is in it.  True if it is, or has been interrupted a moment ago. */
+extern bool paxos_report_interrupt(const PaxosFailureRecord *about, px_node node);
+
 /* After an error. */
 extern void paxos_report_close(void);
 

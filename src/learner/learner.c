@@ -68,6 +68,7 @@
 #include "replicated/parts.h"
 #include "session/doomed.h"
 #include "session/queue.h"
+#include "session/running_command.h"
 #include "tables/library.h"
 #include "tables/time_zones.h"
 
@@ -329,6 +330,10 @@ load_snapshot(const px_acceptor *a)
 		at_least = Max(at_least, joined_at);
 	}
 	at_least = Max(at_least, wanted);
+
+	/* With an older snapshot, the interrupted command would begin again. */
+	if (ordered)
+		at_least = Max(at_least, paxos_running_barred().slot);
 	if (paxos_learner.retry_at > paxos_now_us())
 		return false;
 

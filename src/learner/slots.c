@@ -81,6 +81,7 @@
 #include "session/doomed.h"
 #include "session/fitness.h"
 #include "session/queue.h"
+#include "session/running_command.h"
 #include "session/wake.h"
 #include "session/yield.h"
 #include "tables/library.h"
@@ -358,7 +359,9 @@ worker_commits(const px_batch_view *batch, px_slot slot)
 	if (job == NULL)
 		return false;
 	paxos_turn_write(slot, &paxos_learner.committed, &working);
+	paxos_running_begin((PaxosCommandPlace){slot, 0}, false);
 	paxos_parallel_give_turn(job);
+	(void) paxos_running_leave(); /* the worker may have committed */
 	return true;
 }
 

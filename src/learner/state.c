@@ -19,10 +19,12 @@
 #include "base/log_rate.h"
 #include "base/shmem.h"
 #include "base/stand_aside.h"
+#include "learner/parallel_apply.h"
 #include "learner/state.h"
 #include "replicated/parts.h"
 #include "replicated/request.h"
 #include "replicated/window.h"
+#include "session/running_command.h"
 
 #define RETRY_FIRST_US UINT64CONST(10000)
 #define RETRY_LAST_US UINT64CONST(10000000)
@@ -43,6 +45,8 @@ paxos_learner_clean_up(void)
 	pg_atomic_write_u32(&paxos_shared->retrying_pid, 0);
 	pg_atomic_write_u32(&paxos_shared->loading_pid, 0);
 	LWLockReleaseAll();
+	if (paxos_running_leave())
+		paxos_parallel_end_all(); /* one of them may have the interrupted command */
 	AbortCurrentTransaction();
 	paxos_execute_abort();
 	paxos_request_reset();

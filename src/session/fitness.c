@@ -30,6 +30,7 @@
 #include "base/settings.h"
 #include "base/shmem.h"
 #include "session/fitness.h"
+#include "session/running_command.h"
 #include "session/wait.h"
 
 #define POLL_MS 20
@@ -192,6 +193,7 @@ pulse(void)
 {
 	if (!proc_exit_inprogress && MyProc->waitLock == NULL && !MyProc->lwWaiting)
 		shared->pulses++;
+	paxos_running_pulse();
 }
 
 void

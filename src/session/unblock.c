@@ -69,6 +69,7 @@
 #include "session/queue.h"
 #include "session/terminate.h"
 #include "session/unblock.h"
+#include "session/watchdog.h"
 #include "session/yield.h"
 #include "tables/cascade.h"
 #include "tables/table.h"
@@ -442,6 +443,7 @@ paxos_unblock_internal_tables(bool was_blocked)
 		return;
 	due_us = now + (px_usec) PAXOS_UNBLOCK_INTERVAL_MS * 1000;
 	paxos_lock_space_watch(now);
+	paxos_watchdog_look(now);
 	forget_old(now);
 	committer = overdue_committer(now);
 	if (committer != 0 && paxos_stalled_client_drop(committer))

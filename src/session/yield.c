@@ -53,6 +53,7 @@
 #include "session/sender_locks.h"
 #include "session/terminate.h"
 #include "session/wake.h"
+#include "session/watchdog.h"
 #include "session/yield.h"
 #include "tables/table.h"
 
@@ -333,7 +334,9 @@ paxos_end_transaction_in_the_way(TransactionId xid)
 
 	/* a subtransaction that has ended, of one that has not, is locked by nobody */
 	SET_LOCKTAG_TRANSACTION(tag, SubTransGetTopmostTransaction(xid));
+	paxos_watchdog_awaits(tag.locktag_field1);
 	clear_the_way(tag, ShareLock, xid); /* what a waiter for a transaction asks for */
+	paxos_watchdog_awaits(InvalidTransactionId);
 }
 
 /*

@@ -21,7 +21,7 @@ sub failing_cluster
 	return $c;
 }
 
-# From now on the learners of these nodes get this error for md5().
+# From now on the learners of these nodes get this error for md5(), or do what a word of failing.c says.
 sub inject
 {
 	my ($sqlstate, @nodes) = @_;
