@@ -9,7 +9,7 @@
  *
  * A sweeper, which applies no DDL, inlines no function of a user (keeper/cascade.c).
  *
- * State: the previous hook; the function whose call the executor has announced.
+ * State: the function whose call the executor has announced.
  */
 #include "postgres.h"
 

@@ -12,8 +12,7 @@
  *
  * Reading the position is left to hooks/last_value.c.
  *
- * State: the previous hooks; whether the transaction has used PostgreSQL's nextval(); the tables of a
- * running TRUNCATE.
+ * State: whether the transaction has used PostgreSQL's nextval(); the tables of a running TRUNCATE.
  */
 #include "postgres.h"
 

@@ -5,7 +5,9 @@ use warnings;
 use PaxosCluster;
 use Test::More;
 
-my $c = PaxosCluster->new(nodes => 1);
+# The hooks of a library that is loaded later wrap those of the sweeper.
+my $c = PaxosCluster->new(nodes => 1, conf => "shared_preload_libraries = 'paxos_ext, pg_stat_statements, auto_explain'\n"
+	. "pg_stat_statements.track = all\nauto_explain.log_min_duration = '1h'\nauto_explain.log_nested_statements = on\n");
 $c->await_leader;
 my ($n) = $c->nodes;
 $n->sql('SELECT paxos_replicate_database()');
