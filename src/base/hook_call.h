@@ -2,9 +2,8 @@
  * hook_call.h
  *	  A call of one of PostgreSQL's hooks, on its way through a chain of handlers (hooks/chains.c).
  *
- * Each handler gets a copy of the arguments, and may change it.  It passes the call on to the rest of
- * the chain any number of times, or not at all.  The copy also says where the chain goes on, so nested
- * calls and errors need no care.
+ * A handler may change the arguments.  It passes the call on to the rest of the chain any number of
+ * times, or not at all.  The call itself says where the chain goes on, so nested calls need no care.
  */
 #ifndef PAXOS_BASE_HOOK_CALL_H
 #define PAXOS_BASE_HOOK_CALL_H
@@ -70,13 +69,14 @@ paxos_planner_pass(const PaxosPlannerCall *p)
 	return (*p->rest)(&next);
 }
 
+/* All handlers share one call, because copying it would slow down short queries.  An error leaves it unusable. */
 static inline void
-paxos_executor_pass(const PaxosExecutorCall *e)
+paxos_executor_pass(PaxosExecutorCall *e)
 {
-	PaxosExecutorCall next = *e;
+	PaxosExecutorHandler *const *rest = e->rest++;
 
-	next.rest++;
-	(*e->rest)(&next);
+	(*rest)(e);
+	e->rest = rest;
 }
 
 /* What the guard has called uses paxos_utility_next() instead (base/utility.h). */

@@ -104,7 +104,7 @@ finish_result_relations(EState *estate)
 }
 
 void
-paxos_generated_start_executor(const PaxosExecutorCall *e)
+paxos_generated_start_executor(PaxosExecutorCall *e)
 {
 	static bool registered = false;
 	List *tables = open_tables(e->query->plannedstmt);

@@ -8,6 +8,6 @@
 #include "base/hook_call.h"
 
 /* paxos_executor_pass() for the start of a statement that has result relations. */
-extern void paxos_generated_start_executor(const PaxosExecutorCall *e);
+extern void paxos_generated_start_executor(PaxosExecutorCall *e);
 
 #endif /* PAXOS_HOOKS_GENERATED_COLUMNS_H */

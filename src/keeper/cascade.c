@@ -253,7 +253,7 @@ paxos_cascade_start(PaxosExecutorCall *e)
 
 /* As in PostgreSQL, FORCE ROW LEVEL SECURITY applies to AFTER triggers, but not to the action that has queued them. */
 static void
-finish(const PaxosExecutorCall *e, bool ends_action)
+finish(PaxosExecutorCall *e, bool ends_action)
 {
 	Oid user;
 	int security;

@@ -423,7 +423,7 @@ start_over(QueryDesc *query, px_usec deadline)
 }
 
 static void
-run_again(const PaxosExecutorCall *e)
+run_again(PaxosExecutorCall *e)
 {
 	px_usec deadline = paxos_statement_timeout_ms == 0
 						   ? 0
