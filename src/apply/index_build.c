@@ -6,10 +6,10 @@
  * differs between nodes.  If one of them is too large for the index, or makes an index expression
  * fail, CREATE INDEX would fail on one node and succeed on the others.
  *
- * So if a table has such rows, the index is built from an MVCC snapshot, as the first phase of CREATE
- * INDEX CONCURRENTLY does.  The table is locked against writers, so no later phase is needed.  The
+ * So if a build fails, it is repeated with an MVCC snapshot, as in the first phase of CREATE
+ * INDEX CONCURRENTLY.  The table is locked against writers, so no later phase is needed.  The
  * index is then marked like one that has met broken HOT chains (pg_index.indcheckxmin), which keeps
- * older snapshots from using it.
+ * older snapshots from using it.  That includes the transaction that has built it, so this is not the first choice.
  *
  * The snapshot of a REPEATABLE READ transaction can lack live rows, so that builds as usual.  It is the origin, where an
  * error keeps the command from being sent.
@@ -29,7 +29,6 @@
 #include "access/nbtree.h"
 #include "access/relation.h"
 #include "access/table.h"
-#include "access/tableam.h"
 #include "access/transam.h"
 #include "access/xact.h"
 #include "access/xloginsert.h"
@@ -38,7 +37,7 @@
 #include "catalog/objectaccess.h"
 #include "catalog/pg_am.h"
 #include "catalog/pg_class.h"
-#include "executor/tuptable.h"
+#include "catalog/storage.h"
 #include "miscadmin.h"
 #include "nodes/execnodes.h"
 #include "storage/bufmgr.h"
@@ -49,30 +48,23 @@
 
 #include "apply/index_build.h"
 #include "base/compat.h"
+#include "base/error.h"
 #include "base/stand_aside.h"
+#include "base/subtransaction.h"
 #include "tables/index_code.h"
+
+typedef struct Build
+{
+	Relation table;
+	Relation index;
+	IndexInfo *info;
+	IndexBuildResult *result;
+} Build;
 
 static int depth = 0;
 
-static bool
-has_recently_dead_rows(Relation table)
-{
-	TupleTableSlot *row = table_slot_create(table, NULL);
-	SnapshotData not_removable;
-	TableScanDesc scan;
-	bool found = false;
-
-	InitNonVacuumableSnapshot(not_removable, GlobalVisTestFor(table));
-	scan = table_beginscan(table, &not_removable, 0, NULL);
-	while (!found && table_scan_getnextslot(scan, ForwardScanDirection, row))
-	{
-		CHECK_FOR_INTERRUPTS();
-		found = !table_tuple_satisfies_snapshot(table, row, SnapshotSelf);
-	}
-	ExecDropSingleTupleTableSlot(row);
-	table_endscan(scan);
-	return found;
-}
+/* The last index that was built from live rows alone. */
+static Oid lacks_dead_rows = InvalidOid;
 
 static bool
 is_plain_btree(Relation index, const IndexInfo *info)
@@ -103,22 +95,59 @@ build_empty_btree(Relation index)
 	return palloc0(sizeof(IndexBuildResult));
 }
 
-static IndexBuildResult *
-build_from_live_rows(Relation table, Relation index, IndexInfo *info)
+static void
+run_build(void *arg)
 {
-	ambuild_function build = GetIndexAmRoutineByAmId(index->rd_rel->relam, false)->ambuild;
-	IndexBuildResult *result;
+	Build *build = arg;
 
-	index->rd_indam->ambuild = build;
+	build->result = build->index->rd_indam->ambuild(build->table, build->index, build->info);
+}
+
+/* Dead rows are not checked for uniqueness. */
+static bool
+may_be_of_dead_row(const ErrorData *error, Relation index)
+{
+	if (error->sqlerrcode == ERRCODE_UNIQUE_VIOLATION && error->constraint_name != NULL)
+		return strcmp(error->constraint_name, RelationGetRelationName(index)) != 0;
+	return !paxos_error_is_transient(error);
+}
+
+/* Hash and SP-GiST remember pages of the index in its cache entry. */
+static void
+discard_failed_build(Relation index, IndexInfo *info)
+{
+	paxos_err_forget();
+	RelationTruncate(index, 0);
+	if (index->rd_amcache != NULL)
+		pfree(index->rd_amcache);
+	index->rd_amcache = NULL;
+	info->ii_ExpressionsState = NIL;
+	info->ii_PredicateState = NULL;
+}
+
+static IndexBuildResult *
+build_despite_dead_rows(Relation table, Relation index, IndexInfo *info)
+{
+	Build build = {table, index, info};
+	ErrorData *error;
+
+	index->rd_indam->ambuild = GetIndexAmRoutineByAmId(index->rd_rel->relam, false)->ambuild;
 	if (is_plain_btree(index, info) && RelationGetNumberOfBlocks(table) == 0)
 		return build_empty_btree(index);
-	if (IsolationUsesXactSnapshot() || !has_recently_dead_rows(table))
-		return build(table, index, info);
+	if (IsolationUsesXactSnapshot() || RelationGetNumberOfBlocks(table) == 0)
+		return index->rd_indam->ambuild(table, index, info);
+	error = paxos_catch_error(run_build, &build);
+	if (error == NULL)
+		return build.result;
+	if (!may_be_of_dead_row(error, index))
+		ReThrowError(error);
+	discard_failed_build(index, info);
 	info->ii_Concurrent = true;
-	result = build(table, index, info);
+	run_build(&build);
 	info->ii_Concurrent = false;
 	info->ii_BrokenHotChain = true;
-	return result;
+	lacks_dead_rows = RelationGetRelid(index);
+	return build.result;
 }
 
 void
@@ -134,7 +163,7 @@ paxos_index_build_access(ObjectAccessType access, Oid class_id, Oid object_id, i
 	{
 		/* This completes the cache entry; index_create() would do it next. */
 		CommandCounterIncrement();
-		rel->rd_indam->ambuild = build_from_live_rows;
+		rel->rd_indam->ambuild = build_despite_dead_rows;
 	}
 	relation_close(rel, NoLock);
 }
@@ -176,7 +205,7 @@ paxos_index_rebuild(Oid index)
 
 	/* The lock keeps the entry from being invalidated before the build has opened it. */
 	rel = relation_open(index, NoLock);
-	rel->rd_indam->ambuild = build_from_live_rows;
+	rel->rd_indam->ambuild = build_despite_dead_rows;
 
 	/*
 	 * The expressions of an index that this transaction has built survive invalidations.  So a session must not put the
@@ -185,6 +214,7 @@ paxos_index_rebuild(Oid index)
 	rel->rd_indexprs = rel->rd_indpred = NIL;
 	relation_close(rel, NoLock);
 	paxos_code_keeps_calls = !paxos_applying;
+	lacks_dead_rows = InvalidOid;
 	PG_TRY();
 	{
 		PaxosReindexIndex(index);
@@ -195,6 +225,7 @@ paxos_index_rebuild(Oid index)
 	}
 	PG_END_TRY();
 	CommandCounterIncrement();
-	hide_from_older_snapshots(index);
+	if (lacks_dead_rows == index)
+		hide_from_older_snapshots(index);
 	CommandCounterIncrement();
 }

@@ -8,7 +8,7 @@
 #include "base/hook_call.h"
 
 /*
- * Indexes that are created between the two calls are built from live rows only.  The second must be
+ * Indexes that are created between the two calls do not fail for a dead row.  The second must be
  * called after an error, too.  Calls may be nested.
  */
 extern void paxos_index_builds_begin(void);

@@ -12,6 +12,8 @@ my $incompressible = q{(SELECT string_agg(md5(i::text), '') FROM generate_series
 my %ddl = (
 	expression => 'CREATE INDEX ON expression ((100 / n))',
 	predicate => 'CREATE INDEX ON predicate (n) WHERE 100 / n > 0',
+	hash => 'CREATE INDEX ON hash USING hash ((100 / n))',
+	harmless => 'CREATE INDEX ON harmless (n)',
 	wide => 'CREATE INDEX ON wide (t)',
 	unique_key => 'ALTER TABLE unique_key ADD UNIQUE (t)',
 	in_block => 'BEGIN; CREATE INDEX ON in_block (t); COMMIT');
@@ -35,7 +37,14 @@ for my $table (sort keys %ddl)
 
 my $lookup = q{SET enable_seqscan = off; SELECT id FROM wide WHERE t = };
 is($old->query("$lookup 'deleted'"), 3, 'the old snapshot still finds a deleted row');
+is($old->query(q{SELECT id FROM harmless WHERE n = 2}), 3, 'also through an index that had no trouble with dead rows');
+like($old->query(q{EXPLAIN SELECT id FROM harmless WHERE n = 2}), qr/harmless_n_idx/, 'which it can use');
+like(
+	$n->sql(q{SET enable_seqscan = off; BEGIN; DELETE FROM harmless; CREATE UNIQUE INDEX at_once ON harmless (t);
+		EXPLAIN SELECT id FROM harmless WHERE t = 'kept'; COMMIT}),
+	qr/at_once/, 'so can the transaction that has deleted rows and built one');
 $old->end;
+is($reader->sql('SET enable_seqscan = off; SELECT id FROM hash WHERE 100 / n = 100'), 2, 'a second build starts afresh');
 PaxosCluster::poll('a new snapshot uses the index', sub { $reader->sql($lookup =~ s/SELECT/EXPLAIN SELECT/r . q{'kept'}) =~ /wide_t_idx/ });
 is($reader->sql("$lookup 'kept'"), 2, 'and a new one finds the live row through the index');
 
