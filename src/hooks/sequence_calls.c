@@ -103,8 +103,8 @@ bool
 paxos_text_names_sequence_call(const char *text)
 {
 	return (paxos_text_has_word(text, "nextval") || paxos_text_has_word(text, "currval") ||
-			paxos_text_has_word(text, "lastval") ||
-			paxos_text_has_word(text, "pg_sequence_last_value")) &&
+			paxos_text_has_word(text, "lastval") || paxos_text_has_word(text, "pg_sequence") ||
+			paxos_text_has_word(text, "pg_get_sequence_data")) &&
 		   paxos_ordered_any();
 }
 
@@ -113,6 +113,10 @@ paxos_tree_names_sequence_call(const char *tree)
 {
 	return (strstr(tree, ":funcid " CppAsString2(F_NEXTVAL) " ") != NULL ||
 			strstr(tree, ":funcid " CppAsString2(F_CURRVAL) " ") != NULL ||
+#ifdef F_PG_GET_SEQUENCE_DATA
+			strstr(tree, ":funcid " CppAsString2(F_PG_GET_SEQUENCE_DATA) " ") != NULL ||
+#endif
+			strstr(tree, ":funcid " CppAsString2(F_PG_SEQUENCE_LAST_VALUE) " ") != NULL ||
 			strstr(tree, ":funcid " CppAsString2(F_LASTVAL) " ") != NULL) &&
 		   paxos_ordered_any();
 }

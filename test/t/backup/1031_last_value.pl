@@ -14,6 +14,11 @@ sub draw { my ($count) = @_; return $leader->sql("SELECT max(nextval('s')) FROM 
 
 is($leader->sql($_), 1, "exact: $_") for @queries;
 is($follower->sql('SELECT i FROM generate_series(1, 40) i WHERE (SELECT true FROM s WHERE last_value = i)'), 1, 'in a subquery');
+$leader->sql(<<'SQL');
+CREATE FUNCTION returned() RETURNS bigint RETURN pg_sequence_last_value('s');
+CREATE FUNCTION listed() RETURNS SETOF bigint STABLE LANGUAGE sql AS 'SELECT last_value FROM pg_sequences';
+SQL
+is($follower->sql("SELECT * FROM $_"), 1, "in a function that could be inlined: $_") for 'returned()', 'listed()';
 is($leader->try("SET ROLE stranger; $_")->{out}, '', "not without privileges: $_") for @queries, q{SELECT pg_sequence_last_value('s')};
 my $parallel = 'SET parallel_setup_cost = 0; SET parallel_tuple_cost = 0; SET min_parallel_table_scan_size = 0';
 is($follower->try("$parallel; SET parallel_leader_participation = $_; $queries[0] UNION ALL $queries[0]")->{out},
