@@ -57,7 +57,6 @@
 #include "session/lock_bypass.h"
 #include "session/lock_wait.h"
 #include "session/mailbox.h"
-#include "session/owner_code.h"
 #include "session/queue.h"
 #include "session/row_handover.h"
 #include "session/running_command.h"
@@ -132,7 +131,6 @@ shmem_request(void)
 {
 	paxos_shmem_request();
 	RequestAddinShmemSpace(paxos_deadlock_shmem_size());
-	RequestAddinShmemSpace(paxos_owner_code_shmem_size());
 	RequestAddinShmemSpace(paxos_watchdog_shmem_size());
 	RequestAddinShmemSpace(paxos_hold_off_shmem_size());
 	for (int i = 0; i < paxos_n_clusters; i++)
@@ -187,7 +185,6 @@ attach(void)
 	paxos_lock_manager_shmem_init();
 	paxos_kept_shmem_init();
 	paxos_deadlock_shmem_init();
-	paxos_owner_code_shmem_init();
 	paxos_watchdog_shmem_init();
 	paxos_hold_off_shmem_init();
 	paxos_wait_exchange_shmem_init();
@@ -539,7 +536,6 @@ _PG_init(void)
 	paxos_own_reads_install();
 	paxos_logical_target_install();
 	paxos_explicit_operators_install();
-	paxos_owner_code_install();
 	paxos_journal_drop_install();
 	paxos_client_message_install();
 	paxos_database_defaults_install();

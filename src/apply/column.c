@@ -23,7 +23,6 @@
 
 #include "apply/column.h"
 #include "apply/cost_limit.h"
-#include "apply/equality.h"
 #include "apply/known.h"
 #include "apply/open_table.h"
 #include "command/command.h"
@@ -190,13 +189,10 @@ any_column(PaxosApplyTable *t, AttrNumber attnum)
 	return &t->info->columns[attnum - 1];
 }
 
-/* Sorting can take much longer.  A condition on the order of values is sent only if it needs no locale. */
 static bool
 are_equal(PaxosColumnInfo *column, Datum have, Datum want)
 {
 	paxos_cost_count_equality(column->base_type, have, want);
-	if (column->base_type == JSONBOID)
-		return paxos_jsonb_equal(have, want);
 	return DatumGetBool(
 		FunctionCall2Coll(&column->order->eq_opr_finfo, column->collation, have, want));
 }

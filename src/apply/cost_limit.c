@@ -15,6 +15,9 @@
  * lengths of their arguments.  Equality, concatenation and other common functions count the sum, and the rest its
  * square.
  *
+ * Exceeding the limit is the result of a command, so the estimate is part of the log's format: it must not change for commands
+ * of an existing version.
+ *
  * State: the cost of the current command.
  */
 #include "postgres.h"
@@ -32,7 +35,7 @@
 #include "utils/typcache.h"
 
 #include "apply/cost_limit.h"
-#include "apply/equality.h"
+#include "base/inner_types.h"
 #include "command/nesting.h"
 #include "command/value_parts.h"
 #include "command/value_text.h"
@@ -200,12 +203,32 @@ paxos_cost_count_value(Oid type, Datum value)
 	return size;
 }
 
+/* Does the operator = sort strings within values of this type?  jsonb itself does not count. */
+static bool
+equality_collates(Oid type)
+{
+	bool has_string = false;
+	bool has_range = false;
+	ListCell *lc;
+
+	if (!paxos_type_has_parts(getBaseType(type)))
+		return false;
+	foreach (lc, paxos_types_within(type))
+	{
+		if (lfirst_oid(lc) == JSONBOID)
+			return true;
+		has_string |= type_is_collatable(lfirst_oid(lc));
+		has_range |= type_is_range(lfirst_oid(lc));
+	}
+	return has_string && has_range;
+}
+
 void
 paxos_cost_count_equality(Oid type, Datum a, Datum b)
 {
 	uint64 size = is_limited ? paxos_cost_size_of(type, a) : 0;
 
-	if (size > 0 && paxos_equality_collates(type))
+	if (size > 0 && equality_collates(type))
 	{
 		size += paxos_cost_size_of(type, b);
 		size *= size;
@@ -323,8 +346,7 @@ cost_of_call(FunctionCallInfo fcinfo)
 	}
 	if (largest + others > MAX_COST)
 		return largest + others;
-	if (compares_elements(function) &&
-		paxos_equality_collates(get_fn_expr_argtype(fcinfo->flinfo, 0)))
+	if (compares_elements(function) && equality_collates(get_fn_expr_argtype(fcinfo->flinfo, 0)))
 		growth = UNKNOWN_GROWTH;
 	switch (growth)
 	{
@@ -360,14 +382,10 @@ call_original(FunctionCallInfo fcinfo)
 static Datum
 counted_call(PG_FUNCTION_ARGS)
 {
-	Oid function = fcinfo->flinfo->fn_oid;
 	Datum result;
 
 	if (is_limited)
 		count(cost_of_call(fcinfo));
-	if (function == F_JSONB_EQ || function == F_JSONB_NE)
-		PG_RETURN_BOOL(paxos_jsonb_equal(PG_GETARG_DATUM(0), PG_GETARG_DATUM(1)) ==
-					   (function == F_JSONB_EQ));
 	result = call_original(fcinfo);
 
 	/* The type of another node, such as NULLIF, need not be that of its function. */

@@ -13,6 +13,8 @@
  */
 #include "postgres.h"
 
+#include "access/xact.h"
+#include "catalog/dependency.h"
 #include "catalog/pg_attrdef.h"
 #include "catalog/pg_class.h"
 #include "catalog/pg_inherits.h"
@@ -22,13 +24,53 @@
 #include "utils/lsyscache.h"
 
 #include "apply/temporary.h"
-#include "apply/temporary_batches.h"
 #include "base/address_list.h"
+#include "session/yield.h"
 #include "tables/cascade.h"
 #include "tables/object.h"
 #include "tables/object_use.h"
 #include "tables/reparse.h"
 #include "tables/table.h"
+
+/* Every object of a user depends on something, if only on its schema. */
+static bool
+exists(const ObjectAddress *object)
+{
+	return paxos_dependencies_of(object) != NIL;
+}
+
+static void
+lock_object(const ObjectAddress *object)
+{
+	Oid relid = object->classId == RelationRelationId ? object->objectId
+				: object->classId == AttrDefaultRelationId
+					? GetAttrDefaultColumnAddress(object->objectId).objectId
+					: InvalidOid;
+
+	if (OidIsValid(relid))
+		(void) paxos_lock_for_apply(relid, AccessExclusiveLock);
+	else
+		paxos_lock_object_for_apply(object->classId, object->objectId, AccessExclusiveLock);
+}
+
+/* Their session can hold a lock on any dependent, or drop it meanwhile. */
+static void
+drop_objects(const List *objects)
+{
+	ListCell *lc;
+
+	foreach (lc, paxos_cascade_all(objects))
+		lock_object(lfirst(lc));
+	foreach (lc, objects)
+	{
+		if (!exists(lfirst(lc)))
+			continue;
+		performDeletion(lfirst(lc), DROP_CASCADE,
+						PERFORM_DELETION_QUIETLY | PERFORM_DELETION_INTERNAL |
+							PERFORM_DELETION_SKIP_EXTENSIONS);
+		CommandCounterIncrement();
+	}
+}
 
 /* The temporary table of a default, or InvalidOid.  The expression of a generated column cannot be dropped like one. */
 static Oid
@@ -69,7 +111,7 @@ drop_dependents(ObjectAddress used, bool functions)
 			(functions && paxos_is_temporary_function(user->classId, user->objectId)))
 			users = paxos_append_address(users, user->classId, user->objectId);
 	}
-	paxos_temporary_drop(users);
+	drop_objects(users);
 }
 
 void
@@ -101,7 +143,7 @@ drop_readers_of(Oid relid, AttrNumber attnum)
 			paxos_is_temporary_view(view.objectId))
 			users = paxos_append_address(users, view.classId, view.objectId);
 	}
-	paxos_temporary_drop(users);
+	drop_objects(users);
 }
 
 /* A new column needs values if it has a default or is generated, or if a domain has to be checked.  "serial" is no type. */
@@ -153,7 +195,7 @@ drop_users_of_row_type(const AlterTableStmt *stmt, Oid table)
 				 paxos_needs_parsing(user))
 			users = paxos_append_address(users, user->classId, user->objectId);
 	}
-	paxos_temporary_drop(users);
+	drop_objects(users);
 }
 
 void

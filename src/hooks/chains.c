@@ -56,7 +56,6 @@
 #include "keeper/cascade.h"
 #include "keyed/plan.h"
 #include "session/deadlock.h"
-#include "session/owner_code.h"
 #include "session/watchdog.h"
 #include "writeset/alone.h"
 #include "writeset/calls.h"
@@ -101,7 +100,6 @@ static void
 analyze(ParseState *state, Query *query, JumbleState *jumble)
 {
 	before_handlers();
-	paxos_owner_code_note();
 	if (previous.analyze != NULL)
 		previous.analyze(state, query, jumble);
 	paxos_query_analyze(state, query);
@@ -147,7 +145,6 @@ start_behind(PaxosExecutorCall *e)
 
 static PaxosExecutorHandler *const start_chain[] = {
 	paxos_cascade_start,
-	paxos_owner_code_start,
 	paxos_own_access_start,
 	paxos_keyed_choose_plan, /* the rest sees the plan that is executed */
 	paxos_index_function_start,
@@ -272,7 +269,6 @@ utility_behind(PaxosUtility *u)
 static PaxosUtilityHandler *const utility_chain[] = {
 	copy_procedure_call,
 	paxos_read_only_utility,
-	paxos_owner_code_utility,
 	paxos_unplanned_calls_utility,
 	paxos_alone_utility,
 	paxos_index_function_utility,
@@ -302,7 +298,7 @@ utility(PlannedStmt *pstmt, const char *query_string, bool read_only_tree,
 /* These see every access, which includes each function that a query calls. */
 static PaxosAccessHandler *const access_chain[] = {
 	paxos_sequence_calls_access,  paxos_dependents_access,     paxos_own_tables_access,
-	paxos_unplanned_calls_access, paxos_logical_target_access, paxos_owner_code_access,
+	paxos_unplanned_calls_access, paxos_logical_target_access,
 };
 
 /* Then these, if an object is created, altered or dropped. */

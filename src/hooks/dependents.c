@@ -50,7 +50,6 @@
 #include "apply/names.h"
 #include "apply/role_catalog.h"
 #include "apply/temporary.h"
-#include "apply/temporary_batches.h"
 #include "base/own_objects.h"
 #include "base/require.h"
 #include "base/shmem.h"
@@ -395,7 +394,6 @@ check_object(ObjectAddress object)
 	if (object.classId == AttrDefaultRelationId)
 		ObjectAddressSet(object, AttrDefaultRelationId,
 						 GetAttrDefaultOid(object.objectId, object.objectSubId));
-	paxos_temporary_await_clean_up();
 	check_dependencies(object);
 	check_partners(&object);
 	check_relation_of(&object);

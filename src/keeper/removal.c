@@ -24,7 +24,6 @@
 
 #include "base/compat.h"
 #include "base/shmem.h"
-#include "keeper/definition_size.h"
 #include "keeper/removal.h"
 #include "writeset/session_row.h"
 
@@ -51,8 +50,7 @@ paxos_probe(const PaxosSessionKey *key, const int64 *sessions, int n, px_usec de
 	if (!ConditionalLockRelationOid(key->table, AccessShareLock) ||
 		!paxos_session_key_is_current(key))
 		result = PAXOS_PROBE_LOCKED;
-	else if ((deadline != 0 && !paxos_definition_is_small(key->table)) ||
-			 !paxos_session_key_find(key, sessions, n, deadline != 0, found))
+	else if (!paxos_session_key_find(key, sessions, n, deadline != 0, found))
 		result = key->needs_cast ? PAXOS_PROBE_NEEDS_CAST : PAXOS_PROBE_TOO_SLOW;
 	LockReleaseCurrentOwner(NULL, 0);
 	CurrentResourceOwner = caller;

@@ -51,7 +51,6 @@
 #include "keeper/lease_scan.h"
 #include "keeper/renew_ahead.h"
 #include "session/cells.h"
-#include "session/unblock.h"
 #include "session/wait.h"
 #include "tables/table.h"
 
@@ -385,19 +384,11 @@ renew(px_slot chosen, const px_origins *as_applied, px_usec interval_us, bool la
 	if (named == NULL)
 		begin_reading(as_applied);
 	StartTransactionCommand();
-	if (read_to < chosen)
-	{
-		paxos_unblock_and_lock(paxos_internal_relid("log_entry"));
-		paxos_unblock_and_lock(paxos_internal_relid("log_entry_pkey"));
-	}
 	proof_us = read_log(chosen);
 
 	/* Its snapshot shows at least 'applied', so together with the log it covers every slot up to the heartbeat. */
 	if (proof_us != 0)
-	{
-		paxos_unblock_and_lock(paxos_internal_relid("session_pkey"));
 		paxos_scan_vouch(self, proof_us, is_named);
-	}
 	if (proof_us != 0 && beaten_in <= applied)
 		paxos_kept_beat(interval_us);
 

@@ -44,7 +44,6 @@
 #include "acceptor/truncate.h"
 #include "apply/access_method.h"
 #include "apply/pending_index.h"
-#include "apply/temporary_batches.h"
 #include "apply/verify.h"
 #include "base/alarm.h"
 #include "base/clusters.h"
@@ -533,29 +532,6 @@ look_after_background_work(void)
 	MemoryContextSwitchTo(TopMemoryContext);
 }
 
-/* True: a slot or snapshot has failed because of them, and is to be tried again now. */
-static bool
-drop_temporary_objects(void)
-{
-	volatile bool dropped = false;
-
-	if (paxos_learner.turn_given)
-		return false;
-	PG_TRY();
-	{
-		dropped = paxos_temporary_clean_up();
-	}
-	PG_CATCH();
-	{
-		log_error("could not drop temporary objects");
-	}
-	PG_END_TRY();
-	MemoryContextSwitchTo(TopMemoryContext);
-	if (dropped)
-		paxos_learner.retry_at = 0;
-	return dropped;
-}
-
 /* Tables whose session may have gone.  True: look again soon. */
 static bool
 look_after_tables(void)
@@ -829,7 +805,6 @@ paxos_learner_main(Datum arg)
 		}
 		if (!paxos_takes_part(membership))
 			busy = take_leave();
-		busy |= drop_temporary_objects();
 		workers = look_after_workers();
 		if (membership == PAXOS_MEMBER && !busy && gather == 0 && paxos_learner.loaded)
 		{

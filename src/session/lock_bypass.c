@@ -98,23 +98,14 @@ typedef struct Withdrawal
 
 static Bypass *bypass = NULL;
 
-/* By process number.  All clusters of the server share it, as they share the lock table. */
-static bool *is_proxy = NULL;
-
 static TimeoutId learner_timer = MAX_TIMEOUTS;
 static TimeoutId waiter_timer = MAX_TIMEOUTS;
 static volatile sig_atomic_t interrupted = PAXOS_INTERRUPT_NONE;
 
-static Size
-size_of_entries(void)
-{
-	return MAXALIGN(add_size(offsetof(Bypass, entries), mul_size(sizeof(Entry), MaxBackends)));
-}
-
 Size
 paxos_bypass_shmem_size(void)
 {
-	return add_size(size_of_entries(), CACHELINEALIGN(sizeof(bool) * MaxBackends));
+	return MAXALIGN(add_size(offsetof(Bypass, entries), mul_size(sizeof(Entry), MaxBackends)));
 }
 
 void
@@ -122,13 +113,11 @@ paxos_bypass_shmem_init(void)
 {
 	bool found;
 
-	is_proxy = ShmemInitStruct("paxos lock proxies", sizeof(bool) * MaxBackends, &found);
-	if (!found)
-		memset(is_proxy, 0, sizeof(bool) * MaxBackends);
-	bypass = ShmemInitStruct(paxos_shmem_name("paxos lock bypass"), size_of_entries(), &found);
+	bypass =
+		ShmemInitStruct(paxos_shmem_name("paxos lock bypass"), paxos_bypass_shmem_size(), &found);
 	if (found)
 		return;
-	memset(bypass, 0, size_of_entries());
+	memset(bypass, 0, paxos_bypass_shmem_size());
 	pg_atomic_init_u32(&bypass->n_active, 0);
 	for (int i = 0; i < MaxBackends; i++)
 	{
@@ -171,7 +160,6 @@ clear_entry(int code, Datum arg)
 	e->pid = 0;
 	e->applies = false;
 	e->origin = 0;
-	is_proxy[PaxosMyProcNumber()] = false;
 	pg_atomic_write_u64(&e->request, 0);
 }
 
@@ -199,15 +187,8 @@ paxos_bypass_proxy(px_node origin, uint64 request, bool busy)
 	pg_atomic_write_u64(&e->requested_us, paxos_now_us());
 	pg_write_barrier();
 	e->origin = origin;
-	is_proxy[PaxosMyProcNumber()] = true;
 	e->shared = PAXOS_ALL_LOCK_MODES;
 	set_active(e, busy);
-}
-
-bool
-paxos_bypass_is_proxy(const PGPROC *proc)
-{
-	return PaxosProcNumber(proc) < MaxBackends && is_proxy[PaxosProcNumber(proc)];
 }
 
 void

@@ -16,7 +16,6 @@
  * it holds or awaits a lock; 'request' is the number of its latest request.
  */
 extern void paxos_bypass_proxy(px_node origin, uint64 request, bool busy);
-extern bool paxos_bypass_is_proxy(const PGPROC *proc);
 
 /* The session is acquiring this lock.  First it queues at the arbiter, then on all nodes. */
 extern void paxos_bypass_acquiring(Oid relid, LOCKMODE mode, bool at_arbiter);

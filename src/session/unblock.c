@@ -27,19 +27,12 @@
  * The NOTIFY lock is exempt, because the wait for it has a bound (writeset/notify.c).  Its holder is any committing
  * session of the server, and a cancel would end that session's wait for a synchronous standby.
  *
- * The watching process has locks of its own to get, and a session that it has canceled may be back in the queue before it.
- * So for these it joins the queue first, and cancels those ahead of it from a timer.
- *
  * State: the sessions that were found recently, and the turn that was seen last.
  */
 #include "postgres.h"
 
 #include <signal.h>
 
-#include "access/genam.h"
-#include "access/htup_details.h"
-#include "access/stratnum.h"
-#include "access/table.h"
 #include "access/xact.h"
 #include "catalog/index.h"
 #include "catalog/pg_authid.h"
@@ -52,10 +45,8 @@
 #include "storage/proc.h"
 #include "storage/procarray.h"
 #include "utils/acl.h"
-#include "utils/fmgroids.h"
 #include "utils/lsyscache.h"
 #include "utils/memutils.h"
-#include "utils/timeout.h"
 #include "utils/timestamp.h"
 #include "utils/wait_event.h"
 
@@ -64,8 +55,6 @@
 #include "base/settings.h"
 #include "base/shmem.h"
 #include "session/doomed.h"
-#include "session/lock_space.h"
-#include "session/owner_code.h"
 #include "session/queue.h"
 #include "session/terminate.h"
 #include "session/unblock.h"
@@ -80,13 +69,10 @@
 /* The same for one that blocks the learner, which leaves the queue after a second. */
 #define LEARNER_PATIENCE_US (PATIENCE_US / 2)
 
-#define QUEUED_MS 2
-
 typedef struct Blocker
 {
 	int pid;
 	LocalTransactionId transaction; /* invalid: any */
-	Oid role;                       /* if pid is 0: all sessions of this login role */
 	px_usec first_seen_us;
 	px_usec last_seen_us;
 } Blocker;
@@ -160,53 +146,26 @@ keeps_writers_out(const LockInstanceData *lock)
 	return false;
 }
 
-/* Unlike superuser_arg(), does not fetch the password, which the role can make as large as it likes. */
-static bool
-is_superuser(Oid role)
-{
-	Relation rel = table_open(AuthIdRelationId, AccessShareLock);
-	ScanKeyData key;
-	SysScanDesc scan;
-	HeapTuple row;
-	bool result;
-
-	ScanKeyInit(&key, Anum_pg_authid_oid, BTEqualStrategyNumber, F_OIDEQ, ObjectIdGetDatum(role));
-	scan = systable_beginscan(rel, AuthIdOidIndexId, true, NULL, 1, &key);
-	row = systable_getnext(scan);
-	result = HeapTupleIsValid(row) && ((Form_pg_authid) GETSTRUCT(row))->rolsuper;
-	systable_endscan(scan);
-	table_close(rel, AccessShareLock);
-	return result;
-}
-
-bool
-paxos_role_acts_as_superuser(Oid role)
-{
-	Oid peer = get_role_oid(PAXOS_PEER_ROLE, true);
-
-	return is_superuser(role) || (OidIsValid(peer) && is_member_of_role_nosuper(role, peer));
-}
-
 /*
  * Trusted with availability are superusers, the owner of the database, the other nodes, and workers that have no
- * role.  A sweeper is not, because it runs users' triggers.  Nobody is trusted while running a table owner's code.
+ * role.  A sweeper is not, because it runs users' triggers.
  */
 static bool
 is_trusted(int pid)
 {
 	const PGPROC *proc = BackendPidGetProc(pid);
 	const char *worker = GetBackgroundWorkerTypeByPid(pid);
+	Oid peer = get_role_oid(PAXOS_PEER_ROLE, true);
 	Oid role;
 
 	if (proc == NULL)
 		return true; /* it has gone, or is a prepared transaction */
-	if ((worker != NULL && strcmp(worker, "paxos sweeper") == 0) ||
-		OidIsValid(paxos_owner_code_of(proc)))
+	if (worker != NULL && strcmp(worker, "paxos sweeper") == 0)
 		return false;
 	role = proc->roleId;
 	if (!OidIsValid(role))
 		return worker != NULL;
-	return paxos_role_acts_as_superuser(role) ||
+	return superuser_arg(role) || (OidIsValid(peer) && is_member_of_role_nosuper(role, peer)) ||
 		   is_member_of_role_nosuper(role, ROLE_PG_DATABASE_OWNER);
 }
 
@@ -220,8 +179,7 @@ remember(Blocker key, px_usec now)
 	foreach (lc, blockers)
 	{
 		blocker = lfirst(lc);
-		if (blocker->pid == key.pid && blocker->transaction == key.transaction &&
-			blocker->role == key.role)
+		if (blocker->pid == key.pid && blocker->transaction == key.transaction)
 		{
 			blocker->last_seen_us = now;
 			return blocker;
@@ -269,7 +227,7 @@ signal_blocker(const Blocker *blocker, const char *blocked)
 						 terminate ? "terminating" : "canceling", blocker->pid, blocked)));
 	(void) kill(blocker->pid, terminate ? SIGTERM : SIGINT);
 	if (terminate)
-		(void) paxos_terminate_waits(blocker->pid);
+		(void) paxos_stalled_client_drop(blocker->pid);
 }
 
 /* Names and numbers come from the system catalogs alone, because paxos.tables may be the one that is blocked. */
@@ -389,10 +347,7 @@ typedef struct LearnerWait
 	px_usec now;
 } LearnerWait;
 
-/*
- * A request that has queued behind the learner's does not block it.  A catalog row has no such order: if its holder commits,
- * the learner starts again.  So there the sessions of a role count as one.
- */
+/* A request that has queued behind the learner's does not block it. */
 static int
 choose_signal(const LockInstanceData *lock, const PGPROC *proc, void *arg)
 {
@@ -401,15 +356,11 @@ choose_signal(const LockInstanceData *lock, const PGPROC *proc, void *arg)
 		GetLockTagsMethodTable(&lock->locktag)->conflictTab[wait->request->waitLockMode];
 	bool is_behind = (lock->holdMask & conflicts) == 0 &&
 					 (lock->waitStart == 0 || lock->waitStart > wait->request->waitStart);
-	bool is_row = lock->locktag.locktag_type == LOCKTAG_TRANSACTION ||
-				  lock->locktag.locktag_type == LOCKTAG_TUPLE;
 	const Blocker *blocker;
 
 	if (is_behind || wait->spares(proc))
 		return 0;
-	blocker = remember(is_row ? (Blocker){.role = proc->roleId}
-							  : (Blocker){lock->pid, PaxosLockTransaction(lock)},
-					   wait->now);
+	blocker = remember((Blocker){lock->pid, PaxosLockTransaction(lock)}, wait->now);
 	return wait->now > blocker->first_seen_us + LEARNER_PATIENCE_US ? SIGTERM : SIGINT;
 }
 
@@ -442,7 +393,6 @@ paxos_unblock_internal_tables(bool was_blocked)
 	if (now < due_us)
 		return;
 	due_us = now + (px_usec) PAXOS_UNBLOCK_INTERVAL_MS * 1000;
-	paxos_lock_space_watch(now);
 	paxos_watchdog_look(now);
 	forget_old(now);
 	committer = overdue_committer(now);
@@ -472,69 +422,4 @@ paxos_unblock_internal_tables(bool was_blocked)
 			clear_way_of_learner(locks, lock, loader != 0, now);
 	}
 	CommitTransactionCommand();
-}
-
-static List *ahead = NIL; /* process IDs */
-static volatile sig_atomic_t ahead_canceled = false;
-
-/* Runs in a signal handler. */
-static void
-cancel_ahead(void)
-{
-	if (ahead_canceled || MyProc->waitStatus != PROC_WAIT_STATUS_WAITING)
-		return;
-	for (int i = 0; i < list_length(ahead); i++)
-		(void) kill(list_nth_int(ahead, i), SIGINT);
-	ahead_canceled = true;
-}
-
-/* The ordinary sessions that hold or request a lock which keeps readers out. */
-static List *
-find_ahead(Oid relid)
-{
-	LockData *locks = GetLockStatusData();
-	List *pids = NIL;
-	LOCKTAG tag;
-
-	SET_LOCKTAG_RELATION(tag, MyDatabaseId, relid);
-	for (const LockInstanceData *lock = locks->locks; lock < locks->locks + locks->nelements;
-		 lock++)
-	{
-		if (memcmp(&lock->locktag, &tag, sizeof(LOCKTAG)) == 0 &&
-			((lock->holdMask & LOCKBIT_ON(AccessExclusiveLock)) != 0 ||
-			 lock->waitLockMode == AccessExclusiveLock) &&
-			!is_trusted(leader_of(lock)))
-			pids = lappend_int(pids, leader_of(lock));
-	}
-	return pids;
-}
-
-void
-paxos_unblock_and_lock(Oid relid)
-{
-	static TimeoutId timer = MAX_TIMEOUTS;
-	ListCell *lc;
-
-	if (ConditionalLockRelationOid(relid, AccessShareLock))
-		return;
-	if (timer == MAX_TIMEOUTS)
-		timer = RegisterTimeout(USER_TIMEOUT, cancel_ahead);
-	ahead = find_ahead(relid);
-	ahead_canceled = false;
-	enable_timeout_every(timer, TimestampTzPlusMilliseconds(GetCurrentTimestamp(), QUEUED_MS),
-						 QUEUED_MS);
-	PG_TRY();
-	{
-		LockRelationOid(relid, AccessShareLock);
-	}
-	PG_FINALLY();
-	{
-		disable_timeout(timer, false);
-	}
-	PG_END_TRY();
-	if (!ahead_canceled)
-		return;
-	foreach (lc, ahead)
-		ereport(LOG, (errmsg("paxos: canceling process %d, which blocks the renewal of leases",
-							 lfirst_int(lc))));
 }

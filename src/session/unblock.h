@@ -13,10 +13,4 @@
  */
 extern void paxos_unblock_internal_tables(bool was_blocked);
 
-/* For the same process: takes AccessShareLock on an internal relation, and cancels ordinary sessions in the way. */
-extern void paxos_unblock_and_lock(Oid relid);
-
-/* Is it a superuser, or the role of other nodes? */
-extern bool paxos_role_acts_as_superuser(Oid role);
-
 #endif /* PAXOS_SESSION_UNBLOCK_H */

@@ -192,7 +192,7 @@ signal_in_the_way(int waiter, const LOCKTAG *tag, LOCKMODE mode, TransactionId x
 #endif
 			deaf = pid;
 		if (signal_number == SIGTERM)
-			(void) paxos_terminate_waits(pid);
+			(void) paxos_stalled_client_drop(pid);
 
 		/*
 		 * An idle session ignores the signal, and hears this.  In the other order its client

@@ -29,7 +29,7 @@
  *	- its rows go to a receiver that cannot start over, such as that of CREATE TABLE AS;
  *	- a function has written before it began, as in an argument of EXECUTE: that would not be rolled
  *	  back with an attempt, but be forgotten with its write set;
- *	- a user's code would run after it, or other work that can take long (writeset/alone.c, writeset/result_locks.c).
+ *	- a user's code would run after it, or other work that can take long (writeset/alone.c).
  *
  * What an attempt does outside of its transaction happens at each of them: numbers of sequences,
  * dblink.  Advisory locks of the session are restored (keeper/advisory_undo.c).
@@ -39,6 +39,7 @@
 #include "postgres.h"
 
 #include "access/xact.h"
+#include "catalog/pg_type.h"
 #include "commands/trigger.h"
 #include "executor/executor.h"
 #include "mb/pg_wchar.h"
@@ -80,7 +81,6 @@
 #include "writeset/propose.h"
 #include "writeset/repeat.h"
 #include "writeset/restart.h"
-#include "writeset/result_locks.h"
 
 /* For what made an attempt give way, and for the cluster's word on how far this node is. */
 #define GIVE_WAY_US UINT64CONST(100000)
@@ -279,23 +279,38 @@ try_encoding(TupleTableSlot *row, FmgrInfo *output)
 	}
 }
 
+/* Can formatting it need a temporary table: for a value that is stored out of line, or for the type of a record? */
+static bool
+may_need_table(TupleTableSlot *row)
+{
+	slot_getallattrs(row);
+	for (int i = 0; i < row->tts_tupleDescriptor->natts; i++)
+	{
+		Form_pg_attribute column = TupleDescAttr(row->tts_tupleDescriptor, i);
+
+		if (!row->tts_isnull[i] && column->attlen == -1 &&
+			(column->atttypid == RECORDOID || column->atttypid == RECORDARRAYOID ||
+			 VARATT_IS_EXTERNAL(DatumGetPointer(row->tts_values[i]))))
+			return true;
+	}
+	return false;
+}
+
 /*
- * Rows of RETURNING are sent after certification, when the statement can neither fail nor wait for a lock.  Returns false
- * if they can need an unknown lock, or a temporary table that its ON COMMIT action would have emptied or dropped by then.
+ * Rows of RETURNING are sent after certification, when the statement can no longer fail.  Returns false if they can need a
+ * temporary table that its ON COMMIT action would have emptied or dropped by then.
  */
 static bool
 prepare_result(bool has_actions)
 {
 	Portal portal = ActivePortal;
 	bool converts = pg_get_client_encoding() != GetDatabaseEncoding();
-	bool uses_temporary;
+	bool needs_table = false;
 	TupleTableSlot *row;
 	FmgrInfo *output;
-	PaxosResultLocks locks = {0};
 	int pointer;
-	ListCell *lc;
 
-	if (portal->holdStore == NULL || (!converts && !paxos_result_may_need_locks(portal->tupDesc)))
+	if (portal->holdStore == NULL || (!converts && !has_actions))
 		return true;
 	row = MakeSingleTupleTableSlot(portal->tupDesc, &TTSOpsMinimalTuple);
 	output = converts ? paxos_outputs(portal->tupDesc) : NULL;
@@ -303,16 +318,13 @@ prepare_result(bool has_actions)
 	tuplestore_select_read_pointer(portal->holdStore, pointer);
 	while (tuplestore_gettupleslot(portal->holdStore, true, false, row))
 	{
-		paxos_result_lock(row, &locks);
+		needs_table |= has_actions && may_need_table(row);
 		if (converts)
 			try_encoding(row, output);
 	}
 	tuplestore_select_read_pointer(portal->holdStore, 0);
 	ExecDropSingleTupleTableSlot(row);
-	uses_temporary = locks.external;
-	foreach (lc, locks.types)
-		uses_temporary |= paxos_is_temporary_relation(get_typ_typrelid(lfirst_oid(lc)));
-	return !locks.incomplete && !(has_actions && uses_temporary);
+	return !needs_table;
 }
 
 /*

@@ -10,13 +10,16 @@ my ($n1, $n2) = $c->nodes;
 my %app = (user => 'app');
 my $alarm = q{SELECT detail FROM paxos.alarms WHERE alarm = 'held up'};
 $_->sql('CREATE ROLE app LOGIN; GRANT CREATE ON SCHEMA public TO app') for $n1, $n2;
+$n2->sql('CREATE DATABASE other OWNER app');
 $n1->sql('GRANT INSERT, REFERENCES ON paxos.session TO app');
 $n1->sql($_, %app)
   for q{SET paxos.ddl = 'all'; CREATE FUNCTION digest(text) RETURNS text LANGUAGE sql IMMUTABLE RETURN md5($1)},
   'CREATE TABLE docs (id int PRIMARY KEY, body text) USING paxos', 'CREATE INDEX ON docs (digest(body))',
   'CREATE TABLE leased (id int PRIMARY KEY, s bigint REFERENCES paxos.session ON DELETE CASCADE) USING paxos';
 
+# Both stay connected, because nobody can log in while the lock table is full.
 my $operator = $n2->session;
+my $guest = $n2->session(%app, database => 'other');
 my $holder = $n2->session;
 my $client;
 my $function = qr/function public.digest\(pg_catalog.text\) of role app; table public.docs of role app$/;
@@ -62,6 +65,17 @@ my @rows = (
 		},
 		qr/\(paxos sweeper\) of role app .*; function public.linger\(\) of role app; table public.leased of role app/,
 		sub { $n1->sql('DROP TRIGGER g ON leased', %app) }
+	],
+	[   'a full lock table',
+		sub {
+			$guest->ask(<<~'SQL');
+			DO $$DECLARE i bigint := 0; BEGIN LOOP
+			  BEGIN LOOP PERFORM pg_advisory_lock(i); i := i + 1; END LOOP; EXCEPTION WHEN out_of_memory THEN PERFORM pg_sleep(0.1); END;
+			END LOOP; END$$
+			SQL
+		},
+		qr/^the lock table has had no room .*; process $guest->{pid} of (role app|the role with OID \d+) holds \d{4,}/,
+		sub { kill 'TERM', $guest->{pid}; $guest->answer }
 	]);
 
 for my $row (@rows)

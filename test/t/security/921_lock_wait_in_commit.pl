@@ -76,33 +76,7 @@ is(length $writer->query('INSERT INTO t SELECT generate_series(3, 3) RETURNING p
 
 # Formatting a row locks the table of its type, unless the session has cached that.
 $n1->sql('CREATE TABLE theirs (i int); ALTER TABLE theirs OWNER TO nobody');
-$writer->query('CREATE TEMP TABLE stash (v theirs, a theirs[]); INSERT INTO stash VALUES (ROW(1), ARRAY[ROW(1)::theirs])');
-$writer->query('CREATE TEMP TABLE sampled AS SELECT v FROM stash, generate_series(1, 3); ANALYZE sampled');
-$writer->query('CREATE DOMAIN pg_temp.stats AS pg_stats');
 my $RESET_CACHES = q{DO $$BEGIN FOR i IN 1..400 LOOP CREATE TEMP TABLE x (i int); DROP TABLE x; END LOOP; END$$};
-my $id = 10;
-for my $result ('v', 'a', 'ROW(1, a)', 'ARRAY[ROW(a)]', map { "(SELECT $_ FROM pg_stats s WHERE tablename = 'sampled')" } 's', 's::pg_temp.stats')
-{
-	my $owner = $n1->session(user => 'nobody');
-	$writer->query($RESET_CACHES);
-	$owner->query('BEGIN; LOCK theirs');
-	$writer->ask('INSERT INTO t SELECT ' . ++$id . " FROM stash RETURNING (SELECT $result FROM stash)");
-	$n1->poll_sql("SELECT wait_event_type FROM pg_stat_activity WHERE pid = $writer->{pid}", 'Lock');
-	$n1->sql('INSERT INTO t VALUES (' . ++$id . ')');
-	is($owner->end, '', "RETURNING $result does not end the holder of a lock on its type");
-	unlike($writer->answer, qr/ERROR/, 'it waits, and then succeeds');
-}
-
-$n1->sql(<<'END');
-CREATE TABLE docs AS SELECT string_agg(md5(g::text), '') AS body FROM generate_series(1, 1000) g;
-ALTER TABLE docs OWNER TO nobody; GRANT SELECT ON docs TO app
-END
-$holder->query('BEGIN; REINDEX TABLE docs');
-$writer->ask('INSERT INTO t SELECT generate_series(5, 5) RETURNING (SELECT body FROM docs)');
-$n1->poll_sql("SELECT wait_event_type FROM pg_stat_activity WHERE pid = $writer->{pid}", 'Lock');
-$n1->sql('INSERT INTO t VALUES (6)');
-is($holder->end, '', 'nor does a value that is stored out of line end the holder of a lock on its TOAST index');
-is(length $writer->answer, 32_000, 'it waits, and then succeeds');
 
 # auto_explain describes a plan after certification, and formats its constants.
 $n1->sql("ALTER ROLE app SET $_") for 'session_preload_libraries = auto_explain', 'auto_explain.log_min_duration = 0';
