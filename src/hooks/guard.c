@@ -79,6 +79,7 @@
 #include "hooks/dependents.h"
 #include "hooks/guard.h"
 #include "hooks/install.h"
+#include "hooks/lock_statement.h"
 #include "hooks/overloads.h"
 #include "hooks/reindex.h"
 #include "hooks/statement.h"
@@ -92,6 +93,7 @@
 #include "tables/table.h"
 #include "writeset/beside.h"
 #include "writeset/capture.h"
+#include "writeset/table_lock.h"
 
 PG_FUNCTION_INFO_V1(paxos_backstop);
 PG_FUNCTION_INFO_V1(paxos_backstop_install);
@@ -378,11 +380,15 @@ run_remaining(PaxosUtility *u)
 					 : errdetail(
 						   "Locking rows of a table without a primary key counts as a change.")));
 
+		paxos_lock_for_maintenance(parse, u->context == PROCESS_UTILITY_TOPLEVEL);
+
 		/* Replicated rows are committed asynchronously.  VACUUM cannot mark them all-visible until that is flushed. */
 		if (IsA(parse, VacuumStmt) && !RecoveryInProgress())
 			XLogFlush(GetLastImportantRecPtr() + 1);
 		paxos_local_statement = true;
 		paxos_local_alter_run(u, IsA(parse, ReindexStmt) ? paxos_reindex_run : paxos_utility_next);
+		if (IsA(parse, VacuumStmt))
+			paxos_vacuum_has_ended();
 		return;
 	}
 	if (paxos_handle_statement(u))

@@ -1,6 +1,6 @@
 /*
  * lock_statement.c
- *	  LOCK TABLE and TRUNCATE lock their tables on all nodes before PostgreSQL executes them.
+ *	  LOCK TABLE, TRUNCATE and maintenance commands lock their tables on all nodes before PostgreSQL executes them.
  *
  * A role must not be able to block a table that it has no right to lock.  So PostgreSQL's privilege checks
  * are repeated here.  Locking stops at the first table that fails them, and PostgreSQL reports the error.
@@ -13,8 +13,11 @@
 #include "access/xact.h"
 #include "catalog/dependency.h"
 #include "catalog/heap.h"
+#include "catalog/index.h"
 #include "catalog/namespace.h"
+#include "catalog/pg_database.h"
 #include "catalog/pg_inherits.h"
+#include "commands/defrem.h"
 #include "miscadmin.h"
 #include "nodes/nodeFuncs.h"
 #include "rewrite/rewriteHandler.h"
@@ -24,15 +27,18 @@
 #include "utils/rel.h"
 
 #include "base/compat.h"
+#include "base/shmem.h"
 #include "hooks/lock_statement.h"
+#include "session/fitness.h"
 #include "writeset/table_lock.h"
 
 /* For the modes that are taken on all nodes; see LockTableAclCheck(). */
 #ifdef ACL_MAINTAIN
-#define LOCK_PRIVILEGES (ACL_MAINTAIN | ACL_UPDATE | ACL_DELETE | ACL_TRUNCATE)
+#define MAINTAIN_PRIVILEGE ACL_MAINTAIN
 #else
-#define LOCK_PRIVILEGES (ACL_UPDATE | ACL_DELETE | ACL_TRUNCATE)
+#define MAINTAIN_PRIVILEGE ACL_NO_RIGHTS
 #endif
+#define LOCK_PRIVILEGES (MAINTAIN_PRIVILEGE | ACL_UPDATE | ACL_DELETE | ACL_TRUNCATE)
 
 typedef struct Locking
 {
@@ -212,4 +218,77 @@ paxos_lock_for_truncate(const TruncateStmt *stmt)
 	}
 	if (stmt->restart_seqs)
 		lock_sequences(locking.locked);
+}
+
+static bool
+has_option(List *options, const char *name)
+{
+	bool value = false;
+	ListCell *lc;
+
+	foreach (lc, options)
+	{
+		if (strcmp(lfirst_node(DefElem, lc)->defname, name) == 0)
+			value = defGetBoolean(lfirst(lc));
+	}
+	return value;
+}
+
+/* The one table or index that the statement rewrites while it blocks writers, or NULL. */
+static const RangeVar *
+rebuilt_relation(const Node *stmt)
+{
+	const VacuumStmt *vacuum = (const VacuumStmt *) stmt;
+	const ReindexStmt *reindex = (const ReindexStmt *) stmt;
+
+	if (IsA(stmt, ClusterStmt))
+		return ((const ClusterStmt *) stmt)->relation;
+	if (IsA(stmt, ReindexStmt) && !has_option(reindex->params, "concurrently"))
+		return reindex->relation;
+	if (IsA(stmt, VacuumStmt) && vacuum->is_vacuumcmd && list_length(vacuum->rels) == 1 &&
+		has_option(vacuum->options, "full") && !has_option(vacuum->options, "skip_locked"))
+		return linitial_node(VacuumRelation, vacuum->rels)->relation;
+	return NULL;
+}
+
+/* The table itself, or that of the index.  InvalidOid if it has no storage, or the role may not maintain it. */
+static Oid
+maintained_table(const RangeVar *name)
+{
+	Oid relid = RangeVarGetRelid(name, NoLock, true);
+
+	if (get_rel_relkind(relid) == RELKIND_INDEX)
+		relid = IndexGetRelation(relid, true);
+	if (get_rel_relkind(relid) != RELKIND_RELATION && get_rel_relkind(relid) != RELKIND_MATVIEW)
+		return InvalidOid;
+	if (PaxosOwnsRelation(relid, GetUserId()) || PaxosOwnsDatabase(MyDatabaseId, GetUserId()) ||
+		pg_class_aclmask(relid, GetUserId(), MAINTAIN_PRIVILEGE, ACLMASK_ANY) != 0)
+		return relid;
+	return InvalidOid;
+}
+
+/*
+ * A statement on several tables commits after each, and no hook precedes the next.  Locking all at once would block them
+ * for too long.  An unfit node must not wait for the others, because it may need REINDEX in order to catch up.
+ */
+void
+paxos_lock_for_maintenance(const Node *stmt, bool top_level)
+{
+	const RangeVar *name = rebuilt_relation(stmt);
+	Oid locked = InvalidOid;
+	Oid table;
+
+	if (name == NULL || !paxos_locks_tables_everywhere() || !paxos_is_fit(paxos_shared->node_id))
+		return;
+	if (IsA(stmt, VacuumStmt))
+		PreventInTransactionBlock(top_level, "VACUUM");
+
+	/* While the statement waits, the name can pass to another table. */
+	while (OidIsValid(table = maintained_table(name)) && table != locked)
+	{
+		paxos_lock_to_rebuild(table, IsA(stmt, ReindexStmt) ? ShareLock : AccessExclusiveLock);
+		locked = table;
+	}
+	if (IsA(stmt, VacuumStmt) && OidIsValid(table))
+		paxos_keep_lock_for_vacuum(table);
 }

@@ -20,7 +20,7 @@
  * These locks only make transactions wait.  Certification does not rely on them, so a node that is
  * unfit or does not respond is left out, and a lock that is lost costs a 40001 at worst.
  *
- * State: the locks of the current transaction.
+ * State: the locks of the current transaction.  VACUUM keeps one through all its transactions.
  */
 #include "postgres.h"
 
@@ -66,6 +66,7 @@ typedef struct TableLock
 	Oid relid; /* of an object lock: InvalidOid */
 	LOCKMODE mode;
 	LOCKMODE arbiter_mode;
+	LOCKMODE mode_elsewhere; /* on the other nodes */
 	bool nowait;
 	AttrNumber sequence_of; /* if not 0, relid is the sequence of this column of table 'id' */
 	bool granted;
@@ -76,6 +77,9 @@ typedef struct TableLock
 
 static List *table_locks = NIL; /* in TopMemoryContext, oldest first */
 static uint64 last_request = 0;
+
+/* While it is set, the locks outlast commits. */
+static Oid kept_table = InvalidOid;
 
 bool
 paxos_locks_tables_everywhere(void)
@@ -123,12 +127,29 @@ at_subtransaction_end(SubXactEvent event, SubTransactionId id, SubTransactionId 
 		release_from(id);
 }
 
+static void
+hold_in_session(Oid relid, bool hold)
+{
+	LOCKTAG tags[2];
+
+	SET_LOCKTAG_RELATION(tags[0], MyDatabaseId, relid);
+	PaxosSetCommandLockTag(tags[1], relid);
+	for (int i = 0; i < lengthof(tags); i++)
+	{
+		if (hold)
+			(void) LockAcquire(&tags[i], AccessExclusiveLock, true, false);
+		else
+			(void) LockRelease(&tags[i], AccessExclusiveLock, true);
+	}
+}
+
 /* Transaction callbacks are too early: the session would wait for its proxies during its turn. */
 static void
 at_resource_release(ResourceReleasePhase phase, bool commit, bool top_level, void *arg)
 {
-	if (phase != RESOURCE_RELEASE_AFTER_LOCKS || !top_level)
+	if (phase != RESOURCE_RELEASE_AFTER_LOCKS || !top_level || (commit && OidIsValid(kept_table)))
 		return;
+	kept_table = InvalidOid; /* an abort releases session-level locks, too */
 	release_from(TopSubTransactionId);
 	paxos_link_end_transaction();
 }
@@ -181,7 +202,7 @@ lock_at_arbiter(const TableLock *lock, const px_node *nodes, int n, bool nowait)
 static PaxosLockAnswer
 lock_on_all_nodes(const TableLock *lock, const px_node *nodes, int n, bool shared)
 {
-	PaxosLockRequest request = {++last_request,     lock->id,     lock->mode,
+	PaxosLockRequest request = {++last_request,     lock->id,     lock->mode_elsewhere,
 								PAXOS_TARGET_TABLE, lock->nowait, lock->sequence_of};
 	PaxosLockAnswer answer;
 	px_usec deadline;
@@ -327,7 +348,8 @@ is_held(const TableLock *wanted)
 		const TableLock *lock = lfirst(lc);
 
 		if (lock->relid == wanted->relid && lock->id == wanted->id &&
-			covers(lock->mode, wanted->mode) && covers(lock->arbiter_mode, wanted->arbiter_mode))
+			covers(lock->mode, wanted->mode) && covers(lock->arbiter_mode, wanted->arbiter_mode) &&
+			covers(lock->mode_elsewhere, wanted->mode_elsewhere))
 			return true;
 	}
 	return false;
@@ -412,10 +434,10 @@ report_refusal(PaxosLockAnswer answer, LOCKMODE mode, const char *what)
 }
 
 static void
-lock_table(Oid relid, LOCKMODE mode, LOCKMODE arbiter_mode, bool nowait)
+lock_as_wanted(TableLock wanted)
 {
 	static uint32 wait_event = 0;
-	TableLock wanted = {0, relid, mode, arbiter_mode, nowait};
+	Oid relid = wanted.relid;
 	char *name = get_rel_name(relid);
 	PaxosLockAnswer answer;
 	int requeues = 0;
@@ -436,7 +458,13 @@ lock_table(Oid relid, LOCKMODE mode, LOCKMODE arbiter_mode, bool nowait)
 		answer = try_to_acquire(&wanted, NULL);
 	}
 	if (answer != PAXOS_LOCK_GRANTED)
-		report_refusal(answer, mode, psprintf("relation \"%s\"", name));
+		report_refusal(answer, wanted.mode, psprintf("relation \"%s\"", name));
+}
+
+static void
+lock_table(Oid relid, LOCKMODE mode, LOCKMODE arbiter_mode, bool nowait)
+{
+	lock_as_wanted((TableLock){0, relid, mode, arbiter_mode, mode, nowait});
 }
 
 void
@@ -444,6 +472,38 @@ paxos_lock_table(Oid relid, LOCKMODE mode, bool nowait)
 {
 	if (mode >= ShareUpdateExclusiveLock && paxos_locks_tables_everywhere())
 		lock_table(relid, mode, mode, nowait);
+}
+
+void
+paxos_lock_to_rebuild(Oid relid, LOCKMODE mode)
+{
+	lock_as_wanted((TableLock){0, relid, mode, Max(mode, ExclusiveLock), ExclusiveLock});
+}
+
+void
+paxos_keep_lock_for_vacuum(Oid relid)
+{
+	ListCell *lc;
+
+	foreach (lc, table_locks)
+	{
+		TableLock *lock = lfirst(lc);
+
+		lock->subtransaction = TopSubTransactionId; /* the next transaction counts anew */
+		if (lock->relid == relid && !OidIsValid(kept_table))
+		{
+			hold_in_session(relid, true);
+			kept_table = relid;
+		}
+	}
+}
+
+void
+paxos_vacuum_has_ended(void)
+{
+	if (OidIsValid(kept_table))
+		hold_in_session(kept_table, false);
+	kept_table = InvalidOid;
 }
 
 bool

@@ -24,6 +24,19 @@ extern bool paxos_holds_locks_everywhere(void);
 extern void paxos_lock_table(Oid relid, LOCKMODE mode, bool nowait);
 
 /*
+ * The same for a statement that rewrites the table or its indexes on this node alone.  'mode' is the lock here.  The
+ * other nodes only keep writers out, so that the learner does not need the table.  Requires paxos_locks_tables_everywhere().
+ */
+extern void paxos_lock_to_rebuild(Oid relid, LOCKMODE mode);
+
+/*
+ * VACUUM has several transactions.  If the table has been locked in ACCESS EXCLUSIVE mode, it stays so from the first call to the
+ * end of the transaction that makes the second, or to an abort.
+ */
+extern void paxos_keep_lock_for_vacuum(Oid relid);
+extern void paxos_vacuum_has_ended(void);
+
+/*
  * Takes the locks that the learners need for this DDL.  Returns false if it needs none.  '*acquired'
  * says whether any of them is new to the transaction.
  */

@@ -57,6 +57,23 @@ $n3->held_back(sub {
 });
 is($s3->answer . $s2->answer . $s2->query('COMMIT'), '', 'LOCK TABLE waits for a fast-path statement');
 
+# Maintenance on one node makes the writers of the others wait, but not their readers.  The lock on pg_class holds it up.
+$n1->sql('CREATE TABLE fat (id int PRIMARY KEY, n int) USING paxos; INSERT INTO fat VALUES (1, 0)');
+my $updates = 0;
+for my $statement ('VACUUM (FULL, ANALYZE) fat', 'CLUSTER fat USING fat_pkey', 'REINDEX TABLE fat', 'REINDEX INDEX fat_pkey')
+{
+	$c->await_equal;
+	$r2->query('BEGIN; LOCK pg_class IN SHARE MODE');
+	$s2->ask($statement);
+	await_lock($n2, 'pg_class', 'RowExclusiveLock', 0);
+	is($r3->query('SELECT n FROM fat'), $updates++, "$statement: another node reads");
+	$s1->ask('UPDATE fat SET n = n + 1 WHERE id = 1 RETURNING n');
+	await_lock($n1, 'fat', 'RowExclusiveLock', 0);
+	is($r2->query('COMMIT') . $s2->answer . $s1->answer, $updates, 'the statement succeeds, and then a writer');
+}
+like($s2->query('VACUUM FULL fat (missing)'), qr/0A000/, 'VACUUM FULL fails');
+is($_->sql("SET lock_timeout = '20s'; UPDATE fat SET n = 0 WHERE id = 1"), '', 'and leaves no lock') for @n;
+
 # Giving up.  The lock on v, which was taken before the savepoint, stays.
 $s3->query('BEGIN; SELECT count(*) FROM t');
 $s2->query('BEGIN; LOCK v; SAVEPOINT s');
@@ -135,7 +152,7 @@ is($s3->query('COMMIT') . $s2->answer, '', 'DROP SEQUENCE waits for its readers'
 $_->sql('CREATE ROLE nobody') for @n;
 $s3->query('BEGIN; SELECT count(*) FROM t');
 $s2->query("SET ROLE nobody; SET lock_timeout = '5s'");
-for my $statement ('BEGIN; LOCK t', 'TRUNCATE t CASCADE', 'ALTER TABLE t ADD z int', 'DROP TABLE t CASCADE',
+for my $statement ('BEGIN; LOCK t', 'TRUNCATE t CASCADE', 'ALTER TABLE t ADD z int', 'DROP TABLE t CASCADE', 'REINDEX TABLE t',
 	"SELECT paxos.lock_table(NULL, 4, 1, 1, 1, 1, 1, 8, 0, false, 0)")
 {
 	like($s2->query($statement), qr/42501/, "permission denied: $statement");

@@ -39,7 +39,8 @@ sub overtaken
 	return $answer;
 }
 
-overtaken('DO $$BEGIN CLUSTER t USING t_pkey; PERFORM record_twice(); END$$', 'INSERT INTO t VALUES (2, 2)');
+overtaken('DO $$BEGIN SET paxos.table_locks = local; CLUSTER t USING t_pkey; RESET paxos.table_locks; PERFORM record_twice(); END$$',
+	'INSERT INTO t VALUES (2, 2)');
 is($n->sql_after_barrier('SELECT count(*) FROM t'), 2, 'no row is applied to a table that is being clustered');
 like(overtaken('SELECT while_planning(), v FROM t', 'ALTER TABLE t ALTER v TYPE bigint'), qr/ERROR:  4000[13]/, 'no table is altered under a query');
 is($n->try($_)->{err}, '', "undisturbed, this works: $_")
