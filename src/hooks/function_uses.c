@@ -62,6 +62,20 @@ paxos_objects_of_arguments(FmgrInfo *info)
 	return paxos_objects_involved(types);
 }
 
+void
+paxos_uses_refuse_call(const PaxosRunningFunction *function, const char *why)
+{
+	Oid oid = function->info->fn_oid;
+
+	ereport(ERROR, (errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
+					errmsg("cannot execute function %s for an index of a consensus table",
+						   format_procedure_qualified(oid)),
+					errdetail_internal("%s", why),
+					errhint("%s", function->is_trusted
+									  ? paxos_trusted_function_hint(oid)
+									  : "Make it a replicated function that a superuser owns.")));
+}
+
 /* ---- objects that were not found in advance ---- */
 
 static void
@@ -100,8 +114,8 @@ must_be_known(const ObjectAddress *object)
 			 OidIsValid(relation_of(object))));
 }
 
-void
-paxos_uses_refuse(const PaxosRunningFunction *function, const ObjectAddress *object)
+static void
+refuse_users(const PaxosRunningFunction *function, const ObjectAddress *object)
 {
 	ereport(ERROR, (errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
 					errmsg("function %s cannot use %s of an ordinary role",
@@ -115,7 +129,7 @@ static void
 refuse_unknown(const PaxosRunningFunction *function, const ObjectAddress *object)
 {
 	if (!paxos_function_may_use(object, true))
-		paxos_uses_refuse(function, object);
+		refuse_users(function, object);
 	if (OidIsValid(relation_of(object)))
 		ereport(
 			ERROR,
@@ -167,7 +181,7 @@ check_use(Uses *uses, Oid class_id, Oid object_id, bool is_meant)
 	ObjectAddress object = {class_id, object_id, 0};
 
 	if (!paxos_function_may_use(&object, is_meant && !uses->function->is_installed))
-		paxos_uses_refuse(uses->function, &object);
+		refuse_users(uses->function, &object);
 	note_use(uses, class_id, object_id);
 }
 
@@ -286,7 +300,7 @@ note_new_types(Uses *uses, const Node *node)
 
 /* A table has other rows when the function is called on another node, and none while a snapshot is loaded. */
 void
-paxos_uses_check_relations(const List *range_table)
+paxos_uses_check_relations(const PaxosRunningFunction *function, const List *range_table)
 {
 	ListCell *lc;
 
@@ -294,7 +308,7 @@ paxos_uses_check_relations(const List *range_table)
 	{
 		Oid relid = lfirst_node(RangeTblEntry, lc)->relid;
 
-		if (relid >= FirstNormalObjectId)
+		if (relid >= FirstNormalObjectId || (OidIsValid(relid) && !function->is_trusted))
 			ereport(ERROR,
 					(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 					 errmsg("cannot use \"%s\" in a function of an index of a consensus table",
@@ -328,7 +342,7 @@ check_names(Node *node, void *uses)
 				return check_names(parsed_part(((Query *) node)->utilityStmt), uses);
 
 			/* The planner would evaluate the expressions of a view. */
-			paxos_uses_check_relations(((Query *) node)->rtable);
+			paxos_uses_check_relations(((Uses *) uses)->function, ((Query *) node)->rtable);
 			return query_tree_walker((Query *) node, check_names, uses, 0);
 		case T_Const:
 			check_constant(uses, (Const *) node);
@@ -374,6 +388,8 @@ paxos_uses_check_query(const PaxosRunningFunction *function, Query *query, const
 {
 	Uses uses = {function, source};
 
+	if (!function->is_trusted && query->commandType != CMD_SELECT)
+		paxos_uses_refuse_call(function, "It executes a statement other than SELECT.");
 	(void) check_names((Node *) query, &uses);
 	require_known(&uses);
 }
@@ -396,6 +412,6 @@ paxos_uses_check_hiding(const PaxosRunningFunction *function, const List *object
 	foreach (lc, objects)
 	{
 		if (paxos_hides_namesakes(lfirst(lc)))
-			paxos_uses_refuse(function, lfirst(lc));
+			refuse_users(function, lfirst(lc));
 	}
 }

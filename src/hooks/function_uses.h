@@ -27,10 +27,11 @@ extern void paxos_uses_check_types(const PaxosRunningFunction *function, const L
 /* For the result of paxos_function_hiding_objects(), with the search path of the call. */
 extern void paxos_uses_check_hiding(const PaxosRunningFunction *function, const List *objects);
 
-/* Raises 42501 for an ordinary role's object. */
-extern void paxos_uses_refuse(const PaxosRunningFunction *function, const ObjectAddress *object);
+/* Raises 42501.  'why' is a sentence. */
+extern void paxos_uses_refuse_call(const PaxosRunningFunction *function, const char *why);
 
-/* Raises 0A000 for any but a system catalog. */
-extern void paxos_uses_check_relations(const List *range_table);
+/* Raises 0A000 for any relation, unless it is a system catalog and the function is trusted. */
+extern void paxos_uses_check_relations(const PaxosRunningFunction *function,
+									   const List *range_table);
 
 #endif /* PAXOS_HOOKS_FUNCTION_USES_H */

@@ -1,6 +1,6 @@
 /*
  * index_function.c
- *	  Executing the functions of indexes in the same way on every node.
+ *	  The gate through which the functions of indexes run, in the same way on every node.
  *
  * The origin evaluates an index expression in a user's session, and the other nodes in a learner.  If a setting of the
  * session could change the result, a role could commit a row that fails everywhere else.  So a function that an index
@@ -16,6 +16,11 @@
  * While it runs, only functions that qualify (tables/function_rules.c) can be called, and no table can be read.  This
  * holds in sessions, too, so that the origin is the first to fail.  The other objects that it uses are checked, too
  * (hooks/function_uses.c).
+ *
+ * The function of an ordinary role can run with the privileges of another.  PostgreSQL announces each function that it is
+ * about to execute for it, including those of domain constraints, default arguments, casts, negators and aggregates, which
+ * no body shows.  Only those that compute a value from their arguments pass.  The body must be in SQL, because PL/pgSQL keeps
+ * prepared expressions, and does not announce them again.
  *
  * An exception handler could turn an error that only this process gets, such as a missing privilege or a lack of stack, into
  * another result.  Such an error is therefore raised again when the function returns.
@@ -93,7 +98,6 @@ typedef struct Facts
 	List *schemas;
 	List *settings;
 	List *hiding_objects;
-	ObjectAddress local_object;
 } Facts;
 
 typedef struct Names
@@ -287,7 +291,6 @@ examine(Facts *facts)
 	facts->schemas = paxos_function_schemas(facts->function);
 	facts->settings = paxos_function_settings(facts->function);
 	facts->hiding_objects = paxos_function_hiding_objects(facts->function);
-	facts->local_object = paxos_function_local_object(facts->function);
 	facts->cast_trouble = paxos_cast_trouble(facts->users_types, casts);
 	UnregisterSnapshot(casts);
 	facts->is_examined = true;
@@ -489,6 +492,16 @@ paxos_index_function_admits(const FmgrInfo *call)
 		   (running != NIL || !has_constant_arguments(call) || needs_inlining(call->fn_oid));
 }
 
+void
+paxos_index_function_check_call(Oid function)
+{
+	const PaxosRunningFunction *caller = paxos_index_function();
+
+	if (caller != NULL && !caller->is_trusted && !paxos_function_may_be_called(function))
+		paxos_uses_refuse_call(
+			caller, psprintf("It calls %s, which is not immutable.", format_procedure(function)));
+}
+
 static void
 check_variables(const List *types)
 {
@@ -565,19 +578,10 @@ paxos_index_function_enter(FmgrInfo *info)
 	call.function.is_trusted = facts.is_trusted;
 	hiding_objects = paxos_copy_addresses(facts.hiding_objects);
 
-	/* A learner must not stop for an object that only could capture a name.  It stops if one has. */
-	if (facts.is_installed && paxos_applying)
-		facts.trouble = NULL;
 	if (!facts.is_trusted && running != NIL && ((Call *) llast(running))->function.is_installed)
 		facts.trouble = "It belongs to an ordinary role, and a function of an extension calls it.";
 	if (facts.trouble != NULL)
-		ereport(ERROR, (errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
-						errmsg("cannot execute function %s for an index of a consensus table",
-							   format_procedure_qualified(info->fn_oid)),
-						errdetail_internal("%s", facts.trouble),
-						facts.is_trusted
-							? errhint("%s", paxos_trusted_function_hint(info->fn_oid))
-							: errhint("Make it a replicated function that a superuser owns.")));
+		paxos_uses_refuse_call(&call.function, facts.trouble);
 
 	/* PostgreSQL would leave such a schema out of the path, and could find another function of the same name. */
 	foreach (lc, facts.schemas)
@@ -593,10 +597,6 @@ paxos_index_function_enter(FmgrInfo *info)
 
 	check_casts(&call, &facts);
 	paxos_uses_check_hiding(&call.function, hiding_objects);
-
-	/* A word may only happen to be its name.  If the body did use it, the origin would have failed. */
-	if (OidIsValid(facts.local_object.objectId) && !paxos_applying && !paxos_refuses_user_code)
-		paxos_uses_refuse(&call.function, &facts.local_object);
 
 	compiled.check_variables = check_variables;
 	paxos_compiled_require_fresh(&compiled, info);
@@ -651,7 +651,7 @@ void
 paxos_index_function_start(PaxosExecutorCall *e)
 {
 	if (running != NIL)
-		paxos_uses_check_relations(e->query->plannedstmt->rtable);
+		paxos_uses_check_relations(paxos_index_function(), e->query->plannedstmt->rtable);
 	paxos_executor_pass(e);
 }
 

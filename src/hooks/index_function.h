@@ -1,6 +1,6 @@
 /*
  * index_function.h
- *	  Executing the functions of indexes in the same way on every node (hooks/index_function.c).
+ *	  The gate through which the functions of indexes run (hooks/index_function.c).
  */
 #ifndef PAXOS_HOOKS_INDEX_FUNCTION_H
 #define PAXOS_HOOKS_INDEX_FUNCTION_H
@@ -20,6 +20,9 @@ extern bool paxos_index_function_may_inline(Oid function);
 
 /* May a learner make this call, even if the function belongs to an ordinary role? */
 extern bool paxos_index_function_admits(const FmgrInfo *call);
+
+/* PostgreSQL is about to use this function in an expression: raises 42501 unless the running one may call it. */
+extern void paxos_index_function_check_call(Oid function);
 
 /* The innermost one that is running, or NULL. */
 extern const PaxosRunningFunction *paxos_index_function(void);

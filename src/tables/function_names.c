@@ -3,8 +3,9 @@
  *	  The objects that the names in the body of a function can mean.
  *
  * A body that is a string is parsed again by each process, and has no recorded dependencies.  They are approximated by
- * its words, in a way that depends on the replicated objects alone.  A verified body is held to that approximation
- * (tables/function_rules.c).
+ * its words, in a way that depends on the replicated objects alone.  A running body is held to that approximation
+ * (hooks/function_uses.c).  It decides the result of commands at their slot (apply/index_code.c), so a change of it needs a
+ * new version of the protocol.
  *
  * No state.
  */
@@ -23,8 +24,6 @@
 #include "catalog/pg_type.h"
 #include "mb/pg_wchar.h"
 #include "miscadmin.h"
-#include "parser/parser.h"
-#include "parser/scanner.h"
 #include "parser/scansup.h"
 #include "utils/catcache.h"
 #include "utils/lsyscache.h"
@@ -266,25 +265,6 @@ read_text(const char *text, bool is_sql, HTAB *mentions)
 	return objects;
 }
 
-static List *
-read_words(HeapTuple row, HTAB *mentions)
-{
-	return read_text(paxos_function_text(row, Anum_pg_proc_prosrc),
-					 ((Form_pg_proc) GETSTRUCT(row))->prolang == SQLlanguageId, mentions);
-}
-
-HTAB *
-paxos_function_mentions(HeapTuple row)
-{
-	HTAB *mentions = paxos_mentions_create();
-	ListCell *lc;
-
-	(void) read_words(row, mentions);
-	foreach (lc, paxos_function_path(row))
-		(void) paxos_mention_is_first(mentions, lfirst(lc), '.');
-	return mentions;
-}
-
 List *
 paxos_function_names(Oid function)
 {
@@ -298,7 +278,8 @@ paxos_function_names(Oid function)
 		paxos_function_text(row, Anum_pg_proc_prosqlbody) != NULL)
 		return NIL;
 	mentions = paxos_mentions_create();
-	objects = read_words(row, mentions);
+	objects = read_text(paxos_function_text(row, Anum_pg_proc_prosrc),
+						((Form_pg_proc) GETSTRUCT(row))->prolang == SQLlanguageId, mentions);
 	hash_destroy(mentions);
 	foreach (lc, paxos_function_path(row))
 		objects = add_schema(objects, lfirst(lc));
@@ -428,26 +409,6 @@ paxos_function_schemas(Oid function)
 	return schemas;
 }
 
-/* The author of an extension knows no other types. */
-static bool
-takes_only_known_types(const ObjectAddress *object)
-{
-	Oid operands[2];
-	Oid *types = operands;
-	int n = lengthof(operands);
-
-	if (object->classId == OperatorRelationId)
-		op_input_types(object->objectId, &operands[0], &operands[1]);
-	else
-		(void) get_func_signature(object->objectId, &types, &n);
-	for (int i = 0; i < n; i++)
-	{
-		if (types[i] >= FirstNormalObjectId && !paxos_extension_trusted(TypeRelationId, types[i]))
-			return false;
-	}
-	return true;
-}
-
 bool
 paxos_function_may_use(const ObjectAddress *object, bool may_be_users)
 {
@@ -524,56 +485,18 @@ paxos_hides_namesakes(const ObjectAddress *object)
 	return is_visible != NULL && is_visible(object->objectId);
 }
 
-/* Does PostgreSQL's lexer read the body, and with the setting that we give such functions? */
+/* Only a string can name a text search object.  A local one counts anyway, because it could make nodes differ. */
 static bool
-has_standard_strings(HeapTuple row)
+may_be_named(Oid function, const ObjectAddress *object)
 {
-	Oid language = ((Form_pg_proc) GETSTRUCT(row))->prolang;
-	ListCell *lc;
+	List *name = NIL;
 
-	foreach (lc, paxos_function_settings(((Form_pg_proc) GETSTRUCT(row))->oid))
-	{
-		if (pg_strcasecmp(lfirst(lc), "standard_conforming_strings") == 0)
-			return false;
-	}
-	return language == SQLlanguageId || strcmp(get_language_name(language, false), "plpgsql") == 0;
-}
-
-/* The body, with zeros in place of its key words and unquoted identifiers. */
-static char *
-without_identifiers(const char *body)
-{
-	char *rest = pstrdup(body);
-	core_yy_extra_type extra;
-	core_yyscan_t scanner = scanner_init(body, &extra, &ScanKeywords, ScanKeywordTokens);
-	core_YYSTYPE value;
-	YYLTYPE start;
-
-	extra.standard_conforming_strings = true;
-	extra.escape_string_warning = false;
-	extra.backslash_quote = BACKSLASH_QUOTE_ON;
-	while (core_yylex(&value, &start, scanner) != 0)
-		memset(rest + start, '0', word_length(body + start));
-	scanner_finish(scanner);
-	return rest;
-}
-
-/* Only a string can name a text search object.  A comment stands for a string that the body computes. */
-static bool
-is_named_by_accident(Oid function, const ObjectAddress *object)
-{
-	HeapTuple row = paxos_function_row(function);
-	HTAB *mentions;
-	List *named;
-
-	if ((object->classId != TSConfigRelationId && object->classId != TSDictionaryRelationId) ||
-		!has_standard_strings(row))
-		return false;
-	mentions = paxos_mentions_create();
-	named = read_text(without_identifiers(paxos_function_text(row, Anum_pg_proc_prosrc)), false,
-					  mentions);
-	hash_destroy(mentions);
-	return !paxos_has_address(named, object->classId, object->objectId);
+	if (object->classId == TypeRelationId || object->classId == CollationRelationId ||
+		!paxos_is_on_all_nodes(object->classId, object->objectId))
+		return true;
+	(void) getObjectIdentityParts(object, &name, &(List *){NIL}, false);
+	return strstr(paxos_function_text(paxos_function_row(function), Anum_pg_proc_prosrc),
+				  psprintf("'%s'", (char *) llast(name))) != NULL;
 }
 
 List *
@@ -590,63 +513,8 @@ paxos_function_hiding_objects(Oid function)
 
 		if (visibility_test(o->classId) != NULL && !paxos_function_may_use(o, false) &&
 			has_namesake(names, o, installed ? paxos_extension_trusted : may_be_meant) &&
-			!is_named_by_accident(function, o))
+			may_be_named(function, o))
 			hiding = paxos_append_address(hiding, o->classId, o->objectId);
 	}
 	return hiding;
-}
-
-ObjectAddress
-paxos_function_local_object(Oid function)
-{
-	List *names = paxos_function_is_trusted(function) ? paxos_function_names(function) : NIL;
-	ListCell *lc;
-
-	foreach (lc, names)
-	{
-		const ObjectAddress *o = lfirst(lc);
-
-		if (o->classId != TypeRelationId && visibility_test(o->classId) != NULL &&
-			!paxos_function_may_use(o, true) && !is_named_by_accident(function, o) &&
-			(o->classId != CollationRelationId ||
-			 paxos_matches(paxos_function_text(paxos_function_row(function), Anum_pg_proc_prosrc),
-						   "collate")))
-			return *o;
-	}
-	return InvalidObjectAddress;
-}
-
-/*
- * Extensions often share a schema with ordinary roles.  No search path keeps PostgreSQL from preferring their function
- * or operator if its argument types fit better.
- */
-const char *
-paxos_installed_code_trouble(Oid function)
-{
-	List *names = paxos_function_names(function);
-	ListCell *lc;
-
-	foreach (lc, names)
-	{
-		const ObjectAddress *o = lfirst(lc);
-		bool may_capture = false;
-
-		if (o->classId == TypeRelationId)
-			may_capture = has_namesake(names, o, paxos_extension_trusted);
-		else if (o->classId == ProcedureRelationId)
-			may_capture = takes_only_known_types(o);
-		else if (o->classId == OperatorRelationId)
-		{
-			const char *symbol = get_opname(o->objectId); /* NULL if it has just been dropped */
-
-			may_capture =
-				symbol != NULL && takes_only_known_types(o) &&
-				strstr(paxos_function_text(paxos_function_row(function), Anum_pg_proc_prosrc),
-					   symbol) != NULL;
-		}
-		if (may_capture && !superuser_arg(paxos_object_owner(o)))
-			return psprintf("A name in its body could mean %s, which belongs to an ordinary role.",
-							getObjectDescription(o, false));
-	}
-	return NULL;
 }

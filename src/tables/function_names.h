@@ -6,19 +6,12 @@
 #define PAXOS_TABLES_FUNCTION_NAMES_H
 
 #include "catalog/objectaddress.h"
-#include "utils/hsearch.h"
 
 /*
  * If its body is a string: the schemas in which it looks for names, and the objects there that are not built in and
  * whose names occur in it, as ObjectAddress *.  The body can depend on no others, unless it computes names.
  */
 extern List *paxos_function_names(Oid function);
-
-/* The words for which that looks, as a set of tables/mention.c. */
-extern HTAB *paxos_function_mentions(HeapTuple row);
-
-/* Why a name in the body of an extension's function may not mean what its author has meant, or NULL. */
-extern const char *paxos_installed_code_trouble(Oid function);
 
 /* The extension that a body needs because it names this object, or InvalidOid. */
 extern Oid paxos_function_extension_of(const ObjectAddress *named);
@@ -37,9 +30,6 @@ extern List *paxos_function_hiding_objects(Oid function);
 
 /* Does the current search path lead to that one? */
 extern bool paxos_hides_namesakes(const ObjectAddress *object);
-
-/* An ordinary role's local collation or text search object that such a body names, or InvalidObjectAddress. */
-extern ObjectAddress paxos_function_local_object(Oid function);
 
 /* The functions, operators and types of that name in any schema, as ObjectAddress *.  Without built-in ones. */
 extern List *paxos_callables_named(const char *name);

@@ -7,8 +7,11 @@
  * of two ways:
  *
  *	trusted		a superuser owns it, or it is written in C, which only a superuser can do.
- *	verified	it is one expression in SQL, and every part of that is known to give the same result on every node.  It
- *				then does on the other nodes what it has done on the origin.
+ *	confined	it is one query in SQL that uses no table, and calls only what paxos_function_may_be_called() allows.
+ *
+ * The gate confines such a function while it runs (hooks/index_function.c), whatever leads to a call.  The calls that
+ * its parsed body shows are also checked here, so that an accident fails DDL instead of later writes.  Otherwise a change
+ * of owner could leave rows that no other node can store.
  *
  * The functions of extensions are trusted.  One that is not written in C is called *installed code*.  It is no replicated
  * object, but looks up names and depends on settings like one.
@@ -17,8 +20,9 @@
  * what applications usually wrap.
  *
  * A function that is not declared IMMUTABLE can be part of an index only because PostgreSQL *inlines* it.  Its body then
- * runs with the settings of each process, like the rest of the expression.  So it must be verified whoever owns it, and
- * must need neither fixed settings nor another replicated function.
+ * runs outside the gate, with the settings of each process, like the rest of the expression.  So whoever owns it, it must be
+ * one expression that needs neither fixed settings nor another replicated function.  Default arguments and the constraints
+ * of domains have no call of their own either, and are checked here.
  *
  * No state.
  */
@@ -29,7 +33,6 @@
 #include "catalog/pg_cast.h"
 #include "catalog/pg_collation.h"
 #include "catalog/pg_language.h"
-#include "catalog/pg_namespace.h"
 #include "catalog/pg_operator.h"
 #include "catalog/pg_proc.h"
 #include "catalog/pg_ts_config.h"
@@ -65,12 +68,13 @@
 #include "tables/function_names.h"
 #include "tables/function_objects.h"
 #include "tables/function_rules.h"
-#include "tables/mention.h"
 #include "tables/object.h"
 #include "tables/object_use.h"
 #include "tables/reparse.h"
 #include "tables/setting_use.h"
 #include "tables/stored_tree.h"
+
+#define NOT_CONFINED "Its body uses a table, or is more than one query."
 
 /* ------------------------------------------------------------------
  * Text search objects, whose OIDs differ between nodes
@@ -117,20 +121,15 @@ paxos_expression_exposes_oid(Node *expr)
 }
 
 /* ------------------------------------------------------------------
- * Verifying a body
+ * Checking a parsed body
  * ------------------------------------------------------------------
  */
 
 typedef struct Verification
 {
-	bool is_string;
+	const char *source; /* the body, if it is a string */
 	bool is_inlined;
-	List *names; /* paxos_function_names() */
-	HTAB *mentions;
-	List *search_literals; /* the locations of the names of text search objects */
-	List *collations;      /* and those of COLLATE clauses */
-	List *calls;           /* and of function calls */
-	List *used;            /* the objects and types that are not built in, as ObjectAddress * */
+	List *used; /* the objects and types that are not built in, as ObjectAddress * */
 	List *callees;
 	const char *why;
 } Verification;
@@ -149,22 +148,13 @@ note_use(Verification *v, Oid class_id, Oid object_id)
 		v->used = paxos_append_address(v->used, class_id, object_id);
 }
 
-/* Do all nodes have the object, and would a change of it be noticed? */
 static bool
 is_unsafe_object(Verification *v, Oid class_id, Oid object_id)
 {
-	ObjectAddress object = {class_id, object_id, 0};
-
 	note_use(v, class_id, object_id);
-	if (object_id < FirstNormalObjectId || paxos_extension_trusted(class_id, object_id))
-		return false;
-	if (paxos_object_id(class_id, object_id) == 0)
-		return fail(v, psprintf("It uses %s, which is local to this node.",
-								getObjectDescription(&object, false)));
-	if (paxos_has_address(v->names, class_id, object_id))
-		return false;
-	return v->is_string && fail(v, psprintf("Its body is a string, and uses %s without naming it.",
-											getObjectDescription(&object, false)));
+	return !paxos_is_on_all_nodes(class_id, object_id) &&
+		   fail(v, psprintf("It uses %s, which is local to this node.",
+							getObjectDescription(&(ObjectAddress){class_id, object_id, 0}, false)));
 }
 
 /* They are STABLE only because of settings, or because they look up a dictionary. */
@@ -186,6 +176,12 @@ is_stable_by_settings(Oid function)
 	return false;
 }
 
+bool
+paxos_function_may_be_called(Oid function)
+{
+	return func_volatile(function) == PROVOLATILE_IMMUTABLE || is_stable_by_settings(function);
+}
+
 static bool
 is_unsafe_call(Oid function, void *context)
 {
@@ -193,8 +189,8 @@ is_unsafe_call(Oid function, void *context)
 
 	if (is_unsafe_object(v, ProcedureRelationId, function))
 		return true;
-	if (func_volatile(function) != PROVOLATILE_IMMUTABLE &&
-		(v->is_inlined || !is_stable_by_settings(function)))
+	if (v->is_inlined ? func_volatile(function) != PROVOLATILE_IMMUTABLE
+					  : !paxos_function_may_be_called(function))
 		return fail(v,
 					psprintf("It calls %s, which is not immutable.", format_procedure(function)));
 	if (!paxos_portable_is_known(function))
@@ -330,107 +326,16 @@ paxos_hidden_cast_source(const Node *node)
 			   : InvalidOid;
 }
 
+/* Is it a kind of expression whose calls check_functions_in_node() shows? */
 static bool
-hides_cast(Node *node, Verification *v)
+is_plain(const Node *node)
 {
-	Oid source = paxos_hidden_cast_source(node);
-
-	return OidIsValid(source) &&
-		   fail(v, psprintf("It uses the cast from %s to text without spelling it out.",
-							format_type_be(source)));
-}
-
-/* A function in C can check the constraints of the domains within its result, as populate_record() does. */
-static bool
-may_check_domain(Node *node, Verification *v)
-{
-	Oid function = IsA(node, FuncExpr) ? ((FuncExpr *) node)->funcid
-				   : IsA(node, OpExpr) ? get_opcode(((OpExpr *) node)->opno)
-									   : InvalidOid;
-	ListCell *lc;
-
-	if (!OidIsValid(function) || exprType(node) < FirstNormalObjectId ||
-		!paxos_function_is_compiled(function))
-		return false;
-	foreach (lc, paxos_users_types_among(paxos_objects_involved(
-					 paxos_append_address(NIL, TypeRelationId, exprType(node)))))
-	{
-		if (get_typtype(lfirst_oid(lc)) == TYPTYPE_DOMAIN)
-			return fail(v, psprintf("It calls %s, which could check the constraints of domain %s.",
-									get_func_name(function), format_type_be(lfirst_oid(lc))));
-	}
-	return false;
-}
-
-/* Those of a trusted function are not verified with it. */
-static bool
-takes_mutable_default(const Node *node, Verification *v)
-{
-	const FuncExpr *call = (const FuncExpr *) node;
-
-	return IsA(node, FuncExpr) && list_length(call->args) < get_func_nargs(call->funcid) &&
-		   contain_mutable_functions(
-			   paxos_cached_tree(PROCOID, call->funcid, Anum_pg_proc_proargdefaults)) &&
-		   fail(v, psprintf("It calls %s, whose default arguments are not immutable.",
-							format_procedure(call->funcid)));
-}
-
-static bool
-is_unsafe_value(Node *node, Verification *v)
-{
-	Oid type = exprType(node);
-	Oid collation = exprCollation(node);
-	bool is_read = IsA(node, CoerceViaIO) ||
-				   (IsA(node, Const) && v->is_string && !((Const *) node)->constisnull);
-
-	note_use(v, TypeRelationId, type_is_array(type) ? get_element_type(type) : type);
-	if (IsA(node, FuncExpr) && ((FuncExpr *) node)->funcformat == COERCE_EXPLICIT_CALL)
-		v->calls = lappend_int(v->calls, ((FuncExpr *) node)->location);
-	if (type != UNKNOWNOID &&
-		(paxos_object_type_trouble(type) != NULL || !paxos_is_on_all_nodes(TypeRelationId, type)))
-		return fail(v, psprintf("It uses a value of type %s.", format_type_be(type)));
-	if (may_check_domain(node, v) || hides_cast(node, v) || takes_mutable_default(node, v))
-		return true;
-	if (is_read && !has_fixed_input(type))
-		return fail(v, psprintf("It converts text to type %s whenever it is executed.",
-								format_type_be(type)));
-	if (v->is_inlined && IsA(node, CoerceViaIO) &&
-		!has_fixed_output(exprType((Node *) ((CoerceViaIO *) node)->arg)))
-		return fail(v, "It has a cast that can depend on settings.");
-	if (v->is_inlined && (paxos_settings_used(node) & PAXOS_USES_TIME_NAMES) != 0)
-		return fail(v, "It can depend on lc_time.");
-	if (v->is_inlined && (paxos_settings_used(node) & ~PAXOS_USES_WHEN_INLINED) != 0)
-		return fail(v, "It can depend on the time zone, or on the format of dates or money.");
-	if (paxos_is_system_collation(collation))
-		return fail(v, "It uses a collation of the operating system.");
-	if (!IsA(node, CollateExpr))
-		return false;
-	v->collations = lappend_int(v->collations, ((CollateExpr *) node)->location);
-	return is_unsafe_object(v, CollationRelationId, collation);
-}
-
-static bool
-is_unsafe(Node *node, Verification *v)
-{
-	const Const *search;
-
-	if (node == NULL)
-		return false;
 	switch (nodeTag(node))
 	{
-		case T_List:
-		case T_CaseWhen:
-			return expression_tree_walker(node, is_unsafe, v);
 		case T_OpExpr:
 		case T_DistinctExpr:
 		case T_NullIfExpr:
-			if (is_unsafe_operator(v, ((OpExpr *) node)->opno))
-				return true;
-			break;
 		case T_ScalarArrayOpExpr:
-			if (is_unsafe_operator(v, ((ScalarArrayOpExpr *) node)->opno))
-				return true;
-			break;
 		case T_Const:
 		case T_Param:
 		case T_FuncExpr:
@@ -450,182 +355,180 @@ is_unsafe(Node *node, Verification *v)
 		case T_MinMaxExpr:
 		case T_NullTest:
 		case T_BooleanTest:
-			break;
+			return true;
 		default:
-			return fail(v,
-						"It has a part that is not known to give the same result on every node.");
+			return false;
 	}
-	if (is_unsafe_value(node, v) || (!IsA(node, CoerceViaIO) && !joins_fixed_output(node) &&
-									 check_functions_in_node(node, is_unsafe_call, v)))
+}
+
+static bool
+needs_settings(Node *node, Verification *v)
+{
+	bool is_read = IsA(node, CoerceViaIO) ||
+				   (IsA(node, Const) && v->source != NULL && !((Const *) node)->constisnull);
+
+	if (is_read && !has_fixed_input(exprType(node)))
+		return fail(v, psprintf("It converts text to type %s whenever it is executed.",
+								format_type_be(exprType(node))));
+	if (IsA(node, CoerceViaIO) && !has_fixed_output(exprType((Node *) ((CoerceViaIO *) node)->arg)))
+		return fail(v, "It has a cast that can depend on settings.");
+	if ((paxos_settings_used(node) & PAXOS_USES_TIME_NAMES) != 0)
+		return fail(v, "It can depend on lc_time.");
+	return (paxos_settings_used(node) & ~PAXOS_USES_WHEN_INLINED) != 0 &&
+		   fail(v, "It can depend on the time zone, or on the format of dates or money.");
+}
+
+static bool
+is_unsafe_value(Node *node, Verification *v)
+{
+	Oid type = exprType(node);
+
+	note_use(v, TypeRelationId, type_is_array(type) ? get_element_type(type) : type);
+	if (get_typtype(type) != TYPTYPE_PSEUDO &&
+		(paxos_object_type_trouble(type) != NULL || !paxos_is_on_all_nodes(TypeRelationId, type)))
+		return fail(v, psprintf("It uses a value of type %s.", format_type_be(type)));
+	if (paxos_is_system_collation(exprCollation(node)))
+		return fail(v, "It uses a collation of the operating system.");
+	if (IsA(node, CollateExpr) && is_unsafe_object(v, CollationRelationId, exprCollation(node)))
+		return true;
+	if (v->is_inlined)
+		return needs_settings(node, v);
+
+	/* A session can have inlined the functions of a constraint, and then the gate sees other calls than in a learner. */
+	if (IsA(node, CoerceToDomain) || IsA(node, CoerceViaIO))
+		v->why = paxos_objects_trouble(
+			paxos_objects_involved(paxos_append_address(NIL, TypeRelationId, type)));
+	return v->why != NULL;
+}
+
+typedef struct CallSite
+{
+	Node *node;
+	const char *why;
+} CallSite;
+
+/* Aggregates and functions that return sets are not classified (command/portable_list.h). */
+static bool
+differs_between_nodes(Oid function, void *context)
+{
+	CallSite *site = context;
+
+	if (function < FirstGenbkiObjectId && func_volatile(function) == PROVOLATILE_IMMUTABLE &&
+		get_func_prokind(function) == PROKIND_FUNCTION && !get_func_retset(function))
+		site->why = paxos_portable_call(
+			function, exprInputCollation(site->node),
+			IsA(site->node, FuncExpr) ? ((FuncExpr *) site->node)->args : NIL, PAXOS_LIKE_SERVERS);
+	return site->why != NULL;
+}
+
+static bool
+has_unsafe_call(Node *node, Verification *v)
+{
+	CallSite site = {node};
+
+	if ((IsA(node, OpExpr) || IsA(node, DistinctExpr) || IsA(node, NullIfExpr)) &&
+		is_unsafe_operator(v, ((OpExpr *) node)->opno))
+		return true;
+	if (IsA(node, ScalarArrayOpExpr) && is_unsafe_operator(v, ((ScalarArrayOpExpr *) node)->opno))
+		return true;
+	if (paxos_contrib_depends_on_session(node))
+		return fail(v, "It calls a function of an extension that depends on the session.");
+	if (IsA(node, CoerceViaIO) || joins_fixed_output(node))
+		return false;
+	return check_functions_in_node(node, is_unsafe_call, v) ||
+		   (check_functions_in_node(node, differs_between_nodes, &site) && fail(v, site.why));
+}
+
+static bool
+is_unsafe(Node *node, Verification *v)
+{
+	const Const *search;
+
+	if (node == NULL)
+		return false;
+	if (IsA(node, List) || IsA(node, CaseWhen))
+		return expression_tree_walker(node, is_unsafe, v);
+	if (IsA(node, Query))
+		return query_tree_walker((Query *) node, is_unsafe, v, QTW_EXAMINE_RTES_BEFORE);
+	if (IsA(node, RangeTblEntry))
+		return OidIsValid(((RangeTblEntry *) node)->relid) && fail(v, NOT_CONFINED);
+	if (IsA(node, SQLValueFunction) || (v->is_inlined && !is_plain(node)))
+		return fail(v, "It has a part that is not known to give the same result on every node.");
+	if (((is_plain(node) || IsA(node, CoerceToDomain) || IsA(node, RowExpr)) &&
+		 is_unsafe_value(node, v)) ||
+		has_unsafe_call(node, v))
 		return true;
 	search = text_search_argument(node);
 	if (search == NULL)
 		return expression_tree_walker(node, is_unsafe, v);
-	v->search_literals = lappend_int(v->search_literals, search->location);
+	if (v->source != NULL && search->location >= 0 &&
+		isdigit((unsigned char) v->source[search->location + 1]))
+		return fail(v, "Its body is a string, and has the OID of a text search object.");
 	return is_unsafe_object(
 			   v, search->consttype == REGCONFIGOID ? TSConfigRelationId : TSDictionaryRelationId,
 			   DatumGetObjectId(search->constvalue)) ||
 		   is_unsafe((Node *) list_copy_tail(((FuncExpr *) node)->args, 1), v);
 }
 
-static bool
-is_unread_word(Verification *v, const Node *name, char next)
+/* For an expression that is evaluated outside the gate. */
+static const char *
+expression_trouble(Node *expr, Verification *v)
 {
-	return IsA(name, String) && paxos_mention_is_first(v->mentions, strVal(name), next) &&
-		   fail(v, psprintf("Its body is a string, and does not spell the name \"%s\" plainly.",
-							strVal(name)));
+	return is_unsafe(expr, v) ? v->why : paxos_portable_trouble(expr, PAXOS_LIKE_SERVERS);
 }
 
 static bool
-names_database(Verification *v, const List *name)
+has_other_parts(Node *node, void *context)
 {
-	return list_length(name) > 2 &&
-		   fail(
-			   v,
-			   "Its body is a string, and names the database, which can have another name on other nodes.");
+	return node != NULL && ((!IsA(node, List) && !is_plain(node)) ||
+							expression_tree_walker(node, has_other_parts, context));
 }
 
-static bool
-is_local_search_literal(Verification *v, const A_Const *literal)
+/* The caller evaluates them, with its own settings and privileges. */
+static const char *
+defaults_trouble(HeapTuple row, Verification *v)
 {
-	const char *text;
+	char *text = paxos_function_text(row, Anum_pg_proc_proargdefaults);
+	Node *defaults = text != NULL ? stringToNode(text) : NULL;
 
-	if (literal->isnull || !IsA(&literal->val, String) ||
-		!list_member_int(v->search_literals, literal->location))
-		return false;
-	text = literal->val.sval.sval;
-	if (text[strspn(text, "0123456789")] == '\0')
-		return fail(v, "Its body is a string, and has the OID of a text search object.");
-	return names_database(v, PaxosQualifiedNameList(text));
+	if (has_other_parts(defaults, NULL))
+		return "A default argument is not known to give the same result on every node.";
+	if (contain_mutable_functions(defaults))
+		return "A default argument is not immutable.";
+	return expression_trouble(defaults, v);
 }
 
+/* 'queries' has the names of the WITH queries that have been met. */
 static bool
-is_unread_name(Verification *v, const List *name, char next)
+names_relation(Node *node, List **queries)
 {
-	if (names_database(v, name))
-		return true;
-	if (list_length(name) > 1 &&
-		strcmp(strVal(list_nth(name, list_length(name) - 2)), "pg_catalog") == 0)
-		return false;
-	return (list_length(name) > 1 &&
-			is_unread_word(v, list_nth(name, list_length(name) - 2), '.')) ||
-		   is_unread_word(v, llast(name), next);
-}
-
-/* The name of an array type is not stable, and does not tell that of its elements. */
-static bool
-is_unread_type(Verification *v, const TypeName *type)
-{
-	const char *name = strVal(llast(type->names));
-
-	if (list_length(type->names) == 1 &&
-		SearchSysCacheExists2(TYPENAMENSP, CStringGetDatum(name),
-							  ObjectIdGetDatum(PG_CATALOG_NAMESPACE)))
-		return false;
-	if (name[0] == '_')
-		return fail(
-			v,
-			psprintf("Its body is a string, and \"%s\" could be the name of an array type.", name));
-	return is_unread_name(v, type->names, type->typmods != NIL ? '(' : 0);
-}
-
-/* PostgreSQL takes name(x) for a cast if no function fits. */
-static bool
-is_unread_call(Verification *v, const FuncCall *call)
-{
-	return is_unread_name(v, call->funcname, '(') ||
-		   (strVal(llast(call->funcname))[0] == '_' && !list_member_int(v->calls, call->location) &&
-			is_unread_type(v, makeTypeNameFromNameList(call->funcname)));
-}
-
-/* Does the raw statement look up a name that paxos_function_names() has missed?  DDL could change what that means unnoticed. */
-static bool
-has_unread_name(Node *node, Verification *v)
-{
-	List *fields = NIL;
+	const WithClause *with =
+		node != NULL && IsA(node, SelectStmt) ? ((SelectStmt *) node)->withClause : NULL;
 	ListCell *lc;
 
-	if (node == NULL)
-		return false;
-	if ((IsA(node, FuncCall) && is_unread_call(v, (FuncCall *) node)) ||
-		(IsA(node, CollateClause) && names_database(v, ((CollateClause *) node)->collname)) ||
-		(IsA(node, A_Const) && is_local_search_literal(v, (A_Const *) node)) ||
-		(IsA(node, TypeName) && is_unread_type(v, (TypeName *) node)) ||
-		(IsA(node, A_Expr) && ((A_Expr *) node)->kind < AEXPR_BETWEEN &&
-		 is_unread_name(v, ((A_Expr *) node)->name, 0)))
-		return true;
-	if (IsA(node, ColumnRef))
-		fields = list_copy_tail(((ColumnRef *) node)->fields, 1);
-	else if (IsA(node, A_Indirection))
-		fields = ((A_Indirection *) node)->indirection;
-	foreach (lc, fields)
-	{
-		if (is_unread_word(v, lfirst(lc), '('))
-			return true;
-	}
-	return raw_expression_tree_walker(node, has_unread_name, v);
+	foreach (lc, with != NULL ? with->ctes : NIL)
+		*queries = lappend(*queries, makeString(lfirst_node(CommonTableExpr, lc)->ctename));
+	if (node != NULL && IsA(node, RangeVar))
+		return !list_member(*queries, makeString(((RangeVar *) node)->relname));
+	return raw_expression_tree_walker(node, names_relation, queries);
 }
 
 /*
- * Does the raw statement have a part that can be missing from the verified expression?  Every node would still look up its
- * names.  The parser takes rows apart, expands a star to nothing, and removes COLLATE under a cast.
- */
-static bool
-has_discarded_part(Node *node, Verification *v)
-{
-	if (node == NULL)
-		return false;
-	if (IsA(node, SelectStmt) && list_length(((SelectStmt *) node)->targetList) != 1)
-		return fail(v, "Its body is more than one expression.");
-	if (IsA(node, RowExpr))
-		return fail(v, "Its body is a string, and has a row constructor.");
-	if (IsA(node, CollateClause) &&
-		!list_member_int(v->collations, ((CollateClause *) node)->location))
-		return fail(v, "Its body is a string, and has a COLLATE clause without effect.");
-	return raw_expression_tree_walker(node, has_discarded_part, v);
-}
-
-static bool
-misreads_words(HeapTuple row, Verification *v)
-{
-	int nest_level = NewGUCNestLevel();
-	List *statements;
-	bool misreads;
-
-	paxos_fix_settings_of_functions("pg_catalog", NIL);
-	statements = raw_parser(paxos_function_text(row, Anum_pg_proc_prosrc), RAW_PARSE_DEFAULT);
-	AtEOXact_GUC(false, nest_level);
-	v->mentions = paxos_function_mentions(row);
-	misreads = has_unread_name(linitial_node(RawStmt, statements)->stmt, v) ||
-			   has_discarded_part(linitial_node(RawStmt, statements)->stmt, v);
-	hash_destroy(v->mentions);
-	return misreads;
-}
-
-static bool
-names_relation(Node *node, void *context)
-{
-	return node != NULL &&
-		   (IsA(node, RangeVar) || raw_expression_tree_walker(node, names_relation, context));
-}
-
-/*
- * With the current role and settings.  NULL unless it is one SELECT without FROM, whose subqueries read no table.
- * As for inlining, no hook sees the query,
- * which would be taken for one of the function that is running.
+ * With the current role and settings.  NULL unless it is one SELECT that names no table, which parsing would lock.
+ * As for inlining, no hook sees the query, which would be taken for one of the function that is running.
  */
 static Query *
 parse_string(HeapTuple row)
 {
 	char *source = paxos_function_text(row, Anum_pg_proc_prosrc);
 	List *statements = raw_parser(source, RAW_PARSE_DEFAULT);
+	List *queries = NIL;
 	ParseState *pstate;
 	Query *query;
 
 	if (list_length(statements) != 1 ||
 		!IsA(linitial_node(RawStmt, statements)->stmt, SelectStmt) ||
-		((SelectStmt *) linitial_node(RawStmt, statements)->stmt)->fromClause != NIL ||
-		names_relation(linitial_node(RawStmt, statements)->stmt, NULL))
+		names_relation(linitial_node(RawStmt, statements)->stmt, &queries))
 		return NULL;
 	pstate = make_parsestate(NULL);
 	pstate->p_sourcetext = source;
@@ -681,18 +584,27 @@ has_clauses(const Query *query)
 		   query->groupingSets != NIL;
 }
 
-/* Including the cast to the result type.  NULL if the query is more than that. */
+/* Its first column, including the cast to the result type.  NULL if there is no such cast. */
 static Node *
-only_expression(const Query *query, Oid type)
+result_of(const Query *query, Oid type)
 {
 	Node *expr;
 
-	if (query == NULL || query->commandType != CMD_SELECT || query->hasTargetSRFs ||
-		list_length(query->targetList) != 1 || has_clauses(query))
+	if (query->targetList == NIL)
 		return NULL;
 	expr = (Node *) linitial_node(TargetEntry, query->targetList)->expr;
 	return coerce_to_target_type(NULL, expr, exprType(expr), type, -1, COERCION_ASSIGNMENT,
 								 COERCE_IMPLICIT_CAST, -1);
+}
+
+/* NULL if the query is more than its result. */
+static Node *
+only_expression(const Query *query, Oid type)
+{
+	if (query == NULL || query->commandType != CMD_SELECT || query->hasTargetSRFs ||
+		list_length(query->targetList) != 1 || has_clauses(query))
+		return NULL;
+	return result_of(query, type);
 }
 
 static const char *
@@ -716,39 +628,33 @@ declaration_trouble(HeapTuple row)
 	return NULL;
 }
 
-/* '*body' is set to the expression, unless an earlier check fails. */
+/* '*query' is set to the body, unless an earlier check fails. */
 static const char *
-verify(Oid function, Verification *v, Node **body)
+verify(Oid function, Verification *v, Query **query)
 {
 	HeapTuple row = paxos_function_row(function);
-	char *defaults = paxos_function_text(row, Anum_pg_proc_proargdefaults);
+	const char *why = declaration_trouble(row);
+	Node *body;
 
-	v->why = declaration_trouble(row);
-	if (v->why != NULL || (defaults != NULL && is_unsafe(stringToNode(defaults), v)))
-		return v->why;
-
-	/* The caller evaluates them, with its own settings. */
-	if (defaults != NULL && contain_mutable_functions(stringToNode(defaults)))
-		return "A default argument is not immutable.";
-	*body = only_expression(parse_body(function, row), get_func_rettype(function));
-	if (*body == NULL)
-		return "Its body is more than one expression.";
-	v->is_string = paxos_function_text(row, Anum_pg_proc_prosqlbody) == NULL;
-	v->names = paxos_function_names(function);
-	v->collations = v->calls = NIL;
-	if (is_unsafe(*body, v) || (v->is_string && misreads_words(row, v)))
-		return v->why;
-	return paxos_portable_trouble(
-		defaults != NULL ? (Node *) list_make2(*body, stringToNode(defaults)) : *body,
-		PAXOS_LIKE_SERVERS);
+	if (why != NULL || (why = defaults_trouble(row, v)) != NULL)
+		return why;
+	*query = parse_body(function, row);
+	if (*query == NULL || (*query)->commandType != CMD_SELECT)
+		return NOT_CONFINED;
+	if (paxos_function_text(row, Anum_pg_proc_prosqlbody) == NULL)
+		v->source = paxos_function_text(row, Anum_pg_proc_prosrc);
+	if (!v->is_inlined)
+		return is_unsafe((Node *) list_make2(*query, result_of(*query, get_func_rettype(function))),
+						 v)
+				   ? v->why
+				   : NULL;
+	body = only_expression(*query, get_func_rettype(function));
+	return body != NULL ? expression_trouble(body, v) : "Its body is more than one expression.";
 }
 
 static const char *
-part_trouble(Verification *v, const ObjectAddress *part, Node *expr)
+part_trouble(const ObjectAddress *part, const char *why)
 {
-	const char *why =
-		is_unsafe(expr, v) ? v->why : paxos_portable_trouble(expr, PAXOS_LIKE_SERVERS);
-
 	return why == NULL
 			   ? NULL
 			   : psprintf("It could evaluate %s%s, which an ordinary role has written.  %s",
@@ -826,14 +732,12 @@ constraint_trouble(const ObjectAddress *constraint, bool is_trusted)
 {
 	Node *expr = (Node *) paxos_stored_trees(constraint);
 	const char *why =
-		is_trusted ? NULL : part_trouble(&(Verification){.is_inlined = true}, constraint, expr);
+		is_trusted ? NULL : expression_trouble(expr, &(Verification){.is_inlined = true});
 
+	if (why == NULL && !is_trusted && contain_mutable_functions(expr))
+		why = "It is not immutable.";
 	if (why != NULL)
-		return why;
-	if (!is_trusted && contain_mutable_functions(expr))
-		return psprintf(
-			"It could evaluate %s, which an ordinary role has written.  It is not immutable.",
-			getObjectDescription(constraint, false));
+		return part_trouble(constraint, why);
 	if (calls(expr, is_replicated_sql))
 		return psprintf(
 			"It could evaluate %s, which calls a function in SQL that a session can have inlined.",
@@ -860,17 +764,14 @@ paxos_objects_trouble(const List *objects)
 		const ObjectAddress *object = lfirst(lo);
 		bool is_trusted = paxos_function_may_use(object, false);
 		List *callees = NIL;
-		char *defaults = NULL;
 
 		foreach (lc, paxos_domain_constraints(object))
 			why = why != NULL ? why : constraint_trouble(lfirst(lc), is_trusted);
 		if (why == NULL && object->classId == OperatorRelationId)
 			why = paxos_substitute_trouble(object->objectId, &callees);
-		if (!is_trusted && object->classId == ProcedureRelationId)
-			defaults = paxos_function_text(paxos_function_row(object->objectId),
-										   Anum_pg_proc_proargdefaults);
-		if (why == NULL && defaults != NULL)
-			why = part_trouble(&(Verification){0}, object, stringToNode(defaults));
+		if (why == NULL && !is_trusted && object->classId == ProcedureRelationId)
+			why = part_trouble(
+				object, defaults_trouble(paxos_function_row(object->objectId), &(Verification){0}));
 	}
 	return why;
 }
@@ -913,9 +814,7 @@ trusted_code_trouble(Oid function)
 const char *
 paxos_trusted_function_hint(Oid function)
 {
-	return !paxos_function_is_installed(function) && uses_column_type(function)
-			   ? "Write the name of the type instead."
-			   : PAXOS_CAPTURE_HINT;
+	return uses_column_type(function) ? "Write the name of the type instead." : PAXOS_CAPTURE_HINT;
 }
 
 const char *
@@ -923,11 +822,10 @@ paxos_function_trouble(Oid function, List **callees)
 {
 	Verification v = {0};
 	const char *why;
-	Node *body;
+	Query *body;
 
 	if (paxos_object_id(ProcedureRelationId, function) == 0)
-		return paxos_function_is_installed(function) ? paxos_installed_code_trouble(function)
-													 : "It is local to this node.";
+		return paxos_function_is_installed(function) ? NULL : "It is local to this node.";
 	if (paxos_function_is_trusted(function))
 		return paxos_function_is_compiled(function) ? NULL : trusted_code_trouble(function);
 	why = verify(function, &v, &body);
@@ -940,7 +838,7 @@ paxos_function_names_used(Oid function)
 {
 	List *names = paxos_function_names(function);
 	Verification v = {0};
-	Node *body;
+	Query *body;
 	ListCell *lc;
 
 	if (names == NIL || paxos_function_is_trusted(function) ||
@@ -968,14 +866,14 @@ const char *
 paxos_function_inlining_trouble(Oid function, char **meaning)
 {
 	Verification v = {.is_inlined = true};
-	Node *body = NULL;
+	Query *body = NULL;
 	const char *why;
 
 	if (paxos_function_settings(function) != NIL)
 		return "It has a SET clause.";
 	why = verify(function, &v, &body);
 	if (why == NULL)
-		*meaning = nodeToString(body);
+		*meaning = nodeToString(only_expression(body, get_func_rettype(function)));
 	return why;
 }
 

@@ -16,7 +16,10 @@
  */
 extern const char *paxos_function_trouble(Oid function, List **callees);
 
-/* The same for the operators that can take the place of this one. */
+/* May the function of an ordinary role call this one for an index? */
+extern bool paxos_function_may_be_called(Oid function);
+
+/* The same as paxos_function_trouble() for the operators that can take the place of this one. */
 extern const char *paxos_substitute_trouble(Oid operator, List ** callees);
 
 /* What to do about the trouble of a trusted function. */
@@ -37,7 +40,7 @@ extern bool paxos_function_means(Oid function, const char *meaning);
 /* Is the body of this function in SQL a string with one expression that is not volatile?  Parses it as inlining would. */
 extern bool paxos_function_is_stable_string(Oid function);
 
-/* Of an ordinary role's function, only those that it uses; none unless it is verified.  Errors in its body are raised. */
+/* Of an ordinary role's function, only those that it uses; none unless it qualifies.  Errors in its body are raised. */
 extern List *paxos_function_names_used(Oid function);
 
 /* If the node applies a user-defined cast to text that it does not show: the type of the operand.  Otherwise InvalidOid. */

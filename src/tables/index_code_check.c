@@ -25,7 +25,9 @@
 #include "utils/regproc.h"
 #include "utils/syscache.h"
 
+#include "base/error.h"
 #include "base/trial.h"
+#include "base/version.h"
 #include "command/portable.h"
 #include "tables/function_catalog.h"
 #include "tables/function_names.h"
@@ -115,14 +117,6 @@ check_functions(const PaxosCodeUser *user)
 	ListCell *lc;
 
 	functions = list_concat_unique_oid(functions, check_substitutes(user));
-	for (int i = 0; i < list_length(user->installed); i++)
-	{
-		Oid function = list_nth_oid(user->installed, i);
-		const char *why = paxos_function_trouble(function, &functions);
-
-		if (why != NULL)
-			refuse_function(user, function, why, PAXOS_CAPTURE_HINT);
-	}
 
 	/* The list grows on the way. */
 	for (int i = 0; i < list_length(functions); i++)
@@ -149,7 +143,7 @@ check_functions(const PaxosCodeUser *user)
 				paxos_object_id(ProcedureRelationId, function) != 0 &&
 						paxos_function_is_trusted(function)
 					? paxos_trusted_function_hint(function)
-					: "Write it in SQL as one immutable expression, or make a superuser its owner.");
+					: "Write it in SQL as one immutable query without tables, or make a superuser its owner.");
 		if (list_member_oid(user->called, function) &&
 			paxos_function_defaults_need_settings(function, paxos_code_expressions(&user->address)))
 			refuse_function(
@@ -397,6 +391,26 @@ simplify(const PaxosCodeUser *user)
 	return simplified;
 }
 
+/* Version 1.2 has stricter rules, and would stop applying the log at the first call. */
+static void
+require_gate_on_all_nodes(const PaxosCodeUser *user)
+{
+	ListCell *lc;
+
+	foreach (lc, paxos_code_functions(user))
+	{
+		if (!paxos_function_is_compiled(lfirst_oid(lc)) &&
+			!paxos_version_reached(PAXOS_VERSION_1_3))
+			ereport(
+				ERROR,
+				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+				 errmsg("cannot create or change %s during an upgrade", paxos_code_describe(user)),
+				 errdetail("A member with version 1.2 might be unable to execute function %s.",
+						   format_procedure(lfirst_oid(lc))),
+				 errhint("Issue the statement on that member, or upgrade all members first.")));
+	}
+}
+
 void
 paxos_code_check(const PaxosCodeUser *user)
 {
@@ -410,6 +424,7 @@ paxos_code_check(const PaxosCodeUser *user)
 		(void) simplify(user);
 		return;
 	}
+	require_gate_on_all_nodes(user);
 	if (user->is_late)
 		ereport(ERROR, (errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 						errmsg("%s would use a function that depends on a consensus table",

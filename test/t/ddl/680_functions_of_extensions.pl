@@ -81,12 +81,12 @@ like($other->query('EXPLAIN SELECT id FROM e WHERE earth_box(ll_to_earth(48, 11)
 
 # ---- capturing a name ----
 
-like($app->query($_), qr/0A000.*could mean/s, "refused: $_")
+like($app->query($_), qr/42501.*of an ordinary role/s, "refused: $_")
   for 'CREATE FUNCTION geo.cube_enlarge(earth, float8, int) RETURNS cube IMMUTABLE RETURN $1::cube',
   'CREATE DOMAIN geo.cube AS int';
 works($app, 'CREATE FUNCTION app.cube_enlarge(earth, float8, int) RETURNS cube IMMUTABLE RETURN cube(0)',
 	'CREATE FUNCTION geo.latitude(text) RETURNS int RETURN 1');
-like($app->query('ALTER FUNCTION app.cube_enlarge SET SCHEMA public'), qr/0A000.*could mean/s, 'nor can one be moved there');
+like($app->query('ALTER FUNCTION app.cube_enlarge SET SCHEMA public'), qr/42501.*of an ordinary role/s, 'nor can one be moved there');
 like($app->query('INSERT INTO mast VALUES (9, 1.001, 11)'), qr/23P01/, "the session's search path does not count");
 works($app, 'INSERT INTO mast VALUES (9, 60, 60)', 'INSERT INTO mast VALUES (10, 70, 70)');
 like($n[0]->try('REVOKE USAGE ON SCHEMA geo FROM app')->{err}, qr/needs privilege USAGE/, 'the owner keeps the schema');
@@ -97,9 +97,9 @@ like($fresh->query(q{INSERT INTO app.half VALUES (9, '(1, 2, 3)')}), qr/23514/, 
 
 my $rival = 'CREATE FUNCTION geo.sec_to_gc(real) RETURNS float8 IMMUTABLE RETURN 0';
 $n[1]->sql("SET paxos.ddl = tables; $rival; ALTER FUNCTION geo.sec_to_gc(real) OWNER TO app");
-like($other->query('INSERT INTO e VALUES (8, 1, 1)'), qr/42501.*could mean/s, 'a local object fails the calls on its node');
+works($other, 'INSERT INTO e VALUES (7, 1, 1)');
 works($app, 'INSERT INTO e VALUES (8, 1, 1)');
-is($c->same_everywhere('SELECT count(*) FROM app.e WHERE id = 8', 'that node'), 1, 'goes on applying the log');
+is($c->same_everywhere('SELECT count(*) FROM app.e WHERE id = 8', 'a local overload that no call finds'), 1, 'does not stop its node');
 $n[1]->sql('SET paxos.ddl = tables; DROP FUNCTION geo.sec_to_gc(real)');
 $_->close for @s, $fresh;
 

@@ -41,7 +41,8 @@ like(write_with(q{label('a'::mood)}, 'CREATE FUNCTION archive.label(anyenum) RET
 
 $n->sql('SET paxos.ddl = tables; CREATE TEXT SEARCH CONFIGURATION search (COPY = simple)', %app);
 is(write_with($_), '', "a variable is no text search configuration: $_") for 'upper(search)', q{'\' || search || '--' || search};
-like(write_with($_), qr/42501.*configuration search/, "a string can be one: $_") for q{'search'}, '$$public.search$$', q{'sea' || 'rch' /* search */};
+is(write_with($_), '', "nor is a mere string: $_") for q{'search'}, '$$public.search$$', q{'sea' || 'rch' /* search */};
+like(write_with(q{to_tsvector('search', search)}), qr/42501.*configuration search/, 'but an argument can be one');
 $n->sql('DROP TEXT SEARCH CONFIGURATION search');
 
 $n->sql(<<'SQL', %app);

@@ -45,8 +45,6 @@ like(call()->{err}, qr/without naming it plainly/, 'a dependency of a named func
 $n->sql('CREATE COLLATION meant FROM "C"', %app);
 index_with('x', 'x text COLLATE public.meant := v;');
 is(call()->{out}, 'x', q{a declaration can use a role's collation});
-$n->sql('DROP COLLATION meant; SET paxos.ddl = tables; CREATE COLLATION meant FROM "C"', %app);
-is(call()->{sqlstate}, '42501', 'unless that is local');
 
 $n->sql(<<'SQL');
 CREATE FUNCTION number(x anyelement) RETURNS int IMMUTABLE SET search_path = pg_catalog LANGUAGE plpgsql AS 'BEGIN RETURN x; END';
@@ -73,18 +71,15 @@ SQL
 $n->sql(<<'SQL');
 CREATE DOMAIN approved AS int CHECK (approves(VALUE));
 CREATE FUNCTION declares(i int) RETURNS int IMMUTABLE LANGUAGE plpgsql AS 'DECLARE x approved := i; BEGIN RETURN x; END';
-CREATE FUNCTION since(i int, at date DEFAULT current_date) RETURNS date IMMUTABLE RETURN at + i;
 CREATE FUNCTION parsed(c color) RETURNS int IMMUTABLE RETURN c;
 CREATE FUNCTION negated(x anyelement) RETURNS int IMMUTABLE LANGUAGE plpgsql AS 'BEGIN RETURN - x; END';
 CREATE FUNCTION parsed_minus(m mood) RETURNS int IMMUTABLE RETURN - m;
-GRANT EXECUTE ON FUNCTION parsed_minus, declares, since, parsed, negated TO app;
+GRANT EXECUTE ON FUNCTION parsed_minus, declares, parsed, negated TO app;
 SQL
 $n->sql(<<'SQL', %app);
-CREATE FUNCTION wraps(i int) RETURNS date IMMUTABLE SET search_path = public RETURN since(i);
 CREATE FUNCTION defaults(i int, j int DEFAULT number(1)) RETURNS int IMMUTABLE RETURN i + j;
 SQL
 my %reasons = (
-	'wraps(i)' => 'default arguments are not immutable',
 	'defaults(i)' => 'A default argument calls a function',
 	'parsed(c)' => 'could use the cast',
 	'parsed_minus(m)' => 'uses operator',

@@ -121,8 +121,9 @@ is($c->same_everywhere('TABLE branch', 'a conversion'), 'origin', 'is computed b
 
 # ---- operators ----
 
-$n1->sql($_, %guest) for 'CREATE TABLE z (v packed)', q{CREATE FUNCTION joined(v packed) RETURNS text IMMUTABLE RETURN ''::text || v};
-$n1->fails('CREATE INDEX ON z (joined(v))', '0A000', qr/cast from (?:public\.)?packed to text/, 'the cast within ||', %guest);
+$n1->sql($_, %guest)
+  for 'CREATE TABLE z (v packed)', q{INSERT INTO z VALUES ('(a)')}, q{CREATE FUNCTION joined(v packed) RETURNS text IMMUTABLE RETURN ''::text || v};
+$n1->fails('CREATE INDEX ON z (joined(v))', '42501', qr/pg_column_compression.*not immutable/, 'the cast within ||', %guest);
 $n1->fails(q{CREATE INDEX ON z (coalesce(NULL::plain || (''::text || v), (v).x))}, '0A000', qr/not immutable/, 'also in a dead part', %guest);
 
 sub operator

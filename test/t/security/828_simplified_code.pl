@@ -63,11 +63,6 @@ $_->sql_after_barrier('SET paxos.ddl = tables; REVOKE ALL ON ALL FUNCTIONS IN SC
 $n1->sql($_, %guest) for q{CREATE TABLE tagged (id int PRIMARY KEY, h e.hstore DEFAULT 'a=>b')}, 'INSERT INTO tagged VALUES (1)';
 is($c->same_everywhere('SELECT h FROM tagged', "an extension's type"), '"a"=>"b"', '... needs no privilege on its functions');
 
-# ---- a clause that only the planner looks at ----
-
-$n1->sql('CREATE FUNCTION framed(v int) RETURNS int IMMUTABLE BEGIN ATOMIC SELECT v WINDOW w AS (ROWS (SELECT length(current_user)) PRECEDING); END', %guest);
-$n1->fails('CREATE INDEX ON t (framed(id))', '0A000', qr/more than one expression/, 'a WINDOW clause in the function of an index', %guest);
-
 # ---- constants that differ between nodes, in what only the origin evaluates ----
 
 $n1->sql($_, %guest) for q{CREATE TYPE label AS ENUM ('a')}, 'CREATE FUNCTION same(v int) RETURNS int IMMUTABLE RETURN v';

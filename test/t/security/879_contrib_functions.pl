@@ -27,8 +27,6 @@ $n1->fails(q{CREATE VIEW v AS SELECT '{1}'::lax[]}, '42501', qr/while applying a
 $n1->fails("CREATE INDEX ON t (($_))", '0A000', qr/not immutable|depends on the session/, "a field of a domain in $_", %guest)
   for '(NULL::named #= h).name', 'populate_record(ROW((NULL::named).name), h) IS NULL';
 
-$n1->sql(q{CREATE FUNCTION literal(v int) RETURNS bool IMMUTABLE LANGUAGE sql AS $$SELECT v > 0 AND public.is_valid('9780393040029'::public.ean13)$$}, %guest);
-$n1->fails('CREATE INDEX ON t (literal(id))', '0A000', qr/converts text to type/, 'a literal in a body that is a string', %guest);
 $n1->fails(q{BEGIN; CREATE FUNCTION step(s ean13, v int) RETURNS ean13 RETURN s; CREATE AGGREGATE a(int) (SFUNC = step, STYPE = ean13, INITCOND = '9780393040029')},
 	'0A000', qr/initial state/, 'the initial state of an aggregate', %guest);
 
