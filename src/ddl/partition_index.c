@@ -97,6 +97,24 @@ paxos_partition_ask(const PaxosDdlOp *op, List *names)
 	}
 }
 
+/* Counts on as PostgreSQL does: t_pkey, t_pkey1, t_pkey2. */
+static char *
+next_free_name(const char *name, Oid nsp, Oid trial_nsp)
+{
+	const char *last = strrchr(name, '_');
+	char *stem = last != NULL ? pnstrdup(name, last - name) : pstrdup(name);
+	char *label = last != NULL ? pnstrdup(last + 1, strcspn(last + 1, "0123456789")) : "idx";
+
+	for (int i = 1;; i++)
+	{
+		char *next = makeObjectName(stem, NULL, psprintf("%.4s%d", label, i));
+
+		if (!OidIsValid(get_relname_relid(next, nsp)) &&
+			!OidIsValid(get_relname_relid(next, trial_nsp)))
+			return next;
+	}
+}
+
 /*
  * The name of an index that the trial has chosen where the copies are may be taken where the
  * tables are: then it gets another, here, before it is written down.  An index of that name of the same
@@ -113,7 +131,7 @@ paxos_partition_settle_name(Oid index, Oid nsp, Oid relid, bool said)
 	if (said)
 		ereport(ERROR,
 				(errcode(ERRCODE_DUPLICATE_TABLE), errmsg("relation \"%s\" already exists", name)));
-	RenameRelationInternal(index, ChooseRelationName(name, NULL, "idx", nsp, false), false, true);
+	RenameRelationInternal(index, next_free_name(name, nsp, get_rel_namespace(index)), false, true);
 	CommandCounterIncrement();
 }
 

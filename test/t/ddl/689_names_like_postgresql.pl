@@ -126,6 +126,18 @@ ALTER TABLE k ADD UNIQUE (b), ADD UNIQUE (b) DEFERRABLE, ADD UNIQUE (b) INCLUDE 
 SELECT string_agg(conname, ' ' ORDER BY conname) FROM pg_constraint WHERE conrelid = 'k'::regclass AND contype <> 'n';
 SQL
 
+same('a new partition with the former name of another', qr/\Aday_b_idx2 day_b_idx3 day_pkey1\s*\z/, <<'SQL');
+CREATE TABLE days (a int PRIMARY KEY, b int) PARTITION BY LIST (a);
+CREATE INDEX ON days (b);
+CREATE INDEX ON days (b DESC);
+CREATE TABLE other_days PARTITION OF days DEFAULT;
+CREATE TABLE day PARTITION OF days FOR VALUES IN (1);
+ALTER TABLE days DETACH PARTITION day;
+ALTER TABLE day RENAME TO yesterday;
+CREATE TABLE day PARTITION OF days FOR VALUES IN (2);
+SELECT string_agg(indexname, ' ' ORDER BY indexname) FROM pg_indexes WHERE tablename = 'day';
+SQL
+
 $n1->fails($_, '42809', qr/"k_pkey" is not a table/, "an index does not stand for its table: $_")
   for 'ALTER TABLE k_pkey RENAME COLUMN a TO z', 'ALTER TABLE k_pkey RENAME CONSTRAINT k_a_key TO z',
   'ALTER TABLE k_pkey SET SCHEMA space', "COMMENT ON COLUMN k_pkey.a IS 'z'";
