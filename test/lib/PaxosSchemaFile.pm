@@ -128,31 +128,49 @@ sub join_by_snapshot
 	return;
 }
 
-sub load_and_compare
+# Returns a cluster whose database is replicated, and a server without the extension.  The role "app" owns both databases.
+sub start_both
 {
-	my ($file, %opt) = @_;
-	my $c = PaxosCluster->new(nodes => 3, database => 'app', conf => $CONF);
-	my $plain = PaxosCluster->new(nodes => 1, database => 'app', extension => 0, conf => "${CONF}shared_preload_libraries = ''\n");
+	my ($conf) = @_;
+	$conf = $CONF . ($conf // '');
+	my $c = PaxosCluster->new(nodes => 3, database => 'app', conf => $conf);
+	my $plain = PaxosCluster->new(nodes => 1, database => 'app', extension => 0, conf => "${conf}shared_preload_libraries = ''\n");
 	$plain->node(1)->sql('CREATE DATABASE app', database => 'postgres');
 	$c->node(1)->sql('SELECT paxos_replicate_database()');
 	$_->node(1)->sql('CREATE ROLE app LOGIN; ALTER DATABASE app OWNER TO app') for $c, $plain;
+	return ($c, $plain);
+}
 
-	my ($our_messages, $messages) = map { load($_->node(1), $file, $opt{owner} ? 'app' : 'postgres') } $c, $plain;
-	my @differences = compare_lines('replicated', $our_messages, 'PostgreSQL', $messages);
+# Lets a node join, and compares all nodes with the plain server, whose database is lost in that.  With 'rows', their rows
+# must be equal, not only the numbers of rows.  Returns the number of objects, and the differences.
+sub compare_databases
+{
+	my ($c, $plain, %opt) = @_;
+	my @differences;
 	my @nodes = $c->nodes;
 	if   (eval { join_by_snapshot($c); 1 }) { @nodes = $c->nodes }
 	else                                    { push @differences, "no node can join: $@" }
 
 	my $definitions = definitions($plain->node(1));
-	my $counts = [ map { s/\|[^|]*\z//r } @{ contents($plain->node(1)) } ];
+	my $comparable = sub { [ map { $opt{rows} ? $_ : s/\|[^|]*\z//r } @{ $_[0] } ] };
 	my $first = contents($nodes[0]);
-	push @differences, compare_lines('node 1', [ map { s/\|[^|]*\z//r } @$first ], 'PostgreSQL', $counts);
+	push @differences, compare_lines('node 1', $comparable->($first), 'PostgreSQL', $comparable->(contents($plain->node(1))));
 	push @differences, compare_lines("node $_->{number}", contents($_), 'node 1', $first) for @nodes[ 1 .. $#nodes ];
 	my $restored;
 	my $restore_once = sub { $restored //= definitions_after_restore($plain->node(1)) };
 	push @differences, compare_definitions("node $_->{number}", definitions($_), $definitions, $restore_once) for @nodes;
+	return (scalar keys %$definitions, @differences);
+}
+
+sub load_and_compare
+{
+	my ($file, %opt) = @_;
+	my ($c, $plain) = start_both();
+	my ($our_messages, $messages) = map { load($_->node(1), $file, $opt{owner} ? 'app' : 'postgres') } $c, $plain;
+	my ($objects, @differences) = compare_databases($c, $plain);
+	unshift @differences, compare_lines('replicated', $our_messages, 'PostgreSQL', $messages);
 	$_->stop_all for $c, $plain;
-	return { objects => scalar keys %$definitions, errors => scalar(grep { /^\d+: ERROR/ } @$messages), differences => \@differences };
+	return { objects => $objects, errors => scalar(grep { /^\d+: ERROR/ } @$messages), differences => \@differences };
 }
 
 sub convert_and_compare

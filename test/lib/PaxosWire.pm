@@ -13,7 +13,7 @@ Sync, a row limit, an answer that nobody has asked for, a client that does not r
 
 An answer is a list of texts: 'ERROR 40001', a CommandComplete's tag, 'row a,b', 'notice ...',
 'heard channel,payload' of a NOTIFY, and at the end the state of the session: 'I', 'T' or 'E'.  Everything waits PaxosCluster::$PATIENCE
-seconds at most.
+seconds at most.  $w->{error} is the message of the last error.
 
 =cut
 
@@ -93,6 +93,7 @@ sub next_message
 	if ($type eq 'E' || $type eq 'N')
 	{
 		my %field = map { /^(.)(.*)$/s } split /\0/, $body;
+		$self->{error} = $field{M} if $type eq 'E';
 		return $type eq 'E' ? "ERROR $field{C}" : "notice $field{M}";
 	}
 	return $body =~ s/\0$//r if $type eq 'C';
