@@ -9,6 +9,8 @@
 #
 # After each script all consensus tables are compared on all three nodes.  Then the third joins
 # anew, by a snapshot, and must have the schema and the rows of the others.
+#
+# As written, a statement that PostgreSQL accepts must be accepted, unless rejected.list has it.
 use strict;
 use warnings;
 
@@ -17,6 +19,7 @@ use Getopt::Long;
 use PaxosCluster;
 use PaxosSchema;
 use POSIX qw(:sys_wait_h);
+use Rejected;
 use Script;
 
 my $regress = $ENV{COMPAT_REGRESS};
@@ -158,25 +161,27 @@ sub internal_errors
 	return \%e;
 }
 
-# Writes the statements whose outputs differ to a file.  Returns the numbers of all statements and of equal ones.
+# Writes the statements whose outputs differ to a file.  Returns the numbers of all statements and of equal ones,
+# and the statements that only PostgreSQL accepts.
 sub compare
 {
 	my ($causes, $name, $base) = @_;
 	my $statements = Script::parse(slurp("$base.sql"));
 	my $ours = Script::split_output($statements, slurp("$base.out"));
 	my $theirs = Script::split_output($statements, Script::unstep(slurp("$base.ref"), 32));
-	my ($total, $same, $report) = (0, 0, '');
+	my ($total, $same, $report, @rejected) = (0, 0, '');
 	for my $i (grep { !Script::is_ours($statements->[$_]{text}) } 0 .. $#$statements)
 	{
 		my ($x, $y) = map { ($_ // '') =~ s/^LINE \d+:.*\n\s*\^\n//mgr } $ours->[$i], $theirs->[$i];
 		my $class = $causes->note($name, $statements->[$i]{text}, $x, $y);
 		$total++;
 		if (!defined $class) { $same++; next }
+		push @rejected, $statements->[$i] if $x =~ /^ERROR:/m && $y !~ /^ERROR:/m;
 		$report .= '---- line ' . ($statements->[$i]{first} + 1) . " [$class]\n" . ($statements->[$i]{text} =~ s/\A\s+//r)
 		  . "\n<<<< expected\n$y>>>> here\n$x\n";
 	}
 	spew("$base.differences", $report);
-	return ($total, $same);
+	return ($total, $same, @rejected);
 }
 
 # Returns a cluster, and a server without the extension.
@@ -219,19 +224,21 @@ sub run_script
 	return join '; ', @wrong;
 }
 
-# Returns the scripts after which the cluster was broken.
+# Returns the scripts after which the cluster was broken, or that have a newly rejected statement.
 sub run_all
 {
 	my ($mode) = @_;
 	my ($c, $plain) = start_servers($mode);
 	my $causes = Causes->new;
 	my ($all_total, $all_same, @broken) = (0, 0);
+	my $is_recorded = $mode ne 'keyed' && $plain->node(1)->sql('SHOW server_version') =~ /^15\b/;
+	my $record = '';
 	mkdir "$results/$mode";
 	for my $i (0 .. $#order)
 	{
 		my $name = $order[$i] =~ s/[\[\]]//gr;
 		my $wrong = run_script($c, $plain, $mode, $order[$i], "$results/$mode/$name");
-		my ($total, $same) = compare($causes, $name, "$results/$mode/$name");
+		my ($total, $same, @rejected) = compare($causes, $name, "$results/$mode/$name");
 		if ($wanted{$name}) { $all_total += $total; $all_same += $same }
 		else                { $causes->leave_out($name) }
 
@@ -240,6 +247,11 @@ sub run_all
 		printf "%-10s %-18s %5d statements %5d the same\n", $mode, $wanted{$name} ? $name : "($name)", $total, $same;
 		print "      WRONG: $wrong\n" if $wrong ne '';
 		print "      NOT EQUAL: $unequal\n" if $unequal ne '';
+
+		$record .= Rejected::record($name, @rejected);
+		my @new = $is_recorded ? Rejected::unlisted($name, @rejected) : ();
+		print "      NEWLY REJECTED: line ", $_->{last} + 1, ': ', $_->{text} =~ s/\A(?:\s|--.*)+//r, "\n" for @new;
+		push @broken, "$mode $name (rejects more)" if @new;
 		next if $unequal eq '' && $wrong !~ /TRAP|signal|lost|hung/;
 
 		push @broken, "$mode $name";
@@ -254,6 +266,7 @@ sub run_all
 	my $summary = sprintf "%s\n%s: %d of %d statements print the same (%.1f %%)\n", $causes->table, $mode, $all_same, $all_total,
 	  100 * $all_same / $all_total;
 	spew("$results/$mode/classes", $summary);
+	spew("$results/$mode/rejected.list", $record);
 	print "\n$summary";
 	return @broken;
 }
