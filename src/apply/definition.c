@@ -889,7 +889,7 @@ paxos_ddl_apply(const PaxosDdlOp *op, px_slot at_slot, uint32 index, const Paxos
 	if (paxos_applying && paxos_version_of_statement() >= PAXOS_VERSION_1_2)
 		paxos_binding_expect(op);
 	if (!paxos_applying)
-		paxos_binding_step(paxos_version_reached(PAXOS_VERSION_1_2));
+		paxos_binding_step(true);
 	PG_TRY();
 	{
 		apply_definition(op, at_slot, index, r, origin, &events);
