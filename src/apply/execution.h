@@ -5,8 +5,8 @@
 #ifndef PAXOS_APPLY_EXECUTION_H
 #define PAXOS_APPLY_EXECUTION_H
 
-#include "apply/execute.h"
 #include "apply/open_table.h"
+#include "apply/outcome.h"
 #include "command/command.h"
 #include "core/px_value.h"
 #include "replicated/watermark.h"

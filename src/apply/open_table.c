@@ -23,7 +23,7 @@
 #include "apply/index_entry.h"
 #include "apply/new_rows.h"
 #include "apply/open_table.h"
-#include "apply/pending_index.h"
+#include "apply/pending_rows.h"
 #include "base/compat.h"
 #include "base/error.h"
 #include "base/invalidation.h"

@@ -1,23 +1,17 @@
 /*
  * pending_index.c
- *	  Pending indexes (base/pending_index.c) in the learner: they are maintained, but decide nothing.
- *
- * A row may not fit a pending index: it is a duplicate, is too large, or makes an expression fail.  Other nodes may
- * not have the index, and store the row.  So it is the index that gives way.  The error is no result of the command,
- * the index is given up, and the slot is retried.  A complete pending index therefore proves that the table's rows
- * allow it, and CREATE INDEX can adopt it at its slot with the same result as if it had built it there.
+ *	  Pending indexes (base/pending_index.c) in the learner: DDL adopts them, or they are dropped.
  *
  * An index that nobody needs is dropped in the steps of PostgreSQL's DROP INDEX CONCURRENTLY: it becomes invalid,
  * then dead, and is then deleted.  Between two steps all transactions that had the table locked must have ended.  The
  * learner does not wait for them, but looks again later.
  *
- * State: the index that has failed, those that a command has considered, and whom each step waits for.  After a crash the waits begin again.
+ * State: the indexes that a command has considered, and whom each step waits for.  After a crash the waits begin again.
  */
 #include "postgres.h"
 
 #include "access/genam.h"
 #include "access/htup_details.h"
-#include "access/sysattr.h"
 #include "access/table.h"
 #include "access/transam.h"
 #include "access/xact.h"
@@ -34,7 +28,6 @@
 #include "commands/cluster.h"
 #include "commands/comment.h"
 #include "commands/tablecmds.h"
-#include "executor/executor.h"
 #include "miscadmin.h"
 #include "storage/lmgr.h"
 #include "storage/proc.h"
@@ -47,6 +40,7 @@
 #include "acceptor/log.h"
 #include "apply/ddl_locks.h"
 #include "apply/pending_index.h"
+#include "apply/pending_rows.h"
 #include "base/pending_index.h"
 #include "base/shmem.h"
 #include "base/stand_aside.h"
@@ -73,9 +67,6 @@ typedef struct Wait
 		listen_until; /* for the first step: the command that adopts the index may be on its way */
 	px_slot slot;     /* what was chosen by then */
 } Wait;
-
-/* The index into which a row is being inserted.  An error leaves it set. */
-static Oid inserting_into = InvalidOid;
 
 /* The pending indexes at the moment when the current command made way. */
 static bool has_made_way = false;
@@ -126,93 +117,6 @@ lock_pending(Oid index, LOCKMODE mode)
 
 	return OidIsValid(table) && paxos_lock_for_apply(table, mode) &&
 		   paxos_lock_for_apply(index, mode) && paxos_index_is_pending(index);
-}
-
-/* ------------------------------------------------------------------
- * Rows
- * ------------------------------------------------------------------
- */
-
-void
-paxos_pending_set_apart(PaxosApplyTable *t)
-{
-	ResultRelInfo *all = t->result;
-	int n = 0;
-
-	for (int i = 0; i < all->ri_NumIndices; i++)
-	{
-		Relation index = all->ri_IndexRelationDescs[i];
-		IndexInfo *info = all->ri_IndexRelationInfo[i];
-		ResultRelInfo *to = all;
-		int at = 0;
-
-		if (paxos_index_is_pending(RelationGetRelid(index)))
-		{
-			to = memcpy(palloc(sizeof(*all)), all, sizeof(*all));
-			to->ri_NumIndices = 1;
-			to->ri_IndexRelationDescs = palloc(sizeof(Relation));
-			to->ri_IndexRelationInfo = palloc(sizeof(IndexInfo *));
-			t->pending = lappend(t->pending, to);
-		}
-		else
-			at = n++;
-		to->ri_IndexRelationDescs[at] = index;
-		to->ri_IndexRelationInfo[at] = info;
-	}
-	all->ri_NumIndices = n;
-}
-
-void
-paxos_pending_close(PaxosApplyTable *t)
-{
-	ListCell *lc;
-
-	foreach (lc, t->pending)
-		ExecCloseIndices(lfirst(lc));
-}
-
-void
-paxos_pending_insert(PaxosApply *apply, PaxosApplyTable *t, TupleTableSlot *row, bool update,
-					 PaxosUpdateIndexes which)
-{
-	ListCell *lc;
-
-	foreach (lc, t->pending)
-	{
-		ResultRelInfo *one = lfirst(lc);
-
-		inserting_into = RelationGetRelid(one->ri_IndexRelationDescs[0]);
-		(void) PaxosInsertIndexTuples(one, row, apply->estate, update, false, which);
-		inserting_into = InvalidOid;
-	}
-}
-
-bool
-paxos_pending_failed(void)
-{
-	return OidIsValid(inserting_into);
-}
-
-Bitmapset *
-paxos_key_columns_without_pending(Relation rel)
-{
-	Bitmapset *columns = NULL;
-	ListCell *lc;
-
-	foreach (lc, RelationGetIndexList(rel))
-	{
-		Relation index = index_open(lfirst_oid(lc), AccessShareLock);
-		bool is_key = index->rd_index->indisunique &&
-					  heap_attisnull(index->rd_indextuple, Anum_pg_index_indexprs, NULL) &&
-					  heap_attisnull(index->rd_indextuple, Anum_pg_index_indpred, NULL) &&
-					  !paxos_index_is_pending(lfirst_oid(lc));
-
-		for (int i = 0; is_key && i < IndexRelationGetNumberOfKeyAttributes(index); i++)
-			columns = bms_add_member(columns, index->rd_index->indkey.values[i] -
-												  FirstLowInvalidHeapAttributeNumber);
-		index_close(index, AccessShareLock);
-	}
-	return columns;
 }
 
 /* ------------------------------------------------------------------
@@ -532,14 +436,13 @@ paxos_pending_clean_up(void)
 	static px_usec looked_at = 0;
 	px_usec now = paxos_now_us();
 	List *indexes;
-	Oid index = inserting_into;
+	Oid index = paxos_pending_take_failed();
 	Oid table = InvalidOid;
 	bool stepped = false;
 	ListCell *lc;
 
-	if (paxos_pending_failed())
+	if (OidIsValid(index))
 	{
-		inserting_into = InvalidOid;
 		begin();
 		give_up(index);
 		commit();

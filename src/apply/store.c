@@ -40,7 +40,7 @@
 #include "apply/column.h"
 #include "apply/execution.h"
 #include "apply/open_table.h"
-#include "apply/pending_index.h"
+#include "apply/pending_rows.h"
 #include "apply/row.h"
 #include "apply/row_hint.h"
 #include "apply/store.h"

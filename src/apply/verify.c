@@ -25,7 +25,6 @@
 #include "utils/rel.h"
 #include "utils/snapmgr.h"
 
-#include "apply/execute.h"
 #include "apply/execution.h"
 #include "apply/verify.h"
 #include "base/digest.h"

@@ -4,7 +4,7 @@
  *
  * An index is *pending* while CREATE INDEX CONCURRENTLY builds it, and after DROP INDEX CONCURRENTLY until its last
  * user has finished.  Nodes have it at different times, or never, so it must not affect the result of any command
- * (apply/pending_index.c).
+ * (apply/pending_rows.c).
  *
  * Its name is paxos_build_<key>, and it is not valid.  But users can choose such a name, and REINDEX makes an index
  * valid.  So it is also marked by an automatic dependency on the procedure paxos.build_index, which no statement can create.

@@ -3,7 +3,7 @@
  *	  CREATE INDEX CONCURRENTLY and DROP INDEX CONCURRENTLY on the origin.
  *
  * The index is built before anything is in the log.  Every member builds a pending index of its own
- * (ddl/index_builder.c), which affects no result (apply/pending_index.c).  Then an ordinary CREATE INDEX is sent that
+ * (ddl/index_builder.c), which affects no result (apply/pending_rows.c).  Then an ordinary CREATE INDEX is sent that
  * names it.  A node that has it complete only renames it at the slot.  Any other node builds the index there, with the
  * same result, and is the only one that lags meanwhile.
  *

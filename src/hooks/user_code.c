@@ -30,7 +30,7 @@
  * An ordinary event trigger fires only in the trial, which is rolled back.  In a replicated database it must
  * therefore not change a table.
  *
- * State: the previous hook.
+ * No state.
  */
 #include "postgres.h"
 
